@@ -18,7 +18,7 @@ struct dtss_node;
 enum dtss_cell_op {
 	DTSS_CELL_LIST = 1,   /* asks every cell for its state */
 	DTSS_CELL_ADD = 2,    /* url, token, own_url, secret */
-	DTSS_CELL_REMOVE = 3, /* cell */
+	DTSS_CELL_REMOVE = 3, /* cell, secret */
 	DTSS_CELL_PLACE = 4,  /* queue, cells */
 	/* Cells send the following to each other. */
 	DTSS_CELL_STATUS = 5, /* queue, which may be NULL */
@@ -39,7 +39,7 @@ struct dtss_cell_request {
 	const char *url;       /* "http://HOST:PORT", or several of them with commas between */
 	const char *token;     /* an admin's token of the cell at url; NULL: none */
 	const char *own_url;   /* the URL of cell 0; used only if the map does not have it yet */
-	const uint8_t *secret; /* DTSS_CELL_SECRET_LEN random bytes; used only if there is no map yet */
+	const uint8_t *secret; /* DTSS_CELL_SECRET_LEN random bytes, for the first secret or the next one */
 	uint64_t cell;
 	const char *queue;
 	const uint8_t *cells; /* distinct numbers */
@@ -94,8 +94,8 @@ struct dtss_cell_report {
 extern "C" {
 #endif
 
-/* The bearer token with which cells authenticate to each other, also on a standby. It is valid until the next call on the
- * node. NULL: there is no map, or the store has not been loaded yet. */
+/* The bearer tokens with which cells authenticate to each other, with commas between, also on a standby. They are valid until
+ * the next call on the node. NULL: there is no map, or the store has not been loaded yet. */
 DTSS_API const char *dtss_node_cell_secret(struct dtss_node *node);
 
 #ifdef __cplusplus

@@ -18,6 +18,8 @@ void batch_get_event(struct wire_in *in, struct dtss_event *event);
 #define RECORD_VALUE_TOKENS "tokens"
 #define RECORD_VALUE_SHARE "share/" /* Likewise for the values with this prefix: queue settings and key overrides. */
 #define RECORD_VALUE_CELLS "cells"  /* Likewise for the cell map. */
+/* The values with this prefix stand for task keys of other cells. Like keys, they do not count towards DTSS_VALUES_MAX. */
+#define RECORD_VALUE_CLAIM "claim/"
 
 static inline uint32_t record_value_news(const char *name)
 {

@@ -30,6 +30,7 @@ int value_attach(struct dtss_sched *s, const char *name, const void *data, size_
 int value_get(const struct dtss_sched *s, const char *name, const void **ret_data, size_t *ret_len);
 int value_after(const struct dtss_sched *s, const char *after, const char **ret_name, const void **ret_data,
 		size_t *ret_len);
+size_t value_claims(const struct dtss_sched *s); /* counts the values with the prefix RECORD_VALUE_CLAIM */
 /* value.c, for the driver: room for a value of up to len bytes, and for a submit of so many before it, so that
  * value_put() cannot fail then. DTSS_E_NOMEM. */
 int value_prepare(struct dtss_sched *s, const char *name, size_t len, size_t spec_len);

@@ -376,6 +376,7 @@ struct dtss_sched {
 	uint64_t once_runs;                  /* of them */
 	struct once_begun begun;
 	struct value *value_first, *value_last;
+	size_t claims; /* values with the prefix RECORD_VALUE_CLAIM */
 	size_t group_count, group_idle, group_fresh;
 	struct group *group_oldest, *group_newest; /* of the idle ones */
 	struct group *ending;                      /* who waits for them is to be told */

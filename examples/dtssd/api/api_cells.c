@@ -203,19 +203,15 @@ static void ask(struct exchange *x, struct dtss_cell_request *cells)
 static int ask_to_add(struct exchange *x, struct dtss_cell_request cells, struct problem *p)
 {
 	char url[DTSS_CELL_URL_MAX + 1], own_url[DTSS_CELL_URL_MAX + 1];
-	uint8_t secret[DTSS_CELL_SECRET_LEN];
 	struct advertise guess;
 	struct token token;
 
 	if (urls_check("url", cells.url, url, p) != 0 || (cells.token && token_set(&token, cells.token, p) != 0) ||
 	    (cells.own_url && urls_check("own_url", cells.own_url, own_url, p) != 0))
 		return p->code;
-	if (token_secret_random(secret, sizeof secret) != 0)
-		return problem_set(p, DTSS_E_IO, "cannot generate a secret: the system has no random numbers");
 	cells.url = url;
 	cells.flags |= cells.own_url ? DTSS_CELL_OWN_URL : 0;
 	cells.own_url = cells.own_url ? own_url : guess_own_url(x, url, &guess);
-	cells.secret = secret;
 	ask(x, &cells);
 	return 0;
 }
@@ -225,7 +221,11 @@ static void change(struct exchange *x, struct dtss_cell_request cells)
 	struct json_reader r = { 0 };
 	json_t *body = x->body_len ? json_read_text(&r, x->body, x->body_len) : json_read_text(&r, "{}", 2);
 	int rc = body ? json_read(&r, body, x->route->takes, &cells) : -1;
+	uint8_t secret[DTSS_CELL_SECRET_LEN];
 
+	cells.secret = cells.op != DTSS_CELL_PLACE ? secret : NULL;
+	if (rc == 0 && cells.secret && token_secret_random(secret, sizeof secret) != 0)
+		rc = problem_set(&r.problem, DTSS_E_IO, "cannot generate a secret: the system has no random numbers");
 	if (rc == 0 && cells.op == DTSS_CELL_ADD)
 		rc = ask_to_add(x, cells, &r.problem);
 	else if (rc == 0)

@@ -6,6 +6,9 @@
 #include "dtssd/auth/auth.h"
 #include "dtssd/cluster/cluster.h"
 
+#define DEPLOYMENT_DIGITS 16
+#define GENERATION_DIGITS 8
+
 int cell_peer_claimed(const struct exchange *x)
 {
 	const char *bearer = auth_bearer(x);
@@ -13,17 +16,35 @@ int cell_peer_claimed(const struct exchange *x)
 	return bearer && strncmp(bearer, DTSS_CELL_SECRET_PREFIX, strlen(DTSS_CELL_SECRET_PREFIX)) == 0;
 }
 
+/* After its prefix, a secret has hexadecimal digits for the deployment, and then for a generation. */
+static int was_replaced(const char *bearer, const char *current)
+{
+	const size_t at = strlen(DTSS_CELL_SECRET_PREFIX) + DEPLOYMENT_DIGITS;
+
+	return strncmp(bearer, current, at) == 0 && strncmp(bearer + at, current + at, GENERATION_DIGITS) < 0;
+}
+
 /* A standby may not have the newest map, so it leaves the decision to the leader. */
 void cell_peer_admit(struct exchange *x)
 {
-	const char *text = dtss_node_cell_secret(x->server->node);
-	struct token secret = { 0 };
+	const char *secrets = dtss_node_cell_secret(x->server->node);
+	struct problem p;
 
 	if (standby_refuses(x))
 		return;
-	if (text)
-		snprintf(secret.text, sizeof secret.text, "%s", text);
-	x->from_cell = text && token_equals(&secret, auth_bearer(x));
-	if (!x->from_cell)
+	for (const char *at = secrets; at && *at; at += strcspn(at, ","), at += *at == ',') {
+		struct token secret = { 0 };
+
+		snprintf(secret.text, sizeof secret.text, "%.*s", (int)strcspn(at, ","), at);
+		x->from_cell |= token_equals(&secret, auth_bearer(x));
+	}
+	if (x->from_cell)
+		return;
+	if (secrets && was_replaced(auth_bearer(x), secrets)) {
+		problem_set(&p, DTSS_E_DENIED,
+			    "the cell secret was replaced"); /* The other cell looks for these words. */
+		reply_problem(x, &p);
+	} else {
 		auth_reply_invalid(x, "the cell secret belongs to another cell map");
+	}
 }

@@ -48,6 +48,11 @@ int value_room(struct dtss_sched *s, struct value *v, size_t len)
 	return sched_grow(s, (void **)&v->data, &v->cap, len ? len : 1, 1);
 }
 
+static int value_is_claim(const char *name)
+{
+	return strncmp(name, RECORD_VALUE_CLAIM, sizeof RECORD_VALUE_CLAIM - 1) == 0;
+}
+
 void value_link(struct dtss_sched *s, struct value *v)
 {
 	DTSS_ASSERT((s->value_first == NULL) == (s->value_last == NULL));
@@ -56,6 +61,7 @@ void value_link(struct dtss_sched *s, struct value *v)
 	*(v->prev ? &v->prev->next : &s->value_first) = v;
 	s->value_last = v;
 	map_insert(&s->values, v->hash, v);
+	s->claims += (size_t)value_is_claim(v->name);
 	DTSS_ASSERT(s->values.count > 0);
 }
 
@@ -65,6 +71,7 @@ void value_unlink(struct dtss_sched *s, struct value *v)
 	*(v->prev ? &v->prev->next : &s->value_first) = v->next;
 	*(v->next ? &v->next->prev : &s->value_last) = v->prev;
 	map_remove(&s->values, v->hash, v);
+	s->claims -= (size_t)value_is_claim(v->name);
 	DTSS_ASSERT((s->value_first == NULL) == (s->values.count == 0));
 }
 
@@ -145,7 +152,7 @@ static int put_value(struct dtss_sched *s, const struct dtss_time *now, const ch
 	v = value_find(s, name);
 	if (!data)
 		return put_remove(s, now, v);
-	if (!v && now && s->values.count - s->limits.buckets >= DTSS_VALUES_MAX)
+	if (!v && now && !value_is_claim(name) && s->values.count - s->limits.buckets - s->claims >= DTSS_VALUES_MAX)
 		return sched_problem(s, DTSS_E_FULL, "name", "at most 1000000 values", 0);
 	if (!v)
 		v = made = value_new(s, name);
@@ -196,6 +203,11 @@ int value_prepare_many(struct dtss_sched *s, const char *name, size_t len, size_
 }
 
 /* ---- queries ---- */
+
+size_t value_claims(const struct dtss_sched *s)
+{
+	return s->claims;
+}
 
 int value_get(const struct dtss_sched *s, const char *name, const void **ret_data, size_t *ret_len)
 {

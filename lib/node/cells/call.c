@@ -307,12 +307,13 @@ static int call_encode(struct dtss_node *n, struct node_request *r, const struct
 	return r->frame == NULL;
 }
 
-static void call_refuse(struct dtss_node *n, struct node_request *part, int error, uint32_t cell, const char *reason)
+int cell_refuse(struct dtss_node *n, struct node_request *r, int error, uint32_t cell, const char *reason)
 {
-	char text[sizeof part->expected];
+	char text[sizeof r->expected];
 
 	(void)snprintf(text, sizeof text, "cell %u %s", (unsigned)cell, reason);
-	node_answer_problem(n, part, error, &(struct dtss_problem){ DTSS_CELL_FIELD, text, 0 });
+	node_answer_problem(n, r, error, &(struct dtss_problem){ DTSS_CELL_FIELD, text, 0 });
+	return 1;
 }
 
 static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_request *part,
@@ -324,11 +325,11 @@ static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_r
 
 	origin.hops = before != NULL && !(p->flags & CELL_ASK_LOCAL) ? before->hops + 1 : 1;
 	if (n->cells == NULL || !cell_set_has(&n->cells->members, p->cell)) {
-		call_refuse(n, part, DTSS_E_NOT_FOUND, p->cell, "is not in the cell map");
+		cell_refuse(n, part, DTSS_E_NOT_FOUND, p->cell, "is not in the cell map");
 	} else if (cell_is_restored(n) && !cell_is_sync(request)) { /* Its old map may not even lead to that cell. */
-		call_refuse(n, part, DTSS_E_STATE, cell_self(n), CELL_RESTORED_TEXT);
+		cell_refuse(n, part, DTSS_E_STATE, cell_self(n), CELL_RESTORED_TEXT);
 	} else if (origin.hops > FORWARD_HOPS_MAX) {
-		call_refuse(n, part, DTSS_E_NOT_LEADER, p->cell, "has another version of the cell map; try again");
+		cell_refuse(n, part, DTSS_E_NOT_LEADER, p->cell, "has another version of the cell map; try again");
 	} else if (n->cells->peers[p->cell] == NULL) {
 		node_answer(n, part, DTSS_E_NOMEM, 0);
 	} else {

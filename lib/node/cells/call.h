@@ -98,6 +98,8 @@ void cell_cancel(struct dtss_node *n, struct node_request *part);
 
 /* Answers the whole with the response of one of its finished parts, whether that is a success or a failure. */
 void cell_respond(struct dtss_node *n, struct node_request *whole, struct node_request *part);
+/* Fails a request with the message "cell N reason", and returns 1. */
+int cell_refuse(struct dtss_node *n, struct node_request *r, int error, uint32_t cell, const char *reason);
 /* Returns 1 if the part failed because its cell is unreachable or has no leader. */
 int cell_is_missing(const struct node_request *part);
 /* Returns the whole's optional response members, zeroed at first. NULL: no memory, so node_answer() will fail the whole. */

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "node/cells/map.h"
 #include "node/cells/peer.h"
+#include "node/cells/place/place.h"
 #include "node/cells/relay.h"
 
 /* The lifetime of the router. */
@@ -25,8 +26,8 @@ int dtss_node_cells(struct dtss_node *node, const struct dtss_cells_config *conf
 /* Returns 1 if the peer can go on with that address. */
 static int cells_keep(struct cell_peer *peer, const char *secret, const struct cell_address *address)
 {
-	return strcmp(peer->token, secret) == 0 && memcmp(peer->identity, address->identity, DTSS_IDENTITY_LEN) == 0 &&
-	       (strcmp(peer->urls, address->urls) == 0 || cell_peer_move(peer, address->urls));
+	return memcmp(peer->identity, address->identity, DTSS_IDENTITY_LEN) == 0 &&
+	       cell_peer_move(peer, address->urls, secret);
 }
 
 int node_cells_set(struct dtss_node *n, struct dtss_time now, uint64_t version, const char *secret,
@@ -87,6 +88,8 @@ int node_cells_round(struct dtss_node *n, struct dtss_time now)
 		cells_end(n, 1);
 	if (n->guests.waiters != NULL)
 		cell_waiters_round(n, now);
+	if (n->cells != NULL)
+		cell_claims_round(n, now);
 	for (peer = n->calls.peers; peer != NULL; peer = next) {
 		next = peer->next;
 		more |= cell_peer_round(peer, now);

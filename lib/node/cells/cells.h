@@ -2,6 +2,7 @@
 #ifndef DTSS_NODE_CELLS_H
 #define DTSS_NODE_CELLS_H
 
+#include "node/cells/set.h"
 #include "node/node.h"
 
 /*
@@ -14,35 +15,6 @@
  *
  * Requests that the node makes itself, and parts for this cell, are never routed.
  */
-struct cell_set {
-	uint64_t bits[DTSS_CELLS_MAX / 64];
-};
-
-static inline void cell_set_add(struct cell_set *set, uint32_t cell)
-{
-	set->bits[cell / 64] |= UINT64_C(1) << cell % 64;
-}
-
-static inline void cell_set_remove(struct cell_set *set, uint32_t cell)
-{
-	set->bits[cell / 64] &= ~(UINT64_C(1) << cell % 64);
-}
-
-static inline int cell_set_has(const struct cell_set *set, uint32_t cell)
-{
-	return cell < DTSS_CELLS_MAX && (set->bits[cell / 64] >> cell % 64 & 1) != 0;
-}
-
-/* Returns the first cell of the set that is not below from, or DTSS_CELLS_MAX. */
-static inline uint32_t cell_set_next(const struct cell_set *set, uint32_t from)
-{
-	while (from < DTSS_CELLS_MAX && !cell_set_has(set, from))
-		from = set->bits[from / 64] >> from % 64 == 0 ? (from / 64 + 1) * 64 : from + 1;
-	return from;
-}
-
-#define CELL_SET_EACH(cell, set)                                                                                       \
-	for (uint32_t cell = cell_set_next(set, 0); (cell) < DTSS_CELLS_MAX; (cell) = cell_set_next(set, (cell) + 1))
 
 struct cell_address {
 	uint32_t cell;
@@ -54,6 +26,8 @@ struct node_cells {
 	uint64_t version;        /* of the map */
 	struct cell_set members; /* This cell is not among them while it is being added, or after its removal. */
 	uint64_t resume_ns;      /* for the requests in cell_pause(); 0: there are none */
+	uint64_t sweep_ns;       /* when to look for claims that are due; see place/claim.c */
+	char swept[DTSS_VALUE_NAME_LEN_MAX + 1]; /* the last value that was looked at; "": none */
 	struct cell_peer *peers[DTSS_CELLS_MAX];
 };
 

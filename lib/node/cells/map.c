@@ -65,6 +65,8 @@ static void map_put_placement(struct wire_out *out, const struct cell_placement 
 	for (size_t i = 0; i < placement->previous_count; i++) {
 		map_put_list(out, placement->previous[i].cells);
 		wire_put64(out, (uint64_t)placement->previous[i].until_ns);
+		for (size_t j = 0; j < DTSS_CELLS_MAX / 64; j++)
+			wire_put64(out, placement->previous[i].empty.bits[j]);
 	}
 }
 
@@ -73,7 +75,7 @@ size_t cell_map_encode(const struct cell_map *map, void *buf, size_t cap)
 	struct wire_out out;
 
 	wire_begin(&out, buf, cap, WIRE_CELL_MAP, 0);
-	wire_put_bytes(&out, map->secret, sizeof map->secret);
+	wire_put_bytes(&out, map->secrets, sizeof map->secrets);
 	wire_put64(&out, map->version);
 	wire_put_bytes(&out, map->removed, sizeof map->removed);
 	wire_put32(&out, (uint32_t)map->cell_count);
@@ -134,6 +136,8 @@ static void map_get_placement(struct wire_in *in, struct keep *k, struct cell_pl
 	for (size_t i = 0; i < placement->previous_count && previous != NULL; i++) {
 		previous[i].cells = map_get_list(in);
 		previous[i].until_ns = (int64_t)wire_get64(in);
+		for (size_t j = 0; j < DTSS_CELLS_MAX / 64; j++)
+			previous[i].empty.bits[j] = wire_get64(in);
 	}
 }
 
@@ -162,7 +166,7 @@ int cell_map_decode(const void *data, size_t len, struct keep *k, struct cell_ma
 		return rc;
 	if (kind != WIRE_CELL_MAP || flags != 0)
 		return wire_error(&in);
-	map_get_bytes(&in, ret_map->secret, sizeof ret_map->secret);
+	map_get_bytes(&in, ret_map->secrets, sizeof ret_map->secrets);
 	ret_map->version = wire_get64(&in);
 	map_get_bytes(&in, ret_map->removed, sizeof ret_map->removed);
 	map_get_cells(&in, k, ret_map);

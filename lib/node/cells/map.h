@@ -4,13 +4,16 @@
 
 #include <dtss/cell_map.h>
 #include <dtss/node.h>
+#include "node/cells/set.h"
 
 /*
  * The cell map lists the cells and the placement of queues. It is the engine value "cells". Only cell 0 changes it, and
  * pushes each version to the other cells together with the tokens. A node uses a version only after it is durable.
  */
 #define CELL_PREVIOUS_MAX 8 /* earlier placements of one queue */
-#define CELL_ACCEPT_HINT "to accept it, send dtss cell add --force with its URL to cell 0"
+#define CELL_ACCEPT_HINT "to accept it, run dtss --url URL_OF_CELL_0 cell add --force ITS_URL"
+#define CELL_SECRET_REPLACED "the cell secret was replaced" /* dtssd rejects a link with these words. */
+#define CELL_REMOVED_TEXT "was removed; use the address of another cell"
 #define CELL_RESTORED_TEXT "was restored or replaced, so the other cells reject its requests; " CELL_ACCEPT_HINT
 
 struct keep;
@@ -31,7 +34,8 @@ struct cell_list {
 /* An earlier placement, whose cells may still remember keys. A forced removal can leave numbers that are not in the map. */
 struct cell_previous {
 	struct cell_list cells;
-	int64_t until_ns; /* by the wall clock */
+	int64_t until_ns;      /* by the wall clock */
+	struct cell_set empty; /* those that have confirmed that they have no key or claim of the queue */
 };
 
 struct cell_placement {
@@ -42,9 +46,12 @@ struct cell_placement {
 	size_t previous_count;
 };
 
+/* The secrets with which cells authenticate; see map_secret.c. One that is not in use is all zeros. */
+enum cell_secret { CELL_SECRET_CURRENT, CELL_SECRET_NEXT, CELL_SECRET_OLD, CELL_SECRETS };
+
 struct cell_map {
 	uint64_t version; /* grows with every change of the map or the tokens */
-	uint8_t secret[DTSS_CELL_SECRET_LEN];
+	uint8_t secrets[CELL_SECRETS][DTSS_CELL_SECRET_LEN];
 	uint8_t removed[DTSS_CELLS_MAX / 8]; /* a bit for each cell that was removed */
 	const struct cell_entry *cells;      /* by number; the first is cell 0 */
 	size_t cell_count;

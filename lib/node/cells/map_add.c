@@ -39,7 +39,7 @@ static const char *join_problem(const struct dtss_node *n, const struct cell_map
 				uint32_t flags)
 {
 	const struct cell_entry *entry = cell_map_find(theirs, cell_self(n));
-	const int returns = ours != NULL && memcmp(ours->secret, theirs->secret, sizeof ours->secret) == 0;
+	const int returns = ours != NULL && cell_secret_is_related(ours, theirs);
 
 	if (entry != NULL && memcmp(entry->identity, n->store_info.identity, DTSS_IDENTITY_LEN) == 0)
 		return returns ? NULL : "it is the scheduler that received this command; give the URL of the new cell";
@@ -58,7 +58,7 @@ static const char *join_problem(const struct dtss_node *n, const struct cell_map
 		return "a removed cell had that number, and task IDs must stay unique; start the new dtssd with another "
 		       "--cell and an empty store";
 	if (token_in_use(n->sched))
-		return "it has tokens of its own, which those of cell 0 would replace; start it with an empty store and "
+		return "it has stored tokens, which the tokens of cell 0 would replace; start it with an empty store and "
 		       "--token-file";
 	return join_has_work(n, 1) ?
 		       "it has unfinished tasks, task keys or schedules of its own; start it with an empty store" :
@@ -79,6 +79,12 @@ void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	problem = rc == 0 ? join_problem(n, joined ? &ours : NULL, &theirs, request->flags) : NULL;
 	if (rc == 0 && problem == NULL && !joined)
 		rc = cell_map_put(n, now, &theirs);
+	/* A cell that was removed or restored may have missed a new secret. */
+	if (rc == 0 && problem == NULL && joined && self != 0 &&
+	    memcmp(ours.secrets, theirs.secrets, sizeof ours.secrets) != 0) {
+		memcpy(ours.secrets, theirs.secrets, sizeof ours.secrets);
+		rc = cell_map_put(n, now, &ours);
+	}
 	if (problem != NULL)
 		map_refuse(n, r, DTSS_E_CONFLICT, "it is cell %u, and %s", (unsigned)self, problem);
 	else if (rc < 0)
@@ -157,12 +163,13 @@ static int add_base(struct dtss_node *n, struct node_request *r, struct cell_map
 	if (ret_map->cell_count > 1)
 		return 1;
 	if (request->own_url == NULL || request->own_url[0] == '\0' || request->secret == NULL) {
-		map_refuse(n, r, DTSS_E_INVALID,
-			   "cannot tell at which URL other cells reach cell 0; specify --own-url");
+		map_refuse(
+			n, r, DTSS_E_INVALID,
+			"cannot determine the URL at which the new cell can reach cell 0; specify it with --own-url");
 		return 0;
 	}
 	if (cell_map(n) == NULL)
-		memcpy(ret_map->secret, request->secret, sizeof ret_map->secret);
+		cell_secret_renew(ret_map, request->secret);
 	if (own != NULL) {
 		own->url = map_merge_urls(&r->keep, request->own_url, map_member_urls(n, &r->keep));
 		memcpy(own->identity, n->store_info.identity, sizeof own->identity);
@@ -276,7 +283,7 @@ static int add_is_twin(const struct dtss_node *n, const struct cell_map *map, co
 static const char *add_problem(const struct node_request *part)
 {
 	if (part->answer.result == DTSS_E_DENIED)
-		return "it needs one of its admin tokens; specify that token with --cell-token-file";
+		return "it requires one of its own admin tokens; specify that token with --cell-token-file";
 	return part->answer.result == DTSS_E_VERSION ? "its dtssd is too old for cells; upgrade it" :
 						       map_problem_of(part);
 }
@@ -294,7 +301,7 @@ static void add_joined(struct dtss_node *n, struct dtss_time now, struct node_re
 
 	/* A cell of this deployment needs no token, because it accepts the secret. The JOIN contains that secret anyway. */
 	if (part->answer.result == DTSS_E_DENIED && c->request.token == NULL && cell_map(n) != NULL) {
-		cell_secret_text(cell_map(n)->secret, secret);
+		cell_secret_text(cell_map(n)->secrets[CELL_SECRET_CURRENT], secret);
 		c->request.token = keep_string(&r->keep, secret);
 		add_check(n, now, r);
 		return;
@@ -393,7 +400,7 @@ void map_add(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 		 map->cell_count > 1 && !urls_have(map->cells[0].url, request->own_url, strcspn(request->own_url, ",")))
 		map_refuse(
 			n, r, DTSS_E_STATE,
-			"the map has cell 0 at %.255s; to change that, run dtss cell add with its new URL, and without --own-url",
+			"the URL of cell 0 is already %.255s; to change it, run dtss cell add NEW_URL without --own-url",
 			map->cells[0].url);
 	else if (map_is_restored(n))
 		map_push(n, now, r,

@@ -95,6 +95,12 @@ int map_edit(struct dtss_node *n, struct node_request *r, struct cell_map *ret_m
 	return rc == 0;
 }
 
+int map_amend(struct dtss_node *n, struct keep *k, struct cell_map *ret_map)
+{
+	return node_refusal(n, DTSS_REQUEST_QUEUE_SET) == 0 && cell_self(n) == 0 && cell_map(n) != NULL &&
+	       !map_is_restored(n) && cell_map_newest(n, k, ret_map) == 0 && ret_map->version++ == cell_map(n)->version;
+}
+
 void map_commit(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct cell_map *map,
 		const char *action, const char *object, cell_all_done *pushed)
 {

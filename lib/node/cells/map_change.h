@@ -52,6 +52,8 @@ int map_is_restored(const struct dtss_node *n); /* 1: cell 0 has another store t
 int map_refuses_restored(struct dtss_node *n, struct node_request *r); /* 1: it is restored, and r was answered. */
 /* Decodes the newest map into the arena of r, where it may be changed. Returns 0 after it has answered r. */
 int map_edit(struct dtss_node *n, struct node_request *r, struct cell_map *ret_map);
+/* For a change that cell 0 makes by itself: the installed map in k, with the next version. Returns 0 if it must try later. */
+int map_amend(struct dtss_node *n, struct keep *k, struct cell_map *ret_map);
 /* Stores the map as the next version and pushes it. action and object are for the audit log; action may be NULL. */
 void map_commit(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct cell_map *map,
 		const char *action, const char *object, cell_all_done *pushed);
@@ -64,6 +66,8 @@ void map_push(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 int map_refuses_missing(struct dtss_node *n, struct node_request *r, const char *done);
 void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	      const struct dtss_cell_request *request);
+/* Puts the installed copy into k. A removed cell gets it without the secrets. DTSS_E_NOMEM. */
+int map_copy_for(struct dtss_node *n, struct keep *k, uint32_t cell, const void **ret_bytes, size_t *ret_len);
 /* Stores a copy if it is newer. Returns the version of the newest map afterwards, or an error. */
 int64_t map_accept(struct dtss_node *n, struct dtss_time now, struct keep *k, const void *bytes, size_t len,
 		   uint64_t *ret_theirs);
@@ -77,7 +81,9 @@ const char *map_merge_urls(struct keep *k, const char *known, const char *member
 void map_add(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	      const struct dtss_cell_request *request);
+void map_remove_entry(struct cell_map *map, uint32_t cell); /* The cell must be in the map. */
 void map_remove_cell(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 void map_place_queue(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+void map_recheck_keys(struct dtss_node *n, struct dtss_time now);
 
 #endif

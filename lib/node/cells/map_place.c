@@ -8,9 +8,10 @@
  *
  *      STATUS of the old and new cells ──► settings to the new cells ──► next version ──► push ──► STATUS ──► clean up
  *
- * The old cells become an earlier placement, because they may create keys until the push reaches them. The last step drops an
- * earlier placement that has no keys after all, so that keyed submissions do not depend on its cells.
+ * The old cells become an earlier placement, because they may create keys until the push reaches them. The last step marks
+ * those that have no keys after all, so that keyed submissions do not depend on them. Cell 0 regularly asks the others again.
  */
+#define PLACE_RECHECK_MS 10000 /* between two queues */
 
 static void set_add_list(struct cell_set *set, struct cell_list list)
 {
@@ -96,13 +97,34 @@ static int place_reports_stranded(struct dtss_node *n, struct node_request *r, s
 	return 0;
 }
 
+/* Returns 1 if the STATUS of a cell has changed the earlier placements of a queue. One without any key expires. */
+static int place_mark_empty(const struct cell_placement *placement, const struct dtss_cell_view *view)
+{
+	int changed = 0;
+
+	if (view == NULL || view->version < placement->version || view->keys)
+		return 0;
+	for (size_t i = 0; i < placement->previous_count; i++) {
+		struct cell_previous *previous = (struct cell_previous *)&placement->previous[i];
+		size_t empty = 0;
+
+		if (!cell_list_has(previous->cells, view->number) || cell_set_has(&previous->empty, view->number))
+			continue;
+		cell_set_add(&previous->empty, view->number);
+		CELL_SET_EACH (cell, &previous->empty)
+			empty++;
+		previous->until_ns = empty < previous->cells.count ? previous->until_ns : 0;
+		changed = 1;
+	}
+	return changed;
+}
+
 static void place_clean(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct map_change *c = r->route;
-	struct cell_set needed = { { 0 } };
 	struct cell_placement placement;
 	struct cell_map map;
-	int dropped = 0;
+	int changed = 0;
 
 	if (!map_edit(n, r, &map))
 		return;
@@ -112,21 +134,11 @@ static void place_clean(struct dtss_node *n, struct dtss_time now, struct node_r
 	CELL_PARTS_EACH (part, r) {
 		const struct dtss_cell_view *view = map_view_of(part);
 
-		if (view == NULL || view->version < placement.version || view->keys)
-			cell_set_add(&needed, part->part->cell);
+		changed |= place_mark_empty(&placement, view);
 		if (view != NULL && !cell_list_has(placement.cells, view->number))
 			place_clear_settings(n, now, c, view->number);
 	}
-	for (size_t i = 0; i < placement.previous_count; i++) {
-		struct cell_previous *previous = (struct cell_previous *)&placement.previous[i];
-		int is_needed = 0;
-
-		CELL_SET_EACH (cell, &needed)
-			is_needed |= cell_list_has(previous->cells, cell);
-		previous->until_ns = is_needed ? previous->until_ns : 0;
-		dropped |= !is_needed;
-	}
-	if (!dropped) {
+	if (!changed) {
 		map_finish(n, now, r);
 		return;
 	}
@@ -134,21 +146,70 @@ static void place_clean(struct dtss_node *n, struct dtss_time now, struct node_r
 	map_commit(n, now, r, &map, NULL, NULL, map_finish);
 }
 
+/* Returns the cells of the earlier placements that may still have keys. */
+static struct cell_set place_holders(const struct dtss_node *n, const struct cell_placement *placement)
+{
+	struct cell_set holders = { { 0 } };
+
+	for (const struct cell_previous *p = placement->previous;
+	     p != NULL && p < placement->previous + placement->previous_count; p++)
+		for (size_t i = 0; i < p->cells.count; i++)
+			if (cell_set_has(&n->cells->members, p->cells.numbers[i]) &&
+			    !cell_set_has(&p->empty, p->cells.numbers[i]))
+				cell_set_add(&holders, p->cells.numbers[i]);
+	return holders;
+}
+
 static void place_pushed(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct map_change *c = r->route;
-	const struct cell_placement *placement = cell_map_placement(cell_map(n), c->request.queue);
-	struct cell_set earlier = { { 0 } };
+	const struct cell_set earlier = place_holders(n, cell_map_placement(cell_map(n), c->request.queue));
 
-	for (size_t i = 0; i < placement->previous_count; i++)
-		set_add_list(&earlier, placement->previous[i].cells);
-	for (size_t i = 0; i < sizeof earlier.bits / sizeof earlier.bits[0]; i++)
-		earlier.bits[i] &= n->cells->members.bits[i];
 	cell_forget(n, r);
 	if (cell_set_next(&earlier, 0) < DTSS_CELLS_MAX)
 		place_ask_status(n, now, r, &earlier, place_clean);
 	else
 		map_finish(n, now, r);
+}
+
+/* A cell with unfinished tasks that the queue has left stays, so that a repeated change still reports them. */
+static void place_rechecked(struct dtss_node *n, struct dtss_time now, struct node_request *whole,
+			    struct node_request *part)
+{
+	const struct dtss_cell_view *view = map_view_of(part);
+	struct cell_placement placement;
+	struct cell_map map;
+
+	(void)whole;
+	if (view == NULL || view->keys || part->answer.u.cells->settings == NULL || !map_amend(n, &part->keep, &map))
+		return;
+	placement = *cell_map_placement(&map, part->answer.u.cells->settings->queue);
+	if ((view->unfinished > 0 && !cell_list_has(placement.cells, view->number)) ||
+	    !place_mark_empty(&placement, view))
+		return;
+	place_enter(&part->keep, now, &map, &placement);
+	if (!part->keep.failed)
+		(void)cell_map_put(n, now, &map);
+}
+
+void map_recheck_keys(struct dtss_node *n, struct dtss_time now)
+{
+	const struct cell_map *map = cell_map(n);
+
+	if (now.mono_ns < n->map->recheck_ns)
+		return;
+	n->map->recheck_ns = node_ns_after(now, PLACE_RECHECK_MS);
+	for (size_t left = map->placement_count; left > 0; left--) {
+		const struct cell_placement *placement = &map->placements[n->map->rechecked++ % map->placement_count];
+		const struct cell_set holders = place_holders(n, placement);
+		const struct dtss_request status =
+			map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_STATUS, .queue = placement->queue });
+
+		CELL_SET_EACH (cell, &holders) {
+			(void)cell_ask(n, now, NULL, cell, &status, CELL_ASK_LOCAL | CELL_ASK_SYSTEM, place_rechecked);
+			left = 1;
+		}
+	}
 }
 
 /* ---- the change ---- */
@@ -184,15 +245,16 @@ static void place_store(struct dtss_node *n, struct dtss_time now, struct node_r
 	for (size_t i = 0; i < old->previous_count; i++)
 		previous[placement.previous_count++] = old->previous[i];
 	previous[placement.previous_count++] =
-		(struct cell_previous){ old->cells, now.wall_ns + (int64_t)c->key_ttl_ms * NODE_NS_PER_MS };
+		(struct cell_previous){ old->cells, .until_ns = now.wall_ns + (int64_t)c->key_ttl_ms * NODE_NS_PER_MS };
 	placement.version = map.version + 1;
 	place_enter(&r->keep, now, &map, &placement);
 	set_add_list(&wanted, placement.cells);
 	(void)snprintf(object, sizeof object, "%s %s", c->request.queue, map_set_text(r, &wanted));
 	if (cell_map_placement(&map, c->request.queue)->previous_count > CELL_PREVIOUS_MAX)
-		map_refuse(n, r, DTSS_E_STATE,
-			   "the cells of a queue with task keys can change at most %d times within key_ttl_ms",
-			   CELL_PREVIOUS_MAX);
+		map_refuse(
+			n, r, DTSS_E_STATE,
+			"a queue with task keys can move at most %d times while its keys are remembered (the setting key_ttl_ms); try again later",
+			CELL_PREVIOUS_MAX);
 	else if (map.placement_count > DTSS_CELL_QUEUES_MAX)
 		map_refuse(n, r, DTSS_E_TOO_BIG, "at most %d queues can live outside cell 0", DTSS_CELL_QUEUES_MAX);
 	else

@@ -23,13 +23,28 @@ int64_t map_accept(struct dtss_node *n, struct dtss_time now, struct keep *k, co
 	if (rc < 0 || len == 0)
 		return rc < 0 ? rc : (int64_t)ours.version;
 	rc = cell_copy_decode(bytes, len, k, &theirs);
-	if (rc < 0 || memcmp(ours.secret, theirs.secret, sizeof ours.secret) != 0)
+	if (rc < 0 || !cell_secret_is_related(&ours, &theirs))
 		return rc < 0 ? rc : DTSS_E_NOT_OURS;
 	*ret_theirs = theirs.version;
 	if (theirs.version <= ours.version)
 		return (int64_t)ours.version;
+	if (cell_map_removed(&theirs, cell_self(n)))
+		memcpy(theirs.secrets, ours.secrets, sizeof ours.secrets);
 	rc = n->quiet ? DTSS_E_NOSPC : cell_copy_store(n, now, bytes, len, &theirs);
 	return rc < 0 ? rc : (int64_t)theirs.version;
+}
+
+int map_copy_for(struct dtss_node *n, struct keep *k, uint32_t cell, const void **ret_bytes, size_t *ret_len)
+{
+	struct cell_map map = *cell_map(n);
+
+	if (cell_map_removed(&map, cell)) {
+		cell_secret_hide(&map);
+		return cell_copy_encode(n->sched, &map, k, ret_bytes, ret_len);
+	}
+	*ret_len = n->map->installed->len;
+	*ret_bytes = keep_bytes(k, n->map->installed->bytes, *ret_len);
+	return *ret_bytes != NULL ? 0 : DTSS_E_NOMEM;
 }
 
 void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -50,10 +65,9 @@ void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		(struct dtss_cell_report){ .size = sizeof *report, .version = (uint64_t)version, .cell = cell_self(n) };
 	if (r->origin != NULL && !is_outsider && request->url != NULL)
 		map_learn_urls(n, now, &r->keep, r->origin->cell, request->url);
-	if (cell_map(n) != NULL && cell_map(n)->version > theirs) { /* The sender was restored or removed. */
-		report->copy_len = n->map->installed->len;
-		report->copy = keep_bytes(&r->keep, n->map->installed->bytes, report->copy_len);
-	}
+	if (cell_map(n) != NULL && cell_map(n)->version > theirs) /* The sender was restored or removed. */
+		(void)map_copy_for(n, &r->keep, r->origin != NULL ? r->origin->cell : 0, &report->copy,
+				   &report->copy_len);
 	r->answer.u.cells = report;
 	node_answer(n, r, 0, node_engine_seq(n));
 }
@@ -66,6 +80,7 @@ static void push_done(struct dtss_node *n, struct dtss_time now, struct node_req
 	(void)whole;
 	if (!push_is_ours(n))
 		return;
+	n->map->confirmed[part->part->cell] = report != NULL ? report->version : 0;
 	if (report != NULL &&
 	    (report->copy == NULL || map_accept(n, now, &part->keep, report->copy, report->copy_len, &theirs) > 0))
 		return;

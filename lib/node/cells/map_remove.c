@@ -7,7 +7,22 @@
  * Removes a cell:
  *
  *      STATUS of that cell ──► next version ──► push ──► SYNC with that cell, so that it takes no more work
+ *                                                       ──► further versions, until the secret is replaced
  */
+
+/* If a cell is missing, cell 0 takes the remaining steps later. */
+static void remove_secret(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct map_change *c = r->route;
+
+	if (cell_set_next(&c->missing, 0) < DTSS_CELLS_MAX ||
+	    (!cell_secret_is_changing(cell_map(n)) && c->version == cell_map(n)->version)) {
+		map_finish(n, now, r);
+		return;
+	}
+	cell_secret_advance(n, now);
+	map_push(n, now, r, remove_secret);
+}
 
 static void remove_told(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_request *part)
 {
@@ -15,25 +30,23 @@ static void remove_told(struct dtss_node *n, struct dtss_time now, struct node_r
 
 	if (part->answer.result != 0)
 		map_refuse(n, r, DTSS_E_STATE,
-			   "cell %u was removed, but could not be told (%.300s); stop its schedulers",
+			   "cell %u was removed, but its schedulers could not be notified (%.300s); stop them",
 			   (unsigned)c->request.cell, map_problem_of(part));
 	else
-		map_finish(n, now, r);
+		remove_secret(n, now, r);
 }
 
-/* request.url is the address of the removed cell if that cell was reachable. */
+/* request.url is the address of the removed cell if that cell was reachable, and request.token is a secret that it has. */
 static void remove_pushed(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct map_change *c = r->route;
-	const struct cell_copy *copy = n->map->installed;
-	const struct dtss_request sync = map_ask(
-		&(struct dtss_cell_request){ .op = DTSS_CELL_SYNC, .copy = copy->bytes, .copy_len = copy->len });
-	char secret[CELL_SECRET_CAP];
+	struct dtss_cell_request copy = { .op = DTSS_CELL_SYNC };
+	const struct dtss_request sync = map_ask(&copy);
 
-	cell_secret_text(copy->map.secret, secret);
 	if (c->request.url == NULL)
-		map_finish(n, now, r);
-	else if (cell_ask_url(n, now, r, c->request.url, secret, &sync, remove_told) == NULL)
+		remove_secret(n, now, r);
+	else if (map_copy_for(n, &r->keep, (uint32_t)c->request.cell, &copy.copy, &copy.copy_len) < 0 ||
+		 cell_ask_url(n, now, r, c->request.url, c->request.token, &sync, remove_told) == NULL)
 		map_refuse(n, r, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
 }
 
@@ -54,13 +67,14 @@ static int remove_refuses_queues(struct dtss_node *n, struct dtss_time now, stru
 			return 1;
 		}
 		for (size_t i = 0; i < p->previous_count && !(request->flags & DTSS_CELL_FORCE); i++) {
-			if (p->previous[i].until_ns <= now.wall_ns || !cell_list_has(p->previous[i].cells, cell))
+			if (p->previous[i].until_ns <= now.wall_ns || !cell_list_has(p->previous[i].cells, cell) ||
+			    cell_set_has(&p->previous[i].empty, cell))
 				continue;
 			sentence_span(&(struct sentence){ span, sizeof span - 1 },
 				      (uint64_t)(p->previous[i].until_ns - now.wall_ns) / NODE_NS_PER_MS);
 			map_refuse(
 				n, r, DTSS_E_STATE,
-				"cell %u may hold task keys of the queue \"%s\" for another %s; wait until then, or forget "
+				"cell %u may hold task keys of the queue \"%s\" for another %s; wait that long, or discard "
 				"those keys with --force",
 				cell, p->queue, span);
 			return 1;
@@ -70,7 +84,7 @@ static int remove_refuses_queues(struct dtss_node *n, struct dtss_time now, stru
 }
 
 /* A queue that loses its only cell goes back to cell 0. The keys in the other cells keep their home. */
-static void remove_from(struct cell_map *map, uint32_t cell)
+void map_remove_entry(struct cell_map *map, uint32_t cell)
 {
 	struct cell_entry *entry = (struct cell_entry *)cell_map_find(map, cell);
 
@@ -95,7 +109,7 @@ static void remove_checked(struct dtss_node *n, struct dtss_time now, struct nod
 	const struct dtss_cell_view *view = map_view_of(part);
 	struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
 	const unsigned cell = (unsigned)request->cell;
-	char object[sizeof "255"];
+	char object[sizeof "255"], secret[CELL_SECRET_CAP];
 	struct cell_map map;
 
 	if (view == NULL && !(request->flags & DTSS_CELL_FORCE)) {
@@ -116,7 +130,10 @@ static void remove_checked(struct dtss_node *n, struct dtss_time now, struct nod
 		return;
 	}
 	request->url = view != NULL ? cell_map_find(&map, cell)->url : NULL;
-	remove_from(&map, cell);
+	cell_secret_text(map.secrets[CELL_SECRET_CURRENT], secret);
+	request->token = keep_string(&r->keep, secret);
+	cell_secret_renew(&map, request->secret);
+	map_remove_entry(&map, cell);
 	(void)snprintf(object, sizeof object, "%u", cell % DTSS_CELLS_MAX);
 	map_commit(n, now, r, &map, "cell.remove", object, remove_pushed);
 }
@@ -124,12 +141,15 @@ static void remove_checked(struct dtss_node *n, struct dtss_time now, struct nod
 void map_remove_cell(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct dtss_request status = map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_STATUS });
-	const uint64_t cell = ((struct map_change *)r->route)->request.cell;
+	const struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
+	const uint64_t cell = request->cell;
 
-	if (cell == 0)
+	if (request->secret == NULL)
+		node_answer_invalid(n, r, "secret", "random bytes for the secret that replaces the removed cell's");
+	else if (cell == 0)
 		map_refuse(n, r, DTSS_E_STATE, "cell 0 holds the map and the tokens, so it cannot be removed");
 	else if (cell < DTSS_CELLS_MAX && cell_map_removed(cell_map(n), (uint32_t)cell))
-		map_push(n, now, r, map_finish);
+		map_push(n, now, r, remove_secret);
 	else if (cell >= DTSS_CELLS_MAX || cell_map_find(cell_map(n), (uint32_t)cell) == NULL)
 		map_refuse(n, r, DTSS_E_NOT_FOUND, "there is no cell %llu; dtss cell ls lists the cells",
 			   (unsigned long long)cell);

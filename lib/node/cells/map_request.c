@@ -6,6 +6,7 @@
 #include "core/driver.h"
 #include "node/access/access.h"
 #include "node/cells/map_change.h"
+#include "node/cells/place/place.h"
 
 /* DTSS_REQUEST_CELLS: who may ask what, the state of a cell, and the list of cells. */
 
@@ -102,7 +103,8 @@ static void status_view(struct dtss_node *n, const char *queue, struct dtss_cell
 					 .version = cell_map(n) != NULL ? cell_map(n)->version : 0,
 					 .unfinished = status_unfinished(n->sched, queue),
 					 .workers = stats.workers[DTSS_WORKER_ONLINE],
-					 .keys = queue != NULL && queue_has_keys(n->sched, queue),
+					 .keys = queue != NULL &&
+						 (queue_has_keys(n->sched, queue) || place_claims_queue(n, queue)),
 					 .key_ttl_ms = config.key_ttl_ms };
 	memcpy(view->identity, n->store_info.identity, sizeof view->identity);
 	for (size_t i = 0; i < n->schedules.count; i++)
@@ -283,8 +285,7 @@ static void map_list_queue(struct dtss_node *n, struct node_request *r, const ch
 
 void map_refuse_outsider(struct dtss_node *n, struct node_request *r)
 {
-	map_refuse(n, r, DTSS_E_STATE,
-		   "cell %u %s; to add it, run dtss cell add with its URL, and with the URL of cell 0 in --url",
+	map_refuse(n, r, DTSS_E_STATE, "cell %u %s; to add it, run dtss --url URL_OF_CELL_0 cell add URL_OF_THIS_CELL",
 		   (unsigned)cell_self(n),
 		   cell_map(n) != NULL && cell_map_removed(cell_map(n), cell_self(n)) ?
 			   "was removed from its deployment" :

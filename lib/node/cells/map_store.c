@@ -97,18 +97,6 @@ static int map_take_copy(struct dtss_node *n)
 	return 0;
 }
 
-void cell_secret_text(const uint8_t *secret, char ret_text[CELL_SECRET_CAP])
-{
-	char *at = ret_text + sizeof DTSS_CELL_SECRET_PREFIX - 1;
-
-	memcpy(ret_text, DTSS_CELL_SECRET_PREFIX, sizeof DTSS_CELL_SECRET_PREFIX);
-	for (size_t i = 0; i < DTSS_CELL_SECRET_LEN; i++) {
-		*at++ = "0123456789abcdef"[secret[i] >> 4];
-		*at++ = "0123456789abcdef"[secret[i] & 15];
-	}
-	*at = '\0';
-}
-
 static int map_link(struct dtss_node *n, struct dtss_time now, const struct cell_map *map)
 {
 	struct cell_address cells[DTSS_CELLS_MAX];
@@ -119,7 +107,7 @@ static int map_link(struct dtss_node *n, struct dtss_time now, const struct cell
 
 	for (size_t i = 0; i < count; i++)
 		cells[i] = (struct cell_address){ map->cells[i].number, map->cells[i].url, map->cells[i].identity };
-	cell_secret_text(map->secret, secret);
+	cell_secret_text(map->secrets[CELL_SECRET_CURRENT], secret);
 	return node_cells_set(n, now, map->version, secret, cells, count);
 }
 
@@ -187,9 +175,9 @@ const char *dtss_node_cell_secret(struct dtss_node *node)
 		return NULL;
 	if (s == NULL && node->cluster != NULL && node->cluster->standby.loaded)
 		s = node->cluster->standby.sched;
-	/* The secret is the first field, and a standby has no use for the others. */
+	/* The secrets are the first field, and a standby has no use for the others. */
 	if (s != NULL && value_get(s, RECORD_VALUE_CELLS, &data, &len) == 0 &&
-	    len >= WIRE_HEADER + DTSS_CELL_SECRET_LEN && map_open(node) == 0)
-		cell_secret_text((const uint8_t *)data + WIRE_HEADER, node->map->secret);
+	    len >= WIRE_HEADER + CELL_SECRETS * DTSS_CELL_SECRET_LEN && map_open(node) == 0)
+		cell_secrets_text((const uint8_t *)data + WIRE_HEADER, node->map->secret);
 	return node->map != NULL && node->map->secret[0] != '\0' ? node->map->secret : NULL;
 }

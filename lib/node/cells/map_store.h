@@ -23,16 +23,28 @@ struct node_map {
 	struct cell_copy *installed; /* NULL: the store has no durable map */
 	struct cell_copy *pending;   /* NULL: none */
 	uint64_t changed_seq;        /* the last change that neither copy has; 0: none */
-	char secret[CELL_SECRET_CAP];
-	uint64_t sent[DTSS_CELLS_MAX]; /* in cell 0: the version that each cell has, or that is on its way there */
-	uint64_t push_ns;              /* when to look for cells that are behind */
-	uint64_t watch_ns;             /* when to report this cell's schedulers */
+	char secret[CELL_SECRETS * CELL_SECRET_CAP];
+	uint64_t confirmed[DTSS_CELLS_MAX]; /* in cell 0: the version that each cell has stored */
+	uint64_t sent[DTSS_CELLS_MAX];      /* in cell 0: the version that each cell has, or that is on its way there */
+	uint64_t push_ns;                   /* when to look for cells that are behind */
+	uint64_t watch_ns;                  /* when to report this cell's schedulers */
+	uint64_t recheck_ns; /* in cell 0: when to ask the earlier cells of the next queue for its keys */
+	size_t rechecked;    /* counts those queues */
 };
 
 /* map_store.c: decodes the newest map, which may not be durable yet. DTSS_E_NOT_FOUND, or as cell_map_decode(). */
 int cell_map_newest(const struct dtss_node *n, struct keep *k, struct cell_map *ret_map);
 
+/* map_secret.c */
 void cell_secret_text(const uint8_t *secret, char ret_text[CELL_SECRET_CAP]);
+void cell_secrets_text(const uint8_t *secrets,
+		       char ret_text[CELL_SECRETS * CELL_SECRET_CAP]);          /* those in use, with commas */
+int cell_secret_is_related(const struct cell_map *a, const struct cell_map *b); /* 1: the same deployment */
+int cell_secret_is_changing(const struct cell_map *map);
+/* Gives a new map its first secret, or begins to replace the secret. random has DTSS_CELL_SECRET_LEN bytes. */
+void cell_secret_renew(struct cell_map *map, const uint8_t *random);
+void cell_secret_hide(struct cell_map *map);                         /* for a cell that was removed */
+void cell_secret_advance(struct dtss_node *n, struct dtss_time now); /* in cell 0, if all cells are ready */
 
 /* map_push.c: returns 1 if it has sent the installed version to a cell. */
 int cell_push_round(struct dtss_node *n, struct dtss_time now);

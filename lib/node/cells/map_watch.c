@@ -28,13 +28,10 @@ void map_learn_urls(struct dtss_node *n, struct dtss_time now, struct keep *k, u
 	struct cell_entry *entry;
 	struct cell_map map;
 
-	if (urls == NULL || strcmp(urls, known->url) == 0 || cell_self(n) != 0 || map_is_restored(n) ||
-	    node_refusal(n, DTSS_REQUEST_QUEUE_SET) != 0 || cell_map_newest(n, k, &map) != 0 ||
-	    map.version != cell_map(n)->version)
+	if (urls == NULL || strcmp(urls, known->url) == 0 || !map_amend(n, k, &map))
 		return;
 	entry = (struct cell_entry *)cell_map_find(&map, cell);
 	entry->url = urls;
-	map.version++;
 	(void)cell_map_put(n, now, &map);
 }
 
@@ -48,6 +45,25 @@ static void watch_done(struct dtss_node *n, struct dtss_time now, struct node_re
 		(void)map_accept(n, now, &part->keep, report->copy, report->copy_len, &theirs);
 }
 
+/* Cell 0 has replaced the secret without waiting for this cell. So the cell was removed, or its store is older than that. */
+static int watch_locked_out(struct dtss_node *n, struct dtss_time now)
+{
+	struct cell_map map;
+	struct keep k;
+	int is_stored;
+
+	if (cell_is_removed(n) || n->quiet || strstr(cell_peer_problem(n, 0), CELL_SECRET_REPLACED) == NULL)
+		return 0;
+	keep_init(&k, &n->mem);
+	is_stored = cell_map_newest(n, &k, &map) == 0 && cell_map_find(&map, cell_self(n)) != NULL;
+	if (is_stored) {
+		map_remove_entry(&map, cell_self(n));
+		is_stored = cell_map_put(n, now, &map) == 0;
+	}
+	keep_fini(&k);
+	return is_stored;
+}
+
 /* It needs no timer, because the probes of the links wake the node every second. */
 int cell_watch_round(struct dtss_node *n, struct dtss_time now)
 {
@@ -56,9 +72,10 @@ int cell_watch_round(struct dtss_node *n, struct dtss_time now)
 	const struct dtss_request request = map_ask(&report);
 	struct keep k;
 
-	if (now.mono_ns < n->map->watch_ns || n->sched == NULL || n->cells == NULL || map == NULL ||
-	    cell_peer_problem(n, 0) != NULL)
+	if (now.mono_ns < n->map->watch_ns || n->sched == NULL || n->cells == NULL || map == NULL)
 		return 0;
+	if (cell_peer_problem(n, 0) != NULL)
+		return watch_locked_out(n, now);
 	n->map->watch_ns = node_ns_after(now, WATCH_EVERY_MS);
 	if (cell_map_find(map, cell_self(n)) == NULL)
 		return 0;
@@ -69,5 +86,9 @@ int cell_watch_round(struct dtss_node *n, struct dtss_time now)
 	else if (report.url != NULL)
 		map_learn_urls(n, now, &k, 0, report.url);
 	keep_fini(&k);
+	if (cell_self(n) == 0) {
+		cell_secret_advance(n, now);
+		map_recheck_keys(n, now);
+	}
 	return 1;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "node/cells/map.h"
 #include "node/cells/peer.h"
 
 /*
@@ -19,6 +20,8 @@ static const char *peer_problem(const struct cell_peer *peer)
 
 	if (error == DTSS_E_REPLACED)
 		return "another store responds at its address; run dtss cell add with its URL, plus --force if it was restored";
+	if (strstr(why, CELL_SECRET_REPLACED) != NULL)
+		return CELL_SECRET_REPLACED ", so this cell was removed or has an old store; see dtss_cells(7)";
 	if (error == DTSS_E_DENIED && peer->cell < DTSS_CELLS_MAX)
 		return "its scheduler does not have this cell map";
 	if (why[0] != '\0')
@@ -59,6 +62,10 @@ static void peer_fail(struct cell_peer *peer, struct node_request *part, const c
 
 	if (part->queue != NULL)
 		cell_peer_withdraw(part);
+	if (!unknown && cell_is_removed(peer->owner)) { /* It has learned that while the part was waiting. */
+		cell_refuse(peer->owner, part, DTSS_E_STATE, cell_self(peer->owner), CELL_REMOVED_TEXT);
+		return;
+	}
 	if (text != NULL && peer->cell < DTSS_CELLS_MAX)
 		(void)snprintf(text, cap, "cell %u is unreachable: %s", (unsigned)peer->cell, why);
 	else if (text != NULL)
@@ -126,15 +133,24 @@ struct cell_peer *cell_peer_open(struct dtss_node *n, struct dtss_time now, cons
 	return peer;
 }
 
-int cell_peer_move(struct cell_peer *peer, const char *urls)
+static int peer_update(struct cell_peer *peer, const char **member, const char *text)
 {
-	const char *copy = peer->down_ns == DTSS_NEVER ? keep_string(&peer->keep, urls) : NULL;
+	const char *copy = strcmp(*member, text) != 0 ? keep_string(&peer->keep, text) : *member;
 
-	if (copy == NULL)
+	peer->has_moved |= copy != *member;
+	*member = copy != NULL ? copy : *member;
+	return copy != NULL;
+}
+
+/* A link that is down starts afresh, because its error may be outdated. Only waiting parts keep it across a new token. */
+int cell_peer_move(struct cell_peer *peer, const char *urls, const char *token)
+{
+	const int is_idle = peer->link == NULL || peer->link->asked.head == NULL;
+
+	if (peer->down_ns != DTSS_NEVER &&
+	    (strcmp(peer->urls, urls) != 0 || (is_idle && strcmp(peer->token, token) != 0)))
 		return 0;
-	peer->urls = copy;
-	peer->has_moved = 1;
-	return 1;
+	return peer_update(peer, &peer->urls, urls) && peer_update(peer, &peer->token, token);
 }
 
 static void peer_rewire(struct cell_peer *peer)

@@ -14,7 +14,7 @@ struct cell_peer {
 	uint64_t again_ns;      /* when to open a wire, if link is NULL */
 	uint64_t down_ns;       /* since when it has been unreachable; DTSS_NEVER: The link is up. */
 	uint64_t expire_ns;     /* when to look for parts that have waited too long */
-	int has_moved;          /* 1: The wire has older URLs. It is replaced when the link is down. */
+	int has_moved; /* 1: The wire has older URLs or an older token. It is replaced when the link is down. */
 	const char *urls, *token;
 	const uint8_t *identity; /* NULL: any */
 	struct keep keep;
@@ -24,8 +24,8 @@ struct cell_peer {
 struct cell_peer *cell_peer_open(struct dtss_node *n, struct dtss_time now, const struct cell_address *address,
 				 const char *token);
 void cell_peer_close(struct cell_peer *peer); /* Its parts fail. NULL is fine. */
-/* Changes the URLs of a link that is up, without interrupting it. Returns 0 if the peer must be opened anew instead. */
-int cell_peer_move(struct cell_peer *peer, const char *urls);
+/* Changes the URLs or the token without interrupting the link. Returns 0 if the peer must be opened anew instead. */
+int cell_peer_move(struct cell_peer *peer, const char *urls, const char *token);
 /* Sends a part that has its frame, or fails it. */
 void cell_peer_send(struct cell_peer *peer, struct dtss_time now, struct node_request *part);
 void cell_peer_withdraw(struct node_request *part);

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <stdio.h>
 #include "codec/forward.h"
 #include "node/cells/call.h"
 #include "node/cells/map.h"
@@ -8,15 +7,6 @@
 #include "node/cells/relay.h"
 
 /* Decides which cells execute a request. Each function returns 1 if it has taken the request, and 0 if it runs here. */
-
-static int route_refuse(struct dtss_node *n, struct node_request *r, int error, uint32_t cell, const char *reason)
-{
-	char text[sizeof r->expected];
-
-	(void)snprintf(text, sizeof text, "cell %u %s", (unsigned)cell, reason);
-	node_answer_problem(n, r, error, &(struct dtss_problem){ DTSS_CELL_FIELD, text, 0 });
-	return 1;
-}
 
 /* A request that must run in this cell still cannot create a task or a schedule that belongs to another. */
 static int route_here(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -42,8 +32,8 @@ static int route_task(struct dtss_node *n, struct dtss_time now, struct node_req
 {
 	if (id.v <= DTSS_TASK_ID_MAX && cell_map(n) != NULL && cell_map_removed(cell_map(n), DTSS_TASK_CELL(id.v)) &&
 	    !cell_is_removed(n))
-		return route_refuse(n, r, DTSS_E_NOT_FOUND, DTSS_TASK_CELL(id.v),
-				    "was removed, so its tasks are no longer available");
+		return cell_refuse(n, r, DTSS_E_NOT_FOUND, DTSS_TASK_CELL(id.v),
+				   "was removed, so its tasks are no longer available");
 	return id.v <= DTSS_TASK_ID_MAX && cell_set_has(&n->cells->members, DTSS_TASK_CELL(id.v)) &&
 	       route_to(n, now, r, request, DTSS_TASK_CELL(id.v));
 }
@@ -108,7 +98,7 @@ static int route_type(struct dtss_node *n, struct dtss_time now, struct node_req
 static int route_alone(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
 {
 	if (request->cell_flags & DTSS_CELLS_ONE && request->cell != cell_self(n))
-		return route_refuse(n, r, DTSS_E_NOT_FOUND, request->cell, "is not in the cell map");
+		return cell_refuse(n, r, DTSS_E_NOT_FOUND, request->cell, "is not in the cell map");
 	if (request->cursor == NULL || request->cursor[0] == '\0')
 		return 0;
 	node_answer_invalid(n, r, "cursor", "no cursor, because there is only one cell; use after");
@@ -128,10 +118,10 @@ static int route_distrusts(struct dtss_node *n, struct node_request *r, const st
 	const uint32_t sender = r->origin->cell;
 
 	if (cell_map(n) != NULL && cell_map_removed(cell_map(n), sender) && !cell_is_report(request))
-		return route_refuse(n, r, DTSS_E_STATE, sender, "was removed; use the address of another cell");
+		return cell_refuse(n, r, DTSS_E_STATE, sender, CELL_REMOVED_TEXT);
 	if (!cell_map_rejects(cell_map(n), sender, r->origin->identity) || cell_is_sync(request))
 		return 0;
-	return route_refuse(n, r, DTSS_E_STATE, sender, CELL_RESTORED_TEXT);
+	return cell_refuse(n, r, DTSS_E_STATE, sender, CELL_RESTORED_TEXT);
 }
 
 int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
@@ -163,9 +153,9 @@ int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r
 	if (request->type == DTSS_REQUEST_CELLS)
 		return 0; /* It does its own routing. */
 	if (!cell_set_has(&n->cells->members, cell_self(n)) && request->type != DTSS_REQUEST_LOG_APPEND)
-		return route_refuse(n, r, DTSS_E_STATE, cell_self(n),
-				    cell_is_removed(n) ? "was removed; use the address of another cell" :
-							 "is not in the cell map yet; repeat dtss cell add");
+		return cell_refuse(n, r, DTSS_E_STATE, cell_self(n),
+				   cell_is_removed(n) ? CELL_REMOVED_TEXT :
+							"is not in the cell map yet; repeat dtss cell add");
 	if (request->cell_flags & DTSS_CELLS_ONE)
 		return route_to(n, now, r, &routed, request->cell);
 	return route_type(n, now, r, &routed);

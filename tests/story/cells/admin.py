@@ -132,6 +132,21 @@ def a_queue_moves_and_its_old_cell_is_removed():
     same(cell_of(first.submit(queue="other")), 0)
 
 
+def a_removal_replaces_the_secret():
+    first, second, third = deployment(3, {"far": "1"}, token="a" * 32)
+    third.kill()
+    first.dtss("cell", "rm", "2", "--force")
+    second.kill()
+    second.start()
+    same(cell_of(first.dtss("submit", "--queue", "far", "true")), 1)
+    same(cell_of(second.dtss("submit", "true")), 0)
+    third.start()  # Cell 0 rejects its secret, and so tells it that it was removed.
+    eventually(lambda: "cell 2 was removed" in third.request("/tasks").text)
+    has(first.dtss("cell", "add", third.url, status=1), "--cell-token-file")
+    first.add(third)
+    eventually(lambda: third.sees(0, 1, 2))
+
+
 def addresses_can_change():
     first, second = deployment(2, {"far": "1"})
     task = first.submit(queue="far")
@@ -140,7 +155,7 @@ def addresses_can_change():
     same(first.add(second), "changed the address of cell 1\n")
     same(first.add(second), "cell 1 is already in the map\n")
     same(first.call(f"/tasks/{task}")["queue"], "far")
-    has(first.add(second, "--own-url", "http://elsewhere", status=1), "the map has cell 0 at")
+    has(first.add(second, "--own-url", "http://elsewhere", status=1), "the URL of cell 0 is already")
     first.kill()
     first = Cell(0, store=first.store)
     first.add(first)
@@ -173,7 +188,7 @@ def tokens_are_valid_in_all_cells():
     first, second, third = Cell(0), Cell(1), Cell(2)
     early = first.dtss("token", "create", "early", "--role", "submitter", "--queue", "far").strip()
     third.dtss("token", "create", "own", "--role", "admin")
-    has(first.add(third, status=1), "it has tokens of its own")
+    has(first.add(third, status=1), "it has stored tokens")
     first.add(second)
     first.dtss("queue", "set", "far", "--cells", "1")
     same(cell_of(second.submit(early, queue="far")), 1)
@@ -241,6 +256,32 @@ def restored_cells_are_accepted_on_request():
     same(cell_of(twin.submit()), 0)
     second.start()
     has(second.dtss("submit", "true", status=1), "cell 1 was restored or replaced")
+
+
+def a_backup_with_an_old_secret_is_accepted():
+    first, second, third = deployment(3, {"far": "1"}, token="a" * 32)
+    files = {cell: cell.store.removeprefix("sqlite:") for cell in (first, second)}
+    for file in files.values():
+        store("backup", "--path", file, f"{file}.backup")
+    first.dtss("cell", "rm", "2")
+    third.kill()
+
+    def restore(cell):
+        cell.kill()
+        store("restore", "--path", files[cell], f"{files[cell]}.backup")
+        cell.start()
+
+    restore(second)
+    eventually(lambda: "cell 1 was removed" in second.request("/tasks").text)
+    first.add(second, "--force")
+    same(cell_of(second.dtss("submit", "true")), 0)
+
+    restore(first)
+    has(first.add(first, "--force", status=1), "cells 1,2")
+    has(first.add(second, "--force", status=1), "unreachable")  # The restored map has cell 2 again.
+    eventually(lambda: first.sees(0, 1))
+    first.dtss("cell", "rm", "2", "--force")
+    eventually(lambda: first.sees(0, 1) and second.sees(0, 1))
 
 
 def a_restored_cell_fetches_the_revocations():

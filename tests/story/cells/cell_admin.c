@@ -11,11 +11,13 @@ static const char *const scenarios[] = {
 	"unsuitable_cells_are_rejected",
 	"mistakes_are_explained",
 	"a_queue_moves_and_its_old_cell_is_removed",
+	"a_removal_replaces_the_secret",
 	"addresses_can_change",
 	"differing_settings_are_reported",
 #ifdef WITH_GNUTLS
 	"tokens_are_valid_in_all_cells",
 	"restored_cells_are_accepted_on_request",
+	"a_backup_with_an_old_secret_is_accepted",
 	"a_restored_cell_fetches_the_revocations",
 	"the_manual_grows_one_cell_to_two",
 #endif

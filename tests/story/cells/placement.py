@@ -46,6 +46,26 @@ def tasks_and_workflows_run_where_they_belong():
     same(homes, {0, 1})
 
 
+def a_request_is_repeated_through_another_cell():
+    a, b = deployment(2, {"both": "0,1"})
+    token = a.dtss("token", "create", "ann", "--role", "submitter").strip()
+    task = {"argv": ["true"], "queue": "both"}
+
+    def post(cell, key, body=task):
+        return cell.request("/tasks", body, {"Idempotency-Key": key}, token=token)
+
+    first = {key: post(a, key) for key in "abcdefgh"}
+    for key, response in first.items():
+        again = post(b, key)
+        same((again.status, again.text), (201, response.text))
+        same(post(b, key, {**task, "name": "other"}).status, 422)
+    a.dtss("cancel", "--queue", "both")
+    a.dtss("queue", "set", "both", "--cells", "1")
+    for key, response in first.items():
+        same(json.loads(post(b, key).text)["id"], json.loads(response.text)["id"])
+    same(len(a.call("/tasks")["tasks"]), len(first))
+
+
 def a_schedule_is_managed_through_another_cell():
     a, b = deployment(2, {"west": "1"})
     a.call("/schedules", {"name": "nightly", "cron": "0 3 * * *", "tz": "Europe/Berlin",

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define NS_PER_MS UINT64_C(1000000)
+#define NET_DEPLOYMENT_LEN (sizeof DTSS_CELL_SECRET_PREFIX - 1 + 16)
 #define NET_CLIENT NET_CELLS_MAX
 
 struct net_wire {
@@ -17,6 +18,7 @@ struct net_wire {
 	struct dtss_guest *guest;
 	const struct dtss_principal *principal;
 	char token[128];
+	int is_replaced; /* 1: The last dial had an older secret than the other cell. */
 };
 
 struct dtss_time net_now(const struct cell_net *net)
@@ -53,7 +55,9 @@ static int wire_dial(struct dtss_wire *wire, struct dtss_time now)
 		return DTSS_E_AGAIN;
 	if (node == NULL)
 		return DTSS_E_CLOSED;
-	config.peer = secret != NULL && strcmp(secret, w->token) == 0;
+	config.peer = secret != NULL && w->token[0] != '\0' && strstr(secret, w->token) != NULL;
+	w->is_replaced = !config.peer && secret != NULL && strncmp(w->token, secret, NET_DEPLOYMENT_LEN) == 0 &&
+			 strcmp(w->token, secret) < 0;
 	if (!config.peer && strncmp(w->token, DTSS_CELL_SECRET_PREFIX, strlen(DTSS_CELL_SECRET_PREFIX)) == 0)
 		return DTSS_E_DENIED;
 	return dtss_guest_open(&w->guest, node, &config);
@@ -126,6 +130,11 @@ static int wire_can_fail_over(struct dtss_wire *wire)
 	return 1;
 }
 
+static const char *wire_why(struct dtss_wire *wire)
+{
+	return ((struct net_wire *)wire)->is_replaced ? CELL_SECRET_REPLACED : "";
+}
+
 static const struct dtss_wire_ops wire_ops = { .size = sizeof wire_ops,
 					       .name = "net",
 					       .dial = wire_dial,
@@ -135,6 +144,7 @@ static const struct dtss_wire_ops wire_ops = { .size = sizeof wire_ops,
 					       .fd = wire_fd,
 					       .wait = wire_wait,
 					       .close = wire_close,
+					       .why = wire_why,
 					       .can_fail_over = wire_can_fail_over };
 
 static struct net_wire *wire_new(struct cell_net *net, uint32_t from, uint32_t to)
@@ -215,7 +225,7 @@ void net_open_unmapped(struct cell_net *net, uint32_t count)
 
 	net->ns = 1000 * NS_PER_MS;
 	net->count = count;
-	net->map = (struct cell_map){ .secret = { 42 }, .cells = net->entries, .cell_count = count };
+	net->map = (struct cell_map){ .secrets = { { 42 } }, .cells = net->entries, .cell_count = count };
 	net->map.placements = net->placements;
 	for (uint32_t cell = 0; cell < count; cell++) {
 		net_start(net, cell);

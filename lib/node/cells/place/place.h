@@ -7,7 +7,7 @@
 /*
  * Placement decides which cell creates a task or a schedule, and finds the cell of a named object. See dtss_cells(7).
  *
- *      submit.c ──► plan.c ──► this cell ── a new group, or a queue that has moved ──► lookup.c ──► plan.c again
+ *      submit.c ──► plan.c ──► this cell ── a new group, or a key of another cell ──► lookup.c ──► plan.c again
  *                      ├─────► another cell, which plans again with its own map
  *                      └─────► several cells: split.c
  */
@@ -23,11 +23,16 @@ int cell_route_share(struct dtss_node *n, struct dtss_time now, struct node_requ
 		     const struct dtss_request *request);
 
 /* Checks for requests that run in this cell. They need n->cells. The first two return 1 if they have failed the request. */
-/* For a submit that has waited for the store: the placement of its keys may have changed meanwhile. */
+/* For a submit that has waited for the store: its keys may have been moved or claimed meanwhile. */
 int cell_submit_is_stale(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count);
 int cell_retry_is_refused(struct dtss_node *n, struct node_request *r, const char *queue);
 int cell_has_queue(const struct dtss_node *n, const char *queue);
 /* Adds the task's cell to an explanation that is about missing workers. */
 void cell_explain(const struct dtss_node *n, struct node_request *r, struct dtss_explanation *explanation);
+
+/* claim.c */
+void cell_claims_round(struct dtss_node *n, struct dtss_time now);
+int place_claims_queue(const struct dtss_node *n,
+		       const char *queue); /* 1: This cell has a claim for a key of the queue. */
 
 #endif

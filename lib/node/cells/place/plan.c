@@ -9,8 +9,8 @@
 #include "node/access/access.h"
 
 /*
- * Computes the cell of each task. The cell of a task with a key depends only on the request, the map and the names that
- * already exist, and never on the entry cell.
+ * Computes the cell of each task. The cell of a task with a key depends on the request, the map and the names that already
+ * exist. lookup.c makes sure that no other cell has the key.
  */
 #define PLACE_TEXT_MAX 64 /* of each side of a conflict, so that the message fits into a response */
 #define PLACE_NAME_MAX 24
@@ -89,12 +89,21 @@ const char *place_task_key(const struct place_plan *plan, size_t i)
 	return place_skip_random(key, "outbox-", strlen(key) - strlen("outbox-")) != NULL ? NULL : key;
 }
 
-/* dtss(1) numbers its random key for the tasks of a file. They stay together, and a resumed submit finds them again. */
+/* dtss(1) numbers its random key for the tasks of a file, as submit.c does for a request. Such keys have a common home. */
 uint64_t place_key_hash(const char *key)
 {
 	const char *rest = place_skip_random(key, "dtss-", PLACE_KEY_DIGITS);
 
+	rest = rest != NULL ? rest : place_skip_random(key, PLACE_REQUEST_KEY, PLACE_KEY_DIGITS);
 	return rest != NULL && *rest == '-' ? hash_bytes(0, 0, key, (size_t)(rest - key)) : place_hash(key);
+}
+
+/* dtss(1) and linked nodes repeat a request only to the same store. A linked node sends the request's type as its hash. */
+int place_is_generated_once(const struct node_request *r)
+{
+	const char *rest = place_skip_random(r->once->key, "dtss-", PLACE_KEY_DIGITS);
+
+	return (rest != NULL && *rest == '/') || (r->guest != NULL && r->once->hash == DTSS_REQUEST_SUBMIT);
 }
 
 /* Python's submit_many() makes up a group only to count its jobs. */
@@ -243,9 +252,8 @@ static int place_tie(struct place_plan *plan, size_t i, struct place_tie tie)
 static int place_tie_name(struct place_plan *plan, size_t i, uint32_t kind, const char *name)
 {
 	const struct cell_set cells = place_cells(plan->tasks[i].placement->cells);
-	const uint64_t hash = kind == PLACE_KEY ? place_key_hash(name) : place_hash(name);
 
-	return place_tie(plan, i, (struct place_tie){ kind, place_choose(&cells, hash), name, 0 });
+	return place_tie(plan, i, (struct place_tie){ kind, place_choose(&cells, place_hash(name)), name, 0 });
 }
 
 /* A new group may have tasks in several queues, so it goes to a cell that has them all. */
@@ -289,12 +297,7 @@ static int place_tie_task(struct place_plan *plan, size_t i)
 	    (spec->singleton && !place_tie_name(plan, i, PLACE_SINGLETON, spec->name != NULL ? spec->name : "")) ||
 	    (spec->debounce != NULL && !place_tie_name(plan, i, PLACE_DEBOUNCE, spec->debounce)))
 		return 0;
-	if (worker != NULL)
-		return place_tie_worker(plan, i, worker);
-	if (place_task_key(plan, i) == NULL || spec->after_count > 0 || spec->after_group != NULL || group != NULL ||
-	    spec->singleton || spec->debounce != NULL)
-		return 1;
-	return place_tie_name(plan, i, PLACE_KEY, spec->key);
+	return worker == NULL || place_tie_worker(plan, i, worker);
 }
 
 /* Narrows the cells of a unit to those of one more queue. */
@@ -322,7 +325,9 @@ static int place_check_task(struct place_plan *plan, size_t i)
 	struct place_task *unit = &plan->tasks[task->unit];
 	const char *key = place_task_key(plan, i);
 
-	if (unit->tie.kind == PLACE_FREE && key != NULL)
+	/* The key of a request does not tie its tasks, so that they can stay in one piece. */
+	if (unit->tie.kind == PLACE_FREE && key != NULL &&
+	    place_skip_random(key, PLACE_REQUEST_KEY, PLACE_KEY_DIGITS) == NULL)
 		unit->tie = (struct place_tie){ PLACE_KEY, place_choose(&unit->cells, place_key_hash(key)), key, 0 };
 	if (unit->tie.kind == PLACE_FREE || place_exists(task) || cell_list_has(task->placement->cells, unit->tie.cell))
 		return 1;

@@ -8,16 +8,17 @@
 #include "core/driver.h"
 
 /* Routes a submit. A cell creates a task only if its own map puts the task there. */
-#define PLACE_MAP_WAIT_MS 3000 /* for a newer map that the sender already has */
+#define PLACE_MAP_WAIT_MS 3000 /* for a newer map that the sender already has, or for an uncontested key */
+#define PLACE_CONTESTED "and another cell got the same key at the same time; submit the task again"
 
 struct place_submit {
 	struct place_plan plan;   /* first, because split.c finds it in r->route too */
 	struct cell_set required; /* of the lookup that is under way */
-	uint64_t until_ns;        /* the end of the wait for a newer map */
+	uint64_t until_ns;        /* the end of that wait */
 	int is_kept;              /* 1: The specifications no longer point to the caller's memory. */
 };
 
-static void place_again(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+static cell_all_done place_again, place_looked_up;
 
 static int place_is_lookup(const struct node_request *r)
 {
@@ -39,19 +40,12 @@ static int place_keep(struct dtss_node *n, struct node_request *r, struct place_
 	return 0;
 }
 
-static void place_fail(struct dtss_node *n, struct node_request *r, const char *reason)
+static void place_await(struct dtss_node *n, struct dtss_time now, struct node_request *r, const char *reason)
 {
-	char text[sizeof r->expected];
-	const struct dtss_problem problem = { DTSS_CELL_FIELD, text, 0 };
+	struct place_submit *s = r->route;
 
-	(void)snprintf(text, sizeof text, "cell %u %s", (unsigned)cell_self(n), reason);
-	node_answer_problem(n, r, DTSS_E_NOT_LEADER, &problem);
-}
-
-static void place_await_map(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct place_submit *s)
-{
 	if (now.mono_ns >= s->until_ns)
-		place_fail(n, r, "has not received the current cell map from cell 0; see dtss cell ls");
+		cell_refuse(n, r, DTSS_E_NOT_LEADER, cell_self(n), reason);
 	else if (place_keep(n, r, s))
 		cell_pause(n, now, r, place_again);
 }
@@ -70,6 +64,38 @@ static void place_send(struct dtss_node *n, struct dtss_time now, struct node_re
 		cell_forward(n, now, r, cell, &request, 0);
 }
 
+static int place_is_all_here(const struct dtss_node *n, const struct place_plan *plan)
+{
+	return cell_set_next(&plan->used, 0) == cell_self(n) &&
+	       cell_set_next(&plan->used, cell_self(n) + 1) == DTSS_CELLS_MAX;
+}
+
+/* Returns 0 if the request belongs to this cell and needs no further lookup. */
+static int place_advance(struct dtss_node *n, struct dtss_time now, struct node_request *r, int is_first)
+{
+	struct place_submit *s = r->route;
+	struct place_plan *plan = &s->plan;
+	const int solved = place_solve(plan, cell_map(n));
+	const int is_here = solved && place_is_all_here(n, plan);
+	struct cell_set asked;
+	const int must_ask = place_lookup_cells(n, now, plan, solved, &asked, &s->required);
+
+	if (is_here && !must_ask)
+		return 0;
+	if (is_first &&
+	    node_once_begin(n, now, r, plan->count)) /* This cell may have executed it under an older map. */
+		return 1;
+	if (is_first && !is_here && r->origin != NULL && r->origin->version > plan->version)
+		place_await(n, now, r, PLACE_OLD_MAP);
+	else if (must_ask && place_keep(n, r, s))
+		place_lookup_ask(n, now, r, plan, &asked, place_looked_up);
+	else if (!must_ask && solved)
+		place_send(n, now, r, plan);
+	else if (!must_ask)
+		place_refuse(n, r, plan);
+	return 1;
+}
+
 static void place_looked_up(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	struct place_submit *s = r->route;
@@ -81,54 +107,30 @@ static void place_looked_up(struct dtss_node *n, struct dtss_time now, struct no
 	}
 	place_look_here(n, &s->plan);
 	failed = place_lookup_read(r, &s->plan, &s->required);
-	if (failed != NULL) { /* A lookup creates nothing, so the outcome of the submit is never unknown. */
+	if (failed != NULL) { /* A lookup creates no task, so the outcome of the submit is never unknown. */
 		node_answer_problem(n, r,
 				    failed->answer.result == DTSS_E_UNKNOWN ? DTSS_E_NOT_LEADER : failed->answer.result,
 				    &failed->answer.problem);
 		return;
 	}
 	cell_forget(n, r);
-	if (place_solve(&s->plan, cell_map(n)))
+	if (place_is_contested(n, &s->plan))
+		place_await(n, now, r, PLACE_CONTESTED);
+	else if (!place_advance(n, now, r, 0))
 		place_send(n, now, r, &s->plan);
-	else
-		place_refuse(n, r, &s->plan);
-}
-
-static int place_is_all_here(const struct dtss_node *n, const struct place_plan *plan)
-{
-	return cell_set_next(&plan->used, 0) == cell_self(n) &&
-	       cell_set_next(&plan->used, cell_self(n) + 1) == DTSS_CELLS_MAX;
 }
 
 /* Returns 0 if the request belongs to this cell and needs no lookup. */
-static int place_decide(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct place_submit *s)
+static int place_decide(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct place_plan *plan)
 {
-	struct place_plan *plan = &s->plan;
-	struct cell_set asked;
-	int solved, is_here, must_ask;
-
 	if (place_is_lookup(r)) {
-		if (!place_lookup_respond(n, r, plan->specs, plan->count))
-			place_await_map(n, now, r, s);
+		if (!place_lookup_respond(n, now, r, plan->specs, plan->count))
+			place_await(n, now, r, PLACE_OLD_MAP);
 		return 1;
 	}
+	place_look_anew(n, plan);
 	place_look_here(n, plan);
-	solved = place_solve(plan, cell_map(n));
-	is_here = solved && place_is_all_here(n, plan);
-	must_ask = place_lookup_cells(n, now, plan, solved, &asked, &s->required);
-	if (is_here && !must_ask)
-		return 0;
-	if (node_once_begin(n, now, r, plan->count)) /* This cell may have executed the request under an older map. */
-		return 1;
-	if (!is_here && r->origin != NULL && r->origin->version > plan->version)
-		place_await_map(n, now, r, s);
-	else if (must_ask && place_keep(n, r, s))
-		place_lookup_ask(n, now, r, plan, &asked, place_looked_up);
-	else if (!must_ask && solved)
-		place_send(n, now, r, plan);
-	else if (!must_ask)
-		place_refuse(n, r, plan);
-	return 1;
+	return place_advance(n, now, r, 1);
 }
 
 static void place_again(struct dtss_node *n, struct dtss_time now, struct node_request *r)
@@ -136,12 +138,46 @@ static void place_again(struct dtss_node *n, struct dtss_time now, struct node_r
 	struct place_submit *s = r->route;
 
 	cell_forget(n, r);
-	if (!place_decide(n, now, r, s))
+	if (!place_decide(n, now, r, &s->plan))
 		place_send(n, now, r, &s->plan);
 }
 
+/* ---- the idempotency key of a request ---- */
+
+/* Returns 1 if the client may repeat the request through another entry cell. */
+static int place_has_own_once(const struct node_request *r)
+{
+	return r->once != NULL && r->origin == NULL && r->once->key != NULL && r->once->part != ONCE_RECEIPT &&
+	       !place_is_generated_once(r);
+}
+
+/* Only one cell remembers a request. So each task without a key gets one from the request, which every cell can find. */
+static int place_derive_keys(struct node_request *r, struct place_plan *plan)
+{
+	const struct dtss_once *once = r->once;
+	char key[sizeof PLACE_REQUEST_KEY + 32 + sizeof "-0123456789abcdef-18446744073709551615"];
+	int has_derived = 0;
+
+	for (size_t i = 0; i < plan->count; i++) {
+		if (plan->specs[i].key != NULL)
+			continue;
+		(void)snprintf(key, sizeof key, PLACE_REQUEST_KEY "%016llx%016llx-%llx-%llu",
+			       (unsigned long long)hash_bytes(0, 0, once->key, strlen(once->key)),
+			       (unsigned long long)hash_bytes(0, 1, once->key, strlen(once->key)),
+			       (unsigned long long)once->hash, (unsigned long long)once->part + i);
+		plan->specs[i].key = keep_string(&r->keep, key);
+		plan->preferred = PLACE_NOWHERE;
+		plan->spread = place_key_hash(key);
+		has_derived = 1;
+	}
+	return has_derived;
+}
+
+/* ---- the request ---- */
+
 /* The common case needs no plan. The specification has not been validated yet. */
-static int place_is_plainly_here(const struct dtss_node *n, const struct dtss_task_spec *spec)
+static int place_is_plainly_here(const struct dtss_node *n, const struct node_request *r,
+				 const struct dtss_task_spec *spec)
 {
 	const struct cell_placement *placement = cell_map_placement(cell_map(n), spec->queue);
 	struct cell_set cells;
@@ -155,9 +191,10 @@ static int place_is_plainly_here(const struct dtss_node *n, const struct dtss_ta
 	if (placement->cells.count > 1 && place_worker_tag(spec) != NULL)
 		return 0;
 	if (place_key(spec) == NULL)
-		return cell_list_has(placement->cells, cell_self(n));
+		return cell_list_has(placement->cells, cell_self(n)) && (spec->key != NULL || !place_has_own_once(r));
 	cells = place_cells(placement->cells);
-	return placement->previous_count == 0 && place_choose(&cells, place_key_hash(spec->key)) == cell_self(n);
+	return placement->previous_count == 0 && place_choose(&cells, place_key_hash(spec->key)) == cell_self(n) &&
+	       place_claim_get(n, spec, r->principal != NULL ? r->principal->name : spec->owner, 0, NULL) == 0;
 }
 
 static int place_needs_plan(const struct dtss_node *n, const struct node_request *r, const struct dtss_request *request)
@@ -168,7 +205,7 @@ static int place_needs_plan(const struct dtss_node *n, const struct node_request
 	if (specs == NULL || request->u.submit.count > DTSS_SUBMIT_MANY_MAX)
 		return 0; /* The request is rejected as without cells. */
 	for (size_t i = 0; i < request->u.submit.count; i++)
-		if (specs->size != sizeof *specs || place_is_lookup(r) || !place_is_plainly_here(n, &specs[i]) ||
+		if (specs->size != sizeof *specs || place_is_lookup(r) || !place_is_plainly_here(n, r, &specs[i]) ||
 		    (has_default && (specs[i].queue == NULL || strcmp(specs[i].queue, "default") == 0)))
 			return 1;
 	return 0;
@@ -215,21 +252,31 @@ int cell_route_submit(struct dtss_node *n, struct dtss_time now, struct node_req
 	if (place_begin(n, r, &s->plan, request->u.submit.specs, request->u.submit.count))
 		return 1;
 	s->plan.spread = place_spread(n, r, s->plan.specs);
-	return place_decide(n, now, r, s);
+	if (stay || !place_has_own_once(r) || !place_derive_keys(r, &s->plan))
+		return place_decide(n, now, r, &s->plan);
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else if (!place_decide(n, now, r, &s->plan))
+		place_send(n, now, r, &s->plan);
+	return 1;
 }
 
-/* Only a submit with dependencies waits, and each of those has a plan unless it began before the first map. */
+/* A submit without a plan had no claim when it began. */
 int cell_submit_is_stale(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count)
 {
 	const struct place_submit *s = r->part != NULL && r->part->whole != NULL ? r->part->whole->route : r->route;
-	const uint64_t version = s != NULL ? s->plan.version : 0;
+	const uint64_t version = s != NULL ? s->plan.version : 0, seq = s != NULL ? s->plan.seq : 0;
+	const char *reason = NULL;
 
-	for (size_t i = 0; i < count && version != n->cells->version; i++) {
-		if (place_key(&specs[i]) != NULL &&
-		    cell_map_placement(cell_map(n), specs[i].queue)->version > version) {
-			place_fail(n, r, "received new cells for the queue during the submit; submit it again");
-			return 1;
-		}
+	for (size_t i = 0; i < count && reason == NULL; i++) {
+		if (place_key(&specs[i]) == NULL)
+			continue;
+		if (version != n->cells->version && cell_map_placement(cell_map(n), specs[i].queue)->version > version)
+			reason = "saw the queue move to other cells during the submission; submit the task again";
+		else if (place_claim_get(n, &specs[i], specs[i].owner, 0, NULL) > seq)
+			reason = PLACE_CONTESTED;
 	}
-	return 0;
+	if (reason != NULL)
+		cell_refuse(n, r, DTSS_E_NOT_LEADER, cell_self(n), reason);
+	return reason != NULL;
 }

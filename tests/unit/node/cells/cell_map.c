@@ -43,7 +43,8 @@ static int add(uint32_t cell)
 
 static int drop(uint32_t cell, uint32_t flags)
 {
-	return ask((struct dtss_cell_request){ .op = DTSS_CELL_REMOVE, .cell = cell, .flags = flags });
+	return ask(
+		(struct dtss_cell_request){ .op = DTSS_CELL_REMOVE, .cell = cell, .flags = flags, .secret = secret });
 }
 
 static int place(const char *queue, const char *digits)
@@ -250,6 +251,41 @@ START_TEST(an_earlier_placement_is_kept_only_while_it_has_keys)
 }
 END_TEST
 
+static void assert_takes_new_keys(void)
+{
+	char key[16];
+
+	for (int i = 0; i < 24; i++) {
+		(void)snprintf(key, sizeof key, "new%d", i);
+		ck_assert_uint_eq(DTSS_TASK_CELL(submit("mail", key).v), 0);
+	}
+}
+
+START_TEST(a_previous_cell_without_keys_is_not_needed)
+{
+	dtss_task_id id;
+
+	ck_assert_int_eq(place("mail", "12"), 0);
+	finish(id = submit("mail", "k"));
+	ck_assert_int_eq(place("mail", "0"), 0);
+	net_kill(&net, 3 - DTSS_TASK_CELL(id.v));
+	assert_takes_new_keys();
+	ck_assert_uint_eq(submit("mail", "k").v, id.v);
+}
+END_TEST
+
+START_TEST(a_previous_cell_is_not_needed_after_its_last_key)
+{
+	ck_assert_int_eq(place("mail", "1"), 0);
+	finish(submit("mail", "k"));
+	net_pass(&net, KEY_TTL_MS - 1000);
+	ck_assert_int_eq(place("mail", "0"), 0);
+	net_pass(&net, 14000);
+	net_kill(&net, 1);
+	assert_takes_new_keys();
+}
+END_TEST
+
 START_TEST(a_task_that_races_with_a_move_is_reported)
 {
 	const struct dtss_cell_request cells = { sizeof cells, DTSS_CELL_PLACE, .queue = "mail",
@@ -356,6 +392,44 @@ START_TEST(only_a_drained_cell_is_removed)
 }
 END_TEST
 
+static const char *secrets_of(uint32_t cell)
+{
+	return dtss_node_cell_secret(net.cells[cell].node);
+}
+
+/* With _i, cell 3 is cut off from cell 0 during the removal. */
+START_TEST(a_removal_replaces_the_secret_without_an_interruption)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .queue = "far" };
+	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 } };
+	char old[CELL_SECRET_CAP];
+
+	ck_assert_int_eq(add(3), 0);
+	ck_assert_int_eq(place("far", "3"), 0);
+	memcpy(old, secrets_of(0), sizeof old);
+	net.cells[3].cut_to[1] = !_i; /* The response to this submit is under way during the change. */
+	net_cut(&net, 0, 3, _i);
+	(void)net_begin(&net, 1, &request);
+	ck_assert_int_eq(drop(2, 0), _i ? DTSS_E_UNKNOWN : 0);
+	ck_assert_int_eq(strstr(secrets_of(0), old) != NULL, _i);
+	net.cells[3].cut_to[1] = 0;
+	ck_assert_int_eq(net_await(&net, 1, &answer), 0);
+	for (int ms = 0; ms < 12000; ms += 500) {
+		net_cut(&net, 0, 3, _i && ms < 2000);
+		net_break(&net, 1, 3);
+		net_break(&net, 3, 1);
+		net_pass(&net, 500);
+		ck_assert_ptr_null(cell_peer_problem(net.cells[1].node, 3));
+		ck_assert_ptr_null(cell_peer_problem(net.cells[3].node, 1));
+	}
+	ck_assert_uint_eq(strlen(secrets_of(0)), strlen(old));
+	ck_assert_str_ne(secrets_of(0), old);
+	ck_assert_str_eq(secrets_of(1), secrets_of(0));
+	ck_assert_str_eq(secrets_of(3), secrets_of(0));
+	ck_assert_str_eq(secrets_of(2), old);
+}
+END_TEST
+
 START_TEST(a_cell_with_unfinished_tasks_is_not_removed)
 {
 	const struct dtss_task_spec spec = { .size = sizeof spec };
@@ -459,7 +533,7 @@ END_TEST
 
 START_TEST(one_change_runs_at_a_time)
 {
-	const struct dtss_cell_request cells = { sizeof cells, DTSS_CELL_REMOVE, .cell = 2 };
+	const struct dtss_cell_request cells = { sizeof cells, DTSS_CELL_REMOVE, .cell = 2, .secret = secret };
 	struct dtss_request request = { .type = DTSS_REQUEST_CELLS, .u.cells = &cells };
 
 	net.cells[2].frozen = 1;
@@ -567,11 +641,14 @@ Suite *suite_unit_cell_map(void)
 	tcase_add_test(tc, only_cell_0_changes_tokens);
 	tcase_add_test(tc, a_queue_moves_only_when_it_is_drained);
 	tcase_add_test(tc, an_earlier_placement_is_kept_only_while_it_has_keys);
+	tcase_add_test(tc, a_previous_cell_without_keys_is_not_needed);
+	tcase_add_test(tc, a_previous_cell_is_not_needed_after_its_last_key);
 	tcase_add_test(tc, a_task_that_races_with_a_move_is_reported);
 	tcase_add_test(tc, the_number_of_earlier_placements_is_limited);
 	tcase_add_test(tc, settings_follow_their_queue);
 	tcase_add_test(tc, a_new_cell_gets_the_key_overrides);
 	tcase_add_test(tc, only_a_drained_cell_is_removed);
+	tcase_add_loop_test(tc, a_removal_replaces_the_secret_without_an_interruption, 0, 2);
 	tcase_add_test(tc, a_cell_with_unfinished_tasks_is_not_removed);
 	tcase_add_test(tc, a_lost_cell_is_removed_by_force);
 	tcase_add_test(tc, a_lost_cell_that_returns_stops_working);

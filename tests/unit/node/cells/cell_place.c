@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "core/driver.h"
 #include "node/cells/place/plan.h"
 #include "support/cells/cell_net.h"
 
@@ -90,7 +91,7 @@ static void move_queue(void)
 	static const uint8_t one = 1, two = 2;
 	struct cell_placement *placement = &net.placements[2];
 
-	previous = (struct cell_previous){ { &one, 1 }, net_now(&net).wall_ns + HOUR_NS };
+	previous = (struct cell_previous){ { &one, 1 }, .until_ns = net_now(&net).wall_ns + HOUR_NS };
 	*placement = (struct cell_placement){ "one", ++net.map.version, { &two, 1 }, &previous, 1 };
 }
 
@@ -240,6 +241,12 @@ START_TEST(a_task_for_one_worker_goes_to_its_cell)
 	net_pass(&net, 60000); /* The worker moves to cell 1. */
 	ck_assert_int_eq(net_ask(&net, 1, &heartbeat, &answer), 0);
 	ck_assert_uint_eq(id_of(1, spec), id);
+	net.cells[2].frozen = 1;
+	ck_assert_int_eq(submit(1, spec), DTSS_E_NOT_LEADER);
+	assert_says("cell 2 is unreachable");
+	net.cells[2].frozen = 0;
+	ck_assert_int_eq(net_ask(&net, 1, &heartbeat, &answer), 0);
+	net_pass(&net, 3000);
 	spec.key = NULL;
 	for (uint32_t entry = 0; entry < 3; entry++)
 		ck_assert_uint_eq(cell_of(entry, spec), 1);
@@ -465,6 +472,129 @@ START_TEST(a_known_key_conflicts_with_a_dependency_in_another_cell)
 }
 END_TEST
 
+/* The three specifications lead to the cells 0, 1 and 2. Each pair of them is submitted. */
+START_TEST(a_key_conflicts_whichever_fields_choose_the_cell)
+{
+	const uint64_t parent = id_of(1, SPEC(.queue = "all"));
+	const struct dtss_task_spec specs[] = {
+		SPEC(.queue = "all", .key = name_for(0)), SPEC(.queue = "all", .key = name_for(0), AFTER(parent)),
+		SPEC(.queue = "all", .key = name_for(0), .name = name_for(2), .singleton = 1)
+	};
+	const uint32_t first = (uint32_t)_i / 3, second = (uint32_t)_i % 3;
+	const uint64_t id = id_of(0, specs[first]);
+	char text[32];
+
+	ck_assert_uint_eq(DTSS_TASK_CELL(id), first);
+	net_kill(&net, first);
+	ck_assert_int_lt(submit((first + 1) % 3, specs[second]), 0);
+	(void)snprintf(text, sizeof text, "cell %u is unreachable", (unsigned)first);
+	assert_says(text);
+	net_start(&net, first);
+	net_pass(&net, 3000);
+	for (uint32_t entry = 0; entry < 3; entry++) {
+		ck_assert_int_eq(submit(entry, specs[second]), first == second ? 0 : DTSS_E_CONFLICT);
+		ck_assert_uint_eq(first == second ? answer.u.submit.ids[0].v : answer.u.submit.conflict.v, id);
+	}
+	ck_assert_uint_eq(created_in(0) + created_in(1) + created_in(2), 2);
+}
+END_TEST
+
+START_TEST(a_key_in_the_group_of_another_queue_is_not_created_twice)
+{
+	char key[8];
+	const struct dtss_task_spec spec = SPEC(.queue = "all", .key = key, IN_GROUP(name_for(0)));
+
+	(void)snprintf(key, sizeof key, _i ? "%s/task" : "%s", name_for(_i ? 0 : 1));
+	ck_assert_uint_eq(cell_of(0, SPEC(.queue = "two", IN_GROUP(name_for(0)))), 2);
+	ck_assert_uint_eq(cell_of(0, spec), 2);
+	net_kill(&net, 2);
+	ck_assert_int_eq(submit(0, spec), DTSS_E_NOT_LEADER);
+	assert_says("cell 2 is unreachable");
+	ck_assert_uint_eq(created_in(0) + created_in(1), 0);
+}
+END_TEST
+
+START_TEST(plain_keys_and_workflows_need_no_other_cell)
+{
+	struct dtss_task_spec flow[12];
+	const struct dtss_pair group = { DTSS_LABEL_GROUP, name_for(1) };
+	char keys[12][16];
+
+	for (size_t i = 0; i < 12; i++) {
+		(void)snprintf(keys[i], sizeof keys[i], "%s/%zu", group.value, i);
+		flow[i] = SPEC(.queue = "all", .key = keys[i], .labels = &group, .label_count = 1);
+	}
+	(void)id_of(0, SPEC(.queue = "all", .key = "other", .name = name_for(2), .singleton = 1));
+	net_kill(&net, 0);
+	net_kill(&net, 2);
+	ck_assert_uint_eq(cell_of(1, SPEC(.queue = "all", .key = name_for(1))), 1);
+	ck_assert_int_eq(submit_many(1, flow, 12), 0);
+}
+END_TEST
+
+START_TEST(a_claim_lasts_as_long_as_its_key)
+{
+	const struct dtss_task_spec plain = SPEC(.queue = "all", .key = name_for(0));
+	uint64_t id;
+
+	teardown();
+	net.sched.key_ttl_ms = 2000;
+	setup();
+	id = id_of(0, SPEC(.queue = "all", .key = name_for(0), .name = name_for(2), .singleton = 1));
+	net_pass(&net, 10000);
+	ck_assert_int_eq(submit(0, plain), DTSS_E_CONFLICT);
+	finish(id);
+	net_pass(&net, 10000);
+	ck_assert_uint_eq(value_claims(net.cells[0].node->sched), 0);
+	net_kill(&net, 2);
+	ck_assert_uint_eq(cell_of(0, plain), 0);
+}
+END_TEST
+
+START_TEST(a_request_key_works_through_every_entry)
+{
+	const struct dtss_task_spec specs[] = { SPEC(.queue = "all"), SPEC(.queue = _i ? "one" : "all") };
+	dtss_task_id ids[2];
+
+	request.once = &once;
+	ck_assert_int_eq(submit_many(0, specs, 2), 0);
+	memcpy(ids, answer.u.submit.ids, sizeof ids);
+	ck_assert_uint_eq(ids[1].v, ids[0].v + 1);
+	for (uint32_t round = 0; round < 6; round++) {
+		if (round == 3) {
+			move_queue();
+			net_publish(&net);
+		}
+		ck_assert_int_eq(submit_many(round % 3, specs, 2), 0);
+		ck_assert_mem_eq(answer.u.submit.ids, ids, sizeof ids);
+	}
+	ck_assert_uint_eq(created_in(0) + created_in(1) + created_in(2), 2);
+}
+END_TEST
+
+START_TEST(a_generated_request_key_keeps_a_task_in_the_entry_cell)
+{
+	const struct dtss_once cli = { .size = sizeof cli,
+				       .key = "dtss-0123456789abcdef0123456789abcdef/1",
+				       .hash = 1 };
+	const struct dtss_task_spec spec = SPEC(.queue = "all");
+	struct dtss_node *client = net_client(&net, 1, NULL);
+
+	request.once = &cli;
+	for (uint32_t entry = 0; entry < 3; entry++)
+		ck_assert_uint_eq(cell_of(entry, spec), entry);
+	request = (struct dtss_request){ sizeof request, .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 } };
+	for (int i = 0; i < 12; i++)
+		ck_assert_int_eq(dtss_node_request(client, net_now(&net), &request), 0);
+	for (int i = 0; i < 12; i++) {
+		(void)dtss_node_step(client, net_now(&net));
+		net_pass(&net, 1);
+	}
+	ck_assert_uint_eq(created_in(1), 13);
+	dtss_node_close(client);
+}
+END_TEST
+
 START_TEST(the_callers_rights_and_default_queue_apply)
 {
 	const char *const queue = "two";
@@ -546,6 +676,12 @@ Suite *suite_unit_cell_place(void)
 	tcase_add_test(tcase, a_generated_group_neither_chooses_nor_asks_a_cell);
 	tcase_add_test(tcase, the_generated_keys_of_a_file_choose_one_cell);
 	tcase_add_test(tcase, a_known_key_conflicts_with_a_dependency_in_another_cell);
+	tcase_add_loop_test(tcase, a_key_conflicts_whichever_fields_choose_the_cell, 0, 9);
+	tcase_add_loop_test(tcase, a_key_in_the_group_of_another_queue_is_not_created_twice, 0, 2);
+	tcase_add_test(tcase, plain_keys_and_workflows_need_no_other_cell);
+	tcase_add_test(tcase, a_claim_lasts_as_long_as_its_key);
+	tcase_add_loop_test(tcase, a_request_key_works_through_every_entry, 0, 2);
+	tcase_add_test(tcase, a_generated_request_key_keeps_a_task_in_the_entry_cell);
 	tcase_add_test(tcase, the_callers_rights_and_default_queue_apply);
 	tcase_add_test(tcase, a_split_batch_survives_the_failure_of_each_allocation);
 	suite_add_tcase(suite, tcase);

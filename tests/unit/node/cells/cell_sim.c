@@ -6,7 +6,7 @@
  *      C1  An acknowledged task exists.
  *      C2  A key has one task, and every response for the key has its ID.
  *      C3  A rejected submit has created nothing, unless its error says otherwise.
- *      C4  A repeated request creates nothing twice, as long as its queues do not move.
+ *      C4  A repeated request creates nothing twice. A generated request key needs the same entry cell and placement.
  *      C5  A list has every acknowledged task, or names the task's cell as missing.
  *      C6  All requests succeed once the faults have ended.
  */
@@ -33,7 +33,7 @@ enum op_state { OP_IDLE, OP_SENT, OP_DONE };
 
 struct op {
 	uint32_t type, entry, state;
-	int has_once, may_have_created, is_acknowledged;
+	int has_once, has_own_once, may_have_created, is_acknowledged;
 	uint64_t moves, last_moves; /* sim.moves when it was first sent, and when it last ended */
 	size_t count;               /* of tasks */
 	uint64_t sent_at;           /* in sim.clock, as is the next */
@@ -43,6 +43,7 @@ struct op {
 	uint32_t found[BATCH_MAX]; /* in the final list */
 	char names[BATCH_MAX][TEXT_MAX], key_texts[BATCH_MAX][TEXT_MAX];
 	struct dtss_pair group;
+	struct dtss_after after;
 	struct dtss_task_spec specs[BATCH_MAX];
 };
 
@@ -52,12 +53,12 @@ static struct sim {
 	unsigned seed;
 	uint64_t random, clock, moves;
 	uint32_t newest_key;
-	uint64_t key_ids[KEYS_MAX];
+	uint64_t key_ids[KEYS_MAX], last_id;
 	struct op ops[OPS_MAX];
 	size_t op_count;
 } sim;
 static struct {
-	unsigned moves, unknown, partial_batches, partial_lists, known_keys;
+	unsigned moves, unknown, partial_batches, partial_lists, known_keys, conflicts;
 } seen;
 
 static uint32_t draw(uint32_t below)
@@ -72,41 +73,74 @@ static int is_running(uint32_t cell)
 
 /* ---- clients ---- */
 
-/* The key decides the whole specification, so that its reuse is never a conflict. */
+static int is_varied(uint32_t key)
+{
+	return key % 7 == 3 || key % 7 == 5;
+}
+
+static void join_group(struct op *op, const char *group)
+{
+	op->group = (struct dtss_pair){ DTSS_LABEL_GROUP, group };
+	op->specs[0].labels = &op->group;
+	op->specs[0].label_count = 1;
+}
+
+/* A single task may reuse its key with other fields that choose the cell. Both queues share the groups. */
+static void vary(struct op *op)
+{
+	static const char *const names[] = { "x", "y", "z" };
+	struct dtss_task_spec *spec = &op->specs[0];
+	const uint32_t kind = draw(6);
+
+	if (kind == 0 && sim.last_id != 0) {
+		op->after = (struct dtss_after){ .task = { sim.last_id } };
+		spec->after = &op->after;
+		spec->after_count = 1;
+	} else if (kind == 1) {
+		join_group(op, names[draw(3)]);
+	} else if (kind == 2) {
+		spec->singleton = 1;
+		spec->name = names[draw(3)];
+	}
+}
+
+/* In a batch, the key decides the whole specification, so that its reuse is never a conflict. */
 static void make_keyed(struct op *op, size_t i, uint32_t key)
 {
 	struct dtss_task_spec *spec = &op->specs[i];
 
 	op->keys[i] = key;
-	(void)snprintf(op->key_texts[i], TEXT_MAX, "k%u", (unsigned)key);
-	spec->name = spec->key = op->key_texts[i];
+	(void)snprintf(op->key_texts[i], TEXT_MAX, key % 7 == 1 && key % 4 < 2 ? "k%u/flow" : "k%u", (unsigned)key);
+	(void)snprintf(op->names[i], TEXT_MAX, "k%u", (unsigned)key);
+	spec->name = op->names[i];
+	spec->key = op->key_texts[i];
 	spec->queue = queues[key % QUEUES];
 	spec->singleton = key % 7 == 0;
-	if (key % 7 == 1 && i == 0) {
-		op->group = (struct dtss_pair){ DTSS_LABEL_GROUP, spec->key };
-		spec->labels = &op->group;
-		spec->label_count = 1;
-	}
+	if (key % 7 == 1)
+		join_group(op, spec->name);
+	if (is_varied(key))
+		vary(op);
 }
 
 /* Recent keys are likely, so that several cells work on the same key at once. */
-static uint32_t draw_key(size_t i)
+static uint32_t draw_key(const struct op *op, size_t i)
 {
 	uint32_t key;
 
 	sim.newest_key += draw(3) == 0 && sim.newest_key + 8 < KEYS_MAX;
 	key = draw(4) == 0 ? 1 + draw(sim.newest_key + 1) : 1 + sim.newest_key + draw(3);
-	return key + (key % 7 == 1 && i > 0);
+	return key + ((key % 7 == 1 && i > 0) || (is_varied(key) && op->count > 1));
 }
 
 static void make_submit(struct op *op)
 {
 	op->type = DTSS_REQUEST_SUBMIT;
 	op->count = draw(3) == 0 ? BATCH_MAX : 1;
+	op->has_own_once = (int)draw(2);
 	for (size_t i = 0; i < op->count; i++) {
 		op->specs[i] = (struct dtss_task_spec){ .size = sizeof op->specs[i], .start_deadline_ms = 2 };
 		if (draw(4) > 0) {
-			make_keyed(op, i, draw_key(i));
+			make_keyed(op, i, draw_key(op, i));
 			continue;
 		}
 		(void)snprintf(op->names[i], TEXT_MAX, "%u", (unsigned)((size_t)(op - sim.ops) * BATCH_MAX + i));
@@ -119,11 +153,11 @@ static void make_submit(struct op *op)
 static void send_op(struct op *op)
 {
 	const struct dtss_task_query all = { .size = sizeof all, .limit = DTSS_LIST_MAX };
-	char key[TEXT_MAX];
+	char key[64];
 	const struct dtss_once once = { .size = sizeof once, .key = key, .hash = 1 };
 	struct dtss_request request = { .size = sizeof request, .token = (uint64_t)(op - sim.ops), .type = op->type };
 
-	(void)snprintf(key, sizeof key, "%u", (unsigned)request.token);
+	(void)snprintf(key, sizeof key, op->has_own_once ? "%u" : "dtss-%032x/1", (unsigned)request.token);
 	if (op->type == DTSS_REQUEST_SUBMIT) {
 		request.u.submit.specs = op->specs;
 		request.u.submit.count = op->count;
@@ -150,12 +184,12 @@ static void start_op(uint32_t entry)
 	send_op(op);
 }
 
-/* A request key is remembered per entry cell. A task's key works through any cell. */
+/* A client may also repeat a request that has succeeded, because a response can be lost. */
 static void repeat_op(struct op *op)
 {
-	if (op->state != OP_IDLE)
+	if (op->state == OP_SENT || op->type != DTSS_REQUEST_SUBMIT || (op->state == OP_DONE && !op->has_own_once))
 		return;
-	if (!op->has_once)
+	if (!op->has_once || op->has_own_once)
 		op->entry = draw(CELLS);
 	if (is_running(op->entry))
 		send_op(op);
@@ -186,6 +220,11 @@ static void submitted(struct op *op, const struct dtss_answer *answer)
 	op->may_have_created |= answer->result == 0 || answer->result == DTSS_E_UNKNOWN;
 	seen.unknown += answer->result == DTSS_E_UNKNOWN;
 	seen.partial_batches += strstr(text, "only part of the batch") != NULL;
+	if (is_varied(op->keys[0]) && (answer->result == DTSS_E_CONFLICT || strstr(text, "a single cell") != NULL)) {
+		seen.conflicts += answer->result == DTSS_E_CONFLICT;
+		op->state = OP_DONE;
+		return;
+	}
 	if (answer->result != 0 && answer->result != DTSS_E_UNKNOWN && answer->result != DTSS_E_NOT_LEADER)
 		ck_abort_msg("violation C6 seed %u: %s: %s", sim.seed, dtss_errname(answer->result), text);
 	if (answer->result != 0)
@@ -198,7 +237,7 @@ static void submitted(struct op *op, const struct dtss_answer *answer)
 		op->ids[i] = answer->u.submit.ids[i].v;
 		seen.known_keys += answer->u.submit.known[i];
 		EXPECT("C2", op->keys[i] == 0 || *known == 0 || *known == op->ids[i]);
-		*known = op->ids[i];
+		sim.last_id = *known = op->ids[i];
 	}
 }
 
@@ -386,15 +425,17 @@ static void check_store(void)
 	check_list("C1", UINT64_MAX, &answer, &none);
 	for (size_t i = 0; i < answer.u.list.count; i++) {
 		const struct dtss_task_spec *spec = answer.u.list.tasks[i]->spec;
-		const unsigned long number = strtoul(spec->name + (spec->key != NULL), NULL, 10);
+		const int has_key = spec->key != NULL && spec->key[0] == 'k';
+		const unsigned long number = strtoul(has_key ? spec->key + 1 : spec->name, NULL, 10);
 		struct op *op = &sim.ops[number / BATCH_MAX];
 
-		if (spec->key != NULL) {
+		if (has_key) {
 			EXPECT("C2", keys[number]++ == 0);
 			continue;
 		}
 		EXPECT("C3", op->may_have_created);
-		EXPECT("C4", op->found[number % BATCH_MAX]++ == 0 || op->moves != op->last_moves);
+		EXPECT("C4",
+		       op->found[number % BATCH_MAX]++ == 0 || (!op->has_own_once && op->moves != op->last_moves));
 	}
 }
 
@@ -420,10 +461,11 @@ START_TEST(the_invariants_hold_under_faults)
 
 	for (unsigned seed = 1; seed <= seeds; seed++)
 		simulate(seed);
-	ck_assert_msg(seen.moves > 2 * seeds && seen.unknown > seeds && seen.partial_batches > seeds / 4 &&
-			      seen.partial_lists > seeds / 10 && seen.known_keys > seeds,
-		      "too few cases: %u maps, %u unknown, %u partial batches, %u partial lists, %u known keys",
-		      seen.moves, seen.unknown, seen.partial_batches, seen.partial_lists, seen.known_keys);
+	ck_assert_msg(
+		seen.moves > 2 * seeds && seen.unknown > seeds && seen.partial_batches > seeds / 4 &&
+			seen.partial_lists > seeds / 10 && seen.known_keys > seeds && seen.conflicts > seeds,
+		"too few cases: %u maps, %u unknown, %u partial batches, %u partial lists, %u known keys, %u conflicts",
+		seen.moves, seen.unknown, seen.partial_batches, seen.partial_lists, seen.known_keys, seen.conflicts);
 }
 END_TEST
 
