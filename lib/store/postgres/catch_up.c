@@ -7,6 +7,8 @@
 #define BUSY_BYTES 262144 /* With this backlog the store waits longer, so that more tasks are written only once. */
 #define BUSY_DELAY_MS 500
 #define APPLY_RETRY_MS 1000
+#define BACKLOG_MAX 50331648 /* bytes of unapplied batches */
+#define BEHIND_MS_MAX 1000
 
 uint64_t pg_apply_due_ms(const struct pg_store *s)
 {
@@ -15,6 +17,15 @@ uint64_t pg_apply_due_ms(const struct pg_store *s)
 	if (s->behind_ms == 0 || s->fatal != 0)
 		return 0;
 	return s->behind_ms + delay_ms;
+}
+
+/*
+ * A read waits for the whole backlog, and the completions of later commits wait for that read. So the backlog is also
+ * limited in time. Otherwise one read on a slow server could delay every response until the leases expire.
+ */
+int pg_too_far_behind(const struct pg_store *s)
+{
+	return s->backlog > BACKLOG_MAX || (s->backlog >= BUSY_BYTES && pg_now_ms() > s->behind_ms + BEHIND_MS_MAX);
 }
 
 void pg_note_change(struct pg_store *s, size_t bytes)
@@ -62,6 +73,7 @@ int pg_catch_up(struct pg_lane *lane)
 	}
 	if (error == DTSS_OK)
 		s->changes_applied = changes;
+	(void)pthread_cond_broadcast(&s->changed);
 	(void)pthread_mutex_unlock(&s->lock);
 	return error;
 }

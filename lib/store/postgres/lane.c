@@ -6,8 +6,7 @@
 
 #define RETRY_MS 100           /* between attempts on a lane after a failure */
 #define GROUP_MAX 4096         /* operations in one statement */
-#define BACKLOG_MAX 50331648   /* bytes of unapplied batches; beyond it, commits wait for the read lane */
-#define BACKLOG_WAIT_MS 1000   /* the longest such wait */
+#define BACKLOG_WAIT_MS 2000   /* the longest that a commit waits for the read lane */
 #define LEASE_SILENCE_MIN 1000 /* milliseconds */
 
 uint64_t pg_now_ms(void)
@@ -214,7 +213,7 @@ static void await_backlog(struct pg_lane *lane)
 	struct pg_store *s = lane->store;
 	uint64_t until_ms = pg_now_ms() + BACKLOG_WAIT_MS;
 
-	while (s->backlog > BACKLOG_MAX && !s->closing && pg_now_ms() < until_ms)
+	while (pg_too_far_behind(s) && !s->closing && pg_now_ms() < until_ms)
 		pg_wait(s, &s->changed, until_ms);
 }
 

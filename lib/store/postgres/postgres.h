@@ -134,6 +134,7 @@ int pg_streams(struct pg_conn *conn, struct pg_op *o);
 int pg_catch_up(struct pg_lane *lane);                 /* applies all that has been committed */
 void pg_note_change(struct pg_store *s, size_t bytes); /* with the lock held */
 uint64_t pg_apply_due_ms(const struct pg_store *s);    /* likewise: when to apply in the background; 0: no need */
+int pg_too_far_behind(const struct pg_store *s);       /* likewise: 1 if commits should wait for the read lane */
 
 extern const struct dtss_store_ops pg_store_ops;
 void pg_close(struct dtss_store *store);

@@ -101,6 +101,27 @@ START_TEST(a_renewal_overtakes_a_blocked_read)
 }
 END_TEST
 
+/* The backlog stays far below its limit in bytes, so only its age can delay a commit. */
+START_TEST(commits_wait_when_the_tables_fall_behind)
+{
+	uint64_t began_ms;
+
+	postgres_sql(db, "BEGIN; LOCK TABLE history");
+	for (uint64_t id = 1; id <= 10; id++) {
+		kit_task(&a, id, DTSS_TASK_READY, 0);
+		kit_spec_payload(&a, id, 30000);
+	}
+	ck_assert_int_eq(kit_commit(&a), DTSS_OK);
+	do {
+		ck_assert_uint_lt(a.seq, 30000);
+		began_ms = pgkit_now_ms();
+		ck_assert_int_eq(pgkit_submit(&a, a.seq + 10), DTSS_OK);
+	} while (pgkit_now_ms() - began_ms < 1900);
+	postgres_sql(db, "ROLLBACK");
+	postgres_until(db, "SELECT seq = (SELECT max(seq) FROM batch) FROM checkpoint");
+}
+END_TEST
+
 START_TEST(members_register_age_and_leave)
 {
 	struct dtss_member first = { "a", "http://a\xff\\", 0, 0, 7, 0, 3, DTSS_NODE_LEADING, 0, 0 };
@@ -267,6 +288,7 @@ Suite *suite_unit_postgres_shared(void)
 	tcase_add_test(tc, a_lease_is_taken_over_only_after_it_expires_and_the_old_leader_writes_nothing);
 	tcase_add_test(tc, a_commit_must_continue_the_head_and_the_head_may_be_resent);
 	tcase_add_test(tc, a_renewal_overtakes_a_blocked_read);
+	tcase_add_test(tc, commits_wait_when_the_tables_fall_behind);
 	tcase_add_test(tc, members_register_age_and_leave);
 	tcase_add_test(tc, a_full_cluster_admits_a_member_only_in_place_of_a_silent_one);
 	tcase_add_test(tc, settings_are_shared_changed_removed_and_bounded);
