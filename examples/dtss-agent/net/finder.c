@@ -197,6 +197,8 @@ static uint64_t finder_due_ns(const struct finder *f, const struct address *a)
 
 	if (a->probe.state != POST_IDLE)
 		return a->probe.state == POST_DONE ? 0 : DTSS_NEVER;
+	if (a == f->current && agent_transport_slow(f->transport))
+		return DTSS_NEVER;
 	if (f->addresses.count > 1 || f->client->clustered)
 		due_ns = a->probed_ns + finder_pause_ns(f, a) > lost_ns ? a->probed_ns + finder_pause_ns(f, a) :
 									  lost_ns;

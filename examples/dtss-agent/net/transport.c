@@ -90,11 +90,13 @@ static void transport_linked(struct agent_transport *t)
 /* A scheduler that was started again is dialled at once, whatever became of the links before. */
 static void transport_dial(struct agent_transport *t, const struct dtss_message_answer *answer)
 {
+	const uint64_t slow_ms = answer->lease_ms / LINK_SLOW_SHARE;
+
 	if (answer->epoch == t->epoch && dtss_now().mono_ns < t->dial_ns)
 		return;
 	t->epoch = answer->epoch;
 	t->way = WAY_DIALLING;
-	uplink_dial(t->link, agent_silence_ms(answer->lease_ms));
+	uplink_dial(t->link, agent_silence_ms(answer->lease_ms), slow_ms < POST_TIMEOUT_MS ? slow_ms : POST_TIMEOUT_MS);
 }
 
 /* ---- messages ---- */
@@ -236,11 +238,18 @@ int agent_transport_blocked(const struct dtss_transport *transport)
 	return uplink_blocked(((const struct agent_transport *)transport)->link);
 }
 
+int agent_transport_slow(const struct dtss_transport *transport)
+{
+	const struct agent_transport *t = (const struct agent_transport *)transport;
+
+	return t->way >= WAY_TRYING && uplink_silent(t->link);
+}
+
 uint64_t agent_transport_lost_ns(const struct dtss_transport *transport)
 {
 	const struct agent_transport *t = (const struct agent_transport *)transport;
 
-	return t->silent ? 0 : long_poll_lost_ns(t->polls);
+	return t->silent || agent_transport_slow(transport) ? 0 : long_poll_lost_ns(t->polls);
 }
 
 int agent_transport_move(struct dtss_transport *transport, const char *url)

@@ -31,6 +31,9 @@ enum agent_link {
 /* Sends again what is due to be. When to call it next; DTSS_NEVER. */
 uint64_t agent_transport_step(struct dtss_transport *transport, uint64_t now_ns);
 
+/* 1 while the link is open but a response is overdue. Another connection to that scheduler would only add to its load. */
+int agent_transport_slow(const struct dtss_transport *transport);
+
 /* From when the scheduler counts as lost, unless it responds first: 0 if it already does, or DTSS_NEVER. */
 uint64_t agent_transport_lost_ns(const struct dtss_transport *transport);
 

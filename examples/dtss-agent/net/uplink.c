@@ -2,8 +2,11 @@
 #include "dtss-agent/net/uplink.h"
 
 #include <endian.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/log.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/net/upgrade.h"
 
@@ -14,8 +17,9 @@
 struct uplink {
 	struct dtss_transport base;
 	struct upgrade connection;
-	uint64_t silence_ms;
-	int silent;          /* it was closed because nothing came */
+	uint64_t silence_ms, slow_ms;
+	int silent;          /* see uplink_silent() */
+	uint64_t since_ns;   /* when the wait for the next bytes began */
 	uint64_t until_ns;   /* the deadline of the handshake, or for the next bytes */
 	uint64_t unanswered; /* the number of the newest heartbeat; 0: it was answered */
 	/* The messages of one read, which point into the first so many bytes that the connection has received. */
@@ -33,7 +37,9 @@ static void uplink_drop_messages(struct uplink *l)
 
 static void uplink_expect(struct uplink *l, uint64_t within_ms)
 {
-	l->until_ns = dtss_now().mono_ns + within_ms * NS_PER_MS;
+	l->since_ns = dtss_now().mono_ns;
+	l->until_ns = l->since_ns + within_ms * NS_PER_MS;
+	l->silent = 0;
 }
 
 static uint64_t uplink_deadline_ns(const struct uplink *l)
@@ -111,16 +117,37 @@ static int uplink_compare(const void *one, const void *other)
 	return (uplink_rank(a) > uplink_rank(b)) - (uplink_rank(a) < uplink_rank(b));
 }
 
+/*
+ * If the scheduler's own machine acknowledges the heartbeats, the scheduler is slow or frozen. A poll would not reach it any
+ * sooner, and the polls of a whole fleet would turn a short overload into a long one.
+ */
+static int uplink_is_slow(const struct uplink *l)
+{
+	struct tcp_info info;
+	socklen_t len = sizeof info;
+
+	return l->connection.state == UPGRADE_OPEN && l->connection.direct &&
+	       getsockopt(l->connection.fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 && info.tcpi_retransmits == 0;
+}
+
 /* The deadline is checked after the read: an agent that stood still finds its answers waiting. */
 static void uplink_exchange(struct uplink *l)
 {
+	uint64_t last_ns;
+
 	if (upgrade_read(&l->connection) > 0 && l->connection.state == UPGRADE_OPEN)
 		uplink_expect(l, l->silence_ms);
 	upgrade_write(&l->connection);
 	if (dtss_now().mono_ns < uplink_deadline_ns(l))
 		return;
 	l->silent = 1;
-	upgrade_close(&l->connection, "timed out waiting for a response");
+	last_ns = l->since_ns + l->slow_ms * NS_PER_MS;
+	if (l->until_ns < last_ns && uplink_is_slow(l)) {
+		log_line(LOG_INFO, "the scheduler is slow to respond; keeping the link open");
+		l->until_ns = last_ns;
+	} else {
+		upgrade_close(&l->connection, "timed out waiting for a response");
+	}
 }
 
 static void uplink_fill(struct uplink *l)
@@ -208,14 +235,14 @@ int uplink_open(struct dtss_transport **ret_transport, struct post_client *clien
 	return 0;
 }
 
-void uplink_dial(struct dtss_transport *transport, uint64_t silence_ms)
+void uplink_dial(struct dtss_transport *transport, uint64_t silence_ms, uint64_t slow_ms)
 {
 	struct uplink *l = (struct uplink *)transport;
 
 	uplink_drop_messages(l);
 	l->silence_ms = silence_ms;
+	l->slow_ms = slow_ms;
 	l->unanswered = 0;
-	l->silent = 0;
 	uplink_expect(l, POST_CONNECT_MS);
 	upgrade_begin(&l->connection);
 }

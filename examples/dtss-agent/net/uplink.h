@@ -13,10 +13,14 @@
 enum uplink_state { UPLINK_CLOSED, UPLINK_DIALLING, UPLINK_OPEN };
 
 int uplink_open(struct dtss_transport **ret_transport, struct post_client *client);
-/* The link is given up when nothing at all comes for silence_ms while a heartbeat is unanswered. */
-void uplink_dial(struct dtss_transport *transport, uint64_t silence_ms);
+/*
+ * The link is silent when nothing at all comes for silence_ms while a heartbeat is unanswered. It is then closed, unless the
+ * scheduler's machine has received the heartbeat. In that case it stays open until slow_ms have passed.
+ */
+void uplink_dial(struct dtss_transport *transport, uint64_t silence_ms, uint64_t slow_ms);
 void uplink_hang_up(struct dtss_transport *transport);
-int uplink_silent(const struct dtss_transport *transport); /* 1: it was closed because nothing came in time */
+int uplink_silent(
+	const struct dtss_transport *transport); /* 1: a response is overdue, or was when the link was closed */
 enum uplink_state uplink_state(const struct dtss_transport *transport);
 const char *uplink_why(const struct dtss_transport *transport); /* it is closed */
 /* 1 when its descriptor is to be watched for room to write, too. */

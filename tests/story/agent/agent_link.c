@@ -120,6 +120,24 @@ START_TEST(a_link_that_falls_silent_costs_no_attempt)
 }
 END_TEST
 
+/* If a whole fleet fell back to polling, a short overload would become a long one. */
+START_TEST(the_link_to_a_slow_scheduler_stays_open)
+{
+	struct cluster c;
+	uint64_t id;
+
+	cluster_open(&c, "lease_ms = 300000\nheartbeat_ms = 200\n");
+	(void)agent_by(&c, BY_PORT);
+	id = run_until_go(&c);
+	ck_assert_int_eq(kill(c.scheduler, SIGSTOP), 0);
+	cluster_log_has(&c, "one", "the scheduler is slow to respond");
+	ck_assert_int_eq(kill(c.scheduler, SIGCONT), 0);
+	go_and_succeed_at_once(&c, id);
+	ck_assert_int_eq(cluster_log_count(&c, "one", "no link"), 0);
+	cluster_close(&c);
+}
+END_TEST
+
 /* The next heartbeat is further away than the scheduler waits, so the agent has to be called. */
 START_TEST(an_orderly_stop_is_told_and_waits_for_no_link)
 {
@@ -184,6 +202,7 @@ Suite *suite_story_agent_link(void)
 	tcase_add_test(tcase, work_and_stops_come_without_a_poll);
 	tcase_add_loop_test(tcase, it_polls_until_a_proxy_passes_the_link, PROXY_STRIPS, PROXY_SWALLOWS + 1);
 	tcase_add_test(tcase, a_link_that_falls_silent_costs_no_attempt);
+	tcase_add_test(tcase, the_link_to_a_slow_scheduler_stays_open);
 	tcase_add_loop_test(tcase, an_orderly_stop_is_told_and_waits_for_no_link, 0, 2);
 	tcase_add_loop_test(tcase, a_refusing_port_lets_work_go_on, 0, 2);
 	tcase_add_loop_test(tcase, the_tasks_of_a_killed_agent_are_free_before_their_lease_ends, BY_PORT, WAYS);
