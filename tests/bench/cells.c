@@ -6,8 +6,8 @@
 
 /*
  * The CPU time that all schedulers together spend on a task, from its submission to its completion. The cells get the load one
- * after the other, so that they do not compete for this machine's CPUs. The baseline is the same number of schedulers without
- * a cell map, because their stores are then equally large and their caches equally cold.
+ * after the other, so that they do not compete for this machine's CPUs. The baseline is one scheduler without a cell map.
+ * Each cell gets as many tasks as that scheduler, as it would in a deployment that has added cells for more load.
  */
 #define CELLS_MAX 8
 #define BATCH_MAX 100
@@ -51,17 +51,17 @@ static int dtss(const struct deployment *d, const char *noun, const char *verb, 
 }
 
 /* The queue "default" is spread over all cells, and the queue "cell-N" lives in cell N. */
-static int deploy(struct deployment *d, unsigned count, int joined)
+static int deploy(struct deployment *d, unsigned count)
 {
 	char text[48], option[32], all[64] = "--cells=";
 	size_t len = sizeof "--cells=" - 1;
 
 	for (d->count = 0; d->count < count; d->count++) {
-		(void)snprintf(text, sizeof text, "cell = %u\n", joined ? d->count : 0);
+		(void)snprintf(text, sizeof text, "cell = %u\n", d->count);
 		if (daemon_dtssd(&d->cells[d->count], "sqlite", text) != 0)
 			return -1;
 	}
-	if (!joined || count == 1)
+	if (count == 1)
 		return 0;
 	for (unsigned i = 1; i < count; i++) {
 		(void)snprintf(text, sizeof text, "http://127.0.0.1:%u", d->cells[i].port);
@@ -124,7 +124,7 @@ static void cycle(struct dtss_node *client, struct dtss_node *worker, const stru
 }
 
 /* Returns the CPU time of the cycles. The first cycle also connects, and is not measured. */
-static uint64_t visit(const struct route *r, unsigned entry, unsigned cycles)
+static uint64_t visit(const struct route *r, unsigned entry)
 {
 	static const char payload[PAYLOAD];
 	const struct deployment *d = r->deployment;
@@ -150,7 +150,7 @@ static uint64_t visit(const struct route *r, unsigned entry, unsigned cycles)
 	bench_must(secure_node_open(&worker, &d->cells[home], config), "connecting");
 	cycle(client, worker, &submit);
 	ns = cpu_ns(d);
-	for (unsigned i = 0; i < cycles; i++)
+	for (unsigned i = 0; i < r->cycles; i++)
 		cycle(client, worker, &submit);
 	ns = cpu_ns(d) - ns;
 	dtss_node_close(client);
@@ -161,12 +161,12 @@ static uint64_t visit(const struct route *r, unsigned entry, unsigned cycles)
 static double once(void *ctx)
 {
 	const struct route *r = ctx;
-	const unsigned count = r->deployment->count, each = (r->cycles + count - 1) / count;
+	const unsigned count = r->deployment->count;
 	uint64_t ns = 0;
 
 	for (unsigned i = 0; i < count; i++)
-		ns += visit(r, i, each);
-	return (double)ns / 1e3 / (count * each * r->batch);
+		ns += visit(r, i);
+	return (double)ns / 1e3 / (count * r->cycles * r->batch);
 }
 
 static void compare(struct bench_run *run, const struct deployment deployments[WAYS], unsigned batch)
@@ -181,12 +181,12 @@ static void compare(struct bench_run *run, const struct deployment deployments[W
 	}
 	(void)bench_interleave(run, ways, WAYS, ROUNDS_MAX, (double)ha_size(run, SECONDS, 1)); /* It cannot fail. */
 	bench_row(run);
-	bench_count(run, "cells", deployments[ALONE].count);
+	bench_count(run, "cells", deployments[LOCAL].count);
 	bench_count(run, "batch", batch);
 	bench_count(run, "rounds", ways[ALONE].figures.count);
 	bench_figure(run, "alone_cpu_us", bench_median(&ways[ALONE].figures));
 	bench_figure(run, "local_times", bench_ratio(&ways[LOCAL], &ways[ALONE]));
-	if (deployments[ALONE].count > 1)
+	if (deployments[LOCAL].count > 1)
 		bench_figure(run, "forwarded_times", bench_ratio(&ways[FORWARDED], &ways[ALONE]));
 	for (int i = 0; i < WAYS; i++)
 		bench_samples_fini(&ways[i].figures);
@@ -198,7 +198,7 @@ static int measure(struct bench_run *run, unsigned count)
 	int rc = 0;
 
 	for (int i = 0; rc == 0 && i < WAYS; i++)
-		if (deploy(&deployments[i], count, i != ALONE) != 0)
+		if (deploy(&deployments[i], i == ALONE ? 1 : count) != 0)
 			rc = bench_fail(run, "cannot set up %u cells", count);
 	if (rc == 0) {
 		compare(run, deployments, 1);

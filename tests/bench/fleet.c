@@ -175,7 +175,6 @@ static void throughput(struct fleet *f)
 {
 	uint64_t before = f->swarm->finished;
 
-	f->client = ha_connect(f->leader, NULL, 1);
 	f->swarm->hold_batches = 0;
 	for (begin(f); lasts(f, 15) || f->swarm->finished == before; turn(f))
 		(void)refill(f);
@@ -183,8 +182,7 @@ static void throughput(struct fleet *f)
 	bench_figure(f->run, "tasks_per_s", (double)(f->swarm->finished - before) / seconds(f));
 	bench_figure(f->run, "cpu_us_per_task", cpu_seconds(f) * 1e6 / (double)(f->swarm->finished - before));
 	bench_count(f->run, "waiting", f->batches - f->swarm->batches);
-	bench_count(f->run, "linked", f->swarm->linked[1]);
-	dtss_node_close(f->client);
+	bench_count(f->run, "linked", f->swarm->linked[0]);
 }
 
 static uint64_t peak_bytes(const struct daemon *d)
@@ -202,6 +200,7 @@ static uint64_t peak_bytes(const struct daemon *d)
 	return kb * 1024;
 }
 
+/* The agents keep finishing tasks as fast as they can, so the new leader is saturated while they reconnect. */
 static void fail_over(struct fleet *f)
 {
 	double first, all;
@@ -230,7 +229,7 @@ static void outlast_leases(struct fleet *f)
 	for (begin(f); lasts(f, DTSS_LEASE_MS_DEFAULT / 1000.0);)
 		turn(f);
 	f->swarm->release_pins = 1;
-	while (f->swarm->finished < f->pings + f->swarm->pins)
+	while (f->swarm->pins_finished < f->agents)
 		turn(f);
 	row(f, "leases");
 }
@@ -256,10 +255,10 @@ static int measure(struct fleet *f)
 	fill(f);
 	heartbeats(f);
 	latency(f);
+	throughput(f);
 	peak = peak_bytes(f->leader);
 	fail_over(f);
 	outlast_leases(f);
-	throughput(f);
 	bench_row(f->run);
 	bench_text(f->run, "case", "total");
 	bench_count(f->run, "tasks", f->swarm->finished);

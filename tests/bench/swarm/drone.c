@@ -87,6 +87,7 @@ static void drone_act(struct drone *d, struct dtss_time now, const struct dtss_a
 		drone_send(d, action->u.message);
 	} else if (action->type == DTSS_AGENT_FORGET) {
 		d->swarm->finished++;
+		d->swarm->pins_finished += action->u.forget.fence == d->released_pin;
 	} else if (action->type == DTSS_AGENT_STOP) {
 		d->swarm->lost++;
 		drone_end(d, now, action->u.stop.fence);
@@ -104,8 +105,10 @@ uint64_t drone_step(struct drone *d)
 	drone_due(&d->link);
 	drone_due(&d->http);
 	now = dtss_now();
-	if (d->swarm->release_pins)
+	if (d->swarm->release_pins && d->pin) {
+		d->released_pin = d->pin;
 		drone_release(d, now, &d->pin);
+	}
 	for (size_t i = 0; i < SWARM_BATCH_SLOTS && !d->swarm->hold_batches; i++)
 		drone_release(d, now, &d->batches[i]);
 	(void)dtss_agent_tick(d->engine, now);

@@ -41,6 +41,7 @@ struct drone {
 	uint64_t probed_ns; /* when the last probe began */
 	uint64_t dial_ns;   /* The link is not dialled before this time. */
 	uint64_t backoff_ms;
+	uint64_t released_pin;
 	uint64_t pin, batches[SWARM_BATCH_SLOTS]; /* the fencing tokens of the running tasks; 0: none */
 };
 

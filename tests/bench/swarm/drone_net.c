@@ -185,7 +185,7 @@ void drone_send(struct drone *d, const struct dtss_message *heartbeat)
 
 		bench_must(len <= sizeof frame ? 0 : DTSS_E_TOO_BIG, "encoding a heartbeat");
 		if (d->link.due_ns == DTSS_NEVER)
-			expect(&d->link, LINK_SILENCE_MS_MAX);
+			expect(&d->link, DTSS_LEASE_MS_DEFAULT / LINK_SLOW_SHARE); /* The link is direct. */
 		socket_send(&d->link, frame, len);
 	}
 }

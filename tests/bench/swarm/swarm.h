@@ -26,6 +26,7 @@ struct swarm {
 	atomic_ullong linked[2];            /* agents whose link to that scheduler has brought a message */
 	atomic_ullong pins, batches, pings; /* started */
 	atomic_ullong finished;             /* tasks whose completion was acknowledged */
+	atomic_ullong pins_finished;        /* of those */
 	atomic_ullong lost;                 /* attempts that were stopped, and tasks that started a second attempt */
 	double ping_ms[SWARM_PINGS_MAX];
 	pid_t children[SWARM_PROCESSES_MAX];
