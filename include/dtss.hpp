@@ -54,7 +54,8 @@ class node;
 struct problem {
 	int code; /* DTSS_E_*; 0: nothing is wrong */
 	std::string text;
-	std::uint64_t conflict; /* with DTSS_E_CONFLICT from submit(), the task that has the key */
+	std::uint64_t conflict;         /* with DTSS_E_CONFLICT from submit(), the task that has the key */
+	std::vector<int> missing_cells; /* from list(): the returned tasks are valid, but lack these cells */
 
 	problem() : code(0), conflict(0)
 	{
@@ -66,6 +67,7 @@ struct problem {
 	void set(int error, const std::string &about = std::string())
 	{
 		code = error;
+		missing_cells.clear();
 		text = about.empty() ? dtss_strerror(error) : about + ": " + dtss_strerror(error);
 	}
 };
@@ -227,8 +229,23 @@ struct filter {
 	std::string label_name, label_value;
 	std::uint64_t before = 0; /* only tasks that are older than this one */
 	std::size_t limit = 100;
-	int cell = -1; /* only this cell, so that the others may be down; -1: all cells */
+	int cell = -1; /* only this cell; -1: all cells */
 };
+
+#ifdef DTSS_EXCEPTIONS
+/* node::list() throws this if cells are unreachable. */
+class incomplete : public error
+{
+      public:
+	incomplete(const problem &why, std::vector<task_info> found)
+	    : error(why), missing_cells(why.missing_cells), tasks(std::move(found))
+	{
+	}
+
+	std::vector<int> missing_cells;
+	std::vector<task_info> tasks; /* of the other cells */
+};
+#endif
 
 /* The C views of dtss/share.h. Their string pointers are null; use these strings instead. */
 struct queue_info : dtss_queue_view {
@@ -734,6 +751,18 @@ class core
 		links.size = sizeof links;
 		(void)dtss_node_answer_links(node_, index, &links);
 		return info_of(view, links);
+	}
+
+	/* Adds the cells that the current response lacks, and keeps the list sorted. */
+	void add_missing(std::vector<int> &missing)
+	{
+		dtss_answer_cells cells = dtss_answer_cells();
+
+		cells.size = sizeof cells;
+		dtss_node_answer_cells(node_, &cells);
+		missing.insert(missing.end(), cells.missing, cells.missing + cells.missing_count);
+		std::sort(missing.begin(), missing.end());
+		missing.erase(std::unique(missing.begin(), missing.end()), missing.end());
 	}
 
 	const std::string &path() const
@@ -1831,17 +1860,28 @@ class node
 		return found;
 	}
 
-	/* The newest tasks that match, newest first. */
+	/* The newest tasks that match, newest first. If why.missing_cells is set, they are the tasks of the other cells. */
 	std::vector<task_info> list(const filter &f, problem &why)
 	{
 		dtss_request request = dtss_request();
 		dtss_task_query query = dtss_task_query();
 		detail::core *c = own(why);
 		std::vector<task_info> found;
+		std::vector<int> missing;
 		auto take = [&](const dtss_answer &answer) {
 			for (std::size_t i = 0; i < answer.u.list.count; i++)
 				found.push_back(c->info(*answer.u.list.tasks[i], i));
+			c->add_missing(missing);
 			query.after = answer.u.list.next;
+		};
+		auto read_all = [&] {
+			found.clear();
+			query.after = f.before;
+			do {
+				query.limit = static_cast<std::uint32_t>(
+					std::min<std::size_t>(f.limit - found.size(), DTSS_LIST_MAX));
+				ask(request, take, why);
+			} while (!why && query.after != 0 && found.size() < f.limit);
 		};
 
 		query.size = sizeof query;
@@ -1852,18 +1892,24 @@ class node
 		query.name = detail::text(f.name);
 		query.label_name = detail::text(f.label_name);
 		query.label_value = detail::text(f.label_value);
-		query.after = f.before;
 		request.type = DTSS_REQUEST_FIND;
 		request.u.find = &query;
 		if (f.cell != -1) {
 			request.cell_flags = DTSS_CELLS_ONE;
 			request.cell = static_cast<std::uint32_t>(f.cell);
 		}
-		do {
-			query.limit = static_cast<std::uint32_t>(
-				std::min<std::size_t>(f.limit - found.size(), DTSS_LIST_MAX));
-			ask(request, take, why);
-		} while (!why && query.after != 0 && found.size() < f.limit);
+		read_all(); /* A scheduler of release 0.2 would reject DTSS_CELLS_PARTIAL. */
+		if (why && f.cell == -1 && why.text.compare(0, 5, "cell ") == 0) {
+			const problem cause = why;
+
+			why = problem();
+			request.cell_flags = DTSS_CELLS_PARTIAL;
+			read_all();
+			if (!why && !missing.empty()) {
+				why = cause;
+				why.missing_cells = missing;
+			}
+		}
 		return found;
 	}
 
@@ -2048,7 +2094,13 @@ class node
 	}
 	std::vector<task_info> list(const filter &f = filter())
 	{
-		return checked([&](problem &why) { return list(f, why); });
+		return checked([&](problem &why) {
+			std::vector<task_info> found = list(f, why);
+
+			if (!why.missing_cells.empty())
+				throw incomplete(why, std::move(found));
+			return found;
+		});
 	}
 	std::uint64_t retry(std::uint64_t id)
 	{

@@ -183,6 +183,8 @@ const (
 	askRetry          = 3                     // DTSS_REQUEST_RETRY
 	askFind           = 19                    // DTSS_REQUEST_FIND
 	requestCells      = 2                     // REQUEST_NEWS_CELLS
+	linksCells        = 4                     // LINKS_NEWS_CELLS
+	cellsPartial      = 1                     // DTSS_CELLS_PARTIAL
 	cellsOne          = 2                     // DTSS_CELLS_ONE
 	askWaitCheck      = 34                    // DTSS_REQUEST_WAIT_CHECK
 	askCells          = 35                    // DTSS_REQUEST_CELLS

@@ -4,6 +4,7 @@ package dtss
 
 import (
 	"context"
+	"sort"
 	"time"
 )
 
@@ -75,10 +76,21 @@ type Filter struct {
 	LabelValue string // the value of that label
 	Before     uint64 // only tasks older than this one; for the next page, pass the last ID of the previous one
 	Limit      int    // the default is 100
-	Cell       *uint8 // only this cell, so that the others may be down; see the man page dtss_cells(7)
+	Cell       *uint8 // only this cell; see the man page dtss_cells(7)
 }
 
-// List returns the tasks that match the filter, newest first.
+// An IncompleteError means that the list returned with it lacks the tasks of unreachable cells.
+type IncompleteError struct {
+	MissingCells []int // in ascending order
+	cause        *Error
+}
+
+func (e *IncompleteError) Error() string { return e.cause.Error() }
+
+func (e *IncompleteError) Unwrap() error { return e.cause }
+
+// List returns the tasks that match the filter, newest first. If cells are unreachable, it returns the tasks of the other
+// cells together with an *IncompleteError.
 func (j *Jobs) List(ctx context.Context, f Filter) ([]Info, error) {
 	j, err := j.acting(ctx)
 	if err != nil {
@@ -88,9 +100,36 @@ func (j *Jobs) List(ctx context.Context, f Filter) ([]Info, error) {
 	if err != nil {
 		return nil, err
 	}
+	// A scheduler of release 0.2 would reject a request that accepts missing cells.
+	found, err := j.list(ctx, &f, states, nil)
+	cause, _ := err.(*Error)
+	if cause == nil || !cause.cell || f.Cell != nil {
+		return found, err
+	}
+	missing := map[int]bool{}
+	if found, err = j.list(ctx, &f, states, missing); err != nil || len(missing) == 0 {
+		return found, err
+	}
+	incomplete := &IncompleteError{cause: cause}
+	for cell := range missing {
+		incomplete.MissingCells = append(incomplete.MissingCells, cell)
+	}
+	sort.Ints(incomplete.MissingCells)
+	return found, incomplete
+}
+
+// list accepts unreachable cells if missing is not nil, and adds them to it.
+func (j *Jobs) list(ctx context.Context, f *Filter, states uint32, missing map[int]bool) ([]Info, error) {
 	var found []Info
 	for cursor, cursorTime := f.Before, uint64(0); ; {
-		r, err := j.ask(ctx, askFind, func(w *writer) { f.encode(w, states, f.Limit-len(found), cursor, cursorTime) })
+		r, err := j.ask(ctx, askFind, func(w *writer) {
+			f.encode(w, states, f.Limit-len(found), cursor, cursorTime)
+			if f.Cell != nil {
+				encodeCells(w, cellsOne, *f.Cell)
+			} else if missing != nil {
+				encodeCells(w, cellsPartial, 0)
+			}
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -99,8 +138,12 @@ func (j *Jobs) List(ctx context.Context, f Filter) ([]Info, error) {
 			page = append(page, decodeView(r))
 		}
 		cursor, cursorTime = r.u64(), r.u64()
-		if decodeLinks(r, page); r.bad {
+		cells := decodeLinks(r, page)
+		if r.bad || (missing == nil && len(cells) > 0) {
 			return nil, fail(ErrCorrupt.Code, "List: the scheduler's response is truncated")
+		}
+		for _, cell := range cells {
+			missing[int(cell)] = true
 		}
 		for _, v := range page {
 			found = append(found, v.Info)
@@ -144,13 +187,14 @@ func (f *Filter) encode(w *writer, states uint32, limit int, cursor, cursorTime 
 	for _, text := range []string{f.Queue, f.Name, f.Label, f.LabelValue, "", ""} {
 		w.given(text)
 	}
-	if f.Cell != nil {
-		w.hasNews = true
-		w.u32(noNews | requestCells)
-		w.u8(cellsOne)
-		w.u8(*f.Cell)
-		w.given("") // cursor
-	}
+}
+
+func encodeCells(w *writer, flags, cell uint8) {
+	w.hasNews = true
+	w.u32(noNews | requestCells)
+	w.u8(flags)
+	w.u8(cell)
+	w.given("") // cursor
 }
 
 // Retry submits a finished task again, and returns the ID of the new task. Dependents that were skipped because of the old

@@ -58,7 +58,7 @@ func decodeView(r *reader) (v view) {
 }
 
 // decodeLinks reads what follows the body of a response.
-func decodeLinks(r *reader, views []view) {
+func decodeLinks(r *reader, views []view) (missingCells []uint8) {
 	at := func(i uint32) *view {
 		if r.bad = r.bad || uint64(i) >= uint64(len(views)); r.bad {
 			return &view{}
@@ -73,10 +73,11 @@ func decodeLinks(r *reader, views []view) {
 	if mask&linksArrays != 0 {
 		r.take(uint64(r.u32()) * (4 + 6*8))
 	}
-	if mask&linksProgress == 0 {
-		return
+	n := uint32(0)
+	if mask&linksProgress != 0 {
+		n = r.u32()
 	}
-	for n := r.u32(); n > 0 && !r.bad; n-- {
+	for ; n > 0 && !r.bad; n-- {
 		v := at(r.u32())
 		v.Snoozes = int(r.u64())
 		progress := Progress{Done: r.u64(), Total: r.u64()}
@@ -85,6 +86,10 @@ func decodeLinks(r *reader, views []view) {
 		}
 		progress.Message = r.text()
 	}
+	if mask&linksCells == 0 {
+		return nil
+	}
+	return r.take(uint64(r.u32()))
 }
 
 // latest follows a task that did not succeed to the newest retry of it.

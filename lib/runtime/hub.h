@@ -130,8 +130,9 @@ int hub_group(struct hub *hub, const char *name, uint64_t *ret_tasks);
 
 int hub_describe(struct hub *hub, uint64_t task, struct hub_entry **ret_list);
 /* Returns one page of tasks, and sets query->after to the next page or to 0. The query must not have a time range.
- * cell selects one cell; -1 selects all. */
-int hub_find(struct hub *hub, struct dtss_task_query *query, char *message, int cell, struct hub_entry **ret_list);
+ * cell selects one cell; -1 selects all. If missing is not NULL, the page may lack cells, and missing[CELL] is set to 1 for them. */
+int hub_find(struct hub *hub, struct dtss_task_query *query, char *message, int cell, char *missing,
+	     struct hub_entry **ret_list);
 void hub_entries_free(struct hub_entry *list);
 
 /* ---- queues and limits: share.c ---- */

@@ -101,8 +101,16 @@ static bool query(dtss::node &jobs, const std::string &what, char **arguments)
 		filter.limit = std::stoul(arguments[0]);
 		filter.before = std::stoull(arguments[1]);
 		filter.cell = std::stoi(arguments[2]);
-		for (const dtss::task_info &task : jobs.list(filter, why))
-			std::cout << task.id << "\n";
+		try {
+			for (const dtss::task_info &task : jobs.list(filter))
+				std::cout << task.id << "\n";
+		} catch (const dtss::incomplete &error) {
+			for (const dtss::task_info &task : error.tasks)
+				std::cout << task.id << "\n";
+			std::cout << "without " << error.missing_cells.at(0) << "\n" << error.what() << "\n";
+		} catch (const dtss::error &error) {
+			std::cout << error.what() << "\n";
+		}
 	} else if (what == "submit") {
 		dtss::task task("greet");
 

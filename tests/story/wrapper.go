@@ -179,6 +179,9 @@ func main() {
 		for _, task := range page {
 			fmt.Println(task.ID)
 		}
+		if incomplete := (*dtss.IncompleteError)(nil); errors.As(err, &incomplete) {
+			fmt.Println("without", incomplete.MissingCells[0])
+		}
 	case "submit":
 		_, err = jobs.Submit(ctx, dtss.Task{Name: "greet", Queue: os.Args[3]})
 	case "get":

@@ -128,8 +128,11 @@ def result(id):
 
 
 def jobs(limit, before, cell):
-    for job in q.jobs(limit=int(limit), before=int(before) or None, cell=None if cell == "-1" else int(cell)):
-        print(job.id)
+    try:
+        for job in q.jobs(limit=int(limit), before=int(before) or None, cell=None if cell == "-1" else int(cell)):
+            print(job.id)
+    except dtss.Incomplete as error:
+        print(*(job.id for job in error.jobs), *(f"without {cell}" for cell in error.missing_cells), error, sep="\n")
 
 
 def reporting(function):

@@ -38,7 +38,7 @@ from ._access import Files, is_remote, uses_tls
 from ._attempt import Attempt, current, log, running, waiter
 from ._call import RawShape, Shape, from_json, name_of
 from ._control import Fatal, Retry, Snooze
-from ._info import Eta, JobInfo, JobProgress, TimeRange
+from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange
 from ._interrupt import aside, deadline
 from ._lifecycle import Lifecycle
 from ._limits import KEEP, LimitInfo, QueueInfo
@@ -71,7 +71,7 @@ Exceptions = Union[Type[BaseException], Tuple[Type[BaseException], ...]]
 
 __all__ = ["open", "Queue", "Task", "Job", "Jobs", "Progress", "Attempt", "current", "Error", "Refused",
            "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
-           "QueueInfo", "LimitInfo", "Eta", "TimeRange"]
+           "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete"]
 WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
 OVERRUN_S = 1  # After the timeout of a wait, the scheduler has this long to report the job's state.
 SKEW_NS = 60 * 10 ** 9  # With a scheduler of release 0.2, delays this close count as equal for an idempotency key.
@@ -834,7 +834,9 @@ class Queue:
         task    a task or its name
         labels  labels that the job must have
         before  only jobs that are older than the job with this ID; pass the last ID of one page to get the next page
-        cell    only jobs of this cell, so that the other cells may be down; see the man page dtss_cells(7)
+        cell    only jobs of this cell; see the man page dtss_cells(7)
+
+        If a cell is unreachable, this raises Incomplete, which has the jobs of the other cells.
         """
         name = task.name if isinstance(task, Task) else task
         return _info.find(self._hub, state, queue, name, labels, before, limit, cell)

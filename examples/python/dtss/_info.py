@@ -8,7 +8,7 @@ from typing import Any, Dict, List, Mapping, NamedTuple, Optional, Sequence, Uni
 
 from . import _declared as c
 from . import _options
-from ._native import Hub, view_of
+from ._native import Hub, Refused, view_of
 from ._spec import pairs_of, texts_of
 
 STATES = {name: number for number, name in c.STATES.items() if number != c.DTSS_TASK_NEW}
@@ -92,6 +92,14 @@ def eta_of(eta: Any, text: bytes) -> Eta:
     return Eta(c.ETA_STATUSES[eta.status], start, finish, _text(text))
 
 
+class Incomplete(Refused):
+    """Raised by Queue.jobs() if cells are unreachable. `missing_cells` has their numbers, and `jobs` has the rest."""
+
+    def __init__(self, cause: Refused, jobs: List[JobInfo], missing_cells: List[int]) -> None:
+        super().__init__(cause.code, str(cause))
+        self.jobs, self.missing_cells = jobs, missing_cells
+
+
 def find(hub: Hub, state: Union[str, Sequence[str], None], queue: Optional[str], name: Optional[str],
          labels: Optional[Mapping[str, str]], before: Optional[int], limit: int,
          cell: Optional[int]) -> List[JobInfo]:
@@ -106,18 +114,29 @@ def find(hub: Hub, state: Union[str, Sequence[str], None], queue: Optional[str],
     wanted = _options.pairs("labels", {} if labels is None else labels).items()
     for label, value in wanted:
         query.label_name, query.label_value = label.encode(), value.encode()
-    if before is not None:
-        if not isinstance(before, int) or not 1 <= before < 2 ** 53:
-            raise ValueError(f"before={before!r}: expected the ID of a job")
-        query.after = before
+    if before is not None and (not isinstance(before, int) or not 1 <= before < 2 ** 53):
+        raise ValueError(f"before={before!r}: expected the ID of a job")
     if cell is not None and (type(cell) is not int or not 0 <= cell <= 255):
         raise ValueError(f"cell={cell!r}: expected a cell number from 0 to 255")
     _options.number(int, 1)("limit", limit)
-    found: List[JobInfo] = []
-    while len(found) < limit:
-        query.limit = c.DTSS_LIST_MAX if len(wanted) > 1 else min(limit - len(found), c.DTSS_LIST_MAX)
-        page = hub.find(query, -1 if cell is None else cell, info_of)
-        found += [job for job in page if wanted <= job.labels.items()]
-        if not query.after:
-            break
-    return found[:limit]
+
+    def read(missing: Any) -> List[JobInfo]:
+        found: List[JobInfo] = []
+        query.after = before or 0
+        while len(found) < limit:
+            query.limit = c.DTSS_LIST_MAX if len(wanted) > 1 else min(limit - len(found), c.DTSS_LIST_MAX)
+            page = hub.find(query, -1 if cell is None else cell, missing, info_of)
+            found += [job for job in page if wanted <= job.labels.items()]
+            if not query.after:
+                break
+        return found[:limit]
+
+    try:
+        return read(None)  # A scheduler of release 0.2 would reject a request that accepts missing cells.
+    except Refused as error:
+        if cell is not None or not str(error).startswith("cell "):
+            raise
+        jobs = read(flags := ctypes.create_string_buffer(256))
+        if any(flags.raw):
+            raise Incomplete(error, jobs, [number for number, flag in enumerate(flags.raw) if flag]) from None
+        return jobs

@@ -306,9 +306,9 @@ class Hub:
         _ok(self._ask(_lib.hub_describe, task, ctypes.byref(first)))
         return _converted(first, convert, _lib.hub_entries_free)[0]
 
-    def find(self, query: Any, cell: int, convert: Callable[[Any], T]) -> List[T]:
+    def find(self, query: Any, cell: int, missing: Any, convert: Callable[[Any], T]) -> List[T]:
         first = ctypes.POINTER(c.hub_entry)()
-        self._request(_lib.hub_find, query, cell, ctypes.byref(first))
+        self._request(_lib.hub_find, query, cell, missing, ctypes.byref(first))
         return _converted(first, convert, _lib.hub_entries_free)
 
     def _request(self, function: Callable[..., int], argument: Any, *outputs: Any) -> int:

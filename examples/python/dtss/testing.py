@@ -186,7 +186,7 @@ class Inline:
     def describe(self, id: int, convert: Callable[[Any], Any]) -> Any:
         return convert(self._run(id).entry())
 
-    def find(self, query: Any, cell: int, convert: Callable[[Any], Any]) -> List[Any]:
+    def find(self, query: Any, cell: int, missing: Any, convert: Callable[[Any], Any]) -> List[Any]:
         found = [convert(run.entry()) for run in reversed(self.runs) if cell <= 0 and run.matches(query)]
         query.after = 0
         return found

@@ -370,6 +370,17 @@ def wrappers_list_the_newest_tasks_of_all_cells():
             same(output.split(), [str(task) for task in expected])
 
 
+def wrappers_list_the_rest_while_a_cell_is_down():
+    a, b, c = deployment(3, {"far": "1", "dead": "2"})
+    tasks = [a.submit(queue=queue) for queue in ["far", "default", "dead", "far", "default"]][::-1]
+    c.kill()
+    for before, expected in (0, tasks[:2] + tasks[3:]), (tasks[1], tasks[3:]), (tasks[2], None):
+        for output in outputs(each_wrapper(a, "list", 9, before, -1)):
+            *lines, error = output.splitlines()
+            same(lines, [*map(str, expected), "without 2"] if expected else [])
+            has(error, "cell 2 is unreachable")
+
+
 def wrappers_name_an_unreachable_cell_and_wait_for_it():
     a, b = two_cells()
     near, far = a.submit(), a.submit(queue="far")
@@ -388,7 +399,11 @@ def wrappers_name_an_unreachable_cell_and_wait_for_it():
     early = [python(timed)] if "python" in languages() else []
     for output in outputs(submits):  # A client that starts slowly finds the link broken already.
         assert re.fullmatch(r"cell 1 is unreachable: [^:;]*(; the outcome is unknown; .*)?\n", output), output
-    for output in outputs(states + each_wrapper(a, "list", 9, 0, -1)):
+    for output in outputs(states):
+        assert re.fullmatch(r"cell 1 is unreachable: [^:;]*\n", output), output
+    for output in outputs(each_wrapper(a, "list", 9, 0, -1)):
+        assert re.fullmatch(rf"{near}\nwithout 1\ncell 1 is unreachable: [^:;]*\n", output), output
+    for output in outputs(each_wrapper(a, "list", 9, 0, 1)):
         assert re.fullmatch(r"cell 1 is unreachable: [^:;]*\n", output), output
     for output in outputs(each_wrapper(a, "list", 9, 0, 0)):
         same(output, f"{near}\n")
