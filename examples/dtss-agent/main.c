@@ -30,8 +30,7 @@ static const struct option_def defs[] = {
 	  "offer a resource, e.g. licence=2; cpu, memory and gpu are detected automatically (repeatable)" },
 	{ "enforce", NULL, "limit each task to the memory and CPUs that it requests with --mem and --cpus" },
 	{ "address", "HOST:PORT",
-	  "give this address to clients that ask the scheduler's /api/v1 to choose a worker and "
-	  "then contact it directly (default: none)" },
+	  "address at which clients can reach this worker directly; only /api/v1 uses it (default: none)" },
 	{ "work-dir", "DIR",
 	  "keep the agent's state and the tasks' temporary directories in DIR (default: "
 	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)" },

@@ -129,7 +129,8 @@ const struct command commands[] = {
 	  "MEMBER is an ID or a URL from dtss cluster status. The remaining members must have a majority; see dtss_raft(7).",
 	  1, 1, command_cluster_remove },
 	{ "cluster recover", "DIR",
-	  "Rebuild a Raft cluster that lost its majority from one stopped member.\nChanges that "
+	  "Recover a Raft cluster that has lost its majority.\nThe cluster is rebuilt from the "
+	  "data of one stopped member. Changes that "
 	  "this member lacks are lost. Without --yes, the command only prints the term and index "
 	  "of the member's last log entry; see dtss_raft(7).",
 	  1, 1, command_cluster_recover },
@@ -307,7 +308,7 @@ static const struct {
 	{ { "cell", "NUMBER", "replay the tasks of this cell; required if there are several cells" }, "what-if" },
 	{ { "interval", "DURATION", "measure the rates and update the screen every DURATION (default: 2s)" }, "top" },
 	{ { "retried", NULL,
-	    "also select tasks that were already retried with 'dtss retry', which --state otherwise leaves out" },
+	    "with --state, also select tasks that 'dtss retry' has already retried (default: skip them)" },
 	  "ls rm" },
 	{ { "indices", NULL, "also list each index of an array as a separate task" }, "ls" },
 	{ { "all", NULL, "select all tasks that the command applies to" }, FILTER_VERBS },

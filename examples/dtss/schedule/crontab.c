@@ -248,7 +248,8 @@ static int read_time(struct crontab *tab, char *text, const char *rest, struct c
 		return 0;
 	if (strncmp(problem.reason, "the weekday must", strlen("the weekday must")) == 0)
 		return problem_set(&tab->problem, -1,
-				   "%s, not \"%.32s\"; if that is the command, a time field is missing", problem.reason,
+				   "%s, not \"%.32s\"; if this word is part of the command, a time field is missing",
+				   problem.reason,
 				   strrchr(line->when, ' ') ? strrchr(line->when, ' ') + 1 : line->when);
 	if (strcmp(problem.reason, "this date never occurs") != 0)
 		return problem_set(&tab->problem, -1, "%s", problem.reason);

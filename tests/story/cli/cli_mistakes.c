@@ -14,7 +14,7 @@ static const struct {
 	{ "dtss submit --env =x true", "--env: expected NAME or NAME=VALUE" },
 	{ "dtss submit --at 16:30 --in 2h true", "--at, --in and --not-before all set the start time" },
 	{ "echo '* * * * echo hi' | dtss schedule import --dry-run --tz UTC -",
-	  "not \"echo\"; if that is the command, a time field is missing" },
+	  "not \"echo\"; if this word is part of the command, a time field is missing" },
 	{ "printf 'tasks:\\n  a: [ -f x ] && echo y\\n' >w.yaml; dtss graph w.yaml",
 	  "starts with [ as a list; put the whole command in quotes" },
 	{ "printf 'tasks:\\n  a: [ -f x ] || echo y\\n' >w.yaml; dtss graph w.yaml", "starts with [ as a list" },
