@@ -377,8 +377,8 @@ static int add_queue_tags(struct settings *s)
 	if (s->queues.count > 0 && s->tag_count + s->queues.count > DTSS_WORKER_TAGS_MAX - 2)
 		return options_refuse(
 			PROGRAM,
-			"--queues needs %zu tags to record the queue names, and an agent can have at most %d "
-			"tags in total; give fewer --tags",
+			"too many tags: each of the %zu queues in --queues counts as one, and the limit is %d; "
+			"give fewer --tags",
 			s->queues.count, DTSS_WORKER_TAGS_MAX - 2);
 	for (size_t i = 0; i < s->queues.count; i++)
 		s->tags[s->tag_count++] = s->queues.tags[i];

@@ -362,7 +362,7 @@ static const struct json_field task_fields[] = {
 	      "task's own group",
 	      OPTION("on-failure", NULL,
 		     "make this task the failure handler of a group: it waits for the group's other tasks and "
-		     "runs only if one of them failed. Use it with --group NAME --after-group NAME")),
+		     "runs only if one of them failed. Give the same group name to --group and --after-group")),
 	PLAIN(notify_run, kind_text, 0, 0, "0.2",
 	      "Shell command that runs with /bin/sh as a separate task when this task finishes",
 	      OPTION("notify-run", "COMMAND",

@@ -221,9 +221,10 @@ static void auth_from_config(struct registry_auth *auth, json_t *config, const c
 		helper = json_object_get(config, "credsStore");
 	if (!json_is_object(config) || !auth_has_type(auths, JSON_OBJECT) || !auth_has_type(helpers, JSON_OBJECT) ||
 	    !auth_has_type(helper, JSON_STRING))
-		auth_fail(auth,
-			  "%s: expected an object in which auths and credHelpers are objects and helpers are strings",
-			  path);
+		auth_fail(
+			auth,
+			"%s: expected a JSON object; auths and credHelpers must be objects, and each helper name a string",
+			path);
 	else if (json_string_length(helper) > 0)
 		auth_from_helper(auth, json_string_value(helper), path, timeout_ms);
 	else

@@ -155,7 +155,7 @@ static int check_config(const struct plan *plan)
 	}
 	free(text);
 	if (!tls) {
-		say("%s exists and does not set tls-cert; rename it, run this command again, and merge the two files",
+		say("%s exists and does not set tls-cert; rename it, run this command again, and then copy your settings into the new file",
 		    path);
 		return -1;
 	}

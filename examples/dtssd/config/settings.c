@@ -44,7 +44,7 @@ const struct option_def settings_options[] = {
 	  "libdtss normally starts dtssd with this option for you" },
 	{ "config", "FILE", "read more settings from FILE, see dtssd.conf(5)" },
 	{ "trace", "DIR",
-	  "record the scheduler's inputs in DIR so that they can be replayed, or \"off\" (default: "
+	  "record the scheduler's inputs in DIR for a later replay; \"off\" records nothing (default: "
 	  "PATH.trace for sqlite:PATH; off for other stores)" },
 	{ "token-file", "FILE",
 	  "require the bearer token in the first line of FILE; needed to listen on a "
@@ -56,8 +56,8 @@ const struct option_def settings_options[] = {
 	{ "tls-ca", "FILE",
 	  "verify other cells and Raft members with the CAs in FILE (default: $DTSS_CA, then the system's CAs)" },
 	{ "open-loopback", NULL,
-	  "if no token is configured, accept all local users (default: only root and the user who runs "
-	  "dtssd, plus members of the Unix group dtss if dtssd runs with that group)" },
+	  "accept all local users while no token is configured (default: only root and the scheduler's "
+	  "own user). If dtssd runs in the Unix group dtss, the default includes that group" },
 	{ "log-format", "FORMAT", "log as text or json (default: text)" },
 	{ "log-file", "FILE", "log to FILE and rotate it to FILE.old at 8 MiB (default: stderr)" },
 };
