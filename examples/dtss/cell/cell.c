@@ -79,6 +79,7 @@ int command_cell_ls(struct cli *cli)
 	struct call call = { 0 };
 	int status = call_ask(cli, &call, "GET", "/cells", NULL) == 0 ? CLI_OK : CLI_FAILED;
 	const json_t *cell, *cells = status == CLI_OK ? json_object_get(call.json, "cells") : NULL;
+	const char *told = "(none)";
 	size_t i;
 
 	if (cells && cli->json)
@@ -88,9 +89,10 @@ int command_cell_ls(struct cli *cli)
 	if (table.count > 0)
 		table_print(&table);
 	json_array_foreach (cells, i, cell) {
-		if (!is_unreachable(cell))
+		if (!is_unreachable(cell) || strcmp(task_text(cell, "problem"), told) == 0)
 			continue;
-		say("%s", task_text(cell, "problem"));
+		told = task_text(cell, "problem"); /* A restored cell has one explanation for all cells. */
+		say("%s", told);
 		status = CLI_FAILED;
 	}
 	call_fini(&call);
@@ -132,9 +134,30 @@ static void print_added(const struct cli *cli, const json_t *before, const json_
 
 static void print_removed(const struct cli *cli, const json_t *before, const json_t *after)
 {
+	const json_t *cell;
+	int is_complete = 1;
+	size_t i;
+
 	(void)cli;
 	(void)before;
 	printf("removed cell %lld\n", (long long)task_number(after, "cell"));
+	json_array_foreach (json_object_get(after, "cells"), i, cell)
+		is_complete &= !is_unreachable(cell);
+	say(is_complete ?
+		    "note: the cell secret was replaced, so back up the remaining cells" :
+		    "note: the removed cell's secret stays valid until all remaining cells are reachable; back them up after that");
+}
+
+static void note_keys(const json_t *cell)
+{
+	char span[NUMBER_CAP];
+
+	if (count_of(cell, "key_ttl_ms") == 0)
+		return;
+	span_text(count_of(cell, "key_ttl_ms") * 1000000, span, sizeof span);
+	say("note: cell %lld still has task keys of this queue; for up to %s, submitting to the queue with a key or an "
+	    "Idempotency-Key header can fail while that cell is unreachable",
+	    (long long)task_number(cell, "number"), span);
 }
 
 /* Takes over the body. print gets the map before the change, if the caller has it, and after it. Both may be NULL. */
@@ -154,11 +177,13 @@ static int change(struct cli *cli, const char *path, json_t *body, int prints_js
 	else if (cells && print)
 		print(cli, before, call.json);
 	json_array_foreach (cells, i, cell) {
+		const char *problem = task_text(cell, "problem");
+
+		note_keys(cell);
 		if (!is_unreachable(cell))
 			continue;
-		say("the change is saved, but cell %lld is unreachable; it receives the change automatically "
-		    "when it is reachable again",
-		    (long long)task_number(cell, "number"));
+		say("the change is saved, but cell %lld is unreachable and receives it only when cell 0 reaches it%s%s",
+		    (long long)task_number(cell, "number"), problem[0] ? ": " : "", problem);
 		status = CLI_FAILED;
 	}
 	call_fini(&call);

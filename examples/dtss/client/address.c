@@ -8,6 +8,8 @@
 #include <unistd.h>
 #include "common/link_url.h"
 #include "common/saved.h"
+#include "common/token_secret.h"
+#include "dtss/client/again.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
 #include "dtss/cluster/profile.h"
@@ -33,23 +35,50 @@ static void address_headers(struct cli *cli)
 	}
 }
 
-/* The token of the user's own scheduler is shown to that alone, and only while it runs: else another may have its port.
- * Inside a task, the attempt's token takes precedence, so that the task acts for its owner. */
+/*
+ * Returns 1 if the scheduler of dtss up could accept the token in DTSS_TOKEN; cli has that scheduler's own token. Release 0.2
+ * had no stored tokens, and let DTSS_TOKEN be meant for another scheduler. That still works until the first token is stored.
+ */
+static int own_takes_token(struct cli *cli, const char *secret)
+{
+	const char *only_cell = cli->only_cell;
+	struct call call = { .advisory = 1 };
+	int has_tokens;
+
+	if (strcmp(secret, cli->token.text) == 0 || strncmp(secret, TOKEN_PREFIX, strlen(TOKEN_PREFIX)) == 0)
+		return 1;
+	cli->only_cell = NULL;
+	address_headers(cli);
+	cli->only_cell = only_cell;
+	has_tokens = call_round(cli, &call, "GET", "/tokens", CALL_JSON, NULL) == 0 &&
+		     json_array_size(json_object_get(call.json, "tokens")) > 0;
+	call_fini(&call);
+	if (!has_tokens)
+		say("note: DTSS_TOKEN is not a token of the scheduler that dtss up started; using that scheduler's own token");
+	return has_tokens;
+}
+
+/* The token of the user's own scheduler is sent only to that scheduler, and only while it runs, because another program may
+ * have its port later. A task that was given an address and a token always uses that token. */
 static int address_token(struct cli *cli, const struct home *own)
 {
 	const char *secret = getenv("DTSS_TOKEN"), *from = cli->token_file ? "--token-file" : "DTSS_TOKEN";
 	const int has_secret = secret && secret[0];
+	const int is_up = own && !(has_secret && cli->named && getenv("DTSS_TASK")) && service_pid(&own->scheduler) > 0;
 	char text[TOKEN_LEN_MAX + 8];
 	struct problem p = { 0 };
 	int rc = 0;
 
 	(void)snprintf(text, sizeof text, "%s", has_secret ? secret : "");
+	secret = saved_trim(text);
 	if (cli->token_file)
 		rc = token_read(&cli->token, cli->token_file, &p);
-	else if (own && !(has_secret && cli->named && getenv("DTSS_TASK")) && service_pid(&own->scheduler) > 0)
+	else if (is_up)
 		rc = token_read(&cli->token, from = own->token_file, &p);
-	else if (has_secret)
-		rc = token_set(&cli->token, saved_trim(text), &p);
+	if (rc == 0 && !cli->token_file && has_secret && (!is_up || own_takes_token(cli, secret))) {
+		from = "DTSS_TOKEN";
+		rc = token_set(&cli->token, secret, &p);
+	}
 	if (rc != 0)
 		say("%s: %s", from, p.sentence);
 	return rc;

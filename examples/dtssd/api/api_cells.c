@@ -69,6 +69,8 @@ static const struct json_field view_fields[] = {
 	{ VIEW(unfinished, kind_number, "Number of unfinished tasks") },
 	{ VIEW(schedules, kind_number, "Number of schedules") },
 	{ VIEW(workers, kind_number, "Number of workers that are online") },
+	{ VIEW(key_ttl_ms, kind_number,
+	       "How long the cell remembers task keys. After a queue was placed: how much longer submitting to it with a key may need this cell") },
 };
 static const struct json_shape cell_view = { JSON_SHAPE("Cell", view_fields, struct dtss_cell_view), .tolerant = 1 };
 

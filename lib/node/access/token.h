@@ -44,6 +44,8 @@ void node_tokens_close(struct dtss_node *n);
 
 /* token_request.c */
 int token_is_dead(const struct dtss_token *token, struct dtss_time now); /* 1: revoked or expired */
+/* Revokes a token without a request. A name that is unknown or already revoked is no error. */
+int token_revoke_again(struct dtss_node *n, struct dtss_time now, struct keep *k, const char *name);
 void node_token_request(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_token_request *request);
 

@@ -202,6 +202,29 @@ static int token_create(struct token_change *c, const struct dtss_token_request 
 	return token_store(c, request->key);
 }
 
+static struct dtss_token token_revoked(const struct dtss_token *token)
+{
+	struct dtss_token revoked = *token;
+
+	revoked.flags = (token->flags | DTSS_TOKEN_REVOKED) & ~(uint32_t)DTSS_TOKEN_ROTATED;
+	revoked.overlap_end_ns = 0;
+	memset(revoked.hash, 0, sizeof revoked.hash);
+	memset(revoked.previous_hash, 0, sizeof revoked.previous_hash);
+	return revoked;
+}
+
+int token_revoke_again(struct dtss_node *n, struct dtss_time now, struct keep *k, const char *name)
+{
+	const struct dtss_token *token;
+	struct dtss_token revoked;
+	const int rc = token_get(n->sched, name, k, &token);
+
+	if (rc < 0 || (token->flags & DTSS_TOKEN_REVOKED))
+		return rc == DTSS_E_NOT_FOUND ? 0 : rc;
+	revoked = token_revoked(token);
+	return token_put(n, now, k, name, token_may_own(token) ? &revoked : NULL, NULL);
+}
+
 static int token_revoke(struct token_change *c, const char *name)
 {
 	const struct dtss_token *token = token_find(c, name);
@@ -209,12 +232,8 @@ static int token_revoke(struct token_change *c, const char *name)
 
 	if (token == NULL)
 		return DTSS_E_NOT_FOUND;
-	c->token = *token;
+	c->token = token_revoked(token);
 	c->who = *token->principal;
-	c->token.flags = (token->flags | DTSS_TOKEN_REVOKED) & ~(uint32_t)DTSS_TOKEN_ROTATED;
-	c->token.overlap_end_ns = 0;
-	memset(c->token.hash, 0, sizeof c->token.hash);
-	memset(c->token.previous_hash, 0, sizeof c->token.previous_hash);
 	if (token_may_own(token))
 		return token_store(c, NULL);
 	rc = token_prepare_answer(c);
@@ -300,6 +319,8 @@ static int token_join(struct token_change *c, const struct dtss_token_request *r
 
 static int token_run(struct token_change *c, const struct dtss_token_request *request)
 {
+	int rc;
+
 	if (request->op == DTSS_TOKEN_LIST) {
 		c->r->answer.u.tokens.tokens = c->all;
 		c->r->answer.u.tokens.count = c->count;
@@ -312,6 +333,8 @@ static int token_run(struct token_change *c, const struct dtss_token_request *re
 	if (cell_map(c->n) != NULL && c->n->sched_cfg.cell != 0)
 		return token_refuse(c, DTSS_E_STATE, DTSS_CELL_FIELD,
 				    "tokens can be changed only in cell 0; send the request there");
+	if ((rc = cell_map_admit_token(c->n, c->now, c->r, request)) < 0)
+		return rc;
 	if (request->op == DTSS_TOKEN_CREATE)
 		return token_create(c, request);
 	if (request->op == DTSS_TOKEN_ROTATE)

@@ -56,6 +56,12 @@ static void map_put_list(struct wire_out *out, struct cell_list list)
 	wire_put_bytes(out, list.numbers, list.count);
 }
 
+static void map_put_set(struct wire_out *out, const struct cell_set *set)
+{
+	for (size_t i = 0; i < DTSS_CELLS_MAX / 64; i++)
+		wire_put64(out, set->bits[i]);
+}
+
 static void map_put_placement(struct wire_out *out, const struct cell_placement *placement)
 {
 	wire_put_string(out, placement->queue);
@@ -65,8 +71,7 @@ static void map_put_placement(struct wire_out *out, const struct cell_placement 
 	for (size_t i = 0; i < placement->previous_count; i++) {
 		map_put_list(out, placement->previous[i].cells);
 		wire_put64(out, (uint64_t)placement->previous[i].until_ns);
-		for (size_t j = 0; j < DTSS_CELLS_MAX / 64; j++)
-			wire_put64(out, placement->previous[i].empty.bits[j]);
+		map_put_set(out, &placement->previous[i].empty);
 	}
 }
 
@@ -87,6 +92,11 @@ size_t cell_map_encode(const struct cell_map *map, void *buf, size_t cap)
 	wire_put32(&out, (uint32_t)map->placement_count);
 	for (size_t i = 0; i < map->placement_count; i++)
 		map_put_placement(&out, &map->placements[i]);
+	wire_put64(&out, map->lineage);
+	wire_put64(&out, map->recovery.base);
+	map_put_set(&out, &map->recovery.heard);
+	map_put_set(&out, &map->recovery.edited);
+	wire_put_string(&out, map->recovery.revoked);
 	wire_put_news(&out, WIRE_NEWS_KIND);
 	return wire_end(&out);
 }
@@ -106,6 +116,12 @@ static struct cell_list map_get_list(struct wire_in *in)
 	list.count = wire_in_range(in, wire_get32(in), 1, DTSS_CELLS_MAX);
 	list.numbers = wire_get_bytes(in, list.count);
 	return list;
+}
+
+static void map_get_set(struct wire_in *in, struct cell_set *ret_set)
+{
+	for (size_t i = 0; i < DTSS_CELLS_MAX / 64; i++)
+		ret_set->bits[i] = wire_get64(in);
 }
 
 static void map_get_cells(struct wire_in *in, struct keep *k, struct cell_map *map)
@@ -136,8 +152,7 @@ static void map_get_placement(struct wire_in *in, struct keep *k, struct cell_pl
 	for (size_t i = 0; i < placement->previous_count && previous != NULL; i++) {
 		previous[i].cells = map_get_list(in);
 		previous[i].until_ns = (int64_t)wire_get64(in);
-		for (size_t j = 0; j < DTSS_CELLS_MAX / 64; j++)
-			previous[i].empty.bits[j] = wire_get64(in);
+		map_get_set(in, &previous[i].empty);
 	}
 }
 
@@ -171,5 +186,10 @@ int cell_map_decode(const void *data, size_t len, struct keep *k, struct cell_ma
 	map_get_bytes(&in, ret_map->removed, sizeof ret_map->removed);
 	map_get_cells(&in, k, ret_map);
 	map_get_placements(&in, k, ret_map);
+	ret_map->lineage = wire_get64(&in);
+	ret_map->recovery.base = wire_get64(&in);
+	map_get_set(&in, &ret_map->recovery.heard);
+	map_get_set(&in, &ret_map->recovery.edited);
+	ret_map->recovery.revoked = wire_get_optional(&in, DTSS_VALUE_BYTES_MAX);
 	return k->failed ? DTSS_E_NOMEM : wire_close(&in);
 }

@@ -49,6 +49,14 @@ struct cell_placement {
 /* The secrets with which cells authenticate; see map_secret.c. One that is not in use is all zeros. */
 enum cell_secret { CELL_SECRET_CURRENT, CELL_SECRET_NEXT, CELL_SECRET_OLD, CELL_SECRETS };
 
+/* Cell 0 is collecting the versions that its store may have lost; see map_restore.c. Otherwise this is all zeros. */
+struct cell_recovery {
+	uint64_t base;          /* the newest version from before the restore that cell 0 has found */
+	struct cell_set heard;  /* the cells that have no newer one */
+	struct cell_set edited; /* the cells that were updated or removed during the recovery */
+	const char *revoked;    /* the tokens that were revoked during it, each followed by a space; NULL: none */
+};
+
 struct cell_map {
 	uint64_t version; /* grows with every change of the map or the tokens */
 	uint8_t secrets[CELL_SECRETS][DTSS_CELL_SECRET_LEN];
@@ -57,6 +65,8 @@ struct cell_map {
 	size_t cell_count;
 	const struct cell_placement *placements; /* by queue */
 	size_t placement_count;
+	uint64_t lineage; /* changes when the store of cell 0 is restored or forks; 0: unknown */
+	struct cell_recovery recovery;
 };
 
 static inline int cell_is_sync(const struct dtss_request *request)
@@ -96,6 +106,10 @@ int cell_map_touch(struct dtss_node *n, struct dtss_time now);
 uint64_t cell_map_next_ns(const struct dtss_node *n);
 int cell_route_token(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_request *request);
+
+/* map_restore.c: returns 0 if the tokens may be changed like that now. An error may come with a problem in r. */
+int cell_map_admit_token(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 const struct dtss_token_request *request);
 
 /* map_watch.c */
 int cell_is_removed(const struct dtss_node *n);         /* 1: This cell knows that it was removed. */

@@ -13,8 +13,6 @@
  * the cell takes no work before the push.
  */
 #define ADD_OVERRIDES_AT_ONCE 256
-#define ADD_RESTORED_GAP                                                                                               \
-	1000000 /* The versions of a restored cell 0 must pass those that an unreachable cell may have. */
 
 /* ---- in the new cell ---- */
 
@@ -71,16 +69,18 @@ void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	const uint32_t self = cell_self(n);
 	struct cell_map ours, theirs;
 	const char *problem;
+	int is_ahead;
 	int rc = cell_map_newest(n, &r->keep, &ours);
 	const int joined = rc == 0 && (cell_map_find(&ours, self) != NULL || cell_map_removed(&ours, self));
 
 	if (rc == 0 || rc == DTSS_E_NOT_FOUND)
 		rc = cell_map_decode(request->copy, request->copy_len, &r->keep, &theirs);
 	problem = rc == 0 ? join_problem(n, joined ? &ours : NULL, &theirs, request->flags) : NULL;
+	is_ahead = rc == 0 && joined && map_is_ahead(&ours, &theirs, self);
 	if (rc == 0 && problem == NULL && !joined)
 		rc = cell_map_put(n, now, &theirs);
 	/* A cell that was removed or restored may have missed a new secret. */
-	if (rc == 0 && problem == NULL && joined && self != 0 &&
+	if (rc == 0 && problem == NULL && joined && self != 0 && !is_ahead &&
 	    memcmp(ours.secrets, theirs.secrets, sizeof ours.secrets) != 0) {
 		memcpy(ours.secrets, theirs.secrets, sizeof ours.secrets);
 		rc = cell_map_put(n, now, &ours);
@@ -90,7 +90,7 @@ void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	else if (rc < 0)
 		node_answer(n, r, rc, 0);
 	else
-		map_respond_status(n, r, NULL);
+		map_respond_status(n, r, NULL, is_ahead);
 }
 
 /* ---- addresses ---- */
@@ -157,7 +157,7 @@ static int add_base(struct dtss_node *n, struct node_request *r, struct cell_map
 	const struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
 	struct cell_entry *own = keep_take(&r->keep, sizeof *own);
 
-	*ret_map = (struct cell_map){ .version = 1, .cell_count = 1 };
+	*ret_map = (struct cell_map){ .version = 1, .cell_count = 1, .lineage = map_lineage(n) };
 	if (cell_map(n) != NULL && !map_edit(n, r, ret_map))
 		return 0;
 	if (ret_map->cell_count > 1)
@@ -252,7 +252,7 @@ static void add_pushed(struct dtss_node *n, struct dtss_time now, struct node_re
 		add_copy_overrides(n, now, r);
 }
 
-static void add_enter(struct keep *k, struct cell_map *map, const struct cell_entry *entry)
+void map_enter_cell(struct keep *k, struct cell_map *map, const struct cell_entry *entry)
 {
 	struct cell_entry *cells = keep_array(k, map->cell_count + 1, sizeof *cells);
 	size_t count = 0, i = 0;
@@ -283,9 +283,31 @@ static int add_is_twin(const struct dtss_node *n, const struct cell_map *map, co
 static const char *add_problem(const struct node_request *part)
 {
 	if (part->answer.result == DTSS_E_DENIED)
-		return "it requires one of its own admin tokens; specify that token with --cell-token-file";
+		return "it requires one of its own admin tokens, and --cell-token-file is missing or contains another token";
 	return part->answer.result == DTSS_E_VERSION ? "its dtssd is too old for cells; upgrade it" :
 						       map_problem_of(part);
+}
+
+/* Like add_base(), but it first takes the cell's copy if cell 0 has lost that version. */
+static int add_recover(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		       const struct node_request *part, struct cell_map *ret_map)
+{
+	const struct dtss_cell_report *report = part->answer.u.cells;
+	const uint32_t cell = map_view_of(part)->number;
+	uint64_t theirs;
+	const int64_t rc =
+		report->copy != NULL ? map_accept(n, now, &r->keep, report->copy, report->copy_len, &theirs) : 0;
+
+	if (rc < 0) {
+		map_refuse(n, r, (int)rc, "cannot store the cell map: %s", dtss_strerror((int)rc));
+		return 0;
+	}
+	if (!add_base(n, r, ret_map) || (cell != 0 && map_refuses_restored(n, r)))
+		return 0;
+	if (ret_map->recovery.base == 0 || cell_map_find(ret_map, cell) != NULL)
+		return 1;
+	node_answer(n, r, map_recovery_problem(r, ret_map), 0);
+	return 0;
 }
 
 static void add_check(struct dtss_node *n, struct dtss_time now, struct node_request *r);
@@ -310,7 +332,7 @@ static void add_joined(struct dtss_node *n, struct dtss_time now, struct node_re
 		map_refuse(n, r, DTSS_E_STATE, "cannot add %.128s: %.300s", c->request.url, add_problem(part));
 		return;
 	}
-	if (!add_base(n, r, &map) || (view->number != 0 && map_refuses_restored(n, r)))
+	if (!add_recover(n, now, r, part, &map))
 		return;
 	if (add_is_twin(n, &map, view)) {
 		map_refuse(n, r, DTSS_E_CONFLICT,
@@ -322,8 +344,9 @@ static void add_joined(struct dtss_node *n, struct dtss_time now, struct node_re
 	entry.url = map_merge_urls(&r->keep, c->request.url, view->url);
 	memcpy(entry.identity, view->identity, sizeof entry.identity);
 	c->request.cell = view->number;
-	map.version += map_is_restored(n) ? ADD_RESTORED_GAP : 0;
-	add_enter(&r->keep, &map, &entry);
+	map_enter_cell(&r->keep, &map, &entry);
+	cell_set_add(&map.recovery.edited, view->number);
+	cell_set_add(&map.recovery.heard, view->number);
 	(void)snprintf(object, sizeof object, "%u %s", (unsigned)view->number, c->request.url);
 	map_commit(n, now, r, &map, "cell.add", object, add_pushed);
 }
@@ -402,9 +425,6 @@ void map_add(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 			n, r, DTSS_E_STATE,
 			"the URL of cell 0 is already %.255s; to change it, run dtss cell add NEW_URL without --own-url",
 			map->cells[0].url);
-	else if (map_is_restored(n))
-		map_push(n, now, r,
-			 add_check); /* The other cells first send back the versions that the backup lacks. */
 	else
 		add_check(n, now, r);
 }

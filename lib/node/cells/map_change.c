@@ -20,7 +20,7 @@ int map_is_restored(const struct dtss_node *n)
 	return cell_map_rejects(cell_map(n), 0, n->store_info.identity);
 }
 
-/* Its versions could collide with those that it issued after the backup. */
+/* The original of the store may still be running. */
 int map_refuses_restored(struct dtss_node *n, struct node_request *r)
 {
 	if (!map_is_restored(n))
@@ -48,22 +48,48 @@ static struct map_change *change_keep(struct keep *k, const struct dtss_cell_req
 	return k->failed ? NULL : c;
 }
 
-static void change_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		       const struct dtss_cell_request *request)
+/* A recovery allows the removal of a cell that it awaits. For an ADD, the decision follows when the cell is known. */
+static void change_start(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct map_change *c = change_keep(&r->keep, request);
+	const struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
+	const uint32_t cell = (uint32_t)request->cell;
+	struct cell_map map;
 
-	if (c == NULL) {
-		node_answer(n, r, DTSS_E_NOMEM, 0);
-		return;
-	}
-	r->route = c;
+	if (r->call != NULL)
+		cell_forget(n, r);
 	if (request->op == DTSS_CELL_ADD)
 		map_add(n, now, r);
+	else if (!map_edit(n, r, &map))
+		return;
+	else if (map.recovery.base != 0 && (request->op == DTSS_CELL_PLACE || cell_set_has(&map.recovery.heard, cell)))
+		node_answer(n, r, map_recovery_problem(r, &map), 0);
 	else if (request->op == DTSS_CELL_REMOVE)
 		map_remove_cell(n, now, r);
 	else
 		map_place_queue(n, now, r);
+}
+
+/* The first push has fetched the lost versions of the reachable cells. This one waits until the result is installed. */
+static void change_fetched(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	map_push(n, now, r, change_start);
+}
+
+static void change_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		       const struct dtss_cell_request *request)
+{
+	struct map_change *c = change_keep(&r->keep, request);
+	const int rc = c != NULL ? map_check_store(n, now) : DTSS_E_NOMEM;
+
+	if (rc < 0) {
+		node_answer(n, r, rc, 0);
+		return;
+	}
+	r->route = c;
+	if (cell_map(n) != NULL && (n->map->is_recovering || cell_map(n)->recovery.base != 0))
+		map_push(n, now, r, change_fetched);
+	else
+		change_start(n, now, r);
 }
 
 void map_change_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -98,7 +124,8 @@ int map_edit(struct dtss_node *n, struct node_request *r, struct cell_map *ret_m
 int map_amend(struct dtss_node *n, struct keep *k, struct cell_map *ret_map)
 {
 	return node_refusal(n, DTSS_REQUEST_QUEUE_SET) == 0 && cell_self(n) == 0 && cell_map(n) != NULL &&
-	       !map_is_restored(n) && cell_map_newest(n, k, ret_map) == 0 && ret_map->version++ == cell_map(n)->version;
+	       n->map->is_checked && !map_is_restored(n) && cell_map_newest(n, k, ret_map) == 0 &&
+	       ret_map->version++ == cell_map(n)->version;
 }
 
 void map_commit(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct cell_map *map,
@@ -107,6 +134,7 @@ void map_commit(struct dtss_node *n, struct dtss_time now, struct node_request *
 	int rc = r->keep.failed ? DTSS_E_NOMEM : node_refusal(n, DTSS_REQUEST_QUEUE_SET);
 
 	map->version++;
+	map_settle(map);
 	if (rc == 0)
 		rc = cell_map_put(n, now, map);
 	if (rc < 0) {
@@ -122,11 +150,8 @@ void map_commit(struct dtss_node *n, struct dtss_time now, struct node_request *
 
 void map_finish(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct map_change *c = r->route;
-
-	(void)now;
 	if (map_refuses_missing(n, r, "the change is stored"))
 		return;
-	map_report(n, r, (uint32_t)c->request.cell, &c->missing);
+	map_report(n, now, r);
 	node_answer(n, r, 0, 0);
 }

@@ -19,13 +19,14 @@
 
 /* The state of a change, in node_request.route. */
 struct map_change {
-	struct dtss_cell_request request; /* its own copy */
-	cell_all_done *pushed;            /* the step after the push */
-	uint64_t version;                 /* that the push must deliver */
-	struct cell_set missing;          /* the cells that the push has not reached */
-	struct node_request *result;      /* of a token change: its part */
-	int revokes;                      /* 1: that change is a revocation */
-	uint64_t key_ttl_ms;              /* PLACE: the longest among the old cells */
+	struct dtss_cell_request request;   /* its own copy */
+	cell_all_done *pushed;              /* the step after the push */
+	uint64_t version;                   /* that the push must deliver */
+	struct cell_set missing;            /* the cells that the push has not reached */
+	struct node_request *result;        /* of a token change: its part */
+	const struct dtss_request *waiting; /* a token change, until it is started */
+	int revokes;                        /* 1: that change is a revocation */
+	uint64_t key_ttl_ms;                /* PLACE: the longest among the old cells */
 	/* ADD: the key overrides that the new cell has not been sent yet */
 	const struct dtss_limit_settings *overrides;
 	size_t override_count;
@@ -41,9 +42,9 @@ struct dtss_request map_ask(struct dtss_cell_request *cells);                   
 const struct dtss_cell_view *map_view_of(const struct node_request *part);
 const char *map_problem_of(const struct node_request *part);           /* why the part has failed */
 void map_refuse_outsider(struct dtss_node *n, struct node_request *r); /* This cell is not in a map. */
-void map_respond_status(struct dtss_node *n, struct node_request *r, const char *queue);
-/* Sets the map as the response, without the state of the cells. The missing ones are shown as unreachable. */
-void map_report(struct dtss_node *n, struct node_request *r, uint32_t cell, const struct cell_set *missing);
+void map_respond_status(struct dtss_node *n, struct node_request *r, const char *queue, int with_copy);
+/* Sets the map as the response of a change, without the state of the cells. The missing ones are shown as unreachable. */
+void map_report(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 
 /* map_change.c */
 void map_change_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -68,9 +69,26 @@ void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	      const struct dtss_cell_request *request);
 /* Puts the installed copy into k. A removed cell gets it without the secrets. DTSS_E_NOMEM. */
 int map_copy_for(struct dtss_node *n, struct keep *k, uint32_t cell, const void **ret_bytes, size_t *ret_len);
-/* Stores a copy if it is newer. Returns the version of the newest map afterwards, or an error. */
+/* Stores a copy if it is newer. Returns the version of the newest map afterwards, or an error. *ret_theirs is the version of
+ * the copy, or 0 if cell 0 must first get the copy of this cell. */
 int64_t map_accept(struct dtss_node *n, struct dtss_time now, struct keep *k, const void *bytes, size_t len,
 		   uint64_t *ret_theirs);
+
+/* map_restore.c */
+uint64_t map_lineage(const struct dtss_node *n);
+int map_is_forked(const struct dtss_node *n,
+		  const struct cell_map *map);             /* 1: It is from before a restore of cell 0. */
+int map_awaits(const struct cell_map *map, uint32_t cell); /* 1: A recovery has yet to hear from that cell. */
+/* Returns 1 if ours has changes that the recovery in theirs still needs. */
+int map_is_ahead(const struct cell_map *ours, const struct cell_map *theirs, uint32_t self);
+void map_settle(struct cell_map *map); /* Ends a recovery that awaits no cell. */
+/* In cell 0: that store has no version that the recovery lacks. */
+int map_hear(struct dtss_node *n, struct dtss_time now, struct keep *k, uint32_t cell, const uint8_t *identity);
+/* In cell 0: combines its recovery with a copy, which was decoded to theirs, and stores the result. */
+int map_merge(struct dtss_node *n, struct dtss_time now, struct keep *k, const struct cell_map *ours,
+	      const struct cell_map *theirs, const void *bytes, size_t len);
+/* Explains in r that a recovery forbids the change, and returns the error. */
+int map_recovery_problem(struct node_request *r, const struct cell_map *map);
 
 /* map_watch.c: in cell 0, adds the URLs that a cell has reported to the map. */
 void map_learn_urls(struct dtss_node *n, struct dtss_time now, struct keep *k, uint32_t cell, const char *members);
@@ -81,9 +99,12 @@ const char *map_merge_urls(struct keep *k, const char *known, const char *member
 void map_add(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	      const struct dtss_cell_request *request);
+void map_enter_cell(struct keep *k, struct cell_map *map, const struct cell_entry *entry);
 void map_remove_entry(struct cell_map *map, uint32_t cell); /* The cell must be in the map. */
 void map_remove_cell(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 void map_place_queue(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+/* Returns how much longer submits with keys must ask that cell because the queue has moved. */
+uint64_t map_keys_ms(const struct cell_placement *placement, struct dtss_time now, uint32_t cell);
 void map_recheck_keys(struct dtss_node *n, struct dtss_time now);
 
 #endif

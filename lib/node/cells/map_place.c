@@ -19,6 +19,11 @@ static void set_add_list(struct cell_set *set, struct cell_list list)
 		cell_set_add(set, list.numbers[i]);
 }
 
+static int place_lists_equal(struct cell_list a, struct cell_list b)
+{
+	return a.count == b.count && memcmp(a.numbers, b.numbers, a.count) == 0;
+}
+
 static struct cell_list place_wanted(const struct map_change *c)
 {
 	return (struct cell_list){ c->request.cells, c->request.cell_count };
@@ -160,6 +165,19 @@ static struct cell_set place_holders(const struct dtss_node *n, const struct cel
 	return holders;
 }
 
+uint64_t map_keys_ms(const struct cell_placement *placement, struct dtss_time now, uint32_t cell)
+{
+	int64_t until_ns = now.wall_ns;
+
+	for (size_t i = 0; i < placement->previous_count; i++) {
+		const struct cell_previous *p = &placement->previous[i];
+
+		if (cell_list_has(p->cells, cell) && !cell_set_has(&p->empty, cell) && p->until_ns > until_ns)
+			until_ns = p->until_ns;
+	}
+	return (uint64_t)(until_ns - now.wall_ns) / NODE_NS_PER_MS;
+}
+
 static void place_pushed(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct map_change *c = r->route;
@@ -229,11 +247,27 @@ static int place_refuses_failed(struct dtss_node *n, struct node_request *r)
 	return 0;
 }
 
+static void place_refuse_history(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				 const struct cell_placement *placement)
+{
+	int64_t first_ns = INT64_MAX;
+	char span[64] = "";
+
+	for (size_t i = 0; i < CELL_PREVIOUS_MAX; i++)
+		first_ns = placement->previous[i].until_ns < first_ns ? placement->previous[i].until_ns : first_ns;
+	sentence_span(&(struct sentence){ span, sizeof span - 1 }, (uint64_t)(first_ns - now.wall_ns) / NODE_NS_PER_MS);
+	map_refuse(n, r, DTSS_E_STATE,
+		   "the queue has task keys from %d different earlier sets of cells, which is the limit; try again "
+		   "in %s, when the oldest keys have expired (the setting key_ttl_ms)",
+		   CELL_PREVIOUS_MAX, span);
+}
+
 static void place_store(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct map_change *c = r->route;
 	struct cell_previous *previous = keep_array(&r->keep, CELL_PREVIOUS_MAX + 1, sizeof *previous);
 	struct cell_placement placement = { c->request.queue, 0, place_wanted(c), previous, 0 };
+	int64_t until_ns = now.wall_ns + (int64_t)c->key_ttl_ms * NODE_NS_PER_MS;
 	const struct cell_placement *old;
 	char object[2 * DTSS_NAME_LEN_MAX];
 	struct cell_set wanted = { { 0 } };
@@ -242,19 +276,19 @@ static void place_store(struct dtss_node *n, struct dtss_time now, struct node_r
 	if (place_refuses_failed(n, r) || !map_edit(n, r, &map))
 		return;
 	old = cell_map_placement(&map, c->request.queue);
-	for (size_t i = 0; i < old->previous_count; i++)
-		previous[placement.previous_count++] = old->previous[i];
-	previous[placement.previous_count++] =
-		(struct cell_previous){ old->cells, .until_ns = now.wall_ns + (int64_t)c->key_ttl_ms * NODE_NS_PER_MS };
+	for (size_t i = 0; i < old->previous_count;
+	     i++) /* The same cells give a key the same home, so one entry serves. */
+		if (!place_lists_equal(old->previous[i].cells, old->cells))
+			previous[placement.previous_count++] = old->previous[i];
+		else if (old->previous[i].until_ns > until_ns)
+			until_ns = old->previous[i].until_ns;
+	previous[placement.previous_count++] = (struct cell_previous){ old->cells, .until_ns = until_ns };
 	placement.version = map.version + 1;
 	place_enter(&r->keep, now, &map, &placement);
 	set_add_list(&wanted, placement.cells);
 	(void)snprintf(object, sizeof object, "%s %s", c->request.queue, map_set_text(r, &wanted));
 	if (cell_map_placement(&map, c->request.queue)->previous_count > CELL_PREVIOUS_MAX)
-		map_refuse(
-			n, r, DTSS_E_STATE,
-			"a queue with task keys can move at most %d times while its keys are remembered (the setting key_ttl_ms); try again later",
-			CELL_PREVIOUS_MAX);
+		place_refuse_history(n, now, r, cell_map_placement(&map, c->request.queue));
 	else if (map.placement_count > DTSS_CELL_QUEUES_MAX)
 		map_refuse(n, r, DTSS_E_TOO_BIG, "at most %d queues can live outside cell 0", DTSS_CELL_QUEUES_MAX);
 	else
@@ -355,7 +389,7 @@ void map_place_queue(struct dtss_node *n, struct dtss_time now, struct node_requ
 		return;
 	old = cell_map_placement(cell_map(n), c->request.queue)->cells;
 	set_add_list(&cells, old);
-	if (old.count == c->request.cell_count && memcmp(old.numbers, c->request.cells, old.count) == 0)
+	if (place_lists_equal(old, place_wanted(c)))
 		map_push(n, now, r, place_pushed);
 	else
 		place_ask_status(n, now, r, &cells, place_checked);

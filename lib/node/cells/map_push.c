@@ -18,18 +18,24 @@ int64_t map_accept(struct dtss_node *n, struct dtss_time now, struct keep *k, co
 		   uint64_t *ret_theirs)
 {
 	struct cell_map ours, theirs;
-	int rc = cell_map_newest(n, k, &ours);
+	int rc = map_check_store(n, now);
 
-	if (rc < 0 || len == 0)
+	if (rc < 0 || (rc = cell_map_newest(n, k, &ours)) < 0 || len == 0)
 		return rc < 0 ? rc : (int64_t)ours.version;
 	rc = cell_copy_decode(bytes, len, k, &theirs);
 	if (rc < 0 || !cell_secret_is_related(&ours, &theirs))
 		return rc < 0 ? rc : DTSS_E_NOT_OURS;
-	*ret_theirs = theirs.version;
-	if (theirs.version <= ours.version)
+	*ret_theirs = map_is_ahead(&ours, &theirs, cell_self(n)) ? 0 : theirs.version;
+	if (cell_self(n) == 0 && ours.recovery.base != 0) {
+		if (theirs.lineage != ours.lineage && theirs.version > ours.recovery.base)
+			rc = map_merge(n, now, k, &ours, &theirs, bytes, len);
+		return rc < 0 ? rc : (int64_t)ours.version;
+	}
+	if (*ret_theirs <= ours.version)
 		return (int64_t)ours.version;
 	if (cell_map_removed(&theirs, cell_self(n)))
 		memcpy(theirs.secrets, ours.secrets, sizeof ours.secrets);
+	theirs.lineage = cell_self(n) == 0 ? ours.lineage : theirs.lineage;
 	rc = n->quiet ? DTSS_E_NOSPC : cell_copy_store(n, now, bytes, len, &theirs);
 	return rc < 0 ? rc : (int64_t)theirs.version;
 }
@@ -54,7 +60,8 @@ void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	const int is_outsider = r->origin != NULL && cell_map(n) != NULL &&
 				(cell_map_removed(cell_map(n), r->origin->cell) ||
 				 cell_map_rejects(cell_map(n), r->origin->cell, r->origin->identity));
-	uint64_t theirs = is_outsider ? r->origin->version : UINT64_MAX;
+	const int is_awaited = r->origin != NULL && cell_map(n) != NULL && map_awaits(cell_map(n), r->origin->cell);
+	uint64_t theirs = is_outsider || is_awaited ? r->origin->version : UINT64_MAX;
 	const int64_t version = map_accept(n, now, &r->keep, request->copy, request->copy_len, &theirs);
 
 	if (version < 0 || report == NULL) {
@@ -63,6 +70,8 @@ void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	}
 	*report =
 		(struct dtss_cell_report){ .size = sizeof *report, .version = (uint64_t)version, .cell = cell_self(n) };
+	if (is_awaited && request->copy_len > 0) /* After a failure, the next report leads to another copy. */
+		(void)map_hear(n, now, &r->keep, r->origin->cell, r->origin->identity);
 	if (r->origin != NULL && !is_outsider && request->url != NULL)
 		map_learn_urls(n, now, &r->keep, r->origin->cell, request->url);
 	if (cell_map(n) != NULL && cell_map(n)->version > theirs) /* The sender was restored or removed. */
@@ -75,14 +84,16 @@ void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 static void push_done(struct dtss_node *n, struct dtss_time now, struct node_request *whole, struct node_request *part)
 {
 	const struct dtss_cell_report *report = part->answer.result == 0 ? part->answer.u.cells : NULL;
+	const struct cell_entry *entry = push_is_ours(n) ? cell_map_find(cell_map(n), part->part->cell) : NULL;
 	uint64_t theirs;
 
 	(void)whole;
 	if (!push_is_ours(n))
 		return;
 	n->map->confirmed[part->part->cell] = report != NULL ? report->version : 0;
-	if (report != NULL &&
-	    (report->copy == NULL || map_accept(n, now, &part->keep, report->copy, report->copy_len, &theirs) > 0))
+	if (report != NULL && entry != NULL &&
+	    (report->copy == NULL || map_accept(n, now, &part->keep, report->copy, report->copy_len, &theirs) > 0) &&
+	    map_hear(n, now, &part->keep, entry->number, entry->identity) == 0)
 		return;
 	n->map->sent[part->part->cell] = 0;
 	if (n->map->push_ns == DTSS_NEVER)
@@ -96,7 +107,7 @@ static int push_to(struct dtss_node *n, struct dtss_time now, uint32_t cell)
 	const struct dtss_request sync = map_ask(
 		&(struct dtss_cell_request){ .op = DTSS_CELL_SYNC, .copy = copy->bytes, .copy_len = copy->len });
 
-	if (n->map->sent[cell] >= copy->map.version ||
+	if (n->map->sent[cell] >= copy->map.version || map_is_forked(n, &copy->map) ||
 	    cell_ask(n, now, NULL, cell, &sync, CELL_ASK_LOCAL | CELL_ASK_SYSTEM, push_done) == NULL)
 		return 0;
 	n->map->sent[cell] = copy->map.version;
@@ -214,10 +225,22 @@ static void token_changed(struct dtss_node *n, struct dtss_time now, struct node
 		cell_respond(n, r, part);
 }
 
+static void token_start(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct map_change *c = r->route;
+
+	if (r->call != NULL)
+		cell_forget(n, r);
+	if (cell_ask(n, now, r, 0, c->waiting, CELL_ASK_LOCAL, token_changed) == NULL)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+}
+
+/* During a recovery, a push first fetches the lost versions of the reachable cells. */
 int cell_route_token(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_request *request)
 {
 	struct dtss_token_request tokens;
+	struct dtss_request *kept;
 	struct map_change *c;
 
 	if (request->u.tokens == NULL || size_import(&tokens, sizeof tokens, request->u.tokens) != 0 ||
@@ -230,9 +253,18 @@ int cell_route_token(struct dtss_node *n, struct dtss_time now, struct node_requ
 	if (map_refuses_restored(n, r))
 		return 1;
 	r->route = c = keep_take(&r->keep, sizeof *c);
-	if (c == NULL || cell_ask(n, now, r, 0, request, CELL_ASK_LOCAL, token_changed) == NULL)
+	if (c == NULL) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
-	else
-		c->revokes = tokens.op == DTSS_TOKEN_REVOKE;
+		return 1;
+	}
+	c->revokes = tokens.op == DTSS_TOKEN_REVOKE;
+	c->waiting = request;
+	if (map_check_store(n, now) < 0 || !n->map->is_recovering) {
+		token_start(n, now, r);
+	} else if ((kept = cell_keep_request(n, r, request)) != NULL) {
+		kept->once = r->once;
+		c->waiting = kept;
+		map_push(n, now, r, token_start);
+	}
 	return 1;
 }

@@ -134,6 +134,7 @@ static void remove_checked(struct dtss_node *n, struct dtss_time now, struct nod
 	request->token = keep_string(&r->keep, secret);
 	cell_secret_renew(&map, request->secret);
 	map_remove_entry(&map, cell);
+	cell_set_add(&map.recovery.edited, cell);
 	(void)snprintf(object, sizeof object, "%u", cell % DTSS_CELLS_MAX);
 	map_commit(n, now, r, &map, "cell.remove", object, remove_pushed);
 }

@@ -128,7 +128,7 @@ static struct dtss_queue_settings status_settings(struct dtss_node *n, const cha
 					     .weight = v.weight };
 }
 
-void map_respond_status(struct dtss_node *n, struct node_request *r, const char *queue)
+void map_respond_status(struct dtss_node *n, struct node_request *r, const char *queue, int with_copy)
 {
 	struct status {
 		struct dtss_cell_report report;
@@ -151,6 +151,8 @@ void map_respond_status(struct dtss_node *n, struct node_request *r, const char 
 						       .cell_count = 1,
 						       .settings = queue != NULL ? &s->settings : NULL };
 		r->answer.u.cells = &s->report;
+		if (with_copy)
+			(void)map_copy_for(n, &r->keep, 0, &s->report.copy, &s->report.copy_len);
 	}
 	node_answer(n, r, 0, n->quiet ? 0 : node_engine_seq(n));
 }
@@ -204,21 +206,32 @@ static struct dtss_cell_view *report_begin(struct dtss_node *n, struct node_requ
 	return r->keep.failed ? NULL : views;
 }
 
-void map_report(struct dtss_node *n, struct node_request *r, uint32_t cell, const struct cell_set *missing)
+void map_report(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct dtss_cell_view *views = report_begin(n, r, cell);
+	const struct map_change *c = r->route;
+	const char *queue = c->request.op == DTSS_CELL_PLACE ? c->request.queue : NULL;
+	struct dtss_cell_view *views = report_begin(n, r, (uint32_t)c->request.cell);
 
-	for (size_t i = 0; views != NULL && i < cell_map(n)->cell_count; i++)
-		if (cell_set_has(missing, views[i].number))
-			views[i].state = DTSS_CELL_UNREACHABLE;
+	for (size_t i = 0; views != NULL && i < cell_map(n)->cell_count; i++) {
+		const char *problem = cell_peer_problem(n, views[i].number);
+
+		views[i].key_ttl_ms =
+			queue != NULL ? map_keys_ms(cell_map_placement(cell_map(n), queue), now, views[i].number) : 0;
+		if (!cell_set_has(&c->missing, views[i].number))
+			continue;
+		views[i].state = DTSS_CELL_UNREACHABLE;
+		views[i].problem = problem != NULL ? keep_string(&r->keep, problem) : "";
+	}
 }
 
 /* The list shows the state of every cell, so it is complete even if some of them are unreachable. */
 static void list_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	struct dtss_cell_view *views = report_begin(n, r, cell_self(n));
+	char restored[sizeof "cell 255 " CELL_RESTORED_TEXT];
 
 	(void)now;
+	(void)snprintf(restored, sizeof restored, "cell %u " CELL_RESTORED_TEXT, (unsigned)(uint8_t)cell_self(n));
 	CELL_PARTS_EACH (part, r) {
 		const struct cell_entry *entry = cell_map_find(cell_map(n), part->part->cell);
 		struct dtss_cell_view *view = views != NULL && entry != NULL ? &views[entry - cell_map(n)->cells] :
@@ -226,7 +239,7 @@ static void list_done(struct dtss_node *n, struct dtss_time now, struct node_req
 
 		if (view != NULL && view->number == cell_self(n) && cell_is_restored(n)) {
 			view->state = DTSS_CELL_UNREACHABLE;
-			view->problem = "the cell that you asked has a restored or replaced store; " CELL_ACCEPT_HINT;
+			view->problem = keep_string(&r->keep, restored);
 		} else if (view != NULL && map_view_of(part) != NULL) {
 			const char *url = view->url;
 
@@ -245,7 +258,7 @@ static void map_list(struct dtss_node *n, struct dtss_time now, struct node_requ
 	const struct dtss_request status = map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_STATUS });
 
 	if (cell_map(n) == NULL)
-		map_respond_status(n, r, NULL);
+		map_respond_status(n, r, NULL, 0);
 	else if (cell_map_find(cell_map(n), cell_self(n)) == NULL)
 		map_refuse_outsider(n, r);
 	else
@@ -285,11 +298,13 @@ static void map_list_queue(struct dtss_node *n, struct node_request *r, const ch
 
 void map_refuse_outsider(struct dtss_node *n, struct node_request *r)
 {
-	map_refuse(n, r, DTSS_E_STATE, "cell %u %s; to add it, run dtss --url URL_OF_CELL_0 cell add URL_OF_THIS_CELL",
+	map_refuse(n, r, DTSS_E_STATE,
+		   "cell %u %s; to add it, run dtss --url URL_OF_CELL_0 cell add URL_OF_THIS_CELL%s",
 		   (unsigned)cell_self(n),
-		   cell_map(n) != NULL && cell_map_removed(cell_map(n), cell_self(n)) ?
-			   "was removed from its deployment" :
-			   "is not part of a deployment");
+		   cell_is_removed(n) ?
+			   "was removed from its deployment, or restored from a backup with an outdated cell secret" :
+			   "is not part of a deployment",
+		   cell_is_removed(n) ? " --cell-token-file FILE, with --force if it was restored" : "");
 }
 
 /* Returns 1 if the request was denied. */
@@ -332,7 +347,7 @@ void cell_map_request(struct dtss_node *n, struct dtss_time now, struct node_req
 	else if (known.op == DTSS_CELL_LIST)
 		map_list(n, now, r);
 	else if (known.op == DTSS_CELL_STATUS)
-		map_respond_status(n, r, known.queue);
+		map_respond_status(n, r, known.queue, 0);
 	else if (n->quiet)
 		node_answer(n, r, DTSS_E_NOSPC, 0);
 	else if (known.op == DTSS_CELL_JOIN)

@@ -83,7 +83,7 @@ void cell_secret_advance(struct dtss_node *n, struct dtss_time now)
 	struct cell_map map;
 	struct keep k;
 
-	if (!cell_secret_is_changing(cell_map(n)))
+	if (!cell_secret_is_changing(cell_map(n)) || n->map->is_recovering)
 		return;
 	CELL_SET_EACH (cell, &n->cells->members)
 		if (cell != 0 && n->map->confirmed[cell] < cell_map(n)->version)

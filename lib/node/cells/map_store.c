@@ -47,6 +47,7 @@ int cell_map_put(struct dtss_node *n, struct dtss_time now, const struct cell_ma
 	if (rc < 0)
 		return rc;
 	n->map->changed_seq = node_engine_seq(n);
+	n->map->is_recovering = map->recovery.base != 0;
 	n->dirty = 1;
 	return 0;
 }
@@ -144,6 +145,8 @@ int cell_map_round(struct dtss_node *n, struct dtss_time now)
 	struct node_map *m = n->map;
 	int installed = 0;
 
+	if (n->sched != NULL)
+		(void)map_check_store(n, now); /* The next round tries again. */
 	while (n->sched != NULL && (m->pending != NULL ? m->pending->seq <= n->stored : m->changed_seq != 0)) {
 		installed |= m->pending != NULL;
 		if ((m->pending != NULL ? map_install(n, now) : map_take_copy(n)) < 0) {

@@ -30,6 +30,8 @@ struct node_map {
 	uint64_t watch_ns;                  /* when to report this cell's schedulers */
 	uint64_t recheck_ns; /* in cell 0: when to ask the earlier cells of the next queue for its keys */
 	size_t rechecked;    /* counts those queues */
+	int is_checked;      /* in cell 0. 1: map_check_store() has succeeded. */
+	int is_recovering;   /* in cell 0. 1: The newest map has a recovery. */
 };
 
 /* map_store.c: decodes the newest map, which may not be durable yet. DTSS_E_NOT_FOUND, or as cell_map_decode(). */
@@ -45,6 +47,9 @@ int cell_secret_is_changing(const struct cell_map *map);
 void cell_secret_renew(struct cell_map *map, const uint8_t *random);
 void cell_secret_hide(struct cell_map *map);                         /* for a cell that was removed */
 void cell_secret_advance(struct dtss_node *n, struct dtss_time now); /* in cell 0, if all cells are ready */
+
+/* map_restore.c: in cell 0, begins a recovery if its store was restored. It must succeed before any other change. */
+int map_check_store(struct dtss_node *n, struct dtss_time now);
 
 /* map_push.c: returns 1 if it has sent the installed version to a cell. */
 int cell_push_round(struct dtss_node *n, struct dtss_time now);

@@ -5,7 +5,8 @@
 /*
  * Each cell regularly reports the URLs of its schedulers to cell 0, in a SYNC without a copy. Cell 0 adds new URLs to the map,
  * so that a cell stays reachable after a failover. To a cell that was removed or restored, cell 0 responds with the map and the
- * tokens. The report uses the cell's own link, so it also works if cell 0 has no valid address of that cell.
+ * tokens. It does the same during a recovery, and a cell that has a lost version then sends its own copy.
+ * The report uses the cell's own link, so it also works if cell 0 has no valid address of that cell.
  */
 #define WATCH_EVERY_MS 2000
 
@@ -38,11 +39,15 @@ void map_learn_urls(struct dtss_node *n, struct dtss_time now, struct keep *k, u
 static void watch_done(struct dtss_node *n, struct dtss_time now, struct node_request *whole, struct node_request *part)
 {
 	const struct dtss_cell_report *report = part->answer.result == 0 ? part->answer.u.cells : NULL;
+	struct dtss_cell_request ours = { .op = DTSS_CELL_SYNC };
+	const struct dtss_request sync = map_ask(&ours);
 	uint64_t theirs;
 
 	(void)whole;
-	if (n->sched != NULL && report != NULL && report->copy != NULL)
-		(void)map_accept(n, now, &part->keep, report->copy, report->copy_len, &theirs);
+	if (n->sched != NULL && report != NULL && report->copy != NULL &&
+	    map_accept(n, now, &part->keep, report->copy, report->copy_len, &theirs) > 0 && theirs == 0 &&
+	    map_copy_for(n, &part->keep, 0, &ours.copy, &ours.copy_len) == 0)
+		(void)cell_ask(n, now, NULL, 0, &sync, CELL_ASK_LOCAL | CELL_ASK_SYSTEM, NULL);
 }
 
 /* Cell 0 has replaced the secret without waiting for this cell. So the cell was removed, or its store is older than that. */

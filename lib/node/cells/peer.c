@@ -21,9 +21,10 @@ static const char *peer_problem(const struct cell_peer *peer)
 	if (error == DTSS_E_REPLACED)
 		return "another store responds at its address; run dtss cell add with its URL, plus --force if it was restored";
 	if (strstr(why, CELL_SECRET_REPLACED) != NULL)
-		return CELL_SECRET_REPLACED ", so this cell was removed or has an old store; see dtss_cells(7)";
+		return CELL_SECRET_REPLACED
+			", so the cell that connects to it was removed or restored; see dtss_cells(7)";
 	if (error == DTSS_E_DENIED && peer->cell < DTSS_CELLS_MAX)
-		return "its scheduler does not have this cell map";
+		return "it rejects the cell secret; if either cell was restored, run dtss cell add with its URL, --force and --cell-token-file";
 	if (why[0] != '\0')
 		return why;
 	if (error == DTSS_E_NOT_LEADER)

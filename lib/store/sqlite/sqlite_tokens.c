@@ -96,8 +96,13 @@ void sqlite_tokens_warn(const struct sqlite_tokens *t, int had_store, const stru
 
 	if (message->text == NULL || message->cap == 0)
 		return;
-	if (is_protected && !(t->is_known[SQLITE_TOKENS_OLD] && t->is_known[SQLITE_TOKENS_NEW] &&
-			      tokens_in_use(t, SQLITE_TOKENS_OLD))) {
+	if (t->has_cells) {
+		tokens_append(message, "\n",
+			      "other cells reject this store until you run dtss cell add --force with its URL, and "
+			      "with the URL of cell 0 in --url; the store has the tokens of the backup until it gets "
+			      "the newest ones from the other cells");
+	} else if (is_protected && !(t->is_known[SQLITE_TOKENS_OLD] && t->is_known[SQLITE_TOKENS_NEW] &&
+				     tokens_in_use(t, SQLITE_TOKENS_OLD))) {
 		tokens_append(message, "\n",
 			      "tokens that were revoked or rotated after the backup are valid again; "
 			      "check dtss token ls after you start the scheduler");
@@ -116,11 +121,6 @@ void sqlite_tokens_warn(const struct sqlite_tokens *t, int had_store, const stru
 			      "the backup has no tokens, and the previous store cannot be read; "
 			      "if it had tokens, create them again with dtss token create");
 	}
-	if (t->has_cells)
-		tokens_append(message, "\n",
-			      "other cells reject this store until you run dtss cell add --force with its URL, and "
-			      "with the URL of cell 0 in --url; the store then gets the newest tokens from the other "
-			      "cells, so you need not repeat any token changes");
 }
 
 void sqlite_tokens_close(struct sqlite_tokens *t)

@@ -4,6 +4,7 @@
 import json
 import os
 import shutil
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from threading import Event
@@ -104,7 +105,7 @@ def mistakes_are_explained():
 
 def a_queue_moves_and_its_old_cell_is_removed():
     first, second, third = deployment(3)
-    second.dtss("queue", "set", "mail", "--cells", "2", "--concurrency", "3")
+    same(second.spawn("queue", "set", "mail", "--cells", "2", "--concurrency", "3").finish()[1], "")
     task = first.submit(queue="mail", key="k")
     first.dtss("schedule", "add", "s", "--every", "1h", "--queue", "mail", "--", "true")
     same(rows(second), [["0", "up", "0", "0", "0", first.url, "*"], ["1", "up", "0", "0", "0", second.url, "-"],
@@ -114,7 +115,7 @@ def a_queue_moves_and_its_old_cell_is_removed():
     first.dtss("cancel", task)
     has(first.dtss("queue", "set", "mail", "--cells", "1", status=1), "cell 2 has schedules")
     first.dtss("schedule", "rm", "s")
-    first.dtss("queue", "set", "mail", "--cells", "1")
+    has(first.spawn("queue", "set", "mail", "--cells", "1").finish()[1], "cell 2 still has task keys", "for up to ")
     same([(queue["concurrency"], queue.get("weight")) for queue in first.call("/queues")["queues"]], [(3, None)])
     same(second.submit(queue="mail", key="k"), task)
     has(first.dtss("cell", "rm", "2", status=1), "may hold task keys", "--force")
@@ -241,10 +242,13 @@ def restored_cells_are_accepted_on_request():
     same(first.add(first, "--force"), "accepted the store of cell 0\n")
     same(rows(second)[1][6], "far,new")
 
-    has(store("restore", "--path", "twin.db", f"{files[1]}.backup"), "cell add --force")
+    warnings = store("restore", "--path", "twin.db", f"{files[1]}.backup")
+    has(warnings, "cell add --force")
+    same(warnings.count("warning"), 1)
     twin = Cell(1, store="sqlite:twin.db")
     for command in ("submit", "true"), ("token", "create", "x", "--role", "admin"), ("cell", "ls"):
         has(twin.dtss(*command, status=1), "cell 1 was restored or replaced", "add --force")
+    same(twin.dtss("cell", "ls", status=1).count("add --force"), 1)
     has(twin.add(twin, "--force", status=1), "cell 1 was restored or replaced")
     eventually(lambda: "cell 1 has a restored or replaced store" in twin.process.err.read_text())
     has(first.add(twin, status=1), "add --force")
@@ -263,7 +267,8 @@ def a_backup_with_an_old_secret_is_accepted():
     files = {cell: cell.store.removeprefix("sqlite:") for cell in (first, second)}
     for file in files.values():
         store("backup", "--path", file, f"{file}.backup")
-    first.dtss("cell", "rm", "2")
+    bob = first.dtss("token", "create", "bob", "--role", "reader").strip()
+    has(first.spawn("cell", "rm", "2").finish()[1], "back up the remaining cells")
     third.kill()
 
     def restore(cell):
@@ -273,15 +278,17 @@ def a_backup_with_an_old_secret_is_accepted():
 
     restore(second)
     eventually(lambda: "cell 1 was removed" in second.request("/tasks").text)
+    has(second.dtss("cell", "ls", status=1), "or restored from a backup", "--cell-token-file", "--force")
     first.add(second, "--force")
     same(cell_of(second.dtss("submit", "true")), 0)
 
     restore(first)
     has(first.add(first, "--force", status=1), "cells 1,2")
-    has(first.add(second, "--force", status=1), "unreachable")  # The restored map has cell 2 again.
-    eventually(lambda: first.sees(0, 1))
-    first.dtss("cell", "rm", "2", "--force")
+    first.add(second, "--force")
     eventually(lambda: first.sees(0, 1) and second.sees(0, 1))
+    same([row[0] for row in rows(first)], ["0", "1"])
+    same(first.request("/whoami", token=bob).status, 200)
+    first.dtss("token", "revoke", "bob")
 
 
 def a_restored_cell_fetches_the_revocations():
@@ -297,6 +304,24 @@ def a_restored_cell_fetches_the_revocations():
     has(second.dtss("token", "create", "x", "--role", "reader", token=token, status=1), "cell 1 was restored")
     first.thaw()
     eventually(lambda: second.request("/whoami", token=token).status == 401)
+
+
+def dtss_up_honours_dtss_token():
+    env = {"XDG_STATE_HOME": str(Path("state").resolve()), "PATH": f"{BUILD}:{os.environ['PATH']}"}
+
+    def dtss(*arguments, token="", status=0):
+        return Process("dtss", *arguments, env={**env, "DTSS_TOKEN": token}).finish(status)
+
+    dtss("up", "--listen", "127.0.0.1:0")
+    cleanup.callback(dtss, "down", token="of-another-scheduler")
+    has(dtss("ls", token="of-another-scheduler")[1], "DTSS_TOKEN is not a token of")  # as in release 0.2
+    has(dtss("ls", token="dtss_" + "0" * 64, status=1)[1], "rejected the token")
+    alice = dtss("token", "create", "alice", "--role", "submitter")[0]
+    dtss("run", "--", "env", "-u", "DTSS_URL", BUILD / "dtss", "submit", "--hold", "true", token=alice)
+    same(dtss("ls", "--columns", "owner"), ("alice\nalice\n", ""))
+    dtss("token", "revoke", "alice")
+    for token in alice, "of-another-scheduler":
+        has(dtss("ls", token=token, status=1)[1], "rejected the token")
 
 
 def the_manual_grows_one_cell_to_two():
@@ -347,6 +372,34 @@ def the_map_survives_a_failover():
     eventually(lambda: second.sees(0, 1))
     second.add(third)
     same(third.call(f"/tasks/{task}")["id"], task)
+
+
+def a_revocation_after_a_postgres_restore_lasts():
+    database = os.environ["URL"].rsplit("/", 1)[1]
+
+    def postgres(command, *arguments):
+        subprocess.run(["bash", f"{os.environ['DTSS_SOURCE']}/examples/demo/postgres.sh", command,
+                        os.environ["SERVER"], "-d", database, *arguments], check=True, stdout=subprocess.DEVNULL)
+
+    first, second = Cell(0, store=os.environ["URL"], config="lead_ms = 2000\n"), Cell(1)
+    eventually(first.leads)
+    first.add(second)
+    tokens = {name: first.dtss("token", "create", name, "--role", "reader").strip() for name in ("bob", "carol")}
+    postgres("dump", "-n", "dtss", "-f", f"{database}.sql")
+    first.dtss("token", "revoke", "bob")
+    tokens["dave"] = first.dtss("token", "create", "dave", "--role", "reader").strip()
+    second.kill()
+    first.kill()
+    postgres("psql", "-1", "-c", "SET client_min_messages = error", "-c", "DROP SCHEMA dtss CASCADE",
+             "-f", f"{database}.sql")
+    first.start()
+    eventually(first.leads)
+    has(first.dtss("token", "revoke", "carol", status=1), "is revoked, but")
+    has(first.dtss("token", "create", "erin", "--role", "reader", status=1), "cell 1 may have changes")
+    second.start()
+    for cell in first, second:
+        eventually(lambda: [cell.request("/whoami", token=t).status for t in tokens.values()] == [401, 401, 200])
+    first.dtss("token", "create", "erin", "--role", "reader")
 
 
 def later_standbys_are_learned():

@@ -19,6 +19,7 @@ static const char *const scenarios[] = {
 	"restored_cells_are_accepted_on_request",
 	"a_backup_with_an_old_secret_is_accepted",
 	"a_restored_cell_fetches_the_revocations",
+	"dtss_up_honours_dtss_token",
 	"the_manual_grows_one_cell_to_two",
 #endif
 };
@@ -39,6 +40,18 @@ START_TEST(the_map_survives_a_failover)
 }
 END_TEST
 
+#ifdef WITH_GNUTLS
+START_TEST(a_revocation_after_a_postgres_restore_lasts)
+{
+	struct postgres pg;
+
+	postgres_database(&pg);
+	ck_assert_int_eq(setenv("URL", pg.url, 1) + setenv("SERVER", pg.dir, 1), 0);
+	cell_story("admin.py", "a_revocation_after_a_postgres_restore_lasts");
+}
+END_TEST
+#endif
+
 START_TEST(later_standbys_are_learned)
 {
 	struct postgres pg;
@@ -57,6 +70,9 @@ Suite *suite_story_cell_admin(void)
 	tcase_add_loop_test(tc, the_scenario_passes, 0, sizeof scenarios / sizeof scenarios[0]);
 	if (postgres_available()) {
 		tcase_add_test(tc, the_map_survives_a_failover);
+#ifdef WITH_GNUTLS
+		tcase_add_test(tc, a_revocation_after_a_postgres_restore_lasts);
+#endif
 		tcase_add_loop_test(tc, later_standbys_are_learned, 0, 2);
 	}
 	return s;

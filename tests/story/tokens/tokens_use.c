@@ -55,7 +55,7 @@ START_TEST(the_cli_creates_lists_and_rotates_tokens)
 	shell("dtss token create ci --role submitter --queue a --queue b --run-as bob --expires 90d | wc -c", "70\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "this is the first token"));
 	ck_assert_ptr_nonnull(strstr(run.err, "repeats it, so that task runs again"));
-	ck_assert_ptr_nonnull(strstr(run.err, "If dtssd runs without --token-file"));
+	ck_assert_ptr_nonnull(strstr(run.err, "are exempt unless dtssd has --token-file"));
 	shell("umask 077; dtss token create alice --role submitter >old && dtss --token-file old submit --hold -- true",
 	      "1\n");
 	ck_assert_str_eq(run.err, "");

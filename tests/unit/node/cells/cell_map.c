@@ -5,6 +5,7 @@
 #include <string.h>
 #include "codec/request.h"
 #include "node/cells/map_change.h"
+#include "store/memory/memory.h"
 #include "support/cells/cell_net.h"
 #include "support/fail_mem.h"
 
@@ -308,10 +309,32 @@ END_TEST
 
 START_TEST(the_number_of_earlier_placements_is_limited)
 {
-	finish(submit("keyed", "k"));
-	for (int i = 0; i < CELL_PREVIOUS_MAX; i++)
+	static const char *const sets[CELL_PREVIOUS_MAX] = { "01", "02", "03", "012", "013", "023", "0123", "0" };
+
+	ck_assert_int_eq(add(3), 0);
+	ck_assert_int_eq(place("keyed", "1"), 0);
+	finish(submit("keyed", "in 1"));
+	ck_assert_int_eq(place("keyed", "0"), 0);
+	finish(submit("keyed", "in 0"));
+	for (int i = 0; i < CELL_PREVIOUS_MAX - 1; i++)
+		ck_assert_int_eq(place("keyed", sets[i]), 0);
+	assert_refused(place("keyed", sets[CELL_PREVIOUS_MAX - 1]), DTSS_E_STATE, "the limit; try again in 20 s");
+	net_pass(&net, KEY_TTL_MS);
+	ck_assert_int_eq(place("keyed", "0"), 0);
+}
+END_TEST
+
+START_TEST(a_queue_can_move_back_and_forth_without_limit)
+{
+	const dtss_task_id id = submit("keyed", "k");
+
+	finish(id);
+	for (int i = 0; i < 3 * CELL_PREVIOUS_MAX; i++)
 		ck_assert_int_eq(place("keyed", i % 2 ? "02" : "01"), 0);
-	assert_refused(place("keyed", "01"), DTSS_E_STATE, "at most 8 times");
+	ck_assert_int_eq(place("keyed", "1"), 0);
+	ck_assert_uint_gt(answer.u.cells->cells[0]->key_ttl_ms, KEY_TTL_MS - 1000);
+	ck_assert_uint_eq(answer.u.cells->cells[1]->key_ttl_ms + answer.u.cells->cells[2]->key_ttl_ms, 0);
+	ck_assert_uint_eq(submit("keyed", "k").v, id.v);
 }
 END_TEST
 
@@ -497,6 +520,175 @@ START_TEST(a_lost_cell_that_returns_stops_working)
 }
 END_TEST
 
+/* ---- a restore of cell 0 that keeps its identity ---- */
+
+static struct {
+	uint8_t bytes[2048];
+	size_t len;
+} backup;
+
+static void back_up(void)
+{
+	const struct cell_copy *copy = net.cells[0].node->map->installed;
+
+	ck_assert_uint_le(backup.len = copy->len, sizeof backup.bytes);
+	memcpy(backup.bytes, copy->bytes, copy->len);
+}
+
+/* The epoch jumps, as it does in a shared store. */
+static void restore(void)
+{
+	struct cell_map map;
+	struct keep k;
+
+	for (uint32_t cell = 1; cell < net.count; cell++)
+		net_cut(&net, 0, cell, 1);
+	keep_init(&k, dtss_mem_libc());
+	ck_assert_int_eq(cell_copy_decode(backup.bytes, backup.len, &k, &map), 0);
+	ck_assert_int_eq(cell_copy_store(net.cells[0].node, net_now(&net), backup.bytes, backup.len, &map), 0);
+	keep_fini(&k);
+	net_settle(&net);
+	net_kill(&net, 0);
+	((struct memory_store *)net.cells[0].store.store)->epoch += UINT64_C(1) << 30;
+	for (uint32_t cell = 1; cell < net.count; cell++) {
+		net_break(&net, cell, 0);
+		net_cut(&net, 0, cell, 0);
+	}
+	net_start(&net, 0);
+	net_settle(&net);
+}
+
+/* Each token's name is one letter. */
+static void assert_tokens(uint32_t cell, const char *expected)
+{
+	struct dtss_tokens tokens = { .size = sizeof tokens };
+	char names[16] = "";
+
+	ck_assert_int_eq(dtss_node_tokens(net.cells[cell].node, &tokens), 0);
+	for (size_t i = 0; i < tokens.count; i++)
+		names[i] = tokens.tokens[i]->principal->name[0];
+	ck_assert_str_eq(names, expected);
+}
+
+/* Only cell 1 gets the changes that the backup lacks, and it is down afterwards. */
+static void lose_changes(void)
+{
+	cell_flags = DTSS_CELLS_PARTIAL;
+	for (const char *name = "a\0b\0c\0"; *name != '\0'; name += 2)
+		ck_assert_int_eq(change_token(DTSS_TOKEN_CREATE, name), 0);
+	back_up();
+	net_kill(&net, 2);
+	ck_assert_int_eq(change_token(DTSS_TOKEN_REVOKE, "a"), 0);
+	ck_assert_int_eq(change_token(DTSS_TOKEN_CREATE, "d"), 0);
+	ck_assert_int_eq(change_token(DTSS_TOKEN_CREATE, "e"), 0);
+	ck_assert_int_eq(place("mail", "1"), 0);
+	net_kill(&net, 1);
+	restore();
+	net_start(&net, 2);
+}
+
+/* With _i, cell 0 restarts (1) or is restored again (2) before cell 1 is back. */
+START_TEST(revocations_before_and_after_a_restore_both_last)
+{
+	lose_changes();
+	ck_assert_int_eq(change_token(DTSS_TOKEN_REVOKE, "b"), 0);
+	assert_missing(1);
+	assert_tokens(2, "ac");
+	ck_assert_int_eq(change_token(DTSS_TOKEN_REVOKE, "d"), DTSS_E_NOT_FOUND);
+	if (_i == 1) {
+		net_kill(&net, 0);
+		net_start(&net, 0);
+	} else if (_i == 2) {
+		restore();
+	}
+	assert_refused(change_token(DTSS_TOKEN_CREATE, "f"), DTSS_E_STATE, "cell 1 may have changes");
+	assert_refused(place("other", "2"), DTSS_E_STATE, "cell 1 may have changes");
+	assert_refused(add(3), DTSS_E_STATE, "cell 1 may have changes");
+	assert_refused(drop(2, DTSS_CELL_FORCE), DTSS_E_STATE, "cell 1 may have changes");
+	net_start(&net, 1);
+	net_pass(&net, 3000);
+	for (uint32_t cell = 0; cell < 3; cell++) {
+		assert_tokens(cell, "ce");
+		ck_assert_uint_eq(map_of(cell)->placement_count, 1);
+	}
+	ck_assert_int_eq(change_token(DTSS_TOKEN_CREATE, "b"), 0);
+	assert_tokens(1, "bce");
+}
+END_TEST
+
+START_TEST(a_removal_after_a_restore_lasts)
+{
+	char old[CELL_SECRET_CAP];
+
+	memcpy(old, secrets_of(0), sizeof old);
+	lose_changes();
+	net_kill(&net, 2);
+	restore();
+	ck_assert_int_eq(drop(2, DTSS_CELL_FORCE), 0);
+	net_start(&net, 1);
+	net_pass(&net, 10000);
+	assert_tokens(0, "bcde");
+	ck_assert(cell_map_removed(map_of(1), 2));
+	ck_assert_ptr_null(strstr(secrets_of(1), old));
+}
+END_TEST
+
+START_TEST(removing_a_lost_cell_ends_the_wait_after_a_restore)
+{
+	lose_changes();
+	ck_assert_int_eq(drop(1, DTSS_CELL_FORCE), 0);
+	ck_assert_int_eq(change_token(DTSS_TOKEN_CREATE, "f"), 0);
+}
+END_TEST
+
+START_TEST(a_change_right_after_a_restore_waits_for_the_cells)
+{
+	back_up();
+	ck_assert_int_eq(change_token(DTSS_TOKEN_CREATE, "a"), 0);
+	ck_assert_int_eq(place("mail", "1"), 0);
+	(void)submit("mail", NULL);
+	net.cells[1].frozen = net.cells[2].frozen = 1;
+	restore();
+	net.cells[1].frozen = net.cells[2].frozen = 0;
+	if (_i == 0)
+		assert_refused(place("mail", "2"), DTSS_E_STATE, "unfinished tasks in cell 1");
+	ck_assert_int_eq(change_token(DTSS_TOKEN_CREATE, "b"), 0);
+	assert_tokens(2, "ab");
+}
+END_TEST
+
+START_TEST(a_restart_of_cell_0_causes_no_wait)
+{
+	net_kill(&net, 1);
+	net_kill(&net, 0);
+	net_start(&net, 0);
+	ck_assert_int_eq(change_token(DTSS_TOKEN_CREATE, "a"), 0);
+	assert_tokens(2, "a");
+}
+END_TEST
+
+/* The backup has the identity that cell 1 had before its own restore, so cell 0 cannot connect to cell 1. */
+START_TEST(a_cell_that_the_backup_rejects_delivers_its_copy)
+{
+	struct cell_map map;
+	const void *bytes;
+	struct keep k;
+
+	keep_init(&k, dtss_mem_libc());
+	ck_assert_int_eq(cell_map_newest(net.cells[0].node, &k, &map), 0);
+	((struct cell_entry *)map.cells)[1].identity[0] ^= 1;
+	ck_assert_int_eq(cell_copy_encode(net.cells[0].node->sched, &map, &k, &bytes, &backup.len), 0);
+	memcpy(backup.bytes, bytes, backup.len);
+	keep_fini(&k);
+	net_kill(&net, 2);
+	ck_assert_int_eq(change_token(DTSS_TOKEN_CREATE, "a"), 0);
+	restore();
+	net_pass(&net, 5000);
+	ck_assert_ptr_null(cell_peer_problem(net.cells[0].node, 1));
+	assert_tokens(0, "a");
+}
+END_TEST
+
 static void report_urls(uint32_t cell, const char *urls)
 {
 	const struct dtss_request report = map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_SYNC, .url = urls });
@@ -645,6 +837,7 @@ Suite *suite_unit_cell_map(void)
 	tcase_add_test(tc, a_previous_cell_is_not_needed_after_its_last_key);
 	tcase_add_test(tc, a_task_that_races_with_a_move_is_reported);
 	tcase_add_test(tc, the_number_of_earlier_placements_is_limited);
+	tcase_add_test(tc, a_queue_can_move_back_and_forth_without_limit);
 	tcase_add_test(tc, settings_follow_their_queue);
 	tcase_add_test(tc, a_new_cell_gets_the_key_overrides);
 	tcase_add_test(tc, only_a_drained_cell_is_removed);
@@ -652,6 +845,12 @@ Suite *suite_unit_cell_map(void)
 	tcase_add_test(tc, a_cell_with_unfinished_tasks_is_not_removed);
 	tcase_add_test(tc, a_lost_cell_is_removed_by_force);
 	tcase_add_test(tc, a_lost_cell_that_returns_stops_working);
+	tcase_add_loop_test(tc, revocations_before_and_after_a_restore_both_last, 0, 3);
+	tcase_add_test(tc, a_removal_after_a_restore_lasts);
+	tcase_add_test(tc, removing_a_lost_cell_ends_the_wait_after_a_restore);
+	tcase_add_loop_test(tc, a_change_right_after_a_restore_waits_for_the_cells, 0, 2);
+	tcase_add_test(tc, a_restart_of_cell_0_causes_no_wait);
+	tcase_add_test(tc, a_cell_that_the_backup_rejects_delivers_its_copy);
 	tcase_add_test(tc, a_new_scheduler_interrupts_no_request);
 	tcase_add_test(tc, one_change_runs_at_a_time);
 	tcase_add_test(tc, each_operation_needs_its_role);
