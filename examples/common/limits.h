@@ -61,12 +61,13 @@
 #define ALONE_BUSY_MS 1000    /* for a program that has it for itself */
 #define ALONE_STATUS 64       /* the exit status is this and the number of the error */
 
-#define HTTP_WAIT_GRID_MS 16          /* waits end on this grid, so that thousands of them end together */
-#define SUBMIT_LINES_MAX 100000       /* of one NDJSON body: bounds what their outcomes need */
-#define SUBMIT_WINDOW 1024            /* lines of one NDJSON body that are under way at once */
-#define FOLLOW_WAIT_MS 1000           /* how often a log is looked at, and a client that has left is noticed */
-#define CELL_HEADER "Dtss-Cell"       /* in a request: the only cell that executes it */
-#define PARTIAL_HEADER "Dtss-Partial" /* in a request: the response may lack unreachable cells */
+#define HTTP_WAIT_GRID_MS 16            /* waits end on this grid, so that thousands of them end together */
+#define SUBMIT_LINES_MAX 100000         /* of one NDJSON body: bounds what their outcomes need */
+#define SUBMIT_WINDOW 1024              /* lines of one NDJSON body that are under way at once */
+#define FOLLOW_WAIT_MS 1000             /* how often a log is looked at, and a client that has left is noticed */
+#define CELL_HEADER "Dtss-Cell"         /* in a request: the only cell that executes it */
+#define PARTIAL_HEADER "Dtss-Partial"   /* in a request: the response may lack unreachable cells */
+#define REPEATED_HEADER "Dtss-Repeated" /* in a submit of dtss(1): another cell may have received it */
 #define MISSING_CELLS_HEADER "Dtss-Missing-Cells"
 #define STORE_HEADER "Dtss-Store"       /* the identity of the store */
 #define FOLLOW_HEADER "Dtss-Follow"     /* the submitter is about to follow the output */

@@ -52,6 +52,7 @@ type Jobs struct {
 	ended    error             // why done was closed
 	vigils   map[uint64]*vigil // tasks whose end somebody waits for
 	watching bool
+	usesTx   bool    // SubmitTx ties the program to the cell that reads its outbox
 	worker   *worker // nil: it has none yet
 }
 
@@ -188,7 +189,7 @@ func (j *Jobs) join(ctx context.Context) (w *wire, err error) {
 		w.SetReadDeadline(time.Now().Add(memberWait))
 	}
 	defer interrupt(ctx, w)()
-	if err := j.greet(w); err != nil {
+	if err := j.greet(w, false); err != nil {
 		w.Close()
 		return nil, err
 	}
@@ -198,7 +199,35 @@ func (j *Jobs) join(ctx context.Context) (w *wire, err error) {
 	return w, nil
 }
 
-func (j *Jobs) greet(c *wire) error {
+// mayMove reports whether the program can continue in another cell. A worker belongs to its cell, and only that cell
+// knows whether it has executed a submit that got no response.
+func (j *Jobs) mayMove() bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, c := range j.unsent {
+		if c.sent && !c.gone && c.kind == askSubmit {
+			return false
+		}
+	}
+	return j.worker == nil && !j.usesTx
+}
+
+// otherCell handles the refusal of another cell. own is the identity that the cell map has for the program's cell, or
+// zeros if that cell was removed. If it was restored, that cell itself must report it.
+func (j *Jobs) otherCell(c *wire, own []byte) error {
+	removed := bytes.Equal(own, make([]byte, len(own)))
+	if j.mayMove() && (removed || j.identity == nil || bytes.Equal(own, j.identity)) {
+		return j.greet(c, true)
+	}
+	if removed {
+		return ErrReplaced
+	}
+	return fail(ErrNotLeader.Code, "%s leads to another cell; a worker, a user of SubmitTx, or a client whose submit "+
+		"got no response keeps dialling until it reaches its own cell", j.path)
+}
+
+// greet sends the hello; if the program is moving to another cell, that of a new client.
+func (j *Jobs) greet(c *wire, moving bool) error {
 	j.mu.Lock()
 	again, name := uint8(0), j.options.Worker
 	if j.worker != nil {
@@ -207,7 +236,11 @@ func (j *Jobs) greet(c *wire) error {
 	hello := thing(kindHello, 2, func(w *writer) {
 		w.u32(release)
 		w.u8(again)
-		w.text(j.client)
+		if moving {
+			w.text("")
+		} else {
+			w.text(j.client)
+		}
 		w.text(name)
 	})
 	j.mu.Unlock()
@@ -225,31 +258,37 @@ func (j *Jobs) greet(c *wire) error {
 	if result == ErrReplaced.Code { // That scheduler is about to exit.
 		result = ErrClosed.Code
 	}
-	if result == ErrNotLeader.Code { // A standby may not know the identity of its store yet.
-		return fail(result, "%s", j.path)
-	}
 	if result == ErrDenied.Code {
 		return fail(result, "%s: %s", j.path, tokenRequired)
 	}
-	theirs := r.u32()
+	g := greeting{release: r.u32()}
 	durable := r.u8() != 0
 	identity := append([]byte{}, r.take(16)...)
-	if result != ErrClosed.Code && !r.bad && j.identity != nil && !bytes.Equal(identity, j.identity) {
+	r.u64() // epoch
+	g.incarnation = r.u64()
+	g.heartbeat = time.Duration(r.u64()) * time.Millisecond
+	g.grace = time.Duration(r.u64()) * time.Millisecond
+	client, name := r.text(), r.text()
+	if result == ErrNotLeader.Code { // A standby may not know the identity of its store yet.
+		if !moving && r.text() == "other cell" {
+			return j.otherCell(c, identity)
+		}
+		return fail(result, "%s", j.path)
+	}
+	if result != ErrClosed.Code && !r.bad && !moving && j.identity != nil && !bytes.Equal(identity, j.identity) {
 		return ErrReplaced
 	}
 	if result < 0 {
 		return fail(result, "%s", j.path)
 	}
-	r.u64() // epoch
-	g := greeting{release: theirs, incarnation: r.u64()}
-	g.heartbeat = time.Duration(r.u64()) * time.Millisecond
-	g.grace = time.Duration(r.u64()) * time.Millisecond
-	client, name := r.text(), r.text()
 	if r.bad {
 		return fail(-13, "%s: the scheduler's welcome message is truncated", j.path)
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	if moving && j.worker != nil { // It has started a worker meanwhile, which has the old cell's name.
+		return fail(ErrNotLeader.Code, "%s", j.path)
+	}
 	j.client, j.name, j.greeting = client, name, g
 	j.shared = j.cluster != nil && j.cluster.shared
 	if durable { // An in-memory store is new after every restart, and programs outlive that.

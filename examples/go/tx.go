@@ -120,6 +120,7 @@ func (j *Jobs) checkStore(ctx context.Context, tx *sql.Tx) error {
 		return fmt.Errorf("SubmitTx: cannot use the PostgreSQL store in schema %s through tx: %w", j.schema(), err)
 	}
 	j.mu.Lock()
+	j.usesTx = true
 	ours, shared := hex.EncodeToString(j.identity), j.shared
 	j.mu.Unlock()
 	if !shared { // A copy in a SQLite file has the same identity.

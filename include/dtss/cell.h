@@ -21,7 +21,8 @@ struct dtss_node;
 enum dtss_cell_flag {
 	DTSS_CELLS_PARTIAL = 1, /* Accept a response that lacks unreachable cells; see dtss_node_answer_cells(). */
 	DTSS_CELLS_ONE = 2,     /* Execute the request only in dtss_request.cell. */
-	DTSS_CELLS_HERE = 4     /* Execute the request only in the cell that receives it. */
+	DTSS_CELLS_HERE = 4,    /* Execute the request only in the cell that receives it. */
+	DTSS_CELLS_REPEATED = 8 /* Another cell may have received this submit, whose key dtss(1) has generated. */
 };
 
 struct dtss_cells_config {
@@ -64,6 +65,8 @@ DTSS_API int dtss_node_cell_reachable(const struct dtss_node *node, uint32_t cel
 DTSS_API void dtss_node_answer_cells(struct dtss_node *node, struct dtss_answer_cells *ret_cells);
 /* Stores the numbers of all cells, in ascending order, and returns their count. ret_cells has room for DTSS_CELLS_MAX. */
 DTSS_API size_t dtss_node_cell_numbers(const struct dtss_node *node, uint8_t *ret_cells);
+/* Returns the identity of a cell's store as the map has it, or NULL. It is valid until the next call that takes the time. */
+DTSS_API const uint8_t *dtss_node_cell_identity(const struct dtss_node *node, uint32_t cell);
 /* Returns 1 and a request, or 0. Respond to each one with dtss_node_relay_answer(), which copies the data. */
 DTSS_API int dtss_node_relayed(struct dtss_node *node, struct dtss_relayed *ret_request);
 DTSS_API void dtss_node_relay_answer(struct dtss_node *node, uint64_t ticket, int result, const void *data, size_t len);

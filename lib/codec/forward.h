@@ -27,7 +27,7 @@ static inline int request_has_cells(const struct dtss_request *r)
 
 static inline int request_cells_valid(const struct dtss_request *r)
 {
-	const uint32_t where = r->cell_flags & ~(uint32_t)DTSS_CELLS_PARTIAL;
+	const uint32_t where = r->cell_flags & ~(uint32_t)(DTSS_CELLS_PARTIAL | DTSS_CELLS_REPEATED);
 
 	return (where == DTSS_CELLS_ONE ? r->cell < DTSS_CELLS_MAX :
 					  r->cell == 0 && (where == 0 || where == DTSS_CELLS_HERE)) &&

@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
 #include <string.h>
 #include "codec/wire.h"
 #include "link/hello.h"
 #include <dtss/limits.h>
+
+uint32_t link_client_cell(const char *client)
+{
+	return strchr(client, '.') != strrchr(client, '.') ? (uint32_t)(strtoul(client, NULL, 16) % DTSS_CELLS_MAX) : 0;
+}
 
 size_t link_hello_encode(const struct link_hello *hello, void *buf, size_t cap)
 {

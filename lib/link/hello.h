@@ -20,6 +20,10 @@
 #define LINK_PROBE_MS 1000   /* A link that is silent for this long gets a probe. */
 #define LINK_SILENCE_MS 3000 /* Then the client tries the next address. */
 
+/* In place of the store's name, with DTSS_E_NOT_LEADER: the client ID is from another cell. The identity is that cell's, or
+ * zeros if it was removed. The program either dials again, or sends another HELLO as a new client. */
+#define LINK_OTHER_CELL "other cell"
+
 struct link_hello {
 	uint32_t release;   /* DTSS_RELEASE of the program */
 	uint32_t again;     /* 1: worker is the name that it was given, and has attempts */
@@ -41,6 +45,8 @@ struct link_welcome {
 	const char *store;
 };
 
+/* Returns the cell that has issued a client ID: "CELL.EPOCH.NUMBER" in hexadecimal, or "EPOCH.NUMBER" in cell 0. */
+uint32_t link_client_cell(const char *client);
 size_t link_hello_encode(const struct link_hello *hello, void *buf, size_t cap);
 size_t link_welcome_encode(const struct link_welcome *welcome, void *buf, size_t cap);
 size_t link_bye_encode(void *buf, size_t cap);

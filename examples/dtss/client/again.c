@@ -62,6 +62,11 @@ static enum away again_of(const struct call *call)
 	return AWAY_NOT; /* such as a full queue: that is for a person, or a script, to decide about */
 }
 
+int again_is_unknown(const struct call *call)
+{
+	return call->sent && again_of(call) == AWAY_MAYBE;
+}
+
 int again_may(const struct call *call)
 {
 	enum away away = again_of(call);
@@ -106,7 +111,8 @@ static int again_refused(const struct cli *cli, const struct call *call)
 	if (call->quiet && call->status)
 		return -1;
 	call_tell(cli, call);
-	if (call->once && call->result != CURLE_COULDNT_CONNECT && again_of(call) == AWAY_MAYBE)
+	if ((call->once && call->result != CURLE_COULDNT_CONNECT && again_of(call) == AWAY_MAYBE) ||
+	    (call->in_doubt && again_of(call) != AWAY_NOT))
 		say("the scheduler may have applied the request anyway; check before you repeat it");
 	return -1;
 }
@@ -136,6 +142,7 @@ static int again_loop(const struct cli *cli, struct call *call, const char *meth
 	int told_store = 0;
 
 	call->number++;
+	call->is_submit = call->in_doubt = 0;
 	for (;;) {
 		int first = again.pause_ms == 0, pause_ms;
 

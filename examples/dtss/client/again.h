@@ -17,6 +17,9 @@ int again_pause(struct again *a, uint64_t limit_ms, uint64_t retry_after_ms);
 /* 1: the scheduler is away, or not ready: the same question may have an answer later. */
 int again_may(const struct call *call);
 
+/* Returns 1 if the request that has just ended may have been executed. */
+int again_is_unknown(const struct call *call);
+
 /* Prints that a request is being repeated. If reason is call->error and another cell is the cause, it names that cell. */
 void again_announce(const struct cli *cli, const struct call *call, const char *reason);
 

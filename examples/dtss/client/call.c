@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "common/away.h"
 #include "common/curl_http.h"
+#include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
 #include "common/token_secret.h"
@@ -95,14 +96,29 @@ static struct curl_slist *call_headers(const struct cli *cli, struct call *call,
 		snprintf(call->key_line, sizeof call->key_line, ONCE_HEADER ": \"%s\"", call->own_key);
 	else
 		snprintf(call->key_line, sizeof call->key_line, ONCE_HEADER ": \"%s/%u\"", call->client, call->number);
-	call->key = (struct curl_slist){ .data = call->key_line, .next = identity_headers(cli, type) };
+	(void)snprintf(call->repeated_line, sizeof call->repeated_line, REPEATED_HEADER ":%s",
+		       call->in_doubt ? " 1" : "");
+	call->repeated = (struct curl_slist){ .data = call->repeated_line, .next = identity_headers(cli, type) };
+	call->key = (struct curl_slist){ .data = call->key_line, .next = &call->repeated };
 	call->follow = (struct curl_slist){ .data = (char *)FOLLOW_HEADER ": 1", .next = &call->key };
 	return call->will_follow ? &call->follow : &call->key;
+}
+
+void call_doubt(struct call *call)
+{
+	call->in_doubt |= call->is_submit;
+	if (call->in_doubt)
+		(void)snprintf(call->repeated_line, sizeof call->repeated_line, REPEATED_HEADER ": 1");
 }
 
 int call_begin(const struct cli *cli, struct call *call, const char *method, const char *path, enum call_type type,
 	       const char *body)
 {
+	if (call->is_open || again_is_unknown(call))
+		call_doubt(call);
+	call->is_submit = type == CALL_JSON && body && strcmp(path, "/tasks") == 0;
+	call->in_doubt &= call->is_submit;
+	call->is_open = 1;
 	json_decref(call->json);
 	call->json = NULL;
 	call->status = 0;
@@ -120,6 +136,8 @@ int call_begin(const struct cli *cli, struct call *call, const char *method, con
 	(void)curl_easy_setopt(call->easy, CURLOPT_WRITEDATA, call);
 	(void)curl_easy_setopt(call->easy, CURLOPT_ERRORBUFFER, call->error);
 	(void)curl_easy_setopt(call->easy, CURLOPT_PRIVATE, call);
+	/* If a reused connection dies, libcurl repeats the request by itself, and so without the header. */
+	(void)curl_easy_setopt(call->easy, CURLOPT_FRESH_CONNECT, (long)(call->is_submit && body[0] == '{'));
 	call_left_out(call->easy, &call->left_out);
 	if (body) {
 		(void)curl_easy_setopt(call->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)strlen(body));
@@ -171,6 +189,7 @@ void call_end(struct call *call, CURLcode result)
 	curl_off_t connected = 0;
 	long sent = 0;
 
+	call->is_open = 0;
 	call->result = result;
 	call->retry_after_ms = call_retry_after(call->easy);
 	call->tls_cause = dtss_tls_cause((int)result, call->error);
@@ -213,7 +232,7 @@ static CURLcode call_wait(const struct cli *cli, struct call *call, struct probe
 		for (const CURLMsg *msg; (msg = curl_multi_info_read(call->multi, &left));) {
 			if (msg->easy_handle == call->easy)
 				return msg->data.result;
-			abandon = probe_done(probe, call->multi, msg->data.result, call->len == 0 ? call->easy : NULL);
+			abandon = probe_done(probe, call->multi, msg->data.result, call->len == 0 ? call : NULL);
 		}
 		if (abandon) {
 			snprintf(call->error, sizeof call->error, PROBE_REASON);

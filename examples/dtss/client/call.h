@@ -18,6 +18,11 @@ struct call {
 	unsigned number;       /* likewise, of what changes something: the same when the same is asked again */
 	struct curl_slist key; /* its Idempotency-Key, before the other headers */
 	char key_line[sizeof ONCE_HEADER + DTSS_NAME_LEN_MAX + 16];
+	int is_submit;              /* of JSON, whose task may have a key that only one cell knows */
+	struct curl_slist repeated; /* the header that says so; curl leaves it out while it has no value */
+	char repeated_line[sizeof REPEATED_HEADER ": 1"];
+	int is_open;               /* 1: begun and not ended; the caller may abandon it */
+	int in_doubt;              /* 1: the submit may have been executed */
 	int will_follow;           /* set by the caller of a submit: the task's output must wait for this client */
 	struct curl_slist follow;  /* the header that says so */
 	const char *own_key;       /* set by who asks: the user's, in place of client and number; NULL: none */
@@ -52,6 +57,8 @@ int call_begin(const struct cli *cli, struct call *call, const char *method, con
 	       const char *body);
 /* Sends the request to the current scheduler and waits for its response, unless a probe shows that none will come. */
 void call_perform(const struct cli *cli, struct call *call);
+/* Notes that a submit may have been executed, so that its repetition is looked up in other cells. */
+void call_doubt(struct call *call);
 void call_end(struct call *call, CURLcode result);
 void call_fini(struct call *call);
 /* Makes it take note of a header that says how much of a log is not there; *ret must live as long. */

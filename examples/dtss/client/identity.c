@@ -10,7 +10,7 @@
 #define DIGITS ((size_t)2 * DTSS_IDENTITY_LEN)
 
 static const struct cli *command;
-static int has_response;
+static int has_response, is_refusal;
 static char request_line[PREFIX_LEN + DIGITS + 1] = PREFIX "*";
 
 void identity_forget(const struct cli *cli)
@@ -43,11 +43,14 @@ void identity_check(const char *line, size_t len)
 	char *known = request_line + PREFIX_LEN;
 
 	has_response = 1;
+	if (len > strlen("HTTP/") && strncmp(line, "HTTP/", strlen("HTTP/")) == 0)
+		is_refusal = memmem(line, len, " 412", strlen(" 412")) != NULL;
 	if (!command || len < PREFIX_LEN + DIGITS || strncasecmp(line, PREFIX, PREFIX_LEN) != 0)
 		return;
 	if (known[0] == '*')
 		memcpy(known, line + PREFIX_LEN, DIGITS);
-	if (memcmp(known, line + PREFIX_LEN, DIGITS) == 0)
+	/* Without a refusal, the request was sent before a store was known, and has reached another cell. */
+	if (!is_refusal || memcmp(known, line + PREFIX_LEN, DIGITS) == 0)
 		return;
 	say("the store at %s was restored or replaced while this command was running. %s", command->url,
 	    command->command->run == command_events ?

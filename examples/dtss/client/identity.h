@@ -6,7 +6,7 @@
 
 /*
  * Task IDs have a meaning only within one store. A command therefore stays with the store that responds first: every later
- * request names that store, and the scheduler of another one refuses it.
+ * request names that store, and the scheduler of another one refuses it, unless both are cells of one deployment.
  */
 
 /* Begins anew, for a scheduler that has not responded yet. */

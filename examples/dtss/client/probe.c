@@ -3,7 +3,6 @@
 
 #include <string.h>
 #include "common/away.h"
-#include "dtss/client/call.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
 
@@ -92,7 +91,7 @@ static int probe_found_standby(const struct probe *p)
 	return standby;
 }
 
-int probe_done(struct probe *p, CURLM *multi, CURLcode result, CURL *waiting)
+int probe_done(struct probe *p, CURLM *multi, CURLcode result, struct call *waiting)
 {
 	long status = 0;
 	int replaced;
@@ -110,8 +109,9 @@ int probe_done(struct probe *p, CURLM *multi, CURLcode result, CURL *waiting)
 	 * cluster knows idempotency keys, so it is safe to send the request to the leader that has just responded.
 	 */
 	if (!replaced && p->epoch == 0 && members_epoch() != 0 && waiting) {
-		(void)curl_multi_remove_handle(multi, waiting);
-		replaced = curl_multi_add_handle(multi, waiting) != CURLM_OK;
+		(void)curl_multi_remove_handle(multi, waiting->easy);
+		call_doubt(waiting);
+		replaced = curl_multi_add_handle(multi, waiting->easy) != CURLM_OK;
 	}
 	p->epoch = members_epoch();
 	p->heard_ms = now_ms();

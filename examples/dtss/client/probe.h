@@ -2,7 +2,7 @@
 #ifndef DTSS_PROBE_H
 #define DTSS_PROBE_H
 
-#include "dtss/cli.h"
+#include "dtss/client/call.h"
 
 /*
  * Tells a slow request, such as a long poll, from a leader that is frozen or unreachable. While requests are silent, it asks
@@ -29,7 +29,7 @@ int probe_step(struct probe *p, const struct cli *cli, CURLM *multi, uint64_t pr
  * Takes the result of p->easy. Returns 1 if the requests must be abandoned and repeated. It may also send the request
  * "waiting" again by itself; NULL: there is none.
  */
-int probe_done(struct probe *p, CURLM *multi, CURLcode result, CURL *waiting);
+int probe_done(struct probe *p, CURLM *multi, CURLcode result, struct call *waiting);
 /* Stops the probe and resets it, for new requests. */
 void probe_end(struct probe *p, CURLM *multi);
 

@@ -38,6 +38,8 @@ static json_t *next_event(struct event_cells *cells, char **rest, struct event_c
 	json_t *event = line && line[0] ? json_loads(line, 0, NULL) : NULL;
 
 	*ret_cell = &cells->all[(size_t)task_number(event, "cell") % DTSS_CELLS_MAX];
+	if (event)
+		(void)snprintf((*ret_cell)->store, sizeof(*ret_cell)->store, "%s", task_text(event, "store"));
 	return event;
 }
 
@@ -144,13 +146,18 @@ static void note_missing(struct event_cells *cells, const struct reader *r)
 static void write_path(const struct event_cells *cells, const struct reader *r, struct text *path)
 {
 	const char *separator = "/events?names=1&cursor=";
-	char entry[64];
+	char entry[80];
 
 	for (unsigned i = 0; i < DTSS_CELLS_MAX; i++) {
-		if (cells->all[i].after < 0)
+		const struct event_cell *cell = &cells->all[i];
+
+		if (cell->after < 0 || cell->lacks_store)
 			(void)snprintf(entry, sizeof entry, "%s%u:latest", separator, i);
-		else if (i == 0 || cells->all[i].after > 0)
-			(void)snprintf(entry, sizeof entry, "%s%u:%lld", separator, i, (long long)cells->all[i].after);
+		else if (cell->after > 0)
+			(void)snprintf(entry, sizeof entry, "%s%u:%lld:%s", separator, i, (long long)cell->after,
+				       cell->store);
+		else if (i == 0)
+			(void)snprintf(entry, sizeof entry, "%s0:0", separator);
 		else
 			continue;
 		text_add(path, entry, strlen(entry));
@@ -177,6 +184,13 @@ static enum outcome print_page(struct event_cells *cells, struct reader *r, json
 		return r->call.status == HTTP_GONE ? READ_GONE : READ_FAILED;
 	note_missing(cells, r);
 	for (char *rest = r->call.len ? r->call.text : NULL; (event = next_event(cells, &rest, &cell));) {
+		if (cell->lacks_store) { /* It was unreachable at the start. This placeholder only tells its store. */
+			cell->lacks_store = 0;
+			cell->latest = task_number(event, "seq");
+			++*ret_count;
+			json_decref(event);
+			continue;
+		}
 		*ret_count += task_number(event, "seq") - cell->after;
 		cell->after = task_number(event, "seq");
 		if (event_is_shown(event))
@@ -218,6 +232,7 @@ enum outcome event_cells_print(struct event_cells *cells, struct reader *r, int 
 			say("--after names cell %u, which is not among the selected cells; see dtss cell ls", i);
 			return READ_FAILED;
 		}
+		cells->all[i].lacks_store = cells->all[i].is_missing && cells->all[i].after > 0;
 		if (cells->all[i].is_missing && r->cli->follow)
 			say("cell %u is unreachable; continuing with the other cells", i);
 	}

@@ -9,6 +9,8 @@ struct event_cells {
 	struct event_cell {
 		json_int_t after;  /* the last event that was examined; -1: continue from the cell's latest one */
 		json_int_t latest; /* when the command began */
+		char store[16];    /* which has those events; "": not known yet */
+		int lacks_store;   /* --after has its position, but it has not responded yet. */
 		int is_known;      /* The cell exists. */
 		int is_given;      /* --after names it. */
 		int is_missing;    /* The last response lacked it. */

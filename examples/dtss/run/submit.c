@@ -403,7 +403,7 @@ int command_submit(struct cli *cli)
 	if (cli->file && json_object_size(cli->task) > keys)
 		return options_refuse(
 			"dtss submit",
-			"put task options in the file; with --file, only --key, --env and --set are allowed");
+			"put task options in the file; --key, --env and --set are the only ones that --file accepts");
 	if (cli->on && !has_command)
 		return options_refuse("dtss submit", "--on-each requires a command, not --file or --lines");
 	if (!cli->file && submit_check_set(cli) != 0)

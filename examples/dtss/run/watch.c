@@ -135,7 +135,7 @@ static void watch_step(struct watch *w)
 		(void)curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, &owner);
 		if (owner == &w->probe) {
 			if (probe_done(&w->probe, w->multi, result,
-				       w->asking != ASK_NOTHING && w->call.len == 0 ? w->call.easy : NULL))
+				       w->asking != ASK_NOTHING && w->call.len == 0 ? &w->call : NULL))
 				watch_silent(w);
 		} else if (w->plan->input && owner == &w->plan->input->call) {
 			(void)curl_multi_remove_handle(w->multi, msg->easy_handle);

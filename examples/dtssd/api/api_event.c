@@ -57,7 +57,7 @@ static const struct json_field query_fields[] = {
 	  .about = "Return the events after this sequence number (default: 0; for a stream, the latest event)" },
 	{ QUERY(cursor), .kind = &kind_text,
 	  .about =
-		  "Return the events of all cells after these numbers, such as 0:1041,1:77, or latest; not for a stream" },
+		  "Return the events of all cells after these positions (CELL:SEQ:STORE, with commas), or latest; not for a stream" },
 	{ QUERY(limit), .kind = &kind_number, .min = 1, .max = DTSS_EVENTS_MAX,
 	  .about = "Maximum number of events to examine (default: 10000); not for a stream" },
 	{ FILTER(task), .kind = &kind_number, .min = 1, .max = JSON_INTEGER_MAX,
@@ -124,6 +124,8 @@ void api_events(struct exchange *x)
 	if (exchange_query(x, &query) != 0)
 		return;
 	last_id = last_id && last_id[0] ? last_id : NULL;
+	if (!query.cursor && exchange_parameter(x, "cursor"))
+		query.cursor = ""; /* The client would otherwise get other numbers than it expects. */
 	if (accept && strcasestr(accept, "text/event-stream")) {
 		open_stream(x, &query, last_id);
 	} else if (query.coalesce || last_id) {

@@ -149,6 +149,30 @@ static int poll_check_release(const struct exchange *x, struct mail *mail)
 			   cell);
 }
 
+/* A response would make the agent give up its attempts. A load balancer chooses again only for a new connection. */
+static int poll_is_astray(struct exchange *x, const struct mail *mail)
+{
+	const struct dtss_node *node = x->server->node;
+	uint8_t cells[DTSS_CELLS_MAX];
+	const size_t count = dtss_node_cell_numbers(node, cells);
+	struct problem p = { 0 };
+
+	for (size_t i = 0; i < count; i++) {
+		const uint8_t *identity = dtss_node_cell_identity(node, cells[i]);
+
+		if (cells[i] == x->server->sched->cell || !identity ||
+		    memcmp(identity, mail->message.u.heartbeat.identity, DTSS_IDENTITY_LEN) != 0)
+			continue;
+		problem_set(&p, DTSS_E_NOT_LEADER, "the address led to cell %u, but this agent works for cell %u",
+			    (unsigned)x->server->sched->cell, (unsigned)cells[i]);
+		reply_problem(x, &p);
+		if (x->response)
+			MHD_add_response_header(x->response, MHD_HTTP_HEADER_CONNECTION, "close");
+		return 1;
+	}
+	return 0;
+}
+
 void api_worker_poll(struct exchange *x)
 {
 	struct mail *mail = calloc(1, sizeof *mail);
@@ -171,6 +195,10 @@ void api_worker_poll(struct exchange *x)
 	if (rc == 0 && strcmp(mail->message.u.heartbeat.heartbeat.name, x->segment) != 0)
 		rc = problem_field(&mail->reader.problem, DTSS_E_INVALID, "name",
 				   "the same worker name as in the URL path");
+	if (rc == 0 && !x->server->stopping && poll_is_astray(x, mail)) {
+		mail_free(mail);
+		return;
+	}
 	if (rc == 0 && x->server->stopping)
 		rc = problem_set(&mail->reader.problem, DTSS_E_CLOSED, "the scheduler is shutting down");
 	if (rc == 0)

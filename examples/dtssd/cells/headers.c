@@ -25,11 +25,15 @@ int cell_route_is_local(const struct route *route)
 int cell_headers_refuse(struct exchange *x)
 {
 	const char *partial = exchange_header(x, PARTIAL_HEADER), *cell = exchange_header(x, CELL_HEADER);
+	const char *repeated = exchange_header(x, REPEATED_HEADER);
 	const size_t digits = cell ? strspn(cell, "0123456789") : 0;
 
 	if (partial && strcmp(partial, "0") != 0 && strcmp(partial, "1") != 0)
 		return refuse(x, PARTIAL_HEADER, "0 or 1");
 	x->cell_flags = partial && partial[0] == '1' ? DTSS_CELLS_PARTIAL : 0;
+	if (repeated && strcmp(repeated, "1") != 0)
+		return refuse(x, REPEATED_HEADER, "1");
+	x->cell_flags |= repeated ? DTSS_CELLS_REPEATED : 0;
 	if (!cell)
 		return 0;
 	x->cell = (uint32_t)strtoul(cell, NULL, 10);
@@ -44,6 +48,8 @@ int cell_headers_refuse(struct exchange *x)
 void cell_headers_apply(const struct exchange *x, struct dtss_request *request)
 {
 	request->cell_flags |= x->cell_flags & DTSS_CELLS_PARTIAL;
+	if (request->type == DTSS_REQUEST_SUBMIT)
+		request->cell_flags |= x->cell_flags & DTSS_CELLS_REPEATED;
 	if (!(x->cell_flags & DTSS_CELLS_ONE) || request->cell_flags & (DTSS_CELLS_ONE | DTSS_CELLS_HERE))
 		return;
 	request->cell_flags |= DTSS_CELLS_ONE;

@@ -10,11 +10,13 @@
 #include "dtssd/relay/members.h"
 
 #define CURSOR_LATEST "latest"
+#define STORE_DIGITS 8
 
 /* The events of one cell. A response of the node is short-lived, so they are encoded at once. */
 struct part {
 	struct ask ask;
 	uint32_t cell;
+	char store[STORE_DIGITS + 1]; /* with a cursor: the store that it names, and then the one that has responded */
 	struct text lines;
 	struct text times; /* an int64_t for each line: its time or, in a numbered page, its number */
 	size_t line_at, time_at;
@@ -74,7 +76,7 @@ static void page_reply(struct exchange *x, struct cell_page *page)
 		const char *line = part->lines.bytes + part->line_at;
 		const size_t len = (size_t)((char *)memchr(line, '\n', part->lines.len - part->line_at) + 1 - line);
 
-		cursor_label(&t, part->cell, line, len);
+		cursor_label(&t, part->cell, part->store, line, len);
 		part->line_at += len;
 		part->time_at += sizeof(int64_t);
 		if (part->has_more && part->line_at == part->lines.len)
@@ -116,6 +118,25 @@ static void reply_gone(struct exchange *x, const struct part *part, uint64_t lat
 	reply_problem(x, &p);
 }
 
+/* A restored store uses the numbers after its backup again, for other events. Returns 1 after replying with an error. */
+static int part_is_restored(struct exchange *x, struct part *part)
+{
+	char actual[sizeof part->store], expected[PROBLEM_EXPECTED_MAX];
+	struct problem p = { 0 };
+
+	(void)snprintf(actual, sizeof actual, "%08x", members_store(x->server, part->cell));
+	if (!part->store[0] || strcmp(part->store, actual) == 0) {
+		memcpy(part->store, actual, sizeof actual);
+		return 0;
+	}
+	(void)snprintf(expected, sizeof expected,
+		       "a position in store %s, because cell %u was restored or replaced; read the current state again",
+		       actual, part->cell);
+	problem_field(&p, DTSS_E_COMPACTED, "cursor", expected);
+	reply_problem(x, &p);
+	return 1;
+}
+
 /* Returns 1 if the response's header will name the cell. */
 static int is_missing(const struct exchange *x, const struct part *part)
 {
@@ -137,6 +158,8 @@ static void part_answered(struct exchange *x, size_t index, const struct dtss_an
 
 	if (!x->connection || x->status)
 		return;
+	if ((answer->result == 0 || answer->result == DTSS_E_COMPACTED) && part_is_restored(x, part))
+		return;
 	if (part->is_latest && (answer->result == 0 || answer->result == DTSS_E_COMPACTED))
 		part_fill_latest(part, answer->u.events.last);
 	else if (answer->result == 0)
@@ -148,9 +171,15 @@ static void part_answered(struct exchange *x, size_t index, const struct dtss_an
 	part_done(x, part);
 }
 
+/* "SEQ:STORE". Only the start and the end mean the same in every store. */
 static int is_position(const char *text)
 {
-	return cursor_is_number(text) || strcmp(text, CURSOR_LATEST) == 0;
+	const size_t digits = strspn(text, "0123456789");
+
+	if (digits > 0 && digits < 16 && text[digits] == ':')
+		return strlen(text + digits + 1) == STORE_DIGITS &&
+		       strspn(text + digits + 1, "0123456789abcdef") == STORE_DIGITS;
+	return strcmp(text, "0") == 0 || strcmp(text, CURSOR_LATEST) == 0;
 }
 
 static void reply_error(struct exchange *x, int rc)
@@ -202,7 +231,8 @@ void cell_page_open(struct exchange *x, const struct event_query *query)
 
 	if (strcmp(query->cursor, CURSOR_LATEST) != 0 && !cursor_is_valid(query->cursor, is_position)) {
 		problem_field(&p, DTSS_E_INVALID, "cursor",
-			      CURSOR_LATEST ", or at most one event number for each cell, such as 0:1041,1:77");
+			      CURSOR_LATEST
+			      ", or at most one CELL:SEQ:STORE for each cell, such as 0:1041:9f2c41d0,1:77:5be07a13");
 		reply_problem(x, &p);
 		return;
 	}
@@ -214,26 +244,28 @@ void cell_page_open(struct exchange *x, const struct event_query *query)
 
 		cursor_position(query->cursor, part->cell, position);
 		part->is_latest = strcmp(position, CURSOR_LATEST) == 0 || strcmp(query->cursor, CURSOR_LATEST) == 0;
+		if (strchr(position, ':'))
+			memcpy(part->store, strchr(position, ':') + 1, sizeof part->store);
 		part_ask(x, part, strtoull(position, NULL, 10), share > 0 ? share : 1);
 	}
 }
 
 /* ---- one sequence of numbers for all cells ---- */
 
-/* A cell whose numbers went backwards has been restored, so the numbers that were given to its events are wrong. */
+/* After a restore, the numbers of a cell's events are wrong. A store that has kept its identity goes backwards. */
 static void survey_finish(struct exchange *x, const struct cell_page *page)
 {
 	int rc = 0;
 
 	for (const struct part *part = page->parts; part < page->parts + page->count; part++)
-		if (part->last < part->known)
+		if (part->last < part->known || merged_is_outdated(x->server, part->cell))
 			rc = merged_begin(x->server);
 	if (rc != 0) {
 		reply_error(x, rc);
 		return;
 	}
 	for (const struct part *part = page->parts; part < page->parts + page->count; part++)
-		merged_extend(x->server->merged, part->cell, part->last);
+		merged_extend(x->server, part->cell, part->last);
 	page->then(x);
 }
 
@@ -310,7 +342,7 @@ static void numbered_answered(struct exchange *x, size_t index, const struct dts
 
 	if (!x->connection || x->status)
 		return;
-	if (answer->result == 0)
+	if (answer->result == 0 && !merged_is_outdated(x->server, part->cell))
 		numbered_fill(part, page, answer);
 	if (answer->result != 0 && answer->result != DTSS_E_COMPACTED)
 		reply_refusal(x, answer, NULL);

@@ -71,7 +71,7 @@ static void write_message(struct stream *stream, const struct source *source, co
 	}
 	write_id(stream);
 	add(stream, "data: ");
-	cursor_label(&stream->out, source->tunnel.cell, data, strlen(data));
+	cursor_label(&stream->out, source->tunnel.cell, "", data, strlen(data));
 	add(stream, "\n\n");
 }
 

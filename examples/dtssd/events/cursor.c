@@ -69,10 +69,12 @@ int cursor_is_stream_id(const char *text)
 	return event_id_parse(text, &id) == 0 || cursor_is_valid(text, is_stream_position);
 }
 
-void cursor_label(struct text *t, uint32_t cell, const char *object, size_t len)
+void cursor_label(struct text *t, uint32_t cell, const char *store, const char *object, size_t len)
 {
 	char head[24];
 
 	text_add(t, head, (size_t)snprintf(head, sizeof head, "{\"cell\":%u,", cell));
+	if (store[0])
+		text_add(t, head, (size_t)snprintf(head, sizeof head, "\"store\":\"%.8s\",", store));
 	text_add(t, object + 1, len - 1);
 }

@@ -4,7 +4,7 @@
 
 #include "dtssd/events/id.h"
 
-/* A cursor has a position for each cell: "0:POSITION,1:POSITION". It is a number; in a stream, also an ID or CURSOR_UNKNOWN. */
+/* A cursor has a position for each cell: "0:POSITION,1:POSITION". In a stream, it is a number, an ID or CURSOR_UNKNOWN. */
 #define CURSOR_POSITION_MAX 64
 #define CURSOR_UNKNOWN "-" /* The cell has been unreachable since the stream began. */
 
@@ -15,7 +15,7 @@ void cursor_position(const char *cursor, uint32_t cell, char ret[CURSOR_POSITION
 int cursor_is_number(const char *position);
 /* Returns 1 if the text is the ID of a message of any stream. */
 int cursor_is_stream_id(const char *text);
-/* Appends a JSON object that is not empty, with the additional member "cell". */
-void cursor_label(struct text *t, uint32_t cell, const char *object, size_t len);
+/* Appends a JSON object that is not empty, with the additional members "cell" and, unless it is "", "store". */
+void cursor_label(struct text *t, uint32_t cell, const char *store, const char *object, size_t len);
 
 #endif

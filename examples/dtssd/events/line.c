@@ -5,7 +5,8 @@
 
 /* The JSON of an event. A member that does not apply is left out. */
 struct line {
-	uint64_t cell; /* always 0: cursor_label() writes this member */
+	uint64_t cell;     /* always 0: cursor_label() writes this member */
+	const char *store; /* always NULL: a page with a cursor writes this member */
 	struct dtss_event event;
 	const char *from; /* a task's state, or a worker's status; NULL: none */
 	const char *to;
@@ -26,6 +27,10 @@ static const struct json_field line_fields[] = {
 	  .kind = &kind_number,
 	  AT(cell),
 	  .about = "Cell of the event; only in a response that merges cells" },
+	{ .name = "store",
+	  .kind = &kind_text,
+	  AT(store),
+	  .about = "Store of that cell, which a cursor must name; only in the response to a cursor" },
 	{ .name = "seq",
 	  .kind = &kind_number,
 	  AT(event.seq),

@@ -5,6 +5,7 @@
 #include <string.h>
 #include "common/limits.h"
 #include "common/token_secret.h"
+#include "dtssd/relay/members.h"
 
 #define NUMBER_MIN (UINT64_C(1) << 48) /* A cell's own numbers are lower. */
 #define START_RANGE (UINT64_C(1) << 52)
@@ -24,10 +25,18 @@ int merged_begin(struct server *s)
 	return 0;
 }
 
-void merged_extend(struct merged *m, uint32_t cell, uint64_t seq)
+int merged_is_outdated(const struct server *s, uint32_t cell)
 {
+	return s->merged->seqs[cell] > 0 && s->merged->stores[cell] != members_store(s, cell);
+}
+
+void merged_extend(const struct server *s, uint32_t cell, uint64_t seq)
+{
+	struct merged *m = s->merged;
+
 	if (seq <= m->seqs[cell])
 		return;
+	m->stores[cell] = members_store(s, cell);
 	if (m->count == MERGED_SPANS_MAX) {
 		m->count = MERGED_SPANS_MAX / 2;
 		memmove(m->spans, m->spans + m->count, m->count * sizeof m->spans[0]);
@@ -84,7 +93,7 @@ uint64_t merged_position(const struct server *s, uint64_t number, uint32_t cell)
 
 	if (is_from_single_cell(s, number))
 		return cell == 0 ? number : 0;
-	if (!is_known(m, number))
+	if (!is_known(m, number) || merged_is_outdated(s, cell))
 		return NUMBER_MIN;
 	seq = m->seqs[cell];
 	for (size_t i = m->count; i > 0 && m->spans[i - 1].number + m->spans[i - 1].count > number; i--) {

@@ -18,8 +18,9 @@ struct merged_span {
 
 struct merged {
 	uint64_t latest;
-	uint64_t first;                /* the number before the first event that was ever added */
-	uint64_t seqs[DTSS_CELLS_MAX]; /* of the latest event of each cell that has a number */
+	uint64_t first;                  /* the number before the first event that was ever added */
+	uint64_t seqs[DTSS_CELLS_MAX];   /* of the latest event of each cell that has a number */
+	uint32_t stores[DTSS_CELLS_MAX]; /* the members_store() that has those events */
 	size_t count;
 	struct merged_span spans[];
 };
@@ -27,7 +28,9 @@ struct merged {
 /* Makes s->merged, or restarts it with other numbers. Returns 0 or an error. */
 int merged_begin(struct server *s);
 /* Gives numbers to the events of the cell up to seq. */
-void merged_extend(struct merged *m, uint32_t cell, uint64_t seq);
+void merged_extend(const struct server *s, uint32_t cell, uint64_t seq);
+/* Returns 1 if the cell has been restored since its events got their numbers. */
+int merged_is_outdated(const struct server *s, uint32_t cell);
 /* Appends the spans of up to limit events after the number. Returns 0, or -1 if the number is unknown. */
 int merged_read(const struct server *s, uint64_t after, uint64_t limit, struct text *ret_spans);
 /* Returns the cell's own number at that position. For an unknown number, no cell has reached the result. */

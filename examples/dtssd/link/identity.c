@@ -3,6 +3,7 @@
 
 #include <string.h>
 #include <strings.h>
+#include "dtssd/relay/members.h"
 
 #define DIGITS ((size_t)2 * DTSS_IDENTITY_LEN)
 
@@ -11,18 +12,36 @@ static const char *requested(const struct exchange *x)
 	return exchange_header(x, STORE_HEADER);
 }
 
-static const char *actual(const struct exchange *x, char text[DIGITS + 1])
+static const char *written(const uint8_t *identity, char text[DIGITS + 1])
 {
 	static const char digits[] = "0123456789abcdef";
-	struct dtss_node_info info = { .size = sizeof info };
 
-	dtss_node_info(x->server->node, &info);
 	for (size_t i = 0; i < DTSS_IDENTITY_LEN; i++) {
-		text[2 * i] = digits[info.identity[i] >> 4];
-		text[2 * i + 1] = digits[info.identity[i] & 15];
+		text[2 * i] = digits[identity[i] >> 4];
+		text[2 * i + 1] = digits[identity[i] & 15];
 	}
 	text[DIGITS] = '\0';
 	return text;
+}
+
+/* Behind a load balancer, a client may name the store of any cell. It gets that name back, so it sees a single store. */
+static const char *actual(const struct exchange *x, char text[DIGITS + 1])
+{
+	struct dtss_node_info info = { .size = sizeof info };
+	const struct dtss_node *node = x->server->node;
+	const uint32_t own = (uint32_t)x->server->sched->cell;
+	struct members members = { 0 };
+
+	if (dtss_node_cell_reachable(node, own) == 1) /* The map of a restored store may be outdated. */
+		members.count = dtss_node_cell_numbers(node, members.cells);
+	for (size_t i = 0; i < members.count; i++) {
+		const uint8_t *identity = dtss_node_cell_identity(node, members.cells[i]);
+
+		if (identity && strcasecmp(requested(x), written(identity, text)) == 0)
+			return text;
+	}
+	dtss_node_info(node, &info);
+	return written(info.identity, text);
 }
 
 int identity_refuses(struct exchange *x)

@@ -17,6 +17,18 @@ void members_asked(const struct exchange *x, struct members *ret)
 		members_get(x->server, ret);
 }
 
+uint32_t members_store(const struct server *s, uint32_t cell)
+{
+	struct dtss_node_info info = { .size = sizeof info };
+	const uint8_t *identity = cell == s->sched->cell ? info.identity : dtss_node_cell_identity(s->node, cell);
+	uint32_t store = 0;
+
+	dtss_node_info(s->node, &info);
+	for (size_t i = 0; identity && i < sizeof store; i++)
+		store = store << 8 | identity[i];
+	return store;
+}
+
 int members_are_many(const struct server *s)
 {
 	struct members members;

@@ -12,6 +12,8 @@ struct members {
 
 /* The cells that the exchange asks for: all, or the one that its Dtss-Cell header names. */
 void members_asked(const struct exchange *x, struct members *ret);
+/* Returns the first bytes of the identity of a cell's store, which change when it is restored. 0: there is no such cell. */
+uint32_t members_store(const struct server *s, uint32_t cell);
 int members_are_many(const struct server *s);
 /* Returns 1 if the request covers several cells. */
 int members_span_cells(const struct exchange *x);

@@ -373,7 +373,8 @@ struct node_request *cell_ask(struct dtss_node *n, struct dtss_time now, struct 
 	asked.actor = whole != NULL ? whole->actor : NULL;
 	asked.principal = whole != NULL && !(flags & CELL_ASK_SYSTEM) ? whole->principal : NULL;
 	asked.cell = 0;
-	asked.cell_flags = flags & CELL_ASK_LOCAL ? 0 : request->cell_flags & DTSS_CELLS_PARTIAL;
+	asked.cell_flags = flags & CELL_ASK_LOCAL ? 0 :
+						    request->cell_flags & (DTSS_CELLS_PARTIAL | DTSS_CELLS_REPEATED);
 	asked.cursor = flags & CELL_ASK_LOCAL ? NULL : request->cursor;
 	if (cell == cell_self(n))
 		call_local(n, now, part, &asked);

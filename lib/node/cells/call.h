@@ -12,7 +12,7 @@
  * - A part has the principal and the actor of its whole. The executing cell authorises, audits and filters it. So the response
  *   of a whole that has asked is not filtered again, and such a whole must not go on with node_request_run().
  * - request->once is used as it is. The request that node_route() passes on has the caller's key, already scoped.
- * - request->cursor and DTSS_CELLS_PARTIAL travel only with a part that may be routed on.
+ * - request->cursor, DTSS_CELLS_PARTIAL and DTSS_CELLS_REPEATED travel only with a part that may be routed on.
  * - A callback runs in a later round, and only while the node leads. When it stops leading, each whole fails instead.
  * - Parts live as long as their whole, so its response may point into them. A whole may be answered while parts are under way;
  *   their callbacks are then not called.

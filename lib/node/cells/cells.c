@@ -115,6 +115,24 @@ uint64_t node_cells_next_ns(const struct dtss_node *n)
 	return next;
 }
 
+const uint8_t *dtss_node_cell_identity(const struct dtss_node *node, uint32_t cell)
+{
+	const struct cell_map *map = node_is_own(node) ? cell_map(node) : NULL;
+	const struct cell_entry *entry = map != NULL ? cell_map_find(map, cell) : NULL;
+
+	return entry != NULL ? entry->identity : NULL;
+}
+
+int node_is_other_cell(const struct dtss_node *n, const uint8_t *identity)
+{
+	const struct cell_map *map = cell_map(n);
+
+	for (size_t i = 0; map != NULL && i < map->cell_count; i++)
+		if (memcmp(map->cells[i].identity, identity, DTSS_IDENTITY_LEN) == 0)
+			return map->cells[i].number != cell_self(n);
+	return 0;
+}
+
 int dtss_node_cell_reachable(const struct dtss_node *node, uint32_t cell)
 {
 	if (!node_is_own(node) || node->cells == NULL || !cell_set_has(&node->cells->members, cell))

@@ -51,6 +51,7 @@ static void linked_break(struct dtss_node *n, struct dtss_time now, int error)
 	l->fd_serial++;
 	l->state = LINKED_AWAY;
 	l->error = error;
+	l->moving = 0;
 	link_stream_clear(&l->in);
 	link_stream_clear(&l->out);
 	l->unsent = n->asked.head;
@@ -74,7 +75,7 @@ static int linked_hello(struct dtss_node *n)
 	memset(&hello, 0, sizeof hello);
 	hello.release = DTSS_RELEASE;
 	hello.again = n->local.agent != NULL;
-	hello.client = l->client;
+	hello.client = l->moving ? "" : l->client;
 	hello.worker = hello.again ? l->worker : n->cfg.worker;
 	len = link_hello_encode(&hello, NULL, 0);
 	room = link_stream_room(&l->out, len, &cap);
@@ -129,10 +130,40 @@ static void linked_welcomed(struct dtss_node *n, struct dtss_time now, const str
 	n->epoch = w->epoch;
 	n->error = 0;
 	n->store_info.durability = w->durability;
-	memcpy(n->store_info.identity, w->identity, sizeof w->identity);
+	if (l->moving)
+		l->watch_after = LINK_WATCH_NOW; /* Each cell numbers its own events. */
+	else if (memcmp(l->identity, w->identity, sizeof w->identity) != 0)
+		memcpy(n->store_info.identity, w->identity, sizeof w->identity);
+	memcpy(l->identity, w->identity, sizeof w->identity);
+	l->cell = link_client_cell(w->client);
+	l->elsewhere = l->moving = 0;
 	n->state = DTSS_NODE_LEADING;
 	if (n->local.agent != NULL)
 		dtss_agent_again(n->local.agent, now);
+}
+
+/* A worker belongs to its cell. Only that cell knows whether it has executed a submit that got no response. */
+static int linked_must_stay(const struct dtss_node *n)
+{
+	for (const struct node_request *r = n->asked.head; r != NULL; r = r->next)
+		if (r->sent && r->answer.type == DTSS_REQUEST_SUBMIT)
+			return 1;
+	return n->local.agent != NULL;
+}
+
+/* If the map has another store for the program's cell, that cell itself must report the restore. */
+static int linked_other_cell(struct dtss_node *n, const struct link_welcome *w)
+{
+	static const uint8_t none[DTSS_IDENTITY_LEN];
+	struct node_linked *l = &n->linked;
+	const int is_removed = memcmp(w->identity, none, sizeof none) == 0;
+
+	l->elsewhere = 1;
+	l->replaced = is_removed && n->local.agent != NULL;
+	if (linked_must_stay(n) || (!is_removed && memcmp(w->identity, l->identity, sizeof none) != 0))
+		return DTSS_E_NOT_LEADER;
+	l->moving = 1;
+	return linked_hello(n);
 }
 
 static int linked_welcome(struct dtss_node *n, struct dtss_time now, const uint8_t *frame, size_t len)
@@ -144,15 +175,22 @@ static int linked_welcome(struct dtss_node *n, struct dtss_time now, const uint8
 		return rc;
 	if (w.result == DTSS_E_REPLACED)
 		return DTSS_E_CLOSED; /* That scheduler is about to exit. */
+	if (w.result == DTSS_E_NOT_LEADER && strcmp(w.store, LINK_OTHER_CELL) == 0)
+		return linked_other_cell(n, &w);
 	if (w.result == DTSS_E_NOT_LEADER)
 		return w.result; /* A standby may not know the identity of its store yet. */
 	if (n->linked.expected != NULL && memcmp(w.identity, n->linked.expected, sizeof w.identity) != 0)
 		return DTSS_E_REPLACED; /* A peer dials again, because the right cell may return to that address. */
+	if (n->linked.client[0] == '\0' && n->epoch != 0 && w.result == 0)
+		n->linked.moving = link_client_cell(w.client) != n->linked.cell; /* A forked child is a new client. */
 	/* The epoch is 0 until the first welcome. An in-memory store is new after every restart, and programs outlive that. */
-	n->linked.replaced = !n->linked.peer && n->epoch != 0 && n->store_info.durability != DTSS_DURABILITY_D0 &&
-			     memcmp(w.identity, n->store_info.identity, sizeof w.identity) != 0;
+	n->linked.replaced = !n->linked.peer && !n->linked.moving && n->epoch != 0 &&
+			     n->store_info.durability != DTSS_DURABILITY_D0 &&
+			     memcmp(w.identity, n->linked.identity, sizeof w.identity) != 0;
 	if (n->linked.replaced)
 		return DTSS_E_REPLACED;
+	if (n->linked.moving && n->linked.client[0] != '\0' && n->local.agent != NULL)
+		return DTSS_E_NOT_LEADER; /* It has started a worker meanwhile, which has the old cell's name. */
 	if (w.result == DTSS_E_STALE) {
 		n->local.stale = 1; /* another has its worker's name: it can only end */
 		return w.result;
@@ -343,7 +381,7 @@ void node_linked_forked(struct dtss_node *n)
 {
 	struct node_linked *l = &n->linked;
 
-	l->forked = l->dialing = l->replaced = 0;
+	l->forked = l->dialing = l->replaced = l->elsewhere = l->moving = 0;
 	if (n->given != NULL)
 		node_request_free(n, n->given);
 	n->given = NULL;

@@ -23,19 +23,23 @@ struct node_request;
 enum linked_state { LINKED_AWAY = 0, LINKED_GREETING = 1, LINKED_HERE = 2 };
 
 struct node_linked {
-	struct dtss_wire *wire;  /* NULL: it leads by itself */
-	uint32_t state;          /* enum linked_state */
-	int32_t error;           /* of the last attempt to reach it */
-	int peer;                /* 1: It carries the parts of another node; see cells/peer.c. */
-	const uint8_t *expected; /* the identity that the store of a peer must have; NULL: any */
-	int replaced;            /* 1: the scheduler has another store than at first */
-	int dialing;             /* 1: while it is away, a connection is being made */
-	int drained;             /* 1: all that had come was read */
-	int will_wait;           /* 1: the call under way goes on to wait for the connection */
-	uint64_t fresh_ns;       /* until then the last read counts as recent */
-	uint64_t heard_ns;       /* the last sign of life on this connection */
-	uint64_t silent_ns;      /* when the probe or the hello is overdue; 0 if none is in flight */
-	int congested;           /* 1: the last write left bytes behind */
+	struct dtss_wire *wire;              /* NULL: it leads by itself */
+	uint32_t state;                      /* enum linked_state */
+	int32_t error;                       /* of the last attempt to reach it */
+	int peer;                            /* 1: It carries the parts of another node; see cells/peer.c. */
+	const uint8_t *expected;             /* the identity that the store of a peer must have; NULL: any */
+	int replaced;                        /* 1: the scheduler has another store than at first */
+	uint8_t identity[DTSS_IDENTITY_LEN]; /* of the last welcome; the program still sees that of its first cell */
+	uint32_t cell;                       /* likewise */
+	int elsewhere;                       /* 1: since the last welcome, the address has led to another cell */
+	int moving;                          /* 1: it has greeted that cell as a new client */
+	int dialing;                         /* 1: while it is away, a connection is being made */
+	int drained;                         /* 1: all that had come was read */
+	int will_wait;                       /* 1: the call under way goes on to wait for the connection */
+	uint64_t fresh_ns;                   /* until then the last read counts as recent */
+	uint64_t heard_ns;                   /* the last sign of life on this connection */
+	uint64_t silent_ns;                  /* when the probe or the hello is overdue; 0 if none is in flight */
+	int congested;                       /* 1: the last write left bytes behind */
 	struct link_stream in;
 	struct link_stream out;
 	struct node_request *unsent; /* in asked: from here on */

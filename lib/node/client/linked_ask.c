@@ -56,6 +56,9 @@ const char *node_linked_why(const struct node_linked *l)
 {
 	const char *why;
 
+	if (l->elsewhere && l->error != DTSS_E_DENIED)
+		return "the address leads to another cell; a worker, or a client whose submit got no response, keeps "
+		       "dialling until it reaches its own cell";
 	if (l->wire == NULL || l->state == LINKED_HERE || l->wire->ops->why == NULL)
 		return "";
 	why = l->wire->ops->why(l->wire);

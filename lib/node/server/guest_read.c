@@ -74,8 +74,11 @@ static int guest_heartbeat(struct dtss_guest *guest, struct dtss_time now, struc
 {
 	struct dtss_heartbeat *hb = &message->u.heartbeat.heartbeat;
 	struct dtss_node *n = guest->node;
-	int rc = guest->client[0] == '\0' ? node_guest_agent_heard(guest, hb) : 0;
+	int rc;
 
+	if (node_is_other_cell(n, message->u.heartbeat.identity))
+		return DTSS_E_NOT_LEADER; /* A response would make the worker give up its attempts and join this cell. */
+	rc = guest->client[0] == '\0' ? node_guest_agent_heard(guest, hb) : 0;
 	if (rc != 0 || n->sched == NULL)
 		return rc;
 	if (!guest->agent)

@@ -5,6 +5,7 @@
 #include "core/driver.h"
 #include "base/hash.h"
 #include "node/access/access.h"
+#include "node/cells/map.h"
 #include "node/node.h"
 
 /* Who a guest is, and under which name its worker is known: of two programs that run the same code no two have one name. */
@@ -182,6 +183,27 @@ static int guest_deny(const struct dtss_guest *guest, const char *field, const c
 	return DTSS_E_DENIED;
 }
 
+/* A load balancer may lead a program to any cell, but its attempts and its idempotency keys are in the one that named it. */
+static int guest_is_astray(const struct dtss_guest *guest, const struct link_hello *hello)
+{
+	const struct dtss_node *n = guest->node;
+	const struct cell_map *map = n->sched != NULL ? cell_map(n) : NULL;
+	const uint32_t cell = link_client_cell(hello->client);
+
+	return map != NULL && !guest->peer && hello->client[0] != '\0' && cell != n->sched_cfg.cell &&
+	       (cell_map_find(map, cell) != NULL || cell_map_removed(map, cell));
+}
+
+static void guest_turn_away(const struct dtss_node *n, const struct link_hello *hello, struct link_welcome *welcome)
+{
+	const struct cell_entry *own = cell_map_find(cell_map(n), link_client_cell(hello->client));
+
+	welcome->store = LINK_OTHER_CELL;
+	memset(welcome->identity, 0, sizeof welcome->identity);
+	if (own != NULL)
+		memcpy(welcome->identity, own->identity, sizeof welcome->identity);
+}
+
 /* 0, or why it cannot be welcomed now. */
 static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello)
 {
@@ -191,6 +213,8 @@ static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello)
 		return guest_deny(guest, "principal", "the client has no valid token");
 	if (n->sched == NULL)
 		return n->state == DTSS_NODE_FAILED ? n->error : DTSS_E_NOT_LEADER;
+	if (guest_is_astray(guest, hello))
+		return DTSS_E_NOT_LEADER;
 	if (map_reserve(&n->guests.workers, &n->mem, 1) < 0)
 		return DTSS_E_NOMEM;
 	if (guest_is_confined(guest) && hello->again &&
@@ -236,6 +260,8 @@ int node_guest_welcome(struct dtss_guest *guest, struct dtss_time now, const uin
 	welcome.client = guest->client;
 	welcome.worker = guest->worker;
 	welcome.store = n->store->ops->name;
+	if (welcome.result == DTSS_E_NOT_LEADER && guest_is_astray(guest, &hello))
+		guest_turn_away(n, &hello, &welcome);
 	size = link_welcome_encode(&welcome, NULL, 0);
 	room = link_stream_room(&guest->out, size, &cap);
 	if (room == NULL)

@@ -38,7 +38,10 @@ int node_local_admit(struct dtss_node *n, struct dtss_time now)
 
 const char *node_link_problem(const struct dtss_node *n)
 {
-	return n->linked.error == DTSS_E_IO || n->linked.error == DTSS_E_DENIED ? node_linked_why(&n->linked) : "";
+	const struct node_linked *l = &n->linked;
+
+	return l->error == DTSS_E_IO || l->error == DTSS_E_DENIED || (l->elsewhere && !l->moving) ? node_linked_why(l) :
+												    "";
 }
 
 uint64_t node_local_grace_ms(const struct dtss_node *n)

@@ -18,6 +18,7 @@ static const char *const scenarios[] = {
 	"the_cli_waits_for_many_tasks_of_several_cells",
 	"the_api_description_has_the_headers",
 	"the_placement_api_works_in_each_cell",
+	"no_reader_skips_the_events_of_a_restored_cell",
 	"wrappers_list_the_newest_tasks_of_all_cells",
 	"wrappers_list_the_rest_while_a_cell_is_down",
 	"wrappers_name_an_unreachable_cell_and_wait_for_it",

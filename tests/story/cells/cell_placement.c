@@ -5,9 +5,10 @@
 Suite *suite_story_cell_placement(void);
 
 static const char *const scenarios[] = {
-	"tasks_and_workflows_run_where_they_belong",  "a_request_is_repeated_through_another_cell",
-	"a_schedule_is_managed_through_another_cell", "a_partial_signal_or_batch_says_so_and_can_be_repeated",
-	"python_batches_go_where_single_jobs_go",     "a_python_transaction_fails_before_its_commit_or_not_at_all",
+	"tasks_and_workflows_run_where_they_belong",   "a_request_is_repeated_through_another_cell",
+	"a_schedule_is_managed_through_another_cell",  "a_partial_signal_or_batch_says_so_and_can_be_repeated",
+	"python_batches_go_where_single_jobs_go",      "a_python_transaction_fails_before_its_commit_or_not_at_all",
+	"a_request_key_is_not_reused_in_another_cell",
 };
 
 START_TEST(the_scenario_passes)

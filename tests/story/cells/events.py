@@ -11,7 +11,7 @@ import sys
 from collections import namedtuple
 from pathlib import Path
 
-from rig import BUILD, WAIT_S, Cell, cell_of, cleanup, deployment, eventually, has, main, same
+from rig import BUILD, WAIT_S, Cell, Process, cell_of, cleanup, deployment, eventually, has, main, same
 
 Message = namedtuple("Message", "event id data")
 CLIENTS = Path(os.environ.get("DTSS_CLIENTS", BUILD))  # tests/proof/release.sh selects the build of a release.
@@ -26,6 +26,10 @@ def page(cell, query, **options):
     response = cell.request(f"/events?{query}", **options)
     same(response.status, 200)
     return [json.loads(line) for line in response.text.splitlines()]
+
+
+def cursor_after(events):
+    return ",".join({event["cell"]: "{cell}:{seq}:{store}".format(**event) for event in events}.values())
 
 
 def submitted(events):
@@ -70,25 +74,48 @@ class Stream:
         return sorted(tasks)
 
 
+def no_reader_skips_the_events_of_a_restored_cell():
+    a, b = two_cells()
+    file = b.store.removeprefix("sqlite:")
+    Process("dtss", "store", "backup", "--path", file, "backup").finish()
+    lost = [a.submit(queue="far") for _ in range(3)]
+    cursor, after = cursor_after(page(a, "cursor=latest")), a.call("/stats")["seq"]
+    follower = a.spawn("events", "-f")
+    eventually(lambda: f"task {lost[-1]}" in follower.out.read_text())
+    b.kill()
+    Process("dtss", "store", "restore", "--path", file, "backup").finish()
+    b.start()
+    b.call("/tasks", [{"argv": ["true"], "queue": "far"}] * 20)
+    eventually(lambda: a.request("/cells", {"url": b.url, "force": True}).status == 200)
+    eventually(lambda: a.sees(0, 1))
+    same(Stream(a, f"after={after}").until("reset")["cell"], 1)
+    same(a.request(f"/events?after={after}").status, 410)
+    for entry in a, b:
+        response = entry.request(f"/events?cursor={cursor}")
+        same(response.status, 410)
+        has(response.text, "cell 1 was restored")
+    has(follower.finish(1)[1], "cell 1 was restored")
+
+
 def pages_merge_all_cells():
     a, b = two_cells()
     latest = page(a, "cursor=latest")
     same([(event["cell"], event["type"]) for event in latest], [(0, "value"), (1, "value")])
     tasks = [a.submit(queue=queue, name=f"t{i}") for i, queue in enumerate(["default", "far"] * 4)]
     for entry in a, b:
-        positions, events = {event["cell"]: event["seq"] for event in latest}, []
-        while found := page(entry, "limit=4&names=1&cursor=" + ",".join(f"{c}:{n}" for c, n in positions.items())):
+        events = []
+        while found := page(entry, f"limit=4&names=1&cursor={cursor_after(latest + events)}"):
             assert len(found) <= 4
-            positions.update((event["cell"], event["seq"]) for event in found)
             events += found
         same(sorted(submitted(events)), sorted(tasks))
         same([event["time"] for event in events], sorted(event["time"] for event in events))
         same({event["name"] for event in events if "task" in event}, {f"t{i}" for i in range(8)})
     same(submitted(page(a, "cursor=0:0&queue=far")), tasks[1::2])
     same(submitted(page(a, "after=0", headers={"Dtss-Cell": "1"})), tasks[1::2])
-    for query, status, text in [("after=99999", 410, "/stats"), ("cursor=1:1,1:2", 400, "0:1041,1:77"),
+    for query, status, text in [("after=99999", 410, "/stats"), ("cursor=1:0,1:0", 400, "CELL:SEQ:STORE"),
                                 ("cursor=7", 400, "cursor"), ("cursor=0:0&after=1", 400, "not both"),
-                                ("cursor=1:99999", 410, "for cell 1")]:
+                                ("cursor=", 400, "cursor"), ("cursor=1:1", 400, "STORE"),
+                                (f"cursor=1:99999:{latest[1]['store']}", 410, "for cell 1")]:
         response = a.request(f"/events?{query}")
         same(response.status, status)
         has(response.text, text)

@@ -66,6 +66,21 @@ def a_request_is_repeated_through_another_cell():
     same(len(a.call("/tasks")["tasks"]), len(first))
 
 
+def a_request_key_is_not_reused_in_another_cell():
+    cells = deployment(3, {"all": "0,1,2", "west": "1", "north": "2"})
+
+    def post(cell, request, **task):
+        return cell.request("/tasks", {"argv": ["true"], **task}, {"Idempotency-Key": request}).status
+
+    for key in "abcdef":
+        same(post(cells[0], key, queue="all", key=key), 201)
+        same({post(cell, key, queue="all", key=f"{key}{n}") for cell in cells for n in range(3)}, {422})
+        same({post(cell, key, queue=queue) for cell in cells for queue in ("default", "west", "north")}, {422})
+    same(len(cells[0].call("/tasks")["tasks"]), 6)
+    cells[2].kill()
+    same({post(cells[0], key, queue="west") for key in "ghijklmn"}, {201})
+
+
 def a_schedule_is_managed_through_another_cell():
     a, b = deployment(2, {"west": "1"})
     a.call("/schedules", {"name": "nightly", "cron": "0 3 * * *", "tz": "Europe/Berlin",

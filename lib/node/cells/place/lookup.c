@@ -20,6 +20,9 @@
  *
  * A cell responds only when its durable map has that version, so it will not create the key by an older map afterwards.
  * The usual key is created in its only home and has no claim, so it needs no question.
+ *
+ * A key that dtss(1) has generated has no home, so its first submit asks nobody. In a repetition, all cells of the queue are its
+ * rivals. Their claims stop a first submit that is still under way.
  */
 #define LOOKUP_BIT(name) (UINT64_C(2) << (name))
 #define LOOKUP_RIVAL_SHIFT 8
@@ -74,7 +77,8 @@ void place_look_anew(struct dtss_node *n, struct place_plan *plan)
 
 		for (size_t name = 0; name < PLACE_NAMES; name++)
 			task->found[name] = PLACE_NOWHERE;
-		task->step = task->asking = PLACE_NO_STEP;
+		task->step = place_task_key(plan, i) != NULL ? PLACE_NO_STEP : PLACE_HOMES;
+		task->asking = PLACE_NO_STEP;
 		task->rival = PLACE_NOWHERE;
 		(void)place_claim_get(n, &plan->specs[i], lookup_owner(plan, i), cell_self(n), &task->rival);
 	}
@@ -112,6 +116,18 @@ static void lookup_add(struct cell_set *set, const struct cell_set *more, const 
 		set->bits[i] |= more->bits[i] & ~except->bits[i];
 }
 
+static void lookup_anywhere(const struct cell_placement *placement, struct dtss_time now, struct cell_set *required)
+{
+	for (size_t i = 0; i < placement->cells.count; i++)
+		cell_set_add(required, placement->cells.numbers[i]);
+	for (size_t k = 0; k < placement->previous_count; k++) {
+		const struct cell_set cells = place_cells(placement->previous[k].cells);
+
+		if (placement->previous[k].until_ns > now.wall_ns)
+			lookup_add(required, &cells, &placement->previous[k].empty);
+	}
+}
+
 /* Takes the next step for the key of a task. Returns 1 if that step has a cell to ask. */
 static int lookup_step(const struct dtss_node *n, struct dtss_time now, struct place_plan *plan, size_t i,
 		       struct cell_set *all_cells, struct cell_set *all_required)
@@ -126,6 +142,8 @@ static int lookup_step(const struct dtss_node *n, struct dtss_time now, struct p
 		required = n->cells->members;
 	else if (task->rival != PLACE_NOWHERE)
 		cell_set_add(&required, task->rival);
+	if (plan->is_repeated && place_key(&plan->specs[i]) == NULL)
+		lookup_anywhere(placement, now, &required);
 	for (size_t k = 0; task->step == PLACE_HOMES && k < placement->previous_count; k++) {
 		const struct cell_previous *previous = &placement->previous[k];
 		struct cell_set homes = { { 0 } }, needed = homes;
@@ -193,7 +211,7 @@ int place_lookup_cells(const struct dtss_node *n, struct dtss_time now, struct p
 		struct place_task *task = &plan->tasks[i];
 
 		task->asking = PLACE_NO_STEP;
-		if (place_task_key(plan, i) == NULL || !lookup_would_create(n, task, solved))
+		if (plan->specs[i].key == NULL || !lookup_would_create(n, task, solved))
 			continue;
 		while (task->asking == PLACE_NO_STEP && task->step != PLACE_RIVALS)
 			if (lookup_step(n, now, plan, i, ret_cells, ret_required))

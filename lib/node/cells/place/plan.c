@@ -98,7 +98,7 @@ uint64_t place_key_hash(const char *key)
 	return rest != NULL && *rest == '-' ? hash_bytes(0, 0, key, (size_t)(rest - key)) : place_hash(key);
 }
 
-/* dtss(1) and linked nodes repeat a request only to the same store. A linked node sends the request's type as its hash. */
+/* dtss(1) gives each task a key, and a linked node repeats a submit only in the same cell. Its hash is the request's type. */
 int place_is_generated_once(const struct node_request *r)
 {
 	const char *rest = place_skip_random(r->once->key, "dtss-", PLACE_KEY_DIGITS);

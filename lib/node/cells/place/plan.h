@@ -70,6 +70,7 @@ struct place_plan {
 	uint64_t spread;        /* a hash that chooses if they cannot go to that cell */
 	uint32_t is_schedule;   /* 1: All tasks form one unit. */
 	uint32_t is_workflow;   /* 1: They also get a new group for each run. */
+	uint32_t is_repeated;   /* 1: Any cell of a queue may have the key that dtss(1) has generated. */
 	uint32_t has_names;     /* 1: All cells have been asked for its groups and workers. */
 	uint64_t seq;           /* the last event before the first lookup */
 	uint64_t version;       /* of the map */

@@ -9,6 +9,7 @@
 
 /* Routes a submit. A cell creates a task only if its own map puts the task there. */
 #define PLACE_MAP_WAIT_MS 3000 /* for a newer map that the sender already has, or for an uncontested key */
+#define PLACE_USED_VALUE "last request key"
 #define PLACE_CONTESTED "and another cell got the same key at the same time; submit the task again"
 
 struct place_submit {
@@ -56,7 +57,8 @@ static void place_send(struct dtss_node *n, struct dtss_time now, struct node_re
 	const struct dtss_request request = { .size = sizeof request,
 					      .type = DTSS_REQUEST_SUBMIT,
 					      .u.submit = { plan->specs, plan->count },
-					      .once = r->once };
+					      .once = r->once,
+					      .cell_flags = r->cell_flags & DTSS_CELLS_REPEATED };
 
 	if (cell_set_next(&plan->used, cell + 1) < DTSS_CELLS_MAX)
 		place_split(n, now, r, plan);
@@ -120,10 +122,39 @@ static void place_looked_up(struct dtss_node *n, struct dtss_time now, struct no
 		place_send(n, now, r, &s->plan);
 }
 
+/*
+ * The tasks of two different requests may go to different cells. So the hash of an idempotency key chooses a cell, which
+ * remembers what the key was used for. Returns 1 if it has failed the request.
+ */
+static int place_key_is_reused(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	char key[sizeof "used/" + 32], client[sizeof "used/" + 16];
+	const struct dtss_once used = { sizeof used, key, client, r->once->hash, 0 };
+	const struct dtss_problem problem = { "key", "an idempotency key that no other request has used", 0 };
+	dtss_task_id id = { 0 };
+	uint8_t flag = 0;
+	int rc;
+
+	(void)snprintf(key, sizeof key, "used/%016llx%016llx", (unsigned long long)place_hash(r->once->key),
+		       (unsigned long long)hash_bytes(0, 1, r->once->key, strlen(r->once->key)));
+	(void)snprintf(client, sizeof client, "used/%016llx", (unsigned long long)place_hash(r->once->client));
+	rc = n->quiet ? 1 : node_engine_once(n, now, &used, &id, &flag, 1);
+	/* The engine remembers a request only in a batch that has an event. */
+	if (rc == 0 && node_engine_put(n, now, PLACE_USED_VALUE, key, strlen(key)) == 0) {
+		node_engine_once_done(n, now, &used, &id, &flag, 1);
+		n->dirty = 1;
+	}
+	if (rc == DTSS_E_REUSED)
+		node_answer_problem(n, r, rc, &problem);
+	return rc == DTSS_E_REUSED;
+}
+
 /* Returns 0 if the request belongs to this cell and needs no lookup. */
 static int place_decide(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct place_plan *plan)
 {
 	if (place_is_lookup(r)) {
+		if (r->once != NULL && r->once->key != NULL && place_key_is_reused(n, now, r))
+			return 1;
 		if (!place_lookup_respond(n, now, r, plan->specs, plan->count))
 			place_await(n, now, r, PLACE_OLD_MAP);
 		return 1;
@@ -152,11 +183,10 @@ static int place_has_own_once(const struct node_request *r)
 }
 
 /* Only one cell remembers a request. So each task without a key gets one from the request, which every cell can find. */
-static int place_derive_keys(struct node_request *r, struct place_plan *plan)
+static void place_derive_keys(struct node_request *r, struct place_plan *plan)
 {
 	const struct dtss_once *once = r->once;
 	char key[sizeof PLACE_REQUEST_KEY + 32 + sizeof "-0123456789abcdef-18446744073709551615"];
-	int has_derived = 0;
 
 	for (size_t i = 0; i < plan->count; i++) {
 		if (plan->specs[i].key != NULL)
@@ -168,9 +198,38 @@ static int place_derive_keys(struct node_request *r, struct place_plan *plan)
 		plan->specs[i].key = keep_string(&r->keep, key);
 		plan->preferred = PLACE_NOWHERE;
 		plan->spread = place_key_hash(key);
-		has_derived = 1;
 	}
-	return has_derived;
+}
+
+/* The submit goes on if the cell does not respond, because its tasks do not need that cell. */
+static void place_key_checked(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct place_submit *s = r->route;
+	const struct dtss_answer *answer = &r->call->parts->answer;
+
+	s->until_ns = node_ns_after(now, PLACE_MAP_WAIT_MS);
+	if (answer->result == DTSS_E_REUSED)
+		node_answer_problem(n, r, answer->result, &answer->problem);
+	else
+		place_again(n, now, r);
+}
+
+static void place_check_key(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct place_submit *s)
+{
+	const uint32_t cell = place_choose(&n->cells->members, place_hash(r->once->key));
+	const struct dtss_task_spec none = { .size = sizeof none };
+	const struct dtss_request request = {
+		.size = sizeof request, .type = DTSS_REQUEST_SUBMIT, .u.submit = { &none, 1 }, .once = r->once
+	};
+	struct cell_set cells = { { 0 } };
+
+	cell_set_add(&cells, cell);
+	if (cell != cell_self(n) && cell_peer_problem(n, cell) == NULL) {
+		if (place_keep(n, r, s))
+			cell_fan_out(n, now, r, &cells, &request, CELL_ASK_LOOKUP | CELL_ASK_SYSTEM, place_key_checked);
+	} else if ((cell != cell_self(n) || !place_key_is_reused(n, now, r)) && !place_decide(n, now, r, &s->plan)) {
+		place_send(n, now, r, &s->plan);
+	}
 }
 
 /* ---- the request ---- */
@@ -190,11 +249,12 @@ static int place_is_plainly_here(const struct dtss_node *n, const struct node_re
 			return 0;
 	if (placement->cells.count > 1 && place_worker_tag(spec) != NULL)
 		return 0;
+	if (place_claim_get(n, spec, r->principal != NULL ? r->principal->name : spec->owner, 0, NULL) != 0)
+		return 0;
 	if (place_key(spec) == NULL)
-		return cell_list_has(placement->cells, cell_self(n)) && (spec->key != NULL || !place_has_own_once(r));
+		return cell_list_has(placement->cells, cell_self(n)) && !(r->cell_flags & DTSS_CELLS_REPEATED);
 	cells = place_cells(placement->cells);
-	return placement->previous_count == 0 && place_choose(&cells, place_key_hash(spec->key)) == cell_self(n) &&
-	       place_claim_get(n, spec, r->principal != NULL ? r->principal->name : spec->owner, 0, NULL) == 0;
+	return placement->previous_count == 0 && place_choose(&cells, place_key_hash(spec->key)) == cell_self(n);
 }
 
 static int place_needs_plan(const struct dtss_node *n, const struct node_request *r, const struct dtss_request *request)
@@ -205,7 +265,8 @@ static int place_needs_plan(const struct dtss_node *n, const struct node_request
 	if (specs == NULL || request->u.submit.count > DTSS_SUBMIT_MANY_MAX)
 		return 0; /* The request is rejected as without cells. */
 	for (size_t i = 0; i < request->u.submit.count; i++)
-		if (specs->size != sizeof *specs || place_is_lookup(r) || !place_is_plainly_here(n, r, &specs[i]) ||
+		if (specs->size != sizeof *specs || place_is_lookup(r) || place_has_own_once(r) ||
+		    !place_is_plainly_here(n, r, &specs[i]) ||
 		    (has_default && (specs[i].queue == NULL || strcmp(specs[i].queue, "default") == 0)))
 			return 1;
 	return 0;
@@ -245,6 +306,7 @@ int cell_route_submit(struct dtss_node *n, struct dtss_time now, struct node_req
 	s->until_ns = node_ns_after(now, PLACE_MAP_WAIT_MS);
 	s->plan.owner = r->principal != NULL ? r->principal->name : NULL;
 	s->plan.preferred = cell_self(n);
+	s->plan.is_repeated = !stay && r->cell_flags & DTSS_CELLS_REPEATED;
 	if (is_outbox) /* The receipt and its tasks share one commit. */
 		s->plan.fixed = (struct place_tie){ PLACE_OUTBOX, cell_self(n), NULL, 0 };
 	else if (stay)
@@ -252,12 +314,13 @@ int cell_route_submit(struct dtss_node *n, struct dtss_time now, struct node_req
 	if (place_begin(n, r, &s->plan, request->u.submit.specs, request->u.submit.count))
 		return 1;
 	s->plan.spread = place_spread(n, r, s->plan.specs);
-	if (stay || !place_has_own_once(r) || !place_derive_keys(r, &s->plan))
+	if (stay || !place_has_own_once(r))
 		return place_decide(n, now, r, &s->plan);
+	place_derive_keys(r, &s->plan);
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
-	else if (!place_decide(n, now, r, &s->plan))
-		place_send(n, now, r, &s->plan);
+	else
+		place_check_key(n, now, r, s);
 	return 1;
 }
 
@@ -269,9 +332,8 @@ int cell_submit_is_stale(struct dtss_node *n, struct node_request *r, const stru
 	const char *reason = NULL;
 
 	for (size_t i = 0; i < count && reason == NULL; i++) {
-		if (place_key(&specs[i]) == NULL)
-			continue;
-		if (version != n->cells->version && cell_map_placement(cell_map(n), specs[i].queue)->version > version)
+		if (place_key(&specs[i]) != NULL && version != n->cells->version &&
+		    cell_map_placement(cell_map(n), specs[i].queue)->version > version)
 			reason = "saw the queue move to other cells during the submission; submit the task again";
 		else if (place_claim_get(n, &specs[i], specs[i].owner, 0, NULL) > seq)
 			reason = PLACE_CONTESTED;

@@ -205,7 +205,7 @@ START_TEST(invalid_options_are_rejected)
 {
 	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_GET };
 	static const uint32_t bad[][2] = {
-		{ 8, 0 }, { DTSS_CELLS_ONE | DTSS_CELLS_HERE, 0 }, { 0, 1 }, { DTSS_CELLS_ONE, DTSS_CELLS_MAX }
+		{ 16, 0 }, { DTSS_CELLS_ONE | DTSS_CELLS_HERE, 0 }, { 0, 1 }, { DTSS_CELLS_ONE, DTSS_CELLS_MAX }
 	};
 
 	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {

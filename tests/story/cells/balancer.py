@@ -1,0 +1,207 @@
+# SPDX-License-Identifier: MIT
+"""Clients and workers behind a load balancer that covers several cells."""
+
+import contextlib
+import itertools
+import os
+import socket
+import subprocess
+import sys
+import threading
+from pathlib import Path
+
+from rig import BUILD, WAIT_S, Cell, Process, cell_of, cleanup, deployment, eventually, has, main, same
+
+LANGUAGES = [language for language in ("cpp", "go", "python") if (BUILD / f"wrapper-{language}").exists()]
+
+
+class Balancer:
+    """Gives each connection to the next cell. It loses the response to the next request that contains self.lose."""
+
+    spawn, dtss, agent, token = Cell.spawn, Cell.dtss, Cell.agent, None
+
+    def __init__(self, *cells):
+        self.listener = cleanup.enter_context(socket.create_server(("127.0.0.1", 0)))
+        self.url = f"http://127.0.0.1:{self.listener.getsockname()[1]}"
+        self.lose, self.sockets, self.count = None, [], 0
+        self.use(*cells)
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def use(self, *cells):
+        """Also breaks all connections."""
+        self.cells, broken, self.sockets = itertools.cycle(cells), self.sockets, []
+        self.cut(broken)
+
+    @staticmethod
+    def cut(sockets):
+        for each in sockets:
+            with contextlib.suppress(OSError):
+                each.shutdown(socket.SHUT_RDWR)
+
+    def accept(self):
+        with contextlib.suppress(OSError):
+            while True:
+                client = self.listener.accept()[0]
+                server, lost = socket.create_connection(("127.0.0.1", next(self.cells).port)), []
+                self.sockets += [client, server]
+                self.count += 1
+                for ends in (client, server, lost, True), (server, client, lost, False):
+                    threading.Thread(target=self.copy, args=ends, daemon=True).start()
+
+    def copy(self, source, target, lost, is_request):
+        with contextlib.suppress(OSError):
+            while (data := source.recv(65536)) and (is_request or not lost):
+                if is_request and self.lose and self.lose in data:
+                    self.lose = None
+                    lost.append(True)
+                target.sendall(data)
+        self.cut([source, target])
+
+
+def tasks(cell):
+    return cell.call("/tasks")["tasks"]
+
+
+def start(*command):
+    process = cleanup.enter_context(subprocess.Popen(
+        list(map(str, command)), env={**os.environ, "PYTHONPATH": os.environ["DTSS_PYTHON"]}, stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE, text=True))
+    cleanup.callback(process.kill)
+    return process
+
+
+def wrapper(language, front, *arguments):
+    return start(BUILD / f"wrapper-{language}", front.url.replace("http", "dtss"), *arguments)
+
+
+def a_repeated_command_takes_effect_once():
+    a, b, c = cells = deployment(3, {"all": "0,1,2", "west": "1,2"})
+    front = Balancer(*cells)
+
+    def once(count, *arguments):
+        before, front.lose = len(tasks(a)), b"POST "
+        front.dtss(*arguments)
+        same((arguments, front.lose, len(tasks(a)) - before), (arguments, None, count))
+
+    for queue, first in itertools.product(("all", "west"), range(3)):
+        front.use(*cells[first:], *cells[:first])
+        once(1, "submit", "--queue", queue, "--", "true")
+    Path("lines").write_text("true\nfalse\n")
+    once(2, "submit", "--queue", "all", "--lines", "lines")
+    task = b.submit(queue="all")
+    a.dtss("cancel", task)
+    once(1, "retry", task)
+    a.dtss("schedule", "add", "s", "--on-signal", "go", "--queue", "west", "--", "true")
+    once(1, "signal", "go")
+    a.dtss("schedule", "add", "t", "--cron", "0 0 1 1 *", "--queue", "west", "--", "true")
+    once(1, "schedule", "fire", "t")
+    once(2, "schedule", "backfill", "t", "--from", "2020-06-01 00:00", "--to", "2022-06-01 00:00")
+    for cell in cells:
+        cell.agent(f"w{cell.number}")
+    front.use(*cells)
+    front.lose = b"POST "
+    front.dtss("run", "--queue", "all", "--", "sh", "-c", f"echo paid >>{Path.cwd()}/ledger")
+    same(Path("ledger").read_text(), "paid\n")
+
+
+def a_repetition_stops_a_late_first_attempt():
+    a, b, c = deployment(3, {"all": "0,1,2"})
+    task = {"argv": ["true"], "queue": "all", "key": "dtss-" + "a" * 32}
+    repeated = {"Dtss-Repeated": "1"}
+    first = b.call("/tasks", task, headers=repeated)["id"]
+    same([cell_of(first), a.call("/tasks", task)["id"], c.call("/tasks", task, headers=repeated)["id"]],
+         [1, first, first])
+    c.kill()
+    same(cell_of(a.call("/tasks", {**task, "key": "dtss-" + "b" * 32})["id"]), 0)
+    response = b.request("/tasks", {**task, "key": "dtss-" + "c" * 32}, repeated)
+    same(response.status, 503)
+    has(response.text, "cell 2 is unreachable")
+
+
+def a_store_of_any_cell_is_accepted():
+    a, b = deployment(2)
+    a.agent("w")
+    front = Balancer(a, b)
+    same(front.dtss("run", "--", "echo", "hi"), "hi\n")
+    front.dtss("submit", "--wait", "--", "true")
+    front.dtss("ls")
+    front.dtss("wait", *(a.submit() for _ in range(12)))
+    store = {"Dtss-Store": b.request("/tasks", headers={"Dtss-Store": "*"}).headers["Dtss-Store"]}
+    response = a.request("/tasks", headers=store)
+    same((response.status, response.headers["Dtss-Store"]), (200, store["Dtss-Store"]))
+
+    file = b.store.removeprefix("sqlite:")
+    Process("dtss", "store", "backup", "--path", file, "backup").finish()
+    b.kill()
+    Process("dtss", "store", "restore", "--path", file, "backup").finish()
+    b.start()
+    same(b.request("/tasks", headers=store).status, 412)
+    eventually(lambda: a.request("/cells", {"url": b.url, "force": True}).status == 200)
+    same(a.request("/tasks", headers=store).status, 412)
+
+
+def clients_continue_in_another_cell():
+    a, b = deployment(2)
+    a.dtss("queue", "pause", "default")
+    a.call("/tasks", [{"argv": ["true"], "hold": True}] * 50)  # Its event numbers are ahead of the other cell's.
+    task, front = a.submit(), Balancer(a)
+    clients = [wrapper(language, front, "result", task) for language in LANGUAGES]
+    forks = start(sys.executable, "-uc", """import dtss, os, sys
+jobs = dtss.open(sys.argv[1])
+print("waiting")
+sys.stdin.readline()
+if os.fork() == 0:
+    print("done" if jobs.jobs() else "")
+    os._exit(0)
+os.wait()""", front.url.replace("http", "dtss"))
+    for client in *clients, forks:
+        same(client.stdout.readline(), "waiting\n")
+    front.use(b)
+    same(forks.communicate("\n", WAIT_S)[0], "done\n")
+    a.agent("w")
+    a.dtss("queue", "resume", "default")
+    for client in clients:
+        same(client.communicate(timeout=WAIT_S)[0], "done\n")
+
+
+def a_submit_without_a_response_stays_with_its_cell():
+    a, b, c = cells = deployment(3, {"spread": "0,1,2"})
+    front = Balancer(*cells)
+    for count, language in enumerate(LANGUAGES, 1):
+        front.lose = b"spread"
+        client = wrapper(language, front, "submit", "spread")
+        output = client.communicate(timeout=WAIT_S)[0]
+        same((language, client.returncode, front.lose, len(tasks(a))), (language, 0, None, count))
+        assert "store" not in output, output
+
+
+def workers_return_to_their_cell():
+    a, b = deployment(2)
+    front = Balancer(a)
+    agent = front.agent("w")
+    task = a.submit(argv=["sh", "-c", f"until [ -e {Path.cwd()}/go ]; do sleep 0.05; done"])
+    eventually(lambda: a.call(f"/tasks/{task}")["state"] == "running")
+    front.use(b)
+    eventually(lambda: "led to cell 1, but this agent works for cell 0" in agent.err.read_text())
+    front.use(b, a)
+    Path("go").touch()
+    a.dtss("wait", task)
+    same(len(a.call(f"/tasks/{task}")["attempts"]), 1)
+    front.use(a)
+    agent.kill()
+    eventually(lambda: a.call("/workers")["workers"][0]["status"] == "offline")
+
+    for language in LANGUAGES:
+        front.use(a)
+        worker = wrapper(language, front, "work", "1")
+        same(wrapper(language, a, "do", "greet", 1, 1).communicate(timeout=WAIT_S)[0], "hello, 0\n")
+        before = front.count
+        front.use(b)
+        eventually(lambda: front.count >= before + 3)
+        front.use(b, a)
+        same(wrapper(language, a, "do", "greet", 1, 1).communicate(timeout=WAIT_S)[0], "hello, 0\n")
+        worker.kill()
+    same(b.call("/workers", headers={"Dtss-Cell": "1"})["workers"], [])
+
+
+main(globals())
