@@ -23,7 +23,7 @@
 #define CLAIM_SWEEP_VALUES 1024 /* in that time */
 #define CLAIM_SWEEP_FACTOR 4    /* further values for each new claim, so that the sweep keeps up */
 
-struct claim {
+struct key_claim {
 	char name[CLAIM_NAME_CAP];
 	size_t len;
 	uint8_t bytes[CLAIM_CAP];
@@ -36,7 +36,8 @@ static size_t claim_prefix(char name[CLAIM_NAME_CAP], const char *queue)
 }
 
 /* Reads the claim of a key, or makes one without cells. Returns 0 if a name is too long for a task. */
-static int claim_load(const struct dtss_node *n, const struct dtss_task_spec *spec, const char *owner, struct claim *c)
+static int claim_load(const struct dtss_node *n, const struct dtss_task_spec *spec, const char *owner,
+		      struct key_claim *c)
 {
 	char *const names = (char *)c->bytes + CLAIM_NAMES;
 	const size_t at = claim_prefix(c->name, spec->queue);
@@ -58,7 +59,7 @@ static int claim_load(const struct dtss_node *n, const struct dtss_task_spec *sp
 	return 1;
 }
 
-static int claim_store(struct dtss_node *n, struct dtss_time now, struct claim *c)
+static int claim_store(struct dtss_node *n, struct dtss_time now, struct key_claim *c)
 {
 	struct dtss_config config = n->sched_cfg;
 
@@ -70,7 +71,7 @@ static int claim_store(struct dtss_node *n, struct dtss_time now, struct claim *
 }
 
 /* Returns the first cell of the claim that is not below from, or PLACE_NOWHERE. */
-static uint32_t claim_next(const struct claim *c, uint32_t from)
+static uint32_t claim_next(const struct key_claim *c, uint32_t from)
 {
 	while (from < DTSS_CELLS_MAX && !(c->bytes[CLAIM_CELLS + from / 8] >> from % 8 & 1))
 		from++;
@@ -80,7 +81,7 @@ static uint32_t claim_next(const struct claim *c, uint32_t from)
 uint64_t place_claim_get(const struct dtss_node *n, const struct dtss_task_spec *spec, const char *owner,
 			 uint32_t asker, uint32_t *rival)
 {
-	struct claim c;
+	struct key_claim c;
 
 	if (spec->key == NULL || value_claims(n->sched) == 0 || !claim_load(n, spec, owner, &c) ||
 	    wire_load64(c.bytes + CLAIM_SEQ) == 0)
@@ -111,7 +112,7 @@ static void claim_checked(struct dtss_node *n, struct dtss_time now, struct node
 			  struct node_request *part)
 {
 	const uint32_t cell = part->part->cell;
-	struct claim *c = part->route;
+	struct key_claim *c = part->route;
 	const char *next;
 	const void *data;
 	size_t len;
@@ -130,12 +131,12 @@ static void claim_checked(struct dtss_node *n, struct dtss_time now, struct node
 	(void)node_engine_put(n, now, c->name, claim_next(c, 0) != PLACE_NOWHERE ? c->bytes : NULL, c->len);
 }
 
-static void claim_check(struct dtss_node *n, struct dtss_time now, const void *data, size_t len)
+static void claim_ask_if_due(struct dtss_node *n, struct dtss_time now, const void *data, size_t len)
 {
 	struct dtss_task_spec spec = { .size = sizeof spec, .queue = (const char *)data + CLAIM_NAMES };
 	const struct dtss_request request = { sizeof request, .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 } };
 	struct node_request *part;
-	struct claim c;
+	struct key_claim c;
 
 	if (len <= CLAIM_NAMES || (int64_t)wire_load64(data) > now.wall_ns)
 		return;
@@ -163,7 +164,7 @@ static void claim_sweep(struct dtss_node *n, struct dtss_time now, size_t count)
 		}
 		memcpy(swept, name, strlen(name) + 1);
 		if (strncmp(name, RECORD_VALUE_CLAIM, strlen(RECORD_VALUE_CLAIM)) == 0)
-			claim_check(n, now, data, len);
+			claim_ask_if_due(n, now, data, len);
 	}
 }
 
@@ -178,7 +179,7 @@ void cell_claims_round(struct dtss_node *n, struct dtss_time now)
 
 int place_claim_put(struct dtss_node *n, struct dtss_time now, const struct dtss_task_spec *spec, uint32_t cell)
 {
-	struct claim c;
+	struct key_claim c;
 
 	claim_sweep(n, now, CLAIM_SWEEP_FACTOR);
 	if (spec->key == NULL || cell >= DTSS_CELLS_MAX || !claim_load(n, spec, spec->owner, &c))
