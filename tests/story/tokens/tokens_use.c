@@ -166,10 +166,11 @@ START_TEST(no_token_appears_in_a_file_log_metric_or_response)
 	      "sed 's/.*\"token\":\"//; s/\".*//' >joined && cat alice w attempt invitation joined | grep -c '^dtss'",
 	      "5\n");
 	shell("touch stop && dtss wait 1 && ! dtss token revoke $(cat alice) 2>$SERVER/revoke && dtss token revoke v && "
-	      "for path in /metrics /api/v2/tasks /api/v2/tasks/1 /api/v2/tasks/1/log /api/v2/tasks/1/explain?at=9 "
-	      "/api/v2/tokens /api/v2/events /api/v2/audit /api/v2/workers /api/v2/stats /api/v2/whoami /nowhere; do "
+	      "urls=$(printf \"$DTSS_URL%s \" /metrics /api/v2/tasks /api/v2/tasks/1 /api/v2/tasks/1/log /api/v2/tasks/1/explain?at=9 "
+	      "/api/v2/tokens /api/v2/events /api/v2/audit /api/v2/workers /api/v2/stats /api/v2/whoami /nowhere) && "
 	      "for token in alice w attempt invitation joined; do "
-	      "curl -si -H \"Authorization: Bearer $(cat $token)\" $DTSS_URL$path; done; done >$SERVER/responses && "
+	      "curl -si -H \"Authorization: Bearer $(cat $token)\" $urls; done >$SERVER/responses && "
+	      "test $(grep -o 'HTTP/1.1 [0-9]' $SERVER/responses | wc -l) = 60 && "
 	      "cp w.log $SERVER && cp $SERVER/s.db-wal $SERVER/wal",
 	      "");
 	cluster_stop_agents(&c);
