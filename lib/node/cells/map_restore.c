@@ -15,6 +15,8 @@
  * version: revoking a token, and updating or removing the entry of a cell.
  */
 #define RESTORE_EPOCH_SHIFT 20 /* A new leader adds 1 to the epoch. A fork sets it to the time in microseconds. */
+#define RESTORE_UNKNOWN_TOKEN                                                                                          \
+	"cell 0 has no token with that name, but its store was restored or has failed over; if an unreachable cell has the token, it is revoked when cell 0 reaches that cell"
 
 uint64_t map_lineage(const struct dtss_node *n)
 {
@@ -195,6 +197,7 @@ int cell_map_admit_token(struct dtss_node *n, struct dtss_time now, struct node_
 			 const struct dtss_token_request *request)
 {
 	const char *name = request->name;
+	const struct dtss_token *token;
 	struct cell_map map;
 	int rc = map_check_store(n, now);
 
@@ -205,5 +208,9 @@ int cell_map_admit_token(struct dtss_node *n, struct dtss_time now, struct node_
 	if (name == NULL || name[0] == '\0' || strlen(name) > DTSS_OWNER_LEN_MAX || strchr(name, ' ') != NULL)
 		return 0; /* No token can have that name. */
 	restore_add_name(&r->keep, &map.recovery, name);
-	return r->keep.failed ? DTSS_E_NOMEM : restore_put(n, now, &map);
+	rc = r->keep.failed ? DTSS_E_NOMEM : restore_put(n, now, &map);
+	if (rc < 0 || token_get(n->sched, name, &r->keep, &token) != DTSS_E_NOT_FOUND)
+		return rc;
+	r->answer.problem = (struct dtss_problem){ DTSS_CELL_FIELD, RESTORE_UNKNOWN_TOKEN, 0 };
+	return DTSS_E_STATE;
 }

@@ -594,7 +594,7 @@ START_TEST(revocations_before_and_after_a_restore_both_last)
 	ck_assert_int_eq(change_token(DTSS_TOKEN_REVOKE, "b"), 0);
 	assert_missing(1);
 	assert_tokens(2, "ac");
-	ck_assert_int_eq(change_token(DTSS_TOKEN_REVOKE, "d"), DTSS_E_NOT_FOUND);
+	assert_refused(change_token(DTSS_TOKEN_REVOKE, "d"), DTSS_E_STATE, "it is revoked when cell 0 reaches");
 	if (_i == 1) {
 		net_kill(&net, 0);
 		net_start(&net, 0);
