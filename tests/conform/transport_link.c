@@ -104,7 +104,7 @@ static void pair_dial(struct transport_pair *pair, const char *answer)
 	snprintf(url, sizeof url, "%s/behind/", where);
 	ck_assert_int_eq(post_client_init(&f->client, url, "secret"), 0);
 	ck_assert_int_eq(uplink_open(&pair->worker, &f->client), 0);
-	uplink_dial(pair->worker, PATIENCE_MS);
+	uplink_dial(pair->worker, PATIENCE_MS, PATIENCE_MS);
 	while ((f->fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK)) < 0)
 		ck_assert_ptr_null(round_of(pair));
 	close(listener);

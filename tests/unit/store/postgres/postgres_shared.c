@@ -169,7 +169,7 @@ START_TEST(settings_are_shared_changed_removed_and_bounded)
 	const struct dtss_setting first[] = { { "z", "1" }, { "keep", "" }, { "z", "\xc3\xa4\xc3" } };
 	const struct dtss_setting second[] = { { "keep", NULL }, { "absent", NULL } };
 	struct dtss_setting many[DTSS_SETTINGS_MAX];
-	char names[DTSS_SETTINGS_MAX][8];
+	char names[DTSS_SETTINGS_MAX][12];
 	const struct dtss_cluster *c;
 
 	ck_assert_int_eq(pgkit_member(&a, NULL, first, 3, &c), DTSS_OK);
