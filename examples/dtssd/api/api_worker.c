@@ -154,7 +154,7 @@ static int poll_is_astray(struct exchange *x, const struct mail *mail)
 {
 	const struct dtss_node *node = x->server->node;
 	uint8_t cells[DTSS_CELLS_MAX];
-	const size_t count = dtss_node_cell_numbers(node, cells);
+	const size_t count = node ? dtss_node_cell_numbers(node, cells) : 0;
 	struct problem p = { 0 };
 
 	for (size_t i = 0; i < count; i++) {
