@@ -91,7 +91,8 @@ def the_messages_have_every_member_of_the_http_api():
     compare_schema(document, schemas["Worker"], fields("Worker"), "Worker")
     for name in "Queue", "QueueSettings", "Limit", "LimitSettings":
         compare_schema(document, schemas[name], fields(name, "overridden"), name, ("overridden",))
-    compare_schema(document, schemas["Event"], fields("Event"), "Event")
+    for_pages = ("store",)  # gRPC has only event streams, whose cursor contains the store.
+    compare_schema(document, schemas["Event"], fields("Event"), "Event", for_pages)
     for name in "Eta", "WhatIfRequest", "WhatIfResponse", "CellMap":
         compare_schema(document, schemas[name], fields(name), name)
     same({parameter["name"] for parameter in document["paths"]["/api/v2/tasks"]["get"]["parameters"]

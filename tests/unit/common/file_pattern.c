@@ -37,7 +37,7 @@ START_TEST(the_expansion_is_bounded)
 		int rc = file_pattern_expand(&patterns, strcat(text, "{,}"), &problem);
 
 		ck_assert_int_eq(rc, lists <= 6 ? 0 : DTSS_E_INVALID);
-		ck_assert(rc == 0 || strstr(problem.sentence, lists <= 85 ? "at most 64" : "shorter"));
+		ck_assert(rc == 0 || strstr(problem.sentence, lists <= 85 ? "the limit is 64" : "shorter"));
 	}
 }
 END_TEST

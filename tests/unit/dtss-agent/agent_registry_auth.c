@@ -89,8 +89,8 @@ static const struct {
 	{ "r.test/a", "{'auths':{'r.test':{'auth':'bWU6/w=='}}}", "USER:PASSWORD in base64" },
 	{ "r.test/a", "{'auths':{'r.test':'me:pw'}}", "USER:PASSWORD in base64" },
 	{ "alpine", "{\n'auths': hunter2}", "config.json:2: the Docker configuration is not valid JSON" },
-	{ "alpine", "{'auths':[]}", "expected an object" },
-	{ "alpine", "{'credsStore':1}", "expected an object" },
+	{ "alpine", "{'auths':[]}", "expected a JSON object" },
+	{ "alpine", "{'credsStore':1}", "expected a JSON object" },
 	{ "alpine", "{'credsStore':'../x'}", "must be a word" },
 	{ "alpine", "{'credsStore':'absent'}", "docker-credential-absent is not in the agent" },
 };
