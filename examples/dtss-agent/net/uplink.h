@@ -7,7 +7,7 @@
 
 /*
  * The worker's end of a transport over a link, see dtss_link(7): messages are frames on one connection, and the scheduler
- * sends them when it has them. A link that breaks or falls silent is closed, and stays so until it is dialled again.
+ * sends them when it has them. A link that breaks or times out is closed, and stays so until it is dialled again.
  * The client is borrowed, and its owner calls post_step().
  */
 enum uplink_state { UPLINK_CLOSED, UPLINK_DIALLING, UPLINK_OPEN };
@@ -19,8 +19,8 @@ int uplink_open(struct dtss_transport **ret_transport, struct post_client *clien
  */
 void uplink_dial(struct dtss_transport *transport, uint64_t silence_ms, uint64_t slow_ms);
 void uplink_hang_up(struct dtss_transport *transport);
-int uplink_silent(
-	const struct dtss_transport *transport); /* 1: a response is overdue, or was when the link was closed */
+/* Returns 1 if a response is overdue, or was overdue when the link was closed. */
+int uplink_silent(const struct dtss_transport *transport);
 enum uplink_state uplink_state(const struct dtss_transport *transport);
 const char *uplink_why(const struct dtss_transport *transport); /* it is closed */
 /* 1 when its descriptor is to be watched for room to write, too. */

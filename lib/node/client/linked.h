@@ -33,7 +33,7 @@ struct node_linked {
 	uint32_t cell;                       /* likewise */
 	int elsewhere;                       /* 1: since the last welcome, the address has led to another cell */
 	int moving;                          /* 1: it has greeted that cell as a new client */
-	int dialing;                         /* 1: while it is away, a connection is being made */
+	int dialing;                         /* 1: it is disconnected, and a new connection is in progress */
 	int drained;                         /* 1: all that had come was read */
 	int will_wait;                       /* 1: the call under way goes on to wait for the connection */
 	uint64_t fresh_ns;                   /* until then the last read counts as recent */
