@@ -122,6 +122,20 @@ START_TEST(commits_wait_when_the_tables_fall_behind)
 }
 END_TEST
 
+/* An import does this: it replaces the log, and can return the checkpoint to the value that the applier expects. */
+START_TEST(a_batch_that_is_deleted_while_the_applier_waits_is_not_applied)
+{
+	postgres_sql(db, "BEGIN; UPDATE checkpoint SET seq = 0");
+	ck_assert_int_eq(commit(1, 0, 11), DTSS_OK);
+	postgres_until(db, "SELECT EXISTS (SELECT FROM pg_locks"
+			   " WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid)))");
+	postgres_sql(db, "DELETE FROM batch WHERE seq > 0; COMMIT");
+	postgres_sql(db, "BEGIN; LOCK TABLE checkpoint"); /* Waits for the applier's transaction to end. */
+	ck_assert_str_eq(postgres_sql(db, "SELECT seq FROM checkpoint"), "0");
+	postgres_sql(db, "COMMIT");
+}
+END_TEST
+
 START_TEST(members_register_age_and_leave)
 {
 	struct dtss_member first = { "a", "http://a\xff\\", 0, 0, 7, 0, 3, DTSS_NODE_LEADING, 0, 0 };
@@ -289,6 +303,7 @@ Suite *suite_unit_postgres_shared(void)
 	tcase_add_test(tc, a_commit_must_continue_the_head_and_the_head_may_be_resent);
 	tcase_add_test(tc, a_renewal_overtakes_a_blocked_read);
 	tcase_add_test(tc, commits_wait_when_the_tables_fall_behind);
+	tcase_add_test(tc, a_batch_that_is_deleted_while_the_applier_waits_is_not_applied);
 	tcase_add_test(tc, members_register_age_and_leave);
 	tcase_add_test(tc, a_full_cluster_admits_a_member_only_in_place_of_a_silent_one);
 	tcase_add_test(tc, settings_are_shared_changed_removed_and_bounded);
