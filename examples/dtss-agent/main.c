@@ -34,7 +34,7 @@ static const struct option_def defs[] = {
 	{ "work-dir", "DIR",
 	  "keep the agent's state and the tasks' temporary directories in DIR (default: "
 	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)" },
-	{ "path", "PATH", "search PATH for programs (default: " PATH_DEFAULT ")" },
+	{ "path", "DIR:DIR", "look for the tasks' programs in these directories (default: " PATH_DEFAULT ")" },
 	{ "state-home", "DIR", "set XDG_STATE_HOME to DIR for tasks that run as the agent's user (default: unset)" },
 	{ "user", "NAME", "run tasks as user NAME (default: the agent's user)" },
 	{ "users", "NAME,NAME", "let tasks choose one of these users with their --user option (repeatable)" },
@@ -55,8 +55,8 @@ static const struct option_def defs[] = {
 	{ "client-key", "FILE", "read the client certificate's key from FILE (default: $DTSS_CLIENT_KEY)" },
 	{ "poll", NULL, "poll for work over HTTP instead of keeping a persistent connection" },
 	{ "grace", "SECONDS",
-	  "wait this long between SIGTERM and SIGKILL when stopping a task, and for running tasks "
-	  "to finish when the agent shuts down (default: 10)" },
+	  "give a task this long to exit after SIGTERM, then send SIGKILL (default: 10). When the agent "
+	  "shuts down, running tasks also get this long to finish before the SIGTERM" },
 	{ "file-quiet", "SECONDS",
 	  "trigger an --on-file schedule only after the file has been unchanged for this long (default: 10)" },
 	{ "log-format", "FORMAT", "log as text or json (default: text)" },
@@ -448,7 +448,7 @@ static int complete(struct settings *s)
 	if (!s->server)
 		s->server = SERVER_DEFAULT;
 	if (s->name && (refusal = read_name(s, s->name)) != NULL)
-		return options_refuse(PROGRAM, "--join: the invitation is for the worker name %s: %s", s->name,
+		return options_refuse(PROGRAM, "--join: the invitation has the invalid worker name \"%s\": %s", s->name,
 				      refusal);
 	if (!s->name && read_name(s, host) != NULL)
 		return options_refuse(PROGRAM, "the host name is not a valid worker name; set one with --name");

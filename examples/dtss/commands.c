@@ -111,7 +111,7 @@ const struct command commands[] = {
 	  "A key is listed while an unfinished task names it, or if it has an override.",
 	  0, 1, command_limit_ls },
 	{ "limit set", "KEY",
-	  "Override the limit that tasks specify for a concurrency or rate key.\nThe change "
+	  "Override the limit of a concurrency key or a rate key.\nThe change "
 	  "applies immediately, even to waiting tasks. The value none removes an override. See "
 	  "dtss_limits(7).",
 	  1, 1, command_limit_set },
@@ -223,7 +223,7 @@ const struct command commands[] = {
 	{ "group ls", "", "List the groups and count their tasks by state.", 0, 0, command_group_ls },
 	{ "group close", "GROUP...",
 	  "Declare that all tasks of a group have been submitted.\n"
-	  "Tasks that wait for the group start once it is closed and all its tasks have finished. A closed group whose tasks have all finished accepts no new tasks, except retries. Workflow groups are closed automatically.",
+	  "Tasks that wait for the group start once it is closed and all its tasks have finished. From then on, the group accepts only retries of its own tasks. Workflow groups are closed automatically.",
 	  1, INT_MAX, command_group_close },
 	{ "states", "", "Print the task states and the transitions between them.", 0, 0, command_states },
 	{ "ui", "",
@@ -307,7 +307,8 @@ static const struct {
 	  FILTER_COMMANDS " stats top workers drain cordon uncordon audit group.ls queue.ls limit.ls schedule.ls" },
 	{ { "cell", "NUMBER", "replay the tasks of this cell; required if there are several cells" }, "what-if" },
 	{ { "interval", "DURATION", "measure the rates and update the screen every DURATION (default: 2s)" }, "top" },
-	{ { "retried", NULL, "--state hides tasks that you have retried with 'dtss retry'; this option includes them" },
+	{ { "retried", NULL,
+	    "include tasks that you have already retried with 'dtss retry' (default: omit them if you filter by state)" },
 	  "ls rm" },
 	{ { "indices", NULL, "also list each index of an array as a separate task" }, "ls" },
 	{ { "all", NULL, "select all tasks that the command applies to" }, FILTER_VERBS },
@@ -340,7 +341,8 @@ static const struct {
 	  "step" },
 	{ { "on-each", "TAG", "submit one task for each online worker that has this tag" }, "submit" },
 	{ { "no-input", NULL, "do not forward standard input to the command (-n)" }, "run" },
-	{ { "no-env", NULL, "do not pass your environment to a task on this machine; a remote task never gets it" },
+	{ { "no-env", NULL,
+	    "do not pass your environment to the task (default: pass it if the task runs on this machine)" },
 	  "run submit" },
 	{ { "follow", NULL, "keep printing new output until the task finishes (-f)" }, "logs" },
 	{ { "attempt", "NUMBER", "print the output of this attempt (default: the latest)" }, "logs" },
@@ -364,8 +366,8 @@ static const struct {
 	{ { "key", "KEY", "idempotency key: a signal sent again with the same KEY is ignored" }, "signal" },
 	{ { "tz", "ZONE", "time zone of the jobs that have no CRON_TZ (default: local)" }, "schedule.import" },
 	{ { "read-only", NULL,
-	    "keep the scheduler from writing to FILE (recommended). You must then delete old rows yourself: "
-	    "each time you run this command, its output includes a DELETE statement for them" },
+	    "keep the scheduler from writing to FILE (recommended). Processed rows then stay in the table. "
+	    "Run this command again from time to time: its SQL output also deletes those rows" },
 	  "outbox" },
 	{ { "list", NULL, "list the registered outboxes and their status" }, "outbox" },
 	{ { "remove", NULL, "stop taking tasks from FILE; the file is not changed" }, "outbox" },
@@ -400,8 +402,8 @@ static const struct {
 	  "cell.add" },
 	{ { "force", NULL, "add the cell again after its store was restored from a backup" }, "cell.add" },
 	{ { "force", NULL,
-	    "remove the cell even if it still holds idempotency keys or is unreachable; those keys, "
-	    "and the tasks and schedules of an unreachable cell, are lost" },
+	    "remove the cell even if it is unreachable or still holds idempotency keys; "
+	    "all tasks, schedules and keys in the cell are lost" },
 	  "cell.rm" },
 	{ { "port", "PORT", "listen on this port (default: 8443)" }, "cluster.init" },
 	{ { "start", NULL, "also start the scheduler in the background; dtss down stops it" }, "cluster.init" },
@@ -528,7 +530,7 @@ size_t command_options(const struct command *command, struct option_def defs[COM
 		if (strcmp(defs[i].name, "path") == 0)
 			defs[i].help = "use the store in FILE (default: $DTSS_PATH, then the store of dtss up)";
 		else if (strcmp(defs[i].name, "url") == 0)
-			defs[i].help = "accepted only for the scheduler that dtss up started; selects its store";
+			defs[i].help = "not needed; the only accepted value is the URL that dtss up prints";
 		else if (strcmp(defs[i].name, "token-file") == 0 || strcmp(defs[i].name, "ca") == 0 ||
 			 strncmp(defs[i].name, "client-", strlen("client-")) == 0)
 			defs[i].help = "not used by this command";

@@ -18,7 +18,7 @@ int main(void)
 		return 1;
 	printf("task %llu is %s\n", (unsigned long long)id.v, known ? "known" : "accepted");
 	for (tries = 30; tries > 0 && dtss_node_take(node, dtss_now(), &work) != 1; tries--)
-		dtss_node_run(node, 100); /* a task that a crash interrupted is offered again after a second */
+		dtss_node_run(node, 100); /* wait up to 100 ms for a task to become ready */
 	if (tries > 0) {
 		printf("hello, %s\n", (const char *)work.spec->payload);
 		dtss_node_finish(node, dtss_now(), work.fence, NULL);

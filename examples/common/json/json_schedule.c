@@ -335,8 +335,11 @@ static const struct json_field schedule_fields[] = {
 	  .about = "What to do if the task of an earlier run is unfinished (default: skip, or allow if "
 		   "signal is set)",
 	  .option = { "overlap", "RULE",
-		      "if the previous run is unfinished: skip, allow, queue_one or cancel_old (default: "
-		      "skip, but allow with --on-signal or --on-file)" } },
+		      "what to do with a new run if the previous run is unfinished:\n"
+		      "skip        skip the new run (the default)\n"
+		      "allow       run both (the default with --on-signal or --on-file)\n"
+		      "queue_one   start the new run when the previous run finishes\n"
+		      "cancel_old  cancel the previous run" } },
 	{ .name = "splay_ms",
 	  .kind = &kind_ms,
 	  AT(splay_ms),

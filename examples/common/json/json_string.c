@@ -317,7 +317,7 @@ static int resources_take(struct problem *p, json_t *task, const struct json_fie
 		return problem_set(p, DTSS_E_INVALID, "expected NAME=AMOUNT");
 	if (units_amount(value, DTSS_RESOURCE_AMOUNT_MAX, &amount) != 0)
 		problem_set(p, DTSS_E_INVALID,
-			    "expected NAME=AMOUNT with a positive integer or a size such as 2G as AMOUNT");
+			    "expected NAME=AMOUNT, where AMOUNT is a positive integer or a size such as 2G");
 	else if ((rc = json_object_set_new(part_of(task, field->name, json_object()), name, json_integer(amount))) != 0)
 		problem_set(p, DTSS_E_INVALID, "expected a name in UTF-8");
 	free(name);

@@ -361,8 +361,8 @@ static const struct json_field task_fields[] = {
 	      "Run only if the group has failed; after_group must name the "
 	      "task's own group",
 	      OPTION("on-failure", NULL,
-		     "make this task the failure handler of a group: it waits for the group's other tasks and "
-		     "runs only if one of them failed. Give the same group name to --group and --after-group")),
+		     "run after the other tasks of the group, but only if one of them failed; "
+		     "requires both --group GROUP and --after-group GROUP")),
 	PLAIN(notify_run, kind_text, 0, 0, "0.2",
 	      "Shell command that runs with /bin/sh as a separate task when this task finishes",
 	      OPTION("notify-run", "COMMAND",
@@ -420,9 +420,13 @@ static const struct json_field task_fields[] = {
 		   "a request, an entry can include the condition (\"notok:12\") or name a task in the "
 		   "same JSON array. Responses contain only IDs.",
 	  .option = { "after", "ID",
-		      "start after task ID succeeds (repeatable). A prefix sets the condition: ok:ID (the default), any:ID (it finished), "
-		      "notok:ID (it failed), except:ID (it failed for an infrastructure reason), started:ID (it started), "
-		      "each:ID (for two arrays: index N starts after index N of ID succeeds)" } },
+		      "start after task ID succeeds (repeatable). A prefix sets the condition:\n"
+		      "ok:ID       the task succeeded (the default)\n"
+		      "any:ID      the task finished, with any outcome\n"
+		      "notok:ID    the task failed\n"
+		      "except:ID   the task failed because of an infrastructure error\n"
+		      "started:ID  the task started\n"
+		      "each:ID     for arrays: the same index of array ID succeeded" } },
 	PLAIN(singleton, kind_truth, 0, 0, "0.2",
 	      "Block the task until all older tasks with the same name, queue and owner have finished",
 	      OPTION("singleton", NULL,

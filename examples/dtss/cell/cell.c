@@ -144,7 +144,7 @@ static void print_removed(const struct cli *cli, const json_t *before, const jso
 	json_array_foreach (json_object_get(after, "cells"), i, cell)
 		is_complete &= !is_unreachable(cell);
 	say(is_complete ?
-		    "note: the cell secret was replaced, so back up the remaining cells" :
+		    "note: removing the cell replaced the secret that the cells share; back up the remaining cells, because older backups have the old secret" :
 		    "note: the removed cell's secret stays valid until all remaining cells are reachable; back them up after that");
 }
 
@@ -171,7 +171,7 @@ static int change(struct cli *cli, const char *path, json_t *body, int prints_js
 	size_t i;
 
 	if (!text)
-		say("cannot build the request: an argument is not valid UTF-8, or there is no memory");
+		say("cannot build the request: check that all arguments are valid UTF-8");
 	if (cells && prints_json)
 		print_json(call.json);
 	else if (cells && print)

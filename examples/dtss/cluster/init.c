@@ -160,7 +160,8 @@ static int check_config(const struct plan *plan)
 		return -1;
 	}
 	if (given.port && given.port != port) {
-		say("--port %d: %s exists and sets another port; edit that file instead", (int)given.port, path);
+		say("cannot use port %d, because the configuration file %s sets another port; edit that file instead",
+		    (int)given.port, path);
 		return -1;
 	}
 	given.port = port;

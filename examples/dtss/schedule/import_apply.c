@@ -252,7 +252,7 @@ static int is_duplicate(const struct apply *a, const struct import_job *job)
 	other = json_object_get(a->others, command_key(job->schedule, key));
 	if (other)
 		say("line %zu: schedule %s (from %s) runs the same command; "
-		    "if this line replaces it, remove it with dtss schedule rm",
+		    "if you no longer need that schedule, remove it with dtss schedule rm",
 		    job->line, task_text(other, "name"), task_text(other, "source"));
 	return 0;
 }

@@ -121,7 +121,7 @@ void import_pair_edited(struct import *im, json_t *schedules)
 				line_init(&lines[count++], im->jobs[i].schedule, &im->jobs[i]);
 		pair_lines(lines, old_count, count, pairs);
 	} else {
-		say("too many crontab lines have changed to match them with the existing schedules, so they "
+		say("too many crontab lines have changed since the last import, so the changed lines "
 		    "are imported as new schedules; earlier pauses and edits do not carry over");
 	}
 	free(lines);

@@ -231,7 +231,7 @@ int command_queue_set(struct cli *cli)
 	if (cli->cell.numbers)
 		status = cell_place_queue(cli, path, !has_settings);
 	if (status != CLI_OK && has_settings)
-		say("the other settings were not changed");
+		say("the queue's limits and weight were not changed");
 	return status == CLI_OK && has_settings ? change_queues(cli, "set") : status;
 }
 

@@ -379,7 +379,8 @@ void api_schedule_file(struct exchange *x)
 		return;
 	}
 	if (!path || strlen(path) != x->body_len) {
-		problem_set(&p, DTSS_E_INVALID, "request body: expected a file path");
+		problem_set(&p, DTSS_E_INVALID,
+			    "request body: expected the path of the file that triggers the schedule, as plain text");
 		reply_problem(x, &p);
 	} else {
 		exchange_ask(x, &request, one_answered);

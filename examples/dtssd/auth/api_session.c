@@ -213,7 +213,8 @@ void api_sign_in(struct exchange *x)
 	if (!body || json_read(&r, body, &api_sign_in_request, &given) != 0) {
 		reply_problem(x, &r.problem);
 	} else if (!given.token == !given.code) {
-		problem_set(&r.problem, DTSS_E_INVALID, "expected either \"token\" or \"code\"");
+		problem_set(&r.problem, DTSS_E_INVALID,
+			    "request body: expected exactly one of the fields \"token\" and \"code\"");
 		reply_problem(x, &r.problem);
 	} else if (given.code) {
 		sign_in_with_code(x, given.code);

@@ -28,8 +28,9 @@ const struct option_def settings_options[] = {
 	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)" },
 	{ "store-schema", "NAME", "keep the PostgreSQL tables in this schema (default: dtss)" },
 	{ "state-dir", "DIR",
-	  "keep this scheduler's local copy of a Redis or Raft store in DIR (default: PATH/replica "
-	  "for raft:PATH; for Redis, the directory of the default store)" },
+	  "keep this scheduler's local copy of a Redis or Raft store in DIR\n"
+	  "(default for Raft: the subdirectory replica of the Raft directory)\n"
+	  "(default for Redis: $XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)" },
 	{ "advertise", "URL",
 	  "tell clients and agents of a cluster to reach this scheduler at URL (default: the --listen address, with the host name in place of a wildcard)" },
 	{ "join", "URL",
@@ -52,12 +53,12 @@ const struct option_def settings_options[] = {
 	{ "tls-cert", "FILE", "use TLS on the port, with the PEM certificate chain in FILE" },
 	{ "tls-key", "FILE", "read the certificate's private key from FILE" },
 	{ "tls-client-ca", "FILE",
-	  "accept client certificates signed by a CA in FILE; a certificate with the common name NAME acts as the token NAME" },
+	  "accept client certificates signed by a CA in FILE; the certificate's common name selects the token whose rights the client gets" },
 	{ "tls-ca", "FILE",
 	  "verify other cells and Raft members with the CAs in FILE (default: $DTSS_CA, then the system's CAs)" },
 	{ "open-loopback", NULL,
-	  "accept all local users while no token is configured (default: only root and the scheduler's "
-	  "own user). If dtssd runs in the Unix group dtss, the default includes that group" },
+	  "if no token is configured, accept requests from all local users (default: only from root and the "
+	  "user who runs dtssd; see dtssd(8) for how to admit a group)" },
 	{ "log-format", "FORMAT", "log as text or json (default: text)" },
 	{ "log-file", "FILE", "log to FILE and rotate it to FILE.old at 8 MiB (default: stderr)" },
 };

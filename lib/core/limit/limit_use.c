@@ -35,8 +35,9 @@ static int claim_check(struct dtss_sched *s, const struct limiter *g)
 	for (const struct claim *c = g->claims; c; c = c->next)
 		count++;
 	if (count >= DTSS_LIMIT_VALUES_MAX)
-		return sched_problem(s, DTSS_E_FULL, field,
-				     "at most 256 different limits for one key among the unfinished tasks", 0);
+		return sched_problem(
+			s, DTSS_E_FULL, field,
+			"at most 256 different limits for one key among the unfinished tasks; reuse a limit", 0);
 	if (g->kind == LIMITER_RATE && !g->counted->limit->bucket.charged && s->limits.buckets >= DTSS_RATE_KEYS_MAX)
 		return sched_problem(s, DTSS_E_FULL, field,
 				     "at most 1000000 rate-limit keys in recent use; reuse keys or try again later", 0);

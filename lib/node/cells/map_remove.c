@@ -148,7 +148,8 @@ void map_remove_cell(struct dtss_node *n, struct dtss_time now, struct node_requ
 	if (request->secret == NULL)
 		node_answer_invalid(n, r, "secret", "random bytes for the secret that replaces the removed cell's");
 	else if (cell == 0)
-		map_refuse(n, r, DTSS_E_STATE, "cell 0 holds the map and the tokens, so it cannot be removed");
+		map_refuse(n, r, DTSS_E_STATE,
+			   "cell 0 cannot be removed, because it stores the list of cells and the tokens");
 	else if (cell < DTSS_CELLS_MAX && cell_map_removed(cell_map(n), (uint32_t)cell))
 		map_push(n, now, r, remove_secret);
 	else if (cell >= DTSS_CELLS_MAX || cell_map_find(cell_map(n), (uint32_t)cell) == NULL)

@@ -111,7 +111,7 @@ def a_queue_moves_and_its_old_cell_is_removed():
     same(rows(second), [["0", "up", "0", "0", "0", first.url, "*"], ["1", "up", "0", "0", "0", second.url, "-"],
                         ["2", "up", "0", "1", "1", third.url, "mail"]])
     has(first.dtss("queue", "set", "mail", "--cells", "1", "--weight", "2", status=1),
-        "unfinished tasks in cell 2: 1", "the other settings were not changed")
+        "unfinished tasks in cell 2: 1", "the queue's limits and weight were not changed")
     first.dtss("cancel", task)
     has(first.dtss("queue", "set", "mail", "--cells", "1", status=1), "cell 2 has schedules")
     first.dtss("schedule", "rm", "s")
