@@ -120,6 +120,13 @@ int absence_await(struct dtss_sched *s, struct dtss_time now, uint64_t wait_ms);
 /* Returns 1 if no worker can still rely on a member list that is older than this version. */
 int absence_acknowledged(const struct dtss_sched *s, struct dtss_time now, uint32_t version);
 
+/* explain.c: as dtss_sched_explain(), but names a task that holds a limit or a worker only if may_read() returns 1 for it. */
+struct explain_reader {
+	int (*may_read)(const void *ctx, const char *owner, const char *queue); /* owner NULL: the task has none */
+	const void *ctx;
+};
+int explain_for(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, const struct explain_reader *reader,
+		struct dtss_explanation *ret_explanation);
 /* explain.c: describes a terminal state, with its cause and remedy where the state alone does not tell them. */
 void explain_outcome(struct sentence *out, uint32_t state, uint32_t cause);
 /* limit_explain.c: extends that description if debouncing has replaced the task. */

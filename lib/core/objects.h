@@ -408,7 +408,8 @@ struct dtss_sched {
 	struct dtss_task_spec *view_spec; /* of the last view; or NULL */
 	void *view;                       /* block behind the last view or explanation */
 	size_t view_cap;
-	uint8_t *scratch; /* for encoding one record */
+	const struct explain_reader *reader; /* of the explanation under way; NULL: it may name every task */
+	uint8_t *scratch;                    /* for encoding one record */
 	size_t scratch_cap;
 	int due_at_once, notices;     /* 1: a tick has work left; and: the end of a task is to be told */
 	enum sched_rules rules;       /* The release whose decisions this engine makes. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
 #include "core/limit/limit.h"
+#include "core/query/explain_owner.h"
 
 /* Explains which limit a task waits for, which tasks hold it, and how many are ahead. */
 #define HOLDERS_NAMED_MAX 8
@@ -78,14 +79,13 @@ static void explain_holders(const struct dtss_sched *s, const struct limiter *g,
 
 	sentence_add(out, " has reached its concurrency limit of ");
 	sentence_number(out, g->quota.count);
-	sentence_add(out, g->running == 1 ? ", held by task " : ", held by tasks ");
+	sentence_add(out, ", held by ");
 	for (const struct worker *w = s->first_worker; w && named < most; w = w->next) {
 		for (const struct task *t = w->live; t && named < most; t = t->tries->next_live) {
-			if (!limiter_held_by(g, t))
+			if (!limiter_held_by(g, t) || !explain_may_name(s, t))
 				continue;
-			if (named++)
-				sentence_add(out, ", ");
-			else
+			sentence_add(out, named ? ", " : g->running == 1 ? "task " : "tasks ");
+			if (!named++)
 				e->task.v = t->ready.id;
 			sentence_number(out, t->ready.id);
 			sentence_add(out, dtss_task_state_terminal(t->state) ? " (stopping)" : "");
@@ -93,9 +93,12 @@ static void explain_holders(const struct dtss_sched *s, const struct limiter *g,
 	}
 	if (named == g->running)
 		return;
-	sentence_add(out, " and ");
+	sentence_add(out, named ? " and " : "");
 	sentence_number(out, g->running - named);
-	sentence_add(out, " more");
+	if (named)
+		sentence_add(out, " more");
+	else
+		sentence_add(out, g->running == 1 ? " task that you may not read" : " tasks that you may not read");
 }
 
 static void explain_rate(const struct limiter *g, struct dtss_time now, struct sentence *out)
@@ -118,12 +121,12 @@ static void explain_successor(const struct limit *l, struct dtss_explanation *e,
 	sentence_quoted(out, " to end, because both have the debounce key ", l->name, "");
 }
 
-static void explain_kept(const struct task *holder, struct dtss_explanation *e, struct sentence *out)
+static void explain_kept(const struct dtss_sched *s, const struct task *holder, struct dtss_explanation *e,
+			 struct sentence *out)
 {
 	e->why = DTSS_WHY_CONCURRENCY;
-	e->task.v = holder->ready.id;
-	sentence_add(out, " has one free place, which is reserved for task ");
-	sentence_number(out, e->task.v);
+	sentence_add(out, " has one free place, which is reserved for ");
+	e->task.v = explain_name(s, holder, out);
 }
 
 /* The position in one key does not tell when a task with several keys starts. */
@@ -174,7 +177,7 @@ int explain_limit(const struct dtss_sched *s, struct dtss_time now, const struct
 		e->why = is_queue ? DTSS_WHY_QUEUE_RATE : DTSS_WHY_RATE;
 		explain_rate(g, now, out);
 	} else if (!g->closed) {
-		explain_kept(keep_holder(s, g), e, out);
+		explain_kept(s, keep_holder(s, g), e, out);
 	} else {
 		e->why = is_queue ? DTSS_WHY_QUEUE_CONCURRENCY : DTSS_WHY_CONCURRENCY;
 		explain_holders(s, g, e, out);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/driver.h"
 #include "core/engine.h"
+#include "core/query/explain_owner.h"
 #include "core/task/snooze.h"
 #include "base/sentence.h"
 #include "core/dispatch/takes.h"
@@ -375,4 +377,32 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 	}
 	*ret_explanation = e;
 	return 0;
+}
+
+int explain_for(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, const struct explain_reader *reader,
+		struct dtss_explanation *ret_explanation)
+{
+	int error;
+
+	s->reader = reader;
+	error = dtss_sched_explain(s, now, id, ret_explanation);
+	s->reader = NULL;
+	return error;
+}
+
+int explain_may_name(const struct dtss_sched *s, const struct task *t)
+{
+	return !s->reader ||
+	       s->reader->may_read(s->reader->ctx, spec_owner(task_spec(t), t->spec_len), t->queue->name->text);
+}
+
+uint64_t explain_name(const struct dtss_sched *s, const struct task *t, struct sentence *out)
+{
+	if (!explain_may_name(s, t)) {
+		sentence_add(out, "another task");
+		return 0;
+	}
+	sentence_add(out, "task ");
+	sentence_number(out, t->ready.id);
+	return t->ready.id;
 }

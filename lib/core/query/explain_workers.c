@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/sentence.h"
 #include "core/engine.h"
+#include "core/query/explain_owner.h"
 
 /* Explains a ready task for which workers with the right tags exist: they are too small, unavailable or busy. */
 
@@ -120,13 +121,14 @@ static void write_unavailable(struct sentence *out, const struct worker *w)
 		sentence_add(out, w->status == DTSS_WORKER_OFFLINE ? " is offline" : " is not responding");
 }
 
-static void write_busy(struct sentence *out, const struct worker *w, const struct requirement *n)
+static void write_busy(struct sentence *out, const struct dtss_sched *s, const struct worker *w,
+		       const struct requirement *n)
 {
 	const struct intern *resource = resource_short(w, n, amount_free);
 
 	if (!resource && w->reserved_for && w->entry.used < w->entry.max) {
-		sentence_add(out, " is reserved for task ");
-		sentence_number(out, w->reserved_for->ready.id);
+		sentence_add(out, " is reserved for ");
+		(void)explain_name(s, w->reserved_for, out);
 		return;
 	}
 	if (!resource) {
@@ -156,7 +158,7 @@ static void write_workers(struct sentence *out, const struct dtss_sched *s, cons
 		else if (fit == FIT_UNAVAILABLE)
 			write_unavailable(out, w);
 		else
-			write_busy(out, w, n);
+			write_busy(out, s, w, n);
 	}
 	if (count > written) {
 		sentence_add(out, ", and ");

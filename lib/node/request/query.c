@@ -32,14 +32,24 @@ void node_get_task(struct dtss_node *n, struct node_request *r, const struct dts
 	node_answer(n, r, 0, 0);
 }
 
+/* A worker may read only the tasks that it has attempts of, so it gets no IDs of other tasks here. */
+static int query_may_read(const void *principal, const char *owner, const char *queue)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .owner = owner, .queue = queue };
+	const struct dtss_task_view view = { .spec = &spec };
+
+	return dtss_principal_may_task(principal, DTSS_RIGHT_READ, &view);
+}
+
 void node_explain_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
+	const struct explain_reader reader = { query_may_read, r->principal };
 	struct dtss_explanation explanation;
 	int rc;
 
 	memset(&explanation, 0, sizeof explanation);
 	explanation.size = sizeof explanation;
-	rc = dtss_sched_explain(n->sched, now, r->task, &explanation);
+	rc = explain_for(n->sched, now, r->task, &reader, &explanation);
 	if (rc == DTSS_E_NOT_FOUND) {
 		node_lookup(n, r);
 		return;

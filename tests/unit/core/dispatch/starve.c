@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
+#include "core/driver.h"
 #include "support/share/engine_job.h"
 
 /* L4: ageing and reservations. */
@@ -43,6 +44,24 @@ static void assert_why(dtss_task_id id, const char *part)
 	const char *text = engine_text(&e, id);
 
 	ck_assert_msg(strstr(text, part) != NULL, "%s", text);
+}
+
+static int reads_nothing(const void *ctx, const char *owner, const char *queue)
+{
+	(void)ctx;
+	(void)owner;
+	(void)queue;
+	return 0;
+}
+
+static void assert_reserved_for_a_hidden_task(dtss_task_id id)
+{
+	const struct explain_reader reader = { reads_nothing, NULL };
+	struct dtss_explanation why = { .size = sizeof why };
+
+	ck_assert_int_eq(explain_for(e.s, e.now, id, &reader, &why), 0);
+	ck_assert_msg(strstr(why.text, "is reserved for another task") != NULL, "%s", why.text);
+	ck_assert_uint_eq(why.task.v, 0);
 }
 
 /* Replaces the running task with one of a high priority, if that gets the slot. */
@@ -168,6 +187,7 @@ START_TEST(a_starved_task_reserves_a_worker)
 	engine_change(&e, _i);
 	assert_state(later, DTSS_TASK_READY);
 	assert_why(later, "\"w\" is reserved for task 3");
+	assert_reserved_for_a_hidden_task(later);
 	assert_why(large, "; worker \"w\" is reserved for this task");
 	engine_exit(&e, small[1], 0);
 	assert_state(large, DTSS_TASK_LEASED);
@@ -350,6 +370,7 @@ START_TEST(a_starved_task_reserves_a_place_in_its_keys)
 
 	engine_change(&e, _i);
 	assert_why(later, "key \"a\" has one free place, which is reserved for task 3");
+	assert_reserved_for_a_hidden_task(later);
 	assert_why(both, "; a place in key \"a\" is reserved for this task");
 	assert_state(keyed("c", 1, 0, NULL), DTSS_TASK_LEASED);
 	urgent = keyed("a", 1, 1, NULL);

@@ -285,6 +285,42 @@ START_TEST(an_explanation_suggests_no_tag_of_a_foreign_worker)
 }
 END_TEST
 
+static void assert_explained(const struct dtss_principal *p, dtss_task_id id, const char *part, uint64_t named)
+{
+	ck_assert_int_eq(ask_task_as(p, DTSS_REQUEST_EXPLAIN, id), 0);
+	ck_assert_msg(strstr(callers.answer.u.explanation->text, part) != NULL, "%s",
+		      callers.answer.u.explanation->text);
+	ck_assert_uint_eq(callers.answer.u.explanation->task.v, named);
+}
+
+START_TEST(an_explanation_names_only_holders_that_the_caller_may_read)
+{
+	static const struct dtss_resource db = { "db", 2 };
+	const struct dtss_limit_settings share = { sizeof share, "db", .fields = DTSS_SHARE_SHARED, .shared = 1 };
+	const struct dtss_queue_settings one = { sizeof one, "b", DTSS_SHARE_CONCURRENCY, .concurrency = 1 };
+	struct dtss_task_spec in_a = spec_in("a"), in_b = spec_in("b");
+	dtss_task_id waiting;
+
+	callers_open(_i);
+	ck_assert_int_eq(
+		ask_as(NULL, (struct dtss_request){ .type = DTSS_REQUEST_LIMIT_SET, .u.limit_settings = &share }), 0);
+	ck_assert_int_eq(
+		ask_as(NULL, (struct dtss_request){ .type = DTSS_REQUEST_QUEUE_SET, .u.queue_settings = &one }), 0);
+	in_a.concurrency = in_b.concurrency = &db;
+	in_a.concurrency_count = in_b.concurrency_count = 1;
+	start_on(&as_wb, submit_as(&as_operator, &in_b));
+	start_on(&as_wa, submit_as(&as_alice, &in_a));
+	waiting = submit_as(&as_alice, &in_a);
+	assert_explained(&as_operator, waiting, "held by tasks 2, 1;", 2);
+	assert_explained(&as_alice, waiting, "held by tasks 2 and 1 more;", 2);
+	assert_explained(&as_reader, waiting, "held by tasks 2 and 1 more;", 2);
+	in_b.concurrency_count = 0;
+	waiting = submit_as(&as_bob, &in_b);
+	assert_explained(&as_bob, waiting, "held by 1 task that you may not read;", 0);
+	assert_explained(&as_operator, waiting, "held by task 1;", 1);
+}
+END_TEST
+
 Suite *suite_unit_access_lists(void)
 {
 	Suite *suite = suite_create("unit/access_lists");
@@ -299,6 +335,7 @@ Suite *suite_unit_access_lists(void)
 	tcase_add_loop_test(tcase, pages_of_groups_and_schedules_are_complete, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, statistics_count_only_own_queues, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, an_explanation_suggests_no_tag_of_a_foreign_worker, 0, CALLERS_WAYS);
+	tcase_add_loop_test(tcase, an_explanation_names_only_holders_that_the_caller_may_read, 0, CALLERS_WAYS);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
