@@ -59,6 +59,7 @@
 	X(39, SET, avoid_tags, SPEC_COMPARED)                                                                          \
 	X(40, PAIRS, headers, 0)
 
+#define SPEC_NEWS_OF_RELEASE_2 20 /* Release 0.2 knows the bits below this one. */
 #define SPEC_NEWS_MORE (UINT32_C(1) << 29)
 
 /* The member that counts the elements of each array. */

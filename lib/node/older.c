@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/older.h"
+#include "codec/forward.h"
 #include "codec/spec.h"
 #include "core/driver.h"
+#include "node/cells/call.h"
 
 int node_older_assign(struct dtss_node *n, const char *peer, int local, const struct dtss_message *message)
 {
@@ -28,4 +30,22 @@ int node_older_assign(struct dtss_node *n, const char *peer, int local, const st
 	}
 	dtss_spec_free(spec, &n->mem);
 	return 1;
+}
+
+int node_older_client(const struct node_request *r)
+{
+	while (r != NULL && r->part != NULL)
+		r = r->part->whole;
+	if (r != NULL && r->origin != NULL)
+		return (r->origin->flags & FORWARD_RELEASE_2) != 0;
+	return r != NULL && r->guest != NULL && r->guest->release < 3;
+}
+
+int node_older_drops(const struct node_request *r, const struct dtss_schedule *old)
+{
+	struct dtss_task_spec task = *old->task;
+
+	if (r->principal != NULL) /* The access check has kept the owner. */
+		task.owner = NULL;
+	return node_older_client(r) && (old->task_count > 0 || spec_news(&task, 0) >> SPEC_NEWS_OF_RELEASE_2 != 0);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "node/node.h"
+#include "node/older.h"
 
 #define VALUE_NAME(name, kind, rest)                                                                                   \
 	do {                                                                                                           \
@@ -125,6 +126,29 @@ static int schedule_decode(struct dtss_node *n, const struct dtss_schedule *def,
 	return rc;
 }
 
+/* old is the schedule that has the same name, or NULL. */
+static int schedule_may_put(const struct dtss_node *n, const struct node_request *r, uint32_t what,
+			    const struct node_schedule *old, struct dtss_problem *problem)
+{
+	if (old != NULL && what == DTSS_SCHEDULE_ADD) {
+		problem->field = "name";
+		problem->expected = "a name that no other schedule uses";
+		return DTSS_E_CONFLICT;
+	}
+	if (old != NULL && node_older_drops(r, &old->plan.def)) {
+		problem->field = "schedule";
+		problem->expected = "a client of release 0.3 or later, because the existing schedule has fields that "
+				    "release 0.2 would drop; upgrade the program, or remove the schedule first";
+		return DTSS_E_UNSUPPORTED;
+	}
+	if (old == NULL && n->schedules.count == DTSS_SCHEDULES_MAX) {
+		problem->field = "name";
+		problem->expected = "at most 100000 schedules";
+		return DTSS_E_FULL;
+	}
+	return 0;
+}
+
 static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t what,
 			 const struct dtss_schedule *theirs)
 {
@@ -145,16 +169,9 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 		return;
 	}
 	old = schedule_find(n, def.name, &at);
-	if (old != NULL && what == DTSS_SCHEDULE_ADD) {
-		problem.field = "name";
-		problem.expected = "a name that no other schedule uses";
-		node_answer_problem(n, r, DTSS_E_CONFLICT, &problem);
-		return;
-	}
-	if (old == NULL && n->schedules.count == DTSS_SCHEDULES_MAX) {
-		problem.field = "name";
-		problem.expected = "at most 100000 schedules";
-		node_answer_problem(n, r, DTSS_E_FULL, &problem);
+	rc = schedule_may_put(n, r, what, old, &problem);
+	if (rc != 0) {
+		node_answer_problem(n, r, rc, &problem);
 		return;
 	}
 	rc = schedule_decode(n, &def, &made);

@@ -295,6 +295,42 @@ START_TEST(a_backfill_ignores_the_runs_of_an_earlier_namesake)
 }
 END_TEST
 
+static int put_as_release_2(const struct dtss_principal *p)
+{
+	struct dtss_task_spec plain = spec_in("shared");
+	const struct dtss_schedule older = {
+		.size = sizeof older, .name = def.name, .signal = "other", .task = &plain
+	};
+	int result;
+
+	callers.release = 2;
+	result = ask_schedule_as(p, (struct dtss_schedule_request){ .what = DTSS_SCHEDULE_PUT, .schedule = &older });
+	callers.release = DTSS_RELEASE;
+	return result;
+}
+
+START_TEST(a_client_of_release_2_cannot_drop_fields_that_it_does_not_know)
+{
+	static const char *const secret = "KEY";
+	const struct dtss_principal *const editor = _i == 3 ? NULL : &as_alice; /* Only a principal keeps the owner. */
+
+	open_with_schedule(CALLERS_OVER_LINK);
+	task.argv = &secret;
+	task.argc = 1;
+	ck_assert_int_eq(put(&as_alice), 0);
+	ck_assert_int_eq(put_as_release_2(&as_alice), 0);
+	ck_assert_str_eq(shown(NULL, def.name)->schedule->task->owner, "alice");
+	def.task_count = _i == 0;
+	task.fair_key = _i == 1 ? "tenant" : NULL;
+	task.secrets = &secret;
+	task.secret_count = _i == 2;
+	ck_assert_int_eq(put(&as_alice), 0);
+	assert_problem(put_as_release_2(editor), DTSS_E_UNSUPPORTED, "schedule", "upgrade the program");
+	ck_assert_str_eq(shown(NULL, def.name)->schedule->signal, "go");
+	ck_assert_int_eq(put(&as_alice), 0);
+}
+END_TEST
+
 Suite *suite_unit_access_schedules(void)
 {
 	Suite *suite = suite_create("unit/access_schedules");
@@ -312,6 +348,7 @@ Suite *suite_unit_access_schedules(void)
 	tcase_add_loop_test(tcase, a_scheduled_task_joins_no_foreign_group, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_schedule_leaves_the_runs_of_an_earlier_namesake_alone, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_backfill_ignores_the_runs_of_an_earlier_namesake, 0, CALLERS_WAYS);
+	tcase_add_loop_test(tcase, a_client_of_release_2_cannot_drop_fields_that_it_does_not_know, 0, 4);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
