@@ -71,6 +71,7 @@ struct queue {
 	uint32_t refs;                     /* tasks and keys */
 	uint32_t waiting;                  /* tasks that wait, counted against queue_tasks_max */
 	uint32_t prepared;                 /* those of the submit under way, likewise */
+	uint64_t uncreated;                /* the sum of its arrays' uncreated, counted against max_waiting */
 	uint32_t counts[DTSS_TASK_STATES]; /* its tasks that have not been retired, by state */
 	struct task *loaded;               /* the last of its tasks whose specification was loaded; NULL: it has left */
 	struct fair_queue fair;

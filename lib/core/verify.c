@@ -65,8 +65,9 @@ static void verify_array(const struct array *a, struct verify *v)
 		verify(v, t->kin->array == a && !dtss_task_state_terminal(t->state), "S35",
 		       "an array must list only its own unfinished indices", t->ready.id, 0);
 	}
-	verify(v, live == a->live && waiting == a->waiting && started == a->started, "S35",
-	       "an array's counters must match its indices", id, 0);
+	verify(v,
+	       live == a->live && waiting == a->waiting && started == a->started && a->uncreated == array_uncreated(a),
+	       "S35", "an array's counters must match its indices", id, 0);
 	verify(v, far->succeeded + far->failed + far->cancelled + far->skipped + live == far->begun, "S35",
 	       "an array's started indices must be active or finished", id, 0);
 	verify(v, !dtss_task_state_terminal(a->task->state) || !live || a->task->state == DTSS_TASK_CANCELLED, "S35",

@@ -40,10 +40,12 @@ static void explain_no_space(struct problem *p, struct dtss_store *store)
 
 static void explain_max_waiting(struct problem *p)
 {
-	snprintf(p->sentence, sizeof p->sentence,
-		 "%s: %s, or ask an operator to raise the queue's max_waiting; dtss queue ls shows the limit", p->field,
-		 p->code == DTSS_E_FULL ? "the queue is full; try again later" :
-					  "the queue cannot hold this many waiting tasks; submit fewer at once");
+	snprintf(
+		p->sentence, sizeof p->sentence,
+		"%s: %s, or ask an operator to raise the queue's max_waiting; dtss queue ls shows the limit, which counts each index of an array",
+		p->field,
+		p->code == DTSS_E_FULL ? "the queue is full; try again later" :
+					 "the queue cannot hold this many waiting tasks; submit fewer at once");
 }
 
 void problem_of_answer(struct problem *p, const struct server *s, const struct dtss_answer *answer, long element)

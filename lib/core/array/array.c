@@ -34,6 +34,23 @@ int array_stays(const struct task *t)
 	return a ? a->live || a->stopping || a->kept || array_followed(a) : t->kin && array_keeps(t);
 }
 
+uint64_t array_uncreated(const struct array *a)
+{
+	const uint32_t state = a->task->state;
+	const uint64_t left = array_far(a)->count - array_far(a)->begun;
+
+	if (a->origin || !left || dtss_task_state_terminal(state))
+		return 0;
+	return left - (state == DTSS_TASK_NEW || task_waits(state));
+}
+
+static void array_count_in_queue(struct array *a, uint64_t uncreated)
+{
+	DTSS_ASSERT(a->task->queue->uncreated >= a->uncreated);
+	a->task->queue->uncreated += uncreated - a->uncreated;
+	a->uncreated = uncreated;
+}
+
 /* ---- memory ---- */
 
 static int array_new(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t)
@@ -92,6 +109,7 @@ void array_free(struct dtss_sched *s, struct task *t)
 	DTSS_ASSERT(s->array_count > 0);
 	while (a->first) /* the whole engine goes, in any order */
 		array_leave(a, a->first);
+	array_count_in_queue(a, 0);
 	follow_free(s, a);
 	array_sample_free(s, a);
 	t->kin->array = NULL;
@@ -159,6 +177,7 @@ int array_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 		return error;
 	t->kin->links.array.count = indices_count(spec->array);
 	DTSS_ASSERT(array_own(t) != NULL);
+	array_count_in_queue(array_own(t), array_uncreated(array_own(t)));
 	if (t->ready.id + array_own(t)->span > DTSS_CELL_LAST_ID(s->cfg.cell))
 		return sched_problem(s, DTSS_E_FULL, "id", "enough unused task IDs for all indices", 0);
 	return array_own(t)->origin ? reopen_prepare(s, array_own(t)) : 0;
@@ -186,9 +205,11 @@ int array_lead(struct dtss_sched *s, const struct dtss_task_spec *spec, struct t
 		error = array_new(s, spec, t);
 		if (!error && t->kin->links.array.count != indices_count(spec->array))
 			error = DTSS_E_CORRUPT;
-		if (!error)
-			follow_link(s, spec, array_own(t));
-		return error;
+		if (error)
+			return error;
+		array_count_in_queue(array_own(t), array_uncreated(array_own(t)));
+		follow_link(s, spec, array_own(t));
+		return 0;
 	}
 	if (spec->array_of >= t->ready.id)
 		return DTSS_E_CORRUPT;
@@ -256,6 +277,7 @@ void array_moved(struct dtss_sched *s, struct task *t, uint32_t from)
 	struct array *a = t->kin->array;
 
 	if (a->task == t) {
+		array_count_in_queue(a, array_uncreated(a));
 		if (dtss_task_state_terminal(t->state) && (a->followers || a->lead_count))
 			follow_tell(s, a);
 		array_gate_update(s, a);
@@ -320,8 +342,7 @@ void array_begin(struct dtss_sched *s, struct dtss_time now, struct task *t)
 static int array_crowded(const struct dtss_sched *s, const struct array *a)
 {
 	return a->live > 0 &&
-	       (s->task_count >= s->cfg.tasks_max / 2 || a->task->queue->waiting >= s->cfg.queue_tasks_max / 2 ||
-		a->task->queue->waiting > (limit_max_waiting(a->task->queue) - 1) / 2);
+	       (s->task_count >= s->cfg.tasks_max / 2 || a->task->queue->waiting >= s->cfg.queue_tasks_max / 2);
 }
 
 static int array_next(struct dtss_sched *s, struct dtss_time now, struct array *a)
@@ -343,6 +364,7 @@ static int array_next(struct dtss_sched *s, struct dtss_time now, struct array *
 		return 0;
 	}
 	far->begun++;
+	array_count_in_queue(a, array_uncreated(a));
 	far->next = index + 1;
 	batch_mark_task(s, a->task, MARK_TASK);
 	array_arm(s, a);

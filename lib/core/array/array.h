@@ -34,6 +34,7 @@ struct array {
 	struct task *first, *last; /* by kin.before and kin.behind */
 	uint64_t live;             /* how many those are */
 	uint64_t waiting;          /* of them, for a worker or a time */
+	uint64_t uncreated;        /* array_uncreated(), as its queue has counted it */
 	uint64_t started;          /* of them, those that have had an attempt */
 	uint64_t retried;          /* of them, those that are retries */
 	uint64_t stopping;         /* Cancelled indices whose attempts have not ended; these are not in live. */
@@ -49,5 +50,8 @@ struct array {
 	struct task *kept,
 		*kept_last; /* indices that did not succeed, while somebody follows; likewise by before and behind */
 };
+
+/* The indices that are still to be created. While the array's own task counts as waiting, it stands for one of them. */
+uint64_t array_uncreated(const struct array *a);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/array_labels.h"
+#include "codec/indices.h"
 #include "codec/record.h"
 #include "codec/spec.h"
 #include "core/driver.h"
@@ -66,7 +68,7 @@ struct prepare {
 	uint64_t before; /* others that were prepared for the same call */
 	uint64_t hash;   /* of that for which its key stands; 0: itself */
 	int only_index;  /* 1: it is the only unfinished index of its array, so the task limits do not apply. */
-	int replaces;    /* 1: it replaces a waiting task, so the queue does not grow. */
+	int replaces;    /* 1: it replaces a waiting task or an uncreated index, so max_waiting does not apply. */
 };
 
 static int prepare_full(struct dtss_sched *s, const struct queue *q, const struct prepare *how)
@@ -81,16 +83,29 @@ static int prepare_full(struct dtss_sched *s, const struct queue *q, const struc
 		return sched_problem(s, DTSS_E_FULL, "tasks", "fewer unfinished tasks", 0);
 	if (!how->only_index && q && q->waiting + q->prepared >= s->cfg.queue_tasks_max)
 		return sched_problem(s, DTSS_E_FULL, "queue", "fewer waiting tasks in the queue", 0);
-	if (q && q->limit && !how->replaces && q->prepared >= limit_max_waiting(q))
-		return sched_problem(s, DTSS_E_TOO_BIG, "queue",
-				     "at most as many tasks at once as the queue's max_waiting", 0);
-	if (q && q->limit && !how->replaces && !how->only_index && q->waiting + q->prepared >= limit_max_waiting(q))
-		return sched_problem(s, DTSS_E_FULL, "queue", "fewer waiting tasks than the queue's max_waiting", 0);
 	if (!q && s->queues.count >= s->cfg.queues_max)
 		return sched_problem(s, DTSS_E_FULL, "queue", "fewer queues in use", 0);
 	return how->id <= DTSS_CELL_LAST_ID(s->cfg.cell) ?
 		       0 :
 		       sched_problem(s, DTSS_E_FULL, "id", "an unused task ID, but none is left", 0);
+}
+
+/* Each index of an array counts from the array's submission on, although the indices are created later. */
+static int prepare_max_waiting(struct dtss_sched *s, const struct dtss_task_spec *spec, const struct queue *q,
+			       const struct prepare *how)
+{
+	const int is_array = spec->array && spec->array[0] && !spec->array_of && !spec_array_origin(spec);
+	uint64_t added = is_array ? indices_count(spec->array) : 1;
+
+	if ((uint64_t)q->waiting + q->prepared + q->uncreated + added <= limit_max_waiting(q))
+		return 0;
+	for (size_t i = 0; i < how->before; i++)
+		if (s->prepared[i]->queue == q)
+			added += 1 + (array_own(s->prepared[i]) ? array_own(s->prepared[i])->uncreated : 0);
+	if (added > limit_max_waiting(q))
+		return sched_problem(s, DTSS_E_TOO_BIG, "queue",
+				     "at most as many tasks at once as the queue's max_waiting", 0);
+	return sched_problem(s, DTSS_E_FULL, "queue", "fewer waiting tasks than the queue's max_waiting", 0);
 }
 
 static int prepare_key(struct dtss_sched *s, const struct dtss_task_spec *spec, uint64_t hash, struct task *t)
@@ -203,6 +218,8 @@ static int task_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec,
 	twin = how->before ? shared_twin(s->prepared[how->before - 1], s->scratch, len) : NULL;
 	q = twin ? twin->queue : queue_find(s, spec->queue);
 	error = prepare_full(s, q, how);
+	if (!error && q && !how->replaces && limit_max_waiting(q) != UINT32_MAX)
+		error = prepare_max_waiting(s, spec, q, how);
 	if (error)
 		return error;
 	t = prepare_task(s, spec, len, how->id);
@@ -426,7 +443,7 @@ int submit_index(struct dtss_sched *s, struct dtss_time now, const struct dtss_t
 {
 	/* L1: the array and its dependents may fill the scheduler, and only an index can let them finish. */
 	const int only_index = sched_since(s, RULES_0_3) && array_of(s, spec->array_of)->live == 0;
-	const struct prepare how = { id, 0, 0, only_index, 0 };
+	const struct prepare how = { id, 0, 0, only_index, 1 };
 	struct task *t = NULL;
 	int error = task_prepare(s, spec, &how, &t, NULL); /* it is right, since that of its array was */
 

@@ -103,12 +103,49 @@ START_TEST(an_array_runs_in_a_queue_with_little_room)
 {
 	struct dtss_task_spec spec = engine_spec("array");
 
-	QUEUE_SET(.fields = DTSS_SHARE_MAX_WAITING, .max_waiting = 1);
-	engine_join(&e, "w", 4, NULL);
 	spec.array = "0-9";
 	engine_submit(&e, &spec);
+	QUEUE_SET(.fields = DTSS_SHARE_MAX_WAITING, .max_waiting = 1);
+	engine_join(&e, "w", 4, NULL);
 	engine_pass(&e, 10000);
 	ck_assert_uint_eq(e.agents[0].held_count, 4);
+}
+END_TEST
+
+static int submit_array(const char *indices, uint32_t flags, dtss_task_id *ret_id)
+{
+	struct dtss_task_spec spec = engine_spec("array");
+	int result;
+
+	spec.array = indices;
+	spec.max_active = indices != NULL;
+	spec.flags = flags;
+	result = dtss_sched_submit(e.s, e.now, &spec, ret_id);
+	engine_pump(&e);
+	return result;
+}
+
+START_TEST(max_waiting_counts_each_index_of_an_array)
+{
+	struct dtss_task_spec two[] = { engine_spec("a"), engine_spec("b") };
+	dtss_task_id held, id, ids[2];
+
+	QUEUE_SET(.fields = DTSS_SHARE_MAX_WAITING, .max_waiting = 10);
+	ck_assert_int_eq(submit_array("0-10", 0, &id), DTSS_E_TOO_BIG);
+	two[0].array = two[1].array = "0-5";
+	ck_assert_int_eq(dtss_sched_submit_many(e.s, e.now, two, 2, ids, NULL), DTSS_E_TOO_BIG);
+	ck_assert_int_eq(submit_array("0-3", DTSS_SPEC_HELD, &held), 0);
+	ck_assert_int_eq(submit_array("0-6", 0, &id), DTSS_E_FULL);
+	ck_assert_int_eq(submit_array("0-5", 0, &id), 0);
+	limited_survive(&e, _i);
+	ck_assert_int_eq(submit_array(NULL, 0, &id), DTSS_E_FULL);
+	engine_join(&e, "w", 1, NULL); /* One index starts, which makes room for one task. */
+	engine_pump(&e);
+	ck_assert_int_eq(submit_array(NULL, 0, &id), 0);
+	ck_assert_int_eq(submit_array(NULL, 0, &id), DTSS_E_FULL);
+	limited_cancel(&e, held);
+	ck_assert_int_eq(submit_array("0-4", 0, &id), DTSS_E_FULL);
+	ck_assert_int_eq(submit_array("0-3", 0, &id), 0);
 }
 END_TEST
 
@@ -298,6 +335,7 @@ Suite *suite_unit_limit_set(void)
 	tcase_add_loop_test(c, a_paused_queue_starts_nothing, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, a_queue_limit_counts_the_attempts_that_already_run, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, a_queue_has_a_rate, 0, LIMITED_EVENTS);
+	tcase_add_loop_test(c, max_waiting_counts_each_index_of_an_array, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, max_waiting_refuses_and_drops_nothing, 0, LIMITED_EVENTS);
 	tcase_add_test(c, an_array_runs_in_a_queue_with_little_room);
 	tcase_add_loop_test(c, a_change_keeps_the_other_settings, 0, LIMITED_EVENTS);
