@@ -32,9 +32,10 @@ static size_t many_edges(const struct dtss_task_spec *specs, size_t count)
 static int many_submit_siblings(struct dtss_sched *s, struct dtss_time now, struct submit *in, size_t edges,
 				struct task **tasks, dtss_task_id *ids, uint8_t *known)
 {
-	size_t size = edges * sizeof(struct dtss_after) + in->count * sizeof(uint32_t);
+	size_t size = edges * sizeof(struct dtss_after) + in->count * (sizeof(uint64_t) + sizeof(uint32_t));
 	struct dtss_after *room = sched_alloc(s, size);
-	uint32_t *order = (uint32_t *)(void *)(room + edges);
+	uint64_t *hashes = (uint64_t *)(void *)(room + edges);
+	uint32_t *order = (uint32_t *)(void *)(hashes + in->count);
 	int error;
 
 	DTSS_ASSERT(in->order == NULL && edges > 0);
@@ -44,6 +45,10 @@ static int many_submit_siblings(struct dtss_sched *s, struct dtss_time now, stru
 	error = sibling_order(s, in->specs, in->count, order);
 	in->order = order;
 	in->room = room;
+	if (!error && !in->hashes && retry_covers_siblings(s, in->specs, in->count)) {
+		error = retry_sibling_hashes(s, in->specs, in->count, hashes);
+		in->hashes = hashes;
+	}
 	if (!error)
 		error = submit_all(s, now, in, tasks, ids, known);
 	sched_free(s, room, size);

@@ -48,6 +48,10 @@ static void node_submit_lookup(struct dtss_node *n, struct dtss_time now, struct
 
 		rc = node_submit_copy(r, spec, i, &problem);
 	}
+	if (rc == 0 && retry_covers_siblings(n->sched, r->specs, count)) {
+		r->hashes = keep_array(&r->keep, count, sizeof *r->hashes);
+		rc = r->hashes != NULL ? retry_sibling_hashes(n->sched, r->specs, count, r->hashes) : DTSS_E_NOMEM;
+	}
 	if (rc < 0)
 		node_answer_problem(n, r, rc, &problem);
 	else
