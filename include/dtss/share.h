@@ -18,10 +18,11 @@ enum dtss_share_field {
 	DTSS_SHARE_RATE = 4,        /* rate_count, rate_period_ms and rate_burst together */
 	DTSS_SHARE_MAX_WAITING = 8, /* queues only */
 	DTSS_SHARE_WEIGHT = 16,     /* queues only */
-	DTSS_SHARE_SHARED = 32      /* keys only */
+	DTSS_SHARE_SHARED = 32,     /* keys only */
+	DTSS_SHARE_REMOVE = 64      /* A selected concurrency, rate, max_waiting or weight that is 0 is removed. */
 };
 
-/* Zero removes a setting. */
+/* A selected limit or weight of 0 is an error, unless fields has DTSS_SHARE_REMOVE. */
 struct dtss_queue_settings {
 	size_t size;
 	const char *queue;
@@ -51,8 +52,9 @@ struct dtss_queue_view {
 };
 
 /*
- * Overrides the limits that tasks specify for a key. Zero removes an override. The concurrency applies to the tasks that name
- * the key in dtss_task_spec.concurrency, and the rate applies to those that name it in dtss_task_spec.rates.
+ * Overrides the limits that tasks specify for a key. The concurrency applies to the tasks that name the key in
+ * dtss_task_spec.concurrency, and the rate applies to those that name it in dtss_task_spec.rates. A selected limit of 0 is an
+ * error, unless fields has DTSS_SHARE_REMOVE.
  *
  * Each owner has its own key of a given name, unless that name is shared. An override without an owner applies to each of
  * those keys. An override with an owner takes precedence, but is suspended while the name is shared.

@@ -40,7 +40,8 @@ static int share_check_member(struct dtss_sched *s, const char *member, uint64_t
 
 static int share_check(struct dtss_sched *s, const struct share_change *c, uint64_t known)
 {
-	const uint64_t f = c->fields, rated = c->rate.count | c->rate.period_ms | c->rate.burst;
+	const uint64_t f = c->fields & ~(uint64_t)DTSS_SHARE_REMOVE;
+	const uint64_t rated = c->rate.count | c->rate.period_ms | c->rate.burst;
 
 	if (!f || f & ~known)
 		return sched_problem(s, DTSS_E_INVALID, "fields",
