@@ -18,7 +18,9 @@
 #include "suites.h"
 
 #define TEST_TIMEOUT_S "60" /* under sanitizers, on a busy machine of two cores */
-#define JOBS_MAX 8          /* more would disturb those that wait for something to happen in time */
+/* A test's time limit only detects a hang. Other jobs can leave the tests as little as a third of the machine. */
+#define TEST_TIMEOUT_FACTOR "3"
+#define JOBS_MAX 8 /* more would disturb those that wait for something to happen in time */
 #define MARKS_EXACT 2000
 #define RECALLED_MAX 10 /* failures that are printed again at the end, where a reader of a long log looks */
 
@@ -184,7 +186,8 @@ int main(int argc, char **argv)
 	const struct suite **chosen;
 	int count, jobs, failed;
 
-	if (setvbuf(stdout, NULL, _IOLBF, 0) != 0 || setenv("CK_DEFAULT_TIMEOUT", TEST_TIMEOUT_S, 0) != 0)
+	if (setvbuf(stdout, NULL, _IOLBF, 0) != 0 || setenv("CK_DEFAULT_TIMEOUT", TEST_TIMEOUT_S, 0) != 0 ||
+	    setenv("CK_TIMEOUT_MULTIPLIER", TEST_TIMEOUT_FACTOR, 0) != 0)
 		return 2;
 	if (setenv("DOCKER_HOST", "unix:///nonexistent", 1) != 0) /* This keeps dtss up from the machine's engine. */
 		return 2;
