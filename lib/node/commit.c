@@ -40,6 +40,8 @@ static int commit_begin(struct dtss_node *n, struct dtss_time now)
 	node_actors_forget(n);
 	if (rc < 0)
 		node_recover(n, now, rc == DTSS_E_FULL ? DTSS_E_AGAIN : rc); /* not begun, and the batch is gone */
+	else
+		node_needed_batch(n, &batch);
 	return 1;
 }
 
