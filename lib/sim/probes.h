@@ -295,6 +295,7 @@
 	X(SIM_PROBE_ARRAY_FOLLOWS, "an array depended on another array index by index")                                \
 	X(SIM_PROBE_ARRAY_INDEX_RETRIED, "an index was retried while its array was running")                           \
 	X(SIM_PROBE_ARRAY_REOPENED, "an index was retried after its array had ended")                                  \
+	X(SIM_PROBE_ARRAY_RERUN, "all indices of an unsuccessful array were retried")                                  \
 	X(SIM_PROBE_ARRAY_RETRIED, "an array was retried")                                                             \
 	X(SIM_PROBE_LONG_RUN, "a run had more than a thousand durable changes")
 

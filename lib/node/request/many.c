@@ -124,6 +124,7 @@ static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	part->actor = r->actor;
 	part->principal = r->principal;
 	part->orders = r->many->orders && request->type == DTSS_REQUEST_RETRY;
+	part->all_indices = r->all_indices;
 	request->size = sizeof *request;
 	node_request_begin(n, now, part, request);
 	node_actor_did(n, r->actor, before);
@@ -415,6 +416,8 @@ static int many_check(struct dtss_node *n, struct node_request *r, struct dtss_m
 	else if (query->order != DTSS_ORDER_OLDEST)
 		node_answer_invalid(n, r, "order", "oldest");
 	else if (node_list_ids_check(n, r, query)) {
+		/* Naming the state succeeded also selects the succeeded indices of a failed array. */
+		r->all_indices = (query->states & STATE(SUCCEEDED)) != 0;
 		/* Tasks that are named by ID are meant in any state that allows the operation. */
 		if (query->states == 0)
 			query->states = verb->meant | (query->id_count > 0 ? verb->states : 0);

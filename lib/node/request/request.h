@@ -84,6 +84,7 @@ struct node_request {
 	uint8_t follower;               /* 1: nobody asked, but it was skipped because of one that was retried */
 	uint8_t for_finals;             /* 1: its response goes to node_finals_answered() */
 	uint8_t orders;                 /* 1: a part of a bulk retry that lets its dependencies go first; see many.c */
+	uint8_t all_indices;            /* 1: an array runs its succeeded indices again too */
 	uint8_t postponed;              /* 1: it has found such a dependency */
 	uint8_t internal;               /* 1: its response goes to node_needed_answered() */
 	struct record_links links;      /* of the task that is the answer, or was asked for */

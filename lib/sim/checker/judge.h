@@ -103,6 +103,7 @@ struct judge_task {
 	uint8_t removed;      /* it left the store */
 	uint8_t tell_later;   /* there was no room for that */
 	uint8_t once;         /* the request that made it is remembered, or was */
+	uint8_t rerun_asked;  /* A bulk retry may run all indices of this array again. */
 	uint8_t retry_free;   /* somebody may have retried it who does not ask that this be done once */
 	uint8_t parent;       /* others wait for it, or did */
 	uint8_t lost_last;    /* the last attempt ended as lost, and nothing was decided since */

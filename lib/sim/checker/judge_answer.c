@@ -32,8 +32,10 @@ static void asked_note(struct sim *s, uint32_t scheduler, const struct sim_call 
 		t->cancel_asked |= call->more == DTSS_REQUEST_CANCEL;
 		t->hold_asked |= call->more == DTSS_REQUEST_HOLD;
 		t->release_asked |= call->more == DTSS_REQUEST_RELEASE;
-		t->retry_asked |= call->more == DTSS_REQUEST_RETRY;
-		t->retry_free |= call->more == DTSS_REQUEST_RETRY; /* behind an array's ids come others */
+		t->rerun_asked |= call->more == DTSS_REQUEST_MANY;
+		t->retry_asked |= call->more == DTSS_REQUEST_RETRY || t->rerun_asked;
+		t->retry_free |= call->more == DTSS_REQUEST_RETRY ||
+				 t->rerun_asked; /* behind an array's ids come others */
 	} else if (t) {
 		t->cancel_asked |= call->ask == ASK_CANCEL;
 		t->hold_asked |= call->ask == ASK_HOLD;

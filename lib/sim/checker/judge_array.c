@@ -75,7 +75,7 @@ static int array_index_wanted(const struct sim_judge *j, const struct judge_arra
 
 /*
  * A continuation is as far as the array whose place it takes. Any other retry does what did not succeed, or all indices of
- * the original array if nothing is left.
+ * the original array if nothing is left or a bulk retry has asked for that.
  */
 static void array_retried(struct sim *s, struct judge_array *a, const struct judge_array *old)
 {
@@ -85,6 +85,10 @@ static void array_retried(struct sim *s, struct judge_array *a, const struct jud
 
 	while (judge_task(s, first)->retry_of)
 		first = judge_task(s, first)->retry_of;
+	if (rest && !a->origin && a->all != rest && judge_task(s, old->id)->rerun_asked) {
+		SOMETIMES(s, SIM_PROBE_ARRAY_RERUN);
+		rest = 0;
+	}
 	if (!rest && !a->origin && a->all != array_of(s, first)->all)
 		sim_violate(s, "S35", "the retry of a succeeded array does not cover all indices", a->id, a->all);
 	if ((rest || a->origin) && a->all != (a->origin ? old->all : rest))

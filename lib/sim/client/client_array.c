@@ -56,6 +56,8 @@ void client_array_turn(struct sim *s)
 		client_ask(s, 0, ASK_ARRAY, which, failed, DTSS_REQUEST_RETRY, 1);
 	else if (verb == DTSS_REQUEST_RETRY && sim_choose(s, 2)) /* one index of it, if there is one */
 		client_ask(s, 0, ASK_ARRAY, which, c->arrays[which] + 1 + sim_choose(s, 8), verb, 1);
+	else if (verb == DTSS_REQUEST_RETRY && c->array_turns % 3 == 0)
+		client_ask(s, 0, ASK_ARRAY, which, c->arrays[which], DTSS_REQUEST_MANY, 1);
 	else
 		client_ask(s, 0, ASK_ARRAY, which, c->arrays[which], verb, 0);
 }
@@ -78,6 +80,12 @@ int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 	static const uint8_t each = DTSS_AFTER_EACH;
 	struct dtss_task_spec spec = { .size = sizeof spec };
 	struct dtss_after lead = { { s->clients[0].array_lead }, 0, 0 };
+	const dtss_task_id id = { call->arg };
+	const struct dtss_task_query query = { .size = sizeof query,
+					       .states = 1U << DTSS_TASK_SUCCEEDED | 1U << DTSS_TASK_FAILED,
+					       .ids = &id,
+					       .id_count = 1 };
+	const struct dtss_many rerun = { .size = sizeof rerun, .verb = DTSS_REQUEST_RETRY, .query = &query };
 	char name[8], queue[8];
 
 	snprintf(name, sizeof name, "a%u", (unsigned)call->index);
@@ -102,8 +110,10 @@ int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 	if (r->type == DTSS_REQUEST_SUBMIT) {
 		r->u.submit.specs = &spec;
 		r->u.submit.count = 1;
+	} else if (r->type == DTSS_REQUEST_MANY) {
+		r->u.many = &rerun;
 	} else {
-		r->u.task.v = call->arg;
+		r->u.task = id;
 	}
 	return link_request(s, scheduler, r);
 }
