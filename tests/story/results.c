@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "support/cli.h"
+#include "support/root.h"
 
 Suite *suite_story_results(void);
 
@@ -123,7 +124,7 @@ START_TEST(they_are_those_of_the_user)
 {
 	struct cluster other;
 
-	if (_i && geteuid() != 0)
+	if (_i && !root_available(__func__))
 		return;
 	cluster_open(&other, NULL);
 	(void)cluster_agent(&other, CLUSTER_SAME, "one", _i ? "--user" : NULL, "nobody", NULL);

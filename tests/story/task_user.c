@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "support/cli.h"
+#include "support/root.h"
 
 Suite *suite_story_task_user(void);
 
@@ -24,7 +25,7 @@ START_TEST(an_agent_of_root_runs_tasks_as_those_that_it_accepts)
 {
 	char script[256];
 
-	if (getuid() != 0)
+	if (!root_available(__func__))
 		return;
 	cluster_open(&c, NULL);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--user", "nobody", "--users", "bin, daemon,bin", NULL);
@@ -46,7 +47,7 @@ END_TEST
 /* The task waits, until somebody comes who may. */
 START_TEST(an_agent_of_somebody_else_accepts_its_own_user_alone)
 {
-	if (getuid() != 0)
+	if (!root_available(__func__))
 		return;
 	cluster_open_for(&c, CLUSTER_NOBODY);
 	(void)cluster_agent(&c, CLUSTER_NOBODY, "one", NULL);
@@ -89,7 +90,7 @@ END_TEST
 /* Each line as the user that stands in it, at home. */
 START_TEST(the_crontab_of_a_system_runs_as_its_users)
 {
-	if (getuid() != 0)
+	if (!root_available(__func__))
 		return;
 	cluster_open(&c, NULL);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--users", "daemon", NULL);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include "support/cluster.h"
 #include "support/dtssd.h"
+#include "support/root.h"
 
 /* Who else is on this machine cannot hand commands to a scheduler without a token. Another user can be had as root alone. */
 #define NOBODY 65534
@@ -44,7 +45,7 @@ START_TEST(others_are_refused_and_hear_the_ways_on)
 	dtssd_start(&run, NULL);
 	http_get(&reply, &run, STATS);
 	ck_assert_int_eq(reply.status, 200);
-	if (geteuid() != 0)
+	if (!root_available(__func__))
 		return;
 	get_as(NOBODY, STATS, 403);
 	says("access denied for user nobody");
@@ -78,7 +79,7 @@ static int make_group(void)
 
 START_TEST(as_a_service_it_serves_the_members_of_its_group)
 {
-	if (geteuid() != 0 || !make_group())
+	if (!root_available(__func__) || !make_group())
 		return; /* this machine does not let us */
 	ck_assert_int_eq(setegid(GROUP), 0);
 	dtssd_start(&run, NULL);
@@ -93,7 +94,7 @@ START_TEST(an_agent_of_another_user_ends_and_says_why)
 {
 	struct cluster c;
 
-	if (geteuid() != 0)
+	if (!root_available(__func__))
 		return;
 	cluster_open(&c, NULL);
 	ck_assert_int_eq(cluster_wait(&c, cluster_agent(&c, CLUSTER_NOBODY, "w", NULL)), 1);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "dtss-agent/exec/cgroup.h"
 #include "support/cli.h"
+#include "support/root.h"
 
 Suite *suite_story_agent_enforce(void);
 
@@ -20,6 +21,7 @@ Suite *suite_story_agent_enforce(void);
 	"dd if=/dev/zero count=1 bs=100M | { head -c1 >" file "; until [ -e release ]; do sleep 0.05; done; }"
 
 static const char *const controllers[] = { "memory", "cpu", "freezer" };
+static struct cgroup_home homes[3];
 static char groups[3][CGROUP_PATH_MAX + 64];
 
 static void expect(struct cluster *c, const char *script, const char *out)
@@ -62,16 +64,25 @@ static void expect_end(struct cluster *c, uint64_t id, const char *cause, const 
 	json_decref(attempt);
 }
 
-/* Starts an enforcing agent in new groups below the test's own. Returns 0 if this machine does not allow that. */
+/* This is no failure even in CI, because make deps cannot provide control groups. */
+static int control_groups_available(void)
+{
+	for (size_t i = 0; i < 3; i++) {
+		if (cgroup_locate(&homes[i], 1, controllers[i]) < 0 || access(homes[i].path, W_OK) < 0) {
+			printf("skipped: the tests of --enforce need root and a writable %s controller of cgroup v1\n",
+			       controllers[i]);
+			return 0;
+		}
+	}
+	return 1;
+}
+
+/* Starts an enforcing agent in new groups below the test's own. */
 static pid_t open_enforcing(struct cluster *c, enum cluster_rights rights)
 {
-	struct cgroup_home homes[3];
 	char script[4096];
 	pid_t pid;
 
-	for (size_t i = 0; i < 3; i++)
-		if (cgroup_locate(&homes[i], 1, controllers[i]) < 0 || access(homes[i].path, W_OK) < 0)
-			return 0;
 	for (size_t i = 0; i < 3; i++) {
 		snprintf(groups[i], sizeof groups[i], "%s/dtss-test-%d", homes[i].path, (int)getpid());
 		ck_assert(mkdir(groups[i], 0755) == 0 || errno == EEXIST);
@@ -106,8 +117,7 @@ START_TEST(a_task_that_exceeds_its_memory_is_killed_and_told_why)
 {
 	struct cluster c;
 
-	if (!open_enforcing(&c, _i ? CLUSTER_OLD : CLUSTER_SAME))
-		return;
+	(void)open_enforcing(&c, _i ? CLUSTER_OLD : CLUSTER_SAME);
 	expect(&c, "dtss workers | cut -f1,5,11; dtss workers --json | grep -c '\"enforce\": *true'",
 	       "one\t-\tmem,cpus\n1\n");
 	expect(&c, "dtss submit --mem 32M -- " USE("64M"), "1\n");
@@ -132,8 +142,7 @@ START_TEST(a_task_gets_no_more_than_its_cpus)
 {
 	struct cluster c;
 
-	if (!open_enforcing(&c, CLUSTER_SAME))
-		return;
+	(void)open_enforcing(&c, CLUSTER_SAME);
 	expect(&c, "dtss submit --cpus 0.05 --timeout 1s -- sh -c 'while :; do :; done'", "1\n");
 	expect(&c,
 	       "for cpus in 1.5 0.005; do dtss run --cpus $cpus -- sh -c "
@@ -151,8 +160,6 @@ START_TEST(limits_survive_a_reexecution_and_are_removed_after_a_crash)
 	struct cluster c;
 	const pid_t agent = open_enforcing(&c, CLUSTER_SAME);
 
-	if (!agent)
-		return;
 	expect(&c, "dtss submit --mem 32M -- sh -c 'until [ -e release ]; do sleep 0.02; done; " USE("64M") "'", "1\n");
 	expect(&c, "dtss submit --mem 32M --cpus 1 -- sleep 600", "2\n");
 	cluster_tasks(&c, "state=running", 2);
@@ -169,8 +176,6 @@ START_TEST(an_agent_that_cannot_enforce_refuses_the_option)
 {
 	struct cluster c;
 
-	if (getuid() != 0)
-		return; /* The test's user may have been given a control group. */
 	cluster_open_for(&c, CLUSTER_NOBODY);
 	ck_assert_int_eq(cluster_wait(&c, cluster_agent(&c, CLUSTER_NOBODY, "one", "--enforce", NULL)), 1);
 	cluster_log_has(&c, "one", "--enforce: cannot create control groups; run the agent as root");
@@ -225,10 +230,14 @@ Suite *suite_story_agent_enforce(void)
 	Suite *suite = suite_create("story/agent_enforce");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_loop_test(tcase, a_task_that_exceeds_its_memory_is_killed_and_told_why, 0, 2);
-	tcase_add_test(tcase, a_task_gets_no_more_than_its_cpus);
-	tcase_add_test(tcase, limits_survive_a_reexecution_and_are_removed_after_a_crash);
-	tcase_add_test(tcase, an_agent_that_cannot_enforce_refuses_the_option);
+	if (control_groups_available()) {
+		tcase_add_loop_test(tcase, a_task_that_exceeds_its_memory_is_killed_and_told_why, 0, 2);
+		tcase_add_test(tcase, a_task_gets_no_more_than_its_cpus);
+		tcase_add_test(tcase, limits_survive_a_reexecution_and_are_removed_after_a_crash);
+	}
+	if (root_available(
+		    "the test that --enforce is refused")) /* Another user may have been given a control group. */
+		tcase_add_test(tcase, an_agent_that_cannot_enforce_refuses_the_option);
 	tcase_add_test(tcase, every_attempt_is_measured);
 	tcase_add_test(tcase, a_command_gets_the_trace_context_of_its_headers);
 	suite_add_tcase(suite, tcase);

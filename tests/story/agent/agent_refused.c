@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "support/cluster.h"
+#include "support/root.h"
 
 Suite *suite_story_agent_refused(void);
 
@@ -162,7 +163,7 @@ START_TEST(as_root_it_wants_to_know_whose_the_tasks_are)
 	const char *build = getenv("DTSS_BUILD");
 	char command[512];
 
-	if (getuid() != 0)
+	if (!root_available(__func__))
 		return;
 	ck_assert_ptr_nonnull(build);
 	snprintf(command, sizeof command, "%s/dtss-agent 2>&1 | grep -q 'use --user NAME'", build);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "support/cluster.h"
+#include "support/root.h"
 
 Suite *suite_story_agent_run(void);
 
@@ -174,7 +175,7 @@ START_TEST(as_root_it_can_run_tasks_as_somebody_else)
 	uint64_t id;
 	char *text;
 
-	if (getuid() != 0)
+	if (!root_available(__func__))
 		return;
 	cluster_open(&c, NULL);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--user", "nobody", NULL);

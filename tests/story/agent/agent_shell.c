@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "support/cli.h"
+#include "support/root.h"
 
 Suite *suite_story_agent_shell(void);
 
@@ -26,7 +27,7 @@ static void teardown(void)
 
 START_TEST(another_user_can_open_the_standard_streams_by_name)
 {
-	if (getuid() != 0)
+	if (!root_available(__func__))
 		return;
 	(void)cluster_agent(&c, CLUSTER_SAME, "two", "--user", "nobody", NULL);
 	cli_shell(&c, &run,

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "support/cli.h"
+#include "support/root.h"
 
 Suite *suite_story_cli_here(void);
 
@@ -79,7 +80,7 @@ END_TEST
 
 START_TEST(who_may_not_enter_it_runs_elsewhere_and_says_so)
 {
-	if (geteuid() != 0)
+	if (!root_available(__func__))
 		return;
 	(void)cluster_agent(&c, CLUSTER_SAME, "other", "--user", "nobody", "--tags", "other", NULL);
 	cluster_agent_online(&c, "other");
@@ -94,7 +95,7 @@ END_TEST
 START_TEST(a_temporary_directory_is_created_only_when_it_is_needed)
 {
 	prints("dtss run -- sh -c 'ls -d \"${DTSS_RESULT%.own/result}\"*' | sed 's/.*[0-9]//'", ".own\n");
-	if (geteuid() != 0)
+	if (!root_available(__func__))
 		return;
 	cluster_close(&c);
 	cluster_open_for(&c, CLUSTER_NOBODY);

@@ -10,6 +10,7 @@
 #include <dtss.h>
 #include "common/unix_path.h"
 #include "support/raw.h"
+#include "support/root.h"
 #include "support/tls.h"
 #include "support/tokens.h"
 
@@ -266,7 +267,7 @@ START_TEST(the_file_socket_needs_a_token_from_other_users)
 	config.path = store;
 	ck_assert_int_eq(dtss_node_open(&node, &config, dtss_now()), 0);
 	dtss_node_close(node);
-	if (geteuid() != 0)
+	if (!root_available(__func__))
 		return;
 	ck_assert_int_eq(chmod(run.dir, 0755) | chmod(path, 0666), 0);
 	ck_assert_int_eq(seteuid(NOBODY), 0);

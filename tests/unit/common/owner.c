@@ -11,6 +11,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 #include "common/owner.h"
+#include "support/root.h"
 
 #define OTHER 65534
 
@@ -101,7 +102,7 @@ START_TEST(the_user_at_the_other_end)
 	expect_owner(geteuid());
 	close(server);
 	close(client);
-	if (geteuid() != 0)
+	if (!root_available(__func__))
 		return; /* nobody else can be had */
 	ck_assert_int_eq(seteuid(OTHER), 0);
 	connect_to_it(families[_i / 2].client);
