@@ -6,6 +6,7 @@
 #include "node/access/access.h"
 #include "node/cells/map.h"
 #include "node/cells/peer.h"
+#include "node/older.h"
 
 /*
  * A part waits in a queue of this node or of a peer, and then in calls.answered. After its callback it is in no queue.
@@ -323,6 +324,8 @@ static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_r
 	const struct request_origin *before = p->whole != NULL ? p->whole->origin : NULL;
 	struct request_origin origin = { .cell = cell_self(n), .flags = p->flags & FORWARD_FLAGS };
 
+	if (node_older_client(p->whole))
+		origin.flags |= FORWARD_RELEASE_2;
 	origin.hops = before != NULL && !(p->flags & CELL_ASK_LOCAL) ? before->hops + 1 : 1;
 	if (n->cells == NULL || !cell_set_has(&n->cells->members, p->cell)) {
 		cell_refuse(n, part, DTSS_E_NOT_FOUND, p->cell, "is not in the cell map");
