@@ -226,7 +226,9 @@ static void refuse_conflict(struct exchange *x, size_t index, const struct dtss_
 	problem_set(&p, DTSS_E_CONFLICT, "%s: already used for task %llu, which has a different specification%s%s%s%s",
 		    field, (unsigned long long)item->conflict, differs[0] ? " (" : "", differs,
 		    differs[0] ? " differs)" : "",
-		    strcmp(differs, "after") == 0 ? "; a dependency given by name never matches one given by ID" : "");
+		    strcmp(differs, "after") == 0 ?
+			    "; a dependency has changed, or was given once by name and once by ID" :
+			    "");
 	snprintf(p.field, sizeof p.field, "%s", field);
 	snprintf(p.expected, sizeof p.expected, "a new key, or the same specification as task %llu",
 		 (unsigned long long)item->conflict);

@@ -207,10 +207,11 @@ def a_task_key_compares_dependencies_by_their_keys():
         return api.Submit(tasks=[{"argv": [command], "name": "build", **build},
                                  {"argv": ["deploy"], "key": deploy_key, "after": ["build"]}]).tasks
 
-    same([task.id for command in ("v1", "v2") for task in batch(command, "loose")], [1, 2, 3, 2])
+    same([task.id for command in ("v1", "v1") for task in batch(command, "loose")], [1, 2, 3, 2])
+    fails("ALREADY_EXISTS", "(after differs); a dependency has changed", batch, "v2", "loose")
     deploy = batch("v1", "strict", key="v1")[1].id
     fails("ALREADY_EXISTS", "(after differs)", batch, "v2", "strict", key="v2")
-    fails("ALREADY_EXISTS", "(after differs); a dependency given by name never matches one given by ID",
+    fails("ALREADY_EXISTS", "(after differs); a dependency has changed, or was given once by name and once by ID",
           api.Submit, tasks=[api.Get(id=deploy).spec])
 
 
