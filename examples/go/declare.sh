@@ -126,6 +126,7 @@ int main(void)
 	NUMBER(shareMaxWaiting, DTSS_SHARE_MAX_WAITING);
 	NUMBER(shareWeight, DTSS_SHARE_WEIGHT);
 	NUMBER(shareShared, DTSS_SHARE_SHARED);
+	NUMBER(shareRemove, DTSS_SHARE_REMOVE);
 	NUMBER(stateCount, DTSS_TASK_STATES);
 	NUMBER(kindSchedule, WIRE_SCHEDULE);
 	NUMBER(schedulePut, DTSS_SCHEDULE_PUT);

@@ -200,6 +200,7 @@ const (
 	shareMaxWaiting   = 8                     // DTSS_SHARE_MAX_WAITING
 	shareWeight       = 16                    // DTSS_SHARE_WEIGHT
 	shareShared       = 32                    // DTSS_SHARE_SHARED
+	shareRemove       = 64                    // DTSS_SHARE_REMOVE
 	stateCount        = 13                    // DTSS_TASK_STATES
 	kindSchedule      = 17                    // WIRE_SCHEDULE
 	schedulePut       = 1                     // DTSS_SCHEDULE_PUT

@@ -27,11 +27,11 @@ type LimitInfo struct {
 	ConcurrencyOverridden, RateOverridden bool
 }
 
-// A Setting is one change for SetQueue or SetLimit; see the man page dtss_limits(7). A zero value removes the setting.
+// A Setting is one change for SetQueue or SetLimit; see the man page dtss_limits(7). A limit or weight of 0 is an error.
 type Setting func(*settings)
 
 type settings struct {
-	fields                          uint64
+	fields, removed                 uint64
 	paused, shared                  uint64
 	concurrency, maxWaiting, weight int
 	rate                            Rate
@@ -66,12 +66,40 @@ func WithShared(shared bool) Setting {
 	}
 }
 
-// combine leaves the validation to the scheduler.
-func combine(changes []Setting) (s settings) {
+// WithoutConcurrency removes a queue's concurrency limit, or a key's override.
+func WithoutConcurrency() Setting { return func(s *settings) { s.removed |= shareConcurrency } }
+
+// WithoutRate removes a queue's rate, or a key's override.
+func WithoutRate() Setting { return func(s *settings) { s.removed |= shareRate } }
+
+// WithoutMaxWaiting removes a queue's limit on waiting tasks.
+func WithoutMaxWaiting() Setting { return func(s *settings) { s.removed |= shareMaxWaiting } }
+
+// WithoutWeight removes a queue's weight.
+func WithoutWeight() Setting { return func(s *settings) { s.removed |= shareWeight } }
+
+// combine rejects a zero, which the request could not tell from a removal. The scheduler validates the rest.
+func combine(changes []Setting) (s settings, err error) {
 	for _, change := range changes {
 		change(&s)
 	}
-	return s
+	for _, set := range []struct {
+		name  string
+		field uint64
+		value int
+	}{{"Concurrency", shareConcurrency, s.concurrency}, {"Rate", shareRate, s.rate.Count},
+		{"MaxWaiting", shareMaxWaiting, s.maxWaiting}, {"Weight", shareWeight, s.weight}} {
+		if s.fields&s.removed&set.field != 0 {
+			return s, fail(ErrInvalid.Code, "With%s and Without%[1]s contradict each other", set.name)
+		}
+		if s.fields&set.field != 0 && set.value == 0 {
+			return s, fail(ErrInvalid.Code, "With%s got 0, but needs at least 1; to remove the setting, use Without%[1]s", set.name)
+		}
+	}
+	if s.removed != 0 {
+		s.fields |= s.removed | shareRemove
+	}
+	return s, nil
 }
 
 func (s *settings) encodeLimits(w *writer) {
@@ -97,7 +125,11 @@ func (j *Jobs) Resume(ctx context.Context, queue string) error {
 
 // SetQueue changes the given settings of a queue, like "dtss queue set". The other settings keep their values.
 func (j *Jobs) SetQueue(ctx context.Context, queue string, changes ...Setting) error {
-	return j.setQueue(ctx, queue, combine(changes))
+	s, err := combine(changes)
+	if err != nil {
+		return err
+	}
+	return j.setQueue(ctx, queue, s)
 }
 
 func (j *Jobs) setQueue(ctx context.Context, queue string, s settings) error {
@@ -122,7 +154,10 @@ func (j *Jobs) SetLimit(ctx context.Context, key, owner string, changes ...Setti
 	if err != nil {
 		return err
 	}
-	s := combine(changes)
+	s, err := combine(changes)
+	if err != nil {
+		return err
+	}
 	_, err = j.ask(ctx, askLimitSet, func(w *writer) {
 		w.given(key)
 		w.given(owner)

@@ -18,7 +18,9 @@ func TestQueuesAndLimitsCanBeSetAndListed(t *testing.T) {
 	must(t, j.SetQueue(ctx, "mail", WithConcurrency(3), WithRate(rate), WithMaxWaiting(9), WithWeight(5)))
 	must(t, j.SetQueue(ctx, "mail", WithMaxWaiting(7)))
 	must(t, j.SetLimit(ctx, "api", "ann", WithRate(rate), WithConcurrency(8)))
-	must(t, j.SetLimit(ctx, "api", "ann", WithConcurrency(0)))
+	must(t, j.SetLimit(ctx, "api", "ann", WithoutConcurrency()))
+	must(t, j.SetQueue(ctx, "other", WithConcurrency(3), WithRate(rate), WithMaxWaiting(9), WithWeight(5)))
+	must(t, j.SetQueue(ctx, "other", WithoutConcurrency(), WithoutRate(), WithoutMaxWaiting(), WithoutWeight()))
 	must(t, j.SetLimit(ctx, "db", "", WithConcurrency(4), WithShared(true)))
 	id := submit(ctx, t, j, Task{Name: "send", Queue: "mail", Concurrency: map[string]int{"db": 1}})
 
@@ -38,6 +40,8 @@ func TestQueuesAndLimitsCanBeSetAndListed(t *testing.T) {
 	until(ctx, t, j, id, finished)
 
 	for i, err := range []error{j.SetQueue(ctx, "mail"), j.SetQueue(ctx, "mail", WithShared(true)),
+		j.SetLimit(ctx, "db", "", WithConcurrency(0)), j.SetQueue(ctx, "mail", WithRate(Rate{}), WithoutWeight()),
+		j.SetQueue(ctx, "mail", WithWeight(2), WithoutWeight()),
 		j.SetQueue(ctx, "mail", WithConcurrency(-1)), j.SetQueue(ctx, "mail", WithRate(Rate{Count: 1})),
 		j.SetQueue(ctx, "mail", WithRate(Rate{Period: time.Second})), j.SetLimit(ctx, "db", "", WithWeight(1)), j.Pause(ctx, "")} {
 		if !errors.Is(err, ErrInvalid) && !errors.Is(err, ErrTooBig) {

@@ -101,18 +101,23 @@ void hub_shares_free(struct hub_share *list)
 	}
 }
 
+/* Python rejects a limit of 0 itself, and passes None as 0. */
 int hub_queue_set(struct hub *h, const struct dtss_queue_settings *settings, char *message)
 {
 	struct hub_ask ask = { .message = message };
+	struct dtss_queue_settings removing = *settings;
 
-	ask.request.u.queue_settings = settings;
+	removing.fields |= DTSS_SHARE_REMOVE;
+	ask.request.u.queue_settings = &removing;
 	return hub_ask(h, &ask, DTSS_REQUEST_QUEUE_SET);
 }
 
 int hub_limit_set(struct hub *h, const struct dtss_limit_settings *settings, char *message)
 {
 	struct hub_ask ask = { .message = message };
+	struct dtss_limit_settings removing = *settings;
 
-	ask.request.u.limit_settings = settings;
+	removing.fields |= DTSS_SHARE_REMOVE;
+	ask.request.u.limit_settings = &removing;
 	return hub_ask(h, &ask, DTSS_REQUEST_LIMIT_SET);
 }

@@ -122,10 +122,10 @@ static void do_settings(void)
 	struct dtss_limit_settings k = { .size = sizeof k, .key = "a" };
 	int rc;
 
-	q.fields = DTSS_SHARE_PAUSED | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE | DTSS_SHARE_WEIGHT;
+	q.fields = DTSS_SHARE_PAUSED | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE | DTSS_SHARE_WEIGHT | DTSS_SHARE_REMOVE;
 	q.paused = dice(5) == 0;
 	q.weight = dice(3);
-	k.fields = DTSS_SHARE_SHARED | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE;
+	k.fields = DTSS_SHARE_SHARED | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE | DTSS_SHARE_REMOVE;
 	k.shared = dice(2);
 	k.concurrency = q.concurrency = dice(4);
 	k.rate_count = q.rate_count = dice(2);

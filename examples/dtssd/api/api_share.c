@@ -6,17 +6,6 @@
 #include <string.h>
 #include "dtssd/api/merged.h"
 
-/* Protocol buffers have no null, so a gRPC client removes a setting by setting its optional field to 0. */
-static void replace_zeros(json_t *settings)
-{
-	const char *name;
-	json_t *value;
-
-	json_object_foreach (settings, name, value)
-		if (json_is_integer(value) && json_integer_value(value) == 0)
-			(void)json_object_set(settings, name, json_null());
-}
-
 /* Reads the body into settings, which the request points to, and makes the request. */
 static void ask_to_set(struct exchange *x, struct dtss_request *request, void *settings, uint64_t *fields,
 		       void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
@@ -25,12 +14,11 @@ static void ask_to_set(struct exchange *x, struct dtss_request *request, void *s
 	json_t *body = json_read_text(&r, x->body ? x->body : "", x->body_len);
 	int rc;
 
-	if (x->relay)
-		replace_zeros(body);
 	rc = body ? json_read(&r, body, x->route->takes, settings) : -1;
 	*fields = json_share_fields(body);
 	if (rc == 0 && *fields == 0)
 		rc = json_expected(&r, DTSS_E_INVALID, "at least one setting to change, such as concurrency or rate");
+	*fields |= DTSS_SHARE_REMOVE; /* The reader rejects 0, and stores null as 0. */
 	if (rc == 0)
 		exchange_ask(x, request, answered);
 	else

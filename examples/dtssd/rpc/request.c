@@ -177,6 +177,31 @@ static int write_field(struct json_reader *r, struct text *t, const ProtobufCFie
 	return 0;
 }
 
+/* Protocol buffers have no null, so the field remove_NAME stands for the member "NAME": null. */
+#define REMOVE_PREFIX "remove_"
+
+static int write_member(struct json_reader *r, struct text *t, const ProtobufCMessage *message,
+			const ProtobufCFieldDescriptor *field, struct values v)
+{
+	char remover[SCHEMA_NAME_MAX], expected[PROBLEM_EXPECTED_MAX];
+
+	if (strncmp(field->name, REMOVE_PREFIX, strlen(REMOVE_PREFIX)) == 0) {
+		if (*(const protobuf_c_boolean *)(const void *)v.first) {
+			text_key(t, field->name + strlen(REMOVE_PREFIX));
+			text_json(t, "null", strlen("null"));
+		}
+		return 0;
+	}
+	if (field->type == PROTOBUF_C_TYPE_UINT64 && *(const uint64_t *)(const void *)v.first == 0) {
+		snprintf(remover, sizeof remover, REMOVE_PREFIX "%s", field->name);
+		snprintf(expected, sizeof expected, "at least 1; to remove the setting, set %s", remover);
+		if (schema_field(message->descriptor, remover, strlen(remover)))
+			return json_expected(r, DTSS_E_INVALID, expected);
+	}
+	text_key(t, field->name);
+	return write_field(r, t, field, v);
+}
+
 static int write_message(struct json_reader *r, struct text *t, const ProtobufCMessage *message)
 {
 	text_open(t, '{');
@@ -189,8 +214,7 @@ static int write_message(struct json_reader *r, struct text *t, const ProtobufCM
 		if (v.count == 0)
 			continue;
 		mark = json_path_push(r, field->name, -1);
-		text_key(t, field->name);
-		rc = write_field(r, t, field, v);
+		rc = write_member(r, t, message, field, v);
 		if (rc != 0)
 			return rc;
 		json_path_pop(r, mark);

@@ -38,6 +38,18 @@ static int share_check_member(struct dtss_sched *s, const char *member, uint64_t
 	return value > max ? sched_problem(s, DTSS_E_INVALID, member, expected, 0) : 0;
 }
 
+/* Returns the name of a selected limit or weight that is 0, or NULL. */
+static const char *share_zero_member(const struct share_change *c)
+{
+	if (c->fields & DTSS_SHARE_CONCURRENCY && !c->concurrency)
+		return "concurrency";
+	if (c->fields & DTSS_SHARE_RATE && !c->rate.count)
+		return "rate";
+	if (c->fields & DTSS_SHARE_MAX_WAITING && !c->max_waiting)
+		return "max_waiting";
+	return c->fields & DTSS_SHARE_WEIGHT && !c->weight ? "weight" : NULL;
+}
+
 static int share_check(struct dtss_sched *s, const struct share_change *c, uint64_t known)
 {
 	const uint64_t f = c->fields & ~(uint64_t)DTSS_SHARE_REMOVE;
@@ -60,6 +72,10 @@ static int share_check(struct dtss_sched *s, const struct share_change *c, uint6
 		return DTSS_E_INVALID;
 	if (rated && spec_rate_problem(&c->rate))
 		return sched_problem(s, DTSS_E_INVALID, "rate", spec_rate_problem(&c->rate), 0);
+	/* The caller may mean "run nothing", which is the opposite of removing the limit. */
+	if (!(c->fields & DTSS_SHARE_REMOVE) && share_zero_member(c))
+		return sched_problem(s, DTSS_E_INVALID, share_zero_member(c),
+				     "at least 1; to remove the setting, add DTSS_SHARE_REMOVE to \"fields\"", 0);
 	return 0;
 }
 

@@ -109,6 +109,7 @@ int limit_override_next(const struct dtss_sched *s, const void **at, struct dtss
 						      .key = l->name,
 						      .owner = l->owner[0] ? l->owner : NULL,
 						      .fields = DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE |
+								DTSS_SHARE_REMOVE |
 								(l->owner[0] ? 0 : DTSS_SHARE_SHARED),
 						      .concurrency = l->limiters[LIMITER_CONCURRENCY].override.count,
 						      .rate_count = l->limiters[LIMITER_RATE].override.count,

@@ -38,7 +38,7 @@ static void share_describe_queue(char detail[SHARE_DETAIL_CAP], struct dtss_audi
 				 const struct dtss_queue_settings *s)
 {
 	entry->object = s->queue;
-	if (s->fields == DTSS_SHARE_PAUSED)
+	if ((s->fields & ~(uint64_t)DTSS_SHARE_REMOVE) == DTSS_SHARE_PAUSED)
 		entry->action = s->paused ? "queue.pause" : "queue.resume";
 	else if (s->fields & DTSS_SHARE_PAUSED)
 		share_note(detail, "paused", s->paused ? "true" : "false");

@@ -15,7 +15,8 @@
 
 #define MAP_MESSAGE_CAP 512
 #define MAP_QUEUE_FIELDS                                                                                               \
-	(DTSS_SHARE_PAUSED | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE | DTSS_SHARE_MAX_WAITING | DTSS_SHARE_WEIGHT)
+	(DTSS_SHARE_PAUSED | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE | DTSS_SHARE_MAX_WAITING | DTSS_SHARE_WEIGHT |   \
+	 DTSS_SHARE_REMOVE)
 
 /* The state of a change, in node_request.route. */
 struct map_change {

@@ -87,7 +87,7 @@ static void forecast_copy_key(struct forecast *f, const struct dtss_limit_view *
 		(struct dtss_limit_settings){ .size = sizeof share->key,
 					      .key = keep_string(f->keep, view->key),
 					      .owner = keep_string(f->keep, view->owner),
-					      .fields = fields | (shared ? DTSS_SHARE_SHARED : 0),
+					      .fields = fields | DTSS_SHARE_REMOVE | (shared ? DTSS_SHARE_SHARED : 0),
 					      .concurrency = fields & DTSS_SHARE_CONCURRENCY ? view->concurrency : 0,
 					      .shared = shared };
 	if (fields & DTSS_SHARE_RATE) {
@@ -173,9 +173,10 @@ static int forecast_register_all(struct forecast *f)
 
 static int forecast_set_weight(struct forecast *f, const char *queue, uint64_t weight)
 {
-	const struct dtss_queue_settings settings = {
-		.size = sizeof settings, .queue = queue, .fields = DTSS_SHARE_WEIGHT, .weight = weight
-	};
+	const struct dtss_queue_settings settings = { .size = sizeof settings,
+						      .queue = queue,
+						      .fields = DTSS_SHARE_WEIGHT | DTSS_SHARE_REMOVE,
+						      .weight = weight };
 
 	return dtss_sched_queue_set(f->engine, forecast_now(f), &settings);
 }
@@ -186,7 +187,7 @@ static int forecast_set_limits(struct forecast *f, const struct forecast_share *
 	struct dtss_queue_settings settings = share->queue;
 	int rc;
 
-	settings.fields = DTSS_SHARE_PAUSED | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE;
+	settings.fields = DTSS_SHARE_PAUSED | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE | DTSS_SHARE_REMOVE;
 	settings.paused = f->eta != NULL && settings.paused;
 	settings.weight = 0;
 	rc = dtss_sched_queue_set(f->engine, forecast_now(f), &settings);

@@ -76,6 +76,8 @@ int client_limit_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 		k.rate_period_ms = q.rate_period_ms = 1000;
 		k.rate_burst = q.rate_burst = call->more - 1;
 	}
+	if (call->more == 0)
+		k.fields = q.fields |= DTSS_SHARE_REMOVE;
 	r->type = call->kind & DTSS_SHARE_SHARED ? DTSS_REQUEST_LIMIT_SET : DTSS_REQUEST_QUEUE_SET;
 	if (r->type == DTSS_REQUEST_LIMIT_SET)
 		r->u.limit_settings = &k;

@@ -89,8 +89,9 @@ def the_messages_have_every_member_of_the_http_api():
     for_the_cli = "here", "here_boot", "here_host", "here_env", "input", "input_min"
     compare_schema(document, schemas["Task"], fields("Task", "spec") + fields("TaskSpec"), "Task", for_the_cli)
     compare_schema(document, schemas["Worker"], fields("Worker"), "Worker")
+    for_null = "remove_concurrency", "remove_max_waiting", "remove_weight"
     for name in "Queue", "QueueSettings", "Limit", "LimitSettings":
-        compare_schema(document, schemas[name], fields(name, "overridden"), name, ("overridden",))
+        compare_schema(document, schemas[name], fields(name, "overridden", *for_null), name, ("overridden",))
     for_pages = ("store",)  # gRPC has only event streams, whose cursor contains the store.
     compare_schema(document, schemas["Event"], fields("Event"), "Event", for_pages)
     for name in "Eta", "WhatIfRequest", "WhatIfResponse", "CellMap":
@@ -556,7 +557,12 @@ def queues_and_limits_are_set_and_listed():
     _, api = start()
     queue = api.SetQueue(queue="a/b", settings={"paused": True, "concurrency": 2, "rate": "6/60s", "weight": 3})
     same((queue.name, queue.paused, queue.concurrency, queue.rate, queue.weight), ("a/b", True, 2, "6/m", 3))
-    queue = api.SetQueue(queue="a/b", settings={"paused": False, "concurrency": 0})
+    for name in "concurrency", "max_waiting", "weight":
+        invalid(f"settings.{name}", f"set remove_{name}", api.SetQueue, queue="a/b", settings={name: 0})
+    invalid("settings.concurrency", "set remove_concurrency", api.SetLimit, key="db", settings={"concurrency": 0})
+    queue = api.SetQueue(queue="a/b", settings={"remove_concurrency": False, "remove_weight": True})
+    same((queue.concurrency, queue.weight), (2, 0))
+    queue = api.SetQueue(queue="a/b", settings={"paused": False, "remove_concurrency": True})
     same((queue.paused, queue.concurrency, queue.rate), (False, 0, "6/m"))
     submit(api, concurrency={"db": 3, "api": 1})
     same([(each.name, each.waiting, each.tasks["all"]) for page in pages(api.ListQueues, limit=1)

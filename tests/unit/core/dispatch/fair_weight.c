@@ -28,7 +28,8 @@ static void set(struct dtss_queue_settings settings)
 
 static void weigh(const char *queue, uint64_t weight)
 {
-	set((struct dtss_queue_settings){ .queue = queue, .fields = DTSS_SHARE_WEIGHT, .weight = weight });
+	set((struct dtss_queue_settings){
+		.queue = queue, .fields = DTSS_SHARE_WEIGHT | DTSS_SHARE_REMOVE, .weight = weight });
 }
 
 static void backlog(const char *queue, int count)
@@ -171,7 +172,7 @@ static void act_at_random(uint64_t dice)
 		weigh(names[1 + rest % 3], rest / 3 % 3);
 	else if (action == 27)
 		set((struct dtss_queue_settings){
-			.queue = "a", .fields = DTSS_SHARE_CONCURRENCY, .concurrency = rest % 3 });
+			.queue = "a", .fields = DTSS_SHARE_CONCURRENCY | DTSS_SHARE_REMOVE, .concurrency = rest % 3 });
 	else
 		engine_pass(&e, rest % 400);
 }

@@ -199,7 +199,9 @@ END_TEST
 
 START_TEST(an_override_wins_and_then_the_smallest_value)
 {
-	struct dtss_limit_settings set = { .key = "db", .fields = DTSS_SHARE_CONCURRENCY, .concurrency = 2 };
+	struct dtss_limit_settings set = { .key = "db",
+					   .fields = DTSS_SHARE_CONCURRENCY | DTSS_SHARE_REMOVE,
+					   .concurrency = 2 };
 	dtss_task_id ids[4];
 
 	for (int i = 0; i < 4; i++)

@@ -79,7 +79,7 @@ START_TEST(a_queue_has_a_rate)
 	engine_pass(&e, 1);
 	ck_assert_state(&e, second, "leased");
 	ck_assert_state(&e, third, "ready");
-	QUEUE_SET(.fields = DTSS_SHARE_RATE);
+	QUEUE_SET(.fields = DTSS_SHARE_RATE | DTSS_SHARE_REMOVE);
 	ck_assert_state(&e, third, "leased");
 }
 END_TEST
@@ -163,8 +163,26 @@ START_TEST(a_change_keeps_the_other_settings)
 	ck_assert_int_eq(dtss_sched_queue_next(e.s, "default", &view), 0);
 	ck_assert(view.waiting == 1 && view.ready == 1 && view.running == 0 && view.weight == 0);
 	ck_assert_int_eq(dtss_sched_queue_next(e.s, "zoo", &view), DTSS_E_NOT_FOUND);
-	QUEUE_SET(.fields = DTSS_SHARE_WEIGHT | DTSS_SHARE_RATE | DTSS_SHARE_CONCURRENCY);
+	QUEUE_SET(.fields = DTSS_SHARE_WEIGHT | DTSS_SHARE_RATE | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_REMOVE);
 	ck_assert_int_eq(dtss_sched_queue_get(e.s, "default", &view), DTSS_E_NOT_FOUND);
+}
+END_TEST
+
+START_TEST(a_limit_of_zero_is_rejected_unless_it_is_to_be_removed)
+{
+	static const uint64_t fields[] = { DTSS_SHARE_CONCURRENCY, DTSS_SHARE_RATE, DTSS_SHARE_MAX_WAITING,
+					   DTSS_SHARE_WEIGHT };
+	struct dtss_queue_settings queue = { sizeof queue, "default", .fields = fields[_i] };
+	struct dtss_limit_settings key = { sizeof key, "db", .fields = fields[_i % 2] };
+
+	ck_assert_int_eq(dtss_sched_queue_set(e.s, e.now, &queue), DTSS_E_INVALID);
+	ck_assert_int_eq(dtss_sched_limit_set(e.s, e.now, &key), DTSS_E_INVALID);
+	queue.fields |= DTSS_SHARE_REMOVE;
+	key.fields |= DTSS_SHARE_REMOVE;
+	ck_assert_int_eq(dtss_sched_queue_set(e.s, e.now, &queue), 0);
+	ck_assert_int_eq(dtss_sched_limit_set(e.s, e.now, &key), 0);
+	queue.fields = DTSS_SHARE_REMOVE;
+	ck_assert_int_eq(dtss_sched_queue_set(e.s, e.now, &queue), DTSS_E_INVALID);
 }
 END_TEST
 
@@ -336,6 +354,7 @@ Suite *suite_unit_limit_set(void)
 	tcase_add_loop_test(c, a_queue_limit_counts_the_attempts_that_already_run, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, a_queue_has_a_rate, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, max_waiting_counts_each_index_of_an_array, 0, LIMITED_EVENTS);
+	tcase_add_loop_test(c, a_limit_of_zero_is_rejected_unless_it_is_to_be_removed, 0, 4);
 	tcase_add_loop_test(c, max_waiting_refuses_and_drops_nothing, 0, LIMITED_EVENTS);
 	tcase_add_test(c, an_array_runs_in_a_queue_with_little_room);
 	tcase_add_loop_test(c, a_change_keeps_the_other_settings, 0, LIMITED_EVENTS);

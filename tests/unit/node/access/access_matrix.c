@@ -173,7 +173,9 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 	const struct dtss_queue_settings queue = { .size = sizeof queue,
 						   .queue = side->queue,
 						   .fields = DTSS_SHARE_PAUSED };
-	const struct dtss_limit_settings limit = { .size = sizeof limit, .key = side->name, .fields = DTSS_SHARE_RATE };
+	const struct dtss_limit_settings limit = { .size = sizeof limit,
+						   .key = side->name,
+						   .fields = DTSS_SHARE_RATE | DTSS_SHARE_REMOVE };
 	const struct dtss_limit_query owned = { .size = sizeof owned, .owner = side->name };
 	/* clang-format off */
 	const struct dtss_request requests[] = {
