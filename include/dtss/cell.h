@@ -59,7 +59,7 @@ extern "C" {
 /* Lets the node reach other cells. Call it before the first step. DTSS_E_INVALID; DTSS_E_UNSUPPORTED: the node is a client. */
 DTSS_API int dtss_node_cells(struct dtss_node *node, const struct dtss_cells_config *config);
 /* Returns 1 if the node's link to the cell is up, or else 0. For the node's own cell, it returns 0 only while a restored
- * store has not been accepted. DTSS_E_NOT_FOUND: the cell is not in the map, or the node does not lead. */
+ * store has not been accepted. DTSS_E_NOT_FOUND: the cell is unknown, or the node does not lead. DTSS_E_STATE: it was removed. */
 DTSS_API int dtss_node_cell_reachable(const struct dtss_node *node, uint32_t cell);
 /* Describes the response that was handed out last, also a failed one. The result is valid as long as that response. */
 DTSS_API void dtss_node_answer_cells(struct dtss_node *node, struct dtss_answer_cells *ret_cells);

@@ -51,7 +51,8 @@ struct dtss_cell_request {
 enum dtss_cell_state {
 	DTSS_CELL_UP = 1,
 	DTSS_CELL_UNREACHABLE = 2, /* The members from version on are zero. */
-	DTSS_CELL_UNKNOWN = 3      /* It was not asked. Those members are zero too. */
+	DTSS_CELL_UNKNOWN = 3,     /* It was not asked. Those members are zero too. */
+	DTSS_CELL_RESTORED = 4     /* The responding cell has a restored store that was not accepted yet. */
 };
 
 struct dtss_cell_view {
@@ -59,7 +60,7 @@ struct dtss_cell_view {
 	uint32_t number;
 	uint32_t state;      /* enum dtss_cell_state */
 	const char *url;     /* "": there is no map */
-	const char *problem; /* why it is unreachable; otherwise "" */
+	const char *problem; /* why it is unreachable or restored; otherwise "" */
 	uint8_t identity[DTSS_IDENTITY_LEN];
 	uint64_t version;    /* of its copy of the map */
 	uint64_t unfinished; /* tasks */

@@ -71,19 +71,31 @@ static void ask_done(struct hub *h, struct hub_ask *ask, int result)
 		ask->answered(ask);
 }
 
+static void ask_note_missing(struct hub *h, char *missing)
+{
+	struct dtss_answer_cells cells = { .size = sizeof cells };
+
+	dtss_node_answer_cells(h->node, &cells);
+	for (size_t i = 0; i < cells.missing_count; i++)
+		missing[cells.missing[i]] = 1;
+}
+
 void hub_answered(struct hub *h, const struct dtss_answer *answer)
 {
 	struct hub_ask *ask = (struct hub_ask *)(uintptr_t)answer->token;
 	const struct dtss_problem *problem = &answer->problem;
 
+	if (answer->result == 0 && ask->missing != NULL)
+		ask_note_missing(h, ask->missing);
 	if (answer->result == 0 && ask->keep != NULL)
 		ask->keep(ask, answer);
 	if (answer->result == DTSS_E_CONFLICT && ask->request.type == DTSS_REQUEST_SUBMIT)
 		*(uint64_t *)ask->out = answer->u.submit.conflict.v;
 	if (answer->result < 0 && ask->message != NULL && problem->field != NULL && problem->field[0] != '\0')
 		ask_explain(answer, ask->message);
-	if (answer->result < 0 && ask->cell_problem != NULL && problem->field != NULL &&
-	    strcmp(problem->field, DTSS_CELL_FIELD) == 0)
+	ask->is_cell_problem = answer->result < 0 && problem->field != NULL &&
+			       strcmp(problem->field, DTSS_CELL_FIELD) == 0;
+	if (ask->is_cell_problem && ask->cell_problem != NULL)
 		ask_explain(answer, ask->cell_problem);
 	ask_done(h, ask, answer->result);
 }
@@ -100,6 +112,8 @@ int hub_begin(struct hub *h, struct hub_ask *ask)
 
 	ask->request.size = sizeof ask->request;
 	ask->request.token = (uint64_t)(uintptr_t)ask;
+	if (ask->missing != NULL)
+		ask->request.cell_flags |= DTSS_CELLS_PARTIAL;
 	ask->done = 0;
 	rc = h->closing ? DTSS_E_CLOSED : dtss_node_request(h->node, dtss_now(), &ask->request);
 	if (rc < 0)

@@ -9,7 +9,6 @@ struct entries {
 	struct hub_entry *first;
 	struct hub_entry **last;
 	uint64_t cursor;
-	char *missing;
 	int error;
 };
 
@@ -68,11 +67,7 @@ int hub_describe(struct hub *h, uint64_t task, struct hub_entry **ret_list)
 static void keep_entries(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	struct entries *entries = ask->out;
-	struct dtss_answer_cells cells = { .size = sizeof cells };
 
-	dtss_node_answer_cells(entries->hub->node, &cells);
-	for (size_t i = 0; entries->missing != NULL && i < cells.missing_count; i++)
-		entries->missing[cells.missing[i]] = 1;
 	for (size_t i = 0; i < answer->u.list.count; i++)
 		entries_add(entries, answer->u.list.tasks[i], i);
 	entries->cursor = answer->u.list.next;
@@ -85,9 +80,8 @@ int hub_find(struct hub *h, struct dtss_task_query *query, char *message, int ce
 	struct hub_ask ask = { .keep = keep_entries, .out = &entries, .message = message };
 	int rc;
 
-	entries.missing = missing;
+	ask.missing = cell < 0 ? missing : NULL;
 	ask.request.u.find = query;
-	ask.request.cell_flags = missing != NULL ? DTSS_CELLS_PARTIAL : 0;
 	if (cell >= 0) {
 		ask.request.cell_flags = DTSS_CELLS_ONE;
 		ask.request.cell = (uint32_t)cell;

@@ -137,9 +137,10 @@ void hub_entries_free(struct hub_entry *list);
 
 /* ---- queues and limits: share.c ---- */
 
-/* Both functions return one page, and 1 if more pages follow. */
-int hub_queue_list(struct hub *hub, const char *after, char *message, struct hub_share **ret_list);
-int hub_limit_list(struct hub *hub, const struct dtss_limit_query *query, char *message, struct hub_share **ret_list);
+/* Both functions return one page, and 1 if more pages follow. missing is as for hub_find(). */
+int hub_queue_list(struct hub *hub, const char *after, char *message, char *missing, struct hub_share **ret_list);
+int hub_limit_list(struct hub *hub, const struct dtss_limit_query *query, char *message, char *missing,
+		   struct hub_share **ret_list);
 void hub_shares_free(struct hub_share *list);
 int hub_queue_set(struct hub *hub, const struct dtss_queue_settings *settings, char *message);
 int hub_limit_set(struct hub *hub, const struct dtss_limit_settings *settings, char *message);
@@ -172,8 +173,9 @@ int hub_log(struct hub *hub, uint64_t task, uint64_t fence, const char *text, si
 struct hub_call;
 
 struct hub_reply {
-	int32_t error;           /* 0, or the error of the submission or of reading the task */
-	uint32_t result_attempt; /* the attempt whose result is included; 0: none, so use hub_result() */
+	int32_t error;            /* 0, or the error of the submission or of reading the task */
+	uint32_t result_attempt;  /* the attempt whose result is included; 0: none, so use hub_result() */
+	uint32_t is_cell_problem; /* 1: Another cell has caused the error. */
 	size_t result_len;
 	struct hub_task task; /* after a submission, only its ID */
 	char message[HUB_MESSAGE_MAX];

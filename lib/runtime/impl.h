@@ -36,6 +36,8 @@ struct hub_ask {
 	void *out;
 	char *message;
 	char *cell_problem; /* gets the message only if another cell has caused the error */
+	char *missing;      /* NULL, or DTSS_CELLS_MAX flags for the cells that the response may lack */
+	int is_cell_problem;
 	int result;
 	int done;
 	struct hub_ask *next; /* of those that wait */

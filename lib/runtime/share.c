@@ -55,11 +55,12 @@ static void keep_queues(struct hub_ask *ask, const struct dtss_answer *answer)
 	shares->more = answer->u.queues.more != 0;
 }
 
-int hub_queue_list(struct hub *h, const char *after, char *message, struct hub_share **ret_list)
+int hub_queue_list(struct hub *h, const char *after, char *message, char *missing, struct hub_share **ret_list)
 {
 	struct shares shares = { 0 };
 	struct hub_ask ask = { .keep = keep_queues, .out = &shares, .message = message };
 
+	ask.missing = missing;
 	ask.request.u.queues.after = after;
 	ask.request.u.queues.limit = DTSS_LIST_MAX;
 	return shares_give(&shares, hub_ask(h, &ask, DTSS_REQUEST_QUEUES), ret_list);
@@ -82,11 +83,13 @@ static void keep_limits(struct hub_ask *ask, const struct dtss_answer *answer)
 	shares->more = answer->u.limits.more != 0;
 }
 
-int hub_limit_list(struct hub *h, const struct dtss_limit_query *query, char *message, struct hub_share **ret_list)
+int hub_limit_list(struct hub *h, const struct dtss_limit_query *query, char *message, char *missing,
+		   struct hub_share **ret_list)
 {
 	struct shares shares = { 0 };
 	struct hub_ask ask = { .keep = keep_limits, .out = &shares, .message = message };
 
+	ask.missing = missing;
 	ask.request.u.limit_query = query;
 	return shares_give(&shares, hub_ask(h, &ask, DTSS_REQUEST_LIMITS), ret_list);
 }

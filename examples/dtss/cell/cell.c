@@ -18,6 +18,11 @@ static int is_unreachable(const json_t *cell)
 
 /* ---- dtss cell ls ---- */
 
+static int is_up(const json_t *cell)
+{
+	return strcmp(task_text(cell, "state"), "up") == 0;
+}
+
 /* The response omits a number that is 0. */
 static json_int_t count_of(const json_t *cell, const char *member)
 {
@@ -62,10 +67,7 @@ static void add_row(struct table *t, const json_t *map, const json_t *cell)
 
 	for (size_t i = 0; i < (is_unreachable(cell) ? 1 : 4); i++)
 		snprintf(numbers[i], NUMBER_CAP, "%lld", (long long)count_of(cell, members[i]));
-	table_add(t, (const char *[]){ numbers[0],
-				       is_unreachable(cell) ? "unreachable" :
-				       is_behind            ? "behind" :
-							      "up",
+	table_add(t, (const char *[]){ numbers[0], is_up(cell) && is_behind ? "behind" : task_text(cell, "state"),
 				       numbers[1], numbers[2], numbers[3], task_text(cell, "url"),
 				       queues.bytes ? queues.bytes : "?" });
 	text_fini(&queues);
@@ -89,7 +91,7 @@ int command_cell_ls(struct cli *cli)
 	if (table.count > 0)
 		table_print(&table);
 	json_array_foreach (cells, i, cell) {
-		if (!is_unreachable(cell) || strcmp(task_text(cell, "problem"), told) == 0)
+		if (is_up(cell) || strcmp(task_text(cell, "problem"), told) == 0)
 			continue;
 		told = task_text(cell, "problem"); /* A restored cell has one explanation for all cells. */
 		say("%s", told);

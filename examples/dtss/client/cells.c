@@ -44,6 +44,13 @@ void cells_forget(void)
 	memset(missing, 0, sizeof missing);
 }
 
+int cells_is_plain_404(const struct call *call)
+{
+	const char *field = json_string_value(json_object_get(call->json, "field"));
+
+	return call->status == 404 && (!field || strcmp(field, DTSS_CELL_FIELD) != 0);
+}
+
 const char *cells_missing_text(void)
 {
 	static char text[DTSS_CELLS_MAX * sizeof "255," + 128];

@@ -4,6 +4,8 @@
 
 #include <stddef.h>
 
+struct call;
+
 /*
  * The cells that responses have lacked. Every request accepts such a response. The command shows what it gets, and main() then
  * names the cells and makes the command fail.
@@ -15,6 +17,8 @@ int cells_response_lacks(unsigned cell);         /* Returns 1 if the last respon
 int cells_response_is_partial(void);             /* Returns 1 if it lacked any cell. */
 void cells_note_missing(unsigned cell);
 void cells_forget(void);
+/* Returns 1 for a status of 404 that is not about a cell, such as the one that --cell selects. */
+int cells_is_plain_404(const struct call *call);
 /* Returns a sentence that names the missing cells, or "". It is valid until the next call. */
 const char *cells_missing_text(void);
 

@@ -52,7 +52,7 @@ static void print_entry(struct report *r, const json_t *entry)
 
 static void report_failure(const struct cli *cli, const struct call *call)
 {
-	if (call->status == 404)
+	if (cells_is_plain_404(call))
 		say("scheduler at %s is older than this dtss and has no audit trail", cli->url);
 	else if (call->status)
 		call_tell(cli, call);

@@ -6,6 +6,7 @@
 #include "common/utf8.h"
 #include "dtss/cli.h"
 #include "dtss/client/again.h"
+#include "dtss/client/cells.h"
 #include "dtss/tasks/view.h"
 
 /* dtss what-if */
@@ -142,7 +143,7 @@ int command_what_if(struct cli *cli)
 		print_json(call.json);
 	else if (rc == 0)
 		print_result(call.json);
-	else if (call.status == 404)
+	else if (cells_is_plain_404(&call))
 		say("scheduler at %s is older than this dtss and does not support what-if", cli->url);
 	else if (call.status)
 		call_tell(cli, &call);

@@ -11,24 +11,45 @@
 #include "dtss/tasks/view.h"
 
 #define DIGITS "0123456789"
+#define HTTP_BAD_REQUEST 400
+
+/* Reads ":STORE". Returns the text after it, or all of the text if it starts with something else. */
+static const char *parse_store(const char *text, struct event_cell *cell)
+{
+	if (text[0] != ':' || strspn(text + 1, DIGITS "abcdef") != EVENT_STORE_DIGITS)
+		return text;
+	memcpy(cell->store, text + 1, EVENT_STORE_DIGITS);
+	return text + 1 + EVENT_STORE_DIGITS;
+}
+
+/* Reads "NUMBER" or "NUMBER:STORE". Returns the text after it, or NULL. */
+static const char *parse_position(const char *text, struct event_cell *ret)
+{
+	const size_t len = strspn(text, DIGITS);
+
+	*ret = (struct event_cell){ .after = strtoll(text, NULL, 10), .is_given = 1 };
+	return len > 0 && len <= 15 ? parse_store(text + len, ret) : NULL;
+}
 
 int event_cells_parse(struct event_cells *cells, const char *text)
 {
+	struct event_cell only;
+	const char *end = parse_position(text, &only);
+
+	if (end && !end[0]) {
+		cells->all[0] = only;
+		cells->is_number = !only.store[0];
+		return 0;
+	}
 	do {
 		const size_t digits = strspn(text, DIGITS);
 		const unsigned long cell = strtoul(text, NULL, 10);
-		size_t len;
 
 		if (digits == 0 || text[digits] != ':' || cell >= DTSS_CELLS_MAX || cells->all[cell].is_given)
 			return -1;
-		text += digits + 1;
-		len = strspn(text, DIGITS);
-		if (len == 0 || len > 15)
-			return -1;
-		cells->all[cell] = (struct event_cell){ .after = strtoll(text, NULL, 10), .is_given = 1 };
-		text += len;
-	} while (*text++ == ',');
-	return text[-1] == '\0' ? 0 : -1;
+		text = parse_position(text + digits + 1, &cells->all[cell]);
+	} while (text && *text++ == ',');
+	return text && text[-1] == '\0' ? 0 : -1;
 }
 
 /* Returns the next event of the response, which the caller releases, and its cell. NULL: there is no further one. */
@@ -38,9 +59,12 @@ static json_t *next_event(struct event_cells *cells, char **rest, struct event_c
 	json_t *event = line && line[0] ? json_loads(line, 0, NULL) : NULL;
 
 	*ret_cell = &cells->all[(size_t)task_number(event, "cell") % DTSS_CELLS_MAX];
-	if (event)
-		(void)snprintf((*ret_cell)->store, sizeof(*ret_cell)->store, "%s", task_text(event, "store"));
 	return event;
+}
+
+static void store_of(const json_t *event, char ret[EVENT_STORE_DIGITS + 1])
+{
+	(void)snprintf(ret, EVENT_STORE_DIGITS + 1, "%s", task_text(event, "store"));
 }
 
 int event_cells_find(struct event_cells *cells, struct reader *r)
@@ -50,14 +74,20 @@ int event_cells_find(struct event_cells *cells, struct reader *r)
 	int count = 0;
 
 	if ((r->cli->follow ? call_persist_lines(r->cli, &r->call, "GET", path, NULL) :
-			      call_fetch(r->cli, &r->call, path)) != 0)
-		return r->call.status ? 0 : -1; /* The next request reports an error that is not about the cursor. */
+			      call_fetch(r->cli, &r->call, path)) != 0) {
+		if (r->call.status == HTTP_BAD_REQUEST)
+			return 0; /* The scheduler does not know cursors. */
+		if (r->call.status)
+			call_tell(r->cli, &r->call);
+		return -1;
+	}
 	for (char *rest = r->call.len ? r->call.text : NULL; rest;) {
 		json_t *event = next_event(cells, &rest, &cell);
 
 		if (json_object_get(event, "cell")) {
 			cell->is_known = 1;
 			cell->latest = task_number(event, "seq");
+			store_of(event, cell->latest_store);
 		}
 		json_decref(event);
 	}
@@ -66,7 +96,17 @@ int event_cells_find(struct event_cells *cells, struct reader *r)
 		cells->all[i].is_known |= cells->all[i].is_missing;
 		count += cells->all[i].is_known;
 	}
+	cells->is_single = count == 1 && cells->all[0].is_known;
 	return count;
+}
+
+/* For messages. The text is valid until the next call. */
+static const char *in_cell(const struct event_cells *cells, unsigned number)
+{
+	static char text[32];
+
+	(void)snprintf(text, sizeof text, " in cell %u", number);
+	return cells->is_single ? "" : text;
 }
 
 /* ---- the last events ---- */
@@ -86,20 +126,23 @@ static void merge_by_time(json_t *all, const json_t *more)
 	}
 }
 
-static enum outcome add_tail(struct reader *r, unsigned number, json_int_t latest, json_t *all)
+static enum outcome add_tail(const struct event_cells *cells, struct reader *r, unsigned number, json_t *all)
 {
+	const struct event_cell *cell = &cells->all[number];
+	const unsigned selected = r->call.cell;
 	json_t *found = json_array(), *event;
 	enum outcome outcome;
 	size_t i;
 
 	r->call.cell = CALL_CELL(number);
-	outcome = read_tail(r, latest, found);
-	r->call.cell = 0;
+	outcome = read_tail(r, cell->latest, found);
+	r->call.cell = selected;
 	if (outcome == READ_OK && r->searched_from > 0)
-		say("in cell %u, searched only the events after number %lld; use --after to start earlier", number,
-		    (long long)r->searched_from);
+		say("searched only the events after number %lld%s; use --after to start earlier",
+		    (long long)r->searched_from, in_cell(cells, number));
 	json_array_foreach (found, i, event)
-		if (json_object_set_new(event, "cell", json_integer(number)) != 0)
+		if ((!cells->is_single && json_object_set_new(event, "cell", json_integer(number)) != 0) ||
+		    json_object_set_new(event, "store", json_string(cell->store)) != 0)
 			abort();
 	merge_by_time(all, found);
 	json_decref(found);
@@ -115,8 +158,9 @@ static enum outcome print_tail(struct event_cells *cells, struct reader *r)
 		struct event_cell *cell = &cells->all[i];
 
 		cell->after = cell->is_missing ? -1 : cell->latest;
+		memcpy(cell->store, cell->latest_store, sizeof cell->store);
 		if (cell->is_known && !cell->is_missing)
-			outcome = add_tail(r, i, cell->latest, all);
+			outcome = add_tail(cells, r, i, all);
 	}
 	if (outcome == READ_OK)
 		outcome = print_last(r->cli, all);
@@ -151,13 +195,13 @@ static void write_path(const struct event_cells *cells, const struct reader *r, 
 	for (unsigned i = 0; i < DTSS_CELLS_MAX; i++) {
 		const struct event_cell *cell = &cells->all[i];
 
-		if (cell->after < 0 || cell->lacks_store)
+		if (cell->after < 0)
 			(void)snprintf(entry, sizeof entry, "%s%u:latest", separator, i);
-		else if (cell->after > 0)
+		else if (cell->store[0])
 			(void)snprintf(entry, sizeof entry, "%s%u:%lld:%s", separator, i, (long long)cell->after,
 				       cell->store);
-		else if (i == 0)
-			(void)snprintf(entry, sizeof entry, "%s0:0", separator);
+		else if (i == 0 || cell->is_given)
+			(void)snprintf(entry, sizeof entry, "%s%u:0", separator, i);
 		else
 			continue;
 		text_add(path, entry, strlen(entry));
@@ -184,15 +228,11 @@ static enum outcome print_page(struct event_cells *cells, struct reader *r, json
 		return r->call.status == HTTP_GONE ? READ_GONE : READ_FAILED;
 	note_missing(cells, r);
 	for (char *rest = r->call.len ? r->call.text : NULL; (event = next_event(cells, &rest, &cell));) {
-		if (cell->lacks_store) { /* It was unreachable at the start. This placeholder only tells its store. */
-			cell->lacks_store = 0;
-			cell->latest = task_number(event, "seq");
-			++*ret_count;
-			json_decref(event);
-			continue;
-		}
 		*ret_count += task_number(event, "seq") - cell->after;
 		cell->after = task_number(event, "seq");
+		store_of(event, cell->store);
+		if (cells->is_single && cell == cells->all)
+			(void)json_object_del(event, "cell");
 		if (event_is_shown(event))
 			event_print(r->cli, event);
 		json_decref(event);
@@ -208,17 +248,49 @@ static int is_behind(const struct event_cells *cells)
 	return 0;
 }
 
-/* The error names the cell whose events are gone. Returns 0 if it does not. */
-static int skip_evicted(struct event_cells *cells, const struct reader *r)
+/* Returns the cell whose events the error reports as evicted, or DTSS_CELLS_MAX or more. */
+static unsigned long evicted_cell(const struct reader *r)
 {
 	const char *const words = "for cell ", *at = strstr(task_text(r->call.json, "error"), words);
-	const unsigned long number = at ? strtoul(at + strlen(words), NULL, 10) : DTSS_CELLS_MAX;
 
-	if (number >= DTSS_CELLS_MAX)
+	return at ? strtoul(at + strlen(words), NULL, 10) : DTSS_CELLS_MAX;
+}
+
+/* The warning comes after the new position is known, so that every event after the warning is printed. */
+static enum outcome follow_page(struct event_cells *cells, struct reader *r, json_int_t *ret_count)
+{
+	json_int_t skipped[DTSS_CELLS_MAX] = { 0 }; /* 1 more than the position that was given up */
+	enum outcome outcome;
+	unsigned long number;
+
+	while ((outcome = print_page(cells, r, ret_count)) == READ_GONE &&
+	       (number = evicted_cell(r)) < DTSS_CELLS_MAX && cells->all[number].after >= 0) {
+		skipped[number] = cells->all[number].after + 1;
+		cells->all[number].after = -1;
+	}
+	for (unsigned i = 0; i < DTSS_CELLS_MAX; i++)
+		if (skipped[i])
+			say("the events after number %lld%s are no longer stored; continuing with the new events",
+			    (long long)skipped[i] - 1, in_cell(cells, i));
+	return outcome;
+}
+
+/* A restored store gives the numbers after its backup to other events. Returns 1 after printing an error. */
+static int refuses_bare_number(const struct event_cells *cells, unsigned number)
+{
+	const struct event_cell *cell = &cells->all[number];
+	char prefix[16] = "";
+
+	if (cell->after == 0 || cell->store[0])
 		return 0;
-	say("cell %lu no longer stores the events after number %lld; continuing with its new events", number,
-	    (long long)cells->all[number].after);
-	cells->all[number].after = -1;
+	if (!cells->is_single)
+		(void)snprintf(prefix, sizeof prefix, "%u:", number);
+	if (!cell->latest_store[0] || (cells->is_number && !cells->is_single))
+		say("--after: expected CELL:NUMBER:STORE for each cell, as dtss events prints it, such as " EVENT_CELLS_EXAMPLE);
+	else
+		say("--after: event number %lld needs its store, because a restore reuses numbers; copy the position "
+		    "from dtss events, or write %s%lld:%s if there was no restore since that event",
+		    (long long)cell->after, prefix, (long long)cell->after, cell->latest_store);
 	return 1;
 }
 
@@ -228,11 +300,8 @@ enum outcome event_cells_print(struct event_cells *cells, struct reader *r, int 
 	json_int_t count = 1;
 
 	for (unsigned i = 0; i < DTSS_CELLS_MAX; i++) {
-		if (cells->all[i].is_given && !cells->all[i].is_known) {
-			say("--after names cell %u, which is not among the selected cells; see dtss cell ls", i);
+		if (refuses_bare_number(cells, i))
 			return READ_FAILED;
-		}
-		cells->all[i].lacks_store = cells->all[i].is_missing && cells->all[i].after > 0;
 		if (cells->all[i].is_missing && r->cli->follow)
 			say("cell %u is unreachable; continuing with the other cells", i);
 	}
@@ -242,9 +311,7 @@ enum outcome event_cells_print(struct event_cells *cells, struct reader *r, int 
 	       is_behind(cells))
 		;
 	while (outcome == READ_OK && r->cli->follow) {
-		outcome = print_page(cells, r, &count);
-		if (outcome == READ_GONE && skip_evicted(cells, r))
-			outcome = READ_OK;
+		outcome = follow_page(cells, r, &count);
 		if (count < EVENTS_RANGE_MIN)
 			usleep(EVENTS_POLL_MS * 1000);
 	}

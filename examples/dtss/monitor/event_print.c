@@ -81,7 +81,8 @@ void event_print(const struct cli *cli, const json_t *event)
 	output_printf(stdout, "%s  ", cli->terminal ? when : task_text(event, "time"));
 	if (json_object_get(event, "cell"))
 		printf("%lld:", (long long)task_number(event, "cell"));
-	printf("%lld  ", (long long)task_number(event, "seq"));
+	output_printf(stdout, "%lld%s%s  ", (long long)task_number(event, "seq"),
+		      task_text(event, "store")[0] ? ":" : "", task_text(event, "store"));
 	print_subject(event);
 	fputs(": ", stdout);
 	print_change(event);

@@ -172,7 +172,8 @@ static int prepare_query(struct reader *r)
 	return r->cli->filter_count > 0 && check_filters(r) != 0 ? -1 : filter_query(r->cli, r->query);
 }
 
-static enum outcome one_cell(struct reader *r, int64_t after)
+/* A scheduler before release 0.3 has no cursors. */
+static enum outcome old_scheduler(struct reader *r, int64_t after)
 {
 	const json_int_t latest = read_latest(r);
 	const enum outcome outcome = latest < 0 ? READ_FAILED :
@@ -190,28 +191,26 @@ int command_events(struct cli *cli)
 {
 	struct reader r = { .cli = cli, .call.quiet = 1 };
 	const char *after_text = filter_value(cli, "after");
-	const int is_cursor = after_text && strchr(after_text, ':');
 	enum outcome outcome = READ_FAILED;
 	struct event_cells cells = { 0 };
-	int64_t after = -1;
 	int count;
 
-	if (is_cursor ? event_cells_parse(&cells, after_text) != 0 :
-			after_text && option_number(after_text, 0, JSON_INTEGER_MAX, &after) != 0)
-		return options_refuse("dtss events", "--after %s: expected an event number of 0 or more%s", after_text,
-				      is_cursor ? " for each cell, such as 0:1041,1:77" : "");
+	if (after_text && event_cells_parse(&cells, after_text) != 0)
+		return options_refuse("dtss events",
+				      "--after %s: expected 0, or a position as dtss events prints it, such as "
+				      "1041:9f2c41d0 or, with several cells, " EVENT_CELLS_EXAMPLE,
+				      after_text);
 	if (after_text && cli->tail)
 		return options_refuse("dtss events", "--tail cannot be combined with --after");
 	(void)filter_drop(cli, "after");
 	count = prepare_query(&r) == 0 ? event_cells_find(&cells, &r) : -1;
-	if (count > 1 && after > 0)
-		say("--after %lld: each cell numbers its own events; write CELL:NUMBER for each cell, such as "
-		    "0:1041,1:77, or select a cell with --cell",
-		    (long long)after);
-	else if (count > 1 || (count >= 0 && is_cursor))
+	if (count > 0)
 		outcome = event_cells_print(&cells, &r, after_text != NULL);
-	else if (count >= 0)
-		outcome = one_cell(&r, after);
+	else if (count == 0 && after_text && !cells.is_number)
+		say("--after %s: scheduler at %s is older than this dtss and accepts only an event number", after_text,
+		    cli->url);
+	else if (count == 0)
+		outcome = old_scheduler(&r, after_text ? cells.all[0].after : -1);
 	call_fini(&r.call);
 	return outcome == READ_OK && !cli->follow ? CLI_OK : CLI_FAILED;
 }

@@ -48,7 +48,7 @@ static json_int_t sum(const json_t *object, const char *names)
 static int fetch(struct top *t, const char *path, json_t **value)
 {
 	if ((t->cli->terminal ? call_persist : call_ask)(t->cli, &t->call, "GET", path, NULL) != 0) {
-		if (t->call.status == 404)
+		if (cells_is_plain_404(&t->call))
 			say("scheduler at %s is older than this dtss and does not list its queues", t->cli->url);
 		else if (t->call.status)
 			call_tell(t->cli, &t->call);

@@ -55,16 +55,17 @@ static const struct json_kind kind_cell_numbers = { numbers_read, numbers_write,
 
 /* ---- the response ---- */
 
-static const char *const state_names[] = { NULL, "up", "unreachable", "unknown" };
-static const struct json_words states = { state_names, DTSS_CELL_UP, DTSS_CELL_UNKNOWN + 1 };
+static const char *const state_names[] = { NULL, "up", "unreachable", "unknown", "restored" };
+static const struct json_words states = { state_names, DTSS_CELL_UP, DTSS_CELL_RESTORED + 1 };
 
 #define VIEW(member, its_kind, text)                                                                                   \
 	.name = #member, .kind = &(its_kind), JSON_AT(struct dtss_cell_view, member), .about = (text)
 static const struct json_field view_fields[] = {
 	{ VIEW(number, kind_number, "Bits 40 to 47 of the cell's task IDs"), .flags = THERE },
 	{ VIEW(url, kind_text, "The URLs of the cell's schedulers, separated by commas") },
-	{ VIEW(state, kind_word, "unknown: the cell was not asked"), .words = &states, .flags = THERE },
-	{ VIEW(problem, kind_text, "Why the cell is unreachable") },
+	{ VIEW(state, kind_word, "unknown: the cell was not asked; restored: its store has not been accepted yet"),
+	  .words = &states, .flags = THERE },
+	{ VIEW(problem, kind_text, "Why the cell is not up") },
 	{ VIEW(version, kind_number, "The version of the cell's copy of the map") },
 	{ VIEW(unfinished, kind_number, "Number of unfinished tasks") },
 	{ VIEW(schedules, kind_number, "Number of schedules") },

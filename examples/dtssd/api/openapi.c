@@ -54,10 +54,50 @@ static int covers_cells(const struct route *route)
 	       route->handle != api_openapi_get;
 }
 
+static json_t *request_header(const char *name, const char *about, json_t *schema)
+{
+	return json_pack("{s:s, s:s, s:b, s:s, s:o}", "name", name, "in", "header", "required", 0, "description", about,
+			 "schema", schema);
+}
+
 static json_t *number_header(const char *name, const char *about, int max)
 {
-	return json_pack("{s:s, s:s, s:b, s:s, s:{s:s, s:i, s:i}}", "name", name, "in", "header", "required", 0,
-			 "description", about, "schema", "type", "integer", "minimum", 0, "maximum", max);
+	return request_header(name, about,
+			      json_pack("{s:s, s:i, s:i}", "type", "integer", "minimum", 0, "maximum", max));
+}
+
+static json_t *flag_header(const char *name, const char *about)
+{
+	return request_header(name, about, json_pack("{s:s, s:[i]}", "type", "integer", "enum", 1));
+}
+
+static void add_request_headers(json_t *array, const struct route *route)
+{
+	if (route->flags & ROUTE_ONCE)
+		json_array_append_new(
+			array,
+			request_header(
+				ONCE_HEADER,
+				"Idempotency key: a request that is repeated with the same key takes effect only once",
+				json_pack("{s:s, s:i, s:i}", "type", "string", "minLength", 1, "maxLength",
+					  DTSS_NAME_LEN_MAX + 2)));
+	if (covers_cells(route)) {
+		json_array_append_new(array, number_header(CELL_HEADER, "Execute the request only in this cell",
+							   DTSS_CELLS_MAX - 1));
+		json_array_append_new(array,
+				      number_header(PARTIAL_HEADER,
+						    "Set to 1 to accept a result that lacks unreachable cells", 1));
+	}
+	if (!(route->flags & ROUTE_V1))
+		json_array_append_new(array, request_header(STORE_HEADER,
+							    "The expected identity of the store, or * to learn it",
+							    json_pack("{s:s}", "type", "string")));
+	if (route->handle != api_tasks_submit)
+		return;
+	json_array_append_new(array, flag_header(FOLLOW_HEADER, "Set to 1 if you will follow the output of the task"));
+	json_array_append_new(array,
+			      flag_header(REPEATED_HEADER,
+					  "dtss(1) sends it when it repeats a submit that may have been executed"));
 }
 
 static json_t *parameters_of(const struct route *route)
@@ -66,21 +106,7 @@ static json_t *parameters_of(const struct route *route)
 
 	if (segment)
 		json_array_append_new(array, segment);
-	if (route->flags & ROUTE_ONCE)
-		json_array_append_new(
-			array,
-			json_pack(
-				"{s:s, s:s, s:b, s:s, s:{s:s, s:i, s:i}}", "name", ONCE_HEADER, "in", "header",
-				"required", 0, "description",
-				"Idempotency key: a request that is repeated with the same key takes effect only once",
-				"schema", "type", "string", "minLength", 1, "maxLength", DTSS_NAME_LEN_MAX + 2));
-	if (covers_cells(route)) {
-		json_array_append_new(array, number_header(CELL_HEADER, "Execute the request only in this cell",
-							   DTSS_CELLS_MAX - 1));
-		json_array_append_new(array,
-				      number_header(PARTIAL_HEADER,
-						    "Set to 1 to accept a result that lacks unreachable cells", 1));
-	}
+	add_request_headers(array, route);
 	query = route->query ? json_describe(route->query) : NULL;
 	for (size_t i = 0; query && i < route->query->count; i++) {
 		const struct json_field *field = &route->query->fields[i];
@@ -183,10 +209,16 @@ static void add_headers(json_t *responses, const struct route *route)
 	json_t *success = json_object_get(responses, "200"), *response;
 	const char *status;
 
-	json_object_foreach (responses, status, response)
+	json_object_foreach (responses, status, response) {
 		if (covers_cells(route))
 			add_header(response, MISSING_CELLS_HEADER, "string",
 				   "The cells that were unreachable, such as 1,2");
+		if (!(route->flags & ROUTE_V1))
+			add_header(response, STORE_HEADER, "string", "The store's identity, if requested");
+		add_header(response, EPOCH_HEADER, "integer", "The epoch of a cluster's leader");
+		if (strcmp(status, "default") == 0 || strcmp(status, "503") == 0)
+			add_header(response, LEADER_HEADER, "string", "From a standby: the leader's URL, or none");
+	}
 	if (route->handle == api_task_log || route->handle == api_task_tail)
 		add_header(success, ATTEMPT_HEADER, "integer", "Number of the attempt that wrote the output");
 	if (route->handle == api_task_log)

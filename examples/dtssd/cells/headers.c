@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/relay/members.h"
 #include "dtssd/summary/summary.h"
 
 static int refuse(struct exchange *x, const char *header, const char *expected)
@@ -12,6 +13,17 @@ static int refuse(struct exchange *x, const char *header, const char *expected)
 
 	problem_field(&p, DTSS_E_INVALID, header, expected);
 	reply_problem(x, &p);
+	return 1;
+}
+
+/* Not every route asks the node, which would give the same error. */
+static int refuse_unknown_cell(struct exchange *x)
+{
+	char text[64];
+	struct dtss_answer answer = { .result = DTSS_E_NOT_FOUND, .problem = { DTSS_CELL_FIELD, text, 0 } };
+
+	(void)snprintf(text, sizeof text, "cell %u is not in the cell map", x->cell);
+	reply_refusal(x, &answer, NULL);
 	return 1;
 }
 
@@ -41,6 +53,8 @@ int cell_headers_refuse(struct exchange *x)
 		return refuse(x, CELL_HEADER, "a cell number from 0 to 255");
 	if (x->cell != x->server->sched->cell && cell_route_is_local(x->route))
 		return refuse(x, CELL_HEADER, "this scheduler's own cell, because this request is not forwarded");
+	if (members_never_had(x->server, x->cell))
+		return refuse_unknown_cell(x);
 	x->cell_flags |= DTSS_CELLS_ONE;
 	return 0;
 }

@@ -236,6 +236,8 @@ void cell_page_open(struct exchange *x, const struct event_query *query)
 		reply_problem(x, &p);
 		return;
 	}
+	if (cursor_refuses_cells(x, "cursor", query->cursor))
+		return;
 	page = page_new(x, query);
 	x->answered = part_answered;
 	for (size_t i = 0; page && !x->status && i < page->count; i++) {

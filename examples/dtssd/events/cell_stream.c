@@ -290,6 +290,8 @@ void cell_stream_open(struct exchange *x, const char *last_id)
 	struct members members;
 	struct cell_stream *m;
 
+	if (last_id && cursor_refuses_cells(x, LAST_ID_HEADER, last_id))
+		return;
 	members_asked(x, &members);
 	m = calloc(1, sizeof *m + members.count * sizeof m->sources[0]);
 	if (!m) {

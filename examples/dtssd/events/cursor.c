@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/relay/members.h"
 
 /* Reads one "CELL:POSITION". Returns the character after it, or NULL if it is malformed. */
 static const char *read_entry(const char *at, uint32_t *ret_cell, char ret[CURSOR_POSITION_MAX])
@@ -46,6 +47,22 @@ void cursor_position(const char *cursor, uint32_t cell, char ret[CURSOR_POSITION
 		cursor += *cursor == ',';
 	}
 	ret[0] = '\0';
+}
+
+int cursor_refuses_cells(struct exchange *x, const char *field, const char *cursor)
+{
+	char position[CURSOR_POSITION_MAX], expected[PROBLEM_EXPECTED_MAX];
+	struct problem p = { 0 };
+	uint32_t cell;
+
+	while ((cursor = read_entry(cursor, &cell, position)) && !members_never_had(x->server, cell))
+		cursor += *cursor == ',';
+	if (!cursor)
+		return 0;
+	(void)snprintf(expected, sizeof expected, "only cells of this deployment, which has never had a cell %u", cell);
+	problem_field(&p, DTSS_E_INVALID, field, expected);
+	reply_problem(x, &p);
+	return 1;
 }
 
 int cursor_is_number(const char *position)

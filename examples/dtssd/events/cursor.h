@@ -4,6 +4,8 @@
 
 #include "dtssd/events/id.h"
 
+struct exchange;
+
 /* A cursor has a position for each cell: "0:POSITION,1:POSITION". In a stream, it is a number, an ID or CURSOR_UNKNOWN. */
 #define CURSOR_POSITION_MAX 64
 #define CURSOR_UNKNOWN "-" /* The cell has been unreachable since the stream began. */
@@ -12,6 +14,8 @@
 int cursor_is_valid(const char *cursor, int (*is_position)(const char *text));
 /* Copies the cell's position from a valid cursor, or "" if it has none. */
 void cursor_position(const char *cursor, uint32_t cell, char ret[CURSOR_POSITION_MAX]);
+/* Returns 1 after replying with an error, if a valid cursor names a cell that has never existed. */
+int cursor_refuses_cells(struct exchange *x, const char *field, const char *cursor);
 int cursor_is_number(const char *position);
 /* Returns 1 if the text is the ID of a message of any stream. */
 int cursor_is_stream_id(const char *text);

@@ -29,6 +29,12 @@ uint32_t members_store(const struct server *s, uint32_t cell)
 	return store;
 }
 
+int members_never_had(const struct server *s, uint32_t cell)
+{
+	return cell != s->sched->cell && dtss_node_sched(s->node) &&
+	       dtss_node_cell_reachable(s->node, cell) == DTSS_E_NOT_FOUND;
+}
+
 int members_are_many(const struct server *s)
 {
 	struct members members;

@@ -14,6 +14,8 @@ struct members {
 void members_asked(const struct exchange *x, struct members *ret);
 /* Returns the first bytes of the identity of a cell's store, which change when it is restored. 0: there is no such cell. */
 uint32_t members_store(const struct server *s, uint32_t cell);
+/* Returns 1 if the cell has never been part of the deployment, and 0 if it has or if the map is not loaded yet. */
+int members_never_had(const struct server *s, uint32_t cell);
 int members_are_many(const struct server *s);
 /* Returns 1 if the request covers several cells. */
 int members_span_cells(const struct exchange *x);

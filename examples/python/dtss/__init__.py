@@ -43,7 +43,7 @@ from ._interrupt import aside, deadline
 from ._lifecycle import Lifecycle
 from ._limits import KEEP, LimitInfo, QueueInfo
 from ._middleware import Call, Hooks, require_async, trace_context
-from ._native import NOT_FOUND, Error, Hub, Refused, Stopped, View, tag_prefix
+from ._native import NOT_FOUND, Error, Hub, Refused, Stopped, View, lacks_cell, tag_prefix
 from ._options import Options
 from ._outbox import CELL_SHIFT, Outboxes
 from ._postgres import Uncommitted, driver_of
@@ -250,8 +250,7 @@ class Job(Generic[R]):
             raise self._timeout(timeout, "the scheduler or the job's cell does not respond") from None
         except Refused as error:
             since = last.down_since if last and last.down_since else began
-            is_down = error.code == c.DTSS_E_NOT_LEADER and str(error).startswith("cell ")
-            if not is_down or time.monotonic() - since >= c.DTSS_LINK_PATIENCE_MS / 1000:
+            if not lacks_cell(error) or time.monotonic() - since >= c.DTSS_LINK_PATIENCE_MS / 1000:
                 raise
             time.sleep(max(0, began + wait_s - time.monotonic()))
             return View("", False, "", 0, str(error), id, down_since=since)

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import ctypes
 from datetime import datetime, timezone
-from typing import Any, Dict, List, Mapping, NamedTuple, Optional, Sequence, Union
+from typing import TYPE_CHECKING, Any, Callable, Dict, List, Mapping, NamedTuple, Optional, Sequence, Union
 
 from . import _declared as c
 from . import _options
-from ._native import Hub, Refused, view_of
+from ._native import Hub, Refused, T, lacks_cell, view_of
 from ._spec import pairs_of, texts_of
+
+if TYPE_CHECKING:
+    from ._limits import LimitInfo, QueueInfo
 
 STATES = {name: number for number, name in c.STATES.items() if number != c.DTSS_TASK_NEW}
 
@@ -93,11 +96,32 @@ def eta_of(eta: Any, text: bytes) -> Eta:
 
 
 class Incomplete(Refused):
-    """Raised by Queue.jobs() if cells are unreachable. `missing_cells` has their numbers, and `jobs` has the rest."""
+    """Raised by Queue.jobs(), queues() and limits() if cells are unreachable. `missing_cells` has their numbers.
 
-    def __init__(self, cause: Refused, jobs: List[JobInfo], missing_cells: List[int]) -> None:
+    The attribute with the name of the method has the result of the other cells, and the other two are empty.
+    """
+
+    def __init__(self, cause: Refused, missing_cells: List[int]) -> None:
         super().__init__(cause.code, str(cause))
-        self.jobs, self.missing_cells = jobs, missing_cells
+        self.missing_cells = missing_cells
+        self.jobs: List[JobInfo] = []
+        self.queues: List[QueueInfo] = []
+        self.limits: List[LimitInfo] = []
+
+
+def from_all_cells(read: Callable[[Any], List[T]], attribute: str) -> List[T]:
+    """`read` gets None, or a flag for each cell if its result may lack cells."""
+    try:
+        return read(None)  # A scheduler of release 0.2 would reject a request that accepts missing cells.
+    except Refused as error:
+        if not lacks_cell(error):
+            raise
+        found = read(flags := ctypes.create_string_buffer(256))
+        if not any(flags.raw):
+            return found
+        incomplete = Incomplete(error, [number for number, flag in enumerate(flags.raw) if flag])
+        setattr(incomplete, attribute, found)
+        raise incomplete from None
 
 
 def find(hub: Hub, state: Union[str, Sequence[str], None], queue: Optional[str], name: Optional[str],
@@ -131,12 +155,4 @@ def find(hub: Hub, state: Union[str, Sequence[str], None], queue: Optional[str],
                 break
         return found[:limit]
 
-    try:
-        return read(None)  # A scheduler of release 0.2 would reject a request that accepts missing cells.
-    except Refused as error:
-        if cell is not None or not str(error).startswith("cell "):
-            raise
-        jobs = read(flags := ctypes.create_string_buffer(256))
-        if any(flags.raw):
-            raise Incomplete(error, jobs, [number for number, flag in enumerate(flags.raw) if flag]) from None
-        return jobs
+    return from_all_cells(read, "jobs") if cell is None else read(None)

@@ -7,6 +7,7 @@ from typing import Any, Dict, List, NamedTuple, Optional
 
 from . import _declared as c
 from . import _options
+from ._info import from_all_cells
 from ._native import Hub
 
 FIELDS = {"paused": c.DTSS_SHARE_PAUSED, "concurrency": c.DTSS_SHARE_CONCURRENCY, "rate": c.DTSS_SHARE_RATE,
@@ -63,21 +64,27 @@ def _bytes(option: str, text: Optional[str]) -> Optional[bytes]:
 
 
 def queues(hub: Hub) -> List[QueueInfo]:
-    found, more = hub.queue_list(None, _queue)
-    while more and found:
-        page, more = hub.queue_list(_bytes("queue", found[-1].name), _queue)
-        found += page
-    return found
+    def read(missing: Any) -> List[QueueInfo]:
+        found, more = hub.queue_list(None, missing, _queue)
+        while more and found:
+            page, more = hub.queue_list(_bytes("queue", found[-1].name), missing, _queue)
+            found += page
+        return found
+
+    return from_all_cells(read, "queues")
 
 
 def limits(hub: Hub, key: Optional[str]) -> List[LimitInfo]:
-    query = c.dtss_limit_query(ctypes.sizeof(c.dtss_limit_query), _bytes("key", key))
-    found, more = hub.limit_list(query, _limit)
-    while more and found:
-        query.after_key, query.after_owner = _bytes("key", found[-1].key), _bytes("owner", found[-1].owner)
-        page, more = hub.limit_list(query, _limit)
-        found += page
-    return found
+    def read(missing: Any) -> List[LimitInfo]:
+        query = c.dtss_limit_query(ctypes.sizeof(c.dtss_limit_query), _bytes("key", key))
+        found, more = hub.limit_list(query, missing, _limit)
+        while more and found:
+            query.after_key, query.after_owner = _bytes("key", found[-1].key), _bytes("owner", found[-1].owner)
+            page, more = hub.limit_list(query, missing, _limit)
+            found += page
+        return found
+
+    return from_all_cells(read, "limits")
 
 
 def _fill(settings: Any, changes: Dict[str, Any]) -> Any:

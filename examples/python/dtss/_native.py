@@ -49,10 +49,23 @@ class Stopped(BaseException):
 class Refused(Error):
     """The library rejected the request. `code` is the error code; see the man page dtss_errname(3)."""
 
+    _from_cell = False  # Another cell has caused the error, and not the scheduler that this client is connected to.
+
     def __init__(self, code: int, message: str = "") -> None:
         super().__init__(message or c.ERRORS.get(code, f"error {code}"))
         self.code = code
         self._job = 0  # after a conflict: the job that has the idempotency key
+
+
+def _refused(code: int, message: bytes, from_cell: bool) -> Refused:
+    error = Refused(code, message.decode(errors="replace"))
+    error._from_cell = from_cell
+    return error
+
+
+def lacks_cell(error: Refused) -> bool:
+    """Return True if the request had no effect because a cell is unreachable."""
+    return error._from_cell and error.code == c.DTSS_E_NOT_LEADER
 
 
 def _ok(code: int, message: Any = None) -> int:
@@ -211,7 +224,7 @@ class Hub:
     def _name_cell(self, code: int) -> int:
         """Call this in the thread that has made the request."""
         if code in UNREACHABLE and _lib.hub_cell_problem(message := self._message()):
-            _ok(code, message)
+            raise _refused(code, message.value, True)
         return code
 
     def _call(self, begin: Callable[..., int], argument: Any) -> Any:
@@ -265,7 +278,7 @@ class Hub:
         reply = self._call(_lib.hub_call_submit, specs) if count == 1 else None
         if reply is not None and reply.error != c.DTSS_E_CONFLICT:  # hub_submit() explains a conflict.
             if self._explained(reply.error) < 0:
-                raise Refused(reply.error, reply.message.decode(errors="replace"))
+                raise _refused(reply.error, reply.message, bool(reply.is_cell_problem))
             return [reply.task.id]
         ids, message = (ctypes.c_uint64 * count)(), self._message()
         code = self._ask(_lib.hub_submit, specs, count, ids, message)
@@ -294,7 +307,8 @@ class Hub:
         if reply is None:
             return self.task(task)
         if self._explained(reply.error) < 0:
-            raise Refused(reply.error, reply.message.decode(errors="replace") if reply.error in UNREACHABLE else "")
+            raise _refused(reply.error, reply.message if reply.error in UNREACHABLE else b"",
+                           bool(reply.is_cell_problem))
         view = view_of(reply.task)
         if view.state != "succeeded" or reply.result_attempt != max(1, view.attempts):
             return view
@@ -315,16 +329,17 @@ class Hub:
         message = self._message()
         return _ok(self._ask(function, argument, message, *outputs), message)
 
-    def _shares(self, function: Callable[..., int], query: Any, convert: Callable[[Any], T]) -> Tuple[List[T], bool]:
+    def _shares(self, function: Callable[..., int], query: Any, missing: Any,
+                convert: Callable[[Any], T]) -> Tuple[List[T], bool]:
         first = ctypes.POINTER(c.hub_share)()
-        more = self._request(function, query, ctypes.byref(first))
+        more = self._request(function, query, missing, ctypes.byref(first))
         return _converted(first, convert, _lib.hub_shares_free), bool(more)
 
-    def queue_list(self, after: Optional[bytes], convert: Callable[[Any], T]) -> Tuple[List[T], bool]:
-        return self._shares(_lib.hub_queue_list, after, convert)
+    def queue_list(self, after: Optional[bytes], missing: Any, convert: Callable[[Any], T]) -> Tuple[List[T], bool]:
+        return self._shares(_lib.hub_queue_list, after, missing, convert)
 
-    def limit_list(self, query: Any, convert: Callable[[Any], T]) -> Tuple[List[T], bool]:
-        return self._shares(_lib.hub_limit_list, query, convert)
+    def limit_list(self, query: Any, missing: Any, convert: Callable[[Any], T]) -> Tuple[List[T], bool]:
+        return self._shares(_lib.hub_limit_list, query, missing, convert)
 
     def queue_set(self, settings: Any) -> None:
         self._request(_lib.hub_queue_set, settings)

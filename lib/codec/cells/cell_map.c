@@ -19,7 +19,7 @@
 
 #define FIELDS_CELL_VIEW(X)                                                                                            \
 	X(U8, number, DTSS_CELLS_MAX - 1)                                                                              \
-	X(KIND, state, DTSS_CELL_UNKNOWN)                                                                              \
+	X(KIND, state, DTSS_CELL_RESTORED)                                                                             \
 	X(NAME, url, DTSS_CELL_URL_MAX)                                                                                \
 	X(NAME, problem, FIELDS_TEXT_MAX)                                                                              \
 	X(U64, version, 0)                                                                                             \

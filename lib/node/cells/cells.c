@@ -135,7 +135,10 @@ int node_is_other_cell(const struct dtss_node *n, const uint8_t *identity)
 
 int dtss_node_cell_reachable(const struct dtss_node *node, uint32_t cell)
 {
-	if (!node_is_own(node) || node->cells == NULL || !cell_set_has(&node->cells->members, cell))
+	if (!node_is_own(node) || node->cells == NULL)
 		return DTSS_E_NOT_FOUND;
+	if (!cell_set_has(&node->cells->members, cell))
+		return cell_map(node) != NULL && cell_map_removed(cell_map(node), cell) ? DTSS_E_STATE :
+											  DTSS_E_NOT_FOUND;
 	return cell == cell_self(node) ? !cell_is_restored(node) : cell_peer_problem(node, cell) == NULL;
 }

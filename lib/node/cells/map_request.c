@@ -237,10 +237,7 @@ static void list_done(struct dtss_node *n, struct dtss_time now, struct node_req
 		struct dtss_cell_view *view = views != NULL && entry != NULL ? &views[entry - cell_map(n)->cells] :
 									       NULL;
 
-		if (view != NULL && view->number == cell_self(n) && cell_is_restored(n)) {
-			view->state = DTSS_CELL_UNREACHABLE;
-			view->problem = keep_string(&r->keep, restored);
-		} else if (view != NULL && map_view_of(part) != NULL) {
+		if (view != NULL && map_view_of(part) != NULL) {
 			const char *url = view->url;
 
 			*view = *map_view_of(part);
@@ -248,6 +245,10 @@ static void list_done(struct dtss_node *n, struct dtss_time now, struct node_req
 		} else if (view != NULL) {
 			view->state = DTSS_CELL_UNREACHABLE;
 			view->problem = map_problem_of(part);
+		}
+		if (view != NULL && view->number == cell_self(n) && cell_is_restored(n)) {
+			view->state = DTSS_CELL_RESTORED;
+			view->problem = keep_string(&r->keep, restored);
 		}
 	}
 	node_answer(n, r, 0, 0);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/hash.h"
+#include "node/access/audit_log.h"
 #include "node/cells/map_change.h"
 
 /*
@@ -192,6 +193,20 @@ int map_recovery_problem(struct node_request *r, const struct cell_map *map)
 	return DTSS_E_STATE;
 }
 
+/* The request fails, so it gets no ordinary entry, but the revocation is stored. */
+static void restore_audit_unknown(struct dtss_node *n, const struct node_request *r, const char *name)
+{
+	struct dtss_audit_entry entry;
+
+	if (r->audit == NULL)
+		return;
+	entry = *r->audit;
+	entry.object = name;
+	entry.detail = "pending: cell 0 does not know this name yet";
+	if (audit_add(n, &entry) != 0)
+		n->torn = 1; /* An action must not be stored without its entry. */
+}
+
 /* An unknown name is recorded too, because a lost version may have it. */
 int cell_map_admit_token(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			 const struct dtss_token_request *request)
@@ -211,6 +226,7 @@ int cell_map_admit_token(struct dtss_node *n, struct dtss_time now, struct node_
 	rc = r->keep.failed ? DTSS_E_NOMEM : restore_put(n, now, &map);
 	if (rc < 0 || token_get(n->sched, name, &r->keep, &token) != DTSS_E_NOT_FOUND)
 		return rc;
+	restore_audit_unknown(n, r, name);
 	r->answer.problem = (struct dtss_problem){ DTSS_CELL_FIELD, RESTORE_UNKNOWN_TOKEN, 0 };
 	return DTSS_E_STATE;
 }

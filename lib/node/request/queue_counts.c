@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "core/driver.h"
+#include "node/cells/map.h"
 #include "node/node.h"
 
 /*
@@ -97,10 +98,14 @@ static void queues_page(struct node_request *r, const struct dtss_sum *sums, siz
 	r->answer.u.queues.count = count;
 }
 
-static int queues_merge(struct node_request *r, const struct dtss_sum *stored, size_t stored_count)
+static int queues_merge(const struct dtss_node *n, struct node_request *r, const struct dtss_sum *stored,
+			size_t stored_count)
 {
 	const struct node_queues *q = r->queues;
-	struct dtss_sum *sums = keep_array(&r->keep, q->live_count + q->view_count + stored_count + 1, sizeof *sums);
+	const struct cell_map *map = cell_map(n);
+	const size_t placed = map != NULL ? map->placement_count : 0;
+	struct dtss_sum *sums =
+		keep_array(&r->keep, q->live_count + q->view_count + placed + stored_count + 1, sizeof *sums);
 	size_t count = 0;
 
 	if (sums == NULL)
@@ -109,6 +114,11 @@ static int queues_merge(struct node_request *r, const struct dtss_sum *stored, s
 		sums[count] = q->live[count];
 	for (size_t i = 0; i < q->view_count; i++) /* A queue that has only settings is listed too. */
 		sums[count++] = (struct dtss_sum){ .queue = q->views[i].queue, .state = DTSS_TASK_BLOCKED };
+	for (size_t i = 0; i < placed; i++) /* So is one that was only placed in this cell. */
+		if (cell_list_has(map->placements[i].cells, n->sched_cfg.cell) &&
+		    queues_wanted(r, map->placements[i].queue))
+			sums[count++] =
+				(struct dtss_sum){ .queue = map->placements[i].queue, .state = DTSS_TASK_BLOCKED };
 	for (size_t i = 0; i < stored_count; i++) {
 		if (stored[i].state < DTSS_TASK_SUCCEEDED || stored[i].state >= DTSS_TASK_STATES)
 			return DTSS_E_CORRUPT;
@@ -128,7 +138,7 @@ void node_queues_resume(struct dtss_node *n, struct node_request *r, const struc
 	if (rc < 0) {
 		node_answer(n, r, rc == DTSS_E_INVALID ? DTSS_E_UNSUPPORTED : rc, 0);
 	} else if (done != NULL) {
-		node_answer(n, r, queues_merge(r, done->u.sums.sums, done->u.sums.count), 0);
+		node_answer(n, r, queues_merge(n, r, done->u.sums.sums, done->u.sums.count), 0);
 	} else {
 		r->stage = NODE_STAGE_QUEUES;
 		node_queue_push(&n->asked, r);

@@ -237,7 +237,7 @@ def restored_cells_are_accepted_on_request():
     has(first.dtss("token", "create", "x", "--role", "reader", status=1), "cell 0 was restored")
     has(first.add(Cell(2), status=1), "cell 0 was restored")
     has(first.dtss("cancel", task, status=1), "cell 0 was restored or replaced")
-    same([row[1] for row in rows(first, status=1)], ["unreachable"] * 2)
+    same([row[1] for row in rows(first, status=1)], ["restored", "unreachable"])
     has(first.add(first, status=1), "add --force")
     same(first.add(first, "--force"), "accepted the store of cell 0\n")
     same(rows(second)[1][6], "far,new")

@@ -19,6 +19,8 @@ static const char *const scenarios[] = {
 	"the_api_description_has_the_headers",
 	"the_placement_api_works_in_each_cell",
 	"no_reader_skips_the_events_of_a_restored_cell",
+	"only_cells_that_have_existed_can_be_named",
+	"python_lists_the_queues_and_limits_of_the_reachable_cells",
 	"wrappers_list_the_newest_tasks_of_all_cells",
 	"wrappers_list_the_rest_while_a_cell_is_down",
 	"wrappers_name_an_unreachable_cell_and_wait_for_it",

@@ -80,8 +80,9 @@ def no_reader_skips_the_events_of_a_restored_cell():
     Process("dtss", "store", "backup", "--path", file, "backup").finish()
     lost = [a.submit(queue="far") for _ in range(3)]
     cursor, after = cursor_after(page(a, "cursor=latest")), a.call("/stats")["seq"]
-    follower = a.spawn("events", "-f")
-    eventually(lambda: f"task {lost[-1]}" in follower.out.read_text())
+    followers = [a.spawn("events", "-f"), a.spawn("events", "-f", "--task", lost[-1])]
+    eventually(lambda: all(f"task {lost[-1]}" in follower.out.read_text() for follower in followers))
+    both, one = (follower.out.read_text().splitlines()[-1].split()[1] for follower in followers)
     b.kill()
     Process("dtss", "store", "restore", "--path", file, "backup").finish()
     b.start()
@@ -94,7 +95,42 @@ def no_reader_skips_the_events_of_a_restored_cell():
         response = entry.request(f"/events?cursor={cursor}")
         same(response.status, 410)
         has(response.text, "cell 1 was restored")
-    has(follower.finish(1)[1], "cell 1 was restored")
+        has(entry.dtss("events", "--after", both, status=1), "cell 1 was restored")
+        has(entry.dtss("events", "--after", one, "--task", lost[-1], status=1), "cell 1 was restored")
+    for follower in followers:
+        has(follower.finish(1)[1], "cell 1 was restored")
+
+
+def only_cells_that_have_existed_can_be_named():
+    alone, (a, b, _) = Cell(0), deployment(3)
+    tasks = [a.submit(), a.submit()]
+    cursor, last_id = cursor_after(page(a, "cursor=latest")), Stream(a).id
+    a.dtss("cell", "rm", 2)
+    task = a.submit()
+    for entry in a, b:
+        same(submitted(page(entry, f"cursor={cursor}")), [task])
+        same(Stream(entry, last_id=last_id).submitted(1), [task])
+        has(entry.dtss("events", "--after", cursor), f"task {task}")
+        same([each["id"] for each in entry.call("/tasks?cursor=0-1__1")["tasks"]], [tasks[1], task])
+    for entry in alone, a:
+        for response in (entry.request("/events?cursor=9:0"), entry.request("/events?cursor=0:0,9:latest"),
+                         entry.request("/events", headers={"Accept": "text/event-stream", "Last-Event-ID": "0:0,9:0"})):
+            same(response.status, 400)
+            has(response.text, "cell 9")
+        has(entry.dtss("events", "--after", "9:0", status=1), "cell 9")
+        for path in "/tasks?cursor=9-1", "/audit?cursor=9-1":
+            same(entry.request(path).status, 400)
+        same(entry.request("/tasks/hold?all=yes&after=9-1", {}).status, 400)
+        for path, item in entry.call("/openapi.json")["paths"].items():
+            for method, operation in item.items():
+                names = [parameter["name"] for parameter in operation["parameters"]]
+                if "Dtss-Cell" in names and path != "/api/v2/join":  # That route first needs an invitation.
+                    response = entry.request(re.sub("{.*}", "1", path[1:]), headers={"Dtss-Cell": "9"},
+                                             method=method.upper())
+                    same((path, response.status, "cell 9" in response.text), (path, 404, True))
+        for command in "ls", "stats", "workers", "top", "audit", "queue ls", "limit ls", "group ls", "schedule ls", \
+                "cancel --all", "wait --queue q", "drain w", "what-if":
+            has(entry.dtss(*command.split(), "--cell", 9, status=1), "cell 9")
 
 
 def pages_merge_all_cells():
@@ -123,13 +159,14 @@ def pages_merge_all_cells():
     lines = a.dtss("events", "-n", "8").splitlines()
     same(sorted(int(line.split()[3]) for line in lines), sorted(tasks))
     same(lines, sorted(lines, key=lambda line: line.split()[0]))
-    after = ",".join(f"{event['cell']}:{event['seq']}" for event in latest)
-    same(sorted(b.dtss("events", "--after", after).splitlines()), sorted(lines))
-    assert re.search(rf" 1:\d+  task {tasks[1]} t1: submitted", "\n".join(lines))
+    same(sorted(b.dtss("events", "--after", cursor_after(latest)).splitlines()), sorted(lines))
+    assert re.search(rf" 1:\d+:{latest[1]['store']}  task {tasks[1]} t1: submitted", "\n".join(lines))
     has(a.dtss("events", "--task", tasks[1]), f"task {tasks[1]} t1: submitted")
-    has(a.dtss("events", "--after", "5", status=1), "CELL:NUMBER")
-    has(a.dtss("events", "--after", "7:5", status=1), "cell 7")
-    has(a.dtss("events", "--after", "0:x", status=2), "0:1041,1:77")
+    has(a.dtss("events", "--after", "5", status=1), "CELL:NUMBER:STORE")
+    has(a.dtss("events", "--after", "7:5:9f2c41d0", status=1), "cell 7")
+    has(a.dtss("events", "--after", "0:0,1:5", status=1), "restore", f"1:5:{latest[1]['store']}")
+    for after in "0:x", "0:1:abc", "0:1:", "0:0,0:0", "0:0,", "1:9f2c41d0,1:0":
+        has(a.dtss("events", "--after", after, status=2), "0:1041:9f2c41d0,1:77:5be07a13")
 
 
 def follow(cell, after, query="", **options):
@@ -324,7 +361,7 @@ def the_api_description_has_the_headers():
     def get(path, query="", **headers):
         response = a.request(path[1:].replace("{id}", str(task)) + query, headers=headers)
         responses = paths[path]["get"]["responses"]
-        names = {name for name in response.headers if name.startswith("Dtss-")} - {"Dtss-Store"}
+        names = {name for name in response.headers if name.startswith("Dtss-")}
         same(names - set(responses.get(str(response.status), responses["default"]).get("headers", ())), set())
         seen.update(names)
         return response.status
@@ -332,7 +369,7 @@ def the_api_description_has_the_headers():
     for path in "tasks", "stats", "stats/series", "tasks/{id}/log", "tasks/{id}/tail", "cluster":
         described = {parameter["name"] for parameter in paths[f"/api/v2/{path}"]["get"]["parameters"]}
         same(get(f"/api/v2/{path}", **{"Dtss-Cell": "1"}), 200 if {"Dtss-Cell", "Dtss-Partial"} <= described else 400)
-    get("/api/v2/tasks/{id}/log", "?whole=1")
+    get("/api/v2/tasks/{id}/log", "?whole=1", **{"Dtss-Store": "*"})
     b.kill()
     same((get("/api/v2/tasks"), get("/api/v2/tasks", **PARTIAL)), (503, 200))
     same({"Dtss-Attempt", "Dtss-Left-Out", "Dtss-Missing-Cells"} - seen, set())
@@ -406,6 +443,24 @@ def wrappers_list_the_rest_while_a_cell_is_down():
             *lines, error = output.splitlines()
             same(lines, [*map(str, expected), "without 2"] if expected else [])
             has(error, "cell 2 is unreachable")
+
+
+def python_lists_the_queues_and_limits_of_the_reachable_cells():
+    a, b = deployment(2, {"near": "0,1", "far": "1"})
+    a.dtss("limit", "set", "db", "--concurrency", 2)
+    b.kill()
+    script = """import dtss, sys
+q = dtss.open(sys.argv[1])
+for method in q.queues, q.limits:
+    try:
+        method()
+    except dtss.Incomplete as error:
+        print(error.missing_cells, error.jobs, [each[0] for each in error.queues], [each[0] for each in error.limits])
+"""
+    if "python" in languages():
+        same(subprocess.run([sys.executable, "-c", script, a.url.replace("http", "dtss")], stdout=subprocess.PIPE,
+                            env={**os.environ, "PYTHONPATH": os.environ["DTSS_PYTHON"]}, text=True, timeout=WAIT_S,
+                            check=True).stdout, "[1] [] ['near'] []\n[1] [] [] ['db']\n")
 
 
 def wrappers_name_an_unreachable_cell_and_wait_for_it():

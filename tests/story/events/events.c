@@ -22,6 +22,7 @@ static const char *const scenarios[] = {
 	"dtss_events_prints_the_latest_events",
 	"dtss_events_follows_across_a_restart",
 	"dtss_events_reports_a_gap",
+	"dtss_events_skips_nothing_after_a_restore",
 	"dtss_top_shows_queues_and_workers",
 };
 

@@ -207,7 +207,8 @@ def readers_resume_after_a_failover():
     leader.submit(queue="q", name="one")
     follower = Process("dtss", "--url", f"{leader.url},{standby.url}", "events", "-f", "--json", "--queue", "q")
     events = stream.take(1)
-    same(printed(follower, 1), events)
+    store = {"store": printed(follower, 1)[0]["store"]}
+    same(printed(follower, 1), [{**event, **store} for event in events])
     leader.call("/tasks/1/cancel", {})
     leader.popen.send_signal(signal.SIGSTOP)
     eventually(standby.leads)
@@ -217,7 +218,7 @@ def readers_resume_after_a_failover():
     stored = visible(standby.poll("queue=q"))
     same(stored[-1]["name"], "two")
     same(events + Stream(standby, "queue=q", stream.last_id).take(len(stored) - len(events)), stored)
-    same(printed(follower, 3), [event for event in stored if event["type"] == "task"])
+    same(printed(follower, 3), [{**event, **store} for event in stored if event["type"] == "task"])
 
 
 def sentences(text):
@@ -242,7 +243,8 @@ def dtss_events_prints_the_latest_events():
          [3000, 3001])
     same(len(server.dtss("events", "--after", 0, "--queue", "q").splitlines()), 3000)
     same(server.dtss("events", "--group", "none"), "")
-    assert "at most" in server.dtss("events", "--after", 999999, status=1)
+    store = json.loads(server.dtss("events", "--json", "--tail", 1))["store"]
+    assert "latest event" in server.dtss("events", "--after", f"999999:{store}", status=1)
     assert "--after" in server.dtss("events", "--after", "x", status=2)
     assert "--tail" in server.dtss("events", "--after", 1, "--tail", 1, status=2)
 
@@ -271,6 +273,23 @@ def dtss_events_reports_a_gap():
     task = server.submit(queue="q")
     same(printed(follower, 2)[1]["task"], task)
     same(len(server.dtss("events", "--queue", "q").splitlines()), 1)
+
+
+def dtss_events_skips_nothing_after_a_restore():
+    server = Server()
+    Process("dtss", "store", "backup", "--path", "s.db", "backup").output()
+    server.submit(3)
+    first, *rest = server.dtss("events", "--tail", 3).splitlines()
+    position = first.split()[1]
+    same(server.dtss("events", "--after", position).splitlines(), rest)
+    server.kill()
+    Process("dtss", "store", "restore", "--path", "s.db", "backup").output()
+    server = Server()
+    server.submit(20)
+    for follow in (), ("--follow",):
+        assert "was restored" in server.dtss("events", "--after", position, *follow, status=1)
+    number, store = position.split(":")[0], server.dtss("events", "--tail", 1).split()[1].split(":")[1]
+    assert f"write {number}:{store}" in server.dtss("events", "--after", number, status=1)
 
 
 def dtss_top_shows_queues_and_workers():

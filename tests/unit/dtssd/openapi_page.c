@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/server.h"
@@ -43,12 +44,36 @@ START_TEST(the_pages_name_every_member)
 }
 END_TEST
 
+START_TEST(the_document_has_every_header_of_the_page)
+{
+	json_t *document = openapi_document();
+	char *page = page_read("man/dtss_http.7"), *text = json_dumps(document, JSON_COMPACT);
+	size_t len = 0;
+
+	for (const char *at = page; (at = strstr(at, "Dtss-")); at += len) {
+		char in_request[64], in_response[64];
+
+		for (len = 0; is_letter(at[len]) || at[len] == '-';)
+			len++;
+		(void)snprintf(in_request, sizeof in_request, "\"name\":\"%.*s\"", (int)len, at);
+		(void)snprintf(in_response, sizeof in_response, "\"%.*s\":{", (int)len, at);
+		ck_assert_msg(strstr(text, in_request) || strstr(text, in_response), "openapi.json lacks %.*s",
+			      (int)len, at);
+	}
+	ck_assert_uint_gt(len, 0);
+	free(page);
+	free(text);
+	json_decref(document);
+}
+END_TEST
+
 Suite *suite_unit_openapi_page(void)
 {
 	Suite *suite = suite_create("unit/openapi_page");
 	TCase *tcase = tcase_create("all");
 
 	tcase_add_test(tcase, the_pages_name_every_member);
+	tcase_add_test(tcase, the_document_has_every_header_of_the_page);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -137,7 +137,7 @@ function members(cluster) {
 
 /** @param {import("../core/cells.js").CellMap} map */
 function cellsCard({ cell: own, cells }) {
-  const count = (/** @type {string} */ state, value = 0) => (state === "up" ? number(value) : none());
+  const count = (/** @type {string} */ state, value = 0) => (state === "unreachable" ? none() : number(value));
   return card(
     "Cells",
     { flush: true },
@@ -151,7 +151,10 @@ function cellsCard({ cell: own, cells }) {
         { title: "Workers", class: "num", cell: (cell) => count(cell.state, cell.workers) },
         {
           title: "State",
-          cell: ({ state }) => (state === "up" ? badge("ok", "succeeded", "Up") : badge("bad", "failed", "Unreachable")),
+          cell: ({ state }) =>
+            state === "up"
+              ? badge("ok", "succeeded", "Up")
+              : badge("bad", "failed", state === "restored" ? "Restored" : "Unreachable"),
         },
       ],
     }),

@@ -31,7 +31,11 @@ static int merge_cursor_parse(const char *text, struct merge_positions *ret)
 
 int merge_cursor_read(struct dtss_node *n, struct node_request *r, const char *cursor, struct merge_positions *ret)
 {
-	if (merge_cursor_parse(cursor, ret))
+	int is_valid = merge_cursor_parse(cursor, ret);
+
+	CELL_SET_EACH (cell, &ret->cells) /* A cell may have been removed since the previous page. */
+		is_valid &= dtss_node_cell_reachable(n, cell) != DTSS_E_NOT_FOUND;
+	if (is_valid)
 		return 0;
 	node_answer_invalid(n, r, "cursor", "the cursor of the previous page");
 	return 1;

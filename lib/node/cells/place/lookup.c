@@ -5,6 +5,7 @@
 #include "codec/forward.h"
 #include "core/driver.h"
 #include "node/access/access.h"
+#include "node/cells/map_change.h"
 
 /*
  * Finds the cells that have the keys, groups and workers of a submit. The question is a SUBMIT with CELL_ASK_LOOKUP, whose
@@ -282,6 +283,24 @@ struct node_request *place_lookup_read(struct node_request *r, struct place_plan
 		if (lookup_lacks_name(plan, i) || (needs_failed && plan->tasks[i].asking != PLACE_NO_STEP &&
 						   plan->tasks[i].found[PLACE_ITS_KEY] == PLACE_NOWHERE))
 			return failed;
+	return NULL;
+}
+
+const struct cell_placement *place_lookup_moved(const struct place_plan *plan, struct dtss_time now, uint32_t cell)
+{
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct place_task *task = &plan->tasks[i];
+		struct cell_set homes = { { 0 } }, current = homes;
+
+		if (task->asking == PLACE_NO_STEP || task->found[PLACE_ITS_KEY] != PLACE_NOWHERE)
+			continue;
+		if (place_key(&plan->specs[i]) != NULL)
+			lookup_homes(&plan->specs[i], task->placement->cells, &homes, &current);
+		else
+			current = place_cells(task->placement->cells);
+		if (!cell_set_has(&current, cell) && map_keys_ms(task->placement, now, cell) > 0)
+			return task->placement;
+	}
 	return NULL;
 }
 

@@ -133,6 +133,8 @@ void place_lookup_ask(struct dtss_node *n, struct dtss_time now, struct node_req
 /* Notes the responses. Returns NULL, or the failed part without which the submit cannot be decided. */
 struct node_request *place_lookup_read(struct node_request *r, struct place_plan *plan,
 				       const struct cell_set *required);
+/* Returns the placement of a task whose key needs that cell only because its queue has moved, or NULL. */
+const struct cell_placement *place_lookup_moved(const struct place_plan *plan, struct dtss_time now, uint32_t cell);
 int place_lookup_denies(const struct dtss_answer *answer); /* 1: The cell lacks the only key that it was asked for. */
 /* The other end. Returns 0 if this cell's map is still too old; otherwise the request has been answered. */
 int place_lookup_respond(struct dtss_node *n, struct dtss_time now, struct node_request *r,

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "codec/request.h"
 #include "core/driver.h"
+#include "node/cells/map_change.h"
 
 /* Routes a submit. A cell creates a task only if its own map puts the task there. */
 #define PLACE_MAP_WAIT_MS 3000 /* for a newer map that the sender already has, or for an uncontested key */
@@ -98,6 +99,27 @@ static int place_advance(struct dtss_node *n, struct dtss_time now, struct node_
 	return 1;
 }
 
+/* A lookup creates no task, so the outcome of the submit is never unknown. */
+static void place_fail_lookup(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			      const struct node_request *failed)
+{
+	const struct place_submit *s = r->route;
+	const uint32_t cell = failed->part->cell;
+	const struct cell_placement *moved = cell_is_missing(failed) ? place_lookup_moved(&s->plan, now, cell) : NULL;
+	char span[64] = "";
+
+	if (moved == NULL) {
+		node_answer_problem(n, r, cell_is_missing(failed) ? DTSS_E_NOT_LEADER : failed->answer.result,
+				    &failed->answer.problem);
+		return;
+	}
+	sentence_span(&(struct sentence){ span, sizeof span - 1 }, map_keys_ms(moved, now, cell));
+	map_refuse(n, r, DTSS_E_NOT_LEADER,
+		   "%.190s; cell %u may have this key from before the queue \"%.100s\" moved, so submits with a key "
+		   "need that cell for up to %s more (the setting key_ttl_ms)",
+		   map_problem_of(failed), (unsigned)cell, moved->queue, span);
+}
+
 static void place_looked_up(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	struct place_submit *s = r->route;
@@ -109,10 +131,8 @@ static void place_looked_up(struct dtss_node *n, struct dtss_time now, struct no
 	}
 	place_look_here(n, &s->plan);
 	failed = place_lookup_read(r, &s->plan, &s->required);
-	if (failed != NULL) { /* A lookup creates no task, so the outcome of the submit is never unknown. */
-		node_answer_problem(n, r,
-				    failed->answer.result == DTSS_E_UNKNOWN ? DTSS_E_NOT_LEADER : failed->answer.result,
-				    &failed->answer.problem);
+	if (failed != NULL) {
+		place_fail_lookup(n, now, r, failed);
 		return;
 	}
 	cell_forget(n, r);

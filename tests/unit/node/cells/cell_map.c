@@ -275,6 +275,47 @@ START_TEST(a_previous_cell_without_keys_is_not_needed)
 }
 END_TEST
 
+/* The submit enters at the queue's new cell (0), or is forwarded to it (2). */
+START_TEST(an_error_explains_why_a_previous_cell_is_needed)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .queue = "mail", .key = "new" };
+
+	ck_assert_int_eq(place("mail", "1"), 0);
+	finish(submit("mail", "k"));
+	ck_assert_int_eq(place("mail", "0"), 0);
+	net_kill(&net, 1);
+	entry = 2 * (uint32_t)_i;
+	assert_refused(try_request((struct dtss_request){ .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 } }),
+		       DTSS_E_NOT_LEADER, "cell 1 is unreachable");
+	assert_refused(answer.result, DTSS_E_NOT_LEADER, "from before the queue \"mail\" moved");
+	assert_refused(answer.result, DTSS_E_NOT_LEADER, "for up to 1");
+}
+END_TEST
+
+START_TEST(a_placed_queue_is_listed_before_its_first_task)
+{
+	static const char *const names[] = { NULL, "a", "b", "c" };
+	struct dtss_request request = { .type = DTSS_REQUEST_QUEUES, .u.queues.limit = 1 };
+
+	ck_assert_int_eq(place("a", "12"), 0);
+	(void)submit("b", NULL);
+	ck_assert_int_eq(place("c", "2"), 0);
+	for (size_t i = 0; i < 3; i++) {
+		request.u.queues.after = names[i];
+		ck_assert_int_eq(try_request(request), 0);
+		ck_assert_str_eq(answer.u.queues.queues->name, names[i + 1]);
+		ck_assert_uint_eq(answer.u.queues.queues->tasks[DTSS_TASK_NEW], i == 1);
+		ck_assert_uint_eq(answer.u.queues.more, i < 2);
+	}
+	principal = &(struct dtss_principal){
+		.size = sizeof *principal, .name = "r", .role = DTSS_ROLE_READER, .queues = &names[3], .queue_count = 1
+	};
+	request.u.queues.after = NULL;
+	ck_assert_int_eq(try_request(request), 0);
+	ck_assert_str_eq(answer.u.queues.queues->name, "c");
+}
+END_TEST
+
 START_TEST(a_previous_cell_is_not_needed_after_its_last_key)
 {
 	ck_assert_int_eq(place("mail", "1"), 0);
@@ -616,6 +657,23 @@ START_TEST(revocations_before_and_after_a_restore_both_last)
 }
 END_TEST
 
+START_TEST(the_revocation_of_an_unknown_name_after_a_restore_is_audited)
+{
+	const struct dtss_principal admin = { .size = sizeof admin, .name = "ann", .role = DTSS_ROLE_ADMIN };
+	const struct dtss_audit_query query = { .size = sizeof query, .limit = 9, .action = "token.revoke" };
+
+	lose_changes();
+	ck_assert_int_eq(dtss_node_audit(net.cells[0].node, NULL), 0);
+	principal = &admin;
+	ck_assert_int_eq(change_token(DTSS_TOKEN_REVOKE, "d"), DTSS_E_STATE);
+	cell_flags = DTSS_CELLS_HERE;
+	ck_assert_int_eq(try_request((struct dtss_request){ .type = DTSS_REQUEST_AUDIT, .u.audit = &query }), 0);
+	ck_assert_uint_eq(answer.u.audit->count, 1);
+	ck_assert_str_eq(answer.u.audit->entries[0].object, "d");
+	ck_assert_str_eq(answer.u.audit->entries[0].actor, "ann");
+}
+END_TEST
+
 START_TEST(a_removal_after_a_restore_lasts)
 {
 	char old[CELL_SECRET_CAP];
@@ -834,6 +892,8 @@ Suite *suite_unit_cell_map(void)
 	tcase_add_test(tc, a_queue_moves_only_when_it_is_drained);
 	tcase_add_test(tc, an_earlier_placement_is_kept_only_while_it_has_keys);
 	tcase_add_test(tc, a_previous_cell_without_keys_is_not_needed);
+	tcase_add_loop_test(tc, an_error_explains_why_a_previous_cell_is_needed, 0, 2);
+	tcase_add_test(tc, a_placed_queue_is_listed_before_its_first_task);
 	tcase_add_test(tc, a_previous_cell_is_not_needed_after_its_last_key);
 	tcase_add_test(tc, a_task_that_races_with_a_move_is_reported);
 	tcase_add_test(tc, the_number_of_earlier_placements_is_limited);
@@ -846,6 +906,7 @@ Suite *suite_unit_cell_map(void)
 	tcase_add_test(tc, a_lost_cell_is_removed_by_force);
 	tcase_add_test(tc, a_lost_cell_that_returns_stops_working);
 	tcase_add_loop_test(tc, revocations_before_and_after_a_restore_both_last, 0, 3);
+	tcase_add_test(tc, the_revocation_of_an_unknown_name_after_a_restore_is_audited);
 	tcase_add_test(tc, a_removal_after_a_restore_lasts);
 	tcase_add_test(tc, removing_a_lost_cell_ends_the_wait_after_a_restore);
 	tcase_add_loop_test(tc, a_change_right_after_a_restore_waits_for_the_cells, 0, 2);

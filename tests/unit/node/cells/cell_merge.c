@@ -446,8 +446,8 @@ END_TEST
 
 START_TEST(queues_and_keys_are_added_up_by_name)
 {
-	static const char *const names[] = { "a", "b", "c", "default" };
-	static const uint64_t counts[] = { 2, 1, 2, TASKS };
+	static const char *const names[] = { "a", "b", "c", "default", "one", "two" };
+	static const uint64_t counts[] = { 2, 1, 2, TASKS, 0, 0 };
 	static const uint8_t homes[][2] = { { 0, 2 }, { 1, 1 }, { 1, 2 } };
 	const struct dtss_queue_settings pause = { sizeof pause, "c", DTSS_SHARE_PAUSED, .paused = 1 };
 	struct dtss_limit_query keys = { .size = sizeof keys, .limit = 1 };
@@ -463,12 +463,12 @@ START_TEST(queues_and_keys_are_added_up_by_name)
 	}
 	ask_in(2, (struct dtss_request){ .type = DTSS_REQUEST_QUEUE_SET, .u.queue_settings = &pause });
 	net_place(&net, "c", "21");
-	for (size_t i = 0; i < 4; i++) {
+	for (size_t i = 0; i < 6; i++) {
 		ck_assert_int_eq(ask(0, (struct dtss_request){ .type = DTSS_REQUEST_QUEUES,
 							       .u.queues = { i ? names[i - 1] : NULL, 1 } }),
 				 0);
 		ck_assert_uint_eq(answer.u.queues.count, 1);
-		ck_assert_uint_eq(answer.u.queues.more, i < 3);
+		ck_assert_uint_eq(answer.u.queues.more, i < 5);
 		ck_assert_str_eq(answer.u.queues.queues->name, names[i]);
 		ck_assert_uint_eq(answer.u.queues.queues->tasks[DTSS_TASK_READY], counts[i]);
 		ck_assert_uint_eq(answer.u.queues.queues->view->waiting, counts[i]);
