@@ -432,7 +432,7 @@ START_TEST(only_a_drained_cell_is_removed)
 {
 	dtss_task_id id;
 
-	assert_refused(drop(0, DTSS_CELL_FORCE), DTSS_E_STATE, "cell 0 holds the map");
+	assert_refused(drop(0, DTSS_CELL_FORCE), DTSS_E_STATE, "cell 0 cannot be removed");
 	assert_refused(drop(3, 0), DTSS_E_NOT_FOUND, "there is no cell 3");
 	ck_assert_int_eq(place("mail", "2"), 0);
 	id = submit("mail", "k");
