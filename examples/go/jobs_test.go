@@ -125,21 +125,23 @@ func TestWorkGivesBackWhatItLeaves(t *testing.T) {
 	}
 }
 
-// The handler has passed its context to a library, and finishes its work although the stop has cancelled that context.
-func TestASuccessDuringAStopIsStoredBeforeWorkReturns(t *testing.T) {
-	ctx, j := join(t, filepath.Join(t.TempDir(), "jobs.db"))
-	id := submit(ctx, t, j, Task{Name: "a"})
-	some, stop := context.WithCancel(ctx)
-	j.Work(some, 1, func(ctx context.Context, a *Attempt) ([]byte, error) {
-		stop()
-		<-ctx.Done()
-		return []byte("done"), nil
-	})
-	if o, err := j.Get(ctx, id); err != nil || o.State != Succeeded || o.Attempts != 1 {
-		t.Fatal(o, err)
-	}
-	if result, err := j.Result(ctx, id); string(result) != "done" {
-		t.Error(result, err)
+func TestOnlyAHandlerThatCouldSeeTheStopRunsAgain(t *testing.T) {
+	for name, attempts := range map[string]int{"watches": 2, "ignores": 1} {
+		ctx, j := join(t, filepath.Join(t.TempDir(), "jobs.db"))
+		id := submit(ctx, t, j, Task{Name: name})
+		some, stop := context.WithCancel(ctx)
+		j.Work(some, 1, func(ctx context.Context, a *Attempt) ([]byte, error) {
+			stop()
+			if a.Name == "ignores" {
+				ctx = ctx.(*watchedContext).Context // Wait for the stop without the worker noticing.
+			}
+			<-ctx.Done()
+			return nil, nil
+		})
+		go j.Work(ctx, 1, func(context.Context, *Attempt) ([]byte, error) { return nil, nil })
+		if o, err := j.Wait(ctx, id); err != nil || o.State != Succeeded || o.Attempts != attempts {
+			t.Error(name, o, err)
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"runtime/debug"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dtss/internal/offline"
@@ -20,7 +21,6 @@ import (
 //
 // The handler should return when ctx is done. That happens when the task is cancelled or times out, when Work shuts down,
 // or when the lease expires because the scheduler is unreachable. After Task.Timeout, ctx.Err() is context.DeadlineExceeded.
-// A handler that stops early must return an error, such as ctx.Err(), because nil means that its work is complete.
 //
 // If the scheduler uses tokens, calls such as Submit that receive the handler's ctx act for the owner of the task.
 type Handler func(ctx context.Context, a *Attempt) ([]byte, error)
@@ -75,6 +75,8 @@ type Attempt struct {
 	progress      Progress
 	progressSent  time.Time
 	progressEvery time.Duration // from progressSent until it is sent again; 0: there is no progress
+
+	interrupted bool // The handler used its context, which was cancelled before it returned.
 }
 
 // Work runs up to n tasks at a time, calling handle for each attempt. It returns when ctx is done or the worker can no
@@ -82,8 +84,7 @@ type Attempt struct {
 // scheduler has rejected the token for a minute.
 //
 // When ctx is done, Work takes no new tasks and gives running handlers Options.SoftStop to finish. Then it cancels their
-// contexts. If a handler then returns an error, its task runs again, and the attempt does not count toward the task's limit.
-// If it returns nil, its task has succeeded. After the last handler, Work waits up to Options.StopWait to report the outcomes.
+// contexts and returns their tasks to the scheduler. Those attempts do not count toward a task's attempt limit.
 func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 	if n < 1 || n > 65535 {
 		return fail(-2, "Work: n is %d, but must be 1 to 65535", n)
@@ -187,10 +188,12 @@ func (w *worker) run(a, before *Attempt) {
 	w.handling++
 	w.advance()
 	w.j.mu.Unlock()
-	a.call(ctx, handle, func(result []byte, f *failure) {
+	watched := &watchedContext{Context: ctx}
+	a.call(watched, handle, func(result []byte, f *failure) {
 		if a.timeout > 0 && !time.Now().Before(deadline) { // The handler can notice the deadline before the timer fires.
 			w.stop(a, causeTimeout)
 		}
+		a.interrupted = ctx.Err() != nil && atomic.LoadInt32(&watched.used) != 0
 		a.link.close()
 		w.handled()
 		if f == nil && result != nil {
@@ -312,8 +315,8 @@ func (w *worker) leaveResult(a *Attempt, result []byte) error {
 	}
 }
 
-// end notes how it ended. A handler that returns nil has succeeded even during a shutdown or after its lease, but not if its
-// task was cancelled or timed out. The caller holds the lock.
+// end notes how it ended. A handler whose context was cancelled may have returned early, so its task runs again; one that had
+// already returned nil has succeeded, unless it was cancelled or timed out. The caller holds the lock.
 func (w *worker) end(a *Attempt, f *failure) {
 	a.cause, a.exitCode, a.detail = causeExit, 0, ""
 	if f != nil {
@@ -324,7 +327,7 @@ func (w *worker) end(a *Attempt, f *failure) {
 			a.decide(f.decision)
 		}
 	}
-	if a.stop != 0 && (f != nil || a.cancel == nil || (a.stop != causeReleased && a.stop != causeLost)) {
+	if a.stop != 0 && (f != nil || a.interrupted || a.cancel == nil || (a.stop != causeReleased && a.stop != causeLost)) {
 		if a.cause != a.stop && a.errno != errDeclined {
 			a.errno = 0 // The stop overrides the handler's decision.
 			if f != nil && f.decision != nil && f.decision.Err == nil {
@@ -357,4 +360,20 @@ func cut(s string) string {
 		n--
 	}
 	return s[:n]
+}
+
+// watchedContext notes whether a handler could have seen a cancellation. One that never looks has not returned early.
+type watchedContext struct {
+	context.Context
+	used int32
+}
+
+func (c *watchedContext) Done() <-chan struct{} {
+	atomic.StoreInt32(&c.used, 1)
+	return c.Context.Done()
+}
+
+func (c *watchedContext) Err() error {
+	atomic.StoreInt32(&c.used, 1)
+	return c.Context.Err()
 }
