@@ -948,10 +948,11 @@ class core
 		}
 	}
 
-	void handler_returned()
+	void handler_returned(std::uint64_t fence)
 	{
 		std::lock_guard<std::mutex> lock(mutex_);
 
+		dtss_node_work_done(node_, fence);
 		give_up_at_ = clock::now() + stop_wait_;
 	}
 
@@ -1567,7 +1568,7 @@ class attempt
 	{
 		dtss_outcome outcome = dtss_outcome();
 
-		core_.handler_returned();
+		core_.handler_returned(fence_);
 		if (declined_) {
 			outcome.cause = DTSS_CAUSE_RELEASED;
 			outcome.err = 65537; /* The scheduler recognizes a declined attempt by this value. */

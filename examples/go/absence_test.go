@@ -106,6 +106,22 @@ func TestAnOrderlyStopGrantsLeave(t *testing.T) {
 	}
 }
 
+func TestWaitingForTheSchedulerDoesNotCountAgainstTheTimeout(t *testing.T) {
+	t.Parallel()
+	server, address := startServer(t, "")
+	ctx, j := join(t, "dtss://"+address)
+	id := submit(ctx, t, j, Task{Timeout: 2 * time.Second})
+	go j.Work(ctx, 1, func(context.Context, *Attempt) ([]byte, error) {
+		time.AfterFunc(3*time.Second, func() { server.Process.Signal(syscall.SIGCONT) })
+		return []byte("7"), server.Process.Signal(syscall.SIGSTOP)
+	})
+	o, err := j.Wait(ctx, id)
+	must(t, err)
+	if o.State != Succeeded {
+		t.Error("its state is", o.State)
+	}
+}
+
 func TestWorkEndsWithoutAServer(t *testing.T) {
 	t.Parallel()
 	server, address := startServer(t, "")

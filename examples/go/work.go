@@ -169,12 +169,13 @@ func (w *worker) run(a, before *Attempt) {
 	ctx, cancel := context.WithCancel(context.WithValue(context.Background(), attemptKey{}, a))
 	defer cancel()
 	var deadline time.Time
+	var timer *time.Timer
 	if a.timeout > 0 {
 		var release context.CancelFunc
 		deadline = time.Now().Add(a.timeout)
 		ctx, release = context.WithDeadline(ctx, deadline)
 		defer release()
-		timer := time.AfterFunc(a.timeout, func() { w.stop(a, causeTimeout) })
+		timer = time.AfterFunc(a.timeout, func() { w.stop(a, causeTimeout) })
 		defer timer.Stop()
 	}
 	w.j.mu.Lock()
@@ -190,8 +191,11 @@ func (w *worker) run(a, before *Attempt) {
 	w.j.mu.Unlock()
 	watched := &watchedContext{Context: ctx}
 	a.call(watched, handle, func(result []byte, f *failure) {
-		if a.timeout > 0 && !time.Now().Before(deadline) { // The handler can notice the deadline before the timer fires.
-			w.stop(a, causeTimeout)
+		if timer != nil {
+			timer.Stop()                      // The time that it takes to store the result does not count.
+			if !time.Now().Before(deadline) { // The handler can notice the deadline before the timer fires.
+				w.stop(a, causeTimeout)
+			}
 		}
 		a.interrupted = ctx.Err() != nil && atomic.LoadInt32(&watched.used) != 0
 		a.link.close()

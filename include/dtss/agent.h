@@ -128,6 +128,8 @@ DTSS_API int dtss_agent_started(struct dtss_agent *a, struct dtss_time now, uint
  * Errors: DTSS_E_NOT_FOUND, DTSS_E_STATE (the attempt has already ended), DTSS_E_INVALID. */
 DTSS_API int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 			      const struct dtss_outcome *outcome);
+/* Cancels the run timeout of an attempt whose work has finished, but whose output is still being delivered. Since 0.3. */
+DTSS_API void dtss_agent_work_done(struct dtss_agent *a, uint64_t fence);
 /* Call this just before dtss_agent_ended() if the work had finished before a STOP could reach it. The outcome then stands,
  * unless the reason for stopping was CANCEL or TIMEOUT. Since 0.3. */
 DTSS_API void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence);

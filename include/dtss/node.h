@@ -406,6 +406,9 @@ DTSS_API int dtss_node_take(struct dtss_node *node, struct dtss_time now, struct
 /* For whoever works on it, as often as he likes: 1 when he should stop and finish it with DTSS_CAUSE_CANCEL, or 0, as of the
  * last step. Unlike take it hands out nothing. DTSS_E_NOT_FOUND: no such attempt was taken here, or it was finished. */
 DTSS_API int dtss_node_stopping(const struct dtss_node *node, uint64_t fence);
+/* Call this when the work has finished, before you store its result. Waiting for the scheduler then does not count against
+ * the task's timeout, and a lost lease does not turn a success into an interruption. Since 0.3. */
+DTSS_API void dtss_node_work_done(struct dtss_node *node, uint64_t fence);
 /* The token with which a taken attempt acts for its task's owner, valid until the next call on the node; or NULL. */
 DTSS_API const char *dtss_node_work_token(const struct dtss_node *node, uint64_t fence);
 /* Before it is finished with success: what it leaves for others, at most DTSS_RESULT_LEN_MAX bytes. Returns when that is

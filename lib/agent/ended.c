@@ -15,6 +15,14 @@ static uint32_t agent_ended_cause(const struct agent_attempt *t, const struct dt
 	return t->stop_given ? t->cause : outcome->cause;
 }
 
+void dtss_agent_work_done(struct dtss_agent *a, uint64_t fence)
+{
+	struct agent_attempt *t = agent_attempt_find(a, fence);
+
+	if (t != NULL)
+		t->timeout_ns = DTSS_NEVER;
+}
+
 void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence)
 {
 	struct agent_attempt *t = agent_attempt_find(a, fence);

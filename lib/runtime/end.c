@@ -112,7 +112,7 @@ static int end_add(struct hub *h, struct hub_end *end)
 {
 	if (end == NULL)
 		return DTSS_E_NOMEM;
-	node_local_returned(h->node, end->fence);
+	dtss_node_work_done(h->node, end->fence);
 	end->retires = end->fence == h->retiring_fence;
 	*h->ends_last = end;
 	h->ends_last = &end->next;

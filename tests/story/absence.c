@@ -2,6 +2,7 @@
 #include <check.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -97,6 +98,26 @@ static void ended_with(struct cluster *c, uint64_t id, int exit_code)
 	json_decref(task);
 }
 
+/* The command stops the scheduler just before it exits, so its output is delivered only after its timeout has passed. */
+START_TEST(waiting_for_the_scheduler_does_not_count_against_the_timeout)
+{
+	struct cluster c;
+	char marker[128], script[256];
+	uint64_t id;
+
+	cluster_open(&c, "");
+	(void)cluster_agent(&c, CLUSTER_SAME, "one", NULL);
+	cluster_path(&c, "marker", marker);
+	(void)snprintf(script, sizeof script, "kill -STOP %d; echo done; : >%s", (int)c.scheduler, marker);
+	id = cluster_submit(&c, json_pack("{s:[sss] s:i}", "argv", "sh", "-c", script, "timeout_ms", 4000));
+	cluster_file_appears(&c, "marker");
+	sleep(5); /* the outage itself */
+	ck_assert_int_eq(kill(c.scheduler, SIGCONT), 0);
+	json_decref(cluster_until(&c, id, "succeeded"));
+	cluster_close(&c);
+}
+END_TEST
+
 /* A machine with both is shut down: one task runs on, and others end with nobody there to hear of it. */
 START_TEST(a_reboot_charges_nobody_and_forgets_no_end)
 {
@@ -141,6 +162,7 @@ Suite *suite_story_absence(void)
 	tcase_add_test(tc, an_upgrade_costs_running_work_nothing);
 	tcase_add_test(tc, a_scheduler_that_was_killed_costs_running_work_nothing);
 	tcase_add_loop_test(tc, a_proxy_that_refuses_proves_nothing, 0, 2);
+	tcase_add_test(tc, waiting_for_the_scheduler_does_not_count_against_the_timeout);
 	tcase_add_test(tc, a_reboot_charges_nobody_and_forgets_no_end);
 	suite_add_tcase(s, tc);
 	return s;

@@ -246,6 +246,7 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 {
 	int living = a->kin.pid || a->container ? attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS) : 0;
 
+	dtss_agent_work_done(all->engine, a->kin.fence);
 	if (living == 0)
 		attempt_measure(a);
 	if (living == 0 && kin_remove_groups(&a->kin) < 0)

@@ -67,3 +67,20 @@ def test_a_job_that_finishes_while_the_scheduler_is_frozen_does_not_run_again(pl
         remote.work(threads=2, until_idle=True)
         print(job.result(), runs)
     """) == "7 [1]\n"
+
+
+def test_waiting_for_the_scheduler_does_not_count_against_the_timeout(place, server):
+    assert place.run(f"""
+        import signal, subprocess
+        remote = dtss.open("{server.address}")
+
+        @remote.task(name="brief", timeout=4)
+        def brief():
+            os.kill({server.pid}, signal.SIGSTOP)
+            subprocess.run("setsid -f sh -c 'sleep 5; kill -CONT {server.pid}' >/dev/null 2>&1", shell=True)
+            return 7
+
+        job = brief.submit()
+        remote.work(processes=1, until_idle=True)
+        print(job.result())
+    """) == "7\n"

@@ -19,6 +19,16 @@ static void node_finish_control(const struct dtss_node *n, const struct node_tak
 	*outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = 1, .detail = detail };
 }
 
+void dtss_node_work_done(struct dtss_node *node, uint64_t fence)
+{
+	struct node_taken *taken = node_is_own(node) && !node->linked.forked ? node_taken_find(node, fence) : NULL;
+
+	if (taken == NULL || taken->state != NODE_TAKEN_GIVEN || taken->stop != NODE_STOP_NONE)
+		return;
+	taken->returned = 1;
+	dtss_agent_work_done(node->local.agent, fence);
+}
+
 /* Before any tick: what comes late is not too late while nobody else has the task. */
 static int node_finish_report(struct dtss_node *n, struct dtss_time now, struct node_taken *taken,
 			      const struct dtss_outcome *outcome)

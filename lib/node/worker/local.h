@@ -29,7 +29,7 @@ struct node_taken {
 	uint32_t stop;   /* enum node_stop */
 	int timed_out;   /* 1: the stop is due to the task's timeout. */
 	int stop_polled; /* 1: dtss_node_stopping() has told the program to stop. */
-	int returned;    /* 1: the work was done before any stop; see node_local_returned(). */
+	int returned;    /* 1: the work was done before any stop; see dtss_node_work_done(). */
 	int32_t result;
 	uint32_t cause; /* as it was reported */
 	int32_t exit_code;

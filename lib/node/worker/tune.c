@@ -51,14 +51,6 @@ uint64_t node_local_grace_ms(const struct dtss_node *n)
 	return grace_ms > 0 ? grace_ms : DTSS_KILL_GRACE_MS_DEFAULT;
 }
 
-void node_local_returned(struct dtss_node *n, uint64_t fence)
-{
-	struct node_taken *taken = node_taken_find(n, fence);
-
-	if (taken != NULL)
-		taken->returned = taken->stop == NODE_STOP_NONE;
-}
-
 int node_local_timed_out(const struct dtss_node *n, uint64_t fence)
 {
 	const struct node_taken *taken = node_taken_find(n, fence);

@@ -21,8 +21,6 @@ int node_local_admit(struct dtss_node *n, struct dtss_time now);
 const char *node_link_problem(const struct dtss_node *n);
 /* Returns how long an attempt may keep running after the scheduler has asked it to stop. */
 uint64_t node_local_grace_ms(const struct dtss_node *n);
-/* The work is done, but its end is reported only after its result is stored. A stop in between has not interrupted it. */
-void node_local_returned(struct dtss_node *n, uint64_t fence);
 /* Returns 1 if the attempt has to stop because its task has timed out. */
 int node_local_timed_out(const struct dtss_node *n, uint64_t fence);
 
