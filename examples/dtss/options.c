@@ -146,7 +146,7 @@ const char *option_set(void *ctx, const char *name, const char *value)
 	}
 	if (strcmp(name, "at") == 0) {
 		if (option_number(value, 1, INT64_C(1) << 53, &number) != 0)
-			return "expected an event number of 1 or more";
+			return "expected an event number of 1 or more, without a cell or a store";
 		cli->at = (uint64_t)number;
 		return NULL;
 	}
