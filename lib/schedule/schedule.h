@@ -41,6 +41,18 @@ int64_t timetable_next(const struct timetable *t, int64_t after_ns);
 /* The same, and it also passes over days that are left out. */
 int64_t timetable_next_run(const struct timetable *t, int64_t after_ns);
 
+/*
+ * A regular run that overlaps a backfill waits its turn, whatever the overlap policy would drop. So does one that overlaps
+ * such a delayed run. The chain ends there, so that a schedule that cannot keep up returns to its policy.
+ */
+enum backlog { BACKLOG_NONE, BACKLOG_DELAYED, BACKLOG_BACKFILL };
+
+/* The label's value is the schedule's name, so that one query finds the schedule's backlog. */
+static inline const char *backlog_label(enum backlog backlog)
+{
+	return backlog == BACKLOG_BACKFILL ? "dtss:backfill" : "dtss:delayed";
+}
+
 /* The task of a slot: a copy of the specification with its labels and its variable, whose texts are in room. */
 struct slot_task {
 	struct dtss_task_spec spec;
@@ -59,6 +71,8 @@ void slot_task_make(struct slot_task *ret, const struct plan *plan, size_t index
 void slot_task_join(struct slot_task *task, const char *group, const char *previous);
 /* Makes it wait for the schedule's tasks with IDs below first. tag: only for those that have it; NULL: for all. */
 void slot_task_in_turn(struct slot_task *task, uint64_t first, const char *tag);
+/* Marks it as a part of the schedule's backlog, if there is room for the label. */
+void slot_task_in_backlog(struct slot_task *task, const char *schedule, enum backlog backlog);
 /* For that worker alone. 0, or DTSS_E_TOO_BIG: its name, or the tags in all. */
 int slot_task_on(struct slot_task *task, const char *worker);
 

@@ -98,6 +98,11 @@ void slot_task_join(struct slot_task *task, const char *group, const char *previ
 	spec->after_group = spec->after_group != NULL ? group : previous;
 }
 
+static int slot_task_has_label_room(const struct dtss_task_spec *spec)
+{
+	return spec->label_count + (spec->array != NULL ? SPEC_ARRAY_LABELS : 0) < DTSS_LABELS_MAX;
+}
+
 void slot_task_in_turn(struct slot_task *task, uint64_t first, const char *tag)
 {
 	struct dtss_task_spec *spec = &task->spec;
@@ -108,7 +113,7 @@ void slot_task_in_turn(struct slot_task *task, uint64_t first, const char *tag)
 
 	if (spec->on_failure)
 		return; /* It waits for the other tasks of its run, which wait for their turn. */
-	if (spec->label_count + 1 + (spec->array != NULL ? SPEC_ARRAY_LABELS : 0) > DTSS_LABELS_MAX)
+	if (!slot_task_has_label_room(spec))
 		return; /* It still waits for the previous run. */
 	for (rest = first; rest >= 10; rest /= 10)
 		width++;
@@ -119,6 +124,17 @@ void slot_task_in_turn(struct slot_task *task, uint64_t first, const char *tag)
 	spec->labels =
 		pair_add(task->labels, DTSS_LABELS_MAX, spec->labels, &spec->label_count, TURN_LABEL, task->turn);
 	spec->singleton = 1;
+}
+
+void slot_task_in_backlog(struct slot_task *task, const char *schedule, enum backlog backlog)
+{
+	struct dtss_task_spec *spec = &task->spec;
+
+	if (backlog != BACKLOG_NONE && slot_task_has_label_room(spec))
+		spec->labels = pair_add(task->labels, DTSS_LABELS_MAX, spec->labels, &spec->label_count,
+					backlog_label(backlog), schedule);
+	if (backlog == BACKLOG_BACKFILL && spec->awaits == NULL)
+		spec->start_deadline_ms = 0; /* It is late by intent. A wait for a signal still needs its limit. */
 }
 
 int slot_task_on(struct slot_task *task, const char *worker)

@@ -104,6 +104,7 @@ static int submit_task(struct dtss_node *n, struct dtss_time now, const struct n
 		slot_task_in_turn(n->schedules.task, snapshot_next_task(n->sched), NULL);
 	else if (run->in_order)
 		spec->singleton = 1;
+	slot_task_in_backlog(n->schedules.task, one->plan.def.name, run->backlog);
 	if (run->after != 0) {
 		spec->after = &earlier;
 		spec->after_when = &any_outcome;
@@ -146,11 +147,44 @@ static int replaces_others(const struct node_schedule *one)
 	return one->plan.def.overlap == DTSS_OVERLAP_CANCEL && one->slots.live_count > 0;
 }
 
-/* What the engine refuses is skipped: it would refuse it again. 0, or DTSS_E_NOMEM, and nothing was done. */
-static int schedule_try(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns)
+/* Returns the highest enum backlog among the unfinished tasks, or DTSS_E_NOMEM. It is none if the policy drops no run. */
+static int schedule_backlog(const struct dtss_node *n, const struct node_schedule *one)
 {
-	const struct schedule_run run = { .slot_ns = slot_ns, .in_order = replaces_others(one) };
-	int rc = schedule_submit(n, now, one, &run);
+	struct dtss_task_filter filter;
+	struct dtss_task_view view;
+	int backlog, rc;
+
+	if (one->slots.live_count == 0 || one->plan.def.overlap == DTSS_OVERLAP_ALLOW || replaces_others(one))
+		return BACKLOG_NONE;
+	for (backlog = BACKLOG_BACKFILL; backlog > BACKLOG_NONE; backlog--) {
+		memset(&filter, 0, sizeof filter);
+		filter.states = (1U << DTSS_TASK_SUCCEEDED) - 1;
+		filter.label_name = backlog_label((enum backlog)backlog);
+		filter.label_value = one->plan.def.name;
+		while ((rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0 &&
+		       !access_same_owner(view.spec, one->plan.def.task))
+			filter.after = view.id.v;
+		if (rc != DTSS_E_NOT_FOUND)
+			return rc == 0 ? backlog : rc;
+	}
+	return BACKLOG_NONE;
+}
+
+/* Submits a regular run, which waits if it has found a backlog or replaces other runs. */
+static int submit_regular(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, struct schedule_run run,
+			  int backlog)
+{
+	run.in_order = replaces_others(one);
+	if (backlog != BACKLOG_NONE)
+		schedule_run_delay(&run, (enum backlog)backlog);
+	return schedule_submit(n, now, one, &run);
+}
+
+/* What the engine refuses is skipped: it would refuse it again. 0, or DTSS_E_NOMEM, and nothing was done. */
+static int schedule_try(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns,
+			int backlog)
+{
+	int rc = submit_regular(n, now, one, (struct schedule_run){ .slot_ns = slot_ns }, backlog);
 
 	if (rc == 0 || rc == DTSS_E_NOMEM)
 		return rc;
@@ -182,7 +216,7 @@ static int schedule_run(struct dtss_node *n, struct dtss_time now, struct node_s
 {
 	struct slots *slots = &one->slots;
 	uint64_t runs = slots->runs;
-	int rc;
+	int backlog, rc;
 
 	if (one->plan.def.each != NULL) {
 		slots->each_ns = slot_ns;
@@ -190,10 +224,13 @@ static int schedule_run(struct dtss_node *n, struct dtss_time now, struct node_s
 		return 0;
 	}
 	slots_prune(n, one);
-	if (slots->live_count == 0 || one->plan.def.overlap == DTSS_OVERLAP_ALLOW)
-		return schedule_try(n, now, one, slot_ns);
+	backlog = schedule_backlog(n, one);
+	if (backlog < 0)
+		return backlog;
+	if (slots->live_count == 0 || one->plan.def.overlap == DTSS_OVERLAP_ALLOW || backlog != BACKLOG_NONE)
+		return schedule_try(n, now, one, slot_ns, backlog);
 	if (one->plan.def.overlap == DTSS_OVERLAP_CANCEL) {
-		rc = schedule_try(n, now, one, slot_ns);
+		rc = schedule_try(n, now, one, slot_ns, BACKLOG_NONE);
 		cancel_others(n, now, one, runs);
 		return rc;
 	}
@@ -207,11 +244,10 @@ static int schedule_run(struct dtss_node *n, struct dtss_time now, struct node_s
 }
 
 static int signal_submit(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t at_ns,
-			 const char *payload)
+			 const char *payload, int backlog)
 {
 	uint64_t runs = one->slots.runs;
-	const struct schedule_run run = { .slot_ns = at_ns, .payload = payload, .in_order = replaces_others(one) };
-	int rc = schedule_submit(n, now, one, &run);
+	int rc = submit_regular(n, now, one, (struct schedule_run){ .slot_ns = at_ns, .payload = payload }, backlog);
 
 	if (one->plan.def.overlap == DTSS_OVERLAP_CANCEL)
 		cancel_others(n, now, one, runs);
@@ -224,7 +260,7 @@ int schedule_submit_file(struct dtss_node *n, struct dtss_time now, struct node_
 	int rc;
 
 	slots_prune(n, one);
-	rc = signal_submit(n, now, one, slot_by_hand(now.wall_ns), path);
+	rc = signal_submit(n, now, one, slot_by_hand(now.wall_ns), path, BACKLOG_NONE);
 	return rc == 0 ? schedule_save(n, now, one) : rc;
 }
 
@@ -232,16 +268,19 @@ int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_sched
 		    const struct signal *signal)
 {
 	struct slots before = one->slots, *slots = &one->slots;
-	int rc = 0;
+	int backlog, rc = 0;
 
 	slots_prune(n, one);
 	slots->signal = number;
-	if (slots->paused)
+	backlog = schedule_backlog(n, one);
+	if (backlog < 0)
+		rc = backlog;
+	else if (slots->paused)
 		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_PAUSED);
-	else if (slots->live_count > 0 && one->plan.def.overlap == DTSS_OVERLAP_SKIP)
+	else if (slots->live_count > 0 && one->plan.def.overlap == DTSS_OVERLAP_SKIP && backlog == BACKLOG_NONE)
 		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_RUNNING);
 	else
-		rc = signal_submit(n, now, one, signal->at_ns, signal->payload);
+		rc = signal_submit(n, now, one, signal->at_ns, signal->payload, backlog);
 	if (rc < 0 && rc != DTSS_E_NOMEM && rc != DTSS_E_FULL) { /* No waiting would mend that. */
 		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_REFUSED);
 		rc = 0;
@@ -264,8 +303,9 @@ static int schedule_queued(struct dtss_node *n, struct dtss_time now, struct nod
 	if (slot == 0)
 		return 0;
 	slots_prune(n, one);
-	if (slots->live_count > 0 && one->plan.def.overlap == DTSS_OVERLAP_QUEUE)
-		return 0;
+	if (slots->live_count > 0 && one->plan.def.overlap == DTSS_OVERLAP_QUEUE &&
+	    (rc = schedule_backlog(n, one)) <= BACKLOG_NONE)
+		return rc;
 	slots->queued_ns = 0;
 	rc = schedule_run(n, now, one, slot);
 	if (rc != 0)

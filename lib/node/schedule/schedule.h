@@ -29,6 +29,7 @@ struct node_zone {
 struct each_live {
 	uint64_t worker; /* a hash of its name */
 	uint64_t task;
+	enum backlog backlog; /* the highest among the worker's unfinished tasks, as of schedule_each_load() */
 };
 
 /* The signals that a schedule could not follow yet, because the queue was full: its own, behind slots.signal. */
@@ -74,7 +75,15 @@ struct schedule_run {
 	const char *worker;  /* NULL: any */
 	int in_order;        /* 1: it waits until the earlier runs have finished */
 	uint64_t after;      /* a task for whose end it waits; 0: none */
+	enum backlog backlog;
 };
+
+/* Makes a regular run wait behind the backlog that it has found. */
+static inline void schedule_run_delay(struct schedule_run *run, enum backlog found)
+{
+	run->in_order = 1;
+	run->backlog = found == BACKLOG_BACKFILL ? BACKLOG_DELAYED : BACKLOG_NONE;
+}
 
 static inline struct timetable schedule_timetable(const struct node_schedule *one)
 {

@@ -62,7 +62,7 @@ void schedule_each_free(struct dtss_node *n, struct node_schedule *one)
 }
 
 /* There is room. */
-static void each_put(struct node_schedule *one, uint64_t worker, uint64_t task)
+static void each_put(struct node_schedule *one, uint64_t worker, uint64_t task, enum backlog backlog)
 {
 	size_t at = each_at(one, worker);
 
@@ -70,7 +70,10 @@ static void each_put(struct node_schedule *one, uint64_t worker, uint64_t task)
 	if (at == one->each_count || one->each[at].worker != worker) {
 		memmove(one->each + at + 1, one->each + at, (one->each_count - at) * sizeof *one->each);
 		one->each_count++;
+		one->each[at].backlog = BACKLOG_NONE;
 	}
+	if (one->each[at].backlog < backlog)
+		one->each[at].backlog = backlog;
 	one->each[at].worker = worker;
 	one->each[at].task = task;
 }
@@ -91,6 +94,13 @@ static int each_live(const struct dtss_node *n, const struct node_schedule *one,
 	return rc == DTSS_E_NOMEM ? rc : 0;
 }
 
+static enum backlog each_backlog_of(const struct dtss_task_spec *spec)
+{
+	if (slot_label(spec, backlog_label(BACKLOG_BACKFILL)) != NULL)
+		return BACKLOG_BACKFILL;
+	return slot_label(spec, backlog_label(BACKLOG_DELAYED)) != NULL ? BACKLOG_DELAYED : BACKLOG_NONE;
+}
+
 /* Of the engine's tasks those that it made; the newest of a worker comes last. */
 int schedule_each_load(struct dtss_node *n, struct node_schedule *one)
 {
@@ -99,6 +109,8 @@ int schedule_each_load(struct dtss_node *n, struct node_schedule *one)
 	int rc = 0;
 	size_t i;
 
+	for (i = 0; i < one->each_count; i++)
+		one->each[i].backlog = BACKLOG_NONE;
 	memset(&filter, 0, sizeof filter);
 	filter.states = (1u << DTSS_TASK_SUCCEEDED) - 1; /* and those before it */
 	filter.label_name = SLOT_LABEL_SCHEDULE;
@@ -115,7 +127,7 @@ int schedule_each_load(struct dtss_node *n, struct node_schedule *one)
 				continue;
 			if (each_room(n, one) != 0)
 				return DTSS_E_NOMEM;
-			each_put(one, each_hash(tag + sizeof DTSS_TAG_ON - 1), view.id.v);
+			each_put(one, each_hash(tag + sizeof DTSS_TAG_ON - 1), view.id.v, each_backlog_of(view.spec));
 		}
 	}
 	return rc == DTSS_E_NOMEM ? rc : 0;
@@ -208,7 +220,14 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 	if (each_live(n, one, number, &live) != 0)
 		return DTSS_E_NOMEM;
 	if (one->each_in_order_ns == slots->each_ns) {
-		run.in_order = one->each_has_backlog = 1;
+		run.in_order = 1;
+		run.backlog = BACKLOG_BACKFILL;
+	} else if (live != 0 && one->plan.def.overlap == DTSS_OVERLAP_SKIP &&
+		   one->each[each_at(one, number)].backlog != BACKLOG_NONE) {
+		schedule_run_delay(&run, one->each[each_at(one, number)].backlog);
+	}
+	if (run.in_order) {
+		one->each_has_backlog = 1;
 		run.after = live;
 		live = 0;
 	}
@@ -224,7 +243,7 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 	}
 	rc = schedule_submit(n, now, one, &run);
 	if (rc == 0)
-		each_put(one, number, slots->last_task);
+		each_put(one, number, slots->last_task, run.backlog);
 	else if (rc != DTSS_E_NOMEM)
 		slots_skip(slots, slots->each_ns, 1, DTSS_SLOT_REFUSED);
 	return rc == DTSS_E_NOMEM ? rc : 1;

@@ -54,6 +54,9 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 {
 	struct node_schedule *one = n->schedules.names[at];
 	const int in_order = r->fire != NULL && one->plan.def.overlap != DTSS_OVERLAP_ALLOW; /* It is a past time. */
+	const struct schedule_run run = { .slot_ns = slot_ns,
+					  .in_order = in_order,
+					  .backlog = in_order ? BACKLOG_BACKFILL : BACKLOG_NONE };
 	const int64_t last_ns = one->slots.last_ns;
 	int rc;
 
@@ -67,7 +70,7 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 		return;
 	}
 	if (one->plan.def.each == NULL) {
-		rc = schedule_submit(n, now, one, &(struct schedule_run){ .slot_ns = slot_ns, .in_order = in_order });
+		rc = schedule_submit(n, now, one, &run);
 	} else if ((rc = schedule_settle(n, now, one)) == 0) { /* another slot may be under way */
 		one->slots.each_ns = slot_ns;
 		one->slots.each_after[0] = '\0';

@@ -96,6 +96,7 @@ static size_t make_tasks(struct dtss_node *n, const struct node_schedule *one, c
 		slot_task_join(task, names->own, names->previous[0] != '\0' ? names->previous : NULL);
 		if (run->in_order)
 			slot_task_in_turn(task, names->first, NULL);
+		slot_task_in_backlog(task, one->plan.def.name, run->backlog);
 		bytes += dtss_spec_encode(&task->spec, NULL, 0);
 		keep_spec(keep, &specs[i], &task->spec);
 	}

@@ -55,8 +55,10 @@ void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec
 	if (judge_task(s, id)->retry_of)
 		return; /* it did not make that one: somebody who retries an array met a task behind it */
 	sch->newest = id;
-	if (strcmp(slot, SIM_PAST_SLOT) == 0)
+	if (strcmp(slot, SIM_PAST_SLOT) == 0) {
 		schedule_past_task(s, sch, id, worker[0] != '\0');
+		sch->past_in_order = worker[0] == '\0' && judge_label(spec, SIM_LABEL_ALONE) != NULL;
+	}
 	if (judge_slot_by_hand(slot)) {
 		sch->by_hand++;
 		SOMETIMES(s, SIM_PROBE_SLOT_BY_HAND);
@@ -118,6 +120,7 @@ static void schedule_read(struct sim *s, struct judge_schedule *sch, const struc
 	if (skipped_for == DTSS_SLOT_REFUSED && sch->now.signals > sch->was.signals &&
 	    sch->now.signals - sch->was.signals == sch->now.skips - sch->was.skips)
 		sim_violate(s, "S17", "a full queue made a schedule miss a signal", sch->now.signal, 0);
+	sch->now.overlapped = sch->now.skips > sch->was.skips && skipped_for == DTSS_SLOT_RUNNING;
 	if (sch->now.skips > sch->was.skips && skipped_for <= DTSS_SLOT_PAUSED)
 		SOMETIMES(s, SIM_PROBE_SLOT_MISSED + skipped_for - DTSS_SLOT_MISSED);
 }
@@ -206,6 +209,9 @@ static void schedule_settle(struct sim *s, uint32_t which)
 			    sch->now.signal);
 	if (sch->now.signal != sch->was.signal && !sch->edited && !sch->by_hand && sch->now.signals == sch->was.signals)
 		sim_violate(s, "S17", "a schedule neither ran nor skipped a signal", which, sch->now.signal);
+	if (sch->now.overlapped && sch->past_in_order && sch->past_task == sch->past_task_before &&
+	    sch->past_task > sch->inherited && judge_task(s, sch->past_task)->state < DTSS_TASK_SUCCEEDED)
+		sim_violate(s, "S17", "a backfill made a schedule skip a run", which, sch->past_task);
 	if (sch->twice)
 		sim_violate(s, "S17", "a scheduled time got a second task", sch->twice, which);
 	judge_spans_check(s, which);
@@ -248,6 +254,7 @@ void judge_schedule_settle(struct sim *s)
 			sch->inherited = sch->newest;
 		if (!same || sch->reached_ns < sch->now.decided_ns)
 			sch->reached_ns = sch->now.decided_ns;
+		sch->now.overlapped = 0;
 		sch->was = sch->now;
 		sch->made = sch->by_hand = 0;
 		sch->again = sch->twice = 0;

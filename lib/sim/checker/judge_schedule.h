@@ -44,10 +44,12 @@ struct judge_schedule {
 		uint64_t runs, skips, signals, signal;
 		uint32_t queued;
 		int live;
+		int overlapped; /* The record's last skip is new, and was due to the overlap policy. */
 	} was, now;
-	uint32_t made, by_hand;               /* tasks, in the batch under way */
-	int edited;                           /* its definition stands in that batch */
-	int subscribes;                       /* to the signal */
+	int past_in_order;      /* The task of SIM_PAST_SLOT was submitted while the schedule allowed no overlap. */
+	uint32_t made, by_hand; /* tasks, in the batch under way */
+	int edited;             /* its definition stands in that batch */
+	int subscribes;         /* to the signal */
 	uint64_t past_task, past_task_before; /* of SIM_PAST_SLOT: the newest, and the newest of earlier batches */
 	uint64_t idle_ns;                     /* since when none of its tasks lives; 0: one does */
 	uint64_t newest;                      /* task */

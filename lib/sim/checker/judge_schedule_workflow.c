@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
+#include "codec/turn.h"
 #include "sim/checker/judge_impl.h"
 
 /*
@@ -29,7 +30,8 @@ int judge_workflow_task(struct sim *s, uint64_t id, const struct dtss_task_spec 
 	t->schedule = SIM_WORKFLOW_SCHEDULE + 1;
 	if (slot == NULL || t->run > id)
 		sim_violate(s, "S17", "a task of a scheduled workflow has no scheduled time or no run", id, t->run);
-	else if (!t->retry_of && t->run == id && !judge_slot_by_hand(slot) && judge_label(spec, SIM_LABEL_ALONE))
+	else if (!t->retry_of && t->run == id && !judge_slot_by_hand(slot) && judge_label(spec, SIM_LABEL_ALONE) &&
+		 !(sch->past_task != 0 && judge_label(spec, TURN_LABEL))) /* It waits its turn behind a backfill. */
 		t->follows_run = sch->newest > sch->inherited ? sch->newest : 0;
 	return spec->name[0] != 's';
 }

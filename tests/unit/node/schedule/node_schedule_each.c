@@ -106,7 +106,39 @@ START_TEST(past_runs_stay_in_order_on_each_worker_when_one_is_cancelled)
 	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 5 }), DTSS_TASK_BLOCKED);
 	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 6 }), DTSS_TASK_READY);
 	cancel(5);
-	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_FIRE).runs, 6); /* Tasks 1 and 6 are still unfinished. */
+	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_FIRE).runs, 8); /* Tasks 1 and 6 are still unfinished. */
+	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 7 }), DTSS_TASK_BLOCKED);
+	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 8 }), DTSS_TASK_BLOCKED);
+	rig_close(&r);
+}
+END_TEST
+
+static struct dtss_schedule_view an_hour_later(void)
+{
+	r.wall_ns += HOUR_NS;
+	rig_step(&r);
+	return schedule(DTSS_SCHEDULE_GET);
+}
+
+/* Worker v has the backfilled task 1 throughout. Worker w finishes its backlog, the tasks 2 and 4. */
+START_TEST(a_backfill_delays_regular_runs_only_on_its_own_worker)
+{
+	struct dtss_schedule_request what = { .size = sizeof what, .what = DTSS_SCHEDULE_FIRE, .name = "a" };
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &what };
+	struct dtss_answer answer;
+
+	rig_open(&r);
+	beat("v");
+	beat("w");
+	what.slot_ns = schedule(DTSS_SCHEDULE_PUT).next_ns - 2 * HOUR_NS;
+	ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+	ck_assert_uint_eq(an_hour_later().runs, 4);
+	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 4 }), DTSS_TASK_BLOCKED);
+	cancel(2);
+	ck_assert_uint_eq(an_hour_later().runs, 6);
+	cancel(4);
+	ck_assert_uint_eq(an_hour_later().runs, 7);
+	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_GET).skips, 1);
 	rig_close(&r);
 }
 END_TEST
@@ -118,6 +150,7 @@ Suite *suite_unit_node_schedule_each(void)
 
 	tcase_add_loop_test(tcase, an_absent_worker_does_not_stall_the_others_under_run_all, 0, 2);
 	tcase_add_test(tcase, past_runs_stay_in_order_on_each_worker_when_one_is_cancelled);
+	tcase_add_test(tcase, a_backfill_delays_regular_runs_only_on_its_own_worker);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -349,8 +349,88 @@ START_TEST(a_scheduled_time_overlaps_no_past_run_after_the_newest_are_cancelled)
 		fire("etl", NOON - i * 60 * S, 0);
 	cancel(2, 12);
 	slots_pass(61);
-	ck_assert_uint_eq(slots_get("etl")->runs, 12);
+	ck_assert_uint_eq(slots_get("etl")->runs, 13);
+	run_alone(_i ? "extract etl@1" : "etl ");
+	take(_i ? "extract etl@13" : "etl ");
+}
+END_TEST
+
+/* Runs the next task alone, and checks the time of day for which it was scheduled. */
+static void run_slot(const char *expected, double seconds)
+{
+	uint64_t fence;
+
+	slots_pass(0.001);
+	ck_assert_msg(dtss_node_take(slots.node, slots.now, &work) == 1, "%s is not ready", expected);
+	ck_assert_mem_eq(value_of(work.spec->labels, work.spec->label_count, "slot") + 11, expected, 5);
+	fence = work.fence;
+	slots_pass(seconds);
+	take("");
+	ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, fence, NULL), 0);
+}
+
+static void put_either(int is_workflow, struct dtss_schedule def)
+{
+	def.task_count = (size_t)is_workflow;
+	if (is_workflow)
+		put(def, 0);
+	else
+		slots_put("etl", def.signal ? NULL : MINUTELY, def);
+}
+
+START_TEST(a_backfill_delays_regular_runs_but_drops_none)
+{
+	char time[8];
+
+	put_either(_i % 2, (struct dtss_schedule){ .overlap = _i / 2 ? DTSS_OVERLAP_QUEUE : DTSS_OVERLAP_SKIP });
+	fire("etl", NOON - 60 * S, 0);
+	slots_pass(10 * 60 + 1); /* These are more runs than the progress record lists. */
+	restart();
+	run_slot("11:59", 0);
+	run_slot("12:01", 60); /* 12:11 overlaps only with runs that the backfill has delayed. */
+	for (int minute = 2; minute <= 10; minute++) {
+		(void)snprintf(time, sizeof time, "12:%02d", minute);
+		run_slot(time, 0);
+	}
+	ck_assert_uint_eq(slots_get("etl")->skips, 0);
+	run_slot("12:11", 120); /* A schedule that cannot keep up returns to its policy. */
 	ck_assert_uint_eq(slots_get("etl")->skipped_for, DTSS_SLOT_RUNNING);
+}
+END_TEST
+
+START_TEST(a_queued_run_keeps_its_place_during_a_backfill)
+{
+	put_either(_i, (struct dtss_schedule){ .overlap = DTSS_OVERLAP_QUEUE });
+	slots_pass(121);
+	fire("etl", NOON - 60 * S, 0);
+	slots_pass(60);
+	run_slot("12:01", 0);
+	run_slot("11:59", 0);
+	run_slot("12:02", 0);
+	run_slot("12:03", 0);
+}
+END_TEST
+
+START_TEST(a_signal_waits_for_a_backfill)
+{
+	put_either(_i, (struct dtss_schedule){ .signal = "go" });
+	fire("etl", NOON - 60 * S, 0);
+	slots_pass(1);
+	ck_assert_int_eq(dtss_node_signal(slots.node, slots.now, "go", "v2", NULL), 0);
+	run_slot("11:59", 0);
+	run_slot("12:00", 0);
+}
+END_TEST
+
+START_TEST(a_past_run_does_not_expire_while_it_waits_its_turn)
+{
+	slots.task.start_deadline_ms = tasks[0].start_deadline_ms = 2000;
+	put_either(_i, (struct dtss_schedule){ 0 });
+	fire("etl", NOON - 120 * S, 0);
+	fire("etl", NOON - 60 * S, 0);
+	slots_pass(5);
+	run_slot("11:58", 0);
+	run_slot("11:59", 0);
 }
 END_TEST
 
@@ -412,6 +492,10 @@ Suite *suite_unit_node_schedule_workflow(void)
 	tcase_add_test(tcase, a_past_run_waits_for_all_unfinished_runs);
 	tcase_add_loop_test(tcase, a_scheduled_time_overlaps_no_past_run_after_the_newest_are_cancelled, 0, 2);
 	tcase_add_loop_test(tcase, a_lack_of_memory_does_not_repeat_a_single_task, 0, 2);
+	tcase_add_loop_test(tcase, a_backfill_delays_regular_runs_but_drops_none, 0, 4);
+	tcase_add_loop_test(tcase, a_queued_run_keeps_its_place_during_a_backfill, 0, 2);
+	tcase_add_loop_test(tcase, a_signal_waits_for_a_backfill, 0, 2);
+	tcase_add_loop_test(tcase, a_past_run_does_not_expire_while_it_waits_its_turn, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
