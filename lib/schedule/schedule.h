@@ -62,11 +62,13 @@ struct slot_task {
 	const char *tags[DTSS_TASK_TAGS_MAX];
 	char on[DTSS_TAG_LEN_MAX + 1];
 	char when[SLOT_TEXT_MAX];
+	char local[SLOT_TEXT_MAX];
 	char turn[DTSS_LABEL_VALUE_LEN_MAX + 1];
 };
 void slot_text(char *at, int64_t ns); /* as its label has it, in at most SLOT_TEXT_MAX bytes */
 /* index: which task of a workflow, or 0. payload: what a signal brought, or NULL. */
-void slot_task_make(struct slot_task *ret, const struct plan *plan, size_t index, int64_t slot_ns, const char *payload);
+void slot_task_make(struct slot_task *ret, const struct timetable *t, size_t index, int64_t slot_ns,
+		    const char *payload);
 /* Makes it a member of a run's group. Unless it waits for that group, it waits for the group previous, if not NULL. */
 void slot_task_join(struct slot_task *task, const char *group, const char *previous);
 /* Makes it wait for the schedule's tasks with IDs below first. tag: only for those that have it; NULL: for all. */

@@ -39,6 +39,20 @@ void slot_text(char *at, int64_t ns)
 	*at = '\0';
 }
 
+/* The same instant on the clocks of a zone. RFC 3339 has no seconds in an offset. */
+static void slot_local_text(char *at, int64_t ns, const struct dtss_zone *zone)
+{
+	const int32_t minutes = dtss_zone_offset(zone, ns) / 60;
+	const uint64_t away = (uint64_t)(minutes < 0 ? -minutes : minutes);
+
+	slot_text(at, ns + CRON_SECOND_NS * 60 * minutes);
+	at += strlen(at) - 1;
+	*at++ = minutes < 0 ? '-' : '+';
+	at = put_digits(at, away / 60, 2);
+	*at++ = ':';
+	*put_digits(at, away % 60, 2) = '\0';
+}
+
 /* Another pair behind the others, unless there is no room, or it has one of that name. */
 static const struct dtss_pair *pair_add(struct dtss_pair *room, size_t max, const struct dtss_pair *pairs,
 					size_t *count, const char *name, const char *value)
@@ -69,11 +83,14 @@ static void put_path(struct slot_task *ret, const char *path)
 	spec->argv = ret->argv;
 }
 
-void slot_task_make(struct slot_task *ret, const struct plan *plan, size_t index, int64_t slot_ns, const char *payload)
+void slot_task_make(struct slot_task *ret, const struct timetable *t, size_t index, int64_t slot_ns,
+		    const char *payload)
 {
+	const struct plan *plan = t->plan;
 	struct dtss_task_spec *spec = &ret->spec;
 
 	slot_text(ret->when, slot_ns);
+	slot_local_text(ret->local, slot_ns, t->zone);
 	*spec = plan->task[index];
 	if (spec->name == NULL || spec->name[0] == '\0')
 		spec->name = plan->def.name;
@@ -85,6 +102,11 @@ void slot_task_make(struct slot_task *ret, const struct plan *plan, size_t index
 	if (payload != NULL)
 		spec->env = pair_add(ret->env, DTSS_ENV_MAX, spec->env, &spec->env_count,
 				     signal_is_file(plan->def.signal) ? "DTSS_FILE" : "DTSS_PAYLOAD", payload);
+	/* It comes last, so that it takes no room that a schedule of release 0.2 needs. */
+	if ((spec->argc > 0 || spec->image != NULL) &&
+	    spec->env_count + (spec->array != NULL ? SPEC_ARRAY_ENVS : 0) < DTSS_ENV_MAX)
+		spec->env =
+			pair_add(ret->env, DTSS_ENV_MAX, spec->env, &spec->env_count, "DTSS_SLOT_LOCAL", ret->local);
 	if (payload != NULL && signal_is_file(plan->def.signal))
 		put_path(ret, payload);
 }

@@ -140,6 +140,22 @@ static int drop_those_that_ran(struct backfill *b)
 	return rc;
 }
 
+/* A backfill is the way to run the times before a schedule began, so they are not an error. */
+static void note_those_outside(const struct backfill *b)
+{
+	const int64_t begin_ns = time_of(b->schedule, "begin"), end_ns = time_of(b->schedule, "end");
+	size_t count = 0;
+	const char *slot;
+	json_t *value;
+	int64_t ns;
+
+	json_object_foreach (b->slots, slot, value)
+		count += rfc3339_parse(slot, &ns) == 0 && (ns < begin_ns || (end_ns != 0 && ns >= end_ns));
+	if (count > 0)
+		say("the backfill includes %zu scheduled %s before the schedule's --begin or after its --end", count,
+		    count == 1 ? "time" : "times");
+}
+
 static void print_fired(struct backfill *b, const json_t *schedule, const char *slot)
 {
 	output_printf(stdout, "%s\t", slot);
@@ -179,6 +195,7 @@ static int fire_all(struct backfill *b)
 	json_t *value;
 	int rc = 0;
 
+	note_those_outside(b);
 	json_object_foreach (b->slots, slot, value) {
 		if (b->cli->dry_run)
 			puts(slot);

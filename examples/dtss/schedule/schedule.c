@@ -12,6 +12,7 @@
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/run/caller.h"
+#include "dtss/schedule/directory.h"
 #include "dtss/tasks/view.h"
 #include "dtss/run/needs.h"
 
@@ -361,8 +362,7 @@ int schedule_bind(json_t *schedule)
 
 static int take_task(struct cli *cli)
 {
-	if (schedule_place(cli) != 0 ||
-	    (cli->operand_count > 0 && schedule_take_command(cli, cli->operands, cli->operand_count) != 0))
+	if (cli->operand_count > 0 && schedule_take_command(cli, cli->operands, cli->operand_count) != 0)
 		return -1;
 	return json_object_set(cli->schedule, "task", cli->task);
 }
@@ -396,6 +396,8 @@ int command_schedule_add(struct cli *cli)
 	rc = take_name(cli);
 	if (rc == 0)
 		rc = take_zone(cli);
+	if (rc == 0)
+		rc = schedule_directory_choose(cli, cli->schedule);
 	if (rc == 0)
 		rc = cli->file ? schedule_take_workflow(cli, cli->schedule) : take_task(cli);
 	if (rc == 0)

@@ -6,6 +6,7 @@
 #include "common/json/json_container.h"
 #include "common/json/json_schedule.h"
 #include "dtss/client/again.h"
+#include "dtss/schedule/directory.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
 
@@ -45,15 +46,6 @@ static const char *option_member(const char *option)
 	return NULL;
 }
 
-/* An empty --cwd selects a temporary directory, as it does for a new schedule. */
-static void forget_directory(json_t *task)
-{
-	static const char *const members[] = { "here", "here_boot", "here_host", "here_env" };
-
-	for (size_t i = 0; i < sizeof members / sizeof members[0]; i++)
-		json_object_del(task, members[i]);
-}
-
 static void unset(struct cli *cli, json_t *definition, const char *option)
 {
 	json_t *said;
@@ -72,8 +64,9 @@ static void unset(struct cli *cli, json_t *definition, const char *option)
 		(void)json_object_del(object, "debounce_ms");
 		(void)json_object_del(object, "debounce_max_ms");
 	}
-	if (strcmp(field, "cwd") == 0)
-		forget_directory(object);
+	if (strcmp(field, "cwd") ==
+	    0) /* An empty --cwd selects a temporary directory, as it does for a new schedule. */
+		schedule_directory_forget(object);
 	if (strcmp(field, "image") == 0)
 		json_task_drop_container_options(object);
 }
@@ -105,7 +98,7 @@ static int follows_on(const struct cli *cli, const json_t *definition)
 static int merge_image(struct cli *cli, json_t *task)
 {
 	if (json_task_has_image(cli->task)) {
-		forget_directory(task);
+		schedule_directory_forget(task);
 		return 0;
 	}
 	if (json_task_has_image(task))
@@ -117,7 +110,7 @@ static int merge_image(struct cli *cli, json_t *task)
 	return 0;
 }
 
-static int merge(struct cli *cli, json_t *definition)
+static int merge(struct cli *cli, json_t *definition, const json_t *old)
 {
 	const char *option;
 	json_t *value;
@@ -132,8 +125,8 @@ static int merge(struct cli *cli, json_t *definition)
 	if (json_object_get(cli->schedule, "signal") && !task_text(definition, "signal")[0] &&
 	    strcmp(task_text(definition, "overlap"), "skip") == 0)
 		json_object_del(definition, "overlap");
-	if ((cli->operand_count > 1 || json_object_get(cli->task, "cwd")) && !json_object_get(cli->unset, "cwd") &&
-	    schedule_place(cli) != 0)
+	if ((cli->operand_count > 1 || cli->file || json_object_get(cli->task, "cwd")) &&
+	    schedule_directory_choose(cli, old) != 0)
 		return -1;
 	if (cli->operand_count > 1 && schedule_take_command(cli, cli->operands + 1, cli->operand_count - 1) != 0)
 		return -1;
@@ -172,7 +165,7 @@ int command_schedule_edit(struct cli *cli)
 {
 	const char *owner = filter_value(cli, "owner");
 	struct call call = { 0 };
-	json_t *definition = NULL;
+	json_t *definition = NULL, *old = NULL;
 	int rc, has_workflow, status = CLI_OK;
 	char *path;
 
@@ -185,9 +178,10 @@ int command_schedule_edit(struct cli *cli)
 	rc = path ? call_ask(cli, &call, "GET", path, NULL) : -1;
 	if (rc == 0) {
 		definition = schedule_definition(call.json);
+		old = json_deep_copy(definition);
 		has_workflow = cli->file || (json_object_get(definition, "tasks") && cli->operand_count == 1);
 		status = schedule_check_options(cli, has_workflow, cli->operand_count > 1);
-		rc = status == CLI_OK ? merge(cli, definition) : -1;
+		rc = status == CLI_OK && old ? merge(cli, definition, old) : -1;
 	}
 	if (rc == 0 && owner)
 		rc = hand_over(cli, definition, owner);
@@ -196,6 +190,7 @@ int command_schedule_edit(struct cli *cli)
 	if (rc == 0)
 		schedule_told(cli, call.json);
 	json_decref(definition);
+	json_decref(old);
 	free(path);
 	call_fini(&call);
 	return rc == 0 || status != CLI_OK ? status : CLI_FAILED;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/run/jobs.h"
+#include "dtss/schedule/directory.h"
 #include "dtss/schedule/saved_parameters.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/group.h"
@@ -22,9 +23,12 @@ static int has_task_options(const struct cli *cli)
 	json_t *value, *object;
 
 	json_object_foreach (cli->unset, option, value)
-		if (command_field(&copy, option, &object) && object == cli->task)
+		if (strcmp(option, "cwd") != 0 && command_field(&copy, option, &object) && object == cli->task)
 			return 1;
-	return json_object_size(cli->task) > (json_object_get(cli->task, "name") ? 1U : 0U);
+	json_object_foreach (cli->task, option, value)
+		if (strcmp(option, "name") != 0 && strcmp(option, "cwd") != 0)
+			return 1;
+	return 0;
 }
 
 int schedule_check_options(const struct cli *cli, int has_workflow, int has_command)
@@ -44,6 +48,8 @@ int schedule_check_options(const struct cli *cli, int has_workflow, int has_comm
 	if (json_object_get(cli->task, "queue"))
 		return options_refuse(program,
 				      "--queue does not apply to a workflow; set \"queue:\" in the workflow file");
+	if (!cli->file && (json_object_get(cli->task, "cwd") || json_object_get(cli->unset, "cwd")))
+		return options_refuse(program, "--cwd requires --file, because it is applied when the file is read");
 	if (has_task_options(cli))
 		return options_refuse(
 			program, "task options, such as --retries, --timeout and --env, do not apply to a workflow; "
@@ -95,7 +101,7 @@ int schedule_take_workflow(struct cli *cli, json_t *definition)
 	size_t len = 0;
 	int rc;
 
-	if (saved_parameters_load(cli, definition) != 0 || schedule_place(cli) != 0 || jobs_text(cli, &text, &len) != 0)
+	if (saved_parameters_load(cli, definition) != 0 || jobs_text(cli, &text, &len) != 0)
 		return -1;
 	rc = workflow_read(cli, strcmp(cli->file, "-") == 0 ? "stdin" : cli->file, text, len, &w);
 	if (rc == 0 && !json_object_get(definition, "name") &&
@@ -105,6 +111,8 @@ int schedule_take_workflow(struct cli *cli, json_t *definition)
 	}
 	if (rc == 0)
 		rc = make_template(&w, task_text(definition, "name"));
+	if (rc == 0)
+		rc = schedule_directory_check(cli, w.tasks);
 	if (rc == 0)
 		rc = saved_parameters_store(cli, &w);
 	if (rc == 0) {

@@ -7,6 +7,7 @@
 #include "dtss/client/again.h"
 #include "dtss/client/pages.h"
 #include "dtss/output/table.h"
+#include "dtss/schedule/directory.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
 
@@ -176,7 +177,6 @@ static void show_tasks(const json_t *tasks)
 
 static int show(struct cli *cli, const json_t *schedule)
 {
-	static const char *const not_shown[] = { "argv", "here", "here_boot", "here_host", "here_env" };
 	json_t *plain, *task;
 	char words[SENTENCE_MAX], command[COMMAND_TEXT_MAX], result[96];
 
@@ -191,10 +191,11 @@ static int show(struct cli *cli, const json_t *schedule)
 		(void)json_object_set_new(plain, "owner", json_string(schedule_owner(schedule)));
 	schedule_words(schedule, words, sizeof words);
 	schedule_command_text(schedule, command, sizeof command);
-	for (size_t i = 0; i < sizeof not_shown / sizeof not_shown[0]; i++)
-		json_object_del(task, not_shown[i]);
+	json_object_del(task, "argv");
+	schedule_directory_forget(task);
 	print_members(plain);
 	print_members(json_object_size(task) ? task : NULL);
+	schedule_directory_show(schedule);
 	output_printf(stdout, "%-18s%s\n%-18s%s\n", "command", command, "in words", words);
 	if (result[0])
 		output_printf(stdout, "%-18s%s\n", "last result", result);

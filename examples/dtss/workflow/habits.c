@@ -30,7 +30,7 @@ static void warn_placeholder(struct workflow *w, const struct node *n, const cha
 	if (!json_object_get(w->parameters, last))
 		workflow_warn(w, n,
 			      "{{ %s }} stays literal, because dtss has no templates; declare a parameter under "
-			      "\"set:\", or read the scheduled time from $DTSS_SLOT in a script",
+			      "\"set:\", or read the scheduled time from $DTSS_SLOT_LOCAL in a script",
 			      name);
 	else if (use == TEXT_SCRIPT || use == TEXT_PROGRAM)
 		workflow_warn(w, n, "{{ %s }} stays literal; read the environment variable $%s", name, last);
@@ -108,6 +108,7 @@ void habits_check_unscheduled(struct workflow *w)
 {
 	static const char *const variables[][2] = {
 		{ "DTSS_SLOT", "2027-01-05T03:00:00Z" },
+		{ "DTSS_SLOT_LOCAL", "2027-01-05T03:00:00+09:00" },
 		{ "DTSS_PAYLOAD", "TEXT" },
 		{ "DTSS_FILE", "PATH" },
 	};

@@ -114,13 +114,13 @@ int workflow_key_is_extension(const char *name)
 
 /* ---- hints ---- */
 
-/* Keys of Dagu, GitHub Actions, GitLab CI and Compose, in lowercase and without dashes or underscores. */
+/* Keys of Airflow, Dagu, GitHub Actions, GitLab CI and Compose, in lowercase and without dashes or underscores. */
 static const struct {
 	const char *words; /* with a space on both sides of each */
 	const char *hint;
 } foreign[] = {
 	{ " steps jobs services stages ", "; define tasks under a top-level \"tasks:\", each with one \"run:\"" },
-	{ " command commands cmd cmds script exec ", " (did you mean run?)" },
+	{ " command commands cmd cmds script exec bashcommand ", " (did you mean run?)" },
 	{ " args arguments ", "; write the program and its arguments as a list, such as run: [prog, arg]" },
 	{ " params parameters inputs vars ",
 	  "; declare parameters under a top-level \"set:\", such as set: {day: today}" },
@@ -128,8 +128,15 @@ static const struct {
 	{ " environment variables ", " (did you mean env?)" },
 	{ " envfile dotenv ", "; set variables with \"env:\" or \"secrets:\", or read the file in the script" },
 	{ " dir workdir workingdir workingdirectory ", " (did you mean cwd?)" },
-	{ " timeoutminutes timeoutsec timeoutseconds ", "; use \"timeout:\" with a unit, such as timeout: 10m" },
+	{ " timeoutminutes timeoutsec timeoutseconds executiontimeout ",
+	  "; use \"timeout:\" with a unit, such as timeout: 10m" },
 	{ " retrypolicy restart maxretries attempts ", "; use \"retries:\", such as retries: 3" },
+	{ " retrydelay maxretrydelay backoff retryexponentialbackoff ",
+	  "; set the delay in milliseconds, such as retry: {backoff_ms_min: 60000, backoff_ms_max: 600000}" },
+	{ " catchup ", "; use dtss schedule add --missed RULE, or dtss schedule backfill" },
+	{ " triggerrule ", "; put the condition on each dependency, such as after: any:load or after: notok:load" },
+	{ " dependsonpast ",
+	  "; a run cannot depend on the previous run's outcome; dtss schedule add --overlap keeps runs apart" },
 	{ " runson workerselector ", "; use \"on:\" for a worker's name or \"tag:\" for a tag" },
 	{ " if when condition precondition preconditions ",
 	  "; test the condition in the script, or use a dependency such as after: notok:load" },
@@ -138,7 +145,8 @@ static const struct {
 	  "; use a top-level \"finally:\" or a dependency such as after: notok:load" },
 	{ " mailon ", "; use \"notify_run:\" and \"notify_on:\"" },
 	{ " strategy matrix parallel ", "; use \"array:\", such as array: 1-10, and read $DTSS_ARRAY_INDEX" },
-	{ " schedule cron repeatpolicy ", "; use dtss schedule add to run a workflow at scheduled times" },
+	{ " schedule scheduleinterval cron repeatpolicy ",
+	  "; use dtss schedule add to run a workflow at scheduled times" },
 	{ " container ", "; use \"image:\", such as image: debian:12" },
 	{ " pullpolicy imagepullpolicy ", " (did you mean pull?)" },
 	{ " networkmode networks ", " (did you mean network?)" },

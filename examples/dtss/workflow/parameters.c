@@ -117,7 +117,12 @@ static json_t *value_of(struct workflow *w, const struct node *n, const char *na
 	char hint[96];
 
 	w->substituted += json_string_length(value);
-	if (!value)
+	if (!value && strncmp(name, "DTSS_", strlen("DTSS_")) == 0)
+		(void)workflow_wrong(w, n,
+				     "%s is an environment variable, not a parameter; "
+				     "read it in a shell command, such as run: prog \"$%s\"",
+				     name, name);
+	else if (!value)
 		(void)workflow_wrong(
 			w, n, "unknown parameter %s%s; declare it under \"set:\", %sor write $%s for the literal text",
 			name, suggestion(w, name, hint, sizeof hint),

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <yaml.h>
+#include "common/saved.h"
 #include "dtss/workflow/typography.h"
 
 /* Builds a tree from YAML. */
@@ -57,7 +58,9 @@ static void refuse_syntax(struct reader *r)
 	const char *start = typography_line(r->text, line);
 	struct tree *t = r->tree;
 
-	if (r->yaml.error == YAML_READER_ERROR)
+	if (r->yaml.error == YAML_READER_ERROR && strncmp(problem, "control", strlen("control")) != 0)
+		tree_refuse(t, line_of(r->text, r->text + r->yaml.problem_offset), SAVED_NOT_UTF8);
+	else if (r->yaml.error == YAML_READER_ERROR)
 		tree_refuse(t, line_of(r->text, r->text + r->yaml.problem_offset), "expected UTF-8 text: %s", problem);
 	else if (strncmp(r->text, "```", 3) == 0 || strncmp(r->text, "//", 2) == 0)
 		tree_refuse(t, 1, "a line that starts with %s is not valid YAML or JSON; remove it",

@@ -223,7 +223,8 @@ static void choose_container_or_host(const struct workflow *w, const json_t *own
 
 	if (json_task_has_image(task)) {
 		json_object_foreach (w->caller, name, value)
-			if (strncmp(name, "here", strlen("here")) == 0 && json_object_get(task, name) == value)
+			if ((strncmp(name, "here", strlen("here")) == 0 || strcmp(name, "cwd") == 0) &&
+			    json_object_get(task, name) == value)
 				(void)json_object_del(task, name);
 		return;
 	}

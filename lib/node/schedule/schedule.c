@@ -90,10 +90,11 @@ static int submit_task(struct dtss_node *n, struct dtss_time now, const struct n
 {
 	static const uint8_t any_outcome = DTSS_AFTER_ANY;
 	const struct dtss_after earlier = { .task = { run->after } };
+	const struct timetable t = schedule_timetable(one);
 	struct dtss_task_spec *spec = &n->schedules.task->spec;
 	uint8_t known;
 
-	slot_task_make(n->schedules.task, &one->plan, 0, run->slot_ns, run->payload);
+	slot_task_make(n->schedules.task, &t, 0, run->slot_ns, run->payload);
 	if (node_access_intrudes(n, spec))
 		return DTSS_E_DENIED;
 	if (run->worker != NULL && slot_task_on(n->schedules.task, run->worker) != 0)

@@ -88,11 +88,12 @@ struct run_names {
 static size_t make_tasks(struct dtss_node *n, const struct node_schedule *one, const struct schedule_run *run,
 			 const struct run_names *names, struct keep *keep, struct dtss_task_spec *specs)
 {
+	const struct timetable t = schedule_timetable(one);
 	struct slot_task *task = n->schedules.task;
 	size_t i, bytes = 0;
 
 	for (i = 0; i < one->plan.def.task_count && !keep->failed; i++) {
-		slot_task_make(task, &one->plan, i, run->slot_ns, run->payload);
+		slot_task_make(task, &t, i, run->slot_ns, run->payload);
 		slot_task_join(task, names->own, names->previous[0] != '\0' ? names->previous : NULL);
 		if (run->in_order)
 			slot_task_in_turn(task, names->first, NULL);

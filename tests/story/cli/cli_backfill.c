@@ -25,6 +25,12 @@ START_TEST(a_backfill_leaves_out_excluded_days_and_what_has_a_task)
 		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-06");
 	ck_assert_str_eq(run.out, "true\n2026-01-01T21:00:00Z\t1\n2026-01-04T21:00:00Z\t2\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "skipped 1 of 2 scheduled times"));
+	ck_assert_ptr_nonnull(strstr(run.err, "includes 1 scheduled time before the schedule's --begin"));
+	cli_shell(
+		&c, &run,
+		"dtss schedule add e --cron @yearly --tz UTC --begin 2020-01-01T00:00:00Z -- true; for y in 2020 2018; do "
+		"dtss schedule backfill e --dry-run --from $y-01-01 --to 2022-01-01 2>&1 | grep -o 'includes [0-9]*'; done");
+	ck_assert_msg(strcmp(run.out, "e\nincludes 2\n") == 0, "%s%s", run.out, run.err);
 	close_all();
 }
 END_TEST

@@ -76,6 +76,41 @@ START_TEST(an_edit_keeps_or_replaces_the_tasks)
 }
 END_TEST
 
+#define WHERE                                                                                                          \
+	"dtss wait $(dtss schedule fire w) && basename $(dtss logs $(dtss ls --columns id | sort -n | tail -n 1)); "
+#define SHOWN "dtss schedule show w | sed -n 's|^directory .*/||p'; "
+
+START_TEST(an_edit_from_another_directory_keeps_the_directory)
+{
+	prints("mkdir q ci new; echo 'tasks: {a: pwd}' >w.yaml; cd q; dtss schedule add " NEVER " -f ../w.yaml; "
+	       "cd ../ci; dtss schedule edit w -f ../w.yaml; " WHERE SHOWN,
+	       "w\nw\nq\nq\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "add --cwd"));
+	prints("for i in 1 2; do dtss schedule edit w -- pwd; " WHERE SHOWN "done", "w\nq\nq\nw\nq\nq\n");
+	prints("dtss schedule edit w --cwd ci; dtss schedule edit w -f w.yaml; " WHERE, "w\nw\nci\n");
+	prints("dtss schedule edit w -f w.yaml --cwd new; dtss schedule edit w -f w.yaml; " WHERE SHOWN
+	       "rmdir new; dtss wait $(dtss schedule fire w); echo $?",
+	       "w\nw\nnew\nnew\n1\n");
+	prints("echo 'tasks: {a: pwd, b: {run: pwd, cwd: /usr}, c: {image: i}}' | dtss schedule edit w -f -; " SHOWN
+	       "dtss schedule show w --json | grep -o '\"cwd\"' | wc -l",
+	       "w\nnew\nusr\n2\n");
+	prints("dtss schedule edit w -f w.yaml --cwd ''; dtss schedule edit w -f w.yaml; " SHOWN, "w\nw\n");
+	prints("dtss schedule rm w; dtss schedule add " NEVER " -f w.yaml --cwd q; " WHERE, "w\nq\n");
+	refuses("dtss schedule edit w --cwd q", 2, "--cwd requires --file");
+	refuses("echo '{cwd: /usr, tasks: {a: pwd}}' | dtss schedule edit w -f - --cwd q", 1, "--cwd has no effect");
+}
+END_TEST
+
+START_TEST(tasks_and_notifications_get_the_time_in_the_zone_of_the_schedule)
+{
+	prints("echo '{notify_run: echo $DTSS_SLOT $DTSS_SLOT_LOCAL >>log, tasks: {a: echo $DTSS_SLOT_LOCAL >log}}' >w.yaml; "
+	       "dtss schedule add --cron '30 2 1 1 *' --tz Asia/Tokyo -f w.yaml; "
+	       "dtss schedule backfill w --from 2020-01-01 --to 2020-01-02; dtss wait w; dtss wait --name notice; cat log",
+	       "w\n2019-12-31T17:30:00Z\tw@1\n2020-01-01T02:30:00+09:00\n"
+	       "2019-12-31T17:30:00Z 2020-01-01T02:30:00+09:00\n");
+}
+END_TEST
+
 START_TEST(every_task_gets_the_file_or_the_payload)
 {
 	prints("mkdir in; echo data >in/x.csv; printf '%s\\n' 'on: one' 'tasks:' '  a: {run: [cp, \"{}\", copy]}' "
@@ -228,6 +263,8 @@ Suite *suite_story_cli_schedule_workflow(void)
 	tcase_add_test(tcase, a_run_is_a_group_with_its_outcome_in_the_list);
 	tcase_add_test(tcase, the_failure_handler_runs_only_after_a_failed_run);
 	tcase_add_test(tcase, an_edit_keeps_or_replaces_the_tasks);
+	tcase_add_test(tcase, an_edit_from_another_directory_keeps_the_directory);
+	tcase_add_test(tcase, tasks_and_notifications_get_the_time_in_the_zone_of_the_schedule);
 	tcase_add_test(tcase, every_task_gets_the_file_or_the_payload);
 	tcase_add_test(tcase, a_backfill_runs_its_days_in_order);
 	tcase_add_test(tcase, a_backfill_runs_the_failure_handler_and_the_final_task_of_each_day);

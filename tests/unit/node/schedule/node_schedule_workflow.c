@@ -3,6 +3,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
+#include "codec/spec.h"
 #include "core/driver.h"
 #include "node/node.h"
 #include "support/fail_mem.h"
@@ -434,6 +435,48 @@ START_TEST(a_past_run_does_not_expire_while_it_waits_its_turn)
 }
 END_TEST
 
+START_TEST(the_local_time_has_the_offset_of_its_day)
+{
+	static const char *const argv[] = { "true" };
+	static const char *const cases[][2] = { { NULL, "2025-07-05T12:00:00+00:00" },
+						{ "America/St_Johns", "2025-07-05T09:30:00-02:30" },
+						{ "Pacific/Kiritimati", "2025-07-06T02:00:00+14:00" } };
+	struct dtss_task_view view;
+
+	slots.task.argv = argv;
+	slots.task.argc = 1;
+	slots_put("one", MINUTELY, (struct dtss_schedule){ .zone = cases[_i][0] });
+	fire("one", NOON - 180 * 86400 * S, 0);
+	ck_assert_int_eq(dtss_sched_task_get(slots.node->sched, (dtss_task_id){ 1 }, &view), 0);
+	ck_assert_str_eq(value_of(view.spec->env, view.spec->env_count, "DTSS_SLOT_LOCAL"), cases[_i][1]);
+}
+END_TEST
+
+/* Release 0.2 ran this schedule, whose two variables and those of the array fill the environment. */
+START_TEST(the_local_time_gives_way_in_a_full_environment)
+{
+	static const char *const argv[] = { "true" };
+	static struct dtss_pair env[DTSS_ENV_MAX];
+	static char names[DTSS_ENV_MAX][8];
+	struct dtss_task_view view;
+
+	for (size_t i = 0; i < DTSS_ENV_MAX; i++) {
+		(void)snprintf(names[i], sizeof names[i], "V%zu", i);
+		env[i] = (struct dtss_pair){ names[i], "" };
+	}
+	slots.task.argv = argv;
+	slots.task.argc = 1;
+	slots.task.array = _i ? "1-2" : NULL;
+	slots.task.env = env;
+	slots.task.env_count = DTSS_ENV_MAX - 2 - (_i ? SPEC_ARRAY_ENVS : 0);
+	slots_put("one", NULL, (struct dtss_schedule){ .signal = "go" });
+	ck_assert_int_eq(dtss_node_signal(slots.node, slots.now, "go", "v2", NULL), 0);
+	slots_pass(0.001);
+	ck_assert_int_eq(dtss_sched_task_get(slots.node->sched, (dtss_task_id){ 1 }, &view), 0);
+	ck_assert_str_eq(value_of(view.spec->env, view.spec->env_count, "DTSS_PAYLOAD"), "v2");
+}
+END_TEST
+
 /* S17. The payload and the cancellations take room in the batch before the progress is saved. */
 START_TEST(a_lack_of_memory_does_not_repeat_a_single_task)
 {
@@ -496,6 +539,8 @@ Suite *suite_unit_node_schedule_workflow(void)
 	tcase_add_loop_test(tcase, a_queued_run_keeps_its_place_during_a_backfill, 0, 2);
 	tcase_add_loop_test(tcase, a_signal_waits_for_a_backfill, 0, 2);
 	tcase_add_loop_test(tcase, a_past_run_does_not_expire_while_it_waits_its_turn, 0, 2);
+	tcase_add_loop_test(tcase, the_local_time_has_the_offset_of_its_day, 0, 3);
+	tcase_add_loop_test(tcase, the_local_time_gives_way_in_a_full_environment, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
