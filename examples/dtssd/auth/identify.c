@@ -270,6 +270,7 @@ void auth_reject(struct exchange *x)
 	const char *bearer = auth_bearer(x);
 	char reason[REASON_CAP] = "the bearer token is missing or wrong";
 	int tells_client = 0;
+	struct problem p;
 	dtss_task_id task;
 	uint64_t fence;
 
@@ -278,7 +279,14 @@ void auth_reject(struct exchange *x)
 		tells_client = explain_attempt(x->server, task, fence, reason);
 	else if (bearer && auth_in_use(a))
 		explain_token(x->server, bearer, reason);
-	reply_unauthorized(x, tells_client ? reason : TOKEN_REJECTED, reason);
+	if (tells_client && DTSS_TASK_CELL(task.v) != x->server->sched->cell && x->route &&
+	    x->route->handle == api_link) {
+		/* The client dials again, and a load balancer may then lead it to the right cell. */
+		problem_set(&p, DTSS_E_NOT_LEADER, "%s", reason);
+		reply_problem(x, &p);
+	} else {
+		reply_unauthorized(x, tells_client ? reason : TOKEN_REJECTED, reason);
+	}
 }
 
 struct caller *auth_socket(struct auth *a, int fd)

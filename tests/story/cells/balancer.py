@@ -204,4 +204,20 @@ def workers_return_to_their_cell():
     same(b.call("/workers", headers={"Dtss-Cell": "1"})["workers"], [])
 
 
+def a_job_finds_the_cell_that_accepts_its_token():
+    """The job opens a second connection to submit its child, and the balancer gives that to the other cell first."""
+    a, b = deployment(2, token="the-token-of-both-cells")
+    alice = a.dtss("token", "create", "alice", "--role", "submitter").strip()
+    for language in LANGUAGES:
+        front = Balancer(a)
+        os.environ["DTSS_TOKEN"] = a.dtss("token", "create", language, "--role", "worker").strip()
+        worker = wrapper(language, front, "work", "2")
+        os.environ["DTSS_TOKEN"] = alice
+        same(wrapper(language, a, "do", "greet", 1, 1).communicate(timeout=WAIT_S)[0], "hello, 0\n")
+        front.cells = itertools.cycle((b, a))
+        same(wrapper(language, a, "do", "parent", 1, 1).communicate(timeout=WAIT_S)[0], "hello, alice\n")
+        worker.kill()
+        del os.environ["DTSS_TOKEN"]
+
+
 main(globals())

@@ -11,6 +11,7 @@ static const char *const scenarios[] = {
 	"clients_continue_in_another_cell",
 	"a_submit_without_a_response_stays_with_its_cell",
 	"workers_return_to_their_cell",
+	"a_job_finds_the_cell_that_accepts_its_token",
 };
 
 START_TEST(the_scenario_passes)
