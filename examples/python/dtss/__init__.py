@@ -531,7 +531,8 @@ class Task(Generic[P, R]):
 
         You can change `timeout` only if the task was registered with one.
         """
-        if changes.get("timeout") is not None and self.queue.tasks[self.name]._options.timeout is None:
+        registered = self.queue.tasks.get(self.name)
+        if changes.get("timeout") is not None and registered and registered._options.timeout is None:
             raise Error(f"{self.name}: options(timeout=) requires a timeout= in @q.task, "
                         "because a task without one may run in a thread, which cannot be stopped")
         options = self._options.changed(changes, self.shape.names)
@@ -669,10 +670,10 @@ class Queue:
     def task(self, function: Callable[P, R]) -> Task[P, R]: ...  # type: ignore[misc]
 
     @overload
-    def task(self, *, name: Optional[str] = None, raw: bool = False, retry_on: Exceptions = BaseException,
-             **options: Any) -> Callable[[Callable[P, R]], Task[P, R]]: ...
+    def task(self, *, name: Optional[str] = None, raw: bool = False, remote: bool = False,
+             retry_on: Exceptions = BaseException, **options: Any) -> Callable[[Callable[P, R]], Task[P, R]]: ...
 
-    def task(self, function: Any = None, *, name: Optional[str] = None, raw: bool = False,
+    def task(self, function: Any = None, *, name: Optional[str] = None, raw: bool = False, remote: bool = False,
              retry_on: Exceptions = BaseException, **options: Any) -> Any:
         """
         Register a function as a task. Use it as a decorator: @q.task or @q.task(retries=3).
@@ -685,18 +686,19 @@ class Queue:
             timeout   seconds that one attempt may run; requires work(processes=N) (default: no limit)
             priority  jobs with a higher priority run first (default: 0)
             raw       the function takes and returns bytes instead of JSON values (default: False)
+            remote    another program runs the task, so this queue's workers do not (default: False)
 
         All options of Task.options() are accepted too.
         """
         if function is None:
-            return functools.partial(self.task, name=name, raw=raw, retry_on=retry_on, **options)
+            return functools.partial(self.task, name=name, raw=raw, remote=remote, retry_on=retry_on, **options)
         shape = (RawShape if raw else Shape)(name or name_of(function), function)
         if "tx" in shape.signature.parameters:
             raise Error(f"{shape.name}: the parameter name tx is reserved for submit(tx=); rename the parameter")
         if self._hooks.awaited:
             require_async(shape.name, function)
         task = Task(self, function, shape, Options().changed(options, shape.names), _options.exception_types(retry_on))
-        if self.tasks.setdefault(task.name, task) is not task:
+        if not remote and self.tasks.setdefault(task.name, task) is not task:
             raise Error(f"{task.name}: a task with this name is already registered; use name= to choose another")
         return task
 

@@ -169,6 +169,8 @@ class Options(NamedTuple):
     def own_group(self) -> Optional[str]:
         """Return the group that the caller has chosen, with the option or with its label."""
         label = self.labels.get("group")
+        if self.group == "":
+            raise ValueError("group='': expected a name, or None for no group")
         if self.group and label and label != self.group:
             raise ValueError(f"group={self.group!r}: the label 'group' names another group, {label!r}")
         return self.group or label

@@ -98,6 +98,8 @@ class Inline:
     def _submit(self, spec: Any) -> int:
         if spec.image:
             raise Error("dtss_inline cannot run containers; replace submit_container() with a mock in this test")
+        if spec.name.decode() not in self._queue.now.tasks:
+            raise Error(f"dtss_inline cannot run the remote task {spec.name.decode()}; replace it with a mock")
         key = spec.key and (spec.queue + b"/" + spec.key).decode()
         if key in self._keys:
             return self._keys[key]

@@ -171,6 +171,29 @@ def test_raw_jobs_reach_the_worker_that_has_their_function(place):
     """) == "{b'b'}\n"
 
 
+def test_a_remote_task_waits_for_the_program_that_defines_it(place):
+    place.write("other.py", """
+        from app import q
+        q.task(lambda data: b"shipped", name="ship", raw=True)
+    """)
+    assert place.run("""
+        job = q.task(lambda data: b"stub", name="ship", raw=True, remote=True).submit(b"")
+        q.work(until_idle=True)
+        print(job.id)
+    """) == "1\n"
+    place.begin("-m", "dtss", "work", "other:q")
+    assert place.run("print(q.job(1, raw=True).result(30))") == "b'shipped'\n"
+
+
+def test_an_empty_group_is_rejected(place):
+    assert "expected a name" in place.run("""
+        try:
+            add.options(group="").submit(1)
+        except ValueError as error:
+            print(error)
+    """)
+
+
 def test_a_nul_does_not_truncate_the_error(place):
     assert place.run("""
         job = fail.submit("a" + chr(0) + "b")
