@@ -52,7 +52,10 @@ static int keep(struct cli *cli, const json_t *definition, const json_t *old)
 	free(current);
 	if (chosen)
 		return json_object_set(cli->task, "cwd", chosen);
-	if (is_current && !json_object_get(old, "here_env")) /* Release 0.2 did not record the machine. */
+	if (!cli->file && here[0] && !is_current)
+		say("the schedule now runs in the current directory instead of %s; add --cwd DIR to choose another",
+		    here);
+	if (!cli->file) /* Deploy scripts for release 0.2 rely on this, to run the ./program of the new directory. */
 		return schedule_place(cli);
 	if (here[0] && !is_current)
 		say("keeping the schedule's working directory %s; add --cwd DIR to change it", here);

@@ -331,7 +331,7 @@ int command_schedule_import(struct cli *cli)
 	struct import im = { .cli = cli, .file = cli->operands[0] };
 	const struct passwd *owner = getpwuid(getuid());
 	struct stat st;
-	int rc = -1;
+	int from_stdin = strcmp(im.file, "-") == 0 || (stat(im.file, &st) == 0 && !S_ISREG(st.st_mode)), rc = -1;
 	char path[PATH_MAX] = "", typed[PATH_MAX] = "";
 
 	if (cli->on && (!cli->on[0] || strlen(cli->on) > DTSS_TAG_LEN_MAX - strlen(DTSS_TAG_ON)))
@@ -342,8 +342,7 @@ int command_schedule_import(struct cli *cli)
 	im.repeats = json_object();
 	if (gethostname(im.host, sizeof im.host - 1) < 0)
 		snprintf(im.host, sizeof im.host, "localhost");
-	im.from_stdin = strcmp(im.file, "-") == 0 || (stat(im.file, &st) == 0 && !S_ISREG(st.st_mode));
-	if (!im.from_stdin && (!realpath(im.file, path) || import_typed_path(im.file, typed) != 0))
+	if (!from_stdin && (!realpath(im.file, path) || import_typed_path(im.file, typed) != 0))
 		say("%s: %s", im.file, strerror(errno));
 	else if (!(im.source = source_of(&im, typed)) || !(im.resolved = source_of(&im, path)))
 		say("out of memory");

@@ -22,7 +22,6 @@ struct import_job {
 struct import {
 	struct cli *cli;
 	const char *file;
-	int from_stdin; /* or from another pipe */
 	char *source;   /* "host:/etc/crontab", with the symbolic links as they were typed */
 	char *resolved; /* the same without them */
 	char host[256];

@@ -312,22 +312,6 @@ static int remove_gone(struct apply *a)
 	return 0;
 }
 
-/* All crontabs from standard input have the same source. One that shares no job with the others is not their new version. */
-static int check_same_crontab(const struct apply *a)
-{
-	const struct import *im = a->im;
-
-	if (!im->from_stdin || !im->cli->prune || im->count == 0 || json_object_size(a->unmatched) == 0)
-		return 0;
-	for (size_t i = 0; i < im->count; i++)
-		if (im->jobs[i].existing)
-			return 0;
-	say("--prune would remove every job that was imported from standard input before, such as %s; "
-	    "import each crontab from its own file, or first remove the old jobs with dtss schedule rm",
-	    json_object_iter_key(json_object_iter(a->unmatched)));
-	return -1;
-}
-
 int import_apply(struct import *im)
 {
 	struct apply a = { .im = im,
@@ -344,8 +328,6 @@ int import_apply(struct import *im)
 	match_all(&a, NULL); /* The command or the tags were changed with dtss schedule edit. */
 	if (rc == 0)
 		match_edited(&a);
-	if (rc == 0)
-		rc = check_same_crontab(&a);
 	for (size_t i = 0; i < im->count; i++) {
 		if (rc == 0)
 			rc = put_job(&a, &im->jobs[i]);

@@ -225,17 +225,6 @@ START_TEST(a_job_keeps_its_pause_and_settings_when_its_command_is_edited)
 }
 END_TEST
 
-START_TEST(another_crontab_from_stdin_does_not_prune_the_first)
-{
-	cli_shell(&c, &run,
-		  "load() { printf \"$1\" | dtss schedule import --tz UTC --prune - | cut -f2; }; "
-		  "load '@yearly id\\n@yearly pwd\\n'; load '@monthly date\\n'; dtss schedule ls | cut -d- -f1; "
-		  "load '@yearly id\\n'; load ''");
-	ck_assert_str_eq(run.out, "added\nadded\nid\npwd\nas it was\nremoved\nremoved\n");
-	assert_has(run.err, "--prune would remove every job");
-}
-END_TEST
-
 Suite *suite_story_cli_import(void)
 {
 	Suite *suite = suite_create("story/cli_import");
@@ -253,7 +242,6 @@ Suite *suite_story_cli_import(void)
 	tcase_add_test(tcase, a_percent_sign_that_cuts_a_command_is_reported);
 	tcase_add_test(tcase, a_crontab_stays_the_same_when_its_link_is_switched);
 	tcase_add_test(tcase, a_job_keeps_its_pause_and_settings_when_its_command_is_edited);
-	tcase_add_test(tcase, another_crontab_from_stdin_does_not_prune_the_first);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

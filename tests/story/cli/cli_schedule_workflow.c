@@ -86,7 +86,8 @@ START_TEST(an_edit_from_another_directory_keeps_the_directory)
 	       "cd ../ci; dtss schedule edit w -f ../w.yaml; " WHERE SHOWN,
 	       "w\nw\nq\nq\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "add --cwd"));
-	prints("for i in 1 2; do dtss schedule edit w -- pwd; " WHERE SHOWN "done", "w\nq\nq\nw\nq\nq\n");
+	prints("cd new; dtss schedule edit w -- pwd; " WHERE SHOWN, "w\nnew\nnew\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "now runs in the current directory instead of /"));
 	prints("dtss schedule edit w --cwd ci; dtss schedule edit w -f w.yaml; " WHERE, "w\nw\nci\n");
 	prints("dtss schedule edit w -f w.yaml --cwd new; dtss schedule edit w -f w.yaml; " WHERE SHOWN
 	       "rmdir new; dtss wait $(dtss schedule fire w); echo $?",
