@@ -446,7 +446,7 @@ START_TEST(the_local_time_has_the_offset_of_its_day)
 	slots.task.argv = argv;
 	slots.task.argc = 1;
 	slots_put("one", MINUTELY, (struct dtss_schedule){ .zone = cases[_i][0] });
-	fire("one", NOON - 180 * 86400 * S, 0);
+	fire("one", NOON - S * 180 * 86400, 0);
 	ck_assert_int_eq(dtss_sched_task_get(slots.node->sched, (dtss_task_id){ 1 }, &view), 0);
 	ck_assert_str_eq(value_of(view.spec->env, view.spec->env_count, "DTSS_SLOT_LOCAL"), cases[_i][1]);
 }
