@@ -381,7 +381,7 @@ static void put_either(int is_workflow, struct dtss_schedule def)
 
 START_TEST(a_backfill_delays_regular_runs_but_drops_none)
 {
-	char time[8];
+	char time[16];
 
 	put_either(_i % 2, (struct dtss_schedule){ .overlap = _i / 2 ? DTSS_OVERLAP_QUEUE : DTSS_OVERLAP_SKIP });
 	fire("etl", NOON - 60 * S, 0);
