@@ -117,7 +117,25 @@ DTSS_API size_t dtss_spec_encode(const struct dtss_task_spec *spec, void *buf, s
  * DTSS_E_CORRUPT, DTSS_E_VERSION, DTSS_E_NOMEM. */
 DTSS_API int dtss_spec_decode(const void *data, size_t len, const struct dtss_mem *mem,
 			      struct dtss_task_spec **ret_spec);
+/* Like dtss_spec_decode(), but the block also holds a copy of data, so data may be freed at once. Since 0.4. */
+DTSS_API int dtss_spec_decode_copy(const void *data, size_t len, const struct dtss_mem *mem,
+				   struct dtss_task_spec **ret_spec);
 DTSS_API void dtss_spec_free(struct dtss_task_spec *spec, const struct dtss_mem *mem); /* NULL is fine */
+
+/* A field in which two specifications differ. Since 0.4. */
+struct dtss_difference {
+	const char *field;  /* its name in the HTTP API, such as "env"; static */
+	const char *member; /* the first part of it that differs, such as "PATH", or NULL; static or borrowed */
+};
+
+enum dtss_diff_flag { DTSS_DIFF_KEY = 1 /* compare only the fields that an idempotency key compares */ };
+
+/*
+ * Compares the canonical forms of two specifications that have passed dtss_spec_check(). Returns the number of fields that
+ * differ, of which at most cap are stored. Since 0.4.
+ */
+DTSS_API size_t dtss_spec_diff(const struct dtss_task_spec *a, const struct dtss_task_spec *b, uint32_t flags,
+			       struct dtss_difference *ret_differences, size_t cap);
 
 /* What is wrong with an argument. Static or borrowed strings, valid as long as the handle's last error. */
 struct dtss_problem {

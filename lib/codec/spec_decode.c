@@ -309,7 +309,9 @@ int spec_get(struct wire_in *in, struct block *b, struct dtss_task_spec *spec)
 	return wire_close(in);
 }
 
-int spec_decode(const void *data, size_t len, const struct dtss_mem *mem, struct dtss_task_spec **ret_spec)
+/* With copy, the block gets its own copy of data, which the strings then point into. */
+static int spec_decode_block(const void *data, size_t len, int copy, const struct dtss_mem *mem,
+			     struct dtss_task_spec **ret_spec)
 {
 	struct dtss_task_spec fixed, *spec;
 	struct wire_in in;
@@ -322,18 +324,31 @@ int spec_decode(const void *data, size_t len, const struct dtss_mem *mem, struct
 		return wire_error(&in);
 	block_init(&b);
 	block_add(&b, 1, sizeof *spec);
+	block_add(&b, copy ? len : 0, 1);
 	spec_measure(&b, &fixed);
 	error = block_alloc(&b, mem);
 	if (error < 0)
 		return error;
 	spec = block_take(&b, 1, sizeof *spec);
+	if (copy)
+		error = spec_enter(&in, memcpy(block_take(&b, len, 1), data, len), len, &fixed);
 	*spec = fixed;
-	if (spec_get(&in, &b, spec) < 0 || !spec_canonical(&in, len, spec)) {
+	if (error < 0 || spec_get(&in, &b, spec) < 0 || !spec_canonical(&in, len, spec)) {
 		block_free(spec, mem);
 		return wire_error(&in);
 	}
 	*ret_spec = spec;
 	return DTSS_OK;
+}
+
+int spec_decode(const void *data, size_t len, const struct dtss_mem *mem, struct dtss_task_spec **ret_spec)
+{
+	return spec_decode_block(data, len, 0, mem, ret_spec);
+}
+
+int dtss_spec_decode_copy(const void *data, size_t len, const struct dtss_mem *mem, struct dtss_task_spec **ret_spec)
+{
+	return wire_whole(data, len) ? spec_decode_block(data, len, 1, mem, ret_spec) : DTSS_E_CORRUPT;
 }
 
 int dtss_spec_decode(const void *data, size_t len, const struct dtss_mem *mem, struct dtss_task_spec **ret_spec)

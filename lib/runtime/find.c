@@ -21,7 +21,7 @@ static int entry_copy_spec(const struct dtss_task_spec *spec, struct dtss_task_s
 	if (bytes == NULL)
 		return DTSS_E_NOMEM;
 	(void)dtss_spec_encode(spec, bytes, len);
-	rc = dtss_spec_decode(bytes, len, dtss_mem_libc(), ret_copy);
+	rc = dtss_spec_decode_copy(bytes, len, dtss_mem_libc(), ret_copy);
 	free(bytes);
 	return rc;
 }
@@ -29,10 +29,11 @@ static int entry_copy_spec(const struct dtss_task_spec *spec, struct dtss_task_s
 static void entries_add(struct entries *entries, const struct dtss_task_view *view, size_t index)
 {
 	struct hub_entry *entry = calloc(1, sizeof *entry);
+	int rc = entry != NULL ? entry_copy_spec(view->spec, &entry->spec) : DTSS_E_NOMEM;
 
-	if (entry == NULL || entry_copy_spec(view->spec, &entry->spec) < 0) {
+	if (rc < 0) {
 		free(entry);
-		entries->error = DTSS_E_NOMEM;
+		entries->error = rc;
 		return;
 	}
 	hub_task_of(entries->hub, view, index, &entry->task);

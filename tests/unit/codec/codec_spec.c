@@ -187,6 +187,24 @@ START_TEST(strings_point_into_the_bytes)
 }
 END_TEST
 
+START_TEST(a_decoded_copy_outlives_its_bytes)
+{
+	struct dtss_task_spec given = sample_spec, *spec = NULL;
+	size_t len;
+
+	given.awaits = "a field after the payload";
+	len = dtss_spec_encode(&given, bytes, sizeof bytes);
+	fail_mem_init(&memory, 0);
+	ck_assert_int_eq(dtss_spec_decode_copy(bytes, len - 1, &memory.mem, &spec), DTSS_E_CORRUPT);
+	ck_assert_int_eq(dtss_spec_decode_copy(bytes, len, &memory.mem, &spec), DTSS_OK);
+	memset(bytes, 0, sizeof bytes);
+	ck_assert_str_eq(spec->awaits, given.awaits);
+	assert_same_bytes(spec, &given);
+	ck_assert_uint_eq(memory.count, 1);
+	discard(spec);
+}
+END_TEST
+
 Suite *suite_unit_codec_spec(void)
 {
 	Suite *suite = suite_create("unit/codec_spec");
@@ -202,6 +220,7 @@ Suite *suite_unit_codec_spec(void)
 	tcase_add_test(tc, what_is_not_there_stays_not_there);
 	tcase_add_test(tc, a_spec_of_an_older_program_is_extended_by_zeros);
 	tcase_add_test(tc, strings_point_into_the_bytes);
+	tcase_add_test(tc, a_decoded_copy_outlives_its_bytes);
 	suite_add_tcase(suite, tc);
 	return suite;
 }
