@@ -106,7 +106,7 @@ enum task_news {
 };
 enum group_news { GROUP_NEWS_UNMET = 1 /* one number */, GROUP_NEWS_ORIGIN = 2 /* two numbers */ };
 /* These have no fields; see RECORD_VALUE_TOKENS. */
-enum value_news { VALUE_NEWS_TOKENS = 1, VALUE_NEWS_SHARE = 2, VALUE_NEWS_CELLS = 4 };
+enum value_news { VALUE_NEWS_TOKENS = 1, VALUE_NEWS_SHARE = 2, VALUE_NEWS_CELLS = 4, VALUE_NEWS_RELEASE_4 = 8 };
 enum links_news {
 	LINKS_NEWS_INDICES = 1,  /* of an answer: how many arrays it has links of, and of each which, and how far */
 	LINKS_NEWS_PROGRESS = 2, /* likewise, the tasks that have snoozed or have progress */

@@ -68,6 +68,7 @@ static int recover_stream(struct dtss_node *n, struct dtss_sched *s)
 
 static int recover_start(struct dtss_node *n, struct dtss_time now, struct dtss_sched *sched)
 {
+	const int empty = snapshot_seq(sched) == 0;
 	int rc;
 
 	DTSS_ASSERT(n->sched == NULL && n->epoch > 0);
@@ -75,6 +76,8 @@ static int recover_start(struct dtss_node *n, struct dtss_time now, struct dtss_
 	if (n->trace.sink != NULL && n->backoff_ms == 0)
 		node_trace_begin(n, now);
 	rc = node_engine_lead(n, now);
+	if (rc == 0 && empty)
+		rc = node_gate_new_store(n, now);
 	if (rc == 0)
 		rc = node_schedules_load(n, now);
 	if (rc == 0)

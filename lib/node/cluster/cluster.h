@@ -3,6 +3,7 @@
 #define DTSS_NODE_CLUSTER_H
 
 #include <dtss/node.h>
+#include "node/cluster/gate.h"
 #include "node/cluster/grace.h"
 #include "node/request/keep.h"
 
@@ -17,6 +18,7 @@
  */
 #define CLUSTER_POLL_MS 150    /* between two attempts to follow and to lead, and after an error */
 #define CLUSTER_MEMBER_MS 1000 /* between two registrations */
+#define CLUSTER_STALE_NS (UINT64_C(3) * CLUSTER_MEMBER_MS * NODE_NS_PER_MS) /* the age at which a view is out of date */
 
 struct node_standby {
 	struct dtss_sched *sched; /* It does not lead. NULL: no snapshot was begun. */
@@ -50,12 +52,13 @@ struct node_cluster {
 	uint64_t due_ns;             /* when to register again */
 	uint64_t seen_epoch;         /* the newest batch that this node has stored or applied */
 	uint64_t seen_seq;
-	uint64_t behind_seq; /* a head that it has read and not reached; 0: none */
-	uint64_t behind_ns;  /* when it read that head */
-	uint64_t read_ns;    /* when it read the view */
-	uint8_t answered;    /* 1: a MEMBER has completed, with or without an error */
-	uint8_t shown;       /* 1: the program has had a chance to read the view */
-	uint8_t loss;        /* 1: a heartbeat proved a loss that the store does not know of */
+	uint64_t behind_seq;  /* a head that it has read and not reached; 0: none */
+	uint64_t behind_ns;   /* when it read that head */
+	uint64_t read_ns;     /* when it read the view */
+	uint64_t upgraded_ns; /* when the release gate opens, unless an older member shows up; 0: no view yet */
+	uint8_t answered;     /* 1: a MEMBER has completed, with or without an error */
+	uint8_t shown;        /* 1: the program has had a chance to read the view */
+	uint8_t loss;         /* 1: a heartbeat proved a loss that the store does not know of */
 	struct node_setting pending[DTSS_SETTINGS_MAX];
 	size_t pending_count;
 	struct node_grace grace;
@@ -76,7 +79,6 @@ uint64_t node_member_remove(struct dtss_node *n); /* Returns the serial of the o
 /* This node has stored or applied the batch that ends at seq. */
 void node_member_reached(struct dtss_node *n, uint64_t epoch, uint64_t seq);
 void node_member_heard(struct dtss_node *n, uint64_t fence); /* A worker has seen this fencing token. */
-uint32_t node_member_release(const struct dtss_node *n);     /* the lowest DTSS_RELEASE of all members */
 
 /* settings.c */
 size_t node_settings_send(struct node_cluster *c, struct dtss_setting ret_settings[DTSS_SETTINGS_MAX]);

@@ -5,8 +5,6 @@
 
 /* Registration of this node in a shared store, and the view of the cluster that each registration returns. */
 
-#define MEMBER_STALE_NS (UINT64_C(3) * CLUSTER_MEMBER_MS * NODE_NS_PER_MS)
-
 /* The last event in this node's engine that is also in the store; 0 while it loads. */
 static uint64_t member_applied(const struct dtss_node *n)
 {
@@ -21,7 +19,8 @@ static uint64_t member_lag_ms(struct dtss_node *n)
 	struct node_cluster *c = n->cluster;
 	uint64_t applied = member_applied(n);
 
-	if (n->sched == NULL && c->read_serial != 0 && c->behind_seq == 0 && n->awake_ns > c->read_ns + MEMBER_STALE_NS)
+	if (n->sched == NULL && c->read_serial != 0 && c->behind_seq == 0 &&
+	    n->awake_ns > c->read_ns + CLUSTER_STALE_NS)
 		return (n->awake_ns - c->read_ns) / NODE_NS_PER_MS; /* It is cut off, and cannot know the head. */
 	if (n->sched != NULL || (c->standby.loaded && applied >= c->view.seq)) {
 		c->behind_seq = 0;
@@ -173,6 +172,7 @@ void node_member_done(struct dtss_node *n, struct dtss_time now, const struct dt
 		return;
 	}
 	c->answered = 1;
+	node_gate_view(n, now);
 	c->read_serial = done->token;
 	c->read_ns = now.mono_ns;
 	node_settings_drop(n, 1);
@@ -201,17 +201,6 @@ void node_member_heard(struct dtss_node *n, uint64_t fence)
 
 	if (c != NULL && c->view.lost == 0 && fence > c->view.fork_fence && fence < c->view.fork_epoch)
 		c->loss = 1;
-}
-
-uint32_t node_member_release(const struct dtss_node *n)
-{
-	uint32_t lowest = DTSS_RELEASE;
-	size_t i;
-
-	for (i = 0; n->cluster != NULL && i < n->cluster->view.member_count; i++)
-		if (n->cluster->members[i].release < lowest)
-			lowest = n->cluster->members[i].release;
-	return lowest;
 }
 
 int dtss_node_cluster(struct dtss_node *node, struct dtss_cluster *ret_cluster, const struct dtss_member **ret_self)

@@ -98,7 +98,7 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 /* Returns the index of the first task whose record some member of the cluster could not read, or count. */
 static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count)
 {
-	uint32_t lowest = node_member_release(n);
+	uint32_t lowest = node_gate_release(n);
 	struct dtss_task_spec known;
 	size_t i;
 

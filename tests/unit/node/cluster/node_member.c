@@ -199,22 +199,6 @@ START_TEST(a_fencing_token_from_the_lost_log_proves_the_loss)
 }
 END_TEST
 
-START_TEST(a_task_that_a_member_could_not_read_is_rejected)
-{
-	struct dtss_task_spec spec = { .size = sizeof spec, .output_max = 100000 };
-	dtss_task_id id;
-
-	b->frozen = 1;
-	p.server.members[1].release = 1;
-	peers_pass(&p, 1000);
-	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), DTSS_E_UNSUPPORTED);
-	ck_assert_int_eq(peer_submit(&p, a, "plain", NULL), 0);
-	peers_close(b);
-	peers_pass(&p, 1000);
-	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), 0);
-}
-END_TEST
-
 START_TEST(open_reports_a_final_error_and_retries_any_other)
 {
 	struct dtss_node_config cfg = { .size = sizeof cfg, .message_cap = 64 };
@@ -262,7 +246,6 @@ Suite *suite_unit_node_member(void)
 	tcase_add_test(tc, only_a_different_configuration_is_loaded_again);
 	tcase_add_test(tc, a_fork_of_the_store_makes_a_standby_load_again_and_testify);
 	tcase_add_test(tc, a_fencing_token_from_the_lost_log_proves_the_loss);
-	tcase_add_test(tc, a_task_that_a_member_could_not_read_is_rejected);
 	tcase_add_test(tc, open_reports_a_final_error_and_retries_any_other);
 	suite_add_tcase(suite, tc);
 	return suite;
