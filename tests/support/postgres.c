@@ -180,6 +180,16 @@ void postgres_dump_and_restore(const struct postgres *pg, const char *schema)
 	must("psql", pg->dir, arguments);
 }
 
+void postgres_restore(const struct postgres *pg, const char *path)
+{
+	const char *source = getenv("DTSS_SOURCE");
+	char arguments[512];
+
+	snprintf(arguments, sizeof arguments, "-d %s -1 -o /dev/null -c 'SET ROLE dtss' -f - <'%s/%s'", pg->database,
+		 source ? source : ".", path);
+	must("psql", pg->dir, arguments);
+}
+
 void postgres_pgbouncer(const struct postgres *pg, struct postgres *ret_pooled)
 {
 	*ret_pooled = *pg;

@@ -34,6 +34,8 @@ void postgres_kill(const struct postgres *pg);
 void postgres_promote(const struct postgres *pg);
 /* Dumps a schema of the database dtss, then drops it and restores the dump. */
 void postgres_dump_and_restore(const struct postgres *pg, const char *schema);
+/* Restores a dump as the role dtss. The path is relative to the source tree. */
+void postgres_restore(const struct postgres *pg, const char *path);
 /* The same database through PgBouncer in transaction mode. Each server has one PgBouncer, which stops with it. */
 void postgres_pgbouncer(const struct postgres *pg, struct postgres *ret_pooled);
 

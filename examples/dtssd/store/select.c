@@ -30,6 +30,8 @@ static int open_postgres(struct dtss_store **ret_store, const struct settings *s
 
 	if (rc == 0)
 		log_line(LOG_INFO, "using a PostgreSQL store, schema %s", config.schema ? config.schema : "dtss");
+	if (rc == 0 && message[0])
+		log_line(LOG_WARNING, "%s", message);
 	return report(rc, message);
 }
 #else

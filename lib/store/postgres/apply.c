@@ -105,30 +105,50 @@ static int apply(struct pg_conn *conn, const struct pg_batches *batches, struct 
 	return DTSS_OK;
 }
 
-int pg_apply_step(struct pg_conn *conn, struct pg_applied *ret_applied)
+static int try_step(struct pg_conn *conn, int prunes, struct pg_applied *ret_applied)
 {
 	struct pg_batches batches;
-	int error = pg_batches_read(conn, 0, NULL, PG_APPLY_BYTES, &batches);
+	int error;
 
+	conn->divisible = conn->step_bytes > 1;
+	error = pg_batches_read(conn, 0, NULL, conn->step_bytes, &batches);
 	*ret_applied = (struct pg_applied){ batches.applied, batches.newest, batches.bytes, batches.sweeping };
 	if (error == DTSS_OK && batches.newest != batches.applied &&
 	    (batches.count == 0 || batches.list[0]->first_seq != batches.applied + 1))
 		error = pg_fail(conn, DTSS_E_CORRUPT,
 				"the store is corrupt: its log lacks the changes that follow event %llu",
 				(unsigned long long)batches.applied);
-	if (error == DTSS_OK && (batches.count > 0 || batches.sweeping))
+	if (error == DTSS_OK && (batches.count > 0 || batches.sweeping || prunes)) {
+		conn->divisible = batches.count > 1;
 		error = apply(conn, &batches, ret_applied);
+	}
 	pg_batches_free(&batches);
+	return error;
+}
+
+/* A step that exceeds the server's statement_timeout shrinks to a quarter. Each full step that fits grows by an eighth. */
+int pg_apply_step(struct pg_conn *conn, int prunes, struct pg_applied *ret_applied)
+{
+	size_t *step = &conn->step_bytes;
+	int error;
+
+	if (*step == 0 || *step > PG_APPLY_BYTES)
+		*step = PG_APPLY_BYTES;
+	while ((error = try_step(conn, prunes, ret_applied)) == DTSS_E_AGAIN && conn->divisible && pg_timed_out(conn))
+		*step = (ret_applied->bytes > 0 && ret_applied->bytes < *step ? ret_applied->bytes : *step) / 4 + 1;
+	conn->divisible = 0;
+	if (error == DTSS_OK && ret_applied->bytes >= *step)
+		*step += *step / 8 + 1;
 	return error;
 }
 
 int pg_apply_all(struct pg_conn *conn)
 {
 	struct pg_applied applied;
-	int error = pg_apply_step(conn, &applied);
+	int error = pg_apply_step(conn, 0, &applied);
 	uint64_t goal = applied.newest;
 
 	while (error == DTSS_OK && applied.seq < goal && applied.seq < applied.newest)
-		error = pg_apply_step(conn, &applied);
+		error = pg_apply_step(conn, 0, &applied);
 	return error;
 }

@@ -9,14 +9,17 @@
 #define APPLY_RETRY_MS 1000
 #define BACKLOG_MAX 50331648 /* bytes of unapplied batches */
 #define BEHIND_MS_MAX 1000
+#define PRUNE_IDLE_MS 3000 /* Batches also grow old while nothing is committed. */
 
 uint64_t pg_apply_due_ms(const struct pg_store *s)
 {
 	uint64_t delay_ms = s->backlog < BUSY_BYTES ? APPLY_DELAY_MS : s->backlog < PG_APPLY_BYTES ? BUSY_DELAY_MS : 0;
 
-	if (s->behind_ms == 0 || s->fatal != 0)
+	if (s->fatal != 0)
 		return 0;
-	return s->behind_ms + delay_ms;
+	if (s->behind_ms != 0)
+		return s->behind_ms + delay_ms;
+	return s->leading ? s->applied_ms + PRUNE_IDLE_MS : 0;
 }
 
 /*
@@ -46,7 +49,7 @@ static void note_progress(struct pg_store *s, size_t bytes)
 	(void)pthread_mutex_unlock(&s->lock);
 }
 
-int pg_catch_up(struct pg_lane *lane)
+int pg_catch_up(struct pg_lane *lane, int prunes)
 {
 	struct pg_store *s = lane->store;
 	struct pg_applied applied;
@@ -57,12 +60,13 @@ int pg_catch_up(struct pg_lane *lane)
 	changes = s->changes;
 	(void)pthread_mutex_unlock(&s->lock);
 	do {
-		error = pg_apply_step(&lane->conn, &applied);
+		error = pg_apply_step(&lane->conn, prunes, &applied);
 		goal = goal != 0 ? goal : applied.newest;
 		if (error == DTSS_OK)
 			note_progress(s, applied.bytes);
 	} while (error == DTSS_OK && applied.seq < goal && applied.seq < applied.newest);
 	(void)pthread_mutex_lock(&s->lock);
+	s->applied_ms = prunes ? began_ms : s->applied_ms;
 	if (error < 0) {
 		s->behind_ms = pg_now_ms() + APPLY_RETRY_MS;
 	} else if (s->changes == changes) {

@@ -83,16 +83,20 @@ struct pg_conn {
 	const struct pg_target *target;
 	int stop_fd; /* waits end when it is readable; -1: none */
 	int64_t silence_ms;
-	PGconn *db;      /* NULL: not connected */
-	int established; /* the store has been seen, so it is not created again, and a failed login is retried */
-	int fatal;       /* the error that no retry can cure; 0: none */
-	int suspect;     /* the server was silent or read-only, so other connections to it are probably useless too */
-	int repeated;    /* the last pg_call() sent its statement more than once */
+	PGconn *db;        /* NULL: not connected */
+	int established;   /* the store has been seen, so it is not created again, and a failed login is retried */
+	int fatal;         /* the error that no retry can cure; 0: none */
+	int suspect;       /* the server was silent or read-only, so other connections to it are probably useless too */
+	int repeated;      /* the last pg_call() sent its statement more than once */
+	int unreplicated;  /* the last statement has committed, but a synchronous replica may lack it */
+	int divisible;     /* pg_call() returns after a statement timeout, because its caller will try less work */
+	size_t step_bytes; /* of batches that pg_apply_step() takes; 0: PG_APPLY_BYTES */
 	uint8_t identity[DTSS_IDENTITY_LEN]; /* these three as of the last connect */
 	uint32_t durability;
 	uint64_t fork_epoch;
 	char sqlstate[6];                     /* of the last error; "": it came from the client */
 	char problem[DTSS_STORE_PROBLEM_MAX]; /* the last error; "": the last statement succeeded */
+	char warning[DTSS_STORE_PROBLEM_MAX]; /* why the last upgrade of the schema failed; "": it did not */
 };
 
 /* These functions return DTSS_E_AGAIN if a retry may help, DTSS_E_NOSPC, DTSS_E_NOMEM, or the error in conn->fatal. */
@@ -101,8 +105,11 @@ struct pg_conn {
 int pg_connect(struct pg_conn *conn);
 void pg_disconnect(struct pg_conn *conn);
 int pg_schema_check(struct pg_conn *conn);
+int pg_schema_upgrade(struct pg_conn *conn);  /* to PG_REVISION, unless it is that or newer; sets conn->warning */
+int pg_timed_out(const struct pg_conn *conn); /* 1: the server cancelled the last statement */
 /*
  * Connects and runs one statement that is safe to repeat, up to four times. Each @ in sql stands for the quoted schema.
+ * After the server's statement_timeout has cancelled it, it is repeated without that limit, unless conn->divisible is set.
  * Frees params, which may be NULL. The result is binary, and the caller clears it.
  */
 int pg_call(struct pg_conn *conn, const char *sql, struct pg_params *params, PGresult **ret_result);
@@ -122,12 +129,12 @@ struct pg_applied {
 	uint64_t seq;    /* the checkpoint */
 	uint64_t newest; /* the head of the log */
 	size_t bytes;    /* of the batches that this call took */
-	int sweeping;    /* output of removed tasks is left */
+	int sweeping;    /* output of removed tasks, or old batches, are left to delete */
 };
 
-int pg_apply_step(struct pg_conn *conn,
-		  struct pg_applied *ret_applied); /* applies the next batches, if there are any */
-int pg_apply_all(struct pg_conn *conn);            /* up to the current head */
+/* Applies the next batches, if there are any. With prunes 1, it deletes old batches even if there are none to apply. */
+int pg_apply_step(struct pg_conn *conn, int prunes, struct pg_applied *ret_applied);
+int pg_apply_all(struct pg_conn *conn); /* up to the current head */
 /* Adds parameters 4 to 25 of apply(): the net effect of the batches' records. DTSS_E_NOMEM, DTSS_E_CORRUPT. */
 int pg_changes(struct pg_params *params, struct dtss_batch *const *batches, size_t count);
 

@@ -39,10 +39,16 @@ static struct options options_of(const struct pg_target *target)
 	return o;
 }
 
-static void ignore_notice(void *context, const char *text)
+/*
+ * If the wait for a synchronous replica is cancelled, the server reports a successful commit and only sends a warning. The text
+ * depends on the server's language, and the SQLSTATE is that of any warning.
+ */
+static void receive_notice(void *conn, const PGresult *notice)
 {
-	(void)context;
-	(void)text;
+	const char *function = PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
+
+	if (function != NULL && strcmp(function, "SyncRepWaitForLSN") == 0)
+		((struct pg_conn *)conn)->unreplicated = 1;
 }
 
 static int mentions(const PGconn *db, const char *text)
@@ -109,7 +115,7 @@ static int check_server(struct pg_conn *conn)
 		return pg_fail(conn, DTSS_E_UNSUPPORTED,
 			       "PostgreSQL database \"%s\" has the encoding %s; create it with the encoding UTF8",
 			       PQdb(conn->db), encoding);
-	(void)PQsetNoticeProcessor(conn->db, ignore_notice, NULL);
+	(void)PQsetNoticeReceiver(conn->db, receive_notice, conn);
 	if (PQsetnonblocking(conn->db, 1) != 0)
 		return pg_fail(conn, DTSS_E_AGAIN, "cannot connect to PostgreSQL: %s", PQerrorMessage(conn->db));
 	return pg_schema_check(conn);

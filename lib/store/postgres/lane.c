@@ -7,6 +7,8 @@
 #define RETRY_MS 100           /* between attempts on a lane after a failure */
 #define GROUP_MAX 4096         /* operations in one statement */
 #define BACKLOG_WAIT_MS 2000   /* the longest that a commit waits for the read lane */
+#define UPGRADE_FIRST_MS 2000  /* after a failed upgrade of the schema */
+#define UPGRADE_RETRY_MS 60000 /* after further failures */
 #define LEASE_SILENCE_MIN 1000 /* milliseconds */
 
 uint64_t pg_now_ms(void)
@@ -171,6 +173,9 @@ static void publish(struct pg_lane *lane, int error)
 		s->fork_epoch = conn->fork_epoch;
 		s->info.durability = conn->durability;
 		memcpy(s->info.identity, conn->identity, DTSS_IDENTITY_LEN);
+		memcpy(s->warning, conn->warning, sizeof s->warning);
+		s->upgrade_ms = s->warning[0] != '\0' ? pg_now_ms() + UPGRADE_FIRST_MS : 0;
+		(void)pthread_cond_signal(&s->lanes[PG_LANE_READ].wake);
 	}
 	if (s->fatal == 0) {
 		s->fatal = conn->fatal;
@@ -196,7 +201,7 @@ static void work(struct pg_lane *lane, struct pg_op *first)
 	if (error == DTSS_OK && first != NULL)
 		error = run(lane, first);
 	else if (error == DTSS_OK && lane == &s->lanes[PG_LANE_READ])
-		error = pg_catch_up(lane);
+		error = pg_catch_up(lane, 1);
 	(void)pthread_mutex_lock(&s->lock);
 	publish(lane, error);
 	finish_all(s, first, error);
@@ -204,6 +209,21 @@ static void work(struct pg_lane *lane, struct pg_op *first)
 		finish_all(s, lane->queue.first, error);
 		lane->queue.first = NULL;
 	}
+}
+
+static void upgrade(struct pg_lane *lane)
+{
+	struct pg_store *s = lane->store;
+	int error;
+
+	prepare(lane);
+	(void)pthread_mutex_unlock(&s->lock);
+	error = pg_connect(&lane->conn);
+	if (error == DTSS_OK)
+		error = pg_schema_upgrade(&lane->conn);
+	(void)pthread_mutex_lock(&s->lock);
+	publish(lane, error);
+	s->upgrade_ms = error < 0 || lane->conn.warning[0] != '\0' ? pg_now_ms() + UPGRADE_RETRY_MS : 0;
 }
 
 /* ---- waiting ---- */
@@ -223,9 +243,12 @@ static void step(struct pg_lane *lane)
 	const struct pg_op *o = lane->queue.first;
 	int reads = lane == &s->lanes[PG_LANE_READ];
 	uint64_t due_ms = reads ? pg_apply_due_ms(s) : 0, now_ms = pg_now_ms();
+	uint64_t upgrade_ms = reads ? s->upgrade_ms : 0;
 
 	if (now_ms < lane->retry_ms) {
 		pg_wait(s, &lane->wake, lane->retry_ms);
+	} else if (upgrade_ms != 0 && upgrade_ms <= now_ms) {
+		upgrade(lane);
 	} else if (o != NULL && (!reads || o->writes_before <= s->writes_finished)) {
 		if (o->op.type == DTSS_STORE_COMMIT || o->op.type == DTSS_STORE_LOG_APPEND)
 			await_backlog(lane);
@@ -233,7 +256,7 @@ static void step(struct pg_lane *lane)
 	} else if (due_ms != 0 && due_ms <= now_ms) {
 		work(lane, NULL);
 	} else {
-		pg_wait(s, &lane->wake, due_ms);
+		pg_wait(s, &lane->wake, due_ms != 0 ? due_ms : upgrade_ms);
 	}
 }
 

@@ -130,7 +130,7 @@ static int start(struct pg_store *s, char *problem)
 		(void)snprintf(problem, DTSS_STORE_PROBLEM_MAX, "cannot start the store's threads: %s",
 			       strerror(failure));
 	else
-		memcpy(problem, s->info.problem, DTSS_STORE_PROBLEM_MAX);
+		memcpy(problem, error < 0 ? s->info.problem : s->warning, DTSS_STORE_PROBLEM_MAX);
 	(void)pthread_mutex_unlock(&s->lock);
 	return error;
 }
@@ -153,6 +153,6 @@ int dtss_postgres_open(struct dtss_store **ret_store, const struct dtss_postgres
 			pg_close(&s->base);
 	}
 	if (message != NULL && message_cap > 0)
-		(void)snprintf(message, message_cap, "%s", error < 0 ? problem : "");
+		(void)snprintf(message, message_cap, "%s", problem);
 	return error;
 }

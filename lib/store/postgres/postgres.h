@@ -86,7 +86,9 @@ struct pg_store {
 	int established;
 	int fatal;
 	struct dtss_store_info info;
-	uint64_t fork_epoch; /* of the state that the caller has loaded */
+	char warning[DTSS_STORE_PROBLEM_MAX]; /* for open: why the first connection could not upgrade the schema */
+	uint64_t upgrade_ms;                  /* when the read lane tries that again; 0: no need */
+	uint64_t fork_epoch;                  /* of the state that the caller has loaded */
 	int leading;
 	uint64_t ttl_ms;
 	struct pg_batches followed; /* fetched ahead */
@@ -95,6 +97,7 @@ struct pg_store {
 	uint64_t changes, changes_applied, last_removal; /* counts of commits */
 	size_t backlog;                                  /* bytes */
 	uint64_t behind_ms;                              /* since when; 0: they are current */
+	uint64_t applied_ms;                             /* when the read lane last did its background work */
 };
 
 /* ---- op.c ---- */
@@ -131,7 +134,7 @@ int pg_follow_cached(struct pg_store *s, struct pg_op *o); /* with the lock held
 int pg_read(struct pg_lane *lane, struct pg_op *o);
 int pg_import(struct pg_lane *lane, struct pg_op *o);
 int pg_streams(struct pg_conn *conn, struct pg_op *o);
-int pg_catch_up(struct pg_lane *lane);                 /* applies all that has been committed */
+int pg_catch_up(struct pg_lane *lane, int prunes);     /* applies all that has been committed; see pg_apply_step() */
 void pg_note_change(struct pg_store *s, size_t bytes); /* with the lock held */
 uint64_t pg_apply_due_ms(const struct pg_store *s);    /* likewise: when to apply in the background; 0: no need */
 int pg_too_far_behind(const struct pg_store *s);       /* likewise: 1 if commits should wait for the read lane */

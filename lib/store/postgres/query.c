@@ -48,6 +48,11 @@ static int state_is(const struct pg_conn *conn, const char *prefix)
 	return strncmp(conn->sqlstate, prefix, strlen(prefix)) == 0;
 }
 
+int pg_timed_out(const struct pg_conn *conn)
+{
+	return state_is(conn, "57014");
+}
+
 /* A lock timeout, a deadlock, or a row, schema or table that somebody else has just created. */
 static int is_conflict(const struct pg_conn *conn)
 {
@@ -120,6 +125,8 @@ static int receive(struct pg_conn *conn, int64_t silence_ms, PGresult **ret_resu
 	}
 	if (error == DTSS_OK && (last == NULL || status == PGRES_FATAL_ERROR))
 		error = statement_failed(conn, last);
+	if (error == DTSS_OK && conn->unreplicated) /* A repetition waits for the replica again. */
+		error = pg_fail(conn, DTSS_E_AGAIN, "PostgreSQL cancelled the wait for its synchronous replica");
 	if (error == DTSS_OK)
 		conn->problem[0] = '\0';
 	if (error == DTSS_OK && ret_result != NULL)
@@ -154,6 +161,7 @@ int pg_exec(struct pg_conn *conn, const char *sql, struct pg_params *params, PGr
 	size_t bytes = 0;
 
 	conn->sqlstate[0] = '\0';
+	conn->unreplicated = 0;
 	expand(&text, sql, conn->target->schema);
 	for (int i = 0; params != NULL && i < params->count; i++) {
 		struct pg_param *param = &params->list[i];
@@ -179,21 +187,42 @@ int pg_exec(struct pg_conn *conn, const char *sql, struct pg_params *params, PGr
 
 /* ---- with retries ---- */
 
+/* A statement cannot change its own timeout. If the client stalls in this transaction, evict() ends it. */
+static int exec_without_timeout(struct pg_conn *conn, const char *sql, struct pg_params *params, PGresult **ret_result)
+{
+	PGresult *result = NULL;
+	int error = pg_exec(conn, "BEGIN; SET LOCAL statement_timeout = 0", NULL, NULL);
+
+	if (error == DTSS_OK)
+		error = pg_exec(conn, sql, params, &result);
+	if (error == DTSS_OK)
+		error = pg_exec(conn, "COMMIT", NULL, NULL);
+	if (error == DTSS_OK) {
+		*ret_result = result;
+		return DTSS_OK;
+	}
+	PQclear(result);
+	pg_disconnect(conn);
+	return error;
+}
+
 int pg_call(struct pg_conn *conn, const char *sql, struct pg_params *params, PGresult **ret_result)
 {
 	struct pg_params none;
-	int error = DTSS_E_AGAIN, failures = 0;
+	int error = DTSS_E_AGAIN, failures = 0, timed_out = 0;
 
 	none.count = 0;
-	while (error == DTSS_E_AGAIN && failures < CALL_ATTEMPTS) {
-		if (failures > 0 && conn->db != NULL && state_is(conn, "55P03"))
+	while (error == DTSS_E_AGAIN && failures < CALL_ATTEMPTS && !(timed_out && conn->divisible)) {
+		if (failures > 0 && state_is(conn, "55P03") && pg_connect(conn) == DTSS_OK)
 			(void)pg_exec(conn, "SELECT @.evict()", NULL, NULL); /* The next attempt reports any error. */
 		error = pg_connect(conn);
 		if (error < 0)
 			break;
 		if (failures > 0 && params != NULL && params->resent != NULL && !params->resent->buf.failed)
 			params->resent->buf.data[7] = 1;
-		error = pg_exec(conn, sql, params != NULL ? params : &none, ret_result);
+		error = (timed_out ? exec_without_timeout : pg_exec)(conn, sql, params != NULL ? params : &none,
+								     ret_result);
+		timed_out |= pg_timed_out(conn);
 		failures += error == DTSS_E_AGAIN;
 	}
 	pg_params_free(params);

@@ -234,7 +234,7 @@ static int is_behind(struct pg_store *s, uint32_t type)
 
 int pg_read(struct pg_lane *lane, struct pg_op *o)
 {
-	int error = is_behind(lane->store, o->op.type) ? pg_catch_up(lane) : DTSS_OK;
+	int error = is_behind(lane->store, o->op.type) ? pg_catch_up(lane, 0) : DTSS_OK;
 
 	if (error < 0)
 		return error;

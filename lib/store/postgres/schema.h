@@ -5,7 +5,9 @@
 #include <dtss/store.h>
 
 #define PG_FORMAT 1
+#define PG_REVISION 1                 /* of the format; release 0.3 created revision 0 */
 #define PG_BATCH_BYTES_KEPT 268435456 /* of applied batches, for standbys that are loading or behind */
+#define PG_BATCH_AGE_KEPT "10 min"    /* likewise; they also hold the environments of removed tasks */
 #define PG_STATE_IMPORTING "DT001"    /* the SQLSTATE with which an unfinished import refuses schedulers */
 
 #define PG_STRING(text) #text
@@ -22,6 +24,6 @@
 /* The statements that create the store, each list followed by NULL. Each @ stands for the quoted name of the schema. */
 extern const char *const pg_schema_tables[], *const pg_schema_write[], *const pg_schema_cluster[];
 extern const char *const pg_schema_apply[], *const pg_schema_read[], *const pg_schema_views[];
-extern const char *const pg_schema_import[];
+extern const char *const pg_schema_import[], *const pg_schema_lineage[], *const pg_schema_revision[];
 
 #endif

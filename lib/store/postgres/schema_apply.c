@@ -35,9 +35,11 @@
 	"tallies AS (INSERT INTO tally AS t SELECT queue, state, sum(n), sum(size) FROM counted GROUP BY 1, 2\n"       \
 	"  ON CONFLICT (queue, state) DO UPDATE SET count = t.count + excluded.count, size = t.size + excluded.size)"
 
+#define BYTES_KEPT PG_NUMBER(PG_BATCH_BYTES_KEPT)
+
 const char *const pg_schema_apply[] = {
 	/* Deletes tasks whole. Their output is only listed in the table removed, from which sweep() deletes it in slices. */
-	"CREATE FUNCTION @.drop_tasks(p_id bigint[], p_output boolean) RETURNS void LANGUAGE plpgsql AS $fn$ BEGIN\n"
+	"CREATE OR REPLACE FUNCTION @.drop_tasks(p_id bigint[], p_output boolean) RETURNS void LANGUAGE plpgsql AS $fn$ BEGIN\n"
 	"  IF cardinality(p_id) = 0 THEN RETURN; END IF;\n"
 	"  WITH live AS (DELETE FROM task WHERE id = ANY (p_id)),\n"
 	"  former AS (DELETE FROM history WHERE id = ANY (p_id)\n"
@@ -55,8 +57,8 @@ const char *const pg_schema_apply[] = {
 	"END $fn$;\n",
 
 	/* Applies any change to tasks. NULL keeps the stored value, and an empty record deletes it. */
-	"CREATE FUNCTION @.put_tasks(" TASK_PARAMETERS ") RETURNS void LANGUAGE plpgsql AS $fn$ DECLARE\n" VARIABLES
-	"\n"
+	"CREATE OR REPLACE FUNCTION @.put_tasks(" TASK_PARAMETERS
+	") RETURNS void LANGUAGE plpgsql AS $fn$ DECLARE\n" VARIABLES "\n"
 	"BEGIN\n"
 	"  WITH live AS (DELETE FROM task WHERE id = ANY (p_id) RETURNING *),\n"
 	"  former AS (DELETE FROM history WHERE id = ANY (p_id) RETURNING *),\n"
@@ -80,7 +82,7 @@ const char *const pg_schema_apply[] = {
 
 	/* Applies changes of one kind of enum group in changes.c, and returns to how many tasks. This is faster than
 	 * put_tasks(), which may be run on the same changes afterwards. The joins use ctid to leave the planner no choice. */
-	"CREATE FUNCTION @.put_alike(p_group int, last_id bigint,\n"
+	"CREATE OR REPLACE FUNCTION @.put_alike(p_group int, last_id bigint,\n"
 	"  " TASK_PARAMETERS ") RETURNS bigint LANGUAGE plpgsql AS $fn$ DECLARE\n" VARIABLES "\n"
 	"BEGIN\n"
 	"  IF p_group = 1 THEN\n"
@@ -113,7 +115,7 @@ const char *const pg_schema_apply[] = {
 	"END $fn$;\n",
 
 	/* Deletes at most 2,000 chunks and about 16 MiB of the output of removed tasks. */
-	"CREATE FUNCTION @.sweep() RETURNS void LANGUAGE plpgsql AS $fn$ DECLARE\n"
+	"CREATE OR REPLACE FUNCTION @.sweep() RETURNS void LANGUAGE plpgsql AS $fn$ DECLARE\n"
 	"  fences bigint[] := ARRAY(SELECT fence FROM removed ORDER BY fence LIMIT 2000);\n"
 	"BEGIN\n"
 	"  DELETE FROM output WHERE ctid = ANY (ARRAY(SELECT place FROM (\n"
@@ -125,24 +127,30 @@ const char *const pg_schema_apply[] = {
 	"  UPDATE checkpoint SET sweeping = EXISTS (SELECT FROM removed);\n"
 	"END $fn$;\n",
 
-	/* The floors keep these scans from passing over dead rows. The newest batch always stays: it is the head. */
-	"CREATE FUNCTION @.prune() RETURNS void LANGUAGE plpgsql AS $fn$ DECLARE\n"
+	/* The floors keep these scans from passing over dead rows. The checkpoint's batch always stays: it may be the head.
+	 * Batches that are too old go in slices of 4 MiB. A time far in the future means that the clock was set back. */
+	"CREATE OR REPLACE FUNCTION @.prune() RETURNS void LANGUAGE plpgsql AS $fn$ DECLARE\n"
 	"  c @.checkpoint := (SELECT checkpoint FROM checkpoint);\n"
-	"  batches bigint := (SELECT total FROM batch WHERE seq = c.seq) - " PG_NUMBER(
-		PG_BATCH_BYTES_KEPT) ";\n"
-				     "  events bigint := c.event_total - (SELECT event_bytes FROM head);\n"
-				     "BEGIN\n"
-				     "  batches := (SELECT seq - 1 FROM batch WHERE seq > c.batch_floor AND total > batches ORDER BY seq LIMIT 1);\n"
-				     "  events := (SELECT seq - 1 FROM event WHERE seq > c.event_floor AND total > events ORDER BY seq LIMIT 1);\n"
-				     "  DELETE FROM batch WHERE seq > c.batch_floor AND seq <= batches;\n"
-				     "  DELETE FROM event WHERE seq > c.event_floor AND seq <= events;\n"
-				     "  UPDATE checkpoint SET batch_floor = greatest(batch_floor, batches), event_floor = greatest(event_floor, events)\n"
-				     "    WHERE batches > batch_floor OR events > event_floor;\n"
-				     "END $fn$;\n",
+	"  kept bigint := (SELECT total FROM batch WHERE seq = c.seq) - " BYTES_KEPT ";\n"
+	"  slice bigint := (SELECT total FROM batch WHERE seq > c.batch_floor ORDER BY seq LIMIT 1) + 4194304;\n"
+	"  age interval := '" PG_BATCH_AGE_KEPT "';\n"
+	"  events bigint := c.event_total - (SELECT event_bytes FROM head);\n"
+	"  batches bigint;\n"
+	"  more boolean;\n"
+	"BEGIN\n"
+	"  SELECT seq - 1, NOT stays INTO batches, more FROM (\n"
+	"      SELECT seq, total, seq >= c.seq OR written BETWEEN now() - age AND now() + age stays FROM batch) b\n"
+	"    WHERE seq > c.batch_floor AND total > kept AND (stays OR total > slice) ORDER BY seq LIMIT 1;\n"
+	"  events := (SELECT seq - 1 FROM event WHERE seq > c.event_floor AND total > events ORDER BY seq LIMIT 1);\n"
+	"  DELETE FROM batch WHERE seq > c.batch_floor AND seq <= batches;\n"
+	"  DELETE FROM event WHERE seq > c.event_floor AND seq <= events;\n"
+	"  UPDATE checkpoint SET batch_floor = greatest(batch_floor, batches), event_floor = greatest(event_floor, events),\n"
+	"    sweeping = sweeping OR more IS TRUE WHERE batches > batch_floor OR events > event_floor;\n"
+	"END $fn$;\n",
 
-	/* Moves the checkpoint from p_from to p_to. Returns NULL if it was elsewhere, otherwise whether output is left to
-	 * sweep. The transaction need not be durable, because the log can repeat it. */
-	"CREATE FUNCTION @.apply(p_from bigint, p_to bigint, p_hash bigint, p_meta bytea, p_dropped bigint[],\n"
+	/* Moves the checkpoint from p_from to p_to. Returns NULL if it was elsewhere, otherwise whether more is left to
+	 * delete. The transaction need not be durable, because the log can repeat it. */
+	"CREATE OR REPLACE FUNCTION @.apply(p_from bigint, p_to bigint, p_hash bigint, p_meta bytea, p_dropped bigint[],\n"
 	"  p_removed bigint[], p_groups bigint[], " TASK_PARAMETERS ",\n"
 	"  a_id bigint[], a_n bigint[], a_fence bigint[], a_record bytea[], n_kind bigint[],\n"
 	"  n_name bytea[], n_record bytea[], e_seq bigint[], e_data bytea[]) RETURNS boolean SET work_mem = '64MB'\n" PG_FUNCTION

@@ -5,7 +5,7 @@
 
 const char *const pg_schema_cluster[] = {
 	/* A scheduler has seen this batch. If the log lacks it, an empty lineage stops all writes until the next LEAD. */
-	"CREATE FUNCTION @.witness(p_epoch bigint, p_seq bigint) RETURNS void LANGUAGE plpgsql AS $fn$ BEGIN\n"
+	"CREATE OR REPLACE FUNCTION @.witness(p_epoch bigint, p_seq bigint) RETURNS void LANGUAGE plpgsql AS $fn$ BEGIN\n"
 	"  IF p_epoch = 0 THEN RETURN; END IF;\n"
 	"  UPDATE head SET lost = p_seq - fork_seq,\n"
 	"    identity = CASE WHEN lost = 0 THEN uuid_send(gen_random_uuid()) ELSE identity END\n"
@@ -15,7 +15,7 @@ const char *const pg_schema_cluster[] = {
 	"END $fn$;\n",
 
 	/* Returns the epoch, 0 if another scheduler leads, or -1 if the caller must first supply an advanced META record. */
-	"CREATE FUNCTION @.lead(p_holder text, p_ttl_ms bigint, p_event_bytes bigint, p_seen_epoch bigint,\n"
+	"CREATE OR REPLACE FUNCTION @.lead(p_holder text, p_ttl_ms bigint, p_event_bytes bigint, p_seen_epoch bigint,\n"
 	"  p_seen_seq bigint, p_old_meta bytea, p_new_meta bytea, p_old_fence bigint, p_floor bigint,\n"
 	"  OUT granted bigint, OUT store_id bytea)\n" PG_FUNCTION " DECLARE\n"
 	"  h @.head;\n"
@@ -50,14 +50,14 @@ const char *const pg_schema_cluster[] = {
 	"    expires = clock_timestamp() + p_ttl_ms * interval '1 ms';\n"
 	"END $fn$;\n",
 
-	"CREATE FUNCTION @.renew(p_epoch bigint) RETURNS boolean\n" PG_FUNCTION " BEGIN\n"
+	"CREATE OR REPLACE FUNCTION @.renew(p_epoch bigint) RETURNS boolean\n" PG_FUNCTION " BEGIN\n"
 	"  IF current_setting('synchronous_commit') = 'off' THEN SET LOCAL synchronous_commit = on; END IF;\n"
 	"  UPDATE lease SET expires = clock_timestamp() + term\n"
 	"    WHERE epoch = p_epoch AND expires > clock_timestamp() AND (SELECT lineage FROM head) = lineage();\n"
 	"  RETURN FOUND;\n"
 	"END $fn$;\n",
 
-	"CREATE FUNCTION @.resign(p_epoch bigint) RETURNS boolean\n" PG_FUNCTION " BEGIN\n"
+	"CREATE OR REPLACE FUNCTION @.resign(p_epoch bigint) RETURNS boolean\n" PG_FUNCTION " BEGIN\n"
 	"  IF (lock_head()).epoch <> p_epoch THEN RETURN false; END IF;\n"
 	"  UPDATE head SET writable = false;\n"
 	"  UPDATE lease SET holder = NULL, expires = '-infinity' WHERE holder <> '';\n"
@@ -65,7 +65,7 @@ const char *const pg_schema_cluster[] = {
 	"END $fn$;\n",
 
 	/* The enum dtss_durability. A replication connection without a database belongs to a physical replica. */
-	"CREATE FUNCTION @.durability() RETURNS int LANGUAGE plpgsql AS $fn$ BEGIN\n"
+	"CREATE OR REPLACE FUNCTION @.durability() RETURNS int LANGUAGE plpgsql AS $fn$ BEGIN\n"
 	"  IF current_setting('fsync') = 'off' THEN RETURN 1; END IF;\n"
 	"  IF current_setting('synchronous_standby_names') <> ''\n"
 	"    AND current_setting('synchronous_commit') NOT IN ('local', 'remote_write') THEN RETURN 3; END IF;\n"
@@ -74,7 +74,7 @@ const char *const pg_schema_cluster[] = {
 	"END $fn$;\n",
 
 	/* Returns false if there is no room. A full table gives up members that have been silent for ten seconds. */
-	"CREATE FUNCTION @.put_member(p_holder text, p_url text, p bigint[]) RETURNS boolean LANGUAGE plpgsql AS $fn$\n"
+	"CREATE OR REPLACE FUNCTION @.put_member(p_holder text, p_url text, p bigint[]) RETURNS boolean LANGUAGE plpgsql AS $fn$\n"
 	"BEGIN\n"
 	"  PERFORM refuse_import();\n"
 	"  PERFORM witness(p[1], p[2]);\n"
@@ -95,7 +95,7 @@ const char *const pg_schema_cluster[] = {
 				  "END $fn$;\n",
 
 	/* Returns false, and changes nothing, if there would be too many. A NULL value removes a setting. */
-	"CREATE FUNCTION @.put_settings(p_name text[], p_value text[]) RETURNS boolean LANGUAGE plpgsql AS $fn$ BEGIN\n"
+	"CREATE OR REPLACE FUNCTION @.put_settings(p_name text[], p_value text[]) RETURNS boolean LANGUAGE plpgsql AS $fn$ BEGIN\n"
 	"  PERFORM lock_head();\n"
 	"  IF (SELECT count(*) FROM setting WHERE name <> ALL (p_name)) + cardinality(array_remove(p_value, NULL))\n"
 	"    > " PG_NUMBER(
@@ -106,7 +106,7 @@ const char *const pg_schema_cluster[] = {
 				   "END $fn$;\n",
 
 	/* Returns a row of kind 'head', then each 'member' and 'setting'; or only 'members' or 'settings' if one is full. */
-	"CREATE FUNCTION @.register(p_holder text, p_url text, p_numbers bigint[], p_name text[], p_value text[])\n"
+	"CREATE OR REPLACE FUNCTION @.register(p_holder text, p_url text, p_numbers bigint[], p_name text[], p_value text[])\n"
 	"  RETURNS TABLE (kind text, a text, b bytea, n1 bigint, n2 bigint, n3 bigint, n4 bigint, n5 bigint,\n"
 	"    n6 bigint, n7 bigint)\n" PG_FUNCTION " BEGIN\n"
 	"  IF p_holder IS NOT NULL AND NOT put_member(p_holder, p_url, p_numbers) THEN\n"

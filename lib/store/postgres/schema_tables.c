@@ -20,7 +20,8 @@
  * attempt     attempts after the first, of live and finished tasks
  * removed     fences of removed tasks whose output is still to be deleted
  *
- * To change the schema or a function: increase PG_FORMAT, and add a migration to schema.c.
+ * A change that running schedulers of earlier releases can work with increases PG_REVISION; see pg_schema_upgrade(). Any other
+ * change increases PG_FORMAT, which those schedulers reject.
  */
 
 const char *const pg_schema_tables[] = {
@@ -86,14 +87,43 @@ const char *const pg_schema_tables[] = {
 	"  EXECUTE 'ALTER TABLE @.event ALTER data SET ' || method;\n"
 	"  EXECUTE 'ALTER TABLE @.output ALTER data SET ' || method;\n"
 	"END $fn$;\n",
-	/* The lineage changes when a replica is promoted, and when a backup or a dump is restored. */
-	"CREATE FUNCTION @.lineage() RETURNS text LANGUAGE plpgsql AS $fn$ BEGIN\n"
-	"  RETURN (pg_control_system()).system_identifier || '/' || left(pg_walfile_name(pg_current_wal_lsn()), 8)\n"
-	"    || '/' || '@.head'::regclass::oid;\n"
-	"END $fn$;\n",
 	"INSERT INTO @.head (lineage) VALUES (@.lineage());\n",
 	"INSERT INTO @.lease VALUES (0, NULL, NULL, '-infinity');\n",
 	"INSERT INTO @.batch (seq, epoch, hash, total) VALUES (0, 0, 0, 0);\n",
 	"INSERT INTO @.checkpoint DEFAULT VALUES;\n",
+	NULL,
+};
+
+/*
+ * Completes a new schema, and one of an earlier revision. PostgreSQL refuses to update a published table that has neither a
+ * primary key nor a replica identity. The tables are listed in the order in which apply() and renew() lock them. The revision is
+ * a comment, because a new column would stop the subscribers of a publication.
+ */
+const char *const pg_schema_revision[] = {
+	"ALTER TABLE @.dtss_format REPLICA IDENTITY FULL",
+	"ALTER TABLE @.checkpoint REPLICA IDENTITY FULL",
+	"ALTER TABLE @.lease REPLICA IDENTITY FULL",
+	"ALTER TABLE @.head REPLICA IDENTITY FULL",
+	"COMMENT ON TABLE @.dtss_format IS 'revision " PG_NUMBER(PG_REVISION) "'",
+	NULL,
+};
+
+/*
+ * The lineage changes when a replica is promoted, and when a backup or a dump is restored. Some managed servers refuse the
+ * functions that show this. All of these events except the restore of a dump also change the server's start time.
+ */
+const char *const pg_schema_lineage[] = {
+	"CREATE OR REPLACE FUNCTION @.lineage() RETURNS text LANGUAGE plpgsql AS $fn$ DECLARE\n"
+	"  server text;\n"
+	"BEGIN\n"
+	"  BEGIN\n"
+	"    server := (pg_control_system()).system_identifier || '/' || left(pg_walfile_name(pg_current_wal_lsn()), 8);\n"
+	"  EXCEPTION WHEN syntax_error_or_access_rule_violation OR feature_not_supported\n"
+	"      OR object_not_in_prerequisite_state OR internal_error THEN\n"
+	"    IF pg_is_in_recovery() THEN RAISE; END IF;\n"
+	"    server := 'started ' || extract(epoch FROM pg_postmaster_start_time());\n"
+	"  END;\n"
+	"  RETURN server || '/' || '@.head'::regclass::oid;\n"
+	"END $fn$;\n",
 	NULL,
 };

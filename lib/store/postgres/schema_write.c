@@ -4,18 +4,20 @@
 /* The functions behind COMMIT and LOG_APPEND. */
 
 const char *const pg_schema_write[] = {
-	/* Locks the head without updating it, and makes the transaction durable whatever the server's default is. */
-	"CREATE FUNCTION @.lock_head() RETURNS @.head LANGUAGE plpgsql AS $fn$ DECLARE\n"
+	/* Locks the head without updating it. Whatever the server's defaults are, the transaction becomes durable, and the
+	 * client gets the warning if the wait for a synchronous replica is cancelled. */
+	"CREATE OR REPLACE FUNCTION @.lock_head() RETURNS @.head LANGUAGE plpgsql AS $fn$ DECLARE\n"
 	"  h @.head;\n"
 	"BEGIN\n"
 	"  IF current_setting('synchronous_commit') = 'off' THEN SET LOCAL synchronous_commit = on; END IF;\n"
+	"  SET LOCAL client_min_messages = warning;\n"
 	"  SELECT * INTO STRICT h FROM head FOR UPDATE;\n"
 	"  h.writable := h.writable AND h.lineage = lineage();\n"
 	"  RETURN h;\n"
 	"END $fn$;\n",
 
 	/* Returns 'stored', 'fenced' or 'unknown'. A resent batch may have been stored before the leader changed. */
-	"CREATE FUNCTION @.commit_batch(p_epoch bigint, p_first bigint, p_last bigint, p_prev_hash bigint,\n"
+	"CREATE OR REPLACE FUNCTION @.commit_batch(p_epoch bigint, p_first bigint, p_last bigint, p_prev_hash bigint,\n"
 	"  p_hash bigint, p_fork bigint, p_resent bigint, p_data bytea, p_receipt bytea) RETURNS text\n" PG_FUNCTION
 	" DECLARE\n"
 	"  h @.head;\n"
@@ -40,7 +42,7 @@ const char *const pg_schema_write[] = {
 	"END $fn$;\n",
 
 	/* Returns eight bytes for each chunk: the length of its stream before it, or -1 if it was fenced. */
-	"CREATE FUNCTION @.append_output(p_epoch bigint[], p_fence bigint[], p_stream bigint[], p_start bigint[],\n"
+	"CREATE OR REPLACE FUNCTION @.append_output(p_epoch bigint[], p_fence bigint[], p_stream bigint[], p_start bigint[],\n"
 	"  p_data bytea[], p_max bigint) RETURNS bytea STRICT\n" PG_FUNCTION " DECLARE\n"
 	"  h head := lock_head();\n"
 	"  c record;\n"
@@ -63,7 +65,7 @@ const char *const pg_schema_write[] = {
 	"END $fn$;\n",
 
 	/* Terminates backends that hold one of the store's rows while they wait for a stalled client. */
-	"CREATE FUNCTION @.evict() RETURNS bigint\n" PG_FUNCTION " BEGIN\n"
+	"CREATE OR REPLACE FUNCTION @.evict() RETURNS bigint\n" PG_FUNCTION " BEGIN\n"
 	"  RETURN (SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity\n"
 	"    WHERE wait_event_type = 'Client' AND xact_start < clock_timestamp() - interval '500 ms'\n"
 	"    AND backend_xid = ANY (ARRAY(SELECT xmax FROM head UNION ALL SELECT xmax FROM lease\n"
