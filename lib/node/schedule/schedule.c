@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/turn.h"
 #include "core/driver.h"
 #include "cron/cron.h"
 #include "node/access/access.h"
@@ -106,7 +107,8 @@ static int submit_task(struct dtss_node *n, struct dtss_time now, const struct n
 	else if (run->in_order)
 		spec->singleton = 1;
 	slot_task_in_backlog(n->schedules.task, one->plan.def.name, run->backlog);
-	if (run->after != 0) {
+	/* L1: a dependency is only the fallback, because outside cell 0 it would rule out a worker of release 0.2. */
+	if (run->after != 0 && slot_label(spec, TURN_LABEL) == NULL) {
 		spec->after = &earlier;
 		spec->after_when = &any_outcome;
 		spec->after_count = 1;

@@ -74,7 +74,7 @@ struct schedule_run {
 	const char *payload; /* of a signal, or the path of a file; NULL: none */
 	const char *worker;  /* NULL: any */
 	int in_order;        /* 1: it waits until the earlier runs have finished */
-	uint64_t after;      /* a task for whose end it waits; 0: none */
+	uint64_t after;      /* the worker's previous task, in case the turn label does not fit; 0: none */
 	enum backlog backlog;
 };
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include "codec/turn.h"
 #include "sim/checker/judge_impl.h"
 
 /*
@@ -18,6 +19,14 @@ static uint32_t each_worker(const struct sim *s, const struct dtss_task_spec *sp
 	return i;
 }
 
+/* Returns 1 for a past run, or a run that a backfill delays. S14 checks that it waits for its turn. */
+static int each_waits(const struct dtss_task_spec *spec)
+{
+	if (strcmp(judge_label(spec, SIM_LABEL_ALONE), "cancel") == 0)
+		return judge_label(spec, "dtss:backfill") != NULL;
+	return judge_label(spec, TURN_LABEL) != NULL;
+}
+
 const char *judge_each_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
 {
 	struct judge_each *each = &s->judge.each;
@@ -32,7 +41,7 @@ const char *judge_each_task(struct sim *s, uint64_t id, const struct dtss_task_s
 		each->last[worker] = 0;
 		return "";
 	}
-	if (judge_label(spec, SIM_LABEL_ALONE) != NULL && spec->after_count == 0) /* A past run waits instead. */
+	if (judge_label(spec, SIM_LABEL_ALONE) != NULL && !each_waits(spec))
 		each->batch.must_end[worker] = each->last[worker];
 	each->last[worker] = id;
 	each->batch.given |= 1u << worker;

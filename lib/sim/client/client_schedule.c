@@ -21,13 +21,13 @@ int client_schedule_on_each(const struct sim *s, uint32_t which)
 
 static void schedule_on_each(struct dtss_schedule *def, struct dtss_task_spec *task)
 {
-	static const struct dtss_pair alone = { SIM_LABEL_ALONE, "1" };
+	static const struct dtss_pair alone[] = { { SIM_LABEL_ALONE, "skip" }, { SIM_LABEL_ALONE, "cancel" } };
 
 	def->each = SIM_EACH_TAG;
 	def->signal = NULL;
 	if (def->overlap == DTSS_OVERLAP_QUEUE)
 		def->overlap = DTSS_OVERLAP_SKIP;
-	task->labels = &alone;
+	task->labels = &alone[def->overlap == DTSS_OVERLAP_CANCEL];
 	task->label_count = def->overlap != DTSS_OVERLAP_ALLOW;
 }
 

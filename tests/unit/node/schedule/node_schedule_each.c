@@ -113,6 +113,41 @@ START_TEST(past_runs_stay_in_order_on_each_worker_when_one_is_cancelled)
 }
 END_TEST
 
+/* L1: outside cell 0, a task with a dependency needs a worker of release 0.3, and its own worker may be older. */
+START_TEST(past_runs_are_assigned_to_an_older_worker_in_any_cell)
+{
+	static const char *const tags[] = { "web", DTSS_TAG_RELEASE_2, DTSS_TAG_ON "old" };
+	const struct dtss_heartbeat hb = { .size = sizeof hb,
+					   .name = "old",
+					   .incarnation = 1,
+					   .number = 1,
+					   .kind = DTSS_WORKER_AGENT,
+					   .max_tasks = 2,
+					   .tags = tags,
+					   .tag_count = 3 };
+	struct dtss_schedule_request what = { .size = sizeof what, .what = DTSS_SCHEDULE_FIRE, .name = "a" };
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &what };
+	const dtss_task_id first = { DTSS_CELL_FIRST_ID(7) }, second = { first.v + 1 };
+	struct dtss_report ended = { .size = sizeof ended, .task = first, .fence = 1, .kind = DTSS_REPORT_ENDED };
+	struct dtss_answer answer;
+	int64_t next_ns;
+
+	r.sched = (struct dtss_config){ .size = sizeof r.sched, .cell = 7 };
+	rig_open(&r);
+	ck_assert_int_eq(node_engine_heartbeat(r.node, rig_now(&r), &hb), 0);
+	next_ns = schedule(DTSS_SCHEDULE_PUT).next_ns;
+	for (what.slot_ns = next_ns - 3 * HOUR_NS; what.slot_ns < next_ns - HOUR_NS; what.slot_ns += HOUR_NS)
+		ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+	ck_assert_uint_eq(rig_task_state(&r, first), DTSS_TASK_LEASED);
+	ck_assert_uint_eq(rig_task_state(&r, second), DTSS_TASK_BLOCKED);
+	ended.outcome.cause = DTSS_CAUSE_EXIT;
+	ck_assert_int_eq(node_engine_report(r.node, rig_now(&r), &ended), 0);
+	rig_step(&r);
+	ck_assert_uint_eq(rig_task_state(&r, second), DTSS_TASK_LEASED);
+	rig_close(&r);
+}
+END_TEST
+
 static struct dtss_schedule_view an_hour_later(void)
 {
 	r.wall_ns += HOUR_NS;
@@ -151,6 +186,7 @@ Suite *suite_unit_node_schedule_each(void)
 	tcase_add_loop_test(tcase, an_absent_worker_does_not_stall_the_others_under_run_all, 0, 2);
 	tcase_add_test(tcase, past_runs_stay_in_order_on_each_worker_when_one_is_cancelled);
 	tcase_add_test(tcase, a_backfill_delays_regular_runs_only_on_its_own_worker);
+	tcase_add_test(tcase, past_runs_are_assigned_to_an_older_worker_in_any_cell);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
