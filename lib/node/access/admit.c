@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "node/access/access.h"
+#include "node/request/submit.h"
 
 /*
  * Checks the tasks that a request names before the request runs: its target, or the dependencies of a submission. A task
@@ -183,7 +184,10 @@ static int admit_objects(struct dtss_node *n, struct node_request *r, struct nod
 
 	switch (a->request.type) {
 	case DTSS_REQUEST_SUBMIT:
-		return node_access_submit(n, r, &a->request) || (checks_tasks && admit_tasks(n, r, a));
+		if (node_access_submit(n, r, &a->request))
+			return 1;
+		return checks_tasks && node_submit_adds(n, a->request.u.submit.specs, a->request.u.submit.count) != 0 &&
+		       admit_tasks(n, r, a);
 	case DTSS_REQUEST_LOG_READ:
 		return admit_log_read(n, r, a->request.u.log_read.chunk.stream) ||
 		       (checks_tasks && admit_tasks(n, r, a));

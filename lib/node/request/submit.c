@@ -6,6 +6,7 @@
 #include "node/access/access.h"
 #include "node/cells/place/place.h"
 #include "node/node.h"
+#include "node/request/submit.h"
 
 /*
  * A copy that can be written to: what became of its dependencies is filled in. It has passed the check first, so that
@@ -58,6 +59,21 @@ static void node_submit_lookup(struct dtss_node *n, struct dtss_time now, struct
 		node_after_begin(n, now, r);
 }
 
+int node_submit_adds(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count)
+{
+	struct dtss_task_spec known;
+	size_t i;
+
+	for (i = 0; i < count; i++) {
+		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) != 0 ||
+		    dtss_spec_check(&known, NULL) != 0)
+			return DTSS_E_INVALID;
+		if (!submit_has_key(n->sched, &known))
+			return 1;
+	}
+	return 0;
+}
+
 void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_task_spec *specs, size_t count)
 {
@@ -77,7 +93,7 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 	if (n->cells != NULL && (r->specs != NULL || r->admission != NULL) && cell_submit_is_stale(n, r, specs, count))
 		return;
 	rc = DTSS_E_NOT_FOUND;
-	if (r->specs != NULL || !retry_leads(n->sched, specs, count))
+	if (r->specs != NULL || !retry_leads(n->sched, specs, count) || node_submit_adds(n, specs, count) == 0)
 		rc = node_engine_submit(n, now, specs, r->hashes, count, ids, known);
 	if (rc == DTSS_E_NOT_FOUND && r->specs == NULL) {
 		node_submit_lookup(n, now, r, specs, count);
@@ -114,22 +130,6 @@ static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_t
 	return count;
 }
 
-/* Returns 1 unless all keys are known. A client that repeats a submission must get its tasks, even from a full store. */
-static int node_submit_adds(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count)
-{
-	struct dtss_task_spec known;
-	size_t i;
-
-	for (i = 0; i < count; i++) {
-		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) != 0 ||
-		    dtss_spec_check(&known, NULL) != 0)
-			return 0; /* The engine words the error. */
-		if (!submit_has_key(n->sched, &known))
-			return 1;
-	}
-	return 0;
-}
-
 void node_submit_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		       const struct dtss_request *request)
 {
@@ -145,7 +145,7 @@ void node_submit_begin(struct dtss_node *n, struct dtss_time now, struct node_re
 	problem.index = node_submit_too_new(n, specs, count);
 	if (problem.index < count)
 		node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &problem);
-	else if (node_store_is_full(n) && node_submit_adds(n, specs, count))
+	else if (node_store_is_full(n) && node_submit_adds(n, specs, count) > 0)
 		node_answer_full(n, r, DTSS_E_FULL);
 	else
 		node_submit_run(n, now, r, specs, count);

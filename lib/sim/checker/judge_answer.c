@@ -148,6 +148,28 @@ static int replied_younger(const struct sim_job *job, uint32_t ask, const struct
 	return 0;
 }
 
+static int replied_key_known(const struct sim_judge *j, const struct sim_job *job)
+{
+	for (uint32_t i = 0; i < j->key_count; i++)
+		if (j->keys[i].task && j->tasks[JUDGE_AT(j->keys[i].task)].job == job->number)
+			return 1;
+	return 0;
+}
+
+/* S2: a late copy of a submission is a new one once a key is forgotten, and a new one cannot name a removed task. */
+static int replied_parent_removed(struct sim *s, const struct sim_job *job, uint32_t ask)
+{
+	int is_new = 0, is_removed = 0;
+
+	for (uint32_t i = 0; i < (ask == ASK_SUBMIT ? job->group : 1); i++) {
+		is_new |= !replied_key_known(&s->judge, &job[i]);
+		for (uint32_t p = 0; p < job[i].parent_count; p++)
+			is_removed |= job[i].parent_ids[p] && job[i].parent_ids[p] <= s->judge.last_id &&
+				      judge_task(s, job[i].parent_ids[p])->removed;
+	}
+	return is_new && is_removed;
+}
+
 static void replied_submit_error(struct sim *s, const struct sim_call *call, const struct dtss_answer *a,
 				 const struct judge_asked *asked)
 {
@@ -157,7 +179,9 @@ static void replied_submit_error(struct sim *s, const struct sim_call *call, con
 		SOMETIMES(s, a->result == DTSS_E_NOT_FOUND ? SIM_PROBE_UNKNOWN_PARENT : SIM_PROBE_INVALID_REFUSED);
 		return;
 	}
-	if (a->result == DTSS_E_INVALID || (a->result == DTSS_E_NOT_FOUND && !replied_younger(job, call->ask, asked)) ||
+	if (a->result == DTSS_E_INVALID ||
+	    (a->result == DTSS_E_NOT_FOUND && !replied_younger(job, call->ask, asked) &&
+	     !replied_parent_removed(s, job, call->ask)) ||
 	    (a->result == DTSS_E_TOO_BIG && !replied_too_many(s, job)))
 		sim_violate(s, "S24", "a valid submit was refused", job->number, (uint64_t)-a->result);
 	if (a->result == DTSS_E_FULL)

@@ -112,6 +112,35 @@ START_TEST(after_names_only_own_tasks)
 }
 END_TEST
 
+/* S2, S24 */
+START_TEST(a_repeated_submission_does_not_need_its_removed_dependency)
+{
+	static const uint8_t any = DTSS_AFTER_ANY;
+	struct dtss_task_spec spec = spec_in("shared");
+	struct dtss_after after = { .task = { 0 } };
+	dtss_task_id id;
+
+	callers_open(_i);
+	after.task = finished_as(&as_bob, &spec);
+	spec.key = "k";
+	spec.after = &after;
+	spec.after_when = &any;
+	spec.after_count = 1;
+	id = submit_as(&as_bob, &spec);
+	ck_assert_int_eq(ask_task_as(&as_bob, DTSS_REQUEST_CANCEL, id), 0);
+	ck_assert_int_eq(ask_task_as(&as_bob, DTSS_REQUEST_REMOVE, id), 0);
+	ck_assert_int_eq(ask_task_as(&as_bob, DTSS_REQUEST_REMOVE, after.task), 0);
+	ck_assert_uint_eq(submit_as(&as_bob, &spec).v, id.v);
+	assert_problem(ask_submit_as(&as_alice, &spec), DTSS_E_NOT_FOUND, "after", "there is no task");
+
+	/* A known key does not reveal whether another owner's task exists. */
+	after.task = submit_as(&as_alice, &(struct dtss_task_spec){ .size = sizeof spec, .queue = "shared" });
+	ck_assert_int_eq(ask_submit_as(&as_bob, &spec), DTSS_E_CONFLICT);
+	after.task.v = 99;
+	ck_assert_int_eq(ask_submit_as(&as_bob, &spec), DTSS_E_CONFLICT);
+}
+END_TEST
+
 START_TEST(a_result_is_read_by_its_owner_and_its_queue)
 {
 	const struct dtss_task_spec spec = spec_in("a");
@@ -530,6 +559,7 @@ Suite *suite_unit_access_tasks(void)
 	tcase_add_loop_test(tcase, queues_users_and_owners_match_exactly, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_foreign_task_looks_like_a_missing_one, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, after_names_only_own_tasks, 0, CALLERS_WAYS);
+	tcase_add_loop_test(tcase, a_repeated_submission_does_not_need_its_removed_dependency, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_result_is_read_by_its_owner_and_its_queue, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_retry_keeps_the_owner_and_needs_the_rights_of_a_submission, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_notification_has_the_owner_queue_and_user_of_its_task, 0, CALLERS_WAYS);
