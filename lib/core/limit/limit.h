@@ -146,7 +146,8 @@ void limiter_refresh(struct dtss_sched *s, struct limiter *g); /* It may have op
 void limit_share(struct dtss_sched *s, struct limit *root, int shared);
 
 /* --- limit_gate.c --- */
-const struct limiter *limit_blocker(const struct task *t); /* the first that keeps the task from starting, or NULL */
+/* Returns the first limiter that keeps the task from starting, or NULL. now is NULL for the time of the latest tick. */
+const struct limiter *limit_blocker(const struct task *t, const struct dtss_time *now);
 void waiters_wake(struct dtss_sched *s, struct limiter *g);
 void waiters_flush(struct dtss_sched *s, struct limiter *g); /* Returns all of them to dispatch. */
 int waiters_sound(const struct task *t);

@@ -155,7 +155,7 @@ static void explain_several(const struct dtss_sched *s, struct dtss_time now, co
 int explain_limit(const struct dtss_sched *s, struct dtss_time now, const struct task *t, struct dtss_explanation *e,
 		  struct sentence *out)
 {
-	const struct limiter *g = limit_blocker(t);
+	const struct limiter *g = limit_blocker(t, &now);
 	int is_queue;
 
 	if (!g)
@@ -195,7 +195,7 @@ void explain_array_limit(const struct dtss_sched *s, struct dtss_time now, const
 
 	while (index && index->state != DTSS_TASK_READY)
 		index = index->kin->behind;
-	if (!index || (!limit_closed(index) && !limit_kept(s, index)))
+	if (!index || (!limit_blocker(index, &now) && !limit_kept(s, index)))
 		return;
 	sentence_add(out, "; task ");
 	sentence_number(out, index->ready.id);

@@ -32,27 +32,32 @@ struct waiters_name {
 	const struct task *task;
 };
 
-const struct limiter *limit_blocker(const struct task *t)
+static int limiter_blocks(const struct limiter *g, const struct dtss_time *now)
+{
+	return g->closed && (!now || g->kind != LIMITER_RATE || bucket_wait_ms(g->limit, *now) > 0);
+}
+
+const struct limiter *limit_blocker(const struct task *t, const struct dtss_time *now)
 {
 	const struct limit_use *u = t->limits;
 	const struct limit *queue = t->queue->limit;
 
 	for (int kind = 0; queue && kind < LIMITER_KINDS; kind++)
-		if (queue->limiters[kind].closed)
+		if (limiter_blocks(&queue->limiters[kind], now))
 			return &queue->limiters[kind];
 	if (!u)
 		return NULL;
 	if (u->debounce && u->debounce->successor == t)
 		return &u->debounce->limiters[LIMITER_CONCURRENCY];
 	for (size_t i = 0; i < u->count; i++)
-		if (u->slots[i].limiter->counted->closed)
+		if (limiter_blocks(u->slots[i].limiter->counted, now))
 			return u->slots[i].limiter->counted;
 	return NULL;
 }
 
 int limit_closed(const struct task *t)
 {
-	return limit_blocker(t) != NULL;
+	return limit_blocker(t, NULL) != NULL;
 }
 
 static int peers_same_keys(const struct limit_use *a, const struct limit_use *b)
@@ -184,7 +189,7 @@ int limit_unqueue(struct dtss_sched *s, struct task *t)
 
 int limit_divert(struct dtss_sched *s, struct task *t)
 {
-	const struct limiter *closed = limit_blocker(t);
+	const struct limiter *closed = limit_blocker(t, NULL);
 	struct limiter *g = (struct limiter *)(closed ? closed : limit_kept(s, t));
 	struct limit_use *u = t->limits;
 	struct waiters *peers = NULL, *w;

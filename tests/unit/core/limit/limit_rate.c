@@ -59,6 +59,21 @@ START_TEST(starts_are_spaced_evenly)
 }
 END_TEST
 
+/* S26: a request can arrive after the limit's time has passed, but before the tick that opens the limit. */
+START_TEST(a_rate_limit_whose_time_has_passed_is_not_the_reason)
+{
+	dtss_task_id id;
+
+	engine_join(&e, "w", 1, NULL);
+	rated("api", 1, 1000, 0);
+	id = rated("api", 1, 1000, 0);
+	engine_sleep(&e, 999);
+	ck_assert_uint_eq(engine_why(&e, id), DTSS_WHY_RATE);
+	engine_sleep(&e, 1);
+	ck_assert_uint_eq(engine_why(&e, id), DTSS_WHY_BUSY);
+}
+END_TEST
+
 /* temporal#10820 */
 START_TEST(a_throttled_key_does_not_block_other_keys)
 {
@@ -239,6 +254,7 @@ Suite *suite_unit_limit_rate(void)
 	tcase_add_test(c, a_throttled_key_does_not_block_other_keys);
 	tcase_add_loop_test(c, a_burst_starts_at_once_and_refills, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, a_key_is_remembered_until_its_debt_is_paid, 0, LIMITED_EVENTS);
+	tcase_add_test(c, a_rate_limit_whose_time_has_passed_is_not_the_reason);
 	tcase_add_test(c, a_retry_is_charged);
 	tcase_add_test(c, a_task_that_waits_for_another_key_is_not_charged);
 	tcase_add_loop_test(c, the_slowest_rate_wins_and_an_override_applies_at_once, 0, LIMITED_EVENTS);
