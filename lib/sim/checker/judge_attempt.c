@@ -297,10 +297,10 @@ static void attempt_began(struct judge_task *t, const struct judge_fence *f, con
 	    (o->cause == DTSS_CAUSE_RELEASED && dtss_outcome_control(o, NULL) != DTSS_CONTROL_SNOOZE) ||
 	    !attempt_was_reported(f, o))
 		return;
-	if (o->cause == DTSS_CAUSE_LOST)
-		t->perhaps_wall = at; /* it may have been lost for its silence all the same */
-	else
+	if (o->cause != DTSS_CAUSE_LOST)
 		t->started_wall = at;
+	else if (e->to != DTSS_TASK_READY) /* Only an expired lease makes it ready; then the report came too late. */
+		t->perhaps_wall = at;      /* it may have been lost for its silence all the same */
 }
 
 void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)

@@ -179,6 +179,22 @@ START_TEST(a_task_with_a_successor_is_not_tried_again)
 }
 END_TEST
 
+/* Otherwise a task that has reached its maximum wait could be dropped without ever having run. */
+START_TEST(a_task_that_never_started_is_assigned_again_before_its_successor)
+{
+	struct engine_agent *lost = engine_join(&e, "lost", 8, NULL);
+	dtss_task_id first = debounced(2000), second;
+
+	starts_after(first, 2000);
+	second = debounced(2000);
+	lost->silent = 1;
+	engine_wait(&e, first, DTSS_TASK_READY, 60000);
+	engine_join(&e, "w", 8, NULL);
+	ck_assert_state(&e, first, "leased");
+	ck_assert_uint_eq(engine_why(&e, second), DTSS_WHY_DEBOUNCE);
+}
+END_TEST
+
 START_TEST(a_key_belongs_to_one_queue_and_owner)
 {
 	struct dtss_task_spec spec = debounced_spec(0);
@@ -249,6 +265,7 @@ Suite *suite_unit_limit_debounce(void)
 	tcase_add_loop_test(c, a_successor_waits_until_a_cancelled_task_has_stopped, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, a_task_in_backoff_is_replaced, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, a_task_with_a_successor_is_not_tried_again, 0, LIMITED_EVENTS);
+	tcase_add_test(c, a_task_that_never_started_is_assigned_again_before_its_successor);
 	tcase_add_test(c, a_key_belongs_to_one_queue_and_owner);
 	tcase_add_test(c, the_last_task_of_one_submission_remains);
 	tcase_add_loop_test(c, a_repeated_submission_and_a_retry_replace_nothing, 0, LIMITED_EVENTS);
