@@ -81,6 +81,34 @@ def test_volumes_must_be_below_an_allowed_path(new_cluster, engine):
     assert "/.dtss is reserved" in cluster.run("--image", IMAGE, "--volume", f"{data}:/.dtss/bin").stderr
 
 
+def test_a_volume_is_resolved_with_the_tasks_user_and_groups(new_cluster, engine):
+    cluster = new_cluster()
+    cluster.dir.chmod(0o755)
+    homes, nobody = open_directory(cluster.dir / "homes"), pwd.getpwnam("nobody")
+    for name, owner, mode in [("own", (nobody.pw_uid, 0), 0o700), ("team", (4242, nobody.pw_gid), 0o710),
+                              ("other", (4242, 4242), 0o700), ("agents", (4242, 4243), 0o750)]:
+        (open_directory(open_directory(homes / name) / "sub") / "file").write_text(name)
+        os.chown(homes / name, *owner)
+        (homes / name).chmod(mode)
+    (homes / "link").symlink_to(homes / "other/sub")
+    groups = os.getgroups()
+    os.setgroups([4243])
+    try:
+        cluster.start_agent("a", "--container-engine", engine.url, "--allow-volume", homes, "--users", "nobody")
+    finally:
+        os.setgroups(groups)
+
+    task = start_task(cluster, "cat /a/file /b/file", user="nobody",
+                      volumes=[f"{homes}/own/sub:/a", f"{homes}/team/sub:/b"])
+    cluster.wait_state(task, "succeeded")
+    assert cluster.dtss("logs", task) == "ownteam"
+    for source in "other/sub", "other/absent", "link", "agents/sub":
+        task = start_task(cluster, "exit 1", user="nobody", volumes=[f"{homes}/{source}:/v"])
+        attempt, = attempts_when(cluster, task, "failed")
+        assert attempt["cause"] == "start_failed" and "user may not enter" in attempt["detail"], source
+    assert cluster.run("id", "-G").stdout == "0 4243\n"  # The agent has its own groups again.
+
+
 def test_the_warning_about_the_agents_own_user_names_the_option(new_cluster):
     cluster = new_cluster()
     cluster.start_agent("a", "--user", "nobody", "--users", "root", "--allow-root", "--secrets-dir",

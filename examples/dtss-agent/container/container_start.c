@@ -78,7 +78,7 @@ static void start_request_failed(struct container *c, const struct engine_reques
 static int start_check_volumes(struct container *c)
 {
 	char why[sizeof c->detail];
-	const int err = volumes_resolve(&c->volumes, c->spec, &c->all->options->volume_roots, why);
+	const int err = volumes_resolve(&c->volumes, c->spec, &c->all->options->volume_roots, c->task.spawn->account, why);
 
 	if (err)
 		container_fail(c, err == ENOMEM || err == EMFILE ? DTSS_CAUSE_REJECTED : DTSS_CAUSE_START_FAILED, err,

@@ -57,24 +57,32 @@ static int is_allowed(const char *path, const struct volume_roots *roots)
 	return 0;
 }
 
-/* The path and the identity come from one descriptor, so they belong to the same file. Returns 0 or a positive errno. */
-static int volume_locate(struct volume *volume, const char *source)
+/*
+ * Replaces the source with its real path. Returns 0 or a positive errno. The path and the identity come from one descriptor,
+ * so they belong to the same file. The user must be able to reach the real path too, because the links in /proc/self lead
+ * to the agent's open directories without passing through their parents.
+ */
+static int volume_locate(void *ctx)
 {
-	const int fd = open(source, O_PATH | O_CLOEXEC);
-	char link[32];
-	struct stat st;
+	struct volume *volume = ctx;
+	const int fd = open(volume->source, O_PATH | O_CLOEXEC);
+	char link[32], path[PATH_MAX + 1] = "";
+	struct stat opened, named;
 	int err = 0;
 
 	if (fd < 0)
 		return errno;
 	snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-	if (fstat(fd, &st) == 0) {
-		volume->device = st.st_dev;
-		volume->inode = st.st_ino;
-		volume->source = calloc(1, PATH_MAX + 1);
-	}
-	if (!volume->source || readlink(link, volume->source, PATH_MAX) < 0)
+	if (fstat(fd, &opened) < 0 || readlink(link, path, PATH_MAX) < 0 || stat(path, &named) < 0) {
 		err = errno;
+	} else if (named.st_dev != opened.st_dev || named.st_ino != opened.st_ino) {
+		err = ENOENT;
+	} else {
+		volume->device = opened.st_dev;
+		volume->inode = opened.st_ino;
+		free(volume->source);
+		err = (volume->source = strdup(path)) ? 0 : ENOMEM;
+	}
 	close(fd);
 	return err;
 }
@@ -88,13 +96,15 @@ static int volume_refuse(char detail[DTSS_DETAIL_LEN_MAX + 1], const char *path,
 }
 
 static int volume_check(struct volume *volume, const char *source, const struct volume_roots *roots,
-			char detail[DTSS_DETAIL_LEN_MAX + 1])
+			const struct account *account, char detail[DTSS_DETAIL_LEN_MAX + 1])
 {
-	const int err = volume_locate(volume, source);
+	const int err = (volume->source = strdup(source)) ? account_call(account, volume_locate, volume) : ENOMEM;
 
 	/* For a path outside the allowed ones, the missing permission matters more than a missing file. */
 	if (err && is_allowed(source, roots) && !strstr(source, "/.."))
-		return volume_refuse(detail, source, err, strerror(err));
+		return volume_refuse(detail, source, err,
+				     err == EACCES ? "the task's user may not enter a directory in this host path" :
+						     strerror(err));
 	if (err || !volume->source || !is_allowed(volume->source, roots))
 		return volume_refuse(
 			detail, source, EPERM,
@@ -112,7 +122,7 @@ static int volume_check(struct volume *volume, const char *source, const struct 
 
 /* The scheduler has validated the text: it is "SOURCE:TARGET", "SOURCE:TARGET:ro" or "SOURCE:TARGET:rw". */
 static int volume_resolve(struct volume *volume, const char *text, const struct volume_roots *roots,
-			  char detail[DTSS_DETAIL_LEN_MAX + 1])
+			  const struct account *account, char detail[DTSS_DETAIL_LEN_MAX + 1])
 {
 	const char *colon = strchr(text, ':');
 	char *source;
@@ -125,20 +135,20 @@ static int volume_resolve(struct volume *volume, const char *text, const struct 
 	source = strndup(text, (size_t)(colon - text));
 	volume->target = strndup(colon + 1, len);
 	volume->read_only = strcmp(colon + 1 + len, ":ro") == 0;
-	err = source && volume->target ? volume_check(volume, source, roots, detail) :
+	err = source && volume->target ? volume_check(volume, source, roots, account, detail) :
 					 volume_refuse(detail, text, ENOMEM, strerror(ENOMEM));
 	free(source);
 	return err;
 }
 
 int volumes_resolve(struct volumes *volumes, const struct dtss_task_spec *spec, const struct volume_roots *roots,
-		    char detail[DTSS_DETAIL_LEN_MAX + 1])
+		    const struct account *account, char detail[DTSS_DETAIL_LEN_MAX + 1])
 {
 	int err = 0;
 
 	volumes_fini(volumes);
 	for (size_t i = 0; !err && i < spec->volume_count && i < DTSS_VOLUMES_MAX; i++)
-		err = volume_resolve(&volumes->all[volumes->count++], spec->volumes[i], roots, detail);
+		err = volume_resolve(&volumes->all[volumes->count++], spec->volumes[i], roots, account, detail);
 	return err;
 }
 

@@ -4,6 +4,7 @@
 
 #include <sys/types.h>
 #include <dtss.h>
+#include "dtss-agent/exec/account.h"
 #include "dtss-agent/limits.h"
 
 /* The host paths of --allow-volume, with their symbolic links resolved. */
@@ -30,9 +31,12 @@ struct volumes {
 	size_t count;
 };
 
-/* Replaces the list with the task's volumes. Returns 0, or a positive errno with an error message in detail. */
+/*
+ * Replaces the list with the task's volumes. The engine mounts them as root, so they are resolved with the account's rights.
+ * Returns 0, or a positive errno with an error message in detail.
+ */
 int volumes_resolve(struct volumes *volumes, const struct dtss_task_spec *spec, const struct volume_roots *roots,
-		    char detail[DTSS_DETAIL_LEN_MAX + 1]);
+		    const struct account *account, char detail[DTSS_DETAIL_LEN_MAX + 1]);
 void volumes_fini(struct volumes *volumes);
 /* Returns 1 if a bind mount can name this path. The engines take "SOURCE:TARGET" in a JSON string. */
 int volume_path_is_plain(const char *path);

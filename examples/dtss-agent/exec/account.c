@@ -7,8 +7,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/fsuid.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 #include "common/saved.h"
+
+/* Architectures whose IDs once had 16 bits have a second system call. */
+#ifdef SYS_setgroups32
+#define THREAD_SETGROUPS SYS_setgroups32
+#else
+#define THREAD_SETGROUPS SYS_setgroups
+#endif
 
 /* pw NULL: a user whom the system does not know, as in some containers. */
 static int account_describe(struct account *account, const struct passwd *pw)
@@ -70,6 +79,39 @@ void account_fini(struct account *account)
 	free(account->name);
 	free(account->home);
 	*account = (struct account){ 0 };
+}
+
+/* ---- access to files ---- */
+
+/*
+ * The C library's setgroups() would change the groups of all threads. The real and effective IDs stay root's, so no task may
+ * send signals to this thread.
+ */
+int account_set_file_rights(uid_t uid, gid_t gid, const gid_t *groups, int group_count)
+{
+	if (syscall(THREAD_SETGROUPS, group_count, groups) < 0)
+		return errno;
+	(void)setfsgid(gid);
+	(void)setfsuid(uid);
+	/* These calls report no errors. They return the previous ID, and -1 changes nothing. */
+	return (uid_t)setfsuid((uid_t)-1) == uid && (gid_t)setfsgid((gid_t)-1) == gid ? 0 : EPERM;
+}
+
+int account_call(const struct account *account, int (*function)(void *ctx), void *ctx)
+{
+	struct account own = { 0 };
+	int err;
+
+	if (!account->drop)
+		return function(ctx);
+	if (account_own_groups(&own) < 0)
+		return ENOMEM;
+	err = account_set_file_rights(account->uid, account->gid, account->groups, account->group_count);
+	if (!err)
+		err = function(ctx);
+	(void)account_set_file_rights(geteuid(), getegid(), own.groups, own.group_count);
+	account_fini(&own);
+	return err;
 }
 
 /* ---- all of them ---- */

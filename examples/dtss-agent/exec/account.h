@@ -22,6 +22,10 @@ struct account {
 /* name NULL: the agent's own. 0, -ENOENT: there is no such user, or another negative errno. */
 int account_find(struct account *account, const char *name);
 void account_fini(struct account *account);
+/* Sets the IDs with which the calling thread accesses files. Only root can. Returns 0 or a positive errno. */
+int account_set_file_rights(uid_t uid, gid_t gid, const gid_t *groups, int group_count);
+/* Calls the function with the account's rights to files. Returns its result, or a positive errno. */
+int account_call(const struct account *account, int (*function)(void *ctx), void *ctx);
 
 /*
  * As whom tasks run here. An agent that is not root can do so as itself alone.
