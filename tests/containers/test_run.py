@@ -35,6 +35,21 @@ def test_the_image_provides_the_command_environment_and_directory(cluster, engin
     assert cluster.run(*image, "--env", "B=task", "--cwd", "/etc", "--", "given").stdout == "given image task /etc 1\n"
 
 
+def test_user_logname_and_home_are_usable(new_cluster, engine):
+    engine.add_image("localhost/login:1", ["ENV USER=app", "ENV HOME=/etc"])
+    cluster = new_cluster()
+    cluster.dir.chmod(0o755)
+    cluster.start_agent("a", "--container-engine", engine.url, "--users", "daemon")
+    show, write = "echo $USER $LOGNAME $HOME", "mkdir $HOME/.cache && "
+    for task, expected in [
+            (start_task(cluster, write + show, user="daemon"), "daemon daemon /.dtss/task/home"),
+            (start_task(cluster, write + "echo $USER $LOGNAME"), "root root"),
+            (start_task(cluster, show, user="daemon", image="localhost/login:1"), "app app /etc"),
+            (start_task(cluster, show, user="daemon", env={"USER": "u", "LOGNAME": "l", "HOME": "/h"}), "u l /h")]:
+        cluster.wait_state(task, "succeeded")
+        assert cluster.dtss("logs", task) == expected
+
+
 def test_start_failures_name_their_cause(cluster, engine):
     engine.add_image("localhost/bare:1")
     cases = [({"argv": ["absent"]}, 'cannot run "absent": No such file'),

@@ -78,7 +78,8 @@ static void start_request_failed(struct container *c, const struct engine_reques
 static int start_check_volumes(struct container *c)
 {
 	char why[sizeof c->detail];
-	const int err = volumes_resolve(&c->volumes, c->spec, &c->all->options->volume_roots, c->task.spawn->account, why);
+	const int err =
+		volumes_resolve(&c->volumes, c->spec, &c->all->options->volume_roots, c->task.spawn->account, why);
 
 	if (err)
 		container_fail(c, err == ENOMEM || err == EMFILE ? DTSS_CAUSE_REJECTED : DTSS_CAUSE_START_FAILED, err,
@@ -253,6 +254,11 @@ static void start_created(struct container *c, uint64_t now_ns)
 static int start_hand_over(struct container *c, pid_t pid)
 {
 	struct spawn spawn = *c->task.spawn;
+	const struct control_login login = {
+		.user = c->all->engine.traits.rootless ? "root" : spawn.account->name,
+		/* An image that chooses its HOME may keep programs or settings there. */
+		.home = image_sets_variable(c->image, "HOME=") ? NULL : INIT_PLACE "/home",
+	};
 	int err = 0;
 
 	c->kin.start = pid > 0 ? kin_start_of(pid) : 0;
@@ -261,7 +267,7 @@ static int start_hand_over(struct container *c, pid_t pid)
 		err = -journal_pid(c->all->journal, c->kin.fence, c->kin.pid, c->kin.start);
 	spawn.argv = c->argv;
 	spawn.cwd = c->spec->cwd && c->spec->cwd[0] ? c->spec->cwd : NULL;
-	return err ? err : control_run(&c->control, &spawn, &c->volumes);
+	return err ? err : control_run(&c->control, &spawn, &c->volumes, &login);
 }
 
 static void start_accept(struct container *c)

@@ -110,7 +110,7 @@ void control_turn_away(struct control *control)
 /* ---- messages ---- */
 
 /* The records contain secrets, so they go to a file that exists only in memory. Returns its descriptor, or -1 with errno. */
-static int records_write(const struct spawn *spawn, const struct volumes *volumes)
+static int records_write(const struct spawn *spawn, const struct volumes *volumes, const struct control_login *login)
 {
 	const int fd = memfd_create("dtss-task", MFD_CLOEXEC);
 	int ok = fd >= 0, err;
@@ -118,6 +118,9 @@ static int records_write(const struct spawn *spawn, const struct volumes *volume
 	for (size_t i = 0; ok && i < volumes->count; i++)
 		ok = dprintf(fd, "%c%llu %llu %s%c", INIT_VOLUME, (unsigned long long)volumes->all[i].device,
 			     (unsigned long long)volumes->all[i].inode, volumes->all[i].target, 0) > 0;
+	ok = ok && dprintf(fd, "%c%s%c", INIT_USER, login->user, 0) > 0;
+	if (ok && login->home)
+		ok = dprintf(fd, "%c%s%c", INIT_HOME, login->home, 0) > 0;
 	if (ok && spawn->cwd)
 		ok = dprintf(fd, "%c%s%c", INIT_DIRECTORY, spawn->cwd, 0) > 0;
 	for (char **at = spawn->argv; ok && *at; at++)
@@ -152,11 +155,12 @@ static int send_descriptors(int fd, const int fds[INIT_FDS])
 	return sendmsg(fd, &message, MSG_NOSIGNAL) < 0 ? errno : 0;
 }
 
-int control_run(struct control *control, const struct spawn *spawn, const struct volumes *volumes)
+int control_run(struct control *control, const struct spawn *spawn, const struct volumes *volumes,
+		const struct control_login *login)
 {
 	const int null = spawn->in < 0 ? open("/dev/null", O_RDONLY | O_CLOEXEC) : -1;
 	const int fds[INIT_FDS] = { spawn->in < 0 ? null : spawn->in, spawn->out[0], spawn->out[1],
-				    records_write(spawn, volumes) };
+				    records_write(spawn, volumes, login) };
 	const int err = fds[0] < 0 || fds[INIT_FD_RECORDS] < 0 ? errno : send_descriptors(control->fd, fds);
 
 	if (null >= 0)

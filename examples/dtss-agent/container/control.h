@@ -14,6 +14,12 @@ struct control {
 	char *path; /* of the socket, while it listens */
 };
 
+/* Defaults for the task's environment; see INIT_USER and INIT_HOME. */
+struct control_login {
+	const char *user;
+	const char *home; /* NULL: HOME stays as it is */
+};
+
 /* Listens in the directory place, for the account alone. Returns 0 or a positive errno. */
 int control_listen(struct control *control, const char *place, const struct account *account, int epoll_fd);
 /*
@@ -26,7 +32,8 @@ int control_resume(struct control *control, int epoll_fd);
 /* Drops a connection that comes at the wrong time, from a container whose start has been given up. */
 void control_turn_away(struct control *control);
 /* Sends the task. It uses argv, envp, cwd, in and out of spawn. Returns 0 or a positive errno. */
-int control_run(struct control *control, const struct spawn *spawn, const struct volumes *volumes);
+int control_run(struct control *control, const struct spawn *spawn, const struct volumes *volumes,
+		const struct control_login *login);
 void control_terminate(const struct control *control);
 /* Makes dtss-init exit. The connection stays readable until it has. */
 void control_hang_up(const struct control *control);

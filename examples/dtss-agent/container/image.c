@@ -40,6 +40,17 @@ const char *image_digest(const json_t *image, const char *name)
 	return json_string_value(json_object_get(image, "Id"));
 }
 
+int image_sets_variable(const json_t *image, const char *prefix)
+{
+	const json_t *value;
+	size_t i;
+
+	json_array_foreach (json_object_get(json_object_get(image, "Config"), "Env"), i, value)
+		if (json_is_string(value) && strncmp(json_string_value(value), prefix, strlen(prefix)) == 0)
+			return 1;
+	return 0;
+}
+
 static size_t append_words(char **argv, size_t count, const json_t *words)
 {
 	const json_t *word;

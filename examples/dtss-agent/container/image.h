@@ -15,5 +15,7 @@ const char *image_digest(const json_t *image, const char *name);
  * The array ends with NULL and borrows its strings. Returns NULL if memory is short.
  */
 char **image_command(const json_t *image, const struct dtss_task_spec *spec);
+/* Returns 1 if the image's environment has the variable. The prefix is "NAME=". */
+int image_sets_variable(const json_t *image, const char *prefix);
 
 #endif

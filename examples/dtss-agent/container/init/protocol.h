@@ -38,6 +38,8 @@ enum { INIT_FD_RECORDS = 3, INIT_FDS = 4 };
 enum init_record {
 	INIT_ARGUMENT = 'A',
 	INIT_VARIABLE = 'E',  /* NAME=VALUE, which overrides the image's */
+	INIT_USER = 'U',      /* the value of USER and LOGNAME, unless the image sets them */
+	INIT_HOME = 'H',      /* a directory to create and use as HOME, unless the engine's HOME is writable */
 	INIT_DIRECTORY = 'D', /* the working directory, if it is not the image's */
 	INIT_VOLUME = 'V'     /* "DEVICE INODE TARGET": the file that must be mounted at TARGET */
 };

@@ -103,6 +103,24 @@ static int extend_path(void)
 												     putenv(variable);
 }
 
+static int default_user(const char *name)
+{
+	const char *user = getenv("USER");
+
+	return setenv("LOGNAME", user ? user : name, 0) < 0 ? -1 : setenv("USER", name, 0);
+}
+
+/* The engine takes HOME from the image's /etc/passwd, which seldom lists the task's user. It then sets "/". */
+static int default_home(const char *fallback)
+{
+	const char *home = getenv("HOME");
+	struct stat st;
+
+	if (home && stat(home, &st) == 0 && S_ISDIR(st.st_mode) && access(home, W_OK | X_OK) == 0)
+		return 0;
+	return mkdir(fallback, 0700) < 0 ? -1 : setenv("HOME", fallback, 1);
+}
+
 static _Noreturn void child_exec(char *records, size_t size, int failures)
 {
 	char **argv = calloc(size / 2 + 1, sizeof *argv); /* Each record has at least two bytes. */
@@ -113,7 +131,9 @@ static _Noreturn void child_exec(char *records, size_t size, int failures)
 	for (char *at = records; at < records + size; at += strlen(at) + 1) {
 		if (at[0] == INIT_ARGUMENT)
 			argv[argc++] = at + 1;
-		else if (at[0] == INIT_VARIABLE && putenv(at + 1) != 0)
+		else if ((at[0] == INIT_VARIABLE && putenv(at + 1) != 0) ||
+			 (at[0] == INIT_USER && default_user(at + 1) != 0) ||
+			 (at[0] == INIT_HOME && default_home(at + 1) != 0))
 			child_fail(failures, INIT_NO_SETUP, errno);
 		else if (at[0] == INIT_DIRECTORY && chdir(at + 1) < 0)
 			child_fail(failures, INIT_NO_DIRECTORY, errno);
