@@ -141,6 +141,17 @@ static uint32_t gpu_claim_restrict(struct gpu_claim *claim, const struct gpus *g
 	return allowed;
 }
 
+/* Returns 1 if the list consists of indices below count. */
+static int gpus_are_below(const char *list, uint32_t count)
+{
+	char id[GPU_ID_LEN_MAX + 1];
+
+	while (gpus_next_id(&list, count, id))
+		if (strchr(id, '-'))
+			return 0;
+	return list[0] == '\0' || strcmp(list, "-1") == 0;
+}
+
 int gpu_claim_init(struct gpu_claim *claim, const struct gpus *gpus, const struct dtss_task_spec *spec,
 		   char detail[DTSS_DETAIL_LEN_MAX + 1])
 {
@@ -160,10 +171,11 @@ int gpu_claim_init(struct gpu_claim *claim, const struct gpus *gpus, const struc
 			 (unsigned long long)wanted, gpus->count);
 		return EINVAL;
 	}
-	for (size_t i = 0; !claim->for_container && i < spec->env_count; i++)
+	for (size_t i = 0; i < spec->env_count; i++)
 		if (strcmp(spec->env[i].name, GPUS_VARIABLE) == 0)
 			own = spec->env[i].value;
-	if (own && (allowed = gpu_claim_restrict(claim, gpus, own)) < wanted) {
+	claim->keeps_variable = claim->for_container && own && gpus_are_below(own, (uint32_t)wanted);
+	if (own && !claim->keeps_variable && (allowed = gpu_claim_restrict(claim, gpus, own)) < wanted) {
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1,
 			 "env: " GPUS_VARIABLE "=\"%s\" names %u of this worker's GPUs, but the task requests %llu; "
 			 "remove the variable to let the agent choose",
@@ -201,4 +213,15 @@ int gpu_claim_take(struct gpu_claim *claim, const struct gpus *gpus, const struc
 			len += (size_t)sprintf(claim->ids + len, "%s%s", len > 0 ? "," : "", gpus->ids[n]);
 	claim->held = chosen;
 	return 0;
+}
+
+const char *gpu_claim_visible(const struct gpu_claim *claim, char indices[GPU_INDICES_CAP])
+{
+	size_t len = 0;
+
+	if (!claim->for_container)
+		return claim->ids;
+	for (uint32_t n = 0; n < claim->wanted; n++)
+		len += (size_t)sprintf(indices + len, "%s%u", n > 0 ? "," : "", n);
+	return claim->keeps_variable || len == 0 ? NULL : indices;
 }

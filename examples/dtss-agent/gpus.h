@@ -7,6 +7,7 @@
 
 #define GPUS_RESOURCE "gpu"
 #define GPUS_VARIABLE "CUDA_VISIBLE_DEVICES"
+#define GPU_INDICES_CAP (GPUS_MAX * sizeof "999")
 
 /* The devices that the agent assigns to tasks. An ID is an index as nvidia-smi prints it, or a UUID. */
 struct gpus {
@@ -22,7 +23,8 @@ struct gpu_set {
 /* The devices of one attempt. A zeroed claim wants none. */
 struct gpu_claim {
 	uint32_t wanted;
-	int for_container; /* The engine numbers a container's devices from 0, so CUDA_VISIBLE_DEVICES does not apply. */
+	int for_container;       /* A container sees only its own devices, and numbers them from 0. */
+	int keeps_variable;      /* The task's own CUDA_VISIBLE_DEVICES is valid in that numbering. */
 	struct gpu_set excluded; /* by the task's own CUDA_VISIBLE_DEVICES */
 	struct gpu_set held;
 	char *ids; /* of the held devices, separated by commas; NULL: none */
@@ -43,5 +45,7 @@ int gpu_claim_init(struct gpu_claim *claim, const struct gpus *gpus, const struc
 void gpu_claim_mark(const struct gpu_claim *claim, struct gpu_set *busy);
 /* Takes devices that are not busy. Returns 0, EBUSY if too few are free, or ENOMEM. */
 int gpu_claim_take(struct gpu_claim *claim, const struct gpus *gpus, const struct gpu_set *busy);
+/* Returns the task's CUDA_VISIBLE_DEVICES, possibly in indices, or NULL if the variable stays as it is. */
+const char *gpu_claim_visible(const struct gpu_claim *claim, char indices[GPU_INDICES_CAP]);
 
 #endif

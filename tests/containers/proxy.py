@@ -2,6 +2,7 @@
 """A proxy in front of the test engine, which injects a fault into a chosen request."""
 import contextlib
 import json
+import re
 import socket
 import socketserver
 import threading
@@ -35,6 +36,20 @@ class Proxy(socketserver.ThreadingUnixStreamServer):
         arrived, release = threading.Event(), threading.Event()
         self.before(text, lambda: (arrived.set(), release.wait()))
         return arrived, release
+
+    def rewrite(self, text, function):
+        """Lets the function change the JSON body of the request."""
+        def change(client, head):
+            head, body = head.split(b"\r\n\r\n", 1)
+            length = re.search(rb"Content-Length: (\d+)", head)
+            while len(body) < int(length[1]):
+                body += client.recv(65536)
+            function(value := json.loads(body))
+            body = json.dumps(value).encode()
+            self.forward(client, head.replace(length[0], b"Content-Length: %d" % len(body)) + b"\r\n\r\n" + body,
+                         client)
+
+        self.faults.append((text, change))
 
     def lose_response(self, text):
         self.faults.append((text, lambda client, head: self.forward(client, head, None)))

@@ -28,3 +28,17 @@ def test_containers_and_processes_get_different_devices(new_cluster, engine):
             release.set()
             attempts_when(cluster, task, "failed")  # The engine has no such devices.
         assert cluster.run(*SHOW).stdout == "5\n"
+
+
+def test_the_variable_matches_the_devices_of_the_container(new_cluster, engine):
+    """The proxy claims support for GPUs, and removes the request for them so that the container can start."""
+    cluster, requests = new_cluster(), []
+    with contextlib.closing(Proxy(cluster.dir / "proxy.sock", engine)) as proxy:
+        proxy.respond("/version", 200, {**engine.api("GET", "/version"), "Version": "99.0"})
+        proxy.rewrite("/containers/create", lambda body: requests.extend(body["HostConfig"].pop("DeviceRequests")))
+        cluster.start_agent("a", "--container-engine", proxy.url, "--resource", "gpu=4")
+        task = start_task(cluster, "echo $CUDA_VISIBLE_DEVICES", resources={"gpu": 1},
+                          env={"CUDA_VISIBLE_DEVICES": "2"})
+        cluster.wait_state(task, "succeeded")
+        assert [device.split("=")[-1] for request in requests for device in request["DeviceIDs"]] == ["2"]
+        assert cluster.dtss("logs", task) == "0"

@@ -284,6 +284,8 @@ static int attempt_due(const struct attempt *a)
 static int attempt_gpus(struct attempt *a, const struct attempts *all)
 {
 	struct gpu_set busy = { 0 };
+	char indices[GPU_INDICES_CAP];
+	const char *visible;
 	int err;
 
 	if (a->gpus.wanted == 0)
@@ -292,11 +294,11 @@ static int attempt_gpus(struct attempt *a, const struct attempts *all)
 		if (other->state <= ATTEMPT_CLEARING)
 			gpu_claim_mark(&other->gpus, &busy);
 	err = gpu_claim_take(&a->gpus, all->gpus, &busy);
-	if (err || a->gpus.for_container)
-		return err;
 	/* By default CUDA numbers the devices by speed, unlike nvidia-smi and the container engines. */
-	err = spawn_set_variable(&a->spawn, "CUDA_DEVICE_ORDER", "PCI_BUS_ID");
-	return err ? err : spawn_set_variable(&a->spawn, GPUS_VARIABLE, a->gpus.ids);
+	if (!err && !a->gpus.for_container)
+		err = spawn_set_variable(&a->spawn, "CUDA_DEVICE_ORDER", "PCI_BUS_ID");
+	visible = err ? NULL : gpu_claim_visible(&a->gpus, indices);
+	return visible ? spawn_set_variable(&a->spawn, GPUS_VARIABLE, visible) : err;
 }
 
 void attempts_spawn(struct attempts *all, struct dtss_time now)

@@ -107,7 +107,7 @@ START_TEST(the_variable_alone_makes_no_gpus)
 }
 END_TEST
 
-/* Returns the IDs, or the error. */
+/* Returns the IDs, or the error. For a container, the task's variable follows. */
 static const char *claim(const struct gpus *gpus, struct gpu_set *busy, uint64_t count, const char *own,
 			 const char *image)
 {
@@ -117,6 +117,8 @@ static const char *claim(const struct gpus *gpus, struct gpu_set *busy, uint64_t
 	const struct dtss_task_spec spec = {
 		.resources = &resource, .resource_count = 1, .env = &variable, .env_count = own != NULL, .image = image
 	};
+	char indices[GPU_INDICES_CAP];
+	const char *visible;
 	struct gpu_claim c;
 
 	if (gpu_claim_init(&c, gpus, &spec, text) != 0)
@@ -124,7 +126,11 @@ static const char *claim(const struct gpus *gpus, struct gpu_set *busy, uint64_t
 	if (gpu_claim_take(&c, gpus, busy) == EBUSY)
 		return "busy";
 	gpu_claim_mark(&c, busy);
-	snprintf(text, sizeof text, "%s", c.ids ? c.ids : "none");
+	visible = gpu_claim_visible(&c, indices);
+	if (image)
+		snprintf(text, sizeof text, "%s as %.64s", c.ids, visible ? visible : own);
+	else
+		snprintf(text, sizeof text, "%.64s", visible ? visible : "none");
 	free(c.ids);
 	return text;
 }
@@ -137,7 +143,7 @@ START_TEST(claims_never_share_a_device)
 	gpus_init(&gpus, NULL, 12);
 	ck_assert_str_eq(claim(&gpus, &busy, 1, "9", NULL), "9");
 	ck_assert_str_eq(claim(&gpus, &busy, 1, "9", NULL), "busy");
-	ck_assert_str_eq(claim(&gpus, &busy, 1, "9", "alpine"), "0");
+	ck_assert_str_eq(claim(&gpus, &busy, 1, NULL, NULL), "0");
 	ck_assert_str_eq(claim(&gpus, &busy, 9, NULL, NULL), "1,2,3,4,5,6,7,8,10");
 	ck_assert_str_eq(claim(&gpus, &busy, 2, NULL, NULL), "busy");
 	ck_assert_str_eq(claim(&gpus, &busy, 1, "0,11", NULL), "11");
@@ -146,6 +152,21 @@ START_TEST(claims_never_share_a_device)
 			 "env: CUDA_VISIBLE_DEVICES=\"3,3,12\" names 1 of this worker's GPUs, but the task requests 2; "
 			 "remove the variable to let the agent choose");
 	ck_assert_str_eq(claim(&none, &busy, 5, NULL, NULL), "none");
+}
+END_TEST
+
+START_TEST(a_container_numbers_its_devices_from_zero)
+{
+	static struct gpus gpus;
+	struct gpu_set busy = { 0 };
+
+	gpus_init(&gpus, "0,1,2,3,4,5,6,GPU-ab", 8);
+	ck_assert_str_eq(claim(&gpus, &busy, 1, "2", "alpine"), "2 as 0");
+	ck_assert_str_eq(claim(&gpus, &busy, 1, "2", "alpine"), "busy");
+	ck_assert_str_eq(claim(&gpus, &busy, 1, "GPU-ab", "alpine"), "GPU-ab as 0");
+	ck_assert_str_eq(claim(&gpus, &busy, 3, NULL, "alpine"), "0,1,3 as 0,1,2");
+	ck_assert_str_eq(claim(&gpus, &busy, 2, "1,0", "alpine"), "4,5 as 1,0");
+	ck_assert_ptr_nonnull(strstr(claim(&gpus, &busy, 1, "9", "alpine"), "names 0 of this worker's GPUs"));
 }
 END_TEST
 
@@ -161,6 +182,7 @@ Suite *suite_unit_agent_gpus(void)
 			    sizeof machines / sizeof machines[0]);
 	tcase_add_test(tcase, the_variable_alone_makes_no_gpus);
 	tcase_add_test(tcase, claims_never_share_a_device);
+	tcase_add_test(tcase, a_container_numbers_its_devices_from_zero);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
