@@ -69,22 +69,53 @@ static void auth_server_of(const char *image, char server[DTSS_IMAGE_LEN_MAX + 1
 		snprintf(server, DTSS_IMAGE_LEN_MAX + 1, HUB_SERVER);
 }
 
-/* Returns the member for a server, or NULL. A key that is spelled exactly like the server wins. */
-static json_t *auth_entry(json_t *entries, const char *server)
+/* Writes the image's path in its registry without the tag and digest, between slashes, as in "/team/app/". */
+static void auth_path_of(const char *image, const char *server, char path[AUTH_PATH_CAP])
+{
+	const int is_hub = strcmp(server, HUB_SERVER) == 0;
+	char host[DTSS_IMAGE_LEN_MAX + 1];
+	const char *name = strchr(image, '/');
+
+	auth_host(image, host);
+	name = name && (!is_hub || strcasecmp(host, "docker.io") == 0) ? name + 1 : image;
+	snprintf(path, AUTH_PATH_CAP, "%s/%.*s/", is_hub && !strchr(name, '/') ? "/library" : "",
+		 (int)strcspn(name, ":@"), name);
+}
+
+/*
+ * Returns the length of the key's namespace if the path is in it, or -1. Podman writes keys such as "HOST/team". The path
+ * of a URL and the API versions "/v1/" and "/v2/" are no namespaces, so such keys stand for the whole registry.
+ */
+static int auth_namespace_len(const char *key, const char *path)
+{
+	const char *prefix = key + strcspn(key, "/");
+	size_t len = strlen(prefix);
+
+	if (strstr(key, "://") || strcmp(prefix, "/v1/") == 0 || strcmp(prefix, "/v2/") == 0)
+		return 0;
+	len -= len > 0 && prefix[len - 1] == '/';
+	return strncmp(path, prefix, len) == 0 && path[len] == '/' ? (int)len : -1;
+}
+
+/* Returns the member with the longest match, or NULL. Among equals, a key that is spelled exactly like the server wins. */
+static json_t *auth_entry(json_t *entries, const struct registry_auth *auth)
 {
 	char wanted[DTSS_IMAGE_LEN_MAX + 1], host[DTSS_IMAGE_LEN_MAX + 1];
-	json_t *entry = json_object_get(entries, server);
+	json_t *entry, *best = json_object_get(entries, auth->server);
+	int best_len = best ? 0 : -1;
 	const char *key;
 
-	if (entry)
-		return entry;
-	auth_host(server, wanted);
+	auth_host(auth->server, wanted);
 	json_object_foreach (entries, key, entry) {
+		const int len = auth_namespace_len(key, auth->path);
+
 		auth_host(key, host);
-		if (strcasecmp(host, wanted) == 0)
-			return entry;
+		if (len > best_len && strcasecmp(host, wanted) == 0) {
+			best = entry;
+			best_len = len;
+		}
 	}
-	return NULL;
+	return best;
 }
 
 /* ---- the header ---- */
@@ -215,7 +246,7 @@ static int auth_has_type(const json_t *value, json_type type)
 static void auth_from_config(struct registry_auth *auth, json_t *config, const char *path, uint64_t timeout_ms)
 {
 	json_t *auths = json_object_get(config, "auths"), *helpers = json_object_get(config, "credHelpers");
-	const json_t *helper = auth_entry(helpers, auth->server);
+	const json_t *helper = auth_entry(helpers, auth);
 
 	if (!helper)
 		helper = json_object_get(config, "credsStore");
@@ -228,7 +259,7 @@ static void auth_from_config(struct registry_auth *auth, json_t *config, const c
 	else if (json_string_length(helper) > 0)
 		auth_from_helper(auth, json_string_value(helper), path, timeout_ms);
 	else
-		auth_from_entry(auth, auth_entry(auths, auth->server), path);
+		auth_from_entry(auth, auth_entry(auths, auth), path);
 }
 
 /* Returns 0 if there is no configuration. */
@@ -258,6 +289,7 @@ void registry_auth_begin(struct registry_auth *auth, const char *image, uint64_t
 
 	*auth = (struct registry_auth){ .state = REGISTRY_AUTH_BUSY };
 	auth_server_of(image, auth->server);
+	auth_path_of(image, auth->server, auth->path);
 	if (auth_config_path(path) && saved_read(path, DOCKER_CONFIG_MAX, &text, &len, &problem) != 0)
 		auth_fail(auth, "%s", problem.sentence);
 	else if (!text || text[strspn(text, BLANKS)] == '\0')

@@ -6,6 +6,8 @@
 #include "common/limits.h"
 #include "dtss-agent/exec/tool.h"
 
+#define AUTH_PATH_CAP (DTSS_IMAGE_LEN_MAX + sizeof "/library//")
+
 /*
  * Finds the credentials for an image's registry as the docker command does. The sources are in $DOCKER_CONFIG/config.json
  * or ~/.docker/config.json, and the first that applies is used: credHelpers, credsStore, auths.
@@ -15,6 +17,7 @@ enum registry_auth_state { REGISTRY_AUTH_BUSY, REGISTRY_AUTH_DONE, REGISTRY_AUTH
 struct registry_auth {
 	enum registry_auth_state state;
 	char server[DTSS_IMAGE_LEN_MAX + 1]; /* the name under which docker login stores the registry */
+	char path[AUTH_PATH_CAP];            /* of the image in the registry */
 	char *header;                        /* when done: the X-Registry-Auth line; NULL: there are no credentials */
 	char error[PROBLEM_SENTENCE_MAX];    /* when failed; it never contains credentials */
 	char helper[96];                     /* the name of the credential helper */

@@ -15,6 +15,7 @@ Suite *suite_unit_agent_registry_auth(void);
 
 #define HUB "https://index.docker.io/v1/"
 #define LOGIN "{'auth':'bWU6cDp3'}" /* me:p:w */
+#define OTHER "{'auth':'eDp5'}"
 #define AS_ME(server) "{'username':'me','password':'p:w','serveraddress':'" server "'}"
 #define ECHO_HELPER                                                                                                    \
 	"[ $1 = get ] && read -r server; echo \"{\\\"Username\\\":\\\"u\\\",\\\"Secret\\\":\\\"$server\\\"}\""
@@ -77,6 +78,14 @@ static const struct {
 	{ "r.test", "{'auths':{'r.test':" LOGIN "}}", "anonymous" },
 	{ "r.test:5000/a/b:1", "{'auths':{'https://r.test:5000/v2/':" LOGIN "}}", AS_ME("r.test:5000") },
 	{ "localhost/app", "{'auths':{'http://localhost':{'auth':'eDp5'},'localhost':" LOGIN "}}", AS_ME("localhost") },
+	{ "r.test/team/p", "{'auths':{'r.test/other':" OTHER ",'r.test/team':" LOGIN "}}", AS_ME("r.test") },
+	{ "r.test/team/p:1", "{'auths':{'r.test':" OTHER ",'r.test/team/p':" LOGIN ",'r.test/team':" OTHER "}}",
+	  AS_ME("r.test") },
+	{ "r.test/team/p", "{'auths':{'r.test/te':" OTHER ",'r.test/team/p/q':" OTHER ",'r.test/v2/':" LOGIN "}}",
+	  AS_ME("r.test") },
+	{ "r.test/team/p", "{'auths':{'r.test/other':" OTHER ",'s.test/team':" OTHER "}}", "anonymous" },
+	{ "team/app", "{'auths':{'" HUB "':" OTHER ",'docker.io/team/':" LOGIN "}}", AS_ME(HUB) },
+	{ "docker.io/alpine", "{'auths':{'docker.io/team':" OTHER ",'docker.io/library':" LOGIN "}}", AS_ME(HUB) },
 	{ "r.test/a", "{'auths':{'r.test':{'username':'me','password':'p:w'}}}", AS_ME("r.test") },
 	{ "r.test/a", "{'auths':{'r.test':{'auth':'bWU6\\nPz8/Pj4+fg==\\n'}}}", "'password':'\?\?\?>>>~'" },
 	{ "r.test/a", "{'auths':{'r.test':{'auth':'bWU6','identitytoken':'t'}}}", "'identitytoken':'t'" },
