@@ -38,6 +38,7 @@ static void add_headers(struct fields *f)
 {
 	add_field(f, ":status", "200");
 	add_field(f, "content-type", "application/grpc");
+	add_field(f, "grpc-accept-encoding", h2_encodings);
 }
 
 static void add_trailers(struct fields *f, const struct h2_stream *stream)
@@ -46,8 +47,6 @@ static void add_trailers(struct fields *f, const struct h2_stream *stream)
 							  "9", "10", "11", "12", "13", "14", "15", "16" };
 
 	add_field(f, "grpc-status", numbers[stream->code]);
-	if (stream->is_encoded && stream->code == GRPC_UNIMPLEMENTED)
-		add_field(f, "grpc-accept-encoding", h2_encodings);
 	if (!stream->trailers)
 		return;
 	add_field(f, "grpc-message", stream->trailers->message);

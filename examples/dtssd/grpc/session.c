@@ -280,7 +280,7 @@ void h2_session_destroy(struct h2_session *session)
 	ring_remove(&session->link);
 	ring_remove(&session->dirty);
 	(void)session_watch(session, EPOLL_CTL_DEL, 0);
-	shutdown(session->peer->fd, SHUT_RDWR);
+	tls_stream_shutdown(tls_session_gnutls(session->peer->tls), session->peer->fd);
 	MHD_resume_connection(session->peer->mhd);
 	s->resumed = 1;
 	s->metrics->grpc_connections--;

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include "common/limits.h"
 #include "common/log.h"
+#include "dtssd/tls/stream.h"
 #include "dtssd/tls/tls.h"
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -112,7 +113,7 @@ void connection_enter(struct connection *c, enum connection_state state)
 static void shut(struct connection *c, const char *why)
 {
 	log_line(LOG_DEBUG, "http: closing a connection: %s", why);
-	shutdown(c->fd, SHUT_RDWR); /* it fails only when the peer has gone */
+	tls_stream_shutdown(c->state == CONNECTION_HANDSHAKE ? NULL : tls_session_gnutls(c->tls), c->fd);
 	connection_enter(c, CONNECTION_BUSY);
 }
 

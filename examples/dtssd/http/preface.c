@@ -8,6 +8,8 @@
 #include <unistd.h>
 #include "dtssd/grpc/grpc.h"
 #include "dtssd/server.h"
+#include "dtssd/tls/stream.h"
+#include "dtssd/tls/tls.h"
 
 #define PREFACE "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 #define ROUND_CONNECTIONS 256
@@ -36,7 +38,7 @@ static void hand_over(struct server *s, struct connection *c, enum protocol prot
 	if (protocol == PROTOCOL_HTTP2 && grpc_adopt(s, c) == 0)
 		return;
 	if (c->http2)
-		shutdown(c->fd, SHUT_RDWR);
+		tls_stream_shutdown(tls_session_gnutls(c->tls), c->fd);
 	MHD_resume_connection(c->mhd);
 }
 

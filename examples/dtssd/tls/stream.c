@@ -115,3 +115,14 @@ ssize_t tls_stream_write(void *session, int fd, const void *data, size_t len)
 	(void)session;
 	return send(fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
+
+/* If the socket is full, the alert is lost together with the unsent data, and the peer rightly sees a truncation. */
+void tls_stream_shutdown(void *session, int fd)
+{
+#ifdef WITH_GNUTLS
+	if (session)
+		(void)gnutls_bye(session, GNUTLS_SHUT_WR);
+#endif
+	(void)session;
+	shutdown(fd, SHUT_RDWR);
+}

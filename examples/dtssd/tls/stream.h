@@ -22,5 +22,7 @@ const void *tls_stream_take_over(void *session, const void *data, size_t *len);
  * next write must begin with the bytes that were not taken. */
 ssize_t tls_stream_read(void *session, int fd, void *buffer, size_t cap);
 ssize_t tls_stream_write(void *session, int fd, const void *data, size_t len);
+/* Sends the TLS alert close_notify without blocking, and shuts the socket down. */
+void tls_stream_shutdown(void *session, int fd);
 
 #endif

@@ -229,6 +229,7 @@ def gzip_requests_are_accepted_within_the_limits():
         *(("INTERNAL", "one complete gzip stream", GET, bad) for bad in (b"", b"plain", packed[:-1], packed + b"x")),
     ]:
         connection.fails(code, text, path, framed(data, flag=1), fields=[("grpc-encoding", "gzip")])
+        same(connection.streams[connection.last].fields["grpc-accept-encoding"], "identity,gzip")
     connection.fails("UNIMPLEMENTED", "expected gzip or identity", GET, framed(b"x", flag=1),
                      fields=[("grpc-encoding", "snappy")])
     same(connection.streams[connection.last].fields["grpc-accept-encoding"], "identity,gzip")
@@ -465,7 +466,8 @@ def tls_chooses_the_protocol_by_alpn():
         context = ssl.create_default_context(cafile="ca.pem")
         context.maximum_version = version
         context.set_alpn_protocols(protocols)
-        return context.wrap_socket(dial(server), server_hostname="localhost")
+        context.options &= ~getattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", 0)
+        return context.wrap_socket(dial(server), server_hostname="localhost", suppress_ragged_eofs=False)
 
     for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
         with secure(["h2", "http/1.1"], version) as browser:
@@ -475,6 +477,10 @@ def tls_chooses_the_protocol_by_alpn():
         connection = Connection(server, peer=secure(["h2"], version))
         same(connection.status(connection.start(CHECK, framed(b""))), ("OK", ""))
         connection.socket.shutdown(socket.SHUT_WR)
+        connection = Connection(server, peer=secure(["h2"], version))
+        connection.ping()
+        connection.send(frames.GOAWAY, 0, 0, bytes(8))
+        connection.until(lambda: connection.closed)  # This raises SSLEOFError unless the server sends close_notify.
     eventually(lambda: sockets(server) == before)
     fills_the_socket(lambda: Connection(server, window=2 ** 30, peer=secure(["h2"])), task, size)
     reader = stub(server.channel(grpc.ssl_channel_credentials(ca)), SCHEDULER, token)
