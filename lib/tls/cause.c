@@ -29,6 +29,7 @@ static const struct {
 	{ CURLE_PEER_FAILED_VERIFICATION, "not activated", EXPIRED },
 	{ CURLE_PEER_FAILED_VERIFICATION, "certificate purpose", WRONG_USE },
 	{ CURLE_PEER_FAILED_VERIFICATION, "", UNKNOWN_CA },
+	{ CURLE_ABORTED_BY_CALLBACK, "pre-request", WRONG_USE }, /* tls_check_purpose() */
 	{ CURLE_SSL_CACERT_BADFILE, "", BAD_CA },
 	{ CURLE_SSL_CERTPROBLEM, "", BAD_CERT },
 	{ CURLE_SSL_CONNECT_ERROR, "wrong version number", NO_TLS },

@@ -81,6 +81,55 @@ static CURLcode tls_trust_only(CURL *easy, const char *ca)
 	return curl_easy_setopt(easy, CURLOPT_CAINFO, ca);
 }
 
+#if LIBCURL_VERSION_NUM >= 0x075000
+/* These declarations are part of the ABI of GnuTLS 3. The function exists whenever libcurl uses GnuTLS. */
+#define TLS_GNUTLS_KEY_PURPOSE 2
+#define TLS_GNUTLS_PURPOSE_MISMATCH (1U << 18)
+
+struct tls_gnutls_datum {
+	int type;
+	const char *data;
+	unsigned size;
+};
+
+extern int gnutls_certificate_verify_peers(void *session, struct tls_gnutls_datum *data, unsigned count,
+					   unsigned *status) __attribute__((weak));
+
+/* libcurl calls this after the handshake, and before it sends anything. Its prototype has no const. */
+/* NOLINTNEXTLINE(readability-non-const-parameter) */
+static int tls_check_purpose(void *easy, char *peer, char *local, int peer_port, int local_port)
+{
+	struct tls_gnutls_datum server_auth = { TLS_GNUTLS_KEY_PURPOSE, "1.3.6.1.5.5.7.3.1", 0 };
+	struct curl_tlssessioninfo *tls = NULL;
+	unsigned status = 0;
+
+	(void)peer;
+	(void)local;
+	(void)peer_port;
+	(void)local_port;
+	if (curl_easy_getinfo(easy, CURLINFO_TLS_SSL_PTR, &tls) != CURLE_OK || tls->backend != CURLSSLBACKEND_GNUTLS ||
+	    tls->internals == NULL)
+		return CURL_PREREQFUNC_OK;
+	if (gnutls_certificate_verify_peers(tls->internals, &server_auth, 1, &status) != 0 ||
+	    (status & TLS_GNUTLS_PURPOSE_MISMATCH))
+		return CURL_PREREQFUNC_ABORT;
+	return CURL_PREREQFUNC_OK;
+}
+
+/* OpenSSL rejects a certificate that is not meant for a server, but libcurl does not ask GnuTLS to do so. */
+static void tls_require_purpose(CURL *easy)
+{
+	const char *backend = curl_version_info(CURLVERSION_NOW)->ssl_version;
+
+	if (gnutls_certificate_verify_peers == NULL || backend == NULL || strstr(backend, "GnuTLS") == NULL)
+		return;
+	(void)curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, tls_check_purpose);
+	(void)curl_easy_setopt(easy, CURLOPT_PREREQDATA, easy);
+}
+#else
+#define tls_require_purpose(easy) (void)(easy)
+#endif
+
 int dtss_tls_curl(void *easy, const struct dtss_tls_config *cfg)
 {
 	CURLcode rc = cfg->ca != NULL ? tls_trust_only(easy, cfg->ca) : tls_trust_system(easy);
@@ -89,6 +138,7 @@ int dtss_tls_curl(void *easy, const struct dtss_tls_config *cfg)
 	(void)curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 1L);
 	(void)curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 2L);
 	(void)curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	tls_require_purpose(easy);
 	if (rc == CURLE_OK && cfg->cert != NULL)
 		rc = curl_easy_setopt(easy, CURLOPT_SSLCERT, cfg->cert);
 	if (rc == CURLE_OK && cfg->key != NULL)

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Who may join and replicate, and TLS between the members."""
+import subprocess
+
 from rig import STEADY, until
 
 
@@ -67,3 +69,17 @@ def test_members_use_the_tls_of_the_port(site, secure):
     plain = site.member(STEADY, "--tls-ca", site.ca)
     plain.env = {"DTSS_TOKEN": site.token}
     assert "must start with https://" in plain.fails("--join", leader.url)
+
+
+def test_a_member_with_a_client_certificate_is_not_promoted(site, secure):
+    leader, = site.cluster(1, STEADY, *secure, "--tls-ca", site.ca)
+    cert, key = site.path / "client.pem", site.path / "client.key"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-CA", site.ca, "-CAkey", site.ca.with_suffix(".key"), "-subj", "/CN=client",
+                    "-addext", f"subjectAltName=IP:{site.host(1)}", "-addext", "extendedKeyUsage=clientAuth",
+                    "-addext", "basicConstraints=CA:FALSE", "-out", cert, "-keyout", key],
+                   check=True, capture_output=True)
+    wrong = site.member(STEADY, *secure, "--tls-ca", site.ca, "--tls-cert", cert, "--tls-key", key)
+    wrong.start("--join", leader.url)
+    until(lambda: "not a server certificate" in leader.members()[wrong.url]["problem"], "its certificate is rejected")
+    assert leader.members()[wrong.url]["role"] == "joining"

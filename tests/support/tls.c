@@ -62,6 +62,7 @@ void tls_files_make(struct tls_files *f)
 	const struct certificate_request foreign_ca = { .use = CERTIFICATE_CA, .name = "foreign CA" };
 	const struct certificate_request server = { CERTIFICATE_SERVER, "dtssd", here, 3, 0, 0 };
 	const struct certificate_request elsewhere = { CERTIFICATE_SERVER, "dtssd", other, 1, 0, 0 };
+	const struct certificate_request not_server = { CERTIFICATE_CLIENT, "dtssd", here, 3, 0, 0 };
 	const struct certificate_request client = { .use = CERTIFICATE_CLIENT, .name = "alice" };
 
 	snprintf(f->dir, sizeof f->dir, "/tmp/dtss-tls-XXXXXX");
@@ -71,6 +72,7 @@ void tls_files_make(struct tls_files *f)
 	issue(&f->good, f->dir, "good", server, 90, &f->ca);
 	issue(&f->expired, f->dir, "expired", server, -1, &f->ca);
 	issue(&f->wrong_name, f->dir, "wrong-name", elsewhere, 90, &f->ca);
+	issue(&f->wrong_use, f->dir, "wrong-use", not_server, 90, &f->ca);
 	issue(&f->foreign, f->dir, "foreign", server, 60, &f->foreign_ca);
 	issue(&f->client, f->dir, "client", client, 90, &f->ca);
 	issue(&f->client_expired, f->dir, "client-expired", client, -1, &f->ca);

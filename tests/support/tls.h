@@ -17,6 +17,7 @@ struct tls_files {
 	struct tls_pair good;       /* expires in 90 days */
 	struct tls_pair expired;
 	struct tls_pair wrong_name; /* only for other.example */
+	struct tls_pair wrong_use;  /* has the right names, but is valid for clients only */
 	struct tls_pair foreign;
 	struct tls_pair client; /* The client certificates have the common name "alice". */
 	struct tls_pair client_expired;

@@ -11,6 +11,7 @@
 #include "dtssd/tls/tls.h"
 #ifdef WITH_GNUTLS
 #include <gnutls/gnutls.h>
+#include <gnutls/x509.h>
 #endif
 
 struct layer {
@@ -20,7 +21,10 @@ struct layer {
 	atomic_int *closed; /* NULL: it is a client, and owns the session and the credentials */
 	void *credentials;
 	const char *ca;
-	char host[DTSS_MEMBER_URL_MAX + 1]; /* GnuTLS keeps a pointer to it. */
+	char host[DTSS_MEMBER_URL_MAX + 1];
+#ifdef WITH_GNUTLS
+	gnutls_typed_vdata_st expected[2]; /* the host and the key purpose; GnuTLS keeps a pointer to them */
+#endif
 	char why[DTSS_STORE_PROBLEM_MAX];
 };
 
@@ -69,7 +73,10 @@ static int client_begin(struct layer *l, int fd, const char *address)
 		return fail(l, DTSS_E_CLOSED, "out of memory");
 	l->session = session;
 	gnutls_transport_set_int(session, fd);
-	gnutls_session_set_verify_cert(session, l->host, 0);
+	l->expected[0] = (gnutls_typed_vdata_st){ GNUTLS_DT_DNS_HOSTNAME, (unsigned char *)l->host, 0 };
+	l->expected[1] =
+		(gnutls_typed_vdata_st){ GNUTLS_DT_KEY_PURPOSE_OID, (unsigned char *)GNUTLS_KP_TLS_WWW_SERVER, 0 };
+	gnutls_session_set_verify_cert2(session, l->expected, 2, 0);
 	if (gnutls_priority_set_direct(session, TLS_PRIORITIES, NULL) != 0 ||
 	    gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, credentials) != 0 ||
 	    (!brackets && inet_pton(AF_INET, l->host, &v4) != 1 &&
@@ -86,6 +93,8 @@ static const char *certificate_problem(unsigned status)
 		return "its certificate is not valid for the host of its URL";
 	if (status & (GNUTLS_CERT_EXPIRED | GNUTLS_CERT_NOT_ACTIVATED))
 		return "its certificate has expired or is not valid yet";
+	if (status & GNUTLS_CERT_PURPOSE_MISMATCH)
+		return "its certificate is not a server certificate; issue one for server authentication";
 	return "its certificate is invalid";
 }
 

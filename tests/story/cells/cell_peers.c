@@ -43,6 +43,7 @@ START_TEST(cells_use_tls)
 	ck_assert_int_eq(setenv("CA", files.ca.cert, 1), 0);
 	ck_assert_int_eq(setenv("CERT", files.good.cert, 1), 0);
 	ck_assert_int_eq(setenv("KEY", files.good.key, 1), 0);
+	ck_assert_int_eq(setenv("CERTS", files.dir, 1), 0);
 	cell_story("peers.py", "cells_use_tls");
 	tls_files_clean(&files);
 }

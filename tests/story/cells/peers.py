@@ -109,6 +109,9 @@ def cells_use_tls():
     os.environ["DTSS_CA"] = certs["ca"]
     for cell in a, b:
         cell.url = cell.url.replace("http:", "https:")
+    wrong_use = f"{os.environ['CERTS']}/wrong-use"
+    impostor = Cell(2, "--tls-cert", f"{wrong_use}.pem", "--tls-key", f"{wrong_use}.key")
+    has(a.dtss("cell", "add", impostor.url.replace("http:", "https:"), status=1), "not a server certificate")
     a.dtss("cell", "add", b.url)
     a.dtss("queue", "set", "far", "--cells", "1")
     argument = "x" * 100000  # It takes several TLS records.

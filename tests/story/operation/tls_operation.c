@@ -15,6 +15,8 @@ Suite *suite_story_tls_operation(void);
 static const char *const scripts[] = {
 	"tls_server.py versions",
 	"tls_server.py server_certificates",
+	"tls_server.py key_purpose",
+	"tls_server.py idle_connections_end_with_close_notify",
 	"tls_server.py client_certificates",
 	"tls_server.py stalled_handshakes",
 	"tls_server.py burst",

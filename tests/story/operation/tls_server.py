@@ -23,6 +23,26 @@ from installation import TIMEOUT_SECONDS, TOKEN, Installation, blocks, eventuall
 SO_TIMESTAMPNS = 35
 LINK = "Connection: Upgrade\r\nUpgrade: dtss\r\n"
 BEARER = f"Authorization: Bearer {TOKEN}\r\n"
+CURL_CLIENT = """
+#include <curl/curl.h>
+#include <dtss/tls.h>
+
+int main(int argc, char **argv)
+{
+    const struct dtss_tls_config config = { .size = sizeof config, .ca = "ca.pem" };
+    char error[CURL_ERROR_SIZE] = "";
+    CURL *easy = curl_easy_init();
+    CURLcode code;
+
+    curl_easy_setopt(easy, CURLOPT_URL, argv[argc - 1]);
+    curl_easy_setopt(easy, CURLOPT_PROXY, "");
+    curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L);
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, error);
+    dtss_tls_curl(easy, &config);
+    code = curl_easy_perform(easy);
+    return puts(code == CURLE_OK ? "connected" : dtss_tls_cause(code, error) ? dtss_tls_cause(code, error) : error) < 0;
+}
+"""
 
 
 def install(name: str) -> None:
@@ -118,6 +138,32 @@ def server_certificates(site: Installation) -> None:
         require(("server.pem expired at 2" in read("dtssd.log")) == (name == "expired"), read("dtssd.log"))
         process.terminate()
         require(process.wait() == 0, read("dtssd.log"))
+
+
+def key_purpose(site: Installation) -> None:
+    """Both flavours of libcurl reject a server whose certificate is valid for clients only."""
+    source = Path(os.environ["DTSS_SOURCE"])
+    Path("get.c").write_text(CURL_CLIENT)
+    flavours = ["libcurl.so.4", "libcurl-gnutls.so.4"]
+    for flavour in flavours:
+        subprocess.run(["cc", f"-I{source}/lib", f"-I{source}/include", "get.c", source / "lib/tls/config.c",
+                        source / "lib/tls/cause.c", f"-l:{flavour}", "-o", f"with-{flavour}"], check=True)
+    for name, expected in ("good", "connected"), ("wrong-use", "not a server certificate"):
+        process = serve(site, name)
+        for flavour in flavours:
+            output = subprocess.check_output([f"./with-{flavour}", f"https://localhost:{site.port}"], text=True)
+            require(expected in output, f"{name} with {flavour}: {output}")
+        process.terminate()
+        require(process.wait() == 0, read("dtssd.log"))
+
+
+def idle_connections_end_with_close_notify(site: Installation) -> None:
+    Path("dtssd.conf").write_text("http_idle_ms = 1000\n")
+    serve(site, options="--config dtssd.conf")
+    settings = context()
+    settings.options &= ~getattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", 0)
+    with settings.wrap_socket(dial(site), server_hostname="localhost", suppress_ragged_eofs=False) as peer:
+        require(peer.recv(1) == b"", "unexpected data")
 
 
 def client_certificates(site: Installation) -> None:
