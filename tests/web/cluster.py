@@ -94,9 +94,9 @@ class Cluster:
         self.scheduler.kill()
         self.scheduler.communicate()
 
-    def start_agent(self, name, *options):
+    def start_agent(self, name, *options, program=BUILD / "dtss-agent"):
         """Starts an agent with four slots, and waits until it is online. Options are those of dtss-agent."""
-        command = [BUILD / "dtss-agent", "--name", name, "--grace", "1", "--work-dir", self.dir / "work", *options]
+        command = [program, "--name", name, "--grace", "1", "--work-dir", self.dir / "work", *options]
         command += [] if "--slots" in options else ["--slots", "4"]
         self.agents[name] = self.spawn(name, command + (["--allow-root"] if os.geteuid() == 0 else []))
 

@@ -72,7 +72,9 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 	struct dtss_task_spec *spec = NULL;
 	int err;
 
-	err = dtss_spec_decode(start->spec, start->spec_len, dtss_mem_libc(), &spec) == 0 ? 0 : EBADMSG;
+	/* The engine frees its bytes when the attempt starts, but a container keeps the specification. */
+	err = dtss_spec_decode_copy(start->spec, start->spec_len, dtss_mem_libc(), &spec);
+	err = err == 0 ? 0 : err == DTSS_E_NOMEM ? ENOMEM : EBADMSG;
 	for (int i = 0; spec && i < 2; i++)
 		stream_limit(&a->streams[i], spec->output_max);
 	if (!err && (err = attempt_account(a, all->accounts, spec->user)) != 0) {

@@ -36,7 +36,7 @@ struct container_task {
 
 struct container {
 	struct containers *all;
-	struct dtss_task_spec *spec; /* owned */
+	struct dtss_task_spec *spec; /* owned; NULL if it was lost in a re-execution, after the command had started */
 	struct container_task task;
 	enum container_state state;
 	struct kin kin;                /* pid is that of dtss-init */

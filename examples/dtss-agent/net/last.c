@@ -49,6 +49,7 @@ void last_read(struct last *last, const char *path)
 {
 	struct problem problem;
 	size_t len;
+	int rc;
 
 	*last = (struct last){ 0 };
 	if (access(path, F_OK) < 0)
@@ -56,9 +57,9 @@ void last_read(struct last *last, const char *path)
 	if (file_read(path, DTSS_MESSAGE_BYTES_MAX, &last->bytes, &len, &problem) != 0)
 		log_line(LOG_WARNING, "cannot recover the task outcomes saved by the previous run: %s",
 			 problem.sentence);
-	else if (dtss_message_decode(last->bytes, len, dtss_mem_libc(), &last->message) != 0)
-		log_line(LOG_WARNING, "cannot recover the task outcomes saved by the previous run: %s is damaged",
-			 path);
+	else if ((rc = dtss_message_decode(last->bytes, len, dtss_mem_libc(), &last->message)) != 0)
+		log_line(LOG_WARNING, "cannot recover the task outcomes saved by the previous run: %s%s", path,
+			 rc == DTSS_E_NOMEM ? ": out of memory" : " is damaged");
 }
 
 void last_fini(struct last *last)

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/log.h"
 #include "dtss-agent/container/container.h"
 
 /* ---- parts of an attempt ---- */
@@ -127,20 +128,27 @@ static void result_transfer(struct result *r, struct state s)
 
 /* ---- containers ---- */
 
-/* Returns the restored specification, or NULL. */
-static struct dtss_task_spec *spec_transfer(const struct dtss_task_spec *spec, struct state s)
+/*
+ * Release 0.3 could save a damaged specification. A running container needs it only for the memory limit in a message, which
+ * is no reason to give up the tasks.
+ */
+static void spec_transfer(struct container *c, struct state s)
 {
-	size_t len = spec ? dtss_spec_encode(spec, NULL, 0) : 0;
-	char *bytes = spec ? malloc(len) : NULL;
-	struct dtss_task_spec *restored = NULL;
+	size_t len = c->spec ? dtss_spec_encode(c->spec, NULL, 0) : 0;
+	char *bytes = c->spec ? malloc(len) : NULL;
+	int rc = c->spec && !bytes ? DTSS_E_NOMEM : 0;
 
 	if (bytes)
-		(void)dtss_spec_encode(spec, bytes, len);
+		(void)dtss_spec_encode(c->spec, bytes, len);
 	state_bytes(s, "spec", &bytes, &len, 0);
-	if (!bytes || (!spec && dtss_spec_decode(bytes, len, dtss_mem_libc(), &restored) != 0))
-		state_fail(s, ENOMEM);
+	if (bytes && !state_saving(s))
+		rc = dtss_spec_decode_copy(bytes, len, dtss_mem_libc(), &c->spec);
 	free(bytes);
-	return restored;
+	if (rc == DTSS_E_NOMEM)
+		state_fail(s, ENOMEM);
+	else if (rc < 0)
+		log_line(LOG_WARNING, "task %llu keeps running, but its saved specification cannot be read: %s",
+			 (unsigned long long)c->kin.task, dtss_strerror(rc));
 }
 
 /* The entry keeps the sweep from removing the container as a leftover. */
@@ -158,16 +166,16 @@ static void container_entry_transfer(struct container *c, struct state s)
 
 static void container_transfer(struct attempt *a, const struct attempts *all, struct state s)
 {
-	struct dtss_task_spec *spec = spec_transfer(a->container ? a->container->spec : NULL, s);
 	struct container *c;
 
-	if (spec)
-		a->container = container_new(all->containers, spec, &a->kin);
+	if (!state_saving(s))
+		a->container = container_new(all->containers, NULL, &a->kin);
 	c = a->container;
 	if (!c || !all->containers->enabled) {
 		state_fail(s, c ? ENOTSUP : ENOMEM);
 		return;
 	}
+	spec_transfer(c, s);
 	if (state_flag(s, "began", c->task.spawn != NULL))
 		c->task.spawn = &a->spawn;
 	kin_transfer(&c->kin, state_object(s, "kin"));
