@@ -41,6 +41,7 @@ struct memory_task {
 	struct memory_row *spec;
 	struct memory_row *attempts;
 	uint64_t id;
+	size_t bytes; /* that the history has counted for it */
 	int done;
 	uint16_t size; /* of the block */
 	uint16_t used;
@@ -51,11 +52,15 @@ struct memory_slot {
 	struct memory_task *task; /* NULL: it was dropped */
 };
 
+/* Above this size of their records, the tasks that finished first are evicted. 100,000 small tasks stay below it. */
+#define MEMORY_HISTORY_BYTES_MAX 268435456
+
 struct memory_history {
 	struct memory_slot *slots; /* by id */
 	size_t slot_count;
 	size_t slot_cap;
 	size_t count; /* slots that have a task */
+	size_t bytes; /* of their records */
 	size_t first; /* none before has one: nearly always where the oldest stands */
 	struct memory_task *oldest;
 	struct memory_task *newest;
@@ -64,6 +69,7 @@ struct memory_history {
 /* memory_task.c. Those that make something give NULL without memory. */
 struct memory_task *memory_task_new(const struct dtss_mem *mem, const struct dtss_record *records, size_t count);
 void memory_task_free(const struct dtss_mem *mem, struct memory_task *t);
+size_t memory_task_bytes(const struct memory_task *t); /* of its records */
 struct memory_row *memory_row_new(const struct dtss_mem *mem, struct memory_task *t, const struct dtss_record *r);
 void memory_row_fill(struct memory_row *row, const struct dtss_record *r);
 void memory_row_free(const struct dtss_mem *mem, struct memory_row *row);
@@ -76,7 +82,8 @@ struct memory_task *memory_table_next(const struct map *table, size_t *cursor); 
 void memory_table_fini(struct map *table, const struct dtss_mem *mem);          /* with its tasks */
 
 int memory_history_reserve(struct memory_history *h, const struct dtss_mem *mem, size_t extra); /* DTSS_E_NOMEM */
-void memory_history_add(struct memory_history *h, struct memory_task *t); /* room reserved before */
+void memory_history_add(struct memory_history *h, struct memory_task *t);   /* room reserved before */
+void memory_history_count(struct memory_history *h, struct memory_task *t); /* Call it when its rows have changed. */
 void memory_history_remove(struct memory_history *h, struct memory_task *t);
 size_t memory_history_after(const struct memory_history *h, uint64_t id); /* the first slot beyond */
 void memory_history_fini(struct memory_history *h, const struct dtss_mem *mem);

@@ -9,7 +9,6 @@
 struct dtss_ended memory_ended(const struct memory_task *t)
 {
 	struct dtss_ended ended = { .id = t->id, .queue = "" };
-	const struct memory_row *row;
 	struct words_text queue;
 	struct record_end end;
 	struct wire_in in;
@@ -18,12 +17,9 @@ struct dtss_ended memory_ended(const struct memory_task *t)
 		ended.state = end.state;
 		ended.finished_ns = end.finished_ns;
 	}
-	ended.bytes = t->task->len;
-	for (row = t->attempts; row != NULL; row = row->before)
-		ended.bytes += row->len;
+	ended.bytes = memory_task_bytes(t);
 	if (t->spec == NULL)
 		return ended;
-	ended.bytes += t->spec->len;
 	in = wire_part(t->spec->data, t->spec->len);
 	(void)wire_take(&in, RECORD_SPEC_AT + SPEC_STRINGS_AT);
 	(void)words_get_text(&in); /* the name */

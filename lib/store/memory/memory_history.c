@@ -105,6 +105,14 @@ void memory_history_add(struct memory_history *h, struct memory_task *t)
 	h->count++;
 }
 
+void memory_history_count(struct memory_history *h, struct memory_task *t)
+{
+	DTSS_ASSERT(t->done && h->bytes >= t->bytes);
+	h->bytes -= t->bytes;
+	t->bytes = memory_task_bytes(t);
+	h->bytes += t->bytes;
+}
+
 void memory_history_remove(struct memory_history *h, struct memory_task *t)
 {
 	size_t i;
@@ -125,6 +133,8 @@ void memory_history_remove(struct memory_history *h, struct memory_task *t)
 		h->newest = t->older;
 	t->done = 0;
 	h->count--;
+	h->bytes -= t->bytes;
+	t->bytes = 0;
 }
 
 void memory_history_fini(struct memory_history *h, const struct dtss_mem *mem)

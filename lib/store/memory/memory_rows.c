@@ -197,6 +197,8 @@ static void memory_rows_put_task(struct memory_rows *m, const struct dtss_mem *m
 		memory_rows_put(mem, r->kind == DTSS_RECORD_TASK ? &t->task : &t->spec, f->row);
 	if (f->row != NULL && r->kind == DTSS_RECORD_TASK && (r->flags & DTSS_RECORD_DONE) && !t->done)
 		memory_history_add(&m->history, t);
+	if (t->done)
+		memory_history_count(&m->history, t);
 }
 
 static void memory_rows_put_named(struct memory_rows *m, const struct dtss_mem *mem, const struct dtss_record *r,
@@ -245,7 +247,7 @@ static void memory_rows_drop(struct memory_rows *m, const struct dtss_mem *mem, 
 		else if (memory_rows_is_task(&records[i]) && (records[i].flags & DTSS_RECORD_DELETE))
 			memory_rows_task_drop_empty(m, mem, records[i].id);
 	}
-	while (m->history.count > DTSS_MEMORY_HISTORY_MAX)
+	while (m->history.count > DTSS_MEMORY_HISTORY_MAX || m->history.bytes > MEMORY_HISTORY_BYTES_MAX)
 		memory_rows_task_drop(m, mem, m->history.oldest);
 }
 

@@ -81,3 +81,13 @@ void memory_task_free(const struct dtss_mem *mem, struct memory_task *t)
 	}
 	mem->release(mem->ctx, t, t->size);
 }
+
+size_t memory_task_bytes(const struct memory_task *t)
+{
+	size_t bytes = (size_t)(t->task != NULL ? t->task->len : 0) + (t->spec != NULL ? t->spec->len : 0);
+	const struct memory_row *row;
+
+	for (row = t->attempts; row != NULL; row = row->before)
+		bytes += row->len;
+	return bytes;
+}

@@ -2,6 +2,7 @@
 /* What only the memory store promises: its bounds, and that a failed allocation changes nothing. */
 #include <check.h>
 #include <stdlib.h>
+#include "store/memory/memory.h"
 #include "support/fail_mem.h"
 #include "support/store/store_kit.h"
 
@@ -316,6 +317,26 @@ static size_t result_len(uint64_t fence)
 	return done.u.log.len;
 }
 
+START_TEST(the_history_is_limited_in_bytes)
+{
+	const uint64_t payload = 60000, fitting = MEMORY_HISTORY_BYTES_MAX / payload, last = fitting + 100;
+	uint64_t id;
+
+	kit_open(&k, STORE_MEMORY);
+	for (id = 1; id <= last; id++) {
+		kit_task(&k, id, id == 1 ? DTSS_TASK_RUNNING : DTSS_TASK_SUCCEEDED, id == 1 ? 0 : DTSS_RECORD_DONE);
+		kit_spec_payload(&k, id, payload);
+		ck_assert_int_eq(kit_commit(&k), DTSS_OK);
+	}
+	ck_assert(!have(2) && !have(last - fitting));
+	ck_assert(have(last - fitting + 100) && have(last));
+	kit_task(&k, 1, DTSS_TASK_SUCCEEDED, DTSS_RECORD_DONE); /* A live task is never evicted. */
+	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
+	ck_assert(have(1));
+	kit_close(&k);
+}
+END_TEST
+
 /* Output goes when there is too much of it; a result only with its task, and then the one that finished first. */
 START_TEST(a_result_stays_as_long_as_its_task)
 {
@@ -358,6 +379,7 @@ Suite *suite_unit_memory_store(void)
 	tcase_add_test(tc, any_failed_allocation_changes_nothing);
 	tcase_add_test(tc, the_last_of_equal_records_in_a_batch_stays);
 	tcase_add_test(tc, the_history_keeps_what_finished_last);
+	tcase_add_test(tc, the_history_is_limited_in_bytes);
 	tcase_add_test(tc, batches_are_kept_from_the_first_time_that_somebody_asks);
 	tcase_add_test(tc, the_newest_batches_can_be_followed);
 	tcase_add_test(tc, big_batches_leave_the_ring_sooner);
