@@ -57,38 +57,3 @@ int utf8_unsafe(uint32_t point)
 	       point == 0x200F || (point >= 0x2028 && point <= 0x202E) || (point >= 0x2066 && point <= 0x2069) ||
 	       point == 0xFEFF;
 }
-
-unsigned utf8_cells(uint32_t point)
-{
-	static const struct {
-		uint32_t first, last;
-		unsigned cells;
-	} ranges[] = {
-		{ 0x0300, 0x036F, 0 },   { 0x1100, 0x115F, 2 },   { 0x1AB0, 0x1AFF, 0 },   { 0x200B, 0x200D, 0 },
-		{ 0x20D0, 0x20FF, 0 },   { 0x2E80, 0x303E, 2 },   { 0x3041, 0xA4CF, 2 },   { 0xAC00, 0xD7A3, 2 },
-		{ 0xF900, 0xFAFF, 2 },   { 0xFE00, 0xFE0F, 0 },   { 0xFE30, 0xFE6F, 2 },   { 0xFF00, 0xFF60, 2 },
-		{ 0xFFE0, 0xFFE6, 2 },   { 0x1F300, 0x1F64F, 2 }, { 0x1F680, 0x1F6FF, 2 }, { 0x1F900, 0x1F9FF, 2 },
-		{ 0x20000, 0x3FFFD, 2 },
-	};
-
-	for (size_t i = 0; i < sizeof ranges / sizeof ranges[0]; i++)
-		if (point >= ranges[i].first && point <= ranges[i].last)
-			return ranges[i].cells;
-	return 1;
-}
-
-size_t utf8_width(const char *text, size_t most, const char **ret_end)
-{
-	size_t width = 0;
-
-	for (*ret_end = text; **ret_end;) {
-		uint32_t point = 0;
-		size_t len = utf8_decode(*ret_end, &point), cells = len ? utf8_cells(point) : 1;
-
-		if (width + cells > most)
-			break;
-		width += cells;
-		*ret_end += len ? len : 1;
-	}
-	return width;
-}

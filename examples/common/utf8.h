@@ -11,7 +11,7 @@ size_t utf8_decode(const char *text, uint32_t *ret_point);
 void utf8_repair(char *out, const char *text);
 /* Copies text into cap bytes, its NUL included, and returns out. What does not fit ends with an ellipsis. */
 const char *utf8_cut(char *out, size_t cap, const char *text);
-/* How many cells of a terminal the character takes: 0 for what stands on the one before, 2 for East Asian ones and emoji. */
+/* Returns the width of the character on a terminal, according to wcwidth(). An unknown character has the width 1. */
 unsigned utf8_cells(uint32_t point);
 /* How many cells the text takes, up to so many; and where the part ends that does. */
 size_t utf8_width(const char *text, size_t most, const char **ret_end);

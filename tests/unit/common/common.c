@@ -127,6 +127,9 @@ START_TEST(widths_are_cells)
 	ck_assert_uint_eq(utf8_cells(0xE4), 1);
 	ck_assert_uint_eq(utf8_cells(0x65E5), 2);  /* the first of Japan */
 	ck_assert_uint_eq(utf8_cells(0x1F600), 2); /* a smile */
+	ck_assert_uint_eq(utf8_cells(0x2705), 2);  /* a check mark */
+	ck_assert_uint_eq(utf8_cells(0x1F7E2), 2); /* a green circle */
+	ck_assert_uint_eq(utf8_cells(0xE31), 0);   /* a Thai vowel sign */
 	ck_assert_uint_eq(utf8_cells(0x301), 0);   /* an accent on the letter before */
 }
 END_TEST
