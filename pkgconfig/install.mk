@@ -12,13 +12,16 @@ found_by := $(BUILD)/libdtss.pc:lib/pkgconfig/dtss.pc \
 	$(call in,lib/cmake/dtss,pkgconfig/cmake/dtss-config.cmake $(BUILD)/dtss-config-version.cmake)
 libraries := $(headers) $(found_by) $(foreach l,libdtss $(extra_libraries),$(call manifest_of,$(l)))
 workflow_schema := $(if $(filter dtss,$(built)),$(BUILD)/workflow.schema.json)
+# A page is installed under each name in its NAME section. Under the names other than its own, it is only a .so request.
+pages := $(wildcard man/*.[1-8])
+manual = $(if $(pages),$(shell awk -f pkgconfig/manual.awk $(pages)))
 manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) \
 	$(if $(filter dtss,$(built)),examples/dtss/completion.bash:share/bash-completion/completions/dtss) \
 	$(call in,share/dtss,$(workflow_schema) $(if $(filter dtssd,$(built)),$(web_notice) examples/dtssd/grafana.json)) \
 	$(if $(filter dtssd,$(built)),$(grpc_manifest)) \
 	$(call in,share/gocode/src/dtss,examples/go/go.mod $(filter-out %_test.go,$(wildcard examples/go/*.go))) \
 	$(foreach d,dtsstest internal/offline,$(call in,share/gocode/src/dtss/$(d),$(filter-out %_test.go,$(wildcard examples/go/$(d)/*.go)))) \
-	$(foreach m,$(wildcard man/*.[1-8]),$(m):share/man/man$(subst .,,$(suffix $(m)))/$(notdir $(m)))
+	$(manual)
 
 source = $(firstword $(subst :, ,$(1)))
 destination = $(lastword $(subst :, ,$(1)))
@@ -54,6 +57,8 @@ install: all $(workflow_schema)
 		case $$to in \
 			*.pc) $(pc_place) "$$from" >"$$to" ;; \
 			*.cmake) $(cmake_place) "$$from" >"$$to" ;; \
+			*/man[1-8]/*.[1-8]) if [ "$${to##*/}" = "$${from##*/}" ]; then cat "$$from"; \
+				else echo ".so man$${from##*.}/$${from##*/}"; fi >"$$to" ;; \
 			*) cp -P "$$from" "$$to" ;; \
 		esac || exit 1; \
 		[ -L "$$to" ] || chmod $$([ -x "$$to" ] && echo 755 || echo 644) "$$to"; \
