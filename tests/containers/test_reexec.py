@@ -36,7 +36,7 @@ def test_a_container_survives_a_reexecution(cluster, engine):
     assert wait_output(cluster, task, "bye") == "ready\nbye"
     wait_removed(engine)
     assert len(attempts_when(cluster, task, "cancelled")) == 1
-    assert "leftover" not in cluster.log("a")
+    assert "leftover" not in cluster.log("a") and "cannot be read" not in cluster.log("a")
 
 
 def test_the_specification_survives_whatever_its_length(cluster, engine):
