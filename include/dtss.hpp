@@ -470,50 +470,28 @@ inline std::string string_of(const char *s)
 	return s != nullptr ? s : "";
 }
 
-/* Returns the first field in which a specification differs from a stored one, which has its defaults filled in. */
-inline const char *differing(const dtss_task_spec &given, const dtss_task_spec &stored)
+/* Returns the first field in which a specification differs from a stored task, under its name in struct task, or "". */
+inline std::string differing(dtss_task_spec given, const dtss_task_view &known)
 {
-	typedef std::vector<std::string> list;
-	typedef std::set<std::string> set;
-	auto after = [](const dtss_task_spec &spec) {
-		std::set<std::uint64_t> ids;
+	static const char *const names[][2] = { { "attempts_max", "attempts" },
+						{ "backoff_ms_min", "backoff_ms" },
+						{ "rate", "rates" },
+						{ "not_before", "delay_ms or not_before_ns" } };
+	dtss_difference first;
 
-		for (std::size_t i = 0; i < spec.after_count; i++)
-			ids.insert(spec.after[i].task.v);
-		return ids;
-	};
-	const std::uint64_t backoff_ms = given.retry.backoff_ms_min;
-	const std::pair<const char *, bool> same[] = {
-		{ "name", string_of(given.name) == string_of(stored.name) },
-		{ "payload", given.payload_len == stored.payload_len &&
-				     (given.payload_len == 0 ||
-				      std::memcmp(given.payload, stored.payload, given.payload_len) == 0) },
-		{ "argv", list(given.argv, given.argv + given.argc) == list(stored.argv, stored.argv + stored.argc) },
-		{ "image", string_of(given.image) == string_of(stored.image) },
-		{ "entrypoint", !given.entrypoint == !stored.entrypoint &&
-					string_of(given.entrypoint) == string_of(stored.entrypoint) },
-		{ "pull", given.pull == stored.pull },
-		{ "network", given.network == stored.network },
-		{ "volumes", set(given.volumes, given.volumes + given.volume_count) ==
-				     set(stored.volumes, stored.volumes + stored.volume_count) },
-		{ "tags",
-		  set(given.tags, given.tags + given.tag_count) == set(stored.tags, stored.tags + stored.tag_count) },
-		{ "after", after(given) == after(stored) },
-		{ "labels", pairs_of(given.labels, given.label_count) == pairs_of(stored.labels, stored.label_count) },
-		{ "debounce", string_of(given.debounce) == string_of(stored.debounce) },
-		{ "fair_key", string_of(given.fair_key) == string_of(stored.fair_key) },
-		{ "priority", given.priority == stored.priority },
-		{ "attempts", std::max<std::uint32_t>(given.retry.attempts_max, 1) == stored.retry.attempts_max },
-		{ "backoff_ms",
-		  (backoff_ms != 0 ? backoff_ms : DTSS_BACKOFF_MS_MIN_DEFAULT) == stored.retry.backoff_ms_min },
-		{ "timeout_ms", given.timeout_ms == stored.timeout_ms },
-		{ "delay_ms or not_before_ns", given.not_before_ns == stored.not_before_ns },
-	};
+	/* The scheduler sets the owner, and stores a delay as a start time. */
+	given.owner = known.spec->owner;
+	if (given.delay_ms > 0)
+		given.not_before_ns = known.created_ns + static_cast<std::int64_t>(given.delay_ms) * 1000000;
+	given.delay_ms = 0;
+	if (dtss_spec_diff(&given, known.spec, DTSS_DIFF_KEY, &first, 1) == 0)
+		return "";
+	const std::string field = std::strcmp(first.field, "retry") == 0 ? first.member : first.field;
 
-	for (const auto &field : same)
-		if (!field.second)
-			return field.first;
-	return "a limit, a preferred tag or another field";
+	for (const auto &name : names)
+		if (field == name[0])
+			return name[1];
+	return field;
 }
 
 inline task_info info_of(const dtss_task_view &view, const dtss_task_links &links)
@@ -2377,12 +2355,8 @@ class node
 		auto take = [&](const dtss_answer &answer) {
 			const dtss_task_view &known = *answer.u.task;
 			std::int64_t known_ms = (known.spec->not_before_ns - known.created_ns) / 1000000;
-			dtss_task_spec given = spec;
 
-			if (spec.delay_ms > 0)
-				given.not_before_ns =
-					known.created_ns + static_cast<std::int64_t>(spec.delay_ms) * 1000000;
-			field = detail::differing(given, *known.spec);
+			field = detail::differing(spec, known);
 			if (delay_ms > 0 && std::llabs(known_ms - static_cast<std::int64_t>(delay_ms)) <= 60000)
 				start_ns = known.spec->not_before_ns;
 		};

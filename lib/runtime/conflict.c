@@ -7,73 +7,55 @@
 
 struct conflict {
 	const struct dtss_task_spec *given;
-	const char *text;
+	char *message;
 };
 
-static int conflict_has_dependencies_of(const struct dtss_task_spec *a, const struct dtss_task_spec *b)
+/* Returns the name of the option that sets a field. */
+static const char *conflict_option(const struct dtss_task_spec *given, const struct dtss_difference *difference)
 {
-	for (size_t i = 0; i < b->after_count; i++) {
-		size_t at = 0;
+	static const char *const options[][2] = {
+		{ "image", "the image" },        { "payload", "the arguments" },        { "attempts_max", "retries" },
+		{ "backoff_ms_min", "backoff" }, { "timeout_ms", "timeout" },           { "not_before", "delay" },
+		{ "debounce_ms", "debounce" },   { "debounce_max_ms", "debounce_max" },
+	};
+	const char *field = strcmp(difference->field, "retry") == 0 ? difference->member : difference->field;
 
-		while (at < a->after_count && a->after[at].task.v != b->after[i].task.v)
-			at++;
-		if (at == a->after_count)
-			return 0;
-	}
-	return 1;
-}
-
-/* Returns NULL if the difference is in none of the fields that it compares. */
-static const char *conflict_text(const struct dtss_task_spec *given, const struct dtss_task_view *view)
-{
-	const struct dtss_task_spec *stored = view->spec;
-	int64_t start_ns = given->delay_ms ? view->created_ns + (int64_t)given->delay_ms * 1000000 :
-					     given->not_before_ns;
-
-	if (strcmp(given->image != NULL ? given->image : "", stored->image != NULL ? stored->image : "") != 0)
-		return "the image differs";
-	if (given->entrypoint == NULL || stored->entrypoint == NULL ?
-		    given->entrypoint != stored->entrypoint :
-		    strcmp(given->entrypoint, stored->entrypoint) != 0)
-		return "entrypoint differs";
-	if (given->pull != stored->pull)
-		return "pull differs";
-	if (given->network != stored->network)
-		return "network differs";
-	if (given->name != NULL && stored->name != NULL && strcmp(given->name, stored->name) != 0)
-		return given->image != NULL ? "name differs" : "the function differs";
-	if (given->payload_len != stored->payload_len ||
-	    (given->payload_len > 0 && memcmp(given->payload, stored->payload, given->payload_len) != 0))
-		return "the arguments differ";
-	if (given->priority != stored->priority)
-		return "priority differs";
-	if (given->retry.attempts_max != stored->retry.attempts_max)
-		return "retries differs";
-	if (given->retry.backoff_ms_min != stored->retry.backoff_ms_min)
-		return "backoff differs";
-	if (given->timeout_ms != stored->timeout_ms)
-		return "timeout differs";
-	if (view->retry_of.v != 0) /* A retry has its own creation time, and may have other dependencies. */
-		return NULL;
-	if (!conflict_has_dependencies_of(given, stored) || !conflict_has_dependencies_of(stored, given))
-		return "after differs";
-	return start_ns != stored->not_before_ns ? "delay differs" : NULL;
+	if (strcmp(field, "name") == 0 && given->image == NULL)
+		return "the function";
+	for (size_t i = 0; i < sizeof options / sizeof options[0]; i++)
+		if (strcmp(field, options[i][0]) == 0)
+			return options[i][1];
+	return field;
 }
 
 static void conflict_compare(struct hub_ask *ask, const struct dtss_answer *answer)
 {
-	struct conflict *conflict = ask->out;
+	const struct conflict *conflict = ask->out;
+	const struct dtss_task_view *view = answer->u.task;
+	const size_t len = strlen(conflict->message);
+	struct dtss_task_spec given = *conflict->given, stored = *view->spec;
+	struct dtss_difference first;
 
-	conflict->text = conflict_text(conflict->given, answer->u.task);
+	/* The scheduler sets the owner, and stores a delay as a start time. */
+	given.owner = stored.owner;
+	if (given.delay_ms != 0)
+		given.not_before_ns = view->created_ns + (int64_t)given.delay_ms * 1000000;
+	given.delay_ms = 0;
+	if (view->retry_of.v != 0) { /* A retry has its own creation time, and may have other dependencies. */
+		given.not_before_ns = stored.not_before_ns;
+		given.after_count = stored.after_count = 0;
+	}
+	if (dtss_spec_diff(&given, &stored, DTSS_DIFF_KEY, &first, 1) > 0)
+		(void)snprintf(conflict->message + len, HUB_MESSAGE_MAX - len, " (%s differ%s)",
+			       conflict_option(&given, &first), strcmp(first.field, "payload") == 0 ? "" : "s");
 }
 
 void hub_explain_conflict(struct hub *h, const struct dtss_task_spec *spec, uint64_t task, char *message)
 {
 	struct conflict conflict = { spec, NULL };
 	struct hub_ask ask = { .keep = conflict_compare, .out = &conflict };
-	size_t len = strlen(message);
 
+	conflict.message = message;
 	ask.request.u.task.v = task;
-	if (hub_ask(h, &ask, DTSS_REQUEST_GET) == 0 && conflict.text != NULL)
-		(void)snprintf(message + len, HUB_MESSAGE_MAX - len, " (%s)", conflict.text);
+	(void)hub_ask(h, &ask, DTSS_REQUEST_GET);
 }

@@ -127,3 +127,12 @@ def test_jobs_are_listed_fetched_cancelled_and_retried(any_store):
 def test_a_list_spans_pages(memory):
     memory.task(name="nothing")(lambda: None).submit_many([()] * 1500)
     assert [job.id for job in memory.jobs(limit=1200)] == list(range(1500, 300, -1))
+
+
+def test_each_listed_job_has_its_own_data(any_store):
+    task = any_store.task(lambda customer: None, name="bill")
+    for customer in "abc":
+        task.options(key=f"key-{customer}", labels={"customer": customer, "kind": "bill"}).submit(customer)
+    assert [(job.key, job.labels["customer"], customer.encode() in job.payload[-5:])
+            for job, customer in zip(any_store.jobs(), "cba")] == [(f"key-{each}", each, True) for each in "cba"]
+    assert [job.id for job in any_store.jobs(labels={"customer": "b", "kind": "bill"})] == [2]

@@ -144,6 +144,22 @@ START_TEST(schedules_signals_workers_and_groups_are_recorded_once)
 }
 END_TEST
 
+START_TEST(a_change_of_retry_rules_is_named)
+{
+	const struct dtss_retry_rule rule = { 0, DTSS_RETRY_FAIL, 3, 3 };
+	struct dtss_task_spec spec = rig_spec("run");
+	const struct dtss_schedule def = { sizeof def, "s", .signal = "go", .task = &spec };
+	const struct dtss_schedule_request put = { sizeof put, DTSS_SCHEDULE_PUT, .schedule = &def };
+
+	on_schedule(&olga, NULL, DTSS_SCHEDULE_PUT, "s");
+	spec.retry.rules = &rule;
+	spec.retry.rule_count = 1;
+	ck_assert_int_eq(ask(&olga, NULL, (struct dtss_request){ .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &put }),
+			 0);
+	ck_assert_str_eq(trail("olga"), "4 olga schedule.create s\n4 olga schedule.change s retry\n");
+}
+END_TEST
+
 START_TEST(a_request_that_changes_nothing_is_not_recorded)
 {
 	struct dtss_task_spec specs[] = { rig_spec("a"), rig_spec("b") };
@@ -423,6 +439,7 @@ Suite *suite_unit_node_audit(void)
 	tcase_add_checked_fixture(t, setup, teardown);
 	tcase_add_test(t, a_repeated_task_operation_is_recorded_once);
 	tcase_add_test(t, schedules_signals_workers_and_groups_are_recorded_once);
+	tcase_add_test(t, a_change_of_retry_rules_is_named);
 	tcase_add_test(t, a_request_that_changes_nothing_is_not_recorded);
 	tcase_add_test(t, a_bulk_operation_lists_its_tasks);
 	tcase_add_test(t, a_long_list_of_tasks_is_split_without_loss);
