@@ -776,7 +776,8 @@ class Queue:
         Make a function a step of the tasks that call it. Use it as a decorator: @q.step or @q.step(key="user").
 
         The step's return value (JSON, at most 4 KiB) is stored. When the job is retried, a completed step returns the
-        stored value and does not run again. Outside a job, the function is called normally.
+        stored value and does not run again. Outside a job, the function is called normally. Inside Django's
+        atomic(), the value is stored when the transaction commits. With SQLAlchemy, the step must commit its changes.
 
         Options:
             name    identifies the step (default: the function's module and name)

@@ -4,6 +4,7 @@ import sys
 from typing import Any
 
 from ._native import Error
+from ._step_tx import note_write
 
 
 def unwrap_sqlalchemy(tx: Any) -> Any:
@@ -17,4 +18,5 @@ def unwrap_sqlalchemy(tx: Any) -> Any:
         if not hasattr(tx, "commit"):
             raise Error("tx: this SQLAlchemy 1.4 connection has no open transaction; call begin() first")
         tx.begin()
+    note_write(tx)
     return tx.connection.dbapi_connection

@@ -23,12 +23,14 @@ import json
 import os
 import pathlib
 import re
+import sys
 import threading
 import uuid
 from contextlib import contextmanager
 from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, Union
 
 from . import _declared as c
+from . import _step_tx
 from ._attempt import Attempt, current, log, running
 from ._call import from_json, name_of, to_result
 from ._interrupt import aside
@@ -71,6 +73,7 @@ class Steps:
         self.work, self.hub = attempt._work, attempt._host.connection()
         self.unsent = self.hub.steps(self.work)  # An attempt's record begins with the steps that it inherits.
         self.values = dict(self.unsent)
+        self.deferred: Dict[str, _step_tx.Deferred] = {}
         self.offset = 0
         self.calls: Counter[str] = Counter()  # by full name
         self.taken: Dict[str, str] = {}  # the full name of the call that uses each short name in this attempt
@@ -135,6 +138,21 @@ class Steps:
             del self.flat[first]
             function, _, number = first.partition("#")
             self.counts[function] = max(self.counts[function], int(number) if number.isdecimal() else 1)
+
+    def stored(self, name: str) -> Optional[bytes]:
+        """Within its own transaction, a step that waits for the commit counts as completed."""
+        deferred = self.deferred.get(name)
+        if name in self.values or deferred is None or deferred.is_rolled_back():
+            return self.values.get(name)
+        return deferred.value
+
+    def complete(self, name: str, value: bytes) -> bytes:
+        """Record a step now, or when the calling thread's transactions commit."""
+        connections = _step_tx.django_transactions(name)
+        if not connections:
+            return self.record(name, value)
+        self.deferred[name] = _step_tx.Deferred(connections, value, lambda: self.record(name, value))
+        return value
 
     def record(self, name: str, value: bytes) -> bytes:
         with self.writing:
@@ -256,6 +274,7 @@ class Step:
                 raise self._duplicate()
             known[self.identity] += 1
         _defined.setdefault(self.name, set()).add(self.identity)
+        _step_tx.listen()
 
     def _duplicate(self) -> Error:
         return Error(f"{self.identity}: two steps have this name, so one would get the results of the other; "
@@ -312,7 +331,7 @@ class Step:
         parent = parent if owner is attempt else Path()
         key, digest = self._key(values, args, kwargs), _digest([self.twin, *given.values()])
         path, name = steps.find(parent, self, key)
-        stored = steps.values.get(name)
+        stored = steps.stored(name)
         if key is not None:
             self._check_caller(attempt, steps, path, values.get("self", values.get("cls")))
         if stored is None:
@@ -377,7 +396,8 @@ def _steps_of(attempt: Attempt) -> Steps:
 def _inside(attempt: Attempt, call: Call) -> Iterator[None]:
     token = _parent.set((attempt, call.path))
     try:
-        yield
+        with _step_tx.rejecting_uncommitted(call.name):
+            yield
     finally:
         _parent.reset(token)
 
@@ -395,7 +415,7 @@ def decorate(step: Step) -> Callable[..., Any]:
             return from_json(call.stored)
         with _inside(attempt, call):
             result = function(*args, **kwargs)
-        return from_json(steps.record(*step.pack(call, result)))
+        return from_json(steps.complete(*step.pack(call, result)))
 
     async def await_step(*args: Any, **kwargs: Any) -> Any:
         attempt = step.attempt()
@@ -407,6 +427,8 @@ def decorate(step: Step) -> Callable[..., Any]:
             return from_json(call.stored)
         with _inside(attempt, call):
             result = await function(*args, **kwargs)
+        if _step_tx.has_django():  # A transaction belongs to the thread in which Django runs synchronous code.
+            return from_json(await sys.modules["asgiref.sync"].sync_to_async(steps.complete)(*step.pack(call, result)))
         return from_json(await aside(steps.record, *step.pack(call, result)))
 
     return functools.wraps(function)(await_step if inspect.iscoroutinefunction(function) else call_step)

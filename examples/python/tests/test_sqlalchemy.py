@@ -38,3 +38,62 @@ def test_a_job_commits_and_rolls_back_with_the_transaction(echo, kind):
 def test_an_engine_is_not_a_transaction(echo):
     with pytest.raises(TypeError, match="SQLAlchemy session or connection.*not Engine"):
         echo.submit(1, tx=sqlalchemy.create_engine("sqlite:///shop.db"))
+
+
+@pytest.fixture
+def shop(place):
+    """An engine whose table has one row, and the table's class."""
+    class Order(orm.declarative_base()):
+        __tablename__ = "orders"
+        id = sqlalchemy.Column(sqlalchemy.Integer, primary_key=True)
+        email = sqlalchemy.Column(sqlalchemy.Text)
+
+    engine = sqlalchemy.create_engine("sqlite:///shop.db", future=True)
+    Order.metadata.create_all(engine)
+    with orm.Session(engine) as session, session.begin():
+        session.add(Order(id=1))
+    return engine, Order
+
+
+CHANGES = {"add": lambda session, order: session.add(type(order)()),
+           "assign": lambda session, order: setattr(order, "email", "new"),
+           "delete": lambda session, order: session.delete(order),
+           "execute": lambda session, order: session.connection().exec_driver_sql("INSERT INTO orders VALUES (2, '')")}
+
+
+def run_step(q, shop, function):
+    """Call a step in a transaction that is then rolled back, in two attempts. Return the job and the number of runs."""
+    runs = []
+
+    @q.step
+    def step(session, order):
+        runs.append(function(session, order))
+
+    @q.task(retries=1, backoff=0.001)
+    def task():
+        with orm.Session(shop[0]) as session:
+            step(session, session.get(shop[1], 1))
+        if dtss.current().number == 1:
+            raise OSError("try again")
+
+    job = task.submit()
+    q.work(until_idle=True)
+    return job.info(), len(runs)
+
+
+@pytest.mark.parametrize("change", CHANGES)
+def test_a_step_with_uncommitted_changes_is_rejected(memory, shop, change):
+    job, runs = run_step(memory, shop, CHANGES[change])
+    assert (job.state, runs) == ("failed", 1)
+    assert "its changes are in an open SQLAlchemy transaction" in job.error
+
+
+@pytest.mark.parametrize("change", CHANGES)
+def test_a_step_that_commits_and_then_reads_is_recorded(memory, shop, change):
+    def commit(session, order):
+        CHANGES[change](session, order)
+        session.commit()
+        session.query(shop[1]).all()
+
+    job, runs = run_step(memory, shop, commit)
+    assert (job.state, job.attempts, runs) == ("succeeded", 2, 1)

@@ -34,7 +34,7 @@ def cancel_queries() -> None:
                 raw.cancel()
 
 
-def _is_unfinished(connection: Any) -> bool:
+def is_unfinished(connection: Any) -> bool:
     """Without autocommit, a read also begins a transaction. Rolling that one back loses nothing."""
     raw = connection.connection
     if connection.in_atomic_block:
@@ -51,7 +51,7 @@ def _is_unfinished(connection: Any) -> bool:
 
 def _roll_back_unfinished() -> List[str]:
     """Return the aliases of the databases on which the job has left a transaction open."""
-    unfinished = [each for each in connections.all(initialized_only=True) if _is_unfinished(each)]
+    unfinished = [each for each in connections.all(initialized_only=True) if is_unfinished(each)]
     for connection in unfinished:
         # Django does not reconnect while it believes that an atomic block is open.
         connection.in_atomic_block = connection.closed_in_transaction = connection.needs_rollback = False

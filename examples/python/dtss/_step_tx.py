@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: MIT
+"""
+Keeps a step from being recorded before its database changes are committed. Neither Django nor SQLAlchemy is imported.
+
+Django has a hook that runs after a commit, so the record waits for it. SQLAlchemy has none for connections, so a step
+that leaves its changes uncommitted is rejected.
+"""
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import re
+import sys
+import threading
+import weakref
+from contextlib import contextmanager, suppress
+from typing import Any, Callable, Dict, Iterator, List, Set, Tuple
+
+from ._native import Unstorable
+
+READ = re.compile(r"[\s(]*(SELECT|SHOW|PRAGMA|SET|SAVEPOINT|RELEASE|ROLLBACK|EXPLAIN|VALUES)\b", re.IGNORECASE)
+WITH = re.compile(r"\s*WITH\b(?!.*\b(INSERT|UPDATE|DELETE|MERGE)\b)", re.IGNORECASE | re.DOTALL)  # a read, too
+
+_written: contextvars.ContextVar[Tuple[List[Any], ...]] = contextvars.ContextVar("dtss.written", default=())
+_session_users: weakref.WeakKeyDictionary[Any, int] = weakref.WeakKeyDictionary()
+_listening: Set[str] = set()
+_lock = threading.RLock()
+
+
+def has_django() -> bool:
+    return "django.db" in sys.modules and bool(sys.modules["django.conf"].settings.configured)
+
+
+def django_transactions(step: str) -> List[Any]:
+    """Return the Django connections on which the calling thread is inside atomic()."""
+    if not has_django():
+        return []
+    handler, found = sys.modules["django.db"].connections, []
+    for connection in [handler[alias] for alias in handler if hasattr(handler._connections, alias)]:
+        if connection.in_atomic_block and connection.commit_on_exit:
+            # The transaction around a TestCase never commits. Django 3.2 has no list of blocks.
+            blocks = getattr(connection, "atomic_blocks", [None])
+            if not all(getattr(block, "_from_testcase", False) for block in blocks):
+                found.append(connection)
+        elif connection.connection is not None and not connection.autocommit and _has_changes(connection):
+            raise Unstorable(f"step {step} cannot be recorded: a manual transaction on the database "
+                             f"{connection.alias!r} is open; use transaction.atomic(), or commit inside the step")
+    return found
+
+
+def _has_changes(connection: Any) -> bool:
+    from .django._connections import is_unfinished
+    return is_unfinished(connection)
+
+
+class Deferred:
+    """A step's record that waits until each of several Django connections has committed."""
+
+    def __init__(self, connections: List[Any], value: bytes, record: Callable[[], Any]) -> None:
+        self.value, self.record = value, record
+        self.hooks: Dict[Any, Callable[[], None]] = {connection: self._hook(connection) for connection in connections}
+        for connection, hook in self.hooks.items():
+            connection.on_commit(hook)
+
+    def _hook(self, connection: Any) -> Callable[[], None]:
+        def record_step() -> None:
+            if self.hooks.pop(connection, None) and not self.hooks:
+                self.record()
+        return record_step
+
+    def is_rolled_back(self) -> bool:
+        """Django drops the hooks of a transaction or savepoint that is rolled back."""
+        return not all(any(entry[1] is hook for entry in connection.run_on_commit)
+                       for connection, hook in list(self.hooks.items()))
+
+
+def _user() -> int:
+    """Identify the asyncio task or the thread, because a SQLAlchemy session is used by only one."""
+    with suppress(RuntimeError):
+        return id(asyncio.current_task())
+    return threading.get_ident()
+
+
+def note_write(connection: Any) -> None:
+    """Tell the enclosing steps that they have written through a SQLAlchemy connection."""
+    steps = _written.get()
+    if steps and not getattr(connection, "_is_autocommit_isolation", bool)():
+        transaction = connection.get_transaction()
+        for transactions in steps:
+            if transaction is not None and transaction not in transactions[-1:]:
+                transactions.append(transaction)
+
+
+def _executed(connection: Any, cursor: Any, statement: str, *rest: Any) -> None:
+    if _written.get() and not READ.match(statement) and not WITH.match(statement):
+        note_write(connection)
+
+
+def _session_used(session: Any, *rest: Any) -> None:
+    with _lock:
+        _session_users[session] = _user()
+
+
+def listen() -> None:
+    """Observe SQLAlchemy, as far as the program has imported it. Release 1.3 lacks get_transaction()."""
+    for module, name, events, listener in (("engine", "Engine", ["after_cursor_execute"], _executed),
+                                           ("orm", "Session", ["after_transaction_create", "after_attach"],
+                                            _session_used)):
+        target = None if name in _listening else getattr(sys.modules.get(f"sqlalchemy.{module}"), name, None)
+        if target is not None and hasattr(sys.modules["sqlalchemy.engine"].Connection, "get_transaction"):
+            with _lock:
+                for event in [] if name in _listening else events:
+                    sys.modules["sqlalchemy.event"].listen(target, event, listener)
+                _listening.add(name)
+
+
+def _unflushed() -> Dict[int, Any]:
+    """Return the objects that the caller's SQLAlchemy sessions have yet to write."""
+    if not _session_users:
+        return {}
+    with _lock:
+        user = _user()
+        sessions = [session for session, its_user in _session_users.items() if its_user == user]
+    return {id(each): each for session in sessions for each in (*session.new, *session.dirty, *session.deleted)}
+
+
+@contextmanager
+def rejecting_uncommitted(step: str) -> Iterator[None]:
+    """Raise an error if the block leaves changes of its own in an open SQLAlchemy transaction."""
+    listen()
+    transactions: List[Any] = []
+    before, token = _unflushed(), _written.set((*_written.get(), transactions))
+    try:
+        yield
+    finally:
+        _written.reset(token)
+    if any(transaction.is_active for transaction in transactions) or _unflushed().keys() - before.keys():
+        raise Unstorable(f"step {step} cannot be recorded: its changes are in an open SQLAlchemy transaction, and a "
+                         "retry would skip the step after a rollback; commit inside the step")
