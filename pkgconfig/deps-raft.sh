@@ -7,7 +7,7 @@ if pkg-config --atleast-version=0.22 raft; then
 	echo "deps: libraft $(pkg-config --modversion raft) is installed"
 	exit 0
 fi
-command -v apt-get >/dev/null || { echo 'deps: apt-get not found; install libraft 0.22 (cowsql/raft)' >&2 && exit 1; }
+command -v apt-get >/dev/null || { echo 'deps: apt-get not found; build libraft from the tag v0.22.1 of cowsql/raft' >&2 && exit 1; }
 sudo=
 [ "$(id -u)" = 0 ] || sudo=sudo
 install() { $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >/dev/null; }
@@ -23,7 +23,7 @@ fi
 # shellcheck disable=SC2016 # apt-get expands this field.
 mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Codename: bookworm' | head -n 1)
 if [ -z "$mirror" ]; then
-	echo "deps: this system offers ${version:+libraft $version and }no libraft 0.22; build it from source (cowsql/raft)" >&2
+	echo "deps: this system offers ${version:+libraft $version and }no libraft 0.22; build it from the tag v0.22.1 of cowsql/raft" >&2
 	exit 1
 fi
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT

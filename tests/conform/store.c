@@ -43,9 +43,8 @@ START_TEST(it_says_what_it_is)
 	ck_assert_int_eq(k.store->ops->info(k.store, &again), DTSS_OK);
 	ck_assert_mem_eq(info.identity, again.identity, DTSS_IDENTITY_LEN);
 	ck_assert_mem_ne(info.identity, none, DTSS_IDENTITY_LEN);
-	ck_assert_uint_eq(info.durability, k.kind == STORE_RAFT                   ? DTSS_DURABILITY_D3 :
-					   kit_is_sqlite(&k) || kit_is_shared(&k) ? DTSS_DURABILITY_D2 :
-										    DTSS_DURABILITY_D0);
+	ck_assert_uint_eq(info.durability,
+			  kit_is_sqlite(&k) || kit_is_shared(&k) ? DTSS_DURABILITY_D2 : DTSS_DURABILITY_D0);
 	ck_assert_uint_gt(strlen(k.store->ops->name), 0);
 	ck_assert_uint_ge(k.store->ops->size, sizeof *k.store->ops);
 	ck_assert_int_ge(k.store->ops->fd(k.store), -1);

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: MIT
 """Real members of a Raft cluster. Each has its own loopback address, so its port stays free while it is down."""
+import base64
 import http.client
 import json
 import os
 import random
 import signal
 import ssl
+import struct
 import subprocess
 import time
 
@@ -22,10 +24,20 @@ def until(condition, what):
     return value
 
 
+def overwrite(path, offset, data):
+    with open(path, "r+b") as file:
+        file.seek(offset)
+        file.write(data)
+
+
+def flip(path, offset, bit=0):
+    overwrite(path, offset, bytes([path.read_bytes()[offset] ^ 1 << bit]))
+
+
 class Member:
     def __init__(self, site, number, config, options):
         self.site, self.options, self.prefix, self.env = site, list(options), [], {}
-        self.host, self.port, self.process = site.host(number), 0, None
+        self.host, self.port, self.process, self.store = site.host(number), 0, None, None
         self.dir = site.path / f"data/member{number}"
         self.log_file = site.path / f"member{number}.log"
         self.config = site.path / f"member{number}.conf"
@@ -38,8 +50,9 @@ class Member:
     def spawn(self, *options):
         with open(self.log_file, "a") as log:
             self.process = self.site.spawn(
-                "dtssd", "--listen", f"{self.host}:{self.port}", "--store", f"raft:{self.dir}", "--config", self.config,
-                *self.options, *options, prefix=self.prefix, env=self.env, stdout=subprocess.PIPE, stderr=log)
+                "dtssd", "--listen", f"{self.host}:{self.port}", "--store", self.store or f"raft:{self.dir}",
+                "--config", self.config, *self.options, *options, prefix=self.prefix, env=self.env,
+                stdout=subprocess.PIPE, stderr=log)
         return self
 
     def start(self, *options):
@@ -72,7 +85,7 @@ class Member:
     def log(self):
         return self.log_file.read_text() if self.log_file.exists() else ""
 
-    def call(self, method, path, body=None, token=None, headers=()):
+    def call(self, method, path, body=None, token=None, headers=(), decode=json.loads):
         """Return the status and the JSON. The status is 0 without a response."""
         if self.site.ca:
             connection = http.client.HTTPSConnection(self.host, self.port, timeout=WAIT_S,
@@ -86,7 +99,7 @@ class Member:
                                {**headers, "Authorization": "Bearer " + token} if token else headers)
             response = connection.getresponse()
             self.headers = response.headers
-            return response.status, json.loads(response.read() or "{}")
+            return response.status, decode(response.read() or b"{}")
         except (OSError, http.client.HTTPException):
             return 0, {}
         finally:
@@ -100,12 +113,30 @@ class Member:
 
     def identity(self):
         """Return the ID and the ticket in its directory."""
-        return (self.dir / "log/member").read_text().split()[2:]
+        return (self.dir / "log/member").read_text().split()[2:4]
 
     def credential(self, ticket=None):
         """Return the bearer token with which another member connects to it."""
         member_id, own = self.identity()
         return (ticket or own)[:16] + bytes.fromhex(member_id)[::-1].hex() + (ticket or own)[64:]
+
+    def batches(self):
+        """Return the open segment that has entries, and the offsets of its batches and of their end."""
+        for path in sorted((self.dir / "log").glob("open-*")):
+            data, offsets = path.read_bytes(), [8]
+            while count := int.from_bytes(data[offsets[-1] + 8:offsets[-1] + 16], "little"):
+                sizes = struct.unpack_from("<" + "12xI" * count, data, offsets[-1] + 16)
+                offsets.append(offsets[-1] + 16 + 16 * count + sum(sizes))
+            if len(offsets) > 1:
+                return path, offsets
+
+    def churn(self):
+        """Add 2 MB to the log, and nothing to the store. Return False if the member does not accept that."""
+        tasks = [{"name": "filler", "argv": ["true"], "queue": "filler",
+                  "env": {name: base64.b85encode(os.urandom(80000)).decode() for name in "AB"}} for _ in range(10)]
+        return (self.call("POST", "/api/v2/tasks", tasks)[0] == 201 and
+                self.call("POST", "/api/v2/tasks/cancel?queue=filler")[0] == 200 and
+                self.call("POST", "/api/v2/tasks/remove?queue=filler")[0] == 200)
 
     def snapshots(self):
         return sorted(int(p.name[5:]) for p in (self.dir / "log").glob("data-[0-9]*"))
@@ -115,14 +146,14 @@ class Site:
     def __init__(self, path):
         self.path, self.all, self.processes = path, [], []
         self.network = f"127.{random.randint(1, 254)}.{random.randint(0, 255)}"
-        self.token, self.ca = "", None
+        self.token, self.ca, self.env = "", None, {}
 
     def host(self, number):
         return f"{self.network}.{number + 1}"
 
     def spawn(self, program, *arguments, env=(), prefix=(), **streams):
         env = {"PATH": os.environ["PATH"], "HOME": str(self.path), "XDG_CONFIG_HOME": str(self.path / "config"),
-               "XDG_STATE_HOME": str(self.path / "state"), **dict(env)}
+               "XDG_STATE_HOME": str(self.path / "state"), **self.env, **dict(env)}
         process = subprocess.Popen([*prefix, f"{BUILD}/{program}", *map(str, arguments)], cwd=self.path, env=env,
                                    text=True, stdin=subprocess.DEVNULL, **streams)
         self.processes.append(process)

@@ -10,7 +10,6 @@ def test_a_cluster_of_one_keeps_its_tasks_and_can_move(site):
     one, = site.cluster(1)
     site.submit([one], "kept")
     assert (one.dir / "log/member").stat().st_mode & 0o777 == 0o600
-    assert one.call("GET", "/healthz")[1]["durability"] == "D3"
     second = site.member()
     second.dir = one.dir
     assert f"{one.dir} is in use by a running scheduler" in second.fails()
@@ -20,6 +19,18 @@ def test_a_cluster_of_one_keeps_its_tasks_and_can_move(site):
     assert list(second.members()) == [second.url]
     second.stop()
     assert "already holds a separate Raft cluster" in second.fails("--join", one.url)
+
+
+def test_the_durability_class_follows_the_number_of_voters(site):
+    def durability():
+        return one.call("GET", "/healthz")[1]["durability"]
+
+    one, = site.cluster(1, STEADY)
+    assert durability() == "D2"
+    two = site.member(STEADY).start("--join", one.url)
+    until(lambda: durability() == "D3", "two voters make it D3")
+    site.dtss([one], "cluster", "remove", two.url)
+    until(lambda: durability() == "D2", "one voter makes it D2 again")
 
 
 def test_members_join_vote_and_restart_without_the_option(site):
@@ -112,7 +123,7 @@ def test_a_damaged_log_is_reported_and_not_repaired(site):
     segment.write_bytes(intact[:-20] + bytes([intact[-20] ^ 1]) + intact[-19:])
     assert "is damaged" in one.fails()
     segment.write_bytes(intact[:-10])
-    assert "empty the directory and use --join" in one.fails()
+    assert "move the directory aside and use --join" in one.fails()
     segment.write_bytes(intact)
     assert site.names([one.start()]) == ["task"]
     one.stop()

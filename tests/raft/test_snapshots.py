@@ -68,4 +68,5 @@ def test_catching_up_from_a_snapshot_under_load(site):
     follower.stop()
     for snapshot in (follower.dir / "log").glob("data-*"):
         snapshot.unlink()
+    (follower.dir / "replica/replica.db").unlink()
     assert "the data of its snapshot is missing" in follower.fails()

@@ -2,11 +2,14 @@
 """The workarounds for libraft's defects. The test plays the other member; see lib/store/raft/channel.h."""
 import http.server
 import json
+import os
 import queue
 import socket
 import struct
+import subprocess
 import threading
 import time
+from pathlib import Path
 
 import pytest
 
@@ -15,6 +18,7 @@ from rig import STEADY, WAIT_S, until
 OWN_ID, TERM = 7, 5
 STATUS, APPEND, APPENDED, VOTE, VOTED = 1, 2, 3, 4, 5
 STANDBY, VOTER, CHANGE = 0, 1, 3
+KNOWN, VERIFIED = 1, 2
 TICKET = (struct.pack("<2Q", 1, 2) + bytes(range(1, 49))).hex()
 
 
@@ -58,6 +62,7 @@ class Peer:
 
     def __init__(self, server):
         self.frames, self.url, self.member = server.frames, "http://%s:%d" % server.server_address, None
+        self.traits = 0  # as release 0.3
 
     def send(self, kind, values, entries=()):
         """Each frame has its own connection, because the member closes one that is silent."""
@@ -65,7 +70,7 @@ class Peer:
             connection.sendall(f"GET /api/v2/cluster/peer HTTP/1.1\r\nHost: {self.member.host}\r\n"
                                f"Authorization: Bearer {self.member.credential()}\r\n\r\n".encode())
             assert connection.recv(1000).startswith(b"HTTP/1.1 101")
-            status = STATUS, [0, 0, 1 << 40, time.time_ns() // 1000], [(0, self.url.encode())]
+            status = STATUS, [0, 0, 1 << 40, time.time_ns() // 1000, self.traits], [(0, self.url.encode())]
             for frame_kind, words, blobs in status, (kind, values, entries):
                 connection.sendall(struct.pack("<8Q", frame_kind, OWN_ID, *(words + [0] * 5)[:5], len(blobs)))
                 for entry_type, data in blobs:
@@ -120,3 +125,37 @@ def test_a_change_of_members_begins_its_frame(site, peer):
         return len(changes) >= 2 and 1 in changes
 
     until(has_both_changes, "the first list of members and the addition arrive")
+
+
+def test_an_election_works_if_libraft_copies_its_entries(site):
+    shim = site.path / "copying.so"
+    flags = subprocess.check_output(["pkg-config", "--cflags", "raft"], text=True).split()
+    subprocess.run([os.environ.get("CC", "cc"), "-shared", "-fPIC", *flags, "-o", shim,
+                    Path(__file__).with_name("copying_libraft.c"), "-ldl"], check=True)
+    site.env = {"LD_PRELOAD": str(shim), "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    members = site.cluster(2)
+    site.submit(members, "before")
+    for member in members:
+        member.kill()
+    for member in members:
+        member.start()
+    until(lambda: any(m.process.poll() is not None or m.call("GET", "/readyz")[0] == 200 for m in members), "a leader")
+    assert [m.process.poll() for m in members] == [None, None]
+    assert site.names(members) == ["before"]
+
+
+def test_a_member_that_has_the_log_is_promoted_only_once_it_has_verified_it(site, peer):
+    member, = site.cluster(1, STEADY)
+    peer.member, peer.traits, last = member, KNOWN, 0
+    assert member.call("POST", "/api/v2/cluster/members", {"id": f"{OWN_ID:016x}", "url": peer.url})[0] == 200
+
+    def role_after_an_acknowledgment():
+        nonlocal last
+        (term, previous, *_), types = peer.receive(APPEND)
+        last = max(last, previous + len(types))
+        peer.send(APPENDED, [term, 0, last])
+        return member.members()[peer.url]["role"]
+
+    assert {role_after_an_acknowledgment() for _ in range(25)} == {"joining"}
+    peer.traits |= VERIFIED
+    until(lambda: role_after_an_acknowledgment() == "voter", "it is promoted")

@@ -73,10 +73,11 @@ static void watch_ahead(struct store_watch *w, uint64_t now_ns)
 	    (st.st_mtim.tv_sec == w->ahead_changed.tv_sec && st.st_mtim.tv_nsec == w->ahead_changed.tv_nsec))
 		return;
 	w->ahead_changed = st.st_mtim;
-	log_line(LOG_WARNING,
-		 "a replica with changes that Redis has lost was set aside as %s; restore it with dtss store restore, "
-		 "or remove it; see RECOVERY in dtss_redis(7)",
-		 w->ahead_path);
+	log_line(
+		LOG_WARNING,
+		"a replica with changes that the store's log has lost was set aside as %s; restore it with dtss store restore, "
+		"or remove it; see dtss_stores(7)",
+		w->ahead_path);
 }
 
 void store_watch_update(struct store_watch *w, const struct dtss_store_info *info, int leading, uint64_t now_ns)

@@ -49,6 +49,7 @@ int raft_store_open(struct dtss_store **ret_store, const struct settings *settin
 {
 	struct raft_port *port = s->membership->raft = calloc(1, sizeof *port);
 	uint64_t election_ms = settings->lead_ms / ELECTIONS_PER_LEASE;
+	struct store_watch *watch = &s->membership->watch;
 	struct token token = { 0 };
 	const struct dtss_raft_config config = {
 		.size = sizeof config,
@@ -79,6 +80,8 @@ int raft_store_open(struct dtss_store **ret_store, const struct settings *settin
 		return rc;
 	}
 	log_line(LOG_INFO, "using the store raft:%s", config.dir);
+	snprintf(watch->ahead_path, sizeof watch->ahead_path, "%s%s/" STORE_REPLICA_FILE ".ahead",
+		 config.state_dir ? config.state_dir : config.dir, config.state_dir ? "" : "/" STORE_RAFT_REPLICA_DIR);
 	port->store = *ret_store;
 	return 0;
 }

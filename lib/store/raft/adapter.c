@@ -54,6 +54,15 @@ int rs_unavailable(struct rs *s, int error, char problem[DTSS_STORE_PROBLEM_MAX]
 			  failed != NULL ? failed->url : "", failed != NULL ? ": " : "", reason);
 }
 
+static unsigned voter_count(const struct raft_configuration *configuration)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < configuration->n; i++)
+		count += configuration->servers[i].role == RAFT_VOTER;
+	return count;
+}
+
 static int run_status(struct rs *s, struct rs_job *job)
 {
 	struct replicated_status *status = &((struct status_job *)job)->status;
@@ -67,7 +76,8 @@ static int run_status(struct rs *s, struct rs_job *job)
 	status->now_us = rs_wall_us() + (uint64_t)(rs_leads(s) ? 0 : s->clock_offset_us);
 	status->term = rs_lease_term(s);
 	status->snapshot_index = rs_snapshot_index(s);
-	status->durability = DTSS_DURABILITY_D3;
+	status->wants_snapshot = s->snapshot.unsound;
+	status->durability = voter_count(&s->raft.configuration) > 1 ? DTSS_DURABILITY_D3 : DTSS_DURABILITY_D2;
 	return 0;
 }
 
@@ -93,6 +103,7 @@ static int run_read(struct rs *s, struct rs_job *job)
 	raft_index index = rs_entries_find(&s->entries, after + 1);
 	size_t bytes = 0;
 
+	s->replica_index = after;
 	if (s->raft.snapshot.installing || rs_entries_state(&s->entries, s->applied)->position.index <= after)
 		return job->expired ? 0 : RS_WAIT;
 	if (index == 0)

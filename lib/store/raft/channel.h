@@ -22,7 +22,7 @@
 #define RS_STALL_MS 5000        /* without progress on an established connection */
 
 enum rs_frame_type {                       /* values; entries */
-		     RS_FRAME_STATUS = 1,  /* ready, head, since, wall clock; the sender's URL */
+		     RS_FRAME_STATUS = 1,  /* ready, head, since, wall clock, traits; the sender's URL */
 		     RS_FRAME_APPEND,      /* term, previous index, previous term, commit index; the entries */
 		     RS_FRAME_APPENDED,    /* term, rejected index, last index */
 		     RS_FRAME_VOTE,        /* term, last index, last term, disrupts the leader, is a pre-vote */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* libraft's libuv backend, of which only the part that stores the log is used. */
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include "store/raft/member.h"
@@ -34,17 +35,28 @@ static void transport_close(struct raft_uv_transport *transport, raft_uv_transpo
 	closed(transport);
 }
 
+int rs_damaged(const struct rs *s, char problem[DTSS_STORE_PROBLEM_MAX], const char *format, ...)
+{
+	char detail[64];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(detail, sizeof detail, format, arguments);
+	va_end(arguments);
+	return rs_problem(
+		problem, DTSS_E_CORRUPT,
+		"the Raft log in %.50s is damaged (%s); move the directory aside and use --join, or restore a "
+		"lone member from its replica; see dtss_raft(7)",
+		s->dir, detail);
+}
+
 int rs_disk_error(const struct rs *s, int status, char problem[DTSS_STORE_PROBLEM_MAX])
 {
 	const char *detail = s->io.errmsg[0] != '\0' ? s->io.errmsg : raft_strerror(status);
 
 	/* libraft reports a truncated file as an I/O error. */
 	if (status == RAFT_CORRUPT || status == RAFT_MALFORMED || strstr(detail, "short read") != NULL)
-		return rs_problem(
-			problem, DTSS_E_CORRUPT,
-			"the Raft log in %.60s is damaged (%.64s); if a majority is running, empty the directory "
-			"and use --join; see \"Lost member\" in dtss_raft(7)",
-			s->dir, detail);
+		return rs_damaged(s, problem, "%s", detail);
 	return rs_problem(problem,
 			  status == RAFT_NOSPACE ? DTSS_E_NOSPC :
 			  status == RAFT_NOMEM   ? DTSS_E_NOMEM :
@@ -85,7 +97,7 @@ void rs_disk_close(struct rs *s)
 
 int rs_disk_load(struct rs *s, struct rs_loaded *ret, char problem[DTSS_STORE_PROBLEM_MAX])
 {
-	int status = RAFT_CORRUPT;
+	int rc, status = RAFT_CORRUPT;
 
 	/* A crash while a snapshot replaces the log leaves empty segments. The first pass fails on them, and removes them. */
 	for (int pass = 0; pass < 2 && status == RAFT_CORRUPT; pass++) {
@@ -95,11 +107,13 @@ int rs_disk_load(struct rs *s, struct rs_loaded *ret, char problem[DTSS_STORE_PR
 	}
 	if (status != 0)
 		return rs_disk_error(s, status, problem);
-	if (ret->term != 0 && (ret->snapshot != NULL || ret->first == 1))
-		return 0;
-	rs_loaded_free(ret);
-	snprintf(s->io.errmsg, sizeof s->io.errmsg, "files are missing");
-	return rs_disk_error(s, RAFT_CORRUPT, problem);
+	if (ret->term == 0 || (ret->snapshot == NULL && ret->first != 1))
+		rc = rs_damaged(s, problem, "files are missing");
+	else
+		rc = rs_witness_check(s, ret, problem);
+	if (rc < 0)
+		rs_loaded_free(ret);
+	return rc;
 }
 
 void rs_loaded_free(struct rs_loaded *loaded)
@@ -137,10 +151,12 @@ static void on_written(struct raft_io_append *request, int status)
 		kept++;
 	event.persisted_entries.index = write->first + kept - 1;
 	write_free(write);
-	if (status != 0)
+	if (status != 0) {
 		rs_fail(s, DTSS_E_IO, "cannot write the Raft log in %s: %s", s->dir, s->io.errmsg);
-	else if (kept > 0)
+	} else if (kept > 0) {
+		rs_witness_raise(s, event.persisted_entries.index);
 		(void)rs_step(s, &event); /* An error fails the member. */
+	}
 	rs_settle(s);
 }
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <dtss/error.h>
+#include "base/hash.h"
 
 uint64_t rs_word_get(const unsigned char *bytes, size_t i)
 {
@@ -18,6 +19,17 @@ void rs_word_put(unsigned char *bytes, size_t i, uint64_t word)
 {
 	word = htole64(word);
 	memcpy(bytes + i * sizeof word, &word, sizeof word);
+}
+
+/* Each step is a bijection, so a change within one word always changes the result. */
+uint64_t rs_checksum(uint64_t checksum, const void *data, size_t len)
+{
+	unsigned char rest[8] = { 0 };
+
+	for (size_t i = 0; i < len / 8; i++)
+		checksum = hash_word(checksum ^ rs_word_get(data, i));
+	memcpy(rest, (const char *)data + len / 8 * 8, len % 8);
+	return len % 8 != 0 ? hash_word(checksum ^ rs_word_get(rest, 0)) + len % 8 : checksum;
 }
 
 /* ---- one entry ---- */

@@ -22,7 +22,7 @@
 enum rs_kind {
 	RS_DATA = 1,  /* an entry of the replicated store */
 	RS_LEASE = 2, /* The lock was granted, renewed or released. */
-	RS_MARK = 3   /* only in a snapshot */
+	RS_MARK = 3   /* only in a snapshot; see snapshot.c for its data */
 };
 
 struct rs_state {
@@ -76,6 +76,8 @@ void rs_entries_drop_through(struct rs_entries *log, raft_index index);
 /* Drops all entries. The next one follows the index. */
 void rs_entries_reset(struct rs_entries *log, raft_index index, const struct rs_state *state);
 
+/* Continues a checksum, which starts at 0. The length of every part but the last must be a multiple of 8. */
+uint64_t rs_checksum(uint64_t checksum, const void *data, size_t len);
 uint64_t rs_word_get(const unsigned char *bytes, size_t i);
 void rs_word_put(unsigned char *bytes, size_t i, uint64_t word);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* File operations, and the files that hold the data of snapshots. They can take long, so the loop only opens files. */
+/* File operations, and the files that hold the data of snapshots. They can take long, so the loop only opens and renames files. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -117,53 +117,54 @@ static int file_read(struct rs_source *source, void *buffer, size_t len)
 	return got >= 0 && (size_t)got == len ? 0 : -1;
 }
 
-static int file_copy(struct rs *s, struct rs_source *source, uint64_t size, int to)
+static int file_copy(struct rs *s, struct rs_source *source, uint64_t size, int to, uint64_t *ret_checksum)
 {
 	void *buffer = malloc(COPY_BYTES);
 	int rc = buffer != NULL ? 0 : -1;
 
+	*ret_checksum = size;
 	for (uint64_t done = 0; rc == 0 && done < size; done += COPY_BYTES) {
 		size_t len = size - done < COPY_BYTES ? (size_t)(size - done) : COPY_BYTES;
 
 		errno = ECANCELED;
-		if (s->interrupted || source->read(source, buffer, len) != 0 || rs_write_all(to, buffer, len) != 0 ||
-		    ((done + len) % SYNC_BYTES == 0 && fdatasync(to) != 0))
+		if (s->interrupted || source->read(source, buffer, len) != 0 ||
+		    (to >= 0 &&
+		     (rs_write_all(to, buffer, len) != 0 || ((done + len) % SYNC_BYTES == 0 && fdatasync(to) != 0))))
 			rc = -1;
+		else
+			*ret_checksum = rs_checksum(*ret_checksum, buffer, len);
 	}
 	free(buffer);
 	return rc;
 }
 
-int rs_file_create(struct rs *s, uint64_t index, uint64_t size, struct rs_source *source)
+int rs_file_create(struct rs *s, struct rs_file *ret, uint64_t size, struct rs_source *source)
 {
-	char path[PATH_MAX], name[NAME_CAP];
-	int fd = rs_path(path, s->log_dir, UNFINISHED "XXXXXX") == 0 ? mkostemp(path, O_CLOEXEC) : -1, error;
+	int fd = rs_path(ret->path, s->log_dir, UNFINISHED "XXXXXX") == 0 ? mkostemp(ret->path, O_CLOEXEC) : -1;
 
-	if (fd < 0)
-		return -1;
-	if (file_copy(s, source, size, fd) == 0 && fsync(fd) == 0 &&
-	    rs_rename(s->log_dir, strrchr(path, '/') + 1, file_name(name, index)) == 0)
-		return close_with(fd, 0);
-	error = errno;
-	unlink(path);
-	errno = error;
-	return close_with(fd, -1);
+	return fd < 0 ? -1 : close_with(fd, file_copy(s, source, size, fd, &ret->checksum) == 0 ? fsync(fd) : -1);
 }
 
-int rs_file_import(struct rs *s, uint64_t index, uint64_t size, int from)
+int rs_file_import(struct rs *s, struct rs_file *ret, uint64_t size, int from)
 {
 	struct file_source source = { { file_read }, from, 0 };
 
-	return rs_file_create(s, index, size, &source.base);
+	return rs_file_create(s, ret, size, &source.base);
 }
 
-int rs_file_export(struct rs *s, int from, int to)
+int rs_file_place(const struct rs *s, const struct rs_file *file, uint64_t index)
+{
+	char name[NAME_CAP];
+
+	return rs_rename(s->log_dir, strrchr(file->path, '/') + 1, file_name(name, index));
+}
+
+int rs_file_export(struct rs *s, int from, int to, uint64_t *ret_checksum)
 {
 	struct file_source source = { { file_read }, from, 0 };
 	struct stat status;
 
-	return close_with(from,
-			  fstat(from, &status) == 0 ? file_copy(s, &source.base, (uint64_t)status.st_size, to) : -1);
+	return fstat(from, &status) == 0 ? file_copy(s, &source.base, (uint64_t)status.st_size, to, ret_checksum) : -1;
 }
 
 /* A file that cannot be removed only takes space, and the next call tries again. */

@@ -10,11 +10,12 @@
 #include <unistd.h>
 #include "store/raft/channel.h"
 
-/* The file is one line: "dtss-raft 1 ID TICKET". */
+/* The file is the line "dtss-raft 1 ID TICKET", and a line with its checksum, which release 0.3 omits and ignores. */
 #define MAGIC "dtss-raft "
 #define FORMAT MAGIC "1 "
 #define ID_DIGITS 16
 #define LINE_LEN (sizeof FORMAT - 1 + ID_DIGITS + 1 + DTSS_RAFT_TICKET_LEN + 1)
+#define FILE_LEN (LINE_LEN + ID_DIGITS + 1)
 #define DIGITS "0123456789abcdef"
 
 static void hex_format(char *text, const uint8_t *bytes, size_t len)
@@ -103,12 +104,17 @@ int rs_credential_check(const struct rs_identity *identity, const char *credenti
 	return 0;
 }
 
+static void checksum_format(char ret[ID_DIGITS + 2], const char *line)
+{
+	snprintf(ret, ID_DIGITS + 2, "%016llx\n", (unsigned long long)rs_checksum(0, line, LINE_LEN));
+}
+
 int rs_identity_read(struct rs_identity *ret, const char *dir, char problem[DTSS_STORE_PROBLEM_MAX])
 {
-	char path[PATH_MAX], line[LINE_LEN + 2] = "";
+	char path[PATH_MAX], line[FILE_LEN + 1] = "", checksum[ID_DIGITS + 2];
 	const char *id = line + strlen(FORMAT);
 	int fd = rs_path(path, dir, RS_IDENTITY_FILE) == 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-	int rc = fd < 0 || read(fd, line, sizeof line - 1) < 0 ? rs_file_problem(problem, "read", path) : 0;
+	int rc = fd < 0 || read(fd, line, sizeof line - 1) < 0 ? rs_file_problem(problem, "read", path) : 0, is_intact;
 
 	if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
 		return rs_problem(problem, DTSS_E_NOT_OURS, "%s is not the log of a Raft member: it has no file \"%s\"",
@@ -117,24 +123,28 @@ int rs_identity_read(struct rs_identity *ret, const char *dir, char problem[DTSS
 		close(fd);
 	if (rc < 0)
 		return rc;
-	if (strncmp(line, MAGIC, strlen(MAGIC)) == 0 && strncmp(line, FORMAT, strlen(FORMAT)) != 0)
+	checksum_format(checksum, line);
+	is_intact = line[LINE_LEN] == '\0' || strcmp(line + LINE_LEN, checksum) == 0;
+	if (is_intact && strncmp(line, MAGIC, strlen(MAGIC)) == 0 && strncmp(line, FORMAT, strlen(FORMAT)) != 0)
 		return rs_problem(problem, DTSS_E_VERSION, "%s was written by a newer version of libdtss", path);
-	if (strncmp(line, FORMAT, strlen(FORMAT)) != 0 || strspn(id, DIGITS) != ID_DIGITS ||
+	if (!is_intact || strncmp(line, FORMAT, strlen(FORMAT)) != 0 || strspn(id, DIGITS) != ID_DIGITS ||
 	    rs_ticket_parse(ret, id + ID_DIGITS + 1) < 0 || (ret->id = strtoull(id, NULL, 16)) == 0)
-		return rs_problem(problem, DTSS_E_CORRUPT, "%s is damaged; see \"Lost member\" in dtss_raft(7)", path);
-	return 0;
+		return rs_problem(problem, DTSS_E_CORRUPT, "%s is damaged; see \"Damaged files\" in dtss_raft(7)",
+				  path);
+	return line[LINE_LEN] == '\0' ? RS_IDENTITY_UNCHECKED : 0;
 }
 
 int rs_identity_write(const struct rs_identity *identity, const char *dir, char problem[DTSS_STORE_PROBLEM_MAX])
 {
-	char path[PATH_MAX], ticket[DTSS_RAFT_TICKET_LEN + 1], line[LINE_LEN + 1];
+	char path[PATH_MAX], ticket[DTSS_RAFT_TICKET_LEN + 1], line[FILE_LEN + 1];
 	int fd = -1, rc = 0;
 
 	rs_ticket_format(identity, ticket);
 	snprintf(line, sizeof line, FORMAT "%016llx %s\n", identity->id, ticket);
+	checksum_format(line + LINE_LEN, line);
 	if (rs_path(path, dir, RS_IDENTITY_FILE ".new") != 0 ||
 	    (fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)) < 0 ||
-	    rs_write_all(fd, line, LINE_LEN) != 0 || fsync(fd) != 0 ||
+	    rs_write_all(fd, line, FILE_LEN) != 0 || fsync(fd) != 0 ||
 	    rs_rename(dir, RS_IDENTITY_FILE ".new", RS_IDENTITY_FILE) != 0)
 		rc = rs_file_problem(problem, "write", path);
 	if (fd >= 0)

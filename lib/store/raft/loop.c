@@ -122,6 +122,7 @@ static void on_tick(struct raft_io *io)
 	s->disk_full = statvfs(s->log_dir, &disk) == 0 && disk.f_blocks > 0 &&
 		       (uint64_t)disk.f_bavail * disk.f_frsize < FREE_BYTES_MIN;
 	if (s->failure == 0) {
+		rs_witness_tick(s);
 		rs_peers_tick(s);
 		(void)rs_step(s, &timeout); /* An error fails the member. */
 		rs_membership_tick(s);

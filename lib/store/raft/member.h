@@ -56,6 +56,12 @@ struct rs_proposal {
 	raft_term term;
 };
 
+/* What a member reports about itself at every tick. Release 0.3 reports none of these. */
+enum rs_trait {
+	RS_TRAITS_KNOWN = 1,
+	RS_TRAIT_VERIFIED = 2 /* Its replica has taken in the snapshot, and the entries up to its joining. */
+};
+
 struct rs_peer {
 	raft_id id; /* 0: the slot is free */
 	char url[DTSS_MEMBER_URL_MAX + 1];
@@ -65,6 +71,7 @@ struct rs_peer {
 	uint64_t heard_ms; /* 0: never */
 	uint64_t head;     /* the last data entry that it has applied */
 	int ready;         /* Its scheduler could lead now. */
+	uint64_t traits;
 	int removed;
 	raft_index sent_after; /* The last entries that were sent to it follow this index ... */
 	raft_term sent_term;
@@ -77,6 +84,7 @@ struct rs_snapshot {
 	raft_index configuration_index;
 	struct rs_entry *mark; /* its term, and the state after its last entry */
 	struct rs_entry *configuration;
+	int unsound; /* The file is damaged or has no checksum. It is not sent, and the store replaces it. */
 };
 
 /* A snapshot that libraft's backend is writing. */
@@ -86,6 +94,14 @@ struct rs_put {
 	struct raft_buffer data;
 	struct rs_snapshot snapshot; /* index 0: none is being written */
 	unsigned trailing;           /* 0: it comes from the leader, and replaces the whole log */
+};
+
+/* What is known to be on this member's disk. */
+struct rs_witness {
+	int fd;
+	raft_index index;
+	raft_term term; /* 0: the directory has no witness yet */
+	raft_id vote;
 };
 
 /* The lock, as far as this process knows more than the log does. */
@@ -135,7 +151,9 @@ struct rs {
 	struct rs_job *waiting;
 	struct rs_entries entries;
 	raft_index committed;
-	raft_index applied; /* committed, and on this member's disk */
+	raft_index applied;     /* committed, and on this member's disk */
+	uint64_t replica_index; /* the last data entry that the replica has applied */
+	struct rs_witness witness;
 	struct rs_snapshot snapshot;
 	struct rs_put put;
 	struct rs_peer peers[RS_PEERS_MAX];
@@ -193,9 +211,23 @@ int rs_disk_load(struct rs *s, struct rs_loaded *ret, char problem[DTSS_STORE_PR
 void rs_loaded_free(struct rs_loaded *loaded);
 void rs_disk_append(struct rs *s, raft_index first, unsigned count);
 int rs_disk_error(const struct rs *s, int status, char problem[DTSS_STORE_PROBLEM_MAX]);
+/* Reports that the log is damaged and what to do about it, and returns DTSS_E_CORRUPT. */
+int rs_damaged(const struct rs *s, char problem[DTSS_STORE_PROBLEM_MAX], const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+
+/* witness.c. The functions without a result fail the member after an error. */
+int rs_witness_check(struct rs *s, const struct rs_loaded *loaded, char problem[DTSS_STORE_PROBLEM_MAX]);
+int rs_witness_begin(struct rs *s, const char *dir, const struct rs_loaded *loaded,
+		     char problem[DTSS_STORE_PROBLEM_MAX]);
+void rs_witness_raise(struct rs *s, raft_index index); /* after the log has been stored up to this index */
+void rs_witness_lower(struct rs *s, raft_index index); /* before the entries after this index are dropped */
+void rs_witness_tick(const struct rs *s);
+void rs_vote_store(struct rs *s); /* Stores the engine's term and vote, if they have changed. */
+
+/* restore.c */
+int rs_restore(struct rs *s, const char *state_dir, char problem[DTSS_STORE_PROBLEM_MAX]);
 
 /* step.c */
-int rs_restore(struct rs *s, char problem[DTSS_STORE_PROBLEM_MAX]);
 int rs_step(struct rs *s, struct raft_event *event); /* Returns libraft's status. */
 int rs_leads(const struct rs *s);
 raft_id rs_leader(struct rs *s); /* 0: none is known */
@@ -221,6 +253,7 @@ struct rs_sender *rs_sender_start(struct rs *s, const struct rs_peer *peer, cons
 void rs_sender_stop(struct rs_sender *sender); /* NULL is fine */
 void rs_sender_queue(struct rs_sender *sender, const struct rs_frame *frame);
 int rs_sender_has_finished(struct rs_sender *sender);
+int rs_sender_found_damage(struct rs_sender *sender); /* in its snapshot */
 void rs_sender_problem(struct rs_sender *sender, char problem[DTSS_STORE_PROBLEM_MAX]);
 
 /* lease.c */
@@ -248,16 +281,23 @@ void rs_snapshot_receive(struct rs *s, struct rs_channel *channel, const struct 
 void rs_snapshot_install(struct rs *s, const struct raft_snapshot_metadata *metadata, const struct raft_buffer *data);
 int rs_snapshot_restore(struct rs *s, const struct raft_snapshot *stored);
 uint64_t rs_snapshot_index(const struct rs *s); /* of its last data entry; 0: there is no snapshot */
+/* On any thread: returns 1 if the file matches the checksum in its mark, and 0 if it does not or there is none. */
+int rs_snapshot_is_sound(struct rs *s, const struct rs_entry *mark, int fd);
 void rs_snapshot_free(struct rs_snapshot *snapshot);
 
 /* files.c: the snapshot files, named by their last data entry. These return 0 or a descriptor, or -1 and set errno. */
 struct rs_source {
 	int (*read)(struct rs_source *source, void *buffer, size_t len);
 };
+struct rs_file {
+	char path[PATH_MAX]; /* temporary; the caller removes it in the end */
+	uint64_t checksum;
+};
 int rs_file_open(const struct rs *s, uint64_t index);
-int rs_file_create(struct rs *s, uint64_t index, uint64_t size, struct rs_source *source);
-int rs_file_import(struct rs *s, uint64_t index, uint64_t size, int from);
-int rs_file_export(struct rs *s, int from, int to);
+int rs_file_create(struct rs *s, struct rs_file *ret, uint64_t size, struct rs_source *source);
+int rs_file_import(struct rs *s, struct rs_file *ret, uint64_t size, int from);
+int rs_file_place(const struct rs *s, const struct rs_file *file, uint64_t index); /* gives it its final name */
+int rs_file_export(struct rs *s, int from, int to, uint64_t *ret_checksum);        /* to -1: it only reads the file */
 void rs_files_remove(const struct rs *s, uint64_t keep, int starting); /* older files; at the start, all others */
 
 /* membership.c */

@@ -67,6 +67,12 @@ static void change(struct rs *s, raft_id id, const char *url, int role)
 	raft_configuration_close(&next);
 }
 
+/* A member of release 0.3 cannot report this, but the leader has verified the snapshot that it sent. */
+static int has_verified(const struct rs_peer *peer)
+{
+	return peer != NULL && (peer->traits == 0 || (peer->traits & RS_TRAIT_VERIFIED));
+}
+
 /* A member has caught up if it has everything that was committed one tick ago, and is heard directly. */
 void rs_membership_tick(struct rs *s)
 {
@@ -78,7 +84,7 @@ void rs_membership_tick(struct rs *s)
 
 		if (url[0] != '\0' && server_at(s, url) == NULL)
 			change(s, server->id, url, server->role);
-		else if (url[0] != '\0' && server->role != RAFT_VOTER &&
+		else if (url[0] != '\0' && server->role != RAFT_VOTER && has_verified(peer) &&
 			 raft_match_index(&s->raft, server->id, &match) == 0 && match >= s->committed_before &&
 			 match >= s->raft.configuration_committed_index)
 			change(s, server->id, server->address, RAFT_VOTER);

@@ -3,7 +3,7 @@
  * Opens a member's directory:
  *
  *      lock        held by the process that uses the directory
- *      log/        the file "member", libraft's files, and the data of the snapshot; it is created as log.new
+ *      log/        the files "member" and "witness", libraft's files, and the data of the snapshot; it is created as log.new
  *      replica/    the default state directory
  */
 #include <dirent.h>
@@ -30,7 +30,7 @@ int rs_create(struct rs **ret, const char *dir, char problem[DTSS_STORE_PROBLEM_
 	if (s == NULL)
 		return rs_problem(problem, DTSS_E_NOMEM, "out of memory");
 	s->base.ops = &rs_log_ops;
-	s->lock_fd = s->network.stop_fd = -1;
+	s->lock_fd = s->network.stop_fd = s->witness.fd = -1;
 	pthread_mutex_init(&s->mutex, NULL);
 	pthread_cond_init(&s->threads_ended, NULL);
 	snprintf(s->dir, sizeof s->dir, "%s", dir);
@@ -60,6 +60,8 @@ void rs_destroy(struct rs *s)
 	rs_snapshot_free(&s->snapshot);
 	if (s->network.stop_fd >= 0)
 		close(s->network.stop_fd);
+	if (s->witness.fd >= 0)
+		close(s->witness.fd);
 	if (s->lock_fd >= 0)
 		close(s->lock_fd);
 	pthread_cond_destroy(&s->threads_ended);
@@ -98,6 +100,8 @@ static int write_first_files(struct rs *s, const char *dir, int founds, char pro
 	if (status == 0)
 		status = founds ? s->io.bootstrap(&s->io, &configuration) : s->io.set_term(&s->io, 1);
 	rc = status == 0 ? rs_identity_write(&s->identity, dir, problem) : rs_disk_error(s, status, problem);
+	if (rc == 0)
+		rc = rs_witness_begin(s, dir, &(struct rs_loaded){ .term = 1, .first = 1 }, problem);
 	raft_configuration_close(&configuration);
 	rs_disk_close(s);
 	return rc;
@@ -175,7 +179,7 @@ static int check_cluster(const struct rs *s, const struct dtss_raft_config *cfg,
 }
 
 /* The tick sends the heartbeats. If libraft skipped one as too early, it would find that peer silent at the next tick. */
-static int start_engine(struct rs *s, char problem[DTSS_STORE_PROBLEM_MAX])
+static int start_engine(struct rs *s, const char *state_dir, char problem[DTSS_STORE_PROBLEM_MAX])
 {
 	if (raft_init(&s->raft, NULL, NULL, s->identity.id, s->url) != 0)
 		return rs_problem(problem, DTSS_E_NOMEM, "out of memory");
@@ -185,7 +189,7 @@ static int start_engine(struct rs *s, char problem[DTSS_STORE_PROBLEM_MAX])
 	raft_set_max_inflight_entries(&s->raft, RS_FRAME_ENTRIES_MAX);
 	raft_set_pre_vote(&s->raft, true);
 	s->forward.number = rs_wall_us(); /* A response to an earlier process must not match. */
-	return rs_restore(s, problem);
+	return rs_restore(s, state_dir, problem);
 }
 
 static int start(struct rs *s, const struct dtss_raft_config *cfg, char problem[DTSS_STORE_PROBLEM_MAX])
@@ -202,9 +206,11 @@ static int start(struct rs *s, const struct dtss_raft_config *cfg, char problem[
 		rc = create_log(s, cfg, problem);
 	else
 		rc = rs_identity_read(&s->identity, s->log_dir, problem);
+	if (rc == RS_IDENTITY_UNCHECKED)
+		rc = rs_identity_write(&s->identity, s->log_dir, problem);
 	if (rc < 0 || (rc = rs_disk_open(s, s->log_dir, problem)) < 0)
 		return rc;
-	if ((rc = start_engine(s, problem)) < 0 || (rc = check_cluster(s, cfg, problem)) < 0 ||
+	if ((rc = start_engine(s, cfg->state_dir, problem)) < 0 || (rc = check_cluster(s, cfg, problem)) < 0 ||
 	    (rc = rs_loop_start(s, problem)) < 0)
 		rs_disk_close(s);
 	return rc;
@@ -242,11 +248,14 @@ int dtss_raft_open(struct dtss_store **ret_store, const struct dtss_raft_config 
 		if (((const char *)cfg)[i] != 0)
 			return rs_report(DTSS_E_INVALID, "the configuration is from a newer version", message,
 					 message_cap);
+	if (own.state_dir == NULL && own.dir != NULL) {
+		(void)rs_path(state_dir, own.dir, "replica"); /* A directory with too long a name is rejected below. */
+		own.state_dir = state_dir;
+	}
 	rc = open_member(&s, &own, problem);
 	if (s == NULL)
 		return rs_report(rc, problem, message, message_cap);
-	(void)rs_path(state_dir, own.dir, "replica"); /* The length of the directory has been checked. */
-	replicated.state_dir = own.state_dir != NULL ? own.state_dir : state_dir;
+	replicated.state_dir = own.state_dir;
 	replicated.bytes_max = own.bytes_max;
 	return replicated_open(ret_store, &s->base, &replicated, message, message_cap);
 }

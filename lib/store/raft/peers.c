@@ -3,7 +3,7 @@
 #include <string.h>
 #include "store/raft/member.h"
 
-enum { STATUS_READY, STATUS_HEAD, STATUS_SINCE, STATUS_WALL_US };
+enum { STATUS_READY, STATUS_HEAD, STATUS_SINCE, STATUS_WALL_US, STATUS_TRAITS };
 
 struct rs_peer *rs_peer_find(struct rs *s, raft_id id)
 {
@@ -64,6 +64,7 @@ static void receive_status(struct rs *s, const struct rs_frame *frame)
 	peer->heard_ms = rs_now_ms();
 	peer->ready = frame->values[STATUS_READY] != 0;
 	peer->head = frame->values[STATUS_HEAD];
+	peer->traits = frame->values[STATUS_TRAITS];
 	peer->removed = s->raft.configuration_committed_index >= frame->values[STATUS_SINCE] &&
 			rs_server_find(&s->raft.configuration_committed, peer->id) == NULL;
 	if (peer->removed)
@@ -106,6 +107,8 @@ static void peers_update(struct rs *s)
 	}
 	for (struct rs_peer *peer = s->peers; peer < s->peers + RS_PEERS_MAX; peer++) {
 		if (peer->transfer != NULL && rs_sender_has_finished(peer->transfer)) {
+			if (rs_sender_found_damage(peer->transfer) && peer->transfer_index == s->snapshot.index)
+				s->snapshot.unsound = 1;
 			rs_sender_stop(peer->transfer);
 			peer->transfer = NULL;
 		}
@@ -116,13 +119,24 @@ static void peers_update(struct rs *s)
 	}
 }
 
+/* A replica that is ahead of the log is left from an earlier member, and may not belong to this history. */
+static int is_verified(const struct rs *s)
+{
+	return !s->raft.snapshot.installing && s->applied >= s->identity.since &&
+	       s->replica_index >= rs_snapshot_index(s) &&
+	       s->replica_index >= rs_entries_state(&s->entries, s->identity.since)->position.index &&
+	       s->replica_index <= rs_entries_state(&s->entries, s->applied)->position.index;
+}
+
 void rs_peers_tick(struct rs *s)
 {
 	struct rs_frame status = {
-		RS_FRAME_STATUS, .values = { [STATUS_READY] = (uint64_t)rs_is_ready(s),
-					     [STATUS_HEAD] = rs_entries_state(&s->entries, s->applied)->position.index,
-					     [STATUS_SINCE] = s->identity.since,
-					     [STATUS_WALL_US] = rs_wall_us() }
+		RS_FRAME_STATUS,
+		.values = { [STATUS_READY] = (uint64_t)rs_is_ready(s),
+			    [STATUS_HEAD] = rs_entries_state(&s->entries, s->applied)->position.index,
+			    [STATUS_SINCE] = s->identity.since,
+			    [STATUS_WALL_US] = rs_wall_us(),
+			    [STATUS_TRAITS] = RS_TRAITS_KNOWN | (is_verified(s) ? RS_TRAIT_VERIFIED : 0) }
 	};
 
 	if (s->url[0] == '\0')

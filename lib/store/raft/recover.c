@@ -71,7 +71,7 @@ static int with_log(const char *dir, int recovers, struct dtss_raft_summary *ret
 	if (rc < 0)
 		return rc;
 	rc = rs_identity_read(&s->identity, s->log_dir, problem);
-	if (rc == 0 && (rc = rs_disk_open(s, s->log_dir, problem)) == 0) {
+	if (rc >= 0 && (rc = rs_disk_open(s, s->log_dir, problem)) == 0) {
 		rc = summarize(s, ret, problem);
 		if (rc == 0 && recovers && ret->index < s->identity.since)
 			rc = rs_problem(

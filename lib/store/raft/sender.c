@@ -24,6 +24,7 @@ struct rs_sender {
 	int file; /* of the snapshot; -1: it sends frames */
 	struct rs_channel channel;
 	atomic_int stopped; /* The loop has forgotten it, and the thread frees it. */
+	atomic_int damaged; /* The snapshot does not match its checksum. */
 	/* under the member's mutex */
 	pthread_cond_t wake;
 	struct queued *first, **last;
@@ -112,8 +113,13 @@ static int send_file(struct rs_sender *sender, uint64_t size)
 
 static int send_frames(struct rs_sender *sender, const struct queued *first)
 {
-	int rc = sender->channel.fd < 0 ? sender_connect(sender) : 0;
+	int rc;
 
+	if (sender->file >= 0 && !rs_snapshot_is_sound(sender->member, first->frame.entries[0], sender->file)) {
+		sender->damaged = 1;
+		return DTSS_E_AGAIN;
+	}
+	rc = sender->channel.fd < 0 ? sender_connect(sender) : 0;
 	for (const struct queued *at = first; rc == 0 && at != NULL; at = at->next)
 		rc = rs_frame_write(&sender->channel, &at->frame);
 	if (rc == 0 && sender->file >= 0)
@@ -200,6 +206,11 @@ int rs_sender_has_finished(struct rs_sender *sender)
 	finished = sender->finished;
 	pthread_mutex_unlock(&sender->member->mutex);
 	return finished;
+}
+
+int rs_sender_found_damage(struct rs_sender *sender)
+{
+	return sender->damaged;
 }
 
 void rs_sender_problem(struct rs_sender *sender, char problem[DTSS_STORE_PROBLEM_MAX])

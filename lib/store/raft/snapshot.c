@@ -2,7 +2,11 @@
 /*
  * Snapshots. The data file is always on disk before libraft's snapshot names it, and the log is dropped only after both. A
  * follower passes the leader's InstallSnapshot message to libraft once it has stored the whole file.
+ *
+ * The data of the mark is two words: the checksum of the file, and that of the mark up to there. The sender and the receiver
+ * both verify the file. Release 0.3 writes marks without data, and passes on those with data.
  */
+#include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,12 +16,16 @@
 #define TRAILING_BYTES 8388608    /* of entries that stay, for a follower that is only a little behind ... */
 #define TRAILING_ENTRIES_MAX 1024 /* ... unless there are more than these */
 
+enum { MARK_FILE_CHECKSUM = RS_HEADER_LEN / 8, MARK_CHECKSUM, MARK_LEN = RS_HEADER_LEN + 16 };
+
 struct snapshot_job {
 	struct rs_job job;
 	uint64_t index; /* of the file */
 	const struct rs_frame *frame;
 	int begun;
-	int fd;
+	struct rs_file file;
+	int fd; /* of the current snapshot, with its mark */
+	struct rs_entry *mark;
 };
 
 struct channel_source {
@@ -37,13 +45,33 @@ uint64_t rs_snapshot_index(const struct rs *s)
 	return s->snapshot.index != 0 ? s->snapshot.mark->state.position.index : 0;
 }
 
+static int mark_parse(struct rs_entry *mark)
+{
+	if (mark->len == MARK_LEN &&
+	    rs_word_get(mark->bytes, MARK_CHECKSUM) != rs_checksum(0, mark->bytes, MARK_LEN - 8))
+		return DTSS_E_CORRUPT;
+	return rs_command_parse(mark);
+}
+
+static int mark_admits(const struct rs_entry *mark, uint64_t file_checksum)
+{
+	return mark->len < MARK_LEN || rs_word_get(mark->bytes, MARK_FILE_CHECKSUM) == file_checksum;
+}
+
+int rs_snapshot_is_sound(struct rs *s, const struct rs_entry *mark, int fd)
+{
+	uint64_t checksum;
+
+	return mark->len >= MARK_LEN && rs_file_export(s, fd, -1, &checksum) == 0 && mark_admits(mark, checksum);
+}
+
 static int snapshot_decode(struct rs_snapshot *ret, const struct raft_snapshot_metadata *metadata,
 			   const struct raft_buffer *data)
 {
 	*ret = (struct rs_snapshot){ metadata->index, metadata->configuration_index,
 				     rs_entry_new(RAFT_COMMAND, metadata->term, data->base, data->len),
-				     rs_configuration_new(&metadata->configuration) };
-	return ret->mark != NULL && ret->configuration != NULL ? rs_command_parse(ret->mark) : DTSS_E_NOMEM;
+				     rs_configuration_new(&metadata->configuration), data->len < MARK_LEN };
+	return ret->mark != NULL && ret->configuration != NULL ? mark_parse(ret->mark) : DTSS_E_NOMEM;
 }
 
 int rs_snapshot_restore(struct rs *s, const struct raft_snapshot *stored)
@@ -75,10 +103,12 @@ static void on_put(struct raft_io_snapshot_put *request, int status)
 	rs_snapshot_free(&s->snapshot);
 	s->snapshot = put->snapshot;
 	put->snapshot = (struct rs_snapshot){ 0 };
-	if (put->trailing == 0)
+	if (put->trailing == 0) {
 		s->committed = s->applied = metadata.index;
-	else
+		rs_witness_raise(s, metadata.index);
+	} else {
 		rs_entries_drop_through(&s->entries, metadata.index - put->trailing);
+	}
 	(void)rs_step(s, put->trailing == 0 ? &installed : &taken); /* It takes the configuration. */
 	rs_settle(s);
 }
@@ -135,11 +165,12 @@ static unsigned trailing_of(struct rs *s, raft_index index)
 	return (unsigned)(index - first + 1);
 }
 
-static int take(struct rs *s, raft_index index)
+static int take(struct rs *s, raft_index index, uint64_t file_checksum)
 {
+	static const unsigned char zeros[MARK_LEN - RS_HEADER_LEN];
 	const struct rs_entry *last = rs_entries_get(&s->entries, index);
-	struct rs_snapshot taken = { index, s->snapshot.configuration_index, rs_command_new(RS_MARK, NULL, 0),
-				     s->snapshot.configuration };
+	struct rs_snapshot taken = { index, s->snapshot.configuration_index,
+				     rs_command_new(RS_MARK, zeros, sizeof zeros), s->snapshot.configuration, 0 };
 	struct raft_configuration configuration;
 	struct raft_entry view;
 
@@ -156,6 +187,8 @@ static int take(struct rs *s, raft_index index)
 	}
 	taken.mark->term = last->term;
 	rs_command_set_state(taken.mark, &last->state);
+	rs_word_put(taken.mark->bytes, MARK_FILE_CHECKSUM, file_checksum);
+	rs_word_put(taken.mark->bytes, MARK_CHECKSUM, rs_checksum(0, taken.mark->bytes, MARK_LEN - 8));
 	s->put.snapshot = taken;
 	put_begin(s, &configuration, trailing_of(s, index));
 	return 0;
@@ -168,7 +201,9 @@ static int run_put(struct rs *s, struct rs_job *job)
 
 	if (!j->begun && s->put.snapshot.index == 0 && index <= s->applied) {
 		j->begun = 1;
-		if (index > s->snapshot.index && take(s, index) < 0)
+		if (index > s->snapshot.index && rs_file_place(s, &j->file, j->index) != 0)
+			return rs_file_problem(job->problem, "store a snapshot in", s->dir);
+		if (index > s->snapshot.index && take(s, index, j->file.checksum) < 0)
 			return rs_problem(job->problem, DTSS_E_NOMEM, "out of memory");
 	}
 	return put_progress(s, j);
@@ -181,9 +216,11 @@ int rs_snapshot_put(struct replicated_log *log, struct replicated_call *call,
 	struct snapshot_job j = { { run_put, .wait_ms = PUT_MS }, .index = snapshot->index };
 	int rc;
 
-	if (rs_file_import(s, snapshot->index, snapshot->size, snapshot->fd) != 0)
-		return rs_file_problem(call->problem, "store a snapshot in", s->dir);
-	rc = rs_run_call(log, call, &j.job);
+	if (rs_file_import(s, &j.file, snapshot->size, snapshot->fd) == 0)
+		rc = rs_run_call(log, call, &j.job);
+	else
+		rc = rs_file_problem(call->problem, "store a snapshot in", s->dir);
+	unlink(j.file.path);
 	if (rc == 0)
 		rs_files_remove(s, j.index, 0);
 	return rc;
@@ -196,8 +233,13 @@ static int run_get(struct rs *s, struct rs_job *job)
 
 	if (s->put.snapshot.index != 0 && !job->expired)
 		return RS_WAIT;
-	if (s->snapshot.index != 0 && (j->fd = rs_file_open(s, rs_snapshot_index(s))) < 0)
-		return rs_file_problem(job->problem, "read the snapshot in", s->dir);
+	if (s->snapshot.index == 0)
+		return 0;
+	j->fd = rs_file_open(s, rs_snapshot_index(s));
+	if (j->fd < 0)
+		return errno == ENOENT ? rs_damaged(s, job->problem, "the data of its snapshot is missing") :
+					 rs_file_problem(job->problem, "read the snapshot in", s->dir);
+	j->mark = rs_entry_hold(s->snapshot.mark);
 	return 0;
 }
 
@@ -207,8 +249,14 @@ int rs_snapshot_get(struct replicated_log *log, struct replicated_call *call, in
 	struct snapshot_job j = { { run_get, .wait_ms = PUT_MS }, .fd = -1 };
 	int rc = rs_run_call(log, call, &j.job);
 
-	if (j.fd >= 0 && rs_file_export(s, j.fd, fd) != 0)
-		return rs_file_problem(call->problem, "copy the snapshot in", s->dir);
+	if (j.fd < 0)
+		return rc;
+	if (rs_file_export(s, j.fd, fd, &j.file.checksum) != 0)
+		rc = rs_file_problem(call->problem, "copy the snapshot in", s->dir);
+	else if (!mark_admits(j.mark, j.file.checksum))
+		rc = rs_damaged(s, call->problem, "its snapshot has a bad checksum");
+	close(j.fd);
+	rs_entry_release(j.mark);
 	return rc;
 }
 
@@ -222,11 +270,16 @@ void rs_snapshot_send(struct rs *s, const struct raft_message *message)
 				  .values = { message->install_snapshot.term, s->snapshot.index,
 					      s->snapshot.configuration_index },
 				  .count = 2, .entries = { s->snapshot.mark, s->snapshot.configuration } };
-	int fd = peer->transfer == NULL ? rs_file_open(s, rs_snapshot_index(s)) : -1;
 	struct stat status;
+	int fd;
 
-	if (fd < 0)
+	if (peer->transfer != NULL || s->snapshot.unsound)
 		return;
+	fd = rs_file_open(s, rs_snapshot_index(s));
+	if (fd < 0) {
+		s->snapshot.unsound = errno == ENOENT;
+		return;
+	}
 	if (fstat(fd, &status) != 0) {
 		close(fd);
 		return;
@@ -248,6 +301,7 @@ void rs_snapshot_install(struct rs *s, const struct raft_snapshot_metadata *meta
 		rs_snapshot_free(&s->put.snapshot);
 		return;
 	}
+	rs_witness_lower(s, metadata->index);
 	rs_entries_reset(&s->entries, metadata->index, &s->put.snapshot.mark->state);
 	s->lease.renewed_ms = rs_now_ms();
 	put_begin(s, &configuration, 0);
@@ -274,12 +328,15 @@ static void deliver_snapshot(struct rs *s, const struct rs_frame *frame)
 	(void)rs_step(s, &event); /* It takes the data and the configuration. */
 }
 
+/* Two members' files of one index differ, so the file of the current snapshot must not be replaced. */
 static int run_install(struct rs *s, struct rs_job *job)
 {
 	struct snapshot_job *j = (struct snapshot_job *)job;
 
 	if (!j->begun && s->put.snapshot.index == 0) {
 		j->begun = 1;
+		if (j->index > rs_snapshot_index(s) && rs_file_place(s, &j->file, j->index) != 0)
+			return rs_file_problem(job->problem, "store a snapshot in", s->dir);
 		deliver_snapshot(s, j->frame);
 	}
 	return put_progress(s, j);
@@ -296,8 +353,11 @@ void rs_snapshot_receive(struct rs *s, struct rs_channel *channel, const struct 
 	struct channel_source source = { { channel_source_read }, channel };
 	struct snapshot_job j = { { run_install, .wait_ms = PUT_MS }, .frame = frame };
 
-	if (frame->count == 2 && rs_command_parse(frame->entries[0]) == 0 &&
-	    rs_file_create(s, frame->entries[0]->state.position.index, frame->values[3], &source.base) == 0 &&
-	    rs_run(s, &j.job) == 0)
+	if (frame->count != 2 || mark_parse(frame->entries[0]) != 0)
+		return;
+	j.index = frame->entries[0]->state.position.index;
+	if (rs_file_create(s, &j.file, frame->values[3], &source.base) == 0 &&
+	    mark_admits(frame->entries[0], j.file.checksum) && rs_run(s, &j.job) == 0)
 		rs_files_remove(s, j.index, 0);
+	unlink(j.file.path);
 }

@@ -101,14 +101,16 @@ static int read_status(struct repl_lane *lane, const struct replica_head *before
 	if (memcmp(before->log_id, unbound, sizeof unbound) != 0 &&
 	    memcmp(before->log_id, status->id, sizeof status->id) != 0)
 		return refuse_foreign(lane);
-	/* A member with its own copy of the log may not know yet how much of that is committed. */
-	if ((status->head.index < before->index && !s->log->ops->local_copies) ||
+	/* A member with its own copy of the log may not know yet how much of that is committed, but stamps only grow. */
+	if ((status->head.index < before->index &&
+	     (!s->log->ops->local_copies || status->head.stamp_us >= before->stamp_us)) ||
 	    (status->head.index == before->index && status->head.stamp_us != before->stamp_us))
 		repl_discard(s);
 	(void)pthread_mutex_lock(&s->lock);
 	s->durability = status->durability;
 	s->capacity = status->capacity;
 	s->snapshot_index = status->snapshot_index;
+	s->wants_snapshot = status->wants_snapshot;
 	if (status->head.index < s->goal && !s->log->ops->local_copies)
 		s->goal = status->head.index; /* The log has lost entries that the replica was about to read. */
 	(void)pthread_mutex_unlock(&s->lock);
@@ -200,7 +202,7 @@ static int check_ahead(struct repl_lane *lane)
 	head = s->replica.committed;
 	damaged = s->replica.damaged;
 	(void)pthread_mutex_unlock(&s->replica_lock);
-	if (damaged || head.written_index == 0 || head.importing || s->log->ops->local_copies)
+	if (damaged || head.written_index == 0 || head.importing)
 		return DTSS_OK;
 	error = s->log->ops->read(s->log, &lane->call, head.written_index - 1, 0, &entries, &count);
 	if (error < 0)

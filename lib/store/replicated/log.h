@@ -67,6 +67,7 @@ struct replicated_status {
 	uint64_t snapshot_index; /* 0: there is no snapshot */
 	uint64_t capacity;       /* bytes that the log and its snapshots can take; 0: unknown */
 	uint32_t durability;     /* enum dtss_durability */
+	int wants_snapshot;      /* 1: the log needs a new snapshot now, whether or not one is due */
 };
 
 struct replicated_lock {
@@ -162,6 +163,8 @@ struct replicated_config {
  */
 int replicated_open(struct dtss_store **ret_store, struct replicated_log *log, const struct replicated_config *config,
 		    char *message, size_t message_cap);
+/* The position of the replica in a state directory that is not in use. Zeros: it has no readable replica of this log. */
+struct replicated_position replicated_peek(const char *state_dir, const uint8_t log_id[REPLICATED_ID_LEN]);
 /* The log of a store from replicated_open(), or NULL if the store is of another kind. */
 struct replicated_log *replicated_log_of(struct dtss_store *store);
 

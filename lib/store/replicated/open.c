@@ -123,6 +123,17 @@ static int open_replica(struct repl_store *s, const struct replicated_config *co
 	return DTSS_OK;
 }
 
+struct replicated_position replicated_peek(const char *state_dir, const uint8_t log_id[REPLICATED_ID_LEN])
+{
+	struct replicated_position position = { 0 };
+	struct replica r = { .dir_fd = -1 };
+
+	if (replica_open(&r, state_dir) == DTSS_OK && memcmp(r.head.log_id, log_id, REPLICATED_ID_LEN) == 0)
+		position = (struct replicated_position){ .index = r.head.index, .stamp_us = r.head.stamp_us };
+	replica_close(&r);
+	return position;
+}
+
 /* Returns an errno. The threads block all signals, which belong to the program. */
 static int start_lanes(struct repl_store *s)
 {

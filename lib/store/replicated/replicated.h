@@ -158,6 +158,7 @@ struct repl_store {
 	uint32_t durability;
 	uint64_t snapshot_index; /* of the log */
 	uint64_t capacity;       /* likewise */
+	int wants_snapshot;      /* likewise */
 	int tried;               /* the first attempt to reach the log has ended */
 	int connected;           /* the replica belongs to the log, and may apply its entries */
 	int rebuild;             /* the replica must be replaced first */

@@ -95,7 +95,8 @@ int repl_snapshot_is_due(const struct repl_store *s)
 	uint64_t half = repl_bytes_max(s, &s->head) / 2;
 
 	return repl_is_current(s) && (s->leading || s->log->ops->local_copies) &&
-	       s->head.log_bytes >= (interval < half ? interval : half) && s->head.index > s->snapshot_index;
+	       (s->wants_snapshot || s->head.log_bytes >= (interval < half ? interval : half)) &&
+	       s->head.index > s->snapshot_index;
 }
 
 /* The source is in a read transaction, so the replica can go on meanwhile. */
@@ -159,6 +160,7 @@ static void note_stored(struct repl_store *s, const struct replica_head *stored)
 	}
 	(void)pthread_mutex_lock(&s->lock);
 	s->snapshot_index = stored->index;
+	s->wants_snapshot = 0;
 	s->head.log_bytes = head->log_bytes;
 	(void)pthread_mutex_unlock(&s->lock);
 	(void)pthread_mutex_unlock(&s->replica_lock);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* One member of a cluster: its options, its responses as a standby, its settings, and its database failing. */
 #include <check.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -129,9 +130,11 @@ START_TEST(a_standby_serves_its_health_and_redirects_the_rest)
 	http_get(&reply, standby, "/metrics");
 	assert_has(reply.body, "\ndtss_leader 0\n");
 	assert_has(reply.body, "\ndtss_cluster_has_leader 1\n");
-	http_get(&reply, standby, "/healthz");
+	do /* A Raft member sees the class of two voters at its next registration. */
+		http_get(&reply, standby, "/healthz");
+	while (strcmp(http_text(&reply, "durability"), shared_store_is("raft") ? "D3" : "D2") != 0 &&
+	       poll(NULL, 0, 20) == 0);
 	ck_assert(json_is_false(json_object_get(reply.json, "leader")));
-	ck_assert_str_eq(http_text(&reply, "durability"), shared_store_is("raft") ? "D3" : "D2");
 	ck_assert_int_ge(http_int(&reply, "epoch"), 1);
 
 	described_open(&described, &h.members[ha_leader(&h)]);
