@@ -2325,17 +2325,14 @@ class node
 		return id;
 	}
 
-	/* Only a key needs the delay itself. Otherwise, and for a scheduler of release 0.2, it becomes a start time. */
+	/* For a scheduler of release 0.2, a delay becomes a start time. */
 	std::uint64_t submit_task(dtss_task_spec spec, problem &why)
 	{
 		const std::uint64_t delay_ms = spec.delay_ms;
+		const std::uint64_t id = submit_delayed(spec, 0, why);
 
-		if (delay_ms == 0 || spec.key != nullptr) {
-			std::uint64_t id = submit_delayed(spec, 0, why);
-
-			if (delay_ms == 0 || why.code != DTSS_E_VERSION)
-				return id;
-		}
+		if (delay_ms == 0 || why.code != DTSS_E_VERSION)
+			return id;
 		spec.not_before_ns = dtss_now().wall_ns + static_cast<std::int64_t>(delay_ms) * 1000000;
 		spec.delay_ms = 0;
 		return submit_delayed(spec, delay_ms, why);

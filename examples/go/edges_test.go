@@ -238,6 +238,16 @@ func TestAKeyWithADelayNamesTheSameTask(t *testing.T) {
 	}
 }
 
+func TestADelayCountsFromTheSchedulersClock(t *testing.T) {
+	ctx, j := join(t, newStore(t))
+	if _, err := j.Submit(ctx, Task{Delay: time.Hour}); err != nil {
+		t.Fatal(err)
+	}
+	if info, err := j.Info(ctx, 1); err != nil || info.Due.Sub(info.Created) != time.Hour {
+		t.Error(info, err)
+	}
+}
+
 func TestAKeyComparesDelaysExactly(t *testing.T) {
 	ctx, j := join(t, newStore(t))
 	if _, err := j.Submit(ctx, Task{Key: "k", Delay: time.Hour}); err != nil {

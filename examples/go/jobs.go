@@ -233,13 +233,12 @@ func (j *Jobs) Submit(ctx context.Context, tasks ...Task) ([]uint64, error) {
 	if j, err = j.acting(ctx); err != nil {
 		return nil, err
 	}
-	useStartTimes(tasks, false)
 	for {
 		ids, err := j.submit(ctx, tasks)
 		if err == nil {
 			return ids, nil
 		}
-		if errors.Is(err, ErrVersion) && useStartTimes(tasks, true) {
+		if errors.Is(err, ErrVersion) && useStartTimes(tasks) {
 			continue
 		}
 		if err = j.resolveConflict(ctx, tasks, err); err != nil {

@@ -140,11 +140,11 @@ func (t *Task) appendSpec(w *writer) {
 }
 
 // useStartTimes replaces delays with start times, which a scheduler of release 0.2 understands, and reports whether there were
-// any. Only a key needs the delay itself, so a task that has one is changed only if withKeys is set.
-func useStartTimes(tasks []Task, withKeys bool) (changed bool) {
+// any.
+func useStartTimes(tasks []Task) (changed bool) {
 	now := time.Now()
 	for i := range tasks {
-		if t := &tasks[i]; t.sendsDelay() && (withKeys || t.Key == "") {
+		if t := &tasks[i]; t.sendsDelay() {
 			t.Start, changed = now.Add(t.Delay), true
 		}
 	}

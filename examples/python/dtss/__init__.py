@@ -436,8 +436,6 @@ class Task(Generic[P, R]):
 
     def _submit(self, made: Any) -> List[int]:
         hub, delay_ms = self.queue._hub, made[0].delay_ms
-        if made[0].key is None:  # Only a key needs the delay itself.
-            use_start_times(made, keyed_too=False)
         try:
             return hub.submit(made, len(made))
         except Refused as error:

@@ -53,9 +53,9 @@ def spec_from(template: Any, payload: bytes) -> Any:
     return made
 
 
-def use_start_times(made: Any, keyed_too: bool = True) -> bool:
+def use_start_times(made: Any) -> bool:
     """Replace delays with start times, which a scheduler of release 0.2 understands. Return whether there were any."""
-    delayed = [spec for spec in made if spec.delay_ms and (keyed_too or spec.key is None)]
+    delayed = [spec for spec in made if spec.delay_ms]
     for spec in delayed:
         spec.not_before_ns, spec.delay_ms = time.time_ns() + spec.delay_ms * 10 ** 6, 0
     return bool(delayed)

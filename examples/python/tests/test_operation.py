@@ -3,6 +3,7 @@
 import sqlite3
 import sys
 import threading
+import time
 
 import dtss
 import pytest
@@ -141,6 +142,11 @@ def test_a_handle_follows_a_skipped_job_when_its_dependency_is_retried(place, q)
     third = then.options(after=[first]).submit()
     q.work(until_idle=True)
     assert second.result(0) == third.result(0) == "done"
+
+
+def test_a_delay_does_not_depend_on_the_clock_of_the_client(memory, monkeypatch):
+    monkeypatch.setattr(time, "time_ns", lambda: 10 ** 18)
+    assert memory.task(lambda: None, delay=3600).submit().state == "delayed"
 
 
 def test_a_key_compares_delays_exactly(q):

@@ -65,8 +65,8 @@ uint64_t starve_waited_ms(struct dtss_time now, const struct task *t);
 uint64_t starve_due_ns(const struct dtss_sched *s, struct dtss_time now, const struct task *t); /* or DTSS_NEVER */
 void starve_due(struct dtss_sched *s, struct dtss_time now, struct task *t);
 void starve_mark(struct dtss_sched *s, struct task *t, int aged, int starved); /* Adds either mark. */
-void starve_end(struct dtss_sched *s, struct task *t);  /* The task has left dispatch and is no longer ready. */
-void starve_lead(struct dtss_time now, struct task *t); /* The ready task was loaded. */
+void starve_end(struct dtss_sched *s, struct task *t); /* The task has left dispatch and is no longer ready. */
+void starve_lead(const struct dtss_sched *s, struct dtss_time now, struct task *t); /* The ready task was loaded. */
 
 /* --- reserve.c: workers that are kept for starved tasks --- */
 #define RESERVE_WORKERS_MAX 8                                     /* for all tasks with the same tags and resources */

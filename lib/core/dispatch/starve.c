@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
 #include "core/driver.h"
+#include "core/task/delay.h"
 
 /*
  * The task's timer marks a task that has been ready for long. After ageing_ms it is aged, and its priority no longer holds it
@@ -76,14 +77,16 @@ void starve_end(struct dtss_sched *s, struct task *t)
  * No record tells when a task became ready, so this uses the earliest time at which it can have. A restart may therefore
  * shorten the wait of a task that was blocked or held, but it never prolongs a wait.
  */
-void starve_lead(struct dtss_time now, struct task *t)
+void starve_lead(const struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	const uint64_t max_ns = DTSS_AGEING_MS_MAX * NS_PER_MS;
 	int64_t since_ns = t->attempt_count > 0 ? t->tries->at[t->attempt_count - 1].ended_ns : t->created_ns;
 	uint64_t waited_ns, backoff_ns = task_tries(t)->due_wait_ns;
 
-	if (since_ns < t->not_before_ns)
+	if (since_ns < delay_start_time(s, t)) {
 		since_ns = t->not_before_ns;
+		backoff_ns = t->attempt_count > 0 ? backoff_ns : 0; /* A debounce period has ended before that time. */
+	}
 	waited_ns = now.wall_ns > since_ns ? (uint64_t)now.wall_ns - (uint64_t)since_ns : 0;
 	waited_ns = waited_ns > backoff_ns ? waited_ns - backoff_ns : 0;
 	t->ready_ms -= (uint32_t)((waited_ns < max_ns ? waited_ns : max_ns) / NS_PER_MS);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/limit/limit.h"
+#include "core/task/delay.h"
 
 /*
  * S16: a debounce key has at most two tasks.
@@ -83,6 +84,8 @@ void debounce_admit(struct dtss_sched *s, struct dtss_time now, const struct dts
 		links->debounce_by = old->kin->links.debounce_by;
 	if (links->debounce_at > links->debounce_by)
 		links->debounce_at = links->debounce_by;
+	if (sched_since(s, RULES_0_4) && (int64_t)links->debounce_at > now.wall_ns)
+		delay_extend(t, now, links->debounce_at - (uint64_t)now.wall_ns);
 	if (old)
 		*(old == l->front ? &l->front : &l->successor) = NULL;
 	t->limits->replaces = old;

@@ -275,7 +275,7 @@ static void lead_start_task(struct dtss_sched *s, struct task *t, struct dtss_ti
 	}
 	task_enter(s, t, now.mono_ns);
 	if (t->state == DTSS_TASK_READY && starve_watched(s))
-		starve_lead(now, t);
+		starve_lead(s, now, t);
 	if (task_kin(t)->links.follows)
 		kin_follow(s, t->kin);
 	task_arm(s, now, t);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/driver.h"
 #include "core/engine.h"
+#include "core/task/delay.h"
 #include "core/query/explain_owner.h"
 #include "core/task/snooze.h"
 #include "base/sentence.h"
@@ -269,14 +270,15 @@ void explain_outcome(struct sentence *out, uint32_t state, uint32_t cause)
 				  "fix the cause, then retry it");
 }
 
-static void explain_delayed(const struct task *t, struct dtss_time now, struct dtss_explanation *e,
-			    struct sentence *out)
+static void explain_delayed(const struct dtss_sched *s, const struct task *t, struct dtss_time now,
+			    struct dtss_explanation *e, struct sentence *out)
 {
 	uint64_t due_ns = task_tries(t)->due_ns, left = due_ns > now.mono_ns ? due_ns - now.mono_ns : 0;
-	uint64_t wall = (uint64_t)t->not_before_ns - (uint64_t)now.wall_ns;
+	const int64_t start_ns = delay_start_time(s, t);
+	uint64_t wall = (uint64_t)start_ns - (uint64_t)now.wall_ns;
 
 	DTSS_ASSERT(t->state == DTSS_TASK_DELAYED);
-	if (t->not_before_ns > now.wall_ns && wall > left)
+	if (start_ns > now.wall_ns && wall > left)
 		left = wall;
 	e->why = DTSS_WHY_DELAYED;
 	e->count = left / NS_PER_MS;
@@ -362,7 +364,7 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 	} else if (t->state == DTSS_TASK_BLOCKED) {
 		explain_dependency(t, &e, &out);
 	} else if (t->state == DTSS_TASK_DELAYED) {
-		explain_delayed(t, now, &e, &out);
+		explain_delayed(s, t, now, &e, &out);
 	} else if (t->state == DTSS_TASK_READY) {
 		if (!explain_limit(s, now, t, &e, &out) && !explain_gate(s, t, &e, &out))
 			explain_waits_for_worker(s, t, &e, &out);

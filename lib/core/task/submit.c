@@ -5,6 +5,7 @@
 #include "codec/spec.h"
 #include "core/driver.h"
 #include "core/engine.h"
+#include "core/task/delay.h"
 
 /*
  * A submit in two steps, so that many are all or nothing: prepare checks and allocates each (its key is in the table
@@ -68,6 +69,7 @@ struct prepare {
 	uint64_t before; /* others that were prepared for the same call */
 	uint64_t hash;   /* of that for which its key stands; 0: itself */
 	int only_index;  /* 1: it is the only unfinished index of its array, so the task limits do not apply. */
+	int waits;       /* 1: it has a delay or a debounce period. */
 	int replaces;    /* 1: it replaces a waiting task or an uncreated index, so max_waiting does not apply. */
 };
 
@@ -230,6 +232,8 @@ static int task_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec,
 		error = prepare_parts(s, spec, q, twin, t);
 	if (!error)
 		error = group_prepare(s, spec, t, !ret_known);
+	if (!error && how->waits)
+		error = attempt_reserve(s, t, 1);
 	if (!error && limit_named(spec))
 		error = limit_prepare(s, spec, t, ret_known != NULL);
 	if (!error && ret_known)
@@ -327,6 +331,7 @@ static int delay_prepare(struct dtss_sched *s, struct dtss_time now, struct dtss
 static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct submit *in, size_t i,
 			  const dtss_task_id *ids, struct prepare *how, struct task **ret_task, uint64_t *ret_known)
 {
+	const uint64_t delay_ms = in->specs[i].delay_ms;
 	int error = spec_check_fields(&in->specs[i], &s->problem);
 
 	DTSS_ASSERT(i < in->count && how->id >= s->meta.next_task);
@@ -337,16 +342,21 @@ static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct sub
 		sibling_resolve(s, &in->specs[i], in->room, ids);
 		in->room += in->specs[i].after_count;
 	}
-	if (!error && in->specs[i].delay_ms)
+	if (!error && delay_ms)
 		error = delay_prepare(s, now, &in->specs[i], &how->hash);
 	how->replaces = !error && in->specs[i].debounce && debounce_replaces(s, now, &in->specs[i]);
-	return error ? error : task_prepare(s, &in->specs[i], how, ret_task, ret_known);
+	how->waits = (delay_ms || in->specs[i].debounce) && sched_since(s, RULES_0_4);
+	if (!error)
+		error = task_prepare(s, &in->specs[i], how, ret_task, ret_known);
+	if (!error && how->waits)
+		delay_extend(*ret_task, now, delay_ms * NS_PER_MS);
+	return error;
 }
 
 int submit_all(struct dtss_sched *s, struct dtss_time now, struct submit *in, struct task **tasks,
 	       dtss_task_id *ret_ids, uint8_t *ret_known)
 {
-	struct prepare how = { s->meta.next_task, 0, 0, 0, 0 };
+	struct prepare how = { .id = s->meta.next_task };
 	size_t n, i, made = 0, at = 0;
 	uint64_t known = 0;
 	int error = 0;
@@ -418,7 +428,7 @@ static int submit_one(struct dtss_sched *s, struct dtss_time now, const struct d
 int submit_again(struct dtss_sched *s, struct dtss_time now, const struct dtss_task_spec *spec, struct kin *kin,
 		 struct key *key, struct task **ret_task)
 {
-	const struct prepare how = { s->meta.next_task, 0, 0, 0, 0 };
+	const struct prepare how = { .id = s->meta.next_task };
 	struct task *t = NULL;
 	struct dtss_task_spec timed = *spec;
 	int error = spec_check_fields(spec, &s->problem);
@@ -443,7 +453,7 @@ int submit_index(struct dtss_sched *s, struct dtss_time now, const struct dtss_t
 {
 	/* L1: the array and its dependents may fill the scheduler, and only an index can let them finish. */
 	const int only_index = sched_since(s, RULES_0_3) && array_of(s, spec->array_of)->live == 0;
-	const struct prepare how = { id, 0, 0, only_index, 1 };
+	const struct prepare how = { .id = id, .only_index = only_index, .replaces = 1 };
 	struct task *t = NULL;
 	int error = task_prepare(s, spec, &how, &t, NULL); /* it is right, since that of its array was */
 

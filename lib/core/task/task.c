@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
 #include "core/engine.h"
+#include "core/task/delay.h"
 
 struct task *task_any(const struct dtss_sched *s, uint64_t id)
 {
@@ -153,10 +154,11 @@ void task_arm(struct dtss_sched *s, struct dtss_time now, struct task *t)
 	else if (task_waits(t->state))
 		due = t->started_ns ? DTSS_NEVER : t->deadline_ns;
 	if (t->state == DTSS_TASK_DELAYED) {
+		const int64_t start_ns = delay_start_time(s, t);
 		uint64_t until = task_tries(t)->due_ns;
 
-		if (t->not_before_ns > now.wall_ns) {
-			uint64_t wall = now.mono_ns + ((uint64_t)t->not_before_ns - (uint64_t)now.wall_ns);
+		if (start_ns > now.wall_ns) {
+			uint64_t wall = now.mono_ns + ((uint64_t)start_ns - (uint64_t)now.wall_ns);
 
 			until = wall > until ? wall : until;
 		}
@@ -173,7 +175,7 @@ void task_arm(struct dtss_sched *s, struct dtss_time now, struct task *t)
 /* Where a task goes that waits for nothing but time, if for that. */
 void task_ready_or_delayed(struct dtss_sched *s, struct dtss_time now, struct task *t, uint32_t cause)
 {
-	int later = task_tries(t)->due_ns > now.mono_ns || t->not_before_ns > now.wall_ns || array_own(t);
+	int later = task_tries(t)->due_ns > now.mono_ns || delay_start_time(s, t) > now.wall_ns || array_own(t);
 
 	task_move(s, now, t, later ? DTSS_TASK_DELAYED : DTSS_TASK_READY, cause);
 }
@@ -229,7 +231,7 @@ void task_due(struct dtss_sched *s, struct dtss_time now, struct task *t)
 	if (task_waits(t->state) && !t->started_ns && now.mono_ns >= t->deadline_ns)
 		task_move(s, now, t, DTSS_TASK_EXPIRED, DTSS_CAUSE_DEADLINE);
 	else if (t->state == DTSS_TASK_DELAYED && task_tries(t)->due_ns <= now.mono_ns &&
-		 t->not_before_ns <= now.wall_ns)
+		 delay_start_time(s, t) <= now.wall_ns)
 		array_own(t) ? array_begin(s, now, t) : task_move(s, now, t, DTSS_TASK_READY, t->cause);
 	else
 		task_arm(s, now, t);

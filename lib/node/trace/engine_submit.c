@@ -23,10 +23,11 @@ static size_t engine_spec_bytes(const struct dtss_node *n, dtss_task_id id, cons
 static void engine_put_spec(const struct dtss_node *n, struct wire_out *out, dtss_task_id id,
 			    const struct dtss_task_spec *spec)
 {
+	const int is_delayed = spec->size > offsetof(struct dtss_task_spec, delay_ms) && spec->delay_ms != 0;
 	size_t len, i;
 	const void *bytes = snapshot_spec(n->sched, id.v, &len);
 
-	wire_put32(out, (uint32_t)spec->after_count);
+	wire_put32(out, (uint32_t)spec->after_count | (is_delayed ? TRACE_SPEC_DELAYED : 0));
 	for (i = 0; i < spec->after_count; i++)
 		wire_put8(out, spec->after[i].outcome);
 	wire_put32(out, (uint32_t)len);

@@ -28,7 +28,8 @@ static int replay_keep(struct dtss_replay *r, const void *data, size_t len)
 
 int replay_spec(struct dtss_replay *r, struct wire_in *in, struct dtss_task_spec **ret_spec)
 {
-	size_t count = wire_get_count(in, DTSS_AFTER_MAX, 1), len, i;
+	const uint32_t word = wire_get32(in);
+	size_t count = wire_in_range(in, word & ~TRACE_SPEC_DELAYED, 0, DTSS_AFTER_MAX), len, i;
 	const uint8_t *outcomes = wire_get_bytes(in, count), *bytes;
 	struct dtss_after *after;
 	int rc;
@@ -43,6 +44,11 @@ int replay_spec(struct dtss_replay *r, struct wire_in *in, struct dtss_task_spec
 	after = (struct dtss_after *)(*ret_spec)->after; /* in our own decoded block */
 	for (i = 0; i < (*ret_spec)->after_count && i < count; i++)
 		after[i].outcome = outcomes[i];
+	if (word & TRACE_SPEC_DELAYED) {
+		(*ret_spec)->delay_ms =
+			((uint64_t)(*ret_spec)->not_before_ns - (uint64_t)r->info.now.wall_ns) / 1000000;
+		(*ret_spec)->not_before_ns = 0;
+	}
 	return 0;
 }
 

@@ -30,6 +30,9 @@
 #define TRACE_MAGIC_LEN 12
 #define TRACE_CHUNK_BYTES 262144 /* a submit of more than that stands in several frames */
 
+/* Since 0.4, in the dependency count of a submitted task: its start time was given as a delay. */
+#define TRACE_SPEC_DELAYED (UINT32_C(1) << 31)
+
 /* X(enumerator, value, name) */
 #define TRACE_KIND_MAP(X)                                                                                              \
 	X(TRACE_HEAD, 1, "head")                                                                                       \

@@ -29,7 +29,7 @@ static int debounce_started(const struct judge_task *t)
 static int debounce_overdue(const struct judge_task *t, int64_t wall_ns)
 {
 	return !debounce_started(t) && (t->state == DTSS_TASK_READY || t->state == DTSS_TASK_DELAYED) &&
-	       wall_ns >= t->keys.debounce_by && wall_ns >= t->not_before_ns;
+	       wall_ns >= t->keys.debounce_by && wall_ns >= t->keys.debounce_at;
 }
 
 void judge_debounce_begins(struct sim *s, struct judge_task *t, const struct dtss_event *e)
@@ -50,7 +50,9 @@ void judge_debounce_begins(struct sim *s, struct judge_task *t, const struct dts
 		SOMETIMES(s, SIM_PROBE_DEBOUNCE_SUCCESSOR);
 	}
 	at = at < t->keys.debounce_by ? at : t->keys.debounce_by;
-	t->not_before_ns = at > t->not_before_ns ? at : t->not_before_ns;
+	t->keys.debounce_at = at > t->not_before_ns ? at : t->not_before_ns;
+	if (at > e->wall_ns && (uint64_t)(at - e->wall_ns) > t->wait_ns)
+		t->wait_ns = (uint64_t)(at - e->wall_ns);
 }
 
 /* An attempt has ended and the task would be tried again. */

@@ -236,6 +236,7 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	t->live_seq = e->seq;
 	t->lost_last = 0;
 	t->wait_ns = 0;
+	t->not_before_ns = 0;
 	t->worker = (uint32_t)(w - s->judge.workers) + 1;
 	t->phase_ns = 0; /* it begins when the grant is stored */
 	w->given = ++s->judge.gifts;

@@ -17,6 +17,7 @@ struct judge_keys {
 	uint8_t owned;
 	uint64_t debounce_ms, debounce_max_ms; /* 0: it is not debounced */
 	int64_t debounce_by;                   /* wall clock: the end of its maximum wait */
+	int64_t debounce_at;                   /* wall clock: its earliest start */
 	uint64_t replaced_by;
 };
 

@@ -47,6 +47,25 @@ static void task_later(struct sim *s, const struct judge_task *t, const struct d
 			    e->task, e->to);
 }
 
+/* P11: a delay or a debounce period is a duration, like a backoff. It replaces a start time that is no later. */
+static void task_first_wait(struct sim *s, struct judge_task *t, const struct dtss_event *e)
+{
+	const struct sim_job *job = t->job && !t->retry_of ? client_job(s, t->job) : NULL;
+
+	t->wait_ns = job ? job->delay_ms * JUDGE_MS : 0;
+	if (t->wait_ns && t->not_before_ns != e->wall_ns + (int64_t)t->wait_ns)
+		sim_violate(s, "S18", "a task's start time does not match its delay", e->task, job->delay_ms);
+	if (!judge_doomed(s, t))
+		judge_debounce_begins(s, t, e);
+	if (t->not_before_ns <= e->wall_ns + (int64_t)t->wait_ns)
+		t->not_before_ns = 0;
+	if (!t->wait_ns)
+		return;
+	t->wait_low_ns = t->wait_high_ns = t->wait_ns;
+	t->since_wall = e->wall_ns;
+	t->due_ns = s->judge.event_ns ? s->judge.event_ns + t->wait_ns : 0;
+}
+
 static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_event *e)
 {
 	struct sim_judge *j = &s->judge;
@@ -66,8 +85,7 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 		t->deadline_ns = j->event_ns ? j->event_ns + t->deadline_ms * JUDGE_MS : 0;
 	t->on_hold = t->held_asked;
 	t->heard = t->retry_of && judge_task(s, t->retry_of)->heard;
-	if (!judge_doomed(s, t))
-		judge_debounce_begins(s, t, e);
+	task_first_wait(s, t, e);
 	if (judge_doomed(s, t) ||
 	    (!t->held_asked && (judge_missing(s, t) || (t->awaits && !t->heard) || judge_team_lives(s, t))))
 		to = DTSS_TASK_BLOCKED;
@@ -110,7 +128,8 @@ static void task_wakes(struct sim *s, const struct judge_task *t, const struct d
 	if (t->not_before_ns > e->wall_ns)
 		sim_violate(s, "S18", "a task started before its not_before", e->task, 0);
 	if (t->wait_ns && t->due_ns && s->judge.event_ns && s->judge.event_ns < t->due_ns)
-		sim_violate(s, "S12", "a backoff ended early", e->task, (t->due_ns - s->judge.event_ns) / JUDGE_MS);
+		sim_violate(s, t->attempts ? "S12" : "S18", "a backoff or a delay ended early", e->task,
+			    (t->due_ns - s->judge.event_ns) / JUDGE_MS);
 	if (t->after_lead)
 		SOMETIMES(s, SIM_PROBE_BACKOFF_OVER_LEADERS);
 	if (t->not_before_ns)

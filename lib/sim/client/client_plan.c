@@ -170,6 +170,15 @@ static void plan_uses(struct sim *s)
 	s->judge.places = client_uses(s, USE_PLACES);
 }
 
+/* A retry has only the start time that results from the delay, so it depends on the wall clocks. */
+static void plan_delay(const struct sim *s, struct sim_job *job)
+{
+	const int may_be_retried = job->plan & 1u << ASK_RETRY || job->parent_count || client_arrays(s);
+
+	if (job->number % 5 == 3 && !job->not_before_ns && (plan_walls_agree(s) || !may_be_retried))
+		job->delay_ms = 100 + job->next_ns / SIM_MS % 15000;
+}
+
 static void plan_job(struct sim *s, struct sim_client *c, uint32_t at, uint32_t group_begin)
 {
 	uint64_t span = s->faults_end_ns - s->begin_ns;
@@ -189,7 +198,8 @@ static void plan_job(struct sim *s, struct sim_client *c, uint32_t at, uint32_t 
 	plan_whens(s, job);
 	plan_asks(s, job);
 	job->limited = (uint8_t)client_limits(s);
-	job->debounced = client_uses(s, USE_HOLD) && plan_walls_agree(s) && job->number % 4 != 0;
+	job->debounced = client_uses(s, USE_HOLD) && job->number % 4 != 0;
+	plan_delay(s, job);
 }
 
 static uint32_t plan_count(struct sim *s)

@@ -141,6 +141,7 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 	spec->timeout_ms = job->timeout_ms;
 	spec->start_deadline_ms = job->deadline_ms;
 	spec->not_before_ns = job->not_before_ns;
+	spec->delay_ms = job->delay_ms;
 	spec->flags = job->held ? DTSS_SPEC_HELD : 0;
 	spec->output_max = job->news ? job->number : 0;
 	spec->awaits = job->awaits ? "go" : NULL;
@@ -185,6 +186,10 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 		sim_violate(s, "S39", "a task does not belong to its submitter", job->number, (uint64_t)retry);
 	asked.owner = NULL;
 	asked.after = made.after;
+	if (job->delay_ms) { /* S18 checks the start time that it has become. */
+		asked.not_before_ns = 0;
+		asked.delay_ms = job->delay_ms;
+	}
 	if (retry) {
 		asked.key = made.spec.key;
 		asked.flags = made.spec.flags;
