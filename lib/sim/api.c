@@ -127,13 +127,14 @@ static void api_keep(struct dtss_sim *sim, struct sim *s)
 	memset(&s->timeline, 0, sizeof s->timeline);
 }
 
-static int api_play(struct dtss_sim *sim, const struct dtss_sim_config *cfg)
+static int api_play(struct dtss_sim *sim, const struct dtss_sim_config *cfg, int is_trial)
 {
 	struct sim *s = sim_new(cfg, &sim->mem);
 	int error = s ? DTSS_OK : DTSS_E_NOMEM;
 
 	if (s) {
 		api_source(&s->choice, cfg);
+		s->choice.is_trial = is_trial;
 		if (cfg->flags & DTSS_SIM_RECORD)
 			choice_record(&s->choice, &sim->mem);
 		if (cfg->flags & DTSS_SIM_TIMELINE)
@@ -149,7 +150,7 @@ static int api_play(struct dtss_sim *sim, const struct dtss_sim_config *cfg)
 
 int dtss_sim_run(struct dtss_sim *sim)
 {
-	return api_play(sim, &sim->cfg);
+	return api_play(sim, &sim->cfg, 0);
 }
 
 void dtss_sim_result(const struct dtss_sim *sim, struct dtss_sim_result *ret_result)
@@ -190,7 +191,7 @@ static int api_shrink_play(void *ctx, const struct dtss_sim_config *cfg, struct 
 
 	memcpy(id, sim->shrink_id, sizeof id);
 	trial.flags = DTSS_SIM_RECORD | (cfg->flags & DTSS_SIM_SHARED);
-	same = api_play(sim, &trial);
+	same = api_play(sim, &trial, 1);
 	if (same == 1)
 		same = strcmp(sim->id, id) == 0;
 	*ret_choice = sim->choice;
@@ -214,7 +215,7 @@ int dtss_sim_shrink(struct dtss_sim *sim, uint32_t runs)
 	}
 	more = shrink_go(&sim->shrink, runs);
 	sim->cfg = sim->shrink.best;
-	again = api_play(sim, &sim->cfg);
+	again = api_play(sim, &sim->cfg, 0);
 	if (more <= 0)
 		sim->shrinking = 0;
 	return more < 0 ? more : again < 0 ? again : more;

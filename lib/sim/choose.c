@@ -24,12 +24,14 @@ static uint64_t choice_take(struct sim_choice *c, uint64_t n)
 	return left ? 0 : value % n;
 }
 
-/* A list that no longer fits the code gives the nearest choice that there is. */
+/* An entry that does not fit gives the nearest choice that there is. */
 static uint64_t choice_listed(struct sim_choice *c, uint64_t n)
 {
-	uint64_t value = c->at < c->count ? c->list[c->at++].value : 0;
+	const struct dtss_sim_choice entry = c->at < c->count ? c->list[c->at++] : (struct dtss_sim_choice){ 0, 0 };
 
-	return value < n ? value : n - 1;
+	if (entry.n && entry.n != n && !c->misfit)
+		c->misfit = c->at;
+	return entry.value < n ? entry.value : n - 1;
 }
 
 static void choice_keep(struct sim_choice *c, uint64_t value, uint64_t n)

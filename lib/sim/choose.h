@@ -21,10 +21,12 @@ struct sim_choice {
 	const struct dtss_sim_choice *list;
 	size_t count; /* of bytes, or of the list */
 	size_t at;
+	size_t misfit; /* index + 1 of the first list entry that was recorded with another number of options; 0: none */
 	uint64_t made; /* how many choices there were */
 	const struct dtss_mem *mem;
 	struct dtss_sim_choice *record; /* mem NULL: none is kept */
 	size_t recorded, record_cap;
+	int is_trial;   /* 1: shrinking has edited the list, so it need not fit. */
 	int lost;       /* there was no memory for the record */
 	size_t settled; /* how many of the record were made before choice_settle() */
 };

@@ -201,10 +201,22 @@ static int run_unfinished(struct sim *s)
 	return !s->finished;
 }
 
+/* A stale list would silently produce another run than the one that it was recorded from. */
+static int run_fits(struct sim *s)
+{
+	const struct sim_choice *c = &s->choice;
+
+	if (!c->misfit || c->is_trial)
+		return 1;
+	sim_violate(s, "choices", "a recorded choice does not fit the simulation", c->misfit - 1,
+		    c->list[c->misfit - 1].n);
+	return 0;
+}
+
 static int run_all(struct sim *s)
 {
-	while (!s->violation.id && (s->faults_on || run_unfinished(s)) && s->counts.happenings < RUN_HAPPENINGS_MAX &&
-	       !run_stalled(s)) {
+	while (run_fits(s) && !s->violation.id && (s->faults_on || run_unfinished(s)) &&
+	       s->counts.happenings < RUN_HAPPENINGS_MAX && !run_stalled(s)) {
 		if (!arena_ready(&s->arena))
 			return DTSS_E_NOMEM;
 		run_next(s);

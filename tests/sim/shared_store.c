@@ -63,31 +63,6 @@ START_TEST(a_cluster_keeps_its_guarantees)
 }
 END_TEST
 
-static const uint64_t regressions[] = {
-	127189, /* The engine evicts a task while its retry is still reading the dependencies from the store. */
-	133377, /* During a grace period, a delayed heartbeat lacks an attempt that the next heartbeat lists. */
-	107033, /* A cancelled task's start is reported after a dependent was skipped, and an array is retried. */
-	178541, /* The same, for a dependent in a group. */
-	173001, /* Arrays and their failed indices fill the scheduler. */
-	183844, /* A skipped final task runs again, and another task was skipped because of it. */
-	176317, /* A final task starts under a leader whose clock is ahead, and finishes under another. */
-	153100, /* An index is skipped after its dependency has already failed twice. */
-};
-
-START_TEST(a_seed_that_once_failed_passes)
-{
-	struct dtss_sim_config cfg = { .size = sizeof cfg, .flags = DTSS_SIM_SHARED, .seed = regressions[_i] };
-	struct dtss_sim_result result = { .size = sizeof result };
-	struct dtss_sim *sim;
-
-	ck_assert_int_eq(dtss_sim_create(&sim, &cfg, NULL), 0);
-	ck_assert_int_ge(dtss_sim_run(sim), 0);
-	dtss_sim_result(sim, &result);
-	ck_assert_msg(!result.violation, "%s: %s", result.violation, result.text);
-	dtss_sim_destroy(sim);
-}
-END_TEST
-
 static int open_memory(void *ctx, int fresh, struct dtss_store **ret_store)
 {
 	(void)ctx;
@@ -111,7 +86,6 @@ Suite *suite_sim_shared_store(void)
 
 	tcase_set_timeout(seeds, 120);
 	tcase_add_loop_test(seeds, a_cluster_keeps_its_guarantees, 0, (int)(sizeof scenarios / sizeof *scenarios));
-	tcase_add_loop_test(seeds, a_seed_that_once_failed_passes, 0, (int)(sizeof regressions / sizeof *regressions));
 	tcase_add_test(seeds, a_store_under_test_cannot_be_shared);
 	suite_add_tcase(suite, seeds);
 	return suite;

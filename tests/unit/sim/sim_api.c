@@ -101,6 +101,19 @@ START_TEST(a_run_can_be_had_again_from_its_choices)
 }
 END_TEST
 
+START_TEST(a_list_that_does_not_fit_fails)
+{
+	const struct dtss_sim_choice stale[] = { [3] = { 1, 123456789 } }, unknown[] = { [3] = { 123456789, 0 } };
+
+	cfg.choices = _i ? unknown : stale;
+	cfg.choice_count = 4;
+	ck_assert_int_eq(dtss_sim_create(&sim, &cfg, NULL), 0);
+	ck_assert_int_eq(dtss_sim_run(sim), !_i);
+	dtss_sim_result(sim, &result);
+	ck_assert_pstr_eq(result.violation, _i ? NULL : "choices");
+}
+END_TEST
+
 START_TEST(a_handle_runs_again_from_the_beginning)
 {
 	struct dtss_sim_result again = { .size = sizeof again };
@@ -217,6 +230,7 @@ Suite *suite_unit_sim_api(void)
 	tcase_add_checked_fixture(api, init, fini);
 	tcase_add_test(api, a_bad_configuration_is_refused);
 	tcase_add_test(api, a_run_can_be_had_again_from_its_choices);
+	tcase_add_loop_test(api, a_list_that_does_not_fit_fails, 0, 2);
 	tcase_add_test(api, a_handle_runs_again_from_the_beginning);
 	tcase_add_test(api, an_older_program_gets_the_part_of_a_result_that_it_knows);
 	tcase_add_test(api, bytes_drive_a_run_whatever_they_are);
