@@ -11,11 +11,11 @@
  * ERRORS     0 or a positive count is success, a negative int is one of DTSS_E_*. ret_ parameters come last and are not
  *            touched on failure. Programmer errors (a NULL handle, a verb inside a vtable function) are asserted.
  * OWNERSHIP  Inputs are borrowed for the call. Outputs stay valid until the next call on the same handle.
- * MEMORY     comes from a struct dtss_mem per object. An allocation that fails is DTSS_E_NOMEM, and nothing was changed.
+ * MEMORY     comes from a struct dtss_mem per object (NULL: libc). A failed allocation is DTSS_E_NOMEM and changes nothing.
  * THREADS    One thread at a time per handle; any number of handles in any number of threads. There are no globals.
  * TIME       goes in as struct dtss_time; durations are ms, instants are ns; DTSS_NEVER is a deadline that does not exist.
- * GROWTH     Structs that a program fills in or receives begin with size_t size = sizeof of them. A smaller one is
- *            taken as zero-extended, a larger one if the rest is zero. Zero is the default everywhere.
+ * GROWTH     Set a struct's size field to its sizeof. A smaller input is zero-extended, a larger one must have a zero tail,
+ *            and zero is the default. Some outputs ignore size, and therefore never grow; dtss(7) lists them.
  * LIMITS     are all in dtss/limits.h.
  * FFI        Only functions, structs, named unions and integer constants; no inline functions, no bit-fields.
  */

@@ -69,7 +69,7 @@ core_objects := $(patsubst lib/%.c,$(BUILD)/core/%.o,$(core_sources))
 $(BUILD)/core/%.o: lib/%.c
 	@mkdir -p $(@D)
 	$(call say,CC $< (core.o))
-	$(quiet)$(CC) $(C99) -O2 -fno-pie -U_FORTIFY_SOURCE -fno-stack-protector -Iinclude -Ilib $(depend) -c $< -o $@
+	$(quiet)$(CC) $(C99) -O2 -DDTSS_CORE_OBJECT -fno-pie -U_FORTIFY_SOURCE -fno-stack-protector -Iinclude -Ilib $(depend) -c $< -o $@
 
 $(BUILD)/core.o: $(core_objects) tests/lint/core.sh
 	$(call say,LD $@)

@@ -493,8 +493,8 @@ DTSS_API uint64_t dtss_node_stored(const struct dtss_node *node);
 DTSS_API uint32_t dtss_node_store_cell(const struct dtss_node *node);
 
 /* lib/node/posix.c, in the amalgamation with DTSS_FULL: steps until timeout_ms (-1: for ever) have passed or an answer
- * is there, waiting on the descriptors of store and transport. 1: answers or events wait, or, over a link, work to take; 0:
- * timeout; negative: an error. */
+ * is there, waiting on the descriptors of store and transport. 1: a response, an event or work to take is available;
+ * 0: timeout; negative: an error. */
 DTSS_API int dtss_node_run(struct dtss_node *node, int timeout_ms);
 /* A descriptor that becomes readable when dtss_node_step() has something to do before dtss_node_next_ns(). -1: there is
  * none, or both store and transport have one; then dtss_node_run() waits for them. */

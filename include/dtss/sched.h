@@ -197,7 +197,7 @@ struct dtss_violation {
 extern "C" {
 #endif
 
-/* mem must be given, for example dtss_mem_libc(). cfg NULL: all defaults. DTSS_E_INVALID, DTSS_E_NOMEM. */
+/* mem NULL: dtss_mem_libc(). cfg NULL: all defaults. DTSS_E_INVALID, DTSS_E_NOMEM. */
 DTSS_API int dtss_sched_create(struct dtss_sched **ret_sched, const struct dtss_config *cfg,
 			       const struct dtss_mem *mem);
 DTSS_API void dtss_sched_destroy(struct dtss_sched *s); /* NULL is fine */

@@ -3,6 +3,7 @@
 #include "agent/agent.h"
 #include "codec/container.h"
 #include "base/check.h"
+#include "base/mem.h"
 #include "base/size.h"
 
 /* Not empty, and not longer than that. */
@@ -174,7 +175,7 @@ int dtss_agent_create(struct dtss_agent **ret_agent, const struct dtss_agent_con
 	int result;
 
 	DTSS_ASSERT(ret_agent != NULL && cfg != NULL);
-	DTSS_ASSERT(mem != NULL);
+	mem = mem_or_default(mem);
 	result = size_import(&config, sizeof config, cfg);
 	if (result == 0)
 		result = agent_check_config(&config);

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "codec/block.h"
 #include "base/check.h"
+#include "base/mem.h"
 
 void block_init(struct block *b)
 {
@@ -13,6 +14,7 @@ void block_init(struct block *b)
 int block_alloc(struct block *b, const struct dtss_mem *mem)
 {
 	DTSS_ASSERT(b->start == NULL);
+	mem = mem_or_default(mem);
 	b->start = mem->alloc(mem->ctx, b->size);
 	if (b->start == NULL)
 		return DTSS_E_NOMEM;
@@ -31,5 +33,6 @@ void block_free(void *object, const struct dtss_mem *mem)
 	start = (uint8_t *)object - BLOCK_ALIGN;
 	memcpy(&size, start, sizeof size);
 	DTSS_ASSERT(size > BLOCK_ALIGN);
+	mem = mem_or_default(mem);
 	mem->release(mem->ctx, start, size);
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "base/mem.h"
 #include "core/config.h"
 #include "core/engine.h"
 
@@ -59,7 +60,7 @@ int dtss_sched_create(struct dtss_sched **ret_sched, const struct dtss_config *c
 	struct dtss_sched *s;
 
 	DTSS_ASSERT(ret_sched);
-	DTSS_ASSERT(mem);
+	mem = mem_or_default(mem);
 	memset(&c, 0, sizeof c);
 	if (cfg && size_import(&c, sizeof c, cfg) != 0)
 		return DTSS_E_INVALID;

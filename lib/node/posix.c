@@ -88,13 +88,23 @@ int node_posix_wait(struct dtss_node *n, struct node_patience *p, uint64_t until
 	return 1;
 }
 
-/* What leads sees to it by itself, and its events say that work has come. Over a link the work itself says so, once. */
+/* A stop request no longer counts once dtss_node_stopping() has reported it, because such a program never takes it. */
+static int posix_has_work(const struct dtss_node *n)
+{
+	const struct node_taken *taken = n->local.stops > 0 ? n->local.first : NULL;
+
+	while (taken != NULL && (taken->stop != NODE_STOP_UNTOLD || taken->stop_polled))
+		taken = taken->next;
+	return taken != NULL || n->local.fresh != NULL;
+}
+
+/* A connected node has no events to announce an acknowledged outcome or a denial, so it reports each of those once. */
 static int posix_news(struct dtss_node *n)
 {
 	int news = n->linked.wire != NULL && n->local.news;
 
 	n->local.news = 0;
-	return n->ready.head != NULL || n->event_at < n->event_count || news;
+	return n->ready.head != NULL || n->event_at < n->event_count || news || posix_has_work(n);
 }
 
 static int posix_pause(struct dtss_node *n, uint64_t end_ns, struct dtss_time *ret_now)

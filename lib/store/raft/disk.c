@@ -71,6 +71,7 @@ int rs_disk_open(struct rs *s, const char *dir, char problem[DTSS_STORE_PROBLEM_
 
 	if (status != 0)
 		return rs_problem(problem, DTSS_E_IO, "cannot create an event loop: %s", uv_strerror(status));
+	rs_allow_exit_after_fork();
 	s->transport = (struct raft_uv_transport){
 		.version = 1, .init = transport_init, .listen = transport_listen, .close = transport_close
 	};

@@ -227,6 +227,9 @@ void rs_vote_store(struct rs *s); /* Stores the engine's term and vote, if they 
 /* restore.c */
 int rs_restore(struct rs *s, const char *state_dir, char problem[DTSS_STORE_PROBLEM_MAX]);
 
+/* fork.c */
+void rs_allow_exit_after_fork(void);
+
 /* step.c */
 int rs_step(struct rs *s, struct raft_event *event); /* Returns libraft's status. */
 int rs_leads(const struct rs *s);

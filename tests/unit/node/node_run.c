@@ -142,6 +142,44 @@ START_TEST(run_says_that_the_node_has_failed)
 }
 END_TEST
 
+START_TEST(run_does_not_sleep_while_there_is_work_to_take)
+{
+	struct dtss_node_config cfg = { .size = sizeof cfg, .slots = 2 };
+	struct dtss_task_spec spec = rig_spec("t");
+	struct dtss_request cancel = rig_request(DTSS_REQUEST_CANCEL);
+	struct dtss_work first, second;
+	struct dtss_answer answer;
+	struct dtss_event event;
+	struct dtss_node *node;
+	dtss_task_id id;
+
+	ck_assert_int_eq(dtss_node_open(&node, &cfg, dtss_now()), 0);
+	for (int i = 0; i < 2; i++)
+		ck_assert_int_eq(dtss_node_submit(node, dtss_now(), &spec, &id), 0);
+	ck_assert_int_eq(dtss_node_take(node, dtss_now(), &first), 1);
+	for (int i = 0; i < 3; i++) {
+		ck_assert_int_eq(dtss_node_run(node, 100), 1);
+		while (dtss_node_event(node, &event) == 1)
+			continue;
+	}
+	ck_assert_int_eq(dtss_node_take(node, dtss_now(), &second), 1);
+
+	/* A stop request is work too, until the program has learnt of it. */
+	cancel.u.task = second.task;
+	ck_assert_int_eq(dtss_node_request(node, dtss_now(), &cancel), 0);
+	while (dtss_node_answer(node, &answer) == 0)
+		ck_assert_int_eq(dtss_node_run(node, -1), 1);
+	for (int i = 0; i < 3; i++) {
+		ck_assert_int_eq(dtss_node_run(node, 100), 1);
+		while (dtss_node_event(node, &event) == 1)
+			continue;
+	}
+	ck_assert_int_eq(dtss_node_stopping(node, second.fence), 1);
+	ck_assert_int_eq(dtss_node_run(node, 0), 0);
+	dtss_node_close(node);
+}
+END_TEST
+
 static uint64_t processor_ns(void)
 {
 	struct timespec used;
@@ -183,6 +221,7 @@ Suite *suite_unit_node_run(void)
 	tcase_add_test(t, now_is_now_and_never_goes_back);
 	tcase_add_test(t, run_returns_with_the_answer_or_after_its_time);
 	tcase_add_test(t, run_wakes_up_for_a_descriptor);
+	tcase_add_test(t, run_does_not_sleep_while_there_is_work_to_take);
 	tcase_add_test(t, an_idle_loop_sleeps);
 	tcase_add_test(t, run_says_that_the_node_has_failed);
 	suite_add_tcase(s, t);
