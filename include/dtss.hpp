@@ -2231,11 +2231,9 @@ class node
 		};
 
 		if (!end.ok()) {
-			const std::string reason = end.dependency != 0 ? failed_dependency(end.dependency) : end.detail;
-
 			why.code = DTSS_E_STATE;
 			why.text = "task " + std::to_string(end.id) + ": " + dtss_task_state_name(end.state) +
-				   (reason.empty() ? "" : ": " + reason);
+				   (end.dependency != 0 ? ": " + failed_dependency(end.dependency) : reason_of(end));
 			return bytes;
 		}
 		request.type = DTSS_REQUEST_LOG_READ;
@@ -2248,6 +2246,21 @@ class node
 		return bytes;
 	}
 
+	/* The text after the state. An unmet dependency skips a task; in the other states, that cause refers to an array. */
+	static std::string reason_of(const task_info &end)
+	{
+		const std::string detail = end.detail.empty() ? "" : ": " + end.detail;
+
+		if (end.cause == DTSS_CAUSE_EXIT && end.detail.empty() && !end.ok())
+			return ": exit " + std::to_string(end.exit_code);
+		if (end.cause == DTSS_CAUSE_NONE || end.cause == DTSS_CAUSE_EXIT || end.cause == DTSS_CAUSE_CANCEL)
+			return detail;
+		if (end.cause == DTSS_CAUSE_DEPENDENCY && end.state != DTSS_TASK_SKIPPED)
+			return end.state == DTSS_TASK_FAILED ? ": not all indices succeeded" :
+							       ": array reached max_failed";
+		return std::string(": ") + dtss_cause_name(end.cause) + detail;
+	}
+
 	std::string failed_dependency(std::uint64_t id)
 	{
 		problem why;
@@ -2256,8 +2269,7 @@ class node
 
 		if (why) /* It may have been removed. */
 			return start + " did not succeed";
-		return start + " (" + cause.name + ") " + dtss_task_state_name(cause.state) +
-		       (cause.detail.empty() ? "" : ": " + cause.detail);
+		return start + " (" + cause.name + ") " + dtss_task_state_name(cause.state) + reason_of(cause);
 	}
 
 	/* Fails if the calling handler holds a limit that the awaited task or one of its dependencies needs. */

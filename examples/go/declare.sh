@@ -44,6 +44,8 @@ int main(void)
 	DTSS_TASK_STATE_MAP(STATE)
 	puts(")\n\nvar stateNames = [...]string{");
 	DTSS_TASK_STATE_MAP(TEXT)
+	puts("}\n\nvar causeNames = map[uint8]string{");
+	DTSS_CAUSE_MAP(TEXT)
 	puts("}\n\nvar etaStatusNames = map[uint8]string{");
 	DTSS_ETA_STATUS_MAP(TEXT)
 	puts("}\n\n// The extension fields of a task specification, by bit: a Number, a Text, Whens, a Set, Amounts, Rates or Pairs.");
@@ -93,6 +95,8 @@ int main(void)
 	NUMBER(causeRejected, DTSS_CAUSE_REJECTED);
 	NUMBER(causeReleased, DTSS_CAUSE_RELEASED);
 	NUMBER(causeLost, DTSS_CAUSE_LOST);
+	NUMBER(causeCancel, DTSS_CAUSE_CANCEL);
+	NUMBER(causeDependency, DTSS_CAUSE_DEPENDENCY);
 	NUMBER(errDeclined, OUTCOME_DECLINED);
 	NUMBER(errPermanent, OUTCOME_PERMANENT);
 	NUMBER(controlDelayed, CONTROL_DELAYED);

@@ -70,6 +70,24 @@ var stateNames = [...]string{
 	12: "quarantined",
 }
 
+var causeNames = map[uint8]string{
+	0:  "none",
+	1:  "exit",
+	2:  "signal",
+	3:  "timeout",
+	4:  "start_failed",
+	5:  "out_of_memory",
+	6:  "rejected",
+	7:  "released",
+	8:  "lost",
+	9:  "cancel",
+	10: "dependency",
+	11: "start_deadline",
+	12: "lost_max",
+	13: "attempts",
+	14: "rule",
+}
+
 var etaStatusNames = map[uint8]string{
 	1: "estimated",
 	2: "finished",
@@ -167,6 +185,8 @@ const (
 	causeRejected     = 6                     // DTSS_CAUSE_REJECTED
 	causeReleased     = 7                     // DTSS_CAUSE_RELEASED
 	causeLost         = 8                     // DTSS_CAUSE_LOST
+	causeCancel       = 9                     // DTSS_CAUSE_CANCEL
+	causeDependency   = 10                    // DTSS_CAUSE_DEPENDENCY
 	errDeclined       = 65537                 // OUTCOME_DECLINED
 	errPermanent      = 65536                 // OUTCOME_PERMANENT
 	controlDelayed    = 1073741824            // CONTROL_DELAYED

@@ -61,15 +61,23 @@ type TaskError struct {
 }
 
 func (e *TaskError) Error() string {
-	if c := e.Cause; c != nil {
-		if c.State == 0 { // The dependency has been removed.
-			return fmt.Sprintf("task %d: %s: its dependency task %d did not succeed", e.Task, e.State, c.Task)
+	c := e.Cause
+	if c == nil {
+		return fmt.Sprintf("task %d: %s", e.Task, e.summary())
+	}
+	if c.State == 0 { // The dependency has been removed.
+		return fmt.Sprintf("task %d: %s: its dependency task %d did not succeed", e.Task, e.State, c.Task)
+	}
+	return fmt.Sprintf("task %d: %s: its dependency task %d (%s) %s", e.Task, e.State, c.Task, c.Name, c.summary())
+}
+
+// summary returns the state, the reason and the detail, such as "failed: timeout".
+func (e *TaskError) summary() string {
+	parts := []string{e.State.String()}
+	for _, part := range []string{e.Reason, e.Detail} {
+		if part != "" {
+			parts = append(parts, part)
 		}
-		text := fmt.Sprintf("task %d: %s: its dependency task %d (%s) %s: %s", e.Task, e.State, c.Task, c.Name, c.State, c.Detail)
-		return strings.TrimSuffix(text, ": ")
 	}
-	if e.Detail == "" {
-		return fmt.Sprintf("task %d: %s", e.Task, e.State)
-	}
-	return fmt.Sprintf("task %d: %s: %s", e.Task, e.State, e.Detail)
+	return strings.Join(parts, ": ")
 }

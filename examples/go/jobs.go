@@ -287,6 +287,10 @@ type Outcome struct {
 	Owner    string // name of the token that submitted the task; empty if the scheduler does not use tokens
 
 	ImageDigest string // digest of the container image that the last attempt used; empty without one
+
+	// Reason says why a finished task did not succeed, such as "timeout" or "lost_max". It is empty if State and Detail
+	// say everything, as after a handler's error.
+	Reason string
 }
 
 // Get returns the task's current state without waiting for it to finish.

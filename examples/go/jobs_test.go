@@ -191,6 +191,21 @@ func TestATimeoutStopsTheHandler(t *testing.T) {
 	}
 }
 
+func TestAnOverrunIsReportedAsATimeout(t *testing.T) {
+	ctx, j := join(t, filepath.Join(t.TempDir(), "jobs.db"))
+	go j.Work(ctx, 1, func(ctx context.Context, a *Attempt) ([]byte, error) {
+		<-ctx.Done()
+		return nil, nil
+	})
+	_, err := j.Result(ctx, submit(ctx, t, j, Task{Name: "a", Timeout: 20 * time.Millisecond}))
+	if err == nil || err.Error() != "task 1: failed: timeout" {
+		t.Error(err)
+	}
+	if outcome, err := j.Get(ctx, 1); outcome.Reason != "timeout" {
+		t.Error(outcome, err)
+	}
+}
+
 func TestAResultIsOfItsLengthOrRefused(t *testing.T) {
 	ctx, j := join(t, filepath.Join(t.TempDir(), "jobs.db"))
 	go j.Work(ctx, 1, func(ctx context.Context, a *Attempt) ([]byte, error) {

@@ -5,6 +5,7 @@ package dtss
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 )
 
@@ -40,7 +41,8 @@ func decodeView(r *reader) (v view) {
 	v.ID = r.u64()
 	v.retryOf = r.u64()
 	v.State = State(r.u8())
-	r.take(2) // cause, stopping
+	cause := r.u8()
+	r.u8() // stopping
 	v.Failures = int(r.u32())
 	r.u32() // lost_count
 	v.Created, v.Started, v.Finished, v.Due = r.time(), r.time(), r.time(), r.time()
@@ -54,7 +56,23 @@ func decodeView(r *reader) (v view) {
 		r.take(4 + 4)
 		v.ImageDigest, v.Detail = splitDetail(r.text())
 	}
+	v.Reason = reasonOf(v.Outcome, cause)
 	return v
+}
+
+// reasonOf returns Outcome.Reason. An unmet dependency skips a task; in the other states, that cause refers to an array.
+func reasonOf(o Outcome, cause uint8) string {
+	switch {
+	case o.State <= Succeeded || cause == 0 || cause == causeCancel || (cause == causeExit && o.Detail != ""):
+		return ""
+	case cause == causeExit:
+		return fmt.Sprintf("exit %d", o.ExitCode)
+	case cause == causeDependency && o.State == Failed:
+		return "not all indices succeeded"
+	case cause == causeDependency && o.State == Cancelled:
+		return "array reached max_failed"
+	}
+	return causeNames[cause]
 }
 
 // decodeLinks reads what follows the body of a response.

@@ -316,3 +316,10 @@ def test_a_run_that_was_too_short_to_measure_is_not_shown_as_0ms(cluster, page):
     page.open(cluster)
     assert page.js("""return import('./ui/core/format.js').then(
         ({elapsed}) => [elapsed(5000, 5000), elapsed(5000, 5020)].map(span => span.children[0]))""") == ["<1s", "20ms"]
+
+
+def test_the_outcome_of_an_array_or_its_indices_names_no_dependency(cluster, page):
+    page.open(cluster)
+    assert page.js("""return import('./ui/core/states.js').then(
+        ({outcome}) => ['failed', 'cancelled', 'skipped'].map(state => outcome({state, cause: 'dependency'})))""") == [
+        "Not all indices succeeded", "Its array reached max_failed", "Dependency not met"]

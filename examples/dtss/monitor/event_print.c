@@ -87,7 +87,7 @@ void event_print(const struct cli *cli, const json_t *event)
 	fputs(": ", stdout);
 	print_change(event);
 	if (task_text(event, "cause")[0])
-		output_printf(stdout, " (%s)", task_text(event, "cause"));
+		output_printf(stdout, " (%s)", task_cause(event));
 	if (task_number(event, "attempt") > 0 && task_number(event, "worker") > 0) {
 		printf(", attempt %lld on ", (long long)task_number(event, "attempt"));
 		print_worker(event);

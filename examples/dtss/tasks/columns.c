@@ -107,6 +107,13 @@ static void show_tries(const struct column *column, const json_t *task, int peop
 	snprintf(buf, cap, "%zu", json_array_size(json_object_get(task, column->member)));
 }
 
+static void show_cause(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	(void)column;
+	(void)people;
+	snprintf(buf, cap, "%s", task_cause(task));
+}
+
 static void show_end(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
 {
 	(void)column;
@@ -303,7 +310,7 @@ static const struct column columns[] = {
 	{ "tags", "TAGS", show_many, NULL, "tags", NULL },
 	{ "key", "KEY", show_text, NULL, "key", NULL },
 	{ "priority", "PRIORITY", show_number, key_number, "priority", NULL },
-	{ "cause", "CAUSE", show_text, NULL, "cause", NULL },
+	{ "cause", "CAUSE", show_cause, NULL, "cause", NULL },
 	{ "retry_of", "RETRY OF", show_number, key_number, "retry_of", NULL },
 	{ "retried_by", "RETRIED BY", show_number, key_number, "retried_by", NULL },
 	{ "indices", "INDICES", show_indices, NULL, "indices", NULL },

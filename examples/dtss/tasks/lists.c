@@ -233,6 +233,8 @@ void print_members(const json_t *object)
 			task_progress(object, command, sizeof command);
 		if (strcmp(name, "argv") == 0 || strcmp(name, "progress") == 0)
 			output_printf(stdout, "%s", command);
+		else if (strcmp(name, "cause") == 0)
+			output_printf(stdout, "%s", task_cause(object));
 		else
 			print_value(value);
 		putchar('\n');

@@ -47,9 +47,22 @@ static int is_snooze(const json_t *attempt)
 	return strcmp(task_text(attempt, "control"), "snooze") == 0;
 }
 
-void task_end(const json_t *object, char *buf, size_t cap)
+/* An unmet dependency skips a task. In the other states, the stored cause "dependency" refers to an array. */
+const char *task_cause(const json_t *object)
 {
 	const char *cause = task_text(object, "cause");
+	const char *state = task_text(object, json_object_get(object, "to") ? "to" : "state");
+
+	if (strcmp(cause, "dependency") != 0)
+		return cause;
+	if (strcmp(state, "failed") == 0)
+		return "not all indices succeeded";
+	return strcmp(state, "cancelled") == 0 ? "array reached max_failed" : cause;
+}
+
+void task_end(const json_t *object, char *buf, size_t cap)
+{
+	const char *cause = task_cause(object);
 	json_int_t code = task_number(object, "exit_code"), signal = task_number(object, "signal");
 
 	if (strcmp(cause, "released") == 0 &&
@@ -146,7 +159,7 @@ static void array_sentence(const char *state, const json_t *indices, char *sente
 int task_status(const json_t *task, char *sentence, size_t cap)
 {
 	const json_t *last = last_attempt(task);
-	const char *state = task_text(task, "state"), *cause = task_text(task, "cause");
+	const char *state = task_text(task, "state"), *cause = task_cause(task);
 
 	sentence[0] = '\0';
 	if (strcmp(state, "succeeded") == 0)

@@ -14,6 +14,8 @@ int task_is_final(const json_t *task);
 int task_status(const json_t *task, char *sentence, size_t cap);
 /* "exit 7", "signal 9", "lost", or "" for what has not ended. object is a task or an attempt. */
 void task_end(const json_t *object, char *buf, size_t cap);
+/* The cause of a task, an attempt or an event, as it is shown to people. */
+const char *task_cause(const json_t *object);
 /* Such as "3/10 (30%) resizing"; "" if the task has no progress. */
 void task_progress(const json_t *task, char *buf, size_t cap);
 /* The last line that a command wrote to stderr before it failed, or "". */

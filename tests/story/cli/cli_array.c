@@ -199,6 +199,26 @@ START_TEST(a_pipe_gets_the_index_behind_the_other_columns)
 }
 END_TEST
 
+START_TEST(a_failed_array_is_not_blamed_on_a_dependency)
+{
+	cluster_open_with_agent(&c);
+	cli_shell(
+		&c, &run,
+		"dtss submit --array 1 -- false; dtss wait 1; b=$(dtss submit --after 1 -- true); "
+		"dtss ls --columns end,cause; dtss show 1 | grep ^cause; dtss events --task 1 | grep -o 'task 1.*failed.*'; "
+		"dtss show --json 1 | grep -o '\"cause\":\"[a-z]*\"'");
+	ck_assert_str_eq(run.out, "1\nnot all indices succeeded\tnot all indices succeeded\ndependency\tdependency\n"
+				  "cause             not all indices succeeded\n"
+				  "task 1: running -> failed (not all indices succeeded)\n\"cause\":\"dependency\"\n");
+	cli_shell(&c, &run,
+		  "for program in \"$DTSS_BUILD\"/wrapper-*; do "
+		  "\"$program\" \"dtss${DTSS_URL#http}\" result 1 >text 2>&1; "
+		  "grep -q 'failed: not all indices succeeded' text || { echo $program; cat text; }; done");
+	ck_assert_str_eq(run.out, "");
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_array(void)
 {
 	Suite *s = suite_create("story/cli_array");
@@ -215,6 +235,7 @@ Suite *suite_story_cli_array(void)
 	tcase_add_test(t, a_plain_task_finds_the_result_of_each_index_however_they_were_retried);
 	tcase_add_test(t, commands_that_read_tasks_take_filters);
 	tcase_add_test(t, a_pipe_gets_the_index_behind_the_other_columns);
+	tcase_add_test(t, a_failed_array_is_not_blamed_on_a_dependency);
 	suite_add_tcase(s, t);
 	return s;
 }

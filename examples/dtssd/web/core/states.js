@@ -86,8 +86,9 @@ export function stateBadge(state) {
  */
 export function outcome({ state, cause = "", exit_code: status, signal, control }) {
   if (control === "snooze") return "Snoozed";
-  // Only an array fails with this cause. A task whose dependency is not met is skipped.
+  // An unmet dependency skips a task. In the other states, this cause refers to an array.
   if (cause === "dependency" && state === "failed") return "Not all indices succeeded";
+  if (cause === "dependency" && state === "cancelled") return "Its array reached max_failed";
   if (cause === "exit" && status !== undefined) return `Exited with status ${status}`;
   if (cause === "out_of_memory" && status) return `${CAUSES[cause]} and exited with status ${status}`;
   if (cause === "signal" && signal)

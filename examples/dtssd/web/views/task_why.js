@@ -122,6 +122,7 @@ function headline({ task, explanation }) {
   const last = lastAttempt(task);
   if (task.indices && isFinished(task.state)) return capitalize(progress(task.indices));
   if (task.state === "succeeded") return ["Succeeded in ", elapsed(task.started_at, task.finished_at)];
+  if (task.state === "cancelled" && task.cause === "dependency") return outcome(task);
   if (task.state === "cancelled")
     return task.stopping
       ? "Cancelled; its process is still stopping"
