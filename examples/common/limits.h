@@ -68,6 +68,7 @@
 #define CELL_HEADER "Dtss-Cell"         /* in a request: the only cell that executes it */
 #define PARTIAL_HEADER "Dtss-Partial"   /* in a request: the response may lack unreachable cells */
 #define REPEATED_HEADER "Dtss-Repeated" /* in a submit of dtss(1): another cell may have received it */
+#define JOINING_HEADER "Dtss-Joining"   /* from a new worker: it dials again if this cell already has workers */
 #define MISSING_CELLS_HEADER "Dtss-Missing-Cells"
 #define STORE_HEADER "Dtss-Store"       /* the identity of the store */
 #define FOLLOW_HEADER "Dtss-Follow"     /* the submitter is about to follow the output */

@@ -58,6 +58,7 @@ func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint6
 	if j.worker != nil && j.worker.announced {
 		j.worker.accompany()
 	}
+	j.submitted = j.submitted || kind == askSubmit
 	j.unsent = append(j.unsent, c)
 	j.put()
 	j.mu.Unlock()

@@ -23,6 +23,7 @@ const (
 	probeAfter   = time.Second     // A link that is silent for this long gets a probe.
 	memberWait   = 3 * time.Second // Then the next address is tried.
 	doublingsMax = 4
+	joinsMax     = 6 // refusals by cells that already have workers
 
 	upgradeRequest = "GET /api/v2/link HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: dtss"
 )
@@ -41,6 +42,7 @@ type cluster struct {
 	shared    bool                 // a response has come from a scheduler with a shared store
 	rejected  bool                 // a scheduler has rejected the token in this round
 	silences  int                  // connections without a response since the last link
+	joins     int                  // requests for the first link that a cell with workers was allowed to refuse
 }
 
 func validAddress(address string) bool {
@@ -118,7 +120,7 @@ func (c *cluster) dial(ctx context.Context) (*wire, error) {
 		begun := time.Now()
 		w, leader, err := c.dialHost(ctx, address)
 		if err == nil {
-			w.index, c.first, c.silences = at, at+1, 0
+			w.index, c.first, c.silences, c.joins = at, at+1, 0, joinsMax
 			return w, nil
 		}
 		failures = append(failures, err)
@@ -211,6 +213,16 @@ func get(ctx context.Context, w *wire, address, token, lines string, limit time.
 	return http.ReadResponse(w.in, nil)
 }
 
+// joining returns the header of a first link. Behind a load balancer, the next connection of a new worker may reach a cell
+// that has no workers.
+func (c *cluster) joining(address string) string {
+	if c.joins == joinsMax || c.direct[address] {
+		return ""
+	}
+	c.joins++
+	return "\r\nDtss-Joining: 1"
+}
+
 // upgrade asks a dtssd over HTTP to change the protocol. If a standby responds, it returns the header Dtss-Leader.
 func (c *cluster) upgrade(ctx context.Context, dialer net.Dialer, address, to string, limit time.Duration) (*wire, string, *Error) {
 	conn, err := dialer.DialContext(ctx, "tcp", to)
@@ -225,7 +237,7 @@ func (c *cluster) upgrade(ctx context.Context, dialer net.Dialer, address, to st
 	w.in = bufio.NewReader(w)
 	var response *http.Response
 	if err == nil {
-		response, err = get(ctx, w, address, c.token, upgradeRequest, limit)
+		response, err = get(ctx, w, address, c.token, upgradeRequest+c.joining(address), limit)
 	}
 	if err == nil {
 		host, port, _ := strings.Cut(response.Header.Get("Dtss-Address"), " ")

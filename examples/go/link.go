@@ -19,6 +19,9 @@ const (
 	againMax = time.Second
 	patience = time.Minute // of Open
 	stopWait = 5 * time.Second
+
+	stayWait  = 5 * time.Second // A submitter tries this long to get back to its cell through a load balancer.
+	stayAgain = 50 * time.Millisecond
 )
 
 // Jobs is a connection to a scheduler. It is safe for concurrent use by multiple goroutines. If the connection breaks,
@@ -54,6 +57,9 @@ type Jobs struct {
 	watching bool
 	usesTx   bool    // SubmitTx ties the program to the cell that reads its outbox
 	worker   *worker // nil: it has none yet
+
+	submitted bool      // It has submitted tasks, on which later ones may depend.
+	elsewhere time.Time // since when the address has led to another cell; only the goroutine that connects uses it
 }
 
 type greeting struct {
@@ -212,11 +218,22 @@ func (j *Jobs) mayMove() bool {
 	return j.worker == nil && !j.usesTx
 }
 
+// prefersToStay reports whether the program should try again to reach its cell. A task can depend only on tasks of one
+// cell, so a submitter moves only if its cell stays out of reach.
+func (j *Jobs) prefersToStay() bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.submitted && time.Since(j.elsewhere) < stayWait
+}
+
 // otherCell handles the refusal of another cell. own is the identity that the cell map has for the program's cell, or
 // zeros if that cell was removed. If it was restored, that cell itself must report it.
 func (j *Jobs) otherCell(c *wire, own []byte) error {
 	removed := bytes.Equal(own, make([]byte, len(own)))
-	if j.mayMove() && (removed || j.identity == nil || bytes.Equal(own, j.identity)) {
+	if j.elsewhere.IsZero() {
+		j.elsewhere = time.Now()
+	}
+	if j.mayMove() && (removed || !j.prefersToStay() && (j.identity == nil || bytes.Equal(own, j.identity))) {
 		return j.greet(c, true)
 	}
 	if removed {
@@ -310,7 +327,7 @@ func (j *Jobs) keep(w *wire) {
 	for again := time.Duration(0); ; {
 		if w != nil {
 			j.serve(w)
-			again, direct, broke = 0, w.direct, time.Now()
+			again, direct, broke, j.elsewhere = 0, w.direct, time.Now(), time.Time{}
 		}
 		if j.path == "" { // what was in memory is gone with its scheduler
 			j.end(ErrClosed)
@@ -332,6 +349,9 @@ func (j *Jobs) keep(w *wire) {
 		again = later(again + againMin/2)
 		if often := j.greeting.heartbeat; again > often { // that nobody is there renews short leases
 			again = often
+		}
+		if again > stayAgain && j.prefersToStay() {
+			again = stayAgain
 		}
 		j.absent(err, since, time.Since(broke), errors.Is(err, ErrNotFound) && direct != "" && !j.cluster.shared && refuses(ctx, direct))
 	}

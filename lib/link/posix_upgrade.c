@@ -12,15 +12,26 @@
 #define UPGRADE_HOST_MAX 64 /* an IPv6 address with its interface */
 #define UPGRADE_ADDRESS_LINE "\r\nDtss-Address: %s %s\r\n"
 #define UPGRADE_REASON_MAX 512
+#define UPGRADE_JOINS_MAX 6 /* The pauses between them add up to a third of a second. */
 #define UPGRADE_OWNER_REJECTED "this task cannot use the scheduler" /* dtssd goes on to name the cause */
+
+/* Behind a load balancer, the next connection of a new worker may reach a cell that has no workers. */
+static const char *upgrade_joining(struct posix_wire *wire)
+{
+	if (wire->listing || wire->is_file || wire->joins == UPGRADE_JOINS_MAX ||
+	    wire->list.all[wire->list.current].direct)
+		return "";
+	wire->joins++;
+	return "Dtss-Joining: 1\r\n";
+}
 
 /* The request fits into the buffer of a new connection. HTTP/1.0 keeps a proxy from sending the member list in chunks. */
 int posix_upgrade_begin(struct posix_wire *wire, struct dtss_time now)
 {
 	static const char link[] = "GET /api/v2/link HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: dtss\r\n";
 	static const char members[] = "GET /api/v2/cluster HTTP/1.0\r\n";
-	int len = snprintf(wire->head, sizeof wire->head, "%sHost: %s\r\n%s%s%s\r\n", wire->listing ? members : link,
-			   wire->is_file ? "localhost" : wire->list.all[wire->list.current].text,
+	int len = snprintf(wire->head, sizeof wire->head, "%s%sHost: %s\r\n%s%s%s\r\n", wire->listing ? members : link,
+			   upgrade_joining(wire), wire->is_file ? "localhost" : wire->list.all[wire->list.current].text,
 			   wire->token[0] != '\0' ? "Authorization: Bearer " : "", wire->token,
 			   wire->token[0] != '\0' ? "\r\n" : "");
 	size_t sent = 0;
@@ -123,6 +134,7 @@ static int upgrade_responded(struct posix_wire *wire)
 		wire->is_cluster = upgrade_header(wire->head, "Dtss-Epoch") != NULL;
 		wire->proxied = !address->direct;
 		wire->silences = 0;
+		wire->joins = UPGRADE_JOINS_MAX;
 		wire->state = POSIX_UP;
 		return 0;
 	}

@@ -73,6 +73,7 @@ struct posix_wire {
 	int proxied;    /* 1: the last link did not end at the address that was dialled */
 	int listing;    /* 1: the connection asks for the members instead of a link */
 	int rejected;   /* 1: a scheduler has rejected the token in this round */
+	int joins;      /* requests for the first link that a cell with workers was allowed to refuse */
 	struct posix_list list;
 	struct posix_found found;             /* for the current address */
 	size_t found_at;                      /* the IP address that is being tried */

@@ -184,6 +184,23 @@ func main() {
 		}
 	case "submit":
 		_, err = jobs.Submit(ctx, dtss.Task{Name: "greet", Queue: os.Args[3]})
+	case "chord": // The connection breaks after the first task.
+		task := dtss.Task{Name: "greet", Queue: os.Args[3]}
+		first, err := jobs.Submit(ctx, task)
+		check(err)
+		fmt.Println("submitted")
+		fmt.Scanln()
+		_, err = jobs.Get(ctx, first[0])
+		check(err)
+		second, err := jobs.Submit(ctx, task)
+		check(err)
+		fmt.Println("cell", second[0]>>40)
+		task.After = append(first, second...)
+		if _, err = jobs.Submit(ctx, task); err != nil {
+			fmt.Println(err)
+		} else {
+			fmt.Println("done")
+		}
 	case "get":
 		_, err = jobs.Get(ctx, uint64(numbers[0]))
 	default:

@@ -144,6 +144,19 @@ def reporting(function):
     return run
 
 
+def chord(queue):
+    """The connection breaks after the first job."""
+    first = greet.options(queue=queue).submit(b"")
+    print("submitted", flush=True)
+    sys.stdin.readline()
+    q.job(first.id).state
+    second = greet.options(queue=queue).submit(b"")
+    print("cell", second.id >> 40)
+    greet.options(queue=queue, after=[first, second]).submit(b"")
+    print("done")
+
+
 {"work": work, "cancel": cancel, "eta": eta, "do": do, "result": result, "list": reporting(jobs),
  "submit": reporting(lambda queue: greet.options(queue=queue).submit(b"")),
+ "chord": reporting(chord),
  "get": reporting(lambda id: q.job(int(id)).state)}[sys.argv[2]](*sys.argv[3:])

@@ -9,6 +9,8 @@
 #include "dtss-agent/limits.h"
 
 #define NS_PER_MS UINT64_C(1000000)
+/* With the accepted poll and the link, that is 11 connections: a prime, so a round robin does not return to one cell. */
+#define JOINS_MAX 9
 
 struct long_poll {
 	struct dtss_transport base;
@@ -26,6 +28,7 @@ struct long_poll {
 	uint64_t again_ns; /* the newest failed: then it is sent once more; 0: not now */
 	uint64_t quiet_ns; /* nothing is sent before: the server asked for that */
 	uint64_t backoff_ms;
+	int joins_left; /* how often a cell that has workers may still refuse this new agent */
 	char *path;
 	enum agent_link link;
 	long status;
@@ -74,8 +77,10 @@ static void long_poll_expect(struct long_poll *t, uint64_t wait_ms)
 static int long_poll_post(struct long_poll *t, struct post *post, char *body)
 {
 	uint64_t wait_ms = t->link == AGENT_LINK_UP ? t->wait_ms : 0; /* first of all: are we welcome? */
+	static char joining[] = JOINING_HEADER ": 1";
 	char path[PATH_LEN_MAX];
 
+	post->key.data = t->joins_left > 0 ? joining : NULL;
 	snprintf(path, sizeof path, "%s?wait_ms=%llu", t->path, (unsigned long long)wait_ms);
 	t->again_ns = 0;
 	if (t->due_ns == 0)
@@ -165,6 +170,18 @@ static int long_poll_stale(const struct long_poll *t)
 	return json_is_object(json_object_get(t->value, "answer"));
 }
 
+/* Behind a load balancer, the next connection may reach a cell without workers. Returns 1 if the agent is to try that. */
+static int long_poll_deflected(struct long_poll *t, const struct post *post)
+{
+	const char *field = json_string_value(json_object_get(t->value, "field"));
+
+	if (!field || strcmp(field, JOINING_HEADER) != 0)
+		return 0;
+	t->joins_left = post_direct(post) ? 0 : t->joins_left - 1;
+	t->again_ns = dtss_now().mono_ns;
+	return 1;
+}
+
 /* Takes what a request brought. 1: there are messages. */
 static int long_poll_take(struct long_poll *t, struct post *post)
 {
@@ -179,6 +196,8 @@ static int long_poll_take(struct long_poll *t, struct post *post)
 		return 0;
 	}
 	t->value = json_read_text(&t->reader, post->response ? post->response : "", post->len);
+	if (post->status == 503 && long_poll_deflected(t, post))
+		return 0;
 	if (post->status != 200 && !(post->status == 409 && long_poll_stale(t))) {
 		long_poll_failed(t, post->status);
 		long_poll_retry(t, post);
@@ -196,7 +215,7 @@ static int long_poll_take(struct long_poll *t, struct post *post)
 	t->asked_ns = post->begun_ns;
 	t->direct = post_direct(post);
 	t->backoff_ms = t->due_ns = 0;
-	t->moved = 0;
+	t->moved = t->joins_left = 0;
 	for (size_t i = 0; i < POLLS_MAX; i++)
 		if (t->polls[i].state == POST_BUSY)
 			long_poll_expect(t, t->wait_ms);
@@ -290,6 +309,7 @@ int long_poll_open(struct dtss_transport **ret_transport, struct post_client *cl
 	curl_free(escaped);
 	t->base.ops = &long_poll_ops;
 	t->client = client;
+	t->joins_left = JOINS_MAX;
 	t->wait_ms = POLL_WAIT_MS_MAX;
 	t->silence_ms = LINK_SILENCE_MS_MAX;
 	*ret_transport = &t->base;

@@ -12,6 +12,9 @@
 #include "dtss/client/old_delay.h"
 #include "dtss/tasks/view.h"
 
+#define HTTP_MISDIRECTED 421
+#define REDIALS_MAX 100 /* in a row; enough for a load balancer that chooses among ten cells at random */
+
 static uint64_t again_now_ms(void)
 {
 	return dtss_now().mono_ns / 1000000;
@@ -74,6 +77,22 @@ int again_may(const struct call *call)
 	return away == AWAY_UNTOUCHED || (away == AWAY_MAYBE && !call->once);
 }
 
+int again_is_rejected(const struct call *call)
+{
+	return call->status == 401 || call->status == HTTP_MISDIRECTED;
+}
+
+int again_redials(long status)
+{
+	static int count;
+
+	if (status != HTTP_MISDIRECTED) {
+		count = status >= 200 && status < 300 ? 0 : count;
+		return 0;
+	}
+	return ++count <= REDIALS_MAX;
+}
+
 static const char *again_reason(const char *last_error)
 {
 	return members_lack_leader() ? "waiting for a leader" : last_error;
@@ -98,7 +117,7 @@ int call_round(const struct cli *cli, struct call *call, const char *method, con
 			return -1;
 		call_perform(cli, call);
 		served = again_of(call) == AWAY_NOT;
-		skipped = call->status == 401 && members_skip_rejecting(cli);
+		skipped = (again_is_rejected(call) && members_skip_rejecting(cli)) || again_redials(call->status);
 		untried = !served && members_advance(cli);
 	} while (skipped || (untried && again_may(call)));
 	if (served)

@@ -16,6 +16,11 @@ int again_pause(struct again *a, uint64_t limit_ms, uint64_t retry_after_ms);
 
 /* 1: the scheduler is away, or not ready: the same question may have an answer later. */
 int again_may(const struct call *call);
+/* Returns 1 if this scheduler does not accept the token, although another address may. */
+int again_is_rejected(const struct call *call);
+/* Call it with the status of each response. Returns 1 if the request is to be repeated at once, because a load balancer has
+ * led it to a cell that does not run the task whose token it has. */
+int again_redials(long status);
 
 /* Returns 1 if the request that has just ended may have been executed. */
 int again_is_unknown(const struct call *call);

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "common/away.h"
-#include "dtss/client/call.h"
+#include "dtss/client/again.h"
 
 /* The response to a live request starts after the bytes that were left out. Returns 1 the first time. */
 static int follow_count_gap(struct follow *f)
@@ -90,6 +90,8 @@ const char *follow_done(struct follow *f, CURLM *multi, CURLcode result)
 	/* A proxy cuts off a silent task's response. The look at the task then shows whether the scheduler is there. */
 	if (f->live && elapsed_us / 1000 >= FOLLOW_IDLE_MS && (result != CURLE_OK || status >= 500))
 		f->ended = 1;
+	if (again_redials(status))
+		return NULL;
 	if (status == 400 && f->unknown < 2) {
 		f->unknown++;
 		return NULL;

@@ -151,13 +151,16 @@ static void watch_plain(struct watch *w)
 void watch_answered(struct watch *w)
 {
 	enum question question = w->asking;
+	const int redials = again_redials(w->call.status);
 
 	w->asking = ASK_NOTHING;
 	if (!call_succeeded(&w->call) || !w->call.json) {
 		if (question == ASK_CANCEL && w->call.status == 409)
 			w->over = w->deaf, w->cancel = 0; /* it has ended */
-		else if (w->call.status == 401 && members_skip_rejecting(w->cli))
+		else if (again_is_rejected(&w->call) && members_skip_rejecting(w->cli))
 			watch_search(w);
+		else if (redials)
+			return;
 		else if (again_may(&w->call))
 			watch_lost(w, w->call.error, w->call.retry_after_ms);
 		else if (question == ASK_SUBMIT && !w->plain && (w->plain = task_plain(w->cli, &w->call)))

@@ -3,6 +3,7 @@
 #include <netinet/tcp.h>
 #include <string.h>
 #include <strings.h>
+#include "dtssd/cells/headers.h"
 #include "dtssd/leave.h"
 #include "dtssd/link/links.h"
 #include "dtssd/server.h"
@@ -67,6 +68,8 @@ void api_link(struct exchange *x)
 		MHD_add_response_header(x->response, MHD_HTTP_HEADER_UPGRADE, LINK_PROTOCOL);
 		return;
 	}
+	if (x->principal && x->principal->role == DTSS_ROLE_WORKER && cell_deflects_worker(x))
+		return;
 	api_link_sweep(x->server); /* A link that has shown the new token must not end with the old ones. */
 	response = MHD_create_response_for_upgrade(upgraded, x->server);
 	if (!response) {

@@ -6,6 +6,7 @@
 #include "dtssd/http/mail.h"
 #include "dtssd/api/merged.h"
 #include "dtssd/api/pass.h"
+#include "dtssd/cells/headers.h"
 #include "dtssd/relay/tunnel.h"
 
 struct page {
@@ -149,7 +150,7 @@ static int poll_check_release(const struct exchange *x, struct mail *mail)
 			   cell);
 }
 
-/* A response would make the agent give up its attempts. A load balancer chooses again only for a new connection. */
+/* A response would make the agent give up its attempts. */
 static int poll_is_astray(struct exchange *x, const struct mail *mail)
 {
 	const struct dtss_node *node = x->server->node;
@@ -165,12 +166,21 @@ static int poll_is_astray(struct exchange *x, const struct mail *mail)
 			continue;
 		problem_set(&p, DTSS_E_NOT_LEADER, "the address led to cell %u, but this agent works for cell %u",
 			    (unsigned)x->server->sched->cell, (unsigned)cells[i]);
-		reply_problem(x, &p);
-		if (x->response)
-			MHD_add_response_header(x->response, MHD_HTTP_HEADER_CONNECTION, "close");
+		cell_send_elsewhere(x, MHD_HTTP_SERVICE_UNAVAILABLE, &p);
 		return 1;
 	}
 	return 0;
+}
+
+/* An agent that this cell already knows, or that has worked for any store, is not sent to look for another cell. */
+static int poll_is_deflected(struct exchange *x, const struct mail *mail)
+{
+	static const uint8_t none[DTSS_IDENTITY_LEN];
+	struct dtss_sched *sched = x->server->node ? dtss_node_sched(x->server->node) : NULL;
+	struct dtss_worker_view known;
+
+	return sched && memcmp(mail->message.u.heartbeat.identity, none, sizeof none) == 0 &&
+	       dtss_sched_worker_get(sched, x->segment, &known) != 0 && cell_deflects_worker(x);
 }
 
 void api_worker_poll(struct exchange *x)
@@ -195,7 +205,7 @@ void api_worker_poll(struct exchange *x)
 	if (rc == 0 && strcmp(mail->message.u.heartbeat.heartbeat.name, x->segment) != 0)
 		rc = problem_field(&mail->reader.problem, DTSS_E_INVALID, "name",
 				   "the same worker name as in the URL path");
-	if (rc == 0 && !x->server->stopping && poll_is_astray(x, mail)) {
+	if (rc == 0 && !x->server->stopping && (poll_is_astray(x, mail) || poll_is_deflected(x, mail))) {
 		mail_free(mail);
 		return;
 	}

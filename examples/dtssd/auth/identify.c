@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "common/token_secret.h"
 #include "dtssd/auth/caller.h"
+#include "dtssd/cells/headers.h"
 #include "dtssd/auth/session.h"
 #include "dtssd/link/file_owner.h"
 #include "dtssd/server.h"
@@ -269,7 +270,7 @@ void auth_reject(struct exchange *x)
 	const struct auth *a = x->server->auth;
 	const char *bearer = auth_bearer(x);
 	char reason[REASON_CAP] = "the bearer token is missing or wrong";
-	int tells_client = 0;
+	int tells_client = 0, is_link;
 	struct problem p;
 	dtss_task_id task;
 	uint64_t fence;
@@ -279,14 +280,14 @@ void auth_reject(struct exchange *x)
 		tells_client = explain_attempt(x->server, task, fence, reason);
 	else if (bearer && auth_in_use(a))
 		explain_token(x->server, bearer, reason);
-	if (tells_client && DTSS_TASK_CELL(task.v) != x->server->sched->cell && x->route &&
-	    x->route->handle == api_link) {
-		/* The client dials again, and a load balancer may then lead it to the right cell. */
-		problem_set(&p, DTSS_E_NOT_LEADER, "%s", reason);
-		reply_problem(x, &p);
-	} else {
+	if (!tells_client || DTSS_TASK_CELL(task.v) == x->server->sched->cell || x->relay) {
 		reply_unauthorized(x, tells_client ? reason : TOKEN_REJECTED, reason);
+		return;
 	}
+	/* The client dials again, and a load balancer may then lead it to the right cell. */
+	is_link = x->route && x->route->handle == api_link;
+	problem_set(&p, is_link ? DTSS_E_NOT_LEADER : DTSS_E_INVALID, "%s", reason);
+	cell_send_elsewhere(x, is_link ? MHD_HTTP_SERVICE_UNAVAILABLE : MHD_HTTP_MISDIRECTED_REQUEST, &p);
 }
 
 struct caller *auth_socket(struct auth *a, int fd)

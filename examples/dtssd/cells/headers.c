@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/leave.h"
 #include "dtssd/relay/members.h"
 #include "dtssd/summary/summary.h"
 
@@ -110,4 +111,34 @@ void cell_headers_report(struct exchange *x)
 {
 	if (cell_headers_lacks(x))
 		report_missing(x);
+}
+
+void cell_send_elsewhere(struct exchange *x, unsigned status, const struct problem *p)
+{
+	reply_status(x, status, p);
+	if (!x->response || !x->connection)
+		return;
+	MHD_add_response_header(x->response, MHD_HTTP_HEADER_CONNECTION, "close");
+	leave_tell_address(x);
+}
+
+/* The worker limits the number of refusals, by no longer sending the header. */
+int cell_deflects_worker(struct exchange *x)
+{
+	struct dtss_node *node = x->server->node;
+	const struct dtss_sched *sched = node ? dtss_node_sched(node) : NULL;
+	uint8_t cells[DTSS_CELLS_MAX];
+	struct dtss_stats stats;
+	struct problem p = { 0 };
+
+	if (!sched || !exchange_header(x, JOINING_HEADER) || dtss_node_cell_numbers(node, cells) < 2)
+		return 0;
+	dtss_sched_stats(sched, &stats);
+	if (stats.workers[DTSS_WORKER_ONLINE] == 0)
+		return 0;
+	problem_set(&p, DTSS_E_AGAIN, "cell %u already has workers; dial again, in case another cell has none",
+		    (unsigned)x->server->sched->cell);
+	snprintf(p.field, sizeof p.field, JOINING_HEADER);
+	cell_send_elsewhere(x, MHD_HTTP_SERVICE_UNAVAILABLE, &p);
+	return 1;
 }

@@ -19,5 +19,9 @@ void cell_headers_missing(const struct exchange *x, char ret_text[CELL_LIST_CAP]
 void cell_headers_report(struct exchange *x);                                      /* in x->response */
 /* Returns 1 if the route concerns the scheduler itself, its agents or its outboxes, and so is never forwarded. */
 int cell_route_is_local(const struct route *route);
+/* Refuses a request and closes the connection, because a load balancer chooses again only for a new one. */
+void cell_send_elsewhere(struct exchange *x, unsigned status, const struct problem *p);
+/* Call it for a new worker. Returns 1 if the worker should first look for a cell without workers; it then has its reply. */
+int cell_deflects_worker(struct exchange *x);
 
 #endif

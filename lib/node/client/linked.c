@@ -9,6 +9,7 @@
 #define LINKED_READS 64       /* of one round */
 #define LINKED_AGAIN_MS_MIN 5 /* between two attempts: a local one is back in no time */
 #define LINKED_AGAIN_MS_MAX 1000
+#define LINKED_STAY_AGAIN_MS 50 /* between two attempts to get back to its cell through a load balancer */
 #define LINKED_FRESH_MS 1
 #define LINKED_LOOK_MS 2       /* for room to write */
 #define LINKED_DIAL_LOOK_MS 10 /* for a connection that is being made */
@@ -152,16 +153,23 @@ static int linked_must_stay(const struct dtss_node *n)
 }
 
 /* If the map has another store for the program's cell, that cell itself must report the restore. */
-static int linked_other_cell(struct dtss_node *n, const struct link_welcome *w)
+static int linked_other_cell(struct dtss_node *n, struct dtss_time now, const struct link_welcome *w)
 {
 	static const uint8_t none[DTSS_IDENTITY_LEN];
 	struct node_linked *l = &n->linked;
 	const int is_removed = memcmp(w->identity, none, sizeof none) == 0;
 
+	if (!l->elsewhere)
+		l->stay_ns = node_ns_after(now, DTSS_CELL_WAIT_MS);
 	l->elsewhere = 1;
 	l->replaced = is_removed && n->local.agent != NULL;
 	if (linked_must_stay(n) || (!is_removed && memcmp(w->identity, l->identity, sizeof none) != 0))
 		return DTSS_E_NOT_LEADER;
+	/* A task can depend only on tasks of one cell, so a submitter moves only if its cell stays out of reach. */
+	if (l->submitted && !is_removed && now.mono_ns < l->stay_ns) {
+		l->again_ms = l->again_ms < LINKED_STAY_AGAIN_MS ? l->again_ms : LINKED_STAY_AGAIN_MS;
+		return DTSS_E_NOT_LEADER;
+	}
 	l->moving = 1;
 	return linked_hello(n);
 }
@@ -176,7 +184,7 @@ static int linked_welcome(struct dtss_node *n, struct dtss_time now, const uint8
 	if (w.result == DTSS_E_REPLACED)
 		return DTSS_E_CLOSED; /* That scheduler is about to exit. */
 	if (w.result == DTSS_E_NOT_LEADER && strcmp(w.store, LINK_OTHER_CELL) == 0)
-		return linked_other_cell(n, &w);
+		return linked_other_cell(n, now, &w);
 	if (w.result == DTSS_E_NOT_LEADER)
 		return w.result; /* A standby may not know the identity of its store yet. */
 	if (n->linked.expected != NULL && memcmp(w.identity, n->linked.expected, sizeof w.identity) != 0)

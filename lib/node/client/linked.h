@@ -33,6 +33,8 @@ struct node_linked {
 	uint32_t cell;                       /* likewise */
 	int elsewhere;                       /* 1: since the last welcome, the address has led to another cell */
 	int moving;                          /* 1: it has greeted that cell as a new client */
+	int submitted;                       /* 1: it has submitted tasks, on which later ones may depend */
+	uint64_t stay_ns;                    /* while elsewhere is 1: until then, such a client does not move */
 	int dialing;                         /* 1: it is disconnected, and a new connection is in progress */
 	int drained;                         /* 1: all that had come was read */
 	int will_wait;                       /* 1: the call under way goes on to wait for the connection */

@@ -120,6 +120,7 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	}
 	r->serial = asked.token = ++n->serial;
 	r->begun = now;
+	n->linked.submitted |= asked.type == DTSS_REQUEST_SUBMIT;
 	linked_once(&n->linked, now, &asked, &once, key);
 	rc = linked_encode(&n->linked, r, &asked);
 	if (rc < 0) {

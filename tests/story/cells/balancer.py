@@ -220,4 +220,62 @@ def a_job_finds_the_cell_that_accepts_its_token():
         del os.environ["DTSS_TOKEN"]
 
 
+def a_new_worker_finds_the_cell_without_workers():
+    """The balancer offers cell 0 first to every worker."""
+    cells = deployment(2 + len(LANGUAGES), token="the-token-of-all-cells")
+    a = cells[0]
+
+    def workers():
+        return [len(a.call("/workers", headers={"Dtss-Cell": str(cell.number)})["workers"]) for cell in cells]
+
+    def join(kind, name, *route):
+        front, before = Balancer(*route), sum(workers())
+        token = a.dtss("token", "create", name, "--role", "worker").strip()
+        if kind == "agent":
+            front.agent(name, token=token)
+        else:
+            os.environ["DTSS_TOKEN"] = token
+            wrapper(kind, front, "work", "1")
+            del os.environ["DTSS_TOKEN"]
+        eventually(lambda: sum(workers()) > before)
+
+    join("agent", "first", a)
+    for cell, kind in zip(cells[1:], ["agent", *LANGUAGES]):
+        join(kind, kind, a, a, cell)
+    same(workers(), [1] * len(cells))
+    for kind in "agent", *LANGUAGES:
+        join(kind, f"more-{kind}", a)  # It finds no such cell.
+    same(workers()[0], len(cells))
+
+
+def a_submitter_returns_to_the_cell_of_its_tasks():
+    a, b = deployment(2, {"spread": "0,1"})
+    near, far = Balancer(a), Balancer(a)
+    clients = [wrapper(language, front, "chord", "spread") for front in (near, far) for language in LANGUAGES
+               if language != "cpp"]  # C++ has the same code as Python.
+    for client in clients:
+        same(client.stdout.readline(), "submitted\n")
+    near.use(*[b] * 6, a)
+    far.use(b)
+    for client in clients:
+        client.stdin.write("\n")
+        client.stdin.flush()
+    outputs = [client.communicate(timeout=WAIT_S)[0] for client in clients]
+    half = len(clients) // 2
+    same(outputs[:half], ["cell 0\ndone\n"] * half)
+    for output in outputs[half:]:  # A cell that stays out of reach does not stop other submits.
+        has(output, "cell 1\n", "a single cell, but task")
+
+
+def dtss_in_a_task_finds_the_cell_that_accepts_its_token():
+    a, b = deployment(2, token="the-token-of-both-cells")
+    alice = a.dtss("token", "create", "alice", "--role", "submitter").strip()
+    front = Balancer(a)
+    front.agent("w", "--slots", "3", token=a.token)
+    eventually(lambda: a.call("/workers")["workers"])
+    front.cells = itertools.cycle((b, b, a))
+    script = '"$0" submit --wait -- true >/dev/null && echo hi | "$0" run -- cat && "$0" ls | wc -l'
+    same(a.spawn("run", "--", "sh", "-c", script, BUILD / "dtss", token=alice).finish()[0], "hi\n3\n")
+
+
 main(globals())

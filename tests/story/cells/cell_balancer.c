@@ -12,6 +12,9 @@ static const char *const scenarios[] = {
 	"a_submit_without_a_response_stays_with_its_cell",
 	"workers_return_to_their_cell",
 	"a_job_finds_the_cell_that_accepts_its_token",
+	"a_new_worker_finds_the_cell_without_workers",
+	"a_submitter_returns_to_the_cell_of_its_tasks",
+	"dtss_in_a_task_finds_the_cell_that_accepts_its_token",
 };
 
 START_TEST(the_scenario_passes)
