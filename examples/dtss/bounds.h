@@ -50,7 +50,7 @@
 #define LIST_COUNT_MIN 2000    /* tasks that are counted however long it takes */
 #define TASK_KEY_LEN 48        /* a random key, with its NUL */
 #define COLUMNS_MAX 20
-#define FILTERS_MAX 20
+#define FILTERS_MAX (20 + DTSS_LABELS_MAX)
 #define TABLE_CELL_MAX 512         /* bytes of a cell, with all that is escaped */
 #define TABLE_WIDTH_MIN 8          /* a column that has to give way keeps so many cells */
 #define TABLE_WIDTH_MAX 40         /* columns of a cell on a terminal */

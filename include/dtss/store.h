@@ -248,6 +248,9 @@ struct dtss_task_query {
 	dtss_task_id depends_on; /* the task's after list contains this ID */
 	const dtss_task_id *ids; /* only these tasks; not with a time range. A store is asked with NULL */
 	size_t id_count;         /* at most DTSS_QUERY_IDS_MAX */
+	/* Since 0.4: further labels that the task must have; a NULL value matches any. A store is asked with none. */
+	const struct dtss_pair *labels;
+	size_t label_count; /* at most DTSS_LABELS_MAX */
 };
 
 /* A finished task, in few words. */

@@ -98,6 +98,17 @@ static inline int query_needs_records(const struct dtss_task_query *q)
 	return q->label_name != NULL || q->group != NULL || q->worker != NULL || q->key != NULL || q->depends_on.v != 0;
 }
 
+#define QUERY_LABELS_EXPECTED "at most 32 labels, each with a name"
+
+static inline int query_labels_valid(const struct dtss_task_query *q)
+{
+	int valid = q->label_count == 0 || (q->label_count <= DTSS_LABELS_MAX && q->labels != NULL);
+
+	for (size_t i = 0; valid && i < q->label_count; i++)
+		valid = q->labels[i].name != NULL && q->labels[i].name[0] != '\0';
+	return valid;
+}
+
 static inline int query_fold(char c)
 {
 	return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
@@ -224,7 +235,7 @@ static inline int query_import(struct dtss_task_query *dst, const struct dtss_st
 		dst->size = sizeof *dst;
 	}
 	return dst->limit >= 1 && dst->limit <= DTSS_LIST_MAX && dst->order <= DTSS_ORDER_NEWEST && dst->flags == 0 &&
-			       dst->id_count == 0 ?
+			       dst->id_count == 0 && dst->label_count == 0 ?
 		       1 :
 		       DTSS_E_INVALID;
 }

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "codec/cell_map.h"
 #include "codec/problem.h"
+#include "codec/query.h"
 #include "codec/request.h"
 #include "codec/spec.h"
 #include "codec/heartbeat.h"
@@ -41,6 +42,8 @@ static int request_check_query(const struct dtss_task_query *query, int forwarde
 				   "a query whose struct size this library version supports", 0);
 	if (known.id_count > DTSS_QUERY_IDS_MAX || (known.id_count > 0 && known.ids == NULL))
 		return problem_say(ret, DTSS_E_INVALID, "ids", "at most 500 task IDs", 0);
+	if (!query_labels_valid(&known))
+		return problem_say(ret, DTSS_E_INVALID, "labels", QUERY_LABELS_EXPECTED, 0);
 	if (!forwarded && (known.search != NULL || known.key != NULL || known.depends_on.v != 0 || known.id_count != 0))
 		return problem_say(ret, DTSS_E_INVALID, "query",
 				   "no search, key, depends_on or ids over a link; use the HTTP API", 0);

@@ -160,12 +160,27 @@ static void request_get_type(struct pass *p, struct dtss_request *r)
 	}
 }
 
+static void request_get_labels(struct pass *p, struct dtss_task_query *query)
+{
+	struct dtss_pair *labels, label;
+
+	query->label_count = pass_count(p, DTSS_LABELS_MAX, 2 * sizeof(uint32_t));
+	query->labels = labels = pass_array(p, query->label_count, sizeof *labels);
+	p->in.failed |= query->label_count == 0;
+	for (size_t i = 0; i < query->label_count; i++) {
+		label.name = pass_name(p, WIRE_TEXT_MAX);
+		label.value = pass_text(p, WIRE_TEXT_MAX);
+		if (labels != NULL)
+			labels[i] = label;
+	}
+}
+
 static void request_get_news(struct pass *p, struct request_held *held)
 {
 	struct dtss_request *r = &held->request;
 	const int has_query = r->type == DTSS_REQUEST_FIND || r->type == DTSS_REQUEST_MANY;
-	const uint32_t news =
-		wire_get_news(&p->in, REQUEST_NEWS_CELLS | REQUEST_NEWS_FORWARD | (has_query ? REQUEST_NEWS_OWNER : 0));
+	const uint32_t news = wire_get_news(&p->in, REQUEST_NEWS_CELLS | REQUEST_NEWS_FORWARD |
+							    (has_query ? REQUEST_NEWS_OWNER | REQUEST_NEWS_LABELS : 0));
 	struct dtss_task_query first, *query = &first;
 
 	if (has_query && p->b.start != NULL) /* The query exists only in the second pass. */
@@ -182,6 +197,8 @@ static void request_get_news(struct pass *p, struct request_held *held)
 		forward_get_origin(p, r, has_query ? query : NULL, &held->origin);
 	else
 		p->in.failed |= !request_has_encoding(r->type);
+	if (news & REQUEST_NEWS_LABELS)
+		request_get_labels(p, query);
 }
 
 static void request_get(struct pass *p, void *object)

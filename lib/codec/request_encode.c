@@ -192,7 +192,8 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 		(void)size_import(&query, sizeof query, theirs); /* It has been checked. */
 	wire_put_news(out, WIRE_NEWS_KIND | (query.owner != NULL ? REQUEST_NEWS_OWNER : 0) |
 				   (request_has_cells(r) ? REQUEST_NEWS_CELLS : 0) |
-				   (origin != NULL ? REQUEST_NEWS_FORWARD : 0));
+				   (origin != NULL ? REQUEST_NEWS_FORWARD : 0) |
+				   (query.label_count > 0 ? REQUEST_NEWS_LABELS : 0));
 	if (query.owner != NULL)
 		wire_put_string(out, query.owner);
 	if (request_has_cells(r)) {
@@ -202,6 +203,12 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 	}
 	if (origin != NULL)
 		forward_put_origin(out, r, theirs != NULL ? &query : NULL, origin);
+	if (query.label_count > 0)
+		wire_put32(out, (uint32_t)query.label_count);
+	for (size_t i = 0; i < query.label_count; i++) {
+		wire_put_string(out, query.labels[i].name);
+		wire_put_string(out, query.labels[i].value);
+	}
 }
 
 size_t request_encode(const struct dtss_request *request, void *buf, size_t cap)

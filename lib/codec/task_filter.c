@@ -21,6 +21,17 @@ static int filter_label(const char *name, const char *value, const struct dtss_t
 	return 0;
 }
 
+static int filter_labels(const struct dtss_task_query *q, const struct dtss_task_spec *spec)
+{
+	size_t i;
+
+	for (i = 0; i < q->label_count; i++) {
+		if (!filter_label(q->labels[i].name, q->labels[i].value, spec))
+			return 0;
+	}
+	return filter_label(q->label_name, q->label_value, spec);
+}
+
 /* An older program may pass a specification that ends before the owner. */
 static const char *filter_owner(const struct dtss_task_spec *spec)
 {
@@ -69,8 +80,7 @@ static int filter_match(const struct dtss_task_query *q, const struct dtss_task_
 	       filter_string(q->queue, spec->queue != NULL ? spec->queue : "default") && filter_string(q->name, name) &&
 	       query_in_name(q, name, strlen(name)) && filter_string(q->key, spec->key != NULL ? spec->key : "") &&
 	       filter_dependency(q->depends_on.v, spec) && filter_id(q, view->id.v) &&
-	       (q->owner == NULL || strcmp(q->owner, filter_owner(spec)) == 0) &&
-	       filter_label(q->label_name, q->label_value, spec) &&
+	       (q->owner == NULL || strcmp(q->owner, filter_owner(spec)) == 0) && filter_labels(q, spec) &&
 	       filter_label(q->group != NULL ? DTSS_LABEL_GROUP : NULL, q->group, spec) && filter_worker(q, view);
 }
 

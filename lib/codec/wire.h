@@ -83,9 +83,10 @@ enum answer_news {
 enum heartbeat_news { HEARTBEAT_NEWS_MEMBERS = 1 }; /* the acknowledged version of the member list */
 enum assign_news { ASSIGN_NEWS_TOKEN = 1 };
 enum request_news {
-	REQUEST_NEWS_OWNER = 1,  /* of the query in a FIND or MANY */
-	REQUEST_NEWS_CELLS = 2,  /* cell_flags, cell and cursor */
-	REQUEST_NEWS_FORWARD = 4 /* between cells; see forward.h */
+	REQUEST_NEWS_OWNER = 1,   /* of the query in a FIND or MANY */
+	REQUEST_NEWS_CELLS = 2,   /* cell_flags, cell and cursor */
+	REQUEST_NEWS_FORWARD = 4, /* between cells; see forward.h */
+	REQUEST_NEWS_LABELS = 8   /* the further labels of the query in a FIND or MANY */
 };
 enum task_news {
 	TASK_NEWS_SUCCESSOR = 1,

@@ -8,10 +8,16 @@
 
 const char *filter_set(struct cli *cli, const char *name, const char *value)
 {
+	size_t same = 0;
+
 	if (!value[0])
 		return "the value must not be empty"; /* as of a variable that a script did not set */
-	if (filter_value(cli, name))
+	for (size_t i = 0; i < cli->filter_count; i++)
+		same += strcmp(cli->filters[i].name, name) == 0;
+	if (same > 0 && strcmp(name, "label") != 0)
 		return "this filter can be given only once";
+	if (same == DTSS_LABELS_MAX)
+		return "this filter can be given at most 32 times";
 	cli->filters[cli->filter_count].name = name;
 	cli->filters[cli->filter_count++].value = value;
 	return NULL;

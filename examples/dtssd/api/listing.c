@@ -74,35 +74,59 @@ static int refuse(struct exchange *x, const char *field, const char *expected)
 	return DTSS_E_INVALID;
 }
 
-/* "name" or "name=value", cut in two where it stands. */
-static int read_label(struct exchange *x, const char *text, struct listing *l)
-{
-	char *equals;
+struct label_reader {
+	struct listing *listing;
+	const char *expected; /* what is wrong with a parameter, or NULL */
+	int has_empty;
+};
 
-	if (!text)
-		return 0;
-	if (strlen(text) >= sizeof l->label || text[0] == '=')
-		return refuse(x, "label", "NAME or NAME=VALUE");
-	memcpy(l->label, text, strlen(text) + 1);
-	equals = strchr(l->label, '=');
-	l->query.label_name = l->label;
-	if (equals) {
-		*equals = '\0';
-		l->query.label_value = equals + 1;
+static enum MHD_Result read_label(void *cls, enum MHD_ValueKind kind, const char *key, const char *text)
+{
+	struct label_reader *r = cls;
+	struct listing *l = r->listing;
+	char *name, *equals;
+
+	(void)kind;
+	if (strcmp(key, "label") != 0)
+		return MHD_YES;
+	if (!text || !text[0]) { /* Like any filter, a single empty one counts as absent. */
+		r->has_empty = 1;
+		return MHD_YES;
 	}
-	return 0;
+	if (l->query.label_count == DTSS_LABELS_MAX || strlen(text) >= sizeof l->label_texts[0] || text[0] == '=') {
+		r->expected = l->query.label_count == DTSS_LABELS_MAX ? "at most 32 labels" : "NAME or NAME=VALUE";
+		return MHD_NO;
+	}
+	name = memcpy(l->label_texts[l->query.label_count], text, strlen(text) + 1);
+	equals = strchr(name, '=');
+	if (equals)
+		*equals++ = '\0';
+	l->labels[l->query.label_count++] = (struct dtss_pair){ name, equals };
+	return MHD_YES;
 }
 
-/* Each index has a label that says whose it is. */
-static int read_array(struct exchange *x, uint64_t array, struct listing *l)
+/* The store searches by one label and the node checks the others. An array's label goes first, as it selects indices. */
+static int read_labels(struct exchange *x, uint64_t array, struct listing *l)
 {
-	if (array == 0)
-		return 0;
-	if (l->query.label_name)
-		return refuse(x, "array", "either array or label, not both");
-	snprintf(l->array, sizeof l->array, "%llu", (unsigned long long)array);
-	l->query.label_name = DTSS_LABEL_ARRAY;
-	l->query.label_value = l->array;
+	struct label_reader r = { .listing = l };
+	size_t first = 0;
+
+	exchange_each(x, MHD_GET_ARGUMENT_KIND, read_label, &r);
+	if (r.expected || (r.has_empty && l->query.label_count > 0))
+		return refuse(x, "label", r.expected ? r.expected : "NAME or NAME=VALUE");
+	if (array != 0) {
+		snprintf(l->array, sizeof l->array, "%llu", (unsigned long long)array);
+		l->query.label_name = DTSS_LABEL_ARRAY;
+		l->query.label_value = l->array;
+	} else if (l->query.label_count > 0) {
+		for (size_t i = 0; i < l->query.label_count; i++)
+			if (strcmp(l->labels[i].name, DTSS_LABEL_ARRAY) == 0)
+				first = i;
+		l->query.label_name = l->labels[first].name;
+		l->query.label_value = l->labels[first].value;
+		l->labels[first] = l->labels[--l->query.label_count];
+	}
+	l->query.labels = l->labels;
 	return 0;
 }
 
@@ -148,9 +172,8 @@ int listing_read(struct exchange *x, const struct listing_query *filters, struct
 	uint64_t state_set;
 
 	if (read_set(x, &states, filters->state, &state_set) != 0 ||
-	    read_set(x, &causes, filters->cause, &l->query.causes) != 0 || read_label(x, filters->label, l) != 0 ||
-	    read_array(x, filters->array, l) != 0 || read_ids(x, filters->ids, l) != 0 ||
-	    read_instant(x, "since", filters->since, &l->query.since_ns) != 0 ||
+	    read_set(x, &causes, filters->cause, &l->query.causes) != 0 || read_labels(x, filters->array, l) != 0 ||
+	    read_ids(x, filters->ids, l) != 0 || read_instant(x, "since", filters->since, &l->query.since_ns) != 0 ||
 	    read_instant(x, "until", filters->until, &l->query.until_ns) != 0)
 		return DTSS_E_INVALID;
 	l->query.size = sizeof l->query;

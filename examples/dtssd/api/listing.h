@@ -40,7 +40,7 @@ extern const struct json_words listing_retried, listing_indices;
 	LISTING_FILTER(type, filters, state, "Comma-separated list of states"),                                        \
 		LISTING_FILTER(type, filters, cause, "Comma-separated list of causes"),                                \
 		LISTING_FILTER(type, filters, queue, NULL), LISTING_FILTER(type, filters, name, NULL),                 \
-		LISTING_FILTER(type, filters, label, "Label, as NAME or NAME=VALUE"),                                  \
+		LISTING_FILTER(type, filters, label, "Label, as NAME or NAME=VALUE; repeat to require several"),       \
 		LISTING_FILTER(type, filters, worker, "Only tasks that have or had an attempt on this worker"),        \
 		LISTING_FILTER_0_3(type, filters, owner, "Only tasks with this owner"),                                \
 		LISTING_FILTER_0_3(type, filters, search,                                                              \
@@ -58,7 +58,7 @@ extern const struct json_words listing_retried, listing_indices;
 		  .kind = &kind_number,                                                                                \
 		  JSON_AT(type, filters.array),                                                                        \
 		  .max = DTSS_TASK_ID_MAX,                                                                             \
-		  .about = "Only the indices of this task array; cannot be combined with label",                       \
+		  .about = "Only the indices of this task array",                                                      \
 		  .since = "0.2" },                                                                                    \
 	{                                                                                                              \
 		.name = "group", .kind = &kind_text, JSON_AT(type, filters.group),                                     \
@@ -81,7 +81,8 @@ extern const struct json_words listing_retried, listing_indices;
 /* The same for the library; it points into the request. */
 struct listing {
 	struct dtss_task_query query;
-	char label[DTSS_NAME_LEN_MAX + DTSS_LABEL_VALUE_LEN_MAX + 2];
+	struct dtss_pair labels[DTSS_LABELS_MAX];
+	char label_texts[DTSS_LABELS_MAX][DTSS_NAME_LEN_MAX + DTSS_LABEL_VALUE_LEN_MAX + 2];
 	char array[24];     /* an id */
 	const char *cursor; /* for dtss_request */
 	dtss_task_id ids[DTSS_QUERY_IDS_MAX];

@@ -57,7 +57,7 @@ int admit_refuses_caller(struct exchange *x, const char *method)
 
 /* ---- the query ---- */
 
-/* A name of the query that nobody knows, or a second value for one. */
+/* Refuses an unknown parameter, and a second value for any but the filter label. */
 static enum MHD_Result admit_parameter(void *cls, enum MHD_ValueKind kind, const char *key, const char *value)
 {
 	struct exchange *x = cls;
@@ -70,7 +70,7 @@ static enum MHD_Result admit_parameter(void *cls, enum MHD_ValueKind kind, const
 		nearest_try(&near, query->fields[i].name);
 		if (strcmp(query->fields[i].name, key) != 0)
 			continue;
-		if (exchange_parameter(x, key) == value)
+		if (exchange_parameter(x, key) == value || strcmp(key, "label") == 0)
 			return MHD_YES;
 		problem_field(&p, DTSS_E_INVALID, key, "one value");
 		reply_problem(x, &p);

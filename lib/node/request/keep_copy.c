@@ -152,6 +152,7 @@ void keep_query(struct keep *k, struct dtss_task_query *ret_copy, const struct d
 	ret_copy->search = keep_string(k, query->search);
 	ret_copy->key = keep_string(k, query->key);
 	ret_copy->ids = keep_bytes(k, query->ids, query->id_count * sizeof *query->ids);
+	ret_copy->labels = keep_pairs(k, query->labels, query->label_count);
 }
 
 const struct dtss_explanation *keep_explanation(struct keep *k, const struct dtss_explanation *explanation)

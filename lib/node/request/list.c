@@ -57,9 +57,10 @@ static int node_list_is_new(const struct dtss_task_query *q)
 
 static int node_list_wants(const struct node_request *r, const struct dtss_task_view *view)
 {
+	const struct dtss_task_query *q = &r->list->query;
 	const char *owner = r->list->owner;
 
-	if (node_list_is_new(&r->list->query) && !dtss_task_query_match(&r->list->query, view))
+	if ((node_list_is_new(q) || q->label_count > 0) && !dtss_task_query_match(q, view))
 		return 0;
 	if (owner != NULL && strcmp(owner, view->spec->owner != NULL ? view->spec->owner : "") != 0)
 		return 0;
@@ -162,7 +163,7 @@ static void node_list_widen(const struct node_request *r, struct dtss_task_query
 {
 	const struct dtss_principal *p = r->principal;
 
-	if ((q->owner != NULL || !access_reads_all(p)) && q->limit < NODE_LIST_FILTERED)
+	if ((q->owner != NULL || q->label_count > 0 || !access_reads_all(p)) && q->limit < NODE_LIST_FILTERED)
 		q->limit = NODE_LIST_FILTERED;
 	if (p != NULL && p->role == DTSS_ROLE_READER && p->queue_count == 1 && q->queue == NULL)
 		q->queue = p->queues[0];
@@ -245,6 +246,8 @@ static int node_list_ask_find(struct dtss_node *n, struct node_request *r)
 	struct dtss_task_query q = r->list->query;
 	struct dtss_store_op op = { .type = DTSS_STORE_FIND, .u.find = &q };
 
+	q.labels = NULL;
+	q.label_count = 0;
 	if (r->list->plain) {
 		q.search = q.key = NULL;
 		q.depends_on.v = 0;

@@ -25,6 +25,8 @@ int node_list_ids_check(struct dtss_node *n, struct node_request *r, const struc
 {
 	if (query->id_count > DTSS_QUERY_IDS_MAX || (query->id_count > 0 && query->ids == NULL))
 		node_answer_invalid(n, r, "ids", "at most 500 task IDs");
+	else if (!query_labels_valid(query))
+		node_answer_invalid(n, r, "labels", QUERY_LABELS_EXPECTED);
 	else if (query->id_count > 0 && query_by_time(query))
 		node_answer_invalid(n, r, "ids", "either task IDs or a time range, not both");
 	else

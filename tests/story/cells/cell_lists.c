@@ -4,7 +4,8 @@
 
 Suite *suite_story_cell_lists(void);
 
-static const char *const scenarios[] = { "lists_cover_all_cells",
+static const char *const scenarios[] = { "a_filter_can_require_several_labels",
+					 "lists_cover_all_cells",
 					 "bulk_actions_cover_all_cells",
 					 "workers_and_failures_cover_all_cells",
 					 "a_missing_cell_is_named",

@@ -149,4 +149,26 @@ def one_cell_responds_as_before():
     assert "dtss_cell" not in cell.request("metrics").text
 
 
+def a_filter_can_require_several_labels():
+    a, b = cells = deployment(2, {"default": "0,1"})
+    both = []
+    for cell in cells:
+        for labels in {"team": "x"}, {"team": "x", "env": "test"}, {"team": "y", "env": "prod"}:
+            cell.submit(hold=True, labels=labels)
+        both += [cell.submit(hold=True, labels={"env": "prod", "team": "x", "eu": ""})]
+
+    def listed(*labels):
+        return sorted(map(int, a.dtss("ls", "--columns", "id", *(f"--label={label}" for label in labels)).split()))
+
+    same(listed("team=x", "env=prod"), both)
+    same(a.dtss("cancel", "--label", "team=x", "--label", "env=prod"), "2 tasks cancelled\n")
+    same(sorted(map(int, b.dtss("ls", "--state", "cancelled", "--columns", "id").split())), both)
+    same([listed("env=prod", "team=x"), listed("team", "env", "eu"), listed("team=x", "team=y")], [both, both, []])
+    same(len(listed("team=x", "env")), 4)
+    same(b.dtss("rm", "--label", "team", "--label", "eu=no"), "0 tasks removed\n")
+    has(a.dtss("ls", *["--label=team"] * 33, status=2), "at most 32 times")
+    for query in "label=team&label=", "label=team&label==x", "&".join(["label=team"] * 33):
+        same(a.request(f"/tasks/cancel?{query}", method="POST").status, 400)
+
+
 main(globals())
