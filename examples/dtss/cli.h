@@ -70,8 +70,9 @@ struct cli {
 	uint64_t limit;        /* 0: none was given */
 	uint64_t timeout_ms;   /* of drain --wait; 0: none */
 	uint64_t attempt;
-	uint64_t tail; /* lines of a log; 0: all */
-	uint64_t at;   /* of why: the event; 0: now */
+	uint64_t tail;      /* lines of a log; 0: all */
+	const char *at;     /* of why: the position of an event; NULL: now */
+	const char *source; /* of schedule import: the name of the crontab; NULL: its path */
 	int json;
 	int json_lines;
 	int retried; /* of ls: what was retried, too */

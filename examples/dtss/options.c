@@ -78,6 +78,8 @@ static int set_text(struct cli *cli, const char *name, const char *value)
 		{ "file", &cli->file },
 		{ "check", &cli->check },
 		{ "lines", &cli->lines },
+		{ "at", &cli->at },
+		{ "source", &cli->source },
 		{ "on", &cli->on },
 		{ "on-each", &cli->on },
 		{ "to", &cli->cron.to },
@@ -143,12 +145,6 @@ const char *option_set(void *ctx, const char *name, const char *value)
 		return option_number(value, 0, DTSS_CELLS_MAX - 1, &number) == 0 ?
 			       NULL :
 			       "expected a cell number from 0 to 255";
-	}
-	if (strcmp(name, "at") == 0) {
-		if (option_number(value, 1, INT64_C(1) << 53, &number) != 0)
-			return "expected an event number of 1 or more, without a cell or a store";
-		cli->at = (uint64_t)number;
-		return NULL;
 	}
 	if (strcmp(name, "limit") == 0 || strcmp(name, "attempt") == 0 || strcmp(name, "tail") == 0) {
 		if (option_number(value, 1, DTSS_TASKS_MAX_DEFAULT, &number) != 0)

@@ -72,6 +72,7 @@ static long ask(const struct dtssd_run *run, int task, long long at, char *text,
 
 START_TEST(a_killed_scheduler_leaves_a_trace_that_explains)
 {
+	char position[32];
 	struct dtssd_run run;
 	struct http_reply reply = { 0 };
 	char text[512], line[512], options[256];
@@ -104,6 +105,12 @@ START_TEST(a_killed_scheduler_leaves_a_trace_that_explains)
 	snprintf(options, sizeof options, "--url %s why --at %lld 1", run.url, second);
 	ck_assert_int_eq(said(line, "%s %s", "dtss", options), 0);
 	ck_assert_ptr_nonnull(strstr(line, "Z: the task is on hold until it is released\n"));
+	snprintf(options, sizeof options, "--url %s events --task 1", run.url);
+	ck_assert_int_eq(said(line, "%s %s", "dtss", options), 0);
+	ck_assert_int_eq(sscanf(line, "%*s %31s", position), 1);
+	snprintf(options, sizeof options, "--url %s why --at %s 1", run.url, position);
+	ck_assert_int_eq(said(line, "%s %s", "dtss", options), 0);
+	ck_assert_ptr_nonnull(strstr(line, "Z: no worker is registered\n"));
 	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
 	ck_assert_int_ge(replayed(&run), third);
 	http_free(&reply);

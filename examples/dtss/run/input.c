@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -22,6 +23,17 @@ static int has_input(void)
 	if (isatty(STDIN_FILENO) || fstat(STDIN_FILENO, &st) < 0 || S_ISDIR(st.st_mode))
 		return 0;
 	return !(S_ISCHR(st.st_mode) && st.st_rdev == makedev(1, 3));
+}
+
+void input_warn_ignored(void)
+{
+	int unread = 0;
+
+	/* A file that has been read in part belongs to a surrounding script or loop. */
+	if (has_input() && lseek(STDIN_FILENO, 0, SEEK_CUR) <= 0 && ioctl(STDIN_FILENO, FIONREAD, &unread) == 0 &&
+	    unread != 0)
+		say("warning: standard input is not passed to the task; use dtss run to forward it, or add </dev/null "
+		    "to silence this warning");
 }
 
 void input_read(struct input *in)
@@ -119,6 +131,8 @@ int input_answered(struct input *in, CURLcode result, uint64_t now_ms)
 
 	in->waiting = 0;
 	call_end(&in->call, result);
+	if (again_redials(in->call.status))
+		return 0;
 	offset = task_number(in->call.json, "offset");
 	if (call_succeeded(&in->call)) {
 		in->pause_ms = 0;

@@ -23,6 +23,8 @@ struct input {
 /* Looks what standard input is, reads what is there already, and says in cli->task that there is some. A terminal, an empty
  * file and -n are no input. 0, or -1, which was told. */
 int input_open(struct cli *cli, struct input *in);
+/* For commands that do not forward standard input. It reads nothing, so that a surrounding loop keeps its input. */
+void input_warn_ignored(void);
 void input_close(struct input *in, CURLM *multi);
 /* Abandons the request in flight. The next step sends the same bytes again. */
 void input_abandon(struct input *in, CURLM *multi);

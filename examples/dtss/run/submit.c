@@ -8,6 +8,7 @@
 #include "dtss/client/again.h"
 #include "dtss/run/caller.h"
 #include "dtss/run/dry_run.h"
+#include "dtss/run/input.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/run/jobs.h"
 #include "dtss/run/parting.h"
@@ -417,6 +418,8 @@ int command_submit(struct cli *cli)
 		 has_command ? submit_command(cli, &call) :
 			       submit_file(cli, &call);
 	call_fini(&call);
+	if (status == CLI_OK && has_command)
+		input_warn_ignored(); /* By now, the writer of a pipe has had time to start. */
 	if (status == CLI_OK)
 		needs_check(cli);
 	if (set.count > 0 && cli->terminal && !has_command && !cli->json)

@@ -317,13 +317,14 @@ static int read_lines(struct import *im, int system)
 	return rc;
 }
 
-/* Returns the value of the label crontab, or NULL. The path of standard input is empty. */
-static char *source_of(const struct import *im, const char *path)
+/* Returns the value of the label crontab, or NULL. The path of standard input is empty. A name replaces the path. */
+static char *source_of(const struct import *im, const char *path, const char *name)
 {
-	const char *file = path[0] ? path : im->owner[0] ? im->owner : "-";
+	const char *file = path[0] && !name ? path : im->owner[0] ? im->owner : "-";
+	const char *host = im->cli->on ? im->cli->on : im->host;
 	char *source;
 
-	return asprintf(&source, "%s:%s", im->cli->on ? im->cli->on : im->host, file) < 0 ? NULL : source;
+	return asprintf(&source, "%s:%s%s%s", host, file, name ? ":" : "", name ? name : "") < 0 ? NULL : source;
 }
 
 int command_schedule_import(struct cli *cli)
@@ -336,6 +337,11 @@ int command_schedule_import(struct cli *cli)
 
 	if (cli->on && (!cli->on[0] || strlen(cli->on) > DTSS_TAG_LEN_MAX - strlen(DTSS_TAG_ON)))
 		return options_refuse("dtss schedule import", "--on: expected a worker or host name of 1 to 56 bytes");
+	if (cli->source && (!cli->source[0] || strlen(cli->source) > IMPORT_SOURCE_MAX ||
+			    cli->source[strspn(cli->source, IMPORT_SOURCE_CHARACTERS)]))
+		return options_refuse("dtss schedule import",
+				      "--source %s: expected 1 to %d letters, digits, dots, hyphens or underscores",
+				      cli->source, IMPORT_SOURCE_MAX);
 	snprintf(im.owner, sizeof im.owner, "%s", owner ? owner->pw_name : "");
 	snprintf(im.home, sizeof im.home, "%s", owner ? owner->pw_dir : "/");
 	im.variables = json_object();
@@ -344,7 +350,8 @@ int command_schedule_import(struct cli *cli)
 		snprintf(im.host, sizeof im.host, "localhost");
 	if (!from_stdin && (!realpath(im.file, path) || import_typed_path(im.file, typed) != 0))
 		say("%s: %s", im.file, strerror(errno));
-	else if (!(im.source = source_of(&im, typed)) || !(im.resolved = source_of(&im, path)))
+	else if (!(im.source = source_of(&im, typed, cli->source)) ||
+		 !(im.resolved = source_of(&im, path, cli->source)) || !(im.unnamed = source_of(&im, "", NULL)))
 		say("out of memory");
 	else if (read_lines(&im, is_system(cli, path) || is_system(cli, typed)) == 0)
 		rc = import_apply(&im);
@@ -353,6 +360,7 @@ int command_schedule_import(struct cli *cli)
 	free(im.jobs);
 	free(im.source);
 	free(im.resolved);
+	free(im.unnamed);
 	json_decref(im.variables);
 	json_decref(im.env);
 	json_decref(im.repeats);

@@ -8,6 +8,8 @@
 #include "dtss/schedule/crontab_command.h"
 
 #define IMPORT_NAME_MAX (CRONTAB_PROGRAM_MAX + 8)
+#define IMPORT_SOURCE_MAX 64
+#define IMPORT_SOURCE_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
 
 /* One job of a crontab. */
 struct import_job {
@@ -24,6 +26,7 @@ struct import {
 	const char *file;
 	char *source;   /* "host:/etc/crontab", with the symbolic links as they were typed */
 	char *resolved; /* the same without them */
+	char *unnamed;  /* the source of everything that this user imports from standard input without --source */
 	char host[256];
 	char owner[256]; /* the user who runs the import; "" if unknown */
 	char home[PATH_LEN_MAX];

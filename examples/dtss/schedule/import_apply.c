@@ -23,6 +23,7 @@ struct apply {
 	json_t *others;    /* by job key and by command key: the name and source of a schedule from another crontab */
 	json_t *sources;   /* by source: whether it is this crontab */
 	json_t *paused;    /* the names of this crontab's paused schedules */
+	json_t *unnamed;   /* with --source, by job key: the definitions from unnamed standard input */
 	size_t changes, additions;
 };
 
@@ -108,6 +109,8 @@ static int take_existing(void *ctx, const json_t *schedule)
 		rc = index_schedule(a, job_key(schedule, key), name, source);
 	if (rc == 0 && source[0])
 		rc = index_schedule(a, command_key(schedule, key), name, source);
+	if (rc == 0 && a->im->cli->source && strcmp(source, a->im->unnamed) == 0)
+		rc = json_object_set_new(a->unnamed, job_key(schedule, key), schedule_definition(schedule));
 	if (rc == 0 && is_own(a, source))
 		rc = json_object_set_new(a->unmatched, name, schedule_definition(schedule));
 	if (rc == 0 && is_own(a, source) && json_is_true(json_object_get(schedule, "paused")))
@@ -149,6 +152,26 @@ static void match_all(struct apply *a, key_function *key_of)
 			json_array_remove(stack, size - 1);
 		}
 	}
+}
+
+/* A crontab that is given a name takes its jobs along, so that the next unnamed import cannot prune them. */
+static void adopt_unnamed(struct apply *a)
+{
+	char key[KEY_MAX];
+
+	for (struct import_job *job = a->im->jobs; job < a->im->jobs + a->im->count; job++) {
+		if (job->existing)
+			continue;
+		job->existing = json_incref(json_object_get(a->unnamed, job_key(job->schedule, key)));
+		json_object_del(a->unnamed, key);
+	}
+}
+
+static void warn_unnamed(const struct apply *a)
+{
+	if (json_object_size(a->unmatched) > 0 && strcmp(a->im->source, a->im->unnamed) == 0)
+		say("warning: all your imports from standard input count as one crontab, so --prune removes the jobs "
+		    "of the others; name each crontab with --source NAME");
 }
 
 /* With --prune, a line whose command was edited changes its schedule. Otherwise that schedule has to stay as it is. */
@@ -209,7 +232,7 @@ static json_t *definition_of(const struct import *im, const struct import_job *j
 
 	if (there && !job->existing)
 		json_object_set(whole, "name", json_object_get(job->schedule, "name"));
-	if (there && strcmp(im->source, im->resolved) != 0) {
+	if (there && (im->cli->source || strcmp(im->source, im->resolved) != 0)) {
 		labels = json_copy(json_object_get(task, "labels"));
 		json_object_set_new(labels, "crontab", json_string(im->source));
 		json_object_set_new(task, "labels", labels);
@@ -320,14 +343,18 @@ int import_apply(struct import *im)
 			   .own = json_object(),
 			   .others = json_object(),
 			   .sources = json_object(),
+			   .unnamed = json_object(),
 			   .paused = json_object() };
 	int rc = schedules_each(im->cli, take_existing, &a);
 
 	match_all(&a, job_key);
 	match_all(&a, command_key);
 	match_all(&a, NULL); /* The command or the tags were changed with dtss schedule edit. */
-	if (rc == 0)
+	adopt_unnamed(&a);
+	if (rc == 0) {
+		warn_unnamed(&a);
 		match_edited(&a);
+	}
 	for (size_t i = 0; i < im->count; i++) {
 		if (rc == 0)
 			rc = put_job(&a, &im->jobs[i]);
@@ -346,6 +373,7 @@ int import_apply(struct import *im)
 	json_decref(a.own);
 	json_decref(a.others);
 	json_decref(a.sources);
+	json_decref(a.unnamed);
 	json_decref(a.paused);
 	return rc;
 }

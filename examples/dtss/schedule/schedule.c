@@ -12,6 +12,7 @@
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/run/caller.h"
+#include "dtss/run/input.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/tasks/view.h"
 #include "dtss/run/needs.h"
@@ -404,6 +405,8 @@ int command_schedule_add(struct cli *cli)
 		rc = schedule_bind(cli->schedule);
 	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409)
 		advise_on_conflict(cli, task_text(cli->schedule, "name"));
+	if (rc == 0 && !cli->file)
+		input_warn_ignored();
 	if (rc == 0)
 		schedule_told(cli, call.json);
 	call_fini(&call);

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/tasks/why.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include "common/log.h"
 #include "common/saved.h"
 #include "common/utf8.h"
 #include "dtss/client/again.h"
+#include "dtss/client/cells.h"
+#include "dtss/monitor/event_cells.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
 
@@ -153,13 +154,68 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 	return CLI_OK;
 }
 
+/* Returns the event number for one task, or 0 after printing an error. */
+static json_int_t event_for(const struct cli *cli, const struct event_cells *cells, json_int_t id)
+{
+	const unsigned number = (unsigned)(id >> DTSS_CELL_SHIFT) % DTSS_CELLS_MAX;
+	const struct event_cell *cell = &cells->all[cells->is_number ? 0 : number];
+
+	if (!cell->is_given)
+		say("--at %s: task %lld is in cell %u; give the position of an event of that cell", cli->at,
+		    (long long)id, number);
+	else if (cell->store[0] && cell->latest_store[0] && strcmp(cell->store, cell->latest_store) != 0)
+		say("--at %s: that event is from another store, or from before a restore; the store is now %s", cli->at,
+		    cell->latest_store);
+	else
+		return cell->after;
+	return 0;
+}
+
+static int parse_at(const struct cli *cli, struct event_cells *cells)
+{
+	int rc = event_cells_parse(cells, cli->at);
+
+	for (unsigned i = 0; i < DTSS_CELLS_MAX; i++)
+		if (cells->all[i].is_given && cells->all[i].after == 0)
+			rc = -1;
+	if (rc == 0)
+		return CLI_OK;
+	return options_refuse("dtss why",
+			      "--at %s: expected an event number of 1 or more, or a position as dtss events prints it, "
+			      "such as 1041:9f2c41d0",
+			      cli->at);
+}
+
+/* Each cell numbers its own events, so the event depends on the task. */
+static int why_at(struct cli *cli)
+{
+	struct reader r = { .cli = cli, .call.quiet = 1 };
+	struct event_cells cells = { 0 };
+	int status = parse_at(cli, &cells);
+	char path[96];
+
+	if (status == CLI_OK && !cells.is_number && event_cells_find(&cells, &r) < 0)
+		status = CLI_FAILED;
+	cells_forget(); /* Only the cells of the tasks matter. */
+	r.call.quiet = 0;
+	for (int i = 0, count = status == CLI_OK ? cli->operand_count : 0; i < count; i++) {
+		const json_int_t id = operand_id(cli, cli->operands[i]), at = id ? event_for(cli, &cells, id) : 0;
+
+		snprintf(path, sizeof path, "/tasks/%lld/explain?at=%lld", (long long)id, (long long)at);
+		if (at == 0 || call_ask(cli, &r.call, "GET", path, NULL) != 0)
+			status = CLI_FAILED;
+		else if (cli->json)
+			print_json(r.call.json);
+		else
+			(void)why_answered(cli, id, &r.call);
+	}
+	call_fini(&r.call);
+	return status;
+}
+
 static int why_each(struct cli *cli)
 {
-	char verb[48] = "/explain";
-
-	if (cli->at)
-		snprintf(verb, sizeof verb, "/explain?at=%" PRIu64, cli->at);
-	return each_task(cli, "GET", verb, why_answered);
+	return cli->at ? why_at(cli) : each_task(cli, "GET", "/explain", why_answered);
 }
 
 int command_why(struct cli *cli)

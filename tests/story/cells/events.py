@@ -280,6 +280,11 @@ def output_results_and_the_past_come_from_the_cell_of_the_task():
     at = page(a, f"cursor=0:0&task={held}", headers={"Dtss-Cell": "1"})[0]["seq"]
     a.dtss("cancel", held)
     has(a.dtss("why", held, "--at", at), "on hold")
+    position = a.dtss("events", "--task", held).split()[1]
+    has(a.dtss("why", held, "--at", position), "on hold")
+    has(a.dtss("why", held, "--at", "0" + position[1:], status=1), "is in cell 1")
+    has(a.dtss("why", held, "--at", position[:-8] + "0123abcd", status=1), "from another store")
+    has(a.dtss("why", held, "--at", "0", status=2), "expected an event number of 1 or more")
     end = page(b, "cursor=1:latest", headers={"Dtss-Cell": "1"})[0]["seq"]
     has(a.dtss("why", held + 5, "--at", end, status=1), "did not exist")
     b.agent("w")

@@ -225,6 +225,38 @@ START_TEST(a_job_keeps_its_pause_and_settings_when_its_command_is_edited)
 }
 END_TEST
 
+START_TEST(crontabs_from_standard_input_can_have_names)
+{
+	static const char warning[] = "name each crontab with --source";
+
+	cli_shell(&c, &run, "echo '@daily backup' | dtss schedule import --tz UTC --prune -");
+	ck_assert_ptr_null(strstr(run.err, warning));
+	cli_shell(&c, &run, "echo '@hourly report' | dtss schedule import --tz UTC --prune --dry-run -");
+	assert_has(run.out, "removed\tbackup");
+	assert_has(run.err, warning);
+
+	/* The name takes over the existing job, with its pause. */
+	cli_shell(&c, &run,
+		  "dtss schedule pause $(dtss schedule ls | cut -f 1) >&2; "
+		  "echo '@daily backup' | dtss schedule import --tz UTC --prune --source one -");
+	assert_has(run.out, "changed\tbackup");
+	cli_shell(&c, &run,
+		  "echo '@hourly report' | dtss schedule import --tz UTC --prune --source two -; "
+		  "echo '@weekly clean' | dtss schedule import --tz UTC --prune -; dtss schedule ls");
+	ck_assert_ptr_null(strstr(run.out, "removed"));
+	ck_assert_ptr_null(strstr(run.err, warning));
+	assert_has(run.out, "paused");
+	cli_shell(&c, &run, "echo '# none' | dtss schedule import --tz UTC --prune --source two -");
+	ck_assert_int_eq(cli_count(run.out, "removed"), 1);
+	assert_has(run.out, "removed\treport");
+	ck_assert_ptr_null(strstr(run.err, warning));
+
+	cli_shell(&c, &run, ": | dtss schedule import --source a/b -");
+	ck_assert_int_eq(run.status, 2);
+	assert_has(run.err, "--source a/b: expected 1 to 64 letters");
+}
+END_TEST
+
 Suite *suite_story_cli_import(void)
 {
 	Suite *suite = suite_create("story/cli_import");
@@ -242,6 +274,7 @@ Suite *suite_story_cli_import(void)
 	tcase_add_test(tcase, a_percent_sign_that_cuts_a_command_is_reported);
 	tcase_add_test(tcase, a_crontab_stays_the_same_when_its_link_is_switched);
 	tcase_add_test(tcase, a_job_keeps_its_pause_and_settings_when_its_command_is_edited);
+	tcase_add_test(tcase, crontabs_from_standard_input_can_have_names);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

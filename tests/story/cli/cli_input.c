@@ -118,6 +118,30 @@ START_TEST(what_is_too_long_is_refused_and_ends_the_command)
 }
 END_TEST
 
+START_TEST(submit_warns_about_input_that_it_ignores)
+{
+	static const char *const ignoring[] = {
+		"dtss submit --hold -- sh <job.sh",
+		"dtss submit --hold -- sh <<END\necho hi\nEND",
+		"{ cat job.sh; touch sent; } | { until [ -e sent ]; do sleep 0.01; done; dtss submit --hold -- sh; }",
+		"dtss schedule add s --on-signal go -- sh <job.sh",
+	};
+
+	prints("printf 'a\\nb\\nc\\n' >job.sh; while read -r n; do dtss submit --hold -- echo $n; done <job.sh",
+	       "1\n2\n3\n");
+	prints(": >empty; dtss submit --hold -- sh <empty; : | dtss submit --hold -- sh", "4\n5\n");
+	prints("dtss submit --hold --lines - <job.sh", "6\n7\n8\n");
+	cli_shell(&c, &run, "cat job.sh | while read -r n; do dtss submit --hold -- echo $n; done");
+	ck_assert_str_eq(run.out, "9\n10\n11\n");
+	for (size_t i = 0; i < sizeof ignoring / sizeof ignoring[0]; i++) {
+		cli_shell(&c, &run, ignoring[i]);
+		ck_assert_int_eq(run.status, 0);
+		ck_assert_msg(strstr(run.err, "standard input is not passed to the task; use dtss run"), "%s: %s",
+			      ignoring[i], run.err);
+	}
+}
+END_TEST
+
 Suite *suite_story_cli_input(void)
 {
 	Suite *suite = suite_create("story/cli_input");
@@ -131,6 +155,7 @@ Suite *suite_story_cli_input(void)
 	tcase_add_test(tcase, a_restart_of_the_scheduler_loses_no_input);
 	tcase_add_test(tcase, input_that_arrives_while_the_scheduler_is_down_is_buffered);
 	tcase_add_test(tcase, what_is_too_long_is_refused_and_ends_the_command);
+	tcase_add_test(tcase, submit_warns_about_input_that_it_ignores);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
