@@ -131,8 +131,16 @@ for release in tests/release/[0-9]*; do
 	done
 	what="upgrade from $version"
 	upgrade "$old"
+	for kind in postgres redis raft; do
+		[ -e "$release/$kind.tar.xz" ] || continue # Clusters appeared in 0.3.
+		what="rolling upgrade from $version on $kind"
+		PATH=$PATH:${TOOLS:-$today/tools} python3 -B tests/release/upgrade.py "$old" "$today" $kind || wrong 'it fails'
+		upgrades=$((upgrades + 1))
+	done
 	what="programs of $version, cells of today"
-	cells "$old" earlier.py old_programs_work_or_report_an_error || wrong 'the scenario fails'
+	case $version in 0.[12].*) # These releases do not know cells.
+		cells "$old" earlier.py old_programs_work_or_report_an_error || wrong 'the scenario fails' ;;
+	esac
 	[ -e "$release/program.py" ] || continue # 0.1.0 has no wrappers
 	$MAKE -s --no-print-directory -C "$dir/$version" BUILD=build CC="$CC" stage python || exit 1
 	what="wrappers of $version, scheduler of today"

@@ -48,6 +48,7 @@ output_of() {
 		(cd "$tmp" && GOFLAGS='' GOPROXY=off GOCACHE=${GOCACHE:-$tmp/cache} go build -buildvcs=false -o program .) &&
 			linked "$tmp/program"
 		;;
+	*_grpc.py) linked sh "$source/tests/story/grpc/python.sh" "$1" ;;
 	*.py) linked env PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="$python" python3 "$1" ;;
 	*.trace) "$build/dtss-sim" replay --plain "$1" ;;
 	esac

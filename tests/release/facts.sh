@@ -29,8 +29,8 @@ layouts_and_limits() { # a limit may be raised, so its fact is a lower bound
 }
 
 functions() {
-	for lib in libdtss libdtss-sqlite libdtss-sim; do
-		nm -D --defined-only "$stage/lib/$lib.so" | awk -v lib=$lib '{ print lib, $3 }'
+	for lib in libdtss libdtss-sqlite libdtss-sim libdtss-tls libdtss-postgres libdtss-redis libdtss-raft; do
+		[ ! -e "$stage/lib/$lib.so" ] || nm -D --defined-only "$stage/lib/$lib.so" | awk -v lib=$lib '{ print lib, $3 }'
 	done
 }
 
@@ -50,7 +50,7 @@ options() { # PROGRAM [COMMAND]...: its options, whether they take a value, and 
 }
 
 commands() { # PROGRAM: its commands, such as "ls" and "schedule add", with their options
-	help_of "$1" | sed -nE 's/^  ([a-z]+( [a-z]+)?)(  +[a-zA-Z]| [A-Z]).*/\1/p' | while read -r command subcommand; do
+	help_of "$1" | sed -nE 's/^  ([a-z][a-z-]*( [a-z]+)?)(  +[a-zA-Z]| [A-Z]).*/\1/p' | while read -r command subcommand; do
 		echo "$1 $command${subcommand:+ $subcommand}"
 		options "$1" "$command" ${subcommand:+"$subcommand"}
 	done

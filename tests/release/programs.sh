@@ -10,7 +10,8 @@ export GOCACHE="$build/go/cache"
 
 check_facts() { # FILE
 	[ -e "$tmp/facts" ] || sh "$source/tests/release/facts.sh" "$source" "$build" "$stage" | sort -u >"$tmp/facts"
-	sort -u "$1" | comm -23 - "$tmp/facts" | sed "s|^|${1#"$source"/}: no longer true: |" | grep . && code=1
+	absent=$([ -e "$stage/lib/libdtss-raft.so" ] || echo '/^libdtss-raft /d') # make check does not need libraft
+	sed "$absent" "$1" | sort -u | comm -23 - "$tmp/facts" | sed "s|^|${1#"$source"/}: no longer true: |" | grep . && code=1
 }
 
 check_output() { # FILE [INCLUDE_DIR]
@@ -25,6 +26,7 @@ for file in "$source"/tests/release/[0-9]*/"$name"; do
 		check_output "$file"
 		check_output "$file" "$stage/include"
 		;;
+	proto) sh "$source/tests/story/grpc/python.sh" "$source/tests/release/proto.py" "$file" "$build/proto/all.desc" || code=1 ;;
 	program.go) ! command -v go >/dev/null || check_output "$file" ;; # make check reports a missing go
 	*) check_output "$file" ;;
 	esac

@@ -28,7 +28,8 @@ import scenario
 
 ANY = "<*>"  # Stands for a value that is not pinned. See recorded.h.
 PROSE = {"error", "expected", "text"}
-VOLATILE = {"identity", "lease_ms", "skew_ms", "watched", "version", "release", "here", "here_boot", "here_env"}
+VOLATILE = {"identity", "lease_ms", "skew_ms", "watched", "version", "release", "here", "here_boot", "here_env",
+            "now", "created_ms", "started_ms", "finished_ms"}
 AHEAD = datetime.timedelta(days=60 * 365)
 
 
@@ -87,7 +88,8 @@ def pinned(value, stored):
         return ANY if volatile and isinstance(value, str) else value
     # A scheduler moves the timestamps of an unfinished attempt back if they lie in its future.
     stored = stored and all(attempt["state"] == "ended" for attempt in value.get("attempts", ()))
-    loose = PROSE | VOLATILE | ({"count"} if value.get("why") == "delayed" else {"seq"} if "live" in value else set())
+    has_head = value.keys() & {"live", "members", "holder"}
+    loose = PROSE | VOLATILE | ({"count"} if value.get("why") == "delayed" else {"seq"} if has_head else set())
     # here_host exists only on a machine that has /etc/machine-id.
     return {name: ANY if name in loose else pinned(item, stored) for name, item in value.items() if name != "here_host"}
 
@@ -184,7 +186,8 @@ def write_lines(path, lines):
 
 def record_http(build, to):
     with scheduler(build, to, env=future_clock()) as (url, dtssd):
-        lines = play(url, "make", scenario.GIVEN + scenario.WAITING + scenario.added_in_0_2(step_encoder(build)))
+        lines = play(url, "make", scenario.GIVEN + scenario.WAITING + scenario.added_in_0_2(step_encoder(build)) +
+                     scenario.ADDED_IN_0_3)
         lines += play(url, "look", scenario.LOOKS) + play(url, "numbers", scenario.NUMBERS)
         dtssd.terminate()
         dtssd.wait()
@@ -195,7 +198,7 @@ def record_http(build, to):
         lines += play(url, "resume", scenario.RESUME)
     check_routes(lines)
     write_lines(to / "http.jsonl", lines)
-    return next(line for line in lines if line["path"].endswith("/outboxes"))["answer"]["sql"]
+    return next(line for line in lines if line["path"].endswith("/outboxes") and line["body"])["answer"]["sql"]
 
 
 def record_outbox(schema, to):

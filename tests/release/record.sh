@@ -2,13 +2,13 @@
 # SPDX-License-Identifier: MIT
 # record.sh SOURCE: pins a release, so that `make check` verifies from then on that its programs and data keep working.
 # SOURCE is a git checkout of the release in which `make all stage python` has run. The results go to tests/release/VERSION
-# next to this script. It needs clang, faketime, go and Python 3.11.
+# next to this script. It needs clang, faketime, go, Python 3.11, PostgreSQL, Redis and libraft.
 #
 # Before you run it:
-#   1. Add the release's new routes and commands to scenario.py, and its new settings to settings.txt.
-#   2. Create tests/release/VERSION. Copy dtssd.conf and workflow.yaml from the previous release, and extend them.
-#   3. Write program.c, program.cpp, program.go and program.py there for the new APIs. Each is optional. They must not
-#      print error messages, because the wording of messages is not stable.
+#   1. Add the release's new routes and commands to scenario.py and stores.py, and its new settings to settings.txt.
+#   2. Create tests/release/VERSION. Copy dtssd.conf, program.sql and workflow.yaml from the previous release, and extend them.
+#   3. Write program.c, program.cpp, program.go, program.py and program_grpc.py there for the new APIs. Each is
+#      optional. They must not print error messages, because the wording of messages is not stable.
 #
 # Do not change the recorded files afterwards.
 set -u
@@ -47,7 +47,11 @@ cp -R "$stage/include" "$to/include" || exit 1
 grep -q '^dtss_' "$tmp/names" || fail 'clang printed no struct layouts'
 sh "$here/facts.sh" "$source" "$build" "$stage" "$tmp/names" | sort -u >"$tmp/facts" && cp "$tmp/facts" "$to/facts.txt"
 grep '^[a-z]' "$here/settings.txt" | sed 's/^/dtssd.conf /' | grep -vxFf "$to/facts.txt" && fail 'dtssd rejects these settings'
+rm -rf "$to/proto" && mkdir "$to/proto" && cp -R "$source"/examples/dtssd/proto/dtss "$source"/examples/dtssd/proto/*.proto "$to/proto" || exit 1
+for kind in sqlite postgres redis raft; do
+	python3 -B "$here/stores.py" record "$build" "$to" $kind || fail "stores.py failed on $kind"
+done
 python3 -B "$here/record.py" "$build" "$to" 2>"$tmp/log" || { cat "$tmp/log" >&2; fail 'record.py failed'; }
-for file in "$to"/program.c "$to"/program.cpp "$to"/program.go "$to"/program.py "$to"/scheduler.trace; do
+for file in "$to"/program.c "$to"/program.cpp "$to"/program.go "$to"/program*.py "$to"/scheduler.trace; do
 	[ ! -e "$file" ] || output_of "$file" >"$(expected_of "$file")" || fail "$file failed"
 done

@@ -59,7 +59,8 @@ static inline int recorded_is_time(const json_t *value)
 	const char *text = json_string_value(value);
 	size_t len = text ? strlen(text) : 0;
 
-	return len >= strlen("2026-01-01T00:00:00Z") && text[10] == 'T' && text[len - 1] == 'Z';
+	return len >= strlen("2026-01-01T00:00:00Z") && text[10] == 'T' &&
+	       (text[len - 1] == 'Z' || text[len - strlen("+00:00")] == '+');
 }
 
 static inline int recorded_is_unpinned(const char *name, const json_t *was, const json_t *is)

@@ -150,6 +150,33 @@ def added_in_0_2(encode_step):
     ]
 
 
+# Every field that 0.3 added to a task. The scheduler stores a delay as a time, so a second task has the debounce key.
+FULL_0_3 = {
+    "name": "container", "key": "order-3", "queue": "mail", "image": "busybox:1", "entrypoint": "/bin/sh",
+    "argv": ["-c", "true"], "pull": "never", "network": "none", "volumes": ["/in:/data:ro"], "secrets": ["PASSWORD"],
+    "headers": {"traceparent": "00-1"}, "concurrency": {"db": 2}, "rate": {"crm": "100/m:5"}, "fair_key": "acme",
+    "prefer_tags": ["ssd"], "avoid_tags": ["spot"], "hold": True,
+}
+FLOW = {"name": "flow", "cron": "@daily", "begin": "2100-01-01T00:00:00Z", "tasks": [
+    {"name": "extract", "argv": ["true"], "tags": ["x"]},
+    {"name": "load", "argv": ["echo", "loaded"], "tags": ["x"], "after": ["extract"]}]}
+# Containers, limits and scheduled workflows. stores.py covers tokens and cells, which change every later request, so
+# their routes get only requests that are rejected here.
+ADDED_IN_0_3 = [
+    post("tasks", FULL_0_3),  # 37
+    submit(name="debounced", debounce="d", debounce_ms=600000, debounce_max_ms=900000, tags=["nobody"]),  # 38
+    post("tasks/38/cancel"),
+    post("queues/mail/set", {"concurrency": 2, "rate": "10/s", "max_waiting": 50, "weight": 3}),
+    post("queues/mail/pause"), post("queues/mail/resume"), post("queues/mail/pause"),
+    post("limits/db/set", {"concurrency": 5, "shared": True}), post("schedules", FLOW),
+    post("tokens", {"name": "ci", "role": "nonsense"}), post("tokens/none/rotate", {}), post("tokens/none/revoke"),
+    post("invitations", {"expires_ms": -1}), post("join", {}), post("session", {}), post("session/code"),
+    post("signout"), post("cells", {}), post("cells/9/remove", {}), post("queues/mail/cells", {"cells": [9]}),
+    post("cluster/members", {}), post("cluster/members/1/remove"), post("outboxes/remove", "/nonexistent.db"),
+    post("what-if", {"add_workers": -1}),
+    *get("cluster/peer", "outboxes/rows/00", "stats/series?range=nonsense", "failures?since=nonsense", "session"),
+]
+
 # These responses depend on the store alone, so they must be the same, timestamps included, after a restart.
 LOOKS = [
     *get("tasks?limit=1000", "tasks/3", "tasks/23", "tasks/35", "tasks?state=skipped,expired",
@@ -159,18 +186,22 @@ LOOKS = [
          "tasks/3/result", "tasks/22/result", "schedules", "schedules/nightly", "schedules/files",
          "schedules?signal=dep&limit=1", "groups", "groups/done", "groups/none", "events?after=0&limit=4"),
     *get(*[f"tasks/{n}/explain" for n in (1, 4, 8, 9, 10, 11, 12, 13, 23, 29)]),
-    ("POST", TASKS, FULL), KEYED, ONCE, DEPLOYED,
+    *get("tasks/3/tail?bytes=3", "tasks/22/steps", "tasks/3/eta", "tasks/3/wait-check?waiter=26&fence=13",
+         "schedules/nightly/runs", "schedules/deploy/zone", "groups/open/graph", "queues", "limits", "tokens",
+         "schedules/flow/times?from=2100-01-01T00:00:00Z&to=2100-01-03T00:00:00Z", "queues/mail/cells",
+         "audit?action=queue.set", "tasks?search=CONT", "tasks?key=order-3", "tasks?depends_on=21", "tasks?ids=3,37"),
+    ("POST", TASKS, FULL), KEYED, ONCE, DEPLOYED, post("tasks", FULL_0_3),
 ]
 # These describe the running process.
 NUMBERS = [*get("workers", "stats", "openapi.json", "link", "none", "/metrics", "/healthz", "/readyz"),
-           post("outboxes", "$DIR/empty.db")]
+           *get("whoami", "outboxes", "cells", "cluster"), post("outboxes", "$DIR/empty.db")]
 # After a restart on the recorded store, the work continues.
 RESUME = [
     beat_c(9, [(26, 13)]), beat_c(10, ended=[(26, 13, 0)]), ("UNTIL", TASKS + "/27", "leased"), beat_c(11),
     beat_c(12, ended=[(27, 14, 0)]), ("UNTIL", TASKS + "/23", "succeeded"), ("UNTIL", TASKS + "/28", "ready"),
-    post("tasks/22/retry"), ("UNTIL", TASKS + "/37", "leased"), beat_c(13), agent_c("steps", 37, 15),
+    post("tasks/22/retry"), ("UNTIL", TASKS + "/39", "leased"), beat_c(13), agent_c("steps", 39, 15),
     post("signals/later"), ("UNTIL", TASKS + "/29", "ready"), post("signals/deployed", "v3"),
-    ("UNTIL", TASKS + "/38", "ready"), post("schedules/nightly/fire?slot=2026-01-01T02:30:00Z"),
+    ("UNTIL", TASKS + "/40", "ready"), post("schedules/nightly/fire?slot=2026-01-01T02:30:00Z"),
     post("schedules/nightly/resume"), *get("groups"),
 ]
 
@@ -187,15 +218,15 @@ COMMANDS = [
     "dtss wait --json 21", "dtss show 4711", "dtss ls --no-such-option", "dtss no-such-command",
     "dtss group ls", "dtss group ls --json", "dtss schedule ls", "dtss schedule show --json deploy",
     "dtss cron next -n 2 --tz UTC --from 2027-01-01T00:00:00Z '30 2 * * Mon-Fri'", "dtss cron next '?'",
-    "dtss states", "dtss retry 22", "dtss wait 22 && dtss logs 37",
+    "dtss states", "dtss retry 22", "dtss wait 22 && dtss logs 39",
     "dtss run --tag x --after 21 -- sh -c 'cat \"$DTSS_RESULTS/producer\"; exit 7'",
     ("dtss workers | grep '^w'", r"[^\t]+(?=\n)"), "dtss cordon w", "dtss drain w", "dtss uncordon w",
     "echo in | dtss run --tag x -- cat", "dtss run --tag x -- no-such-program", "dtss run --no-such-option",
     "dtss run --tag x -- sh -c 'kill -9 $$'",
     "dtss run --tag x --env A=b -- sh -c 'echo $A $DTSS_TASK $DTSS_ATTEMPT $DTSS_FENCE'",
     "dtss submit --hold --key k --tag x -- true", "dtss submit --json --hold --key k --tag x -- true",
-    "dtss submit --key k -- false", "dtss release 43", "dtss wait 43", "dtss rm 43",
-    "dtss submit --wait --tag x --array 1-2 -- sh -c 'echo $DTSS_ARRAY_INDEX'", "dtss logs --array 44",
+    "dtss submit --key k -- false", "dtss release 45", "dtss wait 45", "dtss rm 45",
+    "dtss submit --wait --tag x --array 1-2 -- sh -c 'echo $DTSS_ARRAY_INDEX'", "dtss logs --array 46",
     "printf 'true\\nfalse\\n' | dtss submit --queue lines --tag nobody --lines -",
     ("dtss hold --queue lines", AFTER_COUNT), ("dtss cancel --dry-run --queue lines", AFTER_COUNT),
     "dtss cancel --json --queue lines", ("dtss retry --queue lines --state cancelled", AFTER_COUNT),
@@ -210,4 +241,8 @@ COMMANDS = [
     "python3 -c 'import sqlite3, sys; sqlite3.connect(\"app.db\").executescript(sys.stdin.read())' "
     '<"$RELEASE/outbox.sql" && dtss outbox app.db',
     'while found=$(dtss ls --name mail) && [ -z "$found" ]; do :; done; dtss wait --name mail && dtss logs --name mail',
+    "dtss queue ls --json", "dtss queue set mail --rate none", "dtss queue resume mail",
+    "dtss limit set crm --rate 5/s", "dtss limit ls", 'run=$(dtss schedule fire flow) && dtss wait --group "$run"',
+    "dtss ls --name load --columns name,state", "dtss token ls", "dtss eta --json 3",
+    "dtss submit --dry-run --image busybox --volume /in:/data --secret A --concurrency db=1 --fair-key t -- true >&2",
 ]

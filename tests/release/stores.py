@@ -1,0 +1,145 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""Pin the formats of all kinds of store, with tokens, limits, a scheduled workflow and a second cell.
+
+    stores.py record BUILD RELEASE_DIR KIND     write the store with the programs of that release; record.sh calls it
+    stores.py check BUILD RELEASE_DIR KIND      open the recorded store with the current programs, and continue its work
+
+KIND.tar.xz holds the files of both cells, except that PostgreSQL's tables are in postgres.sql. KIND.json holds the
+tokens and the responses that the release gave after a restart. The clock is set ahead as in record.py.
+"""
+import contextlib
+import json
+import pathlib
+import re
+import sys
+import tarfile
+
+import record
+from deployment import Deployment, until
+
+LOOKS = ["tasks?limit=1000", "tasks/1/log", "tasks/1/result", "schedules", "groups", "queues", "limits", "tokens",
+         "queues/west/cells", "audit?action=token.create", "audit?action=queue.set"]
+WORKFLOW = "cwd: /\n" \
+    "tasks: {extract: 'echo 42 >$DTSS_RESULT', load: {run: 'cat $DTSS_RESULTS/extract', after: extract}}\n"
+CREATE = """
+    dtss cell add "$CELL_1" --cell-token-file token --own-url "$DTSS_URL"
+    dtss queue set west --cells 1
+    dtss run --cwd / --name done --key done -- sh -c 'echo output; echo result >$DTSS_RESULT'
+    dtss queue set mail --concurrency 2 --rate 100/m --max-waiting 2 --weight 3
+    dtss queue pause mail
+    dtss limit set db --concurrency 1 --shared
+    dtss schedule add nightly --cron @daily --tz Europe/Berlin --begin 2100-01-01T00:00:00Z -f workflow.yaml
+    dtss wait --group "$(dtss schedule fire nightly)"
+    dtss token create ci --role submitter --queue mail >ci.old
+    dtss token rotate ci --overlap 1ms >ci.token
+    dtss token create gone --role operator >gone.token
+    dtss token revoke gone
+    dtss submit --token-file ci.token --queue mail --key first --name mail --concurrency db=5 -- echo mailed
+    dtss submit --queue west --key far --name far --hold -- echo far
+"""
+# Each line must succeed. A new task must not reuse an ID, so all names must be listed in the end.
+RESUME = """
+    test "$(dtss submit --token-file ci.token --queue mail --key first --name mail --concurrency db=5 -- echo mailed)" \
+        = "$(dtss ls --name mail --columns id)"
+    test "$(dtss submit --queue west --key far --name far --hold -- echo far)" = "$(dtss ls --name far --columns id)"
+    dtss submit --token-file ci.token --queue other -- true 2>&1 | grep -q other
+    dtss ls --token-file ci.old 2>&1 | grep -q token
+    dtss ls --token-file gone.token 2>&1 | grep -q token
+    dtss queue resume mail && dtss wait --name mail && test "$(dtss logs --name mail)" = mailed
+    dtss release --name far && dtss wait --name far && test "$(dtss logs --name far)" = far
+    run=$(dtss schedule fire nightly) && dtss wait --group "$run" && test "$(dtss logs --group "$run" --name load)" = 42
+    test "$(dtss ls --state succeeded --columns name | sort | xargs)" = "done extract extract far load load mail$MORE"
+"""
+
+
+def same(recorded, current, path):
+    """Check that the current value has everything that was recorded. An object may have additional members."""
+    if isinstance(recorded, dict) and isinstance(current, dict):
+        for name, value in recorded.items():
+            same(value, current.get(name), f"{path}.{name}")
+    elif isinstance(recorded, list) and isinstance(current, list) and len(recorded) == len(current):
+        for index, pair in enumerate(zip(recorded, current)):
+            same(*pair, f"{path}[{index}]")
+    else:
+        assert recorded == current or recorded == record.ANY and current, f"{path}: {recorded!r} is now {current!r}"
+
+
+@contextlib.contextmanager
+def both_cells(site, build, env=None):
+    second = site.scheduler(build, 1, "sqlite:cell1.db", "--cell", "1", env=env)
+    with site.scheduler(build, 0, env=env) as url, second as far:
+        site.env.update(DTSS_URL=url, CELL_1=far)
+        yield url, far
+
+
+def looks(site, url):
+    until(lambda: site.get(url, "tasks"), "both cells respond")
+    return {path: site.get(url, path) for path in LOOKS}
+
+
+def without_owner(file):
+    file.uid, file.gid, file.uname, file.gname = 0, 0, "", ""
+    return file
+
+
+def record_store(site, build, release):
+    clock = record.future_clock()
+    pathlib.Path("workflow.yaml").write_text(WORKFLOW)
+    with site.server(), both_cells(site, build, clock) as (url, _), site.agent(build, url):
+        site.shell(build, CREATE)
+    with site.server():
+        with both_cells(site, build, clock) as (url, _):
+            responses = record.pinned(looks(site, url), True)
+        if site.kind == "postgres":  # No scheduler is running, so the row is still waiting in the dump.
+            site.psql("-c", """SELECT dtss.submit('{"name": "sql", "queue": "sql", "argv": ["true"]}')""")
+            dump = site.postgres("dump", "--no-owner", "--schema", "dtss")
+            # Older versions of psql do not know \restrict.
+            (release / "postgres.sql").write_text(re.sub(r"(?m)^\\(un)?restrict .*\n", "", dump))
+    (release / f"{site.kind}.json").write_text(json.dumps(responses, indent=1) + "\n")
+    with tarfile.open(release / f"{site.kind}.tar.xz", "w:xz") as archive:
+        for name in ("cell1.db", "ci.old", "ci.token", "gone.token", *site.files()):
+            archive.add(name, filter=without_owner)
+    if site.kind == "postgres":
+        with site.server(), both_cells(site, build, clock):
+            (release / "program.sql.txt").write_text(site.psql("-f", release / "program.sql"))
+
+
+def check_sql(site, release):
+    """A view may have additional columns."""
+    output = site.psql("-f", release / "program.sql").splitlines()
+    recorded = (release / "program.sql.txt").read_text().splitlines()
+    assert [line for line in output if line in recorded] == recorded, f"program.sql printed {output}"
+
+
+def check_store(site, build, release):
+    with tarfile.open(release / f"{site.kind}.tar.xz") as archive:
+        archive.extractall()
+    recorded = json.loads((release / f"{site.kind}.json").read_text())
+    site.env["MORE"] = " sql" if site.kind == "postgres" else ""
+    with site.server():
+        if site.kind == "postgres":
+            site.psql("-f", release / "postgres.sql")
+        with both_cells(site, build) as (url, far):
+            if site.kind == "postgres":
+                until(lambda: (site.get(url, "tasks?name=sql") or {}).get("tasks"), "the waiting row is accepted")
+            current = looks(site, url)
+            for listed in current[LOOKS[0]]["tasks"], current["queues"]["queues"]:
+                listed[:] = [item for item in listed if item["name"] != "sql"]
+            same(recorded, current, site.kind)
+            with site.agent(build, url), site.agent(build, far):
+                site.shell(build, RESUME)
+            if site.kind == "postgres":
+                check_sql(site, release)
+
+
+def main(command, build, release, kind):
+    build, release = pathlib.Path(build).resolve(), pathlib.Path(release).resolve()
+    with Deployment(kind, release / "dtssd.conf") as site:
+        {"record": record_store, "check": check_store}[command](site, build, release)
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 5:
+        sys.exit(__doc__)
+    main(*sys.argv[1:])

@@ -1,0 +1,82 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""upgrade.py OLD_BUILD NEW_BUILD KIND: upgrade a cluster one member at a time, while an old agent runs a task."""
+import contextlib
+import pathlib
+import subprocess
+import sys
+import time
+
+from deployment import WAIT_S, Deployment, until
+
+SETTLE_S = 10  # GATE_SETTLE_MS
+
+
+class Cluster:
+    def __init__(self, site):
+        self.site, self.members, self.names = site, {}, []
+        self.urls = ["http://" + site.address(number) for number in range(3)]
+        site.env["DTSS_URL"] = ",".join(self.urls)
+
+    def options(self, number):
+        join = self.site.kind == "raft" and self.members
+        return ["--join", self.urls[next(other for other in self.members if other != number)]] if join else []
+
+    def restart(self, number, build):
+        if number in self.members:
+            self.members.pop(number).close()
+        member = contextlib.ExitStack()
+        member.enter_context(self.site.scheduler(build, number, None, *self.options(number)))
+        self.members[number] = member
+        until(self.settled, "one member leads, and the others follow it")
+
+    def settled(self):
+        views = [self.site.get(self.urls[number], "cluster") or {} for number in self.members]
+        return all(sorted(m["state"] for m in view.get("members", ())) == ["leading"] + ["standby"] * (len(views) - 1)
+                   and all(m["role"] == "voter" for m in view.get("raft_members", ())) for view in views)
+
+    def work(self, build):
+        """Run a new task, and check that all earlier ones are still there."""
+        self.names.append(f"task{len(self.names)}")
+        self.site.shell(build, f"dtss run --name {self.names[-1]} --key {self.names[-1]} -- true")
+        assert self.site.shell(build, "dtss ls --state succeeded --columns name").split() == self.names
+
+    def close(self):
+        for member in self.members.values():
+            member.close()
+
+
+def upgrade(site, cluster, old, new):
+    for number in range(3):
+        cluster.restart(number, old)
+    with site.agent(old, site.env["DTSS_URL"]):
+        site.shell(old, "dtss submit --name long -- sh -c 'echo start >>runs; until [ -e go ]; do sleep 0.1; done'")
+        # The first upgrade is taken back after the wait that would complete it. Each member leads at some point.
+        for number, build in ((0, new), (1, new), (2, old), (None, None), (0, old), (1, old),
+                              (0, new), (1, new), (2, new)):
+            if number is None:
+                time.sleep(SETTLE_S + 3)
+            else:
+                cluster.restart(number, build)
+            cluster.work(old)
+            cluster.work(new)
+        time.sleep(SETTLE_S + 3)
+        cluster.members.pop(2).close()
+        refused = subprocess.run(site.command(old, 2, None, *cluster.options(2)), capture_output=True, text=True,
+                                 timeout=WAIT_S, env=site.env)
+        assert refused.returncode == 1 and "newer" in refused.stderr, refused.stderr
+        cluster.work(new)
+        cluster.restart(2, new)
+        site.shell(new, "touch go && dtss wait --name long && test \"$(cat runs)\" = start")
+
+
+def main(old, new, kind):
+    old, new = pathlib.Path(old).resolve(), pathlib.Path(new).resolve()
+    with Deployment(kind, "/dev/null") as site, site.server(), contextlib.closing(Cluster(site)) as cluster:
+        upgrade(site, cluster, old, new)
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 4:
+        sys.exit(__doc__)
+    main(*sys.argv[1:])
