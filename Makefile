@@ -30,7 +30,7 @@
 #:
 #: Test
 #: make check         run all tests; SUITES="unit/map story/cli" selects suites or directories, and JOBS=N sets the
-#:                    number of processes (default: one per CPU)
+#:                    number of processes (default: three per CPU, at most 8)
 #: make check-redis   run the cluster suites on Redis instead of PostgreSQL
 #: make check-web     test the web UI in Chromium; WEB_TESTS="test_tasks.py -k retry" selects tests
 #: make deps-web      like deps, plus Chromium, Selenium and the tools that check-web and lint need for the web UI
@@ -45,8 +45,10 @@
 #: make deps-django   like deps, plus Django 4.2, 5.2 and 6.0 from conda-forge (needs micromamba)
 #: make check-raft    test the Raft store; RAFT_TESTS="test_members.py -k removal" selects tests
 #: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports
-#: make asan          run the tests under AddressSanitizer and UBSan
-#: make lint          run the static checks; prints nothing on success
+#: make asan          run all tests of make check under AddressSanitizer and UBSan
+#: make check-asan    run only the agent, CLI, C++ and Python suites that way; also make check-containers-asan
+#: make lint          run the static checks; prints nothing on success. make lint-NAME runs tests/lint/NAME.sh
+#: make lint-all      like lint, but also run clang-tidy on files that have not changed since the last release
 #: make format        format the C sources with clang-format
 #: make chaos         kill, suspend and partition real processes for two minutes; takes SECONDS=N and SEED=N
 #: make fuzz T=60     run each libFuzzer target for T seconds; TARGET="record batch" selects targets

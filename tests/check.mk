@@ -2,14 +2,16 @@
 # make check: one runner for all suites. The file tests/KIND/.../NAME.c defines suite_KIND_NAME().
 
 SUITES ?=
-.PHONY: check check-needs asan without-go proof planted
+.PHONY: check check-needs without-go proof planted
 
 all_suites := $(call under,tests/unit tests/story,*.c) $(sort $(wildcard $(patsubst %,tests/%/*.c,conform torture sim release)))
 # An entry of SUITES is a directory (unit/core), a file without .c (unit/base/map), or a kind and a name (unit/map).
 suite_kind = $(word 2,$(subst /, ,$(1)))
 suites_of = $(or $(filter tests/$(1).c tests/$(1)/% tests/$(dir $(1))%/$(notdir $(1)).c,$(all_suites)),$(error unknown suite "$(1)" in SUITES; see the files and directories in tests/))
-suites := $(if $(SUITES),$(sort $(foreach s,$(SUITES),$(call suites_of,$(s)))),$(all_suites))
-suite_names := $(patsubst sim_sim_%,sim_%,$(subst -,_,$(foreach s,$(suites),$(call suite_kind,$(s))_$(basename $(notdir $(s))))))
+suite_files = $(sort $(foreach s,$(1),$(call suites_of,$(s))))
+names_of = $(patsubst sim_sim_%,sim_%,$(subst -,_,$(foreach s,$(1),$(call suite_kind,$(s))_$(basename $(notdir $(s))))))
+suites := $(if $(SUITES),$(call suite_files,$(SUITES)),$(all_suites))
+suite_names := $(call names_of,$(suites))
 
 # Tests link the archives, so they can call private functions.
 archives := $(BUILD)/support.a $(built:%=$(BUILD)/%.a) $(BUILD)/common.a $(BUILD)/private/libdtss-sim.a $(backend_archives) \
@@ -25,7 +27,9 @@ test_inputs = $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-grou
 	$(call package_libs,$(1)) -lpthread -lm
 
 # Generated tables are replaced only when they change, so that their objects are not rebuilt.
-replace_if_changed = @cmp -s $@.new $@ && rm $@.new || mv $@.new $@
+# Several makes may run in one build directory, so each has its own temporary file.
+new := new$(shell echo $$PPID)
+replace_if_changed = @cmp -s $@.$(new) $@ && rm $@.$(new) || mv $@.$(new) $@
 
 $(BUILD)/suites.c: FORCE
 	@mkdir -p $(@D)
@@ -33,7 +37,7 @@ $(BUILD)/suites.c: FORCE
 	for s in $(suite_names); do echo "Suite *suite_$$s(void);"; done; \
 	echo 'const struct suite suites[] = {'; \
 	for s in $(suite_names); do echo "{ \"$$s\", suite_$$s },"; done; \
-	echo '{ NULL, NULL } };'; } >$@.new
+	echo '{ NULL, NULL } };'; } >$@.$(new)
 	$(replace_if_changed)
 
 compile_test = $(quiet)$(CC) $(C11) $(fuzz_name) $(CFLAGS) $(HARDEN) -fPIE -Iinclude -Ilib -Itests -Iexamples \
@@ -45,13 +49,16 @@ $(BUILD)/tests/%.o: tests/%.c | check-needs
 $(BUILD)/suites.o: $(BUILD)/suites.c
 	$(compile_test)
 
-$(BUILD)/support.a: $(call objects,$(filter-out %/probe.c,$(call under,tests/support tests/torture/rows,*.c)))
+$(BUILD)/support.a: $(call objects,$(filter-out %/probe.c %/supervise.c,$(call under,tests/support tests/torture/rows,*.c)))
 
 # probe is the task that tests give to agents. It reports its environment, which a sanitizer would change.
 $(BUILD)/probe $(BUILD)/tests/support/probe.o: HARDEN :=
 $(BUILD)/probe: HARDEN_LINK :=
 $(BUILD)/probe: $(BUILD)/tests/support/probe.o
 	$(call link,-pie $< $(call package_libs,jansson))
+
+$(BUILD)/supervise: $(BUILD)/tests/support/supervise.o
+	$(call link,-pie $<)
 
 # If SUITES names only unit tests of the library, the programs are not built.
 plain_suites := $(if $(filter-out unit/%,$(or $(SUITES),all)),,$(if $(shell grep -lE \
@@ -66,18 +73,23 @@ $(BUILD)/check: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(suites)
 # The makefiles in the subdirectories add the programs that their tests run to check-programs.
 .PHONY: check-programs
 check-programs: $(BUILD)/dtss-sim-strained $(BUILD)/probe all stage amalgamation python
-check: $(BUILD)/check $(if $(plain_suites),,check-programs)
-	@DTSS_BUILD=$(abspath $(BUILD)) DTSS_STAGE=$(abspath $(STAGE)) DTSS_SOURCE=$(CURDIR) DTSS_PYTHON=$(abspath $(PACKAGE)) \
-		PATH="$$PATH:$(TOOLS)" CHECK_JOBS=$(JOBS) $(BUILD)/check
+runner := $(BUILD)/check $(BUILD)/supervise
+# glibc overwrites freed memory, so that a use after free gives wrong results even without a sanitizer. It does not do that
+# for blocks in its thread cache.
+test_environment := export MALLOC_PERTURB_=165 GLIBC_TUNABLES=glibc.malloc.tcache_count=0 DTSS_BUILD=$(abspath $(BUILD)) \
+	DTSS_STAGE=$(abspath $(STAGE)) DTSS_SOURCE=$(CURDIR) DTSS_PYTHON=$(abspath $(PACKAGE)) PATH="$$PATH:$(TOOLS)" \
+	CHECK_JOBS=$(JOBS);
+supervise := $(abspath $(BUILD))/supervise
+# run_suites LIST: a command that runs the suites in SUITES, or else those in LIST, or else all.
+run_suites = $(supervise) $(BUILD)/check $(if $(SUITES),,$(call names_of,$(call suite_files,$(1))))
+
+check: $(runner) $(if $(plain_suites),,check-programs)
+	@$(test_environment) $(call run_suites)
 
 # make check runs the cluster suites on PostgreSQL. This target repeats them on Redis.
 .PHONY: check-redis
-check-redis:
-	@DTSS_TEST_STORE=redis $(MAKE) --no-print-directory check SUITES='story/cluster story/tokens_cluster'
-
-# The stage and the Python package are built without sanitizers, because tests link them as users do.
-asan: stage python
-	@$(MAKE) --no-print-directory BUILD=$(BUILD)/asan TOOLS=$(TOOLS) STAGE=$(BUILD)/stage PACKAGE=$(BUILD)/python SANITIZE=address,undefined check
+check-redis: $(runner) check-programs
+	@$(test_environment) DTSS_TEST_STORE=redis $(call run_suites,story/cluster story/tokens_cluster)
 
 # ---- test programs for the wrappers, built as users build them ----------------------------------------------------
 
@@ -86,14 +98,14 @@ check-programs: $(BUILD)/wrapper-cpp $(BUILD)/wrapper-python $(if $(go),$(BUILD)
 without-go:
 	@echo 'skipped: the tests of examples/go need go; run make deps-proof'
 
-$(BUILD)/wrapper-cpp: tests/story/wrapper.cpp $(wildcard tests/story/wrapper_*.hpp) $(STAGE)/include/dtss.hpp $(STAGE)/lib/libdtss.a \
-		$(STAGE)/lib/libdtss-tls.a | stage
+$(BUILD)/wrapper-cpp: tests/story/wrapper.cpp $(wildcard tests/story/wrapper_*.hpp) $(STAGE)/include/dtss.hpp \
+		$(BUILD)/libdtss-tls.a $(BUILD)/libdtss.a | $(if $(SANITIZE),,stage)
 	$(call say,CXX $<)
-	$(quiet)$(CXX) -std=c++11 -Wall -Wextra $(WERROR) -O1 -I$(STAGE)/include $< $(filter %-tls.a,$^) $(STAGE)/lib/libdtss.a \
+	$(quiet)$(CXX) -std=c++11 -Wall -Wextra $(WERROR) -O1 $(if $(SANITIZE),-g $(HARDEN)) -I$(STAGE)/include $< $(filter %.a,$^) \
 		$(call package_libs,libcurl) -pthread -o $@
 $(BUILD)/wrapper-python: tests/story/wrapper.py
 	@mkdir -p $(@D) && printf '#!/bin/sh\nPYTHONPATH=$$DTSS_PYTHON exec "%s" "%s" "$$@"\n' \
-		"$$(python3 -c 'import sys; print(sys.executable)')" $(abspath $<) >$@ && chmod +x $@
+		"$(if $(SANITIZE),python3,$$(python3 -c 'import sys; print(sys.executable)'))" $(abspath $<) >$@ && chmod +x $@
 $(BUILD)/wrapper-go: tests/story/wrapper.go $(wildcard examples/go/*.go examples/go/internal/*/*.go)
 	$(call say,GO $<)
 	@mkdir -p $(BUILD)/go && cp $< $(BUILD)/go/main.go
@@ -122,15 +134,15 @@ planted:
 # ---- the OpenTelemetry and Sentry recipes, whose SDKs come from conda-forge -----------------------------------------
 
 .PHONY: check-telemetry
-check-telemetry: python
+check-telemetry: python $(BUILD)/supervise
 	@[ -x $(TOOLS)/telemetry/bin/python ] || { echo 'make check-telemetry needs the SDKs; run make deps-telemetry' >&2; exit 1; }
-	@PYTHONPATH=$(abspath $(PACKAGE)) $(TOOLS)/telemetry/bin/python -B -m pytest -q -p no:cacheprovider tests/telemetry
+	@$(test_environment) PYTHONPATH=$$DTSS_PYTHON $(supervise) $(TOOLS)/telemetry/bin/python -B -m pytest -q -p no:cacheprovider tests/telemetry
 
 # ---- grpcurl, which Debian does not package -----------------------------------------------------------------------
 
 .PHONY: check-grpcurl
-check-grpcurl: $(addprefix $(BUILD)/,dtssd dtss-agent)
+check-grpcurl: $(addprefix $(BUILD)/,dtssd dtss-agent supervise)
 	$(call require,make check-grpcurl,$(missing_grpc))
-	@export PATH="$$PATH:$(TOOLS)" DTSS_BUILD=$(abspath $(BUILD)); \
+	@$(test_environment) \
 	command -v grpcurl >/dev/null || { echo 'make check-grpcurl needs grpcurl; run make deps-grpcurl' >&2; exit 1; }; \
-	sh tests/story/grpc/python.sh tests/story/grpc/grpcurl.py
+	$(supervise) sh tests/story/grpc/python.sh tests/story/grpc/grpcurl.py

@@ -3,7 +3,7 @@
  * check [SUITE]...: runs the suites with these names (unit_map), or all. The last line says how many checks there were and how
  * many failed. Of Check's environment CK_FORK, CK_RUN_CASE, CK_XML_LOG_FILE_NAME and CK_DEFAULT_TIMEOUT are for debugging.
  *
- * As many processes as there are processors, or CHECK_JOBS, take one suite after the other:
+ * JOBS_PER_CPU processes for each processor, or CHECK_JOBS, take one suite after the other:
  *
  *      process 1   torture_sim ─────────────► unit_map ─► unit_ids ─► ...        what they count stands in memory
  *      process 2   torture_trace ──► unit_key ─► unit_lead ───────► ...          that they share
@@ -14,13 +14,15 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 #include "suites.h"
 
 #define TEST_TIMEOUT_S "60" /* under sanitizers, on a busy machine of two cores */
 /* A test's time limit only detects a hang. Other jobs can leave the tests as little as a third of the machine. */
 #define TEST_TIMEOUT_FACTOR "3"
-#define JOBS_MAX 8 /* more would disturb those that wait for something to happen in time */
+#define JOBS_MAX 8     /* more would disturb those that wait for something to happen in time */
+#define JOBS_PER_CPU 3 /* Most suites that run programs spend most of their time waiting. */
 #define MARKS_EXACT 2000
 #define RECALLED_MAX 10 /* failures that are printed again at the end, where a reader of a long log looks */
 
@@ -122,6 +124,7 @@ static void recall(struct shared *shared, TestResult *result)
 static void run_one(const struct suite *suite, struct shared *shared)
 {
 	SRunner *runner = srunner_create(suite->make());
+	const time_t start = time(NULL);
 	int i, failed, errors = 0;
 	TestResult **results;
 
@@ -133,7 +136,7 @@ static void run_one(const struct suite *suite, struct shared *shared)
 		recall(shared, results[i]);
 	}
 	free(results);
-	printf(" %s\n", suite->name);
+	printf(" %s (%d s)\n", suite->name, (int)(time(NULL) - start));
 	if (failed > 0)
 		srunner_print(runner, CK_NORMAL);
 	atomic_fetch_add(&shared->checks, srunner_ntests_run(runner));
@@ -173,7 +176,7 @@ static int run_beside(const struct suite **chosen, int count, int jobs)
 static int jobs_wanted(int count)
 {
 	const char *given = getenv("CHECK_JOBS"), *fork_mode = getenv("CK_FORK");
-	long jobs = given && given[0] ? strtol(given, NULL, 10) : sysconf(_SC_NPROCESSORS_ONLN);
+	long jobs = given && given[0] ? strtol(given, NULL, 10) : JOBS_PER_CPU * sysconf(_SC_NPROCESSORS_ONLN);
 
 	if (getenv("CK_XML_LOG_FILE_NAME") || (fork_mode && strcmp(fork_mode, "no") == 0))
 		return 1;

@@ -8,8 +8,8 @@ python_files := $(patsubst examples/python/%,$(PACKAGE)/%,$(call under,examples/
 	$(addprefix $(PACKAGE)/dtss/,_declared.py libhub.so $(python_programs) $(if $(missing_tls),,libhubtls.so))
 .PHONY: python python-needs
 
-# A sanitized build would need a sanitized interpreter, so the package is skipped then.
-python: $(if $(SANITIZE),,$(if $(strip $(missing_dtssd)),python-needs,$(python_files)))
+# A sanitized build leaves the package alone if it uses that of the ordinary build.
+python: $(if $(and $(SANITIZE),$(filter-out $(BUILD)/%,$(PACKAGE))),,$(if $(strip $(missing_dtssd)),python-needs,$(python_files)))
 python-needs:
 	$(call require,the Python package,$(missing_dtssd))
 $(PACKAGE)/dtss/%: examples/python/dtss/%

@@ -11,7 +11,7 @@ $(BUILD)/bench_list.c: FORCE
 	for b in $(bench_names); do echo "extern const struct bench bench_$$b;"; done; \
 	echo 'const struct bench *const bench_list[] = {'; \
 	for b in $(bench_names); do echo "&bench_$$b,"; done; \
-	echo 'NULL };'; } >$@.new
+	echo 'NULL };'; } >$@.$(new)
 	$(replace_if_changed)
 $(BUILD)/bench_list.o: $(BUILD)/bench_list.c
 	$(compile_test)

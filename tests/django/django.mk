@@ -2,12 +2,12 @@
 # The Django integration, on each supported release. Debian 12 has only Django 3.2, so make deps-django uses conda-forge.
 
 .PHONY: check-django
-check-django: python
-	@for version in $(or $(DJANGO),4.2 5.2 6.0); do \
+check-django: python $(BUILD)/supervise
+	@$(test_environment) for version in $(or $(DJANGO),4.2 5.2 6.0); do \
 		python=$(TOOLS)/django-$$version/bin/python; \
 		[ -x $$python ] || { echo "make check-django needs Django $$version; run make deps-django" >&2; exit 1; }; \
 		echo "Django $$version"; \
-		PYTHONPATH=$(abspath $(PACKAGE)) PYTHONDONTWRITEBYTECODE=1 PATH="$$PATH:$(TOOLS)" \
-			$$python -m pytest -q -p no:cacheprovider tests/django examples/python/tests/test_sqlalchemy.py \
+		PYTHONPATH=$(abspath $(PACKAGE)) PYTHONDONTWRITEBYTECODE=1 \
+			$(supervise) $$python -m pytest -q -p no:cacheprovider tests/django examples/python/tests/test_sqlalchemy.py \
 			$(if $(DJANGO_TESTS),-k '$(DJANGO_TESTS)') || exit 1; \
 	done

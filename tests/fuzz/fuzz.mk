@@ -22,7 +22,7 @@ $(BUILD)/corpora_targets.c: FORCE
 	for t in $(fuzz_targets); do echo "int fuzz_$$t(const uint8_t *data, size_t size);"; done; \
 	echo 'const struct corpora_target corpora_targets[] = {'; \
 	for t in $(fuzz_targets); do echo "{ \"$$t\", fuzz_$$t },"; done; \
-	echo '{ NULL, NULL } };'; } >$@.new
+	echo '{ NULL, NULL } };'; } >$@.$(new)
 	$(replace_if_changed)
 $(BUILD)/corpora_targets.o: $(BUILD)/corpora_targets.c
 	$(compile_test)

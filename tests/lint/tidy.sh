@@ -1,6 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # tidy.sh: run clang-tidy on C and C++ files and ShellCheck on shell scripts, except for the files in exempt.txt.
+# clang-tidy is slow, so it checks only the files that changed since the last pinned release, unless LINT_ALL is set.
 set -u
 export LC_ALL=C
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
@@ -12,6 +13,14 @@ find .ci include lib examples man pkgconfig tests -path 'tests/release/*/include
 comm -13 "$tmp/all" "$tmp/exempt" | sed 's|.*|tidy: & does not exist; update its line in tests/lint/exempt.txt|' | grep . && code=1
 comm -23 "$tmp/all" "$tmp/exempt" >"$tmp/new"
 
+for release in tests/release/*/commit; do commit=$(cat "$release"); done
+if [ -z "${LINT_ALL:-}" ] && git cat-file -e "$commit" 2>/dev/null; then
+	{ git diff --name-only --relative "$commit" && git ls-files --others --exclude-standard; } | sort |
+		comm -12 - "$tmp/new" >"$tmp/changed"
+else
+	cp "$tmp/new" "$tmp/changed"
+fi
+
 # Outside CI, a missing tool is reported but is not a failure.
 installed() {
 	command -v "$1" >/dev/null && return
@@ -20,12 +29,12 @@ installed() {
 	return 1
 }
 
-# tidy PATTERN FLAG...: check the new files that match PATTERN, one process per CPU.
+# tidy PATTERN FLAG...: check the changed files that match PATTERN, one process per CPU.
 tidy() {
 	pattern=$1
 	shift
 	# shellcheck disable=SC2086 # PACKAGE_CFLAGS is a list of flags.
-	grep -E "$pattern" "$tmp/new" | xargs -r -P "$(nproc)" -I{} clang-tidy-14 --quiet {} -- "$@" \
+	grep -E "$pattern" "$tmp/changed" | xargs -r -P "$(nproc)" -I{} clang-tidy-14 --quiet {} -- "$@" \
 		-Iinclude -Ilib -Iexamples -Itests ${PACKAGE_CFLAGS:-} >"$tmp/log" 2>&1 || code=1
 	grep -v '^[0-9]* warnings\{0,1\} generated' "$tmp/log"
 }
@@ -33,7 +42,7 @@ tidy() {
 if ! pkg-config --atleast-version=0.22 raft; then
 	echo 'tidy: skipped lib/store/raft, which needs libraft; run make deps-raft'
 	[ -z "${CI:-}" ] || code=1
-	sed -i '\|^lib/store/raft/|d' "$tmp/new"
+	sed -i '\|^lib/store/raft/|d' "$tmp/changed"
 fi
 if installed clang-tidy-14; then
 	tidy '[.][ch]$' -x c -std=c11 -D_GNU_SOURCE

@@ -8,9 +8,9 @@ raft-needs:
 
 # The tests mostly wait for timeouts, so three files run at once.
 # Debian's pytest is installed for Debian's Python, which need not be the first in PATH.
-check-raft: raft-needs $(addprefix $(BUILD)/,dtssd dtss-agent dtss)
-	@cd tests/raft && python=python3 && { $$python -c 'import pytest' 2>/dev/null || python=/usr/bin/python3; } && \
-		export DTSS_BUILD=$(abspath $(BUILD)) && $(if $(RAFT_TESTS),,ls test_*.py | xargs -n 1 -P 3) \
+check-raft: raft-needs $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise) $(if $(RAFT_TESTS),,$(runner) check-programs)
+	@$(test_environment) cd tests/raft && python=python3 && { $$python -c 'import pytest' 2>/dev/null || python=/usr/bin/python3; } && \
+		$(supervise) sh -c '$(if $(RAFT_TESTS),,ls test_*.py | xargs -n 1 -P 3) "$$@"' - \
 		$$python -B -m pytest -q -p no:cacheprovider --tb=short $(RAFT_TESTS)
-	@$(if $(RAFT_TESTS),:,DTSS_TEST_STORE=raft $(MAKE) --no-print-directory check \
-		SUITES='conform story/cluster story/tokens_cluster story/store_replicated')
+	@$(if $(RAFT_TESTS),:,$(test_environment) DTSS_TEST_STORE=raft \
+		$(call run_suites,conform story/cluster story/tokens_cluster story/store_replicated))

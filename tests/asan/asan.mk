@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: MIT
+# The tests under AddressSanitizer and UBSan. These targets share one build.
+
+.PHONY: asan check-asan check-containers-asan asan-programs
+asan_build := $(abspath $(BUILD))/asan
+in_asan_build = $(MAKE) --no-print-directory BUILD=$(BUILD)/asan TOOLS=$(TOOLS) STAGE=$(BUILD)/stage SANITIZE=address,undefined
+
+# All suites. The stage and the Python package are built without sanitizers, because tests link them as users do.
+asan: stage python
+	@+$(in_asan_build) PACKAGE=$(BUILD)/python check
+
+# The edges, where our code meets processes, files and other languages. These suites run only programs, so the ordinary
+# test runner serves, and the Python package and the C++ program use the instrumented library.
+asan_suites := story/agent story/cli story/share story/wrappers story/python
+asan-programs: stage
+	@+$(in_asan_build) $(addprefix $(BUILD)/asan/,dtssd dtss dtss-agent probe wrapper-cpp wrapper-python) python
+
+check-asan: asan-programs $(runner)
+	@$(test_environment) DTSS_BUILD=$(asan_build) DTSS_PYTHON=$(asan_build)/python CC='$(CC)' \
+		sh tests/asan/run.sh $(call run_suites,$(asan_suites))
+
+check-containers-asan: asan-programs
+	@+$(in_asan_build) check-containers
