@@ -480,6 +480,17 @@ static size_t encode_request_owner(void *buf, size_t cap)
 	return request_encode(&request, buf, cap);
 }
 
+static size_t encode_request_labels(void *buf, size_t cap)
+{
+	static const struct dtss_pair labels[] = { { "env", "prod" }, { "urgent", NULL } };
+	static const struct dtss_task_query query = {
+		.size = sizeof query, .limit = 100, .label_name = "team", .labels = labels, .label_count = 2
+	};
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_FIND, .u.find = &query };
+
+	return request_encode(&request, buf, cap);
+}
+
 static size_t encode_request_forwarded(void *buf, size_t cap)
 {
 	static const char *const queues[] = { "night" }, *const users[] = { "www" };
@@ -585,6 +596,7 @@ const struct codec_sample codec_samples[] = {
 	{ "message_assign_token", encode_assign_token, again_message },
 	{ "message_renewed_token", encode_renewed_token, again_message },
 	{ "request_owner", encode_request_owner, again_request },
+	{ "request_labels", encode_request_labels, again_request },
 	{ "request_forwarded", encode_request_forwarded, again_request },
 	{ "answer_cells", encode_answer_cells, again_answer },
 	{ "answer_zone", encode_answer_zone, again_answer },

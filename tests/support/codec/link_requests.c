@@ -163,7 +163,7 @@ const struct dtss_request *linked_request(uint32_t type)
 	specs[0] = sample_spec;
 	specs[1] = task;
 	link_is_full(&once, sizeof once);
-	link_is_full(&query, offsetof(struct dtss_task_query, owner)); /* The sample request_owner has the rest. */
+	link_is_full(&query, offsetof(struct dtss_task_query, owner)); /* Other samples have the rest. */
 	link_is_full(&many, sizeof many);
 	link_is_full(&heartbeat, sizeof heartbeat);
 	link_is_full(&schedule_request, sizeof schedule_request);
