@@ -173,7 +173,8 @@ static void plan_uses(struct sim *s)
 /* A retry has only the start time that results from the delay, so it depends on the wall clocks. */
 static void plan_delay(const struct sim *s, struct sim_job *job)
 {
-	const int may_be_retried = job->plan & 1u << ASK_RETRY || job->parent_count || client_arrays(s);
+	const int may_be_retried = job->plan & 1u << ASK_RETRY || job->parent_count || job->sibling || job->team ||
+				   client_arrays(s);
 
 	if (job->number % 5 == 3 && !job->not_before_ns && (plan_walls_agree(s) || !may_be_retried))
 		job->delay_ms = 100 + job->next_ns / SIM_MS % 15000;
@@ -199,7 +200,6 @@ static void plan_job(struct sim *s, struct sim_client *c, uint32_t at, uint32_t 
 	plan_asks(s, job);
 	job->limited = (uint8_t)client_limits(s);
 	job->debounced = client_uses(s, USE_HOLD) && job->number % 4 != 0;
-	plan_delay(s, job);
 }
 
 static uint32_t plan_count(struct sim *s)
@@ -249,5 +249,6 @@ void client_plan(struct sim *s, uint32_t index)
 		plan_team(&c->jobs[group_begin], &c->jobs[i]);
 		if (--group_left > (c->jobs[i].team != 0)) /* the last of a team waits for the others */
 			plan_sibling(s, &c->jobs[i], i + 1 - group_begin);
+		plan_delay(s, &c->jobs[i]);
 	}
 }
