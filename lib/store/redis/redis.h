@@ -78,6 +78,7 @@ struct rd_log {
 	uint32_t durability;
 	uint64_t maxmemory;
 	int sees_listeners;
+	char aof_run[RD_SERVER_ID_MAX]; /* the run_id of the server, if its append-only file is known to be complete */
 };
 
 /* A command. Start with { 0 }. Texts and bytes are borrowed. */
@@ -123,7 +124,8 @@ struct rd_server {
 	char policy[32]; /* an eviction policy that could drop the store's keys; "": they are safe */
 	uint32_t durability;
 	uint64_t maxmemory;
-	int sees_listeners; /* 0: subscribers may be on a replica, or behind the proxy of a managed service */
+	uint64_t used_memory; /* that counts towards it */
+	int sees_listeners;   /* 0: subscribers may be on a replica, or behind the proxy of a managed service */
 };
 
 int rd_server_read(struct rd_conn *conn, struct rd_server *ret_server);

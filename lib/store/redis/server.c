@@ -27,6 +27,13 @@ static int info_is(const char *info, const char *name, const char *expected)
 	return strcmp(info_value(info, name, value), expected) == 0;
 }
 
+static uint64_t info_number(const char *info, const char *name)
+{
+	char value[VALUE_MAX];
+
+	return strtoull(info_value(info, name, value), NULL, 10);
+}
+
 static int check_kind(struct rd_conn *conn, const char *info)
 {
 	char version[VALUE_MAX], *rest;
@@ -65,10 +72,28 @@ static int config_is(struct rd_conn *conn, const char *name, const char *expecte
 	return result;
 }
 
+/*
+ * After appendonly is switched on, the file is useless until its first rewrite ends. INFO shows that rewrite like any other, so
+ * a rewrite counts as harmless only if the server had a file and no rewrite before.
+ */
+static int has_aof(struct rd_log *log, const char *info)
+{
+	char run[VALUE_MAX];
+	int complete = info_is(info, "aof_enabled", "1");
+
+	(void)info_value(info, "run_id", run);
+	(void)pthread_mutex_lock(&log->lock);
+	if (info_is(info, "aof_rewrite_in_progress", "1") || info_is(info, "aof_rewrite_scheduled", "1"))
+		complete = complete && strcmp(log->aof_run, run) == 0;
+	(void)snprintf(log->aof_run, sizeof log->aof_run, "%s", complete ? run : "");
+	(void)pthread_mutex_unlock(&log->lock);
+	return complete;
+}
+
 /* INFO shows whether there is an append-only file. Only CONFIG shows when it is synchronized, or that RDB files are saved. */
 static uint32_t durability(struct rd_conn *conn, const char *info)
 {
-	if (!info_is(info, "aof_enabled", "1"))
+	if (!has_aof(conn->log, info))
 		return config_is(conn, "save", "") == 0 ? DTSS_DURABILITY_D1 : DTSS_DURABILITY_D0;
 	if (conn->log->url.service != NULL || !info_is(info, "connected_slaves", "0"))
 		return DTSS_DURABILITY_D1;
@@ -101,7 +126,9 @@ int rd_server_read(struct rd_conn *conn, struct rd_server *ret_server)
 	error = check_kind(conn, reply->str);
 	if (error == DTSS_OK) {
 		identify(reply->str, ret_server->id);
-		ret_server->maxmemory = strtoull(info_value(reply->str, "maxmemory", value), NULL, 10);
+		ret_server->maxmemory = info_number(reply->str, "maxmemory");
+		ret_server->used_memory =
+			info_number(reply->str, "used_memory") - info_number(reply->str, "mem_not_counted_for_evict");
 		/* The volatile policies evict only keys that expire, and the store's keys never do. */
 		(void)info_value(reply->str, "maxmemory_policy", value);
 		safe = value[0] == '\0' || strcmp(value, "noeviction") == 0 || strncmp(value, "volatile-", 9) == 0;

@@ -181,6 +181,7 @@ static int connect_log(struct repl_lane *lane)
 	(void)pthread_mutex_lock(&s->lock);
 	s->rebuild |= head.index == 0 && status.snapshot_index > 0; /* That is faster than the entries before it. */
 	s->goal = status.head.index;
+	s->snapshot_us = status.now_us;
 	s->connected = 1;
 	(void)pthread_mutex_unlock(&s->lock);
 	(void)pthread_mutex_lock(&s->replica_lock);

@@ -95,6 +95,7 @@ void repl_report(struct repl_lane *lane, int error)
 	if (error == DTSS_E_NOSPC && lane->call.lane == REPLICATED_LANE_WRITE) {
 		memcpy(s->full_problem, lane->call.problem, sizeof s->full_problem);
 		lane->call.problem[0] = '\0';
+		(void)pthread_cond_signal(&s->lanes[REPLICATED_LANE_SNAPSHOT].wake);
 	} else if (error == DTSS_OK && lane->call.lane == REPLICATED_LANE_WRITE && s->term == 0) {
 		s->full_problem[0] = '\0'; /* A standby has nothing to write, so the message would stay. */
 	}

@@ -140,7 +140,8 @@ struct replicated_log_ops {
 	int (*read)(struct replicated_log *log, struct replicated_call *call, uint64_t after, uint32_t wait_ms,
 		    const struct replicated_entry **ret_entries, size_t *ret_count);
 
-	/* Replaces the snapshot atomically, and only then drops entries. DTSS_E_EPOCH: the term is over. */
+	/* Replaces the snapshot atomically, and only then drops entries: up to index if the log is nearly full.
+	 * DTSS_E_EPOCH: the term is over. */
 	int (*put_snapshot)(struct replicated_log *log, struct replicated_call *call,
 			    const struct replicated_snapshot *snapshot);
 	/* Writes the snapshot to an empty file, or nothing if there is none. DTSS_E_AGAIN also if it was replaced meanwhile. */

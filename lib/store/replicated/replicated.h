@@ -159,6 +159,9 @@ struct repl_store {
 	uint64_t snapshot_index; /* of the log */
 	uint64_t capacity;       /* likewise */
 	int wants_snapshot;      /* likewise */
+	uint64_t snapshot_us;    /* of the last snapshot that this process stored, or else when it connected */
+	uint64_t trim_index;     /* of that snapshot */
+	uint64_t full_index;     /* of the last snapshot that it stored because the log was full */
 	int tried;               /* the first attempt to reach the log has ended */
 	int connected;           /* the replica belongs to the log, and may apply its entries */
 	int rebuild;             /* the replica must be replaced first */

@@ -6,14 +6,14 @@
 #include "store/sqlite/sqlite_snapshot.h"
 
 /*
- * A snapshot is a copy of the replica's file. One is due when the uncompressed log has grown by a multiple of the replica's size,
- * so its cost per entry is constant.
+ * A snapshot is a copy of the replica's file without its free pages. One is due when the uncompressed log has grown by a multiple
+ * of the replica's size, so its cost per entry is constant.
  * The log is trimmed only up to the previous snapshot, so that a member that is still installing that one can go on.
  */
 #define INTERVAL_BYTES_MIN 134217728
 #define INTERVAL_SIZES 4
-#define COPY_PAGES 1024    /* between two looks at whether the store is closing */
-#define CHECK_STEPS 100000 /* likewise, in instructions of SQLite */
+#define INTERVAL_US_MAX UINT64_C(3600000000) /* while a server's log has batches, which may belong to removed tasks */
+#define CHECK_STEPS 100000 /* instructions of SQLite between two looks at whether the store is closing */
 
 #define RECORDS_SQL                                                                                                    \
 	"SELECT data FROM spec UNION ALL SELECT data FROM task UNION ALL SELECT first FROM task"                       \
@@ -61,19 +61,27 @@ static int check_records(const struct sqlite_snapshot *file)
 	return rc == SQLITE_OK ? DTSS_OK : sqlite_snapshot_fail(file, rc);
 }
 
-static int check_file(struct sqlite_snapshot *file, void *ctx)
+static int check_pages(const struct sqlite_snapshot *file, struct repl_store *s)
 {
-	struct snapshot *snapshot = ctx;
 	uint64_t is_intact;
 	int error;
 
-	sqlite3_progress_handler(file->db, CHECK_STEPS, is_closing, snapshot->store);
+	sqlite3_progress_handler(file->db, CHECK_STEPS, is_closing, s);
 	error = sqlite_snapshot_number(file, "SELECT quick_check = 'ok' FROM pragma_quick_check(1)", &is_intact);
-	if (error == DTSS_OK && is_intact)
+	return error < 0 || is_intact ? error :
+					sqlite_say(file->message, DTSS_E_CORRUPT, "%s", dtss_strerror(DTSS_E_CORRUPT));
+}
+
+static int check_file(struct sqlite_snapshot *file, void *ctx)
+{
+	struct snapshot *snapshot = ctx;
+	int error = check_pages(file, snapshot->store);
+
+	if (error == DTSS_OK)
 		error = check_records(file);
 	if (error < 0)
 		return error;
-	error = is_intact ? replica_head_read(file->db, &snapshot->head) : 0;
+	error = replica_head_read(file->db, &snapshot->head);
 	if (error == 0)
 		error = DTSS_E_CORRUPT;
 	return error < 0 ? sqlite_say(file->message, error, "%s", dtss_strerror(error)) : DTSS_OK;
@@ -88,6 +96,16 @@ static int check(struct repl_lane *lane, struct snapshot *snapshot)
 
 /* ---- storing ---- */
 
+/* A full server takes no more batches, so its log would never grow enough. A snapshot makes room there. */
+static int frees_server(const struct repl_store *s)
+{
+	if (s->log->ops->local_copies)
+		return 0;
+	if (s->full_problem[0] != '\0')
+		return s->head.written_index > s->full_index;
+	return s->head.written_index > s->trim_index && s->head.stamp_us > s->snapshot_us + INTERVAL_US_MAX;
+}
+
 int repl_snapshot_is_due(const struct repl_store *s)
 {
 	uint64_t interval = s->bytes > INTERVAL_BYTES_MIN / INTERVAL_SIZES ? s->bytes * INTERVAL_SIZES :
@@ -95,30 +113,30 @@ int repl_snapshot_is_due(const struct repl_store *s)
 	uint64_t half = repl_bytes_max(s, &s->head) / 2;
 
 	return repl_is_current(s) && (s->leading || s->log->ops->local_copies) &&
-	       (s->wants_snapshot || s->head.log_bytes >= (interval < half ? interval : half)) &&
+	       (s->wants_snapshot || s->head.log_bytes >= (interval < half ? interval : half) || frees_server(s)) &&
 	       s->head.index > s->snapshot_index;
 }
 
-/* The source is in a read transaction, so the replica can go on meanwhile. */
+/*
+ * The source is in a read transaction, so the replica can go on meanwhile. Its pages are checked first, because a rebuilt copy of
+ * a damaged tree could lack rows and still be well-formed.
+ */
 static int copy_file(struct sqlite_snapshot *from, void *ctx)
 {
 	const struct snapshot *snapshot = ctx;
-	sqlite3_backup *backup = NULL;
-	sqlite3 *to = NULL;
-	int error, rc = sqlite3_open_v2(snapshot->path, &to, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
+	int rc, error = check_pages(from, snapshot->store);
+	char *sql;
 
-	if (rc == SQLITE_OK)
-		rc = sqlite3_exec(to, "PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF", NULL, NULL, NULL);
-	if (rc == SQLITE_OK && (backup = sqlite3_backup_init(to, "main", from->db, "main")) == NULL)
-		rc = sqlite3_errcode(to);
-	while (rc == SQLITE_OK)
-		rc = is_closing(snapshot->store) ? SQLITE_INTERRUPT : sqlite3_backup_step(backup, COPY_PAGES);
-	(void)sqlite3_backup_finish(backup);
-	error = rc == SQLITE_DONE ? DTSS_OK :
-				    sqlite_say(from->message, sqlite_error(to, rc),
-					       "cannot copy the replica for a snapshot: %s", sqlite3_errstr(rc));
-	(void)sqlite3_close(to);
-	return error;
+	if (error < 0)
+		return error;
+	if (truncate(snapshot->path, 0) < 0) /* This function may be called twice. */
+		return sqlite_file_say(from->message, "cannot copy the replica for a snapshot");
+	sql = sqlite3_mprintf("COMMIT; PRAGMA synchronous=OFF; VACUUM INTO %Q", snapshot->path);
+	rc = sql != NULL ? sqlite3_exec(from->db, sql, NULL, NULL, NULL) : SQLITE_NOMEM;
+	sqlite3_free(sql);
+	return rc == SQLITE_OK ? DTSS_OK :
+				 sqlite_say(from->message, sqlite_error(from->db, rc),
+					    "cannot copy the replica for a snapshot: %s", sqlite3_errstr(rc));
 }
 
 static int create_file(const char *path)
@@ -148,7 +166,8 @@ static int make_copy(struct repl_lane *lane, struct snapshot *snapshot)
 	return error;
 }
 
-static void note_stored(struct repl_store *s, const struct replica_head *stored)
+static void note_stored(struct repl_store *s, const struct replica_head *stored, const struct replicated_snapshot *put,
+			int was_full)
 {
 	struct replica_head *head = &s->replica.head;
 
@@ -159,8 +178,11 @@ static void note_stored(struct repl_store *s, const struct replica_head *stored)
 		s->replica.committed = *head; /* The next transaction stores it. */
 	}
 	(void)pthread_mutex_lock(&s->lock);
+	s->trim_index = put->trim_index;
+	s->full_index = was_full ? stored->index : s->full_index;
 	s->snapshot_index = stored->index;
 	s->wants_snapshot = 0;
+	s->snapshot_us = stored->stamp_us;
 	s->head.log_bytes = head->log_bytes;
 	(void)pthread_mutex_unlock(&s->lock);
 	(void)pthread_mutex_unlock(&s->replica_lock);
@@ -172,9 +194,10 @@ int repl_snapshot(struct repl_lane *lane)
 	struct snapshot snapshot = { .store = s };
 	struct replicated_snapshot put = { 0 };
 	struct stat st = { 0 };
-	int error;
+	int error, was_full;
 
 	(void)pthread_mutex_lock(&s->lock);
+	was_full = s->full_problem[0] != '\0';
 	put.term = s->log->ops->local_copies ? 0 : s->term;
 	put.trim_index = s->snapshot_index;
 	(void)pthread_mutex_unlock(&s->lock);
@@ -192,7 +215,7 @@ int repl_snapshot(struct repl_lane *lane)
 		error = put.index > put.trim_index ? s->log->ops->put_snapshot(s->log, &lane->call, &put) :
 						     DTSS_E_AGAIN;
 	if (error == DTSS_OK)
-		note_stored(s, &snapshot.head);
+		note_stored(s, &snapshot.head, &put, was_full);
 	(void)close(put.fd);
 	return error;
 }

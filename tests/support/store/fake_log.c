@@ -152,7 +152,9 @@ static int fake_append(struct replicated_log *base, struct replicated_call *call
 	struct fake_log *log;
 	int error = enter(base, call, &log);
 
-	if (error < 0 || (error = log->append_error) < 0)
+	if (error == DTSS_OK && (error = log->append_error) < 0)
+		(void)snprintf(call->problem, sizeof call->problem, "the fake log rejects entries");
+	if (error < 0)
 		return leave(log, error);
 	if (append->term == 0) {
 		*ret_position = store_entry(log, append);

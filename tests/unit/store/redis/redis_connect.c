@@ -158,6 +158,26 @@ static uint32_t durability_after(const char *command)
 	return k.status.durability;
 }
 
+/* The delay keeps a rewrite from ending. */
+START_TEST(an_append_only_file_counts_once_its_first_rewrite_has_ended)
+{
+	redis_open(&server, "appendfsync always");
+	rdkit_open(&k, server.url);
+	for (int i = 0; i < 2; i++) {
+		redis_say(&server, "CONFIG SET rdb-key-save-delay 60000000");
+		ck_assert_uint_eq(durability_after("CONFIG SET appendonly yes"), DTSS_DURABILITY_D0);
+		redis_say(&server, "CONFIG SET appendonly no");
+		redis_say(&server, "CONFIG SET rdb-key-save-delay 0");
+		redis_say(&server, "CONFIG SET appendonly yes");
+		redis_until(&server, "INFO persistence", "aof_rewrite_in_progress:0\r\naof_rewrite_scheduled:0");
+		ck_assert_uint_eq(durability_after("CONFIG SET rdb-key-save-delay 60000000"), DTSS_DURABILITY_D2);
+		ck_assert_uint_eq(durability_after("BGREWRITEAOF"), DTSS_DURABILITY_D2);
+		ck_assert_uint_eq(durability_after("CONFIG SET appendonly no"), DTSS_DURABILITY_D0);
+	}
+	close_all();
+}
+END_TEST
+
 START_TEST(the_durability_class_follows_the_server)
 {
 	struct redis_server replica;
@@ -328,6 +348,7 @@ Suite *suite_unit_redis_connect(void)
 	tcase_add_test(tcase, a_missing_permission_is_named_before_anything_is_written);
 	tcase_add_loop_test(tcase, the_durability_class_claims_only_what_the_server_shows, 0,
 			    sizeof classes / sizeof classes[0]);
+	tcase_add_test(tcase, an_append_only_file_counts_once_its_first_rewrite_has_ended);
 	tcase_add_test(tcase, the_durability_class_follows_the_server);
 	tcase_add_loop_test(tcase, an_eviction_policy_that_could_drop_the_keys_is_rejected, 0,
 			    sizeof unsuitable / sizeof unsuitable[0]);

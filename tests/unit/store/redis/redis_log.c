@@ -314,7 +314,7 @@ START_TEST(a_full_server_keeps_its_leader_its_log_and_its_snapshot)
 	open_all("maxmemory 4mb\nmaxmemory-policy volatile-lru");
 	ck_assert_uint_eq(a.status.capacity, 4 << 20);
 	ck_assert_int_eq(put_snapshot(&a, 1, 1, 100), DTSS_OK);
-	rdkit_expect(&a, put_snapshot(&a, 2, 2, 8 << 20), DTSS_E_NOSPC, "has reached maxmemory");
+	rdkit_expect(&a, put_snapshot(&a, 2, 2, 8 << 20), DTSS_E_NOSPC, "has no room for a snapshot");
 	ck_assert_str_eq(redis_say(&server, "EXISTS dtss:upload"), "0");
 	redis_say(&server, "CONFIG SET maxmemory 1");
 	rdkit_expect(&a, rdkit_append(&a, 3, "three"), DTSS_E_NOSPC, "has reached maxmemory");
@@ -326,6 +326,35 @@ START_TEST(a_full_server_keeps_its_leader_its_log_and_its_snapshot)
 	check_snapshot(100);
 	redis_say(&server, "CONFIG SET maxmemory 0");
 	ck_assert_int_eq(rdkit_append(&a, 2, "three"), DTSS_OK);
+	close_all();
+}
+END_TEST
+
+START_TEST(a_snapshot_makes_room_on_a_server_that_the_log_has_filled)
+{
+	static char entry[60000];
+	uint64_t serial = 3;
+
+	open_all("maxmemory 8mb");
+	memset(entry, 'x', sizeof entry - 1);
+	while (rdkit_append(&a, serial, entry) == DTSS_OK)
+		serial++;
+	ck_assert_int_eq(put_snapshot(&a, serial - 1, 0, 3 << 20), DTSS_OK);
+	check_snapshot(3 << 20);
+	ck_assert_int_eq(rdkit_append(&a, serial, entry), DTSS_OK);
+	close_all();
+}
+END_TEST
+
+START_TEST(a_snapshot_that_cannot_fit_frees_the_entries_before_the_stored_one)
+{
+	open_all("maxmemory 8mb");
+	ck_assert_int_eq(put_snapshot(&a, 1, 0, 100), DTSS_OK);
+	ck_assert_int_eq(rdkit_read(&b, 0, 0), DTSS_OK);
+	ck_assert_int_eq(put_snapshot(&a, 2, 1, 8 << 20), DTSS_E_NOSPC);
+	ck_assert_int_eq(rdkit_read(&b, 0, 0), DTSS_E_COMPACTED);
+	ck_assert(rdkit_read(&b, 1, 0) == DTSS_OK && b.count == 1);
+	check_snapshot(100);
 	close_all();
 }
 END_TEST
@@ -381,6 +410,8 @@ Suite *suite_unit_redis_log(void)
 	tcase_add_loop_test(tcase, a_waiting_read_ends_with_an_entry_or_an_interrupt, 0, 2);
 	tcase_add_test(tcase, a_renewal_gives_up_on_a_frozen_server);
 	tcase_add_test(tcase, a_snapshot_replaces_the_last_and_trims_the_log);
+	tcase_add_test(tcase, a_snapshot_makes_room_on_a_server_that_the_log_has_filled);
+	tcase_add_test(tcase, a_snapshot_that_cannot_fit_frees_the_entries_before_the_stored_one);
 	tcase_add_test(tcase, a_full_server_keeps_its_leader_its_log_and_its_snapshot);
 	tcase_add_loop_test(tcase, damage_stops_every_operation, 0, sizeof damages / sizeof damages[0]);
 	return suite;

@@ -358,6 +358,50 @@ static void damage_record(const struct store_kit *k, const char *name)
 	ck_assert(at != NULL && pwrite(fd, "#", 1, at - bytes) == 1 && close(fd) == 0);
 }
 
+START_TEST(a_snapshot_has_no_free_pages)
+{
+	for (uint64_t id = 3; id < 11; id++) {
+		kit_task(&a, id, DTSS_TASK_READY, 0);
+		kit_spec_payload(&a, id, 200000);
+	}
+	ck_assert_int_eq(kit_commit(&a), DTSS_OK);
+	for (uint64_t id = 3; id < 11; id++)
+		kit_spec_payload(&a, id, 1);
+	ck_assert_int_eq(kit_commit(&a), DTSS_OK);
+	for (int i = 0; i < 3; i++)
+		ck_assert_int_eq(commit_large(), DTSS_OK);
+	UNTIL(the_log->snapshots_put == 1);
+	ck_assert_uint_lt(the_log->snapshot_size, 500000);
+}
+END_TEST
+
+START_TEST(a_full_log_gets_a_snapshot_at_once)
+{
+	ck_assert_int_eq(pgkit_submit(&a, 1), DTSS_OK);
+	the_log->append_error = DTSS_E_NOSPC;
+	ck_assert_int_eq(pgkit_submit(&a, 2), DTSS_E_NOSPC);
+	UNTIL(the_log->snapshots_put == 1);
+}
+END_TEST
+
+START_TEST(a_quiet_log_loses_its_batches_within_two_hours)
+{
+	const struct dtss_member self = { .holder = "a", .url = "", .state = DTSS_NODE_LEADING };
+	const struct dtss_cluster *cluster;
+	uint64_t written;
+
+	pgkit_await_lead(&a, "a", 100 * LONG_MS, 0);
+	ck_assert_int_eq(pgkit_submit(&a, 1), DTSS_OK);
+	written = the_log->head;
+	for (int hours = 1; hours <= 2; hours++) {
+		the_log->clock_step_us += UINT64_C(3601000000);
+		ck_assert_int_eq(pgkit_member(&a, &self, NULL, 0, &cluster), DTSS_OK);
+		UNTIL(the_log->snapshots_put == hours);
+	}
+	UNTIL(the_log->trimmed >= written);
+}
+END_TEST
+
 START_TEST(a_damaged_record_is_neither_loaded_nor_put_into_a_snapshot)
 {
 	uint64_t good, sum = 0;
@@ -569,6 +613,9 @@ Suite *suite_unit_replicated(void)
 	tcase_add_test(tc, a_load_is_consistent_while_the_leader_goes_on);
 	tcase_add_loop_test(tc, a_replica_that_is_new_old_or_damaged_is_rebuilt_from_the_snapshot, 0, LOSSES);
 	tcase_add_test(tc, a_restarted_replica_continues_where_it_was);
+	tcase_add_test(tc, a_snapshot_has_no_free_pages);
+	tcase_add_test(tc, a_full_log_gets_a_snapshot_at_once);
+	tcase_add_test(tc, a_quiet_log_loses_its_batches_within_two_hours);
 	tcase_add_loop_test(tc, a_damaged_record_is_neither_loaded_nor_put_into_a_snapshot, 0, 2);
 	tcase_add_test(tc, a_replica_that_is_removed_while_it_leads_is_rebuilt);
 	tcase_add_test(tc, a_full_disk_after_the_append_gives_unknown_and_frees_the_lock);
