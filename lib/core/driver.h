@@ -54,6 +54,11 @@ int group_next_recent(const struct dtss_sched *s, const void **at, struct dtss_g
 /* submit.c: returns 1 if a task has, or had, the key of this valid specification. */
 int submit_has_key(const struct dtss_sched *s, const struct dtss_task_spec *spec);
 
+/* key.c: about how many bytes the idempotency keys of finished tasks and of requests take in a store. */
+uint64_t key_stored_bytes(const struct dtss_sched *s);
+/* Forgets the oldest of those keys before its time. DTSS_E_NOT_FOUND, DTSS_E_NOMEM. */
+int key_forget_oldest(struct dtss_sched *s, struct dtss_time now);
+
 /* queue_stats.c: the queues of which the engine holds a task or a key, in any order; *cursor starts at 0. queue_next() returns
  * the number of tasks in each state that have not been retired, or NULL after the last queue. */
 size_t queue_count(const struct dtss_sched *s);

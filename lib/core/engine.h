@@ -231,6 +231,7 @@ void key_drop(struct dtss_sched *s, struct key *k);                 /* of a fini
 void key_move(struct dtss_sched *s, struct key *k, struct task *t); /* from a finished one to its successor */
 void key_forget(struct dtss_sched *s, struct dtss_time now, struct key *k);
 void key_append(struct dtss_sched *s, struct key *k);
+size_t key_row_bytes(size_t name_len, size_t more); /* about what the record of a key takes in a store */
 void key_arm(struct dtss_sched *s);
 
 /* --- remove.c --- */

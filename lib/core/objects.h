@@ -372,6 +372,7 @@ struct dtss_sched {
 	size_t worker_count;
 	struct key *key_head, *key_tail; /* finished, oldest first */
 	uint64_t key_count;
+	uint64_t key_bytes, once_bytes; /* see key_stored_bytes() */
 	struct removal *removal_head, *removal_tail;
 	struct once *once_first, *once_last; /* requests that were done, oldest first */
 	uint64_t once_runs;                  /* of them */

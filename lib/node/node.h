@@ -253,6 +253,7 @@ void node_engine_standstill(struct dtss_node *n, struct dtss_time now, uint64_t 
 int node_engine_leave(struct dtss_node *n, struct dtss_time now, uint64_t away_ms);
 int node_engine_queue_set(struct dtss_node *n, struct dtss_time now, const struct dtss_queue_settings *settings);
 int node_engine_limit_set(struct dtss_node *n, struct dtss_time now, const struct dtss_limit_settings *settings);
+int node_engine_forget_key(struct dtss_node *n, struct dtss_time now);
 int node_engine_await(struct dtss_node *n, struct dtss_time now, uint64_t wait_ms);
 int node_engine_tick(struct dtss_node *n, struct dtss_time now);
 int node_engine_batch(struct dtss_node *n, struct dtss_time now, struct dtss_batch *ret_batch);

@@ -17,16 +17,29 @@ static uint64_t or_default(uint64_t set, uint64_t otherwise)
 	return set ? set : otherwise;
 }
 
-static void explain_store_size(struct problem *p, struct dtss_store *store)
+/* The node prunes finished tasks and idempotency keys, so only unfinished tasks can keep the store full. */
+static void explain_store_size(struct problem *p, const struct server *s)
 {
+	const struct dtss_sched *sched = dtss_node_sched(s->node);
+	struct dtss_store *store = s->membership->store;
 	struct dtss_store_info info = { .size = sizeof info };
+	struct dtss_stats stats = { .size = sizeof stats };
+	unsigned long long unfinished = 0;
+	char cause[160] = "; try again when the scheduler has removed finished tasks and old keys, or";
 
 	(void)store->ops->info(store, &info);
-	snprintf(
-		p->sentence, sizeof p->sentence,
-		"the store has reached its size limit of %llu bytes; wait for tasks to finish, cancel some, or raise the "
-		"setting store_bytes_max, see dtssd.conf(5)",
-		(unsigned long long)info.bytes_max);
+	if (sched)
+		dtss_sched_stats(sched, &stats);
+	for (uint32_t state = 1; state < DTSS_TASK_SUCCEEDED; state++)
+		unfinished += stats.live[state];
+	if (unfinished > 0)
+		snprintf(
+			cause, sizeof cause,
+			" with unfinished tasks (%llu) and the results that they need; wait for tasks to finish, cancel some, or",
+			unfinished);
+	snprintf(p->sentence, sizeof p->sentence,
+		 "the store has reached its size limit of %llu bytes%s raise %s; see dtss_stores(7)",
+		 (unsigned long long)info.bytes_max, cause, store_limit_name(s->node, &info));
 }
 
 /* The server of a shared store is full, not this machine's disk. Nothing was written, and the code makes clients retry. */
@@ -67,7 +80,7 @@ void problem_of_answer(struct problem *p, const struct server *s, const struct d
 	if (answer->result == DTSS_E_REUSED)
 		problem_field(p, DTSS_E_REUSED, ONCE_HEADER, "a key that has not been used for a different request");
 	if (s->membership && strcmp(p->expected, "a store below its size limit") == 0)
-		explain_store_size(p, s->membership->store);
+		explain_store_size(p, s);
 	if (s->membership && answer->result == DTSS_E_NOSPC)
 		explain_no_space(p, s->membership->store);
 	len = strlen(p->sentence);

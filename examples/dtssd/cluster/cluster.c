@@ -53,7 +53,8 @@ void membership_check_timing(struct membership *m, const struct dtss_config *sch
 
 /* ---- the store ---- */
 
-static void update_problem(struct membership *m, const struct dtss_node_info *node, uint64_t now_ns)
+static void update_problem(struct membership *m, struct dtss_node *self, const struct dtss_node_info *node,
+			   uint64_t now_ns)
 {
 	struct dtss_store_info info = { .size = sizeof info };
 	int rc = m->store->ops->info(m->store, &info);
@@ -74,7 +75,7 @@ static void update_problem(struct membership *m, const struct dtss_node_info *no
 		log_line(LOG_INFO, "the store is available again after %.1f s", (double)(now_ns - m->outage_ns) / 1e9);
 	memcpy(m->problem, info.problem, sizeof m->problem);
 	if (m->joined)
-		store_watch_update(&m->watch, &info, node->state == DTSS_NODE_LEADING, now_ns);
+		store_watch_update(&m->watch, self, &info, node->state == DTSS_NODE_LEADING, now_ns);
 }
 
 static void update_fork(struct membership *m, const struct dtss_cluster *cluster)
@@ -249,7 +250,7 @@ void membership_update(struct server *s)
 		m->exit_status = EXIT_FAILURE;
 		return;
 	}
-	update_problem(m, &info, s->now.mono_ns);
+	update_problem(m, s->node, &info, s->now.mono_ns);
 	leading = info.state == DTSS_NODE_LEADING;
 	if (m->leading && (!leading || info.epoch != m->epoch))
 		step_down(s);

@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include "common/log.h"
 
@@ -10,21 +12,37 @@
 #define PRUNE_PERCENT 90 /* of the size limit; the node starts to prune above it */
 #define AHEAD_CHECK_MS 1000
 
-static void watch_pruning(struct store_watch *w, const struct dtss_store_info *info, int leading, uint64_t now_ns)
+const char *store_limit_name(struct dtss_node *node, const struct dtss_store_info *info)
+{
+	struct dtss_cluster cluster = { .size = sizeof cluster };
+	uint64_t configured = DTSS_REPLICATED_BYTES_DEFAULT;
+
+	if (dtss_node_cluster(node, &cluster, NULL) != 0)
+		return "store_bytes_max";
+	for (size_t i = 0; i < cluster.setting_count; i++)
+		if (strcmp(cluster.settings[i].name, "store_bytes_max") == 0)
+			configured = strtoull(cluster.settings[i].value, NULL, 10);
+	return info->bytes_max < configured ? "Redis's maxmemory, of which the limit is a quarter" : "store_bytes_max";
+}
+
+static void watch_pruning(struct store_watch *w, struct dtss_node *node, const struct dtss_store_info *info,
+			  int leading, uint64_t now_ns)
 {
 	if (!leading || info->bytes <= info->bytes_max / 100 * PRUNE_PERCENT) {
 		w->pruning = 0;
 	} else if (!w->pruning && now_ns >= w->pruning_log_ns) {
 		log_line(LOG_WARNING,
 			 "the store is above %d%% of its size limit of %" PRIu64 " bytes; removing the oldest finished "
-			 "tasks and their output, regardless of the setting keep; to keep more, raise store_bytes_max",
-			 PRUNE_PERCENT, info->bytes_max);
+			 "tasks and their output, regardless of the setting keep; "
+			 "idempotency keys are limited to a third of the store; to keep more, raise %s",
+			 PRUNE_PERCENT, info->bytes_max, store_limit_name(node, info));
 		w->pruning = 1;
 		w->pruning_log_ns = now_ns + OUTAGE_LOG_MS * NS_PER_MS;
 	}
 }
 
-static void watch_full(struct store_watch *w, const struct dtss_store_info *info, uint64_t now_ns)
+static void watch_full(struct store_watch *w, struct dtss_node *node, const struct dtss_store_info *info,
+		       uint64_t now_ns)
 {
 	if (info->bytes < info->bytes_max) {
 		if (w->full_logged)
@@ -36,8 +54,8 @@ static void watch_full(struct store_watch *w, const struct dtss_store_info *info
 	snprintf(w->size_warning, sizeof w->size_warning,
 		 "the store has reached its size limit of %" PRIu64
 		 " bytes; unless removing finished tasks makes room, "
-		 "new tasks and output are rejected; cancel tasks, or raise store_bytes_max",
-		 info->bytes_max);
+		 "new tasks and output are rejected; cancel tasks, or raise %s",
+		 info->bytes_max, store_limit_name(node, info));
 	if (w->full_logged || now_ns < w->full_log_ns)
 		return;
 	log_line(LOG_WARNING, "%s", w->size_warning);
@@ -80,12 +98,13 @@ static void watch_ahead(struct store_watch *w, uint64_t now_ns)
 		w->ahead_path);
 }
 
-void store_watch_update(struct store_watch *w, const struct dtss_store_info *info, int leading, uint64_t now_ns)
+void store_watch_update(struct store_watch *w, struct dtss_node *node, const struct dtss_store_info *info, int leading,
+			uint64_t now_ns)
 {
 	if (info->bytes_max == 0) /* Only Redis and Raft have a limit, and none of this applies to other stores. */
 		return;
-	watch_pruning(w, info, leading, now_ns);
-	watch_full(w, info, now_ns);
+	watch_pruning(w, node, info, leading, now_ns);
+	watch_full(w, node, info, now_ns);
 	watch_durability(w, info);
 	watch_ahead(w, now_ns);
 }

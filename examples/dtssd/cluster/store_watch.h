@@ -23,6 +23,9 @@ struct store_watch {
 };
 
 /* Call after each step of the node, once the store has connected. Logs what has changed. */
-void store_watch_update(struct store_watch *w, const struct dtss_store_info *info, int leading, uint64_t now_ns);
+void store_watch_update(struct store_watch *w, struct dtss_node *node, const struct dtss_store_info *info, int leading,
+			uint64_t now_ns);
+/* Names the setting that determines the size limit, for a message that advises raising it. */
+const char *store_limit_name(struct dtss_node *node, const struct dtss_store_info *info);
 
 #endif

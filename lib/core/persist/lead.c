@@ -310,7 +310,7 @@ static void lead_start_keys(struct dtss_sched *s, struct dtss_time now)
 	DTSS_ASSERT(s->epoch > 0);
 	DTSS_ASSERT((s->key_head == NULL) == (s->key_count == 0));
 	s->key_head = s->key_tail = NULL;
-	s->key_count = 0;
+	s->key_count = s->key_bytes = 0;
 	for (; k; k = next) {
 		next = k->next;
 		k->expires_ns = now.mono_ns + lead_left(k->finished_ns, s->cfg.key_ttl_ms * NS_PER_MS, now.wall_ns);

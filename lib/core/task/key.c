@@ -7,6 +7,10 @@
  * The caller's own ids: unique for a queue and an owner, and remembered for key_ttl after the task has finished, so that a
  * repeated submit finds it. Those of finished tasks stand in a list, oldest first.
  */
+#define KEY_ROW_BYTES 72
+#define KEY_ROW_INLINE_MAX 950
+#define KEY_PAGE_BYTES 4096
+
 struct key_name {
 	const char *queue;
 	const char *text;
@@ -89,6 +93,19 @@ void key_free(struct dtss_sched *s, struct key *k)
 	sched_free(s, k, sizeof *k + k->len + 1);
 }
 
+/* SQLite holds the name twice, leaves about a third of each page empty, and gives a long row a page of its own. */
+size_t key_row_bytes(size_t name_len, size_t more)
+{
+	size_t row = KEY_ROW_BYTES + 2 * name_len + more;
+
+	return row + row / 2 + (row > KEY_ROW_INLINE_MAX ? KEY_PAGE_BYTES : 0);
+}
+
+static size_t key_bytes(const struct key *k)
+{
+	return key_row_bytes(strlen(k->queue->name->text) + k->len, 0);
+}
+
 void key_append(struct dtss_sched *s, struct key *k)
 {
 	DTSS_ASSERT((s->key_head == NULL) == (s->key_tail == NULL));
@@ -101,6 +118,7 @@ void key_append(struct dtss_sched *s, struct key *k)
 		s->key_head = k;
 	s->key_tail = k;
 	s->key_count++;
+	s->key_bytes += key_bytes(k);
 	DTSS_ASSERT(k->prev == NULL || k->prev->next == k);
 }
 
@@ -141,6 +159,7 @@ static void key_unlist(struct dtss_sched *s, struct key *k)
 	else
 		s->key_tail = k->prev;
 	s->key_count--;
+	s->key_bytes -= key_bytes(k);
 }
 
 void key_drop(struct dtss_sched *s, struct key *k)
@@ -176,6 +195,24 @@ void key_forget(struct dtss_sched *s, struct dtss_time now, struct key *k)
 	batch_mark_key(s, k);
 	batch_event(s, now, &e);
 	key_arm(s);
+}
+
+uint64_t key_stored_bytes(const struct dtss_sched *s)
+{
+	return s->key_bytes + s->once_bytes;
+}
+
+int key_forget_oldest(struct dtss_sched *s, struct dtss_time now)
+{
+	DTSS_ASSERT(s->epoch > 0);
+	if (!s->key_head && !s->once_first)
+		return DTSS_E_NOT_FOUND;
+	if (!s->key_head || (s->once_first && s->once_first->expires_ns < s->key_head->expires_ns))
+		return once_forget_oldest(s, now);
+	if (batch_reserve(s, 1, BATCH_BYTES) != 0)
+		return DTSS_E_NOMEM;
+	key_forget(s, now, s->key_head);
+	return 0;
 }
 
 /* However it is written, a task is the same: its body counts. Of the first format all bytes, as in its stores' keys. */

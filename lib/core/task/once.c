@@ -200,6 +200,22 @@ static void once_forget(struct dtss_sched *s, struct once *o)
 	batch_mark_once(s, o);
 }
 
+/* A batch needs an event. */
+int once_forget_oldest(struct dtss_sched *s, struct dtss_time now)
+{
+	struct open_batch *o = &s->open;
+	struct dtss_event e = { 0 };
+
+	DTSS_ASSERT(s->once_first != NULL && !s->begun.once);
+	if (sched_grow(s, (void **)&o->onces, &o->once_cap, o->once_count + 1, sizeof *o->onces) != 0 ||
+	    batch_reserve(s, 1, BATCH_BYTES + ONCE_BYTES) != 0)
+		return DTSS_E_NOMEM;
+	e.type = DTSS_EVENT_KEY;
+	once_forget(s, s->once_first);
+	batch_event(s, now, &e);
+	return 0;
+}
+
 /* One that is to go for the sake of o, or NULL. */
 static struct once *once_surplus(const struct dtss_sched *s, struct dtss_time now, const struct once *o)
 {

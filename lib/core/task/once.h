@@ -49,7 +49,8 @@ void once_free(struct dtss_sched *s, struct once *o);
 int once_room(struct dtss_sched *s, struct once *o, uint32_t runs); /* for so many in all */
 void once_link(struct dtss_sched *s, struct once *o);               /* behind all others */
 void once_unlink(struct dtss_sched *s, struct once *o);
-void once_cancel(struct dtss_sched *s); /* what was begun and not done */
+void once_cancel(struct dtss_sched *s);                             /* what was begun and not done */
+int once_forget_oldest(struct dtss_sched *s, struct dtss_time now); /* DTSS_E_NOMEM */
 int once_load(struct dtss_sched *s, const struct dtss_once_record *r);
 void once_drop(struct dtss_sched *s, const char *key); /* if it is there */
 void once_lead(struct dtss_sched *s, struct dtss_time now);

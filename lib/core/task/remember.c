@@ -103,6 +103,11 @@ int once_room(struct dtss_sched *s, struct once *o, uint32_t runs)
 	return 0;
 }
 
+static size_t once_bytes(const struct once *o)
+{
+	return key_row_bytes(o->len, o->client->len + (size_t)o->run_count * ONCE_RUN_BYTES);
+}
+
 void once_link(struct dtss_sched *s, struct once *o)
 {
 	struct client *c = o->client;
@@ -116,6 +121,7 @@ void once_link(struct dtss_sched *s, struct once *o)
 	*(o->earlier ? &o->earlier->later : &c->first) = o;
 	s->once_last = c->last = o;
 	s->once_runs += o->run_count;
+	s->once_bytes += once_bytes(o);
 	c->runs += o->run_count;
 }
 
@@ -130,6 +136,7 @@ void once_unlink(struct dtss_sched *s, struct once *o)
 	*(o->earlier ? &o->earlier->later : &c->first) = o->later;
 	*(o->later ? &o->later->earlier : &c->last) = o->earlier;
 	s->once_runs -= o->run_count;
+	s->once_bytes -= once_bytes(o);
 	c->runs -= o->run_count;
 }
 
@@ -187,7 +194,7 @@ void once_lead(struct dtss_sched *s, struct dtss_time now)
 	for (each = o; each; each = each->next)
 		each->client->first = each->client->last = NULL;
 	s->once_first = s->once_last = NULL;
-	s->once_runs = 0;
+	s->once_runs = s->once_bytes = 0;
 	for (each = o; each; each = each->next)
 		each->client->runs = 0;
 	for (; o; o = next) {

@@ -7,6 +7,7 @@
 /* Entries are collected while a batch is open, so that each commit writes a chunk once however many requests it holds. */
 #define AUDIT_IDS_LEN 120     /* A list of task IDs that has reached this length is not extended. */
 #define AUDIT_RANGE_CAP 48    /* ",FIRST-LAST" */
+#define AUDIT_STORE_PARTS 16  /* A log takes at most this part of the size limit of a store. */
 #define AUDIT_EVICTIONS_MAX 8 /* per written chunk, so that lowering the limit does not make one huge batch */
 
 /* ---- the open batch ---- */
@@ -94,9 +95,11 @@ int audit_add_tasks(struct dtss_node *n, const struct dtss_audit_entry *entry, u
 static void audit_evict(struct dtss_node *n, struct dtss_time now, uint32_t index)
 {
 	struct audit_log *log = &n->audit->logs[index];
+	const uint64_t share = n->store_info.bytes_max / AUDIT_STORE_PARTS, configured = n->audit->config.bytes_max;
+	const uint64_t limit = share != 0 && share < configured ? share : configured;
 	char name[AUDIT_NAME_CAP];
 
-	for (int i = 0; i < AUDIT_EVICTIONS_MAX && log->bytes > n->audit->config.bytes_max; i++) {
+	for (int i = 0; i < AUDIT_EVICTIONS_MAX && log->bytes > limit; i++) {
 		const void *data;
 		size_t len = 0;
 

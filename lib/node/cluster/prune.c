@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "core/driver.h"
 #include "node/node.h"
 
 /*
  * When a store nears its size limit, the oldest finished tasks go with their output, whatever the retention rules say. They leave
- * through the engine's batches, a page at a time. The store's size is read again after each page.
+ * through the engine's batches, a page at a time. The store's size is read again after each page. Idempotency keys outlive their
+ * tasks, so the oldest of them go first if they take more than their share.
  */
 #define PRUNE_HIGH_PERCENT 90  /* of the limit; pruning starts here */
 #define PRUNE_LOW_PERCENT 80   /* and ends here */
 #define PRUNE_LATE_PERCENT 125 /* From here on the store is full even if pruning is only behind. */
+#define PRUNE_KEY_PARTS 3      /* Keys may take this part of the limit. */
 #define PRUNE_REST_MS 1000     /* after the whole history has been looked at */
 
 static uint64_t prune_mark(const struct dtss_node *n, uint64_t percent)
@@ -54,6 +57,25 @@ static void prune_rest(struct node_prune *p, struct dtss_time now)
 	p->due_ns = node_ns_after(now, PRUNE_REST_MS);
 }
 
+/* Forgets a page of keys. Returns 1 if more must follow. */
+static int prune_keys(struct dtss_node *n, struct dtss_time now)
+{
+	const uint64_t share = n->store_info.bytes_max / PRUNE_KEY_PARTS, before = key_stored_bytes(n->sched);
+	struct node_prune *p = &n->prune;
+	int rc = 0;
+
+	if (before <= share)
+		return 0;
+	for (int i = 0; i < DTSS_LIST_MAX && rc == 0 && key_stored_bytes(n->sched) > share; i++)
+		rc = node_engine_forget_key(n, now);
+	if (rc < 0)
+		node_starve(n, now);
+	p->freed = before - key_stored_bytes(n->sched);
+	p->seq = node_engine_seq(n);
+	n->dirty = 1;
+	return key_stored_bytes(n->sched) > share;
+}
+
 void node_prune(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_prune *p = &n->prune;
@@ -72,6 +94,8 @@ void node_prune(struct dtss_node *n, struct dtss_time now)
 		memset(p, 0, sizeof *p);
 		return;
 	}
+	if (prune_keys(n, now))
+		return;
 	memset(&query, 0, sizeof query);
 	query.size = sizeof query;
 	query.limit = DTSS_LIST_MAX;

@@ -204,6 +204,15 @@ int node_engine_await(struct dtss_node *n, struct dtss_time now, uint64_t wait_m
 	return rc;
 }
 
+int node_engine_forget_key(struct dtss_node *n, struct dtss_time now)
+{
+	int rc = key_forget_oldest(n->sched, now);
+
+	if (rc >= 0)
+		engine_plain(n, TRACE_FORGET_KEY, now, rc);
+	return rc;
+}
+
 int node_engine_tick(struct dtss_node *n, struct dtss_time now)
 {
 	int rc = dtss_sched_tick(n->sched, now);

@@ -229,6 +229,11 @@ static int replay_limit_set(struct dtss_replay *r, struct wire_in *in)
 	return replay_whole(in) ? dtss_sched_limit_set(r->sched, r->info.now, &l) : 0;
 }
 
+static int replay_forget_key(struct dtss_replay *r, struct wire_in *in)
+{
+	return replay_whole(in) ? key_forget_oldest(r->sched, r->info.now) : 0;
+}
+
 static int replay_tick(struct dtss_replay *r, struct wire_in *in)
 {
 	return replay_whole(in) ? dtss_sched_tick(r->sched, r->info.now) : 0;
@@ -286,7 +291,7 @@ int replay_verb(struct dtss_replay *r, uint32_t kind, struct wire_in *in, uint32
 		[TRACE_BLAME] = replay_blame,         [TRACE_FOLLOWED] = replay_followed,
 		[TRACE_HASHES] = replay_hashes,       [TRACE_CLOSE] = replay_close,
 		[TRACE_AWAIT] = replay_await,         [TRACE_QUEUE_SET] = replay_queue_set,
-		[TRACE_LIMIT_SET] = replay_limit_set,
+		[TRACE_LIMIT_SET] = replay_limit_set, [TRACE_FORGET_KEY] = replay_forget_key,
 	};
 
 	DTSS_ASSERT(kind < TRACE_KINDS);

@@ -63,6 +63,7 @@
 	X(TRACE_HASHES, 26, "submit") /* for what the keys of the SUBMIT that follows stand */                         \
 	X(TRACE_SIGNAL, 27, "signal")                                                                                  \
 	X(TRACE_PUT, 28, "put")                                                                                        \
+	X(TRACE_FORGET_KEY, 29, "forget_key")                                                                          \
 	X(TRACE_CLOSE, 32, "close") /* a group */                                                                      \
 	X(TRACE_AWAIT, 33, "await") /* the agents of an earlier leader */                                              \
 	X(TRACE_QUEUE_SET, 34, "queue_set")                                                                            \

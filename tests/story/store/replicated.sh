@@ -225,4 +225,28 @@ keep = forever'
 	! grep -q 'size limit' out || fail "the warning has stayed"
 }
 
+# keyed FIRST LAST: submits held tasks with keys of 200 bytes.
+keyed() {
+	seq -f '{"argv":["true"],"hold":true,"key":"%0200.0f"}' "$1" "$2" | paste -s -d , | sed 's/.*/[&]/' |
+		curl -fsS -H 'Content-Type: application/json' --data-binary @- "$DTSS_URL/api/v2/tasks"
+}
+
+# The keys alone would take more than the limit.
+the_oldest_keys_make_room_for_new_tasks() {
+	start a "store_bytes_max = 4194304
+trace = $PWD/trace"
+	for first in $(seq 1 500 10000); do
+		eventually keyed "$first" $((first + 499))
+		ok curl -fsS -X POST "$DTSS_URL/api/v2/tasks/cancel?all=yes"
+	done
+	eventually dtss submit --hold -- true
+	ok dtss show 10000
+	ok keyed 9001 9001
+	has out '"id":9001'
+	ok keyed 1 1
+	has out '"id":10002'
+	stop
+	ok dtss-sim replay trace
+}
+
 "$@"

@@ -2,6 +2,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
+#include "core/driver.h"
 #include "support/engine.h"
 
 Suite *suite_unit_once(void);
@@ -69,6 +70,36 @@ static void expect_known(const char *key, uint64_t id)
 	ck_assert_int_eq(known(key, &found), 1);
 	ck_assert_uint_eq(found, id);
 }
+
+START_TEST(keys_of_requests_and_tasks_make_room_oldest_first)
+{
+	struct dtss_task_spec spec = engine_spec("job");
+	uint64_t bytes, last, found;
+
+	submitted("", "first");
+	engine_pass(&e, 1);
+	spec.key = "middle";
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, engine_submit(&e, &spec), NULL), 0);
+	engine_pass(&e, 1);
+	last = submitted("", "last");
+	bytes = key_stored_bytes(e.s);
+	engine_restart(&e);
+	ck_assert_uint_eq(key_stored_bytes(e.s), bytes);
+	ck_assert_int_eq(key_forget_oldest(e.s, e.now), 0);
+	engine_pump(&e);
+	engine_restart(&e);
+	ck_assert_int_eq(known("first", &found), 0);
+	ck_assert_int_eq(dtss_sched_once_done(e.s, e.now, NULL, NULL), 0);
+	ck_assert_int_eq(submit_has_key(e.s, &spec), 1);
+	ck_assert_int_eq(key_forget_oldest(e.s, e.now), 0);
+	ck_assert_int_eq(submit_has_key(e.s, &spec), 0);
+	expect_known("last", last);
+	ck_assert_int_eq(key_forget_oldest(e.s, e.now), 0);
+	ck_assert_uint_eq(key_stored_bytes(e.s), 0);
+	ck_assert_int_eq(key_forget_oldest(e.s, e.now), DTSS_E_NOT_FOUND);
+	engine_pump(&e);
+}
+END_TEST
 
 START_TEST(the_second_time_it_has_the_answer_of_the_first)
 {
@@ -296,6 +327,7 @@ Suite *suite_unit_once(void)
 	TCase *c = tcase_create("once");
 
 	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_test(c, keys_of_requests_and_tasks_make_room_oldest_first);
 	tcase_add_test(c, the_second_time_it_has_the_answer_of_the_first);
 	tcase_add_test(c, a_restart_and_a_standby_know_it_too);
 	tcase_add_test(c, what_was_not_stored_is_forgotten_with_what_it_did);
