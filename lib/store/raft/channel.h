@@ -13,7 +13,8 @@
  *
  *      type, sender, five values, number of entries; then for each entry: type, term, length, and its bytes
  *
- * A member ignores frames of an unknown type.
+ * A member ignores frames of an unknown type. The leader sends its entries on a second connection, so that no other frame
+ * waits behind them.
  */
 #define RS_PROTOCOL "dtss-raft"
 #define RS_CHANNEL_BUFFER 65536
@@ -26,12 +27,14 @@ enum rs_frame_type {                       /* values; entries */
 		     RS_FRAME_APPEND,      /* term, previous index, previous term, commit index; the entries */
 		     RS_FRAME_APPENDED,    /* term, rejected index, last index */
 		     RS_FRAME_VOTE,        /* term, last index, last term, disrupts the leader, is a pre-vote */
-		     RS_FRAME_VOTED,       /* term, granted, is a pre-vote */
+		     RS_FRAME_VOTED,       /* term, granted, is a pre-vote, rs_renewal_age() */
 		     RS_FRAME_TIMEOUT_NOW, /* term, last index, last term */
 		     RS_FRAME_SNAPSHOT, /* term, last index, configuration index, size; mark, configuration. The file follows. */
 		     RS_FRAME_FORWARD,   /* number; the data */
 		     RS_FRAME_FORWARDED, /* number, index (0: not appended), term */
-		     RS_FRAME_REMOVED    /* The receiver is no longer a member. */
+		     RS_FRAME_REMOVED,   /* The receiver is no longer a member. */
+		     RS_FRAME_RENEW,     /* term, index of the renewal's entry */
+		     RS_FRAME_RENEWED    /* likewise */
 };
 
 struct rs_frame {

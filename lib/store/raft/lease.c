@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * The lock that the leading scheduler holds. Only the scheduler of Raft's leader gets it. A grant, a renewal and a release are
- * entries of the log, so each needs a majority, and every later leader has all of them.
+ * entries of the log, so each needs a majority, and every later leader has all of them. See also renewal.c.
  *
  * Raft may elect another leader while the old holder still relies on its term. The new leader therefore waits for ttl_ms from
  * when the last renewal reached its own log, which is later than the holder asked for that renewal.
@@ -152,7 +152,11 @@ static int run_change(struct rs *s, struct rs_job *job)
 			return rc == DTSS_E_NOT_LEADER ? DTSS_E_EPOCH : rc;
 		if (j->releases)
 			s->lease.asked_ms = 0;
+		else if (s->committed + 1 < j->proposal.index)
+			rs_renewal_ask(s, &j->proposal);
 	}
+	if (!j->releases && rs_lease_is_held(s, j->term) && rs_renewal_is_confirmed(s, &j->proposal))
+		return 0;
 	return lease_outcome(s, j, DTSS_E_EPOCH);
 }
 

@@ -66,16 +66,16 @@ struct rs_peer {
 	raft_id id; /* 0: the slot is free */
 	char url[DTSS_MEMBER_URL_MAX + 1];
 	struct rs_sender *sender;
-	struct rs_sender *transfer; /* of a snapshot; NULL: none is running */
+	struct rs_sender *replicator; /* of entries, while this member leads */
+	struct rs_sender *transfer;   /* of a snapshot; NULL: none is running */
 	raft_index transfer_index;
 	uint64_t heard_ms; /* 0: never */
 	uint64_t head;     /* the last data entry that it has applied */
 	int ready;         /* Its scheduler could lead now. */
 	uint64_t traits;
 	int removed;
-	raft_index sent_after; /* The last entries that were sent to it follow this index ... */
-	raft_term sent_term;
-	uint64_t sent_ms; /* ... and were sent at this time. */
+	struct rs_proposal sent;    /* the last entry that was sent to it since it last rejected any */
+	struct rs_proposal renewed; /* the last renewal that it has confirmed */
 };
 
 /* libraft's snapshot. The data is in the file that mark->state.index names. */
@@ -246,7 +246,8 @@ void rs_message_receive(struct rs *s, const struct rs_frame *frame);
 /* peers.c */
 struct rs_peer *rs_peer_find(struct rs *s, raft_id id);
 int rs_peer_is_online(const struct rs_peer *peer);
-void rs_peer_send(struct rs *s, raft_id id, const struct rs_frame *frame); /* It may drop the frame. */
+void rs_peer_send(struct rs *s, raft_id id, const struct rs_frame *frame);                /* It may drop the frame. */
+void rs_peer_replicate(struct rs *s, struct rs_peer *peer, const struct rs_frame *frame); /* likewise */
 void rs_peers_receive(struct rs *s, const struct rs_frame *frame);
 void rs_peers_tick(struct rs *s);
 void rs_peers_close(struct rs *s);
@@ -269,6 +270,13 @@ uint64_t rs_lease_term(const struct rs *s);              /* of any member; 0: th
 int rs_is_ready(const struct rs *s);
 raft_id rs_successor(struct rs *s); /* 0: no other member should lead */
 void rs_hand_over(struct rs *s);
+
+/* renewal.c */
+void rs_renewal_ask(struct rs *s, const struct rs_proposal *entry);
+void rs_renewal_receive(struct rs *s, const struct rs_frame *frame);
+int rs_renewal_is_confirmed(struct rs *s, const struct rs_proposal *entry);
+uint64_t rs_renewal_age(const struct rs *s);       /* in milliseconds, plus 1 */
+void rs_renewal_learn(struct rs *s, uint64_t age); /* from a voter; 0: it is unknown */
 
 /* append.c */
 int rs_append(struct replicated_log *log, struct replicated_call *call, const struct replicated_append *append,

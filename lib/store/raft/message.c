@@ -2,31 +2,15 @@
 /* Translates between libraft's messages and frames. It also works around the defects of libraft 0.22 that it names. */
 #include "store/raft/member.h"
 
-#define FRAME_BYTES 1048576 /* A follower hears from the leader only once a whole frame has arrived. */
+#define FRAME_BYTES 1048576 /* A follower stores entries only once their whole frame has arrived. */
 #define MESSAGE_VERSION 2   /* of libraft's vote messages with pre-votes */
 
 /* ---- sending ---- */
 
-/* While it probes a slow peer, libraft repeats the same entries for each new one. Once per tick is enough. */
-static int append_is_repeated(const struct rs *s, struct rs_peer *peer, const struct raft_append_entries *append)
-{
-	uint64_t now_ms = rs_now_ms();
-
-	if (append->n_entries == 0)
-		return 0;
-	if (peer->sent_after == append->prev_log_index && peer->sent_term == append->term &&
-	    now_ms < peer->sent_ms + s->tick_ms / 2)
-		return 1;
-	peer->sent_after = append->prev_log_index;
-	peer->sent_term = append->term;
-	peer->sent_ms = now_ms;
-	return 0;
-}
-
 /* Sends the frame, and makes it an empty one that follows it. */
-static void append_flush(struct rs *s, raft_id to, struct rs_frame *frame)
+static void append_flush(struct rs *s, struct rs_peer *peer, struct rs_frame *frame)
 {
-	rs_peer_send(s, to, frame);
+	rs_peer_replicate(s, peer, frame);
 	frame->values[1] += frame->count;
 	if (frame->count > 0)
 		frame->values[2] = frame->entries[frame->count - 1]->term;
@@ -36,6 +20,9 @@ static void append_flush(struct rs *s, raft_id to, struct rs_frame *frame)
 /*
  * A follower takes the index of a message's first new entry for that of a change of members, and never sees such a change
  * committed. So a change begins a frame. The frame before it, even an empty one, commits the previous change first.
+ *
+ * While it probes a slow peer, libraft repeats the same entries at every tick. They are left out. If they were lost, the peer
+ * rejects the frame that follows them.
  */
 static void send_append(struct rs *s, struct rs_peer *peer, const struct raft_append_entries *append)
 {
@@ -43,19 +30,24 @@ static void send_append(struct rs *s, struct rs_peer *peer, const struct raft_ap
 							       append->prev_log_term, append->leader_commit } };
 	size_t bytes = 0;
 
-	if (append_is_repeated(s, peer, append))
-		return;
 	for (unsigned i = 0; i < append->n_entries; i++) {
-		struct rs_entry *entry = rs_entries_get(&s->entries, append->prev_log_index + 1 + i);
+		raft_index index = append->prev_log_index + 1 + i;
+		struct rs_entry *entry = rs_entries_get(&s->entries, index);
 
+		if (peer->sent.term == append->term && index <= peer->sent.index) {
+			frame.values[1] = index;
+			frame.values[2] = entry->term;
+			continue;
+		}
+		peer->sent = (struct rs_proposal){ index, append->term };
 		if (entry->type == RAFT_CHANGE || bytes >= FRAME_BYTES) {
-			append_flush(s, peer->id, &frame);
+			append_flush(s, peer, &frame);
 			bytes = 0;
 		}
 		frame.entries[frame.count++] = entry;
 		bytes += entry->len;
 	}
-	append_flush(s, peer->id, &frame);
+	append_flush(s, peer, &frame);
 }
 
 /* libraft denies a pre-vote in the candidate's term. A candidate with the best log but an old term would never learn better. */
@@ -64,7 +56,8 @@ static struct rs_frame frame_of_voted(const struct rs *s, const struct raft_requ
 	raft_term own = raft_current_term(&s->raft),
 		  term = !voted->vote_granted && own > voted->term ? own : voted->term;
 
-	return (struct rs_frame){ RS_FRAME_VOTED, .values = { term, voted->vote_granted, voted->pre_vote } };
+	return (struct rs_frame){ RS_FRAME_VOTED,
+				  .values = { term, voted->vote_granted, voted->pre_vote, rs_renewal_age(s) } };
 }
 
 void rs_message_send(struct rs *s, const struct raft_message *m)
@@ -161,11 +154,14 @@ static void receive_vote(struct rs *s, struct raft_message *message, const uint6
 void rs_message_receive(struct rs *s, const struct rs_frame *frame)
 {
 	struct raft_message message = { .server_id = frame->from, .server_address = "" };
+	struct rs_peer *peer = rs_peer_find(s, frame->from);
 	const uint64_t *v = frame->values;
 
 	if (frame->type == RS_FRAME_APPEND) {
 		receive_append(s, &message, frame);
 	} else if (frame->type == RS_FRAME_APPENDED) {
+		if (peer != NULL && v[1] != 0)
+			peer->sent.index = 0;
 		message.type = RAFT_APPEND_ENTRIES_RESULT;
 		message.append_entries_result = (struct raft_append_entries_result){ 0, v[0], v[1], v[2], 0, 0 };
 		deliver(s, &message);
@@ -173,6 +169,7 @@ void rs_message_receive(struct rs *s, const struct rs_frame *frame)
 		receive_vote(s, &message, v);
 	} else if (frame->type == RS_FRAME_VOTED && s->raft.state == RAFT_CANDIDATE) {
 		/* In another state, libraft could take the term of a late pre-vote for a real one, and depose the leader. */
+		rs_renewal_learn(s, v[3]);
 		message.type = RAFT_REQUEST_VOTE_RESULT;
 		message.request_vote_result =
 			(struct raft_request_vote_result){ MESSAGE_VERSION, v[0], v[1] != 0, v[2] != 0, 0, 0 };

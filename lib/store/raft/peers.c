@@ -22,7 +22,8 @@ static void peer_disconnect(struct rs_peer *peer)
 {
 	rs_sender_stop(peer->sender);
 	rs_sender_stop(peer->transfer);
-	peer->sender = peer->transfer = NULL;
+	rs_sender_stop(peer->replicator);
+	peer->sender = peer->transfer = peer->replicator = NULL;
 }
 
 /* Returns NULL if the table is full. */
@@ -39,14 +40,25 @@ static struct rs_peer *peer_set(struct rs *s, raft_id id, const char *url, size_
 	return peer;
 }
 
+static void send_with(struct rs *s, const struct rs_peer *peer, struct rs_sender **sender, const struct rs_frame *frame)
+{
+	if (*sender == NULL)
+		*sender = rs_sender_start(s, peer, NULL, -1);
+	if (*sender != NULL)
+		rs_sender_queue(*sender, frame);
+}
+
 void rs_peer_send(struct rs *s, raft_id id, const struct rs_frame *frame)
 {
 	struct rs_peer *peer = rs_peer_find(s, id);
 
-	if (peer != NULL && peer->sender == NULL)
-		peer->sender = rs_sender_start(s, peer, NULL, -1);
-	if (peer != NULL && peer->sender != NULL)
-		rs_sender_queue(peer->sender, frame);
+	if (peer != NULL)
+		send_with(s, peer, &peer->sender, frame);
+}
+
+void rs_peer_replicate(struct rs *s, struct rs_peer *peer, const struct rs_frame *frame)
+{
+	send_with(s, peer, &peer->replicator, frame);
 }
 
 /* A member's own word about its URL is newer than the log's. IDs are never reused, so a removal is final. */
@@ -90,6 +102,8 @@ void rs_peers_receive(struct rs *s, const struct rs_frame *frame)
 			s->dir);
 	else if (frame->type == RS_FRAME_FORWARD || frame->type == RS_FRAME_FORWARDED)
 		rs_forward_receive(s, frame);
+	else if (frame->type == RS_FRAME_RENEW || frame->type == RS_FRAME_RENEWED)
+		rs_renewal_receive(s, frame);
 	else
 		rs_message_receive(s, frame);
 }
@@ -112,6 +126,10 @@ static void peers_update(struct rs *s)
 			rs_sender_stop(peer->transfer);
 			peer->transfer = NULL;
 		}
+		if (!rs_leads(s)) { /* The peer would close an idle connection. */
+			rs_sender_stop(peer->replicator);
+			peer->replicator = NULL;
+		}
 		if (peer->id != 0 && !rs_peer_is_online(peer) && rs_server_find(configuration, peer->id) == NULL) {
 			peer_disconnect(peer);
 			peer->id = 0;
@@ -128,8 +146,10 @@ static int is_verified(const struct rs *s)
 	       s->replica_index <= rs_entries_state(&s->entries, s->applied)->position.index;
 }
 
+/* libraft's own heartbeats wait behind the entries. This one follows the index 0, so it fits every log and changes none. */
 void rs_peers_tick(struct rs *s)
 {
+	const struct rs_frame heartbeat = { RS_FRAME_APPEND, .values = { raft_current_term(&s->raft) } };
 	struct rs_frame status = {
 		RS_FRAME_STATUS,
 		.values = { [STATUS_READY] = (uint64_t)rs_is_ready(s),
@@ -147,6 +167,8 @@ void rs_peers_tick(struct rs *s)
 	for (size_t i = 0; i < RS_PEERS_MAX; i++)
 		if (s->peers[i].id != 0 && !s->peers[i].removed)
 			rs_peer_send(s, s->peers[i].id, &status);
+	for (unsigned i = 0; rs_leads(s) && i < s->raft.configuration.n; i++)
+		rs_peer_send(s, s->raft.configuration.servers[i].id, &heartbeat);
 	rs_frame_free(&status);
 }
 

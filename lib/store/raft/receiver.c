@@ -4,7 +4,7 @@
 #include <string.h>
 #include "store/raft/member.h"
 
-/* Senders count too. Each peer has two connections in each direction at most, and stale ones end within RS_STALL_MS. */
+/* Senders count too. Each peer has three connections in each direction at most, and stale ones end within RS_STALL_MS. */
 #define THREADS_MAX (8 * RS_PEERS_MAX)
 
 struct receiver {
