@@ -94,6 +94,18 @@ def store_identity(site, members):
     return until(ask, "the leader names its store")
 
 
+def test_a_copy_of_a_stale_member_issues_no_id_again(site):
+    stale, *others = members = site.cluster(3, "lead_ms = 1000\n")
+    site.submit(members, "copied")
+    stale.stop()
+    last_id = site.submit(others, "missed")
+    out = site.dtss([], "store", "copy", f"raft:{stale.dir}", "copy.db")[0]
+    copy = site.member().start("--store", "sqlite:copy.db")
+    new_id = site.submit([copy], "new")
+    assert new_id > last_id and f"new task IDs start at {new_id}" in out
+    assert store_identity(site, [copy]) != store_identity(site, others)
+
+
 def test_recovery_from_a_lost_majority(site):
     survivor, *lost = members = site.cluster(3, "lead_ms = 1000\n")
     site.submit(members, "kept")

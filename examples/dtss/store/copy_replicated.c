@@ -125,18 +125,21 @@ static int open_file(struct copy_store *source, time_t *ret_active)
 }
 
 /* The restore of a temporary store gives it a new identity, and skips the task IDs and fencing tokens that may have been used. */
+static int open_restored(struct copy_store *source, const char *path, time_t *ret_active)
+{
+	struct scratch *scratch = source->state;
+	struct dtss_sqlite_summary summary;
+	int rc = dtss_sqlite_restore(scratch->file, path, &summary, scratch->warnings, WARNINGS_MAX);
+
+	return opened(rc, scratch->warnings) == 0 ? open_file(source, ret_active) : -1;
+}
+
 static int open_backup(struct copy_store *source)
 {
-	struct scratch *scratch = scratch_new(source);
-	struct dtss_sqlite_summary summary;
 	time_t active;
 
 	(void)snprintf(source->name, sizeof source->name, "%s", source->address);
-	if (!scratch ||
-	    opened(dtss_sqlite_restore(scratch->file, source->address, &summary, scratch->warnings, WARNINGS_MAX),
-		   scratch->warnings) != 0)
-		return -1;
-	return open_file(source, &active);
+	return scratch_new(source) ? open_restored(source, source->address, &active) : -1;
 }
 
 /* The warnings are true only once the restore has succeeded. */
@@ -216,18 +219,15 @@ static int lock_member(struct copy_store *source, const char *replica)
 	return -1;
 }
 
+/* A member cannot know whether the others went on without it, so its replica counts as a backup. */
 static int open_raft_source(struct copy_store *source)
 {
-	char replica[COPY_PATH_MAX], message[COPY_MESSAGE_MAX], when[32];
-	struct dtss_sqlite_summary summary;
-	const struct scratch *scratch;
+	char replica[COPY_PATH_MAX], when[32];
 	time_t active;
 	struct tm utc;
 
-	if (locate_raft(source, replica) != 0 || !(scratch = scratch_new(source)) ||
-	    lock_member(source, replica) != 0 ||
-	    opened(dtss_sqlite_backup(replica, scratch->file, &summary, message, sizeof message), message) != 0 ||
-	    open_file(source, &active) != 0)
+	if (locate_raft(source, replica) != 0 || !scratch_new(source) || lock_member(source, replica) != 0 ||
+	    open_restored(source, replica, &active) != 0)
 		return -1;
 	if (active != 0 && gmtime_r(&active, &utc) && strftime(when, sizeof when, "%F %T UTC", &utc) > 0)
 		say("warning: the Raft member %s may be out of date: its data is from %s, when the cluster "
@@ -256,6 +256,7 @@ const struct copy_backend copy_raft = {
 	.open_target = open_raft_target,
 #endif
 	.locate_replica = locate_raft_backup,
+	.print_omissions = print_warnings,
 	.clean_up = clean_up,
 	.not_empty_hint = "name a new directory",
 };

@@ -41,6 +41,7 @@ sqlite() {
 same_contents() {
 	{ python3 "$DTSS_SOURCE/tests/story/store/dump.py" "$1" >one && python3 "$DTSS_SOURCE/tests/story/store/dump.py" "$2" >two; } || exit
 	has one "'identity'"
+	[ -n "${REDIS:-}" ] || sed -i "/^('identity'/d; /^('record'/d" one two # A copy from Raft renews these.
 	diff one two >out || fail "$1 and $2 differ: $(head -c 1000 out)"
 	ok dtss store check "$2"
 }
