@@ -133,7 +133,7 @@ class Member:
     def churn(self):
         """Add 2 MB to the log, and nothing to the store. Return False if the member does not accept that."""
         tasks = [{"name": "filler", "argv": ["true"], "queue": "filler",
-                  "env": {name: base64.b85encode(os.urandom(80000)).decode() for name in "AB"}} for _ in range(10)]
+                  "env": {name: base64.b64encode(os.urandom(75000)).decode() for name in "AB"}} for _ in range(10)]
         return (self.call("POST", "/api/v2/tasks", tasks)[0] == 201 and
                 self.call("POST", "/api/v2/tasks/cancel?queue=filler")[0] == 200 and
                 self.call("POST", "/api/v2/tasks/remove?queue=filler")[0] == 200)

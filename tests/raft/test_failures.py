@@ -5,6 +5,7 @@ import re
 import shutil
 import signal
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -84,6 +85,43 @@ def test_a_leader_with_a_full_disk_lets_another_member_lead(site, small_disk):
     until(has_handed_over, "another member leads")
     site.submit(members, "after")
     assert "after" in site.names(members)
+
+
+def log_bytes(member):
+    return sum(path.stat().st_size for path in (member.dir / "log").glob("0*-0*"))
+
+
+def test_the_log_of_a_follower_with_a_full_state_directory_is_bounded(site, small_disk):
+    config = STEADY + "store_bytes_max = 16777216\n"
+    leader, other = site.cluster(2, config)
+    full = site.member(config, "--state-dir", site.path / "disk/state")
+    disk, full.prefix = small_disk
+    site.settle([leader, other, full.start("--join", leader.url)])
+    with pytest.raises(OSError, match="No space left"):
+        (disk / "filler").write_bytes(bytes(96 << 20))
+    while not full.snapshots():
+        assert leader.churn() and log_bytes(full) < 48 << 20  # The member holds these entries in memory too.
+    (disk / "filler").unlink()
+    other.kill()
+    site.submit([leader], "after")
+    stored = leader.view()["seq"]
+    until(lambda: full.view().get("seq", 0) >= stored, "its replica catches up")
+
+
+def test_a_leader_that_cannot_take_a_snapshot_rejects_changes_until_it_can(site):
+    one, = site.cluster(1, STEADY + "store_bytes_max = 16777216\n")
+    obstacle = one.dir / "replica/replica.db.upload"
+    obstacle.mkdir()
+    with ThreadPoolExecutor() as pool:
+        while True:
+            accepted = pool.submit(one.churn)  # The request that finds the log full waits.
+            until(lambda: accepted.done() or "is full" in one.log(), "a response")
+            if not accepted.done() or not accepted.result():
+                break
+            assert log_bytes(one) < 48 << 20
+        obstacle.rmdir()
+    until(lambda: one.call("POST", "/api/v2/tasks", {"argv": ["true"]})[0] == 201, "it accepts changes again")
+    assert one.snapshots()
 
 
 def store_identity(site, members):

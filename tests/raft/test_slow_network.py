@@ -10,7 +10,7 @@ import pytest
 
 from rig import until
 
-BYTES_PER_S = 300000  # Each follower needs 6 s for one large request, which is two leases.
+BYTES_PER_S = 450000  # Each follower needs over 4 s for one large request, which is longer than the lease.
 CHUNK = 8192
 
 

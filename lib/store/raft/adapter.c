@@ -8,6 +8,7 @@
 struct status_job {
 	struct rs_job job;
 	struct replicated_status status;
+	uint64_t snapshot_interval;
 };
 
 struct read_job {
@@ -67,6 +68,7 @@ static int run_status(struct rs *s, struct rs_job *job)
 {
 	struct replicated_status *status = &((struct status_job *)job)->status;
 
+	s->snapshot_interval = ((struct status_job *)job)->snapshot_interval;
 	if (rs_now_ms() > s->contact_ms + OUTAGE_ELECTIONS * s->election_ms && !rs_leads(s))
 		return rs_unavailable(s, DTSS_E_AGAIN, job->problem);
 	if (s->raft.snapshot.installing && !job->expired)
@@ -76,14 +78,14 @@ static int run_status(struct rs *s, struct rs_job *job)
 	status->now_us = rs_wall_us() + (uint64_t)(rs_leads(s) ? 0 : s->clock_offset_us);
 	status->term = rs_lease_term(s);
 	status->snapshot_index = rs_snapshot_index(s);
-	status->wants_snapshot = s->snapshot.unsound;
+	status->wants_snapshot = s->snapshot.unsound || rs_is_backlogged(s);
 	status->durability = voter_count(&s->raft.configuration) > 1 ? DTSS_DURABILITY_D3 : DTSS_DURABILITY_D2;
 	return 0;
 }
 
 static int log_status(struct replicated_log *log, struct replicated_call *call, struct replicated_status *ret_status)
 {
-	struct status_job j = { { run_status, .wait_ms = RS_COMMIT_MS }, .status.term = 0 };
+	struct status_job j = { { run_status, .wait_ms = RS_COMMIT_MS }, .snapshot_interval = call->snapshot_interval };
 	int rc = rs_run_call(log, call, &j.job);
 
 	if (rc == 0)

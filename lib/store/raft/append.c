@@ -56,11 +56,15 @@ static int run_locked(struct rs *s, struct rs_job *job)
 	}
 	if (!rs_lease_is_held(s, append->term) || append->serial != s->lease.serial + 1)
 		return DTSS_E_EPOCH;
-	if (s->disk_full && rs_successor(s) != 0) /* After DTSS_E_NOSPC, the scheduler would keep the lock. */
+	if (rs_is_full(s) && rs_successor(s) != 0) /* After DTSS_E_NOSPC, the scheduler would keep the lock. */
 		return DTSS_E_EPOCH;
 	/* The first entry begins an epoch, in which task leases can be renewed. */
 	if (s->disk_full && append->serial > 1)
 		return rs_problem(job->problem, DTSS_E_NOSPC, "the disk of %s is full", s->dir);
+	if (rs_is_backlogged(s) && append->serial > 1)
+		return rs_problem(
+			job->problem, DTSS_E_NOSPC,
+			"the Raft log is full, because no snapshot could be taken; make room in the state directory");
 	rc = data_submit(s, rs_entry_hold(j->entry), &j->proposal);
 	if (rc < 0)
 		return rc == DTSS_E_NOT_LEADER ? DTSS_E_EPOCH : rc;

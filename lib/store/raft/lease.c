@@ -39,9 +39,14 @@ int rs_lease_is_held(const struct rs *s, uint64_t term)
 	       term == s->lease.grant.index && term == rs_lease_term(s);
 }
 
+int rs_is_full(const struct rs *s)
+{
+	return s->disk_full || rs_is_backlogged(s);
+}
+
 int rs_is_ready(const struct rs *s)
 {
-	return !s->closing && !s->disk_full && s->lease.asked_ms != 0 && rs_now_ms() < s->lease.asked_ms + READY_MS;
+	return !s->closing && !rs_is_full(s) && s->lease.asked_ms != 0 && rs_now_ms() < s->lease.asked_ms + READY_MS;
 }
 
 /* A member that is closing takes any voter, which can pass the leadership on in turn. */
@@ -124,7 +129,7 @@ static int run_acquire(struct rs *s, struct rs_job *job)
 		return DTSS_E_NOT_LEADER;
 	if (term != 0 && (newest_state(s)->member != s->identity.id || strcmp(s->lease.holder, j->holder) != 0))
 		return DTSS_E_NOT_LEADER;
-	if (s->disk_full && rs_successor(s) != 0) {
+	if (rs_is_full(s) && rs_successor(s) != 0) {
 		if (term !=
 		    0) /* A holder that asks again no longer relies on its term. After an error, that term expires. */
 			(void)lease_submit(s, j, 0, 0);

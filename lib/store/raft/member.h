@@ -59,7 +59,8 @@ struct rs_proposal {
 /* What a member reports about itself at every tick. Release 0.3 reports none of these. */
 enum rs_trait {
 	RS_TRAITS_KNOWN = 1,
-	RS_TRAIT_VERIFIED = 2 /* Its replica has taken in the snapshot, and the entries up to its joining. */
+	RS_TRAIT_VERIFIED = 2,  /* Its replica has taken in the snapshot, and the entries up to its joining. */
+	RS_TRAIT_BACKLOGGED = 4 /* See rs_is_backlogged(). */
 };
 
 struct rs_peer {
@@ -151,8 +152,10 @@ struct rs {
 	struct rs_job *waiting;
 	struct rs_entries entries;
 	raft_index committed;
-	raft_index applied;     /* committed, and on this member's disk */
-	uint64_t replica_index; /* the last data entry that the replica has applied */
+	raft_index applied;         /* committed, and on this member's disk */
+	uint64_t replica_index;     /* the last data entry that the replica has applied */
+	uint64_t backlog;           /* bytes of the committed data entries after the snapshot */
+	uint64_t snapshot_interval; /* the store's; 0: unknown */
 	struct rs_witness witness;
 	struct rs_snapshot snapshot;
 	struct rs_put put;
@@ -267,6 +270,7 @@ int rs_lease_renew(struct replicated_log *log, struct replicated_call *call, uin
 int rs_lease_release(struct replicated_log *log, struct replicated_call *call, uint64_t term);
 int rs_lease_is_held(const struct rs *s, uint64_t term); /* by this process */
 uint64_t rs_lease_term(const struct rs *s);              /* of any member; 0: the lock is free */
+int rs_is_full(const struct rs *s);                      /* its disk, or its log */
 int rs_is_ready(const struct rs *s);
 raft_id rs_successor(struct rs *s); /* 0: no other member should lead */
 void rs_hand_over(struct rs *s);
@@ -294,6 +298,8 @@ int rs_snapshot_restore(struct rs *s, const struct raft_snapshot *stored);
 uint64_t rs_snapshot_index(const struct rs *s); /* of its last data entry; 0: there is no snapshot */
 /* On any thread: returns 1 if the file matches the checksum in its mark, and 0 if it does not or there is none. */
 int rs_snapshot_is_sound(struct rs *s, const struct rs_entry *mark, int fd);
+/* The log has grown far beyond the point where a snapshot was due. It takes no more data until there is one. */
+int rs_is_backlogged(const struct rs *s);
 void rs_snapshot_free(struct rs_snapshot *snapshot);
 
 /* files.c: the snapshot files, named by their last data entry. These return 0 or a descriptor, or -1 and set errno. */

@@ -30,7 +30,7 @@ static void send_append(struct rs *s, struct rs_peer *peer, const struct raft_ap
 							       append->prev_log_term, append->leader_commit } };
 	size_t bytes = 0;
 
-	for (unsigned i = 0; i < append->n_entries; i++) {
+	for (unsigned i = 0; i < append->n_entries && !(peer->traits & RS_TRAIT_BACKLOGGED); i++) {
 		raft_index index = append->prev_log_index + 1 + i;
 		struct rs_entry *entry = rs_entries_get(&s->entries, index);
 
@@ -108,22 +108,25 @@ static void deliver(struct rs *s, struct raft_message *message)
 	(void)rs_step(s, &event); /* An error fails the member. */
 }
 
-/* libraft frees the batch of a message that it does not store, so it gets a token one. The entries stay the frame's. */
+/*
+ * libraft frees the batch of a message that it does not store, so it gets a token one. The entries stay the frame's.
+ * A member with a backlog takes the frame as a heartbeat. In the end, the leader's snapshot replaces its log.
+ */
 static void receive_append(struct rs *s, struct raft_message *message, const struct rs_frame *frame)
 {
 	const uint64_t *v = frame->values;
 	struct raft_entry views[RS_FRAME_ENTRIES_MAX];
-	void *batch = frame->count > 0 ? raft_malloc(1) : NULL;
+	unsigned count = rs_is_backlogged(s) ? 0 : (unsigned)frame->count;
+	void *batch = count > 0 ? raft_malloc(1) : NULL;
 
-	if (frame->count > 0 && batch == NULL)
+	if (count > 0 && batch == NULL)
 		return;
-	for (size_t i = 0; i < frame->count; i++) {
+	for (unsigned i = 0; i < count; i++) {
 		views[i] = rs_entry_view(frame->entries[i]);
 		views[i].batch = batch;
 	}
 	message->type = RAFT_APPEND_ENTRIES;
-	message->append_entries =
-		(struct raft_append_entries){ 0, v[0], v[1], v[2], v[3], views, (unsigned)frame->count };
+	message->append_entries = (struct raft_append_entries){ 0, v[0], v[1], v[2], v[3], views, count };
 	deliver(s, message);
 	if (rs_leader(s) == frame->from)
 		s->contact_ms = rs_now_ms();

@@ -156,7 +156,8 @@ void rs_peers_tick(struct rs *s)
 			    [STATUS_HEAD] = rs_entries_state(&s->entries, s->applied)->position.index,
 			    [STATUS_SINCE] = s->identity.since,
 			    [STATUS_WALL_US] = rs_wall_us(),
-			    [STATUS_TRAITS] = RS_TRAITS_KNOWN | (is_verified(s) ? RS_TRAIT_VERIFIED : 0) }
+			    [STATUS_TRAITS] = RS_TRAITS_KNOWN | (is_verified(s) ? RS_TRAIT_VERIFIED : 0) |
+					      (rs_is_backlogged(s) ? RS_TRAIT_BACKLOGGED : 0) }
 	};
 
 	if (s->url[0] == '\0')

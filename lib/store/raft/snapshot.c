@@ -12,9 +12,11 @@
 #include <unistd.h>
 #include "store/raft/member.h"
 
-#define PUT_MS 60000              /* for libraft to write its few bytes, perhaps after those of another snapshot */
-#define TRAILING_BYTES 8388608    /* of entries that stay, for a follower that is only a little behind ... */
-#define TRAILING_ENTRIES_MAX 1024 /* ... unless there are more than these */
+#define PUT_MS 60000               /* for libraft to write its few bytes, perhaps after those of another snapshot */
+#define TRAILING_BYTES 8388608     /* of entries that stay, for a follower that is only a little behind ... */
+#define TRAILING_ENTRIES_MAX 1024  /* ... unless there are more than these */
+#define BACKLOG_INTERVALS 2        /* A snapshot may take as long as the log took to make it due ... */
+#define BACKLOG_BYTES_MIN 33554432 /* ... and a small store needs room for a few large entries. */
 
 enum { MARK_FILE_CHECKSUM = RS_HEADER_LEN / 8, MARK_CHECKSUM, MARK_LEN = RS_HEADER_LEN + 16 };
 
@@ -43,6 +45,12 @@ void rs_snapshot_free(struct rs_snapshot *snapshot)
 uint64_t rs_snapshot_index(const struct rs *s)
 {
 	return s->snapshot.index != 0 ? s->snapshot.mark->state.position.index : 0;
+}
+
+int rs_is_backlogged(const struct rs *s)
+{
+	return s->snapshot_interval != 0 && s->backlog > BACKLOG_INTERVALS * s->snapshot_interval &&
+	       s->backlog > BACKLOG_BYTES_MIN;
 }
 
 static int mark_parse(struct rs_entry *mark)
@@ -109,6 +117,10 @@ static void on_put(struct raft_io_snapshot_put *request, int status)
 	} else {
 		rs_entries_drop_through(&s->entries, metadata.index - put->trailing);
 	}
+	s->backlog = 0;
+	for (raft_index i = metadata.index + 1; i <= s->committed; i++)
+		if (rs_entries_get(&s->entries, i)->kind == RS_DATA)
+			s->backlog += rs_entries_get(&s->entries, i)->len;
 	(void)rs_step(s, put->trailing == 0 ? &installed : &taken); /* It takes the configuration. */
 	rs_settle(s);
 }

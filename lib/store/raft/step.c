@@ -104,6 +104,7 @@ static void advance(struct rs *s)
 		struct raft_event event = { .type = RAFT_CONFIGURATION, .configuration.index = s->committed };
 		struct raft_entry view = rs_entry_view(entry);
 
+		s->backlog += entry->kind == RS_DATA ? entry->len : 0;
 		if (entry->type != RAFT_CHANGE)
 			continue;
 		if (raft_configuration_decode(&view.buf, &event.configuration.conf) == 0)

@@ -129,6 +129,7 @@ int repl_status(struct repl_lane *lane, struct replicated_status *ret_status)
 	       (!s->tried || s->lanes[REPLICATED_LANE_FOLLOW].problem[0] == '\0'))
 		repl_wait(s, &s->changed, until_ms);
 	connected = s->connected;
+	lane->call.snapshot_interval = s->head.importing ? 0 : repl_snapshot_interval(s); /* An import cannot pause. */
 	before = s->head;
 	if (s->rebuild) /* Its position is no longer of interest. */
 		before.index = before.stamp_us = 0;

@@ -40,6 +40,7 @@ enum replicated_lane {
 
 struct replicated_call {
 	enum replicated_lane lane;
+	uint64_t snapshot_interval; /* for status: the bytes of entries that make a snapshot due; 0: unknown */
 	char problem[DTSS_STORE_PROBLEM_MAX];
 };
 

@@ -106,14 +106,19 @@ static int frees_server(const struct repl_store *s)
 	return s->head.written_index > s->trim_index && s->head.stamp_us > s->snapshot_us + INTERVAL_US_MAX;
 }
 
-int repl_snapshot_is_due(const struct repl_store *s)
+uint64_t repl_snapshot_interval(const struct repl_store *s)
 {
 	uint64_t interval = s->bytes > INTERVAL_BYTES_MIN / INTERVAL_SIZES ? s->bytes * INTERVAL_SIZES :
 									     INTERVAL_BYTES_MIN;
 	uint64_t half = repl_bytes_max(s, &s->head) / 2;
 
+	return interval < half ? interval : half;
+}
+
+int repl_snapshot_is_due(const struct repl_store *s)
+{
 	return repl_is_current(s) && (s->leading || s->log->ops->local_copies) &&
-	       (s->wants_snapshot || s->head.log_bytes >= (interval < half ? interval : half) || frees_server(s)) &&
+	       (s->wants_snapshot || s->head.log_bytes >= repl_snapshot_interval(s) || frees_server(s)) &&
 	       s->head.index > s->snapshot_index;
 }
 
