@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: MIT
 """A member that has lost entries does not vote, and a damaged snapshot does not spread. tests/damage tries more."""
+import contextlib
+import os
 import shutil
+import sqlite3
 
 import pytest
 
@@ -57,12 +60,28 @@ def test_a_lone_member_that_has_lost_entries_is_restored_from_its_replica(site):
     assert site.names([one.start()]) == NAMES
 
 
-def test_a_torn_last_write_is_discarded(site):
+@pytest.mark.parametrize("tear", ["middle", "end of the file", "first sector"])
+def test_a_torn_last_write_is_discarded(site, tear):
     one, = site.cluster(1)
     submit_all(one)
     one.kill()
     segment, offsets = one.batches()
-    overwrite(segment, offsets[-1], segment.read_bytes()[offsets[-2]:offsets[-1] - 24])
+    torn = segment.read_bytes()[offsets[-2]:offsets[-1] - 24]
+    if tear == "first sector":
+        overwrite(max(segment.parent.glob("open-*")), 512, torn)
+    else:
+        overwrite(segment, offsets[-1], torn)
+    if tear == "end of the file":
+        os.truncate(segment, offsets[-1] + len(torn))
+    assert site.names([one.start()]) == NAMES
+
+
+def test_a_replica_that_has_lost_a_row_is_rebuilt(site):
+    one, = site.cluster(1)
+    submit_all(one)
+    one.stop()
+    with contextlib.closing(sqlite3.connect(one.dir / "replica/replica.db")) as replica:
+        replica.executescript("DELETE FROM task WHERE id = 7")
     assert site.names([one.start()]) == NAMES
 
 

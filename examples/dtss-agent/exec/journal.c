@@ -131,19 +131,37 @@ static int journal_line(struct journal *j, char *line)
 	return 0;
 }
 
+/* Zeros are room only at the end of the file. Elsewhere, they have replaced lines. */
+static int journal_has_hole(const char *line, size_t len)
+{
+	for (size_t i = strlen(line); i < len; i++)
+		if (line[i] != '\0')
+			return 1;
+	return 0;
+}
+
 int journal_read(struct journal *j)
 {
 	FILE *f = fopen(j->path, "re");
-	char line[JOURNAL_LINE_MAX + 32];
-	int rc = 0;
+	char *line = NULL;
+	size_t cap = 0;
+	ssize_t len;
+	int rc = 0, is_empty = 1;
 
 	j->count = j->gone = j->damaged = 0;
 	if (!f)
 		return errno == ENOENT ? 0 : -errno;
-	while (rc == 0 && fgets(line, sizeof line, f))
-		rc = journal_line(j, line);
-	if (rc == 0 && ferror(f))
+	while (rc == 0 && (len = getline(&line, &cap, f)) > 0) {
+		is_empty &= line[0] == '\0';
+		if (journal_has_hole(line, (size_t)len))
+			j->damaged++;
+		else
+			rc = journal_line(j, line);
+	}
+	if (rc == 0 && !feof(f))
 		rc = -EIO;
+	j->damaged += is_empty && j->damaged == 0; /* The file is created with its first line. */
+	free(line);
 	fclose(f);
 	return rc;
 }

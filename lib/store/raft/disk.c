@@ -100,6 +100,7 @@ int rs_disk_load(struct rs *s, struct rs_loaded *ret, char problem[DTSS_STORE_PR
 {
 	int rc, status = RAFT_CORRUPT;
 
+	rs_segments_trim(s);
 	/* A crash while a snapshot replaces the log leaves empty segments. The first pass fails on them, and removes them. */
 	for (int pass = 0; pass < 2 && status == RAFT_CORRUPT; pass++) {
 		*ret = (struct rs_loaded){ 0 };

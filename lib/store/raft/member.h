@@ -218,6 +218,9 @@ int rs_disk_error(const struct rs *s, int status, char problem[DTSS_STORE_PROBLE
 int rs_damaged(const struct rs *s, char problem[DTSS_STORE_PROBLEM_MAX], const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
+/* segment.c */
+void rs_segments_trim(const struct rs *s); /* before libraft loads them */
+
 /* witness.c. The functions without a result fail the member after an error. */
 int rs_witness_check(struct rs *s, const struct rs_loaded *loaded, char problem[DTSS_STORE_PROBLEM_MAX]);
 int rs_witness_begin(struct rs *s, const char *dir, const struct rs_loaded *loaded,

@@ -264,6 +264,8 @@ int repl_follow(struct repl_lane *lane)
 	has_term = s->term != 0 && s->wanted <= s->head.index;
 	after = s->head.index;
 	(void)pthread_mutex_unlock(&s->lock);
+	if (!s->tried) /* Only this lane sets it. */
+		repl_verify(s);
 	if (!connected)
 		return connect_log(lane);
 	return rebuilds ? rebuild(lane) : pull(lane, after, has_term ? 0 : READ_WAIT_MS);

@@ -238,6 +238,7 @@ int repl_member(struct repl_lane *lane, struct repl_op *o); /* member.c */
 int repl_read(struct repl_lane *lane, struct repl_op *o);   /* read.c */
 void repl_slices_free(struct repl_store *s);
 int repl_follow(struct repl_lane *lane);                     /* follow.c: one step */
+void repl_verify(struct repl_store *s);                      /* verify.c: has a damaged replica rebuilt */
 int repl_snapshot(struct repl_lane *lane);                   /* snapshot.c: stores one */
 int repl_snapshot_is_due(const struct repl_store *s);        /* with the lock held */
 uint64_t repl_snapshot_interval(const struct repl_store *s); /* likewise */

@@ -1,0 +1,13 @@
+# SPDX-License-Identifier: MIT
+import pytest
+
+from rig import Site
+
+pytest.register_assert_rewrite("damage")
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    site = Site(tmp_path_factory.mktemp("site"))
+    yield site
+    site.close()

@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: MIT
+# make check-damage: damages each kind of file that a store or the agent keeps. DAMAGE_TESTS takes arguments for pytest, SEED (1)
+# chooses the positions, and ROUNDS (1) is the number of positions for each kind of file and of damage.
+
+# The tests mostly wait for processes to start and for elections, so all files run at once.
+.PHONY: check-damage
+check-damage: raft-needs $(addprefix $(BUILD)/,dtssd dtss-agent dtss)
+	@cd tests/damage && python=python3 && { $$python -c 'import pytest' 2>/dev/null || python=/usr/bin/python3; } && \
+		export DTSS_BUILD=$(abspath $(BUILD)) PYTHONPATH=../raft SEED=$(SEED) ROUNDS=$(ROUNDS) && \
+		$(if $(DAMAGE_TESTS),,ls test_*.py | xargs -n 1 -P 5) \
+		$$python -B -m pytest -q -p no:cacheprovider --tb=short $(DAMAGE_TESTS)
