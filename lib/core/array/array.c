@@ -336,6 +336,8 @@ void array_begin(struct dtss_sched *s, struct dtss_time now, struct task *t)
 	if (!t->started_ns)
 		t->started_ns = now.wall_ns;
 	task_move(s, now, t, DTSS_TASK_RUNNING, DTSS_CAUSE_NONE);
+	if (sched_since(s, RULES_0_4))
+		depend_started(s, t); /* L1 */
 }
 
 /* Others want to submit, too: it leaves them half of the room, unless it has no index at all. */

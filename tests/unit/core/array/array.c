@@ -326,6 +326,23 @@ START_TEST(a_retry_that_is_skipped_at_once_is_counted_once)
 END_TEST
 
 /* It is slow, so what became of the other one's indices must be known for long. */
+START_TEST(a_task_that_waits_for_its_start_does_not_wait_for_its_end)
+{
+	static const uint8_t started = DTSS_AFTER_STARTED;
+	const struct dtss_after after = { array("1-2", 0, 0), 0, 0 };
+	struct dtss_task_spec spec = engine_spec("monitor");
+	dtss_task_id id;
+
+	spec.after = &after;
+	spec.after_when = &started;
+	spec.after_count = 1;
+	id = engine_submit(&e, &spec);
+	engine_pump(&e);
+	ck_assert_uint_eq(engine_state(&e, after.task), DTSS_TASK_RUNNING);
+	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_READY);
+}
+END_TEST
+
 START_TEST(a_slow_follower_still_knows_what_failed)
 {
 	dtss_task_id id = array("0-9", 0, 0), b;
@@ -394,6 +411,7 @@ Suite *suite_unit_array(void)
 	tcase_add_test(t, it_waits_as_other_tasks_do);
 	tcase_add_test(t, each_index_follows_that_of_another_array);
 	tcase_add_test(t, a_retry_that_is_skipped_at_once_is_counted_once);
+	tcase_add_test(t, a_task_that_waits_for_its_start_does_not_wait_for_its_end);
 	tcase_add_test(t, a_slow_follower_still_knows_what_failed);
 	tcase_add_test(t, an_array_that_never_began_an_index_skips_that_of_its_follower);
 	suite_add_tcase(s, t);
