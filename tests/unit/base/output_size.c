@@ -102,7 +102,7 @@ START_TEST(every_output_structure_is_classified)
 				ck_assert_msg(is_classified(at + match[1].rm_so), "add struct %s to a list in %s",
 					      at + match[1].rm_so, __FILE__);
 			}
-		fclose(file);
+		ck_assert_int_eq(fclose(file), 0);
 	}
 	ck_assert_uint_ge(found, 40);
 	globfree(&headers);
