@@ -19,6 +19,8 @@ class Cluster:
         site.env["DTSS_URL"] = ",".join(self.urls)
 
     def options(self, number):
+        if self.site.kind == "redis":
+            return ["--state-dir", f"replica{number}"]
         join = self.site.kind == "raft" and self.members
         return ["--join", self.urls[next(other for other in self.members if other != number)]] if join else []
 
@@ -33,7 +35,7 @@ class Cluster:
     def settled(self):
         views = [self.site.get(self.urls[number], "cluster") or {} for number in self.members]
         return all(sorted(m["state"] for m in view.get("members", ())) == ["leading"] + ["standby"] * (len(views) - 1)
-                   and all(m["role"] == "voter" for m in view.get("raft_members", ())) for view in views)
+                   and all(m["role"] != "joining" for m in view.get("raft_members", ())) for view in views)
 
     def work(self, build):
         """Run a new task, and check that all earlier ones are still there."""
