@@ -231,6 +231,17 @@ static void daemon_check_queues(struct agent_daemon *d, const struct dtss_messag
 	d->over = d->status = 1;
 }
 
+static void daemon_check_name(const struct agent_daemon *d, const struct dtss_message_answer *answer)
+{
+	for (size_t i = 0; i < answer->ack_count; i++)
+		if (answer->acks[i].task.v == 0 && answer->acks[i].result == DTSS_E_STALE)
+			log_line(
+				LOG_WARNING,
+				"name conflict: this agent replaces another agent named %s, which may still be running; "
+				"that agent's tasks are reassigned when their leases expire; to run both, use a different --name",
+				d->settings->name);
+}
+
 static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 {
 	const struct dtss_message *message;
@@ -242,6 +253,7 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 		if (message->type == DTSS_MESSAGE_ANSWER) {
 			daemon_result(d, message->u.answer.result);
 			daemon_check_queues(d, &message->u.answer);
+			daemon_check_name(d, &message->u.answer);
 			finder_learn(&d->finder, &message->u.answer);
 			if (message->u.answer.members)
 				credentials_remember_members(d->settings, &d->finder.addresses);
@@ -263,7 +275,7 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 static void daemon_stale(struct agent_daemon *d, struct dtss_time now)
 {
 	log_line(LOG_ERROR,
-		 "a newer agent named %s has registered at %s, so this agent is stopping; to run "
+		 "name conflict: a newer agent named %s has registered at %s, so this agent is stopping; to run "
 		 "both, use a different --name",
 		 d->settings->name, daemon_server(d));
 	d->stale = d->status = 1;

@@ -54,7 +54,12 @@ static int daemon_open_journal(struct agent_daemon *d, const char *base, const s
 			 "the previous agent with this name did not shut down cleanly; cleaned up %zu of its tasks",
 			 count);
 	least = d->journal.incarnation + 2; /* The number between is for the farewell of the last agent. */
-	rc = journal_begin(&d->journal, wall_ms > least ? wall_ms : least);
+	least = wall_ms > least ? wall_ms : least;
+	if (d->journal.ended != 0)
+		snprintf(d->replaces, sizeof d->replaces, DTSS_TAG_REPLACES "%llu",
+			 (unsigned long long)d->journal.ended);
+	/* Incarnations are even, so that none can pass for the farewell of another machine's agent. */
+	rc = journal_begin(&d->journal, least + least % 2);
 	if (rc < 0)
 		log_line(LOG_ERROR, "cannot write the journal %s: %s", path, strerror(-rc));
 	return rc < 0;
@@ -163,6 +168,8 @@ size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WOR
 		tags[count++] = DTSS_TAG_TAKES_COMMANDS;
 	if (count < DTSS_WORKER_TAGS_MAX - 2) /* It is useless without both release tags. */
 		tags[count++] = DTSS_TAG_SECRETS;
+	if (d->replaces[0] && count < DTSS_WORKER_TAGS_MAX - 5) /* The release and container tags matter more. */
+		tags[count++] = d->replaces;
 	return count;
 }
 

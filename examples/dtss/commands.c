@@ -90,6 +90,10 @@ const struct command commands[] = {
 	  "When stdout is not a terminal, dtss prints one report as plain text and exits.",
 	  0, 0, command_top },
 	{ "workers", "", "List the workers and their status.", 0, 0, command_workers },
+	{ "workers forget", "WORKER...",
+	  "Declare workers dead, free their tasks and remove them from the list.\n"
+	  "Their attempts count as lost. Make sure that their processes have exited, or a task may run twice at the same time. A worker that is online cannot be forgotten.",
+	  1, INT_MAX, command_worker_verb },
 	{ "drain", "WORKER...", "Stop assigning tasks to workers and let their running tasks finish.", 1, INT_MAX,
 	  command_drain },
 	{ "cordon", "WORKER...", "Stop assigning tasks to workers, as drain does, but list them as cordoned.", 1,
@@ -306,7 +310,8 @@ static const struct {
 	{ { "cell", "NUMBER",
 	    "use only this cell, which is one shard of a scaled-out deployment; see dtss_cells(7) "
 	    "(default: all cells)" },
-	  FILTER_COMMANDS " stats top workers drain cordon uncordon audit group.ls queue.ls limit.ls schedule.ls" },
+	  FILTER_COMMANDS
+	  " stats top workers workers.forget drain cordon uncordon audit group.ls queue.ls limit.ls schedule.ls" },
 	{ { "cell", "NUMBER", "replay the tasks of this cell; required if there are several cells" }, "what-if" },
 	{ { "interval", "DURATION", "measure the rates and update the screen every DURATION (default: 2s)" }, "top" },
 	{ { "retried", NULL,
@@ -417,7 +422,7 @@ static const struct {
 	{ { "store-schema", "NAME", "the schema of the PostgreSQL store (default: dtss)" }, "store.copy" },
 	{ { "defaults", NULL, "discard the options saved by earlier calls of dtss up" }, "up" },
 	{ { "json", NULL, "print the API response as JSON" },
-	  "submit ls show wait why cancel retry hold release rm workers drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
+	  "submit ls show wait why cancel retry hold release rm workers workers.forget drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
 	  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit "
 	  "queue.ls queue.pause queue.resume queue.set limit.ls limit.set eta what-if cell.add cell.ls cell.rm" },
 	{ { "url", "URL",

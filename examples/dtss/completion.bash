@@ -19,6 +19,7 @@ _dtss_seconds() {
 	queue) echo ls pause resume set ;;
 	store) echo backup restore check copy ;;
 	token) echo create ls rotate revoke ;;
+	workers) echo forget ;;
 	workflow) echo schema ;;
 	schedule) echo add edit ls show pause resume fire rm backfill import ;;
 	esac
@@ -36,7 +37,7 @@ _dtss_columns='id state name queue worker tries age runtime end waits created st
 _dtss_operands() {
 	case $1 in
 	show | logs | result | wait | why | eta | cancel | retry | hold | release | rm) dtss ls --limit 200 --columns id 2>/dev/null ;;
-	drain | cordon | uncordon) dtss workers 2>/dev/null | cut -f1 ;;
+	drain | cordon | uncordon | workers\ forget) dtss workers 2>/dev/null | cut -f1 ;;
 	graph) compgen -f -- "$2"; dtss group ls 2>/dev/null | cut -f1 ;;
 	group\ close) dtss group ls 2>/dev/null | cut -f1 ;;
 	outbox | cluster\ recover | schedule\ import | store\ *) compgen -f -- "$2" ;;
@@ -62,10 +63,10 @@ _dtss() {
 	done
 	COMPREPLY=()
 	if [[ -n $(_dtss_seconds "$command") ]]; then
-		if ((i + 1 == COMP_CWORD)); then
+		if ((i + 1 == COMP_CWORD)) && [[ "$command $word" != "workers -"* ]]; then
 			COMPREPLY=($(compgen -W "$(_dtss_seconds "$command")" -- "$word")) && return
 		fi
-		command+=" ${COMP_WORDS[i + 1]}"
+		[[ ${COMP_WORDS[i + 1]} == -* ]] || command+=" ${COMP_WORDS[i + 1]}"
 	fi
 	case $before in
 	--state) COMPREPLY=($(compgen -W "$_dtss_states" -- "$word")) && return ;;

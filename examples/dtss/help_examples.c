@@ -90,6 +90,7 @@ static const struct {
 	{ "top", { { "Watch the cluster", "dtss top" }, { "Save one report", "dtss top >report.txt" } } },
 	{ "workers",
 	  { { "List the workers", "dtss workers" }, { "Print only their names", "dtss workers | cut -f1" } } },
+	{ "workers forget", { { "Free the tasks of the crashed machine node1", "dtss workers forget node1" } } },
 	{ "drain",
 	  { { "Drain the worker node1 before maintenance, and wait up to an hour for its tasks",
 	      "dtss drain --wait --timeout 1h node1" } } },

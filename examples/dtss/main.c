@@ -142,6 +142,9 @@ static int parse_program(struct cli *cli, int argc, char **argv)
 		memmove(argv + at, argv + at + 1, (size_t)(argc - at - 1) * sizeof *argv);
 		argv[argc - 1] = help[1];
 	}
+	if (at > 0 && at + 1 < argc && strcmp(argv[at], "workers") == 0 && argv[at + 1][0] != '-' &&
+	    (second = command_second(cli, argv[at], argv[at + 1])) != 0) /* It is also a command by itself. */
+		return second > 0 ? at + 1 : second;
 	if (at < 0 || (cli->command = command_find(argv[at])))
 		return at;
 	if (at > 0 && (second = command_second(cli, argv[at], at + 1 < argc ? argv[at + 1] : "")) != 0)

@@ -72,8 +72,10 @@ static void worker_changed(struct server *s, const struct dtss_event *e)
 static void task_changed(struct server *s, const struct dtss_event *e)
 {
 	if ((e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX) && within_limit(s, INCIDENT_LOST))
-		log_line(LOG_WARNING, "task %" PRIu64 ": attempt %" PRIu32 " on worker %s was lost", e->task,
-			 e->attempt, worker_name(s, e->worker));
+		log_line(LOG_WARNING, "task %" PRIu64 ": attempt %" PRIu32 " on worker %s %s", e->task, e->attempt,
+			 worker_name(s, e->worker),
+			 e->to == DTSS_TASK_DELAYED ? "was stopped there, and does not count against lost_max" :
+						      "was lost");
 	if (e->to == DTSS_TASK_QUARANTINED && within_limit(s, INCIDENT_QUARANTINE))
 		log_line(LOG_WARNING, "task %" PRIu64 " is quarantined, because %s; see dtss why %" PRIu64, e->task,
 			 e->cause == DTSS_CAUSE_LOST_MAX ? "too many of its attempts were lost" :

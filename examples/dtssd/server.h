@@ -333,6 +333,7 @@ void api_workers_list(struct exchange *x);
 void api_worker_drain(struct exchange *x);
 void api_worker_cordon(struct exchange *x);
 void api_worker_uncordon(struct exchange *x);
+void api_worker_forget(struct exchange *x);
 void api_worker_poll(struct exchange *x);
 void api_worker_log(struct exchange *x);
 void api_worker_input(struct exchange *x);

@@ -32,7 +32,8 @@ struct dtss_message_heartbeat {
 	size_t report_count;
 };
 
-/* The end of a report's way: the agent need not send it again. */
+/* Acknowledges a report, which the agent need not send again. Since 0.4, an entry with task 0 and the result DTSS_E_STALE
+ * warns the agent that it has taken the name of a worker that may still be running. */
 struct dtss_ack {
 	dtss_task_id task;
 	uint64_t fence;

@@ -141,7 +141,8 @@ enum dtss_request_type {
 	DTSS_REQUEST_LIMIT_SET = 33,     /* u.limit_settings; the response is u.limits, with the keys of that name */
 	DTSS_REQUEST_WAIT_CHECK = 34,    /* u.wait_check: may a running attempt wait for a task? */
 	DTSS_REQUEST_CELLS = 35,         /* u.cells */
-	DTSS_REQUEST_RELAY = 36 /* u.relay, for another cell's server; the response is u.log; not over a link */
+	DTSS_REQUEST_RELAY = 36, /* u.relay, for another cell's server; the response is u.log; not over a link */
+	DTSS_REQUEST_FORGET = 37 /* u.worker: declares it dead; since 0.4 */
 };
 
 enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };

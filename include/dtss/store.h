@@ -10,7 +10,7 @@
 /* X(enumerator, value, name): what an event says */
 #define DTSS_EVENT_MAP(X)                                                                                              \
 	X(DTSS_EVENT_TASK, 1, "task")       /* a transition; the first has from = DTSS_TASK_NEW */                     \
-	X(DTSS_EVENT_ATTEMPT, 2, "attempt") /* an attempt that is stopping has ended */                                \
+	X(DTSS_EVENT_ATTEMPT, 2, "attempt") /* an attempt has changed, but not the state of its task */                \
 	X(DTSS_EVENT_RETIRED, 3, "retired") /* a finished task left the engine */                                      \
 	X(DTSS_EVENT_WORKER, 4, "worker")   /* registered, changed, drained, cordoned, offline, back, forgotten */     \
 	X(DTSS_EVENT_KEY, 5, "key")         /* the key of a finished task was forgotten */                             \

@@ -39,6 +39,9 @@ enum dtss_worker_kind {
 #define DTSS_TAG_ENFORCE                                                                                               \
 	"dtss:enforce" /* since 0.3: the worker limits tasks to the memory and CPUs that they request */
 
+/* Since 0.4. The number of an earlier incarnation follows: the agent knows that all processes of that one have exited. */
+#define DTSS_TAG_REPLACES "dtss:replaces:"
+
 /* Since 0.3. An agent has these tags only while its container engine works; see dtss_agent_containers(3). */
 #define DTSS_TAG_CONTAINERS "dtss:containers"                /* a task with an image requires it */
 #define DTSS_TAG_HOST_NETWORK "dtss:containers:host-network" /* a task with DTSS_NETWORK_HOST requires it */

@@ -10,7 +10,7 @@ static int agent_identity_known(const uint8_t *identity)
 	return memcmp(identity, none, DTSS_IDENTITY_LEN) != 0;
 }
 
-/* A newer incarnation of this worker is registered, and all leases of this one have ended with that. */
+/* A newer incarnation of this worker is registered, and no lease of this one will be renewed. */
 static void agent_answer_stale(struct dtss_agent *a)
 {
 	DTSS_ASSERT(!a->stale);

@@ -27,7 +27,7 @@ static uint64_t agent_lease_most(uint64_t lease_ms)
 /* After a standstill the agent waits for an answer with what ran by then; what begins later has its lease. */
 static uint64_t agent_lease_end(const struct dtss_agent *a, const struct agent_attempt *t, uint64_t ns)
 {
-	if (t->orphan)
+	if (t->orphan && !a->stale) /* The scheduler waits for the leases of a replaced agent, but no longer. */
 		return DTSS_NEVER;
 	return t->patient && ns < a->patience_ns ? a->patience_ns : ns;
 }

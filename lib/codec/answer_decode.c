@@ -295,6 +295,7 @@ static void answer_get_type(struct pass *p, struct dtss_answer *a)
 	case DTSS_REQUEST_DRAIN:
 	case DTSS_REQUEST_CORDON:
 	case DTSS_REQUEST_UNCORDON:
+	case DTSS_REQUEST_FORGET:
 		break;
 	default:
 		forward_get_answer(p, a);

@@ -24,7 +24,7 @@ static inline int request_has_encoding(uint32_t type)
 {
 	return (type >= DTSS_REQUEST_SUBMIT && type <= DTSS_REQUEST_ETA) ||
 	       (type >= DTSS_REQUEST_SCHEDULE && type <= DTSS_REQUEST_GROUPS) || share_is_request(type) ||
-	       type == DTSS_REQUEST_CELLS;
+	       type == DTSS_REQUEST_CELLS || type == DTSS_REQUEST_FORGET;
 }
 
 /* Length as for dtss_spec_encode(). The request must have passed request_check(). */

@@ -125,6 +125,7 @@ static void request_get_type(struct pass *p, struct dtss_request *r)
 	case DTSS_REQUEST_DRAIN:
 	case DTSS_REQUEST_CORDON:
 	case DTSS_REQUEST_UNCORDON:
+	case DTSS_REQUEST_FORGET:
 		r->u.worker = pass_text(p, DTSS_NAME_LEN_MAX);
 		break;
 	case DTSS_REQUEST_WORKERS:

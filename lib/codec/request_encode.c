@@ -145,6 +145,7 @@ static void request_put(struct wire_out *out, const struct dtss_request *r)
 	case DTSS_REQUEST_DRAIN:
 	case DTSS_REQUEST_CORDON:
 	case DTSS_REQUEST_UNCORDON:
+	case DTSS_REQUEST_FORGET:
 		wire_put_string(out, r->u.worker);
 		break;
 	case DTSS_REQUEST_WORKERS:

@@ -117,6 +117,17 @@ int worker_tagged(const struct dtss_sched *s, const char *name, const char *tag)
 uint32_t worker_status_on(const struct dtss_sched *s, const char *name);
 /* 1 and an attempt of that incarnation whose start was not reported, or 0. */
 int worker_unstarted(const struct dtss_sched *s, const char *name, uint64_t incarnation, struct dtss_held *ret_held);
+/* Returns 1 if this heartbeat takes the name of an online agent, and does not show that the agent is dead. */
+int worker_conflicts(const struct dtss_sched *s, const struct dtss_heartbeat *hb);
+/* Ends the attempts of a worker as lost, and removes it. An online worker stays, and loses only the attempts of its earlier
+ * incarnations. DTSS_E_NOT_FOUND, DTSS_E_NOMEM; DTSS_E_STATE: it is online and has no such attempts. */
+int worker_declare_dead(struct dtss_sched *s, struct dtss_time now, const char *name);
+/* After dtss_sched_leave(): returns 1 if no heartbeat of the worker has been accepted since. */
+int absence_is_unreached(const struct dtss_sched *s, const char *name);
+/* Encodes the busy workers that cannot rely on a grace period. Store the result as ABSENCE_UNREACHED, as the very last change
+ * and after the last response. Returns the length, which may exceed cap, or 0 if there is no such worker. */
+#define ABSENCE_UNREACHED "unreached"
+size_t absence_encode_unreached(const struct dtss_sched *s, void *buf, size_t cap);
 /* After dtss_sched_leave(): the number of busy online workers that have not sent a heartbeat since. */
 size_t absence_untold(const struct dtss_sched *s);
 /* Right after dtss_sched_lead(): waits for busy workers as if the previous leader had left with this away_ms. DTSS_E_NOMEM,

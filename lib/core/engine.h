@@ -35,6 +35,8 @@ int batch_reserve(struct dtss_sched *s, size_t transitions, size_t bytes);
 #define BATCH_BYTES (BATCH_TASK_BYTES + BATCH_ATTEMPT_BYTES + BATCH_KEY_BYTES) /* of one transition of a task */
 void batch_will_write(struct dtss_sched *s, size_t bytes);                     /* one more record, of at most so many */
 void batch_mark_task(struct dtss_sched *s, struct task *t, unsigned marks);
+/* Marks the task and its attempts from that index on. Reserve one transition for each. */
+void batch_mark_attempts(struct dtss_sched *s, struct task *t, uint32_t index);
 void batch_mark_worker(struct dtss_sched *s, struct worker *w);
 void batch_mark_key(struct dtss_sched *s, struct key *k);
 void batch_mark_absence(struct dtss_sched *s);
@@ -342,6 +344,15 @@ void worker_event(struct dtss_sched *s, struct dtss_time now, struct worker *w, 
 void worker_due(struct dtss_sched *s, struct dtss_time now, struct worker *w); /* its timer fired */
 void worker_arm(struct dtss_sched *s, struct worker *w);
 uint32_t worker_used(const struct worker *w);
+
+void worker_forget(struct dtss_sched *s, struct dtss_time now, struct worker *w,
+		   uint32_t cause); /* It has no attempts. */
+
+/* --- replaced.c --- */
+/* Returns 1 if that incarnation of the worker is known to have no process left. */
+int worker_outlived(const struct dtss_sched *s, const struct worker *w, uint64_t incarnation);
+/* Returns 1 if an earlier incarnation, which may still be running, holds a lease under this worker's name. */
+int worker_has_twin(const struct dtss_sched *s, const struct worker *w);
 
 /* --- place.c --- */
 uint64_t young_from_ns(const struct dtss_sched *s, const struct worker *w); /* where its oldest bucket begins */

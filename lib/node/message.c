@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "core/driver.h"
 #include "node/node.h"
 #include "node/older.h"
 
@@ -63,7 +64,7 @@ static void node_message_heartbeat(struct dtss_node *n, struct dtss_time now, co
 				   struct node_reply *reply)
 {
 	struct dtss_message_answer *answer = &reply->message.u.answer;
-	int renew_only = n->state == DTSS_NODE_RECOVERING;
+	int renew_only = n->state == DTSS_NODE_RECOVERING, conflict;
 
 	DTSS_ASSERT(n->sched != NULL);
 	if (!node_message_identity_ok(n, m->identity)) {
@@ -72,7 +73,15 @@ static void node_message_heartbeat(struct dtss_node *n, struct dtss_time now, co
 	}
 	if (!renew_only)
 		node_message_reports(n, now, m, reply);
+	conflict = m->heartbeat.fence_seen == 0 && worker_conflicts(n->sched, &m->heartbeat);
 	answer->result = node_engine_heartbeat(n, now, &m->heartbeat);
+	/* Agents of every release ignore an acknowledgement without a task, but they would reject a new field. */
+	if (conflict && answer->result == 0 && answer->ack_count < DTSS_HEARTBEAT_REPORTS_MAX)
+		reply->acks[answer->ack_count++] =
+			(struct dtss_ack){ .kind = DTSS_REPORT_ENDED, .result = DTSS_E_STALE };
+	if (answer->away_ms > 0 && absence_is_unreached(n->sched, m->heartbeat.name))
+		answer->away_ms =
+			0; /* The engine has ignored a repeated heartbeat, and may store that it granted nothing. */
 	if (renew_only)
 		reply->seq = 0;
 	else if (dtss_sched_seq(n->sched) > reply->seq)

@@ -249,6 +249,7 @@ int node_engine_place(struct dtss_node *n, struct dtss_time now, const char *con
 int node_engine_drain(struct dtss_node *n, struct dtss_time now, const char *worker);
 int node_engine_cordon(struct dtss_node *n, struct dtss_time now, const char *worker);
 int node_engine_uncordon(struct dtss_node *n, struct dtss_time now, const char *worker);
+int node_engine_forget(struct dtss_node *n, struct dtss_time now, const char *worker);
 void node_engine_standstill(struct dtss_node *n, struct dtss_time now, uint64_t ns);
 int node_engine_leave(struct dtss_node *n, struct dtss_time now, uint64_t away_ms);
 int node_engine_queue_set(struct dtss_node *n, struct dtss_time now, const struct dtss_queue_settings *settings);
@@ -344,6 +345,9 @@ int node_await(struct dtss_node *n, struct dtss_time now, struct node_request *r
 struct dtss_time node_await_role(struct dtss_node *n, struct dtss_time now);
 /* Waits for a completion without stepping. Returns 0 when p's deadline, or its number of rounds, is used up. */
 int node_store_wait(struct dtss_node *n, struct node_patience *p);
+
+/* last_commit.c: stores what a closing leader alone knows, and waits for at most DTSS_NODE_CLOSE_WAIT_MS. */
+void node_last_commit(struct dtss_node *n);
 
 /* open.c: a bare linked node, for node_linked_round() and node_linked_close(). It owns the wire, also on failure. */
 int node_open_peer(struct dtss_node **ret_node, struct dtss_wire *wire, const struct dtss_mem *mem,

@@ -251,6 +251,7 @@ void dtss_node_close(struct dtss_node *node)
 	mem = node->mem;
 	node_enter(node);
 	node_disown(node);
+	node_last_commit(node);
 	node_farewell(node);
 	node_cells_close(node);
 	node_close_requests(node);

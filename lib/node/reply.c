@@ -35,11 +35,11 @@ static uint64_t node_reply_fill(struct dtss_node *n, const struct dtss_heartbeat
 	return 0;
 }
 
-/* An ANSWER with room for one acknowledgement of each report. Had before anything is applied. */
+/* An ANSWER with room for one acknowledgement of each report, and for a name conflict. Had before anything is applied. */
 struct node_reply *node_reply_new(struct dtss_node *n, const struct dtss_message_heartbeat *m, const char *peer)
 {
 	size_t count = m->report_count < DTSS_HEARTBEAT_REPORTS_MAX ? m->report_count : DTSS_HEARTBEAT_REPORTS_MAX;
-	size_t acks_size = count * sizeof(struct dtss_ack), peer_size = strlen(peer) + 1;
+	size_t acks_size = (count + 1) * sizeof(struct dtss_ack), peer_size = strlen(peer) + 1;
 	struct dtss_message_answer answer;
 	uint64_t seq = node_reply_fill(n, &m->heartbeat, &answer);
 	size_t members_size = answer.members != NULL ? strlen(answer.members) + 1 : 0;

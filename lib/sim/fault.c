@@ -123,6 +123,18 @@ static void fault_store_cut(struct sim *s, uint64_t until_ns)
 	fault_cut_both(s, a, SIM_PLACE_STORE, until_ns);
 }
 
+/* Often a busy worker dies just before the shutdown, and so never receives the grace period. */
+static void fault_close(struct sim *s, uint32_t scheduler, uint64_t down_ns)
+{
+	for (uint32_t i = 0; i < s->scheduler_count; i++)
+		if (scheduler_leads(s, i) && sim_choose(s, 4) > 0)
+			scheduler = i;
+	for (uint32_t i = 0; s->faults.rate[DTSS_SIM_FAULT_WORKER_DOWN] && i < s->worker_count; i++)
+		if (proc_next_ns(&s->workers[i]) != DTSS_NEVER && sim_choose(s, 2))
+			worker_crash(s, i, down_ns + fault_for_ns(s, FAULT_LONG_MS));
+	scheduler_close(s, scheduler, down_ns);
+}
+
 static void fault_worker_down(struct sim *s)
 {
 	uint32_t worker = fault_worker(s);
@@ -216,7 +228,7 @@ static void fault_do(struct sim *s, uint32_t class)
 		fault_strike(s, scheduler_pause, 3 * s->sched_cfg.lease_ms);
 		break;
 	case DTSS_SIM_FAULT_CLOSE:
-		fault_strike(s, scheduler_close, FAULT_DOWN_MS);
+		fault_strike(s, fault_close, FAULT_DOWN_MS);
 		break;
 	case DTSS_SIM_FAULT_DRAIN:
 		worker_drain(s, fault_worker(s));

@@ -124,6 +124,12 @@
 	X(SIM_PROBE_WORKER_SHRANK, "a worker reduced its slots")                                                       \
 	X(SIM_PROBE_NEW_INCARNATION, "a worker restarted")                                                             \
 	X(SIM_PROBE_NEW_INCARNATION_BUSY, "a worker restarted while it held leases")                                   \
+	X(SIM_PROBE_TWIN_WAITED_FOR, "a lease ran out after a second machine took the name")                           \
+	X(SIM_PROBE_WORKER_DECLARED_DEAD, "an operator declared a worker dead")                                        \
+	X(SIM_PROBE_LOST_BY_DECLARATION, "an attempt of a worker that was declared dead ended")                        \
+	X(SIM_PROBE_WORKER_UNREACHED, "a leader skipped the grace period of an unreached worker")                      \
+	X(SIM_PROBE_LOSS_REFUNDED, "a late report took a loss off the count")                                          \
+	X(SIM_PROBE_CLOSED_WITH_UNTAKEN, "an embedded node closed with attempts that it had not taken")                \
 	X(SIM_PROBE_DRAINED, "a worker was drained")                                                                   \
 	X(SIM_PROBE_DRAINED_BUSY, "a worker was drained while it had work")                                            \
 	X(SIM_PROBE_CORDONED, "a worker was cordoned")                                                                 \

@@ -224,6 +224,8 @@ static int run_all(struct sim *s)
 	s->counts.simulated_ms = (s->true_ns - s->begin_ns) / SIM_MS;
 	if (!s->violation.id)
 		judge_end(s);
+	if (!s->violation.id)
+		embedded_program(s);
 	return s->arena.failed ? DTSS_E_NOMEM : 0;
 }
 

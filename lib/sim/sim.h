@@ -296,6 +296,7 @@ struct sim_worker {
 	uint32_t slots;
 	uint32_t gpus; /* a named resource; 0: none */
 	uint64_t incarnation;
+	char replaces[40];    /* its tag about the previous incarnation; empty: it runs in another work directory */
 	uint64_t start_ns;    /* true; while it is down; DTSS_NEVER: it does not come back */
 	uint64_t paused_ns;   /* true */
 	uint64_t asked_ns;    /* on its clock: when its agent wanted to be called again, or was called last */
@@ -342,6 +343,10 @@ void worker_refused(struct sim *s, const struct sim_item *item); /* a heartbeat 
 void worker_drain(struct sim *s, uint32_t index);
 void worker_wake(struct sim *s, uint32_t index);
 void worker_fini(struct sim *s, uint32_t index);
+
+/* ---- embedded.c ---- */
+
+void embedded_program(struct sim *s); /* Some runs end with it. */
 
 /* ---- the whole ---- */
 

@@ -63,14 +63,14 @@ static void worker_create(struct sim *s, uint32_t index, const void *saved, size
 	static const char *const preferences[] = { "dtss:prefers:5", "dtss:prefers:12", "dtss:prefers:30" };
 	struct sim_worker *w = &s->workers[index];
 	struct dtss_resource gpus = { "gpu", w->gpus };
-	const char *tags[sizeof w->tags / sizeof w->tags[0]];
+	const char *tags[sizeof w->tags / sizeof w->tags[0] + 2];
 	struct dtss_agent_config cfg;
 
 	memset(&cfg, 0, sizeof cfg);
 	cfg.size = sizeof cfg;
 	cfg.name = w->name;
 	cfg.incarnation = w->incarnation;
-	cfg.tags = memcpy(tags, w->tags, sizeof tags);
+	cfg.tags = memcpy(tags, w->tags, sizeof w->tags);
 	cfg.tag_count = w->tag_count;
 	if (client_schedule_on_each(s, SIM_EACH_SCHEDULE))
 		cfg.tag_count++; /* its own tag; other runs keep workers that no tag tells apart */
@@ -81,6 +81,8 @@ static void worker_create(struct sim *s, uint32_t index, const void *saved, size
 	else if (client_uses(s, USE_TAGS) && index == 2)
 		for (size_t i = 0; i < sizeof preferences / sizeof preferences[0]; i++)
 			tags[cfg.tag_count++] = preferences[i];
+	if (w->replaces[0])
+		tags[cfg.tag_count++] = w->replaces;
 	cfg.max_tasks = w->slots;
 	cfg.resources = &gpus;
 	cfg.resource_count = w->gpus ? 1 : 0;
@@ -111,6 +113,10 @@ static void worker_start(struct sim *s, uint32_t index)
 	struct sim_worker *w = &s->workers[index];
 	uint64_t wall_ms = (uint64_t)clock_now(s, SIM_PLACE_WORKERS + index).wall_ns / SIM_MS;
 
+	/* To the scheduler, an agent without the old work directory looks like a second machine with the same name. */
+	w->replaces[0] = '\0';
+	if (w->incarnation && wall_ms % 3 != 0)
+		snprintf(w->replaces, sizeof w->replaces, DTSS_TAG_REPLACES "%llu", (unsigned long long)w->incarnation);
 	w->incarnation = wall_ms > w->incarnation ? wall_ms : w->incarnation + 1;
 	w->drains = 0;
 	w->unanswered = 0;

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include <dtss.h>
@@ -109,8 +110,12 @@ static int journal_line(struct journal *j, char *line)
 	if (strlen(line) < 18 || sscanf(line, "%16" SCNx64 " ", &sum) != 1 || sum != journal_sum(line + 17))
 		return j->damaged++, 0;
 	line += 17;
-	if (sscanf(line, "incarnation %" SCNu64, &j->incarnation) == 1)
+	if (sscanf(line, "incarnation %" SCNu64, &j->incarnation) == 1) {
+		const char *place = strrchr(line, ' ');
+
+		j->ended = place && strcmp(place + 1, j->place) == 0 ? j->incarnation : 0;
 		return 0;
+	}
 	if (sscanf(line, "intent %" SCNu64 " %" SCNu32 " %" SCNu64 " %39s %511s", &kin.task, &kin.attempt, &kin.fence,
 		   boot, kin.cgroup) == 5) {
 		kin.container = strcmp(kin.cgroup, JOURNAL_CONTAINER) == 0;
@@ -176,6 +181,20 @@ static int journal_boot_id(char boot[40])
 	return rc;
 }
 
+static int journal_locate(struct journal *j)
+{
+	struct stat st;
+	int rc = journal_boot_id(j->boot);
+
+	if (rc < 0)
+		return rc;
+	if (fstat(j->lock_fd, &st) < 0)
+		return -errno;
+	snprintf(j->place, sizeof j->place, "%s:%llu:%llu", j->boot, (unsigned long long)st.st_dev,
+		 (unsigned long long)st.st_ino);
+	return 0;
+}
+
 static int journal_lock(struct journal *j, int wait_ms)
 {
 	char lock[PATH_LEN_MAX + 8];
@@ -202,9 +221,11 @@ int journal_open(struct journal *j, const char *path, int wait_ms)
 	snprintf(j->path, sizeof j->path, "%s", path);
 	rc = journal_lock(j, wait_ms);
 	if (rc == 0)
-		rc = journal_boot_id(j->boot);
+		rc = journal_locate(j);
 	if (rc == 0)
 		rc = journal_read(j);
+	if (j->damaged > 0)
+		j->ended = 0; /* A damaged line may hide a process. */
 	if (rc < 0)
 		journal_close(j);
 	return rc;
@@ -216,10 +237,11 @@ int journal_resume(struct journal *j, const char *path, int lock_fd, uint64_t in
 
 	*j = (struct journal){ .lock_fd = lock_fd, .fd = -1 };
 	snprintf(j->path, sizeof j->path, "%s", path);
-	rc = journal_boot_id(j->boot);
+	rc = journal_locate(j);
 	if (rc == 0)
 		rc = journal_read(j);
 	j->incarnation = incarnation;
+	j->ended = 0;
 	return rc;
 }
 
@@ -274,7 +296,7 @@ int journal_begin(struct journal *j, uint64_t incarnation)
 	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (fd < 0)
 		return -errno;
-	rc = journal_write(fd, &end, "incarnation %" PRIu64, incarnation);
+	rc = journal_write(fd, &end, "incarnation %" PRIu64 " %s", incarnation, j->place);
 	for (size_t i = 0; rc == 0 && i < j->count; i++)
 		rc = journal_put(j, fd, &end, &j->live[i]);
 	journal_make_room(fd, end);

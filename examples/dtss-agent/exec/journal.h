@@ -11,7 +11,7 @@
  * What this agent is about to start, written before it starts it, so that whoever finds the journal of a killed agent can
  * find what that agent left running. Lines of text, each led by the checksum of the rest:
  *
- *	incarnation NUMBER
+ *	incarnation NUMBER PLACE                       PLACE identifies the boot and the lock file, so a copy does not match
  *	intent TASK ATTEMPT FENCE BOOT-ID CGROUP       written before anything is started; CGROUP may be "-" or "container"
  *	limit FENCE CONTROLLER CGROUP                  a group with a limit; CONTROLLER is an enum cgroup_kind
  *	pid FENCE PID START                            the process waits until this is written
@@ -32,7 +32,9 @@ struct journal {
 	size_t cap;
 	size_t gone;    /* lines that compaction would drop */
 	size_t damaged; /* lines passed over at open */
+	uint64_t ended; /* an earlier incarnation that held this very lock, and so cannot be running; 0: none */
 	char boot[40];
+	char place[96];
 	char path[PATH_LEN_MAX];
 };
 

@@ -153,13 +153,14 @@ int command_task_verb(struct cli *cli)
 
 int command_worker_verb(struct cli *cli)
 {
+	const char *space = strchr(cli->command->name, ' '), *verb = space ? space + 1 : cli->command->name;
 	struct call call = { .once = 1 };
 	int status = CLI_OK;
 	char path[1024];
 
 	for (int i = 0; i < cli->operand_count; i++) {
 		char *name = curl_easy_escape(NULL, cli->operands[i], 0);
-		int len = snprintf(path, sizeof path, "/workers/%s/%s", name ? name : "", cli->command->name);
+		int len = snprintf(path, sizeof path, "/workers/%s/%s", name ? name : "", verb);
 
 		curl_free(name);
 		if (len >= (int)sizeof path) {

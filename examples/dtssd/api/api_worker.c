@@ -109,6 +109,11 @@ void api_worker_uncordon(struct exchange *x)
 	worker_verb(x, DTSS_REQUEST_UNCORDON);
 }
 
+void api_worker_forget(struct exchange *x)
+{
+	worker_verb(x, DTSS_REQUEST_FORGET);
+}
+
 /* ---- for agents ---- */
 
 static const struct json_field poll_fields[] = {

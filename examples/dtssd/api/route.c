@@ -81,6 +81,8 @@ const struct route routes[] = {
 	      "Cordon a worker: assign it no new tasks", NULL, &api_worker_name),
 	ROUTE("POST", V2 "/workers/{name}/uncordon", NODE, api_worker_uncordon, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	      "Undo a drain or cordon, so that the worker receives tasks again", NULL, &api_worker_name),
+	ROUTE("POST", V2 "/workers/{name}/forget", NODE, api_worker_forget, ROUTE_COMMIT | ROUTE_ONCE, NULL,
+	      "Declare a worker dead: free its tasks and remove it", NULL, &api_worker_name),
 	ROUTE("POST", V2 "/workers/{name}/poll", WORKER, api_worker_poll, 0, &api_poll_query,
 	      "Send a heartbeat and receive assignments (for agents)", &json_heartbeat, &json_poll),
 	ROUTE("POST", V2 "/workers/{name}/log", WORKER, api_worker_log, ROUTE_COMMIT, &api_append_query,

@@ -51,7 +51,8 @@ int admit_refuses_caller(struct exchange *x, const char *method)
 	if (!status)
 		return 0;
 	reply_status(x, status, &p);
-	incidents_denied(x, p.sentence);
+	if (!x->peer->refused || !users_gave_up(x->peer->fd, x->peer->user))
+		incidents_denied(x, p.sentence);
 	return 1;
 }
 

@@ -2,6 +2,7 @@
 #include "dtssd/auth/users.h"
 
 #include <grp.h>
+#include <poll.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <string.h>
@@ -80,6 +81,13 @@ int users_serve(struct users *u, int fd, uid_t *ret_uid)
 		return 0;
 	}
 	return *ret_uid == 0 || *ret_uid == geteuid() || (u->grouped && is_member(*ret_uid, getegid()));
+}
+
+int users_gave_up(int fd, uid_t uid)
+{
+	struct pollfd peer = { .fd = fd, .events = POLLRDHUP };
+
+	return uid == USERS_NOBODY && poll(&peer, 1, 0) == 1;
 }
 
 void users_refuse_v1(const struct users *u, uid_t uid, struct problem *p)

@@ -22,6 +22,8 @@ int users_announce(const struct users *u, struct problem *p);
 /* 1: the user at the other end is served. Else who it is, or USERS_NOBODY: nobody on this machine. */
 #define USERS_NOBODY ((uid_t)-1)
 int users_serve(struct users *u, int fd, uid_t *ret_uid);
+/* Returns 1 if the connection has no known user because its client closed it while it waited to be accepted. */
+int users_gave_up(int fd, uid_t uid);
 void users_refuse(const struct users *u, uid_t uid, struct problem *p);
 /* The same refusal for /api/v1, whose responses never change. */
 void users_refuse_v1(const struct users *u, uid_t uid, struct problem *p);

@@ -61,6 +61,14 @@ void batch_mark_task(struct dtss_sched *s, struct task *t, unsigned marks)
 	t->marks |= (uint8_t)marks;
 }
 
+void batch_mark_attempts(struct dtss_sched *s, struct task *t, uint32_t index)
+{
+	DTSS_ASSERT(index < t->attempt_count);
+	batch_mark_task(s, t, MARK_TASK | MARK_ATTEMPT);
+	for (; t->tries->from > index; t->tries->from--)
+		batch_will_write(s, BATCH_ATTEMPT_BYTES);
+}
+
 void batch_mark_worker(struct dtss_sched *s, struct worker *w)
 {
 	size_t bytes = worker_record_bound(w);

@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/image.h"
+#include "codec/usage.h"
 #include "core/dispatch/decline.h"
 #include "core/engine.h"
 
-/* What became of an attempt. Only the live attempt's fence is believed (S5), with one exception: finished work of a lost
- * attempt is not thrown away while nobody else was given the task. */
+/*
+ * Only the live attempt's fencing token is accepted (S5), with two exceptions for lost attempts. A success counts until the
+ * task is assigned again. And a worker that reports having stopped the attempt has evidently survived it, so the loss no
+ * longer counts against lost_max.
+ */
+#define REPORT_SELF_STOPPED "the worker stopped the attempt, because it could not renew its lease with the scheduler"
 
 static int report_check(struct dtss_sched *s, const struct dtss_report *r)
 {
@@ -75,6 +80,21 @@ static int report_end_detail(struct dtss_sched *s, const struct attempt *a, cons
 	return report_detail(s, detail, ret_detail);
 }
 
+/* Gives a lost attempt the reason, unless its worker has named one. The new detail is written to text. */
+static void report_explain_loss(struct dtss_outcome *o, char text[DTSS_DETAIL_LEN_MAX + 1])
+{
+	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1], measured[DTSS_DETAIL_LEN_MAX + 1];
+	uint64_t peak_bytes, cpu_ms;
+	const int has_usage = dtss_outcome_usage(o, &peak_bytes, &cpu_ms);
+	const char *message = dtss_outcome_image(o, digest);
+
+	if (message && *message)
+		return;
+	usage_detail(measured, peak_bytes / 1024, cpu_ms, REPORT_SELF_STOPPED);
+	image_detail(text, digest, has_usage ? measured : REPORT_SELF_STOPPED);
+	o->detail = text;
+}
+
 static int report_started(struct dtss_sched *s, struct dtss_time now, struct task *t, struct attempt *a,
 			  const struct dtss_outcome *o)
 {
@@ -142,8 +162,54 @@ static int report_late_success(struct dtss_sched *s, struct dtss_time now, struc
 	return 0;
 }
 
+/*
+ * Returns the attempt if its loss has counted against lost_max, or else NULL. Every loss that a worker has reported has a
+ * message, so this is known after a restart too.
+ */
+static struct attempt *report_charged(const struct task *t, uint64_t fence)
+{
+	struct attempt *a = t->lost_count ? &t->tries->at[t->attempt_count - 1] : NULL;
+
+	while (a && a->fence > fence && a != t->tries->at)
+		a--;
+	if (!a || a->fence != fence || a->cause != DTSS_CAUSE_LOST || a->signal || a->exit_code)
+		return NULL;
+	return image_skip(a->detail, NULL) ? NULL : a;
+}
+
+static int report_refund(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_report *r)
+{
+	struct attempt *a = report_charged(t, r->fence);
+	struct dtss_outcome o = r->outcome;
+	struct dtss_event e = { .type = DTSS_EVENT_ATTEMPT, .cause = DTSS_CAUSE_LOST };
+	char text[DTSS_DETAIL_LEN_MAX + 1], *detail;
+	size_t records;
+
+	if (!a || dtss_task_state_terminal(t->state) || r->kind != DTSS_REPORT_ENDED ||
+	    (o.cause != DTSS_CAUSE_LOST && o.cause != DTSS_CAUSE_RELEASED))
+		return 0;
+	e.attempt = (uint32_t)(a - t->tries->at) + 1;
+	records = t->attempt_count - e.attempt + 1;
+	report_explain_loss(&o, text);
+	if (batch_reserve(s, records, records * BATCH_BYTES) != 0 || report_end_detail(s, a, &o, &detail) != 0)
+		return DTSS_E_NOMEM;
+	if (a->detail)
+		sched_free(s, a->detail, strlen(a->detail) + 1);
+	a->detail = detail;
+	t->lost_count--;
+	e.task = t->ready.id;
+	e.fence = a->fence;
+	e.worker = a->worker_number;
+	e.incarnation = a->incarnation;
+	e.from = e.to = t->state;
+	batch_mark_attempts(s, t, e.attempt - 1);
+	batch_event(s, now, &e);
+	return 0;
+}
+
 int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct dtss_report *report)
 {
+	char text[DTSS_DETAIL_LEN_MAX + 1];
 	struct dtss_report r;
 	struct attempt *a;
 	struct task *t;
@@ -159,6 +225,8 @@ int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct d
 	error = report_check(s, &r);
 	if (error)
 		return error;
+	if (r.kind == DTSS_REPORT_ENDED && r.outcome.cause == DTSS_CAUSE_LOST && sched_since(s, RULES_0_4))
+		report_explain_loss(&r.outcome, text);
 	t = task_find(s, r.task.v);
 	a = t ? task_live(t) : NULL;
 	if (a && a->fence == r.fence)
@@ -166,6 +234,8 @@ int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct d
 						       report_ended(s, now, t, a, &r.outcome);
 	if (report_is_late_success(t, &r))
 		return report_late_success(s, now, t);
+	if (t && sched_since(s, RULES_0_4) && report_refund(s, now, t, &r) != 0)
+		return DTSS_E_NOMEM;
 	s->stats.fenced++;
 	return DTSS_E_FENCED;
 }

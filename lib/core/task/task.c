@@ -131,11 +131,11 @@ static uint64_t task_attempt_due(const struct dtss_sched *s, const struct task *
 	return due < other ? due : other;
 }
 
-/* Its worker does not have it any more, or began anew; that may have been stored before its end was. */
-static int task_attempt_over(const struct attempt *a)
+/* Its worker has dropped it, or is known to have died. The death may have been stored before the attempt's end was. */
+static int task_attempt_over(const struct dtss_sched *s, const struct attempt *a)
 {
 	DTSS_ASSERT(a->worker && a->incarnation <= a->worker->incarnation);
-	return a->rejected || a->incarnation < a->worker->incarnation;
+	return a->rejected || worker_outlived(s, a->worker, a->incarnation);
 }
 
 void task_arm(struct dtss_sched *s, struct dtss_time now, struct task *t)
@@ -150,7 +150,7 @@ void task_arm(struct dtss_sched *s, struct dtss_time now, struct task *t)
 		return;
 	}
 	if (task_live(t))
-		due = task_attempt_over(task_live(t)) ? 0 : task_attempt_due(s, t);
+		due = task_attempt_over(s, task_live(t)) ? 0 : task_attempt_due(s, t);
 	else if (task_waits(t->state))
 		due = t->started_ns ? DTSS_NEVER : t->deadline_ns;
 	if (t->state == DTSS_TASK_DELAYED) {
@@ -200,7 +200,7 @@ static void task_attempt_fired(struct dtss_sched *s, struct dtss_time now, struc
 	int stop = 0;
 
 	DTSS_ASSERT(a == task_live(t));
-	if (a->incarnation < w->incarnation || now.mono_ns >= task_silence_ns(s, t)) {
+	if (worker_outlived(s, w, a->incarnation) || now.mono_ns >= task_silence_ns(s, t)) {
 		o.cause = DTSS_CAUSE_LOST;
 	} else if (a->rejected) {
 		o.cause = DTSS_CAUSE_REJECTED;

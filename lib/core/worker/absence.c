@@ -14,6 +14,12 @@
  * a leader that began to count a lease then would give away what runs. Workers end their work with the last lease after the
  * leave; a tenth more is for clocks that differ.
  *
+ * A worker that never received the grace period cannot rely on it. The leader lists those workers in its very last change:
+ *
+ *      u64 number of that event | u64 worker number, in the order of the roster ...
+ *
+ * Any later event voids the list, so a leader of an earlier release, which ignores it, cannot leave a wrong one behind.
+ *
  * One that is killed grants nothing. Its port refuses then, which proves to an agent that nobody leads, and whoever does
  * later begins with whole leases: so each refusal renews them. That holds while the next leader is found at the same door. At
  * another one he is as good as away for those who still knock at the old, and waits as long as the one before him promised.
@@ -34,24 +40,36 @@ int absence_told(const struct dtss_absence_record *r)
 	return r->wait_ms || r->orphan_ms || r->door;
 }
 
-/* Every worker that has work is waited for. */
-static uint32_t absence_spread(struct dtss_sched *s)
+/* Returns the numbers of the workers that the previous leader did not reach. */
+static struct wire_in absence_unreached(const struct dtss_sched *s)
 {
+	const struct value *v = sched_since(s, RULES_0_4) ? value_find(s, ABSENCE_UNREACHED) : NULL;
+
+	return v && v->len >= 8 && wire_load64(v->data) == s->meta.seq ? wire_part(v->data + 8, v->len - 8) :
+									 wire_part("", 0);
+}
+
+/* Every busy worker is waited for, except those listed. */
+static uint32_t absence_spread(struct dtss_sched *s, struct wire_in except)
+{
+	uint64_t next = wire_get64(&except);
 	struct worker *w;
 	uint32_t count = 0;
 
 	DTSS_ASSERT(s->away_count <= s->worker_count);
 	DTSS_ASSERT(s->worker_count == s->workers.count);
 	for (w = s->first_worker; w; w = w->next) {
-		w->away = w->live != NULL;
+		w->away = w->live != NULL && w->number != next;
 		count += w->away;
+		if (w->number == next)
+			next = wire_get64(&except);
 	}
 	return count;
 }
 
-static void absence_wait(struct dtss_sched *s, struct dtss_time now, uint64_t wait_ms)
+static void absence_wait(struct dtss_sched *s, struct dtss_time now, uint64_t wait_ms, struct wire_in except)
 {
-	s->away_count = wait_ms ? absence_spread(s) : 0;
+	s->away_count = wait_ms ? absence_spread(s, except) : 0;
 	s->away_until_ns = s->away_count ? now.mono_ns + (wait_ms + wait_ms / 10 + s->cfg.lease_ms) * NS_PER_MS : 0;
 	s->absence.wait_ms = s->away_count ? wait_ms : 0;
 }
@@ -59,12 +77,11 @@ static void absence_wait(struct dtss_sched *s, struct dtss_time now, uint64_t wa
 void absence_lead(struct dtss_sched *s, struct dtss_time now)
 {
 	const struct dtss_absence_record old = s->absence;
-	uint64_t wait_ms = old.wait_ms;
+	const uint64_t orphan_ms = old.door != s->cfg.door ? old.orphan_ms : 0; /* Every response has granted it. */
 
 	DTSS_ASSERT(s->epoch > 0 && !s->leaving);
-	if (old.door != s->cfg.door && old.orphan_ms > wait_ms)
-		wait_ms = old.orphan_ms;
-	absence_wait(s, now, wait_ms);
+	absence_wait(s, now, orphan_ms > old.wait_ms ? orphan_ms : old.wait_ms,
+		     orphan_ms ? wire_part("", 0) : absence_unreached(s));
 	s->absence.orphan_ms = s->cfg.orphan_ms;
 	s->absence.door = s->cfg.door;
 	if (memcmp(&old, &s->absence, sizeof old) != 0)
@@ -78,11 +95,11 @@ int absence_await(struct dtss_sched *s, struct dtss_time now, uint64_t wait_ms)
 		return DTSS_E_STATE;
 	if (wait_ms > DTSS_DURATION_MS_MAX)
 		return DTSS_E_TOO_BIG;
-	if (wait_ms <= s->absence.wait_ms)
+	if (wait_ms == 0 || (wait_ms <= s->absence.wait_ms && !sched_since(s, RULES_0_4)))
 		return 0;
 	if (batch_reserve(s, 1, BATCH_BYTES) != 0)
 		return DTSS_E_NOMEM;
-	absence_wait(s, now, wait_ms);
+	absence_wait(s, now, wait_ms > s->absence.wait_ms ? wait_ms : s->absence.wait_ms, wire_part("", 0));
 	if (s->away_count)
 		batch_mark_absence(s);
 	return 0;
@@ -105,7 +122,7 @@ int absence_acknowledged(const struct dtss_sched *s, struct dtss_time now, uint3
 
 	DTSS_ASSERT(s->epoch > 0 && version > 0);
 	for (w = s->first_worker; w; w = w->next)
-		if (w->members_version != version &&
+		if ((w->members_version != version || worker_has_twin(s, w)) &&
 		    (w->live || now.mono_ns < w->last_seen_ns + s->cfg.lease_ms * NS_PER_MS) && absence_gets_members(w))
 			return 0;
 	return 1;
@@ -127,7 +144,7 @@ void absence_heard(struct dtss_sched *s, struct dtss_time now, struct worker *w,
 	struct task *t;
 
 	DTSS_ASSERT(w->kind == DTSS_WORKER_AGENT || !w->away);
-	if (!w->away || epoch < s->epoch)
+	if (!w->away || epoch < s->epoch || worker_has_twin(s, w))
 		return;
 	absence_over(s, w);
 	for (t = w->live; t; t = t->tries->next_live) {
@@ -198,4 +215,23 @@ size_t absence_untold(const struct dtss_sched *s)
 	for (w = s->first_worker; w; w = w->next)
 		count += w->live && w->status == DTSS_WORKER_ONLINE && w->last_seen_ns <= s->left_ns;
 	return count;
+}
+
+int absence_is_unreached(const struct dtss_sched *s, const char *name)
+{
+	const struct worker *w = worker_find(s, name);
+
+	return w && s->leaving && w->last_seen_ns < s->left_ns;
+}
+
+size_t absence_encode_unreached(const struct dtss_sched *s, void *buf, size_t cap)
+{
+	struct wire_out out = { buf, cap, 0 };
+	const struct worker *w;
+
+	wire_put64(&out, s->meta.seq + 1);
+	for (w = s->first_worker; w && out.len < DTSS_VALUE_BYTES_MAX; w = w->next)
+		if (w->live && !w->away && absence_is_unreached(s, w->name->text))
+			wire_put64(&out, w->number);
+	return out.len > 8 ? out.len : 0;
 }

@@ -9,7 +9,7 @@
  *      listed, not ours           it is told to stop it
  *      not listed, seen           it ended there: taken back with the next tick (rejected)
  *      not listed, not seen       the assignment was lost: sent again
- *      of an older incarnation    lost, with the next tick
+ *      of an older incarnation    lost with the next tick if that one is dead (replaced.c), or else with its lease
  *
  * "Seen" is by fence: the heartbeat tells the highest fence that the worker had seen when it made it, so one that was
  * under way while work was assigned hides nothing.
@@ -109,7 +109,7 @@ static struct worker *heartbeat_register(struct dtss_sched *s, struct dtss_time 
 	return w;
 }
 
-/* A new incarnation, or an agent in place of a v1 worker: what the old one had is lost, with the next tick. */
+/* A new incarnation, or an agent in place of a v1 worker: the next tick examines the attempts of the old one. */
 static void heartbeat_succeed(struct dtss_sched *s, struct dtss_time now, struct worker *w,
 			      const struct dtss_heartbeat *hb)
 {
@@ -122,7 +122,6 @@ static void heartbeat_succeed(struct dtss_sched *s, struct dtss_time now, struct
 	w->heartbeat = 0;
 	w->fence_seen = 0;
 	worker_deafen(w, 0, 0);
-	absence_over(s, w);
 	w->stopping = 0;
 	w->most_tasks = 0;
 	w->foreign = w->old_total = 0;
@@ -146,14 +145,13 @@ static uint32_t heartbeat_members_version(const struct dtss_sched *s, const stru
 static int heartbeat_update(struct dtss_sched *s, struct dtss_time now, struct worker *w,
 			    const struct dtss_heartbeat *hb, struct worker_shape *shape)
 {
-	int changed = w->max_tasks != hb->max_tasks;
+	const int succeeds = hb->incarnation != w->incarnation || hb->kind != w->kind;
+	int changed = succeeds || w->max_tasks != hb->max_tasks;
 
 	DTSS_ASSERT(!w->gone);
 	DTSS_ASSERT(hb->max_tasks <= DTSS_WORKER_TASKS_MAX);
-	if (hb->incarnation != w->incarnation || hb->kind != w->kind) {
+	if (succeeds)
 		heartbeat_succeed(s, now, w, hb);
-		changed = 1;
-	}
 	if (shape->made && !worker_shape_equal(&w->shape, shape)) {
 		worker_shape_swap(s, w, shape);
 		changed = 1;
@@ -161,6 +159,8 @@ static int heartbeat_update(struct dtss_sched *s, struct dtss_time now, struct w
 		worker_shape_resay(&w->shape, shape);
 		worker_say(w);
 	}
+	if (succeeds && !worker_has_twin(s, w))
+		absence_over(s, w);
 	w->max_tasks = hb->max_tasks;
 	w->stopping = (hb->flags & DTSS_HEARTBEAT_STOPPING) != 0;
 	w->heartbeat = hb->number;

@@ -220,18 +220,19 @@ void worker_arm(struct dtss_sched *s, struct worker *w)
 	wheel_set(&s->wheel, &w->timer, w->last_seen_ns + ms * NS_PER_MS);
 }
 
-static void worker_forget(struct dtss_sched *s, struct dtss_time now, struct worker *w)
+void worker_forget(struct dtss_sched *s, struct dtss_time now, struct worker *w, uint32_t cause)
 {
 	struct dtss_event e = { 0 };
 
 	DTSS_ASSERT(w->leased == 0 && w->live == NULL);
-	DTSS_ASSERT(w->status == DTSS_WORKER_OFFLINE);
+	DTSS_ASSERT(w->status == DTSS_WORKER_OFFLINE || cause != DTSS_CAUSE_NONE);
 	worker_extract(s, w);
 	w->gone = 1;
 	e.type = DTSS_EVENT_WORKER;
 	e.worker = w->number;
 	e.incarnation = w->incarnation;
 	e.from = w->status;
+	e.cause = cause;
 	batch_mark_worker(s, w);
 	batch_event(s, now, &e);
 }
@@ -251,7 +252,7 @@ void worker_due(struct dtss_sched *s, struct dtss_time now, struct worker *w)
 	/* an operator's word about a machine outlives the machine's silence */
 	if (w->status == DTSS_WORKER_OFFLINE && silent >= s->cfg.worker_forget_ms * NS_PER_MS && !w->live) {
 		if (!w->draining && !w->cordoned) {
-			worker_forget(s, now, w);
+			worker_forget(s, now, w, DTSS_CAUSE_NONE);
 			return;
 		}
 		wheel_cancel(&s->wheel, &w->timer);

@@ -21,6 +21,7 @@ static const struct audit_action request_actions[] = {
 	[DTSS_REQUEST_DRAIN] = { "worker.drain", DTSS_AUDIT_ADMIN },
 	[DTSS_REQUEST_CORDON] = { "worker.cordon", DTSS_AUDIT_ADMIN },
 	[DTSS_REQUEST_UNCORDON] = { "worker.uncordon", DTSS_AUDIT_ADMIN },
+	[DTSS_REQUEST_FORGET] = { "worker.forget", DTSS_AUDIT_ADMIN },
 	[DTSS_REQUEST_GROUP] = { "group.close", DTSS_AUDIT_LOAD },
 	[DTSS_REQUEST_QUEUE_SET] = { "queue.set", DTSS_AUDIT_ADMIN },
 	[DTSS_REQUEST_LIMIT_SET] = { "limit.set", DTSS_AUDIT_ADMIN },
@@ -92,6 +93,7 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 	case DTSS_REQUEST_DRAIN:
 	case DTSS_REQUEST_CORDON:
 	case DTSS_REQUEST_UNCORDON:
+	case DTSS_REQUEST_FORGET:
 		entry->object = request->u.worker;
 		break;
 	case DTSS_REQUEST_GROUP:

@@ -71,6 +71,7 @@ static struct access_rule access_rule(enum dtss_request_type type)
 	case DTSS_REQUEST_DRAIN:
 	case DTSS_REQUEST_CORDON:
 	case DTSS_REQUEST_UNCORDON:
+	case DTSS_REQUEST_FORGET:
 		return (struct access_rule){ ACCESS_MANAGERS, "admin or operator to control workers" };
 	case DTSS_REQUEST_QUEUE_SET:
 	case DTSS_REQUEST_LIMIT_SET:

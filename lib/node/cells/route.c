@@ -80,6 +80,7 @@ static int route_type(struct dtss_node *n, struct dtss_time now, struct node_req
 	case DTSS_REQUEST_DRAIN:
 	case DTSS_REQUEST_CORDON:
 	case DTSS_REQUEST_UNCORDON:
+	case DTSS_REQUEST_FORGET:
 	case DTSS_REQUEST_QUEUES:
 	case DTSS_REQUEST_LIMITS:
 	case DTSS_REQUEST_GROUPS:

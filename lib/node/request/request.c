@@ -61,6 +61,7 @@ static int node_request_acts(uint32_t type)
 	case DTSS_REQUEST_DRAIN:
 	case DTSS_REQUEST_CORDON:
 	case DTSS_REQUEST_UNCORDON:
+	case DTSS_REQUEST_FORGET:
 		return 1;
 	default:
 		return 0;
@@ -319,7 +320,7 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 {
 	struct node_request *r;
 
-	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_RELAY)
+	if (request->type < DTSS_REQUEST_SUBMIT || request->type > DTSS_REQUEST_FORGET)
 		return DTSS_E_INVALID;
 	if (request->type == DTSS_REQUEST_RELAY && origin == NULL && !(request->cell_flags & DTSS_CELLS_ONE))
 		return DTSS_E_INVALID;

@@ -27,6 +27,9 @@ static void node_verb_worker(struct dtss_node *n, struct dtss_time now, struct n
 	case DTSS_REQUEST_CORDON:
 		rc = node_engine_cordon(n, now, worker);
 		break;
+	case DTSS_REQUEST_FORGET:
+		rc = node_engine_forget(n, now, worker);
+		break;
 	default:
 		DTSS_ASSERT(r->answer.type == DTSS_REQUEST_UNCORDON);
 		rc = node_engine_uncordon(n, now, worker);
@@ -42,6 +45,7 @@ void node_verb(struct dtss_node *n, struct dtss_time now, struct node_request *r
 	case DTSS_REQUEST_DRAIN:
 	case DTSS_REQUEST_CORDON:
 	case DTSS_REQUEST_UNCORDON:
+	case DTSS_REQUEST_FORGET:
 		node_verb_worker(n, now, r, request->u.worker);
 		return;
 	default:

@@ -178,6 +178,14 @@ int node_engine_uncordon(struct dtss_node *n, struct dtss_time now, const char *
 	return rc;
 }
 
+int node_engine_forget(struct dtss_node *n, struct dtss_time now, const char *worker)
+{
+	int rc = worker_declare_dead(n->sched, now, worker);
+
+	engine_name(n, TRACE_FORGET, now, rc, worker);
+	return rc;
+}
+
 void node_engine_standstill(struct dtss_node *n, struct dtss_time now, uint64_t ns)
 {
 	int rc = dtss_sched_standstill(n->sched, now, ns);

@@ -185,6 +185,13 @@ static int replay_uncordon(struct dtss_replay *r, struct wire_in *in)
 	return replay_whole(in) ? dtss_sched_uncordon(r->sched, r->info.now, name) : 0;
 }
 
+static int replay_forget(struct dtss_replay *r, struct wire_in *in)
+{
+	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
+
+	return replay_whole(in) ? worker_declare_dead(r->sched, r->info.now, name) : 0;
+}
+
 static int replay_standstill(struct dtss_replay *r, struct wire_in *in)
 {
 	uint64_t ns = wire_get64(in);
@@ -292,6 +299,7 @@ int replay_verb(struct dtss_replay *r, uint32_t kind, struct wire_in *in, uint32
 		[TRACE_HASHES] = replay_hashes,       [TRACE_CLOSE] = replay_close,
 		[TRACE_AWAIT] = replay_await,         [TRACE_QUEUE_SET] = replay_queue_set,
 		[TRACE_LIMIT_SET] = replay_limit_set, [TRACE_FORGET_KEY] = replay_forget_key,
+		[TRACE_FORGET] = replay_forget,
 	};
 
 	DTSS_ASSERT(kind < TRACE_KINDS);

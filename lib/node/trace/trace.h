@@ -67,13 +67,14 @@
 	X(TRACE_CLOSE, 32, "close") /* a group */                                                                      \
 	X(TRACE_AWAIT, 33, "await") /* the agents of an earlier leader */                                              \
 	X(TRACE_QUEUE_SET, 34, "queue_set")                                                                            \
-	X(TRACE_LIMIT_SET, 35, "limit_set")
+	X(TRACE_LIMIT_SET, 35, "limit_set")                                                                            \
+	X(TRACE_FORGET, 36, "forget")
 
 enum trace_kind {
 #define TRACE_KIND_ENUM(name, value, text) name = value,
 	TRACE_KIND_MAP(TRACE_KIND_ENUM)
 #undef TRACE_KIND_ENUM
-		TRACE_KINDS = 36,
+		TRACE_KINDS = 37,
 	TRACE_NEWS = TRACE_STANDSTILL /* from this one on the first release knew none */
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/tune.h"
+#include "core/driver.h"
 #include "node/node.h"
 
 /*
@@ -9,16 +10,21 @@
  *      take, finish ──► taken ◄── START, STOP, FORGET ── agent ── SEND ──► far ═ loop ═ near ──► message.c
  */
 
-/* Greater than any that the engine knows under that name, so that what an earlier process left behind ends at once. */
+/*
+ * The very next number ends the attempts of the previous process at once. On a shared store that process may still be running,
+ * so its leases decide.
+ */
 static uint64_t node_local_incarnation(struct dtss_node *n, struct dtss_time now)
 {
 	uint64_t incarnation = now.wall_ns > 0 ? (uint64_t)now.wall_ns / NODE_NS_PER_MS : 1;
 	struct dtss_worker_view view;
 
 	memset(&view, 0, sizeof view);
-	if (dtss_sched_worker_get(n->sched, n->cfg.worker, &view) == 0 && view.incarnation >= incarnation)
-		incarnation = view.incarnation + 1;
-	return incarnation;
+	if (dtss_sched_worker_get(n->sched, n->cfg.worker, &view) != 0 || view.kind != DTSS_WORKER_AGENT)
+		return incarnation;
+	if (!n->store_info.shared)
+		return view.incarnation + 1;
+	return incarnation > view.incarnation + 2 ? incarnation : view.incarnation + 2;
 }
 
 /* Who it is: over a link, who it was told to be. */
@@ -50,6 +56,7 @@ int node_local_open(struct dtss_node *n, struct dtss_time now)
 		rc = dtss_loop_open(&n->local.near, &n->local.far, n->cfg.worker, &n->mem);
 	if (rc < 0)
 		return rc;
+	n->local.incarnation = cfg.incarnation;
 	rc = dtss_agent_create(&n->local.agent, &cfg, &n->mem);
 	if (rc < 0) {
 		n->local.agent = NULL;
@@ -236,4 +243,27 @@ void node_local_last_word(struct dtss_node *n)
 	agent_delay_starts(n->local.agent, 0);
 	(void)dtss_agent_tick(n->local.agent, last); /* it cannot fail */
 	(void)node_local_actions(n, last);
+}
+
+/* The engine may not have heard of every start, because starts wait for the next heartbeat. */
+int node_local_release(struct dtss_node *n, struct dtss_time now)
+{
+	struct dtss_report report = { .size = sizeof report };
+	struct dtss_held held;
+	int count = 0;
+
+	report.outcome.cause = DTSS_CAUSE_RELEASED;
+	report.outcome.detail = "the worker program closed its node before it took the task";
+	while (n->local.agent != NULL && worker_unstarted(n->sched, n->cfg.worker, n->local.incarnation, &held)) {
+		const struct node_taken *taken = node_taken_find(n, held.fence);
+
+		report.task = held.task;
+		report.fence = held.fence;
+		report.attempt = held.attempt;
+		report.kind = taken != NULL && taken->state != NODE_TAKEN_NEW ? DTSS_REPORT_STARTED : DTSS_REPORT_ENDED;
+		if (node_engine_report(n, now, &report) != 0)
+			break;
+		count += report.kind == DTSS_REPORT_ENDED;
+	}
+	return count > 0;
 }

@@ -46,6 +46,7 @@ struct node_local {
 	struct dtss_transport *near; /* the scheduler's end of the loop */
 	struct dtss_transport *far;
 	struct dtss_agent *agent; /* NULL: nothing was ever taken */
+	uint64_t incarnation;
 	struct node_taken *first; /* in the order of their start */
 	struct node_taken *fresh; /* the first that is NODE_TAKEN_NEW, as are all behind it */
 	struct node_taken *last;
@@ -63,6 +64,8 @@ struct node_local {
 int node_local_open(struct dtss_node *n, struct dtss_time now);
 void node_local_close(struct dtss_node *n);
 void node_local_last_word(struct dtss_node *n);
+/* Returns the attempts that the program has not taken to this node's engine. Returns 1 if there were any. */
+int node_local_release(struct dtss_node *n, struct dtss_time now);
 int node_local_pump(struct dtss_node *n, struct dtss_time now);
 void node_local_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message);
 

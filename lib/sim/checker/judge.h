@@ -47,6 +47,7 @@
 #define JUDGE_ADDRESSES_MAX 16 /* of one scheduler, that are told apart */
 #define JUDGE_ARRAYS_MAX 256
 #define JUDGE_STOOD_MAX 4 /* standstills of a scheduler that are remembered */
+#define JUDGE_PROVEN_MAX 32 /* incarnations of a worker that are remembered as dead */
 #define JUDGE_ENDS_MAX 4  /* ends of one attempt that were reported */
 
 struct judge_requirement {
@@ -186,6 +187,7 @@ struct judge_fence {
 	uint32_t attempt, worker;
 	uint8_t live, ran, reported_count, started_reported, unlisted;
 	uint8_t stop_told;
+	uint8_t charged;   /* Its loss counts against lost_max. */
 	uint8_t forgotten; /* the leader heard that its worker has it no more */
 	/* the reign in which the leader heard that a worker has it, though ...; 0: none */
 	uint64_t stranger;    /* ... it is not live */
@@ -261,7 +263,7 @@ struct judge_sent {
 /* What is durable of a worker. */
 struct judge_shape {
 	uint64_t number; /* 0: not registered */
-	uint64_t incarnation;
+	uint64_t incarnation, replaces;
 	uint32_t kind, status, max_tasks;
 	uint8_t draining, cordoned, address;
 	uint32_t tags;
@@ -275,6 +277,13 @@ struct judge_worker {
 	uint32_t leased, most_tasks;
 	uint8_t drain_asked, cordon_asked;
 	uint8_t away; /* it had work when the leader began, and has not heard from it */
+	uint8_t twinned; /* A second process has been heard meanwhile, so only the first one's attempts are sure of the wait. */
+	uint8_t unreached; /* It is on the stored list of workers that were granted no grace period. */
+	uint8_t excepted;  /* It was on that list when the leader began, which may wait for it for another reason. */
+	uint64_t granted_epoch;            /* of the last leader that granted it a grace period */
+	uint64_t declared;                 /* An operator has declared this incarnation dead, and all earlier ones. */
+	uint64_t proven[JUDGE_PROVEN_MAX]; /* a ring of the incarnations that a heartbeat has shown to be dead */
+	uint32_t proven_count;
 	uint64_t taken[JUDGE_RESOURCES_MAX];
 	struct judge_heard heard[JUDGE_SCHEDULERS_MAX];
 	struct judge_sent sent[JUDGE_SENT_MAX];
@@ -362,6 +371,7 @@ struct sim_judge {
 	struct judge_reign reign;
 	struct judge_fair fair;
 	struct dtss_absence_record absence;
+	uint64_t unreached_seq; /* the event that stored the list of unreached workers */
 	struct judge_schedule schedules[SIM_SCHEDULES];
 	struct judge_each each;
 	struct judge_limits limits;

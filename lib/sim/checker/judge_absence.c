@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/wire.h"
 #include "sim/checker/judge_impl.h"
 
 /*
@@ -14,6 +15,23 @@ void judge_absence_record(struct sim *s, const struct dtss_absence_record *r, ui
 		sim_violate(s, "L2", "a healthy cluster delays the tasks of dead workers by a grace period", r->wait_ms,
 			    0);
 	s->judge.absence = *r;
+}
+
+void judge_unreached_record(struct sim *s, const struct dtss_value_record *r)
+{
+	struct sim_judge *j = &s->judge;
+	struct wire_in in = wire_part(r->data, r->len);
+	struct judge_worker *w;
+
+	j->unreached_seq = wire_get64(&in);
+	for (uint32_t i = 0; i < j->worker_count; i++)
+		j->workers[i].unreached = 0;
+	while ((w = judge_worker_number(s, wire_get64(&in))) != NULL) {
+		w->unreached = 1;
+		if (w->granted_epoch == j->last_epoch)
+			sim_violate(s, "S29", "a worker that was granted a grace period is listed as unreached",
+				    w->now.number, 0);
+	}
 }
 
 /* A leader that some agent may not know of waits out their grace period. Its first batch says so. */
@@ -64,10 +82,18 @@ void judge_absence_lead(struct sim *s)
 				   j->reign.lead_ns + (j->absence.wait_ms * 11 / 10 + j->cfg.lease_ms) * JUDGE_MS :
 				   0;
 	for (i = 0; i < j->worker_count; i++) {
-		const struct judge_heard *h = &j->workers[i].heard[j->reign.scheduler];
+		struct judge_worker *w = &j->workers[i];
+		const struct judge_heard *h = &w->heard[j->reign.scheduler];
 		int heard = h->epoch >= j->reign.epoch && h->last_ns >= j->reign.lead_ns; /* before that was stored */
 
-		j->workers[i].away = j->reign.away_ns && j->workers[i].leased && !heard;
+		w->twinned = (uint8_t)judge_has_twin(
+			s, w, w->now.incarnation > h->incarnation ? w->now.incarnation : h->incarnation, 0);
+		w->away = j->reign.away_ns && w->leased && (!heard || w->twinned);
+		w->excepted = w->away && w->unreached && j->unreached_seq + 1 == j->reign.seq;
+		if (w->excepted)
+			SOMETIMES(s, SIM_PROBE_WORKER_UNREACHED);
+		if (w->excepted && !s->shared.on)
+			w->away = 0;
 		if (j->reign.away_ns && heard)
 			absence_heard_early(s, i, h->last_ns);
 	}
@@ -78,6 +104,11 @@ uint64_t judge_absence_ns(const struct sim *s, const struct judge_worker *w)
 	return w->away ? s->judge.reign.away_ns : 0;
 }
 
+uint64_t judge_absence_owed_ns(const struct sim *s, const struct judge_worker *w, uint64_t incarnation)
+{
+	return w->excepted || (w->twinned && incarnation >= w->now.incarnation) ? 0 : judge_absence_ns(s, w);
+}
+
 /* The next leader will wait for nobody, so each worker must have heard from this one or have had its time. */
 void judge_leave_event(struct sim *s, const struct dtss_event *e)
 {
@@ -86,7 +117,7 @@ void judge_leave_event(struct sim *s, const struct dtss_event *e)
 
 	SOMETIMES(s, e->to ? SIM_PROBE_LEAVE_GRANTED : SIM_PROBE_LEAVE_OVER);
 	for (i = 0; i < j->worker_count && !e->to && j->silence_ns; i++)
-		if (j->silence_ns < judge_absence_ns(s, &j->workers[i]))
+		if (j->silence_ns < judge_absence_owed_ns(s, &j->workers[i], UINT64_MAX))
 			sim_violate(s, "S29", "a grace period ended while a worker still relied on it",
 				    j->workers[i].now.number, 0);
 }
@@ -100,7 +131,8 @@ void judge_absence_heard(struct sim *s, struct judge_worker *w, const struct dts
 
 	if (!w->away || (hb->epoch < j->reign.epoch && hb->incarnation <= w->now.incarnation))
 		return;
-	w->away = 0;
+	w->away = (uint8_t)judge_has_twin(s, w, hb->incarnation, judge_replaces(hb->tags, hb->tag_count));
+	w->twinned |= w->away;
 	for (i = 0; i < j->list_count[JUDGE_LIVE]; i++) {
 		struct judge_task *t = &j->tasks[JUDGE_AT(j->live[i])];
 		struct judge_fence *f = judge_fence(s, t->fence);
@@ -109,7 +141,7 @@ void judge_absence_heard(struct sim *s, struct judge_worker *w, const struct dts
 			continue;
 		if (t->live_seq > j->reign.seq && !f->told_ns)
 			continue; /* Its lease begins when the leader learns that the grant is stored. */
-		t->phase_ns = now;
+		t->phase_ns = w->twinned ? 0 : now;
 		f->renewed_max_ns = f->told_ns = now;
 		/* An earlier heartbeat may have lacked the attempt when no lease time was left to assign. */
 		if (f->fence <= hb->fence_seen)

@@ -51,6 +51,8 @@ static void asked_note(struct sim *s, uint32_t scheduler, const struct sim_call 
 		snprintf(name, sizeof name, "p%u", (unsigned)call->index);
 		judge_worker_named(s, name)->heard[scheduler].any_ns = judge_now(s, scheduler).mono_ns;
 	}
+	if (call->ask == ASK_FORGET && !s->workers[call->index].agent)
+		judge_worker_named(s, s->workers[call->index].name)->declared = s->workers[call->index].incarnation;
 	if (call->ask != ASK_DRAIN && call->ask != ASK_CORDON)
 		return;
 	w = judge_worker_named(s, s->workers[call->index].name);

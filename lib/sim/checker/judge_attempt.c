@@ -84,15 +84,22 @@ static void attempt_lost(struct sim *s, const struct judge_task *t, const struct
 	const struct judge_worker *w = &s->judge.workers[t->worker - 1];
 	uint64_t now = s->judge.silence_ns, lease = s->judge.cfg.lease_ms * JUDGE_MS;
 	const struct sim_proc *p = attempt_process(s, w, f->fence);
+	const uint64_t away_ns = judge_absence_owed_ns(s, w, f->incarnation);
 
-	if (w->now.incarnation > f->incarnation) {
+	if (f->incarnation <= w->declared) {
+		SOMETIMES(s, SIM_PROBE_LOST_BY_DECLARATION);
+		return;
+	}
+	if (judge_proven_dead(w, f->incarnation)) {
 		SOMETIMES(s, SIM_PROBE_LOST_BY_INCARNATION);
 		return;
 	}
+	if (w->now.incarnation > f->incarnation)
+		SOMETIMES(s, SIM_PROBE_TWIN_WAITED_FOR);
 	judge_restarted(s, (uint32_t)(w->name[1] - '0'), f->task);
-	if (now && now < judge_absence_ns(s, w))
+	if (now && now < away_ns)
 		sim_violate(s, "S29", "an attempt was taken from its worker during a grace period", f->fence,
-			    (judge_absence_ns(s, w) - now) / JUDGE_MS);
+			    (away_ns - now) / JUDGE_MS);
 	SOMETIMES(s, t->live == DTSS_ATTEMPT_LEASED ? SIM_PROBE_LOST_LEASED : SIM_PROBE_LOST_RUNNING);
 	if (p)
 		SOMETIMES(s, SIM_PROBE_LOST_STILL_RUNS);
@@ -334,6 +341,8 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 	} else {
 		/* S29: its agent may have said so, or the lease was over before; where it went tells which */
 		to = attempt_decide(s, t, o, f && attempt_was_reported(f, o) && e->to == DTSS_TASK_DELAYED);
+		if (f)
+			f->charged = o->cause == DTSS_CAUSE_LOST && to != DTSS_TASK_DELAYED;
 		if (to != e->to)
 			sim_violate(s, "S11", "a task's state after an attempt contradicts its retry policy", id,
 				    (uint64_t)e->to << 8 | to);
@@ -342,6 +351,22 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 		attempt_probe(s, t, o, to);
 	}
 	judge_attempt_free(s, t);
+}
+
+/* S11: each loss is taken off the count at most once, and only after its worker has reported it. */
+void judge_loss_refunded(struct sim *s, const struct dtss_event *e)
+{
+	struct judge_task *t = judge_task(s, e->task);
+	struct judge_fence *f = judge_fence(s, e->fence);
+
+	SOMETIMES(s, SIM_PROBE_LOSS_REFUNDED);
+	if (t->lost == 0 || t->state >= DTSS_TASK_SUCCEEDED || (f && (!f->charged || !f->reported_count))) {
+		sim_violate(s, "S11", "a loss was taken off the count without a reason", e->task, e->fence);
+		return;
+	}
+	t->lost--;
+	if (f)
+		f->charged = 0;
 }
 
 void judge_late_success(struct sim *s, uint64_t id, const struct dtss_event *e)

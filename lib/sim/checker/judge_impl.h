@@ -117,6 +117,7 @@ void judge_attempt_record(struct sim *s, const struct dtss_attempt_record *r, ui
 /* It has ended with this event: does that follow from what was reported, and does the task go where its policy says? */
 void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e);
 void judge_attempt_free(struct sim *s, struct judge_task *t); /* its slot is free again */
+void judge_loss_refunded(struct sim *s, const struct dtss_event *e);
 void judge_late_success(struct sim *s, uint64_t id, const struct dtss_event *e);
 
 /* --- judge_agent.c --- */
@@ -127,6 +128,9 @@ void judge_superseded(struct sim *s, uint64_t fence);
 /* --- judge_absence.c --- */
 void judge_absence_record(struct sim *s, const struct dtss_absence_record *r, uint32_t flags);
 void judge_absence_prepare(struct sim *s, const struct dtss_batch *b);
+void judge_unreached_record(struct sim *s, const struct dtss_value_record *r);
+/* Returns until when an attempt of that incarnation must not be reassigned; 0: its lease decides. */
+uint64_t judge_absence_owed_ns(const struct sim *s, const struct judge_worker *w, uint64_t incarnation);
 void judge_leave_event(struct sim *s, const struct dtss_event *e);
 void judge_absence_lead(struct sim *s); /* a leader begins, and who has work is waited for */
 /* The leader took a heartbeat that tells of this epoch. */
@@ -135,6 +139,13 @@ void judge_follow(struct sim *s, uint32_t worker, uint64_t epoch); /* its agent 
 /* When its last lease began, or will begin once its scheduler has been away for as long as it said. */
 uint64_t judge_lease_from(const struct sim *s, uint32_t worker, const struct judge_fence *f);
 uint64_t judge_absence_ns(const struct sim *s, const struct judge_worker *w); /* on the leader's clock; 0: a lease */
+
+/* --- judge_replaced.c --- */
+uint64_t judge_replaces(const char *const *tags, size_t count); /* the incarnation that the tags declare dead, or 0 */
+void judge_proof_heard(struct judge_worker *w, const struct dtss_heartbeat *hb);
+int judge_proven_dead(const struct judge_worker *w, uint64_t incarnation);
+/* Returns 1 if the worker has an attempt whose process that incarnation does not show to be dead. */
+int judge_has_twin(struct sim *s, const struct judge_worker *w, uint64_t incarnation, uint64_t replaces);
 
 /* --- judge_worker.c --- */
 void judge_worker_record(struct sim *s, const struct dtss_worker_record *r, uint32_t flags);

@@ -131,6 +131,7 @@ void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m
 	w = judge_worker_named(s, hb->name);
 	h = &w->heard[scheduler];
 	taken = heard_taken(s, scheduler, w, hb);
+	judge_proof_heard(w, hb);
 	for (i = 0; i < hm->report_count; i++)
 		heard_report(s, &hm->reports[i]);
 	h->any_ns = judge_now(s, scheduler).mono_ns;
@@ -197,6 +198,11 @@ static void told_acks(struct sim *s, uint32_t scheduler, const struct dtss_messa
 		const struct dtss_ack *ack = &a->acks[i];
 		const struct judge_fence *f = judge_fence(s, ack->fence);
 
+		if (f && f->charged && ack->kind == DTSS_REPORT_ENDED && f->reported[0].cause == DTSS_CAUSE_LOST &&
+		    judge_task(s, f->task)->state < DTSS_TASK_SUCCEEDED && scheduler == r->scheduler &&
+		    a->epoch == r->epoch)
+			sim_violate(s, "S11", "an attempt that its worker stopped still counts as lost", ack->task.v,
+				    ack->fence);
 		if (!f || !f->live)
 			continue;
 		if (ack->result == 0 && ack->kind == DTSS_REPORT_ENDED)
@@ -212,8 +218,11 @@ static void told_acks(struct sim *s, uint32_t scheduler, const struct dtss_messa
 /* S7: who has been deposed, and hears so from a worker, must not renew its leases. */
 static void told_answer(struct sim *s, uint32_t scheduler, const char *worker, const struct dtss_message_answer *a)
 {
-	const struct judge_heard *h = &judge_worker_named(s, worker)->heard[scheduler];
+	struct judge_worker *w = judge_worker_named(s, worker);
+	const struct judge_heard *h = &w->heard[scheduler];
 
+	if (a->result == 0 && a->away_ms)
+		w->granted_epoch = a->epoch;
 	if (a->result == DTSS_E_STALE)
 		SOMETIMES(s, SIM_PROBE_ANSWERED_STALE);
 	if (a->result == DTSS_E_EPOCH)

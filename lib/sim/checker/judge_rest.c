@@ -105,6 +105,7 @@ static void rest_live(struct sim *s, uint64_t id, uint64_t now)
 {
 	const struct judge_task *t = judge_task(s, id);
 	const struct judge_fence *f = judge_fence(s, t->fence);
+	const struct judge_shape *worker = &s->judge.workers[t->worker - 1].now;
 	const struct dtss_config *c = &s->judge.cfg;
 	uint64_t most = t->timeout_ms + c->kill_grace_ms + c->lease_ms;
 
@@ -122,7 +123,7 @@ static void rest_live(struct sim *s, uint64_t id, uint64_t now)
 		sim_violate(s, "L4", "a lost assignment was not resent", id, f->fence);
 	if (f->forgotten)
 		sim_violate(s, "L2", "an attempt is still active although its worker dropped it", id, f->fence);
-	if (s->judge.workers[t->worker - 1].now.incarnation > f->incarnation)
+	if (worker->incarnation == f->incarnation + 1 || worker->replaces == f->incarnation)
 		sim_violate(s, "L2", "an attempt of a replaced worker process is still active", id, f->fence);
 	if (f->told_ns && f->renewed_max_ns && now > f->renewed_max_ns + c->lease_ms * JUDGE_MS)
 		sim_violate(s, "L2", "a lease was not reclaimed in time", id,

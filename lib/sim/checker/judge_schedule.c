@@ -140,6 +140,8 @@ void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32
 	struct judge_schedule *sch;
 
 	judge_notice_value(s, r->name, flags);
+	if (strcmp(r->name, "unreached") == 0)
+		judge_unreached_record(s, r);
 	if (strncmp(r->name, "signal/", 7) == 0)
 		judge_signal_record(s, r, flags);
 	if (strncmp(r->name, "receipt:", 8) == 0)

@@ -311,6 +311,10 @@ void judge_attempt_event(struct sim *s, const struct dtss_event *e)
 {
 	struct judge_task *t = judge_task(s, e->task);
 
+	if (e->to < DTSS_TASK_SUCCEEDED && e->cause == DTSS_CAUSE_LOST) {
+		judge_loss_refunded(s, e);
+		return;
+	}
 	if (t->live != DTSS_ATTEMPT_STOPPING || e->fence != t->fence || t->retired)
 		sim_violate(s, "S10", "an attempt ended that was not being stopped", e->task, e->fence);
 	else

@@ -45,8 +45,10 @@ void judge_worker_record(struct sim *s, const struct dtss_worker_record *r, uint
 	next->draining = v->draining != 0;
 	next->cordoned = v->cordoned != 0;
 	next->address = v->address != NULL && *v->address;
+	next->replaces = judge_replaces(v->tags, v->tag_count);
 	for (i = 0; i < v->tag_count; i++)
-		next->tags |= judge_tag_bit(s, v->tags[i]);
+		if (!judge_replaces(&v->tags[i], 1))
+			next->tags |= judge_tag_bit(s, v->tags[i]);
 	for (i = 0; i < v->resource_count; i++)
 		next->amounts[judge_resource(s, v->resources[i].name)] = v->resources[i].amount;
 }
@@ -95,7 +97,11 @@ static void worker_forgotten(struct sim *s, struct judge_worker *w, const struct
 	struct judge_heard *h = &w->heard[s->judge.reign.scheduler];
 	uint32_t status = w->changes > 1 ? e->from : w->now.status;
 
-	if (w->leased || status != DTSS_WORKER_OFFLINE || w->now.draining || w->now.cordoned)
+	if (e->cause == DTSS_CAUSE_LOST)
+		SOMETIMES(s, SIM_PROBE_WORKER_DECLARED_DEAD);
+	if (w->leased ||
+	    (e->cause == DTSS_CAUSE_LOST ? e->incarnation > w->declared :
+					   status != DTSS_WORKER_OFFLINE || w->now.draining || w->now.cordoned))
 		sim_violate(s, "S23", "a worker was dropped while it was still needed", w->now.number, w->leased);
 	SOMETIMES(s, SIM_PROBE_WORKER_FORGOTTEN);
 	memset(&w->now, 0, sizeof w->now);
@@ -168,8 +174,11 @@ void judge_worker_event(struct sim *s, const struct dtss_event *e)
 		s->judge.silences++;
 	}
 	worker_probe(s, w);
-	if (w->next.incarnation > w->now.incarnation)
-		w->away = 0; /* A new process counts on no leave. It may have been heard before the lead was stored. */
+	/* A new process counts on no grace period. It may have been heard before the lead was stored. */
+	if (w->next.incarnation > w->now.incarnation && judge_has_twin(s, w, w->next.incarnation, w->next.replaces))
+		w->twinned = 1;
+	else if (w->next.incarnation > w->now.incarnation)
+		w->away = 0;
 	if (w->next.incarnation != w->now.incarnation || w->next.max_tasks > w->most_tasks)
 		w->most_tasks = w->next.max_tasks;
 	w->now = w->next;

@@ -43,6 +43,7 @@ enum sim_ask {
 	ASK_DRAIN, /* about a worker */
 	ASK_CORDON,
 	ASK_UNCORDON,
+	ASK_FORGET,
 	ASK_FREE, /* about a task that is held, and no job knows of it */
 	ASK_LIST,
 	ASK_WORKERS,

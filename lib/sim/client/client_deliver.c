@@ -176,6 +176,12 @@ static int deliver_other(struct sim *s, uint32_t scheduler, const struct sim_cal
 						    DTSS_REQUEST_UNCORDON;
 		r->u.worker = s->workers[call->index].name;
 		break;
+	case ASK_FORGET: /* A careful operator declares only a dead machine dead. */
+		if (s->workers[call->index].agent)
+			return DTSS_E_STATE;
+		r->type = DTSS_REQUEST_FORGET;
+		r->u.worker = s->workers[call->index].name;
+		break;
 	case ASK_FREE:
 		r->type = DTSS_REQUEST_RELEASE;
 		r->u.task.v = call->arg;

@@ -23,6 +23,7 @@ static int once_changes(uint32_t ask)
 	case ASK_DRAIN:
 	case ASK_CORDON:
 	case ASK_UNCORDON:
+	case ASK_FORGET:
 	case ASK_FREE:
 	case ASK_SCHEDULE:
 		return 1;

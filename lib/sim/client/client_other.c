@@ -45,6 +45,17 @@ static int other_free(struct sim *s, uint32_t index)
 	return 0;
 }
 
+/* A link would repeat the request later, when the machine may be running again. */
+static int other_forget(struct sim *s, uint32_t index)
+{
+	for (uint32_t i = 0; client_uses(s, USE_DRAIN) && s->faults_on && !link_used(s) && i < s->worker_count; i++)
+		if (!s->workers[i].agent && s->workers[i].incarnation && sim_choose(s, 2)) {
+			client_ask(s, index, ASK_FORGET, i, 0, 0, 0);
+			return 1;
+		}
+	return 0;
+}
+
 static void other_placement(struct sim *s, uint32_t index, uint32_t ask)
 {
 	uint32_t kind = (uint32_t)sim_choose(s, 4);
@@ -68,7 +79,7 @@ void client_other(struct sim *s, uint32_t index)
 	int drains = client_uses(s, USE_DRAIN) || client_uses(s, USE_CORDON);
 
 	c->other_ns = 0;
-	if (!sim_choose(s, 2) && other_free(s, index))
+	if (!sim_choose(s, 2) && (other_free(s, index) || other_forget(s, index)))
 		return;
 	if (drains && (!s->faults_on || ask > ASK_CORDON) && !sim_choose(s, 2)) {
 		other_uncordon(s, index);

@@ -30,7 +30,8 @@ START_TEST(the_newer_of_two_agents_of_a_name_wins)
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--work-dir", other, NULL);
 	ck_assert_int_eq(cluster_wait(&c, older), 1);
 	cluster_log_has(&c, "one", "a newer agent named one has registered");
-	json_decref(cluster_until(&c, id, "running")); /* by the newer */
+	cluster_log_has(&c, "one", "this agent replaces another agent named one");
+	json_decref(cluster_until(&c, cluster_probe(&c, NULL, "sleep", "1000", NULL), "running")); /* by the newer */
 	cluster_close(&c);
 }
 END_TEST

@@ -98,6 +98,7 @@ static const struct access_case {
 	{ "POST", V2 "/workers/{name}/drain", V2 "/workers/$W/drain", "", MANAGERS },
 	{ "POST", V2 "/workers/{name}/cordon", V2 "/workers/$W/cordon", "", MANAGERS },
 	{ "POST", V2 "/workers/{name}/uncordon", V2 "/workers/$W/uncordon", "", MANAGERS },
+	{ "POST", V2 "/workers/{name}/forget", V2 "/workers/$W/forget", "", "CC CC DD DD DD DD" }, /* It is online. */
 	{ "POST", V2 "/workers/{name}/poll", V2 "/workers/$W/poll", "{\"name\":\"$W\",\"incarnation\":2,\"number\":1}",
 	  AGENTS },
 	{ "POST", V2 "/workers/{name}/log", V2 "/workers/$W/log?task=$R&fence=$F", "text", AGENTS },

@@ -132,6 +132,9 @@ static const struct step {
 	{ "POST", WORKERS "/w/drain", "", 200 },
 	{ "POST", WORKERS "/w/cordon", "", 200 },
 	{ "POST", WORKERS "/w/uncordon", "", 200 },
+	{ "POST", WORKERS "/w/forget", "", 409 },
+	{ "POST", WORKERS "/gone/poll", "{\"name\":\"gone\",\"incarnation\":1,\"stopping\":true}", 200 },
+	{ "POST", WORKERS "/gone/forget", "", 200 },
 	/* what task 13 leaves, task 14 finds */
 	{ "POST", TASKS, "{\"argv\":[\"a\"],\"tags\":[\"r\"]}", 201 },
 	{ "POST", TASKS, "{\"argv\":[\"a\"],\"tags\":[\"r\"],\"after\":[13]}", 201 },

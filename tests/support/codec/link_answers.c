@@ -177,6 +177,7 @@ static const struct answer_held answers[LINK_TYPES_END] = {
 	ANSWER(DTSS_REQUEST_DRAIN, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_CORDON, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_UNCORDON, .u.retry = { 0 }),
+	ANSWER(DTSS_REQUEST_FORGET, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_WORKERS, .u.workers = { workers, 2 }),
 	ANSWER(DTSS_REQUEST_STATS, .u.stats = &stats),
 	ANSWER(DTSS_REQUEST_LOG_APPEND, .u.log = { .offset = 1ULL << 33 }),

@@ -93,6 +93,7 @@ static const struct dtss_request requests[LINK_TYPES_END] = {
 	REQUEST(DTSS_REQUEST_DRAIN, .u.worker = "worker-001"),
 	REQUEST(DTSS_REQUEST_CORDON, .u.worker = "worker-002"),
 	REQUEST(DTSS_REQUEST_UNCORDON, .u.worker = "worker-003"),
+	REQUEST(DTSS_REQUEST_FORGET, .u.worker = "worker-004"),
 	REQUEST(DTSS_REQUEST_WORKERS, .u.task = { 0 }),
 	REQUEST(DTSS_REQUEST_STATS, .u.task = { 0 }),
 	REQUEST(DTSS_REQUEST_LOG_APPEND,
@@ -129,6 +130,7 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_DRAIN:
 	case DTSS_REQUEST_CORDON:
 	case DTSS_REQUEST_UNCORDON:
+	case DTSS_REQUEST_FORGET:
 	case DTSS_REQUEST_WORKERS:
 	case DTSS_REQUEST_STATS:
 	case DTSS_REQUEST_LOG_APPEND:

@@ -213,7 +213,8 @@ void link_same_request(const struct dtss_request *sample, const struct dtss_requ
 	} else if (sample->type == DTSS_REQUEST_PLACE) {
 		link_same_texts(sample->u.place.tags, got->u.place.tags, sample->u.place.tag_count);
 		SEEN(u.place.tags);
-	} else if (sample->type >= DTSS_REQUEST_DRAIN && sample->type <= DTSS_REQUEST_UNCORDON) {
+	} else if ((sample->type >= DTSS_REQUEST_DRAIN && sample->type <= DTSS_REQUEST_UNCORDON) ||
+		   sample->type == DTSS_REQUEST_FORGET) {
 		TEXT(u.worker);
 	} else if (sample->type == DTSS_REQUEST_LOG_APPEND) {
 		ck_assert_mem_eq(got->u.log_append.chunk.data, sample->u.log_append.chunk.data,

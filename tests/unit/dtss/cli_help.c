@@ -63,7 +63,7 @@ static const struct command *check_call(const char *text)
 
 	snprintf(call, sizeof call, "%.*s", (int)strcspn(text, "|)\n"), text);
 	snprintf(name, sizeof name, "%s", strsep(&rest, " "));
-	if (!command_find(name) && rest)
+	if (rest && (!command_find(name) || strncmp(text, "workers forget ", 15) == 0))
 		snprintf(name + strlen(name), sizeof name - strlen(name), " %s", strsep(&rest, " "));
 	command = command_find(name);
 	ck_assert_msg(command != NULL, "an example uses the unknown command %s", name);

@@ -145,7 +145,20 @@ static void merge_stats_done(struct dtss_node *n, struct dtss_time now, struct n
 	merge_succeed(n, r);
 }
 
-/* ---- drain, cordon and uncordon ---- */
+/* ---- drain, cordon, uncordon and forget ---- */
+
+/* After a move, the old cell forgets the agent. That the agent is online in its new cell is then no error. */
+static void merge_skip_online(const struct node_request *r)
+{
+	struct node_request *parts = r->call != NULL ? r->call->parts : NULL;
+	int forgotten = 0;
+
+	for (const struct node_request *part = parts; part != NULL; part = part->part->next)
+		forgotten |= part->answer.result == 0;
+	for (struct node_request *part = parts; part != NULL && forgotten; part = part->part->next)
+		if (part->answer.result == DTSS_E_STATE && strcmp(part->answer.problem.field, "worker") == 0)
+			part->answer.result = DTSS_E_NOT_FOUND;
+}
 
 /* An agent that has moved is known to two cells, so a missing cell matters even if another one has the name. */
 static void merge_worker_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
@@ -153,6 +166,8 @@ static void merge_worker_done(struct dtss_node *n, struct dtss_time now, struct 
 	const struct merge *m = r->route;
 
 	(void)now;
+	if (r->answer.type == DTSS_REQUEST_FORGET)
+		merge_skip_online(r);
 	if (merge_collect(n, r, DTSS_E_NOT_FOUND))
 		return;
 	if (m->source_count == 0) {
@@ -202,6 +217,7 @@ int route_merge(struct dtss_node *n, struct dtss_time now, struct node_request *
 	case DTSS_REQUEST_DRAIN:
 	case DTSS_REQUEST_CORDON:
 	case DTSS_REQUEST_UNCORDON:
+	case DTSS_REQUEST_FORGET:
 		return merge_fan_out(n, now, r, request, merge_worker_done);
 	case DTSS_REQUEST_WHAT_IF:
 		return merge_what_if(n, r);

@@ -60,6 +60,7 @@ static const struct row {
 	{ R(DRAIN), 0,                    "YY YY DD DD DD DD DD YY" },
 	{ R(CORDON), 0,                   "YY YY DD DD DD DD DD YY" },
 	{ R(UNCORDON), 0,                 "YY YY DD DD DD DD DD YY" },
+	{ R(FORGET), 0,                   "YY YY DD DD DD DD DD YY" },
 	{ R(WORKERS), 0,                  "YY YY Y- Y- Y- DD Y- YY" },
 	{ R(STATS), 0,                    "YY YY Y- Y- DD DD Y- YY" },
 	{ R(GROUP), 0,                    "YY YY YN YN DD DD YN YY" },
@@ -192,6 +193,7 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 		{ .type = R(DRAIN), .u.worker = side->name },
 		{ .type = R(CORDON), .u.worker = side->name },
 		{ .type = R(UNCORDON), .u.worker = side->name },
+		{ .type = R(FORGET), .u.worker = side->name },
 		{ .type = R(GROUP), .u.group = { side->name, row->variant } },
 		{ .type = R(GROUPS), .u.groups.limit = 100 },
 		{ .type = R(RECENT_GROUPS), .u.groups.limit = 100 },
@@ -295,6 +297,8 @@ static char outcome(const struct dtss_principal *p, const struct side *side, con
 {
 	const int result = row->type >= WATCH ? send_frame(p, side, row->type) : ask_request(p, side, row);
 
+	if (row->type == R(FORGET) && result == DTSS_E_STATE)
+		return 'Y'; /* The request was allowed, but the worker is online. */
 	switch (result) {
 	case 0:
 		return shows(side, row) ? 'Y' : '-';

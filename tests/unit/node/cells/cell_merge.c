@@ -444,6 +444,21 @@ START_TEST(workers_are_listed_and_drained_in_their_cells)
 }
 END_TEST
 
+START_TEST(a_moved_worker_is_forgotten_only_where_it_is_silent)
+{
+	const struct dtss_request forget = { .type = DTSS_REQUEST_FORGET, .u.worker = "moved" };
+
+	add_worker(0, "moved");
+	net_pass(&net, DTSS_SUSPICIOUS_MS_DEFAULT + 1);
+	add_worker(1, "moved");
+	ck_assert_int_eq(ask(2, forget), 0);
+	ck_assert_int_eq(ask(2, (struct dtss_request){ .type = DTSS_REQUEST_WORKERS }), 0);
+	ck_assert_uint_eq(cells.item_count, 1);
+	ck_assert_uint_eq(cells.items[0], 1);
+	ck_assert_int_eq(ask(2, forget), DTSS_E_STATE);
+}
+END_TEST
+
 START_TEST(queues_and_keys_are_added_up_by_name)
 {
 	static const char *const names[] = { "a", "b", "c", "default", "one", "two" };
@@ -641,6 +656,7 @@ Suite *suite_unit_cell_merge(void)
 	tcase_add_test(tcase, a_missing_cell_stops_a_bulk_operation_before_any_change);
 	tcase_add_test(tcase, tasks_in_use_do_not_stop_a_removal_in_later_cells);
 	tcase_add_test(tcase, workers_are_listed_and_drained_in_their_cells);
+	tcase_add_test(tcase, a_moved_worker_is_forgotten_only_where_it_is_silent);
 	tcase_add_test(tcase, queues_and_keys_are_added_up_by_name);
 	tcase_add_test(tcase, schedules_are_sorted_by_name);
 	tcase_add_test(tcase, groups_are_listed_in_both_orders);

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/engine.h"
+
+/*
+ * X6: a new incarnation may be a second machine with the same name, so it does not show that the old one is dead. The old
+ * attempts keep their leases, unless the new incarnation gives one of two proofs:
+ *
+ *      it has the very next number     Only a process that has seen the old one end uses that number.
+ *      DTSS_TAG_REPLACES               It has cleaned up after the old one, in the same work directory.
+ *
+ * Both are in the worker's record, so the next leader comes to the same conclusion.
+ */
+static int replaced_tag_names(const char *tag, uint64_t incarnation)
+{
+	const size_t prefix = sizeof DTSS_TAG_REPLACES - 1;
+	size_t at = strlen(tag);
+
+	if (strncmp(tag, DTSS_TAG_REPLACES, prefix) != 0)
+		return 0;
+	for (; at > prefix && incarnation > 0 && tag[at - 1] == (char)('0' + incarnation % 10); at--)
+		incarnation /= 10;
+	return at == prefix && incarnation == 0;
+}
+
+static int replaced_proves(uint64_t old, uint64_t incarnation, const char *const *tags, size_t tag_count)
+{
+	size_t i;
+
+	DTSS_ASSERT(old < incarnation);
+	for (i = 0; i < tag_count; i++)
+		if (tags[i] && replaced_tag_names(tags[i], old))
+			return 1;
+	return incarnation == old + 1;
+}
+
+int worker_outlived(const struct dtss_sched *s, const struct worker *w, uint64_t incarnation)
+{
+	return incarnation < w->incarnation &&
+	       (!sched_since(s, RULES_0_4) ||
+		replaced_proves(incarnation, w->incarnation, w->shape.tags, w->shape.tag_count));
+}
+
+int worker_has_twin(const struct dtss_sched *s, const struct worker *w)
+{
+	const struct task *t;
+
+	for (t = w->live; t; t = t->tries->next_live)
+		if (task_live(t)->incarnation < w->incarnation && !worker_outlived(s, w, task_live(t)->incarnation))
+			return 1;
+	return 0;
+}
+
+int worker_conflicts(const struct dtss_sched *s, const struct dtss_heartbeat *hb)
+{
+	const struct worker *w = worker_find(s, hb->name);
+
+	if (!w || w->kind != DTSS_WORKER_AGENT || hb->incarnation <= w->incarnation)
+		return 0;
+	return (w->live || (w->status == DTSS_WORKER_ONLINE && !w->stopping)) &&
+	       !replaced_proves(w->incarnation, hb->incarnation, hb->tags, hb->tag_count);
+}

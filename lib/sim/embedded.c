@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "sim/sim.h"
+
+/*
+ * S11 for a program that embeds both the scheduler and its worker. It runs several times on a store of its own, takes some
+ * tasks, finishes most of them, and then closes its node or crashes. Only an attempt that it took and did not finish, or one
+ * that it held at a crash, may count as lost; and the next run must not have to wait for a lease.
+ */
+#define EMBEDDED_TASKS 8
+#define EMBEDDED_RUNS 6
+
+struct embedded {
+	struct dtss_store base; /* first: a handle that outlives each run */
+	struct dtss_store *inner;
+	int crashed;
+	struct dtss_time now;
+	dtss_task_id ids[EMBEDDED_TASKS];
+	uint32_t lost_min[EMBEDDED_TASKS], lost_max[EMBEDDED_TASKS];
+};
+
+static int embedded_info(struct dtss_store *store, struct dtss_store_info *ret_info)
+{
+	struct dtss_store *inner = ((struct embedded *)store)->inner;
+
+	return inner->ops->info(inner, ret_info);
+}
+
+static int embedded_load(struct dtss_store *store, const void **ret_data, size_t *ret_len)
+{
+	struct dtss_store *inner = ((struct embedded *)store)->inner;
+
+	return inner->ops->load(inner, ret_data, ret_len);
+}
+
+static int embedded_submit(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)
+{
+	const struct embedded *e = (struct embedded *)store;
+
+	return e->crashed ? 0 : e->inner->ops->submit(e->inner, op, token);
+}
+
+static int embedded_poll(struct dtss_store *store, struct dtss_store_done *ret_done)
+{
+	struct dtss_store *inner = ((struct embedded *)store)->inner;
+
+	return inner->ops->poll(inner, ret_done);
+}
+
+static int embedded_fd(struct dtss_store *store)
+{
+	(void)store;
+	return -1;
+}
+
+/* The next run must not see the completions of this one. */
+static void embedded_close(struct dtss_store *store)
+{
+	struct dtss_store_done done = { .size = sizeof done };
+
+	while (embedded_poll(store, &done) == 1)
+		continue;
+}
+
+static const struct dtss_store_ops embedded_ops = { sizeof embedded_ops, "embedded",    embedded_info, embedded_load,
+						    embedded_submit,     embedded_poll, embedded_fd,   embedded_close };
+
+static void embedded_check(struct sim *s, const struct embedded *e, struct dtss_node *node)
+{
+	struct dtss_task_view view;
+
+	for (size_t i = 0; i < EMBEDDED_TASKS; i++) {
+		if (dtss_sched_task_get(dtss_node_sched(node), e->ids[i], &view) != 0)
+			continue;
+		if (view.lost_count > e->lost_max[i])
+			sim_violate(s, "S11", "a clean close charged a task that the program had not taken",
+				    e->ids[i].v, view.lost_count);
+		if (view.lost_count < e->lost_min[i])
+			sim_violate(s, "L2", "an attempt that an earlier program abandoned was not counted as lost",
+				    e->ids[i].v, view.lost_count);
+	}
+}
+
+static void embedded_work(struct sim *s, struct embedded *e, struct dtss_node *node, uint64_t takes)
+{
+	struct dtss_work work;
+
+	for (uint64_t i = 0; i < takes && dtss_node_take(node, e->now, &work) == 1; i++) {
+		const uint64_t at = work.task.v - e->ids[0].v;
+
+		if (i == 0)
+			embedded_check(s, e, node);
+		if (sim_choose(s, 4) < 3) {
+			DTSS_ASSERT(dtss_node_finish(node, e->now, work.fence, NULL) == 0);
+		} else {
+			e->lost_min[at]++;
+			e->lost_max[at]++;
+		}
+	}
+}
+
+static void embedded_run(struct sim *s, struct embedded *e)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .name = "embedded", .retry.lost_max = 100 };
+	struct dtss_node_config cfg = { .size = sizeof cfg, .store = &e->base, .mem = &s->arena.mem };
+	struct dtss_stats stats = { .size = sizeof stats };
+	struct dtss_node *node;
+
+	cfg.slots = 1 + (uint32_t)sim_choose(s, SIM_SLOTS_MAX);
+	e->crashed = 0;
+	e->now.mono_ns += 10 * SIM_S;
+	e->now.wall_ns += (int64_t)(10 * SIM_S);
+	DTSS_ASSERT(dtss_node_open(&node, &cfg, e->now) == 0);
+	for (size_t i = 0; i < EMBEDDED_TASKS; i++)
+		if (e->ids[i].v == 0)
+			DTSS_ASSERT(dtss_node_submit(node, e->now, &spec, &e->ids[i]) == 0);
+	embedded_work(s, e, node, 1 + sim_choose(s, 2));
+	e->crashed = sim_choose(s, 4) == 3;
+	for (size_t i = 0; e->crashed && i < EMBEDDED_TASKS; i++)
+		e->lost_max[i]++;
+	dtss_sched_stats(dtss_node_sched(node), &stats);
+	if (!e->crashed && stats.live[DTSS_TASK_LEASED] > 0)
+		SOMETIMES(s, SIM_PROBE_CLOSED_WITH_UNTAKEN);
+	dtss_node_close(node);
+}
+
+void embedded_program(struct sim *s)
+{
+	struct embedded e = { .base.ops = &embedded_ops, .now.wall_ns = INT64_C(1700000000) * 1000000000 };
+
+	s->arena.refuse_in = 0;
+	if (sim_choose(s, 4) < 3 || !arena_ready(&s->arena))
+		return;
+	DTSS_ASSERT(dtss_memory_open(&e.inner, &s->arena.mem) == 0);
+	for (int run = 0; run < EMBEDDED_RUNS && arena_ready(&s->arena); run++)
+		embedded_run(s, &e);
+	e.inner->ops->close(e.inner);
+}
