@@ -46,8 +46,8 @@ static int list_ids_newest(const void *a, const void *b)
 	return list_ids_oldest(b, a);
 }
 
-/* Keeps each ID after the cursor once. */
-static void list_ids_sort(struct node_list_ids *l)
+/* Keeps each ID after the cursor once. A page must not end at another cell's ID, which the router would take for this cell's. */
+static void list_ids_sort(struct node_list_ids *l, uint64_t cell)
 {
 	const struct dtss_task_query *q = &l->query;
 	struct spot last = query_begin(q);
@@ -59,7 +59,7 @@ static void list_ids_sort(struct node_list_ids *l)
 	for (size_t i = 0; i < q->id_count; i++) {
 		const struct spot spot = query_spot(q, l->entries[i].id, 0);
 
-		if (spot.id == 0 || !query_before(q, last, spot))
+		if (spot.id == 0 || spot.id >> DTSS_CELL_SHIFT != cell || !query_before(q, last, spot))
 			continue;
 		l->entries[l->total++].id = spot.id;
 		last = spot;
@@ -166,7 +166,7 @@ void node_list_ids_begin(struct dtss_node *n, struct node_request *r, const stru
 		l->entries = keep_array(&r->keep, query->id_count, sizeof *l->entries);
 	}
 	if (l != NULL && !r->keep.failed) {
-		list_ids_sort(l);
+		list_ids_sort(l, n->sched_cfg.cell);
 		rc = list_ids_from_engine(n, r);
 	}
 	if (rc < 0)

@@ -38,6 +38,9 @@ def lists_cover_all_cells():
         same(listed(cell.dtss("ls")), ids)
         same(listed(cell.dtss("ls", "--limit", 4)), ids[-4:])
         same(json.loads(cell.dtss("stats", "--json"))["live"]["ready"], 9)
+    for query in ("", "&order=newest", "&cursor=start", "&cursor=start&order=newest"):
+        found = pages(a, f"/tasks?ids={','.join(map(str, ids))}&limit=1{query}", "tasks")
+        same(sorted(task["id"] for task in found), sorted(ids))
     same(listed(a.dtss("ls", "--cell", 1)), ids[1::3])
     same(listed(a.dtss("ls", "--sort", "id")), sorted(ids))
     for query, expected in (("", sorted(ids)), ("&order=newest", sorted(ids)[::-1]), ("&cursor=start", ids),
