@@ -31,6 +31,7 @@
 #: Test
 #: make check         run all tests; SUITES="unit/map story/cli" selects suites or directories, and JOBS=N sets the
 #:                    number of processes (default: three per CPU, at most 8)
+#: make check-roundtrip  compare random tasks and schedules across all interfaces; ROUNDTRIP="--seed 7 cells" selects a run
 #: make check-redis   run the cluster suites on Redis instead of PostgreSQL
 #: make check-web     test the web UI in Chromium; WEB_TESTS="test_tasks.py -k retry" selects tests
 #: make deps-web      like deps, plus Chromium, Selenium and the tools that check-web and lint need for the web UI
