@@ -134,7 +134,7 @@ static const char *diff_retry(const struct dtss_retry *a, const struct dtss_retr
 #define DIFF_NUMBER(member) diff_note(d, a->member != b->member, #member, NULL)
 #define DIFF_TEXT(member) diff_note(d, diff_text(a->member, b->member), #member, NULL)
 #define DIFF_TEXT_OR_EMPTY(member) diff_note(d, diff_optional_text(a->member, b->member), #member, NULL)
-#define DIFF_WHENS(member) (void)0 /* The conditions are compared as part of after. */
+#define DIFF_WHENS(member) diff_note(d, 0, #member, NULL) /* The conditions are compared as part of after. */
 #define DIFF_SET(member) DIFF_ARRAY(#member, member, SPEC_COUNT_##member, NULL)
 #define DIFF_AMOUNTS(member) DIFF_ARRAY(#member, member, SPEC_COUNT_##member, diff_amount)
 #define DIFF_RATES(member) DIFF_ARRAY("rate", member, SPEC_COUNT_##member, diff_rate)
