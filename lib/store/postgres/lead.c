@@ -90,6 +90,26 @@ static int call_lead(struct pg_lane *lane, struct pg_op *o, const struct fork *f
 	return DTSS_OK;
 }
 
+/*
+ * If the server's clock was set back, the lease still ends one term from now, because no holder relies on it for longer.
+ * After a promotion, lead() waits for the longer of the two terms.
+ */
+static int limit_lease(struct pg_conn *conn, uint64_t ttl_ms)
+{
+	struct pg_params params = { 0 };
+	PGresult *result;
+	int error;
+
+	(void)pg_int(&params, ttl_ms < TTL_MS_MAX ? ttl_ms : TTL_MS_MAX);
+	error = pg_call(conn,
+			"UPDATE @.lease SET expires = clock_timestamp() + greatest(term, $1 * interval '1 ms')"
+			" WHERE expires > clock_timestamp() + greatest(term, $1 * interval '1 ms')",
+			&params, &result);
+	if (error == DTSS_OK)
+		PQclear(result);
+	return error;
+}
+
 int pg_lead(struct pg_lane *lane, struct pg_op *o)
 {
 	struct fork fork = { 0 };
@@ -101,6 +121,8 @@ int pg_lead(struct pg_lane *lane, struct pg_op *o)
 			error = call_lead(lane, o, &fork);
 	}
 	PQclear(fork.old);
+	if (error == DTSS_OK && o->done.u.epoch == 0)
+		error = limit_lease(&lane->conn, o->op.u.lead.ttl_ms);
 	if (error < 0 || o->done.u.epoch == NEEDS_META || o->done.u.epoch == 0) {
 		o->done.result = o->done.u.epoch == 0 ? DTSS_E_NOT_LEADER : DTSS_E_AGAIN;
 		o->done.u.epoch = 0;

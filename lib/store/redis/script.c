@@ -68,10 +68,14 @@ const char rd_script[] =
 	"  return {'ok', head.id, get('index'), get('stamp'), now, holds(head.term) and get('term') or 0, get('snapshot')}\n"
 	"end\n"
 
-	/* The previous server may have granted or renewed the lock in writes that were lost, so a whole term must pass. */
+	/*
+	 * The previous server may have granted or renewed the lock in writes that were lost, so a whole term must pass.
+	 * If the clock was set back, the lock still ends one term from now, because no holder relies on it for longer.
+	 */
 	"function op.acquire(holder, ttl)\n"
 	"  begin_small_write()\n"
 	"  ttl = ttl * 1000\n"
+	"  if get('expires') > now + get('ttl') then set{expires = now + get('ttl')} end\n"
 	"  if now < get('expires') and head.holder ~= holder then return {'held'} end\n"
 	"  if get('changed') > now then set{changed = now} end\n"
 	"  if get('changed') > 0 and now < get('changed') + max(ttl, get('ttl')) then return {'held'} end\n"

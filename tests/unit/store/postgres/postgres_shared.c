@@ -290,6 +290,19 @@ START_TEST(the_output_of_a_removed_task_is_counted_and_then_deleted_in_slices)
 }
 END_TEST
 
+/* Moving the stored expiry forward is the same as setting the server's clock back. */
+START_TEST(a_lease_ends_after_one_term_although_the_clock_was_set_back)
+{
+	uint64_t began_ms;
+
+	ck_assert_int_eq(pgkit_lead(&a, "a", 300, 0), DTSS_OK);
+	postgres_sql(db, "UPDATE lease SET expires = expires + interval '1 hour'");
+	began_ms = pgkit_now_ms();
+	pgkit_await_lead(&b, "b", 50, 0);
+	ck_assert_uint_ge(pgkit_now_ms() - began_ms, 299);
+}
+END_TEST
+
 Suite *suite_unit_postgres_shared(void)
 {
 	Suite *s = suite_create("unit/postgres_shared");
@@ -300,6 +313,7 @@ Suite *suite_unit_postgres_shared(void)
 		return s;
 	tcase_add_checked_fixture(tc, begin, end);
 	tcase_add_test(tc, a_lease_is_taken_over_only_after_it_expires_and_the_old_leader_writes_nothing);
+	tcase_add_test(tc, a_lease_ends_after_one_term_although_the_clock_was_set_back);
 	tcase_add_test(tc, a_commit_must_continue_the_head_and_the_head_may_be_resent);
 	tcase_add_test(tc, a_renewal_overtakes_a_blocked_read);
 	tcase_add_test(tc, commits_wait_when_the_tables_fall_behind);

@@ -390,6 +390,21 @@ START_TEST(damage_stops_every_operation)
 }
 END_TEST
 
+/* Moving the stored expiry forward is the same as setting the server's clock back. */
+START_TEST(a_lock_ends_after_one_term_although_the_clock_was_set_back)
+{
+	uint64_t began_ms;
+
+	open_all("");
+	ck_assert_int_eq(rdkit_acquire(&a, "a", TERM_MS), DTSS_OK);
+	redis_say(&server, "HINCRBY dtss:head expires 3600000000");
+	began_ms = now_ms();
+	rdkit_await_lock(&b, "b", 1);
+	ck_assert_uint_ge(now_ms() - began_ms, TERM_MS - 1);
+	close_all();
+}
+END_TEST
+
 Suite *suite_unit_redis_log(void)
 {
 	Suite *suite = suite_create("unit/redis_log");
@@ -401,6 +416,7 @@ Suite *suite_unit_redis_log(void)
 		return suite;
 	tcase_add_test(tcase, the_lock_has_one_holder_and_fences_earlier_terms);
 	tcase_add_test(tcase, a_lock_that_is_not_renewed_expires);
+	tcase_add_test(tcase, a_lock_ends_after_one_term_although_the_clock_was_set_back);
 	tcase_add_test(tcase, a_restart_ends_the_term_and_begins_a_timeline);
 	tcase_add_test(tcase, a_new_replica_changes_nothing_but_a_demotion_and_promotion_does);
 	tcase_add_test(tcase, entries_are_chained_and_a_repeated_append_is_recognized);
