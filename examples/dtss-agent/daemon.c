@@ -85,15 +85,16 @@ static void daemon_told_to_end(struct agent_daemon *d, struct dtss_time now)
 /* A scheduler may get a new token while tasks run here; all else is said on the command line. */
 static void daemon_reload(struct agent_daemon *d)
 {
-	const char *path = d->settings->token_file;
 	struct problem problem = { 0 };
 	struct token token = { 0 };
+	int rc;
 
 	if (d->ca_copy[0] && ca_copy(d->settings->tls.ca, d->ca_copy, &problem) != 0)
 		log_line(LOG_ERROR, "SIGHUP: tasks keep the current CA certificates: %s", problem.sentence);
-	if (!path)
+	rc = credentials_reread(d->settings, &token, &problem);
+	if (rc == 0)
 		log_line(LOG_INFO, "SIGHUP: no token file to reload; changing options requires a restart");
-	else if (token_read(&token, path, &problem) < 0)
+	else if (rc < 0)
 		log_line(LOG_ERROR, "SIGHUP: reload failed, keeping the current token: %s", problem.sentence);
 	else if (post_client_token(&d->client, token.text) < 0)
 		log_line(LOG_ERROR, "SIGHUP: reload failed, keeping the current token: out of memory");
@@ -167,7 +168,8 @@ static void daemon_token_rejected(struct agent_daemon *d, const char *server)
 	const char *fix = "pass the scheduler's token with --token-file or DTSS_TOKEN";
 
 	if (s->joined && !s->token_file)
-		fix = "it may have been revoked, so run dtss cluster invite and restart the agent with the new invitation";
+		fix = "it may have been revoked, so run dtss cluster invite and restart the agent with the new invitation; "
+		      "if it was rotated, see \"Rotating the token\" in dtss-agent(8)";
 	else if (d->was_up && s->token_file)
 		fix = "put a valid token into the token file and send SIGHUP";
 	if (d->was_up) {

@@ -112,6 +112,18 @@ void credentials_remember_members(const struct settings *s, const struct address
 		log_line(LOG_WARNING, "cannot save the cluster's members for the next start: %s", p.sentence);
 }
 
+int credentials_reread(const struct settings *s, struct token *ret_token, struct problem *p)
+{
+	int rc;
+
+	if (!s->token_file && !s->joined)
+		return 0;
+	rc = s->token_file ? token_read(ret_token, s->token_file, p) : join_read_token(s->joined, ret_token, p);
+	if (rc == 0 && !s->token_file)
+		s->joined->token = *ret_token;
+	return rc < 0 ? rc : 1;
+}
+
 static int credentials_token(struct settings *s)
 {
 	const char *secret = variable("DTSS_TOKEN");

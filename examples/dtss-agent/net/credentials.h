@@ -11,6 +11,9 @@ int credentials_join(struct settings *s, const char *host_name);
 /* Sets the token and the TLS files from the options or the environment, once the server is known. */
 int credentials_resolve(struct settings *s);
 
+/* Reads the token again from --token-file or from the saved join. Returns 1, 0 if it has neither, or an error. */
+int credentials_reread(const struct settings *s, struct token *ret_token, struct problem *p);
+
 /* A joined agent keeps the cluster's members across restarts, so that it can start while its first scheduler is down. */
 void credentials_recall_members(const struct settings *s, struct addresses *set);
 void credentials_remember_members(const struct settings *s, const struct addresses *set);

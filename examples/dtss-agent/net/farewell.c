@@ -5,6 +5,7 @@
 #include <sys/time.h>
 #include "dtss-agent/daemon.h"
 #include "dtss-agent/limits.h"
+#include "dtss-agent/net/credentials.h"
 #include "dtss-agent/net/long_poll.h"
 
 /* The agent's own client has sockets that the guard closed, and its token may have changed since the fork. */
@@ -14,7 +15,7 @@ static int farewell_client(struct post_client *client, const struct agent_daemon
 	struct problem problem = { 0 };
 	struct token token;
 
-	if (!s->token_file || token_read(&token, s->token_file, &problem) < 0)
+	if (credentials_reread(s, &token, &problem) != 1)
 		token = s->token;
 	if (post_client_init(client, d->finder.shared_url[0] ? d->finder.shared_url : d->client.base, token.text) < 0)
 		return -1;

@@ -158,11 +158,23 @@ static int join_take(struct join *j, const char *line, const json_t *object)
 	return 1;
 }
 
+static int join_parse(const char *path, json_t **ret_state, struct problem *p)
+{
+	char *text;
+	size_t len;
+	int rc = file_read(path, JOIN_FILE_MAX, &text, &len, p);
+
+	if (rc != 0)
+		return rc;
+	*ret_state = json_loadb(text, len, 0, NULL);
+	free(text);
+	return 0;
+}
+
 static int join_read(struct join *j, const char *work_dir, const char *name, struct problem *p)
 {
-	char path[JOIN_PATH_MAX], *text;
+	char path[JOIN_PATH_MAX];
 	json_t *state;
-	size_t len;
 	int rc;
 
 	if (snprintf(j->base, sizeof j->base, "%s/join%s%s", work_dir, name ? "-" : "", name ? name : "") >=
@@ -171,13 +183,11 @@ static int join_read(struct join *j, const char *work_dir, const char *name, str
 	(void)snprintf(path, sizeof path, "%s.json", j->base);
 	if (access(path, F_OK) != 0 && (errno == ENOENT || errno == ENAMETOOLONG))
 		return 0;
-	rc = file_read(path, JOIN_FILE_MAX, &text, &len, p);
+	rc = join_parse(path, &state, p);
 	if (rc != 0)
 		return rc;
-	state = json_loadb(text, len, 0, NULL);
 	rc = join_take(j, json_string_value(json_object_get(state, "line")), state);
 	json_decref(state);
-	free(text);
 	return rc ? 1 : problem_set(p, DTSS_E_CORRUPT, "%s is damaged; join again with a new invitation", path);
 }
 
@@ -190,6 +200,28 @@ int join_load(struct join *j, const char *work_dir, const char *name, struct pro
 	    strcmp(j->name, name) == 0)
 		return 1;
 	return join_read(j, work_dir, name, p);
+}
+
+int join_read_token(const struct join *j, struct token *ret_token, struct problem *p)
+{
+	struct problem ignored = { 0 };
+	char path[JOIN_PATH_MAX];
+	struct token token;
+	const char *text;
+	json_t *state;
+	int rc;
+
+	(void)snprintf(path, sizeof path, "%s.json", j->base);
+	rc = join_parse(path, &state, p);
+	if (rc != 0)
+		return rc;
+	text = json_string_value(json_object_get(state, "token"));
+	if (text && token_set(&token, text, &ignored) == 0)
+		*ret_token = token;
+	else
+		rc = problem_set(p, DTSS_E_CORRUPT, "%s: expected a JSON object with a valid \"token\"", path);
+	json_decref(state);
+	return rc;
 }
 
 static int join_save(const struct join *j, struct problem *p)
@@ -208,8 +240,12 @@ static int join_save(const struct join *j, struct problem *p)
 
 int join_set_members(struct join *j, const char *members, struct problem *p)
 {
+	struct problem ignored = { 0 };
+
 	if (strcmp(j->members, members) == 0)
 		return 0;
+	/* The operator may have rotated the token in the file. If the file is unusable, the last known token is written. */
+	(void)join_read_token(j, &j->token, &ignored);
 	(void)snprintf(j->members, sizeof j->members, "%s", members);
 	return join_save(j, p);
 }

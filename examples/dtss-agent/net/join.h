@@ -34,6 +34,8 @@ int join_exchange(struct join *j, const char *line, const char *server, const ch
 		  const struct dtss_tls_config *tls, struct problem *p);
 /* Returns 1 if the line has a CA certificate. */
 int join_has_ca(const char *line);
+/* Reads the token that the saved state has now. Returns 0, or an error that leaves *ret_token unchanged. */
+int join_read_token(const struct join *j, struct token *ret_token, struct problem *p);
 /* Saves another list of members. Returns 0 or an error. */
 int join_set_members(struct join *j, const char *members, struct problem *p);
 /* Sets j->ca, and writes that file. Returns 0 or an error. */

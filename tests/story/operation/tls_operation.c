@@ -29,6 +29,7 @@ static const char *const scripts[] = {
 	"tls_setup.py second_scheduler",
 	"tls_setup.py mistakes",
 	"tls_setup.py invite",
+	"tls_setup.py rotate_joined",
 	"tls_setup.py two_machines",
 };
 

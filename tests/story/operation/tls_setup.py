@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Test dtss cluster init and dtss cluster invite. The argument names the function to run."""
 
+import json
 import os
 import shutil
 import socket
@@ -97,6 +98,29 @@ def invite(site: Installation) -> None:
     site.run("dtss workers | grep '^one.online'")
     site.run(f"if XDG_STATE_HOME=$PWD/two {line} {options}; then exit 1; fi")
     site.run("dtss token ls | grep -c invitation", "1\n")  # The agent that distrusted the server has not used it.
+
+
+def rotate_joined(site: Installation) -> None:
+    """Follow "Rotating the token" in dtss-agent(8) while a task runs."""
+    start(site)
+    line = site.run("dtss cluster invite gpu1").stdout.strip()
+    agent = site.start(f"exec {line} --allow-root --grace 1 --work-dir work 2>agent.log")
+    site.run("dtss submit -- sh -c \"touch $PWD/began; until [ -e $PWD/end ]; do sleep 0.05; done\"")
+    site.until("test -e began")
+    saved = read("work/join.json")
+    Path("work/join.json").write_text("{")
+    site.run(f"kill -HUP {agent.pid}")
+    eventually(lambda: "reload failed, keeping the current token" in read("agent.log"), "the error")
+    token = site.run("dtss token rotate gpu1 --overlap 1h").stdout.strip()
+    Path("work/join.json").write_text(json.dumps({**json.loads(saved), "token": token}))
+    site.run(f"kill -HUP {agent.pid}")
+    eventually(lambda: "reloaded the token" in read("agent.log"), "the reload")
+    token = site.run("dtss token rotate gpu1 --overlap 0").stdout.strip()
+    eventually(lambda: "rejected this agent" in read("agent.log"), "the rejection")
+    Path("work/join.json").write_text(json.dumps({**json.loads(saved), "token": token}))
+    site.run(f"kill -HUP {agent.pid}; touch end; dtss wait 1")
+    site.run("dtss ls --columns tries", "1\n")
+    site.run("dtss run -- echo hello", "hello\n")
 
 
 class Machine:
