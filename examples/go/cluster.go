@@ -37,6 +37,7 @@ type cluster struct {
 	addresses []string  // The listed ones come first.
 	listed    int
 	denied    map[string]time.Time // by address: the start of the last attempt that proved it was not the leader
+	responded map[string]time.Time // by address: the start of the last attempt to which it responded as a standby
 	direct    map[string]bool      // by address: its last response came from a scheduler at this very address
 	first     int                  // where the next round starts
 	shared    bool                 // a response has come from a scheduler with a shared store
@@ -52,7 +53,8 @@ func validAddress(address string) bool {
 }
 
 func newCluster(path, token string) (*cluster, error) {
-	c := &cluster{token: token, scheme: "dtss://", denied: map[string]time.Time{}, direct: map[string]bool{}}
+	c := &cluster{token: token, scheme: "dtss://", direct: map[string]bool{}}
+	c.denied, c.responded = map[string]time.Time{}, map[string]time.Time{}
 	if usesTLS(path) {
 		c.scheme, c.tls = "dtsss://", &tlsFiles{}
 	}
@@ -125,7 +127,9 @@ func (c *cluster) dial(ctx context.Context) (*wire, error) {
 		}
 		failures = append(failures, err)
 		// A single address is dialled by name, and that error covers only the first of the host's IP addresses.
-		if leader != "" || (err.Code == ErrNotFound.Code && c.direct[address] && c.canFailOver()) {
+		if leader != "" {
+			c.deny(address, leader, begun)
+		} else if err.Code == ErrNotFound.Code && c.direct[address] && c.canFailOver() {
 			c.denied[address] = begun
 		}
 		leader = c.addressOf(leader)
@@ -135,6 +139,18 @@ func (c *cluster) dial(ctx context.Context) (*wire, error) {
 		at = c.next(at, c.find(leader), tried)
 	}
 	return nil, c.verdict(failures)
+}
+
+// deny records the response of a standby. A firewall can refuse connections in the name of the leader that the standby names,
+// so the denial counts only up to that leader's own last response as a standby; see dtss_agent_standby(3).
+func (c *cluster) deny(address, leader string, begun time.Time) {
+	c.responded[address] = begun
+	if leader != "none" {
+		begun = c.responded[c.addressOf(leader)]
+	}
+	if begun.After(c.denied[address]) {
+		c.denied[address] = begun
+	}
 }
 
 // next returns -1 if every address has been tried.
@@ -316,6 +332,7 @@ func (c *cluster) setMembers(urls []string) {
 		if c.find(address) < 0 {
 			delete(c.direct, address)
 			delete(c.denied, address)
+			delete(c.responded, address)
 		}
 	}
 }

@@ -72,3 +72,19 @@ func TestOnlyTheDenialsOfAllMembersRenewALease(t *testing.T) {
 	w.members.version = 1
 	deny("a:1", 9, 5) // the grace period ends
 }
+
+func TestANamedLeaderMustDenyByAResponse(t *testing.T) {
+	c, err := newCluster("dtss://a:1,b:1", "")
+	must(t, err)
+	start, urls := time.Now(), []string{"http://a:1", "http://b:1"}
+	c.denied["a:1"] = start.Add(time.Minute) // a firewall refuses
+	c.deny("b:1", "http://a:1", start.Add(time.Minute))
+	if !c.leaderless(urls).IsZero() {
+		t.Error("a refusal counts although b names a as the leader")
+	}
+	c.deny("a:1", "none", start)
+	c.deny("b:1", "http://a:1", start.Add(time.Minute))
+	if c.leaderless(urls) != start {
+		t.Error("the leader's own response does not count")
+	}
+}

@@ -172,10 +172,14 @@ DTSS_API uint64_t dtss_agent_alone(struct dtss_agent *a, struct dtss_time now, u
 /* The URL of member i of the cluster, as the leader has listed it; NULL after the last one. Valid until the next
  * dtss_agent_message(). Since 0.3. */
 DTSS_API const char *dtss_agent_member(const struct dtss_agent *a, size_t i);
-/* The member at this URL refused a connection, or responded that it does not lead. asked_ns is when that request began. Once
+/* The member at this URL refused a connection, or responded that it knows no leader. asked_ns is when that request began. Once
  * every member has done so, leases are renewed from the oldest of these requests, for at most the leader's grace_ms. A URL
  * that is not a member's has no effect. Since 0.3. */
 DTSS_API void dtss_agent_not_leader(struct dtss_agent *a, struct dtss_time now, const char *url, uint64_t asked_ns);
+/* Likewise for a member that responded that it does not lead, and named leader_url as the leader; NULL: it knows none. A named
+ * leader must itself respond that it does not lead, because a firewall can refuse connections in its place. Since 0.4. */
+DTSS_API void dtss_agent_standby(struct dtss_agent *a, struct dtss_time now, const char *url, const char *leader_url,
+				 uint64_t asked_ns);
 /* For a driver that ends, when all processes have, before everything is acknowledged: the next incarnation reports what stands
  * in it. Valid until the next call; NULL: there is nothing to report. */
 DTSS_API const struct dtss_message *dtss_agent_last(struct dtss_agent *a);

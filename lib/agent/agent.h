@@ -90,7 +90,8 @@ struct agent_attempt {
 };
 
 struct agent_member {
-	uint64_t denied_ns; /* when the newest request began that it refused or denied; 0: there was none */
+	uint64_t denied_ns;    /* when the newest request began that it refused or denied; 0: there was none */
+	uint64_t responded_ns; /* likewise, without refusals; it is not saved, because the next probe restores it */
 	char url[DTSS_MEMBER_URL_MAX + 1];
 };
 

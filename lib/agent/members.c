@@ -49,7 +49,7 @@ void agent_members_learn(struct dtss_agent *a, const struct dtss_message_answer 
 	if (m->members_version <= c->version)
 		return;
 	for (c->count = 0; at != NULL && members_take(&at, c->members[c->count].url); c->count++)
-		c->members[c->count].denied_ns = 0;
+		c->members[c->count].denied_ns = c->members[c->count].responded_ns = 0;
 	c->version = (uint32_t)m->members_version;
 	c->grace_ms = m->grace_ms;
 	agent_changed(a);
@@ -118,4 +118,28 @@ void dtss_agent_not_leader(struct dtss_agent *a, struct dtss_time now, const cha
 	for (i = 0; i < a->count; i++)
 		if (a->attempts[i]->covered)
 			agent_renew_alone(a, a->attempts[i], from_ns);
+}
+
+/*
+ * A firewall can refuse connections in the name of a live leader. A denial that names a leader therefore counts only up to
+ * the time at which that leader itself last responded with a denial.
+ */
+void dtss_agent_standby(struct dtss_agent *a, struct dtss_time now, const char *url, const char *leader_url,
+			uint64_t asked_ns)
+{
+	uint64_t confirmed_ns = leader_url != NULL ? 0 : DTSS_NEVER;
+	size_t i;
+
+	DTSS_ASSERT(url != NULL);
+	if (asked_ns > now.mono_ns)
+		asked_ns = now.mono_ns;
+	for (i = 0; i < a->cluster.count; i++) {
+		struct agent_member *member = &a->cluster.members[i];
+
+		if (member->responded_ns < asked_ns && strcmp(member->url, url) == 0)
+			member->responded_ns = asked_ns;
+		if (leader_url != NULL && strcmp(member->url, leader_url) == 0)
+			confirmed_ns = member->responded_ns;
+	}
+	dtss_agent_not_leader(a, now, url, asked_ns < confirmed_ns ? asked_ns : confirmed_ns);
 }

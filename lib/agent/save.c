@@ -148,6 +148,7 @@ static int restore_members(struct wire_in *in, struct dtss_agent *a)
 		const char *url;
 
 		c->members[c->count].denied_ns = wire_get64(in);
+		c->members[c->count].responded_ns = 0;
 		url = wire_get_string(in, DTSS_MEMBER_URL_MAX);
 		cut_text(c->members[c->count].url, DTSS_MEMBER_URL_MAX + 1, url != NULL ? url : "");
 	}

@@ -122,6 +122,18 @@ static int upgrade_refused(struct posix_wire *wire, int status)
 	return posix_wire_fail(wire, status == 403 ? DTSS_E_DENIED : DTSS_E_IO, reason);
 }
 
+/* This is the rule of dtss_agent_standby(3): a leader that a standby names must deny by a response, not by a refusal. */
+static void upgrade_denied(struct posix_wire *wire, struct posix_address *address)
+{
+	const size_t named = posix_list_find(&wire->list, wire->leader);
+
+	address->responded_ns = wire->begun_ns;
+	if (strcmp(wire->leader, "none") == 0)
+		address->denied_ns = wire->begun_ns;
+	else if (named < wire->list.count && address->denied_ns < wire->list.all[named].responded_ns)
+		address->denied_ns = wire->list.all[named].responded_ns;
+}
+
 static int upgrade_responded(struct posix_wire *wire)
 {
 	const char *leader = upgrade_header(wire->head, "Dtss-Leader");
@@ -141,8 +153,8 @@ static int upgrade_responded(struct posix_wire *wire)
 	if (leader == NULL || (status != 307 && status != 503))
 		return upgrade_refused(wire, status);
 	wire->is_cluster = 1;
-	address->denied_ns = wire->begun_ns;
 	(void)snprintf(wire->leader, sizeof wire->leader, "%.*s", (int)strcspn(leader, "\r\n"), leader);
+	upgrade_denied(wire, address);
 	(void)snprintf(reason, sizeof reason, "not the leader (leader: %s)", wire->leader);
 	return posix_wire_fail(wire, DTSS_E_NOT_LEADER, reason);
 }

@@ -33,10 +33,11 @@ struct posix_address {
 	size_t host_at;
 	size_t host_len;
 	unsigned long port;
-	uint64_t denied_ns; /* the start of the last attempt that proved it was not the leader; 0 if none did */
-	int direct;         /* 1: its last response came from a scheduler at this very address */
-	int named;          /* 1: it is in the newest member list */
-	int result;         /* its error in this round; 0 if it has not been tried */
+	uint64_t denied_ns;    /* the start of the last attempt that proved it was not the leader; 0 if none did */
+	uint64_t responded_ns; /* the start of the last attempt to which it responded that it was not the leader */
+	int direct;            /* 1: its last response came from a scheduler at this very address */
+	int named;             /* 1: it is in the newest member list */
+	int result;            /* its error in this round; 0 if it has not been tried */
 };
 
 struct posix_list {

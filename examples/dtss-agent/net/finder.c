@@ -133,10 +133,16 @@ static void finder_ready(struct finder *f, struct address *a, uint64_t now_ns)
 
 static void finder_denied(struct finder *f, const struct address *a, struct dtss_time now)
 {
-	const char *url;
+	const char *url, *leader = strcmp(a->probe.leader, "none") != 0 ? a->probe.leader : NULL;
 
+	if (a->probe.status && leader) {
+		memcpy(f->named, leader, sizeof f->named);
+		f->named_ns = a->probe.begun_ns;
+	}
 	for (size_t i = 0; (url = dtss_agent_member(f->engine, i)) != NULL; i++)
-		if (address_is(a, url))
+		if (address_is(a, url) && a->probe.status)
+			dtss_agent_standby(f->engine, now, url, leader, a->probe.begun_ns);
+		else if (address_is(a, url))
 			dtss_agent_not_leader(f->engine, now, url, a->probe.begun_ns);
 }
 
@@ -246,6 +252,11 @@ void finder_log_silent(const struct finder *f, uint64_t now_ns)
 				"cluster member %s does not respond and might be the leader, so this agent's tasks stop "
 				"when their leases expire",
 				a->url);
+	if (f->named_ns && now_ns < f->named_ns + f->lease_ms / 2 * NS_PER_MS)
+		log_line(LOG_WARNING,
+			 "this agent cannot reach %s, but a standby names it as the leader, so the agent's tasks stop "
+			 "when their leases expire; check for a firewall",
+			 f->named);
 }
 
 uint64_t finder_next_ns(const struct finder *f)

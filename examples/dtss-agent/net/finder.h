@@ -11,7 +11,7 @@
  * which needs no token:
  *
  *	200                                  the transport moves there
- *	a Dtss-Leader header, or a refusal   the engine is told that this member does not lead
+ *	a Dtss-Leader header, or a refusal   the engine is told that this member does not lead, and whom it names
  *	a Dtss-Leader that is not known      GET /api/v2/cluster, with the token, names the members
  *
  * An agent with one address and a scheduler without a cluster sends no probe.
@@ -26,6 +26,8 @@ struct finder {
 	long ask_status;   /* of the last one, which was logged if it was an error */
 	uint64_t since_ns; /* when the leader was lost; 0: it is not */
 	uint64_t lease_ms;
+	char named[DTSS_MEMBER_URL_MAX + 1]; /* the last leader that a standby has named */
+	uint64_t named_ns;                   /* when that probe began */
 	char *shared_url; /* the URL after the last move, in memory that the guard process shares; "": it has not moved */
 };
 
@@ -38,7 +40,7 @@ void finder_learn(struct finder *f, const struct dtss_message_answer *answer);
 void finder_step(struct finder *f, struct dtss_time now);
 /* After a TLS failure at the current address: returns 1 if every other address has had one too. */
 int finder_tls_failed(const struct finder *f);
-/* Names the members whose silence has prevented the renewal of leases. */
+/* Names the members that have prevented the renewal of leases. */
 void finder_log_silent(const struct finder *f, uint64_t now_ns);
 /* Saves or restores the addresses; see reexec/state.h. */
 void finder_transfer(struct finder *f, struct state s);

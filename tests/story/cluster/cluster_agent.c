@@ -118,6 +118,23 @@ START_TEST(tasks_outlast_a_database_outage_until_a_member_is_silent)
 }
 END_TEST
 
+/* While the lease of a killed leader lasts, the agent sees what it would see behind a firewall that rejects that leader. */
+START_TEST(a_refusal_proves_nothing_while_a_standby_names_the_leader)
+{
+	size_t leader;
+
+	ha_open(&h, NULL, 2, "lease_ms = 4000\nlead_ms = 120000\n");
+	leader = ha_leader(&h);
+	begin(leader, NULL);
+	ck_assert_int_eq(ha_stop(&h, leader, SIGKILL), 128 + SIGKILL);
+	cluster_file_appears(&h.c, "stopped");
+	cluster_log_has(&h.c, "one", "but a standby names it as the leader");
+	ck_assert_int_eq(cluster_log_count(&h.c, "one", "can keep running without a scheduler"), 0);
+	cluster_kill(&h.c, h.c.agents[0], SIGKILL);
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cluster_agent(void)
 {
 	Suite *s = suite_create("story/cluster_agent");
@@ -129,5 +146,7 @@ Suite *suite_story_cluster_agent(void)
 		return s;
 	tcase_add_loop_test(tc, an_agent_leaves_a_frozen_leader_with_its_output, 0, 2);
 	tcase_add_test(tc, tasks_outlast_a_database_outage_until_a_member_is_silent);
+	if (!shared_store_is("raft")) /* There the store fails together with the leader. */
+		tcase_add_test(tc, a_refusal_proves_nothing_while_a_standby_names_the_leader);
 	return s;
 }

@@ -232,6 +232,37 @@ START_TEST(a_malformed_list_is_rejected)
 }
 END_TEST
 
+static void responds(struct agent_story *s, const char *url, const char *leader_url, uint64_t ms)
+{
+	story_until(s, ms);
+	dtss_agent_standby(s->agent, (struct dtss_time){ ms * 1000000, 0 }, url, leader_url, ms * 1000000);
+}
+
+START_TEST(a_refusal_renews_nothing_while_a_standby_names_a_leader)
+{
+	struct agent_story s;
+
+	run(&s);
+	for (uint64_t ms = 5000; ms <= 15000; ms += 5000) {
+		responds(&s, "b", _i ? "a" : "unlisted", ms);
+		story_deny(&s, "a", ms);
+	}
+	stopped_at(&s, 100 + TERM_MS);
+}
+END_TEST
+
+START_TEST(a_named_leader_counts_up_to_its_own_last_response)
+{
+	struct agent_story s;
+
+	run(&s);
+	responds(&s, "a", NULL, 4000);
+	responds(&s, "b", "a", 8000);
+	story_deny(&s, "a", 8000);
+	stopped_at(&s, 4000 + TERM_MS);
+}
+END_TEST
+
 Suite *suite_unit_agent_members(void)
 {
 	Suite *s = suite_create("unit/agent_members");
@@ -240,6 +271,8 @@ Suite *suite_unit_agent_members(void)
 	tcase_add_test(tc, a_new_list_is_acknowledged_at_once);
 	tcase_add_test(tc, denials_renew_until_the_grace_period_ends);
 	tcase_add_test(tc, the_oldest_request_counts);
+	tcase_add_test(tc, a_named_leader_counts_up_to_its_own_last_response);
+	tcase_add_loop_test(tc, a_refusal_renews_nothing_while_a_standby_names_a_leader, 0, 2);
 	tcase_add_test(tc, a_silent_member_leaves_the_lease_to_decide);
 	tcase_add_test(tc, a_late_response_does_not_bring_back_a_shorter_list);
 	tcase_add_test(tc, a_new_epoch_voids_the_list_but_keeps_its_addresses);

@@ -120,6 +120,39 @@ START_TEST(a_program_sleeps_while_the_server_does_not_answer)
 }
 END_TEST
 
+/* Returns the time of the denial that the wire reports for a standby whose only fellow member refuses connections. */
+static uint64_t denial_naming(int names_leader)
+{
+	struct sockaddr_in address, leader;
+	int fd = bound(&address), refusing = bound(&leader), link;
+	struct dtss_wire *wire = wire_to(&address);
+	char url[64], leader_url[64];
+	const char *urls[] = { url, leader_url };
+	uint64_t denied_ns[2];
+
+	snprintf(url, sizeof url, "http://127.0.0.1:%u", ntohs(address.sin_port));
+	snprintf(leader_url, sizeof leader_url, "http://127.0.0.1:%u", ntohs(leader.sin_port));
+	ck_assert_int_eq(listen(fd, 1), 0);
+	ck_assert_int_eq(wire->ops->dial(wire, dtss_now()), DTSS_E_AGAIN);
+	link = accept(fd, NULL, NULL);
+	close(fd);
+	wire->ops->members(wire, urls, 2, denied_ns);
+	dprintf(link, "HTTP/1.1 503 Unavailable\r\nDtss-Leader: %s\r\n\r\n", names_leader ? leader_url : "none");
+	ck_assert_int_eq(dial_to_the_end(wire), DTSS_E_NOT_LEADER);
+	wire->ops->members(wire, urls, 2, denied_ns);
+	close(link);
+	close(refusing);
+	wire->ops->close(wire);
+	return denied_ns[0];
+}
+
+START_TEST(a_standby_that_names_a_leader_does_not_deny)
+{
+	ck_assert_uint_ne(denial_naming(0), 0);
+	ck_assert_uint_eq(denial_naming(1), 0);
+}
+END_TEST
+
 Suite *suite_unit_wire_tcp(void)
 {
 	Suite *suite = suite_create("unit/wire_tcp");
@@ -128,6 +161,7 @@ Suite *suite_unit_wire_tcp(void)
 	tcase_add_test(tcase, each_address_of_a_host_is_tried);
 	tcase_add_test(tcase, a_program_sleeps_while_the_server_does_not_answer);
 	tcase_add_test(tcase, a_proxy_that_refuses_does_not_prove_that_nobody_leads);
+	tcase_add_test(tcase, a_standby_that_names_a_leader_does_not_deny);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
