@@ -45,6 +45,13 @@ groups:
         annotations:
           summary: The standby {{ $labels.instance }} is {{ $value | humanizeDuration }} behind the store
           description: A standby must catch up before it can lead, so a failover to it would be slow.
+      - alert: DtssClockSkew
+        expr: abs(dtss_clock_skew_seconds) > 5
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from those of the other schedulers by {{ $value }} s"
+          description: Start times and schedules follow the leader's clock. Synchronize the clocks, for example with NTP.
       - alert: DtssCellUnreachable
         expr: dtss_cell_reachable == 0
         for: 2m

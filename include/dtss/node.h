@@ -463,6 +463,11 @@ DTSS_API void dtss_node_info(const struct dtss_node *node, struct dtss_node_info
  * current. DTSS_E_UNSUPPORTED: the store is not shared. DTSS_E_AGAIN: they have not been read yet. */
 DTSS_API int dtss_node_cluster(struct dtss_node *node, struct dtss_cluster *ret_cluster,
 			       const struct dtss_member **ret_self);
+/* How far a member's wall clock is ahead of those of most other members; negative: behind. Returns 1, or 0 if that is unknown.
+ * A member that is off by more than DTSS_CLOCK_SKEW_S_MAX lets the others lead. Since 0.4. */
+#define DTSS_CLOCK_SKEW_S_MAX 5
+DTSS_API int dtss_cluster_skew(const struct dtss_cluster *cluster, const struct dtss_member *member,
+			       int64_t *ret_seconds);
 /* Change settings of a shared store. They are copied, and sent until the store has them. DTSS_E_UNSUPPORTED, DTSS_E_INVALID,
  * DTSS_E_TOO_BIG, DTSS_E_NOMEM. */
 DTSS_API int dtss_node_settings(struct dtss_node *node, const struct dtss_setting *settings, size_t count);

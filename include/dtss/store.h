@@ -103,7 +103,7 @@ struct dtss_member {
 	uint32_t release;   /* its DTSS_RELEASE */
 	uint32_t state;     /* enum dtss_node_state; 0 in a request: remove the member */
 	uint32_t leader;    /* in a response: 1 if it holds an unexpired leader lease */
-	uint32_t reserved;
+	uint32_t reserved;  /* since 0.4: its wall clock when it last registered, in seconds since 1970; 0: unknown */
 };
 
 /* A setting that all schedulers of a shared store have in common. The store does not interpret it. */

@@ -52,6 +52,12 @@ static inline int contract_check_registration(const struct dtss_registration *r,
 	return error;
 }
 
+/* The value of the column member.state. Its upper half holds the wall clock; release 0.3 reads only the lower half. */
+static inline uint64_t contract_member_state(const struct dtss_member *m)
+{
+	return m->state != 0 ? (uint64_t)m->reserved << 32 | m->state : 0;
+}
+
 /*
  * After a failover of the storage server, nobody knows which numbers the lost end of the log has handed out. Task IDs therefore
  * skip more than it can plausibly have used, by the rule of a restore: 100,000,000, plus 10,000 for each second since the last

@@ -78,6 +78,19 @@ tests:
             exp_annotations:
               summary: "The standby b:8080 is 30s behind the store"
               description: "A standby must catch up before it can lead, so a failover to it would be slow."
+  - name: a clock is wrong
+    interval: 1m
+    input_series:
+      - { series: 'dtss_clock_skew_seconds{job="dtss",instance="a:8080"}', values: 1x5 }
+      - { series: 'dtss_clock_skew_seconds{job="dtss",instance="b:8080"}', values: -600x5 }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: DtssClockSkew
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss, instance: "b:8080" }
+            exp_annotations:
+              summary: "The clock of b:8080 differs from those of the other schedulers by 600 s"
+              description: "Start times and schedules follow the leader's clock. Synchronize the clocks, for example with NTP."
   - name: the database is unreachable
     interval: 1m
     input_series:

@@ -69,8 +69,11 @@ static void peer_settle(struct peers *p, struct peer *peer)
 
 	while (dtss_node_next_ns(peer->node) <= peers_now(p).mono_ns ||
 	       (!s->shut && s->head != s->tail && s->ops[s->head % COMMON_OPS_MAX].op.type != s->hold)) {
+		struct dtss_time now = peers_now(p);
+
+		now.wall_ns += peer->ahead_s * 1000000000;
 		ck_assert_msg(steps++ < PEERS_STEPS_MAX, "the node never comes to rest");
-		(void)dtss_node_step(peer->node, peers_now(p));
+		(void)dtss_node_step(peer->node, now);
 		mirror_same(peer->mirror, peer->node);
 	}
 }

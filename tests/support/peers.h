@@ -14,7 +14,8 @@ struct peer {
 	struct common_store *store;
 	struct mirror_trace *mirror;
 	struct fail_mem mem;
-	int frozen; /* 1: it is not stepped */
+	int frozen;      /* 1: it is not stepped */
+	int64_t ahead_s; /* of its wall clock, when it is stepped */
 };
 
 struct peers {

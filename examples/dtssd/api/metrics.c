@@ -268,7 +268,7 @@ static void membership(FILE *out, const struct server *server, int leading)
 	const struct dtss_member *self;
 	uint64_t members = m == &alone;
 
-	if (dtss_node_cluster(server->node, &cluster, &self) == 0)
+	if (dtss_node_cluster(server->node, &cluster, &self) == 0 && membership_is_current(m, server->now.mono_ns))
 		for (size_t i = 0; i < cluster.member_count; i++)
 			members += cluster.members[i].age_ms < MEMBER_SILENT_MS;
 	single(out, "cluster_members", "gauge", "Schedulers that have registered in the store in the last 5 seconds.",
@@ -279,6 +279,8 @@ static void membership(FILE *out, const struct server *server, int leading)
 	       m->leader_changes);
 	family(out, "replication_lag_seconds", "gauge", "How long this scheduler has been behind the store.");
 	fprintf(out, "dtss_replication_lag_seconds %.3f\n", (double)m->lag_ms / 1000);
+	family(out, "clock_skew_seconds", "gauge", "How far this scheduler's clock is ahead of most other members.");
+	fprintf(out, "dtss_clock_skew_seconds %lld\n", (long long)m->clocks.own_s);
 	single(out, "store_available", "gauge", "1 if this scheduler can reach its store, otherwise 0.",
 	       m->joined && !m->problem[0]);
 	single(out, "store_lost_events", "gauge",

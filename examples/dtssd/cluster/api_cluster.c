@@ -10,6 +10,7 @@ struct shown_member {
 	struct dtss_member member;
 	const char *state;
 	uint32_t self;
+	int64_t clock_skew_ms;
 };
 
 #define MEMBER(field) .name = #field, JSON_AT(struct shown_member, member.field), .flags = ALWAYS
@@ -26,11 +27,17 @@ static const struct json_field member_fields[] = {
 	  .kind = &kind_text,
 	  JSON_AT(struct shown_member, state),
 	  .flags = ALWAYS,
-	  .about = "One of loading, standby, leading, recovering, failed, or silent if it has not registered for 5 s" },
+	  .about = "One of loading, standby, leading, recovering, failed; silent if it has not registered for 5 s; "
+		   "unknown if the responding member cannot read the store" },
 	{ MEMBER(seq), .kind = &kind_number, .about = "Last event that the member has stored or applied" },
 	{ MEMBER(lag_ms), .kind = &kind_number, .about = "How long the member has been behind the store" },
 	{ MEMBER(age_ms), .kind = &kind_number, .about = "Time since the member last registered in the store" },
 	{ MEMBER(release), .kind = &kind_number, .about = "Protocol release of the member; 4 is version 0.4" },
+	{ .name = "clock_skew_ms",
+	  .kind = &kind_number,
+	  .min = INT64_MIN,
+	  JSON_AT(struct shown_member, clock_skew_ms),
+	  .about = "How far the member's clock is ahead of most other members, to the second; absent if 0 or unknown" },
 };
 static const struct json_shape member_shape = { JSON_SHAPE("Member", member_fields, struct shown_member),
 						.tolerant = 1 };
@@ -93,7 +100,25 @@ static struct shown_member show(const struct dtss_member *member, uint32_t self,
 	/* A new standby learns its position only from its next registration. */
 	if (member->state == DTSS_NODE_STANDBY && member->seq == 0 && head_seq > 0)
 		state = states[DTSS_NODE_LOADING];
-	return (struct shown_member){ *member, member->age_ms >= MEMBER_SILENT_MS ? "silent" : state, self };
+	return (struct shown_member){ *member, member->age_ms >= MEMBER_SILENT_MS ? "silent" : state, self, 0 };
+}
+
+/* During an outage of the store, the last reading says nothing about the present. */
+static struct shown_member show_other(const struct server *s, const struct dtss_cluster *cluster,
+				      const struct dtss_member *member)
+{
+	struct shown_member shown = show(member, 0, cluster->seq);
+	int64_t skew_s;
+
+	shown.member.leader &= strcmp(member->url, s->membership->leader_url) == 0;
+	if (dtss_cluster_skew(cluster, member, &skew_s))
+		shown.clock_skew_ms = skew_s * 1000;
+	if (!membership_is_current(s->membership, s->now.mono_ns)) {
+		shown.state = "unknown";
+		shown.member.leader = 0;
+		shown.member.age_ms += (s->now.mono_ns - s->membership->read_ns) / 1000000;
+	}
+	return shown;
 }
 
 /* A scheduler that was killed and started again has two entries for a while. Only the newer one is shown. */
@@ -113,7 +138,7 @@ void api_cluster_get(struct exchange *x)
 	struct dtss_member own = { .holder = m ? m->holder : "dtssd", .url = m ? m->advertise.url : "" };
 	struct shown_member members[DTSS_MEMBERS_MAX + 1];
 	struct dtss_pair settings[DTSS_SETTINGS_MAX];
-	const char *warnings[4];
+	const char *warnings[5];
 	struct raft_list raft;
 	struct shown_cluster shown = {
 		.shared = m != NULL, .warnings = warnings, .members = members, .settings = settings
@@ -139,17 +164,17 @@ void api_cluster_get(struct exchange *x)
 			warnings[shown.warning_count++] = m->watch.size_warning;
 		if (m->watch.durability_warning)
 			warnings[shown.warning_count++] = m->watch.durability_warning;
+		if (m->clocks.warning[0])
+			warnings[shown.warning_count++] = m->clocks.warning;
 	}
 	own.state = info.state;
 	own.leader = info.state == DTSS_NODE_LEADING;
 	own.release = DTSS_RELEASE;
 	members[shown.member_count++] = show(&own, 1, cluster.seq);
-	for (size_t i = 0; i < cluster.member_count && i < DTSS_MEMBERS_MAX; i++) {
-		if (is_replaced(&cluster, &cluster.members[i], own.url))
-			continue;
-		members[shown.member_count] = show(&cluster.members[i], 0, cluster.seq);
-		members[shown.member_count++].member.leader &= m && strcmp(cluster.members[i].url, m->leader_url) == 0;
-	}
+	members[0].clock_skew_ms = m ? m->clocks.own_s * 1000 : 0;
+	for (size_t i = 0; m && i < cluster.member_count && i < DTSS_MEMBERS_MAX; i++)
+		if (!is_replaced(&cluster, &cluster.members[i], own.url))
+			members[shown.member_count++] = show_other(x->server, &cluster, &cluster.members[i]);
 	shown.epoch = m ? m->epoch : info.epoch;
 	shown.seq = cluster.seq > own.seq ? cluster.seq : own.seq;
 	shown.lost = cluster.lost;

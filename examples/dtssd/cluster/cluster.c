@@ -19,6 +19,7 @@
 #define TWIN_FRESH_MS 2000   /* a running member registers every second */
 #define TWIN_SIGNS 6         /* the entry of a predecessor that has just exited is fresh in fewer readings */
 #define TWIN_SIGN_MS 700     /* between two of them, because readings come in a burst during a takeover */
+#define RECOVERY_MS 2500     /* without a problem, after which the end of an outage is logged */
 #define TOKEN_CHECK_MS 10000 /* between two checks of the other members' tokens */
 #define TAKEOVER_MS                                                                                                    \
 	3000 /* for a standby to take a free lease, and for agents to find it; they probe at least every 2 s */
@@ -53,8 +54,47 @@ void membership_check_timing(struct membership *m, const struct dtss_config *sch
 
 /* ---- the store ---- */
 
+/* Each registration carries another time in the field reserved, which shows that the members were read again. */
+static int update_reading(struct server *s)
+{
+	struct membership *m = s->membership;
+	struct dtss_cluster cluster = { .size = sizeof cluster };
+	const struct dtss_member *self;
+
+	if (dtss_node_cluster(s->node, &cluster, &self) != 0 || (m->joined && self->reserved == m->read_wall_s))
+		return 0;
+	m->read_wall_s = self->reserved;
+	m->read_ns = s->now.mono_ns;
+	return 1;
+}
+
+int membership_is_current(const struct membership *m, uint64_t now_ns)
+{
+	return m->joined && (!m->problem[0] || m->read_ns > m->outage_ns) &&
+	       now_ns - m->read_ns < MEMBER_SILENT_MS * NS_PER_MS;
+}
+
+/* A store that fails again and again has one outage. */
+static void log_outage(struct membership *m, uint64_t now_ns)
+{
+	if (m->problem[0] && !m->outage_ns)
+		m->outage_ns = m->outage_log_ns = now_ns;
+	if (m->problem[0] && now_ns >= m->outage_log_ns) {
+		log_line(LOG_WARNING, "the store is unavailable, retrying: %s", m->problem);
+		m->outage_log_ns = now_ns + OUTAGE_LOG_MS * NS_PER_MS;
+	}
+	if (m->problem[0]) {
+		m->problem_ns = now_ns;
+	} else if (m->outage_ns && m->read_ns >= m->problem_ns + RECOVERY_MS * NS_PER_MS) {
+		log_line(LOG_INFO, "the store is available again after %.1f s",
+			 (double)(m->problem_ns - m->outage_ns) / 1e9);
+		m->outage_ns = 0;
+	}
+}
+
+/* Reads may work while writes fail, so only a new registration ends a problem. */
 static void update_problem(struct membership *m, struct dtss_node *self, const struct dtss_node_info *node,
-			   uint64_t now_ns)
+			   int has_read, uint64_t now_ns)
 {
 	struct dtss_store_info info = { .size = sizeof info };
 	int rc = m->store->ops->info(m->store, &info);
@@ -65,15 +105,9 @@ static void update_problem(struct membership *m, struct dtss_node *self, const s
 		m->exit_status = EXIT_FAILURE;
 		return;
 	}
-	if (info.problem[0] && !m->problem[0])
-		m->outage_ns = m->outage_log_ns = now_ns;
-	if (info.problem[0] && now_ns >= m->outage_log_ns) {
-		log_line(LOG_WARNING, "the store is unavailable, retrying: %s", info.problem);
-		m->outage_log_ns = now_ns + OUTAGE_LOG_MS * NS_PER_MS;
-	}
-	if (!info.problem[0] && m->problem[0])
-		log_line(LOG_INFO, "the store is available again after %.1f s", (double)(now_ns - m->outage_ns) / 1e9);
-	memcpy(m->problem, info.problem, sizeof m->problem);
+	if (info.problem[0] || has_read)
+		memcpy(m->problem, info.problem, sizeof m->problem);
+	log_outage(m, now_ns);
 	if (m->joined)
 		store_watch_update(&m->watch, self, &info, node->state == DTSS_NODE_LEADING, now_ns);
 }
@@ -170,22 +204,12 @@ static void update_token(struct server *s, const struct dtss_cluster *cluster)
 	}
 }
 
-static const char *other_leader(struct membership *m, const struct dtss_cluster *cluster)
+/* A leader at this member's own URL is its killed predecessor. Redirecting to it would be a loop. */
+static const char *other_leader(const struct membership *m, const struct dtss_cluster *cluster)
 {
-	for (size_t i = 0; i < cluster->member_count; i++) {
-		const struct dtss_member *member = &cluster->members[i];
-
-		/* A leader at this member's own URL is its killed predecessor. Redirecting to it would be a loop. */
-		if (!member->leader || strcmp(member->url, m->advertise.url) == 0)
-			continue;
-		/* The list from before an outage remains until the next reading, which changes the age. */
-		if (m->problem[0])
-			m->stale_age_ms = member->age_ms + 1;
-		if (m->stale_age_ms == member->age_ms + 1)
-			return "";
-		m->stale_age_ms = 0;
-		return member->url;
-	}
+	for (size_t i = 0; !m->problem[0] && i < cluster->member_count; i++)
+		if (cluster->members[i].leader && strcmp(cluster->members[i].url, m->advertise.url) != 0)
+			return cluster->members[i].url;
 	return "";
 }
 
@@ -237,7 +261,7 @@ void membership_update(struct server *s)
 	struct dtss_node_info info = { .size = sizeof info };
 	struct dtss_cluster cluster = { .size = sizeof cluster };
 	const struct dtss_member *self = NULL;
-	int leading;
+	int leading, has_read;
 
 	if (m->exit_status)
 		return;
@@ -250,7 +274,8 @@ void membership_update(struct server *s)
 		m->exit_status = EXIT_FAILURE;
 		return;
 	}
-	update_problem(m, s->node, &info, s->now.mono_ns);
+	has_read = update_reading(s);
+	update_problem(m, s->node, &info, has_read, s->now.mono_ns);
 	leading = info.state == DTSS_NODE_LEADING;
 	if (m->leading && (!leading || info.epoch != m->epoch))
 		step_down(s);
@@ -268,6 +293,8 @@ void membership_update(struct server *s)
 	update_fork(m, &cluster);
 	update_twin(m, &cluster, self, s->now.mono_ns);
 	update_token(s, &cluster);
+	if (has_read)
+		clock_watch_update(&m->clocks, &cluster, self);
 	m->lag_ms = self->lag_ms;
 	m->successors = count_successors(&cluster);
 	m->joined = 1;

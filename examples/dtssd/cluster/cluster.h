@@ -4,6 +4,7 @@
 
 #include <dtss.h>
 #include "dtssd/cluster/advertise.h"
+#include "dtssd/cluster/clock_watch.h"
 #include "dtssd/cluster/store_watch.h"
 
 struct exchange;
@@ -18,6 +19,7 @@ struct membership {
 	struct raft_port *raft;             /* NULL unless the store is a Raft store */
 	int exit_status;                    /* not 0: the member cannot continue, and has logged why */
 	struct store_watch watch;
+	struct clock_watch clocks;
 
 	/* As of the last round. */
 	int joined; /* the members have been read */
@@ -37,9 +39,11 @@ struct membership {
 	uint64_t leader_changes;
 	uint64_t leader_epoch;  /* of the leader that was logged last */
 	uint64_t fork_epoch;    /* of the database failover that was logged last */
-	uint64_t outage_ns;     /* when the store became unavailable */
+	uint64_t outage_ns;     /* when the store became unavailable; 0: the end of that was logged */
 	uint64_t outage_log_ns; /* when to log that again */
-	uint64_t stale_age_ms;  /* 1 + the age of the leader's entry during that outage; 0: the entry is newer */
+	uint64_t problem_ns;    /* when the store was last unavailable */
+	uint64_t read_ns;       /* when the members were last read */
+	uint32_t read_wall_s;   /* of this member's registration in that reading */
 
 	char twin[DTSS_NAME_LEN_MAX + 1]; /* the member that had this URL when this one joined; "": there was none */
 	uint64_t twin_age_ms;             /* 1 + the age of its entry in the last reading */
@@ -51,6 +55,9 @@ struct membership {
 void membership_init(struct membership *m);
 /* Call after each step of the node. Logs what has changed, and interrupts the clients if the leadership has ended. */
 void membership_update(struct server *s);
+
+/* Returns 1 if the members were read recently, and the store has not failed since. */
+int membership_is_current(const struct membership *m, uint64_t now_ns);
 
 /* Call when the cluster's settings have changed. Warns if a failover would restart tasks. lead_ms 0 is the default. */
 void membership_check_timing(struct membership *m, const struct dtss_config *sched, uint64_t lead_ms);

@@ -32,6 +32,14 @@ struct node_standby {
 	uint8_t idle;     /* 1: the last FOLLOW returned no batch */
 };
 
+/* What skew.c remembers between two views of the cluster. */
+struct node_skew {
+	uint64_t resigned_ns; /* when the node last resigned because of its clock; 0: never */
+	uint64_t vacant;      /* consecutive views without a live leader */
+	uint64_t outvoted;    /* consecutive views in which this node led, and a standby had a better clock */
+	uint8_t wrong; /* 1: this node's wall clock disagrees with the majority, or did when there last was one */
+};
+
 /* A change that the store has not confirmed. The value, if there is one, follows the name in the same block. */
 struct node_setting {
 	char *name;
@@ -62,6 +70,7 @@ struct node_cluster {
 	struct node_setting pending[DTSS_SETTINGS_MAX];
 	size_t pending_count;
 	struct node_grace grace;
+	struct node_skew skew;
 };
 
 /* cluster.c */
@@ -83,6 +92,10 @@ void node_member_heard(struct dtss_node *n, uint64_t fence); /* A worker has see
 /* settings.c */
 size_t node_settings_send(struct node_cluster *c, struct dtss_setting ret_settings[DTSS_SETTINGS_MAX]);
 void node_settings_drop(struct dtss_node *n, int only_sent);
+
+/* skew.c */
+void node_skew_check(struct dtss_node *n, struct dtss_time now); /* MEMBER has returned a new view. It may resign. */
+int node_skew_defers(const struct dtss_node *n); /* 1: the node should not ask for the leader lease yet */
 
 /* standby.c */
 int node_standby_round(struct dtss_node *n, struct dtss_time now);

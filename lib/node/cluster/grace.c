@@ -174,7 +174,7 @@ int node_grace_lead(struct dtss_node *n, struct dtss_time now)
 	return grace_save(n, now);
 }
 
-static int grace_settled(const struct dtss_node *n)
+int node_grace_settled(const struct dtss_node *n)
 {
 	const struct node_grace *g = &n->cluster->grace;
 	size_t i;
@@ -200,7 +200,7 @@ void node_grace_round(struct dtss_node *n, struct dtss_time now)
 		return;
 	g->check_ns = node_ns_after(now, GRACE_CHECK_MS);
 	g->version += (uint32_t)grace_update(n);
-	if (!grace_settled(n) && absence_acknowledged(n->sched, now, g->version)) {
+	if (!node_grace_settled(n) && absence_acknowledged(n->sched, now, g->version)) {
 		for (i = 0; i < g->count; i++)
 			g->members[i].acknowledged = 1;
 		g->orphan_ms = n->sched_cfg.orphan_ms;

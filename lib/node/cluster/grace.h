@@ -39,5 +39,7 @@ void node_grace_round(struct dtss_node *n, struct dtss_time now);
  * stored before the response is sent. */
 uint64_t node_grace_answer(struct dtss_node *n, struct dtss_message_answer *answer);
 int node_grace_has_standby(const struct dtss_node *n); /* 1: another scheduler is ready to take over */
+/* Only for the leader of a shared store. 1: the agents know all members, so a successor need not wait out a grace period. */
+int node_grace_settled(const struct dtss_node *n);
 
 #endif

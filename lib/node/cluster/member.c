@@ -33,9 +33,10 @@ static uint64_t member_lag_ms(struct dtss_node *n)
 	return n->awake_ns > c->behind_ns ? (n->awake_ns - c->behind_ns) / NODE_NS_PER_MS + 1 : 1;
 }
 
+/* The wall clock in reserved stays that of the registration, so that it can be compared with those of the other members. */
 static void member_describe(struct dtss_node *n, struct dtss_member *ret_member)
 {
-	memset(ret_member, 0, sizeof *ret_member);
+	ret_member->age_ms = 0;
 	ret_member->holder = n->cfg.holder;
 	ret_member->url = n->cfg.advertise;
 	ret_member->epoch = n->cluster->seen_epoch;
@@ -66,6 +67,7 @@ static int member_submit(struct dtss_node *n, const struct dtss_member *member, 
 static void member_failed(struct dtss_node *n, struct dtss_time now, int error)
 {
 	n->cluster->answered = 1;
+	n->cluster->skew.vacant = 0;
 	n->cluster->due_ns = node_ns_after(now, CLUSTER_POLL_MS);
 	if (node_error_final(error) || error == DTSS_E_TOO_BIG)
 		node_fail(n, error);
@@ -74,12 +76,13 @@ static void member_failed(struct dtss_node *n, struct dtss_time now, int error)
 int node_member_round(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_cluster *c = n->cluster;
-	struct dtss_member self;
+	struct dtss_member self = { 0 };
 	int rc;
 
 	if (c->serial != 0 || now.mono_ns < c->due_ns)
 		return 0;
 	member_describe(n, &self);
+	self.reserved = (uint32_t)(now.wall_ns / 1000 / NODE_NS_PER_MS); /* See skew.c. */
 	if (c->loss) {
 		/* The lost event that granted the fencing token came after fork_seq, in an epoch before the fork. */
 		self.epoch = c->view.fork_epoch - 1;
@@ -95,7 +98,7 @@ int node_member_round(struct dtss_node *n, struct dtss_time now)
 
 uint64_t node_member_remove(struct dtss_node *n)
 {
-	struct dtss_member self;
+	struct dtss_member self = { 0 };
 	uint64_t serial = 0;
 
 	if (n->cluster == NULL)
@@ -118,8 +121,24 @@ static int member_view_valid(const struct dtss_cluster *view)
 	return 1;
 }
 
+/* After the store's clock was set back, the store reports a dead member as fresh. An unchanged wall clock shows its real age. */
+static uint64_t member_age_ms(const struct node_cluster *c, struct dtss_time now, const struct dtss_member *m)
+{
+	size_t i;
+
+	for (i = 0; m->reserved != 0 && i < c->view.member_count; i++) {
+		const struct dtss_member *before = &c->view.members[i];
+		const uint64_t age_ms = before->age_ms + (now.mono_ns - c->read_ns) / NODE_NS_PER_MS;
+
+		if (before != c->self && before->reserved == m->reserved && age_ms > m->age_ms &&
+		    strcmp(before->holder, m->holder) == 0)
+			return age_ms;
+	}
+	return m->age_ms;
+}
+
 /* The previous view stays if there is no memory for this one. */
-static int member_view_copy(struct dtss_node *n, const struct dtss_cluster *view)
+static int member_view_copy(struct dtss_node *n, struct dtss_time now, const struct dtss_cluster *view)
 {
 	struct node_cluster *c = n->cluster;
 	struct keep *k = &c->keeps[!c->keep_at];
@@ -134,8 +153,10 @@ static int member_view_copy(struct dtss_node *n, const struct dtss_cluster *view
 	if (k->failed)
 		return DTSS_E_NOMEM;
 	self = &members[view->member_count]; /* This spare entry serves if the store does not list the node. */
+	memset(self, 0, sizeof *self);
 	for (i = 0; i < view->member_count; i++) {
 		members[i] = view->members[i];
+		members[i].age_ms = member_age_ms(c, now, &view->members[i]);
 		members[i].holder = keep_string(k, view->members[i].holder);
 		members[i].url = keep_string(k, view->members[i].url);
 		if (strcmp(view->members[i].holder, n->cfg.holder) == 0)
@@ -165,7 +186,7 @@ void node_member_done(struct dtss_node *n, struct dtss_time now, const struct dt
 	if (n->state == DTSS_NODE_FAILED)
 		return;
 	if (rc == 0)
-		rc = member_view_valid(done->u.cluster) ? member_view_copy(n, done->u.cluster) : DTSS_E_CORRUPT;
+		rc = member_view_valid(done->u.cluster) ? member_view_copy(n, now, done->u.cluster) : DTSS_E_CORRUPT;
 	node_store_refresh(n); /* This call on the store ends the life of the completion's data. */
 	if (rc < 0) {
 		member_failed(n, now, rc);
@@ -181,6 +202,7 @@ void node_member_done(struct dtss_node *n, struct dtss_time now, const struct dt
 	if (c->standby.loaded && member_applied(n) <= c->view.seq && member_applied(n) > c->seen_seq)
 		node_member_reached(n, c->view.epoch, member_applied(n));
 	member_describe(n, c->self);
+	node_skew_check(n, now);
 }
 
 /* The position never goes back: after a failover of the storage server, it is the evidence of a loss. */

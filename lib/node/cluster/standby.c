@@ -208,6 +208,8 @@ int node_standby_round(struct dtss_node *n, struct dtss_time now)
 		standby_promote(n, now);
 	else if (n->epoch != 0 && snapshot_seq(s->sched) > head)
 		rc = DTSS_E_COMPACTED; /* The store has lost batches, or another node has led meanwhile. */
+	else if (n->epoch == 0 && idle && node_skew_defers(n))
+		node_standby_led(n, now, DTSS_E_NOT_LEADER);
 	else if (n->epoch == 0 && idle)
 		(void)node_lead(n, now); /* It handles its own errors. */
 	else

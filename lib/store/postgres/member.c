@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "store/contract_shared.h"
 #include "store/postgres/postgres.h"
 
 struct response {
@@ -20,7 +21,7 @@ static int is_superseded(const struct dtss_registration *r, size_t i)
 static void add_registration(struct pg_params *params, const struct dtss_registration *r)
 {
 	const struct dtss_member none = { 0 }, *m = r->member != NULL ? r->member : &none;
-	const uint64_t values[] = { m->epoch, m->seq, m->lag_ms, m->release, m->state };
+	const uint64_t values[] = { m->epoch, m->seq, m->lag_ms, m->release, contract_member_state(m) };
 	struct pg_param *numbers, *names, *texts;
 
 	pg_text(params, m->holder);
@@ -77,6 +78,7 @@ static void read_row(PGresult *result, int row, struct response *response)
 			.state = (uint32_t)pg_get_int(result, row, 7),
 			.age_ms = pg_get_int(result, row, 8),
 			.leader = (uint32_t)pg_get_int(result, row, 9),
+			.reserved = (uint32_t)(pg_get_int(result, row, 7) >> 32),
 		};
 }
 

@@ -141,9 +141,9 @@ static int put_member(struct repl_change *c, const struct dtss_member *m)
 		rc = make_room(c, m->holder);
 	if (rc != SQLITE_OK || m->state == 0 || c->done->result < 0)
 		return rc;
-	return replica_exec(r, "INSERT INTO member VALUES(%Q, %Q, %lld, %lld, %lld, %u, %u, %lld)", m->holder, m->url,
-			    (long long)m->epoch, (long long)m->seq, (long long)m->lag_ms, m->release, m->state,
-			    (long long)c->stamp_us);
+	return replica_exec(r, "INSERT INTO member VALUES(%Q, %Q, %lld, %lld, %lld, %u, %lld, %lld)", m->holder, m->url,
+			    (long long)m->epoch, (long long)m->seq, (long long)m->lag_ms, m->release,
+			    (long long)contract_member_state(m), (long long)c->stamp_us);
 }
 
 /* Changes nothing if there would be too many. */
@@ -175,6 +175,16 @@ static int put_settings(struct repl_change *c, uint32_t count)
 						DTSS_REPLICATED_BYTES_MIN, BYTES_MAX_SETTING);
 }
 
+/* The member's wall clock follows the settings, and is absent from an entry of release 0.3. */
+static uint32_t peek_wall_s(struct wire_in in, uint32_t setting_count)
+{
+	for (uint32_t i = 0; i < setting_count && !in.failed; i++) {
+		(void)repl_get_text(&in);
+		(void)repl_get_text(&in);
+	}
+	return in.left >= 4 ? wire_get32(&in) : 0;
+}
+
 int repl_apply_member(struct repl_change *c)
 {
 	struct dtss_member m = { 0 };
@@ -189,6 +199,7 @@ int repl_apply_member(struct repl_change *c)
 	m.release = wire_get32(&c->in);
 	m.state = wire_get32(&c->in);
 	setting_count = wire_get32(&c->in);
+	m.reserved = peek_wall_s(c->in, setting_count);
 	if (m.holder != NULL && c->replica->head.importing)
 		c->done->result = DTSS_E_STATE;
 	else if (m.holder != NULL && !c->in.failed)

@@ -49,6 +49,7 @@ static int read_members(const struct replica *r, const struct replicated_status 
 				.state = (uint32_t)column_number(st, 6),
 				.age_ms = age_us / 1000,
 				.leader = has_leader && column_number(st, 8) != 0,
+				.reserved = (uint32_t)(column_number(st, 6) >> 32),
 			};
 	}
 	return sqlite3_finalize(st);

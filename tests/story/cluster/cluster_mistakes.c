@@ -3,6 +3,7 @@
 #include <check.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "support/cli.h"
 #include "support/ha.h"
@@ -127,6 +128,88 @@ START_TEST(a_new_standby_is_listed_with_its_position_and_a_plausible_lag)
 }
 END_TEST
 
+/* A trigger adds ten minutes to the time in the leader's registrations. */
+START_TEST(a_wrong_clock_is_reported_and_its_member_stops_leading)
+{
+	struct http_reply reply = { 0 };
+	char warning[128];
+	size_t fast;
+	PGconn *db;
+
+	ha_open(&h, NULL, 3, NULL);
+	fast = ha_leader(&h);
+	db = postgres_connect(&h.pg);
+	postgres_sql(db,
+		     "SET search_path = %s; CREATE FUNCTION fast() RETURNS trigger LANGUAGE plpgsql AS"
+		     " 'BEGIN NEW.state := NEW.state + (600::bigint << 32); RETURN NEW; END';"
+		     "CREATE TRIGGER fast BEFORE UPDATE ON member FOR EACH ROW WHEN (NEW.url = '%s')"
+		     " EXECUTE FUNCTION fast()",
+		     h.schema, h.members[fast].url);
+	PQfinish(db);
+	snprintf(warning, sizeof warning, "the clock of %s is ", h.members[fast].url);
+	cluster_log_has(&h.c, "member0", warning);
+	cli_shell(&h.c, &run,
+		  "until dtss cluster status 2>&1 | grep -E ' is (599|600) s ahead of most other'; do sleep 0.1; done; "
+		  "until dtss cluster status --json | grep -E 'clock_skew_ms\": ?(599|600)000'; do sleep 0.1; done");
+	assert_has(run.out, warning);
+	http_get(&reply, &h.members[fast], "/metrics");
+	ck_assert(strtol(strstr(reply.body, "\ndtss_clock_skew_seconds ") + 25, NULL, 10) > 590);
+	http_free(&reply);
+	snprintf(warning, sizeof warning, "member%zu", fast);
+	cluster_log_has(&h.c, warning, "lost the leadership");
+	ck_assert_uint_ne(ha_leader(&h), fast);
+	close_all();
+}
+END_TEST
+
+/* With a synchronous replica that does not exist, reads work and writes hang. */
+static void require_replica(const char *name)
+{
+	PGconn *db = postgres_admin(&h.pg);
+
+	postgres_sql(db, "ALTER SYSTEM SET synchronous_standby_names = '%s'", name);
+	postgres_sql(db, "SELECT pg_reload_conf()");
+	PQfinish(db);
+}
+
+START_TEST(an_outage_is_logged_once_and_makes_the_other_members_unknown)
+{
+	char name[32];
+	size_t leader, standby;
+	int before;
+
+	ha_open_private(&h, 2, "lead_ms = 1000\n");
+	leader = ha_settled(&h);
+	standby = 1 - leader;
+	snprintf(name, sizeof name, "member%zu", standby);
+	snprintf(h.c.servers, sizeof h.c.servers, "%s", h.members[standby].url);
+	if (_i)
+		require_replica("absent");
+	else
+		ha_kill_server(&h);
+	if (h.members[leader].pid != 0)
+		ck_assert_int_eq(ha_stop(&h, leader, SIGKILL), 128 + SIGKILL);
+	cluster_log_has(&h.c, name, "the store is unavailable");
+	before = cluster_log_count(&h.c, name, "available again");
+	cli(&h.c, &run, "cluster", "status", NULL);
+	assert_has(run.out, shared_store_is("raft") ? "\tsilent\t" : "\tunknown\t");
+	cli_shell(
+		&h.c, &run,
+		"until dtss cluster status --json | grep -Eq 'age_ms\": ?([4-9][0-9]{3}|[0-9]{5,})'; do sleep 0.1; done; "
+		"dtss cluster status --json");
+	assert_has(run.out, "\"unknown\"");
+	ck_assert_ptr_null(strstr(run.out, "\"leading\""));
+	ck_assert_int_eq(cluster_log_count(&h.c, name, "available again"), before);
+	if (_i)
+		require_replica("");
+	else
+		ha_start_server(&h);
+	(void)ha_settled(&h);
+	cluster_log_has(&h.c, name, "available again");
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cluster_mistakes(void)
 {
 	Suite *suite = suite_create("story/cluster_mistakes");
@@ -139,6 +222,10 @@ Suite *suite_story_cluster_mistakes(void)
 	tcase_add_loop_test(tcase, a_lease_that_is_too_short_for_a_failover_is_reported, 0,
 			    sizeof timings / sizeof timings[0]);
 	tcase_add_test(tcase, different_tokens_are_reported_and_a_rotation_works);
+	tcase_add_loop_test(tcase, an_outage_is_logged_once_and_makes_the_other_members_unknown, 0,
+			    1 + shared_store_is("postgres"));
+	if (shared_store_is("postgres"))
+		tcase_add_test(tcase, a_wrong_clock_is_reported_and_its_member_stops_leading);
 	tcase_add_test(tcase, a_new_standby_is_listed_with_its_position_and_a_plausible_lag);
 	return suite;
 }

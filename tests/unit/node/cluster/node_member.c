@@ -231,6 +231,92 @@ START_TEST(open_reports_a_final_error_and_retries_any_other)
 }
 END_TEST
 
+/* The store measures ages on its own clock. After that was set back, every entry is as fresh as the newest. */
+START_TEST(a_dead_member_ages_although_the_clock_of_the_store_was_set_back)
+{
+	b->frozen = 1;
+	for (int i = 0; i < 100; i++) {
+		p.server.registered_ms[1] = p.server.ms;
+		peers_pass(&p, 100);
+	}
+	ck_assert_uint_ge(view_of(a, NULL).members[1].age_ms, 8000);
+}
+END_TEST
+
+/* Adds a third member, and gives b a clock that is wrong by that much. */
+static struct peer *skew_standby(int64_t seconds)
+{
+	struct peer *c = peers_start(&p, 2);
+
+	b->ahead_s = seconds;
+	peers_pass(&p, 3000);
+	return c;
+}
+
+static int64_t skew_of(size_t member)
+{
+	const struct dtss_cluster view = view_of(a, NULL);
+	int64_t seconds;
+
+	ck_assert_int_eq(dtss_cluster_skew(&view, &view.members[member], &seconds), 1);
+	return seconds;
+}
+
+START_TEST(a_member_with_a_wrong_clock_lets_another_lead)
+{
+	const int64_t seconds = _i % 2 ? 600 : -600;
+	struct peer *c = skew_standby(seconds);
+
+	ck_assert(skew_of(0) == 0 && skew_of(1) == seconds && skew_of(2) == 0);
+	if (_i / 2)
+		peers_close(a);
+	a->frozen = 1;
+	c->store->fail[DTSS_STORE_LEAD] = DTSS_E_AGAIN; /* Without the rule, b would win. */
+	peers_pass(&p, _i / 2 ? 2000 : DTSS_LEAD_MS_DEFAULT + 2000);
+	c->store->fail[DTSS_STORE_LEAD] = 0;
+	(void)peers_until_leading(&p, c, 200);
+}
+END_TEST
+
+START_TEST(a_member_with_a_wrong_clock_leads_if_no_other_can)
+{
+	struct peer *c = skew_standby(600);
+
+	if (_i)
+		c->store->fail[DTSS_STORE_LEAD] = DTSS_E_AGAIN;
+	else
+		peers_close(c);
+	peers_close(a);
+	(void)peers_until_leading(&p, b, _i ? DTSS_LEAD_MS_DEFAULT + 6000 : 4500);
+}
+END_TEST
+
+START_TEST(a_leader_resigns_once_most_others_disagree_with_its_clock)
+{
+	const uint64_t epoch = peer_info(a).epoch;
+
+	a->ahead_s = 600;
+	peers_pass(&p, 20000);
+	ck_assert_uint_eq(peer_info(a).epoch, epoch); /* Of two members, either may be right. */
+	ck_assert(skew_of(0) == 600 && skew_of(1) == -600);
+	(void)peers_start(&p, 2);
+	peers_pass(&p, 6000);
+	ck_assert_uint_eq(peer_info(a).state, DTSS_NODE_STANDBY);
+	ck_assert_uint_eq(view_of(a, NULL).epoch, epoch + 1);
+}
+END_TEST
+
+START_TEST(a_member_of_the_last_release_has_no_known_clock)
+{
+	const struct dtss_member members[] = { { .reserved = 0 }, { .reserved = 1700000000 } };
+	const struct dtss_cluster view = { .members = members, .member_count = 2 };
+	int64_t seconds;
+
+	ck_assert_int_eq(dtss_cluster_skew(&view, &members[0], &seconds), 0);
+	ck_assert_int_eq(dtss_cluster_skew(&view, &members[1], &seconds), 0);
+}
+END_TEST
+
 Suite *suite_unit_node_member(void)
 {
 	Suite *suite = suite_create("node_member");
@@ -240,6 +326,11 @@ Suite *suite_unit_node_member(void)
 	tcase_set_timeout(tc, 60);
 	tcase_add_test(tc, members_with_one_name_get_different_holders);
 	tcase_add_test(tc, a_standby_reports_its_lag);
+	tcase_add_test(tc, a_dead_member_ages_although_the_clock_of_the_store_was_set_back);
+	tcase_add_test(tc, a_leader_resigns_once_most_others_disagree_with_its_clock);
+	tcase_add_test(tc, a_member_of_the_last_release_has_no_known_clock);
+	tcase_add_loop_test(tc, a_member_with_a_wrong_clock_lets_another_lead, 0, 4);
+	tcase_add_loop_test(tc, a_member_with_a_wrong_clock_leads_if_no_other_can, 0, 2);
 	tcase_add_test(tc, settings_are_sent_until_the_store_has_them);
 	tcase_add_test(tc, bad_settings_are_rejected);
 	tcase_add_test(tc, the_program_sees_the_settings_before_the_first_load);

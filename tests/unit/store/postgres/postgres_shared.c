@@ -138,7 +138,7 @@ END_TEST
 
 START_TEST(members_register_age_and_leave)
 {
-	struct dtss_member first = { "a", "http://a\xff\\", 0, 0, 7, 0, 3, DTSS_NODE_LEADING, 0, 0 };
+	struct dtss_member first = { "a", "http://a\xff\\", 0, 0, 7, 0, 3, DTSS_NODE_LEADING, 0, UINT32_MAX };
 	struct dtss_member second = { .holder = "b", .url = "", .state = DTSS_NODE_STANDBY };
 	const struct dtss_cluster *c;
 
@@ -152,6 +152,7 @@ START_TEST(members_register_age_and_leave)
 	ck_assert_str_eq(c->members[0].url, first.url);
 	ck_assert(c->members[0].leader && c->members[0].seq == 1 && c->members[0].lag_ms == 7);
 	ck_assert(c->members[0].release == 3 && c->members[0].state == DTSS_NODE_LEADING);
+	ck_assert(c->members[0].reserved == UINT32_MAX && c->members[1].reserved == 0);
 	ck_assert(!c->members[1].leader && c->members[1].age_ms >= 540000);
 	postgres_sql(db, "UPDATE member SET seen = seen - interval '1 min' WHERE holder = 'b'");
 	first.state = 0;

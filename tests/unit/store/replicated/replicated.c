@@ -206,7 +206,7 @@ END_TEST
 
 START_TEST(members_register_age_and_leave)
 {
-	struct dtss_member first = { "a", "http://a\xff'", 0, 0, 7, 0, 3, DTSS_NODE_LEADING, 0, 0 };
+	struct dtss_member first = { "a", "http://a\xff'", 0, 0, 7, 0, 3, DTSS_NODE_LEADING, 0, UINT32_MAX };
 	struct dtss_member second = { .holder = "b", .url = "", .state = DTSS_NODE_STANDBY };
 	const struct dtss_cluster *c;
 
@@ -217,6 +217,7 @@ START_TEST(members_register_age_and_leave)
 	ck_assert(c->epoch == a.epoch && c->fork_epoch == 0 && c->member_count == 2);
 	ck_assert_str_eq(c->members[0].url, first.url);
 	ck_assert(c->members[0].leader && c->members[0].lag_ms == 7 && c->members[0].release == 3);
+	ck_assert(c->members[0].reserved == UINT32_MAX && c->members[1].reserved == 0);
 	ck_assert(!c->members[1].leader && c->members[1].age_ms >= 300000);
 	the_log->clock_step_us = 601000000;
 	c = view_of(&b);
