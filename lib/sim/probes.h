@@ -311,6 +311,8 @@
 	X(SIM_PROBE_COMMIT_ABANDONED, "a commit reached a shared store after its sender had given up")                 \
 	X(SIM_PROBE_OUTAGE_LONG, "a shared store was down for longer than a task lease")                               \
 	X(SIM_PROBE_GRACE_USED, "an attempt outlived its lease because every member denied being the leader")          \
+	X(SIM_PROBE_FIREWALL, "a firewall refused an agent's connection to a live leader")                             \
+	X(SIM_PROBE_CLOCK_OUTVOTED, "a standby had a wall clock that disagreed with both other members")               \
 	X(SIM_PROBE_STANDBY_COMPARED, "a standby had the same digest as the leader")                                   \
 	X(SIM_PROBE_UNKNOWN_LEADER, "a leader waited because some agent might not know its address")                   \
 	X(SIM_PROBE_HANDOVER, "the leader of a cluster was shut down")                                                 \

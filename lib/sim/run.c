@@ -66,8 +66,14 @@ static void run_leader(struct sim *s)
 {
 	uint32_t i;
 
+	if (s->shared.on && shared_leader(s) < 0 && shared_is_handing_over(s)) {
+		agenda_add(s, agenda_item(s, SIM_ITEM_LEADER, SIM_PLACE_STORE, SIM_PLACE_STORE), s->true_ns + SIM_S);
+		return;
+	}
 	if (s->shared.on && shared_leader(s) < 0)
 		sim_violate(s, "L3", "no leader took over in time", s->disk.epoch, s->shared.lead_ms);
+	else if (s->shared.gentle)
+		judge_leader_clock(s, (uint32_t)shared_leader(s));
 	for (i = 0; i < s->scheduler_count; i++)
 		if (scheduler_leads(s, i))
 			return;

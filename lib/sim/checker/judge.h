@@ -441,6 +441,7 @@ void judge_appended(struct sim *s, uint32_t scheduler,
 		    uint64_t epoch);                                 /* The store took log bytes sent in that epoch. */
 void judge_restarted(struct sim *s, uint32_t worker, uint64_t task); /* An attempt ends because its lease is over. */
 void judge_denied(struct sim *s, uint32_t worker, struct sim_address address, uint64_t asked_ns); /* true time */
+void judge_leader_clock(struct sim *s, uint32_t leader); /* A gentle run has recovered from a fault. */
 /* A scheduler receives the response to a COMMIT or FOLLOW of this batch. */
 void judge_witnessed(struct sim *s, uint32_t scheduler, uint64_t token, const struct dtss_batch *b);
 void judge_standbys(struct sim *s, const struct dtss_sched *leader);

@@ -2,7 +2,7 @@
 #include "node/node.h"
 #include "sim/checker/judge_impl.h"
 
-/* The checks that only a cluster on a shared store has: S7 for output, S20 for standbys, and S36. */
+/* The checks that only a cluster on a shared store has: S7 for output, S20 for standbys, P11 for clocks, and S36. */
 
 void judge_appended(struct sim *s, uint32_t scheduler, uint64_t epoch)
 {
@@ -40,11 +40,37 @@ void judge_standbys(struct sim *s, const struct dtss_sched *leader)
 	}
 }
 
-/* An agent of an older release gets no grace period, so an outage does stop its tasks. */
+/* An agent of an older release gets no grace period, so an outage does stop its tasks. So does a firewall. */
 void judge_restarted(struct sim *s, uint32_t worker, uint64_t task)
 {
+	if (s->shared.firewall_ns && worker == s->shared.firewall_worker &&
+	    s->true_ns < s->shared.firewall_ns + s->sched_cfg.lease_ms * JUDGE_MS)
+		return;
 	if (s->shared.gentle && !(s->shared.outages && worker_release(s, worker) < 3))
 		sim_violate(s, "S36", "a failover or a store outage stopped a healthy task", task, worker);
+}
+
+static uint64_t cluster_skew_s(const struct sim *s, uint32_t a, uint32_t b)
+{
+	const int64_t ns = s->clocks[SIM_PLACE_SCHEDULERS + a % 3].wall_offset_ns -
+			   s->clocks[SIM_PLACE_SCHEDULERS + b % 3].wall_offset_ns;
+
+	return (uint64_t)(ns < 0 ? -ns : ns) / SIM_S;
+}
+
+/* The members measure clocks only to the second, so differences near the limit are not judged. */
+void judge_leader_clock(struct sim *s, uint32_t leader)
+{
+	for (uint32_t i = 0; s->scheduler_count == 3 && i < 3; i++) {
+		if (cluster_skew_s(s, i + 1, i + 2) > DTSS_CLOCK_SKEW_S_MAX - 2 ||
+		    cluster_skew_s(s, i, i + 1) < DTSS_CLOCK_SKEW_S_MAX + 2 ||
+		    cluster_skew_s(s, i, i + 2) < DTSS_CLOCK_SKEW_S_MAX + 2)
+			continue;
+		SOMETIMES(s, SIM_PROBE_CLOCK_OUTVOTED);
+		if (i == leader)
+			sim_violate(s, "P11", "a scheduler with a wrong clock leads although another can", leader,
+				    cluster_skew_s(s, i, i + 1));
+	}
 }
 
 static uint64_t *cluster_denial(struct judge_absent *a, struct sim_address address)

@@ -27,7 +27,8 @@ struct sim_question {
 	uint64_t incarnation;
 	uint64_t asked_ns; /* on the agent's clock */
 	uint64_t asked_true_ns;
-	int leads; /* the response */
+	enum { SIM_REFUSES, SIM_FIREWALL, SIM_STANDS_BY, SIM_LEADS } response;
+	char leader[SIM_NAME_MAX]; /* the URL that a standby names; "": none */
 };
 
 /* A record of a snapshot. */
@@ -73,12 +74,14 @@ enum shared_promotion {
 
 struct sim_shared {
 	int on;
-	int gentle;        /* Failovers and store outages are the only faults, and they come one at a time. */
-	uint64_t lead_ms;  /* the term of the leader lease */
-	uint64_t load_ms;  /* how long every snapshot takes to load */
-	uint64_t down_ns;  /* true time; the store is unreachable until then */
+	int gentle;       /* Failovers, firewalls and store outages are the only faults, and they come one at a time. */
+	uint64_t lead_ms; /* the term of the leader lease */
+	uint64_t load_ms; /* how long every snapshot takes to load */
+	uint64_t down_ns; /* true time; the store is unreachable until then */
 	uint64_t quiet_ns; /* true time; a gentle run has no further fault until then */
 	uint64_t outages;
+	uint64_t firewall_ns; /* true time; until then one worker's connections to one scheduler are rejected */
+	uint32_t firewall_worker, firewall_scheduler;
 	uint64_t inner_epoch;
 	struct shared_entry *log; /* every batch that was stored, including those that a promotion lost */
 	size_t log_count, log_cap;
@@ -132,6 +135,7 @@ void shared_agent_item(struct sim *s, const struct sim_item *item);
 void shared_draw(struct sim *s);
 void shared_fault(struct sim *s, uint32_t class, uint64_t until_ns);
 void shared_failover(struct sim *s);
-int shared_leader(const struct sim *s); /* the index of the scheduler that leads in the store's epoch, or -1 */
+int shared_leader(const struct sim *s);          /* the index of the scheduler that leads in the store's epoch, or -1 */
+int shared_is_handing_over(const struct sim *s); /* 1: a leader has just resigned because of its clock */
 
 #endif

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include "sim/sim.h"
 
 /*
  * How an agent finds the leader of a cluster. While a heartbeat is unanswered, it asks every address that it knows whether
  * that scheduler leads. It knows the addresses from when it started, and those in the leader's member list.
  *
- *      SEEK (a timer) ──► QUESTION to each address ──► VERDICT: "I lead", "I do not lead", or a refused connection
+ *      SEEK (a timer) ──► QUESTION to each address ──► VERDICT: "I lead", "I do not lead, but X does", or a refusal
  */
 #define SEEK_MS_MAX 1000
 #define SEEK_PER_LEASE 8
@@ -46,13 +48,24 @@ int shared_agent_sends(struct sim *s, uint32_t worker)
 	return w->addresses[w->scheduler] == s->schedulers[w->scheduler].address;
 }
 
+static int agent_is_rejected(const struct sim *s, uint32_t worker, uint32_t scheduler)
+{
+	return s->faults_on && s->true_ns < s->shared.firewall_ns && worker == s->shared.firewall_worker &&
+	       scheduler == s->shared.firewall_scheduler;
+}
+
 static void agent_ask(struct sim *s, uint32_t worker, struct sim_address address)
 {
 	struct sim_question q = { .address = address, .incarnation = s->workers[worker].incarnation };
+	uint32_t place = SIM_PLACE_WORKERS + worker;
 
-	q.asked_ns = clock_now(s, SIM_PLACE_WORKERS + worker).mono_ns;
+	q.asked_ns = clock_now(s, place).mono_ns;
 	q.asked_true_ns = s->true_ns;
-	net_question(s, SIM_ITEM_QUESTION, SIM_PLACE_WORKERS + worker, SIM_PLACE_SCHEDULERS + address.scheduler, &q);
+	q.response = SIM_FIREWALL;
+	if (agent_is_rejected(s, worker, address.scheduler))
+		net_question(s, SIM_ITEM_VERDICT, place, place, &q);
+	else
+		net_question(s, SIM_ITEM_QUESTION, place, SIM_PLACE_SCHEDULERS + address.scheduler, &q);
 }
 
 static void agent_seek(struct sim *s, uint32_t worker)
@@ -72,6 +85,19 @@ static void agent_seek(struct sim *s, uint32_t worker)
 			agent_ask(s, worker, shared_address(url));
 }
 
+/* Like dtssd, a standby names the leader that it read last, unless it has lost its store. */
+static void agent_name_leader(struct sim *s, uint32_t scheduler, struct sim_question *q)
+{
+	const struct sim_scheduler *sc = &s->schedulers[scheduler];
+	struct dtss_cluster cluster = { .size = sizeof cluster };
+
+	if (s->shared.connections[scheduler].broken || dtss_node_cluster(sc->node, &cluster, NULL) != 0)
+		return;
+	for (size_t i = 0; i < cluster.member_count; i++)
+		if (cluster.members[i].leader && strcmp(cluster.members[i].url, sc->url) != 0)
+			snprintf(q->leader, sizeof q->leader, "%s", cluster.members[i].url);
+}
+
 /* A scheduler that is frozen is silent. One that has an engine may renew leases, so it does not deny. */
 static void agent_question(struct sim *s, const struct sim_item *item)
 {
@@ -81,20 +107,33 @@ static void agent_question(struct sim *s, const struct sim_item *item)
 
 	if (listens && sc->paused_ns > s->true_ns)
 		return;
-	q.leads = listens && dtss_node_sched(sc->node) != NULL;
+	q.response = !listens ? SIM_REFUSES : dtss_node_sched(sc->node) != NULL ? SIM_LEADS : SIM_STANDS_BY;
+	if (q.response == SIM_STANDS_BY)
+		agent_name_leader(s, q.address.scheduler, &q);
 	net_question(s, SIM_ITEM_VERDICT, item->to, item->from, &q);
 }
 
+/* The agent cannot tell a firewall from a refusal, but the checker knows that it proves nothing. */
 static void agent_denied(struct sim *s, uint32_t worker, const struct sim_question *q)
 {
+	const struct dtss_time now = clock_now(s, SIM_PLACE_WORKERS + worker);
 	struct dtss_agent *agent = s->workers[worker].agent;
+	const int ignores_name = !s->shared.gentle && worker % 2 == 0; /* as release 0.3 does */
 	const char *url;
 
-	judge_denied(s, worker, q->address, q->asked_true_ns);
-	for (size_t i = 0; (url = dtss_agent_member(agent, i)) != NULL; i++)
-		if (shared_address(url).scheduler == q->address.scheduler &&
-		    shared_address(url).number == q->address.number)
-			dtss_agent_not_leader(agent, clock_now(s, SIM_PLACE_WORKERS + worker), url, q->asked_ns);
+	if (q->response == SIM_FIREWALL)
+		SOMETIMES(s, SIM_PROBE_FIREWALL);
+	else
+		judge_denied(s, worker, q->address, q->asked_true_ns);
+	for (size_t i = 0; (url = dtss_agent_member(agent, i)) != NULL; i++) {
+		if (shared_address(url).scheduler != q->address.scheduler ||
+		    shared_address(url).number != q->address.number)
+			continue;
+		if (q->response == SIM_STANDS_BY && !ignores_name)
+			dtss_agent_standby(agent, now, url, q->leader[0] ? q->leader : NULL, q->asked_ns);
+		else
+			dtss_agent_not_leader(agent, now, url, q->asked_ns);
+	}
 }
 
 static void agent_verdict(struct sim *s, uint32_t worker, const struct sim_question *q)
@@ -103,7 +142,7 @@ static void agent_verdict(struct sim *s, uint32_t worker, const struct sim_quest
 
 	if (!w->agent || w->paused_ns > s->true_ns || w->incarnation != q->incarnation)
 		return;
-	if (!q->leads) {
+	if (q->response != SIM_LEADS) {
 		agent_denied(s, worker, q);
 	} else if (w->unanswered > 0 && q->asked_true_ns >= w->sent_true) {
 		if (w->scheduler != q->address.scheduler)

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
+#include "node/node.h"
 #include "sim/sim.h"
 
 /*
- * The faults of a whole cluster. A gentle run has only failovers and store outages. Each of them strikes a cluster that has
- * recovered from the previous one, so the run can demand more: no task restarts (S36), and a leader returns promptly (L3).
+ * The faults of a whole cluster. A gentle run has only failovers, firewalls and store outages. Each of them strikes a cluster
+ * that has recovered from the previous one, so the run can demand more: no task restarts except behind the firewall (S36), a
+ * leader returns promptly (L3), and its clock is not the odd one out (P11).
  */
 #define GENTLE_SHARE 6
 #define GENTLE_ORPHAN_MS 90000   /* longer than an outage and the recovery from it */
@@ -12,6 +14,7 @@
 #define GENTLE_HANDOVER_MS 1000  /* from a shutdown to the next leader */
 #define GENTLE_FAILOVER_MS 2000  /* from the end of the term to the next leader */
 #define GENTLE_RECONNECT_MS 7000 /* Added after an outage, for the node's backoff. */
+#define SHARED_RESIGN_MS 5000    /* from a resignation to the next leader, even with wild clocks */
 #define SHARED_DOWN_MS 30000
 #define SHARED_ORPHAN_MS 36000 /* longer than the default lease */
 
@@ -57,12 +60,27 @@ int shared_leader(const struct sim *s)
 	return -1;
 }
 
+int shared_is_handing_over(const struct sim *s)
+{
+	for (uint32_t i = 0; i < s->scheduler_count; i++) {
+		const struct dtss_node *node = s->schedulers[i].node;
+		const uint64_t resigned_ns = node ? node->cluster->skew.resigned_ns : 0;
+
+		if (resigned_ns &&
+		    clock_now(s, SIM_PLACE_SCHEDULERS + i).mono_ns - resigned_ns < SHARED_RESIGN_MS * SIM_MS)
+			return 1;
+	}
+	return 0;
+}
+
 static int shared_is_whole(const struct sim *s)
 {
 	for (uint32_t i = 0; i < s->scheduler_count; i++)
 		if (s->schedulers[i].state != DTSS_NODE_STANDBY && shared_leader(s) != (int)i)
 			return 0;
-	return shared_leader(s) >= 0 && s->true_ns >= s->shared.quiet_ns;
+	if (shared_leader(s) < 0 || s->schedulers[shared_leader(s)].node->cluster->skew.wrong)
+		return 0; /* A leader with a wrong clock is about to resign. */
+	return s->true_ns >= s->shared.quiet_ns;
 }
 
 /* In a gentle run a leader must exist at leader_ns. The fault is over at until_ns. */
@@ -118,6 +136,22 @@ static void shared_cut(struct sim *s, uint32_t place, uint64_t until_ns)
 	}
 }
 
+/* Only in a gentle run: if the standbys lose the store meanwhile, no agent can tell a firewall from a dead leader. */
+static void shared_firewall(struct sim *s, uint32_t leader, uint64_t for_ns)
+{
+	struct sim_shared *sh = &s->shared;
+	uint32_t place;
+
+	sh->firewall_worker = (uint32_t)sim_choose(s, s->worker_count);
+	sh->firewall_scheduler = leader;
+	sh->firewall_ns = s->true_ns + s->sched_cfg.lease_ms * SIM_MS + for_ns;
+	place = SIM_PLACE_WORKERS + sh->firewall_worker;
+	sim_say(s, place, "a firewall rejects its connections to s%u", (unsigned)leader);
+	fault_cut_one(s, place, SIM_PLACE_SCHEDULERS + leader, sh->firewall_ns);
+	fault_cut_one(s, SIM_PLACE_SCHEDULERS + leader, place, sh->firewall_ns);
+	shared_expect(s, s->true_ns, sh->firewall_ns);
+}
+
 void shared_failover(struct sim *s)
 {
 	uint64_t for_ns = (1000 + sim_choose(s, SHARED_DOWN_MS)) * SIM_MS;
@@ -127,7 +161,7 @@ void shared_failover(struct sim *s)
 	if (leader < 0 || !s->faults_on)
 		return;
 	shared_prolong(s, (s->shared.lead_ms + s->sched_cfg.lease_ms) * SIM_MS);
-	switch (sim_choose(s, 4)) {
+	switch (sim_choose(s, s->shared.gentle ? 5 : 4)) {
 	case 0:
 		scheduler_crash(s, (uint32_t)leader, for_ns);
 		break;
@@ -138,6 +172,9 @@ void shared_failover(struct sim *s)
 		shared_cut(s, SIM_PLACE_SCHEDULERS + (uint32_t)leader, s->true_ns + for_ns);
 		within_ms += s->shared.lead_ms; /* It may take a new epoch just as the link returns. */
 		break;
+	case 4:
+		shared_firewall(s, (uint32_t)leader, for_ns);
+		return;
 	default:
 		SOMETIMES(s, SIM_PROBE_HANDOVER);
 		scheduler_close(s, (uint32_t)leader, for_ns);
