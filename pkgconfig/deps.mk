@@ -112,7 +112,7 @@ telemetry:
 		python=3.12 opentelemetry-sdk 'sentry-sdk>=2' pytest >/dev/null
 # Debian 12 has only Django 3.2, and Django 6 needs Python 3.12.
 django:
-	@for version in 4.2 5.2 6.0; do \
+	@for version in $(or $(DJANGO),4.2 5.2 6.0); do \
 		[ ! -x $(TOOLS)/django-$$version/bin/django-admin ] || continue; \
 		command -v micromamba >/dev/null || { echo 'deps: Django comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
 		echo "deps: installing Django $$version from conda-forge in $(TOOLS)"; \
