@@ -3,7 +3,7 @@ import pytest
 
 from rig import Site
 
-pytest.register_assert_rewrite("damage")
+pytest.register_assert_rewrite("damage", "raft_files")
 
 
 @pytest.fixture(scope="module")
