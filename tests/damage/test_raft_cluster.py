@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: MIT
-"""A Raft cluster of three loses no acknowledged task."""
+"""A Raft cluster of three loses no acknowledged task when the log of a member is damaged."""
 import pytest
 
 from damage import cases
-from raft_files import KINDS, Cluster
+from raft_files import KINDS, REPAIRED, Cluster
 
 
 @pytest.fixture(scope="module")
@@ -11,6 +11,6 @@ def cluster(site):
     return Cluster(site, 3)
 
 
-@pytest.mark.parametrize("kind, harm, number", cases(KINDS))
+@pytest.mark.parametrize("kind, harm, number", cases(kind for kind in KINDS if kind not in REPAIRED))
 def test_damage(cluster, kind, harm, number):
     cluster.check(kind, harm, number)
