@@ -3,11 +3,10 @@
 
 .PHONY: check-roundtrip
 roundtrip_clients := $(addprefix $(BUILD)/roundtrip/client-,c cpp go)
-check-roundtrip: $(roundtrip_clients) $(addprefix $(BUILD)/,dtssd dtss) python
+check-roundtrip: $(roundtrip_clients) $(addprefix $(BUILD)/,dtssd dtss supervise) python
 	$(call require,make check-roundtrip,$(missing_grpc))
-	@DTSS_BUILD=$(abspath $(BUILD)) PYTHONPATH=$(abspath $(PACKAGE)) PATH="$$PATH:$(TOOLS)" \
-		MALLOC_PERTURB_=165 GLIBC_TUNABLES=glibc.malloc.tcache_count=0 \
-		sh tests/story/grpc/python.sh tests/roundtrip/run.py $(ROUNDTRIP)
+	@$(test_environment) PYTHONPATH=$$DTSS_PYTHON \
+		$(supervise) sh tests/story/grpc/python.sh tests/roundtrip/run.py $(ROUNDTRIP)
 
 $(BUILD)/roundtrip/client-c: $(BUILD)/tests/roundtrip/client.o $(BUILD)/private/libdtss.a
 	@mkdir -p $(@D)
