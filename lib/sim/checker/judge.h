@@ -46,9 +46,9 @@
 #define JUDGE_WALLS_MAX 64     /* settings of a wall clock; the time of an event before them is not known */
 #define JUDGE_ADDRESSES_MAX 16 /* of one scheduler, that are told apart */
 #define JUDGE_ARRAYS_MAX 256
-#define JUDGE_STOOD_MAX 4 /* standstills of a scheduler that are remembered */
+#define JUDGE_STOOD_MAX 4   /* standstills of a scheduler that are remembered */
 #define JUDGE_PROVEN_MAX 32 /* incarnations of a worker that are remembered as dead */
-#define JUDGE_ENDS_MAX 4  /* ends of one attempt that were reported */
+#define JUDGE_ENDS_MAX 4    /* ends of one attempt that were reported */
 
 struct judge_requirement {
 	uint32_t tags;           /* bit set */

@@ -77,9 +77,9 @@ void judge_absence_lead(struct sim *s)
 	struct sim_judge *j = &s->judge;
 	uint32_t i;
 
-	/* a tenth for clocks, and the lease with which workers end */
-	j->reign.away_ns = j->absence.wait_ms && j->reign.lead_ns ?
-				   j->reign.lead_ns + (j->absence.wait_ms * 11 / 10 + j->cfg.lease_ms) * JUDGE_MS :
+	/* A tenth is for clocks, and one lease for stopping. A stall of the leader does not extend an agent's grace period. */
+	j->reign.away_ns = j->absence.wait_ms && j->event_ns ?
+				   j->event_ns + (j->absence.wait_ms * 11 / 10 + j->cfg.lease_ms) * JUDGE_MS :
 				   0;
 	for (i = 0; i < j->worker_count; i++) {
 		struct judge_worker *w = &j->workers[i];

@@ -89,7 +89,7 @@ def the_job_of_a_dead_worker_runs_again():
     job = titan.SubmitJob(command=f"echo attempt $DTSS_ATTEMPT; [ $DTSS_ATTEMPT = 2 ] || {until_exists(Path('never'))}")
     reaches(titan, job.job_id, "RUNNING", "attempt 1\n")
     agent.kill()
-    server.agent("w")  # A new incarnation ends the old one's leases at once.
+    server.agent("w")  # A restart in the same work directory ends the old leases at once.
     same(reaches(titan, job.job_id, "COMPLETED").output, "attempt 2\n")
 
 
