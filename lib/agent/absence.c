@@ -47,11 +47,14 @@ void agent_leave(struct dtss_agent *a, uint64_t away_ms, uint64_t sent_ns)
 /* What was over before may be another's. */
 void agent_renew_alone(const struct dtss_agent *a, struct agent_attempt *t, uint64_t from_ns)
 {
-	uint64_t before_ns = agent_lease_from_ns(a, t);
+	const uint64_t before_ns = agent_lease_from_ns(a, t), kill_ns = agent_lease_kill_ns(before_ns, t->lease_ms);
 
 	DTSS_ASSERT(a->refused || a->cluster.denied);
 	DTSS_ASSERT(from_ns <= a->now.mono_ns);
-	if (from_ns <= before_ns || a->now.mono_ns >= agent_lease_kill_ns(before_ns, t->lease_ms))
+	if (a->now.mono_ns >= kill_ns)
+		return;
+	/* S29: a resent assignment has only the rest of a lease, so a whole one can end later although it begins no later. */
+	if (from_ns <= before_ns && agent_lease_kill_ns(from_ns, a->lease_ms) <= kill_ns)
 		return;
 	t->lease_from_ns = from_ns;
 	t->lease_ms = a->lease_ms;

@@ -111,6 +111,23 @@ START_TEST(each_refusal_renews_until_the_bound)
 }
 END_TEST
 
+START_TEST(a_refusal_gives_a_resent_assignment_a_whole_lease)
+{
+	struct agent_story s;
+
+	story_open(&s, 2);
+	s.epoch = 1;
+	s.orphan_ms = MINUTE;
+	story_answer(&s, 1, DTSS_OK);
+	story_until(&s, 100);
+	s.lease_ms = 6000;
+	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
+	ck_assert_int_eq(story_started(&s, 1), 0);
+	story_refuse(&s, 100);
+	ends_at(&s, 16100);
+}
+END_TEST
+
 START_TEST(a_refusal_after_silence_comes_too_late)
 {
 	struct agent_story s;
@@ -148,6 +165,7 @@ Suite *suite_unit_agent_absence(void)
 	tcase_add_test(tc, any_word_of_the_next_one_does);
 	tcase_add_test(tc, the_one_that_went_cannot_end_it);
 	tcase_add_test(tc, each_refusal_renews_until_the_bound);
+	tcase_add_test(tc, a_refusal_gives_a_resent_assignment_a_whole_lease);
 	tcase_add_test(tc, a_refusal_after_silence_comes_too_late);
 	tcase_add_test(tc, another_store_knows_of_no_leave);
 	suite_add_tcase(s, tc);
