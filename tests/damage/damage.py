@@ -3,7 +3,6 @@
 import os
 import random
 import re
-import shutil
 import subprocess
 
 from rig import flip, overwrite, until
@@ -25,7 +24,10 @@ class Image:
         assert [name for name in self.files if not any(re.fullmatch(kind, name) for kind in kinds.values())] == []
 
     def restore(self):
-        shutil.rmtree(self.root)
+        """A lock file keeps its inode, or an agent would take its directory for a clone."""
+        for path in list(self.root.rglob("*")):
+            if path.is_file() and path.suffix != ".lock":
+                path.unlink()
         for name, (data, status) in self.files.items():
             path = self.root / name
             path.parent.mkdir(0o700, parents=True, exist_ok=True)
