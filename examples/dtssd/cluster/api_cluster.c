@@ -37,7 +37,9 @@ static const struct json_field member_fields[] = {
 	  .kind = &kind_number,
 	  .min = INT64_MIN,
 	  JSON_AT(struct shown_member, clock_skew_ms),
-	  .about = "How far the member's clock is ahead of most other members, to the second; absent if 0 or unknown" },
+	  .flags = JSON_ALWAYS,
+	  .about =
+		  "How far the member's clock is ahead of most other members, to the second; 0 also if that is unknown" },
 };
 static const struct json_shape member_shape = { JSON_SHAPE("Member", member_fields, struct shown_member),
 						.tolerant = 1 };
