@@ -9,10 +9,13 @@
  * 0.3 also reads. The task keeps the equivalent start time too, for display and for those older schedulers.
  */
 
-/* Makes a new task wait for at least that long. Its tries must have been reserved. */
+/*
+ * Makes a new task wait for at least that long. Its tries must have been reserved. Even a wait of 0 is recorded, so that an
+ * engine that loads the task reserves them too.
+ */
 static inline void delay_extend(struct task *t, struct dtss_time now, uint64_t wait_ns)
 {
-	if (wait_ns <= t->tries->due_wait_ns)
+	if (wait_ns < t->tries->due_wait_ns)
 		return;
 	t->tries->due_since_ns = now.wall_ns;
 	t->tries->due_wait_ns = wait_ns;
