@@ -133,7 +133,7 @@ static const struct option_group store_groups[] = {
 
 static const struct option_group plain_groups[] = {
 	{ "Options",
-	  "concurrency rate max-waiting weight cell cells cell-token-file own-url force shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to on tz system prune read-only list remove dry-run key set wait timeout dot json" },
+	  "concurrency rate max-waiting weight cell cells cell-token-file own-url force shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to on tz system prune source read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };
