@@ -92,6 +92,8 @@ static void add_request_headers(json_t *array, const struct route *route)
 		json_array_append_new(array, request_header(STORE_HEADER,
 							    "The expected identity of the store, or * to learn it",
 							    json_pack("{s:s}", "type", "string")));
+	if (route->handle == api_worker_poll || route->handle == api_link)
+		json_array_append_new(array, flag_header(JOINING_HEADER, "Set to 1 to prefer a cell without workers"));
 	if (route->handle != api_tasks_submit)
 		return;
 	json_array_append_new(array, flag_header(FOLLOW_HEADER, "Set to 1 if you will follow the output of the task"));
