@@ -365,6 +365,7 @@ void judge_loss_refunded(struct sim *s, const struct dtss_event *e)
 		return;
 	}
 	t->lost--;
+	t->past[t->past_count++ % JUDGE_PAST_MAX] = (struct judge_past){ e->seq, t->state }; /* Older views differ. */
 	if (f)
 		f->charged = 0;
 }
