@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: MIT
 """
-Keeps a step from being recorded before its database changes are committed. Neither Django nor SQLAlchemy is imported.
+Rejects a step that leaves its changes uncommitted in SQLAlchemy, which is not imported.
 
-Django has a hook that runs after a commit, so the record waits for it. SQLAlchemy has none for connections, so a step
-that leaves its changes uncommitted is rejected.
+SQLAlchemy has no hook that runs after a connection's commit, so the record cannot wait for it as in _step_django.py.
 """
 from __future__ import annotations
 
@@ -14,7 +13,7 @@ import sys
 import threading
 import weakref
 from contextlib import contextmanager, suppress
-from typing import Any, Callable, Dict, Iterator, List, Set, Tuple
+from typing import Any, Dict, Iterator, List, Set, Tuple
 
 from ._native import Unstorable
 
@@ -25,53 +24,6 @@ _written: contextvars.ContextVar[Tuple[List[Any], ...]] = contextvars.ContextVar
 _session_users: weakref.WeakKeyDictionary[Any, int] = weakref.WeakKeyDictionary()
 _listening: Set[str] = set()
 _lock = threading.RLock()
-
-
-def has_django() -> bool:
-    return "django.db" in sys.modules and bool(sys.modules["django.conf"].settings.configured)
-
-
-def django_transactions(step: str) -> List[Any]:
-    """Return the Django connections on which the calling thread is inside atomic()."""
-    if not has_django():
-        return []
-    handler, found = sys.modules["django.db"].connections, []
-    for connection in [handler[alias] for alias in handler if hasattr(handler._connections, alias)]:
-        if connection.in_atomic_block and connection.commit_on_exit:
-            # The transaction around a TestCase never commits. Django 3.2 has no list of blocks.
-            blocks = getattr(connection, "atomic_blocks", [None])
-            if not all(getattr(block, "_from_testcase", False) for block in blocks):
-                found.append(connection)
-        elif connection.connection is not None and not connection.autocommit and _has_changes(connection):
-            raise Unstorable(f"step {step} cannot be recorded: a manual transaction on the database "
-                             f"{connection.alias!r} is open; use transaction.atomic(), or commit inside the step")
-    return found
-
-
-def _has_changes(connection: Any) -> bool:
-    from .django._connections import is_unfinished
-    return is_unfinished(connection)
-
-
-class Deferred:
-    """A step's record that waits until each of several Django connections has committed."""
-
-    def __init__(self, connections: List[Any], value: bytes, record: Callable[[], Any]) -> None:
-        self.value, self.record = value, record
-        self.hooks: Dict[Any, Callable[[], None]] = {connection: self._hook(connection) for connection in connections}
-        for connection, hook in self.hooks.items():
-            connection.on_commit(hook)
-
-    def _hook(self, connection: Any) -> Callable[[], None]:
-        def record_step() -> None:
-            if self.hooks.pop(connection, None) and not self.hooks:
-                self.record()
-        return record_step
-
-    def is_rolled_back(self) -> bool:
-        """Django drops the hooks of a transaction or savepoint that is rolled back."""
-        return not all(any(entry[1] is hook for entry in connection.run_on_commit)
-                       for connection, hook in list(self.hooks.items()))
 
 
 def _user() -> int:

@@ -7,7 +7,8 @@ with a number. The short name has function names, as in release 0.2: "pay_seller
 modules too: "@shop.pay_seller/shop.pay#2". A call is stored under its short name unless another call has taken it.
 
 The stored value is the result as JSON, followed by digests of the arguments and of the full name. The digests are
-written as white space, so release 0.2 can still read the value.
+written as white space, so release 0.2 can still read the value. A leading tab marks a step that was part of a Django
+transaction.
 """
 from __future__ import annotations
 
@@ -26,11 +27,11 @@ import re
 import sys
 import threading
 import uuid
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, Union
 
 from . import _declared as c
-from . import _step_tx
+from . import _step_django, _step_tx
 from ._attempt import Attempt, current, log, running
 from ._call import from_json, name_of, to_result
 from ._interrupt import aside
@@ -42,6 +43,7 @@ DIGEST_LEN = 16  # Each blank holds two bits.
 VALUE_TYPES = (enum.Enum, datetime.date, datetime.time, datetime.timedelta, decimal.Decimal, uuid.UUID,
                pathlib.PurePath, complex, range)
 FULL = "@"  # the first character of a full name
+TRANSACTIONAL = b"\t"
 
 _defined: Dict[str, Set[str]] = {}  # the identities of this process's steps, by short name
 
@@ -64,6 +66,8 @@ class Call(NamedTuple):
     name: str
     digest: bytes
     stored: Optional[bytes]
+    values: Optional[List[Any]]  # the arguments, unless the call has a key
+    group: Tuple[str, str, bytes]  # the enclosing call, the step and the digest
 
 
 class Steps:
@@ -73,7 +77,8 @@ class Steps:
         self.work, self.hub = attempt._work, attempt._host.connection()
         self.unsent = self.hub.steps(self.work)  # An attempt's record begins with the steps that it inherits.
         self.values = dict(self.unsent)
-        self.deferred: Dict[str, _step_tx.Deferred] = {}
+        self.deferred: Dict[str, _step_django.Deferred] = {}
+        self.uncommitted: Dict[Tuple[str, str, bytes], List[Tuple[Call, _step_django.Deferred]]] = {}  # by group
         self.offset = 0
         self.calls: Counter[str] = Counter()  # by full name
         self.taken: Dict[str, str] = {}  # the full name of the call that uses each short name in this attempt
@@ -146,12 +151,37 @@ class Steps:
             return self.values.get(name)
         return deferred.value
 
-    def complete(self, name: str, value: bytes) -> bytes:
-        """Record a step now, or when the calling thread's transactions commit."""
-        connections = _step_tx.django_transactions(name)
-        if not connections:
+    def watch(self, call: Call, deferred: _step_django.Deferred) -> None:
+        """If the transaction is rolled back, a repetition of the call gets its number."""
+        if call.values is not None and deferred.hooks:
+            with self.naming:
+                self.uncommitted.setdefault(call.group, []).append((call, deferred))
+
+    def repeated(self, group: Tuple[str, str, bytes], values: List[Any]) -> Optional[Tuple[Path, str]]:
+        """Return the path and the name of an equal call that was rolled back. The next attempt may call only once."""
+        with self.naming:
+            calls = self.uncommitted.get(group, [])
+            calls[:] = [entry for entry in calls if entry[1].hooks]
+            for at, (call, deferred) in enumerate(calls):
+                with suppress(Exception):  # Some objects, such as arrays, cannot be compared.
+                    if deferred.is_rolled_back() and call.values == values:
+                        del calls[at]
+                        return call.path, call.name
+        return None
+
+    def watch_unrecorded(self, call: Call, before: _step_django.Marks) -> None:
+        """Watch the transactions that a failed call has used, or all of them for a call that is replayed."""
+        self.watch(call, _step_django.Deferred(before))
+
+    def complete(self, call: Call, before: _step_django.Marks, name: str, value: bytes) -> bytes:
+        """Record a step now, or when the transactions that it has used commit."""
+        _step_django.reject_manual(name)
+        marked = TRANSACTIONAL + value if len(value) < c.DTSS_STEP_VALUE_LEN_MAX else value
+        deferred = _step_django.Deferred(before, value, lambda: self.record(name, marked))
+        if not deferred.hooks:
             return self.record(name, value)
-        self.deferred[name] = _step_tx.Deferred(connections, value, lambda: self.record(name, value))
+        self.deferred[name] = deferred
+        self.watch(call, deferred)
         return value
 
     def record(self, name: str, value: bytes) -> bytes:
@@ -330,7 +360,8 @@ class Step:
         owner, parent = _parent.get()
         parent = parent if owner is attempt else Path()
         key, digest = self._key(values, args, kwargs), _digest([self.twin, *given.values()])
-        path, name = steps.find(parent, self, key)
+        group, arguments = (parent.full, self.identity, digest), list(values.values())
+        path, name = steps.repeated(group, arguments) or steps.find(parent, self, key)
         stored = steps.stored(name)
         if key is not None:
             self._check_caller(attempt, steps, path, values.get("self", values.get("cls")))
@@ -341,7 +372,7 @@ class Step:
         elif not digest.startswith(_digests(stored)[:DIGEST_LEN]) and (key is None or self.strict):
             self._doubt(attempt, f"step {name} was recorded with different arguments, so its stored result may belong "
                                  "to another call" + self._advice())
-        return Call(path, name, digest, stored)
+        return Call(path, name, digest, stored, arguments if key is None else None, group)
 
     def _advice(self) -> str:
         return "" if self.key else "; use @q.step(key=...) to identify the step by its arguments"
@@ -402,6 +433,11 @@ def _inside(attempt: Attempt, call: Call) -> Iterator[None]:
         _parent.reset(token)
 
 
+async def _in_django(function: Callable[..., Any], *args: Any) -> Any:
+    """A transaction belongs to the thread in which Django runs synchronous code. Without Django, do nothing."""
+    return await sys.modules["asgiref.sync"].sync_to_async(function)(*args) if _step_django.has_django() else None
+
+
 def decorate(step: Step) -> Callable[..., Any]:
     function = step.function
 
@@ -412,10 +448,17 @@ def decorate(step: Step) -> Callable[..., Any]:
         steps = _steps_of(attempt)
         call = step.begin(attempt, steps, args, kwargs)
         if call.stored is not None:
+            if call.stored.startswith(TRANSACTIONAL):
+                steps.watch_unrecorded(call, {})
             return from_json(call.stored)
-        with _inside(attempt, call):
-            result = function(*args, **kwargs)
-        return from_json(steps.complete(*step.pack(call, result)))
+        before = _step_django.marks()
+        try:
+            with _inside(attempt, call):
+                result = function(*args, **kwargs)
+        except Exception:
+            steps.watch_unrecorded(call, before)
+            raise
+        return from_json(steps.complete(call, before, *step.pack(call, result)))
 
     async def await_step(*args: Any, **kwargs: Any) -> Any:
         attempt = step.attempt()
@@ -424,11 +467,18 @@ def decorate(step: Step) -> Callable[..., Any]:
         steps = _steps_of(attempt)  # Nothing is awaited before begin(), so concurrent calls are numbered in order.
         call = step.begin(attempt, steps, args, kwargs)
         if call.stored is not None:
+            if call.stored.startswith(TRANSACTIONAL):
+                await _in_django(steps.watch_unrecorded, call, {})
             return from_json(call.stored)
-        with _inside(attempt, call):
-            result = await function(*args, **kwargs)
-        if _step_tx.has_django():  # A transaction belongs to the thread in which Django runs synchronous code.
-            return from_json(await sys.modules["asgiref.sync"].sync_to_async(steps.complete)(*step.pack(call, result)))
+        before = await _in_django(_step_django.marks) or {}
+        try:
+            with _inside(attempt, call):
+                result = await function(*args, **kwargs)
+        except Exception:
+            await _in_django(steps.watch_unrecorded, call, before)
+            raise
+        if _step_django.has_django():
+            return from_json(await _in_django(steps.complete, call, before, *step.pack(call, result)))
         return from_json(await aside(steps.record, *step.pack(call, result)))
 
     return functools.wraps(function)(await_step if inspect.iscoroutinefunction(function) else call_step)

@@ -18,6 +18,7 @@ from django.utils.module_loading import autodiscover_modules
 from .. import Error, Queue, Uncommitted
 from .._access import is_remote
 from .._spec import use_start_times
+from .._step_django import note_use
 
 R = TypeVar("R")
 OPEN_KEYS = ("path", "token", "schema", "ca", "client_cert", "client_key")
@@ -83,6 +84,7 @@ class ProjectQueue(Queue):
 
     def _insert(self, tx: Any, made: Any, submit: Callable[[], List[int]]) -> Callable[[], Optional[int]]:
         if not isinstance(tx, DjangoTransaction):
+            note_use(tx)
             return super()._insert(tx, made, submit)
         connection = tx.connection
         if self.on_commit:
