@@ -25,15 +25,34 @@ static int has_input(void)
 	return !(S_ISCHR(st.st_mode) && st.st_rdev == makedev(1, 3));
 }
 
-void input_warn_ignored(void)
+int input_warn_ignored(void)
 {
 	int unread = 0;
 
 	/* A file that has been read in part belongs to a surrounding script or loop. */
-	if (has_input() && lseek(STDIN_FILENO, 0, SEEK_CUR) <= 0 && ioctl(STDIN_FILENO, FIONREAD, &unread) == 0 &&
-	    unread != 0)
-		say("warning: standard input is not passed to the task; use dtss run to forward it, or add </dev/null "
-		    "to silence this warning");
+	if (!has_input() || lseek(STDIN_FILENO, 0, SEEK_CUR) > 0 || ioctl(STDIN_FILENO, FIONREAD, &unread) != 0 ||
+	    unread == 0)
+		return 0;
+	say("warning: standard input is not passed to the task; use dtss run to forward it, or add </dev/null "
+	    "to silence this warning");
+	return 1;
+}
+
+/* An open pipe that stays empty deserves no warning. */
+static void warn_existing(struct input *in)
+{
+	if (!in->existing || in->len == 0)
+		return;
+	say("warning: the key belongs to the existing task %lld, which keeps the input that it already has; "
+	    "to run the command with different input, use another key",
+	    (long long)in->existing);
+	in->existing = 0;
+}
+
+void input_for_existing(struct input *in, json_int_t id)
+{
+	in->existing = id;
+	warn_existing(in);
 }
 
 void input_read(struct input *in)
@@ -50,6 +69,7 @@ void input_read(struct input *in)
 		say("cannot read standard input: %s; the task's input ends here", strerror(errno));
 	in->ended = n <= 0;
 	in->len = n > 0 ? (size_t)n : 0;
+	warn_existing(in);
 }
 
 int input_open(struct cli *cli, struct input *in)

@@ -14,17 +14,21 @@ struct input {
 	int waiting; /* for the answer to buf */
 	char *buf;   /* INPUT_CHUNK_MAX bytes */
 	size_t len;
-	uint64_t offset;    /* of the first of them */
-	uint64_t resume_ms; /* not before */
-	unsigned pause_ms;  /* the last one; 0: the scheduler is there */
+	uint64_t offset;     /* of the first of them */
+	uint64_t resume_ms;  /* not before */
+	unsigned pause_ms;   /* the last one; 0: the scheduler is there */
+	json_int_t existing; /* the task to warn about, or 0 */
 	struct call call;
 };
 
 /* Looks what standard input is, reads what is there already, and says in cli->task that there is some. A terminal, an empty
  * file and -n are no input. 0, or -1, which was told. */
 int input_open(struct cli *cli, struct input *in);
-/* For commands that do not forward standard input. It reads nothing, so that a surrounding loop keeps its input. */
-void input_warn_ignored(void);
+/* For commands that do not forward standard input. It reads nothing, so that a surrounding loop keeps its input.
+ * Returns 1 if it has printed the warning. */
+int input_warn_ignored(void);
+/* The key named an existing task. Warns once there is input, which is still sent because it may continue the task's. */
+void input_for_existing(struct input *in, json_int_t id);
 void input_close(struct input *in, CURLM *multi);
 /* Abandons the request in flight. The next step sends the same bytes again. */
 void input_abandon(struct input *in, CURLM *multi);

@@ -397,7 +397,7 @@ int command_submit(struct cli *cli)
 	struct call call = { 0 };
 	struct task_set set = { .since_ns = dtss_now().wall_ns };
 	const int has_command = submit_has_command(cli);
-	int status;
+	int status, ignores_input;
 
 	if (has_command + (cli->file != NULL) + (cli->lines != NULL) != 1)
 		return options_refuse("dtss submit", "specify exactly one of a command, --file or --lines");
@@ -418,13 +418,17 @@ int command_submit(struct cli *cli)
 		 has_command ? submit_command(cli, &call) :
 			       submit_file(cli, &call);
 	call_fini(&call);
-	if (status == CLI_OK && has_command)
-		input_warn_ignored(); /* By now, the writer of a pipe has had time to start. */
+	/* By now, the writer of a pipe has had time to start. A slower one is noticed after the wait. */
+	ignores_input = status == CLI_OK && has_command;
+	if (ignores_input && input_warn_ignored())
+		ignores_input = 0;
 	if (status == CLI_OK)
 		needs_check(cli);
 	if (set.count > 0 && cli->terminal && !has_command && !cli->json)
 		print_range(&set);
 	if (set.count > 0 && wait_for(cli, &set) != CLI_OK)
 		status = CLI_FAILED;
+	if (ignores_input && cli->wait)
+		(void)input_warn_ignored();
 	return status;
 }

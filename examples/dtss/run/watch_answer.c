@@ -155,6 +155,7 @@ void watch_answered(struct watch *w)
 
 	w->asking = ASK_NOTHING;
 	if (!call_succeeded(&w->call) || !w->call.json) {
+		w->resubmits |= question == ASK_SUBMIT && again_is_unknown(&w->call);
 		if (question == ASK_CANCEL && w->call.status == 409)
 			w->over = w->deaf, w->cancel = 0; /* it has ended */
 		else if (again_is_rejected(&w->call) && members_skip_rejecting(w->cli))
@@ -174,6 +175,8 @@ void watch_answered(struct watch *w)
 	members_confirm();
 	if (question == ASK_SUBMIT) {
 		w->id = task_number(w->call.json, "id");
+		if (w->plan->input && w->call.status == 200 && !w->resubmits) /* A new task has the status 201. */
+			input_for_existing(w->plan->input, w->id);
 		w->explain_ms = watch_ms() + EXPLAIN_MS;
 		w->deadlock = deadlock_check(w->cli, w->id) != 0;
 		if (w->deadlock)

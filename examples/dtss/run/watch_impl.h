@@ -45,6 +45,7 @@ struct watch {
 	uint64_t look_ms;    /* when to look at the task, while leaving */
 	uint64_t drain_ms;   /* until then what it had written is shown; 0: it has not ended */
 	uint64_t apart_ms;   /* when to look at the task because only one stream has ended; 0: not needed */
+	int resubmits;       /* A submission without a response may have created the task. */
 	int over;
 	uint64_t left_out; /* bytes that came too late for */
 	json_t *task;      /* as it ended */

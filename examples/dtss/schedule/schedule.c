@@ -406,7 +406,7 @@ int command_schedule_add(struct cli *cli)
 	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409)
 		advise_on_conflict(cli, task_text(cli->schedule, "name"));
 	if (rc == 0 && !cli->file)
-		input_warn_ignored();
+		(void)input_warn_ignored();
 	if (rc == 0)
 		schedule_told(cli, call.json);
 	call_fini(&call);

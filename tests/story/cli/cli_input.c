@@ -142,6 +142,39 @@ START_TEST(submit_warns_about_input_that_it_ignores)
 }
 END_TEST
 
+START_TEST(submit_warns_once_about_input_that_arrives_during_the_wait)
+{
+	static const char *const writers[] = { "until [ -e started ]; do sleep 0.02; done; seq 3", "seq 3" };
+	char script[512];
+
+	for (size_t i = 0; i < sizeof writers / sizeof writers[0]; i++) {
+		snprintf(script, sizeof script,
+			 "rm -f started written; (%s; touch written) | dtss submit --wait -- "
+			 "sh -c \"touch $PWD/started; until [ -e $PWD/written ]; do sleep 0.02; done\"",
+			 writers[i]);
+		cli_shell(&c, &run, script);
+		ck_assert_int_eq(run.status, 0);
+		ck_assert_int_eq(cli_count(run.err, "standard input is not passed to the task"), 1);
+	}
+}
+END_TEST
+
+START_TEST(run_warns_that_an_existing_task_keeps_its_input)
+{
+	prints("echo one >one; dtss run --key k -- cat <one", "one\n");
+	cli_shell(&c, &run, "echo two >two; dtss run --key k -- cat <two");
+	ck_assert_str_eq(run.out, "one\n");
+	ck_assert_int_eq(cli_count(run.err, "the existing task 1, which keeps the input"), 1);
+	prints("dtss run --key none -- echo a; dtss run --key none -- echo a", "a\na\n");
+
+	cli_shell(&c, &run,
+		  "mkfifo pipe; dtss run --key r -- cat <pipe >first & exec 3>pipe; echo one >&3; "
+		  "until [ -s first ]; do sleep 0.02; done; kill -9 $!; cat one two | dtss run --key r -- cat");
+	ck_assert_str_eq(run.out, "one\ntwo\n");
+	ck_assert_int_eq(run.status, 0);
+}
+END_TEST
+
 Suite *suite_story_cli_input(void)
 {
 	Suite *suite = suite_create("story/cli_input");
@@ -156,6 +189,8 @@ Suite *suite_story_cli_input(void)
 	tcase_add_test(tcase, input_that_arrives_while_the_scheduler_is_down_is_buffered);
 	tcase_add_test(tcase, what_is_too_long_is_refused_and_ends_the_command);
 	tcase_add_test(tcase, submit_warns_about_input_that_it_ignores);
+	tcase_add_test(tcase, submit_warns_once_about_input_that_arrives_during_the_wait);
+	tcase_add_test(tcase, run_warns_that_an_existing_task_keeps_its_input);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
