@@ -118,7 +118,7 @@ static void update_fork(struct membership *m, const struct dtss_cluster *cluster
 		log_line(
 			LOG_WARNING,
 			"the store's server has restarted, failed over or been restored, and continues from event %" PRIu64
-			"; any later changes are lost, although no scheduler has seen one; task IDs, epochs and fencing tokens skip ahead",
+			"; no missing events were detected; as a precaution, task IDs, epochs and fencing tokens skip ahead",
 			cluster->fork_seq);
 	if (cluster->lost && (cluster->lost != m->lost || cluster->fork_epoch != m->fork_epoch))
 		log_line(LOG_ERROR,

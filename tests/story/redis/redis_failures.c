@@ -92,7 +92,7 @@ START_TEST(a_running_task_survives_a_restart_of_redis)
 	ck_assert_str_eq(shell("touch stop && dtss wait 1 >&2 && dtss ls --state succeeded --columns tries"), "1\n");
 	(void)ha_settled(&h);
 	shell("! grep 'data loss' member?.log && [ -z \"$(find . -name '*.ahead')\" ]");
-	cluster_log_has(&h.c, "member0", "although no scheduler has seen one");
+	cluster_log_has(&h.c, "member0", "no missing events were detected");
 	close_all();
 }
 END_TEST
