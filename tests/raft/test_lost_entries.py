@@ -48,6 +48,25 @@ def test_a_member_that_has_lost_entries_does_not_outvote_an_intact_one(site, rem
     site.settle(members)
 
 
+def test_a_member_whose_directory_was_rolled_back_stops(site):
+    a, b, c = members = site.cluster(3, STEADY)
+    c.stop()
+    copy = shutil.copytree(c.dir, site.path / "copy")
+    c.start()
+    b.stop()  # Every commit now needs the acknowledgment of c.
+    submit_all(site.leader([a]))
+    b.start()
+    c.kill()
+    shutil.rmtree(c.dir)
+    copy.rename(c.dir)
+    assert "entries that it had acknowledged); move the directory aside and use --join" in c.fails()
+    assert "is damaged (it has lost" in refusal(c)
+    shutil.rmtree(c.dir)
+    c.start("--join", a.url)
+    site.settle(members)
+    assert site.names(members) == NAMES
+
+
 def test_a_lone_member_that_has_lost_entries_is_restored_from_its_replica(site):
     one, = site.cluster(1)
     submit_all(one)

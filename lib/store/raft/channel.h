@@ -22,9 +22,9 @@
 #define RS_DIAL_MS 2000         /* for each step of connecting */
 #define RS_STALL_MS 5000        /* without progress on an established connection */
 
-enum rs_frame_type {                       /* values; entries */
-		     RS_FRAME_STATUS = 1,  /* ready, head, since, wall clock, traits; the sender's URL */
-		     RS_FRAME_APPEND,      /* term, previous index, previous term, commit index; the entries */
+enum rs_frame_type {                      /* values; entries */
+		     RS_FRAME_STATUS = 1, /* ready, head, since, wall clock, traits; the sender's URL */
+		     RS_FRAME_APPEND, /* term, previous index, previous term, commit index, acknowledged index; the entries */
 		     RS_FRAME_APPENDED,    /* term, rejected index, last index */
 		     RS_FRAME_VOTE,        /* term, last index, last term, disrupts the leader, is a pre-vote */
 		     RS_FRAME_VOTED,       /* term, granted, is a pre-vote, rs_renewal_age() */

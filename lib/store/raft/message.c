@@ -154,6 +154,22 @@ static void receive_vote(struct rs *s, struct raft_message *message, const uint6
 		self->role = RAFT_STANDBY;
 }
 
+/*
+ * Only a leader of a later term can make a member drop entries that it has acknowledged. Otherwise, its directory was rolled
+ * back together with the witness, and it may have forgotten a vote too. The raised witness keeps it from starting again.
+ */
+static void check_acknowledged(struct rs *s, raft_term term, raft_index acknowledged)
+{
+	char problem[DTSS_STORE_PROBLEM_MAX];
+	raft_index last = raft_last_index(&s->raft);
+
+	if (term < raft_current_term(&s->raft) || acknowledged <= last)
+		return;
+	rs_witness_raise(s, acknowledged);
+	(void)rs_damaged(s, problem, "it has lost %llu entries that it had acknowledged", acknowledged - last);
+	rs_fail(s, DTSS_E_IO, "%s", problem);
+}
+
 void rs_message_receive(struct rs *s, const struct rs_frame *frame)
 {
 	struct raft_message message = { .server_id = frame->from, .server_address = "" };
@@ -161,7 +177,9 @@ void rs_message_receive(struct rs *s, const struct rs_frame *frame)
 	const uint64_t *v = frame->values;
 
 	if (frame->type == RS_FRAME_APPEND) {
-		receive_append(s, &message, frame);
+		check_acknowledged(s, v[0], v[4]);
+		if (s->failure == 0)
+			receive_append(s, &message, frame);
 	} else if (frame->type == RS_FRAME_APPENDED) {
 		if (peer != NULL && v[1] != 0)
 			peer->sent.index = 0;

@@ -146,10 +146,22 @@ static int is_verified(const struct rs *s)
 	       s->replica_index <= rs_entries_state(&s->entries, s->applied)->position.index;
 }
 
-/* libraft's own heartbeats wait behind the entries. This one follows the index 0, so it fits every log and changes none. */
+/*
+ * libraft's own heartbeats wait behind the entries. This one follows the index 0, so it fits every log and changes none.
+ * Its fifth value is the last index that the peer has acknowledged in this term. Release 0.3 sends 0, and ignores the value.
+ */
+static void send_heartbeat(struct rs *s, raft_id id)
+{
+	struct rs_frame heartbeat = { RS_FRAME_APPEND, .values = { raft_current_term(&s->raft) } };
+	raft_index match;
+
+	if (raft_match_index(&s->raft, id, &match) == 0)
+		heartbeat.values[4] = match;
+	rs_peer_send(s, id, &heartbeat);
+}
+
 void rs_peers_tick(struct rs *s)
 {
-	const struct rs_frame heartbeat = { RS_FRAME_APPEND, .values = { raft_current_term(&s->raft) } };
 	struct rs_frame status = {
 		RS_FRAME_STATUS,
 		.values = { [STATUS_READY] = (uint64_t)rs_is_ready(s),
@@ -169,7 +181,7 @@ void rs_peers_tick(struct rs *s)
 		if (s->peers[i].id != 0 && !s->peers[i].removed)
 			rs_peer_send(s, s->peers[i].id, &status);
 	for (unsigned i = 0; rs_leads(s) && i < s->raft.configuration.n; i++)
-		rs_peer_send(s, s->raft.configuration.servers[i].id, &heartbeat);
+		send_heartbeat(s, s->raft.configuration.servers[i].id);
 	rs_frame_free(&status);
 }
 

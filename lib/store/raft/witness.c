@@ -90,6 +90,8 @@ static void witness_store(struct rs *s, int syncs)
 
 void rs_witness_raise(struct rs *s, raft_index index)
 {
+	if (s->failure != 0) /* A write that completes late must not erase the record of a loss. */
+		return;
 	s->witness.index = index;
 	witness_store(s, 0);
 }
