@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "common/log.h"
 #include "dtss-agent/exec/cgroup.h"
 #include "dtss-agent/limits.h"
 
@@ -195,11 +196,21 @@ static int journal_locate(struct journal *j)
 	return 0;
 }
 
-static int journal_lock(struct journal *j, int wait_ms)
+/* Returns 1 if the journal was written during this boot, but under another lock file. Release 0.3 records no place. */
+static int journal_is_copy(const struct journal *j)
 {
-	char lock[PATH_LEN_MAX + 8];
+	FILE *f = j->incarnation != 0 ? fopen(j->path, "re") : NULL;
+	char place[sizeof j->place];
+	int is_copy = f && fscanf(f, "%*s incarnation %*s %95s", place) == 1 &&
+		      strncmp(place, j->boot, strlen(j->boot)) == 0 && strcmp(place, j->place) != 0;
 
-	snprintf(lock, sizeof lock, "%s.lock", j->path);
+	if (f)
+		fclose(f);
+	return is_copy;
+}
+
+static int journal_lock(struct journal *j, const char *lock, int wait_ms)
+{
 	j->lock_fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (j->lock_fd < 0)
 		return -errno;
@@ -215,15 +226,23 @@ static int journal_lock(struct journal *j, int wait_ms)
 
 int journal_open(struct journal *j, const char *path, int wait_ms)
 {
-	int rc;
+	char lock[PATH_LEN_MAX + 8];
+	int rc, had_lock;
 
 	*j = (struct journal){ .lock_fd = -1, .fd = -1 };
 	snprintf(j->path, sizeof j->path, "%s", path);
-	rc = journal_lock(j, wait_ms);
+	snprintf(lock, sizeof lock, "%s.lock", j->path);
+	had_lock = access(lock, F_OK) == 0; /* A deleted lock file changes the place too, but does not make a copy. */
+	rc = journal_lock(j, lock, wait_ms);
 	if (rc == 0)
 		rc = journal_locate(j);
 	if (rc == 0)
 		rc = journal_read(j);
+	if (rc == 0 && j->count > 0 && had_lock && journal_is_copy(j)) {
+		log_line(LOG_WARNING, "%s is a copy of another agent's journal; leaving that agent's tasks alone",
+			 path);
+		j->count = 0;
+	}
 	if (j->damaged > 0)
 		j->ended = 0; /* A damaged line may hide a process. */
 	if (rc < 0)

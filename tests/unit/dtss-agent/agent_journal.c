@@ -129,6 +129,28 @@ START_TEST(attempts_of_another_boot_are_over)
 }
 END_TEST
 
+/* The original agent may still be running those tasks. A journal that has only lost its lock file is not a copy. */
+START_TEST(a_copy_lists_no_attempts)
+{
+	char lock[128], moved[128];
+	struct journal j;
+
+	open_begun(&j, 5);
+	intend(&j, 1);
+	journal_close(&j);
+	snprintf(lock, sizeof lock, "%s.lock", path);
+	snprintf(moved, sizeof moved, "%s.original", path);
+	ck_assert_int_eq(rename(lock, moved), 0);
+	if (_i == 1)
+		ck_assert_int_eq(close(creat(lock, 0600)), 0);
+	ck_assert_int_eq(journal_open(&j, path, 0), 0);
+	ck_assert_uint_eq(j.count, _i == 1 ? 0 : 1);
+	ck_assert_uint_eq(j.incarnation, 5);
+	ck_assert_uint_eq(j.ended, 0);
+	journal_close(&j);
+}
+END_TEST
+
 START_TEST(it_does_not_grow_for_ever)
 {
 	struct stat st;
@@ -261,6 +283,7 @@ Suite *suite_unit_agent_journal(void)
 	tcase_add_test(tcase, torn_and_damaged_lines_are_passed_over);
 	tcase_add_test(tcase, only_one_has_it);
 	tcase_add_test(tcase, attempts_of_another_boot_are_over);
+	tcase_add_loop_test(tcase, a_copy_lists_no_attempts, 0, 2);
 	tcase_add_test(tcase, it_does_not_grow_for_ever);
 	tcase_add_test(tcase, lines_stand_where_there_was_room_already);
 	tcase_add_test(tcase, it_kills_its_own_and_nobody_else);
