@@ -242,6 +242,14 @@ int finder_tls_failed(const struct finder *f)
 	return 1;
 }
 
+/* A leader that responds to probes has another reason not to renew the leases, such as an invalid token. */
+static int finder_reaches(const struct finder *f, const char *url, uint64_t now_ns)
+{
+	const struct address *a = addresses_find(&f->addresses, url);
+
+	return a && !a->unready && a->heard_ns && now_ns < a->heard_ns + f->lease_ms / 2 * NS_PER_MS;
+}
+
 /* A task is stopped half a lease or more after the oldest of the members' denials. */
 void finder_log_silent(const struct finder *f, uint64_t now_ns)
 {
@@ -252,10 +260,10 @@ void finder_log_silent(const struct finder *f, uint64_t now_ns)
 				"cluster member %s does not respond and might be the leader, so this agent's tasks stop "
 				"when their leases expire",
 				a->url);
-	if (f->named_ns && now_ns < f->named_ns + f->lease_ms / 2 * NS_PER_MS)
+	if (f->named_ns && now_ns < f->named_ns + f->lease_ms / 2 * NS_PER_MS && !finder_reaches(f, f->named, now_ns))
 		log_line(LOG_WARNING,
-			 "this agent cannot reach %s, but a standby names it as the leader, so the agent's tasks stop "
-			 "when their leases expire; check for a firewall",
+			 "a standby reports that the leader is %s, but this agent cannot reach that address; check "
+			 "whether a firewall blocks it",
 			 f->named);
 }
 

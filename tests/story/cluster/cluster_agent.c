@@ -128,9 +128,29 @@ START_TEST(a_refusal_proves_nothing_while_a_standby_names_the_leader)
 	begin(leader, NULL);
 	ck_assert_int_eq(ha_stop(&h, leader, SIGKILL), 128 + SIGKILL);
 	cluster_file_appears(&h.c, "stopped");
-	cluster_log_has(&h.c, "one", "but a standby names it as the leader");
+	cluster_log_has(&h.c, "one", "check whether a firewall blocks it");
 	ck_assert_int_eq(cluster_log_count(&h.c, "one", "can keep running without a scheduler"), 0);
 	cluster_kill(&h.c, h.c.agents[0], SIGKILL);
+	close_all();
+}
+END_TEST
+
+START_TEST(a_rejected_token_is_not_blamed_on_a_firewall)
+{
+	char option[160], path[128];
+
+	ha_open(&h, NULL, 2, "lease_ms = 4000\n");
+	(void)ha_settled(&h);
+	shell("umask 077; dtss token create one --role worker >token");
+	cluster_path(&h.c, "token", path);
+	snprintf(option, sizeof option, "--token-file=%s", path);
+	begin(ha_leader(&h), option);
+	shell("dtss token revoke one");
+	cluster_log_has(&h.c, "one", "rejected this agent");
+	cluster_file_appears(&h.c, "stopped");
+	cluster_log_has(&h.c, "one", "stopping 1 task, because the scheduler at ");
+	cluster_kill(&h.c, h.c.agents[0], SIGKILL);
+	ck_assert_int_eq(cluster_log_count(&h.c, "one", "firewall"), 0);
 	close_all();
 }
 END_TEST
@@ -146,6 +166,7 @@ Suite *suite_story_cluster_agent(void)
 		return s;
 	tcase_add_loop_test(tc, an_agent_leaves_a_frozen_leader_with_its_output, 0, 2);
 	tcase_add_test(tc, tasks_outlast_a_database_outage_until_a_member_is_silent);
+	tcase_add_test(tc, a_rejected_token_is_not_blamed_on_a_firewall);
 	if (!shared_store_is("raft")) /* There the store fails together with the leader. */
 		tcase_add_test(tc, a_refusal_proves_nothing_while_a_standby_names_the_leader);
 	return s;
