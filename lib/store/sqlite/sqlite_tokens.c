@@ -104,7 +104,8 @@ void sqlite_tokens_warn(const struct sqlite_tokens *t, int had_store, const stru
 	} else if (is_protected && !(t->is_known[SQLITE_TOKENS_OLD] && t->is_known[SQLITE_TOKENS_NEW] &&
 				     tokens_in_use(t, SQLITE_TOKENS_OLD))) {
 		tokens_append(message, "\n",
-			      "tokens that were revoked or rotated after the backup are valid again; "
+			      "tokens that were revoked or rotated after the backup are valid again, and tokens that "
+			      "were issued since the backup, by creation or rotation, no longer work; "
 			      "check dtss token ls after you start the scheduler");
 	} else if (is_protected) {
 		tokens_list(t, TOKENS_BACK, message,

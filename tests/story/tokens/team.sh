@@ -256,6 +256,7 @@ a_restore_reports_the_tokens_that_it_changes() {
 	lacks out warning
 	ok dtss store restore --path new.db backup.db
 	has out 'warning: tokens that were revoked or rotated after the backup are valid again'
+	has out 'issued since the backup, by creation or rotation, no longer work'
 	ok dtss store restore --path jobs.db open.db
 	has out 'warning: the backup is older than the first token'
 	has out 'no longer exist: bob, ci, kept, w$'
