@@ -4,12 +4,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/rfc3339.h"
 #include "dtss/client/again.h"
 #include "dtss/client/pages.h"
 #include "dtss/output/table.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
+
+#define CLOCK_SLACK_NS INT64_C(60000000000) /* by which the clocks of this machine and the scheduler may differ */
 
 int schedules_each(struct cli *cli, int (*take)(void *ctx, const json_t *schedule), void *ctx)
 {
@@ -35,6 +38,17 @@ int schedules_each(struct cli *cli, int (*take)(void *ctx, const json_t *schedul
 	} while (after);
 	call_fini(&call);
 	return rc;
+}
+
+/* No slot runs twice, so a scheduler whose clock was ahead has used up the slots until then. */
+static void warn_of_future_run(const json_t *schedule)
+{
+	int64_t last_ns;
+
+	if (rfc3339_parse(task_text(schedule, "last"), &last_ns) == 0 && last_ns > dtss_now().wall_ns + CLOCK_SLACK_NS)
+		say("warning: the last run of schedule %s is dated %s, which is in the future; if the scheduler's clock "
+		    "was ahead, runs until then may be left out; to reset the schedule, remove it and add it again",
+		    task_text(schedule, "name"), task_text(schedule, "last"));
 }
 
 /* ---- ls ---- */
@@ -89,6 +103,7 @@ static void add_row(struct table *t, const json_t *schedule)
 	char when[2 * DTSS_NAME_LEN_MAX + 16], command[COMMAND_TEXT_MAX], next[32], last[32], runs[24], skips[24],
 		result[96];
 
+	warn_of_future_run(schedule);
 	if (t->cli->json) {
 		print_json(schedule);
 		return;
@@ -180,6 +195,7 @@ static int show(struct cli *cli, const json_t *schedule)
 	json_t *plain, *task;
 	char words[SENTENCE_MAX], command[COMMAND_TEXT_MAX], result[96];
 
+	warn_of_future_run(schedule);
 	if (cli->json)
 		return 0;
 	plain = json_copy((json_t *)schedule);

@@ -154,6 +154,23 @@ START_TEST(a_backfill_uses_a_zone_that_only_the_store_has)
 }
 END_TEST
 
+START_TEST(a_last_run_in_the_future_is_reported)
+{
+	embed();
+	slots.now.wall_ns = dtss_now().wall_ns + 7200 * S;
+	slots_put("p", "@every 5s", (struct dtss_schedule){ 0 });
+	slots_pass(6);
+	dtss_node_close(slots.node);
+	cluster_scheduler_start(&c);
+	prints("dtss schedule pause p; for verb in ls 'show p'; do dtss schedule $verb 2>&1 >/dev/null | "
+	       "grep -c 'schedule p is dated .* in the future.*remove it and add it again'; done",
+	       "1\n1\n");
+	prints("dtss schedule rm p; dtss schedule add p --every 1h -- true; dtss schedule fire p >/dev/null; "
+	       "dtss schedule ls 2>&1 >/dev/null",
+	       "p\n");
+}
+END_TEST
+
 Suite *suite_story_cli_schedule_lifetime(void)
 {
 	Suite *suite = suite_create("story/cli_schedule_lifetime");
@@ -169,6 +186,7 @@ Suite *suite_story_cli_schedule_lifetime(void)
 	tcase_add_test(tcase, an_edit_keeps_a_payload_and_a_zone_that_only_the_store_has);
 	tcase_add_test(tcase, a_schedule_of_release_0_2_uses_a_replaced_directory);
 	tcase_add_test(tcase, a_backfill_uses_a_zone_that_only_the_store_has);
+	tcase_add_test(tcase, a_last_run_in_the_future_is_reported);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
