@@ -19,7 +19,7 @@ BLOCKS = {
                 "scrape_configs": "prometheus", "server {": "proxy.py", "usermod": "not run: it changes the system"},
     "dtss-agent.8": {"dtss-agent --server": "remote_access", "# install": "secrets",
                      "$ dtss run --gpus": "story/agent_gpu_tasks", "[Service]": "not run: it needs systemd",
-                     "install dtss-agent": "not run: it needs systemd"},
+                     "install dtss-agent": "not run: it needs systemd", "dtss token rotate": "tls_setup.py"},
     "dtssd.conf.5": {"# ": "settings"},
 }
 
