@@ -104,7 +104,7 @@ static int posix_news(struct dtss_node *n)
 	int news = n->linked.wire != NULL && n->local.news;
 
 	n->local.news = 0;
-	return n->ready.head != NULL || n->event_at < n->event_count || news || posix_has_work(n);
+	return n->ready.head != NULL || n->event_at < n->event_count || news;
 }
 
 static int posix_pause(struct dtss_node *n, uint64_t end_ns, struct dtss_time *ret_now)
@@ -136,7 +136,8 @@ int dtss_node_run(struct dtss_node *node, int timeout_ms)
 		node->linked.will_wait = now.mono_ns < end_ns;
 		rc = dtss_node_step(node, now);
 		node->linked.will_wait = 0;
-		if (posix_news(node))
+		if (posix_news(node) ||
+		    (rc >= 0 && posix_has_work(node))) /* Work lasts, so it must not hide an error. */
 			return 1;
 		if (rc < 0 || now.mono_ns >= end_ns)
 			return rc;
