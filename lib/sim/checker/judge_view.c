@@ -120,6 +120,13 @@ static uint32_t why_ready(struct sim *s, const struct judge_requirement *n, uint
 	return open == big ? DTSS_WHY_BUSY : 0;
 }
 
+/* Only a tick updates dependents, and a leader that is shutting down does not tick: see dtss_sched_leave(3). */
+static int dependencies_may_lag(const struct sim *s, const struct judge_task *t, uint32_t missing)
+{
+	return s->schedulers[s->judge.reign.scheduler].leaves_ns &&
+	       missing < t->after_count + (t->singleton != 0) + (t->retry_of != 0);
+}
+
 uint32_t judge_why(struct sim *s, uint64_t id, struct dtss_time now, uint32_t *ret_count)
 {
 	const struct judge_task *t = judge_task(s, id);
@@ -130,6 +137,8 @@ uint32_t judge_why(struct sim *s, uint64_t id, struct dtss_time now, uint32_t *r
 		return 0;
 	case DTSS_TASK_BLOCKED:
 		*ret_count = judge_missing(s, t);
+		if (dependencies_may_lag(s, t, *ret_count))
+			return 0;
 		if (!*ret_count && t->awaits && !t->heard)
 			return DTSS_WHY_SIGNAL;
 		if (!*ret_count && (*ret_count = judge_team_lives(s, t)) != 0)
