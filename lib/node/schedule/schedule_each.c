@@ -200,7 +200,7 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 	struct schedule_run run = { .slot_ns = slots->each_ns, .worker = slots->each_after };
 	struct dtss_worker_view worker;
 	uint64_t number, live;
-	int rc;
+	int replaces, rc;
 
 	if (slots->each_ns == 0)
 		return 0;
@@ -237,11 +237,12 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 	}
 	if (each_room(n, one) != 0)
 		return DTSS_E_NOMEM;
-	if (live != 0 && one->plan.def.overlap == DTSS_OVERLAP_CANCEL) {
-		(void)node_engine_cancel(n, now, (dtss_task_id){ live }, NULL); /* it may have ended */
-		run.in_order = 1;
-	}
+	replaces = live != 0 && one->plan.def.overlap == DTSS_OVERLAP_CANCEL;
+	run.in_order |= replaces;
 	rc = schedule_submit(n, now, one, &run);
+	/* A refused run cancels nothing, and the schedule's progress must still fit in the batch. */
+	if (rc == 0 && replaces && schedule_save_prepare_many(n, one, 1, 0) == 0)
+		(void)node_engine_cancel(n, now, (dtss_task_id){ live }, NULL); /* it may have ended */
 	if (rc == 0)
 		each_put(one, number, slots->last_task, run.backlog);
 	else if (rc != DTSS_E_NOMEM)

@@ -9,13 +9,14 @@ Suite *suite_unit_node_schedule_each(void);
 
 static struct rig r;
 
-static struct dtss_schedule_view schedule(uint32_t verb)
+static struct dtss_schedule_view schedule_with(uint32_t verb, uint32_t overlap)
 {
 	const struct dtss_task_spec task = rig_spec("update");
 	const struct dtss_schedule def = { .size = sizeof def,
 					   .name = "a",
 					   .when = "@every 1h",
 					   .missed = DTSS_MISSED_ALL,
+					   .overlap = overlap,
 					   .task = &task,
 					   .each = "web" };
 	const struct dtss_schedule_request what = { .size = sizeof what, .what = verb, .name = "a", .schedule = &def };
@@ -25,6 +26,11 @@ static struct dtss_schedule_view schedule(uint32_t verb)
 	request.u.schedule = &what;
 	ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
 	return answer.u.schedules.views[0];
+}
+
+static struct dtss_schedule_view schedule(uint32_t verb)
+{
+	return schedule_with(verb, DTSS_OVERLAP_SKIP);
 }
 
 /* The rig has a transport for one worker only, so this goes to the engine. Without free slots, tasks live until cancelled. */
@@ -178,6 +184,32 @@ START_TEST(a_backfill_delays_regular_runs_only_on_its_own_worker)
 }
 END_TEST
 
+/* Task 1 is the first run. Task 2 fills the queue at the time of the second run, and is gone at the time of the third. */
+START_TEST(a_refused_run_does_not_cancel_the_earlier_one)
+{
+	const struct dtss_task_spec other = rig_spec("other");
+	struct dtss_schedule_view view;
+	dtss_task_id id;
+	uint8_t known;
+
+	r.sched = (struct dtss_config){ .size = sizeof r.sched, .queue_tasks_max = 2 };
+	rig_open(&r);
+	beat("w");
+	schedule_with(DTSS_SCHEDULE_PUT, DTSS_OVERLAP_CANCEL);
+	ck_assert_uint_eq(an_hour_later().runs, 1);
+	ck_assert_int_eq(node_engine_submit(r.node, rig_now(&r), &other, NULL, 1, &id, &known), 0);
+	view = an_hour_later();
+	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 1 }), DTSS_TASK_READY);
+	ck_assert_uint_eq(view.runs, 1);
+	ck_assert_uint_eq(view.skipped_for, DTSS_SLOT_REFUSED);
+	cancel(id.v);
+	ck_assert_uint_eq(an_hour_later().runs, 2);
+	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 1 }), DTSS_TASK_CANCELLED);
+	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 3 }), DTSS_TASK_READY);
+	rig_close(&r);
+}
+END_TEST
+
 Suite *suite_unit_node_schedule_each(void)
 {
 	Suite *suite = suite_create("unit/node_schedule_each");
@@ -187,6 +219,7 @@ Suite *suite_unit_node_schedule_each(void)
 	tcase_add_test(tcase, past_runs_stay_in_order_on_each_worker_when_one_is_cancelled);
 	tcase_add_test(tcase, a_backfill_delays_regular_runs_only_on_its_own_worker);
 	tcase_add_test(tcase, past_runs_are_assigned_to_an_older_worker_in_any_cell);
+	tcase_add_test(tcase, a_refused_run_does_not_cancel_the_earlier_one);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
