@@ -337,9 +337,17 @@ START_TEST(a_replica_that_is_new_old_or_damaged_is_rebuilt_from_the_snapshot)
 }
 END_TEST
 
+/* A replica is verified at its start, and is sound only if its tasks have IDs that were issued. */
+static void commit_meta(void)
+{
+	kit_meta(&a, 10);
+	ck_assert_int_eq(kit_commit(&a), DTSS_OK);
+}
+
 START_TEST(a_restarted_replica_continues_where_it_was)
 {
 	grow_log();
+	commit_meta();
 	close_store(&a);
 	open_store(&a);
 	assert_has_history(&a);
@@ -348,7 +356,7 @@ START_TEST(a_restarted_replica_continues_where_it_was)
 }
 END_TEST
 
-/* Changes a byte of the task's name in the closed replica. Only the record's checksum reveals that. */
+/* Changes a byte of the task's name in the file of the replica. Only the record's checksum reveals that. */
 static void damage_record(const struct store_kit *k, const char *name)
 {
 	static char bytes[1 << 20];
@@ -409,14 +417,15 @@ START_TEST(a_damaged_record_is_neither_loaded_nor_put_into_a_snapshot)
 
 	kit_task(&a, 9, DTSS_TASK_READY, 0);
 	kit_spec(&a, 9, "q", "conspicuous", NULL);
-	ck_assert_int_eq(kit_commit(&a), DTSS_OK);
-	ck_assert_int_eq(kit_load(&a, &good), 2);
+	commit_meta();
+	ck_assert_int_eq(kit_load(&a, &good), 3);
 	close_store(&a);
-	damage_record(&a, "conspicuous");
 	open_store(&a);
+	(void)view_of(&a); /* The damage comes after the verification at the start. */
+	damage_record(&a, "conspicuous");
 	if (_i == 0) {
 		ck_assert_int_eq(kit_load(&a, &sum), DTSS_E_AGAIN);
-		UNTIL(kit_load(&a, &sum) == 2);
+		UNTIL(kit_load(&a, &sum) == 3);
 		ck_assert_uint_eq(sum, good);
 		return;
 	}
@@ -425,7 +434,7 @@ START_TEST(a_damaged_record_is_neither_loaded_nor_put_into_a_snapshot)
 		ck_assert_int_eq(commit_large(), DTSS_OK);
 	UNTIL(pgkit_renew(&a, DTSS_STORE_RENEW) == DTSS_E_EPOCH);
 	ck_assert_int_eq(the_log->snapshots_put, 0);
-	UNTIL(kit_load(&a, &sum) == 4);
+	UNTIL(kit_load(&a, &sum) == 5);
 }
 END_TEST
 
