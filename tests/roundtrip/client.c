@@ -58,30 +58,30 @@ SHAPE(rule, 0, N(causes), N(action), N(exit_min), N(exit_max));
 #undef T
 #define T struct dtss_retry
 SHAPE(retry, 0, N(attempts_max), N(lost_max), N(backoff_ms_min), N(backoff_ms_max), N(multiplier_milli), N(jitter),
-      A(rules, rule_count, rule));
+	A(rules, rule_count, rule));
 #undef T
 #define T struct dtss_task_spec
 SHAPE(spec, 1, S(name), S(queue), S(key), A(payload, payload_len, byte), A(argv, argc, text), A(env, env_count, pair),
-      S(cwd), A(tags, tag_count, text), A(resources, resource_count, amount), A(after, after_count, after),
-      A(labels, label_count, pair), N(priority), N(flags), N(not_before_ns), N(start_deadline_ms), N(timeout_ms),
-      { "retry", STRUCT, offsetof(T, retry), 0, &retry }, N(output_max), S(here), N(here_boot), N(here_host),
-      N(one_output), N(input), N(input_min), S(user), S(awaits), N(here_env), S(notify_run), N(notify_on),
-      A(after_when, after_count, byte), N(singleton), S(array), N(array_of), N(max_active), N(max_failed),
-      S(after_group), N(on_failure), N(delay_ms), S(owner), A(secrets, secret_count, text), S(image), N(pull),
-      N(network), A(volumes, volume_count, text), S(entrypoint), A(concurrency, concurrency_count, amount),
-      A(rates, rate_count, rate), S(debounce), N(debounce_ms), N(debounce_max_ms), S(fair_key),
-      A(prefer_tags, prefer_tag_count, text), A(avoid_tags, avoid_tag_count, text), A(headers, header_count, pair));
+	S(cwd), A(tags, tag_count, text), A(resources, resource_count, amount), A(after, after_count, after),
+	A(labels, label_count, pair), N(priority), N(flags), N(not_before_ns), N(start_deadline_ms), N(timeout_ms),
+	{ "retry", STRUCT, offsetof(T, retry), 0, &retry }, N(output_max), S(here), N(here_boot), N(here_host),
+	N(one_output), N(input), N(input_min), S(user), S(awaits), N(here_env), S(notify_run), N(notify_on),
+	A(after_when, after_count, byte), N(singleton), S(array), N(array_of), N(max_active), N(max_failed),
+	S(after_group), N(on_failure), N(delay_ms), S(owner), A(secrets, secret_count, text), S(image), N(pull),
+	N(network), A(volumes, volume_count, text), S(entrypoint), A(concurrency, concurrency_count, amount),
+	A(rates, rate_count, rate), S(debounce), N(debounce_ms), N(debounce_max_ms), S(fair_key),
+	A(prefer_tags, prefer_tag_count, text), A(avoid_tags, avoid_tag_count, text), A(headers, header_count, pair));
 #undef T
 #define T struct dtss_schedule
 SHAPE(schedule, 1, S(name), S(when), S(signal), S(zone), S(except), N(rules), N(missed), N(overlap), N(missed_max),
-      N(missed_ms), N(splay_ms), N(begin_ns), N(end_ns), S(each), A(task, task_count, spec));
+	N(missed_ms), N(splay_ms), N(begin_ns), N(end_ns), S(each), A(task, task_count, spec));
 #undef T
 #define T struct dtss_schedule_request
 SHAPE(schedule_request, 1, N(what), N(limit), S(name), S(signal));
 #undef T
 #define T struct dtss_task_query
 SHAPE(query, 1, N(states), N(limit), N(order), N(after), S(queue), S(name), S(label_name), S(label_value), S(group),
-      S(owner));
+	S(owner));
 /* clang-format on */
 
 static void *blocks[65536]; /* the allocations of the current request */
