@@ -57,7 +57,7 @@ $(BUILD)/probe: HARDEN_LINK :=
 $(BUILD)/probe: $(BUILD)/tests/support/probe.o
 	$(call link,-pie $< $(call package_libs,jansson))
 
-$(BUILD)/supervise: $(BUILD)/tests/support/supervise.o
+$(BUILD)/supervise: $(BUILD)/tests/support/runner/supervise.o
 	$(call link,-pie $<)
 
 # If SUITES names only unit tests of the library, the programs are not built.
