@@ -244,7 +244,8 @@ int hub_task(struct hub *h, uint64_t task, struct hub_task *ret_task)
 static void keep_text(struct hub_text *text, const void *data, size_t len)
 {
 	text->len = len < sizeof text->text ? len : sizeof text->text;
-	memcpy(text->text, data, text->len);
+	if (len > 0)
+		memcpy(text->text, data, text->len);
 }
 
 void hub_keep_log(struct hub_ask *ask, const struct dtss_answer *answer)

@@ -6,6 +6,8 @@ set -u
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
 chmod 1777 "$tmp" # Some tests run programs as other users.
 export ASAN_OPTIONS="log_path=$tmp/report" UBSAN_OPTIONS="log_path=$tmp/report:print_stacktrace=1"
+# UBSan writes to standard error, which pytest must leave alone, or the report is lost with the process.
+export PYTEST_ADDOPTS=--capture=sys
 
 # The interpreter is not instrumented, so it must load the runtime first. It does not free its own memory at exit.
 python=python3
