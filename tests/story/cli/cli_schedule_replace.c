@@ -24,6 +24,14 @@ static void teardown(void)
 	cluster_close(&c);
 }
 
+/* The grace period outlasts the test, so that the first run ends only when the test lets it. */
+static void setup(void)
+{
+	cluster_open(&c, NULL);
+	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--tags", "web", "--grace", "60", NULL);
+	cluster_agent_online(&c, "one");
+}
+
 static void prints(const char *script, const char *out)
 {
 	cli_shell(&c, &run, script);
@@ -32,7 +40,6 @@ static void prints(const char *script, const char *out)
 
 START_TEST(a_task_waits_for_the_process_of_an_earlier_one)
 {
-	cluster_open_with_agent(&c);
 	cli_shell(&c, &run, JOB "dtss schedule add s --on-signal s --overlap cancel_old -- sh job; " THREE_SIGNALS);
 	json_decref(cluster_until(&c, 2, "cancelled"));
 	prints("dtss ls --columns state; touch go; dtss wait 3; cat log",
@@ -42,7 +49,6 @@ END_TEST
 
 START_TEST(a_workflow_waits_for_the_final_tasks_of_earlier_runs)
 {
-	cluster_open_with_agent(&c);
 	cli_shell(&c, &run,
 		  JOB "echo '{tasks: {a: [sh, job]}, finally: echo finally $DTSS_PAYLOAD >>log}' >s.yaml; "
 		      "dtss schedule add --on-signal s --overlap cancel_old -f s.yaml; " THREE_SIGNALS);
@@ -54,9 +60,6 @@ END_TEST
 
 START_TEST(a_task_for_each_worker_waits_for_the_earlier_one_on_that_worker)
 {
-	cluster_open_with_agent(&c);
-	(void)cluster_agent(&c, CLUSTER_SAME, "web", "--tags", "web", "--slots", "4", NULL);
-	cluster_agent_online(&c, "web");
 	cli_shell(
 		&c, &run,
 		JOB
@@ -73,7 +76,7 @@ Suite *suite_story_cli_schedule_replace(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 60);
-	tcase_add_checked_fixture(tcase, NULL, teardown);
+	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_test(tcase, a_task_waits_for_the_process_of_an_earlier_one);
 	tcase_add_test(tcase, a_workflow_waits_for_the_final_tasks_of_earlier_runs);
 	tcase_add_test(tcase, a_task_for_each_worker_waits_for_the_earlier_one_on_that_worker);
