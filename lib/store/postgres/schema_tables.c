@@ -104,6 +104,7 @@ const char *const pg_schema_revision[] = {
 	"ALTER TABLE @.checkpoint REPLICA IDENTITY FULL",
 	"ALTER TABLE @.lease REPLICA IDENTITY FULL",
 	"ALTER TABLE @.head REPLICA IDENTITY FULL",
+	/* NOLINTNEXTLINE(bugprone-suspicious-missing-comma): The revision is part of the statement. */
 	"COMMENT ON TABLE @.dtss_format IS 'revision " PG_NUMBER(PG_REVISION) "'",
 	NULL,
 };

@@ -142,8 +142,8 @@ struct repl_store {
 	int threads;
 	int closing;
 	int abandoned; /* close has returned, and the last thread frees the store */
-	struct repl_queue ordered, overtaking;
 	int signalled;
+	struct repl_queue ordered, overtaking;
 	uint64_t writes_submitted, writes_finished;
 	uint64_t proposals; /* the number of this process's last entry */
 	int fatal;
@@ -152,8 +152,8 @@ struct repl_store {
 	char full_problem[DTSS_STORE_PROBLEM_MAX];
 	struct replica_head head; /* a copy of the replica's */
 	uint64_t bytes;           /* likewise */
-	uint8_t identity
-		[DTSS_IDENTITY_LEN]; /* the last of a current replica; one that replays the log passes older ones */
+	/* The last identity of a current replica. One that replays the log passes older ones. */
+	uint8_t identity[DTSS_IDENTITY_LEN];
 	struct repl_batches recent;
 	uint32_t durability;
 	uint64_t snapshot_index; /* of the log */

@@ -151,7 +151,7 @@ START_TEST(an_old_list_of_unreached_workers_is_void)
 		rig_close(&r);
 		open_node();
 	}
-	pass(2 * DTSS_LEASE_MS_DEFAULT);
+	pass(2 * (uint64_t)DTSS_LEASE_MS_DEFAULT);
 	ck_assert_uint_eq(view_of(id).state, DTSS_TASK_LEASED);
 }
 END_TEST
