@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Real programs in a directory of their own, with a real scheduler that the first of them begins."""
+import inspect
 import os
+import re
 import subprocess
 import sys
 import textwrap
@@ -23,6 +25,13 @@ APP = """
             file.write("x")
         raise ValueError(what)
 """
+
+
+def pytest_runtest_setup(item):
+    """The AddressSanitizer of GCC 12 does not lock its allocator around fork(), so the child of a threaded process can hang."""
+    if "libasan" in os.environ.get("LD_PRELOAD", "") and "threads=" not in item.name:
+        if re.search(r'processes[="]|fork', inspect.getsource(item.function)):
+            pytest.skip("forks, which is not safe under AddressSanitizer")
 
 
 class Place:
