@@ -28,9 +28,9 @@ APP = """
 
 
 def pytest_runtest_setup(item):
-    """The AddressSanitizer of GCC 12 does not lock its allocator around fork(), so the child of a threaded process can hang."""
+    """The AddressSanitizer of GCC 12 does not lock its allocator around fork(), so a child can hang."""
     if "libasan" in os.environ.get("LD_PRELOAD", "") and "threads=" not in item.name:
-        if re.search(r'processes[="]|fork', inspect.getsource(item.function)):
+        if re.search(r'processes[="]|fork|preexec_fn', inspect.getsource(item.function)):
             pytest.skip("forks, which is not safe under AddressSanitizer")
 
 
