@@ -232,6 +232,8 @@ void node_led(struct dtss_node *n, struct dtss_time now, const struct dtss_store
 		node_renewed(n, n->lead_sent_ns);
 		if (n->cluster != NULL)
 			node_standby_led(n, now, 0);
+		else if (now.mono_ns >= n->lead_until_ns)
+			node_recover(n, now, DTSS_E_EPOCH); /* The term is already over, so another node may lead. */
 		else
 			recover_begin(n, now, 0); /* loaded after the epoch was taken: nobody else has written since */
 	}

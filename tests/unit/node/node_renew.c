@@ -96,6 +96,28 @@ START_TEST(a_leader_that_slept_past_its_term_answers_nothing_from_memory)
 }
 END_TEST
 
+/* Another node may lead by now, and would expire the leases that this one renews. */
+START_TEST(an_epoch_that_arrives_after_its_term_acknowledges_no_heartbeat)
+{
+	struct rig r = { 0 };
+
+	open_expiring(&r);
+	r.gate->shut = 1;
+	rig_pass(&r, 22000); /* The node steps down and asks for a new epoch. */
+	ck_assert_ptr_null(dtss_node_sched(r.node));
+	r.ms += LEASE_MS; /* It is paused for a whole term. */
+	r.gate->shut = 0;
+	rig_heartbeat(&r);
+	ck_assert_int_eq(r.answers, 0);
+	rig_pass(&r, 5000);
+	ck_assert_uint_eq(rig_state(&r), DTSS_NODE_LEADING);
+	rig_heartbeat(&r);
+	ck_assert_int_eq(r.answers, 1);
+	ck_assert_uint_eq(r.answer.epoch, 3);
+	rig_close(&r);
+}
+END_TEST
+
 START_TEST(an_epoch_that_the_store_says_is_lost_is_given_up)
 {
 	struct rig r = { 0 };
@@ -154,6 +176,7 @@ Suite *suite_unit_node_renew(void)
 	tcase_add_test(tc, leadership_that_lasts_as_long_as_the_process_is_not_renewed);
 	tcase_add_test(tc, a_leader_steps_down_before_its_term_ends_by_its_own_clock);
 	tcase_add_test(tc, a_leader_that_slept_past_its_term_answers_nothing_from_memory);
+	tcase_add_test(tc, an_epoch_that_arrives_after_its_term_acknowledges_no_heartbeat);
 	tcase_add_test(tc, an_epoch_that_the_store_says_is_lost_is_given_up);
 	tcase_add_test(tc, a_renewal_that_went_wrong_is_tried_again_in_time);
 	tcase_add_test(tc, renewals_go_on_while_the_disk_is_full);
