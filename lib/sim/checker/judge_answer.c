@@ -215,6 +215,18 @@ static int replied_reads(uint32_t ask)
 	return ask == ASK_GET || ask == ASK_EXPLAIN || ask == ASK_RETRY || ask == ASK_REMOVE;
 }
 
+/* Only a task that has run can be retried without its dependencies. The refusal is about them, not about the task. */
+static int replied_dependency_removed(struct sim *s, const struct sim_call *call, const struct dtss_answer *a,
+				      const struct judge_task *t)
+{
+	if (call->ask != ASK_RETRY || t->attempts || !a->problem.field || strcmp(a->problem.field, "after") != 0)
+		return 0;
+	for (uint32_t i = 0; i < t->after_count; i++)
+		if (judge_task(s, t->after[i])->removed)
+			return 1;
+	return 0;
+}
+
 static void replied_removal(struct sim *s, const struct dtss_answer *a, const struct judge_task *t, uint64_t id)
 {
 	int all = a->type == DTSS_REQUEST_MANY;
@@ -240,7 +252,7 @@ static void replied_verb(struct sim *s, const struct sim_call *call, const struc
 	if (a->result == DTSS_E_STATE && call->ask == ASK_CANCEL && t->state < DTSS_TASK_SUCCEEDED)
 		sim_violate(s, "S22", "a cancel of an unfinished task was refused", id, t->state);
 	if (a->result == DTSS_E_NOT_FOUND && id <= asked->last_id && !t->remove_asked &&
-	    (t->state < DTSS_TASK_SUCCEEDED || replied_reads(call->ask)))
+	    (t->state < DTSS_TASK_SUCCEEDED || replied_reads(call->ask)) && !replied_dependency_removed(s, call, a, t))
 		sim_violate(s, "S1", "an acknowledged task is gone", id, t->state);
 	if (a->result == 0 && call->ask != ASK_REMOVE && call->ask != ASK_RETRY && asked->removed &&
 	    !client_asks_once(call, &s->clients[call->client].jobs[call->index]))

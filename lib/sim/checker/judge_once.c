@@ -131,6 +131,14 @@ void judge_once_settle(struct sim *s)
 	}
 }
 
+/* P4: with a slow clock, a former leader may respond from a record that has expired and been replaced since. */
+static int once_is_outdated(const struct sim *s, const struct sim_call *call, const struct judge_once *o, uint64_t id)
+{
+	const uint64_t last_id = s->judge.deposed[call->scheduler].last_id;
+
+	return s->wild && call->scheduler != s->judge.reign.scheduler && id && id <= last_id && o->id > last_id;
+}
+
 /* Each time it has the answer of the first, for as long as that is remembered. */
 void judge_once_replied(struct sim *s, const struct sim_call *call, const struct dtss_answer *a)
 {
@@ -151,7 +159,7 @@ void judge_once_replied(struct sim *s, const struct sim_call *call, const struct
 		id = a->u.retry.v;
 	if (once.once.part == SIM_RECEIPT)
 		once_receipt_replied(s, o, id);
-	if (once_lives(&s->judge, o) && o->id != id)
+	if (once_lives(&s->judge, o) && o->id != id && !once_is_outdated(s, call, o, id))
 		sim_violate(s, "S30", "the same request got two different responses", id, o->id);
 	if (id && id <= s->judge.asked[call->scheduler][a->token % JUDGE_ASKED_MAX].last_id)
 		SOMETIMES(s, SIM_PROBE_ONCE_KNOWN);

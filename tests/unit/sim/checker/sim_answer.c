@@ -116,6 +116,51 @@ START_TEST(one_deposed_whose_clock_stands_still_knows_an_attempt_that_had_ended)
 }
 END_TEST
 
+/* Only a task that never ran may be refused, and only because of a dependency that was removed. */
+START_TEST(a_retry_may_be_refused_for_a_removed_dependency)
+{
+	struct sim_call call = { .ask = ASK_RETRY, .arg = 2 };
+	struct dtss_answer a = { .result = DTSS_E_NOT_FOUND };
+
+	j->last_id = 2;
+	j->tasks[1].state = DTSS_TASK_SUCCEEDED;
+	j->tasks[1].removed = _i != 1;
+	j->tasks[2].state = DTSS_TASK_EXPIRED;
+	j->tasks[2].attempts = _i == 2;
+	j->tasks[2].after[j->tasks[2].after_count++] = 1;
+	j->reign.scheduler = 1;
+	a.problem.field = _i == 3 ? "id" : "after";
+	judge_asked(s, 0, &call, 0);
+	judge_replied(s, 0, &call, &a);
+	broken_if(_i != 0, "S1");
+}
+END_TEST
+
+/* The former leader responds with task 1. The key has since expired and created task 2 under the new leader. */
+START_TEST(a_former_leader_with_a_slow_clock_may_remember_an_expired_request)
+{
+	struct sim_job *job = &s->clients[0].jobs[1];
+	struct sim_call call = { .ask = ASK_RETRY, .index = 1 };
+	struct dtss_answer a = { .type = DTSS_REQUEST_RETRY };
+	struct judge_once *o = &j->onces[j->once_count++];
+	struct client_once once;
+
+	deposed(2, ASK_HOLD, 0, DTSS_E_NOT_FOUND);
+	job->number = 1;
+	ck_assert_ptr_nonnull(client_once(s, &call, job, &once));
+	memcpy(o->key, once.key, sizeof o->key);
+	o->id = 2;
+	o->live = 1;
+	o->expires_ns = DTSS_NEVER;
+	j->event_ns = 1;
+	s->wild = _i != 1;
+	a.u.retry.v = _i == 2 ? 3 : 1;
+	judge_asked(s, 0, &call, 0);
+	judge_once_replied(s, &call, &a);
+	broken_if(_i != 0, "S30");
+}
+END_TEST
+
 Suite *suite_unit_sim_answer(void)
 {
 	Suite *suite = suite_create("unit_sim_answer");
@@ -127,6 +172,8 @@ Suite *suite_unit_sim_answer(void)
 	tcase_add_loop_test(c, one_deposed_whose_clock_stands_still_knows_no_parent_that_came_later, 0, 2);
 	tcase_add_loop_test(c, one_deposed_whose_clock_stands_still_knows_the_attempts_of_its_time, 0, 4);
 	tcase_add_test(c, one_deposed_whose_clock_stands_still_knows_an_attempt_that_had_ended);
+	tcase_add_loop_test(c, a_retry_may_be_refused_for_a_removed_dependency, 0, 4);
+	tcase_add_loop_test(c, a_former_leader_with_a_slow_clock_may_remember_an_expired_request, 0, 3);
 	suite_add_tcase(suite, c);
 	return suite;
 }
