@@ -40,6 +40,7 @@ static void share_list(struct dtss_node *n, struct dtss_time now, struct node_re
 		       const struct dtss_limit_query *theirs)
 {
 	struct dtss_limit_query query = { .size = sizeof query };
+	int rc;
 
 	if (theirs != NULL && size_import(&query, sizeof query, theirs) != 0) {
 		node_answer_invalid(n, r, "size", SHARE_KNOWN_SIZE);
@@ -53,7 +54,8 @@ static void share_list(struct dtss_node *n, struct dtss_time now, struct node_re
 		}
 		query.owner = r->principal->name;
 	}
-	node_answer_engine(n, r, share_keep_limits(n, now, r, &query), dtss_sched_seq(n->sched));
+	rc = share_keep_limits(n, now, r, &query);
+	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 
 static void share_set_limit(struct dtss_node *n, struct dtss_time now, struct node_request *r,

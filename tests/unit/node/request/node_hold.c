@@ -130,6 +130,31 @@ START_TEST(a_submit_is_answered_with_its_task_as_it_is_stored)
 }
 END_TEST
 
+START_TEST(a_list_of_limits_waits_for_the_change_that_it_shows)
+{
+	const struct dtss_limit_settings limit = { sizeof limit, "db", .fields = DTSS_SHARE_CONCURRENCY,
+						   .concurrency = 7 };
+	struct dtss_request set = rig_request(DTSS_REQUEST_LIMIT_SET), list = rig_request(DTSS_REQUEST_LIMITS);
+	struct dtss_answer answer;
+	struct rig r = { 0 };
+
+	rig_open(&r);
+	rig_heartbeat(&r);
+	r.gate->shut = 1;
+	set.u.limit_settings = &limit;
+	rig_begin(&r, &set);
+	rig_step(&r);
+	rig_heartbeat(&r); /* Its response depends only on stored events. */
+	ck_assert_int_eq(rig_answered(&r, rig_begin(&r, &list), &answer), 0);
+	r.gate->shut = 0;
+	rig_step(&r);
+	ck_assert_int_eq(rig_answered(&r, set.token, &answer), 1);
+	ck_assert_int_eq(rig_answered(&r, list.token, &answer), 1);
+	ck_assert_uint_eq(answer.u.limits.views[0]->concurrency, 7);
+	rig_close(&r);
+}
+END_TEST
+
 START_TEST(answers_about_volatile_things_do_not_wait)
 {
 	struct dtss_request beat = rig_request(DTSS_REQUEST_HEARTBEAT);
@@ -266,6 +291,7 @@ Suite *suite_unit_node_hold(void)
 	tcase_add_test(t, refusals_and_repetitions_wait_for_what_they_rest_on);
 	tcase_add_test(t, a_query_of_what_is_not_stored_waits_too);
 	tcase_add_test(t, a_submit_is_answered_with_its_task_as_it_is_stored);
+	tcase_add_test(t, a_list_of_limits_waits_for_the_change_that_it_shows);
 	tcase_add_test(t, answers_about_volatile_things_do_not_wait);
 	tcase_add_test(t, what_comes_while_a_batch_is_in_flight_shares_the_next);
 	tcase_add_test(t, events_come_when_they_are_stored_and_without_gaps);
