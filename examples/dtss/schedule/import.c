@@ -309,6 +309,14 @@ static int read_lines(struct import *im, int system)
 		say("%s", p.sentence);
 		return -1;
 	}
+	/* A failed generator must not remove every schedule. Without --source, older releases allow empty input. */
+	if (len == 0 && im->cli->prune && im->cli->source) {
+		say("the crontab %s is empty, so nothing was removed; to remove all its schedules, import a file that "
+		    "contains only a comment",
+		    im->cli->source);
+		free(text);
+		return -1;
+	}
 	tab.rest = text;
 	rc = reserve_jobs(im, text) == 0 ? take_lines(im, &tab) : -1;
 	free(text);

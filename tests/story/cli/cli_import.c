@@ -246,6 +246,9 @@ START_TEST(crontabs_from_standard_input_can_have_names)
 	ck_assert_ptr_null(strstr(run.out, "removed"));
 	ck_assert_ptr_null(strstr(run.err, warning));
 	assert_has(run.out, "paused");
+	cli_shell(&c, &run, "false | dtss schedule import --tz UTC --prune --source two -");
+	ck_assert_int_eq(run.status, 1);
+	assert_has(run.err, "the crontab two is empty, so nothing was removed");
 	cli_shell(&c, &run, "echo '# none' | dtss schedule import --tz UTC --prune --source two -");
 	ck_assert_int_eq(cli_count(run.out, "removed"), 1);
 	assert_has(run.out, "removed\treport");
