@@ -52,11 +52,12 @@ static struct dtss_task_filter unfinished_tasks(const char *group, uint64_t run)
 int workflow_run_since(const struct dtss_node *n, const struct node_schedule *one, uint64_t run, int64_t wall_ns)
 {
 	char name[GROUP_NAME_MAX];
-	const struct dtss_task_filter filter = unfinished_tasks(name, run);
+	struct dtss_task_filter filter;
 	struct dtss_task_view view;
 	int rc;
 
 	run_group_name(name, one, run);
+	filter = unfinished_tasks(name, run);
 	rc = dtss_sched_task_next(n->sched, &filter, &view);
 	return rc == 0 ? view.created_ns >= wall_ns : rc;
 }
@@ -65,10 +66,11 @@ int workflow_run_since(const struct dtss_node *n, const struct node_schedule *on
 void workflow_run_cancel(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one, uint64_t run)
 {
 	char name[GROUP_NAME_MAX];
-	struct dtss_task_filter filter = unfinished_tasks(name, run);
+	struct dtss_task_filter filter;
 	struct dtss_task_view view;
 
 	run_group_name(name, one, run);
+	filter = unfinished_tasks(name, run);
 	while (dtss_sched_task_next(n->sched, &filter, &view) == 0) {
 		const int is_final = view.spec->after_group != NULL && strcmp(view.spec->after_group, name) == 0;
 
