@@ -136,8 +136,8 @@ int dtss_node_run(struct dtss_node *node, int timeout_ms)
 		node->linked.will_wait = now.mono_ns < end_ns;
 		rc = dtss_node_step(node, now);
 		node->linked.will_wait = 0;
-		if (posix_news(node) ||
-		    (rc >= 0 && posix_has_work(node))) /* Work lasts, so it must not hide an error. */
+		/* A task stays available until the caller takes it, so it would hide an error on every call. */
+		if (posix_news(node) || (rc >= 0 && posix_has_work(node)))
 			return 1;
 		if (rc < 0 || now.mono_ns >= end_ns)
 			return rc;

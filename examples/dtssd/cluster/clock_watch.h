@@ -4,7 +4,7 @@
 
 #include <dtss.h>
 
-/* The warning about a member whose wall clock disagrees with the others. The node decides who leads. */
+/* Warns about a member whose wall clock disagrees with the others. It has no effect on leader election. */
 struct clock_watch {
 	int64_t own_s;                           /* how far this member's clock is ahead; 0 also if that is unknown */
 	unsigned readings;                       /* consecutive ones in which a clock was wrong */
