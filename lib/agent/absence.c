@@ -19,6 +19,12 @@ uint64_t agent_lease_from_ns(const struct dtss_agent *a, const struct agent_atte
 										    t->lease_from_ns;
 }
 
+/* S29: a resent assignment has only the rest of a lease, but the scheduler waits for a whole one after a grace period. */
+uint64_t agent_lease_ms(const struct dtss_agent *a, const struct agent_attempt *t)
+{
+	return agent_lease_from_ns(a, t) > t->lease_from_ns && a->lease_ms > t->lease_ms ? a->lease_ms : t->lease_ms;
+}
+
 /* Whoever speaks with a newer epoch leads. It counts leases from the next heartbeat that tells of that epoch. */
 void agent_follow(struct dtss_agent *a, uint64_t epoch)
 {
@@ -47,7 +53,8 @@ void agent_leave(struct dtss_agent *a, uint64_t away_ms, uint64_t sent_ns)
 /* What was over before may be another's. */
 void agent_renew_alone(const struct dtss_agent *a, struct agent_attempt *t, uint64_t from_ns)
 {
-	const uint64_t before_ns = agent_lease_from_ns(a, t), kill_ns = agent_lease_kill_ns(before_ns, t->lease_ms);
+	const uint64_t before_ns = agent_lease_from_ns(a, t);
+	const uint64_t kill_ns = agent_lease_kill_ns(before_ns, agent_lease_ms(a, t));
 
 	DTSS_ASSERT(a->refused || a->cluster.denied);
 	DTSS_ASSERT(from_ns <= a->now.mono_ns);

@@ -224,6 +224,7 @@ uint32_t agent_used(const struct dtss_agent *a);
 
 /* absence.c */
 uint64_t agent_lease_from_ns(const struct dtss_agent *a, const struct agent_attempt *t);
+uint64_t agent_lease_ms(const struct dtss_agent *a, const struct agent_attempt *t);
 void agent_follow(struct dtss_agent *a, uint64_t epoch); /* a message of it has come */
 void agent_leave(struct dtss_agent *a, uint64_t away_ms, uint64_t sent_ns);
 void agent_renew_alone(const struct dtss_agent *a, struct agent_attempt *t, uint64_t from_ns);

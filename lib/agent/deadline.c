@@ -39,7 +39,7 @@ uint64_t agent_lease_kill_ns(uint64_t from_ns, uint64_t lease_ms)
 
 static uint64_t agent_lease_kill(const struct dtss_agent *a, const struct agent_attempt *t)
 {
-	return agent_lease_end(a, t, agent_lease_kill_ns(agent_lease_from_ns(a, t), t->lease_ms));
+	return agent_lease_end(a, t, agent_lease_kill_ns(agent_lease_from_ns(a, t), agent_lease_ms(a, t)));
 }
 
 uint64_t agent_lease_term_ns(const struct dtss_agent *a, uint64_t from_ns, uint64_t lease_ms)
@@ -51,7 +51,7 @@ uint64_t agent_lease_term_ns(const struct dtss_agent *a, uint64_t from_ns, uint6
 
 static uint64_t agent_lease_term(const struct dtss_agent *a, const struct agent_attempt *t)
 {
-	return agent_lease_end(a, t, agent_lease_term_ns(a, agent_lease_from_ns(a, t), t->lease_ms));
+	return agent_lease_end(a, t, agent_lease_term_ns(a, agent_lease_from_ns(a, t), agent_lease_ms(a, t)));
 }
 
 /* When it is to be stopped and why, whichever comes first. */

@@ -128,6 +128,22 @@ START_TEST(a_refusal_gives_a_resent_assignment_a_whole_lease)
 }
 END_TEST
 
+START_TEST(a_resent_assignment_gets_a_whole_lease_after_a_grace_period)
+{
+	struct agent_story s;
+
+	story_open(&s, 2);
+	s.epoch = 1;
+	s.away_ms = MINUTE;
+	story_answer(&s, 1, DTSS_OK);
+	story_until(&s, 100);
+	s.lease_ms = 6000;
+	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
+	ck_assert_int_eq(story_started(&s, 1), 0);
+	ends_at(&s, MINUTE + 16000);
+}
+END_TEST
+
 START_TEST(a_refusal_after_silence_comes_too_late)
 {
 	struct agent_story s;
@@ -166,6 +182,7 @@ Suite *suite_unit_agent_absence(void)
 	tcase_add_test(tc, the_one_that_went_cannot_end_it);
 	tcase_add_test(tc, each_refusal_renews_until_the_bound);
 	tcase_add_test(tc, a_refusal_gives_a_resent_assignment_a_whole_lease);
+	tcase_add_test(tc, a_resent_assignment_gets_a_whole_lease_after_a_grace_period);
 	tcase_add_test(tc, a_refusal_after_silence_comes_too_late);
 	tcase_add_test(tc, another_store_knows_of_no_leave);
 	suite_add_tcase(s, tc);
