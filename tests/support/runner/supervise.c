@@ -3,7 +3,8 @@
  * supervise COMMAND [ARGUMENT]...: runs tests, and fails if they leave a process behind.
  *
  * As a subreaper, this program inherits every orphaned descendant, including daemons. Some of those stop only after the
- * tests have exited, so they get SUPERVISE_GRACE_S seconds (default: 30). Any that remain are listed and killed.
+ * tests have exited, so they get SUPERVISE_GRACE_S seconds (default: 300). Any that remain are listed and killed. The
+ * slowest is the removal of the shared PostgreSQL server, which by then holds a database for each of its tests.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -15,7 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define GRACE_S_DEFAULT 30
+#define GRACE_S_DEFAULT 300
 
 /* Reads the start of /proc/PID/NAME, and replaces NUL bytes with spaces. */
 static void read_proc(const char *pid, const char *name, char text[512])

@@ -96,7 +96,7 @@ END_TEST
 
 START_TEST(bad_settings_are_rejected)
 {
-	static char names[DTSS_SETTINGS_MAX][8], value[DTSS_SETTING_LEN_MAX + 2];
+	static char names[DTSS_SETTINGS_MAX][12], value[DTSS_SETTING_LEN_MAX + 2];
 	const struct dtss_setting twice[] = { { "x", "1" }, { "x", "2" } }, nameless = { "", "1" },
 				  big = { "x", value };
 	struct dtss_setting all[DTSS_SETTINGS_MAX];
