@@ -14,6 +14,7 @@ class Cluster:
         os.chmod(directory, 0o755)
         self.directory, self.build, self.lease_s = directory, build, lease_s
         self.may_restart = []
+        self.all_down = []  # monotonic [begin, end] of each period in which no scheduler may have been listening
         self.token = secrets.token_hex(16)
         os.mkdir(self.path("live"))
         with open(self.path("token"), "w") as file:

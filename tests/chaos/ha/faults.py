@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The faults. Each function injects one, waits until the cluster has dealt with it, and repairs it."""
 import itertools
+import math
 import signal
 import time
 
@@ -84,11 +85,15 @@ def no_leader(cluster):
 
 
 def kill_all(cluster, leader, rng):
+    period = [time.monotonic(), math.inf]
+    cluster.all_down.append(period)
     for scheduler in cluster.schedulers:
         scheduler.process.kill()
     for scheduler in rng.sample(cluster.schedulers, len(cluster.schedulers)):
         scheduler.stop(signal.SIGKILL)
         scheduler.start()
+    until(lambda: any(cluster.get(s, "/healthz") for s in cluster.schedulers), "a scheduler listens again")
+    period[1] = time.monotonic()
 
 
 def cut_everybody(cluster, leader, rng):

@@ -9,6 +9,7 @@ import json
 import os
 import random
 import threading
+import time
 
 from hosts import until
 
@@ -19,7 +20,7 @@ class Workload:
     def __init__(self, cluster, seed):
         self.cluster = cluster
         self.acknowledged = {}  # task name: ID, or None if it was submitted in SQL
-        self.rolled_back = set()
+        self.not_stored = set()  # names of tasks that were rolled back or refused
         self.errors = []
         self.over = threading.Event()
         self.slots = os.path.join(cluster.directory, "slots")
@@ -41,17 +42,26 @@ class Workload:
         if end == "COMMIT":
             self.acknowledged[name] = None
         else:
-            self.rolled_back.add(name)
+            self.not_stored.add(name)
 
     def client(self, prefix, submit, rng):
         count = 0
         while not self.over.wait(rng.uniform(0.1, 0.5)):
             count += 1
             ms = rng.choice([0, 0, 0, 0, 50, 300, 300, 1500, 6000])
+            begin = time.monotonic()
             try:
                 submit(f"{prefix}{count}", self.cluster.job(ms), rng)
             except Exception as error:
-                self.errors.append(f"the client of {prefix}{count} saw more than a pause: {error}")
+                if self.found_no_listener(begin, error):
+                    self.not_stored.add(f"{prefix}{count}")
+                else:
+                    self.errors.append(f"the client of {prefix}{count} saw more than a pause: {error}")
+
+    def found_no_listener(self, begin, error):
+        """dtss(1) fails at once if no address accepts a connection when it starts. It must then have had no effect."""
+        return "cannot reach the scheduler" in str(error) and any(
+            begin <= up and down <= time.monotonic() for down, up in self.cluster.all_down)
 
     def stop(self):
         self.over.set()
@@ -78,9 +88,9 @@ class Workload:
         for name, told in self.acknowledged.items():
             if len(by_name[name]) != 1 or told not in (None, by_name[name][0]):
                 yield f"{name} was acknowledged as {told} and is stored as {by_name[name]}"
-        for name in self.rolled_back:
+        for name in self.not_stored:
             if by_name[name]:
-                yield f"{name} was rolled back and is stored as {by_name[name]}"
+                yield f"{name} was rolled back or refused and is stored as {by_name[name]}"
 
     def check_slots(self):
         tasks = collections.defaultdict(set)
