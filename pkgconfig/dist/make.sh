@@ -23,9 +23,10 @@ for program in "$@"; do
 	chmod 755 "$to/bin/${program##*/}"
 done
 
-for page in man/*.[1578]; do
-	mkdir -p "$to/share/man/man${page##*.}"
-	cp "$page" "$to/share/man/man${page##*.}/"
+# As in make install, the other names of a page, such as dtss-retry, are .so requests.
+awk -f pkgconfig/manual.awk man/*.[1578] | while IFS=: read -r page file; do
+	mkdir -p "$to/${file%/*}"
+	if [ "${file##*/}" = "${page##*/}" ]; then cat "$page"; else echo ".so man${page##*.}/${page##*/}"; fi >"$to/$file"
 done
 cp examples/dtss/completion.bash "$to/share/bash-completion/completions/dtss"
 mkdir -p "$to/share/dtss" && "$1" workflow schema >"$to/share/dtss/workflow.schema.json"

@@ -193,21 +193,49 @@ START_TEST(completion_knows_commands_states_and_columns)
 }
 END_TEST
 
-START_TEST(the_page_describes_every_command_and_option)
+/* Returns the page that "man dtss-WORD" shows for the command's first word. The caller frees it. */
+static char *page_of(const char *word)
 {
-	char *page = page_read("man/dtss.1"), word[40];
+	char line[256], *path, *page;
+
+	ck_assert_int_lt(
+		snprintf(line, sizeof line,
+			 "cd \"${DTSS_SOURCE:-.}\" && grep -lE '^[.]Nm dtss-%s( ,)?$' man/dtss-*.1 || :", word),
+		(int)sizeof line);
+	path = command_output(line);
+	ck_assert_msg(path[0] != '\0', "no page has the name dtss-%s", word);
+	path[strlen(path) - 1] = '\0';
+	page = page_read(path);
+	free(path);
+	return page;
+}
+
+/* The global options, the task options and the task filters are each described once, for all commands. */
+START_TEST(the_manual_describes_every_command_and_option)
+{
+	char *overview = page_read("man/dtss.1"), *submit = page_of("submit"), *ls = page_of("ls");
 
 	for (size_t i = 0; i < command_count; i++) {
 		struct option_def defs[COMMAND_OPTIONS_MAX];
 		size_t count = command_options(&commands[i], defs);
+		const char *name = commands[i].name;
+		char word[40], *page;
 
-		ck_assert_msg(has_word(page, commands[i].name), "dtss(1) does not mention %s", commands[i].name);
+		snprintf(word, sizeof word, "%.*s", (int)strcspn(name, " "), name);
+		ck_assert_msg(has_word(overview, word), "dtss(1) does not mention %s", word);
+		page = page_of(word);
+		ck_assert_msg(has_word(page, name), "the page of dtss %s does not mention that command", name);
 		for (size_t j = 0; j < count; j++) {
 			snprintf(word, sizeof word, "Fl Fl %s", defs[j].name);
-			ck_assert_msg(has_word(page, word), "dtss(1) does not mention --%s", defs[j].name);
+			ck_assert_msg(has_word(page, word) || has_word(overview, word) || has_word(submit, word) ||
+					      has_word(ls, word),
+				      "the page of dtss %s does not mention --%s", name, defs[j].name);
 		}
+		free(page);
 	}
-	free(page);
+	free(overview);
+	free(submit);
+	free(ls);
 }
 END_TEST
 
@@ -220,7 +248,7 @@ Suite *suite_unit_cli_options(void)
 	tcase_add_test(tcase, resources_are_asked_for_as_people_count_them);
 	tcase_add_test(tcase, completion_knows_the_options_of_each_command_and_no_other);
 	tcase_add_test(tcase, completion_knows_commands_states_and_columns);
-	tcase_add_test(tcase, the_page_describes_every_command_and_option);
+	tcase_add_test(tcase, the_manual_describes_every_command_and_option);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
