@@ -4,7 +4,10 @@
 #include <string.h>
 #include <time.h>
 
-#define NS_PER_S INT64_C(1000000000)
+uint64_t clock_ms(void)
+{
+	return dtss_now().mono_ns / NS_PER_MS;
+}
 
 const char *clock_text(struct dtss_time now, uint64_t at_ns, char text[CLOCK_LEN])
 {

@@ -3,8 +3,7 @@
 
 #include <string.h>
 #include <time.h>
-
-#define NS_PER_S 1000000000
+#include "common/clock.h"
 
 static char *put_digits(char *to, uint32_t value, int count)
 {

@@ -2,9 +2,9 @@
 #include "common/slots.h"
 
 #include <string.h>
+#include "common/clock.h"
 #include "common/rfc3339.h"
 
-#define SECOND_NS INT64_C(1000000000)
 #define DAY_LEN 10 /* 2026-12-24 */
 
 /* Returns any scheduled time of an interval. A paused schedule has no next time, and a run that was started by hand or by
@@ -14,9 +14,9 @@ static int64_t known_slot(const struct dtss_schedule_view *view)
 	const int64_t times[] = { view->next_ns, view->skipped_ns, view->last_ns, view->schedule->begin_ns };
 
 	for (size_t i = 0; i < sizeof times / sizeof times[0]; i++)
-		if (times[i] != 0 && times[i] % SECOND_NS == 0)
+		if (times[i] != 0 && times[i] % NS_PER_S == 0)
 			return times[i];
-	return view->created_ns - view->created_ns % SECOND_NS;
+	return view->created_ns - view->created_ns % NS_PER_S;
 }
 
 /* An interval must stay in step with the schedule's own times, or it would match none of those that ran. */
@@ -36,7 +36,7 @@ int slots_excluded(const struct dtss_schedule *schedule, const struct dtss_zone 
 	const char *first = schedule->except ? schedule->except : "";
 	char day[RFC3339_LEN];
 
-	rfc3339_format(day, slot_ns + dtss_zone_offset(zone, slot_ns) * SECOND_NS, 0);
+	rfc3339_format(day, slot_ns + dtss_zone_offset(zone, slot_ns) * NS_PER_S, 0);
 	while (*first) {
 		size_t len = strspn(first, "0123456789-.");
 

@@ -5,8 +5,6 @@
 #include "common/log.h"
 #include "dtss-agent/limits.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 void capacity_init(struct capacity *c, uint32_t wanted)
 {
 	const rlim_t needed = FILES_RESERVED + (rlim_t)wanted * FILES_PER_SLOT;

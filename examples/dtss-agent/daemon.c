@@ -16,7 +16,6 @@
 #include "dtss-agent/net/transport.h"
 #include "dtss-agent/secret/ca_copy.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define ALONE_LATER_MS 60000 /* so much later than it was told, it is told again */
 
 /*

@@ -5,8 +5,6 @@
 #include <unistd.h>
 #include "dtss-agent/net/transport.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 /* All that the agent waits for at once. */
 
 static void daemon_add_fd(struct agent_daemon *d, size_t *count, int fd, short events)

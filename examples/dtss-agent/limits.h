@@ -2,6 +2,8 @@
 #ifndef AGENT_LIMITS_H
 #define AGENT_LIMITS_H
 
+#include "common/clock.h"
+
 /* Every bound of the agent, with its reason; those of the three programs together are in common/limits.h. */
 
 #define CGROUP_PATH_MAX 512   /* the deepest of containers stay far below */

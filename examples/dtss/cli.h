@@ -6,6 +6,7 @@
 #include <jansson.h>
 #include <stddef.h>
 #include <stdint.h>
+#include "common/clock.h"
 #include "common/files.h"
 #include "common/json/json.h"
 #include "common/near.h"

@@ -10,8 +10,6 @@
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/http/mail.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 /* Without the file, as in some containers, the address alone has to do. */
 uint64_t leave_door(const char *where)
 {

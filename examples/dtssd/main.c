@@ -42,8 +42,6 @@
 #include "dtssd/tls/tls.h"
 #include "dtssd/summary/summary.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 /* Everything that is open. */
 struct dtssd {
 	int argc;

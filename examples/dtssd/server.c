@@ -16,8 +16,6 @@
 #include "dtssd/relay/host.h"
 #include "dtssd/store/sql_outbox.h"
 
-#define NS_PER_MS 1000000
-
 /* ---- waiting ---- */
 
 void exchange_wait_end(struct exchange *x)

@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <microhttpd.h>
 #include <dtss.h>
+#include "common/clock.h"
 #include "common/files.h"
 #include "common/json/json.h"
 #include "dtssd/api/pass.h"

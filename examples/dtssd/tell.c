@@ -4,7 +4,6 @@
 #include "common/log.h"
 #include "dtssd/leave.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define CELL_LOOK_MS 1000
 #define CELL_MISSES 3 /* A link that is just being opened is not worth a warning. */
 

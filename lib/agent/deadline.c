@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
 #include "base/check.h"
-
-#define AGENT_NS_PER_MS UINT64_C(1000000)
+#include "base/units.h"
 
 /*
  * An attempt must be dead before the scheduler may give its task to another: when the lease ends, counted from when the
@@ -16,7 +15,7 @@ uint64_t agent_ns_after(uint64_t from_ns, uint64_t ms)
 {
 	uint64_t room = DTSS_NEVER - 1 - (from_ns < DTSS_NEVER ? from_ns : DTSS_NEVER - 1);
 
-	return ms > room / AGENT_NS_PER_MS ? DTSS_NEVER - 1 : from_ns + ms * AGENT_NS_PER_MS;
+	return ms > room / NS_PER_MS ? DTSS_NEVER - 1 : from_ns + ms * NS_PER_MS;
 }
 
 static uint64_t agent_lease_most(uint64_t lease_ms)

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
 #include "base/check.h"
-
-#define AGENT_NS_PER_MS UINT64_C(1000000)
+#include "base/units.h"
 
 /*
  * An agent that stood still (stopped, or on a machine that was suspended) finds the leases of its attempts over, and does
@@ -42,7 +41,7 @@ static void agent_timeouts_later(struct dtss_agent *a, uint64_t ns)
 
 static int agent_long_ago(uint64_t then_ns, uint64_t now_ns)
 {
-	return now_ns > then_ns && now_ns - then_ns >= DTSS_AGENT_STANDSTILL_MS * AGENT_NS_PER_MS;
+	return now_ns > then_ns && now_ns - then_ns >= DTSS_AGENT_STANDSTILL_MS * NS_PER_MS;
 }
 
 void agent_awake(struct dtss_agent *a, uint64_t now_ns)

@@ -4,6 +4,7 @@
 
 #include <string.h>
 #include <dtss/sched.h>
+#include "base/units.h"
 #include "core/persist/batch.h"
 #include "base/check.h"
 #include "core/group/group.h"
@@ -36,7 +37,6 @@
  *
  * At most one attempt of a task is live or stopping, and it is the last.
  */
-#define NS_PER_MS UINT64_C(1000000)
 
 enum timer_owner { TIMER_TASK = 0, TIMER_WORKER = 1, TIMER_YOUNG = 2, TIMER_KEY = 3 };
 

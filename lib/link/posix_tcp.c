@@ -139,7 +139,7 @@ static int tcp_is_overdue(const struct posix_wire *wire, struct dtss_time now)
 		limit_ms = LINK_SILENCE_MS;
 	else if (wire->state == POSIX_CONNECTING)
 		return 0;
-	return now.mono_ns >= wire->since_ns + limit_ms * POSIX_NS_PER_MS;
+	return now.mono_ns >= wire->since_ns + limit_ms * NS_PER_MS;
 }
 
 int posix_tcp_go_on(struct posix_wire *wire, struct dtss_time now)

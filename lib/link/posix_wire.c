@@ -162,7 +162,7 @@ static void socket_wait(struct dtss_wire *base, int to_write, uint64_t until_ns,
 	fd.events = (short)(POLLIN | (to_write || wire->state == POSIX_CONNECTING ? POLLOUT : 0));
 	fd.revents = 0;
 	if (until_ns > now_ns)
-		ms = (until_ns - now_ns - 1) / POSIX_NS_PER_MS + 1;
+		ms = (until_ns - now_ns - 1) / NS_PER_MS + 1;
 	if (wire->state == POSIX_SECURING && ms > SOCKET_SECURING_MS)
 		ms = SOCKET_SECURING_MS;
 	(void)poll(&fd, 1, ms < INT_MAX ? (int)ms : INT_MAX);

@@ -9,6 +9,7 @@
 #include <dtss/link.h>
 #include <dtss/mem.h>
 #include <dtss/tls.h>
+#include "base/units.h"
 
 /*
  * Connections over sockets, to whoever serves a file, or to a dtssd:
@@ -24,7 +25,6 @@
 #define POSIX_FOUND_MAX 16    /* IP addresses of one host that are tried */
 #define POSIX_REPLY_MAX 32768 /* the part of a member list that is read */
 #define POSIX_NO_ADDRESS ((size_t)-1)
-#define POSIX_NS_PER_MS 1000000
 
 enum posix_wire_state { POSIX_DOWN = 0, POSIX_RESOLVING, POSIX_CONNECTING, POSIX_SECURING, POSIX_UPGRADING, POSIX_UP };
 

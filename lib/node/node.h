@@ -6,6 +6,7 @@
 #include <dtss/node.h>
 #include "base/check.h"
 #include "base/size.h"
+#include "base/units.h"
 #include "node/access/audit.h"
 #include "node/access/token.h"
 #include "node/request/actor.h"
@@ -55,7 +56,6 @@
  *
  * On a shared store the node loads and follows before it asks to lead: see cluster/cluster.h.
  */
-#define NODE_NS_PER_MS 1000000u
 #define NODE_STEP_ROUNDS 8  /* of one step, while something goes on */
 #define NODE_ROUND_MAX 1024 /* completions, messages of one round each: the others must not starve */
 #define NODE_ROUND_TICKS 4

@@ -47,7 +47,7 @@ static int posix_wait_ms(const struct dtss_node *n, uint64_t end_ns)
 		next = end_ns;
 	if (next <= now)
 		return 0;
-	ms = (next - now - 1) / NODE_NS_PER_MS + 1;
+	ms = (next - now - 1) / NS_PER_MS + 1;
 	if (n->transport != NULL && posix_transport_fd(n) < 0 && ms > POSIX_BLIND_MS)
 		ms = POSIX_BLIND_MS;
 	return ms < INT_MAX ? (int)ms : INT_MAX;
@@ -68,7 +68,7 @@ static int posix_wait(const struct dtss_node *n, int timeout_ms)
 
 int node_posix_wait(struct dtss_node *n, struct node_patience *p, uint64_t until_ns, int transport)
 {
-	uint64_t ms = until_ns > p->now.mono_ns ? (until_ns - p->now.mono_ns - 1) / NODE_NS_PER_MS + 1 : 0, passed_ns;
+	uint64_t ms = until_ns > p->now.mono_ns ? (until_ns - p->now.mono_ns - 1) / NS_PER_MS + 1 : 0, passed_ns;
 	struct pollfd fds[2] = { { -1, POLLIN, 0 }, { -1, POLLIN, 0 } };
 
 	fds[0].fd = posix_store_fd(n);

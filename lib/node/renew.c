@@ -38,7 +38,7 @@ static void renew_adapt(struct dtss_node *n, struct dtss_time now)
 
 	if (now.mono_ns <= n->started_ns)
 		return;
-	took_ms = (now.mono_ns - n->started_ns) / NODE_NS_PER_MS;
+	took_ms = (now.mono_ns - n->started_ns) / NS_PER_MS;
 	n->started_ns = DTSS_NEVER;
 	if (took_ms < renew_configured_ms(n) / 2)
 		n->term_doubled = 0;

@@ -191,7 +191,7 @@ void node_retention_again(struct dtss_node *n)
 static void retention_clock(struct node_retention *t, struct dtss_time now)
 {
 	uint64_t clock = (uint64_t)now.wall_ns - now.mono_ns;
-	int64_t jump = (int64_t)(clock - t->clock), least = NODE_RETENTION_JUMP_MS * (int64_t)NODE_NS_PER_MS;
+	int64_t jump = (int64_t)(clock - t->clock), least = NODE_RETENTION_JUMP_MS * (int64_t)NS_PER_MS;
 
 	if (!t->started)
 		t->clock_ns = node_ns_after(now, NODE_RETENTION_START_MS);
@@ -204,7 +204,7 @@ static void retention_clock(struct node_retention *t, struct dtss_time now)
 /* Who finished before is too old by the rule; 0: nobody is. */
 static int64_t retention_until(const struct node_retention *t, const struct retention_rule *rule, struct dtss_time now)
 {
-	int64_t age_ns = (int64_t)(rule->said.age_ms * NODE_NS_PER_MS);
+	int64_t age_ns = (int64_t)(rule->said.age_ms * NS_PER_MS);
 
 	return age_ns == 0 || now.mono_ns < t->clock_ns || now.wall_ns <= age_ns ? 0 : now.wall_ns - age_ns;
 }

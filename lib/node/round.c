@@ -5,9 +5,9 @@
 
 uint64_t node_ns_after(struct dtss_time now, uint64_t ms)
 {
-	if (ms > (DTSS_NEVER - 1 - now.mono_ns) / NODE_NS_PER_MS)
+	if (ms > (DTSS_NEVER - 1 - now.mono_ns) / NS_PER_MS)
 		return DTSS_NEVER - 1;
-	return now.mono_ns + ms * NODE_NS_PER_MS;
+	return now.mono_ns + ms * NS_PER_MS;
 }
 
 void node_enter(struct dtss_node *n)

@@ -17,8 +17,7 @@ void node_awake(struct dtss_node *n, struct dtss_time now)
 {
 	uint64_t since_ns = n->asleep_ns > n->awake_ns ? n->asleep_ns : n->awake_ns;
 
-	if (n->sched != NULL && now.mono_ns > since_ns &&
-	    now.mono_ns - since_ns >= NODE_STANDSTILL_MS * NODE_NS_PER_MS) {
+	if (n->sched != NULL && now.mono_ns > since_ns && now.mono_ns - since_ns >= NODE_STANDSTILL_MS * NS_PER_MS) {
 		n->stood_ns += now.mono_ns - since_ns;
 		node_engine_standstill(n, now, now.mono_ns - since_ns);
 	}

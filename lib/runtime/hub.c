@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "base/units.h"
 #include "node/worker/tune.h"
 #include "runtime/impl.h"
 
 #define HUB_TURNS_MAX 16 /* of one call; the thread does the rest */
-#define HUB_NS_PER_MS 1000000
 
 /* Somebody else's turn may have left less time than the thread waits for, or another connection. */
 static void hub_wake(struct hub *h)
@@ -91,7 +91,7 @@ static int hub_wait_ms(struct hub *h)
 	h->fd_serial = dtss_node_fd_serial(h->node);
 	if (next <= now)
 		return 0;
-	ms = (next - now - 1) / HUB_NS_PER_MS + 1;
+	ms = (next - now - 1) / NS_PER_MS + 1;
 	return ms < INT_MAX ? (int)ms : INT_MAX;
 }
 

@@ -49,7 +49,7 @@ static int64_t splay_of(const struct plan *plan, int64_t slot)
 {
 	uint64_t hash = hash_bytes(0x73706c61u, (uint64_t)slot, plan->def.name, strlen(plan->def.name));
 
-	return plan->def.splay_ms > 0 ? (int64_t)(hash % (plan->def.splay_ms + 1)) * NS_PER_MS_S : 0;
+	return plan->def.splay_ms > 0 ? (int64_t)(hash % (plan->def.splay_ms + 1)) * (int64_t)NS_PER_MS : 0;
 }
 
 static int excluded(const struct plan *plan, const struct dtss_zone *zone, int64_t slot)
@@ -185,8 +185,8 @@ static uint64_t missed_runs(const struct timetable *t, int64_t slot, int64_t lat
 
 static void decide_missed(const struct timetable *t, int64_t slot, int64_t wall_ns, struct decision *d)
 {
-	int64_t late = wall_ns - DTSS_SLOT_LATE_MS * NS_PER_MS_S;
-	int64_t oldest = wall_ns - (int64_t)t->plan->def.missed_ms * NS_PER_MS_S;
+	int64_t late = wall_ns - DTSS_SLOT_LATE_MS * (int64_t)NS_PER_MS;
+	int64_t oldest = wall_ns - (int64_t)t->plan->def.missed_ms * (int64_t)NS_PER_MS;
 	uint64_t runs = missed_runs(t, slot, late, wall_ns);
 
 	if (t->plan->def.missed_ms > 0 && slot < oldest)
@@ -199,7 +199,7 @@ static void decide_missed(const struct timetable *t, int64_t slot, int64_t wall_
 
 void timetable_decide(const struct timetable *t, int64_t wall_ns, struct decision *ret_decision)
 {
-	int64_t slot = timetable_next(t, t->slots->decided_ns), late = wall_ns - DTSS_SLOT_LATE_MS * NS_PER_MS_S;
+	int64_t slot = timetable_next(t, t->slots->decided_ns), late = wall_ns - DTSS_SLOT_LATE_MS * (int64_t)NS_PER_MS;
 
 	memset(ret_decision, 0, sizeof *ret_decision);
 	ret_decision->slot_ns = slot;

@@ -2,6 +2,7 @@
 #ifndef SCHEDULE_SCHEDULE_H
 #define SCHEDULE_SCHEDULE_H
 
+#include "base/units.h"
 #include "codec/schedule_record.h"
 
 /*
@@ -11,7 +12,6 @@
 #define SLOT_COUNT_MAX 10000                          /* slots that are counted when they are skipped together */
 #define SLOT_BACK_NS (INT64_C(3) * 3600 * 1000000000) /* A wall clock that is set back by more is believed. */
 #define SLOT_TEXT_MAX 32
-#define NS_PER_MS_S INT64_C(1000000)
 
 const struct span *spans_find(const struct spans *spans, int64_t slot_ns); /* NULL: the slot is in none */
 void spans_add(struct spans *spans, int64_t slot_ns, int64_t now_ns);

@@ -4,6 +4,7 @@
 
 #include <dtss.h>
 #include "base/check.h"
+#include "base/units.h"
 #include "sim/choose.h"
 #include "sim/client/client.h"
 #include "sim/disk/disk.h"
@@ -35,7 +36,7 @@
 #define SIM_AGENDA_MAX 16384              /* under way; more messages are lost */
 #define SIM_INBOX_MAX 512                 /* arrived at a scheduler or worker that is paused; more are lost */
 #define SIM_OPEN_CALLS_MAX 512
-#define SIM_MS UINT64_C(1000000)
+#define SIM_MS NS_PER_MS
 #define SIM_S UINT64_C(1000000000)
 
 struct sim_violation {

@@ -15,8 +15,6 @@
 #include "dtss-agent/exec/kernel.h"
 #include "dtss-agent/exec/tree.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 static struct attempt *attempt_find(const struct attempts *all, uint64_t fence)
 {
 	struct attempt *a = all->first;

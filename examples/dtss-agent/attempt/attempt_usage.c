@@ -6,8 +6,6 @@
 
 /* Measures an attempt's memory and CPU time, and explains an out-of-memory kill. */
 
-#define NS_PER_MS UINT64_C(1000000)
-
 void attempt_sample(struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns)
 {
 	pid_t *pids = NULL;

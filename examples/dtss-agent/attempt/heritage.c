@@ -14,8 +14,6 @@
 #include "dtss-agent/limits.h"
 #include "dtss-agent/exec/tree.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 int heritage_init(struct heritage *h, const char *dir, uint64_t fence, const struct dtss_task_spec *spec)
 {
 	if (asprintf(&h->place, "%s/%llu.own", dir, (unsigned long long)fence) < 0) {

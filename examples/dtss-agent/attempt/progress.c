@@ -24,7 +24,7 @@ void progress_step(struct progress_feed *p, struct post_client *client, const ch
 		   uint64_t *ret_again_ns)
 {
 	const uint64_t gap_ms = p->changed ? DTSS_PROGRESS_GAP_MS : DTSS_PROGRESS_REPEAT_MS;
-	uint64_t due_ns = p->sent_ns + gap_ms * UINT64_C(1000000);
+	uint64_t due_ns = p->sent_ns + gap_ms * NS_PER_MS;
 	char path[PATH_LEN_MAX], *body;
 
 	if (!p->text[0] || p->post.state == POST_BUSY)
@@ -37,7 +37,7 @@ void progress_step(struct progress_feed *p, struct post_client *client, const ch
 			(void)post_begin(client, &p->post, path, POST_BYTES, body, strlen(p->text), POST_TIMEOUT_MS);
 		p->changed = 0;
 		p->sent_ns = now_ns;
-		due_ns = now_ns + DTSS_PROGRESS_REPEAT_MS * UINT64_C(1000000);
+		due_ns = now_ns + DTSS_PROGRESS_REPEAT_MS * NS_PER_MS;
 	}
 	if (due_ns < *ret_again_ns)
 		*ret_again_ns = due_ns;

@@ -14,8 +14,6 @@
 #include "common/utf8.h"
 #include "dtss-agent/limits.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 void result_fini(struct result *r, struct post_client *client)
 {
 	post_fini(client, &r->post);

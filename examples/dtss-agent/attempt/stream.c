@@ -15,8 +15,6 @@
 #include "common/utf8.h"
 #include "dtss-agent/limits.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 void stream_init(struct stream *s, const char *name)
 {
 	*s = (struct stream){ .fd = -1, .spool = -1, .name = name };

@@ -11,7 +11,6 @@
 #include "common/utf8.h"
 #include "dtss-agent/limits.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define EVENTS_MAX 64 /* per step; the descriptor stays readable if there are more */
 
 #define SET(request, option, value) (curl_easy_setopt((request)->easy, option, value) == CURLE_OK)

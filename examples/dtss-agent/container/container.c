@@ -12,7 +12,6 @@
 #include "common/utf8.h"
 #include "dtss-agent/container/config.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define SHOWN_MAX 64 /* bytes of a path in a message */
 
 struct container *container_new(struct containers *all, struct dtss_task_spec *spec, const struct kin *kin)

@@ -12,7 +12,6 @@
 
 /* The states of a container before CONTAINER_RUNNING. The task's command cannot run in any of them. */
 
-#define NS_PER_MS UINT64_C(1000000)
 #define SHOWN_MAX 120 /* bytes of an image's name in a message */
 
 static void start_log(const struct container *c, const char *what, const char *text)

@@ -11,7 +11,6 @@
 #include "common/log.h"
 #include "dtss-agent/container/program.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define EVENTS_MAX 64 /* per step; the descriptor stays readable if there are more */
 
 /* With "auto", an agent that cannot run containers still runs other tasks. */

@@ -10,7 +10,6 @@
 #include "common/log.h"
 #include "dtss-agent/limits.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define UNIX_SCHEME "unix://"
 
 /* ---- sockets ---- */

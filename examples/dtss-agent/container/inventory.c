@@ -10,7 +10,6 @@
 #include "common/log.h"
 #include "dtss-agent/limits.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define NAME_PREFIX "dtss-"
 /* The filter is {"label":["dtss.agent"]}. Comparing the values here avoids the engines' rules for quoting. */
 #define LIST_PATH "/containers/json?all=1&filters=%7B%22label%22%3A%5B%22" CONTAINER_LABEL_AGENT "%22%5D%7D"

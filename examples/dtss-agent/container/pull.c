@@ -9,7 +9,6 @@
 #include "dtss-agent/container/registry_auth.h"
 #include "dtss-agent/limits.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define REASON_MAX 1024
 #define IMAGE_SHOWN_MAX 120
 #define IMAGE_ID_LEN 64

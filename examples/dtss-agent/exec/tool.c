@@ -18,8 +18,6 @@
 #include "dtss-agent/exec/kernel.h"
 #include "dtss-agent/limits.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 static int tool_find(const char *name, char path[PATH_LEN_MAX])
 {
 	const char *search = getenv("PATH");

@@ -4,8 +4,6 @@
 #include <sys/inotify.h>
 #include "dtss-agent/limits.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 void activity_event(struct activity *a, uint32_t mask, int grew)
 {
 	if (mask & (IN_CREATE | IN_MOVED_TO | IN_MODIFY | IN_Q_OVERFLOW))

@@ -15,7 +15,6 @@
 #include "dtss-agent/limits.h"
 #include "dtss-agent/filewatch/watch_rights.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define HASH_BEGIN UINT64_C(0xcbf29ce484222325)
 
 static uint64_t watch_hash(uint64_t hash, const void *data, size_t len) /* FNV-1a (Fowler, Noll, Vo) */

@@ -18,7 +18,6 @@
 #include "dtss-agent/filewatch/watch_dir.h"
 #include "dtss-agent/filewatch/watch_rights.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define EVENTS                                                                                                         \
 	(IN_CREATE | IN_MODIFY | IN_ATTRIB | IN_CLOSE_WRITE | IN_MOVED_TO | IN_MOVED_FROM | IN_DELETE | IN_OPEN |      \
 	 IN_CLOSE_NOWRITE | IN_DELETE_SELF | IN_MOVE_SELF | IN_ONLYDIR | IN_EXCL_UNLINK)

@@ -12,8 +12,6 @@
 #include "common/log.h"
 #include "dtss-agent/net/transport.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 int finder_open(struct finder *f, struct post_client *client, const char *server, const char *token)
 {
 	void *shared = mmap(NULL, PATH_LEN_MAX, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -8,7 +8,6 @@
 #include "common/json/json.h"
 #include "dtss-agent/limits.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 /* With the accepted poll and the link, that is 11 connections: a prime, so a round robin does not return to one cell. */
 #define JOINS_MAX 9
 

@@ -8,7 +8,6 @@
 #include "dtss-agent/net/long_poll.h"
 #include "dtss-agent/net/uplink.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define LINK_RELEASE 2 /* the first whose schedulers have a link */
 
 /*

@@ -10,7 +10,6 @@
 #include "dtss-agent/limits.h"
 #include "dtss-agent/net/upgrade.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define FRAME_HEADER 12
 #define FRAME_LENGTH_AT 8
 

@@ -12,8 +12,6 @@
 #include "dtss-agent/daemon.h"
 #include "dtss-agent/reexec/transfer.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 int command_line_copy(struct command_line *line, int argc, char **argv)
 {
 	const char *path = (const char *)getauxval(AT_EXECFN); // NOLINT(performance-no-int-to-ptr)

@@ -15,15 +15,10 @@
 #define HTTP_MISDIRECTED 421
 #define REDIALS_MAX 100 /* in a row; enough for a load balancer that chooses among ten cells at random */
 
-static uint64_t again_now_ms(void)
-{
-	return dtss_now().mono_ns / 1000000;
-}
-
 int again_pause(struct again *a, uint64_t limit_ms, uint64_t retry_after_ms)
 {
 	unsigned most_ms = members_can_fail_over() ? BACKOFF_CLUSTER_MS_MAX : BACKOFF_MS_MAX;
-	uint64_t now = again_now_ms(), pause_ms;
+	uint64_t now = clock_ms(), pause_ms;
 
 	if (a->pause_ms == 0)
 		a->until_ms = now + limit_ms;

@@ -6,11 +6,6 @@
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
 
-static uint64_t now_ms(void)
-{
-	return dtss_now().mono_ns / 1000000;
-}
-
 static size_t probe_body(char *data, size_t one, size_t count, void *ctx)
 {
 	struct probe *p = ctx;
@@ -63,7 +58,7 @@ static int probe_is_useful(const struct cli *cli)
 
 int probe_step(struct probe *p, const struct cli *cli, CURLM *multi, uint64_t progress)
 {
-	uint64_t now = now_ms();
+	uint64_t now = clock_ms();
 
 	if (p->heard_ms == 0 || (p->epoch == 0 && progress != p->progress))
 		p->epoch = members_epoch();
@@ -100,7 +95,7 @@ int probe_done(struct probe *p, CURLM *multi, CURLcode result, struct call *wait
 	probe_stop(p, multi);
 	if (result != CURLE_OK || (status >= 500 && away_of(status) != AWAY_NOT) || probe_found_standby(p)) {
 		p->missed = 1;
-		return members_can_fail_over() && now_ms() - p->heard_ms >= PROBE_SILENCE_MS - PROBE_SLACK_MS;
+		return members_can_fail_over() && clock_ms() - p->heard_ms >= PROBE_SILENCE_MS - PROBE_SLACK_MS;
 	}
 	/* A load balancer sends the probe to the new leader, while the requests are stuck at the old one. */
 	replaced = members_epoch() != p->epoch && (p->epoch != 0 || p->missed);
@@ -114,7 +109,7 @@ int probe_done(struct probe *p, CURLM *multi, CURLcode result, struct call *wait
 		replaced = curl_multi_add_handle(multi, waiting->easy) != CURLM_OK;
 	}
 	p->epoch = members_epoch();
-	p->heard_ms = now_ms();
+	p->heard_ms = clock_ms();
 	p->next_ms = p->heard_ms + PROBE_MS;
 	return replaced;
 }

@@ -227,11 +227,11 @@ static void restore_and_raise(int number)
 /* Returns 1 if the user pressed q or the terminal is gone, or 0 after the time or a signal. */
 static int read_keys(int64_t ms)
 {
-	const int64_t end_ms = (int64_t)(dtss_now().mono_ns / 1000000) + ms;
+	const int64_t end_ms = (int64_t)clock_ms() + ms;
 	struct pollfd input = { .fd = STDIN_FILENO, .events = POLLIN };
 	char key;
 
-	for (; ms > 0 && poll(&input, 1, (int)ms) > 0; ms = end_ms - (int64_t)(dtss_now().mono_ns / 1000000))
+	for (; ms > 0 && poll(&input, 1, (int)ms) > 0; ms = end_ms - (int64_t)clock_ms())
 		if (read(STDIN_FILENO, &key, 1) != 1 || key == 'q')
 			return 1;
 	return 0;

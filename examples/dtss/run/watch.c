@@ -13,7 +13,7 @@
 
 uint64_t watch_ms(void)
 {
-	return dtss_now().mono_ns / 1000000;
+	return clock_ms();
 }
 
 /* The most urgent question, if it is time for one. When the scheduler was away, one comes before everything else. */

@@ -9,7 +9,6 @@
 #include "common/saved.h"
 #include "common/zoneinfo.h"
 
-#define NS_PER_S INT64_C(1000000000)
 #define CRON_SHOWN 5
 
 /* The words of an expression, which a shell may have taken apart. 0, or -1: they are too long. */

@@ -9,11 +9,6 @@
 
 #define DRAIN_LOOK_MS 100
 
-static uint64_t now_ms(void)
-{
-	return dtss_now().mono_ns / 1000000;
-}
-
 /* A cancelled attempt has no lease, but uses a slot until it exits. An offline worker's slot count is out of date. */
 static json_int_t attempts_on(const json_t *worker)
 {
@@ -60,23 +55,23 @@ static int check_workers(const struct cli *cli, const json_t *list, int expired)
 /* Makes single requests, so that the timeout also ends the wait for a scheduler that is unavailable. */
 static int wait_until_idle(const struct cli *cli)
 {
-	uint64_t deadline_ms = cli->timeout_ms ? now_ms() + cli->timeout_ms : UINT64_MAX;
+	uint64_t deadline_ms = cli->timeout_ms ? clock_ms() + cli->timeout_ms : UINT64_MAX;
 	struct again again = { 0 };
 	struct call call = { 0 };
 	int busy = 1;
 
 	while (busy > 0) {
-		uint64_t begin_ms = now_ms();
+		uint64_t begin_ms = clock_ms();
 		int pause_ms = -1;
 
 		if (call_round(cli, &call, "GET", "/workers", CALL_JSON, NULL) != 0)
 			break;
 		if (call_succeeded(&call) && call.json) {
 			cells_note_response();
-			busy = check_workers(cli, call.json, now_ms() >= deadline_ms);
+			busy = check_workers(cli, call.json, clock_ms() >= deadline_ms);
 			again.pause_ms = 0;
-			pause_ms = DRAIN_LOOK_MS + (int)(now_ms() - begin_ms);
-		} else if (again_may(&call) && now_ms() < deadline_ms) {
+			pause_ms = DRAIN_LOOK_MS + (int)(clock_ms() - begin_ms);
+		} else if (again_may(&call) && clock_ms() < deadline_ms) {
 			if (again.pause_ms == 0)
 				again_announce(cli, &call, call.error);
 			pause_ms = again_pause(&again, AWAY_MS_MAX, 0);

@@ -88,7 +88,7 @@ static int tally_add(void *ctx, json_t *task)
 
 json_int_t followers_await(const struct cli *cli, const json_t *ids)
 {
-	const uint64_t until_ns = dtss_now().mono_ns + FOLLOWERS_WAIT_MS * UINT64_C(1000000);
+	const uint64_t until_ns = dtss_now().mono_ns + FOLLOWERS_WAIT_MS * NS_PER_MS;
 	struct tally t;
 
 	for (;;) {

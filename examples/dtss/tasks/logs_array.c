@@ -22,11 +22,6 @@ struct selection {
 	uint64_t next_ms; /* time of the next listing */
 };
 
-static uint64_t now_ms(void)
-{
-	return dtss_now().mono_ns / 1000000;
-}
-
 static int select_task(void *ctx, json_t *task)
 {
 	struct selection *s = ctx;
@@ -68,21 +63,21 @@ static int select_array(struct selection *s, json_int_t id)
 static void select_more(struct selection *s)
 {
 	const char *array = filter_value(s->cli, "array");
-	uint64_t begin_ms = now_ms();
+	uint64_t begin_ms = clock_ms();
 	int64_t id;
 
 	s->growing = 0;
 	s->failed = (array && option_number(array, 1, DTSS_TASK_ID_MAX, &id) == 0 && select_array(s, id) != 0) ||
 		    pages_each(s->cli, PAGES_OLDEST, select_task, s) != 0;
 	s->listed = 1;
-	s->next_ms = now_ms() + (now_ms() - begin_ms) * WAIT_COST + MERGE_ASK_MS;
+	s->next_ms = clock_ms() + (clock_ms() - begin_ms) * WAIT_COST + MERGE_ASK_MS;
 }
 
 static json_int_t next_task(void *ctx)
 {
 	struct selection *s = ctx;
 
-	if (s->started == s->tasks.count && s->growing && !s->failed && now_ms() >= s->next_ms)
+	if (s->started == s->tasks.count && s->growing && !s->failed && clock_ms() >= s->next_ms)
 		select_more(s);
 	if (s->started < s->tasks.count)
 		return s->tasks.tasks[s->started++].id;

@@ -26,11 +26,6 @@ struct list {
 	size_t printed;
 };
 
-static uint64_t list_ms(void)
-{
-	return dtss_now().mono_ns / 1000000;
-}
-
 /* ---- out ---- */
 
 static void print_cells(struct list *list, const char *const *cells)
@@ -86,7 +81,7 @@ static int take(void *ctx, json_t *task)
 
 	if (list->gather && !list->rows.sort && list->rows.count == list->rows.limit) {
 		list->rows.seen++;
-		list->uncounted = list->rows.seen > LIST_COUNT_MIN && list_ms() >= list->until_ms;
+		list->uncounted = list->rows.seen > LIST_COUNT_MIN && clock_ms() >= list->until_ms;
 		return list->uncounted;
 	}
 	if (list->cli->json) {
@@ -141,7 +136,7 @@ int command_ls(struct cli *cli)
 	list.rows.cells = cli->json ? 1 : list.columns.count;
 	list.rows.sort = sorted ? &cli->sort : NULL;
 	list.rows.limit = cli->limit ? cli->limit : cli->terminal ? LIST_PAGE_SHOWN : 0;
-	list.until_ms = cli->terminal && !cli->limit ? list_ms() + LIST_COUNT_MS : 0;
+	list.until_ms = cli->terminal && !cli->limit ? clock_ms() + LIST_COUNT_MS : 0;
 	list.gather = sorted || list.rows.limit > 0;
 	rc = sorted || !list.gather ? pages_each(cli, sorted ? PAGES_OLDEST : PAGES_EARLIEST, take, &list) :
 				      read_newest(&list);

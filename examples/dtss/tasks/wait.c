@@ -53,11 +53,6 @@ struct wait {
 	struct wait_cell cells[DTSS_CELLS_MAX];
 };
 
-static uint64_t wait_ms(void)
-{
-	return dtss_now().mono_ns / 1000000;
-}
-
 static uint32_t state_of(const json_t *task, const char *member)
 {
 	int state = dtss_task_state_parse(task_text(task, member));
@@ -110,7 +105,7 @@ static int cell_failed(struct wait *w, unsigned number)
 	w->look_ms = 0;
 	if (cell->give_up_ms)
 		return 1;
-	cell->give_up_ms = wait_ms() + (w->checked ? WAIT_CELL_MS : 0);
+	cell->give_up_ms = clock_ms() + (w->checked ? WAIT_CELL_MS : 0);
 	live_show("");
 	if (w->checked)
 		say("%s; waiting up to %d s for it", task_text(w->call.json, "error"), WAIT_CELL_MS / 1000);
@@ -288,7 +283,7 @@ static int each_cell(struct wait *w, int (*ask)(struct wait *w, unsigned cell))
 /* 0, or -1: told. */
 static int refresh_tasks(struct wait *w)
 {
-	uint64_t begin_ms = wait_ms();
+	uint64_t begin_ms = clock_ms();
 
 	if (task_set_live(w->set) <= WAIT_FEW)
 		return look_at_all(w);
@@ -299,7 +294,7 @@ static int refresh_tasks(struct wait *w)
 	if ((!w->no_events && each_cell(w, events_from_here) != 0) || look_at_all(w) != 0)
 		return -1;
 	if (w->look_ms != 0) /* Otherwise a cell was unreachable. */
-		w->look_ms = wait_ms() + WAIT_LOOK_MS + (wait_ms() - begin_ms) * WAIT_COST;
+		w->look_ms = clock_ms() + WAIT_LOOK_MS + (clock_ms() - begin_ms) * WAIT_COST;
 	return 0;
 }
 
@@ -313,7 +308,7 @@ static int refresh(struct wait *w)
 	w->call.skips_cells = 0;
 	for (size_t i = 0; i < w->set->count; i = cell_end(w, i)) {
 		struct wait_cell *cell = &w->cells[cell_of(nth(w, i)->id)];
-		const size_t end = cell->is_skipped && wait_ms() >= cell->give_up_ms ? cell_end(w, i) : i;
+		const size_t end = cell->is_skipped && clock_ms() >= cell->give_up_ms ? cell_end(w, i) : i;
 
 		if (end > i)
 			cells_note_missing(cell_of(nth(w, i)->id));
@@ -395,8 +390,8 @@ static int goes_on(struct wait *w, size_t i)
 	}
 	if (next != WAIT_NEXT_SOON)
 		return !task_set_over(one->state);
-	w->next_ms = w->next_ms ? w->next_ms : wait_ms();
-	return wait_ms() - w->next_ms < WAIT_NEXT_MS;
+	w->next_ms = w->next_ms ? w->next_ms : clock_ms();
+	return clock_ms() - w->next_ms < WAIT_NEXT_MS;
 }
 
 static int tell_ended(struct wait *w)
@@ -459,7 +454,7 @@ static void show_end(struct wait *w)
 	live_show("");
 	if (!w->shown || w->told < w->set->count)
 		return;
-	span_text((int64_t)(wait_ms() - w->begin_ms) * 1000000, span, sizeof span);
+	span_text((int64_t)(clock_ms() - w->begin_ms) * 1000000, span, sizeof span);
 	pace_line(&w->pace, 0, shown_set(w, &indices), line, sizeof line);
 	fprintf(stderr, "%s (waited %s)\n", line, span);
 }
@@ -467,7 +462,7 @@ static void show_end(struct wait *w)
 /* The longer it takes, the less often; and looks at many tasks are never most of the scheduler's work. */
 static void pause_after(const struct wait *w, uint64_t asked_ms)
 {
-	uint64_t now = wait_ms(), pause_ms = (now - w->begin_ms) / WAIT_COST;
+	uint64_t now = clock_ms(), pause_ms = (now - w->begin_ms) / WAIT_COST;
 
 	pause_ms = pause_ms < WAIT_MS_MIN ? WAIT_MS_MIN : pause_ms > WAIT_MS_MAX ? WAIT_MS_MAX : pause_ms;
 	if ((w->no_events || w->stopping) && pause_ms < (now - asked_ms) * WAIT_COST)
@@ -477,7 +472,7 @@ static void pause_after(const struct wait *w, uint64_t asked_ms)
 
 int wait_for(struct cli *cli, struct task_set *set)
 {
-	struct wait w = { .cli = cli, .set = set, .begin_ms = wait_ms() };
+	struct wait w = { .cli = cli, .set = set, .begin_ms = clock_ms() };
 	int rc;
 
 	if (set->count == 1)
@@ -487,7 +482,7 @@ int wait_for(struct cli *cli, struct task_set *set)
 	task_set_sort(set);
 	fflush(stdout); /* ids of what was submitted, which others may want at once */
 	for (;;) {
-		uint64_t asked_ms = wait_ms();
+		uint64_t asked_ms = clock_ms();
 
 		rc = refresh(&w) != 0 || w.deadlock ? -1 : 0;
 		w.checked = 1;

@@ -197,7 +197,7 @@ static int agent_serves(const struct cli *cli, const struct home *h, struct call
 static int wait_until(struct cli *cli, struct home *h, char *about, uint64_t since_ms)
 {
 	struct service *s = about ? &h->agent : &h->scheduler;
-	uint64_t until_ns = dtss_now().mono_ns + SERVICE_START_MS * UINT64_C(1000000);
+	uint64_t until_ns = dtss_now().mono_ns + SERVICE_START_MS * NS_PER_MS;
 	struct call call = { 0 };
 	int done;
 

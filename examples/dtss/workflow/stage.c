@@ -11,8 +11,6 @@
 #include <unistd.h>
 #include "common/group_outcome.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 /* Ctrl-C ends all processes, and takes the copies away. */
 static volatile sig_atomic_t stopped;
 

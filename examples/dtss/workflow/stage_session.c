@@ -53,7 +53,7 @@ void process_kill(const struct process *p)
 
 void process_end_session(const struct stage *s, const struct process *p)
 {
-	const uint64_t until_ns = stage_now() + STAGE_KILL_MS * UINT64_C(1000000);
+	const uint64_t until_ns = stage_now() + STAGE_KILL_MS * NS_PER_MS;
 
 	(void)kill(-p->pid, SIGKILL);
 	while (kill_members(p->pid) > 0) {

@@ -178,7 +178,7 @@ void api_worker_input(struct exchange *x)
 	x->release = free;
 	if (exchange_query(x, take) != 0 || log_of_another(x, take->task, take->fence))
 		return;
-	take->until_ns = x->server->now.mono_ns + INPUT_WAIT_MS * UINT64_C(1000000);
+	take->until_ns = x->server->now.mono_ns + INPUT_WAIT_MS * NS_PER_MS;
 	x->task = take->task.v;
 	take_look(x);
 }

@@ -285,7 +285,7 @@ void api_task_result(struct exchange *x)
 	if (exchange_task(x, &id) != 0 || exchange_query(x, &wait_ms) != 0 || (wait_ms > 0 && proxy_task(x, id)) ||
 	    !(look = look_new(x)))
 		return;
-	look->until_ns = x->server->now.mono_ns + wait_ms * UINT64_C(1000000);
+	look->until_ns = x->server->now.mono_ns + wait_ms * NS_PER_MS;
 	x->task = id.v;
 	look_again(x);
 }

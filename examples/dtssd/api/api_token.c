@@ -8,7 +8,6 @@
 #include "dtssd/auth/caller.h"
 
 /* A new token exists only in its exchange and in one response. The node gets its hash, so nothing can replay it. */
-#define NS_PER_MS INT64_C(1000000)
 /* The name is not repeated in the error, because users paste the token itself by mistake. */
 #define NO_SUCH_TOKEN "token with that name; dtss token ls lists the names"
 
@@ -92,7 +91,7 @@ static int ask_to_create(struct exchange *x, struct json_token_wanted *wanted, u
 	snprintf(c->name, sizeof c->name, "%s", wanted->principal.name ? wanted->principal.name : "");
 	wanted->principal.size = sizeof wanted->principal;
 	if (wanted->expires_ms)
-		token.expires_ns = x->server->now.wall_ns + (int64_t)wanted->expires_ms * NS_PER_MS;
+		token.expires_ns = x->server->now.wall_ns + (int64_t)(wanted->expires_ms * NS_PER_MS);
 	request.key = key;
 	if (x->route->flags & ROUTE_JOIN) {
 		request.op = DTSS_TOKEN_JOIN;
@@ -102,7 +101,7 @@ static int ask_to_create(struct exchange *x, struct json_token_wanted *wanted, u
 		request.op = DTSS_TOKEN_ROTATE;
 		request.name = x->segment;
 		if (wanted->overlap_ms)
-			token.overlap_end_ns = x->server->now.wall_ns + (int64_t)wanted->overlap_ms * NS_PER_MS;
+			token.overlap_end_ns = x->server->now.wall_ns + (int64_t)(wanted->overlap_ms * NS_PER_MS);
 	}
 	ask(x, &request, created);
 	return 0;

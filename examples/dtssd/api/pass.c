@@ -79,7 +79,7 @@ static int pass_expects_follower(struct server *s, const struct pass *pass)
 	if (!e || !(e->streams & 1U << pass->stream))
 		return 0;
 	if (e->until_ns == 0)
-		e->until_ns = s->now.mono_ns + FOLLOW_EXPECT_MS * UINT64_C(1000000);
+		e->until_ns = s->now.mono_ns + FOLLOW_EXPECT_MS * NS_PER_MS;
 	return s->now.mono_ns < e->until_ns && !s->stopping;
 }
 
@@ -142,7 +142,7 @@ void pass_bring(struct exchange *x, uint64_t task, uint32_t attempt, uint32_t st
 		pass_refuse(x, MHD_HTTP_NOT_FOUND, NOBODY_FOLLOWS);
 		return;
 	}
-	pass->until_ns = s->now.mono_ns + INPUT_WAIT_MS * UINT64_C(1000000);
+	pass->until_ns = s->now.mono_ns + INPUT_WAIT_MS * NS_PER_MS;
 	exchange_wait(x, FOLLOW_WAIT_MS, pass_due);
 	server_touch(s, task);
 }

@@ -31,8 +31,7 @@ static struct recent *recent_take(struct server *s, const struct recent_chunk *c
 		if (is_stream(r, chunk->task, chunk->attempt, chunk->stream)) {
 			*link = r->next;
 			found = r;
-		} else if (kept == RECENT_STREAMS_MAX ||
-			   s->now.mono_ns - r->updated_ns > RECENT_KEEP_MS * UINT64_C(1000000)) {
+		} else if (kept == RECENT_STREAMS_MAX || s->now.mono_ns - r->updated_ns > RECENT_KEEP_MS * NS_PER_MS) {
 			*link = r->next;
 			free(r);
 		} else {

@@ -14,7 +14,6 @@
 #define CODE_BYTES 16
 #define CODE_LIFETIME_S 300
 #define CODES_MAX 64
-#define NS_PER_S UINT64_C(1000000000)
 
 /* Single-use codes exist only in memory. When there are too many, a new one replaces the oldest. */
 struct sign_in_codes {
@@ -106,7 +105,7 @@ static int code_issue(struct exchange *x, const struct sign_in_code **ret_entry)
 	if (token_secret_random(bytes, sizeof bytes) != 0)
 		return DTSS_E_IO;
 	*ret_entry = entry = &a->codes->all[a->codes->next++ % CODES_MAX];
-	*entry = (struct sign_in_code){ .until_ns = x->server->now.mono_ns + CODE_LIFETIME_S * NS_PER_S,
+	*entry = (struct sign_in_code){ .until_ns = x->server->now.mono_ns + CODE_LIFETIME_S * (uint64_t)NS_PER_S,
 					.user = local_user(x) };
 	token_secret_hex(entry->code.text, bytes, sizeof bytes);
 	return token_set(&entry->token, auth_bearer(x), &p);

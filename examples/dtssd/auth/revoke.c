@@ -9,7 +9,6 @@
 #include "dtssd/server.h"
 
 /* A credential is sent once, but links, long polls, streams and uploads go on. They end here when it is no longer valid. */
-#define NS_PER_MS UINT64_C(1000000)
 
 /* A change that has begun is short, and its client must learn the outcome. It may be the revocation itself. */
 static int may_finish(const struct exchange *x)

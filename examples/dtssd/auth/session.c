@@ -9,7 +9,6 @@
 
 #define NAME_PREFIX "dtss_session_"
 #define NAME_CAP (sizeof NAME_PREFIX + (size_t)2 * DTSS_IDENTITY_LEN)
-#define NS_PER_S INT64_C(1000000000)
 
 static const char *header(const struct exchange *x, const char *name)
 {

@@ -15,7 +15,6 @@
 #include "dtssd/link/links.h"
 #include "dtssd/server.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define TWIN_FRESH_MS 2000   /* a running member registers every second */
 #define TWIN_SIGNS 6         /* the entry of a predecessor that has just exited is fresh in fewer readings */
 #define TWIN_SIGN_MS 700     /* between two of them, because readings come in a burst during a takeover */

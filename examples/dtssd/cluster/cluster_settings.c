@@ -2,9 +2,8 @@
 #include "dtssd/cluster/cluster_settings.h"
 
 #include <string.h>
+#include "common/clock.h"
 #include "common/text.h"
-
-#define NS_PER_MS UINT64_C(1000000)
 
 static uint64_t checksum_of(const struct dtss_cluster *cluster)
 {

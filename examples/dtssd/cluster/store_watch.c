@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include "common/clock.h"
 #include "common/log.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define PRUNE_PERCENT 90 /* of the size limit; the node starts to prune above it */
 #define AHEAD_CHECK_MS 1000
 

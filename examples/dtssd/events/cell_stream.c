@@ -15,7 +15,6 @@
  * Merges one ordinary stream of each cell, including this one. So each cell applies the filter and the caller's rights, checks
  * the position, and sends only what the client gets. A source that ends is opened again at its position.
  */
-#define NS_PER_MS UINT64_C(1000000)
 
 struct source {
 	struct tunnel tunnel;

@@ -16,7 +16,6 @@
  * The streams share a budget of time and take turns. A stream that needs more than its share falls behind and loses nothing.
  * Much of the work happens later, in the node or in libmicrohttpd, so its cost is estimated and not measured.
  */
-#define NS_PER_MS UINT64_C(1000000)
 #define COST_READ_NS 100000     /* a request to the store */
 #define COST_READ_EVENT_NS 800  /* each event that it reads */
 #define COST_BACKLOG_NS 5000000 /* Before the end of the log, the store decodes 1 MiB and looks up finished tasks. */

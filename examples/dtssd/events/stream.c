@@ -6,8 +6,6 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define NS_PER_MS UINT64_C(1000000)
-
 struct reason {
 	const char *name;
 	const char *message;

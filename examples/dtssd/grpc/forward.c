@@ -246,7 +246,7 @@ void call_wait(struct call *call, uint64_t task, uint64_t ms, void (*due)(struct
 	if (h2_exchange_renew(stream) != 0)
 		return;
 	stream->due = due;
-	stream->due_ns = s->now.mono_ns + ms * H2_NS_PER_MS;
+	stream->due_ns = s->now.mono_ns + ms * NS_PER_MS;
 	if (task && s->touched[task % TOUCH_BUCKETS] > stream->touches) {
 		stream->due_ns = 0; /* The event came between the latest reply and its callback. */
 	} else if (task) {

@@ -15,7 +15,6 @@
  * Whatever happens to a stream only wakes it. loop.c then runs the woken streams and writes to the sessions that have
  * output, so no method runs inside nghttp2 or inside the handler of a route.
  */
-#define H2_NS_PER_MS UINT64_C(1000000)
 #define H2_PREFIX_LEN 5 /* of a message: a flag for compression, and the length in 4 bytes */
 #define H2_PATH_CAP 128
 

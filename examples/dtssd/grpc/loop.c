@@ -23,7 +23,7 @@ void h2_dirty(struct h2_session *session)
 /* A sweep visits every stream, so clients must not be able to cause one in each round. */
 void h2_expect(struct grpc *grpc, uint64_t when_ns)
 {
-	const uint64_t soonest_ns = grpc->swept_ns + HTTP_SWEEP_MS * H2_NS_PER_MS;
+	const uint64_t soonest_ns = grpc->swept_ns + HTTP_SWEEP_MS * NS_PER_MS;
 
 	if (when_ns < soonest_ns)
 		when_ns = soonest_ns;
@@ -99,9 +99,9 @@ static void sweep_session(struct grpc *g, struct h2_session *session)
 		h2_expect(g, h2_stream_sweep(RING_OWNER(link, struct h2_stream, link)));
 	}
 	if (session->head_ns) /* HTTP/2 allows no other frame until these headers are complete. */
-		until_ns = session->head_ns + all->limits->head_ms * H2_NS_PER_MS;
+		until_ns = session->head_ns + all->limits->head_ms * NS_PER_MS;
 	else if (ring_is_empty(&session->streams))
-		until_ns = session->idle_ns + connections_idle_ms(all) * H2_NS_PER_MS;
+		until_ns = session->idle_ns + connections_idle_ms(all) * NS_PER_MS;
 	if (g->server->now.mono_ns < until_ns) {
 		h2_expect(g, until_ns);
 		return;
@@ -117,7 +117,7 @@ static void sweep(struct grpc *g)
 	const uint64_t now_ns = g->server->now.mono_ns;
 
 	g->swept_ns = now_ns;
-	g->due_ns = ring_is_empty(&g->sessions) ? DTSS_NEVER : now_ns + HTTP_IDLE_PRESSED_MS * H2_NS_PER_MS;
+	g->due_ns = ring_is_empty(&g->sessions) ? DTSS_NEVER : now_ns + HTTP_IDLE_PRESSED_MS * NS_PER_MS;
 	for (struct ring *link = g->sessions.next, *next; link != &g->sessions; link = next) {
 		next = link->next;
 		sweep_session(g, RING_OWNER(link, struct h2_session, link));

@@ -135,8 +135,7 @@ void h2_request_admit(struct h2_stream *stream)
 	if (stream->phase == H2_ENDED)
 		return;
 	h2_expect(stream->session->grpc, stream->deadline_ns);
-	h2_expect(stream->session->grpc,
-		  stream->begun_ns + h2_server(stream)->connections.limits->body_ms * H2_NS_PER_MS);
+	h2_expect(stream->session->grpc, stream->begun_ns + h2_server(stream)->connections.limits->body_ms * NS_PER_MS);
 }
 
 /* ---- messages ---- */

@@ -142,7 +142,7 @@ static void expect_reader(struct h2_stream *stream)
 
 	if (h2_buffer_len(&stream->out) == 0)
 		stream->sent_ns = s->now.mono_ns;
-	h2_expect(stream->session->grpc, s->now.mono_ns + ms * H2_NS_PER_MS);
+	h2_expect(stream->session->grpc, s->now.mono_ns + ms * NS_PER_MS);
 }
 
 /* Returns the place for a message of that length, or NULL if the call has ended. */

@@ -33,7 +33,7 @@ static int on_begin_headers(nghttp2_session *ng, const nghttp2_frame *frame, voi
 	if (!h2_stream_create(session, frame->hd.stream_id))
 		return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
 	session->head_ns = s->now.mono_ns;
-	h2_expect(session->grpc, session->head_ns + s->connections.limits->head_ms * H2_NS_PER_MS);
+	h2_expect(session->grpc, session->head_ns + s->connections.limits->head_ms * NS_PER_MS);
 	return 0;
 }
 

@@ -70,7 +70,7 @@ void h2_stream_destroy(struct h2_stream *stream)
 	s->open--;
 	s->metrics->grpc_calls--;
 	session->idle_ns = s->now.mono_ns;
-	h2_expect(session->grpc, session->idle_ns + connections_idle_ms(&s->connections) * H2_NS_PER_MS);
+	h2_expect(session->grpc, session->idle_ns + connections_idle_ms(&s->connections) * NS_PER_MS);
 }
 
 /* ---- running ---- */
@@ -191,7 +191,7 @@ static uint64_t request_limit_ns(const struct h2_stream *stream)
 		ms = STREAM_PEER_MS;
 	else if (ms > all->limits->body_ms_max)
 		ms = all->limits->body_ms_max;
-	return stream->begun_ns + ms * H2_NS_PER_MS;
+	return stream->begun_ns + ms * NS_PER_MS;
 }
 
 static uint64_t response_limit_ns(const struct h2_stream *stream)
@@ -203,7 +203,7 @@ static uint64_t response_limit_ns(const struct h2_stream *stream)
 		return DTSS_NEVER;
 	if (is_streaming(stream))
 		ms = s->stopping ? STREAM_END_MS : STREAM_PEER_MS;
-	return stream->sent_ns + ms * H2_NS_PER_MS;
+	return stream->sent_ns + ms * NS_PER_MS;
 }
 
 /* Trailers cannot overtake unsent messages. Clients report ENHANCE_YOUR_CALM as RESOURCE_EXHAUSTED. */

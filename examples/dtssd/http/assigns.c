@@ -3,10 +3,9 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "common/clock.h"
 #include "common/json/json.h"
 #include "common/limits.h"
-
-#define NS_PER_MS UINT64_C(1000000)
 
 /* One that waits here: its specification and its token share one block. */
 struct assign {
@@ -59,7 +58,7 @@ int assigns_put(struct assigns *assigns, const struct dtss_message *message)
 	}
 	to = &assigns->list[at];
 	memmove(to + 1, to, (assigns->count - at) * sizeof *to);
-	*to = (struct assign){ *assign, dtss_now().mono_ns / NS_PER_MS + assign->lease_ms };
+	*to = (struct assign){ *assign, clock_ms() + assign->lease_ms };
 	to->message.spec = memcpy(spec, assign->spec, assign->spec_len);
 	if (assign->token)
 		to->message.token = memcpy(spec + assign->spec_len, assign->token, token_size);
@@ -71,7 +70,7 @@ int assigns_put(struct assigns *assigns, const struct dtss_message *message)
  * once: the last may go beyond the bound, which leaves room for that. */
 void assigns_take(struct assigns *assigns, struct text *t)
 {
-	uint64_t now_ms = dtss_now().mono_ns / NS_PER_MS;
+	uint64_t now_ms = clock_ms();
 	size_t taken = 0, begin;
 
 	text_open(t, '[');

@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include "common/clock.h"
 #include "common/limits.h"
 #include "common/log.h"
 #include "dtssd/tls/stream.h"
 #include "dtssd/tls/tls.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define CLOSE_WAIT 8 /* TCP_CLOSE_WAIT, which <linux/tcp.h> leaves out: the peer has said its last */
 
 const struct http_limits http_limits_default = {

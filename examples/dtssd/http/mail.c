@@ -6,8 +6,6 @@
 #include "dtssd/http/assigns.h"
 #include "dtssd/leave.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 /* What waits for one incarnation of one worker, and the poll that waits for it. */
 struct outbox {
 	struct outbox *next;    /* of the bucket */

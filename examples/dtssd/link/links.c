@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include "common/clock.h"
 #include "dtssd/auth/caller.h"
 #include "dtssd/link/file_socket.h"
 #include "dtssd/tls/stream.h"
@@ -19,7 +20,6 @@
 #define LINKS_READ 65536
 /* A process that dies closes its files some time before it can be seen that it has ended. */
 #define LINKS_END_MS 1000
-#define NS_PER_MS UINT64_C(1000000)
 
 /* A program, and its process when it runs here: it may end while a child of it has the connection, too. */
 struct link {

@@ -10,13 +10,13 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "common/clock.h"
 #include "common/descriptors.h"
 #include "common/log.h"
 #include "common/problem.h"
 #include "common/unix_path.h"
 #include "dtssd/link/file_owner.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define OTHERS_MS 20 /* between two looks at whoever has the file */
 
 /* ---- the background ---- */

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/clock.h"
 #include "common/limits.h"
 #include "common/log.h"
 #include "common/store_address.h"
@@ -92,11 +93,6 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *connection, 
 	return MHD_YES;
 }
 
-static uint64_t now_ms(void)
-{
-	return dtss_now().mono_ns / 1000000;
-}
-
 /* The socket stays open, so later connections wait for the real server. */
 static int listen_for_members(struct founder *f, int listen_fd)
 {
@@ -109,10 +105,10 @@ static int listen_for_members(struct founder *f, int listen_fd)
 
 	if (!daemon)
 		return -1;
-	for (uint64_t end_ms = now_ms() + LISTEN_MS; !f->expected && now_ms() < end_ms;)
+	for (uint64_t end_ms = clock_ms() + LISTEN_MS; !f->expected && clock_ms() < end_ms;)
 		poll(NULL, 0, STEP_MS);
 	(void)MHD_quiesce_daemon(daemon);
-	for (uint64_t end_ms = now_ms() + DRAIN_MS; f->connections > 0 && now_ms() < end_ms;)
+	for (uint64_t end_ms = clock_ms() + DRAIN_MS; f->connections > 0 && clock_ms() < end_ms;)
 		poll(NULL, 0, STEP_MS);
 	MHD_stop_daemon(daemon);
 	return 0;

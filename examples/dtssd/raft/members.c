@@ -131,7 +131,7 @@ static struct change *begin_change(struct exchange *x)
 	struct problem p;
 
 	if (c) {
-		c->until_ns = x->server->now.mono_ns + CHANGE_MS * UINT64_C(1000000);
+		c->until_ns = x->server->now.mono_ns + CHANGE_MS * NS_PER_MS;
 		x->state = c;
 		x->release = free;
 		return c;

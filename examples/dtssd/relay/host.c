@@ -13,7 +13,6 @@
  * Runs routes for the clients of other cells. These routes need this daemon's memory or files: live output, the trace, the
  * series and the event streams. A session holds one response, which the entry cell reads piece by piece.
  */
-#define NS_PER_MS UINT64_C(1000000)
 #define QUERY_STRINGS_MAX 32
 
 struct session {

@@ -6,8 +6,6 @@
 #include "dtssd/http/relay.h"
 #include "dtssd/relay/members.h"
 
-#define NS_PER_MS UINT64_C(1000000)
-
 static struct dtss_request request_of(uint32_t cell, const struct text *frame)
 {
 	return (struct dtss_request){ .size = sizeof(struct dtss_request),

@@ -2,6 +2,7 @@
 #include "dtssd/rpc/direct.h"
 
 #include <string.h>
+#include "common/clock.h"
 #include "dtssd/rpc/pb.h"
 #include "dtssd/rpc/response.h"
 #include "dtssd/rpc/schema.h"
@@ -10,7 +11,6 @@
  * Get must be as fast as over HTTP, so the common kinds of members go straight from the structure to protobuf. Every other
  * member is written as JSON and translated. The table of JSON fields therefore remains the only list of members.
  */
-#define NS_PER_MS 1000000
 #define CACHE_SLOTS 256
 
 struct encoder {
@@ -153,7 +153,7 @@ static int put_member(struct encoder *e, const ProtobufCFieldDescriptor *field, 
 	if (kind == &kind_word)
 		return put_word(e->wire, field, member->words, number);
 	if (kind == &kind_time_ms && number > 0)
-		pb_put_time(e->wire, field->id, number / NS_PER_MS / 1000, number / NS_PER_MS % 1000);
+		pb_put_time(e->wire, field->id, number / (int64_t)NS_PER_MS / 1000, number / (int64_t)NS_PER_MS % 1000);
 	else if ((kind == &kind_number || kind == &kind_ms || kind == &kind_bytes) &&
 		 field->type != PROTOBUF_C_TYPE_DOUBLE)
 		pb_put_number(e->wire, field, (uint64_t)number);

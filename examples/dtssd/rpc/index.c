@@ -9,7 +9,6 @@
 #include "dtssd/rpc/response.h"
 
 /* An array reserves the IDs after its own. The nearest task below a reserved ID is therefore the array or one of its indices. */
-#define NS_PER_MS UINT64_C(1000000)
 
 uint64_t index_left_ms(const struct call *call)
 {

@@ -2,8 +2,8 @@
 #include "dtssd/rpc/pb.h"
 
 #include <string.h>
+#include "common/clock.h"
 
-#define NS_PER_MS 1000000
 #define VARINT_MAX 10
 
 static inline size_t varint(char bytes[VARINT_MAX], uint64_t number)

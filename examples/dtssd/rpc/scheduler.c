@@ -16,7 +16,6 @@
 #include "dtssd/rpc/streams.h"
 
 /* The unary methods of dtss.v1.Scheduler. Each one runs the handler of an HTTP route, which validates and authorises. */
-#define NS_PER_MS UINT64_C(1000000)
 #define ELEMENT_OVERHEAD 5 /* bytes for the tag and the length of an element of a page */
 
 /* ---- Submit ---- */

@@ -11,8 +11,6 @@
 #include "dtssd/server.h"
 #include "dtssd/store/sql_reader.h"
 
-#define NS_PER_MS 1000000
-#define NS_PER_S 1000000000
 #define STANDBY_MS 60000 /* A change of the epoch ends the pause. */
 #define JOIN_MS 500
 
@@ -36,7 +34,7 @@ static struct timespec time_after(clockid_t clock, unsigned ms)
 	int64_t ns;
 
 	(void)clock_gettime(clock, &t);
-	ns = t.tv_nsec + (int64_t)ms * NS_PER_MS;
+	ns = t.tv_nsec + (int64_t)ms * (int64_t)NS_PER_MS;
 	return (struct timespec){ t.tv_sec + (time_t)(ns / NS_PER_S), (long)(ns % NS_PER_S) };
 }
 

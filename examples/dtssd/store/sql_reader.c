@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/clock.h"
 #include "common/log.h"
 #include "dtssd/store/outbox_stall.h"
 #include "dtssd/store/outbox_task.h"
@@ -17,7 +18,6 @@
  * has no task. The next page is read only after the outcome of the last submit is known, or in a new epoch.
  */
 #define CLIENT "dtss.submit" /* lib/store/postgres/outbox.c knows the receipt by this name. */
-#define NS_PER_MS UINT64_C(1000000)
 #define IDLE_MS 40
 #define FAILED_MS 250
 #define PRUNE_MS 10000

@@ -181,7 +181,7 @@ void scan_start(struct exchange *x)
 
 	scan->query.size = sizeof scan->query;
 	scan->query.limit = PAGE_FIRST;
-	scan->until_ns = x->server->now.mono_ns + scan->ms_max * UINT64_C(1000000);
+	scan->until_ns = x->server->now.mono_ns + scan->ms_max * NS_PER_MS;
 	ask_page(x);
 }
 

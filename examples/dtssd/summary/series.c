@@ -8,7 +8,6 @@
  * GET /stats/series. The first round of each second reads the engine's counters. Everything that they have gained happened in
  * the second of the previous sample, so no timer is needed. The series are kept only in the leader's memory.
  */
-#define NS_PER_S INT64_C(1000000000)
 #define STEPS_MAX 360
 
 enum column { SUBMITTED, SUCCEEDED, FAILED, ASSIGNED, WAIT_US, COLUMNS };

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
+#include "common/clock.h"
 #include "common/files.h"
 #include "common/rfc3339.h"
 
@@ -15,7 +16,6 @@
 
 #define PEM_BYTES_MAX 1048576 /* five times a distribution's CA bundle */
 #define CHAIN_MAX 16
-#define NS_PER_S INT64_C(1000000000)
 #define PRINTABLE_S (INT64_MAX / NS_PER_S)
 
 struct credentials {

@@ -175,7 +175,7 @@ uint64_t map_keys_ms(const struct cell_placement *placement, struct dtss_time no
 		if (cell_list_has(p->cells, cell) && !cell_set_has(&p->empty, cell) && p->until_ns > until_ns)
 			until_ns = p->until_ns;
 	}
-	return (uint64_t)(until_ns - now.wall_ns) / NODE_NS_PER_MS;
+	return (uint64_t)(until_ns - now.wall_ns) / NS_PER_MS;
 }
 
 static void place_pushed(struct dtss_node *n, struct dtss_time now, struct node_request *r)
@@ -255,7 +255,7 @@ static void place_refuse_history(struct dtss_node *n, struct dtss_time now, stru
 
 	for (size_t i = 0; i < CELL_PREVIOUS_MAX; i++)
 		first_ns = placement->previous[i].until_ns < first_ns ? placement->previous[i].until_ns : first_ns;
-	sentence_span(&(struct sentence){ span, sizeof span - 1 }, (uint64_t)(first_ns - now.wall_ns) / NODE_NS_PER_MS);
+	sentence_span(&(struct sentence){ span, sizeof span - 1 }, (uint64_t)(first_ns - now.wall_ns) / NS_PER_MS);
 	map_refuse(n, r, DTSS_E_STATE,
 		   "the queue has task keys from %d different earlier sets of cells, which is the limit; try again "
 		   "in %s, when the oldest keys have expired (the setting key_ttl_ms)",
@@ -267,7 +267,7 @@ static void place_store(struct dtss_node *n, struct dtss_time now, struct node_r
 	const struct map_change *c = r->route;
 	struct cell_previous *previous = keep_array(&r->keep, CELL_PREVIOUS_MAX + 1, sizeof *previous);
 	struct cell_placement placement = { c->request.queue, 0, place_wanted(c), previous, 0 };
-	int64_t until_ns = now.wall_ns + (int64_t)c->key_ttl_ms * NODE_NS_PER_MS;
+	int64_t until_ns = now.wall_ns + (int64_t)(c->key_ttl_ms * NS_PER_MS);
 	const struct cell_placement *old;
 	char object[2 * DTSS_NAME_LEN_MAX];
 	struct cell_set wanted = { { 0 } };

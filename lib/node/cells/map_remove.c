@@ -71,7 +71,7 @@ static int remove_refuses_queues(struct dtss_node *n, struct dtss_time now, stru
 			    cell_set_has(&p->previous[i].empty, cell))
 				continue;
 			sentence_span(&(struct sentence){ span, sizeof span - 1 },
-				      (uint64_t)(p->previous[i].until_ns - now.wall_ns) / NODE_NS_PER_MS);
+				      (uint64_t)(p->previous[i].until_ns - now.wall_ns) / NS_PER_MS);
 			map_refuse(
 				n, r, DTSS_E_STATE,
 				"cell %u may hold task keys of the queue \"%s\" for another %s; wait that long, or discard "

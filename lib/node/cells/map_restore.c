@@ -68,7 +68,7 @@ static int restore_put(struct dtss_node *n, struct dtss_time now, struct cell_ma
 /* The version jumps to the time, so that it passes the lost ones, including those of an earlier recovery. */
 int map_check_store(struct dtss_node *n, struct dtss_time now)
 {
-	const uint64_t now_ms = (uint64_t)now.wall_ns / NODE_NS_PER_MS;
+	const uint64_t now_ms = (uint64_t)now.wall_ns / NS_PER_MS;
 	struct cell_map map;
 	struct keep k;
 	int rc;

@@ -190,7 +190,7 @@ static uint64_t peer_give_up_ns(const struct cell_peer *peer)
 	/* Waiting helps a temporary link only while an election is under way. */
 	if (error == DTSS_E_REPLACED || (peer->cell == DTSS_CELLS_MAX && error != 0 && error != DTSS_E_NOT_LEADER))
 		return 0;
-	return peer->down_ns + DTSS_CELL_WAIT_MS * (uint64_t)NODE_NS_PER_MS;
+	return peer->down_ns + DTSS_CELL_WAIT_MS * NS_PER_MS;
 }
 
 static int peer_may_wait(const struct cell_peer *peer, const struct node_request *part)

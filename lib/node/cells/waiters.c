@@ -104,7 +104,7 @@ static void waiters_add(struct dtss_node *n, struct node_waiters *w, struct dtss
 	if (!waiters_room(n, w)) {
 		guest->news |= GUEST_NEWS_NO_ROOM;
 		if (w->poll_ns == DTSS_NEVER)
-			w->poll_ns = n->awake_ns + WAITERS_POLL_MS * (uint64_t)NODE_NS_PER_MS;
+			w->poll_ns = n->awake_ns + WAITERS_POLL_MS * NS_PER_MS;
 		return;
 	}
 	memmove(&w->all[at + 1], &w->all[at], (w->count++ - at) * sizeof *w->all);

@@ -326,10 +326,10 @@ void node_linked_wait(struct dtss_node *n, uint64_t until_ns, struct dtss_time *
 uint64_t node_linked_next_ns(const struct dtss_node *n)
 {
 	if (n->linked.dialing)
-		return n->awake_ns + LINKED_DIAL_LOOK_MS * (uint64_t)NODE_NS_PER_MS;
+		return n->awake_ns + LINKED_DIAL_LOOK_MS * NS_PER_MS;
 	if (n->linked.state == LINKED_AWAY)
 		return n->linked.again_ns;
-	return link_stream_len(&n->linked.out) > 0 ? n->awake_ns + LINKED_LOOK_MS * (uint64_t)NODE_NS_PER_MS :
+	return link_stream_len(&n->linked.out) > 0 ? n->awake_ns + LINKED_LOOK_MS * NS_PER_MS :
 						     node_linked_probe_ns(&n->linked);
 }
 

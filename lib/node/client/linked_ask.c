@@ -48,8 +48,7 @@ static void linked_once(struct node_linked *l, struct dtss_time now, struct dtss
 
 int node_linked_denied(const struct node_linked *l, struct dtss_time now, uint64_t for_ms)
 {
-	return l->state == LINKED_AWAY && l->error == DTSS_E_DENIED &&
-	       now.mono_ns >= l->away_ns + for_ms * (uint64_t)NODE_NS_PER_MS;
+	return l->state == LINKED_AWAY && l->error == DTSS_E_DENIED && now.mono_ns >= l->away_ns + for_ms * NS_PER_MS;
 }
 
 const char *node_linked_why(const struct node_linked *l)
@@ -246,7 +245,7 @@ void node_linked_give_up(struct dtss_node *n, struct dtss_time now)
 	if (node_linked_denied(&n->linked, now, LINKED_DENIED_MS))
 		linked_deny(n);
 	while (n->linked.state != LINKED_HERE && (r = n->asked.head) != NULL &&
-	       now.mono_ns - r->begun.mono_ns >= DTSS_LINK_PATIENCE_MS * (uint64_t)NODE_NS_PER_MS) {
+	       now.mono_ns - r->begun.mono_ns >= DTSS_LINK_PATIENCE_MS * NS_PER_MS) {
 		sent = r->sent;
 		linked_done(n, r);
 		if (n->linked.error == DTSS_E_DENIED && !sent)

@@ -48,7 +48,7 @@ uint64_t node_linked_probe_ns(const struct node_linked *l)
 {
 	if (l->state == LINKED_AWAY || !node_linked_can_fail_over(l))
 		return DTSS_NEVER;
-	return l->silent_ns != 0 ? l->silent_ns : l->heard_ns + LINK_PROBE_MS * (uint64_t)NODE_NS_PER_MS;
+	return l->silent_ns != 0 ? l->silent_ns : l->heard_ns + LINK_PROBE_MS * NS_PER_MS;
 }
 
 /* The limit counts from the probe, because the program may not have called the node for a long time. */

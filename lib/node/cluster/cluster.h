@@ -3,6 +3,7 @@
 #define DTSS_NODE_CLUSTER_H
 
 #include <dtss/node.h>
+#include "base/units.h"
 #include "node/cluster/gate.h"
 #include "node/cluster/grace.h"
 #include "node/request/keep.h"
@@ -18,7 +19,7 @@
  */
 #define CLUSTER_POLL_MS 150    /* between two attempts to follow and to lead, and after an error */
 #define CLUSTER_MEMBER_MS 1000 /* between two registrations */
-#define CLUSTER_STALE_NS (UINT64_C(3) * CLUSTER_MEMBER_MS * NODE_NS_PER_MS) /* the age at which a view is out of date */
+#define CLUSTER_STALE_NS (UINT64_C(3) * CLUSTER_MEMBER_MS * NS_PER_MS) /* the age at which a view is out of date */
 
 struct node_standby {
 	struct dtss_sched *sched; /* It does not lead. NULL: no snapshot was begun. */

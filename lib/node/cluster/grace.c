@@ -92,7 +92,7 @@ static int grace_load(struct dtss_node *n, struct dtss_time now)
 
 static uint64_t grace_registered_ns(const struct node_cluster *c, const struct dtss_member *m)
 {
-	return c->read_ns / NODE_NS_PER_MS > m->age_ms ? c->read_ns - m->age_ms * NODE_NS_PER_MS : 0;
+	return c->read_ns / NS_PER_MS > m->age_ms ? c->read_ns - m->age_ms * NS_PER_MS : 0;
 }
 
 /* A predecessor at this URL has not registered since this node joined. A twin could deny leadership in this node's name. */
@@ -105,7 +105,7 @@ static int grace_has_twin(const struct dtss_node *n)
 		const struct dtss_member *m = &c->view.members[i];
 
 		if (m != c->self && m->age_ms < GRACE_GONE_MS && strcmp(m->url, n->cfg.advertise) == 0 &&
-		    grace_registered_ns(c, m) > c->grace.joined_ns + CLUSTER_MEMBER_MS * (uint64_t)NODE_NS_PER_MS)
+		    grace_registered_ns(c, m) > c->grace.joined_ns + CLUSTER_MEMBER_MS * NS_PER_MS)
 			return 1;
 	}
 	return 0;
@@ -142,7 +142,7 @@ static int grace_update(struct dtss_node *n)
 		if (c->view.members[i].age_ms < GRACE_GONE_MS)
 			changed |= grace_see(g, c->view.members[i].url, grace_registered_ns(c, &c->view.members[i]));
 	for (i = 0; i < g->count; i++)
-		if (c->read_ns < g->members[i].seen_ns + GRACE_GONE_MS * (uint64_t)NODE_NS_PER_MS)
+		if (c->read_ns < g->members[i].seen_ns + GRACE_GONE_MS * NS_PER_MS)
 			memmove(&g->members[kept++], &g->members[i], sizeof g->members[i]);
 	changed |= kept != g->count;
 	g->count = kept;

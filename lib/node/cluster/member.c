@@ -21,7 +21,7 @@ static uint64_t member_lag_ms(struct dtss_node *n)
 
 	if (n->sched == NULL && c->read_serial != 0 && c->behind_seq == 0 &&
 	    n->awake_ns > c->read_ns + CLUSTER_STALE_NS)
-		return (n->awake_ns - c->read_ns) / NODE_NS_PER_MS; /* It is cut off, and cannot know the head. */
+		return (n->awake_ns - c->read_ns) / NS_PER_MS; /* It is cut off, and cannot know the head. */
 	if (n->sched != NULL || (c->standby.loaded && applied >= c->view.seq)) {
 		c->behind_seq = 0;
 		return 0;
@@ -30,7 +30,7 @@ static uint64_t member_lag_ms(struct dtss_node *n)
 		c->behind_seq = c->view.seq > 0 ? c->view.seq : 1;
 		c->behind_ns = c->read_serial != 0 ? c->read_ns : n->awake_ns;
 	}
-	return n->awake_ns > c->behind_ns ? (n->awake_ns - c->behind_ns) / NODE_NS_PER_MS + 1 : 1;
+	return n->awake_ns > c->behind_ns ? (n->awake_ns - c->behind_ns) / NS_PER_MS + 1 : 1;
 }
 
 /* The wall clock in reserved stays that of the registration, so that it can be compared with those of the other members. */
@@ -82,7 +82,7 @@ int node_member_round(struct dtss_node *n, struct dtss_time now)
 	if (c->serial != 0 || now.mono_ns < c->due_ns)
 		return 0;
 	member_describe(n, &self);
-	self.reserved = (uint32_t)(now.wall_ns / 1000 / NODE_NS_PER_MS); /* See skew.c. */
+	self.reserved = (uint32_t)(now.wall_ns / 1000 / (int64_t)NS_PER_MS); /* See skew.c. */
 	if (c->loss) {
 		/* The lost event that granted the fencing token came after fork_seq, in an epoch before the fork. */
 		self.epoch = c->view.fork_epoch - 1;
@@ -128,7 +128,7 @@ static uint64_t member_age_ms(const struct node_cluster *c, struct dtss_time now
 
 	for (i = 0; m->reserved != 0 && i < c->view.member_count; i++) {
 		const struct dtss_member *before = &c->view.members[i];
-		const uint64_t age_ms = before->age_ms + (now.mono_ns - c->read_ns) / NODE_NS_PER_MS;
+		const uint64_t age_ms = before->age_ms + (now.mono_ns - c->read_ns) / NS_PER_MS;
 
 		if (before != c->self && before->reserved == m->reserved && age_ms > m->age_ms &&
 		    strcmp(before->holder, m->holder) == 0)

@@ -80,7 +80,7 @@ void node_skew_check(struct dtss_node *n, struct dtss_time now)
 	else
 		k->outvoted = 0;
 	if (k->outvoted < SKEW_RESIGN_VIEWS ||
-	    (k->resigned_ns != 0 && (now.mono_ns - k->resigned_ns) / NODE_NS_PER_MS < SKEW_RESIGN_MS))
+	    (k->resigned_ns != 0 && (now.mono_ns - k->resigned_ns) / NS_PER_MS < SKEW_RESIGN_MS))
 		return;
 	k->resigned_ns = now.mono_ns;
 	node_recover(n, now, DTSS_E_EPOCH);

@@ -80,7 +80,7 @@ static void forecast_copy_key(struct forecast *f, const struct dtss_limit_view *
 
 	if (f->eta != NULL && view->next_ms > 0 &&
 	    (rate = forecast_rate(f, shared ? FORECAST_SHARED_RATE : FORECAST_RATE, view->owner, view->key, 1)) != NULL)
-		rate->allowed_ns = now.wall_ns + (int64_t)view->next_ms * NODE_NS_PER_MS;
+		rate->allowed_ns = now.wall_ns + (int64_t)(view->next_ms * NS_PER_MS);
 	if ((fields | shared) == 0 || (share = forecast_add_share(f)) == NULL)
 		return;
 	share->key =
@@ -116,8 +116,7 @@ int forecast_copy_keys(struct forecast *f, struct dtss_time now)
 
 static struct dtss_time forecast_now(const struct forecast *f)
 {
-	return (struct dtss_time){ .mono_ns = (uint64_t)(f->now_ns - f->begin_ns + NODE_NS_PER_MS),
-				   .wall_ns = f->now_ns };
+	return (struct dtss_time){ .mono_ns = (uint64_t)(f->now_ns - f->begin_ns) + NS_PER_MS, .wall_ns = f->now_ns };
 }
 
 static int forecast_register(struct forecast *f, const struct dtss_worker_view *w, const char *name)
@@ -258,7 +257,7 @@ int forecast_engine_release(struct forecast *f, const struct forecast_task *t)
 
 	if (rc >= 0 && t->waiting_since_ns != 0)
 		starve_set(f->engine, forecast_now(f), t->copy,
-			   (uint64_t)forecast_max(f->now_ns - t->waiting_since_ns, 0) / NODE_NS_PER_MS, t->worker);
+			   (uint64_t)forecast_max(f->now_ns - t->waiting_since_ns, 0) / NS_PER_MS, t->worker);
 	return rc;
 }
 
@@ -278,7 +277,7 @@ int64_t forecast_engine_due_ns(const struct forecast *f)
 {
 	const uint64_t due_ns = f->engine != NULL ? dtss_sched_next_ns(f->engine) : DTSS_NEVER;
 
-	return due_ns >= INT64_MAX / 2 ? FORECAST_NEVER : f->begin_ns - NODE_NS_PER_MS + (int64_t)due_ns;
+	return due_ns >= INT64_MAX / 2 ? FORECAST_NEVER : f->begin_ns - (int64_t)NS_PER_MS + (int64_t)due_ns;
 }
 
 int forecast_engine_flush(struct forecast *f)

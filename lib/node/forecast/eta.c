@@ -171,7 +171,7 @@ static void eta_waiting(struct forecast *f, struct forecast_task *t)
 
 	if (!starve_get(f->node->sched, f->read_at, (dtss_task_id){ t->id }, &waited_ms, &worker))
 		return;
-	t->waiting_since_ns = f->read_at.wall_ns - (int64_t)waited_ms * NODE_NS_PER_MS;
+	t->waiting_since_ns = f->read_at.wall_ns - (int64_t)(waited_ms * NS_PER_MS);
 	t->worker = keep_string(f->keep, worker);
 }
 

@@ -174,7 +174,7 @@ static int64_t what_if_start(struct forecast *f, struct forecast_task *t)
 	const int64_t duration_ns = t->durations_ns[t->attempt <= t->attempt_count ? t->attempt - 1 : 0];
 
 	if (t->attempt == 1) {
-		const uint64_t wait_ms = (uint64_t)(f->now_ns - t->ready_ns + NODE_NS_PER_MS / 2) / NODE_NS_PER_MS;
+		const uint64_t wait_ms = ((uint64_t)(f->now_ns - t->ready_ns) + NS_PER_MS / 2) / NS_PER_MS;
 
 		if (t->u.queue != NULL) {
 			what_if_count(&t->u.queue->waits, wait_ms);
@@ -203,7 +203,7 @@ static void what_if_collect(struct forecast *f, uint32_t run)
 
 	s->workers = f->open_workers;
 	s->slots = f->open_slots;
-	s->span_ms = (uint64_t)(w->last_ns - w->first_ns + NODE_NS_PER_MS - 1) / NODE_NS_PER_MS;
+	s->span_ms = ((uint64_t)(w->last_ns - w->first_ns) + NS_PER_MS - 1) / NS_PER_MS;
 	s->waits = what_if_waits(&w->all);
 	what_if_utilisation(s, w->busy_us);
 	for (size_t i = 0; i < w->result.queue_count; i++) {

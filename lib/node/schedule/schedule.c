@@ -448,5 +448,6 @@ uint64_t node_schedules_next_ns(const struct dtss_node *n)
 	left = all->heap[0]->due_ns - wall_ns;
 	if (left <= 0)
 		return 0;
-	return n->awake_ns + (uint64_t)(left < SCHEDULE_LOOK_MS * NS_PER_MS_S ? left : SCHEDULE_LOOK_MS * NS_PER_MS_S);
+	return n->awake_ns +
+	       (uint64_t)(left < SCHEDULE_LOOK_MS * (int64_t)NS_PER_MS ? left : SCHEDULE_LOOK_MS * (int64_t)NS_PER_MS);
 }

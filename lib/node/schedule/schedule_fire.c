@@ -29,9 +29,9 @@ struct node_fire {
 /* By hand, whatever the time: its slot is now, but never one of the schedule's, which fall on whole seconds. */
 int64_t slot_by_hand(int64_t wall_ns)
 {
-	int64_t ms = wall_ns / NS_PER_MS_S;
+	int64_t ms = wall_ns / (int64_t)NS_PER_MS;
 
-	return (ms % 1000 != 0 ? ms : ms - 1) * NS_PER_MS_S;
+	return (ms % 1000 != 0 ? ms : ms - 1) * (int64_t)NS_PER_MS;
 }
 
 static void fires_outdate(const struct node_queue *queue, int64_t slot_ns)

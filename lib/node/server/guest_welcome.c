@@ -168,7 +168,7 @@ void node_guest_program_heard(struct dtss_guest *guest, struct dtss_heartbeat *h
 
 static uint64_t guest_incarnation(struct dtss_node *n, struct dtss_time now, const char *worker)
 {
-	uint64_t incarnation = now.wall_ns > 0 ? (uint64_t)now.wall_ns / NODE_NS_PER_MS : 1;
+	uint64_t incarnation = now.wall_ns > 0 ? (uint64_t)now.wall_ns / NS_PER_MS : 1;
 	struct dtss_worker_view view;
 
 	memset(&view, 0, sizeof view);

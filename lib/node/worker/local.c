@@ -16,7 +16,7 @@
  */
 static uint64_t node_local_incarnation(struct dtss_node *n, struct dtss_time now)
 {
-	uint64_t incarnation = now.wall_ns > 0 ? (uint64_t)now.wall_ns / NODE_NS_PER_MS : 1;
+	uint64_t incarnation = now.wall_ns > 0 ? (uint64_t)now.wall_ns / NS_PER_MS : 1;
 	struct dtss_worker_view view;
 
 	memset(&view, 0, sizeof view);

@@ -79,7 +79,7 @@ void judge_absence_lead(struct sim *s)
 
 	/* A tenth is for clocks, and one lease for stopping. A stall of the leader does not extend an agent's grace period. */
 	j->reign.away_ns = j->absence.wait_ms && j->event_ns ?
-				   j->event_ns + (j->absence.wait_ms * 11 / 10 + j->cfg.lease_ms) * JUDGE_MS :
+				   j->event_ns + (j->absence.wait_ms * 11 / 10 + j->cfg.lease_ms) * NS_PER_MS :
 				   0;
 	for (i = 0; i < j->worker_count; i++) {
 		struct judge_worker *w = &j->workers[i];
@@ -165,7 +165,7 @@ void judge_follow(struct sim *s, uint32_t worker, uint64_t epoch)
 void judge_answered_leave(struct sim *s, uint32_t worker, const struct dtss_message_answer *m, uint64_t sent_ns)
 {
 	struct judge_absent *a = &s->workers[worker].absent;
-	uint64_t leave_ns = sent_ns + m->away_ms * JUDGE_MS;
+	uint64_t leave_ns = sent_ns + m->away_ms * NS_PER_MS;
 
 	if (m->epoch < a->epoch)
 		return;
@@ -173,12 +173,12 @@ void judge_answered_leave(struct sim *s, uint32_t worker, const struct dtss_mess
 		a->leave_epoch = m->epoch;
 		a->leave_ns = leave_ns;
 	}
-	if (m->members && a->grace_ns < sent_ns + m->grace_ms * JUDGE_MS)
-		a->grace_ns = sent_ns + m->grace_ms * JUDGE_MS;
+	if (m->members && a->grace_ns < sent_ns + m->grace_ms * NS_PER_MS)
+		a->grace_ns = sent_ns + m->grace_ms * NS_PER_MS;
 	if (sent_ns <= a->answered_ns)
 		return;
 	a->answered_ns = sent_ns;
-	a->orphan_ns = m->orphan_ms ? sent_ns + m->orphan_ms * JUDGE_MS : 0;
+	a->orphan_ns = m->orphan_ms ? sent_ns + m->orphan_ms * NS_PER_MS : 0;
 }
 
 uint64_t judge_lease_from(const struct sim *s, uint32_t worker, const struct judge_fence *f)
@@ -191,7 +191,7 @@ uint64_t judge_lease_from(const struct sim *s, uint32_t worker, const struct jud
 /* When its lease is nearly over, as far as is known here. */
 static uint64_t absence_over_ns(const struct sim *s, uint32_t worker, const struct judge_fence *f)
 {
-	uint64_t over_ns = judge_lease_from(s, worker, f) + s->sched_cfg.lease_ms * JUDGE_MS / 10 * 9;
+	uint64_t over_ns = judge_lease_from(s, worker, f) + s->sched_cfg.lease_ms * NS_PER_MS / 10 * 9;
 
 	return over_ns > f->term_ns ? over_ns : f->term_ns;
 }

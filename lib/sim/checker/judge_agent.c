@@ -16,7 +16,7 @@ uint64_t judge_term_ns(uint64_t lease_ms)
 	uint64_t most_ms = lease_ms * 9 / 10;
 
 	return (most_ms > WORKER_KILL_GRACE_MS + lease_ms / 2 ? most_ms - WORKER_KILL_GRACE_MS : lease_ms / 2) *
-	       JUDGE_MS;
+	       NS_PER_MS;
 }
 
 /* X6: the lease of an assignment began when the heartbeat was sent that it answers, however long it was under way. */
@@ -168,7 +168,7 @@ static void agent_lease_over(struct sim *s, uint32_t worker, const struct sim_pr
 	term_ns = from_ns ? from_ns + most : 0;
 	if (from_ns > s->workers[worker].absent.answered_ns)
 		off += (from_ns - s->workers[worker].absent.answered_ns) / 50;
-	if (!f->stop_cause && s->true_ns > s->workers[worker].absent.answered_ns + s->sched_cfg.lease_ms * JUDGE_MS)
+	if (!f->stop_cause && s->true_ns > s->workers[worker].absent.answered_ns + s->sched_cfg.lease_ms * NS_PER_MS)
 		SOMETIMES(s, SIM_PROBE_LEAVE_USED);
 	if (f->stop_cause == DTSS_CAUSE_LOST && !f->superseded && s->true_ns + off < term_ns)
 		sim_violate(s, "S29", "an agent without responses stopped an attempt too early", p->task, p->fence);
@@ -176,7 +176,7 @@ static void agent_lease_over(struct sim *s, uint32_t worker, const struct sim_pr
 		if (s->true_ns > term_ns + off)
 			SOMETIMES(s, SIM_PROBE_GRACE_USED);
 		term_ns = denied_ns + most;
-		off += s->sched_cfg.orphan_ms * JUDGE_MS / 50;
+		off += s->sched_cfg.orphan_ms * NS_PER_MS / 50;
 	}
 	if (term_ns < f->term_ns)
 		term_ns = f->term_ns;

@@ -82,7 +82,7 @@ static const struct sim_proc *attempt_process(const struct sim *s, const struct 
 static void attempt_lost(struct sim *s, const struct judge_task *t, const struct judge_fence *f)
 {
 	const struct judge_worker *w = &s->judge.workers[t->worker - 1];
-	uint64_t now = s->judge.silence_ns, lease = s->judge.cfg.lease_ms * JUDGE_MS;
+	uint64_t now = s->judge.silence_ns, lease = s->judge.cfg.lease_ms * NS_PER_MS;
 	const struct sim_proc *p = attempt_process(s, w, f->fence);
 	const uint64_t away_ns = judge_absence_owed_ns(s, w, f->incarnation);
 
@@ -99,7 +99,7 @@ static void attempt_lost(struct sim *s, const struct judge_task *t, const struct
 	judge_restarted(s, (uint32_t)(w->name[1] - '0'), f->task);
 	if (now && now < away_ns)
 		sim_violate(s, "S29", "an attempt was taken from its worker during a grace period", f->fence,
-			    (away_ns - now) / JUDGE_MS);
+			    (away_ns - now) / NS_PER_MS);
 	SOMETIMES(s, t->live == DTSS_ATTEMPT_LEASED ? SIM_PROBE_LOST_LEASED : SIM_PROBE_LOST_RUNNING);
 	if (p)
 		SOMETIMES(s, SIM_PROBE_LOST_STILL_RUNS);
@@ -109,7 +109,7 @@ static void attempt_lost(struct sim *s, const struct judge_task *t, const struct
 	if (now && f->renewed_ns && f->renewed_ns <= now && f->renewed_true_ns <= s->judge.event_true &&
 	    now < f->renewed_ns + lease)
 		sim_violate(s, f->stood ? "S29" : "L2", "a lease expired too early", f->fence,
-			    (f->renewed_ns + lease - now) / JUDGE_MS);
+			    (f->renewed_ns + lease - now) / NS_PER_MS);
 	if (f->acked_true_ns && f->acked_true_ns < s->judge.event_true && !s->wild &&
 	    s->judge.event_true < f->acked_true_ns + lease - lease / 32)
 		sim_violate(s, "L2", "a lease expired although its renewal was acknowledged", f->fence, 0);
@@ -140,7 +140,7 @@ static int attempt_concluded(struct sim *s, const struct judge_task *t, struct j
 		f->given_up = !f->unlisted;
 		SOMETIMES(s, f->unlisted ? SIM_PROBE_UNLISTED : SIM_PROBE_NEVER_CONFIRMED);
 		return f->unlisted || (t->live == DTSS_ATTEMPT_LEASED &&
-				       (!now || !t->phase_ns || now >= t->phase_ns + judge_start_ms(s, t) * JUDGE_MS));
+				       (!now || !t->phase_ns || now >= t->phase_ns + judge_start_ms(s, t) * NS_PER_MS));
 	}
 	if (cause == DTSS_CAUSE_CANCEL) { /* it was never given out */
 		SOMETIMES(s, SIM_PROBE_CANCEL_UNTOLD);
@@ -150,7 +150,7 @@ static int attempt_concluded(struct sim *s, const struct judge_task *t, struct j
 		f->given_up = 1;
 		SOMETIMES(s, SIM_PROBE_TIMEOUT_BACKSTOP);
 		return t->live == DTSS_ATTEMPT_RUNNING && t->timeout_ms &&
-		       (!now || !t->phase_ns || now >= t->phase_ns + most * JUDGE_MS);
+		       (!now || !t->phase_ns || now >= t->phase_ns + most * NS_PER_MS);
 	}
 	return 0;
 }
@@ -176,11 +176,11 @@ static int attempt_rule(const struct judge_policy *p, const struct dtss_outcome 
 static void attempt_wait(struct judge_task *t, int counted)
 {
 	const struct judge_policy *p = &t->policy;
-	uint64_t cap = p->max_ms * JUDGE_MS, wait = p->min_ms < p->max_ms ? p->min_ms * JUDGE_MS : cap;
+	uint64_t cap = p->max_ms * NS_PER_MS, wait = p->min_ms < p->max_ms ? p->min_ms * NS_PER_MS : cap;
 	uint32_t n;
 
 	if (!counted) { /* 100 ms, doubled up to 6.4 s */
-		t->wait_low_ns = t->wait_high_ns = (uint64_t)100 * JUDGE_MS << (t->free < 7 ? t->free - 1 : 6);
+		t->wait_low_ns = t->wait_high_ns = (uint64_t)100 * NS_PER_MS << (t->free < 7 ? t->free - 1 : 6);
 		return;
 	}
 	for (n = 1; n < t->failed && wait < cap; n++) {
@@ -199,7 +199,7 @@ static uint32_t attempt_chosen(struct judge_task *t, const struct dtss_outcome *
 	const uint32_t control = dtss_outcome_control(o, &delay_ms);
 
 	if (control > DTSS_CONTROL_FATAL)
-		t->wait_low_ns = t->wait_high_ns = (delay_ms ? delay_ms : 1) * JUDGE_MS;
+		t->wait_low_ns = t->wait_high_ns = (delay_ms ? delay_ms : 1) * NS_PER_MS;
 	return control;
 }
 
@@ -259,7 +259,7 @@ static uint32_t attempt_decide(struct sim *s, struct judge_task *t, const struct
 	if (o->cause == DTSS_CAUSE_RELEASED && o->err == JUDGE_DECLINED) { /* 50 to 100 ms for each attempt so far */
 		t->declined = t->attempts;
 		judge_limit_refund(s, t);
-		t->wait_low_ns = (uint64_t)t->attempts * 50 * JUDGE_MS;
+		t->wait_low_ns = (uint64_t)t->attempts * 50 * NS_PER_MS;
 		t->wait_high_ns = 2 * t->wait_low_ns;
 	}
 	return DTSS_TASK_DELAYED;
@@ -276,7 +276,7 @@ static void attempt_backs_off(struct sim *s, struct judge_task *t, const struct 
 		SOMETIMES(s, SIM_PROBE_SECOND_BACKOFF);
 	if (t->free > 4)
 		SOMETIMES(s, SIM_PROBE_FREE_BACKOFF_LONG);
-	if (t->wait_low_ns + 2 * JUDGE_MS >= t->policy.max_ms * JUDGE_MS)
+	if (t->wait_low_ns + 2 * NS_PER_MS >= t->policy.max_ms * NS_PER_MS)
 		SOMETIMES(s, SIM_PROBE_BACKOFF_AT_MAX);
 }
 

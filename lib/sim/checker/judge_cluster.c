@@ -44,7 +44,7 @@ void judge_standbys(struct sim *s, const struct dtss_sched *leader)
 void judge_restarted(struct sim *s, uint32_t worker, uint64_t task)
 {
 	if (s->shared.firewall_ns && worker == s->shared.firewall_worker &&
-	    s->true_ns < s->shared.firewall_ns + s->sched_cfg.lease_ms * JUDGE_MS)
+	    s->true_ns < s->shared.firewall_ns + s->sched_cfg.lease_ms * NS_PER_MS)
 		return;
 	if (s->shared.gentle && !(s->shared.outages && worker_release(s, worker) < 3))
 		sim_violate(s, "S36", "a failover or a store outage stopped a healthy task", task, worker);

@@ -36,11 +36,11 @@ void judge_debounce_begins(struct sim *s, struct judge_task *t, const struct dts
 {
 	uint64_t id = judge_debounce_front(&s->judge, t);
 	struct judge_task *old = id ? judge_task(s, id) : NULL;
-	int64_t at = e->wall_ns + (int64_t)(t->keys.debounce_ms * JUDGE_MS);
+	int64_t at = e->wall_ns + (int64_t)(t->keys.debounce_ms * NS_PER_MS);
 
 	if (!t->keys.debounce_ms)
 		return;
-	t->keys.debounce_by = e->wall_ns + (int64_t)(t->keys.debounce_max_ms * JUDGE_MS);
+	t->keys.debounce_by = e->wall_ns + (int64_t)(t->keys.debounce_max_ms * NS_PER_MS);
 	if (old && !old->live && (judge_debounce_front(&s->judge, old) || !debounce_overdue(old, e->wall_ns))) {
 		old->keys.replaced_by = e->task;
 		if (!debounce_started(old) && old->keys.debounce_by < t->keys.debounce_by)

@@ -7,7 +7,7 @@
  * comparison, so a charge that the engine leaks shows as a wrong order. Reservations and the marks of long waits leave no
  * event. The checker therefore tells apart what is sure from what is possible, and objects only to what is surely wrong.
  */
-#define FAIR_SLACK_NS (10 * JUDGE_MS) /* Timers and waiting times are rounded. */
+#define FAIR_SLACK_NS (10 * NS_PER_MS) /* Timers and waiting times are rounded. */
 
 void judge_fair_spec(struct sim *s, struct judge_task *t, const struct dtss_task_spec *spec)
 {
@@ -30,14 +30,14 @@ void judge_fair_ready(struct sim *s, struct judge_task *t)
 static int may_have_waited(const struct sim *s, const struct judge_task *t, uint64_t ms, uint64_t now_ns)
 {
 	return ms != 0 && (t->fair.ready_reign != s->judge.reign.count || t->fair.ready_ns == 0 || now_ns == 0 ||
-			   now_ns + FAIR_SLACK_NS >= t->fair.ready_ns + ms * JUDGE_MS);
+			   now_ns + FAIR_SLACK_NS >= t->fair.ready_ns + ms * NS_PER_MS);
 }
 
 static int has_waited(const struct sim *s, const struct judge_task *t, uint64_t ms)
 {
 	uint64_t since_ns = t->fair.ready_reign == s->judge.reign.count ? t->fair.ready_ns : s->judge.fair.lead_ns;
 
-	return ms != 0 && since_ns != 0 && s->judge.event_ns >= since_ns + ms * JUDGE_MS + FAIR_SLACK_NS;
+	return ms != 0 && since_ns != 0 && s->judge.event_ns >= since_ns + ms * NS_PER_MS + FAIR_SLACK_NS;
 }
 
 static int may_be_aged(const struct sim *s, const struct judge_task *t)

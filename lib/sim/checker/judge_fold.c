@@ -51,7 +51,7 @@ static void fold_wait(struct sim *s, struct judge_task *t, const struct dtss_tas
 	if (t->state != DTSS_TASK_DELAYED && t->state != DTSS_TASK_HELD)
 		return;
 	if (r->due_wait_ns < t->wait_low_ns || r->due_wait_ns > t->wait_high_ns || r->due_since_ns != t->since_wall)
-		sim_violate(s, "S12", "a backoff is out of its bounds", r->id, r->due_wait_ns / JUDGE_MS);
+		sim_violate(s, "S12", "a backoff is out of its bounds", r->id, r->due_wait_ns / NS_PER_MS);
 	if (t->wait_fresh && t->due_ns)
 		t->due_ns += r->due_wait_ns - t->wait_ns;
 	t->wait_ns = r->due_wait_ns;

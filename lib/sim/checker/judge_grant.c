@@ -109,7 +109,7 @@ static void grant_allowed(struct sim *s, uint64_t id, const struct judge_worker 
 {
 	const struct judge_reign *r = &s->judge.reign;
 	const struct judge_heard *h = &w->heard[r->scheduler];
-	uint64_t now = s->judge.silence_ns, patience = s->judge.cfg.suspicious_ms * JUDGE_MS;
+	uint64_t now = s->judge.silence_ns, patience = s->judge.cfg.suspicious_ms * NS_PER_MS;
 	uint32_t i;
 
 	if (w->changes > 1)

@@ -77,7 +77,7 @@ void judge_key_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 		return;
 	k->finished_order = ++j->key_order;
 	k->finished_wall = e->wall_ns;
-	k->expires_ns = j->event_ns ? j->event_ns + s->judge.cfg.key_ttl_ms * JUDGE_MS : 0;
+	k->expires_ns = j->event_ns ? j->event_ns + s->judge.cfg.key_ttl_ms * NS_PER_MS : 0;
 	j->finished_keys++;
 }
 
@@ -98,7 +98,7 @@ void judge_key_event(struct sim *s, const struct dtss_event *e)
 				    j->keys[i].task);
 	if (!many && j->event_ns && k->expires_ns && j->event_ns < k->expires_ns)
 		sim_violate(s, "S2", "an idempotency key was dropped too early", e->task,
-			    (k->expires_ns - j->event_ns) / JUDGE_MS);
+			    (k->expires_ns - j->event_ns) / NS_PER_MS);
 	SOMETIMES(s, many ? SIM_PROBE_KEY_PUSHED_OUT : SIM_PROBE_KEY_EXPIRED);
 	judge_task(s, e->task)->key_gone = 1;
 	k->task = 0;
@@ -109,7 +109,7 @@ void judge_key_event(struct sim *s, const struct dtss_event *e)
 void judge_key_lead(struct sim *s)
 {
 	struct sim_judge *j = &s->judge;
-	uint64_t ttl = s->judge.cfg.key_ttl_ms * JUDGE_MS;
+	uint64_t ttl = s->judge.cfg.key_ttl_ms * NS_PER_MS;
 	uint32_t i, n;
 
 	for (i = 0; i < j->key_count; i++) {

@@ -10,7 +10,7 @@
  */
 static struct judge_rate limit_rate(uint64_t count, uint64_t period_ms, uint64_t burst)
 {
-	const struct judge_rate rate = { count ? (period_ms * JUDGE_MS + count - 1) / count : 0, burst };
+	const struct judge_rate rate = { count ? (period_ms * NS_PER_MS + count - 1) / count : 0, burst };
 
 	return rate;
 }
@@ -199,7 +199,7 @@ static void limit_charge(struct sim *s, struct judge_limiter *l, const struct dt
 	uint64_t now_ns = s->judge.event_ns;
 
 	if (now_ns && l->paid_ns > now_ns + (l->rate.burst - 1) * l->rate.interval_ns)
-		sim_violate(s, "S16", "a rate limit was exceeded", e->task, (l->paid_ns - now_ns) / JUDGE_MS);
+		sim_violate(s, "S16", "a rate limit was exceeded", e->task, (l->paid_ns - now_ns) / NS_PER_MS);
 	l->debt_ns = now_ns ? (l->paid_ns > now_ns ? l->paid_ns - now_ns : 0) + l->rate.interval_ns : 0;
 	l->paid_ns = now_ns + l->debt_ns;
 	l->started_ns = now_ns ? now_ns : DTSS_NEVER;

@@ -147,5 +147,5 @@ int judge_open(const struct sim *s, const struct judge_worker *w, uint64_t at_ns
 	if (w->unheard || h->stopping || h->fuzzy || h->incarnation != w->now.incarnation ||
 	    (s->judge.places && w->now.address))
 		return 0;
-	return at_ns < h->last_ns + s->judge.cfg.suspicious_ms * JUDGE_MS;
+	return at_ns < h->last_ns + s->judge.cfg.suspicious_ms * NS_PER_MS;
 }

@@ -76,7 +76,7 @@ void judge_once_record(struct sim *s, const struct dtss_once_record *r, uint32_t
 	o->live = 1;
 	o->id = r->runs[0].id;
 	o->done_wall = r->done_ns;
-	o->expires_ns = j->batch_ns ? j->batch_ns + j->cfg.key_ttl_ms * JUDGE_MS : 0;
+	o->expires_ns = j->batch_ns ? j->batch_ns + j->cfg.key_ttl_ms * NS_PER_MS : 0;
 }
 
 /* A receipt has the key, a NUL, and an id and a flag for each task. Without tasks it only keeps its place in the table. */
@@ -112,7 +112,7 @@ void judge_once_lead(struct sim *s)
 	uint32_t i;
 
 	for (i = 0; i < j->once_count; i++)
-		j->onces[i].expires_ns = judge_continued(s, j->onces[i].done_wall, j->cfg.key_ttl_ms * JUDGE_MS);
+		j->onces[i].expires_ns = judge_continued(s, j->onces[i].done_wall, j->cfg.key_ttl_ms * NS_PER_MS);
 }
 
 /* The batch is over. A task without a key was submitted, or is a retry, by one call of its job's client; or follows one. */

@@ -84,7 +84,7 @@ void judge_reign(struct sim *s, uint32_t scheduler, uint64_t epoch, const struct
 		if (t->state >= DTSS_TASK_SUCCEEDED)
 			continue;
 		if (t->deadline_ms)
-			t->deadline_ns = judge_continued(s, t->created_wall, t->deadline_ms * JUDGE_MS);
+			t->deadline_ns = judge_continued(s, t->created_wall, t->deadline_ms * NS_PER_MS);
 		t->after_lead = t->wait_ns != 0;
 		if (t->wait_ns)
 			t->due_ns = judge_continued(s, t->since_wall, t->wait_ns);
@@ -119,18 +119,18 @@ static void rest_live(struct sim *s, uint64_t id, uint64_t now)
 	if (s->judge.quiet && t->live_seq > s->judge.reign.seq && t->live == DTSS_ATTEMPT_LEASED && !f->told_ns)
 		sim_violate(s, "L4", "a lease was granted, but no assignment was sent", id, f->fence);
 	if (s->judge.quiet && t->live == DTSS_ATTEMPT_LEASED && f->assign_owed == s->judge.reign.count &&
-	    now + JUDGE_MS <= f->told_ns + c->lease_ms * JUDGE_MS) /* what is left is told in whole milliseconds */
+	    now + NS_PER_MS <= f->told_ns + c->lease_ms * NS_PER_MS) /* what is left is told in whole milliseconds */
 		sim_violate(s, "L4", "a lost assignment was not resent", id, f->fence);
 	if (f->forgotten)
 		sim_violate(s, "L2", "an attempt is still active although its worker dropped it", id, f->fence);
 	if (worker->incarnation == f->incarnation + 1 || worker->replaces == f->incarnation)
 		sim_violate(s, "L2", "an attempt of a replaced worker process is still active", id, f->fence);
-	if (f->told_ns && f->renewed_max_ns && now > f->renewed_max_ns + c->lease_ms * JUDGE_MS)
+	if (f->told_ns && f->renewed_max_ns && now > f->renewed_max_ns + c->lease_ms * NS_PER_MS)
 		sim_violate(s, "L2", "a lease was not reclaimed in time", id,
-			    (now - f->renewed_max_ns) / JUDGE_MS - c->lease_ms);
-	if (t->live == DTSS_ATTEMPT_LEASED && f->told_ns && now > f->told_ns + judge_start_ms(s, t) * JUDGE_MS)
+			    (now - f->renewed_max_ns) / NS_PER_MS - c->lease_ms);
+	if (t->live == DTSS_ATTEMPT_LEASED && f->told_ns && now > f->told_ns + judge_start_ms(s, t) * NS_PER_MS)
 		sim_violate(s, "L2", "an attempt whose start was never confirmed is still active", id, f->fence);
-	if (t->live == DTSS_ATTEMPT_RUNNING && t->timeout_ms && t->phase_ns && now > t->phase_ns + most * JUDGE_MS)
+	if (t->live == DTSS_ATTEMPT_RUNNING && t->timeout_ms && t->phase_ns && now > t->phase_ns + most * NS_PER_MS)
 		sim_violate(s, "L2", "an attempt is still running long after its timeout", id, f->fence);
 }
 
@@ -140,7 +140,7 @@ static void rest_deadline(struct sim *s, uint64_t id, uint64_t now)
 
 	if (t->deadline_ns && !t->started_wall && now > t->deadline_ns)
 		sim_violate(s, "S18", "a task did not expire at its start deadline", id,
-			    (now - t->deadline_ns) / JUDGE_MS);
+			    (now - t->deadline_ns) / NS_PER_MS);
 }
 
 static void rest_waits(struct sim *s, uint64_t id, struct dtss_time now)
@@ -204,9 +204,9 @@ static void rest_workers(struct sim *s, uint64_t now)
 
 		from = from > r->lead_ns ? from : r->lead_ns;
 		if (w->now.number && w->now.status == DTSS_WORKER_ONLINE && r->lead_ns &&
-		    now > from + s->judge.cfg.offline_ms * JUDGE_MS)
+		    now > from + s->judge.cfg.offline_ms * NS_PER_MS)
 			sim_violate(s, "S18", "an unresponsive worker is still marked online", w->now.number,
-				    (now - from) / JUDGE_MS);
+				    (now - from) / NS_PER_MS);
 	}
 }
 

@@ -298,6 +298,6 @@ void judge_schedule_rest(struct sim *s, struct dtss_time now)
 		if (sch->was.live && sch->idle_ns && s->true_ns > sch->idle_ns + SCHEDULE_LOOKS_NS &&
 		    now.wall_ns > next + SIM_SPLAY_MS * INT64_C(1000000) + INT64_C(1000000000))
 			sim_violate(s, "S17", "a scheduled time passed without being run or skipped", i,
-				    (uint64_t)(now.wall_ns - next) / JUDGE_MS);
+				    (uint64_t)(now.wall_ns - next) / NS_PER_MS);
 	}
 }

@@ -52,7 +52,7 @@ void judge_stood(struct sim *s, uint32_t scheduler, uint64_t since_ns, uint64_t 
 	uint64_t ns = now_ns - since_ns;
 	uint32_t i;
 
-	if (since_ns >= now_ns || ns < JUDGE_STANDSTILL_MS * JUDGE_MS)
+	if (since_ns >= now_ns || ns < JUDGE_STANDSTILL_MS * NS_PER_MS)
 		return;
 	SOMETIMES(s, SIM_PROBE_STOOD_STILL);
 	memmove(&j->stood[scheduler][1], &j->stood[scheduler][0], (JUDGE_STOOD_MAX - 1) * sizeof **j->stood);
@@ -73,10 +73,10 @@ void judge_woken(struct sim *s, uint32_t worker)
 	uint64_t ns = now_ns > w->asked_ns ? now_ns - w->asked_ns : 0;
 	size_t i;
 
-	if (ns < JUDGE_STANDSTILL_MS * JUDGE_MS)
+	if (ns < JUDGE_STANDSTILL_MS * NS_PER_MS)
 		return;
 	SOMETIMES(s, SIM_PROBE_AGENT_STOOD_STILL);
-	w->patience_ns = s->true_ns + DTSS_AGENT_ASK_MS * JUDGE_MS;
+	w->patience_ns = s->true_ns + DTSS_AGENT_ASK_MS * NS_PER_MS;
 	for (i = 0; i < SIM_PROCS_MAX; i++)
 		if (w->procs[i].end_ns && w->procs[i].timeout_ns)
 			w->procs[i].timeout_ns += ns;

@@ -52,7 +52,7 @@ static void task_first_wait(struct sim *s, struct judge_task *t, const struct dt
 {
 	const struct sim_job *job = t->job && !t->retry_of ? client_job(s, t->job) : NULL;
 
-	t->wait_ns = job ? job->delay_ms * JUDGE_MS : 0;
+	t->wait_ns = job ? job->delay_ms * NS_PER_MS : 0;
 	if (t->wait_ns && t->not_before_ns != e->wall_ns + (int64_t)t->wait_ns)
 		sim_violate(s, "S18", "a task's start time does not match its delay", e->task, job->delay_ms);
 	if (!judge_doomed(s, t))
@@ -82,7 +82,7 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 	t->created_wall = e->wall_ns;
 	t->deadline_ns = DTSS_NEVER;
 	if (t->deadline_ms)
-		t->deadline_ns = j->event_ns ? j->event_ns + t->deadline_ms * JUDGE_MS : 0;
+		t->deadline_ns = j->event_ns ? j->event_ns + t->deadline_ms * NS_PER_MS : 0;
 	t->on_hold = t->held_asked;
 	t->heard = t->retry_of && judge_task(s, t->retry_of)->heard;
 	task_first_wait(s, t, e);
@@ -115,7 +115,7 @@ static void task_expires(struct sim *s, const struct judge_task *t, const struct
 		sim_violate(s, "S18", "a task expired without an active start deadline", e->task, e->cause);
 	else if (s->judge.event_ns && t->deadline_ns && s->judge.event_ns < t->deadline_ns)
 		sim_violate(s, "S18", "a task expired before its deadline", e->task,
-			    (t->deadline_ns - s->judge.event_ns) / JUDGE_MS);
+			    (t->deadline_ns - s->judge.event_ns) / NS_PER_MS);
 	SOMETIMES(s, t->attempts ? SIM_PROBE_EXPIRED_AFTER_GRANT : SIM_PROBE_EXPIRED);
 	if (t->state == DTSS_TASK_HELD || t->state == DTSS_TASK_BLOCKED)
 		SOMETIMES(s, t->state == DTSS_TASK_HELD ? SIM_PROBE_EXPIRED_HELD : SIM_PROBE_EXPIRED_BLOCKED);
@@ -129,7 +129,7 @@ static void task_wakes(struct sim *s, const struct judge_task *t, const struct d
 		sim_violate(s, "S18", "a task started before its not_before", e->task, 0);
 	if (t->wait_ns && t->due_ns && s->judge.event_ns && s->judge.event_ns < t->due_ns)
 		sim_violate(s, t->attempts ? "S12" : "S18", "a backoff or a delay ended early", e->task,
-			    (t->due_ns - s->judge.event_ns) / JUDGE_MS);
+			    (t->due_ns - s->judge.event_ns) / NS_PER_MS);
 	if (t->after_lead)
 		SOMETIMES(s, SIM_PROBE_BACKOFF_OVER_LEADERS);
 	if (t->not_before_ns)

@@ -149,7 +149,7 @@ uint32_t judge_why(struct sim *s, uint64_t id, struct dtss_time now, uint32_t *r
 	case DTSS_TASK_DELAYED:
 		if (t->not_before_ns || !t->due_ns || t->due_ns <= now.mono_ns)
 			return 0;
-		*ret_count = (uint32_t)((t->due_ns - now.mono_ns) / JUDGE_MS);
+		*ret_count = (uint32_t)((t->due_ns - now.mono_ns) / NS_PER_MS);
 		return DTSS_WHY_DELAYED;
 	case DTSS_TASK_READY:
 		*ret_count = 1;

@@ -85,8 +85,8 @@ static void worker_offline(struct sim *s, const struct judge_worker *w)
 
 	SOMETIMES(s, w->leased ? SIM_PROBE_OFFLINE_WITH_WORK : SIM_PROBE_OFFLINE);
 	if (now && r->lead_ns && h->last_true_ns <= s->judge.event_true &&
-	    now < from + s->judge.cfg.offline_ms * JUDGE_MS)
-		sim_violate(s, "S18", "a worker was marked offline too early", w->now.number, (now - from) / JUDGE_MS);
+	    now < from + s->judge.cfg.offline_ms * NS_PER_MS)
+		sim_violate(s, "S18", "a worker was marked offline too early", w->now.number, (now - from) / NS_PER_MS);
 }
 
 /* What the leader had heard from it is gone too: an older heartbeat that comes late is taken for news of a new worker. Only

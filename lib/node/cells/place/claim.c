@@ -64,7 +64,7 @@ static int claim_store(struct dtss_node *n, struct dtss_time now, struct key_cla
 	struct dtss_config config = n->sched_cfg;
 
 	config_defaults(&config);
-	(void)wire_add64(c->bytes, (uint64_t)now.wall_ns + config.key_ttl_ms * NODE_NS_PER_MS);
+	(void)wire_add64(c->bytes, (uint64_t)now.wall_ns + config.key_ttl_ms * NS_PER_MS);
 	(void)wire_add64(c->bytes + CLAIM_SEQ, node_engine_seq(n) + 1);
 	n->dirty = 1;
 	return n->quiet ? DTSS_E_NOSPC : node_engine_put(n, now, c->name, c->bytes, c->len);
