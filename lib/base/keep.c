@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/check.h"
-#include "node/request/keep.h"
+#include "base/keep.h"
+#include "base/mem.h"
 
 #define KEEP_CHUNK_MIN 1008 /* most answers fit one chunk; with its header, what allocators still keep at hand */
 #define KEEP_ALIGN 16       /* of any type that is copied here */
@@ -42,6 +43,7 @@ static int keep_grow(struct keep *k, size_t size)
 		want = size;
 	if (want > SIZE_MAX - sizeof *chunk)
 		return DTSS_E_NOMEM;
+	k->mem = mem_or_default(k->mem);
 	chunk = k->mem->alloc(k->mem->ctx, sizeof *chunk + want);
 	if (chunk == NULL)
 		return DTSS_E_NOMEM;
