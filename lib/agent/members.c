@@ -4,7 +4,7 @@
 #include "codec/members.h"
 
 /*
- * The agent's side of the grace period on a shared store. lib/node/cluster/grace.c is the scheduler's side, and explains both.
+ * The agent's side of the grace period on a shared store. lib/node/kernel/cluster/grace.c is the scheduler's side, and explains both.
  *
  * A member that denies being the leader can only lead later, and then it starts every lease in full. So the oldest of
  * the members' latest denials renews the leases. A scheduler that is not in the list waits out the whole grace period.

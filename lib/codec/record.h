@@ -18,7 +18,7 @@ void batch_get_event(struct wire_in *in, struct dtss_event *event);
 #define RECORD_VALUE_TOKENS "tokens"
 #define RECORD_VALUE_SHARE "share/" /* Likewise for the values with this prefix: queue settings and key overrides. */
 #define RECORD_VALUE_CELLS "cells"  /* Likewise for the cell map. */
-/* Release 0.3 refuses a store with this value; see lib/node/cluster/gate.h. */
+/* Release 0.3 refuses a store with this value; see lib/node/kernel/cluster/gate.h. */
 #define RECORD_VALUE_RELEASE_4 "release/4"
 /* The values with this prefix stand for task keys of other cells. Like keys, they do not count towards DTSS_VALUES_MAX. */
 #define RECORD_VALUE_CLAIM "claim/"

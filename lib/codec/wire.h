@@ -68,7 +68,7 @@ enum wire_kind {
 	WIRE_WELCOME = 83,
 	WIRE_BYE = 84,
 	WIRE_WATCH = 85,
-	WIRE_TRACE = 128 /* + enum trace_kind: lib/node/trace/trace.h */
+	WIRE_TRACE = 128 /* + enum trace_kind: lib/codec/trace.h */
 };
 
 /* What came after the first release, in each kind: bits of wire_put_news(). Those of a specification are in spec.h. */

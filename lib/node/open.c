@@ -4,7 +4,7 @@
 #include "core/driver.h"
 #include "node/access/access.h"
 #include "node/cells/map.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* Commands in a shared store are for agents, unless a program says that it takes them. One more tag is for its release. */
 static void node_open_tags(struct dtss_node *n)

@@ -2,7 +2,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* Drives a node with the real clock, and waits on its descriptors with poll(). */
 

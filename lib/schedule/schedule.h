@@ -6,7 +6,7 @@
 #include "codec/schedule_record.h"
 
 /*
- * What a schedule is, and what it decides. It knows no engine and no store: node/schedule/schedule.c keeps two values for each, its
+ * What a schedule is, and what it decides. It knows no engine and no store: node/ops/schedule/schedule.c keeps two values for each, its
  * definition and how far it has come, and does what is decided here.
  */
 #define SLOT_COUNT_MAX 10000                          /* slots that are counted when they are skipped together */

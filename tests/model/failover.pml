@@ -3,7 +3,7 @@
  * Leadership and the agents' grace period on a shared store: two schedulers, one agent and one task. tests/lint/model.sh
  * checks that the task never runs twice at once, and that each BUG_* variant lets it.
  *
- * Every clock is a count of the ticks that are left. The model covers lib/node/cluster/grace.c and lib/agent/members.c:
+ * Every clock is a count of the ticks that are left. The model covers lib/node/kernel/cluster/grace.c and lib/agent/members.c:
  *
  *  - A scheduler may take a new epoch or stop at any time. A deposed leader responds to no heartbeat, because it steps
  *    down before its lease in the store ends. Its commits may still arrive, and only the store's epoch check stops them.

@@ -2,7 +2,7 @@
 #ifndef DTSS_NODE_ACCESS_H
 #define DTSS_NODE_ACCESS_H
 
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /*
  * Authorisation. A request without a principal passes none of these steps:

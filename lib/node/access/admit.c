@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "node/access/access.h"
-#include "node/request/submit.h"
+#include "node/ops/task/submit.h"
 
 /*
  * Checks the tasks that a request names before the request runs: its target, or the dependencies of a submission. A task

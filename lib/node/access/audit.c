@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include "core/driver.h"
 #include "node/access/audit_log.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* Decides which requests are recorded, under which name and in which log. */
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "node/access/audit_log.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* DTSS_REQUEST_AUDIT: merges the logs by ID. One page examines at most DTSS_SCAN_MAX entries. */
 

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "node/access/audit_log.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* The audit entries of queue.set and limit.set list the new values, such as "concurrency 4, rate none". */
 

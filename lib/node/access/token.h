@@ -3,7 +3,7 @@
 #define DTSS_NODE_TOKEN_H
 
 #include <dtss/node.h>
-#include "node/request/keep.h"
+#include "node/kernel/keep.h"
 
 /*
  * Stored tokens are values of the engine:

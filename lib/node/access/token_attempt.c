@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/spec.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* An attempt token is added to an assignment on its way out, so the engine, the store and the trace never see it. */
 

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "core/driver.h"
 #include "node/cells/map.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* DTSS_REQUEST_TOKEN: create, rotate, revoke and list tokens, and exchange an invitation for a worker token. */
 #define TOKEN_INVITATION_PREFIX DTSS_TOKEN_RESERVED "invitation-"

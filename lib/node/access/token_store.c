@@ -4,7 +4,7 @@
 #include "codec/wire.h"
 #include "core/driver.h"
 #include "node/cells/map.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* Tokens as values of the engine, and the copy from which a server authenticates. */
 #define TOKEN_VALUE_PREFIX "token/"

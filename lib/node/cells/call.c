@@ -6,7 +6,7 @@
 #include "node/access/access.h"
 #include "node/cells/map.h"
 #include "node/cells/peer.h"
-#include "node/older.h"
+#include "node/kernel/older.h"
 
 /*
  * A part waits in a queue of this node or of a peer, and then in calls.answered. After its callback it is in no queue.

@@ -3,7 +3,7 @@
 #define DTSS_NODE_CELLS_H
 
 #include "node/cells/set.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /*
  * The router. It exists only while the node leads and has a map:

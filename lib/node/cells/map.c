@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "codec/wire.h"
-#include "node/request/keep.h"
+#include "node/kernel/keep.h"
 
 /* Lookups in a cell map, and its encoding. */
 

@@ -2,7 +2,7 @@
 #ifndef DTSS_NODE_CELLS_RELAY_H
 #define DTSS_NODE_CELLS_RELAY_H
 
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /*
  * A linked client waits for a task with WATCH and GET, and knows one event number: that of its entry cell. So the entry cell

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/wire.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* The connection of a node that is linked to another: it begins, breaks, and begins again. */
 

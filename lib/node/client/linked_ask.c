@@ -4,7 +4,7 @@
 #include "codec/request.h"
 #include "codec/wire.h"
 #include "node/cells/call.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* The requests of a node that is linked to another. */
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/wire.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /*
  * Detects a leader that is frozen or unreachable while its connection stays open. The probe is a watch frame that every

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/wire.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* What happens at the other end, for dtss_node_event(): asked for from its first call on. */
 

@@ -3,7 +3,7 @@
 #define DTSS_NODE_FORECAST_H
 
 #include "base/map.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /*
  * A forecast answers DTSS_REQUEST_ETA or DTSS_REQUEST_WHAT_IF. It works in slices, one in each step of the node:

@@ -4,7 +4,7 @@
 #include "core/driver.h"
 #include "node/access/access.h"
 #include "node/cells/relay.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 #define GUEST_ANSWER_MIN 512 /* most need no more room */
 

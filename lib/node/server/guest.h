@@ -7,8 +7,8 @@
 #include "base/map.h"
 #include "link/hello.h"
 #include "link/stream.h"
-#include "node/request/keep.h"
-#include "node/request/queue.h"
+#include "node/kernel/keep.h"
+#include "node/kernel/queue.h"
 
 /*
  * Programs that are linked to this node. Their requests are begun and answered like those of this process, and their workers

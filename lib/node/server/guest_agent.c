@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /*
  * An agent brings its own name and incarnation, so its link begins with a heartbeat instead of HELLO, and the engine decides

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /*
  * A worker rejects an assignment that a newer one has overtaken, so a link carries them by growing fence and loses none. They

@@ -3,7 +3,7 @@
 #include "codec/request.h"
 #include "codec/wire.h"
 #include "node/access/access.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* What a guest sends. */
 

@@ -2,7 +2,7 @@
 #include "codec/wire.h"
 #include "node/access/access.h"
 #include "node/cells/relay.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /*
  * Guests that want to hear what happens. Each asks for what came after an event, and is answered when there is something: so

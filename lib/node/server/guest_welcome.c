@@ -6,7 +6,7 @@
 #include "base/hash.h"
 #include "node/access/access.h"
 #include "node/cells/map.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* Who a guest is, and under which name its worker is known: of two programs that run the same code no two have one name. */
 

@@ -4,7 +4,8 @@
 
 #include <dtss/trace.h>
 #include "base/check.h"
-#include "node/trace/trace.h"
+#include "codec/trace.h"
+#include "core/driver.h"
 
 #define REPLAY_VERSION_MAX 64
 

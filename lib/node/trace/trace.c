@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "core/driver.h"
-#include "node/node.h"
-#include "node/trace/trace.h"
+#include "node/kernel/node.h"
+#include "codec/trace.h"
 
 #define NODE_TRACE_AGAIN_MS_MIN 1000 /* after an error, then twice as long each time */
 #define NODE_TRACE_AGAIN_MS_MAX 600000

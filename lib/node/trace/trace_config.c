@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/trace/trace.h"
+#include "codec/trace.h"
+#include "core/driver.h"
 
 void trace_put_config(struct wire_out *out, const struct dtss_config *cfg)
 {

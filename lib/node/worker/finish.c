@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "codec/control.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /* A scheduler before 0.3 would ignore retry control, so the attempt fails with an explanation instead. */
 static void node_finish_control(const struct dtss_node *n, const struct node_taken *taken, struct dtss_outcome *outcome,

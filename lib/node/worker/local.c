@@ -2,7 +2,7 @@
 #include <string.h>
 #include "agent/tune.h"
 #include "core/driver.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /*
  * The worker in this process is an agent like any other, at the far end of a loop.

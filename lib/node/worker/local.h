@@ -5,7 +5,7 @@
 #include <dtss/agent.h>
 #include <dtss/node.h>
 #include "base/map.h"
-#include "node/worker/steps.h"
+#include "node/ops/log/steps.h"
 
 /* The worker in this process: an agent like others, at the other end of a loop. */
 enum node_taken_state {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/progress.h"
 #include "core/driver.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /*
  * Each attempt keeps only its latest progress. One timer sends all that has changed, so a handler may report in a tight loop.

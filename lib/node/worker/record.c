@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /*
  * Steps of an attempt that a program works on in this process:

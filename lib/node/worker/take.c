@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 static void node_take_fill(const struct node_taken *taken, uint32_t stop, struct dtss_work *ret_work)
 {

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "codec/spec.h"
 #include "base/hash.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /*
  * The attempts of the worker in this process. A program may have thousands of slots, so none is found by a search:

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/worker/tune.h"
 #include "agent/tune.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count)
 {

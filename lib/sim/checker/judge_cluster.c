@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "node/node.h"
+#include "node/kernel/node.h"
 #include "sim/checker/judge_impl.h"
 
 /* The checks that only a cluster on a shared store has: S7 for output, S20 for standbys, P11 for clocks, and S36. */

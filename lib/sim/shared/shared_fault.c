@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "node/node.h"
+#include "node/kernel/node.h"
 #include "sim/sim.h"
 
 /*

@@ -317,7 +317,7 @@ const char *const pg_outbox_schema[] = {
 	"END $fn$",
 
 	/*
-	 * The receipt is described in lib/node/request/receipt.c. Its key is "NONCE BASE FIRST-LAST,FIRST-LAST...":
+	 * The receipt is described in lib/node/kernel/receipt.c. Its key is "NONCE BASE FIRST-LAST,FIRST-LAST...":
 	 * the rows of the submit, as ranges of offsets from BASE. A missing row is no error, because a copied store
 	 * has no rows.
 	 */

@@ -2,7 +2,7 @@
 #ifndef DTSS_NODE_CELLS_PLACE_H
 #define DTSS_NODE_CELLS_PLACE_H
 
-#include "node/node.h"
+#include "node/kernel/node.h"
 
 /*
  * Placement decides which cell creates a task or a schedule, and finds the cell of a named object. See dtss_cells(7).

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "codec/request.h"
 #include "link/hello.h"
-#include "node/node.h"
+#include "node/kernel/node.h"
 #include "support/cells/cell_net.h"
 
 Suite *suite_unit_cell_place_schedule(void);

@@ -2,7 +2,7 @@
 /* A node that is linked to another: its programs notice no difference. */
 #include <check.h>
 #include <string.h>
-#include "node/node.h"
+#include "node/kernel/node.h"
 #include "support/bridge.h"
 
 Suite *suite_unit_node_linked(void);

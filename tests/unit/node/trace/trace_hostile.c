@@ -2,7 +2,8 @@
 #include <check.h>
 #include <string.h>
 #include "core/config.h"
-#include "node/trace/trace.h"
+#include "codec/trace.h"
+#include "core/driver.h"
 #include "support/engine.h"
 
 Suite *suite_unit_trace_hostile(void);

@@ -2,7 +2,7 @@
 /* Snoozes and progress of a program that is connected to its scheduler. */
 #include <check.h>
 #include <string.h>
-#include "node/node.h"
+#include "node/kernel/node.h"
 #include "support/bridge.h"
 
 Suite *suite_unit_node_control(void);

@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "codec/parts.h"
+#include "node/kernel/node.h"
+#include "codec/trace.h"
+#include "core/driver.h"
+
+/*
+ * The engine's verbs, recorded. A call is recorded after it, with its result, and only if it may have changed something:
+ * what is refused leaves the engine as it was, but for what trace.h says.
+ */
+static void engine_plain(struct dtss_node *n, uint32_t kind, struct dtss_time now, int result)
+{
+	struct wire_out out;
+
+	if (node_trace_call(n, &out, kind, 0, now, result, 0))
+		node_trace_done(n, &out);
+}
+
+static void engine_word(struct dtss_node *n, uint32_t kind, struct dtss_time now, int result, uint64_t word)
+{
+	struct wire_out out;
+
+	if (!node_trace_call(n, &out, kind, 0, now, result, 8))
+		return;
+	wire_put64(&out, word);
+	node_trace_done(n, &out);
+}
+
+static void engine_name(struct dtss_node *n, uint32_t kind, struct dtss_time now, int result, const char *name)
+{
+	struct wire_out out;
+
+	if (result < 0 || !node_trace_call(n, &out, kind, 0, now, result, PARTS_STRING_MIN + strlen(name)))
+		return;
+	wire_put_string(&out, name);
+	node_trace_done(n, &out);
+}
+
+int node_engine_lead(struct dtss_node *n, struct dtss_time now)
+{
+	int rc = dtss_sched_lead(n->sched, now, n->epoch);
+
+	if (rc >= 0)
+		engine_word(n, TRACE_LEAD, now, rc, n->epoch);
+	else
+		n->trace.on = 0; /* it is no engine whose digest could be marked */
+	return rc;
+}
+
+void node_engine_destroy(struct dtss_node *n)
+{
+	if (n->sched == NULL)
+		return;
+	node_trace_end(n);
+	node_schedules_drop(n);
+	dtss_sched_destroy(n->sched);
+	n->sched = NULL;
+	node_retention_again(n);
+	memset(&n->prune, 0, sizeof n->prune);
+	node_follow_forget(n);
+	node_actors_forget(n);
+	node_audit_forget(n);
+}
+
+int node_engine_cancel(struct dtss_node *n, struct dtss_time now, dtss_task_id id, int *ret_stopping)
+{
+	int rc = dtss_sched_cancel(n->sched, now, id, ret_stopping);
+
+	if (rc >= 0)
+		engine_word(n, TRACE_CANCEL, now, rc, id.v);
+	return rc;
+}
+
+int node_engine_hold(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
+{
+	int rc = dtss_sched_hold(n->sched, now, id);
+
+	if (rc >= 0)
+		engine_word(n, TRACE_HOLD, now, rc, id.v);
+	return rc;
+}
+
+int node_engine_release(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
+{
+	int rc = dtss_sched_release(n->sched, now, id);
+
+	if (rc >= 0)
+		engine_word(n, TRACE_RELEASE, now, rc, id.v);
+	return rc;
+}
+
+/* A message can carry what stands for the same: the engine looks at no other flag, and at no other state. */
+static void engine_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_heartbeat *heartbeat)
+{
+	struct dtss_message message;
+	struct wire_out out;
+	size_t len;
+
+	memset(&message, 0, sizeof message);
+	message.size = sizeof message;
+	message.type = DTSS_MESSAGE_HEARTBEAT;
+	message.u.heartbeat.heartbeat = *heartbeat;
+	message.u.heartbeat.heartbeat.flags &= DTSS_HEARTBEAT_STOPPING;
+	len = dtss_message_encode(&message, NULL, 0);
+	if (!node_trace_call(n, &out, TRACE_HEARTBEAT, 0, now, 0, len))
+		return;
+	out.len += dtss_message_encode(&message, out.buf + out.len, len);
+	node_trace_done(n, &out);
+}
+
+int node_engine_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_heartbeat *heartbeat)
+{
+	int rc = dtss_sched_heartbeat(n->sched, now, heartbeat);
+	struct dtss_heartbeat known;
+
+	if ((n->cluster == NULL && !n->trace.on) || size_import(&known, sizeof known, heartbeat) != 0)
+		return rc;
+	node_member_heard(n, known.fence_seen);
+	if (rc >= 0 && n->trace.on)
+		engine_heartbeat(n, now, &known);
+	return rc;
+}
+
+int node_engine_report(struct dtss_node *n, struct dtss_time now, const struct dtss_report *report)
+{
+	int rc = dtss_sched_report(n->sched, now, report);
+	const struct dtss_outcome *outcome = &report->outcome;
+	struct wire_out out;
+	size_t bytes = 64 + (outcome->detail != NULL ? strlen(outcome->detail) : 0);
+
+	if ((rc < 0 && rc != DTSS_E_FENCED) || !node_trace_call(n, &out, TRACE_REPORT, 0, now, rc, bytes))
+		return rc;
+	wire_put64(&out, report->task.v);
+	wire_put64(&out, report->fence);
+	wire_put32(&out, report->attempt);
+	wire_put8(&out, report->kind);
+	parts_put_outcome(&out, outcome);
+	node_trace_done(n, &out);
+	return rc;
+}
+
+int node_engine_place(struct dtss_node *n, struct dtss_time now, const char *const *tags, size_t tag_count,
+		      struct dtss_placement *ret_placement)
+{
+	int rc = dtss_sched_place(n->sched, now, tags, tag_count, ret_placement);
+	size_t bytes = 4 + tag_count * (PARTS_STRING_MIN + DTSS_TAG_LEN_MAX);
+	struct wire_out out;
+
+	if ((rc < 0 && rc != DTSS_E_NO_WORKER) || !node_trace_call(n, &out, TRACE_PLACE, 0, now, rc, bytes))
+		return rc;
+	wire_put32(&out, (uint32_t)tag_count);
+	parts_put_strings(&out, tags, tag_count);
+	node_trace_done(n, &out);
+	return rc;
+}
+
+int node_engine_drain(struct dtss_node *n, struct dtss_time now, const char *worker)
+{
+	int rc = dtss_sched_drain(n->sched, now, worker);
+
+	engine_name(n, TRACE_DRAIN, now, rc, worker);
+	return rc;
+}
+
+int node_engine_cordon(struct dtss_node *n, struct dtss_time now, const char *worker)
+{
+	int rc = dtss_sched_cordon(n->sched, now, worker);
+
+	engine_name(n, TRACE_CORDON, now, rc, worker);
+	return rc;
+}
+
+int node_engine_uncordon(struct dtss_node *n, struct dtss_time now, const char *worker)
+{
+	int rc = dtss_sched_uncordon(n->sched, now, worker);
+
+	engine_name(n, TRACE_UNCORDON, now, rc, worker);
+	return rc;
+}
+
+int node_engine_forget(struct dtss_node *n, struct dtss_time now, const char *worker)
+{
+	int rc = worker_declare_dead(n->sched, now, worker);
+
+	engine_name(n, TRACE_FORGET, now, rc, worker);
+	return rc;
+}
+
+void node_engine_standstill(struct dtss_node *n, struct dtss_time now, uint64_t ns)
+{
+	int rc = dtss_sched_standstill(n->sched, now, ns);
+
+	if (rc >= 0)
+		engine_word(n, TRACE_STANDSTILL, now, rc, ns);
+}
+
+int node_engine_leave(struct dtss_node *n, struct dtss_time now, uint64_t away_ms)
+{
+	int rc = dtss_sched_leave(n->sched, now, away_ms);
+
+	if (rc >= 0)
+		engine_word(n, TRACE_LEAVE, now, rc, away_ms);
+	return rc;
+}
+
+int node_engine_await(struct dtss_node *n, struct dtss_time now, uint64_t wait_ms)
+{
+	int rc = absence_await(n->sched, now, wait_ms);
+
+	if (rc >= 0)
+		engine_word(n, TRACE_AWAIT, now, rc, wait_ms);
+	return rc;
+}
+
+int node_engine_forget_key(struct dtss_node *n, struct dtss_time now)
+{
+	int rc = key_forget_oldest(n->sched, now);
+
+	if (rc >= 0)
+		engine_plain(n, TRACE_FORGET_KEY, now, rc);
+	return rc;
+}
+
+int node_engine_tick(struct dtss_node *n, struct dtss_time now)
+{
+	int rc = dtss_sched_tick(n->sched, now);
+
+	if (n->trace.on && n->trace.broken != snapshot_broken(n->sched))
+		node_trace_fail(n, now, DTSS_E_NOMEM); /* the next segment begins with what came of it */
+	engine_plain(n, TRACE_TICK, now, rc);
+	return rc;
+}
+
+int node_engine_batch(struct dtss_node *n, struct dtss_time now, struct dtss_batch *ret_batch)
+{
+	int rc = dtss_sched_batch(n->sched, ret_batch);
+
+	if (rc == 1)
+		engine_plain(n, TRACE_BATCH, now, rc);
+	return rc;
+}
+
+void node_engine_stored(struct dtss_node *n, struct dtss_time now, uint64_t seq)
+{
+	dtss_sched_stored(n->sched, now, seq);
+	engine_word(n, TRACE_STORED, now, 0, seq);
+}
+
+/* Those in a row are one frame. */
+int node_engine_next_action(struct dtss_node *n, struct dtss_action *ret_action)
+{
+	int rc;
+
+	if (snapshot_actions(n->sched) == 0)
+		return 0;
+	rc = dtss_sched_next_action(n->sched, ret_action);
+	n->trace.calls++;
+	return rc;
+}
+
+void node_trace_actions(struct dtss_node *n)
+{
+	uint32_t calls = n->trace.calls;
+
+	n->trace.calls = 0;
+	if (calls > 0)
+		engine_word(n, TRACE_ACTIONS, n->trace.now, 0, calls);
+}
+
+int node_engine_once(struct dtss_node *n, struct dtss_time now, const struct dtss_once *once, dtss_task_id *ret_ids,
+		     uint8_t *ret_flags, size_t count)
+{
+	return dtss_sched_once(n->sched, now, once, ret_ids, ret_flags, count); /* recorded when it was done */
+}
+
+/* How many from here on are told by the first of them. */
+static uint32_t engine_run(const dtss_task_id *ids, const uint8_t *flags, size_t count)
+{
+	uint32_t i = 1;
+
+	while (i < count && ids[0].v != 0 && ids[i].v == ids[0].v + i && flags[i] == flags[0])
+		i++;
+	return i;
+}
+
+void node_engine_once_done(struct dtss_node *n, struct dtss_time now, const struct dtss_once *once,
+			   const dtss_task_id *ids, const uint8_t *flags, size_t count)
+{
+	size_t bytes = 2 * (PARTS_STRING_MIN + DTSS_NAME_LEN_MAX) + 20 + count * TRACE_RUN_BYTES, i;
+	struct wire_out out;
+	uint32_t run;
+
+	if (!dtss_sched_once_done(n->sched, now, ids, flags) || !node_trace_call(n, &out, TRACE_ONCE, 0, now, 0, bytes))
+		return;
+	wire_put_string(&out, once->key);
+	wire_put_string(&out, once->client);
+	wire_put64(&out, once->hash);
+	wire_put64(&out, once->part);
+	wire_put32(&out, (uint32_t)count);
+	for (i = 0; i < count; i += run) {
+		run = engine_run(ids + i, flags + i, count - i);
+		wire_put64(&out, ids[i].v);
+		wire_put32(&out, run);
+		wire_put8(&out, flags[i]);
+	}
+	node_trace_done(n, &out);
+}

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "codec/spec.h"
+#include "base/check.h"
+#include "node/kernel/keep.h"
+
+/* Copies of what an engine or a decoder lends only until its next call. */
+
+const char *const *keep_strings(struct keep *k, const char *const *texts, size_t count)
+{
+	const char **copy = keep_array(k, count, sizeof *copy);
+	size_t i;
+
+	for (i = 0; copy != NULL && i < count; i++)
+		copy[i] = keep_string(k, texts[i]);
+	return copy;
+}
+
+static const struct dtss_pair *keep_pairs(struct keep *k, const struct dtss_pair *pairs, size_t count)
+{
+	struct dtss_pair *copy = keep_array(k, count, sizeof *copy);
+	size_t i;
+
+	for (i = 0; copy != NULL && i < count; i++) {
+		copy[i].name = keep_string(k, pairs[i].name);
+		copy[i].value = keep_string(k, pairs[i].value);
+	}
+	return copy;
+}
+
+static const struct dtss_resource *keep_resources(struct keep *k, const struct dtss_resource *resources, size_t count)
+{
+	struct dtss_resource *copy = keep_array(k, count, sizeof *copy);
+	size_t i;
+
+	for (i = 0; copy != NULL && i < count; i++) {
+		copy[i].name = keep_string(k, resources[i].name);
+		copy[i].amount = resources[i].amount;
+	}
+	return copy;
+}
+
+static const struct dtss_rate *keep_rates(struct keep *k, const struct dtss_rate *rates, size_t count)
+{
+	struct dtss_rate *copy = keep_array(k, count, sizeof *copy);
+
+	for (size_t i = 0; copy != NULL && i < count; i++) {
+		copy[i] = rates[i];
+		copy[i].key = keep_string(k, rates[i].key);
+	}
+	return copy;
+}
+
+/* A number is copied with the structure. */
+#define KEEP_NUMBER(k, copy, spec, member)
+#define KEEP_TEXT(k, copy, spec, member) (copy)->member = keep_string(k, (spec)->member);
+#define KEEP_TEXT_OR_EMPTY KEEP_TEXT
+#define KEEP_WHENS(k, copy, spec, member)                                                                              \
+	(copy)->member = (spec)->member != NULL ? keep_bytes(k, (spec)->member, (spec)->after_count) : NULL;
+#define KEEP_SET(k, copy, spec, member) (copy)->member = keep_strings(k, (spec)->member, (spec)->SPEC_COUNT_##member);
+#define KEEP_AMOUNTS(k, copy, spec, member)                                                                            \
+	(copy)->member = keep_resources(k, (spec)->member, (spec)->SPEC_COUNT_##member);
+#define KEEP_RATES(k, copy, spec, member) (copy)->member = keep_rates(k, (spec)->member, (spec)->SPEC_COUNT_##member);
+#define KEEP_PAIRS(k, copy, spec, member) (copy)->member = keep_pairs(k, (spec)->member, (spec)->SPEC_COUNT_##member);
+
+void keep_spec(struct keep *k, struct dtss_task_spec *ret_copy, const struct dtss_task_spec *spec)
+{
+	*ret_copy = *spec;
+	ret_copy->name = keep_string(k, spec->name);
+	ret_copy->queue = keep_string(k, spec->queue);
+	ret_copy->key = keep_string(k, spec->key);
+	ret_copy->payload = keep_bytes(k, spec->payload, spec->payload_len);
+	ret_copy->argv = keep_strings(k, spec->argv, spec->argc);
+	ret_copy->env = keep_pairs(k, spec->env, spec->env_count);
+	ret_copy->cwd = keep_string(k, spec->cwd);
+	ret_copy->tags = keep_strings(k, spec->tags, spec->tag_count);
+	ret_copy->resources = keep_resources(k, spec->resources, spec->resource_count);
+	ret_copy->after = keep_bytes(k, spec->after, spec->after_count * sizeof *spec->after);
+	ret_copy->labels = keep_pairs(k, spec->labels, spec->label_count);
+	ret_copy->retry.rules = keep_bytes(k, spec->retry.rules, spec->retry.rule_count * sizeof *spec->retry.rules);
+#define KEEP_NEWS(bit, kind, member, uses) KEEP_##kind(k, ret_copy, spec, member)
+	SPEC_NEWS_MAP(KEEP_NEWS)
+#undef KEEP_NEWS
+}
+
+static const struct dtss_attempt_view *keep_attempts(struct keep *k, const struct dtss_task_view *view)
+{
+	struct dtss_attempt_view *copy = keep_array(k, view->attempt_count, sizeof *copy);
+	size_t i;
+
+	for (i = 0; copy != NULL && i < view->attempt_count; i++) {
+		copy[i] = view->attempts[i];
+		copy[i].worker = keep_string(k, view->attempts[i].worker);
+		copy[i].outcome.detail = keep_string(k, view->attempts[i].outcome.detail);
+	}
+	return copy;
+}
+
+struct linked {
+	struct dtss_task_view view; /* first: the links are found by it */
+	struct record_links links;
+};
+
+const struct dtss_task_view *keep_linked(struct keep *k, const struct dtss_task_view *view,
+					 const struct record_links *links)
+{
+	struct linked *copy = keep_take(k, sizeof *copy);
+	struct dtss_task_spec *spec = keep_take(k, sizeof *spec);
+
+	DTSS_ASSERT(view != NULL && view->spec != NULL);
+	if (copy == NULL || spec == NULL)
+		return NULL;
+	copy->view = *view;
+	copy->links = *links;
+	keep_spec(k, spec, view->spec);
+	copy->view.spec = spec;
+	copy->view.attempts = keep_attempts(k, view);
+	return &copy->view;
+}
+
+const struct dtss_task_view *keep_task(struct keep *k, const struct dtss_task_view *view)
+{
+	static const struct record_links none = { 0 };
+
+	return keep_linked(k, view, &none);
+}
+
+const struct record_links *keep_links(const struct dtss_task_view *copy)
+{
+	return &((const struct linked *)(const void *)copy)->links;
+}
+
+void keep_worker(struct keep *k, struct dtss_worker_view *ret_copy, const struct dtss_worker_view *view)
+{
+	*ret_copy = *view;
+	ret_copy->name = keep_string(k, view->name);
+	ret_copy->address = keep_string(k, view->address);
+	ret_copy->tags = keep_strings(k, view->tags, view->tag_count);
+	ret_copy->resources = keep_resources(k, view->resources, view->resource_count);
+}
+
+void keep_query(struct keep *k, struct dtss_task_query *ret_copy, const struct dtss_task_query *query)
+{
+	*ret_copy = *query;
+	ret_copy->queue = keep_string(k, query->queue);
+	ret_copy->name = keep_string(k, query->name);
+	ret_copy->label_name = keep_string(k, query->label_name);
+	ret_copy->group = keep_string(k, query->group);
+	ret_copy->label_value = keep_string(k, query->label_value);
+	ret_copy->worker = keep_string(k, query->worker);
+	ret_copy->owner = keep_string(k, query->owner);
+	ret_copy->search = keep_string(k, query->search);
+	ret_copy->key = keep_string(k, query->key);
+	ret_copy->ids = keep_bytes(k, query->ids, query->id_count * sizeof *query->ids);
+	ret_copy->labels = keep_pairs(k, query->labels, query->label_count);
+}
+
+const struct dtss_explanation *keep_explanation(struct keep *k, const struct dtss_explanation *explanation)
+{
+	struct dtss_explanation *copy = keep_take(k, sizeof *copy);
+
+	if (copy == NULL)
+		return NULL;
+	*copy = *explanation;
+	copy->subject = keep_string(k, explanation->subject);
+	copy->near = keep_string(k, explanation->near);
+	copy->text = keep_string(k, explanation->text);
+	return copy;
+}

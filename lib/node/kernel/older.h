@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_OLDER_H
+#define DTSS_NODE_OLDER_H
+
+#include "node/kernel/node.h"
+
+/*
+ * A worker of release 0.1 or 0.2 rejects an assignment with an owner or a token. For such a worker, this sends a copy without
+ * them and returns 1. It returns 0 if the assignment can be sent as it is.
+ */
+int node_older_assign(struct dtss_node *n, const char *peer, int local, const struct dtss_message *message);
+
+/* Returns 1 if the request, or the one that it is a part of, comes from a client of release 0.2. r may be NULL. */
+int node_older_client(const struct node_request *r);
+/* Returns 1 if such a client would drop fields that it does not know by replacing this schedule. */
+int node_older_drops(const struct node_request *r, const struct dtss_schedule *old);
+
+#endif

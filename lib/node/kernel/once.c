@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "node/kernel/node.h"
+
+/*
+ * A request that is to be done once: the engine remembers it in the batch that holds what it did.
+ *
+ *      node_once_begin() ──► the verb, whichever it is ──► node_answer_engine() ──► node_once_end()
+ *             └── it was done: the answer of then
+ *
+ * A request that has to ask the store first begins again when it goes on: the same may have come, and been done, meanwhile.
+ */
+const struct dtss_once *node_once_keep(struct keep *k, const struct dtss_once *once)
+{
+	struct dtss_once known, *copy;
+
+	if (once == NULL)
+		return NULL;
+	if (size_import(&known, sizeof known, once) != 0)
+		memset(&known, 0, sizeof known); /* which the engine refuses */
+	copy = keep_take(k, sizeof *copy);
+	if (copy == NULL)
+		return NULL;
+	*copy = known;
+	copy->key = keep_string(k, known.key);
+	copy->client = keep_string(k, known.client);
+	return copy;
+}
+
+/* What the engine remembered, as the answer to such a request. */
+static void once_known(struct node_request *r, const dtss_task_id *ids, const uint8_t *flags, size_t count)
+{
+	switch (r->answer.type) {
+	case DTSS_REQUEST_SUBMIT:
+		r->answer.u.submit.ids = ids;
+		r->answer.u.submit.known = flags;
+		r->answer.u.submit.count = count;
+		break;
+	case DTSS_REQUEST_CANCEL:
+		r->answer.u.cancel.stopping = flags[0];
+		break;
+	case DTSS_REQUEST_RETRY:
+		r->answer.u.retry = ids[0];
+		r->known = flags[0];
+		break;
+	case DTSS_REQUEST_SCHEDULE: /* a signal, if there is nothing to show */
+		if (r->answer.u.schedules.views == NULL)
+			r->answer.u.schedules.count = (size_t)ids[0].v;
+		break;
+	default:
+		break;
+	}
+}
+
+int node_once_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t count)
+{
+	dtss_task_id *ids;
+	uint8_t *flags;
+	int rc;
+
+	if (r->keep.failed) { /* Its key could not be copied, which must not pass for a wrong key or for none. */
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return 1;
+	}
+	if (r->once == NULL)
+		return 0;
+	if (r->once->part == ONCE_RECEIPT)
+		return node_receipt_begin(n, now, r);
+	ids = keep_array(&r->keep, count, sizeof *ids);
+	flags = keep_array(&r->keep, count, sizeof *flags);
+	r->begun = now;
+	rc = r->keep.failed ? DTSS_E_NOMEM : node_engine_once(n, now, r->once, ids, flags, count);
+	if (rc == 0)
+		return 0;
+	if (rc > 0)
+		once_known(r, ids, flags, count);
+	r->once = NULL;
+	node_answer_engine(n, r, rc, rc == DTSS_E_NOMEM ? 0 : dtss_sched_seq(n->sched));
+	return 1;
+}
+
+void node_once_end(struct dtss_node *n, struct node_request *r)
+{
+	dtss_task_id id = { 0 };
+	uint8_t flag = 0;
+
+	switch (r->answer.type) {
+	case DTSS_REQUEST_SUBMIT:
+		node_engine_once_done(n, r->begun, r->once, r->answer.u.submit.ids, r->answer.u.submit.known,
+				      r->answer.u.submit.count);
+		return;
+	case DTSS_REQUEST_CANCEL:
+		flag = r->answer.u.cancel.stopping != 0;
+		break;
+	case DTSS_REQUEST_RETRY:
+		id = r->answer.u.retry;
+		flag = r->known;
+		break;
+	case DTSS_REQUEST_SCHEDULE:
+		if (r->answer.u.schedules.views == NULL)
+			id.v = r->answer.u.schedules.count;
+		break;
+	default:
+		break;
+	}
+	node_engine_once_done(n, r->begun, r->once, &id, &flag, 1);
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_REQUEST_H
+#define DTSS_NODE_REQUEST_H
+
+#include <dtss/node.h>
+#include "codec/record.h"
+#include "node/ops/deps/follow.h"
+#include "node/kernel/keep.h"
+#include "node/kernel/queue.h"
+#include "node/ops/log/steps.h"
+
+/* How a request goes on when what it waits for is there. */
+enum node_stage {
+	NODE_STAGE_ANSWER = 0,   /* not at all: the answer is complete */
+	NODE_STAGE_TASK_STORED,  /* what the engine no longer holds is in the store; then asks for the task */
+	NODE_STAGE_TASK,         /* the task's rows */
+	NODE_STAGE_AFTER_STORED, /* likewise, for the tasks that a specification waits for */
+	NODE_STAGE_AFTER,        /* the rows of one of them */
+	NODE_STAGE_LIST_STORED,  /* likewise, for history */
+	NODE_STAGE_LIST,         /* a page of history */
+	NODE_STAGE_LIST_MORE,    /* nothing was found so far: the next step looks further */
+	NODE_STAGE_LIST_IDS,     /* the rows of a task that a list names */
+	NODE_STAGE_QUEUES,       /* the number of finished tasks per queue */
+	NODE_STAGE_FIRE,         /* history is searched for the task of a slot */
+	NODE_STAGE_LOG,          /* log bytes */
+	NODE_STAGE_EVENTS,       /* events of the past */
+	NODE_STAGE_LATEST,       /* the rows of a dependency that may have been retried */
+	NODE_STAGE_ACCESS,       /* the rows of a task whose owner decides about the request */
+	NODE_STAGE_FORECAST,     /* the next step computes another slice */
+	NODE_STAGE_ARRAY         /* indices of an array that did not succeed */
+};
+
+enum node_waited {
+	NODE_WAITED = 1,   /* by dtss_node_submit() */
+	NODE_GIVEN_UP = 2, /* nobody wants the answer any more */
+	NODE_WATCHED = 3   /* over a link: by node_linked_watch() */
+};
+
+struct answer_held;
+struct request_origin;
+struct forecast;
+struct node_fire;
+struct node_list;
+struct node_list_ids;
+struct node_queues;
+struct node_retention;
+struct node_many;
+struct node_array;
+struct node_reopen;
+struct node_removal;
+
+struct node_request {
+	struct node_request *prev;
+	struct node_request *next;
+	struct node_queue *queue;
+	uint64_t serial; /* of what it asked the store */
+	uint64_t seq;    /* what the answer rests on */
+	uint32_t stage;  /* enum node_stage */
+	uint32_t waited; /* enum node_waited: not to be handed out */
+	dtss_task_id task;
+	const char *actor;                      /* of one that goes on later */
+	const struct dtss_once *once;           /* NULL: each time anew */
+	const struct dtss_principal *principal; /* NULL: no restriction */
+	struct node_admission *admission;       /* while its tasks are looked up: access/admit.c */
+	struct node_event_filter *filter;       /* EVENTS: access/events.c */
+	const struct dtss_audit_entry *audit;   /* to record if the request changes something; NULL: nothing */
+	struct dtss_time begun;                 /* with it: when the engine was asked for it */
+	struct keep keep;
+	struct dtss_answer answer;
+	char field[64]; /* behind answer.problem */
+	char expected[192];
+	/* SUBMIT and RETRY with dependencies: a copy, to fill in what became of them */
+	struct dtss_task_spec *specs;
+	size_t spec_count;
+	size_t spec_at; /* the one that is looked up */
+	size_t after_at;
+	const struct node_blame *blames; /* of those that were looked up */
+	uint64_t *hashes;                /* SUBMIT: as of retry_submit() */
+	uint64_t retried;                /* how many retries there were when the store was asked */
+	/* RETRY */
+	struct node_bytes record;       /* the TASK of the old one */
+	uint8_t ran;                    /* 1: the old one had all that it waited for */
+	uint8_t known;                  /* 1: it had been retried before */
+	uint8_t follower;               /* 1: nobody asked, but it was skipped because of one that was retried */
+	uint8_t for_finals;             /* 1: its response goes to node_finals_answered() */
+	uint8_t orders;                 /* 1: a part of a bulk retry that lets its dependencies go first; see many.c */
+	uint8_t all_indices;            /* 1: an array runs its succeeded indices again too */
+	uint8_t postponed;              /* 1: it has found such a dependency */
+	uint8_t internal;               /* 1: its response goes to node_needed_answered() */
+	struct record_links links;      /* of the task that is the answer, or was asked for */
+	struct node_list *list;         /* LIST, FIND: list.c */
+	struct node_list_ids *list_ids; /* FIND with IDs: list_ids.c */
+	struct node_queues *queues;     /* QUEUES: queue_counts.c */
+	struct node_fire *fire;         /* SCHEDULE, for a past slot: schedule_fire.c */
+	struct node_many *many;         /* MANY: many.c */
+	struct forecast *forecast;      /* ETA, WHAT_IF: forecast/ */
+	struct node_array *array;       /* RETRY of one: array.c */
+	struct node_reopen *reopen;     /* RETRY of an index or a continuation: array_reopen.c */
+	struct node_removal *removal;   /* REMOVE: deps/remove.c */
+	struct node_request *whole;     /* it is a part of that one; NULL: it is nobody's */
+	/* cells/ */
+	const struct request_origin *origin; /* NULL unless another cell has forwarded it: codec/forward.h */
+	struct cell_call *call;              /* NULL unless it has asked for parts */
+	struct cell_part *part;              /* NULL unless it is such a part */
+	struct cell_result *result;          /* NULL: its response has no optional members */
+	void *route;                         /* the state of its router */
+	uint32_t cell_flags;                 /* enum dtss_cell_flag */
+	uint32_t routable;                   /* 1: It comes from a client or another cell. */
+	/* EVENTS */
+	uint64_t watch_after;
+	uint32_t watch_limit;
+	int describe;
+	/* LOG_READ */
+	struct dtss_log_chunk chunk;
+	struct node_steps *steps; /* NULL: it looks for none */
+	uint32_t attempt;
+	uint32_t sent;            /* over a link: 1: it may have been done; 2: it was sent again */
+	uint8_t *frame;           /* over a link: as it is asked */
+	size_t frame_len;         /* likewise */
+	struct answer_held *held; /* likewise: what the answer points to */
+	struct dtss_guest *guest; /* who asks over a link; NULL: this process */
+};
+
+#endif

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "node/kernel/node.h"
+
+int node_store_submit(struct dtss_node *n, struct dtss_store_op *op, uint64_t *ret_serial)
+{
+	int rc;
+
+	DTSS_ASSERT(n->store != NULL && op->type != 0);
+	op->size = sizeof *op;
+	rc = n->store->ops->submit(n->store, op, n->serial + 1);
+	if (rc < 0)
+		return rc;
+	*ret_serial = ++n->serial;
+	return 0;
+}
+
+void node_store_refresh(struct dtss_node *n)
+{
+	struct dtss_store_info info;
+
+	memset(&info, 0, sizeof info);
+	info.size = sizeof info;
+	if (n->store->ops->info(n->store, &info) != 0)
+		return;
+	if (memcmp(info.identity, n->store_info.identity, DTSS_IDENTITY_LEN) != 0)
+		node_dismiss_guests(n); /* They learn the new identity when they connect again. */
+	if (n->guests.workers.count + n->guests.agents.count == 0)
+		memcpy(n->hash_key, info.identity, DTSS_IDENTITY_LEN);
+	n->store_info = info;
+}
+
+/* Completions come in the order of the operations, so it is the first, or one that was answered without the store. */
+static struct node_request *node_store_find(struct dtss_node *n, uint64_t serial)
+{
+	struct node_request *r = n->asked.head;
+
+	while (r != NULL && r->serial != serial)
+		r = r->next;
+	return r;
+}
+
+static void node_store_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done)
+{
+	struct node_request *r;
+
+	if (n->lead_serial != 0 && done->token == n->lead_serial) {
+		node_led(n, now, done);
+		return;
+	}
+	if (n->commit_serial != 0 && done->token == n->commit_serial) {
+		node_committed(n, now, done->result);
+		return;
+	}
+	if (n->renew_serial != 0 && done->token == n->renew_serial) {
+		node_renew_done(n, now, done);
+		return;
+	}
+	if (done->token == n->resign_serial) {
+		n->resign_serial = 0;
+		return;
+	}
+	if (node_cluster_done(n, now, done) || node_prune_done(n, now, done))
+		return;
+	if (node_retention_asked(n, done->token)) {
+		node_retention_done(n, now, done);
+		return;
+	}
+	if (n->follow.serial != 0 && done->token == n->follow.serial) {
+		node_follow_done(n, now, done);
+		return;
+	}
+	r = node_store_find(n, done->token);
+	if (r == NULL)
+		return;
+	node_queue_remove(r);
+	if (done->type == DTSS_STORE_LOG_APPEND && done->result == DTSS_E_EPOCH)
+		node_answer(n, r, DTSS_E_NOT_LEADER, 0); /* The next renewal or commit deposes the node. */
+	else if (done->result == DTSS_E_AGAIN && done->type != DTSS_STORE_EVENTS)
+		node_answer(n, r, DTSS_E_UNKNOWN,
+			    0); /* The connection was lost. Callers know to repeat after this error. */
+	else
+		node_request_resume(n, now, r, done);
+}
+
+int node_store_poll(struct dtss_node *n, struct dtss_time now)
+{
+	struct dtss_store_done done;
+	int count = 0;
+
+	while (count < NODE_ROUND_MAX) {
+		memset(&done, 0, sizeof done);
+		done.size = sizeof done;
+		if (n->store->ops->poll(n->store, &done) != 1)
+			break;
+		node_store_done(n, now, &done);
+		count++;
+	}
+	if (count > 0 && n->store_info.bytes_max != 0)
+		node_store_refresh(n);
+	return count > 0;
+}

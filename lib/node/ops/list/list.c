@@ -1,0 +1,452 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "codec/indices.h"
+#include "core/driver.h"
+#include "node/access/access.h"
+#include "node/kernel/node.h"
+
+/*
+ * A page is what the engine holds and what is history, merged in the order of the query; here by id, the oldest first.
+ *
+ *      engine:   4   7   9            asked first, up to live_end
+ *      history:  2   3   4   8        asked when all that had left the engine by then is stored, up to next
+ *      page:     2   3   4   7   8    4 left the engine in between: history is right; the page ends where one of the
+ *                                     two ends, at the limit, or where it is long enough
+ *
+ * So a task that leaves the engine meanwhile is in one of the two at least.
+ *
+ * Engine and store look at a bounded number of tasks and then end early. When nothing was found by then, the next such
+ * slice comes with the next step, so that nobody waits for more than one; after NODE_LIST_SLICES the empty page is answered.
+ *
+ * Whether a task was retried is told by its links alone, so those flags are the node's business: what they leave out is taken
+ * off the page when both have come together. Likewise the indices of an array, of which there may be a million: their ids
+ * are one block, so the next page begins behind it.
+ *
+ * Engine and store know neither owners nor rights. The node leaves out those tasks as they arrive, and asks for larger slices.
+ */
+#define NODE_LIST_SLICES 100
+#define NODE_LIST_SEARCH_SLICES 4 /* A search reads every row, so its client sees progress sooner. */
+#define NODE_LIST_FILTERED 256    /* the smallest slice when the node filters by owner or rights */
+
+struct node_list {
+	struct dtss_task_query query; /* after: where this slice begins */
+	struct spot *spots;           /* room for a page of each, and one more spot; used by all slices */
+	const struct dtss_task_view **live;
+	const struct dtss_task_view **tasks;
+	size_t live_count;
+	struct spot live_end; /* the engine was asked up to here */
+	uint32_t slices;
+	uint32_t limit;     /* of the page; query.limit is that of a slice */
+	const char *owner;  /* NULL: any */
+	uint32_t old;       /* 1: the store knows LIST alone */
+	uint32_t plain;     /* 1: the store rejects the filters of release 3, so the node alone applies them. */
+	uint32_t flags;     /* enum dtss_find_flag */
+	uint64_t block_end; /* of the last array: the id of its last index */
+};
+
+static struct spot node_list_spot(const struct node_list *l, const struct dtss_task_view *view)
+{
+	return query_spot(&l->query, view->id.v, view->finished_ns);
+}
+
+/* Returns 1 if the query has a filter that a store may not know. */
+static int node_list_is_new(const struct dtss_task_query *q)
+{
+	return q->search != NULL || q->key != NULL || q->depends_on.v != 0;
+}
+
+static int node_list_wants(const struct node_request *r, const struct dtss_task_view *view)
+{
+	const struct dtss_task_query *q = &r->list->query;
+	const char *owner = r->list->owner;
+
+	if ((node_list_is_new(q) || q->label_count > 0) && !dtss_task_query_match(q, view))
+		return 0;
+	if (owner != NULL && strcmp(owner, view->spec->owner != NULL ? view->spec->owner : "") != 0)
+		return 0;
+	return r->principal == NULL || node_access_lists(r, view);
+}
+
+/* An array that is not wanted still tells where its block of indices ends. */
+static int node_list_needs(const struct node_request *r, const struct dtss_task_view *view)
+{
+	return (r->list->flags & DTSS_FIND_NO_INDICES && view->spec->array != NULL) || node_list_wants(r, view);
+}
+
+/* ---- the engine's part ---- */
+
+static int node_list_copy(struct dtss_node *n, struct node_request *r, size_t count)
+{
+	struct node_list *l = r->list;
+	const struct spot *spots = l->spots;
+	struct record_links links;
+	struct dtss_task_view view;
+	size_t i;
+	int rc;
+
+	for (i = 0; i < count; i++) {
+		if (i > 0 && r->keep.total >= DTSS_LIST_BYTES_MAX) {
+			l->live_end = spots[i - 1]; /* there are more */
+			return 0;
+		}
+		memset(&view, 0, sizeof view);
+		rc = dtss_sched_task_get(n->sched, (dtss_task_id){ spots[i].id }, &view);
+		if (rc < 0)
+			return rc;
+		if (!node_list_needs(r, &view))
+			continue;
+		(void)retry_links(n->sched, view.id, &links);
+		(void)node_array_successor(n, &view, &links);
+		l->live[l->live_count] = keep_linked(&r->keep, &view, &links);
+		if (r->keep.failed)
+			return DTSS_E_NOMEM;
+		l->live_count++;
+	}
+	return 0;
+}
+
+static int node_list_live(struct dtss_node *n, struct node_request *r)
+{
+	struct node_list *l = r->list;
+	struct find f = find_begin(&l->query);
+	size_t count = 0;
+
+	l->live_count = 0;
+	if (f.more)
+		count = find_spots(n->sched, &f, l->spots, l->query.limit + 1);
+	l->live_end = f.at;
+	if (count > l->query.limit)
+		l->live_end = l->spots[--count - 1];
+	return node_list_copy(n, r, count);
+}
+
+/* ---- asking ---- */
+
+static void node_list_later(struct dtss_node *n, struct node_request *r)
+{
+	r->stage = NODE_STAGE_LIST_MORE;
+	node_queue_push(&n->later, r);
+}
+
+void node_list_look(struct dtss_node *n, struct node_request *r)
+{
+	int rc = node_list_live(n, r);
+
+	if (rc < 0) {
+		node_answer(n, r, rc, 0);
+		return;
+	}
+	r->seq = node_engine_seq(n);
+	if (!n->quiet && r->seq > n->stored)
+		node_hold(n, r, NODE_STAGE_LIST_STORED);
+	else
+		node_list_ask(n, r);
+}
+
+/* 0: what is wrong was answered. */
+static int node_list_check(struct dtss_node *n, struct node_request *r, const struct dtss_task_query *q)
+{
+	if (q->limit < 1 || q->limit > DTSS_LIST_MAX)
+		node_answer_invalid(n, r, "limit", "1..1000");
+	else if (q->order > DTSS_ORDER_NEWEST)
+		node_answer_invalid(n, r, "order", "oldest or newest");
+	else if ((q->flags &
+		  ~(uint32_t)(DTSS_FIND_RETRIED | DTSS_FIND_NOT_RETRIED | DTSS_FIND_NO_INDICES | DTSS_FIND_UNMET)) != 0)
+		node_answer_invalid(n, r, "flags", "only known flags");
+	else
+		return node_list_ids_check(n, r, q);
+	return 0;
+}
+
+/* Makes the query for the engine and the store. */
+static void node_list_widen(const struct node_request *r, struct dtss_task_query *q)
+{
+	const struct dtss_principal *p = r->principal;
+
+	if ((q->owner != NULL || q->label_count > 0 || !access_reads_all(p)) && q->limit < NODE_LIST_FILTERED)
+		q->limit = NODE_LIST_FILTERED;
+	if (p != NULL && p->role == DTSS_ROLE_READER && p->queue_count == 1 && q->queue == NULL)
+		q->queue = p->queues[0];
+	if (q->order == DTSS_ORDER_OLDEST && !query_by_time(q) && q->after < q->depends_on.v)
+		q->after = q->depends_on.v; /* A dependent has a higher ID than its dependency. */
+	q->flags = 0;
+	q->owner = NULL;
+}
+
+void node_list_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+{
+	struct dtss_task_query q;
+	struct node_list *l;
+
+	if (request->type == DTSS_REQUEST_LIST) {
+		q = query_of(&request->u.list);
+	} else if (request->u.find == NULL || size_import(&q, sizeof q, request->u.find) != 0) {
+		node_answer_invalid(n, r, "size", "a query whose struct size this library version supports");
+		return;
+	}
+	if (!node_list_check(n, r, &q))
+		return;
+	if (q.id_count > 0) {
+		node_list_ids_begin(n, r, &q);
+		return;
+	}
+	r->list = l = keep_take(&r->keep, sizeof *l);
+	if (l != NULL) {
+		l->flags = q.flags;
+		l->limit = q.limit;
+		l->owner = keep_string(&r->keep, q.owner);
+		node_list_widen(r, &q);
+		keep_query(&r->keep, &l->query, &q);
+		l->spots = keep_array(&r->keep, q.limit + 1, sizeof *l->spots);
+		l->live = keep_array(&r->keep, q.limit, sizeof *l->live);
+		l->tasks = keep_array(&r->keep, q.limit, sizeof *l->tasks);
+	}
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else if (depend_pending(n->sched)) /* The page would show a finished task whose dependents are still blocked. */
+		node_list_later(n, r);
+	else
+		node_list_look(n, r);
+}
+
+/* As a filter of the first release; 0: it cannot say that. */
+static int node_list_filter(const struct dtss_task_query *q, struct dtss_task_filter *ret_filter)
+{
+	memset(ret_filter, 0, sizeof *ret_filter);
+	ret_filter->states = q->states;
+	ret_filter->limit = q->limit;
+	ret_filter->after = q->after;
+	ret_filter->queue = q->queue;
+	ret_filter->name = q->name;
+	ret_filter->label_name = q->label_name;
+	ret_filter->label_value = q->label_value;
+	if (q->group != NULL && q->label_name != NULL)
+		return 0;
+	if (q->group != NULL) {
+		ret_filter->label_name = DTSS_LABEL_GROUP;
+		ret_filter->label_value = q->group;
+	}
+	return q->order == DTSS_ORDER_OLDEST && q->causes == 0 && q->worker == NULL && !query_by_time(q);
+}
+
+/* Stores that other people wrote may know the operations of the first release alone. */
+static int node_list_ask_old(struct dtss_node *n, struct node_request *r)
+{
+	struct dtss_store_op op;
+
+	memset(&op, 0, sizeof op);
+	op.type = DTSS_STORE_LIST;
+	if (!node_list_filter(&r->list->query, &op.u.list))
+		return DTSS_E_INVALID;
+	return node_store_submit(n, &op, &r->serial);
+}
+
+static int node_list_ask_find(struct dtss_node *n, struct node_request *r)
+{
+	struct dtss_task_query q = r->list->query;
+	struct dtss_store_op op = { .type = DTSS_STORE_FIND, .u.find = &q };
+
+	q.labels = NULL;
+	q.label_count = 0;
+	if (r->list->plain) {
+		q.search = q.key = NULL;
+		q.depends_on.v = 0;
+	}
+	return node_store_submit(n, &op, &r->serial);
+}
+
+/* After the store has rejected a query, chooses a simpler form of it. Returns 0 if there is none. */
+static int node_list_simplify(struct node_list *l)
+{
+	if (l->old)
+		return 0;
+	l->old = l->plain || !node_list_is_new(&l->query);
+	l->plain = 1;
+	return 1;
+}
+
+void node_list_ask(struct dtss_node *n, struct node_request *r)
+{
+	int rc;
+
+	do
+		rc = r->list->old ? node_list_ask_old(n, r) : node_list_ask_find(n, r);
+	while (rc == DTSS_E_INVALID && node_list_simplify(r->list));
+	if (rc == DTSS_E_INVALID) {
+		node_answer_invalid(
+			n, r, "",
+			"a filter by state, queue, name or label, oldest first (all that this store supports)");
+		return;
+	}
+	if (rc < 0) {
+		node_answer(n, r, rc, 0);
+		return;
+	}
+	r->stage = NODE_STAGE_LIST;
+	node_queue_push(&n->asked, r);
+}
+
+/* ---- the page ---- */
+
+struct node_page {
+	size_t count;    /* of the list's tasks */
+	struct spot end; /* what stands behind it belongs to a later page */
+	size_t live_at;  /* the next of the engine's */
+	int more;        /* some did not fit */
+	struct spot
+		past; /* no other comes before it but the indices of an array, which were left out; id 0: nothing is */
+};
+
+/* An index was left out, and so are all between it and the end of its block, where that is known. Who asks by time gets them
+ * one by one. */
+static void node_list_past(const struct node_list *l, struct node_page *page, const struct dtss_task_view *view)
+{
+	uint64_t array = view->spec->array_of, index = indices_from(view->spec->array, 0);
+
+	if (query_by_time(&l->query) || view->id.v != DTSS_ARRAY_TASK(array, index))
+		return; /* that of a retry is out of the block */
+	if (l->query.order == DTSS_ORDER_NEWEST)
+		page->past.id = array + 1;
+	else if (view->id.v < l->block_end)
+		page->past.id = l->block_end;
+}
+
+static void node_list_add(struct node_request *r, struct node_page *page, const struct dtss_task_view *view)
+{
+	struct node_list *l = r->list;
+	int retried = view != NULL && keep_links(view)->successor != 0; /* NULL: no memory, which fails soon */
+
+	if (l->flags & (retried ? DTSS_FIND_NOT_RETRIED : DTSS_FIND_RETRIED))
+		return;
+	if (l->flags & DTSS_FIND_NO_INDICES && view != NULL && view->spec->array != NULL) {
+		if (view->spec->array_of != 0) {
+			node_list_past(l, page, view);
+			return;
+		}
+		l->block_end = DTSS_ARRAY_TASK(view->id.v, indices_last(view->spec->array));
+		if (!node_list_wants(r, view))
+			return;
+	}
+	if (l->flags & DTSS_FIND_UNMET && view != NULL && !keep_links(view)->unmet)
+		return;
+	if (page->count == l->limit)
+		page->more = 1;
+	else
+		l->tasks[page->count++] = view;
+}
+
+/* The engine's tasks before that spot. */
+static void node_list_live_before(struct node_request *r, struct node_page *page, struct spot spot)
+{
+	const struct node_list *l = r->list;
+
+	while (page->live_at < l->live_count) {
+		const struct dtss_task_view *view = l->live[page->live_at];
+		struct spot at = node_list_spot(l, view);
+
+		if (!query_before(&l->query, at, spot) || query_before(&l->query, page->end, at))
+			return;
+		node_list_add(r, page, view);
+		page->live_at++;
+	}
+}
+
+static int node_list_history(struct dtss_node *n, struct node_request *r, struct node_page *page,
+			     const struct dtss_record *records, size_t count)
+{
+	struct node_list *l = r->list;
+	struct spot last = query_begin(&l->query), at;
+	struct dtss_task_view *view;
+	struct record_links links;
+	size_t used;
+	int rc;
+
+	for (; count > 0; records += used, count -= used) {
+		rc = dtss_task_view_decode(records, count, &n->mem, &view, &used);
+		if (rc < 0)
+			return rc;
+		DTSS_ASSERT(used > 0 && used <= count);
+		at = node_list_spot(l, view);
+		if (!query_before(&l->query, last, at)) { /* a page that goes back would be asked for again and again */
+			dtss_task_view_free(view, &n->mem);
+			return DTSS_E_CORRUPT;
+		}
+		last = at;
+		node_list_live_before(r, page, at);
+		if (page->live_at < l->live_count && l->live[page->live_at]->id.v == view->id.v)
+			page->live_at++;
+		links = record_links(records[0].data, records[0].len);
+		(void)node_array_successor(n, view, &links);
+		if (!query_before(&l->query, page->end, at) && node_list_needs(r, view))
+			node_list_add(r, page, keep_linked(&r->keep, view, &links));
+		dtss_task_view_free(view, &n->mem);
+		if (r->keep.failed)
+			return DTSS_E_NOMEM;
+	}
+	return 0;
+}
+
+/* Where the page ends, if the store said so. */
+static int node_list_end(const struct node_list *l, struct node_page *page, const struct dtss_store_done *done)
+{
+	struct spot next =
+		query_spot(&l->query, done->u.rows.next, query_by_time(&l->query) ? done->u.rows.next_ns : 0);
+
+	page->end = l->live_end;
+	if (done->u.rows.next == 0)
+		return 0;
+	if (!query_before(&l->query, query_begin(&l->query), next))
+		return DTSS_E_CORRUPT;
+	if (query_before(&l->query, next, page->end))
+		page->end = next;
+	return 0;
+}
+
+static void node_list_answer(struct dtss_node *n, struct node_request *r, struct node_page *page)
+{
+	struct node_list *l = r->list;
+	struct spot next = page->end, end = query_end(&l->query);
+	uint32_t slices = l->query.search != NULL || l->query.key != NULL ? NODE_LIST_SEARCH_SLICES : NODE_LIST_SLICES;
+
+	if (page->more)
+		next = node_list_spot(l, l->tasks[page->count - 1]);
+	else if (page->past.id != 0 && query_before(&l->query, next, page->past))
+		next = page->past;
+	if (next.id != end.id || next.ns != end.ns) {
+		r->answer.u.list.next = l->query.after = next.id;
+		r->answer.u.list.next_ns = l->query.after_ns = next.ns;
+		if (page->count == 0 && ++l->slices < slices) {
+			node_list_later(n, r);
+			return;
+		}
+	} else {
+		r->answer.u.list.next = 0;
+		r->answer.u.list.next_ns = 0;
+	}
+	r->answer.u.list.tasks = l->tasks;
+	r->answer.u.list.count = page->count;
+	node_answer(n, r, 0, r->seq);
+}
+
+void node_list_rows(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
+{
+	struct node_list *l = r->list;
+	struct node_page page;
+	int rc = done->result;
+
+	memset(&page, 0, sizeof page);
+	if (rc == DTSS_E_INVALID && node_list_simplify(l)) { /* it took what it does not know, and says so only now */
+		node_list_ask(n, r);
+		return;
+	}
+	if (rc == 0)
+		rc = node_list_end(l, &page, done);
+	if (rc == 0)
+		rc = node_list_history(n, r, &page, done->u.rows.records, done->u.rows.count);
+	if (rc < 0) {
+		node_answer(n, r, rc, 0);
+		return;
+	}
+	node_list_live_before(r, &page, query_end(&l->query));
+	node_list_answer(n, r, &page);
+}

@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "codec/progress.h"
+#include "core/driver.h"
+#include "node/kernel/node.h"
+#include "node/ops/log/result.h"
+
+/* Log bytes go past the engine, straight to the store; the engine only says whose they may be. */
+
+static int node_log_is_input(uint32_t stream)
+{
+	return stream == DTSS_LOG_INPUT || stream == DTSS_LOG_INPUT_END;
+}
+
+/* 0: the answer was given. */
+static int node_log_check(struct dtss_node *n, struct node_request *r, const struct dtss_log_chunk *chunk)
+{
+	struct dtss_problem problem;
+
+	if (chunk->stream < DTSS_LOG_STDOUT || chunk->stream > DTSS_LOG_STEPS) {
+		node_answer_invalid(n, r, "stream", "an enum dtss_log_stream value from 1 (stdout) to 8");
+		return 0;
+	}
+	if (chunk->stream == DTSS_LOG_RESULT)
+		return node_result_check(n, r, chunk);
+	if (node_log_is_input(chunk->stream) && chunk->offset + chunk->len > DTSS_LOG_STREAM_MAX) {
+		problem.field = "offset";
+		problem.expected = "at most 16777216 bytes of input";
+		problem.index = 0;
+		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
+		return 0;
+	}
+	if (chunk->stream == DTSS_LOG_STEPS && r->answer.type == DTSS_REQUEST_LOG_APPEND &&
+	    chunk->offset + chunk->len > DTSS_STEPS_BYTES_MAX) {
+		problem.field = "offset";
+		problem.expected = "at most 1048576 bytes of step results";
+		problem.index = 0;
+		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
+		return 0;
+	}
+	if (chunk->len > DTSS_LOG_CHUNK_MAX) {
+		problem.field = "len";
+		problem.expected = "at most 1048576 bytes at a time";
+		problem.index = 0;
+		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
+		return 0;
+	}
+	return 1;
+}
+
+void node_log_ask(struct dtss_node *n, struct node_request *r, uint32_t type, const struct dtss_log_chunk *chunk,
+		  uint64_t seq)
+{
+	struct dtss_store_op op;
+	int rc;
+
+	memset(&op, 0, sizeof op);
+	op.type = type;
+	op.u.log = *chunk;
+	/* A store that was written for release 0.2 may reject a field that it does not know. */
+	if (type == DTSS_STORE_LOG_APPEND && n->store_info.size >= sizeof n->store_info)
+		op.epoch = n->epoch;
+	rc = node_store_submit(n, &op, &r->serial);
+	if (rc < 0) {
+		node_answer(n, r, rc, 0);
+		return;
+	}
+	r->stage = NODE_STAGE_LOG;
+	r->seq = seq;
+	node_queue_push(&n->asked, r);
+}
+
+/* The input of a task that may still read it. */
+static int node_input_live(struct dtss_node *n, dtss_task_id task, struct dtss_log_chunk *chunk)
+{
+	struct dtss_task_view view;
+
+	memset(&view, 0, sizeof view);
+	if (dtss_sched_task_get(n->sched, task, &view) < 0 || dtss_task_state_terminal(view.state) ||
+	    view.spec->input == 0)
+		return 0;
+	chunk->fence = DTSS_INPUT_FENCE(view.spec->input);
+	return 1;
+}
+
+/* Progress stays in the engine's memory, so the response waits for no commit. */
+static void node_log_progress(struct dtss_node *n, struct node_request *r, dtss_task_id task,
+			      const struct dtss_log_chunk *chunk)
+{
+	struct progress progress;
+
+	if (chunk->data == NULL || chunk->offset != 0 || progress_decode(&progress, chunk->data, chunk->len) != 0)
+		node_answer_invalid(n, r, "data",
+				    "\"DONE TOTAL MESSAGE\" at offset 0, with DONE at most TOTAL (unless that is 0) "
+				    "and a message of at most 255 bytes");
+	else
+		node_answer(n, r, progress_set(n->sched, task, chunk->fence, &progress), 0);
+}
+
+void node_log_append(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+{
+	struct dtss_log_chunk chunk = request->u.log_append.chunk;
+	int live, rc;
+
+	if (chunk.stream == DTSS_LOG_PROGRESS) {
+		node_log_progress(n, r, request->u.log_append.task, &chunk);
+		return;
+	}
+	if (!node_log_check(n, r, &chunk))
+		return;
+	if (chunk.data == NULL && chunk.len > 0) {
+		node_answer_invalid(n, r, "data", "a non-NULL pointer to the data to append");
+		return;
+	}
+	if (node_log_is_input(chunk.stream))
+		live = node_input_live(n, request->u.log_append.task, &chunk);
+	else
+		live = dtss_sched_fence_live(n->sched, request->u.log_append.task, chunk.fence) ||
+		       (chunk.stream == DTSS_LOG_RESULT &&
+			node_result_late(n, request->u.log_append.task, chunk.fence));
+	if (!live) {
+		node_answer(n, r, DTSS_E_FENCED, node_engine_seq(n));
+		return;
+	}
+	if (node_store_is_full(n) && chunk.stream != DTSS_LOG_RESULT && chunk.stream != DTSS_LOG_STEPS &&
+	    !node_log_is_input(chunk.stream)) { /* The task goes on without its output. */
+		node_answer_full(n, r, DTSS_E_TOO_BIG);
+		return;
+	}
+	r->task = request->u.log_append.task;
+	r->chunk = chunk;
+	rc = chunk.stream == DTSS_LOG_RESULT ? node_result_frame(r, &chunk) : 0;
+	if (rc < 0) {
+		node_answer(n, r, rc, 0);
+		return;
+	}
+	node_log_ask(n, r, DTSS_STORE_LOG_APPEND, &chunk, 0);
+}
+
+void node_log_read(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+{
+	struct dtss_task_view view;
+	int rc;
+
+	if (!node_log_check(n, r, &request->u.log_read.chunk))
+		return;
+	r->task = request->u.log_read.task;
+	r->attempt = request->u.log_read.attempt;
+	r->chunk = request->u.log_read.chunk;
+	r->chunk.data = NULL;
+	if (r->chunk.stream == DTSS_LOG_RESULT)
+		node_result_whole(&r->chunk);
+	memset(&view, 0, sizeof view);
+	rc = dtss_sched_task_get(n->sched, r->task, &view);
+	if (rc == DTSS_E_NOT_FOUND)
+		node_lookup(n, r);
+	else if (rc < 0)
+		node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
+	else
+		node_log_task(n, r, &view, dtss_sched_seq(n->sched));
+}
+
+static void node_log_none(struct dtss_node *n, struct node_request *r, uint64_t seq)
+{
+	const struct dtss_problem problem = { "result", "an attempt that stored a result", 0 };
+
+	node_answer_words(r, &problem);
+	node_answer(n, r, DTSS_E_NOT_FOUND, seq);
+}
+
+static const struct dtss_attempt_view *node_log_attempt(const struct dtss_task_view *view, uint32_t attempt)
+{
+	size_t i;
+
+	for (i = view->attempt_count; i > 0; i--) {
+		if (attempt == 0 || view->attempts[i - 1].attempt == attempt)
+			return &view->attempts[i - 1];
+	}
+	return NULL;
+}
+
+/* Whether it has ended is looked at before its bytes are: what came last is then in them. */
+void node_log_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view, uint64_t seq)
+{
+	const struct dtss_attempt_view *attempt = node_log_attempt(view, r->attempt);
+	struct dtss_problem problem;
+
+	if (r->chunk.stream == DTSS_LOG_STEPS && r->attempt == 0) {
+		node_steps_task(n, r, view, seq);
+		return;
+	}
+	if (node_log_is_input(r->chunk.stream)) {
+		r->chunk.fence = DTSS_INPUT_FENCE(view->spec->input);
+		r->answer.u.log.ended = dtss_task_state_terminal(view->state) != 0;
+		node_log_ask(n, r, DTSS_STORE_LOG_READ, &r->chunk, seq);
+		return;
+	}
+	if (attempt == NULL && r->attempt != 0) {
+		problem.field = "attempt";
+		problem.expected = "the number of an existing attempt of this task";
+		problem.index = 0;
+		node_answer_problem(n, r, DTSS_E_NOT_FOUND, &problem);
+		return;
+	}
+	if (attempt == NULL && r->chunk.stream == DTSS_LOG_RESULT) {
+		node_log_none(n, r, seq);
+		return;
+	}
+	if (attempt == NULL) {
+		r->answer.u.log.offset = r->chunk.offset;
+		r->answer.u.log.ended = dtss_task_state_terminal(view->state) != 0;
+		node_answer(n, r, 0, seq);
+		return;
+	}
+	r->chunk.fence = attempt->fence;
+	r->answer.u.log.attempt = attempt->attempt;
+	r->answer.u.log.ended = attempt->state == DTSS_ATTEMPT_ENDED;
+	node_log_ask(n, r, DTSS_STORE_LOG_READ, &r->chunk, seq);
+}
+
+/* A store that has mixed up its answers: whoever asked has room for what was asked for, and for no more. */
+static int node_log_is_it(const struct node_request *r, const struct dtss_store_done *done)
+{
+	const struct dtss_log_chunk *got = &done->u.log;
+
+	return done->type != DTSS_STORE_LOG_READ || done->result != 0 ||
+	       (got->offset == r->chunk.offset && got->len <= r->chunk.len && (got->data != NULL || got->len == 0));
+}
+
+static void node_log_result(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
+{
+	int rc = done->result;
+
+	if (rc == 0 && done->type == DTSS_STORE_LOG_READ)
+		rc = node_result_read(r, &done->u.log);
+	else if (rc == 0)
+		r->answer.u.log.offset = r->chunk.len;
+	if (rc == DTSS_E_NOT_FOUND)
+		node_log_none(n, r, r->seq);
+	else
+		node_answer(n, r, rc, r->seq);
+}
+
+void node_log_done(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
+{
+	if (!node_log_is_it(r, done)) {
+		node_answer(n, r, DTSS_E_CORRUPT, 0);
+		return;
+	}
+	if (r->chunk.stream == DTSS_LOG_RESULT) {
+		node_log_result(n, r, done);
+		return;
+	}
+	if (done->type == DTSS_STORE_LOG_APPEND && node_steps_too_late(n, r, done)) {
+		node_answer(n, r, DTSS_E_FENCED, node_engine_seq(n));
+		return;
+	}
+	if (done->type == DTSS_STORE_LOG_READ && node_steps_go_on(n, r, done))
+		return;
+	r->answer.u.log.offset = done->u.log.offset;
+	if (done->result == 0 && done->type == DTSS_STORE_LOG_READ) {
+		r->answer.u.log.data = keep_bytes(&r->keep, done->u.log.data, done->u.log.len);
+		r->answer.u.log.len = done->u.log.len;
+	}
+	node_answer(n, r, done->result, r->seq);
+}

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "node/kernel/node.h"
+#include "node/ops/log/result.h"
+
+/*
+ * What an attempt leaves for others is a stream of its log, and as durable as its end. It is stored in one piece behind its
+ * length, so that an empty one is one too, and nothing that comes later can change it:
+ *
+ *      1 ─ length: three bytes, the lowest first ─ the bytes
+ *
+ * To change this, give the first byte another number, and read both.
+ */
+#define RESULT_FORMAT 1
+#define RESULT_HEAD 4
+
+int node_result_check(struct dtss_node *n, struct node_request *r, const struct dtss_log_chunk *chunk)
+{
+	struct dtss_problem problem;
+
+	if (chunk->offset != 0) {
+		node_answer_invalid(n, r, "offset", "0, because a result cannot be split into chunks");
+		return 0;
+	}
+	if (chunk->len <= DTSS_RESULT_LEN_MAX || r->answer.type == DTSS_REQUEST_LOG_READ)
+		return 1;
+	problem.field = "len";
+	problem.expected = "a result of at most 65536 bytes";
+	problem.index = 0;
+	node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
+	return 0;
+}
+
+/* A lost attempt that succeeded is believed while nobody else was given the task; so is what it leaves. */
+int node_result_late(const struct dtss_node *n, dtss_task_id task, uint64_t fence)
+{
+	const struct dtss_attempt_view *last;
+	struct dtss_task_view view;
+
+	memset(&view, 0, sizeof view);
+	if (dtss_sched_task_get(n->sched, task, &view) < 0 || view.attempt_count == 0)
+		return 0;
+	last = &view.attempts[view.attempt_count - 1];
+	return last->fence == fence && last->state == DTSS_ATTEMPT_ENDED && last->outcome.cause == DTSS_CAUSE_LOST &&
+	       dtss_task_edge(view.state, DTSS_TASK_SUCCEEDED);
+}
+
+int node_result_frame(struct node_request *r, struct dtss_log_chunk *chunk)
+{
+	unsigned char *bytes = keep_take(&r->keep, RESULT_HEAD + chunk->len);
+
+	DTSS_ASSERT(chunk->len <= DTSS_RESULT_LEN_MAX);
+	if (bytes == NULL)
+		return DTSS_E_NOMEM;
+	bytes[0] = RESULT_FORMAT;
+	bytes[1] = (unsigned char)(chunk->len & 0xff);
+	bytes[2] = (unsigned char)(chunk->len >> 8 & 0xff);
+	bytes[3] = (unsigned char)(chunk->len >> 16);
+	if (chunk->len > 0)
+		memcpy(bytes + RESULT_HEAD, chunk->data, chunk->len);
+	chunk->data = bytes;
+	chunk->len += RESULT_HEAD;
+	return 0;
+}
+
+void node_result_whole(struct dtss_log_chunk *chunk)
+{
+	chunk->offset = 0;
+	chunk->len = RESULT_HEAD + DTSS_RESULT_LEN_MAX;
+}
+
+int node_result_read(struct node_request *r, const struct dtss_log_chunk *stored)
+{
+	const unsigned char *bytes = stored->data;
+	size_t len;
+
+	if (stored->len == 0)
+		return DTSS_E_NOT_FOUND;
+	if (bytes[0] != RESULT_FORMAT)
+		return DTSS_E_VERSION;
+	len = stored->len < RESULT_HEAD ? SIZE_MAX : bytes[1] | (size_t)bytes[2] << 8 | (size_t)bytes[3] << 16;
+	if (len > stored->len - RESULT_HEAD)
+		return DTSS_E_CORRUPT;
+	r->answer.u.log.data = keep_bytes(&r->keep, bytes + RESULT_HEAD, len);
+	r->answer.u.log.len = len;
+	return r->keep.failed ? DTSS_E_NOMEM : 0;
+}
+
+int dtss_node_result(struct dtss_node *node, struct dtss_time now, uint64_t fence, const void *data, size_t len)
+{
+	struct dtss_request request;
+	struct node_taken *taken;
+	struct node_request *r;
+	int result;
+
+	if (!node_is_own(node))
+		return DTSS_E_FORKED;
+	node_enter(node);
+	node_events_drop(node);
+	taken = node_taken_find(node, fence);
+	if (taken == NULL || taken->state != NODE_TAKEN_GIVEN)
+		return DTSS_E_NOT_FOUND;
+	if (taken->has_result)
+		return DTSS_E_STATE;
+	r = node_await_new(node, DTSS_REQUEST_LOG_APPEND);
+	if (r == NULL)
+		return DTSS_E_NOMEM;
+	memset(&request, 0, sizeof request);
+	request.size = sizeof request;
+	request.type = DTSS_REQUEST_LOG_APPEND;
+	request.u.log_append.task = taken->task;
+	request.u.log_append.chunk.fence = fence;
+	request.u.log_append.chunk.stream = DTSS_LOG_RESULT;
+	request.u.log_append.chunk.data = len > 0 ? data : "";
+	request.u.log_append.chunk.len = len;
+	node_request_begin(node, now, r, &request);
+	if (!node_await(node, now, r))
+		return DTSS_E_UNKNOWN;
+	result = r->answer.result;
+	node_request_free(node, r);
+	taken = node_taken_find(node, fence); /* the rounds may have taken it away */
+	if (taken != NULL && result == 0)
+		taken->has_result = 1;
+	return result;
+}

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "node/kernel/node.h"
+
+/*
+ *      task ──► its attempts, the last first ──► the first with steps: all that is known
+ *       ▲                 │ none
+ *       └── the task whose place it took, unless that succeeded: then all is to be done again
+ */
+struct node_steps {
+	uint64_t *fences;
+	size_t left; /* to look at */
+	dtss_task_id before;
+};
+
+void node_steps_none(struct dtss_node *n, struct node_request *r)
+{
+	r->steps = NULL;
+	r->answer.u.log.offset = r->chunk.offset;
+	r->answer.u.log.ended = 1;
+	node_answer(n, r, 0, r->seq);
+}
+
+static void steps_look(struct dtss_node *n, struct node_request *r)
+{
+	struct node_steps *steps = r->steps;
+	struct dtss_task_view view;
+	int rc;
+
+	if (steps->left > 0) {
+		r->chunk.fence = steps->fences[--steps->left];
+		r->answer.u.log.ended = r->answer.u.log.ended ||
+					!dtss_sched_fence_live(n->sched, r->task, r->chunk.fence);
+		node_log_ask(n, r, DTSS_STORE_LOG_READ, &r->chunk, r->seq);
+		return;
+	}
+	if (steps->before.v == 0) {
+		node_steps_none(n, r);
+		return;
+	}
+	r->task = steps->before;
+	memset(&view, 0, sizeof view);
+	rc = dtss_sched_task_get(n->sched, r->task, &view);
+	if (rc == DTSS_E_NOT_FOUND)
+		node_lookup(n, r);
+	else if (rc < 0)
+		node_answer_engine(n, r, rc, r->seq);
+	else
+		node_steps_task(n, r, &view, r->seq);
+}
+
+void node_steps_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view, uint64_t seq)
+{
+	struct node_steps *steps = r->steps != NULL ? r->steps : keep_take(&r->keep, sizeof *steps);
+	size_t i;
+
+	r->seq = seq > r->seq ? seq : r->seq;
+	if (r->steps != NULL && view->state == DTSS_TASK_SUCCEEDED) {
+		node_steps_none(n, r);
+		return;
+	}
+	if (steps != NULL)
+		steps->fences = keep_array(&r->keep, view->attempt_count, sizeof steps->fences[0]);
+	if (r->keep.failed) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
+	for (i = 0; i < view->attempt_count; i++)
+		steps->fences[i] = view->attempts[i].fence;
+	steps->left = view->attempt_count;
+	steps->before = view->retry_of;
+	r->steps = steps;
+	steps_look(n, r);
+}
+
+int node_steps_too_late(const struct dtss_node *n, const struct node_request *r, const struct dtss_store_done *done)
+{
+	return r->chunk.stream == DTSS_LOG_STEPS && done->result == 0 &&
+	       !dtss_sched_fence_live(n->sched, r->task, r->chunk.fence);
+}
+
+int node_steps_go_on(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
+{
+	if (r->steps == NULL || done->result != 0 || done->u.log.len > 0 || r->chunk.offset > 0)
+		return 0;
+	steps_look(n, r);
+	return 1;
+}

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
+#include "core/driver.h"
+#include "node/cells/map.h"
+#include "node/kernel/node.h"
+
+/*
+ * DTSS_REQUEST_QUEUES adds the engine's counters to those of the store, so its cost depends on the number of queues alone. The
+ * engine is read first, and the store when it has every task that had left the engine by then. No task is missed, but one
+ * that finishes in between is counted twice.
+ */
+struct node_queues {
+	const char *after; /* NULL: from the first queue on */
+	size_t limit;
+	struct dtss_sum *live;
+	size_t live_count;
+	struct dtss_queue_view *views; /* of the first queues that the engine has, sorted by name */
+	size_t view_count;
+};
+
+static int queues_wanted(const struct node_request *r, const char *name)
+{
+	return (r->queues->after == NULL || strcmp(name, r->queues->after) > 0) &&
+	       dtss_principal_may_queue(r->principal, DTSS_RIGHT_READ, name);
+}
+
+/* One view beyond the limit tells whether another page follows. */
+static void queues_views(const struct dtss_node *n, struct node_request *r)
+{
+	struct node_queues *q = r->queues;
+	struct dtss_queue_view view = { .size = sizeof view, .queue = q->after };
+
+	q->views = keep_array(&r->keep, q->limit + 1, sizeof *q->views);
+	while (!r->keep.failed && q->view_count <= q->limit &&
+	       dtss_sched_queue_next(n->sched, view.queue, &view) == 0) {
+		view.queue = keep_string(&r->keep, view.queue);
+		if (!r->keep.failed && queues_wanted(r, view.queue))
+			q->views[q->view_count++] = view;
+	}
+}
+
+static void queues_from_engine(const struct dtss_node *n, struct node_request *r)
+{
+	struct node_queues *q = r->queues;
+	const uint32_t *counts;
+	const char *name;
+	size_t cursor = 0;
+
+	q->live = keep_array(&r->keep, queue_count(n->sched) * DTSS_TASK_STATES, sizeof *q->live);
+	while (!r->keep.failed && (counts = queue_next(n->sched, &cursor, &name)) != NULL) {
+		if (!queues_wanted(r, name))
+			continue;
+		name = keep_string(&r->keep, name);
+		for (uint32_t state = DTSS_TASK_BLOCKED; state < DTSS_TASK_STATES; state++)
+			if (counts[state] > 0)
+				q->live[q->live_count++] =
+					(struct dtss_sum){ .queue = name, .count = counts[state], .state = state };
+	}
+}
+
+static int queues_by_name(const void *a, const void *b)
+{
+	return strcmp(((const struct dtss_sum *)a)->queue, ((const struct dtss_sum *)b)->queue);
+}
+
+/* The names arrive in ascending order. A queue with only finished tasks gets an empty view. */
+static const struct dtss_queue_view *queues_view_of(struct node_request *r, size_t *at, const char *name)
+{
+	const struct node_queues *q = r->queues;
+	const struct dtss_queue_view empty = { .size = sizeof empty, .queue = name };
+
+	if (name != NULL && *at < q->view_count && strcmp(q->views[*at].queue, name) == 0)
+		return &q->views[(*at)++];
+	return keep_bytes(&r->keep, &empty, sizeof empty);
+}
+
+/* Makes the page from sums that are sorted by queue. */
+static void queues_page(struct node_request *r, const struct dtss_sum *sums, size_t sum_count)
+{
+	const size_t cap = sum_count < r->queues->limit ? sum_count : r->queues->limit;
+	struct dtss_queue_counts *queues = keep_array(&r->keep, cap, sizeof *queues);
+	size_t count = 0, view_at = 0;
+
+	for (size_t i = 0; i < sum_count && !r->keep.failed; i++) {
+		if (i == 0 || queues_by_name(&sums[i - 1], &sums[i]) != 0) {
+			r->answer.u.queues.more = count == cap;
+			if (count == cap)
+				break;
+			queues[count].name = keep_string(&r->keep, sums[i].queue);
+			queues[count].view = queues_view_of(r, &view_at, queues[count].name);
+			count++;
+		}
+		queues[count - 1].tasks[sums[i].state] += sums[i].count;
+		queues[count - 1].tasks[DTSS_TASK_NEW] += sums[i].count;
+	}
+	r->answer.u.queues.queues = queues;
+	r->answer.u.queues.count = count;
+}
+
+static int queues_merge(const struct dtss_node *n, struct node_request *r, const struct dtss_sum *stored,
+			size_t stored_count)
+{
+	const struct node_queues *q = r->queues;
+	const struct cell_map *map = cell_map(n);
+	const size_t placed = map != NULL ? map->placement_count : 0;
+	struct dtss_sum *sums =
+		keep_array(&r->keep, q->live_count + q->view_count + placed + stored_count + 1, sizeof *sums);
+	size_t count = 0;
+
+	if (sums == NULL)
+		return DTSS_E_NOMEM;
+	for (; count < q->live_count; count++)
+		sums[count] = q->live[count];
+	for (size_t i = 0; i < q->view_count; i++) /* A queue that has only settings is listed too. */
+		sums[count++] = (struct dtss_sum){ .queue = q->views[i].queue, .state = DTSS_TASK_BLOCKED };
+	for (size_t i = 0; i < placed; i++) /* So is one that was only placed in this cell. */
+		if (cell_list_has(map->placements[i].cells, n->sched_cfg.cell) &&
+		    queues_wanted(r, map->placements[i].queue))
+			sums[count++] =
+				(struct dtss_sum){ .queue = map->placements[i].queue, .state = DTSS_TASK_BLOCKED };
+	for (size_t i = 0; i < stored_count; i++) {
+		if (stored[i].state < DTSS_TASK_SUCCEEDED || stored[i].state >= DTSS_TASK_STATES)
+			return DTSS_E_CORRUPT;
+		if (queues_wanted(r, stored[i].queue))
+			sums[count++] = stored[i];
+	}
+	qsort(sums, count, sizeof *sums, queues_by_name);
+	queues_page(r, sums, count);
+	return r->keep.failed ? DTSS_E_NOMEM : 0;
+}
+
+void node_queues_resume(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
+{
+	struct dtss_store_op op = { .type = DTSS_STORE_SUMS };
+	int rc = done != NULL ? done->result : node_store_submit(n, &op, &r->serial);
+
+	if (rc < 0) {
+		node_answer(n, r, rc == DTSS_E_INVALID ? DTSS_E_UNSUPPORTED : rc, 0);
+	} else if (done != NULL) {
+		node_answer(n, r, queues_merge(n, r, done->u.sums.sums, done->u.sums.count), 0);
+	} else {
+		r->stage = NODE_STAGE_QUEUES;
+		node_queue_push(&n->asked, r);
+	}
+}
+
+void node_queues_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+{
+	if (request->u.queues.limit < 1 || request->u.queues.limit > DTSS_LIST_MAX) {
+		node_answer_invalid(n, r, "limit", "1..1000");
+		return;
+	}
+	r->queues = keep_take(&r->keep, sizeof *r->queues);
+	if (r->queues != NULL) {
+		r->queues->after = keep_string(&r->keep, request->u.queues.after);
+		r->queues->limit = request->u.queues.limit;
+		queues_from_engine(n, r);
+		queues_views(n, r);
+	}
+	if (r->queues == NULL || r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else if (!n->quiet && node_engine_seq(n) > n->stored)
+		node_hold(n, r, NODE_STAGE_QUEUES);
+	else
+		node_queues_resume(n, r, NULL);
+}

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <string.h>
+#include "codec/scope.h"
+#include "cron/cron.h"
+#include "node/access/access.h"
+#include "node/kernel/node.h"
+
+/*
+ * A schedule is run by hand. S17: a past slot gets a task only if it has none, which the labels of the tasks tell:
+ *
+ *	the schedule is past it ──► the engine has none ──► all is stored ──► history has none ──► submit
+ *	          ▲                                                                  │
+ *	          └───────────── another request fired that slot meanwhile ──────────┘
+ *
+ * The schedule itself comes back to a slot only when the clock is set back, and then the search begins again, too.
+ */
+#define FIRE_PAGE 100 /* tasks of history that one step looks at */
+
+struct node_fire {
+	char name[DTSS_NAME_LEN_MAX + 1];
+	char slot[SLOT_TEXT_MAX];
+	uint64_t owner; /* of the schedule, as a hash */
+	int64_t slot_ns;
+	uint64_t after; /* history was searched up to this id */
+	int outdated;   /* 1: the slot may have got a task since the search began */
+};
+
+/* By hand, whatever the time: its slot is now, but never one of the schedule's, which fall on whole seconds. */
+int64_t slot_by_hand(int64_t wall_ns)
+{
+	int64_t ms = wall_ns / (int64_t)NS_PER_MS;
+
+	return (ms % 1000 != 0 ? ms : ms - 1) * (int64_t)NS_PER_MS;
+}
+
+static void fires_outdate(const struct node_queue *queue, int64_t slot_ns)
+{
+	struct node_request *r;
+
+	for (r = queue->head; r != NULL; r = r->next)
+		if (r->stage == NODE_STAGE_FIRE && (slot_ns == 0 || r->fire->slot_ns == slot_ns))
+			r->fire->outdated = 1;
+}
+
+void schedule_fires_outdate(struct dtss_node *n, int64_t slot_ns)
+{
+	fires_outdate(&n->held, slot_ns);
+	fires_outdate(&n->asked, slot_ns);
+	fires_outdate(&n->later, slot_ns);
+}
+
+static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns)
+{
+	struct node_schedule *one = n->schedules.names[at];
+	const int in_order = r->fire != NULL && one->plan.def.overlap != DTSS_OVERLAP_ALLOW; /* It is a past time. */
+	const struct schedule_run run = { .slot_ns = slot_ns,
+					  .in_order = in_order,
+					  .backlog = in_order ? BACKLOG_BACKFILL : BACKLOG_NONE };
+	const int64_t last_ns = one->slots.last_ns;
+	int rc;
+
+	if (plan_needs_file(&one->plan.def)) {
+		node_answer_invalid(n, r, "name",
+				    "a schedule that can run without a file, but this one uses {} for a file path");
+		return;
+	}
+	if (node_store_is_full(n)) {
+		node_answer_full(n, r, DTSS_E_FULL);
+		return;
+	}
+	if (one->plan.def.each == NULL) {
+		rc = schedule_submit(n, now, one, &run);
+	} else if ((rc = schedule_settle(n, now, one)) == 0) { /* another slot may be under way */
+		one->slots.each_ns = slot_ns;
+		one->slots.each_after[0] = '\0';
+		one->each_in_order_ns = in_order ? slot_ns : 0;
+		rc = schedule_settle(n, now, one);
+		one->each_in_order_ns = 0;
+	}
+	if (one->slots.last_ns < last_ns)
+		one->slots.last_ns = last_ns; /* what is made up for later does not make it the last */
+	if (rc == 0)
+		rc = schedule_save(n, now, one);
+	if (rc != 0)
+		node_answer_engine(n, r, rc, 0);
+	else
+		schedule_answer(n, now, r, at);
+}
+
+/* ---- the search for a task of the slot ---- */
+
+static struct dtss_task_filter fire_filter(const struct node_fire *fire)
+{
+	struct dtss_task_filter filter;
+
+	memset(&filter, 0, sizeof filter);
+	filter.limit = FIRE_PAGE;
+	filter.after = fire->after;
+	filter.label_name = SLOT_LABEL;
+	filter.label_value = fire->slot;
+	return filter;
+}
+
+/* Of a task that has the slot: DTSS_E_CONFLICT, which the answer explains, if it has the schedule too. */
+static int fire_compare(struct node_request *r, const struct dtss_task_view *view)
+{
+	const char *name = slot_label(view->spec, SLOT_LABEL_SCHEDULE);
+	char expected[80];
+	struct dtss_problem problem = { "slot", expected, 0 };
+
+	if (name == NULL || strcmp(name, r->fire->name) != 0 || scope_hash(view->spec->owner) != r->fire->owner)
+		return 0;
+	snprintf(expected, sizeof expected, "a scheduled time that has no task yet, but it has task %llu",
+		 (unsigned long long)view->id.v);
+	node_answer_words(r, &problem);
+	return DTSS_E_CONFLICT;
+}
+
+static int fire_search_engine(struct dtss_node *n, struct node_request *r)
+{
+	struct dtss_task_filter filter = fire_filter(r->fire);
+	struct dtss_task_view view;
+	int rc;
+
+	while ((rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0 && (rc = fire_compare(r, &view)) == 0)
+		filter.after = view.id.v;
+	return rc == DTSS_E_NOT_FOUND ? 0 : rc;
+}
+
+static int fire_search_page(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
+{
+	struct dtss_task_view *view;
+	size_t at, used = 0;
+	int rc = done->result;
+
+	for (at = 0; rc == 0 && at < done->u.rows.count; at += used) {
+		rc = dtss_task_view_decode(done->u.rows.records + at, done->u.rows.count - at, &n->mem, &view, &used);
+		if (rc < 0)
+			return rc;
+		rc = fire_compare(r, view);
+		dtss_task_view_free(view, &n->mem);
+	}
+	if (rc == 0 && done->u.rows.next != 0 && done->u.rows.next <= r->fire->after)
+		return DTSS_E_CORRUPT; /* A page that goes back would be asked for again and again. */
+	return rc;
+}
+
+static void fire_ask(struct dtss_node *n, struct node_request *r)
+{
+	struct dtss_store_op op;
+	int rc;
+
+	memset(&op, 0, sizeof op);
+	op.type = DTSS_STORE_LIST;
+	op.u.list = fire_filter(r->fire);
+	rc = node_store_submit(n, &op, &r->serial);
+	if (rc < 0) {
+		node_answer(n, r, rc, 0);
+		return;
+	}
+	r->stage = NODE_STAGE_FIRE;
+	node_queue_push(&n->asked, r);
+}
+
+/* A slot that has come may still wait: for its splay, for its turn, or for an earlier task. */
+static int fire_is_early(const struct node_schedule *one, int64_t slot_ns, int64_t wall_ns)
+{
+	const struct timetable t = schedule_timetable(one);
+
+	return slot_ns > wall_ns || slot_ns == one->slots.queued_ns ||
+	       slot_ns >= timetable_next(&t, one->slots.decided_ns);
+}
+
+static void fire_search(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_schedule *one)
+{
+	struct dtss_problem early = { "slot", "a time in the past that the schedule will not run automatically", 0 };
+	int rc = schedule_settle(n, now, one);
+
+	r->fire->after = 0;
+	r->fire->outdated = 0;
+	if (rc == 0)
+		rc = fire_search_engine(n, r);
+	if (rc != 0)
+		node_answer(n, r, rc, node_engine_seq(n));
+	else if (fire_is_early(one, r->fire->slot_ns, now.wall_ns))
+		node_answer_problem(n, r, DTSS_E_STATE, &early);
+	else if (node_engine_seq(n) > n->stored)
+		node_hold(n, r, NODE_STAGE_FIRE);
+	else
+		fire_ask(n, r);
+}
+
+/* The search has ended with rc. The same request may have come again meanwhile, and the schedule may have gone. */
+static void fire_conclude(struct dtss_node *n, struct dtss_time now, struct node_request *r, int rc)
+{
+	size_t at;
+	struct node_schedule *one = schedule_find(n, r->fire->name, &at);
+
+	if (one != NULL && node_access_schedule_op(n, r, DTSS_SCHEDULE_FIRE, &one->plan.def))
+		return; /* Another owner's schedule has the name now, or this one was edited. */
+	if (schedule_change(n, now, r, r->fire->name))
+		return;
+	if (rc != 0) {
+		node_answer(n, r, rc, 0);
+	} else if (one == NULL) {
+		schedule_missing(n, r);
+	} else if (r->fire->outdated) {
+		fire_search(n, now, r, one);
+	} else {
+		schedule_fires_outdate(n, r->fire->slot_ns);
+		fire_submit(n, now, r, at, r->fire->slot_ns);
+	}
+}
+
+void schedule_fire_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_store_done *done)
+{
+	int rc = done != NULL ? fire_search_page(n, r, done) : 0;
+
+	if (done == NULL) {
+		fire_ask(n, r);
+	} else if (rc != 0 || done->u.rows.next == 0) {
+		fire_conclude(n, now, r, rc);
+	} else {
+		r->fire->after = done->u.rows.next;
+		node_queue_push(&n->later, r);
+	}
+}
+
+void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns)
+{
+	struct node_schedule *one = n->schedules.names[at];
+
+	if (slot_ns == 0) {
+		fire_submit(n, now, r, at, slot_by_hand(now.wall_ns));
+		return;
+	}
+	if (slot_ns % CRON_SECOND_NS != 0) {
+		node_answer_invalid(n, r, "slot", "a time in whole seconds");
+		return;
+	}
+	r->fire = keep_take(&r->keep, sizeof *r->fire);
+	if (r->fire == NULL) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
+	memcpy(r->fire->name, one->plan.def.name, strlen(one->plan.def.name) + 1);
+	slot_text(r->fire->slot, slot_ns);
+	r->fire->slot_ns = slot_ns;
+	r->fire->owner = scope_hash(one->plan.def.task->owner);
+	fire_search(n, now, r, one);
+}

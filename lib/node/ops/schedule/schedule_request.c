@@ -1,0 +1,370 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "node/kernel/node.h"
+#include "node/kernel/older.h"
+
+#define VALUE_NAME(name, kind, rest)                                                                                   \
+	do {                                                                                                           \
+		memcpy(name, kind, sizeof kind - 1);                                                                   \
+		memcpy((name) + sizeof kind - 1, rest, strlen(rest) + 1);                                              \
+	} while (0)
+
+/* ---- verbs ---- */
+
+void schedule_answer(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at)
+{
+	schedule_view(n, now, r, at, 1);
+	if (r->once != NULL)
+		node_once_end(n, r);
+	node_answer(n, r, 0, node_engine_seq(n));
+}
+
+/* Agents learn of a change in the watched files from the response to a heartbeat, so they are asked for one now. */
+static void schedule_wake_agents(struct dtss_node *n, uint64_t watched_before)
+{
+	if (n->schedules.watched != watched_before)
+		node_guests_recall(n);
+}
+
+void schedule_missing(struct dtss_node *n, struct node_request *r)
+{
+	struct dtss_problem problem = { "name", "the name of a schedule", 0 };
+
+	node_answer_problem(n, r, DTSS_E_NOT_FOUND, &problem);
+}
+
+static int same_text(const char *a, const char *b)
+{
+	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+/* An interval goes on as it went, whatever else is changed. */
+static int same_times(const struct dtss_schedule *a, const struct dtss_schedule *b)
+{
+	return same_text(a->when, b->when) && same_text(a->zone, b->zone) && a->rules == b->rules &&
+	       a->begin_ns == b->begin_ns && a->end_ns == b->end_ns;
+}
+
+/* An edit gets room for both values first: the new progress beside the old definition would lose its signals. */
+static int schedule_write(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one, int edit)
+{
+	char name[DTSS_VALUE_NAME_LEN_MAX + 1];
+	int rc = edit ? schedule_save_prepare(n, one) : schedule_save(n, now, one);
+
+	VALUE_NAME(name, "schedule/", one->plan.def.name);
+	if (rc == 0)
+		rc = node_engine_put(n, now, name, one->plan.bytes, one->plan.len);
+	return rc == 0 && edit ? schedule_save(n, now, one) : rc;
+}
+
+/* The definition in place of what was there; progress stays, and what comes from now on is the new one's. */
+static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct node_schedule *made,
+			    struct node_schedule *old, size_t at)
+{
+	struct node_schedules *all = &n->schedules;
+	int same_signal = old != NULL && same_text(old->plan.def.signal, made->plan.def.signal);
+	int rc = schedule_reserve(n);
+
+	if (rc == 0 && old != NULL) {
+		const struct dtss_schedule def = old->plan.def;
+
+		old->plan.def.splay_ms = 0; /* what has come is the old one's, though its splay is not over */
+		if (!same_times(&made->plan.def, &def))
+			old->plan.def.missed = DTSS_MISSED_SKIP; /* what still waits for its turn has none any more */
+		rc = schedule_settle(n, now, old);
+		old->plan.def = def;
+		made->slots = old->slots;
+		if ((def.task_count > 0) != (made->plan.def.task_count > 0))
+			made->slots.last_task = 0; /* Clients derive the last run's group from it. */
+		if (rc == 0)
+			rc = schedule_each_load(n, made);
+	} else {
+		made->slots.created_ns = now.wall_ns;
+	}
+	if (!same_signal)
+		made->slots.signal = node_engine_seq(n); /* earlier ones do not concern it */
+	if (made->slots.decided_ns < now.wall_ns && (old == NULL || !same_times(&made->plan.def, &old->plan.def)))
+		made->slots.decided_ns = made->slots.clock_ns = now.wall_ns;
+	made->due_ns = now.wall_ns;
+	if (rc == 0)
+		rc = schedule_write(n, now, made, old != NULL);
+	if (rc != 0)
+		return rc;
+	if (old == NULL) {
+		schedule_add(n, made);
+		return 0;
+	}
+	if (same_signal)
+		made->owed = old->owed;
+	else
+		schedule_owed_forget(all, old);
+	schedule_leave(all, old);
+	all->names[at] = made;
+	schedule_enter(all, made);
+	schedule_free(n, old);
+	return 0;
+}
+
+static int schedule_decode(struct dtss_node *n, const struct dtss_schedule *def, struct node_schedule **ret_made)
+{
+	size_t len = plan_encode(def, NULL, 0);
+	struct node_schedule *made = n->mem.alloc(n->mem.ctx, sizeof *made);
+	uint8_t *bytes = n->mem.alloc(n->mem.ctx, len);
+	int rc = made != NULL && bytes != NULL ? 0 : DTSS_E_NOMEM;
+
+	if (rc == 0) {
+		memset(made, 0, sizeof *made);
+		(void)plan_encode(def, bytes, len);
+		rc = plan_decode(&made->plan, bytes, len, &n->mem);
+	}
+	if (bytes != NULL)
+		n->mem.release(n->mem.ctx, bytes, len);
+	if (rc != 0 && made != NULL)
+		n->mem.release(n->mem.ctx, made, sizeof *made);
+	else
+		*ret_made = made;
+	return rc;
+}
+
+/* old is the schedule that has the same name, or NULL. */
+static int schedule_may_put(const struct dtss_node *n, const struct node_request *r, uint32_t what,
+			    const struct node_schedule *old, struct dtss_problem *problem)
+{
+	if (old != NULL && what == DTSS_SCHEDULE_ADD) {
+		problem->field = "name";
+		problem->expected = "a name that no other schedule uses";
+		return DTSS_E_CONFLICT;
+	}
+	if (old != NULL && node_older_drops(r, &old->plan.def)) {
+		problem->field = "schedule";
+		problem->expected = "a client of release 0.3 or later, because the existing schedule has fields that "
+				    "release 0.2 would drop; upgrade the program, or remove the schedule first";
+		return DTSS_E_UNSUPPORTED;
+	}
+	if (old == NULL && n->schedules.count == DTSS_SCHEDULES_MAX) {
+		problem->field = "name";
+		problem->expected = "at most 100000 schedules";
+		return DTSS_E_FULL;
+	}
+	return 0;
+}
+
+static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t what,
+			 const struct dtss_schedule *theirs)
+{
+	struct dtss_problem problem = { "schedule", "a schedule definition", 0 };
+	struct node_schedule *made = NULL, *old;
+	const struct node_zone *zone = NULL;
+	struct dtss_schedule def;
+	size_t at;
+	int rc = theirs != NULL ? plan_import(&def, theirs, &problem) : DTSS_E_INVALID;
+
+	if (rc == 0 && schedule_zone(n, now, def.zone, &zone) != 0) {
+		problem.field = "zone";
+		problem.expected = "a time zone that is installed on the scheduler's host";
+		rc = DTSS_E_INVALID;
+	}
+	if (rc != 0) {
+		node_answer_problem(n, r, rc, &problem);
+		return;
+	}
+	old = schedule_find(n, def.name, &at);
+	rc = schedule_may_put(n, r, what, old, &problem);
+	if (rc != 0) {
+		node_answer_problem(n, r, rc, &problem);
+		return;
+	}
+	rc = schedule_decode(n, &def, &made);
+	if (rc == 0) {
+		made->zone = zone;
+		if (def.signal == NULL &&
+		    plan_next(&made->plan, zone != NULL ? &zone->zone : NULL, now.wall_ns) == INT64_MAX) {
+			schedule_free(n, made);
+			problem.field = def.end_ns != 0 ? "end" : "when";
+			problem.expected = def.end_ns != 0 ?
+						   "a time after the next run; this schedule would never run" :
+						   "an expression with at least one run time in the future";
+			node_answer_problem(n, r, DTSS_E_INVALID, &problem);
+			return;
+		}
+		if (old != NULL)
+			node_audit_change(r, &old->plan.def, &made->plan.def);
+		rc = r->keep.failed ? DTSS_E_NOMEM : schedule_replace(n, now, made, old, at);
+		if (rc != 0)
+			schedule_free(n, made);
+	}
+	if (rc != 0)
+		node_answer(n, r, rc, 0);
+	else
+		schedule_answer(n, now, r, at);
+}
+
+static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			    struct node_schedule *one, size_t at)
+{
+	struct node_schedules *all = &n->schedules;
+	char name[DTSS_VALUE_NAME_LEN_MAX + 1];
+	int rc;
+
+	VALUE_NAME(name, "schedule/", one->plan.def.name);
+	rc = node_engine_put(n, now, name, NULL, 0);
+	VALUE_NAME(name, "slots/", one->plan.def.name);
+	if (rc == 0)
+		rc = node_engine_put(n, now, name, NULL, 0);
+	if (rc == 0) {
+		schedule_owed_forget(all, one);
+		schedule_leave(all, one);
+		memmove(all->names + at, all->names + at + 1, (all->count - at) * sizeof *all->names);
+		all->changes++;
+		schedule_free(n, one);
+		r->answer.u.schedules.count = 0;
+		if (r->once != NULL)
+			node_once_end(n, r);
+	}
+	node_answer(n, r, rc, node_engine_seq(n));
+}
+
+static void schedule_pause(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_schedule *one,
+			   size_t at, uint32_t paused)
+{
+	int rc = schedule_settle(n, now, one);
+
+	if (rc == 0 && one->slots.paused != paused) {
+		schedule_leave(&n->schedules, one);
+		one->slots.paused = paused;
+		rc = schedule_save(n, now, one);
+		one->slots.paused = rc == 0 ? paused : !paused;
+		one->due_ns = now.wall_ns;
+		schedule_enter(&n->schedules, one);
+	}
+	if (rc != 0)
+		node_answer(n, r, rc, 0);
+	else
+		schedule_answer(n, now, r, at);
+}
+
+/* A file that has come for this schedule alone. It stays where it is while a pause lasts, and its agent comes again. */
+static void schedule_file(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_schedule *one,
+			  size_t at, const struct dtss_schedule_request *request)
+{
+	struct dtss_problem problem = { "name", "a schedule that watches files and is not paused", 0 };
+	int rc;
+
+	if (request->payload == NULL || strlen(request->payload) > DTSS_SIGNAL_LEN_MAX) {
+		node_answer_invalid(n, r, "payload", "a path of at most 65536 bytes");
+		return;
+	}
+	if (!signal_is_file(one->plan.def.signal) || one->slots.paused) {
+		node_answer_problem(n, r, DTSS_E_STATE, &problem);
+		return;
+	}
+	rc = schedule_submit_file(n, now, one, request->payload);
+	if (rc != 0)
+		node_answer_engine(n, r, rc, node_engine_seq(n));
+	else
+		schedule_answer(n, now, r, at);
+}
+
+static void schedule_take_signal(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				 const struct dtss_schedule_request *request)
+{
+	struct dtss_problem full = { "signal", "fewer pending signals (too many runs are waiting for space in a queue)",
+				     0 };
+	size_t count = 0, tasks = 0;
+	int rc;
+
+	if (request->payload != NULL && strlen(request->payload) > DTSS_SIGNAL_LEN_MAX) {
+		node_answer_invalid(n, r, "payload", "at most 65536 bytes");
+		return;
+	}
+	rc = schedule_signal_put(n, now, request->name, request->payload, &count, &tasks);
+	if (rc == DTSS_E_FULL)
+		node_answer_words(r, &full);
+	if (rc != 0) {
+		node_answer(n, r, rc, 0);
+		return;
+	}
+	r->answer.u.schedules.count = count;
+	r->answer.u.schedules.more = (uint32_t)tasks;
+	if (r->once != NULL && count + tasks > 0) /* else the same may find somebody later */
+		node_once_end(n, r);
+	node_answer(n, r, 0, node_engine_seq(n));
+}
+
+/* A change is done once if its sender wants that, and who repeats it is told how things stand. */
+int schedule_change(struct dtss_node *n, struct dtss_time now, struct node_request *r, const char *name)
+{
+	size_t at;
+
+	if (n->quiet || r->keep.failed) { /* Without its copy of the key, the request could be done twice. */
+		node_answer(n, r, n->quiet ? DTSS_E_NOSPC : DTSS_E_NOMEM, 0);
+		return 1;
+	}
+	if (r->once != NULL && name != NULL && schedule_find(n, name, &at) != NULL)
+		schedule_view(n, now, r, at, 1);
+	return node_once_begin(n, now, r, 1);
+}
+
+/* 1: the request was answered. */
+static int schedule_admit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_schedule_request *request)
+{
+	const char *name = request->schedule != NULL ? request->schedule->name : request->name;
+
+	if (request->what == DTSS_SCHEDULE_GET || request->what == DTSS_SCHEDULE_LIST) {
+		r->once = NULL;
+		return 0;
+	}
+	return schedule_change(n, now, r, request->what != DTSS_SCHEDULE_SIGNAL ? name : NULL);
+}
+
+void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			   const struct dtss_schedule_request *theirs)
+{
+	const uint64_t watched = n->schedules.watched;
+	struct dtss_schedule_request request;
+	struct node_schedule *one;
+	size_t at;
+
+	if (theirs == NULL || size_import(&request, sizeof request, theirs) != 0) {
+		node_answer_invalid(n, r, "schedule", "a request that this library version supports");
+		return;
+	}
+	if (schedule_admit(n, now, r, &request))
+		return;
+	if (request.what == DTSS_SCHEDULE_PUT || request.what == DTSS_SCHEDULE_ADD) {
+		schedule_put(n, now, r, request.what, request.schedule);
+		schedule_wake_agents(n, watched);
+		return;
+	}
+	if (request.what == DTSS_SCHEDULE_LIST) {
+		schedule_list(n, now, r, &request);
+		node_answer(n, r, 0, node_engine_seq(n));
+		return;
+	}
+	if (request.name == NULL || request.name[0] == '\0' || strlen(request.name) > DTSS_NAME_LEN_MAX) {
+		node_answer_invalid(n, r, "name", "1 to 255 bytes");
+		return;
+	}
+	if (request.what == DTSS_SCHEDULE_SIGNAL) {
+		schedule_take_signal(n, now, r, &request);
+		return;
+	}
+	one = schedule_find(n, request.name, &at);
+	if (one == NULL ||
+	    (request.what == DTSS_SCHEDULE_FILE && request.slot_ns != 0 && one->slots.created_ns != request.slot_ns))
+		schedule_missing(n, r); /* or it is another one of that name */
+	else if (request.what == DTSS_SCHEDULE_REMOVE)
+		schedule_remove(n, now, r, one, at);
+	else if (request.what == DTSS_SCHEDULE_PAUSE || request.what == DTSS_SCHEDULE_RESUME)
+		schedule_pause(n, now, r, one, at, request.what == DTSS_SCHEDULE_PAUSE);
+	else if (request.what == DTSS_SCHEDULE_FIRE)
+		schedule_fire(n, now, r, at, request.slot_ns);
+	else if (request.what == DTSS_SCHEDULE_FILE)
+		schedule_file(n, now, r, one, at, &request);
+	else if (request.what == DTSS_SCHEDULE_GET)
+		schedule_get(n, now, r, at);
+	else
+		node_answer_invalid(n, r, "what", "an enum dtss_schedule_verb value");
+	schedule_wake_agents(n, watched);
+}

@@ -1,0 +1,462 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
+#include "codec/array_labels.h"
+#include "core/driver.h"
+#include "node/kernel/node.h"
+
+/*
+ * A verb on all tasks that a query finds. The node asks itself, page by page, as a program would, and each of these parts is
+ * answered when it is stored:
+ *
+ *      r ──► FIND ──► a page ──► CANCEL, CANCEL, CANCEL … ──► FIND ──► …      until there are no more, or time is up
+ *                                    └─ answered: parts ─┘
+ *
+ * So what stands between two pages of one waits no longer than for one page. Tasks that come while it goes on are not
+ * concerned, or one that fails again and again would be retried for ever.
+ *
+ * The tasks of a page go in several waves if they depend on each other: a retry must find the retries of its dependencies,
+ * and a removal must find that its dependents are gone.
+ *
+ * A dependency that was retried earlier has a higher ID than its dependent, so it can be in a later page. The dependent's
+ * retry finds that out (deps/latest.c) and is postponed. Both go onto a stack, the dependency on top, which is emptied before
+ * the page continues.
+ */
+#define NODE_MANY_PAGE 256  /* some ms, mostly of the store */
+#define NODE_MANY_LOOK 1000 /* the same when they are only counted */
+#define NODE_MANY_MS 1000   /* then it tells how far it is */
+
+struct many_item {
+	uint64_t id;
+	uint64_t first;  /* The first task of its lineage, which is newer than the first of each dependency. */
+	uint64_t oldest; /* The lowest ID by which a dependent can refer to it. */
+	uint64_t newest_dependency; /* 0: none matters. */
+	int follows;
+};
+
+/* The token of a part says how it is counted. */
+enum many_token {
+	MANY_FOLLOWS = 1, /* The scheduler may have retried the task by itself just now, which counts as done. */
+	MANY_AHEAD = 2    /* The task is from a later page, and has not been counted as found. */
+};
+
+struct many_pending {
+	struct many_pending *next;
+	uint64_t id;
+	uint64_t token;
+	uint64_t level; /* The tasks of one level go in one wave. */
+	int orders;     /* 0: its dependencies have had their turn. */
+};
+
+struct node_many {
+	struct many_pending *stack;
+	struct many_pending *postponed, *ahead; /* Found by the current wave, and not yet on the stack. */
+	uint64_t level;
+	int page_left; /* 1: time was up in the middle of a page. */
+	int orders;    /* 1: the next parts let dependencies in later pages go first. */
+	struct many_item items[NODE_MANY_PAGE];
+	size_t item_count, item_at;
+	int needed; /* 1: a removal was refused because of a dependent, and the request holds the reason. */
+	struct dtss_task_query query; /* after: the next page */
+	struct dtss_many_done done;
+	uint64_t until_ns;
+	int64_t begin_ns; /* by the wall clock */
+	uint64_t after;   /* where the last page began */
+	int64_t after_ns;
+	uint32_t verb;
+	uint32_t flags;
+	uint32_t parts; /* that are not answered */
+	int32_t error;
+};
+
+#define STATE(name) (UINT32_C(1) << DTSS_TASK_##name)
+#define STATES_WAITING (STATE(BLOCKED) | STATE(DELAYED) | STATE(READY))
+#define STATES_BAD (STATE(FAILED) | STATE(EXPIRED) | STATE(QUARANTINED))
+#define STATES_ENDED (STATES_BAD | STATE(SUCCEEDED) | STATE(CANCELLED) | STATE(SKIPPED))
+
+static const struct many_verb {
+	uint32_t type;
+	uint32_t states; /* that it can concern */
+	uint32_t meant;  /* when none are named */
+	const char *expected;
+} many_verbs[] = {
+	{ DTSS_REQUEST_CANCEL, STATES_WAITING | STATE(HELD) | STATE(LEASED) | STATE(RUNNING),
+	  STATES_WAITING | STATE(HELD) | STATE(LEASED) | STATE(RUNNING),
+	  "an unfinished state: blocked, held, delayed, ready, leased or running" },
+	{ DTSS_REQUEST_HOLD, STATES_WAITING, STATES_WAITING | STATE(RUNNING),
+	  "a state that can be held: blocked, delayed or ready" },
+	{ DTSS_REQUEST_RELEASE, STATE(HELD), STATE(HELD), "held" },
+	{ DTSS_REQUEST_RETRY, STATES_ENDED, STATES_BAD,
+	  "a terminal state: succeeded, failed, cancelled, skipped, expired or quarantined" },
+	{ DTSS_REQUEST_REMOVE, STATES_ENDED, STATES_ENDED,
+	  "a terminal state: succeeded, failed, cancelled, skipped, expired or quarantined" },
+};
+
+static const struct many_verb *many_verb(uint32_t type)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof many_verbs / sizeof many_verbs[0]; i++)
+		if (many_verbs[i].type == type)
+			return &many_verbs[i];
+	return NULL;
+}
+
+/* ---- parts ---- */
+
+/* In the name of who asked. */
+static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct dtss_request *request)
+{
+	int refusal = node_refusal(n, request->type);
+	struct node_request *part;
+	uint64_t before;
+
+	if (refusal == 0)
+		refusal = node_actor_reserve(n, r->actor);
+	part = refusal == 0 ? node_request_new(n, request->token, request->type) : NULL;
+	if (part == NULL) {
+		r->many->error = refusal != 0 ? refusal : DTSS_E_NOMEM;
+		return;
+	}
+	before = snapshot_seq(n->sched);
+	r->many->parts++;
+	part->whole = r;
+	part->actor = r->actor;
+	part->principal = r->principal;
+	part->orders = r->many->orders && request->type == DTSS_REQUEST_RETRY;
+	part->all_indices = r->all_indices;
+	request->size = sizeof *request;
+	node_request_begin(n, now, part, request);
+	node_actor_did(n, r->actor, before);
+}
+
+static void many_look(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct node_many *m = r->many;
+	struct dtss_request request;
+
+	memset(&request, 0, sizeof request);
+	request.type = DTSS_REQUEST_FIND;
+	request.u.find = &m->query;
+	m->after = m->query.after;
+	m->after_ns = m->query.after_ns;
+	many_ask(n, now, r, &request);
+}
+
+/* The last task of a group is there for when all others have ended, also because they were cancelled, and that may happen
+ * just now. Who names it, or finds it at work, means it. */
+static int many_spares(const struct node_many *m, const struct dtss_task_view *view)
+{
+	if (m->verb == DTSS_REQUEST_HOLD) /* Of the running tasks, only an array can be held. */
+		return view->state == DTSS_TASK_RUNNING && view->attempt_count > 0;
+	if (m->verb != DTSS_REQUEST_CANCEL || m->query.id_count > 0 || !group_is_final(view->spec) ||
+	    view->state == DTSS_TASK_HELD)
+		return 0;
+	return view->attempt_count == 0 || view->attempts[0].granted_ns >= m->begin_ns;
+}
+
+static struct many_item many_item(uint32_t verb, const struct dtss_task_view *view)
+{
+	const struct dtss_task_spec *spec = view->spec;
+	struct many_item item = { .id = view->id.v, .first = keep_links(view)->first };
+
+	if (item.first == 0)
+		item.first = view->retry_of.v != 0 ? view->retry_of.v : item.id;
+	item.oldest = spec->array_of != 0 ? spec_array_origin(spec) : item.first;
+	item.follows = view->state == DTSS_TASK_SKIPPED || (verb == DTSS_REQUEST_RETRY && group_is_final(spec));
+	if (verb != DTSS_REQUEST_RETRY && (verb != DTSS_REQUEST_REMOVE || view->state == DTSS_TASK_SUCCEEDED))
+		return item;
+	for (size_t i = 0; i < spec->after_count; i++)
+		if (item.newest_dependency < spec->after[i].task.v)
+			item.newest_dependency = spec->after[i].task.v;
+	if (verb == DTSS_REQUEST_RETRY && spec->after_group != NULL)
+		item.newest_dependency = UINT64_MAX;
+	return item;
+}
+
+/* Tasks that wait for a group come last. */
+static int many_dependencies_first(const void *a, const void *b)
+{
+	const struct many_item *x = a, *y = b;
+	int x_last = x->newest_dependency == UINT64_MAX, y_last = y->newest_dependency == UINT64_MAX;
+
+	if (x_last != y_last)
+		return x_last - y_last;
+	return x->first != y->first ? (x->first > y->first) - (x->first < y->first) : (x->id > y->id) - (x->id < y->id);
+}
+
+static int many_dependents_first(const void *a, const void *b)
+{
+	return many_dependencies_first(b, a);
+}
+
+/* Starts the operation on the next tasks, up to one that may have to wait for the outcome of an earlier one. */
+static void many_wave(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct node_many *m = r->many;
+	uint64_t oldest = UINT64_MAX, newest_dependency = 0;
+
+	m->orders = m->query.after != 0;
+	for (size_t begin = m->item_at; m->item_at < m->item_count && m->error == 0; m->item_at++) {
+		const struct many_item *item = &m->items[m->item_at];
+		struct dtss_request request = { .type = m->verb,
+						.token = item->follows ? MANY_FOLLOWS : 0,
+						.u.task = { item->id } };
+
+		if (m->item_at > begin && (m->verb == DTSS_REQUEST_RETRY ? item->newest_dependency >= oldest :
+									   item->oldest <= newest_dependency))
+			return;
+		oldest = item->oldest < oldest ? item->oldest : oldest;
+		if (newest_dependency < item->newest_dependency)
+			newest_dependency = item->newest_dependency;
+		many_ask(n, now, r, &request);
+	}
+}
+
+static void many_push(struct node_request *r, struct many_pending **list, struct many_pending entry)
+{
+	struct many_pending *pending = keep_take(&r->keep, sizeof *pending);
+
+	if (pending == NULL) {
+		r->many->error = DTSS_E_NOMEM;
+		return;
+	}
+	*pending = entry;
+	pending->next = *list;
+	*list = pending;
+}
+
+int node_many_first(struct node_request *r, const struct dtss_task_view *dependency)
+{
+	struct node_many *m = r->whole->many;
+
+	if (dependency->id.v >= m->done.below || !dtss_task_query_match(&m->query, dependency) ||
+	    (dependency->spec->array_of != 0 && m->query.flags & DTSS_FIND_NO_INDICES))
+		return 0;
+	many_push(r->whole, &m->ahead,
+		  (struct many_pending){ .id = dependency->id.v, .token = MANY_AHEAD, .orders = 1 });
+	return 1;
+}
+
+static void many_stack(struct node_many *m, struct many_pending **list)
+{
+	struct many_pending *pending;
+
+	m->level++;
+	while ((pending = *list) != NULL) {
+		*list = pending->next;
+		pending->level = m->level;
+		pending->next = m->stack;
+		m->stack = pending;
+	}
+}
+
+static void many_stack_wave(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct node_many *m = r->many;
+	const uint64_t level = m->stack->level;
+
+	for (size_t i = 0; i < NODE_MANY_PAGE && m->stack != NULL && m->stack->level == level && m->error == 0; i++) {
+		struct dtss_request request = { .type = m->verb, .token = m->stack->token, .u.task = { m->stack->id } };
+
+		m->orders = m->stack->orders;
+		m->stack = m->stack->next;
+		many_ask(n, now, r, &request);
+	}
+}
+
+/* The next request reads the current page again, and counts the tasks that are left in it. */
+static void many_leave_page(struct node_many *m)
+{
+	m->done.found -= m->item_count - m->item_at;
+	for (; m->stack != NULL; m->stack = m->stack->next)
+		m->done.found -= m->stack->token != MANY_AHEAD;
+	m->page_left = 1;
+}
+
+static void many_page(struct node_many *m, const struct dtss_answer *page)
+{
+	int ordered = 0;
+
+	m->item_count = m->item_at = 0;
+	for (size_t i = 0; i < page->u.list.count; i++) {
+		const struct dtss_task_view *view = page->u.list.tasks[i];
+
+		if (view->id.v >= m->done.below || many_spares(m, view))
+			continue;
+		m->done.found++;
+		if (m->flags & DTSS_MANY_COUNT)
+			continue;
+		m->items[m->item_count] = many_item(m->verb, view);
+		ordered |= m->items[m->item_count++].newest_dependency != 0;
+	}
+	if (ordered)
+		qsort(m->items, m->item_count, sizeof *m->items,
+		      m->verb == DTSS_REQUEST_RETRY ? many_dependencies_first : many_dependents_first);
+	m->query.after = page->u.list.next;
+	m->query.after_ns = page->u.list.next_ns;
+}
+
+/* What changed meanwhile is no error: it is left as it is. */
+static void many_answered(struct node_request *r, const struct node_request *part)
+{
+	struct node_many *m = r->many;
+	int32_t result = part->answer.result;
+
+	DTSS_ASSERT(m->parts > 0);
+	m->parts--;
+	if (result == 0 && part->answer.type == DTSS_REQUEST_FIND) {
+		many_page(m, &part->answer);
+	} else if (part->postponed && result == DTSS_E_STATE) {
+		many_push(r, &m->postponed, (struct many_pending){ .id = part->task.v, .token = part->answer.token });
+	} else if (part->answer.token == MANY_AHEAD &&
+		   (result == 0 || result == DTSS_E_STATE || result == DTSS_E_NOT_FOUND)) {
+		m->done.found += result == 0 &&
+				 !part->known; /* Otherwise another part has counted it, or its page will. */
+		m->done.done += result == 0 && !part->known;
+	} else if (result == 0 && (!part->known || part->answer.token != 0)) {
+		m->done.done++; /* A skipped task may have followed the retry of its dependency just now. */
+	} else if (result == DTSS_E_CONFLICT && m->verb == DTSS_REQUEST_REMOVE) {
+		m->done.left++;
+		m->needed = 1;
+		if (m->error == 0)
+			node_answer_words(r, &part->answer.problem);
+	} else if (result == 0 ||
+		   (part->answer.type != DTSS_REQUEST_FIND && (result == DTSS_E_STATE || result == DTSS_E_NOT_FOUND))) {
+		m->done.left++;
+	} else if (m->error == 0) {
+		m->error = result;
+		node_answer_words(r, &part->answer.problem);
+	}
+}
+
+/* ---- the whole ---- */
+
+/* What it did counts, also when it cannot go on: then the next time says why. */
+static void many_end(struct dtss_node *n, struct node_request *r)
+{
+	struct node_many *m = r->many;
+
+	node_queue_remove(r);
+	if (m->error == 0 && m->needed && m->done.done == 0 && m->query.after == 0)
+		m->error = DTSS_E_CONFLICT;
+	if (m->error != 0 && m->done.done == 0) {
+		node_answer(n, r, m->error, 0);
+		return;
+	}
+	if (m->error != 0 || m->page_left) {
+		m->query.after = m->after;
+		m->query.after_ns = m->after_ns;
+	}
+	m->done.more = m->error != 0 || m->page_left || m->query.after != 0;
+	m->done.after = m->query.after;
+	m->done.after_ns = m->query.after_ns;
+	memset(&r->answer.problem, 0, sizeof r->answer.problem);
+	r->answer.u.many = &m->done;
+	node_answer(n, r, 0, 0);
+}
+
+static void many_go_on(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct node_many *m = r->many;
+
+	many_stack(m, &m->postponed);
+	many_stack(m, &m->ahead);
+	if (m->stack != NULL && m->done.done > 0 && now.mono_ns >= m->until_ns)
+		many_leave_page(m);
+	else if (m->stack != NULL)
+		many_stack_wave(n, now, r);
+	else if (m->item_at < m->item_count)
+		many_wave(n, now, r);
+	else if (m->error == 0 && m->query.after != 0 && now.mono_ns < m->until_ns)
+		many_look(n, now, r);
+	if (m->parts == 0)
+		many_end(n, r);
+}
+
+void node_many(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_request *part, *r;
+
+	while ((part = n->parts.head) != NULL) {
+		node_queue_remove(part);
+		r = part->whole;
+		if (r->forecast != NULL) {
+			node_forecast_answered(n, now, part);
+			node_request_free(n, part);
+			return;
+		}
+		many_answered(r, part);
+		node_request_free(n, part);
+		if (r->many->parts > 0)
+			continue;
+		many_go_on(n, now, r);
+		return; /* a page in a step */
+	}
+}
+
+static int many_names_indices(const struct dtss_task_query *query)
+{
+	return query->id_count > 0 || (query->label_name != NULL && strcmp(query->label_name, DTSS_LABEL_ARRAY) == 0);
+}
+
+/* 0: what is wrong was answered. */
+static int many_check(struct dtss_node *n, struct node_request *r, struct dtss_many *in, struct dtss_task_query *query)
+{
+	const struct many_verb *verb = many_verb(in->verb);
+
+	if (verb == NULL)
+		node_answer_invalid(n, r, "verb", "cancel, retry, hold, release or remove");
+	else if (in->query == NULL || size_import(query, sizeof *query, in->query) != 0)
+		node_answer_invalid(n, r, "size", "a query whose struct size this library version supports");
+	else if (query->states & ~verb->states)
+		node_answer_invalid(n, r, "state", verb->expected);
+	else if ((query->since_ns || query->until_ns) && !(verb->states & STATES_ENDED))
+		node_answer_invalid(n, r, "since", "no time range, because it applies only to finished tasks");
+	else if (query->order != DTSS_ORDER_OLDEST)
+		node_answer_invalid(n, r, "order", "oldest");
+	else if (node_list_ids_check(n, r, query)) {
+		/* Naming the state succeeded also selects the succeeded indices of a failed array. */
+		r->all_indices = (query->states & STATE(SUCCEEDED)) != 0;
+		/* Tasks that are named by ID are meant in any state that allows the operation. */
+		if (query->states == 0)
+			query->states = verb->meant | (query->id_count > 0 ? verb->states : 0);
+		if (in->verb == DTSS_REQUEST_RETRY) /* what was is done already, and an array sees to its indices */
+			query->flags |= DTSS_FIND_NOT_RETRIED | (many_names_indices(query) ? 0 : DTSS_FIND_NO_INDICES);
+		query->limit = in->flags & DTSS_MANY_COUNT ? NODE_MANY_LOOK : NODE_MANY_PAGE;
+		return 1;
+	}
+	return 0;
+}
+
+void node_many_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_request *request)
+{
+	struct dtss_task_query query;
+	struct dtss_many in;
+	struct node_many *m;
+
+	if (request->u.many == NULL || size_import(&in, sizeof in, request->u.many) != 0) {
+		node_answer_invalid(n, r, "size", "a struct size that this library version supports");
+		return;
+	}
+	if (!many_check(n, r, &in, &query))
+		return;
+	r->many = m = keep_take(&r->keep, sizeof *m);
+	if (m != NULL)
+		keep_query(&r->keep, &m->query, &query);
+	if (r->keep.failed) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
+	m->verb = in.verb;
+	m->flags = in.flags;
+	m->until_ns = node_ns_after(now, NODE_MANY_MS);
+	m->begin_ns = now.wall_ns;
+	m->done.size = sizeof m->done;
+	m->done.below = in.below != 0 ? in.below : snapshot_next_task(n->sched);
+	node_queue_push(&n->whole, r);
+	many_look(n, now, r);
+	if (m->parts == 0)
+		many_end(n, r);
+}

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "core/driver.h"
+#include "node/kernel/node.h"
+
+/*
+ * When a store nears its size limit, the oldest finished tasks go with their output, whatever the retention rules say. They leave
+ * through the engine's batches, a page at a time. The store's size is read again after each page. Idempotency keys outlive their
+ * tasks, so the oldest of them go first if they take more than their share.
+ */
+#define PRUNE_HIGH_PERCENT 90  /* of the limit; pruning starts here */
+#define PRUNE_LOW_PERCENT 80   /* and ends here */
+#define PRUNE_LATE_PERCENT 125 /* From here on the store is full even if pruning is only behind. */
+#define PRUNE_KEY_PARTS 3      /* Keys may take this part of the limit. */
+#define PRUNE_REST_MS 1000     /* after the whole history has been looked at */
+
+static uint64_t prune_mark(const struct dtss_node *n, uint64_t percent)
+{
+	return n->store_info.bytes_max / 100 * percent;
+}
+
+int node_store_is_full(const struct dtss_node *n)
+{
+	const struct node_prune *p = &n->prune;
+	uint64_t limit = p->exhausted ? n->store_info.bytes_max : prune_mark(n, PRUNE_LATE_PERCENT);
+
+	if (p->removing || n->stored < p->seq)
+		limit += p->freed;
+	return n->store_info.bytes_max != 0 && n->store_info.bytes >= limit;
+}
+
+void node_answer_full(struct dtss_node *n, struct node_request *r, int error)
+{
+	const struct dtss_problem problem = { "store", "a store below its size limit", 0 };
+
+	node_answer_problem(n, r, error, &problem);
+}
+
+uint64_t node_prune_next_ns(const struct dtss_node *n)
+{
+	const struct node_prune *p = &n->prune;
+
+	if (n->store_info.bytes_max == 0 || n->state != DTSS_NODE_LEADING || n->quiet || n->leaving || n->starved)
+		return DTSS_NEVER;
+	if (p->serial != 0 || n->needed.expiring > 0 || n->stored < p->seq)
+		return DTSS_NEVER;
+	if (p->removing)
+		return 0;
+	return p->active || n->store_info.bytes > prune_mark(n, PRUNE_HIGH_PERCENT) ? p->due_ns : DTSS_NEVER;
+}
+
+static void prune_rest(struct node_prune *p, struct dtss_time now)
+{
+	p->exhausted = 1;
+	p->after = 0;
+	p->after_ns = 0;
+	p->due_ns = node_ns_after(now, PRUNE_REST_MS);
+}
+
+/* Forgets a page of keys. Returns 1 if more must follow. */
+static int prune_keys(struct dtss_node *n, struct dtss_time now)
+{
+	const uint64_t share = n->store_info.bytes_max / PRUNE_KEY_PARTS, before = key_stored_bytes(n->sched);
+	struct node_prune *p = &n->prune;
+	int rc = 0;
+
+	if (before <= share)
+		return 0;
+	for (int i = 0; i < DTSS_LIST_MAX && rc == 0 && key_stored_bytes(n->sched) > share; i++)
+		rc = node_engine_forget_key(n, now);
+	if (rc < 0)
+		node_starve(n, now);
+	p->freed = before - key_stored_bytes(n->sched);
+	p->seq = node_engine_seq(n);
+	n->dirty = 1;
+	return key_stored_bytes(n->sched) > share;
+}
+
+void node_prune(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_prune *p = &n->prune;
+	struct dtss_task_query query;
+	struct dtss_store_op op;
+
+	if (now.mono_ns < node_prune_next_ns(n))
+		return;
+	if (p->removing) {
+		p->removing = 0;
+		p->seq = node_engine_seq(n);
+		return;
+	}
+	p->active = n->store_info.bytes > prune_mark(n, PRUNE_LOW_PERCENT);
+	if (!p->active) {
+		memset(p, 0, sizeof *p);
+		return;
+	}
+	if (prune_keys(n, now))
+		return;
+	memset(&query, 0, sizeof query);
+	query.size = sizeof query;
+	query.limit = DTSS_LIST_MAX;
+	query.since_ns = 1; /* This orders the tasks by when they finished. */
+	query.after = p->after;
+	query.after_ns = p->after_ns;
+	memset(&op, 0, sizeof op);
+	op.type = DTSS_STORE_ENDED;
+	op.u.find = &query;
+	if (node_store_submit(n, &op, &p->serial) < 0)
+		prune_rest(p, now);
+}
+
+int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done)
+{
+	struct node_prune *p = &n->prune;
+	size_t i;
+	int rc;
+
+	if (p->serial == 0 || done->token != p->serial)
+		return 0;
+	p->serial = 0;
+	if (done->result < 0 || n->state != DTSS_NODE_LEADING) {
+		prune_rest(p, now);
+		return 1;
+	}
+	p->removing = 1;
+	p->freed = 0;
+	for (i = 0; i < done->u.ended.count; i++) {
+		const struct dtss_ended *task = &done->u.ended.tasks[i];
+
+		if (prune_mark(n, PRUNE_LOW_PERCENT) + p->freed >= n->store_info.bytes) {
+			p->exhausted = 0;
+			return 1;
+		}
+		rc = node_remove_expired(n, now, (dtss_task_id){ task->id }, task->state);
+		if (rc == DTSS_E_NOMEM) {
+			node_starve(n, now);
+			return 1;
+		}
+		p->freed += rc == 0 ? task->bytes : 0;
+		p->after = task->id;
+		p->after_ns = task->finished_ns;
+	}
+	p->after = done->u.ended.next;
+	p->after_ns = done->u.ended.next_ns;
+	if (p->after == 0)
+		prune_rest(p, now);
+	return 1;
+}

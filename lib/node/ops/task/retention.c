@@ -1,0 +1,391 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "core/driver.h"
+#include "node/kernel/node.h"
+
+/*
+ * Finished tasks go when they are old, or too many. They leave by the engine's batches, as if somebody removed them, so that
+ * stores, standbys and whoever watches agree.
+ *
+ *      SUMS ──► of each rule: how many too many ──► rule 1: ENDED, a page of the oldest ──► removed ─┐ again, in a moment
+ *       ▲                                              ▲      └─ the next is to be kept ──► rule 2    │
+ *       └────────────── in a while ◄── last rule       └──────────────────────────────────────────────┘
+ *
+ * A page is small, and grows only as more tasks come than it has: so the store does not grow under any load, and nobody
+ * waits for it. Each rule remembers how far it has looked, since between two of its tasks there may be many of others.
+ */
+#define NODE_RETENTION_PAGE 64
+#define NODE_RETENTION_PAGE_MS 20    /* from one to the next */
+#define NODE_RETENTION_REST_MS 5000  /* when all is as it should be, while tasks come */
+#define NODE_RETENTION_IDLE_MS 60000 /* and while none do */
+#define NODE_RETENTION_AGAIN_MS                                                                                        \
+	3600000 /* then they begin with the oldest of all again: clocks may have been set back */
+
+/* A clock that was just set may be wrong, and what was removed for it does not come back. */
+#define NODE_RETENTION_JUMP_MS 60000
+#define NODE_RETENTION_START_MS 60000 /* a machine that starts asks others for the time */
+#define NODE_RETENTION_SET_MS 3600000
+
+#define RETENTION_ENDED                                                                                                \
+	(1u << DTSS_TASK_SUCCEEDED | 1u << DTSS_TASK_FAILED | 1u << DTSS_TASK_CANCELLED | 1u << DTSS_TASK_SKIPPED |    \
+	 1u << DTSS_TASK_EXPIRED | 1u << DTSS_TASK_QUARANTINED)
+
+struct retention_rule {
+	struct dtss_retention_rule said;
+	uint32_t states; /* that no later rule decides about */
+	uint64_t after;  /* how far it has looked */
+	int64_t after_ns;
+	uint64_t over_count; /* so many are to go */
+	uint64_t over_bytes;
+};
+
+struct node_retention {
+	struct keep keep;
+	struct retention_rule *rules;
+	size_t rule_count;
+	size_t at;       /* the rule that is looked at; rule_count: SUMS comes first */
+	uint64_t serial; /* of the store's operation; 0: none is asked */
+	uint64_t due_ns;
+	uint64_t again_ns;
+	int64_t until_ns;   /* that was asked for; 0: none */
+	uint64_t next_task; /* as of the last rest */
+	uint64_t page_task; /* as of the last page */
+	uint64_t clock;     /* wall minus monotonic, as it was looked at last */
+	uint64_t clock_ns;  /* from when on the clock is believed */
+	int started;
+};
+
+/* ---- rules ---- */
+
+static int retention_fits(const struct retention_rule *rule, const char *queue, uint32_t state)
+{
+	return (rule->said.states >> state & 1) != 0 &&
+	       (rule->said.queue == NULL || strcmp(rule->said.queue, queue) == 0);
+}
+
+/* The last that fits; rule_count: none does. */
+static size_t retention_decides(const struct node_retention *t, const char *queue, uint32_t state)
+{
+	size_t i = t->rule_count;
+
+	while (i > 0 && !retention_fits(&t->rules[i - 1], queue, state))
+		i--;
+	return i > 0 ? i - 1 : t->rule_count;
+}
+
+/* What rules behind it decide about for all of its queues is not its business. */
+static void retention_narrow(struct node_retention *t, size_t i)
+{
+	const char *queue = t->rules[i].said.queue;
+	size_t j;
+
+	t->rules[i].states = t->rules[i].said.states;
+	for (j = i + 1; j < t->rule_count; j++) {
+		const struct dtss_retention_rule *later = &t->rules[j].said;
+
+		if (later->queue == NULL || (queue != NULL && strcmp(queue, later->queue) == 0))
+			t->rules[i].states &= ~later->states;
+	}
+}
+
+static int retention_copy(struct node_retention *t, const struct dtss_retention *from)
+{
+	size_t i;
+
+	t->rules = keep_array(&t->keep, from->rule_count, sizeof *t->rules);
+	t->rule_count = from->rule_count;
+	for (i = 0; i < t->rule_count && !t->keep.failed; i++) {
+		t->rules[i].said = from->rules[i];
+		t->rules[i].said.queue = keep_string(&t->keep, from->rules[i].queue);
+		if (t->rules[i].said.states == 0)
+			t->rules[i].said.states = RETENTION_ENDED;
+	}
+	for (i = 0; i < t->rule_count && !t->keep.failed; i++)
+		retention_narrow(t, i);
+	t->at = t->rule_count;
+	return t->keep.failed ? DTSS_E_NOMEM : 0;
+}
+
+static int retention_check(const struct dtss_retention *r)
+{
+	size_t i;
+
+	if (r->rule_count > DTSS_RETENTION_RULES_MAX)
+		return DTSS_E_TOO_BIG;
+	for (i = 0; i < r->rule_count; i++) {
+		const struct dtss_retention_rule *rule = &r->rules[i];
+
+		if ((rule->states & ~RETENTION_ENDED) != 0 || rule->reserved != 0)
+			return DTSS_E_INVALID;
+		if (rule->age_ms > DTSS_DURATION_MS_MAX)
+			return DTSS_E_TOO_BIG;
+	}
+	return 0;
+}
+
+void node_retention_close(struct dtss_node *n)
+{
+	struct node_retention *t = n->retention;
+
+	n->retention = NULL;
+	if (t == NULL)
+		return;
+	keep_fini(&t->keep);
+	n->mem.release(n->mem.ctx, t, sizeof *t);
+}
+
+int dtss_node_retention(struct dtss_node *node, const struct dtss_retention *retention)
+{
+	struct dtss_retention known = { 0 };
+	struct node_retention *t;
+	int rc;
+
+	if (!node_is_own(node))
+		return DTSS_E_FORKED;
+	rc = retention != NULL ? size_import(&known, sizeof known, retention) : 0;
+	if (rc == 0)
+		rc = retention_check(&known);
+	if (rc < 0)
+		return rc;
+	t = known.rule_count > 0 ? node->mem.alloc(node->mem.ctx, sizeof *t) : NULL;
+	if (t != NULL) {
+		memset(t, 0, sizeof *t);
+		keep_init(&t->keep, &node->mem);
+		rc = retention_copy(t, &known);
+	} else if (known.rule_count > 0) {
+		rc = DTSS_E_NOMEM;
+	}
+	if (rc == 0) {
+		if (t != NULL && node->retention != NULL) { /* the clock is the same */
+			t->clock = node->retention->clock;
+			t->clock_ns = node->retention->clock_ns;
+			t->started = node->retention->started;
+		}
+		node_retention_close(node);
+		node->retention = t;
+		node->dirty = 1;
+	} else if (t != NULL) {
+		keep_fini(&t->keep);
+		node->mem.release(node->mem.ctx, t, sizeof *t);
+	}
+	return rc;
+}
+
+void node_retention_again(struct dtss_node *n)
+{
+	struct node_retention *t = n->retention;
+	size_t i;
+
+	if (t == NULL)
+		return;
+	t->serial = 0; /* its answer concerns nobody any more */
+	t->at = t->rule_count;
+	for (i = 0; i < t->rule_count; i++) {
+		t->rules[i].after = 0;
+		t->rules[i].after_ns = 0;
+	}
+}
+
+/* ---- asking ---- */
+
+static void retention_clock(struct node_retention *t, struct dtss_time now)
+{
+	uint64_t clock = (uint64_t)now.wall_ns - now.mono_ns;
+	int64_t jump = (int64_t)(clock - t->clock), least = NODE_RETENTION_JUMP_MS * (int64_t)NS_PER_MS;
+
+	if (!t->started)
+		t->clock_ns = node_ns_after(now, NODE_RETENTION_START_MS);
+	else if (jump > least || jump < -least)
+		t->clock_ns = node_ns_after(now, NODE_RETENTION_SET_MS);
+	t->started = 1;
+	t->clock = clock;
+}
+
+/* Who finished before is too old by the rule; 0: nobody is. */
+static int64_t retention_until(const struct node_retention *t, const struct retention_rule *rule, struct dtss_time now)
+{
+	int64_t age_ns = (int64_t)(rule->said.age_ms * NS_PER_MS);
+
+	return age_ns == 0 || now.mono_ns < t->clock_ns || now.wall_ns <= age_ns ? 0 : now.wall_ns - age_ns;
+}
+
+/* The oldest that the rule may decide about. 0: there is nothing to ask. */
+static int retention_query(struct dtss_node *n, struct dtss_time now, struct dtss_task_query *ret_query)
+{
+	struct node_retention *t = n->retention;
+	const struct retention_rule *rule = &t->rules[t->at];
+	uint64_t more = 2 * (snapshot_next_task(n->sched) - t->page_task);
+	int over = rule->over_count > 0 || rule->over_bytes > 0;
+	int64_t until = retention_until(t, rule, now);
+
+	if (rule->states == 0 || (!over && until == 0))
+		return 0;
+	memset(ret_query, 0, sizeof *ret_query);
+	ret_query->size = sizeof *ret_query;
+	ret_query->states = rule->states;
+	ret_query->queue = rule->said.queue;
+	ret_query->limit = more < DTSS_LIST_MAX - NODE_RETENTION_PAGE ? (uint32_t)more + NODE_RETENTION_PAGE :
+									DTSS_LIST_MAX;
+	ret_query->since_ns = 1; /* by when they finished */
+	ret_query->until_ns = t->until_ns = over ? 0 : until;
+	ret_query->after = rule->after;
+	ret_query->after_ns = rule->after_ns;
+	t->page_task = snapshot_next_task(n->sched);
+	return 1;
+}
+
+static void retention_rest(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_retention *t = n->retention;
+	uint64_t next_task = n->sched != NULL ? snapshot_next_task(n->sched) : t->next_task;
+
+	t->due_ns = node_ns_after(now, next_task != t->next_task ? NODE_RETENTION_REST_MS : NODE_RETENTION_IDLE_MS);
+	t->next_task = next_task;
+}
+
+static void retention_ask(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_retention *t = n->retention;
+	struct dtss_task_query query;
+	struct dtss_store_op op;
+
+	memset(&op, 0, sizeof op);
+	op.type = DTSS_STORE_SUMS;
+	if (t->at < t->rule_count) {
+		while (t->at < t->rule_count && !retention_query(n, now, &query))
+			t->at++;
+		op.type = DTSS_STORE_ENDED;
+		op.u.find = &query;
+	}
+	if (op.type == DTSS_STORE_ENDED && t->at == t->rule_count)
+		retention_rest(n, now);
+	else if (node_store_submit(n, &op, &t->serial) < 0) /* busy; or it does not know that, and keeps everything */
+		retention_rest(n, now);
+}
+
+void node_retention(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_retention *t = n->retention;
+
+	if (t == NULL || t->serial != 0 || n->state != DTSS_NODE_LEADING || n->quiet || n->leaving || n->starved)
+		return;
+	if (n->needed.expiring > 0 || (t->started && now.mono_ns < t->due_ns))
+		return;
+	retention_clock(t, now);
+	if (t->at == t->rule_count && n->needed.kept) { /* The dependents of those that were kept may finish. */
+		n->needed.kept = 0;
+		if (t->again_ns > node_ns_after(now, NODE_RETENTION_IDLE_MS))
+			t->again_ns = node_ns_after(now, NODE_RETENTION_IDLE_MS);
+	}
+	if (t->at == t->rule_count && now.mono_ns >= t->again_ns) {
+		node_retention_again(n);
+		t->again_ns = node_ns_after(now, NODE_RETENTION_AGAIN_MS);
+	}
+	retention_ask(n, now);
+}
+
+int node_retention_asked(const struct dtss_node *n, uint64_t serial)
+{
+	const struct node_retention *t = n->retention;
+
+	return t != NULL && t->serial != 0 && (serial == 0 || serial == t->serial);
+}
+
+uint64_t node_retention_next_ns(const struct dtss_node *n)
+{
+	const struct node_retention *t = n->retention;
+
+	if (t == NULL || t->serial != 0 || n->state != DTSS_NODE_LEADING || n->quiet || n->leaving ||
+	    n->needed.expiring > 0)
+		return DTSS_NEVER;
+	return t->due_ns;
+}
+
+/* ---- what came of it ---- */
+
+static void retention_sums(struct node_retention *t, const struct dtss_store_done *done)
+{
+	size_t i, at;
+
+	for (i = 0; i < t->rule_count; i++)
+		t->rules[i].over_count = t->rules[i].over_bytes = 0;
+	for (i = 0; i < done->u.sums.count; i++) {
+		const struct dtss_sum *sum = &done->u.sums.sums[i];
+
+		at = retention_decides(t, sum->queue, sum->state);
+		if (at == t->rule_count)
+			continue;
+		t->rules[at].over_count += sum->count;
+		t->rules[at].over_bytes += sum->bytes;
+	}
+	for (i = 0; i < t->rule_count; i++) {
+		struct retention_rule *rule = &t->rules[i];
+		uint64_t count = rule->said.count_max, bytes = rule->said.bytes_max;
+
+		rule->over_count = count != 0 && rule->over_count > count ? rule->over_count - count : 0;
+		rule->over_bytes = bytes != 0 && rule->over_bytes > bytes ? rule->over_bytes - bytes : 0;
+	}
+	t->at = 0;
+}
+
+/* 1: on to the next; 0: this one is to be kept, and so are all that the rule decides about behind it; or an error. */
+static int retention_task(struct dtss_node *n, struct dtss_time now, const struct dtss_ended *task)
+{
+	struct node_retention *t = n->retention;
+	struct retention_rule *rule = &t->rules[t->at];
+	int rc;
+
+	if (retention_decides(t, task->queue, task->state) == t->at) {
+		if (task->finished_ns >= retention_until(t, rule, now) && rule->over_count == 0 &&
+		    rule->over_bytes == 0)
+			return 0;
+		rc = node_remove_expired(n, now, (dtss_task_id){ task->id }, task->state);
+		if (rc < 0 && rc != DTSS_E_STATE && rc != DTSS_E_NOT_FOUND) /* the engine has it yet, or not any more */
+			return rc;
+		rule->over_count -= rule->over_count > 0;
+		rule->over_bytes -= rule->over_bytes < task->bytes ? rule->over_bytes : task->bytes;
+	}
+	rule->after = task->id;
+	rule->after_ns = task->finished_ns;
+	return 1;
+}
+
+static void retention_page(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done)
+{
+	struct node_retention *t = n->retention;
+	struct retention_rule *rule = &t->rules[t->at];
+	int rc = 1;
+	size_t i;
+
+	for (i = 0; i < done->u.ended.count && rc > 0; i++)
+		rc = retention_task(n, now, &done->u.ended.tasks[i]);
+	if (rc < 0) {
+		node_starve(n, now);
+	} else if (rc == 0 || done->u.ended.next == 0) {
+		t->at++;
+		if (rc != 0 && t->until_ns > rule->after_ns) { /* it has seen all of them */
+			rule->after = 0;
+			rule->after_ns = t->until_ns;
+		}
+	} else {
+		rule->after = done->u.ended.next;
+		rule->after_ns = done->u.ended.next_ns;
+	}
+}
+
+void node_retention_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done)
+{
+	struct node_retention *t = n->retention;
+
+	t->serial = 0;
+	t->due_ns = node_ns_after(now, NODE_RETENTION_PAGE_MS);
+	if (done->result < 0 || n->sched == NULL) {
+		t->at = t->rule_count;
+	} else if (done->type == DTSS_STORE_SUMS) {
+		retention_sums(t, done);
+	} else {
+		retention_page(n, now, done);
+	}
+	if (t->at == t->rule_count)
+		retention_rest(n, now);
+}

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
+#include "codec/spec.h"
+#include "core/driver.h"
+#include "node/access/access.h"
+#include "node/cells/place/place.h"
+#include "node/kernel/node.h"
+#include "node/ops/task/submit.h"
+
+/*
+ * A copy that can be written to: what became of its dependencies is filled in. It has passed the check first, so that
+ * its counts can be believed.
+ */
+static int node_submit_copy(struct node_request *r, const struct dtss_task_spec *spec, size_t i,
+			    struct dtss_problem *ret_problem)
+{
+	struct dtss_task_spec known;
+	int rc;
+
+	if (size_import(&known, sizeof known, spec) != 0)
+		return DTSS_E_INVALID;
+	rc = dtss_spec_check(&known, ret_problem);
+	if (rc < 0) {
+		ret_problem->index = r->spec_count > 1 ? i : ret_problem->index;
+		return rc;
+	}
+	keep_spec(&r->keep, &r->specs[i], &known);
+	return r->keep.failed ? DTSS_E_NOMEM : 0;
+}
+
+/* A task that waits for finished ones, which the engine no longer holds, so that the store knows what became of them; or
+ * which were retried. */
+static void node_submit_lookup(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			       const struct dtss_task_spec *specs, size_t count)
+{
+	struct dtss_problem problem;
+	size_t i;
+	int rc = 0;
+
+	memset(&problem, 0, sizeof problem);
+	r->specs = keep_array(&r->keep, count, sizeof *r->specs);
+	r->spec_count = count;
+	r->retried = n->retried_count;
+	if (r->specs == NULL)
+		rc = DTSS_E_NOMEM;
+	for (i = 0; i < count && rc == 0; i++) {
+		const void *spec = (const char *)specs + i * specs->size; /* of the program's version */
+
+		rc = node_submit_copy(r, spec, i, &problem);
+	}
+	if (rc == 0 && retry_covers_siblings(n->sched, r->specs, count)) {
+		r->hashes = keep_array(&r->keep, count, sizeof *r->hashes);
+		rc = r->hashes != NULL ? retry_sibling_hashes(n->sched, r->specs, count, r->hashes) : DTSS_E_NOMEM;
+	}
+	if (rc < 0)
+		node_answer_problem(n, r, rc, &problem);
+	else
+		node_after_begin(n, now, r);
+}
+
+int node_submit_adds(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count)
+{
+	struct dtss_task_spec known;
+	size_t i;
+
+	for (i = 0; i < count; i++) {
+		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) != 0 ||
+		    dtss_spec_check(&known, NULL) != 0)
+			return DTSS_E_INVALID;
+		if (!submit_has_key(n->sched, &known))
+			return 1;
+	}
+	return 0;
+}
+
+void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_task_spec *specs, size_t count)
+{
+	dtss_task_id *ids = keep_array(&r->keep, count, sizeof *ids);
+	uint8_t *known = keep_array(&r->keep, count, sizeof *known);
+	struct dtss_problem problem;
+	int rc;
+
+	if (r->keep.failed) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
+	/* Another owner may have created one of the groups while the request waited for the store. */
+	for (size_t i = 0; r->principal != NULL && i < count; i++)
+		if (node_access_joins(n, r, &specs[i], i))
+			return;
+	if (n->cells != NULL && (r->specs != NULL || r->admission != NULL) && cell_submit_is_stale(n, r, specs, count))
+		return;
+	rc = DTSS_E_NOT_FOUND;
+	if (r->specs != NULL || !retry_leads(n->sched, specs, count) || node_submit_adds(n, specs, count) == 0)
+		rc = node_engine_submit(n, now, specs, r->hashes, count, ids, known);
+	if (rc == DTSS_E_NOT_FOUND && r->specs == NULL) {
+		node_submit_lookup(n, now, r, specs, count);
+		return;
+	}
+	if (rc == DTSS_E_CONFLICT) {
+		dtss_sched_problem(n->sched, &problem);
+		r->answer.u.submit.conflict = ids[count == 1 ? 0 : problem.index];
+	} else if (rc >= 0) {
+		r->answer.u.submit.ids = ids;
+		r->answer.u.submit.known = known;
+		r->answer.u.submit.count = count;
+		node_after_blame(n, now, r, ids, count);
+	}
+	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
+}
+
+/* Returns the index of the first task whose record some member of the cluster could not read, or count. */
+static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count)
+{
+	uint32_t lowest = node_gate_release(n);
+	struct dtss_task_spec known;
+	size_t i;
+
+	for (i = 0; lowest < DTSS_RELEASE && i < count; i++) {
+		const char *tag = NULL;
+
+		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) == 0 &&
+		    dtss_spec_check(&known, NULL) == 0)
+			tag = spec_release_tag(&known);
+		if (tag != NULL && strtoul(tag + strlen(DTSS_TAG_RELEASE), NULL, 10) > lowest)
+			return i;
+	}
+	return count;
+}
+
+void node_submit_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		       const struct dtss_request *request)
+{
+	const struct dtss_task_spec *specs = request->u.submit.specs;
+	size_t count = request->u.submit.count;
+	struct dtss_problem problem = { "tasks", "fields that every scheduler supports; finish upgrading the cluster",
+					0 };
+
+	if (specs == NULL || count == 0 || count > DTSS_SUBMIT_MANY_MAX) {
+		node_answer_invalid(n, r, "tasks", "1 to 10000 task specifications");
+		return;
+	}
+	problem.index = node_submit_too_new(n, specs, count);
+	if (problem.index < count)
+		node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &problem);
+	else if (node_store_is_full(n) && node_submit_adds(n, specs, count) > 0)
+		node_answer_full(n, r, DTSS_E_FULL);
+	else
+		node_submit_run(n, now, r, specs, count);
+}
+
+int dtss_node_submit(struct dtss_node *node, struct dtss_time now, const struct dtss_task_spec *spec,
+		     dtss_task_id *ret_id)
+{
+	struct dtss_request request;
+	struct node_request *r;
+	int result;
+
+	DTSS_ASSERT(spec != NULL && ret_id != NULL);
+	if (!node_is_own(node))
+		return DTSS_E_FORKED;
+	node_enter(node);
+	node_events_drop(node);
+	if (node->request_count >= DTSS_NODE_REQUESTS_MAX)
+		return DTSS_E_FULL;
+	memset(&request, 0, sizeof request);
+	request.size = sizeof request;
+	request.type = DTSS_REQUEST_SUBMIT;
+	request.u.submit.specs = spec;
+	request.u.submit.count = 1;
+	now = node_await_role(node, now);
+	r = node_await_new(node, request.type);
+	if (r == NULL)
+		return DTSS_E_NOMEM;
+	node_request_begin(node, now, r, &request);
+	if (!node_await(node, now, r))
+		return DTSS_E_UNKNOWN;
+	result = r->answer.result;
+	if (result == 0) {
+		*ret_id = r->answer.u.submit.ids[0];
+		result = r->answer.u.submit.known[0];
+	}
+	node_request_free(node, r);
+	return result;
+}

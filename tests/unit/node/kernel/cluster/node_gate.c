@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <string.h>
+#include "codec/record.h"
+#include "node/kernel/node.h"
+#include "support/peers.h"
+
+Suite *suite_unit_node_gate(void);
+
+static struct peers p;
+static struct peer *a; /* the leader */
+static struct peer *b; /* stands in for a member of release 0.3 */
+
+/* The old member has registered and is then frozen, so that it does not correct its release. */
+static void setup(void)
+{
+	peers_init(&p);
+	b = peers_open(&p, 1);
+	b->frozen = 1;
+	ck_assert_uint_eq(p.server.cluster.member_count, 1);
+	p.server.members[0].release = 3;
+	a = peers_start(&p, 0);
+	ck_assert_uint_eq(peer_info(a).state, DTSS_NODE_LEADING);
+}
+
+static void teardown(void)
+{
+	peers_fini(&p);
+}
+
+/* Returns the reason for refusing a new feature, or NULL if the feature is accepted. */
+static const char *refusal(struct peer *peer)
+{
+	static char reason[sizeof((struct node_request *)0)->expected];
+	struct node_request *r = node_await_new(peer->node, DTSS_REQUEST_SUBMIT);
+	int refused = node_gate_refuse(peer->node, r, "feature");
+
+	ck_assert_int_eq(r->answer.result, refused ? DTSS_E_UNSUPPORTED : 0);
+	ck_assert_int_eq(node_gate_pass(peer->node), !refused);
+	ck_assert_uint_eq(node_gate_release(peer->node), refused ? 3 : 4);
+	memcpy(reason, r->expected, sizeof reason);
+	if (refused)
+		node_queue_remove(r);
+	node_request_free(peer->node, r);
+	return refused ? reason : NULL;
+}
+
+START_TEST(the_gate_opens_after_the_last_old_member_has_left)
+{
+	peers_pass(&p, 3 * (uint64_t)GATE_SETTLE_MS);
+	ck_assert_ptr_nonnull(strstr(refusal(a), "finish upgrading"));
+	peers_close(b);
+	peers_pass(&p, GATE_SETTLE_MS - 2000);
+	ck_assert_ptr_nonnull(strstr(refusal(a), "try again"));
+	peers_pass(&p, 4000);
+	ck_assert_ptr_null(refusal(a));
+}
+END_TEST
+
+START_TEST(the_gate_stays_open_after_a_failover_and_if_an_old_member_registers)
+{
+	struct peer *c = peers_start(&p, 2);
+
+	p.server.members[0].release = 4;
+	peers_pass(&p, GATE_SETTLE_MS + 2000);
+	p.server.members[0].release = 3;
+	peers_close(a);
+	(void)peers_until_leading(&p, c, 2000);
+	ck_assert_ptr_null(refusal(c));
+}
+END_TEST
+
+/* The store drops members that are silent for long, and after an outage they register one by one. */
+START_TEST(an_outage_of_the_store_restarts_the_wait)
+{
+	peers_close(b);
+	peers_pass(&p, 2000);
+	a->store->down = 1;
+	peers_pass(&p, 2 * (uint64_t)GATE_SETTLE_MS);
+	a->store->down = 0;
+	(void)peers_until_leading(&p, a, GATE_SETTLE_MS / 2);
+	peers_pass(&p, 2000);
+	ck_assert_ptr_nonnull(refusal(a));
+	peers_pass(&p, GATE_SETTLE_MS);
+	ck_assert_ptr_null(refusal(a));
+}
+END_TEST
+
+START_TEST(a_task_that_a_member_could_not_read_is_rejected)
+{
+	struct dtss_task_spec spec = { .size = sizeof spec, .output_max = 100000 };
+	dtss_task_id id;
+
+	p.server.members[0].release = 1;
+	peers_pass(&p, 1000);
+	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), DTSS_E_UNSUPPORTED);
+	ck_assert_int_eq(peer_submit(&p, a, "plain", NULL), 0);
+	peers_close(b);
+	peers_pass(&p, 1000);
+	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), 0);
+}
+END_TEST
+
+START_TEST(a_new_cluster_does_not_wait)
+{
+	peers_init(&p);
+	ck_assert_ptr_null(refusal(peers_start(&p, 0)));
+	peers_fini(&p);
+}
+END_TEST
+
+/* Release 0.3 reports DTSS_E_VERSION for a value with an extension bit that it does not expect. */
+START_TEST(the_marker_has_an_extension_bit)
+{
+	struct dtss_record_body body = { .kind = DTSS_RECORD_VALUE };
+	uint8_t bytes[128];
+	size_t len;
+
+	body.u.value = (struct dtss_value_record){ .name = RECORD_VALUE_RELEASE_4, .data = "" };
+	len = dtss_record_encode(&body, bytes, sizeof bytes);
+	ck_assert_uint_eq(wire_load32(bytes + len - 4), WIRE_NEWS_KIND | 8);
+}
+END_TEST
+
+Suite *suite_unit_node_gate(void)
+{
+	Suite *suite = suite_create("node_gate");
+	TCase *upgrade = tcase_create("upgrade"), *other = tcase_create("other");
+
+	tcase_add_checked_fixture(upgrade, setup, teardown);
+	tcase_add_test(upgrade, the_gate_opens_after_the_last_old_member_has_left);
+	tcase_add_test(upgrade, the_gate_stays_open_after_a_failover_and_if_an_old_member_registers);
+	tcase_add_test(upgrade, an_outage_of_the_store_restarts_the_wait);
+	tcase_add_test(upgrade, a_task_that_a_member_could_not_read_is_rejected);
+	tcase_add_test(other, a_new_cluster_does_not_wait);
+	tcase_add_test(other, the_marker_has_an_extension_bit);
+	suite_add_tcase(suite, upgrade);
+	suite_add_tcase(suite, other);
+	return suite;
+}
