@@ -18,8 +18,8 @@
 #define BUILTINS (sizeof builtins / sizeof builtins[0])
 
 static const struct option_def builtins[] = {
-	{ "version", NULL, "print the version and exit" },
-	{ "help", NULL, "print this help and exit" },
+	{ .name = "version", .help = "print the version and exit" },
+	{ .name = "help", .help = "print this help and exit" },
 };
 
 enum { OPTION_HELP = 'h', OPTION_VERSION = 'V', OPTION_FIRST = 256 };
@@ -61,6 +61,36 @@ int option_index(const char *text, int64_t *ret_array, int64_t *ret_index)
 		return -1;
 	*ret_index = strtoll(end + 1, &end, 10);
 	return strcmp(end, "]") == 0 ? 0 : -1;
+}
+
+const char *option_flag(const struct option_arg *arg)
+{
+	*(int *)arg->to = 1;
+	return NULL;
+}
+
+const char *option_text(const struct option_arg *arg)
+{
+	*(const char **)arg->to = arg->value;
+	return arg->value[0] ? NULL : arg->def->expected;
+}
+
+const char *option_uint(const struct option_arg *arg)
+{
+	static char refusal[80];
+	const struct option_def *def = arg->def;
+	int64_t number;
+
+	if (arg->value[0] == '-' || option_number(arg->value, def->min, def->max, &number) != 0) {
+		snprintf(refusal, sizeof refusal, "expected a number from %lld to %lld", (long long)def->min,
+			 (long long)def->max);
+		return def->expected ? def->expected : refusal;
+	}
+	if (def->size == sizeof(uint32_t))
+		*(uint32_t *)arg->to = (uint32_t)number;
+	else
+		*(uint64_t *)arg->to = (uint64_t)number;
+	return NULL;
 }
 
 /* The short form of an option; 0: it has none. */
@@ -107,12 +137,15 @@ static const char *print_wrapped(const char *text, int column, int indent)
 	return text + (*text == '\n');
 }
 
-static void print_option(const struct option_def *def)
+static void print_option(const struct options *o, const struct option_def *def)
 {
 	const char *rest = def->help;
 	char text[HELP_TEXT_MAX];
 	int column = printf("  ");
 
+	for (const struct option_help *other = o->helps; other && other->name; other++)
+		if (strcmp(other->name, def->name) == 0)
+			rest = other->help;
 	if (letter_of(def)) {
 		const char *mark = strstr(def->help, "(-");
 		int before = (int)(mark - def->help) - (mark > def->help && mark[-1] == ' ');
@@ -139,7 +172,7 @@ static size_t print_group(const struct options *o, const struct option_group *gr
 				continue;
 			if (count++ == 0)
 				printf("\n%s:\n", group->title);
-			print_option(&o->defs[i]);
+			print_option(o, &o->defs[i]);
 			shown[i] = 1;
 		}
 	}
@@ -176,9 +209,9 @@ static void help(const struct options *o)
 	printf("\n%s:\n", grouped ? "Other options" : "Options");
 	for (size_t i = 0; i < o->count; i++)
 		if (!shown[i])
-			print_option(&o->defs[i]);
+			print_option(o, &o->defs[i]);
 	for (size_t i = 0; i < BUILTINS; i++)
-		print_option(&builtins[i]);
+		print_option(o, &builtins[i]);
 	if (o->examples && o->examples->text)
 		print_examples(o->examples);
 }
@@ -256,7 +289,8 @@ static int apply(const struct options *o, int found, const char *word)
 	if (found < OPTION_FIRST)
 		return -1 - unknown(o, word);
 	def = &o->defs[found - OPTION_FIRST];
-	refusal = o->set(o->ctx, def->name, optarg);
+	refusal =
+		(o->set ? o->set : def->set)(&(struct option_arg){ def, optarg, o->ctx, (char *)o->ctx + def->offset });
 	return refusal ? -1 - refuse_value(o, def, refusal) : 0;
 }
 
@@ -269,9 +303,12 @@ int options_parse(const struct options *o, int argc, char **argv)
 	if (o->count > OPTIONS_MAX)
 		abort();
 	short_options(o, letters);
-	for (size_t i = 0; i < o->count; i++)
+	for (size_t i = 0; i < o->count; i++) {
+		if (!o->defs[i].set)
+			abort(); /* A row without a setter fails on every run, not only when the option is used. */
 		table[i] = (struct option){ o->defs[i].name, o->defs[i].value ? required_argument : no_argument, NULL,
 					    OPTION_FIRST + (int)i };
+	}
 	table[o->count] = (struct option){ "help", no_argument, NULL, OPTION_HELP };
 	table[o->count + 1] = (struct option){ "version", no_argument, NULL, OPTION_VERSION };
 	optind = 0; /* begins anew: sub-commands parse what is left */

@@ -18,84 +18,6 @@
 #define SERVER_DEFAULT "http://127.0.0.1:8080"
 #define PATH_DEFAULT "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-static const struct option_def defs[] = {
-	{ "server", "URL",
-	  "connect to the scheduler at URL, to the leader among URL,URL, or to a shared store file such as ./jobs.db "
-	  "(default: $DTSS_URL, then the address saved by --join, then " SERVER_DEFAULT ")" },
-	{ "name", "NAME", "register under this worker name (default: the host name)" },
-	{ "tags", "TAG,TAG", "advertise tags that tasks can require (repeatable)" },
-	{ "queues", "QUEUE,QUEUE", "run only tasks from these queues (default: all; repeatable)" },
-	{ "slots", "NUMBER", "run up to NUMBER tasks at once (default: the number of usable CPUs)" },
-	{ "resource", "NAME=AMOUNT",
-	  "offer a resource, e.g. licence=2; cpu, memory and gpu are detected automatically (repeatable)" },
-	{ "enforce", NULL, "limit each task to the memory and CPUs that it requests with --mem and --cpus" },
-	{ "address", "HOST:PORT",
-	  "address at which clients can reach this worker directly; only /api/v1 uses it (default: none)" },
-	{ "work-dir", "DIR",
-	  "keep the agent's state and the tasks' temporary directories in DIR (default: "
-	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)" },
-	{ "path", "DIR:DIR", "look for the tasks' programs in these directories (default: " PATH_DEFAULT ")" },
-	{ "state-home", "DIR", "set XDG_STATE_HOME to DIR for tasks that run as the agent's user (default: unset)" },
-	{ "user", "NAME", "run tasks as user NAME (default: the agent's user)" },
-	{ "users", "NAME,NAME", "let tasks choose one of these users with their --user option (repeatable)" },
-	{ "secrets-dir", "DIR",
-	  "read a task's secret NAME from DIR/QUEUE/NAME or DIR/dtss.QUEUE.NAME (default: $CREDENTIALS_DIRECTORY)" },
-	{ "allow-root", NULL, "allow tasks to run as root" },
-	{ "container-engine", "URL",
-	  "run container tasks with the Docker or Podman engine at URL, such as unix:///var/run/docker.sock; auto tries "
-	  "$DOCKER_HOST, then the usual sockets (default: none)" },
-	{ "allow-volume", "PATH", "let container tasks mount PATH and everything below it (repeatable)" },
-	{ "allow-host-network", NULL, "let container tasks use this machine's network" },
-	{ "pull-timeout", "SECONDS", "fail a task whose image takes longer than this to pull (default: 600)" },
-	{ "token-file", "FILE", "read the bearer token from FILE (default: the token in $DTSS_TOKEN)" },
-	{ "join", "LINE",
-	  "join a cluster and save the credentials; LINE is the invitation that dtss cluster invite prints" },
-	{ "ca", "FILE", "trust only the CA certificates in FILE (default: $DTSS_CA, then the system's CAs)" },
-	{ "client-cert", "FILE", "authenticate with the client certificate in FILE (default: $DTSS_CLIENT_CERT)" },
-	{ "client-key", "FILE", "read the client certificate's key from FILE (default: $DTSS_CLIENT_KEY)" },
-	{ "poll", NULL, "poll for work over HTTP instead of keeping a persistent connection" },
-	{ "grace", "SECONDS",
-	  "give a task this long to exit after SIGTERM, then send SIGKILL (default: 10). When the agent "
-	  "shuts down, running tasks also get this long to finish before the SIGTERM" },
-	{ "file-quiet", "SECONDS",
-	  "trigger an --on-file schedule only after the file has been unchanged for this long (default: 10)" },
-	{ "log-format", "FORMAT", "log as text or json (default: text)" },
-	{ "log-file", "FILE", "log to FILE and rotate it to FILE.old at 8 MiB (default: stderr)" },
-};
-
-static const struct option_group groups[] = {
-	{ "Connection", "server join token-file ca client-cert client-key name poll address" },
-	{ "Capacity", "slots queues tags resource enforce" },
-	{ "Task execution", "user users allow-root secrets-dir work-dir path state-home grace file-quiet" },
-	{ "Containers", "container-engine allow-volume allow-host-network pull-timeout" },
-	{ "Logging", "log-format log-file" },
-	{ NULL, NULL },
-};
-
-static const struct option_example examples[] = {
-	{ "Run up to four tasks at once for the scheduler on this machine", "dtss-agent --slots 4" },
-	{ "Offer two GPUs to a remote scheduler",
-	  "dtss-agent --server http://10.0.0.1:8080 --token-file token --tags cuda --resource gpu=2" },
-	{ NULL, NULL },
-};
-
-static const char *read_number(const char *value, uint64_t min, uint64_t max, uint64_t *ret)
-{
-	static char refusal[96];
-	unsigned long long number;
-	char *end;
-
-	errno = 0;
-	number = strtoull(value, &end, 10);
-	if (errno || *end || end == value || value[0] == '-' || number < min || number > max) {
-		snprintf(refusal, sizeof refusal, "expected a number from %llu to %llu", (unsigned long long)min,
-			 (unsigned long long)max);
-		return refusal;
-	}
-	*ret = number;
-	return NULL;
-}
-
 static const char *read_tag(struct settings *s, char *tag)
 {
 	tag = saved_unquote(saved_trim(tag));
@@ -135,9 +57,10 @@ static const char *append_list(char **list, const char *separator, const char *v
 }
 
 /* A list that came from a file may have several lines. */
-static const char *read_tags(struct settings *s, const char *value)
+static const char *set_tags(const struct option_arg *arg)
 {
-	const char *refusal = append_list(&s->tag_lists, "\n", value);
+	struct settings *s = arg->ctx;
+	const char *refusal = append_list(&s->tag_lists, "\n", arg->value);
 	size_t before = s->tag_count;
 	char *rest, *line, *tag;
 
@@ -154,9 +77,10 @@ static const char *read_tags(struct settings *s, const char *value)
 	return refusal || s->tag_count > before ? refusal : read_tag(s, (char[]){ "" });
 }
 
-static const char *read_queues(struct settings *s, const char *value)
+static const char *set_queues(const struct option_arg *arg)
 {
-	const char *refusal = append_list(&s->queue_lists, ",", value), *queues[DTSS_WORKER_QUEUES_MAX];
+	struct settings *s = arg->ctx;
+	const char *refusal = append_list(&s->queue_lists, ",", arg->value), *queues[DTSS_WORKER_QUEUES_MAX];
 	char *text = refusal ? NULL : strdup(s->queue_lists), *rest = text, *line, *queue;
 	size_t count = 0;
 
@@ -190,14 +114,15 @@ static const char *read_name(struct settings *s, const char *value)
 	return NULL;
 }
 
-static const char *read_path(struct settings *s, const char *value)
+static const char *set_path(const struct option_arg *arg)
 {
+	struct settings *s = arg->ctx;
 	size_t count = 1;
 
-	for (const char *c = value; *c; c++)
+	for (const char *c = arg->value; *c; c++)
 		count += *c == ':';
-	s->path = value;
-	return value[0] == '/' && count <= SPAWN_PATHS_MAX ?
+	s->path = arg->value;
+	return s->path[0] == '/' && count <= SPAWN_PATHS_MAX ?
 		       NULL :
 		       "expected a colon-separated list of up to 64 absolute directories";
 }
@@ -225,104 +150,171 @@ static const char *read_server(struct settings *s, const char *value)
 	return is_file(value) ? NULL : addresses_check(s->server);
 }
 
-static const char *set_connection(struct settings *s, const char *name, const char *value)
+static const char *set_server(const struct option_arg *arg)
 {
-	if (strcmp(name, "server") == 0) {
-		return read_server(s, value);
-	}
-	if (strcmp(name, "join") == 0) {
-		s->server = NULL; /* It overrides the --server of a systemd unit. */
-		s->join = value;
-		return join_check(value);
-	}
-	*(strcmp(name, "ca") == 0 ? &s->tls.ca : strcmp(name, "client-cert") == 0 ? &s->tls.cert : &s->tls.key) = value;
-	return value[0] ? NULL : "expected a file name";
+	return read_server(arg->ctx, arg->value);
 }
 
-static const char *set_container(struct container_options *o, const char *name, const char *value)
+static const char *set_name(const struct option_arg *arg)
 {
-	const char *refusal = NULL;
-	uint64_t seconds = 0;
+	return read_name(arg->ctx, arg->value);
+}
 
-	if (strcmp(name, "container-engine") == 0) {
-		o->sockets.count = 0;
-		o->automatic = strcmp(value, "auto") == 0;
-		if (!o->automatic && strcmp(value, "none") != 0)
-			refusal = engine_sockets_parse(&o->sockets, value);
-	} else if (strcmp(name, "allow-volume") == 0) {
-		refusal = volume_roots_add(&o->volume_roots, value);
-	} else if (strcmp(name, "allow-host-network") == 0) {
-		o->host_network = 1;
-	} else {
-		refusal = read_number(value, 1, DTSS_PULL_MS_MAX / 1000, &seconds);
-		o->pull_ms = seconds * 1000;
-	}
+static const char *set_join(const struct option_arg *arg)
+{
+	struct settings *s = arg->ctx;
+
+	s->server = NULL; /* It overrides the --server of a systemd unit. */
+	s->join = arg->value;
+	return join_check(s->join);
+}
+
+static const char *set_resource(const struct option_arg *arg)
+{
+	return machine_offer(&((struct settings *)arg->ctx)->machine, (char *)arg->value); /* argv is writable. */
+}
+
+static const char *set_users(const struct option_arg *arg)
+{
+	return append_list(&((struct settings *)arg->ctx)->users, ",", arg->value);
+}
+
+static const char *set_volume(const struct option_arg *arg)
+{
+	return volume_roots_add(&((struct settings *)arg->ctx)->containers.volume_roots, arg->value);
+}
+
+static const char *set_engine(const struct option_arg *arg)
+{
+	struct container_options *o = &((struct settings *)arg->ctx)->containers;
+
+	o->sockets.count = 0;
+	o->automatic = strcmp(arg->value, "auto") == 0;
+	return o->automatic || strcmp(arg->value, "none") == 0 ? NULL : engine_sockets_parse(&o->sockets, arg->value);
+}
+
+static const char *set_address(const struct option_arg *arg)
+{
+	((struct settings *)arg->ctx)->address = arg->value;
+	return arg->value[0] && strlen(arg->value) <= DTSS_ADDRESS_LEN_MAX ? NULL : "expected HOST:PORT";
+}
+
+static const char *set_work_dir(const struct option_arg *arg)
+{
+	struct settings *s = arg->ctx;
+
+	snprintf(s->work_dir, sizeof s->work_dir, "%s", arg->value);
+	return arg->value[0] && strlen(arg->value) < sizeof s->work_dir ? NULL : "expected a directory";
+}
+
+static const char *set_state_home(const struct option_arg *arg)
+{
+	((struct settings *)arg->ctx)->state_home = arg->value;
+	return arg->value[0] == '/' ? NULL : "expected an absolute path";
+}
+
+static const char *set_log_format(const struct option_arg *arg)
+{
+	struct settings *s = arg->ctx;
+
+	s->log_json = strcmp(arg->value, "json") == 0;
+	return s->log_json || strcmp(arg->value, "text") == 0 ? NULL : "expected text or json";
+}
+
+/* The option is in seconds, and its destination is in milliseconds. */
+static const char *set_seconds(const struct option_arg *arg)
+{
+	const char *refusal = option_uint(arg);
+
+	*(uint64_t *)arg->to *= 1000;
 	return refusal;
 }
 
-static const char *set(void *ctx, const char *name, const char *value)
-{
-	struct settings *s = ctx;
-	const char *refusal = NULL;
-	uint64_t number = 0;
+#define FLAG(member) OPTION_FLAG(struct settings, member)
+#define TEXT(member) OPTION_TEXT(struct settings, member)
+#define FILE_NAME(member) TEXT(member), .expected = "expected a file name"
+#define SECONDS(member, ms_max) .set = set_seconds, OPTION_AT(struct settings, member), .min = 1, .max = (ms_max) / 1000
 
-	if (strcmp(name, "server") == 0 || strcmp(name, "join") == 0 || strcmp(name, "ca") == 0 ||
-	    strncmp(name, "client-", strlen("client-")) == 0) {
-		refusal = set_connection(s, name, value);
-	} else if (strcmp(name, "container-engine") == 0 || strcmp(name, "allow-volume") == 0 ||
-		   strcmp(name, "allow-host-network") == 0 || strcmp(name, "pull-timeout") == 0) {
-		refusal = set_container(&s->containers, name, value);
-	} else if (strcmp(name, "name") == 0) {
-		refusal = read_name(s, value);
-	} else if (strcmp(name, "tags") == 0) {
-		refusal = read_tags(s, value);
-	} else if (strcmp(name, "queues") == 0) {
-		refusal = read_queues(s, value);
-	} else if (strcmp(name, "secrets-dir") == 0) {
-		s->secrets_dir = value;
-	} else if (strcmp(name, "slots") == 0) {
-		refusal = read_number(value, 1, DTSS_WORKER_TASKS_MAX, &number);
-		s->slots = (uint32_t)number;
-	} else if (strcmp(name, "resource") == 0) {
-		refusal = machine_offer(&s->machine, (char *)value); /* it is the program's own argument */
-	} else if (strcmp(name, "grace") == 0) {
-		refusal = read_number(value, 1, GRACE_MS_MAX / 1000, &number);
-		s->grace_ms = number * 1000;
-	} else if (strcmp(name, "file-quiet") == 0) {
-		refusal = read_number(value, 1, WATCH_QUIET_MS_MAX / 1000, &number);
-		s->file_quiet_ms = number * 1000;
-	} else if (strcmp(name, "address") == 0) {
-		s->address = value;
-		refusal = value[0] && strlen(value) <= DTSS_ADDRESS_LEN_MAX ? NULL : "expected HOST:PORT";
-	} else if (strcmp(name, "work-dir") == 0) {
-		refusal = strlen(value) < sizeof s->work_dir && value[0] ? NULL : "expected a directory";
-		snprintf(s->work_dir, sizeof s->work_dir, "%s", value);
-	} else if (strcmp(name, "path") == 0) {
-		refusal = read_path(s, value);
-	} else if (strcmp(name, "state-home") == 0) {
-		s->state_home = value;
-		refusal = value[0] == '/' ? NULL : "expected an absolute path";
-	} else if (strcmp(name, "user") == 0) {
-		s->user = value;
-	} else if (strcmp(name, "users") == 0) {
-		refusal = append_list(&s->users, ",", value);
-	} else if (strcmp(name, "allow-root") == 0) {
-		s->allow_root = 1;
-	} else if (strcmp(name, "enforce") == 0) {
-		s->enforce = 1;
-	} else if (strcmp(name, "poll") == 0) {
-		s->poll_only = 1;
-	} else if (strcmp(name, "token-file") == 0) {
-		s->token_file = value;
-	} else if (strcmp(name, "log-file") == 0) {
-		s->log_file = value;
-		refusal = value[0] ? NULL : "expected a file name";
-	} else {
-		s->log_json = strcmp(value, "json") == 0;
-		refusal = s->log_json || strcmp(value, "text") == 0 ? NULL : "expected text or json";
-	}
-	return refusal;
-}
+static const struct option_def defs[] = {
+	{ "server", "URL",
+	  "connect to the scheduler at URL, to the leader among URL,URL, or to a shared store file such as ./jobs.db "
+	  "(default: $DTSS_URL, then the address saved by --join, then " SERVER_DEFAULT ")",
+	  .set = set_server },
+	{ "name", "NAME", "register under this worker name (default: the host name)", .set = set_name },
+	{ "tags", "TAG,TAG", "advertise tags that tasks can require (repeatable)", .set = set_tags },
+	{ "queues", "QUEUE,QUEUE", "run only tasks from these queues (default: all; repeatable)", .set = set_queues },
+	{ "slots", "NUMBER", "run up to NUMBER tasks at once (default: the number of usable CPUs)",
+	  OPTION_UINT(struct settings, slots, 1, DTSS_WORKER_TASKS_MAX) },
+	{ "resource", "NAME=AMOUNT",
+	  "offer a resource, e.g. licence=2; cpu, memory and gpu are detected automatically (repeatable)",
+	  .set = set_resource },
+	{ "enforce", NULL, "limit each task to the memory and CPUs that it requests with --mem and --cpus",
+	  FLAG(enforce) },
+	{ "address", "HOST:PORT",
+	  "address at which clients can reach this worker directly; only /api/v1 uses it (default: none)",
+	  .set = set_address },
+	{ "work-dir", "DIR",
+	  "keep the agent's state and the tasks' temporary directories in DIR (default: "
+	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)",
+	  .set = set_work_dir },
+	{ "path", "DIR:DIR", "look for the tasks' programs in these directories (default: " PATH_DEFAULT ")",
+	  .set = set_path },
+	{ "state-home", "DIR", "set XDG_STATE_HOME to DIR for tasks that run as the agent's user (default: unset)",
+	  .set = set_state_home },
+	{ "user", "NAME", "run tasks as user NAME (default: the agent's user)", TEXT(user) },
+	{ "users", "NAME,NAME", "let tasks choose one of these users with their --user option (repeatable)",
+	  .set = set_users },
+	{ "secrets-dir", "DIR",
+	  "read a task's secret NAME from DIR/QUEUE/NAME or DIR/dtss.QUEUE.NAME (default: $CREDENTIALS_DIRECTORY)",
+	  TEXT(secrets_dir) },
+	{ "allow-root", NULL, "allow tasks to run as root", FLAG(allow_root) },
+	{ "container-engine", "URL",
+	  "run container tasks with the Docker or Podman engine at URL, such as unix:///var/run/docker.sock; auto tries "
+	  "$DOCKER_HOST, then the usual sockets (default: none)",
+	  .set = set_engine },
+	{ "allow-volume", "PATH", "let container tasks mount PATH and everything below it (repeatable)",
+	  .set = set_volume },
+	{ "allow-host-network", NULL, "let container tasks use this machine's network", FLAG(containers.host_network) },
+	{ "pull-timeout", "SECONDS", "fail a task whose image takes longer than this to pull (default: 600)",
+	  SECONDS(containers.pull_ms, DTSS_PULL_MS_MAX) },
+	{ "token-file", "FILE", "read the bearer token from FILE (default: the token in $DTSS_TOKEN)",
+	  TEXT(token_file) },
+	{ "join", "LINE",
+	  "join a cluster and save the credentials; LINE is the invitation that dtss cluster invite prints",
+	  .set = set_join },
+	{ "ca", "FILE", "trust only the CA certificates in FILE (default: $DTSS_CA, then the system's CAs)",
+	  FILE_NAME(tls.ca) },
+	{ "client-cert", "FILE", "authenticate with the client certificate in FILE (default: $DTSS_CLIENT_CERT)",
+	  FILE_NAME(tls.cert) },
+	{ "client-key", "FILE", "read the client certificate's key from FILE (default: $DTSS_CLIENT_KEY)",
+	  FILE_NAME(tls.key) },
+	{ "poll", NULL, "poll for work over HTTP instead of keeping a persistent connection", FLAG(poll_only) },
+	{ "grace", "SECONDS",
+	  "give a task this long to exit after SIGTERM, then send SIGKILL (default: 10). When the agent "
+	  "shuts down, running tasks also get this long to finish before the SIGTERM",
+	  SECONDS(grace_ms, GRACE_MS_MAX) },
+	{ "file-quiet", "SECONDS",
+	  "trigger an --on-file schedule only after the file has been unchanged for this long (default: 10)",
+	  SECONDS(file_quiet_ms, WATCH_QUIET_MS_MAX) },
+	{ "log-format", "FORMAT", "log as text or json (default: text)", .set = set_log_format },
+	{ "log-file", "FILE", "log to FILE and rotate it to FILE.old at 8 MiB (default: stderr)", FILE_NAME(log_file) },
+};
+
+static const struct option_group groups[] = {
+	{ "Connection", "server join token-file ca client-cert client-key name poll address" },
+	{ "Capacity", "slots queues tags resource enforce" },
+	{ "Task execution", "user users allow-root secrets-dir work-dir path state-home grace file-quiet" },
+	{ "Containers", "container-engine allow-volume allow-host-network pull-timeout" },
+	{ "Logging", "log-format log-file" },
+	{ NULL, NULL },
+};
+
+static const struct option_example examples[] = {
+	{ "Run up to four tasks at once for the scheduler on this machine", "dtss-agent --slots 4" },
+	{ "Offer two GPUs to a remote scheduler",
+	  "dtss-agent --server http://10.0.0.1:8080 --token-file token --tags cuda --resource gpu=2" },
+	{ NULL, NULL },
+};
 
 /* Another user's tasks must be able to pass through the parents of the default directory that the agent creates. */
 static void make_passable_parents(void)
@@ -541,7 +533,6 @@ int main(int argc, char **argv)
 		.summary = "Run the tasks that a dtssd scheduler assigns to this machine.",
 		.defs = defs,
 		.count = sizeof defs / sizeof defs[0],
-		.set = set,
 		.ctx = &settings,
 		.groups = groups,
 		.examples = examples,

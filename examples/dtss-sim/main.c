@@ -23,23 +23,13 @@ static const struct option_example examples[] = {
 	{ NULL, NULL },
 };
 
-static const char *no_option(void *ctx, const char *name, const char *value)
-{
-	(void)ctx;
-	(void)name;
-	(void)value;
-	return "unknown option";
-}
-
 static int parse(int argc, char **argv)
 {
 	char text[1024];
 	size_t len = (size_t)snprintf(text, sizeof text,
 				      "Run libdtss in simulated clusters with injected faults and check its "
 				      "guarantees.\n\nCommands:\n");
-	struct options o = {
-		.program = "dtss-sim", .operands = "COMMAND", .summary = text, .set = no_option, .examples = examples
-	};
+	struct options o = { .program = "dtss-sim", .operands = "COMMAND", .summary = text, .examples = examples };
 
 	for (size_t i = 0; i < COMMANDS; i++)
 		len += (size_t)snprintf(text + len, sizeof text - len, "  %-9s %s\n", commands[i].name,

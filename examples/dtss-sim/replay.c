@@ -5,14 +5,6 @@
 #include <string.h>
 #include "common/options.h"
 
-static const char *set_plain(void *ctx, const char *name, const char *value)
-{
-	(void)name;
-	(void)value;
-	*(int *)ctx = 1;
-	return NULL;
-}
-
 /* Returns 0, or DTSS_E_NOT_FOUND if there was nothing to replay. */
 static int replay_tell(struct dtss_replay *replay, int plain)
 {
@@ -56,7 +48,8 @@ static int replay_path(const char *path, int plain)
 
 int replay_main(int argc, char **argv)
 {
-	static const struct option_def defs[] = { { "plain", NULL, "print one machine-readable line" } };
+	static const struct option_def defs[] = { { "plain", NULL, "print one machine-readable line",
+						    .set = option_flag } };
 	static const struct option_example examples[] = {
 		{ "Replay the trace in the directory jobs.db.trace", "dtss-sim replay jobs.db.trace" },
 		{ NULL, NULL },
@@ -69,7 +62,6 @@ int replay_main(int argc, char **argv)
 			   "of the final state.",
 		.defs = defs,
 		.count = 1,
-		.set = set_plain,
 		.ctx = &plain,
 		.examples = examples,
 	};

@@ -36,6 +36,7 @@ struct columns {
 /* What one command line says. Strings are those of argv and of the environment. */
 struct cli {
 	const struct command *command;
+	char program[32];  /* "dtss schedule add", for messages */
 	const char *url;   /* the address or list, for messages; requests go to members_url() */
 	const char *named; /* what says so: an option or a variable; NULL: nothing does */
 	char own_url[URL_LEN_MAX];
@@ -82,6 +83,8 @@ struct cli {
 	int wait;
 	int dry_run;
 	int all;
+	int mine;
+	int force;
 	int yes; /* it is meant */
 	int from_stderr;
 	int no_input;
@@ -94,9 +97,10 @@ struct cli {
 	const char *store_schema;
 	const char *on; /* of submit: --on-each */
 	struct {
-		const char *option; /* "--slots" */
+		char option[32]; /* "--slots" */
 		const char *value;
-	} up[UP_OPTIONS_MAX]; /* of up: what it hands on */
+		unsigned flags; /* enum up_flag */
+	} up[UP_OPTIONS_MAX];   /* of up: what it hands on */
 	size_t up_count;
 	size_t up_given; /* so many of them by this command line, the others by those before */
 	int defaults;    /* nothing of before holds */
@@ -114,10 +118,28 @@ struct cli {
 		const char *numbers; /* of queue set */
 		const char *token_file, *own_url;
 	} cell;
+	struct {
+		uint32_t port; /* 0: not given */
+		int start;
+	} init;                  /* of cluster init */
 	struct task_set *waited; /* of submit --wait: what was submitted; or NULL */
 	/* operands */
 	char **operands;
 	int operand_count;
+};
+
+/* The properties of a command that shared code acts on. */
+enum command_flag {
+	COMMAND_LOCAL = 1,           /* It needs no scheduler's address. */
+	COMMAND_ADDS_WORK = 2,       /* It may create the store that --path names. */
+	COMMAND_SELECTS = 4,         /* It selects tasks by ID, by group or with the filter options. */
+	COMMAND_CHANGES_TASKS = 8,   /* It takes --all and --dry-run, and no schedule's name in place of an ID. */
+	COMMAND_LAST_RUN = 16,       /* The name of a workflow schedule stands for the group of its last run. */
+	COMMAND_EXPLAINS = 32,       /* It warns if no worker can trigger the schedule that an operand names. */
+	COMMAND_WRAPS = 64,          /* It exits with its operand's status, so its own errors are CLI_NOT_RUN. */
+	COMMAND_EDITS = 128,         /* It changes a stored definition; an empty value restores the default. */
+	COMMAND_RUNS_WORKFLOW = 256, /* It runs a workflow file once, without a schedule. */
+	COMMAND_NO_REHEARSAL = 512   /* It is refused in a rehearsal although it is local. */
 };
 
 struct command {
@@ -127,19 +149,28 @@ struct command {
 	int operands_min;
 	int operands_max;
 	int (*run)(struct cli *cli); /* the exit status */
+	/* The rest is optional. */
+	unsigned flags;                    /* enum command_flag */
+	const struct option_group *groups; /* NULL: the flags select them */
+	const struct option_help *helps;
+	const char *(*advise)(const char *option); /* see struct options */
+	int (*is_offline)(const struct cli *cli);  /* Returns 1 if this call needs no scheduler. */
+	/* Returns 1 if it has taken the first word as a name. Such a command also chooses a name if none is given. */
+	int (*take_name)(struct cli *cli, char **words, int count);
+	const char *after_restore; /* the advice if the store is replaced while the command runs */
 };
 
 extern const struct command commands[];
 extern const size_t command_count;
 const struct command *command_find(const char *name);
-/* Returns 1 if the command is in a list such as "run schedule.add". */
-int command_is_among(const struct command *command, const char *names);
+/* Returns 1 for an option that every command takes. */
+int option_is_global(const struct option_def *def);
 /* The options of a command; NULL: of dtss itself. Gives how many. */
 size_t command_options(const struct command *command, struct option_def defs[COMMAND_OPTIONS_MAX]);
 /* The field that an option of its command says, and of which object; NULL: it says something else. */
-const struct json_field *command_field(struct cli *cli, const char *option, json_t **ret_object);
-/* For struct options: takes an option of any command. */
-const char *option_set(void *ctx, const char *name, const char *value);
+const struct json_field *command_field(const struct cli *cli, const char *option, json_t **ret_object);
+/* Calls an option's setter, and rejects a value that would silently replace that of an earlier option. */
+const char *option_set_once(const struct option_arg *arg);
 
 int command_run(struct cli *cli);
 int command_submit(struct cli *cli);
@@ -165,8 +196,6 @@ int command_cluster_status(struct cli *cli);
 int command_audit(struct cli *cli);
 int command_states(struct cli *cli);
 int command_cron(struct cli *cli);
-/* Takes an option of that: NULL, or why not. */
-const char *cron_set(struct cli *cli, const char *name, const char *value);
 int command_schedule_add(struct cli *cli);
 int command_schedule_edit(struct cli *cli);
 const char *schedule_unset(struct cli *cli, const char *option); /* NULL, or why not */
@@ -175,7 +204,8 @@ int command_schedule_show(struct cli *cli);
 int command_schedule_verb(struct cli *cli); /* pause, resume, fire, rm */
 int command_schedule_backfill(struct cli *cli);
 int command_signal(struct cli *cli);
-const char *signal_set_key(struct cli *cli, const char *key); /* NULL, or why not */
+const char *signal_set_key(const struct option_arg *arg);
+int signal_is_offline(const struct cli *cli);
 int command_outbox(struct cli *cli);
 int command_schedule_import(struct cli *cli);
 int command_graph(struct cli *cli);

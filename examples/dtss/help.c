@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/nearest.h"
-#include "dtss/tasks/filter.h"
 
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 #define WORD_MAX 32
@@ -79,7 +78,7 @@ void help_subcommands(const char *first)
 
 #define CONNECTION "url server path token-file ca client-cert client-key"
 
-static const struct option_group task_groups[] = {
+const struct option_group help_task_groups[] = {
 	{ "Triggers", "cron every on-signal on-file" },
 	{ "Calendar", "tz begin end except splay dst-gap dst-fold" },
 	{ "Catch-up and overlap", "missed missed-max missed-within overlap" },
@@ -108,7 +107,7 @@ static const struct option_group filter_groups[] = {
 	{ NULL, NULL },
 };
 
-static const struct option_group event_groups[] = {
+const struct option_group help_event_groups[] = {
 	{ "Filters (an event must match all that you give)", "task group queue schedule worker" },
 	{ "Selection", "cell" },
 	{ "Output", "follow tail after json interval" },
@@ -126,7 +125,7 @@ static const struct option_group local_groups[] = {
 	{ NULL, NULL },
 };
 
-static const struct option_group store_groups[] = {
+const struct option_group help_store_groups[] = {
 	{ "Store", "store " CONNECTION },
 	{ NULL, NULL },
 };
@@ -142,19 +141,11 @@ const struct option_group *help_groups_for(const struct command *command)
 {
 	if (!command)
 		return plain_groups;
-	if (command_is_among(command, "run submit schedule.add schedule.edit"))
-		return task_groups;
-	if (command->run == command_store)
-		return store_groups;
-	if (command_is_among(command, "events top"))
-		return event_groups;
-	if (command_is_among(command, FILTER_COMMANDS))
+	if (command->groups)
+		return command->groups;
+	if (command->flags & COMMAND_SELECTS)
 		return filter_groups;
-	return command_is_among(
-		       command,
-		       "up down cron.next step states rehearse workflow.schema store.copy cluster.init cluster.recover") ?
-		       local_groups :
-		       plain_groups;
+	return command->flags & COMMAND_LOCAL ? local_groups : plain_groups;
 }
 
 /* ---- suggestions ---- */

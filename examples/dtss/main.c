@@ -8,18 +8,13 @@
 #include <dtss.h>
 #include "common/json/json_container.h"
 #include "common/log.h"
-#include "common/step.h"
 #include "dtss/client/address.h"
 #include "dtss/client/cells.h"
-#include "dtss/cluster/setup.h"
 #include "dtss/help.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
-#include "dtss/repeated.h"
-#include "dtss/run/docker_advice.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/workflow/group.h"
-#include "dtss/workflow/keys.h"
 #include "dtss/workflow/rehearse.h"
 
 /* The operands are gathered in front of argv, so that options may stand behind them; but not where one is a command. */
@@ -35,7 +30,7 @@ static int parse_operands(struct cli *cli, const struct options *o, int argc, ch
 		at += rc;
 		if (strcmp(argv[at - 1], "--") == 0 || at == argc)
 			break;
-		if (cli->command->run == command_schedule_add && schedule_take_name(cli, argv + at, argc - at))
+		if (cli->command->take_name && cli->command->take_name(cli, argv + at, argc - at))
 			continue;
 		if (!mixed)
 			break;
@@ -46,24 +41,13 @@ static int parse_operands(struct cli *cli, const struct options *o, int argc, ch
 	return 0;
 }
 
-static const char *retry_advice(const char *option)
-{
-	static const char *const fixed[] = { "--mem", "--cpus", "--gpus", "--resource", "--timeout", "--priority" };
-
-	for (size_t i = 0; i < sizeof fixed / sizeof fixed[0]; i++)
-		if (strcmp(option, fixed[i]) == 0)
-			return "a retry keeps the task's options; to change them, submit the task again";
-	return NULL;
-}
-
 /* As options_parse(), and 0 when the command may run. */
 static int parse_command(struct cli *cli, int argc, char **argv)
 {
 	const struct command *command = cli->command;
 	struct option_def defs[COMMAND_OPTIONS_MAX];
-	char program[32];
 	const struct options o = {
-		.program = program,
+		.program = cli->program,
 		.operands = command->operands,
 		.summary = command->summary,
 		.defs = defs,
@@ -72,21 +56,20 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 		.ctx = cli,
 		.groups = help_groups_for(command),
 		.examples = help_examples_for(command),
-		.advise = command_is_among(command, "run submit schedule.add schedule.edit") ? docker_advice :
-			  command_is_among(command, "retry")                                 ? retry_advice :
-											       NULL,
+		.helps = command->helps,
+		.advise = command->advise,
 	};
 	int rc;
 
-	snprintf(program, sizeof program, "dtss %s", command->name);
+	snprintf(cli->program, sizeof cli->program, "dtss %s", command->name);
 	rc = parse_operands(cli, &o, argc, argv);
 	if (rc != 0)
 		return rc;
 	if (cli->operand_count < command->operands_min &&
-	    !(command->run == command_run && json_task_has_image(cli->task)))
-		return -1 - options_refuse(program, "missing argument: expected %s", command->operands);
+	    !(command->flags & COMMAND_WRAPS && json_task_has_image(cli->task)))
+		return -1 - options_refuse(o.program, "missing argument: expected %s", command->operands);
 	if (cli->operand_count > command->operands_max)
-		return -1 - options_refuse(program, "unexpected argument %s", cli->operands[command->operands_max]);
+		return -1 - options_refuse(o.program, "unexpected argument %s", cli->operands[command->operands_max]);
 	return 0;
 }
 
@@ -126,13 +109,14 @@ static int parse_program(struct cli *cli, int argc, char **argv)
 		.summary = help_overview(text, sizeof text),
 		.defs = defs,
 		.count = command_options(NULL, defs),
-		.set = option_set,
+		.set = option_set_once,
 		.ctx = cli,
 		.groups = help_groups_for(NULL),
 		.examples = help_examples_for(NULL),
 	};
 	char *help[] = { argv[0], (char *)"--help", NULL };
-	int at = options_parse(&o, argc, argv), second;
+	int at = options_parse(&o, argc, argv), second = 0;
+	const char *next;
 
 	if (at >= argc)
 		return -1 - options_refuse("dtss", "no command given");
@@ -142,27 +126,15 @@ static int parse_program(struct cli *cli, int argc, char **argv)
 		memmove(argv + at, argv + at + 1, (size_t)(argc - at - 1) * sizeof *argv);
 		argv[argc - 1] = help[1];
 	}
-	if (at > 0 && at + 1 < argc && strcmp(argv[at], "workers") == 0 && argv[at + 1][0] != '-' &&
-	    (second = command_second(cli, argv[at], argv[at + 1])) != 0) /* It is also a command by itself. */
-		return second > 0 ? at + 1 : second;
-	if (at < 0 || (cli->command = command_find(argv[at])))
+	if (at < 0)
 		return at;
-	if (at > 0 && (second = command_second(cli, argv[at], at + 1 < argc ? argv[at + 1] : "")) != 0)
+	next = at + 1 < argc ? argv[at + 1] : NULL;
+	if (!command_find(argv[at]) || (next && next[0] != '-')) /* "workers" is a command and also has subcommands. */
+		second = command_second(cli, argv[at], next ? next : "");
+	if (second != 0)
 		return second > 0 ? at + 1 : second;
-	return -1 - help_unknown(argv[at]);
-}
-
-static int needs_address(const struct cli *cli)
-{
-	int (*run)(struct cli *) = cli->command->run;
-
-	if (run == command_schema || run == command_cluster_init || run == command_cluster_recover ||
-	    (run == command_submit && cli->dry_run))
-		return 0;
-	if (run == command_graph)
-		return !graph_is_file(cli->operands[0]);
-	return run != command_up && run != command_down && run != command_cron && run != command_step &&
-	       run != command_states && run != command_rehearse && run != command_store && run != command_store_copy;
+	cli->command = command_find(argv[at]);
+	return cli->command ? at : -1 - help_unknown(argv[at]);
 }
 
 static int check_option_conflicts(const json_t *task)
@@ -210,12 +182,12 @@ static int check_option_pairs(const struct cli *cli)
 		  "--on-failure needs --group NAME and --after-group NAME with the same NAME" },
 	};
 
-	if (cli->file || cli->command->run == command_schedule_edit)
+	if (cli->file || cli->command->flags & COMMAND_EDITS)
 		return 0; /* The file or the stored schedule may have the other field. */
 	if (check_option_conflicts(cli->task) != 0)
 		return -1;
 	if (json_object_get(cli->task, "singleton") && !json_object_get(cli->task, "name") &&
-	    cli->command->run != command_schedule_add) {
+	    !cli->command->take_name) {
 		say("--singleton needs a task name; add --name NAME");
 		return -1;
 	}
@@ -232,12 +204,13 @@ static int check_option_pairs(const struct cli *cli)
 static int prepare(struct cli *cli)
 {
 	const char *color = getenv("NO_COLOR"), *term = getenv("TERM");
+	const struct command *command = cli->command;
+	const int online = !(command->flags & COMMAND_LOCAL) && !(command->is_offline && command->is_offline(cli));
 
-	if (rehearsal_forbids(cli, needs_address(cli)))
+	if (rehearsal_forbids(cli, online) || (online && address_find(cli) != 0))
 		return -1;
-	if (needs_address(cli) && address_find(cli) != 0)
-		return -1;
-	schedule_select_last_run(cli);
+	if (online)
+		schedule_select_last_run(cli);
 	cli->terminal = isatty(STDOUT_FILENO);
 	cli->colour = cli->terminal && !(color && color[0]) && !(term && strcmp(term, "dumb") == 0);
 	return 0;
@@ -289,14 +262,12 @@ int main(int argc, char **argv)
 	rc = at = parse_program(&cli, argc, argv);
 	if (at > 0)
 		rc = parse_command(&cli, argc - at, argv + at);
-	if (rc >= 0 && cli.command->run == command_signal && getenv("DTSS_REHEARSAL"))
-		return finish(&cli, step_signal(cli.operands[0]));
 	if (rc >= 0 && check_option_pairs(&cli) != 0)
-		return finish(&cli, cli.command->run == command_run ? CLI_NOT_RUN : CLI_FAILED);
+		return finish(&cli, cli.command->flags & COMMAND_WRAPS ? CLI_NOT_RUN : CLI_FAILED);
 	if (rc >= 0 && prepare(&cli) == 0)
 		return finish(&cli, run_command(&cli));
 	status = rc < 0 ? options_status(rc) : CLI_USAGE;
-	if (status == CLI_USAGE && cli.command && cli.command->run == command_run)
+	if (status == CLI_USAGE && cli.command && cli.command->flags & COMMAND_WRAPS)
 		status = CLI_NOT_RUN; /* 2 would look like the command's own */
 	return finish(&cli, status);
 }

@@ -28,7 +28,7 @@ static json_int_t last_of_schedule(struct cli *cli, const char *name)
 		say("\"%.64s\" is not a task ID or the name of a schedule; select tasks with --name or --group", name);
 	else if (rc != 0 && call.status)
 		call_tell(cli, &call);
-	if (rc == 0 && cli->command->run == command_why)
+	if (rc == 0 && cli->command->flags & COMMAND_EXPLAINS)
 		(void)schedule_warn_unwatched(cli, call.json, 1);
 	free(path);
 	call_fini(&call);
@@ -45,7 +45,7 @@ json_int_t operand_id(struct cli *cli, const char *text)
 	id = indices_id(cli, text);
 	if (id >= 0)
 		return id;
-	if (text[0] && text[digits] && cli->command->run != command_task_verb)
+	if (text[0] && text[digits] && !(cli->command->flags & COMMAND_CHANGES_TASKS))
 		return last_of_schedule(cli, text);
 	say("invalid task ID \"%.64s\": expected a positive integer", text);
 	return 0;

@@ -1,165 +1,447 @@
 /* SPDX-License-Identifier: MIT */
+/* The options of all commands. Those that describe an object, such as a task, come from the table of its fields. */
 #include "dtss/cli.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <dtss.h>
+#include "common/json/json_forecast.h"
+#include "common/json/json_share.h"
+#include "common/json/json_token.h"
 #include "common/units.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/tasks/columns.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/up/up.h"
 
-/* An option that is a field of what the command describes. */
-static const char *set_field(struct cli *cli, json_t *object, const struct json_field *field, const char *value)
-{
-	int rc = (field->take ? field->take : field->kind->take)(&cli->problem, object, field, value);
+#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 
-	return rc == 0 ? NULL : cli->problem.sentence;
-}
+/* ---- setters ---- */
 
-static const char *set_flag(struct cli *cli, const char *name)
+static const char *set_field(const struct option_arg *arg)
 {
-	if (strcmp(name, "json") == 0)
-		cli->json = 1;
-	else if (strcmp(name, "jsonl") == 0)
-		cli->json = cli->json_lines = 1;
-	else if (strcmp(name, "follow") == 0)
-		cli->follow = 1;
-	else if (strcmp(name, "no-input") == 0)
-		cli->no_input = 1;
-	else if (strcmp(name, "no-env") == 0)
-		cli->no_env = 1;
-	else if (strcmp(name, "wait") == 0)
-		cli->wait = 1;
-	else if (strcmp(name, "keep") == 0)
-		cli->keep = 1;
-	else if (strcmp(name, "dry-run") == 0)
-		cli->dry_run = 1;
-	else if (strcmp(name, "yes") == 0)
-		cli->yes = 1;
-	else if (strcmp(name, "all") == 0)
-		cli->all = 1;
-	else if (strcmp(name, "retried") == 0)
-		cli->retried = 1;
-	else if (strcmp(name, "indices") == 0)
-		cli->indices = 1;
-	else if (strcmp(name, "stderr") == 0)
-		cli->from_stderr = 1;
-	else if (strcmp(name, "list") == 0)
-		cli->outbox.list = 1;
-	else if (strcmp(name, "remove") == 0)
-		cli->outbox.remove = 1;
-	else if (strcmp(name, "read-only") == 0)
-		cli->outbox.read_only = 1;
-	else if (strcmp(name, "prune") == 0)
-		cli->prune = 1;
-	else if (strcmp(name, "system") == 0)
-		cli->system = 1;
-	else if (strcmp(name, "defaults") == 0)
-		cli->defaults = 1;
-	else
-		cli->dot = 1;
+	struct cli *cli = arg->ctx;
+	json_t *object = NULL;
+	const struct json_field *field = command_field(cli, arg->def->name, &object);
+
+	if (cli->command->flags & COMMAND_EDITS && arg->value && !arg->value[0] &&
+	    strcmp(arg->def->name, "entrypoint") != 0)
+		return schedule_unset(cli, arg->def->name);
+	if (object == cli->schedule && strcmp(field->name, "cron") == 0 && json_object_get(object, "cron"))
+		return "a schedule can have only one --cron or --every";
+	if (object == cli->schedule && strcmp(field->name, "signal") == 0 && json_object_get(object, "signal"))
+		return "a schedule can have only one --on-signal or --on-file";
+	if ((field->take ? field->take : field->kind->take)(&cli->problem, object, field, arg->value) != 0)
+		return cli->problem.sentence;
 	return NULL;
 }
 
-/* 1: it is an option whose value is kept as it is. */
-static int set_text(struct cli *cli, const char *name, const char *value)
+static const char *set_filter(const struct option_arg *arg)
 {
-	const struct {
-		const char *name, **value;
-	} texts[] = {
-		{ "url", &cli->url },
-		{ "path", &cli->path },
-		{ "token-file", &cli->token_file },
-		{ "ca", &cli->tls.ca },
-		{ "client-cert", &cli->tls.cert },
-		{ "client-key", &cli->tls.key },
-		{ "file", &cli->file },
-		{ "check", &cli->check },
-		{ "lines", &cli->lines },
-		{ "at", &cli->at },
-		{ "source", &cli->source },
-		{ "on", &cli->on },
-		{ "on-each", &cli->on },
-		{ "to", &cli->cron.to },
-		{ "server", &cli->url },
-		{ "store", &cli->store },
-		{ "store-schema", &cli->store_schema },
-		{ "cells", &cli->cell.numbers },
-		{ "cell-token-file", &cli->cell.token_file },
-		{ "own-url", &cli->cell.own_url },
-	};
+	return filter_set(arg->ctx, arg->def->name, arg->value);
+}
 
-	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-		if (strcmp(name, texts[i].name) == 0) {
-			*texts[i].value = value;
+static const char *set_parameter(const struct option_arg *arg)
+{
+	static const struct json_field set = { .name = "set" };
+	struct cli *cli = arg->ctx;
+
+	if (cli->command->flags & COMMAND_EDITS && !arg->value[0])
+		cli->defaults = 1;
+	else if (kind_pairs.take(&cli->problem, cli->set, &set, arg->value) != 0)
+		return cli->problem.sentence;
+	return NULL;
+}
+
+static const char *set_jsonl(const struct option_arg *arg)
+{
+	struct cli *cli = arg->ctx;
+
+	cli->json = cli->json_lines = 1;
+	return NULL;
+}
+
+static const char *set_timeout(const struct option_arg *arg)
+{
+	int64_t ms;
+
+	if (units_duration_ms(arg->value, DTSS_DURATION_MS_MAX, &ms) != 0)
+		return "expected a duration such as 90s, 2h or 01:30:00";
+	((struct cli *)arg->ctx)->timeout_ms = (uint64_t)ms;
+	return NULL;
+}
+
+static const char *set_cell(const struct option_arg *arg)
+{
+	int64_t cell;
+
+	((struct cli *)arg->ctx)->only_cell = arg->value;
+	return option_number(arg->value, 0, DTSS_CELLS_MAX - 1, &cell) == 0 ? NULL :
+									      "expected a cell number from 0 to 255";
+}
+
+static const char *set_columns(const struct option_arg *arg)
+{
+	struct cli *cli = arg->ctx;
+
+	return columns_parse(&cli->columns, arg->value, 0, cli->problem.sentence);
+}
+
+static const char *set_sort(const struct option_arg *arg)
+{
+	struct cli *cli = arg->ctx;
+
+	return columns_parse(&cli->sort, arg->value, 1, cli->problem.sentence);
+}
+
+static const char *set_dst_gap(const struct option_arg *arg)
+{
+	if (strcmp(arg->value, "skip") == 0)
+		((struct cli *)arg->ctx)->cron.rules |= DTSS_CRON_GAP_SKIP;
+	else if (strcmp(arg->value, "run_at_transition") != 0)
+		return "expected run_at_transition or skip";
+	return NULL;
+}
+
+static const char *set_dst_fold(const struct option_arg *arg)
+{
+	if (strcmp(arg->value, "second") == 0)
+		((struct cli *)arg->ctx)->cron.rules |= DTSS_CRON_FOLD_SECOND;
+	else if (strcmp(arg->value, "both") == 0)
+		((struct cli *)arg->ctx)->cron.rules |= DTSS_CRON_FOLD_BOTH;
+	else if (strcmp(arg->value, "first") != 0)
+		return "expected first, second or both";
+	return NULL;
+}
+
+/* ---- the tables ---- */
+
+#define FLAG(member) OPTION_FLAG(struct cli, member)
+#define TEXT(member) OPTION_TEXT(struct cli, member)
+#define COUNT(member, max) OPTION_UINT(struct cli, member, 1, max), .expected = "expected a positive integer"
+
+/*
+ * A command takes a row if it is named in .commands, with a dot for the space, or if it has one of the .flags.
+ * A row with neither is a connection option, which every command and dtss itself take.
+ */
+static const struct option_def options[] = {
+	{ "name", "NAME", "select tasks with this name", .set = set_filter, .flags = COMMAND_SELECTS },
+	{ "search", "TEXT", "select tasks whose name contains TEXT, ignoring case", .set = set_filter,
+	  .flags = COMMAND_SELECTS },
+	{ "key", "KEY", "select tasks that were submitted with this idempotency key", .set = set_filter,
+	  .flags = COMMAND_SELECTS },
+	{ "queue", "QUEUE", "select tasks in this queue", .set = set_filter, .flags = COMMAND_SELECTS },
+	{ "label", "NAME[=VALUE]", "select tasks with this label (repeatable)", .set = set_filter,
+	  .flags = COMMAND_SELECTS },
+	{ "state", "STATE,STATE", "select tasks in one of these states, such as running,failed", .set = set_filter,
+	  .flags = COMMAND_SELECTS },
+	{ "cause", "CAUSE,CAUSE", "select tasks by the reason for their state, such as timeout or out_of_memory",
+	  .set = set_filter, .flags = COMMAND_SELECTS },
+	{ "worker", "WORKER", "select tasks that are or were assigned to this worker", .set = set_filter,
+	  .flags = COMMAND_SELECTS },
+	{ "owner", "NAME", "select tasks that were submitted with the token NAME", .set = set_filter,
+	  .flags = COMMAND_SELECTS },
+	{ "mine", NULL, "select tasks that you own", FLAG(mine), .flags = COMMAND_SELECTS },
+	{ "array", "ID", "select the indices of this array", .set = set_filter, .flags = COMMAND_SELECTS },
+	{ "group", "GROUP", "select tasks in this group", .set = set_filter, .flags = COMMAND_SELECTS },
+	{ "since", "TIME",
+	  "select tasks that finished at or after TIME, which is an RFC 3339 time or an age such as 12h",
+	  .set = set_filter, .flags = COMMAND_SELECTS },
+	{ "until", "TIME", "select tasks that finished before TIME", .set = set_filter, .flags = COMMAND_SELECTS },
+	{ "since", "TIME", "show entries since TIME: an RFC 3339 time, or an age such as 12h", .set = set_filter,
+	  .commands = "audit" },
+	{ "actor", "NAME", "show only the actions of the token NAME (without tokens, NAME is the client's address)",
+	  .set = set_filter, .commands = "audit" },
+	{ "action", "ACTION", "show only this action (such as task.cancel) or category of actions (such as schedule)",
+	  .set = set_filter, .commands = "audit" },
+	{ "object", "NAME|ID", "show only the entries about this task, schedule, worker, token, queue or key",
+	  .set = set_filter, .commands = "audit" },
+	{ "owner", "NAME", "list only the schedules that the token NAME owns", .set = set_filter,
+	  .commands = "schedule.ls" },
+	{ "mine", NULL, "list only the schedules that you own", FLAG(mine), .commands = "schedule.ls" },
+	{ "owner", "NAME", "make the token NAME the schedule's owner (admins only)", .set = set_filter,
+	  .commands = "schedule.edit" },
+	{ "owner", "NAME", "list only the keys that apply to the tasks of the token NAME", .set = set_filter,
+	  .commands = "limit.ls" },
+	{ "task", "ID", "select the events of this task, or of this array and its indices", .set = set_filter,
+	  .commands = "events" },
+	{ "group", "GROUP", "select the events of the tasks in this group", .set = set_filter, .commands = "events" },
+	{ "queue", "QUEUE", "select the events of the tasks in this queue", .set = set_filter, .commands = "events" },
+	{ "schedule", "NAME", "select the events of the tasks of this schedule", .set = set_filter,
+	  .commands = "events" },
+	{ "worker", "WORKER", "select the events of this worker and its attempts", .set = set_filter,
+	  .commands = "events" },
+	{ "follow", NULL, "keep printing new events (-f)", FLAG(follow), .commands = "events" },
+	{ "tail", "NUMBER", "print the last NUMBER events (default: 20) (-n)", COUNT(tail, DTSS_TASKS_MAX_DEFAULT),
+	  .commands = "events" },
+	{ "after", "EVENT",
+	  "print all events after EVENT, a position that this command has printed; 0 prints all events",
+	  .set = set_filter, .commands = "events" },
+	{ "json", NULL, "print each event as one line of JSON", FLAG(json), .commands = "events" },
+	{ "cell", "NUMBER",
+	  "use only this cell, which is one shard of a scaled-out deployment; see dtss_cells(7) "
+	  "(default: all cells)",
+	  .set = set_cell, .flags = COMMAND_SELECTS,
+	  .commands =
+		  "stats top workers workers.forget drain cordon uncordon audit group.ls queue.ls limit.ls schedule.ls" },
+	{ "cell", "NUMBER", "replay the tasks of this cell; required if there are several cells", .set = set_cell,
+	  .commands = "what-if" },
+	{ "interval", "DURATION", "measure the rates and update the screen every DURATION (default: 2s)",
+	  .set = set_filter, .commands = "top" },
+	{ "retried", NULL,
+	  "include tasks that you have already retried with 'dtss retry' (default: omit them if you filter by state)",
+	  FLAG(retried), .commands = "ls rm" },
+	{ "indices", NULL, "also list each index of an array as a separate task", FLAG(indices), .commands = "ls" },
+	{ "all", NULL, "select all tasks that the command applies to", FLAG(all), .flags = COMMAND_CHANGES_TASKS },
+	{ "dry-run", NULL, "report what would be affected, but change nothing", FLAG(dry_run),
+	  .flags = COMMAND_CHANGES_TASKS },
+	{ "yes", NULL, "do not ask for confirmation on a terminal (-y)", FLAG(yes), .commands = "cancel rm" },
+	{ "limit", "NUMBER", "list at most NUMBER tasks (default: 100 on a terminal, otherwise all)",
+	  COUNT(limit, DTSS_TASKS_MAX_DEFAULT), .commands = "ls" },
+	{ "sort", "COLUMN,COLUMN", "sort by these columns; write -COLUMN for descending order", .set = set_sort,
+	  .commands = "ls" },
+	{ "columns", "COLUMN,COLUMN", "show these columns, such as id,state,name,runtime", .set = set_columns,
+	  .commands = "ls" },
+	{ "jsonl", NULL, "print each task as one line of JSON", .set = set_jsonl, .commands = "ls" },
+	{ "file", "FILE",
+	  "read a workflow (see dtss_workflow(5)) or JSON tasks from FILE: one object, an array, or one object per "
+	  "line; use - for stdin (-f)",
+	  TEXT(file), .commands = "submit" },
+	{ "set", "NAME=VALUE", "set a parameter of the workflow (repeatable)", .set = set_parameter,
+	  .commands = "submit graph rehearse schedule.add schedule.edit" },
+	{ "file", "FILE", "read the workflow from FILE; see dtss_workflow(5) (-f)", TEXT(file),
+	  .commands = "rehearse schedule.add schedule.edit" },
+	{ "check", "COMMAND",
+	  "run this shell command after each run; a nonzero exit status means that the outcome is wrong", TEXT(check),
+	  .commands = "rehearse" },
+	{ "lines", "FILE", "submit each line of FILE as a shell command; use - for stdin", TEXT(lines),
+	  .commands = "submit" },
+	{ "dry-run", NULL, "print each task's command, environment and dependencies, but submit nothing", FLAG(dry_run),
+	  .commands = "submit" },
+	{ "wait", NULL, "wait for the submitted tasks to finish, like dtss wait", FLAG(wait), .commands = "submit" },
+	{ "wait", NULL, "wait for the task to finish first", FLAG(wait), .commands = "result" },
+	{ "wait", NULL, "wait until the workers run no more tasks", FLAG(wait), .commands = "drain" },
+	{ "timeout", "DURATION", "with --wait, give up after DURATION and exit with 1 (default: no limit)",
+	  .set = set_timeout, .commands = "drain" },
+	{ "keep", NULL, "record the command's stdout (at most 4 KiB) and print it again when the step is skipped",
+	  FLAG(keep), .commands = "step" },
+	{ "on-each", "TAG", "submit one task for each online worker that has this tag", TEXT(on),
+	  .commands = "submit" },
+	{ "no-input", NULL, "do not forward standard input to the command (-n)", FLAG(no_input), .commands = "run" },
+	{ "no-env", NULL,
+	  "do not pass your environment to the task (default: pass it if the task runs on this machine)", FLAG(no_env),
+	  .commands = "run submit" },
+	{ "follow", NULL, "keep printing new output until the task finishes (-f)", FLAG(follow), .commands = "logs" },
+	{ "attempt", "NUMBER", "print the output of this attempt (default: the latest)",
+	  COUNT(attempt, DTSS_TASKS_MAX_DEFAULT), .commands = "logs" },
+	{ "tail", "NUMBER", "print only the last NUMBER lines", COUNT(tail, DTSS_TASKS_MAX_DEFAULT),
+	  .commands = "logs" },
+	{ "stderr", NULL, "print the task's stderr instead of its stdout", FLAG(from_stderr), .commands = "logs" },
+	{ "at", "EVENT", "explain the task's state just after EVENT, a position that dtss events has printed", TEXT(at),
+	  .commands = "why" },
+	{ "number", "NUMBER", "show NUMBER run times (default: 5) (-n)", COUNT(cron.count, INT32_MAX),
+	  .commands = "cron.next" },
+	{ "tz", "ZONE", "time zone of the expression (default: local)", TEXT(cron.zone), .commands = "cron.next" },
+	{ "from", "TIME", "show the run times after TIME (default: now)", TEXT(cron.from), .commands = "cron.next" },
+	{ "dst-gap", "RULE",
+	  "handle a time that a daylight saving change skips: run_at_transition or skip (default: "
+	  "run_at_transition)",
+	  .set = set_dst_gap, .commands = "cron.next" },
+	{ "dst-fold", "RULE",
+	  "handle a time that a daylight saving change repeats: first, second or both (default: first)",
+	  .set = set_dst_fold, .commands = "cron.next" },
+	{ "from", "TIME", "start, in the schedule's zone, e.g. '2027-01-05 03:00' (required)", TEXT(cron.from),
+	  .commands = "schedule.backfill" },
+	{ "to", "TIME", "end of the period, exclusive (default: now)", TEXT(cron.to), .commands = "schedule.backfill" },
+	{ "dry-run", NULL, "print what would be done, but change nothing", FLAG(dry_run),
+	  .commands = "schedule.backfill schedule.import" },
+	{ "key", "KEY", "idempotency key: a signal sent again with the same KEY is ignored", .set = signal_set_key,
+	  .commands = "signal" },
+	{ "tz", "ZONE", "time zone of the jobs that have no CRON_TZ (default: local)", TEXT(cron.zone),
+	  .commands = "schedule.import" },
+	{ "read-only", NULL,
+	  "keep the scheduler from writing to FILE (recommended). Processed rows then stay in the table. "
+	  "Run this command again from time to time: its SQL output also deletes those rows",
+	  FLAG(outbox.read_only), .commands = "outbox" },
+	{ "list", NULL, "list the registered outboxes and their status", FLAG(outbox.list), .commands = "outbox" },
+	{ "remove", NULL, "stop taking tasks from FILE; the file is not changed", FLAG(outbox.remove),
+	  .commands = "outbox" },
+	{ "prune", NULL, "remove the schedules of jobs that are no longer in the file", FLAG(prune),
+	  .commands = "schedule.import" },
+	{ "source", "NAME", "identify the crontab by NAME instead of its path; use it with stdin", TEXT(source),
+	  .commands = "schedule.import" },
+	{ "system", NULL, "expect a user name before each command, as in /etc/crontab", FLAG(system),
+	  .commands = "schedule.import" },
+	{ "on", "WORKER", "run the jobs on this worker or host (default: this machine)", TEXT(on),
+	  .commands = "schedule.import" },
+	{ "dot", NULL, "print a graph in the DOT language of Graphviz", FLAG(dot), .commands = "states graph" },
+	{ "slots", "NUMBER", "run up to NUMBER tasks at a time (default: the number of CPUs)", .set = up_set,
+	  .commands = "up", .flags = UP_AGENT },
+	{ "tags", "TAG,TAG", "give the agent tags that tasks can require (default: none)", .set = up_set,
+	  .commands = "up", .flags = UP_AGENT },
+	{ "resource", "NAME=AMOUNT", "offer a resource that tasks can request, such as gpu=2 (repeatable)",
+	  .set = up_set, .commands = "up", .flags = UP_AGENT },
+	{ "users", "NAME,NAME", "let tasks run as these users with --user (requires root)", .set = up_set,
+	  .commands = "up", .flags = UP_AGENT },
+	{ "secrets-dir", "DIR",
+	  "read a task's secret NAME from DIR/QUEUE/NAME (default: the folder named secrets in the state directory)",
+	  .set = up_set, .commands = "up", .flags = UP_AGENT | UP_PATH },
+	{ "container-engine", "URL",
+	  "use the Docker or Podman engine at URL; 'none' turns containers off (default: auto, which finds an engine)",
+	  .set = up_set, .commands = "up", .flags = UP_AGENT },
+	{ "allow-volume", "PATH", "let container tasks mount PATH and everything below it (repeatable)", .set = up_set,
+	  .commands = "up", .flags = UP_AGENT | UP_PATH },
+	{ "allow-host-network", NULL, "let container tasks use this machine's network", .set = up_set, .commands = "up",
+	  .flags = UP_AGENT },
+	{ "listen", "HOST:PORT", "listen on this address (default: 127.0.0.1:8080, or the next free port)",
+	  .set = up_set, .commands = "up" },
+	{ "config", "FILE", "read the scheduler's settings from FILE; see dtssd.conf(5)", .set = up_set,
+	  .commands = "up", .flags = UP_PATH },
+	{ "host", "NAME", "a DNS name or IP address at which other machines reach this one (required) (repeatable)",
+	  .set = cluster_init_set_host, .commands = "cluster.init" },
+	{ "yes", NULL, "recover the member, instead of only inspecting it (-y)", FLAG(yes),
+	  .commands = "cluster.recover" },
+	{ "cells", "N,N",
+	  "place the queue in these cells (shards, see dtss_cells(7)); the queue must have no unfinished tasks",
+	  TEXT(cell.numbers), .commands = "queue.set" },
+	{ "cell-token-file", "FILE", "read an admin token of the new cell from FILE", TEXT(cell.token_file),
+	  .commands = "cell.add" },
+	{ "own-url", "URL",
+	  "tell the other cells to reach cell 0, the original scheduler, at URL; allowed only when "
+	  "you add the first cell (default: detected)",
+	  TEXT(cell.own_url), .commands = "cell.add" },
+	{ "force", NULL, "add the cell again after its store was restored from a backup", FLAG(force),
+	  .commands = "cell.add" },
+	{ "force", NULL,
+	  "remove the cell even if it is unreachable or still holds idempotency keys; "
+	  "all tasks, schedules and keys in the cell are lost",
+	  FLAG(force), .commands = "cell.rm" },
+	{ "port", "PORT", "listen on this port (default: 8443)", OPTION_UINT(struct cli, init.port, 1, UINT16_MAX),
+	  .expected = "expected a port from 1 to 65535", .commands = "cluster.init" },
+	{ "start", NULL, "also start the scheduler in the background; dtss down stops it", FLAG(init.start),
+	  .commands = "cluster.init" },
+	{ "store", "STORE", "use the Redis or Raft store at this address: a redis:// URL or raft:DIR", TEXT(store),
+	  .commands = "store.backup store.restore" },
+	{ "store-schema", "NAME", "the schema of the PostgreSQL store (default: dtss)", TEXT(store_schema),
+	  .commands = "store.copy" },
+	{ "defaults", NULL, "discard the options saved by earlier calls of dtss up", FLAG(defaults), .commands = "up" },
+	{ "json", NULL, "print the API response as JSON", FLAG(json),
+	  .commands =
+		  "submit ls show wait why cancel retry hold release rm workers workers.forget drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
+		  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit "
+		  "queue.ls queue.pause queue.resume queue.set limit.ls limit.set eta what-if cell.add cell.ls cell.rm" },
+	{ "url", "URL",
+	  "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then your own "
+	  "scheduler from 'dtss up' or 'dtss cluster init', then http://127.0.0.1:8080)",
+	  TEXT(url) },
+	{ "server", "URL", "same as --url", TEXT(url) },
+	{ "path", "FILE",
+	  "connect to the scheduler of this store file; dtss://HOST:PORT also works (default: $DTSS_PATH)",
+	  TEXT(path) },
+	{ "token-file", "FILE", "read the bearer token from the first line of FILE (default: the token in $DTSS_TOKEN)",
+	  TEXT(token_file) },
+	{ "ca", "FILE", "trust only the CA certificates in FILE (default: $DTSS_CA, then the system's CAs)",
+	  TEXT(tls.ca) },
+	{ "client-cert", "FILE", "authenticate with the client certificate in FILE (default: $DTSS_CLIENT_CERT)",
+	  TEXT(tls.cert) },
+	{ "client-key", "FILE", "read the client certificate's key from FILE (default: $DTSS_CLIENT_KEY)",
+	  TEXT(tls.key) },
+};
+
+/* 1: one of the words is the name, in which a dot stands for a blank. */
+static int words_have(const char *words, const char *command)
+{
+	char name[32];
+	size_t len = (size_t)snprintf(name, sizeof name, "%s", command);
+
+	if (strchr(name, ' '))
+		*strchr(name, ' ') = '.';
+
+	for (const char *at = words; (at = strstr(at, name)); at += len)
+		if ((at == words || at[-1] == ' ') && (at[len] == '\0' || at[len] == ' '))
 			return 1;
-		}
-	}
 	return 0;
 }
 
-const char *option_set(void *ctx, const char *name, const char *value)
+/* Whose options are those of an object that it describes. */
+#define SCHEDULED "schedule.add schedule.edit"
+static const struct described {
+	const char *commands;
+	const struct json_shape *shape;
+	size_t object; /* in struct cli */
+	const char *without;
+	const char *only; /* NULL: all other options */
+} described[] = {
+	{ "run", &json_task, offsetof(struct cli, task), "array max-active max-failed", NULL },
+	{ "submit", &json_task, offsetof(struct cli, task), "", NULL },
+	{ "token.create", &json_token_create, offsetof(struct cli, task), "", NULL },
+	{ "token.rotate", &json_token_rotate, offsetof(struct cli, task), "", NULL },
+	{ "cluster.invite", &json_token_invite, offsetof(struct cli, task), "", NULL },
+	{ "queue.set", &json_queue_settings, offsetof(struct cli, task), "", NULL },
+	{ "limit.set", &json_limit_settings, offsetof(struct cli, task), "", NULL },
+	{ "limit.set", &json_limit_asked, offsetof(struct cli, task), "", NULL },
+	{ "what-if", &json_what_if, offsetof(struct cli, task), "", NULL },
+	{ "rehearse", &json_task, offsetof(struct cli, task), "", "env" },
+	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL },
+	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "", NULL },
+	{ SCHEDULED, &json_schedule_asked, offsetof(struct cli, schedule), "", NULL },
+	{ SCHEDULED, &json_task, offsetof(struct cli, task), "key not-before after hold on-failure",
+	  NULL }, /* of one alone */
+	{ SCHEDULED, &json_task_asked, offsetof(struct cli, task), "at in", NULL },
+};
+
+/* The option of such an object after that of last, or the first; NULL: there is none. */
+static const struct json_field *field_option(const struct command *command, const struct json_field *last,
+					     const struct described **ret_where)
 {
-	struct cli *cli = ctx;
-	json_t *object;
-	const struct json_field *field = command_field(cli, name, &object);
-	int64_t number;
+	int passed = !last;
 
-	(void)json_object_set_new(cli->given, name, json_true());
-	if (field && value && !value[0] && cli->command->run == command_schedule_edit &&
-	    strcmp(name, "entrypoint") != 0)
-		return schedule_unset(cli, field->option.name);
-	if (field && object == cli->schedule && strcmp(field->name, "cron") == 0 && json_object_get(object, "cron"))
-		return "a schedule can have only one --cron or --every";
-	if (field && object == cli->schedule && strcmp(field->name, "signal") == 0 && json_object_get(object, "signal"))
-		return "a schedule can have only one --on-signal or --on-file";
-	if (field)
-		return set_field(cli, object, field, value);
-	if (value && set_text(cli, name, value))
-		return NULL;
-	if (cli->command && cli->command->run == command_cluster_init)
-		return cluster_init_set(name, value);
-	if (strcmp(name, "mine") == 0 || strcmp(name, "force") == 0)
-		return NULL; /* The command finds it in cli->given. */
-	if (!value)
-		return up_option(name) ? up_set(cli, name, NULL) : set_flag(cli, name);
-	if (strcmp(name, "key") == 0 && cli->command->run == command_signal)
-		return signal_set_key(cli, value);
-	if (strcmp(name, "set") == 0 && !value[0] && cli->command->run == command_schedule_edit)
-		return set_flag(cli, "defaults");
-	if (strcmp(name, "set") == 0) {
-		static const struct json_field set = { .name = "set" };
+	for (const struct described *d = described; command && d < described + LENGTH(described); d++) {
+		if (!words_have(d->commands, command->name))
+			continue;
+		for (const struct json_field *field = d->shape->fields; field < d->shape->fields + d->shape->count;
+		     field++) {
+			if (passed && field->option.name && !words_have(d->without, field->option.name) &&
+			    (!d->only || words_have(d->only, field->option.name))) {
+				*ret_where = d;
+				return field;
+			}
+			passed |= field == last;
+		}
+	}
+	return NULL;
+}
 
-		return kind_pairs.take(&cli->problem, cli->set, &set, value) == 0 ? NULL : cli->problem.sentence;
-	}
-	if (strcmp(name, "timeout") == 0) {
-		if (units_duration_ms(value, DTSS_DURATION_MS_MAX, &number) != 0)
-			return "expected a duration such as 90s, 2h or 01:30:00";
-		cli->timeout_ms = (uint64_t)number;
-		return NULL;
-	}
-	if (strcmp(name, "cell") == 0) {
-		cli->only_cell = value;
-		return option_number(value, 0, DTSS_CELLS_MAX - 1, &number) == 0 ?
-			       NULL :
-			       "expected a cell number from 0 to 255";
-	}
-	if (strcmp(name, "limit") == 0 || strcmp(name, "attempt") == 0 || strcmp(name, "tail") == 0) {
-		if (option_number(value, 1, DTSS_TASKS_MAX_DEFAULT, &number) != 0)
-			return "expected a positive integer";
-		*(name[0] == 'l' ? &cli->limit : name[0] == 'a' ? &cli->attempt : &cli->tail) = (uint64_t)number;
-		return NULL;
-	}
-	if (strcmp(name, "columns") == 0 || strcmp(name, "sort") == 0) {
-		int sort = name[0] == 's';
+int option_is_global(const struct option_def *def)
+{
+	return !def->commands && !def->flags;
+}
 
-		return columns_parse(sort ? &cli->sort : &cli->columns, value, sort, cli->problem.sentence);
-	}
-	if (cli->command && (cli->command->run == command_cron || strcmp(name, "from") == 0 || strcmp(name, "tz") == 0))
-		return cron_set(cli, name, value);
-	if (cli->command && cli->command->run == command_up)
-		return up_set(cli, name, value);
-	return filter_set(cli, name, value);
+size_t command_options(const struct command *command, struct option_def defs[COMMAND_OPTIONS_MAX])
+{
+	const struct json_field *field = NULL;
+	const struct described *where;
+	size_t count = 0;
+
+	while ((field = field_option(command, field, &where)))
+		defs[count++] = (struct option_def){ field->option.name, field->option.value, field->option.help,
+						     .set = set_field, .commands = where->commands };
+	for (const struct option_def *def = options; def < options + LENGTH(options); def++)
+		if (option_is_global(def) || (command && (def->flags & command->flags ||
+							  (def->commands && words_have(def->commands, command->name)))))
+			defs[count++] = *def;
+	return count;
+}
+
+const struct json_field *command_field(const struct cli *cli, const char *option, json_t **ret_object)
+{
+	const struct json_field *field = NULL;
+	const struct described *where;
+
+	while ((field = field_option(cli->command, field, &where)))
+		if (strcmp(field->option.name, option) == 0) {
+			memcpy(ret_object, (const char *)cli + where->object, sizeof *ret_object);
+			break;
+		}
+	return field;
 }

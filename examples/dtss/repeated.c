@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/repeated.h"
+#include "dtss/cli.h"
 
 #include <stdio.h>
 #include <string.h>
-#include "dtss/cli.h"
 
 /* Options only append to arrays, so the copy can share them. */
 static json_t *snapshot(json_t *object)
@@ -36,24 +35,11 @@ static const char *replaced(json_t *before, const json_t *after)
 }
 
 /* The connection options are exempt, because an alias may set one before the command and the user another after it. */
-static int takes_one_value(struct cli *cli, const char *name)
+static int takes_one_value(const struct option_def *def, const struct json_field *field)
 {
-	struct option_def defs[COMMAND_OPTIONS_MAX];
-	size_t count = command_options(NULL, defs);
-	const struct json_field *field;
-	json_t *object;
-
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(defs[i].name, name) == 0)
-			return 0;
-	field = command_field(cli, name, &object);
 	if (field && strcmp(field->name, "tags") == 0)
 		return 0; /* Each --on adds a tag. */
-	count = command_options(cli->command, defs);
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(defs[i].name, name) == 0)
-			return !strstr(defs[i].help, "(repeatable)");
-	return 0;
+	return !option_is_global(def) && !strstr(def->help, "(repeatable)");
 }
 
 /* Notes the value, and returns the one that the option had before, or NULL. */
@@ -73,18 +59,19 @@ static const char *earlier_value(const char *name, const char *value)
 	return NULL;
 }
 
-const char *option_set_once(void *ctx, const char *name, const char *value)
+const char *option_set_once(const struct option_arg *arg)
 {
-	struct cli *cli = ctx;
+	struct cli *cli = arg->ctx;
 	json_t *object = cli->set, *before;
-	const char *refusal, *earlier, *member;
+	const char *name = arg->def->name, *value = arg->value, *refusal, *earlier, *member;
+	const struct json_field *field = command_field(cli, name, &object);
 
+	(void)json_object_set_new(cli->given, name, json_true());
 	if (!value)
-		return option_set(ctx, name, value);
-	(void)command_field(cli, name, &object);
+		return arg->def->set(arg);
 	before = snapshot(object);
-	refusal = option_set(ctx, name, value);
-	earlier = refusal || !takes_one_value(cli, name) ? NULL : earlier_value(name, value);
+	refusal = arg->def->set(arg);
+	earlier = refusal || !takes_one_value(arg->def, field) ? NULL : earlier_value(name, value);
 	member = refusal || earlier ? NULL : replaced(before, object);
 	if (earlier && strcmp(earlier, value) != 0) {
 		snprintf(cli->problem.sentence, sizeof cli->problem.sentence,

@@ -71,6 +71,11 @@ struct json_words {
 	uint32_t end;
 };
 
+/* The option that sets a field; see struct option_def. The field's take() stores the value. */
+struct json_option {
+	const char *name, *value, *help;
+};
+
 /* One member of an object. */
 struct json_field {
 	const char *name; /* NULL: the members of another object, which stand among ours */
@@ -90,7 +95,7 @@ struct json_field {
 	const struct json_shape *of;    /* for objects, and arrays of them */
 	const char *about;              /* for people who read openapi.json */
 	const char *since;              /* the release that brought it; NULL: the first */
-	struct option_def option;       /* of the commands that describe such an object; no name: none */
+	struct json_option option;      /* of the commands that describe such an object; no name: none */
 };
 
 /* An object. */

@@ -103,11 +103,6 @@ int command_cell_ls(struct cli *cli)
 
 /* ---- changes ---- */
 
-static int is_forced(const struct cli *cli)
-{
-	return json_object_get(cli->given, "force") != NULL;
-}
-
 /* Returns "" if the map does not have the cell. */
 static const char *url_of(const json_t *map, json_int_t number)
 {
@@ -126,7 +121,7 @@ static void print_added(const struct cli *cli, const json_t *before, const json_
 
 	if (!url_of(before, cell)[0])
 		printf("added cell %lld\n", cell);
-	else if (is_forced(cli))
+	else if (cli->force)
 		printf("accepted the store of cell %lld\n", cell);
 	else if (strcmp(url_of(before, cell), url_of(after, cell)) != 0)
 		printf("changed the address of cell %lld\n", cell);
@@ -206,8 +201,7 @@ int command_cell_add(struct cli *cli)
 		(void)call_round(cli, &before, "GET", "/cells", CALL_JSON, NULL);
 	status = change(cli, "/cells",
 			json_pack("{s:s,s:s*,s:s*,s:b}", "url", cli->operands[0], "token",
-				  token.text[0] ? token.text : NULL, "own_url", cli->cell.own_url, "force",
-				  is_forced(cli)),
+				  token.text[0] ? token.text : NULL, "own_url", cli->cell.own_url, "force", cli->force),
 			cli->json, before.json, print_added);
 	call_fini(&before);
 	return status;
@@ -222,7 +216,7 @@ int command_cell_rm(struct cli *cli)
 		return options_refuse("dtss cell rm", "expected a cell number from 0 to 255, not \"%s\"",
 				      cli->operands[0]);
 	snprintf(path, sizeof path, "/cells/%d/remove", (int)cell);
-	return change(cli, path, json_pack("{s:b}", "force", is_forced(cli)), cli->json, NULL, print_removed);
+	return change(cli, path, json_pack("{s:b}", "force", cli->force), cli->json, NULL, print_removed);
 }
 
 int cell_place_queue(struct cli *cli, const char *path, int prints)

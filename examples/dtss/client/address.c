@@ -103,11 +103,7 @@ static int address_tls(struct cli *cli, int has_tls)
 /* Other commands would find nothing in a new store, so a missing file is a mistyped name. */
 static int adds_work(const struct cli *cli)
 {
-	int (*run)(struct cli *) = cli->command->run;
-
-	return run == command_run || run == command_submit || run == command_schedule_add ||
-	       (run == command_outbox && !cli->outbox.list && !cli->outbox.remove) ||
-	       (run == command_schedule_import && !cli->dry_run);
+	return cli->command->flags & COMMAND_ADDS_WORK && !cli->dry_run && !cli->outbox.list && !cli->outbox.remove;
 }
 
 /* The socket's permissions grant access, unless the store has tokens. */

@@ -53,10 +53,7 @@ void identity_check(const char *line, size_t len)
 	if (!is_refusal || memcmp(known, line + PREFIX_LEN, DIGITS) == 0)
 		return;
 	say("the store at %s was restored or replaced while this command was running. %s", command->url,
-	    command->command->run == command_events ?
-		    "Earlier event numbers are no longer valid; run the command again" :
-	    command->command->run == command_top ?
-		    "Run the command again" :
-		    "Task IDs may now refer to other tasks; check your tasks with dtss ls");
-	exit(command->command->run == command_run ? CLI_NOT_RUN : CLI_FAILED);
+	    command->command->after_restore ? command->command->after_restore :
+					      "Task IDs may now refer to other tasks; check your tasks with dtss ls");
+	exit(command->command->flags & COMMAND_WRAPS ? CLI_NOT_RUN : CLI_FAILED);
 }

@@ -69,19 +69,13 @@ static int is_host(const char *host)
 	}
 }
 
-const char *cluster_init_set(const char *name, const char *value)
+const char *cluster_init_set_host(const struct option_arg *arg)
 {
-	if (strcmp(name, "start") == 0) {
-		given.start = 1;
-		return NULL;
-	}
-	if (strcmp(name, "port") == 0)
-		return option_number(value, 1, UINT16_MAX, &given.port) == 0 ? NULL : "expected a port from 1 to 65535";
-	if (!is_host(value))
+	if (!is_host(arg->value))
 		return "expected a DNS name or an IP address that clients can connect to, without a port or brackets";
 	if (given.host_count == HOSTS_MAX)
 		return "a certificate can have at most 32 hosts";
-	given.hosts[given.host_count++] = value;
+	given.hosts[given.host_count++] = arg->value;
 	return NULL;
 }
 
@@ -325,6 +319,8 @@ int command_cluster_init(struct cli *cli)
 	int rc;
 
 	(void)cli;
+	given.port = cli->init.port;
+	given.start = cli->init.start;
 	if (given.host_count == 0)
 		return options_refuse(
 			"dtss cluster init",

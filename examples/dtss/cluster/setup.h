@@ -4,8 +4,7 @@
 
 #include "dtss/cli.h"
 
-/* Takes an option of dtss cluster init. Returns NULL, or the rule that the value breaks. */
-const char *cluster_init_set(const char *name, const char *value);
+const char *cluster_init_set_host(const struct option_arg *arg);
 int command_cluster_init(struct cli *cli);
 int command_cluster_invite(struct cli *cli);
 int command_cluster_remove(struct cli *cli);

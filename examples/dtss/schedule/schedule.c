@@ -9,6 +9,7 @@
 #include "common/json/json_schedule.h"
 #include "common/place.h"
 #include "common/zoneinfo.h"
+#include "common/step.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/run/caller.h"
@@ -415,18 +416,19 @@ int command_schedule_add(struct cli *cli)
 
 /* ---- a signal ---- */
 
-const char *signal_set_key(struct cli *cli, const char *key)
+const char *signal_set_key(const struct option_arg *arg)
 {
+	const char *key = arg->value;
 	size_t len = 0;
 
 	while ((unsigned char)key[len] >= ' ' && key[len] != '\177')
 		len++;
-	cli->key = key;
+	((struct cli *)arg->ctx)->key = key;
 	return len == 0 || len > DTSS_NAME_LEN_MAX || key[len] ? "expected 1 to 255 bytes without control characters" :
 								 NULL;
 }
 
-int command_signal(struct cli *cli)
+static int send_signal(struct cli *cli)
 {
 	char key[TASK_KEY_LEN];
 	struct call call = { .once = 1, .own_key = cli->key, .skips_cells = 1 };
@@ -452,4 +454,16 @@ int command_signal(struct cli *cli)
 	free(rc >= 0 || path ? path : NULL);
 	call_fini(&call);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+/* In a rehearsal, the signal goes to the process that runs the workflow. */
+int signal_is_offline(const struct cli *cli)
+{
+	(void)cli;
+	return getenv("DTSS_REHEARSAL") != NULL;
+}
+
+int command_signal(struct cli *cli)
+{
+	return signal_is_offline(cli) ? step_signal(cli->operands[0]) : send_signal(cli);
 }

@@ -18,12 +18,11 @@
 
 static int has_task_options(const struct cli *cli)
 {
-	struct cli copy = *cli;
 	const char *option;
 	json_t *value, *object;
 
 	json_object_foreach (cli->unset, option, value)
-		if (strcmp(option, "cwd") != 0 && command_field(&copy, option, &object) && object == cli->task)
+		if (strcmp(option, "cwd") != 0 && command_field(cli, option, &object) && object == cli->task)
 			return 1;
 	json_object_foreach (cli->task, option, value)
 		if (strcmp(option, "name") != 0 && strcmp(option, "cwd") != 0)
@@ -33,9 +32,8 @@ static int has_task_options(const struct cli *cli)
 
 int schedule_check_options(const struct cli *cli, int has_workflow, int has_command)
 {
-	char program[32];
+	const char *program = cli->program;
 
-	snprintf(program, sizeof program, "dtss %s", cli->command->name);
 	if ((json_object_size(cli->set) > 0 || cli->defaults) && !cli->file)
 		return options_refuse(program,
 				      "--set requires --file, because parameters are applied when the file is read");
@@ -144,12 +142,12 @@ static void replace_by_last_run(struct cli *cli, char **operand)
 
 void schedule_select_last_run(struct cli *cli)
 {
-	if (!command_is_among(cli->command, "wait show logs why graph"))
+	if (!(cli->command->flags & COMMAND_LAST_RUN))
 		return;
 	for (int i = 0; i < cli->operand_count; i++) {
 		const char *text = cli->operands[i];
 
-		if (text[strspn(text, "0123456789[]")] && !(cli->command->run == command_graph && graph_is_file(text)))
+		if (text[strspn(text, "0123456789[]")])
 			replace_by_last_run(cli, &cli->operands[i]);
 	}
 }

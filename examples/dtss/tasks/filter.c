@@ -68,14 +68,12 @@ int filter_mine(struct cli *cli)
 {
 	static char name[DTSS_OWNER_LEN_MAX + 1];
 	struct call call = { 0 };
-	char program[32];
 	int rc;
 
-	if (!json_object_get(cli->given, "mine"))
+	if (!cli->mine)
 		return CLI_OK;
-	snprintf(program, sizeof program, "dtss %s", cli->command->name);
 	if (filter_value(cli, "owner"))
-		return options_refuse(program, "--mine cannot be combined with --owner");
+		return options_refuse(cli->program, "--mine cannot be combined with --owner");
 	rc = call_ask(cli, &call, "GET", "/whoami", NULL);
 	snprintf(name, sizeof name, "%s", rc == 0 ? task_text(call.json, "name") : "");
 	call_fini(&call);
@@ -106,14 +104,12 @@ int filter_query(const struct cli *cli, char query[CALL_PATH_MAX])
 int filter_check(const struct cli *cli)
 {
 	int ways = (cli->operand_count > 0) + (cli->filter_count > 0) + cli->all;
-	char program[32];
 
 	if (ways == 1)
 		return CLI_OK;
-	snprintf(program, sizeof program, "dtss %s", cli->command->name);
 	if (ways == 0)
-		return options_refuse(program, "no tasks selected; give task IDs or a filter such as --queue%s",
-				      cli->command->run == command_task_verb ? ", or use --all" : "");
-	return options_refuse(program, cli->all ? "--all cannot be combined with task IDs or filters" :
-						  "task IDs cannot be combined with filters");
+		return options_refuse(cli->program, "no tasks selected; give task IDs or a filter such as --queue%s",
+				      cli->command->flags & COMMAND_CHANGES_TASKS ? ", or use --all" : "");
+	return options_refuse(cli->program, cli->all ? "--all cannot be combined with task IDs or filters" :
+						       "task IDs cannot be combined with filters");
 }

@@ -8,9 +8,7 @@
  * Which tasks a command is about: ids, or filters. They are the same for every command that takes them, and go to the
  * scheduler as they are: it knows best what is wrong with one.
  */
-#define FILTER_VERBS "cancel retry hold release rm"
-#define FILTER_COMMANDS "ls wait show logs why eta " FILTER_VERBS /* whose name is here takes all of them */
-#define FILTER_RETRY_STATES "failed,expired,quarantined"          /* A retry means these unless others are named. */
+#define FILTER_RETRY_STATES "failed,expired,quarantined" /* A retry means these unless others are named. */
 
 /* Takes one for cli. NULL, or what is wrong with it. */
 const char *filter_set(struct cli *cli, const char *name, const char *value);

@@ -29,20 +29,20 @@ static int is_given(const struct cli *cli, const char *option)
 /* An option that this release does not know was kept by a newer one. */
 static int chosen_add(struct cli *cli, struct home *h, const char *option, const char *value)
 {
-	const char *known = strncmp(option, "--", 2) == 0 ? up_option(option + 2) : NULL;
+	struct option_def defs[COMMAND_OPTIONS_MAX];
+	size_t count =
+		strncmp(option, "--", 2) == 0 && !is_given(cli, option) ? command_options(command_find("up"), defs) : 0;
 
 	if (strcmp(option, "--path") == 0)
 		snprintf(h->path, sizeof h->path, "%s", value);
 	if (strcmp(option, "--url") == 0)
 		snprintf(h->last_url, sizeof h->last_url, "%s", value);
-	if (!known || is_given(cli, known))
-		return 0;
-	if (cli->up_count == UP_OPTIONS_MAX) {
-		say("too many options, including the saved ones; use --defaults to discard the saved options");
-		return -1;
+	for (size_t i = 0; i < count; i++) {
+		if (defs[i].set == up_set && strcmp(defs[i].name, option + 2) == 0 && up_add(cli, &defs[i], value)) {
+			say("too many options, including the saved ones; use --defaults to discard the saved options");
+			return -1;
+		}
 	}
-	cli->up[cli->up_count].option = known;
-	cli->up[cli->up_count++].value = strcmp(known, "--allow-host-network") == 0 ? NULL : value;
 	return 0;
 }
 

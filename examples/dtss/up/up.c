@@ -17,45 +17,27 @@
 
 #define ARGS_MAX (2 * UP_OPTIONS_MAX + 24)
 #define HOST "127.0.0.1"
-#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
-
-static const char *const scheduler_options[] = { "--listen", "--config" };
-static const char *const agent_options[] = { "--slots",        "--tags",
-					     "--resource",     "--users",
-					     "--secrets-dir",  "--container-engine",
-					     "--allow-volume", "--allow-host-network" };
 
 static const char agent_grace[] =
 	"waiting up to 10s for running tasks; unfinished tasks will run again after the next dtss up";
 
-static const char *find_option(const char *const *options, size_t count, const char *name)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(options[i] + 2, name) == 0)
-			return options[i];
-	return NULL;
-}
-
-const char *up_option(const char *name)
-{
-	const char *option = find_option(scheduler_options, LENGTH(scheduler_options), name);
-
-	return option ? option : find_option(agent_options, LENGTH(agent_options), name);
-}
-
-const char *up_set(struct cli *cli, const char *name, const char *value)
+const char *up_add(struct cli *cli, const struct option_def *def, const char *value)
 {
 	if (cli->up_count == UP_OPTIONS_MAX)
 		return "too many options";
-	cli->up[cli->up_count].option = up_option(name);
-	cli->up[cli->up_count++].value = value;
-	cli->up_given = cli->up_count;
+	snprintf(cli->up[cli->up_count].option, sizeof cli->up[0].option, "--%s", def->name);
+	cli->up[cli->up_count].flags = def->flags;
+	cli->up[cli->up_count++].value = def->value ? value : NULL;
 	return NULL;
 }
 
-static int is_for_agent(const char *option)
+const char *up_set(const struct option_arg *arg)
 {
-	return find_option(agent_options, LENGTH(agent_options), option + 2) != NULL;
+	struct cli *cli = arg->ctx;
+	const char *refusal = up_add(cli, arg->def, arg->value);
+
+	cli->up_given = cli->up_count;
+	return refusal;
 }
 
 /* ---- with what they are started ---- */
@@ -95,10 +77,10 @@ static size_t add(char **args, size_t n, const char *option, const char *value)
 	return n + 2;
 }
 
-static size_t add_options(const struct cli *cli, int for_agent, char **args, size_t n)
+static size_t add_options(const struct cli *cli, unsigned for_agent, char **args, size_t n)
 {
 	for (size_t i = 0; i < cli->up_count; i++)
-		if (is_for_agent(cli->up[i].option) == for_agent)
+		if ((cli->up[i].flags & UP_AGENT) == for_agent)
 			n = add(args, n, cli->up[i].option, cli->up[i].value) - (cli->up[i].value == NULL);
 	return n;
 }
@@ -151,7 +133,7 @@ static int start_agent(const struct cli *cli, struct home *h)
 
 	if (!has_option(cli, "--container-engine"))
 		n = add(args, n, "--container-engine", "auto");
-	n = add_options(cli, 1, args, n);
+	n = add_options(cli, UP_AGENT, args, n);
 	chosen_path(h->path);
 	if (gethostname(host, sizeof host - 1) == 0 && host[0])
 		n = add(args, n, "--name", host);
@@ -228,7 +210,7 @@ static int check_options(const struct cli *cli, const struct home *h)
 
 	for (size_t i = 0; i < (cli->defaults ? cli->up_count : cli->up_given); i++) {
 		const char *option = cli->up[i].option, *value = cli->up[i].value;
-		const struct service *s = is_for_agent(option) ? &h->agent : &h->scheduler;
+		const struct service *s = cli->up[i].flags & UP_AGENT ? &h->agent : &h->scheduler;
 		int wanted = i < cli->up_given;
 
 		if (service_pid(s) == 0 || (service_option(s, option, value, args) != NULL) == wanted)
@@ -312,11 +294,10 @@ static int bring_up(struct cli *cli, struct home *h)
 /* The programs run in another directory. 0, or -1: told. */
 static int resolve_paths(struct cli *cli)
 {
-	static const char *const options[] = { "--config", "--secrets-dir", "--allow-volume" };
 	static char paths[UP_OPTIONS_MAX][PATH_MAX]; /* The options point to them. */
 
 	for (size_t i = 0; i < cli->up_count; i++) {
-		if (!find_option(options, LENGTH(options), cli->up[i].option + 2))
+		if (!(cli->up[i].flags & UP_PATH))
 			continue;
 		if (!realpath(cli->up[i].value, paths[i])) {
 			say("%s %s: %s", cli->up[i].option, cli->up[i].value, strerror(errno));

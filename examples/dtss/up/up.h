@@ -4,10 +4,15 @@
 
 #include "dtss/cli.h"
 
-/* Takes an option that dtss up hands on to what it starts. NULL, or what is wrong. */
-const char *up_set(struct cli *cli, const char *name, const char *value);
-/* "--slots" for "slots"; NULL: it hands on no such option. */
-const char *up_option(const char *name);
+/* The flags of an option that dtss up passes on. They share option_def.flags with enum command_flag. */
+enum up_flag {
+	UP_AGENT = 1 << 16, /* It goes to the agent instead of the scheduler. */
+	UP_PATH = 1 << 17   /* Its value is a path, which is made absolute. */
+};
+
+/* These record an option to pass on: from the command line, and from any source. They return NULL, or an error message. */
+const char *up_set(const struct option_arg *arg);
+const char *up_add(struct cli *cli, const struct option_def *def, const char *value);
 /* Starts dtssd with this configuration file and no agent, so that dtss down can stop it. Returns 0, or -1 after printing an
  * error. */
 int up_start_configured(const char *config);

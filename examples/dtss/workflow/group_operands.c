@@ -32,7 +32,7 @@ static int is_group(const struct cli *cli, const char *operand)
 	    strlen(operand) > DTSS_LABEL_VALUE_LEN_MAX || group_path(path, operand, "") != 0)
 		return 0;
 	found = exists(cli, path);
-	if (found != 1 || cli->command->run == command_task_verb)
+	if (found != 1 || cli->command->flags & COMMAND_CHANGES_TASKS)
 		return found;
 	schedule = schedule_path(operand, "");
 	found = exists(cli, schedule);
@@ -52,7 +52,7 @@ static int run_for_group(const struct cli *cli, const char *group)
 
 int group_run_command(struct cli *cli)
 {
-	int count = command_is_among(cli->command, FILTER_COMMANDS) ? cli->operand_count : 0;
+	int count = cli->command->flags & COMMAND_SELECTS ? cli->operand_count : 0;
 	int ids = 0, groups = 0, status = CLI_OK;
 	char **names = calloc((size_t)count + 1, sizeof *names);
 

@@ -73,7 +73,7 @@ static struct workflow_key *entry(struct workflow_key *keys, const char *name, e
 static void add_options(struct workflow_key *keys, const struct json_shape *shape)
 {
 	for (const struct json_field *field = shape->fields; field < shape->fields + shape->count; field++) {
-		const struct option_def *option = &field->option;
+		const struct json_option *option = &field->option;
 		enum key_type type;
 
 		if (!option->name)

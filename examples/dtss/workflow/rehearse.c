@@ -371,7 +371,7 @@ int rehearsal_forbids(const struct cli *cli, int needs_address)
 	const char *url = getenv("DTSS_URL"), *path = getenv("DTSS_PATH");
 	int named = cli->url || cli->path || (path && path[0]) || (url && url[0] && strcmp(url, REHEARSAL_URL) != 0);
 
-	if (!getenv("DTSS_REHEARSAL") || !(command_is_among(cli->command, "up down") || (needs_address && !named)))
+	if (!getenv("DTSS_REHEARSAL") || !(cli->command->flags & COMMAND_NO_REHEARSAL || (needs_address && !named)))
 		return 0;
 	say("dtss %s is not available in a rehearsal, which has no scheduler to connect to; "
 	    "skip the command if $DTSS_REHEARSAL is set",

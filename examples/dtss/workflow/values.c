@@ -257,7 +257,7 @@ static int take(const struct workflow *w, const struct node *at, const struct js
 	return workflow_wrong(w, at, "%s", p.sentence);
 }
 
-static json_t *option_text(struct workflow *w, const struct workflow_key *key, const struct node *n)
+static json_t *text_of_option(struct workflow *w, const struct workflow_key *key, const struct node *n)
 {
 	if (n->kind == NODE_TEXT)
 		return string_of(w, n, key->type == KEY_SCRIPT ? TEXT_SCRIPT : TEXT_VALUE);
@@ -274,7 +274,7 @@ static int read_options(struct workflow *w, const struct workflow_key *key, cons
 	if (check_count(w, value, key->name, DTSS_ENV_MAX) != 0)
 		return -1;
 	for (size_t i = 0; i < item_count(value); i++) {
-		json_t *text = option_text(w, key, item_at(value, i)), *pairs;
+		json_t *text = text_of_option(w, key, item_at(value, i)), *pairs;
 		int rc = text ? take(w, item_at(value, i), key->option, json_string_value(text), settings) : -1;
 
 		pairs = json_object_get(settings, key->option->name);
@@ -313,7 +313,7 @@ static int read_joined(struct workflow *w, const struct workflow_key *key, const
 	if (!out)
 		tree_out_of_memory();
 	for (size_t i = 0; rc == 0 && i < item_count(value); i++) {
-		json_t *text = option_text(w, key, item_at(value, i));
+		json_t *text = text_of_option(w, key, item_at(value, i));
 
 		if (text)
 			fprintf(out, "%s%s", i > 0 ? "," : "", json_string_value(text));

@@ -243,7 +243,7 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 	    parameters_read(w, tree_get(w->tree.top, "set"), json_object_get(cli->set, "set")) != 0 ||
 	    read_name(w) != 0 || read_tasks(w, cli->task) != 0 || workflow_after(w) != 0)
 		return -1;
-	if (cli->command && (strcmp(cli->command->name, "submit") == 0 || strcmp(cli->command->name, "rehearse") == 0))
+	if (cli->command && cli->command->flags & COMMAND_RUNS_WORKFLOW)
 		habits_check_unscheduled(w);
 	print_warnings(w);
 	return 0;

@@ -42,18 +42,16 @@ struct settings {
 	struct http_limits http;
 	struct dtss_config sched;
 	int cell_set; /* sched.cell was given on the command line */
+	int in_file;  /* The command line has been read, and the setters now get the values of the file. */
 	struct dtss_setting
 		given[DTSS_SETTINGS_MAX]; /* the cluster-wide keys that were set; a NULL value is the default */
 	size_t given_count;
 };
 
-extern const struct option_def settings_options[];
-extern const size_t settings_option_count;
-
 /* Sets all defaults. */
 void settings_init(struct settings *s);
 /* Returns 1 for a key whose value all members of a cluster share. */
-int settings_is_cluster_wide(const char *key);
+int settings_is_cluster_wide(const char *name);
 /* Sets such a key. Returns 0, or the problem. */
 int settings_set(struct settings *s, const char *key, const char *value, struct problem *p);
 /* Returns NULL unless that cluster-wide key was set. */

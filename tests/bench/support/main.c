@@ -21,19 +21,11 @@ struct main_ctx {
 };
 
 static const struct option_def main_options[] = {
-	{ "plain", NULL, "a line for each row: bench NAME key=value key=value" },
-	{ "quick", NULL, "only shows that each bench works; its figures mean nothing" },
-	{ "list", NULL, "what there is" },
+	{ "plain", NULL, "a line for each row: bench NAME key=value key=value", OPTION_FLAG(struct main_ctx, plain) },
+	{ "quick", NULL, "only shows that each bench works; its figures mean nothing",
+	  OPTION_FLAG(struct main_ctx, quick) },
+	{ "list", NULL, "what there is", OPTION_FLAG(struct main_ctx, list) },
 };
-
-static const char *main_set(void *opaque, const char *name, const char *value)
-{
-	struct main_ctx *ctx = opaque;
-
-	(void)value;
-	*(name[0] == 'p' ? &ctx->plain : name[0] == 'q' ? &ctx->quick : &ctx->list) = 1;
-	return NULL;
-}
 
 static const struct options options = {
 	.program = PROGRAM,
@@ -41,7 +33,6 @@ static const struct options options = {
 	.summary = "Measures the library, beside what one would pick instead. Without a name: everything.",
 	.defs = main_options,
 	.count = sizeof main_options / sizeof *main_options,
-	.set = main_set,
 };
 
 /* --- what benches call --- */

@@ -46,7 +46,7 @@ static char *completed(const char *what)
 }
 
 /* Something that stands behind an option, by what the help calls it. */
-static const char *some_value(const struct option_def *option)
+static const char *some_value(const struct json_option *option)
 {
 	static const char *const values[][2] = { { "NAME=VALUE", "a=b" },
 						 { "NAME[=VALUE]", "a=b" },
@@ -72,6 +72,18 @@ static const char *some_value(const struct option_def *option)
 	return option->value ? "x" : NULL;
 }
 
+/* Calls the setter of one of the command's options, as the parser does. */
+static const char *set_option(struct cli *cli, const char *name, const char *value)
+{
+	struct option_def defs[COMMAND_OPTIONS_MAX];
+	size_t count = command_options(cli->command, defs);
+
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(defs[i].name, name) == 0)
+			return defs[i].set(&(struct option_arg){ &defs[i], value, cli, (char *)cli + defs[i].offset });
+	return "no such option";
+}
+
 /* A field that a command line could not say would have to go into a file; the operands are argv. */
 START_TEST(each_field_of_a_task_has_an_option_and_the_scheduler_takes_it)
 {
@@ -86,7 +98,7 @@ START_TEST(each_field_of_a_task_has_an_option_and_the_scheduler_takes_it)
 		if (strcmp(field->name, "argv") == 0 || field->flags & (JSON_CALLED | JSON_BESIDE))
 			continue;
 		ck_assert_msg(field->option.name != NULL, "%s has no option", field->name);
-		refusal = option_set(&cli, field->option.name, some_value(&field->option));
+		refusal = set_option(&cli, field->option.name, some_value(&field->option));
 		ck_assert_msg(refusal == NULL, "--%s: %s", field->option.name, refusal);
 		ck_assert_msg(json_object_get(cli.task, field->name) != NULL, "--%s does not set %s",
 			      field->option.name, field->name);
@@ -124,7 +136,7 @@ START_TEST(resources_are_asked_for_as_people_count_them)
 
 	for (size_t i = 0; i < sizeof asked / sizeof asked[0]; i++) {
 		struct cli cli = { .command = command_find("submit"), .task = json_object() };
-		const char *refusal = option_set(&cli, asked[i].option, asked[i].value);
+		const char *refusal = set_option(&cli, asked[i].option, asked[i].value);
 		json_t *resources = json_object_get(cli.task, "resources");
 
 		ck_assert_msg(!refusal == !!asked[i].amount, "--%s %s: %s", asked[i].option, asked[i].value,
