@@ -48,10 +48,7 @@ void exchange_wait(struct exchange *x, uint64_t ms, void (*due)(struct exchange 
 /* The request may have had an effect, so this is not the response of a standby. */
 static void reply_stepped_down(struct exchange *x)
 {
-	struct problem p;
-
-	problem_set(&p, DTSS_E_NOT_LEADER, "the scheduler is no longer the leader; repeat the request");
-	reply_problem(x, &p);
+	reply_error(x, DTSS_E_NOT_LEADER, "the scheduler is no longer the leader; repeat the request");
 }
 
 static void sweep_list(struct server *s, struct exchange *first)
@@ -164,8 +161,7 @@ int exchange_put(struct exchange *x, struct ask *ask, struct dtss_request *reque
 	return rc;
 }
 
-void exchange_ask(struct exchange *x, struct dtss_request *request,
-		  void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
+void exchange_ask(struct exchange *x, struct dtss_request *request, answered_fn *answered)
 {
 	int rc;
 
@@ -175,8 +171,32 @@ void exchange_ask(struct exchange *x, struct dtss_request *request,
 	if (rc != 0) {
 		struct dtss_answer refusal = { .size = sizeof refusal, .type = request->type, .result = rc };
 
-		answered(x, 0, &refusal);
+		answered(x, &refusal);
 	}
+}
+
+static void fetch_answered(struct exchange *x, const struct dtss_answer *answer)
+{
+	if (answer->result != 0)
+		reply_refusal(x, answer, NULL);
+	else
+		x->succeeded(x, answer);
+}
+
+void exchange_fetch(struct exchange *x, struct dtss_request *request, answered_fn *succeeded)
+{
+	x->succeeded = succeeded;
+	exchange_ask(x, request, fetch_answered);
+}
+
+void *exchange_state(struct exchange *x, size_t size, void (*release)(void *state))
+{
+	x->state = calloc(1, size);
+	if (x->state)
+		x->release = release;
+	else
+		reply_nomem(x);
+	return x->state;
 }
 
 /* Which refusals mean that the store did not take a write. */
@@ -212,7 +232,8 @@ static void take_answer(struct exchange *x, size_t index, const struct dtss_answ
 	cell_headers_note(x);
 	if (answer->result == DTSS_E_DENIED)
 		incidents_forbidden(x, answer);
-	x->answered(x, index, answer);
+	x->answer_index = index;
+	x->answered(x, answer);
 	if (!x->connection && x->asked == 0)
 		exchange_free(x);
 }
@@ -250,14 +271,12 @@ void server_answers(struct server *s)
 int exchange_task(struct exchange *x, dtss_task_id *ret_id)
 {
 	size_t len = strspn(x->segment, "0123456789");
-	struct problem p;
 
 	if (len > 0 && len < 16 && x->segment[len] == '\0' && x->segment[0] != '0') {
 		ret_id->v = strtoull(x->segment, NULL, 10);
 		return 0;
 	}
-	problem_set(&p, DTSS_E_NOT_FOUND, "there is no task %s: a task ID is a number, such as 17", x->segment);
-	reply_problem(x, &p);
+	reply_error(x, DTSS_E_NOT_FOUND, "there is no task %s: a task ID is a number, such as 17", x->segment);
 	return DTSS_E_NOT_FOUND;
 }
 
@@ -325,9 +344,8 @@ static int take_body(struct exchange *x, const char *data, size_t len)
 		while (cap <= x->body_len)
 			cap *= 2;
 		if (x->server->bodies + (cap - x->body_cap) > HTTP_BODIES_MAX) {
-			problem_set(&p, DTSS_E_NOMEM,
+			reply_error(x, DTSS_E_NOMEM,
 				    "the scheduler is receiving too many large requests at once; try again later");
-			reply_problem(x, &p);
 			return 0;
 		}
 		char *grown = realloc(x->body, cap);

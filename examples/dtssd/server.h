@@ -93,6 +93,8 @@ struct server {
 	uint64_t touched[TOUCH_BUCKETS]; /* the value of touches at the latest call, by task ID modulo the size */
 };
 
+typedef void answered_fn(struct exchange *x, const struct dtss_answer *answer);
+
 /* A question to the node; its address is the token. */
 struct ask {
 	struct exchange *exchange;
@@ -130,7 +132,9 @@ struct exchange {
 
 	struct ask ask;
 	size_t asked; /* questions that the node has not answered */
-	void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer);
+	answered_fn *answered;
+	answered_fn *succeeded; /* of exchange_fetch() */
+	size_t answer_index;    /* during answered(): the index of the question */
 	/* the deadline, or somebody who knows that there is something new */
 	void (*due)(struct exchange *x);
 	uint64_t deadline_ns;
@@ -237,13 +241,16 @@ struct once {
 };
 const struct dtss_once *once_of(struct exchange *x, size_t part, const char *actor, struct once *ret);
 
+/* Allocates x->state, zeroed; release() frees it when the exchange ends. Returns it, or NULL after an error response. */
+void *exchange_state(struct exchange *x, size_t size, void (*release)(void *state));
 /* Puts the question to the node: 0, and x->answered() is called later; or what the node says to it. */
 int exchange_put(struct exchange *x, struct ask *ask, struct dtss_request *request);
 /* Who asks, for the log of events: there are no users yet, so it is the address. NULL: he has none. */
 const char *exchange_actor(const struct exchange *x, char *text, size_t cap);
 /* Asks the node; answered() is called later. A question that it does not take is replied to at once. */
-void exchange_ask(struct exchange *x, struct dtss_request *request,
-		  void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer));
+void exchange_ask(struct exchange *x, struct dtss_request *request, answered_fn *answered);
+/* The same, but a refusal becomes the error response, so succeeded() gets only an answer whose result is 0. */
+void exchange_fetch(struct exchange *x, struct dtss_request *request, answered_fn *succeeded);
 /* due() is called in ms, on the grid; again replaces. */
 void exchange_wait(struct exchange *x, uint64_t ms, void (*due)(struct exchange *x));
 void exchange_wait_end(struct exchange *x);
@@ -272,6 +279,10 @@ void reply_response(struct exchange *x, unsigned status, struct MHD_Response *re
 /* The body is a stream. Headers can be added to x->response afterwards. Returns 0, or -1 if there is no memory. */
 int reply_stream(struct exchange *x, size_t block_bytes, MHD_ContentReaderCallback read, void *cls);
 void reply_problem(struct exchange *x, const struct problem *p);
+/* These reply as problem_set() and problem_field() describe an error, and return code. */
+int reply_error(struct exchange *x, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+int reply_field(struct exchange *x, int code, const char *field, const char *expected);
+void reply_nomem(struct exchange *x);
 void reply_status(struct exchange *x, unsigned status, const struct problem *p);
 /* As problem_of(); which setting it is that leaves no room is said too. */
 void problem_of_answer(struct problem *p, const struct server *s, const struct dtss_answer *answer, long element);
@@ -305,7 +316,7 @@ extern const struct json_shape api_result_query, api_parent_query, api_attempt_q
 extern const struct json_words api_streams;
 
 /* The answer to bytes that were appended. */
-void log_appended(struct exchange *x, size_t index, const struct dtss_answer *answer);
+void log_appended(struct exchange *x, const struct dtss_answer *answer);
 /* 1: the attempt is not of the worker in the path, which was replied. */
 int log_of_another(struct exchange *x, dtss_task_id task, uint64_t fence);
 

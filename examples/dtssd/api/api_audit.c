@@ -95,8 +95,9 @@ static const struct json_field parameter_fields[] = {
 };
 const struct json_shape api_audit_query = { JSON_SHAPE("AuditQuery", parameter_fields, struct parameters) };
 
-static void reply_page(struct exchange *x, const struct dtss_audit_page *found)
+static void reply_page(struct exchange *x, const struct dtss_answer *answer)
 {
+	const struct dtss_audit_page *found = answer->u.audit;
 	const struct dtss_answer_cells cells = merged_answer(x);
 	struct page page = { calloc(found->count + 1, sizeof *page.entries), *found, cells.cursor };
 
@@ -112,15 +113,6 @@ static void reply_page(struct exchange *x, const struct dtss_audit_page *found)
 	free(page.entries);
 }
 
-static void page_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
-{
-	(void)index;
-	if (answer->result != 0)
-		reply_refusal(x, answer, NULL);
-	else
-		reply_page(x, answer->u.audit);
-}
-
 void api_audit(struct exchange *x)
 {
 	struct parameters given = { .limit = DTSS_LIST_MAX };
@@ -132,10 +124,10 @@ void api_audit(struct exchange *x)
 		return;
 	query = (struct dtss_audit_query){ sizeof query, given.after,  period.query.since_ns, given.actor,
 					   given.limit,  given.action, given.object };
-	exchange_ask(x,
-		     &(struct dtss_request){
-			     .type = DTSS_REQUEST_AUDIT, .u.audit = &query, .cursor = merged_cursor(given.cursor) },
-		     page_answered);
+	exchange_fetch(x,
+		       &(struct dtss_request){
+			       .type = DTSS_REQUEST_AUDIT, .u.audit = &query, .cursor = merged_cursor(given.cursor) },
+		       reply_page);
 }
 
 static void link_denied(void *ctx, const char *name, const char *address, const char *reason)

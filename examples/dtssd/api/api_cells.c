@@ -110,13 +110,9 @@ static const struct json_field map_fields[] = {
 };
 const struct json_shape api_cell_map = { JSON_SHAPE("CellMap", map_fields, struct dtss_cell_report), .tolerant = 1 };
 
-static void answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	(void)index;
-	if (answer->result == 0)
-		reply_object(x, MHD_HTTP_OK, &api_cell_map, answer->u.cells);
-	else
-		reply_refusal(x, answer, NULL);
+	reply_object(x, MHD_HTTP_OK, &api_cell_map, answer->u.cells);
 }
 
 /* ---- requests ---- */
@@ -200,7 +196,7 @@ static void ask(struct exchange *x, struct dtss_cell_request *cells)
 	struct dtss_request request = { .type = DTSS_REQUEST_CELLS, .u.cells = cells };
 
 	cells->size = sizeof *cells;
-	exchange_ask(x, &request, answered);
+	exchange_fetch(x, &request, answered);
 }
 
 static int ask_to_add(struct exchange *x, struct dtss_cell_request cells, struct problem *p)
@@ -256,15 +252,13 @@ void api_cell_add(struct exchange *x)
 
 void api_cell_remove(struct exchange *x)
 {
-	struct problem p;
 	int64_t cell;
 
 	if (option_number(x->segment, 0, DTSS_CELLS_MAX - 1, &cell) == 0) {
 		change(x, (struct dtss_cell_request){ .op = DTSS_CELL_REMOVE, .cell = (uint64_t)cell });
 		return;
 	}
-	problem_field(&p, DTSS_E_INVALID, "cell", "a cell number from 0 to 255");
-	reply_problem(x, &p);
+	reply_field(x, DTSS_E_INVALID, "cell", "a cell number from 0 to 255");
 }
 
 void api_queue_cells(struct exchange *x)

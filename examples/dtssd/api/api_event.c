@@ -19,21 +19,18 @@ static void reply_gone(struct exchange *x, uint64_t after, uint64_t latest)
 {
 	char expected[PROBLEM_EXPECTED_MAX] =
 		"a more recent event number, because the events after this one are no longer stored";
-	struct problem p = { 0 };
 
 	if (after > latest)
 		snprintf(expected, sizeof expected, "at most %llu, the number of the latest event in this store",
 			 (unsigned long long)latest);
-	problem_field(&p, DTSS_E_COMPACTED, "after", expected);
-	reply_problem(x, &p);
+	reply_field(x, DTSS_E_COMPACTED, "after", expected);
 }
 
-static void events_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void events_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct event_query query = { 0 };
 	struct text t = { 0 };
 
-	(void)index;
 	if (!x->connection || exchange_query(x, &query) != 0)
 		return;
 	if (answer->result == DTSS_E_COMPACTED) {
@@ -74,14 +71,6 @@ static const struct json_field query_fields[] = {
 };
 const struct json_shape api_event_query = { JSON_SHAPE("EventQuery", query_fields, struct event_query) };
 
-static void reply_invalid(struct exchange *x, const char *field, const char *expected)
-{
-	struct problem p = { 0 };
-
-	problem_field(&p, DTSS_E_INVALID, field, expected);
-	reply_problem(x, &p);
-}
-
 static int is_from_cell(const struct exchange *x)
 {
 	return x->relay && x->relay->from_cell;
@@ -102,12 +91,12 @@ static void open_stream(struct exchange *x, const struct event_query *query, con
 	if (query->after != AFTER_NONE)
 		after.seq = query->after;
 	if (query->limit)
-		reply_invalid(x, "limit", "no limit, because a stream has no last event");
+		reply_field(x, DTSS_E_INVALID, "limit", "no limit, because a stream has no last event");
 	else if (query->cursor)
-		reply_invalid(x, "cursor", "no cursor; resume a stream with the header " LAST_ID_HEADER);
+		reply_field(x, DTSS_E_INVALID, "cursor", "no cursor; resume a stream with the header " LAST_ID_HEADER);
 	else if (last_id && !cursor_is_stream_id(last_id))
-		reply_invalid(x, LAST_ID_HEADER,
-			      "the id of a message, such as 9f2c41d07ab3e655-3-1041; for a number, use after");
+		reply_field(x, DTSS_E_INVALID, LAST_ID_HEADER,
+			    "the id of a message, such as 9f2c41d07ab3e655-3-1041; for a number, use after");
 	else if ((last_id && event_id_parse(last_id, &after) != 0) || needs_other_cells(x))
 		cell_stream_open(x, last_id);
 	else
@@ -129,9 +118,10 @@ void api_events(struct exchange *x)
 	if (accept && strcasestr(accept, "text/event-stream")) {
 		open_stream(x, &query, last_id);
 	} else if (query.coalesce || last_id) {
-		reply_invalid(x, last_id ? LAST_ID_HEADER : "coalesce", "a request with Accept: text/event-stream");
+		reply_field(x, DTSS_E_INVALID, last_id ? LAST_ID_HEADER : "coalesce",
+			    "a request with Accept: text/event-stream");
 	} else if (query.cursor && query.after != AFTER_NONE) {
-		reply_invalid(x, "after", "either after or cursor, not both");
+		reply_field(x, DTSS_E_INVALID, "after", "either after or cursor, not both");
 	} else if (query.cursor) {
 		cell_page_open(x, &query);
 	} else if (members_span_cells(x)) {

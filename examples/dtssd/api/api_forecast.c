@@ -6,24 +6,20 @@
 
 /* GET /tasks/{id}/eta and POST /what-if. The node does the work; see dtss_planning(7). */
 
-static void forecast_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void forecast_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	const int is_eta = answer->type == DTSS_REQUEST_ETA;
-	struct problem p = { 0 };
 	char what[32];
 
-	(void)index;
 	if (answer->result == 0 && is_eta) {
 		reply_object(x, MHD_HTTP_OK, &json_eta, answer->u.eta);
 	} else if (answer->result == 0) {
 		reply_object(x, MHD_HTTP_OK, &json_what_if_result, answer->u.what_if);
 	} else if (answer->result == DTSS_E_FULL) {
-		problem_set(&p, DTSS_E_FULL, "%s; try again shortly",
+		reply_error(x, DTSS_E_FULL, "%s; try again shortly",
 			    is_eta ? "the scheduler is busy with other estimates" : "another replay is running");
-		reply_problem(x, &p);
 	} else if (answer->result == DTSS_E_STATE) {
-		problem_set(&p, DTSS_E_STATE, "cannot replay tasks without workers; start an agent first");
-		reply_problem(x, &p);
+		reply_error(x, DTSS_E_STATE, "cannot replay tasks without workers; start an agent first");
 	} else {
 		(void)snprintf(what, sizeof what, "task %.20s", is_eta ? x->segment : "");
 		reply_refusal(x, answer, what);

@@ -62,30 +62,20 @@ static const struct json_field query_fields[] = {
 };
 const struct json_shape api_group_page_query = { JSON_SHAPE("GroupPageQuery", query_fields, struct page_query) };
 
-static void one_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void one_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	struct problem p = { 0 };
-
-	(void)index;
-	if (answer->result == DTSS_E_NOT_FOUND) {
-		problem_set(&p, DTSS_E_NOT_FOUND, "there is no group %s", x->segment);
-		reply_problem(x, &p);
-	} else if (answer->result != 0) {
+	if (answer->result == DTSS_E_NOT_FOUND)
+		reply_error(x, DTSS_E_NOT_FOUND, "there is no group %s", x->segment);
+	else if (answer->result != 0)
 		reply_refusal(x, answer, NULL);
-	} else {
+	else
 		reply_object(x, MHD_HTTP_OK, &api_group, answer->u.groups.groups);
-	}
 }
 
-static void all_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void all_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct groups all = { answer->u.groups.groups, answer->u.groups.count, NULL };
 
-	(void)index;
-	if (answer->result != 0) {
-		reply_refusal(x, answer, NULL);
-		return;
-	}
 	all.next = merged_answer(x).cursor;
 	if (answer->u.groups.more && !all.next)
 		all.next = all.groups[all.count - 1].name;
@@ -103,7 +93,7 @@ void api_groups_list(struct exchange *x)
 		request.type = DTSS_REQUEST_RECENT_GROUPS;
 	request.u.groups.after = query.after;
 	request.u.groups.limit = query.limit;
-	exchange_ask(x, &request, all_answered);
+	exchange_fetch(x, &request, all_answered);
 }
 
 void api_group_get(struct exchange *x)

@@ -34,30 +34,28 @@ static const struct json_field input_fields[] = {
 };
 const struct json_shape api_input_query = { JSON_SHAPE("InputQuery", input_fields, struct query) };
 
-static void end_appended(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void end_appended(struct exchange *x, const struct dtss_answer *answer)
 {
 	const uint64_t *length = x->state;
 	struct dtss_answer whole = *answer;
 
 	whole.u.log.offset = *length;
-	log_appended(x, index, answer->result == 0 ? &whole : answer);
+	log_appended(x, answer->result == 0 ? &whole : answer);
 }
 
-static void input_appended(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void input_appended(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_LOG_APPEND, .u.log_append.task = { x->task } };
 	uint64_t *length = x->state;
-	struct problem p = { 0 };
 
 	if (answer->result == DTSS_E_FENCED) {
-		problem_set(&p, DTSS_E_FENCED,
+		reply_error(x, DTSS_E_FENCED,
 			    "task %s accepts no more input: it has finished, or it was submitted without input",
 			    x->segment);
-		reply_problem(x, &p);
 		return;
 	}
 	if (answer->result != 0 || !length) {
-		log_appended(x, index, answer);
+		log_appended(x, answer);
 		return;
 	}
 	*length = answer->u.log.offset;
@@ -69,17 +67,12 @@ void api_task_input(struct exchange *x)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_LOG_APPEND };
 	struct query query = { 0 };
-	struct problem p = { 0 };
 	dtss_task_id id;
 
 	if (exchange_task(x, &id) != 0 || exchange_query(x, &query) != 0)
 		return;
-	if (query.end && !(x->state = malloc(sizeof(uint64_t)))) {
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		reply_problem(x, &p);
+	if (query.end && !exchange_state(x, sizeof(uint64_t), free))
 		return;
-	}
-	x->release = free;
 	x->task = id.v;
 	request.u.log_append.task = id;
 	request.u.log_append.chunk = (struct dtss_log_chunk){
@@ -121,23 +114,19 @@ const struct json_shape api_take_query = { JSON_SHAPE("TakeQuery", take_fields, 
 
 static void take_look(struct exchange *x);
 
-static void take_ask(struct exchange *x, uint32_t stream, uint64_t offset, size_t len,
-		     void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
+static void take_ask(struct exchange *x, uint32_t stream, uint64_t offset, size_t len, answered_fn *answered)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_LOG_READ, .u.log_read.task = { x->task } };
 
 	request.u.log_read.chunk = (struct dtss_log_chunk){ .stream = stream, .offset = offset, .len = len };
-	exchange_ask(x, &request, answered);
+	exchange_fetch(x, &request, answered);
 }
 
-static void take_read(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void take_read(struct exchange *x, const struct dtss_answer *answer)
 {
 	const struct take *take = x->state;
 
-	(void)index;
-	if (answer->result != 0)
-		reply_refusal(x, answer, NULL);
-	else if (answer->u.log.len > 0)
+	if (answer->u.log.len > 0)
 		reply_bytes(x, MHD_HTTP_OK, answer->u.log.data, answer->u.log.len);
 	else if (take->ended)
 		reply_bytes(x, MHD_HTTP_NO_CONTENT, NULL, 0);
@@ -147,14 +136,10 @@ static void take_read(struct exchange *x, size_t index, const struct dtss_answer
 		exchange_wait(x, FOLLOW_WAIT_MS, take_look);
 }
 
-static void take_end_read(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void take_end_read(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct take *take = x->state;
 
-	if (answer->result != 0) {
-		take_read(x, index, answer);
-		return;
-	}
 	take->ended = answer->u.log.len > 0;
 	take_ask(x, DTSS_LOG_INPUT, take->offset, FOLLOW_CHUNK_MAX, take_read);
 }
@@ -166,16 +151,10 @@ static void take_look(struct exchange *x)
 
 void api_worker_input(struct exchange *x)
 {
-	struct take *take = calloc(1, sizeof *take);
-	struct problem p = { 0 };
+	struct take *take = exchange_state(x, sizeof *take, free);
 
-	if (!take) {
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		reply_problem(x, &p);
+	if (!take)
 		return;
-	}
-	x->state = take;
-	x->release = free;
 	if (exchange_query(x, take) != 0 || log_of_another(x, take->task, take->fence))
 		return;
 	take->until_ns = x->server->now.mono_ns + INPUT_WAIT_MS * NS_PER_MS;

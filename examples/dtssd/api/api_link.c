@@ -73,8 +73,7 @@ void api_link(struct exchange *x)
 	api_link_sweep(x->server); /* A link that has shown the new token must not end with the old ones. */
 	response = MHD_create_response_for_upgrade(upgraded, x->server);
 	if (!response) {
-		problem_set(&p, DTSS_E_NOMEM, "out of memory");
-		reply_problem(x, &p);
+		reply_error(x, DTSS_E_NOMEM, "out of memory");
 		return;
 	}
 	MHD_add_response_header(response, MHD_HTTP_HEADER_UPGRADE, LINK_PROTOCOL);

@@ -46,20 +46,13 @@ static const struct json_field page_fields[] = {
 };
 const struct json_shape api_task_page = { JSON_SHAPE("TaskPage", page_fields, struct page), .tolerant = 1 };
 
-static void list_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void list_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct page page = { .next = answer->u.list.next, .cursor = merged_answer(x).cursor };
-	struct problem p;
 
-	(void)index;
-	if (answer->result != 0) {
-		reply_refusal(x, answer, NULL);
-		return;
-	}
 	page.tasks = calloc(answer->u.list.count + 1, sizeof *page.tasks);
 	if (!page.tasks) {
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		reply_problem(x, &p);
+		reply_nomem(x);
 		return;
 	}
 	for (; page.count < answer->u.list.count; page.count++)
@@ -114,16 +107,15 @@ static void ask_list(struct exchange *x)
 	const struct listing *l = x->state;
 	struct dtss_request request = { .type = DTSS_REQUEST_FIND, .u.find = &l->query, .cursor = l->cursor };
 
-	exchange_ask(x, &request, list_answered);
+	exchange_fetch(x, &request, list_answered);
 }
 
 /* The last task of the page before: where it stands in a list by time is when it finished. */
-static void last_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void last_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct listing *l = x->state;
 	char what[96];
 
-	(void)index;
 	if (answer->result != 0) {
 		snprintf(what, sizeof what, "task %llu to continue the listing from; request the first page again",
 			 (unsigned long long)l->query.after);
@@ -137,16 +129,10 @@ static void last_answered(struct exchange *x, size_t index, const struct dtss_an
 void api_tasks_list(struct exchange *x)
 {
 	struct dtss_request last = { .type = DTSS_REQUEST_GET };
-	struct listing *l = calloc(1, sizeof *l);
-	struct problem p;
+	struct listing *l = exchange_state(x, sizeof *l, free);
 
-	if (!l) {
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		reply_problem(x, &p);
+	if (!l)
 		return;
-	}
-	x->state = l;
-	x->release = free;
 	if (read_query(x, l) != 0)
 		return;
 	last.u.task.v = l->query.after;

@@ -102,8 +102,7 @@ static ssize_t follow_read(void *cls, uint64_t pos, char *buf, size_t max)
 
 /* ---- the end, behind what is left out ---- */
 
-static void ask_log(struct exchange *x, uint32_t stream, uint64_t offset,
-		    void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
+static void ask_log(struct exchange *x, uint32_t stream, uint64_t offset, answered_fn *answered)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_LOG_READ, .u.log_read.task = { x->task } };
 	const struct follow *f = x->state;
@@ -114,8 +113,7 @@ static void ask_log(struct exchange *x, uint32_t stream, uint64_t offset,
 	exchange_ask(x, &request, answered);
 }
 
-static void ask_rest(struct exchange *x, uint64_t offset,
-		     void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
+static void ask_rest(struct exchange *x, uint64_t offset, answered_fn *answered)
 {
 	const struct follow *f = x->state;
 
@@ -201,11 +199,10 @@ static void follow_troubled(struct exchange *x)
 		follow_end(x);
 }
 
-static void rest_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void rest_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct follow *f = x->state;
 
-	(void)index;
 	if (answer->result != 0) {
 		follow_troubled(x);
 	} else if (f->rest.at) {
@@ -227,11 +224,10 @@ static void rest_answered(struct exchange *x, size_t index, const struct dtss_an
 	}
 }
 
-static void read_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void read_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct follow *f = x->state;
 
-	(void)index;
 	if (answer->result != 0) {
 		follow_troubled(x);
 	} else if (answer->u.log.len > 0) {
@@ -249,22 +245,20 @@ static void read_answered(struct exchange *x, size_t index, const struct dtss_an
 }
 
 /* Before the head of a response that is to say what is missing. */
-static void missing_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void missing_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct follow *f = x->state;
 
-	(void)index;
 	if (answer->result == 0)
 		rest_read(&f->rest, answer);
 	follow_stream(x);
 }
 
 /* With recent=1, before the response: skips to the recent output if nothing is stored at the offset. */
-static void probe_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void probe_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct follow *f = x->state;
 
-	(void)index;
 	if (answer->result == 0 && answer->u.log.len == 0 && !answer->u.log.ended) {
 		f->skipped = follower_skip(x->server, &f->me);
 		f->len = follower_take(x->server, &f->me, f->data, FOLLOW_CHUNK_MAX);
@@ -277,27 +271,24 @@ static void probe_answered(struct exchange *x, size_t index, const struct dtss_a
 	}
 }
 
-static void task_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void task_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	const struct dtss_task_view *view = answer->u.task;
 	struct follow *f = x->state;
 	struct problem p = { 0 };
 
-	(void)index;
-	if (answer->result != 0) {
-		if (answer->result == DTSS_E_NOT_FOUND)
-			problem_set(&p, DTSS_E_NOT_FOUND, "there is no task %s", x->segment);
-		else
-			problem_of(&p, answer->result, &answer->problem, -1);
+	if (answer->result == DTSS_E_NOT_FOUND) {
+		reply_error(x, DTSS_E_NOT_FOUND, "there is no task %s", x->segment);
+	} else if (answer->result != 0) {
+		problem_of(&p, answer->result, &answer->problem, -1);
 		reply_problem(x, &p);
 	} else if (x->relay && !x->relay->is_http && view->spec->array && !view->spec->array_of) {
 		/* Released HTTP clients rely on an empty response here, so only gRPC reports the error. */
-		problem_set(&p, DTSS_E_STATE,
+		reply_error(x, DTSS_E_STATE,
 			    "task %s is an array: each index has its own output; request an index by its task ID "
 			    "(index 0 would be task %llu, index 1 task %llu, and so on)",
 			    x->segment, (unsigned long long)DTSS_ARRAY_TASK(x->task, 0),
 			    (unsigned long long)DTSS_ARRAY_TASK(x->task, 1));
-		reply_problem(x, &p);
 	} else if (view->attempt_count >= (f->me.attempt ? f->me.attempt : 1)) {
 		if (!f->me.attempt)
 			f->me.attempt = view->attempts[view->attempt_count - 1].attempt;
@@ -311,8 +302,7 @@ static void task_answered(struct exchange *x, size_t index, const struct dtss_an
 	} else if (f->follow && !dtss_task_state_terminal(view->state)) {
 		exchange_wait(x, FOLLOW_WAIT_MS, follow_due);
 	} else if (f->me.attempt) {
-		problem_set(&p, DTSS_E_NOT_FOUND, "there is no attempt %u of task %s", f->me.attempt, x->segment);
-		reply_problem(x, &p);
+		reply_error(x, DTSS_E_NOT_FOUND, "there is no attempt %u of task %s", f->me.attempt, x->segment);
 	} else {
 		follow_end(x);
 	}
@@ -394,7 +384,6 @@ const struct json_shape api_log_query = { JSON_SHAPE("LogQuery", query_fields, s
 void api_task_log(struct exchange *x)
 {
 	struct query query = { .stream = 1 };
-	struct problem p = { 0 };
 	struct follow *f;
 	dtss_task_id id;
 
@@ -403,8 +392,7 @@ void api_task_log(struct exchange *x)
 	f = calloc(1, sizeof *f);
 	if (!f || !(f->data = malloc(FOLLOW_CHUNK_MAX))) {
 		free(f);
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		reply_problem(x, &p);
+		reply_nomem(x);
 		return;
 	}
 	f->me = (struct follower){

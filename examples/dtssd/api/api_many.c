@@ -115,28 +115,15 @@ static const struct json_field done_fields[] = {
 };
 const struct json_shape api_many_done = { JSON_SHAPE("ManyDone", done_fields, struct progress), .tolerant = 1 };
 
-static void many_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void many_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	const struct many *m = x->state;
 
-	(void)index;
-	if (answer->result != 0)
-		reply_refusal(x, answer, NULL);
-	else
-		reply_object(x, MHD_HTTP_OK, &api_many_done,
-			     &(struct progress){ *answer->u.many, merged_answer(x).cursor, m->whole });
+	reply_object(x, MHD_HTTP_OK, &api_many_done,
+		     &(struct progress){ *answer->u.many, merged_answer(x).cursor, m->whole });
 }
 
 /* ---- what is to be done ---- */
-
-static int refuse(struct exchange *x, const char *field, const char *expected)
-{
-	struct problem p = { 0 };
-
-	problem_field(&p, DTSS_E_INVALID, field, expected);
-	reply_problem(x, &p);
-	return DTSS_E_INVALID;
-}
 
 /* A filter that is there and empty is a mistake, such as a variable that a script did not set; and so may be no filter. */
 static int many_check(struct exchange *x, const struct many_query *query)
@@ -149,11 +136,11 @@ static int many_check(struct exchange *x, const struct many_query *query)
 		const char *text = exchange_parameter(x, name);
 
 		if (text && !text[0])
-			return refuse(x, name, "a value that is not empty");
+			return reply_field(x, DTSS_E_INVALID, name, "a value that is not empty");
 		given += text && known->fields[i].offset < sizeof query->filters;
 	}
 	if (given == 0 && !query->all)
-		return refuse(x, "all", "a filter such as queue, or all=yes to select every task");
+		return reply_field(x, DTSS_E_INVALID, "all", "a filter such as queue, or all=yes to select every task");
 	return 0;
 }
 
@@ -166,7 +153,7 @@ static int many_after(struct exchange *x, const char *text, struct many *m)
 	if (sscanf(text, "%" SCNu64 ".%" SCNd64 ".%" SCNu64 "%n", &m->listing.query.after, &m->listing.query.after_ns,
 		   &m->many.below, &end) != 3 ||
 	    (text[end] && (!strchr(".~", text[end]) || !strchr(text + end, '-'))))
-		return refuse(x, "after", "the value of \"next\" from the previous response");
+		return reply_field(x, DTSS_E_INVALID, "after", "the value of \"next\" from the previous response");
 	m->whole = text[end] == '~';
 	m->listing.cursor = text[end] ? text + end + 1 : NULL;
 	return 0;
@@ -174,18 +161,12 @@ static int many_after(struct exchange *x, const char *text, struct many *m)
 
 static void many(struct exchange *x, uint32_t verb)
 {
-	struct many *m = calloc(1, sizeof *m);
+	struct many *m = exchange_state(x, sizeof *m, free);
 	struct dtss_request request = { .type = DTSS_REQUEST_MANY };
 	struct many_query query = { 0 };
-	struct problem p;
 
-	if (!m) {
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		reply_problem(x, &p);
+	if (!m)
 		return;
-	}
-	x->state = m;
-	x->release = free;
 	if (exchange_query(x, &query) != 0 || many_check(x, &query) != 0 ||
 	    listing_read(x, &query.filters, &m->listing) != 0 || many_after(x, query.after, m) != 0)
 		return;
@@ -195,7 +176,7 @@ static void many(struct exchange *x, uint32_t verb)
 	m->many.query = &m->listing.query;
 	request.u.many = &m->many;
 	request.cursor = m->listing.cursor;
-	exchange_ask(x, &request, many_answered);
+	exchange_fetch(x, &request, many_answered);
 }
 
 void api_tasks_cancel(struct exchange *x)

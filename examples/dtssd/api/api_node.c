@@ -16,15 +16,10 @@ static const char *durability_name(uint32_t durability)
 	return durability < 4 ? names[durability] : "?";
 }
 
-static void stats_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void stats_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct dtss_stats stats;
 
-	(void)index;
-	if (answer->result != 0) {
-		reply_refusal(x, answer, NULL);
-		return;
-	}
 	stats = *answer->u.stats;
 	if (x->state) /* of cell_page_survey() */
 		stats.seq = x->server->merged->latest;
@@ -35,7 +30,7 @@ static void stats_ask(struct exchange *x)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_STATS };
 
-	exchange_ask(x, &request, stats_answered);
+	exchange_fetch(x, &request, stats_answered);
 }
 
 void api_stats_get(struct exchange *x)

@@ -14,17 +14,8 @@ static void outcome_free(void *state)
 {
 	struct outcome *o = state;
 
-	if (o)
-		json_decref(o->variables);
+	json_decref(o->variables);
 	free(o);
-}
-
-static void outcome_nomem(struct exchange *x)
-{
-	struct problem p = { 0 };
-
-	problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-	reply_problem(x, &p);
 }
 
 static void outcome_send(struct exchange *x, const json_t *variables)
@@ -40,19 +31,18 @@ static void outcome_send(struct exchange *x, const json_t *variables)
 	text_add(&t, "\n", 1);
 	if (t.failed) {
 		text_fini(&t);
-		outcome_nomem(x);
+		reply_nomem(x);
 		return;
 	}
 	reply_text(x, MHD_HTTP_OK, "application/octet-stream", t.bytes, t.len);
 }
 
-static void outcome_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void outcome_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct outcome *o = x->state;
 	struct dtss_request request = { .type = DTSS_REQUEST_FIND, .u.find = &o->query, .cell_flags = DTSS_CELLS_HERE };
 	int more;
 
-	(void)index;
 	if (answer->result != 0) {
 		reply_refusal(x, answer, "the task's group");
 		return;
@@ -65,7 +55,7 @@ static void outcome_answered(struct exchange *x, size_t index, const struct dtss
 		more = o->variables ? 1 : -1;
 	}
 	if (more < 0)
-		outcome_nomem(x);
+		reply_nomem(x);
 	else if (more)
 		exchange_ask(x, &request, outcome_answered);
 	else
@@ -76,10 +66,6 @@ void api_outcome_reply(struct exchange *x, const char *group)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_GROUP, .u.group.name = group };
 
-	x->state = calloc(1, sizeof(struct outcome));
-	x->release = outcome_free;
-	if (x->state)
+	if (exchange_state(x, sizeof(struct outcome), outcome_free))
 		exchange_ask(x, &request, outcome_answered);
-	else
-		outcome_nomem(x);
 }

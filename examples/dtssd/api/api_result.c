@@ -117,12 +117,11 @@ static void none(struct exchange *x, int code, const char *why)
 	reply_status(x, code == DTSS_E_NOT_FOUND ? MHD_HTTP_NOT_FOUND : MHD_HTTP_CONFLICT, &p);
 }
 
-static void result_read(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void result_read(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct look *look = x->state;
 	struct text t = { 0 };
 
-	(void)index;
 	if (answer->result == DTSS_E_NOT_FOUND) {
 		none(x, DTSS_E_NOT_FOUND, "did not produce a result");
 		return;
@@ -205,7 +204,7 @@ static int look_for_page(struct exchange *x, const struct dtss_task_view *task)
 	return 1;
 }
 
-static void task_looked_at(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void task_looked_at(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_LOG_READ, .u.log_read.task = { x->task } };
 	struct dtss_task_links links = { .size = sizeof links };
@@ -213,7 +212,6 @@ static void task_looked_at(struct exchange *x, size_t index, const struct dtss_a
 	struct look *look = x->state;
 	char what[32], why[256];
 
-	(void)index;
 	if (look->agent && (answer->result == 0 || answer->result == DTSS_E_NOT_FOUND) &&
 	    (look->index >= 0 ? look_for_index : look_for_page)(x, answer->result == 0 ? task : NULL))
 		return;
@@ -258,22 +256,8 @@ static void look_free(void *state)
 {
 	struct look *look = state;
 
-	if (look)
-		text_fini(&look->page.body);
+	text_fini(&look->page.body);
 	free(look);
-}
-
-static struct look *look_new(struct exchange *x)
-{
-	struct problem p = { 0 };
-
-	x->state = calloc(1, sizeof(struct look));
-	x->release = look_free;
-	if (!x->state) {
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		reply_problem(x, &p);
-	}
-	return x->state;
 }
 
 void api_task_result(struct exchange *x)
@@ -283,7 +267,7 @@ void api_task_result(struct exchange *x)
 	dtss_task_id id;
 
 	if (exchange_task(x, &id) != 0 || exchange_query(x, &wait_ms) != 0 || (wait_ms > 0 && proxy_task(x, id)) ||
-	    !(look = look_new(x)))
+	    !(look = exchange_state(x, sizeof *look, look_free)))
 		return;
 	look->until_ns = x->server->now.mono_ns + wait_ms * NS_PER_MS;
 	x->task = id.v;
@@ -358,25 +342,23 @@ void api_worker_result(struct exchange *x)
 	struct parent parent = { .fence = 0 };
 	char group[DTSS_NAME_LEN_MAX + 1] = "";
 	int64_t index = -1;
-	struct problem p = { 0 };
 	struct look *look;
 
 	if (exchange_query(x, &parent) != 0)
 		return;
 	x->delegated = parent_is(x, &parent, &index, group);
 	if (dtss_node_sched(x->server->node) && !x->delegated) {
-		problem_set(&p, DTSS_E_FENCED,
+		reply_error(x, DTSS_E_FENCED,
 			    "worker %s may fetch only the results that its running attempts depend on, but it runs "
 			    "no attempt with fencing token %llu that depends on task %llu",
 			    x->segment, (unsigned long long)parent.fence, (unsigned long long)parent.of.v);
-		reply_problem(x, &p);
 		return;
 	}
 	if (group[0]) {
 		api_outcome_reply(x, group);
 		return;
 	}
-	look = look_new(x);
+	look = exchange_state(x, sizeof *look, look_free);
 	if (!look)
 		return;
 	look->agent = 1;

@@ -90,28 +90,20 @@ const struct json_shape api_schedule_name = { JSON_SHAPE("ScheduleName", name_fi
 
 static void schedule_refused(struct exchange *x, const struct dtss_answer *answer)
 {
-	struct problem p = { 0 };
-
-	if (answer->result == DTSS_E_NOT_FOUND && x->segment) {
-		problem_set(&p, DTSS_E_NOT_FOUND, "there is no schedule %s", x->segment);
-		reply_problem(x, &p);
-	} else if (answer->problem.field && strcmp(answer->problem.field, "when") == 0) {
-		problem_field(&p, answer->result, "cron", answer->problem.expected);
-		reply_problem(x, &p);
-	} else if (answer->problem.field && strcmp(answer->problem.field, "slot") == 0) {
-		problem_field(&p, answer->result, "slot", answer->problem.expected);
-		reply_problem(x, &p);
-	} else if (answer->result == DTSS_E_CONFLICT) {
-		problem_set(&p, DTSS_E_CONFLICT, "name: a schedule with this name already exists");
-		reply_problem(x, &p);
-	} else {
+	if (answer->result == DTSS_E_NOT_FOUND && x->segment)
+		reply_error(x, DTSS_E_NOT_FOUND, "there is no schedule %s", x->segment);
+	else if (answer->problem.field && strcmp(answer->problem.field, "when") == 0)
+		reply_field(x, answer->result, "cron", answer->problem.expected);
+	else if (answer->problem.field && strcmp(answer->problem.field, "slot") == 0)
+		reply_field(x, answer->result, "slot", answer->problem.expected);
+	else if (answer->result == DTSS_E_CONFLICT)
+		reply_error(x, DTSS_E_CONFLICT, "name: a schedule with this name already exists");
+	else
 		reply_refusal(x, answer, NULL);
-	}
 }
 
-static void one_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void one_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	(void)index;
 	if (answer->result != 0)
 		schedule_refused(x, answer);
 	else if (answer->u.schedules.count > 0)
@@ -121,14 +113,14 @@ static void one_answered(struct exchange *x, size_t index, const struct dtss_ans
 }
 
 /* An agent that polls gets its pending response now, so that its next poll learns of the new pattern. */
-static void enabled_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void enabled_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	const int has_view = answer->result == 0 && answer->u.schedules.count > 0;
 	const char *signal = has_view ? answer->u.schedules.views->schedule->signal : NULL;
 
 	if (signal && strncmp(signal, DTSS_SIGNAL_FILE, strlen(DTSS_SIGNAL_FILE)) == 0)
 		mail_recall(x->server->mail);
-	one_answered(x, index, answer);
+	one_answered(x, answer);
 }
 
 struct stored_zone {
@@ -151,11 +143,9 @@ const struct json_shape api_schedule_zone = { JSON_SHAPE("ScheduleZone", zone_fi
 static void reply_zone(struct exchange *x, const struct dtss_schedule *schedule)
 {
 	struct stored_zone zone = { schedule->zone, schedule->zone_len ? malloc(2 * schedule->zone_len + 1) : NULL };
-	struct problem p = { 0 };
 
 	if (schedule->zone_len > 0 && !zone.hex) {
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		reply_problem(x, &p);
+		reply_nomem(x);
 		return;
 	}
 	for (size_t i = 0; i < schedule->zone_len; i++)
@@ -164,20 +154,18 @@ static void reply_zone(struct exchange *x, const struct dtss_schedule *schedule)
 	free(zone.hex);
 }
 
-static void zone_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void zone_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	(void)index;
 	if (answer->result != 0)
 		schedule_refused(x, answer);
 	else
 		reply_zone(x, answer->u.schedules.views->schedule);
 }
 
-static void all_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void all_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct schedules all = { answer->u.schedules.views, answer->u.schedules.count, NULL };
 
-	(void)index;
 	if (answer->result == 0 && answer->u.schedules.more)
 		all.next = all.views[all.count - 1].schedule->name;
 	if (answer->result != 0)
@@ -238,7 +226,7 @@ static void explain_task(const struct dtss_answer *answer, struct problem *p)
 	problem_field(p, answer->result, field, answer->problem.expected);
 }
 
-static void put_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void put_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	const struct put *put = x->state;
 	struct problem p = { 0 };
@@ -246,7 +234,7 @@ static void put_answered(struct exchange *x, size_t index, const struct dtss_ans
 	if (is_about(answer, "task.") && json_object_get(put->body, "tasks")) {
 		explain_task(answer, &p);
 	} else if (!is_about(answer, "zone") || !explain_zone(put, &p)) {
-		enabled_answered(x, index, answer);
+		enabled_answered(x, answer);
 		return;
 	}
 	reply_problem(x, &p);
@@ -266,9 +254,8 @@ static void put_send(struct exchange *x, const struct dtss_schedule *stored)
 		exchange_ask(x, &request, put_answered);
 }
 
-static void stored_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void stored_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	(void)index;
 	if (answer->result == 0 || answer->result == DTSS_E_NOT_FOUND || answer->result == DTSS_E_INVALID)
 		put_send(x, answer->result == 0 ? answer->u.schedules.views->schedule : NULL);
 	else
@@ -286,19 +273,13 @@ static void ask_stored(struct exchange *x, const char *name)
 void api_schedules_put(struct exchange *x)
 {
 	struct put_query query = { 0 };
-	struct problem p = { 0 };
 	struct put *put;
 
 	if (exchange_query(x, &query) != 0)
 		return;
-	put = calloc(1, sizeof *put);
-	if (!put) {
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		reply_problem(x, &p);
+	put = exchange_state(x, sizeof *put, put_free);
+	if (!put)
 		return;
-	}
-	x->state = put;
-	x->release = put_free;
 	put->verb = query.is_new ? DTSS_SCHEDULE_ADD : DTSS_SCHEDULE_PUT;
 	put->body = json_read_text(&put->reader, x->body ? x->body : "", x->body_len);
 	if (!put->body)
@@ -371,20 +352,17 @@ void api_schedule_file(struct exchange *x)
 						  .name = x->segment };
 	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &schedule };
 	char *path = x->body_len > 0 ? strndup(x->body, x->body_len) : NULL;
-	struct problem p = { 0 };
 
 	schedule.payload = path;
 	if (exchange_query(x, &schedule.slot_ns) != 0) {
 		free(path);
 		return;
 	}
-	if (!path || strlen(path) != x->body_len) {
-		problem_set(&p, DTSS_E_INVALID,
+	if (!path || strlen(path) != x->body_len)
+		reply_error(x, DTSS_E_INVALID,
 			    "request body: expected the path of the file that triggers the schedule, as plain text");
-		reply_problem(x, &p);
-	} else {
+	else
 		exchange_ask(x, &request, one_answered);
-	}
 	free(path);
 	exchange_drop_body(x);
 }
@@ -411,11 +389,10 @@ static const struct json_field sent_fields[] = {
 };
 const struct json_shape api_signal_sent = { JSON_SHAPE("Signal", sent_fields, struct sent), .tolerant = 1 };
 
-static void signal_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void signal_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	const struct sent sent = { x->segment, answer->u.schedules.count, answer->u.schedules.more };
 
-	(void)index;
 	if (answer->result != 0)
 		schedule_refused(x, answer);
 	else
@@ -430,15 +407,12 @@ void api_signal(struct exchange *x)
 						  .name = x->segment };
 	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &schedule };
 	char *payload = x->body_len > 0 ? strndup(x->body, x->body_len) : NULL;
-	struct problem p = { 0 };
 
 	schedule.payload = payload;
-	if (x->body_len > 0 && (!payload || strlen(payload) != x->body_len || !saved_is_utf8(payload))) {
-		problem_set(&p, DTSS_E_INVALID, "request body: expected UTF-8 text without NUL bytes");
-		reply_problem(x, &p);
-	} else {
+	if (x->body_len > 0 && (!payload || strlen(payload) != x->body_len || !saved_is_utf8(payload)))
+		reply_error(x, DTSS_E_INVALID, "request body: expected UTF-8 text without NUL bytes");
+	else
 		exchange_ask(x, &request, signal_answered);
-	}
 	free(payload);
 	exchange_drop_body(x);
 }

@@ -101,24 +101,19 @@ static int list_times(const struct dtss_schedule_view *view, const struct times_
 	return 0;
 }
 
-static void schedule_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void schedule_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct times times = { 0 };
-	struct problem p = { 0 };
 	int rc = answer->result;
 
-	(void)index;
-	if (rc == DTSS_E_NOT_FOUND) {
-		problem_set(&p, rc, "there is no schedule %s", x->segment);
-		reply_problem(x, &p);
-	} else if (rc != 0) {
+	if (rc == DTSS_E_NOT_FOUND)
+		reply_error(x, rc, "there is no schedule %s", x->segment);
+	else if (rc != 0)
 		reply_refusal(x, answer, NULL);
-	} else if ((rc = list_times(answer->u.schedules.views, x->state, &times)) != 0) {
-		problem_set(&p, rc, "cannot list the times of schedule %s: %s", x->segment, dtss_strerror(rc));
-		reply_problem(x, &p);
-	} else {
+	else if ((rc = list_times(answer->u.schedules.views, x->state, &times)) != 0)
+		reply_error(x, rc, "cannot list the times of schedule %s: %s", x->segment, dtss_strerror(rc));
+	else
 		reply_object(x, MHD_HTTP_OK, &api_schedule_times_page, &times);
-	}
 	free(times.all_ns);
 }
 
@@ -126,22 +121,15 @@ void api_schedule_times(struct exchange *x)
 {
 	const struct dtss_schedule_request get = { .size = sizeof get, .what = DTSS_SCHEDULE_GET, .name = x->segment };
 	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &get };
-	struct times_query *query = malloc(sizeof *query);
-	struct problem p = { 0 };
+	struct times_query *query = exchange_state(x, sizeof *query, free);
 
-	if (!query) {
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		reply_problem(x, &p);
+	if (!query)
 		return;
-	}
 	*query = (struct times_query){ dtss_now().wall_ns, INT64_MAX, LIMIT_DEFAULT };
-	x->state = query;
-	x->release = free;
 	if (exchange_query(x, query) != 0)
 		return;
 	if (query->from_ns >= query->to_ns) {
-		problem_field(&p, DTSS_E_INVALID, "to", "a time that is later than the parameter from (default: now)");
-		reply_problem(x, &p);
+		reply_field(x, DTSS_E_INVALID, "to", "a time that is later than the parameter from (default: now)");
 		return;
 	}
 	exchange_ask(x, &request, schedule_answered);

@@ -8,7 +8,7 @@
 
 /* Reads the body into settings, which the request points to, and makes the request. */
 static void ask_to_set(struct exchange *x, struct dtss_request *request, void *settings, uint64_t *fields,
-		       void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
+		       answered_fn *answered)
 {
 	struct json_reader r = { 0 };
 	json_t *body = json_read_text(&r, x->body ? x->body : "", x->body_len);
@@ -20,7 +20,7 @@ static void ask_to_set(struct exchange *x, struct dtss_request *request, void *s
 		rc = json_expected(&r, DTSS_E_INVALID, "at least one setting to change, such as concurrency or rate");
 	*fields |= DTSS_SHARE_REMOVE; /* The reader rejects 0, and stores null as 0. */
 	if (rc == 0)
-		exchange_ask(x, request, answered);
+		exchange_fetch(x, request, answered);
 	else
 		reply_problem(x, &r.problem);
 	json_reader_fini(&r);
@@ -29,13 +29,9 @@ static void ask_to_set(struct exchange *x, struct dtss_request *request, void *s
 
 /* ---- queues ---- */
 
-static void queue_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void queue_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	(void)index;
-	if (answer->result != 0)
-		reply_refusal(x, answer, NULL);
-	else
-		reply_object(x, MHD_HTTP_OK, &json_queue_view, answer->u.queue);
+	reply_object(x, MHD_HTTP_OK, &json_queue_view, answer->u.queue);
 }
 
 void api_queue_set(struct exchange *x)
@@ -52,14 +48,12 @@ static void set_paused(struct exchange *x, uint64_t paused)
 		.size = sizeof settings, .queue = x->segment, .fields = DTSS_SHARE_PAUSED, .paused = paused
 	};
 	struct dtss_request request = { .type = DTSS_REQUEST_QUEUE_SET, .u.queue_settings = &settings };
-	struct problem p;
 
 	if (x->body_len == 0 || (x->body_len == 2 && memcmp(x->body, "{}", 2) == 0)) {
-		exchange_ask(x, &request, queue_answered);
+		exchange_fetch(x, &request, queue_answered);
 		return;
 	}
-	problem_field(&p, DTSS_E_INVALID, "body", "no body; to change settings, use POST /queues/{name}/set");
-	reply_problem(x, &p);
+	reply_field(x, DTSS_E_INVALID, "body", "no body; to change settings, use POST /queues/{name}/set");
 }
 
 void api_queue_pause(struct exchange *x)
@@ -114,15 +108,10 @@ static const struct json_field page_fields[] = {
 };
 const struct json_shape api_limit_page = { JSON_SHAPE("LimitPage", page_fields, struct page), .tolerant = 1 };
 
-static void limits_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void limits_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct page page = { .limits = answer->u.limits.views, .count = answer->u.limits.count };
 
-	(void)index;
-	if (answer->result != 0) {
-		reply_refusal(x, answer, NULL);
-		return;
-	}
 	if (answer->u.limits.more) {
 		page.next = page.limits[page.count - 1]->key;
 		page.next_owner = page.limits[page.count - 1]->owner;
@@ -138,7 +127,7 @@ void api_limits_list(struct exchange *x)
 	struct dtss_request request = { .type = DTSS_REQUEST_LIMITS, .u.limit_query = &query };
 
 	if (exchange_query(x, &query) == 0)
-		exchange_ask(x, &request, limits_answered);
+		exchange_fetch(x, &request, limits_answered);
 }
 
 void api_limit_set(struct exchange *x)
@@ -176,11 +165,10 @@ static const struct json_field wait_verdict_fields[] = {
 const struct json_shape api_wait_verdict = { JSON_SHAPE("WaitVerdict", wait_verdict_fields, struct dtss_answer),
 					     .tolerant = 1 };
 
-static void wait_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void wait_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	char what[32];
 
-	(void)index;
 	(void)snprintf(what, sizeof what, "task %.20s", x->segment);
 	if (answer->result == 0)
 		reply_object(x, MHD_HTTP_OK, &api_wait_verdict, answer);

@@ -63,14 +63,6 @@ static struct submit *submit_create(struct exchange *x, enum submit_form form, s
 	return s;
 }
 
-static void submit_nomem(struct exchange *x)
-{
-	struct problem p;
-
-	problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-	reply_problem(x, &p);
-}
-
 /* ---- the reply ---- */
 
 /* The outcomes in the order of the tasks, which need not be that in which they came. */
@@ -100,7 +92,7 @@ static void submit_reply(struct exchange *x, struct submit *s)
 	struct text t = { 0 };
 
 	if (s->outcomes.failed) {
-		submit_nomem(x);
+		reply_nomem(x);
 	} else if (s->form == SUBMIT_LINES) {
 		reply_lines(x, s);
 	} else if (s->form == SUBMIT_ONE) {
@@ -153,8 +145,9 @@ static void item_bare(struct exchange *x, struct submit *s, size_t index, int er
 	item_done(x, s, index, at);
 }
 
-static void item_get_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void item_get_answered(struct exchange *x, const struct dtss_answer *answer)
 {
+	const size_t index = x->answer_index;
 	struct submit *s = x->state;
 	size_t at = text_begin(&s->outcomes);
 	struct json_shown shown;
@@ -235,9 +228,9 @@ static void refuse_conflict(struct exchange *x, size_t index, const struct dtss_
 	refuse(x, index, &p);
 }
 
-static void conflict_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void conflict_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	refuse_conflict(x, index, answer->result == 0 ? answer->u.task : NULL);
+	refuse_conflict(x, x->answer_index, answer->result == 0 ? answer->u.task : NULL);
 }
 
 /* The node refused the task at that index. After a conflict, the task that has the key is fetched for comparison. */
@@ -266,12 +259,11 @@ static void submit_refused(struct exchange *x, size_t index, const struct dtss_a
 
 /* ---- one task, or an array ---- */
 
-static void all_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void all_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct submit *s = x->state;
 	size_t count = s->count, told = 0;
 
-	(void)index;
 	if (answer->result != 0) {
 		submit_refused(x, answer->result == DTSS_E_CONFLICT && count == 1 ? 0 : answer->problem.index, answer);
 		return;
@@ -314,7 +306,7 @@ static void submit_all(struct exchange *x, struct json_reader *r, const json_t *
 		return;
 	}
 	if (!submit_create(x, json_is_array(body) ? SUBMIT_ARRAY : SUBMIT_ONE, count)) {
-		submit_nomem(x);
+		reply_nomem(x);
 		return;
 	}
 	for (size_t i = 0; i < count; i++)
@@ -327,12 +319,13 @@ static void submit_all(struct exchange *x, struct json_reader *r, const json_t *
 /* ---- NDJSON ---- */
 
 /* Every answer of a line comes here: first that of its SUBMIT, then that of its GET, if there is one. */
-static void line_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void line_answered(struct exchange *x, const struct dtss_answer *answer)
 {
+	const size_t index = x->answer_index;
 	struct submit *s = x->state;
 
 	if (answer->type == DTSS_REQUEST_GET) {
-		(s->items[index].conflict ? conflict_answered : item_get_answered)(x, index, answer);
+		(s->items[index].conflict ? conflict_answered : item_get_answered)(x, answer);
 		return;
 	}
 	if (answer->result != 0) {
@@ -389,7 +382,6 @@ static void lines_pump(struct exchange *x, struct submit *s)
 static void submit_lines(struct exchange *x)
 {
 	const char *body = x->body ? x->body : "", *end = body + x->body_len;
-	struct problem p = { 0 };
 	struct submit *s;
 	size_t count = 0;
 
@@ -400,13 +392,12 @@ static void submit_lines(struct exchange *x)
 		at = at ? at + 1 : NULL;
 	}
 	if (count > SUBMIT_LINES_MAX) {
-		problem_set(&p, DTSS_E_TOO_BIG, "expected at most %d lines, not %zu", SUBMIT_LINES_MAX, count);
-		reply_problem(x, &p);
+		reply_error(x, DTSS_E_TOO_BIG, "expected at most %d lines, not %zu", SUBMIT_LINES_MAX, count);
 		return;
 	}
 	s = submit_create(x, SUBMIT_LINES, count);
 	if (!s) {
-		submit_nomem(x);
+		reply_nomem(x);
 		return;
 	}
 	s->line = body;

@@ -58,8 +58,7 @@ static void tail_free(void *state)
 	free(t);
 }
 
-static void ask_log(struct exchange *x, uint32_t stream, uint64_t offset, size_t len,
-		    void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
+static void ask_log(struct exchange *x, uint32_t stream, uint64_t offset, size_t len, answered_fn *answered)
 {
 	const struct tail *t = x->state;
 	struct dtss_request request = { .type = DTSS_REQUEST_LOG_READ };
@@ -115,11 +114,10 @@ static void reply_window(struct exchange *x)
 
 static void read_window(struct exchange *x);
 
-static void window_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void window_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct tail *t = x->state;
 
-	(void)index;
 	if (refused(x, answer))
 		return;
 	if (answer->u.log.len == 0) { /* The memory store drops old output. */
@@ -165,14 +163,13 @@ static void choose_window(struct exchange *x)
 
 /* ---- the size ---- */
 
-static void probe_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void probe_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct tail *t = x->state;
 	const size_t len = answer->u.log.len;
 	/* A short read has probably found the end. Checking that only once in a row keeps up with a stream that grows. */
 	const int check_end = len > 0 && len < TAIL_PROBE && (t->probe != t->stored || t->stored == 0);
 
-	(void)index;
 	if (refused(x, answer))
 		return;
 	if (len > 0)
@@ -225,11 +222,10 @@ static void take_recent(const struct server *s, struct tail *t)
 
 static void read_rest(struct exchange *x);
 
-static void rest_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void rest_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct tail *t = x->state;
 
-	(void)index;
 	if (refused(x, answer))
 		return;
 	t->query.attempt = answer->u.log.attempt;
@@ -278,23 +274,19 @@ const struct json_shape api_tail_query = { JSON_SHAPE("TailQuery", query_fields,
 void api_task_tail(struct exchange *x)
 {
 	struct query query = { .stream = DTSS_LOG_STDOUT, .bytes = TAIL_BYTES_DEFAULT, .before = INT64_MAX };
-	struct problem p = { 0 };
-	struct tail *t = NULL;
+	struct tail *t;
 	dtss_task_id id;
 
 	if (exchange_task(x, &id) != 0 || exchange_query(x, &query) != 0 || proxy_task(x, id))
 		return;
-	if (query.after > query.before)
-		problem_field(&p, DTSS_E_INVALID, "after", "a position that is not greater than the parameter before");
-	else if (!(t = calloc(1, sizeof *t)))
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-	if (!t) {
-		reply_problem(x, &p);
+	if (query.after > query.before) {
+		reply_field(x, DTSS_E_INVALID, "after", "a position that is not greater than the parameter before");
 		return;
 	}
+	t = exchange_state(x, sizeof *t, tail_free);
+	if (!t)
+		return;
 	t->query = query;
 	t->task = id;
-	x->state = t;
-	x->release = tail_free;
 	read_rest(x);
 }

@@ -48,15 +48,13 @@ static void reply_task(struct exchange *x, unsigned status, const struct dtss_an
 		reply_object(x, status, &json_task_view, &shown);
 }
 
-static void get_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void get_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	(void)index;
 	reply_task(x, MHD_HTTP_OK, answer);
 }
 
 /* Asks something about the task in the path. */
-static void ask_task(struct exchange *x, uint32_t type,
-		     void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
+static void ask_task(struct exchange *x, uint32_t type, answered_fn *answered)
 {
 	struct dtss_request request = { .type = type };
 
@@ -69,11 +67,10 @@ void api_task_get(struct exchange *x)
 	ask_task(x, DTSS_REQUEST_GET, get_answered);
 }
 
-static void explain_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void explain_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct json_explained explained = { .why = answer->u.explanation, .links = shown_task(x, NULL, 0).links };
 
-	(void)index;
 	if (answer->result != 0)
 		refuse_task(x, answer);
 	else if (exchange_task(x, &explained.task) == 0)
@@ -105,26 +102,20 @@ void api_task_explain(struct exchange *x)
 }
 
 /* The engine holds no task of that id: it has ended, or there never was one. */
-static void ended_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void ended_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	struct problem p;
-
-	(void)index;
-	if (answer->result != 0) {
+	if (answer->result != 0)
 		refuse_task(x, answer);
-		return;
-	}
-	problem_set(&p, DTSS_E_STATE, "task %s has already finished (state: %s)", x->segment,
-		    dtss_task_state_name(answer->u.task->state));
-	reply_problem(x, &p);
+	else
+		reply_error(x, DTSS_E_STATE, "task %s has already finished (state: %s)", x->segment,
+			    dtss_task_state_name(answer->u.task->state));
 }
 
 /* After cancel, hold and release comes the task as it is now. */
-static void verb_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void verb_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_GET };
 
-	(void)index;
 	if (answer->result != 0 && answer->result != DTSS_E_NOT_FOUND)
 		refuse_task(x, answer);
 	else if (exchange_task(x, &request.u.task) == 0)
@@ -146,30 +137,25 @@ void api_task_release(struct exchange *x)
 	ask_task(x, DTSS_REQUEST_RELEASE, verb_answered);
 }
 
-static void retried_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void retried_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	(void)index;
 	reply_task(x, MHD_HTTP_CREATED, answer);
 }
 
 /* 200 when it was retried before, as for a key that is known. */
-static void retry_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void retry_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_GET, .u.task = answer->u.retry };
 	int known = shown_task(x, NULL, 0).links.known != 0;
-	struct problem p;
 
-	(void)index;
-	if (answer->result == DTSS_E_NOT_FOUND && strcmp(answer->problem.field, "after") == 0) {
-		problem_set(&p, DTSS_E_NOT_FOUND,
+	if (answer->result == DTSS_E_NOT_FOUND && strcmp(answer->problem.field, "after") == 0)
+		reply_error(x, DTSS_E_NOT_FOUND,
 			    "cannot retry task %s: one of its dependencies was removed; submit it as a new task",
 			    x->segment);
-		reply_problem(x, &p);
-	} else if (answer->result != 0) {
+	else if (answer->result != 0)
 		refuse_task(x, answer);
-	} else {
+	else
 		exchange_ask(x, &request, known ? get_answered : retried_answered);
-	}
 }
 
 void api_task_retry(struct exchange *x)
@@ -183,28 +169,22 @@ static const struct json_field removed_fields[] = {
 const struct json_shape api_task_removed = { JSON_SHAPE("RemovedTask", removed_fields, dtss_task_id), .tolerant = 1 };
 
 /* It could not be removed. */
-static void live_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void live_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	struct problem p;
-
-	(void)index;
 	if (answer->result != 0)
 		refuse_task(x, answer);
 	else if (dtss_task_state_terminal(answer->u.task->state))
-		problem_set(&p, DTSS_E_STATE, "task %s is %s, but one of its processes may still be running",
-			    x->segment, dtss_task_state_name(answer->u.task->state));
-	else
-		problem_set(&p, DTSS_E_STATE, "task %s has not finished (state: %s)", x->segment,
+		reply_error(x, DTSS_E_STATE, "task %s is %s, but one of its processes may still be running", x->segment,
 			    dtss_task_state_name(answer->u.task->state));
-	if (answer->result == 0)
-		reply_problem(x, &p);
+	else
+		reply_error(x, DTSS_E_STATE, "task %s has not finished (state: %s)", x->segment,
+			    dtss_task_state_name(answer->u.task->state));
 }
 
-static void remove_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void remove_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_GET };
 
-	(void)index;
 	if (answer->result != 0 && answer->result != DTSS_E_STATE)
 		refuse_task(x, answer);
 	else if (exchange_task(x, &request.u.task) != 0)

@@ -32,8 +32,7 @@ static struct json_token shown_token(const struct exchange *x, const struct dtss
 				    .takes_over = (token->flags & DTSS_TOKEN_SUCCESSOR) != 0 };
 }
 
-static void ask(struct exchange *x, struct dtss_token_request *tokens,
-		void (*answered)(struct exchange *x, size_t index, const struct dtss_answer *answer))
+static void ask(struct exchange *x, struct dtss_token_request *tokens, answered_fn *answered)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_TOKEN, .u.tokens = tokens };
 
@@ -49,13 +48,12 @@ static void creation_free(void *state)
 	free(state);
 }
 
-static void created(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void created(struct exchange *x, const struct dtss_answer *answer)
 {
 	const struct creation *c = x->state;
 	struct json_token shown;
 	struct problem p;
 
-	(void)index;
 	if (answer->result == DTSS_E_NOT_FOUND && (x->route->flags & ROUTE_JOIN)) {
 		auth_reply_invalid(x, "the invitation has been used");
 	} else if (answer->result == DTSS_E_CONFLICT) {
@@ -144,12 +142,11 @@ void api_join(struct exchange *x)
 
 /* ---- existing tokens ---- */
 
-static void listed(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void listed(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct json_token *all = answer->result == 0 ? calloc(answer->u.tokens.count + 1, sizeof *all) : NULL;
 	const struct dtss_answer no_memory = { .result = DTSS_E_NOMEM };
 
-	(void)index;
 	if (!all) {
 		reply_refusal(x, answer->result != 0 ? answer : &no_memory, NULL);
 		return;
@@ -165,11 +162,10 @@ void api_tokens_list(struct exchange *x)
 	ask(x, &(struct dtss_token_request){ .op = DTSS_TOKEN_LIST }, listed);
 }
 
-static void revoked(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void revoked(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct json_token shown;
 
-	(void)index;
 	if (answer->result != 0) {
 		reply_refusal(x, answer, NO_SUCH_TOKEN);
 		return;

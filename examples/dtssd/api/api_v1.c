@@ -115,17 +115,13 @@ static const struct json_field status_fields[] = {
 };
 const struct json_shape api_v1_status = { JSON_SHAPE("V1Status", status_fields, char[3]), .tolerant = 1 };
 
-static void heartbeat_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void heartbeat_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	struct problem p;
-
-	(void)index;
 	if (answer->result == 0) {
 		remember_tags(x->server, x->state);
 		reply_object(x, MHD_HTTP_OK, &api_v1_status, "ok");
 	} else if (answer->result == DTSS_E_STATE) {
-		problem_set(&p, DTSS_E_INVALID, "worker_id: an agent is registered under this name");
-		reply_problem(x, &p);
+		reply_error(x, DTSS_E_INVALID, "worker_id: an agent is registered under this name");
 	} else {
 		reply_refusal(x, answer, NULL);
 	}
@@ -170,13 +166,9 @@ static const struct json_field placement_fields[] = {
 const struct json_shape api_v1_placement = { JSON_SHAPE("V1Placement", placement_fields, struct dtss_answer),
 					     .tolerant = 1 };
 
-static void schedule_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void schedule_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	(void)index;
-	if (answer->result != 0)
-		reply_refusal(x, answer, NULL);
-	else
-		reply_object(x, MHD_HTTP_OK, &api_v1_placement, answer);
+	reply_object(x, MHD_HTTP_OK, &api_v1_placement, answer);
 }
 
 void api_v1_schedule(struct exchange *x)
@@ -195,7 +187,7 @@ void api_v1_schedule(struct exchange *x)
 	} else {
 		request.u.place.tags = place.tags;
 		request.u.place.tag_count = place.tag_count;
-		exchange_ask(x, &request, schedule_answered);
+		exchange_fetch(x, &request, schedule_answered);
 	}
 	json_reader_fini(&r);
 	json_decref(body);
@@ -269,15 +261,10 @@ static void write_worker(struct text *t, const struct server *s, const struct dt
 }
 
 /* Agents that v1 cannot choose, for want of an address, are none of its business. */
-static void workers_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void workers_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct text t = { 0 };
 
-	(void)index;
-	if (answer->result != 0) {
-		reply_refusal(x, answer, NULL);
-		return;
-	}
 	text_open(&t, '[');
 	for (size_t i = 0; i < answer->u.workers.count; i++) {
 		const struct dtss_worker_view *view = &answer->u.workers.workers[i];
@@ -293,5 +280,5 @@ void api_v1_workers(struct exchange *x)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_WORKERS, .cell_flags = DTSS_CELLS_HERE };
 
-	exchange_ask(x, &request, workers_answered);
+	exchange_fetch(x, &request, workers_answered);
 }

@@ -32,8 +32,10 @@ static int has_exited(const struct dtss_worker_view *w)
 }
 
 /* The engine goes by silence alone, and would call such a program online for some seconds more. */
-static void reply_workers(struct exchange *x, const struct dtss_worker_view *workers, size_t count)
+static void reply_workers(struct exchange *x, const struct dtss_answer *answer)
 {
+	const struct dtss_worker_view *workers = answer->u.workers.workers;
+	const size_t count = answer->u.workers.count;
 	struct json_shown_worker *shown = calloc(count + 1, sizeof *shown);
 	const uint8_t *cells = merged_answer(x).items;
 	const struct page page = { shown, count };
@@ -53,20 +55,11 @@ static void reply_workers(struct exchange *x, const struct dtss_worker_view *wor
 	free(shown);
 }
 
-static void list_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
-{
-	(void)index;
-	if (answer->result != 0)
-		reply_refusal(x, answer, NULL);
-	else
-		reply_workers(x, answer->u.workers.workers, answer->u.workers.count);
-}
-
 void api_workers_list(struct exchange *x)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_WORKERS };
 
-	exchange_ask(x, &request, list_answered);
+	exchange_fetch(x, &request, reply_workers);
 }
 
 static const struct json_field name_fields[] = {
@@ -74,11 +67,10 @@ static const struct json_field name_fields[] = {
 };
 const struct json_shape api_worker_name = { JSON_SHAPE("WorkerName", name_fields, struct exchange), .tolerant = 1 };
 
-static void verb_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void verb_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	char what[DTSS_NAME_LEN_MAX + 16];
 
-	(void)index;
 	if (answer->result == 0) {
 		reply_object(x, MHD_HTTP_OK, &api_worker_name, x);
 		return;
@@ -191,13 +183,11 @@ static int poll_is_deflected(struct exchange *x, const struct mail *mail)
 void api_worker_poll(struct exchange *x)
 {
 	struct mail *mail = calloc(1, sizeof *mail);
-	struct problem p = { 0 };
 	uint64_t wait_ms = 0;
 	int rc = 0;
 
 	if (!mail) {
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		reply_problem(x, &p);
+		reply_nomem(x);
 		return;
 	}
 	if (exchange_query(x, &wait_ms) != 0) {
@@ -251,11 +241,10 @@ static const struct json_field gap_fields[] = {
 };
 const struct json_shape api_log_gap = { JSON_SHAPE("LogGap", gap_fields, struct gap), .tolerant = 1 };
 
-void log_appended(struct exchange *x, size_t index, const struct dtss_answer *answer)
+void log_appended(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct problem p = { 0 };
 
-	(void)index;
 	if (answer->result == 0) {
 		if (!tunnel_notify(x->server, "touch", x->task))
 			server_touch(x->server, x->task);
@@ -276,15 +265,13 @@ int log_of_another(struct exchange *x, dtss_task_id task, uint64_t fence)
 {
 	struct dtss_sched *sched = dtss_node_sched(x->server->node);
 	struct dtss_task_view view;
-	struct problem p = { 0 };
 
 	if (!sched || dtss_sched_task_get(sched, task, &view) != 0)
 		return 0;
 	for (size_t i = 0; i < view.attempt_count; i++) {
 		if (view.attempts[i].fence != fence || strcmp(view.attempts[i].worker, x->segment) == 0)
 			continue;
-		problem_set(&p, DTSS_E_FENCED, "fence: this attempt does not belong to worker %s", x->segment);
-		reply_problem(x, &p);
+		reply_error(x, DTSS_E_FENCED, "fence: this attempt does not belong to worker %s", x->segment);
 		return 1;
 	}
 	return 0;

@@ -65,15 +65,6 @@ static int read_set(struct exchange *x, const struct choice *of, const char *at,
 	return 0;
 }
 
-static int refuse(struct exchange *x, const char *field, const char *expected)
-{
-	struct problem p = { 0 };
-
-	problem_field(&p, DTSS_E_INVALID, field, expected);
-	reply_problem(x, &p);
-	return DTSS_E_INVALID;
-}
-
 struct label_reader {
 	struct listing *listing;
 	const char *expected; /* what is wrong with a parameter, or NULL */
@@ -113,7 +104,7 @@ static int read_labels(struct exchange *x, uint64_t array, struct listing *l)
 
 	exchange_each(x, MHD_GET_ARGUMENT_KIND, read_label, &r);
 	if (r.expected || (r.has_empty && l->query.label_count > 0))
-		return refuse(x, "label", r.expected ? r.expected : "NAME or NAME=VALUE");
+		return reply_field(x, DTSS_E_INVALID, "label", r.expected ? r.expected : "NAME or NAME=VALUE");
 	if (array != 0) {
 		snprintf(l->array, sizeof l->array, "%llu", (unsigned long long)array);
 		l->query.label_name = DTSS_LABEL_ARRAY;
@@ -143,10 +134,11 @@ static int read_ids(struct exchange *x, const char *at, struct listing *l)
 		if (before + digits + strspn(at + before + digits, " ") != len || id < 1 || id > DTSS_TASK_ID_MAX) {
 			snprintf(expected, sizeof expected, "task IDs separated by commas, not \"%.*s\"",
 				 len < 24 ? (int)len : 24, at);
-			return refuse(x, "ids", expected);
+			return reply_field(x, DTSS_E_INVALID, "ids", expected);
 		}
 		if (l->query.id_count == DTSS_QUERY_IDS_MAX)
-			return refuse(x, "ids", "at most 500 task IDs; send the others in another request");
+			return reply_field(x, DTSS_E_INVALID, "ids",
+					   "at most 500 task IDs; send the others in another request");
 		l->ids[l->query.id_count++].v = id;
 		l->query.ids = l->ids;
 		at = at[len] ? at + len + 1 : NULL;
@@ -162,7 +154,8 @@ static int read_instant(struct exchange *x, const char *field, const char *text,
 	if (!text || rfc3339_parse(text, ret_ns) == 0)
 		return 0;
 	if (units_time_ms(text, DTSS_DURATION_MS_MAX, &ms) != 0)
-		return refuse(x, field, "a time such as 2026-01-31T08:00:00Z, or an age such as 12h or 7d");
+		return reply_field(x, DTSS_E_INVALID, field,
+				   "a time such as 2026-01-31T08:00:00Z, or an age such as 12h or 7d");
 	*ret_ns = x->server->now.wall_ns - ms * 1000000;
 	return 0;
 }

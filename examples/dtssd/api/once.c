@@ -47,7 +47,6 @@ static size_t unquote(const char **text)
 int once_admit(struct exchange *x)
 {
 	struct once_field field = { 0 };
-	struct problem p;
 	size_t len;
 
 	exchange_each(x, MHD_HEADER_KIND, look_at_field, &field);
@@ -55,8 +54,7 @@ int once_admit(struct exchange *x)
 		return 0;
 	len = unquote(&field.value);
 	if (field.count > 1 || len == 0 || len > DTSS_NAME_LEN_MAX) {
-		problem_field(&p, DTSS_E_INVALID, ONCE_HEADER, "a single header with a value of 1 to 255 bytes");
-		reply_problem(x, &p);
+		reply_field(x, DTSS_E_INVALID, ONCE_HEADER, "a single header with a value of 1 to 255 bytes");
 		return -1;
 	}
 	x->once_key = field.value;

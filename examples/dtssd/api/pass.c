@@ -121,20 +121,14 @@ static void pass_due(struct exchange *x)
 
 void pass_bring(struct exchange *x, uint64_t task, uint32_t attempt, uint32_t stream, uint64_t offset)
 {
-	struct pass *pass = calloc(1, sizeof *pass);
+	struct pass *pass = exchange_state(x, sizeof *pass, pass_free);
 	struct server *s = x->server;
-	struct problem p = { 0 };
 	size_t count;
 
-	if (!pass) {
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		reply_problem(x, &p);
+	if (!pass)
 		return;
-	}
 	*pass = (struct pass){ s->passes, x, task, attempt, stream, offset, 0, 0 };
 	s->passes = pass;
-	x->state = pass;
-	x->release = pass_free;
 	(void)pass_behind(s, pass, &count);
 	pass->is_early = count == 0 && !pass_expects_follower(s, pass);
 	/* A submitter's announcement may still be on its way from another cell, so the output then waits for a moment. */

@@ -18,12 +18,9 @@
 
 static void reply_unknown(struct exchange *x)
 {
-	struct problem p;
-
 	if (x->route && standby_refuses(x))
 		return;
-	problem_set(&p, DTSS_E_AGAIN, "cannot check the credentials, because the store is not loaded; try again later");
-	reply_problem(x, &p);
+	reply_error(x, DTSS_E_AGAIN, "cannot check the credentials, because the store is not loaded; try again later");
 }
 
 /* Returns 1 after it has replied. Otherwise x->caller and x->principal are set. */
@@ -73,8 +70,7 @@ static enum MHD_Result admit_parameter(void *cls, enum MHD_ValueKind kind, const
 			continue;
 		if (exchange_parameter(x, key) == value || strcmp(key, "label") == 0)
 			return MHD_YES;
-		problem_field(&p, DTSS_E_INVALID, key, "one value");
-		reply_problem(x, &p);
+		reply_field(x, DTSS_E_INVALID, key, "one value");
 		return MHD_NO;
 	}
 	if (near.best)
@@ -124,8 +120,7 @@ void admit(struct exchange *x, const char *method, const char *version)
 		reply_status(x, MHD_HTTP_METHOD_NOT_ALLOWED, &p);
 		MHD_add_response_header(x->response, MHD_HTTP_HEADER_ALLOW, allow);
 	} else if (!x->route) {
-		problem_set(&p, DTSS_E_NOT_FOUND, "there is no path %s; /api/v2/openapi.json lists them", x->path);
-		reply_problem(x, &p);
+		reply_error(x, DTSS_E_NOT_FOUND, "there is no path %s; /api/v2/openapi.json lists them", x->path);
 	} else if (length && strtoull(length, NULL, 10) > HTTP_BODY_MAX) {
 		problem_set(&p, DTSS_E_TOO_BIG, "the body is too long: expected at most %d bytes", HTTP_BODY_MAX);
 		reply_status(x, MHD_HTTP_CONTENT_TOO_LARGE, &p);

@@ -135,13 +135,11 @@ static struct sign_in_code *code_find(struct exchange *x, const char *code)
 void api_session_code_create(struct exchange *x)
 {
 	const struct sign_in_code *entry = NULL;
-	struct problem p = { 0 };
 	int rc = x->caller->proof == PROOF_BEARER ? code_issue(x, &entry) : 0;
 
 	if (x->caller->proof == PROOF_COOKIE) { /* Otherwise a session could renew itself forever. */
-		problem_set(&p, DTSS_E_DENIED,
+		reply_error(x, DTSS_E_DENIED,
 			    "permission denied: a browser session cannot create a sign-in code; send a bearer token");
-		reply_problem(x, &p);
 	} else if (rc != 0) {
 		reply_failure(x, rc);
 	} else {

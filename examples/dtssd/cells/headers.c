@@ -10,10 +10,7 @@
 
 static int refuse(struct exchange *x, const char *header, const char *expected)
 {
-	struct problem p = { 0 };
-
-	problem_field(&p, DTSS_E_INVALID, header, expected);
-	reply_problem(x, &p);
+	reply_field(x, DTSS_E_INVALID, header, expected);
 	return 1;
 }
 

@@ -28,7 +28,6 @@ static int was_replaced(const char *bearer, const char *current)
 void cell_peer_admit(struct exchange *x)
 {
 	const char *secrets = dtss_node_cell_secret(x->server->node);
-	struct problem p;
 
 	if (standby_refuses(x))
 		return;
@@ -40,11 +39,9 @@ void cell_peer_admit(struct exchange *x)
 	}
 	if (x->from_cell)
 		return;
-	if (secrets && was_replaced(auth_bearer(x), secrets)) {
-		problem_set(&p, DTSS_E_DENIED,
+	if (secrets && was_replaced(auth_bearer(x), secrets))
+		reply_error(x, DTSS_E_DENIED,
 			    "the cell secret was replaced"); /* The other cell looks for these words. */
-		reply_problem(x, &p);
-	} else {
+	else
 		auth_reply_invalid(x, "the cell secret belongs to another cell map");
-	}
 }

@@ -37,9 +37,8 @@ static __attribute__((noinline)) void reply_standby(struct exchange *x)
 		write_location(location, m->leader_url, x->target);
 		MHD_add_response_header(x->response, MHD_HTTP_HEADER_LOCATION, location);
 	} else {
-		problem_set(&p, DTSS_E_NOT_LEADER, "this scheduler is not the leader, and %s%s",
+		reply_error(x, DTSS_E_NOT_LEADER, "this scheduler is not the leader, and %s%s",
 			    m->problem[0] ? "its store is unavailable: " : "no leader is known", m->problem);
-		reply_problem(x, &p);
 	}
 	standby_report(x);
 }

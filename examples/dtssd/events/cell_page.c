@@ -109,20 +109,17 @@ static void part_fill_latest(struct part *part, uint64_t seq)
 static void reply_gone(struct exchange *x, const struct part *part, uint64_t latest)
 {
 	char expected[PROBLEM_EXPECTED_MAX];
-	struct problem p = { 0 };
 
 	(void)snprintf(expected, sizeof expected,
 		       "a number for cell %u whose later events are still stored; its latest event is %llu", part->cell,
 		       (unsigned long long)latest);
-	problem_field(&p, DTSS_E_COMPACTED, "cursor", expected);
-	reply_problem(x, &p);
+	reply_field(x, DTSS_E_COMPACTED, "cursor", expected);
 }
 
 /* A restored store uses the numbers after its backup again, for other events. Returns 1 after replying with an error. */
 static int part_is_restored(struct exchange *x, struct part *part)
 {
 	char actual[sizeof part->store], expected[PROBLEM_EXPECTED_MAX];
-	struct problem p = { 0 };
 
 	(void)snprintf(actual, sizeof actual, "%08x", members_store(x->server, part->cell));
 	if (!part->store[0] || strcmp(part->store, actual) == 0) {
@@ -132,8 +129,7 @@ static int part_is_restored(struct exchange *x, struct part *part)
 	(void)snprintf(expected, sizeof expected,
 		       "a position in store %s, because cell %u was restored or replaced; read the current state again",
 		       actual, part->cell);
-	problem_field(&p, DTSS_E_COMPACTED, "cursor", expected);
-	reply_problem(x, &p);
+	reply_field(x, DTSS_E_COMPACTED, "cursor", expected);
 	return 1;
 }
 
@@ -151,10 +147,10 @@ static void part_done(struct exchange *x, const struct part *part)
 		page_reply(x, x->state);
 }
 
-static void part_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void part_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct cell_page *page = x->state;
-	struct part *part = &page->parts[index];
+	struct part *part = &page->parts[x->answer_index];
 
 	if (!x->connection || x->status)
 		return;
@@ -182,7 +178,7 @@ static int is_position(const char *text)
 	return strcmp(text, "0") == 0 || strcmp(text, CURSOR_LATEST) == 0;
 }
 
-static void reply_error(struct exchange *x, int rc)
+static void reply_code(struct exchange *x, int rc)
 {
 	reply_refusal(x, &(struct dtss_answer){ .type = DTSS_REQUEST_EVENTS, .result = rc }, NULL);
 }
@@ -199,7 +195,7 @@ static void part_ask(struct exchange *x, struct part *part, uint64_t after, uint
 	request.describe = query->names || event_filter_is_set(&query->filter);
 	rc = exchange_put(x, &part->ask, &request);
 	if (rc != 0)
-		reply_error(x, rc);
+		reply_code(x, rc);
 }
 
 /* Returns the exchange's new state, which has a part for each cell; or NULL after replying with an error. */
@@ -226,14 +222,12 @@ static struct cell_page *page_new(struct exchange *x, const struct event_query *
 void cell_page_open(struct exchange *x, const struct event_query *query)
 {
 	char position[CURSOR_POSITION_MAX];
-	struct problem p = { 0 };
 	struct cell_page *page;
 
 	if (strcmp(query->cursor, CURSOR_LATEST) != 0 && !cursor_is_valid(query->cursor, is_position)) {
-		problem_field(&p, DTSS_E_INVALID, "cursor",
-			      CURSOR_LATEST
-			      ", or at most one CELL:SEQ:STORE for each cell, such as 0:1041:9f2c41d0,1:77:5be07a13");
-		reply_problem(x, &p);
+		reply_field(x, DTSS_E_INVALID, "cursor",
+			    CURSOR_LATEST
+			    ", or at most one CELL:SEQ:STORE for each cell, such as 0:1041:9f2c41d0,1:77:5be07a13");
 		return;
 	}
 	if (cursor_refuses_cells(x, "cursor", query->cursor))
@@ -263,7 +257,7 @@ static void survey_finish(struct exchange *x, const struct cell_page *page)
 		if (part->last < part->known || merged_is_outdated(x->server, part->cell))
 			rc = merged_begin(x->server);
 	if (rc != 0) {
-		reply_error(x, rc);
+		reply_code(x, rc);
 		return;
 	}
 	for (const struct part *part = page->parts; part < page->parts + page->count; part++)
@@ -271,10 +265,10 @@ static void survey_finish(struct exchange *x, const struct cell_page *page)
 	page->then(x);
 }
 
-static void survey_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void survey_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct cell_page *page = x->state;
-	struct part *part = &page->parts[index];
+	struct part *part = &page->parts[x->answer_index];
 
 	if (!x->connection || x->status)
 		return;
@@ -294,7 +288,7 @@ static void survey_open(struct exchange *x, const struct event_query *query, voi
 	struct cell_page *page = rc == 0 ? page_new(x, query ? query : &(struct event_query){ 0 }) : NULL;
 
 	if (rc != 0)
-		reply_error(x, rc);
+		reply_code(x, rc);
 	x->answered = survey_answered;
 	for (size_t i = 0; page && !x->status && i < page->count; i++) {
 		page->then = then;
@@ -312,11 +306,8 @@ void cell_page_survey(struct exchange *x, void (*then)(struct exchange *x))
 
 static void reply_lost(struct exchange *x)
 {
-	struct problem p = { 0 };
-
-	problem_field(&p, DTSS_E_COMPACTED, "after",
-		      "a recent number from this scheduler process; continue from seq of /stats, or use a cursor");
-	reply_problem(x, &p);
+	reply_field(x, DTSS_E_COMPACTED, "after",
+		    "a recent number from this scheduler process; continue from seq of /stats, or use a cursor");
 }
 
 static void numbered_fill(struct part *part, const struct cell_page *page, const struct dtss_answer *answer)
@@ -337,10 +328,10 @@ static void numbered_fill(struct part *part, const struct cell_page *page, const
 	}
 }
 
-static void numbered_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void numbered_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct cell_page *page = x->state;
-	struct part *part = &page->parts[index];
+	struct part *part = &page->parts[x->answer_index];
 
 	if (!x->connection || x->status)
 		return;
@@ -381,7 +372,7 @@ static void numbered_read(struct exchange *x)
 	if (merged_read(x->server, page->query.after, page->query.limit, &page->spans) != 0)
 		reply_lost(x);
 	else if (page->spans.failed)
-		reply_error(x, DTSS_E_NOMEM);
+		reply_code(x, DTSS_E_NOMEM);
 	for (size_t i = 0; !x->status && i < page->count; i++)
 		asked += numbered_ask(x, page, &page->parts[i]);
 	if (!x->status && asked < page->spans.len / sizeof(struct merged_span))

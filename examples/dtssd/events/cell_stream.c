@@ -190,13 +190,11 @@ static void due(struct exchange *x)
 {
 	struct cell_stream *m = x->state;
 	const struct server *s = x->server;
-	struct problem p = { 0 };
 	struct members members;
 
 	members_asked(x, &members);
 	if (!x->status && s->stopping) {
-		problem_set(&p, DTSS_E_CLOSED, "the scheduler is shutting down; repeat the request");
-		reply_problem(x, &p);
+		reply_error(x, DTSS_E_CLOSED, "the scheduler is shutting down; repeat the request");
 		return;
 	}
 	if (x->status && (s->stopping || s->standby))
@@ -245,11 +243,11 @@ static void drained(struct stream *stream)
 	step(stream->exchange);
 }
 
-static void answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct cell_stream *m = x->state;
 
-	tunnel_answered(&m->sources[index].tunnel, answer);
+	tunnel_answered(&m->sources[x->answer_index].tunnel, answer);
 	if (x->connection && x->status < MHD_HTTP_MULTIPLE_CHOICES)
 		step(x);
 }

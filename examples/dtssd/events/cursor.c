@@ -52,7 +52,6 @@ void cursor_position(const char *cursor, uint32_t cell, char ret[CURSOR_POSITION
 int cursor_refuses_cells(struct exchange *x, const char *field, const char *cursor)
 {
 	char position[CURSOR_POSITION_MAX], expected[PROBLEM_EXPECTED_MAX];
-	struct problem p = { 0 };
 	uint32_t cell;
 
 	while ((cursor = read_entry(cursor, &cell, position)) && !members_never_had(x->server, cell))
@@ -60,8 +59,7 @@ int cursor_refuses_cells(struct exchange *x, const char *field, const char *curs
 	if (!cursor)
 		return 0;
 	(void)snprintf(expected, sizeof expected, "only cells of this deployment, which has never had a cell %u", cell);
-	problem_field(&p, DTSS_E_INVALID, field, expected);
-	reply_problem(x, &p);
+	reply_field(x, DTSS_E_INVALID, field, expected);
 	return 1;
 }
 

@@ -108,12 +108,11 @@ static int is_leading(const struct server *s)
 	return info.state == DTSS_NODE_LEADING;
 }
 
-static void page_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void page_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct feed *f = x->server->feed;
 	struct stream *stream = x->state;
 
-	(void)index;
 	f->reader = NULL;
 	if (!x->connection || stream->close_ns)
 		return;
@@ -324,24 +323,19 @@ static void reply_no_memory(struct exchange *x)
 	reply_text(x, MHD_HTTP_SERVICE_UNAVAILABLE, "application/json", NULL, 0);
 }
 
-static void open_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void open_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	struct problem p = { 0 };
-
-	(void)index;
 	if (!x->connection)
 		return;
-	if (answer->result != 0 && answer->result != DTSS_E_COMPACTED) {
+	if (answer->result != 0 && answer->result != DTSS_E_COMPACTED)
 		reply_refusal(x, answer, NULL);
-	} else if (x->server->feed && x->server->feed->count >= STREAMS_MAX) {
-		problem_set(&p, DTSS_E_FULL,
+	else if (x->server->feed && x->server->feed->count >= STREAMS_MAX)
+		reply_error(x, DTSS_E_FULL,
 			    "the scheduler has %d event streams open, which is the limit; close one or "
 			    "poll for events",
 			    STREAMS_MAX);
-		reply_problem(x, &p);
-	} else if (feed_join(x->server, x->state) != 0) {
+	else if (feed_join(x->server, x->state) != 0)
 		reply_no_memory(x);
-	}
 }
 
 /* The first request has the client's principal, so that the node decides whether the client may read events at all. */

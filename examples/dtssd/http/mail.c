@@ -166,16 +166,14 @@ static void outbox_reply(struct outbox *box)
 static void poll_due(struct exchange *x)
 {
 	struct outbox *box = x->state;
-	struct problem p = { 0 };
 
 	if (box->answer.len > 0 || outbox_has_work(box)) {
 		outbox_reply(box);
 		return;
 	}
 	outbox_take(box);
-	problem_set(&p, DTSS_E_NOT_LEADER, "cannot process the heartbeat: the scheduler %s",
+	reply_error(x, DTSS_E_NOT_LEADER, "cannot process the heartbeat: the scheduler %s",
 		    x->server->stopping ? "is shutting down" : "is not ready");
-	reply_problem(x, &p);
 }
 
 static void poll_release(void *state)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/server.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -93,15 +94,13 @@ int reply_stream(struct exchange *x, size_t block_bytes, MHD_ContentReaderCallba
 void reply_bytes(struct exchange *x, unsigned status, const void *data, size_t len)
 {
 	char *copy = malloc(len + 1);
-	struct problem p = { 0 };
 
 	if (copy) {
 		if (len > 0)
 			memcpy(copy, data, len);
 		reply_text(x, status, "application/octet-stream", copy, len);
 	} else {
-		problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		reply_problem(x, &p);
+		reply_nomem(x);
 	}
 }
 
@@ -141,6 +140,32 @@ void reply_status(struct exchange *x, unsigned status, const struct problem *p)
 void reply_problem(struct exchange *x, const struct problem *p)
 {
 	reply_status(x, reply_status_of(p->code), p);
+}
+
+int reply_error(struct exchange *x, int code, const char *fmt, ...)
+{
+	struct problem p = { .code = code };
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(p.sentence, sizeof p.sentence, fmt, args);
+	va_end(args);
+	reply_problem(x, &p);
+	return code;
+}
+
+int reply_field(struct exchange *x, int code, const char *field, const char *expected)
+{
+	struct problem p;
+
+	problem_field(&p, code, field, expected);
+	reply_problem(x, &p);
+	return code;
+}
+
+void reply_nomem(struct exchange *x)
+{
+	reply_error(x, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
 }
 
 void reply_refusal(struct exchange *x, const struct dtss_answer *answer, const char *what)

@@ -53,8 +53,7 @@ int identity_refuses(struct exchange *x)
 	if (!wanted || x->server->standby || strcmp(wanted, "*") == 0 || strcasecmp(wanted, actual(x, text)) == 0)
 		return 0;
 	if (strlen(wanted) != DIGITS || strspn(wanted, "0123456789abcdefABCDEF") != DIGITS) {
-		problem_field(&p, DTSS_E_INVALID, STORE_HEADER, "* or 32 hexadecimal digits");
-		reply_problem(x, &p);
+		reply_field(x, DTSS_E_INVALID, STORE_HEADER, "* or 32 hexadecimal digits");
 	} else {
 		problem_set(&p, DTSS_E_REPLACED, "the request is for store %s, but this scheduler uses store %s",
 			    wanted, text);

@@ -102,7 +102,6 @@ static void try_change(struct exchange *x)
 	const struct change *c = x->state;
 	int rc = c->adds ? dtss_raft_add(store, c->id, c->address.url, ticket, message, sizeof message) :
 			   dtss_raft_remove(store, c->id, message, sizeof message);
-	struct problem p;
 
 	if (rc == 0) {
 		reply_changed(x, c, ticket);
@@ -110,8 +109,7 @@ static void try_change(struct exchange *x)
 		   !x->server->stopping) {
 		exchange_wait(x, 1, try_change);
 	} else {
-		problem_set(&p, rc == DTSS_E_BUSY ? DTSS_E_CONFLICT : rc, "%s", message);
-		reply_problem(x, &p);
+		reply_error(x, rc == DTSS_E_BUSY ? DTSS_E_CONFLICT : rc, "%s", message);
 	}
 }
 
@@ -178,7 +176,6 @@ void api_raft_remove(struct exchange *x)
 {
 	struct change *c = begin_change(x);
 	struct raft_list list;
-	struct problem p;
 
 	if (!c)
 		return;
@@ -192,6 +189,5 @@ void api_raft_remove(struct exchange *x)
 		try_change(x);
 		return;
 	}
-	problem_set(&p, DTSS_E_NOT_FOUND, "there is no member %.64s; an ID has " ID_RULE, x->segment);
-	reply_problem(x, &p);
+	reply_error(x, DTSS_E_NOT_FOUND, "there is no member %.64s; an ID has " ID_RULE, x->segment);
 }

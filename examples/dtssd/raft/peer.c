@@ -48,8 +48,7 @@ void api_raft_peer(struct exchange *x)
 	}
 	c = calloc(1, sizeof *c);
 	if (!c) {
-		problem_set(&p, DTSS_E_NOMEM, "out of memory");
-		reply_problem(x, &p);
+		reply_error(x, DTSS_E_NOMEM, "out of memory");
 		return;
 	}
 	c->exchange = x;
@@ -67,7 +66,6 @@ static void lend(struct server *s, struct peer_connection *c)
 	struct dtss_layer *layer = fd >= 0 ? tls_layer_accepted(tls_session_gnutls(x->peer->tls), fd, &c->returned) :
 					     NULL;
 	int rc = layer ? dtss_raft_accept(raft_store_of(s), fd, layer) : DTSS_E_NOMEM;
-	struct problem p;
 
 	if (rc == 0) {
 		c->lent = 1;
@@ -78,8 +76,7 @@ static void lend(struct server *s, struct peer_connection *c)
 		layer->ops->close(layer);
 	if (fd >= 0)
 		close(fd);
-	problem_set(&p, rc, "cannot accept another connection from a member: %s", dtss_strerror(rc));
-	reply_problem(x, &p);
+	reply_error(x, rc, "cannot accept another connection from a member: %s", dtss_strerror(rc));
 }
 
 /* The socket has been shut down. The status only makes libmicrohttpd close it, and appears in the metrics. */

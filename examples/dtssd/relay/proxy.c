@@ -86,9 +86,8 @@ static void proxy_step(struct exchange *x)
 		exchange_wait(x, RELAY_POLL_MS, proxy_due);
 }
 
-static void proxy_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void proxy_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	(void)index;
 	tunnel_answered(x->state, answer);
 	if (x->connection)
 		proxy_step(x);

@@ -82,7 +82,7 @@ static void reply_failures(struct exchange *x, struct scan *scan)
 				scan->complete && !cell_headers_lacks(x) };
 
 	if (!all.failures) {
-		summary_no_memory(x);
+		reply_nomem(x);
 		return;
 	}
 	for (const struct brief *task = scan->tasks; task < scan->tasks + scan->count; task++) {

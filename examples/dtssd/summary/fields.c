@@ -31,11 +31,3 @@ static json_t *numbers_describe(const struct json_field *field)
 }
 
 const struct json_kind kind_numbers = { NULL, numbers_write, numbers_describe, NULL };
-
-void summary_no_memory(struct exchange *x)
-{
-	struct problem p = { 0 };
-
-	problem_set(&p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-	reply_problem(x, &p);
-}

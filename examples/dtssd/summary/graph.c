@@ -77,23 +77,20 @@ static void inherit_edges(struct brief *retry, const struct brief *task)
 static void reply_graph(struct exchange *x, struct scan *scan)
 {
 	struct graph graph = { x->segment, (uint32_t)scan->complete, NULL, 0 };
-	struct problem p = { 0 };
 
 	if (scan->count == 0 && cell_headers_lacks(x)) {
-		problem_set(&p, DTSS_E_NOT_LEADER,
+		reply_error(x, DTSS_E_NOT_LEADER,
 			    "group %s was not found, but it may be in a cell that is unreachable; see dtss cell ls",
 			    x->segment);
-		reply_problem(x, &p);
 		return;
 	}
 	if (scan->count == 0 && scan->complete) {
-		problem_set(&p, DTSS_E_NOT_FOUND, "there is no task in group %s", x->segment);
-		reply_problem(x, &p);
+		reply_error(x, DTSS_E_NOT_FOUND, "there is no task in group %s", x->segment);
 		return;
 	}
 	graph.nodes = scan_alloc(scan, scan->count + 1, sizeof *graph.nodes);
 	if (!graph.nodes) {
-		summary_no_memory(x);
+		reply_nomem(x);
 		return;
 	}
 	for (const struct brief *task = scan->tasks; task < scan->tasks + scan->count; task++) {

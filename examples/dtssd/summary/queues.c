@@ -56,15 +56,10 @@ static const struct json_field query_fields[] = {
 };
 const struct json_shape api_queue_page_query = { JSON_SHAPE("QueuePageQuery", query_fields, struct query) };
 
-static void queues_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void queues_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct page page = { .queues = answer->u.queues.queues, .count = answer->u.queues.count };
 
-	(void)index;
-	if (answer->result != 0) {
-		reply_refusal(x, answer, NULL);
-		return;
-	}
 	if (answer->u.queues.more)
 		page.next = page.queues[page.count - 1].name;
 	if (merged_warnings(x, answer, &page.warnings) == 0)
@@ -81,5 +76,5 @@ void api_queues_list(struct exchange *x)
 		return;
 	request.u.queues.after = query.after;
 	request.u.queues.limit = query.limit;
-	exchange_ask(x, &request, queues_answered);
+	exchange_fetch(x, &request, queues_answered);
 }

@@ -88,7 +88,7 @@ static void reply_runs(struct exchange *x, struct scan *scan)
 	struct run *run = NULL;
 
 	if (!runs.runs || !tasks) {
-		summary_no_memory(x);
+		reply_nomem(x);
 		return;
 	}
 	tasks += scan->count; /* They are filled in backwards, so that the tasks of each run are in their own order. */
@@ -105,11 +105,10 @@ static void reply_runs(struct exchange *x, struct scan *scan)
 	reply_object(x, MHD_HTTP_OK, &api_runs, &runs);
 }
 
-static void schedule_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void schedule_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	char what[DTSS_NAME_LEN_MAX + sizeof "schedule "];
 
-	(void)index;
 	snprintf(what, sizeof what, "schedule %s", x->segment);
 	if (answer->result != 0) {
 		reply_refusal(x, answer, what);

@@ -24,15 +24,7 @@ static void scan_free(void *state)
 
 struct scan *scan_new(struct exchange *x)
 {
-	struct scan *scan = calloc(1, sizeof *scan);
-
-	if (!scan) {
-		summary_no_memory(x);
-		return NULL;
-	}
-	x->state = scan;
-	x->release = scan_free;
-	return scan;
+	return exchange_state(x, sizeof(struct scan), scan_free);
 }
 
 void *scan_alloc(struct scan *scan, size_t count, size_t size)
@@ -138,20 +130,15 @@ static uint32_t next_limit(size_t count)
 
 static void ask_page(struct exchange *x);
 
-static void page_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void page_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct scan *scan = x->state;
 	int rc;
 
-	(void)index;
-	if (answer->result != 0) {
-		reply_refusal(x, answer, NULL);
-		return;
-	}
 	rc = take_page(x, scan, answer);
 	scan->complete = rc == 0 && answer->u.list.next == 0;
 	if (rc < 0) {
-		summary_no_memory(x);
+		reply_nomem(x);
 	} else if (rc > 0 || scan->complete || x->server->now.mono_ns >= scan->until_ns || !x->connection) {
 		scan->finish(x, scan);
 	} else {
@@ -172,7 +159,7 @@ static void ask_page(struct exchange *x)
 		request.cell_flags = DTSS_CELLS_ONE;
 		request.cell = DTSS_TASK_CELL(scan->in_cell_of);
 	}
-	exchange_ask(x, &request, page_answered);
+	exchange_fetch(x, &request, page_answered);
 }
 
 void scan_start(struct exchange *x)

@@ -197,5 +197,5 @@ void api_series_get(struct exchange *x)
 	if (x->server->series)
 		reply_range(x, x->server->series, (enum range)query.range);
 	else
-		summary_no_memory(x);
+		reply_nomem(x);
 }

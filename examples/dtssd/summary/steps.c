@@ -37,12 +37,11 @@ static size_t decode_steps(const char *data, size_t len, struct dtss_step *steps
 	return count;
 }
 
-static void steps_answered(struct exchange *x, size_t index, const struct dtss_answer *answer)
+static void steps_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct steps all = { NULL, 0 };
 	char what[32];
 
-	(void)index;
 	if (answer->result != 0) {
 		snprintf(what, sizeof what, "task %s", x->segment);
 		reply_refusal(x, answer, what);
@@ -50,7 +49,7 @@ static void steps_answered(struct exchange *x, size_t index, const struct dtss_a
 	}
 	all.steps = calloc(decode_steps(answer->u.log.data, answer->u.log.len, NULL) + 1, sizeof *all.steps);
 	if (!all.steps) {
-		summary_no_memory(x);
+		reply_nomem(x);
 		return;
 	}
 	all.count = decode_steps(answer->u.log.data, answer->u.log.len, all.steps);

@@ -25,6 +25,5 @@ void series_close(struct server *s);
 extern const struct json_kind kind_numbers;    /* an array of 64-bit numbers */
 extern const struct json_words summary_states; /* the states of a task */
 extern const struct json_words summary_counts; /* the same, after "all" */
-void summary_no_memory(struct exchange *x);
 
 #endif

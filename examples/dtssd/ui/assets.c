@@ -46,13 +46,11 @@ static void reply_asset(struct exchange *x, const char *name)
 {
 	const char *cached = exchange_header(x, MHD_HTTP_HEADER_IF_NONE_MATCH);
 	const struct asset *a = assets;
-	struct problem p = { 0 };
 
 	while (a->name && strcmp(a->name, name) != 0)
 		a++;
 	if (!a->name) {
-		problem_set(&p, DTSS_E_NOT_FOUND, "the web UI has no file %s; its start page is /", x->path);
-		reply_problem(x, &p);
+		reply_error(x, DTSS_E_NOT_FOUND, "the web UI has no file %s; its start page is /", x->path);
 		return;
 	}
 	reply_static(x,
