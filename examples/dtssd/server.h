@@ -319,6 +319,14 @@ extern const struct json_words api_streams;
 void log_appended(struct exchange *x, const struct dtss_answer *answer);
 /* 1: the attempt is not of the worker in the path, which was replied. */
 int log_of_another(struct exchange *x, dtss_task_id task, uint64_t fence);
+/* The query parameters with which an agent names one of its attempts. */
+/* clang-format off */
+#define ATTEMPT_FIELDS(structure, task, fence) \
+	{ .name = "task", .kind = &kind_number, JSON_AT(structure, task), .min = 1, .max = DTSS_TASK_ID_MAX, \
+	  .flags = JSON_REQUIRED }, \
+	{ .name = "fence", .kind = &kind_number, JSON_AT(structure, fence), .min = 1, .max = INT64_MAX, \
+	  .flags = JSON_REQUIRED, .about = "Fencing token of the attempt" }
+/* clang-format on */
 
 /* The handlers. */
 void api_v1_heartbeat(struct exchange *x);

@@ -65,6 +65,8 @@ enum json_field_flag {
 	JSON_BESIDE = 64    /* nor here: that of another field says it too */
 };
 
+#define JSON_THERE (JSON_ALWAYS | JSON_REQUIRED)
+
 struct json_words {
 	const char *const *names; /* by number; NULL: there is no such number */
 	uint32_t first;
@@ -114,6 +116,8 @@ struct json_shape {
 /* Where a member of a structure is: JSON_AT(struct dtss_report, fence). */
 /* NOLINTNEXTLINE(bugprone-sizeof-expression): the member may be a pointer. */
 #define JSON_AT(structure, member) .offset = offsetof(structure, member), .size = sizeof(((structure *)0)->member)
+/* A field that has the name of its member. */
+#define JSON_MEMBER(structure, member) .name = #member, JSON_AT(structure, member)
 #define JSON_MANY(structure, member, length) JSON_AT(structure, member), .count = offsetof(structure, length)
 
 extern const struct json_kind kind_number;    /* of 32 or 64 bits; it may be negative if min is */

@@ -70,7 +70,7 @@ static const struct json_field error_fields[] = {
 	{ .name = "error",
 	  .kind = &kind_text,
 	  JSON_AT(struct problem, sentence),
-	  .flags = JSON_WITHIN | JSON_ALWAYS | JSON_REQUIRED,
+	  .flags = JSON_WITHIN | JSON_THERE,
 	  .about = "Human-readable error message" },
 	{ .name = "code",
 	  .kind = &kind_result,

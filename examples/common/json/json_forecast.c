@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include "common/json/json_forecast.h"
 
-#define THERE (JSON_ALWAYS | JSON_REQUIRED)
 #define COUNT(structure, member, sentence)                                                                             \
 	{                                                                                                              \
-		.name = #member, .kind = &kind_number, JSON_AT(structure, member), .flags = THERE, .about = (sentence) \
+		.name = #member, .kind = &kind_number, JSON_AT(structure, member), .flags = JSON_THERE,                \
+		.about = (sentence)                                                                                    \
 	}
 #define PART(structure, member, shape, sentence)                                                                       \
 	{                                                                                                              \
-		.name = #member, .kind = &kind_object, JSON_AT(structure, member), .of = &(shape), .flags = THERE,     \
-		.about = (sentence)                                                                                    \
+		.name = #member, .kind = &kind_object, JSON_AT(structure, member), .of = &(shape),                     \
+		.flags = JSON_THERE, .about = (sentence)                                                               \
 	}
 
 /* ---- an estimate ---- */
@@ -30,14 +30,14 @@ static const struct json_words states = { state_names, DTSS_TASK_BLOCKED, DTSS_T
 
 #define ETA(title, member) .name = (title), JSON_AT(struct dtss_eta, member)
 static const struct json_field eta_fields[] = {
-	{ ETA("id", task), .kind = &kind_number, .flags = THERE },
-	{ ETA("state", state), .kind = &kind_word, .words = &states, .flags = THERE },
-	{ ETA("status", status), .kind = &kind_word, .words = &statuses, .flags = THERE,
+	{ ETA("id", task), .kind = &kind_number, .flags = JSON_THERE },
+	{ ETA("state", state), .kind = &kind_word, .words = &states, .flags = JSON_THERE },
+	{ ETA("status", status), .kind = &kind_word, .words = &statuses, .flags = JSON_THERE,
 	  .about = "How much of the estimate is known; see dtss_planning(7)" },
-	{ ETA("text", text), .kind = &kind_text, .flags = THERE,
+	{ ETA("text", text), .kind = &kind_text, .flags = JSON_THERE,
 	  .about = "The basis of the estimate, or the reason why a part of it is missing" },
 	COUNT(struct dtss_eta, samples, "Number of earlier tasks of the same name whose durations were used"),
-	{ ETA("now", now_ns), .kind = &kind_time_ms, .flags = THERE, .about = "The scheduler's clock" },
+	{ ETA("now", now_ns), .kind = &kind_time_ms, .flags = JSON_THERE, .about = "The scheduler's clock" },
 	{ ETA("start", start), .kind = &kind_object, .of = &range, .about = "Absent if there is no estimate" },
 	{ ETA("finish", finish), .kind = &kind_object, .of = &range, .about = "Absent if there is no estimate" },
 };
@@ -121,8 +121,8 @@ static const struct json_shape queue = { JSON_SHAPE("QueueWaits", queue_fields, 
 
 #define RESULT(title, member) .name = (title), JSON_AT(struct dtss_what_if_result, member)
 static const struct json_field result_fields[] = {
-	{ RESULT("since", since_ns), .kind = &kind_time_ms, .flags = THERE },
-	{ RESULT("until", until_ns), .kind = &kind_time_ms, .flags = THERE },
+	{ RESULT("since", since_ns), .kind = &kind_time_ms, .flags = JSON_THERE },
+	{ RESULT("until", until_ns), .kind = &kind_time_ms, .flags = JSON_THERE },
 	COUNT(struct dtss_what_if_result, left_out,
 	      "Number of tasks that were not replayed, because they have not started"),
 	{ RESULT("like", like), .kind = &kind_text, .about = "Worker of which the added workers are copies" },
@@ -133,7 +133,7 @@ static const struct json_field result_fields[] = {
 	  .kind = &kind_objects,
 	  JSON_MANY(struct dtss_what_if_result, queues, queue_count),
 	  .of = &queue,
-	  .flags = THERE },
+	  .flags = JSON_THERE },
 };
 const struct json_shape json_what_if_result = { JSON_SHAPE("WhatIfResponse", result_fields, struct dtss_what_if_result),
 						.tolerant = 1 };

@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 #include "common/json/json.h"
 
-#define THERE (JSON_ALWAYS | JSON_REQUIRED)
-
 /* How far an array is; of all other tasks nothing is said. */
 #define INDICES(member) .name = #member, .kind = &kind_number, JSON_AT(struct dtss_indices, member)
 
 static const struct json_field indices_fields[] = {
-	{ INDICES(count), .flags = THERE, .about = "Total number of indices in the task array" },
-	{ INDICES(begun), .flags = THERE, .about = "Number of indices for which a task has been created" },
-	{ INDICES(succeeded), .flags = THERE },
-	{ INDICES(failed), .flags = THERE, .about = "Number of indices that failed, expired or were quarantined" },
-	{ INDICES(cancelled), .flags = THERE },
-	{ INDICES(skipped), .flags = THERE },
+	{ INDICES(count), .flags = JSON_THERE, .about = "Total number of indices in the task array" },
+	{ INDICES(begun), .flags = JSON_THERE, .about = "Number of indices for which a task has been created" },
+	{ INDICES(succeeded), .flags = JSON_THERE },
+	{ INDICES(failed), .flags = JSON_THERE, .about = "Number of indices that failed, expired or were quarantined" },
+	{ INDICES(cancelled), .flags = JSON_THERE },
+	{ INDICES(skipped), .flags = JSON_THERE },
 };
 const struct json_shape json_indices = { JSON_SHAPE("Indices", indices_fields, struct dtss_indices), .tolerant = 1 };
 

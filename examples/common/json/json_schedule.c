@@ -13,7 +13,6 @@
 
 #define AT(member) JSON_AT(struct dtss_schedule, member)
 #define VIEW(member) JSON_AT(struct dtss_schedule_view, member)
-#define THERE (JSON_ALWAYS | JSON_REQUIRED)
 #define WORDS(names)                                                                                                   \
 	{                                                                                                              \
 		names, 0, sizeof(names) / sizeof((names)[0])                                                           \
@@ -255,7 +254,7 @@ static const struct json_field schedule_fields[] = {
 	  .kind = &kind_text,
 	  AT(name),
 	  .min = 1,
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Unique name of the schedule" },
 	{ .name = "cron",
 	  .kind = &kind_text,
@@ -398,7 +397,7 @@ static void last_group_write(struct text *t, const struct json_field *field, con
 
 static const struct json_field view_fields[] = {
 	{ .kind = &kind_members, VIEW(schedule), .of = &json_schedule },
-	{ .name = "paused", .kind = &kind_truth, VIEW(paused), .flags = THERE },
+	{ .name = "paused", .kind = &kind_truth, VIEW(paused), .flags = JSON_THERE },
 	{ .name = "created", .kind = &kind_time, VIEW(created_ns), .about = "When the schedule was created" },
 	{ .name = "next", .kind = &kind_time, VIEW(next_ns), .about = "Next scheduled time" },
 	{ .name = "last", .kind = &kind_time, VIEW(last_ns), .about = "Most recent scheduled time that ran" },
@@ -408,8 +407,8 @@ static const struct json_field view_fields[] = {
 	  .write = last_group_write,
 	  .since = "0.3",
 	  .about = "Group of the most recent run, if the schedule has a workflow" },
-	{ .name = "runs", .kind = &kind_number, VIEW(runs), .flags = THERE },
-	{ .name = "skips", .kind = &kind_number, VIEW(skips), .flags = THERE },
+	{ .name = "runs", .kind = &kind_number, VIEW(runs), .flags = JSON_THERE },
+	{ .name = "skips", .kind = &kind_number, VIEW(skips), .flags = JSON_THERE },
 	{ .name = "skipped",
 	  .kind = &kind_time,
 	  VIEW(skipped_ns),

@@ -6,7 +6,6 @@
 #include "common/json/json_limit.h"
 
 #define NONE "none" /* removes a setting */
-#define THERE (JSON_ALWAYS | JSON_REQUIRED)
 
 /* The names of enum dtss_share_field, by bit number. */
 static const char *const field_names[] = { "paused", "concurrency", "rate", "max_waiting", "weight", "shared" };
@@ -128,20 +127,20 @@ const struct json_shape json_queue_settings = { JSON_SHAPE("QueueSettings", queu
 							   struct dtss_queue_settings) };
 
 static const struct json_field queue_view_fields[] = {
-	{ .name = "name", .kind = &kind_text, JSON_AT(struct dtss_queue_view, queue), .flags = THERE },
+	{ .name = "name", .kind = &kind_text, JSON_AT(struct dtss_queue_view, queue), .flags = JSON_THERE },
 	{ .name = "paused",
 	  .kind = &kind_truth,
 	  JSON_AT(struct dtss_queue_view, paused),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "True if no task of the queue starts" },
 	{ SHOWN(struct dtss_queue_view, concurrency), .about = "Maximum number of tasks that run at once, if set" },
 	{ RATE(struct dtss_queue_view), .about = "How often tasks may start, such as 10/s, if set" },
 	{ SHOWN(struct dtss_queue_view, max_waiting), .about = "Maximum number of waiting tasks, if set" },
 	{ SHOWN(struct dtss_queue_view, weight), .about = "Weight for fair share, if set" },
-	{ SHOWN(struct dtss_queue_view, waiting), .flags = THERE,
+	{ SHOWN(struct dtss_queue_view, waiting), .flags = JSON_THERE,
 	  .about = "Tasks that are blocked, held, delayed or ready" },
-	{ SHOWN(struct dtss_queue_view, ready), .flags = THERE, .about = "Tasks that are ready" },
-	{ SHOWN(struct dtss_queue_view, running), .flags = THERE,
+	{ SHOWN(struct dtss_queue_view, ready), .flags = JSON_THERE, .about = "Tasks that are ready" },
+	{ SHOWN(struct dtss_queue_view, running), .flags = JSON_THERE,
 	  .about = "Attempts that are leased, running or stopping" },
 };
 const struct json_shape json_queue_view = { JSON_SHAPE("QueueState", queue_view_fields, struct dtss_queue_view),
@@ -198,7 +197,7 @@ static void overridden_write(struct text *t, const struct json_field *field, con
 }
 
 static const struct json_field limit_view_fields[] = {
-	{ .name = "key", .kind = &kind_text, JSON_AT(struct dtss_limit_view, key), .flags = THERE },
+	{ .name = "key", .kind = &kind_text, JSON_AT(struct dtss_limit_view, key), .flags = JSON_THERE },
 	{ .name = "owner",
 	  .kind = &kind_text,
 	  JSON_AT(struct dtss_limit_view, owner),
@@ -207,7 +206,7 @@ static const struct json_field limit_view_fields[] = {
 	{ .name = "shared",
 	  .kind = &kind_truth,
 	  JSON_AT(struct dtss_limit_view, shared),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "True if the tasks of all owners count against this key" },
 	{ SHOWN(struct dtss_limit_view, concurrency), .about = "The concurrency limit in force, if any" },
 	{ RATE(struct dtss_limit_view), .about = "The rate in force, if any, such as 10/s" },
@@ -215,11 +214,11 @@ static const struct json_field limit_view_fields[] = {
 	  .kind = &kind_word_set,
 	  .write = overridden_write,
 	  .words = &limit_names,
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "The limits that come from an override and not from the tasks" },
-	{ SHOWN(struct dtss_limit_view, waiting), .flags = THERE,
+	{ SHOWN(struct dtss_limit_view, waiting), .flags = JSON_THERE,
 	  .about = "Tasks with this key that are blocked, held, delayed or ready" },
-	{ SHOWN(struct dtss_limit_view, running), .flags = THERE,
+	{ SHOWN(struct dtss_limit_view, running), .flags = JSON_THERE,
 	  .about = "Attempts with this key that are leased, running or stopping" },
 	{ SHOWN(struct dtss_limit_view, next_ms),
 	  .about = "Time until the rate allows another start; absent if it allows one now" },

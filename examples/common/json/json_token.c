@@ -113,7 +113,7 @@ static const struct json_field page_fields[] = {
 	{ .name = "tokens",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct json_token_page, tokens, count),
-	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .flags = JSON_THERE,
 	  .of = &json_token },
 };
 const struct json_shape json_token_page = { JSON_SHAPE("TokenList", page_fields, struct json_token_page),

@@ -5,7 +5,6 @@
 #include <string.h>
 #include "common/json/json_payload.h"
 
-#define THERE (JSON_ALWAYS | JSON_REQUIRED)
 #define TASK(member) JSON_AT(struct dtss_task_view, member)
 #define ATTEMPT(member) JSON_AT(struct dtss_attempt_view, member)
 #define STATS(member) JSON_AT(struct dtss_stats, member)
@@ -149,15 +148,15 @@ static const struct json_field attempt_fields[] = {
 	{ .name = "attempt",
 	  .kind = &kind_number,
 	  ATTEMPT(attempt),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Attempt number, starting at 1" },
-	{ .name = "state", .kind = &kind_word, ATTEMPT(state), .flags = THERE, .words = &json_attempt_states },
+	{ .name = "state", .kind = &kind_word, ATTEMPT(state), .flags = JSON_THERE, .words = &json_attempt_states },
 	{ .name = "fence",
 	  .kind = &kind_number,
 	  ATTEMPT(fence),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Fencing token; increases with each attempt" },
-	{ .name = "worker", .kind = &kind_text, ATTEMPT(worker), .flags = THERE },
+	{ .name = "worker", .kind = &kind_text, ATTEMPT(worker), .flags = JSON_THERE },
 	{ .name = "image_digest",
 	  .kind = &kind_text,
 	  .write = digest_write,
@@ -234,8 +233,8 @@ static const struct json_words task_states = WORDS(task_state_names, DTSS_TASK_B
 	}
 
 static const struct json_field task_fields[] = {
-	{ .name = "id", .kind = &kind_number, TASK(id), .flags = THERE },
-	{ .name = "state", .kind = &kind_word, TASK(state), .flags = THERE, .words = &task_states },
+	{ .name = "id", .kind = &kind_number, TASK(id), .flags = JSON_THERE },
+	{ .name = "state", .kind = &kind_word, TASK(state), .flags = JSON_THERE, .words = &task_states },
 	{ .kind = &kind_members, TASK(spec), .of = &json_task },
 	{ .write = last_write, .of = &last_attempt },
 	{ .name = "cause",
@@ -254,12 +253,12 @@ static const struct json_field task_fields[] = {
 	{ .name = "failed_count",
 	  .kind = &kind_number,
 	  TASK(failed_count),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Number of attempts that counted against attempts_max" },
 	{ .name = "lost_count",
 	  .kind = &kind_number,
 	  TASK(lost_count),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Number of attempts that counted against lost_max" },
 	{ .name = "retry_of",
 	  .kind = &kind_number,
@@ -272,14 +271,14 @@ static const struct json_field task_fields[] = {
 	{ .name = "attempts",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct dtss_task_view, attempts, attempt_count),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .of = &attempt },
 };
 static const struct json_shape task = { JSON_SHAPE(NULL, task_fields, struct dtss_task_view), .tolerant = 1 };
 
 #define PROGRESS(member) .name = #member, JSON_AT(struct dtss_progress, member)
 static const struct json_field progress_fields[] = {
-	{ PROGRESS(done), .kind = &kind_number, .flags = THERE, .about = "Units of work that are complete" },
+	{ PROGRESS(done), .kind = &kind_number, .flags = JSON_THERE, .about = "Units of work that are complete" },
 	{ PROGRESS(total), .kind = &kind_number, .about = "Total units of work, if known" },
 	{ PROGRESS(message), .kind = &kind_text },
 };
@@ -331,46 +330,50 @@ static const char *const total_names[] = {
 static const struct json_words totals = WORDS(total_names, 0);
 
 static const struct json_field stats_fields[] = {
-	{ .name = "live", .kind = &kind_counts, STATS(live), .flags = THERE, .words = &live_states },
-	{ .name = "totals", .kind = &kind_counts, STATS(totals), .flags = THERE, .words = &totals },
-	{ .name = "workers", .kind = &kind_counts, STATS(workers), .flags = THERE, .words = &json_worker_statuses },
+	{ .name = "live", .kind = &kind_counts, STATS(live), .flags = JSON_THERE, .words = &live_states },
+	{ .name = "totals", .kind = &kind_counts, STATS(totals), .flags = JSON_THERE, .words = &totals },
+	{ .name = "workers",
+	  .kind = &kind_counts,
+	  STATS(workers),
+	  .flags = JSON_THERE,
+	  .words = &json_worker_statuses },
 	{ .name = "grants",
 	  .kind = &kind_number,
 	  STATS(grants),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Number of attempts assigned to workers" },
-	{ .name = "retries", .kind = &kind_number, STATS(retries), .flags = THERE },
+	{ .name = "retries", .kind = &kind_number, STATS(retries), .flags = JSON_THERE },
 	{ .name = "losses",
 	  .kind = &kind_number,
 	  STATS(losses),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Number of attempts lost with their worker" },
 	{ .name = "fenced",
 	  .kind = &kind_number,
 	  STATS(fenced),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Number of reports rejected because they arrived too late" },
 	{ .name = "placements",
 	  .kind = &kind_number,
 	  STATS(placements),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Number of placements made by /api/v1/schedule" },
 	{ .name = "slots",
 	  .kind = &kind_number,
 	  STATS(slots),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Total number of slots on online workers" },
 	{ .name = "used",
 	  .kind = &kind_number,
 	  STATS(used),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Number of slots in use on online workers" },
 	{ .name = "seq",
 	  .kind = &kind_number,
 	  STATS(seq),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Sequence number of the latest event" },
-	{ .name = "epoch", .kind = &kind_number, STATS(epoch), .flags = THERE },
+	{ .name = "epoch", .kind = &kind_number, STATS(epoch), .flags = JSON_THERE },
 };
 const struct json_shape json_stats = { JSON_SHAPE("Stats", stats_fields, struct dtss_stats), .tolerant = 1 };
 
@@ -387,16 +390,16 @@ static const char *const why_names[] = {
 static const struct json_words whys = WORDS(why_names, DTSS_WHY_FINISHED);
 
 static const struct json_field why_fields[] = {
-	{ .name = "why", .kind = &kind_word, WHY(why), .flags = THERE, .words = &whys },
+	{ .name = "why", .kind = &kind_word, WHY(why), .flags = JSON_THERE, .words = &whys },
 	{ .name = "text",
 	  .kind = &kind_text,
 	  WHY(text),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Human-readable form of the field why" },
 	{ .name = "candidates",
 	  .kind = &kind_number,
 	  WHY(candidates),
-	  .flags = THERE,
+	  .flags = JSON_THERE,
 	  .about = "Number of workers that have all of the task's tags" },
 	{ .name = "subject",
 	  .kind = &kind_text,
@@ -419,7 +422,7 @@ static const struct json_field why_fields[] = {
 static const struct json_shape explanation = { JSON_SHAPE(NULL, why_fields, struct dtss_explanation), .tolerant = 1 };
 
 static const struct json_field explained_fields[] = {
-	{ .name = "id", .kind = &kind_number, JSON_AT(struct json_explained, task), .flags = THERE },
+	{ .name = "id", .kind = &kind_number, JSON_AT(struct json_explained, task), .flags = JSON_THERE },
 	{ .kind = &kind_members, JSON_AT(struct json_explained, why), .of = &explanation },
 	{ .name = "at",
 	  .kind = &kind_number,

@@ -22,36 +22,31 @@ struct page {
 	const char *cursor;
 };
 
-#define ALWAYS (JSON_ALWAYS | JSON_REQUIRED)
-#define ENTRY(member) .name = #member, JSON_AT(struct dtss_audit_entry, member)
+#define ENTRY(member) JSON_MEMBER(struct dtss_audit_entry, member)
 static const struct json_field entry_fields[] = {
-	{ ENTRY(id), .kind = &kind_number, .flags = ALWAYS,
+	{ ENTRY(id), .kind = &kind_number, .flags = JSON_THERE,
 	  .about = "Number of the entry; it increases within a cell" },
-	{ .name = "time", .kind = &kind_time_ms, JSON_AT(struct dtss_audit_entry, wall_ns), .flags = ALWAYS },
-	{ ENTRY(actor), .kind = &kind_text, .flags = ALWAYS,
+	{ .name = "time", .kind = &kind_time_ms, JSON_AT(struct dtss_audit_entry, wall_ns), .flags = JSON_THERE },
+	{ ENTRY(actor), .kind = &kind_text, .flags = JSON_THERE,
 	  .about = "Name of the client's token; without tokens, the client's address, or local" },
 	{ ENTRY(address), .kind = &kind_text, .about = "IP address or local process of the client" },
 	{ ENTRY(task), .kind = &kind_number, .about = "Task whose attempt made the request for its owner" },
-	{ ENTRY(action), .kind = &kind_text, .flags = ALWAYS, .about = "For example task.cancel or token.create" },
-	{ ENTRY(object), .kind = &kind_text, .flags = ALWAYS, .about = "A name, or task IDs such as 17-40,43" },
+	{ ENTRY(action), .kind = &kind_text, .flags = JSON_THERE, .about = "For example task.cancel or token.create" },
+	{ ENTRY(object), .kind = &kind_text, .flags = JSON_THERE, .about = "A name, or task IDs such as 17-40,43" },
 	{ ENTRY(detail), .kind = &kind_text },
-	{ ENTRY(log), .kind = &kind_word, .words = &logs, .flags = ALWAYS,
+	{ ENTRY(log), .kind = &kind_word, .words = &logs, .flags = JSON_THERE,
 	  .about = "The log that holds the entry; each log has its own retention" },
-	{ .name = "cell",
-	  .kind = &kind_number,
-	  .write = json_cell_write,
-	  JSON_AT(struct entry, cell),
-	  .max = DTSS_CELLS_MAX - 1,
+	{ JSON_MEMBER(struct entry, cell), .kind = &kind_number, .write = json_cell_write, .max = DTSS_CELLS_MAX - 1,
 	  .about = "The cell of the entry; present if the list covers all cells of a cell map" },
 };
 static const struct json_shape entry_shape = { JSON_SHAPE("AuditEntry", entry_fields, struct entry), .tolerant = 1 };
 
 static const struct json_field gap_fields[] = {
-	{ .name = "log", .kind = &kind_word, JSON_AT(struct dtss_audit_gap, log), .words = &logs, .flags = ALWAYS },
+	{ JSON_MEMBER(struct dtss_audit_gap, log), .kind = &kind_word, .words = &logs, .flags = JSON_THERE },
 	{ .name = "until",
 	  .kind = &kind_time_ms,
 	  JSON_AT(struct dtss_audit_gap, until_ns),
-	  .flags = ALWAYS,
+	  .flags = JSON_THERE,
 	  .about = "Time of the latest entry that was removed" },
 };
 static const struct json_shape gap_shape = { JSON_SHAPE("AuditGap", gap_fields, struct dtss_audit_gap), .tolerant = 1 };
@@ -60,12 +55,12 @@ static const struct json_field page_fields[] = {
 	{ .name = "entries",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct page, entries, page.count),
-	  .flags = ALWAYS,
+	  .flags = JSON_THERE,
 	  .of = &entry_shape },
 	{ .name = "gaps",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct page, page.gaps, page.gap_count),
-	  .flags = ALWAYS,
+	  .flags = JSON_THERE,
 	  .of = &gap_shape,
 	  .about = "Logs from which retention has removed entries of the requested period" },
 	{ .name = "next",
@@ -80,7 +75,7 @@ struct parameters {
 	const char *since, *actor, *action, *object, *cursor;
 	uint64_t after, limit;
 };
-#define PARAMETER(member) .name = #member, JSON_AT(struct parameters, member)
+#define PARAMETER(member) JSON_MEMBER(struct parameters, member)
 static const struct json_field parameter_fields[] = {
 	{ PARAMETER(since), .kind = &kind_text, .about = "Only entries at or after this time or age, e.g. 12h" },
 	{ PARAMETER(actor), .kind = &kind_text, .about = "Only entries of this actor" },

@@ -6,7 +6,6 @@
 #include "common/token_secret.h"
 #include "dtssd/cluster/cluster.h"
 
-#define THERE (JSON_ALWAYS | JSON_REQUIRED)
 #define NUMBERS_EXPECTED "an array of 1 to 256 cell numbers from 0 to 255"
 
 /* ---- an array of cell numbers ---- */
@@ -61,10 +60,10 @@ static const struct json_words states = { state_names, DTSS_CELL_UP, DTSS_CELL_R
 #define VIEW(member, its_kind, text)                                                                                   \
 	.name = #member, .kind = &(its_kind), JSON_AT(struct dtss_cell_view, member), .about = (text)
 static const struct json_field view_fields[] = {
-	{ VIEW(number, kind_number, "Bits 40 to 47 of the cell's task IDs"), .flags = THERE },
+	{ VIEW(number, kind_number, "Bits 40 to 47 of the cell's task IDs"), .flags = JSON_THERE },
 	{ VIEW(url, kind_text, "The URLs of the cell's schedulers, separated by commas") },
 	{ VIEW(state, kind_word, "unknown: the cell was not asked; restored: its store has not been accepted yet"),
-	  .words = &states, .flags = THERE },
+	  .words = &states, .flags = JSON_THERE },
 	{ VIEW(problem, kind_text, "Why the cell is not up") },
 	{ VIEW(version, kind_number, "The version of the cell's copy of the map") },
 	{ VIEW(unfinished, kind_number, "Number of unfinished tasks") },
@@ -76,35 +75,29 @@ static const struct json_field view_fields[] = {
 static const struct json_shape cell_view = { JSON_SHAPE("Cell", view_fields, struct dtss_cell_view), .tolerant = 1 };
 
 static const struct json_field queue_fields[] = {
-	{ .name = "name", .kind = &kind_text, JSON_AT(struct dtss_cell_queue, queue), .flags = THERE },
+	{ .name = "name", .kind = &kind_text, JSON_AT(struct dtss_cell_queue, queue), .flags = JSON_THERE },
 	{ .name = "cells",
 	  .kind = &kind_cell_numbers,
 	  JSON_MANY(struct dtss_cell_queue, cells, cell_count),
-	  .flags = THERE },
+	  .flags = JSON_THERE },
 };
 static const struct json_shape cell_queue = { JSON_SHAPE("CellQueue", queue_fields, struct dtss_cell_queue),
 					      .tolerant = 1 };
 
 static const struct json_field map_fields[] = {
-	{ .name = "version",
-	  .kind = &kind_number,
-	  JSON_AT(struct dtss_cell_report, version),
-	  .flags = THERE,
+	{ JSON_MEMBER(struct dtss_cell_report, version), .kind = &kind_number, .flags = JSON_THERE,
 	  .about = "Grows with every change of the map or the tokens; 0 if there is no map" },
-	{ .name = "cell",
-	  .kind = &kind_number,
-	  JSON_AT(struct dtss_cell_report, cell),
-	  .flags = THERE,
+	{ JSON_MEMBER(struct dtss_cell_report, cell), .kind = &kind_number, .flags = JSON_THERE,
 	  .about = "The cell that was added or removed, or else the responding cell" },
 	{ .name = "cells",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct dtss_cell_report, cells, cell_count),
-	  .flags = THERE | JSON_POINTERS,
+	  .flags = JSON_THERE | JSON_POINTERS,
 	  .of = &cell_view },
 	{ .name = "queues",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct dtss_cell_report, queues, queue_count),
-	  .flags = THERE | JSON_POINTERS,
+	  .flags = JSON_THERE | JSON_POINTERS,
 	  .of = &cell_queue,
 	  .about = "All other queues live in cell 0" },
 };

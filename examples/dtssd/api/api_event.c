@@ -47,7 +47,7 @@ static void events_answered(struct exchange *x, const struct dtss_answer *answer
 	reply_text(x, MHD_HTTP_OK, "application/x-ndjson", answer->u.events.count ? t.bytes : strdup(""), t.len);
 }
 
-#define QUERY(member) .name = #member, JSON_AT(struct event_query, member)
+#define QUERY(member) JSON_MEMBER(struct event_query, member)
 #define FILTER(member) .name = #member, JSON_AT(struct event_query, filter.member)
 static const struct json_field query_fields[] = {
 	{ QUERY(after), .kind = &kind_number, .max = JSON_INTEGER_MAX,

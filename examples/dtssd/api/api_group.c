@@ -5,7 +5,7 @@
 #include "dtssd/api/merged.h"
 #include "dtssd/summary/summary.h"
 
-#define GROUP(member) .name = #member, JSON_AT(struct dtss_group, member), .flags = JSON_ALWAYS | JSON_REQUIRED
+#define GROUP(member) JSON_MEMBER(struct dtss_group, member), .flags = JSON_THERE
 static const struct json_field group_fields[] = {
 	{ GROUP(name), .kind = &kind_text },
 	{ GROUP(closed), .kind = &kind_truth,
@@ -26,11 +26,9 @@ static const struct json_field page_fields[] = {
 	{ .name = "groups",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct groups, groups, count),
-	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .flags = JSON_THERE,
 	  .of = &api_group },
-	{ .name = "next",
-	  .kind = &kind_text,
-	  JSON_AT(struct groups, next),
+	{ JSON_MEMBER(struct groups, next), .kind = &kind_text,
 	  .about = "Present if there are more groups; pass it as the parameter after to get the next page" },
 };
 const struct json_shape api_group_page = { JSON_SHAPE("GroupPage", page_fields, struct groups), .tolerant = 1 };
@@ -43,21 +41,12 @@ struct page_query {
 static const char *const orders[] = { [DTSS_ORDER_OLDEST] = "oldest", [DTSS_ORDER_NEWEST] = "newest" };
 static const struct json_words order_words = { orders, DTSS_ORDER_OLDEST, DTSS_ORDER_NEWEST + 1 };
 static const struct json_field query_fields[] = {
-	{ .name = "order",
-	  .kind = &kind_word,
-	  .words = &order_words,
-	  JSON_AT(struct page_query, order),
+	{ JSON_MEMBER(struct page_query, order), .kind = &kind_word, .words = &order_words,
 	  .about = "newest: groups with unfinished tasks first, then by when the last task finished (default: oldest)",
 	  .since = "0.3" },
-	{ .name = "after",
-	  .kind = &kind_text,
-	  JSON_AT(struct page_query, after),
+	{ JSON_MEMBER(struct page_query, after), .kind = &kind_text,
 	  .about = "The value of next from the previous page" },
-	{ .name = "limit",
-	  .kind = &kind_number,
-	  JSON_AT(struct page_query, limit),
-	  .min = 1,
-	  .max = DTSS_LIST_MAX,
+	{ JSON_MEMBER(struct page_query, limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,
 	  .about = "Maximum number of groups to return (default: 1000)" },
 };
 const struct json_shape api_group_page_query = { JSON_SHAPE("GroupPageQuery", query_fields, struct page_query) };

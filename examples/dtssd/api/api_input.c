@@ -21,15 +21,9 @@ struct query {
 	uint32_t end;
 };
 static const struct json_field input_fields[] = {
-	{ .name = "offset",
-	  .kind = &kind_number,
-	  JSON_AT(struct query, offset),
-	  .max = DTSS_LOG_STREAM_MAX,
+	{ JSON_MEMBER(struct query, offset), .kind = &kind_number, .max = DTSS_LOG_STREAM_MAX,
 	  .about = "Position in the input at which to store the body, in bytes (default: 0)" },
-	{ .name = "end",
-	  .kind = &kind_number,
-	  JSON_AT(struct query, end),
-	  .max = 1,
+	{ JSON_MEMBER(struct query, end), .kind = &kind_number, .max = 1,
 	  .about = "Set to 1 to mark the end of the input" },
 };
 const struct json_shape api_input_query = { JSON_SHAPE("InputQuery", input_fields, struct query) };
@@ -91,23 +85,8 @@ struct take {
 	int ended; /* it was, before the bytes were looked for: so they are all */
 };
 static const struct json_field take_fields[] = {
-	{ .name = "task",
-	  .kind = &kind_number,
-	  JSON_AT(struct take, task),
-	  .min = 1,
-	  .max = DTSS_TASK_ID_MAX,
-	  .flags = JSON_REQUIRED },
-	{ .name = "fence",
-	  .kind = &kind_number,
-	  JSON_AT(struct take, fence),
-	  .min = 1,
-	  .max = INT64_MAX,
-	  .flags = JSON_REQUIRED,
-	  .about = "Fencing token of the attempt" },
-	{ .name = "offset",
-	  .kind = &kind_number,
-	  JSON_AT(struct take, offset),
-	  .max = DTSS_LOG_STREAM_MAX,
+	ATTEMPT_FIELDS(struct take, task, fence),
+	{ JSON_MEMBER(struct take, offset), .kind = &kind_number, .max = DTSS_LOG_STREAM_MAX,
 	  .about = "Byte offset to read from (default: 0)" },
 };
 const struct json_shape api_take_query = { JSON_SHAPE("TakeQuery", take_fields, struct take) };

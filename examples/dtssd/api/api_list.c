@@ -34,13 +34,9 @@ static const struct json_field page_fields[] = {
 	{ .name = "tasks",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct page, tasks, count),
-	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .flags = JSON_THERE,
 	  .of = &json_task_view },
-	{ .name = "next",
-	  .kind = &kind_number,
-	  .write = next_write,
-	  JSON_AT(struct page, next),
-	  .flags = JSON_NULLABLE,
+	{ JSON_MEMBER(struct page, next), .kind = &kind_number, .write = next_write, .flags = JSON_NULLABLE,
 	  .about = "Pass this as the parameter after to get the next page; null on the last page" },
 	MERGED_CURSOR_MEMBER(struct page),
 };
@@ -74,7 +70,7 @@ struct query {
 static const char *const orders[] = { "oldest", "newest" };
 static const struct json_words order_words = { orders, DTSS_ORDER_OLDEST, DTSS_ORDER_NEWEST + 1 };
 
-#define QUERY(member) .name = #member, JSON_AT(struct query, member)
+#define QUERY(member) JSON_MEMBER(struct query, member)
 static const struct json_field query_fields[] = {
 	LISTING_FILTERS(struct query, filters),
 	LISTING_ENDED(struct query, filters),

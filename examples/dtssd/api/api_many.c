@@ -93,12 +93,11 @@ static void start_write(struct text *t, const struct json_field *field, const vo
 }
 
 #define COUNT(member) .name = #member, .kind = &kind_number, JSON_AT(struct dtss_many_done, member)
-#define THERE (JSON_ALWAYS | JSON_REQUIRED)
 
 static const struct json_field done_fields[] = {
-	{ COUNT(found), .flags = THERE, .about = "Number of tasks that matched the filters" },
-	{ COUNT(done), .flags = THERE },
-	{ COUNT(left), .flags = THERE,
+	{ COUNT(found), .flags = JSON_THERE, .about = "Number of tasks that matched the filters" },
+	{ COUNT(done), .flags = JSON_THERE },
+	{ COUNT(left), .flags = JSON_THERE,
 	  .about = "Number of matching tasks left alone because their state had changed in the meantime" },
 	{ .name = "next",
 	  .kind = &kind_text,

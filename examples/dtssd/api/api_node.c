@@ -88,7 +88,7 @@ struct health {
 	const char *store;
 };
 
-#define HEALTH(member) .name = #member, JSON_AT(struct health, member), .flags = JSON_ALWAYS | JSON_REQUIRED
+#define HEALTH(member) JSON_MEMBER(struct health, member), .flags = JSON_THERE
 static const struct json_field health_fields[] = {
 	{ HEALTH(status), .kind = &kind_text },
 	{ HEALTH(durability), .kind = &kind_text,
@@ -127,10 +127,7 @@ struct readiness {
 };
 
 static const struct json_field readiness_fields[] = {
-	{ .name = "status",
-	  .kind = &kind_text,
-	  JSON_AT(struct readiness, status),
-	  .flags = JSON_REQUIRED,
+	{ JSON_MEMBER(struct readiness, status), .kind = &kind_text, .flags = JSON_REQUIRED,
 	  .about = "Either \"ready\" or \"not ready\"; in the second case, error gives the reason" },
 	{ .kind = &kind_members, JSON_AT(struct readiness, problem), .of = &json_error_brief },
 };

@@ -12,20 +12,11 @@ struct outbox_made {
 	const char *sql, *read_only_sql, *prune_sql;
 };
 static const struct json_field made_fields[] = {
-	{ .name = "sql",
-	  .kind = &kind_text,
-	  JSON_AT(struct outbox_made, sql),
-	  .flags = JSON_REQUIRED,
+	{ JSON_MEMBER(struct outbox_made, sql), .kind = &kind_text, .flags = JSON_REQUIRED,
 	  .about = "SQL that creates a write-back outbox table in the application's database" },
-	{ .name = "read_only_sql",
-	  .kind = &kind_text,
-	  JSON_AT(struct outbox_made, read_only_sql),
-	  .flags = JSON_REQUIRED,
+	{ JSON_MEMBER(struct outbox_made, read_only_sql), .kind = &kind_text, .flags = JSON_REQUIRED,
 	  .about = "SQL that creates a read-only outbox table instead" },
-	{ .name = "prune_sql",
-	  .kind = &kind_text,
-	  JSON_AT(struct outbox_made, prune_sql),
-	  .flags = JSON_ALWAYS,
+	{ JSON_MEMBER(struct outbox_made, prune_sql), .kind = &kind_text, .flags = JSON_ALWAYS,
 	  .about = "SQL that deletes the processed rows of a read-only outbox; empty if there are none" },
 };
 const struct json_shape api_outbox_made = { JSON_SHAPE("Outbox", made_fields, struct outbox_made), .tolerant = 1 };
@@ -35,20 +26,11 @@ struct listed {
 	struct outbox_status status;
 };
 static const struct json_field listed_fields[] = {
-	{ .name = "path",
-	  .kind = &kind_text,
-	  JSON_AT(struct listed, path),
-	  .flags = JSON_REQUIRED,
+	{ JSON_MEMBER(struct listed, path), .kind = &kind_text, .flags = JSON_REQUIRED,
 	  .about = "Path of the application's database" },
-	{ .name = "problem",
-	  .kind = &kind_text,
-	  JSON_AT(struct listed, problem),
-	  .flags = JSON_ALWAYS,
+	{ JSON_MEMBER(struct listed, problem), .kind = &kind_text, .flags = JSON_ALWAYS,
 	  .about = "Why rows are waiting; empty if nothing is wrong" },
-	{ .name = "processed_ref",
-	  .kind = &kind_text,
-	  JSON_AT(struct listed, processed_ref),
-	  .flags = JSON_ALWAYS,
+	{ JSON_MEMBER(struct listed, processed_ref), .kind = &kind_text, .flags = JSON_ALWAYS,
 	  .about = "Hexadecimal ref of the row up to which a read-only outbox has been processed; empty if none" },
 };
 static const struct json_shape listed_shape = { JSON_SHAPE("OutboxStatus", listed_fields, struct listed),
@@ -63,7 +45,7 @@ static const struct json_field page_fields[] = {
 	  .kind = &kind_objects,
 	  JSON_MANY(struct page, outboxes, count),
 	  .of = &listed_shape,
-	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .flags = JSON_THERE,
 	  .about = "The registered outboxes, oldest first" },
 };
 const struct json_shape api_outbox_page = { JSON_SHAPE("OutboxList", page_fields, struct page), .tolerant = 1 };
@@ -73,15 +55,9 @@ struct row {
 	const char *rejected;
 };
 static const struct json_field row_fields[] = {
-	{ .name = "task_id",
-	  .kind = &kind_number,
-	  JSON_AT(struct row, task_id),
-	  .flags = JSON_ALWAYS,
+	{ JSON_MEMBER(struct row, task_id), .kind = &kind_number, .flags = JSON_ALWAYS,
 	  .about = "ID of the row's task; 0 if the row is unknown, still waiting or rejected" },
-	{ .name = "rejected",
-	  .kind = &kind_text,
-	  JSON_AT(struct row, rejected),
-	  .flags = JSON_ALWAYS,
+	{ JSON_MEMBER(struct row, rejected), .kind = &kind_text, .flags = JSON_ALWAYS,
 	  .about = "Why the row was rejected; empty if it was not" },
 };
 const struct json_shape api_outbox_row = { JSON_SHAPE("OutboxRow", row_fields, struct row), .tolerant = 1 };

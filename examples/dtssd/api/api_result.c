@@ -283,32 +283,13 @@ struct parent {
 	uint64_t page;
 };
 static const struct json_field parent_fields[] = {
-	{ .name = "task",
-	  .kind = &kind_number,
-	  JSON_AT(struct parent, task),
-	  .min = 1,
-	  .max = DTSS_TASK_ID_MAX,
-	  .flags = JSON_REQUIRED },
-	{ .name = "fence",
-	  .kind = &kind_number,
-	  JSON_AT(struct parent, fence),
-	  .min = 1,
-	  .max = INT64_MAX,
-	  .flags = JSON_REQUIRED,
-	  .about = "Fencing token of the attempt" },
-	{ .name = "of",
-	  .kind = &kind_number,
-	  JSON_AT(struct parent, of),
-	  .min = 1,
-	  .max = DTSS_TASK_ID_MAX,
+	ATTEMPT_FIELDS(struct parent, task, fence),
+	{ JSON_MEMBER(struct parent, of), .kind = &kind_number, .min = 1, .max = DTSS_TASK_ID_MAX,
 	  .flags = JSON_REQUIRED,
 	  .about =
 		  "ID of the dependency whose result to fetch. Since 0.3, a task that waits for its own group can give its "
 		  "own ID to fetch the group's outcome." },
-	{ .name = "page",
-	  .kind = &kind_number,
-	  JSON_AT(struct parent, page),
-	  .max = ARRAY_RESULTS_MAX / ARRAY_RESULTS_PAGE,
+	{ JSON_MEMBER(struct parent, page), .kind = &kind_number, .max = ARRAY_RESULTS_MAX / ARRAY_RESULTS_PAGE,
 	  .about = "Page number, if the dependency is a task array (default: 0)" },
 };
 const struct json_shape api_parent_query = { JSON_SHAPE("ParentQuery", parent_fields, struct parent) };

@@ -18,11 +18,9 @@ static const struct json_field schedules_fields[] = {
 	{ .name = "schedules",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct schedules, views, count),
-	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .flags = JSON_THERE,
 	  .of = &json_schedule_view },
-	{ .name = "next",
-	  .kind = &kind_text,
-	  JSON_AT(struct schedules, next),
+	{ JSON_MEMBER(struct schedules, next), .kind = &kind_text,
 	  .about = "Present if there are more schedules; pass it as the parameter after to get the next page" },
 };
 const struct json_shape api_schedule_page = { JSON_SHAPE("SchedulePage", schedules_fields, struct schedules),
@@ -48,19 +46,11 @@ struct page_query {
 	uint32_t limit;
 };
 static const struct json_field page_fields[] = {
-	{ .name = "after",
-	  .kind = &kind_text,
-	  JSON_AT(struct page_query, after),
+	{ JSON_MEMBER(struct page_query, after), .kind = &kind_text,
 	  .about = "Return the schedules whose names sort after this name" },
-	{ .name = "signal",
-	  .kind = &kind_text,
-	  JSON_AT(struct page_query, signal),
+	{ JSON_MEMBER(struct page_query, signal), .kind = &kind_text,
 	  .about = "Return only the schedules whose signal starts with this prefix" },
-	{ .name = "limit",
-	  .kind = &kind_number,
-	  JSON_AT(struct page_query, limit),
-	  .min = 1,
-	  .max = DTSS_LIST_MAX,
+	{ JSON_MEMBER(struct page_query, limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,
 	  .about = "Maximum number of schedules to return" },
 };
 const struct json_shape api_schedule_page_query = { JSON_SHAPE("SchedulePageQuery", page_fields, struct page_query) };
@@ -375,16 +365,10 @@ struct sent {
 	uint64_t tasks;
 };
 static const struct json_field sent_fields[] = {
-	{ .name = "name", .kind = &kind_text, JSON_AT(struct sent, name), .flags = JSON_REQUIRED },
-	{ .name = "schedules",
-	  .kind = &kind_number,
-	  JSON_AT(struct sent, schedules),
-	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	{ JSON_MEMBER(struct sent, name), .kind = &kind_text, .flags = JSON_REQUIRED },
+	{ JSON_MEMBER(struct sent, schedules), .kind = &kind_number, .flags = JSON_THERE,
 	  .about = "Number of schedules that the signal triggered" },
-	{ .name = "tasks",
-	  .kind = &kind_number,
-	  JSON_AT(struct sent, tasks),
-	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	{ JSON_MEMBER(struct sent, tasks), .kind = &kind_number, .flags = JSON_THERE,
 	  .about = "Number of tasks that were waiting for the signal; counted up to 1,000" },
 };
 const struct json_shape api_signal_sent = { JSON_SHAPE("Signal", sent_fields, struct sent), .tolerant = 1 };

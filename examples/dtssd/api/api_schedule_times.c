@@ -20,11 +20,7 @@ static const struct json_field query_fields[] = {
 	  .kind = &kind_time,
 	  JSON_AT(struct times_query, to_ns),
 	  .about = "End of the period, exclusive (default: no end)" },
-	{ .name = "limit",
-	  .kind = &kind_number,
-	  JSON_AT(struct times_query, limit),
-	  .min = 1,
-	  .max = SLOTS_MAX,
+	{ JSON_MEMBER(struct times_query, limit), .kind = &kind_number, .min = 1, .max = SLOTS_MAX,
 	  .about = "Maximum number of times to return (default: 10)" },
 };
 const struct json_shape api_schedule_times_query = { JSON_SHAPE("ScheduleTimesQuery", query_fields,
@@ -52,16 +48,13 @@ static void times_write(struct text *t, const struct json_field *field, const vo
 }
 
 static const struct json_field page_fields[] = {
-	{ .name = "description",
-	  .kind = &kind_text,
-	  JSON_AT(struct times, description),
-	  .flags = JSON_WITHIN,
+	{ JSON_MEMBER(struct times, description), .kind = &kind_text, .flags = JSON_WITHIN,
 	  .about = "The cron expression in words; absent if the schedule has none" },
 	{ .name = "times",
 	  .kind = &kind_texts,
 	  .write = times_write,
 	  JSON_MANY(struct times, all_ns, count),
-	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .flags = JSON_THERE,
 	  .about = "The scheduled times in RFC 3339 format, oldest first" },
 	{ .name = "next",
 	  .kind = &kind_time,

@@ -8,19 +8,7 @@ struct attempt_of {
 	uint64_t fence;
 };
 static const struct json_field attempt_fields[] = {
-	{ .name = "task",
-	  .kind = &kind_number,
-	  JSON_AT(struct attempt_of, task),
-	  .min = 1,
-	  .max = DTSS_TASK_ID_MAX,
-	  .flags = JSON_REQUIRED },
-	{ .name = "fence",
-	  .kind = &kind_number,
-	  JSON_AT(struct attempt_of, fence),
-	  .min = 1,
-	  .max = INT64_MAX,
-	  .flags = JSON_REQUIRED,
-	  .about = "Fencing token of the attempt" },
+	ATTEMPT_FIELDS(struct attempt_of, task, fence),
 };
 const struct json_shape api_attempt_query = { JSON_SHAPE("AttemptQuery", attempt_fields, struct attempt_of) };
 

@@ -257,7 +257,7 @@ static void read_rest(struct exchange *x)
 static const char *const stream_names[] = { [DTSS_LOG_STDOUT] = "stdout", [DTSS_LOG_STDERR] = "stderr" };
 static const struct json_words streams = { stream_names, DTSS_LOG_STDOUT, DTSS_LOG_STDERR + 1 };
 
-#define QUERY(member) .name = #member, JSON_AT(struct query, member)
+#define QUERY(member) JSON_MEMBER(struct query, member)
 static const struct json_field query_fields[] = {
 	{ QUERY(attempt), .kind = &kind_number, .min = 1, .max = DTSS_ATTEMPTS_MAX,
 	  .about = "Attempt number (default: the last attempt)" },

@@ -164,7 +164,7 @@ void api_task_retry(struct exchange *x)
 }
 
 static const struct json_field removed_fields[] = {
-	{ .name = "id", .kind = &kind_number, .size = sizeof(dtss_task_id), .flags = JSON_ALWAYS | JSON_REQUIRED },
+	{ .name = "id", .kind = &kind_number, .size = sizeof(dtss_task_id), .flags = JSON_THERE },
 };
 const struct json_shape api_task_removed = { JSON_SHAPE("RemovedTask", removed_fields, dtss_task_id), .tolerant = 1 };
 

@@ -9,10 +9,9 @@
  * What clients of an older Go scheduler expect, to the letter: unknown members are ignored, absent ones and null are
  * zero or empty, errors are {"error":"…"}, and the members of a worker are capitalised.
  */
-#define THERE (JSON_ALWAYS | JSON_REQUIRED)
 #define BEAT(member) JSON_AT(struct beat, member)
 #define PLACE(member) JSON_AT(struct place, member)
-#define WORKER(member) JSON_AT(struct worker, member), .flags = THERE
+#define WORKER(member) JSON_AT(struct worker, member), .flags = JSON_THERE
 #define TIMESTAMP_MAX 9000000000 /* seconds that fit in 64 bits as ns */
 
 struct beat {
@@ -161,7 +160,10 @@ static const struct json_field placement_fields[] = {
 	  .kind = &kind_text,
 	  JSON_AT(struct dtss_answer, u.placement.worker),
 	  .flags = JSON_REQUIRED },
-	{ .name = "address", .kind = &kind_text, JSON_AT(struct dtss_answer, u.placement.address), .flags = THERE },
+	{ .name = "address",
+	  .kind = &kind_text,
+	  JSON_AT(struct dtss_answer, u.placement.address),
+	  .flags = JSON_THERE },
 };
 const struct json_shape api_v1_placement = { JSON_SHAPE("V1Placement", placement_fields, struct dtss_answer),
 					     .tolerant = 1 };
@@ -235,11 +237,11 @@ static void seen_write(struct text *t, const struct json_field *field, const voi
 static const struct json_field worker_fields[] = {
 	{ .name = "WorkerID", .kind = &kind_text, WORKER(name) },
 	{ .name = "Address", .kind = &kind_text, WORKER(address) },
-	{ .name = "ResourceTags", .kind = &kind_texts, .write = tags_write, .flags = THERE },
+	{ .name = "ResourceTags", .kind = &kind_texts, .write = tags_write, .flags = JSON_THERE },
 	{ .name = "MaxTasks", .kind = &kind_number, WORKER(max_tasks) },
 	{ .name = "CurrentTasks", .kind = &kind_number, WORKER(used) },
 	{ .name = "Available", .kind = &kind_number, WORKER(available) },
-	{ .name = "LastHeartbeat", .kind = &kind_time, .write = seen_write, .flags = THERE },
+	{ .name = "LastHeartbeat", .kind = &kind_time, .write = seen_write, .flags = JSON_THERE },
 	{ .name = "Status", .kind = &kind_word, WORKER(status), .words = &json_worker_statuses },
 };
 const struct json_shape api_v1_worker = { JSON_SHAPE("V1Worker", worker_fields, struct worker), .tolerant = 1 };

@@ -18,7 +18,7 @@ static const struct json_field page_fields[] = {
 	{ .name = "workers",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct page, workers, count),
-	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .flags = JSON_THERE,
 	  .of = &json_worker },
 };
 const struct json_shape api_worker_page = { JSON_SHAPE("WorkerPage", page_fields, struct page), .tolerant = 1 };
@@ -225,7 +225,7 @@ static const struct json_field length_fields[] = {
 	{ .name = "offset",
 	  .kind = &kind_number,
 	  JSON_AT(struct dtss_answer, u.log.offset),
-	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	  .flags = JSON_THERE,
 	  .about = "Number of bytes stored so far" },
 };
 const struct json_shape api_log_length = { JSON_SHAPE("LogLength", length_fields, struct dtss_answer), .tolerant = 1 };
@@ -298,19 +298,7 @@ struct append {
 };
 #define APPEND(member) JSON_AT(struct append, request.u.log_append.member)
 static const struct json_field append_fields[] = {
-	{ .name = "task",
-	  .kind = &kind_number,
-	  APPEND(task),
-	  .min = 1,
-	  .max = DTSS_TASK_ID_MAX,
-	  .flags = JSON_REQUIRED },
-	{ .name = "fence",
-	  .kind = &kind_number,
-	  APPEND(chunk.fence),
-	  .min = 1,
-	  .max = INT64_MAX,
-	  .flags = JSON_REQUIRED,
-	  .about = "Fencing token of the attempt" },
+	ATTEMPT_FIELDS(struct append, request.u.log_append.task, request.u.log_append.chunk.fence),
 	{ .name = "stream",
 	  .kind = &kind_word,
 	  APPEND(chunk.stream),
@@ -321,15 +309,9 @@ static const struct json_field append_fields[] = {
 	  APPEND(chunk.offset),
 	  .max = INT64_MAX,
 	  .about = "Position in the stream at which to store the body, in bytes (default: 0)" },
-	{ .name = "pass",
-	  .kind = &kind_number,
-	  JSON_AT(struct append, pass),
-	  .max = 1,
+	{ JSON_MEMBER(struct append, pass), .kind = &kind_number, .max = 1,
 	  .about = "Set to 1 to forward the body to clients that follow the output, without storing it" },
-	{ .name = "recent",
-	  .kind = &kind_number,
-	  JSON_AT(struct append, recent),
-	  .max = 1,
+	{ JSON_MEMBER(struct append, recent), .kind = &kind_number, .max = 1,
 	  .about = "Set to 1 to keep the body in memory as the latest output beyond the storage limit" },
 };
 const struct json_shape api_append_query = { JSON_SHAPE("AppendQuery", append_fields, struct append) };

@@ -31,25 +31,19 @@ struct fields {
 };
 
 static const struct json_field request_fields[] = {
-	{ .name = "token", .kind = &kind_text, JSON_AT(struct fields, token), .about = "A bearer token" },
-	{ .name = "code", .kind = &kind_text, JSON_AT(struct fields, code), .about = "A single-use code, instead" },
+	{ JSON_MEMBER(struct fields, token), .kind = &kind_text, .about = "A bearer token" },
+	{ JSON_MEMBER(struct fields, code), .kind = &kind_text, .about = "A single-use code, instead" },
 };
 const struct json_shape api_sign_in_request = { JSON_SHAPE("SignInRequest", request_fields, struct fields) };
 
 static const struct json_field session_fields[] = {
-	{ .name = "signed_in",
-	  .kind = &kind_truth,
-	  JSON_AT(struct fields, signed_in),
-	  .flags = JSON_ALWAYS | JSON_REQUIRED,
+	{ JSON_MEMBER(struct fields, signed_in), .kind = &kind_truth, .flags = JSON_THERE,
 	  .about = "True if the client uses a session cookie" },
 };
 const struct json_shape api_session = { JSON_SHAPE("Session", session_fields, struct fields) };
 
 static const struct json_field code_fields[] = {
-	{ .name = "code",
-	  .kind = &kind_text,
-	  JSON_AT(struct fields, code),
-	  .about = "Absent if the request used no token" },
+	{ JSON_MEMBER(struct fields, code), .kind = &kind_text, .about = "Absent if the request used no token" },
 };
 const struct json_shape api_session_code = { JSON_SHAPE("SessionCode", code_fields, struct fields) };
 

@@ -4,8 +4,6 @@
 #include "dtssd/raft/raft.h"
 #include "dtssd/server.h"
 
-#define ALWAYS (JSON_ALWAYS | JSON_REQUIRED)
-
 struct shown_member {
 	struct dtss_member member;
 	const char *state;
@@ -13,20 +11,14 @@ struct shown_member {
 	int64_t clock_skew_ms;
 };
 
-#define MEMBER(field) .name = #field, JSON_AT(struct shown_member, member.field), .flags = ALWAYS
+#define MEMBER(field) .name = #field, JSON_AT(struct shown_member, member.field), .flags = JSON_THERE
 static const struct json_field member_fields[] = {
 	{ MEMBER(url), .kind = &kind_text, .about = "Advertised URL; empty if the store is not shared" },
 	{ MEMBER(holder), .kind = &kind_text, .about = "Unique name of the process" },
 	{ MEMBER(leader), .kind = &kind_truth, .about = "Whether the member holds the leader lease" },
-	{ .name = "self",
-	  .kind = &kind_truth,
-	  JSON_AT(struct shown_member, self),
-	  .flags = ALWAYS,
+	{ JSON_MEMBER(struct shown_member, self), .kind = &kind_truth, .flags = JSON_THERE,
 	  .about = "Whether the member is the one that responded" },
-	{ .name = "state",
-	  .kind = &kind_text,
-	  JSON_AT(struct shown_member, state),
-	  .flags = ALWAYS,
+	{ JSON_MEMBER(struct shown_member, state), .kind = &kind_text, .flags = JSON_THERE,
 	  .about = "One of loading, standby, leading, recovering, failed; silent if it has not registered for 5 s; "
 		   "unknown if the responding member cannot read the store" },
 	{ MEMBER(seq), .kind = &kind_number, .about = "Last event that the member has stored or applied" },
@@ -61,7 +53,7 @@ struct shown_cluster {
 	size_t setting_count;
 };
 
-#define CLUSTER(field) .name = #field, JSON_AT(struct shown_cluster, field), .flags = ALWAYS
+#define CLUSTER(field) .name = #field, JSON_AT(struct shown_cluster, field), .flags = JSON_THERE
 static const struct json_field cluster_fields[] = {
 	{ CLUSTER(shared), .kind = &kind_truth, .about = "Whether several schedulers can share the store" },
 	{ CLUSTER(leader_url), .kind = &kind_text, .about = "Advertised URL of the leader; empty if none is known" },
@@ -74,13 +66,13 @@ static const struct json_field cluster_fields[] = {
 	{ .name = "warnings",
 	  .kind = &kind_texts,
 	  JSON_MANY(struct shown_cluster, warnings, warning_count),
-	  .flags = ALWAYS,
+	  .flags = JSON_THERE,
 	  .about = "Mistakes in the configuration that this member has found" },
 	{ .name = "members",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct shown_cluster, members, member_count),
 	  .of = &member_shape,
-	  .flags = ALWAYS },
+	  .flags = JSON_THERE },
 	{ .name = "raft_members",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct shown_cluster, raft_members, raft_member_count),
@@ -89,7 +81,7 @@ static const struct json_field cluster_fields[] = {
 	{ .name = "settings",
 	  .kind = &kind_pairs,
 	  JSON_MANY(struct shown_cluster, settings, setting_count),
-	  .flags = ALWAYS,
+	  .flags = JSON_THERE,
 	  .about = "Cluster-wide settings that do not have their default value" },
 };
 const struct json_shape api_cluster = { JSON_SHAPE("Cluster", cluster_fields, struct shown_cluster), .tolerant = 1 };

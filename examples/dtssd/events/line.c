@@ -20,7 +20,7 @@ static const char *const type_names[] = { DTSS_EVENT_MAP(TYPE_NAME) };
 static const struct json_words types = { type_names, DTSS_EVENT_TASK, sizeof type_names / sizeof type_names[0] };
 
 #define AT(member) JSON_AT(struct line, member)
-#define TOLD (JSON_ALWAYS | JSON_REQUIRED)
+#define TOLD (JSON_THERE)
 
 static const struct json_field line_fields[] = {
 	{ .name = "cell",

@@ -12,21 +12,14 @@
 #define CHANGE_MS 10000 /* for a change to be committed */
 #define ID_DIGITS 16
 #define ID_RULE "16 hexadecimal digits, as in dtss cluster status"
-#define ALWAYS (JSON_ALWAYS | JSON_REQUIRED)
 
 struct newcomer {
 	const char *id, *url;
 };
 static const struct json_field newcomer_fields[] = {
-	{ .name = "id",
-	  .kind = &kind_text,
-	  JSON_AT(struct newcomer, id),
-	  .flags = JSON_REQUIRED,
+	{ JSON_MEMBER(struct newcomer, id), .kind = &kind_text, .flags = JSON_REQUIRED,
 	  .about = "Random ID of the new member, in 16 hexadecimal digits" },
-	{ .name = "url",
-	  .kind = &kind_text,
-	  JSON_AT(struct newcomer, url),
-	  .flags = JSON_REQUIRED,
+	{ JSON_MEMBER(struct newcomer, url), .kind = &kind_text, .flags = JSON_REQUIRED,
 	  .about = "Advertised URL of the new member" },
 };
 const struct json_shape api_raft_newcomer = { JSON_SHAPE("RaftJoin", newcomer_fields, struct newcomer) };
@@ -35,15 +28,12 @@ struct ticket {
 	const char *ticket;
 };
 static const struct json_field ticket_fields[] = {
-	{ .name = "ticket",
-	  .kind = &kind_text,
-	  JSON_AT(struct ticket, ticket),
-	  .flags = ALWAYS,
+	{ JSON_MEMBER(struct ticket, ticket), .kind = &kind_text, .flags = JSON_THERE,
 	  .about = "What the new member keeps on disk, including the cluster secret" },
 };
 const struct json_shape api_raft_ticket = { JSON_SHAPE("RaftTicket", ticket_fields, struct ticket), .tolerant = 1 };
 
-#define MEMBER(field) .name = #field, JSON_AT(struct raft_shown, field), .flags = ALWAYS
+#define MEMBER(field) .name = #field, JSON_AT(struct raft_shown, field), .flags = JSON_THERE
 static const struct json_field member_fields[] = {
 	{ MEMBER(id), .kind = &kind_text, .about = "ID of the member, in 16 hexadecimal digits" },
 	{ MEMBER(url), .kind = &kind_text, .about = "Advertised URL" },

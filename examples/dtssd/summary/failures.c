@@ -15,17 +15,14 @@ struct failure {
 
 #define LATEST(title, member) .name = (title), JSON_AT(struct failure, latest.member)
 static const struct json_field failure_fields[] = {
-	{ LATEST("name", name), .kind = &kind_text, .flags = SUMMARY_THERE },
+	{ LATEST("name", name), .kind = &kind_text, .flags = JSON_THERE },
 	{ LATEST("cause", cause), .kind = &kind_word, .words = &json_causes },
-	{ .name = "count",
-	  .kind = &kind_number,
-	  JSON_AT(struct failure, count),
-	  .flags = SUMMARY_THERE,
+	{ JSON_MEMBER(struct failure, count), .kind = &kind_number, .flags = JSON_THERE,
 	  .about = "Number of tasks with this name and cause; the other members describe the latest of them" },
-	{ LATEST("task", id), .kind = &kind_number, .flags = SUMMARY_THERE },
-	{ LATEST("state", state), .kind = &kind_word, .words = &summary_states, .flags = SUMMARY_THERE },
-	{ LATEST("finished_at", finished_ns), .kind = &kind_time_ms, .flags = SUMMARY_THERE },
-	{ LATEST("queue", queue), .kind = &kind_text, .flags = SUMMARY_THERE },
+	{ LATEST("task", id), .kind = &kind_number, .flags = JSON_THERE },
+	{ LATEST("state", state), .kind = &kind_word, .words = &summary_states, .flags = JSON_THERE },
+	{ LATEST("finished_at", finished_ns), .kind = &kind_time_ms, .flags = JSON_THERE },
+	{ LATEST("queue", queue), .kind = &kind_text, .flags = JSON_THERE },
 	{ LATEST("group", group), .kind = &kind_text },
 	{ LATEST("exit_code", outcome.exit_code), .kind = &kind_number, .min = INT32_MIN, .max = INT32_MAX },
 	{ LATEST("signal", outcome.signal), .kind = &kind_number },
@@ -45,26 +42,21 @@ static const struct json_field failures_fields[] = {
 	{ .name = "failures",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct failures, failures, count),
-	  .flags = SUMMARY_THERE,
+	  .flags = JSON_THERE,
 	  .of = &failure_shape },
 	{ .name = "count",
 	  .kind = &kind_number,
 	  JSON_AT(struct failures, tasks),
-	  .flags = SUMMARY_THERE,
+	  .flags = JSON_THERE,
 	  .about = "Number of tasks in all entries" },
-	{ .name = "complete",
-	  .kind = &kind_truth,
-	  JSON_AT(struct failures, complete),
-	  .flags = SUMMARY_THERE,
+	{ JSON_MEMBER(struct failures, complete), .kind = &kind_truth, .flags = JSON_THERE,
 	  .about =
 		  "False if a cell is missing or only the latest failures were read, so that the counts are lower bounds" },
 };
 const struct json_shape api_failures = { JSON_SHAPE("Failures", failures_fields, struct failures), .tolerant = 1 };
 
 static const struct json_field query_fields[] = {
-	{ .name = "since",
-	  .kind = &kind_text,
-	  JSON_AT(struct listing_query, since),
+	{ JSON_MEMBER(struct listing_query, since), .kind = &kind_text,
 	  .about = "Only tasks finished at or after this time or age (default: 24h)" },
 };
 const struct json_shape api_failures_query = { JSON_SHAPE("FailuresQuery", query_fields, struct listing_query) };

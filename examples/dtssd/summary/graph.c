@@ -14,13 +14,13 @@ static void unix_ms_write(struct text *t, const struct json_field *field, const 
 		text_put_integer(t, field->name, ns / 1000000);
 }
 
-#define NODE(member) .name = #member, JSON_AT(struct brief, member)
+#define NODE(member) JSON_MEMBER(struct brief, member)
 #define UNIX_MS(title, member)                                                                                         \
 	.name = (title), .kind = &kind_number, .write = unix_ms_write, JSON_AT(struct brief, member)
 static const struct json_field node_fields[] = {
-	{ NODE(id), .kind = &kind_number, .flags = SUMMARY_THERE },
-	{ NODE(name), .kind = &kind_text, .flags = SUMMARY_THERE },
-	{ NODE(state), .kind = &kind_word, .words = &summary_states, .flags = SUMMARY_THERE },
+	{ NODE(id), .kind = &kind_number, .flags = JSON_THERE },
+	{ NODE(name), .kind = &kind_text, .flags = JSON_THERE },
+	{ NODE(state), .kind = &kind_word, .words = &summary_states, .flags = JSON_THERE },
 	{ NODE(cause), .kind = &kind_word, .words = &json_causes },
 	{ .name = "after",
 	  .kind = &kind_numbers,
@@ -32,8 +32,7 @@ static const struct json_field node_fields[] = {
 	  .about = "The condition of each dependency; absent if all are ok" },
 	{ NODE(after_group), .kind = &kind_text },
 	{ NODE(on_failure), .kind = &kind_truth },
-	{ UNIX_MS("created_ms", created_ns), .flags = SUMMARY_THERE,
-	  .about = "Submission, in milliseconds since 1970" },
+	{ UNIX_MS("created_ms", created_ns), .flags = JSON_THERE, .about = "Submission, in milliseconds since 1970" },
 	{ UNIX_MS("started_ms", started_ns), .about = "First start, in milliseconds since 1970" },
 	{ UNIX_MS("finished_ms", finished_ns), .about = "Completion, in milliseconds since 1970" },
 	{ NODE(attempts), .kind = &kind_number, .about = "Number of attempts" },
@@ -49,16 +48,13 @@ struct graph {
 	size_t count;
 };
 static const struct json_field graph_fields[] = {
-	{ .name = "name", .kind = &kind_text, JSON_AT(struct graph, name), .flags = SUMMARY_THERE },
-	{ .name = "complete",
-	  .kind = &kind_truth,
-	  JSON_AT(struct graph, complete),
-	  .flags = SUMMARY_THERE,
+	{ JSON_MEMBER(struct graph, name), .kind = &kind_text, .flags = JSON_THERE },
+	{ JSON_MEMBER(struct graph, complete), .kind = &kind_truth, .flags = JSON_THERE,
 	  .about = "False if the group is too large, so that its newest tasks are missing" },
 	{ .name = "nodes",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct graph, nodes, count),
-	  .flags = SUMMARY_THERE,
+	  .flags = JSON_THERE,
 	  .of = &api_graph_node },
 };
 const struct json_shape api_graph = { JSON_SHAPE("Graph", graph_fields, struct graph), .tolerant = 1 };

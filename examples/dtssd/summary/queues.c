@@ -7,7 +7,7 @@
 
 /* GET /queues */
 
-#define QUEUE(member) .name = #member, JSON_AT(struct dtss_queue_counts, member), .flags = SUMMARY_THERE
+#define QUEUE(member) JSON_MEMBER(struct dtss_queue_counts, member), .flags = JSON_THERE
 static const struct json_field queue_fields[] = {
 	{ .kind = &kind_members,
 	  JSON_AT(struct dtss_queue_counts, view),
@@ -28,11 +28,9 @@ static const struct json_field page_fields[] = {
 	{ .name = "queues",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct page, queues, count),
-	  .flags = SUMMARY_THERE,
+	  .flags = JSON_THERE,
 	  .of = &queue },
-	{ .name = "next",
-	  .kind = &kind_text,
-	  JSON_AT(struct page, next),
+	{ JSON_MEMBER(struct page, next), .kind = &kind_text,
 	  .about = "Present if there are more queues; pass it as the parameter after to get the next page" },
 	MERGED_WARNINGS_FIELD(struct page),
 };
@@ -43,15 +41,9 @@ struct query {
 	uint32_t limit;
 };
 static const struct json_field query_fields[] = {
-	{ .name = "after",
-	  .kind = &kind_text,
-	  JSON_AT(struct query, after),
+	{ JSON_MEMBER(struct query, after), .kind = &kind_text,
 	  .about = "Return the queues whose names sort after this one" },
-	{ .name = "limit",
-	  .kind = &kind_number,
-	  JSON_AT(struct query, limit),
-	  .min = 1,
-	  .max = DTSS_LIST_MAX,
+	{ JSON_MEMBER(struct query, limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,
 	  .about = "Maximum number of queues to return (default: 1000)" },
 };
 const struct json_shape api_queue_page_query = { JSON_SHAPE("QueuePageQuery", query_fields, struct query) };

@@ -17,16 +17,13 @@ struct run {
 	size_t count;
 };
 static const struct json_field run_fields[] = {
-	{ .name = "slot",
-	  .kind = &kind_text,
-	  JSON_AT(struct run, slot),
-	  .flags = SUMMARY_THERE,
+	{ JSON_MEMBER(struct run, slot), .kind = &kind_text, .flags = JSON_THERE,
 	  .about = "The scheduled time of the run, in RFC 3339 format" },
-	{ .name = "group", .kind = &kind_text, JSON_AT(struct run, group), .about = "The group of the run's tasks" },
+	{ JSON_MEMBER(struct run, group), .kind = &kind_text, .about = "The group of the run's tasks" },
 	{ .name = "tasks",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct run, tasks, count),
-	  .flags = SUMMARY_THERE,
+	  .flags = JSON_THERE,
 	  .of = &api_graph_node },
 };
 static const struct json_shape run_shape = { JSON_SHAPE("Run", run_fields, struct run), .tolerant = 1 };
@@ -40,12 +37,9 @@ static const struct json_field runs_fields[] = {
 	{ .name = "runs",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct runs, runs, count),
-	  .flags = SUMMARY_THERE,
+	  .flags = JSON_THERE,
 	  .of = &run_shape },
-	{ .name = "more",
-	  .kind = &kind_truth,
-	  JSON_AT(struct runs, more),
-	  .flags = SUMMARY_THERE,
+	{ JSON_MEMBER(struct runs, more), .kind = &kind_truth, .flags = JSON_THERE,
 	  .about = "True if older runs may exist" },
 };
 const struct json_shape api_runs = { JSON_SHAPE("Runs", runs_fields, struct runs), .tolerant = 1 };
@@ -54,11 +48,7 @@ struct query {
 	uint32_t limit;
 };
 static const struct json_field query_fields[] = {
-	{ .name = "limit",
-	  .kind = &kind_number,
-	  JSON_AT(struct query, limit),
-	  .min = 1,
-	  .max = RUNS_MAX,
+	{ JSON_MEMBER(struct query, limit), .kind = &kind_number, .min = 1, .max = RUNS_MAX,
 	  .about = "Maximum number of runs to return (default: 20)" },
 };
 const struct json_shape api_runs_query = { JSON_SHAPE("RunsQuery", query_fields, struct query) };

@@ -118,30 +118,26 @@ struct response {
 #define COLUMN(title, column, text)                                                                                    \
 	{                                                                                                              \
 		.name = (title), .kind = &kind_numbers, JSON_MANY(struct response, columns[column], count),            \
-		.flags = SUMMARY_THERE, .about = (text)                                                                \
+		.flags = JSON_THERE, .about = (text)                                                                   \
 	}
 static const struct json_field response_fields[] = {
 	{ .name = "start",
 	  .kind = &kind_time_ms,
 	  JSON_AT(struct response, start_ns),
-	  .flags = SUMMARY_THERE,
+	  .flags = JSON_THERE,
 	  .about = "Start of the first step; each array has one element per step" },
-	{ .name = "step_ms", .kind = &kind_number, JSON_AT(struct response, step_ms), .flags = SUMMARY_THERE },
+	{ JSON_MEMBER(struct response, step_ms), .kind = &kind_number, .flags = JSON_THERE },
 	{ .name = "since",
 	  .kind = &kind_time_ms,
 	  JSON_AT(struct response, since_ns),
-	  .flags = SUMMARY_THERE,
+	  .flags = JSON_THERE,
 	  .about = "When this scheduler began to record, after its start or a failover" },
 	COLUMN("submitted", SUBMITTED, "Tasks submitted"),
 	COLUMN("succeeded", SUCCEEDED, "Tasks that succeeded"),
 	COLUMN("failed", FAILED, "Tasks that failed, expired or were quarantined"),
 	COLUMN("assigned", ASSIGNED, "Attempts assigned to workers"),
 	COLUMN("wait_us", WAIT_US, "Total time that the assigned tasks had been ready, in microseconds"),
-	{ .name = "cell",
-	  .kind = &kind_number,
-	  .write = json_cell_write,
-	  JSON_AT(struct response, cell),
-	  .max = DTSS_CELLS_MAX - 1,
+	{ JSON_MEMBER(struct response, cell), .kind = &kind_number, .write = json_cell_write, .max = DTSS_CELLS_MAX - 1,
 	  .about = "The only cell that the series covers; present if there is a cell map" },
 };
 const struct json_shape api_series = { JSON_SHAPE("Series", response_fields, struct response), .tolerant = 1 };
@@ -151,10 +147,7 @@ struct query {
 };
 static const struct json_words range_words = { range_names, 0, RANGES };
 static const struct json_field query_fields[] = {
-	{ .name = "range",
-	  .kind = &kind_word,
-	  .words = &range_words,
-	  JSON_AT(struct query, range),
+	{ JSON_MEMBER(struct query, range), .kind = &kind_word, .words = &range_words,
 	  .about = "hour: steps of 10 seconds (default); day: steps of 5 minutes" },
 };
 const struct json_shape api_series_query = { JSON_SHAPE("SeriesQuery", query_fields, struct query) };

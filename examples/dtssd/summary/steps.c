@@ -5,7 +5,7 @@
 
 /* GET /tasks/{id}/steps */
 
-#define STEP(title, member) .name = (title), JSON_AT(struct dtss_step, member), .flags = SUMMARY_THERE
+#define STEP(title, member) .name = (title), JSON_AT(struct dtss_step, member), .flags = JSON_THERE
 static const struct json_field step_fields[] = {
 	{ STEP("name", name), .kind = &kind_text },
 	{ STEP("bytes", value_len), .kind = &kind_number, .about = "Size of the step's value" },
@@ -20,7 +20,7 @@ static const struct json_field steps_fields[] = {
 	{ .name = "steps",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct steps, steps, count),
-	  .flags = SUMMARY_THERE,
+	  .flags = JSON_THERE,
 	  .of = &step_shape },
 };
 const struct json_shape api_step_list = { JSON_SHAPE("StepList", steps_fields, struct steps), .tolerant = 1 };

@@ -21,7 +21,6 @@ void series_sample(struct server *s);
 void series_close(struct server *s);
 
 /* fields.c */
-#define SUMMARY_THERE (JSON_ALWAYS | JSON_REQUIRED)
 extern const struct json_kind kind_numbers;    /* an array of 64-bit numbers */
 extern const struct json_words summary_states; /* the states of a task */
 extern const struct json_words summary_counts; /* the same, after "all" */
