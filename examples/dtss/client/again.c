@@ -223,3 +223,19 @@ int call_persist_lines(const struct cli *cli, struct call *call, const char *met
 {
 	return again_until(cli, call, method, path, CALL_LINES, body, AWAY_MS_MAX);
 }
+
+int call_ask_task(const struct cli *cli, struct call *call, json_int_t id)
+{
+	char path[32];
+
+	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
+	return call_ask(cli, call, "GET", path, NULL);
+}
+
+int call_persist_task(const struct cli *cli, struct call *call, json_int_t id)
+{
+	char path[32];
+
+	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
+	return call_persist(cli, call, "GET", path, NULL);
+}

@@ -43,5 +43,8 @@ int call_persist(const struct cli *cli, struct call *call, const char *method, c
 /* Likewise, a body of many lines; so is the answer, in call->text. */
 int call_persist_lines(const struct cli *cli, struct call *call, const char *method, const char *path,
 		       const char *body);
+/* These fetch one task into call->json, as call_ask() and call_persist() do. */
+int call_ask_task(const struct cli *cli, struct call *call, json_int_t id);
+int call_persist_task(const struct cli *cli, struct call *call, json_int_t id);
 
 #endif

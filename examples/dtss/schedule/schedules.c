@@ -68,7 +68,7 @@ static void result_text(const struct cli *cli, const json_t *schedule, char *buf
 {
 	json_int_t id = task_number(schedule, "last_task");
 	struct call call = { .quiet = 1 };
-	char path[64], end[64];
+	char end[64];
 
 	buf[0] = '\0';
 	if (task_text(schedule, "last_group")[0]) {
@@ -76,8 +76,7 @@ static void result_text(const struct cli *cli, const json_t *schedule, char *buf
 		return;
 	}
 	while (id > 0) {
-		snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
-		if (call_ask(cli, &call, "GET", path, NULL) != 0)
+		if (call_ask_task(cli, &call, id) != 0)
 			break;
 		task_end(call.json, end, sizeof end);
 		snprintf(buf, cap, "%s%s%s", task_text(call.json, "state"),

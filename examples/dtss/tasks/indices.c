@@ -22,10 +22,8 @@ static json_int_t origin_of(struct cli *cli, json_int_t array)
 {
 	struct call call = { .quiet = 1 };
 	json_int_t origin = 0;
-	char path[64];
 
-	snprintf(path, sizeof path, "/tasks/%lld", (long long)array);
-	if (call_ask(cli, &call, "GET", path, NULL) == 0)
+	if (call_ask_task(cli, &call, array) == 0)
 		origin = atoll(task_text(json_object_get(call.json, "labels"), DTSS_LABEL_CONTINUES));
 	if (origin <= 0 || origin > array)
 		origin = call.status ? array : 0;
@@ -36,11 +34,9 @@ static json_int_t origin_of(struct cli *cli, json_int_t array)
 int indices_check(const struct cli *cli)
 {
 	struct call call = { 0 };
-	char path[64];
 	int rc;
 
-	snprintf(path, sizeof path, "/tasks/%lld", atoll(filter_value(cli, "array")));
-	rc = call_ask(cli, &call, "GET", path, NULL);
+	rc = call_ask_task(cli, &call, atoll(filter_value(cli, "array")));
 	if (rc == 0 && !json_object_get(call.json, "indices")) {
 		say("task %s is not an array", filter_value(cli, "array"));
 		rc = -1;
@@ -69,7 +65,6 @@ json_int_t indices_id(struct cli *cli, const char *text)
 	struct call call = { .quiet = 1 };
 	json_int_t id = 0, next;
 	int64_t array, index;
-	char path[64];
 	int rc = 0;
 
 	if (option_index(text, &array, &index) != 0)
@@ -78,8 +73,7 @@ json_int_t indices_id(struct cli *cli, const char *text)
 	if (array == 0)
 		return 0;
 	for (next = DTSS_ARRAY_TASK(array, index); next > id; next = task_number(call.json, "retried_by")) {
-		snprintf(path, sizeof path, "/tasks/%lld", (long long)next);
-		rc = call_ask(cli, &call, "GET", path, NULL);
+		rc = call_ask_task(cli, &call, next);
 		if (rc != 0 || (id == 0 && array_of(call.json) != array))
 			break;
 		id = next;

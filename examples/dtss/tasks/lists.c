@@ -263,13 +263,11 @@ static int show_each(struct cli *cli)
 {
 	struct call call = { 0 };
 	int status = CLI_OK;
-	char path[64];
 
 	for (int i = 0; i < cli->operand_count; i++) {
 		json_int_t id = operand_id(cli, cli->operands[i]);
 
-		snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
-		if (id == 0 || call_ask(cli, &call, "GET", path, NULL) != 0) {
+		if (id == 0 || call_ask_task(cli, &call, id) != 0) {
 			status = CLI_FAILED;
 		} else if (cli->json) {
 			print_json(call.json);

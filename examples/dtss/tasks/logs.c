@@ -97,12 +97,9 @@ static void tell_elsewhere(const json_t *task)
 
 static void tell_nothing(const struct cli *cli, struct call *call, json_int_t id)
 {
-	char path[64];
-
-	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
 	call->quiet = 1;
 	/* A group includes the indices of its arrays. */
-	if (call_ask(cli, call, "GET", path, NULL) == 0 &&
+	if (call_ask_task(cli, call, id) == 0 &&
 	    !(json_object_get(cli->given, "group") && json_object_get(call->json, "indices")))
 		tell_elsewhere(call->json);
 }
@@ -133,11 +130,9 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 		.streams = cli->from_stderr ? WATCH_STDERR : WATCH_STDOUT,
 		.to_stdout = 1,
 	};
-	char path[64];
 	json_t *end;
 
-	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
-	if (call_ask(cli, call, "GET", path, NULL) != 0)
+	if (call_ask_task(cli, call, id) != 0)
 		return CLI_FAILED;
 	if (json_object_get(call->json, "indices") && cli->operand_count == 1)
 		return follow_array(cli, id);

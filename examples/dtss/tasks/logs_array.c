@@ -45,12 +45,10 @@ static int select_task(void *ctx, json_t *task)
 static int select_array(struct selection *s, json_int_t id)
 {
 	struct call call = { .reached = s->listed };
-	char path[64];
 	int rc;
 
 	do {
-		snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
-		rc = call_persist(s->cli, &call, "GET", path, NULL);
+		rc = call_persist_task(s->cli, &call, id);
 		id = task_number(call.json, "retried_by");
 	} while (rc == 0 && id > 0);
 	if (rc == 0 && json_object_get(call.json, "indices"))

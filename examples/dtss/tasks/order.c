@@ -12,12 +12,10 @@ static int look_up(const struct cli *cli, struct ordered_task *task)
 	struct call call = { .quiet = 1 };
 	json_int_t before = task->id;
 	int depends = 0;
-	char path[64];
 
 	do {
 		task->first = before;
-		(void)snprintf(path, sizeof path, "/tasks/%lld", (long long)task->first);
-		if (call_ask(cli, &call, "GET", path, NULL) != 0)
+		if (call_ask_task(cli, &call, task->first) != 0)
 			break;
 		depends |= json_array_size(json_object_get(call.json, "after")) > 0 ||
 			   *task_text(call.json, "after_group");

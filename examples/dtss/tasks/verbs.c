@@ -116,15 +116,13 @@ static int remove_indices(struct cli *cli)
 {
 	struct call call = { .quiet = 1 };
 	int status = CLI_OK;
-	char path[64];
 
 	for (int i = 0; i < cli->operand_count && status == CLI_OK; i++) {
 		json_int_t id = operand_id(cli, cli->operands[i]);
 
-		snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
 		if (id == 0)
 			status = CLI_FAILED;
-		else if (call_ask(cli, &call, "GET", path, NULL) == 0 && json_object_get(call.json, "indices") &&
+		else if (call_ask_task(cli, &call, id) == 0 && json_object_get(call.json, "indices") &&
 			 task_is_final(call.json))
 			status = many_indices(cli, id) == 0 ? CLI_OK : CLI_FAILED;
 	}

@@ -130,11 +130,9 @@ static void see_task(struct wait *w, json_int_t id, json_t *task)
 /* Leaves it in w->call. 0, or -1: told, and there is no use in going on. */
 static int look_at(struct wait *w, json_int_t id)
 {
-	char path[64];
 	int rc;
 
-	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
-	rc = call_persist(w->cli, &w->call, "GET", path, NULL);
+	rc = call_persist_task(w->cli, &w->call, id);
 	if (cell_failed(w, cell_of(id)))
 		return 0;
 	see_task(w, id, rc == 0 ? w->call.json : NULL);

@@ -10,11 +10,9 @@
 static int was_retried(const struct cli *cli, json_int_t id)
 {
 	struct call call = { .quiet = 1, .reached = 1 };
-	char path[64];
 	int retried;
 
-	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
-	retried = call_persist(cli, &call, "GET", path, NULL) == 0 && task_number(call.json, "retried_by") > 0;
+	retried = call_persist_task(cli, &call, id) == 0 && task_number(call.json, "retried_by") > 0;
 	call_fini(&call);
 	return retried;
 }
@@ -40,15 +38,13 @@ int wait_as_meant(const struct cli *cli, const json_t *task, struct wait_meant *
 {
 	json_int_t culprit = task_number(task, "culprit");
 	struct call call = { .quiet = 1, .reached = 1 };
-	char path[64];
 
 	if (strcmp(task_text(task, "state"), "skipped") != 0 || culprit <= 0)
 		return group_is_unused_handler(task);
 	if (last->culprit == culprit)
 		return last->meant;
-	snprintf(path, sizeof path, "/tasks/%lld", (long long)culprit);
 	last->culprit = culprit;
-	last->meant = call_persist(cli, &call, "GET", path, NULL) == 0 &&
+	last->meant = call_persist_task(cli, &call, culprit) == 0 &&
 		      (strcmp(task_text(call.json, "state"), "succeeded") == 0 || group_is_unused_handler(call.json));
 	call_fini(&call);
 	return last->meant;

@@ -70,11 +70,10 @@ static void own_end(const json_t *task, char *buf, size_t cap)
 /* How it failed, behind what the scheduler says; nothing when that is not to be had. */
 static void print_failure(const struct cli *cli, json_int_t id)
 {
-	char path[64], sentence[END_MAX + SENTENCE_MAX], clean[LOG_LINE_MAX];
+	char sentence[END_MAX + SENTENCE_MAX], clean[LOG_LINE_MAX];
 	struct call call = { 0 };
 
-	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
-	if (call_ask(cli, &call, "GET", path, NULL) == 0) {
+	if (call_ask_task(cli, &call, id) == 0) {
 		(void)task_status(call.json, sentence, sizeof sentence);
 		if (!sentence[0])
 			own_end(call.json, sentence, sizeof sentence);
@@ -88,11 +87,10 @@ static void print_failure(const struct cli *cli, json_int_t id)
 /* A task can succeed although something went wrong, such as an out-of-memory kill of a child process. */
 static void print_remark(const struct cli *cli, json_int_t id)
 {
-	char path[64], remark[SENTENCE_MAX] = "", clean[LOG_LINE_MAX];
+	char remark[SENTENCE_MAX] = "", clean[LOG_LINE_MAX];
 	struct call call = { .quiet = 1 };
 
-	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
-	if (call_ask(cli, &call, "GET", path, NULL) == 0)
+	if (call_ask_task(cli, &call, id) == 0)
 		task_remark(call.json, remark, sizeof remark);
 	log_escape(clean, sizeof clean, remark);
 	printf("%s%s", clean[0] ? "; " : "", clean);
@@ -109,10 +107,8 @@ static void print_culprit(const struct cli *cli, json_int_t id)
 					       { "quarantined", " was quarantined" } };
 	const char *end = " did not end as required", *state;
 	struct call call = { 0 };
-	char path[64];
 
-	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
-	state = call_ask(cli, &call, "GET", path, NULL) == 0 ? task_text(call.json, "state") : "";
+	state = call_ask_task(cli, &call, id) == 0 ? task_text(call.json, "state") : "";
 	for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++)
 		end = strcmp(state, ends[i][0]) == 0 ? ends[i][1] : end;
 	printf(", because task %lld%s", (long long)id, end);

@@ -203,10 +203,9 @@ static int graph_task(struct cli *cli, const char *text)
 {
 	json_int_t id = operand_id(cli, text);
 	struct call call = { 0 };
-	char path[64], group[DTSS_LABEL_VALUE_LEN_MAX + 1] = "";
+	char group[DTSS_LABEL_VALUE_LEN_MAX + 1] = "";
 
-	snprintf(path, sizeof path, "/tasks/%lld", (long long)id);
-	if (id == 0 || call_ask(cli, &call, "GET", path, NULL) != 0) {
+	if (id == 0 || call_ask_task(cli, &call, id) != 0) {
 		call_fini(&call);
 		return CLI_FAILED;
 	}
