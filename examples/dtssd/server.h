@@ -182,6 +182,7 @@ struct route {
 	const struct json_shape *takes; /* the body; NULL: none, or no JSON */
 	const struct json_shape *gives; /* the answer; NULL: no JSON */
 	enum route_rule rule;
+	uint32_t verb; /* the operation, if the handler serves several routes; gRPC cannot select such a route */
 };
 
 extern const struct route routes[];
@@ -334,11 +335,7 @@ void api_v1_schedule(struct exchange *x);
 void api_v1_workers(struct exchange *x);
 void api_tasks_submit(struct exchange *x);
 void api_tasks_list(struct exchange *x);
-void api_tasks_cancel(struct exchange *x);
-void api_tasks_retry(struct exchange *x);
-void api_tasks_hold(struct exchange *x);
-void api_tasks_release(struct exchange *x);
-void api_tasks_remove(struct exchange *x);
+void api_tasks_verb(struct exchange *x);
 void api_task_get(struct exchange *x);
 void api_task_log(struct exchange *x);
 void api_task_input(struct exchange *x);
@@ -350,10 +347,7 @@ void api_task_retry(struct exchange *x);
 void api_task_hold(struct exchange *x);
 void api_task_release(struct exchange *x);
 void api_workers_list(struct exchange *x);
-void api_worker_drain(struct exchange *x);
-void api_worker_cordon(struct exchange *x);
-void api_worker_uncordon(struct exchange *x);
-void api_worker_forget(struct exchange *x);
+void api_worker_verb(struct exchange *x);
 void api_worker_poll(struct exchange *x);
 void api_worker_log(struct exchange *x);
 void api_worker_input(struct exchange *x);
@@ -361,12 +355,9 @@ void api_worker_result(struct exchange *x);
 void api_worker_steps(struct exchange *x);
 void api_schedules_put(struct exchange *x);
 void api_schedules_list(struct exchange *x);
-void api_schedule_get(struct exchange *x);
+void api_schedule_verb(struct exchange *x);
 void api_schedule_get_zone(struct exchange *x);
 extern const struct json_shape api_schedule_zone;
-void api_schedule_remove(struct exchange *x);
-void api_schedule_pause(struct exchange *x);
-void api_schedule_resume(struct exchange *x);
 void api_schedule_fire(struct exchange *x);
 void api_schedule_file(struct exchange *x);
 void api_signal(struct exchange *x);

@@ -63,9 +63,8 @@ static void one_answered(struct exchange *x, const struct dtss_answer *answer)
 
 static void all_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	struct groups all = { answer->u.groups.groups, answer->u.groups.count, NULL };
+	struct groups all = { answer->u.groups.groups, answer->u.groups.count, merged_answer(x).cursor };
 
-	all.next = merged_answer(x).cursor;
 	if (answer->u.groups.more && !all.next)
 		all.next = all.groups[all.count - 1].name;
 	reply_object(x, MHD_HTTP_OK, &api_group_page, &all);

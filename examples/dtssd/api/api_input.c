@@ -132,9 +132,7 @@ void api_worker_input(struct exchange *x)
 {
 	struct take *take = exchange_state(x, sizeof *take, free);
 
-	if (!take)
-		return;
-	if (exchange_query(x, take) != 0 || log_of_another(x, take->task, take->fence))
+	if (!take || exchange_query(x, take) != 0 || log_of_another(x, take->task, take->fence))
 		return;
 	take->until_ns = x->server->now.mono_ns + INPUT_WAIT_MS * NS_PER_MS;
 	x->task = take->task.v;

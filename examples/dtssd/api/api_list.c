@@ -127,9 +127,7 @@ void api_tasks_list(struct exchange *x)
 	struct dtss_request last = { .type = DTSS_REQUEST_GET };
 	struct listing *l = exchange_state(x, sizeof *l, free);
 
-	if (!l)
-		return;
-	if (read_query(x, l) != 0)
+	if (!l || read_query(x, l) != 0)
 		return;
 	last.u.task.v = l->query.after;
 	if (l->query.after && (l->query.since_ns || l->query.until_ns))

@@ -158,47 +158,20 @@ static int many_after(struct exchange *x, const char *text, struct many *m)
 	return 0;
 }
 
-static void many(struct exchange *x, uint32_t verb)
+void api_tasks_verb(struct exchange *x)
 {
 	struct many *m = exchange_state(x, sizeof *m, free);
 	struct dtss_request request = { .type = DTSS_REQUEST_MANY };
 	struct many_query query = { 0 };
 
-	if (!m)
-		return;
-	if (exchange_query(x, &query) != 0 || many_check(x, &query) != 0 ||
+	if (!m || exchange_query(x, &query) != 0 || many_check(x, &query) != 0 ||
 	    listing_read(x, &query.filters, &m->listing) != 0 || many_after(x, query.after, m) != 0)
 		return;
 	m->many.size = sizeof m->many;
-	m->many.verb = verb;
+	m->many.verb = x->route->verb;
 	m->many.flags = query.dry_run ? DTSS_MANY_COUNT : 0;
 	m->many.query = &m->listing.query;
 	request.u.many = &m->many;
 	request.cursor = m->listing.cursor;
 	exchange_fetch(x, &request, many_answered);
-}
-
-void api_tasks_cancel(struct exchange *x)
-{
-	many(x, DTSS_REQUEST_CANCEL);
-}
-
-void api_tasks_retry(struct exchange *x)
-{
-	many(x, DTSS_REQUEST_RETRY);
-}
-
-void api_tasks_hold(struct exchange *x)
-{
-	many(x, DTSS_REQUEST_HOLD);
-}
-
-void api_tasks_release(struct exchange *x)
-{
-	many(x, DTSS_REQUEST_RELEASE);
-}
-
-void api_tasks_remove(struct exchange *x)
-{
-	many(x, DTSS_REQUEST_REMOVE);
 }

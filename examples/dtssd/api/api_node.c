@@ -18,9 +18,8 @@ static const char *durability_name(uint32_t durability)
 
 static void stats_answered(struct exchange *x, const struct dtss_answer *answer)
 {
-	struct dtss_stats stats;
+	struct dtss_stats stats = *answer->u.stats;
 
-	stats = *answer->u.stats;
 	if (x->state) /* of cell_page_survey() */
 		stats.seq = x->server->merged->latest;
 	reply_object(x, MHD_HTTP_OK, &json_stats, &stats);

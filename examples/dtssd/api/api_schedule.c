@@ -164,8 +164,9 @@ static void all_answered(struct exchange *x, const struct dtss_answer *answer)
 		reply_object(x, MHD_HTTP_OK, &api_schedule_page, &all);
 }
 
-static void ask(struct exchange *x, uint32_t what)
+void api_schedule_verb(struct exchange *x)
 {
+	const uint32_t what = x->route->verb;
 	const struct dtss_schedule_request schedule = { .size = sizeof schedule, .what = what, .name = x->segment };
 	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &schedule };
 
@@ -295,32 +296,12 @@ void api_schedules_list(struct exchange *x)
 	exchange_ask(x, &request, all_answered);
 }
 
-void api_schedule_get(struct exchange *x)
-{
-	ask(x, DTSS_SCHEDULE_GET);
-}
-
 void api_schedule_get_zone(struct exchange *x)
 {
 	const struct dtss_schedule_request get = { .size = sizeof get, .what = DTSS_SCHEDULE_GET, .name = x->segment };
 	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &get };
 
 	exchange_ask(x, &request, zone_answered);
-}
-
-void api_schedule_remove(struct exchange *x)
-{
-	ask(x, DTSS_SCHEDULE_REMOVE);
-}
-
-void api_schedule_pause(struct exchange *x)
-{
-	ask(x, DTSS_SCHEDULE_PAUSE);
-}
-
-void api_schedule_resume(struct exchange *x)
-{
-	ask(x, DTSS_SCHEDULE_RESUME);
 }
 
 void api_schedule_fire(struct exchange *x)

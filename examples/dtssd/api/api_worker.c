@@ -79,31 +79,11 @@ static void verb_answered(struct exchange *x, const struct dtss_answer *answer)
 	reply_refusal(x, answer, what);
 }
 
-static void worker_verb(struct exchange *x, uint32_t type)
+void api_worker_verb(struct exchange *x)
 {
-	struct dtss_request request = { .type = type, .u.worker = x->segment };
+	struct dtss_request request = { .type = x->route->verb, .u.worker = x->segment };
 
 	exchange_ask(x, &request, verb_answered);
-}
-
-void api_worker_drain(struct exchange *x)
-{
-	worker_verb(x, DTSS_REQUEST_DRAIN);
-}
-
-void api_worker_cordon(struct exchange *x)
-{
-	worker_verb(x, DTSS_REQUEST_CORDON);
-}
-
-void api_worker_uncordon(struct exchange *x)
-{
-	worker_verb(x, DTSS_REQUEST_UNCORDON);
-}
-
-void api_worker_forget(struct exchange *x)
-{
-	worker_verb(x, DTSS_REQUEST_FORGET);
 }
 
 /* ---- for agents ---- */
