@@ -46,6 +46,21 @@ void gateway_query(struct call *call, struct forward forward, const char *skip)
 	text_fini(&query.values);
 }
 
+void gateway_body(struct call *call, struct forward forward, const ProtobufCMessage *message, const char *name)
+{
+	struct text json = { 0 };
+	struct problem p;
+
+	if (request_body(message, name, &json, &p) == 0) {
+		forward.body = json.bytes;
+		forward.body_len = json.len;
+		call_forward(call, &forward);
+	} else {
+		call_fail(call, &p);
+	}
+	text_fini(&json);
+}
+
 void gateway_task(struct call *call, struct forward forward, uint64_t id)
 {
 	char segment[24];

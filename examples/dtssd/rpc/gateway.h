@@ -8,6 +8,8 @@
 
 /* Forwards a request whose query parameters are the fields of the call's message, except the field named skip. */
 void gateway_query(struct call *call, struct forward forward, const char *skip);
+/* Forwards a request whose body is the named field of message, or the whole message if name is NULL. */
+void gateway_body(struct call *call, struct forward forward, const ProtobufCMessage *message, const char *name);
 /* Forwards a request about the task in the message's field "id". */
 void gateway_task(struct call *call, struct forward forward, uint64_t id);
 /* Ends the call if the handler has reported an error. */

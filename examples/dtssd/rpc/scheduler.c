@@ -309,17 +309,7 @@ static void what_if_replied(struct call *call, const struct forward_reply *reply
 
 static void rpc_what_if(struct call *call, const ProtobufCMessage *message)
 {
-	struct text json = { 0 };
-	struct problem p;
-
-	if (request_body(message, NULL, &json, &p) != 0)
-		call_fail(call, &p);
-	else
-		call_forward(call, &(struct forward){ .handle = api_what_if,
-						      .body = json.bytes,
-						      .body_len = json.len,
-						      .replied = what_if_replied });
-	text_fini(&json);
+	gateway_body(call, (struct forward){ .handle = api_what_if, .replied = what_if_replied }, message, NULL);
 }
 
 #define METHOD(name, request, start, flags)                                                                            \

@@ -4,27 +4,17 @@
 #include <dtss/v1/scheduler.pb-c.h>
 #include "dtssd/api/api_share.h"
 #include "dtssd/rpc/gateway.h"
-#include "dtssd/rpc/request.h"
 #include "dtssd/summary/summary.h"
 
 /* The field settings of the request becomes the body. */
 static void forward_settings(struct call *call, struct forward forward, const char *name_field, int has_settings)
 {
-	struct text json = { 0 };
-	struct problem p;
-
-	if (!forward.segment[0]) {
+	if (!forward.segment[0])
 		gateway_invalid(call, name_field, "a name");
-	} else if (!has_settings) {
+	else if (!has_settings)
 		gateway_invalid(call, "settings", "at least one setting to change");
-	} else if (request_body(call->request, "settings", &json, &p) != 0) {
-		call_fail(call, &p);
-	} else {
-		forward.body = json.bytes;
-		forward.body_len = json.len;
-		call_forward(call, &forward);
-	}
-	text_fini(&json);
+	else
+		gateway_body(call, forward, call->request, "settings");
 }
 
 static void queues_replied(struct call *call, const struct forward_reply *reply)
