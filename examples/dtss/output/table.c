@@ -104,3 +104,18 @@ void table_print(struct table *t)
 	t->cells = NULL;
 	t->count = t->cap = 0;
 }
+
+const char *table_join(char *buf, size_t cap, const json_t *array)
+{
+	size_t len = 0, i;
+	const json_t *one;
+
+	buf[0] = '\0';
+	json_array_foreach (array, i, one) {
+		const char *text = json_string_value(one);
+
+		if (len < cap)
+			len += (size_t)snprintf(buf + len, cap - len, "%s%s", i ? "," : "", text ? text : "");
+	}
+	return buf;
+}

@@ -16,6 +16,8 @@ struct table {
 
 /* The texts may be a stranger's; "" becomes "-". For programs the line is printed at once. */
 void table_add(struct table *t, const char *const *texts);
+/* Writes the strings of an array as one cell, separated by commas. Returns buf. */
+const char *table_join(char *buf, size_t cap, const json_t *array);
 /* Prints what is left to print, and empties it. */
 void table_print(struct table *t);
 

@@ -45,18 +45,10 @@ static void show_index(const struct column *column, const json_t *task, int peop
 		show_text(column, task, people, buf, cap);
 }
 
-static void show_indices(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+static void show_plain(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
 {
-	(void)column;
 	(void)people;
-	indices_far(task, buf, cap);
-}
-
-static void show_progress(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
-{
-	(void)column;
-	(void)people;
-	task_progress(task, buf, cap);
+	column->text(task, buf, cap);
 }
 
 static void show_time(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
@@ -107,24 +99,13 @@ static void show_tries(const struct column *column, const json_t *task, int peop
 	snprintf(buf, cap, "%zu", json_array_size(json_object_get(task, column->member)));
 }
 
-static void show_cause(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+static void cause_text(const json_t *task, char *buf, size_t cap)
 {
-	(void)column;
-	(void)people;
 	snprintf(buf, cap, "%s", task_cause(task));
 }
 
-static void show_end(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+static void reason_text(const json_t *task, char *buf, size_t cap)
 {
-	(void)column;
-	(void)people;
-	task_end(task, buf, cap);
-}
-
-static void show_reason(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
-{
-	(void)column;
-	(void)people;
 	task_remark(task, buf, cap);
 	if (task_words(task)[0])
 		snprintf(buf, cap, "%s", task_words(task));
@@ -290,37 +271,37 @@ static void key_span(const struct column *column, const json_t *task, char *buf,
 }
 
 static const struct column columns[] = {
-	{ "id", "ID", show_id, key_number, "id", NULL },
-	{ "state", "STATE", show_text, NULL, "state", NULL },
-	{ "name", "NAME", show_name, NULL, "name", NULL },
-	{ "queue", "QUEUE", show_text, NULL, "queue", NULL },
-	{ "worker", "WORKER", show_text, NULL, "worker", NULL },
-	{ "tries", "TRIES", show_tries, key_number, "attempts", NULL },
-	{ "age", "AGE", show_span, key_span, "created_at", NULL },
-	{ "runtime", "RUNTIME", show_span, key_span, "started_at", "finished_at" },
-	{ "end", "END", show_end, NULL, NULL, NULL },
-	{ "waits", "WAITS FOR", show_waits, NULL, "after", NULL },
-	{ "created", "CREATED", show_time, key_text, "created_at", NULL },
-	{ "started", "STARTED", show_time, key_text, "started_at", NULL },
-	{ "finished", "FINISHED", show_time, key_text, "finished_at", NULL },
-	{ "reason", "REASON", show_reason, NULL, NULL, NULL },
+	{ "id", "ID", show_id, key_number, .member = "id" },
+	{ "state", "STATE", show_text, .member = "state" },
+	{ "name", "NAME", show_name, .member = "name" },
+	{ "queue", "QUEUE", show_text, .member = "queue" },
+	{ "worker", "WORKER", show_text, .member = "worker" },
+	{ "tries", "TRIES", show_tries, key_number, .member = "attempts" },
+	{ "age", "AGE", show_span, key_span, .member = "created_at" },
+	{ "runtime", "RUNTIME", show_span, key_span, .member = "started_at", .until = "finished_at" },
+	{ "end", "END", show_plain, .text = task_end },
+	{ "waits", "WAITS FOR", show_waits, .member = "after" },
+	{ "created", "CREATED", show_time, key_text, .member = "created_at" },
+	{ "started", "STARTED", show_time, key_text, .member = "started_at" },
+	{ "finished", "FINISHED", show_time, key_text, .member = "finished_at" },
+	{ "reason", "REASON", show_plain, .text = reason_text },
 	/* up to here for programs, which count them: new ones go behind these */
-	{ "command", "COMMAND", show_command, NULL, "argv", NULL },
-	{ "labels", "LABELS", show_many, NULL, "labels", NULL },
-	{ "tags", "TAGS", show_many, NULL, "tags", NULL },
-	{ "key", "KEY", show_text, NULL, "key", NULL },
-	{ "priority", "PRIORITY", show_number, key_number, "priority", NULL },
-	{ "cause", "CAUSE", show_cause, NULL, "cause", NULL },
-	{ "retry_of", "RETRY OF", show_number, key_number, "retry_of", NULL },
-	{ "retried_by", "RETRIED BY", show_number, key_number, "retried_by", NULL },
-	{ "indices", "INDICES", show_indices, NULL, "indices", NULL },
-	{ "index", "INDEX", show_index, key_index, "array", NULL },
-	{ "owner", "OWNER", show_text, NULL, "owner", NULL },
-	{ "image", "IMAGE", show_text, NULL, "image", NULL },
-	{ "progress", "PROGRESS", show_progress, NULL, "progress", NULL },
-	{ "snoozes", "SNOOZES", show_number, key_number, "snoozes", NULL },
-	{ "peak_memory", "PEAK MEMORY", show_usage, key_usage, "peak_memory", NULL },
-	{ "cpu_time", "CPU TIME", show_usage, key_usage, "cpu_ms", NULL },
+	{ "command", "COMMAND", show_command, .member = "argv" },
+	{ "labels", "LABELS", show_many, .member = "labels" },
+	{ "tags", "TAGS", show_many, .member = "tags" },
+	{ "key", "KEY", show_text, .member = "key" },
+	{ "priority", "PRIORITY", show_number, key_number, .member = "priority" },
+	{ "cause", "CAUSE", show_plain, .text = cause_text },
+	{ "retry_of", "RETRY OF", show_number, key_number, .member = "retry_of" },
+	{ "retried_by", "RETRIED BY", show_number, key_number, .member = "retried_by" },
+	{ "indices", "INDICES", show_plain, .text = indices_far },
+	{ "index", "INDEX", show_index, key_index, .member = "array" },
+	{ "owner", "OWNER", show_text, .member = "owner" },
+	{ "image", "IMAGE", show_text, .member = "image" },
+	{ "progress", "PROGRESS", show_plain, .text = task_progress },
+	{ "snoozes", "SNOOZES", show_number, key_number, .member = "snoozes" },
+	{ "peak_memory", "PEAK MEMORY", show_usage, key_usage, .member = "peak_memory" },
+	{ "cpu_time", "CPU TIME", show_usage, key_usage, .member = "cpu_ms" },
 };
 
 #define PLAIN "id,state,name,queue,worker,tries,age,runtime,end,waits,created,started,finished,reason"

@@ -12,8 +12,9 @@ struct column {
 	void (*show)(const struct column *column, const json_t *task, int people, char *buf, size_t cap);
 	/* A text that sorts byte by byte as the column does; NULL: show's own. */
 	void (*key)(const struct column *column, const json_t *task, char *buf, size_t cap);
-	const char *member; /* of the task in the API, for the two */
-	const char *until;  /* of a span: its end */
+	const char *member;                                      /* of the task in the API, for the two */
+	const char *until;                                       /* of a span: its end */
+	void (*text)(const json_t *task, char *buf, size_t cap); /* of a column that needs only the task */
 };
 
 /* "id,-runtime": a minus is for the columns to sort by. NULL, or what is wrong; that may be in sentence, which has room. */

@@ -17,21 +17,6 @@ static const char *number_text(char *buf, size_t cap, json_int_t number)
 
 /* ---- workers ---- */
 
-static const char *join(char *buf, size_t cap, const json_t *array)
-{
-	size_t len = 0, i;
-	const json_t *one;
-
-	buf[0] = '\0';
-	json_array_foreach (array, i, one) {
-		const char *text = json_string_value(one);
-
-		if (len < cap)
-			len += (size_t)snprintf(buf + len, cap - len, "%s%s", i ? "," : "", text ? text : "");
-	}
-	return buf;
-}
-
 /* "2 cpus, 7.8G mem, gpu=2": each as the option of dtss run has it. */
 static const char *resources_text(char *buf, size_t cap, const json_t *resources)
 {
@@ -69,7 +54,7 @@ static const char *queues_text(char *buf, size_t cap, const json_t *worker)
 {
 	const json_t *queues = json_object_get(worker, "queues");
 
-	return queues ? join(buf, cap, queues) : "(all)";
+	return queues ? table_join(buf, cap, queues) : "(all)";
 }
 
 const char *worker_status_text(const json_t *worker, char *buf, size_t cap)
@@ -114,11 +99,11 @@ int command_workers(struct cli *cli)
 		task_span(worker, "last_seen_at", NULL, seen, sizeof seen);
 		table_add(&t, (const char *[]){
 				      task_text(worker, "name"), status, used, slots,
-				      join(tags, sizeof tags, json_object_get(worker, "tags")),
+				      table_join(tags, sizeof tags, json_object_get(worker, "tags")),
 				      task_text(worker, "address"), seen,
 				      resources_text(resources, sizeof resources, json_object_get(worker, "resources")),
 				      queues_text(queues, sizeof queues, worker),
-				      join(containers, sizeof containers, json_object_get(worker, "containers")),
+				      table_join(containers, sizeof containers, json_object_get(worker, "containers")),
 				      json_is_true(json_object_get(worker, "enforce")) ? "mem,cpus" : "",
 				      number_text(cell, sizeof cell, task_number(worker, "cell")) });
 	}

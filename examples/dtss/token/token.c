@@ -75,19 +75,6 @@ int command_token_create(struct cli *cli)
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }
 
-static const char *joined(const json_t *names, char text[NAMES_TEXT_MAX])
-{
-	size_t len = 0;
-
-	text[0] = '\0';
-	for (size_t i = 0; i < json_array_size(names) && len < NAMES_TEXT_MAX; i++) {
-		const char *name = json_string_value(json_array_get(names, i));
-
-		len += (size_t)snprintf(text + len, NAMES_TEXT_MAX - len, "%s%s", i ? "," : "", name ? name : "");
-	}
-	return text;
-}
-
 static void print_tokens(const struct cli *cli, const json_t *tokens)
 {
 	struct table table = { cli, { "NAME", "ROLE", "STATE", "QUEUES", "RUN-AS", "EXPIRES" }, .columns = 6 };
@@ -98,8 +85,8 @@ static void print_tokens(const struct cli *cli, const json_t *tokens)
 		const char *cells[] = { task_text(token, "name"),
 					task_text(token, "role"),
 					task_text(token, "state"),
-					joined(json_object_get(token, "queues"), queues),
-					joined(json_object_get(token, "run_as"), users),
+					table_join(queues, sizeof queues, json_object_get(token, "queues")),
+					table_join(users, sizeof users, json_object_get(token, "run_as")),
 					cli->terminal ? when : task_text(token, "expires") };
 
 		task_when(token, "expires", when, sizeof when);
