@@ -3,7 +3,7 @@
 
 # The pure modules do no I/O and read no clock. Files named posix*.c and lib/runtime use the operating system.
 core_sources := $(sort $(wildcard lib/base/*.c)) $(call under,$(addprefix lib/,cron codec core agent schedule),*.c)
-lib_sources := $(filter-out lib/sim/% lib/tls/% lib/store/replicated/% $(foreach b,$(backends),lib/store/$(b)/%),$(call under,lib,*.c))
+lib_sources := $(filter-out lib/sim/% lib/tls/% $(foreach b,$(backends) replicated threaded,lib/store/$(b)/%),$(call under,lib,*.c))
 posix_sources := $(filter lib/runtime/% $(call under,lib,posix*.c),$(lib_sources))
 lib_objects := $(call objects,$(lib_sources))
 
@@ -36,8 +36,8 @@ $(BUILD)/%.a:
 # Tests and our own programs link the archives in $(BUILD)/private, which keep the original names.
 binutil = $(shell $(CC) -print-prog-name=$(1)) # asks the compiler, to support cross builds
 $(BUILD)/private/libdtss.a: $(lib_objects)
-# An adapter's copy of the SQLite store is private too, and gets a prefix of its own, so that it links beside the original.
-$(foreach b,$(backends),$(if $(replicated_$(b)),$(eval $(BUILD)/libdtss-$(b).a: own := $(b)_)))
+# A backend's copies of shared code are private too, and get a prefix of their own, so that they link beside the originals.
+$(foreach b,$(backends),$(eval $(BUILD)/libdtss-$(b).a: own := $(b)_))
 $(patsubst %,$(BUILD)/%.a,libdtss libdtss-sim libdtss-tls $(backends:%=libdtss-%)): $(BUILD)/%.a: $(BUILD)/private/%.a
 	$(call say,NAMES $@)
 	$(quiet)$(call binutil,nm) -g --defined-only $< | awk 'NF == 3 && $$3 !~ /^(dtss_$(own)|_)/ { print $$3, "dtss_private_$(own)" $$3 }' >$<.names
@@ -92,19 +92,25 @@ $(BUILD)/dtss.h: lib/amalgamate.awk include/dtss.h $(wildcard include/dtss/*.h)
 
 # ---- libdtss-NAME for each optional backend -----------------------------------------------------------------------
 
-# A backend that sets replicated_NAME is an adapter of lib/store/replicated. Its library contains a private copy of that
-# directory and of the SQLite store, so needs_NAME must include libzstd and sqlite3.
+# libdtss exports no private function, so each backend has its own copy of the code that it shares with others.
+# A backend that sets threaded_NAME gets lib/store/threaded. One that sets replicated_NAME is an adapter of
+# lib/store/replicated. It also gets that directory and the SQLite store, so needs_NAME must include libzstd and sqlite3.
+threaded_objects := $(call objects,$(call under,lib/store/threaded,*.c))
 replicated_objects := $(call objects,$(call under,lib/store/replicated lib/store/sqlite,*.c))
+$(threaded_objects): C99 := $(C11)
 $(replicated_objects): C99 := $(C11) $(call package_cflags,sqlite3) $(call package_cflags,libzstd)
+is_threaded = $(threaded_$(1))$(replicated_$(1))
+shared_objects = $(if $(filter $(1),$(backends)),$(call objects,lib/base/keep.c)) \
+	$(if $(is_threaded),$(threaded_objects)) $(if $(replicated_$(1)),$(replicated_objects))
 
-$(BUILD)/private/libdtss-replicated.a: $(call objects,$(call under,lib/store/replicated,*.c)) # for its own tests
+$(BUILD)/private/libdtss-replicated.a: $(call objects,$(call under,lib/store/replicated,*.c)) $(threaded_objects) # for its own tests
 
 define backend_rules
 missing_$(1) := $(strip $(call missing,$(needs_$(1))))
 $(2): C99 := $(C11) $(cflags_$(1)) $(call package_cflags,$(needs_$(1)))
-$(BUILD)/private/libdtss-$(1).a: $(2) $(if $(replicated_$(1)),$(replicated_objects))
-$(BUILD)/libdtss-$(1).so.$(version): LIBS := $(call package_libs,$(needs_$(1))) $(if $(replicated_$(1)),-pthread)
-$(BUILD)/libdtss-$(1).so.$(version): $(2) $(if $(replicated_$(1)),$(replicated_objects)) $(BUILD)/libdtss.so
+$(BUILD)/private/libdtss-$(1).a: $(2) $(shared_objects)
+$(BUILD)/libdtss-$(1).so.$(version): LIBS := $(call package_libs,$(needs_$(1))) $(if $(is_threaded),-pthread)
+$(BUILD)/libdtss-$(1).so.$(version): $(2) $(shared_objects) $(BUILD)/libdtss.so
 endef
 $(foreach b,$(backends),$(eval $(call backend_rules,$(b),$(call objects,$(call under,lib/store/$(b),*.c)))))
 

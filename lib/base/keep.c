@@ -63,10 +63,10 @@ static void *keep_from(unsigned char *room, size_t room_size, size_t used, size_
 	if (at > room_size || size > room_size - at)
 		return NULL;
 	*ret_used = at + size;
-	return memset(room + at, 0, size);
+	return room + at;
 }
 
-void *keep_take(struct keep *k, size_t size)
+static void *keep_room(struct keep *k, size_t size)
 {
 	size_t used = k->near_used;
 	void *taken = NULL;
@@ -90,6 +90,13 @@ void *keep_take(struct keep *k, size_t size)
 	return taken;
 }
 
+void *keep_take(struct keep *k, size_t size)
+{
+	void *taken = keep_room(k, size);
+
+	return taken != NULL ? memset(taken, 0, size) : NULL;
+}
+
 void *keep_array(struct keep *k, size_t count, size_t element)
 {
 	DTSS_ASSERT(element > 0);
@@ -102,11 +109,9 @@ void *keep_array(struct keep *k, size_t count, size_t element)
 
 void *keep_bytes(struct keep *k, const void *data, size_t len)
 {
-	void *copy = keep_take(k, len);
+	void *copy = keep_room(k, len);
 
-	if (copy != NULL)
-		memcpy(copy, data, len);
-	return copy;
+	return copy != NULL ? memcpy(copy, data, len) : NULL;
 }
 
 const char *keep_string(struct keep *k, const char *text)

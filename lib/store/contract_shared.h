@@ -7,51 +7,6 @@
 
 /* Further rules of the store contract, for stores that several schedulers share. */
 
-/* Copies a structure that starts with its size. Returns 0 if src is too short, or is newer and sets an unknown field. */
-static inline int contract_import(void *dst, size_t dst_size, const void *src, size_t min_size)
-{
-	size_t size, i;
-
-	if (src == NULL)
-		return 0;
-	memcpy(&size, src, sizeof size);
-	for (i = dst_size; i < size; i++)
-		if (((const unsigned char *)src)[i] != 0)
-			return 0;
-	memset(dst, 0, dst_size);
-	memcpy(dst, src, size < dst_size ? size : dst_size);
-	memcpy(dst, &dst_size, sizeof dst_size);
-	return size >= min_size;
-}
-
-/* Adds the size of the text, with its NUL, to *size. DTSS_E_INVALID, DTSS_E_TOO_BIG. */
-static inline int contract_check_text(const char *text, size_t min, size_t max, size_t *size)
-{
-	size_t len = text != NULL ? strlen(text) : 0;
-
-	*size += len + 1;
-	return len < min ? DTSS_E_INVALID : len > max ? DTSS_E_TOO_BIG : DTSS_OK;
-}
-
-static inline int contract_check_registration(const struct dtss_registration *r, size_t *size)
-{
-	int error = r->setting_count > DTSS_SETTINGS_MAX        ? DTSS_E_TOO_BIG :
-		    r->setting_count > 0 && r->settings == NULL ? DTSS_E_INVALID :
-								  DTSS_OK;
-	size_t i;
-
-	if (error == DTSS_OK && r->member != NULL)
-		error = contract_check_text(r->member->holder, 1, DTSS_NAME_LEN_MAX, size);
-	if (error == DTSS_OK && r->member != NULL)
-		error = contract_check_text(r->member->url, 0, DTSS_MEMBER_URL_MAX, size);
-	for (i = 0; i < r->setting_count && error == DTSS_OK; i++) {
-		error = contract_check_text(r->settings[i].name, 1, DTSS_NAME_LEN_MAX, size);
-		if (error == DTSS_OK)
-			error = contract_check_text(r->settings[i].value, 0, DTSS_SETTING_LEN_MAX, size);
-	}
-	return error;
-}
-
 /* The value of the column member.state. Its upper half holds the wall clock; release 0.3 reads only the lower half. */
 static inline uint64_t contract_member_state(const struct dtss_member *m)
 {

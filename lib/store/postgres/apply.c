@@ -58,19 +58,19 @@ void pg_batches_free(struct pg_batches *batches)
 static void add_events(struct pg_params *params, const struct pg_batches *batches)
 {
 	struct pg_param *seqs = pg_array(params, PG_INT8), *events = pg_array(params, PG_BYTEA);
-	struct pg_buf encoded = { 0 };
+	struct buffer encoded = { 0 };
 
 	for (size_t i = 0; i < batches->count; i++) {
 		struct dtss_batch batch = *batches->list[i];
 
 		batch.record_count = 0;
 		encoded.len = 0;
-		pg_buf_add_batch(&encoded, &batch);
+		buffer_add_batch(&encoded, &batch);
 		pg_array_int(seqs, batch.last_seq);
 		pg_array_bytes(events, encoded.data, encoded.len);
 	}
 	events->buf.failed |= encoded.failed;
-	pg_buf_free(&encoded);
+	buffer_free(&encoded);
 }
 
 static int apply(struct pg_conn *conn, const struct pg_batches *batches, struct pg_applied *applied)

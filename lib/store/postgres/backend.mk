@@ -2,5 +2,6 @@
 # See lib/store/sqlite/backend.mk.
 
 backends += postgres
+threaded_postgres := yes
 needs_postgres := libpq
 PACKAGES_deps += libpq-dev

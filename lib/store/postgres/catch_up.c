@@ -15,7 +15,7 @@ uint64_t pg_apply_due_ms(const struct pg_store *s)
 {
 	uint64_t delay_ms = s->backlog < BUSY_BYTES ? APPLY_DELAY_MS : s->backlog < PG_APPLY_BYTES ? BUSY_DELAY_MS : 0;
 
-	if (s->fatal != 0)
+	if (s->base.fatal != 0)
 		return 0;
 	if (s->behind_ms != 0)
 		return s->behind_ms + delay_ms;
@@ -28,47 +28,47 @@ uint64_t pg_apply_due_ms(const struct pg_store *s)
  */
 int pg_too_far_behind(const struct pg_store *s)
 {
-	return s->backlog > BACKLOG_MAX || (s->backlog >= BUSY_BYTES && pg_now_ms() > s->behind_ms + BEHIND_MS_MAX);
+	return s->backlog > BACKLOG_MAX || (s->backlog >= BUSY_BYTES && lanes_now_ms() > s->behind_ms + BEHIND_MS_MAX);
 }
 
 void pg_note_change(struct pg_store *s, size_t bytes)
 {
 	if (s->behind_ms == 0 || (s->backlog < PG_APPLY_BYTES && s->backlog + bytes >= PG_APPLY_BYTES))
-		(void)pthread_cond_signal(&s->lanes[PG_LANE_READ].wake);
+		(void)pthread_cond_signal(&s->lanes[PG_LANE_READ].base.wake);
 	if (s->behind_ms == 0)
-		s->behind_ms = pg_now_ms();
+		s->behind_ms = lanes_now_ms();
 	s->changes++;
 	s->backlog += bytes;
 }
 
 static void note_progress(struct pg_store *s, size_t bytes)
 {
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	s->backlog -= bytes < s->backlog ? bytes : s->backlog;
-	(void)pthread_cond_broadcast(&s->changed);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_cond_broadcast(&s->base.changed);
+	(void)pthread_mutex_unlock(&s->base.lock);
 }
 
 int pg_catch_up(struct pg_lane *lane, int prunes)
 {
 	struct pg_store *s = lane->store;
 	struct pg_applied applied;
-	uint64_t changes, goal = 0, began_ms = pg_now_ms();
+	uint64_t changes, goal = 0, began_ms = lanes_now_ms();
 	int error;
 
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	changes = s->changes;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	do {
 		error = pg_apply_step(&lane->conn, prunes, &applied);
 		goal = goal != 0 ? goal : applied.newest;
 		if (error == DTSS_OK)
 			note_progress(s, applied.bytes);
 	} while (error == DTSS_OK && applied.seq < goal && applied.seq < applied.newest);
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	s->applied_ms = prunes ? began_ms : s->applied_ms;
 	if (error < 0) {
-		s->behind_ms = pg_now_ms() + APPLY_RETRY_MS;
+		s->behind_ms = lanes_now_ms() + APPLY_RETRY_MS;
 	} else if (s->changes == changes) {
 		s->backlog = 0; /* Another process may have applied some of it. */
 		s->behind_ms = applied.sweeping && s->leading ? began_ms : 0;
@@ -77,7 +77,7 @@ int pg_catch_up(struct pg_lane *lane, int prunes)
 	}
 	if (error == DTSS_OK)
 		s->changes_applied = changes;
-	(void)pthread_cond_broadcast(&s->changed);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_cond_broadcast(&s->base.changed);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return error;
 }

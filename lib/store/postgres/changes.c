@@ -110,19 +110,19 @@ static void add_optional(struct pg_param *array, int present, uint64_t value)
 		pg_array_null(array);
 }
 
-static void add_hash(struct pg_buf *text, uint64_t hash)
+static void add_hash(struct buffer *text, uint64_t hash)
 {
 	char number[24];
 	int len = snprintf(number, sizeof number, "%c%" PRId64, text->len == 0 ? '{' : ',', (int64_t)hash);
 
-	pg_buf_add(text, number, (size_t)len);
+	buffer_add(text, number, (size_t)len);
 }
 
 /* The hashes of labels and dependencies, as the text of an array, because arrays cannot be nested. */
 static int add_labels(struct pg_param *array, const struct words_spec *spec)
 {
 	uint64_t words[WORDS_MAX];
-	struct pg_buf text = { 0 };
+	struct buffer text = { 0 };
 	const uint8_t *ids;
 	size_t count = spec->labels > 0 ? words_labels(spec, words) : 0;
 	int error;
@@ -133,10 +133,10 @@ static int add_labels(struct pg_param *array, const struct words_spec *spec)
 	for (size_t i = 0; i < count; i++)
 		add_hash(&text, word_of_dependency(wire_load64(ids + 8 * i)));
 	if (text.len > 0)
-		pg_buf_add(&text, "}", 1);
+		buffer_add(&text, "}", 1);
 	pg_array_bytes(array, text.data, text.len);
 	error = text.failed ? DTSS_E_NOMEM : DTSS_OK;
-	pg_buf_free(&text);
+	buffer_free(&text);
 	return error;
 }
 

@@ -5,6 +5,7 @@
 #include <libpq-fe.h>
 #include <dtss/error.h>
 #include <dtss/store.h>
+#include "store/threaded/buffer.h"
 
 /*
  * A connection to the store's database, with a bound on every wait. It keeps no session state and names no statement, so it
@@ -16,18 +17,6 @@
 
 /* ---- params.c: binary parameters and results ---- */
 
-struct pg_buf {
-	unsigned char *data;
-	size_t len;
-	size_t cap;
-	int failed; /* out of memory; further bytes are ignored */
-};
-
-unsigned char *pg_buf_room(struct pg_buf *buf, size_t len); /* appends len bytes; NULL: out of memory */
-void pg_buf_add(struct pg_buf *buf, const void *data, size_t len);
-void pg_buf_add_batch(struct pg_buf *buf, const struct dtss_batch *batch);
-void pg_buf_free(struct pg_buf *buf);
-
 enum pg_type { PG_BYTEA = 17, PG_INT8 = 20, PG_TEXT = 25 };
 
 #define PG_PARAMS_MAX 27
@@ -38,7 +27,7 @@ struct pg_param {
 	uint32_t count;   /* of an array's elements */
 	const void *data; /* borrowed; NULL: the value is in buf, or is SQL's NULL if buf has no memory */
 	size_t len;
-	struct pg_buf buf;
+	struct buffer buf;
 };
 
 /* Start with { 0 }, and add parameters in order. */

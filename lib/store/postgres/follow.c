@@ -15,30 +15,31 @@ static void release(struct pg_store *s, struct pg_batches *heir)
 	s->followed_next = 0;
 }
 
-static void take(struct pg_store *s, struct pg_op *o)
+static void take(struct pg_store *s, struct lane_op *o)
 {
 	o->done.u.batch = s->followed.list[s->followed_next++];
 	if (s->followed_next == s->followed.count)
-		release(s, &o->batches);
+		release(s, &pg_op_of(o)->batches);
 }
 
-int pg_follow_cached(struct pg_store *s, struct pg_op *o)
+int pg_follow_cached(struct lane_store *store, struct lane_op *o)
 {
+	struct pg_store *s = (struct pg_store *)store;
 	const struct pg_lane *lane = &s->lanes[PG_LANE_FOLLOW];
 
-	if (pg_op_lane(o->op.type) != PG_LANE_FOLLOW || s->followed.count == 0)
+	if (o->lane != PG_LANE_FOLLOW || s->followed.count == 0)
 		return 0;
-	if (o->op.type != DTSS_STORE_FOLLOW || lane->busy || lane->queue.first != NULL || s->fatal != 0 ||
-	    s->followed.list[s->followed_next]->first_seq != o->op.u.follow.seq + 1 ||
+	if (o->op.type != DTSS_STORE_FOLLOW || lane->base.busy || lane->base.queue.first != NULL ||
+	    s->base.fatal != 0 || s->followed.list[s->followed_next]->first_seq != o->op.u.follow.seq + 1 ||
 	    s->followed.fork_epoch != s->fork_epoch) {
-		release(s, &o->stale);
+		release(s, &pg_op_of(o)->stale);
 		return 0;
 	}
 	take(s, o);
 	return 1;
 }
 
-int pg_follow(struct pg_lane *lane, struct pg_op *o)
+int pg_follow(struct pg_lane *lane, struct lane_op *o)
 {
 	struct pg_store *s = lane->store;
 	uint64_t seq = o->op.u.follow.seq;
@@ -47,7 +48,7 @@ int pg_follow(struct pg_lane *lane, struct pg_op *o)
 
 	pg_snapshot_abandon(lane);
 	error = pg_batches_read(&lane->conn, 0, &seq, FOLLOW_BYTES, &batches);
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	if (error == DTSS_OK && batches.fork_epoch == s->fork_epoch && seq == batches.newest) {
 		o->done.result = DTSS_E_AGAIN;
 	} else if (error < 0 || batches.fork_epoch != s->fork_epoch || batches.count == 0 ||
@@ -55,12 +56,12 @@ int pg_follow(struct pg_lane *lane, struct pg_op *o)
 		o->done.result = DTSS_E_COMPACTED;
 	} else if (s->followed.count > 0) { /* Several FOLLOWs were queued, and an earlier one has fetched ahead. */
 		o->done.u.batch = batches.list[0];
-		o->batches = batches;
+		pg_op_of(o)->batches = batches;
 	} else {
 		s->followed = batches;
 		take(s, o);
 	}
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	if (o->done.result < 0)
 		pg_batches_free(&batches);
 	return error;

@@ -91,28 +91,28 @@ static int call_step(struct pg_conn *conn, const struct dtss_store_op *op, PGres
 	return pg_call(conn, "SELECT @.import_end($1, $2, $3, $4)", &params, ret_result);
 }
 
-int pg_import(struct pg_lane *lane, struct pg_op *o)
+int pg_import(struct pg_lane *lane, struct lane_op *o)
 {
 	const struct dtss_import *import = o->op.u.import;
 	struct pg_store *s = lane->store;
-	int error = call_step(&lane->conn, &o->op, &o->result);
+	int error = call_step(&lane->conn, &o->op, &pg_op_of(o)->result);
 
 	if (error < 0)
 		return error;
-	o->done.u.epoch = pg_get_int(o->result, 0, 0);
+	o->done.u.epoch = pg_get_int(pg_op_of(o)->result, 0, 0);
 	if (o->done.u.epoch == 0) {
 		o->done.result = import->step == DTSS_IMPORT_BEGIN ? DTSS_E_CONFLICT : DTSS_E_EPOCH;
 		return DTSS_OK;
 	}
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	s->leading = import->step != DTSS_IMPORT_END;
 	if (import->step == DTSS_IMPORT_END)
 		memcpy(s->info.identity, import->identity, DTSS_IDENTITY_LEN);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return DTSS_OK;
 }
 
-int pg_streams(struct pg_conn *conn, struct pg_op *o)
+int pg_streams(struct pg_conn *conn, struct lane_op *o)
 {
 	const struct dtss_log_chunk *after = &o->op.u.log;
 	struct pg_params params = { 0 };
@@ -120,13 +120,13 @@ int pg_streams(struct pg_conn *conn, struct pg_op *o)
 
 	(void)pg_int(&params, after->stream == 0 ? (uint64_t)INT64_MIN : after->fence); /* Inputs are negative. */
 	(void)pg_int(&params, after->stream & INT32_MAX);
-	error = pg_call(conn, "SELECT * FROM @.list_streams($1, $2)", &params, &o->result);
-	for (int row = 0; error == DTSS_OK && row < PQntuples(o->result); row++) {
-		struct dtss_log_chunk stream = { .fence = pg_get_int(o->result, row, 0),
-						 .stream = (uint32_t)pg_get_int(o->result, row, 1),
-						 .len = (size_t)pg_get_int(o->result, row, 2) };
+	error = pg_call(conn, "SELECT * FROM @.list_streams($1, $2)", &params, &pg_op_of(o)->result);
+	for (int row = 0; error == DTSS_OK && row < PQntuples(pg_op_of(o)->result); row++) {
+		struct dtss_log_chunk stream = { .fence = pg_get_int(pg_op_of(o)->result, row, 0),
+						 .stream = (uint32_t)pg_get_int(pg_op_of(o)->result, row, 1),
+						 .len = (size_t)pg_get_int(pg_op_of(o)->result, row, 2) };
 
-		pg_buf_add(&o->items, &stream, sizeof stream);
+		buffer_add(&o->items, &stream, sizeof stream);
 	}
 	o->done.u.streams.streams = (const void *)o->items.data;
 	o->done.u.streams.count = o->items.len / sizeof(struct dtss_log_chunk);

@@ -53,7 +53,7 @@ static int prepare_fork(struct pg_conn *conn, struct fork *fork)
 	return DTSS_OK;
 }
 
-static int call_lead(struct pg_lane *lane, struct pg_op *o, const struct fork *fork)
+static int call_lead(struct pg_lane *lane, struct lane_op *o, const struct fork *fork)
 {
 	const struct dtss_store_op *op = &o->op;
 	int has_meta = fork->old != NULL && !PQgetisnull(fork->old, 0, 0), error;
@@ -76,7 +76,7 @@ static int call_lead(struct pg_lane *lane, struct pg_op *o, const struct fork *f
 	if (error < 0)
 		return error;
 	o->done.u.epoch = pg_get_int(result, 0, 0);
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	if (PQgetlength(result, 0, 1) == DTSS_IDENTITY_LEN)
 		memcpy(s->info.identity, PQgetvalue(result, 0, 1), DTSS_IDENTITY_LEN);
 	s->ttl_ms = op->u.lead.ttl_ms;
@@ -85,7 +85,7 @@ static int call_lead(struct pg_lane *lane, struct pg_op *o, const struct fork *f
 		pg_note_change(s, 0); /* The previous leader may have left batches unapplied. */
 		s->last_removal = s->changes;
 	}
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	PQclear(result);
 	return DTSS_OK;
 }
@@ -110,7 +110,7 @@ static int limit_lease(struct pg_conn *conn, uint64_t ttl_ms)
 	return error;
 }
 
-int pg_lead(struct pg_lane *lane, struct pg_op *o)
+int pg_lead(struct pg_lane *lane, struct lane_op *o)
 {
 	struct fork fork = { 0 };
 	int error = call_lead(lane, o, &fork);
@@ -130,7 +130,7 @@ int pg_lead(struct pg_lane *lane, struct pg_op *o)
 	return error;
 }
 
-int pg_renew(struct pg_lane *lane, struct pg_op *first)
+int pg_renew(struct pg_lane *lane, struct lane_op *first)
 {
 	int resigns = first->op.type == DTSS_STORE_RESIGN, error, held;
 	struct pg_params params = { 0 };
@@ -142,12 +142,12 @@ int pg_renew(struct pg_lane *lane, struct pg_op *first)
 		return error;
 	held = (int)pg_get_int(result, 0, 0);
 	PQclear(result);
-	for (struct pg_op *o = first; o != NULL; o = o->next)
+	for (struct lane_op *o = first; o != NULL; o = o->next)
 		o->done.result = held ? DTSS_OK : DTSS_E_EPOCH;
 	if (resigns || !held) {
-		(void)pthread_mutex_lock(&lane->store->lock);
+		(void)pthread_mutex_lock(&lane->store->base.lock);
 		lane->store->leading = 0;
-		(void)pthread_mutex_unlock(&lane->store->lock);
+		(void)pthread_mutex_unlock(&lane->store->base.lock);
 	}
 	return DTSS_OK;
 }

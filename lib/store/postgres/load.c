@@ -37,7 +37,7 @@ static int begin(struct pg_lane *lane)
 	return error;
 }
 
-static int add_row(struct pg_snapshot *snapshot, struct pg_op *o, const char *row, size_t len)
+static int add_row(struct pg_snapshot *snapshot, struct lane_op *o, const char *row, size_t len)
 {
 	size_t skip = snapshot->began ? ROW_HEADER : COPY_HEADER + ROW_HEADER + 8;
 
@@ -46,7 +46,7 @@ static int add_row(struct pg_snapshot *snapshot, struct pg_op *o, const char *ro
 	if (!snapshot->began)
 		snapshot->fork_epoch = pg_load(row + skip - 8, 8);
 	snapshot->began = 1;
-	pg_buf_add(&o->bytes, row + skip, len - skip);
+	buffer_add(&o->bytes, row + skip, len - skip);
 	return o->bytes.failed ? DTSS_E_NOMEM : DTSS_OK;
 }
 
@@ -56,14 +56,14 @@ static int end(struct pg_lane *lane)
 	int error = pg_receive(&lane->conn, NULL);
 
 	s->snapshot.open = 0;
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	if (error == DTSS_OK)
 		s->fork_epoch = s->snapshot.fork_epoch;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return error;
 }
 
-static int fill(struct pg_lane *lane, struct pg_op *o)
+static int fill(struct pg_lane *lane, struct lane_op *o)
 {
 	struct pg_snapshot *snapshot = &lane->store->snapshot;
 	struct pg_conn *conn = &lane->conn;
@@ -83,11 +83,11 @@ static int fill(struct pg_lane *lane, struct pg_op *o)
 		PQfreemem(row);
 	}
 	if (error == DTSS_OK && damage == DTSS_OK)
-		damage = pg_op_add_records(o, o->bytes.data, o->bytes.len);
+		damage = lane_op_add_records(o, o->bytes.data, o->bytes.len);
 	return damage < 0 ? pg_fail(conn, damage, "cannot load the store: %s", dtss_strerror(damage)) : error;
 }
 
-int pg_load_slice(struct pg_lane *lane, struct pg_op *o)
+int pg_load_slice(struct pg_lane *lane, struct lane_op *o)
 {
 	struct pg_snapshot *snapshot = &lane->store->snapshot;
 	int error = o->op.u.load.first ? begin(lane) : DTSS_OK;

@@ -52,11 +52,11 @@ static void read_head(struct pg_store *s, const PGresult *result, struct respons
 		.fork_epoch = pg_get_int(result, 0, 7),
 		.lost = pg_get_int(result, 0, 8),
 	};
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	if (PQgetlength(result, 0, 2) == DTSS_IDENTITY_LEN)
 		memcpy(s->info.identity, PQgetvalue(result, 0, 2), DTSS_IDENTITY_LEN);
 	s->info.durability = (uint32_t)pg_get_int(result, 0, 9);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 }
 
 static void read_row(PGresult *result, int row, struct response *response)
@@ -82,9 +82,9 @@ static void read_row(PGresult *result, int row, struct response *response)
 		};
 }
 
-int pg_member(struct pg_lane *lane, struct pg_op *o)
+int pg_member(struct pg_lane *lane, struct lane_op *o)
 {
-	struct response *response = (void *)pg_buf_room(&o->items, sizeof *response);
+	struct response *response = (void *)buffer_extend(&o->items, sizeof *response);
 	struct pg_params params = { 0 };
 	const char *kind;
 	int error;
@@ -92,17 +92,17 @@ int pg_member(struct pg_lane *lane, struct pg_op *o)
 	if (response == NULL)
 		return DTSS_E_NOMEM;
 	add_registration(&params, o->op.u.registration);
-	error = pg_call(&lane->conn, "SELECT * FROM @.register($1, $2, $3, $4, $5)", &params, &o->result);
+	error = pg_call(&lane->conn, "SELECT * FROM @.register($1, $2, $3, $4, $5)", &params, &pg_op_of(o)->result);
 	if (error < 0)
 		return error;
-	kind = PQgetvalue(o->result, 0, 0);
+	kind = PQgetvalue(pg_op_of(o)->result, 0, 0);
 	if (strcmp(kind, "head") != 0) {
 		o->done.result = strcmp(kind, "members") == 0 ? DTSS_E_FULL : DTSS_E_TOO_BIG;
 		return DTSS_OK;
 	}
-	read_head(lane->store, o->result, response);
-	for (int row = 1; row < PQntuples(o->result); row++)
-		read_row(o->result, row, response);
+	read_head(lane->store, pg_op_of(o)->result, response);
+	for (int row = 1; row < PQntuples(pg_op_of(o)->result); row++)
+		read_row(pg_op_of(o)->result, row, response);
 	o->done.u.cluster = &response->cluster;
 	return DTSS_OK;
 }

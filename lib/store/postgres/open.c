@@ -1,137 +1,122 @@
 /* SPDX-License-Identifier: MIT */
 #include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
+#include "store/contract.h"
+#include "store/postgres/outbox.h"
 #include "store/postgres/postgres.h"
 
-#define OPEN_WAIT_MS 3000 /* for the first connection, so that open can report a final error */
 #define CLOSE_WAIT_MS 500 /* for running statements, and again for the threads after an interruption */
 
-/* ---- closing ---- */
-
-static void free_list(struct pg_op *o, int in_order)
+/* Callers of the first releases did not set the size. */
+static int store_info(struct dtss_store *store, struct dtss_store_info *ret_info)
 {
-	for (struct pg_op *next; o != NULL; o = next) {
-		next = in_order ? o->next_order : o->next;
-		pg_op_free(o);
-	}
+	struct pg_store *s = (struct pg_store *)store;
+	size_t size = ret_info->size >= sizeof *ret_info ? sizeof *ret_info : CONTRACT_INFO_SIZE_FIRST;
+
+	(void)pthread_mutex_lock(&s->base.lock);
+	memcpy(ret_info, &s->info, size);
+	(void)pthread_mutex_unlock(&s->base.lock);
+	ret_info->size = size;
+	return DTSS_OK;
 }
 
-void pg_store_free(struct pg_store *s)
+static int prepare_commit(struct pg_op *o, const struct dtss_batch *batch)
 {
-	free_list(s->ordered.first, 1);
-	free_list(s->overtaking.first, 0);
-	free_list(s->lanes[PG_LANE_LEASE].queue.first, 0);
-	free_list(s->lanes[PG_LANE_FOLLOW].queue.first, 0);
-	pg_op_free(s->polled);
-	pg_op_free(s->slice);
+	int error;
+
+	for (size_t i = 0; i < batch->record_count; i++)
+		o->removes |= batch->records[i].flags == (DTSS_RECORD_DELETE | DTSS_RECORD_DONE);
+	buffer_add_batch(&o->base.input, batch);
+	error = pg_outbox_receipt(batch, &o->receipt, &o->receipt_len);
+	return error < 0 && error != DTSS_E_NOMEM ? DTSS_E_INVALID : error;
+}
+
+static int op_prepare(struct lane_op *o)
+{
+	const uint32_t type = o->op.type;
+
+	if (type == DTSS_STORE_RENEW || type == DTSS_STORE_MEMBER)
+		o->lane = PG_LANE_LEASE;
+	else if (type == DTSS_STORE_LOAD || type == DTSS_STORE_FOLLOW)
+		o->lane = PG_LANE_FOLLOW;
+	else
+		o->lane = lane_op_writes(o) ? PG_LANE_WRITE : PG_LANE_READ;
+	o->overtakes = o->lane < PG_LANE_WRITE;
+	if (type == DTSS_STORE_LOG_APPEND)
+		buffer_add(&o->input, o->op.u.log.data, o->op.u.log.len);
+	return type == DTSS_STORE_COMMIT ? prepare_commit(pg_op_of(o), o->op.u.commit) : DTSS_OK;
+}
+
+static void op_fini(struct lane_op *base)
+{
+	struct pg_op *o = pg_op_of(base);
+
+	pg_batches_free(&o->batches);
+	pg_batches_free(&o->stale);
+	PQclear(o->result);
+	free(o->receipt);
+}
+
+static void store_interrupt(struct lane_store *store)
+{
+	if (!lanes_await(store, CLOSE_WAIT_MS) && eventfd_write(((struct pg_store *)store)->stop_fd, 1) == 0)
+		(void)lanes_await(store, CLOSE_WAIT_MS);
+}
+
+static void store_fini(struct lane_store *store)
+{
+	struct pg_store *s = (struct pg_store *)store;
+
 	pg_batches_free(&s->followed);
-	for (int i = 0; i < PG_LANES; i++)
-		(void)pthread_cond_destroy(&s->lanes[i].wake);
-	(void)pthread_cond_destroy(&s->changed);
-	(void)pthread_mutex_destroy(&s->lock);
-	if (s->done_fd >= 0)
-		(void)close(s->done_fd);
 	if (s->stop_fd >= 0)
 		(void)close(s->stop_fd);
 	if (s->target.conninfo != NULL)
 		explicit_bzero(s->target.conninfo, strlen(s->target.conninfo));
 	free(s->target.conninfo);
-	free(s);
 }
 
-static void await_threads(struct pg_store *s)
-{
-	uint64_t until_ms = pg_now_ms() + CLOSE_WAIT_MS;
-
-	while (s->threads > 0 && pg_now_ms() < until_ms)
-		pg_wait(s, &s->changed, until_ms);
-}
-
-/* A thread that is resolving a name or connecting cannot be interrupted. It is left to finish, and frees the store. */
-void pg_close(struct dtss_store *store)
-{
-	struct pg_store *s = (struct pg_store *)store;
-	int abandoned;
-
-	(void)pthread_mutex_lock(&s->lock);
-	s->closing = 1;
-	for (int i = 0; i < PG_LANES; i++)
-		(void)pthread_cond_signal(&s->lanes[i].wake);
-	(void)pthread_cond_broadcast(&s->changed);
-	await_threads(s);
-	if (s->threads > 0 && eventfd_write(s->stop_fd, 1) == 0)
-		await_threads(s);
-	abandoned = s->abandoned = s->threads > 0;
-	for (int i = 0; i < PG_LANES; i++)
-		if (s->lanes[i].started)
-			(void)(abandoned ? pthread_detach(s->lanes[i].thread) : pthread_join(s->lanes[i].thread, NULL));
-	(void)pthread_mutex_unlock(&s->lock);
-	if (!abandoned)
-		pg_store_free(s);
-}
-
-/* ---- opening ---- */
+static const struct lane_backend backend = {
+	.op_size = sizeof(struct pg_op),
+	.write_lane = PG_LANE_WRITE,
+	.read_lane = PG_LANE_READ,
+	.info = store_info,
+	.prepare = op_prepare,
+	.op_fini = op_fini,
+	.serve_cached = pg_follow_cached,
+	.run = pg_lane_run,
+	.interrupt = store_interrupt,
+	.fini = store_fini,
+};
 
 static void init(struct pg_store *s)
 {
-	pthread_condattr_t monotonic;
-
-	s->base.ops = &pg_store_ops;
+	lanes_init(&s->base, "postgres", &backend);
 	s->info = (struct dtss_store_info){ .durability = DTSS_DURABILITY_D1, .lead_expires = 1, .shared = 1 };
-	s->done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	s->stop_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	(void)pthread_mutex_init(&s->lock, NULL);
-	(void)pthread_condattr_init(&monotonic);
-	(void)pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	(void)pthread_cond_init(&s->changed, &monotonic);
 	for (int i = 0; i < PG_LANES; i++) {
+		lanes_add(&s->base, &s->lanes[i].base);
 		s->lanes[i].store = s;
 		s->lanes[i].conn =
 			(struct pg_conn){ .target = &s->target, .stop_fd = s->stop_fd, .silence_ms = PG_SILENCE_MS };
-		(void)pthread_cond_init(&s->lanes[i].wake, &monotonic);
 	}
-	(void)pthread_condattr_destroy(&monotonic);
-}
-
-/* Returns an errno. The threads block all signals, which belong to the program. */
-static int start_lanes(struct pg_store *s)
-{
-	sigset_t all, before;
-	int failure = s->done_fd < 0 || s->stop_fd < 0 ? EMFILE : 0;
-
-	(void)sigfillset(&all);
-	(void)pthread_sigmask(SIG_SETMASK, &all, &before);
-	for (int i = 0; i < PG_LANES && failure == 0; i++) {
-		failure = pthread_create(&s->lanes[i].thread, NULL, pg_lane_main, &s->lanes[i]);
-		s->lanes[i].started = failure == 0;
-		s->threads += failure == 0;
-	}
-	(void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-	return failure;
 }
 
 static int start(struct pg_store *s, char *problem)
 {
-	uint64_t until_ms = pg_now_ms() + OPEN_WAIT_MS;
-	int failure, error;
+	int error;
 
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	(void)snprintf(s->info.problem, sizeof s->info.problem, "connecting to PostgreSQL");
-	failure = start_lanes(s);
-	while (failure == 0 && !s->tried && pg_now_ms() < until_ms)
-		pg_wait(s, &s->changed, until_ms);
-	error = failure != 0 ? DTSS_E_IO : s->fatal;
-	if (failure != 0)
-		(void)snprintf(problem, DTSS_STORE_PROBLEM_MAX, "cannot start the store's threads: %s",
-			       strerror(failure));
-	else
+	error = lanes_start(&s->base, s->stop_fd < 0 ? EMFILE : 0, problem);
+	if (error == DTSS_OK) {
+		error = s->base.fatal;
 		memcpy(problem, error < 0 ? s->info.problem : s->warning, DTSS_STORE_PROBLEM_MAX);
-	(void)pthread_mutex_unlock(&s->lock);
+	}
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return error;
 }
 
@@ -148,9 +133,9 @@ int dtss_postgres_open(struct dtss_store **ret_store, const struct dtss_postgres
 		if (error == DTSS_OK)
 			error = start(s, problem);
 		if (error == DTSS_OK)
-			*ret_store = &s->base;
+			*ret_store = &s->base.store;
 		else
-			pg_close(&s->base);
+			s->base.ops.close(&s->base.store);
 	}
 	if (message != NULL && message_cap > 0)
 		(void)snprintf(message, message_cap, "%s", problem);

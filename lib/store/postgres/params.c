@@ -7,58 +7,15 @@
 
 #define ARRAY_HEADER 20 /* dimensions, flags, element type, length, lower bound */
 
-/* ---- buffers ---- */
-
-unsigned char *pg_buf_room(struct pg_buf *buf, size_t len)
-{
-	if (!buf->failed && (buf->data == NULL || len > buf->cap - buf->len)) {
-		size_t cap = 2 * buf->cap + len + 64;
-		unsigned char *data = realloc(buf->data, cap);
-
-		buf->failed = data == NULL;
-		if (data != NULL) {
-			buf->data = data;
-			buf->cap = cap;
-		}
-	}
-	if (buf->failed)
-		return NULL;
-	buf->len += len;
-	return buf->data + buf->len - len;
-}
-
-void pg_buf_add(struct pg_buf *buf, const void *data, size_t len)
-{
-	unsigned char *room = pg_buf_room(buf, len);
-
-	if (room != NULL && len > 0)
-		memcpy(room, data, len);
-}
-
-void pg_buf_add_batch(struct pg_buf *buf, const struct dtss_batch *batch)
-{
-	size_t len = dtss_batch_encode(batch, NULL, 0);
-	unsigned char *room = pg_buf_room(buf, len);
-
-	if (room != NULL)
-		(void)dtss_batch_encode(batch, room, len);
-}
-
-void pg_buf_free(struct pg_buf *buf)
-{
-	free(buf->data);
-	*buf = (struct pg_buf){ 0 };
-}
-
 static void store_number(unsigned char *to, uint64_t value, size_t len)
 {
 	for (; to != NULL && len > 0; value >>= 8)
 		to[--len] = (unsigned char)value;
 }
 
-static void add_number(struct pg_buf *buf, uint64_t value, size_t len)
+static void add_number(struct buffer *buf, uint64_t value, size_t len)
 {
-	store_number(pg_buf_room(buf, len), value, len);
+	store_number(buffer_extend(buf, len), value, len);
 }
 
 /* ---- text ---- */
@@ -77,7 +34,7 @@ static size_t character_len(const unsigned char *p)
 	return len;
 }
 
-static void add_escaped(struct pg_buf *buf, const char *text)
+static void add_escaped(struct buffer *buf, const char *text)
 {
 	const unsigned char *plain = (const unsigned char *)text, *p = plain;
 	char escape[5];
@@ -88,11 +45,11 @@ static void add_escaped(struct pg_buf *buf, const char *text)
 		p += len;
 		if (len > 0)
 			continue;
-		pg_buf_add(buf, plain, (size_t)(p - plain));
-		pg_buf_add(buf, escape, (size_t)snprintf(escape, sizeof escape, "\\x%02x", *p));
+		buffer_add(buf, plain, (size_t)(p - plain));
+		buffer_add(buf, escape, (size_t)snprintf(escape, sizeof escape, "\\x%02x", *p));
 		plain = ++p;
 	}
-	pg_buf_add(buf, plain, (size_t)(p - plain));
+	buffer_add(buf, plain, (size_t)(p - plain));
 }
 
 const char *pg_get_text(PGresult *result, int row, int column)
@@ -183,7 +140,7 @@ void pg_array_bytes(struct pg_param *array, const void *data, size_t len)
 	array->count++;
 	add_number(&array->buf, data != NULL ? len : UINT32_MAX, 4);
 	if (data != NULL)
-		pg_buf_add(&array->buf, data, len);
+		buffer_add(&array->buf, data, len);
 }
 
 void pg_array_text(struct pg_param *array, const char *text)
@@ -211,7 +168,7 @@ void pg_param_seal(struct pg_param *param)
 void pg_params_free(struct pg_params *params)
 {
 	while (params != NULL && params->count > 0)
-		pg_buf_free(&params->list[--params->count].buf);
+		buffer_free(&params->list[--params->count].buf);
 }
 
 /* ---- results ---- */

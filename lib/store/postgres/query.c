@@ -141,15 +141,15 @@ int pg_receive(struct pg_conn *conn, PGresult **ret_result)
 	return receive(conn, conn->silence_ms, ret_result);
 }
 
-static void expand(struct pg_buf *text, const char *sql, const char *schema)
+static void expand(struct buffer *text, const char *sql, const char *schema)
 {
 	for (const char *at; (at = strchr(sql, '@')) != NULL; sql = at + 1) {
-		pg_buf_add(text, sql, (size_t)(at - sql));
-		pg_buf_add(text, "\"", 1);
-		pg_buf_add(text, schema, strlen(schema));
-		pg_buf_add(text, "\"", 1);
+		buffer_add(text, sql, (size_t)(at - sql));
+		buffer_add(text, "\"", 1);
+		buffer_add(text, schema, strlen(schema));
+		buffer_add(text, "\"", 1);
 	}
-	pg_buf_add(text, sql, strlen(sql) + 1);
+	buffer_add(text, sql, strlen(sql) + 1);
 }
 
 int pg_exec(struct pg_conn *conn, const char *sql, struct pg_params *params, PGresult **ret_result)
@@ -157,7 +157,7 @@ int pg_exec(struct pg_conn *conn, const char *sql, struct pg_params *params, PGr
 	const char *values[PG_PARAMS_MAX];
 	int lengths[PG_PARAMS_MAX], formats[PG_PARAMS_MAX], sent;
 	Oid types[PG_PARAMS_MAX];
-	struct pg_buf text = { 0 };
+	struct buffer text = { 0 };
 	size_t bytes = 0;
 
 	conn->sqlstate[0] = '\0';
@@ -175,13 +175,13 @@ int pg_exec(struct pg_conn *conn, const char *sql, struct pg_params *params, PGr
 		bytes += param->len;
 	}
 	if (text.failed) {
-		pg_buf_free(&text);
+		buffer_free(&text);
 		return pg_fail(conn, DTSS_E_NOMEM, "out of memory");
 	}
 	sql = (const char *)text.data;
 	sent = params != NULL ? PQsendQueryParams(conn->db, sql, params->count, types, values, lengths, formats, 1) :
 				PQsendQuery(conn->db, sql);
-	pg_buf_free(&text);
+	buffer_free(&text);
 	return sent ? receive(conn, conn->silence_ms + (int64_t)(bytes / 1000), ret_result) : connection_lost(conn);
 }
 

@@ -7,24 +7,25 @@ static int damaged(struct pg_conn *conn, int error)
 	return error < 0 ? pg_fail(conn, error, "cannot read a task: %s", dtss_strerror(error)) : DTSS_OK;
 }
 
-static int add_records(struct pg_op *o, int row, int column)
+static int add_records(struct lane_op *o, int row, int column)
 {
-	return pg_op_add_records(o, PQgetvalue(o->result, row, column), (size_t)PQgetlength(o->result, row, column));
+	return lane_op_add_records(o, PQgetvalue(pg_op_of(o)->result, row, column),
+				   (size_t)PQgetlength(pg_op_of(o)->result, row, column));
 }
 
-static void set_rows(struct pg_op *o)
+static void set_rows(struct lane_op *o)
 {
 	o->done.u.rows.records = (const void *)o->items.data;
 	o->done.u.rows.count = o->items.len / sizeof(struct dtss_record);
 }
 
-static int get(struct pg_conn *conn, struct pg_op *o)
+static int get(struct pg_conn *conn, struct lane_op *o)
 {
 	struct pg_params params = { 0 };
 	int error;
 
 	(void)pg_int(&params, o->op.u.get.id);
-	error = pg_call(conn, "SELECT @.read_task($1)", &params, &o->result);
+	error = pg_call(conn, "SELECT @.read_task($1)", &params, &pg_op_of(o)->result);
 	if (error == DTSS_OK)
 		error = damaged(conn, add_records(o, 0, 0));
 	set_rows(o);
@@ -93,7 +94,7 @@ static void add_query(struct pg_params *params, const struct dtss_task_query *q,
 }
 
 /* Adds the task's records if it matches. Returns 1, 0 or an error. */
-static int add_if_matching(struct pg_op *o, int row)
+static int add_if_matching(struct lane_op *o, int row)
 {
 	size_t start = o->items.len, used;
 	struct dtss_task_view *view;
@@ -113,21 +114,21 @@ static int add_if_matching(struct pg_op *o, int row)
 	return matches;
 }
 
-static int add_ended(struct pg_op *o, int row)
+static int add_ended(struct lane_op *o, int row)
 {
 	struct dtss_ended ended = {
-		.id = pg_get_int(o->result, row, FOUND_ID),
-		.finished_ns = (int64_t)pg_get_int(o->result, row, FOUND_NS),
-		.bytes = pg_get_int(o->result, row, FOUND_SIZE),
-		.queue = pg_get_text(o->result, row, FOUND_QUEUE),
-		.state = (uint32_t)pg_get_int(o->result, row, FOUND_STATE),
+		.id = pg_get_int(pg_op_of(o)->result, row, FOUND_ID),
+		.finished_ns = (int64_t)pg_get_int(pg_op_of(o)->result, row, FOUND_NS),
+		.bytes = pg_get_int(pg_op_of(o)->result, row, FOUND_SIZE),
+		.queue = pg_get_text(pg_op_of(o)->result, row, FOUND_QUEUE),
+		.state = (uint32_t)pg_get_int(pg_op_of(o)->result, row, FOUND_STATE),
 	};
 
-	pg_buf_add(&o->bytes, &ended, sizeof ended);
+	buffer_add(&o->bytes, &ended, sizeof ended);
 	return o->bytes.failed ? DTSS_E_NOMEM : DTSS_OK;
 }
 
-static int find(struct pg_conn *conn, struct pg_op *o)
+static int find(struct pg_conn *conn, struct lane_op *o)
 {
 	int brief = o->op.type == DTSS_STORE_ENDED, error, rows;
 	struct pg_params params = { 0 };
@@ -137,14 +138,14 @@ static int find(struct pg_conn *conn, struct pg_op *o)
 		return DTSS_OK;
 	add_query(&params, o->op.u.find, brief);
 	error = pg_call(conn, "SELECT * FROM @.find($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)",
-			&params, &o->result);
+			&params, &pg_op_of(o)->result);
 	if (error < 0)
 		return error;
-	rows = PQntuples(o->result);
-	if (rows > 0 && PQgetisnull(o->result, rows - 1, FOUND_QUEUE)) {
+	rows = PQntuples(pg_op_of(o)->result);
+	if (rows > 0 && PQgetisnull(pg_op_of(o)->result, rows - 1, FOUND_QUEUE)) {
 		rows--;
-		next = query_spot(o->op.u.find, pg_get_int(o->result, rows, FOUND_ID),
-				  (int64_t)pg_get_int(o->result, rows, FOUND_NS));
+		next = query_spot(o->op.u.find, pg_get_int(pg_op_of(o)->result, rows, FOUND_ID),
+				  (int64_t)pg_get_int(pg_op_of(o)->result, rows, FOUND_NS));
 	}
 	for (int row = 0; row < rows && error >= 0; row++) {
 		error = add_if_matching(o, row);
@@ -166,30 +167,30 @@ static int find(struct pg_conn *conn, struct pg_op *o)
 
 /* ---- the others ---- */
 
-static int sums(struct pg_conn *conn, struct pg_op *o)
+static int sums(struct pg_conn *conn, struct lane_op *o)
 {
 	int error = pg_call(conn,
 			    "SELECT kept, queue, state, count, size FROM @.checkpoint"
 			    " LEFT JOIN @.tally ON count > 0 ORDER BY queue, state",
-			    NULL, &o->result);
+			    NULL, &pg_op_of(o)->result);
 
 	if (error < 0)
 		return error;
-	for (int row = 0; row < PQntuples(o->result) && !PQgetisnull(o->result, row, 1); row++) {
-		struct dtss_sum sum = { .queue = pg_get_text(o->result, row, 1),
-					.state = (uint32_t)pg_get_int(o->result, row, 2),
-					.count = pg_get_int(o->result, row, 3),
-					.bytes = pg_get_int(o->result, row, 4) };
+	for (int row = 0; row < PQntuples(pg_op_of(o)->result) && !PQgetisnull(pg_op_of(o)->result, row, 1); row++) {
+		struct dtss_sum sum = { .queue = pg_get_text(pg_op_of(o)->result, row, 1),
+					.state = (uint32_t)pg_get_int(pg_op_of(o)->result, row, 2),
+					.count = pg_get_int(pg_op_of(o)->result, row, 3),
+					.bytes = pg_get_int(pg_op_of(o)->result, row, 4) };
 
-		pg_buf_add(&o->items, &sum, sizeof sum);
+		buffer_add(&o->items, &sum, sizeof sum);
 	}
 	o->done.u.sums.sums = (const void *)o->items.data;
 	o->done.u.sums.count = o->items.len / sizeof(struct dtss_sum);
-	o->done.u.sums.flags = pg_get_int(o->result, 0, 0) ? DTSS_SUMS_KEPT : 0;
+	o->done.u.sums.flags = pg_get_int(pg_op_of(o)->result, 0, 0) ? DTSS_SUMS_KEPT : 0;
 	return o->items.failed ? DTSS_E_NOMEM : DTSS_OK;
 }
 
-static int read_output(struct pg_conn *conn, struct pg_op *o)
+static int read_output(struct pg_conn *conn, struct lane_op *o)
 {
 	struct dtss_log_chunk chunk = o->op.u.log;
 	struct pg_params params = { 0 };
@@ -199,18 +200,18 @@ static int read_output(struct pg_conn *conn, struct pg_op *o)
 	(void)pg_int(&params, chunk.stream);
 	(void)pg_int(&params, chunk.offset < INT32_MAX / 2 ? chunk.offset : INT32_MAX / 2);
 	(void)pg_int(&params, chunk.len < DTSS_LOG_CHUNK_MAX ? chunk.len : DTSS_LOG_CHUNK_MAX);
-	error = pg_call(conn, "SELECT @.read_output($1, $2, $3, $4)", &params, &o->result);
-	chunk.len = error == DTSS_OK ? (size_t)PQgetlength(o->result, 0, 0) : 0;
-	chunk.data = chunk.len > 0 ? PQgetvalue(o->result, 0, 0) : NULL;
+	error = pg_call(conn, "SELECT @.read_output($1, $2, $3, $4)", &params, &pg_op_of(o)->result);
+	chunk.len = error == DTSS_OK ? (size_t)PQgetlength(pg_op_of(o)->result, 0, 0) : 0;
+	chunk.data = chunk.len > 0 ? PQgetvalue(pg_op_of(o)->result, 0, 0) : NULL;
 	o->done.u.log = chunk;
 	return error;
 }
 
-static int events(struct pg_conn *conn, struct pg_op *o)
+static int events(struct pg_conn *conn, struct lane_op *o)
 {
-	const struct pg_batches *batches = &o->batches;
+	const struct pg_batches *batches = &pg_op_of(o)->batches;
 	uint64_t seq = o->op.u.follow.seq;
-	int error = pg_batches_read(conn, 1, &seq, DTSS_EVENT_PAGE_BYTES_MAX, &o->batches);
+	int error = pg_batches_read(conn, 1, &seq, DTSS_EVENT_PAGE_BYTES_MAX, &pg_op_of(o)->batches);
 
 	if (seq == batches->applied)
 		o->done.result = DTSS_E_AGAIN;
@@ -226,13 +227,13 @@ static int is_behind(struct pg_store *s, uint32_t type)
 {
 	int behind;
 
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	behind = !s->leading || s->changes_applied < (type == DTSS_STORE_LOG_READ ? s->last_removal : s->changes);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return behind;
 }
 
-int pg_read(struct pg_lane *lane, struct pg_op *o)
+int pg_read(struct pg_lane *lane, struct lane_op *o)
 {
 	int error = is_behind(lane->store, o->op.type) ? pg_catch_up(lane, 0) : DTSS_OK;
 

@@ -40,20 +40,20 @@ static int survey(struct pg_conn *conn, struct survey *ret_survey)
 static int run_script(struct pg_conn *conn, const char *before, const char *const *const *parts, const char *after,
 		      PGresult **ret_result)
 {
-	struct pg_buf sql = { 0 };
+	struct buffer sql = { 0 };
 	int error;
 
-	pg_buf_add(&sql, before, strlen(before));
+	buffer_add(&sql, before, strlen(before));
 	for (; *parts != NULL; parts++) {
 		for (const char *const *statement = *parts; *statement != NULL; statement++) {
-			pg_buf_add(&sql, *statement, strlen(*statement));
-			pg_buf_add(&sql, ";\n", 2);
+			buffer_add(&sql, *statement, strlen(*statement));
+			buffer_add(&sql, ";\n", 2);
 		}
 	}
-	pg_buf_add(&sql, after, strlen(after) + 1);
+	buffer_add(&sql, after, strlen(after) + 1);
 	error = sql.failed ? pg_fail(conn, DTSS_E_NOMEM, "out of memory") :
 			     pg_exec(conn, (char *)sql.data, NULL, ret_result);
-	pg_buf_free(&sql);
+	buffer_free(&sql);
 	return error;
 }
 

@@ -8,26 +8,26 @@
 #define CALL_COMMIT "@.commit_batch($1, $2, $3, $4, $5, $6, $7, $8, $9)"
 #define CALL_APPEND "@.append_output($10, $11, $12, $13, $14, $15)"
 
-static void add_commit(struct pg_store *s, struct pg_params *params, const struct pg_op *o)
+static void add_commit(struct pg_store *s, struct pg_params *params, struct lane_op *o)
 {
-	static const struct pg_op none;
+	static const struct dtss_batch none;
+	const int commits = o->op.type == DTSS_STORE_COMMIT;
+	const struct dtss_batch *batch = commits ? o->op.u.commit : &none;
 
-	if (o->op.type != DTSS_STORE_COMMIT)
-		o = &none;
-	(void)pg_int(params, o->commit.epoch);
-	(void)pg_int(params, o->commit.first_seq);
-	(void)pg_int(params, o->commit.last_seq);
-	(void)pg_int(params, o->commit.prev_hash);
-	(void)pg_int(params, o->commit.hash);
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pg_int(params, batch->epoch);
+	(void)pg_int(params, batch->first_seq);
+	(void)pg_int(params, batch->last_seq);
+	(void)pg_int(params, batch->prev_hash);
+	(void)pg_int(params, batch->hash);
+	(void)pthread_mutex_lock(&s->base.lock);
 	(void)pg_int(params, s->fork_epoch);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	params->resent = pg_int(params, 0);
-	pg_bytes(params, o->input.data, o->input.len);
-	pg_bytes(params, o->receipt, o->receipt_len);
+	pg_bytes(params, commits ? o->input.data : NULL, commits ? o->input.len : 0);
+	pg_bytes(params, pg_op_of(o)->receipt, pg_op_of(o)->receipt_len);
 }
 
-static void add_chunks(struct pg_params *params, const struct pg_op *o)
+static void add_chunks(struct pg_params *params, const struct lane_op *o)
 {
 	struct pg_param *epoch = pg_array(params, PG_INT8), *fence = pg_array(params, PG_INT8);
 	struct pg_param *stream = pg_array(params, PG_INT8), *start = pg_array(params, PG_INT8);
@@ -46,7 +46,7 @@ static void add_chunks(struct pg_params *params, const struct pg_op *o)
 }
 
 /* stored: the length of the stream before this chunk. After a repetition it may include later chunks of the group. */
-static void complete_chunk(struct pg_op *o, uint64_t stored, int repeated)
+static void complete_chunk(struct lane_op *o, uint64_t stored, int repeated)
 {
 	const struct dtss_log_chunk *chunk = &o->op.u.log;
 
@@ -62,25 +62,25 @@ static void complete_chunk(struct pg_op *o, uint64_t stored, int repeated)
 }
 
 /* outcome NULL: no response came, so the batch may be in the log. */
-static void complete_commit(struct pg_store *s, struct pg_op *o, const char *outcome)
+static void complete_commit(struct pg_store *s, struct lane_op *o, const char *outcome)
 {
 	if (outcome != NULL && strcmp(outcome, "stored") != 0)
 		o->done.result = strcmp(outcome, "fenced") == 0 ? DTSS_E_EPOCH : DTSS_E_UNKNOWN;
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	if (o->done.result == DTSS_E_EPOCH || outcome == NULL)
 		s->leading = 0;
 	if (o->done.result != DTSS_E_EPOCH)
 		pg_note_change(s, o->input.len);
-	if (o->removes)
+	if (pg_op_of(o)->removes)
 		s->last_removal = s->changes;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 }
 
-int pg_write(struct pg_lane *lane, struct pg_op *first)
+int pg_write(struct pg_lane *lane, struct lane_op *first)
 {
 	int appends = first->op.type == DTSS_STORE_LOG_APPEND, error;
 	struct pg_params params = { 0 };
-	struct pg_op *last = first;
+	struct lane_op *last = first;
 	PGresult *result = NULL;
 	const char *lengths;
 
@@ -96,7 +96,7 @@ int pg_write(struct pg_lane *lane, struct pg_op *first)
 	if (error < 0)
 		return error;
 	lengths = PQgetvalue(result, 0, 0);
-	for (struct pg_op *o = first; o != NULL && o->op.type == DTSS_STORE_LOG_APPEND; o = o->next, lengths += 8)
+	for (struct lane_op *o = first; o != NULL && o->op.type == DTSS_STORE_LOG_APPEND; o = o->next, lengths += 8)
 		complete_chunk(o, pg_load(lengths, 8), lane->conn.repeated);
 	PQclear(result);
 	return DTSS_OK;

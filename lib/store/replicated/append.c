@@ -9,13 +9,13 @@
 #define MEMBER_WAIT_MS 2000 /* and that of a registration */
 
 /* Also lets whichever lane applies the entry put the results into the operations. */
-static int build_entry(struct repl_lane *lane, struct repl_op *first, uint64_t term)
+static int build_entry(struct repl_lane *lane, struct lane_op *first, uint64_t term)
 {
 	struct repl_store *s = lane->store;
 	uint8_t header[REPL_HEADER];
 	struct wire_out out = { header, sizeof header, 0 };
 
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	lane->number = ++s->proposals;
 	lane->proposed = first;
 	lane->applied = 0;
@@ -24,38 +24,37 @@ static int build_entry(struct repl_lane *lane, struct repl_op *first, uint64_t t
 	wire_put64(&out, lane->number);
 	wire_put64(&out, s->seen_epoch);
 	wire_put64(&out, s->seen_seq);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	wire_put64(&out, term);
 	wire_put64(&out, term != 0 ? s->timeline : 0);
-	for (const struct repl_op *o = first; o != NULL; o = o->next)
-		if (o->change != NULL)
-			repl_buf_add(&lane->changes, o->change, o->change_len);
+	for (const struct lane_op *o = first; o != NULL; o = o->next)
+		buffer_add(&lane->changes, o->input.data, o->input.len);
 	return repl_compress(lane, header);
 }
 
-static const struct dtss_batch *batch_to_publish(struct repl_store *s, const struct repl_op *o)
+static const struct dtss_batch *batch_to_publish(struct repl_store *s, const struct lane_op *o)
 {
 	int importing;
 
 	while (o->next != NULL)
 		o = o->next;
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	importing = s->head.importing != 0;
-	(void)pthread_mutex_unlock(&s->lock);
-	return o->op.type == DTSS_STORE_COMMIT && o->change != NULL && !importing ? o->op.u.commit : NULL;
+	(void)pthread_mutex_unlock(&s->base.lock);
+	return o->op.type == DTSS_STORE_COMMIT && o->input.len > 0 && !importing ? o->op.u.commit : NULL;
 }
 
 static int send_entry(struct repl_lane *lane, const struct replicated_append *append,
 		      struct replicated_position *ret_position)
 {
 	struct replicated_log *log = lane->store->log;
-	uint64_t until_ms = repl_now_ms() + REPEAT_MS;
+	uint64_t until_ms = lanes_now_ms() + REPEAT_MS;
 	int error, unknown = 0;
 
 	do {
 		error = log->ops->append(log, &lane->call, append, ret_position);
 		unknown |= error == DTSS_E_UNKNOWN;
-	} while ((error == DTSS_E_UNKNOWN || error == DTSS_E_AGAIN) && append->term != 0 && repl_now_ms() < until_ms &&
+	} while ((error == DTSS_E_UNKNOWN || error == DTSS_E_AGAIN) && append->term != 0 && lanes_now_ms() < until_ms &&
 		 repl_pause(lane->store, REPL_RETRY_MS / 5));
 	/* A refusal of the repetition does not prove that the first attempt wrote nothing. */
 	return unknown && (error == DTSS_E_EPOCH || error == DTSS_E_NOSPC) ? DTSS_E_UNKNOWN : error;
@@ -79,7 +78,7 @@ static int apply_entry(struct repl_lane *lane, const struct replicated_entry *en
 	return error == DTSS_E_AGAIN ? DTSS_E_UNKNOWN : error;
 }
 
-int repl_append(struct repl_lane *lane, struct repl_op *first, uint64_t term)
+int repl_append(struct repl_lane *lane, struct lane_op *first, uint64_t term)
 {
 	struct repl_store *s = lane->store;
 	struct replicated_append append = { .term = term, .serial = term != 0 ? s->serial + 1 : 0 };
@@ -98,7 +97,7 @@ int repl_append(struct repl_lane *lane, struct repl_op *first, uint64_t term)
 		error = apply_entry(lane, &entry, first->op.type == DTSS_STORE_MEMBER ? MEMBER_WAIT_MS : APPLY_WAIT_MS);
 	repl_compress_reset(lane);
 	(void)pthread_mutex_lock(&s->replica_lock); /* Another lane may be writing the results. */
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	if (error == DTSS_OK && !lane->applied)
 		error = DTSS_E_UNKNOWN; /* The entry has arrived within a snapshot. */
 	lane->proposed = NULL;
@@ -106,7 +105,7 @@ int repl_append(struct repl_lane *lane, struct repl_op *first, uint64_t term)
 		s->full_problem[0] = '\0';
 	if (term != 0 && error < 0 && error != DTSS_E_NOSPC)
 		s->leading = 0;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	(void)pthread_mutex_unlock(&s->replica_lock);
 	return error;
 }
@@ -115,7 +114,7 @@ int repl_append(struct repl_lane *lane, struct repl_op *first, uint64_t term)
  * Decides what can be decided without the log. The leader's replica has all of its earlier batches, so a batch that passes is
  * certain to be applied, and the adapter may publish its events.
  */
-static void screen(const struct repl_store *s, struct repl_op *o)
+static void screen(const struct repl_store *s, struct lane_op *o)
 {
 	int leads = s->leading && s->head.leads && s->head.epoch == s->epoch && o->op.epoch == s->epoch;
 	enum contract_batch place = CONTRACT_NEXT;
@@ -127,30 +126,30 @@ static void screen(const struct repl_store *s, struct repl_op *o)
 	if (place == CONTRACT_NEXT)
 		return;
 	o->done.result = place == CONTRACT_FOREIGN ? DTSS_E_EPOCH : DTSS_OK;
-	o->change = NULL;
+	o->input.len = 0;
 }
 
-int repl_write(struct repl_lane *lane, struct repl_op *first)
+int repl_write(struct repl_lane *lane, struct lane_op *first)
 {
 	struct repl_store *s = lane->store;
 	uint64_t term;
 	int changes = 0;
 
-	for (struct repl_op *o = first; o != NULL; o = o->next) {
+	for (struct lane_op *o = first; o != NULL; o = o->next) {
 		int error = o->op.type == DTSS_STORE_COMMIT ? repl_op_decode_batch(o) : DTSS_OK;
 
 		if (error < 0) { /* No replica could apply it, so it must stay out of the log. */
 			o->done.result = error == DTSS_E_NOMEM ? error : DTSS_E_INVALID;
-			o->change = NULL;
+			o->input.len = 0;
 		}
 	}
-	(void)pthread_mutex_lock(&s->lock);
-	for (struct repl_op *o = first; o != NULL; o = o->next) {
-		if (o->change != NULL)
+	(void)pthread_mutex_lock(&s->base.lock);
+	for (struct lane_op *o = first; o != NULL; o = o->next) {
+		if (o->input.len > 0)
 			screen(s, o);
-		changes |= o->change != NULL;
+		changes |= o->input.len > 0;
 	}
 	term = s->leading ? s->term : 0;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return changes ? repl_append(lane, first, term) : DTSS_OK;
 }

@@ -57,12 +57,14 @@ static int apply_commit(struct applying *a, struct repl_change *c, const struct 
 	struct dtss_store_op op = { .type = DTSS_STORE_COMMIT, .u.commit = batch };
 	const size_t len = c->in.left;
 	const void *data = wire_take(&c->in, len);
-	struct repl_arena arena = { 0 };
+	struct dtss_batch *decoded = NULL;
 	int rc = SQLITE_OK;
 
 	a->has_own_batch |= batch != NULL;
-	if (batch == NULL)
-		a->error = repl_arena_batch(&arena, data, len, &op.u.commit);
+	if (batch == NULL) {
+		a->error = dtss_batch_decode(data, len, dtss_mem_libc(), &decoded);
+		op.u.commit = decoded;
+	}
 	c->replica->db->event_bytes = head->importing           ? UINT64_MAX / 2 :
 				      head->event_bytes < share ? head->event_bytes :
 								  share;
@@ -74,7 +76,7 @@ static int apply_commit(struct applying *a, struct repl_change *c, const struct 
 		if (!head->importing)
 			a->error = repl_batches_add(&a->batches, op.u.commit, data, len);
 	}
-	repl_arena_free(&arena);
+	dtss_batch_free(decoded, dtss_mem_libc());
 	return rc;
 }
 
@@ -148,7 +150,7 @@ static int apply_import(struct repl_change *c)
 }
 
 /* own: the operation of this process that the change came from, or NULL. */
-static int apply_change(struct applying *a, struct repl_change *c, uint32_t type, const struct repl_op *own)
+static int apply_change(struct applying *a, struct repl_change *c, uint32_t type, const struct lane_op *own)
 {
 	struct replica_head *head = &c->replica->head;
 
@@ -175,21 +177,21 @@ static int apply_change(struct applying *a, struct repl_change *c, uint32_t type
 }
 
 /* Returns the operations of an entry for which a lane of this process is waiting. */
-static struct repl_op *find_own(struct applying *a, uint64_t origin, uint64_t number)
+static struct lane_op *find_own(struct applying *a, uint64_t origin, uint64_t number)
 {
 	struct repl_store *s = a->lane->store;
-	struct repl_op *first = NULL;
+	struct lane_op *first = NULL;
 
 	if (origin != s->origin)
 		return NULL;
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	for (int i = 0; i < REPL_LANES; i++) {
 		if (s->lanes[i].proposed != NULL && s->lanes[i].number == number) {
 			a->owners[i] = &s->lanes[i];
 			first = s->lanes[i].proposed;
 		}
 	}
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return first;
 }
 
@@ -201,8 +203,8 @@ static int apply_entry(struct applying *a, const struct replicated_entry *entry)
 	const uint32_t format = wire_get8(&in);
 	const uint64_t origin = wire_get64(&in), number = wire_get64(&in);
 	const uint64_t seen_epoch = wire_get64(&in), seen_seq = wire_get64(&in);
-	struct repl_op *own = find_own(a, origin, number);
-	const struct repl_buf *changes = &a->lane->changes;
+	struct lane_op *own = find_own(a, origin, number);
+	const struct buffer *changes = &a->lane->changes;
 	int rc;
 
 	c.fork_renews_identity = a->lane->store->log->ops->timeline_renews_identity;
@@ -222,7 +224,7 @@ static int apply_entry(struct applying *a, const struct replicated_entry *entry)
 		const uint32_t type = wire_get8(&in), len = wire_get32(&in);
 		struct dtss_store_done unwanted = { 0 };
 
-		while (own != NULL && own->change == NULL)
+		while (own != NULL && own->input.len == 0)
 			own = own->next;
 		c.in = wire_part(wire_take(&in, len), len);
 		c.done = own != NULL ? &own->done : &unwanted;
@@ -239,7 +241,7 @@ static int apply_entry(struct applying *a, const struct replicated_entry *entry)
 
 void repl_publish(struct repl_store *s, struct repl_batches *applied, int is_own)
 {
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	if (s->head.fork_epoch != s->replica.head.fork_epoch || applied == NULL) {
 		repl_batches_free(
 			&s->recent); /* A fork changes the counters without a batch, so followers load again. */
@@ -255,9 +257,9 @@ void repl_publish(struct repl_store *s, struct repl_batches *applied, int is_own
 	if (repl_is_current(s))
 		memcpy(s->identity, s->head.identity, DTSS_IDENTITY_LEN);
 	if (repl_snapshot_is_due(s))
-		(void)pthread_cond_signal(&s->lanes[REPLICATED_LANE_SNAPSHOT].wake);
-	(void)pthread_cond_broadcast(&s->changed);
-	(void)pthread_mutex_unlock(&s->lock);
+		(void)pthread_cond_signal(&s->lanes[REPLICATED_LANE_SNAPSHOT].base.wake);
+	(void)pthread_cond_broadcast(&s->base.changed);
+	(void)pthread_mutex_unlock(&s->base.lock);
 }
 
 /* Returns 1 if the replica may be changed. It also learns here that another member has stored a snapshot. */
@@ -267,14 +269,14 @@ static int prepare(struct applying *a)
 	struct replica *r = &s->replica;
 	int is_usable;
 
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	is_usable = s->connected && !s->rebuild && !r->damaged;
 	a->bytes_max = repl_bytes_max(s, &r->head);
 	if (s->snapshot_index > r->head.snapshot_index) {
 		r->head.snapshot_index = s->snapshot_index;
 		r->head.log_bytes = 0;
 	}
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return is_usable;
 }
 
@@ -322,13 +324,13 @@ int repl_apply(struct repl_lane *lane, const struct replicated_entry *entries, s
 	error = apply_all(&a, entries, count);
 	repl_compress_reset(lane);
 	if (error == DTSS_OK) {
-		(void)pthread_mutex_lock(&s->lock);
+		(void)pthread_mutex_lock(&s->base.lock);
 		for (int i = 0; i < REPL_LANES; i++)
 			if (a.owners[i] != NULL)
 				a.owners[i]->applied = 1;
 		if (a.has_told)
 			s->seen_epoch = s->seen_seq = 0;
-		(void)pthread_mutex_unlock(&s->lock);
+		(void)pthread_mutex_unlock(&s->base.lock);
 		repl_publish(s, &a.batches, a.has_own_batch);
 	}
 	repl_batches_free(&a.batches);

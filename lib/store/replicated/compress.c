@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <stdlib.h>
 #include <zstd_errors.h>
 #include "store/replicated/replicated.h"
 
@@ -13,14 +12,14 @@
 
 int repl_compress(struct repl_lane *lane, const uint8_t header[REPL_HEADER])
 {
-	struct repl_buf *entry = &lane->entry;
+	struct buffer *entry = &lane->entry;
 	size_t len = ZSTD_compressBound(lane->changes.len);
 
 	if (lane->compressor == NULL)
 		lane->compressor = ZSTD_createCCtx();
-	repl_buf_add(entry, header, REPL_HEADER);
+	buffer_add(entry, header, REPL_HEADER);
 	if (lane->compressor == NULL || lane->changes.failed || lane->changes.len > CHANGES_BYTES_MAX ||
-	    !repl_buf_reserve(entry, len))
+	    !buffer_reserve(entry, len))
 		return DTSS_E_NOMEM;
 	len = ZSTD_compressCCtx(lane->compressor, entry->data + entry->len, len, lane->changes.data, lane->changes.len,
 				LEVEL);
@@ -34,7 +33,7 @@ int repl_decompress(struct repl_lane *lane, const struct replicated_entry *entry
 {
 	const uint8_t *frame = (const uint8_t *)entry->data + REPL_HEADER;
 	const unsigned long long size = ZSTD_getFrameContentSize(frame, entry->len - REPL_HEADER);
-	struct repl_buf *changes = &lane->changes;
+	struct buffer *changes = &lane->changes;
 
 	if (entry->data == lane->entry.data)
 		return DTSS_OK;       /* The lane has just compressed these changes. */
@@ -43,7 +42,7 @@ int repl_decompress(struct repl_lane *lane, const struct replicated_entry *entry
 	if (lane->decompressor == NULL)
 		lane->decompressor = ZSTD_createDCtx();
 	changes->len = 0;
-	if (lane->decompressor == NULL || !repl_buf_reserve(changes, (size_t)size))
+	if (lane->decompressor == NULL || !buffer_reserve(changes, (size_t)size))
 		return DTSS_E_NOMEM;
 	changes->len =
 		ZSTD_decompressDCtx(lane->decompressor, changes->data, (size_t)size, frame, entry->len - REPL_HEADER);
@@ -52,14 +51,12 @@ int repl_decompress(struct repl_lane *lane, const struct replicated_entry *entry
 	return ZSTD_getErrorCode(changes->len) == ZSTD_error_memory_allocation ? DTSS_E_NOMEM : DTSS_E_CORRUPT;
 }
 
-static void empty(struct repl_buf *buf)
+static void empty(struct buffer *buf)
 {
 	buf->len = 0;
 	buf->failed = 0;
-	if (buf->cap > KEPT_BYTES_MAX) {
-		free(buf->data);
-		*buf = (struct repl_buf){ 0 };
-	}
+	if (buf->cap > KEPT_BYTES_MAX)
+		buffer_free(buf);
 }
 
 void repl_compress_reset(struct repl_lane *lane)
@@ -72,6 +69,6 @@ void repl_compress_free(struct repl_lane *lane)
 {
 	(void)ZSTD_freeCCtx(lane->compressor);
 	(void)ZSTD_freeDCtx(lane->decompressor);
-	free(lane->changes.data);
-	free(lane->entry.data);
+	buffer_free(&lane->changes);
+	buffer_free(&lane->entry);
 }

@@ -19,35 +19,35 @@
 
 void repl_discard(struct repl_store *s)
 {
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	if (!s->rebuild && s->head.seq > 0 && !s->head.importing) { /* It may prove that the log has lost batches. */
 		s->seen_epoch = s->head.epoch;
 		s->seen_seq = s->head.seq;
 	}
 	s->rebuild = 1;
 	s->leading = 0;
-	(void)pthread_cond_signal(&s->lanes[REPLICATED_LANE_FOLLOW].wake);
-	(void)pthread_cond_broadcast(&s->changed);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_cond_signal(&s->lanes[REPLICATED_LANE_FOLLOW].base.wake);
+	(void)pthread_cond_broadcast(&s->base.changed);
+	(void)pthread_mutex_unlock(&s->base.lock);
 }
 
 int repl_replica_failed(struct repl_lane *lane, int error)
 {
 	struct repl_store *s = lane->store;
-	uint64_t now_ms = repl_now_ms();
+	uint64_t now_ms = lanes_now_ms();
 	int gives_up;
 
 	(void)repl_fail(lane, error, "%s", s->replica.problem);
 	if (!s->replica.damaged || error == DTSS_E_VERSION)
 		return error == DTSS_E_VERSION ? error : DTSS_E_AGAIN;
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	if (s->damages == 0 || now_ms > s->damage_ms + DAMAGE_MS) {
 		s->damages = 0;
 		s->damage_ms = now_ms;
 	}
 	s->damages += !s->rebuild;
 	gives_up = s->damages >= DAMAGES_MAX;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	repl_discard(s);
 	return gives_up ? repl_fail(lane, DTSS_E_IO, "%.200s; rebuilding the replica did not help; check the disk",
 				    s->replica.problem) :
@@ -59,24 +59,24 @@ int repl_await(struct repl_lane *lane, uint64_t index, uint64_t wait_ms)
 {
 	struct repl_store *s = lane->store;
 	const struct repl_lane *follow = &s->lanes[REPLICATED_LANE_FOLLOW];
-	uint64_t until_ms = repl_now_ms() + (wait_ms != 0 ? wait_ms : STALL_MS), reached, failures;
+	uint64_t until_ms = lanes_now_ms() + (wait_ms != 0 ? wait_ms : STALL_MS), reached, failures;
 	int is_reached;
 
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	reached = s->head.index;
 	failures = follow->failures;
 	if (index > reached) {
 		s->wanted = index > s->wanted ? index : s->wanted;
-		(void)pthread_cond_signal(&s->lanes[REPLICATED_LANE_FOLLOW].wake);
+		(void)pthread_cond_signal(&s->lanes[REPLICATED_LANE_FOLLOW].base.wake);
 	}
-	while (!(is_reached = repl_is_current(s) && s->head.index >= index) && !s->closing && s->fatal == 0 &&
-	       follow->failures < failures + 2 && repl_now_ms() < until_ms) {
-		repl_wait(s, &s->changed, until_ms);
+	while (!(is_reached = repl_is_current(s) && s->head.index >= index) && !s->base.closing && s->base.fatal == 0 &&
+	       follow->failures < failures + 2 && lanes_now_ms() < until_ms) {
+		lanes_wait(&s->base, &s->base.changed, until_ms);
 		if (wait_ms == 0 && s->head.index != reached)
-			until_ms = repl_now_ms() + STALL_MS;
+			until_ms = lanes_now_ms() + STALL_MS;
 		reached = s->head.index;
 	}
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return is_reached ? DTSS_OK : DTSS_E_AGAIN;
 }
 
@@ -106,34 +106,34 @@ static int read_status(struct repl_lane *lane, const struct replica_head *before
 	     (!s->log->ops->local_copies || status->head.stamp_us >= before->stamp_us)) ||
 	    (status->head.index == before->index && status->head.stamp_us != before->stamp_us))
 		repl_discard(s);
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	s->durability = status->durability;
 	s->capacity = status->capacity;
 	s->snapshot_index = status->snapshot_index;
 	s->wants_snapshot = status->wants_snapshot;
 	if (status->head.index < s->goal && !s->log->ops->local_copies)
 		s->goal = status->head.index; /* The log has lost entries that the replica was about to read. */
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return DTSS_OK;
 }
 
 int repl_status(struct repl_lane *lane, struct replicated_status *ret_status)
 {
 	struct repl_store *s = lane->store;
-	uint64_t until_ms = repl_now_ms() + CONNECT_WAIT_MS;
+	uint64_t until_ms = lanes_now_ms() + CONNECT_WAIT_MS;
 	struct replica_head before;
 	int connected;
 
-	(void)pthread_mutex_lock(&s->lock);
-	while (!s->connected && !s->closing && s->fatal == 0 && repl_now_ms() < until_ms &&
-	       (!s->tried || s->lanes[REPLICATED_LANE_FOLLOW].problem[0] == '\0'))
-		repl_wait(s, &s->changed, until_ms);
+	(void)pthread_mutex_lock(&s->base.lock);
+	while (!s->connected && !s->base.closing && s->base.fatal == 0 && lanes_now_ms() < until_ms &&
+	       (!s->base.tried || s->lanes[REPLICATED_LANE_FOLLOW].problem[0] == '\0'))
+		lanes_wait(&s->base, &s->base.changed, until_ms);
 	connected = s->connected;
 	lane->call.snapshot_interval = s->head.importing ? 0 : repl_snapshot_interval(s); /* An import cannot pause. */
 	before = s->head;
 	if (s->rebuild) /* Its position is no longer of interest. */
 		before.index = before.stamp_us = 0;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return connected ? read_status(lane, &before, ret_status) : DTSS_E_AGAIN;
 }
 
@@ -179,12 +179,12 @@ static int connect_log(struct repl_lane *lane)
 		error = bind_replica(lane, &status);
 	if (error < 0)
 		return error;
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	s->rebuild |= head.index == 0 && status.snapshot_index > 0; /* That is faster than the entries before it. */
 	s->goal = status.head.index;
 	s->snapshot_us = status.now_us;
 	s->connected = 1;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	(void)pthread_mutex_lock(&s->replica_lock);
 	repl_publish(s, NULL, 0);
 	(void)pthread_mutex_unlock(&s->replica_lock);
@@ -225,9 +225,9 @@ static int rebuild(struct repl_lane *lane)
 		error = check_ahead(lane);
 	if (error < 0)
 		return error;
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	s->goal = s->wanted = status.head.index;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return repl_snapshot_install(lane);
 }
 
@@ -253,18 +253,19 @@ static int pull(struct repl_lane *lane, uint64_t after, uint32_t wait_ms)
 int repl_follow(struct repl_lane *lane)
 {
 	struct repl_store *s = lane->store;
-	uint64_t until_ms = repl_now_ms() + LEADER_READ_MS, after;
+	uint64_t until_ms = lanes_now_ms() + LEADER_READ_MS, after;
 	int connected, rebuilds, has_term;
 
-	(void)pthread_mutex_lock(&s->lock);
-	while (s->term != 0 && s->wanted <= s->head.index && !s->rebuild && !s->closing && repl_now_ms() < until_ms)
-		repl_wait(s, &lane->wake, until_ms);
+	(void)pthread_mutex_lock(&s->base.lock);
+	while (s->term != 0 && s->wanted <= s->head.index && !s->rebuild && !s->base.closing &&
+	       lanes_now_ms() < until_ms)
+		lanes_wait(&s->base, &lane->base.wake, until_ms);
 	connected = s->connected;
 	rebuilds = s->rebuild;
 	has_term = s->term != 0 && s->wanted <= s->head.index;
 	after = s->head.index;
-	(void)pthread_mutex_unlock(&s->lock);
-	if (!s->tried) /* Only this lane sets it. */
+	(void)pthread_mutex_unlock(&s->base.lock);
+	if (!s->base.tried) /* Only this lane sets it. */
 		repl_verify(s);
 	if (!connected)
 		return connect_log(lane);

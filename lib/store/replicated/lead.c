@@ -18,12 +18,12 @@ static void release(struct repl_lane *lane)
 	struct replicated_call call = { .lane = lane->call.lane };
 	uint64_t term;
 
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	term = s->term;
 	s->term = s->epoch = 0;
 	s->leading = 0;
-	(void)pthread_cond_signal(&s->lanes[REPLICATED_LANE_FOLLOW].wake);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_cond_signal(&s->lanes[REPLICATED_LANE_FOLLOW].base.wake);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	if (term != 0)
 		(void)s->log->ops->release(s->log, &call, term);
 }
@@ -38,7 +38,7 @@ static int catch_up(struct repl_lane *lane, uint64_t wait_ms)
 }
 
 /* Acquires the lock and appends o, which grants an epoch. DTSS_E_NOT_LEADER. */
-static int take_over(struct repl_lane *lane, struct repl_op *o, const char *holder, uint64_t ttl_ms)
+static int take_over(struct repl_lane *lane, struct lane_op *o, const char *holder, uint64_t ttl_ms)
 {
 	struct repl_store *s = lane->store;
 	struct replicated_lock lock;
@@ -46,11 +46,11 @@ static int take_over(struct repl_lane *lane, struct repl_op *o, const char *hold
 
 	if (error < 0 && error != DTSS_E_NOT_LEADER)
 		return error;
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	s->term = error == DTSS_OK ? lock.term : 0;
 	s->epoch = 0;
 	s->leading = 0;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	if (error < 0)
 		return error;
 	s->serial = 0;
@@ -61,11 +61,11 @@ static int take_over(struct repl_lane *lane, struct repl_op *o, const char *hold
 		release(lane);
 		return error;
 	}
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	s->epoch = o->done.u.epoch;
 	s->leading = repl_is_current(s);
-	(void)pthread_cond_signal(&s->lanes[REPLICATED_LANE_LEASE].wake);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_cond_signal(&s->lanes[REPLICATED_LANE_LEASE].base.wake);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return DTSS_OK;
 }
 
@@ -74,7 +74,7 @@ int repl_refuse_import(struct repl_lane *lane)
 	return repl_fail(lane, DTSS_E_STATE, "the store is an unfinished copy; run dtss store copy again");
 }
 
-int repl_lead(struct repl_lane *lane, struct repl_op *o)
+int repl_lead(struct repl_lane *lane, struct lane_op *o)
 {
 	uint64_t ttl_ms = o->op.u.lead.ttl_ms != 0 ? o->op.u.lead.ttl_ms : TTL_MS_DEFAULT;
 	int error = catch_up(lane, LEAD_WAIT_MS);
@@ -93,28 +93,28 @@ static uint64_t term_of(struct repl_store *s, uint64_t epoch, int *ret_leads)
 {
 	uint64_t term;
 
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	term = epoch == s->epoch && epoch != 0 ? s->term : 0;
 	*ret_leads = term != 0 && s->leading && s->head.leads && s->head.epoch == epoch;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return term;
 }
 
-int repl_renew(struct repl_lane *lane, struct repl_op *first)
+int repl_renew(struct repl_lane *lane, struct lane_op *first)
 {
 	struct repl_store *s = lane->store;
 	uint64_t term, epoch;
 	int leads, error;
 
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	epoch = first != NULL ? first->op.u.renew.epoch : s->epoch;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	term = term_of(s, epoch, &leads);
 	error = leads ? s->log->ops->renew(s->log, &lane->call, term) : DTSS_E_EPOCH;
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	if (error == DTSS_E_EPOCH && epoch == s->epoch)
 		s->leading = 0;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return error;
 }
 
@@ -122,16 +122,16 @@ int repl_renew(struct repl_lane *lane, struct repl_op *first)
 static void await_farewell(struct repl_store *s)
 {
 	const struct repl_lane *member = &s->lanes[REPLICATED_LANE_MEMBER];
-	uint64_t until_ms = repl_now_ms() + FAREWELL_WAIT_MS;
+	uint64_t until_ms = lanes_now_ms() + FAREWELL_WAIT_MS;
 
-	(void)pthread_mutex_lock(&s->lock);
-	while ((member->busy || member->queue.first != NULL) && !s->closing && repl_now_ms() < until_ms)
-		repl_wait(s, &s->changed, until_ms);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
+	while ((member->base.busy || member->base.queue.first != NULL) && !s->base.closing && lanes_now_ms() < until_ms)
+		lanes_wait(&s->base, &s->base.changed, until_ms);
+	(void)pthread_mutex_unlock(&s->base.lock);
 }
 
 /* The lock is released even if the replica is broken or the log is full. */
-int repl_resign(struct repl_lane *lane, struct repl_op *o)
+int repl_resign(struct repl_lane *lane, struct lane_op *o)
 {
 	int leads, error = DTSS_OK;
 	uint64_t term = term_of(lane->store, o->op.epoch, &leads);
@@ -145,20 +145,20 @@ int repl_resign(struct repl_lane *lane, struct repl_op *o)
 	return error;
 }
 
-static int import_begin(struct repl_lane *lane, struct repl_op *o)
+static int import_begin(struct repl_lane *lane, struct lane_op *o)
 {
 	struct repl_store *s = lane->store;
 	int error = catch_up(lane, 0), is_used;
-	uint64_t until_ms = repl_now_ms() + IMPORT_WAIT_MS;
+	uint64_t until_ms = lanes_now_ms() + IMPORT_WAIT_MS;
 
 	if (error < 0)
 		return error;
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	is_used = s->head.epoch > 0 && !s->head.importing;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	do
 		error = is_used ? DTSS_E_NOT_LEADER : take_over(lane, o, IMPORT_HOLDER, IMPORT_TTL_MS);
-	while (!is_used && (error == DTSS_E_NOT_LEADER || error == DTSS_E_AGAIN) && repl_now_ms() < until_ms &&
+	while (!is_used && (error == DTSS_E_NOT_LEADER || error == DTSS_E_AGAIN) && lanes_now_ms() < until_ms &&
 	       repl_pause(s, REPL_RETRY_MS));
 	if (error != DTSS_E_NOT_LEADER)
 		return error;
@@ -166,7 +166,7 @@ static int import_begin(struct repl_lane *lane, struct repl_op *o)
 	return DTSS_OK;
 }
 
-int repl_import(struct repl_lane *lane, struct repl_op *o)
+int repl_import(struct repl_lane *lane, struct lane_op *o)
 {
 	int leads, error;
 	uint64_t term;

@@ -9,12 +9,12 @@ struct response {
 	struct dtss_setting settings[DTSS_SETTINGS_MAX];
 };
 
-static const char *column_text(struct repl_op *o, sqlite3_stmt *st, int column)
+static const char *column_text(struct lane_op *o, sqlite3_stmt *st, int column)
 {
 	const char *text = (const char *)sqlite3_column_text(st, column);
 
-	o->arena.failed |= text == NULL;
-	return repl_arena_text(&o->arena, text);
+	o->keep.failed |= text == NULL;
+	return keep_string(&o->keep, text);
 }
 
 static uint64_t column_number(sqlite3_stmt *st, int column)
@@ -22,7 +22,7 @@ static uint64_t column_number(sqlite3_stmt *st, int column)
 	return (uint64_t)sqlite3_column_int64(st, column);
 }
 
-static int read_members(const struct replica *r, const struct replicated_status *status, struct repl_op *o,
+static int read_members(const struct replica *r, const struct replicated_status *status, struct lane_op *o,
 			struct response *response)
 {
 	const int has_leader = r->head.leads && r->head.term == status->term;
@@ -55,7 +55,7 @@ static int read_members(const struct replica *r, const struct replicated_status 
 	return sqlite3_finalize(st);
 }
 
-static int read_settings(const struct replica *r, struct repl_op *o, struct response *response)
+static int read_settings(const struct replica *r, struct lane_op *o, struct response *response)
 {
 	sqlite3_stmt *st;
 	int rc = sqlite3_prepare_v2(r->db->writer, "SELECT name, value FROM setting ORDER BY name", -1, &st, NULL);
@@ -68,9 +68,9 @@ static int read_settings(const struct replica *r, struct repl_op *o, struct resp
 	return sqlite3_finalize(st);
 }
 
-static int respond(struct repl_lane *lane, struct repl_op *o, const struct replicated_status *status)
+static int respond(struct repl_lane *lane, struct lane_op *o, const struct replicated_status *status)
 {
-	struct response *response = repl_arena_take(&o->arena, sizeof *response);
+	struct response *response = keep_take(&o->keep, sizeof *response);
 	struct replica *r = &lane->store->replica;
 	int rc, error = r->damaged ? DTSS_E_AGAIN : response == NULL ? DTSS_E_NOMEM : DTSS_OK;
 
@@ -96,11 +96,11 @@ static int respond(struct repl_lane *lane, struct repl_op *o, const struct repli
 		rc = read_settings(r, o, response);
 	if (rc != SQLITE_OK)
 		return repl_replica_failed(lane, replica_fail(r, sqlite_fail(r->db, r->db->writer, rc)));
-	return o->arena.failed ? DTSS_E_NOMEM : DTSS_OK;
+	return o->keep.failed ? DTSS_E_NOMEM : DTSS_OK;
 }
 
 /* Ages are measured on the clock that stamps the entries, because that of a Raft follower may differ. */
-static int announce(struct repl_lane *lane, struct repl_op *o, struct replicated_status *status)
+static int announce(struct repl_lane *lane, struct lane_op *o, struct replicated_status *status)
 {
 	struct repl_store *s = lane->store;
 	int error = repl_append(lane, o, 0);
@@ -112,28 +112,28 @@ static int announce(struct repl_lane *lane, struct repl_op *o, struct replicated
 		return error;
 	if (o->done.result == DTSS_E_STATE)
 		return repl_refuse_import(lane);
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	head = s->head;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	if (head.leads && head.term != status->term) /* The leader may be newer than the status. */
 		error = repl_status(lane, status);
 	status->now_us = head.stamp_us;
 	return error;
 }
 
-int repl_member(struct repl_lane *lane, struct repl_op *o)
+int repl_member(struct repl_lane *lane, struct lane_op *o)
 {
 	struct repl_store *s = lane->store;
 	struct replicated_status status;
 	int is_unfinished, error = repl_status(lane, &status);
 
 	if (error == DTSS_OK)
-		error = o->change != NULL ? announce(lane, o, &status) : repl_await(lane, status.head.index, 0);
+		error = o->input.len > 0 ? announce(lane, o, &status) : repl_await(lane, status.head.index, 0);
 	if (error < 0 || o->done.result < 0)
 		return error;
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	is_unfinished = s->head.importing && s->term == 0;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	if (is_unfinished)
 		return repl_refuse_import(lane);
 	(void)pthread_mutex_lock(&s->replica_lock);

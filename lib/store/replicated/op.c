@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-#include <stdlib.h>
-#include "codec/query.h"
-#include "store/contract_shared.h"
 #include "store/replicated/replicated.h"
 
-/* An operation's arguments are only borrowed, so submit copies them. A write is encoded as a change right away. */
+/* A write is encoded as a change when it is submitted. */
 
 #define CHANGE_HEADER (1 + 4 + 8)
 
@@ -65,167 +62,45 @@ static void put_change(struct wire_out *out, const struct dtss_store_op *op)
 	}
 }
 
-static int encode(struct repl_op *o)
+static void encode(struct lane_op *o)
 {
 	uint8_t none;
 	struct wire_out out = { &none, 0, 0 }; /* The first pass only measures. */
 
 	put_change(&out, &o->op);
-	o->change_len = out.len;
-	o->change = repl_arena_take(&o->arena, out.len);
-	out = (struct wire_out){ o->change, o->change_len, 0 };
-	if (o->change != NULL)
-		put_change(&out, &o->op);
-	return DTSS_OK;
+	if (buffer_extend(&o->input, out.len) != NULL)
+		put_change(&(struct wire_out){ o->input.data, o->input.len, 0 }, &o->op);
 }
 
-static int copy_commit(struct repl_op *o)
-{
-	struct dtss_batch batch;
-
-	if (!contract_import(&batch, sizeof batch, o->op.u.commit, offsetof(struct dtss_batch, actors)) ||
-	    batch.first_seq > batch.last_seq)
-		return DTSS_E_INVALID;
-	o->op.u.commit = &batch;
-	o->op.epoch = batch.epoch;
-	(void)encode(o);
-	o->op.u.commit = NULL;
-	return DTSS_OK;
-}
-
-int repl_op_decode_batch(struct repl_op *o)
-{
-	return repl_arena_batch(&o->arena, o->change + CHANGE_HEADER, o->change_len - CHANGE_HEADER, &o->op.u.commit);
-}
-
-/* Only the number of settings is kept. A registration that only reads has no change. */
-static int copy_registration(struct repl_op *o)
-{
-	struct dtss_registration r;
-	size_t size = 0;
-	int error = contract_import(&r, sizeof r, o->op.u.registration, sizeof r) ?
-			    contract_check_registration(&r, &size) :
-			    DTSS_E_INVALID;
-
-	if (error < 0)
-		return error;
-	o->op.u.registration = &r;
-	if (r.member != NULL || r.setting_count > 0)
-		(void)encode(o);
-	r.member = NULL;
-	r.settings = NULL;
-	o->op.u.registration = repl_arena_copy(&o->arena, &r, sizeof r);
-	return DTSS_OK;
-}
-
-static int copy_import(struct repl_op *o)
-{
-	struct dtss_import step;
-
-	if (!contract_import(&step, sizeof step, o->op.u.import, sizeof step) || step.step < DTSS_IMPORT_BEGIN ||
-	    step.step > DTSS_IMPORT_END)
-		return DTSS_E_INVALID;
-	o->op.u.import = repl_arena_copy(&o->arena, &step, sizeof step);
-	return o->op.u.import != NULL ? encode(o) : DTSS_E_NOMEM;
-}
-
-/* A LIST becomes a FIND; its completion keeps the original type. */
-static int copy_query(struct repl_op *o)
-{
-	struct dtss_task_query query;
-	void *room;
-
-	if (query_import(&query, &o->op) < 0)
-		return DTSS_E_INVALID;
-	room = repl_arena_take(&o->arena, query_size(&query));
-	o->op.u.find = room != NULL ? query_copy(room, &query) : NULL;
-	o->op.type = o->op.type == DTSS_STORE_LIST ? DTSS_STORE_FIND : o->op.type;
-	return DTSS_OK;
-}
-
-static int copy_arguments(struct repl_op *o)
+int repl_op_prepare(struct lane_op *o)
 {
 	struct dtss_store_op *op = &o->op;
-	size_t size = 0;
-	int error;
+	int changes = lane_op_writes(o);
 
-	switch (op->type) {
-	case DTSS_STORE_LEAD:
-		error = contract_check_text(op->u.lead.holder, 1, DTSS_NAME_LEN_MAX, &size);
-		op->u.lead.holder = error == DTSS_OK ? repl_arena_text(&o->arena, op->u.lead.holder) : NULL;
-		return op->u.lead.holder != NULL ? encode(o) : error;
-	case DTSS_STORE_RESIGN:
+	o->lane = changes ? REPLICATED_LANE_WRITE : REPL_LANE_READ;
+	o->overtakes = op->type == DTSS_STORE_RENEW || op->type == DTSS_STORE_MEMBER || op->type == DTSS_STORE_FOLLOW;
+	if (op->type == DTSS_STORE_RENEW) {
+		o->lane = REPLICATED_LANE_LEASE;
+	} else if (op->type == DTSS_STORE_MEMBER) {
+		o->lane = REPLICATED_LANE_MEMBER;
+		changes = op->u.registration->member != NULL || op->u.registration->setting_count > 0;
+	} else if (op->type == DTSS_STORE_RESIGN) {
 		op->epoch = op->u.renew.epoch;
-		return encode(o);
-	case DTSS_STORE_COMMIT:
-		return copy_commit(o);
-	case DTSS_STORE_LIST:
-	case DTSS_STORE_FIND:
-	case DTSS_STORE_ENDED:
-		return copy_query(o);
-	case DTSS_STORE_LOG_APPEND:
-		error = op->u.log.len > DTSS_LOG_CHUNK_MAX ? DTSS_E_TOO_BIG : encode(o);
-		op->u.log.data = NULL;
-		o->done.u.log = op->u.log;
-		return error;
-	case DTSS_STORE_MEMBER:
-		return copy_registration(o);
-	case DTSS_STORE_IMPORT:
-		return copy_import(o);
-	default:
-		return op->type >= DTSS_STORE_LEAD && op->type <= DTSS_STORE_STREAMS ? DTSS_OK : DTSS_E_INVALID;
+	} else if (op->type == DTSS_STORE_COMMIT) {
+		op->epoch = op->u.commit->epoch;
+	} else if (op->type == DTSS_STORE_LIST) {
+		op->type = DTSS_STORE_FIND; /* Its completion keeps the original type. */
 	}
-}
-
-int repl_op_new(const struct dtss_store_op *op, uint64_t token, struct repl_op **ret_op)
-{
-	struct repl_op *o = calloc(1, sizeof *o);
-	int error;
-
-	if (o == NULL)
-		return DTSS_E_NOMEM;
-	error = contract_import(&o->op, sizeof o->op, op, CONTRACT_OP_SIZE_FIRST) ? copy_arguments(o) : DTSS_E_INVALID;
-	if (error == DTSS_OK && o->arena.failed)
-		error = DTSS_E_NOMEM;
-	if (error < 0) {
-		repl_op_free(o);
-		return error;
-	}
-	o->done.size = sizeof o->done;
-	o->done.token = token;
-	o->done.type = op->type;
-	*ret_op = o;
+	if (changes)
+		encode(o);
 	return DTSS_OK;
 }
 
-void repl_op_free(struct repl_op *o)
+int repl_op_decode_batch(struct lane_op *o)
 {
-	if (o == NULL)
-		return;
-	repl_arena_free(&o->arena);
-	free(o->items.data);
-	free(o);
-}
+	int error = dtss_batch_decode(o->input.data + CHANGE_HEADER, o->input.len - CHANGE_HEADER, dtss_mem_libc(),
+				      &o->batch);
 
-int repl_op_lane(uint32_t type)
-{
-	switch (type) {
-	case DTSS_STORE_RENEW:
-		return REPLICATED_LANE_LEASE;
-	case DTSS_STORE_MEMBER:
-		return REPLICATED_LANE_MEMBER;
-	case DTSS_STORE_LEAD:
-	case DTSS_STORE_RESIGN:
-	case DTSS_STORE_COMMIT:
-	case DTSS_STORE_LOG_APPEND:
-	case DTSS_STORE_IMPORT:
-		return REPLICATED_LANE_WRITE;
-	default:
-		return REPL_LANE_READ;
-	}
-}
-
-int repl_op_overtakes(uint32_t type)
-{
-	return type == DTSS_STORE_RENEW || type == DTSS_STORE_MEMBER || type == DTSS_STORE_FOLLOW;
+	o->op.u.commit = o->batch;
+	return error;
 }

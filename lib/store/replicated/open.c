@@ -1,102 +1,97 @@
 /* SPDX-License-Identifier: MIT */
-#include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
+#include "store/contract.h"
 #include "store/replicated/replicated.h"
 
-#define OPEN_WAIT_MS 3000  /* for the first status, so that open can report a final error */
 #define CLOSE_WAIT_MS 1000 /* for the threads after the interruption */
 
-/* ---- closing ---- */
-
-static void free_list(struct repl_op *o, int in_order)
+static const char *first_problem(const struct repl_store *s)
 {
-	for (struct repl_op *next; o != NULL; o = next) {
-		next = in_order ? o->next_order : o->next;
-		repl_op_free(o);
-	}
+	static const int order[REPL_LANES] = {
+		REPLICATED_LANE_FOLLOW, REPLICATED_LANE_MEMBER, REPLICATED_LANE_WRITE,
+		REPLICATED_LANE_LEASE,  REPL_LANE_READ,         REPLICATED_LANE_SNAPSHOT
+	};
+
+	for (int i = 0; i < REPL_LANES && s->base.fatal == 0; i++)
+		if (s->lanes[order[i]].problem[0] != '\0')
+			return s->lanes[order[i]].problem;
+	return s->base.fatal != 0 ? s->fatal_problem : s->full_problem;
 }
 
-void repl_store_free(struct repl_store *s)
+static int store_info(struct dtss_store *store, struct dtss_store_info *ret_info)
 {
-	free_list(s->ordered.first, 1);
-	free_list(s->overtaking.first, 0);
-	free_list(s->lanes[REPLICATED_LANE_LEASE].queue.first, 0);
-	free_list(s->lanes[REPLICATED_LANE_MEMBER].queue.first, 0);
-	repl_op_free(s->polled);
-	repl_op_free(s->slice);
-	repl_slices_free(s);
+	struct dtss_store_info info = { .lead_expires = 1, .shared = 1 };
+	struct repl_store *s = (struct repl_store *)store;
+
+	info.size = ret_info->size >= sizeof info ? sizeof info : CONTRACT_INFO_SIZE_FIRST;
+	(void)pthread_mutex_lock(&s->base.lock);
+	memcpy(info.identity, s->identity, DTSS_IDENTITY_LEN);
+	memcpy(info.problem, first_problem(s), sizeof info.problem);
+	info.durability = s->durability;
+	info.bytes = s->bytes;
+	info.bytes_max = repl_bytes_max(s, &s->head);
+	(void)pthread_mutex_unlock(&s->base.lock);
+	memcpy(ret_info, &info, info.size);
+	return DTSS_OK;
+}
+
+static void store_interrupt(struct lane_store *store)
+{
+	struct replicated_log *log = ((struct repl_store *)store)->log;
+
+	log->ops->interrupt(log);
+	(void)lanes_await(store, CLOSE_WAIT_MS);
+}
+
+static void store_fini(struct lane_store *store)
+{
+	struct repl_store *s = (struct repl_store *)store;
+
+	lane_queue_free(store, &s->slices);
 	repl_batches_free(&s->recent);
 	replica_close(&s->replica);
 	s->log->ops->close(s->log);
-	for (int i = 0; i < REPL_LANES; i++) {
+	for (int i = 0; i < REPL_LANES; i++)
 		repl_compress_free(&s->lanes[i]);
-		(void)pthread_cond_destroy(&s->lanes[i].wake);
-	}
-	(void)pthread_cond_destroy(&s->changed);
-	(void)pthread_mutex_destroy(&s->lock);
 	(void)pthread_mutex_destroy(&s->replica_lock);
 	(void)pthread_mutex_destroy(&s->file_lock);
-	if (s->done_fd >= 0)
-		(void)close(s->done_fd);
-	free(s);
 }
 
-/* A thread that is resolving a name cannot be interrupted. It is left to finish, and frees the store. */
-void repl_close(struct dtss_store *store)
-{
-	struct repl_store *s = (struct repl_store *)store;
-	uint64_t until_ms = repl_now_ms() + CLOSE_WAIT_MS;
-	int abandoned;
+static const struct lane_backend backend = {
+	.op_size = sizeof(struct lane_op),
+	.write_lane = REPLICATED_LANE_WRITE,
+	.read_lane = REPL_LANE_READ,
+	.info = store_info,
+	.prepare = repl_op_prepare,
+	.serve_cached = repl_batches_follow,
+	.run = repl_lane_run,
+	.interrupt = store_interrupt,
+	.fini = store_fini,
+};
 
-	(void)pthread_mutex_lock(&s->lock);
-	s->closing = 1;
-	for (int i = 0; i < REPL_LANES; i++)
-		(void)pthread_cond_signal(&s->lanes[i].wake);
-	(void)pthread_cond_broadcast(&s->changed);
-	(void)pthread_mutex_unlock(&s->lock);
-	s->log->ops->interrupt(s->log);
-	(void)pthread_mutex_lock(&s->lock);
-	while (s->threads > 0 && repl_now_ms() < until_ms)
-		repl_wait(s, &s->changed, until_ms);
-	abandoned = s->abandoned = s->threads > 0;
-	for (int i = 0; i < REPL_LANES; i++)
-		if (s->lanes[i].started)
-			(void)(abandoned ? pthread_detach(s->lanes[i].thread) : pthread_join(s->lanes[i].thread, NULL));
-	(void)pthread_mutex_unlock(&s->lock);
-	if (!abandoned)
-		repl_store_free(s);
+struct replicated_log *replicated_log_of(struct dtss_store *store)
+{
+	return store->ops->info == store_info ? ((struct repl_store *)store)->log : NULL;
 }
 
 /* ---- opening ---- */
 
 static void init(struct repl_store *s, struct replicated_log *log)
 {
-	pthread_condattr_t monotonic;
-
-	s->ops = repl_store_ops;
-	s->ops.name = log->ops->name;
-	s->base.ops = &s->ops;
+	lanes_init(&s->base, log->ops->name, &backend);
 	s->log = log;
 	s->replica.dir_fd = -1;
 	s->durability = DTSS_DURABILITY_D1;
-	s->done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	sqlite3_randomness(sizeof s->origin, &s->origin);
 	(void)pthread_mutex_init(&s->file_lock, NULL);
 	(void)pthread_mutex_init(&s->replica_lock, NULL);
-	(void)pthread_mutex_init(&s->lock, NULL);
-	(void)pthread_condattr_init(&monotonic);
-	(void)pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	(void)pthread_cond_init(&s->changed, &monotonic);
 	for (int i = 0; i < REPL_LANES; i++) {
+		lanes_add(&s->base, &s->lanes[i].base);
 		s->lanes[i].store = s;
 		s->lanes[i].call.lane = (enum replicated_lane)i; /* The read lane never calls the adapter. */
-		(void)pthread_cond_init(&s->lanes[i].wake, &monotonic);
 	}
-	(void)pthread_condattr_destroy(&monotonic);
 }
 
 static int open_replica(struct repl_store *s, const struct replicated_config *config, char *problem)
@@ -134,41 +129,19 @@ struct replicated_position replicated_peek(const char *state_dir, const uint8_t 
 	return position;
 }
 
-/* Returns an errno. The threads block all signals, which belong to the program. */
-static int start_lanes(struct repl_store *s)
-{
-	sigset_t all, before;
-	int failure = s->done_fd < 0 ? EMFILE : 0;
-
-	(void)sigfillset(&all);
-	(void)pthread_sigmask(SIG_SETMASK, &all, &before);
-	for (int i = 0; i < REPL_LANES && failure == 0; i++) {
-		failure = pthread_create(&s->lanes[i].thread, NULL, repl_lane_main, &s->lanes[i]);
-		s->lanes[i].started = failure == 0;
-		s->threads += failure == 0;
-	}
-	(void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-	return failure;
-}
-
 static int start(struct repl_store *s, char *problem)
 {
-	uint64_t until_ms = repl_now_ms() + OPEN_WAIT_MS;
-	int failure, error;
+	int error;
 
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	(void)snprintf(s->lanes[REPLICATED_LANE_FOLLOW].problem, DTSS_STORE_PROBLEM_MAX, "connecting to %s",
 		       s->log->ops->title);
-	failure = start_lanes(s);
-	while (failure == 0 && !s->tried && repl_now_ms() < until_ms)
-		repl_wait(s, &s->changed, until_ms);
-	error = failure != 0 ? DTSS_E_IO : s->fatal;
-	if (failure != 0)
-		(void)snprintf(problem, DTSS_STORE_PROBLEM_MAX, "cannot start the store's threads: %s",
-			       strerror(failure));
-	else
+	error = lanes_start(&s->base, 0, problem);
+	if (error == DTSS_OK) {
+		error = s->base.fatal;
 		memcpy(problem, s->fatal_problem, DTSS_STORE_PROBLEM_MAX);
-	(void)pthread_mutex_unlock(&s->lock);
+	}
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return error;
 }
 
@@ -188,9 +161,9 @@ int replicated_open(struct dtss_store **ret_store, struct replicated_log *log, c
 		if (error == DTSS_OK)
 			error = start(s, problem);
 		if (error == DTSS_OK)
-			*ret_store = &s->base;
+			*ret_store = &s->base.store;
 		else
-			repl_close(&s->base);
+			s->base.ops.close(&s->base.store);
 	}
 	if (message != NULL && message_cap > 0)
 		(void)snprintf(message, message_cap, "%s", error < 0 ? problem : "");

@@ -9,74 +9,73 @@
 
 /* ---- queries ---- */
 
-static void copy_rows(struct repl_arena *arena, struct dtss_store_done *done)
+static void copy_rows(struct keep *keep, struct dtss_store_done *done)
 {
-	struct dtss_record *records =
-		repl_arena_copy(arena, done->u.rows.records, done->u.rows.count * sizeof *records);
+	struct dtss_record *records = keep_bytes(keep, done->u.rows.records, done->u.rows.count * sizeof *records);
 
 	for (size_t i = 0; records != NULL && i < done->u.rows.count; i++) {
-		records[i].data = repl_arena_copy(arena, records[i].data, records[i].len);
-		records[i].key = repl_arena_copy(arena, records[i].key, records[i].key_len);
+		records[i].data = keep_bytes(keep, records[i].data, records[i].len);
+		records[i].key = keep_bytes(keep, records[i].key, records[i].key_len);
 	}
 	done->u.rows.records = records;
 }
 
-static void copy_ended(struct repl_arena *arena, struct dtss_store_done *done)
+static void copy_ended(struct keep *keep, struct dtss_store_done *done)
 {
-	struct dtss_ended *tasks = repl_arena_copy(arena, done->u.ended.tasks, done->u.ended.count * sizeof *tasks);
+	struct dtss_ended *tasks = keep_bytes(keep, done->u.ended.tasks, done->u.ended.count * sizeof *tasks);
 
 	for (size_t i = 0; tasks != NULL && i < done->u.ended.count; i++)
-		tasks[i].queue = repl_arena_text(arena, tasks[i].queue);
+		tasks[i].queue = keep_string(keep, tasks[i].queue);
 	done->u.ended.tasks = tasks;
 }
 
-static void copy_sums(struct repl_arena *arena, struct dtss_store_done *done)
+static void copy_sums(struct keep *keep, struct dtss_store_done *done)
 {
-	struct dtss_sum *sums = repl_arena_copy(arena, done->u.sums.sums, done->u.sums.count * sizeof *sums);
+	struct dtss_sum *sums = keep_bytes(keep, done->u.sums.sums, done->u.sums.count * sizeof *sums);
 
 	for (size_t i = 0; sums != NULL && i < done->u.sums.count; i++)
-		sums[i].queue = repl_arena_text(arena, sums[i].queue);
+		sums[i].queue = keep_string(keep, sums[i].queue);
 	done->u.sums.sums = sums;
 }
 
 /* These batches have no records. */
-static void copy_events(struct repl_arena *arena, struct dtss_store_done *done)
+static void copy_events(struct keep *keep, struct dtss_store_done *done)
 {
-	const struct dtss_batch **list = repl_arena_take(arena, done->u.events.count * sizeof(void *));
+	const struct dtss_batch **list = keep_take(keep, done->u.events.count * sizeof(void *));
 
 	for (size_t i = 0; list != NULL && i < done->u.events.count; i++) {
 		struct dtss_batch batch = *done->u.events.batches[i];
-		const char **actors = repl_arena_take(arena, batch.actor_count * sizeof *actors);
+		const char **actors = keep_take(keep, batch.actor_count * sizeof *actors);
 
 		for (size_t j = 0; actors != NULL && j < batch.actor_count; j++)
-			actors[j] = repl_arena_text(arena, batch.actors[j]);
+			actors[j] = keep_string(keep, batch.actors[j]);
 		batch.actors = actors;
 		batch.records = NULL;
-		batch.events = repl_arena_copy(arena, batch.events, batch.event_count * sizeof *batch.events);
-		list[i] = repl_arena_copy(arena, &batch, sizeof batch);
+		batch.events = keep_bytes(keep, batch.events, batch.event_count * sizeof *batch.events);
+		list[i] = keep_bytes(keep, &batch, sizeof batch);
 	}
 	done->u.events.batches = list;
 }
 
-static void copy_result(struct repl_arena *arena, struct dtss_store_done *done)
+static void copy_result(struct keep *keep, struct dtss_store_done *done)
 {
 	if (done->type == DTSS_STORE_GET || done->type == DTSS_STORE_FIND)
-		copy_rows(arena, done);
+		copy_rows(keep, done);
 	else if (done->type == DTSS_STORE_ENDED)
-		copy_ended(arena, done);
+		copy_ended(keep, done);
 	else if (done->type == DTSS_STORE_SUMS)
-		copy_sums(arena, done);
+		copy_sums(keep, done);
 	else if (done->type == DTSS_STORE_EVENTS)
-		copy_events(arena, done);
+		copy_events(keep, done);
 	else if (done->type == DTSS_STORE_LOG_READ)
-		done->u.log.data = repl_arena_copy(arena, done->u.log.data, done->u.log.len);
+		done->u.log.data = keep_bytes(keep, done->u.log.data, done->u.log.len);
 	else
-		done->u.streams.streams = repl_arena_copy(arena, done->u.streams.streams,
-							  done->u.streams.count * sizeof *done->u.streams.streams);
+		done->u.streams.streams = keep_bytes(keep, done->u.streams.streams,
+						     done->u.streams.count * sizeof *done->u.streams.streams);
 }
 
 /* Returns an error of the replica. */
-static int query(struct dtss_store *db, struct repl_op *o)
+static int query(struct dtss_store *db, struct lane_op *o)
 {
 	struct dtss_store_done done;
 	int error = db->ops->submit(db, &o->op, 0);
@@ -88,29 +87,21 @@ static int query(struct dtss_store *db, struct repl_op *o)
 	    done.result == DTSS_E_UNKNOWN)
 		return done.result;
 	if (done.result == DTSS_OK)
-		copy_result(&o->arena, &done);
+		copy_result(&o->keep, &done);
 	if (done.result == DTSS_OK || done.type == DTSS_STORE_LOG_READ)
 		o->done.u = done.u;
-	o->done.result = o->arena.failed ? DTSS_E_NOMEM : done.result;
+	o->done.result = o->keep.failed ? DTSS_E_NOMEM : done.result;
 	return DTSS_OK;
 }
 
 /* ---- LOAD ---- */
 
-void repl_slices_free(struct repl_store *s)
+static struct lane_op *add_slice(struct repl_store *s)
 {
-	for (struct repl_op *next; s->slices.first != NULL; s->slices.first = next) {
-		next = s->slices.first->next;
-		repl_op_free(s->slices.first);
-	}
-}
-
-static struct repl_op *add_slice(struct repl_store *s)
-{
-	struct repl_op *slice = calloc(1, sizeof *slice);
+	struct lane_op *slice = calloc(1, sizeof *slice);
 
 	if (slice != NULL)
-		repl_queue_push(&s->slices, slice);
+		lane_queue_push(&s->slices, slice);
 	return slice;
 }
 
@@ -120,41 +111,37 @@ static struct repl_op *add_slice(struct repl_store *s)
  */
 static int take_slices(struct repl_store *s, struct dtss_store *db)
 {
-	struct repl_op *slice = add_slice(s);
+	struct lane_op *slice = add_slice(s);
 	struct dtss_record record;
 	const void *data;
-	size_t len, bytes = 0;
+	size_t len;
 	int found, error = slice != NULL ? DTSS_OK : DTSS_E_NOMEM;
 
 	while ((found = db->ops->load(db, &data, &len)) == 1) { /* to the end, so that the next load begins anew */
-		if (error == DTSS_OK && bytes >= SLICE_BYTES) {
+		if (error == DTSS_OK && slice->bytes.len >= SLICE_BYTES)
 			slice = add_slice(s);
-			bytes = 0;
-		}
 		if (error == DTSS_OK)
 			error = slice != NULL ? dtss_record_peek(data, len, &record) : DTSS_E_NOMEM;
 		if (error < 0)
 			continue;
-		record = (struct dtss_record){ .data = repl_arena_copy(&slice->arena, data, len), .len = len };
-		repl_buf_add(&slice->items, &record, sizeof record);
-		error = slice->arena.failed || slice->items.failed ? DTSS_E_NOMEM : DTSS_OK;
-		bytes += len;
+		buffer_add(&slice->bytes, data, len);
+		error = slice->bytes.failed ? DTSS_E_NOMEM : DTSS_OK;
 	}
 	return found < 0 ? found : error;
 }
 
-static int next_slice(struct repl_store *s, struct repl_op *o)
+static int next_slice(struct repl_store *s, struct lane_op *o)
 {
-	struct repl_op *slice = s->slices.first;
+	struct lane_op *slice = s->slices.first;
 
 	if (slice == NULL) {
 		o->done.result = DTSS_E_AGAIN; /* It was abandoned. */
 		return DTSS_OK;
 	}
 	s->slices.first = slice->next;
-	o->arena = slice->arena;
-	o->items = slice->items;
+	o->bytes = slice->bytes;
 	free(slice);
+	o->done.result = lane_op_add_records(o, o->bytes.data, o->bytes.len);
 	o->done.u.rows.records = (const void *)o->items.data;
 	o->done.u.rows.count = o->items.len / sizeof(struct dtss_record);
 	o->done.u.rows.next = s->slices.first != NULL;
@@ -165,13 +152,13 @@ static int is_current(struct repl_store *s)
 {
 	int current;
 
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	current = repl_is_current(s);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	return current;
 }
 
-int repl_read(struct repl_lane *lane, struct repl_op *o)
+int repl_read(struct repl_lane *lane, struct lane_op *o)
 {
 	struct repl_store *s = lane->store;
 	struct replica *r = &s->replica;
@@ -180,7 +167,7 @@ int repl_read(struct repl_lane *lane, struct repl_op *o)
 	if (loads && !o->op.u.load.first)
 		return next_slice(s, o);
 	if (loads)
-		repl_slices_free(s);
+		lane_queue_free(&s->base, &s->slices);
 	error = repl_await(lane, 0, READ_WAIT_MS);
 	if (error < 0)
 		return error;
@@ -191,6 +178,6 @@ int repl_read(struct repl_lane *lane, struct repl_op *o)
 		error = repl_replica_failed(lane, replica_fail(r, error));
 	(void)pthread_mutex_unlock(&s->replica_lock);
 	if (loads && error < 0)
-		repl_slices_free(s);
+		lane_queue_free(&s->base, &s->slices);
 	return loads && error == DTSS_OK ? next_slice(s, o) : error;
 }

@@ -44,18 +44,31 @@ void repl_batches_free(struct repl_batches *list)
 		drop_first(list);
 }
 
-void repl_batches_follow(struct repl_store *s, struct repl_op *o)
+static int follow(struct repl_store *s, struct lane_op *o)
 {
 	const uint64_t seq = o->op.u.follow.seq;
 	const struct repl_batch *b;
 
-	o->done.result = s->fatal != 0 || !repl_is_current(s) || seq == s->head.seq ? DTSS_E_AGAIN : DTSS_E_COMPACTED;
-	if (o->done.result == DTSS_E_AGAIN || seq > s->head.seq)
-		return;
+	if (s->base.fatal != 0)
+		return lanes_result(&s->base, o, s->base.fatal);
+	if (!repl_is_current(s) || seq == s->head.seq)
+		return DTSS_E_AGAIN;
+	if (seq > s->head.seq)
+		return DTSS_E_COMPACTED;
 	while (s->recent.first != NULL && s->recent.first->last_seq <= seq)
 		drop_first(&s->recent);
 	b = s->recent.first;
-	if (b != NULL && b->first_seq <= seq + 1)
-		o->done.result = repl_arena_batch(&o->arena, repl_arena_copy(&o->arena, b->data, b->len), b->len,
-						  &o->done.u.batch);
+	if (b == NULL || b->first_seq > seq + 1)
+		return DTSS_E_COMPACTED;
+	buffer_add(&o->bytes, b->data, b->len); /* The decoded batch points into its encoding. */
+	return o->bytes.failed ? DTSS_E_NOMEM : dtss_batch_decode(o->bytes.data, b->len, dtss_mem_libc(), &o->batch);
+}
+
+int repl_batches_follow(struct lane_store *store, struct lane_op *o)
+{
+	if (o->op.type != DTSS_STORE_FOLLOW)
+		return 0;
+	o->done.result = follow((struct repl_store *)store, o);
+	o->done.u.batch = o->batch;
+	return 1;
 }

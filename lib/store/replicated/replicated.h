@@ -2,10 +2,10 @@
 #ifndef DTSS_STORE_REPLICATED_H
 #define DTSS_STORE_REPLICATED_H
 
-#include <pthread.h>
 #include <zstd.h>
 #include "codec/wire.h"
 #include "store/replicated/replica.h"
+#include "store/threaded/lanes.h"
 
 /*
  * A shared store on top of a replicated log (log.h). Every change is an entry of the log, and every scheduler applies all entries
@@ -18,10 +18,11 @@
  *                 └─► FOLLOW, at once ◄─────────────────── recent batches ◄─────────────────────────────────┘        │
  *                                                                                           log ◄── snapshot ◄───────┘
  *
- * Each lane is a thread. A write completes when the log has its entry and the replica has applied it. A read starts after the
- * writes that were submitted before it. RENEW, MEMBER and FOLLOW overtake; all other operations complete in order.
+ * Each lane is a thread (store/threaded/lanes.h). A write completes when the log has its entry and the replica has applied it.
+ * RENEW, MEMBER and FOLLOW overtake. The input of an operation is its part of an entry; it is empty if the operation adds none,
+ * or has failed already.
  *
- * Locks are taken in this order: file_lock, replica_lock, lock. No lock is held during a call to the adapter.
+ * Locks are taken in this order: file_lock, replica_lock, base.lock. No lock is held during a call to the adapter.
  */
 #define REPL_LANE_READ REPLICATED_LANES
 #define REPL_LANES (REPLICATED_LANES + 1)
@@ -47,54 +48,18 @@
 #define REPL_FORMAT 1
 #define REPL_HEADER (1 + 6 * 8)
 
-/* A growing array. After an allocation has failed, further additions do nothing. */
-struct repl_buf {
-	uint8_t *data;
-	size_t len;
-	size_t cap;
-	int failed;
-};
-
-/* Memory that stays in place until it is freed all at once. */
-struct repl_arena {
-	struct repl_block *blocks;
-	int failed;
-};
-
-struct repl_op {
-	struct repl_op *next;       /* on its lane, or among the completions that overtake */
-	struct repl_op *next_order; /* among the operations that complete in order */
-	uint64_t writes_before;
-	int finished;
-	struct dtss_store_op op; /* points into arena */
-	uint8_t *change;         /* its part of an entry, in arena; NULL: it adds none, or has failed already */
-	size_t change_len;
-	struct dtss_store_done done; /* points into arena and items */
-	struct repl_arena arena;
-	struct repl_buf items;
-};
-
-struct repl_queue {
-	struct repl_op *first;
-	struct repl_op *last;
-};
-
 struct repl_lane {
+	struct lane base;
 	struct repl_store *store;
 	struct replicated_call call;
-	pthread_t thread;
-	int started;
-	pthread_cond_t wake;
-	struct repl_queue queue;
-	int busy;
 	uint64_t failures;
 	ZSTD_CCtx *compressor; /* Both are created on first use. */
 	ZSTD_DCtx *decompressor;
-	struct repl_buf changes;              /* of the entry that it is appending or applying, uncompressed */
-	struct repl_buf entry;                /* that it is appending */
+	struct buffer changes;                /* of the entry that it is appending or applying, uncompressed */
+	struct buffer entry;                  /* that it is appending */
 	char problem[DTSS_STORE_PROBLEM_MAX]; /* of its last piece of work */
 	/* The operations in the entry that it is appending. They stay while another lane holds replica_lock. */
-	struct repl_op *proposed;
+	struct lane_op *proposed;
 	uint64_t number;
 	int applied;
 };
@@ -115,19 +80,12 @@ struct repl_batches {
 };
 
 struct repl_store {
-	struct dtss_store base;
-	struct dtss_store_ops ops;
+	struct lane_store base;
 	struct replicated_log *log;
 	uint64_t origin;    /* random */
 	uint64_t bytes_max; /* unless the cluster sets one */
-	int done_fd;        /* readable while completions are ready */
-	/* Only the caller's thread uses these. */
-	struct repl_op *polled; /* the last completion, whose data must stay valid */
-	struct repl_op *slice;  /* of load() */
-	size_t slice_next;
-	size_t op_count;
 	/* Only the read lane uses this: the remaining slices of a LOAD. */
-	struct repl_queue slices;
+	struct lane_queue slices;
 	/* Only the write lane uses these. */
 	uint64_t serial; /* of the term's last append */
 	uint64_t timeline;
@@ -136,17 +94,9 @@ struct repl_store {
 	pthread_mutex_t replica_lock;
 	struct replica replica;
 
-	pthread_mutex_t lock; /* of all that follows, and of the lanes' queues */
-	pthread_cond_t changed;
+	/* base.lock guards all that follows. */
 	struct repl_lane lanes[REPL_LANES];
-	int threads;
-	int closing;
-	int abandoned; /* close has returned, and the last thread frees the store */
-	int signalled;
-	struct repl_queue ordered, overtaking;
-	uint64_t writes_submitted, writes_finished;
 	uint64_t proposals; /* the number of this process's last entry */
-	int fatal;
 	char fatal_problem[DTSS_STORE_PROBLEM_MAX];
 	/* Why the log was full. It still takes registrations and LEADs, so only a batch or output proves that it has room. */
 	char full_problem[DTSS_STORE_PROBLEM_MAX];
@@ -162,7 +112,6 @@ struct repl_store {
 	uint64_t snapshot_us;    /* of the last snapshot that this process stored, or else when it connected */
 	uint64_t trim_index;     /* of that snapshot */
 	uint64_t full_index;     /* of the last snapshot that it stored because the log was full */
-	int tried;               /* the first attempt to reach the log has ended */
 	int connected;           /* the replica belongs to the log, and may apply its entries */
 	int rebuild;             /* the replica must be replaced first */
 	uint64_t goal;           /* the replica can be read once it has applied this index */
@@ -176,17 +125,6 @@ struct repl_store {
 	int leading;    /* 0: that epoch must not write any more */
 };
 
-/* ---- buffer.c ---- */
-
-int repl_buf_reserve(struct repl_buf *buf, size_t len); /* Returns 1 if it has room for len more bytes. */
-void repl_buf_add(struct repl_buf *buf, const void *data, size_t len);
-void *repl_arena_take(struct repl_arena *arena, size_t size);                  /* NULL and arena->failed: no memory */
-void *repl_arena_copy(struct repl_arena *arena, const void *data, size_t len); /* NULL gives NULL */
-const char *repl_arena_text(struct repl_arena *arena, const char *text);       /* likewise */
-/* The batch points into data. DTSS_E_CORRUPT, DTSS_E_VERSION, DTSS_E_NOMEM. */
-int repl_arena_batch(struct repl_arena *arena, const void *data, size_t len, const struct dtss_batch **ret_batch);
-void repl_arena_free(struct repl_arena *arena);
-
 /* ---- compress.c ---- */
 
 /* Builds lane->entry from the header and lane->changes. DTSS_E_NOMEM. */
@@ -198,45 +136,34 @@ void repl_compress_free(struct repl_lane *lane);
 
 /* ---- op.c ---- */
 
-/* Checks and copies an operation. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOMEM. */
-int repl_op_new(const struct dtss_store_op *op, uint64_t token, struct repl_op **ret_op);
-void repl_op_free(struct repl_op *o);
-int repl_op_lane(uint32_t type);
-int repl_op_overtakes(uint32_t type);
-int repl_op_decode_batch(struct repl_op *o); /* sets op.u.commit of a COMMIT */
+int repl_op_prepare(struct lane_op *o);
+int repl_op_decode_batch(struct lane_op *o); /* sets op.u.commit of a COMMIT */
 
 /* ---- lane.c; call these with the lock held ---- */
 
-uint64_t repl_now_ms(void);
-void repl_wait(struct repl_store *s, pthread_cond_t *condition, uint64_t until_ms); /* 0: no limit */
-void repl_queue_push(struct repl_queue *queue, struct repl_op *o);
-void repl_enqueue(struct repl_store *s, struct repl_op *o);
-void repl_finish(struct repl_store *s, struct repl_op *o);
+void repl_lane_run(struct lane *lane);
 /* Publishes the outcome of a lane's work, with call.problem. Any error that cannot pass is final for the store. */
 void repl_report(struct repl_lane *lane, int error);
 int repl_is_current(const struct repl_store *s);
 uint64_t repl_bytes_max(const struct repl_store *s, const struct replica_head *head);
 /* Without the lock: */
-void *repl_lane_main(void *lane);
 int repl_pause(struct repl_store *s, uint64_t ms); /* Returns 0 if the store is closing. */
 int repl_fail(struct repl_lane *lane, int error, const char *format, ...) __attribute__((format(printf, 3, 4)));
-void repl_store_free(struct repl_store *s); /* in open.c */
 
 /*
  * ---- the work of the lanes, which they do without a lock ----
  *
  * These return 0 with each operation's own result in done.result, or an error of the log or the replica.
  */
-int repl_lead(struct repl_lane *lane, struct repl_op *o); /* lead.c */
-int repl_resign(struct repl_lane *lane, struct repl_op *o);
-int repl_renew(struct repl_lane *lane, struct repl_op *first); /* a list of RENEWs of one epoch; NULL: for an import */
-int repl_import(struct repl_lane *lane, struct repl_op *o);
+int repl_lead(struct repl_lane *lane, struct lane_op *o); /* lead.c */
+int repl_resign(struct repl_lane *lane, struct lane_op *o);
+int repl_renew(struct repl_lane *lane, struct lane_op *first); /* a list of RENEWs of one epoch; NULL: for an import */
+int repl_import(struct repl_lane *lane, struct lane_op *o);
 int repl_refuse_import(struct repl_lane *lane); /* the final error of a scheduler on an unfinished import */
 int repl_write(struct repl_lane *lane,
-	       struct repl_op *first); /* append.c: LOG_APPENDs, of which the last may be a COMMIT */
-int repl_member(struct repl_lane *lane, struct repl_op *o); /* member.c */
-int repl_read(struct repl_lane *lane, struct repl_op *o);   /* read.c */
-void repl_slices_free(struct repl_store *s);
+	       struct lane_op *first); /* append.c: LOG_APPENDs, of which the last may be a COMMIT */
+int repl_member(struct repl_lane *lane, struct lane_op *o);  /* member.c */
+int repl_read(struct repl_lane *lane, struct lane_op *o);    /* read.c */
 int repl_follow(struct repl_lane *lane);                     /* follow.c: one step */
 void repl_verify(struct repl_store *s);                      /* verify.c: has a damaged replica rebuilt */
 int repl_snapshot(struct repl_lane *lane);                   /* snapshot.c: stores one */
@@ -247,7 +174,7 @@ int repl_snapshot_install(struct repl_lane *lane);           /* replaces the rep
 /* ---- append.c ---- */
 
 /* Appends the changes of a list of operations as one entry, and waits until it is applied. term 0: without the lock. */
-int repl_append(struct repl_lane *lane, struct repl_op *first, uint64_t term);
+int repl_append(struct repl_lane *lane, struct lane_op *first, uint64_t term);
 
 /* ---- follow.c ---- */
 
@@ -286,9 +213,7 @@ int repl_apply_member(struct repl_change *c);
 int repl_batches_add(struct repl_batches *list, const struct dtss_batch *batch, const void *data, size_t len);
 void repl_batches_join(struct repl_batches *list, struct repl_batches *more, size_t bytes_max);
 void repl_batches_free(struct repl_batches *list);
-void repl_batches_follow(struct repl_store *s, struct repl_op *o); /* sets the result of a FOLLOW */
-
-extern const struct dtss_store_ops repl_store_ops;
-void repl_close(struct dtss_store *store);
+int repl_batches_follow(struct lane_store *store,
+			struct lane_op *o); /* completes a FOLLOW, and returns 1 if it is one */
 
 #endif

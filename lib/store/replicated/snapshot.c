@@ -182,14 +182,14 @@ static void note_stored(struct repl_store *s, const struct replica_head *stored,
 		head->snapshot_index = stored->index;
 		s->replica.committed = *head; /* The next transaction stores it. */
 	}
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	s->trim_index = put->trim_index;
 	s->full_index = was_full ? stored->index : s->full_index;
 	s->snapshot_index = stored->index;
 	s->wants_snapshot = 0;
 	s->snapshot_us = stored->stamp_us;
 	s->head.log_bytes = head->log_bytes;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	(void)pthread_mutex_unlock(&s->replica_lock);
 }
 
@@ -201,11 +201,11 @@ int repl_snapshot(struct repl_lane *lane)
 	struct stat st = { 0 };
 	int error, was_full;
 
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	was_full = s->full_problem[0] != '\0';
 	put.term = s->log->ops->local_copies ? 0 : s->term;
 	put.trim_index = s->snapshot_index;
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	replica_name(&s->replica, REPL_UPLOAD, snapshot.path);
 	put.fd = create_file(snapshot.path);
 	if (put.fd < 0)
@@ -265,11 +265,11 @@ static int replace(struct repl_lane *lane, const struct snapshot *snapshot)
 	r->head.snapshot_index = r->head.index;
 	r->head.log_bytes = 0;
 	r->committed = r->head;
-	(void)pthread_mutex_lock(&s->lock);
+	(void)pthread_mutex_lock(&s->base.lock);
 	s->head = r->head;
 	s->rebuild = 0;
 	repl_batches_free(&s->recent);
-	(void)pthread_mutex_unlock(&s->lock);
+	(void)pthread_mutex_unlock(&s->base.lock);
 	repl_publish(s, NULL, 0);
 	return DTSS_OK;
 }

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <sqlite3.h>
 #include <dtss/store.h>
+#include "base/keep.h"
 #include "codec/words.h"
 #include "base/check.h"
 #include "store/sqlite/sqlite_schema.h"
@@ -39,13 +40,6 @@ struct sqlite_op {
 		const struct dtss_task_query *query; /* LIST, FIND */
 		struct dtss_log_chunk log;
 	} u;
-};
-
-/* Bytes that stay where they are until the next call. */
-struct sqlite_block {
-	struct sqlite_block *next;
-	size_t used;
-	size_t cap;
 };
 
 /* What the history has columns for. */
@@ -205,7 +199,7 @@ struct sqlite_store {
 	uint64_t load_id;                   /* of that row */
 	int load_tried;                     /* its attempts but the first are still to come */
 	uint8_t loaded[SQLITE_PACKED_ROOM]; /* the last record of the load, if it was packed */
-	struct sqlite_block *blocks;        /* what the last completion points to */
+	struct keep keep;                   /* what the last completion points to */
 	struct dtss_record *records;
 	size_t record_count;
 	size_t record_cap;
@@ -420,7 +414,7 @@ int sqlite_grow(void **array, size_t *cap, size_t count, size_t size);
 
 /* How much there is for the next completion; and back to that, with the room of what came since. */
 struct sqlite_mark {
-	struct sqlite_block *block;
+	const struct keep_chunk *chunks;
 	size_t used;
 	size_t count; /* of the records */
 };

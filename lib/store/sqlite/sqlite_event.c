@@ -154,17 +154,8 @@ static int sqlite_batch_take(struct sqlite_store *s, sqlite3_stmt *st, size_t *t
 	void *bytes = sqlite_bytes(s, len);
 	int error;
 
-	if (bytes == NULL)
+	if (bytes == NULL || sqlite_grow((void **)&s->batches, &s->batch_cap, s->batch_count, sizeof(void *)) < 0)
 		return DTSS_E_NOMEM;
-	if (s->batch_count == s->batch_cap) {
-		size_t cap = s->batch_cap > 0 ? 2 * s->batch_cap : 16;
-		struct dtss_batch **batches = realloc(s->batches, cap * sizeof batches[0]);
-
-		if (batches == NULL)
-			return DTSS_E_NOMEM;
-		s->batches = batches;
-		s->batch_cap = cap;
-	}
 	*total += len;
 	error = sqlite_unpack_events(blob, row_len, bytes);
 	if (error == DTSS_OK)

@@ -3,62 +3,33 @@
 #include <string.h>
 #include "store/sqlite/sqlite.h"
 
-#define SQLITE_BLOCK_SIZE 65536
 #define SQLITE_ROOM_MIN 64
 
 /* ---- what a completion points to ---- */
 
 void sqlite_forget(struct sqlite_store *s)
 {
-	struct sqlite_block *b;
-
-	while ((b = s->blocks) != NULL) {
-		s->blocks = b->next;
-		free(b);
-	}
+	keep_fini(&s->keep);
+	keep_init(&s->keep, dtss_mem_libc());
 	s->record_count = s->ended_count = s->sum_count = 0;
 	sqlite_events_forget(s);
 }
 
 void *sqlite_bytes(struct sqlite_store *s, size_t len)
 {
-	struct sqlite_block *b = s->blocks;
-	unsigned char *bytes;
-
-	if (b == NULL || b->cap - b->used < len) {
-		size_t cap = len > SQLITE_BLOCK_SIZE ? len : SQLITE_BLOCK_SIZE;
-
-		b = malloc(sizeof *b + cap);
-		if (b == NULL)
-			return NULL;
-		b->next = s->blocks;
-		b->used = 0;
-		b->cap = cap;
-		s->blocks = b;
-	}
-	bytes = (unsigned char *)(b + 1) + b->used;
-	b->used += len;
-	return bytes;
+	return keep_take(&s->keep, len > 0 ? len : 1);
 }
 
 struct sqlite_mark sqlite_mark(const struct sqlite_store *s)
 {
-	struct sqlite_mark mark = { s->blocks, s->blocks != NULL ? s->blocks->used : 0, s->record_count };
+	struct sqlite_mark mark = { s->keep.chunks, s->keep.used, s->record_count };
 
 	return mark;
 }
 
 void sqlite_rewind(struct sqlite_store *s, const struct sqlite_mark *mark)
 {
-	struct sqlite_block *b;
-
-	while (s->blocks != mark->block && s->blocks->next != mark->block) {
-		b = s->blocks;
-		s->blocks = b->next;
-		free(b);
-	}
-	if (s->blocks != NULL) /* one that is new stays, to be used at once */
-		s->blocks->used = s->blocks == mark->block ? mark->used : 0;
+	keep_rewind(&s->keep, mark->chunks, mark->used);
 	s->record_count = mark->count;
 }
 
