@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "common/memory.h"
 #include "dtss-agent/daemon.h"
 
 #include <stdlib.h>
@@ -11,15 +12,8 @@ static void daemon_add_fd(struct agent_daemon *d, size_t *count, int fd, short e
 {
 	if (fd < 0)
 		return;
-	if (*count == d->fds_cap) {
-		size_t cap = d->fds_cap ? d->fds_cap * 2 : 64;
-		struct curl_waitfd *fds = realloc(d->fds, cap * sizeof *fds);
-
-		if (!fds)
-			return; /* it is looked at after each wait */
-		d->fds = fds;
-		d->fds_cap = cap;
-	}
+	if (grow_array(&d->fds, &d->fds_cap, *count + 1, sizeof *d->fds) != 0)
+		return; /* it is looked at after each wait */
 	d->fds[(*count)++] = (struct curl_waitfd){ .fd = fd, .events = events };
 }
 

@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <dtss.h>
+#include "common/memory.h"
 #include "common/options.h"
 #include "common/problem.h"
 #include "common/text.h"
@@ -32,12 +33,12 @@ struct json_reader {
 	struct problem problem;
 	char path[PROBLEM_FIELD_MAX]; /* where we are: retry.rules[2].action */
 	size_t path_len;
-	struct json_block *blocks; /* what the arrays were made from */
-	int shown;                 /* the problem has the value that was wrong */
-	int lenient;               /* members may be unknown or missing: old clients, newer schedulers */
-	int among;                 /* a task of an array is read, and may name others of it: json_after.c */
-	long element;              /* then: which one */
-	struct json_named *named;  /* those whom it named */
+	struct arena arena;       /* what the arrays were made from */
+	int shown;                /* the problem has the value that was wrong */
+	int lenient;              /* members may be unknown or missing: old clients, newer schedulers */
+	int among;                /* a task of an array is read, and may name others of it: json_after.c */
+	long element;             /* then: which one */
+	struct json_named *named; /* those whom it named */
 };
 
 struct json_field;

@@ -8,36 +8,18 @@
 
 #define SHOWN_MAX 80 /* bytes of a value that is refused: a longer one hides the sentence */
 
-struct json_block {
-	struct json_block *next;
-	max_align_t data[];
-};
-
 void json_reader_fini(struct json_reader *r)
 {
-	while (r->blocks) {
-		struct json_block *next = r->blocks->next;
-
-		free(r->blocks);
-		r->blocks = next;
-	}
+	arena_clear(&r->arena);
 }
 
 void *json_reader_alloc(struct json_reader *r, size_t count, size_t size)
 {
-	struct json_block *block = NULL;
+	void *array = count <= (SIZE_MAX / 2) / size ? arena_take(&r->arena, (count ? count : 1) * size) : NULL;
 
-	count = count ? count : 1;
-	if (count <= (SIZE_MAX / 2) / size)
-		block = malloc(sizeof *block + count * size); /* calloc() would pass by what was just freed */
-	if (!block) {
+	if (!array)
 		problem_set(&r->problem, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
-		return NULL;
-	}
-	block->next = r->blocks;
-	r->blocks = block;
-	memset(block->data, 0, count * size);
-	return block->data;
+	return array;
 }
 
 /* jansson quotes the place at the end of its text: duplicate object key near '"name"'. */

@@ -8,6 +8,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "common/memory.h"
 #include "common/utf8.h"
 #include "dtss-agent/limits.h"
 
@@ -105,22 +106,11 @@ static void request_pass_lines(struct engine_request *request, int at_end)
 static size_t request_receive(char *data, size_t one, size_t len, void *ctx)
 {
 	struct engine_request *request = ctx;
-	const size_t need = request->len + len + 1;
 
 	(void)one;
-	if (need > ENGINE_RESPONSE_MAX)
+	if (request->len + len >= ENGINE_RESPONSE_MAX ||
+	    grow_text(&request->response, &request->len, &request->cap, data, len) != 0)
 		return 0;
-	if (need > request->cap) {
-		char *more = realloc(request->response, need * 2);
-
-		if (!more)
-			return 0;
-		request->response = more;
-		request->cap = need * 2;
-	}
-	memcpy(request->response + request->len, data, len);
-	request->len += len;
-	request->response[request->len] = '\0';
 	if (request_is_streamed(request))
 		request_pass_lines(request, 0);
 	return len;

@@ -15,6 +15,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "common/log.h"
+#include "common/memory.h"
 #include "dtss-agent/exec/cgroup.h"
 #include "dtss-agent/limits.h"
 
@@ -75,15 +76,8 @@ static struct kin *journal_find(struct journal *j, uint64_t fence)
 
 static int journal_add(struct journal *j, const struct kin *kin)
 {
-	if (j->count == j->cap) {
-		size_t cap = j->cap ? j->cap * 2 : 16;
-		struct kin *live = realloc(j->live, cap * sizeof *live);
-
-		if (!live)
-			return -ENOMEM;
-		j->live = live;
-		j->cap = cap;
-	}
+	if (grow_array(&j->live, &j->cap, j->count + 1, sizeof *j->live) != 0)
+		return -ENOMEM;
 	j->live[j->count++] = *kin;
 	return 0;
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include "common/memory.h"
 #include "dtss-agent/container/init/protocol.h"
 #include "dtss-agent/exec/cgroup.h"
 
@@ -111,15 +112,8 @@ static int proc_compare(const void *a, const void *b)
 
 static int proc_table_add(struct proc_table *t, const struct proc *proc)
 {
-	if (t->count == t->cap) {
-		size_t cap = t->cap ? t->cap * 2 : 256;
-		struct proc *rows = realloc(t->rows, cap * sizeof *rows);
-
-		if (!rows)
-			return -1;
-		t->rows = rows;
-		t->cap = cap;
-	}
+	if (grow_array(&t->rows, &t->cap, t->count + 1, sizeof *t->rows) != 0)
+		return -1;
 	t->rows[t->count++] = *proc;
 	return 0;
 }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include "common/memory.h"
 
 static int file_order(const void *a, const void *b)
 {
@@ -17,15 +18,8 @@ static int file_order(const void *a, const void *b)
 
 static void writers_add(struct writers *w, const struct stat *st)
 {
-	if (w->count == w->cap) {
-		size_t cap = w->cap ? w->cap * 2 : 256;
-		struct writers_file *files = realloc(w->files, cap * sizeof *files);
-
-		if (!files)
-			return; /* then it has only to be quiet */
-		w->files = files;
-		w->cap = cap;
-	}
+	if (grow_array(&w->files, &w->cap, w->count + 1, sizeof *w->files) != 0)
+		return; /* then it has only to be quiet */
 	w->files[w->count++] = (struct writers_file){ st->st_dev, st->st_ino };
 }
 

@@ -10,6 +10,7 @@
 #include "common/curl_http.h"
 #include "common/limits.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "dtss-agent/limits.h"
 
 static int post_header(struct curl_slist **list, const char *line)
@@ -107,21 +108,10 @@ void post_client_fini(struct post_client *client)
 static size_t post_receive(char *data, size_t one, size_t len, void *ctx)
 {
 	struct post *post = ctx;
-	size_t need = post->len + len * one + 1;
 
-	if (need > POST_RESPONSE_MAX)
+	if (post->len + len * one >= POST_RESPONSE_MAX ||
+	    grow_text(&post->response, &post->len, &post->cap, data, len * one) != 0)
 		return 0;
-	if (need > post->cap) {
-		char *more = realloc(post->response, need * 2);
-
-		if (!more)
-			return 0;
-		post->response = more;
-		post->cap = need * 2;
-	}
-	memcpy(post->response + post->len, data, len * one);
-	post->len += len * one;
-	post->response[post->len] = '\0';
 	return len * one;
 }
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "common/away.h"
 #include "common/curl_http.h"
+#include "common/memory.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
@@ -62,21 +63,10 @@ int call_prepare_at(const struct cli *cli, CURL **easy, const char *method, cons
 static size_t call_receive(char *data, size_t one, size_t count, void *ctx)
 {
 	struct call *call = ctx;
-	size_t len = one * count, need = call->len + len + 1;
+	size_t len = one * count;
 
-	if (need > CALL_REPLY_MAX)
+	if (call->len + len >= CALL_REPLY_MAX || grow_text(&call->text, &call->len, &call->cap, data, len) != 0)
 		return 0;
-	if (need > call->cap) {
-		char *more = realloc(call->text, need * 2);
-
-		if (!more)
-			return 0;
-		call->text = more;
-		call->cap = need * 2;
-	}
-	memcpy(call->text + call->len, data, len);
-	call->len += len;
-	call->text[call->len] = '\0';
 	return len;
 }
 

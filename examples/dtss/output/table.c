@@ -7,6 +7,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/utf8.h"
 
 /* The widest columns give way until a line fits into the terminal, or nothing could be read any more. */
@@ -33,15 +34,8 @@ void table_add(struct table *t, const char *const *texts)
 {
 	char clean[LOG_LINE_MAX];
 
-	if (t->count + t->columns > t->cap && t->cli->terminal) {
-		size_t cap = t->cap ? t->cap * 2 : 64 * t->columns;
-		void *more = realloc(t->cells, cap * sizeof *t->cells);
-
-		if (!more)
-			abort(); /* a list that could not be shown whole would be a wrong one */
-		t->cells = more;
-		t->cap = cap;
-	}
+	if (t->cli->terminal && grow_array(&t->cells, &t->cap, t->count + t->columns, sizeof *t->cells) != 0)
+		abort(); /* a list that could not be shown whole would be a wrong one */
 	for (size_t i = 0; i < t->columns; i++) {
 		log_escape(clean, sizeof clean, texts[i][0] ? texts[i] : "-");
 		if (!t->cli->terminal)

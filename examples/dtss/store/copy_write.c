@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "common/memory.h"
 #include "dtss/store/copy.h"
 
 #include <stdlib.h>
@@ -34,15 +35,8 @@ static int out_of_memory(void)
 
 static int append(struct array *a, const void *item, size_t size)
 {
-	if (a->count == a->cap) {
-		size_t cap = a->cap ? 2 * a->cap : 256;
-		void *items = realloc(a->items, cap * size);
-
-		if (!items)
-			return out_of_memory();
-		a->items = items;
-		a->cap = cap;
-	}
+	if (grow_array(&a->items, &a->cap, a->count + 1, size) != 0)
+		return out_of_memory();
 	memcpy((char *)a->items + a->count++ * size, item, size);
 	return 0;
 }

@@ -2,18 +2,12 @@
 #include "dtss/tasks/task_set.h"
 
 #include <stdlib.h>
+#include "common/memory.h"
 
 void task_set_add(struct task_set *set, json_int_t id, uint32_t state)
 {
-	if (set->count == set->cap) {
-		size_t cap = set->cap ? set->cap * 2 : 64;
-		void *more = realloc(set->tasks, cap * sizeof *set->tasks);
-
-		if (!more)
-			abort(); /* to wait for a part of them would be wrong */
-		set->tasks = more;
-		set->cap = cap;
-	}
+	if (grow_array(&set->tasks, &set->cap, set->count + 1, sizeof *set->tasks) != 0)
+		abort(); /* to wait for a part of them would be wrong */
 	set->tasks[set->count++] = (struct task_set_one){ id, state };
 	set->counts[state]++;
 }

@@ -12,14 +12,6 @@
 
 /* The nodes of a tree, and the rules and limits that YAML and JSON share. */
 
-#define BLOCK_BYTES 65536
-
-struct tree_block {
-	struct tree_block *next;
-	size_t used, size;
-	char bytes[];
-};
-
 /* ---- memory ---- */
 
 void tree_out_of_memory(void)
@@ -30,31 +22,16 @@ void tree_out_of_memory(void)
 
 static void *take(struct tree *t, size_t size)
 {
-	struct tree_block *block = t->blocks;
+	void *taken = arena_take(&t->arena, size);
 
-	size = (size + sizeof(void *) - 1) / sizeof(void *) * sizeof(void *);
-	if (!block || block->size - block->used < size) {
-		size_t room = size > BLOCK_BYTES ? size : BLOCK_BYTES;
-
-		block = calloc(1, sizeof *block + room);
-		if (!block)
-			tree_out_of_memory();
-		block->next = t->blocks;
-		block->size = room;
-		t->blocks = block;
-	}
-	block->used += size;
-	return block->bytes + block->used - size;
+	if (!taken)
+		tree_out_of_memory();
+	return taken;
 }
 
 void tree_fini(struct tree *t)
 {
-	while (t->blocks) {
-		struct tree_block *next = t->blocks->next;
-
-		free(t->blocks);
-		t->blocks = next;
-	}
+	arena_clear(&t->arena);
 	t->top = NULL;
 }
 

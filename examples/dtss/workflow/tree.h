@@ -3,6 +3,7 @@
 #define DTSS_TREE_H
 
 #include <stddef.h>
+#include "common/memory.h"
 
 #define TREE_BYTES_MAX 16777216 /* of a file, and of its strings after aliases are expanded: twice a request body */
 
@@ -24,7 +25,7 @@ struct node {
 
 struct tree {
 	struct node *top; /* NULL if the document is empty */
-	struct tree_block *blocks;
+	struct arena arena;
 	size_t nodes, bytes; /* after aliases are expanded */
 	char problem[256];
 	size_t line; /* of the problem */

@@ -6,6 +6,7 @@
 #include "common/clock.h"
 #include "common/json/json.h"
 #include "common/limits.h"
+#include "common/memory.h"
 
 /* One that waits here: its specification and its token share one block. */
 struct assign {
@@ -19,21 +20,6 @@ void assigns_fini(struct assigns *assigns)
 		free((void *)assigns->list[i].message.spec); /* our copy */
 	free(assigns->list);
 	*assigns = (struct assigns){ 0 };
-}
-
-static int assigns_reach(struct assigns *assigns)
-{
-	size_t cap = assigns->cap ? assigns->cap * 2 : 4;
-	struct assign *grown;
-
-	if (assigns->count < assigns->cap)
-		return 0;
-	grown = realloc(assigns->list, cap * sizeof *grown);
-	if (!grown)
-		return DTSS_E_NOMEM;
-	assigns->list = grown;
-	assigns->cap = cap;
-	return 0;
 }
 
 /* An agent takes none that is older than one it has seen, and until it has seen one the engine sends it with each
@@ -52,7 +38,7 @@ int assigns_put(struct assigns *assigns, const struct dtss_message *message)
 	if (at > 0 && assigns->list[at - 1].message.fence == assign->fence)
 		return 0;
 	spec = malloc(assign->spec_len + token_size + 1);
-	if (!spec || assigns_reach(assigns) != 0) {
+	if (!spec || grow_array(&assigns->list, &assigns->cap, assigns->count + 1, sizeof *assigns->list) != 0) {
 		free(spec);
 		return DTSS_E_NOMEM;
 	}
