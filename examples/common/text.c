@@ -246,3 +246,16 @@ uint64_t text_hash(uint64_t hash, const char *bytes, size_t len)
 		hash = (hash ^ (unsigned char)bytes[i]) * UINT64_C(1099511628211);
 	return hash;
 }
+
+char *text_hex(char *text, const void *bytes, size_t len)
+{
+	static const char digits[] = "0123456789abcdef";
+	const uint8_t *byte = bytes;
+
+	for (size_t i = 0; i < len; i++) {
+		text[2 * i] = digits[byte[i] >> 4];
+		text[2 * i + 1] = digits[byte[i] & 15];
+	}
+	text[2 * len] = '\0';
+	return text;
+}

@@ -45,6 +45,8 @@ void text_put_string(struct text *text, const char *name, const char *string);
 void text_put_number(struct text *text, const char *name, uint64_t number);
 void text_put_integer(struct text *text, const char *name, int64_t number);
 
+char *text_hex(char *text, const void *bytes, size_t len); /* writes 2 * len digits and a NUL, and returns text */
+
 /* FNV-1a, of bytes that come one after the other: from TEXT_HASH on. */
 #define TEXT_HASH UINT64_C(14695981039346656037)
 uint64_t text_hash(uint64_t hash, const char *bytes, size_t len);

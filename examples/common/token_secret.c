@@ -13,6 +13,7 @@
 #ifdef WITH_GNUTLS
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
+#include "common/text.h"
 
 int token_secret_supported(void)
 {
@@ -52,12 +53,6 @@ static int sign(const uint8_t *key, const char *text, uint8_t ret_signature[SIGN
 }
 #endif
 
-void token_secret_hex(char *text, const uint8_t *bytes, size_t len)
-{
-	for (size_t i = 0; i < len; i++)
-		snprintf(text + 2 * i, 3, "%02x", bytes[i]);
-}
-
 int token_secret_random(uint8_t *ret_bytes, size_t len)
 {
 	return getrandom(ret_bytes, len, 0) == (ssize_t)len ? 0 : DTSS_E_IO;
@@ -73,7 +68,7 @@ int token_secret_new(char ret_text[TOKEN_SECRET_CAP], uint8_t ret_hash[DTSS_TOKE
 				   "creating a token needs GnuTLS; install libgnutls28-dev and build dtssd again");
 	if (rc == 0) {
 		memcpy(ret_text, TOKEN_PREFIX, sizeof TOKEN_PREFIX);
-		token_secret_hex(ret_text + strlen(TOKEN_PREFIX), bytes, sizeof bytes);
+		text_hex(ret_text + strlen(TOKEN_PREFIX), bytes, sizeof bytes);
 		rc = token_secret_hash(ret_text, ret_hash);
 	}
 	explicit_bzero(bytes, sizeof bytes);
@@ -89,7 +84,7 @@ int token_attempt_sign(const uint8_t key[DTSS_TOKEN_KEY_LEN], dtss_task_id task,
 	int rc = sign(key, ret_text, signature);
 
 	if (rc == 0)
-		token_secret_hex(ret_text + len, signature, sizeof signature);
+		text_hex(ret_text + len, signature, sizeof signature);
 	return rc;
 }
 

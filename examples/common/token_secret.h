@@ -13,7 +13,6 @@
 #define TOKEN_SECRET_CAP (sizeof TOKEN_PREFIX + (size_t)2 * TOKEN_SECRET_BYTES)
 
 int token_secret_supported(void);
-void token_secret_hex(char *text, const uint8_t *bytes, size_t len); /* writes 2 * len digits and a NUL */
 /* Each returns 0, or a negative DTSS_E_*. */
 int token_secret_random(uint8_t *ret_bytes, size_t len);
 int token_secret_hash(const char *text, uint8_t ret_hash[DTSS_TOKEN_HASH_LEN]);

@@ -18,4 +18,13 @@ static inline unsigned bits_lowest(uint64_t word)
 	return place[((word & (0 - word)) * UINT64_C(0x03f79d71b4cb0a89)) >> 58];
 }
 
+static inline uint32_t bits_count(uint64_t word)
+{
+	uint32_t count = 0;
+
+	for (; word != 0; word &= word - 1)
+		count++;
+	return count;
+}
+
 #endif

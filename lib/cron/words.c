@@ -2,6 +2,7 @@
 #include "cron/words.h"
 
 #include <string.h>
+#include "base/bits.h"
 
 #define TIMES_MAX 6 /* so many times of a day are said one by one */
 #define ALL_60 ((UINT64_C(1) << 60) - 1)
@@ -32,15 +33,6 @@ void cron_put_between(struct cron_text *t, size_t i, size_t count, const char *l
 }
 
 /* ---- sets ---- */
-
-uint32_t cron_count(uint64_t set)
-{
-	uint32_t count = 0;
-
-	for (; set; set &= set - 1)
-		count++;
-	return count;
-}
 
 uint32_t cron_least(uint64_t set)
 {
@@ -81,7 +73,7 @@ size_t cron_runs(uint64_t set, struct cron_run runs[CRON_RUNS_MAX])
 /* The step, if these are all its multiples below the limit, and it divides that; else 0. */
 static uint32_t step_of(uint64_t set, uint32_t limit)
 {
-	uint32_t count = cron_count(set), step = limit / count;
+	uint32_t count = bits_count(set), step = limit / count;
 
 	if (limit % count)
 		return 0;
@@ -106,7 +98,7 @@ static void put_time(struct cron_text *t, uint32_t hour, uint32_t minute, uint32
 
 static void put_times(struct cron_text *t, const struct cron_expr *e)
 {
-	size_t count = cron_count(e->hours) * cron_count(e->minutes), i = 0;
+	size_t count = bits_count(e->hours) * bits_count(e->minutes), i = 0;
 
 	for (uint32_t minute = 0; minute < 24 * 60; minute++) {
 		if (!(e->hours >> minute / 60 & 1) || !(e->minutes >> minute % 60 & 1))
@@ -135,7 +127,7 @@ static void put_units(struct cron_text *t, uint64_t set, const char *unit)
 	}
 	cron_put(t, "at ");
 	cron_put(t, unit);
-	cron_put(t, cron_count(set) > 1 ? "s " : " ");
+	cron_put(t, bits_count(set) > 1 ? "s " : " ");
 	for (size_t i = 0; i < count; i++) {
 		cron_put_between(t, i, count, " and ");
 		cron_put_number(t, runs[i].first, runs[i].first == 0);
@@ -153,7 +145,7 @@ static void put_hours(struct cron_text *t, const struct cron_expr *e)
 
 	if (e->hours == ALL_24)
 		return;
-	if (last - first + 1 == cron_count(e->hours)) {
+	if (last - first + 1 == bits_count(e->hours)) {
 		cron_put(t, " from ");
 		put_time(t, first, cron_least(e->minutes), 0);
 		cron_put(t, " to ");
@@ -169,7 +161,7 @@ static void put_hours(struct cron_text *t, const struct cron_expr *e)
 	cron_put(t, " during hours ");
 	for (uint32_t hour = first, i = 0; hour <= last; hour++) {
 		if (e->hours >> hour & 1) {
-			cron_put_between(t, i++, cron_count(e->hours), " and ");
+			cron_put_between(t, i++, bits_count(e->hours), " and ");
 			cron_put_number(t, hour, hour == 0);
 		}
 	}
@@ -199,7 +191,7 @@ static void put_frequency(struct cron_text *t, const struct cron_expr *e)
 
 static void put_fields(struct cron_text *t, const struct cron_expr *e)
 {
-	if (cron_count(e->seconds) == 1 && cron_count(e->hours) * cron_count(e->minutes) <= TIMES_MAX) {
+	if (bits_count(e->seconds) == 1 && bits_count(e->hours) * bits_count(e->minutes) <= TIMES_MAX) {
 		cron_put_days(t, e);
 		cron_put(t, " at ");
 		put_times(t, e);

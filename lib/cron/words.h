@@ -25,7 +25,6 @@ struct cron_run {
 #define CRON_RUNS_MAX 60
 
 size_t cron_runs(uint64_t set, struct cron_run runs[CRON_RUNS_MAX]);
-uint32_t cron_count(uint64_t set);
 uint32_t cron_least(uint64_t set); /* of a set that is not empty */
 uint32_t cron_greatest(uint64_t set);
 

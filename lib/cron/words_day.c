@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "base/bits.h"
 #include "cron/words.h"
 
 #define ALL_DAYS 0xfffffffeU
@@ -92,7 +93,7 @@ static void put_numbers(struct cron_text *t, const struct cron_expr *e)
 {
 	struct cron_run runs[CRON_RUNS_MAX];
 	size_t count = cron_runs(e->days, runs), i = 0;
-	size_t all = count + cron_count(e->days_left) + cron_count(e->near_days);
+	size_t all = count + bits_count(e->days_left) + bits_count(e->near_days);
 
 	cron_put(t, "on the ");
 	for (; i < count; i++) {
@@ -123,7 +124,7 @@ static void put_weekly(struct cron_text *t, uint32_t set, const char *last)
 
 	for (uint32_t day = 1; day <= 7; day++) {
 		if (set >> day % 7 & 1) {
-			cron_put_between(t, i++, cron_count(set), last);
+			cron_put_between(t, i++, bits_count(set), last);
 			cron_put(t, cron_weekday_name(day % 7));
 		}
 	}
@@ -136,7 +137,7 @@ static void put_monthly(struct cron_text *t, const struct cron_expr *e)
 
 	for (uint32_t day = 0; day < 7; day++)
 		if (!(e->weekdays[day] & CRON_NTH_ANY))
-			count += cron_count(e->weekdays[day]);
+			count += bits_count(e->weekdays[day]);
 	cron_put(t, "on the ");
 	for (uint32_t day = 1; day <= 7; day++) {
 		uint32_t set = e->weekdays[day % 7];

@@ -101,6 +101,8 @@ struct json_field {
 	struct json_option option;      /* of the commands that describe such an object; no name: none */
 };
 
+int64_t json_number_at(const struct json_field *field, const void *base); /* the value of an integer member */
+
 /* An object. */
 struct json_shape {
 	const char *name; /* in openapi.json */

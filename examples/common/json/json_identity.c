@@ -22,16 +22,9 @@ static int identity_read(struct json_reader *r, const json_t *value, const struc
 
 static void identity_write(struct text *t, const struct json_field *field, const void *base)
 {
-	static const char digits[] = "0123456789abcdef";
-	const uint8_t *identity = (const uint8_t *)base + field->offset;
 	char text[DIGITS + 1];
 
-	for (size_t i = 0; i < DTSS_IDENTITY_LEN; i++) {
-		text[2 * i] = digits[identity[i] >> 4];
-		text[2 * i + 1] = digits[identity[i] & 15];
-	}
-	text[DIGITS] = '\0';
-	text_put_string(t, field->name, text);
+	text_put_string(t, field->name, text_hex(text, (const char *)base + field->offset, DTSS_IDENTITY_LEN));
 }
 
 static json_t *identity_describe(const struct json_field *field)

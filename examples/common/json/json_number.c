@@ -13,7 +13,7 @@
 
 /* ---- numbers ---- */
 
-static int64_t load(const struct json_field *field, const void *base)
+int64_t json_number_at(const struct json_field *field, const void *base)
 {
 	const char *at = (const char *)base + field->offset;
 	int64_t wide;
@@ -59,7 +59,7 @@ static int number_read(struct json_reader *r, const json_t *value, const struct 
 
 static void number_write(struct text *t, const struct json_field *field, const void *base)
 {
-	int64_t number = load(field, base);
+	int64_t number = json_number_at(field, base);
 
 	text_key(t, field->name);
 	if (field->min < 0)
@@ -135,13 +135,13 @@ static int truth_read(struct json_reader *r, const json_t *value, const struct j
 	if (!json_is_boolean(value))
 		return json_expected(r, DTSS_E_INVALID, "true or false");
 	if (json_is_true(value))
-		store(field, base, load(field, base) | (field->bit ? field->bit : 1));
+		store(field, base, json_number_at(field, base) | (field->bit ? field->bit : 1));
 	return 0;
 }
 
 static void truth_write(struct text *t, const struct json_field *field, const void *base)
 {
-	int truth = (load(field, base) & (field->bit ? field->bit : UINT32_MAX)) != 0;
+	int truth = (json_number_at(field, base) & (field->bit ? field->bit : UINT32_MAX)) != 0;
 
 	if (!truth && !(field->flags & JSON_ALWAYS))
 		return;
@@ -191,14 +191,14 @@ static void write_instant(struct text *t, const char *name, int64_t wall_ns, int
 /* To the nanosecond where it is that exact: what is shown must be the specification that was sent. */
 static void time_write(struct text *t, const struct json_field *field, const void *base)
 {
-	int64_t wall_ns = load(field, base);
+	int64_t wall_ns = json_number_at(field, base);
 
 	write_instant(t, field->name, wall_ns, wall_ns % 1000000 ? 9 : 3);
 }
 
 static void time_ms_write(struct text *t, const struct json_field *field, const void *base)
 {
-	write_instant(t, field->name, load(field, base), 3);
+	write_instant(t, field->name, json_number_at(field, base), 3);
 }
 
 static json_t *time_describe(const struct json_field *field)

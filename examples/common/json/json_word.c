@@ -46,20 +46,6 @@ static json_t *words_describe(const struct json_words *words)
 	return json_pack("{s:s, s:o}", "type", "string", "enum", all);
 }
 
-static uint32_t load(const struct json_field *field, const void *base)
-{
-	const char *at = (const char *)base + field->offset;
-	uint32_t number;
-	uint64_t wide;
-
-	if (field->size == sizeof wide) {
-		memcpy(&wide, at, sizeof wide);
-		return (uint32_t)wide;
-	}
-	memcpy(&number, at, sizeof number);
-	return number;
-}
-
 /* ---- one ---- */
 
 static int word_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
@@ -78,7 +64,7 @@ static int word_read(struct json_reader *r, const json_t *value, const struct js
 
 static void word_write(struct text *t, const struct json_field *field, const void *base)
 {
-	uint32_t number = load(field, base);
+	uint32_t number = (uint32_t)json_number_at(field, base);
 	const char *word = number < field->words->end ? field->words->names[number] : NULL;
 
 	text_put_string(t, field->name, word ? word : "?");
@@ -165,7 +151,7 @@ static int set_read(struct json_reader *r, const json_t *value, const struct jso
 
 static void set_write(struct text *t, const struct json_field *field, const void *base)
 {
-	uint32_t set = load(field, base);
+	uint32_t set = (uint32_t)json_number_at(field, base);
 
 	text_key(t, field->name);
 	text_open(t, '[');

@@ -9,6 +9,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 #include "common/log.h"
+#include "common/text.h"
 #include "dtss-agent/container/program.h"
 
 #define EVENTS_MAX 64 /* per step; the descriptor stays readable if there are more */
@@ -93,8 +94,8 @@ void containers_close(struct containers *all)
 
 void containers_set_store(struct containers *all, const uint8_t identity[DTSS_IDENTITY_LEN])
 {
-	for (size_t i = 0; all->enabled && i < DTSS_IDENTITY_LEN; i++)
-		snprintf(all->store + 2 * i, 3, "%02x", identity[i]);
+	if (all->enabled)
+		text_hex(all->store, identity, DTSS_IDENTITY_LEN);
 }
 
 int containers_fd(const struct containers *all)

@@ -101,7 +101,7 @@ static int code_issue(struct exchange *x, const struct sign_in_code **ret_entry)
 	*ret_entry = entry = &a->codes->all[a->codes->next++ % CODES_MAX];
 	*entry = (struct sign_in_code){ .until_ns = x->server->now.mono_ns + CODE_LIFETIME_S * (uint64_t)NS_PER_S,
 					.user = local_user(x) };
-	token_secret_hex(entry->code.text, bytes, sizeof bytes);
+	text_hex(entry->code.text, bytes, sizeof bytes);
 	return token_set(&entry->token, auth_bearer(x), &p);
 }
 

@@ -4,6 +4,7 @@
 #include <endian.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/text.h"
 #include "common/token_secret.h"
 
 #ifdef WITH_GNUTLS
@@ -42,7 +43,7 @@ int seal(struct seal_secret secret, const char *token, int64_t expires_ns, char 
 	explicit_bzero(plain, sizeof plain);
 	if (rc != 0)
 		return DTSS_E_IO;
-	token_secret_hex(ret_text, bytes, SEAL_NONCE_LEN + len);
+	text_hex(ret_text, bytes, SEAL_NONCE_LEN + len);
 	return 0;
 }
 

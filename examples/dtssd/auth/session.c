@@ -21,7 +21,7 @@ static const char *cookie_name(const struct server *s, char name[NAME_CAP])
 	struct dtss_node_info info = { .size = sizeof info };
 
 	dtss_node_info(s->node, &info);
-	token_secret_hex(stpcpy(name, NAME_PREFIX), info.identity, DTSS_IDENTITY_LEN);
+	text_hex(stpcpy(name, NAME_PREFIX), info.identity, DTSS_IDENTITY_LEN);
 	return name;
 }
 

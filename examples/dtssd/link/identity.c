@@ -12,18 +12,6 @@ static const char *requested(const struct exchange *x)
 	return exchange_header(x, STORE_HEADER);
 }
 
-static const char *written(const uint8_t *identity, char text[DIGITS + 1])
-{
-	static const char digits[] = "0123456789abcdef";
-
-	for (size_t i = 0; i < DTSS_IDENTITY_LEN; i++) {
-		text[2 * i] = digits[identity[i] >> 4];
-		text[2 * i + 1] = digits[identity[i] & 15];
-	}
-	text[DIGITS] = '\0';
-	return text;
-}
-
 /* Behind a load balancer, a client may name the store of any cell. It gets that name back, so it sees a single store. */
 static const char *actual(const struct exchange *x, char text[DIGITS + 1])
 {
@@ -37,11 +25,11 @@ static const char *actual(const struct exchange *x, char text[DIGITS + 1])
 	for (size_t i = 0; i < members.count; i++) {
 		const uint8_t *identity = dtss_node_cell_identity(node, members.cells[i]);
 
-		if (identity && strcasecmp(requested(x), written(identity, text)) == 0)
+		if (identity && strcasecmp(requested(x), text_hex(text, identity, DTSS_IDENTITY_LEN)) == 0)
 			return text;
 	}
 	dtss_node_info(node, &info);
-	return written(info.identity, text);
+	return text_hex(text, info.identity, DTSS_IDENTITY_LEN);
 }
 
 int identity_refuses(struct exchange *x)

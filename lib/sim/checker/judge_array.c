@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
+#include "base/bits.h"
 #include "codec/record.h"
 #include "sim/checker/judge_impl.h"
 
@@ -37,15 +38,6 @@ static uint32_t array_bits(const char *text)
 static uint32_t array_lowest(uint32_t bits)
 {
 	return bits & (0 - bits);
-}
-
-static uint32_t array_count(uint32_t bits)
-{
-	uint32_t count = 0;
-
-	for (; bits; bits &= bits - 1)
-		count++;
-	return count;
 }
 
 /* ---- what there is ---- */
@@ -330,7 +322,7 @@ void judge_array_settle(struct sim *s, const struct dtss_batch *b)
 			continue;
 		a = array_of(s, r->id);
 		far = record_links(r->data, r->len).array;
-		if (a ? far.count != array_count(a->all) || far.begun != array_count(a->begun) ||
+		if (a ? far.count != bits_count(a->all) || far.begun != bits_count(a->begun) ||
 				    far.succeeded != a->succeeded || far.failed != a->failed ||
 				    far.cancelled != a->cancelled || far.skipped != a->skipped :
 			far.count != 0)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "base/bits.h"
 #include "sim/checker/judge_impl.h"
 
 /*
@@ -225,18 +226,9 @@ static void check_reservation(struct sim *s, uint64_t id, const struct judge_wor
 			    starved);
 }
 
-static uint32_t count_bits(uint32_t bits)
-{
-	uint32_t count = 0;
-
-	for (; bits != 0; bits &= bits - 1)
-		count++;
-	return count;
-}
-
 uint32_t judge_penalty(const struct judge_task *t, const struct judge_worker *w)
 {
-	return count_bits(t->fair.avoid & w->now.tags) * JUDGE_TAGS_MAX + count_bits(t->fair.prefer & ~w->now.tags);
+	return bits_count(t->fair.avoid & w->now.tags) * JUDGE_TAGS_MAX + bits_count(t->fair.prefer & ~w->now.tags);
 }
 
 void judge_fair_grant(struct sim *s, uint64_t id, const struct judge_worker *w, int asked_for)

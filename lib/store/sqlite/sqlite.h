@@ -284,6 +284,7 @@ int sqlite_ready(struct sqlite_store *s);
 int sqlite_fail(struct sqlite_store *s, sqlite3 *db, int rc);
 /* Runs a statement that gives no rows. SQLITE_OK or what it answered. */
 int sqlite_run(struct sqlite_store *s, int statement);
+int sqlite_run_with(struct sqlite_store *s, int statement, uint64_t number); /* binds number first */
 int sqlite_number_get(struct sqlite_store *s, const char *key, uint64_t *ret_value);
 int sqlite_number_put(struct sqlite_store *s, const char *key, uint64_t value);
 int sqlite_identity_put(struct sqlite_store *s, const uint8_t identity[DTSS_IDENTITY_LEN]);

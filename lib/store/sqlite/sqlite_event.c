@@ -51,13 +51,6 @@ int sqlite_events_load(struct sqlite_store *s)
 
 /* ---- writing ---- */
 
-static int sqlite_kept_drop(struct sqlite_store *s, const struct sqlite_table *table, uint64_t seq)
-{
-	int rc = sqlite3_bind_int64(s->statements[table->drop], 1, (sqlite3_int64)seq);
-
-	return rc == SQLITE_OK ? sqlite_run(s, table->drop) : rc;
-}
-
 static int sqlite_kept_prune(struct sqlite_store *s, const struct sqlite_table *table, struct sqlite_kept *kept,
 			     uint64_t bytes_max)
 {
@@ -74,7 +67,7 @@ static int sqlite_kept_prune(struct sqlite_store *s, const struct sqlite_table *
 		rc = sqlite3_step(st);
 	}
 	(void)sqlite3_reset(st); /* says the same again */
-	return rc == SQLITE_ROW || rc == SQLITE_DONE ? sqlite_kept_drop(s, table, seq) : rc;
+	return rc == SQLITE_ROW || rc == SQLITE_DONE ? sqlite_run_with(s, table->drop, seq) : rc;
 }
 
 /* The first half of the room is for the encoding, and the second for the same packed. */
@@ -135,7 +128,7 @@ int sqlite_events_write(struct sqlite_store *s, const struct dtss_batch *batch)
 	/* twice as much as is kept, and nobody has asked: who followed is gone */
 	s->unasked += s->group.batches.total - before;
 	s->followed = s->unasked <= 2 * (uint64_t)DTSS_SQLITE_BATCH_BYTES_MAX;
-	return rc == SQLITE_OK && !s->followed ? sqlite_kept_drop(s, &sqlite_batch_table, batch->last_seq) : rc;
+	return rc == SQLITE_OK && !s->followed ? sqlite_run_with(s, sqlite_batch_table.drop, batch->last_seq) : rc;
 }
 
 /* ---- reading ---- */

@@ -57,13 +57,6 @@ static int sqlite_span_empty(const struct sqlite_span *span)
 	return i == SPAN_IDS;
 }
 
-static int sqlite_span_drop(struct sqlite_store *s, uint64_t number)
-{
-	int rc = sqlite3_bind_int64(s->statements[STATEMENT_SPAN_DROP], 1, (sqlite3_int64)number);
-
-	return rc == SQLITE_OK ? sqlite_run(s, STATEMENT_SPAN_DROP) : rc;
-}
-
 static int sqlite_span_write(struct sqlite_store *s, size_t at)
 {
 	const struct sqlite_span *span = &s->index->spans[at];
@@ -73,7 +66,7 @@ static int sqlite_span_write(struct sqlite_store *s, size_t at)
 
 	s->index->changed[at] = 0;
 	if (sqlite_span_empty(span))
-		return sqlite_span_drop(s, number);
+		return sqlite_run_with(s, STATEMENT_SPAN_DROP, number);
 	rc = sqlite3_bind_int64(put, 1, (sqlite3_int64)number);
 	if (rc == SQLITE_OK)
 		rc = sqlite3_bind_int64(put, 2, span->first);

@@ -109,6 +109,13 @@ int sqlite_number_get(struct sqlite_store *s, const char *key, uint64_t *ret_val
 	return rc;
 }
 
+int sqlite_run_with(struct sqlite_store *s, int statement, uint64_t number)
+{
+	int rc = sqlite3_bind_int64(s->statements[statement], 1, (sqlite3_int64)number);
+
+	return rc == SQLITE_OK ? sqlite_run(s, statement) : rc;
+}
+
 int sqlite_ask(struct sqlite_store *s, int statement, uint64_t key)
 {
 	int rc = sqlite3_bind_int64(s->statements[statement], 1, (sqlite3_int64)key);

@@ -70,15 +70,8 @@ static int rare_take(struct rare *r, sqlite3_stmt *st)
 	if (marks == NULL || sqlite3_column_bytes(st, 0) != SPAN_IDS || !rare_wanted(r->f, marks) ||
 	    !sqlite_span_has(r->f, st))
 		return DTSS_OK;
-	if (r->span_count == r->span_cap) {
-		size_t cap = r->span_cap > 0 ? 2 * r->span_cap : 64;
-
-		span = realloc(r->spans, cap * sizeof *span);
-		if (span == NULL)
-			return DTSS_E_NOMEM;
-		r->spans = span;
-		r->span_cap = cap;
-	}
+	if (sqlite_grow((void **)&r->spans, &r->span_cap, r->span_count, sizeof *r->spans) < 0)
+		return DTSS_E_NOMEM;
 	span = &r->spans[r->span_count++];
 	span->edge = sqlite3_column_int64(st, r->f->query->order == DTSS_ORDER_NEWEST ? 4 : 3);
 	span->first = (uint64_t)sqlite3_column_int64(st, 2) * SPAN_IDS;

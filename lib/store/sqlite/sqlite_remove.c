@@ -11,13 +11,6 @@
  */
 #define SQLITE_SWEEP_ROW 4096 /* bytes that a row of output costs beside its own */
 
-static int sqlite_run_with(struct sqlite_store *s, int statement, uint64_t number)
-{
-	int rc = sqlite3_bind_int64(s->statements[statement], 1, (sqlite3_int64)number);
-
-	return rc == SQLITE_OK ? sqlite_run(s, statement) : rc;
-}
-
 /* Of one attempt. *ret_left: 1 when there is more than the transaction may take away. */
 static int sqlite_output_drop(struct sqlite_store *s, uint64_t fence, int *ret_left)
 {
