@@ -222,6 +222,12 @@ void text_truth(struct text *text, int truth)
 		text_json(text, "false", 5);
 }
 
+void text_put_open(struct text *text, const char *name, char bracket)
+{
+	text_key(text, name);
+	text_open(text, bracket);
+}
+
 void text_put_string(struct text *text, const char *name, const char *string)
 {
 	text_key(text, name);

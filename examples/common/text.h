@@ -41,6 +41,7 @@ void text_integer(struct text *text, int64_t number);
 void text_truth(struct text *text, int truth);
 
 /* Members. */
+void text_put_open(struct text *text, const char *name, char bracket);
 void text_put_string(struct text *text, const char *name, const char *string);
 void text_put_number(struct text *text, const char *name, uint64_t number);
 void text_put_integer(struct text *text, const char *name, int64_t number);

@@ -185,8 +185,7 @@ static void after_write(struct text *t, const struct json_field *field, const vo
 
 	if (spec->after_count == 0)
 		return;
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	for (size_t i = 0; i < spec->after_count; i++)
 		text_number(t, spec->after[i].task.v);
 	text_close(t, ']');
@@ -264,8 +263,7 @@ static void when_write(struct text *t, const struct json_field *field, const voi
 
 	if (spec->after_count == 0 || !spec->after_when)
 		return;
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	for (size_t i = 0; i < spec->after_count; i++)
 		text_string(t, spec->after_when[i] < DTSS_AFTER_WHENS ? when_names[spec->after_when[i]] : "?");
 	text_close(t, ']');

@@ -99,8 +99,7 @@ static void object_write(struct text *t, const struct json_field *field, const v
 {
 	size_t before = t->len, opened;
 
-	text_key(t, field->name);
-	text_open(t, '{');
+	text_put_open(t, field->name, '{');
 	opened = t->len;
 	json_write_members(t, field->of, (const char *)base + field->offset);
 	if (t->len > opened || (field->flags & JSON_ALWAYS))
@@ -150,8 +149,7 @@ static void objects_write(struct text *t, const struct json_field *field, const 
 	memcpy(&count, (const char *)base + field->count, sizeof count);
 	if (count == 0 && !(field->flags & JSON_ALWAYS))
 		return;
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	for (size_t i = 0; i < count; i++)
 		json_write(t, field->of,
 			   field->flags & JSON_POINTERS ? ((const void *const *)(const void *)elements)[i] :

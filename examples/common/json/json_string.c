@@ -106,8 +106,7 @@ static void texts_write(struct text *t, const struct json_field *field, const vo
 
 	if (count == 0 && !(field->flags & JSON_ALWAYS))
 		return;
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	for (size_t i = 0; i < count; i++)
 		text_string(t, strings[i]);
 	text_close(t, ']');
@@ -184,30 +183,37 @@ static char *cut_pair(const char *text, const char **ret_value)
 	return equals && equals > text ? strndup(text, (size_t)(equals - text)) : NULL;
 }
 
+/* Reads an object into an array of elements that begin with their name. member describes the value of an element. */
+static int named_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base,
+		      const struct json_field *member, size_t stride)
+{
+	char *elements = json_reader_alloc(r, json_object_size(value), stride), *element = elements;
+	const char *key;
+	json_t *item;
+
+	if (!elements)
+		return DTSS_E_NOMEM;
+	json_object_foreach ((json_t *)value, key, item) {
+		size_t mark = json_path_push(r, key, -1);
+		int rc = member->kind->read(r, item, member, element);
+
+		if (rc != 0)
+			return rc;
+		memcpy(element, &key, sizeof key);
+		element += stride;
+		json_path_pop(r, mark);
+	}
+	put_array(base, field, elements, json_object_size(value));
+	return 0;
+}
+
 static int pairs_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
 {
-	size_t count = json_object_size(value), i = 0;
-	struct dtss_pair *pairs;
-	const char *key;
-	json_t *member;
+	static const struct json_field text = { .name = "", .kind = &kind_text, JSON_AT(struct dtss_pair, value) };
 
 	if (!json_is_object(value))
 		return json_expected(r, DTSS_E_INVALID, "an object with string values");
-	pairs = json_reader_alloc(r, count, sizeof *pairs);
-	if (!pairs)
-		return DTSS_E_NOMEM;
-	json_object_foreach ((json_t *)value, key, member) {
-		size_t mark = json_path_push(r, key, -1);
-		int rc;
-
-		pairs[i].name = key;
-		rc = read_text(r, member, 0, &pairs[i++].value);
-		if (rc != 0)
-			return rc;
-		json_path_pop(r, mark);
-	}
-	put_array(base, field, pairs, count);
-	return 0;
+	return named_read(r, value, field, base, &text, sizeof(struct dtss_pair));
 }
 
 static void pairs_write(struct text *t, const struct json_field *field, const void *base)
@@ -217,8 +223,7 @@ static void pairs_write(struct text *t, const struct json_field *field, const vo
 
 	if (count == 0 && !(field->flags & JSON_ALWAYS))
 		return;
-	text_key(t, field->name);
-	text_open(t, '{');
+	text_put_open(t, field->name, '{');
 	for (size_t i = 0; i < count; i++) {
 		if (name_told(pairs, sizeof pairs[0], i))
 			continue;
@@ -253,31 +258,15 @@ const struct json_kind kind_pairs = { pairs_read, pairs_write, pairs_describe, p
 
 static int resources_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
 {
-	static const struct json_field amount = {
-		.name = "", .min = 1, .max = DTSS_RESOURCE_AMOUNT_MAX, JSON_AT(struct dtss_resource, amount)
-	};
-	size_t count = json_object_size(value), i = 0;
-	struct dtss_resource *resources;
-	const char *key;
-	json_t *member;
+	static const struct json_field amount = { .name = "",
+						  .kind = &kind_number,
+						  .min = 1,
+						  .max = DTSS_RESOURCE_AMOUNT_MAX,
+						  JSON_AT(struct dtss_resource, amount) };
 
 	if (!json_is_object(value))
 		return json_expected(r, DTSS_E_INVALID, "an object that maps resource names to amounts");
-	resources = json_reader_alloc(r, count, sizeof *resources);
-	if (!resources)
-		return DTSS_E_NOMEM;
-	json_object_foreach ((json_t *)value, key, member) {
-		size_t mark = json_path_push(r, key, -1);
-		int rc;
-
-		resources[i].name = key;
-		rc = kind_number.read(r, member, &amount, &resources[i++]);
-		if (rc != 0)
-			return rc;
-		json_path_pop(r, mark);
-	}
-	put_array(base, field, resources, count);
-	return 0;
+	return named_read(r, value, field, base, &amount, sizeof(struct dtss_resource));
 }
 
 static void resources_write(struct text *t, const struct json_field *field, const void *base)
@@ -287,8 +276,7 @@ static void resources_write(struct text *t, const struct json_field *field, cons
 
 	if (count == 0 && !(field->flags & JSON_ALWAYS))
 		return;
-	text_key(t, field->name);
-	text_open(t, '{');
+	text_put_open(t, field->name, '{');
 	for (size_t i = 0; i < count; i++) {
 		if (name_told(resources, sizeof resources[0], i))
 			continue;

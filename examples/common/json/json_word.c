@@ -153,8 +153,7 @@ static void set_write(struct text *t, const struct json_field *field, const void
 {
 	uint32_t set = (uint32_t)json_number_at(field, base);
 
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	for (uint32_t i = field->words->first; i < field->words->end; i++)
 		if (set & UINT32_C(1) << i)
 			text_string(t, field->words->names[i]);
@@ -174,8 +173,7 @@ static void counts_write(struct text *t, const struct json_field *field, const v
 {
 	const char *counts = (const char *)base + field->offset;
 
-	text_key(t, field->name);
-	text_open(t, '{');
+	text_put_open(t, field->name, '{');
 	for (uint32_t i = field->words->first; i < field->words->end; i++) {
 		uint64_t count;
 

@@ -51,8 +51,7 @@ static void tags_write(struct text *t, const struct json_field *field, const voi
 {
 	const struct dtss_worker_view *view = base;
 
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	for (size_t i = 0; i < view->tag_count; i++)
 		if (!json_tag_is_own(view->tags[i]))
 			text_string(t, view->tags[i]);
@@ -63,8 +62,7 @@ static void tags_write(struct text *t, const struct json_field *field, const voi
 static void prefixed_write(struct text *t, const struct json_field *field, const struct dtss_worker_view *view,
 			   const char *prefix)
 {
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	for (size_t i = 0; i < view->tag_count; i++)
 		if (strncmp(view->tags[i], prefix, strlen(prefix)) == 0)
 			text_string(t, view->tags[i] + strlen(prefix));
@@ -92,8 +90,7 @@ static void queues_write(struct text *t, const struct json_field *field, const v
 		cursor++;
 	if (cursor == view->tag_count)
 		return;
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	while (dtss_tags_next_queue(view->tags, view->tag_count, &cursor, queue))
 		text_string(t, queue);
 	text_close(t, ']');
@@ -108,8 +105,7 @@ static void containers_write(struct text *t, const struct json_field *field, con
 		i++;
 	if (i == view->tag_count)
 		return;
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	for (; i < view->tag_count; i++)
 		if (container_word(view->tags[i]))
 			text_string(t, container_word(view->tags[i]));

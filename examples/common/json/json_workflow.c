@@ -45,8 +45,7 @@ static void write_dependencies(struct text *t, const struct dtss_schedule *sched
 {
 	static const struct json_field after_when = { .name = "after_when" };
 
-	text_key(t, "after");
-	text_open(t, '[');
+	text_put_open(t, "after", '[');
 	for (size_t i = 0; i < task->after_count; i++) {
 		text_open(t, '{');
 		text_put_string(t, "task", schedule->task[task->after[i].task.v - DTSS_TASK_SIBLING].name);
@@ -60,8 +59,7 @@ static void workflow_write(struct text *t, const struct json_field *field, const
 {
 	const struct dtss_schedule *schedule = base;
 
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	for (size_t i = 0; i < schedule->task_count; i++) {
 		struct dtss_task_spec independent = schedule->task[i];
 

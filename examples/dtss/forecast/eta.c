@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/log.h"
-#include "common/rfc3339.h"
 #include "dtss/cli.h"
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
@@ -10,24 +9,17 @@
 
 /* dtss eta */
 
-static int64_t time_ns(const json_t *object, const char *member)
-{
-	int64_t ns = 0;
-
-	return rfc3339_parse(task_text(object, member), &ns) == 0 ? ns : 0;
-}
-
 /* "start:  14:05:33, in 2m10s (range: 1m27s to 3m39s)" */
 static void print_time(const char *label, const json_t *range, int64_t now_ns, int is_past)
 {
-	const int64_t likely_ns = time_ns(range, "likely") - now_ns;
+	const int64_t likely_ns = task_time(range, "likely") - now_ns;
 	char clock[32], likely[32], earliest[32], latest[32];
 
 	printf("%-8s", label);
 	task_when(range, "likely", clock, sizeof clock);
 	span_text(likely_ns < 0 ? -likely_ns : likely_ns, likely, sizeof likely);
-	span_text(time_ns(range, "earliest") - now_ns, earliest, sizeof earliest);
-	span_text(time_ns(range, "latest") - now_ns, latest, sizeof latest);
+	span_text(task_time(range, "earliest") - now_ns, earliest, sizeof earliest);
+	span_text(task_time(range, "latest") - now_ns, latest, sizeof latest);
 	if (!range)
 		puts(is_past ? "never" : "unknown");
 	else if (is_past || likely_ns < 0)
@@ -60,7 +52,7 @@ static void print_why(const struct cli *cli, json_int_t id)
 static int eta_answered(struct cli *cli, json_int_t id, const struct call *call)
 {
 	const char *status = task_text(call->json, "status");
-	const int64_t now_ns = time_ns(call->json, "now");
+	const int64_t now_ns = task_time(call->json, "now");
 	const int finished = strcmp(status, "finished") == 0;
 
 	if (cli->operand_count > 1)

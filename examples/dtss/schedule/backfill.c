@@ -61,24 +61,16 @@ static uint32_t dst_rules(const json_t *schedule)
 	       (strcmp(task_text(schedule, "dst_fold"), "both") == 0 ? DTSS_CRON_FOLD_BOTH : 0);
 }
 
-/* Returns 0 if the schedule has no such time. */
-static int64_t time_of(const json_t *schedule, const char *field)
-{
-	int64_t ns;
-
-	return rfc3339_parse(task_text(schedule, field), &ns) == 0 ? ns : 0;
-}
-
 static int list_slots(struct backfill *b)
 {
 	const struct dtss_schedule schedule = { .when = task_text(b->schedule, "cron"),
 						.except = task_text(b->schedule, "except"),
-						.begin_ns = time_of(b->schedule, "begin") };
+						.begin_ns = task_time(b->schedule, "begin") };
 	const struct dtss_schedule_view view = { .schedule = &schedule,
-						 .created_ns = time_of(b->schedule, "created"),
-						 .next_ns = time_of(b->schedule, "next"),
-						 .last_ns = time_of(b->schedule, "last"),
-						 .skipped_ns = time_of(b->schedule, "skipped") };
+						 .created_ns = task_time(b->schedule, "created"),
+						 .next_ns = task_time(b->schedule, "next"),
+						 .last_ns = task_time(b->schedule, "last"),
+						 .skipped_ns = task_time(b->schedule, "skipped") };
 	char slot[RFC3339_LEN];
 	struct dtss_cron cron;
 	int64_t at;
@@ -143,7 +135,7 @@ static int drop_those_that_ran(struct backfill *b)
 /* A backfill is the way to run the times before a schedule began, so they are not an error. */
 static void note_those_outside(const struct backfill *b)
 {
-	const int64_t begin_ns = time_of(b->schedule, "begin"), end_ns = time_of(b->schedule, "end");
+	const int64_t begin_ns = task_time(b->schedule, "begin"), end_ns = task_time(b->schedule, "end");
 	size_t count = 0;
 	const char *slot;
 	json_t *value;

@@ -21,6 +21,13 @@ const char *task_text(const json_t *object, const char *name)
 	return text ? text : "";
 }
 
+int64_t task_time(const json_t *object, const char *name)
+{
+	int64_t ns;
+
+	return rfc3339_parse(task_text(object, name), &ns) == 0 ? ns : 0;
+}
+
 json_int_t task_number(const json_t *object, const char *name)
 {
 	const json_t *number = json_object_get(object, name);

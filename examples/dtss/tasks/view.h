@@ -8,6 +8,7 @@
 
 /* A member that is a string, or ""; a member that is an integer, or -1. */
 const char *task_text(const json_t *object, const char *name);
+int64_t task_time(const json_t *object, const char *name); /* in nanoseconds; 0 if it has no such time */
 json_int_t task_number(const json_t *object, const char *name);
 int task_is_final(const json_t *task);
 /* A shell's status for a task that has ended; and a sentence on it when it is not the command's own, else "". */

@@ -36,8 +36,7 @@ static void numbers_write(struct text *t, const struct json_field *field, const 
 {
 	const struct dtss_cell_queue *queue = base;
 
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	for (size_t i = 0; i < queue->cell_count; i++)
 		text_number(t, queue->cells[i]);
 	text_close(t, ']');

@@ -38,8 +38,7 @@ static void times_write(struct text *t, const struct json_field *field, const vo
 	const struct times *times = base;
 	char time[RFC3339_LEN];
 
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	for (size_t i = 0; i < times->count; i++) {
 		rfc3339_format(time, times->all_ns[i], 0);
 		text_string(t, time);

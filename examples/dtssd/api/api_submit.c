@@ -99,8 +99,7 @@ static void submit_reply(struct exchange *x, struct submit *s)
 		reply_written(x, s->items[0].known ? MHD_HTTP_OK : MHD_HTTP_CREATED, &s->outcomes);
 	} else {
 		text_open(&t, '{');
-		text_key(&t, "tasks");
-		text_open(&t, '[');
+		text_put_open(&t, "tasks", '[');
 		write_outcomes(&t, s, ",");
 		text_close(&t, ']');
 		text_close(&t, '}');

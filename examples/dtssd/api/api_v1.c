@@ -212,8 +212,7 @@ static void tags_write(struct text *t, const struct json_field *field, const voi
 	const struct worker *worker = base;
 	size_t count = worker->told ? json_array_size(worker->told) : worker->view->tag_count;
 
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	for (size_t i = 0; i < count; i++) {
 		const char *tag = worker->told ? json_string_value(json_array_get(worker->told, i)) :
 						 worker->view->tags[i];

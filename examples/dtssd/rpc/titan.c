@@ -68,16 +68,14 @@ static int write_task(struct text *t, const Titan__JobRequest *request, const Ti
 	text_key(t, "env");
 	if (request_body(&request->base, "env", t, ret_problem) != 0)
 		return ret_problem->code;
-	text_key(t, "argv");
-	text_open(t, '[');
+	text_put_open(t, "argv", '[');
 	text_string(t, "/bin/sh");
 	text_string(t, "-c");
 	text_string(t, request->command);
 	text_close(t, ']');
 	text_key(t, "one_output");
 	text_truth(t, 1);
-	text_key(t, "resources");
-	text_open(t, '{');
+	text_put_open(t, "resources", '{');
 	if (resources->cpu_millicores)
 		text_put_integer(t, "cpu", resources->cpu_millicores);
 	if (resources->memory_mb)

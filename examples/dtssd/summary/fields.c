@@ -17,8 +17,7 @@ static void numbers_write(struct text *t, const struct json_field *field, const 
 
 	memcpy((void *)&numbers, (const char *)base + field->offset, sizeof numbers);
 	memcpy(&count, (const char *)base + field->count, sizeof count);
-	text_key(t, field->name);
-	text_open(t, '[');
+	text_put_open(t, field->name, '[');
 	for (size_t i = 0; i < count; i++)
 		text_number(t, numbers[i]);
 	text_close(t, ']');
