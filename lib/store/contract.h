@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <string.h>
 #include <dtss/error.h>
+#include <dtss/record.h>
 #include <dtss/store.h>
 
 /* Rules of the store contract that the stores share. They are inline because most stores are libraries of their own. */
@@ -37,6 +38,21 @@ static inline int contract_append_fenced(const struct dtss_store_op *op, int lea
 {
 	return op->size >= CONTRACT_OP_SIZE_FIRST + sizeof op->epoch && op->epoch != 0 &&
 	       (!leads || op->epoch != epoch);
+}
+
+/* Returns 1 if the task in these records passes the query, 0 if not, or an error of the decoder. */
+static inline int contract_records_match(const struct dtss_task_query *query, const struct dtss_record *records,
+					 size_t count, const struct dtss_mem *mem)
+{
+	struct dtss_task_view *view;
+	size_t used;
+	int match = dtss_task_view_decode(records, count, mem, &view, &used);
+
+	if (match < 0)
+		return match;
+	match = dtss_task_query_match(query, view);
+	dtss_task_view_free(view, mem);
+	return match;
 }
 
 #endif

@@ -7,6 +7,13 @@
 
 /* Further rules of the store contract, for stores that several schedulers share. */
 
+/* The result of MEMBER, with room for its arrays. */
+struct contract_cluster {
+	struct dtss_cluster cluster;
+	struct dtss_member members[DTSS_MEMBERS_MAX];
+	struct dtss_setting settings[DTSS_SETTINGS_MAX];
+};
+
 /* The value of the column member.state. Its upper half holds the wall clock; release 0.3 reads only the lower half. */
 static inline uint64_t contract_member_state(const struct dtss_member *m)
 {

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "codec/record.h"
 #include "codec/words.h"
+#include "store/contract.h"
 #include "store/memory/memory.h"
 
 /*
@@ -34,18 +35,9 @@ static int memory_may_pass(const struct dtss_task_query *q, const struct memory_
 /* 1 when it passes, 0, or an error. */
 static int memory_match(const struct memory_store *m, const struct memory_page *page, size_t count)
 {
-	struct dtss_task_view *view;
-	size_t used;
-	int error, match;
-
 	if (!query_needs_records(page->query))
 		return 1;
-	error = dtss_task_view_decode(m->records + page->used, count, m->mem, &view, &used);
-	if (error < 0)
-		return error;
-	match = dtss_task_query_match(page->query, view);
-	dtss_task_view_free(view, m->mem);
-	return match;
+	return contract_records_match(page->query, m->records + page->used, count, m->mem);
 }
 
 static int memory_page_full(const struct memory_page *page)

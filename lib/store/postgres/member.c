@@ -3,12 +3,6 @@
 #include "store/contract_shared.h"
 #include "store/postgres/postgres.h"
 
-struct response {
-	struct dtss_cluster cluster;
-	struct dtss_member members[DTSS_MEMBERS_MAX];
-	struct dtss_setting settings[DTSS_SETTINGS_MAX];
-};
-
 /* Of several changes to one setting, the last counts. */
 static int is_superseded(const struct dtss_registration *r, size_t i)
 {
@@ -39,7 +33,7 @@ static void add_registration(struct pg_params *params, const struct dtss_registr
 	}
 }
 
-static void read_head(struct pg_store *s, const PGresult *result, struct response *response)
+static void read_head(struct pg_store *s, const PGresult *result, struct contract_cluster *response)
 {
 	response->cluster = (struct dtss_cluster){
 		.size = sizeof response->cluster,
@@ -59,7 +53,7 @@ static void read_head(struct pg_store *s, const PGresult *result, struct respons
 	(void)pthread_mutex_unlock(&s->base.lock);
 }
 
-static void read_row(PGresult *result, int row, struct response *response)
+static void read_row(PGresult *result, int row, struct contract_cluster *response)
 {
 	struct dtss_cluster *cluster = &response->cluster;
 	const char *first = pg_get_text(result, row, 1), *second = pg_get_text(result, row, 2);
@@ -84,7 +78,7 @@ static void read_row(PGresult *result, int row, struct response *response)
 
 int pg_member(struct pg_lane *lane, struct lane_op *o)
 {
-	struct response *response = (void *)buffer_extend(&o->items, sizeof *response);
+	struct contract_cluster *response = (void *)buffer_extend(&o->items, sizeof *response);
 	struct pg_params params = { 0 };
 	const char *kind;
 	int error;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/words.h"
+#include "store/contract.h"
 #include "store/postgres/postgres.h"
 
 static int damaged(struct pg_conn *conn, int error)
@@ -96,20 +97,14 @@ static void add_query(struct pg_params *params, const struct dtss_task_query *q,
 /* Adds the task's records if it matches. Returns 1, 0 or an error. */
 static int add_if_matching(struct lane_op *o, int row)
 {
-	size_t start = o->items.len, used;
-	struct dtss_task_view *view;
+	size_t start = o->items.len;
 	int error = add_records(o, row, FOUND_RECORDS), matches;
 
 	if (error < 0 || !needs_decoding(o->op.u.find))
 		return error < 0 ? error : 1;
-	error = dtss_task_view_decode((const void *)(o->items.data + start),
-				      (o->items.len - start) / sizeof(struct dtss_record), dtss_mem_libc(), &view,
-				      &used);
-	if (error < 0)
-		return error;
-	matches = dtss_task_query_match(o->op.u.find, view);
-	dtss_task_view_free(view, dtss_mem_libc());
-	if (!matches)
+	matches = contract_records_match(o->op.u.find, (const void *)(o->items.data + start),
+					 (o->items.len - start) / sizeof(struct dtss_record), dtss_mem_libc());
+	if (matches == 0)
 		o->items.len = start;
 	return matches;
 }

@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: MIT */
+#include "store/contract_shared.h"
 #include "store/replicated/replicated.h"
 
 /* MEMBER appends the registration. Once that entry is applied, the replica holds a current view of the cluster. */
-
-struct response {
-	struct dtss_cluster cluster;
-	struct dtss_member members[DTSS_MEMBERS_MAX];
-	struct dtss_setting settings[DTSS_SETTINGS_MAX];
-};
 
 static const char *column_text(struct lane_op *o, sqlite3_stmt *st, int column)
 {
@@ -23,7 +18,7 @@ static uint64_t column_number(sqlite3_stmt *st, int column)
 }
 
 static int read_members(const struct replica *r, const struct replicated_status *status, struct lane_op *o,
-			struct response *response)
+			struct contract_cluster *response)
 {
 	const int has_leader = r->head.leads && r->head.term == status->term;
 	sqlite3_stmt *st;
@@ -55,7 +50,7 @@ static int read_members(const struct replica *r, const struct replicated_status 
 	return sqlite3_finalize(st);
 }
 
-static int read_settings(const struct replica *r, struct lane_op *o, struct response *response)
+static int read_settings(const struct replica *r, struct lane_op *o, struct contract_cluster *response)
 {
 	sqlite3_stmt *st;
 	int rc = sqlite3_prepare_v2(r->db->writer, "SELECT name, value FROM setting ORDER BY name", -1, &st, NULL);
@@ -70,7 +65,7 @@ static int read_settings(const struct replica *r, struct lane_op *o, struct resp
 
 static int respond(struct repl_lane *lane, struct lane_op *o, const struct replicated_status *status)
 {
-	struct response *response = keep_take(&o->keep, sizeof *response);
+	struct contract_cluster *response = keep_take(&o->keep, sizeof *response);
 	struct replica *r = &lane->store->replica;
 	int rc, error = r->damaged ? DTSS_E_AGAIN : response == NULL ? DTSS_E_NOMEM : DTSS_OK;
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/record.h"
+#include "store/contract.h"
 #include "store/sqlite/sqlite_find.h"
 
 /*
@@ -65,20 +66,12 @@ static int sqlite_find_columns(struct sqlite_find *f, uint64_t id)
 /* 1 when the records from `from` on pass what only they tell, 0, or an error. */
 static int sqlite_find_records(const struct sqlite_find *f, size_t from)
 {
-	const struct dtss_mem *mem = dtss_mem_libc();
 	struct sqlite_store *s = f->s;
-	struct dtss_task_view *view;
-	size_t used;
-	int error, match;
 
 	if (!query_needs_records(f->query))
 		return 1;
-	error = dtss_task_view_decode(s->records + from, s->record_count - from, mem, &view, &used);
-	if (error < 0)
-		return sqlite_damage(s, error);
-	match = dtss_task_query_match(f->query, view);
-	dtss_task_view_free(view, mem);
-	return match;
+	return sqlite_damage(s, contract_records_match(f->query, s->records + from, s->record_count - from,
+						       dtss_mem_libc()));
 }
 
 int sqlite_find_look(struct sqlite_find *f, uint64_t id)
