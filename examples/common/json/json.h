@@ -180,6 +180,7 @@ int json_read_tasks(struct json_reader *r, const json_t *array, struct dtss_task
 int json_after_check(struct json_reader *r, const json_t *task, const struct dtss_task_spec *spec);
 /* Refuses a text such as "failed:12", whose word before the colon is no kind of dependency. */
 int json_after_kind(struct problem *p, const char *text);
+const char *json_after_split(const char *text, uint8_t *ret_when); /* "notok:load" gives "load" and DTSS_AFTER_NOTOK */
 
 /* json_schedule.c */
 extern const struct json_shape json_schedule;       /* struct dtss_schedule */

@@ -25,7 +25,7 @@ struct json_named {
 };
 
 /* The parts of "notok:13": what is waited for, and of whom. */
-static const char *after_split(const char *text, uint8_t *ret_when)
+const char *json_after_split(const char *text, uint8_t *ret_when)
 {
 	*ret_when = DTSS_AFTER_OK;
 	for (uint8_t i = 0; i < DTSS_AFTER_WHENS; i++) {
@@ -45,7 +45,7 @@ int json_after_kind(struct problem *p, const char *text)
 	struct nearest near = { word, NULL, 0 };
 	uint8_t when;
 
-	if (!strchr(text, ':') || after_split(text, &when) != text)
+	if (!strchr(text, ':') || json_after_split(text, &when) != text)
 		return 0;
 	snprintf(word, sizeof word, "%.*s", (int)strcspn(text, ":"), text);
 	for (size_t i = 0; i < DTSS_AFTER_WHENS; i++)
@@ -88,7 +88,7 @@ static int text_read(struct json_reader *r, const json_t *value, long element, s
 	const char *text = json_text_of(value);
 	int64_t id;
 
-	text = text ? after_split(text, when) : "";
+	text = text ? json_after_split(text, when) : "";
 	if (text[0] && strspn(text, "0123456789") < strlen(text))
 		return named_read(r, text, element, after);
 	if (option_number(text, 1, DTSS_TASK_ID_MAX, &id) != 0)
@@ -212,7 +212,7 @@ static int after_take(struct problem *p, json_t *task, const struct json_field *
 
 	if (json_after_kind(p, text) != 0)
 		return DTSS_E_INVALID;
-	whom = after_split(text, &when);
+	whom = json_after_split(text, &when);
 	named = option_index(whom, &id, &index) == 0;
 	if (!named && option_number(whom, 1, DTSS_TASK_ID_MAX, &id) != 0)
 		return problem_set(p, DTSS_E_INVALID,

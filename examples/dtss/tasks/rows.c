@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/memory.h"
 #include "dtss/tasks/view.h"
 
 const char *row_next(const char *text)
@@ -73,15 +74,8 @@ void rows_add(struct rows *rows, const json_t *task, const char *const *cells)
 		return;
 	if (rows->count == rows->cap && rows->limit && rows->count > 2 * rows->limit)
 		rows_sort(rows); /* those behind the limit will never be shown */
-	if (rows->count == rows->cap) {
-		size_t cap = rows->cap ? rows->cap * 2 : 256;
-		void *more = realloc(rows->all, cap * sizeof *rows->all);
-
-		if (!more)
-			abort();
-		rows->all = more;
-		rows->cap = cap;
-	}
+	if (grow_array(&rows->all, &rows->cap, rows->count + 1, sizeof *rows->all) != 0)
+		abort();
 	rows->all[rows->count++] = row_make(rows, task, cells);
 }
 

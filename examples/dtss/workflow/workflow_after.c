@@ -10,27 +10,12 @@
 #define WHEN(name, value, text) text,
 static const char *const whens[] = { DTSS_AFTER_WHEN_MAP(WHEN) };
 
-/* "notok:load" -> "load", and what is to have become of it. */
-static const char *split(const char *text, const char **ret_when)
-{
-	*ret_when = whens[0];
-	for (size_t i = 0; i < sizeof whens / sizeof whens[0]; i++) {
-		size_t len = strlen(whens[i]);
-
-		if (strncmp(text, whens[i], len) == 0 && text[len] == ':') {
-			*ret_when = whens[i];
-			return text + len + 1;
-		}
-	}
-	return text;
-}
-
 const char *workflow_awaited(const json_t *element)
 {
-	const char *when;
+	uint8_t when;
 
 	return json_is_object(element) ? json_string_value(json_object_get(element, "task")) :
-	       json_is_string(element) ? split(json_string_value(element), &when) :
+	       json_is_string(element) ? json_after_split(json_string_value(element), &when) :
 					 "";
 }
 
@@ -84,10 +69,14 @@ static int name_all(struct workflow *w, size_t task, const json_t *names)
 		const char *name = json_string_value(element),
 			   *when = json_string_value(json_object_get(element, "when"));
 
-		if (!name)
+		if (!name) {
 			name = workflow_awaited(element);
-		else if (!json_object_get(names, name)) /* else it only looks as if there were a word in front */
-			name = split(name, &when);
+		} else if (!json_object_get(names, name)) { /* else it only looks as if there were a word in front */
+			uint8_t prefix;
+
+			name = json_after_split(name, &prefix);
+			when = whens[prefix];
+		}
 		if (when && strcmp(when, "each") == 0 && !is_array(w, json_object_get(names, name)))
 			return workflow_wrong(w, place(w, task), "each:%s: that task is not an array", name);
 		if (!when && !strchr(name, ':') && !is_id(name) && json_object_get(names, name))
