@@ -74,6 +74,44 @@ START_TEST(what_no_address_space_holds_is_refused)
 }
 END_TEST
 
+START_TEST(a_zeroed_arena_uses_the_c_library)
+{
+	struct keep keep = { 0 };
+
+	ck_assert_ptr_nonnull(keep_take(&keep, KEEP_NEAR + 1));
+	ck_assert_ptr_eq(keep.mem, dtss_mem_libc());
+	keep_fini(&keep);
+}
+END_TEST
+
+/* The SQLite store rewinds after each task that a query rejects, so a long scan must not grow the arena. */
+START_TEST(rewinding_reuses_space_and_spares_older_pieces)
+{
+	char text[200];
+	const char *older;
+	struct keep keep;
+	size_t total = 0;
+
+	memset(text, 'a', sizeof text - 1);
+	text[sizeof text - 1] = '\0';
+	fail_mem_init(&mem, 0);
+	keep_init(&keep, &mem.mem);
+	older = keep_string(&keep, text);
+	for (int round = 0; round < 100; round++) {
+		const struct keep_chunk *chunks = keep.chunks;
+		const size_t used = keep.used;
+
+		ck_assert_ptr_nonnull(keep_take(&keep, _i ? 5000 : 300));
+		keep_rewind(&keep, chunks, used);
+		total = round == 0 ? keep.total : total;
+	}
+	ck_assert_uint_eq(keep.total, total);
+	ck_assert_str_eq(older, text);
+	keep_fini(&keep);
+	ck_assert_uint_eq(mem.blocks, 0);
+}
+END_TEST
+
 /* The original is gone as soon as the engine is asked for anything else. */
 START_TEST(a_copy_of_a_specification_outlives_it)
 {
@@ -103,6 +141,8 @@ Suite *suite_unit_keep(void)
 	tcase_add_loop_test(c, pieces_of_any_size_stand_apart, 0, 8);
 	tcase_add_test(c, a_small_request_needs_no_block);
 	tcase_add_loop_test(c, what_no_address_space_holds_is_refused, 0, 2);
+	tcase_add_test(c, a_zeroed_arena_uses_the_c_library);
+	tcase_add_loop_test(c, rewinding_reuses_space_and_spares_older_pieces, 0, 2);
 	tcase_add_test(c, a_copy_of_a_specification_outlives_it);
 	suite_add_tcase(s, c);
 	return s;
