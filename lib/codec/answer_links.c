@@ -2,9 +2,9 @@
 #include <string.h>
 #include "codec/answer.h"
 #include "base/check.h"
+#include "codec/block.h"
 
-/* How many tasks it has links of. */
-static size_t answer_tasks(const struct dtss_answer *a)
+size_t answer_task_count(const struct dtss_answer *a)
 {
 	if (a->result < 0)
 		return 0;
@@ -29,7 +29,7 @@ int answer_task_links(const struct answer_held *answer, size_t i, struct dtss_ta
 	size_t size = ret_links->size;
 
 	DTSS_ASSERT(size >= sizeof links.size);
-	if (i >= answer_tasks(&answer->answer))
+	if (i >= answer_task_count(&answer->answer))
 		return DTSS_E_NOT_FOUND;
 	memset(&links, 0, sizeof links);
 	if (i < answer->link_count)
@@ -37,4 +37,9 @@ int answer_task_links(const struct answer_held *answer, size_t i, struct dtss_ta
 	links.size = size;
 	memcpy(ret_links, &links, size < sizeof links ? size : sizeof links);
 	return 0;
+}
+
+void answer_free(struct answer_held *answer, const struct dtss_mem *mem)
+{
+	block_free(answer, mem);
 }

@@ -46,19 +46,4 @@ void forward_get_answer_news(struct pass *p, uint32_t news, struct answer_held *
 void forward_put_principal(struct wire_out *out, const struct dtss_principal *principal); /* NULL is fine */
 const struct dtss_principal *forward_get_principal(struct pass *p);
 
-/* --- forward_body.c: the requests that ordinary clients cannot send, and their responses --- */
-static inline int forward_is_request(uint32_t type)
-{
-	return type == DTSS_REQUEST_WHAT_IF || type == DTSS_REQUEST_TOKEN || type == DTSS_REQUEST_AUDIT ||
-	       type == DTSS_REQUEST_RECENT_GROUPS || type == DTSS_REQUEST_RELAY;
-}
-
-/* Checks only that the request can be encoded. Returns 0 for other types. */
-int forward_check_request(const struct dtss_request *r, struct dtss_problem *ret_problem);
-void forward_put_request(struct wire_out *out, const struct dtss_request *r);
-void forward_put_answer(struct wire_out *out, const struct dtss_answer *a);
-/* Both fail for other types. */
-void forward_get_request(struct pass *p, struct dtss_request *r);
-void forward_get_answer(struct pass *p, struct dtss_answer *a);
-
 #endif

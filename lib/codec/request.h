@@ -4,7 +4,7 @@
 
 #include <dtss/node.h>
 #include "codec/forward.h"
-#include "codec/share.h"
+#include "codec/request_types.h"
 #include "codec/wire.h"
 
 /*
@@ -19,14 +19,8 @@
  * The lists of fields are in fields.h, their growth in wire.h.
  */
 
-/* Returns 1 if requests of this type can travel over a link. */
-static inline int request_has_encoding(uint32_t type)
-{
-	return (type >= DTSS_REQUEST_SUBMIT && type <= DTSS_REQUEST_ETA) ||
-	       (type >= DTSS_REQUEST_SCHEDULE && type <= DTSS_REQUEST_GROUPS) || share_is_request(type) ||
-	       type == DTSS_REQUEST_CELLS || type == DTSS_REQUEST_FORGET;
-}
-
+/* For a valid request: returns 1 and a copy of its task query, or 0 and zeros if it has none. */
+int request_query(const struct dtss_request *r, struct dtss_task_query *ret_query);
 /* Length as for dtss_spec_encode(). The request must have passed request_check(). */
 size_t request_encode(const struct dtss_request *request, void *buf, size_t cap);
 /* The same for a request to another cell. The request must have passed request_check_forwarded(). */

@@ -172,7 +172,7 @@ int ask_as(const struct dtss_principal *p, struct dtss_request request)
 {
 	rig_step(&callers.rig);
 	request.size = sizeof request;
-	if (callers.way == CALLERS_OVER_LINK && request_has_encoding(request.type))
+	if (callers.way == CALLERS_OVER_LINK && request_is(request.type, REQUEST_LINK))
 		return ask_over_link(p, &request);
 	request.principal = p;
 	ck_assert_int_eq(dtss_node_request(callers.rig.node, rig_now(&callers.rig), &request), 0);

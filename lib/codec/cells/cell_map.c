@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "codec/cell_map.h"
-#include "base/size.h"
-#include "codec/fields.h"
-#include "codec/problem.h"
+#include "codec/body/body.h"
 #include "codec/share.h"
 
 #define CELL_TOKEN_LEN_MAX 4096
@@ -34,13 +31,12 @@ static int cell_is_long(const char *text, size_t max)
 	return text != NULL && strlen(text) > max;
 }
 
-int cell_check_request(const struct dtss_cell_request *request, struct dtss_problem *ret_problem)
+int request_check_cells(const struct dtss_request *request, struct dtss_problem *ret_problem)
 {
 	struct dtss_cell_request r;
 
-	if (request == NULL || size_import(&r, sizeof r, request) != 0)
-		return problem_say(ret_problem, DTSS_E_INVALID, "size",
-				   "a struct size that this library version supports", 0);
+	if (request->u.cells == NULL || size_import(&r, sizeof r, request->u.cells) != 0)
+		return problem_say(ret_problem, DTSS_E_INVALID, "size", BODY_KNOWN_SIZE, 0);
 	if (cell_is_long(r.url, DTSS_CELL_URL_MAX) || cell_is_long(r.own_url, DTSS_CELL_URL_MAX))
 		return problem_say(ret_problem, DTSS_E_TOO_BIG, "url", "at most 2047 bytes", 0);
 	if (cell_is_long(r.token, CELL_TOKEN_LEN_MAX))
@@ -67,18 +63,18 @@ static const void *cell_get_bytes(struct pass *p, size_t max, size_t *ret_len)
 	return *ret_len > 0 ? wire_get_bytes(&p->in, *ret_len) : NULL;
 }
 
-void cell_put_request(struct wire_out *out, const struct dtss_cell_request *request)
+void request_put_cells(struct wire_out *out, const struct dtss_request *r)
 {
 	struct dtss_cell_request known = { 0 }, *from = &known;
 
-	(void)size_import(&known, sizeof known, request);
+	(void)size_import(&known, sizeof known, r->u.cells);
 	FIELDS_CELL_REQUEST(FIELDS_PUT)
 	cell_put_bytes(out, known.secret, known.secret != NULL ? DTSS_CELL_SECRET_LEN : 0);
 	cell_put_bytes(out, known.cells, known.cell_count);
 	cell_put_bytes(out, known.copy, known.copy_len);
 }
 
-const struct dtss_cell_request *cell_get_request(struct pass *p)
+void request_get_cells(struct pass *p, struct dtss_request *r)
 {
 	struct dtss_cell_request *room = pass_array(p, 1, sizeof *room), first, *to = room != NULL ? room : &first;
 	size_t secret_len;
@@ -89,11 +85,13 @@ const struct dtss_cell_request *cell_get_request(struct pass *p)
 	p->in.failed |= secret_len % DTSS_CELL_SECRET_LEN != 0;
 	to->cells = cell_get_bytes(p, DTSS_CELLS_MAX, &to->cell_count);
 	to->copy = cell_get_bytes(p, DTSS_LINK_FRAME_MAX, &to->copy_len);
-	return room;
+	r->u.cells = room;
 }
 
-void cell_put_report(struct wire_out *out, const struct dtss_cell_report *report)
+void answer_put_cells(struct wire_out *out, const struct dtss_answer *a)
 {
+	const struct dtss_cell_report *report = a->u.cells;
+
 	wire_put64(out, report->version);
 	wire_put64(out, report->cell);
 	wire_put32(out, (uint32_t)report->cell_count);
@@ -155,7 +153,7 @@ static void cell_get_queues(struct pass *p, struct dtss_cell_report *report)
 	report->queue_count = count;
 }
 
-const struct dtss_cell_report *cell_get_report(struct pass *p)
+void answer_get_cells(struct pass *p, struct dtss_answer *a)
 {
 	struct dtss_cell_report *room = pass_array(p, 1, sizeof *room), first, *to = room != NULL ? room : &first;
 
@@ -166,5 +164,5 @@ const struct dtss_cell_report *cell_get_report(struct pass *p)
 	cell_get_queues(p, to);
 	to->settings = wire_in_range(&p->in, wire_get8(&p->in), 0, 1) ? share_get_queue_settings(p) : NULL;
 	to->copy = cell_get_bytes(p, DTSS_LINK_FRAME_MAX, &to->copy_len);
-	return room;
+	a->u.cells = room;
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#include "codec/fields.h"
+#include "codec/body/body.h"
 #include "codec/forward.h"
-#include "codec/problem.h"
 
 /* WHAT_IF, AUDIT, TOKEN and RELAY on a link. The executing cell checks all values, so the texts of requests have no limit here. */
 
@@ -66,8 +65,10 @@
 
 /* ---- what-if ---- */
 
-static void body_put_what_if(struct wire_out *out, const struct dtss_what_if *from)
+void request_put_what_if(struct wire_out *out, const struct dtss_request *r)
 {
+	const struct dtss_what_if *from = r->u.what_if;
+
 	FIELDS_WHAT_IF(FIELDS_PUT)
 	wire_put32(out, (uint32_t)from->without_count);
 	parts_put_strings(out, from->without, from->without_count);
@@ -75,7 +76,7 @@ static void body_put_what_if(struct wire_out *out, const struct dtss_what_if *fr
 	parts_put_resources(out, from->weights, from->weight_count);
 }
 
-static const struct dtss_what_if *body_get_what_if(struct pass *p)
+void request_get_what_if(struct pass *p, struct dtss_request *r)
 {
 	struct dtss_what_if *change = pass_array(p, 1, sizeof *change), first, *to = change != NULL ? change : &first;
 
@@ -85,7 +86,7 @@ static const struct dtss_what_if *body_get_what_if(struct pass *p)
 	to->without = pass_texts(p, to->without_count, WIRE_TEXT_MAX);
 	to->weight_count = pass_count(p, SIZE_MAX, PARTS_RESOURCE_MIN);
 	to->weights = pass_resources(p, to->weight_count);
-	return change;
+	r->u.what_if = change;
 }
 
 static void body_put_waits(struct wire_out *out, const struct dtss_waits *from)
@@ -110,8 +111,10 @@ static void body_get_scenario(struct pass *p, struct dtss_scenario *to)
 	body_get_waits(p, &to->waits);
 }
 
-static void body_put_result(struct wire_out *out, const struct dtss_what_if_result *from)
+void answer_put_what_if(struct wire_out *out, const struct dtss_answer *a)
 {
+	const struct dtss_what_if_result *from = a->u.what_if;
+
 	FIELDS_WHAT_IF_RESULT(FIELDS_PUT)
 	body_put_scenario(out, &from->recorded);
 	body_put_scenario(out, &from->before);
@@ -125,7 +128,7 @@ static void body_put_result(struct wire_out *out, const struct dtss_what_if_resu
 	}
 }
 
-static const struct dtss_what_if_result *body_get_result(struct pass *p)
+void answer_get_what_if(struct pass *p, struct dtss_answer *a)
 {
 	struct dtss_what_if_result *result = pass_array(p, 1, sizeof *result), first;
 	struct dtss_what_if_result *to = result != NULL ? result : &first;
@@ -146,27 +149,31 @@ static const struct dtss_what_if_result *body_get_result(struct pass *p)
 		body_get_waits(p, &queue->before);
 		body_get_waits(p, &queue->after);
 	}
-	return result;
+	a->u.what_if = result;
 }
 
 /* ---- the audit trail ---- */
 
-static void body_put_audit(struct wire_out *out, const struct dtss_audit_query *from)
+void request_put_audit(struct wire_out *out, const struct dtss_request *r)
 {
+	const struct dtss_audit_query *from = r->u.audit;
+
 	FIELDS_AUDIT_QUERY(FIELDS_PUT)
 }
 
-static const struct dtss_audit_query *body_get_audit(struct pass *p)
+void request_get_audit(struct pass *p, struct dtss_request *r)
 {
 	struct dtss_audit_query *query = pass_array(p, 1, sizeof *query), first, *to = query != NULL ? query : &first;
 
 	to->size = sizeof *to;
 	FIELDS_AUDIT_QUERY(FIELDS_GET)
-	return query;
+	r->u.audit = query;
 }
 
-static void body_put_page(struct wire_out *out, const struct dtss_audit_page *page)
+void answer_put_audit(struct wire_out *out, const struct dtss_answer *a)
 {
+	const struct dtss_audit_page *page = a->u.audit;
+
 	wire_put64(out, page->next);
 	wire_put32(out, (uint32_t)page->count);
 	for (size_t i = 0; i < page->count; i++) {
@@ -182,7 +189,7 @@ static void body_put_page(struct wire_out *out, const struct dtss_audit_page *pa
 	}
 }
 
-static const struct dtss_audit_page *body_get_page(struct pass *p)
+void answer_get_audit(struct pass *p, struct dtss_answer *a)
 {
 	struct dtss_audit_page *kept = pass_array(p, 1, sizeof *kept), first, *page = kept != NULL ? kept : &first;
 	struct dtss_audit_entry *entries, first_entry;
@@ -204,7 +211,7 @@ static const struct dtss_audit_page *body_get_page(struct pass *p)
 
 		FIELDS_AUDIT_GAP(FIELDS_GET)
 	}
-	return kept;
+	a->u.audit = kept;
 }
 
 /* ---- tokens ---- */
@@ -244,8 +251,10 @@ static const struct dtss_token *body_get_token(struct pass *p)
 	return token;
 }
 
-static void body_put_token_request(struct wire_out *out, const struct dtss_token_request *from)
+void request_put_token(struct wire_out *out, const struct dtss_request *r)
 {
+	const struct dtss_token_request *from = r->u.tokens;
+
 	wire_put32(out, from->op);
 	wire_put_string(out, from->name);
 	body_put_optional(out, from->key, DTSS_TOKEN_KEY_LEN);
@@ -255,7 +264,7 @@ static void body_put_token_request(struct wire_out *out, const struct dtss_token
 		body_put_token(out, from->token);
 }
 
-static const struct dtss_token_request *body_get_token_request(struct pass *p)
+void request_get_token(struct pass *p, struct dtss_request *r)
 {
 	struct dtss_token_request *request = pass_array(p, 1, sizeof *request), first;
 	struct dtss_token_request *to = request != NULL ? request : &first;
@@ -266,10 +275,17 @@ static const struct dtss_token_request *body_get_token_request(struct pass *p)
 	to->key = body_get_optional(p, DTSS_TOKEN_KEY_LEN);
 	to->invitation = body_get_optional(p, DTSS_TOKEN_HASH_LEN);
 	to->token = wire_in_range(&p->in, wire_get8(&p->in), 0, 1) ? body_get_token(p) : NULL;
-	return request;
+	r->u.tokens = request;
 }
 
-static void body_get_tokens(struct pass *p, struct dtss_answer *a)
+void answer_put_tokens(struct wire_out *out, const struct dtss_answer *a)
+{
+	wire_put32(out, (uint32_t)a->u.tokens.count);
+	for (size_t i = 0; i < a->u.tokens.count; i++)
+		body_put_token(out, a->u.tokens.tokens[i]);
+}
+
+void answer_get_tokens(struct pass *p, struct dtss_answer *a)
 {
 	const size_t count = pass_count(p, SIZE_MAX, (size_t)(0 FIELDS_TOKEN(FIELDS_MIN)));
 	const struct dtss_token **tokens = pass_array(p, count, sizeof(const struct dtss_token *));
@@ -285,7 +301,7 @@ static void body_get_tokens(struct pass *p, struct dtss_answer *a)
 	a->u.tokens.count = count;
 }
 
-/* ---- by type ---- */
+/* ---- checks ---- */
 
 /* These structures have not grown since they appeared. */
 #define BODY_IS_KNOWN(object) ((object) != NULL && (object)->size == sizeof *(object))
@@ -312,77 +328,47 @@ static int body_what_if_fits(const struct dtss_what_if *change)
 	return 1;
 }
 
-int forward_check_request(const struct dtss_request *r, struct dtss_problem *ret_problem)
+static int body_check_fits(int fits, struct dtss_problem *ret)
 {
-	if ((r->type == DTSS_REQUEST_WHAT_IF && !body_what_if_fits(r->u.what_if)) ||
-	    (r->type == DTSS_REQUEST_AUDIT && !BODY_IS_KNOWN(r->u.audit)) ||
-	    (r->type == DTSS_REQUEST_TOKEN && !body_tokens_fit(r->u.tokens)))
-		return problem_say(ret_problem, DTSS_E_INVALID, "size",
-				   "a complete request whose struct sizes this library version supports", 0);
-	if (r->type == DTSS_REQUEST_RELAY &&
-	    (r->u.relay.len > DTSS_LOG_CHUNK_MAX || (r->u.relay.data == NULL && r->u.relay.len > 0)))
-		return problem_say(ret_problem, DTSS_E_INVALID, "relay", "a pointer to at most 1048576 bytes", 0);
+	return fits ? DTSS_OK :
+		      problem_say(ret, DTSS_E_INVALID, "size",
+				  "a complete request whose struct sizes this library version supports", 0);
+}
+
+int request_check_what_if(const struct dtss_request *r, struct dtss_problem *ret)
+{
+	return body_check_fits(body_what_if_fits(r->u.what_if), ret);
+}
+
+int request_check_audit(const struct dtss_request *r, struct dtss_problem *ret)
+{
+	return body_check_fits(BODY_IS_KNOWN(r->u.audit), ret);
+}
+
+int request_check_token(const struct dtss_request *r, struct dtss_problem *ret)
+{
+	return body_check_fits(body_tokens_fit(r->u.tokens), ret);
+}
+
+/* ---- relayed requests ---- */
+
+int request_check_relay(const struct dtss_request *r, struct dtss_problem *ret)
+{
+	if (r->u.relay.len > DTSS_LOG_CHUNK_MAX || (r->u.relay.data == NULL && r->u.relay.len > 0))
+		return problem_say(ret, DTSS_E_INVALID, "relay", "a pointer to at most 1048576 bytes", 0);
 	return DTSS_OK;
 }
 
-void forward_put_request(struct wire_out *out, const struct dtss_request *r)
+void request_put_relay(struct wire_out *out, const struct dtss_request *r)
 {
-	if (r->type == DTSS_REQUEST_WHAT_IF) {
-		body_put_what_if(out, r->u.what_if);
-	} else if (r->type == DTSS_REQUEST_AUDIT) {
-		body_put_audit(out, r->u.audit);
-	} else if (r->type == DTSS_REQUEST_RELAY) {
-		wire_put32(out, r->u.relay.kind);
-		wire_put32(out, (uint32_t)r->u.relay.len);
-		wire_put_bytes(out, r->u.relay.data, r->u.relay.len);
-	} else {
-		DTSS_ASSERT(r->type == DTSS_REQUEST_TOKEN);
-		body_put_token_request(out, r->u.tokens);
-	}
+	wire_put32(out, r->u.relay.kind);
+	wire_put32(out, (uint32_t)r->u.relay.len);
+	wire_put_bytes(out, r->u.relay.data, r->u.relay.len);
 }
 
-static void body_get_relay(struct pass *p, struct dtss_request *r)
+void request_get_relay(struct pass *p, struct dtss_request *r)
 {
 	r->u.relay.kind = wire_get32(&p->in);
 	r->u.relay.len = wire_in_range(&p->in, wire_get32(&p->in), 0, DTSS_LOG_CHUNK_MAX);
 	r->u.relay.data = wire_get_bytes(&p->in, r->u.relay.len);
-}
-
-void forward_get_request(struct pass *p, struct dtss_request *r)
-{
-	if (r->type == DTSS_REQUEST_WHAT_IF)
-		r->u.what_if = body_get_what_if(p);
-	else if (r->type == DTSS_REQUEST_AUDIT)
-		r->u.audit = body_get_audit(p);
-	else if (r->type == DTSS_REQUEST_TOKEN)
-		r->u.tokens = body_get_token_request(p);
-	else if (r->type == DTSS_REQUEST_RELAY)
-		body_get_relay(p, r);
-	else
-		p->in.failed = 1; /* It belongs to a later release. */
-}
-
-void forward_put_answer(struct wire_out *out, const struct dtss_answer *a)
-{
-	if (a->type == DTSS_REQUEST_WHAT_IF) {
-		body_put_result(out, a->u.what_if);
-	} else if (a->type == DTSS_REQUEST_AUDIT) {
-		body_put_page(out, a->u.audit);
-	} else {
-		wire_put32(out, (uint32_t)a->u.tokens.count);
-		for (size_t i = 0; i < a->u.tokens.count; i++)
-			body_put_token(out, a->u.tokens.tokens[i]);
-	}
-}
-
-void forward_get_answer(struct pass *p, struct dtss_answer *a)
-{
-	if (a->type == DTSS_REQUEST_WHAT_IF)
-		a->u.what_if = body_get_result(p);
-	else if (a->type == DTSS_REQUEST_AUDIT)
-		a->u.audit = body_get_page(p);
-	else if (a->type == DTSS_REQUEST_TOKEN)
-		body_get_tokens(p, a);
-	else
-		p->in.failed = 1;
 }

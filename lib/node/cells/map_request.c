@@ -2,7 +2,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include "codec/cell_map.h"
+#include "codec/body/body.h"
 #include "core/driver.h"
 #include "node/access/access.h"
 #include "node/cells/map_change.h"
@@ -327,7 +327,7 @@ void cell_map_request(struct dtss_node *n, struct dtss_time now, struct node_req
 {
 	struct dtss_cell_request known;
 	struct dtss_problem problem;
-	const int rc = cell_check_request(request, &problem);
+	const int rc = request_check_cells(&(struct dtss_request){ .u.cells = request }, &problem);
 
 	if (rc < 0) {
 		node_answer_problem(n, r, rc, &problem);

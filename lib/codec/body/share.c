@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/share.h"
-#include "base/size.h"
-#include "codec/fields.h"
-#include "codec/problem.h"
+#include "codec/body/body.h"
 
-/* The lists of fields follow the rules of fields.h. */
+/* The requests about queues and limits. The lists of fields follow the rules of fields.h. */
 #define FIELDS_LIMITS(X)                                                                                               \
 	X(U64, concurrency, 0)                                                                                         \
 	X(U64, rate_count, 0)                                                                                          \
@@ -86,85 +84,95 @@ const struct dtss_queue_settings *share_get_queue_settings(struct pass *p)
 	return get_queue_settings(p);
 }
 
-int share_check_request(const struct dtss_request *request, struct dtss_problem *ret_problem)
+static int share_check_size(int valid, struct dtss_problem *ret)
 {
-	struct dtss_queue_settings queue;
-	struct dtss_limit_settings limit;
-	struct dtss_limit_query query;
-	int valid;
-
-	switch (request->type) {
-	case DTSS_REQUEST_QUEUE_SET:
-		valid = request->u.queue_settings != NULL &&
-			size_import(&queue, sizeof queue, request->u.queue_settings) == 0;
-		break;
-	case DTSS_REQUEST_LIMIT_SET:
-		valid = request->u.limit_settings != NULL &&
-			size_import(&limit, sizeof limit, request->u.limit_settings) == 0;
-		break;
-	case DTSS_REQUEST_LIMITS:
-		valid = request->u.limit_query == NULL ||
-			size_import(&query, sizeof query, request->u.limit_query) == 0;
-		break;
-	case DTSS_REQUEST_WAIT_CHECK:
-		return DTSS_OK;
-	default:
-		return request->u.queues.limit > DTSS_LIST_MAX ?
-			       problem_say(ret_problem, DTSS_E_INVALID, "limit", "1..1000", 0) :
-			       DTSS_OK;
-	}
-	return valid ? DTSS_OK :
-		       problem_say(ret_problem, DTSS_E_INVALID, "size",
-				   "a struct size that this library version supports", 0);
+	return valid ? DTSS_OK : problem_say(ret, DTSS_E_INVALID, "size", BODY_KNOWN_SIZE, 0);
 }
 
-void share_put_request(struct wire_out *out, const struct dtss_request *request)
+int request_check_queue_set(const struct dtss_request *r, struct dtss_problem *ret)
 {
-	switch (request->type) {
-	case DTSS_REQUEST_QUEUE_SET:
-		put_queue_settings(out, request->u.queue_settings);
-		break;
-	case DTSS_REQUEST_LIMIT_SET:
-		put_limit_settings(out, request->u.limit_settings);
-		break;
-	case DTSS_REQUEST_LIMITS:
-		put_limit_query(out, request->u.limit_query);
-		break;
-	case DTSS_REQUEST_WAIT_CHECK:
-		wire_put64(out, request->u.wait_check.task.v);
-		wire_put64(out, request->u.wait_check.waiter.v);
-		wire_put64(out, request->u.wait_check.fence);
-		break;
-	default:
-		wire_put_string(out, request->u.queues.after);
-		wire_put32(out, (uint32_t)request->u.queues.limit);
-	}
+	struct dtss_queue_settings known;
+
+	return share_check_size(
+		r->u.queue_settings != NULL && size_import(&known, sizeof known, r->u.queue_settings) == 0, ret);
 }
 
-void share_get_request(struct pass *p, struct dtss_request *request)
+void request_put_queue_set(struct wire_out *out, const struct dtss_request *r)
 {
-	switch (request->type) {
-	case DTSS_REQUEST_QUEUE_SET:
-		request->u.queue_settings = get_queue_settings(p);
-		break;
-	case DTSS_REQUEST_LIMIT_SET:
-		request->u.limit_settings = get_limit_settings(p);
-		break;
-	case DTSS_REQUEST_LIMITS:
-		request->u.limit_query = get_limit_query(p);
-		break;
-	case DTSS_REQUEST_WAIT_CHECK:
-		request->u.wait_check.task.v = wire_get64(&p->in);
-		request->u.wait_check.waiter.v = wire_get64(&p->in);
-		request->u.wait_check.fence = wire_get64(&p->in);
-		break;
-	default:
-		request->u.queues.after = pass_text(p, DTSS_NAME_LEN_MAX);
-		request->u.queues.limit = wire_get32(&p->in);
-	}
+	put_queue_settings(out, r->u.queue_settings);
 }
 
-static void put_queues(struct wire_out *out, const struct dtss_answer *a)
+void request_get_queue_set(struct pass *p, struct dtss_request *r)
+{
+	r->u.queue_settings = get_queue_settings(p);
+}
+
+int request_check_limit_set(const struct dtss_request *r, struct dtss_problem *ret)
+{
+	struct dtss_limit_settings known;
+
+	return share_check_size(
+		r->u.limit_settings != NULL && size_import(&known, sizeof known, r->u.limit_settings) == 0, ret);
+}
+
+void request_put_limit_set(struct wire_out *out, const struct dtss_request *r)
+{
+	put_limit_settings(out, r->u.limit_settings);
+}
+
+void request_get_limit_set(struct pass *p, struct dtss_request *r)
+{
+	r->u.limit_settings = get_limit_settings(p);
+}
+
+int request_check_limits(const struct dtss_request *r, struct dtss_problem *ret)
+{
+	struct dtss_limit_query known;
+
+	return share_check_size(r->u.limit_query == NULL || size_import(&known, sizeof known, r->u.limit_query) == 0,
+				ret);
+}
+
+void request_put_limits(struct wire_out *out, const struct dtss_request *r)
+{
+	put_limit_query(out, r->u.limit_query);
+}
+
+void request_get_limits(struct pass *p, struct dtss_request *r)
+{
+	r->u.limit_query = get_limit_query(p);
+}
+
+int request_check_queues(const struct dtss_request *r, struct dtss_problem *ret)
+{
+	return r->u.queues.limit > DTSS_LIST_MAX ? problem_say(ret, DTSS_E_INVALID, "limit", "1..1000", 0) : DTSS_OK;
+}
+
+void request_put_wait_check(struct wire_out *out, const struct dtss_request *r)
+{
+	wire_put64(out, r->u.wait_check.task.v);
+	wire_put64(out, r->u.wait_check.waiter.v);
+	wire_put64(out, r->u.wait_check.fence);
+}
+
+void request_get_wait_check(struct pass *p, struct dtss_request *r)
+{
+	r->u.wait_check.task.v = wire_get64(&p->in);
+	r->u.wait_check.waiter.v = wire_get64(&p->in);
+	r->u.wait_check.fence = wire_get64(&p->in);
+}
+
+void answer_put_queue(struct wire_out *out, const struct dtss_answer *a)
+{
+	put_queue_view(out, a->u.queue);
+}
+
+void answer_get_queue(struct pass *p, struct dtss_answer *a)
+{
+	a->u.queue = get_queue_view(p);
+}
+
+void answer_put_queues(struct wire_out *out, const struct dtss_answer *a)
 {
 	wire_put32(out, (uint32_t)a->u.queues.count);
 	for (size_t i = 0; i < a->u.queues.count; i++) {
@@ -175,7 +183,7 @@ static void put_queues(struct wire_out *out, const struct dtss_answer *a)
 	wire_put8(out, a->u.queues.more != 0);
 }
 
-static void get_queues(struct pass *p, struct dtss_answer *a)
+void answer_get_queues(struct pass *p, struct dtss_answer *a)
 {
 	const size_t count = pass_count(p, DTSS_LIST_MAX, (size_t)(0 FIELDS_QUEUE_VIEW(FIELDS_MIN)));
 	struct dtss_queue_counts *queues = pass_array(p, count, sizeof *queues), first;
@@ -193,7 +201,7 @@ static void get_queues(struct pass *p, struct dtss_answer *a)
 	a->u.queues.more = wire_in_range(&p->in, wire_get8(&p->in), 0, 1);
 }
 
-static void put_limits(struct wire_out *out, const struct dtss_answer *a)
+void answer_put_limits(struct wire_out *out, const struct dtss_answer *a)
 {
 	wire_put32(out, (uint32_t)a->u.limits.count);
 	for (size_t i = 0; i < a->u.limits.count; i++)
@@ -201,7 +209,7 @@ static void put_limits(struct wire_out *out, const struct dtss_answer *a)
 	wire_put8(out, a->u.limits.more != 0);
 }
 
-static void get_limits(struct pass *p, struct dtss_answer *a)
+void answer_get_limits(struct pass *p, struct dtss_answer *a)
 {
 	const size_t count = pass_count(p, DTSS_LIST_MAX, (size_t)(0 FIELDS_LIMIT_VIEW(FIELDS_MIN)));
 	const struct dtss_limit_view **views = pass_array(p, count, sizeof(const struct dtss_limit_view *));
@@ -217,38 +225,14 @@ static void get_limits(struct pass *p, struct dtss_answer *a)
 	a->u.limits.more = wire_in_range(&p->in, wire_get8(&p->in), 0, 1);
 }
 
-static void put_wait_check(struct wire_out *out, const struct dtss_answer *a)
+void answer_put_wait_check(struct wire_out *out, const struct dtss_answer *a)
 {
 	wire_put_string(out, a->u.wait_check.conflict);
 	wire_put8(out, a->u.wait_check.limited != 0);
 }
 
-static void get_wait_check(struct pass *p, struct dtss_answer *a)
+void answer_get_wait_check(struct pass *p, struct dtss_answer *a)
 {
 	a->u.wait_check.conflict = pass_text(p, SHARE_CONFLICT_LEN_MAX);
 	a->u.wait_check.limited = wire_in_range(&p->in, wire_get8(&p->in), 0, 1);
-}
-
-void share_put_answer(struct wire_out *out, const struct dtss_answer *answer)
-{
-	if (answer->type == DTSS_REQUEST_QUEUES)
-		put_queues(out, answer);
-	else if (answer->type == DTSS_REQUEST_QUEUE_SET)
-		put_queue_view(out, answer->u.queue);
-	else if (answer->type == DTSS_REQUEST_WAIT_CHECK)
-		put_wait_check(out, answer);
-	else
-		put_limits(out, answer);
-}
-
-void share_get_answer(struct pass *p, struct dtss_answer *answer)
-{
-	if (answer->type == DTSS_REQUEST_QUEUES)
-		get_queues(p, answer);
-	else if (answer->type == DTSS_REQUEST_QUEUE_SET)
-		answer->u.queue = get_queue_view(p);
-	else if (answer->type == DTSS_REQUEST_WAIT_CHECK)
-		get_wait_check(p, answer);
-	else
-		get_limits(p, answer);
 }
