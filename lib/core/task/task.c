@@ -200,7 +200,7 @@ static void task_attempt_fired(struct dtss_sched *s, struct dtss_time now, struc
 	int stop = 0;
 
 	DTSS_ASSERT(a == task_live(t));
-	if (worker_outlived(s, w, a->incarnation) || now.mono_ns >= task_silence_ns(s, t)) {
+	if (worker_outlived(s, w, a->incarnation) || (a->sent && now.mono_ns >= task_silence_ns(s, t))) {
 		o.cause = DTSS_CAUSE_LOST;
 	} else if (a->rejected) {
 		o.cause = DTSS_CAUSE_REJECTED;

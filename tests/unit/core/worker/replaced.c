@@ -74,6 +74,24 @@ START_TEST(the_same_work_directory_frees_the_task_at_once)
 }
 END_TEST
 
+/* The lease runs only once the assignment is stored, however long that takes. */
+START_TEST(a_second_machine_does_not_end_an_attempt_that_is_not_stored_yet)
+{
+	const dtss_task_id waiting = engine_task(&e, "waiting");
+	struct dtss_heartbeat heartbeat;
+
+	ck_assert_int_ge(dtss_sched_tick(e.s, e.now), 0);
+	ck_assert_uint_eq(engine_view(&e, waiting).state, DTSS_TASK_LEASED);
+	engine_sleep(&e, DTSS_LEASE_MS_DEFAULT + 1);
+	engine_reborn(w);
+	w->incarnation = 2000;
+	heartbeat = engine_heartbeat(&e, w);
+	ck_assert_int_eq(dtss_sched_heartbeat(e.s, e.now, &heartbeat), 0);
+	ck_assert_int_ge(dtss_sched_tick(e.s, e.now), 0);
+	ck_assert_uint_eq(engine_view(&e, waiting).lost_count, 0);
+}
+END_TEST
+
 START_TEST(a_report_of_the_old_machine_counts)
 {
 	succeed(NULL);
@@ -164,6 +182,7 @@ Suite *suite_unit_replaced(void)
 	tcase_add_loop_test(tcase, a_second_machine_waits_for_the_lease, 0, sizeof no_proofs / sizeof *no_proofs);
 	tcase_add_test(tcase, a_second_machine_does_not_end_the_grace_period);
 	tcase_add_test(tcase, the_same_work_directory_frees_the_task_at_once);
+	tcase_add_test(tcase, a_second_machine_does_not_end_an_attempt_that_is_not_stored_yet);
 	tcase_add_test(tcase, a_report_of_the_old_machine_counts);
 	tcase_add_test(tcase, only_a_silent_worker_can_be_forgotten);
 	tcase_add_test(tcase, forgetting_spares_the_second_machine);
