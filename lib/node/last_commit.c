@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "core/driver.h"
-#include "node/kernel/node.h"
+#include "node/features.h"
 
 /*
  * A closing leader knows two things that the next one could only wait to find out: the attempts that its own worker never

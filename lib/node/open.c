@@ -2,15 +2,13 @@
 #include <string.h>
 #include "codec/cut.h"
 #include "core/driver.h"
-#include "node/access/access.h"
-#include "node/cells/map.h"
-#include "node/kernel/node.h"
+#include "node/features.h"
 
 /* Commands in a shared store are for agents, unless a program says that it takes them. One more tag is for its release. */
 static void node_open_tags(struct dtss_node *n)
 {
 	struct dtss_node_config *c = &n->cfg;
-	size_t i, more = n->linked.wire != NULL && takes_named(c->tags, c->tag_count) == 0 &&
+	size_t i, more = n->cfg.wire != NULL && takes_named(c->tags, c->tag_count) == 0 &&
 			 c->tag_count < DTSS_WORKER_TAGS_MAX - 1;
 	const char **copy = keep_array(&n->keep, c->tag_count + more, sizeof *copy);
 
@@ -37,11 +35,11 @@ static int node_open_config(struct dtss_node *n)
 		return DTSS_E_TOO_BIG;
 	c->advertise = c->advertise != NULL ? keep_string(&n->keep, c->advertise) : "";
 	c->sched = &n->sched_cfg;
-	if (n->linked.wire != NULL && (c->store != NULL || c->transport != NULL || c->trace != NULL))
+	if (n->cfg.wire != NULL && (c->store != NULL || c->transport != NULL || c->trace != NULL))
 		return DTSS_E_INVALID; /* who leads has those */
 	c->holder = keep_string(&n->keep, c->holder != NULL ? c->holder : "node");
 	if (c->worker == NULL)
-		c->worker = n->linked.wire != NULL ? "" : "local"; /* over a link it is told who it is */
+		c->worker = n->cfg.wire != NULL ? "" : "local"; /* over a link it is told who it is */
 	c->worker = keep_string(&n->keep, c->worker);
 	node_open_tags(n);
 	c->slots = c->slots != 0 ? c->slots : NODE_SLOTS_DEFAULT;
@@ -51,23 +49,14 @@ static int node_open_config(struct dtss_node *n)
 static int node_open_new(struct dtss_node **ret_node, const struct dtss_node_config *cfg)
 {
 	const struct dtss_mem *mem = cfg->mem != NULL ? cfg->mem : dtss_mem_libc();
-	struct dtss_node *n = mem->alloc(mem->ctx, sizeof *n);
+	struct node_whole *whole = mem->alloc(mem->ctx, sizeof *whole);
 
-	if (n == NULL)
+	if (whole == NULL)
 		return DTSS_E_NOMEM;
-	memset(n, 0, sizeof *n);
-	n->mem = *mem;
-	n->cfg = *cfg;
-	n->store = cfg->store;
-	n->transport = cfg->transport;
-	n->trace.sink = cfg->trace;
-	n->linked.wire = cfg->wire;
-	n->state = DTSS_NODE_LOADING;
-	n->wake_ns = DTSS_NEVER;
-	n->started_ns = DTSS_NEVER;
-	node_renew_forget(n);
-	keep_init(&n->keep, &n->mem);
-	*ret_node = n;
+	memset(whole, 0, sizeof *whole);
+	node_init(&whole->kernel, cfg, mem);
+	node_features_open(whole);
+	*ret_node = &whole->kernel;
 	return 0;
 }
 
@@ -110,7 +99,6 @@ static int node_open_load(struct dtss_node *n, struct dtss_time now)
 	rc = n->store->ops->info(n->store, &n->store_info);
 	if (rc < 0)
 		return rc;
-	memcpy(n->hash_key, n->store_info.identity, DTSS_IDENTITY_LEN);
 	rc = n->store_info.shared ? node_open_shared(n, now) : node_lead(n, now);
 	if (rc == 0)
 		node_open_wait(n, now);
@@ -138,7 +126,9 @@ static int node_open_wire(struct dtss_node_config *c)
 {
 	if (c->wire != NULL)
 		return DTSS_E_INVALID;
-#ifdef DTSS_PORTABLE
+#if defined(DTSS_OMIT_LINK)
+	return 0; /* node_features_start() gives the reason. */
+#elif defined(DTSS_PORTABLE)
 	return DTSS_E_UNSUPPORTED;
 #else
 	return dtss_wire_open(&c->wire, c->path, c->token, c->mem);
@@ -162,26 +152,14 @@ static void node_open_tell(const struct dtss_node *n, const struct dtss_node_con
 {
 	if (c->message == NULL || c->message_cap == 0)
 		return;
-	if (c->wire != NULL)
-		cut_text(c->message, c->message_cap, node_linked_why(&n->linked));
+	if (n->problem != NULL)
+		cut_text(c->message, c->message_cap, n->problem);
+	else if (c->wire != NULL)
+		cut_text(c->message, c->message_cap, node_linked_why(n->linked));
 	else if (n->error == DTSS_E_CELL)
 		node_open_tell_cell(n, c);
 	else if (n->store_info.shared)
 		cut_text(c->message, c->message_cap, n->store_info.problem);
-}
-
-int node_open_peer(struct dtss_node **ret_node, struct dtss_wire *wire, const struct dtss_mem *mem,
-		   struct dtss_time now)
-{
-	const struct dtss_node_config c = { .size = sizeof c, .mem = mem, .wire = wire, .worker = "dtss:cell" };
-	int rc = node_open_new(ret_node, &c);
-
-	if (rc < 0) {
-		node_open_drop(&c);
-		return rc;
-	}
-	(*ret_node)->linked.peer = 1;
-	return node_linked_open(*ret_node, now);
 }
 
 int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *cfg, struct dtss_time now)
@@ -212,7 +190,9 @@ int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *c
 	if (rc == 0)
 		rc = node_open_config(n);
 	if (rc == 0)
-		rc = n->linked.wire != NULL ? node_linked_open(n, now) : node_open_load(n, now);
+		rc = node_features_start(n, now);
+	if (rc == 0 && c.wire == NULL)
+		rc = node_open_load(n, now);
 	if (rc < 0) {
 		node_open_tell(n, &c);
 		dtss_node_close(n);
@@ -220,26 +200,6 @@ int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *c
 	}
 	*ret_node = n;
 	return 0;
-}
-
-void node_close_requests(struct dtss_node *n)
-{
-	struct node_queue *const queues[] = { &n->needed.waiting, &n->held,          &n->asked,
-					      &n->later,          &n->whole,         &n->parts,
-					      &n->ready,          &n->waited,        &n->guests.watchers,
-					      &n->guests.awaits,  &n->guests.relays, &n->guests.relays_taken,
-					      &n->forecasts,      &n->calls.answered };
-	size_t i;
-
-	for (i = 0; i < sizeof queues / sizeof *queues; i++) {
-		while (queues[i]->head != NULL) {
-			struct node_request *r = queues[i]->head;
-
-			node_queue_remove(r);
-			node_request_free(n, r);
-		}
-	}
-	DTSS_ASSERT(n->request_count == 0);
 }
 
 void dtss_node_close(struct dtss_node *node)
@@ -253,22 +213,13 @@ void dtss_node_close(struct dtss_node *node)
 	node_disown(node);
 	node_last_commit(node);
 	node_farewell(node);
-	node_cells_close(node);
-	node_close_requests(node);
-	node_replies_drop(node);
-	node_guests_close(node);
-	node_local_last_word(node);
-	node_local_close(node);
-	node_linked_close(node);
+	node_features_stop(node);
 	node_engine_destroy(node);
 	node_cluster_close(node);
-	node_retention_close(node);
-	node_trace_close(node);
+	node_features_close(node);
 	node_actors_fini(node);
-	node_access_close(node);
-	node_tokens_close(node);
-	cell_map_close(node);
-	node_audit_close(node);
+	if (node->cfg.trace != NULL)
+		node->cfg.trace->ops->close(node->cfg.trace);
 	if (node->events != NULL)
 		mem.release(mem.ctx, node->events, node->event_cap * sizeof *node->events);
 	if (node->transport != NULL)
@@ -276,5 +227,5 @@ void dtss_node_close(struct dtss_node *node)
 	if (node->store != NULL)
 		node->store->ops->close(node->store);
 	keep_fini(&node->keep);
-	mem.release(mem.ctx, node, sizeof *node);
+	mem.release(mem.ctx, node, sizeof(struct node_whole));
 }

@@ -2,23 +2,9 @@
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
-#include "node/kernel/node.h"
+#include "node/worker/local.h"
 
 /* Drives a node with the real clock, and waits on its descriptors with poll(). */
-
-#define POSIX_BLIND_MS 10 /* how long to wait for a transport that has no descriptor */
-
-static int posix_store_fd(const struct dtss_node *n)
-{
-	if (n->linked.wire != NULL)
-		return n->linked.wire->ops->fd(n->linked.wire);
-	return n->store->ops->fd(n->store);
-}
-
-static int posix_transport_fd(const struct dtss_node *n)
-{
-	return n->transport != NULL ? n->transport->ops->fd(n->transport) : -1;
-}
 
 int dtss_node_fd(const struct dtss_node *node)
 {
@@ -26,8 +12,8 @@ int dtss_node_fd(const struct dtss_node *node)
 
 	if (!node_is_own(node))
 		return -1;
-	store = posix_store_fd(node);
-	transport = posix_transport_fd(node);
+	store = node_store_fd(node);
+	transport = node_transport_fd(node);
 	if (store >= 0 && transport >= 0)
 		return -1;
 	return store >= 0 ? store : transport;
@@ -35,7 +21,7 @@ int dtss_node_fd(const struct dtss_node *node)
 
 uint64_t dtss_node_fd_serial(const struct dtss_node *node)
 {
-	return node->linked.fd_serial;
+	return node->linked->fd_serial;
 }
 
 /* Rounded up, so that the time has come when poll() returns. */
@@ -48,8 +34,8 @@ static int posix_wait_ms(const struct dtss_node *n, uint64_t end_ns)
 	if (next <= now)
 		return 0;
 	ms = (next - now - 1) / NS_PER_MS + 1;
-	if (n->transport != NULL && posix_transport_fd(n) < 0 && ms > POSIX_BLIND_MS)
-		ms = POSIX_BLIND_MS;
+	if (n->transport != NULL && node_transport_fd(n) < 0 && ms > NODE_BLIND_MS)
+		ms = NODE_BLIND_MS;
 	return ms < INT_MAX ? (int)ms : INT_MAX;
 }
 
@@ -57,8 +43,8 @@ static int posix_wait(const struct dtss_node *n, int timeout_ms)
 {
 	struct pollfd fds[2];
 
-	fds[0].fd = posix_store_fd(n);
-	fds[1].fd = posix_transport_fd(n);
+	fds[0].fd = node_store_fd(n);
+	fds[1].fd = node_transport_fd(n);
 	fds[0].events = fds[1].events = POLLIN;
 	fds[0].revents = fds[1].revents = 0;
 	if (poll(fds, 2, timeout_ms) < 0 && errno != EINTR && errno != EAGAIN)
@@ -66,55 +52,33 @@ static int posix_wait(const struct dtss_node *n, int timeout_ms)
 	return 0;
 }
 
-int node_posix_wait(struct dtss_node *n, struct node_patience *p, uint64_t until_ns, int transport)
-{
-	uint64_t ms = until_ns > p->now.mono_ns ? (until_ns - p->now.mono_ns - 1) / NS_PER_MS + 1 : 0, passed_ns;
-	struct pollfd fds[2] = { { -1, POLLIN, 0 }, { -1, POLLIN, 0 } };
-
-	fds[0].fd = posix_store_fd(n);
-	if (fds[0].fd < 0)
-		return 0;
-	fds[1].fd = transport ? posix_transport_fd(n) : -1;
-	if (transport && n->transport != NULL && fds[1].fd < 0 && ms > POSIX_BLIND_MS)
-		ms = POSIX_BLIND_MS;
-	if (p->real_ns == 0)
-		p->real_ns = dtss_now().mono_ns;
-	if ((poll(fds, 2, ms < INT_MAX ? (int)ms : INT_MAX) < 0 && errno != EINTR) || (fds[0].revents & POLLNVAL))
-		return 0;
-	passed_ns = dtss_now().mono_ns - p->real_ns;
-	p->real_ns += passed_ns;
-	p->now.mono_ns += passed_ns;
-	p->now.wall_ns += (int64_t)passed_ns;
-	return 1;
-}
-
 /* A stop request no longer counts once dtss_node_stopping() has reported it, because such a program never takes it. */
 static int posix_has_work(const struct dtss_node *n)
 {
-	const struct node_taken *taken = n->local.stops > 0 ? n->local.first : NULL;
+	const struct node_taken *taken = n->local->stops > 0 ? n->local->first : NULL;
 
 	while (taken != NULL && (taken->stop != NODE_STOP_UNTOLD || taken->stop_polled))
 		taken = taken->next;
-	return taken != NULL || n->local.fresh != NULL;
+	return taken != NULL || n->local->fresh != NULL;
 }
 
 /* A connected node has no events to announce an acknowledged outcome or a denial, so it reports each of those once. */
 static int posix_news(struct dtss_node *n)
 {
-	int news = n->linked.wire != NULL && n->local.news;
+	int news = n->cfg.wire != NULL && n->local->news;
 
-	n->local.news = 0;
+	n->local->news = 0;
 	return n->ready.head != NULL || n->event_at < n->event_count || news;
 }
 
 static int posix_pause(struct dtss_node *n, uint64_t end_ns, struct dtss_time *ret_now)
 {
-	struct dtss_wire *wire = n->linked.wire;
+	struct dtss_wire *wire = n->cfg.wire;
 	uint64_t next = dtss_node_next_ns(n);
 	int rc;
 
 	if (wire != NULL && wire->ops->wait != NULL) {
-		node_linked_wait(n, next < end_ns ? next : end_ns, ret_now);
+		n->client->wait(n, next < end_ns ? next : end_ns, ret_now);
 		return 0;
 	}
 	rc = posix_wait(n, posix_wait_ms(n, end_ns));
@@ -133,9 +97,9 @@ int dtss_node_run(struct dtss_node *node, int timeout_ms)
 	if (timeout_ms >= 0)
 		end_ns = node_ns_after(now, (uint64_t)timeout_ms);
 	for (;;) {
-		node->linked.will_wait = now.mono_ns < end_ns;
+		node->will_wait = now.mono_ns < end_ns;
 		rc = dtss_node_step(node, now);
-		node->linked.will_wait = 0;
+		node->will_wait = 0;
 		/* A task stays available until the caller takes it, so it would hide an error on every call. */
 		if (posix_news(node) || (rc >= 0 && posix_has_work(node)))
 			return 1;

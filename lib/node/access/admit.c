@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 #include "node/access/access.h"
-#include "node/ops/task/submit.h"
 
 /*
  * Checks the tasks that a request names before the request runs: its target, or the dependencies of a submission. A task
@@ -15,15 +14,33 @@ struct node_admission {
 	int is_kept;              /* 1: the request no longer points to the caller's memory. */
 };
 
+/* What is checked after the role; the third member of ACCESS() in the table of request types. */
+enum admit_kind {
+	ADMIT_ROLE, /* Nothing, and the response is filtered. The parts of a bulk operation are checked one by one. */
+	ADMIT_TASK, /* The principal may read u.task. Each role that may change tasks may change all that it can read. */
+	ADMIT_SUBMIT,
+	ADMIT_LOG_READ,
+	ADMIT_LOG_APPEND,
+	ADMIT_GROUP,
+	ADMIT_SCHEDULE,
+	ADMIT_HEARTBEAT
+};
+
+#define ACCESS(roles, purpose, admit, show) ADMIT_##admit
+#define X(name, flags, encoding, access, audit, route, handler) [DTSS_REQUEST_##name] = (access),
+static const uint8_t admit_kinds[] = { REQUEST_TYPES(X) };
+#undef X
+#undef ACCESS
+
+static node_resume admit_resume;
+
 /* Returns 1 and the next task to check, or 0. */
 static int admit_next(struct node_admission *a, dtss_task_id *ret_id)
 {
 	const struct dtss_request *request = &a->request;
 
 	if (request->type != DTSS_REQUEST_SUBMIT) {
-		*ret_id = request->type == DTSS_REQUEST_LOG_READ   ? request->u.log_read.task :
-			  request->type == DTSS_REQUEST_WAIT_CHECK ? request->u.wait_check.task :
-								     request->u.task;
+		*ret_id = request->u.task;
 		return a->after_at == 0;
 	}
 	for (; a->spec_at < request->u.submit.count; a->spec_at++, a->after_at = 0) {
@@ -60,36 +77,6 @@ static int admit_readable(struct dtss_node *n, struct node_request *r, const str
 	       (node_access_runs(n, r, r->principal, task->spec, 0) || node_access_joins(n, r, task->spec, 0));
 }
 
-void node_access_ask(struct dtss_node *n, struct node_request *r, uint64_t task)
-{
-	struct dtss_store_op op;
-	int rc;
-
-	memset(&op, 0, sizeof op);
-	op.type = DTSS_STORE_GET;
-	op.u.get.id = task;
-	rc = node_store_submit(n, &op, &r->serial);
-	if (rc < 0) {
-		node_answer(n, r, rc, 0);
-		return;
-	}
-	r->stage = NODE_STAGE_ACCESS;
-	r->seq = 0;
-	node_queue_push(&n->asked, r);
-}
-
-int node_access_found(struct dtss_node *n, uint64_t task, const struct dtss_store_done *done, struct node_found *ret)
-{
-	size_t used;
-	int rc = done->result < 0 ? done->result :
-				    node_found_read(n, ret, done->u.rows.records, done->u.rows.count, &used);
-
-	if (rc < 0 || ret->view->id.v == task)
-		return rc;
-	node_found_free(n, ret);
-	return DTSS_E_CORRUPT;
-}
-
 /* The store has a task's last state once it has everything that the engine has done. */
 static void admit_look_up(struct dtss_node *n, struct node_request *r, const struct node_admission *a, dtss_task_id id)
 {
@@ -103,10 +90,8 @@ static void admit_look_up(struct dtss_node *n, struct node_request *r, const str
 	}
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
-	else if (!n->quiet && node_engine_seq(n) > n->stored)
-		node_hold(n, r, NODE_STAGE_ACCESS);
-	else
-		node_access_ask(n, r, id.v);
+	else if (!node_hold_unless_stored(n, r, admit_resume))
+		node_ask_task(n, r, id.v, admit_resume);
 }
 
 /* Returns 0 when every task has been checked. Otherwise the request is answered or waits for the store. */
@@ -135,7 +120,7 @@ static int admit_tasks(struct dtss_node *n, struct node_request *r, struct node_
 static int admit_found(struct dtss_node *n, struct node_request *r, dtss_task_id id, const struct dtss_store_done *done)
 {
 	struct node_found found;
-	int rc = node_access_found(n, id.v, done, &found), answered = 1;
+	int rc = node_found_task(n, id.v, done, &found), answered = 1;
 
 	if (rc == 0 && dtss_principal_may_task(r->principal, DTSS_RIGHT_READ, found.view))
 		answered = admit_readable(n, r, found.view);
@@ -148,19 +133,15 @@ static int admit_found(struct dtss_node *n, struct node_request *r, dtss_task_id
 	return answered;
 }
 
-void node_access_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			const struct dtss_store_done *done)
+static void admit_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 const struct dtss_store_done *done)
 {
 	struct node_admission *a = r->admission;
 	dtss_task_id id = { 0 };
 
-	if (r->answer.type == DTSS_REQUEST_EVENTS) {
-		node_access_events_found(n, r, done);
-		return;
-	}
 	(void)admit_next(a, &id);
 	if (done == NULL) {
-		node_access_ask(n, r, id.v);
+		node_ask_task(n, r, id.v, admit_resume);
 		return;
 	}
 	/* The same request may have been repeated, and done, meanwhile. */
@@ -178,35 +159,48 @@ static int admit_log_read(struct dtss_node *n, struct node_request *r, uint32_t 
 	       node_deny_role(n, r, "admin, operator, submitter or worker to read a task's input");
 }
 
-static int admit_objects(struct dtss_node *n, struct node_request *r, struct node_admission *a)
+static int admit_group(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+{
+	static const struct dtss_problem missing = { "group", "the name of a group", 0 };
+	const char *name = request->u.group.name;
+
+	if (request->u.group.close && r->principal->role == DTSS_ROLE_READER)
+		return node_deny_role(n, r, "admin, operator or submitter to close a group");
+	if (name == NULL || strlen(name) > DTSS_NAME_LEN_MAX || node_access_sees_group(n, r->principal, name))
+		return 0;
+	node_answer_problem(n, r, DTSS_E_NOT_FOUND, &missing);
+	return 1;
+}
+
+static int admit_objects(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_admission *a)
 {
 	const int checks_tasks = !access_reads_all(r->principal);
 
-	switch (a->request.type) {
-	case DTSS_REQUEST_SUBMIT:
+	switch ((enum admit_kind)admit_kinds[a->request.type]) {
+	case ADMIT_ROLE:
+		break;
+	case ADMIT_TASK:
+		return checks_tasks && admit_tasks(n, r, a);
+	case ADMIT_SUBMIT:
 		if (node_access_submit(n, r, &a->request))
 			return 1;
 		return checks_tasks && node_submit_adds(n, a->request.u.submit.specs, a->request.u.submit.count) != 0 &&
 		       admit_tasks(n, r, a);
-	case DTSS_REQUEST_LOG_READ:
+	case ADMIT_LOG_READ:
 		return admit_log_read(n, r, a->request.u.log_read.chunk.stream) ||
 		       (checks_tasks && admit_tasks(n, r, a));
-	case DTSS_REQUEST_GET:
-	case DTSS_REQUEST_EXPLAIN:
-	case DTSS_REQUEST_WAIT_CHECK:
-	case DTSS_REQUEST_CANCEL: /* Each role that may change tasks may change all those that it can read. */
-	case DTSS_REQUEST_RETRY:
-	case DTSS_REQUEST_HOLD:
-	case DTSS_REQUEST_RELEASE:
-	case DTSS_REQUEST_REMOVE:
-		return checks_tasks && admit_tasks(n, r, a);
-	case DTSS_REQUEST_LOG_APPEND:
+	case ADMIT_LOG_APPEND:
 		return node_access_append(n, r, &a->request);
-	case DTSS_REQUEST_GROUP:
-		return node_access_group(n, r, &a->request);
-	default: /* The role decides, and the response is filtered. The parts of a bulk operation come here one by one. */
-		return 0;
+	case ADMIT_GROUP:
+		return admit_group(n, r, &a->request);
+	case ADMIT_SCHEDULE:
+		node_access_schedule(n, now, r, a->request.u.schedule);
+		return 1;
+	case ADMIT_HEARTBEAT:
+		node_access_heartbeat(n, now, r, a->request.u.heartbeat);
+		return 1;
 	}
+	return 0;
 }
 
 void node_access_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -215,10 +209,6 @@ void node_access_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 	struct node_admission a = { .request = { .size = sizeof a.request, .type = request->type, .u = request->u } };
 
 	a.request.describe = request->describe;
-	if (request->type == DTSS_REQUEST_SCHEDULE)
-		node_access_schedule(n, now, r, request->u.schedule);
-	else if (request->type == DTSS_REQUEST_HEARTBEAT)
-		node_access_heartbeat(n, now, r, request->u.heartbeat);
-	else if (!admit_objects(n, r, &a))
+	if (!admit_objects(n, now, r, &a))
 		node_request_run(n, now, r, &a.request);
 }

@@ -2,30 +2,42 @@
 #include <stdio.h>
 #include "core/driver.h"
 #include "node/access/audit_log.h"
-#include "node/kernel/node.h"
+#include "node/access/access.h"
 
 /* Decides which requests are recorded, under which name and in which log. */
+
+/* What an entry is about; the third member of AUDIT() in the table of request types. */
+enum audit_subject {
+	AUDIT_OF_NOTHING, /* The request is not recorded. */
+	AUDIT_OF_CLUSTER, /* The entry has no object. */
+	AUDIT_OF_TASK,    /* r->task, which the handler sets */
+	AUDIT_OF_WORKER,  /* u.worker */
+	AUDIT_OF_SUBMIT,
+	AUDIT_OF_RETRY,
+	AUDIT_OF_BULK,
+	AUDIT_OF_GROUP,
+	AUDIT_OF_SCHEDULE,
+	AUDIT_OF_SHARE,
+	AUDIT_OF_TOKEN
+};
 
 struct audit_action {
 	const char *name;
 	uint32_t log;
 };
 
-static const struct audit_action request_actions[] = {
-	[DTSS_REQUEST_SUBMIT] = { "task.submit", DTSS_AUDIT_LOAD },
-	[DTSS_REQUEST_CANCEL] = { "task.cancel", DTSS_AUDIT_CONTROL },
-	[DTSS_REQUEST_RETRY] = { "task.retry", DTSS_AUDIT_CONTROL },
-	[DTSS_REQUEST_HOLD] = { "task.hold", DTSS_AUDIT_CONTROL },
-	[DTSS_REQUEST_RELEASE] = { "task.release", DTSS_AUDIT_CONTROL },
-	[DTSS_REQUEST_REMOVE] = { "task.remove", DTSS_AUDIT_CONTROL },
-	[DTSS_REQUEST_DRAIN] = { "worker.drain", DTSS_AUDIT_ADMIN },
-	[DTSS_REQUEST_CORDON] = { "worker.cordon", DTSS_AUDIT_ADMIN },
-	[DTSS_REQUEST_UNCORDON] = { "worker.uncordon", DTSS_AUDIT_ADMIN },
-	[DTSS_REQUEST_FORGET] = { "worker.forget", DTSS_AUDIT_ADMIN },
-	[DTSS_REQUEST_GROUP] = { "group.close", DTSS_AUDIT_LOAD },
-	[DTSS_REQUEST_QUEUE_SET] = { "queue.set", DTSS_AUDIT_ADMIN },
-	[DTSS_REQUEST_LIMIT_SET] = { "limit.set", DTSS_AUDIT_ADMIN },
-};
+#define NO_AUDIT AUDIT(NULL, LOAD, NOTHING)
+#define X(name, flags, encoding, access, audit, route, handler) [DTSS_REQUEST_##name] = audit,
+#define AUDIT(action, log, subject)                                                                                    \
+	{                                                                                                              \
+		action, DTSS_AUDIT_##log                                                                               \
+	}
+static const struct audit_action request_actions[] = { REQUEST_TYPES(X) };
+#undef AUDIT
+#define AUDIT(action, log, subject) AUDIT_OF_##subject
+static const uint8_t audit_subjects[] = { REQUEST_TYPES(X) };
+#undef AUDIT
+#undef X
 
 static const struct audit_action schedule_actions[] = {
 	[DTSS_SCHEDULE_PUT] = { "schedule.create", DTSS_AUDIT_ADMIN },
@@ -89,30 +101,26 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 	struct dtss_many many;
 
 	AUDIT_NAME(entry, request_actions, request->type);
-	switch (request->type) {
-	case DTSS_REQUEST_DRAIN:
-	case DTSS_REQUEST_CORDON:
-	case DTSS_REQUEST_UNCORDON:
-	case DTSS_REQUEST_FORGET:
+	switch (audit_subjects[request->type]) {
+	case AUDIT_OF_WORKER:
 		entry->object = request->u.worker;
 		break;
-	case DTSS_REQUEST_GROUP:
+	case AUDIT_OF_GROUP:
 		entry->object = request->u.group.name;
 		entry->action = request->u.group.close ? entry->action : NULL;
 		break;
-	case DTSS_REQUEST_MANY:
+	case AUDIT_OF_BULK:
 		if (request->u.many != NULL && size_import(&many, sizeof many, request->u.many) == 0)
 			AUDIT_NAME(entry, request_actions, many.verb);
 		entry->detail = "bulk";
 		break;
-	case DTSS_REQUEST_SCHEDULE:
+	case AUDIT_OF_SCHEDULE:
 		audit_describe_schedule(n, r, entry, request->u.schedule);
 		break;
-	case DTSS_REQUEST_QUEUE_SET:
-	case DTSS_REQUEST_LIMIT_SET:
+	case AUDIT_OF_SHARE:
 		audit_describe_share(r, entry, request);
 		break;
-	case DTSS_REQUEST_TOKEN:
+	case AUDIT_OF_TOKEN:
 		if (request->u.tokens != NULL && size_import(&tokens, sizeof tokens, request->u.tokens) == 0)
 			AUDIT_NAME(entry, token_actions, tokens.op);
 		break;
@@ -218,22 +226,19 @@ static int audit_done(struct dtss_node *n, const struct node_request *r, struct 
 {
 	char detail[48];
 
-	switch (r->answer.type) {
-	case DTSS_REQUEST_SUBMIT:
+	switch (audit_subjects[r->answer.type]) {
+	case AUDIT_OF_SUBMIT:
 		return audit_submitted(n, &entry, &r->answer);
-	case DTSS_REQUEST_RETRY:
+	case AUDIT_OF_RETRY:
 		(void)snprintf(detail, sizeof detail, "as task %llu", (unsigned long long)r->answer.u.retry.v);
 		entry.detail = r->whole == NULL ? detail : entry.detail;
 		return r->known ? 0 : audit_add_tasks(n, &entry, r->task.v, r->task.v);
-	case DTSS_REQUEST_CANCEL:
-	case DTSS_REQUEST_HOLD:
-	case DTSS_REQUEST_RELEASE:
-	case DTSS_REQUEST_REMOVE:
+	case AUDIT_OF_TASK:
 		return audit_add_tasks(n, &entry, r->task.v, r->task.v);
-	case DTSS_REQUEST_TOKEN:
+	case AUDIT_OF_TOKEN:
 		return audit_token(n, entry, r->answer.u.tokens.tokens[0]);
-	case DTSS_REQUEST_MANY: /* Its parts are recorded, each with its own batch. */
-	case DTSS_REQUEST_FIND:
+	case AUDIT_OF_BULK: /* Its parts are recorded, each with its own batch. */
+	case AUDIT_OF_NOTHING:
 		return 0;
 	default:
 		return audit_add(n, &entry);
@@ -251,16 +256,17 @@ void node_audit_end(struct dtss_node *n, const struct node_request *r, int resul
 		n->torn = 1;
 }
 
-void node_audit_denied(const struct dtss_guest *guest, const struct dtss_problem *problem)
+void node_audit_denied(const struct dtss_node *n, const struct dtss_principal *principal, const char *address,
+		       const struct dtss_problem *problem)
 {
-	const struct node_audit *a = guest->node->audit;
+	const struct node_audit *a = n->audit;
 	char reason[2 * DTSS_DETAIL_LEN_MAX] = "permission denied";
 
 	if (a == NULL || a->config.denied == NULL)
 		return;
 	if (problem->field != NULL && problem->expected != NULL)
 		(void)snprintf(reason, sizeof reason, "permission denied: %s", problem->expected);
-	a->config.denied(a->config.ctx, guest->principal != NULL ? guest->principal->name : NULL, guest->actor, reason);
+	a->config.denied(a->config.ctx, principal != NULL ? principal->name : NULL, address, reason);
 }
 
 int dtss_node_audit_add(struct dtss_node *node, struct dtss_time now, const struct dtss_principal *principal,
@@ -294,7 +300,7 @@ int dtss_node_audit(struct dtss_node *node, const struct dtss_audit_config *conf
 
 	if (!node_is_own(node))
 		return DTSS_E_FORKED;
-	if (node->linked.wire != NULL)
+	if (node->cfg.wire != NULL)
 		return DTSS_E_UNSUPPORTED;
 	if (config != NULL && size_import(&known, sizeof known, config) != 0)
 		return DTSS_E_INVALID;

@@ -22,7 +22,9 @@ const struct dtss_audit_entry *node_audit_begin(struct dtss_node *n, struct dtss
 						const struct dtss_request *request);
 /* Call it with the response, in the step that made the change. */
 void node_audit_end(struct dtss_node *n, const struct node_request *r, int result);
-void node_audit_denied(const struct dtss_guest *guest, const struct dtss_problem *problem); /* tells the server */
+/* Tells the server that the client of a link was denied. */
+void node_audit_denied(const struct dtss_node *n, const struct dtss_principal *principal, const char *address,
+		       const struct dtss_problem *problem);
 void node_audit_forget(struct dtss_node *n); /* The engine is gone, and with it the actions that were not stored. */
 void node_audit_close(struct dtss_node *n);
 
@@ -31,8 +33,5 @@ void node_audit_change(struct node_request *r, const struct dtss_schedule *old, 
 
 /* audit_write.c */
 int node_audit_flush(struct dtss_node *n, struct dtss_time now); /* After DTSS_E_NOMEM, the batch must wait. */
-
-/* audit_read.c */
-void node_audit_read(struct dtss_node *n, struct node_request *r, const struct dtss_audit_query *query);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
-#include "node/kernel/node.h"
+#include "node/access/access.h"
 
 /* The detail of schedule.change: the fields that differ, under their names in the HTTP API. Values may be confidential. */
 #define CHANGE_CAP ((size_t)2 * DTSS_NAME_LEN_MAX) /* It is longer than a detail, so that truncation gets its mark. */

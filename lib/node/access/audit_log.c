@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include "codec/cut.h"
 #include "core/driver.h"
-#include "node/kernel/node.h"
+#include "node/access/access.h"
 
 /* The stored form of the audit trail. */
 #define AUDIT_PREFIX "audit/"

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "node/access/audit_log.h"
-#include "node/kernel/node.h"
+#include "node/access/access.h"
 
 /* DTSS_REQUEST_AUDIT: merges the logs by ID. One page examines at most DTSS_SCAN_MAX entries. */
 
@@ -162,12 +162,15 @@ static int audit_fill(struct dtss_node *n, struct keep *k, const struct dtss_aud
 	return 0;
 }
 
-void node_audit_read(struct dtss_node *n, struct node_request *r, const struct dtss_audit_query *query)
+void node_op_audit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		   const struct dtss_request *request)
 {
+	const struct dtss_audit_query *query = request->u.audit;
 	const struct dtss_problem off = { "type", "a node on which dtss_node_audit() was called", 0 };
 	struct dtss_audit_query known;
 	struct dtss_audit_page *page;
 
+	(void)now;
 	if (n->audit == NULL) {
 		node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &off);
 	} else if (query == NULL || size_import(&known, sizeof known, query) != 0) {

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "node/access/audit_log.h"
-#include "node/kernel/node.h"
+#include "node/access/access.h"
 
 /* The audit entries of queue.set and limit.set list the new values, such as "concurrency 4, rate none". */
 

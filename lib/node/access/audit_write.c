@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include "core/driver.h"
 #include "node/access/audit_log.h"
-#include "node/kernel/node.h"
+#include "node/access/access.h"
 
 /* Entries are collected while a batch is open, so that each commit writes a chunk once however many requests it holds. */
 #define AUDIT_IDS_LEN 120     /* A list of task IDs that has reached this length is not extended. */

@@ -5,17 +5,6 @@
 
 /* Filters and redacts a successful response. Everything that it points to is a copy in the request's arena. */
 
-int node_access_lists(const struct node_request *r, const struct dtss_task_view *task)
-{
-	const struct dtss_principal *p = r->principal;
-
-	if (dtss_principal_may_task(p, DTSS_RIGHT_READ, task))
-		return 1;
-	/* An application worker looks at its queues to learn which tags it needs, and whether any work is left. */
-	return p->role == DTSS_ROLE_WORKER && task->state >= DTSS_TASK_DELAYED && task->state <= DTSS_TASK_RUNNING &&
-	       dtss_principal_may_queue(p, DTSS_RIGHT_WORK, task->spec->queue);
-}
-
 /* task is NULL for the specification of a schedule. */
 static void response_redact(const struct dtss_principal *p, struct dtss_task_spec *spec,
 			    const struct dtss_task_view *task)
@@ -28,35 +17,6 @@ static void response_redact(const struct dtss_principal *p, struct dtss_task_spe
 	    (task->state == DTSS_TASK_READY || dtss_principal_may_task(p, DTSS_RIGHT_WORK, task))) {
 		spec->payload = whole.payload;
 		spec->payload_len = whole.payload_len;
-	}
-}
-
-static void response_for_release_2(const struct dtss_principal *p, struct dtss_task_spec *spec,
-				   const struct dtss_task_view *task)
-{
-	(void)p;
-	(void)task;
-	spec_strip_for_release_2(spec);
-}
-
-static void response_each_spec(struct node_request *r,
-			       void (*change)(const struct dtss_principal *p, struct dtss_task_spec *spec,
-					      const struct dtss_task_view *task))
-{
-	const struct dtss_answer *a = &r->answer;
-
-	if (a->type == DTSS_REQUEST_GET) {
-		change(r->principal, (struct dtss_task_spec *)a->u.task->spec, a->u.task);
-	} else if (a->type == DTSS_REQUEST_LIST || a->type == DTSS_REQUEST_FIND) {
-		for (size_t i = 0; i < a->u.list.count; i++)
-			change(r->principal, (struct dtss_task_spec *)a->u.list.tasks[i]->spec, a->u.list.tasks[i]);
-	} else if (a->type == DTSS_REQUEST_SCHEDULE && a->u.schedules.views != NULL) {
-		for (size_t i = 0; i < a->u.schedules.count; i++) {
-			const struct dtss_schedule *def = a->u.schedules.views[i].schedule;
-
-			for (size_t k = 0; k < plan_task_count(def); k++)
-				change(r->principal, (struct dtss_task_spec *)&def->task[k], NULL);
-		}
 	}
 }
 
@@ -120,24 +80,25 @@ static void response_explanation(struct dtss_node *n, const struct dtss_principa
 		*hint = '\0';
 }
 
+/* The fourth member of ACCESS() in the table of request types. */
+enum response_show { SHOW_ALL, SHOW_SPECS, SHOW_WORKERS, SHOW_STATS, SHOW_EXPLANATION };
+
 void node_access_response(struct dtss_node *n, struct node_request *r)
 {
+#define ACCESS(roles, purpose, admit, show) SHOW_##show
+#define X(name, flags, encoding, access, audit, route, handler) [DTSS_REQUEST_##name] = (access),
+	static const uint8_t shows[] = { REQUEST_TYPES(X) };
+#undef X
+#undef ACCESS
 	const struct dtss_principal *p = r->principal;
+	const uint8_t show = shows[r->answer.type];
 
-	if (r->answer.type == DTSS_REQUEST_WORKERS)
+	if (show == SHOW_SPECS)
+		node_answer_each_spec(r, response_redact);
+	else if (show == SHOW_WORKERS)
 		response_workers(r);
-	else if (r->answer.type == DTSS_REQUEST_STATS && !access_manages(p) && p->queue_count > 0)
+	else if (show == SHOW_STATS && !access_manages(p) && p->queue_count > 0)
 		response_stats(n, p, (struct dtss_stats *)r->answer.u.stats);
-	else if (r->answer.type == DTSS_REQUEST_EXPLAIN && !access_reads_all(p))
+	else if (show == SHOW_EXPLANATION && !access_reads_all(p))
 		response_explanation(n, p, (struct dtss_explanation *)r->answer.u.explanation);
-	else
-		response_each_spec(r, response_redact);
-}
-
-void node_access_for_release_2(struct node_request *r)
-{
-	/* The text still gives the real reason. */
-	if (r->answer.type == DTSS_REQUEST_EXPLAIN && r->answer.u.explanation->why > DTSS_WHY_GROUP)
-		((struct dtss_explanation *)r->answer.u.explanation)->why = DTSS_WHY_BUSY;
-	response_each_spec(r, response_for_release_2);
 }

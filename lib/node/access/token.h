@@ -46,8 +46,6 @@ void node_tokens_close(struct dtss_node *n);
 int token_is_dead(const struct dtss_token *token, struct dtss_time now); /* 1: revoked or expired */
 /* Revokes a token without a request. A name that is unknown or already revoked is no error. */
 int token_revoke_again(struct dtss_node *n, struct dtss_time now, struct keep *k, const char *name);
-void node_token_request(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			const struct dtss_token_request *request);
 
 /* token_attempt.c: returns the token for this assignment, which it writes into text, or NULL. */
 const char *node_attempt_token(struct dtss_node *n, const struct dtss_message_assign *assign,

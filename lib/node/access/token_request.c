@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "core/driver.h"
-#include "node/cells/map.h"
-#include "node/kernel/node.h"
+#include "node/access/access.h"
 
 /* DTSS_REQUEST_TOKEN: create, rotate, revoke and list tokens, and exchange an invitation for a worker token. */
 #define TOKEN_INVITATION_PREFIX DTSS_TOKEN_RESERVED "invitation-"
@@ -330,10 +329,7 @@ static int token_run(struct token_change *c, const struct dtss_token_request *re
 		return token_refuse(c, DTSS_E_INVALID, "op", "a value of enum dtss_token_op");
 	if (c->n->quiet)
 		return DTSS_E_NOSPC;
-	if (cell_map(c->n) != NULL && c->n->sched_cfg.cell != 0)
-		return token_refuse(c, DTSS_E_STATE, DTSS_CELL_FIELD,
-				    "tokens can be changed only in cell 0; send the request there");
-	if ((rc = cell_map_admit_token(c->n, c->now, c->r, request)) < 0)
+	if (c->n->ops->cells != NULL && (rc = c->n->ops->cells->map_admit_token(c->n, c->now, c->r, request)) < 0)
 		return rc;
 	if (request->op == DTSS_TOKEN_CREATE)
 		return token_create(c, request);
@@ -342,14 +338,14 @@ static int token_run(struct token_change *c, const struct dtss_token_request *re
 	return request->op == DTSS_TOKEN_REVOKE ? token_revoke(c, request->name) : token_join(c, request);
 }
 
-void node_token_request(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			const struct dtss_token_request *request)
+void node_op_token(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		   const struct dtss_request *request)
 {
 	struct dtss_token_request known;
 	struct token_change c;
 	int rc;
 
-	if (request == NULL || size_import(&known, sizeof known, request) != 0) {
+	if (request->u.tokens == NULL || size_import(&known, sizeof known, request->u.tokens) != 0) {
 		node_answer_invalid(n, r, "tokens", "a struct dtss_token_request with its size set");
 		return;
 	}

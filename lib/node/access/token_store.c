@@ -3,8 +3,7 @@
 #include <string.h>
 #include "codec/wire.h"
 #include "core/driver.h"
-#include "node/cells/map.h"
-#include "node/kernel/node.h"
+#include "node/access/access.h"
 
 /* Tokens as values of the engine, and the copy from which a server authenticates. */
 #define TOKEN_VALUE_PREFIX "token/"
@@ -199,8 +198,8 @@ int token_put(struct dtss_node *n, struct dtss_time now, struct keep *k, const c
 	if (rc < 0)
 		return rc;
 	rc = node_engine_put(n, now, RECORD_VALUE_TOKENS, head, sizeof head);
-	if (rc == 0)
-		rc = cell_map_touch(n, now);
+	if (rc == 0 && n->ops->cells != NULL)
+		rc = n->ops->cells->map_touch(n, now);
 	if (rc < 0)
 		n->torn = 1; /* Without a new stamp no server would notice the change, so the batch is given up. */
 	return rc;
@@ -208,13 +207,13 @@ int token_put(struct dtss_node *n, struct dtss_time now, struct keep *k, const c
 
 void node_tokens_close(struct dtss_node *n)
 {
-	keep_fini(&n->tokens.keep);
+	keep_fini(&n->tokens->keep);
 }
 
 /* After a failure the node has no copy, so that its server cannot go on accepting a revoked token. */
 static int tokens_refresh(struct dtss_node *n, const struct dtss_sched *s)
 {
-	struct node_tokens *t = &n->tokens;
+	struct node_tokens *t = n->tokens;
 	uint8_t head[TOKEN_HEAD_LEN];
 	int in_use = token_head(s, head), rc = in_use;
 
@@ -235,13 +234,13 @@ static int tokens_refresh(struct dtss_node *n, const struct dtss_sched *s)
 int dtss_node_tokens(struct dtss_node *node, struct dtss_tokens *ret_tokens)
 {
 	const struct dtss_sched *s = node->sched;
-	const struct node_tokens *t = &node->tokens;
+	const struct node_tokens *t = node->tokens;
 	int rc;
 
 	DTSS_ASSERT(ret_tokens != NULL);
 	if (!node_is_own(node))
 		return DTSS_E_FORKED;
-	if (node->linked.wire != NULL)
+	if (node->cfg.wire != NULL)
 		return DTSS_E_UNSUPPORTED;
 	if (ret_tokens->size < sizeof *ret_tokens)
 		return DTSS_E_INVALID;

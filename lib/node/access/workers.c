@@ -124,7 +124,7 @@ void node_access_heartbeat(struct dtss_node *n, struct dtss_time now, struct nod
 	if (rc < 0)
 		node_answer_problem(n, r, rc, &problem);
 	else
-		node_heartbeat(n, now, r, &hb);
+		node_op_heartbeat(n, now, r, &(struct dtss_request){ .u.heartbeat = &hb });
 }
 
 /* Appending to an unknown task fails with DTSS_E_FENCED, so appending to a foreign one does too. */

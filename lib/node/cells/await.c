@@ -44,7 +44,7 @@ static void await_add(struct node_request *r, uint64_t task, uint32_t state)
 
 static void await_release(struct dtss_node *n, const struct dtss_guest *guest)
 {
-	for (struct node_request *r = n->guests.awaits.head, *next; r != NULL; r = next) {
+	for (struct node_request *r = n->calls->awaits.head, *next; r != NULL; r = next) {
 		next = r->next;
 		if (r->guest == guest) {
 			node_queue_remove(r);
@@ -69,7 +69,7 @@ void cell_await_begin(struct dtss_node *n, struct node_request *r, uint32_t kind
 	if (r->answer.u.log.len > 0 || r->keep.failed)
 		node_answer(n, r, 0, node_engine_seq(n));
 	else
-		node_queue_push(&n->guests.awaits, r);
+		node_queue_push(&n->calls->awaits, r);
 }
 
 static void await_examine(const struct dtss_node *n, struct node_request *r)
@@ -92,7 +92,7 @@ int cell_await_round(struct dtss_node *n)
 {
 	int count = 0;
 
-	for (struct node_request *r = n->guests.awaits.head, *next; r != NULL; r = next) {
+	for (struct node_request *r = n->calls->awaits.head, *next; r != NULL; r = next) {
 		next = r->next;
 		await_examine(n, r);
 		if (r->answer.u.log.len == 0 && !r->keep.failed && r->watch_after == n->stored && n->sched != NULL &&

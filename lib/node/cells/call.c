@@ -6,7 +6,6 @@
 #include "node/access/access.h"
 #include "node/cells/map.h"
 #include "node/cells/peer.h"
-#include "node/kernel/older.h"
 
 /*
  * A part waits in a queue of this node or of a peer, and then in calls.answered. After its callback it is in no queue.
@@ -16,6 +15,8 @@
 
 /* ---- lifetime ---- */
 
+static node_callback call_free;
+
 static struct cell_call *call_of(struct dtss_node *n, struct node_request *whole)
 {
 	struct cell_call *call = whole->call;
@@ -24,11 +25,12 @@ static struct cell_call *call_of(struct dtss_node *n, struct node_request *whole
 		call = whole->call = keep_take(&whole->keep, sizeof *call);
 		if (call == NULL)
 			return NULL;
+		whole->cleanup = call_free;
 		call->whole = whole;
-		call->next = n->calls.wholes;
+		call->next = n->calls->wholes;
 		if (call->next != NULL)
 			call->next->prev = call;
-		n->calls.wholes = call;
+		n->calls->wholes = call;
 	}
 	return call;
 }
@@ -42,8 +44,9 @@ static int call_attach(struct dtss_node *n, struct node_request *whole, struct n
 	*(call->last != NULL ? &call->last->part->next : &call->parts) = part;
 	call->last = part;
 	call->pending++;
-	call->writes |= !part->part->reads;
+	call->writes |= !part->reads;
 	part->part->whole = whole;
+	part->is_release_2 = whole->is_release_2;
 	return 0;
 }
 
@@ -53,7 +56,7 @@ void cell_cancel(struct dtss_node *n, struct node_request *part)
 	part->part->done = NULL;
 	if (part->part->peer != NULL)
 		cell_peer_withdraw(part);
-	else if (part->queue == &n->calls.answered)
+	else if (part->queue == &n->calls->answered)
 		node_queue_remove(part);
 	else if (!part->part->finished)
 		return; /* This cell is executing it. It is freed after its response. */
@@ -69,16 +72,16 @@ void cell_forget(struct dtss_node *n, struct node_request *whole)
 		next = part->part->next;
 		cell_cancel(n, part);
 	}
-	call->parts = call->last = call->adopted = NULL;
+	call->parts = call->last = whole->adopted = NULL;
 	call->pending = 0;
 }
 
-void node_call_free(struct dtss_node *n, struct node_request *whole)
+static void call_free(struct dtss_node *n, struct node_request *whole)
 {
 	const struct cell_call *call = whole->call;
 
 	cell_forget(n, whole);
-	*(call->prev != NULL ? &call->prev->next : &n->calls.wholes) = call->next;
+	*(call->prev != NULL ? &call->prev->next : &n->calls->wholes) = call->next;
 	if (call->next != NULL)
 		call->next->prev = call->prev;
 }
@@ -93,7 +96,7 @@ void cell_calls_end(struct dtss_node *n, int answer)
 {
 	struct cell_call *call, *next;
 
-	for (call = n->calls.wholes; call != NULL; call = next) {
+	for (call = n->calls->wholes; call != NULL; call = next) {
 		struct node_request *whole = call->whole;
 
 		next = call->next;
@@ -111,10 +114,13 @@ void cell_calls_end(struct dtss_node *n, int answer)
 
 /* ---- responses ---- */
 
-void node_part_answered(struct node_request *part)
+/* n is the peer, if another cell has responded. */
+static void call_part_answered(struct dtss_node *n, struct node_request *part)
 {
+	n = part->part->node;
+	n->again = 1;
 	part->part->peer = NULL;
-	node_queue_push(&part->part->node->calls.answered, part);
+	node_queue_push(&n->calls->answered, part);
 }
 
 static void call_finish(struct dtss_node *n, struct dtss_time now, struct node_request *part)
@@ -143,8 +149,8 @@ static void call_finish(struct dtss_node *n, struct dtss_time now, struct node_r
 /* A callback may start a part that is answered at once, so a round has a limit. */
 int cell_calls_round(struct dtss_node *n, struct dtss_time now)
 {
-	for (int i = 0; i < NODE_ROUND_MAX && n->calls.answered.head != NULL; i++) {
-		struct node_request *part = n->calls.answered.head;
+	for (int i = 0; i < NODE_ROUND_MAX && n->calls->answered.head != NULL; i++) {
+		struct node_request *part = n->calls->answered.head;
 
 		node_queue_remove(part);
 		call_finish(n, now, part);
@@ -171,7 +177,7 @@ void cell_calls_resume(struct dtss_node *n, struct dtss_time now)
 	struct cell_call *call, *next;
 
 	n->cells->resume_ns = 0;
-	for (call = n->calls.wholes; call != NULL; call = next) {
+	for (call = n->calls->wholes; call != NULL; call = next) {
 		cell_all_done *const done = call->all_done;
 
 		next = call->next;
@@ -192,7 +198,7 @@ void cell_when_all(struct node_request *whole, cell_all_done *done)
 void cell_respond(struct dtss_node *n, struct node_request *whole, struct node_request *part)
 {
 	DTSS_ASSERT(part->part->whole == whole && part->part->finished);
-	whole->call->adopted = part;
+	whole->adopted = part;
 	whole->answer.problem = part->answer.problem;
 	whole->answer.u = part->answer.u;
 	/* The part may have changed something, so a lack of memory must not hide its response. */
@@ -227,40 +233,20 @@ void cell_result_missing(struct node_request *whole, const struct cell_set *miss
 
 /* ---- asking ---- */
 
+/* Some types of request only read for some of their operations. */
 static int call_reads(const struct dtss_request *request)
 {
-	switch (request->type) {
-	case DTSS_REQUEST_GET:
-	case DTSS_REQUEST_LIST:
-	case DTSS_REQUEST_FIND:
-	case DTSS_REQUEST_EXPLAIN:
-	case DTSS_REQUEST_WORKERS:
-	case DTSS_REQUEST_STATS:
-	case DTSS_REQUEST_LOG_READ:
-	case DTSS_REQUEST_EVENTS:
-	case DTSS_REQUEST_ETA:
-	case DTSS_REQUEST_WHAT_IF:
-	case DTSS_REQUEST_GROUPS:
-	case DTSS_REQUEST_RECENT_GROUPS:
-	case DTSS_REQUEST_AUDIT:
-	case DTSS_REQUEST_QUEUES:
-	case DTSS_REQUEST_LIMITS:
-	case DTSS_REQUEST_WAIT_CHECK:
-	case DTSS_REQUEST_RELAY:
-		return 1;
-	case DTSS_REQUEST_GROUP:
+	if (request->type == DTSS_REQUEST_GROUP)
 		return !request->u.group.close;
-	case DTSS_REQUEST_CELLS: /* A copy of the map changes nothing that its repetition would not. */
+	if (request->type == DTSS_REQUEST_CELLS) /* A copy of the map changes nothing that its repetition would not. */
 		return request->u.cells != NULL &&
 		       (request->u.cells->op == DTSS_CELL_LIST || request->u.cells->op >= DTSS_CELL_STATUS);
-	case DTSS_REQUEST_TOKEN:
+	if (request->type == DTSS_REQUEST_TOKEN)
 		return request->u.tokens != NULL && request->u.tokens->op == DTSS_TOKEN_LIST;
-	case DTSS_REQUEST_SCHEDULE:
+	if (request->type == DTSS_REQUEST_SCHEDULE)
 		return request->u.schedule != NULL && (request->u.schedule->what == DTSS_SCHEDULE_GET ||
 						       request->u.schedule->what == DTSS_SCHEDULE_LIST);
-	default:
-		return 0;
-	}
+	return request_is(request->type, REQUEST_READS);
 }
 
 static struct node_request *call_part(struct dtss_node *n, struct node_request *whole, uint32_t cell,
@@ -271,10 +257,11 @@ static struct node_request *call_part(struct dtss_node *n, struct node_request *
 
 	if (p != NULL) {
 		*p = (struct cell_part){ .cell = cell, .node = n, .done = done, .flags = flags };
-		p->reads = call_reads(request) || flags & CELL_ASK_LOOKUP;
-		p->repeatable = p->reads || request->type == DTSS_REQUEST_LOG_APPEND ||
-				(request->once != NULL && node_request_is_once(request->type));
+		part->reads = call_reads(request) || flags & CELL_ASK_LOOKUP;
+		p->repeatable = part->reads || request->type == DTSS_REQUEST_LOG_APPEND ||
+				(request->once != NULL && request_is(request->type, REQUEST_ONCE));
 		part->part = p;
+		part->deliver = call_part_answered;
 	}
 	if (p != NULL && (whole == NULL || call_attach(n, whole, part) == 0)) {
 		n->dirty = 1;
@@ -324,7 +311,7 @@ static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_r
 	const struct request_origin *before = p->whole != NULL ? p->whole->origin : NULL;
 	struct request_origin origin = { .cell = cell_self(n), .flags = p->flags & FORWARD_FLAGS };
 
-	if (node_older_client(p->whole))
+	if (part->is_release_2)
 		origin.flags |= FORWARD_RELEASE_2;
 	origin.hops = before != NULL && !(p->flags & CELL_ASK_LOCAL) ? before->hops + 1 : 1;
 	if (n->cells == NULL || !cell_set_has(&n->cells->members, p->cell)) {
@@ -352,7 +339,7 @@ static void call_local(struct dtss_node *n, struct dtss_time now, struct node_re
 	const struct dtss_principal *principal = access_keep(&part->keep, request->principal);
 
 	part->actor = keep_string(&part->keep, request->actor);
-	if (node_request_is_once(request->type))
+	if (request_is(request->type, REQUEST_ONCE))
 		part->once = node_once_keep(&part->keep, request->once);
 	if (part->keep.failed || node_actor_reserve(n, request->actor) != 0) {
 		node_answer(n, part, DTSS_E_NOMEM, 0);

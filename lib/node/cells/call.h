@@ -45,7 +45,6 @@ struct cell_part {
 	cell_done *done;
 	struct cell_peer *peer; /* while it waits for another cell */
 	int repeatable;         /* 1: It may be sent again after its link broke. */
-	int reads;              /* 1: It changes nothing. */
 	int finished;           /* 1: Its callback has been called. */
 };
 
@@ -53,19 +52,11 @@ struct cell_call {
 	struct node_request *parts; /* the first one; the others follow by part->part->next */
 	size_t pending;             /* parts that have not finished; a callback's own part has */
 	/* private */
-	struct node_request *whole, *last, *adopted;
+	struct node_request *whole, *last;
 	cell_all_done *all_done;
 	int writes; /* 1: A part may have changed something. */
 	int paused; /* 1: all_done is due at n->cells->resume_ns. */
 	struct cell_call *prev, *next;
-};
-
-/* Optional members of a whole's response. They point into its arena or its parts. See cell_result(). */
-struct cell_result {
-	struct dtss_answer_cells cells;
-	const struct dtss_task_links *links; /* of each task; node_answer_links() gets them from a part */
-	size_t link_count;
-	const struct dtss_event_info *infos; /* of each event; node_answer_infos() gets them from a part */
 };
 
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): The argument is a declarator. */

@@ -13,12 +13,12 @@ int dtss_node_cells(struct dtss_node *node, const struct dtss_cells_config *conf
 
 	if (!node_is_own(node))
 		return DTSS_E_FORKED;
-	if (node->linked.wire != NULL)
+	if (node->cfg.wire != NULL)
 		return DTSS_E_UNSUPPORTED;
 	if (config == NULL || size_import(&known, sizeof known, config) != 0 || known.open == NULL)
 		return DTSS_E_INVALID;
-	node->calls.config = known;
-	for (struct cell_peer *peer = node->calls.peers; peer != NULL; peer = peer->next)
+	node->calls->config = known;
+	for (struct cell_peer *peer = node->calls->peers; peer != NULL; peer = peer->next)
 		peer->again_ns = 0;
 	return 0;
 }
@@ -67,8 +67,8 @@ static void cells_end(struct dtss_node *n, int answer)
 {
 	cell_waiters_close(n);
 	cell_calls_end(n, answer);
-	while (n->calls.peers != NULL)
-		cell_peer_close(n->calls.peers);
+	while (n->calls->peers != NULL)
+		cell_peer_close(n->calls->peers);
 	if (n->cells != NULL)
 		n->mem.release(n->mem.ctx, n->cells, sizeof *n->cells);
 	n->cells = NULL;
@@ -86,11 +86,11 @@ int node_cells_round(struct dtss_node *n, struct dtss_time now)
 
 	if (n->sched == NULL)
 		cells_end(n, 1);
-	if (n->guests.waiters != NULL)
+	if (n->calls->waiters != NULL)
 		cell_waiters_round(n, now);
 	if (n->cells != NULL)
 		cell_claims_round(n, now);
-	for (peer = n->calls.peers; peer != NULL; peer = next) {
+	for (peer = n->calls->peers; peer != NULL; peer = next) {
 		next = peer->next;
 		more |= cell_peer_round(peer, now);
 	}
@@ -98,16 +98,16 @@ int node_cells_round(struct dtss_node *n, struct dtss_time now)
 		cell_calls_resume(n, now);
 		more = 1;
 	}
-	return n->calls.answered.head != NULL ? cell_calls_round(n, now) : more;
+	return n->calls->answered.head != NULL ? cell_calls_round(n, now) : more;
 }
 
 uint64_t node_cells_next_ns(const struct dtss_node *n)
 {
 	uint64_t next = n->cells != NULL && n->cells->resume_ns != 0 ? n->cells->resume_ns : DTSS_NEVER;
 
-	if (n->guests.waiters != NULL && cell_waiters_next_ns(n) < next)
+	if (n->calls->waiters != NULL && cell_waiters_next_ns(n) < next)
 		next = cell_waiters_next_ns(n);
-	for (const struct cell_peer *peer = n->calls.peers; peer != NULL; peer = peer->next) {
+	for (const struct cell_peer *peer = n->calls->peers; peer != NULL; peer = peer->next) {
 		const uint64_t due = cell_peer_next_ns(peer);
 
 		next = due < next ? due : next;
@@ -123,7 +123,8 @@ const uint8_t *dtss_node_cell_identity(const struct dtss_node *node, uint32_t ce
 	return entry != NULL ? entry->identity : NULL;
 }
 
-int node_is_other_cell(const struct dtss_node *n, const uint8_t *identity)
+/* Returns 1 if another cell has the store with that identity. */
+static int cell_is_other(const struct dtss_node *n, const uint8_t *identity)
 {
 	const struct cell_map *map = cell_map(n);
 
@@ -141,4 +142,59 @@ int dtss_node_cell_reachable(const struct dtss_node *node, uint32_t cell)
 		return cell_map(node) != NULL && cell_map_removed(cell_map(node), cell) ? DTSS_E_STATE :
 											  DTSS_E_NOT_FOUND;
 	return cell == cell_self(node) ? !cell_is_restored(node) : cell_peer_problem(node, cell) == NULL;
+}
+
+/*
+ * A load balancer may lead a program to any cell, but its attempts and its idempotency keys are in the one that named it.
+ * Returns 1 and puts the identity of that cell into the welcome, if it is not this one.
+ */
+static int cell_turns_away(const struct dtss_node *n, const struct link_hello *hello, struct link_welcome *welcome)
+{
+	const struct cell_map *map = cell_map(n);
+	const uint32_t cell = link_client_cell(hello->client);
+	const struct cell_entry *own = map != NULL ? cell_map_find(map, cell) : NULL;
+
+	if (map == NULL || hello->client[0] == '\0' || cell == cell_self(n) ||
+	    (own == NULL && !cell_map_removed(map, cell)))
+		return 0;
+	welcome->store = LINK_OTHER_CELL;
+	memset(welcome->identity, 0, sizeof welcome->identity);
+	if (own != NULL)
+		memcpy(welcome->identity, own->identity, sizeof welcome->identity);
+	return 1;
+}
+
+/* Iterates over the queues that the map places in this cell. *at starts at 0. Returns NULL at the end. */
+static const char *cell_next_queue(const struct dtss_node *n, size_t *at)
+{
+	const struct cell_map *map = cell_map(n);
+
+	while (map != NULL && *at < map->placement_count) {
+		const struct cell_placement *placement = &map->placements[(*at)++];
+
+		if (cell_list_has(placement->cells, cell_self(n)))
+			return placement->queue;
+	}
+	return NULL;
+}
+
+void node_cells_attach(struct dtss_node *n)
+{
+	static const struct cell_hooks hooks = {
+		.submit_is_stale = cell_submit_is_stale,
+		.retry_is_refused = cell_retry_is_refused,
+		.has_queue = cell_has_queue,
+		.explain = cell_explain,
+		.next_queue = cell_next_queue,
+		.map_admit_token = cell_map_admit_token,
+		.map_touch = cell_map_touch,
+		.turns_away = cell_turns_away,
+		.is_other = cell_is_other,
+		.waiters_note = cell_waiters_note,
+		.waiters_tell = cell_waiters_tell,
+		.waiters_forget = cell_waiters_forget,
+		.await_round = cell_await_round,
+	};
+
+	n->ops->cells = &hooks;
 }

@@ -3,7 +3,7 @@
 #define DTSS_NODE_CELLS_H
 
 #include "node/cells/set.h"
-#include "node/kernel/node.h"
+#include "node/server/guest.h"
 
 /*
  * The router. It exists only while the node leads and has a map:
@@ -31,6 +31,18 @@ struct node_cells {
 	struct cell_peer *peers[DTSS_CELLS_MAX];
 };
 
+/* The node's calls to other cells (call.h), and theirs that wait here. */
+struct node_calls {
+	struct dtss_cells_config config;
+	struct cell_peer *peers;        /* including temporary ones */
+	struct cell_call *wholes;       /* the requests that have parts */
+	struct node_queue answered;     /* parts whose callback is due */
+	struct node_queue awaits;       /* await.c */
+	struct node_queue relays;       /* relay.c: before dtss_node_relayed() */
+	struct node_queue relays_taken; /* and after it */
+	struct node_waiters *waiters;   /* waiters.c; or NULL */
+};
+
 static inline uint32_t cell_self(const struct dtss_node *n)
 {
 	return (uint32_t)n->sched_cfg.cell;
@@ -42,5 +54,12 @@ int node_cells_set(struct dtss_node *n, struct dtss_time now, uint64_t version, 
 		   const struct cell_address *cells, size_t count);
 /* Returns NULL if the cell is this one or its link is up, or else the reason; valid until the next round. */
 const char *cell_peer_problem(const struct dtss_node *n, uint32_t cell);
+
+void node_cells_attach(struct dtss_node *n); /* installs n->ops->cells */
+int node_cells_round(struct dtss_node *n, struct dtss_time now);
+uint64_t node_cells_next_ns(const struct dtss_node *n);
+void node_cells_close(struct dtss_node *n);
+/* route.c: returns 1 if it has taken the request, and 0 if the request runs in this cell. */
+int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
 
 #endif

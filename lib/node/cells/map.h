@@ -115,8 +115,4 @@ int cell_map_admit_token(struct dtss_node *n, struct dtss_time now, struct node_
 int cell_is_removed(const struct dtss_node *n);         /* 1: This cell knows that it was removed. */
 int cell_is_report(const struct dtss_request *request); /* 1: A removed cell may send it, to learn of its removal. */
 
-/* map_request.c: DTSS_REQUEST_CELLS, with or without a map. It does its own routing. */
-void cell_map_request(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		      const struct dtss_cell_request *request);
-
 #endif

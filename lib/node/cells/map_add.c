@@ -29,7 +29,7 @@ static int join_has_work(const struct dtss_node *n, int counts_keys)
 			if (counts[state] > 0 && !dtss_task_state_terminal(state))
 				return 1;
 	}
-	return n->schedules.count > 0;
+	return n->ops->schedules.count > 0;
 }
 
 /* ours is NULL unless this cell is, or was, part of a deployment. Returns NULL, or the reason for a rejection. */

@@ -6,7 +6,7 @@
 /* A change has parts from its first step to its response. */
 static int change_is_running(const struct dtss_node *n)
 {
-	for (const struct cell_call *call = n->calls.wholes; call != NULL; call = call->next) {
+	for (const struct cell_call *call = n->calls->wholes; call != NULL; call = call->next) {
 		const struct map_change *c = call->whole->answer.type == DTSS_REQUEST_CELLS ? call->whole->route : NULL;
 
 		if (c != NULL && call->whole->queue == NULL && call->whole != n->given)

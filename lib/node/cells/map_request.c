@@ -107,8 +107,8 @@ static void status_view(struct dtss_node *n, const char *queue, struct dtss_cell
 						 (queue_has_keys(n->sched, queue) || place_claims_queue(n, queue)),
 					 .key_ttl_ms = config.key_ttl_ms };
 	memcpy(view->identity, n->store_info.identity, sizeof view->identity);
-	for (size_t i = 0; i < n->schedules.count; i++)
-		view->schedules += queue == NULL || status_uses_queue(&n->schedules.names[i]->plan, queue);
+	for (size_t i = 0; i < n->ops->schedules.count; i++)
+		view->schedules += queue == NULL || status_uses_queue(&n->ops->schedules.names[i]->plan, queue);
 }
 
 static struct dtss_queue_settings status_settings(struct dtss_node *n, const char *queue)
@@ -322,18 +322,18 @@ static int map_denies(struct dtss_node *n, struct node_request *r, uint32_t op)
 	       node_deny_role(n, r, "admin to add and remove cells");
 }
 
-void cell_map_request(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		      const struct dtss_cell_request *request)
+void node_op_cells(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		   const struct dtss_request *request)
 {
 	struct dtss_cell_request known;
 	struct dtss_problem problem;
-	const int rc = request_check_cells(&(struct dtss_request){ .u.cells = request }, &problem);
+	const int rc = request_check_cells(request, &problem);
 
 	if (rc < 0) {
 		node_answer_problem(n, r, rc, &problem);
 		return;
 	}
-	(void)size_import(&known, sizeof known, request);
+	(void)size_import(&known, sizeof known, request->u.cells);
 	if (known.op == DTSS_CELL_LIST && known.flags == 0 && known.queue != NULL) {
 		map_list_queue(n, r, known.queue);
 		return;

@@ -214,8 +214,15 @@ int cell_map_admit_token(struct dtss_node *n, struct dtss_time now, struct node_
 	const char *name = request->name;
 	const struct dtss_token *token;
 	struct cell_map map;
-	int rc = map_check_store(n, now);
+	int rc;
 
+	if (cell_map(n) != NULL && cell_self(n) != 0) {
+		node_answer_words(
+			r, &(struct dtss_problem){ DTSS_CELL_FIELD,
+						   "tokens can be changed only in cell 0; send the request there", 0 });
+		return DTSS_E_STATE;
+	}
+	rc = map_check_store(n, now);
 	if (rc < 0 || n->map == NULL || !n->map->is_recovering || (rc = cell_map_newest(n, &r->keep, &map)) < 0)
 		return rc;
 	if (request->op != DTSS_TOKEN_REVOKE)

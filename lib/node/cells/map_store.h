@@ -3,7 +3,7 @@
 #define DTSS_NODE_CELLS_MAP_STORE_H
 
 #include "node/cells/map.h"
-#include "node/kernel/node.h"
+#include "node/cells/cells.h"
 
 #define CELL_SECRET_CAP (sizeof DTSS_CELL_SECRET_PREFIX + 2 * (size_t)DTSS_CELL_SECRET_LEN)
 

@@ -13,10 +13,16 @@
  */
 #define PEER_AGAIN_MS 1000 /* between two wires, and between two looks for expired parts */
 
+/* A bare client node, without a worker, that carries the parts for one cell. */
+struct peer_link {
+	struct dtss_node node; /* first */
+	struct node_linked linked;
+};
+
 static const char *peer_problem(const struct cell_peer *peer)
 {
-	const int error = peer->link != NULL ? peer->link->linked.error : peer->error;
-	const char *why = peer->link != NULL ? node_linked_why(&peer->link->linked) : "";
+	const int error = peer->link != NULL ? peer->link->linked->error : peer->error;
+	const char *why = peer->link != NULL ? node_linked_why(peer->link->linked) : "";
 
 	if (error == DTSS_E_REPLACED)
 		return "another store responds at its address; run dtss cell add with its URL, plus --force if it was restored";
@@ -46,7 +52,7 @@ const char *cell_peer_problem(const struct dtss_node *n, uint32_t cell)
 void cell_peer_withdraw(struct node_request *part)
 {
 	struct cell_peer *peer = part->part->peer;
-	struct node_linked *l = &peer->link->linked;
+	struct node_linked *l = peer->link->linked;
 
 	if (l->unsent == part)
 		l->unsent = part->next;
@@ -56,7 +62,7 @@ void cell_peer_withdraw(struct node_request *part)
 
 static void peer_fail(struct cell_peer *peer, struct node_request *part, const char *why)
 {
-	const int unknown = part->sent && !part->part->reads;
+	const int unknown = part->sent && !part->reads;
 	const size_t cap = strlen(why) + sizeof "cell 255 is unreachable: ";
 	char *text = keep_take(&part->keep, cap);
 	struct cell_set missing = { { 0 } };
@@ -78,7 +84,7 @@ static void peer_fail(struct cell_peer *peer, struct node_request *part, const c
 		cell_result_missing(part, &missing);
 	}
 	part->answer.problem = (struct dtss_problem){ DTSS_CELL_FIELD, text != NULL ? text : "", 0 };
-	if (peer->cell == DTSS_CELLS_MAX && peer->link != NULL && peer->link->linked.error == DTSS_E_DENIED)
+	if (peer->cell == DTSS_CELLS_MAX && peer->link != NULL && peer->link->linked->error == DTSS_E_DENIED)
 		node_answer(peer->owner, part, DTSS_E_DENIED, 0);
 	else
 		node_answer(peer->owner, part, unknown ? DTSS_E_UNKNOWN : DTSS_E_NOT_LEADER, 0);
@@ -93,22 +99,40 @@ static void peer_hang_up(struct cell_peer *peer, const char *why)
 	while (link->asked.head != NULL)
 		peer_fail(peer, link->asked.head, why);
 	node_linked_close(link);
-	peer->owner->mem.release(peer->owner->mem.ctx, link, sizeof *link);
+	peer->owner->mem.release(peer->owner->mem.ctx, link, sizeof(struct peer_link));
 	peer->link = NULL;
+}
+
+/* The link owns the wire, also on failure. */
+static int peer_open_link(struct cell_peer *peer, struct dtss_wire *wire, struct dtss_time now)
+{
+	const struct dtss_node_config config = { .size = sizeof config, .wire = wire, .worker = "dtss:cell" };
+	const struct dtss_mem *mem = &peer->owner->mem;
+	struct peer_link *link = mem->alloc(mem->ctx, sizeof *link);
+
+	if (link == NULL) {
+		wire->ops->close(wire);
+		return DTSS_E_NOMEM;
+	}
+	memset(link, 0, sizeof *link);
+	node_init(&link->node, &config, mem);
+	link->node.hooks = peer->owner->hooks;
+	link->node.linked = &link->linked;
+	link->linked = (struct node_linked){ .wire = wire, .peer = 1, .expected = peer->identity };
+	peer->link = &link->node;
+	return node_linked_open(peer->link, now);
 }
 
 static void peer_connect(struct cell_peer *peer, struct dtss_time now)
 {
-	const struct dtss_cells_config *config = &peer->owner->calls.config;
+	const struct dtss_cells_config *config = &peer->owner->calls->config;
 	struct dtss_wire *wire = NULL;
 
 	peer->again_ns = node_ns_after(now, PEER_AGAIN_MS);
 	peer->error = config->open != NULL ? config->open(config->ctx, peer->urls, peer->token, &wire) :
 					     DTSS_E_UNSUPPORTED;
 	if (peer->error == 0)
-		peer->error = node_open_peer(&peer->link, wire, &peer->owner->mem, now);
-	if (peer->link != NULL)
-		peer->link->linked.expected = peer->identity;
+		peer->error = peer_open_link(peer, wire, now);
 }
 
 struct cell_peer *cell_peer_open(struct dtss_node *n, struct dtss_time now, const struct cell_address *address,
@@ -118,8 +142,10 @@ struct cell_peer *cell_peer_open(struct dtss_node *n, struct dtss_time now, cons
 
 	if (peer == NULL)
 		return NULL;
-	*peer = (struct cell_peer){ .next = n->calls.peers, .owner = n, .cell = address->cell, .down_ns = now.mono_ns };
-	n->calls.peers = peer;
+	*peer = (struct cell_peer){
+		.next = n->calls->peers, .owner = n, .cell = address->cell, .down_ns = now.mono_ns
+	};
+	n->calls->peers = peer;
 	keep_init(&peer->keep, &n->mem);
 	peer->urls = keep_string(&peer->keep, address->urls);
 	peer->token = keep_string(&peer->keep, token);
@@ -156,8 +182,8 @@ int cell_peer_move(struct cell_peer *peer, const char *urls, const char *token)
 
 static void peer_rewire(struct cell_peer *peer)
 {
-	const struct dtss_cells_config *config = &peer->owner->calls.config;
-	struct node_linked *l = &peer->link->linked;
+	const struct dtss_cells_config *config = &peer->owner->calls->config;
+	struct node_linked *l = peer->link->linked;
 	struct dtss_wire *wire = NULL;
 
 	if (l->state != LINKED_AWAY || config->open(config->ctx, peer->urls, peer->token, &wire) != 0)
@@ -174,7 +200,7 @@ void cell_peer_close(struct cell_peer *peer)
 	if (peer == NULL)
 		return;
 	peer_hang_up(peer, "its link was closed");
-	for (at = &peer->owner->calls.peers; *at != peer; at = &(*at)->next)
+	for (at = &peer->owner->calls->peers; *at != peer; at = &(*at)->next)
 		;
 	*at = peer->next;
 	keep_fini(&peer->keep);
@@ -183,7 +209,7 @@ void cell_peer_close(struct cell_peer *peer)
 
 static uint64_t peer_give_up_ns(const struct cell_peer *peer)
 {
-	const int error = peer->link->linked.error;
+	const int error = peer->link->linked->error;
 
 	if (peer->down_ns == DTSS_NEVER)
 		return DTSS_NEVER;
@@ -219,7 +245,7 @@ static void peer_down(struct cell_peer *peer, struct dtss_time now)
 	int all;
 
 	if (broke)
-		peer->down_ns = peer->link->linked.heard_ns;
+		peer->down_ns = peer->link->linked->heard_ns;
 	all = now.mono_ns >= peer_give_up_ns(peer);
 	for (part = peer->link->asked.head; (all || broke) && part != NULL; part = next) {
 		next = part->next;
@@ -257,9 +283,9 @@ int cell_peer_round(struct cell_peer *peer, struct dtss_time now)
 	if (peer->has_moved)
 		peer_rewire(peer);
 	peer->link->awake_ns = now.mono_ns;
-	peer->link->linked.drained = 0;
+	peer->link->linked->drained = 0;
 	more = node_linked_round(peer->link, now);
-	if (peer->link->linked.state == LINKED_HERE)
+	if (peer->link->linked->state == LINKED_HERE)
 		peer->down_ns = DTSS_NEVER;
 	else
 		peer_down(peer, now);

@@ -3,6 +3,7 @@
 #define DTSS_NODE_CELLS_PEER_H
 
 #include "node/cells/call.h"
+#include "node/client/linked.h"
 
 /* The link to another cell. Only cells.c and call.c use it. */
 struct cell_peer {

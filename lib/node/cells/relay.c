@@ -4,10 +4,12 @@
 
 /* Hands a DTSS_REQUEST_RELAY to the program that serves the node. While it waits, its data is in r->chunk. */
 
-void node_relay(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+void node_op_relay(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		   const struct dtss_request *request)
 {
 	const uint32_t kind = request->u.relay.kind;
 
+	(void)now;
 	if (kind > RELAY_AWAIT_ANEW || (kind != RELAY_SERVER && (r->guest == NULL || r->principal != NULL)) ||
 	    (request->u.relay.data == NULL && request->u.relay.len > 0)) {
 		node_answer_invalid(n, r, "relay", "kind 0 and a pointer to the data");
@@ -18,20 +20,20 @@ void node_relay(struct dtss_node *n, struct node_request *r, const struct dtss_r
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else if (kind == RELAY_SERVER)
-		node_queue_push(&n->guests.relays, r);
+		node_queue_push(&n->calls->relays, r);
 	else
 		cell_await_begin(n, r, kind);
 }
 
 int dtss_node_relayed(struct dtss_node *node, struct dtss_relayed *ret_request)
 {
-	struct node_request *r = node->guests.relays.head;
+	struct node_request *r = node->calls->relays.head;
 
 	if (r == NULL || !node_is_own(node))
 		return 0;
 	DTSS_ASSERT(ret_request->size >= sizeof *ret_request);
 	node_queue_remove(r);
-	node_queue_push(&node->guests.relays_taken, r);
+	node_queue_push(&node->calls->relays_taken, r);
 	ret_request->ticket = r->serial = ++node->serial;
 	ret_request->principal = r->principal;
 	ret_request->data = r->chunk.data;
@@ -42,7 +44,7 @@ int dtss_node_relayed(struct dtss_node *node, struct dtss_relayed *ret_request)
 /* The search begins at the newest, because the old ones are those that wait. */
 void dtss_node_relay_answer(struct dtss_node *node, uint64_t ticket, int result, const void *data, size_t len)
 {
-	struct node_request *r = node_is_own(node) ? node->guests.relays_taken.tail : NULL;
+	struct node_request *r = node_is_own(node) ? node->calls->relays_taken.tail : NULL;
 
 	while (r != NULL && r->serial != ticket)
 		r = r->prev;

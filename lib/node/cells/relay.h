@@ -2,7 +2,7 @@
 #ifndef DTSS_NODE_CELLS_RELAY_H
 #define DTSS_NODE_CELLS_RELAY_H
 
-#include "node/kernel/node.h"
+#include "node/cells/cells.h"
 
 /*
  * A linked client waits for a task with WATCH and GET, and knows one event number: that of its entry cell. So the entry cell
@@ -22,9 +22,6 @@ enum relay_kind {
 
 #define AWAIT_RECORD 9 /* the ID, and its state or 0 if the task has left the engine */
 
-/* relay.c */
-void node_relay(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
-
 /* await.c */
 void cell_await_begin(struct dtss_node *n, struct node_request *r, uint32_t kind);
 int cell_await_round(struct dtss_node *n); /* Call it after the round's events. Returns 1 if it has responded. */
@@ -35,8 +32,8 @@ void cell_waiters_note(struct dtss_node *n, const struct node_request *r); /* a 
 int cell_waiters_tell(struct dtss_node *n, struct node_request *r);
 /* Returns 1 if the guest waits for that task. */
 int cell_waiters_has(const struct dtss_node *n, const struct dtss_guest *guest, dtss_task_id task);
-/* The next three need n->guests.waiters. */
 void cell_waiters_forget(struct dtss_node *n, struct dtss_guest *guest);
+/* The next two need n->calls->waiters. */
 void cell_waiters_round(struct dtss_node *n, struct dtss_time now);
 uint64_t cell_waiters_next_ns(const struct dtss_node *n);
 void cell_waiters_close(struct dtss_node *n);

@@ -28,8 +28,10 @@ static int route_to(struct dtss_node *n, struct dtss_time now, struct node_reque
 
 /* An ID that no cell of the map can have gets the usual response for a task that does not exist. */
 static int route_task(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		      const struct dtss_request *request, dtss_task_id id)
+		      const struct dtss_request *request)
 {
+	const dtss_task_id id = request->u.task;
+
 	if (id.v <= DTSS_TASK_ID_MAX && cell_map(n) != NULL && cell_map_removed(cell_map(n), DTSS_TASK_CELL(id.v)) &&
 	    !cell_is_removed(n))
 		return cell_refuse(n, r, DTSS_E_NOT_FOUND, DTSS_TASK_CELL(id.v),
@@ -38,79 +40,60 @@ static int route_task(struct dtss_node *n, struct dtss_time now, struct node_req
 	       route_to(n, now, r, request, DTSS_TASK_CELL(id.v));
 }
 
-static int route_type(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		      const struct dtss_request *request)
+/* A client that waits for a task also polls it. Its wait should outlast a restart, as it does in the task's own cell. */
+static int route_get(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_request *request)
 {
-	/* A client that waits for a task also polls it. Its wait should outlast a restart, as it does in the task's own cell. */
-	if (request->type == DTSS_REQUEST_GET && cell_waiters_has(n, r->guest, request->u.task)) {
-		cell_forward(n, now, r, DTSS_TASK_CELL(request->u.task.v), request, CELL_ASK_LOCAL | CELL_ASK_PATIENT);
-		return 1;
-	}
-	switch (request->type) {
-	case DTSS_REQUEST_CANCEL:
-	case DTSS_REQUEST_RETRY:
-	case DTSS_REQUEST_HOLD:
-	case DTSS_REQUEST_RELEASE:
-	case DTSS_REQUEST_GET:
-	case DTSS_REQUEST_EXPLAIN:
-	case DTSS_REQUEST_REMOVE:
-	case DTSS_REQUEST_ETA:
-		return route_task(n, now, r, request, request->u.task);
-	case DTSS_REQUEST_LOG_APPEND:
-		return route_task(n, now, r, request, request->u.log_append.task);
-	case DTSS_REQUEST_LOG_READ:
-		return route_task(n, now, r, request, request->u.log_read.task);
-	case DTSS_REQUEST_SUBMIT:
-		return cell_route_submit(n, now, r, request, 0);
-	case DTSS_REQUEST_SCHEDULE:
-		if (request->u.schedule != NULL && request->u.schedule->what == DTSS_SCHEDULE_LIST)
-			return route_merge(n, now, r, request);
-		return cell_route_schedule(n, now, r, request, 0);
-	case DTSS_REQUEST_GROUP:
-		return cell_route_group(n, now, r, request);
-	case DTSS_REQUEST_QUEUE_SET:
-	case DTSS_REQUEST_LIMIT_SET:
-	case DTSS_REQUEST_WAIT_CHECK:
-		return cell_route_share(n, now, r, request);
-	case DTSS_REQUEST_LIST:
-	case DTSS_REQUEST_FIND:
-	case DTSS_REQUEST_MANY:
-	case DTSS_REQUEST_STATS:
-	case DTSS_REQUEST_WORKERS:
-	case DTSS_REQUEST_DRAIN:
-	case DTSS_REQUEST_CORDON:
-	case DTSS_REQUEST_UNCORDON:
-	case DTSS_REQUEST_FORGET:
-	case DTSS_REQUEST_QUEUES:
-	case DTSS_REQUEST_LIMITS:
-	case DTSS_REQUEST_GROUPS:
-	case DTSS_REQUEST_RECENT_GROUPS:
-	case DTSS_REQUEST_AUDIT:
-	case DTSS_REQUEST_WHAT_IF:
-		return route_merge(n, now, r, request);
-	case DTSS_REQUEST_TOKEN:
-		return cell_route_token(n, now, r, request);
-	default: /* A worker belongs to the cell that it talks to, so HEARTBEAT and PLACE stay here. */
-		return 0;
-	}
-}
-
-/* Without a map, or without wires, the node is its only cell. */
-static int route_alone(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
-{
-	if (request->cell_flags & DTSS_CELLS_ONE && request->cell != cell_self(n))
-		return cell_refuse(n, r, DTSS_E_NOT_FOUND, request->cell, "is not in the cell map");
-	if (request->cursor == NULL || request->cursor[0] == '\0')
-		return 0;
-	node_answer_invalid(n, r, "cursor", "no cursor, because there is only one cell; use after");
+	if (!cell_waiters_has(n, r->guest, request->u.task))
+		return route_task(n, now, r, request);
+	cell_forward(n, now, r, DTSS_TASK_CELL(request->u.task.v), request, CELL_ASK_LOCAL | CELL_ASK_PATIENT);
 	return 1;
 }
 
-static int route_has_cursor(const struct dtss_request *request)
+static int route_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			const struct dtss_request *request)
 {
-	return !(request->cell_flags & DTSS_CELLS_HERE) &&
-	       (request->type == DTSS_REQUEST_LIST || request->type == DTSS_REQUEST_FIND ||
-		request->type == DTSS_REQUEST_MANY || request->type == DTSS_REQUEST_AUDIT);
+	return cell_route_submit(n, now, r, request, 0);
+}
+
+/* A worker serves one cell, and must not depend on the others. */
+static int route_is_worker(const struct node_request *r)
+{
+	return r->principal != NULL && r->principal->role == DTSS_ROLE_WORKER;
+}
+
+static int route_schedule(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_request *request)
+{
+	if (request->u.schedule != NULL && request->u.schedule->what == DTSS_SCHEDULE_LIST)
+		return !route_is_worker(r) && merge_names(n, now, r, request);
+	return cell_route_schedule(n, now, r, request, 0);
+}
+
+/* The request concerns the cell that it was sent to, as the heartbeat of a worker does. */
+static int route_local(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		       const struct dtss_request *request)
+{
+	(void)n, (void)now, (void)r, (void)request;
+	return 0;
+}
+
+static int route_type(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request)
+{
+#define ROUTE(router) router, 0
+#define MERGE(router) router, 1
+#define X(name, flags, encoding, access, audit, route, handler) [DTSS_REQUEST_##name] = { route },
+	static const struct {
+		node_filter *router;
+		int merges;
+	} routes[] = { REQUEST_TYPES(X) };
+#undef X
+#undef MERGE
+#undef ROUTE
+
+	return !(routes[request->type].merges && route_is_worker(r)) &&
+	       routes[request->type].router(n, now, r, request);
 }
 
 /* A restored store may know revoked tokens and an old map, so it may only exchange its copy for the newest. */
@@ -129,9 +112,8 @@ int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r
 {
 	struct dtss_request routed;
 
-	if (n->cells == NULL || n->calls.config.open == NULL)
-		return route_alone(n, r, request);
-	if (request->cursor != NULL && request->cursor[0] != '\0' && !route_has_cursor(request)) {
+	if (request->cursor != NULL && request->cursor[0] != '\0' &&
+	    (request->cell_flags & DTSS_CELLS_HERE || !request_is(request->type, REQUEST_CURSOR))) {
 		node_answer_invalid(n, r, "cursor", "no cursor for this request");
 		return 1;
 	}

@@ -87,7 +87,7 @@ static int waiters_room(struct dtss_node *n, struct node_waiters *w)
 
 int cell_waiters_has(const struct dtss_node *n, const struct dtss_guest *guest, dtss_task_id task)
 {
-	const struct node_waiters *w = n->guests.waiters;
+	const struct node_waiters *w = n->calls->waiters;
 
 	if (w == NULL)
 		return 0;
@@ -119,13 +119,13 @@ void cell_waiters_note(struct dtss_node *n, const struct node_request *r)
 	if (r->answer.result != 0 || DTSS_TASK_CELL(task->id.v) == cell_self(n) ||
 	    dtss_task_state_terminal(task->state) || cell_waiters_has(n, r->guest, task->id))
 		return;
-	if (n->guests.waiters == NULL) {
-		n->guests.waiters = n->mem.alloc(n->mem.ctx, sizeof *n->guests.waiters);
-		if (n->guests.waiters != NULL)
-			*n->guests.waiters = (struct node_waiters){ .poll_ns = DTSS_NEVER, .retry_ns = DTSS_NEVER };
+	if (n->calls->waiters == NULL) {
+		n->calls->waiters = n->mem.alloc(n->mem.ctx, sizeof *n->calls->waiters);
+		if (n->calls->waiters != NULL)
+			*n->calls->waiters = (struct node_waiters){ .poll_ns = DTSS_NEVER, .retry_ns = DTSS_NEVER };
 	}
-	if (n->guests.waiters != NULL)
-		waiters_add(n, n->guests.waiters, r->guest, task->id.v);
+	if (n->calls->waiters != NULL)
+		waiters_add(n, n->calls->waiters, r->guest, task->id.v);
 	else
 		r->guest->news |= GUEST_NEWS_LOST;
 	n->dirty = 1;
@@ -163,7 +163,7 @@ int cell_waiters_tell(struct dtss_node *n, struct node_request *r)
 		return 0;
 	node_queue_remove(r);
 	if (r->guest->finished > 0) {
-		waiters_respond(n, n->guests.waiters, r);
+		waiters_respond(n, n->calls->waiters, r);
 	} else {
 		r->guest->news &= (uint8_t)~GUEST_NEWS_LOST;
 		node_answer(n, r, DTSS_E_AGAIN, 0);
@@ -173,9 +173,9 @@ int cell_waiters_tell(struct dtss_node *n, struct node_request *r)
 
 void cell_waiters_forget(struct dtss_node *n, struct dtss_guest *guest)
 {
-	struct node_waiters *w = n->guests.waiters;
+	struct node_waiters *w = n->calls->waiters;
 
-	for (size_t i = 0; i < w->count; i++)
+	for (size_t i = 0; w != NULL && i < w->count; i++)
 		if (w->all[i].guest == guest)
 			w->all[i].guest = NULL;
 	waiters_compact(w);
@@ -227,11 +227,11 @@ static void waiters_looked(struct dtss_node *n, struct dtss_time now, struct nod
 	const int ended = part->answer.result == 0 && dtss_task_state_terminal(task->state);
 
 	(void)whole;
-	if (n->guests.waiters == NULL)
+	if (n->calls->waiters == NULL)
 		return;
 	if (ended)
-		waiters_finish(n->guests.waiters, task->id.v, task->state);
-	waiters_request_ended(n->guests.waiters, now, part, !ended && part->answer.result != DTSS_E_NOT_FOUND);
+		waiters_finish(n->calls->waiters, task->id.v, task->state);
+	waiters_request_ended(n->calls->waiters, now, part, !ended && part->answer.result != DTSS_E_NOT_FOUND);
 }
 
 /* Only the store of the task's cell still has its state. */
@@ -252,7 +252,7 @@ static void waiters_awaited(struct dtss_node *n, struct dtss_time now, struct no
 			    struct node_request *part)
 {
 	const size_t count = part->answer.result == 0 ? part->answer.u.log.len / AWAIT_RECORD : 0;
-	struct node_waiters *w = n->guests.waiters;
+	struct node_waiters *w = n->calls->waiters;
 
 	(void)whole;
 	if (w == NULL)
@@ -310,11 +310,11 @@ static size_t waiters_ask(struct dtss_node *n, struct dtss_time now, struct node
 
 void cell_waiters_round(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_waiters *w = n->guests.waiters;
+	struct node_waiters *w = n->calls->waiters;
 
 	if (now.mono_ns >= w->poll_ns) {
 		w->poll_ns = DTSS_NEVER;
-		for (struct dtss_guest *guest = n->guests.list; guest != NULL; guest = guest->next)
+		for (struct dtss_guest *guest = n->guests->list; guest != NULL; guest = guest->next)
 			if (guest->news & GUEST_NEWS_NO_ROOM)
 				guest->news = GUEST_NEWS_LOST;
 	}
@@ -332,7 +332,7 @@ void cell_waiters_round(struct dtss_node *n, struct dtss_time now)
 
 uint64_t cell_waiters_next_ns(const struct dtss_node *n)
 {
-	const struct node_waiters *w = n->guests.waiters;
+	const struct node_waiters *w = n->calls->waiters;
 	const uint64_t next = w->poll_ns < w->retry_ns ? w->poll_ns : w->retry_ns;
 
 	return w->ask_ns < next ? w->ask_ns : next;
@@ -340,16 +340,16 @@ uint64_t cell_waiters_next_ns(const struct dtss_node *n)
 
 void cell_waiters_close(struct dtss_node *n)
 {
-	struct node_waiters *w = n->guests.waiters;
+	struct node_waiters *w = n->calls->waiters;
 
 	if (w == NULL)
 		return;
-	for (struct dtss_guest *guest = n->guests.list; guest != NULL; guest = guest->next) {
+	for (struct dtss_guest *guest = n->guests->list; guest != NULL; guest = guest->next) {
 		guest->news = guest->watches ? GUEST_NEWS_LOST : 0;
 		guest->finished = 0;
 	}
 	if (w->cap > 0)
 		n->mem.release(n->mem.ctx, w->all, w->cap * sizeof *w->all);
 	n->mem.release(n->mem.ctx, w, sizeof *w);
-	n->guests.waiters = NULL;
+	n->calls->waiters = NULL;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/wire.h"
-#include "node/kernel/node.h"
+#include "node/client/linked.h"
 
 /* The connection of a node that is linked to another: it begins, breaks, and begins again. */
 
@@ -29,20 +29,16 @@ static uint64_t linked_again_ms(const struct node_linked *l)
 /* The program's task IDs, keys and attempts mean nothing in another store, so the node fails for good. */
 static void linked_fail(struct dtss_node *n)
 {
-	struct node_taken *taken;
-
-	n->linked.again_ns = DTSS_NEVER;
+	n->linked->again_ns = DTSS_NEVER;
 	n->state = DTSS_NODE_FAILED;
 	n->error = DTSS_E_REPLACED;
-	for (taken = n->local.first; taken != NULL; taken = taken->next)
-		if (taken->state == NODE_TAKEN_GIVEN)
-			node_taken_stop(n, taken);
+	n->worker->rejected(n, DTSS_E_REPLACED);
 }
 
 /* What was sent and not answered is asked again. */
 static void linked_break(struct dtss_node *n, struct dtss_time now, int error)
 {
-	struct node_linked *l = &n->linked;
+	struct node_linked *l = n->linked;
 
 	if (l->state == LINKED_HERE) {
 		l->away_ns = now.mono_ns;
@@ -68,14 +64,14 @@ static void linked_break(struct dtss_node *n, struct dtss_time now, int error)
 
 static int linked_hello(struct dtss_node *n)
 {
-	struct node_linked *l = &n->linked;
+	struct node_linked *l = n->linked;
 	struct link_hello hello;
 	size_t cap, len;
 	uint8_t *room;
 
 	memset(&hello, 0, sizeof hello);
 	hello.release = DTSS_RELEASE;
-	hello.again = n->local.agent != NULL;
+	hello.again = n->agent != NULL;
 	hello.client = l->moving ? "" : l->client;
 	hello.worker = hello.again ? l->worker : n->cfg.worker;
 	len = link_hello_encode(&hello, NULL, 0);
@@ -88,7 +84,7 @@ static int linked_hello(struct dtss_node *n)
 
 static int linked_dial(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_linked *l = &n->linked;
+	struct node_linked *l = n->linked;
 	int rc;
 
 	if (l->state != LINKED_AWAY || now.mono_ns < l->again_ns)
@@ -115,7 +111,7 @@ static int linked_dial(struct dtss_node *n, struct dtss_time now)
 
 static void linked_welcomed(struct dtss_node *n, struct dtss_time now, const struct link_welcome *w)
 {
-	struct node_linked *l = &n->linked;
+	struct node_linked *l = n->linked;
 
 	memcpy(l->client, w->client, strlen(w->client) + 1);
 	memcpy(l->worker, w->worker, strlen(w->worker) + 1);
@@ -139,8 +135,8 @@ static void linked_welcomed(struct dtss_node *n, struct dtss_time now, const str
 	l->cell = link_client_cell(w->client);
 	l->elsewhere = l->moving = 0;
 	n->state = DTSS_NODE_LEADING;
-	if (n->local.agent != NULL)
-		dtss_agent_again(n->local.agent, now);
+	if (n->agent != NULL)
+		dtss_agent_again(n->agent, now);
 }
 
 /* A worker belongs to its cell. Only that cell knows whether it has executed a submit that got no response. */
@@ -149,20 +145,20 @@ static int linked_must_stay(const struct dtss_node *n)
 	for (const struct node_request *r = n->asked.head; r != NULL; r = r->next)
 		if (r->sent && r->answer.type == DTSS_REQUEST_SUBMIT)
 			return 1;
-	return n->local.agent != NULL;
+	return n->agent != NULL;
 }
 
 /* If the map has another store for the program's cell, that cell itself must report the restore. */
 static int linked_other_cell(struct dtss_node *n, struct dtss_time now, const struct link_welcome *w)
 {
 	static const uint8_t none[DTSS_IDENTITY_LEN];
-	struct node_linked *l = &n->linked;
+	struct node_linked *l = n->linked;
 	const int is_removed = memcmp(w->identity, none, sizeof none) == 0;
 
 	if (!l->elsewhere)
 		l->stay_ns = node_ns_after(now, DTSS_CELL_WAIT_MS);
 	l->elsewhere = 1;
-	l->replaced = is_removed && n->local.agent != NULL;
+	l->replaced = is_removed && n->agent != NULL;
 	if (linked_must_stay(n) || (!is_removed && memcmp(w->identity, l->identity, sizeof none) != 0))
 		return DTSS_E_NOT_LEADER;
 	/* A task can depend only on tasks of one cell, so a submitter moves only if its cell stays out of reach. */
@@ -187,20 +183,21 @@ static int linked_welcome(struct dtss_node *n, struct dtss_time now, const uint8
 		return linked_other_cell(n, now, &w);
 	if (w.result == DTSS_E_NOT_LEADER)
 		return w.result; /* A standby may not know the identity of its store yet. */
-	if (n->linked.expected != NULL && memcmp(w.identity, n->linked.expected, sizeof w.identity) != 0)
+	if (n->linked->expected != NULL && memcmp(w.identity, n->linked->expected, sizeof w.identity) != 0)
 		return DTSS_E_REPLACED; /* A peer dials again, because the right cell may return to that address. */
-	if (n->linked.client[0] == '\0' && n->epoch != 0 && w.result == 0)
-		n->linked.moving = link_client_cell(w.client) != n->linked.cell; /* A forked child is a new client. */
+	if (n->linked->client[0] == '\0' && n->epoch != 0 && w.result == 0)
+		n->linked->moving = link_client_cell(w.client) != n->linked->cell; /* A forked child is a new client. */
 	/* The epoch is 0 until the first welcome. An in-memory store is new after every restart, and programs outlive that. */
-	n->linked.replaced = !n->linked.peer && !n->linked.moving && n->epoch != 0 &&
-			     n->store_info.durability != DTSS_DURABILITY_D0 &&
-			     memcmp(w.identity, n->linked.identity, sizeof w.identity) != 0;
-	if (n->linked.replaced)
+	n->linked->replaced = !n->linked->peer && !n->linked->moving && n->epoch != 0 &&
+			      n->store_info.durability != DTSS_DURABILITY_D0 &&
+			      memcmp(w.identity, n->linked->identity, sizeof w.identity) != 0;
+	if (n->linked->replaced)
 		return DTSS_E_REPLACED;
-	if (n->linked.moving && n->linked.client[0] != '\0' && n->local.agent != NULL)
+	if (n->linked->moving && n->linked->client[0] != '\0' && n->agent != NULL)
 		return DTSS_E_NOT_LEADER; /* It has started a worker meanwhile, which has the old cell's name. */
 	if (w.result == DTSS_E_STALE) {
-		n->local.stale = 1; /* another has its worker's name: it can only end */
+		if (n->agent != NULL)
+			n->worker->rejected(n, DTSS_E_STALE);
 		return w.result;
 	}
 	if (w.result < 0)
@@ -214,15 +211,15 @@ static int linked_frame(struct dtss_node *n, struct dtss_time now, const uint8_t
 	struct dtss_message *message;
 	int rc;
 
-	if (n->linked.state == LINKED_GREETING)
+	if (n->linked->state == LINKED_GREETING)
 		return linked_welcome(n, now, frame, len);
 	if (wire_kind(frame) == WIRE_ANSWER)
 		return node_linked_answer(n, frame, len);
 	rc = dtss_message_decode(frame, len, &n->mem, &message);
 	if (rc < 0)
 		return rc;
-	if (n->local.agent != NULL)
-		node_local_message(n, now, message);
+	if (n->agent != NULL)
+		n->worker->message(n, now, message);
 	dtss_message_free(message, &n->mem);
 	return 0;
 }
@@ -230,7 +227,7 @@ static int linked_frame(struct dtss_node *n, struct dtss_time now, const uint8_t
 /* How many there were, or an error that ends the link. */
 static int linked_frames(struct dtss_node *n, struct dtss_time now)
 {
-	struct link_stream *in = &n->linked.in;
+	struct link_stream *in = &n->linked->in;
 	const uint8_t *frame;
 	size_t len;
 	int count = 0, rc;
@@ -248,12 +245,12 @@ static int linked_frames(struct dtss_node *n, struct dtss_time now)
 /* A read that leaves room has brought all there is: the next is after a wait, or in the next call of the program. */
 static int linked_read(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_linked *l = &n->linked;
+	struct node_linked *l = n->linked;
 	size_t cap, len = 1;
 	int i, count = 0, rc = 0;
 	uint8_t *room;
 
-	if (l->will_wait && now.mono_ns < l->fresh_ns)
+	if (n->will_wait && now.mono_ns < l->fresh_ns)
 		return 0; /* It would nearly always find nothing, and the wait sees what has come. */
 	for (i = 0; i < LINKED_READS && l->state != LINKED_AWAY && len > 0 && !l->drained; i++) {
 		room = link_stream_room(&l->in, LINKED_READ, &cap);
@@ -275,7 +272,7 @@ static int linked_read(struct dtss_node *n, struct dtss_time now)
 
 static int linked_write(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_linked *l = &n->linked;
+	struct node_linked *l = n->linked;
 	size_t len = 1;
 	int rc = 0, count = 0;
 
@@ -299,13 +296,14 @@ int node_linked_round(struct dtss_node *n, struct dtss_time now)
 	int more = linked_dial(n, now);
 
 	more |= linked_read(n, now);
-	if (node_linked_probe(&n->linked, now) < 0) {
+	if (node_linked_probe(n->linked, now) < 0) {
 		linked_break(n, now, DTSS_E_NOT_LEADER);
 		more = 1;
 	}
-	if (n->local.agent != NULL && n->linked.refused_ns != 0)
-		(void)dtss_agent_alone(n->local.agent, now, n->linked.refused_ns);
-	more |= node_local_pump(n, now);
+	if (n->agent != NULL && n->linked->refused_ns != 0)
+		(void)dtss_agent_alone(n->agent, now, n->linked->refused_ns);
+	if (n->agent != NULL)
+		more |= n->worker->pump(n, now);
 	node_linked_give_up(n, now);
 	node_linked_watch(n, now);
 	more |= node_linked_put(n);
@@ -313,9 +311,9 @@ int node_linked_round(struct dtss_node *n, struct dtss_time now)
 	return more;
 }
 
-void node_linked_wait(struct dtss_node *n, uint64_t until_ns, struct dtss_time *ret_now)
+static void node_linked_wait(struct dtss_node *n, uint64_t until_ns, struct dtss_time *ret_now)
 {
-	struct node_linked *l = &n->linked;
+	struct node_linked *l = n->linked;
 
 	l->wire->ops->wait(l->wire, link_stream_len(&l->out) > 0, until_ns, ret_now);
 	l->drained = 0;
@@ -325,21 +323,21 @@ void node_linked_wait(struct dtss_node *n, uint64_t until_ns, struct dtss_time *
 /* Who waits by a descriptor of his own does not see when there is room to write again, and looks. */
 uint64_t node_linked_next_ns(const struct dtss_node *n)
 {
-	if (n->linked.dialing)
+	if (n->linked->dialing)
 		return n->awake_ns + LINKED_DIAL_LOOK_MS * NS_PER_MS;
-	if (n->linked.state == LINKED_AWAY)
-		return n->linked.again_ns;
-	return link_stream_len(&n->linked.out) > 0 ? n->awake_ns + LINKED_LOOK_MS * NS_PER_MS :
-						     node_linked_probe_ns(&n->linked);
+	if (n->linked->state == LINKED_AWAY)
+		return n->linked->again_ns;
+	return link_stream_len(&n->linked->out) > 0 ? n->awake_ns + LINKED_LOOK_MS * NS_PER_MS :
+						      node_linked_probe_ns(n->linked);
 }
 
 void node_linked_send(struct dtss_node *n, const struct dtss_message *message)
 {
-	struct link_stream *out = &n->linked.out;
+	struct link_stream *out = &n->linked->out;
 	size_t len = 0, cap;
 	uint8_t *room;
 
-	if (n->linked.state != LINKED_HERE)
+	if (n->linked->state != LINKED_HERE)
 		return; /* lost: a heartbeat repairs it */
 	do {
 		room = link_stream_room(out, len > 0 ? len : 512, &cap);
@@ -359,7 +357,7 @@ static int linked_final(int error)
 int node_linked_join(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_patience p = node_patience(n, now);
-	const struct node_linked *l = &n->linked;
+	const struct node_linked *l = n->linked;
 
 	while (l->state != LINKED_HERE && !linked_final(l->error) && node_patient(n, &p))
 		;
@@ -369,48 +367,61 @@ int node_linked_join(struct dtss_node *n, struct dtss_time now)
 	return l->error != 0 ? l->error : DTSS_E_NOT_LEADER;
 }
 
-/* A wire that cannot wait is joined by and by. */
-int node_linked_open(struct dtss_node *n, struct dtss_time now)
-{
-	int rc;
-
-	link_stream_init(&n->linked.in, &n->mem);
-	link_stream_init(&n->linked.out, &n->mem);
-	n->linked.away_ns = now.mono_ns;
-	n->linked.watch_after = LINK_WATCH_NOW;
-	if (n->linked.peer)
-		return 0;
-	rc = node_linked_join(n, now);
-	return n->linked.wire->ops->wait != NULL ? rc : 0;
-}
-
 /* What its parent asked and works on is its parent's. */
-void node_linked_forked(struct dtss_node *n)
+static void linked_forked(struct dtss_node *n)
 {
-	struct node_linked *l = &n->linked;
+	struct node_linked *l = n->linked;
 
-	l->forked = l->dialing = l->replaced = l->elsewhere = l->moving = 0;
+	n->forked = 0;
+	l->dialing = l->replaced = l->elsewhere = l->moving = 0;
 	if (n->given != NULL)
 		node_request_free(n, n->given);
 	n->given = NULL;
-	node_close_requests(n);
-	node_local_close(n);
+	node_drop_requests(n);
+	DTSS_ASSERT(n->request_count == 0);
+	n->worker->close(n);
 	link_stream_clear(&l->in);
 	link_stream_clear(&l->out);
 	l->client[0] = l->worker[0] = '\0';
 	l->state = LINKED_AWAY;
 	l->unsent = NULL;
 	l->sent = 0;
-	l->watch = l->watching = 0;
+	n->wants_events = l->watching = 0;
 	l->watch_after = LINK_WATCH_NOW;
 	l->again_ns = l->again_ms = l->onces = 0;
 	n->state = DTSS_NODE_LOADING;
 	n->dirty = 1;
 }
 
+static void linked_enter(struct dtss_node *n)
+{
+	if (n->forked)
+		linked_forked(n);
+	n->linked->drained = 0;
+}
+
+/* A wire that cannot wait is joined by and by. */
+int node_linked_open(struct dtss_node *n, struct dtss_time now)
+{
+	static const struct client_hooks hooks = { linked_enter, node_linked_ask, node_linked_round,
+						   node_linked_next_ns, node_linked_wait };
+	int rc;
+
+	n->client = &hooks;
+	n->store_name = n->linked->store;
+	link_stream_init(&n->linked->in, &n->mem);
+	link_stream_init(&n->linked->out, &n->mem);
+	n->linked->away_ns = now.mono_ns;
+	n->linked->watch_after = LINK_WATCH_NOW;
+	if (n->linked->peer)
+		return 0;
+	rc = node_linked_join(n, now);
+	return n->linked->wire->ops->wait != NULL ? rc : 0;
+}
+
 void node_linked_close(struct dtss_node *n)
 {
-	struct node_linked *l = &n->linked;
+	struct node_linked *l = n->linked;
 	size_t len;
 
 	if (l->wire == NULL)

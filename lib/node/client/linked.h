@@ -6,6 +6,7 @@
 #include <dtss/message.h>
 #include "link/hello.h"
 #include "link/stream.h"
+#include "node/kernel/node.h"
 
 /*
  * A node that leads no store itself, but is linked to one that does. It has neither engine nor store; its requests wait in
@@ -17,8 +18,6 @@
  *
  *      asked:  oldest ─ ─ sent ─ ─ unsent ─ ─ newest        after a break all are unsent
  */
-struct dtss_node;
-struct node_request;
 
 enum linked_state { LINKED_AWAY = 0, LINKED_GREETING = 1, LINKED_HERE = 2 };
 
@@ -37,7 +36,6 @@ struct node_linked {
 	uint64_t stay_ns;                    /* while elsewhere is 1: until then, such a client does not move */
 	int dialing;                         /* 1: it is disconnected, and a new connection is in progress */
 	int drained;                         /* 1: all that had come was read */
-	int will_wait;                       /* 1: the call under way goes on to wait for the connection */
 	uint64_t fresh_ns;                   /* until then the last read counts as recent */
 	uint64_t heard_ns;                   /* the last sign of life on this connection */
 	uint64_t silent_ns;                  /* when the probe or the hello is overdue; 0 if none is in flight */
@@ -60,26 +58,14 @@ struct node_linked {
 	uint64_t incarnation;
 	uint64_t heartbeat_ms;
 	uint64_t kill_grace_ms;
-	int watch;              /* 1: the program wants to hear what happens ... */
-	int watching;           /* ... and it was asked for */
-	uint64_t watch_after;   /* this event */
-	uint64_t onces;         /* requests that are to be done once, so far */
-	struct dtss_node *next; /* of this process: fork.c */
-	int forked;             /* 1: this is a child, which has not joined yet */
-};
-
-/* Time that a call spends until something has come. */
-struct node_patience {
-	struct dtss_time now;
-	uint64_t until_ns;
-	uint32_t rounds;
-	uint64_t real_ns; /* the system's monotonic clock when now was last advanced; 0: it has not waited */
+	int watching;         /* 1: it has asked for the events ... */
+	uint64_t watch_after; /* ... after this one */
+	uint64_t onces;       /* requests that are to be done once, so far */
 };
 
 int node_linked_open(struct dtss_node *n, struct dtss_time now);
 int node_linked_join(struct dtss_node *n, struct dtss_time now); /* 0, or why it does not come to be */
 void node_linked_close(struct dtss_node *n);
-void node_linked_forked(struct dtss_node *n); /* the first call of a child: it begins anew */
 /* In place of the engine. */
 void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_request *request);
@@ -99,13 +85,15 @@ const char *node_linked_why(const struct node_linked *l); /* why the link is dow
 int node_linked_put(struct dtss_node *n);                 /* sends what is unsent */
 void node_linked_give_up(struct dtss_node *n, struct dtss_time now);
 int node_linked_round(struct dtss_node *n, struct dtss_time now);
-void node_linked_wait(struct dtss_node *n, uint64_t until_ns, struct dtss_time *ret_now); /* if its wire can */
 uint64_t node_linked_next_ns(const struct dtss_node *n);
 /* As a transport of the worker in this process. */
 void node_linked_send(struct dtss_node *n, const struct dtss_message *message);
 
-/* A call that waits: begins; one more round. 0: it has waited long enough. */
-struct node_patience node_patience(const struct dtss_node *n, struct dtss_time now);
-int node_patient(struct dtss_node *n, struct node_patience *p);
+/* No node has a wire in such a build, so the worker's questions about its link have fixed results. */
+#ifdef DTSS_OMIT_LINK
+#define node_linked_denied(l, now, for_ms) 0
+#define node_linked_why(l) ""
+#define node_linked_send(n, message) ((void)0)
+#endif
 
 #endif

@@ -3,8 +3,7 @@
 #include "codec/answer.h"
 #include "codec/request.h"
 #include "codec/wire.h"
-#include "node/cells/call.h"
-#include "node/kernel/node.h"
+#include "node/client/linked.h"
 
 /* The requests of a node that is linked to another. */
 
@@ -35,7 +34,7 @@ static void linked_key(struct node_linked *l, struct dtss_time now, char *ret_ke
 static void linked_once(struct node_linked *l, struct dtss_time now, struct dtss_request *request,
 			struct dtss_once *once, char *key)
 {
-	if (request->once != NULL || !node_request_is_once(request->type))
+	if (request->once != NULL || !request_is(request->type, REQUEST_ONCE))
 		return;
 	linked_key(l, now, key);
 	memset(once, 0, sizeof *once);
@@ -69,7 +68,7 @@ const char *node_linked_why(const struct node_linked *l)
 /* The response says why the link is down. That message can be longer than the request's own buffer. */
 static void linked_unreachable(struct dtss_node *n, struct node_request *r, int result)
 {
-	const char *why = keep_string(&r->keep, node_linked_why(&n->linked));
+	const char *why = keep_string(&r->keep, node_linked_why(n->linked));
 
 	r->answer.problem.field = "";
 	r->answer.problem.expected = why != NULL ? why : "";
@@ -105,8 +104,8 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	int rc;
 
 	/* its keys say who it is */
-	rc = n->linked.client[0] == '\0' ? node_linked_join(n, now) : 0;
-	if (n->linked.replaced)
+	rc = n->linked->client[0] == '\0' ? node_linked_join(n, now) : 0;
+	if (n->linked->replaced)
 		rc = DTSS_E_REPLACED;
 	if (rc < 0) {
 		linked_unreachable(n, r, rc);
@@ -119,9 +118,9 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	}
 	r->serial = asked.token = ++n->serial;
 	r->begun = now;
-	n->linked.submitted |= asked.type == DTSS_REQUEST_SUBMIT;
-	linked_once(&n->linked, now, &asked, &once, key);
-	rc = linked_encode(&n->linked, r, &asked);
+	n->linked->submitted |= asked.type == DTSS_REQUEST_SUBMIT;
+	linked_once(n->linked, now, &asked, &once, key);
+	rc = linked_encode(n->linked, r, &asked);
 	if (rc < 0) {
 		node_answer(n, r, rc, 0);
 		return;
@@ -133,14 +132,14 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 void node_linked_push(struct dtss_node *n, struct node_request *r)
 {
 	node_queue_push(&n->asked, r);
-	if (n->linked.unsent == NULL)
-		n->linked.unsent = r;
+	if (n->linked->unsent == NULL)
+		n->linked->unsent = r;
 }
 
 /* As many as the other remembers are on their way at a time, so that each can be asked again. */
 int node_linked_put(struct dtss_node *n)
 {
-	struct node_linked *l = &n->linked;
+	struct node_linked *l = n->linked;
 	int count = 0;
 
 	while (l->state == LINKED_HERE && l->unsent != NULL && (l->sent < DTSS_LINK_ASKED_MAX || l->peer) &&
@@ -157,10 +156,10 @@ int node_linked_put(struct dtss_node *n)
 
 static void linked_done(struct dtss_node *n, struct node_request *r)
 {
-	if (n->linked.unsent == r)
-		n->linked.unsent = r->next;
-	else if (n->linked.sent > 0)
-		n->linked.sent--;
+	if (n->linked->unsent == r)
+		n->linked->unsent = r->next;
+	else if (n->linked->sent > 0)
+		n->linked->sent--;
 	node_queue_remove(r);
 }
 
@@ -178,7 +177,7 @@ static int linked_may_have_acted(const struct node_request *r)
 
 	return a->result == DTSS_E_NOT_LEADER && a->problem.field != NULL &&
 	       strcmp(a->problem.field, DTSS_CELL_FIELD) == 0 &&
-	       (r->part != NULL ? !r->part->reads : node_request_is_once(a->type));
+	       (r->part != NULL ? !r->reads : request_is(a->type, REQUEST_ONCE));
 }
 
 /* What an answer points to stands in its bytes, which therefore stay with the request. */
@@ -189,15 +188,15 @@ int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len)
 	const uint8_t *bytes;
 	int rc;
 
-	while (r != n->linked.unsent && r->serial != serial)
+	while (r != n->linked->unsent && r->serial != serial)
 		r = r->next;
-	if (r == n->linked.unsent)
+	if (r == n->linked->unsent)
 		return 0; /* nobody waits for it any more */
 	bytes = keep_bytes(&r->keep, frame, len);
 	rc = bytes == NULL ? DTSS_E_NOMEM : answer_decode(bytes, len, &n->mem, &r->held);
 	if (rc == 0 && r->held->answer.type != r->answer.type)
 		rc = DTSS_E_CORRUPT;
-	if (rc == 0 && linked_is_deposed(&n->linked, &r->held->answer))
+	if (rc == 0 && linked_is_deposed(n->linked, &r->held->answer))
 		rc = DTSS_E_NOT_LEADER;
 	if (rc < 0) { /* the link breaks, and it is asked again */
 		answer_free(r->held, &n->mem);
@@ -225,8 +224,8 @@ static void linked_deny(struct dtss_node *n)
 		if (r->answer.type == DTSS_REQUEST_LOG_APPEND || r->waited == NODE_WATCHED)
 			continue;
 		linked_done(n, r);
-		linked_unreachable(n, r,
-				   r->sent && node_request_is_once(r->answer.type) ? DTSS_E_UNKNOWN : DTSS_E_DENIED);
+		linked_unreachable(
+			n, r, r->sent && request_is(r->answer.type, REQUEST_ONCE) ? DTSS_E_UNKNOWN : DTSS_E_DENIED);
 	}
 }
 
@@ -236,19 +235,19 @@ void node_linked_give_up(struct dtss_node *n, struct dtss_time now)
 	struct node_request *r;
 	int sent;
 
-	if (n->linked.peer)
+	if (n->linked->peer)
 		return;
-	while (n->linked.replaced && (r = n->asked.head) != NULL) {
+	while (n->linked->replaced && (r = n->asked.head) != NULL) {
 		linked_done(n, r);
 		node_answer(n, r, DTSS_E_REPLACED, 0);
 	}
-	if (node_linked_denied(&n->linked, now, LINKED_DENIED_MS))
+	if (node_linked_denied(n->linked, now, LINKED_DENIED_MS))
 		linked_deny(n);
-	while (n->linked.state != LINKED_HERE && (r = n->asked.head) != NULL &&
+	while (n->linked->state != LINKED_HERE && (r = n->asked.head) != NULL &&
 	       now.mono_ns - r->begun.mono_ns >= DTSS_LINK_PATIENCE_MS * NS_PER_MS) {
 		sent = r->sent;
 		linked_done(n, r);
-		if (n->linked.error == DTSS_E_DENIED && !sent)
+		if (n->linked->error == DTSS_E_DENIED && !sent)
 			linked_unreachable(n, r, DTSS_E_DENIED);
 		else
 			linked_unreachable(n, r, sent ? DTSS_E_UNKNOWN : DTSS_E_NOT_LEADER);

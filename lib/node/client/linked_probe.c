@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/wire.h"
-#include "node/kernel/node.h"
+#include "node/client/linked.h"
 
 /*
  * Detects a leader that is frozen or unreachable while its connection stays open. The probe is a watch frame that every
@@ -21,20 +21,20 @@ int node_linked_can_fail_over(const struct node_linked *l)
 /* Running attempts go on while no member leads; see dtss_agent_member(3). */
 void node_linked_members(struct dtss_node *n, struct dtss_time now)
 {
-	struct dtss_wire *wire = n->linked.wire;
+	struct dtss_wire *wire = n->linked->wire;
 	uint64_t denied_ns[DTSS_MEMBERS_MAX];
 	const char *urls[DTSS_MEMBERS_MAX];
 	size_t count = 0, i;
 
-	if (n->local.agent == NULL || !LINKED_HAS(wire->ops, members))
+	if (n->agent == NULL || !LINKED_HAS(wire->ops, members))
 		return;
-	while (count < DTSS_MEMBERS_MAX && (urls[count] = dtss_agent_member(n->local.agent, count)) != NULL)
+	while (count < DTSS_MEMBERS_MAX && (urls[count] = dtss_agent_member(n->agent, count)) != NULL)
 		count++;
 	if (count > 0)
 		wire->ops->members(wire, urls, count, denied_ns);
 	for (i = 0; i < count; i++)
 		if (denied_ns[i] != 0)
-			dtss_agent_not_leader(n->local.agent, now, urls[i], denied_ns[i]);
+			dtss_agent_not_leader(n->agent, now, urls[i], denied_ns[i]);
 }
 
 void node_linked_heard(struct node_linked *l, struct dtss_time now)

@@ -1,25 +1,25 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/wire.h"
-#include "node/kernel/node.h"
+#include "node/client/linked.h"
 
 /* What happens at the other end, for dtss_node_event(): asked for from its first call on. */
 
 static void watch_frame(struct dtss_node *n, struct node_request *r)
 {
 	r->serial = ++n->serial;
-	r->frame_len = link_watch_encode(r->serial, n->linked.watch_after, NULL, 0);
+	r->frame_len = link_watch_encode(r->serial, n->linked->watch_after, NULL, 0);
 	r->frame = keep_take(&r->keep, r->frame_len);
 	if (r->frame != NULL)
-		(void)link_watch_encode(r->serial, n->linked.watch_after, r->frame, r->frame_len);
+		(void)link_watch_encode(r->serial, n->linked->watch_after, r->frame, r->frame_len);
 }
 
 void node_linked_watch(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_linked *l = &n->linked;
+	struct node_linked *l = n->linked;
 	struct node_request *r;
 
-	if (!l->watch || l->replaced || l->watching || l->client[0] == '\0')
+	if (!n->wants_events || l->replaced || l->watching || l->client[0] == '\0')
 		return;
 	r = node_request_new(n, 0, DTSS_REQUEST_EVENTS);
 	if (r == NULL) {
@@ -27,6 +27,7 @@ void node_linked_watch(struct dtss_node *n, struct dtss_time now)
 		return;
 	}
 	r->waited = NODE_WATCHED;
+	r->deliver = node_linked_events;
 	r->begun = now;
 	watch_frame(n, r);
 	if (r->frame == NULL) {
@@ -42,7 +43,7 @@ void node_linked_watch(struct dtss_node *n, struct dtss_time now)
 void node_linked_events(struct dtss_node *n, struct node_request *r)
 {
 	const struct dtss_answer *a = &r->answer;
-	struct node_linked *l = &n->linked;
+	struct node_linked *l = n->linked;
 	size_t i;
 
 	l->watching = 0;
@@ -54,7 +55,7 @@ void node_linked_events(struct dtss_node *n, struct node_request *r)
 		n->events[n->event_count++] = a->u.events.events[i];
 		l->watch_after = a->u.events.events[i].seq;
 	}
-	if (!l->watch)
+	if (!n->wants_events)
 		l->watch_after = LINK_WATCH_NOW;
 	node_request_free(n, r);
 }

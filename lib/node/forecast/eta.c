@@ -414,8 +414,9 @@ int forecast_eta_target(struct forecast *f, const struct dtss_task_view *view)
 	return forecast_is_array(view->spec) ? eta_query_indices(f) : eta_query_live(f);
 }
 
-void node_eta_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r, dtss_task_id task)
+void node_op_eta(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *theirs)
 {
+	const dtss_task_id task = theirs->u.task;
 	static const struct forecast_kind kind = { eta_take,    eta_next_query,     eta_next_run,   eta_start,
 						   eta_too_big, DTSS_ETA_TASKS_MAX, DTSS_ETA_MS_MAX };
 	struct forecast *f = forecast_create(n, now, r, &kind);

@@ -3,7 +3,7 @@
 #define DTSS_NODE_FORECAST_H
 
 #include "base/map.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /*
  * A forecast answers DTSS_REQUEST_ETA or DTSS_REQUEST_WHAT_IF. It works in slices, one in each step of the node:
@@ -25,6 +25,11 @@ struct forecast_edge {
 	struct forecast_edge *next;
 	struct forecast_task *task;
 	int on_start; /* 1: the dependent waits only for the start. */
+};
+
+struct node_forecasts {
+	struct node_queue waiting;     /* requests that wait for a part */
+	uint32_t count, what_if_count; /* under way; the first includes the second */
 };
 
 /* The indices wait for the gate, which has the array's dependencies. The array's own node waits for the indices. */

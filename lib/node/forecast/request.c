@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/forecast/forecast.h"
 
-/* The phases of a forecast. Its request is in n->forecasts while a part is under way, and otherwise in n->later. */
+/* The phases of a forecast. Its request is in n->forecasts->waiting while a part is under way, and otherwise in n->later. */
 enum forecast_phase { FORECAST_READING, FORECAST_COPYING, FORECAST_LINKING, FORECAST_PREPARING, FORECAST_RUNNING };
 
 int forecast_refuse(struct forecast *f, int error, const char *field, const char *expected)
@@ -10,7 +10,10 @@ int forecast_refuse(struct forecast *f, int error, const char *field, const char
 	return error;
 }
 
-void node_forecast_free(struct dtss_node *n, struct node_request *r)
+static node_resume forecast_resume;
+static int forecast_part_done(struct dtss_node *n, struct dtss_time now, struct node_request *part);
+
+static void node_forecast_free(struct dtss_node *n, struct node_request *r)
 {
 	struct forecast *f = r->forecast;
 
@@ -18,9 +21,10 @@ void node_forecast_free(struct dtss_node *n, struct node_request *r)
 	map_fini(&f->tasks, &n->mem);
 	map_fini(&f->specs, &n->mem);
 	map_fini(&f->names, &n->mem);
-	n->forecast_count--;
-	n->what_if_count -= r->answer.type == DTSS_REQUEST_WHAT_IF;
+	n->forecasts->count--;
+	n->forecasts->what_if_count -= r->answer.type == DTSS_REQUEST_WHAT_IF;
 	r->forecast = NULL;
+	r->cleanup = NULL;
 }
 
 void forecast_end(struct forecast *f, int result)
@@ -42,7 +46,8 @@ struct forecast *forecast_create(struct dtss_node *n, struct dtss_time now, stru
 	const int is_what_if = r->answer.type == DTSS_REQUEST_WHAT_IF;
 	struct forecast *f;
 
-	if (is_what_if ? n->what_if_count > 0 : n->forecast_count - n->what_if_count >= DTSS_ETA_REQUESTS_MAX) {
+	if (is_what_if ? n->forecasts->what_if_count > 0 :
+			 n->forecasts->count - n->forecasts->what_if_count >= DTSS_ETA_REQUESTS_MAX) {
 		node_answer(n, r, DTSS_E_FULL, 0);
 		return NULL;
 	}
@@ -55,8 +60,10 @@ struct forecast *forecast_create(struct dtss_node *n, struct dtss_time now, stru
 	f->deadline_ns = node_ns_after(now, kind->ms_max);
 	f->query.size = sizeof f->query;
 	f->keys.size = sizeof f->keys;
-	n->forecast_count++;
-	n->what_if_count += is_what_if;
+	r->cleanup = node_forecast_free;
+	r->part_done = forecast_part_done;
+	n->forecasts->count++;
+	n->forecasts->what_if_count += is_what_if;
 	forecast_copy_cluster(f, now);
 	if (!r->keep.failed)
 		return f;
@@ -76,7 +83,7 @@ void forecast_ask(struct forecast *f, struct dtss_time now, struct dtss_request 
 	part->whole = f->request;
 	part->principal = request->type == DTSS_REQUEST_GET ? f->request->principal : NULL;
 	request->size = sizeof *request;
-	node_queue_push(&f->node->forecasts, f->request);
+	node_queue_push(&f->node->forecasts->waiting, f->request);
 	node_request_begin(f->node, now, part, request);
 }
 
@@ -91,7 +98,7 @@ static int forecast_check(const struct forecast *f, struct dtss_time now)
 
 static void forecast_later(struct forecast *f)
 {
-	f->request->stage = NODE_STAGE_FORECAST;
+	f->request->resume = forecast_resume;
 	node_queue_push(&f->node->later, f->request);
 }
 
@@ -109,7 +116,7 @@ static int forecast_page(struct forecast *f, const struct dtss_answer *page)
 	return f->keep->failed ? DTSS_E_NOMEM : f->kind->next_query(f, page->u.list.next != 0);
 }
 
-void node_forecast_answered(struct dtss_node *n, struct dtss_time now, struct node_request *part)
+static void node_forecast_answered(struct dtss_node *n, struct dtss_time now, struct node_request *part)
 {
 	struct forecast *f = part->whole->forecast;
 	const int is_page = part->answer.type == DTSS_REQUEST_FIND;
@@ -176,15 +183,24 @@ static int forecast_slice(struct forecast *f, struct dtss_time now)
 	return forecast_next_run(f);
 }
 
-void node_forecast_resume(struct dtss_time now, struct node_request *r)
+static void forecast_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			    const struct dtss_store_done *done)
 {
 	struct forecast *f = r->forecast;
 	int rc = forecast_check(f, now);
 
+	(void)n, (void)done;
 	if (rc == 0)
 		rc = forecast_slice(f, now);
 	if (rc > 0)
 		forecast_later(f);
 	else
 		forecast_end(f, rc);
+}
+
+static int forecast_part_done(struct dtss_node *n, struct dtss_time now, struct node_request *part)
+{
+	node_forecast_answered(n, now, part);
+	node_request_free(n, part);
+	return 1;
 }

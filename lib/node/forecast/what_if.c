@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "codec/array_labels.h"
-#include "node/access/access.h"
+#include "node/ops/ops.h"
 #include "node/forecast/forecast.h"
 
 /* DTSS_REQUEST_WHAT_IF plays the tasks of a period three times: as recorded, on today's cluster, and with the changes. */
@@ -353,9 +353,10 @@ static int what_if_prepare(struct forecast *f, const struct dtss_what_if *change
 	return f->keep->failed ? DTSS_E_NOMEM : 0;
 }
 
-void node_what_if_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			const struct dtss_what_if *change)
+void node_op_what_if(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_request *request)
 {
+	const struct dtss_what_if *change = request->u.what_if;
 	static const struct forecast_kind kind = { what_if_take,       what_if_next_query, what_if_next_run,
 						   what_if_start,      what_if_too_big,    DTSS_WHAT_IF_TASKS_MAX,
 						   DTSS_WHAT_IF_MS_MAX };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/access/access.h"
+#include "core/driver.h"
 #include "node/kernel/node.h"
 
 #define NODE_EVENTS_MIN 64
@@ -26,12 +26,12 @@ int node_event_room(struct dtss_node *n)
 static void node_action_send(struct dtss_node *n, const struct dtss_action *action)
 {
 	const char *worker = action->u.send.worker;
-	int local = n->local.agent != NULL && strcmp(worker, n->cfg.worker) == 0;
+	int local = n->agent != NULL && strcmp(worker, n->cfg.worker) == 0;
 	struct dtss_message message = *action->u.send.message;
 	char token[DTSS_ATTEMPT_TOKEN_LEN_MAX + 1];
 
 	if (message.type == DTSS_MESSAGE_ASSIGN)
-		message.u.assign.token = node_attempt_token(n, &message.u.assign, token);
+		message.u.assign.token = n->hooks->token(n, &message.u.assign, token);
 	node_send(n, worker, local, &message); /* what is lost a heartbeat repairs */
 }
 
@@ -39,6 +39,7 @@ static void node_action_send(struct dtss_node *n, const struct dtss_action *acti
 int node_actions(struct dtss_node *n, struct dtss_time now)
 {
 	struct dtss_action action;
+	uint32_t calls = 0;
 	int count = 0;
 
 	while (n->sched != NULL) {
@@ -46,21 +47,23 @@ int node_actions(struct dtss_node *n, struct dtss_time now)
 			node_starve(n, now);
 			break;
 		}
+		if (snapshot_actions(n->sched) == 0)
+			break;
 		memset(&action, 0, sizeof action);
 		action.size = sizeof action;
-		if (node_engine_next_action(n, &action) != 1)
+		calls++;
+		if (dtss_sched_next_action(n->sched, &action) != 1)
 			break;
 		if (action.type == DTSS_ACTION_SEND) {
 			node_action_send(n, &action);
 		} else {
 			n->events[n->event_count++] = action.u.event;
-			node_access_note(n, &action.u.event);
+			n->hooks->event(n, &action.u.event);
 		}
 		count++;
 	}
-	if (count > 0)
-		node_guests_flush(n);
-	node_trace_actions(n);
+	if (calls > 0)
+		node_engine_actions_taken(n, calls);
 	return count > 0;
 }
 
@@ -74,8 +77,8 @@ int dtss_node_event(struct dtss_node *node, struct dtss_event *ret_event)
 {
 	DTSS_ASSERT(node != NULL && ret_event != NULL);
 	DTSS_ASSERT(node->event_at <= node->event_count);
-	if (node->linked.wire != NULL && !node->linked.watch) {
-		node->linked.watch = 1;
+	if (node->cfg.wire != NULL && !node->wants_events) {
+		node->wants_events = 1;
 		node->dirty = 1;
 	}
 	if (node->event_at == node->event_count || !node_is_own(node))

@@ -17,7 +17,7 @@ struct node_patience node_patience(const struct dtss_node *n, struct dtss_time n
 	struct node_patience p;
 
 	p.now = now;
-	p.until_ns = node_ns_after(now, n->linked.wire != NULL ? DTSS_LINK_PATIENCE_MS : DTSS_NODE_WAIT_MS);
+	p.until_ns = node_ns_after(now, n->cfg.wire != NULL ? DTSS_LINK_PATIENCE_MS : DTSS_NODE_WAIT_MS);
 	p.real_ns = 0;
 	p.rounds = DTSS_NODE_PUMP_MAX;
 	return p;
@@ -61,23 +61,23 @@ static int await_hopeless(const struct dtss_node *n)
 /* One round, and then a wait for the store or the link. Returns 0 when the caller should give up. */
 int node_patient(struct dtss_node *n, struct node_patience *p)
 {
-	struct dtss_wire *wire = n->linked.wire;
+	struct dtss_wire *wire = n->cfg.wire;
 	uint64_t next;
 	int more;
 
-	n->linked.will_wait = 1;
+	n->will_wait = 1;
 	more = node_round(n, p->now);
-	n->linked.will_wait = 0;
+	n->will_wait = 0;
 	if (wire == NULL && !await_hopeless(n))
 		return await_store(n, p, more ? 0 : node_due_ns(n), 1);
 	if (wire == NULL || wire->ops->wait == NULL)
 		return p->rounds-- > 1;
 	if (more)
 		return 1;
-	if (p->now.mono_ns >= p->until_ns || n->linked.replaced)
+	if (p->now.mono_ns >= p->until_ns || n->state == DTSS_NODE_FAILED)
 		return 0;
 	next = node_due_ns(n);
-	node_linked_wait(n, next < p->until_ns ? next : p->until_ns, &p->now);
+	n->client->wait(n, next < p->until_ns ? next : p->until_ns, &p->now);
 	return 1;
 }
 
@@ -85,7 +85,7 @@ struct dtss_time node_await_role(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_patience p = node_patience(n, now);
 
-	if (n->linked.wire != NULL || (n->cluster == NULL && n->store->ops->fd(n->store) < 0))
+	if (n->cfg.wire != NULL || (n->cluster == NULL && n->store->ops->fd(n->store) < 0))
 		return now;
 	while (n->sched == NULL && !n->leaving && !await_hopeless(n)) {
 		if (n->cluster != NULL)

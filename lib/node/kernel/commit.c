@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "node/kernel/node.h"
-#include "node/ops/deps/notice.h"
 
 /* That there is no task of some id rests on everything. */
 uint64_t node_engine_seq(struct dtss_node *n)
@@ -35,13 +34,14 @@ static int commit_begin(struct dtss_node *n, struct dtss_time now)
 	op.type = DTSS_STORE_COMMIT;
 	op.u.commit = &batch;
 	n->commit_seq = batch.last_seq;
-	node_trace_flush(n, now); /* what is stored has been recorded */
+	if (n->trace.on)
+		n->trace.hooks->flush(n, now); /* what is stored has been recorded */
 	rc = node_store_submit(n, &op, &n->commit_serial);
 	node_actors_forget(n);
 	if (rc < 0)
 		node_recover(n, now, rc == DTSS_E_FULL ? DTSS_E_AGAIN : rc); /* not begun, and the batch is gone */
 	else
-		node_needed_batch(n, &batch);
+		n->hooks->batch(n, &batch);
 	return 1;
 }
 
@@ -57,7 +57,7 @@ int node_commit(struct dtss_node *n, struct dtss_time now)
 		node_recover(n, now, DTSS_E_NOMEM);
 		return 1;
 	}
-	if (node_notices(n, now) < 0 || node_audit_flush(n, now) < 0) { /* the batch waits for it */
+	if (n->hooks->prepare(n, now) < 0) { /* the batch waits for it */
 		node_starve(n, now);
 		return 0;
 	}

@@ -52,15 +52,12 @@ void node_engine_destroy(struct dtss_node *n)
 {
 	if (n->sched == NULL)
 		return;
-	node_trace_end(n);
-	node_schedules_drop(n);
+	if (n->trace.on)
+		n->trace.hooks->end(n);
 	dtss_sched_destroy(n->sched);
 	n->sched = NULL;
-	node_retention_again(n);
-	memset(&n->prune, 0, sizeof n->prune);
-	node_follow_forget(n);
+	n->hooks->unload(n);
 	node_actors_forget(n);
-	node_audit_forget(n);
 }
 
 int node_engine_cancel(struct dtss_node *n, struct dtss_time now, dtss_task_id id, int *ret_stopping)
@@ -226,8 +223,6 @@ int node_engine_tick(struct dtss_node *n, struct dtss_time now)
 {
 	int rc = dtss_sched_tick(n->sched, now);
 
-	if (n->trace.on && n->trace.broken != snapshot_broken(n->sched))
-		node_trace_fail(n, now, DTSS_E_NOMEM); /* the next segment begins with what came of it */
 	engine_plain(n, TRACE_TICK, now, rc);
 	return rc;
 }
@@ -247,25 +242,10 @@ void node_engine_stored(struct dtss_node *n, struct dtss_time now, uint64_t seq)
 	engine_word(n, TRACE_STORED, now, 0, seq);
 }
 
-/* Those in a row are one frame. */
-int node_engine_next_action(struct dtss_node *n, struct dtss_action *ret_action)
+/* The calls of one round are one frame. */
+void node_engine_actions_taken(struct dtss_node *n, uint32_t calls)
 {
-	int rc;
-
-	if (snapshot_actions(n->sched) == 0)
-		return 0;
-	rc = dtss_sched_next_action(n->sched, ret_action);
-	n->trace.calls++;
-	return rc;
-}
-
-void node_trace_actions(struct dtss_node *n)
-{
-	uint32_t calls = n->trace.calls;
-
-	n->trace.calls = 0;
-	if (calls > 0)
-		engine_word(n, TRACE_ACTIONS, n->trace.now, 0, calls);
+	engine_word(n, TRACE_ACTIONS, n->trace.now, 0, calls);
 }
 
 int node_engine_once(struct dtss_node *n, struct dtss_time now, const struct dtss_once *once, dtss_task_id *ret_ids,

@@ -2,7 +2,6 @@
 #include <string.h>
 #include "codec/parts.h"
 #include "core/driver.h"
-#include "node/ops/group/group.h"
 #include "node/kernel/node.h"
 #include "codec/trace.h"
 

@@ -36,10 +36,10 @@ static void fork_in_child(void)
 	struct dtss_node *n;
 
 	fork_count++;
-	for (n = fork_linked; n != NULL; n = n->linked.next) {
+	for (n = fork_linked; n != NULL; n = n->next_client) {
 		n->forks = fork_count;
-		n->linked.forked = 1;
-		n->linked.wire->ops->hang_up(n->linked.wire);
+		n->forked = 1;
+		n->cfg.wire->ops->hang_up(n->cfg.wire);
 	}
 	(void)pthread_mutex_unlock(&fork_guard);
 }
@@ -59,7 +59,7 @@ static int fork_watch(void)
 static void fork_list(struct dtss_node *n)
 {
 	(void)pthread_mutex_lock(&fork_guard); /* it is held for a moment only */
-	n->linked.next = fork_linked;
+	n->next_client = fork_linked;
 	fork_linked = n;
 	(void)pthread_mutex_unlock(&fork_guard);
 }
@@ -70,9 +70,9 @@ static void fork_unlist(const struct dtss_node *n)
 
 	(void)pthread_mutex_lock(&fork_guard);
 	while (*link != NULL && *link != n)
-		link = &(*link)->linked.next;
+		link = &(*link)->next_client;
 	if (*link != NULL)
-		*link = n->linked.next;
+		*link = n->next_client;
 	(void)pthread_mutex_unlock(&fork_guard);
 }
 #else
@@ -99,14 +99,14 @@ int node_own(struct dtss_node *n)
 
 	n->forks = fork_count;
 	rc = fork_watch();
-	if (rc == 0 && n->linked.wire != NULL)
+	if (rc == 0 && n->cfg.wire != NULL)
 		fork_list(n);
 	return rc;
 }
 
 void node_disown(const struct dtss_node *n)
 {
-	if (n->linked.wire != NULL)
+	if (n->cfg.wire != NULL)
 		fork_unlist(n);
 }
 

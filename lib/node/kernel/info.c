@@ -12,7 +12,7 @@ void dtss_node_info(const struct dtss_node *node, struct dtss_node_info *ret_inf
 	ret_info->error = node->error == 0 && node->starved ? DTSS_E_NOMEM : node->error;
 	ret_info->epoch = node->epoch;
 	memcpy(ret_info->identity, node->store_info.identity, DTSS_IDENTITY_LEN);
-	ret_info->store = node->store != NULL ? node->store->ops->name : node->linked.store;
+	ret_info->store = node->store != NULL ? node->store->ops->name : node->store_name;
 	ret_info->tracing = node->trace.on;
 	ret_info->trace_error = node->trace.error;
 	if (node_is_own(node))

@@ -20,8 +20,8 @@ static int node_leave_begin(struct dtss_node *n, struct dtss_time now, uint64_t 
 	n->away_ms = away_ms;
 	n->leave_seq = dtss_sched_seq(n->sched);
 	n->dirty = 1;
-	if (away_ms > 0)
-		node_guests_recall(n);
+	if (away_ms > 0 && n->server != NULL)
+		n->server->recall(n);
 	return 0;
 }
 

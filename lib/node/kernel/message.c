@@ -6,23 +6,18 @@
 
 static struct dtss_transport *message_transport(struct dtss_node *n, int local)
 {
-	return local ? n->local.near : n->transport;
+	return local ? n->loop : n->transport;
 }
 
 void node_send(struct dtss_node *n, const char *peer, int local, const struct dtss_message *message)
 {
-	struct dtss_guest *guest = local ? NULL : node_guest_route(n, peer, message);
 	struct dtss_transport *transport = message_transport(n, local);
 
 	if (message->type == DTSS_MESSAGE_ASSIGN && node_older_assign(n, peer, local, message))
 		return;
-	if (guest != NULL && message->type == DTSS_MESSAGE_ASSIGN)
-		(void)node_guest_assign(guest, message);
-	else if (guest != NULL && message->type == DTSS_MESSAGE_STOP)
-		(void)node_guest_stop(guest, message);
-	else if (guest != NULL)
-		(void)node_guest_send(guest, message);
-	else if (transport != NULL)
+	if (!local && n->server != NULL && n->server->send(n, peer, message))
+		return;
+	if (transport != NULL)
 		(void)transport->ops->send(transport, peer, message);
 }
 
@@ -100,7 +95,8 @@ void node_message(struct dtss_node *n, struct dtss_time now, const struct dtss_m
 	if (message->type != DTSS_MESSAGE_HEARTBEAT || peer == NULL || m->heartbeat.name == NULL ||
 	    strcmp(peer, m->heartbeat.name) != 0)
 		return;
-	node_guest_agent_moved(n, &m->heartbeat);
+	if (n->server != NULL)
+		n->server->heard(n, &m->heartbeat);
 	reply = node_reply_new(n, m, peer);
 	if (reply == NULL) {
 		if (n->reply_count < DTSS_NODE_REQUESTS_MAX)

@@ -7,31 +7,20 @@
 #include "base/check.h"
 #include "base/size.h"
 #include "base/units.h"
-#include "node/access/audit.h"
-#include "node/access/token.h"
+#include "codec/request_types.h"
 #include "node/kernel/actor.h"
 #include "node/kernel/cluster/cluster.h"
-#include "node/ops/task/prune.h"
-#include "node/ops/deps/follow.h"
-#include "node/ops/deps/needed.h"
-#include "node/server/guest.h"
-#include "node/kernel/keep.h"
-#include "node/client/linked.h"
-#include "node/worker/local.h"
-#include "node/ops/log/log.h"
+#include "node/kernel/hooks.h"
 #include "node/kernel/once.h"
-#include "node/kernel/queue.h"
-#include "node/kernel/request.h"
-#include "node/ops/schedule/schedule.h"
-#include "node/ops/log/steps.h"
+#include "node/kernel/principal.h"
 
 /*
  * One round of the node (round.c), from left to right. Nothing goes out on the right before `stored` has covered it.
  *
- *   requests ─ verb.c, query.c ─┐                                            ┌─► answers    answer.c
+ *   requests ─ handlers ────────┐                                            ┌─► answers    answer.c
  *   messages ─ message.c ───────┼─► engine ─ batch ─► store ─ ─ ─► stored ───┼─► ANSWER     message.c
  *   clock    ─ tick ────────────┘     ▲      commit.c   │                    ├─► SEND       action.c
- *                                     └── lookup.c ◄── rows                  └─► EVENT      action.c
+ *                                     └── r->resume ◄── rows                 └─► EVENT      action.c
  *
  * A request stands in exactly one list:
  *
@@ -41,7 +30,7 @@
  *      └──┼─────► asked, until the store has answered ──────┘
  *         └─ later ◄┘  a long list, until the next step
  *
- * What the node asks itself, for a verb on many tasks (many.c), is answered into parts; the whole waits for them.
+ * A request can ask the node itself for parts. Their responses go to n->parts, and from there to its part_done callback.
  *
  * The node's state (recover.c):
  *
@@ -65,6 +54,7 @@
 #define NODE_STANDSTILL_MS 1000 /* called so much later than it asked for, it stood still */
 #define NODE_STARVED_MS 100     /* between two attempts to get memory */
 #define NODE_FEED_BYTES 4096    /* as much as most rounds take */
+#define NODE_BLIND_MS 10        /* how long to wait for a transport that has no descriptor */
 #define NODE_SLOTS_DEFAULT 1
 
 /* An ANSWER for an agent, held until what it acknowledges is stored. */
@@ -78,36 +68,20 @@ struct node_reply {
 	struct dtss_ack acks[];
 };
 
-/*
- * What is recorded (trace.c). A segment begins where a snapshot can be taken: when the engine was loaded, or when nothing
- * is under way.
- *
- *      due ── quiet ──► on ── long enough ──► on, full ── quiet ──► on, with a new segment
- *       ▲                └────────────┬─────────┘
- *       └── in a while ── an error ◄──┘
- */
-struct node_trace {
-	struct dtss_trace *sink; /* NULL: none */
-	uint32_t on;             /* 1: calls are recorded */
-	uint32_t full;           /* 1: a new segment is to begin */
-	int32_t error;           /* why it is not on; 0: nothing is wrong */
-	uint32_t calls;          /* of dtss_sched_next_action(), not yet recorded */
-	uint64_t again_ns;       /* after an error */
-	uint64_t again_ms;
-	uint64_t snapshot_bytes; /* of this segment */
-	uint64_t bytes;          /* what came after it */
-	uint64_t broken;         /* the engine's ticks that cannot be repeated */
-	struct dtss_time now;    /* of the last call */
-	uint8_t *buf;
-	size_t cap;
+/* Time that a call spends until something has come. */
+struct node_patience {
+	struct dtss_time now;
+	uint64_t until_ns;
+	uint32_t rounds;
+	uint64_t real_ns; /* the system's monotonic clock when now was last advanced; 0: it has not waited */
 };
 
-/* The node's calls to other cells: cells/call.h. */
-struct node_calls {
-	struct dtss_cells_config config;
-	struct cell_peer *peers;    /* including temporary ones */
-	struct cell_call *wholes;   /* the requests that have parts */
-	struct node_queue answered; /* parts whose callback is due */
+/* What the kernel knows of the trace. */
+struct node_trace {
+	const struct trace_hooks *hooks; /* NULL: there is no trace */
+	uint32_t on;                     /* 1: calls are recorded */
+	int32_t error;                   /* why it is not on; 0: nothing is wrong */
+	struct dtss_time now;            /* of the last call */
 };
 
 struct dtss_node {
@@ -117,29 +91,42 @@ struct dtss_node {
 	struct keep keep;
 	struct dtss_store *store;
 	struct dtss_store_info store_info;
-	uint32_t store_cell;                 /* valid if error is DTSS_E_CELL */
-	uint8_t hash_key[DTSS_IDENTITY_LEN]; /* for the tables of guests: the identity when they were last empty */
-	struct dtss_transport *transport;    /* NULL: none */
-	struct node_local local;
-	struct dtss_sched *sched;     /* NULL: it does not lead */
-	struct node_cluster *cluster; /* NULL: the store is not shared */
+	uint32_t store_cell;              /* valid if error is DTSS_E_CELL */
+	const char *store_name;           /* of a client: the kind of its scheduler's store */
+	const char *problem;              /* why the node cannot work at all; NULL: there is no such reason */
+	struct dtss_transport *transport; /* NULL: none */
+	struct dtss_agent *agent;         /* of the worker in this process; NULL: it has never taken a task */
+	struct dtss_transport *loop;      /* to that worker; NULL: there is none, or the node is a client */
+	struct dtss_sched *sched;         /* NULL: it does not lead */
+	struct node_cluster *cluster;     /* NULL: the store is not shared */
 	struct node_trace trace;
 	struct node_actors actors;
-	struct node_audit *audit;               /* NULL: there is no audit trail */
-	struct node_retention *retention;       /* NULL: everything is kept */
-	struct node_access_cache *access_cache; /* access/names.c; NULL until events are first filtered */
-	struct node_map *map;                   /* cells/map_store.c; NULL until the store has a cell map */
-	struct node_schedules schedules;
-	struct node_tokens tokens;
-	struct node_guests guests;
-	struct node_linked linked;
+	const uint64_t *watched_files; /* a hash of the file triggers, for agents */
+
+	const struct node_hooks *hooks;
+	const struct worker_hooks *worker;
+	const struct client_hooks *client; /* NULL unless cfg.wire is set */
+	const struct server_hooks *server; /* NULL: it has never served a link */
+
+	/* The state of the other parts, whose types the kernel does not know. */
+	struct node_ops *ops;
+	struct node_local *local;
+	struct node_linked *linked;
+	struct node_guests *guests;
+	struct node_tokens *tokens;
+	struct node_audit *audit; /* NULL: there is no audit trail */
+	struct node_calls *calls;
+	struct node_map *map;     /* NULL until the store has a cell map */
 	struct node_cells *cells; /* NULL: it has no cell map, or does not lead */
-	struct node_calls calls;
+	struct node_forecasts *forecasts;
+	struct node_recorder *recorder;
 
 	uint32_t state; /* enum dtss_node_state */
 	int32_t error;
 	uint32_t quiet;     /* 1: leads, but begins nothing that needs a write */
 	uint32_t dirty;     /* 1: a step has something to do */
+	uint32_t again;     /* 1: a callback has left work for another round */
+	uint32_t will_wait; /* 1: the current call goes on to wait for the connection */
 	uint32_t torn;      /* The open batch lacks a receipt or an audit entry, and must not be stored. */
 	uint32_t starved;   /* 1: the last round was refused memory, and left something undone */
 	uint64_t fed_ns;    /* when to try that again */
@@ -148,13 +135,15 @@ struct dtss_node {
 	uint64_t leave_seq; /* ... when that is stored */
 	uint64_t stood_ns;  /* how long it stood still, in all */
 	uint64_t awake_ns;  /* of the last round */
-	uint64_t wall_offset;   /* wall - mono, then */
-	uint64_t asleep_ns;     /* what it asked for after the last call: when to be called again */
-	unsigned forks;         /* whose it is: fork.c */
-	uint64_t epoch;         /* 0: LEAD first */
-	uint64_t wake_ns;       /* when to go on from STANDBY or RECOVERING */
-	uint64_t lead_until_ns; /* by our own clock; DTSS_NEVER: leadership does not end by itself */
-	uint64_t renew_ns;      /* when to ask for more */
+	uint64_t wall_offset;          /* wall - mono, then */
+	uint64_t asleep_ns;            /* what it asked for after the last call: when to be called again */
+	unsigned forks;                /* whose it is: fork.c */
+	uint32_t forked;               /* 1: it is a client in a child process, and has not connected again yet */
+	struct dtss_node *next_client; /* of this process: fork.c */
+	uint64_t epoch;                /* 0: LEAD first */
+	uint64_t wake_ns;              /* when to go on from STANDBY or RECOVERING */
+	uint64_t lead_until_ns;        /* by our own clock; DTSS_NEVER: leadership does not end by itself */
+	uint64_t renew_ns;             /* when to ask for more */
 	uint64_t renew_sent_ns;
 	uint64_t lead_sent_ns;
 	uint64_t term_ms;      /* that the last LEAD asked for */
@@ -169,19 +158,11 @@ struct dtss_node {
 	uint64_t commit_serial; /* 0: no batch is in flight */
 	uint64_t commit_seq;
 	uint64_t stored;
-	struct node_follow follow;
-	struct node_needed needed;
-	struct node_prune prune;
-	uint64_t retried[NODE_RETRIED_MAX]; /* a ring of the last ids, by retried_count; or removed */
-	uint64_t retried_count;
 
-	struct node_queue held;                 /* by seq */
-	struct node_queue asked;                /* by serial */
-	struct node_queue later;                /* lists that look further, one with each step */
-	struct node_queue whole;                /* verbs on many tasks */
-	struct node_queue parts;                /* of theirs, answered */
-	struct node_queue forecasts;            /* that wait for a part; see forecast/forecast.h */
-	uint32_t forecast_count, what_if_count; /* under way; the first includes the second */
+	struct node_queue held;  /* by seq */
+	struct node_queue asked; /* by serial */
+	struct node_queue later; /* lists that look further, one with each step */
+	struct node_queue parts; /* of other requests, answered */
 	struct node_queue ready;
 	struct node_queue waited;   /* answers that a call in progress waits for */
 	struct node_request *given; /* its answer was handed out by the last call */
@@ -195,7 +176,8 @@ struct dtss_node {
 	struct dtss_event *events;
 	size_t event_cap;
 	size_t event_count;
-	size_t event_at; /* the next to hand out */
+	size_t event_at;  /* the next to hand out */
+	int wants_events; /* 1: the program has asked for events, so a client must watch for them */
 };
 
 /* fork.c */
@@ -213,35 +195,20 @@ void node_awake(struct dtss_node *n, struct dtss_time now);  /* standstill.c: th
 void node_sleep(struct dtss_node *n);                        /* and the last */
 void node_rest(struct dtss_node *n, int more);               /* after the last round of a call, which returned more */
 
-/* cells/ */
-/* Returns 1 if it has taken the request, and 0 if the request runs in this cell. */
-int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
-int node_cells_round(struct dtss_node *n, struct dtss_time now);
-uint64_t node_cells_next_ns(const struct dtss_node *n);
-void node_cells_close(struct dtss_node *n);
-void node_part_answered(struct node_request *part);
-void node_call_free(struct dtss_node *n, struct node_request *whole);
-
 /* commit.c */
 int node_commit(struct dtss_node *n, struct dtss_time now);
 void node_committed(struct dtss_node *n, struct dtss_time now, int result);
 uint64_t node_engine_seq(struct dtss_node *n); /* the engine's last event; what it no longer holds rests on it */
 
-/* engine.c, engine_submit.c: every call that changes the engine goes through here, so that it is recorded */
+/* engine.c, engine_put.c: every call that changes the engine goes through here, so that it is recorded */
 int node_engine_lead(struct dtss_node *n, struct dtss_time now); /* with the node's epoch */
 void node_engine_destroy(struct dtss_node *n);
-/* hashes: as of retry_submit() */
-int node_engine_submit(struct dtss_node *n, struct dtss_time now, const struct dtss_task_spec *specs,
-		       const uint64_t *hashes, size_t count, dtss_task_id *ret_ids, uint8_t *ret_known);
 int node_engine_cancel(struct dtss_node *n, struct dtss_time now, dtss_task_id id, int *ret_stopping);
-int node_engine_retry(struct dtss_node *n, struct dtss_time now, dtss_task_id id, const struct retry_from *from,
-		      dtss_task_id *ret_id);
 int node_engine_put(struct dtss_node *n, struct dtss_time now, const char *name, const void *data, size_t len);
 int node_engine_attach(struct dtss_node *n, struct dtss_time now, const char *name, const void *data, size_t len);
 int node_engine_hold(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_release(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_signal(struct dtss_node *n, struct dtss_time now, const char *name, struct dtss_signal_cursor *cursor);
-int node_engine_remove(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint32_t state);
 int node_engine_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_heartbeat *heartbeat);
 int node_engine_report(struct dtss_node *n, struct dtss_time now, const struct dtss_report *report);
 int node_engine_place(struct dtss_node *n, struct dtss_time now, const char *const *tags, size_t tag_count,
@@ -252,28 +219,30 @@ int node_engine_uncordon(struct dtss_node *n, struct dtss_time now, const char *
 int node_engine_forget(struct dtss_node *n, struct dtss_time now, const char *worker);
 void node_engine_standstill(struct dtss_node *n, struct dtss_time now, uint64_t ns);
 int node_engine_leave(struct dtss_node *n, struct dtss_time now, uint64_t away_ms);
-int node_engine_queue_set(struct dtss_node *n, struct dtss_time now, const struct dtss_queue_settings *settings);
-int node_engine_limit_set(struct dtss_node *n, struct dtss_time now, const struct dtss_limit_settings *settings);
 int node_engine_forget_key(struct dtss_node *n, struct dtss_time now);
 int node_engine_await(struct dtss_node *n, struct dtss_time now, uint64_t wait_ms);
 int node_engine_tick(struct dtss_node *n, struct dtss_time now);
 int node_engine_batch(struct dtss_node *n, struct dtss_time now, struct dtss_batch *ret_batch);
 void node_engine_stored(struct dtss_node *n, struct dtss_time now, uint64_t seq);
-int node_engine_next_action(struct dtss_node *n, struct dtss_action *ret_action);
+int node_engine_close(struct dtss_node *n, struct dtss_time now, const char *group);
+void node_engine_actions_taken(struct dtss_node *n, uint32_t calls); /* of dtss_sched_next_action() */
 
-/* trace.c: the recording itself; nothing of it when it is off */
-void node_trace_begin(struct dtss_node *n, struct dtss_time now); /* a segment, with the engine as it stands */
-void node_trace_turn(struct dtss_node *n, struct dtss_time now);  /* the same, if one is due and it can be done now */
-void node_trace_end(struct dtss_node *n);                         /* before the engine goes */
-void node_trace_flush(struct dtss_node *n, struct dtss_time now);
-void node_trace_fail(struct dtss_node *n, struct dtss_time now, int error);
-void node_trace_close(struct dtss_node *n);
-/* One frame: begin, what the call was given, end. bytes: room for the latter. 0: it is not recorded. */
-struct wire_out;
-int node_trace_call(struct dtss_node *n, struct wire_out *out, uint32_t kind, uint32_t flags, struct dtss_time now,
-		    int result, size_t bytes);
-void node_trace_done(struct dtss_node *n, struct wire_out *out);
-void node_trace_actions(struct dtss_node *n); /* engine.c: those that were handed out */
+/* A recorded call is one frame: node_trace_call(), then its arguments, then node_trace_done(). See struct trace_hooks. */
+static inline int node_trace_call(struct dtss_node *n, struct wire_out *out, uint32_t kind, uint32_t flags,
+				  struct dtss_time now, int result, size_t bytes)
+{
+	return n->trace.on && n->trace.hooks->call(n, out, kind, flags, now, result, bytes);
+}
+
+static inline void node_trace_done(struct dtss_node *n, struct wire_out *out)
+{
+	n->trace.hooks->done(n, out);
+}
+
+static inline uint64_t node_earlier(uint64_t a_ns, uint64_t b_ns)
+{
+	return a_ns < b_ns ? a_ns : b_ns;
+}
 
 /* action.c */
 int node_event_room(struct dtss_node *n); /* 1: for one more */
@@ -284,14 +253,21 @@ void node_events_drop(struct dtss_node *n);
 int node_store_poll(struct dtss_node *n, struct dtss_time now);
 /* Asks the store; serial comes back with the completion. */
 int node_store_submit(struct dtss_node *n, struct dtss_store_op *op, uint64_t *ret_serial);
+/* Asks the store for a request, which resumes with the completion. After an error, the caller must answer the request. */
+int node_store_try(struct dtss_node *n, struct node_request *r, struct dtss_store_op *op, node_resume *resume);
+/* The same, but it answers the request with the error. */
+void node_store_ask(struct dtss_node *n, struct node_request *r, struct dtss_store_op *op, node_resume *resume);
 void node_store_refresh(struct dtss_node *n); /* Reads the identity, durability and size of a store again. */
 
-/* posix.c */
+/* posix_wait.c */
+int node_store_fd(const struct dtss_node *n);     /* of the store, or of a client's link; -1: none */
+int node_transport_fd(const struct dtss_node *n); /* -1: none */
 /* Waits until the store, or with transport 1 the transport, is readable, at most until until_ns. Advances p->now by the real
  * time that has passed. Returns 0 if the store has no descriptor to wait for. */
 int node_posix_wait(struct dtss_node *n, struct node_patience *p, uint64_t until_ns, int transport);
 
 /* recover.c */
+void node_init(struct dtss_node *n, const struct dtss_node_config *cfg, const struct dtss_mem *mem); /* n is zeroed. */
 int node_lead(struct dtss_node *n, struct dtss_time now);
 void node_led(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done);
 int node_wake(struct dtss_node *n, struct dtss_time now);
@@ -323,7 +299,6 @@ int node_messages(struct dtss_node *n, struct dtss_time now);
 /* What a worker said. local: it is the one in this process */
 void node_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message, const char *peer,
 		  int local);
-int node_is_other_cell(const struct dtss_node *n, const uint8_t *identity);       /* 1: another cell has that store */
 int node_message_identity_ok(const struct dtss_node *n, const uint8_t *identity); /* 1: this store's, or none */
 void node_send(struct dtss_node *n, const char *peer, int local,
 	       const struct dtss_message *message); /* or it is lost */
@@ -336,8 +311,13 @@ void node_replies_drop(struct dtss_node *n);
 void node_queue_push(struct node_queue *queue, struct node_request *r);
 void node_queue_push_by_seq(struct node_queue *queue, struct node_request *r);
 void node_queue_remove(struct node_request *r);
+void node_queue_drop(struct dtss_node *n, struct node_queue *queue); /* frees its requests without a response */
+void node_drop_requests(struct dtss_node *n);                        /* the same for the queues of the kernel */
 
 /* await.c: for calls that wait */
+/* A call that waits: begins; one more round. 0: it has waited long enough. */
+struct node_patience node_patience(const struct dtss_node *n, struct dtss_time now);
+int node_patient(struct dtss_node *n, struct node_patience *p);
 struct node_request *node_await_new(struct dtss_node *n, uint32_t type); /* NULL: no memory */
 /* Steps until it is answered: 1, and it is the caller's to free. 0: given up, it goes by itself. */
 int node_await(struct dtss_node *n, struct dtss_time now, struct node_request *r);
@@ -346,20 +326,11 @@ struct dtss_time node_await_role(struct dtss_node *n, struct dtss_time now);
 /* Waits for a completion without stepping. Returns 0 when p's deadline, or its number of rounds, is used up. */
 int node_store_wait(struct dtss_node *n, struct node_patience *p);
 
-/* last_commit.c: stores what a closing leader alone knows, and waits for at most DTSS_NODE_CLOSE_WAIT_MS. */
-void node_last_commit(struct dtss_node *n);
-
-/* open.c: a bare linked node, for node_linked_round() and node_linked_close(). It owns the wire, also on failure. */
-int node_open_peer(struct dtss_node **ret_node, struct dtss_wire *wire, const struct dtss_mem *mem,
-		   struct dtss_time now);
-void node_close_requests(struct dtss_node *n); /* open.c: nobody waits for them any more */
-
 /* request.c */
-int node_request_is_once(uint32_t type); /* 1: what can be done twice, and must not be */
-/* As dtss_node_request(), of one that is known to this version. guest is NULL for this process, and origin is NULL
- * unless another cell has forwarded the request. */
+/* As dtss_node_request(), of one that is known to this version. sender is NULL for this process. */
 int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_request *request,
-		 struct dtss_guest *guest, const struct request_origin *origin);
+		 const struct node_sender *sender);
+void node_request_from(struct node_request *r, const struct node_sender *sender); /* all but the origin */
 struct node_request *node_request_new(struct dtss_node *n, uint64_t token, uint32_t type);
 void node_request_free(struct dtss_node *n, struct node_request *r);
 void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -372,77 +343,26 @@ void node_request_resume(struct dtss_node *n, struct dtss_time now, struct node_
 int node_refusal(const struct dtss_node *n, uint32_t type);   /* 0, or why a request of that type cannot go on now */
 
 /* answer.c */
-size_t node_answer_tasks(const struct node_request *r); /* how many tasks it has that may be linked to others */
-int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t i, struct dtss_task_links *ret_links);
-const struct dtss_event_info *node_answer_infos(const struct node_request *r); /* of its events; NULL: none */
-struct dtss_answer_cells node_answer_cells(const struct node_request *r);
 void node_answer(struct dtss_node *n, struct node_request *r, int result, uint64_t seq);
 void node_answer_words(struct node_request *r, const struct dtss_problem *problem); /* copies them */
 void node_answer_problem(struct dtss_node *n, struct node_request *r, int result, const struct dtss_problem *problem);
 void node_answer_invalid(struct dtss_node *n, struct node_request *r, const char *field, const char *expected);
 /* With the engine's words about it. */
 void node_answer_engine(struct dtss_node *n, struct node_request *r, int result, uint64_t seq);
-void node_hold(struct dtss_node *n, struct node_request *r, uint32_t stage);
+/* Resumes the request when everything that the engine has done so far is stored, which it is not yet. */
+void node_hold(struct dtss_node *n, struct node_request *r, node_resume *resume);
+/* The same if the store lags behind the engine. Otherwise it returns 0, and the caller can read the store at once. */
+int node_hold_unless_stored(struct dtss_node *n, struct node_request *r, node_resume *resume);
 int node_answers_release(struct dtss_node *n, struct dtss_time now);
 void node_answers_fail(struct dtss_node *n, int error); /* those that rest on what is not stored */
 
-/* retention.c: finished tasks that are old, or too many */
-void node_retention(struct dtss_node *n, struct dtss_time now); /* a slice, when it is time */
-void node_retention_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done);
-int node_retention_asked(const struct dtss_node *n, uint64_t serial); /* 1: that completion is for it; 0: any */
-uint64_t node_retention_next_ns(const struct dtss_node *n);
-void node_retention_again(struct dtss_node *n); /* the engine was loaded anew: what it removed may be there again */
-void node_retention_close(struct dtss_node *n);
-
-/* verb.c, submit.c, query.c, list.c: what a request does */
-void node_verb(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
-void node_submit_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		       const struct dtss_request *request);
-void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		     const struct dtss_task_spec *specs, size_t count);
-void node_get_begin(struct dtss_node *n, struct node_request *r);
-void node_get_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view);
-void node_explain_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r);
-void node_explain_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view);
-void node_place(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
-void node_heartbeat(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		    const struct dtss_heartbeat *heartbeat);
-void node_workers(struct dtss_node *n, struct node_request *r);
-void node_stats(struct dtss_node *n, struct node_request *r);
-void node_list_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
-void node_list_look(struct dtss_node *n, struct node_request *r);
-void node_list_ask(struct dtss_node *n, struct node_request *r);
-void node_list_rows(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);
-
-/* list_ids.c, queue_counts.c. done is NULL when the request has only waited for a commit. */
-int node_list_ids_check(struct dtss_node *n, struct node_request *r,
-			const struct dtss_task_query *query); /* 0: refused */
-void node_list_ids_begin(struct dtss_node *n, struct node_request *r, const struct dtss_task_query *query);
-void node_list_ids_resume(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);
-/* share.c: DTSS_REQUEST_QUEUE_SET, LIMITS and LIMIT_SET */
-void node_share(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
-void node_queues_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
-void node_queues_resume(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);
-void node_many_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		     const struct dtss_request *request);
-void node_many(struct dtss_node *n, struct dtss_time now); /* goes on with the parts that are answered */
-
-/* forecast/ */
-void node_eta_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r, dtss_task_id task);
-void node_what_if_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			const struct dtss_what_if *change);
-void node_forecast_answered(struct dtss_node *n, struct dtss_time now, struct node_request *part);
-void node_forecast_resume(struct dtss_time now, struct node_request *r);
-void node_forecast_free(struct dtss_node *n, struct node_request *r);
-
-/* watch.c */
-void node_watch_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
-void node_watch_done(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);
-
-/* lookup.c: what the engine no longer holds */
-void node_lookup(struct dtss_node *n, struct node_request *r);
-void node_lookup_ask(struct dtss_node *n, struct node_request *r);
-void node_lookup_done(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		      const struct dtss_store_done *done);
+/* response.c */
+int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t i, struct dtss_task_links *ret_links);
+const struct dtss_event_info *node_answer_infos(const struct node_request *r); /* of its events; NULL: none */
+struct dtss_answer_cells node_answer_cells(const struct node_request *r);
+/* Calls change for each specification of a successful response. task is NULL for that of a schedule. */
+void node_answer_each_spec(struct node_request *r,
+			   void (*change)(const struct dtss_principal *p, struct dtss_task_spec *spec,
+					  const struct dtss_task_view *task));
 
 #endif

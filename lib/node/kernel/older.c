@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/kernel/older.h"
-#include "codec/forward.h"
 #include "codec/spec.h"
 #include "core/driver.h"
-#include "node/cells/call.h"
 
 int node_older_assign(struct dtss_node *n, const char *peer, int local, const struct dtss_message *message)
 {
@@ -32,20 +30,26 @@ int node_older_assign(struct dtss_node *n, const char *peer, int local, const st
 	return 1;
 }
 
-int node_older_client(const struct node_request *r)
-{
-	while (r != NULL && r->part != NULL)
-		r = r->part->whole;
-	if (r != NULL && r->origin != NULL)
-		return (r->origin->flags & FORWARD_RELEASE_2) != 0;
-	return r != NULL && r->guest != NULL && r->guest->release < 3;
-}
-
 int node_older_drops(const struct node_request *r, const struct dtss_schedule *old)
 {
 	struct dtss_task_spec task = *old->task;
 
 	if (r->principal != NULL) /* The access check has kept the owner. */
 		task.owner = NULL;
-	return node_older_client(r) && (old->task_count > 0 || spec_news(&task, 0) >> SPEC_NEWS_OF_RELEASE_2 != 0);
+	return r->is_release_2 && (old->task_count > 0 || spec_news(&task, 0) >> SPEC_NEWS_OF_RELEASE_2 != 0);
+}
+
+static void older_strip(const struct dtss_principal *p, struct dtss_task_spec *spec, const struct dtss_task_view *task)
+{
+	(void)p;
+	(void)task;
+	spec_strip_for_release_2(spec);
+}
+
+void node_older_response(struct node_request *r)
+{
+	/* The text still gives the real reason. */
+	if (r->answer.type == DTSS_REQUEST_EXPLAIN && r->answer.u.explanation->why > DTSS_WHY_GROUP)
+		((struct dtss_explanation *)r->answer.u.explanation)->why = DTSS_WHY_BUSY;
+	node_answer_each_spec(r, older_strip);
 }

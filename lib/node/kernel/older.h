@@ -10,9 +10,9 @@
  */
 int node_older_assign(struct dtss_node *n, const char *peer, int local, const struct dtss_message *message);
 
-/* Returns 1 if the request, or the one that it is a part of, comes from a client of release 0.2. r may be NULL. */
-int node_older_client(const struct node_request *r);
-/* Returns 1 if such a client would drop fields that it does not know by replacing this schedule. */
+/* Removes from a successful response what a client of release 0.2 cannot decode. */
+void node_older_response(struct node_request *r);
+/* Returns 1 if the request is from such a client, which would drop fields that it does not know by replacing this schedule. */
 int node_older_drops(const struct node_request *r, const struct dtss_schedule *old);
 
 #endif

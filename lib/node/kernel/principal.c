@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/scope.h"
-#include "node/access/access.h"
+#include "codec/schedule_record.h"
+#include "node/kernel/node.h"
 
 /* The rights of a principal on one object. These functions do not depend on the state of a node. */
 
@@ -201,4 +202,15 @@ void dtss_principal_redact(const struct dtss_principal *p, struct dtss_task_spec
 	spec->argv = spec->argc > 0 ? hidden : NULL;
 	spec->argc = spec->argc > 0;
 	spec->notify_run = spec->notify_run != NULL ? hidden[0] : NULL;
+}
+
+int node_access_lists(const struct node_request *r, const struct dtss_task_view *task)
+{
+	const struct dtss_principal *p = r->principal;
+
+	if (dtss_principal_may_task(p, DTSS_RIGHT_READ, task))
+		return 1;
+	/* An application worker looks at its queues to learn which tags it needs, and whether any work is left. */
+	return p->role == DTSS_ROLE_WORKER && task->state >= DTSS_TASK_DELAYED && task->state <= DTSS_TASK_RUNNING &&
+	       dtss_principal_may_queue(p, DTSS_RIGHT_WORK, task->spec->queue);
 }

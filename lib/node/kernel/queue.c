@@ -50,3 +50,21 @@ void node_queue_remove(struct node_request *r)
 	r->prev = r->next = NULL;
 	r->queue = NULL;
 }
+
+void node_queue_drop(struct dtss_node *n, struct node_queue *queue)
+{
+	while (queue->head != NULL) {
+		struct node_request *r = queue->head;
+
+		node_queue_remove(r);
+		node_request_free(n, r);
+	}
+}
+
+void node_drop_requests(struct dtss_node *n)
+{
+	struct node_queue *const queues[] = { &n->held, &n->asked, &n->later, &n->parts, &n->ready, &n->waited };
+
+	for (size_t i = 0; i < sizeof queues / sizeof(struct node_queue *); i++)
+		node_queue_drop(n, queues[i]);
+}

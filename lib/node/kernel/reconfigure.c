@@ -19,7 +19,7 @@ int dtss_node_reconfigure(struct dtss_node *node, struct dtss_time now, const st
 
 	if (!node_is_own(node))
 		return DTSS_E_FORKED;
-	if (node->linked.wire != NULL)
+	if (node->cfg.wire != NULL)
 		return DTSS_E_UNSUPPORTED;
 	memset(&given, 0, sizeof given);
 	given.size = sizeof given;

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "core/driver.h"
-#include "node/cells/map.h"
 #include "node/kernel/node.h"
-#include "node/ops/deps/notice.h"
 
 /*
  * Leading, loading, and what follows when a write goes wrong. Memory is ahead of the disk then, and nothing of it can be
@@ -13,6 +11,19 @@
  * leases, which needs no write; their reports stay with the agents, and no clock ticks, so that nothing is begun that
  * could not be stored. In a while it writes again, and either that works, or it goes round.
  */
+
+void node_init(struct dtss_node *n, const struct dtss_node_config *cfg, const struct dtss_mem *mem)
+{
+	n->mem = *mem;
+	n->cfg = *cfg;
+	n->store = cfg->store;
+	n->transport = cfg->transport;
+	n->state = DTSS_NODE_LOADING;
+	n->wake_ns = DTSS_NEVER;
+	n->started_ns = DTSS_NEVER;
+	node_renew_forget(n);
+	keep_init(&n->keep, &n->mem);
+}
 
 /* Nothing that a second try could change. */
 int node_error_final(int error)
@@ -73,17 +84,14 @@ static int recover_start(struct dtss_node *n, struct dtss_time now, struct dtss_
 
 	DTSS_ASSERT(n->sched == NULL && n->epoch > 0);
 	n->sched = sched;
-	if (n->trace.sink != NULL && n->backoff_ms == 0)
-		node_trace_begin(n, now);
+	if (n->trace.hooks != NULL && n->backoff_ms == 0)
+		n->trace.hooks->begin(n, now);
 	rc = node_engine_lead(n, now);
 	if (rc == 0 && empty)
 		rc = node_gate_new_store(n, now);
 	if (rc == 0)
-		rc = node_schedules_load(n, now);
-	if (rc == 0)
-		rc = cell_map_load(n, now);
+		rc = n->hooks->lead(n, now);
 	if (rc == 0) {
-		node_notices_load(n);
 		n->stored = node_engine_seq(n); /* that it leads is an event too, but no answer rests on it */
 		rc = node_grace_lead(n, now);
 	}
@@ -141,12 +149,8 @@ static void recover_answer_asked(struct dtss_node *n, int error)
 
 void node_dismiss_guests(struct dtss_node *n)
 {
-	struct dtss_guest *guest;
-
-	for (guest = n->guests.list; guest != NULL; guest = guest->next) {
-		guest->broken = 1;
-		node_guest_ready(guest);
-	}
+	if (n->server != NULL)
+		n->server->disconnect(n);
 }
 
 static void recover_failed(struct dtss_node *n, int error)

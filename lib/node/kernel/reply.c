@@ -28,7 +28,7 @@ static uint64_t node_reply_fill(struct dtss_node *n, const struct dtss_heartbeat
 		return 0;
 	answer->release = DTSS_RELEASE;
 	answer->away_ms = n->away_ms;
-	answer->watched = n->schedules.watched;
+	answer->watched = *n->watched_files;
 	if (n->store_info.shared) /* One address that refuses proves nothing there. */
 		return node_reply_tagged(hb, DTSS_TAG_RELEASE_3) ? node_grace_answer(n, answer) : 0;
 	answer->orphan_ms = n->sched_cfg.orphan_ms;

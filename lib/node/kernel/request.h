@@ -4,30 +4,39 @@
 
 #include <dtss/node.h>
 #include "codec/record.h"
-#include "node/ops/deps/follow.h"
 #include "node/kernel/keep.h"
 #include "node/kernel/queue.h"
-#include "node/ops/log/steps.h"
 
-/* How a request goes on when what it waits for is there. */
-enum node_stage {
-	NODE_STAGE_ANSWER = 0,   /* not at all: the answer is complete */
-	NODE_STAGE_TASK_STORED,  /* what the engine no longer holds is in the store; then asks for the task */
-	NODE_STAGE_TASK,         /* the task's rows */
-	NODE_STAGE_AFTER_STORED, /* likewise, for the tasks that a specification waits for */
-	NODE_STAGE_AFTER,        /* the rows of one of them */
-	NODE_STAGE_LIST_STORED,  /* likewise, for history */
-	NODE_STAGE_LIST,         /* a page of history */
-	NODE_STAGE_LIST_MORE,    /* nothing was found so far: the next step looks further */
-	NODE_STAGE_LIST_IDS,     /* the rows of a task that a list names */
-	NODE_STAGE_QUEUES,       /* the number of finished tasks per queue */
-	NODE_STAGE_FIRE,         /* history is searched for the task of a slot */
-	NODE_STAGE_LOG,          /* log bytes */
-	NODE_STAGE_EVENTS,       /* events of the past */
-	NODE_STAGE_LATEST,       /* the rows of a dependency that may have been retried */
-	NODE_STAGE_ACCESS,       /* the rows of a task whose owner decides about the request */
-	NODE_STAGE_FORECAST,     /* the next step computes another slice */
-	NODE_STAGE_ARRAY         /* indices of an array that did not succeed */
+struct dtss_node;
+struct request_origin;
+
+typedef void node_handler(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_request *request);
+/* done is the store's completion, or NULL if the request has waited for a commit or for the next step. */
+typedef void node_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 const struct dtss_store_done *done);
+typedef void node_callback(struct dtss_node *n, struct node_request *r);
+
+/* The client of a link that a request comes from. */
+struct node_sender {
+	struct dtss_guest *guest;
+	size_t *request_count; /* The kernel counts the guest's requests here. */
+	node_callback *deliver;
+	const struct request_origin *origin; /* NULL unless another cell has forwarded the request */
+	int is_release_2;                    /* 1: the client, or the one that the other cell speaks for, is of 0.2. */
+};
+
+struct node_bytes {
+	const void *data;
+	size_t len;
+};
+
+/* Optional members of a whole's response. They point into its arena or its parts. See cells/call.h. */
+struct cell_result {
+	struct dtss_answer_cells cells;
+	const struct dtss_task_links *links; /* of each task; node_answer_links() gets them from a part */
+	size_t link_count;
+	const struct dtss_event_info *infos; /* of each event; node_answer_infos() gets them from a part */
 };
 
 enum node_waited {
@@ -36,33 +45,24 @@ enum node_waited {
 	NODE_WATCHED = 3   /* over a link: by node_linked_watch() */
 };
 
-struct answer_held;
-struct request_origin;
-struct forecast;
-struct node_fire;
-struct node_list;
-struct node_list_ids;
-struct node_queues;
-struct node_retention;
-struct node_many;
-struct node_array;
-struct node_reopen;
-struct node_removal;
-
 struct node_request {
 	struct node_request *prev;
 	struct node_request *next;
 	struct node_queue *queue;
-	uint64_t serial; /* of what it asked the store */
-	uint64_t seq;    /* what the answer rests on */
-	uint32_t stage;  /* enum node_stage */
+	uint64_t serial;        /* of what it asked the store */
+	uint64_t seq;           /* what the answer rests on */
+	node_resume *resume;    /* NULL: the response is complete */
+	node_callback *deliver; /* takes over the answered request; NULL: it is for the program */
+	node_callback *cleanup; /* before it is freed; may be NULL */
+	/* Takes over an answered part. Returns 1 if that has used up the step. */
+	int (*part_done)(struct dtss_node *n, struct dtss_time now, struct node_request *part);
 	uint32_t waited; /* enum node_waited: not to be handed out */
 	dtss_task_id task;
 	const char *actor;                      /* of one that goes on later */
 	const struct dtss_once *once;           /* NULL: each time anew */
 	const struct dtss_principal *principal; /* NULL: no restriction */
 	struct node_admission *admission;       /* while its tasks are looked up: access/admit.c */
-	struct node_event_filter *filter;       /* EVENTS: access/events.c */
+	struct node_event_filter *filter;       /* EVENTS: ops/events/filter.c */
 	const struct dtss_audit_entry *audit;   /* to record if the request changes something; NULL: nothing */
 	struct dtss_time begun;                 /* with it: when the engine was asked for it */
 	struct keep keep;
@@ -82,11 +82,11 @@ struct node_request {
 	uint8_t ran;                    /* 1: the old one had all that it waited for */
 	uint8_t known;                  /* 1: it had been retried before */
 	uint8_t follower;               /* 1: nobody asked, but it was skipped because of one that was retried */
-	uint8_t for_finals;             /* 1: its response goes to node_finals_answered() */
+	uint8_t for_finals;             /* 1: finals.c has made it */
 	uint8_t orders;                 /* 1: a part of a bulk retry that lets its dependencies go first; see many.c */
 	uint8_t all_indices;            /* 1: an array runs its succeeded indices again too */
 	uint8_t postponed;              /* 1: it has found such a dependency */
-	uint8_t internal;               /* 1: its response goes to node_needed_answered() */
+	uint8_t internal;               /* 1: needed.c or retention has made it */
 	struct record_links links;      /* of the task that is the answer, or was asked for */
 	struct node_list *list;         /* LIST, FIND: list.c */
 	struct node_list_ids *list_ids; /* FIND with IDs: list_ids.c */
@@ -103,13 +103,16 @@ struct node_request {
 	struct cell_call *call;              /* NULL unless it has asked for parts */
 	struct cell_part *part;              /* NULL unless it is such a part */
 	struct cell_result *result;          /* NULL: its response has no optional members */
+	struct node_request *adopted;        /* the part whose response is its own; NULL: none */
 	void *route;                         /* the state of its router */
 	uint32_t cell_flags;                 /* enum dtss_cell_flag */
+	uint32_t reads;                      /* 1: It is a part that changes nothing. */
 	uint32_t routable;                   /* 1: It comes from a client or another cell. */
 	/* EVENTS */
 	uint64_t watch_after;
 	uint32_t watch_limit;
 	int describe;
+	const struct dtss_event_info *infos; /* of the response, with describe */
 	/* LOG_READ */
 	struct dtss_log_chunk chunk;
 	struct node_steps *steps; /* NULL: it looks for none */
@@ -119,6 +122,8 @@ struct node_request {
 	size_t frame_len;         /* likewise */
 	struct answer_held *held; /* likewise: what the answer points to */
 	struct dtss_guest *guest; /* who asks over a link; NULL: this process */
+	size_t *guest_requests;   /* as in struct node_sender */
+	int is_release_2;         /* likewise; the parts of a routed request inherit it */
 };
 
 #endif

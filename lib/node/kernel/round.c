@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "node/cells/map.h"
 #include "node/kernel/node.h"
-#include "node/ops/deps/notice.h"
 
 uint64_t node_ns_after(struct dtss_time now, uint64_t ms)
 {
@@ -13,9 +11,8 @@ uint64_t node_ns_after(struct dtss_time now, uint64_t ms)
 void node_enter(struct dtss_node *n)
 {
 	DTSS_ASSERT(n != NULL);
-	if (n->linked.forked)
-		node_linked_forked(n);
-	n->linked.drained = 0;
+	if (n->client != NULL)
+		n->client->enter(n);
 	if (n->given == NULL)
 		return;
 	node_request_free(n, n->given);
@@ -62,11 +59,7 @@ static int node_tick(struct dtss_node *n, struct dtss_time now)
 			return 0;
 		}
 	}
-	i = 0;
-	if (node_schedules_any(&n->schedules))
-		i = node_notices_again(n, now);
-	if (i == 0 && node_schedules_any(&n->schedules) && !cell_is_removed(n))
-		i = node_schedules_run(n, now);
+	i = n->hooks->tick(n, now);
 	if (i < 0)
 		node_starve(n, now);
 	return i > 0 || dtss_sched_next_ns(n->sched) == 0; /* it has more to do at once */
@@ -81,36 +74,35 @@ static int node_append_waits(const struct dtss_node *n)
 /* Messages come before the tick: a report that is here already must not lose against its own lease. */
 int node_round(struct dtss_node *n, struct dtss_time now)
 {
-	int more;
+	int more, acted;
 
 	node_awake(n, now);
 	n->wall_offset = (uint64_t)now.wall_ns - now.mono_ns;
 	if (n->starved)
 		node_feed(n, now);
-	if (n->linked.wire != NULL)
-		return node_linked_round(n, now);
+	if (n->client != NULL)
+		return n->client->round(n, now);
+	n->again = 0;
 	more = node_renew(n, now);
 	more |= node_wake(n, now);
 	more |= node_cluster_round(n, now);
 	if (!node_append_waits(n))
 		more |= node_store_poll(n, now);
-	more |= node_local_pump(n, now);
+	if (n->agent != NULL)
+		more |= n->worker->pump(n, now);
 	more |= node_messages(n, now);
 	node_grace_round(n, now);
 	more |= node_tick(n, now);
-	node_retention(n, now);
-	node_prune(n, now);
-	more |= node_follow(n, now);
-	more |= node_cells_round(n, now);
-	more |= node_needed(n);
+	more |= n->hooks->work(n, now);
 	more |= node_commit(n, now);
 	more |= node_store_poll(n, now);
-	if (n->map != NULL)
-		more |= cell_map_round(n, now);
-	more |= node_actions(n, now);
-	more |= node_guests_tell(n);
-	node_trace_turn(n, now);
+	more |= n->hooks->stored(n, now);
+	more |= acted = node_actions(n, now);
+	if (n->server != NULL)
+		more |= n->server->round(n, acted);
+	if (n->trace.hooks != NULL)
+		n->trace.hooks->round(n, now);
 	more |= node_answers_release(n, now);
 	node_replies_release(n);
-	return more || n->calls.answered.head != NULL;
+	return more || n->again;
 }

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include "node/cells/map.h"
 #include "node/kernel/node.h"
 
 /* Resumes one deferred request, so that a step stays short. Returns 1 if there was one. */
@@ -14,6 +13,18 @@ static int node_step_later(struct dtss_node *n, struct dtss_time now)
 	return 1;
 }
 
+/* Hands answered parts to their requests, until one of them has done a step's worth of work. */
+static void node_step_parts(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_request *part;
+
+	while ((part = n->parts.head) != NULL) {
+		node_queue_remove(part);
+		if (part->whole->part_done(n, now, part))
+			return;
+	}
+}
+
 int dtss_node_step(struct dtss_node *node, struct dtss_time now)
 {
 	int i, more = 1;
@@ -22,7 +33,7 @@ int dtss_node_step(struct dtss_node *node, struct dtss_time now)
 		return DTSS_E_FORKED;
 	node_enter(node);
 	node_events_drop(node);
-	node_many(node, now);
+	node_step_parts(node, now);
 	for (i = 0; i < NODE_STEP_ROUNDS && more; i++) {
 		more = node_round(node, now);
 		if (i == 0) /* A deferred list waits for this round's tick. */
@@ -37,18 +48,13 @@ static int node_step_owed(const struct dtss_node *n)
 {
 	int asked;
 
-	if (n->linked.wire != NULL)
+	if (n->cfg.wire != NULL)
 		return 0;
 	asked = n->commit_serial != 0 || n->lead_serial != 0 || n->renew_serial != 0 || n->asked.head != NULL ||
-		n->follow.serial != 0 || n->prune.serial != 0 || node_retention_asked(n, 0) ||
+		n->hooks->awaits_store(n) ||
 		(n->cluster != NULL && (n->cluster->serial != 0 || n->cluster->standby.serial != 0));
 
 	return asked && n->store->ops->fd(n->store) < 0;
-}
-
-static uint64_t node_step_min(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
 }
 
 uint64_t node_due_ns(const struct dtss_node *node)
@@ -57,25 +63,14 @@ uint64_t node_due_ns(const struct dtss_node *node)
 
 	if (node->starved)
 		return node->fed_ns;
-	next = node_step_min(node->wake_ns, node_renew_next_ns(node));
-	next = node_step_min(next, node_retention_next_ns(node));
-	next = node_step_min(next, node_step_min(node_cluster_next_ns(node), node_prune_next_ns(node)));
-	if (node->calls.peers != NULL)
-		next = node_step_min(next, node_cells_next_ns(node));
-	if (node->linked.wire != NULL)
-		next = node_step_min(next, node_linked_next_ns(node));
-	if (node->sched != NULL && !node->quiet && !node->leaving) {
-		next = node_step_min(next, dtss_sched_next_ns(node->sched));
-		next = node_step_min(next, node_follow_next_ns(node));
-		if (!cell_is_removed(node))
-			next = node_step_min(next, node_schedules_next_ns(node));
-	}
-	if (node->map != NULL)
-		next = node_step_min(next, cell_map_next_ns(node));
-	if (node->local.agent != NULL)
-		next = node_step_min(next, dtss_agent_next_ns(node->local.agent));
-	if (node->local.progress_due_ns != 0)
-		next = node_step_min(next, node->local.progress_due_ns);
+	next = node_earlier(node->wake_ns, node_renew_next_ns(node));
+	next = node_earlier(next, node_earlier(node_cluster_next_ns(node), node->hooks->due_ns(node)));
+	if (node->client != NULL)
+		next = node_earlier(next, node->client->due_ns(node));
+	if (node->sched != NULL && !node->quiet && !node->leaving)
+		next = node_earlier(next, dtss_sched_next_ns(node->sched));
+	if (node->agent != NULL)
+		next = node_earlier(next, node->worker->due_ns(node));
 	return next;
 }
 
@@ -83,5 +78,5 @@ uint64_t dtss_node_next_ns(const struct dtss_node *node)
 {
 	if (!node_is_own(node))
 		return DTSS_NEVER;
-	return node->dirty || node->linked.forked || node_step_owed(node) ? 0 : node_due_ns(node);
+	return node->dirty || node->forked || node_step_owed(node) ? 0 : node_due_ns(node);
 }

@@ -15,6 +15,25 @@ int node_store_submit(struct dtss_node *n, struct dtss_store_op *op, uint64_t *r
 	return 0;
 }
 
+int node_store_try(struct dtss_node *n, struct node_request *r, struct dtss_store_op *op, node_resume *resume)
+{
+	const int rc = node_store_submit(n, op, &r->serial);
+
+	if (rc < 0)
+		return rc;
+	r->resume = resume;
+	node_queue_push(&n->asked, r);
+	return 0;
+}
+
+void node_store_ask(struct dtss_node *n, struct node_request *r, struct dtss_store_op *op, node_resume *resume)
+{
+	const int rc = node_store_try(n, r, op, resume);
+
+	if (rc < 0)
+		node_answer(n, r, rc, 0);
+}
+
 void node_store_refresh(struct dtss_node *n)
 {
 	struct dtss_store_info info;
@@ -25,8 +44,6 @@ void node_store_refresh(struct dtss_node *n)
 		return;
 	if (memcmp(info.identity, n->store_info.identity, DTSS_IDENTITY_LEN) != 0)
 		node_dismiss_guests(n); /* They learn the new identity when they connect again. */
-	if (n->guests.workers.count + n->guests.agents.count == 0)
-		memcpy(n->hash_key, info.identity, DTSS_IDENTITY_LEN);
 	n->store_info = info;
 }
 
@@ -60,19 +77,13 @@ static void node_store_done(struct dtss_node *n, struct dtss_time now, const str
 		n->resign_serial = 0;
 		return;
 	}
-	if (node_cluster_done(n, now, done) || node_prune_done(n, now, done))
+	if (node_cluster_done(n, now, done))
 		return;
-	if (node_retention_asked(n, done->token)) {
-		node_retention_done(n, now, done);
-		return;
-	}
-	if (n->follow.serial != 0 && done->token == n->follow.serial) {
-		node_follow_done(n, now, done);
-		return;
-	}
 	r = node_store_find(n, done->token);
-	if (r == NULL)
+	if (r == NULL) {
+		n->hooks->completion(n, now, done);
 		return;
+	}
 	node_queue_remove(r);
 	if (done->type == DTSS_STORE_LOG_APPEND && done->result == DTSS_E_EPOCH)
 		node_answer(n, r, DTSS_E_NOT_LEADER, 0); /* The next renewal or commit deposes the node. */

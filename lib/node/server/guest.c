@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/answer.h"
+#include "codec/forward.h"
 #include "core/driver.h"
-#include "node/access/access.h"
-#include "node/cells/relay.h"
-#include "node/kernel/node.h"
+#include "node/kernel/older.h"
+#include "node/server/guest.h"
 
 #define GUEST_ANSWER_MIN 512 /* most need no more room */
 
@@ -25,11 +25,17 @@ int dtss_guest_open(struct dtss_guest **ret_guest, struct dtss_node *node, const
 	DTSS_ASSERT(ret_guest != NULL && node != NULL && cfg != NULL);
 	if (!node_is_own(node))
 		return DTSS_E_FORKED;
-	if (node->linked.wire != NULL || size_import(&c, sizeof c, cfg) != 0 ||
+	if (node->cfg.wire != NULL || size_import(&c, sizeof c, cfg) != 0 ||
 	    (c.actor != NULL && strlen(c.actor) > DTSS_ACTOR_LEN_MAX) ||
 	    (c.principal != NULL && (c.peer != 0 || !access_is_valid(c.principal))))
 		return DTSS_E_INVALID;
-	if (node->guests.count - node->guests.agents.count >= DTSS_GUESTS_MAX)
+#ifdef DTSS_OMIT_ACCESS
+	if (c.principal != NULL)
+		return DTSS_E_UNSUPPORTED;
+#endif
+	if (c.peer != 0 && node->ops->cells == NULL)
+		return DTSS_E_UNSUPPORTED;
+	if (node->guests->count - node->guests->agents.count >= DTSS_GUESTS_MAX)
 		return DTSS_E_FULL;
 	guest = node->mem.alloc(node->mem.ctx, sizeof *guest);
 	if (guest == NULL)
@@ -42,17 +48,18 @@ int dtss_guest_open(struct dtss_guest **ret_guest, struct dtss_node *node, const
 		node->mem.release(node->mem.ctx, guest, sizeof *guest);
 		return DTSS_E_NOMEM;
 	}
+	node_server_attach(node);
 	guest->node = node;
 	guest->ctx = c.ctx;
 	guest->peer = c.peer != 0;
 	guest->actor = guest_text(node, c.actor);
 	link_stream_init(&guest->in, &node->mem);
 	link_stream_init(&guest->out, &node->mem);
-	guest->next = node->guests.list;
+	guest->next = node->guests->list;
 	if (guest->next != NULL)
 		guest->next->prev = guest;
-	node->guests.list = guest;
-	node->guests.count++;
+	node->guests->list = guest;
+	node->guests->count++;
 	*ret_guest = guest;
 	return 0;
 }
@@ -62,11 +69,11 @@ static void guest_free(struct dtss_guest *guest)
 {
 	struct dtss_node *n = guest->node;
 
-	DTSS_ASSERT(guest->closed && guest->asked == 0 && n->guests.count > 0);
-	*(guest->prev != NULL ? &guest->prev->next : &n->guests.list) = guest->next;
+	DTSS_ASSERT(guest->closed && guest->asked == 0 && n->guests->count > 0);
+	*(guest->prev != NULL ? &guest->prev->next : &n->guests->list) = guest->next;
 	if (guest->next != NULL)
 		guest->next->prev = guest->prev;
-	n->guests.count--;
+	n->guests->count--;
 	if (guest->actor != NULL)
 		n->mem.release(n->mem.ctx, guest->actor, strlen(guest->actor) + 1);
 	node_guest_assigns_fini(guest);
@@ -148,9 +155,9 @@ void dtss_guest_close(struct dtss_guest *guest, struct dtss_time now, uint32_t e
 	if ((end == DTSS_GUEST_GONE && !guest->agent) || guest->left)
 		guest_gone(n, now, guest);
 	node_guest_unname(guest);
-	guest_unready(&n->guests, guest);
-	if (guest->watches && n->guests.waiters != NULL)
-		cell_waiters_forget(n, guest);
+	guest_unready(n->guests, guest);
+	if (guest->watches && n->ops->cells != NULL)
+		n->ops->cells->waiters_forget(n, guest);
 	guest->closed = 1;
 	if (guest->asked == 0)
 		guest_free(guest);
@@ -160,21 +167,21 @@ void node_guests_close(struct dtss_node *n)
 {
 	struct dtss_guest *guest, *next;
 
-	for (guest = n->guests.list; guest != NULL; guest = next) {
+	for (guest = n->guests->list; guest != NULL; guest = next) {
 		next = guest->next;
 		DTSS_ASSERT(guest->asked == 0);
 		guest->closed = 1;
 		guest_free(guest);
 	}
-	map_fini(&n->guests.workers, &n->mem);
-	map_fini(&n->guests.agents, &n->mem);
+	map_fini(&n->guests->workers, &n->mem);
+	map_fini(&n->guests->agents, &n->mem);
 }
 
 /* ---- what waits for it ---- */
 
 void node_guest_ready(struct dtss_guest *guest)
 {
-	struct node_guests *g = &guest->node->guests;
+	struct node_guests *g = guest->node->guests;
 
 	if (guest->ready || guest->closed)
 		return;
@@ -189,11 +196,11 @@ void node_guest_ready(struct dtss_guest *guest)
 
 void *dtss_guest_next(struct dtss_node *node)
 {
-	struct dtss_guest *guest = node->guests.ready;
+	struct dtss_guest *guest = node->guests->ready;
 
 	if (guest == NULL || !node_is_own(node))
 		return NULL;
-	guest_unready(&node->guests, guest);
+	guest_unready(node->guests, guest);
 	return guest->ctx;
 }
 
@@ -216,13 +223,13 @@ void dtss_guest_written(struct dtss_guest *guest, size_t len)
 /* With the links of its tasks. */
 static int guest_put(struct dtss_node *n, struct dtss_guest *guest, struct node_request *r)
 {
-	size_t count = node_answer_tasks(r), len = 0, cap, i;
+	size_t count = answer_task_count(&r->answer), len = 0, cap, i;
 	struct dtss_task_links *links = keep_array(&r->keep, count, sizeof *links);
 	struct answer_held held = { .links = links };
 	uint8_t *room;
 
 	if (guest->release < 3 && r->answer.result == 0)
-		node_access_for_release_2(r);
+		node_older_response(r);
 	for (i = 0; i < count && links != NULL; i++) {
 		links[i].size = sizeof links[i];
 		if (node_answer_links(n, r, i, &links[i]) < 0)
@@ -247,21 +254,38 @@ static int guest_put(struct dtss_node *n, struct dtss_guest *guest, struct node_
 	return 0;
 }
 
-void node_guest_answer(struct dtss_node *n, struct node_request *r)
+static void guest_deliver(struct dtss_node *n, struct node_request *r)
 {
 	struct dtss_guest *guest = r->guest;
 
 	if (r->answer.result == DTSS_E_DENIED && !guest->peer) /* The entry cell reports a denial. */
-		node_audit_denied(guest, &r->answer.problem);
+		node_audit_denied(guest->node, guest->principal, guest->actor, &r->answer.problem);
 	if (!guest->closed && !guest->broken) {
 		if (n->cells != NULL && guest->watches && r->answer.type == DTSS_REQUEST_GET)
-			cell_waiters_note(n, r);
+			n->ops->cells->waiters_note(n, r);
 		guest->broken = guest_put(n, guest, r) != 0;
 		node_guest_ready(guest);
 	}
 	node_request_free(n, r);
 	if (guest->closed && guest->asked == 0)
 		guest_free(guest);
+}
+
+struct node_sender node_guest_sender(struct dtss_guest *guest, const struct request_origin *origin)
+{
+	const int is_release_2 = origin != NULL ? (origin->flags & FORWARD_RELEASE_2) != 0 : guest->release < 3;
+
+	return (struct node_sender){ guest, &guest->asked, guest_deliver, origin, is_release_2 };
+}
+
+struct node_request *node_guest_request_new(struct dtss_guest *guest, uint64_t token, uint32_t type)
+{
+	const struct node_sender sender = node_guest_sender(guest, NULL);
+	struct node_request *r = node_request_new(guest->node, token, type);
+
+	if (r != NULL)
+		node_request_from(r, &sender);
+	return r;
 }
 
 int node_guest_send(struct dtss_guest *guest, const struct dtss_message *message)
@@ -280,20 +304,4 @@ int node_guest_send(struct dtss_guest *guest, const struct dtss_message *message
 	link_stream_added(&guest->out, len);
 	node_guest_ready(guest);
 	return 0;
-}
-
-void node_guests_recall(struct dtss_node *n)
-{
-	struct dtss_message recall;
-	struct dtss_guest *guest;
-
-	memset(&recall, 0, sizeof recall);
-	recall.size = sizeof recall;
-	recall.type = DTSS_MESSAGE_ANSWER;
-	recall.u.answer.result = DTSS_E_AGAIN;
-	for (guest = n->guests.list; guest != NULL; guest = guest->next) {
-		recall.u.answer.incarnation = guest->incarnation;
-		if (guest->incarnation != 0 && !guest->broken)
-			(void)node_guest_send(guest, &recall); /* Without it the worker has its lease. */
-	}
 }

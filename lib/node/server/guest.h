@@ -7,8 +7,7 @@
 #include "base/map.h"
 #include "link/hello.h"
 #include "link/stream.h"
-#include "node/kernel/keep.h"
-#include "node/kernel/queue.h"
+#include "node/access/access.h"
 
 /*
  * Programs that are linked to this node. Their requests are begun and answered like those of this process, and their workers
@@ -18,7 +17,6 @@
  *                     ├─ a request ──► node_request_begin() ─ ─ ─►  │
  *                     └─ heartbeats ─► message.c ─ ─ ─ ─ ─ ─ ─ ─ ─► ┘
  */
-struct node_request;
 
 /* Assignments and stops that are not yet in a guest's out, by growing fence: see guest_assign.c. */
 struct guest_assigns {
@@ -67,14 +65,11 @@ struct node_guests {
 	struct dtss_guest *list;
 	struct dtss_guest *ready;
 	struct dtss_guest *ready_last;
-	struct node_queue watchers;     /* requests for what has not happened yet */
-	struct node_queue awaits;       /* cells/await.c */
-	struct node_queue relays;       /* cells/relay.c: before dtss_node_relayed() */
-	struct node_queue relays_taken; /* and after it */
-	struct node_waiters *waiters;   /* cells/waiters.c; or NULL */
-	struct map workers;             /* those that were welcomed, by the names of their workers */
-	struct map agents;              /* by name and incarnation */
-	struct dtss_guest *routed;      /* the program that got the last message, and mostly gets the next; or NULL */
+	struct node_queue watchers; /* requests for what has not happened yet */
+	struct map workers;         /* those that were welcomed, by the names of their workers */
+	struct map agents;          /* by name and incarnation */
+	struct dtss_guest *routed;  /* the program that got the last message, and mostly gets the next; or NULL */
+	uint8_t hash_key[DTSS_IDENTITY_LEN]; /* for both maps: the identity of the store when they were last empty */
 	size_t count;
 	uint64_t number; /* of the last that was told who it is */
 };
@@ -92,8 +87,6 @@ void node_guest_program_heard(struct dtss_guest *guest, struct dtss_heartbeat *h
 int node_guest_agent_heard(struct dtss_guest *guest, const struct dtss_heartbeat *hb);
 /* A heartbeat came by any way: the agent's link is given up if it has only brought older ones. */
 void node_guest_agent_moved(struct dtss_node *n, const struct dtss_heartbeat *hb);
-/* Asks every linked worker, agent or program, for a heartbeat now. */
-void node_guests_recall(struct dtss_node *n);
 /* The guest that a message for a worker is meant for. NULL: it is for the transport. */
 struct dtss_guest *node_guest_route(struct dtss_node *n, const char *worker, const struct dtss_message *message);
 /* As of a transport. */
@@ -102,12 +95,14 @@ int node_guest_assign(struct dtss_guest *guest, const struct dtss_message *messa
 int node_guest_stop(struct dtss_guest *guest, const struct dtss_message *message);   /* likewise, for a STOP */
 /* Queued assignments go into its out while that is short. */
 void node_guest_assigns_flush(struct dtss_guest *guest);
-void node_guests_flush(struct dtss_node *n); /* likewise for all, when the engine has no further action */
 void node_guest_assigns_fini(struct dtss_guest *guest);
-/* A request of a guest is answered, and is freed. */
-void node_guest_answer(struct dtss_node *n, struct node_request *r);
+/* Describes the guest as the sender of a request. origin is NULL unless another cell has forwarded it. */
+struct node_sender node_guest_sender(struct dtss_guest *guest, const struct request_origin *origin);
+struct node_request *node_guest_request_new(struct dtss_guest *guest, uint64_t token,
+					    uint32_t type); /* NULL: no memory */
 int node_guest_watch(struct dtss_guest *guest, const uint8_t *frame, size_t len);
-int node_guests_tell(struct dtss_node *n);   /* who watches gets to know what is new */
-void node_guests_close(struct dtss_node *n); /* none is left */
+int node_guests_tell(struct dtss_node *n);    /* who watches gets to know what is new */
+void node_guests_close(struct dtss_node *n);  /* none is left */
+void node_server_attach(struct dtss_node *n); /* hooks.c: installs n->server */
 
 #endif

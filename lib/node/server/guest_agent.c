@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/kernel/node.h"
+#include "node/server/guest.h"
 
 /*
  * An agent brings its own name and incarnation, so its link begins with a heartbeat instead of HELLO, and the engine decides
@@ -25,9 +25,9 @@ static struct dtss_guest *guest_agent_find(const struct dtss_node *n, const char
 {
 	const struct agent_key key = { name, incarnation };
 
-	if (n->guests.agents.count == 0)
+	if (n->guests->agents.count == 0)
 		return NULL;
-	return map_find(&n->guests.agents, node_guest_hash(n, name), guest_agent_is, &key);
+	return map_find(&n->guests->agents, node_guest_hash(n, name), guest_agent_is, &key);
 }
 
 void node_guest_agent_moved(struct dtss_node *n, const struct dtss_heartbeat *hb)
@@ -49,17 +49,17 @@ static int guest_agent_enter(struct dtss_guest *guest, const struct dtss_heartbe
 	DTSS_ASSERT(guest->client[0] == '\0' && guest->worker[0] == '\0');
 	if (len == 0 || len > DTSS_NAME_LEN_MAX || hb->kind != DTSS_WORKER_AGENT)
 		return DTSS_E_CORRUPT;
-	if (map_reserve(&n->guests.agents, &n->mem, 1) < 0)
+	if (map_reserve(&n->guests->agents, &n->mem, 1) < 0)
 		return DTSS_E_NOMEM;
 	node_guest_agent_moved(n, hb);
 	if (guest_agent_find(n, hb->name, hb->incarnation) != NULL)
 		return DTSS_E_STALE; /* The agent gave this link up before its first heartbeat arrived. */
-	if (n->guests.agents.count >= DTSS_GUESTS_MAX)
+	if (n->guests->agents.count >= DTSS_GUESTS_MAX)
 		return DTSS_E_FULL;
 	memcpy(guest->worker, hb->name, len + 1);
 	guest->incarnation = hb->incarnation;
 	guest->agent = 1;
-	map_insert(&n->guests.agents, node_guest_hash(n, guest->worker), guest);
+	map_insert(&n->guests->agents, node_guest_hash(n, guest->worker), guest);
 	return 0;
 }
 
@@ -81,11 +81,11 @@ struct dtss_guest *node_guest_route(struct dtss_node *n, const char *worker, con
 			       message->type == DTSS_MESSAGE_ASSIGN ? message->u.assign.incarnation :
 								      message->u.stop.incarnation;
 	const struct agent_key key = { worker, incarnation };
-	struct dtss_guest *program = n->guests.routed;
+	struct dtss_guest *program = n->guests->routed;
 
 	if (program != NULL && guest_agent_is(program, &key))
 		return program;
-	program = n->guests.routed = node_guest_find(n, worker);
+	program = n->guests->routed = node_guest_find(n, worker);
 	if (program != NULL && program->incarnation == incarnation)
 		return program;
 	return guest_agent_find(n, worker, incarnation);

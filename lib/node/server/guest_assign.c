@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "node/kernel/node.h"
+#include "node/server/guest.h"
 
 /*
  * A worker rejects an assignment that a newer one has overtaken, so a link carries them by growing fence and loses none. They
@@ -94,14 +94,6 @@ void node_guest_assigns_flush(struct dtss_guest *guest)
 		guest_assign_remove(guest, &guest->assigns.first);
 		node_guest_ready(guest);
 	}
-}
-
-void node_guests_flush(struct dtss_node *n)
-{
-	struct dtss_guest *guest;
-
-	for (guest = n->guests.ready; guest != NULL; guest = guest->next_ready)
-		node_guest_assigns_flush(guest);
 }
 
 void node_guest_assigns_fini(struct dtss_guest *guest)

@@ -2,20 +2,17 @@
 #include <string.h>
 #include "codec/request.h"
 #include "codec/wire.h"
-#include "node/access/access.h"
-#include "node/kernel/node.h"
+#include "node/server/guest.h"
 
 /* What a guest sends. */
 
 /* What cannot be begun is answered at once. */
 static int guest_refuse(struct dtss_guest *guest, uint64_t token, uint32_t type, int error)
 {
-	struct node_request *r = node_request_new(guest->node, token, type);
+	struct node_request *r = node_guest_request_new(guest, token, type);
 
 	if (r == NULL)
 		return DTSS_E_NOMEM;
-	r->guest = guest;
-	guest->asked++;
 	node_answer(guest->node, r, error, 0);
 	return 0;
 }
@@ -25,6 +22,7 @@ static int guest_request(struct dtss_guest *guest, struct dtss_time now, const u
 	struct dtss_node *n = guest->node;
 	struct dtss_request *request = NULL;
 	const struct request_origin *origin;
+	struct node_sender sender;
 	uint64_t token;
 	uint32_t type;
 	int rc = request_decode(frame, len, &n->mem, &request);
@@ -36,6 +34,7 @@ static int guest_request(struct dtss_guest *guest, struct dtss_time now, const u
 		return guest_refuse(guest, token, type, rc);
 	}
 	origin = request_origin(request);
+	sender = node_guest_sender(guest, origin);
 	if (origin == NULL) {
 		request->actor = guest->actor; /* Only another cell speaks for others. */
 		request->principal = guest->principal;
@@ -45,7 +44,7 @@ static int guest_request(struct dtss_guest *guest, struct dtss_time now, const u
 	else if (origin != NULL && request->principal != NULL && !access_is_valid(request->principal))
 		rc = DTSS_E_INVALID;
 	else
-		rc = node_request(n, now, request, guest, origin);
+		rc = node_request(n, now, request, &sender);
 	if (rc != 0)
 		rc = guest_refuse(guest, request->token, request->type, rc);
 	request_free(request, &n->mem);
@@ -76,7 +75,7 @@ static int guest_heartbeat(struct dtss_guest *guest, struct dtss_time now, struc
 	struct dtss_node *n = guest->node;
 	int rc;
 
-	if (node_is_other_cell(n, message->u.heartbeat.identity))
+	if (n->map != NULL && n->ops->cells->is_other(n, message->u.heartbeat.identity))
 		return DTSS_E_NOT_LEADER; /* A response would make the worker give up its attempts and join this cell. */
 	rc = guest->client[0] == '\0' ? node_guest_agent_heard(guest, hb) : 0;
 	if (rc != 0 || n->sched == NULL)
@@ -101,7 +100,7 @@ static int guest_heartbeat_checked(struct dtss_guest *guest, struct dtss_time no
 		message.u.heartbeat.heartbeat.name = guest->worker;
 	rc = dtss_node_authorize_heartbeat(guest->node, guest->principal, &message, &room, &problem);
 	if (rc == DTSS_E_DENIED)
-		node_audit_denied(guest, &problem);
+		node_audit_denied(guest->node, guest->principal, guest->actor, &problem);
 	return rc < 0 ? guest_denied(guest, &message.u.heartbeat.heartbeat, rc) : guest_heartbeat(guest, now, &message);
 }
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/wire.h"
-#include "node/access/access.h"
-#include "node/cells/relay.h"
-#include "node/kernel/node.h"
+#include "node/ops/events/events.h"
+#include "node/server/guest.h"
 
 /*
  * Guests that want to hear what happens. Each asks for what came after an event, and is answered when there is something: so
@@ -19,11 +18,9 @@ int node_guest_watch(struct dtss_guest *guest, const uint8_t *frame, size_t len)
 
 	if (rc < 0)
 		return rc;
-	r = node_request_new(n, token, DTSS_REQUEST_EVENTS);
+	r = node_guest_request_new(guest, token, DTSS_REQUEST_EVENTS);
 	if (r == NULL)
 		return DTSS_E_NOMEM;
-	r->guest = guest;
-	guest->asked++;
 	r->principal = guest->principal;
 	if (r->principal != NULL && node_access_role(n, r))
 		return 0;
@@ -37,7 +34,7 @@ int node_guest_watch(struct dtss_guest *guest, const uint8_t *frame, size_t len)
 		return 0;
 	}
 	r->watch_after = after;
-	node_queue_push(&n->guests.watchers, r);
+	node_queue_push(&n->guests->watchers, r);
 	return 0;
 }
 
@@ -64,13 +61,13 @@ static int guest_recent(struct dtss_node *n, struct node_request *r)
 
 int node_guests_tell(struct dtss_node *n)
 {
-	struct dtss_request request;
+	const struct cell_hooks *cells = n->ops->cells;
 	struct node_request *r, *next;
 	int count = 0;
 
-	for (r = n->guests.watchers.head; r != NULL; r = next) {
+	for (r = n->guests->watchers.head; r != NULL; r = next) {
 		next = r->next;
-		if (cell_waiters_tell(n, r)) {
+		if (cells != NULL && cells->waiters_tell(n, r)) {
 			count++;
 			continue;
 		}
@@ -79,12 +76,10 @@ int node_guests_tell(struct dtss_node *n)
 		node_queue_remove(r);
 		count++;
 		if (r->guest->closed || guest_recent(n, r)) {
-			node_access_events(n, r);
+			node_events_answer(n, r);
 			continue;
 		}
-		request.u.events.after = r->watch_after;
-		request.u.events.limit = 0;
-		node_watch_begin(n, r, &request);
+		node_events_read(n, r, r->watch_after, 0);
 	}
-	return cell_await_round(n) || count > 0;
+	return (cells != NULL && cells->await_round(n)) || count > 0;
 }

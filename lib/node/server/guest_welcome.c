@@ -4,9 +4,7 @@
 #include "codec/wire.h"
 #include "core/driver.h"
 #include "base/hash.h"
-#include "node/access/access.h"
-#include "node/cells/map.h"
-#include "node/kernel/node.h"
+#include "node/server/guest.h"
 
 /* Who a guest is, and under which name its worker is known: of two programs that run the same code no two have one name. */
 
@@ -17,21 +15,23 @@ static int guest_is_named(const void *item, const void *name)
 
 uint64_t node_guest_hash(const struct dtss_node *n, const char *worker)
 {
-	const uint8_t *identity = n->hash_key; /* which nobody can choose */
+	uint8_t *identity = n->guests->hash_key; /* which nobody can choose */
 
+	if (n->guests->workers.count + n->guests->agents.count == 0)
+		memcpy(identity, n->store_info.identity, DTSS_IDENTITY_LEN);
 	return hash_bytes(wire_load64(identity), wire_load64(identity + 8), worker, strlen(worker));
 }
 
 struct dtss_guest *node_guest_find(const struct dtss_node *n, const char *worker)
 {
-	return n->guests.workers.count > 0 ?
-		       map_find(&n->guests.workers, node_guest_hash(n, worker), guest_is_named, worker) :
+	return n->guests->workers.count > 0 ?
+		       map_find(&n->guests->workers, node_guest_hash(n, worker), guest_is_named, worker) :
 		       NULL;
 }
 
 void node_guest_unname(struct dtss_guest *guest)
 {
-	struct node_guests *g = &guest->node->guests;
+	struct node_guests *g = guest->node->guests;
 
 	if (guest->worker[0] != '\0')
 		map_remove(guest->agent ? &g->agents : &g->workers, node_guest_hash(guest->node, guest->worker), guest);
@@ -99,7 +99,7 @@ static void guest_client(struct dtss_node *n, char *ret_client)
 	if (n->sched_cfg.cell != 0)
 		(void)snprintf(cell, sizeof cell, "%x.", (unsigned)(n->sched_cfg.cell % DTSS_CELLS_MAX));
 	(void)snprintf(ret_client, LINK_CLIENT_MAX + 1, "%s%llx.%llx", cell, (unsigned long long)n->epoch,
-		       (unsigned long long)++n->guests.number);
+		       (unsigned long long)++n->guests->number);
 }
 
 /* Returns 1 if no other program has the name. An old link of the same program, whose end nobody has noticed yet, loses it. */
@@ -163,7 +163,7 @@ void node_guest_program_heard(struct dtss_guest *guest, struct dtss_heartbeat *h
 		return;
 	node_guest_unname(guest);
 	memcpy(guest->worker, alias, strlen(alias) + 1);
-	map_insert(&n->guests.workers, node_guest_hash(n, guest->worker), guest);
+	map_insert(&n->guests->workers, node_guest_hash(n, guest->worker), guest);
 }
 
 static uint64_t guest_incarnation(struct dtss_node *n, struct dtss_time now, const char *worker)
@@ -179,33 +179,12 @@ static uint64_t guest_incarnation(struct dtss_node *n, struct dtss_time now, con
 
 static int guest_deny(const struct dtss_guest *guest, const char *field, const char *expected)
 {
-	node_audit_denied(guest, &(struct dtss_problem){ field, expected, 0 });
+	node_audit_denied(guest->node, guest->principal, guest->actor, &(struct dtss_problem){ field, expected, 0 });
 	return DTSS_E_DENIED;
 }
 
-/* A load balancer may lead a program to any cell, but its attempts and its idempotency keys are in the one that named it. */
-static int guest_is_astray(const struct dtss_guest *guest, const struct link_hello *hello)
-{
-	const struct dtss_node *n = guest->node;
-	const struct cell_map *map = n->sched != NULL ? cell_map(n) : NULL;
-	const uint32_t cell = link_client_cell(hello->client);
-
-	return map != NULL && !guest->peer && hello->client[0] != '\0' && cell != n->sched_cfg.cell &&
-	       (cell_map_find(map, cell) != NULL || cell_map_removed(map, cell));
-}
-
-static void guest_turn_away(const struct dtss_node *n, const struct link_hello *hello, struct link_welcome *welcome)
-{
-	const struct cell_entry *own = cell_map_find(cell_map(n), link_client_cell(hello->client));
-
-	welcome->store = LINK_OTHER_CELL;
-	memset(welcome->identity, 0, sizeof welcome->identity);
-	if (own != NULL)
-		memcpy(welcome->identity, own->identity, sizeof welcome->identity);
-}
-
 /* 0, or why it cannot be welcomed now. */
-static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello)
+static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello, struct link_welcome *welcome)
 {
 	struct dtss_node *n = guest->node;
 
@@ -213,9 +192,9 @@ static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello)
 		return guest_deny(guest, "principal", "the client has no valid token");
 	if (n->sched == NULL)
 		return n->state == DTSS_NODE_FAILED ? n->error : DTSS_E_NOT_LEADER;
-	if (guest_is_astray(guest, hello))
+	if (n->map != NULL && !guest->peer && n->ops->cells->turns_away(n, hello, welcome))
 		return DTSS_E_NOT_LEADER;
-	if (map_reserve(&n->guests.workers, &n->mem, 1) < 0)
+	if (map_reserve(&n->guests->workers, &n->mem, 1) < 0)
 		return DTSS_E_NOMEM;
 	if (guest_is_confined(guest) && hello->again &&
 	    !access_has_name(guest->principal, hello->worker, strlen(hello->worker)))
@@ -227,7 +206,7 @@ static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello)
 	else if (guest_name_again(guest, hello) < 0)
 		return DTSS_E_STALE;
 	guest->release = hello->release;
-	map_insert(&n->guests.workers, node_guest_hash(n, guest->worker), guest);
+	map_insert(&n->guests->workers, node_guest_hash(n, guest->worker), guest);
 	if (hello->client[0] != '\0')
 		memcpy(guest->client, hello->client, strlen(hello->client) + 1);
 	else
@@ -249,19 +228,17 @@ int node_guest_welcome(struct dtss_guest *guest, struct dtss_time now, const uin
 	if (guest->client[0] != '\0' || guest->agent)
 		return DTSS_E_CORRUPT; /* It has said who it is. */
 	memset(&welcome, 0, sizeof welcome);
-	welcome.result = rc < 0 ? rc : guest_enter(guest, &hello);
 	welcome.release = DTSS_RELEASE;
 	welcome.durability = n->store_info.durability;
 	memcpy(welcome.identity, n->store_info.identity, sizeof welcome.identity);
 	welcome.epoch = n->epoch;
-	welcome.incarnation = welcome.result == 0 ? guest_incarnation(n, now, guest->worker) : 0;
 	welcome.heartbeat_ms = config_heartbeat_ms(&n->sched_cfg);
 	welcome.kill_grace_ms = config_kill_grace_ms(&n->sched_cfg);
 	welcome.client = guest->client;
 	welcome.worker = guest->worker;
 	welcome.store = n->store->ops->name;
-	if (welcome.result == DTSS_E_NOT_LEADER && guest_is_astray(guest, &hello))
-		guest_turn_away(n, &hello, &welcome);
+	welcome.result = rc < 0 ? rc : guest_enter(guest, &hello, &welcome);
+	welcome.incarnation = welcome.result == 0 ? guest_incarnation(n, now, guest->worker) : 0;
 	size = link_welcome_encode(&welcome, NULL, 0);
 	room = link_stream_room(&guest->out, size, &cap);
 	if (room == NULL)

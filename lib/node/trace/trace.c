@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "core/driver.h"
-#include "node/kernel/node.h"
+#include "node/trace/recorder.h"
 #include "codec/trace.h"
 
 #define NODE_TRACE_AGAIN_MS_MIN 1000 /* after an error, then twice as long each time */
@@ -10,7 +10,7 @@
 
 static int trace_room(struct dtss_node *n, size_t size)
 {
-	struct node_trace *t = &n->trace;
+	struct node_recorder *t = n->recorder;
 	size_t cap = t->cap != 0 ? t->cap : 4096;
 	uint8_t *buf;
 
@@ -28,15 +28,14 @@ static int trace_room(struct dtss_node *n, size_t size)
 	return 0;
 }
 
-void node_trace_fail(struct dtss_node *n, struct dtss_time now, int error)
+static void recorder_fail(struct dtss_node *n, struct dtss_time now, int error)
 {
-	struct node_trace *t = &n->trace;
+	struct node_recorder *t = n->recorder;
 
-	DTSS_ASSERT(error < 0 && t->sink != NULL);
-	t->on = 0;
+	DTSS_ASSERT(error < 0);
+	n->trace.on = 0;
 	t->full = 0;
-	t->calls = 0;
-	t->error = error;
+	n->trace.error = error;
 	t->again_ms = t->again_ms == 0 ? NODE_TRACE_AGAIN_MS_MIN : t->again_ms * 2;
 	if (t->again_ms > NODE_TRACE_AGAIN_MS_MAX)
 		t->again_ms = NODE_TRACE_AGAIN_MS_MAX;
@@ -45,27 +44,29 @@ void node_trace_fail(struct dtss_node *n, struct dtss_time now, int error)
 
 static void trace_write(struct dtss_node *n, const void *frame, size_t len)
 {
-	struct node_trace *t = &n->trace;
-	int rc = t->sink->ops->write(t->sink, frame, len);
+	struct node_recorder *t = n->recorder;
+	int rc = n->cfg.trace->ops->write(n->cfg.trace, frame, len);
 
 	t->bytes += len;
 	if (rc < 0)
-		node_trace_fail(n, t->now, rc);
+		recorder_fail(n, n->trace.now, rc);
 	else if (rc > 0 && t->snapshot_bytes > 0 && t->bytes / NODE_TRACE_SHARE >= t->snapshot_bytes)
 		t->full = 1;
 }
 
-int node_trace_call(struct dtss_node *n, struct wire_out *out, uint32_t kind, uint32_t flags, struct dtss_time now,
-		    int result, size_t bytes)
+static int recorder_call(struct dtss_node *n, struct wire_out *out, uint32_t kind, uint32_t flags, struct dtss_time now,
+			 int result, size_t bytes)
 {
-	struct node_trace *t = &n->trace;
+	struct node_recorder *t = n->recorder;
 
-	if (!t->on)
+	if (kind == TRACE_TICK && t->broken != snapshot_broken(n->sched))
+		recorder_fail(n, now, DTSS_E_NOMEM); /* The next segment begins with the result of that tick. */
+	if (!n->trace.on)
 		return 0;
 	DTSS_ASSERT(n->sched != NULL);
-	t->now = now;
+	n->trace.now = now;
 	if (trace_room(n, WIRE_HEADER + TRACE_PREFIX_BYTES + bytes + TRACE_NEWS_BYTES) < 0) {
-		node_trace_fail(n, now, DTSS_E_NOMEM);
+		recorder_fail(n, now, DTSS_E_NOMEM);
 		return 0;
 	}
 	wire_begin(out, t->buf, t->cap, WIRE_TRACE + kind, flags);
@@ -76,15 +77,15 @@ int node_trace_call(struct dtss_node *n, struct wire_out *out, uint32_t kind, ui
 	return 1;
 }
 
-void node_trace_done(struct dtss_node *n, struct wire_out *out)
+static void recorder_done(struct dtss_node *n, struct wire_out *out)
 {
 	size_t len;
 
 	if (wire_kind(out->buf) >= WIRE_TRACE + TRACE_NEWS)
 		wire_put_news(out, WIRE_NEWS_KIND);
 	len = wire_end(out);
-	DTSS_ASSERT(len <= n->trace.cap);
-	trace_write(n, n->trace.buf, len);
+	DTSS_ASSERT(len <= n->recorder->cap);
+	trace_write(n, n->recorder->buf, len);
 }
 
 static void trace_head(struct dtss_node *n, struct dtss_time now, uint32_t flags)
@@ -95,10 +96,10 @@ static void trace_head(struct dtss_node *n, struct dtss_time now, uint32_t flags
 
 	config_defaults(&cfg);
 	if (trace_room(n, 256 + strlen(version)) < 0) {
-		node_trace_fail(n, now, DTSS_E_NOMEM);
+		recorder_fail(n, now, DTSS_E_NOMEM);
 		return;
 	}
-	wire_begin(&out, n->trace.buf, n->trace.cap, WIRE_TRACE + TRACE_HEAD, flags);
+	wire_begin(&out, n->recorder->buf, n->recorder->cap, WIRE_TRACE + TRACE_HEAD, flags);
 	wire_put_bytes(&out, TRACE_MAGIC, TRACE_MAGIC_LEN);
 	wire_put64(&out, snapshot_seq(n->sched));
 	wire_put64(&out, now.mono_ns);
@@ -106,7 +107,7 @@ static void trace_head(struct dtss_node *n, struct dtss_time now, uint32_t flags
 	trace_put_config(&out, &cfg);
 	wire_put_string(&out, version);
 	trace_put_config_news(&out, &cfg);
-	node_trace_done(n, &out);
+	recorder_done(n, &out);
 }
 
 static void trace_snapshot(struct dtss_node *n, struct dtss_time now)
@@ -122,94 +123,87 @@ static void trace_snapshot(struct dtss_node *n, struct dtss_time now)
 		trace_write(n, piece, len);
 	DTSS_ASSERT(rc != DTSS_E_STATE);
 	if (rc < 0)
-		node_trace_fail(n, now, rc);
+		recorder_fail(n, now, rc);
 }
 
 static void trace_mark(struct dtss_node *n, struct dtss_time now)
 {
 	struct wire_out out;
 
-	if (!node_trace_call(n, &out, TRACE_MARK, 0, now, 0, 8))
+	if (!recorder_call(n, &out, TRACE_MARK, 0, now, 0, 8))
 		return;
 	wire_put64(&out, dtss_sched_digest_all(n->sched));
-	node_trace_done(n, &out);
+	recorder_done(n, &out);
 }
 
-void node_trace_begin(struct dtss_node *n, struct dtss_time now)
+static void recorder_begin(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_trace *t = &n->trace;
-	uint32_t flags = (t->on ? TRACE_CONTINUES : 0) | TRACE_LINKED | RULES_CURRENT << TRACE_RULES_SHIFT;
+	struct node_recorder *t = n->recorder;
+	uint32_t flags = (n->trace.on ? TRACE_CONTINUES : 0) | TRACE_LINKED | RULES_CURRENT << TRACE_RULES_SHIFT;
 	int rc;
 
 	DTSS_ASSERT(n->sched != NULL && snapshot_quiet(n->sched));
-	if (t->on)
+	if (n->trace.on)
 		trace_mark(n, now);
-	rc = t->sink->ops->begin(t->sink);
-	t->now = now;
-	t->on = 1;
+	rc = n->cfg.trace->ops->begin(n->cfg.trace);
+	n->trace.now = now;
+	n->trace.on = 1;
 	t->full = 0;
 	t->bytes = 0;
 	t->snapshot_bytes = 0;
 	t->broken = snapshot_broken(n->sched);
 	if (rc < 0)
-		node_trace_fail(n, now, rc);
-	if (t->on)
+		recorder_fail(n, now, rc);
+	if (n->trace.on)
 		trace_head(n, now, flags);
-	if (t->on)
+	if (n->trace.on)
 		trace_snapshot(n, now);
-	if (t->on && snapshot_leads(n->sched))
+	if (n->trace.on && snapshot_leads(n->sched))
 		trace_mark(n, now);
-	if (!t->on)
+	if (!n->trace.on)
 		return;
-	t->error = 0;
+	n->trace.error = 0;
 	t->again_ms = 0;
 	t->snapshot_bytes = t->bytes;
 	t->bytes = 0;
 }
 
 /* Only what settled down is worth a snapshot: while the store has trouble, the engine is made anew again and again. */
-void node_trace_turn(struct dtss_node *n, struct dtss_time now)
+static void recorder_turn(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_trace *t = &n->trace;
+	struct node_recorder *t = n->recorder;
 
-	if (t->sink == NULL || n->sched == NULL || (t->on && !t->full))
+	if (n->sched == NULL || (n->trace.on && !t->full))
 		return;
 	if (n->state != DTSS_NODE_LEADING || n->backoff_ms != 0 || now.mono_ns < t->again_ns)
 		return;
 	if (n->commit_serial == 0 && snapshot_quiet(n->sched))
-		node_trace_begin(n, now);
+		recorder_begin(n, now);
 }
 
-void node_trace_end(struct dtss_node *n)
+static void recorder_flush(struct dtss_node *n, struct dtss_time now)
 {
-	if (n->trace.on)
-		trace_mark(n, n->trace.now);
-	node_trace_flush(n, n->trace.now);
-	n->trace.on = 0;
-	n->trace.full = 0;
-	n->trace.calls = 0;
-}
-
-void node_trace_flush(struct dtss_node *n, struct dtss_time now)
-{
-	struct node_trace *t = &n->trace;
 	int rc;
 
-	if (!t->on)
+	if (!n->trace.on)
 		return;
-	rc = t->sink->ops->flush(t->sink);
+	rc = n->cfg.trace->ops->flush(n->cfg.trace);
 	if (rc < 0)
-		node_trace_fail(n, now, rc);
+		recorder_fail(n, now, rc);
 }
 
-void node_trace_close(struct dtss_node *n)
+static void recorder_end(struct dtss_node *n)
 {
-	struct node_trace *t = &n->trace;
+	trace_mark(n, n->trace.now);
+	recorder_flush(n, n->trace.now);
+	n->trace.on = 0;
+	n->recorder->full = 0;
+}
 
-	if (t->buf != NULL)
-		n->mem.release(n->mem.ctx, t->buf, t->cap);
-	if (t->sink != NULL)
-		t->sink->ops->close(t->sink);
-	t->buf = NULL;
-	t->sink = NULL;
+void node_trace_attach(struct dtss_node *n)
+{
+	static const struct trace_hooks hooks = { recorder_begin, recorder_call, recorder_done, recorder_fail,
+						  recorder_flush, recorder_turn, recorder_end };
+
+	n->trace.hooks = &hooks;
 }

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "codec/control.h"
-#include "node/kernel/node.h"
+#include "node/worker/local.h"
 
 /* A scheduler before 0.3 would ignore retry control, so the attempt fails with an explanation instead. */
 static void node_finish_control(const struct dtss_node *n, const struct node_taken *taken, struct dtss_outcome *outcome,
@@ -12,7 +12,7 @@ static void node_finish_control(const struct dtss_node *n, const struct node_tak
 
 	if (control == DTSS_CONTROL_SNOOZE && taken->stored)
 		outcome->err |= CONTROL_STORED;
-	if (control == DTSS_CONTROL_NONE || n->linked.wire == NULL || n->linked.release >= 3)
+	if (control == DTSS_CONTROL_NONE || n->linked->wire == NULL || n->linked->release >= 3)
 		return;
 	(void)snprintf(detail, cap, "retry control needs a scheduler of release 0.3 or later%s%s",
 		       outcome->detail != NULL ? "; " : "", outcome->detail != NULL ? outcome->detail : "");
@@ -21,12 +21,12 @@ static void node_finish_control(const struct dtss_node *n, const struct node_tak
 
 void dtss_node_work_done(struct dtss_node *node, uint64_t fence)
 {
-	struct node_taken *taken = node_is_own(node) && !node->linked.forked ? node_taken_find(node, fence) : NULL;
+	struct node_taken *taken = node_is_own(node) && !node->forked ? node_taken_find(node, fence) : NULL;
 
 	if (taken == NULL || taken->state != NODE_TAKEN_GIVEN || taken->stop != NODE_STOP_NONE)
 		return;
 	taken->returned = 1;
-	dtss_agent_work_done(node->local.agent, fence);
+	dtss_agent_work_done(node->agent, fence);
 }
 
 /* Before any tick: what comes late is not too late while nobody else has the task. */
@@ -43,8 +43,8 @@ static int node_finish_report(struct dtss_node *n, struct dtss_time now, struct 
 	outcome = &reported;
 	if ((taken->returned || (taken->stop == NODE_STOP_UNTOLD && !taken->stop_polled)) &&
 	    outcome->cause == DTSS_CAUSE_EXIT && outcome->exit_code == 0)
-		dtss_agent_not_interrupted(n->local.agent, taken->fence);
-	rc = dtss_agent_ended(n->local.agent, now, taken->fence, outcome);
+		dtss_agent_not_interrupted(n->agent, taken->fence);
+	rc = dtss_agent_ended(n->agent, now, taken->fence, outcome);
 	if (rc == DTSS_E_NOT_FOUND || rc == DTSS_E_STATE) {
 		taken->state = NODE_TAKEN_ACKED; /* the agent gave it up meanwhile */
 		taken->result = DTSS_E_FENCED;

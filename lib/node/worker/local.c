@@ -2,7 +2,7 @@
 #include <string.h>
 #include "agent/tune.h"
 #include "core/driver.h"
-#include "node/kernel/node.h"
+#include "node/worker/local.h"
 
 /*
  * The worker in this process is an agent like any other, at the far end of a loop.
@@ -30,7 +30,7 @@ static uint64_t node_local_incarnation(struct dtss_node *n, struct dtss_time now
 /* Who it is: over a link, who it was told to be. */
 static void node_local_who(struct dtss_node *n, struct dtss_time now, struct dtss_agent_config *ret_cfg)
 {
-	const struct node_linked *l = &n->linked;
+	const struct node_linked *l = n->linked;
 	int linked = l->wire != NULL;
 
 	ret_cfg->name = linked ? l->worker : n->cfg.worker;
@@ -44,7 +44,7 @@ int node_local_open(struct dtss_node *n, struct dtss_time now)
 	struct dtss_agent_config cfg;
 	int rc = 0;
 
-	DTSS_ASSERT(n->local.agent == NULL);
+	DTSS_ASSERT(n->agent == NULL);
 	memset(&cfg, 0, sizeof cfg);
 	cfg.size = sizeof cfg;
 	node_local_who(n, now, &cfg);
@@ -52,34 +52,36 @@ int node_local_open(struct dtss_node *n, struct dtss_time now)
 	cfg.tag_count = n->cfg.tag_count;
 	cfg.max_tasks = n->cfg.slots;
 	cfg.release = DTSS_RELEASE; /* what runs here is the submitter's own program */
-	if (n->linked.wire == NULL)
-		rc = dtss_loop_open(&n->local.near, &n->local.far, n->cfg.worker, &n->mem);
+	if (n->linked->wire == NULL)
+		rc = dtss_loop_open(&n->loop, &n->local->far, n->cfg.worker, &n->mem);
 	if (rc < 0)
 		return rc;
-	n->local.incarnation = cfg.incarnation;
-	rc = dtss_agent_create(&n->local.agent, &cfg, &n->mem);
+	n->local->incarnation = cfg.incarnation;
+	rc = dtss_agent_create(&n->agent, &cfg, &n->mem);
 	if (rc < 0) {
-		n->local.agent = NULL;
+		n->agent = NULL;
 		node_local_close(n);
 		return rc;
 	}
-	agent_delay_starts(n->local.agent, n->local.start_delay_ms);
-	return dtss_agent_resize(n->local.agent, now, n->cfg.slots); /* 0 would be its default */
+	agent_delay_starts(n->agent, n->local->start_delay_ms);
+	return dtss_agent_resize(n->agent, now, n->cfg.slots); /* 0 would be its default */
 }
 
 void node_local_close(struct dtss_node *n)
 {
-	struct node_local *l = &n->local;
+	struct node_local *l = n->local;
 
 	while (l->first != NULL)
 		node_taken_free(n, l->first);
 	map_fini(&l->by_fence, &n->mem);
-	dtss_agent_destroy(l->agent);
-	if (l->near != NULL)
-		l->near->ops->close(l->near);
+	dtss_agent_destroy(n->agent);
+	if (n->loop != NULL)
+		n->loop->ops->close(n->loop);
 	if (l->far != NULL)
 		l->far->ops->close(l->far);
 	memset(l, 0, sizeof *l);
+	n->agent = NULL;
+	n->loop = NULL;
 }
 
 /* Ends an attempt that the program never saw. Without memory the scheduler finds out by itself. */
@@ -89,7 +91,7 @@ static void node_local_end(struct dtss_node *n, struct dtss_time now, uint64_t f
 
 	memset(&outcome, 0, sizeof outcome);
 	outcome.cause = cause;
-	(void)dtss_agent_ended(n->local.agent, now, fence, &outcome);
+	(void)dtss_agent_ended(n->agent, now, fence, &outcome);
 }
 
 static void node_local_start(struct dtss_node *n, struct dtss_time now, const struct dtss_agent_start *start)
@@ -130,9 +132,9 @@ static void node_local_forget(struct dtss_node *n, uint64_t fence)
 
 static void node_local_send(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message)
 {
-	if (n->linked.wire != NULL)
+	if (n->linked->wire != NULL)
 		node_linked_send(n, message);
-	else if (n->local.far->ops->send(n->local.far, NULL, message) == DTSS_E_NOMEM)
+	else if (n->local->far->ops->send(n->local->far, NULL, message) == DTSS_E_NOMEM)
 		node_starve(n, now);
 }
 
@@ -144,7 +146,7 @@ static int node_local_actions(struct dtss_node *n, struct dtss_time now)
 	for (;;) {
 		memset(&action, 0, sizeof action);
 		action.size = sizeof action;
-		if (dtss_agent_next_action(n->local.agent, &action) != 1)
+		if (dtss_agent_next_action(n->agent, &action) != 1)
 			return count > 0;
 		count++;
 		switch (action.type) {
@@ -161,7 +163,7 @@ static int node_local_actions(struct dtss_node *n, struct dtss_time now)
 			node_local_forget(n, action.u.forget.fence);
 			break;
 		case DTSS_AGENT_STALE:
-			n->local.stale = 1;
+			n->local->stale = 1;
 			break;
 		default:
 			DTSS_ASSERT(action.type == DTSS_AGENT_RESET); /* STOPs follow */
@@ -181,23 +183,23 @@ static void node_local_acks(struct dtss_node *n, const struct dtss_message_answe
 			continue;
 		taken->state = NODE_TAKEN_ACKED;
 		taken->result = answer->acks[i].result;
-		n->local.news |= taken->polled;
+		n->local->news |= taken->polled;
 	}
 }
 
-void node_local_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message)
+static void node_local_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message)
 {
 	if (message->type == DTSS_MESSAGE_ANSWER && message->u.answer.number == 0) {
-		dtss_agent_again(n->local.agent, now); /* The scheduler leaves, and its answer will say for how long. */
+		dtss_agent_again(n->agent, now); /* The scheduler leaves, and its answer will say for how long. */
 		return;
 	}
 	if (message->type == DTSS_MESSAGE_ANSWER) {
 		node_local_acks(n, &message->u.answer);
-		n->local.admitted |= message->u.answer.result == DTSS_OK;
-		n->local.denied = message->u.answer.result == DTSS_E_DENIED;
-		n->local.news |= (uint32_t)n->local.denied;
+		n->local->admitted |= message->u.answer.result == DTSS_OK;
+		n->local->denied = message->u.answer.result == DTSS_E_DENIED;
+		n->local->news |= (uint32_t)n->local->denied;
 	}
-	if (dtss_agent_message(n->local.agent, now, message) == DTSS_E_NOMEM)
+	if (dtss_agent_message(n->agent, now, message) == DTSS_E_NOMEM)
 		node_starve(n, now); /* as if it were lost: a heartbeat repairs it */
 }
 
@@ -207,9 +209,9 @@ static int node_local_messages(struct dtss_node *n, struct dtss_time now)
 	const char *peer;
 	int count = 0, rc;
 
-	if (n->local.far == NULL)
+	if (n->local->far == NULL)
 		return 0; /* over a link they come by themselves */
-	while ((rc = n->local.far->ops->poll(n->local.far, &message, &peer)) == 1) {
+	while ((rc = n->local->far->ops->poll(n->local->far, &message, &peer)) == 1) {
 		count++;
 		node_local_message(n, now, message);
 	}
@@ -218,15 +220,12 @@ static int node_local_messages(struct dtss_node *n, struct dtss_time now)
 	return count > 0;
 }
 
-int node_local_pump(struct dtss_node *n, struct dtss_time now)
+static int node_local_pump(struct dtss_node *n, struct dtss_time now)
 {
-	int more;
+	int more = node_local_messages(n, now);
 
-	if (n->local.agent == NULL)
-		return 0;
-	more = node_local_messages(n, now);
-	if (dtss_agent_next_ns(n->local.agent) <= now.mono_ns)
-		(void)dtss_agent_tick(n->local.agent, now); /* it cannot fail */
+	if (dtss_agent_next_ns(n->agent) <= now.mono_ns)
+		(void)dtss_agent_tick(n->agent, now); /* it cannot fail */
 	more |= node_local_actions(n, now);
 	return node_progress_pump(n, now) || more;
 }
@@ -236,12 +235,12 @@ void node_local_last_word(struct dtss_node *n)
 {
 	struct dtss_time last;
 
-	if (n->local.agent == NULL || n->linked.state != LINKED_HERE)
+	if (n->agent == NULL || n->linked->state != LINKED_HERE)
 		return;
 	last.mono_ns = n->awake_ns;
 	last.wall_ns = (int64_t)(n->awake_ns + n->wall_offset);
-	agent_delay_starts(n->local.agent, 0);
-	(void)dtss_agent_tick(n->local.agent, last); /* it cannot fail */
+	agent_delay_starts(n->agent, 0);
+	(void)dtss_agent_tick(n->agent, last); /* it cannot fail */
 	(void)node_local_actions(n, last);
 }
 
@@ -254,7 +253,7 @@ int node_local_release(struct dtss_node *n, struct dtss_time now)
 
 	report.outcome.cause = DTSS_CAUSE_RELEASED;
 	report.outcome.detail = "the worker program closed its node before it took the task";
-	while (n->local.agent != NULL && worker_unstarted(n->sched, n->cfg.worker, n->local.incarnation, &held)) {
+	while (n->agent != NULL && worker_unstarted(n->sched, n->cfg.worker, n->local->incarnation, &held)) {
 		const struct node_taken *taken = node_taken_find(n, held.fence);
 
 		report.task = held.task;
@@ -266,4 +265,37 @@ int node_local_release(struct dtss_node *n, struct dtss_time now)
 		count += report.kind == DTSS_REPORT_ENDED;
 	}
 	return count > 0;
+}
+
+static uint64_t local_due_ns(const struct dtss_node *n)
+{
+	const uint64_t next = dtss_agent_next_ns(n->agent);
+
+	return n->local->progress_due_ns != 0 ? node_earlier(next, n->local->progress_due_ns) : next;
+}
+
+/* A snooze must keep the record of an attempt that has stored something. */
+static void local_appending(const struct dtss_node *n, const struct dtss_log_chunk *chunk)
+{
+	struct node_taken *taken = node_taken_find(n, chunk->fence);
+
+	if (taken != NULL && chunk->stream != DTSS_LOG_PROGRESS)
+		taken->stored = 1;
+}
+
+/* Another program has the worker's name, or its attempts belong to another store. */
+static void local_rejected(struct dtss_node *n, int error)
+{
+	n->local->stale |= error == DTSS_E_STALE;
+	for (struct node_taken *taken = n->local->first; error == DTSS_E_REPLACED && taken != NULL; taken = taken->next)
+		if (taken->state == NODE_TAKEN_GIVEN)
+			node_taken_stop(n, taken);
+}
+
+void node_local_attach(struct dtss_node *n)
+{
+	static const struct worker_hooks hooks = { node_local_pump,    local_due_ns,   local_appending,
+						   node_local_message, local_rejected, node_local_close };
+
+	n->worker = &hooks;
 }

@@ -5,7 +5,19 @@
 #include <dtss/agent.h>
 #include <dtss/node.h>
 #include "base/map.h"
-#include "node/ops/log/steps.h"
+#include "node/client/linked.h"
+#include "node/ops/ops.h"
+
+/* What an attempt of the worker in this process knows. */
+struct node_book {
+	uint8_t *bytes; /* steps, as dtss_step_encode() */
+	size_t len;
+	size_t cap;
+	size_t own;   /* so many are stored with the attempt */
+	int is_known; /* 0: it is to be read first */
+};
+
+void node_book_fini(struct dtss_node *n, struct node_book *book);
 
 /* The worker in this process: an agent like others, at the other end of a loop. */
 enum node_taken_state {
@@ -43,9 +55,7 @@ struct node_taken {
 };
 
 struct node_local {
-	struct dtss_transport *near; /* the scheduler's end of the loop */
-	struct dtss_transport *far;
-	struct dtss_agent *agent; /* NULL: nothing was ever taken */
+	struct dtss_transport *far; /* its end of n->loop */
 	uint64_t incarnation;
 	struct node_taken *first; /* in the order of their start */
 	struct node_taken *fresh; /* the first that is NODE_TAKEN_NEW, as are all behind it */
@@ -61,13 +71,12 @@ struct node_local {
 	uint64_t progress_gate_ns; /* the earliest time at which it may be sent again */
 };
 
+void node_local_attach(struct dtss_node *n); /* installs n->worker */
 int node_local_open(struct dtss_node *n, struct dtss_time now);
 void node_local_close(struct dtss_node *n);
 void node_local_last_word(struct dtss_node *n);
 /* Returns the attempts that the program has not taken to this node's engine. Returns 1 if there were any. */
 int node_local_release(struct dtss_node *n, struct dtss_time now);
-int node_local_pump(struct dtss_node *n, struct dtss_time now);
-void node_local_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message);
 
 /* progress.c */
 int node_progress_pump(struct dtss_node *n, struct dtss_time now); /* 1: it has sent some */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/progress.h"
 #include "core/driver.h"
-#include "node/kernel/node.h"
+#include "node/worker/local.h"
 
 /*
  * Each attempt keeps only its latest progress. One timer sends all that has changed, so a handler may report in a tight loop.
@@ -28,7 +28,7 @@ static void progress_send(struct dtss_node *n, struct dtss_time now, const struc
 
 	if (n->sched != NULL)
 		(void)progress_set(n->sched, taken->task, taken->fence, &taken->progress->latest);
-	if (n->linked.wire == NULL || n->linked.state != LINKED_HERE || n->linked.sent >= DTSS_LINK_ASKED_MAX)
+	if (n->linked->wire == NULL || n->linked->state != LINKED_HERE || n->linked->sent >= DTSS_LINK_ASKED_MAX)
 		return;
 	r = node_request_new(n, 0, request.type);
 	if (r == NULL)
@@ -44,7 +44,7 @@ static void progress_send(struct dtss_node *n, struct dtss_time now, const struc
 
 int node_progress_pump(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_local *l = &n->local;
+	struct node_local *l = n->local;
 	const uint64_t earliest_ns = node_ns_after(now, DTSS_PROGRESS_GAP_MS);
 	int sent = 0;
 
@@ -71,7 +71,7 @@ int node_progress_pump(struct dtss_node *n, struct dtss_time now)
 int dtss_node_progress(struct dtss_node *node, struct dtss_time now, uint64_t fence,
 		       const struct dtss_progress *progress)
 {
-	struct node_local *l = &node->local;
+	struct node_local *l = node->local;
 	struct node_taken *taken;
 	struct progress latest;
 	int rc;
@@ -81,10 +81,10 @@ int dtss_node_progress(struct dtss_node *node, struct dtss_time now, uint64_t fe
 	rc = progress_import(&latest, progress);
 	if (rc < 0)
 		return rc;
-	taken = node->linked.forked ? NULL : node_taken_find(node, fence);
+	taken = node->forked ? NULL : node_taken_find(node, fence);
 	if (taken == NULL || taken->state != NODE_TAKEN_GIVEN)
 		return DTSS_E_NOT_FOUND;
-	if (node->linked.wire != NULL && node->linked.release < 3)
+	if (node->linked->wire != NULL && node->linked->release < 3)
 		return DTSS_E_VERSION;
 	if (taken->progress == NULL)
 		taken->progress = node->mem.alloc(node->mem.ctx, sizeof *taken->progress);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/kernel/node.h"
+#include "node/worker/local.h"
 
 /*
  * Steps of an attempt that a program works on in this process:
@@ -192,4 +192,42 @@ int dtss_node_record(struct dtss_node *node, struct dtss_time now, uint64_t fenc
 	taken->book.own = taken->book.len;
 	taken->book.is_known = rc == 0; /* else it may have been stored: it is read again */
 	return rc;
+}
+
+int dtss_node_result(struct dtss_node *node, struct dtss_time now, uint64_t fence, const void *data, size_t len)
+{
+	struct dtss_request request;
+	struct node_taken *taken;
+	struct node_request *r;
+	int result;
+
+	if (!node_is_own(node))
+		return DTSS_E_FORKED;
+	node_enter(node);
+	node_events_drop(node);
+	taken = node_taken_find(node, fence);
+	if (taken == NULL || taken->state != NODE_TAKEN_GIVEN)
+		return DTSS_E_NOT_FOUND;
+	if (taken->has_result)
+		return DTSS_E_STATE;
+	r = node_await_new(node, DTSS_REQUEST_LOG_APPEND);
+	if (r == NULL)
+		return DTSS_E_NOMEM;
+	memset(&request, 0, sizeof request);
+	request.size = sizeof request;
+	request.type = DTSS_REQUEST_LOG_APPEND;
+	request.u.log_append.task = taken->task;
+	request.u.log_append.chunk.fence = fence;
+	request.u.log_append.chunk.stream = DTSS_LOG_RESULT;
+	request.u.log_append.chunk.data = len > 0 ? data : "";
+	request.u.log_append.chunk.len = len;
+	node_request_begin(node, now, r, &request);
+	if (!node_await(node, now, r))
+		return DTSS_E_UNKNOWN;
+	result = r->answer.result;
+	node_request_free(node, r);
+	taken = node_taken_find(node, fence); /* the rounds may have taken it away */
+	if (taken != NULL && result == 0)
+		taken->has_result = 1;
+	return result;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/kernel/node.h"
+#include "node/worker/local.h"
 
 static void node_take_fill(const struct node_taken *taken, uint32_t stop, struct dtss_work *ret_work)
 {
@@ -21,8 +21,8 @@ static int node_take_one(struct dtss_node *n, struct dtss_time now, struct dtss_
 		node_take_fill(taken, 1, ret_work);
 		return 1;
 	}
-	while ((taken = n->local.fresh) != NULL) {
-		int rc = dtss_agent_started(n->local.agent, now, taken->fence);
+	while ((taken = n->local->fresh) != NULL) {
+		int rc = dtss_agent_started(n->agent, now, taken->fence);
 
 		if (rc == 0) {
 			node_taken_give(n, taken);
@@ -41,7 +41,7 @@ static int node_take_ignores_queues(const struct dtss_node *n)
 {
 	size_t i;
 
-	for (i = 0; n->linked.state == LINKED_HERE && n->linked.release < 3 && i < n->cfg.tag_count; i++)
+	for (i = 0; n->linked->state == LINKED_HERE && n->linked->release < 3 && i < n->cfg.tag_count; i++)
 		if (dtss_tag_is_queue(n->cfg.tags[i]))
 			return 1;
 	return 0;
@@ -58,14 +58,14 @@ int dtss_node_take(struct dtss_node *node, struct dtss_time now, struct dtss_wor
 	node_events_drop(node);
 	if (node->state == DTSS_NODE_FAILED)
 		return node->error;
-	if (node->local.stale)
+	if (node->local->stale)
 		return DTSS_E_STALE;
-	if (node->local.denied || node_linked_denied(&node->linked, now, DTSS_LINK_PATIENCE_MS))
+	if (node->local->denied || node_linked_denied(node->linked, now, DTSS_LINK_PATIENCE_MS))
 		return DTSS_E_DENIED;
 	if (node_take_ignores_queues(node))
 		return DTSS_E_VERSION;
-	if (node->local.agent == NULL) {
-		if (node->sched == NULL && node->linked.state != LINKED_HERE)
+	if (node->agent == NULL) {
+		if (node->sched == NULL && node->linked->state != LINKED_HERE)
 			return 0;
 		rc = node_local_open(node, now);
 	}
@@ -86,7 +86,7 @@ int dtss_node_stopping(const struct dtss_node *node, uint64_t fence)
 
 	if (!node_is_own(node))
 		return DTSS_E_FORKED;
-	taken = node->linked.forked ? NULL : node_taken_find(node, fence);
+	taken = node->forked ? NULL : node_taken_find(node, fence);
 	if (taken == NULL || taken->state == NODE_TAKEN_NEW)
 		return DTSS_E_NOT_FOUND;
 	taken->stop_polled = taken->stop != NODE_STOP_NONE;
@@ -95,8 +95,7 @@ int dtss_node_stopping(const struct dtss_node *node, uint64_t fence)
 
 const char *dtss_node_work_token(const struct dtss_node *node, uint64_t fence)
 {
-	const struct node_taken *taken = node_is_own(node) && !node->linked.forked ? node_taken_find(node, fence) :
-										     NULL;
+	const struct node_taken *taken = node_is_own(node) && !node->forked ? node_taken_find(node, fence) : NULL;
 
 	return taken != NULL ? taken->token : NULL;
 }
@@ -110,5 +109,5 @@ int dtss_node_slots(struct dtss_node *node, struct dtss_time now, uint32_t slots
 	node_enter(node);
 	node->cfg.slots = slots;
 	node->dirty = 1;
-	return node->local.agent != NULL ? dtss_agent_resize(node->local.agent, now, slots) : 0;
+	return node->agent != NULL ? dtss_agent_resize(node->agent, now, slots) : 0;
 }

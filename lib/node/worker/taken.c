@@ -2,7 +2,7 @@
 #include <string.h>
 #include "codec/spec.h"
 #include "base/hash.h"
-#include "node/kernel/node.h"
+#include "node/worker/local.h"
 
 /*
  * The attempts of the worker in this process. A program may have thousands of slots, so none is found by a search:
@@ -16,7 +16,7 @@ static int taken_has_fence(const void *item, const void *fence)
 
 struct node_taken *node_taken_find(const struct dtss_node *n, uint64_t fence)
 {
-	return map_find(&n->local.by_fence, hash_word(fence), taken_has_fence, &fence);
+	return map_find(&n->local->by_fence, hash_word(fence), taken_has_fence, &fence);
 }
 
 static void taken_append(struct node_local *l, struct node_taken *taken)
@@ -59,25 +59,25 @@ static struct node_taken *taken_new(const struct dtss_mem *mem, const struct dts
 
 int node_taken_add(struct dtss_node *n, const struct dtss_agent_start *start)
 {
-	const char *token = dtss_agent_token(n->local.agent, start->fence);
+	const char *token = dtss_agent_token(n->agent, start->fence);
 	struct node_taken *taken;
 
-	if (map_reserve(&n->local.by_fence, &n->mem, 1) < 0 || (taken = taken_new(&n->mem, start, token)) == NULL)
+	if (map_reserve(&n->local->by_fence, &n->mem, 1) < 0 || (taken = taken_new(&n->mem, start, token)) == NULL)
 		return DTSS_E_NOMEM;
 	taken->task = start->task;
 	taken->fence = start->fence;
 	taken->attempt = start->attempt;
 	taken->state = NODE_TAKEN_NEW;
-	taken_append(&n->local, taken);
-	n->local.news = 1;
+	taken_append(n->local, taken);
+	n->local->news = 1;
 	return 0;
 }
 
 void node_taken_give(struct dtss_node *n, struct node_taken *taken)
 {
-	DTSS_ASSERT(taken == n->local.fresh && taken->state == NODE_TAKEN_NEW);
+	DTSS_ASSERT(taken == n->local->fresh && taken->state == NODE_TAKEN_NEW);
 	taken->state = NODE_TAKEN_GIVEN;
-	n->local.fresh = taken->next;
+	n->local->fresh = taken->next;
 }
 
 void node_taken_stop(struct dtss_node *n, struct node_taken *taken)
@@ -85,26 +85,26 @@ void node_taken_stop(struct dtss_node *n, struct node_taken *taken)
 	if (taken->stop != NODE_STOP_NONE)
 		return;
 	taken->stop = NODE_STOP_UNTOLD;
-	n->local.stops++;
-	n->local.news = 1;
+	n->local->stops++;
+	n->local->news = 1;
 }
 
 struct node_taken *node_taken_next_stop(struct dtss_node *n)
 {
-	struct node_taken *taken = n->local.first;
+	struct node_taken *taken = n->local->first;
 
-	if (n->local.stops == 0)
+	if (n->local->stops == 0)
 		return NULL;
 	while (taken->stop != NODE_STOP_UNTOLD)
 		taken = taken->next;
 	taken->stop = NODE_STOP_TOLD;
-	n->local.stops--;
+	n->local->stops--;
 	return taken;
 }
 
 void node_taken_free(struct dtss_node *n, struct node_taken *taken)
 {
-	struct node_local *l = &n->local;
+	struct node_local *l = n->local;
 
 	*(taken->prev != NULL ? &taken->prev->next : &l->first) = taken->next;
 	*(taken->next != NULL ? &taken->next->prev : &l->last) = taken->prev;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/worker/tune.h"
 #include "agent/tune.h"
-#include "node/kernel/node.h"
+#include "node/worker/local.h"
 
 void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count)
 {
@@ -10,20 +10,20 @@ void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **ta
 	n->cfg.tags = tags;
 	n->cfg.tag_count = count;
 	n->dirty = 1;
-	if (n->local.agent != NULL)
-		agent_retag(n->local.agent, now, tags, count + (count + 2 <= DTSS_WORKER_TAGS_MAX ? 2 : 1));
+	if (n->agent != NULL)
+		agent_retag(n->agent, now, tags, count + (count + 2 <= DTSS_WORKER_TAGS_MAX ? 2 : 1));
 }
 
 void node_local_delay_starts(struct dtss_node *n, uint32_t ms)
 {
-	n->local.start_delay_ms = n->linked.wire != NULL ? ms : 0;
+	n->local->start_delay_ms = n->linked->wire != NULL ? ms : 0;
 }
 
 void node_link_unwatch(struct dtss_node *n)
 {
-	n->linked.watch = 0;
-	if (!n->linked.watching)
-		n->linked.watch_after = LINK_WATCH_NOW;
+	n->wants_events = 0;
+	if (!n->linked->watching)
+		n->linked->watch_after = LINK_WATCH_NOW;
 }
 
 int node_local_admit(struct dtss_node *n, struct dtss_time now)
@@ -33,12 +33,12 @@ int node_local_admit(struct dtss_node *n, struct dtss_time now)
 
 	DTSS_ASSERT(n->cfg.slots == 0);
 	rc = dtss_node_take(n, now, &none);
-	return rc < 0 ? rc : n->local.admitted;
+	return rc < 0 ? rc : n->local->admitted;
 }
 
 const char *node_link_problem(const struct dtss_node *n)
 {
-	const struct node_linked *l = &n->linked;
+	const struct node_linked *l = n->linked;
 
 	return l->error == DTSS_E_IO || l->error == DTSS_E_DENIED || (l->elsewhere && !l->moving) ? node_linked_why(l) :
 												    "";
@@ -46,7 +46,7 @@ const char *node_link_problem(const struct dtss_node *n)
 
 uint64_t node_local_grace_ms(const struct dtss_node *n)
 {
-	uint64_t grace_ms = n->linked.wire != NULL ? n->linked.kill_grace_ms : n->sched_cfg.kill_grace_ms;
+	uint64_t grace_ms = n->linked->wire != NULL ? n->linked->kill_grace_ms : n->sched_cfg.kill_grace_ms;
 
 	return grace_ms > 0 ? grace_ms : DTSS_KILL_GRACE_MS_DEFAULT;
 }

@@ -191,37 +191,21 @@ static int merge_fan_out(struct dtss_node *n, struct dtss_time now, struct node_
 }
 
 /* Workers and history belong to one cell, and percentiles cannot be added. */
-static int merge_what_if(struct dtss_node *n, struct node_request *r)
+int merge_what_if(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
+	(void)now, (void)request;
 	if (cell_set_next(&n->cells->members, 1) == DTSS_CELLS_MAX)
 		return 0;
 	node_answer_invalid(n, r, "cells", "one cell to replay; select it with --cell or the header Dtss-Cell");
 	return 1;
 }
 
-int route_merge(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
+int merge_stats(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
-	if (r->principal != NULL && r->principal->role == DTSS_ROLE_WORKER)
-		return 0; /* A worker serves one cell, and must not depend on the others. */
-	if (request->type == DTSS_REQUEST_LIST || request->type == DTSS_REQUEST_FIND)
-		return merge_tasks(n, now, r, request);
-	if (request->type == DTSS_REQUEST_MANY)
-		return merge_many(n, now, r, request);
-	if (request->type == DTSS_REQUEST_AUDIT)
-		return merge_audit(n, now, r, request);
-	if (request->type == DTSS_REQUEST_GROUPS || request->type == DTSS_REQUEST_RECENT_GROUPS)
-		return merge_groups(n, now, r, request);
-	switch (request->type) {
-	case DTSS_REQUEST_STATS:
-		return merge_fan_out(n, now, r, request, merge_stats_done);
-	case DTSS_REQUEST_DRAIN:
-	case DTSS_REQUEST_CORDON:
-	case DTSS_REQUEST_UNCORDON:
-	case DTSS_REQUEST_FORGET:
-		return merge_fan_out(n, now, r, request, merge_worker_done);
-	case DTSS_REQUEST_WHAT_IF:
-		return merge_what_if(n, r);
-	default:
-		return merge_names(n, now, r, request);
-	}
+	return merge_fan_out(n, now, r, request, merge_stats_done);
+}
+
+int merge_worker(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
+{
+	return merge_fan_out(n, now, r, request, merge_worker_done);
 }

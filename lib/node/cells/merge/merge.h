@@ -65,8 +65,6 @@ struct merge {
 };
 
 /* --- merge.c --- */
-/* The case of route.c for all requests of this directory. Returns 1 if it took the request. */
-int route_merge(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
 /* Creates the state, with all members as its cells. Returns NULL after answering the request. */
 struct merge *merge_begin(struct dtss_node *n, struct node_request *r, size_t limit);
 /* Adds the parts that have finished since the last call to the sources or to the missing cells. Returns 1 after answering
@@ -95,7 +93,11 @@ int merge_cursor_read(struct dtss_node *n, struct node_request *r, const char *c
 /* Makes the positions the cursor of the response. */
 void merge_cursor_write(struct node_request *r, const struct merge_positions *positions);
 
-/* --- one file for each kind of request; they return as route_merge() does --- */
+/* --- the routers of codec/request_types.h. Each returns 1 if it has taken the request. --- */
+int merge_stats(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
+int merge_worker(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
+int merge_what_if(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		  const struct dtss_request *request);
 int merge_tasks(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
 int merge_audit(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
 int merge_many(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);

@@ -2,7 +2,7 @@
 #ifndef DTSS_NODE_CELLS_PLACE_H
 #define DTSS_NODE_CELLS_PLACE_H
 
-#include "node/kernel/node.h"
+#include "node/cells/cells.h"
 
 /*
  * Placement decides which cell creates a task or a schedule, and finds the cell of a named object. See dtss_cells(7).
@@ -19,8 +19,12 @@ int cell_route_schedule(struct dtss_node *n, struct dtss_time now, struct node_r
 			const struct dtss_request *request, int stay);
 int cell_route_group(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_request *request);
-int cell_route_share(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		     const struct dtss_request *request);
+int cell_route_queue_set(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 const struct dtss_request *request);
+int cell_route_limit_set(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 const struct dtss_request *request);
+int cell_route_wait_check(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_request *request);
 
 /* Checks for requests that run in this cell. They need n->cells. The first two return 1 if they have failed the request. */
 /* For a submit that has waited for the store: its keys may have been moved or claimed meanwhile. */

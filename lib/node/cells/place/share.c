@@ -62,8 +62,8 @@ static void place_limit_was_set(struct dtss_node *n, struct dtss_time now, struc
 		merge_names_done(n, now, r);
 }
 
-static int place_wait_check(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			    const struct dtss_request *request)
+int cell_route_wait_check(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_request *request)
 {
 	const uint32_t cell = (uint32_t)DTSS_TASK_CELL(request->u.wait_check.waiter.v);
 
@@ -79,19 +79,20 @@ static int place_wait_check(struct dtss_node *n, struct dtss_time now, struct no
 	return 1;
 }
 
-int cell_route_share(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		     const struct dtss_request *request)
+int cell_route_limit_set(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 const struct dtss_request *request)
+{
+	if (merge_begin(n, r, DTSS_LIST_MAX) != NULL)
+		cell_fan_out(n, now, r, &n->cells->members, request, 0, place_limit_was_set);
+	return 1;
+}
+
+int cell_route_queue_set(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 const struct dtss_request *request)
 {
 	struct dtss_queue_settings settings;
 	struct cell_set cells;
 
-	if (request->type == DTSS_REQUEST_WAIT_CHECK)
-		return place_wait_check(n, now, r, request);
-	if (request->type == DTSS_REQUEST_LIMIT_SET) {
-		if (merge_begin(n, r, DTSS_LIST_MAX) != NULL)
-			cell_fan_out(n, now, r, &n->cells->members, request, 0, place_limit_was_set);
-		return 1;
-	}
 	if (request->u.queue_settings == NULL ||
 	    size_import(&settings, sizeof settings, request->u.queue_settings) != 0)
 		return 0;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "codec/answer.h"
-#include "node/access/access.h"
-#include "node/cells/call.h"
+#include "node/ops/events/events.h"
 
 /*
  * Filters and describes events. An event has only the ID of its task, so the owner and the names come from names.c or, if the
@@ -21,6 +19,7 @@ struct node_event_filter {
 	struct dtss_event_info *infos; /* NULL: the request does not ask for them */
 };
 
+static node_resume events_found;
 static const struct dtss_event_info events_anonymous = { "", "", "", "", "", "", 0 };
 
 /* Returns 0; DTSS_E_NOT_FOUND if only the store can tell, or DTSS_E_NOMEM. */
@@ -52,7 +51,7 @@ static void events_filter(struct dtss_node *n, struct node_request *r)
 		if (rc == DTSS_E_NOT_FOUND && f->lookups++ == ACCESS_LOOKUPS_MAX)
 			break;
 		if (rc == DTSS_E_NOT_FOUND) {
-			node_access_ask(n, r, events[f->at].task);
+			node_ask_task(n, r, events[f->at].task, events_found);
 			return;
 		}
 		if (rc < 0) {
@@ -78,7 +77,7 @@ static void events_filter(struct dtss_node *n, struct node_request *r)
 	node_answer(n, r, 0, 0);
 }
 
-void node_access_events(struct dtss_node *n, struct node_request *r)
+void node_events_answer(struct dtss_node *n, struct node_request *r)
 {
 	const size_t count = r->answer.u.events.count;
 
@@ -92,7 +91,7 @@ void node_access_events(struct dtss_node *n, struct node_request *r)
 	}
 	r->filter = keep_take(&r->keep, sizeof *r->filter);
 	if (r->filter != NULL && r->describe)
-		r->filter->infos = keep_array(&r->keep, count, sizeof *r->filter->infos);
+		r->infos = r->filter->infos = keep_array(&r->keep, count, sizeof *r->filter->infos);
 	if (r->keep.failed || names_prepare(n, r->answer.u.events.events, count, r->describe) != 0) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
@@ -100,12 +99,14 @@ void node_access_events(struct dtss_node *n, struct node_request *r)
 	events_filter(n, r);
 }
 
-void node_access_events_found(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
+static void events_found(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 const struct dtss_store_done *done)
 {
 	const uint64_t id = r->answer.u.events.events[r->filter->at].task;
 	struct node_found found;
-	int rc = node_access_found(n, id, done, &found);
+	int rc = node_found_task(n, id, done, &found);
 
+	(void)now;
 	if (rc == 0) {
 		rc = names_remember(n, id, found.view->spec);
 		node_found_free(n, &found);
@@ -116,25 +117,4 @@ void node_access_events_found(struct dtss_node *n, struct node_request *r, const
 		node_answer(n, r, rc, 0);
 	else
 		events_filter(n, r);
-}
-
-const struct dtss_event_info *node_answer_infos(const struct node_request *r)
-{
-	if (r->answer.type != DTSS_REQUEST_EVENTS || r->answer.result != 0)
-		return NULL;
-	if (r->result != NULL && r->result->infos != NULL)
-		return r->result->infos;
-	if (r->call != NULL && r->call->adopted != NULL)
-		return node_answer_infos(r->call->adopted);
-	if (r->held != NULL)
-		return r->held->infos;
-	return r->filter != NULL ? r->filter->infos : NULL;
-}
-
-const struct dtss_event_info *dtss_node_answer_event(struct dtss_node *node, size_t i)
-{
-	const struct node_request *r = node_is_own(node) ? node->given : NULL;
-	const struct dtss_event_info *infos = r != NULL ? node_answer_infos(r) : NULL;
-
-	return infos != NULL && i < r->answer.u.events.count ? &infos[i] : NULL;
 }

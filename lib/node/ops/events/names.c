@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "codec/schedule_record.h"
-#include "node/access/access.h"
+#include "node/ops/events/events.h"
 
 /*
  * Caches the names of the tasks and workers that events refer to by number. All clients share the cache. It saves most lookups
@@ -23,7 +23,7 @@ struct names_worker {
 	const char *name;
 };
 
-struct node_access_cache {
+struct node_event_names {
 	uint64_t epoch;          /* A restored store can give an ID to another task. */
 	uint64_t ahead_until;    /* The tasks of new events up to this one are cached at once. */
 	uint64_t worker_highest; /* The list is complete up to this number. */
@@ -35,7 +35,7 @@ struct node_access_cache {
 
 static void names_clear(struct dtss_node *n)
 {
-	struct node_access_cache *c = n->access_cache;
+	struct node_event_names *c = n->ops->event_names;
 
 	for (size_t i = 0; i < NAMES_TASKS; i++)
 		if (c->tasks[i].texts != NULL)
@@ -45,18 +45,18 @@ static void names_clear(struct dtss_node *n)
 
 static void names_init(struct dtss_node *n)
 {
-	memset(n->access_cache, 0, sizeof *n->access_cache);
-	n->access_cache->epoch = n->epoch;
-	keep_init(&n->access_cache->keep, &n->mem);
+	memset(n->ops->event_names, 0, sizeof *n->ops->event_names);
+	n->ops->event_names->epoch = n->epoch;
+	keep_init(&n->ops->event_names->keep, &n->mem);
 }
 
-static struct node_access_cache *names_current(struct dtss_node *n)
+static struct node_event_names *names_current(struct dtss_node *n)
 {
-	if (n->access_cache->epoch != n->epoch) {
+	if (n->ops->event_names->epoch != n->epoch) {
 		names_clear(n);
 		names_init(n);
 	}
-	return n->access_cache;
+	return n->ops->event_names;
 }
 
 static int names_compare(const void *left, const void *right)
@@ -67,7 +67,7 @@ static int names_compare(const void *left, const void *right)
 }
 
 /* The engine finds a worker only by its name. Numbers only grow, so the list is read again only for a higher one. */
-static int names_list_workers(struct dtss_node *n, struct node_access_cache *c, uint64_t highest)
+static int names_list_workers(struct dtss_node *n, struct node_event_names *c, uint64_t highest)
 {
 	struct dtss_worker_view worker;
 	size_t count = 0;
@@ -94,12 +94,12 @@ static int names_list_workers(struct dtss_node *n, struct node_access_cache *c, 
 
 int names_prepare(struct dtss_node *n, const struct dtss_event *events, size_t count, int look_ahead)
 {
-	struct node_access_cache *c;
+	struct node_event_names *c;
 	uint64_t highest = 0;
 
-	if (n->access_cache == NULL) {
-		n->access_cache = n->mem.alloc(n->mem.ctx, sizeof *n->access_cache);
-		if (n->access_cache == NULL)
+	if (n->ops->event_names == NULL) {
+		n->ops->event_names = n->mem.alloc(n->mem.ctx, sizeof *n->ops->event_names);
+		if (n->ops->event_names == NULL)
 			return DTSS_E_NOMEM;
 		names_init(n);
 	}
@@ -113,7 +113,7 @@ int names_prepare(struct dtss_node *n, const struct dtss_event *events, size_t c
 
 const char *names_worker(struct dtss_node *n, uint64_t number, struct keep *copy)
 {
-	const struct node_access_cache *c = names_current(n);
+	const struct node_event_names *c = names_current(n);
 	const struct names_worker key = { number, NULL };
 	const struct names_worker *found =
 		c->worker_count > 0 ? bsearch(&key, c->workers, c->worker_count, sizeof key, names_compare) : NULL;
@@ -167,7 +167,7 @@ int names_task(struct dtss_node *n, uint64_t id, struct keep *copy, struct dtss_
 {
 	const char **const members[NAMES_TEXTS] = { &info->name, &info->queue, &info->group, &info->schedule,
 						    &info->owner };
-	const struct names_task *entry = &n->access_cache->tasks[id % NAMES_TASKS];
+	const struct names_task *entry = &n->ops->event_names->tasks[id % NAMES_TASKS];
 	const int rc = names_fetch(n, id);
 	const char *at;
 
@@ -182,16 +182,17 @@ int names_task(struct dtss_node *n, uint64_t id, struct keep *copy, struct dtss_
 	return 0;
 }
 
-void node_access_note(struct dtss_node *n, const struct dtss_event *event)
+void names_note(struct dtss_node *n, const struct dtss_event *event)
 {
-	if (n->access_cache != NULL && event->seq <= n->access_cache->ahead_until && event->type == DTSS_EVENT_TASK)
+	if (n->ops->event_names != NULL && event->seq <= n->ops->event_names->ahead_until &&
+	    event->type == DTSS_EVENT_TASK)
 		(void)names_fetch(n, event->task); /* A task that is missing is read from the store later. */
 }
 
-void node_access_close(struct dtss_node *n)
+void names_close(struct dtss_node *n)
 {
-	if (n->access_cache == NULL)
+	if (n->ops->event_names == NULL)
 		return;
 	names_clear(n);
-	n->mem.release(n->mem.ctx, n->access_cache, sizeof *n->access_cache);
+	n->mem.release(n->mem.ctx, n->ops->event_names, sizeof *n->ops->event_names);
 }

@@ -1,32 +1,30 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/access/access.h"
-#include "node/kernel/node.h"
+#include "node/ops/events/events.h"
 
 /* Events of the past, from the store: only what is durable is there, so the answer rests on nothing else. */
 
-void node_watch_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
-{
-	struct dtss_store_op op;
-	int rc;
+static node_resume events_resume;
 
-	if (request->u.events.limit > DTSS_EVENTS_MAX) {
-		node_answer_invalid(n, r, "limit", "at most 10000 events at a time");
-		return;
-	}
-	r->watch_after = request->u.events.after;
-	r->watch_limit = request->u.events.limit > 0 ? request->u.events.limit : DTSS_EVENTS_MAX;
-	memset(&op, 0, sizeof op);
-	op.type = DTSS_STORE_EVENTS;
-	op.u.follow.seq = r->watch_after;
-	rc = node_store_submit(n, &op, &r->serial);
-	if (rc < 0) {
-		node_answer(n, r, rc, 0);
-		return;
-	}
-	r->stage = NODE_STAGE_EVENTS;
+void node_events_read(struct dtss_node *n, struct node_request *r, uint64_t after, uint32_t limit)
+{
+	struct dtss_store_op op = { .type = DTSS_STORE_EVENTS };
+
+	op.u.follow.seq = r->watch_after = after;
+	r->watch_limit = limit > 0 ? limit : DTSS_EVENTS_MAX;
 	r->seq = 0;
-	node_queue_push(&n->asked, r);
+	node_store_ask(n, r, &op, events_resume);
+}
+
+void node_op_events(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		    const struct dtss_request *request)
+{
+	(void)now;
+	r->describe = request->describe != 0;
+	if (request->u.events.limit > DTSS_EVENTS_MAX)
+		node_answer_invalid(n, r, "limit", "at most 10000 events at a time");
+	else
+		node_events_read(n, r, request->u.events.after, request->u.events.limit);
 }
 
 /* Those of the batch that are asked for; events NULL: only counts them. */
@@ -66,12 +64,14 @@ static void node_watch_keep(struct node_request *r, const char **actors, size_t 
 	}
 }
 
-void node_watch_done(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
+static void events_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_store_done *done)
 {
 	struct dtss_event *events;
 	const char **actors;
 	size_t i, count = 0;
 
+	(void)now;
 	r->answer.u.events.last = n->stored;
 	if (done->result < 0) {
 		node_answer(n, r, done->result == DTSS_E_AGAIN ? 0 : done->result, 0);
@@ -89,5 +89,5 @@ void node_watch_done(struct dtss_node *n, struct node_request *r, const struct d
 	r->answer.u.events.events = events;
 	r->answer.u.events.actors = actors;
 	r->answer.u.events.count = count;
-	node_access_events(n, r);
+	node_events_answer(n, r);
 }

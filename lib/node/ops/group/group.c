@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "core/driver.h"
-#include "node/ops/group/group.h"
-#include "node/access/access.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /* Groups: what the engine counts of them, once that is stored. */
 
@@ -38,12 +36,16 @@ static int group_next_visible(const struct dtss_node *n, const struct node_reque
 }
 
 /* Lists the groups that follow the one with that name. */
-static void group_list(struct dtss_node *n, struct node_request *r, const char *after, size_t limit)
+void node_op_groups(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		    const struct dtss_request *request)
 {
+	const char *after = request->u.groups.after;
+	const size_t limit = request->u.groups.limit;
 	struct dtss_group *groups, group;
 	const void *at = NULL;
 	size_t count = 0;
 
+	(void)now;
 	if (limit < 1 || limit > DTSS_LIST_MAX) {
 		node_answer_invalid(n, r, "limit", "1..1000");
 		return;
@@ -60,14 +62,11 @@ static void group_list(struct dtss_node *n, struct node_request *r, const char *
 	node_answer(n, r, 0, node_engine_seq(n));
 }
 
-void node_group(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
+void node_op_group(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		   const struct dtss_request *request)
 {
 	int rc = 0;
 
-	if (request->type != DTSS_REQUEST_GROUP) {
-		group_list(n, r, request->u.groups.after, request->u.groups.limit);
-		return;
-	}
 	if (request->u.group.name == NULL || strlen(request->u.group.name) > DTSS_NAME_LEN_MAX) {
 		node_answer_invalid(n, r, "group", "the name of a group");
 		return;

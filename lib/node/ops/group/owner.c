@@ -2,7 +2,7 @@
 #include <string.h>
 #include "codec/scope.h"
 #include "core/driver.h"
-#include "node/access/access.h"
+#include "node/ops/ops.h"
 
 /* A group has the owner and the queue of its first task. All owners share one namespace of groups. */
 
@@ -17,19 +17,6 @@ int node_access_sees_group(const struct dtss_node *n, const struct dtss_principa
 	if (p->role == DTSS_ROLE_READER)
 		return access_has_queue_hash(p, origin.queue);
 	return p->role == DTSS_ROLE_SUBMITTER && origin.owner == scope_hash(p->name);
-}
-
-int node_access_group(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
-{
-	static const struct dtss_problem missing = { "group", "the name of a group", 0 };
-	const char *name = request->u.group.name;
-
-	if (request->u.group.close && r->principal->role == DTSS_ROLE_READER)
-		return node_deny_role(n, r, "admin, operator or submitter to close a group");
-	if (name == NULL || strlen(name) > DTSS_NAME_LEN_MAX || node_access_sees_group(n, r->principal, name))
-		return 0;
-	node_answer_problem(n, r, DTSS_E_NOT_FOUND, &missing);
-	return 1;
 }
 
 /* The next run of a workflow schedule has a predictable name, which nobody may take first. */

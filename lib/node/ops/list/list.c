@@ -2,8 +2,7 @@
 #include <string.h>
 #include "codec/indices.h"
 #include "core/driver.h"
-#include "node/access/access.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /*
  * A page is what the engine holds and what is history, merged in the order of the query; here by id, the oldest first.
@@ -122,13 +121,16 @@ static int node_list_live(struct dtss_node *n, struct node_request *r)
 
 /* ---- asking ---- */
 
+static node_resume list_look_again, list_resume;
+static void node_list_ask(struct dtss_node *n, struct node_request *r);
+
 static void node_list_later(struct dtss_node *n, struct node_request *r)
 {
-	r->stage = NODE_STAGE_LIST_MORE;
+	r->resume = list_look_again;
 	node_queue_push(&n->later, r);
 }
 
-void node_list_look(struct dtss_node *n, struct node_request *r)
+static void node_list_look(struct dtss_node *n, struct node_request *r)
 {
 	int rc = node_list_live(n, r);
 
@@ -137,10 +139,15 @@ void node_list_look(struct dtss_node *n, struct node_request *r)
 		return;
 	}
 	r->seq = node_engine_seq(n);
-	if (!n->quiet && r->seq > n->stored)
-		node_hold(n, r, NODE_STAGE_LIST_STORED);
-	else
+	if (!node_hold_unless_stored(n, r, list_resume))
 		node_list_ask(n, r);
+}
+
+static void list_look_again(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			    const struct dtss_store_done *done)
+{
+	(void)now, (void)done;
+	node_list_look(n, r);
 }
 
 /* 0: what is wrong was answered. */
@@ -265,7 +272,7 @@ static int node_list_simplify(struct node_list *l)
 	return 1;
 }
 
-void node_list_ask(struct dtss_node *n, struct node_request *r)
+static void node_list_ask(struct dtss_node *n, struct node_request *r)
 {
 	int rc;
 
@@ -282,7 +289,7 @@ void node_list_ask(struct dtss_node *n, struct node_request *r)
 		node_answer(n, r, rc, 0);
 		return;
 	}
-	r->stage = NODE_STAGE_LIST;
+	r->resume = list_resume;
 	node_queue_push(&n->asked, r);
 }
 
@@ -428,7 +435,7 @@ static void node_list_answer(struct dtss_node *n, struct node_request *r, struct
 	node_answer(n, r, 0, r->seq);
 }
 
-void node_list_rows(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
+static void node_list_rows(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
 {
 	struct node_list *l = r->list;
 	struct node_page page;
@@ -449,4 +456,20 @@ void node_list_rows(struct dtss_node *n, struct node_request *r, const struct dt
 	}
 	node_list_live_before(r, &page, query_end(&l->query));
 	node_list_answer(n, r, &page);
+}
+
+static void list_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			const struct dtss_store_done *done)
+{
+	(void)now;
+	if (done != NULL)
+		node_list_rows(n, r, done);
+	else
+		node_list_ask(n, r);
+}
+
+void node_op_list(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
+{
+	(void)now;
+	node_list_begin(n, r, request);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
-#include "node/access/access.h"
+#include "node/ops/ops.h"
 #include "node/ops/deps/array.h"
 
 /*
@@ -109,7 +109,7 @@ static int list_ids_from_store(struct dtss_node *n, struct node_request *r, cons
 	struct node_list_ids *l = r->list_ids;
 	const size_t i = l->at++;
 	struct node_found found;
-	const int rc = node_access_found(n, l->entries[i].id, done, &found);
+	const int rc = node_found_task(n, l->entries[i].id, done, &found);
 
 	if (rc < 0)
 		return rc == DTSS_E_NOT_FOUND ? 0 : rc;
@@ -131,28 +131,26 @@ static void list_ids_answer(struct dtss_node *n, struct node_request *r)
 	node_answer(n, r, r->keep.failed ? DTSS_E_NOMEM : 0, 0);
 }
 
-void node_list_ids_resume(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
+static void list_ids_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			    const struct dtss_store_done *done)
 {
 	struct node_list_ids *l = r->list_ids;
 	struct dtss_store_op op = { .type = DTSS_STORE_GET };
 	int rc = done != NULL ? list_ids_from_store(n, r, done) : 0;
 
+	(void)now;
 	while (l->at < l->count && l->entries[l->at].in_engine)
 		l->at++;
 	if (rc == 0 && l->at == l->count) {
 		list_ids_answer(n, r);
 		return;
 	}
-	if (rc == 0) {
-		op.u.get.id = l->entries[l->at].id;
-		rc = node_store_submit(n, &op, &r->serial);
-	}
 	if (rc < 0) {
 		node_answer(n, r, rc, 0);
 		return;
 	}
-	r->stage = NODE_STAGE_LIST_IDS;
-	node_queue_push(&n->asked, r);
+	op.u.get.id = l->entries[l->at].id;
+	node_store_ask(n, r, &op, list_ids_resume);
 }
 
 void node_list_ids_begin(struct dtss_node *n, struct node_request *r, const struct dtss_task_query *query)
@@ -171,8 +169,6 @@ void node_list_ids_begin(struct dtss_node *n, struct node_request *r, const stru
 	}
 	if (rc < 0)
 		node_answer(n, r, rc, 0);
-	else if (!n->quiet && node_engine_seq(n) > n->stored)
-		node_hold(n, r, NODE_STAGE_LIST_IDS);
-	else
-		node_list_ids_resume(n, r, NULL);
+	else if (!node_hold_unless_stored(n, r, list_ids_resume))
+		list_ids_resume(n, (struct dtss_time){ 0 }, r, NULL);
 }

@@ -2,10 +2,12 @@
 #include <string.h>
 #include "codec/progress.h"
 #include "core/driver.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 #include "node/ops/log/result.h"
 
 /* Log bytes go past the engine, straight to the store; the engine only says whose they may be. */
+
+static node_resume log_resume;
 
 static int node_log_is_input(uint32_t stream)
 {
@@ -52,7 +54,6 @@ void node_log_ask(struct dtss_node *n, struct node_request *r, uint32_t type, co
 		  uint64_t seq)
 {
 	struct dtss_store_op op;
-	int rc;
 
 	memset(&op, 0, sizeof op);
 	op.type = type;
@@ -60,14 +61,8 @@ void node_log_ask(struct dtss_node *n, struct node_request *r, uint32_t type, co
 	/* A store that was written for release 0.2 may reject a field that it does not know. */
 	if (type == DTSS_STORE_LOG_APPEND && n->store_info.size >= sizeof n->store_info)
 		op.epoch = n->epoch;
-	rc = node_store_submit(n, &op, &r->serial);
-	if (rc < 0) {
-		node_answer(n, r, rc, 0);
-		return;
-	}
-	r->stage = NODE_STAGE_LOG;
 	r->seq = seq;
-	node_queue_push(&n->asked, r);
+	node_store_ask(n, r, &op, log_resume);
 }
 
 /* The input of a task that may still read it. */
@@ -97,11 +92,13 @@ static void node_log_progress(struct dtss_node *n, struct node_request *r, dtss_
 		node_answer(n, r, progress_set(n->sched, task, chunk->fence, &progress), 0);
 }
 
-void node_log_append(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			const struct dtss_request *request)
 {
 	struct dtss_log_chunk chunk = request->u.log_append.chunk;
 	int live, rc;
 
+	(void)now;
 	if (chunk.stream == DTSS_LOG_PROGRESS) {
 		node_log_progress(n, r, request->u.log_append.task, &chunk);
 		return;
@@ -137,11 +134,13 @@ void node_log_append(struct dtss_node *n, struct node_request *r, const struct d
 	node_log_ask(n, r, DTSS_STORE_LOG_APPEND, &chunk, 0);
 }
 
-void node_log_read(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+void node_op_log_read(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request)
 {
 	struct dtss_task_view view;
 	int rc;
 
+	(void)now;
 	if (!node_log_check(n, r, &request->u.log_read.chunk))
 		return;
 	r->task = request->u.log_read.task;
@@ -241,8 +240,10 @@ static void node_log_result(struct dtss_node *n, struct node_request *r, const s
 		node_answer(n, r, rc, r->seq);
 }
 
-void node_log_done(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
+static void log_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		       const struct dtss_store_done *done)
 {
+	(void)now;
 	if (!node_log_is_it(r, done)) {
 		node_answer(n, r, DTSS_E_CORRUPT, 0);
 		return;

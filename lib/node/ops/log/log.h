@@ -7,11 +7,8 @@
 /* What attempts write, read and leave. */
 struct node_request;
 
-void node_log_append(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
-void node_log_read(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
 void node_log_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view, uint64_t seq);
 void node_log_ask(struct dtss_node *n, struct node_request *r, uint32_t type, const struct dtss_log_chunk *chunk,
 		  uint64_t seq);
-void node_log_done(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);
 
 #endif

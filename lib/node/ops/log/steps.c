@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /*
  *      task ──► its attempts, the last first ──► the first with steps: all that is known

@@ -10,17 +10,6 @@ struct dtss_node;
 struct node_request;
 struct node_steps;
 
-/* What an attempt of the worker in this process knows. */
-struct node_book {
-	uint8_t *bytes; /* steps, as dtss_step_encode() */
-	size_t len;
-	size_t cap;
-	size_t own;   /* so many are stored with the attempt */
-	int is_known; /* 0: it is to be read first */
-};
-
-void node_book_fini(struct dtss_node *n, struct node_book *book);
-
 /* The steps that the next attempt of the task begins with: of the last that recorded any, in it or in a task whose place it
  * took, unless that one succeeded. */
 void node_steps_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view, uint64_t seq);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/parts.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 #include "codec/trace.h"
 #include "core/driver.h"
 

@@ -2,8 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "core/driver.h"
-#include "node/cells/map.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /*
  * DTSS_REQUEST_QUEUES adds the engine's counters to those of the store, so its cost depends on the number of queues alone. The
@@ -98,12 +97,27 @@ static void queues_page(struct node_request *r, const struct dtss_sum *sums, siz
 	r->answer.u.queues.count = count;
 }
 
+/* A queue that was only placed in this cell is listed too. Returns their number, and writes them unless sums is NULL. */
+static size_t queues_placed(const struct dtss_node *n, const struct node_request *r, struct dtss_sum *sums)
+{
+	const char *queue;
+	size_t at = 0, count = 0;
+
+	while (n->map != NULL && (queue = n->ops->cells->next_queue(n, &at)) != NULL) {
+		if (!queues_wanted(r, queue))
+			continue;
+		if (sums != NULL)
+			sums[count] = (struct dtss_sum){ .queue = queue, .state = DTSS_TASK_BLOCKED };
+		count++;
+	}
+	return count;
+}
+
 static int queues_merge(const struct dtss_node *n, struct node_request *r, const struct dtss_sum *stored,
 			size_t stored_count)
 {
 	const struct node_queues *q = r->queues;
-	const struct cell_map *map = cell_map(n);
-	const size_t placed = map != NULL ? map->placement_count : 0;
+	const size_t placed = queues_placed(n, r, NULL);
 	struct dtss_sum *sums =
 		keep_array(&r->keep, q->live_count + q->view_count + placed + stored_count + 1, sizeof *sums);
 	size_t count = 0;
@@ -114,11 +128,7 @@ static int queues_merge(const struct dtss_node *n, struct node_request *r, const
 		sums[count] = q->live[count];
 	for (size_t i = 0; i < q->view_count; i++) /* A queue that has only settings is listed too. */
 		sums[count++] = (struct dtss_sum){ .queue = q->views[i].queue, .state = DTSS_TASK_BLOCKED };
-	for (size_t i = 0; i < placed; i++) /* So is one that was only placed in this cell. */
-		if (cell_list_has(map->placements[i].cells, n->sched_cfg.cell) &&
-		    queues_wanted(r, map->placements[i].queue))
-			sums[count++] =
-				(struct dtss_sum){ .queue = map->placements[i].queue, .state = DTSS_TASK_BLOCKED };
+	count += queues_placed(n, r, sums + count);
 	for (size_t i = 0; i < stored_count; i++) {
 		if (stored[i].state < DTSS_TASK_SUCCEEDED || stored[i].state >= DTSS_TASK_STATES)
 			return DTSS_E_CORRUPT;
@@ -130,22 +140,21 @@ static int queues_merge(const struct dtss_node *n, struct node_request *r, const
 	return r->keep.failed ? DTSS_E_NOMEM : 0;
 }
 
-void node_queues_resume(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
+static void queues_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_store_done *done)
 {
 	struct dtss_store_op op = { .type = DTSS_STORE_SUMS };
-	int rc = done != NULL ? done->result : node_store_submit(n, &op, &r->serial);
+	const int rc = done != NULL ? done->result : node_store_try(n, r, &op, queues_resume);
 
-	if (rc < 0) {
+	(void)now;
+	if (rc < 0)
 		node_answer(n, r, rc == DTSS_E_INVALID ? DTSS_E_UNSUPPORTED : rc, 0);
-	} else if (done != NULL) {
+	else if (done != NULL)
 		node_answer(n, r, queues_merge(n, r, done->u.sums.sums, done->u.sums.count), 0);
-	} else {
-		r->stage = NODE_STAGE_QUEUES;
-		node_queue_push(&n->asked, r);
-	}
 }
 
-void node_queues_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+void node_op_queues(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		    const struct dtss_request *request)
 {
 	if (request->u.queues.limit < 1 || request->u.queues.limit > DTSS_LIST_MAX) {
 		node_answer_invalid(n, r, "limit", "1..1000");
@@ -160,8 +169,6 @@ void node_queues_begin(struct dtss_node *n, struct node_request *r, const struct
 	}
 	if (r->queues == NULL || r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
-	else if (!n->quiet && node_engine_seq(n) > n->stored)
-		node_hold(n, r, NODE_STAGE_QUEUES);
-	else
-		node_queues_resume(n, r, NULL);
+	else if (!node_hold_unless_stored(n, r, queues_resume))
+		queues_resume(n, now, r, NULL);
 }

@@ -3,8 +3,7 @@
 #include "base/sentence.h"
 #include "codec/share.h"
 #include "core/driver.h"
-#include "node/access/access.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /* The requests that change queue settings and key overrides, that list keys, and that check a wait. */
 
@@ -36,9 +35,10 @@ static int share_keep_limits(struct dtss_node *n, struct dtss_time now, struct n
 }
 
 /* Key names can be confidential, so a client that may not read every task sees only its own keys and the shared ones. */
-static void share_list(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		       const struct dtss_limit_query *theirs)
+void node_op_limits(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		    const struct dtss_request *request)
 {
+	const struct dtss_limit_query *theirs = request->u.limit_query;
 	struct dtss_limit_query query = { .size = sizeof query };
 	int rc;
 
@@ -58,9 +58,10 @@ static void share_list(struct dtss_node *n, struct dtss_time now, struct node_re
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 
-static void share_set_limit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			    const struct dtss_limit_settings *theirs)
+void node_op_limit_set(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		       const struct dtss_request *request)
 {
+	const struct dtss_limit_settings *theirs = request->u.limit_settings;
 	struct dtss_limit_query query = { .size = sizeof query };
 	struct dtss_limit_settings settings;
 	int rc;
@@ -78,9 +79,10 @@ static void share_set_limit(struct dtss_node *n, struct dtss_time now, struct no
 	node_answer_engine(n, r, rc < 0 ? rc : 0, dtss_sched_seq(n->sched));
 }
 
-static void share_set_queue(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			    const struct dtss_queue_settings *theirs)
+void node_op_queue_set(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		       const struct dtss_request *request)
 {
+	const struct dtss_queue_settings *theirs = request->u.queue_settings;
 	struct dtss_queue_view *view = keep_take(&r->keep, sizeof *view);
 	struct dtss_queue_settings settings;
 	const char *name;
@@ -101,29 +103,19 @@ static void share_set_queue(struct dtss_node *n, struct dtss_time now, struct no
 	node_answer_engine(n, r, rc < 0 ? rc : 0, dtss_sched_seq(n->sched));
 }
 
-static void share_check_wait(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+void node_op_wait_check(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			const struct dtss_request *request)
 {
 	const dtss_task_id waiter = request->u.wait_check.waiter;
 	char text[SHARE_CONFLICT_LEN_MAX + 1];
 	struct sentence out = { text, sizeof text - 1 };
 	int rc = limit_wait_holds(n->sched, waiter, request->u.wait_check.fence);
 
+	(void)now;
 	r->answer.u.wait_check.limited = (uint32_t)rc;
 	if (rc == 1)
 		rc = limit_wait_conflict(n->sched, waiter, request->u.wait_check.task, &out);
 	if (rc == 1)
 		r->answer.u.wait_check.conflict = keep_string(&r->keep, text);
 	node_answer(n, r, rc < 0 ? rc : 0, 0); /* The response is advice, so it does not wait for a commit. */
-}
-
-void node_share(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
-{
-	if (request->type == DTSS_REQUEST_QUEUE_SET)
-		share_set_queue(n, now, r, request->u.queue_settings);
-	else if (request->type == DTSS_REQUEST_LIMIT_SET)
-		share_set_limit(n, now, r, request->u.limit_settings);
-	else if (request->type == DTSS_REQUEST_WAIT_CHECK)
-		share_check_wait(n, r, request);
-	else
-		share_list(n, now, r, request->u.limit_query);
 }

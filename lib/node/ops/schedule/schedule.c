@@ -3,8 +3,7 @@
 #include "codec/turn.h"
 #include "core/driver.h"
 #include "cron/cron.h"
-#include "node/access/access.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 #define SCHEDULE_STEP_MAX 1024 /* decisions of one round */
 #define SCHEDULE_LOOK_MS 5000  /* so soon a wall clock that was set is noticed */
@@ -92,21 +91,21 @@ static int submit_task(struct dtss_node *n, struct dtss_time now, const struct n
 	static const uint8_t any_outcome = DTSS_AFTER_ANY;
 	const struct dtss_after earlier = { .task = { run->after } };
 	const struct timetable t = schedule_timetable(one);
-	struct dtss_task_spec *spec = &n->schedules.task->spec;
+	struct dtss_task_spec *spec = &n->ops->schedules.task->spec;
 	uint8_t known;
 
-	slot_task_make(n->schedules.task, &t, 0, run->slot_ns, run->payload);
+	slot_task_make(n->ops->schedules.task, &t, 0, run->slot_ns, run->payload);
 	if (node_access_intrudes(n, spec))
 		return DTSS_E_DENIED;
-	if (run->worker != NULL && slot_task_on(n->schedules.task, run->worker) != 0)
+	if (run->worker != NULL && slot_task_on(n->ops->schedules.task, run->worker) != 0)
 		return DTSS_E_TOO_BIG;
 	if (run->in_order && run->worker != NULL)
-		slot_task_in_turn(n->schedules.task, snapshot_next_task(n->sched), n->schedules.task->on);
+		slot_task_in_turn(n->ops->schedules.task, snapshot_next_task(n->sched), n->ops->schedules.task->on);
 	else if (run->in_order && one->plan.def.overlap == DTSS_OVERLAP_CANCEL)
-		slot_task_in_turn(n->schedules.task, snapshot_next_task(n->sched), NULL);
+		slot_task_in_turn(n->ops->schedules.task, snapshot_next_task(n->sched), NULL);
 	else if (run->in_order)
 		spec->singleton = 1;
-	slot_task_in_backlog(n->schedules.task, one->plan.def.name, run->backlog);
+	slot_task_in_backlog(n->ops->schedules.task, one->plan.def.name, run->backlog);
 	/* L1: a dependency is only the fallback, because outside cell 0 it would rule out a worker of release 0.2. */
 	if (run->after != 0 && slot_label(spec, TURN_LABEL) == NULL) {
 		spec->after = &earlier;
@@ -394,7 +393,7 @@ int schedule_settle(struct dtss_node *n, struct dtss_time now, struct node_sched
 
 	while ((rc = schedule_step(n, now, one)) == 1)
 		;
-	schedule_heap_moved(&n->schedules, one);
+	schedule_heap_moved(&n->ops->schedules, one);
 	return rc;
 }
 
@@ -412,7 +411,7 @@ static void schedules_follow(struct node_schedules *all, int64_t wall_ns)
 
 int node_schedules_run(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_schedules *all = &n->schedules;
+	struct node_schedules *all = &n->ops->schedules;
 	int budget = SCHEDULE_STEP_MAX, rc = 0;
 
 	schedules_follow(all, now.wall_ns);
@@ -436,7 +435,7 @@ int node_schedules_run(struct dtss_node *n, struct dtss_time now)
 
 uint64_t node_schedules_next_ns(const struct dtss_node *n)
 {
-	const struct node_schedules *all = &n->schedules;
+	const struct node_schedules *all = &n->ops->schedules;
 	int64_t wall_ns = (int64_t)(n->awake_ns + n->wall_offset), left;
 
 	if (all->signals_due)

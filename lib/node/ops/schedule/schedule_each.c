@@ -2,8 +2,7 @@
 #include <string.h>
 #include "base/hash.h"
 #include "codec/turn.h"
-#include "node/access/access.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /*
  * A slot of a schedule that runs on each worker with a tag:

@@ -3,8 +3,7 @@
 #include <string.h>
 #include "codec/scope.h"
 #include "cron/cron.h"
-#include "node/access/access.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /*
  * A schedule is run by hand. S17: a past slot gets a task only if it has none, which the labels of the tasks tell:
@@ -39,7 +38,7 @@ static void fires_outdate(const struct node_queue *queue, int64_t slot_ns)
 	struct node_request *r;
 
 	for (r = queue->head; r != NULL; r = r->next)
-		if (r->stage == NODE_STAGE_FIRE && (slot_ns == 0 || r->fire->slot_ns == slot_ns))
+		if (r->resume == schedule_fire_resume && (slot_ns == 0 || r->fire->slot_ns == slot_ns))
 			r->fire->outdated = 1;
 }
 
@@ -52,7 +51,7 @@ void schedule_fires_outdate(struct dtss_node *n, int64_t slot_ns)
 
 static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns)
 {
-	struct node_schedule *one = n->schedules.names[at];
+	struct node_schedule *one = n->ops->schedules.names[at];
 	const int in_order = r->fire != NULL && one->plan.def.overlap != DTSS_OVERLAP_ALLOW; /* It is a past time. */
 	const struct schedule_run run = { .slot_ns = slot_ns,
 					  .in_order = in_order,
@@ -149,18 +148,11 @@ static int fire_search_page(struct dtss_node *n, struct node_request *r, const s
 static void fire_ask(struct dtss_node *n, struct node_request *r)
 {
 	struct dtss_store_op op;
-	int rc;
 
 	memset(&op, 0, sizeof op);
 	op.type = DTSS_STORE_LIST;
 	op.u.list = fire_filter(r->fire);
-	rc = node_store_submit(n, &op, &r->serial);
-	if (rc < 0) {
-		node_answer(n, r, rc, 0);
-		return;
-	}
-	r->stage = NODE_STAGE_FIRE;
-	node_queue_push(&n->asked, r);
+	node_store_ask(n, r, &op, schedule_fire_resume);
 }
 
 /* A slot that has come may still wait: for its splay, for its turn, or for an earlier task. */
@@ -186,7 +178,7 @@ static void fire_search(struct dtss_node *n, struct dtss_time now, struct node_r
 	else if (fire_is_early(one, r->fire->slot_ns, now.wall_ns))
 		node_answer_problem(n, r, DTSS_E_STATE, &early);
 	else if (node_engine_seq(n) > n->stored)
-		node_hold(n, r, NODE_STAGE_FIRE);
+		node_hold(n, r, schedule_fire_resume);
 	else
 		fire_ask(n, r);
 }
@@ -197,7 +189,8 @@ static void fire_conclude(struct dtss_node *n, struct dtss_time now, struct node
 	size_t at;
 	struct node_schedule *one = schedule_find(n, r->fire->name, &at);
 
-	if (one != NULL && node_access_schedule_op(n, r, DTSS_SCHEDULE_FIRE, &one->plan.def))
+	if (one != NULL && n->ops->access != NULL &&
+	    n->ops->access->schedule_op(n, r, DTSS_SCHEDULE_FIRE, &one->plan.def))
 		return; /* Another owner's schedule has the name now, or this one was edited. */
 	if (schedule_change(n, now, r, r->fire->name))
 		return;
@@ -230,7 +223,7 @@ void schedule_fire_resume(struct dtss_node *n, struct dtss_time now, struct node
 
 void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns)
 {
-	struct node_schedule *one = n->schedules.names[at];
+	struct node_schedule *one = n->ops->schedules.names[at];
 
 	if (slot_ns == 0) {
 		fire_submit(n, now, r, at, slot_by_hand(now.wall_ns));

@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/hash.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /* The schedules of a node, by name. */
 
 struct node_schedule *schedule_find(const struct dtss_node *n, const char *name, size_t *ret_at)
 {
-	size_t low = 0, high = n->schedules.count;
+	size_t low = 0, high = n->ops->schedules.count;
 
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
-		int order = strcmp(n->schedules.names[middle]->plan.def.name, name);
+		int order = strcmp(n->ops->schedules.names[middle]->plan.def.name, name);
 
 		if (order == 0) {
 			*ret_at = middle;
-			return n->schedules.names[middle];
+			return n->ops->schedules.names[middle];
 		}
 		if (order < 0)
 			low = middle + 1;
@@ -31,7 +31,7 @@ static int schedules_room(struct dtss_node *n, struct node_schedule ***array, si
 	size_t more = *cap != 0 ? *cap * 2 : 16, size = sizeof **array;
 	void *block;
 
-	if (n->schedules.count < *cap)
+	if (n->ops->schedules.count < *cap)
 		return 0;
 	block = *array != NULL ? n->mem.realloc(n->mem.ctx, *array, *cap * size, more * size) :
 				 n->mem.alloc(n->mem.ctx, more * size);
@@ -44,7 +44,7 @@ static int schedules_room(struct dtss_node *n, struct node_schedule ***array, si
 
 int schedule_reserve(struct dtss_node *n)
 {
-	struct node_schedules *all = &n->schedules;
+	struct node_schedules *all = &n->ops->schedules;
 
 	return schedules_room(n, &all->names, &all->name_cap) != 0 ||
 			       schedules_room(n, &all->heap, &all->heap_cap) != 0 ?
@@ -79,7 +79,7 @@ void schedule_leave(struct node_schedules *all, struct node_schedule *one)
 
 void schedule_add(struct dtss_node *n, struct node_schedule *one)
 {
-	struct node_schedules *all = &n->schedules;
+	struct node_schedules *all = &n->ops->schedules;
 	size_t at;
 
 	DTSS_ASSERT(all->count < all->name_cap && all->count < all->heap_cap);
@@ -99,7 +99,7 @@ void schedule_free(struct dtss_node *n, struct node_schedule *one)
 
 void node_schedules_drop(struct dtss_node *n)
 {
-	struct node_schedules *all = &n->schedules;
+	struct node_schedules *all = &n->ops->schedules;
 	struct node_zone *zone;
 
 	while (all->count > 0)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 #include "node/kernel/older.h"
 
 #define VALUE_NAME(name, kind, rest)                                                                                   \
@@ -22,8 +22,8 @@ void schedule_answer(struct dtss_node *n, struct dtss_time now, struct node_requ
 /* Agents learn of a change in the watched files from the response to a heartbeat, so they are asked for one now. */
 static void schedule_wake_agents(struct dtss_node *n, uint64_t watched_before)
 {
-	if (n->schedules.watched != watched_before)
-		node_guests_recall(n);
+	if (n->ops->schedules.watched != watched_before && n->server != NULL)
+		n->server->recall(n);
 }
 
 void schedule_missing(struct dtss_node *n, struct node_request *r)
@@ -61,7 +61,7 @@ static int schedule_write(struct dtss_node *n, struct dtss_time now, const struc
 static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct node_schedule *made,
 			    struct node_schedule *old, size_t at)
 {
-	struct node_schedules *all = &n->schedules;
+	struct node_schedules *all = &n->ops->schedules;
 	int same_signal = old != NULL && same_text(old->plan.def.signal, made->plan.def.signal);
 	int rc = schedule_reserve(n);
 
@@ -141,7 +141,7 @@ static int schedule_may_put(const struct dtss_node *n, const struct node_request
 				    "release 0.2 would drop; upgrade the program, or remove the schedule first";
 		return DTSS_E_UNSUPPORTED;
 	}
-	if (old == NULL && n->schedules.count == DTSS_SCHEDULES_MAX) {
+	if (old == NULL && n->ops->schedules.count == DTSS_SCHEDULES_MAX) {
 		problem->field = "name";
 		problem->expected = "at most 100000 schedules";
 		return DTSS_E_FULL;
@@ -187,8 +187,8 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 			node_answer_problem(n, r, DTSS_E_INVALID, &problem);
 			return;
 		}
-		if (old != NULL)
-			node_audit_change(r, &old->plan.def, &made->plan.def);
+		if (old != NULL && r->audit != NULL)
+			n->ops->access->schedule_changed(r, &old->plan.def, &made->plan.def);
 		rc = r->keep.failed ? DTSS_E_NOMEM : schedule_replace(n, now, made, old, at);
 		if (rc != 0)
 			schedule_free(n, made);
@@ -202,7 +202,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    struct node_schedule *one, size_t at)
 {
-	struct node_schedules *all = &n->schedules;
+	struct node_schedules *all = &n->ops->schedules;
 	char name[DTSS_VALUE_NAME_LEN_MAX + 1];
 	int rc;
 
@@ -230,12 +230,12 @@ static void schedule_pause(struct dtss_node *n, struct dtss_time now, struct nod
 	int rc = schedule_settle(n, now, one);
 
 	if (rc == 0 && one->slots.paused != paused) {
-		schedule_leave(&n->schedules, one);
+		schedule_leave(&n->ops->schedules, one);
 		one->slots.paused = paused;
 		rc = schedule_save(n, now, one);
 		one->slots.paused = rc == 0 ? paused : !paused;
 		one->due_ns = now.wall_ns;
-		schedule_enter(&n->schedules, one);
+		schedule_enter(&n->ops->schedules, one);
 	}
 	if (rc != 0)
 		node_answer(n, r, rc, 0);
@@ -321,7 +321,7 @@ static int schedule_admit(struct dtss_node *n, struct dtss_time now, struct node
 void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			   const struct dtss_schedule_request *theirs)
 {
-	const uint64_t watched = n->schedules.watched;
+	const uint64_t watched = n->ops->schedules.watched;
 	struct dtss_schedule_request request;
 	struct node_schedule *one;
 	size_t at;
@@ -367,4 +367,10 @@ void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct nod
 	else
 		node_answer_invalid(n, r, "what", "an enum dtss_schedule_verb value");
 	schedule_wake_agents(n, watched);
+}
+
+void node_op_schedule(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request)
+{
+	node_schedule_request(n, now, r, request->u.schedule);
 }

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "codec/scope.h"
 #include "core/driver.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /*
  * A signal is stored before it is answered, and runs what has it afterwards, some at a time:
@@ -76,15 +76,15 @@ static void signal_drop(struct dtss_node *n, struct node_signal **link)
 	struct node_signal *s = *link;
 
 	*link = s->next;
-	n->schedules.signal_count--;
-	n->schedules.signals_due = n->schedules.signals != NULL;
+	n->ops->schedules.signal_count--;
+	n->ops->schedules.signals_due = n->ops->schedules.signals != NULL;
 	n->mem.release(n->mem.ctx, s, sizeof *s + s->len);
 }
 
 void schedule_signals_drop(struct dtss_node *n)
 {
-	while (n->schedules.signals != NULL)
-		signal_drop(n, &n->schedules.signals);
+	while (n->ops->schedules.signals != NULL)
+		signal_drop(n, &n->ops->schedules.signals);
 }
 
 int schedule_signals_load(struct dtss_node *n)
@@ -104,7 +104,7 @@ int schedule_signals_load(struct dtss_node *n)
 		made = signal_new(n, strtoull(name + sizeof kind - 1, NULL, 16), &signal);
 		if (made == NULL)
 			return DTSS_E_NOMEM;
-		signal_add(&n->schedules, made);
+		signal_add(&n->ops->schedules, made);
 	}
 	return 0;
 }
@@ -125,7 +125,7 @@ static int signal_store(struct dtss_node *n, struct dtss_time now, const struct 
 	signal_key(value, made->number);
 	rc = node_engine_put(n, now, value, made->bytes, made->len);
 	if (rc == 0)
-		signal_add(&n->schedules, made);
+		signal_add(&n->ops->schedules, made);
 	else
 		n->mem.release(n->mem.ctx, made, sizeof *made + made->len);
 	return rc;
@@ -134,7 +134,7 @@ static int signal_store(struct dtss_node *n, struct dtss_time now, const struct 
 int schedule_signal_put(struct dtss_node *n, struct dtss_time now, const char *name, const char *payload,
 			size_t *ret_count, size_t *ret_tasks)
 {
-	const struct node_schedules *all = &n->schedules;
+	const struct node_schedules *all = &n->ops->schedules;
 	struct signal signal = { name, payload, slot_by_hand(now.wall_ns), 0 };
 	int crowded = all->signal_count >= DTSS_SIGNALS_MAX - SIGNAL_RESERVE;
 	int rc = signal_awaited(n->sched, name, SIGNAL_COUNT_MAX, ret_tasks, &signal.below);
@@ -182,7 +182,7 @@ static void owed_remove(struct node_schedules *all, struct node_schedule *one, s
 
 int schedule_owed_run(struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
 {
-	struct node_signal *s = n->schedules.signals;
+	struct node_signal *s = n->ops->schedules.signals;
 	int rc;
 
 	if (one->owed.count == 0)
@@ -192,7 +192,7 @@ int schedule_owed_run(struct dtss_node *n, struct dtss_time now, struct node_sch
 	rc = schedule_signal(n, now, one, s->number, &s->signal);
 	if (rc != 0)
 		return rc == DTSS_E_FULL ? 0 : rc;
-	owed_remove(&n->schedules, one, s);
+	owed_remove(&n->ops->schedules, one, s);
 	return 1;
 }
 
@@ -210,7 +210,7 @@ void schedule_owed_forget(struct node_schedules *all, struct node_schedule *one)
 /* Asks the next schedules whether they have it. 1: it is done; 0: there are more; DTSS_E_NOMEM. */
 static int signal_run(struct dtss_node *n, struct dtss_time now, struct node_signal *s)
 {
-	struct node_schedules *all = &n->schedules;
+	struct node_schedules *all = &n->ops->schedules;
 	size_t end;
 
 	if (s->changes != all->changes) /* the list is another one: those that were asked remember it */
@@ -246,7 +246,7 @@ static int signal_deliver(struct dtss_node *n, struct dtss_time now, struct node
 
 int schedule_signals_run(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_schedules *all = &n->schedules;
+	struct node_schedules *all = &n->ops->schedules;
 	struct node_signal **link = &all->signals, *s;
 	char value[32];
 	int rc;

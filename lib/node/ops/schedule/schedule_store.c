@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "core/driver.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /* Schedules as values of the engine: how their progress is saved, and how a new leader loads them. */
 #define SCHEDULE_NAME_MAX (DTSS_VALUE_NAME_LEN_MAX + 1)
@@ -105,11 +105,11 @@ int node_schedules_load(struct dtss_node *n, struct dtss_time now)
 {
 	int rc;
 
-	DTSS_ASSERT(n->schedules.count == 0);
+	DTSS_ASSERT(n->ops->schedules.count == 0);
 	schedule_fires_outdate(n, 0); /* Another node may have led since they began. */
-	n->schedules.looked_ns = now.wall_ns;
-	n->schedules.task = n->mem.alloc(n->mem.ctx, sizeof *n->schedules.task);
-	if (n->schedules.task == NULL)
+	n->ops->schedules.looked_ns = now.wall_ns;
+	n->ops->schedules.task = n->mem.alloc(n->mem.ctx, sizeof *n->ops->schedules.task);
+	if (n->ops->schedules.task == NULL)
 		return DTSS_E_NOMEM;
 	rc = load_kind(n, now, zone_of);
 	if (rc == 0)

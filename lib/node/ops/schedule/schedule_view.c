@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /* Schedules as they are shown. */
 
@@ -48,7 +48,7 @@ void schedule_view(struct dtss_node *n, struct dtss_time now, struct node_reques
 	size_t i;
 
 	for (i = 0; views != NULL && i < count; i++)
-		view_make(now, r, &views[i], n->schedules.names[at + i], NULL);
+		view_make(now, r, &views[i], n->ops->schedules.names[at + i], NULL);
 	r->answer.u.schedules.views = views;
 	r->answer.u.schedules.count = count;
 }
@@ -58,7 +58,7 @@ void schedule_get(struct dtss_node *n, struct dtss_time now, struct node_request
 	struct dtss_schedule_view *view = keep_take(&r->keep, sizeof *view);
 
 	if (view != NULL)
-		view_make(now, r, view, n->schedules.names[at], n->schedules.names[at]->zone);
+		view_make(now, r, view, n->ops->schedules.names[at], n->ops->schedules.names[at]->zone);
 	r->answer.u.schedules.views = view;
 	r->answer.u.schedules.count = 1;
 	node_answer(n, r, 0, node_engine_seq(n));
@@ -77,7 +77,7 @@ static int list_has(const struct node_request *r, const struct node_schedule *on
 void schedule_list(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		   const struct dtss_schedule_request *request)
 {
-	const struct node_schedules *all = &n->schedules;
+	const struct node_schedules *all = &n->ops->schedules;
 	size_t at = 0, limit = request->limit != 0 && request->limit < DTSS_LIST_MAX ? request->limit : DTSS_LIST_MAX;
 	size_t count = 0, bytes = 0, i;
 	struct dtss_schedule_view *views;

@@ -2,8 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "core/driver.h"
-#include "node/kernel/node.h"
-#include "node/ops/group/group.h"
+#include "node/ops/ops.h"
 
 /*
  * The runs of a workflow schedule. A run is a closed group named after the schedule and the run's first task, such as
@@ -91,7 +90,7 @@ static size_t make_tasks(struct dtss_node *n, const struct node_schedule *one, c
 			 const struct run_names *names, struct keep *keep, struct dtss_task_spec *specs)
 {
 	const struct timetable t = schedule_timetable(one);
-	struct slot_task *task = n->schedules.task;
+	struct slot_task *task = n->ops->schedules.task;
 	size_t i, bytes = 0;
 
 	for (i = 0; i < one->plan.def.task_count && !keep->failed; i++) {

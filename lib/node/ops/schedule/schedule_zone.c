@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /*
  * The time zones that schedules name: kept in the store with them, so that whoever leads goes by the same clocks, and read
@@ -10,7 +10,7 @@
 
 static struct node_zone *zone_find(const struct dtss_node *n, const char *name)
 {
-	struct node_zone *zone = n->schedules.zones;
+	struct node_zone *zone = n->ops->schedules.zones;
 
 	while (zone != NULL && strcmp(zone->name, name) != 0)
 		zone = zone->next;
@@ -26,8 +26,8 @@ static struct node_zone *zone_new(struct dtss_node *n, const char *name)
 		return NULL;
 	memset(zone, 0, sizeof *zone);
 	memcpy(zone->name, name, size);
-	zone->next = n->schedules.zones;
-	n->schedules.zones = zone;
+	zone->next = n->ops->schedules.zones;
+	n->ops->schedules.zones = zone;
 	return zone;
 }
 
@@ -90,7 +90,7 @@ int schedule_zone(struct dtss_node *n, struct dtss_time now, const char *name, c
 
 void schedule_zones_look(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_schedules *all = &n->schedules;
+	struct node_schedules *all = &n->ops->schedules;
 	struct node_zone *zone;
 	size_t i;
 

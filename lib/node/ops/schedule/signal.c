@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/hash.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /* The hash tells a repetition from another signal that was given the same key. */
 static struct dtss_once node_signal_once(const char *name, const char *payload, const char *key)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/sort.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 #include "codec/trace.h"
 #include "core/driver.h"
 
@@ -103,7 +103,7 @@ static void engine_record(struct dtss_node *n, struct dtss_time now, const struc
 	if (count > 1)
 		all = n->mem.alloc(n->mem.ctx, count * sizeof *all);
 	if (all == NULL) {
-		node_trace_fail(n, now, DTSS_E_NOMEM);
+		n->trace.hooks->fail(n, now, DTSS_E_NOMEM);
 		return;
 	}
 	for (i = count; i-- > 0;) {
@@ -140,7 +140,7 @@ int node_engine_submit(struct dtss_node *n, struct dtss_time now, const struct d
 	} else {
 		rc = retry_submit(n->sched, now, specs, hashes, count, ret_ids, ret_known);
 	}
-	for (size_t i = 0; rc >= 0 && n->needed.state != NEEDED_UNKNOWN && i < count; i++)
+	for (size_t i = 0; rc >= 0 && n->ops->needed.state != NEEDED_UNKNOWN && i < count; i++)
 		if (!ret_known[i])
 			engine_note_needs(n, ret_ids[i], engine_spec(specs, i), ret_ids);
 	if (rc >= 0 && n->trace.on)
@@ -157,7 +157,7 @@ static void engine_put_record(struct wire_out *out, const void *data, size_t len
 /* Whoever reads it from the store just now must know. */
 static void engine_changed(struct dtss_node *n, dtss_task_id id)
 {
-	n->retried[n->retried_count++ % NODE_RETRIED_MAX] = id.v;
+	n->ops->retried[n->ops->retried_count++ % NODE_RETRIED_MAX] = id.v;
 }
 
 /* One that was a retry already changes nothing. */

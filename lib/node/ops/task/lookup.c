@@ -1,39 +1,34 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "node/ops/deps/array.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
+
+static node_resume lookup_resume;
 
 /*
  * A task that the engine no longer holds is history, but its end may still be on the way to the store, which then knows
- * an older state of it. So the store is asked when it has everything that the engine has done so far. A quiet node has
- * done nothing since it loaded.
+ * an older state of it. So the store is asked when it has everything that the engine has done so far.
  */
 void node_lookup(struct dtss_node *n, struct node_request *r)
 {
 	DTSS_ASSERT(n->sched != NULL);
-	if (!n->quiet && node_engine_seq(n) > n->stored)
-		node_hold(n, r, NODE_STAGE_TASK_STORED);
-	else
+	if (!node_hold_unless_stored(n, r, lookup_resume))
 		node_lookup_ask(n, r);
+}
+
+void node_ask_task(struct dtss_node *n, struct node_request *r, uint64_t task, node_resume *resume)
+{
+	struct dtss_store_op op = { .type = DTSS_STORE_GET };
+
+	op.u.get.id = task;
+	r->seq = 0;
+	node_store_ask(n, r, &op, resume);
 }
 
 void node_lookup_ask(struct dtss_node *n, struct node_request *r)
 {
-	struct dtss_store_op op;
-	int rc;
-
-	memset(&op, 0, sizeof op);
-	op.type = DTSS_STORE_GET;
-	op.u.get.id = r->task.v;
-	rc = node_store_submit(n, &op, &r->serial);
-	if (rc < 0) {
-		node_answer(n, r, rc, 0);
-		return;
-	}
-	r->retried = n->retried_count;
-	r->stage = NODE_STAGE_TASK;
-	r->seq = 0;
-	node_queue_push(&n->asked, r);
+	r->retried = n->ops->retried_count;
+	node_ask_task(n, r, r->task.v, lookup_resume);
 }
 
 static void node_lookup_unknown(struct dtss_node *n, struct node_request *r)
@@ -68,6 +63,18 @@ void node_found_free(struct dtss_node *n, struct node_found *found)
 	dtss_task_view_free(found->view, &n->mem);
 }
 
+int node_found_task(struct dtss_node *n, uint64_t task, const struct dtss_store_done *done, struct node_found *ret)
+{
+	size_t used;
+	int rc = done->result < 0 ? done->result :
+				    node_found_read(n, ret, done->u.rows.records, done->u.rows.count, &used);
+
+	if (rc < 0 || ret->view->id.v == task)
+		return rc;
+	node_found_free(n, ret);
+	return DTSS_E_CORRUPT;
+}
+
 static void node_lookup_found(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			      const struct node_found *found)
 {
@@ -92,29 +99,25 @@ static void node_lookup_found(struct dtss_node *n, struct dtss_time now, struct 
 	}
 }
 
-void node_lookup_done(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		      const struct dtss_store_done *done)
+static void lookup_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_store_done *done)
 {
 	struct node_found found;
-	size_t used;
-	int rc = done->result;
+	int rc;
 
+	if (done == NULL) {
+		node_lookup_ask(n, r);
+		return;
+	}
 	if (node_once_begin(n, now, r, 1))
 		return; /* the same came meanwhile, and was done */
-	if (rc == DTSS_E_NOT_FOUND) {
-		if (!node_reopen_found(n, now, r, NULL) && !node_remove_found(n, now, r, NULL))
-			node_lookup_unknown(n, r);
-		return;
-	}
-	if (rc == 0)
-		rc = node_found_read(n, &found, done->u.rows.records, done->u.rows.count, &used);
-	if (rc < 0) {
-		node_answer(n, r, rc, 0);
-		return;
-	}
-	if (found.view->id.v == r->task.v)
+	rc = node_found_task(n, r->task.v, done, &found);
+	if (rc == 0) {
 		node_lookup_found(n, now, r, &found);
-	else
-		node_answer(n, r, DTSS_E_CORRUPT, 0); /* whole, and of another */
-	node_found_free(n, &found);
+		node_found_free(n, &found);
+	} else if (done->result != DTSS_E_NOT_FOUND) {
+		node_answer(n, r, rc, 0);
+	} else if (!node_reopen_found(n, now, r, NULL) && !node_remove_found(n, now, r, NULL)) {
+		node_lookup_unknown(n, r);
+	}
 }

@@ -3,7 +3,7 @@
 #include <string.h>
 #include "codec/array_labels.h"
 #include "core/driver.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /*
  * A verb on all tasks that a query finds. The node asks itself, page by page, as a program would, and each of these parts is
@@ -374,25 +374,17 @@ static void many_go_on(struct dtss_node *n, struct dtss_time now, struct node_re
 		many_end(n, r);
 }
 
-void node_many(struct dtss_node *n, struct dtss_time now)
+/* A step works on one page. */
+static int many_part_done(struct dtss_node *n, struct dtss_time now, struct node_request *part)
 {
-	struct node_request *part, *r;
+	struct node_request *r = part->whole;
 
-	while ((part = n->parts.head) != NULL) {
-		node_queue_remove(part);
-		r = part->whole;
-		if (r->forecast != NULL) {
-			node_forecast_answered(n, now, part);
-			node_request_free(n, part);
-			return;
-		}
-		many_answered(r, part);
-		node_request_free(n, part);
-		if (r->many->parts > 0)
-			continue;
-		many_go_on(n, now, r);
-		return; /* a page in a step */
-	}
+	many_answered(r, part);
+	node_request_free(n, part);
+	if (r->many->parts > 0)
+		return 0;
+	many_go_on(n, now, r);
+	return 1;
 }
 
 static int many_names_indices(const struct dtss_task_query *query)
@@ -429,8 +421,7 @@ static int many_check(struct dtss_node *n, struct node_request *r, struct dtss_m
 	return 0;
 }
 
-void node_many_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		     const struct dtss_request *request)
+void node_op_many(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
 	struct dtss_task_query query;
 	struct dtss_many in;
@@ -455,7 +446,8 @@ void node_many_begin(struct dtss_node *n, struct dtss_time now, struct node_requ
 	m->begin_ns = now.wall_ns;
 	m->done.size = sizeof m->done;
 	m->done.below = in.below != 0 ? in.below : snapshot_next_task(n->sched);
-	node_queue_push(&n->whole, r);
+	r->part_done = many_part_done;
+	node_queue_push(&n->ops->bulk, r);
 	many_look(n, now, r);
 	if (m->parts == 0)
 		many_end(n, r);

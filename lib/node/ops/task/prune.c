@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "core/driver.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /*
  * When a store nears its size limit, the oldest finished tasks go with their output, whatever the retention rules say. They leave
@@ -21,7 +21,7 @@ static uint64_t prune_mark(const struct dtss_node *n, uint64_t percent)
 
 int node_store_is_full(const struct dtss_node *n)
 {
-	const struct node_prune *p = &n->prune;
+	const struct node_prune *p = &n->ops->prune;
 	uint64_t limit = p->exhausted ? n->store_info.bytes_max : prune_mark(n, PRUNE_LATE_PERCENT);
 
 	if (p->removing || n->stored < p->seq)
@@ -38,11 +38,11 @@ void node_answer_full(struct dtss_node *n, struct node_request *r, int error)
 
 uint64_t node_prune_next_ns(const struct dtss_node *n)
 {
-	const struct node_prune *p = &n->prune;
+	const struct node_prune *p = &n->ops->prune;
 
 	if (n->store_info.bytes_max == 0 || n->state != DTSS_NODE_LEADING || n->quiet || n->leaving || n->starved)
 		return DTSS_NEVER;
-	if (p->serial != 0 || n->needed.expiring > 0 || n->stored < p->seq)
+	if (p->serial != 0 || n->ops->needed.expiring > 0 || n->stored < p->seq)
 		return DTSS_NEVER;
 	if (p->removing)
 		return 0;
@@ -61,7 +61,7 @@ static void prune_rest(struct node_prune *p, struct dtss_time now)
 static int prune_keys(struct dtss_node *n, struct dtss_time now)
 {
 	const uint64_t share = n->store_info.bytes_max / PRUNE_KEY_PARTS, before = key_stored_bytes(n->sched);
-	struct node_prune *p = &n->prune;
+	struct node_prune *p = &n->ops->prune;
 	int rc = 0;
 
 	if (before <= share)
@@ -78,7 +78,7 @@ static int prune_keys(struct dtss_node *n, struct dtss_time now)
 
 void node_prune(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_prune *p = &n->prune;
+	struct node_prune *p = &n->ops->prune;
 	struct dtss_task_query query;
 	struct dtss_store_op op;
 
@@ -111,7 +111,7 @@ void node_prune(struct dtss_node *n, struct dtss_time now)
 
 int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done)
 {
-	struct node_prune *p = &n->prune;
+	struct node_prune *p = &n->ops->prune;
 	size_t i;
 	int rc;
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "core/driver.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 
 /*
  * Finished tasks go when they are old, or too many. They leave by the engine's batches, as if somebody removed them, so that
@@ -125,9 +125,9 @@ static int retention_check(const struct dtss_retention *r)
 
 void node_retention_close(struct dtss_node *n)
 {
-	struct node_retention *t = n->retention;
+	struct node_retention *t = n->ops->retention;
 
-	n->retention = NULL;
+	n->ops->retention = NULL;
 	if (t == NULL)
 		return;
 	keep_fini(&t->keep);
@@ -156,13 +156,13 @@ int dtss_node_retention(struct dtss_node *node, const struct dtss_retention *ret
 		rc = DTSS_E_NOMEM;
 	}
 	if (rc == 0) {
-		if (t != NULL && node->retention != NULL) { /* the clock is the same */
-			t->clock = node->retention->clock;
-			t->clock_ns = node->retention->clock_ns;
-			t->started = node->retention->started;
+		if (t != NULL && node->ops->retention != NULL) { /* the clock is the same */
+			t->clock = node->ops->retention->clock;
+			t->clock_ns = node->ops->retention->clock_ns;
+			t->started = node->ops->retention->started;
 		}
 		node_retention_close(node);
-		node->retention = t;
+		node->ops->retention = t;
 		node->dirty = 1;
 	} else if (t != NULL) {
 		keep_fini(&t->keep);
@@ -173,7 +173,7 @@ int dtss_node_retention(struct dtss_node *node, const struct dtss_retention *ret
 
 void node_retention_again(struct dtss_node *n)
 {
-	struct node_retention *t = n->retention;
+	struct node_retention *t = n->ops->retention;
 	size_t i;
 
 	if (t == NULL)
@@ -212,7 +212,7 @@ static int64_t retention_until(const struct node_retention *t, const struct rete
 /* The oldest that the rule may decide about. 0: there is nothing to ask. */
 static int retention_query(struct dtss_node *n, struct dtss_time now, struct dtss_task_query *ret_query)
 {
-	struct node_retention *t = n->retention;
+	struct node_retention *t = n->ops->retention;
 	const struct retention_rule *rule = &t->rules[t->at];
 	uint64_t more = 2 * (snapshot_next_task(n->sched) - t->page_task);
 	int over = rule->over_count > 0 || rule->over_bytes > 0;
@@ -236,7 +236,7 @@ static int retention_query(struct dtss_node *n, struct dtss_time now, struct dts
 
 static void retention_rest(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_retention *t = n->retention;
+	struct node_retention *t = n->ops->retention;
 	uint64_t next_task = n->sched != NULL ? snapshot_next_task(n->sched) : t->next_task;
 
 	t->due_ns = node_ns_after(now, next_task != t->next_task ? NODE_RETENTION_REST_MS : NODE_RETENTION_IDLE_MS);
@@ -245,7 +245,7 @@ static void retention_rest(struct dtss_node *n, struct dtss_time now)
 
 static void retention_ask(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_retention *t = n->retention;
+	struct node_retention *t = n->ops->retention;
 	struct dtss_task_query query;
 	struct dtss_store_op op;
 
@@ -265,15 +265,15 @@ static void retention_ask(struct dtss_node *n, struct dtss_time now)
 
 void node_retention(struct dtss_node *n, struct dtss_time now)
 {
-	struct node_retention *t = n->retention;
+	struct node_retention *t = n->ops->retention;
 
 	if (t == NULL || t->serial != 0 || n->state != DTSS_NODE_LEADING || n->quiet || n->leaving || n->starved)
 		return;
-	if (n->needed.expiring > 0 || (t->started && now.mono_ns < t->due_ns))
+	if (n->ops->needed.expiring > 0 || (t->started && now.mono_ns < t->due_ns))
 		return;
 	retention_clock(t, now);
-	if (t->at == t->rule_count && n->needed.kept) { /* The dependents of those that were kept may finish. */
-		n->needed.kept = 0;
+	if (t->at == t->rule_count && n->ops->needed.kept) { /* The dependents of those that were kept may finish. */
+		n->ops->needed.kept = 0;
 		if (t->again_ns > node_ns_after(now, NODE_RETENTION_IDLE_MS))
 			t->again_ns = node_ns_after(now, NODE_RETENTION_IDLE_MS);
 	}
@@ -286,17 +286,17 @@ void node_retention(struct dtss_node *n, struct dtss_time now)
 
 int node_retention_asked(const struct dtss_node *n, uint64_t serial)
 {
-	const struct node_retention *t = n->retention;
+	const struct node_retention *t = n->ops->retention;
 
 	return t != NULL && t->serial != 0 && (serial == 0 || serial == t->serial);
 }
 
 uint64_t node_retention_next_ns(const struct dtss_node *n)
 {
-	const struct node_retention *t = n->retention;
+	const struct node_retention *t = n->ops->retention;
 
 	if (t == NULL || t->serial != 0 || n->state != DTSS_NODE_LEADING || n->quiet || n->leaving ||
-	    n->needed.expiring > 0)
+	    n->ops->needed.expiring > 0)
 		return DTSS_NEVER;
 	return t->due_ns;
 }
@@ -331,7 +331,7 @@ static void retention_sums(struct node_retention *t, const struct dtss_store_don
 /* 1: on to the next; 0: this one is to be kept, and so are all that the rule decides about behind it; or an error. */
 static int retention_task(struct dtss_node *n, struct dtss_time now, const struct dtss_ended *task)
 {
-	struct node_retention *t = n->retention;
+	struct node_retention *t = n->ops->retention;
 	struct retention_rule *rule = &t->rules[t->at];
 	int rc;
 
@@ -352,7 +352,7 @@ static int retention_task(struct dtss_node *n, struct dtss_time now, const struc
 
 static void retention_page(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done)
 {
-	struct node_retention *t = n->retention;
+	struct node_retention *t = n->ops->retention;
 	struct retention_rule *rule = &t->rules[t->at];
 	int rc = 1;
 	size_t i;
@@ -375,7 +375,7 @@ static void retention_page(struct dtss_node *n, struct dtss_time now, const stru
 
 void node_retention_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done)
 {
-	struct node_retention *t = n->retention;
+	struct node_retention *t = n->ops->retention;
 
 	t->serial = 0;
 	t->due_ns = node_ns_after(now, NODE_RETENTION_PAGE_MS);

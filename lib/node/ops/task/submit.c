@@ -3,10 +3,7 @@
 #include <string.h>
 #include "codec/spec.h"
 #include "core/driver.h"
-#include "node/access/access.h"
-#include "node/cells/place/place.h"
-#include "node/kernel/node.h"
-#include "node/ops/task/submit.h"
+#include "node/ops/ops.h"
 
 /*
  * A copy that can be written to: what became of its dependencies is filled in. It has passed the check first, so that
@@ -41,7 +38,7 @@ static void node_submit_lookup(struct dtss_node *n, struct dtss_time now, struct
 	memset(&problem, 0, sizeof problem);
 	r->specs = keep_array(&r->keep, count, sizeof *r->specs);
 	r->spec_count = count;
-	r->retried = n->retried_count;
+	r->retried = n->ops->retried_count;
 	if (r->specs == NULL)
 		rc = DTSS_E_NOMEM;
 	for (i = 0; i < count && rc == 0; i++) {
@@ -90,7 +87,8 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 	for (size_t i = 0; r->principal != NULL && i < count; i++)
 		if (node_access_joins(n, r, &specs[i], i))
 			return;
-	if (n->cells != NULL && (r->specs != NULL || r->admission != NULL) && cell_submit_is_stale(n, r, specs, count))
+	if (n->cells != NULL && (r->specs != NULL || r->admission != NULL) &&
+	    n->ops->cells->submit_is_stale(n, r, specs, count))
 		return;
 	rc = DTSS_E_NOT_FOUND;
 	if (r->specs != NULL || !retry_leads(n->sched, specs, count) || node_submit_adds(n, specs, count) == 0)
@@ -130,8 +128,8 @@ static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_t
 	return count;
 }
 
-void node_submit_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		       const struct dtss_request *request)
+void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		    const struct dtss_request *request)
 {
 	const struct dtss_task_spec *specs = request->u.submit.specs;
 	size_t count = request->u.submit.count;

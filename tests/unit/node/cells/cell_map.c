@@ -210,7 +210,7 @@ START_TEST(only_cell_0_changes_tokens)
 	cell_flags = DTSS_CELLS_HERE;
 	assert_refused(change_token(DTSS_TOKEN_CREATE, "a"), DTSS_E_INVALID, "all cells share their tokens");
 	cell_flags = 0;
-	net.cells[1].node->calls.config.open = NULL; /* as in a program that opens the store itself */
+	net.cells[1].node->calls->config.open = NULL; /* as in a program that opens the store itself */
 	assert_refused(change_token(DTSS_TOKEN_CREATE, "a"), DTSS_E_STATE, "cell 0");
 }
 END_TEST

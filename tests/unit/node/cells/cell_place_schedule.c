@@ -4,7 +4,7 @@
 #include <string.h>
 #include "codec/request.h"
 #include "link/hello.h"
-#include "node/kernel/node.h"
+#include "node/features.h"
 #include "support/cells/cell_net.h"
 
 Suite *suite_unit_cell_place_schedule(void);
@@ -49,7 +49,7 @@ static size_t counts(void)
 	size_t digits = 0;
 
 	for (uint32_t cell = 0; cell < net.count; cell++)
-		digits = 10 * digits + (net.cells[cell].node != NULL ? net.cells[cell].node->schedules.count : 0);
+		digits = 10 * digits + (net.cells[cell].node != NULL ? net.cells[cell].node->ops->schedules.count : 0);
 	return digits;
 }
 

@@ -170,7 +170,7 @@ END_TEST
 
 START_TEST(a_client_beyond_the_limit_is_told_to_poll)
 {
-	const struct dtss_guest *guest = net.cells[0].node->guests.list;
+	const struct dtss_guest *guest = net.cells[0].node->guests->list;
 	uint64_t serial;
 
 	while (guest->peer)

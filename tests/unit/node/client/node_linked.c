@@ -2,7 +2,7 @@
 /* A node that is linked to another: its programs notice no difference. */
 #include <check.h>
 #include <string.h>
-#include "node/kernel/node.h"
+#include "node/features.h"
 #include "support/bridge.h"
 
 Suite *suite_unit_node_linked(void);
@@ -110,8 +110,8 @@ START_TEST(a_welcome_says_every_time_as_it_is)
 
 	bridge_open(&b);
 	ck_assert_int_eq(bridge_join(&b, &p), 0);
-	ck_assert_uint_eq(p.node->linked.heartbeat_ms, DTSS_HEARTBEAT_MS_DEFAULT);
-	ck_assert_uint_eq(p.node->linked.kill_grace_ms, DTSS_KILL_GRACE_MS_DEFAULT);
+	ck_assert_uint_eq(p.node->linked->heartbeat_ms, DTSS_HEARTBEAT_MS_DEFAULT);
+	ck_assert_uint_eq(p.node->linked->kill_grace_ms, DTSS_KILL_GRACE_MS_DEFAULT);
 	bridge_leave(&p);
 	bridge_close(&b);
 }

@@ -2,7 +2,7 @@
 /* Snoozes and progress of a program that is connected to its scheduler. */
 #include <check.h>
 #include <string.h>
-#include "node/kernel/node.h"
+#include "node/features.h"
 #include "support/bridge.h"
 
 Suite *suite_unit_node_control(void);
@@ -164,7 +164,7 @@ END_TEST
 
 START_TEST(an_older_scheduler_does_not_ignore_them)
 {
-	program.node->linked.release = 2;
+	program.node->linked->release = 2;
 	ck_assert_int_eq(report(1, 1, NULL), DTSS_E_VERSION);
 	ck_assert_int_eq(snooze(), 0);
 	ck_assert_uint_eq(get()->state, DTSS_TASK_FAILED);
