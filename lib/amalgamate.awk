@@ -2,6 +2,7 @@
 # awk -v version=V -f lib/amalgamate.awk FILE... [full=1 FILE...]: to stdout, FILEs with our own headers in place of their
 # #includes, each once; those after full=1 for programs that define DTSS_FULL alone. With a first FILE other than the umbrella
 # header, public headers are left to an #include "dtss.h", and private functions become static where they are declared first.
+# A FILE that follows part=NAME is left out by programs that define DTSS_OMIT_NAME.
 
 function resolve(line, from,	name) {
 	name = line
@@ -31,6 +32,19 @@ function emit(path,	line, header) {
 	close(path)
 }
 
+# The headers of an optional file stay outside its condition, because later files may need them.
+function emit_optional(path, part,	line, header) {
+	while ((getline line < path) > 0) {
+		header = line ~ /^#[ \t]*include/ ? resolve(line, path) : ""
+		if (header ~ /^lib/)
+			emit(header)
+	}
+	close(path)
+	print "#ifndef DTSS_OMIT_" part
+	emit(path)
+	print "#endif"
+}
+
 function begin() {
 	print "/* SPDX-License-Identifier: MIT */"
 	print "/* libdtss " version " in one file, made from many: do not edit. */"
@@ -39,12 +53,14 @@ function begin() {
 	print "\n/*"
 	print " * Compile it with your program. By itself it is the engines, the node and the store in memory, and needs the C library"
 	print " * alone. With -DDTSS_FULL it has all that libdtss and libdtss-sqlite have on POSIX systems, the clock, dtss_node_run()"
-	print " * and files of traces among them, and needs -lsqlite3."
+	print " * and files of traces among them, and needs -lsqlite3. DTSS_OMIT_CELLS, _ACCESS, _FORECAST, _TRACE and _LINK leave"
+	print " * out optional parts; see dtss(7)."
 	print " */"
 	print "#if defined(DTSS_FULL) && !defined(_GNU_SOURCE)\n#define _GNU_SOURCE\n#endif"
 	print "#ifndef DTSS_FULL\n#define DTSS_PORTABLE\n#endif"
 	print "#include \"dtss.h\"\n"
-	print "#ifdef __GNUC__\n#define DTSS_PRIVATE static __attribute__((__unused__))\n#else\n#define DTSS_PRIVATE static\n#endif"
+	print "/* Some functions are declared but not defined, because they belong to a part that is left out. */"
+	print "#ifdef __GNUC__\n#pragma GCC diagnostic ignored \"-Wunused-function\"\n#endif\n#define DTSS_PRIVATE static"
 }
 
 BEGIN {
@@ -56,9 +72,17 @@ BEGIN {
 			print "\n#ifdef DTSS_FULL"
 			continue
 		}
+		if (ARGV[i] ~ /^part=/) {
+			part = substr(ARGV[i], length("part=") + 1)
+			continue
+		}
 		if (!umbrella)
 			print "\n/* ---- " ARGV[i] " ---- */"
-		emit(ARGV[i])
+		if (part != "")
+			emit_optional(ARGV[i], part)
+		else
+			emit(ARGV[i])
+		part = ""
 	}
 	if (full)
 		print "\n#endif"

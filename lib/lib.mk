@@ -3,8 +3,21 @@
 
 # The pure modules do no I/O and read no clock. Files named posix*.c and lib/runtime use the operating system.
 core_sources := $(sort $(wildcard lib/base/*.c)) $(call under,$(addprefix lib/,cron codec core agent schedule),*.c)
-lib_sources := $(filter-out lib/sim/% lib/tls/% $(foreach b,$(backends) replicated threaded,lib/store/$(b)/%),$(call under,lib,*.c))
-posix_sources := $(filter lib/runtime/% $(call under,lib,posix*.c),$(lib_sources))
+all_lib_sources := $(filter-out lib/sim/% lib/tls/% $(foreach b,$(backends) replicated threaded,lib/store/$(b)/%),$(call under,lib,*.c))
+
+# The optional parts, which -DDTSS_OMIT_NAME in CFLAGS leaves out; see dtss(7). Cells need access control and links.
+optional_parts := CELLS ACCESS FORECAST TRACE LINK
+sources_CELLS := lib/node/cells/%
+sources_ACCESS := lib/node/access/%
+sources_FORECAST := lib/node/forecast/%
+sources_TRACE := lib/node/trace/%
+sources_LINK := lib/link/% lib/node/client/% lib/node/server/% lib/codec/body/% lib/codec/cells/% \
+	$(patsubst %,lib/codec/%.c,request_check request_decode request_encode answer_decode answer_encode)
+omitted := $(foreach flag,$(filter -DDTSS_OMIT_%,$(CFLAGS)),$(firstword $(subst =, ,$(flag:-DDTSS_OMIT_%=%))))
+omitted += $(if $(filter ACCESS LINK,$(omitted)),CELLS)
+$(foreach part,$(filter-out $(optional_parts),$(omitted)),$(error DTSS_OMIT_$(part) is unknown; the optional parts are $(optional_parts)))
+lib_sources := $(filter-out $(foreach part,$(omitted),$(sources_$(part))),$(all_lib_sources))
+posix_sources := $(filter lib/runtime/% $(call under,lib,posix*.c),$(all_lib_sources))
 lib_objects := $(call objects,$(lib_sources))
 
 .PHONY: lib amalgamation
@@ -78,14 +91,15 @@ $(BUILD)/core.o: $(core_objects) tests/lint/core.sh
 
 # ---- amalgamation: the library in two files ------------------------------------------------------------------------
 
-portable_sources := $(filter-out $(posix_sources),$(lib_sources))
+portable_sources := $(filter-out $(posix_sources),$(all_lib_sources))
 full_sources := $(posix_sources) $(call under,lib/store/sqlite,*.c) # compiled only with -DDTSS_FULL
 amalgamate = $(quiet)mkdir -p $(@D) && awk -v version=$(version) -f lib/amalgamate.awk
+with_parts = $(foreach file,$(1),$(foreach part,$(optional_parts),$(if $(filter $(sources_$(part)),$(file)),part=$(part))) $(file))
 
 amalgamation: $(BUILD)/dtss.c
 $(BUILD)/dtss.c: $(BUILD)/dtss.h lib/amalgamate.awk $(portable_sources) $(full_sources) $(call under,lib,*.h)
 	$(call say,ONE $@)
-	$(amalgamate) $(portable_sources) full=1 $(full_sources) >$@
+	$(amalgamate) $(call with_parts,$(portable_sources)) full=1 $(call with_parts,$(full_sources)) >$@
 $(BUILD)/dtss.h: lib/amalgamate.awk include/dtss.h $(wildcard include/dtss/*.h)
 	$(call say,ONE $@)
 	$(amalgamate) include/dtss.h >$@

@@ -55,7 +55,7 @@ package_cflags = $(foreach p,$(1),$(shell $(PKG_CONFIG) --cflags $(p) 2>/dev/nul
 package_libs = $(foreach p,$(1),$(shell $(PKG_CONFIG) --libs $(p) 2>/dev/null))
 
 # under DIRS,PATTERN: the matching files in DIRS and in all their subdirectories.
-under = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2) $(d)/*/$(2) $(d)/*/*/$(2) $(d)/*/*/*/$(2))))
+under = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2) $(d)/*/$(2) $(d)/*/*/$(2) $(d)/*/*/*/$(2) $(d)/*/*/*/*/$(2))))
 objects = $(patsubst %.c,$(BUILD)/%.o,$(1))
 
 # Print one short line per step. V=1 prints the commands instead, and -s prints nothing.

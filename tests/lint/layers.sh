@@ -7,6 +7,8 @@ build=${BUILD:-build}
 
 # A module may use itself and the modules in earlier groups. Modules in one group (joined by commas) are independent.
 order='base cron codec core,agent,schedule,link,store,transport node,tls runtime,sim'
+# The same for the directories of lib/node. The dot stands for its own files, which assemble the node.
+node_order='kernel ops,client,trace access,forecast,server,worker cells .'
 
 # Both functions print lines of the form "SOURCE_FILE USED_PATH".
 includes() {
@@ -23,8 +25,11 @@ calls() {
 }
 
 check_order() {
-	awk -v order="$order" '
-		BEGIN { for (i = split(order, group); i; i--) for (j = split(group[i], name, ","); j; j--) rank[name[j]] = i }
+	awk -v order="$order" -v node_order="$node_order" '
+		function read_order(text, prefix) {
+			for (i = split(text, group); i; i--) for (j = split(group[i], name, ","); j; j--) rank[prefix name[j]] = i
+		}
+		BEGIN { read_order(order, ""); read_order(node_order, "node/") }
 		function reject(reason) { print $1 " uses " $2 ": " reason }
 		{ split($1, from, "/"); split($2, to, "/"); user = from[2]; used = to[1] }
 		$2 ~ /[.][.]\// { reject("write the path from lib/ or examples/"); next }
@@ -32,6 +37,7 @@ check_order() {
 			if (used != user && used != "common") reject("a program may use only include/, its own directory and common/")
 			next
 		}
+		user == "node" && used == "node" { user = "node/" (4 in from ? from[3] : "."); used = "node/" (3 in to ? to[2] : ".") }
 		!(user in rank) || !(used in rank) { reject("unknown module; add it to the order in tests/lint/layers.sh"); next }
 		used != user && rank[used] >= rank[user] { reject(user " may not depend on " used); next }
 		used == "core" && user != "core" && $2 ~ /[.]h$/ && $2 != "core/driver.h" { reject("include core/driver.h instead") }'

@@ -59,11 +59,4 @@ int node_access_append(struct dtss_node *n, struct node_request *r, const struct
 /* --- response.c --- */
 void node_access_response(struct dtss_node *n, struct node_request *r);
 
-/* No client has a principal in such a build, so the server of links never gets to these calls. */
-#ifdef DTSS_OMIT_ACCESS
-#define node_access_role(n, r) 0
-#define node_audit_denied(n, principal, address, problem) ((void)(n), (void)(problem))
-#define dtss_node_authorize_heartbeat(node, principal, message, room, ret_problem) ((void)(room), DTSS_E_DENIED)
-#endif
-
 #endif

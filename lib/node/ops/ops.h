@@ -21,13 +21,19 @@ REQUEST_TYPES(X)
 struct link_hello;
 struct link_welcome;
 
-/* Access control, for schedules. */
+/* What access control adds to schedules and to the server of links. */
 struct access_hooks {
 	/* Checks an operation on an existing schedule. Returns 1 if it has denied the request. */
 	int (*schedule_op)(struct dtss_node *n, struct node_request *r, uint32_t what, const struct dtss_schedule *def);
 	/* Notes the changed fields in the request's audit entry. */
 	void (*schedule_changed)(struct node_request *r, const struct dtss_schedule *old,
 				 const struct dtss_schedule *def);
+	/* As node_access_role(), dtss_node_authorize_heartbeat() and node_audit_denied(). */
+	int (*role)(struct dtss_node *n, struct node_request *r);
+	int (*heartbeat)(struct dtss_node *n, const struct dtss_principal *p, struct dtss_message *message,
+			 struct dtss_heartbeat_room *room, struct dtss_problem *ret_problem);
+	void (*denied)(const struct dtss_node *n, const struct dtss_principal *p, const char *address,
+		       const struct dtss_problem *problem);
 };
 
 /* What cells add to the parts below them. The function of the same name in node/cells describes each. */
@@ -56,7 +62,7 @@ struct node_ops {
 	const struct access_hooks *access; /* NULL: the part is omitted */
 	const struct cell_hooks *cells;    /* likewise */
 	struct node_schedules schedules;
-	struct node_retention *retention;    /* NULL: everything is kept */
+	struct node_retention *retention;     /* NULL: everything is kept */
 	struct node_event_names *event_names; /* events/names.c; NULL until events are first filtered */
 	struct node_follow follow;
 	struct node_needed needed;

@@ -29,12 +29,8 @@ int dtss_guest_open(struct dtss_guest **ret_guest, struct dtss_node *node, const
 	    (c.actor != NULL && strlen(c.actor) > DTSS_ACTOR_LEN_MAX) ||
 	    (c.principal != NULL && (c.peer != 0 || !access_is_valid(c.principal))))
 		return DTSS_E_INVALID;
-#ifdef DTSS_OMIT_ACCESS
-	if (c.principal != NULL)
-		return DTSS_E_UNSUPPORTED;
-#endif
-	if (c.peer != 0 && node->ops->cells == NULL)
-		return DTSS_E_UNSUPPORTED;
+	if ((c.principal != NULL && node->ops->access == NULL) || (c.peer != 0 && node->ops->cells == NULL))
+		return DTSS_E_UNSUPPORTED; /* That part is omitted. */
 	if (node->guests->count - node->guests->agents.count >= DTSS_GUESTS_MAX)
 		return DTSS_E_FULL;
 	guest = node->mem.alloc(node->mem.ctx, sizeof *guest);
@@ -254,12 +250,18 @@ static int guest_put(struct dtss_node *n, struct dtss_guest *guest, struct node_
 	return 0;
 }
 
+void node_guest_denied(const struct dtss_guest *guest, const struct dtss_problem *problem)
+{
+	if (guest->node->audit != NULL)
+		guest->node->ops->access->denied(guest->node, guest->principal, guest->actor, problem);
+}
+
 static void guest_deliver(struct dtss_node *n, struct node_request *r)
 {
 	struct dtss_guest *guest = r->guest;
 
 	if (r->answer.result == DTSS_E_DENIED && !guest->peer) /* The entry cell reports a denial. */
-		node_audit_denied(guest->node, guest->principal, guest->actor, &r->answer.problem);
+		node_guest_denied(guest, &r->answer.problem);
 	if (!guest->closed && !guest->broken) {
 		if (n->cells != NULL && guest->watches && r->answer.type == DTSS_REQUEST_GET)
 			n->ops->cells->waiters_note(n, r);

@@ -7,7 +7,7 @@
 #include "base/map.h"
 #include "link/hello.h"
 #include "link/stream.h"
-#include "node/access/access.h"
+#include "node/ops/ops.h"
 
 /*
  * Programs that are linked to this node. Their requests are begun and answered like those of this process, and their workers
@@ -96,6 +96,7 @@ int node_guest_stop(struct dtss_guest *guest, const struct dtss_message *message
 /* Queued assignments go into its out while that is short. */
 void node_guest_assigns_flush(struct dtss_guest *guest);
 void node_guest_assigns_fini(struct dtss_guest *guest);
+void node_guest_denied(const struct dtss_guest *guest, const struct dtss_problem *problem); /* for the audit log */
 /* Describes the guest as the sender of a request. origin is NULL unless another cell has forwarded it. */
 struct node_sender node_guest_sender(struct dtss_guest *guest, const struct request_origin *origin);
 struct node_request *node_guest_request_new(struct dtss_guest *guest, uint64_t token,

@@ -98,9 +98,9 @@ static int guest_heartbeat_checked(struct dtss_guest *guest, struct dtss_time no
 
 	if (guest->client[0] != '\0' && guest->worker[0] != '\0')
 		message.u.heartbeat.heartbeat.name = guest->worker;
-	rc = dtss_node_authorize_heartbeat(guest->node, guest->principal, &message, &room, &problem);
+	rc = guest->node->ops->access->heartbeat(guest->node, guest->principal, &message, &room, &problem);
 	if (rc == DTSS_E_DENIED)
-		node_audit_denied(guest->node, guest->principal, guest->actor, &problem);
+		node_guest_denied(guest, &problem);
 	return rc < 0 ? guest_denied(guest, &message.u.heartbeat.heartbeat, rc) : guest_heartbeat(guest, now, &message);
 }
 

@@ -22,7 +22,7 @@ int node_guest_watch(struct dtss_guest *guest, const uint8_t *frame, size_t len)
 	if (r == NULL)
 		return DTSS_E_NOMEM;
 	r->principal = guest->principal;
-	if (r->principal != NULL && node_access_role(n, r))
+	if (r->principal != NULL && n->ops->access->role(n, r))
 		return 0;
 	/* An earlier connection may have awaited tasks of other cells, which its event number does not cover. */
 	if (n->cells != NULL && !guest->watches && after != LINK_WATCH_NOW)

@@ -179,7 +179,7 @@ static uint64_t guest_incarnation(struct dtss_node *n, struct dtss_time now, con
 
 static int guest_deny(const struct dtss_guest *guest, const char *field, const char *expected)
 {
-	node_audit_denied(guest->node, guest->principal, guest->actor, &(struct dtss_problem){ field, expected, 0 });
+	node_guest_denied(guest, &(struct dtss_problem){ field, expected, 0 });
 	return DTSS_E_DENIED;
 }
 
