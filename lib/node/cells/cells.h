@@ -3,6 +3,7 @@
 #define DTSS_NODE_CELLS_H
 
 #include "node/cells/set.h"
+#include "node/access/access.h"
 #include "node/server/guest.h"
 
 /*

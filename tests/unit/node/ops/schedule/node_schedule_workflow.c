@@ -5,7 +5,7 @@
 #include <string.h>
 #include "codec/spec.h"
 #include "core/driver.h"
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 #include "support/fail_mem.h"
 #include "support/slots.h"
 
