@@ -47,6 +47,7 @@
 #: make check-raft    test the Raft store; RAFT_TESTS="test_members.py -k removal" selects tests
 #: make check-damage  damage each kind of file that a store or the agent keeps; takes SEED=N, ROUNDS=N and
 #:                    DAMAGE_TESTS="test_sqlite.py -k wal"
+#: make check-omit    build the library without its optional parts, and run a program on it
 #: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports
 #: make asan          run all tests of make check under AddressSanitizer and UBSan
 #: make check-asan    run only the agent, CLI, C++ and Python suites that way; also make check-containers-asan
