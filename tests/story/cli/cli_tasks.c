@@ -171,13 +171,19 @@ END_TEST
 
 START_TEST(logs_are_those_of_an_attempt_or_of_all_that_follow)
 {
-	char go[128];
+	char go[128], followed[128];
 
 	open_with_agent();
 	cluster_path(&c, "go", go);
+	cluster_path(&c, "followed", followed);
 	cli(&c, &run, "submit", "--retries", "1", "sh", "-c",
-	    "echo out $DTSS_ATTEMPT; echo err $DTSS_ATTEMPT >&2; [ $DTSS_ATTEMPT = 2 ]", NULL);
-	cli(&c, &run, "logs", "-f", "1", NULL);
+	    "echo out $DTSS_ATTEMPT; echo err $DTSS_ATTEMPT >&2; until [ -e $0 ]; do sleep 0.02; done; "
+	    "[ $DTSS_ATTEMPT = 2 ]",
+	    followed, NULL);
+	cli_start(&c, &run, "logs", "-f", "1", NULL);
+	cli_says(&run, 0, "out 1\n");
+	close(creat(followed, 0600));
+	cli_end(&c, &run);
 	ck_assert_str_eq(run.out, "out 1\nout 2\n");
 	cli(&c, &run, "logs", "1", NULL);
 	ck_assert_str_eq(run.out, "out 2\n");
