@@ -10,7 +10,7 @@ traces=${TRACES:-}
 mkdir -p "$B"
 rm -rf "$B/work"*
 $MAKE -s --no-print-directory BUILD="$BUILD" all || exit 1
-sources="$(find lib -name '*.c' | grep -vE '^lib/(sim|runtime|store/sqlite)/')
+sources="$(find lib -name '*.c' | grep -vE '^lib/(sim|runtime|tls|store/(postgres|raft|redis|replicated|sqlite))/')
 	examples/common/options.c examples/common/nearest.c examples/dtss-sim/replay.c tests/proof/replay_main.c"
 flags="-std=c11 -D_GNU_SOURCE -g -Iinclude -Ilib -Iexamples"
 
