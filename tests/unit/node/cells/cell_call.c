@@ -3,6 +3,7 @@
 #include <check.h>
 #include <string.h>
 #include "codec/request.h"
+#include "node/client/linked.h"
 #include "node/cells/call.h"
 #include "support/cells/cell_net.h"
 #include "support/fail_mem.h"
@@ -170,7 +171,7 @@ START_TEST(clients_of_different_cells_have_different_keys)
 {
 	struct dtss_node *a = net_client(&net, 0, NULL), *b = net_client(&net, 2, NULL);
 
-	ck_assert_str_ne(a->linked.client, b->linked.client);
+	ck_assert_str_ne(a->linked->client, b->linked->client);
 	dtss_node_close(a);
 	dtss_node_close(b);
 }

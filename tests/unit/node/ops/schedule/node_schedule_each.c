@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 #include "support/rig.h"
 
 Suite *suite_unit_node_schedule_each(void);
