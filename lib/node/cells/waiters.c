@@ -175,7 +175,9 @@ void cell_waiters_forget(struct dtss_node *n, struct dtss_guest *guest)
 {
 	struct node_waiters *w = n->calls->waiters;
 
-	for (size_t i = 0; w != NULL && i < w->count; i++)
+	if (w == NULL)
+		return;
+	for (size_t i = 0; i < w->count; i++)
 		if (w->all[i].guest == guest)
 			w->all[i].guest = NULL;
 	waiters_compact(w);
