@@ -11,8 +11,7 @@ sources_CELLS := lib/node/cells/%
 sources_ACCESS := lib/node/access/%
 sources_FORECAST := lib/node/forecast/%
 sources_TRACE := lib/node/trace/%
-sources_LINK := lib/link/% lib/node/client/% lib/node/server/% lib/codec/body/% lib/codec/cells/% \
-	$(patsubst %,lib/codec/%.c,request_check request_decode request_encode answer_decode answer_encode)
+sources_LINK := lib/link/% lib/node/client/% lib/node/server/%
 omitted := $(foreach flag,$(filter -DDTSS_OMIT_%,$(CFLAGS)),$(firstword $(subst =, ,$(flag:-DDTSS_OMIT_%=%))))
 omitted += $(if $(filter ACCESS LINK,$(omitted)),CELLS)
 $(foreach part,$(filter-out $(optional_parts),$(omitted)),$(error DTSS_OMIT_$(part) is unknown; the optional parts are $(optional_parts)))

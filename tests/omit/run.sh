@@ -1,6 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# run.sh: runs program.c on the smallest library, and on the amalgamation without each optional part.
+# run.sh: runs program.c on the smallest library and on the amalgamation without cells, and compiles the amalgamation
+# without each optional part.
 set -eu
 build=$(realpath "$BUILD")
 source=$(pwd)
@@ -20,8 +21,10 @@ run() {
 all=$(for part in $PARTS; do printf ' -DDTSS_OMIT_%s' "$part"; done)
 # shellcheck disable=SC2086 # all is a list of flags.
 run 'all optional parts' $all -I"$source/include" "$build/smallest/libdtss-sqlite.a" "$build/smallest/libdtss.a"
-# shellcheck disable=SC2086
-run 'all optional parts, in one file' $all -DDTSS_FULL -I"$build" "$build/dtss.c"
-for part in $PARTS; do
-	run "$part" "-DDTSS_OMIT_$part" -DDTSS_FULL -I"$build" "$build/dtss.c"
+run cells -DDTSS_OMIT_CELLS -DDTSS_FULL -I"$build" "$build/dtss.c"
+
+# A private function is static there, so a call into an omitted part is an error without linking.
+for flags in $all "$all"; do
+	# shellcheck disable=SC2086
+	$CC -std=c99 -pedantic -Wall -Wextra -Werror -fsyntax-only -DDTSS_FULL $flags "$build/dtss.c"
 done
