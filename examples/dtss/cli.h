@@ -130,16 +130,18 @@ struct cli {
 
 /* The properties of a command that shared code acts on. */
 enum command_flag {
-	COMMAND_LOCAL = 1,           /* It needs no scheduler's address. */
-	COMMAND_ADDS_WORK = 2,       /* It may create the store that --path names. */
-	COMMAND_SELECTS = 4,         /* It selects tasks by ID, by group or with the filter options. */
-	COMMAND_CHANGES_TASKS = 8,   /* It takes --all and --dry-run, and no schedule's name in place of an ID. */
-	COMMAND_LAST_RUN = 16,       /* The name of a workflow schedule stands for the group of its last run. */
-	COMMAND_EXPLAINS = 32,       /* It warns if no worker can trigger the schedule that an operand names. */
-	COMMAND_WRAPS = 64,          /* It exits with its operand's status, so its own errors are CLI_NOT_RUN. */
-	COMMAND_EDITS = 128,         /* It changes a stored definition; an empty value restores the default. */
-	COMMAND_RUNS_WORKFLOW = 256, /* It runs a workflow file once, without a schedule. */
-	COMMAND_NO_REHEARSAL = 512   /* It is refused in a rehearsal although it is local. */
+	COMMAND_LOCAL = 1,            /* It needs no scheduler's address. */
+	COMMAND_ADDS_WORK = 2,        /* It may create the store that --path names. */
+	COMMAND_SELECTS = 4,          /* It selects tasks by ID, by group or with the filter options. */
+	COMMAND_CHANGES_TASKS = 8,    /* It takes --all and --dry-run, and no schedule's name in place of an ID. */
+	COMMAND_LAST_RUN = 16,        /* The name of a workflow schedule stands for the group of its last run. */
+	COMMAND_EXPLAINS = 32,        /* It warns if no worker can trigger the schedule that an operand names. */
+	COMMAND_WRAPS = 64,           /* It exits with its operand's status, so its own errors are CLI_NOT_RUN. */
+	COMMAND_EDITS = 128,          /* It changes a stored definition; an empty value restores the default. */
+	COMMAND_RUNS_WORKFLOW = 256,  /* It runs a workflow file once, without a schedule. */
+	COMMAND_NO_REHEARSAL = 512,   /* It is refused in a rehearsal although it is local. */
+	COMMAND_CHECKS_STORE = 1024,  /* It only verifies a store, which its operand may name. */
+	COMMAND_RESTORES_STORE = 2048 /* It replaces a store, which therefore need not exist. */
 };
 
 struct command {
@@ -157,7 +159,9 @@ struct command {
 	int (*is_offline)(const struct cli *cli);  /* Returns 1 if this call needs no scheduler. */
 	/* Returns 1 if it has taken the first word as a name. Such a command also chooses a name if none is given. */
 	int (*take_name)(struct cli *cli, char **words, int count);
-	const char *after_restore; /* the advice if the store is replaced while the command runs */
+	const char *operation; /* the last segment of its route, if several commands share the function run */
+	const struct task_operation *task_operation; /* for command_task_verb() */
+	const char *after_restore;                   /* the advice if the store is replaced while the command runs */
 };
 
 extern const struct command commands[];
@@ -201,7 +205,8 @@ int command_schedule_edit(struct cli *cli);
 const char *schedule_unset(struct cli *cli, const char *option); /* NULL, or why not */
 int command_schedule_ls(struct cli *cli);
 int command_schedule_show(struct cli *cli);
-int command_schedule_verb(struct cli *cli); /* pause, resume, fire, rm */
+int command_schedule_verb(struct cli *cli); /* pause, resume, rm */
+int command_schedule_fire(struct cli *cli);
 int command_schedule_backfill(struct cli *cli);
 int command_signal(struct cli *cli);
 const char *signal_set_key(const struct option_arg *arg);

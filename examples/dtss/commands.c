@@ -9,6 +9,7 @@
 #include "dtss/run/docker_advice.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/share/share.h"
+#include "dtss/tasks/many.h"
 #include "dtss/workflow/keys.h"
 
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
@@ -102,25 +103,29 @@ const struct command commands[] = {
 	{ "cancel", "[ID]...",
 	  "Cancel tasks and stop their processes.\n"
 	  "Select tasks by ID, with filters or with --all.",
-	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS },
+	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS,
+	  .task_operation = &operation_cancel },
 	{ "retry", "[ID]...",
 	  "Retry finished tasks as new tasks.\n"
 	  "If a task's failure caused its dependents to be skipped, they are resubmitted too. Filters and --all select failed, expired and "
 	  "quarantined tasks, unless you give --state. If you select tasks by ID, the IDs of the new tasks are printed. Otherwise dtss prints only how many tasks it retried.",
 	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS,
-	  .advise = retry_advice },
+	  .advise = retry_advice, .task_operation = &operation_retry },
 	{ "hold", "[ID]...",
 	  "Prevent waiting tasks from starting until you release them.\n"
 	  "Select tasks by ID, with filters or with --all.",
-	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS },
+	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS,
+	  .task_operation = &operation_hold },
 	{ "release", "[ID]...",
 	  "Release held tasks so that they can start.\n"
 	  "Select tasks by ID, with filters or with --all.",
-	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS },
+	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS,
+	  .task_operation = &operation_release },
 	{ "rm", "[ID]...",
 	  "Remove finished tasks and their output.\n"
 	  "Select tasks by ID, with filters or with --all.",
-	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS },
+	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS,
+	  .task_operation = &operation_remove },
 	{ "events", "",
 	  "Print the latest changes of tasks and workers.\n"
 	  "With --follow, dtss prints each event once, also across restarts and failovers of the scheduler.",
@@ -134,19 +139,20 @@ const struct command commands[] = {
 	{ "workers forget", "WORKER...",
 	  "Declare workers dead, free their tasks and remove them from the list.\n"
 	  "Their attempts count as lost. Make sure that their processes have exited, or a task may run twice at the same time. A worker that is online cannot be forgotten.",
-	  1, INT_MAX, .run = command_worker_verb },
+	  1, INT_MAX, .run = command_worker_verb, .operation = "forget" },
 	{ "drain", "WORKER...", "Stop assigning tasks to workers and let their running tasks finish.", 1, INT_MAX,
-	  .run = command_drain },
+	  .run = command_drain, .operation = "drain" },
 	{ "cordon", "WORKER...", "Stop assigning tasks to workers, as drain does, but list them as cordoned.", 1,
-	  INT_MAX, .run = command_worker_verb },
+	  INT_MAX, .run = command_worker_verb, .operation = "cordon" },
 	{ "uncordon", "WORKER...", "Let drained or cordoned workers receive tasks again.", 1, INT_MAX,
-	  .run = command_worker_verb },
+	  .run = command_worker_verb, .operation = "uncordon" },
 	{ "queue ls", "", "List the queues with their settings and load.", 0, 0, .run = command_queue_ls },
 	{ "queue pause", "QUEUE...",
 	  "Stop starting the tasks of queues.\n"
 	  "Running tasks continue, and the queues still accept new tasks.",
-	  1, INT_MAX, .run = command_queue_verb },
-	{ "queue resume", "QUEUE...", "Resume paused queues.", 1, INT_MAX, .run = command_queue_verb },
+	  1, INT_MAX, .run = command_queue_verb, .operation = "pause" },
+	{ "queue resume", "QUEUE...", "Resume paused queues.", 1, INT_MAX, .run = command_queue_verb,
+	  .operation = "resume" },
 	{ "queue set", "QUEUE",
 	  "Change the limits, the weight or the cells of a queue.\n"
 	  "The change applies immediately, even to waiting tasks. Settings that you do not specify are kept. The value none removes a setting. See dtss_limits(7).",
@@ -237,12 +243,13 @@ const struct command commands[] = {
 	{ "schedule ls", "", "List the schedules with their next and last runs.", 0, 0, .run = command_schedule_ls },
 	{ "schedule show", "NAME...", "Show the details of schedules.", 1, INT_MAX, .run = command_schedule_show },
 	{ "schedule pause", "NAME...", "Pause schedules; runs that become due are skipped.", 1, INT_MAX,
-	  .run = command_schedule_verb },
-	{ "schedule resume", "NAME...", "Resume paused schedules.", 1, INT_MAX, .run = command_schedule_verb },
+	  .run = command_schedule_verb, .operation = "pause" },
+	{ "schedule resume", "NAME...", "Resume paused schedules.", 1, INT_MAX, .run = command_schedule_verb,
+	  .operation = "resume" },
 	{ "schedule fire", "NAME...", "Run schedules now and print the task IDs or group names.", 1, INT_MAX,
-	  .run = command_schedule_verb },
+	  .run = command_schedule_fire },
 	{ "schedule rm", "NAME...", "Remove schedules; their existing tasks are kept.", 1, INT_MAX,
-	  .run = command_schedule_verb },
+	  .run = command_schedule_verb, .operation = "remove" },
 	{ "schedule backfill", "NAME",
 	  "Run a schedule for each scheduled time in a past period.\n"
 	  "Times that already have a task are skipped.",
@@ -295,11 +302,13 @@ const struct command commands[] = {
 	{ "store restore", "FILE",
 	  "Restore a store from a backup.\n"
 	  "Stop the scheduler first. By default, this replaces the store that dtss up uses, and keeps the previous file next to it. Use --path to select another local store. With --store, this fills a new Redis or Raft store; it never replaces an existing one.",
-	  1, 1, .run = command_store, .flags = COMMAND_LOCAL, .groups = help_store_groups, .helps = store_helps },
+	  1, 1, .run = command_store, .flags = COMMAND_LOCAL | COMMAND_RESTORES_STORE, .groups = help_store_groups,
+	  .helps = store_helps },
 	{ "store check", "[FILE]",
 	  "Verify a store or a backup without changing it.\n"
 	  "Without FILE, check the file given by --path, or else the store of dtss up.",
-	  0, 1, .run = command_store, .flags = COMMAND_LOCAL, .groups = help_store_groups, .helps = store_helps },
+	  0, 1, .run = command_store, .flags = COMMAND_LOCAL | COMMAND_CHECKS_STORE, .groups = help_store_groups,
+	  .helps = store_helps },
 	{ "store copy", "SOURCE TARGET",
 	  "Copy a stopped scheduler's store to a new store of any kind, and verify it.\nEach store "
 	  "is a file name, sqlite:FILE, postgres:CONNINFO, a postgres:// or redis:// URL, or "

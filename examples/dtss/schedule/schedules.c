@@ -266,11 +266,15 @@ static int fired(struct cli *cli, const json_t *schedule)
 	return 0;
 }
 
+int command_schedule_fire(struct cli *cli)
+{
+	return each_schedule(cli, "POST", "/fire", fired);
+}
+
 int command_schedule_verb(struct cli *cli)
 {
-	const char *verb = strchr(cli->command->name, ' ') + 1;
 	char rest[16];
 
-	snprintf(rest, sizeof rest, "/%s", strcmp(verb, "rm") == 0 ? "remove" : verb);
-	return each_schedule(cli, "POST", rest, strcmp(verb, "fire") == 0 ? fired : NULL);
+	snprintf(rest, sizeof rest, "/%s", cli->command->operation);
+	return each_schedule(cli, "POST", rest, NULL);
 }

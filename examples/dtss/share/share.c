@@ -212,7 +212,7 @@ static int change_queues(struct cli *cli, const char *verb)
 
 int command_queue_verb(struct cli *cli)
 {
-	return change_queues(cli, cli->command->name + strlen("queue "));
+	return change_queues(cli, cli->command->operation);
 }
 
 int command_queue_set(struct cli *cli)

@@ -118,8 +118,8 @@ static int store_replicated(const struct cli *cli, int is_restore, const char *f
 int command_store(struct cli *cli)
 {
 	const char *file = cli->operand_count > 0 ? cli->operands[0] : NULL;
-	int is_check = strcmp(cli->command->name, "store check") == 0;
-	int is_restore = strcmp(cli->command->name, "store restore") == 0;
+	int is_check = (cli->command->flags & COMMAND_CHECKS_STORE) != 0;
+	int is_restore = (cli->command->flags & COMMAND_RESTORES_STORE) != 0;
 	struct located store;
 
 	if (file && (!file[0] || strcmp(file, "-") == 0)) {

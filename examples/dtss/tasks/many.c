@@ -19,35 +19,18 @@
  * patience. What it did is not done again, so each of these requests may be repeated.
  */
 struct many {
-	const struct many_verb *verb;
+	const struct task_operation *verb;
 	json_int_t found;
 	json_int_t done;
 	json_int_t left;
 	json_int_t meant; /* how many it will be; 0: nobody wants to see that */
 };
 
-static const struct many_verb {
-	const char *command;
-	const char *route;
-	const char *would; /* be */
-	int live;          /* only tasks that have not ended */
-	json_int_t few;    /* of more a person is asked whether he means them */
-} verbs[] = {
-	{ "cancel", "cancel", "cancelled", 1, MANY_FEW },
-	{ "retry", "retry", "submitted again", 0, INT64_MAX },
-	{ "hold", "hold", "held", 1, INT64_MAX },
-	{ "release", "release", "released", 1, INT64_MAX },
-	{ "rm", "remove", "removed", 0, 0 },
-};
-
-static const struct many_verb *find_verb(const struct cli *cli)
-{
-	size_t i = 0;
-
-	while (strcmp(verbs[i].command, cli->command->name) != 0)
-		i++;
-	return &verbs[i];
-}
+const struct task_operation operation_cancel = { "cancel", "cancelled", MANY_FEW, .live = 1 };
+const struct task_operation operation_retry = { "retry", "submitted again", INT64_MAX, .retries = 1 };
+const struct task_operation operation_hold = { "hold", "held", INT64_MAX, .live = 1, .to = DTSS_TASK_HELD };
+const struct task_operation operation_release = { "release", "released", INT64_MAX, .live = 1, .from = DTSS_TASK_HELD };
+const struct task_operation operation_remove = { "remove", "removed", 0, .removes = 1 };
 
 static void add(struct many *m, const json_t *answer)
 {
@@ -95,7 +78,7 @@ static int ask(const struct cli *cli, struct many *m, int dry_run)
 	json_int_t done = m->done;
 	int rc = ask_pass(cli, m, dry_run);
 
-	while (rc == 0 && strcmp(m->verb->command, "rm") == 0 && m->left > 0 && m->done > done) {
+	while (rc == 0 && m->verb->removes && m->left > 0 && m->done > done) {
 		json_int_t left = m->left;
 
 		done = m->done;
@@ -147,7 +130,7 @@ static int retry_and_count_followers(const struct cli *cli, struct many *m)
 static int ask_group(const struct cli *cli, struct many *m)
 {
 	json_t *lasts = json_array();
-	int retry = strcmp(m->verb->command, "retry") == 0, rc = retry ? group_lasts(cli, lasts) : 0;
+	int retry = m->verb->retries, rc = retry ? group_lasts(cli, lasts) : 0;
 
 	if (rc == 0)
 		rc = retry ? retry_and_count_followers(cli, m) : ask(cli, m, cli->dry_run);
@@ -179,7 +162,7 @@ static void print(const struct cli *cli, const struct many *m)
 }
 
 /* Who cannot answer, such as a script, is not asked. */
-static int is_meant(const struct cli *cli, const struct many_verb *verb, json_int_t found)
+static int is_meant(const struct cli *cli, const struct task_operation *verb, json_int_t found)
 {
 	char answer[16] = "";
 
@@ -197,7 +180,7 @@ static int is_meant(const struct cli *cli, const struct many_verb *verb, json_in
 
 int many_indices(struct cli *cli, json_int_t array)
 {
-	struct many m = { .verb = find_verb(cli) };
+	struct many m = { .verb = cli->command->task_operation };
 	char id[24];
 	int rc;
 
@@ -210,7 +193,7 @@ int many_indices(struct cli *cli, json_int_t array)
 
 int many_run(struct cli *cli)
 {
-	struct many m = { .verb = find_verb(cli) }, before = m;
+	struct many m = { .verb = cli->command->task_operation }, before = m;
 	int rc;
 
 	if (m.verb->live && (filter_value(cli, "since") || filter_value(cli, "until"))) {
@@ -231,9 +214,9 @@ int many_run(struct cli *cli)
 		rc = indices_check(cli);
 	if (rc == 0 || m.done > 0)
 		print(cli, &m);
-	if (rc == 0 && m.found == 0 && strcmp(m.verb->command, "retry") == 0)
+	if (rc == 0 && m.found == 0 && m.verb->retries)
 		retry_hint(cli);
-	if (m.left > 0 && strcmp(m.verb->command, "rm") == 0)
+	if (m.left > 0 && m.verb->removes)
 		say("%lld %s still in use and not removed; dtss rm ID shows the reason", (long long)m.left,
 		    m.left == 1 ? "task is" : "tasks are");
 	else if (m.left > 0)

@@ -53,8 +53,9 @@ static json_int_t reopened_array(const struct call *call)
 }
 
 /* Retries or removes the operands in the order of their dependencies, and prints the results in the order given. */
-static int each_in_order(struct cli *cli, int retry)
+static int each_in_order(struct cli *cli, const struct task_operation *op)
 {
+	const int retry = op->retries;
 	struct ordered_task *tasks = order_operands(cli, retry ? ORDER_DEPENDENCIES_FIRST : ORDER_DEPENDENTS_FIRST);
 	struct call call = { .once = 1 };
 	json_t *results = json_array(), *result;
@@ -65,7 +66,7 @@ static int each_in_order(struct cli *cli, int retry)
 	for (int i = 0; i < cli->operand_count; i++)
 		json_array_append_new(results, json_null());
 	for (int i = 0; i < cli->operand_count; i++) {
-		snprintf(path, sizeof path, "/tasks/%lld/%s", (long long)tasks[i].id, retry ? "retry" : "remove");
+		snprintf(path, sizeof path, "/tasks/%lld/%s", (long long)tasks[i].id, op->route);
 		if (tasks[i].id == 0 || call_ask(cli, &call, "POST", path, NULL) != 0) {
 			status = CLI_FAILED;
 			continue;
@@ -89,25 +90,23 @@ static int each_in_order(struct cli *cli, int retry)
 	return status;
 }
 
-/* 1: the verb could be done to it. */
-static int verb_fits(const struct cli *cli, const json_t *task)
+static int operation_applies(const struct task_operation *op, const json_t *task)
 {
-	const char *verb = cli->command->name;
 	int state = dtss_task_state_parse(task_text(task, "state"));
 
-	if (strcmp(verb, "release") == 0)
-		return state == DTSS_TASK_HELD;
-	if (strcmp(verb, "hold") == 0)
-		return dtss_task_edge((uint32_t)state, DTSS_TASK_HELD);
-	return task_is_final(task) == (strcmp(verb, "cancel") != 0);
+	if (op->from)
+		return state == op->from;
+	if (op->to)
+		return dtss_task_edge((uint32_t)state, (uint32_t)op->to);
+	return task_is_final(task) == !op->live;
 }
 
 static int verb_would(struct cli *cli, json_int_t id, const struct call *call)
 {
-	if (verb_fits(cli, call->json))
+	if (operation_applies(cli->command->task_operation, call->json))
 		return CLI_OK;
-	say("cannot %s task %lld in state %s", strcmp(cli->command->name, "rm") == 0 ? "remove" : cli->command->name,
-	    (long long)id, task_text(call->json, "state"));
+	say("cannot %s task %lld in state %s", cli->command->task_operation->route, (long long)id,
+	    task_text(call->json, "state"));
 	return CLI_FAILED;
 }
 
@@ -132,6 +131,7 @@ static int remove_indices(struct cli *cli)
 
 int command_task_verb(struct cli *cli)
 {
+	const struct task_operation *op = cli->command->task_operation;
 	int status = filter_check(cli);
 	char verb[32];
 
@@ -141,24 +141,23 @@ int command_task_verb(struct cli *cli)
 		return many_run(cli);
 	if (cli->dry_run)
 		return each_task(cli, "GET", "", verb_would);
-	if (strcmp(cli->command->name, "rm") == 0 && remove_indices(cli) != CLI_OK)
+	if (op->removes && remove_indices(cli) != CLI_OK)
 		return CLI_FAILED;
-	if (strcmp(cli->command->name, "rm") == 0 || strcmp(cli->command->name, "retry") == 0)
-		return each_in_order(cli, strcmp(cli->command->name, "retry") == 0);
-	snprintf(verb, sizeof verb, "/%s", cli->command->name);
+	if (op->removes || op->retries)
+		return each_in_order(cli, op);
+	snprintf(verb, sizeof verb, "/%s", op->route);
 	return each_task(cli, "POST", verb, NULL);
 }
 
 int command_worker_verb(struct cli *cli)
 {
-	const char *space = strchr(cli->command->name, ' '), *verb = space ? space + 1 : cli->command->name;
 	struct call call = { .once = 1 };
 	int status = CLI_OK;
 	char path[1024];
 
 	for (int i = 0; i < cli->operand_count; i++) {
 		char *name = curl_easy_escape(NULL, cli->operands[i], 0);
-		int len = snprintf(path, sizeof path, "/workers/%s/%s", name ? name : "", verb);
+		int len = snprintf(path, sizeof path, "/workers/%s/%s", name ? name : "", cli->command->operation);
 
 		curl_free(name);
 		if (len >= (int)sizeof path) {
