@@ -39,7 +39,7 @@ void gateway_query(struct call *call, struct forward forward, const char *skip)
 	struct problem p;
 
 	forward.query = query.pairs;
-	if (request_query(call->request, skip, &query, &p) == 0)
+	if (request_write_query(call->request, skip, &query, &p) == 0)
 		call_forward(call, &forward);
 	else
 		call_fail(call, &p);

@@ -271,8 +271,8 @@ static int write_parameter(struct json_reader *r, struct text *t, const Protobuf
 	return 0;
 }
 
-int request_query(const ProtobufCMessage *message, const char *skip, struct request_query *ret_query,
-		  struct problem *ret_problem)
+int request_write_query(const ProtobufCMessage *message, const char *skip, struct request_query *ret_query,
+			struct problem *ret_problem)
 {
 	struct json_reader r = { 0 };
 	const char *value;

@@ -19,8 +19,8 @@ struct request_query {
 };
 
 /* Makes a parameter of each field except the one named skip. Returns 0, or the code of the problem. */
-int request_query(const ProtobufCMessage *message, const char *skip, struct request_query *ret_query,
-		  struct problem *ret_problem);
+int request_write_query(const ProtobufCMessage *message, const char *skip, struct request_query *ret_query,
+			struct problem *ret_problem);
 /* Writes the named field, or the whole message if name is NULL, as JSON of at most HTTP_BODY_MAX bytes. Returns 0, or the code
  * of the problem. */
 int request_body(const ProtobufCMessage *message, const char *name, struct text *json, struct problem *ret_problem);
