@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "common/clock.h"
 
-#include <string.h>
 #include <time.h>
 
 uint64_t clock_ms(void)

@@ -21,6 +21,13 @@ int files_standard(void)
 	return fd < 0 ? -1 : close(fd);
 }
 
+const char *env_value(const char *name)
+{
+	const char *value = getenv(name);
+
+	return value && value[0] ? value : NULL;
+}
+
 static int make_parents(char *path)
 {
 	for (char *slash = strchr(path + 1, '/');; slash = strchr(slash + 1, '/')) {
@@ -125,6 +132,26 @@ int file_read(const char *path, size_t max, char **ret_text, size_t *ret_len, st
 	*ret_text = text;
 	*ret_len = len;
 	return 0;
+}
+
+ssize_t file_head(const char *path, char *buf, size_t cap)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	const ssize_t len = fd < 0 ? -1 : read(fd, buf, cap - 1);
+
+	if (fd >= 0)
+		close(fd);
+	buf[len > 0 ? len : 0] = '\0';
+	return len;
+}
+
+int file_sync(const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC), rc = fd < 0 ? -1 : fsync(fd);
+
+	if (fd >= 0)
+		close(fd);
+	return rc;
 }
 
 int token_set(struct token *token, const char *text, struct problem *p)

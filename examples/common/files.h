@@ -3,6 +3,7 @@
 #define COMMON_FILES_H
 
 #include <stddef.h>
+#include <sys/types.h>
 #include "common/limits.h"
 #include "common/problem.h"
 
@@ -11,6 +12,9 @@ int files_standard(void);
 
 /* A program that was built or installed together with this one; or its name, to be looked for in PATH. */
 void program_beside(const char *name, char path[PATH_LEN_MAX]);
+
+/* Returns the value of an environment variable, or NULL if it is unset or empty. */
+const char *env_value(const char *name);
 
 /* The state directory: $XDG_STATE_HOME/dtss when that is set, else /var/lib/dtss for root and ~/.local/state/dtss for
  * others. 0, or -1: no variable says where it is. */
@@ -32,5 +36,9 @@ int token_equals(const struct token *token, const char *text);
 
 /* The whole of a small file, with a NUL behind it; the caller frees it. */
 int file_read(const char *path, size_t max, char **ret_text, size_t *ret_len, struct problem *p);
+/* Reads the start of a file with a single read(2), as /proc needs, and adds a NUL. Returns the length, or -1 with errno. */
+ssize_t file_head(const char *path, char *buf, size_t cap);
+/* Flushes a file or a directory to the disk. Returns 0, or -1 with errno. */
+int file_sync(const char *path);
 
 #endif

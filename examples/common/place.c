@@ -9,8 +9,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/caller_env.h"
+#include "common/files.h"
 #include "common/limits.h"
 #include "common/statx.h"
+#include "common/text.h"
 
 /*
  *	boot = kernel's boot, device, inode      a container has its host's boot and devices
@@ -19,28 +21,19 @@
  *
  * machine-id(5) is for this machine alone, so nothing leaves it but half of a sum.
  */
-static uint64_t place_mix(uint64_t sum, const void *data, size_t len)
-{
-	for (const unsigned char *at = data; len > 0; len--)
-		sum = (sum ^ *at++) * UINT64_C(1099511628211);
-	return sum;
-}
 
 /* Of the identity in a file; 0: there is none. */
 static uint64_t place_identity(const char *path)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	char text[64];
-	ssize_t len = fd >= 0 ? read(fd, text, sizeof text) : -1;
+	char text[65];
+	const ssize_t len = file_head(path, text, sizeof text);
 
-	if (fd >= 0)
-		close(fd);
-	return len > 1 ? place_mix(UINT64_C(14695981039346656037), text, (size_t)len) : 0;
+	return len > 1 ? text_hash(TEXT_HASH, text, (size_t)len) : 0;
 }
 
 static uint64_t place_number(uint64_t identity, const uint64_t *parts, size_t size)
 {
-	uint64_t sum = place_mix(identity, parts, size);
+	uint64_t sum = text_hash(identity, parts, size);
 
 	return identity ? (sum ^ sum >> 53) % (JSON_INTEGER_MAX - 1) + 1 : 0;
 }
@@ -72,7 +65,7 @@ uint64_t place_machine(void)
 	char name[HOST_NAME_MAX + 1] = "";
 
 	(void)gethostname(name, sizeof name - 1);
-	return place_number(place_mix(UINT64_C(14695981039346656037), name, strlen(name)), &id, sizeof id);
+	return place_number(text_hash(TEXT_HASH, name, strlen(name)), &id, sizeof id);
 }
 
 /* here_env is the machine's fingerprint, or names a file that exists only on the submitter's machine. */

@@ -246,10 +246,10 @@ void text_put_integer(struct text *text, const char *name, int64_t number)
 	text_integer(text, number);
 }
 
-uint64_t text_hash(uint64_t hash, const char *bytes, size_t len)
+uint64_t text_hash(uint64_t hash, const void *bytes, size_t len)
 {
 	for (size_t i = 0; i < len; i++)
-		hash = (hash ^ (unsigned char)bytes[i]) * UINT64_C(1099511628211);
+		hash = (hash ^ ((const unsigned char *)bytes)[i]) * UINT64_C(1099511628211);
 	return hash;
 }
 

@@ -48,8 +48,8 @@ void text_put_integer(struct text *text, const char *name, int64_t number);
 
 char *text_hex(char *text, const void *bytes, size_t len); /* writes 2 * len digits and a NUL, and returns text */
 
-/* FNV-1a, of bytes that come one after the other: from TEXT_HASH on. */
+/* FNV-1a, of bytes that come one after the other: from TEXT_HASH on. Stored names and checksums depend on it. */
 #define TEXT_HASH UINT64_C(14695981039346656037)
-uint64_t text_hash(uint64_t hash, const char *bytes, size_t len);
+uint64_t text_hash(uint64_t hash, const void *bytes, size_t len);
 
 #endif

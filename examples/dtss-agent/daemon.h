@@ -70,7 +70,6 @@ struct agent_daemon {
 		watched; /* another number when the schedules change that wait for files, by the last answer; 0: none does */
 	struct containers containers;
 	struct attempts attempts;
-	sigset_t old_mask;
 	int signal_fd;
 	int signals;     /* how often it was told to end */
 	uint64_t end_ns; /* then it ends, whatever is not yet done */

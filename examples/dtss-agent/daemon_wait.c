@@ -2,7 +2,6 @@
 #include "common/memory.h"
 #include "dtss-agent/daemon.h"
 
-#include <stdlib.h>
 #include <unistd.h>
 #include "dtss-agent/net/transport.h"
 

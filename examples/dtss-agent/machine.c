@@ -43,21 +43,6 @@ const char *machine_offer(struct machine *m, char *text)
 
 /* ---- what is found ---- */
 
-static int machine_read(const char *path, const char *file, char *buf, size_t cap)
-{
-	char full[2 * CGROUP_PATH_MAX + 64];
-	ssize_t n;
-	int fd;
-
-	snprintf(full, sizeof full, "%s/%s", path, file);
-	fd = open(full, O_RDONLY | O_CLOEXEC);
-	n = fd < 0 ? -1 : read(fd, buf, cap - 1);
-	if (fd >= 0)
-		close(fd);
-	buf[n > 0 ? n : 0] = '\0';
-	return n > 0 ? 0 : -1;
-}
-
 /* Thousandths of a processor that so many microseconds in each period are; -1: there is no limit. */
 static long long machine_quota(long long quota, long long period)
 {
@@ -72,7 +57,7 @@ static long long cpu_of_2(const char *path)
 	long long quota, period;
 	char text[64]; /* "max 100000" or "150000 100000" */
 
-	if (machine_read(path, "cpu.max", text, sizeof text) < 0 || sscanf(text, "%lld %lld", &quota, &period) != 2)
+	if (cgroup_read(path, "cpu.max", text, sizeof text) < 0 || sscanf(text, "%lld %lld", &quota, &period) != 2)
 		return -1;
 	return machine_quota(quota, period);
 }
@@ -81,8 +66,8 @@ static long long cpu_of_1(const char *path)
 {
 	char quota[32], period[32];
 
-	if (machine_read(path, "cpu.cfs_quota_us", quota, sizeof quota) < 0 ||
-	    machine_read(path, "cpu.cfs_period_us", period, sizeof period) < 0)
+	if (cgroup_read(path, "cpu.cfs_quota_us", quota, sizeof quota) < 0 ||
+	    cgroup_read(path, "cpu.cfs_period_us", period, sizeof period) < 0)
 		return -1;
 	return machine_quota(strtoll(quota, NULL, 10), strtoll(period, NULL, 10));
 }
@@ -97,7 +82,7 @@ static long long memory_in(const char *path, const char *file)
 {
 	char text[32]; /* "max" or a number */
 
-	return machine_read(path, file, text, sizeof text) < 0 || text[0] == 'm' ? -1 : strtoll(text, NULL, 10);
+	return cgroup_read(path, file, text, sizeof text) < 0 || text[0] == 'm' ? -1 : strtoll(text, NULL, 10);
 }
 
 /* Above memory.high, the kernel throttles a group so heavily that the memory is of no use to tasks. */
@@ -176,7 +161,7 @@ uint32_t machine_slots(void)
 uint64_t machine_oom_kills(void)
 {
 	static char text[16384]; /* the line stands far down */
-	char *at = machine_read("/proc", "vmstat", text, sizeof text) == 0 ? strstr(text, "\noom_kill ") : NULL;
+	char *at = cgroup_read("/proc", "vmstat", text, sizeof text) == 0 ? strstr(text, "\noom_kill ") : NULL;
 
 	return at ? strtoull(at + strlen("\noom_kill "), NULL, 10) : 0;
 }

@@ -2,7 +2,6 @@
 #include "dtss-sim/tool.h"
 
 #include <inttypes.h>
-#include <string.h>
 #include "common/options.h"
 
 /* Returns 0, or DTSS_E_NOT_FOUND if there was nothing to replay. */

@@ -14,6 +14,8 @@
 #include "common/output.h"
 #include "dtss/bounds.h"
 
+#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
+
 enum cli_exit {
 	CLI_OK = 0,
 	CLI_FAILED = 1,
@@ -141,7 +143,7 @@ enum command_flag {
 	COMMAND_RUNS_WORKFLOW = 256,  /* It runs a workflow file once, without a schedule. */
 	COMMAND_NO_REHEARSAL = 512,   /* It is refused in a rehearsal although it is local. */
 	COMMAND_CHECKS_STORE = 1024,  /* It only verifies a store, which its operand may name. */
-	COMMAND_RESTORES_STORE = 2048 /* It replaces a store, which therefore need not exist. */
+	COMMAND_RESTORES_STORE = 2048 /* It replaces a store, whose directory it creates if necessary. */
 };
 
 struct command {
@@ -235,6 +237,7 @@ int each_task(struct cli *cli, const char *method, const char *verb,
 
 /* "dtss: sentence" on stderr, fit for a terminal whatever strangers have put into it. */
 void say(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+int out_of_memory(void); /* Prints that error and returns -1. */
 /* On a line of its own. */
 void print_json(const json_t *value);
 /* Its members, one a line. */

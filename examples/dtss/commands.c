@@ -12,8 +12,6 @@
 #include "dtss/tasks/many.h"
 #include "dtss/workflow/keys.h"
 
-#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
-
 static const char *retry_advice(const char *option)
 {
 	static const char *const fixed[] = { "--mem", "--cpus", "--gpus", "--resource", "--timeout", "--priority" };

@@ -5,7 +5,6 @@
 #include <string.h>
 #include "common/nearest.h"
 
-#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 #define WORD_MAX 32
 
 /* ---- commands by topic ---- */

@@ -14,8 +14,6 @@
 #include "dtss/tasks/filter.h"
 #include "dtss/up/up.h"
 
-#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
-
 /* ---- setters ---- */
 
 static const char *set_field(const struct option_arg *arg)

@@ -2,10 +2,8 @@
 #include "dtssd/server.h"
 
 #include <poll.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "common/log.h"
 #include "dtssd/api/metrics.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/cells/headers.h"

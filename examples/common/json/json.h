@@ -155,6 +155,8 @@ size_t json_path_push(struct json_reader *r, const char *name, long index); /* i
 void json_path_pop(struct json_reader *r, size_t mark);
 /* The text of a string that is to be one of several words; NULL: it is no string, or has a NUL within. */
 const char *json_text_of(const json_t *value);
+/* Returns 1 if a member of the object, such as "tags", is an array that contains text. */
+int json_lists(const json_t *object, const char *member, const char *text);
 
 /* json_worker.c: the release that a tag of an agent's own accord names; 0: people gave it. */
 uint32_t json_release_of(const char *tag);

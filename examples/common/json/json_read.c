@@ -251,3 +251,14 @@ const char *json_text_of(const json_t *value)
 
 	return text && strlen(text) == json_string_length(value) ? text : NULL;
 }
+
+int json_lists(const json_t *object, const char *member, const char *text)
+{
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach (json_object_get(object, member), i, item)
+		if (json_is_string(item) && strcmp(json_string_value(item), text) == 0)
+			return 1;
+	return 0;
+}

@@ -2,7 +2,6 @@
 #include "dtss-agent/attempt/progress.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include "common/limits.h"
 #include "dtss-agent/limits.h"

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/json/json.h"
 #include "common/log.h"
 #include "dtss-agent/limits.h"
 
@@ -73,27 +74,16 @@ static const char *engine_read_version(struct container_engine *e, const json_t 
 	return NULL;
 }
 
-static int has_security_option(const json_t *info, const char *option)
-{
-	const json_t *value;
-	size_t i;
-
-	json_array_foreach (json_object_get(info, "SecurityOptions"), i, value)
-		if (json_is_string(value) && strcmp(json_string_value(value), option) == 0)
-			return 1;
-	return 0;
-}
-
 /* Returns NULL, or why the engine cannot be used. */
 static const char *engine_read_info(struct container_engine *e, const json_t *info)
 {
 	struct stat st;
 
-	e->traits.rootless = has_security_option(info, "name=rootless") ||
+	e->traits.rootless = json_lists(info, "SecurityOptions", "name=rootless") ||
 			     json_is_true(json_object_get(info, "Rootless"));
 	if (strcmp(member_text(info, "OperatingSystem"), "Docker Desktop") == 0)
 		return "Docker Desktop runs containers in a virtual machine; use Docker Engine or Podman";
-	if (has_security_option(info, "name=userns"))
+	if (json_lists(info, "SecurityOptions", "name=userns"))
 		return "it remaps user IDs (userns-remap), so containers cannot run as the task's user";
 	if (e->traits.rootless && (e->other_users || stat(e->client.socket, &st) < 0 || st.st_uid != geteuid()))
 		return "it is rootless, so the agent and its tasks must run as the engine's user";

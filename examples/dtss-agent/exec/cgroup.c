@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "common/files.h"
 
 static int cgroup_open(const char *path, const char *file, int flags)
 {
@@ -33,17 +34,20 @@ int cgroup_write(const char *path, const char *file, const char *text)
 	return n < 0 ? -1 : 0;
 }
 
+int cgroup_read(const char *path, const char *file, char *buf, size_t cap)
+{
+	char full[2 * CGROUP_PATH_MAX + 64];
+
+	snprintf(full, sizeof full, "%s/%s", path, file);
+	return file_head(full, buf, cap) > 0 ? 0 : -1;
+}
+
 long long cgroup_number(const char *path, const char *file, const char *word)
 {
 	char buf[1024], *at;
-	int fd = path[0] ? cgroup_open(path, file, O_RDONLY) : -1;
-	ssize_t n = fd < 0 ? -1 : read(fd, buf, sizeof buf - 1);
 
-	if (fd >= 0)
-		close(fd);
-	if (n <= 0)
+	if (!path[0] || cgroup_read(path, file, buf, sizeof buf) < 0)
 		return -1;
-	buf[n] = '\0';
 	at = strstr(buf, word);
 	return at ? strtoll(at + strlen(word), NULL, 10) : -1;
 }

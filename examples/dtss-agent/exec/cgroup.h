@@ -50,5 +50,7 @@ typedef long long cgroup_reader(const char *path);
 long long cgroup_limit(const char *controller, cgroup_reader *read_2, cgroup_reader *read_1);
 /* Removes the group and its nested groups. Returns -1 if one of them still contains a process, and 0 otherwise. */
 int cgroup_remove(const char *path);
+/* Reads the start of a file in the directory path, as a string. Returns 0, or -1 if it is empty or unreadable. */
+int cgroup_read(const char *path, const char *file, char *buf, size_t cap);
 
 #endif

@@ -14,8 +14,10 @@
 #include <time.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "common/files.h"
 #include "common/log.h"
 #include "common/memory.h"
+#include "common/text.h"
 #include "dtss-agent/exec/cgroup.h"
 #include "dtss-agent/limits.h"
 
@@ -26,11 +28,7 @@ static const struct timespec journal_pause = { 0, 5000000 };
 /* FNV-1a: it is torn writes that are looked for, not forgery. */
 static uint64_t journal_sum(const char *text)
 {
-	uint64_t h = 0xcbf29ce484222325u;
-
-	for (; *text; text++)
-		h = (h ^ (unsigned char)*text) * 0x100000001b3u;
-	return h;
+	return text_hash(TEXT_HASH, text, strlen(text));
 }
 
 static int journal_write(int fd, off_t *end, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
@@ -286,17 +284,11 @@ static int journal_put(const struct journal *j, int fd, off_t *end, const struct
 static int journal_replace(const struct journal *j, const char *from)
 {
 	char dir[PATH_LEN_MAX];
-	int fd, rc = 0;
 
 	if (rename(from, j->path) < 0)
 		return -errno;
 	snprintf(dir, sizeof dir, "%s", j->path);
-	fd = open(dirname(dir), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0 || fsync(fd) < 0)
-		rc = -errno;
-	if (fd >= 0)
-		close(fd);
-	return rc;
+	return file_sync(dirname(dir)) < 0 ? -errno : 0;
 }
 
 int journal_begin(struct journal *j, uint64_t incarnation)

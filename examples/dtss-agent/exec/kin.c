@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include "common/files.h"
 #include "common/memory.h"
 #include "dtss-agent/container/init/protocol.h"
 #include "dtss-agent/exec/cgroup.h"
@@ -36,18 +37,9 @@ struct proc_table {
 static ssize_t proc_read(pid_t pid, const char *name, char *buf, size_t cap)
 {
 	char path[64];
-	ssize_t len;
-	int fd;
 
 	snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return -1;
-	len = read(fd, buf, cap - 1);
-	close(fd);
-	if (len >= 0)
-		buf[len] = '\0';
-	return len;
+	return file_head(path, buf, cap);
 }
 
 /* Field numbers in /proc/PID/stat. */

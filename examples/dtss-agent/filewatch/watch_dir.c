@@ -12,35 +12,25 @@
 #include <sys/stat.h>
 #include "common/limits.h"
 #include "common/log.h"
+#include "common/text.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/filewatch/watch_rights.h"
 
-#define HASH_BEGIN UINT64_C(0xcbf29ce484222325)
-
-static uint64_t watch_hash(uint64_t hash, const void *data, size_t len) /* FNV-1a (Fowler, Noll, Vo) */
+static uint64_t string_hash(uint64_t hash, const char *text)
 {
-	const unsigned char *bytes = data;
-
-	for (size_t i = 0; i < len; i++)
-		hash = (hash ^ bytes[i]) * UINT64_C(0x100000001b3);
-	return hash;
-}
-
-static uint64_t text_hash(uint64_t hash, const char *text)
-{
-	return watch_hash(hash, text, strlen(text) + 1);
+	return text_hash(hash, text, strlen(text) + 1);
 }
 
 struct told_progress watch_progress(const char *to, uint32_t runs)
 {
-	return (struct told_progress){ text_hash(HASH_BEGIN, to), runs };
+	return (struct told_progress){ string_hash(TEXT_HASH, to), runs };
 }
 
 /* ---- the table of a directory ---- */
 
 static struct watch_file **file_place(const struct watch_dir *dir, const char *name)
 {
-	struct watch_file **at = &dir->files[text_hash(HASH_BEGIN, name) & (dir->cap - 1)];
+	struct watch_file **at = &dir->files[string_hash(TEXT_HASH, name) & (dir->cap - 1)];
 
 	while (*at && strcmp((*at)->name, name) != 0)
 		at = &(*at)->next;
@@ -56,7 +46,7 @@ static void dir_grow(struct watch_dir *dir)
 		return; /* it only takes longer */
 	for (size_t i = 0; i < dir->cap; i++) {
 		for (struct watch_file *file = dir->files[i], *next; file; file = next) {
-			struct watch_file **at = &files[text_hash(HASH_BEGIN, file->name) & (cap - 1)];
+			struct watch_file **at = &files[string_hash(TEXT_HASH, file->name) & (cap - 1)];
 
 			next = file->next;
 			file->next = *at;
@@ -208,7 +198,7 @@ static uint64_t file_look(struct watch_files *all, const struct watch_dir *dir, 
 	facts[1] = (uint64_t)ret_st->st_size;
 	facts[2] = (uint64_t)ret_st->st_mtim.tv_sec;
 	facts[3] = (uint64_t)ret_st->st_mtim.tv_nsec;
-	id = watch_hash(text_hash(text_hash(HASH_BEGIN, dir->watch.to), path), facts, sizeof facts);
+	id = text_hash(string_hash(string_hash(TEXT_HASH, dir->watch.to), path), facts, sizeof facts);
 	return told_arrival(&all->told, id ? id : 1);
 }
 

@@ -16,13 +16,6 @@ static int refuse(int status, const char *where, const char *message)
 	return status;
 }
 
-static const char *variable(const char *name)
-{
-	const char *value = getenv(name);
-
-	return value && value[0] ? value : NULL;
-}
-
 /* The invitation works once, so everything that can keep the agent from starting is checked first. */
 static int credentials_exchange(struct join *j, const struct settings *s, const char *host_name, int saved)
 {
@@ -64,7 +57,7 @@ static int credentials_apply_to(const struct settings *s, const struct join *j)
 	if (!s->server || addresses_within(s->server, j->server) || addresses_within(s->server, j->members))
 		return 1;
 	return join_has_ca(j->line) && is_all_tls(s->server) && !s->tls.ca && !s->token_file && !s->tls.cert &&
-	       !variable("DTSS_TOKEN") && !variable("DTSS_CLIENT_CERT");
+	       !env_value("DTSS_TOKEN") && !env_value("DTSS_CLIENT_CERT");
 }
 
 int credentials_join(struct settings *s, const char *host_name)
@@ -126,7 +119,7 @@ int credentials_reread(const struct settings *s, struct token *ret_token, struct
 
 static int credentials_token(struct settings *s)
 {
-	const char *secret = variable("DTSS_TOKEN");
+	const char *secret = env_value("DTSS_TOKEN");
 	char text[TOKEN_LEN_MAX + 8];
 	struct problem p = { 0 };
 

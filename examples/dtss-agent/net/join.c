@@ -99,11 +99,7 @@ static int join_replace(char *path, const char *bytes, size_t len)
 	}
 	close(fd);
 	(void)snprintf(fresh, sizeof fresh, "%.*s/", (int)(slash - path), path);
-	fd = open(fresh, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd >= 0) {
-		(void)fsync(fd); /* Some file systems cannot synchronize a directory. */
-		close(fd);
-	}
+	(void)file_sync(fresh); /* Some file systems cannot synchronize a directory. */
 	return error;
 }
 

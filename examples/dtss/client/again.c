@@ -212,6 +212,15 @@ int call_ask(const struct cli *cli, struct call *call, const char *method, const
 	return call->json ? 0 : again_refused(cli, call);
 }
 
+int call_post(const struct cli *cli, struct call *call, const char *path, const json_t *body)
+{
+	char *text = json_dumps(body, JSON_COMPACT);
+	const int rc = text ? call_ask(cli, call, "POST", path, text) : out_of_memory();
+
+	free(text);
+	return rc;
+}
+
 int call_persist(const struct cli *cli, struct call *call, const char *method, const char *path, const char *body)
 {
 	if (again_until(cli, call, method, path, CALL_JSON, body, AWAY_MS_MAX) != 0)

@@ -35,6 +35,8 @@ int call_round(const struct cli *cli, struct call *call, const char *method, con
 /* Asks, and asks again while a proxy or the scheduler says "in a moment", for up to ASK_MS_MAX. 0, or -1: it was an error,
  * which was told. */
 int call_ask(const struct cli *cli, struct call *call, const char *method, const char *path, const char *body);
+/* As call_ask(), for a POST of a JSON value. */
+int call_post(const struct cli *cli, struct call *call, const char *path, const json_t *body);
 /* The same for what is no JSON, such as a log. */
 int call_fetch(const struct cli *cli, struct call *call, const char *path);
 /* As call_ask(), for who waits for a task: goes on for up to AWAY_MS_MAX, also when a connection was lost; but not when

@@ -33,10 +33,8 @@ int call_prepare_at(const struct cli *cli, CURL **easy, const char *method, cons
 	near_again(&cli->near);
 	if (!*easy)
 		*easy = curl_easy_init();
-	if (!*easy || asprintf(&url, "%s%s%s", base, prefix, path) < 0) {
-		say("out of memory");
-		return -1;
-	}
+	if (!*easy || asprintf(&url, "%s%s%s", base, prefix, path) < 0)
+		return out_of_memory();
 	curl_easy_reset(*easy);
 	ok = curl_easy_setopt(*easy, CURLOPT_URL, url) == CURLE_OK &&
 	     curl_easy_setopt(*easy, CURLOPT_PATH_AS_IS, 1L) == CURLE_OK && /* A name may be "." or "..". */

@@ -66,3 +66,17 @@ int pages_each(struct cli *cli, enum pages_order order, int (*take)(void *ctx, j
 	call_fini(&call);
 	return rc;
 }
+
+static int take_id(void *ctx, json_t *task)
+{
+	*(json_int_t *)ctx = task_number(task, "id");
+	return 1;
+}
+
+json_int_t pages_first_id(struct cli *cli)
+{
+	json_int_t id = 0;
+
+	cli->advisory = 1;
+	return pages_each(cli, PAGES_OLDEST, take_id, &id) == 0 ? id : 0;
+}

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include "dtss/cli.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"

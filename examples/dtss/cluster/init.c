@@ -217,8 +217,7 @@ static int make_texts(struct plan *plan)
 		     profile->paths[PROFILE_SERVER_KEY], profile->paths[PROFILE_CA], profile->paths[PROFILE_TOKEN],
 		     url) >= 0)
 		return 0;
-	say("out of memory");
-	return -1;
+	return out_of_memory();
 }
 
 /* The systemd unit runs dtssd as a user of its own, who must be able to read these two secrets. */

@@ -60,7 +60,7 @@ static int read_ca(const char *path, char text[CA_TEXT_MAX + 1])
 
 int command_cluster_invite(struct cli *cli)
 {
-	char ca[CA_TEXT_MAX + 1] = "", *body;
+	char ca[CA_TEXT_MAX + 1] = "";
 	struct call call = { .once = 1 };
 	int rc;
 
@@ -73,12 +73,7 @@ int command_cluster_invite(struct cli *cli)
 		return options_refuse("dtss cluster invite", "NAME: expected printable ASCII characters");
 	if (cli->tls.ca && read_ca(cli->tls.ca, ca) != 0)
 		return CLI_FAILED;
-	body = json_dumps(cli->task, JSON_COMPACT);
-	if (!body) {
-		say("out of memory");
-		return CLI_FAILED;
-	}
-	rc = call_ask(cli, &call, "POST", "/invitations", body);
+	rc = call_post(cli, &call, "/invitations", cli->task);
 	if (rc == 0) {
 		say("run this command on the new machine; it is secret, works once and expires at %s",
 		    task_text(call.json, "expires"));
@@ -86,6 +81,5 @@ int command_cluster_invite(struct cli *cli)
 		printf("%s'\n", ca); /* It may be too long for output_printf(). */
 	}
 	call_fini(&call);
-	free(body);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }

@@ -20,6 +20,12 @@ void say(const char *fmt, ...)
 	output_printf(stderr, "dtss: %s\n", sentence);
 }
 
+int out_of_memory(void)
+{
+	say("out of memory");
+	return -1;
+}
+
 void print_json(const json_t *value)
 {
 	static int terminal = -1;

@@ -17,10 +17,7 @@
 /* Steals the value. */
 static int caller_set(struct cli *cli, const char *name, json_t *value)
 {
-	if (json_object_set_new(cli->task, name, value) == 0)
-		return 0;
-	say("out of memory");
-	return -1;
+	return json_object_set_new(cli->task, name, value) == 0 ? 0 : out_of_memory();
 }
 
 /* The worker has another directory of its own, so a relative path would mean nothing there. */

@@ -59,10 +59,7 @@ int follow_begin(struct follow *f, const struct cli *cli, CURLM *multi, const ch
 	(void)curl_easy_setopt(f->easy, CURLOPT_ERRORBUFFER, f->error);
 	(void)curl_easy_setopt(f->easy, CURLOPT_PRIVATE, f);
 	call_left_out(f->easy, &f->left_out);
-	if (curl_multi_add_handle(multi, f->easy) == CURLM_OK)
-		return 0;
-	say("out of memory");
-	return -1;
+	return curl_multi_add_handle(multi, f->easy) == CURLM_OK ? 0 : out_of_memory();
 }
 
 void follow_end(struct follow *f, CURLM *multi)

@@ -91,8 +91,7 @@ int input_open(struct cli *cli, struct input *in)
 	if (json_object_set_new(cli->task, "input", json_integer((json_int_t)(number % DTSS_INPUT_MAX + 1))) == 0 &&
 	    json_object_set_new(cli->task, "input_min", json_integer((json_int_t)in->len)) == 0)
 		return 0;
-	say("out of memory");
-	return -1;
+	return out_of_memory();
 }
 
 void input_abandon(struct input *in, CURLM *multi)
@@ -137,10 +136,8 @@ int input_step(const struct cli *cli, struct input *in, CURLM *multi, json_int_t
 		return -1;
 	(void)curl_easy_setopt(in->call.easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)in->len); /* these cannot fail */
 	(void)curl_easy_setopt(in->call.easy, CURLOPT_POSTFIELDS, in->buf);
-	if (curl_multi_add_handle(multi, in->call.easy) != CURLM_OK) {
-		say("out of memory");
-		return -1;
-	}
+	if (curl_multi_add_handle(multi, in->call.easy) != CURLM_OK)
+		return out_of_memory();
 	in->waiting = 1;
 	return 0;
 }

@@ -48,10 +48,8 @@ static int jobs_add(struct jobs *jobs, const char *text, size_t len, size_t line
 	if ((jobs->count & (jobs->count - 1)) == 0) { /* The capacity is a power of two. */
 		struct job *grown = realloc(jobs->lines, (jobs->count ? 2 * jobs->count : 1) * sizeof *grown);
 
-		if (!grown) {
-			say("out of memory");
-			return -1;
-		}
+		if (!grown)
+			return out_of_memory();
 		jobs->lines = grown;
 	}
 	jobs->lines[jobs->count++] = (struct job){ text, (uint32_t)len, (uint32_t)line };

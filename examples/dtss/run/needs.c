@@ -75,10 +75,10 @@ static const char *after(const char *tag, const char *prefix)
 static int has_tag(const json_t *worker, const char *tag)
 {
 	if (after(tag, DTSS_TAG_ON) && json_object_get(worker, "names"))
-		return worker_lists(worker, "names", after(tag, DTSS_TAG_ON));
+		return json_lists(worker, "names", after(tag, DTSS_TAG_ON));
 	if (after(tag, DTSS_TAG_USER))
-		return worker_lists(worker, "users", after(tag, DTSS_TAG_USER));
-	return json_tag_is_own(tag) || worker_lists(worker, "tags", tag);
+		return json_lists(worker, "users", after(tag, DTSS_TAG_USER));
+	return json_tag_is_own(tag) || json_lists(worker, "tags", tag);
 }
 
 static void describe_tag(const char *tag, char text[SENTENCE_MAX])
@@ -133,12 +133,12 @@ static size_t count_unmet(const json_t *worker, const json_t *need, char text[SE
 		}
 	}
 	json_array_foreach (json_object_get(need, "containers"), i, value) {
-		if (!worker_lists(worker, "containers", json_string_value(value))) {
+		if (!json_lists(worker, "containers", json_string_value(value))) {
 			snprintf(text, SENTENCE_MAX, "%s", describe_container(json_string_value(value)));
 			unmet++;
 		}
 	}
-	if (user[0] && !worker_lists(worker, "users", user)) {
+	if (user[0] && !json_lists(worker, "users", user)) {
 		snprintf(text, SENTENCE_MAX, "cannot run tasks as user \"%s\"", user);
 		unmet++;
 	}

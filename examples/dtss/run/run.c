@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/cli.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include "dtss/run/caller.h"
 #include "dtss/tasks/indices.h"

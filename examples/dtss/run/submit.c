@@ -183,12 +183,10 @@ static int submit_each(struct cli *cli, struct call *call, const struct jobs *jo
 static int submit_whole(struct cli *cli, struct call *call, const struct jobs *jobs, struct progress *progress)
 {
 	char *body = json_dumps(jobs->tasks, JSON_COMPACT);
-	int rc = body ? call_persist(cli, call, "POST", "/tasks", body) : -1;
+	int rc = body ? call_persist(cli, call, "POST", "/tasks", body) : out_of_memory();
 	json_t *task;
 	size_t i;
 
-	if (!body)
-		say("out of memory");
 	free(body);
 	if (rc != 0)
 		return -1;
@@ -311,7 +309,7 @@ static void print_range(const struct task_set *set)
 
 static int worker_has(const json_t *worker, const char *tag, const char *queue)
 {
-	return worker_lists(worker, "tags", tag) && worker_serves(worker, queue) &&
+	return json_lists(worker, "tags", tag) && worker_serves(worker, queue) &&
 	       strcmp(task_text(worker, "kind"), "agent") == 0 && strcmp(task_text(worker, "status"), "online") == 0;
 }
 

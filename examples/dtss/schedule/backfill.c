@@ -89,11 +89,8 @@ static int list_slots(struct backfill *b)
 			    SLOTS_MAX, slot);
 			return -1;
 		}
-		if (!slots_excluded(&schedule, b->clocks, at) &&
-		    json_object_set_new(b->slots, slot, json_true()) != 0) {
-			say("out of memory");
-			return -1;
-		}
+		if (!slots_excluded(&schedule, b->clocks, at) && json_object_set_new(b->slots, slot, json_true()) != 0)
+			return out_of_memory();
 	}
 	return 0;
 }

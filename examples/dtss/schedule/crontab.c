@@ -8,15 +8,13 @@
 #include <string.h>
 #include <strings.h>
 #include "common/saved.h"
+#include "common/text.h"
 #include "dtss/run/shell_text.h"
 #include "dtss/schedule/crontab_command.h"
 
 uint64_t crontab_hash(uint64_t hash, const char *text)
 {
-	do
-		hash = (hash ^ (unsigned char)*text) * UINT64_C(0x100000001b3);
-	while (*text++);
-	return hash;
+	return text_hash(hash, text, strlen(text) + 1);
 }
 
 static char *skip_blanks(char *at)

@@ -13,7 +13,6 @@
 #include "common/saved.h"
 #include "common/zoneinfo.h"
 #include "dtss/schedule/schedules.h"
-#include "dtss/tasks/view.h"
 
 /*
  * dtss schedule import: each line of a crontab is a schedule, and keeps cron's meaning.

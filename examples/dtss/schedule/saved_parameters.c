@@ -37,10 +37,7 @@ static int store(json_t *task, const json_t *values)
 
 	free(text);
 	(void)json_object_update_missing(env, json_object_get(task, "env"));
-	if (json_object_set_new(task, "env", env) == 0)
-		return 0;
-	say("out of memory");
-	return -1;
+	return json_object_set_new(task, "env", env) == 0 ? 0 : out_of_memory();
 }
 
 /* A parameter that is gone may have been renamed, and the new one would silently get its default. */

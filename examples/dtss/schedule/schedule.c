@@ -79,12 +79,9 @@ json_t *schedule_definition(const json_t *view)
 int schedule_put(struct cli *cli, struct call *call, const json_t *schedule, int is_new)
 {
 	char *body = json_dumps(schedule, JSON_COMPACT);
-	int rc = -1;
+	const char *path = is_new ? "/schedules?new=1" : "/schedules";
+	const int rc = body ? call_persist(cli, call, "POST", path, body) : out_of_memory();
 
-	if (!body)
-		say("out of memory");
-	else
-		rc = call_persist(cli, call, "POST", is_new ? "/schedules?new=1" : "/schedules", body);
 	free(body);
 	return rc;
 }
@@ -232,20 +229,6 @@ int schedule_place(struct cli *cli)
 	return json_object_set_new(cli->task, "here_env", json_integer((json_int_t)place_machine()));
 }
 
-int schedule_take_command(struct cli *cli, char **words, int count)
-{
-	json_t *argv = json_array();
-
-	for (int i = 0; i < count; i++) {
-		if (json_array_append_new(argv, json_string(words[i])) != 0) {
-			say("argument %d of the command is not valid UTF-8", i + 1);
-			json_decref(argv);
-			return -1;
-		}
-	}
-	return json_object_set_new(cli->task, "argv", argv);
-}
-
 /* ---- files ---- */
 
 /* The worker that the task is for; NULL: any. */
@@ -364,7 +347,7 @@ int schedule_bind(json_t *schedule)
 
 static int take_task(struct cli *cli)
 {
-	if (cli->operand_count > 0 && schedule_take_command(cli, cli->operands, cli->operand_count) != 0)
+	if (cli->operand_count > 0 && task_take_command(cli, cli->operands, cli->operand_count) != 0)
 		return -1;
 	return json_object_set(cli->schedule, "task", cli->task);
 }

@@ -128,13 +128,11 @@ static int merge(struct cli *cli, json_t *definition, const json_t *old)
 	if ((cli->operand_count > 1 || cli->file || json_object_get(cli->task, "cwd")) &&
 	    schedule_directory_choose(cli, old) != 0)
 		return -1;
-	if (cli->operand_count > 1 && schedule_take_command(cli, cli->operands + 1, cli->operand_count - 1) != 0)
+	if (cli->operand_count > 1 && task_take_command(cli, cli->operands + 1, cli->operand_count - 1) != 0)
 		return -1;
 	if (json_object_update(definition, cli->schedule) != 0 ||
-	    (json_object_get(definition, "task") && merge_task(json_object_get(definition, "task"), cli->task) != 0)) {
-		say("out of memory");
-		return -1;
-	}
+	    (json_object_get(definition, "task") && merge_task(json_object_get(definition, "task"), cli->task) != 0))
+		return out_of_memory();
 	if (cli->file && schedule_take_workflow(cli, definition) != 0)
 		return -1;
 	if (follows_on(cli, definition) && json_object_set_new(definition, "cron", json_string("@reboot")) != 0)

@@ -41,7 +41,7 @@ static int warn(const json_t *workers, const json_t *schedule, const char *name)
 			continue;
 		if (strcmp(task_text(worker, "name"), name) == 0)
 			return 0;
-		if (worker_lists(worker, "names", name))
+		if (json_lists(worker, "names", name))
 			on_host = worker;
 	}
 	if (on_host && !schedule_owner(schedule)[0])

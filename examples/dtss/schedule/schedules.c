@@ -123,10 +123,7 @@ static void add_row(struct table *t, const json_t *schedule)
 
 static int collect(void *ctx, const json_t *schedule)
 {
-	if (json_array_append(ctx, (json_t *)schedule) == 0)
-		return 0;
-	say("out of memory");
-	return -1;
+	return json_array_append(ctx, (json_t *)schedule) == 0 ? 0 : out_of_memory();
 }
 
 /* All schedules are read first, because the last column appears only if one of them has an owner. */
@@ -225,27 +222,20 @@ int command_schedule_show(struct cli *cli)
 	return each_schedule(cli, "GET", "", show);
 }
 
-static int take_first_id(void *ctx, json_t *task)
-{
-	*(json_int_t *)ctx = task_number(task, "id");
-	return 1;
-}
-
 /* A manual run ignores the overlap rule, except in a schedule for each worker. */
 static void warn_of_overlap(const struct cli *cli, const json_t *schedule)
 {
 	char label[sizeof "schedule=" + DTSS_NAME_LEN_MAX];
 	struct cli asks = *cli;
-	json_int_t oldest = 0;
+	json_int_t oldest;
 
 	if (strcmp(task_text(schedule, "overlap"), "allow") == 0 || task_text(schedule, "each")[0])
 		return;
 	snprintf(label, sizeof label, "schedule=%s", task_text(schedule, "name"));
-	asks.advisory = 1;
 	(void)filter_set(&asks, "label", label);
 	(void)filter_set(&asks, "state", "blocked,held,delayed,ready,leased,running");
-	if (pages_each(&asks, PAGES_OLDEST, take_first_id, &oldest) == 0 && oldest > 0 &&
-	    oldest < task_number(schedule, "last_task"))
+	oldest = pages_first_id(&asks);
+	if (oldest > 0 && oldest < task_number(schedule, "last_task"))
 		say("warning: schedule %s has an unfinished earlier run (task %lld); the new run may overlap with it, "
 		    "because --overlap %s does not apply to manual runs",
 		    task_text(schedule, "name"), (long long)oldest, task_text(schedule, "overlap"));

@@ -21,8 +21,6 @@ json_t *schedule_definition(const json_t *view);
 int schedule_take_name(struct cli *cli, char **words, int count);
 /* Gives cli's task the current directory, which it must then use on this machine. 0, or -1 after an error message. */
 int schedule_place(struct cli *cli);
-/* Makes the words the command of cli's task. 0, or -1: told. */
-int schedule_take_command(struct cli *cli, char **words, int count);
 /* Binds a schedule for files, or for @reboot, to the machine of its task. 0, or -1: told. */
 int schedule_bind(json_t *schedule);
 /* Prints what the scheduler has answered to a put. */

@@ -47,8 +47,8 @@ static void add_queue(struct table *t, const json_t *queue)
 
 static void add_limit(struct table *t, const json_t *limit)
 {
-	const int concurrency = worker_lists(limit, "overridden", "concurrency"),
-		  rate = worker_lists(limit, "overridden", "rate");
+	const int concurrency = json_lists(limit, "overridden", "concurrency"),
+		  rate = json_lists(limit, "overridden", "rate");
 	char numbers[3][NUMBER_CAP], overridden[sizeof "concurrency (unused),rate (unused)"];
 	const int no_concurrency = !json_integer_value(json_object_get(limit, "concurrency")),
 		  no_rate = !json_is_string(json_object_get(limit, "rate"));
@@ -108,10 +108,8 @@ static int path_add(char path[CALL_PATH_MAX], const char *prefix, const char *na
 		return -1;
 	}
 	escaped = curl_easy_escape(NULL, name, 0);
-	if (!escaped) {
-		say("out of memory");
-		return -1;
-	}
+	if (!escaped)
+		return out_of_memory();
 	snprintf(path + len, CALL_PATH_MAX - len, "%s%s", prefix, escaped);
 	curl_free(escaped);
 	return 0;

@@ -3,10 +3,9 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "common/text.h"
 #include "dtss/output/live.h"
 
-#define FNV_BASIS UINT64_C(0xcbf29ce484222325)
-#define FNV_PRIME UINT64_C(0x100000001b3)
 #define BAR "########################------------------------"
 #define BAR_WIDTH ((int)(sizeof BAR - 1) / 2)
 #define BAR_PERIOD_NS 100000000
@@ -22,15 +21,6 @@ struct reader {
 	int has_bar;
 	uint64_t shown_ns;
 };
-
-static uint64_t hash_bytes(uint64_t hash, const void *data, size_t len)
-{
-	const unsigned char *bytes = data;
-
-	for (size_t i = 0; i < len; i++)
-		hash = (hash ^ bytes[i]) * FNV_PRIME;
-	return hash;
-}
 
 static void show_progress(struct reader *r)
 {
@@ -91,7 +81,7 @@ static int take_record(struct reader *r, const void *data, size_t len)
 	if (rc < 0)
 		return read_failed(r, rc);
 	record.flags = r->part == COPY_HISTORY && record.kind == DTSS_RECORD_TASK ? DTSS_RECORD_DONE : 0;
-	r->summary->checksums[r->part] += hash_bytes(FNV_BASIS, data, len);
+	r->summary->checksums[r->part] += text_hash(TEXT_HASH, data, len);
 	if (r->writer && copy_write_record(r->writer, &record) != 0)
 		return -1;
 	return advance(r, record.kind == DTSS_RECORD_TASK);
@@ -158,9 +148,9 @@ static int read_history(struct reader *r)
 static int take_stream(struct reader *r, const struct dtss_log_chunk *stream)
 {
 	struct dtss_store_op op = { .type = DTSS_STORE_LOG_READ };
-	uint64_t hash = hash_bytes(FNV_BASIS, &stream->fence, sizeof stream->fence);
+	uint64_t hash = text_hash(TEXT_HASH, &stream->fence, sizeof stream->fence);
 
-	hash = hash_bytes(hash, &stream->stream, sizeof stream->stream);
+	hash = text_hash(hash, &stream->stream, sizeof stream->stream);
 	op.u.log =
 		(struct dtss_log_chunk){ .fence = stream->fence, .stream = stream->stream, .len = DTSS_LOG_CHUNK_MAX };
 	while (op.u.log.offset < stream->len) {
@@ -172,7 +162,7 @@ static int take_stream(struct reader *r, const struct dtss_log_chunk *stream)
 			return read_failed(r, rc < 0 ? rc : DTSS_E_CORRUPT);
 		chunk.data = done.u.log.data;
 		chunk.len = done.u.log.len;
-		hash = hash_bytes(hash, chunk.data, chunk.len);
+		hash = text_hash(hash, chunk.data, chunk.len);
 		if ((r->writer && copy_write_output(r->writer, &chunk) != 0) || advance(r, chunk.len) != 0)
 			return -1;
 		op.u.log.offset += chunk.len;
@@ -254,7 +244,7 @@ static int take_events(struct reader *r, const struct dtss_batch *batch)
 
 		event.reserved = 0; /* The actor's number depends on the batch. */
 		r->summary->checksums[COPY_EVENTS] +=
-			hash_bytes(hash_bytes(FNV_BASIS, &event, sizeof event), actor, strlen(actor));
+			text_hash(text_hash(TEXT_HASH, &event, sizeof event), actor, strlen(actor));
 	}
 	return r->writer && copy_write_events(r->writer, batch) != 0 ? -1 : advance(r, batch->event_count);
 }

@@ -136,15 +136,6 @@ static int open_target(struct copy_store *target)
 	return open_file(target, draft->path);
 }
 
-static int sync_path(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = fd >= 0 ? fsync(fd) : -1;
-
-	if (fd >= 0)
-		(void)close(fd);
-	return rc;
-}
-
 static int publish(struct copy_store *target)
 {
 	const struct draft *draft = target->state;
@@ -154,7 +145,7 @@ static int publish(struct copy_store *target)
 		say("%s: cannot move the write-ahead log into the file; check the free disk space", target->name);
 		return -1;
 	}
-	if (sync_path(draft->path) != 0)
+	if (file_sync(draft->path) != 0)
 		return fail(target, "write the file");
 	/* Like a restore by root, a copy gives the file to the owner of the directory. */
 	if (geteuid() == 0 && stat(draft->parent, &parent) == 0 &&
@@ -167,7 +158,7 @@ static int publish(struct copy_store *target)
 		if (rename(draft->path, target->address) != 0)
 			return fail(target, "create the store");
 	}
-	return sync_path(draft->parent) != 0 ? fail(target, "sync the directory") : 0;
+	return file_sync(draft->parent) != 0 ? fail(target, "sync the directory") : 0;
 }
 
 static void clean_up(struct copy_store *s)

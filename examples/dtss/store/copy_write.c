@@ -27,12 +27,6 @@ struct copy_writer {
 	size_t bytes; /* of records or output since the last flush */
 };
 
-static int out_of_memory(void)
-{
-	say("out of memory");
-	return -1;
-}
-
 static int append(struct array *a, const void *item, size_t size)
 {
 	if (grow_array(&a->items, &a->cap, a->count + 1, size) != 0)

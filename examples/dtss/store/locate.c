@@ -13,13 +13,6 @@
 
 #define SQLITE_SCHEME "sqlite:"
 
-static const char *variable(const char *name)
-{
-	const char *value = getenv(name);
-
-	return value && value[0] ? value : NULL;
-}
-
 int store_is_postgres(const char *address)
 {
 	return store_type_of(address) == STORE_TYPE_POSTGRES;
@@ -128,8 +121,8 @@ static int is_own_url(struct home *home, const char *url)
 
 int locate_store(const struct cli *cli, int create, struct located *ret)
 {
-	const char *path = cli->path || cli->url ? cli->path : variable("DTSS_PATH");
-	const char *url = cli->url ? cli->url : variable("DTSS_URL");
+	const char *path = cli->path || cli->url ? cli->path : env_value("DTSS_PATH");
+	const char *url = cli->url ? cli->url : env_value("DTSS_URL");
 	struct home home;
 
 	*ret = (struct located){ 0 };

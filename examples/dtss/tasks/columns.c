@@ -10,8 +10,6 @@
 #include "dtss/tasks/indices.h"
 #include "dtss/tasks/view.h"
 
-#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
-
 /* ---- what is shown ---- */
 
 static void show_text(const struct column *column, const json_t *task, int people, char *buf, size_t cap)

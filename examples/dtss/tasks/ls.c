@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <dtss.h>
 #include "dtss/tasks/columns.h"
 #include "dtss/tasks/filter.h"

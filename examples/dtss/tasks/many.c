@@ -2,7 +2,6 @@
 #include "dtss/tasks/many.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 #include <dtss.h>
 #include "dtss/client/again.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/tasks/order.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include "dtss/client/again.h"
 #include "dtss/tasks/view.h"

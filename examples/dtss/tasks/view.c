@@ -392,38 +392,31 @@ char *task_plain(struct cli *cli, const struct call *call)
 	return fewer ? json_dumps(cli->task, JSON_COMPACT) : NULL;
 }
 
-int task_complete(struct cli *cli, char **ret_body)
+int task_take_command(struct cli *cli, char **words, int count)
 {
 	json_t *argv = json_array();
 
-	needs_note(cli->task);
-	for (int i = 0; i < cli->operand_count; i++) {
-		if (json_array_append_new(argv, json_string(cli->operands[i])) != 0) {
+	for (int i = 0; i < count; i++) {
+		if (json_array_append_new(argv, json_string(words[i])) != 0) {
 			say("argument %d of the command is not valid UTF-8", i + 1);
 			json_decref(argv);
 			return -1;
 		}
 	}
-	if ((cli->operand_count == 0 || json_object_set(cli->task, "argv", argv) == 0) && task_give_key(cli->task) == 0)
-		*ret_body = json_dumps(cli->task, JSON_COMPACT);
-	json_decref(argv);
-	if (!*ret_body)
-		say("out of memory");
-	return *ret_body ? 0 : -1;
+	return json_object_set_new(cli->task, "argv", argv) == 0 ? 0 : out_of_memory();
 }
 
-int worker_lists(const json_t *worker, const char *member, const char *text)
+int task_complete(struct cli *cli, char **ret_body)
 {
-	const json_t *item;
-	size_t i;
-
-	json_array_foreach (json_object_get(worker, member), i, item)
-		if (json_is_string(item) && strcmp(json_string_value(item), text) == 0)
-			return 1;
-	return 0;
+	needs_note(cli->task);
+	if (cli->operand_count > 0 && task_take_command(cli, cli->operands, cli->operand_count) != 0)
+		return -1;
+	if (task_give_key(cli->task) == 0)
+		*ret_body = json_dumps(cli->task, JSON_COMPACT);
+	return *ret_body ? 0 : out_of_memory();
 }
 
 int worker_serves(const json_t *worker, const char *queue)
 {
-	return !json_object_get(worker, "queues") || worker_lists(worker, "queues", queue[0] ? queue : "default");
+	return !json_object_get(worker, "queues") || json_lists(worker, "queues", queue[0] ? queue : "default");
 }

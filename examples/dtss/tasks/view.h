@@ -36,6 +36,8 @@ void task_when(const json_t *object, const char *member, char *buf, size_t cap);
 
 /* Makes up a key that nobody else has. 0, or -1. */
 int task_new_key(char key[TASK_KEY_LEN]);
+/* Makes the words the command of cli's task. 0, or -1: told. */
+int task_take_command(struct cli *cli, char **words, int count);
 /* Completes cli->task from the operands; gives it a key, so that it may be submitted again when an answer is lost. */
 int task_complete(struct cli *cli, char **ret_body);
 /* Says why a task waits, if that is worth a word: not what is on its way to a worker. 1: it was. */
@@ -46,8 +48,6 @@ int tell_again(json_int_t id, const json_t *attempt);
  * which is for comfort alone; to be freed. NULL: that was not the reason. */
 char *task_plain(struct cli *cli, const struct call *call);
 
-/* Returns 1 if the worker's list of texts with the name member, such as "tags", contains text. */
-int worker_lists(const json_t *worker, const char *member, const char *text);
 int worker_serves(const json_t *worker, const char *queue); /* "" is the queue "default". */
 
 #endif

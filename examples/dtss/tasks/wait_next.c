@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/tasks/wait.h"
 
-#include <stdio.h>
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/tasks/view.h"

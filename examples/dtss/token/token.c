@@ -53,7 +53,6 @@ static void print_created(const struct cli *cli, const json_t *token, int first)
 int command_token_create(struct cli *cli)
 {
 	struct call call = { .once = 1 };
-	char *body;
 	int first, rc;
 
 	if (!json_object_get(cli->task, "role"))
@@ -61,17 +60,11 @@ int command_token_create(struct cli *cli)
 				      "missing --role: expected admin, operator, submitter, reader or worker");
 	if (json_object_set_new(cli->task, "name", json_string(cli->operands[0])) != 0)
 		return options_refuse("dtss token create", "NAME: expected printable ASCII characters");
-	body = json_dumps(cli->task, JSON_COMPACT);
-	if (!body) {
-		say("out of memory");
-		return CLI_FAILED;
-	}
 	first = is_first(cli);
-	rc = call_ask(cli, &call, "POST", "/tokens", body);
+	rc = call_post(cli, &call, "/tokens", cli->task);
 	if (rc == 0)
 		print_created(cli, call.json, first);
 	call_fini(&call);
-	free(body);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }
 
@@ -122,10 +115,8 @@ static int token_path(const char *name, const char *verb, char path[TOKEN_PATH_C
 		return -1; /* The path of a request can end up in logs. */
 	}
 	escaped = curl_easy_escape(NULL, name, 0);
-	if (!escaped) {
-		say("out of memory");
-		return -1;
-	}
+	if (!escaped)
+		return out_of_memory();
 	snprintf(path, TOKEN_PATH_CAP, "/tokens/%s/%s", escaped, verb);
 	curl_free(escaped);
 	return 0;
@@ -133,21 +124,18 @@ static int token_path(const char *name, const char *verb, char path[TOKEN_PATH_C
 
 int command_token_rotate(struct cli *cli)
 {
-	char path[TOKEN_PATH_CAP], *body = json_dumps(cli->task, JSON_COMPACT);
+	char path[TOKEN_PATH_CAP];
 	struct call call = { .once = 1 };
-	int rc = body ? token_path(cli->operands[0], "rotate", path) : -1;
+	int rc = token_path(cli->operands[0], "rotate", path);
 
-	if (!body)
-		say("out of memory");
 	if (rc == 0)
-		rc = call_ask(cli, &call, "POST", path, body);
+		rc = call_post(cli, &call, path, cli->task);
 	if (rc == 0)
 		print_secret(cli, call.json);
 	if (rc == 0 && json_object_get(call.json, "overlap_ends"))
 		say("the old token works until %s; give the new one to its clients before then",
 		    task_text(call.json, "overlap_ends"));
 	call_fini(&call);
-	free(body);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }
 

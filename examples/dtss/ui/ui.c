@@ -12,13 +12,6 @@
 
 #define CODE_LEN_MAX 64
 
-static const char *variable(const char *name)
-{
-	const char *value = getenv(name);
-
-	return value && value[0] ? value : NULL;
-}
-
 /* The browser gets its own session, so that it outlives this command and its terminal. */
 static int spawn_detached(const char *program, const char *url)
 {
@@ -44,10 +37,10 @@ static int spawn_detached(const char *program, const char *url)
 /* Without a display, xdg-open would start a text browser, which cannot show the UI. */
 static int open_browser(const char *url)
 {
-	const char *program = variable("BROWSER");
+	const char *program = env_value("BROWSER");
 	int rc;
 
-	if (!program && !variable("DISPLAY") && !variable("WAYLAND_DISPLAY"))
+	if (!program && !env_value("DISPLAY") && !env_value("WAYLAND_DISPLAY"))
 		return -1;
 	program = program ? program : "xdg-open";
 	rc = spawn_detached(program, url);

@@ -62,18 +62,13 @@ int service_said(const struct service *s, const char *prefix, char *text, size_t
 const char *service_option(const struct service *s, const char *option, const char *wanted, char args[SERVICE_ARGS_MAX])
 {
 	char path[64];
-	ssize_t n = -1;
-	int fd;
+	ssize_t n;
 
 	snprintf(path, sizeof path, "/proc/%d/cmdline", (int)service_pid(s));
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd >= 0) {
-		n = read(fd, args, SERVICE_ARGS_MAX - 2);
-		close(fd);
-	}
+	n = file_head(path, args, SERVICE_ARGS_MAX - 1);
 	if (n <= 0)
 		return NULL;
-	args[n] = args[n + 1] = '\0';
+	args[n + 1] = '\0';
 	for (const char *at = args; at < args + n; at += strlen(at) + 1)
 		if (strcmp(at, option) == 0 && (!wanted || strcmp(at + strlen(at) + 1, wanted) == 0))
 			return at + strlen(at) + 1;

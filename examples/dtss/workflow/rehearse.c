@@ -13,7 +13,6 @@
 #include <unistd.h>
 #include "dtss/run/jobs.h"
 #include "dtss/output/live.h"
-#include "dtss/tasks/view.h"
 
 /* Each task of a workflow, and each of its steps, is killed once in the middle and once at its end; and what then comes of the
  * whole is compared with what came of it without. */

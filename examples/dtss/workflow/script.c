@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/workflow/reader.h"
 
-#include <stdio.h>
 #include <string.h>
 #include "common/text.h"
 

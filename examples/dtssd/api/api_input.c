@@ -2,7 +2,6 @@
 #include "dtssd/server.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /*
  * What a task reads, from whoever submitted it to the agent that runs it:

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <string.h>
 #include <strings.h>
 #include "dtssd/cells/headers.h"
+#include "dtssd/http/listen.h"
 #include "dtssd/leave.h"
 #include "dtssd/link/links.h"
 #include "dtssd/server.h"
@@ -18,18 +17,6 @@ static void upgraded_end(void *ctx)
 	MHD_upgrade_action(ctx, MHD_UPGRADE_ACTION_CLOSE);
 }
 
-/* Frames leave at once, and the kernel finds a peer that has vanished. A Unix socket needs neither, and refuses. */
-static void tune(int fd)
-{
-	const int on = 1, probe_s = LINK_PROBE_S;
-
-	if (setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) != 0)
-		return;
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &probe_s, sizeof probe_s);
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &probe_s, sizeof probe_s);
-	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-}
-
 static void upgraded(void *cls, struct MHD_Connection *connection, void *req_cls, const char *extra, size_t len,
 		     MHD_socket fd, struct MHD_UpgradeResponseHandle *handle)
 {
@@ -40,7 +27,7 @@ static void upgraded(void *cls, struct MHD_Connection *connection, void *req_cls
 	struct link_end end = { upgraded_end, handle, peer->near, tls_session_gnutls(peer->tls), x->from_cell };
 
 	(void)fd; /* Under TLS it is a socket pair, which is not used. */
-	tune(peer->fd);
+	listen_tune(peer->fd);
 	extra = tls_stream_take_over(end.tls, extra, &len);
 	if (links_add(s->links, peer->fd, exchange_actor(x, actor, sizeof actor), x->caller, extra, len, end) != 0)
 		upgraded_end(handle);

@@ -65,12 +65,7 @@ static void reply_failure(struct exchange *x, int code)
 
 static void reply_unauthorized(struct exchange *x, const char *reason)
 {
-	struct problem p = { 0 };
-
-	problem_set(&p, DTSS_E_INVALID, "%s", reason);
-	reply_status(x, MHD_HTTP_UNAUTHORIZED, &p);
-	MHD_add_response_header(x->response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer");
-	incidents_denied(x, reason);
+	auth_reply_unauthorized(x, reason, reason);
 }
 
 /* ---- single-use codes ---- */

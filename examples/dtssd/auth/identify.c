@@ -202,7 +202,7 @@ void auth_request_end(struct exchange *x)
 	x->principal = NULL;
 }
 
-static void reply_unauthorized(struct exchange *x, const char *text, const char *reason)
+void auth_reply_unauthorized(struct exchange *x, const char *text, const char *reason)
 {
 	struct problem p;
 
@@ -215,7 +215,7 @@ static void reply_unauthorized(struct exchange *x, const char *text, const char 
 
 void auth_reply_invalid(struct exchange *x, const char *reason)
 {
-	reply_unauthorized(x, TOKEN_REJECTED, reason);
+	auth_reply_unauthorized(x, TOKEN_REJECTED, reason);
 }
 
 /* Returns 1 if the client may learn the reason, which is so unless the attempt has ended. */
@@ -281,7 +281,7 @@ void auth_reject(struct exchange *x)
 	else if (bearer && auth_in_use(a))
 		explain_token(x->server, bearer, reason);
 	if (!tells_client || DTSS_TASK_CELL(task.v) == x->server->sched->cell || x->relay) {
-		reply_unauthorized(x, tells_client ? reason : TOKEN_REJECTED, reason);
+		auth_reply_unauthorized(x, tells_client ? reason : TOKEN_REJECTED, reason);
 		return;
 	}
 	/* The client dials again, and a load balancer may then lead it to the right cell. */

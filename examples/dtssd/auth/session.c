@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include "common/token_secret.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/server.h"
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
-#include <string.h>
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/server.h"
 

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/config/retention.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/log.h"
 #include "common/nearest.h"
-#include "common/saved.h"
 #include "common/units.h"
 
 #define EXAMPLE "such as 7d, 100000, 20G or forever"

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include "common/files.h"
 #include "common/nearest.h"
 #include "common/output.h"
 #include "common/saved.h"

@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "dtssd/api/metrics.h"
 #include "dtssd/grpc/h2.h"
+#include "dtssd/http/listen.h"
 #include "dtssd/tls/stream.h"
 #include "dtssd/tls/tls.h"
 
@@ -214,13 +215,10 @@ int h2_session_write(struct h2_session *session)
 /* The kernel finds a peer that has vanished. A peer that is only slow is subject to the limits of its streams. */
 static void tune_socket(int fd)
 {
-	const int on = 1, probe_s = LINK_PROBE_S, timeout_ms = STREAM_PEER_MS;
+	const int timeout_ms = STREAM_PEER_MS;
 
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &probe_s, sizeof probe_s);
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &probe_s, sizeof probe_s);
+	listen_tune(fd);
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
-	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 }
 
 static int session_start(struct h2_session *session)

@@ -80,3 +80,14 @@ int listen_open(const char *host_port, int tls, unsigned write_ms, char *where, 
 	snprintf(where, cap, "%s://%.*s:%u", tls ? "https" : "http", host_len, host_port, port);
 	return fd;
 }
+
+void listen_tune(int fd)
+{
+	const int on = 1, probe_s = LINK_PROBE_S;
+
+	if (setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) != 0)
+		return;
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &probe_s, sizeof probe_s);
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &probe_s, sizeof probe_s);
+	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+}

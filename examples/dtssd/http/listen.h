@@ -13,5 +13,7 @@ int listen_is_address(const char *text);
  */
 int listen_open(const char *host_port, int tls, unsigned write_ms, char *where, size_t cap);
 int listen_is_loopback(int fd);
+/* Makes a connection send frames at once and detect a peer that has vanished. A Unix socket needs neither. */
+void listen_tune(int fd);
 
 #endif

@@ -13,7 +13,6 @@
 #include "common/clock.h"
 #include "common/descriptors.h"
 #include "common/log.h"
-#include "common/problem.h"
 #include "common/unix_path.h"
 #include "dtssd/link/file_owner.h"
 

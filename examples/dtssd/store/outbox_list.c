@@ -2,12 +2,12 @@
 #include "dtssd/store/outbox_list.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/files.h"
 #include "dtssd/link/file_owner.h"
 
 size_t outbox_list_find(const struct outbox_list *list, const char *path)
@@ -58,17 +58,6 @@ int outbox_list_read(struct outbox_list *ret_list, const char *file, struct prob
 	return rc;
 }
 
-static int sync_directory(char *file)
-{
-	int fd = open(dirname(file), O_RDONLY | O_CLOEXEC), rc;
-
-	if (fd < 0)
-		return -1;
-	rc = fsync(fd);
-	close(fd);
-	return rc;
-}
-
 /* Replaces the file atomically, and leaves out the path at position omit. */
 static int list_write(const struct outbox_list *list, size_t omit, const char *file, struct problem *p)
 {
@@ -87,7 +76,7 @@ static int list_write(const struct outbox_list *list, size_t omit, const char *f
 	ok = ok && fflush(out) == 0 && fsync(fileno(out)) == 0;
 	if (out && fclose(out) != 0)
 		ok = 0;
-	if (!ok || rename(temporary, file) != 0 || sync_directory(temporary) != 0)
+	if (!ok || rename(temporary, file) != 0 || file_sync(dirname(temporary)) != 0)
 		return problem_set(p, DTSS_E_IO, "%s: %s", file, strerror(errno));
 	return 0;
 }

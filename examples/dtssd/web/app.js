@@ -73,42 +73,27 @@ function drawSidebar() {
   );
 }
 
-function cellBanner() {
-  return h(
-    "div.banner.tone-warn",
-    null,
-    icon("warning"),
-    h(
-      "span",
-      null,
-      h("strong", null, `Cannot reach ${cellNames(missingCells)}. `),
-      "Lists and counts cover only the other cells.",
-    ),
-  );
+/** @param {string} title @param {import("./core/dom.js").Child} text */
+function banner(title, text) {
+  return h("div.banner.tone-warn", null, icon("warning"), h("span", null, h("strong", null, title), text));
 }
 
 function connectionChanged() {
   patch(
     byId("banner"),
-    connected && missingCells.length > 0 && cellBanner(),
+    connected &&
+      missingCells.length > 0 &&
+      banner(`Cannot reach ${cellNames(missingCells)}. `, "Lists and counts cover only the other cells."),
     !connected &&
-      h(
-        "div.banner.tone-warn",
-        null,
-        icon("warning"),
-        h(
-          "span",
-          null,
-          h("strong", null, "Connection lost. "),
-          `This page has not been updated since ${clock(lostAt)}. `,
-          leaderMoved
-            ? [
-                "Another scheduler is now the leader. ",
-                button("Go to the leader", () => location.reload(), { kind: "small" }),
-              ]
-            : "Reconnecting…",
-        ),
-      ),
+      banner("Connection lost. ", [
+        `This page has not been updated since ${clock(lostAt)}. `,
+        leaderMoved
+          ? [
+              "Another scheduler is now the leader. ",
+              button("Go to the leader", () => location.reload(), { kind: "small" }),
+            ]
+          : "Reconnecting…",
+      ]),
   );
   drawSidebar();
   if (connected && phase === "starting") start();
