@@ -161,14 +161,13 @@ static int admit_log_read(struct dtss_node *n, struct node_request *r, uint32_t 
 
 static int admit_group(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
 {
-	static const struct dtss_problem missing = { "group", "the name of a group", 0 };
 	const char *name = request->u.group.name;
 
 	if (request->u.group.close && r->principal->role == DTSS_ROLE_READER)
 		return node_deny_role(n, r, "admin, operator or submitter to close a group");
 	if (name == NULL || strlen(name) > DTSS_NAME_LEN_MAX || node_access_sees_group(n, r->principal, name))
 		return 0;
-	node_answer_problem(n, r, DTSS_E_NOT_FOUND, &missing);
+	node_answer_error(n, r, DTSS_E_NOT_FOUND, "group", "the name of a group");
 	return 1;
 }
 

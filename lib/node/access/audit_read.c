@@ -166,13 +166,12 @@ void node_op_audit(struct dtss_node *n, struct dtss_time now, struct node_reques
 		   const struct dtss_request *request)
 {
 	const struct dtss_audit_query *query = request->u.audit;
-	const struct dtss_problem off = { "type", "a node on which dtss_node_audit() was called", 0 };
 	struct dtss_audit_query known;
 	struct dtss_audit_page *page;
 
 	(void)now;
 	if (n->audit == NULL) {
-		node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &off);
+		node_answer_error(n, r, DTSS_E_UNSUPPORTED, "type", "a node on which dtss_node_audit() was called");
 	} else if (query == NULL || size_import(&known, sizeof known, query) != 0) {
 		node_answer_invalid(n, r, "size", "a query whose struct size this library version supports");
 	} else if (known.limit < 1 || known.limit > DTSS_LIST_MAX) {

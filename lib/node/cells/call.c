@@ -300,7 +300,7 @@ int cell_refuse(struct dtss_node *n, struct node_request *r, int error, uint32_t
 	char text[sizeof r->expected];
 
 	(void)snprintf(text, sizeof text, "cell %u %s", (unsigned)cell, reason);
-	node_answer_problem(n, r, error, &(struct dtss_problem){ DTSS_CELL_FIELD, text, 0 });
+	node_answer_error(n, r, error, DTSS_CELL_FIELD, text);
 	return 1;
 }
 

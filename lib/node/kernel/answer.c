@@ -49,14 +49,14 @@ void node_answer_problem(struct dtss_node *n, struct node_request *r, int result
 	node_answer(n, r, result, 0);
 }
 
+void node_answer_error(struct dtss_node *n, struct node_request *r, int result, const char *field, const char *expected)
+{
+	node_answer_problem(n, r, result, &(struct dtss_problem){ field, expected, 0 });
+}
+
 void node_answer_invalid(struct dtss_node *n, struct node_request *r, const char *field, const char *expected)
 {
-	struct dtss_problem problem;
-
-	problem.field = field;
-	problem.expected = expected;
-	problem.index = 0;
-	node_answer_problem(n, r, DTSS_E_INVALID, &problem);
+	node_answer_error(n, r, DTSS_E_INVALID, field, expected);
 }
 
 /* A refusal rests on what was seen as much as a success does: the key that is taken may not be stored yet. */

@@ -346,6 +346,8 @@ int node_refusal(const struct dtss_node *n, uint32_t type);   /* 0, or why a req
 void node_answer(struct dtss_node *n, struct node_request *r, int result, uint64_t seq);
 void node_answer_words(struct node_request *r, const struct dtss_problem *problem); /* copies them */
 void node_answer_problem(struct dtss_node *n, struct node_request *r, int result, const struct dtss_problem *problem);
+void node_answer_error(struct dtss_node *n, struct node_request *r, int result, const char *field,
+		       const char *expected);
 void node_answer_invalid(struct dtss_node *n, struct node_request *r, const char *field, const char *expected);
 /* With the engine's words about it. */
 void node_answer_engine(struct dtss_node *n, struct node_request *r, int result, uint64_t seq);

@@ -11,7 +11,6 @@ int place_fail_unless_all(struct dtss_node *n, struct node_request *r, const cha
 {
 	struct cell_set reached = { { 0 } }, missing = { { 0 } };
 	char in[24], not_in[24], text[sizeof r->expected];
-	const struct dtss_problem problem = { DTSS_CELL_FIELD, text, 0 };
 	struct node_request *failed = NULL;
 
 	CELL_PARTS_EACH (part, r) {
@@ -30,7 +29,7 @@ int place_fail_unless_all(struct dtss_node *n, struct node_request *r, const cha
 	(void)snprintf(text, sizeof text, "%s in %s, but not confirmed by %s (%s); %s", what, in, not_in,
 		       cell_is_missing(failed) ? "unreachable" : dtss_errname(failed->answer.result), repeat);
 	cell_result_missing(r, &missing);
-	node_answer_problem(n, r, DTSS_E_UNKNOWN, &problem);
+	node_answer_error(n, r, DTSS_E_UNKNOWN, DTSS_CELL_FIELD, text);
 	return 1;
 }
 

@@ -150,7 +150,6 @@ static int place_key_is_reused(struct dtss_node *n, struct dtss_time now, struct
 {
 	char key[sizeof "used/" + 32], client[sizeof "used/" + 16];
 	const struct dtss_once used = { sizeof used, key, client, r->once->hash, 0 };
-	const struct dtss_problem problem = { "key", "an idempotency key that no other request has used", 0 };
 	dtss_task_id id = { 0 };
 	uint8_t flag = 0;
 	int rc;
@@ -165,7 +164,7 @@ static int place_key_is_reused(struct dtss_node *n, struct dtss_time now, struct
 		n->dirty = 1;
 	}
 	if (rc == DTSS_E_REUSED)
-		node_answer_problem(n, r, rc, &problem);
+		node_answer_error(n, r, rc, "key", "an idempotency key that no other request has used");
 	return rc == DTSS_E_REUSED;
 }
 

@@ -16,7 +16,6 @@ int cell_retry_is_refused(struct dtss_node *n, struct node_request *r, const cha
 {
 	const struct cell_set cells = place_cells(cell_map_placement(cell_map(n), queue)->cells);
 	char where[24], name[49], text[sizeof r->expected];
-	const struct dtss_problem problem = { "queue", text, 0 };
 
 	if (cell_has_queue(n, queue))
 		return 0;
@@ -25,7 +24,7 @@ int cell_retry_is_refused(struct dtss_node *n, struct node_request *r, const cha
 	(void)snprintf(text, sizeof text,
 		       "a queue in the task's cell %u, but queue \"%s\" has moved to %s; submit a new task instead",
 		       (unsigned)cell_self(n), name, where);
-	node_answer_problem(n, r, DTSS_E_STATE, &problem);
+	node_answer_error(n, r, DTSS_E_STATE, "queue", text);
 	return 1;
 }
 

@@ -40,16 +40,13 @@ uint32_t node_gate_release(const struct dtss_node *n)
 
 int node_gate_refuse(struct dtss_node *n, struct node_request *r, const char *feature)
 {
-	struct dtss_problem problem = { NULL, NULL, 0 };
-
 	if (node_gate_pass(n))
 		return 0;
-	problem.field = feature;
-	problem.expected =
+	node_answer_error(
+		n, r, DTSS_E_UNSUPPORTED, feature,
 		gate_lowest_member(n->cluster) < DTSS_RELEASE ?
 			"release 0.4 on every scheduler; finish upgrading the cluster (see dtss cluster status)" :
-			"a completed upgrade to 0.4; try again in 10 seconds";
-	node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &problem);
+			"a completed upgrade to 0.4; try again in 10 seconds");
 	return 1;
 }
 

@@ -17,8 +17,6 @@ static int node_log_is_input(uint32_t stream)
 /* 0: the answer was given. */
 static int node_log_check(struct dtss_node *n, struct node_request *r, const struct dtss_log_chunk *chunk)
 {
-	struct dtss_problem problem;
-
 	if (chunk->stream < DTSS_LOG_STDOUT || chunk->stream > DTSS_LOG_STEPS) {
 		node_answer_invalid(n, r, "stream", "an enum dtss_log_stream value from 1 (stdout) to 8");
 		return 0;
@@ -26,25 +24,16 @@ static int node_log_check(struct dtss_node *n, struct node_request *r, const str
 	if (chunk->stream == DTSS_LOG_RESULT)
 		return node_result_check(n, r, chunk);
 	if (node_log_is_input(chunk->stream) && chunk->offset + chunk->len > DTSS_LOG_STREAM_MAX) {
-		problem.field = "offset";
-		problem.expected = "at most 16777216 bytes of input";
-		problem.index = 0;
-		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
+		node_answer_error(n, r, DTSS_E_TOO_BIG, "offset", "at most 16777216 bytes of input");
 		return 0;
 	}
 	if (chunk->stream == DTSS_LOG_STEPS && r->answer.type == DTSS_REQUEST_LOG_APPEND &&
 	    chunk->offset + chunk->len > DTSS_STEPS_BYTES_MAX) {
-		problem.field = "offset";
-		problem.expected = "at most 1048576 bytes of step results";
-		problem.index = 0;
-		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
+		node_answer_error(n, r, DTSS_E_TOO_BIG, "offset", "at most 1048576 bytes of step results");
 		return 0;
 	}
 	if (chunk->len > DTSS_LOG_CHUNK_MAX) {
-		problem.field = "len";
-		problem.expected = "at most 1048576 bytes at a time";
-		problem.index = 0;
-		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
+		node_answer_error(n, r, DTSS_E_TOO_BIG, "len", "at most 1048576 bytes at a time");
 		return 0;
 	}
 	return 1;
@@ -182,7 +171,6 @@ static const struct dtss_attempt_view *node_log_attempt(const struct dtss_task_v
 void node_log_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view, uint64_t seq)
 {
 	const struct dtss_attempt_view *attempt = node_log_attempt(view, r->attempt);
-	struct dtss_problem problem;
 
 	if (r->chunk.stream == DTSS_LOG_STEPS && r->attempt == 0) {
 		node_steps_task(n, r, view, seq);
@@ -195,10 +183,7 @@ void node_log_task(struct dtss_node *n, struct node_request *r, const struct dts
 		return;
 	}
 	if (attempt == NULL && r->attempt != 0) {
-		problem.field = "attempt";
-		problem.expected = "the number of an existing attempt of this task";
-		problem.index = 0;
-		node_answer_problem(n, r, DTSS_E_NOT_FOUND, &problem);
+		node_answer_error(n, r, DTSS_E_NOT_FOUND, "attempt", "the number of an existing attempt of this task");
 		return;
 	}
 	if (attempt == NULL && r->chunk.stream == DTSS_LOG_RESULT) {

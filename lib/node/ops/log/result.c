@@ -16,18 +16,13 @@
 
 int node_result_check(struct dtss_node *n, struct node_request *r, const struct dtss_log_chunk *chunk)
 {
-	struct dtss_problem problem;
-
 	if (chunk->offset != 0) {
 		node_answer_invalid(n, r, "offset", "0, because a result cannot be split into chunks");
 		return 0;
 	}
 	if (chunk->len <= DTSS_RESULT_LEN_MAX || r->answer.type == DTSS_REQUEST_LOG_READ)
 		return 1;
-	problem.field = "len";
-	problem.expected = "a result of at most 65536 bytes";
-	problem.index = 0;
-	node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
+	node_answer_error(n, r, DTSS_E_TOO_BIG, "len", "a result of at most 65536 bytes");
 	return 0;
 }
 

@@ -166,7 +166,6 @@ static int fire_is_early(const struct node_schedule *one, int64_t slot_ns, int64
 
 static void fire_search(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_schedule *one)
 {
-	struct dtss_problem early = { "slot", "a time in the past that the schedule will not run automatically", 0 };
 	int rc = schedule_settle(n, now, one);
 
 	r->fire->after = 0;
@@ -176,7 +175,8 @@ static void fire_search(struct dtss_node *n, struct dtss_time now, struct node_r
 	if (rc != 0)
 		node_answer(n, r, rc, node_engine_seq(n));
 	else if (fire_is_early(one, r->fire->slot_ns, now.wall_ns))
-		node_answer_problem(n, r, DTSS_E_STATE, &early);
+		node_answer_error(n, r, DTSS_E_STATE, "slot",
+				  "a time in the past that the schedule will not run automatically");
 	else if (node_engine_seq(n) > n->stored)
 		node_hold(n, r, schedule_fire_resume);
 	else

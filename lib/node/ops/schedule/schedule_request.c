@@ -28,9 +28,7 @@ static void schedule_wake_agents(struct dtss_node *n, uint64_t watched_before)
 
 void schedule_missing(struct dtss_node *n, struct node_request *r)
 {
-	struct dtss_problem problem = { "name", "the name of a schedule", 0 };
-
-	node_answer_problem(n, r, DTSS_E_NOT_FOUND, &problem);
+	node_answer_error(n, r, DTSS_E_NOT_FOUND, "name", "the name of a schedule");
 }
 
 static int same_text(const char *a, const char *b)
@@ -126,27 +124,21 @@ static int schedule_decode(struct dtss_node *n, const struct dtss_schedule *def,
 	return rc;
 }
 
-/* old is the schedule that has the same name, or NULL. */
-static int schedule_may_put(const struct dtss_node *n, const struct node_request *r, uint32_t what,
-			    const struct node_schedule *old, struct dtss_problem *problem)
+/* old is the schedule that has the same name, or NULL. Returns 1 if it has refused the request. */
+static int schedule_refuse_put(struct dtss_node *n, struct node_request *r, uint32_t what,
+			       const struct node_schedule *old)
 {
-	if (old != NULL && what == DTSS_SCHEDULE_ADD) {
-		problem->field = "name";
-		problem->expected = "a name that no other schedule uses";
-		return DTSS_E_CONFLICT;
-	}
-	if (old != NULL && node_older_drops(r, &old->plan.def)) {
-		problem->field = "schedule";
-		problem->expected = "a client of release 0.3 or later, because the existing schedule has fields that "
-				    "release 0.2 would drop; upgrade the program, or remove the schedule first";
-		return DTSS_E_UNSUPPORTED;
-	}
-	if (old == NULL && n->ops->schedules.count == DTSS_SCHEDULES_MAX) {
-		problem->field = "name";
-		problem->expected = "at most 100000 schedules";
-		return DTSS_E_FULL;
-	}
-	return 0;
+	if (old != NULL && what == DTSS_SCHEDULE_ADD)
+		node_answer_error(n, r, DTSS_E_CONFLICT, "name", "a name that no other schedule uses");
+	else if (old != NULL && node_older_drops(r, &old->plan.def))
+		node_answer_error(n, r, DTSS_E_UNSUPPORTED, "schedule",
+				  "a client of release 0.3 or later, because the existing schedule has fields that "
+				  "release 0.2 would drop; upgrade the program, or remove the schedule first");
+	else if (old == NULL && n->ops->schedules.count == DTSS_SCHEDULES_MAX)
+		node_answer_error(n, r, DTSS_E_FULL, "name", "at most 100000 schedules");
+	else
+		return 0;
+	return 1;
 }
 
 static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t what,
@@ -169,22 +161,18 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 		return;
 	}
 	old = schedule_find(n, def.name, &at);
-	rc = schedule_may_put(n, r, what, old, &problem);
-	if (rc != 0) {
-		node_answer_problem(n, r, rc, &problem);
+	if (schedule_refuse_put(n, r, what, old))
 		return;
-	}
 	rc = schedule_decode(n, &def, &made);
 	if (rc == 0) {
 		made->zone = zone;
 		if (def.signal == NULL &&
 		    plan_next(&made->plan, zone != NULL ? &zone->zone : NULL, now.wall_ns) == INT64_MAX) {
 			schedule_free(n, made);
-			problem.field = def.end_ns != 0 ? "end" : "when";
-			problem.expected = def.end_ns != 0 ?
-						   "a time after the next run; this schedule would never run" :
-						   "an expression with at least one run time in the future";
-			node_answer_problem(n, r, DTSS_E_INVALID, &problem);
+			node_answer_invalid(n, r, def.end_ns != 0 ? "end" : "when",
+					    def.end_ns != 0 ?
+						    "a time after the next run; this schedule would never run" :
+						    "an expression with at least one run time in the future");
 			return;
 		}
 		if (old != NULL && r->audit != NULL)
@@ -247,7 +235,6 @@ static void schedule_pause(struct dtss_node *n, struct dtss_time now, struct nod
 static void schedule_file(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_schedule *one,
 			  size_t at, const struct dtss_schedule_request *request)
 {
-	struct dtss_problem problem = { "name", "a schedule that watches files and is not paused", 0 };
 	int rc;
 
 	if (request->payload == NULL || strlen(request->payload) > DTSS_SIGNAL_LEN_MAX) {
@@ -255,7 +242,7 @@ static void schedule_file(struct dtss_node *n, struct dtss_time now, struct node
 		return;
 	}
 	if (!signal_is_file(one->plan.def.signal) || one->slots.paused) {
-		node_answer_problem(n, r, DTSS_E_STATE, &problem);
+		node_answer_error(n, r, DTSS_E_STATE, "name", "a schedule that watches files and is not paused");
 		return;
 	}
 	rc = schedule_submit_file(n, now, one, request->payload);

@@ -33,16 +33,11 @@ void node_lookup_ask(struct dtss_node *n, struct node_request *r)
 
 static void node_lookup_unknown(struct dtss_node *n, struct node_request *r)
 {
-	struct dtss_problem problem;
-
 	if (r->steps != NULL) { /* of the task whose place it took */
 		node_steps_none(n, r);
 		return;
 	}
-	problem.field = "id";
-	problem.expected = "the ID of a task";
-	problem.index = 0;
-	node_answer_problem(n, r, DTSS_E_NOT_FOUND, &problem);
+	node_answer_error(n, r, DTSS_E_NOT_FOUND, "id", "the ID of a task");
 }
 
 int node_found_read(struct dtss_node *n, struct node_found *found, const struct dtss_record *records, size_t count,

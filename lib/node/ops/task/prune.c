@@ -31,9 +31,7 @@ int node_store_is_full(const struct dtss_node *n)
 
 void node_answer_full(struct dtss_node *n, struct node_request *r, int error)
 {
-	const struct dtss_problem problem = { "store", "a store below its size limit", 0 };
-
-	node_answer_problem(n, r, error, &problem);
+	node_answer_error(n, r, error, "store", "a store below its size limit");
 }
 
 uint64_t node_prune_next_ns(const struct dtss_node *n)
