@@ -111,3 +111,26 @@ int node_await(struct dtss_node *n, struct dtss_time now, struct node_request *r
 	node_queue_remove(r);
 	return 1;
 }
+
+int node_call(struct dtss_node *n, struct dtss_time now, const struct dtss_request *request,
+	      struct node_request **ret_request)
+{
+	struct node_request *r = node_await_new(n, request->type);
+	int result;
+
+	if (r == NULL)
+		return DTSS_E_NOMEM;
+	r->once = node_once_keep(&r->keep, request->once);
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else
+		node_request_begin(n, now, r, request);
+	if (!node_await(n, now, r))
+		return DTSS_E_UNKNOWN;
+	result = r->answer.result;
+	if (result == 0 && ret_request != NULL)
+		*ret_request = r;
+	else
+		node_request_free(n, r);
+	return result;
+}

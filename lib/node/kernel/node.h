@@ -321,6 +321,9 @@ int node_patient(struct dtss_node *n, struct node_patience *p);
 struct node_request *node_await_new(struct dtss_node *n, uint32_t type); /* NULL: no memory */
 /* Steps until it is answered: 1, and it is the caller's to free. 0: given up, it goes by itself. */
 int node_await(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+/* Makes a request and waits for its result. After a success the caller frees *ret_request, unless it has passed NULL. */
+int node_call(struct dtss_node *n, struct dtss_time now, const struct dtss_request *request,
+	      struct node_request **ret_request);
 /* Waits while the node loads an asynchronous store, so that it can lead or is a standby. Returns the time afterwards. */
 struct dtss_time node_await_role(struct dtss_node *n, struct dtss_time now);
 /* Waits for a completion without stepping. Returns 0 when p's deadline, or its number of rounds, is used up. */

@@ -79,24 +79,15 @@ static int node_finish_is_ours(const struct node_taken *taken, const struct dtss
  */
 static int node_finish_refused(struct dtss_node *n, struct dtss_time now, const struct node_taken *taken)
 {
-	struct node_request *r = node_await_new(n, DTSS_REQUEST_GET);
-	struct dtss_request request;
-	int result;
+	const struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_GET, .u.task = taken->task };
+	struct node_request *r;
+	int rc = node_call(n, now, &request, &r);
 
-	if (r == NULL)
-		return DTSS_E_NOMEM;
-	memset(&request, 0, sizeof request);
-	request.size = sizeof request;
-	request.type = DTSS_REQUEST_GET;
-	request.u.task = taken->task;
-	node_request_begin(n, now, r, &request);
-	if (!node_await(n, now, r))
-		return DTSS_E_UNKNOWN;
-	result = r->answer.result;
-	if (result == 0 && !node_finish_is_ours(taken, r->answer.u.task))
-		result = DTSS_E_FENCED;
+	if (rc != 0)
+		return rc == DTSS_E_NOT_FOUND ? DTSS_E_FENCED : rc;
+	rc = node_finish_is_ours(taken, r->answer.u.task) ? 0 : DTSS_E_FENCED;
 	node_request_free(n, r);
-	return result == DTSS_E_NOT_FOUND ? DTSS_E_FENCED : result;
+	return rc;
 }
 
 /* Reported at the first call; its entry stays until that is acknowledged, whatever the rounds do. */

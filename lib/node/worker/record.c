@@ -54,19 +54,6 @@ static int book_find(const struct node_book *book, const char *name, struct dtss
 	return 0;
 }
 
-/* Begins the request and waits for its answer, which is the caller's to free; NULL: *ret_error says why. */
-static struct node_request *record_ask(struct dtss_node *n, struct dtss_time now, const struct dtss_request *request,
-				       int *ret_error)
-{
-	struct node_request *r = node_await_new(n, request->type);
-
-	*ret_error = r == NULL ? DTSS_E_NOMEM : DTSS_E_UNKNOWN;
-	if (r == NULL)
-		return NULL;
-	node_request_begin(n, now, r, request);
-	return node_await(n, now, r) ? r : NULL;
-}
-
 static int book_read(struct dtss_node *n, struct dtss_time now, struct node_taken *taken)
 {
 	struct node_book *book = &taken->book;
@@ -82,11 +69,11 @@ static int book_read(struct dtss_node *n, struct dtss_time now, struct node_take
 	request.u.log_read.task = taken->task;
 	request.u.log_read.chunk.stream = DTSS_LOG_STEPS;
 	request.u.log_read.chunk.len = DTSS_STEPS_BYTES_MAX;
-	r = record_ask(n, now, &request, &rc);
-	if (r == NULL)
+	rc = node_call(n, now, &request, &r);
+	if (rc != 0)
 		return rc;
 	book->len = 0;
-	rc = r->answer.result == 0 ? book_reserve(n, book, r->answer.u.log.len) : r->answer.result;
+	rc = book_reserve(n, book, r->answer.u.log.len);
 	if (rc == 0) {
 		if (r->answer.u.log.len > 0)
 			memcpy(book->bytes, r->answer.u.log.data, r->answer.u.log.len);
@@ -134,27 +121,17 @@ int dtss_node_recall(struct dtss_node *node, struct dtss_time now, uint64_t fenc
 	return rc;
 }
 
-static int record_store(struct dtss_node *n, struct dtss_time now, const struct node_taken *taken)
+/* Appends to a stream of the attempt's log, and waits until the data is stored. */
+static int record_append(struct dtss_node *n, struct dtss_time now, const struct node_taken *taken, uint32_t stream,
+			 uint64_t offset, const void *data, size_t len)
 {
-	struct dtss_request request;
-	struct node_request *r;
-	int rc;
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_LOG_APPEND };
 
-	memset(&request, 0, sizeof request);
-	request.size = sizeof request;
-	request.type = DTSS_REQUEST_LOG_APPEND;
 	request.u.log_append.task = taken->task;
-	request.u.log_append.chunk.fence = taken->fence;
-	request.u.log_append.chunk.stream = DTSS_LOG_STEPS;
-	request.u.log_append.chunk.offset = taken->book.own;
-	request.u.log_append.chunk.data = taken->book.bytes + taken->book.own;
-	request.u.log_append.chunk.len = taken->book.len - taken->book.own;
-	r = record_ask(n, now, &request, &rc);
-	if (r == NULL)
-		return rc;
-	rc = r->answer.result;
-	node_request_free(n, r);
-	return rc;
+	request.u.log_append.chunk = (struct dtss_log_chunk){
+		.fence = taken->fence, .stream = stream, .offset = offset, .data = data, .len = len
+	};
+	return node_call(n, now, &request, NULL);
 }
 
 int dtss_node_record(struct dtss_node *node, struct dtss_time now, uint64_t fence, const char *name, const void *value,
@@ -188,7 +165,8 @@ int dtss_node_record(struct dtss_node *node, struct dtss_time now, uint64_t fenc
 	if (rc < 0)
 		return rc;
 	taken->book.len += dtss_step_encode(&step, taken->book.bytes + taken->book.len, size);
-	rc = record_store(node, now, taken);
+	rc = record_append(node, now, taken, DTSS_LOG_STEPS, taken->book.own, taken->book.bytes + taken->book.own,
+			   taken->book.len - taken->book.own);
 	taken->book.own = taken->book.len;
 	taken->book.is_known = rc == 0; /* else it may have been stored: it is read again */
 	return rc;
@@ -196,9 +174,7 @@ int dtss_node_record(struct dtss_node *node, struct dtss_time now, uint64_t fenc
 
 int dtss_node_result(struct dtss_node *node, struct dtss_time now, uint64_t fence, const void *data, size_t len)
 {
-	struct dtss_request request;
 	struct node_taken *taken;
-	struct node_request *r;
 	int result;
 
 	if (!node_is_own(node))
@@ -210,22 +186,7 @@ int dtss_node_result(struct dtss_node *node, struct dtss_time now, uint64_t fenc
 		return DTSS_E_NOT_FOUND;
 	if (taken->has_result)
 		return DTSS_E_STATE;
-	r = node_await_new(node, DTSS_REQUEST_LOG_APPEND);
-	if (r == NULL)
-		return DTSS_E_NOMEM;
-	memset(&request, 0, sizeof request);
-	request.size = sizeof request;
-	request.type = DTSS_REQUEST_LOG_APPEND;
-	request.u.log_append.task = taken->task;
-	request.u.log_append.chunk.fence = fence;
-	request.u.log_append.chunk.stream = DTSS_LOG_RESULT;
-	request.u.log_append.chunk.data = len > 0 ? data : "";
-	request.u.log_append.chunk.len = len;
-	node_request_begin(node, now, r, &request);
-	if (!node_await(node, now, r))
-		return DTSS_E_UNKNOWN;
-	result = r->answer.result;
-	node_request_free(node, r);
+	result = record_append(node, now, taken, DTSS_LOG_RESULT, 0, len > 0 ? data : "", len);
 	taken = node_taken_find(node, fence); /* the rounds may have taken it away */
 	if (taken != NULL && result == 0)
 		taken->has_result = 1;

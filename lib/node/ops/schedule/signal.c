@@ -17,29 +17,6 @@ static struct dtss_once node_signal_once(const char *name, const char *payload, 
 	return once;
 }
 
-static int node_signal_ask(struct dtss_node *n, struct dtss_time now, const struct dtss_request *request)
-{
-	struct node_request *r;
-	int result;
-
-	if (n->request_count >= DTSS_NODE_REQUESTS_MAX)
-		return DTSS_E_FULL;
-	now = node_await_role(n, now);
-	r = node_await_new(n, request->type);
-	if (r == NULL)
-		return DTSS_E_NOMEM;
-	r->once = node_once_keep(&r->keep, request->once);
-	if (r->keep.failed)
-		node_answer(n, r, DTSS_E_NOMEM, 0);
-	else
-		node_request_begin(n, now, r, request);
-	if (!node_await(n, now, r))
-		return DTSS_E_UNKNOWN;
-	result = r->answer.result;
-	node_request_free(n, r);
-	return result;
-}
-
 int dtss_node_signal(struct dtss_node *node, struct dtss_time now, const char *name, const char *payload,
 		     const char *key)
 {
@@ -53,6 +30,8 @@ int dtss_node_signal(struct dtss_node *node, struct dtss_time now, const char *n
 		return DTSS_E_INVALID;
 	node_enter(node);
 	node_events_drop(node);
+	if (node->request_count >= DTSS_NODE_REQUESTS_MAX)
+		return DTSS_E_FULL;
 	once = node_signal_once(name, payload, key);
 	memset(&signal, 0, sizeof signal);
 	signal.size = sizeof signal;
@@ -64,5 +43,5 @@ int dtss_node_signal(struct dtss_node *node, struct dtss_time now, const char *n
 	request.type = DTSS_REQUEST_SCHEDULE;
 	request.once = key != NULL ? &once : NULL;
 	request.u.schedule = &signal;
-	return node_signal_ask(node, now, &request);
+	return node_call(node, node_await_role(node, now), &request, NULL);
 }
