@@ -27,14 +27,23 @@ static void engine_word(struct dtss_node *n, uint32_t kind, struct dtss_time now
 	node_trace_done(n, &out);
 }
 
-static void engine_name(struct dtss_node *n, uint32_t kind, struct dtss_time now, int result, const char *name)
+/* These two record a successful call that has one argument, and return its result. */
+static int engine_number(struct dtss_node *n, uint32_t kind, struct dtss_time now, int result, uint64_t number)
+{
+	if (result >= 0)
+		engine_word(n, kind, now, result, number);
+	return result;
+}
+
+static int engine_name(struct dtss_node *n, uint32_t kind, struct dtss_time now, int result, const char *name)
 {
 	struct wire_out out;
 
 	if (result < 0 || !node_trace_call(n, &out, kind, 0, now, result, PARTS_STRING_MIN + strlen(name)))
-		return;
+		return result;
 	wire_put_string(&out, name);
 	node_trace_done(n, &out);
+	return result;
 }
 
 int node_engine_lead(struct dtss_node *n, struct dtss_time now)
@@ -62,29 +71,17 @@ void node_engine_destroy(struct dtss_node *n)
 
 int node_engine_cancel(struct dtss_node *n, struct dtss_time now, dtss_task_id id, int *ret_stopping)
 {
-	int rc = dtss_sched_cancel(n->sched, now, id, ret_stopping);
-
-	if (rc >= 0)
-		engine_word(n, TRACE_CANCEL, now, rc, id.v);
-	return rc;
+	return engine_number(n, TRACE_CANCEL, now, dtss_sched_cancel(n->sched, now, id, ret_stopping), id.v);
 }
 
 int node_engine_hold(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
 {
-	int rc = dtss_sched_hold(n->sched, now, id);
-
-	if (rc >= 0)
-		engine_word(n, TRACE_HOLD, now, rc, id.v);
-	return rc;
+	return engine_number(n, TRACE_HOLD, now, dtss_sched_hold(n->sched, now, id), id.v);
 }
 
 int node_engine_release(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
 {
-	int rc = dtss_sched_release(n->sched, now, id);
-
-	if (rc >= 0)
-		engine_word(n, TRACE_RELEASE, now, rc, id.v);
-	return rc;
+	return engine_number(n, TRACE_RELEASE, now, dtss_sched_release(n->sched, now, id), id.v);
 }
 
 /* A message can carry what stands for the same: the engine looks at no other flag, and at no other state. */
@@ -154,60 +151,42 @@ int node_engine_place(struct dtss_node *n, struct dtss_time now, const char *con
 
 int node_engine_drain(struct dtss_node *n, struct dtss_time now, const char *worker)
 {
-	int rc = dtss_sched_drain(n->sched, now, worker);
-
-	engine_name(n, TRACE_DRAIN, now, rc, worker);
-	return rc;
+	return engine_name(n, TRACE_DRAIN, now, dtss_sched_drain(n->sched, now, worker), worker);
 }
 
 int node_engine_cordon(struct dtss_node *n, struct dtss_time now, const char *worker)
 {
-	int rc = dtss_sched_cordon(n->sched, now, worker);
-
-	engine_name(n, TRACE_CORDON, now, rc, worker);
-	return rc;
+	return engine_name(n, TRACE_CORDON, now, dtss_sched_cordon(n->sched, now, worker), worker);
 }
 
 int node_engine_uncordon(struct dtss_node *n, struct dtss_time now, const char *worker)
 {
-	int rc = dtss_sched_uncordon(n->sched, now, worker);
-
-	engine_name(n, TRACE_UNCORDON, now, rc, worker);
-	return rc;
+	return engine_name(n, TRACE_UNCORDON, now, dtss_sched_uncordon(n->sched, now, worker), worker);
 }
 
 int node_engine_forget(struct dtss_node *n, struct dtss_time now, const char *worker)
 {
-	int rc = worker_declare_dead(n->sched, now, worker);
+	return engine_name(n, TRACE_FORGET, now, worker_declare_dead(n->sched, now, worker), worker);
+}
 
-	engine_name(n, TRACE_FORGET, now, rc, worker);
-	return rc;
+int node_engine_close(struct dtss_node *n, struct dtss_time now, const char *group)
+{
+	return engine_name(n, TRACE_CLOSE, now, group_close(n->sched, now, group), group);
 }
 
 void node_engine_standstill(struct dtss_node *n, struct dtss_time now, uint64_t ns)
 {
-	int rc = dtss_sched_standstill(n->sched, now, ns);
-
-	if (rc >= 0)
-		engine_word(n, TRACE_STANDSTILL, now, rc, ns);
+	(void)engine_number(n, TRACE_STANDSTILL, now, dtss_sched_standstill(n->sched, now, ns), ns);
 }
 
 int node_engine_leave(struct dtss_node *n, struct dtss_time now, uint64_t away_ms)
 {
-	int rc = dtss_sched_leave(n->sched, now, away_ms);
-
-	if (rc >= 0)
-		engine_word(n, TRACE_LEAVE, now, rc, away_ms);
-	return rc;
+	return engine_number(n, TRACE_LEAVE, now, dtss_sched_leave(n->sched, now, away_ms), away_ms);
 }
 
 int node_engine_await(struct dtss_node *n, struct dtss_time now, uint64_t wait_ms)
 {
-	int rc = absence_await(n->sched, now, wait_ms);
-
-	if (rc >= 0)
-		engine_word(n, TRACE_AWAIT, now, rc, wait_ms);
-	return rc;
+	return engine_number(n, TRACE_AWAIT, now, absence_await(n->sched, now, wait_ms), wait_ms);
 }
 
 int node_engine_forget_key(struct dtss_node *n, struct dtss_time now)

@@ -32,18 +32,6 @@ int node_engine_attach(struct dtss_node *n, struct dtss_time now, const char *na
 	return engine_put(n, now, name, data, len, TRACE_PUT_ATTACH);
 }
 
-int node_engine_close(struct dtss_node *n, struct dtss_time now, const char *group)
-{
-	int rc = group_close(n->sched, now, group);
-	struct wire_out out;
-
-	if (rc < 0 || !node_trace_call(n, &out, TRACE_CLOSE, 0, now, rc, PARTS_STRING_MIN + strlen(group)))
-		return rc;
-	wire_put_string(&out, group);
-	node_trace_done(n, &out);
-	return rc;
-}
-
 int node_engine_signal(struct dtss_node *n, struct dtss_time now, const char *name, struct dtss_signal_cursor *cursor)
 {
 	const struct dtss_signal_cursor from = *cursor;

@@ -45,6 +45,5 @@ int replay_verb(struct dtss_replay *r, uint32_t kind, struct wire_in *in, uint32
 int replay_retry(struct dtss_replay *r, struct wire_in *in);
 int replay_again(struct dtss_replay *r, struct wire_in *in);
 int replay_blame(struct dtss_replay *r, struct wire_in *in);
-int replay_followed(struct dtss_replay *r, struct wire_in *in);
 
 #endif

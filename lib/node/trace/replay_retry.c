@@ -51,10 +51,3 @@ int replay_blame(struct dtss_replay *r, struct wire_in *in)
 
 	return replay_whole(in) ? retry_blame(r->sched, r->info.now, id, record, len, culprit) : 0;
 }
-
-int replay_followed(struct dtss_replay *r, struct wire_in *in)
-{
-	dtss_task_id id = { wire_get64(in) };
-
-	return replay_whole(in) ? retry_followed(r->sched, r->info.now, id) : 0;
-}

@@ -5,13 +5,6 @@
 #include "node/trace/replay.h"
 
 /* Each call that can be recorded, carried out again. Nothing is done before all of the frame was understood. */
-static int replay_lead(struct dtss_replay *r, struct wire_in *in)
-{
-	uint64_t epoch = wire_get64(in);
-
-	return replay_whole(in) ? dtss_sched_lead(r->sched, r->info.now, epoch) : 0;
-}
-
 static int replay_cancel(struct dtss_replay *r, struct wire_in *in)
 {
 	dtss_task_id id = { wire_get64(in) };
@@ -83,13 +76,6 @@ static int replay_put(struct dtss_replay *r, struct wire_in *in)
 					value_put(r->sched, r->info.now, name, data, len);
 }
 
-static int replay_close(struct dtss_replay *r, struct wire_in *in)
-{
-	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
-
-	return replay_whole(in) ? group_close(r->sched, r->info.now, name) : 0;
-}
-
 static int replay_signal(struct dtss_replay *r, struct wire_in *in)
 {
 	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
@@ -102,26 +88,12 @@ static int replay_signal(struct dtss_replay *r, struct wire_in *in)
 	return name[0] != 0 ? dtss_sched_signal(r->sched, r->info.now, name, &cursor) : DTSS_E_CORRUPT;
 }
 
-static int replay_hold(struct dtss_replay *r, struct wire_in *in)
-{
-	dtss_task_id id = { wire_get64(in) };
-
-	return replay_whole(in) ? dtss_sched_hold(r->sched, r->info.now, id) : 0;
-}
-
 static int replay_remove(struct dtss_replay *r, struct wire_in *in)
 {
 	dtss_task_id id = { wire_get64(in) };
 	uint32_t state = wire_get8(in);
 
 	return replay_whole(in) ? dtss_sched_remove(r->sched, r->info.now, id, state) : 0;
-}
-
-static int replay_release(struct dtss_replay *r, struct wire_in *in)
-{
-	dtss_task_id id = { wire_get64(in) };
-
-	return replay_whole(in) ? dtss_sched_release(r->sched, r->info.now, id) : 0;
 }
 
 static int replay_heartbeat(struct dtss_replay *r, struct wire_in *in)
@@ -162,55 +134,6 @@ static int replay_place(struct dtss_replay *r, struct wire_in *in)
 
 	parts_get_strings(in, tags, count, DTSS_TAG_LEN_MAX);
 	return replay_whole(in) ? dtss_sched_place(r->sched, r->info.now, tags, count, &placement) : 0;
-}
-
-static int replay_drain(struct dtss_replay *r, struct wire_in *in)
-{
-	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
-
-	return replay_whole(in) ? dtss_sched_drain(r->sched, r->info.now, name) : 0;
-}
-
-static int replay_cordon(struct dtss_replay *r, struct wire_in *in)
-{
-	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
-
-	return replay_whole(in) ? dtss_sched_cordon(r->sched, r->info.now, name) : 0;
-}
-
-static int replay_uncordon(struct dtss_replay *r, struct wire_in *in)
-{
-	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
-
-	return replay_whole(in) ? dtss_sched_uncordon(r->sched, r->info.now, name) : 0;
-}
-
-static int replay_forget(struct dtss_replay *r, struct wire_in *in)
-{
-	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
-
-	return replay_whole(in) ? worker_declare_dead(r->sched, r->info.now, name) : 0;
-}
-
-static int replay_standstill(struct dtss_replay *r, struct wire_in *in)
-{
-	uint64_t ns = wire_get64(in);
-
-	return replay_whole(in) ? dtss_sched_standstill(r->sched, r->info.now, ns) : 0;
-}
-
-static int replay_leave(struct dtss_replay *r, struct wire_in *in)
-{
-	uint64_t away_ms = wire_get64(in);
-
-	return replay_whole(in) ? dtss_sched_leave(r->sched, r->info.now, away_ms) : 0;
-}
-
-static int replay_await(struct dtss_replay *r, struct wire_in *in)
-{
-	uint64_t wait_ms = wire_get64(in);
-
-	return replay_whole(in) ? absence_await(r->sched, r->info.now, wait_ms) : 0;
 }
 
 static int replay_queue_set(struct dtss_replay *r, struct wire_in *in)
@@ -281,29 +204,68 @@ static int replay_actions(struct dtss_replay *r, struct wire_in *in)
 	return calls == 0 ? 0 : DTSS_E_BUG;
 }
 
+/* A call with a single argument names the engine's function. Any other call has a function that decodes its frame. */
+static const struct replay_call {
+	int (*by_name)(struct dtss_sched *s, struct dtss_time now, const char *name);
+	int (*by_number)(struct dtss_sched *s, struct dtss_time now, uint64_t number);
+	int (*by_task)(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
+	int (*decode)(struct dtss_replay *r, struct wire_in *in);
+} replay_calls[TRACE_KINDS] = {
+	[TRACE_DRAIN] = { .by_name = dtss_sched_drain },
+	[TRACE_CORDON] = { .by_name = dtss_sched_cordon },
+	[TRACE_UNCORDON] = { .by_name = dtss_sched_uncordon },
+	[TRACE_CLOSE] = { .by_name = group_close },
+	[TRACE_FORGET] = { .by_name = worker_declare_dead },
+	[TRACE_LEAD] = { .by_number = dtss_sched_lead },
+	[TRACE_STANDSTILL] = { .by_number = dtss_sched_standstill },
+	[TRACE_LEAVE] = { .by_number = dtss_sched_leave },
+	[TRACE_AWAIT] = { .by_number = absence_await },
+	[TRACE_HOLD] = { .by_task = dtss_sched_hold },
+	[TRACE_RELEASE] = { .by_task = dtss_sched_release },
+	[TRACE_FOLLOWED] = { .by_task = retry_followed },
+	[TRACE_CANCEL] = { .decode = replay_cancel },
+	[TRACE_RETRY] = { .decode = replay_retry },
+	[TRACE_HEARTBEAT] = { .decode = replay_heartbeat },
+	[TRACE_REPORT] = { .decode = replay_report },
+	[TRACE_PLACE] = { .decode = replay_place },
+	[TRACE_TICK] = { .decode = replay_tick },
+	[TRACE_BATCH] = { .decode = replay_batch },
+	[TRACE_STORED] = { .decode = replay_stored },
+	[TRACE_ACTIONS] = { .decode = replay_actions },
+	[TRACE_REMOVE] = { .decode = replay_remove },
+	[TRACE_ONCE] = { .decode = replay_once },
+	[TRACE_PUT] = { .decode = replay_put },
+	[TRACE_SIGNAL] = { .decode = replay_signal },
+	[TRACE_AGAIN] = { .decode = replay_again },
+	[TRACE_BLAME] = { .decode = replay_blame },
+	[TRACE_HASHES] = { .decode = replay_hashes },
+	[TRACE_QUEUE_SET] = { .decode = replay_queue_set },
+	[TRACE_LIMIT_SET] = { .decode = replay_limit_set },
+	[TRACE_FORGET_KEY] = { .decode = replay_forget_key },
+};
+
 int replay_verb(struct dtss_replay *r, uint32_t kind, struct wire_in *in, uint32_t flags)
 {
-	static int (*const verbs[TRACE_KINDS])(struct dtss_replay *, struct wire_in *) = {
-		[TRACE_LEAD] = replay_lead,           [TRACE_CANCEL] = replay_cancel,
-		[TRACE_RETRY] = replay_retry,         [TRACE_HOLD] = replay_hold,
-		[TRACE_RELEASE] = replay_release,     [TRACE_HEARTBEAT] = replay_heartbeat,
-		[TRACE_REPORT] = replay_report,       [TRACE_PLACE] = replay_place,
-		[TRACE_DRAIN] = replay_drain,         [TRACE_CORDON] = replay_cordon,
-		[TRACE_UNCORDON] = replay_uncordon,   [TRACE_TICK] = replay_tick,
-		[TRACE_BATCH] = replay_batch,         [TRACE_STORED] = replay_stored,
-		[TRACE_ACTIONS] = replay_actions,     [TRACE_STANDSTILL] = replay_standstill,
-		[TRACE_REMOVE] = replay_remove,       [TRACE_ONCE] = replay_once,
-		[TRACE_LEAVE] = replay_leave,         [TRACE_PUT] = replay_put,
-		[TRACE_SIGNAL] = replay_signal,       [TRACE_AGAIN] = replay_again,
-		[TRACE_BLAME] = replay_blame,         [TRACE_FOLLOWED] = replay_followed,
-		[TRACE_HASHES] = replay_hashes,       [TRACE_CLOSE] = replay_close,
-		[TRACE_AWAIT] = replay_await,         [TRACE_QUEUE_SET] = replay_queue_set,
-		[TRACE_LIMIT_SET] = replay_limit_set, [TRACE_FORGET_KEY] = replay_forget_key,
-		[TRACE_FORGET] = replay_forget,
-	};
+	const struct replay_call *call;
 
 	DTSS_ASSERT(kind < TRACE_KINDS);
 	if (kind == TRACE_SUBMIT)
 		return replay_submit(r, in, flags);
-	return verbs[kind] != NULL ? verbs[kind](r, in) : wire_error(in);
+	call = &replay_calls[kind];
+	if (call->by_name != NULL) {
+		const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
+
+		return replay_whole(in) ? call->by_name(r->sched, r->info.now, name) : 0;
+	}
+	if (call->by_number != NULL) {
+		const uint64_t number = wire_get64(in);
+
+		return replay_whole(in) ? call->by_number(r->sched, r->info.now, number) : 0;
+	}
+	if (call->by_task != NULL) {
+		const dtss_task_id id = { wire_get64(in) };
+
+		return replay_whole(in) ? call->by_task(r->sched, r->info.now, id) : 0;
+	}
+	return call->decode != NULL ? call->decode(r, in) : wire_error(in);
 }
