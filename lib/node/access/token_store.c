@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
+#include "codec/parts.h"
 #include "codec/wire.h"
 #include "core/driver.h"
 #include "node/access/access.h"
@@ -26,11 +27,8 @@ static int token_is_value(const char *value_name)
 
 static void token_put_names(struct wire_out *out, const char *const *names, size_t count)
 {
-	size_t i;
-
 	wire_put32(out, (uint32_t)count);
-	for (i = 0; i < count; i++)
-		wire_put_string(out, names[i]);
+	parts_put_strings(out, names, count);
 }
 
 static size_t token_encode(const struct dtss_token *token, void *buf, size_t cap)

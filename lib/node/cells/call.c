@@ -50,7 +50,8 @@ static int call_attach(struct dtss_node *n, struct node_request *whole, struct n
 	return 0;
 }
 
-void cell_cancel(struct dtss_node *n, struct node_request *part)
+/* Ends a part that has no whole, before its callback. */
+static void cell_cancel(struct dtss_node *n, struct node_request *part)
 {
 	part->part->whole = NULL;
 	part->part->done = NULL;

@@ -84,8 +84,6 @@ void cell_fan_out(struct dtss_node *n, struct dtss_time now, struct node_request
 		  const struct dtss_request *request, uint32_t flags, cell_all_done *done);
 /* Frees the parts of a whole that asks many times. Pending ones are cancelled. */
 void cell_forget(struct dtss_node *n, struct node_request *whole);
-/* Ends a part that has no whole, before its callback. */
-void cell_cancel(struct dtss_node *n, struct node_request *part);
 
 /* Answers the whole with the response of one of its finished parts, whether that is a success or a failure. */
 void cell_respond(struct dtss_node *n, struct node_request *whole, struct node_request *part);

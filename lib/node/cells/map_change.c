@@ -15,7 +15,8 @@ static int change_is_running(const struct dtss_node *n)
 	return 0;
 }
 
-int map_is_restored(const struct dtss_node *n)
+/* 1: cell 0 has another store than its map says */
+static int map_is_restored(const struct dtss_node *n)
 {
 	return cell_map_rejects(cell_map(n), 0, n->store_info.identity);
 }

@@ -50,7 +50,6 @@ void map_report(struct dtss_node *n, struct dtss_time now, struct node_request *
 /* map_change.c */
 void map_change_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		      const struct dtss_cell_request *request);
-int map_is_restored(const struct dtss_node *n); /* 1: cell 0 has another store than its map says */
 int map_refuses_restored(struct dtss_node *n, struct node_request *r); /* 1: it is restored, and r was answered. */
 /* Decodes the newest map into the arena of r, where it may be changed. Returns 0 after it has answered r. */
 int map_edit(struct dtss_node *n, struct node_request *r, struct cell_map *ret_map);

@@ -72,7 +72,6 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len);
 void node_linked_push(struct dtss_node *n, struct node_request *r);
 void node_linked_watch(struct dtss_node *n, struct dtss_time now);
-void node_linked_events(struct dtss_node *n, struct node_request *r);
 /* linked_probe.c */
 int node_linked_can_fail_over(const struct node_linked *l);
 void node_linked_members(struct dtss_node *n, struct dtss_time now); /* between two dials */

@@ -14,6 +14,27 @@ static void watch_frame(struct dtss_node *n, struct node_request *r)
 		(void)link_watch_encode(r->serial, n->linked->watch_after, r->frame, r->frame_len);
 }
 
+/* Without room they are asked for again. What is not kept there any more is not told. */
+static void node_linked_events(struct dtss_node *n, struct node_request *r)
+{
+	const struct dtss_answer *a = &r->answer;
+	struct node_linked *l = n->linked;
+	size_t i;
+
+	l->watching = 0;
+	if (a->result == DTSS_E_COMPACTED)
+		l->watch_after = LINK_WATCH_NOW;
+	if (a->result == 0 && l->watch_after == LINK_WATCH_NOW)
+		l->watch_after = a->u.events.last;
+	for (i = 0; a->result == 0 && i < a->u.events.count && node_event_room(n); i++) {
+		n->events[n->event_count++] = a->u.events.events[i];
+		l->watch_after = a->u.events.events[i].seq;
+	}
+	if (!n->wants_events)
+		l->watch_after = LINK_WATCH_NOW;
+	node_request_free(n, r);
+}
+
 void node_linked_watch(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_linked *l = n->linked;
@@ -37,25 +58,4 @@ void node_linked_watch(struct dtss_node *n, struct dtss_time now)
 	}
 	l->watching = 1;
 	node_linked_push(n, r);
-}
-
-/* Without room they are asked for again. What is not kept there any more is not told. */
-void node_linked_events(struct dtss_node *n, struct node_request *r)
-{
-	const struct dtss_answer *a = &r->answer;
-	struct node_linked *l = n->linked;
-	size_t i;
-
-	l->watching = 0;
-	if (a->result == DTSS_E_COMPACTED)
-		l->watch_after = LINK_WATCH_NOW;
-	if (a->result == 0 && l->watch_after == LINK_WATCH_NOW)
-		l->watch_after = a->u.events.last;
-	for (i = 0; a->result == 0 && i < a->u.events.count && node_event_room(n); i++) {
-		n->events[n->event_count++] = a->u.events.events[i];
-		l->watch_after = a->u.events.events[i].seq;
-	}
-	if (!n->wants_events)
-		l->watch_after = LINK_WATCH_NOW;
-	node_request_free(n, r);
 }

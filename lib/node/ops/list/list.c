@@ -245,7 +245,7 @@ static int node_list_ask_old(struct dtss_node *n, struct node_request *r)
 	op.type = DTSS_STORE_LIST;
 	if (!node_list_filter(&r->list->query, &op.u.list))
 		return DTSS_E_INVALID;
-	return node_store_submit(n, &op, &r->serial);
+	return node_store_try(n, r, &op, list_resume);
 }
 
 static int node_list_ask_find(struct dtss_node *n, struct node_request *r)
@@ -259,7 +259,7 @@ static int node_list_ask_find(struct dtss_node *n, struct node_request *r)
 		q.search = q.key = NULL;
 		q.depends_on.v = 0;
 	}
-	return node_store_submit(n, &op, &r->serial);
+	return node_store_try(n, r, &op, list_resume);
 }
 
 /* After the store has rejected a query, chooses a simpler form of it. Returns 0 if there is none. */
@@ -279,18 +279,12 @@ static void node_list_ask(struct dtss_node *n, struct node_request *r)
 	do
 		rc = r->list->old ? node_list_ask_old(n, r) : node_list_ask_find(n, r);
 	while (rc == DTSS_E_INVALID && node_list_simplify(r->list));
-	if (rc == DTSS_E_INVALID) {
+	if (rc == DTSS_E_INVALID)
 		node_answer_invalid(
 			n, r, "",
 			"a filter by state, queue, name or label, oldest first (all that this store supports)");
-		return;
-	}
-	if (rc < 0) {
+	else if (rc < 0)
 		node_answer(n, r, rc, 0);
-		return;
-	}
-	r->resume = list_resume;
-	node_queue_push(&n->asked, r);
 }
 
 /* ---- the page ---- */

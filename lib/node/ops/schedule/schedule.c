@@ -19,6 +19,13 @@ static int slot_lives(const struct dtss_node *n, uint64_t task)
 	       !dtss_task_state_terminal(view.state);
 }
 
+struct dtss_task_filter schedule_unfinished(const char *label, const char *value)
+{
+	const uint32_t states = (1U << DTSS_TASK_SUCCEEDED) - 1; /* The terminal states come last. */
+
+	return (struct dtss_task_filter){ .states = states, .label_name = label, .label_value = value };
+}
+
 int schedule_task_since(const struct dtss_node *n, uint64_t task, int64_t wall_ns)
 {
 	struct dtss_task_view view;
@@ -32,14 +39,10 @@ static void slots_refill(const struct dtss_node *n, struct node_schedule *one)
 {
 	struct slots *slots = &one->slots;
 	const uint64_t oldest = slots->live_count > 0 ? slots->live[0] : UINT64_MAX;
-	struct dtss_task_filter filter;
+	struct dtss_task_filter filter = schedule_unfinished(SLOT_LABEL_SCHEDULE, one->plan.def.name);
 	struct dtss_task_view view;
 	uint32_t at = 0;
 
-	memset(&filter, 0, sizeof filter);
-	filter.states = (1U << DTSS_TASK_SUCCEEDED) - 1;
-	filter.label_name = SLOT_LABEL_SCHEDULE;
-	filter.label_value = one->plan.def.name;
 	while (slots->live_count < SLOT_LIVE_MAX && dtss_sched_task_next(n->sched, &filter, &view) == 0 &&
 	       view.id.v < oldest) {
 		const uint64_t run = workflow_run_of(one, &view);
@@ -159,10 +162,7 @@ static int schedule_backlog(const struct dtss_node *n, const struct node_schedul
 	if (one->slots.live_count == 0 || one->plan.def.overlap == DTSS_OVERLAP_ALLOW || replaces_others(one))
 		return BACKLOG_NONE;
 	for (backlog = BACKLOG_BACKFILL; backlog > BACKLOG_NONE; backlog--) {
-		memset(&filter, 0, sizeof filter);
-		filter.states = (1U << DTSS_TASK_SUCCEEDED) - 1;
-		filter.label_name = backlog_label((enum backlog)backlog);
-		filter.label_value = one->plan.def.name;
+		filter = schedule_unfinished(backlog_label((enum backlog)backlog), one->plan.def.name);
 		while ((rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0 &&
 		       !access_same_owner(view.spec, one->plan.def.task))
 			filter.after = view.id.v;

@@ -151,9 +151,6 @@ int schedule_change(struct dtss_node *n, struct dtss_time now, struct node_reque
 
 /* schedule_fire.c. slot_ns 0: now. */
 void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns);
-/* done is a page of history, or NULL: the next page is to be asked for. */
-void schedule_fire_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			  const struct dtss_store_done *done);
 /* Makes the requests that search for a task of that slot begin again; 0: of any slot. */
 void schedule_fires_outdate(struct dtss_node *n, int64_t slot_ns);
 
@@ -166,6 +163,7 @@ int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_sched
 		    const struct schedule_run *run);
 /* Returns the error of the submit, and then nothing was done. */
 int schedule_submit_file(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, const char *path);
+struct dtss_task_filter schedule_unfinished(const char *label, const char *value); /* selects tasks by a label */
 /* 1: that living task was submitted at wall_ns or later; DTSS_E_NOMEM. */
 int schedule_task_since(const struct dtss_node *n, uint64_t task, int64_t wall_ns);
 void slots_skip(struct slots *slots, int64_t slot_ns, uint64_t count, uint32_t reason);

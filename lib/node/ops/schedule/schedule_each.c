@@ -103,17 +103,13 @@ static enum backlog each_backlog_of(const struct dtss_task_spec *spec)
 /* Of the engine's tasks those that it made; the newest of a worker comes last. */
 int schedule_each_load(struct dtss_node *n, struct node_schedule *one)
 {
-	struct dtss_task_filter filter;
+	struct dtss_task_filter filter = schedule_unfinished(SLOT_LABEL_SCHEDULE, one->plan.def.name);
 	struct dtss_task_view view;
 	int rc = 0;
 	size_t i;
 
 	for (i = 0; i < one->each_count; i++)
 		one->each[i].backlog = BACKLOG_NONE;
-	memset(&filter, 0, sizeof filter);
-	filter.states = (1u << DTSS_TASK_SUCCEEDED) - 1; /* and those before it */
-	filter.label_name = SLOT_LABEL_SCHEDULE;
-	filter.label_value = one->plan.def.name;
 	while (one->plan.def.each != NULL && (rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0) {
 		filter.after = view.id.v;
 		if (!access_same_owner(view.spec, one->plan.def.task))

@@ -25,6 +25,8 @@ struct node_fire {
 	int outdated;   /* 1: the slot may have got a task since the search began */
 };
 
+static node_resume schedule_fire_resume;
+
 /* By hand, whatever the time: its slot is now, but never one of the schedule's, which fall on whole seconds. */
 int64_t slot_by_hand(int64_t wall_ns)
 {
@@ -91,14 +93,9 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 
 static struct dtss_task_filter fire_filter(const struct node_fire *fire)
 {
-	struct dtss_task_filter filter;
-
-	memset(&filter, 0, sizeof filter);
-	filter.limit = FIRE_PAGE;
-	filter.after = fire->after;
-	filter.label_name = SLOT_LABEL;
-	filter.label_value = fire->slot;
-	return filter;
+	return (struct dtss_task_filter){
+		.limit = FIRE_PAGE, .after = fire->after, .label_name = SLOT_LABEL, .label_value = fire->slot
+	};
 }
 
 /* Of a task that has the slot: DTSS_E_CONFLICT, which the answer explains, if it has the schedule too. */
@@ -206,8 +203,9 @@ static void fire_conclude(struct dtss_node *n, struct dtss_time now, struct node
 	}
 }
 
-void schedule_fire_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			  const struct dtss_store_done *done)
+/* done is a page of history, or NULL: the next page is to be asked for. */
+static void schedule_fire_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				 const struct dtss_store_done *done)
 {
 	int rc = done != NULL ? fire_search_page(n, r, done) : 0;
 

@@ -38,12 +38,8 @@ int workflow_run_is_active(const struct dtss_node *n, const struct node_schedule
 
 static struct dtss_task_filter unfinished_tasks(const char *group, uint64_t run)
 {
-	struct dtss_task_filter filter;
+	struct dtss_task_filter filter = schedule_unfinished(DTSS_LABEL_GROUP, group);
 
-	memset(&filter, 0, sizeof filter);
-	filter.states = (1U << DTSS_TASK_SUCCEEDED) - 1;
-	filter.label_name = DTSS_LABEL_GROUP;
-	filter.label_value = group;
 	filter.after = run - 1;
 	return filter;
 }
