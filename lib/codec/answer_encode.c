@@ -94,9 +94,8 @@ static void answer_put_progress(struct wire_out *out, const struct dtss_task_lin
 /* In place of what would end the link to whoever reads it. */
 static size_t answer_put_refusal(const struct dtss_answer *answer, void *buf, size_t cap)
 {
-	struct dtss_answer refusal;
+	struct dtss_answer refusal = { 0 };
 
-	memset(&refusal, 0, sizeof refusal);
 	refusal.token = answer->token;
 	refusal.type = answer->type;
 	refusal.result = DTSS_E_TOO_BIG;

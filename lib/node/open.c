@@ -164,13 +164,11 @@ static void node_open_tell(const struct dtss_node *n, const struct dtss_node_con
 
 int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *cfg, struct dtss_time now)
 {
-	struct dtss_node_config c;
+	struct dtss_node_config c = { .size = sizeof c };
 	struct dtss_node *n = NULL;
 	int rc;
 
 	DTSS_ASSERT(ret_node != NULL);
-	memset(&c, 0, sizeof c);
-	c.size = sizeof c;
 	rc = cfg != NULL ? size_import(&c, sizeof c, cfg) : 0;
 	if (rc < 0)
 		return rc;

@@ -31,14 +31,11 @@ int request_check_heartbeat(const struct dtss_request *r, struct dtss_problem *r
 /* It is encoded as an agent would send it, without reports or a store identity. */
 void request_put_heartbeat(struct wire_out *out, const struct dtss_request *r)
 {
-	struct dtss_message message;
+	struct dtss_message message = { .size = sizeof message, .type = DTSS_MESSAGE_HEARTBEAT };
 	size_t cap;
 	uint8_t *room = wire_rest(out, &cap);
 	int error;
 
-	memset(&message, 0, sizeof message);
-	message.size = sizeof message;
-	message.type = DTSS_MESSAGE_HEARTBEAT;
 	error = size_import(&message.u.heartbeat.heartbeat, sizeof message.u.heartbeat.heartbeat, r->u.heartbeat);
 	DTSS_ASSERT(error == DTSS_OK);
 	out->len += dtss_message_encode(&message, room, cap);

@@ -342,14 +342,13 @@ void node_op_token(struct dtss_node *n, struct dtss_time now, struct node_reques
 		   const struct dtss_request *request)
 {
 	struct dtss_token_request known;
-	struct token_change c;
+	struct token_change c = { 0 };
 	int rc;
 
 	if (request->u.tokens == NULL || size_import(&known, sizeof known, request->u.tokens) != 0) {
 		node_answer_invalid(n, r, "tokens", "a struct dtss_token_request with its size set");
 		return;
 	}
-	memset(&c, 0, sizeof c);
 	c.n = n;
 	c.now = now;
 	c.r = r;

@@ -65,12 +65,10 @@ static void linked_break(struct dtss_node *n, struct dtss_time now, int error)
 static int linked_hello(struct dtss_node *n)
 {
 	struct node_linked *l = n->linked;
-	struct link_hello hello;
+	struct link_hello hello = { .release = DTSS_RELEASE };
 	size_t cap, len;
 	uint8_t *room;
 
-	memset(&hello, 0, sizeof hello);
-	hello.release = DTSS_RELEASE;
 	hello.again = n->agent != NULL;
 	hello.client = l->moving ? "" : l->client;
 	hello.worker = hello.again ? l->worker : n->cfg.worker;

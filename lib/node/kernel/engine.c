@@ -87,13 +87,10 @@ int node_engine_release(struct dtss_node *n, struct dtss_time now, dtss_task_id 
 /* A message can carry what stands for the same: the engine looks at no other flag, and at no other state. */
 static void engine_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_heartbeat *heartbeat)
 {
-	struct dtss_message message;
+	struct dtss_message message = { .size = sizeof message, .type = DTSS_MESSAGE_HEARTBEAT };
 	struct wire_out out;
 	size_t len;
 
-	memset(&message, 0, sizeof message);
-	message.size = sizeof message;
-	message.type = DTSS_MESSAGE_HEARTBEAT;
 	message.u.heartbeat.heartbeat = *heartbeat;
 	message.u.heartbeat.heartbeat.flags &= DTSS_HEARTBEAT_STOPPING;
 	len = dtss_message_encode(&message, NULL, 0);

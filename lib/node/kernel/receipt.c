@@ -74,9 +74,8 @@ void node_receipt_end(struct dtss_node *n, struct node_request *r)
 {
 	size_t head = strlen(r->once->key) + 1, i;
 	char name[RECEIPT_NAME_CAP];
-	struct wire_out out;
+	struct wire_out out = { 0 };
 
-	memset(&out, 0, sizeof out);
 	out.cap = head + r->answer.u.submit.count * RECEIPT_ENTRY;
 	out.buf = keep_take(&r->keep, out.cap);
 	if (out.buf == NULL) {

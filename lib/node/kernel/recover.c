@@ -191,12 +191,10 @@ static void recover_begin(struct dtss_node *n, struct dtss_time now, uint32_t qu
 
 int node_lead(struct dtss_node *n, struct dtss_time now)
 {
-	struct dtss_store_op op;
+	struct dtss_store_op op = { .type = DTSS_STORE_LEAD };
 	int rc;
 
 	DTSS_ASSERT(n->sched == NULL && n->lead_serial == 0);
-	memset(&op, 0, sizeof op);
-	op.type = DTSS_STORE_LEAD;
 	op.u.lead.holder = n->cfg.holder;
 	op.u.lead.ttl_ms = n->term_ms = node_renew_term_ms(n);
 	op.u.lead.event_bytes = n->cfg.event_bytes;

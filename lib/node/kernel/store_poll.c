@@ -36,10 +36,8 @@ void node_store_ask(struct dtss_node *n, struct node_request *r, struct dtss_sto
 
 void node_store_refresh(struct dtss_node *n)
 {
-	struct dtss_store_info info;
+	struct dtss_store_info info = { .size = sizeof info };
 
-	memset(&info, 0, sizeof info);
-	info.size = sizeof info;
 	if (n->store->ops->info(n->store, &info) != 0)
 		return;
 	if (memcmp(info.identity, n->store_info.identity, DTSS_IDENTITY_LEN) != 0)

@@ -47,14 +47,13 @@ void node_op_place(struct dtss_node *n, struct dtss_time now, struct node_reques
 {
 	char *worker = keep_take(&r->keep, DTSS_NAME_LEN_MAX + 1);
 	char *address = keep_take(&r->keep, DTSS_ADDRESS_LEN_MAX + 1);
-	struct dtss_placement placement;
+	struct dtss_placement placement = { 0 };
 	int rc;
 
 	if (r->keep.failed) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
 	}
-	memset(&placement, 0, sizeof placement);
 	rc = node_engine_place(n, now, request->u.place.tags, request->u.place.tag_count, &placement);
 	if (rc == 0) {
 		DTSS_ASSERT(strlen(placement.worker) <= DTSS_NAME_LEN_MAX);
@@ -90,12 +89,10 @@ void node_op_heartbeat(struct dtss_node *n, struct dtss_time now, struct node_re
 
 static size_t node_workers_count(struct dtss_node *n)
 {
-	struct dtss_stats stats;
+	struct dtss_stats stats = { .size = sizeof stats };
 	size_t count = 0;
 	int i;
 
-	memset(&stats, 0, sizeof stats);
-	stats.size = sizeof stats;
 	dtss_sched_stats(n->sched, &stats);
 	for (i = 0; i < DTSS_WORKER_STATUSES; i++)
 		count += stats.workers[i];

@@ -82,13 +82,10 @@ static void guest_free(struct dtss_guest *guest)
 /* A program that said BYE has told of all that it began. The rest took no worker down, and must not count as lost. */
 static void guest_release(struct dtss_node *n, struct dtss_time now, const struct dtss_guest *guest)
 {
-	struct dtss_report report;
+	struct dtss_report report = { .size = sizeof report, .kind = DTSS_REPORT_ENDED };
 	struct dtss_held held;
 	int rc = 0;
 
-	memset(&report, 0, sizeof report);
-	report.size = sizeof report;
-	report.kind = DTSS_REPORT_ENDED;
 	report.outcome.cause = DTSS_CAUSE_RELEASED;
 	report.outcome.detail = "the worker program disconnected before it started the task";
 	while (rc == 0 && worker_unstarted(n->sched, guest->worker, guest->incarnation, &held)) {
@@ -105,14 +102,12 @@ static void guest_release(struct dtss_node *n, struct dtss_time now, const struc
  */
 static void guest_gone(struct dtss_node *n, struct dtss_time now, const struct dtss_guest *guest)
 {
-	struct dtss_heartbeat last;
+	struct dtss_heartbeat last = { .size = sizeof last };
 
 	if (n->sched == NULL || guest->incarnation == 0)
 		return;
 	if (guest->left && !guest->agent)
 		guest_release(n, now, guest);
-	memset(&last, 0, sizeof last);
-	last.size = sizeof last;
 	last.name = guest->worker;
 	last.incarnation = guest->incarnation + 1;
 	last.kind = DTSS_WORKER_AGENT;

@@ -43,11 +43,10 @@ void node_guest_unname(struct dtss_guest *guest)
 /* Nobody works under that name, nor may come again to go on with what he did. */
 static int guest_name_is_free(struct dtss_node *n, const char *name)
 {
-	struct dtss_worker_view view;
+	struct dtss_worker_view view = { 0 };
 
 	if (strcmp(name, n->cfg.worker) == 0 || node_guest_find(n, name) != NULL)
 		return 0;
-	memset(&view, 0, sizeof view);
 	if (dtss_sched_worker_get(n->sched, name, &view) < 0)
 		return 1;
 	return view.leased == 0 && (view.stopping || view.status == DTSS_WORKER_OFFLINE) && !view.cordoned &&
@@ -169,9 +168,8 @@ void node_guest_program_heard(struct dtss_guest *guest, struct dtss_heartbeat *h
 static uint64_t guest_incarnation(struct dtss_node *n, struct dtss_time now, const char *worker)
 {
 	uint64_t incarnation = now.wall_ns > 0 ? (uint64_t)now.wall_ns / NS_PER_MS : 1;
-	struct dtss_worker_view view;
+	struct dtss_worker_view view = { 0 };
 
-	memset(&view, 0, sizeof view);
 	if (dtss_sched_worker_get(n->sched, worker, &view) == 0 && view.incarnation >= incarnation)
 		incarnation = view.incarnation + 1;
 	return incarnation;
@@ -217,7 +215,7 @@ static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello,
 int node_guest_welcome(struct dtss_guest *guest, struct dtss_time now, const uint8_t *frame, size_t len)
 {
 	struct dtss_node *n = guest->node;
-	struct link_welcome welcome;
+	struct link_welcome welcome = { .release = DTSS_RELEASE };
 	struct link_hello hello = { 0 };
 	size_t cap, size;
 	uint8_t *room;
@@ -227,8 +225,6 @@ int node_guest_welcome(struct dtss_guest *guest, struct dtss_time now, const uin
 		return rc;
 	if (guest->client[0] != '\0' || guest->agent)
 		return DTSS_E_CORRUPT; /* It has said who it is. */
-	memset(&welcome, 0, sizeof welcome);
-	welcome.release = DTSS_RELEASE;
 	welcome.durability = n->store_info.durability;
 	memcpy(welcome.identity, n->store_info.identity, sizeof welcome.identity);
 	welcome.epoch = n->epoch;

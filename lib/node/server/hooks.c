@@ -29,12 +29,9 @@ static int server_round(struct dtss_node *n, int had_actions)
 
 static void server_recall(struct dtss_node *n)
 {
-	struct dtss_message recall;
+	struct dtss_message recall = { .size = sizeof recall, .type = DTSS_MESSAGE_ANSWER };
 	struct dtss_guest *guest;
 
-	memset(&recall, 0, sizeof recall);
-	recall.size = sizeof recall;
-	recall.type = DTSS_MESSAGE_ANSWER;
 	recall.u.answer.result = DTSS_E_AGAIN;
 	for (guest = n->guests->list; guest != NULL; guest = guest->next) {
 		recall.u.answer.incarnation = guest->incarnation;

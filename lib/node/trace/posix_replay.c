@@ -27,11 +27,9 @@ static int posix_failed(const struct posix_replay *p, int error)
 
 static int posix_differs(const struct posix_replay *p, int error, size_t at)
 {
-	struct dtss_replay_info info;
+	struct dtss_replay_info info = { .size = sizeof info };
 	char text[192];
 
-	memset(&info, 0, sizeof info);
-	info.size = sizeof info;
 	dtss_replay_info(p->replay, &info);
 	if (info.segments == 0)
 		(void)snprintf(text, sizeof text, "not a trace file: %s", dtss_strerror(error));

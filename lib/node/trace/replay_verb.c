@@ -114,10 +114,8 @@ static int replay_heartbeat(struct dtss_replay *r, struct wire_in *in)
 
 static int replay_report(struct dtss_replay *r, struct wire_in *in)
 {
-	struct dtss_report report;
+	struct dtss_report report = { .size = sizeof report };
 
-	memset(&report, 0, sizeof report);
-	report.size = sizeof report;
 	report.task.v = wire_get64(in);
 	report.fence = wire_get64(in);
 	report.attempt = wire_get32(in);
@@ -171,10 +169,8 @@ static int replay_tick(struct dtss_replay *r, struct wire_in *in)
 
 static int replay_batch(struct dtss_replay *r, struct wire_in *in)
 {
-	struct dtss_batch batch;
+	struct dtss_batch batch = { .size = sizeof batch };
 
-	memset(&batch, 0, sizeof batch);
-	batch.size = sizeof batch;
 	if (!replay_whole(in))
 		return 0;
 	return snapshot_can_batch(r->sched) ? dtss_sched_batch(r->sched, &batch) : DTSS_E_CORRUPT;

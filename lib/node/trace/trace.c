@@ -112,13 +112,11 @@ static void trace_head(struct dtss_node *n, struct dtss_time now, uint32_t flags
 
 static void trace_snapshot(struct dtss_node *n, struct dtss_time now)
 {
-	struct dtss_snapshot snapshot;
+	struct dtss_snapshot snapshot = { .size = sizeof snapshot };
 	const void *piece;
 	size_t len;
 	int rc = 1;
 
-	memset(&snapshot, 0, sizeof snapshot);
-	snapshot.size = sizeof snapshot;
 	while (n->trace.on && (rc = dtss_sched_snapshot(n->sched, &snapshot, &piece, &len)) == 1)
 		trace_write(n, piece, len);
 	DTSS_ASSERT(rc != DTSS_E_STATE);

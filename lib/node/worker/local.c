@@ -17,9 +17,8 @@
 static uint64_t node_local_incarnation(struct dtss_node *n, struct dtss_time now)
 {
 	uint64_t incarnation = now.wall_ns > 0 ? (uint64_t)now.wall_ns / NS_PER_MS : 1;
-	struct dtss_worker_view view;
+	struct dtss_worker_view view = { 0 };
 
-	memset(&view, 0, sizeof view);
 	if (dtss_sched_worker_get(n->sched, n->cfg.worker, &view) != 0 || view.kind != DTSS_WORKER_AGENT)
 		return incarnation;
 	if (!n->store_info.shared)
@@ -41,12 +40,10 @@ static void node_local_who(struct dtss_node *n, struct dtss_time now, struct dts
 
 int node_local_open(struct dtss_node *n, struct dtss_time now)
 {
-	struct dtss_agent_config cfg;
+	struct dtss_agent_config cfg = { .size = sizeof cfg };
 	int rc = 0;
 
 	DTSS_ASSERT(n->agent == NULL);
-	memset(&cfg, 0, sizeof cfg);
-	cfg.size = sizeof cfg;
 	node_local_who(n, now, &cfg);
 	cfg.tags = n->cfg.tags;
 	cfg.tag_count = n->cfg.tag_count;
@@ -87,9 +84,8 @@ void node_local_close(struct dtss_node *n)
 /* Ends an attempt that the program never saw. Without memory the scheduler finds out by itself. */
 static void node_local_end(struct dtss_node *n, struct dtss_time now, uint64_t fence, uint32_t cause)
 {
-	struct dtss_outcome outcome;
+	struct dtss_outcome outcome = { 0 };
 
-	memset(&outcome, 0, sizeof outcome);
 	outcome.cause = cause;
 	(void)dtss_agent_ended(n->agent, now, fence, &outcome);
 }

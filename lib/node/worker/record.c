@@ -57,15 +57,12 @@ static int book_find(const struct node_book *book, const char *name, struct dtss
 static int book_read(struct dtss_node *n, struct dtss_time now, struct node_taken *taken)
 {
 	struct node_book *book = &taken->book;
-	struct dtss_request request;
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_LOG_READ };
 	struct node_request *r;
 	int rc;
 
 	if (book->is_known)
 		return 0;
-	memset(&request, 0, sizeof request);
-	request.size = sizeof request;
-	request.type = DTSS_REQUEST_LOG_READ;
 	request.u.log_read.task = taken->task;
 	request.u.log_read.chunk.stream = DTSS_LOG_STEPS;
 	request.u.log_read.chunk.len = DTSS_STEPS_BYTES_MAX;

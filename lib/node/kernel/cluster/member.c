@@ -50,16 +50,12 @@ static void member_describe(struct dtss_node *n, struct dtss_member *ret_member)
 static int member_submit(struct dtss_node *n, const struct dtss_member *member, uint64_t *ret_serial)
 {
 	struct dtss_setting settings[DTSS_SETTINGS_MAX];
-	struct dtss_registration registration;
-	struct dtss_store_op op;
+	struct dtss_registration registration = { .size = sizeof registration };
+	struct dtss_store_op op = { .type = DTSS_STORE_MEMBER };
 
-	memset(&registration, 0, sizeof registration);
-	registration.size = sizeof registration;
 	registration.member = member;
 	registration.settings = settings;
 	registration.setting_count = node_settings_send(n->cluster, settings);
-	memset(&op, 0, sizeof op);
-	op.type = DTSS_STORE_MEMBER;
 	op.u.registration = &registration;
 	return node_store_submit(n, &op, ret_serial);
 }

@@ -64,11 +64,9 @@ void node_standby_check(struct dtss_node *n)
 static int standby_load(struct dtss_node *n)
 {
 	struct node_standby *s = &n->cluster->standby;
-	struct dtss_store_op op;
+	struct dtss_store_op op = { .type = DTSS_STORE_LOAD };
 	int rc;
 
-	memset(&op, 0, sizeof op);
-	op.type = DTSS_STORE_LOAD;
 	if (s->sched == NULL) {
 		rc = dtss_sched_create(&s->sched, &n->sched_cfg, &n->mem);
 		if (rc < 0)
@@ -95,10 +93,8 @@ static int standby_loaded(struct dtss_node *n, const struct dtss_store_done *don
 static int standby_follow(struct dtss_node *n)
 {
 	struct node_standby *s = &n->cluster->standby;
-	struct dtss_store_op op;
+	struct dtss_store_op op = { .type = DTSS_STORE_FOLLOW };
 
-	memset(&op, 0, sizeof op);
-	op.type = DTSS_STORE_FOLLOW;
 	op.u.follow.seq = snapshot_seq(s->sched);
 	return node_store_submit(n, &op, &s->serial);
 }

@@ -239,10 +239,8 @@ static int node_list_filter(const struct dtss_task_query *q, struct dtss_task_fi
 /* Stores that other people wrote may know the operations of the first release alone. */
 static int node_list_ask_old(struct dtss_node *n, struct node_request *r)
 {
-	struct dtss_store_op op;
+	struct dtss_store_op op = { .type = DTSS_STORE_LIST };
 
-	memset(&op, 0, sizeof op);
-	op.type = DTSS_STORE_LIST;
 	if (!node_list_filter(&r->list->query, &op.u.list))
 		return DTSS_E_INVALID;
 	return node_store_try(n, r, &op, list_resume);
@@ -432,10 +430,9 @@ static void node_list_answer(struct dtss_node *n, struct node_request *r, struct
 static void node_list_rows(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
 {
 	struct node_list *l = r->list;
-	struct node_page page;
+	struct node_page page = { 0 };
 	int rc = done->result;
 
-	memset(&page, 0, sizeof page);
 	if (rc == DTSS_E_INVALID && node_list_simplify(l)) { /* it took what it does not know, and says so only now */
 		node_list_ask(n, r);
 		return;

@@ -42,10 +42,8 @@ static int node_log_check(struct dtss_node *n, struct node_request *r, const str
 void node_log_ask(struct dtss_node *n, struct node_request *r, uint32_t type, const struct dtss_log_chunk *chunk,
 		  uint64_t seq)
 {
-	struct dtss_store_op op;
+	struct dtss_store_op op = { .type = type };
 
-	memset(&op, 0, sizeof op);
-	op.type = type;
 	op.u.log = *chunk;
 	/* A store that was written for release 0.2 may reject a field that it does not know. */
 	if (type == DTSS_STORE_LOG_APPEND && n->store_info.size >= sizeof n->store_info)
@@ -57,9 +55,8 @@ void node_log_ask(struct dtss_node *n, struct node_request *r, uint32_t type, co
 /* The input of a task that may still read it. */
 static int node_input_live(struct dtss_node *n, dtss_task_id task, struct dtss_log_chunk *chunk)
 {
-	struct dtss_task_view view;
+	struct dtss_task_view view = { 0 };
 
-	memset(&view, 0, sizeof view);
 	if (dtss_sched_task_get(n->sched, task, &view) < 0 || dtss_task_state_terminal(view.state) ||
 	    view.spec->input == 0)
 		return 0;
@@ -126,7 +123,7 @@ void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_r
 void node_op_log_read(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		      const struct dtss_request *request)
 {
-	struct dtss_task_view view;
+	struct dtss_task_view view = { 0 };
 	int rc;
 
 	(void)now;
@@ -138,7 +135,6 @@ void node_op_log_read(struct dtss_node *n, struct dtss_time now, struct node_req
 	r->chunk.data = NULL;
 	if (r->chunk.stream == DTSS_LOG_RESULT)
 		node_result_whole(&r->chunk);
-	memset(&view, 0, sizeof view);
 	rc = dtss_sched_task_get(n->sched, r->task, &view);
 	if (rc == DTSS_E_NOT_FOUND)
 		node_lookup(n, r);

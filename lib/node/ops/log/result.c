@@ -30,9 +30,8 @@ int node_result_check(struct dtss_node *n, struct node_request *r, const struct 
 int node_result_late(const struct dtss_node *n, dtss_task_id task, uint64_t fence)
 {
 	const struct dtss_attempt_view *last;
-	struct dtss_task_view view;
+	struct dtss_task_view view = { 0 };
 
-	memset(&view, 0, sizeof view);
 	if (dtss_sched_task_get(n->sched, task, &view) < 0 || view.attempt_count == 0)
 		return 0;
 	last = &view.attempts[view.attempt_count - 1];

@@ -24,7 +24,7 @@ void node_steps_none(struct dtss_node *n, struct node_request *r)
 static void steps_look(struct dtss_node *n, struct node_request *r)
 {
 	struct node_steps *steps = r->steps;
-	struct dtss_task_view view;
+	struct dtss_task_view view = { 0 };
 	int rc;
 
 	if (steps->left > 0) {
@@ -39,7 +39,6 @@ static void steps_look(struct dtss_node *n, struct node_request *r)
 		return;
 	}
 	r->task = steps->before;
-	memset(&view, 0, sizeof view);
 	rc = dtss_sched_task_get(n->sched, r->task, &view);
 	if (rc == DTSS_E_NOT_FOUND)
 		node_lookup(n, r);

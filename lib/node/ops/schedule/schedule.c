@@ -12,9 +12,8 @@
 
 static int slot_lives(const struct dtss_node *n, uint64_t task)
 {
-	struct dtss_task_view view;
+	struct dtss_task_view view = { 0 };
 
-	memset(&view, 0, sizeof view);
 	return dtss_sched_task_get(n->sched, (dtss_task_id){ task }, &view) == 0 &&
 	       !dtss_task_state_terminal(view.state);
 }

@@ -144,10 +144,8 @@ static int fire_search_page(struct dtss_node *n, struct node_request *r, const s
 
 static void fire_ask(struct dtss_node *n, struct node_request *r)
 {
-	struct dtss_store_op op;
+	struct dtss_store_op op = { .type = DTSS_STORE_LIST };
 
-	memset(&op, 0, sizeof op);
-	op.type = DTSS_STORE_LIST;
 	op.u.list = fire_filter(r->fire);
 	node_store_ask(n, r, &op, schedule_fire_resume);
 }

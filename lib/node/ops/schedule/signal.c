@@ -6,10 +6,8 @@
 /* The hash tells a repetition from another signal that was given the same key. */
 static struct dtss_once node_signal_once(const char *name, const char *payload, const char *key)
 {
-	struct dtss_once once;
+	struct dtss_once once = { .size = sizeof once };
 
-	memset(&once, 0, sizeof once);
-	once.size = sizeof once;
 	once.key = key;
 	once.hash = hash_bytes(DTSS_SCHEDULE_SIGNAL, 0, name, strlen(name));
 	if (payload != NULL)
@@ -20,8 +18,8 @@ static struct dtss_once node_signal_once(const char *name, const char *payload, 
 int dtss_node_signal(struct dtss_node *node, struct dtss_time now, const char *name, const char *payload,
 		     const char *key)
 {
-	struct dtss_schedule_request signal;
-	struct dtss_request request;
+	struct dtss_schedule_request signal = { .size = sizeof signal, .what = DTSS_SCHEDULE_SIGNAL };
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_SCHEDULE };
 	struct dtss_once once;
 
 	if (!node_is_own(node))
@@ -33,14 +31,8 @@ int dtss_node_signal(struct dtss_node *node, struct dtss_time now, const char *n
 	if (node->request_count >= DTSS_NODE_REQUESTS_MAX)
 		return DTSS_E_FULL;
 	once = node_signal_once(name, payload, key);
-	memset(&signal, 0, sizeof signal);
-	signal.size = sizeof signal;
-	signal.what = DTSS_SCHEDULE_SIGNAL;
 	signal.name = name;
 	signal.payload = payload;
-	memset(&request, 0, sizeof request);
-	request.size = sizeof request;
-	request.type = DTSS_REQUEST_SCHEDULE;
 	request.once = key != NULL ? &once : NULL;
 	request.u.schedule = &signal;
 	return node_call(node, node_await_role(node, now), &request, NULL);

@@ -133,10 +133,8 @@ static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 static void many_look(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	struct node_many *m = r->many;
-	struct dtss_request request;
+	struct dtss_request request = { .type = DTSS_REQUEST_FIND };
 
-	memset(&request, 0, sizeof request);
-	request.type = DTSS_REQUEST_FIND;
 	request.u.find = &m->query;
 	m->after = m->query.after;
 	m->after_ns = m->query.after_ns;

@@ -8,12 +8,11 @@
 
 void node_op_get(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
-	struct dtss_task_view view;
+	struct dtss_task_view view = { 0 };
 	int rc;
 
 	(void)now;
 	r->task = request->u.task;
-	memset(&view, 0, sizeof view);
 	rc = dtss_sched_task_get(n->sched, r->task, &view);
 	if (rc == DTSS_E_NOT_FOUND) {
 		node_lookup(n, r);
@@ -46,12 +45,10 @@ void node_op_explain(struct dtss_node *n, struct dtss_time now, struct node_requ
 		     const struct dtss_request *request)
 {
 	const struct explain_reader reader = { query_may_read, r->principal };
-	struct dtss_explanation explanation;
+	struct dtss_explanation explanation = { .size = sizeof explanation };
 	int rc;
 
 	r->task = request->u.task;
-	memset(&explanation, 0, sizeof explanation);
-	explanation.size = sizeof explanation;
 	rc = explain_for(n->sched, now, r->task, &reader, &explanation);
 	if (rc == DTSS_E_NOT_FOUND) {
 		node_lookup(n, r);

@@ -247,10 +247,8 @@ static void retention_ask(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_retention *t = n->ops->retention;
 	struct dtss_task_query query;
-	struct dtss_store_op op;
+	struct dtss_store_op op = { .type = DTSS_STORE_SUMS };
 
-	memset(&op, 0, sizeof op);
-	op.type = DTSS_STORE_SUMS;
 	if (t->at < t->rule_count) {
 		while (t->at < t->rule_count && !retention_query(n, now, &query))
 			t->at++;

@@ -31,11 +31,10 @@ static int node_submit_copy(struct node_request *r, const struct dtss_task_spec 
 static void node_submit_lookup(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			       const struct dtss_task_spec *specs, size_t count)
 {
-	struct dtss_problem problem;
+	struct dtss_problem problem = { 0 };
 	size_t i;
 	int rc = 0;
 
-	memset(&problem, 0, sizeof problem);
 	r->specs = keep_array(&r->keep, count, sizeof *r->specs);
 	r->spec_count = count;
 	r->retried = n->ops->retried_count;
@@ -152,7 +151,7 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 int dtss_node_submit(struct dtss_node *node, struct dtss_time now, const struct dtss_task_spec *spec,
 		     dtss_task_id *ret_id)
 {
-	struct dtss_request request;
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_SUBMIT };
 	struct node_request *r;
 	int result;
 
@@ -163,9 +162,6 @@ int dtss_node_submit(struct dtss_node *node, struct dtss_time now, const struct 
 	node_events_drop(node);
 	if (node->request_count >= DTSS_NODE_REQUESTS_MAX)
 		return DTSS_E_FULL;
-	memset(&request, 0, sizeof request);
-	request.size = sizeof request;
-	request.type = DTSS_REQUEST_SUBMIT;
 	request.u.submit.specs = spec;
 	request.u.submit.count = 1;
 	now = node_await_role(node, now);
