@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "node/worker/tune.h"
 #include "runtime/impl.h"
 
 /* The ends of attempts are stored in the background, so that the thread that worked can take its next one. */

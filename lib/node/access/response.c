@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "codec/spec.h"
 #include "node/access/access.h"
 
 /* Filters and redacts a successful response. Everything that it points to is a copy in the request's arena. */

@@ -3,7 +3,6 @@
 #include <string.h>
 #include "codec/request.h"
 #include "core/driver.h"
-#include "node/access/access.h"
 #include "node/cells/map.h"
 #include "node/cells/peer.h"
 

@@ -4,7 +4,6 @@
 #include <string.h>
 #include "codec/body/body.h"
 #include "core/driver.h"
-#include "node/access/access.h"
 #include "node/cells/map_change.h"
 #include "node/cells/place/place.h"
 

@@ -1,6 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
-#include "codec/wire.h"
 #include "node/client/linked.h"
 
 /* What happens at the other end, for dtss_node_event(): asked for from its first call on. */

@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "codec/array_labels.h"
-#include "node/ops/ops.h"
 #include "node/forecast/forecast.h"
 
 /* DTSS_REQUEST_WHAT_IF plays the tasks of a period three times: as recorded, on today's cluster, and with the changes. */

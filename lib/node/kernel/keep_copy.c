@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include "codec/spec.h"
 #include "base/check.h"
 #include "node/kernel/keep.h"

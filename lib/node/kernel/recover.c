@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include "core/driver.h"
 #include "node/kernel/node.h"
 

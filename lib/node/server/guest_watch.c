@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include "codec/wire.h"
 #include "node/ops/events/events.h"
 #include "node/server/guest.h"
 

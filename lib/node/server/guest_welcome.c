@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
-#include "codec/wire.h"
 #include "core/driver.h"
 #include "base/hash.h"
 #include "node/server/guest.h"

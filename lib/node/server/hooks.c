@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include "node/server/guest.h"
 
 /* What the kernel asks of the links that the node serves. */

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include "codec/parts.h"
 #include "core/driver.h"
 #include "node/trace/replay.h"

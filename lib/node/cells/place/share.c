@@ -2,7 +2,6 @@
 #include "node/cells/place/plan.h"
 
 #include <stdio.h>
-#include <string.h>
 #include "node/cells/merge/merge.h"
 
 /* Queue settings and key overrides. Each cell enforces them for its own tasks. */

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/hash.h"
-#include "codec/cut.h"
 
 /* Submits a batch whose units belong to several cells. Each cell accepts or rejects its share as a whole. */
 

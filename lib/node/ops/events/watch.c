@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include "node/ops/events/events.h"
 
 /* Events of the past, from the store: only what is durable is there, so the answer rests on nothing else. */

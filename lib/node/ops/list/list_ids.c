@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include "node/ops/ops.h"
-#include "node/ops/deps/array.h"
 
 /*
  * A list of the tasks that a query names by ID. The tasks in the engine are copied first. The others have then left it, so after

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include "codec/progress.h"
 #include "core/driver.h"
 #include "node/ops/ops.h"

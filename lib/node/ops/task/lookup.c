@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include "node/ops/deps/array.h"
 #include "node/ops/ops.h"
 
