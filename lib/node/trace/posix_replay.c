@@ -19,6 +19,14 @@ struct posix_replay {
 	size_t cap;
 };
 
+static struct dtss_replay_info posix_info(const struct posix_replay *p)
+{
+	struct dtss_replay_info info = { .size = sizeof info };
+
+	dtss_replay_info(p->replay, &info);
+	return info;
+}
+
 static int posix_failed(const struct posix_replay *p, int error)
 {
 	posix_say(p->message, p->cap, p->path, strerror(errno));
@@ -27,10 +35,9 @@ static int posix_failed(const struct posix_replay *p, int error)
 
 static int posix_differs(const struct posix_replay *p, int error, size_t at)
 {
-	struct dtss_replay_info info = { .size = sizeof info };
+	const struct dtss_replay_info info = posix_info(p);
 	char text[192];
 
-	dtss_replay_info(p->replay, &info);
 	if (info.segments == 0)
 		(void)snprintf(text, sizeof text, "not a trace file: %s", dtss_strerror(error));
 	else
@@ -45,10 +52,8 @@ static int posix_differs(const struct posix_replay *p, int error, size_t at)
 
 static int posix_reached(const struct posix_replay *p)
 {
-	struct dtss_replay_info info;
+	const struct dtss_replay_info info = posix_info(p);
 
-	info.size = sizeof info;
-	dtss_replay_info(p->replay, &info);
 	return info.seq >= p->until && info.verbs > 0;
 }
 
@@ -115,15 +120,6 @@ static int posix_head(const struct posix_replay *p, const uint8_t *data, size_t 
 	return rc < 0 ? posix_differs(p, rc, 0) : rc;
 }
 
-static uint64_t posix_begin(const struct posix_replay *p)
-{
-	struct dtss_replay_info info;
-
-	info.size = sizeof info;
-	dtss_replay_info(p->replay, &info);
-	return info.begin;
-}
-
 static int posix_compacted(const struct posix_replay *p, uint64_t oldest)
 {
 	char text[96];
@@ -161,7 +157,7 @@ static int posix_at(const struct posix_replay *p, int dir, const struct posix_se
 			return rc;
 		if (rc == 0)
 			continue;
-		oldest = posix_begin(p) + 1;
+		oldest = posix_info(p).begin + 1;
 		if (oldest > p->until)
 			continue;
 		rc = posix_segment(p, dir, s->at[i - 1].number, posix_bytes);

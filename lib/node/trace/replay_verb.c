@@ -200,12 +200,12 @@ static int replay_actions(struct dtss_replay *r, struct wire_in *in)
 }
 
 /* A call with a single argument names the engine's function. Any other call has a function that decodes its frame. */
-static const struct replay_call {
+static const struct replay_method {
 	int (*by_name)(struct dtss_sched *s, struct dtss_time now, const char *name);
 	int (*by_number)(struct dtss_sched *s, struct dtss_time now, uint64_t number);
 	int (*by_task)(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
 	int (*decode)(struct dtss_replay *r, struct wire_in *in);
-} replay_calls[TRACE_KINDS] = {
+} replay_methods[TRACE_KINDS] = {
 	[TRACE_DRAIN] = { .by_name = dtss_sched_drain },
 	[TRACE_CORDON] = { .by_name = dtss_sched_cordon },
 	[TRACE_UNCORDON] = { .by_name = dtss_sched_uncordon },
@@ -241,12 +241,12 @@ static const struct replay_call {
 
 int replay_verb(struct dtss_replay *r, uint32_t kind, struct wire_in *in, uint32_t flags)
 {
-	const struct replay_call *call;
+	const struct replay_method *call;
 
 	DTSS_ASSERT(kind < TRACE_KINDS);
 	if (kind == TRACE_SUBMIT)
 		return replay_submit(r, in, flags);
-	call = &replay_calls[kind];
+	call = &replay_methods[kind];
 	if (call->by_name != NULL) {
 		const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
 

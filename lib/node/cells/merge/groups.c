@@ -96,9 +96,6 @@ static int merge_recent_compare(const struct merge *m, struct merge_item a, stru
 
 static void merge_recent_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	static const struct dtss_problem too_far = {
-		"after", "at most the 1,000 newest groups of each cell; for older ones, select one cell", 0
-	};
 	struct merge *m = r->route;
 
 	if (merge_collect(n, r, 0) || merge_refuses(n, r))
@@ -107,7 +104,8 @@ static void merge_recent_done(struct dtss_node *n, struct dtss_time now, struct 
 		s->taken = m->positions.at[s->cell] < s->count ? (size_t)m->positions.at[s->cell] : s->count;
 	merge_pick(r, merge_recent_compare);
 	if (m->more && m->item_count == 0 && !r->keep.failed) {
-		node_answer_problem(n, r, DTSS_E_TOO_BIG, &too_far);
+		node_answer_error(n, r, DTSS_E_TOO_BIG, "after",
+				  "at most the 1,000 newest groups of each cell; for older ones, select one cell");
 		return;
 	}
 	for (const struct merge_source *s = m->sources; s < m->sources + m->source_count; s++)

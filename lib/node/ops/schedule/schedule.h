@@ -106,6 +106,8 @@ int node_schedules_run(struct dtss_node *n, struct dtss_time now);
 uint64_t node_schedules_next_ns(const struct dtss_node *n); /* mono */
 
 /* schedule_store.c */
+#define SCHEDULE_NAME_MAX (DTSS_VALUE_NAME_LEN_MAX + 1)
+void schedule_value_name(char name[SCHEDULE_NAME_MAX], const char *kind, const char *rest);
 int schedule_save(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one);
 /* Makes room for a task and the schedule_save() that follows it, which then cannot fail. DTSS_E_NOMEM. */
 int schedule_save_prepare(struct dtss_node *n, const struct node_schedule *one);

@@ -3,12 +3,6 @@
 #include "node/ops/ops.h"
 #include "node/kernel/older.h"
 
-#define VALUE_NAME(name, kind, rest)                                                                                   \
-	do {                                                                                                           \
-		memcpy(name, kind, sizeof kind - 1);                                                                   \
-		memcpy((name) + sizeof kind - 1, rest, strlen(rest) + 1);                                              \
-	} while (0)
-
 /* ---- verbs ---- */
 
 void schedule_answer(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at)
@@ -49,7 +43,7 @@ static int schedule_write(struct dtss_node *n, struct dtss_time now, const struc
 	char name[DTSS_VALUE_NAME_LEN_MAX + 1];
 	int rc = edit ? schedule_save_prepare(n, one) : schedule_save(n, now, one);
 
-	VALUE_NAME(name, "schedule/", one->plan.def.name);
+	schedule_value_name(name, "schedule/", one->plan.def.name);
 	if (rc == 0)
 		rc = node_engine_put(n, now, name, one->plan.bytes, one->plan.len);
 	return rc == 0 && edit ? schedule_save(n, now, one) : rc;
@@ -194,9 +188,9 @@ static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct no
 	char name[DTSS_VALUE_NAME_LEN_MAX + 1];
 	int rc;
 
-	VALUE_NAME(name, "schedule/", one->plan.def.name);
+	schedule_value_name(name, "schedule/", one->plan.def.name);
 	rc = node_engine_put(n, now, name, NULL, 0);
-	VALUE_NAME(name, "slots/", one->plan.def.name);
+	schedule_value_name(name, "slots/", one->plan.def.name);
 	if (rc == 0)
 		rc = node_engine_put(n, now, name, NULL, 0);
 	if (rc == 0) {

@@ -4,11 +4,9 @@
 #include "node/ops/ops.h"
 
 /* Schedules as values of the engine: how their progress is saved, and how a new leader loads them. */
-#define SCHEDULE_NAME_MAX (DTSS_VALUE_NAME_LEN_MAX + 1)
-
 static const char definition[] = "schedule/", progress[] = "slots/", zone_of[] = "zone/";
 
-static void value_name(char name[SCHEDULE_NAME_MAX], const char *kind, const char *rest)
+void schedule_value_name(char name[SCHEDULE_NAME_MAX], const char *kind, const char *rest)
 {
 	size_t len = strlen(kind);
 
@@ -21,7 +19,7 @@ int schedule_save_prepare(struct dtss_node *n, const struct node_schedule *one)
 {
 	char name[SCHEDULE_NAME_MAX];
 
-	value_name(name, progress, one->plan.def.name);
+	schedule_value_name(name, progress, one->plan.def.name);
 	return value_prepare(n->sched, name, SLOTS_BYTES_MAX, one->plan.len);
 }
 
@@ -29,7 +27,7 @@ int schedule_save_prepare_many(struct dtss_node *n, const struct node_schedule *
 {
 	char name[SCHEDULE_NAME_MAX];
 
-	value_name(name, progress, one->plan.def.name);
+	schedule_value_name(name, progress, one->plan.def.name);
 	return value_prepare_many(n->sched, name, SLOTS_BYTES_MAX, count, bytes);
 }
 
@@ -38,7 +36,7 @@ int schedule_save(struct dtss_node *n, struct dtss_time now, const struct node_s
 	char name[SCHEDULE_NAME_MAX];
 	uint8_t bytes[SLOTS_BYTES_MAX];
 
-	value_name(name, progress, one->plan.def.name);
+	schedule_value_name(name, progress, one->plan.def.name);
 	return node_engine_put(n, now, name, bytes, slots_encode(&one->slots, bytes, sizeof bytes));
 }
 
@@ -63,7 +61,7 @@ static int load_one(struct dtss_node *n, struct dtss_time now, const char *name,
 		return DTSS_E_NOMEM;
 	memset(one, 0, sizeof *one);
 	rc = plan_decode(&one->plan, data, len, &n->mem);
-	value_name(other, progress, name);
+	schedule_value_name(other, progress, name);
 	if (rc == 0)
 		rc = value_get(n->sched, other, &data, &len);
 	if (rc == 0)
