@@ -20,7 +20,7 @@
  */
 
 /* For a valid request: returns 1 and a copy of its task query, or 0 and zeros if it has none. */
-int request_query(const struct dtss_request *r, struct dtss_task_query *ret_query);
+int request_task_query(const struct dtss_request *r, struct dtss_task_query *ret_query);
 /* Length as for dtss_spec_encode(). The request must have passed request_check(). */
 size_t request_encode(const struct dtss_request *request, void *buf, size_t cap);
 /* The same for a request to another cell. The request must have passed request_check_forwarded(). */

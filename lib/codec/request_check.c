@@ -4,7 +4,7 @@
 
 /* Rejects a request that has no encoding, in the same words as a node would. */
 
-int request_query(const struct dtss_request *r, struct dtss_task_query *ret_query)
+int request_task_query(const struct dtss_request *r, struct dtss_task_query *ret_query)
 {
 	const struct dtss_task_query *theirs = r->type == DTSS_REQUEST_FIND ? r->u.find : NULL;
 	struct dtss_many many;
@@ -32,7 +32,7 @@ static int request_check_all(const struct dtss_request *request, int forwarded, 
 	if (r.once != NULL && size_import(&once, sizeof once, r.once) < 0)
 		return problem_say(ret_problem, DTSS_E_INVALID, "once", BODY_KNOWN_SIZE, 0);
 	rc = request_encoding(r.type)->check(&r, ret_problem);
-	if (rc == DTSS_OK && !forwarded && request_query(&r, &query) &&
+	if (rc == DTSS_OK && !forwarded && request_task_query(&r, &query) &&
 	    (query.search != NULL || query.key != NULL || query.depends_on.v != 0 || query.id_count != 0))
 		return problem_say(ret_problem, DTSS_E_INVALID, "query",
 				   "no search, key, depends_on or ids over a link; use the HTTP API", 0);

@@ -19,7 +19,7 @@ static void request_put_once(struct wire_out *out, const struct dtss_once *once)
 static void request_put_news(struct wire_out *out, const struct dtss_request *r, const struct request_origin *origin)
 {
 	struct dtss_task_query query;
-	const int has_query = request_query(r, &query);
+	const int has_query = request_task_query(r, &query);
 
 	wire_put_news(out, WIRE_NEWS_KIND | (query.owner != NULL ? REQUEST_NEWS_OWNER : 0) |
 				   (request_has_cells(r) ? REQUEST_NEWS_CELLS : 0) |

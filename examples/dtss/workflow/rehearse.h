@@ -103,7 +103,7 @@ void process_end_session(const struct stage *s, const struct process *p);
 
 /* stage_steps.c */
 int steps_serve(struct process *p);
-void steps_look(struct stage *s, struct process *p);
+void stage_steps_look(struct stage *s, struct process *p);
 int steps_running(const struct process *p); /* 1: the command of a step runs */
 void steps_close(struct process *p);
 

@@ -252,7 +252,7 @@ static void reap(struct stage *s)
 		struct process *p = *at;
 		int status;
 
-		steps_look(s, p);
+		stage_steps_look(s, p);
 		if (stage_now() >= kill_ns(s, p))
 			stage_kill(s, p);
 		if (waitpid(p->pid, &status, WNOHANG) != p->pid) {

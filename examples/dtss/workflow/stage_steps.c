@@ -143,7 +143,7 @@ static void hear(struct stage *s, struct process *p, struct client *c, const cha
 	}
 }
 
-void steps_look(struct stage *s, struct process *p)
+void stage_steps_look(struct stage *s, struct process *p)
 {
 	char message[2 + DTSS_STEP_VALUE_LEN_MAX];
 	size_t i;
