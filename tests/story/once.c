@@ -91,6 +91,17 @@ START_TEST(a_scheduler_of_the_first_release_is_asked_once)
 }
 END_TEST
 
+START_TEST(a_bulk_command_reports_that_it_may_have_acted)
+{
+	cli(&c, &run, "submit", "true", NULL);
+	proxy_cut_after(&p, "dry_run=no");
+	cli(&c, &run, "--url", p.url, "cancel", "--all", "--yes", NULL);
+	ck_assert_int_eq(run.status, 1);
+	ck_assert_msg(strstr(run.err, "some tasks may have been changed anyway") != NULL, "%s", run.err);
+	expect_state(1, "cancelled");
+}
+END_TEST
+
 /* ---- the header itself ---- */
 
 static struct dtssd_run server;
@@ -204,6 +215,7 @@ Suite *suite_story_once(void)
 	tcase_add_checked_fixture(t, open_all, close_all);
 	tcase_add_test(t, each_verb_is_done_once);
 	tcase_add_test(t, a_scheduler_of_the_first_release_is_asked_once);
+	tcase_add_test(t, a_bulk_command_reports_that_it_may_have_acted);
 	suite_add_tcase(s, t);
 	t = tcase_create("header");
 	tcase_set_timeout(t, 120);

@@ -67,6 +67,8 @@ static int ask_pass(const struct cli *cli, struct many *m, int dry_run)
 		snprintf(next, sizeof next, "%s", task_text(call.json, "next"));
 	} while (next[0]);
 	live_show("");
+	if (rc != 0 && !dry_run && again_is_unknown(&call))
+		say("some tasks may have been changed anyway; check before you repeat the command");
 	call_fini(&call);
 	return rc;
 }
