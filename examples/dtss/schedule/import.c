@@ -309,7 +309,7 @@ static int read_lines(struct import *im, int system)
 		return -1;
 	}
 	/* A failed generator must not remove every schedule. Without --source, older releases allow empty input. */
-	if (len == 0 && im->cli->prune && im->cli->source) {
+	if (strspn(text, " \t\r\n") == len && im->cli->prune && im->cli->source) {
 		say("the crontab %s is empty, so nothing was removed; to remove all its schedules, import a file that "
 		    "contains only a comment",
 		    im->cli->source);

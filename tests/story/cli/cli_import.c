@@ -249,6 +249,8 @@ START_TEST(crontabs_from_standard_input_can_have_names)
 	cli_shell(&c, &run, "false | dtss schedule import --tz UTC --prune --source two -");
 	ck_assert_int_eq(run.status, 1);
 	assert_has(run.err, "the crontab two is empty, so nothing was removed");
+	cli_shell(&c, &run, "echo | dtss schedule import --tz UTC --prune --source two -");
+	assert_has(run.err, "the crontab two is empty, so nothing was removed");
 	cli_shell(&c, &run, "echo '# none' | dtss schedule import --tz UTC --prune --source two -");
 	ck_assert_int_eq(cli_count(run.out, "removed"), 1);
 	assert_has(run.out, "removed\treport");
