@@ -4,8 +4,11 @@
 const struct request_encoding *request_encoding(uint32_t type)
 {
 #define ENCODING(body, check, response)                                                                                \
-	request_check_##check, request_put_##body, request_get_##body, answer_put_##response, answer_get_##response
-#define X(name, flags, encoding, access, audit, route, handler) [DTSS_REQUEST_##name] = { encoding },
+	{                                                                                                              \
+		request_check_##check, request_put_##body, request_get_##body, answer_put_##response,                  \
+			answer_get_##response                                                                          \
+	}
+#define X(name, flags, encoding, access, audit, route, handler) [DTSS_REQUEST_##name] = encoding,
 	static const struct request_encoding encodings[] = { REQUEST_TYPES(X) };
 #undef X
 #undef ENCODING

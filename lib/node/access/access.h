@@ -29,6 +29,10 @@ int node_access_enter(struct dtss_node *n, struct node_request *r, const struct 
 void node_access_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_request *request);
 
+/* --- request_copy.c --- */
+/* Returns a deep copy in r's arena. NULL: the request is invalid or there is no memory, and r was answered. */
+struct dtss_request *node_keep_request(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
+
 /* --- specs.c --- */
 /* Checks the queue and the user of a task that runs with the rights of p. */
 int node_access_runs(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,

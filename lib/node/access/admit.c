@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "codec/body/body.h"
 #include "node/access/access.h"
 
 /*
@@ -77,16 +78,33 @@ static int admit_readable(struct dtss_node *n, struct node_request *r, const str
 	       (node_access_runs(n, r, r->principal, task->spec, 0) || node_access_joins(n, r, task->spec, 0));
 }
 
+/* Copies what r->admission still borrows from the caller. Returns 1 if it has answered the request. */
+static int admit_keep(struct dtss_node *n, struct node_request *r, const struct node_admission *a)
+{
+	request_writer *const body = request_encoding(a->request.type)->put;
+	const struct dtss_request *copy = &a->request;
+
+	if (body == request_put_specs) { /* The specifications are shallow copies in the arena already. */
+		for (size_t i = 0; i < a->request.u.submit.count; i++) {
+			const struct dtss_task_spec shallow = a->request.u.submit.specs[i];
+
+			keep_spec(&r->keep, (struct dtss_task_spec *)&a->request.u.submit.specs[i], &shallow);
+		}
+	} else if (body != request_put_task && body != request_put_log_read && body != request_put_wait_check) {
+		copy = node_keep_request(n, r, &a->request); /* Any other body may have pointers. */
+	}
+	if (copy != NULL)
+		r->admission->request.u = copy->u;
+	return copy == NULL;
+}
+
 /* The store has a task's last state once it has everything that the engine has done. */
 static void admit_look_up(struct dtss_node *n, struct node_request *r, const struct node_admission *a, dtss_task_id id)
 {
 	if (!a->is_kept && (r->admission = keep_bytes(&r->keep, a, sizeof *a)) != NULL) {
 		r->admission->is_kept = 1;
-		for (size_t i = 0; a->request.type == DTSS_REQUEST_SUBMIT && i < a->request.u.submit.count; i++) {
-			const struct dtss_task_spec shallow = a->request.u.submit.specs[i];
-
-			keep_spec(&r->keep, (struct dtss_task_spec *)&a->request.u.submit.specs[i], &shallow);
-		}
+		if (admit_keep(n, r, a))
+			return;
 	}
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);

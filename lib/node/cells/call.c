@@ -421,33 +421,3 @@ void cell_fan_out(struct dtss_node *n, struct dtss_time now, struct node_request
 	}
 	cell_when_all(whole, done);
 }
-
-/* ---- a copy of a request ---- */
-
-static void *call_keep_alloc(void *ctx, size_t size)
-{
-	return keep_take(ctx, size);
-}
-
-static void call_keep_release(void *ctx, void *memory, size_t size)
-{
-	(void)ctx;
-	(void)memory;
-	(void)size;
-}
-
-struct dtss_request *cell_keep_request(struct dtss_node *n, struct node_request *whole,
-				       const struct dtss_request *request)
-{
-	const struct dtss_mem mem = { .alloc = call_keep_alloc, .release = call_keep_release, .ctx = &whole->keep };
-	const struct request_origin origin = { .hops = 1 };
-	struct dtss_request *copy = NULL;
-	int rc;
-
-	if (call_encode(n, whole, request, &origin))
-		return NULL;
-	rc = request_decode(whole->frame, whole->frame_len, &mem, &copy);
-	if (rc < 0)
-		node_answer(n, whole, rc == DTSS_E_VERSION ? DTSS_E_INVALID : rc, 0);
-	return copy;
-}

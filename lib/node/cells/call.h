@@ -95,9 +95,5 @@ int cell_is_missing(const struct node_request *part);
 struct cell_result *cell_result(struct node_request *whole);
 /* Sets the missing cells of the whole's response. */
 void cell_result_missing(struct node_request *whole, const struct cell_set *missing);
-/* Returns a deep copy of the request in the whole's arena. NULL: it is invalid or there is no memory, and the whole was
- * answered. */
-struct dtss_request *cell_keep_request(struct dtss_node *n, struct node_request *whole,
-				       const struct dtss_request *request);
 
 #endif

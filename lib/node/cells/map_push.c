@@ -261,7 +261,7 @@ int cell_route_token(struct dtss_node *n, struct dtss_time now, struct node_requ
 	c->waiting = request;
 	if (map_check_store(n, now) < 0 || !n->map->is_recovering) {
 		token_start(n, now, r);
-	} else if ((kept = cell_keep_request(n, r, request)) != NULL) {
+	} else if ((kept = node_keep_request(n, r, request)) != NULL) {
 		kept->once = r->once;
 		c->waiting = kept;
 		map_push(n, now, r, token_start);

@@ -81,9 +81,15 @@ static int route_local(struct dtss_node *n, struct dtss_time now, struct node_re
 static int route_type(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		      const struct dtss_request *request)
 {
-#define ROUTE(router) router, 0
-#define MERGE(router) router, 1
-#define X(name, flags, encoding, access, audit, route, handler) [DTSS_REQUEST_##name] = { route },
+#define ROUTE(router)                                                                                                  \
+	{                                                                                                              \
+		router, 0                                                                                              \
+	}
+#define MERGE(router)                                                                                                  \
+	{                                                                                                              \
+		router, 1                                                                                              \
+	}
+#define X(name, flags, encoding, access, audit, route, handler) [DTSS_REQUEST_##name] = route,
 	static const struct {
 		node_filter *router;
 		int merges;

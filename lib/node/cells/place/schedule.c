@@ -173,7 +173,7 @@ static int place_put_keep(struct dtss_node *n, struct node_request *r, struct pl
 
 	put->def.task = put->plan.specs;
 	known.schedule = &put->def;
-	put->request = cell_keep_request(n, r, &request);
+	put->request = node_keep_request(n, r, &request);
 	if (put->request == NULL)
 		return 0;
 	put->def = *put->request->u.schedule->schedule;
