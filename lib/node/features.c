@@ -125,7 +125,7 @@ static int features_check(struct dtss_node *n)
 #endif
 #ifdef DTSS_OMIT_ACCESS
 	if (n->sched != NULL && value_get(n->sched, RECORD_VALUE_TOKENS, &data, &len) == 0)
-		n->problem = "the store has access tokens, but this library was built with DTSS_OMIT_ACCESS";
+		n->problem = "the store requires access tokens, but this library was built with DTSS_OMIT_ACCESS";
 #endif
 #ifdef DTSS_OMIT_TRACE
 	if (n->cfg.trace != NULL)

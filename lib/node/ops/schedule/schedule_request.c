@@ -147,7 +147,8 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 
 	if (rc == 0 && schedule_zone(n, now, def.zone, &zone) != 0) {
 		problem.field = "zone";
-		problem.expected = "a time zone that is installed on the scheduler's host";
+		problem.expected = n->cfg.zone != NULL ? "a time zone that is installed on the scheduler's host" :
+							 "UTC, because struct dtss_node_config has no zone callback";
 		rc = DTSS_E_INVALID;
 	}
 	if (rc != 0) {
