@@ -7,13 +7,13 @@
 #include <string.h>
 #include <sys/random.h>
 #include "common/files.h"
+#include "common/text.h"
 
 #define SIGNATURE_BYTES 32
 
 #ifdef WITH_GNUTLS
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
-#include "common/text.h"
 
 int token_secret_supported(void)
 {
