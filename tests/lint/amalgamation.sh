@@ -12,12 +12,12 @@ try() { # COMPILER DEFINE: what it is with the define, and, but for what only an
 		[ -z "${CI:-}" ] || code=1
 		return
 	}
-	"$@" -std=c99 -pedantic -O2 -Wall -Wextra -Werror -c "$build/dtss.c" -o "$tmp/one.o" || { code=1; return; }
+	"$@" -std=c99 -pedantic -Wall -Wextra -Werror -c "$build/dtss.c" -o "$tmp/one.o" || { code=1; return; }
 	nm -g --defined-only "$tmp/one.o" | awk 'NF == 3 && $3 !~ /^[.]?dtss_/ { print "amalgamation: it defines " $3 }' | grep . && code=1
 	"$1" -std=c99 -pedantic -Wall -Wextra -Werror -fsyntax-only "$build/dtss.c" || code=1
 }
 
-try gcc -DDTSS_FULL
+try gcc -DDTSS_FULL -O2 # Optimization finds more warnings, but takes a minute, so one compiler does it.
 try clang-14 -DDTSS_FULL
 try x86_64-w64-mingw32-gcc
 exit $code
