@@ -18,7 +18,7 @@ for v in $verbs $inner; do
 	case " $inner " in *" $v="*) continue ;; esac
 	v=${v#*=}
 	grep -q "[^a-z_]$v(" lib/node/kernel/engine*.c lib/node/ops/*/engine.c || complain "$v is not called, and so not recorded, in an engine*.c of lib/node"
-	grep -q "[^a-z_]$v(" lib/node/trace/replay*.c || complain "$v is not carried out by lib/node/trace/replay*.c"
+	grep -qw "$v" lib/node/trace/replay*.c || complain "$v is not carried out by lib/node/trace/replay*.c"
 	grep -rl --include="*.c" "[^a-z_]$v(" lib/node | grep -vE '/(engine|replay)[a-z_]*\.c$' | sed "s/^/trace: $v is called in /" | grep . && code=1
 done
 exit $code

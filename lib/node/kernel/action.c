@@ -52,7 +52,7 @@ int node_actions(struct dtss_node *n, struct dtss_time now)
 		memset(&action, 0, sizeof action);
 		action.size = sizeof action;
 		calls++;
-		if (dtss_sched_next_action(n->sched, &action) != 1)
+		if (node_engine_next_action(n, &action) != 1)
 			break;
 		if (action.type == DTSS_ACTION_SEND) {
 			node_action_send(n, &action);

@@ -218,6 +218,11 @@ void node_engine_stored(struct dtss_node *n, struct dtss_time now, uint64_t seq)
 	engine_word(n, TRACE_STORED, now, 0, seq);
 }
 
+int node_engine_next_action(struct dtss_node *n, struct dtss_action *ret_action)
+{
+	return dtss_sched_next_action(n->sched, ret_action); /* The next function records it. */
+}
+
 /* The calls of one round are one frame. */
 void node_engine_actions_taken(struct dtss_node *n, uint32_t calls)
 {

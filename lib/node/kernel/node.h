@@ -225,7 +225,8 @@ int node_engine_tick(struct dtss_node *n, struct dtss_time now);
 int node_engine_batch(struct dtss_node *n, struct dtss_time now, struct dtss_batch *ret_batch);
 void node_engine_stored(struct dtss_node *n, struct dtss_time now, uint64_t seq);
 int node_engine_close(struct dtss_node *n, struct dtss_time now, const char *group);
-void node_engine_actions_taken(struct dtss_node *n, uint32_t calls); /* of dtss_sched_next_action() */
+int node_engine_next_action(struct dtss_node *n, struct dtss_action *ret_action);
+void node_engine_actions_taken(struct dtss_node *n, uint32_t calls); /* after a series of those calls */
 
 /* A recorded call is one frame: node_trace_call(), then its arguments, then node_trace_done(). See struct trace_hooks. */
 static inline int node_trace_call(struct dtss_node *n, struct wire_out *out, uint32_t kind, uint32_t flags,
