@@ -206,6 +206,11 @@ START_TEST(cpp_scenarios_have_their_results)
 
 	if (!begin(0))
 		return;
+	/* The AddressSanitizer of GCC 12 does not lock its allocator around fork(), so a child can hang. */
+	if (strcmp(cpp_checks[_i].name, "forking") == 0 && getenv("ASAN_OPTIONS") != NULL) {
+		printf("skipped: the C++ scenario that forks is not safe under AddressSanitizer\n");
+		return;
+	}
 	snprintf(command, sizeof command, "timeout 60 $P jobs.db check %s || echo status $?", cpp_checks[_i].name);
 	outside_ok(command, cpp_checks[_i].output);
 }
