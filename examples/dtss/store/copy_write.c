@@ -29,8 +29,10 @@ struct copy_writer {
 
 static int append(struct array *a, const void *item, size_t size)
 {
-	if (grow_array(&a->items, &a->cap, a->count + 1, size) != 0)
-		return out_of_memory();
+	if (grow_array(&a->items, &a->cap, a->count + 1, size) != 0) {
+		(void)out_of_memory();
+		return -1;
+	}
 	memcpy((char *)a->items + a->count++ * size, item, size);
 	return 0;
 }

@@ -8,6 +8,7 @@ const struct request_encoding *request_encoding(uint32_t type)
 		request_check_##check, request_put_##body, request_get_##body, answer_put_##response,                  \
 			answer_get_##response                                                                          \
 	}
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): The column expands to a braced initializer. */
 #define X(name, flags, encoding, access, audit, route, handler) [DTSS_REQUEST_##name] = encoding,
 	static const struct request_encoding encodings[] = { REQUEST_TYPES(X) };
 #undef X

@@ -204,7 +204,7 @@ void answer_put_tasks(struct wire_out *out, const struct dtss_answer *a)
 void answer_get_tasks(struct pass *p, struct dtss_answer *a)
 {
 	size_t count = pass_count(p, DTSS_LIST_MAX, ANSWER_TASK_BYTES), i;
-	const struct dtss_task_view **tasks = pass_array(p, count, sizeof *tasks);
+	const struct dtss_task_view **tasks = pass_array(p, count, sizeof(const struct dtss_task_view *));
 	struct dtss_task_view *views = pass_array(p, count, sizeof *views), first;
 
 	for (i = 0; i < count && !p->in.failed; i++) {

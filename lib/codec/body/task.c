@@ -67,7 +67,7 @@ void answer_get_ids(struct pass *p, struct dtss_answer *a)
 	dtss_task_id *ids = pass_array(p, count, sizeof *ids);
 	const uint8_t *bytes = wire_take(&p->in, count * 8);
 
-	for (i = 0; ids != NULL && i < count; i++)
+	for (i = 0; ids != NULL && bytes != NULL && i < count; i++)
 		ids[i].v = wire_next64(&bytes);
 	a->u.submit.ids = ids;
 	a->u.submit.known = wire_get_bytes(&p->in, count);

@@ -27,6 +27,7 @@ struct audit_action {
 };
 
 #define NO_AUDIT AUDIT(NULL, LOAD, NOTHING)
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): The column expands to a braced initializer. */
 #define X(name, flags, encoding, access, audit, route, handler) [DTSS_REQUEST_##name] = audit,
 #define AUDIT(action, log, subject)                                                                                    \
 	{                                                                                                              \

@@ -89,6 +89,7 @@ static int route_type(struct dtss_node *n, struct dtss_time now, struct node_req
 	{                                                                                                              \
 		router, 1                                                                                              \
 	}
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): The column expands to a braced initializer. */
 #define X(name, flags, encoding, access, audit, route, handler) [DTSS_REQUEST_##name] = route,
 	static const struct {
 		node_filter *router;
@@ -98,6 +99,7 @@ static int route_type(struct dtss_node *n, struct dtss_time now, struct node_req
 #undef MERGE
 #undef ROUTE
 
+	DTSS_ASSERT(routes[request->type].router != NULL);
 	return !(routes[request->type].merges && route_is_worker(r)) &&
 	       routes[request->type].router(n, now, r, request);
 }
