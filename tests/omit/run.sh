@@ -3,7 +3,7 @@
 # run.sh: runs program.c on the smallest library and on the amalgamation without cells, and compiles the amalgamation
 # without each optional part.
 set -eu
-build=$(realpath "$BUILD")
+build=$(realpath "${BUILD:-build}")
 source=$(pwd)
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
 cd "$tmp"
