@@ -109,7 +109,8 @@ start() {
 
 stop() {
 	if [ -s pgbouncer.pid ]; then
-		as_owner kill -KILL "$(cat pgbouncer.pid)"
+		# shellcheck disable=SC2016 # The shell's own kill is used, because a minimal system has no such program.
+		as_owner sh -c 'kill -KILL "$1"' sh "$(cat pgbouncer.pid)"
 		rm pgbouncer.pid
 	fi
 	! running || pg_ctl -m "$1" stop
