@@ -90,13 +90,13 @@ void node_request_run(struct dtss_node *n, struct dtss_time now, struct node_req
 void node_request_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			 const struct dtss_store_done *done)
 {
-	const char *actor = r->actor; /* a request that has one stays until its answer was handed out */
+	const char *actor = r->actor; /* valid until the answer is delivered */
 	uint64_t before = n->sched != NULL ? snapshot_seq(n->sched) : 0;
 	const int refusal = node_refusal(n, r->answer.type);
 
 	DTSS_ASSERT(r->queue == NULL);
 	if (node_actor_reserve(n, actor) != 0)
-		actor = NULL; /* it was begun: better without his name than not at all */
+		actor = NULL; /* Out of memory: the request is already accepted, so run it without the actor. */
 	if (refusal != 0)
 		node_answer(n, r, refusal, 0);
 	else

@@ -106,7 +106,7 @@ void node_ask_task(struct dtss_node *n, struct node_request *r, uint64_t task, n
 int node_found_task(struct dtss_node *n, uint64_t task, const struct dtss_store_done *done, struct node_found *ret);
 
 /* task/retention.c: finished tasks that are old, or too many */
-void node_retention(struct dtss_node *n, struct dtss_time now); /* a slice, when it is time */
+void node_retention(struct dtss_node *n, struct dtss_time now); /* starts the next batch if one is due */
 void node_retention_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done);
 int node_retention_asked(const struct dtss_node *n, uint64_t serial); /* 1: that completion is for it; 0: any */
 uint64_t node_retention_next_ns(const struct dtss_node *n);
