@@ -27,7 +27,7 @@ struct node_actors {
 	uint64_t before; /* the last event before the current step of a request; set by node_actor_reserve() */
 };
 
-int node_actor_reserve(struct dtss_node *n, const char *actor);               /* before he acts. DTSS_E_NOMEM */
+int node_actor_reserve(struct dtss_node *n, const char *actor);               /* call first; DTSS_E_NOMEM */
 void node_actor_did(struct dtss_node *n, const char *actor, uint64_t before); /* all events after that one */
 void node_actors_name(struct dtss_node *n, struct dtss_batch *batch);         /* before it goes to the store */
 void node_actors_forget(struct dtss_node *n);

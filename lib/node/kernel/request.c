@@ -45,7 +45,7 @@ int node_refusal(const struct dtss_node *n, uint32_t type)
 	return n->quiet && request_is(type, REQUEST_WRITES) ? DTSS_E_NOSPC : 0;
 }
 
-/* What it brings stands for itself: so many answers it gets. 0: it is refused anyway. */
+/* The number of results that a request gets: one per submitted task, or 0 if the batch is too large. */
 static size_t request_parts(const struct dtss_request *request)
 {
 	if (request->type != DTSS_REQUEST_SUBMIT)
@@ -96,7 +96,7 @@ void node_request_resume(struct dtss_node *n, struct dtss_time now, struct node_
 
 	DTSS_ASSERT(r->queue == NULL);
 	if (node_actor_reserve(n, actor) != 0)
-		actor = NULL; /* Out of memory: the request is already accepted, so run it without the actor. */
+		actor = NULL; /* Out of memory, but already accepted: run it without the actor. */
 	if (refusal != 0)
 		node_answer(n, r, refusal, 0);
 	else
@@ -104,7 +104,7 @@ void node_request_resume(struct dtss_node *n, struct dtss_time now, struct node_
 	node_actor_did(n, actor, before);
 }
 
-/* With the name of who asks beside the events that it makes, now or later. */
+/* Starts a request and records its actor on the events that it causes, now or later. */
 static void request_act(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_request *request)
 {
