@@ -3,50 +3,57 @@
 #define DTSS_H
 
 /*
- * libdtss: a task scheduler in a library. Pure C99; the core does no I/O, asks no clock and starts no thread.
+ * libdtss: a task scheduler in a library. This header includes all three levels of the API; most programs need only the first.
  *
- * Conventions, said once:
+ * These conventions apply to the node and the engine. The application API states its own, in <dtss/app.h>.
  *
- * NAMES      dtss_<noun>_<verb>. Structs have no typedef, ids are distinct types. Units and bounds stand last: lease_ms.
- * ERRORS     0 or a positive count is success, a negative int is one of DTSS_E_*. ret_ parameters come last and are not
- *            touched on failure. Programmer errors (a NULL handle, a verb inside a vtable function) are asserted.
- * OWNERSHIP  Inputs are borrowed for the call. Outputs stay valid until the next call on the same handle.
- * MEMORY     comes from a struct dtss_mem per object (NULL: libc). A failed allocation is DTSS_E_NOMEM and changes nothing.
- * THREADS    One thread at a time per handle; any number of handles in any number of threads. There are no globals.
- * TIME       goes in as struct dtss_time; durations are ms, instants are ns; DTSS_NEVER is a deadline that does not exist.
- * GROWTH     Set a struct's size field to its sizeof. A smaller input is zero-extended, a larger one must have a zero tail,
- *            and zero is the default. Some outputs ignore size, and therefore never grow; dtss(7) lists them.
- * LIMITS     are all in dtss/limits.h.
- * FFI        Only functions, structs, named unions and integer constants; no inline functions, no bit-fields.
+ * Names      Functions are named dtss_<noun>_<verb>. Structs have no typedef. A unit or a bound comes last, as in lease_ms.
+ * Errors     A function returns 0 or a positive count on success, and a negative DTSS_E_* code on failure. Its ret_
+ *            parameters come last and are unchanged on failure. A programming error, such as a NULL handle, aborts.
+ * Ownership  Inputs are borrowed for the call. Outputs are valid until the next call on the same handle.
+ * Memory     Each object has a struct dtss_mem; NULL selects libc. A failed allocation is DTSS_E_NOMEM and changes nothing.
+ * Threads    Only one thread at a time may use a handle. Different handles are independent.
+ * Time       The caller passes a struct dtss_time. Durations are in ms and instants in ns. DTSS_NEVER means no deadline.
+ * Growth     Set a struct's size field to its sizeof. A smaller input is zero-extended, a larger one must end in zeros,
+ *            and zero selects a field's default. Some outputs ignore size, and therefore never grow; dtss(7) lists them.
+ * Limits     They are in <dtss/limits.h>.
+ * FFI        The API has only functions, structs, named unions and integer constants; no inline functions or bit-fields.
  */
-#include <dtss/version.h>
+
+/* Level 1, the application: handlers, worker threads and a location. It needs libdtss-app. */
+#include <dtss/app.h>
+
+/* Level 2, the node: a scheduler with a store and a transport. You provide the loop, the clock and any locking. */
+#include <dtss/node.h>
+#include <dtss/access.h>
+#include <dtss/audit.h>
+#include <dtss/cell.h>
+#include <dtss/cell_map.h>
+#include <dtss/forecast.h>
+#include <dtss/link.h>
+#include <dtss/raft.h>
+#include <dtss/schedule.h>
+#include <dtss/sim.h>
+#include <dtss/store.h>
+#include <dtss/tls.h>
+#include <dtss/token.h>
+#include <dtss/trace.h>
+#include <dtss/transport.h>
+
+/* Level 3, the engine: the scheduling logic and its data. It is pure C99, without I/O, a clock or threads. */
+#include <dtss/sched.h>
+#include <dtss/agent.h>
+#include <dtss/cron.h>
 #include <dtss/error.h>
 #include <dtss/limits.h>
 #include <dtss/mem.h>
-#include <dtss/time.h>
-#include <dtss/cron.h>
-#include <dtss/policy.h>
-#include <dtss/task.h>
-#include <dtss/worker.h>
 #include <dtss/message.h>
+#include <dtss/policy.h>
 #include <dtss/record.h>
-#include <dtss/store.h>
-#include <dtss/transport.h>
-#include <dtss/sched.h>
-#include <dtss/schedule.h>
 #include <dtss/share.h>
-#include <dtss/trace.h>
-#include <dtss/agent.h>
-#include <dtss/access.h>
-#include <dtss/audit.h>
-#include <dtss/token.h>
-#include <dtss/cell_map.h>
-#include <dtss/link.h>
-#include <dtss/cell.h>
-#include <dtss/tls.h>
-#include <dtss/raft.h>
-#include <dtss/forecast.h>
-#include <dtss/node.h>
-#include <dtss/sim.h>
+#include <dtss/task.h>
+#include <dtss/time.h>
+#include <dtss/version.h>
+#include <dtss/worker.h>
 
 #endif

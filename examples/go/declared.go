@@ -36,6 +36,7 @@ var (
 	ErrReplaced    = known(-28, "the store was removed, replaced or restored from a backup; open it again")
 	ErrDenied      = known(-29, "permission denied")
 	ErrCell        = known(-30, "the store belongs to another cell")
+	ErrFailed      = known(-31, "the task did not succeed")
 )
 
 // The task states; see the man page dtss_task_states(7).

@@ -209,7 +209,7 @@ static int hub_open_node(struct hub *h, const struct hub_config *cfg, char *mess
 	if (rc < 0)
 		h->node = NULL;
 	else
-		node_local_delay_starts(h->node, HUB_BRIEF_MS);
+		dtss_private_delay_starts(h->node, HUB_BRIEF_MS);
 	if (rc < 0 && message != NULL && message[0] == '\0')
 		snprintf(message, HUB_MESSAGE_MAX, "%s", dtss_strerror(rc));
 	return rc;
@@ -275,7 +275,7 @@ int hub_link_problem(struct hub *h, char *message)
 {
 	if (hub_enter(h) < 0)
 		return DTSS_E_CLOSED;
-	snprintf(message, HUB_MESSAGE_MAX, "%s", node_link_problem(h->node));
+	snprintf(message, HUB_MESSAGE_MAX, "%s", dtss_private_link_problem(h->node));
 	pthread_mutex_unlock(&h->lock);
 	return 0;
 }

@@ -62,7 +62,7 @@ void hub_turn_events(struct hub *h)
 	if (h->waiting > 0)
 		h->idle_turns = 0;
 	else if (h->idle_turns < HUB_UNWATCH_TURNS && ++h->idle_turns == HUB_UNWATCH_TURNS)
-		node_link_unwatch(h->node);
+		dtss_private_unwatch(h->node);
 	while (h->waiting > 0 && dtss_node_event(h->node, &event) == 1)
 		if (event.type == DTSS_EVENT_TASK && dtss_task_state_terminal(event.to))
 			waiter_hear(h, event.task);

@@ -178,7 +178,7 @@ int hub_stopping(struct hub *h, uint64_t fence)
 	if (hub_enter(h) < 0)
 		return DTSS_E_CLOSED;
 	rc = dtss_node_stopping(h->node, fence);
-	if (rc == 1 && node_local_timed_out(h->node, fence))
+	if (rc == 1 && dtss_private_timed_out(h->node, fence))
 		rc = 2;
 	pthread_mutex_unlock(&h->lock);
 	return rc;
@@ -190,7 +190,7 @@ int hub_grace_ms(struct hub *h)
 
 	if (hub_enter(h) < 0)
 		return DTSS_E_CLOSED;
-	grace_ms = node_local_grace_ms(h->node);
+	grace_ms = dtss_private_grace_ms(h->node);
 	pthread_mutex_unlock(&h->lock);
 	return grace_ms < INT32_MAX ? (int)grace_ms : INT32_MAX;
 }
@@ -232,7 +232,7 @@ static int work_retag(struct hub *h, const char *const *tags, size_t own_count)
 	text = (char *)(copy + count + 2);
 	for (i = 0; i < count; i++)
 		copy[i] = work_append(&text, work_tag(h, tags, i));
-	node_local_retag(h->node, dtss_now(), copy, count);
+	dtss_private_retag(h->node, dtss_now(), copy, count);
 	free((void *)h->tags);
 	h->tags = copy;
 	return 0;
@@ -251,7 +251,7 @@ int hub_admit(struct hub *h)
 		return DTSS_E_CLOSED;
 	rc = h->works ? DTSS_E_STATE : hub_resize(h, dtss_now());
 	if (rc == 0)
-		rc = node_local_admit(h->node, dtss_now());
+		rc = dtss_private_admit(h->node, dtss_now());
 	hub_turn(h);
 	pthread_mutex_unlock(&h->lock);
 	return rc;

@@ -3,7 +3,7 @@
 #include "agent/tune.h"
 #include "node/worker/local.h"
 
-void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count)
+void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count)
 {
 	tags[count] = DTSS_TAG_RELEASE_2;
 	tags[count + 1] = DTSS_TAG_RELEASE_3;
@@ -14,19 +14,19 @@ void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **ta
 		agent_retag(n->agent, now, tags, count + (count + 2 <= DTSS_WORKER_TAGS_MAX ? 2 : 1));
 }
 
-void node_local_delay_starts(struct dtss_node *n, uint32_t ms)
+void dtss_private_delay_starts(struct dtss_node *n, uint32_t ms)
 {
 	n->local->start_delay_ms = n->linked->wire != NULL ? ms : 0;
 }
 
-void node_link_unwatch(struct dtss_node *n)
+void dtss_private_unwatch(struct dtss_node *n)
 {
 	n->wants_events = 0;
 	if (!n->linked->watching)
 		n->linked->watch_after = LINK_WATCH_NOW;
 }
 
-int node_local_admit(struct dtss_node *n, struct dtss_time now)
+int dtss_private_admit(struct dtss_node *n, struct dtss_time now)
 {
 	struct dtss_work none;
 	int rc;
@@ -36,7 +36,7 @@ int node_local_admit(struct dtss_node *n, struct dtss_time now)
 	return rc < 0 ? rc : n->local->admitted;
 }
 
-const char *node_link_problem(const struct dtss_node *n)
+const char *dtss_private_link_problem(const struct dtss_node *n)
 {
 	const struct node_linked *l = n->linked;
 
@@ -44,14 +44,14 @@ const char *node_link_problem(const struct dtss_node *n)
 												    "";
 }
 
-uint64_t node_local_grace_ms(const struct dtss_node *n)
+uint64_t dtss_private_grace_ms(const struct dtss_node *n)
 {
 	uint64_t grace_ms = n->linked->wire != NULL ? n->linked->kill_grace_ms : n->sched_cfg.kill_grace_ms;
 
 	return grace_ms > 0 ? grace_ms : DTSS_KILL_GRACE_MS_DEFAULT;
 }
 
-int node_local_timed_out(const struct dtss_node *n, uint64_t fence)
+int dtss_private_timed_out(const struct dtss_node *n, uint64_t fence)
 {
 	const struct node_taken *taken = node_taken_find(n, fence);
 

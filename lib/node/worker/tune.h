@@ -4,24 +4,27 @@
 
 #include <dtss/node.h>
 
-/* Settings of the in-process worker that only lib/runtime needs. */
+/*
+ * Settings of the in-process worker that only lib/runtime needs. libdtss exports them for libdtss-app of the same version.
+ * They are not part of the API.
+ */
 
 /*
  * Replaces the worker's tags. The array needs room for two more entries, for the release tags. It is borrowed
  * until the next call or until the node is closed.
  */
-void node_local_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count);
+DTSS_API void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count);
 /* Saves the scheduler a commit for each brief attempt of a client: see agent_delay_starts(). Call it before the first take. */
-void node_local_delay_starts(struct dtss_node *n, uint32_t ms);
+DTSS_API void dtss_private_delay_starts(struct dtss_node *n, uint32_t ms);
 /* Stops receiving events over the link, until dtss_node_event() is called again. */
-void node_link_unwatch(struct dtss_node *n);
+DTSS_API void dtss_private_unwatch(struct dtss_node *n);
 /* Registers a worker that has no slots. Returns 1 once the scheduler has accepted it, 0 until then, or an error. */
-int node_local_admit(struct dtss_node *n, struct dtss_time now);
+DTSS_API int dtss_private_admit(struct dtss_node *n, struct dtss_time now);
 /* Returns why the link is down, if waiting is unlikely to fix it; or "". */
-const char *node_link_problem(const struct dtss_node *n);
+DTSS_API const char *dtss_private_link_problem(const struct dtss_node *n);
 /* Returns how long an attempt may keep running after the scheduler has asked it to stop. */
-uint64_t node_local_grace_ms(const struct dtss_node *n);
+DTSS_API uint64_t dtss_private_grace_ms(const struct dtss_node *n);
 /* Returns 1 if the attempt has to stop because its task has timed out. */
-int node_local_timed_out(const struct dtss_node *n, uint64_t fence);
+DTSS_API int dtss_private_timed_out(const struct dtss_node *n, uint64_t fence);
 
 #endif
