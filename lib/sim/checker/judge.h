@@ -248,6 +248,7 @@ struct judge_heard {
 	uint64_t fence_seen; /* by the last that it took */
 	uint64_t epoch, epoch_number,
 		epoch_incarnation;      /* the highest epoch that it told of, and first in which heartbeat */
+	uint64_t epoch_ns;              /* When it last took a heartbeat with that epoch. */
 	uint64_t ring[JUDGE_HEARD_MAX]; /* of the last that reached it */
 	uint32_t ring_count;
 	uint8_t stopping;

@@ -84,7 +84,8 @@ void judge_absence_lead(struct sim *s)
 	for (i = 0; i < j->worker_count; i++) {
 		struct judge_worker *w = &j->workers[i];
 		const struct judge_heard *h = &w->heard[j->reign.scheduler];
-		int heard = h->epoch >= j->reign.epoch && h->last_ns >= j->reign.lead_ns; /* before that was stored */
+		/* The worker may have acknowledged this leader before the lead was stored. */
+		int heard = h->epoch >= j->reign.epoch && h->epoch_ns >= j->reign.lead_ns;
 
 		w->twinned = (uint8_t)judge_has_twin(
 			s, w, w->now.incarnation > h->incarnation ? w->now.incarnation : h->incarnation, 0);

@@ -157,6 +157,8 @@ void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m
 		judge_owes(s, w, hb);
 	}
 	h->fuzzy = heard_fuzzy(s, hb);
+	if (hb->epoch == h->epoch)
+		h->epoch_ns = h->any_ns;
 	h->last_ns = h->any_ns;
 	h->last_true_ns = h->any_true_ns;
 	h->incarnation = hb->incarnation;
