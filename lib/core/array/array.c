@@ -67,8 +67,9 @@ static int array_new(struct dtss_sched *s, const struct dtss_task_spec *spec, st
 		return DTSS_E_NOMEM;
 	memset(a, 0, sizeof *a);
 	a->task = t;
-	ready_init(&a->gated[0]);
-	ready_init(&a->gated[1]);
+	for (int retried = 0; retried < 2; retried++)
+		for (int aged = 0; aged < 2; aged++)
+			ready_init(&a->gated[retried][aged]);
 	s->array_count++;
 	a->max_active = spec->max_active;
 	a->max_failed = spec->max_failed;

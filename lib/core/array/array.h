@@ -38,7 +38,7 @@ struct array {
 	uint64_t started;          /* of them, those that have had an attempt */
 	uint64_t retried;          /* of them, those that are retries */
 	uint64_t stopping;         /* Cancelled indices whose attempts have not ended; these are not in live. */
-	struct ready gated[2];     /* Ready indices that may not start: [0] first runs, [1] retries. */
+	struct ready gated[2][2];  /* Ready indices that may not start, by [is a retry][has aged]. */
 	uint64_t max_active, max_failed;
 	uint64_t span;              /* ids that it reserves behind its own */
 	uint64_t origin;            /* of a continuation: the array that made its indices; else 0 */

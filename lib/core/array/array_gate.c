@@ -12,6 +12,8 @@
  *
  * The best index that may start is thus always in dispatch: when it leaves, that change brings the next one. Which queue an
  * index is in does not affect any decision, and is neither stored nor part of a snapshot.
+ *
+ * S21: order.c needs both the best aged task and the best task that has not aged, so these wait in separate queues.
  */
 static int gate_failed(const struct array *a, int retried)
 {
@@ -45,21 +47,21 @@ void array_gate_divert(struct dtss_sched *s, struct task *t)
 
 	DTSS_ASSERT(k->array && !k->gated);
 	dispatch_unqueue(s, t);
-	k->gated = &k->array->gated[k->retry_of != 0];
+	k->gated = &k->array->gated[k->retry_of != 0][t->ready.aged && sched_since(s, RULES_0_4)];
 	ready_push(k->gated, &t->ready);
 }
 
 void array_gate_update(struct dtss_sched *s, struct array *a)
 {
-	int retried;
+	for (int retried = 0; retried < 2; retried++) {
+		for (int aged = 0; aged < 2; aged++) {
+			struct task *t = (struct task *)ready_head(&a->gated[retried][aged]);
 
-	for (retried = 0; retried < 2; retried++) {
-		struct task *t = (struct task *)ready_head(&a->gated[retried]);
-
-		if (!t || gate_of(a, retried) != GATE_OPEN)
-			continue;
-		dispatch_unqueue(s, t);
-		dispatch_queue(s, t);
+			if (!t || gate_of(a, retried) != GATE_OPEN)
+				continue;
+			dispatch_unqueue(s, t);
+			dispatch_queue(s, t);
+		}
 	}
 }
 

@@ -47,6 +47,9 @@ void starve_mark(struct dtss_sched *s, struct task *t, int aged, int starved)
 		dispatch_unqueue(s, t);
 		t->ready.aged = 1;
 		dispatch_queue(s, t);
+		/* It may have been the only index of its array in dispatch that had not aged. */
+		if (task_kin(t)->array && sched_since(s, RULES_0_4))
+			array_gate_update(s, t->kin->array);
 	}
 	if (t->ready.starved)
 		limit_starved(s, t, 1);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <stdio.h>
-#include "support/engine.h"
+#include "support/share/engine_job.h"
 
 Suite *suite_unit_array_gate(void);
+
+#define AGEING_MS 10000
 
 static struct engine e;
 
@@ -156,6 +158,46 @@ START_TEST(retried_and_stopping_indices_count_toward_max_active)
 }
 END_TEST
 
+/*
+ * S21. Fair share prefers the low task to the aged index, but the index that has not aged outranks the low task. The older
+ * index ages while the gate is closed, or after it has opened without a free slot.
+ */
+START_TEST(an_aged_index_does_not_hide_the_priority_of_the_next)
+{
+	const struct dtss_config cfg = { .size = sizeof cfg,
+					 .ageing_ms = AGEING_MS,
+					 .start_confirm_ms = UINT64_C(100) * AGEING_MS };
+	struct dtss_task_spec spec = engine_spec("array");
+	dtss_task_id id, older, running, low;
+
+	engine_close(&e);
+	engine_open(&e, &cfg);
+	engine_join(&e, "w", 2, NULL);
+	JOB(&e, .fair_key = "busy");
+	spec.array = "0-2";
+	spec.max_active = 1;
+	spec.fair_key = "busy";
+	id = engine_submit(&e, &spec);
+	engine_pass(&e, 100);
+	engine_exit(&e, at(id, 0), 1);
+	engine_exit(&e, at(id, 1), 1);
+	running = at(id, 2);
+	older = retry(at(id, 0));
+	engine_pass(&e, AGEING_MS / 2);
+	retry(at(id, 1));
+	engine_pump(&e);
+	if (_i) {
+		running = JOB(&e, .fair_key = "busy", .priority = 5);
+		engine_exit(&e, at(id, 2), 0);
+	}
+	engine_pass(&e, AGEING_MS / 2 + 100);
+	low = JOB(&e, .fair_key = "idle", .priority = -5);
+	engine_exit(&e, running, 0);
+	ck_assert_uint_eq(engine_state(&e, low), DTSS_TASK_READY);
+	ck_assert_uint_eq(engine_state(&e, older), DTSS_TASK_LEASED);
+}
+END_TEST
+
 Suite *suite_unit_array_gate(void)
 {
 	Suite *s = suite_create("unit/array_gate");
@@ -168,6 +210,7 @@ Suite *suite_unit_array_gate(void)
 	tcase_add_test(t, a_preference_of_a_worker_does_not_override_a_hold);
 	tcase_add_loop_test(t, a_hold_stops_queued_indices_and_leaves_their_slots_to_others, 0, 2);
 	tcase_add_loop_test(t, retried_and_stopping_indices_count_toward_max_active, 0, 2);
+	tcase_add_loop_test(t, an_aged_index_does_not_hide_the_priority_of_the_next, 0, 2);
 	suite_add_tcase(s, t);
 	return s;
 }
