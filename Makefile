@@ -60,6 +60,7 @@
 #:                    PLANTED=NAME selects one, and JOBS=N sets the number of processes
 #: make proof         list the long-running test suites; PART=NAME runs or resumes one
 #: make deps-proof    like deps, plus the linters and compilers that lint, fuzz and proof need
+#: make deps-portability  like deps, plus Zig from conda-forge (needs micromamba), for make proof PART=portability
 #: make picture       regenerate examples/demo/session.svg, the terminal session in the README
 #: make screenshot    regenerate examples/demo/screenshot.png, the web UI in the README
 #:

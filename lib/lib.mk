@@ -24,8 +24,9 @@ lib: $(addprefix $(BUILD)/,libdtss.a libdtss.so libdtss.pc dtss-config-version.c
 
 $(call objects,$(posix_sources)): C99 := $(C11)
 
-# Use the CRC instruction if the CPU has it at run time. core.o and the amalgamation use portable code.
-$(call objects,lib/base/hash_crc.c): C99 += -DDTSS_CRC_INSTRUCTION
+# Use the CRC instruction if the CPU has it at run time. core.o and the amalgamation use portable code. So do macOS and
+# FreeBSD, because zig cc, which checks those builds, cannot link the test for the instruction.
+$(call objects,lib/base/hash_crc.c): C99 += $(if $(macos)$(freebsd),,-DDTSS_CRC_INSTRUCTION)
 
 COVERAGE ?= # extra flags for the pure modules, set by tests/proof/coverage.sh
 $(call objects,$(core_sources)): C99 += $(COVERAGE)
@@ -43,6 +44,9 @@ $(BUILD)/%.a:
 	@mkdir -p $(@D)
 	$(call say,AR $@)
 	$(quiet)rm -f $@ && $(AR) rcs $@ $^
+ifdef macos # It has no objcopy for the step below, but its linker makes hidden symbols local when it combines objects.
+	$(quiet)$(CC) -r -nostdlib -o $(@:.a=.o) $^
+endif
 
 # Installed archives must not clash with a program's own symbols, so private functions get the prefix dtss_private_.
 # Tests and our own programs link the archives in $(BUILD)/private, which keep the original names.
@@ -52,17 +56,27 @@ $(BUILD)/private/libdtss.a: $(lib_objects)
 $(foreach b,$(backends),$(eval $(BUILD)/libdtss-$(b).a: own := $(b)_))
 $(patsubst %,$(BUILD)/%.a,libdtss libdtss-sim libdtss-tls $(backends:%=libdtss-%)): $(BUILD)/%.a: $(BUILD)/private/%.a
 	$(call say,NAMES $@)
+ifdef macos
+	$(quiet)rm -f $@ && $(AR) rcs $@ $(<:.a=.o)
+else
 	$(quiet)$(call binutil,nm) -g --defined-only $< | awk 'NF == 3 && $$3 !~ /^(dtss_$(own)|_)/ { print $$3, "dtss_private_$(own)" $$3 }' >$<.names
 	$(quiet)$(call binutil,objcopy) --remove-section='.gnu.lto_*' --redefine-syms=$<.names $< $@
+endif
 
 # Shared libraries: the versioned file and its two symbolic links.
+ifdef macos # Its linker finds libraries named .so too. It has no version scripts, so visibility alone selects the exports.
+shared_flags = -Wl,-install_name,@rpath/$*.so.$(soversion)
+else
+shared_flags = -Wl,-soname,$*.so.$(soversion) -Wl,--version-script=$<
+ifndef freebsd # There, environ is defined by the program, and so is undefined in a library.
+shared_flags += -Wl,-z,defs $(addprefix -Wl$(comma)--dynamic-list=,$(filter %.dynamic,$^))
+endif
+endif
 $(BUILD)/libdtss.so.$(version): LIBS := -pthread # a part of the C library since glibc 2.34
 $(BUILD)/libdtss.so.$(version): $(lib_objects) lib/libdtss.dynamic
 $(BUILD)/%.so.$(version): lib/%.map
 	$(call say,LD $@)
-	$(quiet)$(CC) -shared $(CFLAGS) $(HARDEN_LINK) $(LDFLAGS) -Wl,-z,defs -Wl,-soname,$*.so.$(soversion) \
-		-Wl,--version-script=$< $(addprefix -Wl$(comma)--dynamic-list=,$(filter %.dynamic,$^)) \
-		-o $@ $(filter %.o %.so,$^) $(LIBS)
+	$(quiet)$(CC) -shared $(CFLAGS) $(HARDEN_LINK) $(LDFLAGS) $(shared_flags) -o $@ $(filter %.o %.so,$^) $(LIBS)
 $(BUILD)/%.so.$(soversion): $(BUILD)/%.so.$(version)
 	@ln -sf $(<F) $@
 $(BUILD)/%.so: $(BUILD)/%.so.$(soversion)

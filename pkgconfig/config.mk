@@ -20,8 +20,14 @@ version := $(shell sed -n 's/^\#define DTSS_VERSION "\(.*\)"/\1/p' include/dtss/
 soversion := $(firstword $(subst ., ,$(version)))
 
 # taken FLAGS: the flags that the compiler accepts. They are probed together first, which saves time.
-takes = $(shell $(CC) -Werror $(1) -x c -c /dev/null -o /dev/null 2>/dev/null && echo yes)
+# The output is a temporary file, because zig cc would replace /dev/null instead of writing to it.
+takes = $(shell out=$$(mktemp) && { $(CC) -Werror $(1) -x c -c /dev/null -o $$out 2>/dev/null && echo yes; rm -f $$out; })
 taken = $(if $(call takes,$(1)),$(1),$(foreach f,$(1),$(if $(call takes,$(f)),$(f))))
+
+# Not empty if the compiler builds for that system, which need not be the one that it runs on.
+machine := $(shell $(CC) -dumpmachine 2>/dev/null)
+macos := $(findstring -darwin,$(machine))$(findstring -macos,$(machine))
+freebsd := $(findstring -freebsd,$(machine))
 
 # Warnings are errors only in CI, so that a newer compiler does not break the build for users.
 WERROR ?= $(if $(CI),-Werror)
@@ -29,7 +35,10 @@ WARN := -Wall -Wextra $(WERROR) -Wshadow -Wstrict-prototypes -Wmissing-prototype
 HARDEN := -fno-delete-null-pointer-checks $(call taken,-fstack-protector-strong -fstack-clash-protection \
 	-fcf-protection=full -ftrivial-auto-var-init=zero -fzero-call-used-regs=used-gpr -Wtrampolines -Wbidi-chars=any)
 LDFLAGS ?=
+HARDEN_LINK :=
+ifndef macos
 HARDEN_LINK := -Wl,-z,relro,-z,now,-z,noexecstack
+endif
 
 # gcc clears and copies a struct with "rep", whose startup costs more than a call to the C library.
 # The library binds its own calls (lib/libdtss.dynamic), so a compiler may inline them.

@@ -17,7 +17,7 @@ PACKAGES_deps-peers := python3-rq python3-celery
 PACKAGES_deps-containers := conmon runc catatonit tini iptables
 
 wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
-	deps-django deps-launch,$(MAKECMDGOALS))
+	deps-django deps-launch deps-portability,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
@@ -45,11 +45,12 @@ install = missing=; for p in $(1); do \
 	$$sudo apt-get update -qq && \
 	$$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null
 
-.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl telemetry django huey launchers libraft others $(others)
+.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl telemetry django huey launchers libraft zig others $(others)
 $(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web,$(wanted)),web-tools) \
 		$(if $(filter deps-grpcurl,$(wanted)),grpcurl) $(if $(filter deps-raft,$(wanted)),libraft) \
 		$(if $(filter deps-telemetry,$(wanted)),telemetry) $(if $(filter deps-django,$(wanted)),django) \
-		$(if $(filter deps-peers,$(wanted)),huey) $(if $(filter deps-launch,$(wanted)),launchers)
+		$(if $(filter deps-peers,$(wanted)),huey) $(if $(filter deps-launch,$(wanted)),launchers) \
+		$(if $(filter deps-portability,$(wanted)),zig)
 	@:
 unpack: packages
 	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && for u in $(unpacked); do \
@@ -119,6 +120,12 @@ django:
 		micromamba create -qy -p $(TOOLS)/django-$$version --override-channels -c conda-forge python=3.12 django=$$version \
 			pytest psycopg sqlalchemy >/dev/null || exit 1; \
 	done
+# Debian has no Zig. Its C compiler comes with the headers and library stubs of macOS and, since 0.15, FreeBSD.
+zig:
+	@[ ! -x $(TOOLS)/zig/bin/zig ] || exit 0; \
+	command -v micromamba >/dev/null || { echo 'deps: Zig comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
+	echo 'deps: installing Zig from conda-forge in $(TOOLS)/zig'; \
+	micromamba create -qy -p $(abspath $(TOOLS))/zig --override-channels -c conda-forge zig=0.15 >/dev/null
 # Debian 12 has no huey. It is pure Python, so the system's interpreter can use conda-forge's copy.
 huey:
 	@[ ! -d $(TOOLS)/python-peers/huey ] && command -v micromamba >/dev/null || exit 0; \

@@ -58,14 +58,14 @@ static int lookup_start(struct posix_wire *wire, const struct lookup *lookup)
 	pthread_t thread;
 	int fds[2], error;
 
-	if (copy == NULL || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) < 0) {
+	if (copy == NULL || socketpair(AF_UNIX, POSIX_STREAM, 0, fds) < 0) {
 		error = errno;
 		free(copy);
 		return error;
 	}
 	*copy = *lookup;
-	copy->fd = fds[1];
-	wire->fd = fds[0];
+	copy->fd = posix_socket_prepare(fds[1]);
+	wire->fd = posix_socket_prepare(fds[0]);
 	(void)sigfillset(&all);
 	(void)pthread_sigmask(SIG_SETMASK, &all, &before);
 	error = pthread_create(&thread, NULL, lookup_thread, copy);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <errno.h>
+#include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -40,6 +41,16 @@ static void tcp_options(int fd)
 		{ IPPROTO_TCP, TCP_KEEPIDLE, TCP_SILENCE_S / 3 },
 		{ IPPROTO_TCP, TCP_KEEPINTVL, TCP_SILENCE_S / 3 },
 		{ IPPROTO_TCP, TCP_USER_TIMEOUT, TCP_SILENCE_S * 1000 },
+#elif defined(TCP_MAXUNACKTIME)     /* FreeBSD */
+		{ IPPROTO_TCP, TCP_KEEPIDLE, TCP_SILENCE_S / 3 },
+		{ IPPROTO_TCP, TCP_KEEPINTVL, TCP_SILENCE_S / 3 },
+		{ IPPROTO_TCP, TCP_KEEPCNT, 2 },
+		{ IPPROTO_TCP, TCP_MAXUNACKTIME, TCP_SILENCE_S },
+#elif defined(TCP_RXT_CONNDROPTIME) /* macOS */
+		{ IPPROTO_TCP, TCP_KEEPALIVE, TCP_SILENCE_S / 3 },
+		{ IPPROTO_TCP, TCP_KEEPINTVL, TCP_SILENCE_S / 3 },
+		{ IPPROTO_TCP, TCP_KEEPCNT, 2 },
+		{ IPPROTO_TCP, TCP_RXT_CONNDROPTIME, TCP_SILENCE_S },
 #endif
 	};
 	size_t i;
@@ -59,10 +70,11 @@ static void tcp_pass_over(struct posix_wire *wire, int error)
 
 static void tcp_connect(struct posix_wire *wire, const struct sockaddr *to, socklen_t len)
 {
-	wire->fd = socket(to->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	wire->fd = posix_socket_prepare(socket(to->sa_family, POSIX_STREAM, 0));
 	if (wire->fd >= 0)
 		tcp_options(wire->fd);
-	if (wire->fd < 0 || (connect(wire->fd, to, len) < 0 && errno != EINPROGRESS))
+	if (wire->fd < 0 || fcntl(wire->fd, F_SETFL, O_NONBLOCK) < 0 ||
+	    (connect(wire->fd, to, len) < 0 && errno != EINPROGRESS))
 		tcp_pass_over(wire, errno);
 }
 

@@ -41,7 +41,7 @@ static int unix_file(struct posix_wire *wire, char *ret_path, size_t cap)
 			      len < 0 ? strerror(errno) : "the path is too long");
 }
 
-/* A path that is too long for a socket address is replaced by a descriptor of the socket file, which gets *ret_alias. */
+/* On Linux, a path that is too long for a socket address is replaced by a descriptor of the socket file: *ret_alias. */
 static int unix_address(const char *path, struct sockaddr_un *address, int *ret_alias)
 {
 	memset(address, 0, sizeof *address);
@@ -51,7 +51,7 @@ static int unix_address(const char *path, struct sockaddr_un *address, int *ret_
 		memcpy(address->sun_path, path, strlen(path) + 1);
 		return 0;
 	}
-#ifdef O_PATH
+#ifdef __linux__
 	*ret_alias = open(path, O_PATH | O_CLOEXEC);
 	(void)snprintf(address->sun_path, sizeof address->sun_path, "/proc/self/fd/%d", *ret_alias);
 #else
@@ -66,9 +66,11 @@ static int unix_connect(const char *path)
 	int alias, error, rc = unix_address(path, &address, &alias), fd = -1;
 
 	if (rc == 0)
-		fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+		fd = posix_socket_prepare(socket(AF_UNIX, POSIX_STREAM, 0));
 	if (fd >= 0)
 		rc = connect(fd, (const struct sockaddr *)&address, sizeof address);
+	if (fd >= 0 && rc == 0)
+		rc = fcntl(fd, F_SETFL, O_NONBLOCK); /* On macOS, send() blocks in spite of MSG_DONTWAIT. */
 	error = errno;
 	if (alias >= 0)
 		(void)close(alias);

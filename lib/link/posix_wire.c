@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <stdarg.h>
@@ -13,6 +14,19 @@
 #include <dtss/error.h>
 
 #define SOCKET_SECURING_MS 10 /* A layer may make progress without an event on the socket. */
+
+int posix_socket_prepare(int fd)
+{
+#ifndef SOCK_CLOEXEC
+	if (fd >= 0)
+		(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
+#endif
+#ifdef SO_NOSIGPIPE
+	if (fd >= 0)
+		(void)setsockopt(fd, SOL_SOCKET, SO_NOSIGPIPE, &(int){ 1 }, sizeof(int));
+#endif
+	return fd;
+}
 
 int posix_wire_say(struct posix_wire *wire, int error, const char *format, ...)
 {

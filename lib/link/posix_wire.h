@@ -21,6 +21,16 @@
 #define POSIX_TEXT_MAX 4096 /* a path; the head of an HTTP answer */
 #define POSIX_SOCKET ".sock"
 
+/* macOS has no SOCK_CLOEXEC, and its older releases have no MSG_NOSIGNAL. posix_socket_prepare() makes up for them. */
+#ifdef SOCK_CLOEXEC
+#define POSIX_STREAM (SOCK_STREAM | SOCK_CLOEXEC)
+#else
+#define POSIX_STREAM SOCK_STREAM
+#endif
+#ifndef MSG_NOSIGNAL
+#define MSG_NOSIGNAL 0
+#endif
+
 #define POSIX_ADDRESS_MAX (DTSS_ADDRESS_LEN_MAX + sizeof ":65535")
 #define POSIX_FOUND_MAX 16    /* IP addresses of one host that are tried */
 #define POSIX_REPLY_MAX 32768 /* the part of a member list that is read */
@@ -93,6 +103,8 @@ struct posix_wire {
 	char reasons[POSIX_TEXT_MAX]; /* why each address has failed in this round */
 };
 
+/* Call it on each new socket of type POSIX_STREAM, so that it is closed on exec and never raises SIGPIPE. Returns fd. */
+int posix_socket_prepare(int fd);
 void posix_wire_disconnect(struct posix_wire *wire);
 /* Says why, and returns the error. */
 int posix_wire_say(struct posix_wire *wire, int error, const char *format, ...);

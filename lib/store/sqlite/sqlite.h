@@ -237,6 +237,7 @@ int sqlite_file_create(const struct sqlite_message *message);
 /* The two halves of that: an empty store, *ret_path of SQLITE_FILE_PATH_MAX + 8 bytes; and its name. */
 int sqlite_file_new(const struct sqlite_message *message, char *ret_path);
 int sqlite_file_place(const struct sqlite_message *message, const char *path);
+int sqlite_file_sync(int fd);                                 /* like fsync() */
 int sqlite_file_sync_directory(const char *path);             /* a new name must survive a power cut too */
 int sqlite_file_settle(const struct sqlite_message *message); /* before the first connection */
 int sqlite_file_error(int err);                               /* of an errno */

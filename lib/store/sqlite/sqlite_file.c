@@ -153,6 +153,18 @@ static int sqlite_file_disown_wal(const struct sqlite_message *message)
 	return sqlite_file_say(message, "cannot rename the write-ahead log of an earlier store");
 }
 
+/* On macOS, fsync() leaves the data in the drive's cache. Some file systems there support nothing stronger. */
+int sqlite_file_sync(int fd)
+{
+#ifdef F_FULLFSYNC
+	int result = fcntl(fd, F_FULLFSYNC);
+
+	if (result == 0 || errno == EIO || errno == ENOSPC)
+		return result;
+#endif
+	return fsync(fd);
+}
+
 int sqlite_file_sync_directory(const char *path)
 {
 	char directory[SQLITE_FILE_PATH_MAX];
@@ -163,7 +175,7 @@ int sqlite_file_sync_directory(const char *path)
 	fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0)
 		return -1;
-	result = fsync(fd);
+	result = sqlite_file_sync(fd);
 	return close(fd) < 0 ? -1 : result;
 }
 
@@ -171,7 +183,7 @@ int sqlite_file_sync_directory(const char *path)
 static int sqlite_file_fill(const struct sqlite_message *message, const char *path)
 {
 	static const char format[] =
-		"PRAGMA journal_mode=OFF; PRAGMA synchronous=FULL; BEGIN; PRAGMA application_id=%d;"
+		"PRAGMA journal_mode=OFF; PRAGMA synchronous=FULL; PRAGMA fullfsync=ON; BEGIN; PRAGMA application_id=%d;"
 		" PRAGMA user_version=%d; " SQLITE_STORE_SCHEMA
 		" INSERT INTO meta VALUES('epoch', 0), ('seq', 0); COMMIT";
 	char sql[sizeof format + sizeof SQLITE_STORE_SCHEMA + 32];
@@ -238,7 +250,7 @@ static int sqlite_file_rewrite(sqlite3_file *wal, unsigned char *room)
 		if (rc == SQLITE_OK)
 			rc = wal->pMethods->xWrite(wal, room, len, at);
 	}
-	return rc == SQLITE_OK && size > 0 ? wal->pMethods->xSync(wal, SQLITE_SYNC_NORMAL) : rc;
+	return rc == SQLITE_OK && size > 0 ? wal->pMethods->xSync(wal, SQLITE_SYNC_FULL) : rc;
 }
 
 /*

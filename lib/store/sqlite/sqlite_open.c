@@ -6,6 +6,7 @@
 
 #define SQLITE_STORE_PRAGMAS                                                                                           \
 	"PRAGMA synchronous=FULL;"            /* every commit is an fsync of the WAL */                                \
+	"PRAGMA fullfsync=ON;"                /* on macOS, that must flush the drive's cache too */                    \
 	"PRAGMA journal_size_limit=67108864;" /* a WAL that one huge batch made long is cut again */                   \
 	"PRAGMA secure_delete=OFF;"           /* on in some builds: overwrites what is deleted, for nothing here */    \
 	"PRAGMA cell_size_check=ON;"          /* damage is found when a page is read */                                \

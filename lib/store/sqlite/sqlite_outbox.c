@@ -194,7 +194,7 @@ static int outbox_list_extract(const struct sqlite_snapshot *copy, struct sqlite
 		return fd;
 	error = outbox_list_print(copy, fd);
 	sqlite_beside_give(fd, copy->message->path, 1);
-	if (error == DTSS_OK && fsync(fd) < 0)
+	if (error == DTSS_OK && sqlite_file_sync(fd) < 0)
 		error = sqlite_file_say(copy->message, "cannot write the list of outboxes");
 	(void)close(fd);
 	return error < 0 ? error : outbox_run(copy, sqlite3_mprintf("DROP TABLE main.outbox_list"));

@@ -180,7 +180,7 @@ int sqlite_snapshot_read(const struct sqlite_message *message, int (*use)(struct
 static int snapshot_sync(const struct sqlite_message *message, const char *path)
 {
 	int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
-	int error = fd >= 0 && fsync(fd) == 0 ? DTSS_OK : sqlite_file_say(message, "cannot write the file");
+	int error = fd >= 0 && sqlite_file_sync(fd) == 0 ? DTSS_OK : sqlite_file_say(message, "cannot write the file");
 
 	if (fd >= 0)
 		(void)close(fd);

@@ -71,7 +71,8 @@ static int sqlite_upgrade_settle(const struct sqlite_message *message)
 	if (rc == SQLITE_OK)
 		rc = sqlite_format(db, &format);
 	if (rc == SQLITE_OK && format == SQLITE_OLDEST_FORMAT)
-		rc = sqlite3_exec(db, "PRAGMA synchronous=FULL; PRAGMA journal_mode=DELETE", NULL, NULL, NULL);
+		rc = sqlite3_exec(db, "PRAGMA synchronous=FULL; PRAGMA fullfsync=ON; PRAGMA journal_mode=DELETE", NULL,
+				  NULL, NULL);
 	else if (db != NULL)
 		(void)sqlite3_db_config(db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
 	error = rc == SQLITE_OK ? format : sqlite_upgrade_say(message, db, rc);
@@ -193,7 +194,7 @@ static int sqlite_upgrade_own(const char *old, const char *path)
 	if (result == 0)
 		result = fchmod(fd, st.st_mode & 0777);
 	if (result == 0)
-		result = fsync(fd);
+		result = sqlite_file_sync(fd);
 	return close(fd) < 0 ? -1 : result;
 }
 
