@@ -618,8 +618,36 @@ struct call {
 struct vigil {
 	std::uint64_t task;
 	bool news;
-	bool stopped; /* stop() was called during the wait. */
+	bool stopped;         /* stop() was called during the wait. */
+	std::uint64_t waiter; /* the task of the node's handler that waits, or 0 */
 };
+
+/* True if the program calls attempt::decline() anywhere. Otherwise, a single handler function accepts every task. */
+inline std::atomic<bool> &program_declines()
+{
+	static std::atomic<bool> declines{ false };
+
+	return declines;
+}
+
+/* As a member of a template, marked exists, and sets that flag at startup, only in a program that uses decline(). */
+template <class T> class declinable
+{
+      public:
+	/* This program has no handler for the task. The attempt does not count as failed, and other workers get the task first. */
+	void decline()
+	{
+		(void)&marked;
+		declined_ = true;
+	}
+
+      protected:
+	bool declined_ = false;
+
+      private:
+	static const bool marked;
+};
+template <class T> const bool declinable<T>::marked = program_declines() = true;
 
 /*
  * A node, its lock, and the thread that keeps it going:
@@ -855,7 +883,8 @@ class core
 	template <class F> void wait(std::uint64_t task, F ended, problem &why)
 	{
 		std::unique_lock<std::mutex> lock(mutex_);
-		vigil v = { task, false, false };
+		vigil v = { task, false, false, handler_task() };
+		unsigned seconds = 0;
 		int ms = 1;
 
 		vigils_.push_back(&v);
@@ -874,6 +903,15 @@ class core
 				interrupt_handler();
 				break;
 			}
+			/* The check takes several requests, so it runs after one second and then every ten. */
+			if (ms == 1000 && seconds++ % 10 == 0 && is_deadlocked(v)) {
+				why.code = DTSS_E_STATE;
+				why.text =
+					"waiting for task " + std::to_string(task) +
+					" would deadlock, because every worker thread is waiting; start more threads, "
+					"or use a dependency instead of waiting";
+				break;
+			}
 			lock.lock();
 			/* what happens is heard of from the first time on that anybody waits, but not yet then */
 			ms = ms < 500 ? ms * 2 : 1000;
@@ -883,7 +921,8 @@ class core
 		vigils_.erase(std::find(vigils_.begin(), vigils_.end(), &v));
 	}
 
-	void work(unsigned threads, const std::function<void(attempt &)> &handler);
+	/* names is null if the handler is a single function for all tasks. */
+	void work(unsigned threads, const handlers *names, const std::function<void(attempt &)> &handler);
 
 	/* Until stop(), or until the node can be given nothing any more. */
 	void join(problem &why)
@@ -975,9 +1014,94 @@ class core
 
       private:
 	typedef std::chrono::steady_clock clock;
+	typedef std::map<std::uint64_t, std::uint64_t> wait_map;
 
 	bool in_handler() const;
 	void interrupt_handler();
+	std::uint64_t handler_task() const;
+
+	/* If all worker threads wait and own is the newest of their waits, maps each waiting task to the task that it awaits. */
+	wait_map handler_waits(const vigil &own)
+	{
+		std::lock_guard<std::mutex> lock(mutex_);
+		const vigil *newest = nullptr;
+		wait_map waits;
+
+		for (const vigil *v : vigils_)
+			if (v->waiter != 0) {
+				waits[v->waiter] = v->task;
+				newest = v;
+			}
+		return newest == &own && waits.size() >= working_ ? waits : wait_map();
+	}
+
+	/* Returns the result of test(response), which holds the lock, or false if the request fails. */
+	template <class F> bool lookup(dtss_request_type type, std::uint64_t task, F test)
+	{
+		dtss_request request = dtss_request();
+		bool result = false;
+		auto take = [&](const dtss_answer &answer) { result = test(answer); };
+		problem ignored;
+
+		request.type = type;
+		request.u.task.v = task;
+		ask(request, take, ignored);
+		return result;
+	}
+
+	static bool runs_handlers(const dtss_worker_view &w)
+	{
+		const std::set<std::string> tags(w.tags, w.tags + w.tag_count);
+
+		return w.kind == DTSS_WORKER_AGENT && w.status != DTSS_WORKER_OFFLINE && !w.stopping &&
+		       (!tags.count(DTSS_TAG_TAKES_COMMANDS) || tags.count(DTSS_TAG_TAKES_PAYLOADS) ||
+			tags.count(DTSS_TAG_TAKES_TAGGED));
+	}
+
+	/* Whether the task, or the dependency that blocks it, needs a thread of this node, given that no other worker runs handlers. */
+	bool needs_thread(std::uint64_t task, const wait_map &waits, std::size_t visible_workers)
+	{
+		dtss_explanation reason = dtss_explanation();
+		auto is_blocked = [&reason](const dtss_answer &answer) {
+			reason = *answer.u.explanation;
+			return reason.why == DTSS_WHY_DEPENDENCY;
+		};
+		auto is_stuck = [&](const dtss_answer &answer) {
+			const dtss_task_spec &spec = *answer.u.task->spec;
+
+			if (reason.why == DTSS_WHY_RUNNING)
+				return waits.count(task) != 0 && spec.timeout_ms == 0;
+			return reason.why == DTSS_WHY_BUSY && reason.candidates <= visible_workers && spec.argc == 0 &&
+			       spec.image == nullptr && spec.start_deadline_ms == 0 &&
+			       DTSS_TASK_CELL(task) == DTSS_TASK_CELL(waits.begin()->first) &&
+			       (names_.count(string_of(spec.name)) != 0 || (any_name_ && !program_declines()));
+		};
+
+		for (int depth = 0; depth < 1000 && lookup(DTSS_REQUEST_EXPLAIN, task, is_blocked); depth++)
+			task = reason.task.v;
+		return lookup(DTSS_REQUEST_GET, task, is_stuck);
+	}
+
+	bool is_deadlocked(const vigil &own)
+	{
+		const wait_map waits = handler_waits(own);
+		std::size_t visible = 0; /* A token with the worker role does not see all workers. */
+		auto is_alone = [&](const dtss_answer &answer) {
+			const dtss_worker_view *all = answer.u.workers.workers;
+
+			visible = answer.u.workers.count;
+			/* A node that takes commands may not be the worker that is counted. */
+			return std::count_if(all, all + visible, runs_handlers) == 1 &&
+			       std::count(options_.tags.begin(), options_.tags.end(), DTSS_TAG_TAKES_COMMANDS) == 0;
+		};
+
+		if (waits.empty() || !lookup(DTSS_REQUEST_WORKERS, 0, is_alone))
+			return false;
+		for (const auto &wait : waits)
+			if (!needs_thread(wait.second, waits, visible))
+				return false;
+		return handler_waits(own) == waits;
+	}
 
 	static bool starts_with(const std::string &path, const char *scheme)
 	{
@@ -1210,6 +1334,8 @@ class core
 	std::vector<std::thread> workers_;
 	std::mutex join_mutex_; /* Several threads may wait for the workers. It is taken before mutex_. */
 	std::multiset<std::uint64_t> running_; /* the tasks of the running handlers */
+	std::set<std::string> names_;          /* the task names that have a handler */
+	bool any_name_ = false;                /* A single function handles all names. */
 	bool abandoned_ = false;               /* A handler has destroyed the node. */
 	const pid_t pid_ = getpid();
 	std::string path_; /* empty for an in-memory node */
@@ -1220,7 +1346,7 @@ class core
 } /* namespace detail */
 
 /* What a handler works on. */
-class attempt
+class attempt : public detail::declinable<attempt>
 {
       public:
 	std::uint64_t task() const
@@ -1359,11 +1485,6 @@ class attempt
 	bool failed() const
 	{
 		return exit_code_ != 0 && control_ != DTSS_CONTROL_SNOOZE;
-	}
-	/* This program has no handler for the task. The attempt does not count as failed, and other workers get the task first. */
-	void decline()
-	{
-		declined_ = true;
 	}
 
       private:
@@ -1577,8 +1698,7 @@ class attempt
 	int exit_code_;
 	dtss_control control_ = DTSS_CONTROL_NONE;
 	std::uint64_t delay_ms_ = 0;
-	std::atomic<bool> warned_{ false }; /* about progress */
-	bool declined_ = false;
+	std::atomic<bool> warned_{ false };   /* about progress */
 	bool interrupted_ = false;            /* stop() has ended one of the handler's waits. */
 	std::atomic<bool> unscoped_{ false }; /* Steps that earlier attempts recorded are those of release 0.2. */
 	std::mutex steps_mutex_;              /* protects the next two */
@@ -1592,6 +1712,11 @@ namespace detail
 inline bool core::in_handler() const
 {
 	return current_attempt() != nullptr && &current_attempt()->core_ == this;
+}
+
+inline std::uint64_t core::handler_task() const
+{
+	return in_handler() ? current_attempt()->task() : 0;
 }
 
 inline void core::interrupt_handler()
@@ -1646,12 +1771,18 @@ inline void core::work_on(const std::function<void(attempt &)> &handler, const s
 	working_--;
 }
 
-inline void core::work(unsigned threads, const std::function<void(attempt &)> &handler)
+inline void core::work(unsigned threads, const handlers *names, const std::function<void(attempt &)> &handler)
 {
 	std::lock_guard<std::mutex> lock(mutex_);
 	signal_mask blocked;
 	const sigset_t mask = blocked.before;
 
+	if (working_ == 0)
+		names_.clear();
+	any_name_ = names == nullptr || (any_name_ && working_ > 0);
+	if (names != nullptr)
+		for (const auto &named : *names)
+			names_.insert(named.first);
 	stopped_ = false;
 	(void)dtss_node_slots(node_, dtss_now(), working_ += threads);
 	settle();
@@ -2024,9 +2155,8 @@ class node
 	}
 	void work(unsigned threads, handlers by_name)
 	{
-		start(
-			threads, [by_name](attempt &a) { return by_name.count(a.name()) != 0; },
-			[by_name](attempt &a) { a.result(by_name.at(a.name())(a)); });
+		start(threads, std::make_shared<const handlers>(by_name),
+		      [by_name](attempt &a) { a.result(by_name.at(a.name())(a)); });
 	}
 
 	/* Nothing new is begun. Waits for tasks that this node is not running fail with DTSS_E_CLOSED. */
@@ -2147,16 +2277,16 @@ class node
 		return nullptr;
 	}
 
-	/* accepts may be empty. A declined task passes through no middleware. */
-	void start(unsigned threads, std::function<bool(attempt &)> accepts, std::function<void(attempt &)> handler)
+	/* Unless names is null, tasks with other names are declined. They pass through no middleware. */
+	void start(unsigned threads, std::shared_ptr<const handlers> names, std::function<void(attempt &)> handler)
 	{
 		const detail::core *root = core_;
 		problem why;
 
 		if (detail::core *c = own(why))
-			c->work(threads, [root, accepts, handler](attempt &a) {
-				if (accepts && !accepts(a))
-					a.decline();
+			c->work(threads, names.get(), [root, names, handler](attempt &a) {
+				if (names && names->count(a.name()) == 0)
+					a.declined_ = true;
 				else if (load_inputs(a))
 					detail::call_through(root->around.next.load(), a, handler);
 			});

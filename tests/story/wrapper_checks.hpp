@@ -233,6 +233,71 @@ inline void stop_ends_waits(dtss::node &jobs, const std::string &)
 	std::cout << jobs.result(parent) << "\n";
 }
 
+/* Both threads wait, one for a child and one for a task that depends on the child. Only one of the waits may fail. */
+inline void deadlock(dtss::node &jobs, const std::string &)
+{
+	dtss::task child("child"), next("next");
+	std::multiset<std::string> outcomes;
+
+	jobs.submit({ "parent", "3" });
+	jobs.submit({ "parent", "4" });
+	child.priority = -1;
+	next.after = { jobs.submit(child) };
+	jobs.submit(next);
+	jobs.work(2, [&](dtss::attempt &a) { return a.name() == "parent" ? jobs.result(std::stoi(a.payload())) : ""; });
+	for (int id : { 1, 2 }) {
+		const dtss::outcome end = jobs.wait(id);
+		const std::string start = "waiting for task " + std::to_string(id + 2) + " ";
+
+		outcomes.insert(end.detail.find(start) == 0 ? end.detail.substr(start.size()) :
+							      dtss_task_state_name(end.state));
+	}
+	for (const std::string &outcome : outcomes)
+		std::cout << outcome << "\n";
+}
+
+/*
+ * Each node's only thread waits for a child that another worker can run later: a busy one, one with another handler, or one
+ * with a tag. The in-memory node is really deadlocked. It fails twice, which takes longer than the others' first checks.
+ */
+inline void no_deadlock(dtss::node &jobs, const std::string &path)
+{
+	dtss::node memory = dtss::open(), busy = dtss::open(path), named = dtss::open("named.db"),
+		   plain = dtss::open("tag.db");
+	auto waits_for = [](dtss::node &node, const dtss::task &child) {
+		return [&node, child](dtss::attempt &) { return node.result(node.submit(child)); };
+	};
+	auto run = [](dtss::attempt &) { return "done"; };
+	std::promise<void> started, release;
+	dtss::task tagged("child");
+	dtss::options options;
+
+	busy.work(1, [&](dtss::attempt &a) {
+		if (a.name() == "block") {
+			started.set_value();
+			release.get_future().wait();
+		}
+		return "done";
+	});
+	jobs.submit({ "block" });
+	started.get_future().wait();
+	tagged.tags = options.tags = { "gpu" };
+	jobs.work(1, waits_for(jobs, { "child" }));
+	named.work(1, dtss::handlers{ { "parent", waits_for(named, { "child" }) } });
+	plain.work(1, waits_for(plain, tagged));
+	memory.work(1, dtss::handlers{ { "parent", waits_for(memory, { "child" }) }, { "child", run } });
+	for (dtss::node *node : { &jobs, &named, &plain })
+		node->submit({ "parent" });
+	for (int i = 0; i < 2; i++)
+		std::cout << dtss_task_state_name(memory.wait(memory.submit({ "parent" })).state) << " ";
+	dtss::node late = dtss::open("named.db"), gpu = dtss::open("tag.db", options);
+
+	release.set_value();
+	late.work(1, run);
+	gpu.work(1, run);
+	std::cout << jobs.result(2) << " " << named.result(1) << " " << plain.result(1) << "\n";
+}
+
 inline void exit_in_handler(dtss::node &jobs, const std::string &)
 {
 	static dtss::node global = std::move(jobs);
@@ -254,6 +319,8 @@ inline int run(const std::string &path, const std::string &name)
 		{ "forking", forking },
 		{ "signal_masks", signal_masks },
 		{ "stop_ends_waits", stop_ends_waits },
+		{ "deadlock", deadlock },
+		{ "no_deadlock", no_deadlock },
 		{ "exit_in_handler", exit_in_handler },
 		{ "retry_control", retry_control },
 		{ "progress", progress },

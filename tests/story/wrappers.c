@@ -185,6 +185,9 @@ static const struct {
 	{ "forking", "child: ran in the parent\nin memory: forked\n0 0\nran in the parent\n" },
 	{ "signal_masks", "handler: unblocked\nsigwait: SIGTERM\n" },
 	{ "stop_ends_waits", "closed\nsecond run\n" },
+	{ "deadlock", "succeeded\nwould deadlock, because every worker thread is waiting; start more threads, "
+		      "or use a dependency instead of waiting\n" },
+	{ "no_deadlock", "failed failed done done done\n" },
 	{ "exit_in_handler", "status 7\n" },
 	{ "retry_control", "task 1: failed: declined\n1 0\ntask 2: failed: not yet\n3 0\ntask 3: failed: listed\n3 0\n"
 			   "task 4: failed: unlisted\n1 0\n"
