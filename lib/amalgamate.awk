@@ -52,8 +52,8 @@ function begin() {
 		return
 	print "\n/*"
 	print " * Compile it with your program. By itself it is the engines, the node and the store in memory, and needs the C library"
-	print " * alone. With -DDTSS_FULL it has all that libdtss and libdtss-sqlite have on POSIX systems, the clock, dtss_node_run()"
-	print " * and files of traces among them, and needs -lsqlite3. DTSS_OMIT_CELLS, _ACCESS, _FORECAST, _TRACE and _LINK leave"
+	print " * alone. With -DDTSS_FULL it has all of libdtss, libdtss-sqlite and libdtss-app for POSIX systems, including the"
+	print " * clock and trace files, and needs -lsqlite3 -ldl -pthread. DTSS_OMIT_CELLS, _ACCESS, _FORECAST, _TRACE and _LINK leave"
 	print " * out optional parts; see dtss(7)."
 	print " */"
 	print "#if defined(DTSS_FULL) && !defined(_GNU_SOURCE)\n#define _GNU_SOURCE\n#endif"

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: MIT
 # The libraries. libdtss itself needs only a C compiler.
 
-# The pure modules do no I/O and read no clock. Files named posix*.c and lib/runtime use the operating system.
+# The pure modules do no I/O and read no clock. In libdtss, only files named posix*.c use the operating system.
 core_sources := $(sort $(wildcard lib/base/*.c)) $(call under,$(addprefix lib/,cron codec core agent schedule),*.c)
-all_lib_sources := $(filter-out lib/sim/% lib/tls/% $(foreach b,$(backends) replicated threaded,lib/store/$(b)/%),$(call under,lib,*.c))
+all_lib_sources := $(filter-out lib/sim/% lib/tls/% lib/runtime/% $(foreach b,$(backends) replicated threaded,lib/store/$(b)/%),$(call under,lib,*.c))
 
 # The optional parts, which -DDTSS_OMIT_NAME in CFLAGS leaves out; see dtss(7). Cells need access control and links.
 optional_parts := CELLS ACCESS FORECAST TRACE LINK
@@ -11,12 +11,12 @@ sources_CELLS := lib/node/cells/%
 sources_ACCESS := lib/node/access/%
 sources_FORECAST := lib/node/forecast/%
 sources_TRACE := lib/node/trace/%
-sources_LINK := lib/link/% lib/node/client/% lib/node/server/%
+sources_LINK := lib/link/% lib/node/client/% lib/node/server/% lib/runtime/app/%
 omitted := $(foreach flag,$(filter -DDTSS_OMIT_%,$(CFLAGS)),$(firstword $(subst =, ,$(flag:-DDTSS_OMIT_%=%))))
 omitted += $(if $(filter ACCESS LINK,$(omitted)),CELLS)
 $(foreach part,$(filter-out $(optional_parts),$(omitted)),$(error DTSS_OMIT_$(part) is unknown; the optional parts are $(optional_parts)))
 lib_sources := $(filter-out $(foreach part,$(omitted),$(sources_$(part))),$(all_lib_sources))
-posix_sources := $(filter lib/runtime/% $(call under,lib,posix*.c),$(all_lib_sources))
+posix_sources := $(filter $(call under,lib,posix*.c),$(all_lib_sources))
 lib_objects := $(call objects,$(lib_sources))
 
 .PHONY: lib amalgamation
@@ -54,12 +54,13 @@ binutil = $(shell $(CC) -print-prog-name=$(1)) # asks the compiler, to support c
 $(BUILD)/private/libdtss.a: $(lib_objects)
 # A backend's copies of shared code are private too, and get a prefix of their own, so that they link beside the originals.
 $(foreach b,$(backends),$(eval $(BUILD)/libdtss-$(b).a: own := $(b)_))
-$(patsubst %,$(BUILD)/%.a,libdtss libdtss-sim libdtss-tls $(backends:%=libdtss-%)): $(BUILD)/%.a: $(BUILD)/private/%.a
+$(BUILD)/libdtss-app.a: own := app_
+$(patsubst %,$(BUILD)/%.a,libdtss libdtss-app libdtss-sim libdtss-tls $(backends:%=libdtss-%)): $(BUILD)/%.a: $(BUILD)/private/%.a
 	$(call say,NAMES $@)
 ifdef macos
 	$(quiet)rm -f $@ && $(AR) rcs $@ $(<:.a=.o)
 else
-	$(quiet)$(call binutil,nm) -g --defined-only $< | awk 'NF == 3 && $$3 !~ /^(dtss_$(own)|_)/ { print $$3, "dtss_private_$(own)" $$3 }' >$<.names
+	$(quiet)$(call binutil,nm) -g --defined-only $< | awk 'NF == 3 && $$3 !~ /^(dtss_$(own)|dtss_job_|_)/ { print $$3, "dtss_private_$(own)" $$3 }' >$<.names
 	$(quiet)$(call binutil,objcopy) --remove-section='.gnu.lto_*' --redefine-syms=$<.names $< $@
 endif
 
@@ -105,7 +106,7 @@ $(BUILD)/core.o: $(core_objects) tests/lint/core.sh
 # ---- amalgamation: the library in two files ------------------------------------------------------------------------
 
 portable_sources := $(filter-out $(posix_sources),$(all_lib_sources))
-full_sources := $(posix_sources) $(call under,lib/store/sqlite,*.c) # compiled only with -DDTSS_FULL
+full_sources := $(posix_sources) $(call under,lib/store/sqlite lib/runtime,*.c) # compiled only with -DDTSS_FULL
 amalgamate = $(quiet)mkdir -p $(@D) && awk -v version=$(version) -f lib/amalgamate.awk
 with_parts = $(foreach file,$(1),$(foreach part,$(optional_parts),$(if $(filter $(sources_$(part)),$(file)),part=$(part))) $(file))
 
@@ -153,10 +154,21 @@ tls_objects := $(call objects,$(call under,lib/tls,*.c))
 $(eval $(call backend_rules,tls,$(tls_objects)))
 $(BUILD)/libdtss-tls.so.$(version): LIBS += -pthread
 
+# ---- libdtss-app: the runtime, which the Python package also uses, and the application API on top of it -------------
+
+runtime_objects := $(call objects,$(sort $(wildcard lib/runtime/*.c)))
+app_objects := $(runtime_objects) $(call objects,$(call under,lib/runtime/app,*.c))
+app_shared_objects := $(call objects,lib/base/size.c lib/codec/cut.c)
+missing_app := $(missing_sqlite)$(filter LINK,$(omitted))
+$(app_objects): C99 := $(C11)
+$(BUILD)/private/libdtss-app.a: $(app_objects) $(app_shared_objects)
+$(BUILD)/libdtss-app.so.$(version): LIBS := -pthread -ldl
+$(BUILD)/libdtss-app.so.$(version): $(app_objects) $(app_shared_objects) $(BUILD)/libdtss-sqlite.so $(BUILD)/libdtss.so
+
 # ---- libdtss-sim --------------------------------------------------------------------------------------------------
 
 sim_objects := $(call objects,$(call under,lib/sim,*.c))
 $(BUILD)/private/libdtss-sim.a: $(sim_objects)
 $(BUILD)/libdtss-sim.so.$(version): $(sim_objects) $(BUILD)/libdtss.so
 
-extra_libraries := libdtss-sim $(if $(missing_tls),,libdtss-tls) $(built_backends:%=libdtss-%)
+extra_libraries := $(if $(missing_app),,libdtss-app) libdtss-sim $(if $(missing_tls),,libdtss-tls) $(built_backends:%=libdtss-%)

@@ -14,7 +14,7 @@ suites := $(if $(SUITES),$(call suite_files,$(SUITES)),$(all_suites))
 suite_names := $(call names_of,$(suites))
 
 # Tests link the archives, so they can call private functions.
-archives := $(BUILD)/support.a $(built:%=$(BUILD)/%.a) $(BUILD)/common.a $(BUILD)/private/libdtss-sim.a $(backend_archives) \
+archives := $(BUILD)/support.a $(built:%=$(BUILD)/%.a) $(BUILD)/common.a $(BUILD)/private/libdtss-app.a $(BUILD)/private/libdtss-sim.a $(backend_archives) \
 	$(BUILD)/private/libdtss-replicated.a $(BUILD)/private/libdtss-tls.a $(BUILD)/private/libdtss.a
 check_needs := check $(sort $(foreach n,$(programs) $(basic_backends),$(needs_$(n))))
 missing_check := $(call missing,$(check_needs))
@@ -63,7 +63,7 @@ $(BUILD)/supervise: $(BUILD)/tests/support/runner/supervise.o
 # If SUITES names only unit tests of the library, the programs are not built.
 plain_suites := $(if $(filter-out unit/%,$(or $(SUITES),all)),,$(if $(shell grep -lE \
 	'DTSS_(BUILD|STAGE)|#include "(common|dtss[a-z-]*|support/(agent_story|cli|cluster|described|dtssd|outside|raw|tls|tokens))[./]' $(suites)),,yes))
-plain_archives := %/support.a %/libdtss.a %/libdtss-replicated.a $(backend_archives) $(if $(filter tests/unit/sim/%,$(suites)),%/libdtss-sim.a)
+plain_archives := %/support.a %/libdtss.a %/libdtss-app.a %/libdtss-replicated.a $(backend_archives) $(if $(filter tests/unit/sim/%,$(suites)),%/libdtss-sim.a)
 
 wrap_marks := -Wl,--wrap=_mark_point
 $(BUILD)/check: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(suites)) \

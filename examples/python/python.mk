@@ -14,14 +14,13 @@ python-needs:
 	$(call require,the Python package,$(missing_dtssd))
 $(PACKAGE)/dtss/%: examples/python/dtss/%
 	@mkdir -p $(@D) && cp $< $@
-python_headers := lib/runtime/hub.h lib/base/permanent.h lib/core/dispatch/decline.h
+python_headers := lib/runtime/hub.h lib/base/permanent.h
 $(PACKAGE)/dtss/_declared.py: examples/python/declare.py $(python_headers) $(wildcard include/dtss/*.h)
 	@mkdir -p $(@D)
 	$(call say,MAKE $@)
 	$(quiet)python3 $< include/dtss $(python_headers) >$@
 
 # libhub.so exports the functions of lib/runtime, which Python calls through ctypes, and hides the rest of libdtss.
-runtime_objects := $(call objects,$(call under,lib/runtime,*.c))
 $(runtime_objects): VISIBILITY :=
 hub_flags := -shared -Wl,-z,defs,--exclude-libs,ALL -pthread
 $(PACKAGE)/dtss/libhub.so: $(runtime_objects) $(BUILD)/private/libdtss.a

@@ -12,7 +12,7 @@ struct entries {
 	int error;
 };
 
-static int entry_copy_spec(const struct dtss_task_spec *spec, struct dtss_task_spec **ret_copy)
+int hub_spec_copy(const struct dtss_task_spec *spec, struct dtss_task_spec **ret_copy)
 {
 	size_t len = dtss_spec_encode(spec, NULL, 0);
 	void *bytes = malloc(len);
@@ -29,7 +29,7 @@ static int entry_copy_spec(const struct dtss_task_spec *spec, struct dtss_task_s
 static void entries_add(struct entries *entries, const struct dtss_task_view *view, size_t index)
 {
 	struct hub_entry *entry = calloc(1, sizeof *entry);
-	int rc = entry != NULL ? entry_copy_spec(view->spec, &entry->spec) : DTSS_E_NOMEM;
+	int rc = entry != NULL ? hub_spec_copy(view->spec, &entry->spec) : DTSS_E_NOMEM;
 
 	if (rc < 0) {
 		free(entry);

@@ -6,11 +6,13 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 #include "base/units.h"
 #include "node/worker/tune.h"
 #include "runtime/impl.h"
 
+#define HUB_POKE 1       /* In the wake pipe, this byte asks for a turn, and 0 only for a new timeout. */
 #define HUB_TURNS_MAX 16 /* of one call; the thread does the rest */
 
 /* Somebody else's turn may have left less time than the thread waits for, or another connection. */
@@ -52,7 +54,7 @@ static void hub_turns(struct hub *h, int may_connect)
 {
 	struct dtss_answer answer = { .size = sizeof answer };
 	struct dtss_time now;
-	uint64_t again_ns;
+	uint64_t again_ns, attached_ns;
 	int turns = 0;
 
 	do {
@@ -63,9 +65,12 @@ static void hub_turns(struct hub *h, int may_connect)
 		while (dtss_node_answer(h->node, &answer) == 1)
 			hub_answered(h, &answer);
 		again_ns = hub_turn_ends(h, now);
+		attached_ns = h->turn != NULL ? h->turn(h->turn_ctx, now) : DTSS_NEVER;
 		h->due_ns = dtss_node_next_ns(h->node);
 		if (again_ns < h->due_ns)
 			h->due_ns = again_ns;
+		if (attached_ns < h->due_ns)
+			h->due_ns = attached_ns;
 	} while (++turns < HUB_TURNS_MAX && h->due_ns <= now.mono_ns && (may_connect || hub_is_connected(h)));
 	if (!pthread_equal(pthread_self(), h->thread))
 		hub_wake(h);
@@ -94,43 +99,77 @@ static int hub_wait_ms(struct hub *h)
 	return ms < INT_MAX ? (int)ms : INT_MAX;
 }
 
+/* Empties the wake pipe. Returns 1 if it had a poke. */
+static int hub_is_poked(struct hub *h)
+{
+	char bytes[64];
+	ssize_t len;
+	int poked = 0;
+
+	do {
+		len = read(h->wake[0], bytes, sizeof bytes);
+		poked |= len > 0 && memchr(bytes, HUB_POKE, (size_t)len) != NULL;
+	} while (len == (ssize_t)sizeof bytes);
+	return poked;
+}
+
 static void *hub_run(void *ctx)
 {
 	struct hub *h = ctx;
 	struct pollfd fds[2] = { { .events = POLLIN }, { .events = POLLIN } };
-	char drained[64];
-	int ms;
+	int ms, poked = 0;
 
 	fds[1].fd = h->wake[0];
 	pthread_mutex_lock(&h->lock);
 	while (!h->closing) {
-		if (fds[0].revents != 0 || h->due_ns <= dtss_now().mono_ns)
+		if (poked || fds[0].revents != 0 || h->due_ns <= dtss_now().mono_ns)
 			hub_turn(h);
 		ms = hub_wait_ms(h);
 		fds[0].fd = dtss_node_fd(h->node);
 		pthread_mutex_unlock(&h->lock);
-		if (poll(fds, 2, ms) > 0 && fds[1].revents != 0)
-			while (read(h->wake[0], drained, sizeof drained) == (ssize_t)sizeof drained)
-				;
+		poked = poll(fds, 2, ms) > 0 && fds[1].revents != 0 && hub_is_poked(h);
 		pthread_mutex_lock(&h->lock);
 	}
 	pthread_mutex_unlock(&h->lock);
 	return NULL;
 }
 
-/* Signals are for the program's own threads. */
-static int hub_start(struct hub *h)
+int hub_thread_start(pthread_t *ret_thread, void *(*run)(void *ctx), void *ctx)
 {
 	sigset_t all, before;
 	int rc;
 
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	pthread_mutex_lock(&h->lock); /* it knows who it is before it begins */
-	rc = pthread_create(&h->thread, NULL, hub_run, h);
-	pthread_mutex_unlock(&h->lock);
+	rc = pthread_create(ret_thread, NULL, run, ctx);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	return rc == 0 ? 0 : DTSS_E_NOMEM;
+}
+
+/* The lock keeps the thread from running before h->thread is set. */
+static int hub_start(struct hub *h)
+{
+	int rc;
+
+	pthread_mutex_lock(&h->lock);
+	rc = hub_thread_start(&h->thread, hub_run, h);
+	pthread_mutex_unlock(&h->lock);
+	return rc;
+}
+
+void hub_attach(struct hub *h, uint64_t (*turn)(void *ctx, struct dtss_time now), void *ctx)
+{
+	pthread_mutex_lock(&h->lock);
+	h->turn = turn;
+	h->turn_ctx = ctx;
+	pthread_mutex_unlock(&h->lock);
+}
+
+void hub_poke(struct hub *h)
+{
+	static const char poke = HUB_POKE;
+
+	(void)!write(h->wake[1], &poke, 1); /* The thread empties the pipe before it can fill up. */
 }
 
 int hub_pipe(int fds[2])
@@ -148,7 +187,7 @@ int hub_pipe(int fds[2])
 	return 0;
 }
 
-static void hub_unpipe(int fds[2])
+void hub_unpipe(int fds[2])
 {
 	if (fds[0] < 0)
 		return;
@@ -202,7 +241,7 @@ static int hub_open_node(struct hub *h, const struct hub_config *cfg, char *mess
 	node.token = cfg->token;
 	node.worker = cfg->worker;
 	node.zone = hub_zone;
-	node.zone_ctx = h;
+	node.zone_ctx = &h->zone;
 	node.message = message;
 	node.message_cap = message != NULL ? HUB_MESSAGE_MAX : 0;
 	rc = dtss_node_open(&h->node, &node, dtss_now());

@@ -10,6 +10,7 @@
 #else
 #define HUB_CLOCK CLOCK_MONOTONIC
 #endif
+#define HUB_ALIGN 16          /* suits any type, as a block from malloc() does */
 #define HUB_WAITERS 256       /* lists of those who wait for a task, by its number */
 #define HUB_GATHER_NS 2000000 /* While prefetched work is at hand, ends wait so long to travel together. */
 #define HUB_BRIEF_MS 2        /* An attempt that ends within this time reports its start with its end. */
@@ -45,6 +46,14 @@ struct hub_ask {
 	/* If set, it is called with the lock once the request is done. The hub does not use the request afterwards. */
 	void (*answered)(struct hub_ask *ask);
 	void *owner; /* for keep and answered */
+};
+
+/* Waits for the completion of a task; see wait.c. */
+struct hub_waiter {
+	struct hub_waiter *next;
+	uint64_t task;
+	void (*heard)(struct hub_waiter *waiter); /* is called with the lock, after the waiter has been removed */
+	int ended;
 };
 
 enum hub_end_state { HUB_END_NEW, HUB_END_RESULT, HUB_END_REPORTED };
@@ -96,7 +105,9 @@ struct hub {
 	pthread_condattr_t clock;
 	const char **tags; /* one block, which the node borrows */
 	struct dtss_queue_tags queues;
-	void *zone; /* the time zone file that the node asked for last */
+	void *zone;                                        /* the time zone file that the node asked for last */
+	uint64_t (*turn)(void *ctx, struct dtss_time now); /* see hub_attach() */
+	void *turn_ctx;
 };
 
 /* Takes the lock, or returns DTSS_E_CLOSED without it. */
@@ -113,12 +124,21 @@ int hub_end_as(struct hub *hub, uint64_t fence, uint32_t cause); /* end.c: with 
 int hub_resize(struct hub *hub, struct dtss_time now);           /* work.c: passes the slot count to the node */
 void hub_turn_takes(struct hub *hub, struct dtss_time now);      /* work.c */
 void hub_turn_events(struct hub *hub); /* wait.c: after each call on the node, since the next one drops them */
+void hub_waiter_add(struct hub *hub, struct hub_waiter *waiter);    /* with the lock */
+void hub_waiter_remove(struct hub *hub, struct hub_waiter *waiter); /* with the lock */
 void hub_waiters_wake(struct hub *hub);
 void hub_waiters_drop(struct hub *hub);
 struct timespec hub_until(int ms);
-int hub_pipe(int fds[2]);                                             /* DTSS_E_IO */
-void hub_answered(struct hub *hub, const struct dtss_answer *answer); /* ask.c */
-int hub_begin(struct hub *hub, struct hub_ask *ask);                  /* ask.c: with the lock */
+int hub_pipe(int fds[2]); /* DTSS_E_IO */
+void hub_unpipe(int fds[2]);
+/* Starts a thread that blocks all signals, which are for the program's own threads. DTSS_E_NOMEM. */
+int hub_thread_start(pthread_t *ret_thread, void *(*run)(void *ctx), void *ctx);
+/* From now on, each turn calls this function with the lock. It may begin requests, and returns when it needs the next turn. */
+void hub_attach(struct hub *hub, uint64_t (*turn)(void *ctx, struct dtss_time now), void *ctx);
+void hub_poke(struct hub *hub); /* Asks the hub's thread for a turn, without the lock. */
+int hub_spec_copy(const struct dtss_task_spec *spec, struct dtss_task_spec **ret_copy); /* find.c */
+void hub_answered(struct hub *hub, const struct dtss_answer *answer);                   /* ask.c */
+int hub_begin(struct hub *hub, struct hub_ask *ask);                                    /* ask.c: with the lock */
 /* ask.c: copies the IDs of a DTSS_REQUEST_SUBMIT to ask->out. */
 void hub_keep_ids(struct hub_ask *ask, const struct dtss_answer *answer);
 /* ask.c: copies the bytes of a DTSS_REQUEST_LOG_READ to ask->out, which is a struct hub_text. */
@@ -129,8 +149,9 @@ int hub_ask(struct hub *hub, struct hub_ask *ask, uint32_t type);
 void hub_task_of(struct hub *hub, const struct dtss_task_view *view, size_t index, struct hub_task *ret_task);
 /* work.c: copies the fields that a worker needs, and the token, which may be NULL. Returns NULL without memory. */
 struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *token);
-int hub_zone(void *ctx, const char *name, const void **ret_bytes, size_t *ret_len); /* zone.c */
-void hub_asks_drop(struct hub *hub);                                                /* ask.c */
+/* zone.c: ctx points to the pointer to its buffer, which the caller frees. */
+int hub_zone(void *ctx, const char *name, const void **ret_bytes, size_t *ret_len);
+void hub_asks_drop(struct hub *hub); /* ask.c */
 
 /* Appends to message the option in which spec differs from the task that has its key, if that can be determined. */
 void hub_explain_conflict(struct hub *h, const struct dtss_task_spec *spec, uint64_t task, char *message);

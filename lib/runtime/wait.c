@@ -14,13 +14,15 @@
  *                                                               ├── hub_turn_events() ◄── node
  *      hub_watch(): a descriptor, for an event loop  ◄── told ──┘
  */
-struct hub_waiter {
-	struct hub_waiter *next;
-	uint64_t task;
+struct waiter_thread {
+	struct hub_waiter waiter; /* It must be the first member. */
 	pthread_cond_t came;
-	int is_thread;
-	int ended;
 };
+
+static void waiter_wake(struct hub_waiter *w)
+{
+	pthread_cond_signal(&((struct waiter_thread *)w)->came);
+}
 
 static struct hub_waiter **waiter_place(struct hub *h, uint64_t task)
 {
@@ -31,8 +33,8 @@ static void waiter_end(struct hub *h, struct hub_waiter *w)
 {
 	w->ended = 1;
 	h->waiting--;
-	if (w->is_thread) {
-		pthread_cond_signal(&w->came);
+	if (w->heard != NULL) {
+		w->heard(w);
 		return;
 	}
 	w->next = h->told;
@@ -68,15 +70,16 @@ void hub_turn_events(struct hub *h)
 			waiter_hear(h, event.task);
 }
 
-static void waiter_add(struct hub *h, struct hub_waiter *w)
+void hub_waiter_add(struct hub *h, struct hub_waiter *w)
 {
+	w->ended = 0;
 	w->next = *waiter_place(h, w->task);
 	*waiter_place(h, w->task) = w;
 	h->waiting++;
 	hub_turn_events(h); /* there are any from when the node was first asked for them */
 }
 
-static void waiter_remove(struct hub *h, struct hub_waiter *w)
+void hub_waiter_remove(struct hub *h, struct hub_waiter *w)
 {
 	struct hub_waiter **link = waiter_place(h, w->task);
 
@@ -90,23 +93,23 @@ static void waiter_remove(struct hub *h, struct hub_waiter *w)
 
 int hub_wait(struct hub *h, uint64_t task, int timeout_ms, struct hub_task *ret_task)
 {
-	struct hub_waiter w = { .task = task, .is_thread = 1 };
+	struct waiter_thread w = { .waiter = { .task = task, .heard = waiter_wake } };
 	struct timespec until = hub_until(timeout_ms);
 	int rc;
 
 	if (hub_enter(h) < 0)
 		return DTSS_E_CLOSED;
 	pthread_cond_init(&w.came, &h->clock);
-	waiter_add(h, &w);
+	hub_waiter_add(h, &w.waiter);
 	pthread_mutex_unlock(&h->lock);
 	rc = hub_task(h, task, ret_task);
 	pthread_mutex_lock(&h->lock);
 	if (rc == 0 && !dtss_task_state_terminal(ret_task->state)) {
-		while (!w.ended && rc == 0)
+		while (!w.waiter.ended && rc == 0)
 			rc = pthread_cond_timedwait(&w.came, &h->lock, &until);
-		rc = w.ended;
+		rc = w.waiter.ended;
 	}
-	waiter_remove(h, &w);
+	hub_waiter_remove(h, &w.waiter);
 	pthread_mutex_unlock(&h->lock);
 	pthread_cond_destroy(&w.came);
 	return rc;
@@ -133,7 +136,7 @@ int hub_watch(struct hub *h, uint64_t task)
 	w = calloc(1, sizeof *w);
 	if (w != NULL) {
 		w->task = task;
-		waiter_add(h, w);
+		hub_waiter_add(h, w);
 		hub_turn(h);
 		rc = 0;
 	}

@@ -56,13 +56,18 @@ struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *tok
 	const char *owner = spec->owner != NULL ? spec->owner : "", *secret = token != NULL ? token : "";
 	size_t texts = strlen(name) + 1 + strlen(queue) + 1 + strlen(schedule) + 1 + strlen(scheduled) + 1 +
 		       strlen(owner) + 1 + strlen(secret) + 1 + work_lists_len(spec);
-	struct hub_work *work = malloc(sizeof *work + texts + spec->payload_len);
+	const size_t head = (sizeof(struct hub_work) + HUB_ALIGN - 1) / HUB_ALIGN * HUB_ALIGN;
+	struct hub_work *work = malloc(head + spec->payload_len + 1 + texts);
 	char *at;
 
 	if (work == NULL)
 		return NULL;
-	at = (char *)(work + 1);
-	*work = (struct hub_work){ .timeout_ms = spec->timeout_ms, .len = spec->payload_len, .payload = at + texts };
+	at = (char *)work + head; /* A C handler may use the payload as a struct or as a string. */
+	*work = (struct hub_work){ .timeout_ms = spec->timeout_ms, .len = spec->payload_len, .payload = at };
+	if (work->len > 0)
+		memcpy(at, spec->payload, work->len);
+	at += work->len;
+	*at++ = '\0';
 	work->name = work_append(&at, name);
 	work->queue = work_append(&at, queue);
 	work->schedule = work_append(&at, schedule);
@@ -70,8 +75,6 @@ struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *tok
 	work->owner = work_append(&at, owner);
 	work->token = work_append(&at, secret);
 	work_append_lists(work, &at, spec);
-	if (work->len > 0)
-		memcpy(at, spec->payload, work->len);
 	return work;
 }
 
@@ -126,6 +129,8 @@ void hub_turn_takes(struct hub *h, struct dtss_time now)
 	}
 	work_drop_unwanted(h);
 	h->take_error = rc < 0 ? rc : 0;
+	if (rc < 0)
+		pthread_cond_broadcast(&h->came);
 }
 
 int hub_take(struct hub *h, int timeout_ms, struct hub_work **ret_work)

@@ -2,13 +2,8 @@
 #ifndef DTSS_CORE_DECLINE_H
 #define DTSS_CORE_DECLINE_H
 
+#include "base/permanent.h"
 #include "core/engine.h"
-
-/*
- * A worker declines a task for which it has no handler by releasing the attempt with this value in the outcome's err field.
- * It is greater than every errno value. Schedulers before 0.3 treat such an outcome as an ordinary release.
- */
-#define OUTCOME_DECLINED 65537
 
 /* Returns 1 if the task's last attempt was declined. */
 int decline_was_last(const struct task *t);

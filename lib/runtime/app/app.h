@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_APP_PRIVATE_H
+#define DTSS_APP_PRIVATE_H
+
+#include <inttypes.h>
+#include <stdatomic.h>
+#include <sys/types.h>
+#include "base/units.h"
+#include "runtime/app/error.h"
+#include "runtime/impl.h"
+
+/*
+ * <dtss/app.h> on top of the hub. An app is always a client; host/ provides the scheduler if the location asks for one.
+ *
+ * Locks are taken in this order: offer_lock, the hub's lock, lock. The hub's lock may be held while it waits for the network,
+ * so the non-blocking functions take only the last one.
+ */
+
+/* A worker has this tag while all its threads wait for jobs that need one of them; see deadlock.c. */
+#define APP_TAG_STUCK "dtss:app:stuck"
+#define APP_KEY_CONFLICT "options.key already belongs to job %" PRIu64 ", which is a different job"
+
+struct app_handler {
+	struct app_handler *next;
+	int (*function)(struct dtss_job *job, void *ctx);
+	void *ctx;
+	char name[];
+};
+
+struct dtss_job {
+	struct dtss_app *app;
+	struct hub_work *work;
+	atomic_int interrupted; /* 1: the handler has learned that the app is closing */
+	pthread_mutex_t lock;   /* protects the rest */
+	void *result;           /* NULL: none */
+	size_t result_len;
+	int failed; /* 1: the next three fields decide the outcome */
+	uint32_t control;
+	uint64_t delay_ms;
+	char message[DTSS_APP_ERROR_MAX];
+	struct hub_work *steps; /* of this and earlier attempts, oldest first */
+	int steps_read;
+	uint64_t steps_offset; /* the bytes that this attempt has stored */
+	int steps_error;       /* of an append that may have been stored, after which the offset is unknown */
+};
+
+enum app_phase { APP_SUBMIT, APP_GET, APP_GET_CULPRIT, APP_READ_RESULT };
+
+/* A submission or a wait that makes progress in the hub's turns; see pending.c. */
+struct app_call {
+	struct hub_waiter watch; /* It must be the first member. */
+	struct app_call *next, *prev;
+	struct app_calls *list; /* NULL while a request is in flight, or once a thread's wait is over */
+	struct dtss_app *app;
+	struct app_waiter *waiter; /* the thread that waits for it, or NULL */
+	int abandoned;             /* 1: that thread has given up */
+	int has_read;              /* 1: the job has been read at least once */
+	int done;
+	/* The next fields belong to whoever holds the hub's lock, until the call is done. */
+	enum app_phase phase;
+	int watching; /* 1: watch was added to the hub */
+	int wants_result, has_no_result;
+	int rereads; /* of a skipped job whose failed dependency has been retried */
+	uint64_t task, culprit, retried_by, conflict;
+	uint32_t state;
+	struct dtss_task_spec *spec; /* to submit */
+	size_t spec_bytes;
+	struct hub_ask ask;
+	struct dtss_app_event event;
+};
+
+struct app_calls {
+	struct app_call *first, *last;
+};
+
+/* A thread in dtss_app_wait(). */
+struct app_waiter {
+	struct app_waiter *next;
+	pthread_cond_t wake;
+	uint64_t task;
+	uint64_t deadline_ns;
+	struct dtss_job *job; /* whose handler waits, or NULL */
+	int stuck_checks;     /* consecutive checks that have found a deadlock across processes */
+};
+
+struct dtss_app {
+	struct hub *hub;
+	struct dtss_wire *wire; /* belongs to the hub */
+	pid_t pid;
+	int is_alone;      /* 1: no other worker can connect to its scheduler */
+	const char **tags; /* the worker's own, then DTSS_TAG_TAKES_PAYLOADS and APP_TAG_STUCK */
+	size_t tag_count;  /* of its own */
+	int events_pipe[2];
+	char hub_message[HUB_MESSAGE_MAX]; /* about the response to a call; protected by the hub's lock */
+	pthread_mutex_t offer_lock;
+	pthread_mutex_t lock;   /* protects the rest, and is never held during I/O that can block */
+	pthread_cond_t changed; /* for the closing thread and the sleeping ones */
+	int users;              /* threads that are in a function of the app */
+	int has_closer;
+	atomic_int closing; /* 1: no further job starts */
+	int closed;         /* 1: every call fails */
+	struct app_handler *handlers;
+	pthread_t *threads;
+	int thread_count; /* as requested, and so the number of slots */
+	int started_threads, live_threads;
+	int running;      /* handlers */
+	int worker_error; /* why the worker cannot take jobs */
+	struct app_waiter *waiters;
+	uint64_t waits_serial; /* changes whenever a handler begins or ends a wait */
+	int is_stuck;
+	struct app_calls queued, parked, events;
+	size_t in_flight, unread, unstored, unstored_bytes;
+	uint64_t recheck_ns;
+};
+
+/* A specification, and the memory that it points to. */
+struct app_spec {
+	struct dtss_task_spec spec;
+	struct dtss_after *after;
+};
+
+/* open.c. Every function of the API calls app_enter(), and after its success app_leave(), which returns rc. */
+int app_enter(struct dtss_app *app);
+int app_leave(struct dtss_app *app, int rc);
+uint64_t app_deadline_ns(int timeout_ms);
+/* With the lock: waits for the condition until the deadline at the latest. Returns 0 if the deadline had already passed. */
+int app_sleep(struct dtss_app *app, pthread_cond_t *condition, uint64_t deadline_ns);
+
+/* connect.c. Takes ownership of the store and the transport. Returns 1 if no other worker can connect to the scheduler. */
+int app_connect(struct dtss_wire **ret_wire, const char *location, struct dtss_app_options *options);
+void app_options_drop(const struct dtss_app_options *options);
+int app_fail_to_open(int error, const char *message);
+
+/* message.c. message is the hub's description of the error, or "". task is the job that the request was about, or 0. */
+int app_refused(struct dtss_app *app, int error, uint64_t task, const char *message);
+/* The same with the hub's lock. The text goes to ret_text, which has DTSS_APP_ERROR_MAX bytes. */
+void app_describe_error(struct dtss_app *app, int error, uint64_t task, const char *message, char *ret_text);
+void app_describe_job(const struct hub_task *task, const char *name, char *ret_text);
+int app_check_name(const char *name, const char *argument);
+int app_check_timeout(int timeout_ms, const char *argument);
+int app_check_id(dtss_task_id id);
+void *app_copy(const void *data, size_t len); /* appends a NUL; returns NULL without memory */
+
+/* submit.c. Free ret->after, also after an error. */
+int app_spec_make(struct app_spec *ret, const struct dtss_job_request *job);
+
+/* pending.c */
+struct app_call *app_call_new(struct dtss_app *app, uint32_t type, uint64_t task);
+void app_call_free(struct app_call *call);
+void app_call_queue(struct app_call *call);                        /* with the lock */
+void app_call_move(struct app_call *call, struct app_calls *list); /* with the lock; list may be NULL */
+uint64_t app_calls_turn(void *app, struct dtss_time now);
+
+/* wait.c */
+void app_waiters_wake(struct dtss_app *app); /* with the lock */
+
+/* deadlock.c: returns DTSS_E_STATE if the handler's wait cannot succeed. Call it without the lock. */
+int app_check_deadlock(struct dtss_app *app, struct app_waiter *waiter);
+
+/* worker.c */
+struct dtss_job *app_current_job(const struct dtss_app *app); /* whose handler the calling thread runs, or NULL */
+const struct app_handler *app_handler_find(struct dtss_app *app, const char *name);
+int app_offer(struct dtss_app *app); /* sends the worker's slots and tags to the scheduler */
+
+/* job.c */
+int app_job_check(const struct dtss_job *job);
+
+#endif

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: MIT */
+#include <dlfcn.h>
+#include <stdio.h>
+#include <string.h>
+#include "runtime/app/app.h"
+#include "runtime/app/host/host.h"
+
+/* Turns a location and its options into a connection to a scheduler. */
+
+#define CONNECT_TEXT(number) #number
+#define CONNECT_SUFFIX(major) ".so." CONNECT_TEXT(major)
+#define CONNECT_PATH_MAX 4096
+
+enum connect_kind {
+	CONNECT_MEMORY = 1,
+	CONNECT_FILE = 2,
+	CONNECT_SHARED_FILE = 4,
+	CONNECT_CLIENT = 8,
+	CONNECT_POSTGRES = 16,
+	CONNECT_SHARED_STORE = 32, /* a custom store that several processes use */
+	CONNECT_MEMBER = CONNECT_POSTGRES | CONNECT_SHARED_STORE,
+	CONNECT_HOSTED = CONNECT_MEMORY | CONNECT_FILE | CONNECT_MEMBER
+};
+
+static int connect_starts(const char *location, const char *prefix)
+{
+	return strncmp(location, prefix, strlen(prefix)) == 0;
+}
+
+static int connect_is_secure(const char *location)
+{
+	return connect_starts(location, "dtsss://") || connect_starts(location, "https://");
+}
+
+/* A mistyped address must not create a file. The message shows only its start, because the rest may contain a password. */
+static int connect_kind_of(const char *location, const struct dtss_app_options *options)
+{
+	struct dtss_store_info info = { .size = sizeof info };
+	size_t len;
+
+	if (location == NULL && options->store != NULL)
+		(void)options->store->ops->info(options->store, &info); /* The host reports a failure. */
+	if (location == NULL)
+		return info.shared ? CONNECT_SHARED_STORE : CONNECT_MEMORY;
+	if (location[0] == '\0')
+		return app_fail(DTSS_E_INVALID, "location is empty; for a queue in memory, pass NULL");
+	if (connect_starts(location, "dtss://") || connect_starts(location, "http://") || connect_is_secure(location))
+		return CONNECT_CLIENT;
+	if (connect_starts(location, "postgres:") || connect_starts(location, "postgresql://"))
+		return CONNECT_POSTGRES;
+	len = strcspn(location, ":=/");
+	if (location[len] == ':' || location[len] == '=')
+		return app_fail(DTSS_E_INVALID,
+				"location starts with \"%.*s\"; expected NULL for memory, a path, dtss://HOST:PORT or "
+				"postgres:CONNINFO (for a file of that name, start the path with ./)",
+				(int)len + 1, location);
+	return options->shared ? CONNECT_SHARED_FILE : CONNECT_FILE;
+}
+
+static int connect_check_options(int kind, const struct dtss_app_options *options)
+{
+	static const char member[] = "a postgres: location or a custom shared store";
+	static const char hosted[] = "a scheduler in this process, not to dtssd";
+	const struct {
+		const char *name;
+		int is_set, kinds;
+		const char *scope;
+	} rules[] = {
+		{ "shared", options->shared != 0, CONNECT_SHARED_FILE, "a file" },
+		{ "token", options->token != NULL, CONNECT_SHARED_FILE | CONNECT_CLIENT | CONNECT_MEMBER,
+		  "a cluster or a shared file" },
+		{ "listen", options->listen != NULL, CONNECT_MEMBER, member },
+		{ "advertise", options->advertise != NULL, CONNECT_MEMBER, member },
+		{ "lead_ms", options->lead_ms != 0, CONNECT_MEMBER, member },
+		{ "schema", options->schema != NULL, CONNECT_POSTGRES, "a postgres: location" },
+		{ "store", options->store != NULL, CONNECT_MEMORY | CONNECT_SHARED_STORE, "the location NULL" },
+		{ "transport", options->transport != NULL, CONNECT_HOSTED, hosted },
+		{ "retention", options->retention != NULL, CONNECT_HOSTED, hosted },
+		{ "scheduler", options->scheduler != NULL, CONNECT_HOSTED, hosted },
+	};
+
+	for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
+		if (rules[i].is_set && !(rules[i].kinds & kind))
+			return app_fail(DTSS_E_INVALID, "options.%s applies only to %s", rules[i].name, rules[i].scope);
+	if (options->lead_ms != 0 && (options->lead_ms < DTSS_LEAD_MS_MIN || options->lead_ms > DTSS_DURATION_MS_MAX))
+		return app_fail(DTSS_E_INVALID, "options.lead_ms must be from %d ms to a year", DTSS_LEAD_MS_MIN);
+	return options->worker != NULL ? app_check_name(options->worker, "options.worker") : 0;
+}
+
+/*
+ * Finds a function of an optional library: in the program, beside this library, or on the loader's path. A program that uses
+ * only a file then needs neither libpq nor libcurl. The library is never unloaded.
+ */
+static int connect_load(const char *library, const char *name, void *ret_function)
+{
+	static const char suffix[] = CONNECT_SUFFIX(DTSS_VERSION_MAJOR);
+	void *function = dlsym(RTLD_DEFAULT, name), *handle = NULL;
+	const char *own_name = NULL;
+	char path[CONNECT_PATH_MAX];
+	Dl_info own;
+
+	if (function == NULL && dladdr(suffix, &own) != 0 && own.dli_fname != NULL)
+		own_name = strrchr(own.dli_fname, '/');
+	if (own_name != NULL && connect_starts(own_name, "/libdtss")) {
+		(void)snprintf(path, sizeof path, "%.*s/%s%s", (int)(own_name - own.dli_fname), own.dli_fname, library,
+			       suffix);
+		handle = dlopen(path, RTLD_NOW);
+	}
+	(void)snprintf(path, sizeof path, "%s%s", library, suffix);
+	if (function == NULL && (handle != NULL || (handle = dlopen(path, RTLD_NOW)) != NULL))
+		function = dlsym(handle, name);
+	if (function == NULL)
+		return app_fail(DTSS_E_UNSUPPORTED, "this location needs the library %s (package %s%d): %s", library,
+				library, DTSS_VERSION_MAJOR, dlerror());
+	memcpy(ret_function, &function, sizeof function);
+	return 0;
+}
+
+static int connect_client(struct dtss_wire **ret_wire, const char *location, const char *token)
+{
+	int (*tls_open)(struct dtss_wire **, const char *, const char *, const struct dtss_tls_config *,
+			const struct dtss_mem *) = NULL;
+	int rc = connect_is_secure(location) ? connect_load("libdtss-tls", "dtss_tls_open", &tls_open) : 0;
+
+	if (rc < 0)
+		return rc;
+	rc = tls_open != NULL ? tls_open(ret_wire, location, token, NULL, NULL) :
+				dtss_wire_open(ret_wire, location, token, NULL);
+	if (rc == DTSS_E_INVALID)
+		return app_fail(rc,
+				"%s: the location is incomplete or too long, or options.token is not one line of "
+				"at most 2047 bytes",
+				location);
+	return rc < 0 ? app_fail(rc, "%s: %s", location, dtss_strerror(rc)) : 0;
+}
+
+int app_fail_to_open(int error, const char *message)
+{
+	return app_fail(error, "%s%s", message[0] != '\0' ? message : dtss_strerror(error),
+			error == DTSS_E_BUSY ?
+				"; to use a file from several processes, set options.shared in all of them" :
+				"");
+}
+
+static int connect_open_store(int kind, const char *location, struct dtss_app_options *options)
+{
+	int (*postgres_open)(struct dtss_store **, const struct dtss_postgres_config *, char *, size_t) = NULL;
+	struct dtss_postgres_config config = { .size = sizeof config, .conninfo = location, .schema = options->schema };
+	char message[DTSS_APP_ERROR_MAX] = "";
+	int rc = 0;
+
+	if (kind == CONNECT_POSTGRES) {
+		if ((rc = connect_load("libdtss-postgres", "dtss_postgres_open", &postgres_open)) < 0)
+			return rc;
+		if (connect_starts(location, "postgres:") && !connect_starts(location, "postgres://"))
+			config.conninfo += strlen("postgres:");
+		rc = postgres_open(&options->store, &config, message, sizeof message);
+	} else if (kind == CONNECT_FILE) {
+		rc = dtss_sqlite_open(&options->store, location, message, sizeof message);
+	} else if (options->store == NULL) {
+		rc = dtss_memory_open(&options->store, NULL);
+	}
+	return rc < 0 ? app_fail_to_open(rc, message) : 0;
+}
+
+void app_options_drop(const struct dtss_app_options *options)
+{
+	host_close_parts(options->store, options->transport);
+}
+
+int app_connect(struct dtss_wire **ret_wire, const char *location, struct dtss_app_options *options)
+{
+	const int kind = connect_kind_of(location, options);
+	int rc = kind < 0 ? kind : connect_check_options(kind, options);
+
+	if (rc == 0 && !(kind & CONNECT_HOSTED))
+		return connect_client(ret_wire, location, options->token);
+	if (rc == 0 && (rc = connect_open_store(kind, location, options)) == 0 &&
+	    (rc = host_open(ret_wire, options)) < 0)
+		return rc;
+	if (rc < 0)
+		app_options_drop(options);
+	return rc < 0 ? rc : !(kind & CONNECT_MEMBER) && options->transport == NULL;
+}
+
+int dtss_app_connect(struct dtss_wire **ret_wire, const char *location, const struct dtss_app_options *options)
+{
+	struct dtss_app_options copy;
+	int rc = app_import(&copy, sizeof copy, options, "options");
+
+	if (rc == 0)
+		rc = app_require(ret_wire, "ret_wire");
+	if (rc == 0 && (copy.tag_count > 0 || copy.queue_count > 0))
+		rc = app_fail(DTSS_E_INVALID, "options.tags and options.queues apply only to dtss_app_open()");
+	if (rc < 0) {
+		app_options_drop(&copy);
+		return rc;
+	}
+	rc = app_connect(ret_wire, location, &copy);
+	return rc < 0 ? rc : 0;
+}

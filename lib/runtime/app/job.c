@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "codec/cut.h"
+#include "runtime/app/app.h"
+
+/* The functions that a handler calls on its job. The app stays open while a handler runs, so they need not enter it. */
+
+int app_job_check(const struct dtss_job *job)
+{
+	if (job == NULL)
+		return app_require(job, "job");
+	return job->app->pid == getpid() ? 0 : app_fail(DTSS_E_FORKED, "the job belongs to the parent process");
+}
+
+/* For a NULL job, the accessors set the error and return zeros and empty strings. */
+static const struct hub_work *job_work(const struct dtss_job *job)
+{
+	static const struct hub_work none = { .payload = "", .name = "", .scheduled = "" };
+
+	(void)app_require(job, "job");
+	return job != NULL ? job->work : &none;
+}
+
+const void *dtss_job_payload(const struct dtss_job *job, size_t *ret_len)
+{
+	if (ret_len != NULL)
+		*ret_len = job_work(job)->len;
+	return job_work(job)->payload;
+}
+
+dtss_task_id dtss_job_id(const struct dtss_job *job)
+{
+	return (dtss_task_id){ job_work(job)->task };
+}
+
+const char *dtss_job_name(const struct dtss_job *job)
+{
+	return job_work(job)->name;
+}
+
+uint32_t dtss_job_attempt(const struct dtss_job *job)
+{
+	return job_work(job)->attempt;
+}
+
+uint64_t dtss_job_fence(const struct dtss_job *job)
+{
+	return job_work(job)->fence;
+}
+
+const char *dtss_job_scheduled(const struct dtss_job *job)
+{
+	return job_work(job)->scheduled;
+}
+
+struct dtss_app *dtss_job_app(const struct dtss_job *job)
+{
+	(void)app_require(job, "job");
+	return job != NULL ? job->app : NULL;
+}
+
+int dtss_job_stopping(struct dtss_job *job)
+{
+	int rc = app_job_check(job);
+
+	if (rc < 0)
+		return rc;
+	rc = hub_stopping(job->app->hub, job->work->fence);
+	if (rc != 0)
+		return rc == 2 ? DTSS_JOB_TIMED_OUT : DTSS_JOB_CANCELLED;
+	if (!job->app->closing)
+		return 0;
+	job->interrupted = 1;
+	return DTSS_JOB_CLOSING;
+}
+
+int dtss_job_progress(struct dtss_job *job, uint64_t done, uint64_t total, const char *message)
+{
+	char text[DTSS_PROGRESS_MESSAGE_LEN_MAX + 1];
+	int rc = app_job_check(job);
+
+	if (rc < 0)
+		return rc;
+	cut_text(text, sizeof text, message != NULL ? message : "");
+	rc = hub_progress(job->app->hub, job->work->fence, done, total, text);
+	if (rc == DTSS_E_INVALID || rc == DTSS_E_TOO_BIG)
+		return app_fail(rc, "done is %" PRIu64 " and total is %" PRIu64 "; expected done <= total < 2^53", done,
+				total);
+	return app_refused(job->app, rc == DTSS_E_NOT_FOUND ? DTSS_E_FENCED : rc, job->work->task, "");
+}
+
+/* Returns 1, which is a handler's status for a failure. The last decision counts. */
+static int job_decide(struct dtss_job *job, uint32_t control, uint64_t delay_ms, const char *message)
+{
+	const int rc = app_job_check(job);
+
+	if (rc < 0)
+		return rc;
+	if (delay_ms > DTSS_DURATION_MS_MAX) {
+		(void)app_fail(DTSS_E_TOO_BIG, "delay_ms is %" PRIu64 "; expected at most a year", delay_ms);
+		message = dtss_app_error();
+		control = DTSS_CONTROL_NONE;
+	}
+	pthread_mutex_lock(&job->lock);
+	job->failed = 1;
+	job->control = control;
+	job->delay_ms = delay_ms;
+	cut_text(job->message, sizeof job->message, message != NULL ? message : "the handler reported a failure");
+	pthread_mutex_unlock(&job->lock);
+	return 1;
+}
+
+int dtss_job_fail(struct dtss_job *job, const char *message)
+{
+	return job_decide(job, DTSS_CONTROL_NONE, 0, message);
+}
+
+int dtss_job_fatal(struct dtss_job *job, const char *message)
+{
+	return job_decide(job, DTSS_CONTROL_FATAL, 0, message);
+}
+
+int dtss_job_retry_after(struct dtss_job *job, uint64_t delay_ms, const char *message)
+{
+	return job_decide(job, DTSS_CONTROL_RETRY, delay_ms, message);
+}
+
+int dtss_job_snooze(struct dtss_job *job, uint64_t delay_ms)
+{
+	char message[sizeof "snoozed for  ms" + 20];
+
+	(void)snprintf(message, sizeof message, "snoozed for %" PRIu64 " ms", delay_ms);
+	return job_decide(job, DTSS_CONTROL_SNOOZE, delay_ms, message);
+}
+
+/* A handler may ignore the error. Its job must not succeed without the result then. */
+int dtss_job_set_result(struct dtss_job *job, const void *result, size_t result_len)
+{
+	void *copy = NULL;
+	int rc = app_job_check(job);
+
+	if (rc < 0)
+		return rc;
+	if (result_len > DTSS_RESULT_LEN_MAX)
+		rc = app_fail(DTSS_E_TOO_BIG, "result_len is %zu; expected at most %d", result_len,
+			      DTSS_RESULT_LEN_MAX);
+	else if (result == NULL && result_len > 0)
+		rc = app_require(result, "result");
+	else if ((copy = app_copy(result, result_len)) == NULL)
+		rc = app_no_memory();
+	if (copy == NULL) {
+		(void)job_decide(job, rc == DTSS_E_NOMEM ? DTSS_CONTROL_NONE : DTSS_CONTROL_FATAL, 0, dtss_app_error());
+		return rc;
+	}
+	pthread_mutex_lock(&job->lock);
+	free(job->result);
+	job->result = copy;
+	job->result_len = result_len;
+	pthread_mutex_unlock(&job->lock);
+	return 0;
+}

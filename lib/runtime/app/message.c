@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "runtime/app/app.h"
+
+/* Checks of arguments, and the messages for failed requests and failed jobs. */
+
+int app_check_name(const char *name, const char *argument)
+{
+	if (name == NULL || name[0] == '\0' || strlen(name) > DTSS_NAME_LEN_MAX)
+		return app_fail(DTSS_E_INVALID, "%s must be a string of 1 to %d bytes", argument, DTSS_NAME_LEN_MAX);
+	return 0;
+}
+
+int app_check_timeout(int timeout_ms, const char *argument)
+{
+	if (timeout_ms < -1)
+		return app_fail(DTSS_E_INVALID, "%s is %d; expected 0 or more, or -1 for no limit", argument,
+				timeout_ms);
+	return 0;
+}
+
+int app_check_id(dtss_task_id id)
+{
+	if (id.v == 0 || id.v > DTSS_TASK_ID_MAX)
+		return app_fail(DTSS_E_INVALID, "id is %" PRIu64 ", which is not the ID of a job", id.v);
+	return 0;
+}
+
+void *app_copy(const void *data, size_t len)
+{
+	char *copy = calloc(1, len + 1);
+
+	return copy != NULL && len > 0 ? memcpy(copy, data, len) : copy;
+}
+
+void app_describe_error(struct dtss_app *app, int error, uint64_t task, const char *message, char *ret_text)
+{
+	const size_t cap = DTSS_APP_ERROR_MAX;
+	const char *why = app->hub->closing ? "" : app->wire->ops->why(app->wire);
+	const int is_specific = message[0] != '\0' && strcmp(message, dtss_strerror(error)) != 0;
+	char job[sizeof "job : " + 20] = "";
+
+	if (task != 0)
+		(void)snprintf(job, sizeof job, "job %" PRIu64 ": ", task);
+	if (error == DTSS_E_NOT_FOUND && task != 0)
+		(void)snprintf(ret_text, cap, "job %" PRIu64 " does not exist, or its retention period has passed",
+			       task);
+	else if (is_specific)
+		(void)snprintf(ret_text, cap, "%s%s", job, message);
+	else if (error == DTSS_E_CLOSED)
+		(void)snprintf(ret_text, cap, "the app is closed");
+	else if (error == DTSS_E_NOT_LEADER)
+		(void)snprintf(ret_text, cap, "the scheduler is unavailable%s%.900s", why[0] != '\0' ? ": " : "", why);
+	else
+		(void)snprintf(ret_text, cap, "%s%s%s%.800s", job, dtss_strerror(error), why[0] != '\0' ? ": " : "",
+			       why);
+}
+
+int app_refused(struct dtss_app *app, int error, uint64_t task, const char *message)
+{
+	char text[DTSS_APP_ERROR_MAX];
+
+	if (error >= 0)
+		return error;
+	pthread_mutex_lock(&app->hub->lock);
+	app_describe_error(app, error, task, message, text);
+	pthread_mutex_unlock(&app->hub->lock);
+	return app_fail(error, "%s", text);
+}
+
+void app_describe_job(const struct hub_task *task, const char *name, char *ret_text)
+{
+	const size_t len = (size_t)snprintf(ret_text, DTSS_APP_ERROR_MAX, "job %" PRIu64 " (%s) ", task->id,
+					    name != NULL ? name : "");
+	const char *cause = task->cause == DTSS_CAUSE_TIMEOUT ? " with a timeout" : "";
+	const char *colon = task->detail[0] != '\0' ? ": " : "";
+	const size_t cap = DTSS_APP_ERROR_MAX - len;
+	char *rest = ret_text + len;
+
+	if (!dtss_task_state_terminal(task->state))
+		(void)snprintf(rest, cap, "has not finished%s%s",
+			       colon[0] != '\0' ? "; its last attempt ended with: " : "", task->detail);
+	else if (task->state == DTSS_TASK_SKIPPED && task->culprit != 0)
+		(void)snprintf(rest, cap, "was skipped because job %" PRIu64 " did not succeed", task->culprit);
+	else if (task->state == DTSS_TASK_QUARANTINED && task->cause == DTSS_CAUSE_LOST_MAX)
+		(void)snprintf(rest, cap, "was quarantined because its worker was lost %" PRIu32 " times", task->lost);
+	else if (task->state == DTSS_TASK_SUCCEEDED)
+		(void)snprintf(rest, cap, "succeeded");
+	else if (task->state == DTSS_TASK_FAILED)
+		(void)snprintf(rest, cap, "failed%s%s%s", cause, colon, task->detail);
+	else
+		(void)snprintf(rest, cap, "%s %s", task->state == DTSS_TASK_EXPIRED ? "has" : "was",
+			       dtss_task_state_name(task->state));
+}

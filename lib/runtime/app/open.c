@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: MIT */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "runtime/app/app.h"
+#include "runtime/app/host/host.h"
+
+/* The life of an app. */
+
+#define APP_TAGS_MAX 32
+#define APP_FLUSH_MS 5000 /* Closing waits at least this long for the last outcomes to be stored. */
+
+int app_enter(struct dtss_app *app)
+{
+	int closed;
+
+	if (app == NULL)
+		return app_require(app, "app");
+	if (app->pid != getpid())
+		return app_fail(DTSS_E_FORKED, "the app belongs to the parent process; open the app after fork()");
+	pthread_mutex_lock(&app->lock);
+	closed = app->closed;
+	app->users += !closed;
+	pthread_mutex_unlock(&app->lock);
+	return closed ? app_fail(DTSS_E_CLOSED, "the app is closed") : 0;
+}
+
+int app_leave(struct dtss_app *app, int rc)
+{
+	pthread_mutex_lock(&app->lock);
+	app->users--;
+	if (app->closed)
+		pthread_cond_broadcast(&app->changed);
+	pthread_mutex_unlock(&app->lock);
+	return rc;
+}
+
+uint64_t app_deadline_ns(int timeout_ms)
+{
+	return timeout_ms < 0 ? DTSS_NEVER : dtss_now().mono_ns + (uint64_t)timeout_ms * NS_PER_MS;
+}
+
+static int app_remaining_ms(uint64_t deadline_ns)
+{
+	const uint64_t now_ns = dtss_now().mono_ns;
+	const uint64_t ms = deadline_ns > now_ns ? (deadline_ns - now_ns - 1) / NS_PER_MS + 1 : 0;
+
+	return ms < INT32_MAX ? (int)ms : INT32_MAX;
+}
+
+int app_sleep(struct dtss_app *app, pthread_cond_t *condition, uint64_t deadline_ns)
+{
+	const int ms = app_remaining_ms(deadline_ns);
+	const struct timespec until = hub_until(ms);
+
+	if (ms > 0)
+		(void)pthread_cond_timedwait(condition, &app->lock, &until);
+	return ms > 0;
+}
+
+/* ---- opening ---- */
+
+static int app_check_names(const char *const *names, size_t count, size_t count_max, size_t len_max, const char *option)
+{
+	if (count > count_max || (count > 0) != (names != NULL))
+		return app_fail(DTSS_E_INVALID, "options.%ss needs an array and a %s_count from 1 to %zu", option,
+				option, count_max);
+	for (size_t i = 0; i < count; i++)
+		if (names[i] == NULL || names[i][0] == '\0' || strlen(names[i]) > len_max)
+			return app_fail(DTSS_E_INVALID, "options.%ss[%zu] must be a string of 1 to %zu bytes", option,
+					i, len_max);
+	return 0;
+}
+
+/* The strings follow the array in the same block. */
+static const char **app_copy_tags(const char *const *tags, size_t count)
+{
+	const char **copy = malloc((count + 2) * sizeof *copy + count * (DTSS_TAG_LEN_MAX + 1));
+
+	if (copy == NULL)
+		return NULL;
+	for (size_t i = 0; i < count; i++)
+		copy[i] = memcpy((char *)(copy + count + 2) + i * (DTSS_TAG_LEN_MAX + 1), tags[i], strlen(tags[i]) + 1);
+	copy[count] = DTSS_TAG_TAKES_PAYLOADS;
+	copy[count + 1] = APP_TAG_STUCK;
+	return copy;
+}
+
+static void app_free(struct dtss_app *app)
+{
+	struct app_calls *const lists[] = { &app->queued, &app->parked, &app->events };
+
+	for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
+		for (struct app_call *call = lists[i]->first, *next; call != NULL; call = next) {
+			next = call->next;
+			app_call_free(call);
+		}
+	for (struct app_handler *handler = app->handlers, *next; handler != NULL; handler = next) {
+		next = handler->next;
+		free(handler);
+	}
+	hub_unpipe(app->events_pipe);
+	free(app->threads);
+	free((void *)app->tags);
+	free(app);
+}
+
+static int app_open_hub(struct dtss_app *app, const char *location, struct dtss_app_options *options)
+{
+	struct hub_config config = { .worker = options->worker != NULL ? options->worker : HOST_WORKER };
+	char message[HUB_MESSAGE_MAX] = "";
+	int rc = app_connect(&config.wire, location, options);
+
+	if (rc < 0)
+		return rc;
+	app->is_alone = rc;
+	app->wire = config.wire;
+	rc = hub_open(&app->hub, &config, message);
+	if (rc < 0)
+		return app_fail_to_open(rc, message);
+	pthread_mutex_init(&app->offer_lock, NULL);
+	pthread_mutex_init(&app->lock, NULL);
+	pthread_cond_init(&app->changed, &app->hub->clock);
+	(void)hub_queues(app->hub, options->queues, options->queue_count); /* They have been checked. */
+	hub_attach(app->hub, app_calls_turn, app);
+	return 0;
+}
+
+static int app_prepare(struct dtss_app *app, const struct dtss_app_options *options)
+{
+	int rc = app_check_names(options->tags, options->tag_count, APP_TAGS_MAX, DTSS_TAG_LEN_MAX, "tag");
+
+	app->events_pipe[0] = app->events_pipe[1] = -1;
+	if (rc == 0)
+		rc = app_check_names(options->queues, options->queue_count, DTSS_WORKER_QUEUES_MAX, DTSS_NAME_LEN_MAX,
+				     "queue");
+	if (rc < 0)
+		return rc;
+	app->pid = getpid();
+	app->tag_count = options->tag_count;
+	app->tags = app_copy_tags(options->tags, options->tag_count);
+	if (app->tags == NULL)
+		return app_no_memory();
+	if (hub_pipe(app->events_pipe) < 0)
+		return app_fail(DTSS_E_IO, "cannot create a pipe: %s", strerror(errno));
+	return 0;
+}
+
+int dtss_app_open(struct dtss_app **ret_app, const char *location, const struct dtss_app_options *options)
+{
+	struct dtss_app_options copy;
+	struct dtss_app *app = NULL;
+	int rc = app_import(&copy, sizeof copy, options, "options");
+
+	if (ret_app == NULL)
+		rc = app_require(ret_app, "ret_app");
+	else
+		*ret_app = NULL; /* Like free(), dtss_app_close() accepts that. */
+	if (rc == 0) {
+		app = calloc(1, sizeof *app);
+		rc = app != NULL ? app_prepare(app, &copy) : app_no_memory();
+	}
+	if (rc < 0)
+		app_options_drop(&copy);
+	else if (app != NULL && ret_app != NULL && (rc = app_open_hub(app, location, &copy)) == 0)
+		*ret_app = app;
+	if (rc < 0 && app != NULL)
+		app_free(app);
+	return rc;
+}
+
+/* ---- closing ---- */
+
+/* Returns 0 once every worker thread has exited. */
+static int app_stop_workers(struct dtss_app *app, uint64_t deadline_ns)
+{
+	int live;
+
+	pthread_mutex_lock(&app->lock);
+	if (app->has_closer) {
+		pthread_mutex_unlock(&app->lock);
+		return app_fail(DTSS_E_STATE, "another thread is closing the app");
+	}
+	app->has_closer = app->closing = 1;
+	app_waiters_wake(app);
+	pthread_cond_broadcast(&app->changed);
+	pthread_mutex_unlock(&app->lock);
+	(void)app_offer(app); /* Giving up slots cannot fail. */
+
+	pthread_mutex_lock(&app->lock);
+	/* An idle thread exits at once, so the deadline applies only while a handler runs. */
+	while (app->live_threads > 0 && app_sleep(app, &app->changed, app->running > 0 ? deadline_ns : DTSS_NEVER))
+		;
+	live = app->live_threads > 0 ? app->running : 0;
+	app->has_closer = live == 0;
+	pthread_mutex_unlock(&app->lock);
+	if (live > 0)
+		return app_fail(DTSS_E_BUSY, "%d %s still running after the grace period; the app stays open", live,
+				live == 1 ? "handler is" : "handlers are");
+	for (int i = 0; i < app->started_threads; i++)
+		pthread_join(app->threads[i], NULL);
+	return 0;
+}
+
+static int app_flush(struct dtss_app *app, uint64_t deadline_ns)
+{
+	const uint64_t least_ns = app_deadline_ns(APP_FLUSH_MS), most_ns = app_deadline_ns(DTSS_LINK_PATIENCE_MS);
+	const uint64_t until_ns = deadline_ns < least_ns ? least_ns : deadline_ns < most_ns ? deadline_ns : most_ns;
+	const int outcomes = hub_flush(app->hub, app_remaining_ms(until_ns));
+	size_t submissions;
+
+	pthread_mutex_lock(&app->lock);
+	while (app->unstored > 0 && app_sleep(app, &app->changed, until_ns))
+		;
+	submissions = app->unstored;
+	app->closed = 1;
+	app_waiters_wake(app);
+	pthread_cond_broadcast(&app->changed);
+	pthread_mutex_unlock(&app->lock);
+	if (outcomes > 0 || submissions > 0)
+		return app_fail(DTSS_E_UNKNOWN,
+				"the scheduler has not confirmed %d outcomes, whose jobs may run again, and %zu "
+				"non-blocking submissions, which may be lost",
+				outcomes, submissions);
+	return app_refused(app, app->worker_error, 0, "");
+}
+
+int dtss_app_close(struct dtss_app *app, int grace_ms)
+{
+	const uint64_t deadline_ns = app_deadline_ns(grace_ms);
+	int rc;
+
+	if (app == NULL)
+		return 0;
+	if ((rc = app_check_timeout(grace_ms, "grace_ms")) < 0 || (rc = app_enter(app)) < 0)
+		return rc;
+	if (app_current_job(app) != NULL)
+		return app_leave(app, app_fail(DTSS_E_STATE, "a handler cannot close its own app"));
+	if ((rc = app_stop_workers(app, deadline_ns)) < 0)
+		return app_leave(app, rc);
+	rc = app_flush(app, deadline_ns);
+	hub_close(app->hub); /* This ends the calls of other threads. */
+	pthread_mutex_lock(&app->lock);
+	while (app->users > 1)
+		pthread_cond_wait(&app->changed, &app->lock);
+	pthread_mutex_unlock(&app->lock);
+	hub_destroy(app->hub);
+	pthread_cond_destroy(&app->changed);
+	pthread_mutex_destroy(&app->lock);
+	pthread_mutex_destroy(&app->offer_lock);
+	app_free(app);
+	return rc;
+}

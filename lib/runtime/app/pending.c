@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include "runtime/app/app.h"
+
+/*
+ * Submissions and waits that no thread has to drive. The caller only queues one; the hub's turns do the rest.
+ *
+ *      queued ──► a request is in flight ──► done: an event, or a waiting thread wakes
+ *        ▲                │
+ *        └──── parked ◄───┘  The job is unfinished. It is read again when the scheduler reports its completion.
+ *
+ * That report can be lost with a connection, so parked calls are also read again in rotation.
+ */
+
+#define PENDING_IN_FLIGHT_MAX 256
+#define PENDING_RECHECK_MS 1000
+#define PENDING_RECHECKS_MAX 200 /* in each such period */
+#define PENDING_REREADS_MAX 3
+
+void app_call_move(struct app_call *call, struct app_calls *list)
+{
+	if (call->list != NULL) {
+		*(call->prev != NULL ? &call->prev->next : &call->list->first) = call->next;
+		*(call->next != NULL ? &call->next->prev : &call->list->last) = call->prev;
+	}
+	call->list = list;
+	if (list == NULL)
+		return;
+	call->next = NULL;
+	call->prev = list->last;
+	*(list->last != NULL ? &list->last->next : &list->first) = call;
+	list->last = call;
+}
+
+void app_call_queue(struct app_call *call)
+{
+	if (call->app->queued.first == NULL)
+		hub_poke(call->app->hub);
+	app_call_move(call, &call->app->queued);
+}
+
+/* A call whose request is in flight notices this when the response arrives. */
+static void pending_heard(struct hub_waiter *watch)
+{
+	struct app_call *call = (struct app_call *)watch;
+
+	call->watching = 0;
+	pthread_mutex_lock(&call->app->lock);
+	if (call->list == &call->app->parked)
+		app_call_move(call, &call->app->queued);
+	pthread_mutex_unlock(&call->app->lock);
+}
+
+struct app_call *app_call_new(struct dtss_app *app, uint32_t type, uint64_t task)
+{
+	struct app_call *call = calloc(1, sizeof *call);
+
+	if (call == NULL)
+		return NULL;
+	call->app = app;
+	call->phase = type == DTSS_APP_SUBMITTED ? APP_SUBMIT : APP_GET;
+	call->event.type = type;
+	call->event.id.v = call->task = task;
+	call->watch.heard = pending_heard;
+	return call;
+}
+
+void app_call_free(struct app_call *call)
+{
+	dtss_spec_free(call->spec, dtss_mem_libc());
+	free(call->event.result);
+	free(call);
+}
+
+static void pending_unwatch(struct app_call *call)
+{
+	if (call->watching)
+		hub_waiter_remove(call->app->hub, &call->watch);
+	call->watching = 0;
+}
+
+/* Returns 1 if nobody wants the call any more. */
+static int pending_deliver(struct dtss_app *app, struct app_call *call)
+{
+	call->done = 1;
+	if (call->phase == APP_SUBMIT) {
+		app->unstored--;
+		app->unstored_bytes -= call->spec_bytes;
+		if (app->closing)
+			pthread_cond_broadcast(&app->changed);
+	}
+	if (call->abandoned)
+		return 1;
+	if (call->waiter != NULL) {
+		pthread_cond_signal(&call->waiter->wake);
+		return 0;
+	}
+	if (app->events.first == NULL)
+		(void)!write(app->events_pipe[1], "", 1); /* The pipe holds one byte while there are events. */
+	app_call_move(call, &app->events);
+	return 0;
+}
+
+/* ---- responses, with the hub's lock ---- */
+
+static void pending_keep(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	struct app_call *call = ask->owner;
+	struct hub_task task;
+
+	if (call->phase == APP_SUBMIT) {
+		call->event.id = answer->u.submit.ids[0];
+	} else if (call->phase == APP_READ_RESULT) {
+		call->event.result = app_copy(answer->u.log.data, answer->u.log.len);
+		call->event.result_len = answer->u.log.len;
+	} else {
+		hub_task_of(call->app->hub, answer->u.task, 0, &task);
+		call->retried_by = task.retried_by;
+		if (call->phase == APP_GET_CULPRIT)
+			return;
+		call->state = task.state;
+		call->culprit = task.culprit;
+		pthread_mutex_lock(&call->app->lock); /* A waiting thread shows this text after its timeout. */
+		app_describe_job(&task, answer->u.task->spec->name, call->event.message);
+		pthread_mutex_unlock(&call->app->lock);
+	}
+}
+
+/* The next three functions return the list to which the call moves, or NULL if it is done. */
+static struct app_calls *pending_after_get(struct dtss_app *app, struct app_call *call)
+{
+	if (!dtss_task_state_terminal(call->state))
+		return call->watching ? &app->parked : &app->queued;
+	pending_unwatch(call);
+	if (call->has_no_result) {
+		call->event.result = app_copy("", 0);
+		call->event.error = call->event.result != NULL ? 0 : DTSS_E_NOMEM;
+		return NULL;
+	}
+	if (call->state == DTSS_TASK_SUCCEEDED) {
+		call->phase = APP_READ_RESULT;
+		return call->wants_result ? &app->queued : NULL;
+	}
+	if (call->retried_by != 0) {
+		call->task = call->retried_by;
+		return &app->queued;
+	}
+	call->event.error = DTSS_E_FAILED;
+	if (call->state != DTSS_TASK_SKIPPED || call->culprit == 0 || call->rereads++ == PENDING_REREADS_MAX)
+		return NULL;
+	call->phase = APP_GET_CULPRIT;
+	return &app->queued;
+}
+
+/* A skipped job is retried shortly after its failed dependency, so its outcome may not be final. */
+static struct app_calls *pending_after_culprit(struct dtss_app *app, struct app_call *call, int error)
+{
+	if (error < 0 || call->retried_by == 0)
+		return NULL;
+	call->event.error = 0;
+	call->phase = APP_GET;
+	return &app->parked;
+}
+
+static struct app_calls *pending_advance(struct dtss_app *app, struct app_call *call, int error)
+{
+	if (call->phase == APP_GET_CULPRIT)
+		return pending_after_culprit(app, call, error);
+	if (call->phase != APP_SUBMIT &&
+	    (error == DTSS_E_NOT_LEADER || error == DTSS_E_UNKNOWN || error == DTSS_E_AGAIN || error == DTSS_E_FULL))
+		return &app->parked;
+	if (call->phase == APP_GET && error == 0)
+		return pending_after_get(app, call);
+	/* The job has no result, unless the job itself was removed a moment ago. Reading it again tells which. */
+	if (call->phase == APP_READ_RESULT && error == DTSS_E_NOT_FOUND) {
+		call->phase = APP_GET;
+		call->has_no_result = 1;
+		return &app->queued;
+	}
+	call->event.error = call->phase == APP_READ_RESULT && error == 0 && call->event.result == NULL ? DTSS_E_NOMEM :
+													 error;
+	return NULL;
+}
+
+static void pending_describe(struct app_call *call)
+{
+	struct dtss_app_event *event = &call->event;
+
+	if (event->error == 0)
+		event->message[0] = '\0';
+	else if (event->error == DTSS_E_CONFLICT && call->conflict != 0)
+		(void)snprintf(event->message, sizeof event->message, APP_KEY_CONFLICT, call->conflict);
+	else if (event->error != DTSS_E_FAILED)
+		app_describe_error(call->app, event->error, call->task, call->app->hub_message, event->message);
+}
+
+static void pending_answered(struct hub_ask *ask)
+{
+	struct app_call *call = ask->owner;
+	struct dtss_app *app = call->app;
+	struct app_calls *list = pending_advance(app, call, ask->result);
+	int unwanted = 0;
+
+	if (list == NULL)
+		pending_unwatch(call);
+	pthread_mutex_lock(&app->lock);
+	app->in_flight--;
+	if (list == NULL) {
+		pending_describe(call);
+		unwanted = pending_deliver(app, call);
+	} else {
+		app_call_move(call, call->abandoned ? &app->queued : list);
+		if (list == &app->parked && !call->has_read && call->waiter != NULL)
+			pthread_cond_signal(&call->waiter->wake);
+		call->has_read |= list == &app->parked;
+	}
+	pthread_mutex_unlock(&app->lock);
+	app->hub_message[0] = '\0';
+	if (unwanted)
+		app_call_free(call);
+}
+
+/* ---- requests, with the hub's lock ---- */
+
+static void pending_begin(struct dtss_app *app, struct app_call *call)
+{
+	struct hub_ask *ask = &call->ask;
+
+	*ask = (struct hub_ask){ .keep = pending_keep, .answered = pending_answered, .owner = call };
+	ask->out = &call->conflict;
+	ask->message = app->hub_message;
+	if (call->phase == APP_SUBMIT) {
+		ask->request.type = DTSS_REQUEST_SUBMIT;
+		ask->request.u.submit.specs = call->spec;
+		ask->request.u.submit.count = 1;
+	} else if (call->phase == APP_READ_RESULT) {
+		ask->request.type = DTSS_REQUEST_LOG_READ;
+		ask->request.u.log_read.task.v = call->task;
+		ask->request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
+	} else {
+		ask->request.type = DTSS_REQUEST_GET;
+		ask->request.u.task.v = call->phase == APP_GET ? call->task : call->culprit;
+	}
+	if (call->phase == APP_GET && !call->watching) { /* It watches first, so that it cannot miss the completion. */
+		call->watching = 1;
+		call->watch.task = call->task;
+		hub_waiter_add(app->hub, &call->watch);
+	}
+	ask->result = hub_begin(app->hub, ask);
+	dtss_spec_free(call->spec, dtss_mem_libc());
+	call->spec = NULL;
+	if (ask->result < 0)
+		pending_answered(ask);
+}
+
+static void pending_recheck(struct dtss_app *app, struct dtss_time now)
+{
+	if (app->parked.first != NULL && now.mono_ns < app->recheck_ns)
+		return;
+	for (int i = 0; i < PENDING_RECHECKS_MAX && app->recheck_ns != 0 && app->parked.first != NULL; i++)
+		app_call_move(app->parked.first, &app->queued);
+	app->recheck_ns = app->parked.first != NULL ? now.mono_ns + PENDING_RECHECK_MS * NS_PER_MS : 0;
+}
+
+uint64_t app_calls_turn(void *ctx, struct dtss_time now)
+{
+	struct dtss_app *app = ctx;
+	struct app_call *call;
+	uint64_t due_ns;
+
+	pthread_mutex_lock(&app->lock);
+	pending_recheck(app, now);
+	due_ns = app->recheck_ns != 0 ? app->recheck_ns : DTSS_NEVER;
+	while (app->in_flight < PENDING_IN_FLIGHT_MAX && (call = app->queued.first) != NULL) {
+		const int abandoned = call->abandoned;
+
+		app_call_move(call, NULL);
+		app->in_flight += !abandoned;
+		pthread_mutex_unlock(&app->lock);
+		if (abandoned) {
+			pending_unwatch(call);
+			app_call_free(call);
+		} else {
+			pending_begin(app, call);
+		}
+		due_ns = 0;
+		pthread_mutex_lock(&app->lock);
+	}
+	pthread_mutex_unlock(&app->lock);
+	return due_ns;
+}

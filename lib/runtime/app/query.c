@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
+#include "runtime/app/app.h"
+
+/* Reading, explaining, cancelling and retrying jobs. */
+
+#define QUERY_LIMIT_DEFAULT 100
+#define QUERY_STATES ((1U << DTSS_TASK_STATES) - (1U << DTSS_TASK_BLOCKED))
+
+struct query_info {
+	struct dtss_job_info info; /* It must be the first member. */
+	struct hub_entry *entry;   /* owns the strings */
+	char payload[] __attribute__((aligned(HUB_ALIGN)));
+};
+
+void dtss_job_info_free(struct dtss_job_info *info)
+{
+	while (info != NULL) {
+		struct query_info *whole = (struct query_info *)info;
+
+		info = info->next;
+		hub_entries_free(whole->entry);
+		free(whole);
+	}
+}
+
+static struct dtss_job_info *query_info_new(struct hub_entry *entry)
+{
+	const struct dtss_task_spec *spec = entry->spec;
+	const struct hub_task *task = &entry->task;
+	struct query_info *whole = calloc(1, sizeof *whole + spec->payload_len + 1);
+
+	if (whole == NULL)
+		return NULL;
+	if (spec->payload_len > 0)
+		memcpy(whole->payload, spec->payload, spec->payload_len);
+	whole->entry = entry;
+	whole->info = (struct dtss_job_info){ .id = { task->id },
+					      .state = task->state,
+					      .attempts = task->attempts,
+					      .name = spec->name != NULL ? spec->name : "",
+					      .queue = spec->queue != NULL ? spec->queue : "default",
+					      .payload = whole->payload,
+					      .payload_len = spec->payload_len,
+					      .error = task->detail,
+					      .retried_by = { task->retried_by },
+					      .created_ns = task->created_ns,
+					      .started_ns = task->started_ns,
+					      .finished_ns = task->finished_ns,
+					      .progress = { task->done, task->total, task->progress },
+					      .spec = spec };
+	if (task->cause == DTSS_CAUSE_TIMEOUT && task->detail[0] == '\0')
+		whole->info.error = "the attempt timed out";
+	return &whole->info;
+}
+
+/* Takes ownership of the entries, and appends them at *tail. Returns their number. */
+static int query_append(struct dtss_job_info ***tail, struct hub_entry *entries)
+{
+	int count = 0;
+
+	for (struct hub_entry *next; entries != NULL; entries = next, count++) {
+		**tail = query_info_new(entries);
+		if (**tail == NULL) {
+			hub_entries_free(entries);
+			return app_no_memory();
+		}
+		*tail = &(**tail)->next;
+		next = entries->next;
+		entries->next = NULL;
+	}
+	return count;
+}
+
+int dtss_app_get(struct dtss_app *app, dtss_task_id id, struct dtss_job_info **ret_info)
+{
+	struct hub_entry *entry;
+	int rc;
+
+	if ((rc = app_require(ret_info, "ret_info")) < 0 || (rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
+		return rc;
+	rc = app_refused(app, hub_describe(app->hub, id.v, &entry), id.v, "");
+	if (rc == 0)
+		rc = query_append(&ret_info, entry);
+	return app_leave(app, rc < 0 ? rc : 0);
+}
+
+static int query_list(struct dtss_app *app, const struct dtss_job_filter *filter, struct dtss_job_info **ret_list)
+{
+	const uint32_t limit = filter->limit != 0 ? filter->limit : QUERY_LIMIT_DEFAULT;
+	struct dtss_task_query query = { .size = sizeof query,
+					 .states = filter->states,
+					 .order = DTSS_ORDER_NEWEST,
+					 .after = filter->before.v,
+					 .queue = filter->queue,
+					 .name = filter->name,
+					 .label_name = filter->label_name,
+					 .label_value = filter->label_value };
+	struct dtss_job_info *list = NULL, **tail = &list;
+	char message[HUB_MESSAGE_MAX];
+	struct hub_entry *entries;
+	uint32_t count = 0;
+
+	do {
+		int rc;
+
+		query.limit = limit - count < DTSS_LIST_MAX ? limit - count : DTSS_LIST_MAX;
+		rc = app_refused(app, hub_find(app->hub, &query, message, -1, NULL, &entries), 0, message);
+		if (rc < 0 || (rc = query_append(&tail, entries)) < 0) {
+			dtss_job_info_free(list);
+			return rc;
+		}
+		count += (uint32_t)rc;
+	} while (query.after != 0 && count < limit);
+	*ret_list = list;
+	return (int)count;
+}
+
+int dtss_app_list(struct dtss_app *app, const struct dtss_job_filter *filter, struct dtss_job_info **ret_list)
+{
+	struct dtss_job_filter copy;
+	int rc;
+
+	if ((rc = app_require(ret_list, "ret_list")) < 0 || (rc = app_import(&copy, sizeof copy, filter, "filter")) < 0)
+		return rc;
+	if (copy.limit > DTSS_APP_LIST_MAX)
+		return app_fail(DTSS_E_TOO_BIG, "filter.limit is %" PRIu32 "; expected at most %d", copy.limit,
+				DTSS_APP_LIST_MAX);
+	if ((copy.states & ~QUERY_STATES) != 0)
+		return app_fail(DTSS_E_INVALID, "filter.states must be a set of bits, such as 1 << DTSS_TASK_FAILED");
+	if (copy.label_value != NULL && copy.label_name == NULL)
+		return app_fail(DTSS_E_INVALID, "filter.label_value needs filter.label_name");
+	rc = app_enter(app);
+	return rc < 0 ? rc : app_leave(app, query_list(app, &copy, ret_list));
+}
+
+/* The scheduler explains an unfinished job. For a finished one, the message of dtss_app_wait() has more detail. */
+static int query_why(struct dtss_app *app, uint64_t task, struct hub_text *ret_text)
+{
+	struct hub_entry *entry;
+	const int rc = hub_describe(app->hub, task, &entry);
+	const int finished = rc == 0 && dtss_task_state_terminal(entry->task.state);
+
+	if (finished) {
+		app_describe_job(&entry->task, entry->spec->name, ret_text->text);
+		ret_text->len = strlen(ret_text->text);
+	}
+	hub_entries_free(entry);
+	return rc < 0 || finished ? rc : hub_why(app->hub, task, ret_text);
+}
+
+int dtss_app_why(struct dtss_app *app, dtss_task_id id, char **ret_text)
+{
+	struct hub_text *text;
+	char *copy = NULL;
+	int rc;
+
+	if ((rc = app_require(ret_text, "ret_text")) < 0 || (rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
+		return rc;
+	text = malloc(sizeof *text);
+	if (text != NULL && (rc = app_refused(app, query_why(app, id.v, text), id.v, "")) == 0)
+		copy = app_copy(text->text, text->len);
+	if (copy != NULL)
+		*ret_text = copy;
+	else if (rc == 0)
+		rc = app_no_memory();
+	free(text);
+	return app_leave(app, rc);
+}
+
+int dtss_app_cancel(struct dtss_app *app, dtss_task_id id)
+{
+	char message[HUB_MESSAGE_MAX];
+	struct hub_task task;
+	int rc;
+
+	if ((rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
+		return rc;
+	rc = hub_cancel(app->hub, id.v, message);
+	/* The scheduler cancels only jobs that it has in memory, so it does not tell a finished job from an unknown one. */
+	if ((rc == DTSS_E_NOT_FOUND || rc == DTSS_E_STATE) && hub_task(app->hub, id.v, &task) == 0 &&
+	    dtss_task_state_terminal(task.state))
+		return app_leave(app, app_fail(DTSS_E_STATE, "job %" PRIu64 " has already finished in the state %s",
+					       id.v, dtss_task_state_name(task.state)));
+	return app_leave(app, app_refused(app, rc, id.v, message));
+}
+
+int dtss_app_retry(struct dtss_app *app, dtss_task_id id, dtss_task_id *ret_id)
+{
+	char message[HUB_MESSAGE_MAX];
+	uint64_t retry;
+	int rc;
+
+	if ((rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
+		return rc;
+	rc = app_refused(app, hub_retry(app->hub, id.v, &retry, message), id.v, message);
+	if (rc == 0 && ret_id != NULL)
+		ret_id->v = retry;
+	return app_leave(app, rc);
+}

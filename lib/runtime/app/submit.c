@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
+#include "runtime/app/app.h"
+
+/* Submitting jobs and schedules. */
+
+/* Copies an option to the specification, and notes its name if options.spec has already set that field. */
+#define SUBMIT_SET(field, value, name)                                                                                 \
+	do {                                                                                                           \
+		if ((value) && spec->field)                                                                            \
+			twice = name;                                                                                  \
+		if (value)                                                                                             \
+			spec->field = (value);                                                                         \
+	} while (0)
+
+static int submit_check_options(const struct dtss_job_options *options)
+{
+	if (options->retries >= DTSS_ATTEMPTS_MAX)
+		return app_fail(DTSS_E_TOO_BIG, "options.retries is %" PRIu32 "; expected at most %d", options->retries,
+				DTSS_ATTEMPTS_MAX - 1);
+	if (options->backoff_ms > DTSS_DURATION_MS_MAX || options->backoff_max_ms > DTSS_DURATION_MS_MAX)
+		return app_fail(DTSS_E_TOO_BIG, "options.%s must be at most a year",
+				options->backoff_ms > DTSS_DURATION_MS_MAX ? "backoff_ms" : "backoff_max_ms");
+	if (options->backoff_max_ms != 0 && options->backoff_max_ms < options->backoff_ms)
+		return app_fail(DTSS_E_INVALID, "options.backoff_max_ms must be at least options.backoff_ms");
+	if (options->after_count > DTSS_AFTER_MAX || (options->after_count > 0) != (options->after != NULL))
+		return app_fail(DTSS_E_INVALID, "options.after needs an array and an after_count from 1 to %d",
+				DTSS_AFTER_MAX);
+	return 0;
+}
+
+static int submit_apply(struct app_spec *made, const struct dtss_job_request *job,
+			const struct dtss_job_options *options)
+{
+	struct dtss_task_spec *spec = &made->spec;
+	struct dtss_retry *retry = &spec->retry;
+	const char *twice = spec->payload_len > 0 ? "payload" : NULL;
+
+	spec->payload = job->payload;
+	spec->payload_len = job->payload_len;
+	SUBMIT_SET(name, job->name, "name");
+	SUBMIT_SET(queue, options->queue, "options.queue");
+	SUBMIT_SET(key, options->key, "options.key");
+	SUBMIT_SET(priority, options->priority, "options.priority");
+	SUBMIT_SET(retry.attempts_max, options->retries + (options->retries > 0), "options.retries");
+	SUBMIT_SET(retry.backoff_ms_min, options->backoff_ms, "options.backoff_ms");
+	SUBMIT_SET(retry.backoff_ms_max, options->backoff_max_ms, "options.backoff_max_ms");
+	SUBMIT_SET(timeout_ms, options->timeout_ms, "options.timeout_ms");
+	SUBMIT_SET(delay_ms, options->delay_ms, "options.delay_ms");
+	SUBMIT_SET(after, made->after, "options.after");
+	SUBMIT_SET(after_count, options->after_count, "options.after");
+	if (twice != NULL)
+		return app_fail(DTSS_E_INVALID, "%s is also set in options.spec", twice);
+	/* One bound of the backoff moves the default of the other out of its way. */
+	if (retry->backoff_ms_max == 0 && retry->backoff_ms_min > DTSS_BACKOFF_MS_MAX_DEFAULT)
+		retry->backoff_ms_max = retry->backoff_ms_min;
+	if (retry->backoff_ms_min == 0 && retry->backoff_ms_max < DTSS_BACKOFF_MS_MIN_DEFAULT)
+		retry->backoff_ms_min = retry->backoff_ms_max;
+	return 0;
+}
+
+int app_spec_make(struct app_spec *ret, const struct dtss_job_request *job)
+{
+	struct dtss_job_options options;
+	struct dtss_problem problem;
+	int rc;
+
+	ret->after = NULL;
+	if ((rc = app_check_name(job->name, "name")) < 0 ||
+	    (rc = app_import(&options, sizeof options, job->options, "options")) < 0 ||
+	    (rc = submit_check_options(&options)) < 0 ||
+	    (rc = app_import(&ret->spec, sizeof ret->spec, options.spec, "options.spec")) < 0)
+		return rc;
+	if (options.after_count > 0 && (ret->after = calloc(options.after_count, sizeof *ret->after)) == NULL)
+		return app_no_memory();
+	for (size_t i = 0; i < options.after_count; i++)
+		ret->after[i].task = options.after[i];
+	if ((rc = submit_apply(ret, job, &options)) < 0)
+		return rc;
+	rc = dtss_spec_check(&ret->spec, &problem);
+	if (rc < 0)
+		return app_fail(rc, "%s: expected %s", problem.field[0] != '\0' ? problem.field : "payload and options",
+				problem.expected);
+	return 0;
+}
+
+struct submit_result {
+	uint64_t conflict; /* The hub expects this first. */
+	dtss_task_id *ids;
+	int known;
+};
+
+static void submit_keep(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	struct submit_result *result = ask->out;
+
+	if (result->ids != NULL)
+		memcpy(result->ids, answer->u.submit.ids, answer->u.submit.count * sizeof *result->ids);
+	result->known = answer->u.submit.known[0];
+}
+
+static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs, size_t count, dtss_task_id *ret_ids)
+{
+	char message[HUB_MESSAGE_MAX];
+	struct submit_result result = { .ids = ret_ids };
+	struct hub_ask ask = { .keep = submit_keep, .out = &result, .message = message };
+	int rc;
+
+	ask.request.u.submit.specs = specs;
+	ask.request.u.submit.count = count;
+	rc = hub_ask(app->hub, &ask, DTSS_REQUEST_SUBMIT);
+	if (rc != DTSS_E_CONFLICT || result.conflict == 0)
+		return rc < 0 ? app_refused(app, rc, 0, message) : result.known;
+	message[0] = '\0';
+	if (count == 1)
+		hub_explain_conflict(app->hub, specs, result.conflict, message);
+	return app_fail(rc, APP_KEY_CONFLICT "%s", result.conflict, message);
+}
+
+int dtss_app_submit(struct dtss_app *app, const char *name, const void *payload, size_t payload_len,
+		    const struct dtss_job_options *options, dtss_task_id *ret_id)
+{
+	const struct dtss_job_request job = { name, payload, payload_len, options };
+	struct app_spec made;
+	int rc = app_enter(app);
+
+	if (rc < 0)
+		return rc;
+	rc = app_spec_make(&made, &job);
+	if (rc == 0)
+		rc = submit_specs(app, &made.spec, 1, ret_id);
+	free(made.after);
+	return app_leave(app, rc);
+}
+
+static int submit_batch(struct dtss_app *app, const struct dtss_job_request *jobs, size_t count, dtss_task_id *ret_ids)
+{
+	struct dtss_task_spec *specs = calloc(count, sizeof *specs);
+	void **blocks = calloc(count, sizeof *blocks);
+	int rc = 0;
+
+	if (specs == NULL || blocks == NULL) {
+		free(specs);
+		free(blocks);
+		return app_no_memory();
+	}
+	for (size_t i = 0; i < count && rc == 0; i++) {
+		struct app_spec made;
+
+		rc = app_spec_make(&made, &jobs[i]);
+		blocks[i] = made.after;
+		if (rc == 0)
+			specs[i] = made.spec;
+		else
+			rc = app_fail(rc, "jobs[%zu]: %s", i, dtss_app_error());
+	}
+	if (rc == 0)
+		rc = submit_specs(app, specs, count, ret_ids);
+	for (size_t i = 0; i < count; i++)
+		free(blocks[i]);
+	free(specs);
+	free(blocks);
+	return rc < 0 ? rc : 0;
+}
+
+int dtss_app_submit_many(struct dtss_app *app, const struct dtss_job_request *jobs, size_t count, dtss_task_id *ret_ids)
+{
+	int rc = app_enter(app);
+
+	if (rc < 0)
+		return rc;
+	if (count > DTSS_SUBMIT_MANY_MAX)
+		rc = app_fail(DTSS_E_TOO_BIG, "count is %zu; expected at most %d", count, DTSS_SUBMIT_MANY_MAX);
+	else if (count > 0)
+		rc = jobs != NULL ? submit_batch(app, jobs, count, ret_ids) : app_require(jobs, "jobs");
+	return app_leave(app, rc);
+}
+
+/* The scheduler names the fields of struct dtss_schedule, and describes a wrong expression in a whole sentence. */
+static int submit_refuse_schedule(int error, const struct dtss_schedule *schedule)
+{
+	static const char when[] = "when: expected ";
+	const char *reason = dtss_app_error();
+
+	if (strncmp(reason, when, strlen(when)) == 0)
+		return app_fail(error, "cron is \"%.100s\": %s", schedule->when, reason + strlen(when));
+	return app_fail(error, "schedule \"%s\": %s", schedule->name, reason);
+}
+
+static int submit_schedule(struct dtss_app *app, const char *cron, struct dtss_job_request *job,
+			   const struct dtss_schedule_options *given)
+{
+	struct dtss_schedule schedule = { .size = sizeof schedule, .when = cron };
+	struct dtss_schedule_options options;
+	struct app_spec made;
+	char message[HUB_MESSAGE_MAX];
+	int rc;
+
+	if ((rc = app_require(cron, "cron")) < 0 || (rc = app_import(&options, sizeof options, given, "options")) < 0)
+		return rc;
+	job->options = options.job;
+	schedule.name = options.name != NULL ? options.name : job->name;
+	schedule.zone = options.zone;
+	schedule.missed = options.missed;
+	schedule.overlap = options.overlap;
+	schedule.task = &made.spec;
+	if ((rc = app_spec_make(&made, job)) == 0 && (rc = app_check_name(schedule.name, "options.name")) == 0 &&
+	    (rc = app_refused(app, hub_schedule(app->hub, &schedule, message), 0, message)) < 0)
+		rc = submit_refuse_schedule(rc, &schedule);
+	free(made.after);
+	return rc;
+}
+
+int dtss_app_schedule(struct dtss_app *app, const char *cron, const char *name, const void *payload, size_t payload_len,
+		      const struct dtss_schedule_options *options)
+{
+	struct dtss_job_request job = { name, payload, payload_len, NULL };
+	const int rc = app_enter(app);
+
+	return rc < 0 ? rc : app_leave(app, submit_schedule(app, cron, &job, options));
+}
+
+int dtss_app_unschedule(struct dtss_app *app, const char *name)
+{
+	const struct dtss_schedule_request request = { .size = sizeof request,
+						       .what = DTSS_SCHEDULE_REMOVE,
+						       .name = name };
+	char message[HUB_MESSAGE_MAX];
+	struct hub_ask ask = { .message = message, .request.u.schedule = &request };
+	int rc;
+
+	if ((rc = app_check_name(name, "name")) < 0 || (rc = app_enter(app)) < 0)
+		return rc;
+	rc = hub_ask(app->hub, &ask, DTSS_REQUEST_SCHEDULE);
+	if (rc == DTSS_E_NOT_FOUND)
+		return app_leave(app, app_fail(rc, "schedule \"%s\" does not exist", name));
+	return app_leave(app, app_refused(app, rc, 0, message));
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
+#include "runtime/app/app.h"
+
+/* Threads that wait for jobs. */
+
+#define WAIT_FIRST_READ_MS 2000 /* Even a shorter wait gives the scheduler this long to report a finished job. */
+#define WAIT_DEADLOCK_MS 500    /* between two checks in a handler */
+#define WAIT_ALL_PAUSE_MS_MAX 100
+#define WAIT_UNFINISHED ((1U << DTSS_TASK_SUCCEEDED) - (1U << DTSS_TASK_BLOCKED))
+
+void app_waiters_wake(struct dtss_app *app)
+{
+	for (struct app_waiter *waiter = app->waiters; waiter != NULL; waiter = waiter->next)
+		pthread_cond_signal(&waiter->wake);
+}
+
+static const char *wait_hint(const struct dtss_app *app)
+{
+	if (app->worker_error < 0)
+		return "; this app's worker cannot take jobs, and dtss_app_close() returns the reason";
+	return app->is_alone && app->thread_count == 0 ? "; no worker runs until you call dtss_app_start()" : "";
+}
+
+/* With the lock. Returns 0 when the call is done. */
+static int wait_until_done(struct dtss_app *app, struct app_waiter *waiter, struct app_call *call, int timeout_ms)
+{
+	const uint64_t first_read_ns = app_deadline_ns(WAIT_FIRST_READ_MS);
+
+	while (!call->done) {
+		uint64_t deadline_ns = waiter->deadline_ns, check_ns = DTSS_NEVER;
+		int rc = 0;
+
+		if (waiter->job != NULL && app->closing)
+			waiter->job->interrupted = 1;
+		if (app->closed || (waiter->job != NULL && app->closing))
+			return app_fail(DTSS_E_CLOSED, "stopped waiting for job %" PRIu64 " because the app is closing",
+					waiter->task);
+		if (waiter->job != NULL && timeout_ms != 0 && call->has_read) {
+			pthread_mutex_unlock(&app->lock);
+			rc = app_check_deadlock(app, waiter);
+			pthread_mutex_lock(&app->lock);
+			check_ns = app_deadline_ns(app->closing ? 0 : WAIT_DEADLOCK_MS);
+		}
+		if (call->done || rc < 0)
+			return call->done ? 0 : rc;
+		if (!call->has_read && deadline_ns < first_read_ns)
+			deadline_ns = first_read_ns;
+		if (dtss_now().mono_ns >= deadline_ns && call->event.message[0] != '\0')
+			return app_fail(DTSS_E_AGAIN, "timed out after %d ms: %s%s", timeout_ms, call->event.message,
+					wait_hint(app));
+		if (dtss_now().mono_ns >= deadline_ns)
+			return app_fail(DTSS_E_AGAIN, "timed out: the scheduler has not reported on job %" PRIu64,
+					waiter->task);
+		(void)app_sleep(app, &waiter->wake, check_ns < deadline_ns ? check_ns : deadline_ns);
+	}
+	return 0;
+}
+
+/* Returns 0 if the call is done. Otherwise the call no longer belongs to the caller. */
+static int wait_for_call(struct dtss_app *app, struct app_call *call, int timeout_ms)
+{
+	struct app_waiter waiter = { .task = call->task, .deadline_ns = app_deadline_ns(timeout_ms) }, **link;
+	int rc, was_stuck = 0;
+
+	waiter.job = app_current_job(app);
+	pthread_cond_init(&waiter.wake, &app->hub->clock);
+	pthread_mutex_lock(&app->lock);
+	waiter.next = app->waiters;
+	app->waiters = call->waiter = &waiter;
+	app->waits_serial += waiter.job != NULL;
+	app_call_queue(call);
+	rc = wait_until_done(app, &waiter, call, timeout_ms);
+	call->waiter = NULL;
+	call->abandoned = rc < 0;
+	if (rc < 0 && call->list == &app->parked)
+		app_call_queue(call);
+	for (link = &app->waiters; *link != &waiter; link = &(*link)->next)
+		;
+	*link = waiter.next;
+	if (waiter.job != NULL) {
+		app->waits_serial++;
+		was_stuck = app->is_stuck;
+		app->is_stuck = 0;
+	}
+	pthread_mutex_unlock(&app->lock);
+	pthread_cond_destroy(&waiter.wake);
+	if (was_stuck)
+		(void)app_offer(app); /* Without memory, the tag goes with the next offer. */
+	return rc;
+}
+
+/* A handler must not wait for a job that needs a limit which the handler holds. The wait itself reports other errors. */
+static int wait_check_limits(struct dtss_app *app, const struct dtss_job *job, uint64_t task)
+{
+	struct hub_text *text;
+	int rc = 0;
+
+	if (task == job->work->task)
+		return app_fail(DTSS_E_STATE, "job %" PRIu64 " cannot wait for itself", task);
+	text = malloc(sizeof *text);
+	if (text == NULL)
+		return app_no_memory();
+	if (hub_wait_check(app->hub, task, job->work->task, job->work->fence, text) == 0 && text->len > 0)
+		rc = app_fail(DTSS_E_STATE, "%.*s", (int)text->len, text->text);
+	free(text);
+	return rc;
+}
+
+static int wait_for_job(struct dtss_app *app, dtss_task_id id, int timeout_ms, void **ret_result, size_t *ret_len)
+{
+	const struct dtss_job *job = app_current_job(app);
+	struct app_call *call;
+	int rc;
+
+	if ((rc = app_check_id(id)) < 0 || (rc = app_check_timeout(timeout_ms, "timeout_ms")) < 0 ||
+	    (job != NULL && timeout_ms != 0 && (rc = wait_check_limits(app, job, id.v)) < 0))
+		return rc;
+	call = app_call_new(app, DTSS_APP_FINISHED, id.v);
+	if (call == NULL)
+		return app_no_memory();
+	call->wants_result = ret_result != NULL;
+	if ((rc = wait_for_call(app, call, timeout_ms)) < 0)
+		return rc;
+	if (call->event.error < 0) {
+		rc = app_fail(call->event.error, "%s", call->event.message);
+	} else if (ret_result != NULL) {
+		*ret_result = call->event.result;
+		call->event.result = NULL;
+		if (ret_len != NULL)
+			*ret_len = call->event.result_len;
+	}
+	app_call_free(call);
+	return rc;
+}
+
+int dtss_app_wait(struct dtss_app *app, dtss_task_id id, int timeout_ms)
+{
+	const int rc = app_enter(app);
+
+	return rc < 0 ? rc : app_leave(app, wait_for_job(app, id, timeout_ms, NULL, NULL));
+}
+
+int dtss_app_result(struct dtss_app *app, dtss_task_id id, int timeout_ms, void **ret_result, size_t *ret_len)
+{
+	int rc;
+
+	if ((rc = app_require(ret_result, "ret_result")) < 0 || (rc = app_enter(app)) < 0)
+		return rc;
+	return app_leave(app, wait_for_job(app, id, timeout_ms, ret_result, ret_len));
+}
+
+static int wait_for_all(struct dtss_app *app, int timeout_ms)
+{
+	const struct dtss_job_filter filter = { .size = sizeof filter, .states = WAIT_UNFINISHED, .limit = 1 };
+	const uint64_t deadline_ns = app_deadline_ns(timeout_ms);
+	struct dtss_job_info *job;
+	int pause_ms = 1, rc;
+
+	while ((rc = dtss_app_list(app, &filter, &job)) > 0) {
+		const uint64_t next_ns = app_deadline_ns(pause_ms);
+
+		pthread_mutex_lock(&app->lock);
+		if (!app_sleep(app, &app->changed, next_ns < deadline_ns ? next_ns : deadline_ns) &&
+		    deadline_ns < next_ns)
+			rc = app_fail(DTSS_E_AGAIN, "timed out after %d ms: job %" PRIu64 " (%s) is still %s%s",
+				      timeout_ms, job->id.v, job->name, dtss_task_state_name(job->state),
+				      wait_hint(app));
+		pthread_mutex_unlock(&app->lock);
+		dtss_job_info_free(job);
+		if (rc < 0)
+			break;
+		pause_ms = pause_ms < WAIT_ALL_PAUSE_MS_MAX / 2 ? 2 * pause_ms : WAIT_ALL_PAUSE_MS_MAX;
+	}
+	return rc;
+}
+
+int dtss_app_wait_all(struct dtss_app *app, int timeout_ms)
+{
+	int rc;
+
+	if ((rc = app_check_timeout(timeout_ms, "timeout_ms")) < 0 || (rc = app_enter(app)) < 0)
+		return rc;
+	if (app_current_job(app) != NULL)
+		return app_leave(app,
+				 app_fail(DTSS_E_STATE, "a handler cannot wait for all jobs, which include its own"));
+	return app_leave(app, wait_for_all(app, timeout_ms));
+}

@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: MIT */
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "base/permanent.h"
+#include "codec/cut.h"
+#include "runtime/app/app.h"
+
+/* Handlers, and the threads that run them. */
+
+#define WORKER_ADMIT_MS 2    /* between two checks of whether the scheduler has accepted the worker */
+#define WORKER_RETRY_MS 1000 /* after an error */
+
+static __thread struct dtss_job *app_thread_job;
+
+struct dtss_job *app_current_job(const struct dtss_app *app)
+{
+	return app_thread_job != NULL && app_thread_job->app == app ? app_thread_job : NULL;
+}
+
+/* Handlers are only added at the front, and never change. */
+static const struct app_handler *app_handler_in(const struct app_handler *list, const char *name)
+{
+	while (list != NULL && strcmp(list->name, name) != 0)
+		list = list->next;
+	return list;
+}
+
+const struct app_handler *app_handler_find(struct dtss_app *app, const char *name)
+{
+	const struct app_handler *list;
+
+	pthread_mutex_lock(&app->lock);
+	list = app->handlers;
+	pthread_mutex_unlock(&app->lock);
+	return app_handler_in(list, name);
+}
+
+int dtss_app_handle(struct dtss_app *app, const char *name, int (*handler)(struct dtss_job *job, void *ctx), void *ctx)
+{
+	struct app_handler *added;
+	int rc;
+
+	if (handler == NULL)
+		return app_require(NULL, "handler");
+	if ((rc = app_check_name(name, "name")) < 0 || (rc = app_enter(app)) < 0)
+		return rc;
+	added = malloc(sizeof *added + strlen(name) + 1);
+	if (added == NULL)
+		return app_leave(app, app_no_memory());
+	added->function = handler;
+	added->ctx = ctx;
+	memcpy(added->name, name, strlen(name) + 1);
+	pthread_mutex_lock(&app->lock);
+	added->next = app->handlers;
+	if (app_handler_in(app->handlers, name) == NULL)
+		app->handlers = added;
+	else
+		rc = app_fail(DTSS_E_CONFLICT, "the name \"%s\" already has a handler", name);
+	pthread_mutex_unlock(&app->lock);
+	if (rc < 0)
+		free(added);
+	return app_leave(app, rc);
+}
+
+int app_offer(struct dtss_app *app)
+{
+	int slots, is_stuck, rc;
+
+	pthread_mutex_lock(&app->offer_lock);
+	pthread_mutex_lock(&app->lock);
+	slots = app->closing ? 0 : app->thread_count;
+	is_stuck = app->is_stuck;
+	pthread_mutex_unlock(&app->lock);
+	rc = hub_slots(app->hub, (uint32_t)slots, 0, app->closing ? NULL : app->tags,
+		       app->tag_count + 1 + (size_t)is_stuck, 0);
+	pthread_mutex_unlock(&app->offer_lock);
+	return rc;
+}
+
+/* ---- one attempt ---- */
+
+/* Without memory for a report, the attempt would keep its lease for ever. */
+static void app_report(struct dtss_job *job, const struct dtss_outcome *outcome, const char *text, size_t len)
+{
+	const struct hub_work *work = job->work;
+	struct hub *hub = job->app->hub;
+
+	while ((outcome != NULL ? hub_fail(hub, work->task, work->fence, outcome, text, len) :
+				  hub_finish(hub, work->task, work->fence, text, len)) == DTSS_E_NOMEM)
+		(void)poll(NULL, 0, WORKER_RETRY_MS);
+}
+
+static void app_report_failure(struct dtss_job *job, int status)
+{
+	char detail[DTSS_DETAIL_LEN_MAX + 1];
+	struct dtss_outcome outcome = { .cause = DTSS_CAUSE_EXIT,
+					.exit_code = status > 0 ? status : 1,
+					.detail = detail };
+	const size_t len = strlen(job->message);
+
+	cut_text(detail, sizeof detail, job->message);
+	if (job->interrupted && job->control == DTSS_CONTROL_NONE)
+		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .detail = "its app was closing" };
+	else if (job->control != DTSS_CONTROL_NONE)
+		(void)dtss_outcome_set_control(&outcome, job->control, job->delay_ms); /* The delay has been checked. */
+	app_report(job, &outcome, len >= sizeof detail ? job->message : NULL, len >= sizeof detail ? len : 0);
+}
+
+static void app_call_handler(struct dtss_job *job, const struct app_handler *handler)
+{
+	const unsigned errors = app_error_count();
+	int status;
+
+	app_thread_job = job;
+	status = handler->function(job, handler->ctx);
+	app_thread_job = NULL;
+	if (job->app->pid != getpid()) /* The handler has forked, and has returned in the child too. */
+		_exit(status != 0);
+	if (status != 0 && !job->failed)
+		(void)snprintf(job->message, sizeof job->message, "the handler returned %d%s%.900s", status,
+			       errors != app_error_count() ? " after this error: " : "",
+			       errors != app_error_count() ? dtss_app_error() : "");
+	if (status != 0 || job->failed)
+		app_report_failure(job, status);
+	else
+		app_report(job, NULL, job->result, job->result_len);
+}
+
+static void app_count_running(struct dtss_app *app, int change)
+{
+	pthread_mutex_lock(&app->lock);
+	app->running += change;
+	app->worker_error = 0;
+	if (app->closing)
+		pthread_cond_broadcast(&app->changed);
+	pthread_mutex_unlock(&app->lock);
+}
+
+static void app_run_job(struct dtss_app *app, struct hub_work *work)
+{
+	const struct app_handler *handler = app_handler_find(app, work->name);
+	struct dtss_outcome released = { .cause = DTSS_CAUSE_RELEASED };
+	struct dtss_job job = { .app = app, .work = work };
+
+	pthread_mutex_init(&job.lock, NULL);
+	if (handler != NULL && !app->closing) {
+		app_count_running(app, 1);
+		app_call_handler(&job, handler);
+		app_count_running(app, -1);
+	} else {
+		(void)snprintf(job.message, sizeof job.message, "no handler for task name \"%.200s\"", work->name);
+		released.err = handler == NULL ? OUTCOME_DECLINED : 0;
+		released.detail = handler == NULL ? job.message : NULL;
+		app_report(&job, &released, NULL, 0);
+	}
+	pthread_mutex_destroy(&job.lock);
+	for (struct hub_work *step = job.steps, *next; step != NULL; step = next) {
+		next = step->next;
+		hub_free(step);
+	}
+	free(job.result);
+	hub_free(work);
+}
+
+/* ---- the threads ---- */
+
+/* An error may pass, as when a rejected token becomes valid, so the thread keeps trying. */
+static void *app_work(void *arg)
+{
+	struct dtss_app *app = arg;
+	struct hub_work *work;
+
+	while (!app->closing) {
+		const int rc = hub_take(app->hub, INT32_MAX, &work);
+
+		if (rc == 1) {
+			app_run_job(app, work);
+			continue;
+		}
+		pthread_mutex_lock(&app->lock);
+		app->worker_error = rc;
+		if (!app->closing)
+			(void)app_sleep(app, &app->changed, app_deadline_ns(WORKER_RETRY_MS));
+		pthread_mutex_unlock(&app->lock);
+	}
+	pthread_mutex_lock(&app->lock);
+	app->live_threads--;
+	pthread_cond_broadcast(&app->changed);
+	pthread_mutex_unlock(&app->lock);
+	return NULL;
+}
+
+/* Registers the worker without slots, so that a token without the right to work is reported to the caller. */
+static int app_await_admission(struct dtss_app *app)
+{
+	const uint64_t deadline_ns = app_deadline_ns(DTSS_LINK_PATIENCE_MS);
+	int rc = app_offer(app);
+
+	while (rc == 0 && (rc = hub_admit(app->hub)) == 0 && !app->closing) {
+		if (dtss_now().mono_ns >= deadline_ns)
+			rc = DTSS_E_NOT_LEADER;
+		(void)poll(NULL, 0, WORKER_ADMIT_MS);
+	}
+	if (rc == DTSS_E_DENIED)
+		return app_fail(rc,
+				"the scheduler does not let this worker run jobs; check the token's role and queues");
+	return app_refused(app, rc < 0 ? rc : 0, 0, "");
+}
+
+static int app_start_threads(struct dtss_app *app, int count)
+{
+	int error = 0, rc;
+
+	pthread_mutex_lock(&app->lock);
+	app->thread_count = count;
+	pthread_mutex_unlock(&app->lock);
+	rc = app_refused(app, app_offer(app), 0, "");
+	pthread_mutex_lock(&app->lock);
+	while (rc == 0 && !app->closing && app->started_threads < count &&
+	       (error = pthread_create(&app->threads[app->started_threads], NULL, app_work, app)) == 0)
+		app->live_threads = ++app->started_threads;
+	app->thread_count = app->started_threads;
+	if (rc == 0 && app->closing)
+		rc = app_fail(DTSS_E_CLOSED, "the app is closing");
+	else if (error != 0)
+		rc = app_fail(DTSS_E_NOMEM, "started only %d of %d threads: %s", app->started_threads, count,
+			      strerror(error));
+	pthread_mutex_unlock(&app->lock);
+	if (rc < 0)
+		(void)app_offer(app);
+	return rc;
+}
+
+int dtss_app_start(struct dtss_app *app, int threads)
+{
+	int rc;
+
+	if (threads < 1 || threads > DTSS_APP_THREADS_MAX)
+		return app_fail(DTSS_E_INVALID, "threads is %d; expected 1 to %d", threads, DTSS_APP_THREADS_MAX);
+	if ((rc = app_enter(app)) < 0)
+		return rc;
+	pthread_mutex_lock(&app->lock);
+	if (app->threads != NULL)
+		rc = app_fail(DTSS_E_STATE, "the worker threads have already been started");
+	else if (app->handlers == NULL)
+		rc = app_fail(DTSS_E_STATE, "the app has no handler; call dtss_app_handle() first");
+	else if ((app->threads = calloc((size_t)threads, sizeof *app->threads)) == NULL)
+		rc = app_no_memory();
+	pthread_mutex_unlock(&app->lock);
+	if (rc < 0)
+		return app_leave(app, rc);
+	if ((rc = app_await_admission(app)) == 0)
+		return app_leave(app, app_start_threads(app, threads));
+	pthread_mutex_lock(&app->lock); /* The caller may try again. */
+	free(app->threads);
+	app->threads = NULL;
+	pthread_mutex_unlock(&app->lock);
+	return app_leave(app, rc);
+}
