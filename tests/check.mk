@@ -63,7 +63,7 @@ $(BUILD)/supervise: $(BUILD)/tests/support/runner/supervise.o
 # If SUITES names only unit tests of the library, the programs are not built.
 plain_suites := $(if $(filter-out unit/%,$(or $(SUITES),all)),,$(if $(shell grep -lE \
 	'DTSS_(BUILD|STAGE)|#include "(common|dtss[a-z-]*|support/(agent_story|cli|cluster|described|dtssd|outside|raw|tls|tokens))[./]' $(suites)),,yes))
-plain_archives := %/support.a %/libdtss.a %/libdtss-app.a %/libdtss-replicated.a $(backend_archives) $(if $(filter tests/unit/sim/%,$(suites)),%/libdtss-sim.a)
+plain_archives := %/support.a %/libdtss.a %/libdtss-app.a %/libdtss-replicated.a $(backend_archives) $(if $(filter tests/unit/sim/% tests/unit/conform/%,$(suites)),%/libdtss-sim.a)
 
 wrap_marks := -Wl,--wrap=_mark_point
 $(BUILD)/check: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(suites)) \

@@ -403,36 +403,6 @@ START_TEST(sparse_failures_are_found_by_time)
 }
 END_TEST
 
-/* ---- the edges ---- */
-
-START_TEST(what_a_store_cannot_know_is_refused)
-{
-	struct {
-		struct dtss_task_query query;
-		uint64_t news;
-	} newer = { .query = { .size = sizeof newer, .limit = 10 } };
-	struct dtss_store_op op = { .size = sizeof op, .type = DTSS_STORE_FIND };
-	struct dtss_store_done done;
-
-	kit_open(&k, (enum store_kind)_i);
-	op.u.find = &newer.query;
-	kit_do(&k, &op, &done);
-	ck_assert_int_eq(done.result, DTSS_OK);
-	newer.news = 1;
-	ck_assert_int_eq(k.store->ops->submit(k.store, &op, 1), DTSS_E_INVALID);
-	newer.news = 0;
-	newer.query.order = DTSS_ORDER_NEWEST + 1;
-	ck_assert_int_eq(k.store->ops->submit(k.store, &op, 1), DTSS_E_INVALID);
-	newer.query.order = 0;
-	newer.query.flags = 1;
-	ck_assert_int_eq(k.store->ops->submit(k.store, &op, 1), DTSS_E_INVALID);
-	newer.query.flags = 0;
-	newer.query.limit = 0;
-	ck_assert_int_eq(k.store->ops->submit(k.store, &op, 1), DTSS_E_INVALID);
-	kit_close(&k);
-}
-END_TEST
-
 Suite *suite_conform_store_find(void)
 {
 	Suite *s = suite_create("conform/store_find");
@@ -446,7 +416,6 @@ Suite *suite_conform_store_find(void)
 	tcase_add_loop_test(tc, names_keys_and_dependents_are_searched, STORE_MEMORY, STORE_SQLITE + 1);
 	kit_add_test(tc, names_keys_and_dependents_are_searched, STORE_SHARED);
 	tcase_add_loop_test(tc, sparse_failures_are_found_by_time, STORE_SQLITE, STORE_SQLITE + 1);
-	kit_add_test(tc, what_a_store_cannot_know_is_refused, STORE_MEMORY);
 	suite_add_tcase(s, tc);
 	return s;
 }

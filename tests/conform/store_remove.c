@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Finished tasks that leave the history, over every store. */
+/* How our stores remove the input and the long output of a task. The contract leaves both open. */
 #include <check.h>
 #include <stdlib.h>
 #include "support/store/store_kit.h"
@@ -61,44 +61,6 @@ static void remove_task(uint64_t id)
 	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
 }
 
-START_TEST(a_task_goes_with_all_that_belongs_to_it)
-{
-	struct dtss_task_filter all = { .limit = 10 };
-	struct dtss_store_done done;
-	uint64_t ids[10], next, sum, same;
-
-	begin(_i, 100);
-	ck_assert_int_gt(kit_load(&k, &sum), 0);
-	remove_task(2);
-	ck_assert_int_eq(kit_get(&k, 2, &done), DTSS_E_NOT_FOUND);
-	ck_assert_uint_eq(output_of(20), 0);
-	ck_assert_uint_eq(output_of(21), 0);
-	ck_assert_uint_eq(kit_ids(&k, &all, ids, 10, &next), 2);
-	ck_assert_uint_eq(ids[0], 1);
-	ck_assert_uint_eq(ids[1], 3);
-	ck_assert_int_eq(kit_get(&k, 3, &done), DTSS_OK);
-	ck_assert_uint_eq(done.u.rows.count, 4);
-	ck_assert_uint_eq(output_of(30), 100);
-	ck_assert_uint_eq(output_of(41), 100);
-	ck_assert_int_gt(kit_load(&k, &same), 0);
-	ck_assert_uint_eq(sum, same);
-	kit_close(&k);
-}
-END_TEST
-
-START_TEST(what_is_not_there_can_go_too)
-{
-	struct dtss_store_done done;
-
-	begin(_i, 0);
-	remove_task(2);
-	remove_task(2);
-	remove_task(99);
-	ck_assert_int_eq(kit_get(&k, 1, &done), DTSS_OK);
-	kit_close(&k);
-}
-END_TEST
-
 static void put_input(uint64_t id, uint64_t input)
 {
 	static const char *const argv[] = { "cat" };
@@ -157,8 +119,6 @@ Suite *suite_conform_store_remove(void)
 	Suite *s = suite_create("conform/store_remove");
 	TCase *c = tcase_create("remove");
 
-	kit_add_test(c, a_task_goes_with_all_that_belongs_to_it, STORE_MEMORY);
-	kit_add_test(c, what_is_not_there_can_go_too, STORE_MEMORY);
 	kit_add_test(c, what_it_read_goes_too, STORE_MEMORY);
 	kit_add_test(c, long_output_goes_with_what_is_written_next, STORE_MEMORY);
 	suite_add_tcase(s, c);

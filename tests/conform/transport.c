@@ -7,7 +7,7 @@ Suite *suite_conform_transport(void);
 
 static void loop_pair_open(struct transport_pair *pair)
 {
-	ck_assert_int_eq(dtss_loop_open(&pair->scheduler, &pair->worker, TRANSPORT_WORKER, NULL), 0);
+	ck_assert_int_eq(dtss_loop_open(&pair->scheduler, &pair->worker, CONFORM_WORKER, NULL), 0);
 }
 
 static void loop_pair_close(struct transport_pair *pair)

@@ -4,9 +4,10 @@
 
 #include <check.h>
 #include <dtss.h>
+#include "conform/conform.h"
 
 /*
- * What every transport must do, checked over each: a file tests/conform/transport_NAME.c gives a factory, and its suite is
+ * Runs dtss_transport_conform() on one of our transports: a file tests/conform/transport_NAME.c gives a factory, and its suite is
  *
  *      Suite *suite_conform_transport_NAME(void)
  *      {
@@ -17,11 +18,9 @@
  */
 struct transport_pair {
 	struct dtss_transport *scheduler;
-	struct dtss_transport *worker; /* announces itself as TRANSPORT_WORKER */
+	struct dtss_transport *worker; /* announces itself as CONFORM_WORKER */
 	void *ctx;                     /* the factory's */
 };
-
-#define TRANSPORT_WORKER "worker-1"
 
 struct transport_factory {
 	void (*open)(struct transport_pair *pair);

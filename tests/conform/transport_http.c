@@ -5,7 +5,6 @@
 #include "dtss-agent/net/long_poll.h"
 #include "dtssd/http/listen.h"
 #include "dtssd/http/mail.h"
-#include "support/transport/transport_samples.h"
 
 /* The programs' transport: the daemon's end behind a real HTTP server, the agent's end with a real client. */
 
@@ -31,7 +30,7 @@ static void http_pair_open(struct transport_pair *pair)
 	h->server.sched = &h->config;
 	ck_assert_int_eq(mail_open(&h->server.mail, &pair->scheduler), 0);
 	ck_assert_int_eq(post_client_init(&h->client, url, ""), 0);
-	ck_assert_int_eq(long_poll_open(&pair->worker, &h->client, TRANSPORT_WORKER), 0);
+	ck_assert_int_eq(long_poll_open(&pair->worker, &h->client, CONFORM_WORKER), 0);
 	pair->ctx = h;
 }
 
@@ -96,17 +95,17 @@ START_TEST(a_report_is_acknowledged_though_a_newer_poll_came)
 
 	http_pair_open(&pair);
 	for (uint64_t number = 1; number <= 2; number++) {
-		fill_heartbeat(&message, number);
+		conform_heartbeat(&message, number);
 		ck_assert_int_eq(pair.worker->ops->send(pair.worker, NULL, &message), 0);
 		ck_assert_uint_eq(arrival(&pair, pair.scheduler)->u.heartbeat.heartbeat.number, number);
 	}
-	fill_answer(&message, 1);
+	conform_answer(&message, 1);
 	message.u.answer.result = DTSS_OK;
-	(void)pair.scheduler->ops->send(pair.scheduler, TRANSPORT_WORKER, &message);
-	fill_answer(&message, 2);
+	(void)pair.scheduler->ops->send(pair.scheduler, CONFORM_WORKER, &message);
+	conform_answer(&message, 2);
 	message.u.answer.result = DTSS_OK;
 	message.u.answer.ack_count = 0;
-	ck_assert_int_eq(pair.scheduler->ops->send(pair.scheduler, TRANSPORT_WORKER, &message), 0);
+	ck_assert_int_eq(pair.scheduler->ops->send(pair.scheduler, CONFORM_WORKER, &message), 0);
 	message = *arrival(&pair, pair.worker);
 	ck_assert_uint_eq(message.u.answer.number, 2);
 	ck_assert_uint_eq(message.u.answer.ack_count, 2);

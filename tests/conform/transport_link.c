@@ -9,7 +9,6 @@
 #include "dtss-agent/net/uplink.h"
 #include "dtssd/http/listen.h"
 #include "link/stream.h"
-#include "support/transport/transport_samples.h"
 
 /* The agent's end of a link. The real other end is a node, which is no transport, so a bare socket stands in for it. */
 
@@ -32,7 +31,7 @@ static int far_send(struct dtss_transport *transport, const char *peer, const st
 	size_t cap;
 	uint8_t *room = link_stream_room(&f->out, dtss_message_encode(message, NULL, 0), &cap);
 
-	if (strcmp(peer, TRANSPORT_WORKER) != 0)
+	if (strcmp(peer, CONFORM_WORKER) != 0)
 		return DTSS_E_NOT_FOUND;
 	link_stream_added(&f->out, dtss_message_encode(message, room, cap));
 	return 0;
@@ -54,7 +53,7 @@ static int far_poll(struct dtss_transport *transport, const struct dtss_message 
 		return 0;
 	ck_assert_int_eq(dtss_message_decode(frame, f->lent_len, dtss_mem_libc(), &f->lent), 0);
 	*ret_message = f->lent;
-	*ret_peer = TRANSPORT_WORKER;
+	*ret_peer = CONFORM_WORKER;
 	return 1;
 }
 
@@ -174,13 +173,12 @@ START_TEST(the_last_assignments_before_the_end_arrive_by_fence)
 	const struct dtss_message *got;
 	struct transport_pair pair;
 	struct dtss_message m;
-	unsigned char *spec;
-	size_t len = make_spec(&spec, "hi");
+	unsigned char spec[512];
 
 	pair_open(&pair);
-	fill_assign(&m, spec, len);
+	conform_assign(&m, "hi", spec, sizeof spec);
 	for (m.u.assign.fence = 3; m.u.assign.fence > 0; m.u.assign.fence--)
-		ck_assert_int_eq(far_send(pair.scheduler, TRANSPORT_WORKER, &m), 0);
+		ck_assert_int_eq(far_send(pair.scheduler, CONFORM_WORKER, &m), 0);
 	pair_pump(&pair);
 	far_close(pair.scheduler);
 	for (uint64_t fence = 1; fence <= 3; fence++) {
@@ -188,7 +186,6 @@ START_TEST(the_last_assignments_before_the_end_arrive_by_fence)
 			;
 		ck_assert_uint_eq(got->u.assign.fence, fence);
 	}
-	free(spec);
 	pair_close(&pair);
 }
 END_TEST
@@ -205,7 +202,7 @@ START_TEST(heartbeats_wait_for_a_slow_reader)
 	pair_open(&pair);
 	ck_assert_int_eq(setsockopt(pair.worker->ops->fd(pair.worker), SOL_SOCKET, SO_SNDBUF, &small, sizeof small), 0);
 	for (int waiting = 0; waiting < 200; waiting += uplink_blocked(pair.worker)) {
-		fill_heartbeat(&m, ++sent);
+		conform_heartbeat(&m, ++sent);
 		ck_assert_int_eq(pair.worker->ops->send(pair.worker, NULL, &m), 0);
 	}
 	for (uint64_t number = 1; number <= sent; number++) {

@@ -18,7 +18,8 @@ prefixes=$(echo "$libraries" | sed -n 's/^libdtss-//p' | paste -sd '|')
 for lib in $libraries; do
 	[ -e "$build/$lib.so" ] || continue
 	case $lib in
-	libdtss) grep -vE "^dtss_($prefixes|job)_" "$tmp/all" ;;
+	libdtss) grep -vE "^dtss_($prefixes|job)_|_conform$" "$tmp/all" ;;
+	libdtss-sim) grep -E '^dtss_sim_|_conform$' "$tmp/all" ;;
 	libdtss-app) grep -E '^dtss_(app|job)_' "$tmp/all" ;;
 	*) grep "^dtss_${lib#libdtss-}_" "$tmp/all" ;;
 	esac >"$tmp/headers"

@@ -6,7 +6,7 @@ set -u
 build=${BUILD:-build}
 
 # A module may use itself and the modules in earlier groups. Modules in one group (joined by commas) are independent.
-order='base cron codec core,agent,schedule,link,store,transport node,tls runtime,sim'
+order='base cron codec core,agent,schedule,link,store,transport node,tls runtime,sim,conform'
 # The same for the directories of lib/node. The dot stands for its own files, which assemble the node.
 node_order='kernel ops,client,trace access,forecast,server,worker cells .'
 

@@ -4,7 +4,7 @@
 #include "base/hash.h"
 #include "support/codec/codec_samples.h"
 #include "support/memory/memory_case.h"
-#include "support/transport/transport_samples.h"
+#include "conform/conform.h"
 
 /* The codec, the agent, and the loop transport. */
 static struct fail_mem mem;
@@ -222,7 +222,7 @@ static int verb_loop(const struct memory_case *c)
 
 	if (c->which == 0)
 		return dtss_loop_open(&near, &far, "w", &mem.mem);
-	fill_heartbeat(&m, 5);
+	conform_heartbeat(&m, 5);
 	error = far->ops->send(far, NULL, &m);
 	if (error < 0)
 		return error;

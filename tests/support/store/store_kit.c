@@ -19,7 +19,7 @@
 #define KIT_POLLS 1000000
 #define KIT_WAIT_MS 50000
 #define KIT_LOST_RESPONSES 3
-#define KIT_CUTS 60 /* Each costs a new connection, so only make proof cuts all 1,500 commits of the longest test. */
+#define KIT_CUTS 60 /* Each costs a new connection, so only make proof cuts every commit. */
 
 /* ---- stores ---- */
 
@@ -104,36 +104,41 @@ static int kit_open_postgres(struct store_kit *k, char *message, size_t message_
 	struct postgres pg;
 
 	postgres_shared(&pg);
-	postgres_name(k->schema);
+	if (k->schema[0] == '\0')
+		postgres_name(k->schema);
 	if (k->kind == STORE_POSTGRES)
 		postgres_pgbouncer(&pg, &pg);
-	if (k->kind == STORE_POSTGRES_CUT) {
+	if (k->kind == STORE_POSTGRES_CUT && k->proxy == NULL) {
 		k->proxy = malloc(sizeof *k->proxy);
 		ck_assert_ptr_nonnull(k->proxy);
 		postgres_proxy_open(k->proxy, &pg, POSTGRES_CUT);
 		k->proxy->cuts_max = kit_is_thorough() ? 0 : KIT_CUTS;
-		pg = k->proxy->pg;
 	}
+	if (k->proxy != NULL)
+		pg = k->proxy->pg;
 	cfg.conninfo = pg.conninfo;
 	return dtss_postgres_open(&k->store, &cfg, message, message_cap);
 }
 
 static int kit_open_replicated(struct store_kit *k, char *message)
 {
-	k->log = fake_log_new();
+	if (k->log == NULL)
+		k->log = fake_log_new();
 	k->log->lost_responses = KIT_LOST_RESPONSES;
 	return fake_log_open(&k->store, k->log, &(struct replicated_config){ .state_dir = k->dir }, message);
 }
 
 static int kit_open_redis(struct store_kit *k, char *message, size_t message_cap)
 {
-	k->redis = malloc(sizeof *k->redis);
-	ck_assert_ptr_nonnull(k->redis);
-	redis_open(k->redis, SHARED_STORE_REDIS_SETTINGS);
+	if (k->redis == NULL) {
+		k->redis = malloc(sizeof *k->redis);
+		ck_assert_ptr_nonnull(k->redis);
+		redis_open(k->redis, SHARED_STORE_REDIS_SETTINGS);
+	}
 	return shared_store_open(&k->store, k->redis->url, k->dir, message, message_cap);
 }
 
-static void kit_open_store(struct store_kit *k)
+void kit_open_store(struct store_kit *k)
 {
 	char message[512] = "", address[128];
 	int error;

@@ -30,6 +30,9 @@ void kit_add_test(TCase *tc, const TTest *test, enum store_kind first);
 /* Whether tests on shared stores run at full length, as they do for make proof PART=postgres. */
 int kit_is_thorough(void);
 
+/* Runs the cases of dtss_store_conform() whose names start with only. Each must pass, unless the kind lacks its feature. */
+void kit_conform(enum store_kind kind, const char *only);
+
 #define STORE_KIT_RECORDS 5000
 #define KIT_ABSENT UINT64_MAX /* not a value of any record made here */
 
@@ -56,7 +59,9 @@ struct store_kit {
 
 /* Everything but the store itself, which is NULL. */
 void kit_init(struct store_kit *k, enum store_kind kind);
-/* The same, opens a new store, and leads. */
+/* Opens the store, or reopens it after the caller has closed it. It does not lead. */
+void kit_open_store(struct store_kit *k);
+/* Initializes the kit, opens a new store, and leads. */
 void kit_open(struct store_kit *k, enum store_kind kind);
 /* Closes it, and removes its file. */
 void kit_close(struct store_kit *k);
