@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # The library within another project's build, with the names that find_package(dtss) gives:
 #   FetchContent_Declare(dtss GIT_REPOSITORY URL GIT_TAG main SOURCE_SUBDIR pkgconfig/cmake)
-# It is compiled as one file, so that its private functions meet nobody's, and has the store in SQLite.
+# It is compiled as one file, so that its private functions meet nobody's, and includes the SQLite store and the application API.
 cmake_minimum_required(VERSION 3.18)
 get_filename_component(dtss_source "${CMAKE_CURRENT_SOURCE_DIR}/../.." ABSOLUTE)
 file(STRINGS "${dtss_source}/include/dtss/version.h" dtss_version REGEX "define DTSS_VERSION \"")
@@ -22,9 +22,20 @@ set_target_properties(dtss PROPERTIES C_STANDARD 11 C_VISIBILITY_PRESET hidden P
 target_compile_definitions(dtss PRIVATE DTSS_FULL)
 target_compile_options(dtss PRIVATE -w)
 target_include_directories(dtss INTERFACE "${dtss_source}/include")
-target_link_libraries(dtss PRIVATE SQLite::SQLite3 Threads::Threads)
+target_link_libraries(dtss PRIVATE SQLite::SQLite3 Threads::Threads ${CMAKE_DL_LIBS})
 add_library(dtss::dtss ALIAS dtss)
 add_library(dtss::sqlite ALIAS dtss)
+add_library(dtss::app ALIAS dtss)
+
+# The application API finds dtss::postgres and dtss::tls with dlsym(), so a program that links them must export their function.
+include(CheckLinkerFlag)
+check_linker_flag(C "LINKER:--export-dynamic-symbol=main" dtss_can_export)
+function(dtss_export part)
+	if(dtss_can_export)
+		set_target_properties(dtss::${part} PROPERTIES INTERFACE_LINK_OPTIONS
+			"LINKER:--undefined=dtss_${part}_open,--export-dynamic-symbol=dtss_${part}_open")
+	endif()
+endfunction()
 
 # dtss::postgres exists if libpq is found. make builds it on first use, and gives its private functions a prefix.
 find_package(PostgreSQL QUIET)
@@ -37,6 +48,7 @@ if(PostgreSQL_FOUND)
 	add_dependencies(dtss::postgres dtss_postgres_build)
 	set_target_properties(dtss::postgres PROPERTIES IMPORTED_LOCATION "${dtss_archive}"
 		INTERFACE_LINK_LIBRARIES "dtss;${PostgreSQL_LIBRARIES}")
+	dtss_export(postgres)
 endif()
 
 # dtss::redis exists if pkg-config finds hiredis and libzstd, and is built in the same way.
@@ -66,4 +78,5 @@ if(CURL_FOUND)
 	add_library(dtss::tls STATIC IMPORTED GLOBAL)
 	add_dependencies(dtss::tls dtss_tls_build)
 	set_target_properties(dtss::tls PROPERTIES IMPORTED_LOCATION "${dtss_archive}" INTERFACE_LINK_LIBRARIES "dtss;${CURL_LIBRARIES}")
+	dtss_export(tls)
 endif()

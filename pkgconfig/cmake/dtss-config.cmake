@@ -1,18 +1,20 @@
 # SPDX-License-Identifier: MIT
-# find_package(dtss) gives dtss::dtss, and dtss::sqlite, dtss::postgres, dtss::raft, dtss::redis, dtss::tls and dtss::sim if they are
-# installed; they can be requested as COMPONENTS.
+# find_package(dtss) gives dtss::dtss, and dtss::app, dtss::sqlite, dtss::postgres, dtss::raft, dtss::redis, dtss::tls and
+# dtss::sim if they are installed; they can be requested as COMPONENTS.
 # Relative to this file, so that an installation can be moved: the real one, since /lib may lead to /usr/lib.
 get_filename_component(dtss_libdir "${CMAKE_CURRENT_LIST_DIR}/../.." REALPATH)
 set(dtss_prefix "${dtss_libdir}/..")
 set(dtss_includedir "${dtss_prefix}/include")
 
-foreach(dtss_part dtss sqlite postgres raft redis tls sim)
+foreach(dtss_part dtss sqlite app postgres raft redis tls sim)
 	string(REPLACE "-dtss" "" dtss_file "libdtss-${dtss_part}.so")
 	if(NOT TARGET dtss::${dtss_part} AND EXISTS "${dtss_libdir}/${dtss_file}")
 		add_library(dtss::${dtss_part} SHARED IMPORTED)
 		set_target_properties(dtss::${dtss_part} PROPERTIES IMPORTED_LOCATION "${dtss_libdir}/${dtss_file}"
 			INTERFACE_INCLUDE_DIRECTORIES "${dtss_includedir}")
-		if(NOT dtss_part STREQUAL dtss)
+		if(dtss_part STREQUAL app)
+			set_target_properties(dtss::app PROPERTIES INTERFACE_LINK_LIBRARIES dtss::sqlite)
+		elseif(NOT dtss_part STREQUAL dtss)
 			set_target_properties(dtss::${dtss_part} PROPERTIES INTERFACE_LINK_LIBRARIES dtss::dtss)
 		endif()
 	endif()

@@ -1,18 +1,21 @@
 # SPDX-License-Identifier: MIT
 # The library within another project's build: dependency('dtss') after subdir('…/pkgconfig/meson') in a project that has
 # these sources in its tree, or in the project() of a wrap; dtss(7) shows both. It is compiled as one file, so that its private
-# functions meet nobody's, and has the store in SQLite.
+# functions meet nobody's, and includes the SQLite store and the application API.
 dtss_source = meson.current_source_dir() / '..' / '..'
-dtss_needs = [dependency('sqlite3'), dependency('threads')]
+dtss_needs = [dependency('sqlite3'), dependency('threads'), meson.get_compiler('c').find_library('dl', required: false)]
 dtss_file = custom_target('dtss.c', output: ['dtss.c', 'dtss.h'], build_always_stale: true, # make knows whether it is
   command: [find_program('gmake', 'make'), '-s', '-C', dtss_source, 'BUILD=' + meson.current_build_dir(), 'amalgamation'])
 dtss_library = static_library('dtss', dtss_file, c_args: ['-DDTSS_FULL', '-w'], dependencies: dtss_needs,
   gnu_symbol_visibility: 'hidden', pic: true, override_options: ['c_std=gnu11', 'warning_level=0', 'werror=false'])
 dtss_dep = declare_dependency(link_with: dtss_library, dependencies: dtss_needs,
   include_directories: include_directories('../../include'))
-foreach name : ['dtss', 'libdtss', 'libdtss-sqlite']
+foreach name : ['dtss', 'libdtss', 'libdtss-sqlite', 'libdtss-app']
   meson.override_dependency(name, dtss_dep)
 endforeach
+
+# The application API finds libdtss-postgres and libdtss-tls with dlsym(), so a program that links them must export their function.
+dtss_export = '-Wl,--undefined=dtss_@0@_open,--export-dynamic-symbol=dtss_@0@_open'
 
 # dependency('libdtss-postgres') exists if libpq is found. make builds it on first use, and gives its private functions a prefix.
 dtss_libpq = dependency('libpq', required: false)
@@ -20,7 +23,8 @@ if dtss_libpq.found()
   dtss_archive = custom_target('libdtss-postgres.a', output: 'libdtss-postgres.a', build_always_stale: true,
     command: [find_program('gmake', 'make'), '-s', '-C', dtss_source, 'BUILD=' + meson.current_build_dir(), 'WERROR=',
       'CC=' + ' '.join(meson.get_compiler('c').cmd_array()), meson.current_build_dir() / 'libdtss-postgres.a'])
-  meson.override_dependency('libdtss-postgres', declare_dependency(link_with: dtss_archive, dependencies: [dtss_dep, dtss_libpq]))
+  meson.override_dependency('libdtss-postgres', declare_dependency(link_with: dtss_archive, dependencies: [dtss_dep, dtss_libpq],
+    link_args: meson.get_compiler('c').get_supported_link_arguments(dtss_export.format('postgres'))))
 endif
 
 # dependency('libdtss-redis') exists if hiredis and libzstd are found, and is built in the same way.
@@ -40,5 +44,6 @@ if dtss_libcurl.found()
   dtss_archive = custom_target('libdtss-tls.a', output: 'libdtss-tls.a', build_always_stale: true,
     command: [find_program('gmake', 'make'), '-s', '-C', dtss_source, 'BUILD=' + meson.current_build_dir(), 'WERROR=',
       'CC=' + ' '.join(meson.get_compiler('c').cmd_array()), meson.current_build_dir() / 'libdtss-tls.a'])
-  meson.override_dependency('libdtss-tls', declare_dependency(link_with: dtss_archive, dependencies: [dtss_dep, dtss_libcurl]))
+  meson.override_dependency('libdtss-tls', declare_dependency(link_with: dtss_archive, dependencies: [dtss_dep, dtss_libcurl],
+    link_args: meson.get_compiler('c').get_supported_link_arguments(dtss_export.format('tls'))))
 endif
