@@ -276,7 +276,28 @@ struct options {
 	decltype(&dtss_tls_open) tls = nullptr;
 	/* PEM files; "": those of DTSS_CA, DTSS_CLIENT_CERT and DTSS_CLIENT_KEY. */
 	std::string ca, client_cert, client_key;
+	/* dtss::in_process() sets these two. They are pointers so that other programs link without libdtss-app. */
+	decltype(&dtss_app_connect) app_connect = nullptr;
+	decltype(&dtss_app_error) app_error = nullptr;
+	/* The rest needs dtss::in_process(). These are the fields of struct dtss_app_options; see <dtss/app.h>. */
+	std::string listen, advertise, schema; /* for a postgres: location, which needs listen and a token */
+	std::uint64_t lead_ms = 0;
+	dtss_store *store = nullptr;         /* The node closes it, even if open() fails. */
+	dtss_transport *transport = nullptr; /* The node closes it in the same way. */
+	const dtss_retention *retention = nullptr;
+	const dtss_config *scheduler = nullptr;
 };
+
+/*
+ * Returns options with which open() runs the scheduler in this process, without dtssd. A program that calls this function must
+ * link libdtss-app. It is a template so that no other program refers to that library.
+ */
+template <class = void> options in_process(options o = options())
+{
+	o.app_connect = dtss_app_connect;
+	o.app_error = dtss_app_error;
+	return o;
+}
 
 /* Handlers by task name. A worker declines tasks with other names. */
 typedef std::map<std::string, std::function<std::string(attempt &)>> handlers;
@@ -697,7 +718,7 @@ class core
 		if (!is_parents())
 			return this;
 		if (next == nullptr && path_.empty()) {
-			why.set(DTSS_E_FORKED, "in-memory node");
+			why.set(DTSS_E_FORKED, options_.app_connect != nullptr ? "in-process node" : "in-memory node");
 			return nullptr;
 		}
 		if (next == nullptr) {
@@ -800,6 +821,7 @@ class core
 	{
 		std::vector<const char *> tags = pointers(o.tags), queues = pointers(o.queues);
 		std::unique_ptr<dtss_queue_tags> queue_tags(new dtss_queue_tags());
+		std::unique_ptr<const options, void (*)(const options *)> parts(&o, close_parts);
 		dtss_node_config cfg;
 		char message[512] = "";
 		int rc;
@@ -828,7 +850,10 @@ class core
 			(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
 			(void)fcntl(fd, F_SETFL, O_NONBLOCK);
 		}
-		if (!open_tls(cfg, o, why))
+		if (!check_deployment(string_of(path), o, why) || !open_tls(cfg, o, why))
+			return;
+		(void)parts.release(); /* If there are any, dtss_app_connect() takes them. */
+		if (o.app_connect != nullptr && !open_in_process(cfg, o, why))
 			return;
 		rc = dtss_node_open(&node_, &cfg, dtss_now());
 		if (rc < 0) {
@@ -842,7 +867,7 @@ class core
 		options_ = o;
 		for (std::string *file : { &options_.ca, &options_.client_cert, &options_.client_key })
 			*file = absolute(*file);
-		path_ = absolute(string_of(path));
+		path_ = o.app_connect != nullptr ? "" : absolute(string_of(path));
 		signal_mask blocked;
 
 		keeper_ = std::thread(&core::keep, this);
@@ -1133,13 +1158,85 @@ class core
 		return rc == 0;
 	}
 
+	static bool is_address(const std::string &path)
+	{
+		return starts_with(path, "dtss://") || starts_with(path, "http://") || uses_tls(path);
+	}
+
+	static void close_parts(const options *o)
+	{
+		if (o->store != nullptr)
+			o->store->ops->close(o->store);
+		if (o->transport != nullptr)
+			o->transport->ops->close(o->transport);
+	}
+
+	/* The messages do not show the location, which may contain a password. */
+	static bool check_deployment(const std::string &path, const options &o, problem &why)
+	{
+		const std::pair<const char *, bool> in_process_only[] = {
+			{ "a postgres: location",
+			  starts_with(path, "postgres:") || starts_with(path, "postgresql://") },
+			{ "options.listen", !o.listen.empty() },
+			{ "options.advertise", !o.advertise.empty() },
+			{ "options.schema", !o.schema.empty() },
+			{ "options.lead_ms", o.lead_ms != 0 },
+			{ "options.store", o.store != nullptr },
+			{ "options.transport", o.transport != nullptr },
+			{ "options.retention", o.retention != nullptr },
+			{ "options.scheduler", o.scheduler != nullptr },
+		};
+		const std::string advice = " needs options from dtss::in_process() and the library libdtss-app";
+
+		for (const auto &setting : in_process_only)
+			if (setting.second && o.app_connect == nullptr && !why)
+				why.set(DTSS_E_INVALID, setting.first + advice);
+		if (o.app_connect != nullptr && is_address(path))
+			why.set(DTSS_E_INVALID, "dtss::in_process() does not apply to the address of a scheduler");
+		return !why;
+	}
+
+	/* Starts a scheduler in this process, and replaces cfg.path with a wire to it. */
+	static bool open_in_process(dtss_node_config &cfg, const options &o, problem &why)
+	{
+		dtss_app_options app = dtss_app_options();
+
+		if (cfg.worker ==
+		    nullptr) /* After a crash, the scheduler restarts the attempts of this name at once. */
+			cfg.worker = "app";
+		app.size = sizeof app;
+		app.token = cfg.token;
+		app.worker = cfg.worker;
+		app.listen = text(o.listen);
+		app.advertise = text(o.advertise);
+		app.schema = text(o.schema);
+		app.lead_ms = o.lead_ms;
+		app.store = o.store;
+		app.transport = o.transport;
+		app.retention = o.retention;
+		app.scheduler = o.scheduler;
+		const int rc = o.app_connect(&cfg.wire, cfg.path, &app);
+
+		cfg.path = nullptr;
+		if (rc >= 0)
+			return true;
+		why.code = rc;
+		why.text = o.app_error != nullptr ? o.app_error() : dtss_strerror(rc);
+		const std::size_t advice = why.text.find("set options.shared"); /* C++ has the opposite default. */
+
+		if (advice != std::string::npos)
+			why.text.replace(advice, std::string::npos,
+					 "open it without dtss::in_process() in all of them");
+		return false;
+	}
+
 	/* A forked child may have changed its directory before it opens the store. */
 	static std::string absolute(const std::string &path)
 	{
 		std::vector<char> directory(4096);
 
-		if (path.empty() || path[0] == '/' || starts_with(path, "dtss://") || starts_with(path, "http://") ||
-		    uses_tls(path) || getcwd(directory.data(), directory.size()) == nullptr)
+		if (path.empty() || path[0] == '/' || is_address(path) ||
+		    getcwd(directory.data(), directory.size()) == nullptr)
 			return path;
 		return directory.data() + ("/" + path);
 	}
@@ -1338,7 +1435,7 @@ class core
 	bool any_name_ = false;                /* A single function handles all names. */
 	bool abandoned_ = false;               /* A handler has destroyed the node. */
 	const pid_t pid_ = getpid();
-	std::string path_; /* empty for an in-memory node */
+	std::string path_; /* empty if it cannot be opened again: the scheduler is in this process */
 	options options_;
 	std::atomic<core *> child_{ nullptr }; /* in a forked child, the core that replaces this one */
 };
@@ -2304,7 +2401,7 @@ class node
 
 		if (std::find(tags, end, std::string(detail::inputs_tag())) == end)
 			return true;
-		const std::string token = a.token();
+		const std::string token = a.core_.path().empty() ? std::string() : a.token();
 		node owner = token.empty() ? node() : open(a.core_.path().c_str(), a.core_.options_with(token), why);
 		node borrowed;
 		const std::unique_ptr<node, void (*)(node *)> give_back(&borrowed, [](node *n) { n->core_ = nullptr; });
@@ -2610,7 +2707,8 @@ class node
 };
 
 /* path: a file that programs share, "dtss://HOST:PORT", a cluster as in "dtss://a:8080,b:8080", or NULL: in memory, for this
- * process alone. See dtss_sharing(7). */
+ * process alone. See dtss_sharing(7). With dtss::in_process(), a file belongs to this process, and "postgres:CONNINFO" makes the
+ * process a member of a cluster. */
 inline node open(const char *path, const options &o, problem &why)
 {
 	node n;

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include <stdlib.h>
 #include "suites.h"
 #include "support/outside.h"
+#include "support/postgres.h"
 
 Suite *suite_story_hello(void);
 
@@ -117,6 +119,35 @@ START_TEST(the_cpp_readme_and_example_application_work)
 }
 END_TEST
 
+/* All scenarios share one test, so that the program is compiled once. Only the last one can find dtssd. */
+START_TEST(cpp_runs_the_scheduler_in_its_process)
+{
+	struct postgres pg;
+
+	outside_ok("c++ -std=c++11 -Wall -Wextra -Werror $DTSS_SOURCE/tests/story/wrapper_app.cpp "
+		   "$(pkg-config --cflags --libs libdtss-app)",
+		   "");
+	unsetenv("DTSSD");
+	outside_ok("{ PATH= ./a.out crash; echo $?; } 2>killed", "137\n");
+	outside_ok("PATH= ./a.out resume",
+		   "hello, world!\n"
+		   "to use a file from several processes, open it without dtss::in_process() in all of them\n"
+		   "DTSS_E_FORKED\n");
+	outside_ok("PATH= ./a.out settings", "DTSS_E_FULL\n2\n");
+	outside_ok("PATH= ./a.out errors",
+		   "a postgres: location needs options from dtss::in_process() and the library libdtss-app\n"
+		   "options.store needs options from dtss::in_process() and the library libdtss-app\n"
+		   "dtss::in_process() does not apply to the address of a scheduler\n"
+		   "options.listen applies only to a postgres: location or a custom shared store\n");
+	if (postgres_available()) {
+		postgres_database(&pg);
+		setenv("CONNINFO", pg.conninfo, 1);
+		outside_ok("PATH= ./a.out cluster \"$CONNINFO\"", "ran on the second member\n");
+	}
+	outside_ok("PATH=$DTSS_BUILD ./a.out declining", "failed failed done\n");
+}
+END_TEST
+
 START_TEST(python_says_hello_too)
 {
 	outside_ok("python3 $DTSS_SOURCE/examples/python/hello.py", "hello, world\n");
@@ -156,6 +187,7 @@ Suite *suite_story_hello(void)
 	tcase_add_test(t, cpp_compilers_have_nothing_to_say);
 	tcase_add_test(t, the_program_of_the_cpp_page_does_without_exceptions);
 	tcase_add_test(t, the_cpp_readme_and_example_application_work);
+	tcase_add_test(t, cpp_runs_the_scheduler_in_its_process);
 	tcase_add_test(t, python_says_hello_too);
 	suite_add_tcase(s, t);
 	return s;

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: MIT */
+/* Scenarios for dtss::in_process(): SCENARIO [CONNINFO]. hello.c has the output that each must print. */
+#include <dtss.hpp>
+#include <future>
+#include <iostream>
+#include <sys/wait.h>
+
+static dtss::options member()
+{
+	dtss::options options = dtss::in_process();
+
+	options.listen = "127.0.0.1:0";
+	options.token = "a-token-of-the-cluster";
+	options.schema = "cpp";
+	return options;
+}
+
+static void crash(const std::string &)
+{
+	dtss::node jobs = dtss::open("jobs.db", dtss::in_process());
+	dtss::task shout("shout");
+
+	shout.payload = shout.input(jobs.submit({ "greet", "world" }));
+	jobs.submit(shout);
+	jobs.work(1, [](dtss::attempt &) { kill(getpid(), SIGKILL); });
+	jobs.join();
+}
+
+static void resume(const std::string &)
+{
+	dtss::node jobs = dtss::open("jobs.db", dtss::in_process());
+	dtss::problem why;
+
+	jobs.work(1,
+		  [](dtss::attempt &a) { return a.name() == "greet" ? "hello, " + a.payload() : a.payload() + "!"; });
+	std::cout << jobs.result(2) << std::endl;
+	dtss::open("jobs.db", dtss::in_process(), why);
+	std::cout << why.text.substr(why.text.rfind("; ") + 2) << std::endl;
+	if (fork() == 0) {
+		jobs.submit({ "greet" }, why);
+		std::cout << dtss_errname(why.code) << std::endl;
+		_exit(0);
+	}
+	wait(nullptr);
+}
+
+static void settings(const std::string &)
+{
+	dtss::options options = dtss::in_process();
+	dtss_retention_rule rule = dtss_retention_rule();
+	const dtss_retention retention = { sizeof retention, &rule, 1 };
+	dtss_config scheduler = dtss_config();
+	dtss::problem why;
+
+	rule.age_ms = 1;
+	scheduler.size = sizeof scheduler;
+	scheduler.tasks_max = 1;
+	options.retention = &retention;
+	options.scheduler = &scheduler;
+	if (dtss_sqlite_open(&options.store, "custom.db", nullptr, 0) < 0)
+		std::exit(1);
+	{
+		dtss::node jobs = dtss::open(nullptr, options);
+
+		jobs.submit({ "first" });
+		jobs.submit({ "second" }, why);
+		std::cout << dtss_errname(why.code) << "\n";
+		jobs.cancel(1);
+		while (!jobs.list().empty())
+			poll(nullptr, 0, 10);
+	}
+	std::cout << dtss::open("custom.db", dtss::in_process()).submit({ "next" }) << "\n";
+}
+
+static void errors(const std::string &)
+{
+	dtss::options store, listen = dtss::in_process();
+	auto show = [](const char *location, const dtss::options &options) {
+		dtss::problem why;
+
+		dtss::open(location, options, why);
+		std::cout << why.text.substr(0, why.text.find(": invalid argument")) << "\n";
+	};
+
+	listen.listen = "127.0.0.1:0";
+	if (dtss_sqlite_open(&store.store, "closed.db", nullptr, 0) < 0)
+		std::exit(1);
+	show("postgres://me:secret@127.0.0.1/jobs", dtss::options());
+	show(nullptr, store);
+	show("dtss://127.0.0.1:1", dtss::in_process());
+	show("jobs.db", listen);
+	dtss::open("closed.db", dtss::in_process()); /* The failed call has closed that store. */
+}
+
+/* The only thread of one member waits for a child that the other member runs. */
+static void cluster(const std::string &conninfo)
+{
+	dtss::options tagged = member();
+	dtss::task child("child");
+
+	tagged.tags = child.tags = { "second" };
+	dtss::node first = dtss::open("postgres:" + conninfo, member()),
+		   second = dtss::open("postgres:" + conninfo, tagged);
+
+	first.work(1,
+		   dtss::handlers{ { "parent", [&](dtss::attempt &) { return first.result(first.submit(child)); } } });
+	second.work(1, dtss::handlers{ { "child", [](dtss::attempt &) { return "ran on the second member"; } } });
+	std::cout << second.result(second.submit({ "parent" })) << "\n";
+}
+
+/* This program calls decline(), so the wait is no deadlock: it is for a task of a program that starts later. */
+static void declining(const std::string &)
+{
+	dtss::node jobs = dtss::open("shared.db"), stuck = dtss::open();
+	auto parent = [](dtss::node &node) { return node.result(node.submit({ "child" })); };
+
+	jobs.work(1, [&](dtss::attempt &a) { return a.name() == "parent" ? parent(jobs) : (a.decline(), ""); });
+	stuck.work(1, dtss::handlers{ { "parent", [&](dtss::attempt &) { return parent(stuck); } },
+				      { "child", [](dtss::attempt &) { return ""; } } });
+	jobs.submit({ "parent" });
+	for (int i = 0; i < 2; i++) /* Two real deadlocks take longer than the first check of the other wait. */
+		std::cout << dtss_task_state_name(stuck.wait(stuck.submit({ "parent" })).state) << " ";
+	dtss::node late = dtss::open("shared.db");
+
+	late.work(1, [](dtss::attempt &) { return "done"; });
+	std::cout << jobs.result(1) << "\n";
+}
+
+int main(int argc, char **argv)
+{
+	const std::map<std::string, void (*)(const std::string &)> all = {
+		{ "crash", crash },   { "resume", resume },   { "settings", settings },
+		{ "errors", errors }, { "cluster", cluster }, { "declining", declining },
+	};
+
+	all.at(argv[1])(argc > 2 ? argv[2] : "");
+}
