@@ -44,7 +44,7 @@ struct dtss_job {
 	int steps_error;       /* of an append that may have been stored, after which the offset is unknown */
 };
 
-enum app_phase { APP_SUBMIT, APP_GET, APP_GET_CULPRIT, APP_READ_RESULT };
+enum app_phase { APP_SUBMIT, APP_FIND, APP_GET, APP_GET_CULPRIT, APP_READ_RESULT };
 
 /* A submission or a wait that makes progress in the hub's turns; see pending.c. */
 struct app_call {
@@ -60,8 +60,9 @@ struct app_call {
 	enum app_phase phase;
 	int watching; /* 1: watch was added to the hub */
 	int wants_result, has_no_result;
-	int rereads; /* of a skipped job whose failed dependency has been retried */
-	uint64_t task, culprit, retried_by, conflict;
+	int waits_for_all; /* 1: it waits for one unfinished job after another, until it finds none */
+	int rereads;       /* of a skipped job whose failed dependency has been retried */
+	uint64_t task, culprit, retried_by, conflict, cursor;
 	uint32_t state;
 	struct dtss_task_spec *spec; /* to submit */
 	size_t spec_bytes;
@@ -154,7 +155,8 @@ uint64_t app_calls_turn(void *app, struct dtss_time now);
 /* wait.c */
 void app_waiters_wake(struct dtss_app *app); /* with the lock */
 
-/* deadlock.c: returns DTSS_E_STATE if the handler's wait cannot succeed. Call it without the lock. */
+/* deadlock.c: both return DTSS_E_STATE if the handler's wait cannot succeed. Call them without the lock. */
+int app_check_cycle(const struct dtss_job *job, uint64_t task); /* before the wait */
 int app_check_deadlock(struct dtss_app *app, struct app_waiter *waiter);
 
 /* worker.c */

@@ -44,8 +44,13 @@ static int connect_kind_of(const char *location, const struct dtss_app_options *
 		return info.shared ? CONNECT_SHARED_STORE : CONNECT_MEMORY;
 	if (location[0] == '\0')
 		return app_fail(DTSS_E_INVALID, "location is empty; for a queue in memory, pass NULL");
-	if (connect_starts(location, "dtss://") || connect_starts(location, "http://") || connect_is_secure(location))
+	if (connect_starts(location, "dtss://") || connect_starts(location, "http://") || connect_is_secure(location)) {
+		if (strchr(location, '@') != NULL)
+			return app_fail(DTSS_E_INVALID,
+					"location has a user or password; expected dtss://HOST:PORT, with the "
+					"secret in options.token");
 		return CONNECT_CLIENT;
+	}
 	if (connect_starts(location, "postgres:") || connect_starts(location, "postgresql://"))
 		return CONNECT_POSTGRES;
 	len = strcspn(location, ":=/");

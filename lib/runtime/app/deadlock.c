@@ -18,6 +18,7 @@ struct deadlock {
 	size_t count;
 	uint64_t awaited[DTSS_APP_THREADS_MAX];
 	uint64_t waiting[DTSS_APP_THREADS_MAX]; /* the jobs of the waiting handlers */
+	int has_free_thread;                    /* 1: only a dependency on a waiting job counts */
 	int reads;
 	int has_tags; /* 1: one of the jobs requires tags */
 	int others;   /* workers that are not stuck, and that could run such a job */
@@ -55,12 +56,25 @@ static int deadlock_needs_thread(struct deadlock *d, uint64_t task)
 	if (needs || d->reads++ >= DEADLOCK_READS_MAX || hub_describe(d->app->hub, task, &entry) < 0)
 		return needs;
 	if (entry->task.state == DTSS_TASK_READY || entry->task.state == DTSS_TASK_DELAYED)
-		needs = deadlock_runs_here(d, entry->spec);
+		needs = !d->has_free_thread && deadlock_runs_here(d, entry->spec);
 	for (size_t i = 0; entry->task.state == DTSS_TASK_BLOCKED && i < entry->spec->after_count && !needs; i++)
 		if (entry->spec->after_when == NULL || entry->spec->after_when[i] != DTSS_AFTER_STARTED)
 			needs = deadlock_needs_thread(d, entry->spec->after[i].task.v);
 	hub_entries_free(entry);
 	return needs;
+}
+
+int app_check_cycle(const struct dtss_job *job, uint64_t task)
+{
+	struct deadlock d = { .app = job->app, .count = 1, .waiting = { job->work->task }, .has_free_thread = 1 };
+
+	if (task == job->work->task)
+		return app_fail(DTSS_E_STATE, "job %" PRIu64 " cannot wait for itself", task);
+	if (deadlock_needs_thread(&d, task))
+		return app_fail(DTSS_E_STATE,
+				"deadlock: job %" PRIu64 " depends on job %" PRIu64 ", which is waiting for it", task,
+				job->work->task);
+	return 0;
 }
 
 static int deadlock_takes_jobs(const struct deadlock *d, const struct dtss_worker_view *worker)

@@ -18,6 +18,7 @@
 #define PENDING_RECHECK_MS 1000
 #define PENDING_RECHECKS_MAX 200 /* in each such period */
 #define PENDING_REREADS_MAX 3
+#define PENDING_UNFINISHED ((1U << DTSS_TASK_SUCCEEDED) - (1U << DTSS_TASK_BLOCKED))
 
 void app_call_move(struct app_call *call, struct app_calls *list)
 {
@@ -112,6 +113,9 @@ static void pending_keep(struct hub_ask *ask, const struct dtss_answer *answer)
 
 	if (call->phase == APP_SUBMIT) {
 		call->event.id = answer->u.submit.ids[0];
+	} else if (call->phase == APP_FIND) {
+		call->task = answer->u.list.count > 0 ? answer->u.list.tasks[0]->id.v : 0;
+		call->cursor = call->task == 0 ? answer->u.list.next : 0;
 	} else if (call->phase == APP_READ_RESULT) {
 		call->event.result = app_copy(answer->u.log.data, answer->u.log.len);
 		call->event.result_len = answer->u.log.len;
@@ -128,7 +132,7 @@ static void pending_keep(struct hub_ask *ask, const struct dtss_answer *answer)
 	}
 }
 
-/* The next three functions return the list to which the call moves, or NULL if it is done. */
+/* The next four functions return the list to which the call moves, or NULL if it is done. */
 static struct app_calls *pending_after_get(struct dtss_app *app, struct app_call *call)
 {
 	if (!dtss_task_state_terminal(call->state))
@@ -164,6 +168,13 @@ static struct app_calls *pending_after_culprit(struct dtss_app *app, struct app_
 	return &app->parked;
 }
 
+/* A page may be empty although more follow. */
+static struct app_calls *pending_after_find(struct dtss_app *app, struct app_call *call)
+{
+	call->phase = call->task != 0 ? APP_GET : APP_FIND;
+	return call->task != 0 || call->cursor != 0 ? &app->queued : NULL;
+}
+
 static struct app_calls *pending_advance(struct dtss_app *app, struct app_call *call, int error)
 {
 	if (call->phase == APP_GET_CULPRIT)
@@ -171,6 +182,14 @@ static struct app_calls *pending_advance(struct dtss_app *app, struct app_call *
 	if (call->phase != APP_SUBMIT &&
 	    (error == DTSS_E_NOT_LEADER || error == DTSS_E_UNKNOWN || error == DTSS_E_AGAIN || error == DTSS_E_FULL))
 		return &app->parked;
+	if (call->phase == APP_FIND && error == 0)
+		return pending_after_find(app, call);
+	if (call->waits_for_all && call->phase == APP_GET &&
+	    (error == DTSS_E_NOT_FOUND || (error == 0 && dtss_task_state_terminal(call->state)))) {
+		pending_unwatch(call);
+		call->phase = APP_FIND;
+		return &app->queued;
+	}
 	if (call->phase == APP_GET && error == 0)
 		return pending_after_get(app, call);
 	/* The job has no result, unless the job itself was removed a moment ago. Reading it again tells which. */
@@ -226,6 +245,11 @@ static void pending_answered(struct hub_ask *ask)
 
 static void pending_begin(struct dtss_app *app, struct app_call *call)
 {
+	const struct dtss_task_query unfinished = { .size = sizeof unfinished,
+						    .states = PENDING_UNFINISHED,
+						    .limit = 1,
+						    .order = DTSS_ORDER_NEWEST,
+						    .after = call->cursor };
 	struct hub_ask *ask = &call->ask;
 
 	*ask = (struct hub_ask){ .keep = pending_keep, .answered = pending_answered, .owner = call };
@@ -235,6 +259,9 @@ static void pending_begin(struct dtss_app *app, struct app_call *call)
 		ask->request.type = DTSS_REQUEST_SUBMIT;
 		ask->request.u.submit.specs = call->spec;
 		ask->request.u.submit.count = 1;
+	} else if (call->phase == APP_FIND) {
+		ask->request.type = DTSS_REQUEST_FIND;
+		ask->request.u.find = &unfinished;
 	} else if (call->phase == APP_READ_RESULT) {
 		ask->request.type = DTSS_REQUEST_LOG_READ;
 		ask->request.u.log_read.task.v = call->task;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "runtime/app/app.h"
@@ -139,15 +140,21 @@ int dtss_app_list(struct dtss_app *app, const struct dtss_job_filter *filter, st
 static int query_why(struct dtss_app *app, uint64_t task, struct hub_text *ret_text)
 {
 	struct hub_entry *entry;
-	const int rc = hub_describe(app->hub, task, &entry);
-	const int finished = rc == 0 && dtss_task_state_terminal(entry->task.state);
+	int rc = hub_describe(app->hub, task, &entry);
 
-	if (finished) {
+	if (rc < 0)
+		return rc;
+	if (dtss_task_state_terminal(entry->task.state)) {
 		app_describe_job(&entry->task, entry->spec->name, ret_text->text);
 		ret_text->len = strlen(ret_text->text);
+	} else if ((rc = hub_why(app->hub, task, ret_text)) == 0 && entry->task.state == DTSS_TASK_DELAYED &&
+		   entry->task.detail[0] != '\0' && ret_text->len < sizeof ret_text->text / 2) {
+		/* The scheduler reports only the length of a backoff, and not its reason, such as a missing handler. */
+		ret_text->len += (size_t)snprintf(ret_text->text + ret_text->len, sizeof ret_text->text - ret_text->len,
+						  "; its last attempt ended with: %s", entry->task.detail);
 	}
 	hub_entries_free(entry);
-	return rc < 0 || finished ? rc : hub_why(app->hub, task, ret_text);
+	return rc;
 }
 
 int dtss_app_why(struct dtss_app *app, dtss_task_id id, char **ret_text)

@@ -7,8 +7,6 @@
 
 #define WAIT_FIRST_READ_MS 2000 /* Even a shorter wait gives the scheduler this long to report a finished job. */
 #define WAIT_DEADLOCK_MS 500    /* between two checks in a handler */
-#define WAIT_ALL_PAUSE_MS_MAX 100
-#define WAIT_UNFINISHED ((1U << DTSS_TASK_SUCCEEDED) - (1U << DTSS_TASK_BLOCKED))
 
 void app_waiters_wake(struct dtss_app *app)
 {
@@ -35,8 +33,7 @@ static int wait_until_done(struct dtss_app *app, struct app_waiter *waiter, stru
 		if (waiter->job != NULL && app->closing)
 			waiter->job->interrupted = 1;
 		if (app->closed || (waiter->job != NULL && app->closing))
-			return app_fail(DTSS_E_CLOSED, "stopped waiting for job %" PRIu64 " because the app is closing",
-					waiter->task);
+			return app_fail(DTSS_E_CLOSED, "stopped waiting because the app is closing");
 		if (waiter->job != NULL && timeout_ms != 0 && call->has_read) {
 			pthread_mutex_unlock(&app->lock);
 			rc = app_check_deadlock(app, waiter);
@@ -51,8 +48,7 @@ static int wait_until_done(struct dtss_app *app, struct app_waiter *waiter, stru
 			return app_fail(DTSS_E_AGAIN, "timed out after %d ms: %s%s", timeout_ms, call->event.message,
 					wait_hint(app));
 		if (dtss_now().mono_ns >= deadline_ns)
-			return app_fail(DTSS_E_AGAIN, "timed out: the scheduler has not reported on job %" PRIu64,
-					waiter->task);
+			return app_fail(DTSS_E_AGAIN, "timed out: the scheduler has not responded");
 		(void)app_sleep(app, &waiter->wake, check_ns < deadline_ns ? check_ns : deadline_ns);
 	}
 	return 0;
@@ -95,10 +91,10 @@ static int wait_for_call(struct dtss_app *app, struct app_call *call, int timeou
 static int wait_check_limits(struct dtss_app *app, const struct dtss_job *job, uint64_t task)
 {
 	struct hub_text *text;
-	int rc = 0;
+	int rc = app_check_cycle(job, task);
 
-	if (task == job->work->task)
-		return app_fail(DTSS_E_STATE, "job %" PRIu64 " cannot wait for itself", task);
+	if (rc < 0)
+		return rc;
 	text = malloc(sizeof *text);
 	if (text == NULL)
 		return app_no_memory();
@@ -153,26 +149,18 @@ int dtss_app_result(struct dtss_app *app, dtss_task_id id, int timeout_ms, void 
 
 static int wait_for_all(struct dtss_app *app, int timeout_ms)
 {
-	const struct dtss_job_filter filter = { .size = sizeof filter, .states = WAIT_UNFINISHED, .limit = 1 };
-	const uint64_t deadline_ns = app_deadline_ns(timeout_ms);
-	struct dtss_job_info *job;
-	int pause_ms = 1, rc;
+	struct app_call *call = app_call_new(app, DTSS_APP_FINISHED, 0);
+	int rc;
 
-	while ((rc = dtss_app_list(app, &filter, &job)) > 0) {
-		const uint64_t next_ns = app_deadline_ns(pause_ms);
-
-		pthread_mutex_lock(&app->lock);
-		if (!app_sleep(app, &app->changed, next_ns < deadline_ns ? next_ns : deadline_ns) &&
-		    deadline_ns < next_ns)
-			rc = app_fail(DTSS_E_AGAIN, "timed out after %d ms: job %" PRIu64 " (%s) is still %s%s",
-				      timeout_ms, job->id.v, job->name, dtss_task_state_name(job->state),
-				      wait_hint(app));
-		pthread_mutex_unlock(&app->lock);
-		dtss_job_info_free(job);
-		if (rc < 0)
-			break;
-		pause_ms = pause_ms < WAIT_ALL_PAUSE_MS_MAX / 2 ? 2 * pause_ms : WAIT_ALL_PAUSE_MS_MAX;
-	}
+	if (call == NULL)
+		return app_no_memory();
+	call->phase = APP_FIND;
+	call->waits_for_all = 1;
+	if ((rc = wait_for_call(app, call, timeout_ms)) < 0)
+		return rc;
+	if (call->event.error < 0)
+		rc = app_fail(call->event.error, "%s", call->event.message);
+	app_call_free(call);
 	return rc;
 }
 

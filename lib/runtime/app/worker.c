@@ -119,7 +119,8 @@ static void app_call_handler(struct dtss_job *job, const struct app_handler *han
 	app_thread_job = NULL;
 	if (job->app->pid != getpid()) /* The handler has forked, and has returned in the child too. */
 		_exit(status != 0);
-	if (status != 0 && !job->failed)
+	/* After a timeout, the handler has only obeyed the request to stop. The cause of the outcome explains that. */
+	if (status != 0 && !job->failed && hub_stopping(job->app->hub, job->work->fence) != 2)
 		(void)snprintf(job->message, sizeof job->message, "the handler returned %d%s%.900s", status,
 			       errors != app_error_count() ? " after this error: " : "",
 			       errors != app_error_count() ? dtss_app_error() : "");

@@ -112,6 +112,8 @@ static int retention_check(const struct dtss_retention *r)
 
 	if (r->rule_count > DTSS_RETENTION_RULES_MAX)
 		return DTSS_E_TOO_BIG;
+	if (r->rule_count > 0 && r->rules == NULL)
+		return DTSS_E_INVALID;
 	for (i = 0; i < r->rule_count; i++) {
 		const struct dtss_retention_rule *rule = &r->rules[i];
 
