@@ -50,7 +50,7 @@
 #: make check-omit    build the library without its optional parts, and run a program on it
 #: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports
 #: make asan          run all tests of make check under AddressSanitizer and UBSan
-#: make check-asan    run only the agent, CLI, C++ and Python suites that way; also make check-containers-asan
+#: make check-asan    run only the app, agent, CLI, C++ and Python suites that way; also make check-containers-asan
 #: make lint          run the static checks; prints nothing on success. make lint-NAME runs tests/lint/NAME.sh
 #: make lint-all      like lint, but also run clang-tidy on files that have not changed since the last release
 #: make format        format the C sources with clang-format

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # The tests under AddressSanitizer and UBSan. These targets share one build.
 
-.PHONY: asan check-asan check-containers-asan asan-programs
+.PHONY: asan check-asan check-containers-asan asan-programs asan-app
 asan_build := $(abspath $(BUILD))/asan
 in_asan_build = $(MAKE) --no-print-directory BUILD=$(BUILD)/asan TOOLS=$(TOOLS) STAGE=$(BUILD)/stage SANITIZE=address,undefined
 
@@ -11,11 +11,16 @@ asan: stage python
 
 # The edges, where our code meets processes, files and other languages. These suites run only programs, so the ordinary
 # test runner serves, and the Python package and the C++ program use the instrumented library.
-asan_suites := story/agent story/cli story/share story/wrappers story/python
+asan_suites := story/agent story/cli story/share story/wrappers story/python story/app
 asan-programs: stage
-	@+$(in_asan_build) $(addprefix $(BUILD)/asan/,dtssd dtss dtss-agent probe wrapper-cpp wrapper-python) python
+	@+$(in_asan_build) $(addprefix $(BUILD)/asan/,dtssd dtss dtss-agent probe wrapper-cpp wrapper-python app-member) python
 
-check-asan: asan-programs $(runner)
+# The in-process tests of libdtss-app have a small runner of their own.
+asan-app: asan-programs
+	@+$(in_asan_build) SUITES=unit/runtime $(BUILD)/asan/check-app
+	@sh tests/asan/run.sh $(asan_build)/check-app
+
+check-asan: asan-programs $(runner) $(if $(SUITES),,asan-app)
 	@$(test_environment) DTSS_BUILD=$(asan_build) DTSS_PYTHON=$(asan_build)/python CC='$(CC)' \
 		sh tests/asan/run.sh $(call run_suites,$(asan_suites))
 

@@ -1,0 +1,281 @@
+# SPDX-License-Identifier: MIT
+"""scenarios.py NAME [NUMBER]...: runs one scenario with processes that use <dtss/app.h>, in the current directory."""
+import ctypes
+import fcntl
+import glob
+import os
+import random
+import shutil
+import signal
+import socket
+import struct
+import subprocess
+import sys
+
+from rig import BUILD, TOKEN, Cluster, Member, eventually, kill_all, reserve_address, spawn
+
+KILLED = -signal.SIGKILL
+SHARED = {"shared": 1, "env": {"DTSSD": BUILD + "/dtssd"}}
+PASSWORD = "hunter2-secret"
+
+
+def run_job(submitter, worker, payload):
+    job = submitter.call(f"submit work {payload}")
+    assert submitter.call(f"result {job}") == payload
+    eventually(lambda: [payload] in worker.noted("ran"))
+
+
+def close(*members):
+    for member in members:
+        member.close()
+
+
+def start_dtssd(address, *arguments):
+    process = spawn([BUILD + "/dtssd", "--listen", address, "--store", "sqlite:dtssd.db", "--trace", "off", *arguments],
+                    stderr=subprocess.DEVNULL)
+    assert process.stdout.readline().startswith("listening on")
+    return process
+
+
+def check_nothing_lost(witness, members, jobs):
+    """Every job was acknowledged under one ID, has run, and has its own result. Returns the number of repeated runs."""
+    witness.call("wait_all")
+    witness.call("list")
+    stored = {job: (state, result) for job, state, result in witness.noted("job")}
+    acknowledged = {tuple(note) for member in members for note in member.noted("acknowledged")}
+    numbers = sorted(str(number) for number in range(jobs))
+    assert sorted(number for number, job in acknowledged) == numbers
+    assert stored == {job: ("succeeded", number) for number, job in acknowledged}
+    close(*(member for member in members if member.process.returncode is None))
+    runs = [number for member in members for number, in member.noted("ran")]
+    assert sorted(set(runs)) == numbers
+    return len(runs) - jobs
+
+
+def next_number(member, first):
+    return first + len(member.noted("acknowledged"))
+
+
+# ---- a file ----
+
+def a_file_survives_kills(jobs=120, kills=4):
+    """Each process kills itself after a random number of acknowledgements and runs, so work is always under way."""
+    members, first = [], 0
+    for _ in range(kills):
+        member = Member("jobs.db", env={"PATH": "/nonexistent"}).opened()
+        members.append(member)
+        share = (jobs - first) // (kills - len(members) + 1)
+        member.send(f"die_after {random.randint(share // 2, share)}", "start 4", f"submit_range {first} {jobs}")
+        member.ended(KILLED)
+        first = next_number(member, first)
+    last = Member("jobs.db").opened(4)
+    last.call(f"submit_range {first} {jobs}")
+    repeated = check_nothing_lost(last, members + [last], jobs)
+    return f"file jobs={jobs} kills={kills} lost=0 repeated={repeated}"
+
+
+def a_step_survives_a_crash():
+    """The lease lasts an hour, so the next process must not wait for it to expire."""
+    first = Member("jobs.db", lease_ms=3600000).opened()
+    job = first.call("submit steps")
+    first.send("die_after 1", "start 1")
+    first.ended(KILLED)
+    assert first.noted("charged") == [["1"]]
+    second = Member("jobs.db", lease_ms=3600000).opened(1)
+    assert second.call(f"result {job}") == "1" and second.noted("charged") == []
+    second.close()
+
+
+def a_file_in_use_is_refused():
+    owner = Member("jobs.db").opened(1)
+    for options in {}, SHARED:
+        message = Member("jobs.db", **options).refused("DTSS_E_BUSY")
+        assert "jobs.db" in message and "shared" in message, message
+    run_job(owner, owner, "undisturbed")
+    owner.close()
+
+
+def a_shared_file_serves_processes_and_the_command():
+    worker, submitter = Member("jobs.db", **SHARED).opened(1), Member("jobs.db", **SHARED).opened()
+    run_job(submitter, worker, "shared")
+    listed = subprocess.check_output([BUILD + "/dtss", "ls", "--path", "jobs.db"], text=True,
+                                     env={**os.environ, **SHARED["env"]})
+    assert "succeeded" in listed and "work" in listed, listed
+    assert "shared" in Member("jobs.db").refused("DTSS_E_BUSY")
+    close(worker, submitter)
+
+
+# ---- a client of dtssd ----
+
+def a_client_needs_the_token_and_outlives_a_restart():
+    address = reserve_address()
+    with open("token", "w", opener=lambda path, flags: os.open(path, flags, 0o600)) as file:
+        file.write(TOKEN + "\n")
+    dtssd = start_dtssd(address, "--token-file", "token")
+    for token in None, "a-wrong-token-of-the-test":
+        message = Member("dtss://" + address, token=token).refused("DTSS_E_DENIED")
+        assert "token" in message and "a-wrong" not in message, message
+    worker = Member(f"dtss://{reserve_address()},{address}", token=TOKEN).opened(1)
+    submitter = Member("dtss://" + address, env={"DTSS_TOKEN": TOKEN}).opened()
+    held = submitter.call("submit hold before")
+    submitter.call(f"watch {held}")
+    eventually(lambda: worker.noted("held"))
+    dtssd.kill()
+    dtssd.wait()
+    worker.call("release")
+    submitter.call("submit_async work during")
+    worker.send("wait_all 100")
+    submitter.call(f"result {held} 100", "DTSS_E_AGAIN")
+    worker.expect("DTSS_E_AGAIN")
+    start_dtssd(address, "--token-file", "token")
+    submitter.call("next_event", "1")
+    submitter.call("next_event", "1")
+    assert sorted(submitter.noted("event")) == [["DTSS_OK", held, "before"], ["DTSS_OK", "2", "-"]]
+    assert submitter.call("result 2") == "during"
+    close(worker, submitter)
+    assert worker.noted("ran") == [["before"], ["during"]]
+
+
+def start_two_workers(first_job, second_job):
+    """Returns two clients with one thread each, which run these jobs and wait for "release"."""
+    address = reserve_address()
+    start_dtssd(address)
+    members = []
+    for name in first_job, second_job:
+        members.append(Member("dtss://" + address).opened(1))
+        members[-1].call(f"submit {name} done")
+        eventually(lambda: members[-1].noted("held"))
+    return members
+
+
+def a_deadlock_across_processes_is_an_error():
+    members = start_two_workers("parent", "parent")
+    for member in members:
+        member.call("release")
+    members[0].call("wait_all")
+    close(*members)
+    outcomes = {outcome for member in members for outcome, in member.noted("waited")}
+    assert "DTSS_E_STATE" in outcomes and outcomes <= {"DTSS_E_STATE", "DTSS_OK"}, outcomes
+
+
+def a_busy_process_is_no_deadlock():
+    waiting, busy = start_two_workers("parent", "hold")
+    waiting.call("release")
+    eventually(lambda: waiting.noted("waiting"))
+    busy.call("result 1 1500", "DTSS_E_AGAIN")
+    busy.call("release")
+    assert busy.call("result 1") == "done"
+    close(waiting, busy)
+    assert waiting.noted("waited") == [["DTSS_OK"]] and ["child"] in busy.noted("ran")
+
+
+# ---- PostgreSQL ----
+
+def a_cluster_survives_its_leader(jobs=90, kills=1):
+    """In each round, all three submit and work, and the leader kills itself in the middle. It then starts again."""
+    cluster = Cluster(lead_ms=1000, lease_ms=3000)
+    members = [cluster.member() for _ in range(3)]
+    everyone = [member.opened(2) for member in members]
+    share = jobs // (3 * kills)
+    for start in range(0, 3 * share * kills, 3 * share):
+        leader = cluster.leader(members)
+        survivors = [member for member in members if member is not leader]
+        earlier = len(leader.noted("acknowledged"))
+        for i, member in enumerate(survivors, 1):
+            member.send(f"submit_range {start + i * share} {start + (i + 1) * share}")
+        leader.send(f"die_after {random.randint(share // 2, share)}", f"submit_range {start} {start + share}")
+        leader.ended(KILLED)
+        for member in survivors:
+            member.expect()
+        survivors[0].call(f"submit_range {next_number(leader, start) - earlier} {start + share}")
+        cluster.leader(survivors)
+        everyone.append(cluster.member(listen=leader.options["listen"]).opened(2))
+        members = survivors + everyone[-1:]
+    repeated = check_nothing_lost(members[-1], everyone, 3 * share * kills)
+    return f"postgres jobs={3 * share * kills} kills={kills} lost=0 repeated={repeated}"
+
+
+def a_cluster_admits_clients_and_members_with_its_token():
+    """The lease lasts an hour, so the leader must hand it over when it closes."""
+    cluster = Cluster(lead_ms=3600000)
+    leader = cluster.member().opened()
+    assert cluster.leader([leader]) is leader
+    wrong = "a-wrong-token-of-the-test"
+    message = cluster.member(token=wrong).refused("DTSS_E_DENIED")
+    assert "token" in message and wrong not in message, message
+    message = cluster.member(listen=leader.options["listen"]).refused("DTSS_E_IO")
+    assert leader.options["listen"] in message, message
+    standby = cluster.member(os.environ["URL"], token=None, env={"DTSS_TOKEN": TOKEN}).opened(1)
+    location = "dtss://" + standby.options["listen"]
+    for token in None, wrong:
+        assert "token" in Member(location, token=token).refused("DTSS_E_DENIED")
+    client = Member(location, token=TOKEN).opened()
+    run_job(client, standby, "redirected")
+    run_job(leader, standby, "local")
+    leader.close()
+    run_job(client, standby, "afterwards")
+    close(client, standby)
+
+
+def enter_private_network():
+    if ctypes.CDLL(None).unshare(0x40000000) != 0:  # CLONE_NEWNET
+        raise OSError
+    fcntl.ioctl(socket.socket(), 0x8914, struct.pack("16sH22x", b"lo", 1))  # SIOCSIFFLAGS, IFF_UP
+
+
+def a_member_advertises_its_address():
+    cluster, address = Cluster(), reserve_address()
+    member = cluster.member(listen=address, advertise=address.replace("127.0.0.1", "localhost")).opened()
+    eventually(lambda: cluster.sql("SELECT url FROM @.member") == ["http://" + member.options["advertise"]])
+    member.close()
+    local = cluster.location.replace("127.0.0.1", os.environ["POSTGRES_DIR"])
+    try:
+        member = cluster.member(local, listen="0.0.0.0:7000", prepare=enter_private_network).opened(1)
+    except subprocess.SubprocessError:
+        return  # Only root can make the network namespace in which it is safe to listen on every address.
+    eventually(lambda: f"http://{socket.gethostname()}:7000" in cluster.sql("SELECT url FROM @.member"))
+    run_job(member, member, "everywhere")
+    member.close()
+
+
+def no_message_shows_the_password():
+    address = reserve_address()
+    conninfo = "host={} port={} user=dtss password={}".format(*address.split(":"), PASSWORD)
+    cases = [("postgres:" + conninfo, "DTSS_E_IO", "refused"),
+             (f"postgresql://dtss:{PASSWORD}@{address}/dtss", "DTSS_E_IO", "refused"),
+             (f"postgres:{conninfo} color=red", "DTSS_E_INVALID", ""),
+             (f"postgres://dtss:{PASSWORD}%zz@{address}/dtss", "DTSS_E_INVALID", ""),
+             (f"postgress://dtss:{PASSWORD}@{address}/dtss", "DTSS_E_INVALID", "location"),
+             (conninfo, "DTSS_E_INVALID", "location")]
+    members = [Member(location, listen="127.0.0.1:0", token=TOKEN) for location, error, text in cases]
+    members.append(Member(f"dtss://dtss:{PASSWORD}@{address}"))
+    for member, (location, error, text) in zip(members, cases + [("", "DTSS_E_INVALID", "dtss://HOST:PORT")]):
+        message = member.refused(error)
+        assert text in message and PASSWORD not in message, message
+    assert os.listdir() == []
+
+
+def only_postgres_needs_its_library():
+    for path in [BUILD + "/app-member"] + glob.glob(BUILD + "/libdtss*.so.?"):
+        if "postgres" not in path:
+            shutil.copy(path, ".")
+    alone = {"program": "./app-member", "env": {"LD_LIBRARY_PATH": ""}}
+    member = Member("jobs.db", **alone).opened(1)
+    run_job(member, member, "alone")
+    with open(f"/proc/{member.process.pid}/maps") as maps:
+        assert "libpq" not in maps.read()
+    member.close()
+    if "libdtss-postgres" not in subprocess.getoutput("/sbin/ldconfig -p"):
+        location = "postgres://" + reserve_address()
+        message = Member(location, listen="127.0.0.1:0", token=TOKEN, **alone).refused("DTSS_E_UNSUPPORTED")
+        assert "libdtss-postgres" in message, message
+
+
+if __name__ == "__main__":
+    os.environ.pop("DTSS_TOKEN", None)
+    try:
+        figures = globals()[sys.argv[1]](*map(int, sys.argv[2:]))
+        if sys.argv[2:]:
+            print(figures)
+    finally:
+        kill_all()

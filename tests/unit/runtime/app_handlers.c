@@ -1,0 +1,429 @@
+/* SPDX-License-Identifier: MIT */
+/* The functions that a handler calls, and the outcomes of its attempts. */
+#include <stdalign.h>
+#include "support/app/app_kit.h"
+
+Suite *suite_unit_app_handlers(void);
+
+static struct app_gate gate;
+static atomic_int runs;
+
+/* Starts an app with the handlers "job", "echo" and "hold", and submits a job for the first. */
+static dtss_task_id run(int (*handler)(struct dtss_job *, void *), int threads, const char *payload,
+			const struct dtss_job_options *options)
+{
+	app_reopen(NULL, NULL);
+	SUCCEEDS(dtss_app_handle(app, "job", handler, &runs));
+	SUCCEEDS(dtss_app_handle(app, "echo", app_echo, NULL));
+	SUCCEEDS(dtss_app_handle(app, "hold", app_hold, &gate));
+	SUCCEEDS(dtss_app_start(app, threads));
+	return app_add("job", payload, options);
+}
+
+static void check_failed(dtss_task_id id, uint32_t attempts, const char *error)
+{
+	RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED, error);
+	ck_assert_uint_eq(app_info(id)->state, DTSS_TASK_FAILED);
+	ck_assert_uint_eq(app_info(id)->attempts, attempts);
+	CONTAINS(app_info(id)->error, error);
+}
+
+/* ---- the job ---- */
+
+static int inspect_job(struct dtss_job *job, void *ctx)
+{
+	static uint64_t last_fence;
+	size_t len;
+	const void *payload = dtss_job_payload(job, &len);
+
+	ck_assert_ptr_eq(ctx, &runs);
+	ck_assert_ptr_eq(dtss_job_app(job), app);
+	ck_assert_uint_eq(dtss_job_id(job).v, 1);
+	ck_assert_str_eq(dtss_job_name(job), "job");
+	ck_assert_str_eq(dtss_job_scheduled(job), "");
+	ck_assert_uint_eq(dtss_job_attempt(job), ++runs);
+	ck_assert_uint_gt(dtss_job_fence(job), last_fence);
+	last_fence = dtss_job_fence(job);
+	ck_assert_uint_eq((uintptr_t)payload % alignof(max_align_t), 0);
+	ck_assert_uint_eq(len, 5);
+	ck_assert_mem_eq(dtss_job_payload(job, NULL), "hello", 6);
+	SUCCEEDS(dtss_job_stopping(job));
+	SUCCEEDS(dtss_job_set_result(job, "discarded", 9));
+	return runs == 1 ? -5 : runs == 2 ? 256 : dtss_job_set_result(job, "third", 5);
+}
+
+START_TEST(a_handler_sees_its_job_and_any_nonzero_value_is_a_failure)
+{
+	dtss_task_id id = run(inspect_job, 1, "hello", JOB_OPTIONS(.retries = 2, .backoff_ms = 1));
+
+	app_result_is(id, "third");
+	ck_assert_uint_eq(app_info(id)->attempts, 3);
+}
+END_TEST
+
+START_TEST(as_many_jobs_run_at_once_as_there_are_threads)
+{
+	dtss_task_id id = run(app_echo, 3, "", NULL);
+
+	SUCCEEDS(dtss_app_wait(app, id, APP_WAIT_MS));
+	for (int i = 0; i < 5; i++)
+		id = app_add("hold", "", NULL);
+	app_await(&gate.entered, 3);
+	RETURNS(dtss_app_wait(app, id, 20), DTSS_E_AGAIN, "");
+	ck_assert_int_eq(gate.entered, 3);
+	app_increment(&gate.open);
+	SUCCEEDS(dtss_app_wait_all(app, APP_WAIT_MS));
+	ck_assert_int_eq(gate.entered, 5);
+}
+END_TEST
+
+static int is_explained_by(dtss_task_id id, const char *part)
+{
+	char *text;
+	int found;
+
+	SUCCEEDS(dtss_app_why(app, id, &text));
+	found = strstr(text, part) != NULL;
+	free(text);
+	return found;
+}
+
+START_TEST(a_job_without_a_handler_waits_for_one)
+{
+	dtss_task_id other;
+
+	run(app_echo, 1, "", NULL);
+	other = app_add("other", "late", NULL);
+	app_result_is(app_add("echo", "next", NULL), "next");
+	EVENTUALLY(is_explained_by(other, "no handler for task name \"other\""));
+	RETURNS(dtss_app_wait(app, other, 0), DTSS_E_AGAIN, "has not finished");
+	SUCCEEDS(dtss_app_handle(app, "other", app_echo, NULL));
+	app_result_is(other, "late");
+}
+END_TEST
+
+/* ---- results ---- */
+
+START_TEST(the_largest_result_arrives_whole)
+{
+	static unsigned char bytes[DTSS_RESULT_LEN_MAX + 1];
+	dtss_task_id id;
+	void *result;
+	size_t len;
+
+	for (size_t i = 0; i < DTSS_RESULT_LEN_MAX; i++)
+		bytes[i] = (unsigned char)(i % 251);
+	run(app_echo, 1, "", NULL);
+	SUCCEEDS(dtss_app_submit(app, "echo", bytes, DTSS_RESULT_LEN_MAX, NULL, &id));
+	SUCCEEDS(dtss_app_result(app, id, APP_WAIT_MS, &result, &len));
+	ck_assert(len == DTSS_RESULT_LEN_MAX && memcmp(result, bytes, sizeof bytes) == 0);
+	free(result);
+}
+END_TEST
+
+static int set_invalid_result(struct dtss_job *job, void *ctx)
+{
+	static const char bytes[DTSS_RESULT_LEN_MAX + 1];
+
+	(void)ctx;
+	if (strcmp(dtss_job_payload(job, NULL), "null") == 0)
+		INVALID(dtss_job_set_result(job, NULL, 1), "result");
+	else
+		TOO_BIG(dtss_job_set_result(job, bytes, sizeof bytes), "result");
+	return 0;
+}
+
+START_TEST(an_invalid_result_fails_the_job_even_if_the_handler_ignores_the_error)
+{
+	check_failed(run(set_invalid_result, 1, _i == 0 ? "null" : "big", JOB_OPTIONS(.retries = 3)), 1, "result");
+}
+END_TEST
+
+static int set_result_only_at_first(struct dtss_job *job, void *ctx)
+{
+	(void)ctx;
+	return dtss_job_attempt(job) == 1 && dtss_job_set_result(job, "stale", 5) == 0;
+}
+
+START_TEST(a_job_without_a_result_returns_an_empty_one)
+{
+	app_result_is(run(set_result_only_at_first, 1, "", JOB_OPTIONS(.retries = 1, .backoff_ms = 1)), "");
+}
+END_TEST
+
+/* ---- outcomes ---- */
+
+static int decide(struct dtss_job *job, void *ctx)
+{
+	const char *choice = dtss_job_payload(job, NULL);
+	char message[4 * DTSS_DETAIL_LEN_MAX] = "";
+	int rc = 3;
+
+	memset(message, 'x', sizeof message - 1);
+	if (strcmp(choice, "fail") == 0)
+		rc = dtss_job_fail(job, "out of paper");
+	else if (strcmp(choice, "long") == 0)
+		rc = dtss_job_fail(job, message);
+	else if (strcmp(choice, "null") == 0)
+		rc = dtss_job_fail(job, NULL);
+	else if (strcmp(choice, "fatal") == 0)
+		rc = dtss_job_fatal(job, "no such printer");
+	else if (strcmp(choice, "soon") == 0)
+		rc = dtss_job_retry_after(job, 20, "busy");
+	else if (strcmp(choice, "later") == 0)
+		rc = dtss_job_retry_after(job, APP_HOUR_MS, "closed");
+	else if (strcmp(choice, "never") == 0)
+		rc = dtss_job_retry_after(job, UINT64_MAX, "closed");
+	else if (strcmp(choice, "coma") == 0)
+		rc = dtss_job_snooze(job, UINT64_MAX);
+	ck_assert_int_ne(rc, 0);
+	app_increment(ctx);
+	return rc;
+}
+
+START_TEST(a_job_fails_after_its_retries_with_the_last_message)
+{
+	const struct dtss_job_options *options = JOB_OPTIONS(.retries = 2, .backoff_ms = 20);
+	dtss_task_id id = run(decide, 1, "fail", options);
+
+	check_failed(id, 3, "out of paper");
+	ck_assert_int_ge(app_lifetime_ms(id), 59); /* 20 ms, then 40 */
+	check_failed(app_add("job", "plain", NULL), 1, "3");
+	check_failed(app_add("job", "long", NULL), 1, "xxxxxxxx");
+	check_failed(app_add("job", "null", NULL), 1, "");
+	ck_assert_int_eq(runs, 6);
+}
+END_TEST
+
+START_TEST(a_fatal_failure_is_not_retried)
+{
+	check_failed(run(decide, 1, "fatal", JOB_OPTIONS(.retries = 5, .backoff_ms = 1)), 1, "no such printer");
+}
+END_TEST
+
+START_TEST(retry_after_replaces_the_backoff_and_counts_as_a_failure)
+{
+	dtss_task_id id = run(decide, 1, "soon",
+			      JOB_OPTIONS(.retries = 1, .backoff_ms = APP_HOUR_MS, .backoff_max_ms = APP_HOUR_MS));
+
+	check_failed(id, 2, "busy");
+	id = app_add("job", "later", JOB_OPTIONS(.retries = 1, .backoff_ms = 1));
+	EVENTUALLY(app_info(id)->state == DTSS_TASK_DELAYED);
+	RETURNS(dtss_app_wait(app, id, 20), DTSS_E_AGAIN, "");
+	ck_assert_str_eq(app_info(id)->error, "closed");
+	ck_assert_int_eq(runs, 3);
+}
+END_TEST
+
+START_TEST(an_invalid_delay_fails_the_attempt)
+{
+	check_failed(run(decide, 1, _i == 0 ? "never" : "coma", NULL), 1, "delay_ms");
+}
+END_TEST
+
+static int snooze_twice(struct dtss_job *job, void *ctx)
+{
+	app_increment(ctx);
+	return runs <= 2 ? dtss_job_snooze(job, 20) : app_echo(job, NULL);
+}
+
+START_TEST(a_snooze_needs_no_retry)
+{
+	dtss_task_id id = run(snooze_twice, 1, "awake", NULL);
+
+	app_result_is(id, "awake");
+	ck_assert_int_eq(runs, 3);
+	ck_assert_int_ge(app_lifetime_ms(id), 39);
+	ck_assert_str_eq(app_info(id)->error, "");
+}
+END_TEST
+
+/* ---- stop requests and progress ---- */
+
+static atomic_int stop_reason;
+
+static int work_until_stopped(struct dtss_job *job, void *ctx)
+{
+	int reason;
+
+	app_increment(ctx);
+	SUCCEEDS(dtss_job_progress(job, 1, 0, NULL));
+	SUCCEEDS(dtss_job_progress(job, 3, 4, "almost"));
+	EVENTUALLY((reason = dtss_job_stopping(job)) != 0);
+	stop_reason = reason;
+	return 1;
+}
+
+START_TEST(a_handler_reports_progress_and_learns_of_a_cancellation)
+{
+	dtss_task_id id = run(work_until_stopped, 1, "", JOB_OPTIONS(.retries = 3, .backoff_ms = 1));
+
+	EVENTUALLY(app_info(id)->progress.done == 3);
+	ck_assert_uint_eq(app_info(id)->progress.total, 4);
+	ck_assert_str_eq(app_info(id)->progress.message, "almost");
+	EVENTUALLY(app_info(id)->state == DTSS_TASK_RUNNING);
+	SUCCEEDS(dtss_app_cancel(app, id));
+	RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED, "cancelled");
+	app_result_is(app_add("echo", "next", NULL), "next");
+	ck_assert_int_eq(stop_reason, DTSS_JOB_CANCELLED);
+	ck_assert_int_eq(runs, 1);
+	ck_assert_uint_eq(app_info(id)->progress.done, 0);
+}
+END_TEST
+
+/* On a busy machine, an attempt can time out before its handler starts. */
+START_TEST(a_handler_learns_of_its_timeout)
+{
+	const struct dtss_job_options *options = JOB_OPTIONS(.timeout_ms = 50, .retries = 1, .backoff_ms = 1);
+
+	check_failed(run(work_until_stopped, 1, "", options), 2, "time");
+	while (runs == 0)
+		check_failed(app_add("job", "", options), 2, "time");
+	EVENTUALLY(stop_reason != 0);
+	ck_assert_int_eq(stop_reason, DTSS_JOB_TIMED_OUT);
+}
+END_TEST
+
+/* ---- steps ---- */
+
+static int record_one_step_per_attempt(struct dtss_job *job, void *ctx)
+{
+	static const char largest[DTSS_STEP_VALUE_LEN_MAX] = "a\0b";
+	const uint32_t attempt = dtss_job_attempt(job);
+	void *value;
+	size_t len;
+
+	(void)ctx;
+	RETURNS(dtss_job_recall(job, "charge", NULL, NULL), attempt > 1, "");
+	RETURNS(dtss_job_recall(job, "ship", NULL, NULL), attempt > 2, "");
+	if (attempt == 1)
+		SUCCEEDS(dtss_job_record(job, "charge", largest, sizeof largest));
+	if (attempt == 2)
+		SUCCEEDS(dtss_job_record(job, "ship", NULL, 0));
+	RETURNS(dtss_job_recall(job, "charge", &value, &len), 1, "");
+	ck_assert(len == sizeof largest && memcmp(value, largest, len) == 0 && ((char *)value)[len] == '\0');
+	free(value);
+	if (attempt < 3)
+		return 1;
+	RETURNS(dtss_job_recall(job, "ship", &value, NULL), 1, "");
+	ck_assert_str_eq(value, "");
+	free(value);
+	return app_echo(job, NULL);
+}
+
+START_TEST(steps_last_for_all_attempts_of_one_job)
+{
+	const struct dtss_job_options *options = JOB_OPTIONS(.retries = 2, .backoff_ms = 1);
+
+	app_result_is(run(record_one_step_per_attempt, 1, "first", options), "first");
+	app_result_is(app_add("job", "second", options), "second");
+}
+END_TEST
+
+static int record_without_recalling(struct dtss_job *job, void *ctx)
+{
+	(void)ctx;
+	if (dtss_job_attempt(job) < 3)
+		return dtss_job_record(job, dtss_job_attempt(job) == 1 ? "one" : "two", NULL, 0) == 0;
+	return dtss_job_recall(job, "one", NULL, NULL) != 1 || dtss_job_recall(job, "two", NULL, NULL) != 1;
+}
+
+START_TEST(recording_a_step_keeps_those_of_earlier_attempts)
+{
+	dtss_task_id id = run(record_without_recalling, 1, "", JOB_OPTIONS(.retries = 2, .backoff_ms = 1));
+
+	SUCCEEDS(dtss_app_wait(app, id, APP_WAIT_MS));
+	ck_assert_uint_eq(app_info(id)->attempts, 3);
+}
+END_TEST
+
+/* ---- waiting in a handler ---- */
+
+static atomic_int waiting, parents = 1;
+
+static int wait_for_child(struct dtss_job *job, void *ctx)
+{
+	dtss_task_id child;
+
+	app_increment(ctx);
+	app_await(ctx, parents);
+	child = app_add("echo", "child", NULL);
+	app_increment(&waiting);
+	return dtss_app_wait(dtss_job_app(job), child, -1) < 0 ? dtss_job_fatal(job, dtss_app_error()) : 0;
+}
+
+START_TEST(a_wait_fails_if_all_threads_wait_for_children)
+{
+	parents = _i;
+	run(wait_for_child, _i, "", NULL);
+	for (int i = 1; i < _i; i++)
+		app_add("job", "", NULL);
+	SUCCEEDS(dtss_app_wait_all(app, APP_WAIT_MS));
+	ck_assert_int_eq(app_count(JOB_FILTER(.name = "echo", .states = 1 << DTSS_TASK_SUCCEEDED)), _i);
+	ck_assert_int_ge(app_count(JOB_FILTER(.states = 1 << DTSS_TASK_FAILED)), 1);
+	if (_i == 1)
+		check_failed((dtss_task_id){ 1 }, 1, "deadlock");
+}
+END_TEST
+
+static int wait_for_itself(struct dtss_job *job, void *ctx)
+{
+	dtss_task_id self = dtss_job_id(job), dependent;
+	void *result;
+
+	(void)ctx;
+	RETURNS(dtss_app_wait(app, self, -1), DTSS_E_STATE, "itself");
+	RETURNS(dtss_app_result(app, self, -1, &result, NULL), DTSS_E_STATE, "itself");
+	RETURNS(dtss_app_wait_all(app, -1), DTSS_E_STATE, "its own");
+	dependent = app_add("echo", "", JOB_OPTIONS(.after = &self, .after_count = 1));
+	RETURNS(dtss_app_wait(app, dependent, -1), DTSS_E_STATE, "deadlock");
+	return app_echo(job, NULL);
+}
+
+START_TEST(a_job_cannot_wait_for_itself_or_its_dependent)
+{
+	app_result_is(run(wait_for_itself, _i + 1, "done", NULL), "done");
+}
+END_TEST
+
+START_TEST(a_wait_goes_on_while_another_thread_can_become_free)
+{
+	dtss_task_id parent;
+
+	SUCCEEDS(dtss_app_wait(app, run(app_echo, 2, "", NULL), APP_WAIT_MS));
+	SUCCEEDS(dtss_app_handle(app, "parent", wait_for_child, &runs));
+	app_add("hold", "", NULL);
+	app_await(&gate.entered, 1);
+	parent = app_add("parent", "", NULL);
+	app_await(&waiting, 1);
+	RETURNS(dtss_app_wait(app, parent, 1500), DTSS_E_AGAIN, "");
+	app_increment(&gate.open);
+	SUCCEEDS(dtss_app_wait(app, parent, APP_WAIT_MS));
+}
+END_TEST
+
+Suite *suite_unit_app_handlers(void)
+{
+	Suite *suite = suite_create("unit/app_handlers");
+	TCase *tcase = app_case(suite);
+
+	tcase_add_test(tcase, a_handler_sees_its_job_and_any_nonzero_value_is_a_failure);
+	tcase_add_test(tcase, as_many_jobs_run_at_once_as_there_are_threads);
+	tcase_add_test(tcase, a_job_without_a_handler_waits_for_one);
+	tcase_add_test(tcase, the_largest_result_arrives_whole);
+	tcase_add_loop_test(tcase, an_invalid_result_fails_the_job_even_if_the_handler_ignores_the_error, 0, 2);
+	tcase_add_test(tcase, a_job_without_a_result_returns_an_empty_one);
+	tcase_add_test(tcase, a_job_fails_after_its_retries_with_the_last_message);
+	tcase_add_test(tcase, a_fatal_failure_is_not_retried);
+	tcase_add_test(tcase, retry_after_replaces_the_backoff_and_counts_as_a_failure);
+	tcase_add_loop_test(tcase, an_invalid_delay_fails_the_attempt, 0, 2);
+	tcase_add_test(tcase, a_snooze_needs_no_retry);
+	tcase_add_test(tcase, a_handler_reports_progress_and_learns_of_a_cancellation);
+	tcase_add_test(tcase, a_handler_learns_of_its_timeout);
+	tcase_add_test(tcase, steps_last_for_all_attempts_of_one_job);
+	tcase_add_test(tcase, recording_a_step_keeps_those_of_earlier_attempts);
+	tcase_add_loop_test(tcase, a_wait_fails_if_all_threads_wait_for_children, 1, 4);
+	tcase_add_loop_test(tcase, a_job_cannot_wait_for_itself_or_its_dependent, 0, 2);
+	tcase_add_test(tcase, a_wait_goes_on_while_another_thread_can_become_free);
+	return suite;
+}
