@@ -155,7 +155,8 @@ static int connect_open_store(int kind, const char *location, struct dtss_app_op
 	int rc = 0;
 
 	if (kind == CONNECT_POSTGRES) {
-		if ((rc = connect_load("libdtss-postgres", "dtss_postgres_open", &postgres_open)) < 0)
+		if ((rc = connect_load("libdtss-postgres", "dtss_postgres_open", &postgres_open)) < 0 ||
+		    postgres_open == NULL)
 			return rc;
 		if (connect_starts(location, "postgres:") && !connect_starts(location, "postgres://"))
 			config.conninfo += strlen("postgres:");

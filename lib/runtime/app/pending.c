@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include "base/check.h"
 #include "runtime/app/app.h"
 
 /*
@@ -219,9 +220,11 @@ static void pending_answered(struct hub_ask *ask)
 {
 	struct app_call *call = ask->owner;
 	struct dtss_app *app = call->app;
-	struct app_calls *list = pending_advance(app, call, ask->result);
+	struct app_calls *list;
 	int unwanted = 0;
 
+	DTSS_ASSERT(app != NULL); /* So the address of one of its lists is never NULL. */
+	list = pending_advance(app, call, ask->result);
 	if (list == NULL)
 		pending_unwatch(call);
 	pthread_mutex_lock(&app->lock);

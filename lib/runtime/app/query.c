@@ -165,7 +165,7 @@ int dtss_app_why(struct dtss_app *app, dtss_task_id id, char **ret_text)
 
 	if ((rc = app_require(ret_text, "ret_text")) < 0 || (rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
 		return rc;
-	text = malloc(sizeof *text);
+	text = calloc(1, sizeof *text);
 	if (text != NULL && (rc = app_refused(app, query_why(app, id.v, text), id.v, "")) == 0)
 		copy = app_copy(text->text, text->len);
 	if (copy != NULL)

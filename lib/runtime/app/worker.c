@@ -55,13 +55,13 @@ int dtss_app_handle(struct dtss_app *app, const char *name, int (*handler)(struc
 	memcpy(added->name, name, strlen(name) + 1);
 	pthread_mutex_lock(&app->lock);
 	added->next = app->handlers;
-	if (app_handler_in(app->handlers, name) == NULL)
+	if (app_handler_in(app->handlers, name) == NULL) {
 		app->handlers = added;
-	else
-		rc = app_fail(DTSS_E_CONFLICT, "the name \"%s\" already has a handler", name);
-	pthread_mutex_unlock(&app->lock);
-	if (rc < 0)
+	} else {
 		free(added);
+		rc = app_fail(DTSS_E_CONFLICT, "the name \"%s\" already has a handler", name);
+	}
+	pthread_mutex_unlock(&app->lock);
 	return app_leave(app, rc);
 }
 
