@@ -2683,8 +2683,9 @@ class node
 		std::uint64_t heard_ns = dtss_now().mono_ns;
 		task_info end;
 
-		if (c != nullptr)
-			check_wait(*c, id, why);
+		if (c == nullptr)
+			return end;
+		check_wait(*c, id, why);
 		while (!why && !dtss_task_state_terminal(end.state)) {
 			const std::uint64_t watched = id;
 			const std::string store = c->store_identity();
