@@ -1,28 +1,24 @@
 /* SPDX-License-Identifier: MIT */
-#include <dtss.h>
+#include <dtss/app.h>
 #include <stdio.h>
+
+static int greet(struct dtss_job *job, void *ctx)
+{
+	(void)ctx;
+	printf("hello, %s\n", (const char *)dtss_job_payload(job, NULL));
+	return 0; /* anything else fails the attempt */
+}
 
 int main(void)
 {
-	struct dtss_node_config cfg = { .size = sizeof cfg };
-	struct dtss_task_spec spec = { .size = sizeof spec, .name = "greet", .key = "greet-1" };
-	struct dtss_node *node;
-	struct dtss_work work;
+	struct dtss_app *app;
 	dtss_task_id id;
-	int known, tries;
 
-	cfg.store = NULL; /* in memory. Durable: if (dtss_sqlite_open(&cfg.store, "hello.db", NULL, 0) < 0) return 1; */
-	spec.payload = "world";
-	spec.payload_len = sizeof "world";
-	if (dtss_node_open(&node, &cfg, dtss_now()) < 0 || (known = dtss_node_submit(node, dtss_now(), &spec, &id)) < 0)
+	if (dtss_app_open(&app, "jobs.db", NULL) < 0 || dtss_app_handle(app, "greet", greet, NULL) < 0 ||
+	    dtss_app_start(app, 4) < 0 || dtss_app_submit(app, "greet", "world", 6, NULL, &id) < 0 ||
+	    dtss_app_wait(app, id, 5000) < 0) {
+		fprintf(stderr, "%s\n", dtss_app_error());
 		return 1;
-	printf("task %llu is %s\n", (unsigned long long)id.v, known ? "known" : "accepted");
-	for (tries = 30; tries > 0 && dtss_node_take(node, dtss_now(), &work) != 1; tries--)
-		dtss_node_run(node, 100); /* wait up to 100 ms for a task to become ready */
-	if (tries > 0) {
-		printf("hello, %s\n", (const char *)work.spec->payload);
-		dtss_node_finish(node, dtss_now(), work.fence, NULL);
 	}
-	dtss_node_close(node);
-	return 0;
+	return dtss_app_close(app, 10000); /* running handlers get ten seconds */
 }

@@ -389,7 +389,8 @@ extern "C" {
 DTSS_API int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *cfg, struct dtss_time now);
 /* What is not durable is lost, and unanswered requests are unknown. NULL is fine. */
 DTSS_API void dtss_node_close(struct dtss_node *node);
-/* One round: messages, verbs, ticks, batch, store, answers. Never waits. 0, or the error that made the node fail. */
+/* Processes messages, requests and timers, and commits their changes. It does not wait for input, but it blocks while a
+ * synchronous store such as SQLite syncs the disk. Returns 0, or the error that made the node fail. */
 DTSS_API int dtss_node_step(struct dtss_node *node, struct dtss_time now);
 /* When to step next if nothing arrives before: 0 at once, DTSS_NEVER. */
 DTSS_API uint64_t dtss_node_next_ns(const struct dtss_node *node);
@@ -402,7 +403,7 @@ DTSS_API int dtss_node_submit(struct dtss_node *node, struct dtss_time now, cons
  * the signal is durable. DTSS_E_INVALID, DTSS_E_FULL, DTSS_E_REUSED; DTSS_E_UNKNOWN: repeat it with the same key. */
 DTSS_API int dtss_node_signal(struct dtss_node *node, struct dtss_time now, const char *name, const char *payload,
 			      const char *key);
-/* 1 and an attempt, or 0: nothing to do now. */
+/* Returns 1 and an attempt, or 0 if there is none now. Like dtss_node_step(), it can block on the disk. */
 DTSS_API int dtss_node_take(struct dtss_node *node, struct dtss_time now, struct dtss_work *ret_work);
 /* For whoever works on it, as often as he likes: 1 when he should stop and finish it with DTSS_CAUSE_CANCEL, or 0, as of the
  * last step. Unlike take it hands out nothing. DTSS_E_NOT_FOUND: no such attempt was taken here, or it was finished. */

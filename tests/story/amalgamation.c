@@ -9,20 +9,22 @@ Suite *suite_story_amalgamation(void);
 static void copied(void)
 {
 	outside_enter();
-	outside_ok("cp $DTSS_BUILD/dtss.c $DTSS_BUILD/dtss.h $DTSS_SOURCE/examples/embed/hello.c .", "");
+	outside_ok("cp $DTSS_BUILD/dtss.c $DTSS_BUILD/dtss.h $DTSS_SOURCE/examples/embed/node.c .", "");
 }
 
-/* The three programs share one compilation of the library, which takes most of the time. */
+/* The programs share one compilation of the library, which takes most of the time. */
 START_TEST(the_first_program_is_two_files_and_sqlite_and_may_use_any_private_name)
 {
-	outside_ok("cc -I. -DDTSS_FULL -c dtss.c && cc -I. -DDTSS_FULL hello.c dtss.o -lsqlite3", "");
+	outside_ok("cc -I. -DDTSS_FULL -c dtss.c && cc -I. -DDTSS_FULL node.c dtss.o -lsqlite3", "");
 	outside_ok("./a.out", "task 1 is accepted\nhello, world\n");
-	outside_ok("sed 's|^\tcfg.store = NULL; .* Durable: \\(.*\\) \\*/$|\t\\1|' hello.c >durable.c", "");
+	outside_ok("sed 's|^\tcfg.store = NULL; .* Durable: \\(.*\\) \\*/$|\t\\1|' node.c >durable.c", "");
 	outside_ok("cc -I. -DDTSS_FULL durable.c dtss.o -lsqlite3", "");
 	outside_ok("./a.out", "task 1 is accepted\nhello, world\n");
 	outside_ok("./a.out", "task 1 is known\n");
+	outside_ok("sed 's|<dtss/app.h>|<dtss.h>|' $DTSS_SOURCE/examples/embed/hello.c >hello.c", "");
+	outside_ok("cc -I. hello.c dtss.o -lsqlite3 -ldl -pthread && ./a.out", "hello, world\n");
 	outside_names();
-	outside_ok("cc -I. -DDTSS_FULL hello.c dtss.o names.o -lsqlite3", "");
+	outside_ok("cc -I. -DDTSS_FULL node.c dtss.o names.o -lsqlite3", "");
 	outside_ok("./a.out", "task 1 is accepted\nhello, world\n");
 }
 END_TEST

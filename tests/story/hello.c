@@ -11,30 +11,70 @@ Suite *suite_story_hello(void);
 
 START_TEST(one_command_builds_it_and_it_says_hello)
 {
-	outside_ok("cp $DTSS_SOURCE/examples/embed/hello.c .", "");
-	outside_ok("cc hello.c $(pkg-config --cflags --libs libdtss)", "");
+	outside_ok(
+		"cc -Wall -Wextra -Werror $DTSS_SOURCE/examples/embed/hello.c $(pkg-config --cflags --libs libdtss-app)",
+		"");
+	outside_ok("PATH=/nonexistent ./a.out && test -s jobs.db", "hello, world\n");
+}
+END_TEST
+
+START_TEST(the_libuv_example_prints_all_results)
+{
+	outside_ok("cc -Wall -Wextra -Werror $DTSS_SOURCE/examples/embed/libuv.c"
+		   " $(pkg-config --cflags --libs libdtss-app libuv)",
+		   "");
+	outside_ok("./a.out >results && sort results", "2 squared is 4\n3 squared is 9\n4 squared is 16\n");
+}
+END_TEST
+
+/* The first process is the leader, because it ticks before the others start. */
+START_TEST(the_cluster_example_keeps_ticking_without_its_leader)
+{
+	struct postgres pg;
+	char script[1024];
+
+	postgres_database(&pg);
+	outside_ok("cc -Wall -Wextra -Werror $DTSS_SOURCE/examples/embed/cluster.c"
+		   " $(pkg-config --cflags --libs libdtss-app)",
+		   "");
+	snprintf(script, sizeof script,
+		 "export DTSS_TOKEN=0123456789abcdef;"
+		 "member() { exec ./a.out %s 127.0.0.1:0 >$1; };"
+		 "member a & a=$!; until test -s a; do kill -0 $a || exit; sleep 0.1; done;"
+		 "member b & b=$!; member c & c=$!; kill -9 $a; wait $a 2>/dev/null;"
+		 "until test $(cat b c 2>/dev/null | wc -l) -ge 2; do kill -0 $b $c || exit; sleep 0.1; done;"
+		 "kill $b $c && wait $b && wait $c && cat b c | sort | uniq -d",
+		 pg.url);
+	outside_ok(script, "");
+}
+END_TEST
+
+START_TEST(the_node_example_needs_only_libdtss)
+{
+	outside_ok("cp $DTSS_SOURCE/examples/embed/node.c .", "");
+	outside_ok("cc node.c $(pkg-config --cflags --libs libdtss)", "");
 	outside_ok("./a.out", "task 1 is accepted\nhello, world\n");
 }
 END_TEST
 
 START_TEST(it_needs_no_pkg_config_and_not_even_the_shared_library)
 {
-	outside_ok("cp $DTSS_SOURCE/examples/embed/hello.c .", "");
-	outside_ok("cc -Wall -Wextra -Werror hello.c -I$DTSS_STAGE/include $DTSS_STAGE/lib/libdtss.a", "");
+	outside_ok("cp $DTSS_SOURCE/examples/embed/node.c .", "");
+	outside_ok("cc -Wall -Wextra -Werror node.c -I$DTSS_STAGE/include $DTSS_STAGE/lib/libdtss.a", "");
 	outside_ok("LD_LIBRARY_PATH= ./a.out", "task 1 is accepted\nhello, world\n");
 }
 END_TEST
 
-/* hello-durable.c is hello.c with its one line; crash.c kills itself, as kill -9 does, where $1 matches. */
+/* durable.c is node.c with its one line; crash.c kills itself, as kill -9 does, where $1 matches. */
 static void make_durable(const char *crash_at)
 {
 	char command[1024];
 
-	outside_ok("cp $DTSS_SOURCE/examples/embed/hello.c .", "");
+	outside_ok("cp $DTSS_SOURCE/examples/embed/node.c .", "");
 	outside_ok(
-		"sed 's|^\tcfg.store = NULL; .* Durable: \\(.*\\) \\*/$|\t\\1|; s/tries = 30/tries = 20/' hello.c >durable.c",
+		"sed 's|^\tcfg.store = NULL; .* Durable: \\(.*\\) \\*/$|\t\\1|; s/tries = 30/tries = 20/' node.c >durable.c",
 		"");
-	outside_ok("diff hello.c durable.c | grep -c '^>.*dtss_sqlite_open'", "1\n");
+	outside_ok("diff node.c durable.c | grep -c '^>.*dtss_sqlite_open'", "1\n");
 	outside_ok("cc durable.c -o durable $(pkg-config --cflags --libs libdtss) -ldtss-sqlite", "");
 	snprintf(command, sizeof command, "sed 's|^\\t*%s|kill(getpid(), 9); &|' durable.c >crash.c", crash_at);
 	outside_ok(command, "");
@@ -157,8 +197,8 @@ END_TEST
 START_TEST(a_program_may_use_any_name_that_the_library_uses_inside)
 {
 	outside_names();
-	outside_ok("cp $DTSS_SOURCE/examples/embed/hello.c $DTSS_SOURCE/examples/embed/sim.c .", "");
-	outside_ok("sed 's|^\tcfg.store = NULL; .* Durable: \\(.*\\) \\*/$|\t\\1|' hello.c >durable.c", "");
+	outside_ok("cp $DTSS_SOURCE/examples/embed/node.c $DTSS_SOURCE/examples/embed/sim.c .", "");
+	outside_ok("sed 's|^\tcfg.store = NULL; .* Durable: \\(.*\\) \\*/$|\t\\1|' node.c >durable.c", "");
 	outside_ok(
 		"cc durable.c names.o -I$DTSS_STAGE/include $DTSS_STAGE/lib/libdtss-sqlite.a $DTSS_STAGE/lib/libdtss.a "
 		"-lsqlite3",
@@ -178,6 +218,10 @@ Suite *suite_story_hello(void)
 	tcase_set_timeout(t, COMPILE_TIMEOUT_S);
 	tcase_add_checked_fixture(t, outside_enter, outside_leave);
 	tcase_add_test(t, one_command_builds_it_and_it_says_hello);
+	tcase_add_test(t, the_libuv_example_prints_all_results);
+	if (postgres_available())
+		tcase_add_test(t, the_cluster_example_keeps_ticking_without_its_leader);
+	tcase_add_test(t, the_node_example_needs_only_libdtss);
 	tcase_add_test(t, it_needs_no_pkg_config_and_not_even_the_shared_library);
 	tcase_add_test(t, with_one_line_it_survives_a_kill_after_submit);
 	tcase_add_test(t, with_one_line_it_survives_a_kill_before_finish);

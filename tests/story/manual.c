@@ -14,6 +14,7 @@ START_TEST(every_public_function_has_a_page_until_it_is_uninstalled)
 {
 	outside_ok(MAKE "install", "");
 	outside_ok("cd root/usr/share/man && grep -ho 'dtss_[a-z0-9_]*;' $DTSS_SOURCE/lib/*.map | tr -d ';' | "
+		   "grep -v ^dtss_private_ | "
 		   "while read -r name; do mandoc man3/$name.3 2>&1 | sed 's/.\b//g; /^SYNOPSIS/q' | "
 		   "grep -qE \" $name(,| |$)\" && echo found || echo $name; done | sort -u",
 		   "found\n");

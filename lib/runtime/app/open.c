@@ -182,7 +182,8 @@ static int app_stop_workers(struct dtss_app *app, uint64_t deadline_ns)
 		pthread_mutex_unlock(&app->lock);
 		return app_fail(DTSS_E_STATE, "another thread is closing the app");
 	}
-	app->has_closer = app->closing = 1;
+	app->has_closer = 1;
+	app->closing = 1;
 	app_waiters_wake(app);
 	pthread_cond_broadcast(&app->changed);
 	pthread_mutex_unlock(&app->lock);
