@@ -110,6 +110,8 @@ static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs
 	ask.request.u.submit.specs = specs;
 	ask.request.u.submit.count = count;
 	rc = hub_ask(app->hub, &ask, DTSS_REQUEST_SUBMIT);
+	if (rc == DTSS_E_CLOSED)
+		return app_fail(rc, "the app was closed during the submission, which may have been stored");
 	if (rc != DTSS_E_CONFLICT || result.conflict == 0)
 		return rc < 0 ? app_refused(app, rc, 0, message) : result.known;
 	message[0] = '\0';

@@ -8,7 +8,6 @@
 
 /* Moves bytes between the socket of a client and the node. */
 
-#define CLIENT_READ_BYTES 65536
 #define CLIENT_READS_MAX 16 /* in one round, so that one client cannot hold up the others */
 
 int host_socket(int fd)
@@ -96,14 +95,13 @@ static int host_client_read_head(struct host *host, struct host_client *client, 
 	return dtss_guest_read(client->guest, now, rest, client->head_len - (size_t)(rest - client->head));
 }
 
-static int host_client_read_link(struct host_client *client, struct dtss_time now)
+static int host_client_read_link(struct host *host, struct host_client *client, struct dtss_time now)
 {
-	char buffer[CLIENT_READ_BYTES];
-	ssize_t len = sizeof buffer;
+	ssize_t len = HOST_READ_BYTES;
 
-	for (int i = 0; i < CLIENT_READS_MAX && len == sizeof buffer && !dtss_guest_full(client->guest); i++) {
-		len = host_client_receive(client, buffer, sizeof buffer);
-		if (len < 0 || dtss_guest_read(client->guest, now, buffer, (size_t)len) < 0)
+	for (int i = 0; i < CLIENT_READS_MAX && len == HOST_READ_BYTES && !dtss_guest_full(client->guest); i++) {
+		len = host_client_receive(client, host->buffer, HOST_READ_BYTES);
+		if (len < 0 || dtss_guest_read(client->guest, now, host->buffer, (size_t)len) < 0)
 			return -1;
 		if (len > 0 && client->deadline_ns != DTSS_NEVER)
 			client->deadline_ns = now.mono_ns + HOST_SILENCE_MS * NS_PER_MS;
@@ -115,11 +113,12 @@ void host_client_read(struct host *host, struct host_client *client, struct dtss
 {
 	if (client->fd < 0)
 		return;
-	if ((client->guest == NULL ? host_client_read_head(host, client, now) : host_client_read_link(client, now)) < 0)
+	if ((client->guest == NULL ? host_client_read_head(host, client, now) :
+				     host_client_read_link(host, client, now)) < 0)
 		host_client_drop(client, now);
 }
 
-void host_client_write(struct host_client *client, struct dtss_time now)
+void host_client_write(struct host *host, struct host_client *client, struct dtss_time now)
 {
 	const void *data;
 	ssize_t sent = 0;
@@ -133,7 +132,7 @@ void host_client_write(struct host_client *client, struct dtss_time now)
 	if (len > 0)
 		sent = send(client->fd, data, len, HOST_NOSIGNAL);
 	if (data == NULL || (sent < 0 && errno != EAGAIN && errno != EINTR)) {
-		(void)host_client_read_link(client, now); /* Its last reports still count. */
+		(void)host_client_read_link(host, client, now); /* Its last reports still count. */
 		host_client_drop(client, now);
 		return;
 	}

@@ -18,6 +18,7 @@
  */
 
 #define HOST_CLIENTS_MAX 1024
+#define HOST_READ_BYTES 65536
 #define HOST_TOKEN_MIN 16
 #define HOST_TOKEN_MAX 1024
 #define HOST_HEAD_MAX 4096    /* bytes of the HTTP request that opens a link */
@@ -62,6 +63,7 @@ struct host {
 	char own_url[DTSS_MEMBER_URL_MAX + 1]; /* at which this process does */
 	size_t client_count;
 	struct host_client *clients[HOST_CLIENTS_MAX];
+	char buffer[HOST_READ_BYTES];
 };
 
 /* open.c: takes ownership of the store and the transport in options. Closing the wire stops the host. */
@@ -81,7 +83,7 @@ void host_client_add(struct host *host, int fd, int is_local, struct dtss_time n
 void host_client_drop(struct host_client *client, struct dtss_time now);
 short host_client_events(const struct host_client *client);
 void host_client_read(struct host *host, struct host_client *client, struct dtss_time now);
-void host_client_write(struct host_client *client, struct dtss_time now);
+void host_client_write(struct host *host, struct host_client *client, struct dtss_time now);
 
 /* listen.c */
 int host_listen(struct host *host, const struct dtss_app_options *options);

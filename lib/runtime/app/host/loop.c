@@ -103,7 +103,7 @@ static void host_round(struct host *host, uint64_t until_ns)
 	while (dtss_node_answer(host->node, &answer) == 1 || dtss_guest_next(host->node) != NULL)
 		;
 	for (size_t i = 0; i < host->client_count; i++)
-		host_client_write(host->clients[i], now);
+		host_client_write(host, host->clients[i], now);
 	host_sweep(host, now, host_is_deposed(host));
 }
 
