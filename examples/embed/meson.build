@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: MIT
 # A program that links an installed libdtss: meson setup build && ninja -C build
 project('hello', 'c')
-dtss = [dependency('dtss', version: '>=0.2'), dependency('libdtss-sqlite')]
-executable('hello', 'hello.c', dependencies: dtss)
+executable('hello', 'hello.c', dependencies: dependency('libdtss-app', version: '>=0.4'))

@@ -12,7 +12,7 @@ gone() { find "$1" ! -type d | sed "s|$1|install: left behind: |" | grep . && co
 builds() {
 	name=$1; shift
 	${CC:-cc} "examples/embed/$name.c" "$@" -o "$tmp/a.out" >"$tmp/log" 2>&1 || { cat "$tmp/log"; complain "$name.c does not build: $*"; return; }
-	"$tmp/a.out" good >"$tmp/log" 2>&1 || { cat "$tmp/log"; complain "$name.c does not run: $*"; }
+	(cd "$tmp" && ./a.out good) >"$tmp/log" 2>&1 || { cat "$tmp/log"; complain "$name.c does not run: $*"; }
 }
 
 # TOOL COMMAND: a copy of examples/embed is built by COMMAND, outside the checkout, and runs.
@@ -25,20 +25,21 @@ project() {
 served() { # DIRECTORY: what pkg-config finds there
 	export PKG_CONFIG_PATH="$1/pkgconfig" LD_LIBRARY_PATH="$1"
 	[ "$(pkg-config --variable=libdir libdtss)" -ef "$1" ] || complain "libdtss.pc does not name $1"
-	for p in libdtss libdtss-sqlite libdtss-sim; do
+	for pair in libdtss:node libdtss-app:hello libdtss-sim:sim; do # libdtss-app requires the same version of libdtss-sqlite.
+		p=${pair%:*} program=${pair#*:}
 		[ "$(pkg-config --modversion $p)" = "$(sed -n 's/^#define DTSS_VERSION "\(.*\)"/\1/p' include/dtss/version.h)" ] ||
 			complain "$p.pc: not the library's version"
-		program=hello; [ $p = libdtss-sim ] && program=sim
 		builds $program $(pkg-config --cflags --libs $p)
 		builds $program -static -Wl,--whole-archive "$1/$p.a" -Wl,--no-whole-archive $(pkg-config --static --cflags --libs $p)
 	done
 	# Debian's libpq cannot be linked statically, so only our own archive is.
-	builds hello -u dtss_postgres_open $(pkg-config --cflags --libs libdtss-postgres)
-	builds hello -Wl,--whole-archive "$1/libdtss-postgres.a" -Wl,--no-whole-archive $(pkg-config --static --cflags --libs libdtss-postgres)
-	[ ! -e "$1/libdtss-raft.so" ] || builds hello -u dtss_raft_open $(pkg-config --cflags --libs libdtss-raft)
-	builds hello -u dtss_redis_open $(pkg-config --cflags --libs libdtss-redis)
-	builds hello -Wl,--whole-archive "$1/libdtss-redis.a" "$1/libdtss-sqlite.a" -Wl,--no-whole-archive $(pkg-config --static --cflags --libs libdtss-redis)
-	builds hello -u dtss_tls_open $(pkg-config --cflags --libs libdtss-tls)
+	builds node -u dtss_postgres_open $(pkg-config --cflags --libs libdtss-postgres)
+	builds node -Wl,--whole-archive "$1/libdtss-postgres.a" -Wl,--no-whole-archive $(pkg-config --static --cflags --libs libdtss-postgres)
+	[ ! -e "$1/libdtss-raft.so" ] || builds node -u dtss_raft_open $(pkg-config --cflags --libs libdtss-raft)
+	builds node -u dtss_redis_open $(pkg-config --cflags --libs libdtss-redis)
+	builds node -Wl,--whole-archive "$1/libdtss-redis.a" "$1/libdtss-sqlite.a" -Wl,--no-whole-archive $(pkg-config --static --cflags --libs libdtss-redis)
+	builds node -u dtss_tls_open $(pkg-config --cflags --libs libdtss-tls)
+	pkg-config --exists dtss || complain "dtss.pc is missing"
 	project cmake "cmake -B build -Ddtss_DIR=$1/cmake/dtss && cmake --build build"
 	project meson 'meson setup build && ninja -C build'
 }

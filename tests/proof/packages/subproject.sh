@@ -5,8 +5,8 @@ set -u
 source=$(pwd) bad=0
 dir=$(mktemp -d) && trap 'rm -rf "$dir"' EXIT && trap 'exit 130' INT TERM HUP
 url=file://$source branch=$(git rev-parse HEAD)
-try() { # NAME COMMAND: in the directory of that name, with the first program
-	cp "$source/examples/embed/hello.c" "$dir/$1/"
+try() { # NAME COMMAND: in the directory of that name, with the first programs
+	cp "$source/examples/embed/hello.c" "$source/examples/embed/node.c" "$dir/$1/"
 	(cd "$dir/$1" && eval "$2" && build/hello) >"$dir/log" 2>&1 && return
 	tail -n 20 "$dir/log"
 	echo "subproject: $1 does not build it"
@@ -21,13 +21,13 @@ include(FetchContent)
 FetchContent_Declare(dtss GIT_REPOSITORY $url GIT_TAG $branch SOURCE_SUBDIR pkgconfig/cmake)
 FetchContent_MakeAvailable(dtss)
 add_executable(hello hello.c)
-target_link_libraries(hello dtss::dtss)
+target_link_libraries(hello dtss::app)
 END
 try cmake 'cmake -B build && cmake --build build'
 
 cat >"$dir/meson/meson.build" <<END
 project('hello', 'c')
-executable('hello', 'hello.c', dependencies: dependency('dtss'))
+executable('hello', 'hello.c', dependencies: dependency('libdtss-app'))
 END
 cat >"$dir/meson/subprojects/dtss.wrap" <<END
 [wrap-git]
@@ -35,7 +35,7 @@ url = $url
 revision = $branch
 patch_directory = dtss
 [provide]
-dependency_names = dtss
+dependency_names = dtss, libdtss-app
 END
 cat >"$dir/meson/subprojects/packagefiles/dtss/meson.build" <<END
 project('dtss', 'c')
@@ -44,7 +44,7 @@ END
 try meson 'meson setup build && ninja -C build'
 
 cat >"$dir/make/Makefile" <<END
-build/hello: hello.c libdtss/build/libdtss.a
+build/hello: node.c libdtss/build/libdtss.a
 	\$(CC) -Ilibdtss/include -o \$@ \$^ -pthread
 libdtss/build/libdtss.a:
 	\$(MAKE) -C libdtss lib
