@@ -20,8 +20,10 @@ struct deadlock {
 	uint64_t waiting[DTSS_APP_THREADS_MAX]; /* the jobs of the waiting handlers */
 	int has_free_thread;                    /* 1: only a dependency on a waiting job counts */
 	int reads;
-	int has_tags; /* 1: one of the jobs requires tags */
-	int others;   /* workers that are not stuck, and that could run such a job */
+	int has_tags;       /* 1: one of the jobs requires tags */
+	int others;         /* workers that are not stuck, and that could run such a job */
+	uint64_t unstarted; /* one of the jobs that need a thread */
+	size_t visible;     /* the number of workers in the list */
 };
 
 static int deadlock_has_tag(const char *const *tags, size_t count, const char *tag)
@@ -53,10 +55,13 @@ static int deadlock_needs_thread(struct deadlock *d, uint64_t task)
 
 	for (size_t i = 0; i < d->count; i++)
 		needs |= d->waiting[i] == task;
-	if (needs || d->reads++ >= DEADLOCK_READS_MAX || hub_describe(d->app->hub, task, &entry) < 0)
+	if (needs || DTSS_TASK_CELL(task) != DTSS_TASK_CELL(d->waiting[0]) || d->reads++ >= DEADLOCK_READS_MAX ||
+	    hub_describe(d->app->hub, task, &entry) < 0)
 		return needs;
 	if (entry->task.state == DTSS_TASK_READY || entry->task.state == DTSS_TASK_DELAYED)
 		needs = !d->has_free_thread && deadlock_runs_here(d, entry->spec);
+	if (needs)
+		d->unstarted = task;
 	for (size_t i = 0; entry->task.state == DTSS_TASK_BLOCKED && i < entry->spec->after_count && !needs; i++)
 		if (entry->spec->after_when == NULL || entry->spec->after_when[i] != DTSS_AFTER_STARTED)
 			needs = deadlock_needs_thread(d, entry->spec->after[i].task.v);
@@ -89,6 +94,7 @@ static void deadlock_keep_workers(struct hub_ask *ask, const struct dtss_answer 
 {
 	struct deadlock *d = ask->out;
 
+	d->visible = answer->u.workers.count;
 	for (size_t i = 0; i < answer->u.workers.count; i++) {
 		const struct dtss_worker_view *worker = &answer->u.workers.workers[i];
 
@@ -96,6 +102,23 @@ static void deadlock_keep_workers(struct hub_ask *ask, const struct dtss_answer 
 			     !worker->stopping && worker->max_tasks > 0 && deadlock_takes_jobs(d, worker) &&
 			     !deadlock_has_tag(worker->tags, worker->tag_count, APP_TAG_STUCK);
 	}
+}
+
+static void deadlock_keep_candidates(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	struct deadlock *d = ask->out;
+
+	d->others += answer->u.explanation->candidates > d->visible;
+}
+
+/* A worker's token lists only its own workers, so the job's explanation must not count any further ones. */
+static int deadlock_is_everywhere(struct deadlock *d)
+{
+	struct hub_ask workers = { .keep = deadlock_keep_workers, .out = d };
+	struct hub_ask why = { .keep = deadlock_keep_candidates, .out = d, .request.u.task.v = d->unstarted };
+
+	return hub_ask(d->app->hub, &workers, DTSS_REQUEST_WORKERS) == 0 && d->others == 0 &&
+	       (d->unstarted == 0 || hub_ask(d->app->hub, &why, DTSS_REQUEST_EXPLAIN) == 0) && d->others == 0;
 }
 
 /* With the lock. Returns 1 if every thread waits and this waiter is the one to fail. Otherwise that one is woken. */
@@ -121,7 +144,6 @@ static int deadlock_is_candidate(struct deadlock *d, const struct app_waiter *se
 int app_check_deadlock(struct dtss_app *app, struct app_waiter *waiter)
 {
 	struct deadlock d = { .app = app };
-	struct hub_ask ask = { .keep = deadlock_keep_workers, .out = &d };
 	int stuck, changed;
 	uint64_t serial;
 
@@ -145,7 +167,7 @@ int app_check_deadlock(struct dtss_app *app, struct app_waiter *waiter)
 	if (changed)
 		(void)app_offer(app); /* Without memory, this worker counts as not stuck. */
 	if (stuck && !app->is_alone)
-		stuck = hub_ask(app->hub, &ask, DTSS_REQUEST_WORKERS) == 0 && d.others == 0;
+		stuck = deadlock_is_everywhere(&d);
 	waiter->stuck_checks = stuck ? waiter->stuck_checks + 1 : 0;
 	if (waiter->stuck_checks < (app->is_alone ? 1 : DEADLOCK_CHECKS))
 		return 0;
