@@ -56,30 +56,34 @@ START_TEST(an_empty_state_directory_recovers_everything_from_redis)
 }
 END_TEST
 
-/* The results take more than half of maxmemory until their dependent has run. The output then needs further snapshots. */
+/*
+ * The results take more than half of maxmemory until their dependent, task 151, has run. The output then needs further
+ * snapshots. Any finished task may be pruned at once, so the held task 152 keeps task 151 in the store.
+ */
 START_TEST(the_store_recovers_after_results_have_exceeded_its_limit)
 {
 	redis_open(&server, "maxmemory 16mb");
 	ha_open_on(&h, "redis", server.url, 1, LONG_LEAD);
 	shell("for i in $(seq 150); do echo '{\"argv\":[\"sh\",\"-c\",\"head -c 60000 /dev/urandom >$DTSS_RESULT\"]}'; done |"
 	      " curl -fsS -H 'Content-Type: application/x-ndjson' --data-binary @- \"$DTSS_URL/api/v2/tasks\" >/dev/null &&"
-	      "dtss submit --hold $(seq -f --after=%.0f 150) -- true");
+	      "dtss submit --hold $(seq -f --after=%.0f 150) -- true && dtss submit --hold --after=151 -- true");
 	(void)cluster_agent(&h.c, CLUSTER_SAME, "one", "--grace", "1", "--slots", "4", NULL);
 	shell("dtss wait 50");
 	shell("dtss wait 100");
 	shell("dtss wait $(seq 150)");
 	http_post(&reply, &h.members[0], "/api/v2/tasks", "{\"argv\":[\"true\"]}");
-	ck_assert_msg(reply.status == 429 && strstr(reply.body, "with unfinished tasks (1) and the results") &&
+	ck_assert_msg(reply.status == 429 && strstr(reply.body, "with unfinished tasks (2) and the results") &&
 			      strstr(reply.body, "raise Redis's maxmemory"),
 		      "%ld: %s", reply.status, reply.body);
 	shell("dtss release 151 && dtss wait 151");
 	for (int i = 0; i < 30; i++) /* A submission is rejected while pruning is behind. */
 		shell("until dtss run -- head -c 600000 /dev/urandom >/dev/null; do sleep 0.1; done");
+	shell("until dtss submit --hold -- true >last; do sleep 0.1; done");
 	cluster_stop_agents(&h.c);
 	ck_assert_int_eq(ha_stop(&h, 0, SIGTERM), 0);
 	ha_start(&h, 1);
 	ck_assert_uint_eq(ha_leader(&h), 1);
-	shell("dtss show 181 && dtss submit -- true");
+	shell("dtss wait 151 && test $(cat last) -gt 182 && dtss show $(cat last) && dtss submit -- true");
 	close_all();
 }
 END_TEST
