@@ -20,6 +20,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "dtss-agent/exec/tree.h"
+#include "support/nobody.h"
 #include "support/postgres.h"
 #include "support/store/redis_server.h"
 #include "support/store/shared_store.h"
@@ -212,7 +213,9 @@ void cluster_scheduler_start(struct cluster *c)
 
 	ck_assert_msg(build != NULL, "DTSS_BUILD is not set: run make check");
 	snprintf(program, sizeof program, "%s/dtssd", build);
-	snprintf(listen, sizeof listen, "%s", c->url[0] ? c->url + strlen("http://") : "127.0.0.1:0");
+	if (c->url[0] == '\0')
+		snprintf(c->url, sizeof c->url, "http://127.0.0.1:%u", nobody_reserve_port());
+	snprintf(listen, sizeof listen, "%s", c->url + strlen("http://"));
 	snprintf(store, sizeof store, "sqlite:%s/store.db", c->store);
 	if (c->address[0])
 		snprintf(store, sizeof store, "%s", c->address);

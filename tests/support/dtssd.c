@@ -13,6 +13,7 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "support/nobody.h"
 
 #define ARGS_MAX 24
 
@@ -69,7 +70,7 @@ static void launch(struct dtssd_run *run, va_list more)
 
 	ck_assert_int_ge(err, 0);
 	ck_assert_int_eq(pipe2(out, O_CLOEXEC), 0);
-	snprintf(listen_at, sizeof listen_at, "127.0.0.1:%u", run->port);
+	snprintf(listen_at, sizeof listen_at, "127.0.0.1:%u", run->port != 0 ? run->port : nobody_reserve_port());
 	snprintf(store, sizeof store, "sqlite:%s/s.db", run->dir);
 	collect(args, 5, more);
 	run->pid = spawn(args, out[1], err);

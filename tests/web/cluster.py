@@ -3,6 +3,7 @@
 import json
 import os
 import secrets
+import socket
 import subprocess
 import time
 import urllib.error
@@ -60,6 +61,9 @@ class Cluster:
         self.env = clean_environment(directory)
         self.url = self.admin = self.scheduler = None
         self.agents = {}
+        self.reservation = socket.socket()  # It keeps the port from other tests while the scheduler is down.
+        self.reservation.bind(("127.0.0.1", 0))
+        self.reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
 
     def start(self, agents=("a",), tokens=False, settings="", options=(), dtssd=BUILD / "dtssd"):
         """With tokens, every client needs one, even on loopback. self.admin is then that string, or a new token."""
@@ -83,7 +87,7 @@ class Cluster:
 
     def start_scheduler(self):
         """After stop_scheduler(), it uses the same port and store."""
-        address = self.url.split("//")[1] if self.url else "127.0.0.1:0"
+        address = self.url.split("//")[1] if self.url else "%s:%d" % self.reservation.getsockname()
         self.scheduler = self.spawn("dtssd", [*self.command, "--listen", address], stdout=subprocess.PIPE)
         line = self.scheduler.stdout.readline()
         assert line.startswith("listening on "), (self.dir / "dtssd.log").read_text()
@@ -148,3 +152,4 @@ class Cluster:
             self.stop_agent(name)
         if self.scheduler and self.scheduler.returncode is None:
             self.stop_scheduler()
+        self.reservation.close()

@@ -3,6 +3,7 @@
 
 import os
 import resource
+import socket
 import subprocess
 import time
 from collections.abc import Callable
@@ -82,13 +83,23 @@ class Process:
         require(self.popen.poll() and words in self.text, f"{self.command} did not fail with {words!r}: {self.text}")
 
 
+def reserve_port() -> str:
+    """A port that no other test gets until this process exits, even while its scheduler is down."""
+    holder = socket.socket()
+    holder.bind(("127.0.0.1", 0))
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    port = str(holder.getsockname()[1])
+    holder.detach()
+    return port
+
+
 class Server(Process):
-    def __init__(self, certificate: Optional[str], *options: str, port: str = "0") -> None:
+    def __init__(self, certificate: Optional[str], *options: str, port: str = "") -> None:
         token = Path("admin.token")
         token.touch(0o600)
         token.write_text(ADMIN)
         tls = ["--tls-cert", pem(certificate)[0], "--tls-key", pem(certificate)[1]] if certificate else []
-        super().__init__([str(BUILD / "dtssd"), "--listen", f"127.0.0.1:{port}", "--store", "memory",
+        super().__init__([str(BUILD / "dtssd"), "--listen", f"127.0.0.1:{port or reserve_port()}", "--store", "memory",
                           "--token-file", str(token), *tls, *options])
         self.prints("listening on")
         self.url = self.text.split("listening on ")[1].split()[0]

@@ -48,10 +48,12 @@ background() {
 	started="$started $!"
 }
 
-# Serves jobs.db as the process $scheduler at $url. The address stays the same after a restart.
+# Serves jobs.db as the process $scheduler at $url. The address stays the same after a restart. Its host is this
+# shell's own, so that no other test takes the port in between.
 serve() {
+	: "${address:=127.$(($$ / 65536 + 4)).$(($$ / 256 % 256)).$(($$ % 256)):0}"
 	: >listening
-	background dtssd --store "${store:-sqlite:jobs.db}" --listen "${address:-127.0.0.1:0}" >listening 2>>dtssd.log
+	background dtssd --store "${store:-sqlite:jobs.db}" --listen "$address" >listening 2>>dtssd.log
 	scheduler=$!
 	eventually grep -q listening listening
 	url=$(sed 's/listening on //' listening)
