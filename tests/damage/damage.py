@@ -11,7 +11,6 @@ SEED, ROUNDS = os.environ.get("SEED") or "1", int(os.environ.get("ROUNDS") or 1)
 HARMS = "flip", "zero", "truncate", "delete"
 SECTOR, BLOCK = 512, 4096
 REPORT = r"error: .*(damaged|corrupt|not a store|is not the log of|has format \d+|restore the store file)"
-CONFIG = "lead_ms = 600\nstore_bytes_max = 4194304\n"
 
 
 class Image:

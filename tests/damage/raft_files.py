@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """A Raft cluster whose last member is out of date, and whose first member then suffers damage."""
-from damage import (CONFIG, Image, add_finished_tasks, add_snapshot, add_tasks, ask, assert_reported, kill_all, read,
+from damage import (Image, add_finished_tasks, add_snapshot, add_tasks, ask, assert_reported, kill_all, read,
                     read_cluster)
 from rig import until
 
@@ -12,16 +12,20 @@ KINDS = {
     "replica_shm": r"replica/replica\.db-shm", "lock": r"lock|replica/replica\.db\.lock",
 }
 REPAIRED = "snapshot_data", "witness", "replica", "replica_wal", "replica_shm", "lock"
+# Each case waits for an election, so its lease is short. The large requests before that need a longer one.
+CONFIG = "lead_ms = {}\nstore_bytes_max = 4194304\n"
+SETUP_LEAD_MS, LEAD_MS = 5000, 1000
 
 
 class Cluster:
     def __init__(self, site, count):
-        self.site, self.members = site, site.cluster(count, CONFIG)
+        self.site, self.members = site, site.cluster(count, CONFIG.format(SETUP_LEAD_MS))
         self.ids = add_finished_tasks(site, self.members, 6)
         add_snapshot(site, self.members)
         self.ids += add_tasks(site, self.members, 8)
         for member in self.members:  # This closes the segments, and moves the replica's WAL into its file.
             member.stop()
+            member.config.write_text(CONFIG.format(LEAD_MS))
         current = [member.start() for member in self.members[:2]]
         self.ids += add_tasks(site, current, 16)
         self.expected = read_cluster(site, current, self.ids)

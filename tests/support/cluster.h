@@ -7,7 +7,7 @@
 #include <sys/types.h>
 
 #define CLUSTER_AGENTS_MAX 4
-#define CLUSTER_WAIT_MS 30000 /* for anything that must happen: a busy machine, under sanitizers */
+#define CLUSTER_WAIT_MS 60000 /* for anything that must happen: a busy machine, under sanitizers */
 
 /*
  * A real scheduler and real agents, in a directory of their own. Whatever must happen is waited for, and a test fails when

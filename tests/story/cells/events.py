@@ -481,17 +481,19 @@ def wrappers_name_an_unreachable_cell_and_wait_for_it():
         return process
 
     b.freeze()
+    # The reason starts with the cell's address once an attempt to reconnect has failed.
+    unreachable = rf"cell 1 is unreachable: (dtss://127\.0\.0\.1:{b.port}: )?[^:;]*"
     submits, states = each_wrapper(a, "submit", "far"), each_wrapper(a, "get", far)
     timed = "try: job.result(0.1)\nexcept TimeoutError as error: print(error)"
     early = [python(timed)] if "python" in languages() else []
     for output in outputs(submits):  # A client that starts slowly finds the link broken already.
-        assert re.fullmatch(r"cell 1 is unreachable: [^:;]*(; the outcome is unknown; .*)?\n", output), output
+        assert re.fullmatch(rf"{unreachable}(; the outcome is unknown; .*)?\n", output), output
     for output in outputs(states):
-        assert re.fullmatch(r"cell 1 is unreachable: [^:;]*\n", output), output
+        assert re.fullmatch(rf"{unreachable}\n", output), output
     for output in outputs(each_wrapper(a, "list", 9, 0, -1)):
-        assert re.fullmatch(rf"{near}\nwithout 1\ncell 1 is unreachable: [^:;]*\n", output), output
+        assert re.fullmatch(rf"{near}\nwithout 1\n{unreachable}\n", output), output
     for output in outputs(each_wrapper(a, "list", 9, 0, 1)):
-        assert re.fullmatch(r"cell 1 is unreachable: [^:;]*\n", output), output
+        assert re.fullmatch(rf"{unreachable}\n", output), output
     for output in outputs(each_wrapper(a, "list", 9, 0, 0)):
         same(output, f"{near}\n")
 

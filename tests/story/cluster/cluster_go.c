@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Snoozes, steps, progress and results as arguments survive a failover and a restart of the database. */
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "suites.h"
 #include "support/cli.h"
 #include "support/ha.h"
+#include "support/outside.h"
 
 Suite *suite_story_cluster_go(void);
 
@@ -16,14 +18,16 @@ static struct cli_run run;
 static int start_program(void)
 {
 	const char *ci = getenv("CI");
+	char command[512];
 
 	cli_shell(&h.c, &run, "command -v go");
 	if (run.status != 0 && (!ci || !ci[0]))
 		return 0;
-	cli_shell(&h.c, &run,
-		  "dir=$PWD; cd $DTSS_SOURCE/examples/go && GOFLAGS= GOPROXY=off GOCACHE=$DTSS_BUILD/go/cache "
-		  "go build -o $dir/jobs ../../tests/story/cluster/jobs.go");
-	ck_assert_msg(run.status == 0, "%s", run.err);
+	(void)snprintf(command, sizeof command,
+		       "cd $DTSS_SOURCE/examples/go && GOFLAGS= GOPROXY=off GOCACHE=$DTSS_BUILD/go/cache "
+		       "go build -o %s/jobs ../../tests/story/cluster/jobs.go",
+		       h.c.dir);
+	outside_ok(command, NULL); /* A compiler can take longer than cli_shell() waits. */
 	cli_shell_start(&h.c, &run, "exec ./jobs");
 	cli_says(&run, 0, "running\n");
 	return 1;

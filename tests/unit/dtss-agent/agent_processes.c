@@ -20,7 +20,9 @@ Suite *suite_unit_agent_processes(void);
 /* Each script replaces its process again and again, and stops by itself once the test process is gone. */
 static const char *const restless[] = {
 	"kill -0 $1 && exec /bin/sh -c \"$0\" \"$0\" $1",
-	"hop() { kill -0 $1 && { /bin/sleep 0.001; hop $1 & }; }; hop $1",
+	/* dash fails at 1000 nested calls, so the script starts again before that. */
+	("hop() { [ $2 -lt 500 ] || exec /bin/sh -c \"$0\" \"$0\" $1; "
+	 "kill -0 $1 && { /bin/sleep 0.001; hop $1 $(($2 + 1)) & }; }; hop $1 0"),
 };
 
 /* Starts the script as an orphan of task 7 in its own session, with this process in the role of the agent. */

@@ -184,7 +184,11 @@ START_TEST(a_store_that_was_dropped_is_not_created_again)
 	ck_assert_int_eq(pgkit_lead(&k, "a", 60000, 0), DTSS_OK);
 	ck_assert_uint_eq(pgkit_load_meta(&k).seq, 0);
 	db = postgres_connect(&pg);
-	postgres_sql(db, "DROP SCHEMA %s CASCADE", schema);
+	/* The store's thread may be locking the tables in another order, so this gives way until it has all the locks. */
+	postgres_sql(db,
+		     "SET lock_timeout = 50; DO $$ BEGIN LOOP BEGIN DROP SCHEMA %s CASCADE; EXIT;"
+		     " EXCEPTION WHEN lock_not_available OR deadlock_detected THEN END; END LOOP; END $$",
+		     schema);
 	ck_assert_int_eq(pgkit_submit(&k, 1), DTSS_E_IO);
 	ck_assert_int_eq(pgkit_renew(&k, DTSS_STORE_RENEW), DTSS_E_IO);
 	ck_assert_ptr_nonnull(strstr(pgkit_info(&k).problem, "has been removed"));

@@ -74,7 +74,7 @@ static void on_each_applied_batch(PGconn *db, const char *statements)
 		schema, statements);
 }
 
-/* Leaves batches in the log that nobody has applied, and opens the store again with a timeout of 400 ms. */
+/* Leaves batches in the log that nobody has applied, and opens the store again with a timeout of 1500 ms. */
 static PGconn *leave_backlog(uint64_t batches, const char *hook)
 {
 	char conninfo[256], message[DTSS_STORE_PROBLEM_MAX];
@@ -92,14 +92,14 @@ static PGconn *leave_backlog(uint64_t batches, const char *hook)
 		ck_assert_int_eq(pgkit_submit(&a, id), DTSS_OK);
 	kit_close(&a);
 	on_each_applied_batch(db, hook);
-	snprintf(conninfo, sizeof conninfo, "%s options=-cstatement_timeout=400", pg.conninfo);
+	snprintf(conninfo, sizeof conninfo, "%s options=-cstatement_timeout=1500", pg.conninfo);
 	ck_assert_msg(pgkit_try_open(&b, conninfo, schema, message) == DTSS_OK, "%s", message);
 	return db;
 }
 
 START_TEST(a_step_that_exceeds_the_statement_timeout_shrinks)
 {
-	PGconn *db = leave_backlog(BATCHES, "PERFORM pg_sleep(0.02);");
+	PGconn *db = leave_backlog(BATCHES, "PERFORM pg_sleep(0.05);");
 
 	ck_assert_uint_eq(pgkit_load_meta(&b).next_task, BATCHES + 1);
 	ck_assert_str_eq(postgres_sql(db, "SELECT count(*) = %d AND count(DISTINCT xmin::text) > 1 FROM %s.task",
@@ -112,7 +112,7 @@ END_TEST
 
 START_TEST(one_batch_that_exceeds_the_statement_timeout_is_applied)
 {
-	PGconn *db = leave_backlog(1, "PERFORM pg_sleep(0.5);");
+	PGconn *db = leave_backlog(1, "PERFORM pg_sleep(1.6);");
 
 	ck_assert_uint_eq(pgkit_load_meta(&b).next_task, 2);
 	kit_close(&b);
