@@ -52,7 +52,7 @@
 #: make asan          run all tests of make check under AddressSanitizer and UBSan
 #: make check-asan    run only the app, agent, CLI, C++ and Python suites that way; also make check-containers-asan
 #: make lint          run the static checks; prints nothing on success. make lint-NAME runs tests/lint/NAME.sh
-#: make lint-all      like lint, but also run clang-tidy on files that have not changed since the last release
+#: make lint-all      like lint, but run clang-tidy with a deeper analysis, and on unchanged files too
 #: make format        format the C sources with clang-format
 #: make chaos         kill, suspend and partition real processes for two minutes; takes SECONDS=N and SEED=N
 #: make fuzz T=60     run each libFuzzer target for T seconds; TARGET="record batch" selects targets

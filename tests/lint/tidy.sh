@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # tidy.sh: run clang-tidy on C and C++ files and ShellCheck on shell scripts, except for the files in exempt.txt.
-# clang-tidy is slow, so it checks only the files that changed since the last pinned release, unless LINT_ALL is set.
+# clang-tidy is slow, so it checks only the files that changed since the last pinned release, and its analyzer explores
+# a tenth of the usual number of states in each function. LINT_ALL lifts both limits.
 set -u
 export LC_ALL=C
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
@@ -21,6 +22,8 @@ else
 	cp "$tmp/new" "$tmp/changed"
 fi
 
+[ -n "${LINT_ALL:-}" ] && states=225000 || states=20000
+
 # Outside CI, a missing tool is reported but is not a failure.
 installed() {
 	command -v "$1" >/dev/null && return
@@ -35,6 +38,7 @@ tidy() {
 	shift
 	# shellcheck disable=SC2086 # PACKAGE_CFLAGS is a list of flags.
 	grep -E "$pattern" "$tmp/changed" | xargs -r -P "$(nproc)" -I{} clang-tidy-14 --quiet {} -- "$@" \
+		-Xclang -analyzer-config -Xclang max-nodes=$states \
 		-Iinclude -Ilib -Iexamples -Itests ${PACKAGE_CFLAGS:-} >"$tmp/log" 2>&1 || code=1
 	grep -v '^[0-9]* warnings\{0,1\} generated' "$tmp/log"
 }

@@ -128,7 +128,7 @@ static int may_be_new(const struct exchange *x, const char *bearer, int known)
 /* Unlike a request, this never succeeds without a valid token. */
 static enum auth_verdict by_token(const struct exchange *x, const char *token, struct caller **ret_caller)
 {
-	if (auth_in_use(x->server->auth))
+	if (x->server->auth && auth_in_use(x->server->auth))
 		return by_bearer(x, token, 0, ret_caller);
 	return is_file_token(x, token) ? caller_new(x->server->auth, CALLER_UNRESTRICTED, NULL, ret_caller) :
 					 AUTH_INVALID;

@@ -91,7 +91,8 @@ void node_events_answer(struct dtss_node *n, struct node_request *r)
 	r->filter = keep_take(&r->keep, sizeof *r->filter);
 	if (r->filter != NULL && r->describe)
 		r->infos = r->filter->infos = keep_array(&r->keep, count, sizeof *r->filter->infos);
-	if (r->keep.failed || names_prepare(n, r->answer.u.events.events, count, r->describe) != 0) {
+	if (r->filter == NULL || r->keep.failed ||
+	    names_prepare(n, r->answer.u.events.events, count, r->describe) != 0) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
 	}
