@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -121,10 +122,22 @@ static void recall(struct shared *shared, TestResult *result)
 			 tr_lfile(result) ? tr_lfile(result) : tr_tcname(result), tr_lno(result), tr_msg(result));
 }
 
+/* The CPU time of the tests that have finished, and of the programs that they waited for. */
+static double tests_cpu_s(void)
+{
+	struct rusage usage;
+
+	if (getrusage(RUSAGE_CHILDREN, &usage) != 0)
+		return 0;
+	return (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
+	       (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
+}
+
 static void run_one(const struct suite *suite, struct shared *shared)
 {
 	SRunner *runner = srunner_create(suite->make());
 	const time_t start = time(NULL);
+	const double start_cpu_s = tests_cpu_s();
 	int i, failed, errors = 0;
 	TestResult **results;
 
@@ -136,7 +149,7 @@ static void run_one(const struct suite *suite, struct shared *shared)
 		recall(shared, results[i]);
 	}
 	free(results);
-	printf(" %s (%d s)\n", suite->name, (int)(time(NULL) - start));
+	printf(" %s (%d s, %.0f s of CPU)\n", suite->name, (int)(time(NULL) - start), tests_cpu_s() - start_cpu_s);
 	if (failed > 0)
 		srunner_print(runner, CK_NORMAL);
 	atomic_fetch_add(&shared->checks, srunner_ntests_run(runner));

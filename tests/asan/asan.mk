@@ -3,7 +3,11 @@
 
 .PHONY: asan check-asan check-containers-asan asan-programs asan-app
 asan_build := $(abspath $(BUILD))/asan
-in_asan_build = $(MAKE) --no-print-directory BUILD=$(BUILD)/asan TOOLS=$(TOOLS) STAGE=$(BUILD)/stage SANITIZE=address,undefined
+# Instrumented code takes twice as long to compile with -O1 -g. Reports need only the line numbers of -g1.
+# Instrumentation causes false warnings, so only the ordinary build treats warnings as errors.
+ASAN_CFLAGS ?= -Og -g1
+in_asan_build = $(MAKE) --no-print-directory BUILD=$(BUILD)/asan TOOLS=$(TOOLS) STAGE=$(BUILD)/stage SANITIZE=address,undefined \
+	CFLAGS='$(ASAN_CFLAGS)' WERROR=
 
 # All suites. The stage and the Python package are built without sanitizers, because tests link them as users do.
 asan: stage python

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 # The Django integration, on each supported release. Debian 12 has only Django 3.2, so make deps-django uses conda-forge.
+# The tests start many interpreters, so the package is compiled once.
 
 .PHONY: check-django
 check-django: python $(BUILD)/supervise
@@ -7,6 +8,7 @@ check-django: python $(BUILD)/supervise
 		python=$(TOOLS)/django-$$version/bin/python; \
 		[ -x $$python ] || { echo "make check-django needs Django $$version; run make deps-django" >&2; exit 1; }; \
 		echo "Django $$version"; \
+		$$python -m compileall -q $(PACKAGE) || exit 1; \
 		PYTHONPATH=$(abspath $(PACKAGE)) PYTHONDONTWRITEBYTECODE=1 \
 			$(supervise) $$python -m pytest -q -p no:cacheprovider tests/django examples/python/tests/test_sqlalchemy.py \
 			$(if $(DJANGO_TESTS),-k '$(DJANGO_TESTS)') || exit 1; \

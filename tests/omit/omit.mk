@@ -3,6 +3,6 @@
 
 .PHONY: check-omit
 check-omit: amalgamation
-	@+$(MAKE) --no-print-directory -s BUILD=$(BUILD)/smallest CFLAGS='-Os $(optional_parts:%=-DDTSS_OMIT_%)' \
+	@+$(MAKE) --no-print-directory -s BUILD=$(BUILD)/smallest CFLAGS='-O0 $(optional_parts:%=-DDTSS_OMIT_%)' \
 		lib $(BUILD)/smallest/libdtss-sqlite.a
 	@BUILD=$(BUILD) CC='$(CC)' PARTS='$(optional_parts)' sh tests/omit/run.sh

@@ -56,6 +56,8 @@ static int script(const char *command, const char *dir, const char *arguments)
 	if (child == 0) {
 		dup2(ends[1], STDOUT_FILENO);
 		closefrom(STDERR_FILENO + 1); /* The server must not keep the test's sockets open. */
+		unsetenv("MALLOC_PERTURB_");  /* These check our own programs, and only slow the server down. */
+		unsetenv("GLIBC_TUNABLES");
 		execl("/bin/sh", "sh", "-c", line, (char *)NULL);
 		_exit(127);
 	}

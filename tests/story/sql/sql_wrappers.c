@@ -76,12 +76,11 @@ START_TEST(go_takes_a_transaction)
 	ck_assert_int_eq(setenv("TX_DATABASE", h.pg.conninfo, 1), 0);
 	if (is_installed("command -v go && test -d /usr/share/gocode/src/github.com/lib/pq",
 			 "golang-github-lib-pq-dev"))
-		outside_ok(
-			"mkdir -p src/tx && cp -R $DTSS_SOURCE/examples/go src/dtss && "
-			"cp $DTSS_SOURCE/tests/story/sql/tx_test.go src/tx && "
-			"GO111MODULE=off GOFLAGS=-trimpath GOPATH=$PWD:/usr/share/gocode GOCACHE=$DTSS_BUILD/go/cache "
-			"DTSSD=$DTSS_BUILD/dtssd go test -vet=off tx",
-			NULL);
+		outside_ok("mkdir -p src/tx && cp -R $DTSS_SOURCE/examples/go src/dtss && "
+			   "cp $DTSS_SOURCE/tests/story/sql/tx_test.go src/tx && "
+			   "GO111MODULE=off GOFLAGS= GOPATH=$PWD:/usr/share/gocode GOCACHE=$DTSS_BUILD/go/cache "
+			   "DTSSD=$DTSS_BUILD/dtssd go test -vet=off tx",
+			   NULL);
 }
 END_TEST
 
