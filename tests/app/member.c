@@ -72,6 +72,18 @@ static int hold(struct dtss_job *job, void *ctx)
 	return work(job, ctx);
 }
 
+static int obey(struct dtss_job *job, void *ctx)
+{
+	int reason;
+
+	(void)ctx;
+	note("held %" PRIu64, dtss_job_id(job).v);
+	while ((reason = dtss_job_stopping(job)) == 0)
+		(void)poll(NULL, 0, 10);
+	note("stopped %s", reason == DTSS_JOB_CANCELLED ? "cancelled" : "otherwise");
+	return 1;
+}
+
 static int parent(struct dtss_job *job, void *ctx)
 {
 	dtss_task_id child;
@@ -113,6 +125,7 @@ static int start(int threads)
 
 	if ((rc = dtss_app_handle(app, "work", work, NULL)) < 0 ||
 	    (rc = dtss_app_handle(app, "hold", hold, NULL)) < 0 ||
+	    (rc = dtss_app_handle(app, "obey", obey, NULL)) < 0 ||
 	    (rc = dtss_app_handle(app, "parent", parent, NULL)) < 0 ||
 	    (rc = dtss_app_handle(app, "steps", steps, NULL)) < 0)
 		return rc;

@@ -11,8 +11,9 @@ import socket
 import struct
 import subprocess
 import sys
+import time
 
-from rig import BUILD, TOKEN, Cluster, Member, eventually, kill_all, reserve_address, spawn
+from rig import BUILD, TOKEN, WAIT_S, Cluster, Member, eventually, kill_all, reserve_address, spawn
 
 KILLED = -signal.SIGKILL
 SHARED = {"shared": 1, "env": {"DTSSD": BUILD + "/dtssd"}}
@@ -134,6 +135,39 @@ def a_client_needs_the_token_and_outlives_a_restart():
     assert submitter.call("result 2") == "during"
     close(worker, submitter)
     assert worker.noted("ran") == [["before"], ["during"]]
+
+
+def a_handler_learns_that_its_lease_is_lost():
+    address = reserve_address()
+    with open("dtssd.conf", "w") as file:
+        file.write("lease_ms = 2000\n")
+    dtssd = start_dtssd(address, "--config", "dtssd.conf")
+    worker = Member("dtss://" + address).opened(1)
+    worker.call("submit obey")
+    eventually(lambda: worker.noted("held"))
+    dtssd.send_signal(signal.SIGSTOP)
+    assert eventually(lambda: worker.noted("stopped"))[0] == ["cancelled"]
+    dtssd.send_signal(signal.SIGCONT)
+    worker.close()
+
+
+def calls_give_up_on_an_unreachable_scheduler():
+    """This takes a minute, so only the long run includes it."""
+    address = reserve_address()
+    dtssd = start_dtssd(address)
+    submitter, closer = Member("dtss://" + address).opened(), Member("dtss://" + address).opened()
+    dtssd.kill()
+    dtssd.wait()
+    closer.call("submit_async work")
+    closer.process.stdin.close()
+    start = time.monotonic()
+    submitter.send("submit work")
+    result, message = submitter.responses.get(timeout=WAIT_S)
+    assert result in ("DTSS_E_NOT_LEADER", "DTSS_E_UNKNOWN") and address in message, (result, message)
+    assert time.monotonic() - start >= 59
+    submitter.close()
+    assert "submission" in closer.expect("DTSS_E_UNKNOWN")
+    closer.ended()
 
 
 def start_two_workers(first_job, second_job):

@@ -11,6 +11,10 @@ bash examples/demo/postgres.sh watch "$POSTGRES_DIR" $$
 CONNINFO=$(bash examples/demo/postgres.sh start "$POSTGRES_DIR")
 export POSTGRES_DIR CONNINFO
 
+scenario() {
+	(cd "$(mktemp -d "$work/XXXXXX")" && DTSS_BUILD=$b python3 -B "$source/tests/app/scenarios.py" "$@")
+}
+
 for sanitizers in address,undefined thread; do
 	name=${sanitizers%,*}
 	b=$BUILD/proof/app-$name
@@ -21,13 +25,15 @@ for sanitizers in address,undefined thread; do
 		exit 1
 	}
 	echo "$name: $(tail -n 1 "$b/check.log")"
-	for scenario in 'a_file_survives_kills 2000 20' 'a_cluster_survives_its_leader 2100 5'; do
-		printf '%s: ' "$name"
-		# shellcheck disable=SC2086 # A scenario has arguments.
-		(cd "$(mktemp -d "$work/XXXXXX")" && DTSS_BUILD=$b SCHEMA=$name python3 -B "$source/tests/app/scenarios.py" $scenario)
-	done
+	export SCHEMA="$name"
+	printf '%s: ' "$name"
+	scenario a_file_survives_kills 2000 20
+	printf '%s: ' "$name"
+	scenario a_cluster_survives_its_leader 2100 5
 done
 
-$MAKE -s --no-print-directory BUILD="$BUILD" "$BUILD/app-latency"
+$MAKE -s --no-print-directory BUILD="$BUILD" "$BUILD/app-latency" "$BUILD/app-member" "$BUILD/dtssd"
+b=$(cd "$BUILD" && pwd)
+scenario calls_give_up_on_an_unreachable_scheduler
 latency=$("$BUILD/app-latency" "$work/latency.db")
 echo "app lost=0 reports=0 $latency"

@@ -276,7 +276,11 @@ static int store_submit(struct dtss_store *base, const struct dtss_store_op *op,
 
 static int store_poll(struct dtss_store *store, struct dtss_store_done *ret_done)
 {
-	return inner_of(store)->ops->poll(inner_of(store), ret_done);
+	const int rc = inner_of(store)->ops->poll(inner_of(store), ret_done);
+
+	if (rc == 1 && ret_done->type == DTSS_STORE_COMMIT && ret_done->result == 0)
+		ret_done->result = ((struct app_store *)store)->error;
+	return rc;
 }
 
 static int store_fd(struct dtss_store *store)

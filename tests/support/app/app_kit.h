@@ -85,6 +85,7 @@ struct app_store {
 	atomic_int commits;         /* that have begun */
 	atomic_int sums;            /* how often the scheduler asked for the size of the history */
 	atomic_int closes;
+	atomic_int error; /* the result of each commit, unless it is 0 */
 };
 
 struct dtss_store *app_store_init(struct app_store *store);

@@ -155,6 +155,25 @@ START_TEST(a_transport_needs_a_scheduler_in_this_process)
 }
 END_TEST
 
+START_TEST(a_failed_disk_acknowledges_nothing_and_the_app_still_closes)
+{
+	struct dtss_app_event event;
+
+	app_reopen(NULL, APP_OPTIONS(.store = app_store_init(&store)));
+	SUCCEEDS(dtss_app_handle(app, "echo", app_echo, NULL));
+	SUCCEEDS(dtss_app_start(app, 1));
+	app_result_is(app_add("echo", "before", NULL), "before");
+	store.error = DTSS_E_IO;
+	RETURNS(dtss_app_submit(app, "echo", NULL, 0, NULL, NULL), DTSS_E_IO, "");
+	SUCCEEDS(dtss_app_submit_async(app, "echo", NULL, 0, NULL, NULL));
+	EVENTUALLY(dtss_app_next_event(app, &event) == 1);
+	ck_assert_int_eq(event.error, DTSS_E_IO);
+	ck_assert_int_ne(dtss_app_close(app, 0), DTSS_E_BUSY);
+	app = NULL;
+	ck_assert_int_eq(store.closes, 1);
+}
+END_TEST
+
 static int submit_one(struct app_call *call)
 {
 	return dtss_app_submit(app, "echo", NULL, 0, NULL, &call->id);
@@ -192,6 +211,7 @@ Suite *suite_unit_app_backends(void)
 	tcase_add_loop_test(tcase, a_worker_behind_a_custom_transport_runs_a_job, 0, 2);
 	tcase_add_loop_test(tcase, a_failed_open_closes_both, 0, 5);
 	tcase_add_test(tcase, a_transport_needs_a_scheduler_in_this_process);
+	tcase_add_test(tcase, a_failed_disk_acknowledges_nothing_and_the_app_still_closes);
 	tcase_add_test(tcase, submissions_wait_for_their_commit_and_share_it);
 	return suite;
 }
