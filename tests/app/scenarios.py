@@ -307,6 +307,9 @@ def only_postgres_needs_its_library():
 
 if __name__ == "__main__":
     os.environ.pop("DTSS_TOKEN", None)
+    # make check-asan preloads the sanitizer and turns off its leak check only for the sake of the interpreter.
+    os.environ.pop("LD_PRELOAD", None)
+    os.environ["ASAN_OPTIONS"] = os.environ.get("ASAN_OPTIONS", "").replace(":detect_leaks=0", "")
     try:
         figures = globals()[sys.argv[1]](*map(int, sys.argv[2:]))
         if sys.argv[2:]:
