@@ -17,6 +17,7 @@
 
 static void host_pause(struct dtss_store *store)
 {
+	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): The analyzer assumes that app_fail() can return 0. */
 	(void)poll(&(struct pollfd){ store->ops->fd(store), POLLIN, 0 }, 1, HOST_POLL_MS);
 }
 
