@@ -81,6 +81,7 @@ struct app_waiter {
 	uint64_t task;
 	uint64_t deadline_ns;
 	struct dtss_job *job; /* whose handler waits, or NULL */
+	int is_checked;       /* 1: the checks that are needed only once have passed */
 	int stuck_checks;     /* consecutive checks that have found a deadlock across processes */
 };
 
@@ -156,7 +157,7 @@ uint64_t app_calls_turn(void *app, struct dtss_time now);
 void app_waiters_wake(struct dtss_app *app); /* with the lock */
 
 /* deadlock.c: both return DTSS_E_STATE if the handler's wait cannot succeed. Call them without the lock. */
-int app_check_cycle(const struct dtss_job *job, uint64_t task); /* before the wait */
+int app_check_cycle(const struct dtss_job *job, uint64_t task);
 int app_check_deadlock(struct dtss_app *app, struct app_waiter *waiter);
 
 /* worker.c */

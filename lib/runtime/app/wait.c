@@ -21,6 +21,38 @@ static const char *wait_hint(const struct dtss_app *app)
 	return app->is_alone && app->thread_count == 0 ? "; no worker runs until you call dtss_app_start()" : "";
 }
 
+/* A handler must not wait for a job that needs a limit which the handler holds. The wait itself reports other errors. */
+static int wait_check_limits(struct dtss_app *app, const struct dtss_job *job, uint64_t task)
+{
+	struct hub_text *text;
+	int rc = app_check_cycle(job, task);
+
+	if (rc < 0)
+		return rc;
+	text = malloc(sizeof *text);
+	if (text == NULL)
+		return app_no_memory();
+	if (hub_wait_check(app->hub, task, job->work->task, job->work->fence, text) == 0 && text->len > 0)
+		rc = app_fail(DTSS_E_STATE, "%.*s", (int)text->len, text->text);
+	free(text);
+	return rc;
+}
+
+/* The checks need the scheduler. Without a connection they are postponed, because they would outlast the timeout. */
+static int wait_check(struct dtss_app *app, struct app_waiter *waiter)
+{
+	int rc;
+
+	pthread_mutex_lock(&app->hub->lock);
+	rc = hub_is_connected(app->hub);
+	pthread_mutex_unlock(&app->hub->lock);
+	if (rc == 0)
+		return 0;
+	rc = waiter->is_checked ? 0 : wait_check_limits(app, waiter->job, waiter->task);
+	waiter->is_checked = 1;
+	return rc < 0 ? rc : app_check_deadlock(app, waiter);
+}
+
 /* With the lock. Returns 0 when the call is done. */
 static int wait_until_done(struct dtss_app *app, struct app_waiter *waiter, struct app_call *call, int timeout_ms)
 {
@@ -36,7 +68,7 @@ static int wait_until_done(struct dtss_app *app, struct app_waiter *waiter, stru
 			return app_fail(DTSS_E_CLOSED, "stopped waiting because the app is closing");
 		if (waiter->job != NULL && timeout_ms != 0 && call->has_read) {
 			pthread_mutex_unlock(&app->lock);
-			rc = app_check_deadlock(app, waiter);
+			rc = wait_check(app, waiter);
 			pthread_mutex_lock(&app->lock);
 			check_ns = app_deadline_ns(app->closing ? 0 : WAIT_DEADLOCK_MS);
 		}
@@ -87,31 +119,12 @@ static int wait_for_call(struct dtss_app *app, struct app_call *call, int timeou
 	return rc;
 }
 
-/* A handler must not wait for a job that needs a limit which the handler holds. The wait itself reports other errors. */
-static int wait_check_limits(struct dtss_app *app, const struct dtss_job *job, uint64_t task)
-{
-	struct hub_text *text;
-	int rc = app_check_cycle(job, task);
-
-	if (rc < 0)
-		return rc;
-	text = malloc(sizeof *text);
-	if (text == NULL)
-		return app_no_memory();
-	if (hub_wait_check(app->hub, task, job->work->task, job->work->fence, text) == 0 && text->len > 0)
-		rc = app_fail(DTSS_E_STATE, "%.*s", (int)text->len, text->text);
-	free(text);
-	return rc;
-}
-
 static int wait_for_job(struct dtss_app *app, dtss_task_id id, int timeout_ms, void **ret_result, size_t *ret_len)
 {
-	const struct dtss_job *job = app_current_job(app);
 	struct app_call *call;
 	int rc;
 
-	if ((rc = app_check_id(id)) < 0 || (rc = app_check_timeout(timeout_ms, "timeout_ms")) < 0 ||
-	    (job != NULL && timeout_ms != 0 && (rc = wait_check_limits(app, job, id.v)) < 0))
+	if ((rc = app_check_id(id)) < 0 || (rc = app_check_timeout(timeout_ms, "timeout_ms")) < 0)
 		return rc;
 	call = app_call_new(app, DTSS_APP_FINISHED, id.v);
 	if (call == NULL)
