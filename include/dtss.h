@@ -29,6 +29,7 @@
 #include <dtss/audit.h>
 #include <dtss/cell.h>
 #include <dtss/cell_map.h>
+#include <dtss/conform.h>
 #include <dtss/forecast.h>
 #include <dtss/link.h>
 #include <dtss/raft.h>
