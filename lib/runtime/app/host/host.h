@@ -68,7 +68,7 @@ struct host {
 
 /* open.c: takes ownership of the store and the transport in options. Closing the wire stops the host. */
 int host_open(struct dtss_wire **ret_wire, const struct dtss_app_options *options);
-void host_close(struct host *host);
+void host_free(struct host *host);
 void host_close_parts(struct dtss_store *store, struct dtss_transport *transport); /* Both may be NULL. */
 
 /* loop.c */

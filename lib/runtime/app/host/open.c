@@ -202,7 +202,7 @@ void host_close_parts(struct dtss_store *store, struct dtss_transport *transport
 		transport->ops->close(transport);
 }
 
-void host_close(struct host *host)
+void host_free(struct host *host)
 {
 	if (host->listener >= 0)
 		(void)close(host->listener);
@@ -230,13 +230,13 @@ int host_open(struct dtss_wire **ret_wire, const struct dtss_app_options *option
 	host->store = options->store;
 	host->transport = options->transport;
 	if ((rc = host_prepare(host, options)) < 0 || (rc = host_wire_open(host, &wire)) < 0) {
-		host_close(host);
+		host_free(host);
 		return rc;
 	}
 	if (hub_thread_start(&host->thread, host_run, host) < 0) {
 		if (host->tcp_close != NULL)
 			host->tcp_close(wire);
-		host_close(host);
+		host_free(host);
 		return app_fail(DTSS_E_NOMEM, "cannot start the scheduler's thread");
 	}
 	*ret_wire = wire;

@@ -95,7 +95,7 @@ static void host_stop(struct host *host)
 	while (write(host->control[1], &stop, sizeof stop) < 0)
 		(void)poll(&(struct pollfd){ host->control[1], POLLOUT, 0 }, 1, -1);
 	(void)pthread_join(host->thread, NULL);
-	host_close(host);
+	host_free(host);
 }
 
 static void pair_close(struct dtss_wire *wire)
