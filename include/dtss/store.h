@@ -52,7 +52,7 @@ struct dtss_batch {
 	uint64_t last_seq;
 	uint64_t prev_hash;                /* of the batch before */
 	uint64_t hash;                     /* of prev_hash, the events and the sums of the records but META */
-	const struct dtss_record *records; /* the newest value of each record that changed, once */
+	const struct dtss_record *records; /* applied in order: a deleted key may be written again */
 	size_t record_count;
 	const struct dtss_event *events;
 	size_t event_count;

@@ -216,6 +216,12 @@ static void case_delete(struct conform *c)
 		conform_commit(c);
 		expect_some(c);
 	}
+	for (uint64_t i = 0; i < 3; i++) { /* Of a batch's records with the same key, the last one counts. */
+		put_named(c, 2 * i + 1, i < 2 ? DTSS_RECORD_DELETE : 0);
+		put_named(c, 2 * i + 2, i < 2 ? 0 : DTSS_RECORD_DELETE);
+		conform_commit(c);
+		conform_expect_live(c);
+	}
 	conform_put_task(c, 2, DTSS_TASK_FAILED, DTSS_RECORD_DELETE);
 	conform_commit(c);
 	conform_expect_task(c, 2);
