@@ -31,6 +31,7 @@
 #define JUDGE_REQUIREMENTS_MAX 64
 #define JUDGE_STANDSTILL_MS 1000 /* who is called so much later stood still */
 #define JUDGE_WORKERS_MAX 24     /* by name: agents, and placement workers */
+#define JUDGE_RETURNS_MAX 256    /* workers that are forgotten and register again in one batch */
 #define JUDGE_TEAMS_MAX 128      /* numbers of jobs */
 #define JUDGE_TAGS_MAX 24
 #define JUDGE_RESOURCES_MAX 4
@@ -292,6 +293,12 @@ struct judge_worker {
 	uint64_t unheard; /* the fence of an assignment that it may never have heard of; 0: none */
 };
 
+/* The record of a worker that registers again in the batch that deletes its previous record. */
+struct judge_return {
+	uint32_t worker; /* Its index in the checker's table. */
+	struct judge_shape shape;
+};
+
 /* A scheduler's wall clock against the true time: a ring of its settings. A write may hang while it is set many times. */
 struct judge_clock {
 	struct {
@@ -367,6 +374,7 @@ struct sim_judge {
 	struct judge_once onces[JUDGE_ONCES_MAX];
 	struct judge_requirement requirements[JUDGE_REQUIREMENTS_MAX];
 	struct judge_worker workers[JUDGE_WORKERS_MAX];
+	struct judge_return returns[JUDGE_RETURNS_MAX]; /* in the order of the batch's records */
 	struct judge_clock clocks[JUDGE_SCHEDULERS_MAX];
 	struct judge_stood stood[JUDGE_SCHEDULERS_MAX][JUDGE_STOOD_MAX]; /* the last one first */
 	struct judge_reign reign;
@@ -392,7 +400,7 @@ struct sim_judge {
 	uint8_t list[JUDGE_TASKS_MAX];   /* which: 0 none, 1 ready, 2 live, 3 waits */
 	uint32_t list_count[4];
 	char tags[JUDGE_TAGS_MAX][24], resources[JUDGE_RESOURCES_MAX][24];
-	uint32_t tag_count, resource_count, requirement_count, key_count, worker_count;
+	uint32_t tag_count, resource_count, requirement_count, key_count, worker_count, return_count;
 	uint8_t epoch_of[JUDGE_EPOCHS_MAX]; /* scheduler + 1 */
 	uint64_t id_base;                   /* the cell bits; the first ID is one more */
 	uint64_t last_id;                   /* the next ID is one more */

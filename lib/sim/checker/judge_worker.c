@@ -26,14 +26,36 @@ struct judge_worker *judge_worker_number(struct sim *s, uint64_t number)
 	for (i = 0; number && i < j->worker_count; i++)
 		if (j->workers[i].now.number == number || j->workers[i].next.number == number)
 			return &j->workers[i];
+	for (i = 0; number && i < j->return_count; i++)
+		if (j->returns[i].shape.number == number)
+			return &j->workers[j->returns[i].worker];
 	return NULL;
+}
+
+/* A batch has one record for each registration of a name. All but the first wait until their predecessor is forgotten. */
+static struct judge_shape *worker_record_slot(struct sim_judge *j, struct judge_worker *w)
+{
+	if (!w->next.number)
+		return &w->next;
+	DTSS_ASSERT(j->return_count < JUDGE_RETURNS_MAX);
+	j->returns[j->return_count].worker = (uint32_t)(w - j->workers);
+	return &j->returns[j->return_count++].shape;
+}
+
+static void worker_record_advance(struct sim_judge *j, struct judge_worker *w)
+{
+	w->next.number = 0;
+	for (uint32_t i = 0; i < j->return_count && !w->next.number; i++)
+		if (&j->workers[j->returns[i].worker] == w) {
+			w->next = j->returns[i].shape;
+			j->returns[i].shape.number = 0;
+		}
 }
 
 void judge_worker_record(struct sim *s, const struct dtss_worker_record *r, uint32_t flags)
 {
 	const struct dtss_worker_view *v = &r->view;
-	struct judge_worker *w = judge_worker_named(s, v->name);
-	struct judge_shape *next = &w->next;
+	struct judge_shape *next = worker_record_slot(&s->judge, judge_worker_named(s, v->name));
 	size_t i;
 
 	memset(next, 0, sizeof *next);
@@ -74,6 +96,7 @@ void judge_worker_settle(struct sim *s)
 		s->judge.workers[i].changes = 0;
 		s->judge.workers[i].next.number = 0;
 	}
+	s->judge.return_count = 0;
 }
 
 /* An offline worker was silent for long enough. */
@@ -90,20 +113,21 @@ static void worker_offline(struct sim *s, const struct judge_worker *w)
 }
 
 /* What the leader had heard from it is gone too: an older heartbeat that comes late is taken for news of a new worker. Only
- * with one that is newer than all before is it known again what the leader takes it for. After an earlier change in the
- * same batch its record is already the last one, which is gone: the event knows better. */
+ * with one that is newer than all before is it known again what the leader takes it for. */
 static void worker_forgotten(struct sim *s, struct judge_worker *w, const struct dtss_event *e)
 {
 	struct judge_heard *h = &w->heard[s->judge.reign.scheduler];
-	uint32_t status = w->changes > 1 ? e->from : w->now.status;
 
+	if (w->next.status)
+		sim_violate(s, "S20", "a worker was forgotten, but its record was not deleted", e->worker, e->seq);
 	if (e->cause == DTSS_CAUSE_LOST)
 		SOMETIMES(s, SIM_PROBE_WORKER_DECLARED_DEAD);
 	if (w->leased ||
 	    (e->cause == DTSS_CAUSE_LOST ? e->incarnation > w->declared :
-					   status != DTSS_WORKER_OFFLINE || w->now.draining || w->now.cordoned))
+					   w->now.status != DTSS_WORKER_OFFLINE || w->now.draining || w->now.cordoned))
 		sim_violate(s, "S23", "a worker was dropped while it was still needed", w->now.number, w->leased);
 	SOMETIMES(s, SIM_PROBE_WORKER_FORGOTTEN);
+	worker_record_advance(&s->judge, w);
 	memset(&w->now, 0, sizeof w->now);
 	w->given = 0; /* when it comes back it is new: nobody there remembers its turns */
 	if (!s->judge.event_true || h->last_true_ns <= s->judge.event_true)
@@ -130,30 +154,13 @@ static void worker_probe(struct sim *s, const struct judge_worker *w)
 		SOMETIMES(s, SIM_PROBE_UNCORDONED);
 }
 
-/* It was forgotten later in the same batch, and the record that bears its name is of who came after it: of itself there is
- * nothing but what the event says. */
-static void worker_succeeded(struct sim *s, struct judge_worker *w, const struct dtss_event *e)
-{
-	if (!e->to) {
-		worker_forgotten(s, w, e);
-		return;
-	}
-	if (e->to == DTSS_WORKER_OFFLINE && e->from != DTSS_WORKER_OFFLINE)
-		worker_offline(s, w);
-	w->now.status = e->to;
-}
-
 void judge_worker_event(struct sim *s, const struct dtss_event *e)
 {
 	struct judge_worker *w = judge_worker_number(s, e->worker);
 	int fresh;
 
-	if (!w || !w->next.number) {
+	if (!w || w->next.number != e->worker) {
 		sim_violate(s, "S20", "a worker changed, but its record was not written", e->worker, e->seq);
-		return;
-	}
-	if (w->next.number != e->worker) {
-		worker_succeeded(s, w, e);
 		return;
 	}
 	fresh = w->now.number != e->worker;
@@ -182,6 +189,8 @@ void judge_worker_event(struct sim *s, const struct dtss_event *e)
 	if (w->next.incarnation != w->now.incarnation || w->next.max_tasks > w->most_tasks)
 		w->most_tasks = w->next.max_tasks;
 	w->now = w->next;
+	if (!w->next.status && w->changes > 1)
+		w->now.status = e->to; /* A later event of this batch deletes the record. */
 	if (w->changes == 1 && (w->now.status == DTSS_WORKER_OFFLINE) != (e->to == DTSS_WORKER_OFFLINE))
 		sim_violate(s, "S20", "a worker's record does not match its event", e->worker, e->to);
 }

@@ -77,22 +77,30 @@ static void granted(void)
 	judge_grant(s, 1, &e);
 }
 
-/* In one batch: the worker goes offline, or is only said to change, is forgotten, and comes back as another. */
-static void replaced(uint32_t from)
+static void written(uint64_t number, uint32_t flags)
 {
-	struct dtss_worker_view v = { .number = 2, .name = "a", .kind = DTSS_WORKER_AGENT, .incarnation = 5 };
-	struct dtss_event e[3] = { { .worker = 1, .from = from, .to = DTSS_WORKER_OFFLINE },
-				   { .worker = 1, .from = DTSS_WORKER_OFFLINE },
-				   { .worker = 2, .to = DTSS_WORKER_ONLINE } };
-	struct dtss_batch b = { .events = e, .event_count = 3 };
+	struct dtss_worker_view v = { .number = number, .name = "a", .kind = DTSS_WORKER_AGENT, .max_tasks = 4 };
 
+	v.incarnation = number == 1 ? 7 : 5;
 	v.status = DTSS_WORKER_ONLINE;
-	v.max_tasks = 4;
-	judge_worker_record(s, &(struct dtss_worker_record){ v }, 0);
-	for (int i = 0; i < 3; i++)
+	judge_worker_record(s, &(struct dtss_worker_record){ v }, flags);
+}
+
+/* In one batch, the worker goes offline, is forgotten and registers again, until it has that number. */
+static void returns_as(uint64_t last, uint32_t from)
+{
+	struct dtss_event e[6];
+	struct dtss_batch b = { .events = e };
+
+	for (uint64_t n = 1; n < last; n++) {
+		e[b.event_count++] = (struct dtss_event){ .worker = n, .from = from, .to = DTSS_WORKER_OFFLINE };
+		e[b.event_count++] = (struct dtss_event){ .worker = n, .from = DTSS_WORKER_OFFLINE };
+		e[b.event_count++] = (struct dtss_event){ .worker = n + 1, .to = DTSS_WORKER_ONLINE };
+	}
+	for (size_t i = 0; i < b.event_count; i++)
 		e[i].type = DTSS_EVENT_WORKER;
 	judge_worker_prepare(s, &b);
-	for (int i = 0; i < 3; i++)
+	for (size_t i = 0; i < b.event_count && !s->violation.id; i++)
 		judge_worker_event(s, &e[i]);
 	judge_worker_settle(s);
 }
@@ -181,16 +189,41 @@ START_TEST(who_was_forgotten_is_open_when_it_is_heard_anew)
 }
 END_TEST
 
-/* The record that bears its name is the next one's; an older incarnation is no fault of one that is new. */
-START_TEST(who_is_forgotten_and_comes_back_in_one_batch_is_judged_by_its_events)
+/* Each registration has its own record, and may have an older incarnation than the one before it. */
+START_TEST(a_name_can_register_several_times_in_one_batch)
 {
+	const uint64_t last = (uint64_t)_i;
+
 	j->cfg.offline_ms = 1000;
 	at(FORGOTTEN_NS);
-	replaced(DTSS_WORKER_ONLINE);
+	for (uint64_t n = 1; n <= last; n++)
+		written(n, n < last ? DTSS_RECORD_DELETE : 0);
+	returns_as(last, DTSS_WORKER_ONLINE);
 	judged("");
-	ck_assert_uint_eq(w->now.number, 2);
+	ck_assert_uint_eq(w->now.number, last);
 	ck_assert_uint_eq(w->now.incarnation, 5);
-	ck_assert_uint_eq(j->last_number, 2);
+	ck_assert_uint_eq(j->last_number, last);
+}
+END_TEST
+
+START_TEST(a_missing_or_misplaced_worker_record_is_a_violation)
+{
+	static const struct {
+		uint64_t number;
+		uint32_t flags;
+	} records[][2] = {
+		{ { 2, 0 } },
+		{ { 1, DTSS_RECORD_DELETE } },
+		{ { 2, 0 }, { 1, DTSS_RECORD_DELETE } },
+		{ { 1, 0 }, { 2, 0 } },
+	};
+
+	j->cfg.offline_ms = 1000;
+	at(FORGOTTEN_NS);
+	for (int i = 0; i < 2 && records[_i][i].number; i++)
+		written(records[_i][i].number, records[_i][i].flags);
+	returns_as(2, DTSS_WORKER_ONLINE);
+	judged("S20");
 }
 END_TEST
 
@@ -198,7 +231,9 @@ START_TEST(who_is_forgotten_in_one_batch_with_work_is_missed)
 {
 	at(FORGOTTEN_NS);
 	w->leased = 1;
-	replaced(DTSS_WORKER_OFFLINE);
+	written(1, DTSS_RECORD_DELETE);
+	written(2, 0);
+	returns_as(2, DTSS_WORKER_OFFLINE);
 	judged("S23");
 }
 END_TEST
@@ -213,7 +248,8 @@ Suite *suite_unit_sim_judge_forgotten(void)
 	tcase_add_loop_test(c, who_shuts_down_after_it_was_forgotten_is_known_to, 0, 2);
 	tcase_add_loop_test(c, what_is_heard_before_a_forgetting_is_stored_is_known, 0, 2);
 	tcase_add_test(c, who_was_forgotten_is_open_when_it_is_heard_anew);
-	tcase_add_test(c, who_is_forgotten_and_comes_back_in_one_batch_is_judged_by_its_events);
+	tcase_add_loop_test(c, a_name_can_register_several_times_in_one_batch, 2, 4);
+	tcase_add_loop_test(c, a_missing_or_misplaced_worker_record_is_a_violation, 0, 4);
 	tcase_add_test(c, who_is_forgotten_in_one_batch_with_work_is_missed);
 	suite_add_tcase(suite, c);
 	return suite;
