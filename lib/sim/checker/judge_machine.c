@@ -139,6 +139,7 @@ void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m
 	h->ring[h->ring_count++ % JUDGE_HEARD_MAX] = h->any_ns;
 	if (hb->epoch > h->epoch) {
 		h->epoch = hb->epoch;
+		h->epoch_ns = 0;
 		h->epoch_number = hb->number;
 		h->epoch_incarnation = hb->incarnation;
 	}
