@@ -172,7 +172,7 @@ static void app_run_job(struct dtss_app *app, struct hub_work *work)
 static void *app_work(void *arg)
 {
 	struct dtss_app *app = arg;
-	struct hub_work *work;
+	struct hub_work *work = NULL;
 
 	while (!app->closing) {
 		const int rc = hub_take(app->hub, INT32_MAX, &work);
