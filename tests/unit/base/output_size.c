@@ -25,6 +25,7 @@ static const struct {
 	FIXED(dtss_agent_action, 56),
 	FIXED(dtss_agent_stats, 56),
 	FIXED(dtss_answer, 80),
+	FIXED(dtss_app_event, 1064),
 	FIXED(dtss_cluster, 88),
 	FIXED(dtss_cron, 64),
 	FIXED(dtss_cron_problem, 16),
