@@ -115,6 +115,14 @@ int ha_stop(struct ha *h, size_t i, int signal_number)
 	return dtssd_stop(&h->members[i], signal_number);
 }
 
+void ha_freeze(struct ha *h, size_t i)
+{
+	siginfo_t info;
+
+	ck_assert_int_eq(kill(h->members[i].pid, SIGSTOP), 0);
+	ck_assert_int_eq(waitid(P_PID, (id_t)h->members[i].pid, &info, WSTOPPED | WNOWAIT), 0);
+}
+
 static int is_running(const struct dtssd_run *run)
 {
 	siginfo_t info = { 0 };

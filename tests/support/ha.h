@@ -57,7 +57,9 @@ void ha_configure(struct ha *h, size_t i, const char *config);
 void ha_start(struct ha *h, size_t i);
 /* Sends the signal and waits for the exit. Returns the exit status, or 128 + the signal. */
 int ha_stop(struct ha *h, size_t i, int signal_number);
-/* Waits until a member is ready, and returns its index. Members that are stopped by SIGSTOP are skipped. */
+/* Sends SIGSTOP and waits until it has taken effect. Before that, ha_leader() would send the member a request and hang. */
+void ha_freeze(struct ha *h, size_t i);
+/* Waits until a member is ready, and returns its index. Frozen members are skipped. */
 size_t ha_leader(struct ha *h);
 /* Also waits until the leader lists every other running member as a current standby, and each of them knows the leader. */
 size_t ha_settled(struct ha *h);

@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <dtss.h>
 #include "support/cli.h"
 #include "support/ha.h"
@@ -47,15 +46,6 @@ static void ends_in_its_first_attempt(void)
 	ck_assert_str_eq(run.out, "1\n");
 }
 
-/* The signal takes effect later, and a request that reached the member before that would hang. */
-static void freeze(size_t member)
-{
-	siginfo_t info;
-
-	ck_assert_int_eq(kill(h.members[member].pid, SIGSTOP), 0);
-	ck_assert_int_eq(waitid(P_PID, (id_t)h.members[member].pid, &info, WSTOPPED | WNOWAIT), 0);
-}
-
 static void close_all(void)
 {
 	cli_free(&run);
@@ -71,7 +61,7 @@ START_TEST(an_agent_leaves_a_frozen_leader_with_its_output)
 	ha_open(&h, NULL, 3, "heartbeat_ms = 300\n");
 	old = ha_leader(&h);
 	begin((old + 1) % 3, _i ? "--poll" : NULL);
-	freeze(old);
+	ha_freeze(&h, old);
 	frozen_ns = dtss_now().mono_ns;
 	snprintf(name, sizeof name, "member%zu", ha_leader(&h));
 	snprintf(h.c.servers, sizeof h.c.servers, "%s", h.c.url);
@@ -104,7 +94,7 @@ START_TEST(tasks_outlast_a_database_outage_until_a_member_is_silent)
 
 	shell("dtss submit -- sh -c \"cd $PWD; trap 'touch stopped; exit 1' TERM; touch began; sleep 100 & wait\"");
 	cluster_file_appears(&h.c, "began");
-	freeze((leader + 2) % 3);
+	ha_freeze(&h, (leader + 2) % 3);
 	ha_kill_server(&h);
 	cluster_file_appears(&h.c, "stopped");
 	cluster_log_has(&h.c, "one", "stopping 1 task, because the scheduler at ");

@@ -41,8 +41,13 @@ static void touch(const char *name)
 
 static void expect(const char *out)
 {
+	size_t len;
+
 	cli_end(&h.c, &run);
-	ck_assert_msg(run.status == 0, "status %d: %.1000s%.2000s", run.status, run.out, run.err);
+	len = strlen(run.err);
+	/* The error that ended the script comes last, after the clients' notices that they are retrying. */
+	ck_assert_msg(run.status == 0, "status %d: %.300s\nend of stderr: %s", run.status, run.out,
+		      run.err + (len > 1000 ? len - 1000 : 0));
 	ck_assert_str_eq(run.out, out);
 	cli_free(&run);
 }
@@ -77,12 +82,11 @@ START_TEST(every_client_continues_after_a_failover)
 				"seq 100000 | cmp - run.out; cmp run.out logs.out; dtss wait $held >/dev/null; "
 				"dtss ls --name during | wc -l; exec 4>&-; wait");
 	cluster_file_appears(&h.c, "ready");
-	ck_assert_int_eq(kill(h.members[leader].pid, failures[_i].signal), 0);
 	if (failures[_i].signal == SIGKILL)
 		(void)ha_stop(&h, leader, SIGKILL);
+	else
+		ha_freeze(&h, leader);
 	touch("failed");
-	while (h.members[leader].pid != 0 && ha_leader(&h) == leader)
-		poll(NULL, 0, 1); /* SIGSTOP has not taken effect yet. */
 	proxy_point(&balancer, h.members[ha_leader(&h)].url);
 	expect("1\n");
 	proxy_close(&balancer);
@@ -105,9 +109,8 @@ START_TEST(a_first_request_to_a_frozen_leader_is_repeated)
 	cluster_agent_online(&h.c, "one");
 	proxy_open(&balancer, h.members[leader].url);
 	ck_assert_int_eq(setenv("DTSS_URL", balancer.url, 1), 0);
-	ck_assert_int_eq(kill(h.members[leader].pid, SIGSTOP), 0);
-	while (ha_leader(&h) == leader)
-		poll(NULL, 0, 1); /* SIGSTOP has not taken effect yet. */
+	ha_freeze(&h, leader);
+	ck_assert_uint_ne(ha_leader(&h), leader);
 	(void)snprintf(script, sizeof script,
 		       "%s 2>err && ! grep 'timed out' err && dtss wait 1 >/dev/null && dtss ls | wc -l",
 		       first_commands[_i]);

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include <dtss.h>
 #include "support/cli.h"
@@ -170,8 +169,7 @@ START_TEST(a_deposed_leader_disconnects_its_clients)
 	ck_assert(http_raw_until(link, buf, sizeof buf, "Dtss-Epoch: "));
 	stream = request(&h.members[old], "/api/v2/tasks/1/log?follow=1", "");
 	ck_assert(http_raw_until(stream, buf, sizeof buf, "hello"));
-	ck_assert_int_eq(kill(h.members[old].pid, SIGSTOP), 0);
-	ck_assert_int_eq(waitid(P_PID, (id_t)h.members[old].pid, &(siginfo_t){ 0 }, WSTOPPED | WNOWAIT), 0);
+	ha_freeze(&h, old);
 	leader = ha_leader(&h);
 	ck_assert_int_eq(kill(h.members[old].pid, SIGCONT), 0);
 

@@ -194,7 +194,7 @@ START_TEST(a_member_that_was_stalled_keeps_its_url)
 	pid_t later;
 
 	ha_open(&h, NULL, 1, LONG_LEAD);
-	ck_assert_int_eq(kill(h.members[0].pid, SIGSTOP), 0);
+	ha_freeze(&h, 0);
 	conn = postgres_connect(&h.pg);
 	postgres_until(conn, "SELECT max(seen) < clock_timestamp() - interval '5.5 s' FROM %s.member", h.schema);
 	snprintf(config, sizeof config, "advertise = %s\n", h.c.url);

@@ -163,7 +163,7 @@ START_TEST(a_leader_fails_during_the_commit)
 	postgres_until(db, "SELECT EXISTS (SELECT FROM pg_locks WHERE relation = 'gate'::regclass AND NOT granted)");
 	await_tasks();
 	assert_sql("SELECT count(*) FROM tasks", "0");
-	ck_assert_int_eq(kill(h.members[leader].pid, SIGSTOP), 0);
+	ha_freeze(&h, leader);
 	if (_i == 0)
 		(void)ha_stop(&h, leader, SIGKILL);
 	postgres_sql(blocker, "COMMIT");
