@@ -11,7 +11,7 @@
  * conform_alloc(), and the runner closes the store or transport. No jump crosses a function of the program.
  */
 #define CONFORM_ARENA_BYTES ((size_t)2 * DTSS_LOG_CHUNK_MAX)
-#define CONFORM_RECORDS_MAX 512                      /* written by one case */
+#define CONFORM_RECORDS_MAX 2560                     /* written by one case */
 #define CONFORM_MESSAGES_MAX 64                      /* sent by one case */
 #define CONFORM_TIME_NS INT64_C(1700000000000000000) /* Task N finishes N nanoseconds before this time. */
 #define CONFORM_WORKER "worker-1"

@@ -125,7 +125,10 @@ int conform_run(const struct dtss_conform_config *from, const struct conform_cas
 		for (const struct conform_case *test = *tables; test->name != NULL; test++) {
 			if (strncmp(test->name, cfg.only, strlen(cfg.only)) != 0)
 				continue;
-			*c = (struct conform){ .cfg = &cfg, .query = "", .arena = (uint64_t *)(c + 1) };
+			memset(c, 0, sizeof *c); /* A compound literal might not fit on the stack. */
+			c->cfg = &cfg;
+			c->query = "";
+			c->arena = (uint64_t *)(c + 1);
 			conform_run_case(c, test, begin);
 			ran++;
 			failed += c->outcome == DTSS_CONFORM_FAILED;

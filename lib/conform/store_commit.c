@@ -243,6 +243,41 @@ static void case_reopen(struct conform *c)
 	conform_commit(c);
 }
 
+static void expect_live_after_reopening(struct conform *c)
+{
+	conform_expect_live(c);
+	if (c->info.durability != DTSS_DURABILITY_D0) {
+		conform_reopen(c);
+		conform_expect_live(c);
+	}
+}
+
+/* Both the tasks and the records outnumber the usual size of a page or of a statement's parameters. */
+static void case_large(struct conform *c)
+{
+	for (uint64_t id = 1; id <= 1100; id++) {
+		conform_put_spec(c, id,
+				 &(struct dtss_task_spec){ .size = sizeof(struct dtss_task_spec), .name = "job" });
+		conform_put_task(c, id, DTSS_TASK_READY, 0);
+	}
+	conform_commit(c);
+	expect_live_after_reopening(c);
+}
+
+/* The IDs of the tasks, and so the fencing tokens of their attempts, differ only above bit 31. */
+static void case_wide(struct conform *c)
+{
+	static const uint64_t ids[] = { 1, (UINT64_C(1) << 32) + 1, (UINT64_C(1) << 39) + 1 };
+
+	c->token = UINT64_C(1) << 63;
+	for (size_t i = 0; i < CONFORM_COUNT(ids); i++)
+		conform_put_whole(c, ids[i], i < 2 ? DTSS_TASK_RUNNING : DTSS_TASK_FAILED);
+	conform_commit(c);
+	expect_live_after_reopening(c);
+	for (size_t i = 0; i < CONFORM_COUNT(ids); i++)
+		conform_expect_task(c, ids[i]);
+}
+
 const struct conform_case conform_commit_cases[] = {
 	{ "basic/identity", case_identity, "Each store has its own ID, which does not change." },
 	{ "basic/order", case_order, "Operations complete once and in order, and a read sees the writes before it." },
@@ -257,6 +292,8 @@ const struct conform_case conform_commit_cases[] = {
 	{ "commit/newest", case_newest,
 	  "The store keeps the newest record of each key, and does not load finished tasks." },
 	{ "commit/delete", case_delete, "DTSS_RECORD_DELETE deletes a record, and succeeds if there is none." },
+	{ "commit/large", case_large, "A batch with thousands of records is stored and loaded whole." },
+	{ "commit/wide", case_wide, "Task IDs and the tokens of operations keep all their bits." },
 	{ "commit/reopen", case_reopen, "A durable store keeps its ID, epoch, head and records when it is reopened." },
 	{ NULL, NULL, NULL }
 };

@@ -74,6 +74,20 @@ static void case_reopen(struct conform *c)
 	expect_streams(c, DTSS_LOG_STDOUT, DTSS_LOG_STEPS);
 }
 
+/* The last one names a task's input. */
+static void case_wide(struct conform *c)
+{
+	static const uint64_t fences[] = { 11, (UINT64_C(1) << 32) + 11, DTSS_INPUT_FENCE(1) };
+	struct dtss_log_chunk chunks[CONFORM_COUNT(fences)];
+
+	for (size_t i = 0; i < CONFORM_COUNT(fences); i++) {
+		chunks[i] = (struct dtss_log_chunk){ fences[i], DTSS_LOG_STDOUT, 0, 0, pattern(c, 10, i), 10 };
+		conform_append(c, chunks[i], DTSS_OK, chunks[i].len);
+	}
+	for (size_t i = 0; i < CONFORM_COUNT(fences); i++)
+		conform_expect_bytes(c, chunks[i]);
+}
+
 static void case_offsets(struct conform *c)
 {
 	conform_append(c, output(1, "x", 1), DTSS_E_OFFSET, 0);
@@ -167,6 +181,7 @@ const struct conform_case conform_log_cases[] = {
 	{ "log/results", case_results, "An acknowledged result or step is kept as long as its task." },
 	{ "log/reopen", case_reopen,
 	  "A durable store keeps acknowledged output, results and steps when it is reopened." },
+	{ "log/wide", case_wide, "All 64 bits of a fencing token identify a stream." },
 	{ "log/offsets", case_offsets, "An append skips the bytes that are stored already, and may not leave a gap." },
 	{ "log/ranges", case_ranges, "Appends are copied by submit and applied in order, and any range can be read." },
 	{ "log/fenced", case_fenced, "An append whose epoch is neither 0 nor the current one writes nothing." },

@@ -24,6 +24,11 @@ enum bug {
 	LOSES_CURSORS,
 	LOSES_TOKENS,
 	FORGETS_ON_CLOSE,
+	TRUNCATES_COMMITS,
+	TRUNCATES_LOADS,
+	NARROW_IDS,
+	NARROW_FENCES,
+	NARROW_TOKENS,
 	NEVER_SIGNALS,
 	NO_FIND,
 	NO_CLOSE,
@@ -48,6 +53,11 @@ static const struct {
 	{ LOSES_CURSORS, "history/list", "LIST { .limit = 1 }: a task that matches the query is missing" },
 	{ LOSES_TOKENS, "basic/order", "LEAD: the token of the next completion is 0, expected 1" },
 	{ FORGETS_ON_CLOSE, "commit/reopen", "LEAD: the epoch is not greater than all earlier ones" },
+	{ TRUNCATES_COMMITS, "commit/large", "load: a committed record is missing" },
+	{ TRUNCATES_LOADS, "commit/large", "load: a committed record is missing" },
+	{ NARROW_IDS, "commit/wide", "GET: the task was not returned" },
+	{ NARROW_FENCES, "log/wide", "LOG_READ: the completion does not repeat the fencing token, stream and offset" },
+	{ NARROW_TOKENS, "commit/wide", "COMMIT: the token of the next completion is 1, expected 9223372036854775809" },
 	{ NEVER_SIGNALS, "basic/order", "LEAD: the descriptor did not signal a completion before the timeout" },
 	{ NO_CLOSE, "basic/order", "store_open: the function table lacks its size, its name or a function" },
 	{ CANNOT_OPEN, "basic/order", "store_open: the result is DTSS_E_IO (-15), expected DTSS_OK" },
@@ -72,14 +82,18 @@ static int faulty_info(struct dtss_store *store, struct dtss_store_info *ret_inf
 
 static int faulty_load(struct dtss_store *store, const void **ret_data, size_t *ret_len)
 {
+	static int loaded;
+
 	(void)store;
+	if (bug == TRUNCATES_LOADS && loaded++ == 1000)
+		return 0;
 	return inner->ops->load(inner, ret_data, ret_len);
 }
 
 static int faulty_commit(struct dtss_store_op op, uint64_t token)
 {
+	static struct dtss_record kept[4096];
 	struct dtss_batch batch = *op.u.commit;
-	struct dtss_record kept[100];
 
 	batch.records = kept;
 	batch.record_count = 0;
@@ -91,6 +105,8 @@ static int faulty_commit(struct dtss_store_op op, uint64_t token)
 		    !(bug == IGNORES_DELETES && r->flags == DTSS_RECORD_DELETE))
 			kept[batch.record_count++] = *r;
 	}
+	if (bug == TRUNCATES_COMMITS && batch.record_count > 999)
+		batch.record_count = 999;
 	if (bug == IGNORES_EPOCHS)
 		batch.epoch = epoch;
 	op.u.commit = &batch;
@@ -103,6 +119,8 @@ static void spoil_log(struct dtss_store_op *op)
 
 	if (op->type == DTSS_STORE_LOG_READ && bug == CACHES_RESULTS && is_reopened && stream == DTSS_LOG_RESULT)
 		op->u.log.len = 0;
+	if (bug == NARROW_FENCES && (op->type == DTSS_STORE_LOG_READ || op->type == DTSS_STORE_LOG_APPEND))
+		op->u.log.fence &= UINT32_MAX;
 	if (op->type != DTSS_STORE_LOG_APPEND)
 		return;
 	if ((bug == DROPS_RESULTS && stream == DTSS_LOG_RESULT) || (bug == DROPS_STEPS && stream == DTSS_LOG_STEPS)) {
@@ -120,6 +138,10 @@ static int faulty_submit(struct dtss_store *store, const struct dtss_store_op *f
 	struct dtss_store_op op = *from;
 
 	(void)store;
+	if (bug == NARROW_TOKENS)
+		token &= UINT32_MAX;
+	if (bug == NARROW_IDS && op.type == DTSS_STORE_GET)
+		op.u.get.id &= UINT32_MAX;
 	if (op.type == DTSS_STORE_COMMIT)
 		return faulty_commit(op, token);
 	if (bug == NO_FIND && op.type >= DTSS_STORE_FIND)
@@ -229,7 +251,7 @@ START_TEST(the_run_continues_after_a_failure)
 
 	ck_assert_int_eq(dtss_store_conform(&cfg), 3); /* log/results, log/reopen and log/remove */
 	ck_assert_int_eq(counts[DTSS_CONFORM_FAILED], 3);
-	ck_assert_int_eq(counts[DTSS_CONFORM_PASSED], 24);
+	ck_assert_int_eq(counts[DTSS_CONFORM_PASSED], 27);
 	ck_assert_int_eq(cleaned, opened);
 }
 END_TEST
