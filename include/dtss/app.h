@@ -20,7 +20,8 @@
  * Memory    Arguments are copied. Data returned through a ret_ parameter belongs to the caller.
  * Options   Pass NULL for the defaults. Otherwise set the size field to the size of the struct; a zero field selects its
  *           default.
- * Waiting   A timeout of -1 means no limit. If the scheduler is unreachable, a call without a timeout fails after 60 seconds.
+ * Timeouts  For timeout_ms and grace_ms, -1 means no limit. Functions that have no such parameter wait up to 60 seconds for an
+ *           unreachable scheduler, and then fail.
  *
  * See dtss_embedding(7) for a guide, and dtss_app_open(3) for the reference.
  */
@@ -131,7 +132,7 @@ struct dtss_job_info {
 	struct dtss_job_info *next; /* The next job of a list, or NULL. */
 	dtss_task_id id;
 	uint32_t state;    /* An enum dtss_task_state; dtss_task_state_name() gives its name. */
-	uint32_t attempts; /* The number of attempts so far. */
+	uint32_t attempts; /* The number of attempts so far, counted as by dtss_job_attempt(). */
 	const char *name;
 	const char *queue;
 	const void *payload; /* A NUL byte follows the payload. */
@@ -165,7 +166,7 @@ struct dtss_app_event {
 enum dtss_job_stop {
 	DTSS_JOB_CANCELLED = 1, /* The job was cancelled, or the attempt has lost its lease. */
 	DTSS_JOB_TIMED_OUT = 2, /* The attempt has exceeded timeout_ms. */
-	DTSS_JOB_CLOSING = 3    /* The app is closing. If the handler returns nonzero, the attempt does not count. */
+	DTSS_JOB_CLOSING = 3    /* The app is closing. If the handler returns 1, the job goes back to the queue. */
 };
 
 #ifdef __cplusplus
@@ -224,6 +225,8 @@ DTSS_API int dtss_app_unschedule(struct dtss_app *app, const char *name);
 
 /* ---- Inspecting and controlling jobs ---- */
 
+/* After dtss_app_retry(), a job's ID stands for its newest retry in every function except dtss_app_get(). */
+
 /*
  * Waits for a job to finish. Returns 0 if it succeeded, DTSS_E_FAILED if it finished in another state, and DTSS_E_AGAIN
  * after the timeout. In a handler, it returns DTSS_E_STATE if the wait would deadlock.
@@ -280,7 +283,7 @@ DTSS_API dtss_task_id dtss_job_id(const struct dtss_job *job);
 /* Returns the name under which the job was submitted. */
 DTSS_API const char *dtss_job_name(const struct dtss_job *job);
 
-/* Returns the number of this attempt, starting at 1. */
+/* Returns 1 plus the number of earlier attempts that failed or were lost. Snoozes and clean stops do not count. */
 DTSS_API uint32_t dtss_job_attempt(const struct dtss_job *job);
 
 /* Returns the attempt's fencing token, which is greater than that of any earlier attempt. */

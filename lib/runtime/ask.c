@@ -170,7 +170,7 @@ int hub_submit(struct hub *h, const struct dtss_task_spec *specs, size_t count, 
 	ask.request.u.submit.count = count;
 	rc = hub_ask(h, &ask, DTSS_REQUEST_SUBMIT);
 	if (rc == DTSS_E_CONFLICT && count == 1 && ret_ids[0] != 0 && message != NULL)
-		hub_explain_conflict(h, specs, ret_ids[0], message);
+		hub_explain_conflict(h, specs, ret_ids[0], HUB_TERMS_PYTHON, message);
 	return rc;
 }
 

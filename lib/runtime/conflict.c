@@ -3,28 +3,35 @@
 #include <string.h>
 #include "runtime/impl.h"
 
-/* Names the cause of an idempotency key conflict, in the terms of the Python package. */
+/* Names the cause of an idempotency key conflict, in the terms of the Python package or of <dtss/app.h>. */
 
 struct conflict {
 	const struct dtss_task_spec *given;
 	char *message;
+	enum hub_terms terms;
 };
 
 /* Returns the name of the option that sets a field. */
-static const char *conflict_option(const struct dtss_task_spec *given, const struct dtss_difference *difference)
+static const char *conflict_option(const struct conflict *conflict, const struct dtss_difference *difference)
 {
-	static const char *const options[][2] = {
-		{ "image", "the image" },        { "payload", "the arguments" },        { "attempts_max", "retries" },
-		{ "backoff_ms_min", "backoff" }, { "timeout_ms", "timeout" },           { "not_before", "delay" },
-		{ "debounce_ms", "debounce" },   { "debounce_max_ms", "debounce_max" },
+	static const char *const options[][3] = {
+		/* the field, then one column for each enum hub_terms */
+		{ "name", "the function", "the name" },
+		{ "image", "the image", "the image" },
+		{ "payload", "the arguments", "the payload" },
+		{ "attempts_max", "retries", "options.retries" },
+		{ "backoff_ms_min", "backoff", "options.backoff_ms" },
+		{ "timeout_ms", "timeout", "options.timeout_ms" },
+		{ "not_before", "delay", "options.delay_ms" },
+		{ "debounce_ms", "debounce", "debounce_ms" },
+		{ "debounce_max_ms", "debounce_max", "debounce_max_ms" },
 	};
 	const char *field = strcmp(difference->field, "retry") == 0 ? difference->member : difference->field;
 
-	if (strcmp(field, "name") == 0 && given->image == NULL)
-		return "the function";
-	for (size_t i = 0; i < sizeof options / sizeof options[0]; i++)
+	/* The name of a container job is not that of a function. */
+	for (size_t i = conflict->given->image != NULL; i < sizeof options / sizeof options[0]; i++)
 		if (strcmp(field, options[i][0]) == 0)
-			return options[i][1];
+			return options[i][conflict->terms];
 	return field;
 }
 
@@ -47,12 +54,14 @@ static void conflict_compare(struct hub_ask *ask, const struct dtss_answer *answ
 	}
 	if (dtss_spec_diff(&given, &stored, DTSS_DIFF_KEY, &first, 1) > 0)
 		(void)snprintf(conflict->message + len, HUB_MESSAGE_MAX - len, " (%s differ%s)",
-			       conflict_option(&given, &first), strcmp(first.field, "payload") == 0 ? "" : "s");
+			       conflict_option(conflict, &first),
+			       conflict->terms == HUB_TERMS_PYTHON && strcmp(first.field, "payload") == 0 ? "" : "s");
 }
 
-void hub_explain_conflict(struct hub *h, const struct dtss_task_spec *spec, uint64_t task, char *message)
+void hub_explain_conflict(struct hub *h, const struct dtss_task_spec *spec, uint64_t task, enum hub_terms terms,
+			  char *message)
 {
-	struct conflict conflict = { spec, NULL };
+	struct conflict conflict = { spec, NULL, terms };
 	struct hub_ask ask = { .keep = conflict_compare, .out = &conflict };
 
 	conflict.message = message;

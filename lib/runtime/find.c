@@ -37,6 +37,9 @@ static void entries_add(struct entries *entries, const struct dtss_task_view *vi
 		return;
 	}
 	hub_task_of(entries->hub, view, index, &entry->task);
+	for (size_t i = 0; i < view->attempt_count; i++)
+		entry->runs += view->attempts[i].outcome.cause != DTSS_CAUSE_RELEASED &&
+			       view->attempts[i].outcome.cause != DTSS_CAUSE_REJECTED;
 	*(entries->first != NULL ? entries->last : &entries->first) = entry;
 	entries->last = &entry->next;
 }

@@ -76,6 +76,7 @@ struct hub_entry {
 	struct hub_task task;
 	struct dtss_task_spec *spec;
 	struct hub_entry *next;
+	uint32_t runs; /* its attempts, without those that were declined, released or snoozed */
 };
 
 /* A queue or a key. Free a list of these with hub_shares_free(). */

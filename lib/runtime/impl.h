@@ -85,6 +85,7 @@ struct hub {
 	int closing;
 	int works; /* It has had slots, so it is a worker. */
 	uint32_t slots;
+	uint32_t abandoned;      /* slots that are withheld: see hub_abandon() */
 	uint32_t retiring;       /* extra slots: see hub_slots() */
 	uint64_t retiring_fence; /* the attempt that was given one last */
 	int prefetch;
@@ -123,6 +124,8 @@ uint64_t hub_turn_ends(struct hub *hub, struct dtss_time now);   /* end.c: when 
 int hub_end_as(struct hub *hub, uint64_t fence, uint32_t cause); /* end.c: with the lock */
 int hub_resize(struct hub *hub, struct dtss_time now);           /* work.c: passes the slot count to the node */
 void hub_turn_takes(struct hub *hub, struct dtss_time now);      /* work.c */
+/* work.c, in a turn: frees the tasks of hung attempts for their retries, and withholds their slots until they return. */
+void hub_abandon(struct hub *hub, struct dtss_time now);
 void hub_turn_events(struct hub *hub); /* wait.c: after each call on the node, since the next one drops them */
 void hub_waiter_add(struct hub *hub, struct hub_waiter *waiter);    /* with the lock */
 void hub_waiter_remove(struct hub *hub, struct hub_waiter *waiter); /* with the lock */
@@ -153,7 +156,10 @@ struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *tok
 int hub_zone(void *ctx, const char *name, const void **ret_bytes, size_t *ret_len);
 void hub_asks_drop(struct hub *hub); /* ask.c */
 
+enum hub_terms { HUB_TERMS_PYTHON = 1, HUB_TERMS_C };
+
 /* Appends to message the option in which spec differs from the task that has its key, if that can be determined. */
-void hub_explain_conflict(struct hub *h, const struct dtss_task_spec *spec, uint64_t task, char *message);
+void hub_explain_conflict(struct hub *h, const struct dtss_task_spec *spec, uint64_t task, enum hub_terms terms,
+			  char *message);
 
 #endif

@@ -245,7 +245,18 @@ static int work_retag(struct hub *h, const char *const *tags, size_t own_count)
 
 int hub_resize(struct hub *h, struct dtss_time now)
 {
-	return dtss_node_slots(h->node, now, h->slots > 0 ? h->slots + h->retiring + (uint32_t)h->prefetch : 0);
+	const uint32_t usable = h->slots > h->abandoned ? h->slots - h->abandoned : 0;
+
+	return dtss_node_slots(h->node, now, usable > 0 ? usable + h->retiring + (uint32_t)h->prefetch : 0);
+}
+
+void hub_abandon(struct hub *h, struct dtss_time now)
+{
+	const uint32_t before = h->abandoned;
+
+	h->abandoned = dtss_private_abandon(h->node, now);
+	if (h->abandoned != before)
+		(void)hub_resize(h, now); /* A larger count has been accepted before. */
 }
 
 int hub_admit(struct hub *h)

@@ -183,8 +183,19 @@ static void node_local_acks(struct dtss_node *n, const struct dtss_message_answe
 	}
 }
 
+/* The scheduler waits for a cancelled attempt. It sends any other stop only for an attempt that it has ended. */
+static void node_local_given_up(struct dtss_node *n, const struct dtss_message_stop *stop)
+{
+	struct node_taken *taken = node_taken_find(n, stop->fence);
+
+	if (taken != NULL && taken->stop != NODE_STOP_NONE && stop->cause != DTSS_CAUSE_CANCEL)
+		taken->given_up = 1;
+}
+
 static void node_local_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message)
 {
+	if (message->type == DTSS_MESSAGE_STOP)
+		node_local_given_up(n, &message->u.stop);
 	if (message->type == DTSS_MESSAGE_ANSWER && message->u.answer.number == 0) {
 		dtss_agent_again(n->agent, now); /* The scheduler leaves, and its answer will say for how long. */
 		return;

@@ -40,6 +40,7 @@ struct node_taken {
 	uint32_t state;  /* enum node_taken_state */
 	uint32_t stop;   /* enum node_stop */
 	int timed_out;   /* 1: the stop is due to the task's timeout. */
+	int given_up;    /* 1: it was asked to stop, and the scheduler has since ended it without an outcome. */
 	int stop_polled; /* 1: dtss_node_stopping() has told the program to stop. */
 	int returned;    /* 1: the work was done before any stop; see dtss_node_work_done(). */
 	int32_t result;

@@ -57,3 +57,18 @@ int dtss_private_timed_out(const struct dtss_node *n, uint64_t fence)
 
 	return taken != NULL && taken->timed_out;
 }
+
+uint32_t dtss_private_abandon(struct dtss_node *n, struct dtss_time now)
+{
+	static const struct dtss_outcome lost = { .cause = DTSS_CAUSE_LOST };
+	uint32_t count = 0;
+
+	for (const struct node_taken *taken = n->local->first; taken != NULL; taken = taken->next) {
+		if (!taken->given_up)
+			continue;
+		if (dtss_agent_ended(n->agent, now, taken->fence, &lost) == 0) /* Only the first call succeeds. */
+			n->dirty = 1;
+		count++;
+	}
+	return count;
+}

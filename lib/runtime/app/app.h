@@ -18,6 +18,8 @@
 
 /* A worker has this tag while all its threads wait for jobs that need one of them; see deadlock.c. */
 #define APP_TAG_STUCK "dtss:app:stuck"
+#define APP_TAGS_MAX 32      /* in the options */
+#define APP_PREFERRED_MAX 16 /* jobs that a worker asks for by ID */
 #define APP_KEY_CONFLICT "options.key already belongs to job %" PRIu64 ", which is a different job"
 
 struct app_handler {
@@ -85,13 +87,20 @@ struct app_waiter {
 	int stuck_checks;     /* consecutive checks that have found a deadlock across processes */
 };
 
+/* Ready jobs that the worker has handlers for; see worker.c. */
+struct app_survey {
+	uint64_t cursor; /* where the next survey starts */
+	size_t count;
+	char tags[APP_PREFERRED_MAX][sizeof "dtss:prefers:" + 20];
+};
+
 struct dtss_app {
 	struct hub *hub;
 	struct dtss_wire *wire; /* belongs to the hub */
 	pid_t pid;
 	int is_alone;      /* 1: no other worker can connect to its scheduler */
-	const char **tags; /* the worker's own, then DTSS_TAG_TAKES_PAYLOADS and APP_TAG_STUCK */
-	size_t tag_count;  /* of its own */
+	const char **tags; /* from the options, then DTSS_TAG_TAKES_PAYLOADS */
+	size_t tag_count;  /* from the options */
 	int events_pipe[2];
 	char hub_message[HUB_MESSAGE_MAX]; /* about the response to a call; protected by the hub's lock */
 	pthread_mutex_t offer_lock;
@@ -110,6 +119,8 @@ struct dtss_app {
 	struct app_waiter *waiters;
 	uint64_t waits_serial; /* changes whenever a handler begins or ends a wait */
 	int is_stuck;
+	int declines;             /* consecutive jobs without a handler */
+	struct app_survey survey; /* the last one */
 	struct app_calls queued, parked, events;
 	size_t in_flight, unread, unstored, unstored_bytes;
 	uint64_t recheck_ns;

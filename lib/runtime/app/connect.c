@@ -141,10 +141,12 @@ static int connect_client(struct dtss_wire **ret_wire, const char *location, con
 
 int app_fail_to_open(int error, const char *message)
 {
-	return app_fail(error, "%s%s", message[0] != '\0' ? message : dtss_strerror(error),
-			error == DTSS_E_BUSY ?
-				"; to use a file from several processes, set options.shared in all of them" :
-				"");
+	return app_fail(
+		error, "%s%s", message[0] != '\0' ? message : dtss_strerror(error),
+		error == DTSS_E_BUSY ?
+			"; if the file was shared until now, its dtssd exits 10 seconds after the last client and job"
+			"; to use a file from several processes, set options.shared in all of them" :
+			"");
 }
 
 static int connect_open_store(int kind, const char *location, struct dtss_app_options *options)

@@ -62,6 +62,8 @@ static int deadlock_needs_thread(struct deadlock *d, uint64_t task)
 		needs = !d->has_free_thread && deadlock_runs_here(d, entry->spec);
 	if (needs)
 		d->unstarted = task;
+	if (entry->task.retried_by != 0)
+		needs = deadlock_needs_thread(d, entry->task.retried_by);
 	for (size_t i = 0; entry->task.state == DTSS_TASK_BLOCKED && i < entry->spec->after_count && !needs; i++)
 		if (entry->spec->after_when == NULL || entry->spec->after_when[i] != DTSS_AFTER_STARTED)
 			needs = deadlock_needs_thread(d, entry->spec->after[i].task.v);

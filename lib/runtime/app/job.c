@@ -103,6 +103,7 @@ static int job_decide(struct dtss_job *job, uint32_t control, uint64_t delay_ms,
 		(void)app_fail(DTSS_E_TOO_BIG, "delay_ms is %" PRIu64 "; expected at most a year", delay_ms);
 		message = dtss_app_error();
 		control = DTSS_CONTROL_NONE;
+		delay_ms = 0;
 	}
 	pthread_mutex_lock(&job->lock);
 	job->failed = 1;

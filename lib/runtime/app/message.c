@@ -85,7 +85,10 @@ void app_describe_job(const struct hub_task *task, const char *name, char *ret_t
 	else if (task->state == DTSS_TASK_SKIPPED && task->culprit != 0)
 		(void)snprintf(rest, cap, "was skipped because job %" PRIu64 " did not succeed", task->culprit);
 	else if (task->state == DTSS_TASK_QUARANTINED && task->cause == DTSS_CAUSE_LOST_MAX)
-		(void)snprintf(rest, cap, "was quarantined because its worker was lost %" PRIu32 " times", task->lost);
+		(void)snprintf(rest, cap,
+			       "was quarantined because its worker was lost %" PRIu32
+			       " time%s; another job may have caused that",
+			       task->lost, task->lost == 1 ? "" : "s");
 	else if (task->state == DTSS_TASK_SUCCEEDED)
 		(void)snprintf(rest, cap, "succeeded");
 	else if (task->state == DTSS_TASK_FAILED)

@@ -8,7 +8,6 @@
 
 /* The life of an app. */
 
-#define APP_TAGS_MAX 32
 #define APP_FLUSH_MS 5000 /* Closing waits at least this long for the last outcomes to be stored. */
 
 int app_enter(struct dtss_app *app)
@@ -76,14 +75,13 @@ static int app_check_names(const char *const *names, size_t count, size_t count_
 /* The strings follow the array in the same block. */
 static const char **app_copy_tags(const char *const *tags, size_t count)
 {
-	const char **copy = malloc((count + 2) * sizeof *copy + count * (DTSS_TAG_LEN_MAX + 1));
+	const char **copy = malloc((count + 1) * sizeof *copy + count * (DTSS_TAG_LEN_MAX + 1));
 
 	if (copy == NULL)
 		return NULL;
 	for (size_t i = 0; i < count; i++)
-		copy[i] = memcpy((char *)(copy + count + 2) + i * (DTSS_TAG_LEN_MAX + 1), tags[i], strlen(tags[i]) + 1);
+		copy[i] = memcpy((char *)(copy + count + 1) + i * (DTSS_TAG_LEN_MAX + 1), tags[i], strlen(tags[i]) + 1);
 	copy[count] = DTSS_TAG_TAKES_PAYLOADS;
-	copy[count + 1] = APP_TAG_STUCK;
 	return copy;
 }
 
@@ -196,6 +194,8 @@ static int app_stop_workers(struct dtss_app *app, uint64_t deadline_ns)
 	live = app->live_threads > 0 ? app->running : 0;
 	app->has_closer = live == 0;
 	pthread_mutex_unlock(&app->lock);
+	if (live > 0 && app->is_alone) /* The caller may exit next. Any response shows that the offer is stored. */
+		(void)hub_ask(app->hub, &(struct hub_ask){ 0 }, DTSS_REQUEST_WORKERS);
 	if (live > 0)
 		return app_fail(DTSS_E_BUSY, "%d %s still running after the grace period; the app stays open", live,
 				live == 1 ? "handler is" : "handlers are");
@@ -219,11 +219,15 @@ static int app_flush(struct dtss_app *app, uint64_t deadline_ns)
 	app_waiters_wake(app);
 	pthread_cond_broadcast(&app->changed);
 	pthread_mutex_unlock(&app->lock);
-	if (outcomes > 0 || submissions > 0)
+	if (submissions > 0)
 		return app_fail(DTSS_E_UNKNOWN,
-				"the scheduler has not confirmed %d outcomes, whose jobs may run again, and %zu "
-				"non-blocking submissions, which may be lost",
-				outcomes, submissions);
+				"the scheduler has not confirmed %zu non-blocking submission%s, which may be lost%s",
+				submissions, submissions == 1 ? "" : "s",
+				outcomes > 0 ? "; some finished jobs may also run again" : "");
+	if (outcomes > 0)
+		return app_fail(DTSS_E_UNKNOWN,
+				"the scheduler has not confirmed the outcome of %d job%s, which may run again",
+				outcomes, outcomes == 1 ? "" : "s");
 	return app_refused(app, app->worker_error, 0, "");
 }
 

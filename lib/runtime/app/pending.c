@@ -139,6 +139,10 @@ static struct app_calls *pending_after_get(struct dtss_app *app, struct app_call
 	if (!dtss_task_state_terminal(call->state))
 		return call->watching ? &app->parked : &app->queued;
 	pending_unwatch(call);
+	if (call->retried_by != 0 && !call->has_no_result) {
+		call->task = call->retried_by;
+		return &app->queued;
+	}
 	if (call->has_no_result) {
 		call->event.result = app_copy("", 0);
 		call->event.error = call->event.result != NULL ? 0 : DTSS_E_NOMEM;
@@ -147,10 +151,6 @@ static struct app_calls *pending_after_get(struct dtss_app *app, struct app_call
 	if (call->state == DTSS_TASK_SUCCEEDED) {
 		call->phase = APP_READ_RESULT;
 		return call->wants_result ? &app->queued : NULL;
-	}
-	if (call->retried_by != 0) {
-		call->task = call->retried_by;
-		return &app->queued;
 	}
 	call->event.error = DTSS_E_FAILED;
 	if (call->state != DTSS_TASK_SKIPPED || call->culprit == 0 || call->rereads++ == PENDING_REREADS_MAX)
@@ -300,6 +300,7 @@ uint64_t app_calls_turn(void *ctx, struct dtss_time now)
 	struct app_call *call;
 	uint64_t due_ns;
 
+	hub_abandon(app->hub, now);
 	pthread_mutex_lock(&app->lock);
 	pending_recheck(app, now);
 	due_ns = app->recheck_ns != 0 ? app->recheck_ns : DTSS_NEVER;

@@ -39,7 +39,7 @@ static struct dtss_job_info *query_info_new(struct hub_entry *entry)
 	whole->entry = entry;
 	whole->info = (struct dtss_job_info){ .id = { task->id },
 					      .state = task->state,
-					      .attempts = task->attempts,
+					      .attempts = entry->runs,
 					      .name = spec->name != NULL ? spec->name : "",
 					      .queue = spec->queue != NULL ? spec->queue : "default",
 					      .payload = whole->payload,
@@ -136,6 +136,17 @@ int dtss_app_list(struct dtss_app *app, const struct dtss_job_filter *filter, st
 	return rc < 0 ? rc : app_leave(app, query_list(app, &copy, ret_list));
 }
 
+/* Changes *id to the job's newest retry, if it has one, and returns the state of that job. */
+static int query_follow(struct dtss_app *app, dtss_task_id *id)
+{
+	struct hub_task task;
+	int rc;
+
+	while ((rc = hub_task(app->hub, id->v, &task)) == 0 && task.retried_by != 0)
+		id->v = task.retried_by;
+	return rc < 0 ? app_refused(app, rc, id->v, "") : (int)task.state;
+}
+
 /* The scheduler explains an unfinished job. For a finished one, the message of dtss_app_wait() has more detail. */
 static int query_why(struct dtss_app *app, uint64_t task, struct hub_text *ret_text)
 {
@@ -166,7 +177,8 @@ int dtss_app_why(struct dtss_app *app, dtss_task_id id, char **ret_text)
 	if ((rc = app_require(ret_text, "ret_text")) < 0 || (rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
 		return rc;
 	text = calloc(1, sizeof *text);
-	if (text != NULL && (rc = app_refused(app, query_why(app, id.v, text), id.v, "")) == 0)
+	if (text != NULL && (rc = query_follow(app, &id)) >= 0 &&
+	    (rc = app_refused(app, query_why(app, id.v, text), id.v, "")) == 0)
 		copy = app_copy(text->text, text->len);
 	if (copy != NULL)
 		*ret_text = copy;
@@ -184,6 +196,8 @@ int dtss_app_cancel(struct dtss_app *app, dtss_task_id id)
 
 	if ((rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
 		return rc;
+	if ((rc = query_follow(app, &id)) < 0)
+		return app_leave(app, rc);
 	rc = hub_cancel(app->hub, id.v, message);
 	/* The scheduler cancels only jobs that it has in memory, so it does not tell a finished job from an unknown one. */
 	if ((rc == DTSS_E_NOT_FOUND || rc == DTSS_E_STATE) && hub_task(app->hub, id.v, &task) == 0 &&
@@ -196,12 +210,16 @@ int dtss_app_cancel(struct dtss_app *app, dtss_task_id id)
 int dtss_app_retry(struct dtss_app *app, dtss_task_id id, dtss_task_id *ret_id)
 {
 	char message[HUB_MESSAGE_MAX];
-	uint64_t retry;
+	uint64_t retry = 0;
 	int rc;
 
 	if ((rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
 		return rc;
-	rc = app_refused(app, hub_retry(app->hub, id.v, &retry, message), id.v, message);
+	rc = query_follow(app, &id);
+	if (rc >= 0 && !dtss_task_state_terminal((uint32_t)rc))
+		rc = app_fail(DTSS_E_STATE, "job %" PRIu64 " has not finished, so it cannot be retried", id.v);
+	if (rc >= 0)
+		rc = app_refused(app, hub_retry(app->hub, id.v, &retry, message), id.v, message);
 	if (rc == 0 && ret_id != NULL)
 		ret_id->v = retry;
 	return app_leave(app, rc);

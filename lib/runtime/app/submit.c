@@ -116,7 +116,7 @@ static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs
 		return rc < 0 ? app_refused(app, rc, 0, message) : result.known;
 	message[0] = '\0';
 	if (count == 1)
-		hub_explain_conflict(app->hub, specs, result.conflict, message);
+		hub_explain_conflict(app->hub, specs, result.conflict, HUB_TERMS_C, message);
 	return app_fail(rc, APP_KEY_CONFLICT "%s", result.conflict, message);
 }
 

@@ -7,11 +7,13 @@
 #include "base/permanent.h"
 #include "codec/cut.h"
 #include "runtime/app/app.h"
+#include "runtime/app/host/host.h"
 
 /* Handlers, and the threads that run them. */
 
 #define WORKER_ADMIT_MS 2    /* between two checks of whether the scheduler has accepted the worker */
 #define WORKER_RETRY_MS 1000 /* after an error */
+#define WORKER_DECLINES 32   /* in a row, after which the worker looks for jobs that it can run */
 
 static __thread struct dtss_job *app_thread_job;
 
@@ -67,17 +69,65 @@ int dtss_app_handle(struct dtss_app *app, const char *name, int (*handler)(struc
 
 int app_offer(struct dtss_app *app)
 {
-	int slots, is_stuck, rc;
+	const char *tags[APP_TAGS_MAX + 2 + APP_PREFERRED_MAX];
+	size_t count = app->tag_count + 1;
+	struct app_survey survey;
+	int slots, rc;
 
+	memcpy((void *)tags, (const void *)app->tags, count * sizeof *tags);
 	pthread_mutex_lock(&app->offer_lock);
 	pthread_mutex_lock(&app->lock);
 	slots = app->closing ? 0 : app->thread_count;
-	is_stuck = app->is_stuck;
+	if (app->is_stuck)
+		tags[count++] = APP_TAG_STUCK;
+	survey = app->survey;
 	pthread_mutex_unlock(&app->lock);
-	rc = hub_slots(app->hub, (uint32_t)slots, 0, app->closing ? NULL : app->tags,
-		       app->tag_count + 1 + (size_t)is_stuck, 0);
+	for (size_t i = 0; i < survey.count; i++)
+		tags[count++] = survey.tags[i];
+	rc = hub_slots(app->hub, (uint32_t)slots, 0, app->closing ? NULL : tags, count, 0);
 	pthread_mutex_unlock(&app->offer_lock);
 	return rc;
+}
+
+/* ---- jobs without a handler ---- */
+
+static void app_keep_survey(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	struct dtss_app *app = ask->owner;
+	struct app_survey *survey = &app->survey;
+
+	pthread_mutex_lock(&app->lock);
+	*survey = (struct app_survey){ .cursor = answer->u.list.next };
+	for (size_t i = 0; i < answer->u.list.count && survey->count < APP_PREFERRED_MAX; i++) {
+		const struct dtss_task_view *view = answer->u.list.tasks[i];
+
+		if (view->spec->name != NULL && app_handler_in(app->handlers, view->spec->name) != NULL)
+			(void)snprintf(survey->tags[survey->count++], sizeof survey->tags[0], "dtss:prefers:%" PRIu64,
+				       view->id.v);
+		if (survey->count == APP_PREFERRED_MAX)
+			survey->cursor = view->id.v;
+	}
+	pthread_mutex_unlock(&app->lock);
+}
+
+/*
+ * The oldest jobs are assigned first, and a declined job soon returns, so a backlog of them would starve all newer jobs.
+ * After a series of declines, the worker therefore reads the next page of ready jobs, and asks for those that it can run.
+ */
+static void app_count_decline(struct dtss_app *app)
+{
+	struct hub_ask ask = { .keep = app_keep_survey, .owner = app };
+	int is_due;
+
+	pthread_mutex_lock(&app->lock);
+	app->declines = (app->declines + 1) % WORKER_DECLINES;
+	is_due = app->declines == 0;
+	ask.request.u.list.after = app->survey.cursor;
+	pthread_mutex_unlock(&app->lock);
+	ask.request.u.list.states = 1U << DTSS_TASK_READY;
+	ask.request.u.list.limit = DTSS_LIST_MAX;
+	if (is_due && hub_ask(app->hub, &ask, DTSS_REQUEST_LIST) == 0)
+		(void)app_offer(app); /* After a failure, the next series tries again. */
 }
 
 /* ---- one attempt ---- */
@@ -102,18 +152,30 @@ static void app_report_failure(struct dtss_job *job, int status)
 	const size_t len = strlen(job->message);
 
 	cut_text(detail, sizeof detail, job->message);
-	if (job->interrupted && job->control == DTSS_CONTROL_NONE)
-		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .detail = "its app was closing" };
-	else if (job->control != DTSS_CONTROL_NONE)
+	if (job->interrupted && job->control == DTSS_CONTROL_NONE) {
+		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .detail = HOST_WAS_CLOSING };
+		/* Unlike a release, a snooze has no backoff. A scheduler that lacks it also lacks progress reports. */
+		if (hub_progress(job->app->hub, job->work->fence, 0, 0, "") != DTSS_E_VERSION)
+			job->control = DTSS_CONTROL_SNOOZE;
+	}
+	if (job->control != DTSS_CONTROL_NONE)
 		(void)dtss_outcome_set_control(&outcome, job->control, job->delay_ms); /* The delay has been checked. */
+	if (outcome.cause == DTSS_CAUSE_RELEASED && hub_stopping(job->app->hub, job->work->fence) > 0)
+		outcome.detail = NULL; /* The timeout or the cancellation decides the outcome. */
 	app_report(job, &outcome, len >= sizeof detail ? job->message : NULL, len >= sizeof detail ? len : 0);
 }
 
 static void app_call_handler(struct dtss_job *job, const struct app_handler *handler)
 {
 	const unsigned errors = app_error_count();
+	struct hub_entry *entry;
 	int status;
 
+	/* The scheduler also numbers the attempts that do not count. If it cannot be asked, its number stands. */
+	if (job->work->attempt > 1 && hub_describe(job->app->hub, job->work->task, &entry) == 0) {
+		job->work->attempt = entry->runs > 0 ? entry->runs : 1;
+		hub_entries_free(entry);
+	}
 	app_thread_job = job;
 	status = handler->function(job, handler->ctx);
 	app_thread_job = NULL;
@@ -135,6 +197,7 @@ static void app_count_running(struct dtss_app *app, int change)
 	pthread_mutex_lock(&app->lock);
 	app->running += change;
 	app->worker_error = 0;
+	app->declines = 0;
 	if (app->closing)
 		pthread_cond_broadcast(&app->changed);
 	pthread_mutex_unlock(&app->lock);
@@ -156,6 +219,8 @@ static void app_run_job(struct dtss_app *app, struct hub_work *work)
 		released.err = handler == NULL ? OUTCOME_DECLINED : 0;
 		released.detail = handler == NULL ? job.message : NULL;
 		app_report(&job, &released, NULL, 0);
+		if (!app->closing)
+			app_count_decline(app);
 	}
 	pthread_mutex_destroy(&job.lock);
 	for (struct hub_work *step = job.steps, *next; step != NULL; step = next) {

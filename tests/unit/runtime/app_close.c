@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Closing an app that has work, running handlers or blocked callers. */
+#include <sys/wait.h>
 #include <unistd.h>
 #include "support/app/app_kit.h"
 
@@ -61,6 +62,71 @@ START_TEST(an_attempt_that_stops_for_the_close_does_not_count)
 	CONTAINS(app_info(id)->error, "closing");
 	start("job", app_echo, NULL);
 	app_result_is(id, "1");
+}
+END_TEST
+
+static int check_first_attempt(struct dtss_job *job, void *ctx)
+{
+	ck_assert_uint_eq(dtss_job_attempt(job), 1);
+	RETURNS(dtss_job_recall(job, "begun", NULL, NULL), 1, "");
+	return app_echo(job, ctx);
+}
+
+static int begin_and_stop(struct dtss_job *job, void *ctx)
+{
+	if (dtss_job_recall(job, "begun", NULL, NULL) == 0)
+		SUCCEEDS(dtss_job_record(job, "begun", NULL, 0));
+	app_increment(ctx);
+	EVENTUALLY(dtss_job_stopping(job) != 0);
+	return 1;
+}
+
+START_TEST(clean_stops_add_no_delay_and_keep_the_steps)
+{
+	dtss_task_id id, clock;
+
+	app_reopen("jobs.db", NULL);
+	id = app_add("job", "done", NULL);
+	for (int stops = 1; stops <= 5; stops++) {
+		start("job", begin_and_stop, &runs);
+		app_await(&runs, stops);
+		app_reopen("jobs.db", NULL);
+		clock = app_add("clock", "", JOB_OPTIONS(.delay_ms = 5));
+		EVENTUALLY(app_info(clock)->state == DTSS_TASK_READY);
+		ck_assert_uint_eq(app_info(id)->state, DTSS_TASK_READY);
+		SUCCEEDS(dtss_app_cancel(app, clock));
+	}
+	start("job", check_first_attempt, NULL);
+	app_result_is(id, "done");
+}
+END_TEST
+
+static int begin_and_hang(struct dtss_job *job, void *ctx)
+{
+	SUCCEEDS(dtss_job_record(job, "begun", NULL, 0));
+	return app_hold(job, ctx);
+}
+
+START_TEST(an_exit_is_a_crash_unless_the_app_was_closing)
+{
+	const dtss_task_id id = { 1 };
+	const pid_t child = fork();
+	int status;
+
+	if (child == 0) {
+		app_reopen("jobs.db", NULL);
+		app_add("job", "done", JOB_OPTIONS(.spec = JOB_SPEC(.retry.lost_max = 1)));
+		start("job", begin_and_hang, &gate);
+		app_await(&gate.entered, 1);
+		_exit(_i == 1 && dtss_app_close(app, 0) != DTSS_E_BUSY);
+	}
+	ck_assert(waitpid(child, &status, 0) == child && status == 0);
+	app_reopen("jobs.db", NULL);
+	start("job", check_first_attempt, NULL);
+	if (_i == 1)
+		app_result_is(id, "done");
+	else
+		RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED, "quarantined");
 }
 END_TEST
 
@@ -240,6 +306,8 @@ Suite *suite_unit_app_close(void)
 
 	tcase_add_loop_test(tcase, a_running_handler_finishes_and_unstarted_jobs_stay, 0, 2);
 	tcase_add_test(tcase, an_attempt_that_stops_for_the_close_does_not_count);
+	tcase_add_test(tcase, clean_stops_add_no_delay_and_keep_the_steps);
+	tcase_add_loop_test(tcase, an_exit_is_a_crash_unless_the_app_was_closing, 0, 2);
 	tcase_add_test(tcase, a_fatal_failure_counts_during_the_close);
 	tcase_add_test(tcase, a_close_without_grace_stores_the_outcomes_of_finished_handlers);
 	tcase_add_test(tcase, a_handler_that_outlives_the_grace_keeps_its_lease_and_its_outcome);

@@ -102,6 +102,62 @@ START_TEST(a_job_without_a_handler_waits_for_one)
 }
 END_TEST
 
+#define BACKLOG 2000
+
+/* The only thread runs this handler, so nothing is declined meanwhile. */
+static int check_backlog_is_unfinished(struct dtss_job *job, void *ctx)
+{
+	struct dtss_job_info *last;
+
+	SUCCEEDS(dtss_app_get(app, (dtss_task_id){ BACKLOG }, &last));
+	ck_assert_str_eq(last->error, "");
+	dtss_job_info_free(last);
+	return app_echo(job, ctx);
+}
+
+START_TEST(jobs_overtake_a_backlog_that_has_no_handler)
+{
+	static struct dtss_job_request jobs[BACKLOG + 80];
+
+	for (int i = 0; i < BACKLOG + 80; i++)
+		jobs[i].name = i < BACKLOG ? "other" : "job";
+	jobs[BACKLOG].options = JOB_OPTIONS(.spec = JOB_SPEC(.tags = (const char *[]){ "gpu" }, .tag_count = 1));
+	for (int i = 1; i < 40; i++) /* This worker has their handler, but not their tag. */
+		jobs[BACKLOG + i].options = jobs[BACKLOG].options;
+	app_reopen(NULL, NULL);
+	SUCCEEDS(dtss_app_submit_many(app, jobs, BACKLOG + 80, NULL));
+	SUCCEEDS(dtss_app_handle(app, "job", check_backlog_is_unfinished, &runs));
+	SUCCEEDS(dtss_app_start(app, 1));
+	app_await(&runs, 40);
+}
+END_TEST
+
+/* The step makes the scheduler keep the record of the snoozed attempt. */
+static int snooze_then_fail(struct dtss_job *job, void *ctx)
+{
+	app_increment(ctx);
+	ck_assert_uint_eq(dtss_job_attempt(job), runs < 3 ? 1 : 2);
+	if (runs == 1 && dtss_job_record(job, "step", NULL, 0) == 0)
+		return dtss_job_snooze(job, 0);
+	return runs == 2;
+}
+
+START_TEST(declined_and_snoozed_attempts_are_not_numbered)
+{
+	dtss_task_id late;
+
+	run(app_echo, 1, "", NULL);
+	SUCCEEDS(dtss_app_wait_all(app, APP_WAIT_MS));
+	runs = 0;
+	late = app_add("late", "", JOB_OPTIONS(.retries = 1, .backoff_ms = 1));
+	EVENTUALLY(strstr(app_info(late)->error, "no handler") != NULL);
+	SUCCEEDS(dtss_app_handle(app, "late", snooze_then_fail, &runs));
+	SUCCEEDS(dtss_app_wait(app, late, APP_WAIT_MS));
+	ck_assert_int_eq(runs, 3);
+	ck_assert_uint_eq(app_info(late)->attempts, 2);
+}
+END_TEST
+
 /* ---- results ---- */
 
 START_TEST(the_largest_result_arrives_whole)
@@ -284,6 +340,51 @@ START_TEST(a_handler_learns_of_its_timeout)
 }
 END_TEST
 
+static int snooze_when_stopped(struct dtss_job *job, void *ctx)
+{
+	(void)work_until_stopped(job, ctx);
+	return dtss_job_snooze(job, 100);
+}
+
+START_TEST(a_snooze_does_not_hide_a_timeout)
+{
+	dtss_task_id id = run(snooze_when_stopped, 1, "", JOB_OPTIONS(.timeout_ms = 50));
+
+	RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED, "timeout");
+	ck_assert_ptr_null(strstr(app_info(id)->error, "snooze"));
+}
+END_TEST
+
+static struct app_gate hung;
+
+static int hang_at_first(struct dtss_job *job, void *ctx)
+{
+	(void)ctx;
+	return runs++ == 0 ? app_hold(job, &hung) : app_echo(job, NULL);
+}
+
+START_TEST(a_hung_handler_takes_only_its_own_thread)
+{
+	const struct dtss_config config = { .size = sizeof config, .lease_ms = 2000, .kill_grace_ms = 100 };
+	dtss_task_id id;
+
+	app_reopen(NULL, APP_OPTIONS(.scheduler = &config));
+	SUCCEEDS(dtss_app_handle(app, "job", hang_at_first, NULL));
+	SUCCEEDS(dtss_app_handle(app, "hold", app_hold, &gate));
+	SUCCEEDS(dtss_app_start(app, 2));
+	id = app_add("job", "retried", JOB_OPTIONS(.timeout_ms = 200, .retries = 99, .backoff_max_ms = 1));
+	SUCCEEDS(dtss_app_wait(app, id, APP_WAIT_MS / 2));
+	app_add("hold", "", NULL);
+	id = app_add("hold", "", NULL);
+	app_await(&gate.entered, 1);
+	ck_assert_uint_eq(app_info(id)->state, DTSS_TASK_READY);
+	ck_assert_str_eq(app_info(id)->error, "");
+	app_increment(&hung.open);
+	app_await(&gate.entered, 2);
+	app_increment(&gate.open);
+}
+END_TEST
+
 /* ---- steps ---- */
 
 static int record_one_step_per_attempt(struct dtss_job *job, void *ctx)
@@ -386,6 +487,23 @@ START_TEST(a_job_cannot_wait_for_itself_or_its_dependent)
 }
 END_TEST
 
+static int wait_for_first_job(struct dtss_job *job, void *ctx)
+{
+	if (dtss_job_id(job).v > 1)
+		RETURNS(dtss_app_wait(app, (dtss_task_id){ 1 }, -1), DTSS_E_STATE, "deadlock");
+	return app_echo(job, ctx);
+}
+
+START_TEST(a_retry_cannot_wait_for_its_original)
+{
+	dtss_task_id id = run(wait_for_first_job, 2, "", NULL);
+
+	SUCCEEDS(dtss_app_wait(app, id, APP_WAIT_MS));
+	SUCCEEDS(dtss_app_retry(app, id, &id));
+	SUCCEEDS(dtss_app_wait(app, id, APP_WAIT_MS));
+}
+END_TEST
+
 START_TEST(a_wait_goes_on_while_another_thread_can_become_free)
 {
 	dtss_task_id parent;
@@ -410,6 +528,8 @@ Suite *suite_unit_app_handlers(void)
 	tcase_add_test(tcase, a_handler_sees_its_job_and_any_nonzero_value_is_a_failure);
 	tcase_add_test(tcase, as_many_jobs_run_at_once_as_there_are_threads);
 	tcase_add_test(tcase, a_job_without_a_handler_waits_for_one);
+	tcase_add_test(tcase, jobs_overtake_a_backlog_that_has_no_handler);
+	tcase_add_test(tcase, declined_and_snoozed_attempts_are_not_numbered);
 	tcase_add_test(tcase, the_largest_result_arrives_whole);
 	tcase_add_loop_test(tcase, an_invalid_result_fails_the_job_even_if_the_handler_ignores_the_error, 0, 2);
 	tcase_add_test(tcase, a_job_without_a_result_returns_an_empty_one);
@@ -420,10 +540,13 @@ Suite *suite_unit_app_handlers(void)
 	tcase_add_test(tcase, a_snooze_needs_no_retry);
 	tcase_add_test(tcase, a_handler_reports_progress_and_learns_of_a_cancellation);
 	tcase_add_test(tcase, a_handler_learns_of_its_timeout);
+	tcase_add_test(tcase, a_snooze_does_not_hide_a_timeout);
+	tcase_add_test(tcase, a_hung_handler_takes_only_its_own_thread);
 	tcase_add_test(tcase, steps_last_for_all_attempts_of_one_job);
 	tcase_add_test(tcase, recording_a_step_keeps_those_of_earlier_attempts);
 	tcase_add_loop_test(tcase, a_wait_fails_if_all_threads_wait_for_children, 1, 4);
 	tcase_add_loop_test(tcase, a_job_cannot_wait_for_itself_or_its_dependent, 0, 2);
 	tcase_add_test(tcase, a_wait_goes_on_while_another_thread_can_become_free);
+	tcase_add_test(tcase, a_retry_cannot_wait_for_its_original);
 	return suite;
 }

@@ -107,6 +107,9 @@ START_TEST(a_key_makes_a_submission_idempotent)
 	app_result_is(id, "same");
 	RETURNS(dtss_app_submit(app, "echo", "same", 4, JOB_OPTIONS(.key = "order-1"), NULL), 1, "");
 	RETURNS(dtss_app_submit(app, "echo", "other", 5, JOB_OPTIONS(.key = "order-1"), NULL), DTSS_E_CONFLICT, "key");
+	CONTAINS(dtss_app_error(), "(the payload differs)");
+	RETURNS(dtss_app_submit(app, "print", "same", 4, JOB_OPTIONS(.key = "order-1"), NULL), DTSS_E_CONFLICT,
+		"(the name differs)");
 	ck_assert_int_eq(app_count(NULL), 1);
 	ck_assert_int_eq(runs, 1);
 }
@@ -250,7 +253,7 @@ START_TEST(a_failure_skips_dependents_and_a_retry_runs_them_again)
 	print = app_add("print", "page", NULL);
 	next = app_add("echo", "next", JOB_OPTIONS(.after = &print, .after_count = 1));
 	check_why(next, " 1");
-	RETURNS(dtss_app_retry(app, print, NULL), DTSS_E_STATE, "job 1");
+	RETURNS(dtss_app_retry(app, print, NULL), DTSS_E_STATE, "job 1 has not finished");
 	SUCCEEDS(dtss_app_start(app, 1));
 	RETURNS(dtss_app_wait(app, next, APP_WAIT_MS), DTSS_E_FAILED, "skipped");
 	RETURNS(dtss_app_result(app, print, APP_WAIT_MS, &result, NULL), DTSS_E_FAILED, "the printer is on fire");
@@ -267,6 +270,45 @@ START_TEST(a_failure_skips_dependents_and_a_retry_runs_them_again)
 	ck_assert_uint_eq(app_info(print)->retried_by.v, again.v);
 	ck_assert_uint_ne(app_info(next)->retried_by.v, 0);
 	app_result_is(next, "next"); /* A wait follows the retry. */
+}
+END_TEST
+
+START_TEST(each_retry_of_the_original_runs_the_job_again)
+{
+	dtss_task_id print, again;
+
+	open_with_handlers();
+	SUCCEEDS(dtss_app_start(app, 1));
+	print = app_add("print", "page", NULL);
+	for (uint64_t next = 2; next <= 4; next++) {
+		RETURNS(dtss_app_wait(app, print, APP_WAIT_MS), DTSS_E_FAILED, "on fire");
+		broken = next < 4;
+		SUCCEEDS(dtss_app_retry(app, print, &again));
+		ck_assert_uint_eq(again.v, next);
+	}
+	app_result_is(print, "page");
+}
+END_TEST
+
+START_TEST(the_id_of_a_succeeded_job_stands_for_its_retry)
+{
+	dtss_task_id id, again;
+	void *result;
+
+	app_reopen("jobs.db", NULL);
+	SUCCEEDS(dtss_app_handle(app, "echo", app_echo, NULL));
+	SUCCEEDS(dtss_app_start(app, 1));
+	id = app_add("echo", "old", NULL);
+	app_result_is(id, "old");
+	app_reopen("jobs.db", NULL);
+	SUCCEEDS(dtss_app_retry(app, id, &again));
+	RETURNS(dtss_app_wait(app, id, 0), DTSS_E_AGAIN, "job 2");
+	RETURNS(dtss_app_result(app, id, 0, &result, NULL), DTSS_E_AGAIN, "job 2");
+	RETURNS(dtss_app_retry(app, id, NULL), DTSS_E_STATE, "job 2 has not finished");
+	SUCCEEDS(dtss_app_cancel(app, id));
+	ck_assert_uint_eq(app_info(again)->state, DTSS_TASK_CANCELLED);
+	check_why(id, "job 2 (echo) was cancelled");
+	RETURNS(dtss_app_cancel(app, id), DTSS_E_STATE, "job 2 has already finished");
 }
 END_TEST
 
@@ -356,6 +398,8 @@ Suite *suite_unit_app_jobs(void)
 	tcase_add_loop_test(tcase, a_list_is_filtered_and_paged_newest_first, 0, 2);
 	tcase_add_test(tcase, a_failure_skips_dependents_and_a_retry_runs_them_again);
 	tcase_add_test(tcase, a_cancelled_job_never_starts);
+	tcase_add_test(tcase, each_retry_of_the_original_runs_the_job_again);
+	tcase_add_test(tcase, the_id_of_a_succeeded_job_stands_for_its_retry);
 	tcase_add_test(tcase, many_threads_get_their_own_results);
 	tcase_add_test(tcase, a_wait_that_times_out_does_not_disturb_others_for_the_same_job);
 	return suite;

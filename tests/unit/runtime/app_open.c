@@ -70,7 +70,8 @@ START_TEST(a_file_in_use_names_the_missing_option)
 
 	app_reopen("jobs.db", NULL);
 	RETURNS(dtss_app_open(&second, "jobs.db", NULL), DTSS_E_BUSY, "jobs.db");
-	CONTAINS(dtss_app_error(), "shared");
+	CONTAINS(dtss_app_error(), "set options.shared");
+	CONTAINS(dtss_app_error(), "exits 10 seconds after");
 	run_one_job();
 }
 END_TEST
