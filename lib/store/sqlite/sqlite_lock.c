@@ -225,7 +225,8 @@ void sqlite_unlock(struct sqlite_store *s)
 		link = &(*link)->next;
 	*link = s->next;
 	lock_drop_claim(s);
-	(void)close(s->lock_fd); /* nothing was written to it */
+	(void)flock(s->lock_fd, LOCK_UN); /* A new child may not have closed its copy of the descriptor yet. */
+	(void)close(s->lock_fd);          /* nothing was written to it */
 	s->lock_fd = -1;
 	(void)pthread_mutex_unlock(&lock_guard);
 }
