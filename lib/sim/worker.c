@@ -295,6 +295,7 @@ static void worker_drained(struct sim *s, uint32_t index)
 static void worker_deliver(struct sim *s, uint32_t index, struct sim_item *item)
 {
 	struct sim_worker *w = &s->workers[index];
+	struct dtss_agent_stats before, after;
 	struct dtss_message *m;
 
 	if (dtss_message_decode(item->bytes, item->len, &s->arena.mem, &m) != 0) {
@@ -305,7 +306,11 @@ static void worker_deliver(struct sim *s, uint32_t index, struct sim_item *item)
 	judge_delivered(s, index, m);
 	if (m->type == DTSS_MESSAGE_ANSWER)
 		w->unanswered = 0;
+	dtss_agent_stats(w->agent, &before);
 	DTSS_ASSERT(dtss_agent_message(w->agent, clock_now(s, SIM_PLACE_WORKERS + index), m) == 0);
+	dtss_agent_stats(w->agent, &after);
+	if (m->type == DTSS_MESSAGE_ASSIGN && after.held > before.held)
+		judge_assigned(s, index, &m->u.assign);
 	dtss_message_free(m, &s->arena.mem);
 	worker_actions(s, index);
 }

@@ -181,7 +181,7 @@ struct judge_fence {
 	uint64_t renewed_ns;      /* on the clock of the leader: the last heartbeat that it took, or the beginning */
 	uint64_t renewed_true_ns; /* that heartbeat on the true clock; 0: none yet */
 	uint64_t renewed_max_ns;  /* the same, but of all that it may have taken */
-	uint64_t term_ns;         /* true: when its agent is to end it by its assignments; 0: it got none */
+	uint64_t term_ns;         /* true: when its agent is to end it by its assignment; 0: it got none */
 	uint64_t acked_true_ns;   /* sending of the last heartbeat that listed it and was answered */
 	uint64_t told_ns; /* on the clock of the leader: its assignment was sent, or the leader began; 0: not yet */
 	uint64_t task;
@@ -477,6 +477,7 @@ void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start
 void judge_ended(struct sim *s, const struct sim_proc *p, const struct dtss_outcome *o);
 /* --- judge_agent.c: one agent and its processes --- */
 void judge_delivered(struct sim *s, uint32_t worker, const struct dtss_message *m);
+void judge_assigned(struct sim *s, uint32_t worker, const struct dtss_message_assign *m); /* and not dropped */
 void judge_beside(struct sim *s, uint32_t worker, const struct dtss_agent_start *start);
 void judge_stopped(struct sim *s, const struct sim_proc *p, const struct dtss_agent_action *stop); /* p may be NULL */
 void judge_exited(struct sim *s, const struct sim_proc *p, const struct dtss_outcome *o);

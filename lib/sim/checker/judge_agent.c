@@ -19,22 +19,24 @@ uint64_t judge_term_ns(uint64_t lease_ms)
 	       NS_PER_MS;
 }
 
-/* X6: the lease of an assignment began when the heartbeat was sent that it answers, however long it was under way. */
-static void delivered_lease(struct sim *s, uint32_t worker, const struct dtss_message_assign *m)
+/*
+ * X6: the lease of an assignment began when the heartbeat was sent that it answers, however long it was under way. An
+ * assignment that the agent drops, such as a copy from the next leader, changes neither a lease nor a grace period.
+ */
+void judge_assigned(struct sim *s, uint32_t worker, const struct dtss_message_assign *m)
 {
 	const struct judge_worker *w = judge_worker_named(s, s->workers[worker].name);
 	const struct judge_sent *sent = &w->sent[m->heartbeat % JUDGE_SENT_MAX];
 	struct judge_fence *f = judge_fence(s, m->fence);
-	uint64_t from_ns = s->true_ns, term_ns;
+	uint64_t from_ns = s->true_ns;
 
-	if (!f || m->incarnation != s->workers[worker].incarnation)
+	judge_follow(s, worker, m->epoch);
+	if (!f)
 		return;
 	f->epoch = m->epoch;
 	if (m->heartbeat && sent->number == m->heartbeat && sent->incarnation == m->incarnation)
 		from_ns = sent->true_ns;
-	term_ns = from_ns + judge_term_ns(m->lease_ms ? m->lease_ms : s->sched_cfg.lease_ms);
-	if (f->term_ns < term_ns)
-		f->term_ns = term_ns;
+	f->term_ns = from_ns + judge_term_ns(m->lease_ms ? m->lease_ms : s->sched_cfg.lease_ms);
 }
 
 /* It is told that another has the task, or that it must not go on. */
@@ -50,16 +52,12 @@ void judge_superseded(struct sim *s, uint64_t fence)
 void judge_delivered(struct sim *s, uint32_t worker, const struct dtss_message *m)
 {
 	const struct sim_worker *w = &s->workers[worker];
-	uint64_t epoch = m->type == DTSS_MESSAGE_ASSIGN ? m->u.assign.epoch :
-			 m->type == DTSS_MESSAGE_STOP   ? m->u.stop.epoch :
-							  0;
 	size_t i;
 
-	judge_follow(s, worker, epoch);
+	if (m->type == DTSS_MESSAGE_STOP && m->u.stop.incarnation == w->incarnation)
+		judge_follow(s, worker, m->u.stop.epoch);
 	if (m->type == DTSS_MESSAGE_STOP)
 		judge_superseded(s, m->u.stop.fence);
-	if (m->type == DTSS_MESSAGE_ASSIGN)
-		delivered_lease(s, worker, &m->u.assign);
 	for (i = 0; m->type == DTSS_MESSAGE_ASSIGN && i < SIM_PROCS_MAX; i++)
 		if (w->procs[i].end_ns && w->procs[i].task == m->u.assign.task.v &&
 		    w->procs[i].fence < m->u.assign.fence) {
@@ -152,7 +150,7 @@ void judge_overdue(struct sim *s, uint32_t worker)
 	}
 }
 
-/* X6: by the last of its assignments and of the answers to heartbeats that listed it; S29: and by what it was told about the
+/* X6: by its assignment and the last of the answers to heartbeats that listed it; S29: and by what it was told about the
  * absence of its scheduler. */
 static void agent_lease_over(struct sim *s, uint32_t worker, const struct sim_proc *p)
 {

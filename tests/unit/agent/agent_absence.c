@@ -86,6 +86,22 @@ START_TEST(any_word_of_the_next_one_does)
 }
 END_TEST
 
+/* The agent drops the duplicate and does not report the new epoch, so the new leader keeps waiting. */
+START_TEST(a_duplicate_assignment_does_not_end_the_grace_period)
+{
+	struct agent_story s;
+	struct dtss_agent_stats stats;
+
+	run(&s, MINUTE, 0);
+	story_until(&s, 45000);
+	s.epoch = 2;
+	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
+	dtss_agent_stats(s.agent, &stats);
+	ck_assert_uint_eq(stats.epoch, 1);
+	ends_at(&s, 100 + MINUTE + 16000);
+}
+END_TEST
+
 START_TEST(the_one_that_went_cannot_end_it)
 {
 	struct agent_story s;
@@ -179,6 +195,7 @@ Suite *suite_unit_agent_absence(void)
 	tcase_add_test(tc, on_leave_work_goes_on_for_as_long_as_was_said);
 	tcase_add_test(tc, the_next_scheduler_ends_the_leave);
 	tcase_add_test(tc, any_word_of_the_next_one_does);
+	tcase_add_test(tc, a_duplicate_assignment_does_not_end_the_grace_period);
 	tcase_add_test(tc, the_one_that_went_cannot_end_it);
 	tcase_add_test(tc, each_refusal_renews_until_the_bound);
 	tcase_add_test(tc, a_refusal_gives_a_resent_assignment_a_whole_lease);

@@ -364,7 +364,7 @@ START_TEST(the_lease_of_an_assignment_is_counted_from_the_heartbeat_that_it_answ
 	m.u.assign.heartbeat = 5;
 	m.u.assign.lease_ms = 20000;
 	s->true_ns = NOW + SIM_S;
-	judge_delivered(s, 0, &m);
+	judge_assigned(s, 0, &m.u.assign);
 	s->true_ns = NOW + 16 * SIM_S + _i * SIM_S * 4 / 5;
 	judge_outlived(s, 0, &p);
 	judged(_i ? "X6" : "");

@@ -54,8 +54,7 @@ static uint64_t judge_says_ns(uint64_t lease_ms)
 {
 	struct dtss_message m = assignment(lease_ms);
 
-	judge_fence(s, 1)->term_ns = 0;
-	judge_delivered(s, 0, &m);
+	judge_assigned(s, 0, &m.u.assign);
 	return judge_fence(s, 1)->term_ns - SENT_NS;
 }
 
@@ -120,6 +119,91 @@ START_TEST(a_lease_of_just_more_than_the_grace_ends_when_the_agent_says)
 }
 END_TEST
 
+/* Sends the message through the simulated worker, so that its agent decides whether to drop it. */
+static void deliver(uint64_t at_s, const struct dtss_message *m)
+{
+	struct sim_item *item = agenda_item(s, SIM_ITEM_MESSAGE, SIM_PLACE_SCHEDULERS, SIM_PLACE_WORKERS);
+
+	item->len = (uint32_t)dtss_message_encode(m, NULL, 0);
+	item->bytes = arena_alloc(&s->arena, item->len);
+	ck_assert_uint_eq(dtss_message_encode(m, item->bytes, item->len), item->len);
+	s->net.under_way[item->to]++;
+	s->true_ns = at_s * SIM_S;
+	worker_message(s, item);
+}
+
+static void deliver_assignment(uint64_t at_s, uint64_t fence, uint64_t epoch)
+{
+	struct dtss_message m = assignment(5000);
+
+	m.u.assign.task.v = m.u.assign.fence = fence;
+	m.u.assign.epoch = epoch;
+	m.u.assign.heartbeat = 0;
+	deliver(at_s, &m);
+}
+
+/* The attempt with fencing token 1 is assigned in epoch 1, at 10 s. That leader's grace period ends at grace_s. */
+static void assign_with_grace(uint64_t grace_s)
+{
+	struct dtss_agent_config cfg = { .size = sizeof cfg, .name = "a", .incarnation = INCARNATION, .max_tasks = 1 };
+	struct sim_worker *w = &s->workers[0];
+
+	ck_assert_int_eq(dtss_agent_create(&w->agent, &cfg, dtss_mem_libc()), 0);
+	/* A draining agent holds the attempt but starts no process, which would need a task in the checker. */
+	ck_assert_int_eq(dtss_agent_drain(w->agent, clock_now(s, SIM_PLACE_WORKERS), 0), 0);
+	w->absent = (struct judge_absent){ .epoch = 1, .leave_epoch = 1, .leave_ns = grace_s * SIM_S };
+	deliver_assignment(10, 1, 1);
+}
+
+static void assert_lease_counts_from(uint64_t from_s)
+{
+	struct sim_proc p = { .task = 1, .fence = 1 };
+
+	s->true_ns = from_s * SIM_S + judge_term_ns(s->sched_cfg.lease_ms);
+	judge_outlived(s, 0, &p);
+	ck_assert_ptr_null(s->violation.id);
+	s->true_ns += SIM_S * 3 / 2;
+	judge_outlived(s, 0, &p);
+	ck_assert_pstr_eq(s->violation.id, "X6");
+}
+
+START_TEST(a_duplicate_assignment_does_not_extend_the_lease)
+{
+	assign_with_grace(0);
+	deliver_assignment(12, 1, 1);
+	assert_lease_counts_from(10);
+}
+END_TEST
+
+START_TEST(a_duplicate_from_the_next_leader_does_not_end_the_grace_period)
+{
+	assign_with_grace(30);
+	deliver_assignment(20, 1, 2);
+	assert_lease_counts_from(30);
+}
+END_TEST
+
+START_TEST(a_duplicate_does_not_change_the_lease_after_the_grace_period)
+{
+	assign_with_grace(30);
+	deliver_assignment(20, 2, 2);
+	deliver_assignment(22, 1, 2);
+	assert_lease_counts_from(20);
+}
+END_TEST
+
+START_TEST(a_stop_request_ends_the_grace_period_only_for_its_incarnation)
+{
+	struct dtss_message m = { .size = sizeof m, .type = DTSS_MESSAGE_STOP };
+
+	m.u.stop.task.v = m.u.stop.fence = m.u.stop.epoch = 2;
+	m.u.stop.incarnation = _i ? INCARNATION : INCARNATION - 1;
+	assign_with_grace(30);
+	deliver(20, &m);
+	assert_lease_counts_from(_i ? 20 : 30);
+}
+END_TEST
+
 Suite *suite_unit_sim_judge_lease(void)
 {
 	Suite *suite = suite_create("unit_sim_judge_lease");
@@ -128,6 +212,10 @@ Suite *suite_unit_sim_judge_lease(void)
 	tcase_add_checked_fixture(c, init, fini);
 	tcase_add_test(c, the_judge_and_an_agent_agree_when_a_lease_is_nearly_over);
 	tcase_add_loop_test(c, a_lease_of_just_more_than_the_grace_ends_when_the_agent_says, 0, 4);
+	tcase_add_test(c, a_duplicate_assignment_does_not_extend_the_lease);
+	tcase_add_test(c, a_duplicate_from_the_next_leader_does_not_end_the_grace_period);
+	tcase_add_test(c, a_duplicate_does_not_change_the_lease_after_the_grace_period);
+	tcase_add_loop_test(c, a_stop_request_ends_the_grace_period_only_for_its_incarnation, 0, 2);
 	suite_add_tcase(suite, c);
 	return suite;
 }
