@@ -10,8 +10,8 @@
  * A check that fails ends its case with longjmp(), so cases need no error handling. They take their memory from
  * conform_alloc(), and the runner closes the store or transport. No jump crosses a function of the program.
  */
-#define CONFORM_ARENA_BYTES ((size_t)2 * DTSS_LOG_CHUNK_MAX)
-#define CONFORM_RECORDS_MAX 2560                     /* written by one case */
+#define CONFORM_ARENA_BYTES ((size_t)4 * DTSS_LOG_CHUNK_MAX)
+#define CONFORM_RECORDS_MAX 4200                     /* written by one case */
 #define CONFORM_MESSAGES_MAX 64                      /* sent by one case */
 #define CONFORM_TIME_NS INT64_C(1700000000000000000) /* Task N finishes N nanoseconds before this time. */
 #define CONFORM_WORKER "worker-1"
@@ -43,7 +43,9 @@ struct conform {
 	struct dtss_store_done done; /* the last completion */
 	uint64_t token;
 	uint64_t epoch;
-	uint64_t seq; /* the head of the log */
+	uint64_t seq;              /* the head of the log */
+	const char *const *actors; /* of every batch */
+	size_t actor_count;
 	/* A model of the store: every record in the order of writing. Those from committed on form the next batch. */
 	struct dtss_record records[CONFORM_RECORDS_MAX];
 	unsigned char is_gone[CONFORM_RECORDS_MAX]; /* 1: replaced or deleted */
@@ -106,7 +108,7 @@ void conform_put_spec(struct conform *c, uint64_t id, const struct dtss_task_spe
 void conform_put_attempt(struct conform *c, uint64_t id,
 			 uint32_t attempt);                             /* with the fencing token 10 * id + attempt */
 void conform_put_whole(struct conform *c, uint64_t id, uint32_t state); /* TASK, SPEC and two attempts */
-struct dtss_event conform_event(uint64_t seq);
+struct dtss_event conform_event(const struct conform *c, uint64_t seq);
 struct dtss_batch conform_batch(const struct conform *c, size_t event_count); /* the next one, with the new records */
 void conform_submit_batch(struct conform *c, struct dtss_batch batch);
 void conform_accept(struct conform *c, struct dtss_batch batch); /* applies it to the model */

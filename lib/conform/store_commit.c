@@ -255,13 +255,30 @@ static void expect_live_after_reopening(struct conform *c)
 /* Both the tasks and the records outnumber the usual size of a page or of a statement's parameters. */
 static void case_large(struct conform *c)
 {
-	for (uint64_t id = 1; id <= 1100; id++) {
+	for (uint64_t id = 1; id <= CONFORM_RECORDS_MAX / 2; id++) {
 		conform_put_spec(c, id,
 				 &(struct dtss_task_spec){ .size = sizeof(struct dtss_task_spec), .name = "job" });
 		conform_put_task(c, id, DTSS_TASK_READY, 0);
 	}
 	conform_commit(c);
 	expect_live_after_reopening(c);
+}
+
+static void case_long(struct conform *c)
+{
+	uint8_t *bytes = conform_alloc(c, DTSS_VALUE_BYTES_MAX);
+	struct dtss_task_spec spec = { .size = sizeof spec, .name = "job", .payload = bytes, .payload_len = 1 };
+
+	for (size_t i = 0; i < DTSS_VALUE_BYTES_MAX; i++)
+		bytes[i] = (uint8_t)(i % 251);
+	spec.payload_len += DTSS_SPEC_BYTES_MAX - dtss_spec_encode(&spec, NULL, 0);
+	conform_put_spec(c, 1, &spec);
+	conform_put_task(c, 1, DTSS_TASK_READY, 0);
+	conform_put(c, &(struct dtss_record_body){ .kind = DTSS_RECORD_VALUE,
+						   .u.value = { "v", bytes, DTSS_VALUE_BYTES_MAX } });
+	conform_commit(c);
+	expect_live_after_reopening(c);
+	conform_expect_task(c, 1);
 }
 
 /* The IDs of the tasks, and so the fencing tokens of their attempts, differ only above bit 31. */
@@ -293,6 +310,7 @@ const struct conform_case conform_commit_cases[] = {
 	  "The store keeps the newest record of each key, and does not load finished tasks." },
 	{ "commit/delete", case_delete, "DTSS_RECORD_DELETE deletes a record, and succeeds if there is none." },
 	{ "commit/large", case_large, "A batch with thousands of records is stored and loaded whole." },
+	{ "commit/long", case_long, "The longest specification and the longest value are stored whole." },
 	{ "commit/wide", case_wide, "Task IDs and the tokens of operations keep all their bits." },
 	{ "commit/reopen", case_reopen, "A durable store keeps its ID, epoch, head and records when it is reopened." },
 	{ NULL, NULL, NULL }

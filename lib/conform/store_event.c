@@ -5,17 +5,22 @@
 /* Cases for the event log, and for the batches that a follower reads. */
 
 #define EVENTS_PER_BATCH 100
+#define EVENTS_LARGE 4200
 #define EVENTS_MAX 20000 /* Even when compressed, they take several times DTSS_EVENT_BYTES_MIN. */
 
 static void expect_events(struct conform *c, const struct dtss_batch *batch)
 {
 	conform_equal(c, batch->event_count, batch->last_seq - batch->first_seq + 1, "the number of events in a batch");
 	for (size_t i = 0; i < batch->event_count; i++) {
-		const struct dtss_event expected = conform_event(batch->first_seq + i);
+		const struct dtss_event expected = conform_event(c, batch->first_seq + i);
 
 		conform_check(c, memcmp(&batch->events[i], &expected, sizeof expected) == 0,
 			      "an event differs from the one that was committed");
 	}
+	conform_equal(c, batch->size >= sizeof *batch ? batch->actor_count : 0, c->actor_count, "the number of actors");
+	for (size_t i = 0; i < c->actor_count; i++)
+		conform_check(c, strcmp(batch->actors[i], c->actors[i]) == 0,
+			      "an actor differs from the one that was committed");
 }
 
 /* Reads the events after seq up to the head of the log. */
@@ -109,6 +114,26 @@ static void case_follow(struct conform *c)
 	conform_result(c, conform_ask(c, DTSS_STORE_FOLLOW, c->seq + 1), DTSS_E_COMPACTED);
 }
 
+static void case_large(struct conform *c)
+{
+	conform_commit_as(c, conform_batch(c, EVENTS_LARGE), DTSS_OK);
+	expect_log(c, 0);
+}
+
+static void case_actors(struct conform *c)
+{
+	const char **actors = conform_alloc(c, 2 * sizeof *actors);
+
+	actors[0] = "alice";
+	actors[1] = memset(conform_alloc(c, DTSS_ACTOR_LEN_MAX + 1), 'b', DTSS_ACTOR_LEN_MAX);
+	c->actors = actors;
+	c->actor_count = 2;
+	case_follow(c);
+	if (c->info.durability != DTSS_DURABILITY_D0)
+		conform_reopen(c);
+	expect_log(c, 0);
+}
+
 static void case_reopen(struct conform *c)
 {
 	conform_commit_as(c, conform_batch(c, 2), DTSS_OK);
@@ -123,6 +148,8 @@ const struct conform_case conform_event_cases[] = {
 	{ "event/compact", case_compact,
 	  "A store removes only its oldest events, and reports them as DTSS_E_COMPACTED." },
 	{ "event/follow", case_follow, "From the first FOLLOW on, each later batch is returned whole." },
+	{ "event/large", case_large, "A batch with thousands of events is stored and returned whole." },
+	{ "event/actors", case_actors, "EVENTS and FOLLOW return the actors of a batch, and the actor of each event." },
 	{ "event/reopen", case_reopen, "A durable store keeps its events when it is reopened." },
 	{ NULL, NULL, NULL }
 };

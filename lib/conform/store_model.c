@@ -66,13 +66,14 @@ static uint64_t conform_noise(uint64_t n)
 	return (n ^ n >> 29) * UINT64_C(0xbf58476d1ce4e5b9);
 }
 
-struct dtss_event conform_event(uint64_t seq)
+struct dtss_event conform_event(const struct conform *c, uint64_t seq)
 {
 	const uint64_t noise = conform_noise(seq);
 	struct dtss_event event = { .seq = seq, .type = DTSS_EVENT_LEAD, .wall_ns = (int64_t)(noise >> 2) };
 
 	event.incarnation = conform_noise(noise);
 	event.worker = conform_noise(noise + 1);
+	event.reserved = (uint32_t)(seq % (c->actor_count + 1));
 	return event;
 }
 
@@ -86,6 +87,8 @@ struct dtss_batch conform_batch(const struct conform *c, size_t event_count)
 	batch.hash = conform_noise(batch.last_seq);
 	batch.records = c->records + c->committed;
 	batch.record_count = c->record_count - c->committed;
+	batch.actors = c->actors;
+	batch.actor_count = c->actor_count;
 	return batch;
 }
 
@@ -105,7 +108,7 @@ void conform_submit_batch(struct conform *c, struct dtss_batch batch)
 				       &records[i]);
 	}
 	for (size_t i = 0; i < batch.event_count; i++)
-		events[i] = conform_event(batch.first_seq + i);
+		events[i] = conform_event(c, batch.first_seq + i);
 	batch.records = records;
 	batch.events = events;
 	op.u.commit = &batch;

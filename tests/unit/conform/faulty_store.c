@@ -26,6 +26,9 @@ enum bug {
 	FORGETS_ON_CLOSE,
 	TRUNCATES_COMMITS,
 	TRUNCATES_LOADS,
+	TRUNCATES_RECORDS,
+	TRUNCATES_EVENTS,
+	OVERWRITES_ACTORS,
 	NARROW_IDS,
 	NARROW_FENCES,
 	NARROW_TOKENS,
@@ -55,6 +58,9 @@ static const struct {
 	{ FORGETS_ON_CLOSE, "commit/reopen", "LEAD: the epoch is not greater than all earlier ones" },
 	{ TRUNCATES_COMMITS, "commit/large", "load: a committed record is missing" },
 	{ TRUNCATES_LOADS, "commit/large", "load: a committed record is missing" },
+	{ TRUNCATES_RECORDS, "commit/long", "load: a record is corrupt" },
+	{ TRUNCATES_EVENTS, "event/large", "EVENTS: the number of events in a batch is 999, expected 4200" },
+	{ OVERWRITES_ACTORS, "event/actors", "FOLLOW: an actor differs from the one that was committed" },
 	{ NARROW_IDS, "commit/wide", "GET: the task was not returned" },
 	{ NARROW_FENCES, "log/wide", "LOG_READ: the completion does not repeat the fencing token, stream and offset" },
 	{ NARROW_TOKENS, "commit/wide", "COMMIT: the token of the next completion is 1, expected 9223372036854775809" },
@@ -92,7 +98,8 @@ static int faulty_load(struct dtss_store *store, const void **ret_data, size_t *
 
 static int faulty_commit(struct dtss_store_op op, uint64_t token)
 {
-	static struct dtss_record kept[4096];
+	static struct dtss_record kept[8192];
+	static const char *const actors[] = { "x", "x" };
 	struct dtss_batch batch = *op.u.commit;
 
 	batch.records = kept;
@@ -105,8 +112,14 @@ static int faulty_commit(struct dtss_store_op op, uint64_t token)
 		    !(bug == IGNORES_DELETES && r->flags == DTSS_RECORD_DELETE))
 			kept[batch.record_count++] = *r;
 	}
-	if (bug == TRUNCATES_COMMITS && batch.record_count > 999)
-		batch.record_count = 999;
+	if (bug == TRUNCATES_COMMITS && batch.record_count > 4096)
+		batch.record_count = 4096;
+	for (size_t i = 0; bug == TRUNCATES_RECORDS && i < batch.record_count; i++)
+		kept[i].len = kept[i].len < 65535 ? kept[i].len : 65535;
+	if (bug == TRUNCATES_EVENTS && batch.event_count > 999)
+		batch.event_count = 999;
+	if (bug == OVERWRITES_ACTORS)
+		batch.actors = actors;
 	if (bug == IGNORES_EPOCHS)
 		batch.epoch = epoch;
 	op.u.commit = &batch;
@@ -251,7 +264,7 @@ START_TEST(the_run_continues_after_a_failure)
 
 	ck_assert_int_eq(dtss_store_conform(&cfg), 3); /* log/results, log/reopen and log/remove */
 	ck_assert_int_eq(counts[DTSS_CONFORM_FAILED], 3);
-	ck_assert_int_eq(counts[DTSS_CONFORM_PASSED], 27);
+	ck_assert_int_eq(counts[DTSS_CONFORM_PASSED], 30);
 	ck_assert_int_eq(cleaned, opened);
 }
 END_TEST
