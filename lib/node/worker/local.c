@@ -96,7 +96,7 @@ static void node_local_start(struct dtss_node *n, struct dtss_time now, const st
 		node_local_end(n, now, start->fence, DTSS_CAUSE_RELEASED); /* it is not the task's fault */
 }
 
-static void node_local_stop(struct dtss_node *n, struct dtss_time now, uint64_t fence, uint32_t cause)
+static void node_local_stop(struct dtss_node *n, struct dtss_time now, uint64_t fence, uint32_t cause, uint32_t force)
 {
 	struct node_taken *taken = node_taken_find(n, fence);
 
@@ -106,6 +106,7 @@ static void node_local_stop(struct dtss_node *n, struct dtss_time now, uint64_t 
 		node_local_end(n, now, fence, DTSS_CAUSE_CANCEL);
 	} else if (taken->state == NODE_TAKEN_GIVEN) {
 		taken->timed_out |= cause == DTSS_CAUSE_TIMEOUT;
+		taken->overdue |= force != 0;
 		node_taken_stop(n, taken);
 	}
 }
@@ -150,7 +151,7 @@ static int node_local_actions(struct dtss_node *n, struct dtss_time now)
 			node_local_start(n, now, &action.u.start);
 			break;
 		case DTSS_AGENT_STOP:
-			node_local_stop(n, now, action.u.stop.fence, action.u.stop.cause);
+			node_local_stop(n, now, action.u.stop.fence, action.u.stop.cause, action.u.stop.force);
 			break;
 		case DTSS_AGENT_SEND: /* what is lost is said again by the next */
 			node_local_send(n, now, action.u.message);
@@ -188,7 +189,9 @@ static void node_local_given_up(struct dtss_node *n, const struct dtss_message_s
 {
 	struct node_taken *taken = node_taken_find(n, stop->fence);
 
-	if (taken != NULL && taken->stop != NODE_STOP_NONE && stop->cause != DTSS_CAUSE_CANCEL)
+	if (taken != NULL && stop->cause == DTSS_CAUSE_CANCEL)
+		taken->cancelled = 1;
+	else if (taken != NULL && taken->stop != NODE_STOP_NONE)
 		taken->given_up = 1;
 }
 

@@ -41,6 +41,8 @@ struct node_taken {
 	uint32_t stop;   /* enum node_stop */
 	int timed_out;   /* 1: the stop is due to the task's timeout. */
 	int given_up;    /* 1: it was asked to stop, and the scheduler has since ended it without an outcome. */
+	int cancelled;   /* 1: the scheduler has cancelled its task, and waits for its end. */
+	int overdue;     /* 1: the grace period of its stop is over. */
 	int stop_polled; /* 1: dtss_node_stopping() has told the program to stop. */
 	int returned;    /* 1: the work was done before any stop; see dtss_node_work_done(). */
 	int32_t result;

@@ -64,7 +64,7 @@ uint32_t dtss_private_abandon(struct dtss_node *n, struct dtss_time now)
 	uint32_t count = 0;
 
 	for (const struct node_taken *taken = n->local->first; taken != NULL; taken = taken->next) {
-		if (!taken->given_up)
+		if (!taken->given_up && !(taken->cancelled && taken->overdue))
 			continue;
 		if (dtss_agent_ended(n->agent, now, taken->fence, &lost) == 0) /* Only the first call succeeds. */
 			n->dirty = 1;

@@ -141,12 +141,14 @@ static int connect_client(struct dtss_wire **ret_wire, const char *location, con
 
 int app_fail_to_open(int error, const char *message)
 {
-	return app_fail(
-		error, "%s%s", message[0] != '\0' ? message : dtss_strerror(error),
-		error == DTSS_E_BUSY ?
-			"; if the file was shared until now, its dtssd exits 10 seconds after the last client and job"
-			"; to use a file from several processes, set options.shared in all of them" :
-			"");
+	const char *hint =
+		"; if the file was shared until now, its dtssd exits 10 seconds after the last client and job"
+		"; to use a file from several processes, set options.shared in all of them";
+
+	if (strstr(message, "open in this process") != NULL)
+		hint = "; close it first, and call dtss_app_close() again if it returned DTSS_E_BUSY";
+	return app_fail(error, "%s%s", message[0] != '\0' ? message : dtss_strerror(error),
+			error == DTSS_E_BUSY ? hint : "");
 }
 
 static int connect_open_store(int kind, const char *location, struct dtss_app_options *options)

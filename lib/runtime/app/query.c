@@ -7,6 +7,7 @@
 /* Reading, explaining, cancelling and retrying jobs. */
 
 #define QUERY_LIMIT_DEFAULT 100
+#define QUERY_WHY_MAX 65536
 #define QUERY_STATES ((1U << DTSS_TASK_STATES) - (1U << DTSS_TASK_BLOCKED))
 
 struct query_info {
@@ -147,22 +148,61 @@ static int query_follow(struct dtss_app *app, dtss_task_id *id)
 	return rc < 0 ? app_refused(app, rc, id->v, "") : (int)task.state;
 }
 
-/* The scheduler explains an unfinished job. For a finished one, the message of dtss_app_wait() has more detail. */
-static int query_why(struct dtss_app *app, uint64_t task, struct hub_text *ret_text)
+struct query_why {
+	struct dtss_app *app;
+	uint64_t awaited; /* the job's only unfinished dependency, or 0 */
+	char text[QUERY_WHY_MAX];
+};
+
+/* The scheduler sees only a worker without slots, so the app supplies the reason. The caller holds the hub's lock. */
+static void query_keep_why(struct hub_ask *ask, const struct dtss_answer *answer)
 {
+	const struct dtss_explanation *e = answer->u.explanation;
+	const int lacks_slot = e->why == DTSS_WHY_BUSY || e->why == DTSS_WHY_NOT_ONLINE;
+	struct query_why *why = ask->out;
+	struct dtss_app *app = why->app;
+	const char *text = e->text;
+
+	why->awaited = e->why == DTSS_WHY_DEPENDENCY && e->count == 1 ? e->task.v : 0;
+	pthread_mutex_lock(&app->lock);
+	if (lacks_slot && app->is_alone && app->closing)
+		text = "the app is closing, so it starts no more jobs";
+	else if (lacks_slot && app->is_alone && app->threads == NULL)
+		text = "the app has no worker threads yet; call dtss_app_start()";
+	if (lacks_slot && app->hub->abandoned > 0)
+		(void)snprintf(why->text, sizeof why->text,
+			       "hung handlers occupy %" PRIu32 " of %d threads in this app; %s", app->hub->abandoned,
+			       app->thread_count, text);
+	else
+		(void)snprintf(why->text, sizeof why->text, "%s", text);
+	pthread_mutex_unlock(&app->lock);
+}
+
+/* The scheduler explains an unfinished job. For a finished one, the message of dtss_app_wait() has more detail. */
+static int query_why(struct dtss_app *app, uint64_t task, struct query_why *ret_why)
+{
+	struct hub_ask ask = { .keep = query_keep_why, .out = ret_why, .request.u.task.v = task };
+	char *text = ret_why->text;
+	struct hub_task awaited;
 	struct hub_entry *entry;
 	int rc = hub_describe(app->hub, task, &entry);
 
 	if (rc < 0)
 		return rc;
+	ret_why->app = app;
 	if (dtss_task_state_terminal(entry->task.state)) {
-		app_describe_job(&entry->task, entry->spec->name, ret_text->text);
-		ret_text->len = strlen(ret_text->text);
-	} else if ((rc = hub_why(app->hub, task, ret_text)) == 0 && entry->task.state == DTSS_TASK_DELAYED &&
-		   entry->task.detail[0] != '\0' && ret_text->len < sizeof ret_text->text / 2) {
+		app_describe_job(&entry->task, entry->spec->name, text);
+	} else if ((rc = hub_ask(app->hub, &ask, DTSS_REQUEST_EXPLAIN)) == 0 &&
+		   entry->task.state == DTSS_TASK_DELAYED && entry->task.detail[0] != '\0') {
 		/* The scheduler reports only the length of a backoff, and not its reason, such as a missing handler. */
-		ret_text->len += (size_t)snprintf(ret_text->text + ret_text->len, sizeof ret_text->text - ret_text->len,
-						  "; its last attempt ended with: %s", entry->task.detail);
+		(void)snprintf(text + strlen(text), QUERY_WHY_MAX - strlen(text), "; its last attempt ended with: %s",
+			       entry->task.detail);
+	} else if (ret_why->awaited != 0 && hub_task(app->hub, ret_why->awaited, &awaited) == 0 &&
+		   awaited.state == DTSS_TASK_CANCELLED) {
+		(void)snprintf(text, QUERY_WHY_MAX,
+			       "job %" PRIu64 " was cancelled, but its handler is still running; job %" PRIu64
+			       " waits until that handler returns or its grace period ends",
+			       awaited.id, task);
 	}
 	hub_entries_free(entry);
 	return rc;
@@ -170,21 +210,21 @@ static int query_why(struct dtss_app *app, uint64_t task, struct hub_text *ret_t
 
 int dtss_app_why(struct dtss_app *app, dtss_task_id id, char **ret_text)
 {
-	struct hub_text *text;
+	struct query_why *why;
 	char *copy = NULL;
 	int rc;
 
 	if ((rc = app_require(ret_text, "ret_text")) < 0 || (rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
 		return rc;
-	text = calloc(1, sizeof *text);
-	if (text != NULL && (rc = query_follow(app, &id)) >= 0 &&
-	    (rc = app_refused(app, query_why(app, id.v, text), id.v, "")) == 0)
-		copy = app_copy(text->text, text->len);
+	why = calloc(1, sizeof *why);
+	if (why != NULL && (rc = query_follow(app, &id)) >= 0 &&
+	    (rc = app_refused(app, query_why(app, id.v, why), id.v, "")) == 0)
+		copy = app_copy(why->text, strlen(why->text));
 	if (copy != NULL)
 		*ret_text = copy;
 	else if (rc == 0)
 		rc = app_no_memory();
-	free(text);
+	free(why);
 	return app_leave(app, rc);
 }
 

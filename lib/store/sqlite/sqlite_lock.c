@@ -117,9 +117,21 @@ static void lock_watch(void)
 
 /* ---- the lock ---- */
 
-/* *ret_fd is -1 when there is none and create is not set. */
-static int lock_file(const struct sqlite_message *message, int create, int *ret_fd)
+/* Returns the store at that path that this process has locked or inherited, or NULL. */
+static const struct sqlite_store *lock_find(const char *path)
 {
+	const struct sqlite_store *s = lock_stores;
+
+	while (s != NULL && strcmp(s->path, path) != 0)
+		s = s->next;
+	return s;
+}
+
+/* *ret_fd is -1 when there is none and create is not set. */
+static int lock_file(const struct sqlite_message *message, int create, int is_ours, int *ret_fd)
+{
+	const char *busy = is_ours ? "the store is already open in this process" :
+				     "the store is in use by another process";
 	char path[SQLITE_FILE_PATH_MAX + 8];
 	int fd, error;
 
@@ -132,9 +144,8 @@ static int lock_file(const struct sqlite_message *message, int create, int *ret_
 	if (fd < 0)
 		return sqlite_file_say(message, "cannot create the store's lock file");
 	if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
-		error = errno == EWOULDBLOCK ?
-				sqlite_say(message, DTSS_E_BUSY, "the store is in use by another process") :
-				sqlite_file_say(message, "cannot lock the store");
+		error = errno == EWOULDBLOCK ? sqlite_say(message, DTSS_E_BUSY, "%s", busy) :
+					       sqlite_file_say(message, "cannot lock the store");
 		(void)close(fd);
 		return error;
 	}
@@ -143,31 +154,24 @@ static int lock_file(const struct sqlite_message *message, int create, int *ret_
 	return DTSS_OK;
 }
 
-/* SQLite goes by what it knows of a file that this process has open, and in a child that is the parent's. */
-static int lock_is_parents(const char *path)
-{
-	const struct sqlite_store *s = lock_stores;
-
-	while (s != NULL && (s->base.ops != &forked_ops || strcmp(s->path, path) != 0))
-		s = s->next;
-	return s != NULL;
-}
-
 int sqlite_lock(struct sqlite_store *s, const struct sqlite_message *message, int create)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	const struct sqlite_store *other;
 	int error;
 
 	DTSS_ASSERT(s->lock_fd < 0);
 	if (pthread_once(&once, lock_watch) != 0 || lock_error != 0)
 		return sqlite_say(message, DTSS_E_NOMEM, "cannot open the store: out of memory");
 	(void)pthread_mutex_lock(&lock_guard); /* it is held for a moment only */
-	if (lock_is_parents(s->path))
+	other = lock_find(s->path);
+	/* SQLite goes by what it knows of a file that this process has open, and in a child that is the parent's. */
+	if (other != NULL && other->base.ops == &forked_ops)
 		error = sqlite_say(
 			message, DTSS_E_FORKED,
 			"the parent process had the store open when it forked; call exec() before opening it");
 	else
-		error = lock_file(message, create, &s->lock_fd);
+		error = lock_file(message, create, other != NULL, &s->lock_fd);
 	if (s->lock_fd >= 0) {
 		s->claim_fd = -1;
 		s->next = lock_stores;

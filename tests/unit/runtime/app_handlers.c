@@ -385,6 +385,86 @@ START_TEST(a_hung_handler_takes_only_its_own_thread)
 }
 END_TEST
 
+static int why_contains(dtss_task_id id, const char *part)
+{
+	char *text;
+	int found;
+
+	SUCCEEDS(dtss_app_why(app, id, &text));
+	found = strstr(text, part) != NULL;
+	free(text);
+	return found;
+}
+
+static int hang_after_a_stop_request(struct dtss_job *job, void *ctx)
+{
+	EVENTUALLY(runs > 0 || dtss_job_stopping(job) != 0);
+	return hang_at_first(job, ctx);
+}
+
+/* In the second round, the job has timed out before it is cancelled. */
+START_TEST(a_hung_handler_does_not_block_the_retry_of_its_cancelled_job)
+{
+	const struct dtss_config config = { .size = sizeof config, .kill_grace_ms = 100 };
+	dtss_task_id id;
+
+	app_reopen(NULL, APP_OPTIONS(.scheduler = &config));
+	SUCCEEDS(dtss_app_handle(app, "job", _i == 0 ? hang_at_first : hang_after_a_stop_request, NULL));
+	SUCCEEDS(dtss_app_handle(app, "hold", app_hold, &gate));
+	SUCCEEDS(dtss_app_start(app, 2));
+	id = app_add("job", "", JOB_OPTIONS(.timeout_ms = _i == 0 ? 0 : 200));
+	app_await(&hung.entered, 1);
+	SUCCEEDS(dtss_app_cancel(app, id));
+	SUCCEEDS(dtss_app_retry(app, id, NULL));
+	EVENTUALLY(runs == 2);
+	app_add("hold", "", NULL);
+	id = app_add("hold", "", NULL);
+	app_await(&gate.entered, 1);
+	EVENTUALLY(why_contains(id, "hung handlers occupy 1 of 2 threads"));
+	app_increment(&hung.open);
+	app_await(&gate.entered, 2);
+	app_increment(&gate.open);
+}
+END_TEST
+
+START_TEST(a_retry_waits_for_a_cancelled_handler_during_the_grace_period)
+{
+	const struct dtss_config config = { .size = sizeof config, .kill_grace_ms = APP_HOUR_MS };
+	dtss_task_id id;
+
+	app_reopen(NULL, APP_OPTIONS(.scheduler = &config));
+	SUCCEEDS(dtss_app_handle(app, "job", hang_at_first, NULL));
+	SUCCEEDS(dtss_app_start(app, 2));
+	id = app_add("job", "retried", NULL);
+	app_await(&hung.entered, 1);
+	SUCCEEDS(dtss_app_cancel(app, id));
+	SUCCEEDS(dtss_app_retry(app, id, NULL));
+	ck_assert(why_contains(id, "job 1 was cancelled, but its handler is still running; job 2 waits"));
+	app_increment(&hung.open);
+	app_result_is(id, "retried");
+}
+END_TEST
+
+START_TEST(an_app_explains_that_it_is_closing_or_has_not_started)
+{
+	dtss_task_id id;
+	struct dtss_app *second;
+
+	app_reopen("jobs.db", NULL);
+	SUCCEEDS(dtss_app_handle(app, "hold", app_hold, &gate));
+	SUCCEEDS(dtss_app_start(app, 1));
+	app_add("hold", "", NULL);
+	app_await(&gate.entered, 1);
+	RETURNS(dtss_app_close(app, 0), DTSS_E_BUSY, "running");
+	RETURNS(dtss_app_open(&second, "jobs.db", NULL), DTSS_E_BUSY, "call dtss_app_close() again");
+	id = app_add("hold", "", NULL);
+	ck_assert(why_contains(id, "the app is closing"));
+	app_increment(&gate.open);
+	app_reopen("jobs.db", NULL);
+	ck_assert(why_contains(id, "call dtss_app_start()"));
+}
+END_TEST
+
 /* ---- steps ---- */
 
 static int record_one_step_per_attempt(struct dtss_job *job, void *ctx)
@@ -542,6 +622,9 @@ Suite *suite_unit_app_handlers(void)
 	tcase_add_test(tcase, a_handler_learns_of_its_timeout);
 	tcase_add_test(tcase, a_snooze_does_not_hide_a_timeout);
 	tcase_add_test(tcase, a_hung_handler_takes_only_its_own_thread);
+	tcase_add_loop_test(tcase, a_hung_handler_does_not_block_the_retry_of_its_cancelled_job, 0, 2);
+	tcase_add_test(tcase, a_retry_waits_for_a_cancelled_handler_during_the_grace_period);
+	tcase_add_test(tcase, an_app_explains_that_it_is_closing_or_has_not_started);
 	tcase_add_test(tcase, steps_last_for_all_attempts_of_one_job);
 	tcase_add_test(tcase, recording_a_step_keeps_those_of_earlier_attempts);
 	tcase_add_loop_test(tcase, a_wait_fails_if_all_threads_wait_for_children, 1, 4);

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -66,12 +67,18 @@ END_TEST
 
 START_TEST(a_file_in_use_names_the_missing_option)
 {
+	const int foreign_lock = open("jobs.db.lock", O_RDWR | O_CREAT, 0600);
 	struct dtss_app *second;
 
-	app_reopen("jobs.db", NULL);
-	RETURNS(dtss_app_open(&second, "jobs.db", NULL), DTSS_E_BUSY, "jobs.db");
+	ck_assert_int_eq(flock(foreign_lock, LOCK_EX), 0);
+	RETURNS(dtss_app_open(&second, "jobs.db", NULL), DTSS_E_BUSY,
+		"jobs.db: the store is in use by another process");
 	CONTAINS(dtss_app_error(), "set options.shared");
 	CONTAINS(dtss_app_error(), "exits 10 seconds after");
+	close(foreign_lock);
+	app_reopen("jobs.db", NULL);
+	RETURNS(dtss_app_open(&second, "./jobs.db", NULL), DTSS_E_BUSY,
+		"jobs.db: the store is already open in this process");
 	run_one_job();
 }
 END_TEST
