@@ -33,6 +33,7 @@
 #include <dtss/forecast.h>
 #include <dtss/link.h>
 #include <dtss/raft.h>
+#include <dtss/run.h>
 #include <dtss/schedule.h>
 #include <dtss/sim.h>
 #include <dtss/store.h>

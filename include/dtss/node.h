@@ -10,6 +10,7 @@
 #include <dtss/cell_map.h>
 #include <dtss/forecast.h>
 #include <dtss/link.h>
+#include <dtss/run.h>
 #include <dtss/sched.h>
 #include <dtss/schedule.h>
 #include <dtss/share.h>
@@ -93,6 +94,9 @@ struct dtss_retention {
 	size_t size;
 	const struct dtss_retention_rule *rules;
 	size_t rule_count; /* at most DTSS_RETENTION_RULES_MAX */
+	/* Since 0.4. The record of a workflow run outlives its tasks. These limits apply only if there is a rule. */
+	uint64_t run_age_ms;    /* since the run finished; 0: DTSS_RUN_AGE_MS_DEFAULT */
+	uint64_t run_count_max; /* 0: DTSS_RUN_COUNT_DEFAULT */
 };
 
 enum dtss_node_state {
@@ -141,8 +145,9 @@ enum dtss_request_type {
 	DTSS_REQUEST_LIMIT_SET = 33,     /* u.limit_settings; the response is u.limits, with the keys of that name */
 	DTSS_REQUEST_WAIT_CHECK = 34,    /* u.wait_check: may a running attempt wait for a task? */
 	DTSS_REQUEST_CELLS = 35,         /* u.cells */
-	DTSS_REQUEST_RELAY = 36, /* u.relay, for another cell's server; the response is u.log; not over a link */
-	DTSS_REQUEST_FORGET = 37 /* u.worker: declares it dead; since 0.4 */
+	DTSS_REQUEST_RELAY = 36,  /* u.relay, for another cell's server; the response is u.log; not over a link */
+	DTSS_REQUEST_FORGET = 37, /* u.worker: declares it dead; since 0.4 */
+	DTSS_REQUEST_RUNS = 38    /* u.runs; since 0.4 */
 };
 
 enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };
@@ -219,6 +224,7 @@ struct dtss_request {
 		const struct dtss_schedule_request *schedule;
 		const struct dtss_token_request *tokens;
 		const struct dtss_cell_request *cells;
+		const struct dtss_run_request *runs;
 		const struct dtss_queue_settings *queue_settings;
 		const struct dtss_limit_settings *limit_settings;
 		const struct dtss_limit_query *limit_query;
@@ -253,6 +259,10 @@ struct dtss_request {
 	uint32_t cell_flags; /* enum dtss_cell_flag */
 	uint32_t cell;       /* with DTSS_CELLS_ONE; otherwise 0 */
 	const char *cursor;  /* the position of a list in every cell; "": its start; NULL: it is paged by after */
+	/* Since 0.4, for SUBMIT, SCHEDULE and RUNS; see struct dtss_workflow. NULL: none. */
+	const struct dtss_workflow *workflow;
+	/* Since 0.4, for RETRY: the new task succeeds without running, for this reason, which may be "". NULL: it runs. */
+	const char *mark;
 };
 
 /* Valid until the next call on the node. With result < 0 only problem is filled in. */
@@ -326,6 +336,7 @@ struct dtss_answer {
 		} queues;
 		const struct dtss_queue_view *queue;
 		const struct dtss_cell_report *cells;
+		const struct dtss_run_page *runs;
 		struct {
 			const struct dtss_limit_view *const *views; /* sorted by key, then by owner */
 			size_t count;

@@ -31,11 +31,12 @@ enum dtss_record_shape {
 	X(DTSS_RECORD_TASK, 2, task, DTSS_SHAPE_TASK) /* small, rewritten at each transition */                        \
 	X(DTSS_RECORD_SPEC, 3, spec, DTSS_SHAPE_TASK) /* written once */                                               \
 	X(DTSS_RECORD_ATTEMPT, 4, attempt, DTSS_SHAPE_ATTEMPT)                                                         \
-	X(DTSS_RECORD_KEY, 5, key, DTSS_SHAPE_NAMED)         /* of a finished task; queue NUL key */                   \
-	X(DTSS_RECORD_WORKER, 6, worker, DTSS_SHAPE_NAMED)   /* its name */                                            \
-	X(DTSS_RECORD_ONCE, 7, once, DTSS_SHAPE_NAMED)       /* of a request that was done; its key */                 \
-	X(DTSS_RECORD_ABSENCE, 8, absence, DTSS_SHAPE_NAMED) /* there is one */                                        \
-	X(DTSS_RECORD_VALUE, 9, value, DTSS_SHAPE_NAMED)     /* what the node keeps beside tasks; its name */
+	X(DTSS_RECORD_KEY, 5, key, DTSS_SHAPE_NAMED)          /* of a finished task; queue NUL key */                  \
+	X(DTSS_RECORD_WORKER, 6, worker, DTSS_SHAPE_NAMED)    /* its name */                                           \
+	X(DTSS_RECORD_ONCE, 7, once, DTSS_SHAPE_NAMED)        /* of a request that was done; its key */                \
+	X(DTSS_RECORD_ABSENCE, 8, absence, DTSS_SHAPE_NAMED)  /* there is one */                                       \
+	X(DTSS_RECORD_VALUE, 9, value, DTSS_SHAPE_NAMED)      /* what the node keeps beside tasks; its name */         \
+	X(DTSS_RECORD_ARCHIVE, 10, archive, DTSS_SHAPE_NAMED) /* since 0.4: not loaded; see DTSS_STORE_SCAN */
 
 enum dtss_record_kind {
 #define DTSS_RECORD_ENUM(kind, value, name, shape) kind = value,
@@ -144,6 +145,12 @@ struct dtss_absence_record {
 };
 
 struct dtss_value_record {
+	const char *name;
+	const void *data;
+	size_t len;
+};
+
+struct dtss_archive_record {
 	const char *name;
 	const void *data;
 	size_t len;

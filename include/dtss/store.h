@@ -79,6 +79,10 @@ enum dtss_durability {
 	DTSS_DURABILITY_D3 = 3  /* fsync by a majority before the answer */
 };
 
+enum dtss_store_feature {
+	DTSS_STORE_HAS_ARCHIVE = 1 /* It supports SCAN. Without this, workflow runs have no records. */
+};
+
 struct dtss_store_info {
 	size_t size;
 	uint8_t identity[DTSS_IDENTITY_LEN]; /* random, given at creation, renewed by a restore */
@@ -86,7 +90,7 @@ struct dtss_store_info {
 	uint32_t lead_expires; /* 1: leadership ends unless it is renewed within its ttl_ms; 0: it ends with the
 	                                        process, or by another LEAD */
 	uint32_t shared;       /* 1: it supports LOAD and MEMBER. Its identity is zero until it has first connected */
-	uint32_t reserved;
+	uint32_t reserved;     /* since 0.4: enum dtss_store_feature */
 	char problem[DTSS_STORE_PROBLEM_MAX]; /* why a shared store is unavailable, without secrets; "": it works */
 	uint64_t bytes;                       /* the size of a store that has a limit */
 	uint64_t bytes_max; /* 0: no limit. Near it a node prunes history; at it, it rejects new tasks */
@@ -163,7 +167,8 @@ enum dtss_store_op_type {
 	                              and len are set; next is 0 after the last slice. An error abandons the snapshot */
 	DTSS_STORE_MEMBER = 15,  /* u.registration -> u.cluster */
 	DTSS_STORE_STREAMS = 16, /* the output streams after u.log.fence and u.log.stream (0: all) -> u.streams */
-	DTSS_STORE_IMPORT = 17   /* u.import; see enum dtss_import_step */
+	DTSS_STORE_IMPORT = 17,  /* u.import; see enum dtss_import_step */
+	DTSS_STORE_SCAN = 18     /* u.scan -> u.rows: ARCHIVE records, of which only data and len are set; since 0.4 */
 };
 
 /* Filling an empty store with a copy of another. Between the steps, the caller uses COMMIT and LOG_APPEND. */
@@ -290,6 +295,14 @@ struct dtss_step {
 	size_t value_len;  /* at most DTSS_STEP_VALUE_LEN_MAX */
 };
 
+/* A range of ARCHIVE records. Names are compared byte by byte. Fewer than limit records are returned only if that is all. */
+struct dtss_scan {
+	const char *from; /* the lowest name */
+	const char *to;   /* Names are lower than this. */
+	uint32_t limit;   /* 1 to DTSS_LIST_MAX */
+	uint32_t order;   /* enum dtss_task_order; DTSS_ORDER_NEWEST starts with the highest name */
+};
+
 /* Everything it points to is borrowed for the call of submit; the store copies what it keeps. */
 struct dtss_store_op {
 	size_t size;
@@ -319,6 +332,7 @@ struct dtss_store_op {
 		} load;
 		const struct dtss_registration *registration;
 		const struct dtss_import *import;
+		struct dtss_scan scan;
 	} u;
 	uint64_t epoch; /* LOG_APPEND, IMPORT: DTSS_E_EPOCH unless it is the store's; 0: not checked */
 	/* LEAD: the last batch that this scheduler, or one of its clients, knows to have been stored; zeros: none. If the store

@@ -20,6 +20,8 @@ void batch_get_event(struct wire_in *in, struct dtss_event *event);
 #define RECORD_VALUE_CELLS "cells"  /* Likewise for the cell map. */
 /* Release 0.3 refuses a store with this value; see lib/node/kernel/cluster/gate.h. */
 #define RECORD_VALUE_RELEASE_4 "release/4"
+/* A value with this prefix is written as an ARCHIVE record, and the engine forgets it when its batch is closed. */
+#define RECORD_VALUE_ARCHIVE "archive/"
 /* The values with this prefix stand for task keys of other cells. Like keys, they do not count towards DTSS_VALUES_MAX. */
 #define RECORD_VALUE_CLAIM "claim/"
 

@@ -319,6 +319,15 @@ static int record_get_value(struct wire_in *in, const struct dtss_record *record
 	return wire_close(in);
 }
 
+static int record_get_archive(struct wire_in *in, const struct dtss_record *record, struct dtss_archive_record *archive)
+{
+	struct dtss_value_record value;
+	const int error = record_get_value(in, record, &value);
+
+	*archive = (struct dtss_archive_record){ value.name, value.data, value.len };
+	return error;
+}
+
 /* The value of all kinds, into body; the arrays of a WORKER and a ONCE are left in the input. */
 static int record_get_body(struct wire_in *in, const struct dtss_record *record, struct dtss_record_body *body)
 {

@@ -126,6 +126,11 @@ static void record_put_value(struct wire_out *out, const struct dtss_value_recor
 	wire_put_news(out, WIRE_NEWS_KIND | record_value_news(value->name));
 }
 
+static void record_put_archive(struct wire_out *out, const struct dtss_archive_record *archive)
+{
+	record_put_value(out, &(struct dtss_value_record){ archive->name, archive->data, archive->len });
+}
+
 static void record_put_spec(struct wire_out *out, const struct dtss_spec_record *spec)
 {
 	wire_put64(out, spec->id);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/body/body.h"
 #include "codec/request.h"
+#include "codec/run_record.h"
 
 /* Rejects a request that has no encoding, in the same words as a node would. */
 
@@ -15,10 +16,23 @@ int request_task_query(const struct dtss_request *r, struct dtss_task_query *ret
 	return theirs != NULL && size_import(ret_query, sizeof *ret_query, theirs) == DTSS_OK;
 }
 
+int request_check_extensions(const struct dtss_request *r, struct dtss_workflow *ret_workflow,
+			     struct dtss_problem *ret_problem)
+{
+	if (r->mark != NULL && (r->type != DTSS_REQUEST_RETRY || strlen(r->mark) > DTSS_LABEL_VALUE_LEN_MAX))
+		return problem_say(ret_problem, DTSS_E_INVALID, "reason", "at most 255 bytes, and only for a retry", 0);
+	if (r->workflow == NULL)
+		return DTSS_OK;
+	if (r->type != DTSS_REQUEST_SUBMIT && r->type != DTSS_REQUEST_SCHEDULE && r->type != DTSS_REQUEST_RUNS)
+		return problem_say(ret_problem, DTSS_E_INVALID, "workflow", "none for this type of request", 0);
+	return workflow_import(ret_workflow, r->workflow, ret_problem);
+}
+
 static int request_check_all(const struct dtss_request *request, int forwarded, struct dtss_problem *ret_problem)
 {
 	struct dtss_request r;
 	struct dtss_task_query query;
+	struct dtss_workflow workflow;
 	struct dtss_once once;
 	const int known = size_import(&r, sizeof r, request) >= 0;
 	int rc;
@@ -31,7 +45,9 @@ static int request_check_all(const struct dtss_request *request, int forwarded, 
 				   0);
 	if (r.once != NULL && size_import(&once, sizeof once, r.once) < 0)
 		return problem_say(ret_problem, DTSS_E_INVALID, "once", BODY_KNOWN_SIZE, 0);
-	rc = request_encoding(r.type)->check(&r, ret_problem);
+	rc = request_check_extensions(&r, &workflow, ret_problem);
+	if (rc == DTSS_OK)
+		rc = request_encoding(r.type)->check(&r, ret_problem);
 	if (rc == DTSS_OK && !forwarded && request_task_query(&r, &query) &&
 	    (query.search != NULL || query.key != NULL || query.depends_on.v != 0 || query.id_count != 0))
 		return problem_say(ret_problem, DTSS_E_INVALID, "query",

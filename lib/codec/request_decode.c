@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/body/body.h"
 #include "codec/request.h"
+#include "codec/run_record.h"
 
 struct request_held {
 	struct dtss_request request; /* first */
@@ -40,7 +41,8 @@ static void request_get_news(struct pass *p, struct request_held *held)
 {
 	struct dtss_request *r = &held->request;
 	const int has_query = r->type == DTSS_REQUEST_FIND || r->type == DTSS_REQUEST_MANY;
-	const uint32_t news = wire_get_news(&p->in, REQUEST_NEWS_CELLS | REQUEST_NEWS_FORWARD |
+	const uint32_t news = wire_get_news(&p->in, REQUEST_NEWS_CELLS | REQUEST_NEWS_FORWARD | REQUEST_NEWS_WORKFLOW |
+							    REQUEST_NEWS_MARK |
 							    (has_query ? REQUEST_NEWS_OWNER | REQUEST_NEWS_LABELS : 0));
 	struct dtss_task_query first, *query = &first;
 
@@ -60,6 +62,10 @@ static void request_get_news(struct pass *p, struct request_held *held)
 		p->in.failed |= !request_is(r->type, REQUEST_LINK);
 	if (news & REQUEST_NEWS_LABELS)
 		request_get_labels(p, query);
+	if (news & REQUEST_NEWS_WORKFLOW)
+		r->workflow = pass_workflow_description(p);
+	if (news & REQUEST_NEWS_MARK)
+		r->mark = pass_name(p, DTSS_LABEL_VALUE_LEN_MAX);
 }
 
 static void request_get(struct pass *p, void *object)

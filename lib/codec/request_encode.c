@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "codec/body/body.h"
 #include "codec/request.h"
+#include "codec/run_record.h"
 
 static void request_put_once(struct wire_out *out, const struct dtss_once *once)
 {
@@ -18,13 +19,16 @@ static void request_put_once(struct wire_out *out, const struct dtss_once *once)
 
 static void request_put_news(struct wire_out *out, const struct dtss_request *r, const struct request_origin *origin)
 {
+	struct dtss_workflow workflow;
 	struct dtss_task_query query;
 	const int has_query = request_task_query(r, &query);
 
 	wire_put_news(out, WIRE_NEWS_KIND | (query.owner != NULL ? REQUEST_NEWS_OWNER : 0) |
 				   (request_has_cells(r) ? REQUEST_NEWS_CELLS : 0) |
 				   (origin != NULL ? REQUEST_NEWS_FORWARD : 0) |
-				   (query.label_count > 0 ? REQUEST_NEWS_LABELS : 0));
+				   (query.label_count > 0 ? REQUEST_NEWS_LABELS : 0) |
+				   (r->workflow != NULL ? REQUEST_NEWS_WORKFLOW : 0) |
+				   (r->mark != NULL ? REQUEST_NEWS_MARK : 0));
 	if (query.owner != NULL)
 		wire_put_string(out, query.owner);
 	if (request_has_cells(r)) {
@@ -40,6 +44,10 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 		wire_put_string(out, query.labels[i].name);
 		wire_put_string(out, query.labels[i].value);
 	}
+	if (r->workflow != NULL && workflow_import(&workflow, r->workflow, NULL) == DTSS_OK)
+		workflow_put(out, &workflow);
+	if (r->mark != NULL)
+		wire_put_string(out, r->mark);
 }
 
 size_t request_encode(const struct dtss_request *request, void *buf, size_t cap)

@@ -134,7 +134,10 @@
 	  ROUTE(route_local), node_op_cells) \
 	X(RELAY, REQUEST_READS, ENCODING(relay, relay, log), \
 	  ACCESS(EVERYONE, "for this request", ROLE, ALL), NO_AUDIT, \
-	  ROUTE(route_local), node_op_relay)
+	  ROUTE(route_local), node_op_relay) \
+	X(RUNS, REQUEST_ONCE | REQUEST_OWN_ONCE | REQUEST_DEFERS | REQUEST_LINK, ENCODING(runs, runs, runs), \
+	  ACCESS(READERS, "for this query", ROLE, ALL), AUDIT(NULL, CONTROL, RUNS), \
+	  ROUTE(route_local), node_op_runs)
 /* clang-format on */
 
 enum request_flag {

@@ -57,6 +57,8 @@ enum wire_kind {
 	WIRE_LIMIT = 22,    /* a value of lib/core/limit/limit_store.c */
 	WIRE_CELL_MAP = 23, /* a value of lib/node/cells/map.c */
 	WIRE_CELL_COPY = 24,
+	WIRE_RUN = 25, /* values of lib/codec/run_record.c */
+	WIRE_WORKFLOW = 26,
 	WIRE_MESSAGE = 32, /* + enum dtss_message_type */
 	WIRE_ASSIGN = 40,  /* an ASSIGN that names a heartbeat: its number, then as the one without */
 	WIRE_BATCH = 48,
@@ -86,7 +88,9 @@ enum request_news {
 	REQUEST_NEWS_OWNER = 1,   /* of the query in a FIND or MANY */
 	REQUEST_NEWS_CELLS = 2,   /* cell_flags, cell and cursor */
 	REQUEST_NEWS_FORWARD = 4, /* between cells; see forward.h */
-	REQUEST_NEWS_LABELS = 8   /* the further labels of the query in a FIND or MANY */
+	REQUEST_NEWS_LABELS = 8,  /* the further labels of the query in a FIND or MANY */
+	REQUEST_NEWS_WORKFLOW = 16,
+	REQUEST_NEWS_MARK = 32
 };
 enum task_news {
 	TASK_NEWS_SUCCESSOR = 1,
@@ -105,7 +109,11 @@ enum task_news {
 	TASK_NEWS_REPLACED = 2097152, /* one number, after those */
 	TASK_NEWS_SNOOZES = 4194304   /* one number, after replaced */
 };
-enum group_news { GROUP_NEWS_UNMET = 1 /* one number */, GROUP_NEWS_ORIGIN = 2 /* two numbers */ };
+enum group_news {
+	GROUP_NEWS_UNMET = 1,  /* one number */
+	GROUP_NEWS_ORIGIN = 2, /* two numbers */
+	GROUP_NEWS_RUN = 4     /* one byte */
+};
 /* These have no fields; see RECORD_VALUE_TOKENS. */
 enum value_news { VALUE_NEWS_TOKENS = 1, VALUE_NEWS_SHARE = 2, VALUE_NEWS_CELLS = 4, VALUE_NEWS_RELEASE_4 = 8 };
 enum links_news {

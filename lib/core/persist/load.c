@@ -322,6 +322,13 @@ static int load_record_value(struct dtss_sched *s, struct wire_in *in, const str
 	return load_decoded(s, r, load_value);
 }
 
+/* The archive is only in the store. A standby gets these records in batches. */
+static int load_record_archive(struct dtss_sched *s, struct wire_in *in, const struct dtss_record *r)
+{
+	(void)s, (void)in, (void)r;
+	return 0;
+}
+
 static int load_record_worker(struct dtss_sched *s, struct wire_in *in, const struct dtss_record *r)
 {
 	(void)in;

@@ -18,6 +18,7 @@ enum audit_subject {
 	AUDIT_OF_GROUP,
 	AUDIT_OF_SCHEDULE,
 	AUDIT_OF_SHARE,
+	AUDIT_OF_RUNS,
 	AUDIT_OF_TOKEN
 };
 

@@ -209,6 +209,11 @@ static void judge_event(struct sim *s, uint32_t scheduler, const struct dtss_bat
 	}
 }
 
+static void judge_archive_record(struct sim *s, const struct dtss_archive_record *record, uint32_t flags)
+{
+	(void)s, (void)record, (void)flags;
+}
+
 /* What later events of the batch need to know comes first; what is compared with their outcome comes last. */
 static void judge_record(struct sim *s, const struct dtss_record *r, int first)
 {
