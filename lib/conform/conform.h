@@ -121,7 +121,7 @@ void conform_expect_task(struct conform *c, uint64_t id);
 void conform_expect_live(struct conform *c);
 
 extern const struct conform_case conform_commit_cases[], conform_event_cases[], conform_history_cases[],
-	conform_log_cases[];
+	conform_log_cases[], conform_archive_cases[];
 
 /* ---- samples.c: messages that use every kind of field ---- */
 

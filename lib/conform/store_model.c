@@ -168,7 +168,8 @@ static int conform_is_live(const struct conform *c, const struct dtss_record *re
 	const struct dtss_record *task =
 		conform_stored(c, (struct dtss_record){ .kind = DTSS_RECORD_TASK, .id = record->id });
 
-	return !c->is_gone[record - c->records] && (task == NULL || !(task->flags & DTSS_RECORD_DONE));
+	return !c->is_gone[record - c->records] && record->kind != DTSS_RECORD_ARCHIVE &&
+	       (task == NULL || !(task->flags & DTSS_RECORD_DONE));
 }
 
 void conform_expect_record(struct conform *c, const struct dtss_record *actual, const struct dtss_record *expected)
@@ -213,7 +214,7 @@ static void conform_expect_loaded(struct conform *c, const void *data, size_t le
 	conform_check(c, dtss_record_peek(data, len, &record) == DTSS_OK, "a record is corrupt");
 	expected = conform_stored(c, record);
 	conform_expect_record(c, &record, expected);
-	conform_check(c, conform_is_live(c, expected), "the store returned a record of a finished task");
+	conform_check(c, conform_is_live(c, expected), "the store returned a record that is not live");
 	conform_check(c, !is_seen[expected - c->records], "the store returned a record twice");
 	is_seen[expected - c->records] = 1;
 }

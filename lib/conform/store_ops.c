@@ -6,9 +6,9 @@
 
 static const char *conform_op_name(uint32_t type)
 {
-	static const char *const names[] = { "submit", "LEAD", "RENEW",      "RESIGN",   "COMMIT", "FOLLOW",
-					     "GET",    "LIST", "LOG_APPEND", "LOG_READ", "EVENTS", "FIND",
-					     "ENDED",  "SUMS", "LOAD",       "MEMBER" };
+	static const char *const names[] = { "submit", "LEAD",       "RENEW",    "RESIGN", "COMMIT", "FOLLOW", "GET",
+					     "LIST",   "LOG_APPEND", "LOG_READ", "EVENTS", "FIND",   "ENDED",  "SUMS",
+					     "LOAD",   "MEMBER",     "STREAMS",  "IMPORT", "SCAN" };
 
 	return names[type < CONFORM_COUNT(names) ? type : 0];
 }
@@ -185,8 +185,9 @@ static void conform_store_begin(struct conform *c)
 
 int dtss_store_conform(const struct dtss_conform_config *cfg)
 {
-	static const struct conform_case *const tables[] = { conform_commit_cases, conform_event_cases,
-							     conform_history_cases, conform_log_cases, NULL };
+	static const struct conform_case *const tables[] = { conform_commit_cases,  conform_event_cases,
+							     conform_history_cases, conform_log_cases,
+							     conform_archive_cases, NULL };
 
 	if (cfg == NULL || cfg->size < sizeof *cfg || cfg->store_open == NULL)
 		return DTSS_E_INVALID;

@@ -14,13 +14,15 @@
 #define CONTRACT_INFO_SIZE_FIRST offsetof(struct dtss_store_info, shared)
 #define CONTRACT_OP_SIZE_FIRST offsetof(struct dtss_store_op, epoch)
 
-/* Clears the caller's structure. Programs for release 0.2 did not have to set its size, so it may hold any number. */
-static inline void contract_info_clear(struct dtss_store_info *info)
+/* Resets the caller's structure. Programs for release 0.2 did not have to set its size, so it may hold any number. */
+static inline void contract_info_reset(struct dtss_store_info *info)
 {
 	size_t size = info->size == sizeof *info ? sizeof *info : CONTRACT_INFO_SIZE_FIRST;
 
 	memset(info, 0, size);
 	info->size = size;
+	if (size == sizeof *info)
+		info->reserved = DTSS_STORE_HAS_ARCHIVE;
 }
 
 enum contract_batch { CONTRACT_NEXT, CONTRACT_RESENT, CONTRACT_FOREIGN };

@@ -87,6 +87,34 @@ static int take_record(struct reader *r, const void *data, size_t len)
 	return advance(r, record.kind == DTSS_RECORD_TASK);
 }
 
+/* A load omits the ARCHIVE records. Their names are text, so none starts with the byte 0xff. */
+static int read_archive(struct reader *r)
+{
+	struct dtss_store_op op = { .type = DTSS_STORE_SCAN,
+				    .u.scan = { "", "\xff", DTSS_LIST_MAX, DTSS_ORDER_OLDEST } };
+	char from[DTSS_VALUE_NAME_LEN_MAX + 2];
+
+	for (;;) {
+		struct dtss_store_done done;
+		struct dtss_record last;
+		int rc = copy_call(r->from, &op, &done);
+
+		if (rc < 0)
+			return read_failed(r, rc);
+		for (size_t i = 0; i < done.u.rows.count; i++)
+			if (take_record(r, done.u.rows.records[i].data, done.u.rows.records[i].len) != 0)
+				return -1;
+		if (done.u.rows.count < DTSS_LIST_MAX)
+			return 0;
+		last = done.u.rows.records[DTSS_LIST_MAX - 1];
+		rc = dtss_record_peek(last.data, last.len, &last);
+		if (rc < 0 || last.key_len + 2 > sizeof from)
+			return read_failed(r, DTSS_E_CORRUPT);
+		(void)snprintf(from, sizeof from, "%.*s\x01", (int)last.key_len, (const char *)last.key);
+		op.u.scan.from = from;
+	}
+}
+
 static int read_live(struct reader *r)
 {
 	const void *data;
@@ -96,7 +124,7 @@ static int read_live(struct reader *r)
 	while ((rc = r->from->store->ops->load(r->from->store, &data, &len)) > 0)
 		if (take_record(r, data, len) != 0)
 			return -1;
-	return rc < 0 ? read_failed(r, rc) : 0;
+	return rc < 0 ? read_failed(r, rc) : read_archive(r);
 }
 
 /* A list has each TASK record before its SPEC and ATTEMPT records, but a batch has it after them. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <limits.h>
 #include <string.h>
-#include "codec/query.h"
+#include "codec/scan.h"
 #include "sim/sim.h"
 
 /*
@@ -31,7 +31,7 @@ struct sim_disk_op *disk_op_new(struct sim *s, const struct dtss_store_op *op, u
 {
 	struct dtss_task_query query;
 	int asked = query_import(&query, op) > 0;
-	size_t more = asked ? query_size(&query) : 0;
+	size_t more = asked ? query_size(&query) : scan_size(op);
 	struct sim_disk_op *o;
 	uint8_t *at;
 
@@ -54,6 +54,8 @@ struct sim_disk_op *disk_op_new(struct sim *s, const struct dtss_store_op *op, u
 		o->op.type = op->type == DTSS_STORE_LIST ? DTSS_STORE_FIND : op->type;
 		o->op.u.find = query_copy(at, &query);
 	}
+	if (op->type == DTSS_STORE_SCAN)
+		o->op.u.scan = scan_copy(at, op->u.scan);
 	if (op->type == DTSS_STORE_LOG_APPEND && more) {
 		memcpy(at, op->u.log.data, more);
 		o->op.u.log.data = at;
@@ -97,6 +99,7 @@ static int disk_op_info(struct dtss_store *store, struct dtss_store_info *ret_in
 	memcpy(ret_info->identity, h->sim->disk.identity, DTSS_IDENTITY_LEN);
 	ret_info->durability = DTSS_DURABILITY_D2;
 	ret_info->lead_expires = 1;
+	ret_info->reserved = h->sim->disk.features;
 	return 0;
 }
 

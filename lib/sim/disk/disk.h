@@ -54,7 +54,8 @@ struct sim_disk {
 	struct dtss_store *inner; /* what is durable, and readable */
 	uint8_t identity[DTSS_IDENTITY_LEN];
 	char holder[SIM_HOLDER_MAX];
-	uint32_t leader; /* the scheduler of that holder */
+	uint32_t features; /* of inner; enum dtss_store_feature */
+	uint32_t leader;   /* the scheduler of that holder */
 	int led;
 	int leader_died; /* since it was given the lead */
 	uint64_t epoch;

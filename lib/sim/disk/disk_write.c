@@ -241,6 +241,7 @@ void disk_carry_out(struct sim *s, struct sim_disk_op *o, const struct dtss_batc
 
 void disk_inner_open(struct sim *s, int fresh)
 {
+	struct dtss_store_info info = { .size = sizeof info };
 	struct dtss_store *inner = NULL;
 	int error;
 
@@ -251,6 +252,8 @@ void disk_inner_open(struct sim *s, int fresh)
 	s->disk.inner = inner;
 	if (error)
 		sim_violate(s, "P10", "the store does not open", (uint64_t)-error, (uint64_t)fresh);
+	else if (inner->ops->info(inner, &info) == 0)
+		s->disk.features = info.reserved;
 }
 
 void disk_init(struct sim *s)

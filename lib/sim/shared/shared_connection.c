@@ -272,6 +272,7 @@ static int connection_info(struct dtss_store *store, struct dtss_store_info *ret
 	ret_info->durability = DTSS_DURABILITY_D1;
 	ret_info->lead_expires = 1;
 	ret_info->shared = 1;
+	ret_info->reserved = ((struct sim_handle *)store)->sim->disk.features;
 	ret_info->problem[0] = '\0';
 	if (c->broken)
 		memcpy(ret_info->problem, problem, sizeof problem);

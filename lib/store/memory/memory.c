@@ -146,7 +146,7 @@ static struct memory_store *memory_of(struct dtss_store *store)
 
 static int memory_info(struct dtss_store *store, struct dtss_store_info *ret_info)
 {
-	contract_info_clear(ret_info);
+	contract_info_reset(ret_info);
 	memcpy(ret_info->identity, memory_of(store)->identity, DTSS_IDENTITY_LEN);
 	ret_info->durability = DTSS_DURABILITY_D0;
 	return DTSS_OK;

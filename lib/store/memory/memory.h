@@ -14,6 +14,7 @@
  *
  *      rows      tasks ──► memory_task ──► TASK, SPEC, ATTEMPTs (newest first)
  *                named ──► KEY and WORKER rows
+ *                archive ──► ARCHIVE rows, by name
  *                meta  ──► the one META row
  *      history   finished tasks by id (for lists), and by when they finished (the oldest goes first)
  *      ring      copies of the newest batches: of the events of all, and of all that is in them from the first time
@@ -88,9 +89,21 @@ void memory_history_remove(struct memory_history *h, struct memory_task *t);
 size_t memory_history_after(const struct memory_history *h, uint64_t id); /* the first slot beyond */
 void memory_history_fini(struct memory_history *h, const struct dtss_mem *mem);
 
+struct memory_archive {
+	struct memory_row **rows;
+	size_t count;
+	size_t cap;
+};
+
+/* memory_archive.c. The row replaces that of the record's name; NULL deletes it. Reserve room for it first. */
+void memory_archive_put(struct memory_archive *a, const struct dtss_mem *mem, const struct dtss_record *r,
+			struct memory_row *row);
+void memory_archive_fini(struct memory_archive *a, const struct dtss_mem *mem);
+
 struct memory_rows {
 	struct map tasks; /* memory_table.c */
 	struct map named;
+	struct memory_archive archive;
 	struct memory_row *meta;
 	struct memory_history history;
 	struct memory_task *gone; /* those that the last commit dropped */
@@ -182,6 +195,7 @@ struct memory_op {
 		uint64_t id;
 		const struct dtss_task_query *query; /* LIST, FIND */
 		struct dtss_log_chunk log;
+		struct dtss_scan scan;
 	} u;
 };
 
@@ -229,7 +243,10 @@ void memory_read_fini(struct memory_store *m);
 int memory_collect(struct memory_store *m, const struct memory_task *t, size_t used, size_t *ret_count);
 
 /* Room for need elements, of which used are there. DTSS_E_NOMEM. */
-int memory_room(const struct memory_store *m, void **array, size_t *cap, size_t used, size_t need, size_t size);
+int memory_room(const struct dtss_mem *mem, void **array, size_t *cap, size_t used, size_t need, size_t size);
+
+/* memory_archive.c */
+int memory_scan(struct memory_store *m, const struct dtss_scan *scan, struct dtss_store_done *done);
 
 /* memory_find.c */
 int memory_find(struct memory_store *m, const struct dtss_task_query *q, struct dtss_store_done *done);

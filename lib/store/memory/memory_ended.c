@@ -36,7 +36,7 @@ static int memory_sums_add(struct memory_store *m, size_t *count, const struct d
 	while (i < *count && (m->sums[i].state != ended->state || strcmp(m->sums[i].queue, ended->queue) != 0))
 		i++;
 	if (i == *count) {
-		if (memory_room(m, (void **)&m->sums, &m->sum_cap, i, i + 1, sizeof *m->sums) < 0)
+		if (memory_room(m->mem, (void **)&m->sums, &m->sum_cap, i, i + 1, sizeof *m->sums) < 0)
 			return DTSS_E_NOMEM;
 		memset(&m->sums[i], 0, sizeof m->sums[i]);
 		m->sums[i].queue = ended->queue;

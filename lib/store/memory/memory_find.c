@@ -49,7 +49,7 @@ static int memory_page_brief(struct memory_store *m, struct memory_page *page, c
 {
 	size_t count = page->found;
 
-	if (memory_room(m, (void **)&m->ended, &m->ended_cap, count, count + 1, sizeof *m->ended) < 0)
+	if (memory_room(m->mem, (void **)&m->ended, &m->ended_cap, count, count + 1, sizeof *m->ended) < 0)
 		return DTSS_E_NOMEM;
 	m->ended[page->found++] = memory_ended(t);
 	return DTSS_OK;

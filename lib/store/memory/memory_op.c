@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/check.h"
-#include "codec/query.h"
+#include "codec/scan.h"
 #include "store/contract.h"
 #include "store/memory/memory.h"
 
@@ -9,6 +9,8 @@ int memory_op_check(const struct dtss_store_op *op)
 {
 	struct dtss_task_query query;
 
+	if (op->size >= CONTRACT_OP_SIZE_FIRST && op->type == DTSS_STORE_SCAN)
+		return scan_is_valid(&op->u.scan) ? DTSS_OK : DTSS_E_INVALID;
 	if (op->size < CONTRACT_OP_SIZE_FIRST || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_SUMS ||
 	    query_import(&query, op) < 0)
 		return DTSS_E_INVALID;
@@ -21,7 +23,7 @@ struct memory_op *memory_op_new(const struct dtss_mem *mem, const struct dtss_st
 {
 	struct dtss_task_query query;
 	int asked = query_import(&query, op) > 0;
-	size_t len = sizeof(struct memory_op) + (asked ? query_size(&query) : 0);
+	size_t len = sizeof(struct memory_op) + (asked ? query_size(&query) : scan_size(op));
 	struct memory_op *o = mem->alloc(mem->ctx, len);
 
 	if (o == NULL)
@@ -34,6 +36,8 @@ struct memory_op *memory_op_new(const struct dtss_mem *mem, const struct dtss_st
 		o->u.query = query_copy(o + 1, &query);
 	} else if (op->type == DTSS_STORE_LOG_APPEND || op->type == DTSS_STORE_LOG_READ) {
 		o->u.log = op->u.log;
+	} else if (op->type == DTSS_STORE_SCAN) {
+		o->u.scan = scan_copy(o + 1, op->u.scan);
 	} else if (op->type == DTSS_STORE_GET) {
 		o->u.id = op->u.get.id;
 	} else if (op->type == DTSS_STORE_FOLLOW || op->type == DTSS_STORE_EVENTS) {

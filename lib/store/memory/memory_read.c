@@ -4,7 +4,7 @@
 
 /* What the memory store answers from what it has, when it is polled. */
 
-int memory_room(const struct memory_store *m, void **array, size_t *cap, size_t used, size_t need, size_t size)
+int memory_room(const struct dtss_mem *mem, void **array, size_t *cap, size_t used, size_t need, size_t size)
 {
 	size_t more = *cap > 0 ? *cap : 16;
 	void *room;
@@ -13,12 +13,12 @@ int memory_room(const struct memory_store *m, void **array, size_t *cap, size_t 
 		return DTSS_OK;
 	while (more < need)
 		more *= 2;
-	room = m->mem->alloc(m->mem->ctx, more * size);
+	room = mem->alloc(mem->ctx, more * size);
 	if (room == NULL)
 		return DTSS_E_NOMEM;
 	if (*array != NULL) {
 		memcpy(room, *array, used * size);
-		m->mem->release(m->mem->ctx, *array, *cap * size);
+		mem->release(mem->ctx, *array, *cap * size);
 	}
 	*array = room;
 	*cap = more;
@@ -28,7 +28,7 @@ int memory_room(const struct memory_store *m, void **array, size_t *cap, size_t 
 int memory_collect(struct memory_store *m, const struct memory_task *t, size_t used, size_t *ret_count)
 {
 	size_t count = memory_rows_of(t, NULL, 0);
-	int error = memory_room(m, (void **)&m->records, &m->record_cap, used, used + count, sizeof *m->records);
+	int error = memory_room(m->mem, (void **)&m->records, &m->record_cap, used, used + count, sizeof *m->records);
 
 	if (error == DTSS_OK)
 		*ret_count = memory_rows_of(t, m->records + used, count);
@@ -108,6 +108,9 @@ void memory_read(struct memory_store *m, const struct memory_op *o, struct dtss_
 	case DTSS_STORE_FIND:
 	case DTSS_STORE_ENDED:
 		done->result = memory_find(m, o->u.query, done);
+		break;
+	case DTSS_STORE_SCAN:
+		done->result = memory_scan(m, &o->u.scan, done);
 		break;
 	case DTSS_STORE_SUMS:
 		done->result = memory_sums(m, done);

@@ -138,13 +138,18 @@ static int memory_rows_prepare_one(struct memory_rows *m, const struct dtss_mem 
 static int memory_rows_prepare(struct memory_rows *m, const struct dtss_mem *mem, const struct dtss_record *records,
 			       size_t count, struct memory_fresh *fresh)
 {
-	size_t i, done = 0;
+	size_t i, done = 0, archived = m->archive.count;
 	int error;
 
 	memset(fresh, 0, count * sizeof fresh[0]);
-	for (i = 0; i < count; i++)
+	for (i = 0; i < count; i++) {
 		done += (records[i].flags & DTSS_RECORD_DONE) != 0;
+		archived += records[i].kind == DTSS_RECORD_ARCHIVE;
+	}
 	error = map_reserve(&m->named, mem, count);
+	if (error == DTSS_OK)
+		error = memory_room(mem, (void **)&m->archive.rows, &m->archive.cap, m->archive.count, archived,
+				    sizeof(void *));
 	if (error == DTSS_OK)
 		error = memory_history_reserve(&m->history, mem, done);
 	for (i = 0; i < count && error == DTSS_OK; i++)
@@ -226,6 +231,8 @@ static void memory_rows_install(struct memory_rows *m, const struct dtss_mem *me
 		memory_rows_put(mem, &m->meta, f->row);
 	else if (memory_rows_is_task(r))
 		memory_rows_put_task(m, mem, r, f);
+	else if (r->kind == DTSS_RECORD_ARCHIVE)
+		memory_archive_put(&m->archive, mem, r, f->row);
 	else
 		memory_rows_put_named(m, mem, r, f->row);
 }
@@ -290,5 +297,6 @@ void memory_rows_fini(struct memory_rows *m, const struct dtss_mem *mem)
 	memory_row_free(mem, m->meta);
 	memory_table_fini(&m->tasks, mem);
 	map_fini(&m->named, mem);
+	memory_archive_fini(&m->archive, mem);
 	memory_history_fini(&m->history, mem);
 }

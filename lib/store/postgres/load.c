@@ -4,6 +4,7 @@
 /*
  * A snapshot is one COPY statement, so it is consistent without a transaction that waits for the client. The server runs ahead
  * by as much as the socket holds. Each row is one value of records in a row; the first starts with the head's fork_epoch.
+ * It skips the named records of kind 10, DTSS_RECORD_ARCHIVE.
  */
 #define SLICE_BYTES 1048576
 #define COPY_HEADER 19 /* signature, flags, and the length of an extension */
@@ -16,7 +17,8 @@ static const char snapshot_sql[] =
 	" UNION ALL SELECT coalesce(spec, '') || CASE WHEN attempt IS NULL THEN coalesce(record, '')"
 	" ELSE coalesce(record, '') || attempt"
 	" || (SELECT coalesce(string_agg(a.record, '' ORDER BY n), '') FROM @.attempt a WHERE a.id = t.id) END"
-	" FROM @.task t UNION ALL SELECT record FROM @.named) TO STDOUT (FORMAT binary)";
+	" FROM @.task t UNION ALL SELECT record FROM @.named WHERE kind < 10"
+	" UNION ALL SELECT record FROM @.named WHERE kind > 10) TO STDOUT (FORMAT binary)";
 
 void pg_snapshot_abandon(struct pg_lane *lane)
 {

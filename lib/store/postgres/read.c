@@ -5,7 +5,7 @@
 
 static int damaged(struct pg_conn *conn, int error)
 {
-	return error < 0 ? pg_fail(conn, error, "cannot read a task: %s", dtss_strerror(error)) : DTSS_OK;
+	return error < 0 ? pg_fail(conn, error, "cannot read a record: %s", dtss_strerror(error)) : DTSS_OK;
 }
 
 static int add_records(struct lane_op *o, int row, int column)
@@ -31,6 +31,28 @@ static int get(struct pg_conn *conn, struct lane_op *o)
 		error = damaged(conn, add_records(o, 0, 0));
 	set_rows(o);
 	o->done.result = o->items.len > 0 ? DTSS_OK : DTSS_E_NOT_FOUND;
+	return error;
+}
+
+/* The subquery hides the limit from the planner, which then prefers the index to a sort even without statistics. */
+#define SCAN_SQL(order)                                                                                                \
+	"SELECT record FROM @.named WHERE kind = 10 AND name >= $1 AND name < $2 ORDER BY name " order                 \
+	" LIMIT (SELECT $3)"
+
+static int scan(struct pg_conn *conn, struct lane_op *o)
+{
+	const struct dtss_scan *range = &o->op.u.scan;
+	struct pg_params params = { 0 };
+	int error;
+
+	pg_bytes(&params, range->from, strlen(range->from));
+	pg_bytes(&params, range->to, strlen(range->to));
+	(void)pg_int(&params, range->limit);
+	error = pg_call(conn, range->order == DTSS_ORDER_NEWEST ? SCAN_SQL("DESC") : SCAN_SQL("ASC"), &params,
+			&pg_op_of(o)->result);
+	for (int row = 0; error == DTSS_OK && row < PQntuples(pg_op_of(o)->result); row++)
+		error = damaged(conn, add_records(o, row, 0));
+	set_rows(o);
 	return error;
 }
 
@@ -237,6 +259,8 @@ int pg_read(struct pg_lane *lane, struct lane_op *o)
 	switch (o->op.type) {
 	case DTSS_STORE_GET:
 		return get(&lane->conn, o);
+	case DTSS_STORE_SCAN:
+		return scan(&lane->conn, o);
 	case DTSS_STORE_SUMS:
 		return sums(&lane->conn, o);
 	case DTSS_STORE_LOG_READ:

@@ -59,7 +59,7 @@ static void copy_events(struct keep *keep, struct dtss_store_done *done)
 
 static void copy_result(struct keep *keep, struct dtss_store_done *done)
 {
-	if (done->type == DTSS_STORE_GET || done->type == DTSS_STORE_FIND)
+	if (done->type == DTSS_STORE_GET || done->type == DTSS_STORE_FIND || done->type == DTSS_STORE_SCAN)
 		copy_rows(keep, done);
 	else if (done->type == DTSS_STORE_ENDED)
 		copy_ended(keep, done);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
+#include "codec/scan.h"
 #include "store/contract.h"
 #include "store/sqlite/sqlite.h"
 
@@ -19,6 +20,8 @@ static int sqlite_op_check(const struct dtss_store_op *op)
 {
 	struct dtss_task_query query;
 
+	if (op->size >= CONTRACT_OP_SIZE_FIRST && op->type == DTSS_STORE_SCAN)
+		return scan_is_valid(&op->u.scan) ? DTSS_OK : DTSS_E_INVALID;
 	if (op->size < CONTRACT_OP_SIZE_FIRST || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_IMPORT ||
 	    op->type == DTSS_STORE_LOAD || op->type == DTSS_STORE_MEMBER || query_import(&query, op) < 0)
 		return DTSS_E_INVALID;
@@ -31,7 +34,7 @@ static struct sqlite_op *sqlite_op_new(const struct dtss_store_op *op, uint64_t 
 {
 	struct dtss_task_query query;
 	int asked = query_import(&query, op) > 0;
-	struct sqlite_op *o = calloc(1, sizeof *o + (asked ? query_size(&query) : 0));
+	struct sqlite_op *o = calloc(1, sizeof *o + (asked ? query_size(&query) : scan_size(op)));
 
 	if (o == NULL)
 		return NULL;
@@ -42,6 +45,8 @@ static struct sqlite_op *sqlite_op_new(const struct dtss_store_op *op, uint64_t 
 	} else if (op->type == DTSS_STORE_LOG_APPEND || op->type == DTSS_STORE_LOG_READ ||
 		   op->type == DTSS_STORE_STREAMS) {
 		o->u.log = op->u.log;
+	} else if (op->type == DTSS_STORE_SCAN) {
+		o->u.scan = scan_copy(o + 1, op->u.scan);
 	} else if (op->type == DTSS_STORE_GET) {
 		o->u.id = op->u.get.id;
 	} else if (op->type == DTSS_STORE_FOLLOW || op->type == DTSS_STORE_EVENTS) {
@@ -78,6 +83,8 @@ static int sqlite_read(struct sqlite_store *s, const struct sqlite_op *o, struct
 	case DTSS_STORE_FIND:
 	case DTSS_STORE_ENDED:
 		return sqlite_find(s, o->u.query, done);
+	case DTSS_STORE_SCAN:
+		return sqlite_scan(s, &o->u.scan, done);
 	case DTSS_STORE_SUMS:
 		return sqlite_sums(s, done);
 	case DTSS_STORE_LOG_READ:
@@ -99,7 +106,7 @@ static struct sqlite_store *sqlite_of(struct dtss_store *store)
 
 static int sqlite_info(struct dtss_store *store, struct dtss_store_info *ret_info)
 {
-	contract_info_clear(ret_info);
+	contract_info_reset(ret_info);
 	memcpy(ret_info->identity, sqlite_of(store)->identity, DTSS_IDENTITY_LEN);
 	ret_info->durability = DTSS_DURABILITY_D2;
 	return sqlite_of(store)->failed == DTSS_E_REPLACED ? DTSS_E_REPLACED : sqlite_moved_check(sqlite_of(store));

@@ -39,6 +39,7 @@ struct sqlite_op {
 		uint64_t id;
 		const struct dtss_task_query *query; /* LIST, FIND */
 		struct dtss_log_chunk log;
+		struct dtss_scan scan;
 	} u;
 };
 
@@ -405,6 +406,7 @@ int sqlite_unpacked_register(sqlite3 *db); /* the SQL function unpacked(row) */
 /* ---- sqlite_read.c ---- */
 
 int sqlite_get(struct sqlite_store *s, uint64_t id, struct dtss_store_done *done);
+int sqlite_scan(struct sqlite_store *s, const struct dtss_scan *scan, struct dtss_store_done *done);
 int sqlite_log_read(struct sqlite_store *s, const struct dtss_log_chunk *chunk, struct dtss_store_done *done);
 /* Damage found in a record is damage of the store: takes note of it, and returns error. */
 int sqlite_damage(struct sqlite_store *s, int error);

@@ -82,11 +82,10 @@ static int sqlite_record_take(struct sqlite_store *s, sqlite3_stmt *st, uint32_t
 	return DTSS_OK;
 }
 
-/* Adds all records of the statement for that task. */
-static int sqlite_records_get(struct sqlite_store *s, int statement, uint32_t kind, uint64_t id)
+/* Adds all records of a statement. rc is the result of binding its parameters. */
+static int sqlite_records_take(struct sqlite_store *s, sqlite3_stmt *st, int rc, uint32_t kind, uint64_t id)
 {
-	sqlite3_stmt *st = s->statements[statement];
-	int error = DTSS_OK, rc = sqlite3_bind_int64(st, 1, (sqlite3_int64)id);
+	int error = DTSS_OK;
 
 	if (rc == SQLITE_OK)
 		rc = sqlite3_step(st);
@@ -97,6 +96,13 @@ static int sqlite_records_get(struct sqlite_store *s, int statement, uint32_t ki
 	}
 	(void)sqlite3_reset(st); /* says the same again */
 	return rc == SQLITE_ROW || rc == SQLITE_DONE ? error : sqlite_fail(s, s->reader, rc);
+}
+
+static int sqlite_records_get(struct sqlite_store *s, int statement, uint32_t kind, uint64_t id)
+{
+	sqlite3_stmt *st = s->statements[statement];
+
+	return sqlite_records_take(s, st, sqlite3_bind_int64(st, 1, (sqlite3_int64)id), kind, id);
 }
 
 int sqlite_task_get(struct sqlite_store *s, uint64_t id)
@@ -117,6 +123,21 @@ int sqlite_get(struct sqlite_store *s, uint64_t id, struct dtss_store_done *done
 {
 	int error = sqlite_task_get(s, id);
 
+	done->u.rows.records = s->records;
+	done->u.rows.count = s->record_count;
+	return error;
+}
+
+int sqlite_scan(struct sqlite_store *s, const struct dtss_scan *scan, struct dtss_store_done *done)
+{
+	sqlite3_stmt *st = s->statements[scan->order == DTSS_ORDER_NEWEST ? STATEMENT_SCAN_DOWN : STATEMENT_SCAN_UP];
+	int error, rc = sqlite3_bind_int64(st, 1, scan->limit);
+
+	if (rc == SQLITE_OK)
+		rc = sqlite3_bind_blob64(st, 2, scan->from, strlen(scan->from), SQLITE_STATIC);
+	if (rc == SQLITE_OK)
+		rc = sqlite3_bind_blob64(st, 3, scan->to, strlen(scan->to), SQLITE_STATIC);
+	error = sqlite_records_take(s, st, rc, DTSS_RECORD_ARCHIVE, 0);
 	done->u.rows.records = s->records;
 	done->u.rows.count = s->record_count;
 	return error;

@@ -28,6 +28,8 @@
  * commit; an index for each column would cost every task a tenth of its life. tally has how many rows of the history, and
  * how many bytes, there are for each queue and state, but for the newest: sqlite_tally.c.
  *
+ * The rows of kind 10 in named are the ARCHIVE records, which a load skips.
+ *
  * gone has the fences of removed tasks whose output is still there: it goes piece by piece.
  *
  * event holds a row for each batch, without its records (sqlite_pack_events.c), and batch the newest ones whole, while somebody
@@ -121,7 +123,11 @@
 	X(GONE_DROP, W, "DELETE FROM gone WHERE fence = ?1")                                                           \
 	X(LOAD_META, R, "SELECT 0, value FROM meta WHERE key = 'record'")                                              \
 	X(LOAD_TASK, R, "SELECT t.id, s.data, t.data, t.first FROM task t LEFT JOIN spec s ON s.id = t.id")            \
-	X(LOAD_NAMED, R, "SELECT kind, data FROM named")                                                               \
+	X(LOAD_NAMED, R,                                                                                               \
+	  "SELECT kind, data FROM named WHERE kind < 10 UNION ALL SELECT kind, data FROM named WHERE kind > 10")       \
+	X(SCAN_UP, R, "SELECT data FROM named WHERE kind = 10 AND name >= ?2 AND name < ?3 ORDER BY name LIMIT ?1")    \
+	X(SCAN_DOWN, R,                                                                                                \
+	  "SELECT data FROM named WHERE kind = 10 AND name >= ?2 AND name < ?3 ORDER BY name DESC LIMIT ?1")           \
 	X(TASK_GET, R,                                                                                                 \
 	  "SELECT unpacked(data) FROM task WHERE id = ?1"                                                              \
 	  " UNION ALL SELECT unpacked(data) FROM history WHERE id = ?1 LIMIT 1")                                       \

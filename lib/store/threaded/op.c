@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
-#include "codec/query.h"
+#include "codec/scan.h"
 #include "codec/wire.h"
 #include "store/contract.h"
 #include "store/threaded/lanes.h"
@@ -55,6 +55,17 @@ static int copy_query(struct lane_op *o)
 		return DTSS_E_INVALID;
 	room = keep_take(&o->keep, query_size(&query));
 	o->op.u.find = room != NULL ? query_copy(room, &query) : NULL;
+	return DTSS_OK;
+}
+
+static int copy_scan(struct lane_op *o)
+{
+	struct dtss_scan *scan = &o->op.u.scan;
+
+	if (!scan_is_valid(scan))
+		return DTSS_E_INVALID;
+	scan->from = keep_string(&o->keep, scan->from);
+	scan->to = keep_string(&o->keep, scan->to);
 	return DTSS_OK;
 }
 
@@ -118,6 +129,8 @@ static int copy_arguments(struct lane_op *o)
 		return copy_query(o);
 	case DTSS_STORE_LOG_APPEND:
 		return o->op.u.log.len > DTSS_LOG_CHUNK_MAX ? DTSS_E_TOO_BIG : DTSS_OK;
+	case DTSS_STORE_SCAN:
+		return copy_scan(o);
 	case DTSS_STORE_MEMBER:
 		return copy_registration(o);
 	case DTSS_STORE_IMPORT:

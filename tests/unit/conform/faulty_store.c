@@ -21,6 +21,7 @@ enum bug {
 	IGNORES_EPOCHS,
 	UNFENCED_APPENDS,
 	IGNORES_QUEUES,
+	IGNORES_SCAN_ORDER,
 	LOSES_CURSORS,
 	LOSES_TOKENS,
 	FORGETS_ON_CLOSE,
@@ -53,6 +54,7 @@ static const struct {
 	{ IGNORES_EPOCHS, "lead/epochs", "COMMIT: the result is DTSS_OK (0), expected DTSS_E_EPOCH" },
 	{ UNFENCED_APPENDS, "log/fenced", "LOG_APPEND: the result is DTSS_OK (0), expected DTSS_E_EPOCH" },
 	{ IGNORES_QUEUES, "history/list", "LIST { .queue = \"other\" }: the ID of the next task is 1, expected 4" },
+	{ IGNORES_SCAN_ORDER, "archive/range", "SCAN: a record is wrong or out of order" },
 	{ LOSES_CURSORS, "history/list", "LIST { .limit = 1 }: a task that matches the query is missing" },
 	{ LOSES_TOKENS, "basic/order", "LEAD: the token of the next completion is 0, expected 1" },
 	{ FORGETS_ON_CLOSE, "commit/reopen", "LEAD: the epoch is not greater than all earlier ones" },
@@ -161,6 +163,8 @@ static int faulty_submit(struct dtss_store *store, const struct dtss_store_op *f
 		return DTSS_E_INVALID;
 	if (bug == IGNORES_QUEUES && op.type == DTSS_STORE_LIST)
 		op.u.list.queue = NULL;
+	if (bug == IGNORES_SCAN_ORDER && op.type == DTSS_STORE_SCAN)
+		op.u.scan.order = DTSS_ORDER_OLDEST;
 	spoil_log(&op);
 	return inner->ops->submit(inner, &op, bug == LOSES_TOKENS ? 0 : token);
 }
@@ -274,12 +278,15 @@ START_TEST(missing_features_are_reported_as_skipped)
 	const struct dtss_conform_config cfg = config_with(NO_FIND);
 
 	ck_assert_int_eq(dtss_store_conform(&cfg), 0);
-	ck_assert_int_eq(counts[DTSS_CONFORM_SKIPPED], 5);
+	ck_assert_int_eq(counts[DTSS_CONFORM_SKIPPED], 8);
 	ck_assert_str_eq(reports, "lead/exclusive: info: the leadership does not expire\n"
 				  "lead/members: info: the store is not shared\n"
 				  "history/find: FIND: the store does not implement this operation\n"
 				  "history/ended: ENDED: the store does not implement this operation\n"
-				  "history/sums: SUMS: the store does not implement this operation\n");
+				  "history/sums: SUMS: the store does not implement this operation\n"
+				  "archive/range: SCAN: the store does not implement this operation\n"
+				  "archive/change: SCAN: the store does not implement this operation\n"
+				  "archive/reopen: SCAN: the store does not implement this operation\n");
 }
 END_TEST
 
