@@ -115,21 +115,23 @@ static int parameters_check(const struct dtss_workflow *w, struct dtss_problem *
 	size_t bytes = 0;
 
 	if (w->parameter_count > DTSS_PARAMETERS_MAX || (w->parameter_count > 0 && w->parameters == NULL))
-		return problem_say(ret, DTSS_E_TOO_BIG, "parameters", "at most 1000 parameters", 0);
+		return problem_say(ret, DTSS_E_TOO_BIG, "parameters", "a workflow can have at most 1000 parameters", 0);
 	for (size_t i = 0; i < w->parameter_count; i++) {
 		const struct dtss_parameter *p = &w->parameters[i];
 
 		if (p->name == NULL || p->name[0] == '\0' || strlen(p->name) > DTSS_NAME_LEN_MAX || p->value == NULL ||
 		    p->flags > (DTSS_PARAMETER_FIXED | DTSS_PARAMETER_SET))
 			return problem_say(ret, DTSS_E_INVALID, "parameters",
-					   "a name of 1 to 255 bytes, a value and known flags in each parameter", i);
+					   "each parameter needs a name of 1 to 255 bytes, a value and known flags", i);
 		for (size_t other = 0; other < i; other++)
 			if (strcmp(w->parameters[other].name, p->name) == 0)
-				return problem_say(ret, DTSS_E_INVALID, "parameters", "each name only once", i);
+				return problem_say(ret, DTSS_E_INVALID, "parameters",
+						   "two parameters have the same name", i);
 		bytes += strlen(p->name) + strlen(p->value);
 	}
 	if (bytes > DTSS_PARAMETERS_BYTES_MAX)
-		return problem_say(ret, DTSS_E_TOO_BIG, "parameters", "at most 256 KiB of names and values", 0);
+		return problem_say(ret, DTSS_E_TOO_BIG, "parameters",
+				   "the names and values of the parameters exceed 256 KiB", 0);
 	return 0;
 }
 
