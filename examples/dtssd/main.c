@@ -91,7 +91,7 @@ static void apply_retention(struct dtssd *d)
 	d->mark = keeper_mark(d->keeper, dtss_now());
 	if (d->server.membership && !d->cluster_settings.loaded)
 		return;
-	retention_apply(d->server.node, policy(d)->keep, d->mark);
+	retention_apply(d->server.node, policy(d), d->mark);
 	(void)api_audit_configure(&d->server, policy(d)->audit_bytes_max); /* Only the first call can fail. */
 }
 

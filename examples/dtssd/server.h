@@ -266,6 +266,9 @@ int exchange_left(const struct exchange *x);
 /* query.c: the parameters into the structure that the route's query has; what is not there, or empty, stays as it is. 0,
  * or an error that has been replied. */
 int exchange_query(struct exchange *x, void *base);
+/* Reads the body, which may be empty, into the structure that the route takes, and calls send() or replies with the error.
+ * What was read lives only during that call. */
+void exchange_body(struct exchange *x, void *base, void (*send)(struct exchange *x, void *base));
 /* The id in the path: 0, or 404 has been replied. */
 int exchange_task(struct exchange *x, dtss_task_id *ret_id);
 
@@ -287,6 +290,8 @@ void reply_nomem(struct exchange *x);
 void reply_status(struct exchange *x, unsigned status, const struct problem *p);
 /* As problem_of(); which setting it is that leaves no room is said too. */
 void problem_of_answer(struct problem *p, const struct server *s, const struct dtss_answer *answer, long element);
+/* Returns 1 if the node has explained in a whole sentence why it refuses to run a workflow or to run it again. */
+int problem_is_about_run(const struct dtss_answer *answer);
 /* An answer with result < 0: what, for example "task 17", goes into the sentence of NOT_FOUND. */
 void reply_refusal(struct exchange *x, const struct dtss_answer *answer, const char *what);
 /* Returns 1 if the request path is under /api/v1/. */
@@ -306,7 +311,8 @@ extern const struct json_shape api_v1_beat, api_v1_status, api_v1_place, api_v1_
 extern const struct json_shape api_task_page, api_task_removed, api_worker_page, api_worker_name, api_log_length,
 	api_log_gap;
 extern const struct json_shape api_schedule_page, api_signal_sent, api_schedule_name, api_schedule_put_query,
-	api_schedule_page_query, api_schedule_fire_query, api_schedule_file_query;
+	api_schedule_page_query, api_schedule_fire_query, api_schedule_file_query, api_schedule_definition,
+	api_schedule_firing;
 extern const struct json_shape api_group, api_group_page, api_group_page_query;
 extern const struct json_shape api_outbox_made;
 extern const struct json_shape api_event, api_event_query, api_health, api_readiness, api_cluster;

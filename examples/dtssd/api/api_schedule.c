@@ -7,6 +7,7 @@
 #include "common/json/json_schedule.h"
 #include "common/saved.h"
 #include "common/zoneinfo.h"
+#include "dtssd/api/parameters.h"
 #include "dtssd/http/mail.h"
 
 struct schedules {
@@ -80,7 +81,9 @@ const struct json_shape api_schedule_name = { JSON_SHAPE("ScheduleName", name_fi
 
 static void schedule_refused(struct exchange *x, const struct dtss_answer *answer)
 {
-	if (answer->result == DTSS_E_NOT_FOUND && x->segment)
+	if (problem_is_about_run(answer))
+		reply_refusal(x, answer, NULL);
+	else if (answer->result == DTSS_E_NOT_FOUND && x->segment)
 		reply_error(x, DTSS_E_NOT_FOUND, "there is no schedule %s", x->segment);
 	else if (answer->problem.field && strcmp(answer->problem.field, "when") == 0)
 		reply_field(x, answer->result, "cron", answer->problem.expected);
@@ -180,7 +183,40 @@ struct put {
 	struct json_reader reader;
 	json_t *body;
 	uint32_t verb;
+	json_t *description; /* the members of the body that are read into workflow */
+	struct dtss_workflow workflow;
 };
+
+static const struct json_field definition_fields[] = {
+	{ .kind = &kind_members, .flags = JSON_REQUIRED, .of = &json_schedule },
+	{ .name = "source",
+	  .kind = &kind_text,
+	  JSON_AT(struct put, workflow.source),
+	  .since = "0.4",
+	  .about = "The source text of the workflow, at most 512 KiB; it is stored, but not parsed" },
+	PARAMETERS_FIELD(struct put),
+};
+const struct json_shape api_schedule_definition = { JSON_SHAPE("Schedule", definition_fields, struct put) };
+
+/* Takes the members that a struct dtss_schedule lacks out of the body, and reads them. */
+static int read_description(struct put *put)
+{
+	const struct json_shape shape = { .fields = definition_fields + 1, .count = api_schedule_definition.count - 1 };
+
+	put->description = json_object();
+	for (const struct json_field *field = shape.fields; field < shape.fields + shape.count; field++) {
+		json_t *value = json_object_get(put->body, field->name);
+
+		if (value && !json_object_get(put->body, "tasks"))
+			return problem_field(&put->reader.problem, DTSS_E_INVALID, field->name,
+					     "this field only together with \"tasks\"");
+		if (!put->description || (value && json_object_set(put->description, field->name, value) != 0))
+			return problem_set(&put->reader.problem, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+		json_object_del(put->body, field->name);
+	}
+	put->workflow.size = sizeof put->workflow;
+	return json_read(&put->reader, put->description, &shape, put);
+}
 
 static void put_free(void *state)
 {
@@ -188,6 +224,7 @@ static void put_free(void *state)
 
 	json_reader_fini(&put->reader);
 	json_decref(put->body);
+	json_decref(put->description);
 	free(put);
 }
 
@@ -239,6 +276,7 @@ static void put_send(struct exchange *x, const struct dtss_schedule *stored)
 	const struct dtss_schedule_request what = { .size = sizeof what, .what = put->verb, .schedule = &schedule };
 	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &what };
 
+	request.workflow = json_object_size(put->description) > 0 ? &put->workflow : NULL;
 	if (json_read_schedule(&put->reader, put->body, stored, &schedule) != 0)
 		reply_problem(x, &put->reader.problem);
 	else
@@ -273,7 +311,7 @@ void api_schedules_put(struct exchange *x)
 		return;
 	put->verb = query.is_new ? DTSS_SCHEDULE_ADD : DTSS_SCHEDULE_PUT;
 	put->body = json_read_text(&put->reader, x->body ? x->body : "", x->body_len);
-	if (!put->body)
+	if (!put->body || read_description(put) != 0)
 		reply_problem(x, &put->reader.problem);
 	else if (!query.is_new && json_schedule_lacks_command(put->body))
 		ask_stored(x, json_string_value(json_object_get(put->body, "name")));
@@ -304,15 +342,28 @@ void api_schedule_get_zone(struct exchange *x)
 	exchange_ask(x, &request, zone_answered);
 }
 
-void api_schedule_fire(struct exchange *x)
+struct firing {
+	struct dtss_workflow workflow;
+};
+static const struct json_field firing_fields[] = { OVERRIDES_FIELD(struct firing) };
+const struct json_shape api_schedule_firing = { JSON_SHAPE("Firing", firing_fields, struct firing) };
+
+static void fire_send(struct exchange *x, void *base)
 {
+	const struct firing *firing = base;
 	struct dtss_schedule_request schedule = { .size = sizeof schedule,
 						  .what = DTSS_SCHEDULE_FIRE,
 						  .name = x->segment };
 	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &schedule };
 
+	request.workflow = firing->workflow.parameter_count > 0 ? &firing->workflow : NULL;
 	if (exchange_query(x, &schedule.slot_ns) == 0)
 		exchange_ask(x, &request, one_answered);
+}
+
+void api_schedule_fire(struct exchange *x)
+{
+	exchange_body(x, &(struct firing){ 0 }, fire_send);
 }
 
 /* The path is bytes, whatever they are but NUL. */

@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/api_run.h"
 #include "dtssd/api/conflict.h"
+#include "dtssd/api/parameters.h"
 #include "dtssd/relay/tunnel.h"
 
 /*
@@ -232,6 +234,12 @@ static void conflict_answered(struct exchange *x, const struct dtss_answer *answ
 	refuse_conflict(x, x->answer_index, answer->result == 0 ? answer->u.task : NULL);
 }
 
+static int is_about_workflow(const struct dtss_answer *answer)
+{
+	return problem_is_about_run(answer) || answer->result == DTSS_E_UNSUPPORTED ||
+	       (answer->problem.field && strcmp(answer->problem.field, "workflow") == 0);
+}
+
 /* The node refused the task at that index. After a conflict, the task that has the key is fetched for comparison. */
 static void submit_refused(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
@@ -249,9 +257,10 @@ static void submit_refused(struct exchange *x, size_t index, const struct dtss_a
 			refuse_conflict(x, index, NULL);
 		return;
 	}
-	problem_of_answer(&p, x->server, answer, s->form == SUBMIT_ARRAY ? (long)index : -1);
+	problem_of_answer(&p, x->server, answer,
+			  s->form == SUBMIT_ARRAY && !is_about_workflow(answer) ? (long)index : -1);
 	key_field(s, index, field);
-	if (answer->result == DTSS_E_CONFLICT)
+	if (answer->result == DTSS_E_CONFLICT && !is_about_workflow(answer))
 		problem_field(&p, DTSS_E_CONFLICT, field, "a key that is unique within this request");
 	refuse(x, index, &p);
 }
@@ -287,10 +296,11 @@ static int read_specs(struct json_reader *r, const json_t *body, struct dtss_tas
 	return json_is_array(body) ? json_read_tasks(r, body, specs) : json_read_task(r, body, specs);
 }
 
-static void submit_all(struct exchange *x, struct json_reader *r, const json_t *body)
+static void submit_all(struct exchange *x, struct json_reader *r, const json_t *body,
+		       const struct dtss_workflow *workflow)
 {
 	size_t count = json_is_array(body) ? json_array_size(body) : 1;
-	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT };
+	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT, .workflow = workflow };
 	struct dtss_task_spec *specs;
 
 	if (count == 0 || count > DTSS_SUBMIT_MANY_MAX) {
@@ -405,23 +415,67 @@ static void submit_lines(struct exchange *x)
 	lines_pump(x, s);
 }
 
-void api_tasks_submit(struct exchange *x)
-{
-	const char *type = exchange_header(x, MHD_HTTP_HEADER_CONTENT_TYPE);
-	struct json_reader r = { 0 };
-	json_t *body;
+/* ---- a workflow ---- */
 
-	if (type && strncasecmp(type, "application/x-ndjson", strlen("application/x-ndjson")) == 0 && x->body_len > 0) {
-		submit_lines(x);
-		return;
-	}
-	body = json_read_text(&r, x->body ? x->body : "", x->body_len);
-	if (body)
-		submit_all(x, &r, body);
-	else
+struct submission {
+	struct dtss_workflow workflow;
+	const json_t *tasks;
+};
+
+/* The tasks are read later, so that an error names a task as it does for POST /tasks. */
+static int tasks_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
+{
+	(void)field;
+	((struct submission *)base)->tasks = value;
+	return json_is_array(value) ? 0 : json_expected(r, DTSS_E_INVALID, "an array of tasks");
+}
+
+static const struct json_field submission_fields[] = {
+	{ .name = "workflow",
+	  .kind = &kind_text,
+	  JSON_AT(struct submission, workflow.name),
+	  .min = 1,
+	  .flags = JSON_REQUIRED,
+	  .about = "Name of the workflow" },
+	PARAMETERS_FIELD(struct submission),
+	{ .name = "tasks",
+	  .kind = &kind_objects,
+	  .read = tasks_read,
+	  .flags = JSON_REQUIRED,
+	  .of = &json_task,
+	  .about = "The tasks; their label group must name one new group, which is the name of the run" },
+};
+const struct json_shape api_run_submission = { JSON_SHAPE("RunSubmission", submission_fields, struct submission) };
+
+/* ---- the routes ---- */
+
+static void submit_json(struct exchange *x, int is_run)
+{
+	struct submission run = { .workflow.size = sizeof run.workflow };
+	struct json_reader r = { 0 };
+	json_t *body = json_read_text(&r, x->body ? x->body : "", x->body_len);
+
+	if (!body || (is_run && json_read(&r, body, &api_run_submission, &run) != 0))
 		reply_problem(x, &r.problem);
+	else
+		submit_all(x, &r, is_run ? run.tasks : body, is_run ? &run.workflow : NULL);
 	json_reader_fini(&r);
 	json_decref(body);
 	if (!x->state || !((const struct submit *)x->state)->keyed)
 		exchange_drop_body(x);
+}
+
+void api_tasks_submit(struct exchange *x)
+{
+	const char *type = exchange_header(x, MHD_HTTP_HEADER_CONTENT_TYPE);
+
+	if (type && strncasecmp(type, "application/x-ndjson", strlen("application/x-ndjson")) == 0 && x->body_len > 0)
+		submit_lines(x);
+	else
+		submit_json(x, 0);
+}
+
+void api_runs_submit(struct exchange *x)
+{
+	submit_json(x, 1);
 }

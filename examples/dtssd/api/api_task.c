@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/api_run.h"
 #include "dtssd/api/past.h"
 #include "dtssd/relay/proxy.h"
 
@@ -15,7 +16,7 @@ static void refuse_task(struct exchange *x, const struct dtss_answer *answer)
 	char what[64];
 
 	snprintf(what, sizeof what, "task %.20s", x->segment);
-	if (answer->result != DTSS_E_STATE) {
+	if (answer->result != DTSS_E_STATE || problem_is_about_run(answer)) {
 		reply_refusal(x, answer, what);
 		return;
 	}
@@ -161,6 +162,32 @@ static void retry_answered(struct exchange *x, const struct dtss_answer *answer)
 void api_task_retry(struct exchange *x)
 {
 	ask_task(x, DTSS_REQUEST_RETRY, retry_answered);
+}
+
+struct mark {
+	uint32_t state;
+	const char *reason;
+};
+static const char *const mark_names[] = { "succeeded" };
+static const struct json_words mark_states = { mark_names, 0, 1 };
+static const struct json_field mark_fields[] = {
+	{ JSON_MEMBER(struct mark, state), .kind = &kind_word, .words = &mark_states, .flags = JSON_REQUIRED },
+	{ JSON_MEMBER(struct mark, reason), .kind = &kind_text,
+	  .about = "Why the task counts as succeeded, in at most 255 bytes; it is shown with the task" },
+};
+const struct json_shape api_mark = { JSON_SHAPE("Mark", mark_fields, struct mark) };
+
+static void mark_send(struct exchange *x, void *base)
+{
+	struct dtss_request request = { .type = DTSS_REQUEST_RETRY, .mark = ((const struct mark *)base)->reason };
+
+	if (exchange_task(x, &request.u.task) == 0)
+		exchange_ask(x, &request, retry_answered);
+}
+
+void api_task_mark(struct exchange *x)
+{
+	exchange_body(x, &(struct mark){ .reason = "" }, mark_send);
 }
 
 static const struct json_field removed_fields[] = {

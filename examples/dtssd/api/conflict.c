@@ -46,7 +46,8 @@ void conflict_field(const char *text, size_t len, size_t position, const struct 
 		    char field[PROBLEM_FIELD_MAX])
 {
 	struct json_reader r = { 0 };
-	json_t *body = json_read_text(&r, text, len);
+	json_t *whole = json_read_text(&r, text, len);
+	const json_t *of_run = json_object_get(whole, "tasks"), *body = of_run ? of_run : whole;
 	size_t count = json_is_array(body) ? json_array_size(body) : 1;
 	struct dtss_task_spec *specs = body && position < count ? json_reader_alloc(&r, count, sizeof *specs) : NULL;
 
@@ -54,5 +55,5 @@ void conflict_field(const char *text, size_t len, size_t position, const struct 
 	if (specs && (json_is_array(body) ? json_read_tasks(&r, body, specs) : json_read_task(&r, body, specs)) == 0)
 		compare(specs[position], stored, field);
 	json_reader_fini(&r);
-	json_decref(body);
+	json_decref(whole);
 }

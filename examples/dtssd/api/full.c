@@ -61,6 +61,16 @@ static void explain_max_waiting(struct problem *p)
 					 "the queue cannot hold this many waiting tasks; submit fewer at once");
 }
 
+int problem_is_about_run(const struct dtss_answer *answer)
+{
+	const char *field = answer->problem.field;
+
+	if (!field || !answer->problem.expected || !answer->problem.expected[0] || answer->result == DTSS_E_DENIED)
+		return 0;
+	return strcmp(field, "run") == 0 || strcmp(field, "parameters") == 0 ||
+	       (answer->type == DTSS_REQUEST_RUNS && strcmp(field, "task") == 0);
+}
+
 void problem_of_answer(struct problem *p, const struct server *s, const struct dtss_answer *answer, long element)
 {
 	const struct dtss_config *c = s->sched;
@@ -77,6 +87,8 @@ void problem_of_answer(struct problem *p, const struct server *s, const struct d
 	size_t len;
 
 	problem_of(p, answer->result, &answer->problem, element);
+	if (problem_is_about_run(answer))
+		snprintf(p->sentence, sizeof p->sentence, "%s", answer->problem.expected);
 	if (answer->result == DTSS_E_REUSED)
 		problem_field(p, DTSS_E_REUSED, ONCE_HEADER, "a key that has not been used for a different request");
 	if (s->membership && strcmp(p->expected, "a store below its size limit") == 0)

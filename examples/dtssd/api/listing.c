@@ -9,23 +9,15 @@
 #include "common/saved.h"
 #include "common/units.h"
 
-/* The words that a set may have. */
-struct choice {
-	const char *field;
-	const char *(*name)(uint32_t number);
-	uint32_t first;
-	uint32_t end;
-};
-
-static const struct choice states = { "state", dtss_task_state_name, DTSS_TASK_BLOCKED, DTSS_TASK_STATES };
-static const struct choice causes = { "cause", dtss_cause_name, DTSS_CAUSE_EXIT, DTSS_CAUSE_RULE + 1 };
+static const struct listing_choice states = { "state", dtss_task_state_name, DTSS_TASK_BLOCKED, DTSS_TASK_STATES };
+static const struct listing_choice causes = { "cause", dtss_cause_name, DTSS_CAUSE_EXIT, DTSS_CAUSE_RULE + 1 };
 
 static const char *const retried_names[] = { NULL, "yes", "no" };
 const struct json_words listing_retried = { retried_names, DTSS_FIND_RETRIED, DTSS_FIND_NOT_RETRIED + 1 };
 static const char *const indices_names[] = { [DTSS_FIND_NO_INDICES] = "no" };
 const struct json_words listing_indices = { indices_names, DTSS_FIND_NO_INDICES, DTSS_FIND_NO_INDICES + 1 };
 
-static int unknown_word(struct exchange *x, const struct choice *of, const char *word)
+static int unknown_word(struct exchange *x, const struct listing_choice *of, const char *word)
 {
 	struct nearest near = { word, NULL, 0 };
 	struct problem p;
@@ -44,8 +36,7 @@ static int unknown_word(struct exchange *x, const struct choice *of, const char 
 	return DTSS_E_INVALID;
 }
 
-/* "ready,running" -> a bit set. 0, or 400 has been replied. */
-static int read_set(struct exchange *x, const struct choice *of, const char *at, uint64_t *ret_set)
+int listing_read_set(struct exchange *x, const struct listing_choice *of, const char *at, uint64_t *ret_set)
 {
 	*ret_set = 0;
 	while (at && *at) {
@@ -164,9 +155,10 @@ int listing_read(struct exchange *x, const struct listing_query *filters, struct
 {
 	uint64_t state_set;
 
-	if (read_set(x, &states, filters->state, &state_set) != 0 ||
-	    read_set(x, &causes, filters->cause, &l->query.causes) != 0 || read_labels(x, filters->array, l) != 0 ||
-	    read_ids(x, filters->ids, l) != 0 || read_instant(x, "since", filters->since, &l->query.since_ns) != 0 ||
+	if (listing_read_set(x, &states, filters->state, &state_set) != 0 ||
+	    listing_read_set(x, &causes, filters->cause, &l->query.causes) != 0 ||
+	    read_labels(x, filters->array, l) != 0 || read_ids(x, filters->ids, l) != 0 ||
+	    read_instant(x, "since", filters->since, &l->query.since_ns) != 0 ||
 	    read_instant(x, "until", filters->until, &l->query.until_ns) != 0)
 		return DTSS_E_INVALID;
 	l->query.size = sizeof l->query;

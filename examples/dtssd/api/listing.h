@@ -91,4 +91,14 @@ struct listing {
 /* 0, or 400 was replied. */
 int listing_read(struct exchange *x, const struct listing_query *filters, struct listing *ret_listing);
 
+/* The words that a set may have. */
+struct listing_choice {
+	const char *field;
+	const char *(*name)(uint32_t number);
+	uint32_t first;
+	uint32_t end;
+};
+/* Reads a text such as "ready,running" into a bit set. Returns 0, or an error that has been replied. */
+int listing_read_set(struct exchange *x, const struct listing_choice *of, const char *at, uint64_t *ret_set);
+
 #endif

@@ -3,6 +3,7 @@
 
 #include <string.h>
 #include "dtssd/api/api_outbox.h"
+#include "dtssd/api/api_run.h"
 #include "dtssd/api/api_tail.h"
 #include "dtssd/api/api_token.h"
 #include "dtssd/cells/headers.h"
@@ -94,9 +95,11 @@ static void add_request_headers(json_t *array, const struct route *route)
 							    json_pack("{s:s}", "type", "string")));
 	if (route->handle == api_worker_poll || route->handle == api_link)
 		json_array_append_new(array, flag_header(JOINING_HEADER, "Set to 1 to prefer a cell without workers"));
-	if (route->handle != api_tasks_submit)
+	if (route->handle != api_tasks_submit && route->handle != api_runs_submit)
 		return;
-	json_array_append_new(array, flag_header(FOLLOW_HEADER, "Set to 1 if you will follow the output of the task"));
+	if (route->handle == api_tasks_submit)
+		json_array_append_new(array,
+				      flag_header(FOLLOW_HEADER, "Set to 1 if you will follow the output of the task"));
 	json_array_append_new(array,
 			      flag_header(REPEATED_HEADER,
 					  "dtss(1) sends it when it repeats a submit that may have been executed"));
@@ -168,8 +171,9 @@ static json_t *body_of(const struct route *route)
 		return json_pack("{s:o}", "content", raw_content(raw_of(route).takes));
 	if (!route->takes)
 		return NULL;
-	return json_pack("{s:b, s:{s:{s:o}}}", "required", 1, "content", "application/json", "schema",
-			 reference(route->takes));
+	return json_pack("{s:b, s:{s:{s:o}}}", "required",
+			 route->handle != api_schedule_fire && route->handle != api_run_rerun, "content",
+			 "application/json", "schema", reference(route->takes));
 }
 
 /* Returns NULL for a route whose successful response has no body. */
@@ -234,7 +238,8 @@ static void add_headers(json_t *responses, const struct route *route)
 
 static json_t *responses_of(const struct route *route)
 {
-	int creates = route->handle == api_tasks_submit || route->handle == api_task_retry ||
+	int creates = route->handle == api_tasks_submit || route->handle == api_runs_submit ||
+		      route->handle == api_task_retry || route->handle == api_task_mark ||
 		      (route->takes && route->gives == &json_token);
 	const char *success = upgrades(route) ? "101" : creates ? "201" : "200";
 	json_t *all = json_pack("{s:{s:s, s:o*}, s:{s:s, s:{s:{s:o}}}}", success, "description", "Success", "content",

@@ -45,3 +45,17 @@ int exchange_query(struct exchange *x, void *base)
 		rc = read_parameter(x, &query->fields[i], base);
 	return rc;
 }
+
+void exchange_body(struct exchange *x, void *base, void (*send)(struct exchange *x, void *base))
+{
+	struct json_reader r = { 0 };
+	json_t *body = x->body_len > 0 ? json_read_text(&r, x->body, x->body_len) : json_read_text(&r, "{}", 2);
+
+	if (body && json_read(&r, body, x->route->takes, base) == 0)
+		send(x, base);
+	else
+		reply_problem(x, &r.problem);
+	json_reader_fini(&r);
+	json_decref(body);
+	exchange_drop_body(x);
+}

@@ -9,6 +9,7 @@
 #include "dtssd/api/api_cells.h"
 #include "dtssd/api/api_forecast.h"
 #include "dtssd/api/api_outbox.h"
+#include "dtssd/api/api_run.h"
 #include "dtssd/api/api_schedule_times.h"
 #include "dtssd/api/api_share.h"
 #include "dtssd/api/api_tail.h"
@@ -72,6 +73,8 @@ const struct route routes[] = {
 	      "Remove a finished task and its output", NULL, &api_task_removed),
 	ROUTE("POST", V2 "/tasks/{id}/retry", NODE, api_task_retry, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	      "Retry a finished task", NULL, &json_task_view),
+	ROUTE("POST", V2 "/tasks/{id}/mark", NODE, api_task_mark, ROUTE_COMMIT | ROUTE_ONCE, NULL,
+	      "Mark an unsuccessful or waiting task as succeeded, without running it", &api_mark, &json_task_view),
 	ROUTE("POST", V2 "/tasks/{id}/hold", NODE, api_task_hold, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	      "Hold a waiting task so that it does not start", NULL, &json_task_view),
 	ROUTE("POST", V2 "/tasks/{id}/release", NODE, api_task_release, ROUTE_COMMIT | ROUTE_ONCE, NULL,
@@ -100,7 +103,7 @@ const struct route routes[] = {
 	ROUTE("POST", V2 "/workers/{name}/steps", WORKER, api_worker_steps, 0, &api_attempt_query,
 	      "Fetch the steps that earlier attempts completed (for agents)", NULL, NULL),
 	ROUTE("POST", V2 "/schedules", NODE, api_schedules_put, ROUTE_COMMIT | ROUTE_ONCE, &api_schedule_put_query,
-	      "Create or replace a schedule", &json_schedule, &json_schedule_view),
+	      "Create or replace a schedule", &api_schedule_definition, &json_schedule_view),
 	ROUTE("GET", V2 "/schedules", NODE, api_schedules_list, 0, &api_schedule_page_query,
 	      "List schedules, sorted by name", NULL, &api_schedule_page),
 	VERB_ROUTE(DTSS_SCHEDULE_GET, "GET", V2 "/schedules/{name}", NODE, api_schedule_verb, 0, NULL, "Get a schedule",
@@ -120,10 +123,24 @@ const struct route routes[] = {
 	VERB_ROUTE(DTSS_SCHEDULE_RESUME, "POST", V2 "/schedules/{name}/resume", NODE, api_schedule_verb,
 		   ROUTE_COMMIT | ROUTE_ONCE, NULL, "Resume a paused schedule", NULL, &json_schedule_view),
 	ROUTE("POST", V2 "/schedules/{name}/fire", NODE, api_schedule_fire, ROUTE_COMMIT | ROUTE_ONCE,
-	      &api_schedule_fire_query, "Run a schedule now, or for a past scheduled time", NULL, &json_schedule_view),
+	      &api_schedule_fire_query, "Run a schedule now, or for a past scheduled time", &api_schedule_firing,
+	      &json_schedule_view),
 	ROUTE("POST", V2 "/schedules/{name}/file", NODE, api_schedule_file, ROUTE_COMMIT | ROUTE_ONCE,
 	      &api_schedule_file_query, "Report a file that triggers a schedule (for agents); the body is its path",
 	      NULL, &json_schedule_view),
+	ROUTE("GET", V2 "/schedules/{name}/workflow", NODE, api_schedule_workflow, 0, NULL,
+	      "Get the version, the source and the parameters of a schedule's workflow", NULL, &api_workflow),
+	ROUTE("POST", V2 "/schedules/{name}/rerun", NODE, api_schedule_rerun, ROUTE_COMMIT | ROUTE_ONCE, NULL,
+	      "Rerun the runs of a period, all or nothing", &api_rerun_range, &api_run_page),
+	ROUTE("POST", V2 "/schedules/{name}/backfill/cancel", NODE, api_backfill_cancel, ROUTE_COMMIT, NULL,
+	      "Cancel the unfinished runs of a schedule's backfills", NULL, &api_backfill_cancelled),
+	ROUTE("POST", V2 "/runs", NODE, api_runs_submit, ROUTE_COMMIT | ROUTE_ONCE, NULL,
+	      "Submit the tasks of a workflow as a run", &api_run_submission, &api_task_page),
+	ROUTE("GET", V2 "/runs", NODE, api_runs_list, 0, &api_run_query,
+	      "List workflow runs, the latest scheduled time first", NULL, &api_run_page),
+	ROUTE("GET", V2 "/runs/{name}", NODE, api_run_get, 0, NULL, "Get a workflow run", NULL, &api_run),
+	ROUTE("POST", V2 "/runs/{name}/rerun", NODE, api_run_rerun, ROUTE_COMMIT | ROUTE_ONCE, NULL,
+	      "Rerun a finished run, or a part of it", &api_rerun, &api_run_page),
 	ROUTE("POST", V2 "/signals/{name}", NODE, api_signal, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	      "Send a signal to schedules and waiting tasks; the body is the payload", NULL, &api_signal_sent),
 	ROUTE("GET", V2 "/groups", NODE, api_groups_list, 0, &api_group_page_query, "List groups", NULL,

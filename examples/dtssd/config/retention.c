@@ -104,19 +104,24 @@ int retention_check(const char *text, struct problem *p)
 
 /* ---- telling the node ---- */
 
-void retention_apply(struct dtss_node *node, const char *text, enum keeper_mark mark)
+void retention_apply(struct dtss_node *node, const struct settings *s, enum keeper_mark mark)
 {
+	const char *text = s->keep ? s->keep : mark == KEEPER_UNMARKED ? RETENTION_DEFAULT : "forever";
+	const int keeps_all = !s->keep && mark != KEEPER_UNMARKED && !s->run_age_ms && !s->run_count_max;
 	struct rules *rules = calloc(1, sizeof *rules);
 	struct problem p;
-	int rc = rules ? read_rules(text ? text : RETENTION_DEFAULT, rules, &p) : DTSS_E_NOMEM;
+	int rc = rules ? read_rules(text, rules, &p) : DTSS_E_NOMEM;
 
-	if (!text && mark == KEEPER_ALL)
+	if (!s->keep && mark == KEEPER_ALL)
 		log_line(
 			LOG_INFO,
 			"this store keeps all finished tasks; to remove old ones, set keep to a value such as \"" RETENTION_DEFAULT
 			"\", see dtssd.conf(5)");
-	if (rc == 0)
-		rc = dtss_node_retention(node, !text && mark != KEEPER_UNMARKED ? NULL : &rules->retention);
+	if (rc == 0) {
+		rules->retention.run_age_ms = s->run_age_ms;
+		rules->retention.run_count_max = s->run_count_max;
+		rc = dtss_node_retention(node, keeps_all ? NULL : &rules->retention);
+	}
 	if (rc != 0)
 		log_line(LOG_WARNING, "cannot apply the setting keep; retention is unchanged: %s", dtss_strerror(rc));
 	if (rules)

@@ -4,6 +4,7 @@
 
 #include <dtss.h>
 #include "common/problem.h"
+#include "dtssd/config/settings.h"
 #include "dtssd/store/keeper.h"
 
 /*
@@ -15,7 +16,7 @@
 
 /* 0, or a problem whose sentence says which word is wrong. */
 int retention_check(const char *text, struct problem *p);
-/* text NULL: the default, which applies only to a store that is known not to be marked to keep everything. */
-void retention_apply(struct dtss_node *node, const char *text, enum keeper_mark mark);
+/* Without the setting keep, the default applies only to a store that is known not to be marked to keep everything. */
+void retention_apply(struct dtss_node *node, const struct settings *s, enum keeper_mark mark);
 
 #endif

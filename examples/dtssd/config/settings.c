@@ -272,6 +272,8 @@ static const struct option_def keys[] = {
 	{ "placement", .set = set_placement, AT(sched.placement), .flags = KEY_CLUSTER },
 	{ "hosts", TEXT(hosts, set_text, KEY_LIVE) },
 	{ "keep", TEXT(keep, set_keep, KEY_CLUSTER | KEY_LIVE | KEY_OWN_MESSAGE) },
+	{ "run_age_ms", NUMBER(run_age_ms, 1, 100 * DTSS_DURATION_MS_MAX), .flags = KEY_CLUSTER | KEY_LIVE },
+	{ "run_count_max", NUMBER(run_count_max, 1, 1000000000), .flags = KEY_CLUSTER | KEY_LIVE },
 };
 
 static const struct option_group groups[] = {

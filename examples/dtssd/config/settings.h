@@ -39,6 +39,8 @@ struct settings {
 	char *hosts;              /* names with commas between them */
 	uint64_t away_ms;         /* how long agents are left their work when it goes in good order */
 	char *keep;               /* retention.h; NULL: the default */
+	uint64_t run_age_ms;      /* 0: the default */
+	uint64_t run_count_max;   /* 0: the default */
 	struct http_limits http;
 	struct dtss_config sched;
 	int cell_set; /* sched.cell was given on the command line */

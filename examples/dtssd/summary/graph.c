@@ -14,6 +14,15 @@ static void unix_ms_write(struct text *t, const struct json_field *field, const 
 		text_put_integer(t, field->name, ns / 1000000);
 }
 
+/* An empty reason still shows that the task was marked. */
+static void marked_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct brief *task = base;
+
+	if (task->marked)
+		text_put_string(t, field->name, task->marked);
+}
+
 #define NODE(member) JSON_MEMBER(struct brief, member)
 #define UNIX_MS(title, member)                                                                                         \
 	.name = (title), .kind = &kind_number, .write = unix_ms_write, JSON_AT(struct brief, member)
@@ -37,6 +46,10 @@ static const struct json_field node_fields[] = {
 	{ UNIX_MS("finished_ms", finished_ns), .about = "Completion, in milliseconds since 1970" },
 	{ NODE(attempts), .kind = &kind_number, .about = "Number of attempts" },
 	{ NODE(retry_of), .kind = &kind_number, .about = "ID of the task that this one replaced" },
+	{ NODE(marked), .kind = &kind_text, .write = marked_write, .since = "0.4",
+	  .about = "Present if the task did not run but was marked as succeeded: the reason, which can be empty" },
+	{ NODE(dropped), .kind = &kind_truth, .since = "0.4",
+	  .about = "True if the task was skipped because the latest definition of its workflow lacks it" },
 	{ NODE(indices), .kind = &kind_indices, .of = &json_indices, .about = "Progress of a task array" },
 };
 const struct json_shape api_graph_node = { JSON_SHAPE("GraphNode", node_fields, struct brief), .tolerant = 1 };

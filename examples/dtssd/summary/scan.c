@@ -42,7 +42,7 @@ const char *scan_label(const struct dtss_task_spec *spec, const char *name)
 
 /* ---- copies; a lack of memory is noted in scan->memory ---- */
 
-static const char *copy_text(struct scan *scan, const char *text)
+const char *scan_copy(struct scan *scan, const char *text)
 {
 	char *copy = text && text[0] ? scan_alloc(scan, strlen(text) + 1, 1) : NULL;
 
@@ -51,7 +51,7 @@ static const char *copy_text(struct scan *scan, const char *text)
 
 static void copy_edges(struct scan *scan, struct brief *task, const struct dtss_task_spec *spec)
 {
-	task->after_group = copy_text(scan, spec->after_group);
+	task->after_group = scan_copy(scan, spec->after_group);
 	if (spec->after_count == 0)
 		return;
 	scan->edge_count += spec->after_count;
@@ -69,15 +69,18 @@ static void copy_edges(struct scan *scan, struct brief *task, const struct dtss_
 static void copy_task(struct scan *scan, const struct json_shown *shown)
 {
 	const struct dtss_task_view *view = shown->task;
-	const char *name = copy_text(scan, view->spec->name);
+	const char *name = scan_copy(scan, view->spec->name);
+	const char *marked = scan_label(view->spec, DTSS_LABEL_MARKED);
 	struct brief *task = &scan->tasks[scan->count++];
 
 	*task = (struct brief){
 		.id = view->id.v,
 		.name = name ? name : "",
-		.queue = copy_text(scan, view->spec->queue ? view->spec->queue : "default"),
-		.group = copy_text(scan, scan_label(view->spec, DTSS_LABEL_GROUP)),
-		.slot = copy_text(scan, scan_label(view->spec, "slot")),
+		.queue = scan_copy(scan, view->spec->queue ? view->spec->queue : "default"),
+		.group = scan_copy(scan, scan_label(view->spec, DTSS_LABEL_GROUP)),
+		.slot = scan_copy(scan, scan_label(view->spec, "slot")),
+		.marked = marked && !marked[0] ? "" : scan_copy(scan, marked),
+		.dropped = scan_label(view->spec, DTSS_LABEL_DROPPED) != NULL,
 		.state = view->state,
 		.cause = view->cause,
 		.on_failure = view->spec->on_failure,
@@ -89,9 +92,10 @@ static void copy_task(struct scan *scan, const struct json_shown *shown)
 		.retried_by = shown->links.retried_by.v,
 		.indices = shown->links.indices,
 	};
+	scan->latest_count += task->retried_by == 0;
 	if (view->attempt_count > 0) {
 		task->outcome = view->attempts[view->attempt_count - 1].outcome;
-		task->outcome.detail = copy_text(scan, dtss_outcome_image(&task->outcome, NULL));
+		task->outcome.detail = scan_copy(scan, dtss_outcome_image(&task->outcome, NULL));
 	}
 	if (scan->edges)
 		copy_edges(scan, task, view->spec);
@@ -128,6 +132,13 @@ static uint32_t next_limit(size_t count)
 	return count * 4 < PAGE_MIN ? PAGE_MIN : count * 4 > DTSS_LIST_MAX ? DTSS_LIST_MAX : (uint32_t)count * 4;
 }
 
+int scan_is_over(const struct exchange *x)
+{
+	const struct scan *scan = x->state;
+
+	return (scan->until_ns && x->server->now.mono_ns >= scan->until_ns) || !x->connection;
+}
+
 static void ask_page(struct exchange *x);
 
 static void page_answered(struct exchange *x, const struct dtss_answer *answer)
@@ -136,10 +147,11 @@ static void page_answered(struct exchange *x, const struct dtss_answer *answer)
 	int rc;
 
 	rc = take_page(x, scan, answer);
-	scan->complete = rc == 0 && answer->u.list.next == 0;
+	scan->complete = rc == 0 &&
+			 (answer->u.list.next == 0 || (scan->expected && scan->latest_count >= scan->expected));
 	if (rc < 0) {
 		reply_nomem(x);
-	} else if (rc > 0 || scan->complete || x->server->now.mono_ns >= scan->until_ns || !x->connection) {
+	} else if (rc > 0 || scan->complete || scan_is_over(x)) {
 		scan->finish(x, scan);
 	} else {
 		scan->query.after = answer->u.list.next;
@@ -168,13 +180,15 @@ void scan_start(struct exchange *x)
 
 	scan->query.size = sizeof scan->query;
 	scan->query.limit = PAGE_FIRST;
-	scan->until_ns = x->server->now.mono_ns + scan->ms_max * NS_PER_MS;
+	scan->count = scan->latest_count = 0;
+	if (!scan->until_ns)
+		scan->until_ns = x->server->now.mono_ns + scan->ms_max * NS_PER_MS;
 	ask_page(x);
 }
 
 /* ---- retries ---- */
 
-static const struct brief *find_task(const struct scan *scan, uint64_t id)
+const struct brief *scan_find(const struct scan *scan, uint64_t id)
 {
 	const int newest = scan->query.order == DTSS_ORDER_NEWEST;
 	size_t low = 0, high = scan->count;
@@ -194,9 +208,9 @@ static const struct brief *find_task(const struct scan *scan, uint64_t id)
 
 const struct brief *scan_latest(const struct scan *scan, uint64_t id)
 {
-	const struct brief *task = find_task(scan, id), *retry;
+	const struct brief *task = scan_find(scan, id), *retry;
 
-	while (task && task->retried_by > task->id && (retry = find_task(scan, task->retried_by)))
+	while (task && task->retried_by > task->id && (retry = scan_find(scan, task->retried_by)))
 		task = retry;
 	return task;
 }

@@ -14,7 +14,9 @@ struct brief {
 	const char *name;
 	const char *queue;
 	const char *group;
-	const char *slot; /* the scheduled time of its run */
+	const char *slot;   /* the scheduled time of its run */
+	const char *marked; /* the reason, which may be empty */
+	uint32_t dropped;
 	uint32_t state;
 	uint32_t cause;
 	uint64_t *after;         /* The dependencies are kept only with scan.edges. */
@@ -41,6 +43,8 @@ struct scan {
 	uint64_t in_cell_of; /* Only the cell of this task is read; 0: all cells. */
 	enum scan_verdict (*judge)(struct scan *scan, const struct json_shown *shown); /* NULL: keep all. */
 	void (*finish)(struct exchange *x, struct scan *scan);                         /* It replies. */
+	uint64_t expected; /* The scan is complete once it has this many tasks that were not retried; 0: unknown. */
+	void *context;
 	size_t runs_left; /* runs.c: how many more runs are wanted */
 	size_t run_at;    /* runs.c: 1 + the index of a task of the run that is being read; 0: none yet */
 
@@ -49,18 +53,25 @@ struct scan {
 	int complete; /* 1: the query has no further tasks. */
 
 	size_t edge_count;
+	size_t latest_count;
 	uint64_t until_ns;
 	struct json_reader memory;
 };
 
 /* Returns a zeroed scan, or NULL after replying. */
 struct scan *scan_new(struct exchange *x);
+/* finish() may start it again with another query. The time limit then still counts from the first start. */
 void scan_start(struct exchange *x);
+/* Returns 1 if the time is up, or the client has left. */
+int scan_is_over(const struct exchange *x);
 /* Zeroed memory that lives as long as the scan. NULL: there is none. */
 void *scan_alloc(struct scan *scan, size_t count, size_t size);
+/* Copies a text into that memory. Returns NULL for an empty text, and if there is no memory. */
+const char *scan_copy(struct scan *scan, const char *text);
 /* Returns the value of a label, or NULL. */
 const char *scan_label(const struct dtss_task_spec *spec, const char *name);
-/* For a scan in ID order: returns the task with that ID or its latest retry, as far as the scan has them; or NULL. */
+/* For a scan in ID order: these return the task with that ID, or its latest retry, if the scan has it; or NULL. */
+const struct brief *scan_find(const struct scan *scan, uint64_t id);
 const struct brief *scan_latest(const struct scan *scan, uint64_t id);
 
 /* graph.c: a brief as JSON */
