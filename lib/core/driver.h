@@ -51,6 +51,37 @@ int group_next(const struct dtss_sched *s, const void **at, struct dtss_group *r
 /* The same in another order: the groups that are in use, then the others by when their last task finished, latest first. */
 int group_next_recent(const struct dtss_sched *s, const void **at, struct dtss_group *ret);
 
+/*
+ * group_put.c: the groups of workflow runs. The driver changes one by putting the result of group_state_encode() as the value
+ * GROUP_KIND NAME, which creates the group if necessary. It may remove that value while the group has had no task.
+ */
+#define GROUP_KIND "group/"
+#define GROUP_STATE_BYTES 112
+
+enum group_run {
+	GROUP_RUN_NONE = 0,
+	GROUP_RUN_STARTED = 1, /* The group stays in the engine, even if all its tasks have finished. */
+	GROUP_RUN_QUEUED = 2   /* Also, none of its tasks becomes ready. */
+};
+
+struct group_state {
+	uint64_t counts[DTSS_TASK_STATES]; /* Only those of finished tasks can be put. */
+	uint64_t unmet;
+	uint64_t owner, queue; /* as in struct group_origin */
+	uint8_t closed;
+	uint8_t run;        /* enum group_run */
+	uint8_t is_busy;    /* 1: a task is unfinished or stopping. It cannot be put. */
+	uint8_t is_awaited; /* 1: a task may wait for the group. It cannot be put. */
+};
+
+int group_state_get(const struct dtss_sched *s, const char *name, struct group_state *ret); /* DTSS_E_NOT_FOUND */
+size_t group_state_encode(const struct group_state *state, uint8_t buf[GROUP_STATE_BYTES]);
+/* The next group of an active run that has changed in the open batch, or NULL. *at starts at 0. */
+const char *group_next_changed_run(const struct dtss_sched *s, size_t *at);
+/* Returns 1 if a task of the group is among those of retry_following(). */
+int group_is_followed(const struct dtss_sched *s, const char *name);
+size_t group_total(const struct dtss_sched *s);
+
 /* submit.c: returns 1 if a task has, or had, the key of this valid specification. */
 int submit_has_key(const struct dtss_sched *s, const struct dtss_task_spec *spec);
 

@@ -76,6 +76,8 @@ void task_ready_or_delayed(struct dtss_sched *s, struct dtss_time now, struct ta
 const uint8_t *task_spec(const struct task *t);
 void task_retire(struct dtss_sched *s, struct dtss_time now, struct task *t); /* if it may leave */
 void task_unlink_live(struct task *t);
+/* Finishes a new or waiting task as succeeded or skipped, although it has not run. Reserve two transitions. */
+void task_finish_unrun(struct dtss_sched *s, struct dtss_time now, struct task *t, uint32_t state);
 
 /* --- stopping.c --- */
 void stopping_begin(struct dtss_sched *s, struct task *t); /* The task has just finished, or was loaded and joined. */
@@ -255,6 +257,15 @@ static inline size_t group_room(const struct dtss_sched *s)
 }
 struct group *group_new(struct dtss_sched *s, struct value *v); /* NULL: no memory */
 void group_free(struct dtss_sched *s, struct group *g);
+/* A group that group_make() returns must be established or discarded within the same call. NULL: no memory. */
+struct group *group_make(struct dtss_sched *s, const char *name);
+void group_establish(struct dtss_sched *s, struct group *g);
+void group_discard(struct dtss_sched *s, struct group *g);
+size_t group_encode(const struct group *g, uint8_t *buf, size_t cap);
+int group_decode(struct group *g, const uint8_t *data, size_t len); /* DTSS_E_CORRUPT, DTSS_E_VERSION */
+int group_has_label(const struct task *t, const char *group);       /* group_unmet.c */
+int group_put(struct dtss_sched *s, struct dtss_time now, const char *name, const void *data,
+	      size_t len);                              /* group_put.c */
 void group_mark(struct dtss_sched *s, struct group *g); /* what is stored of it changed */
 void group_rest(struct dtss_sched *s, struct group *g); /* does anything still need it? */
 int group_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t, int again);
@@ -290,6 +301,7 @@ int groups_tell(struct dtss_sched *s, struct dtss_time now, size_t *budget); /* 
 struct value *value_find(const struct dtss_sched *s, const char *name);
 struct value *value_new(struct dtss_sched *s, const char *name);   /* not yet in the table; NULL: no memory */
 int value_room(struct dtss_sched *s, struct value *v, size_t len); /* for so many bytes. DTSS_E_NOMEM */
+int value_is_archive(const char *name);                            /* see RECORD_VALUE_ARCHIVE */
 void value_link(struct dtss_sched *s, struct value *v);
 void value_unlink(struct dtss_sched *s, struct value *v);
 #define VALUE_BYTES 1024 /* of a record without data, and its name beside it */
@@ -416,6 +428,7 @@ struct submit {
 	size_t count;
 	const uint32_t *order;   /* in which they get their ids; NULL: as they stand, and none waits for another */
 	struct dtss_after *room; /* then: for what those wait for that do */
+	int is_check;            /* 1: the tasks are checked as retries, and none is created. */
 };
 int submit_all(struct dtss_sched *s, struct dtss_time now, struct submit *in, struct task **tasks,
 	       dtss_task_id *ret_ids, uint8_t *ret_known);

@@ -17,6 +17,7 @@
 #include "core/task/once.h"
 #include "core/pool/pool.h"
 #include "core/dispatch/lane.h"
+#include "core/driver.h"
 #include "core/rules.h"
 #include "base/size.h"
 #include "base/wheel.h"
@@ -206,10 +207,17 @@ struct task {
 
 int group_blocks(const struct task *t); /* it waits for a group, which has not ended */
 
-/* It waits for parents, for a signal, or for the end of a group. */
+/* Returns 1 if its workflow run waits for another run. */
+static inline int task_queued(const struct task *t)
+{
+	return t->group && t->group->run == GROUP_RUN_QUEUED;
+}
+
+/* It waits for parents, for a signal, for the end of a group, or for its run's turn. */
 static inline int task_blocked(const struct task *t)
 {
-	return t->waiting || t->flags & TASK_AWAITS || (t->flags & TASK_AFTER_GROUP && group_blocks(t));
+	return t->waiting || t->flags & TASK_AWAITS || (t->flags & TASK_AFTER_GROUP && group_blocks(t)) ||
+	       task_queued(t);
 }
 
 static inline int task_limited(const struct task *t)

@@ -143,6 +143,8 @@ static int features_lead(struct dtss_node *n, struct dtss_time now)
 	int rc = features_check(n);
 
 	if (rc == 0)
+		rc = node_runs_load(n);
+	if (rc == 0)
 		rc = node_schedules_load(n, now);
 	if (rc == 0)
 		rc = WITH_CELLS(cell_map_load(n, now));
@@ -154,6 +156,7 @@ static int features_lead(struct dtss_node *n, struct dtss_time now)
 static void features_unload(struct dtss_node *n)
 {
 	node_schedules_drop(n);
+	node_runs_drop(n);
 	node_retention_again(n);
 	n->ops->prune = (struct node_prune){ 0 };
 	node_follow_forget(n);
@@ -178,14 +181,17 @@ static int features_work(struct dtss_node *n, struct dtss_time now)
 	node_retention(n, now);
 	node_prune(n, now);
 	more = node_follow(n, now);
+	more |= node_runs_work(n, now);
 	more |= WITH_CELLS(node_cells_round(n, now));
 	return node_needed(n) || more;
 }
 
 static int features_prepare(struct dtss_node *n, struct dtss_time now)
 {
-	const int rc = node_notices(n, now);
+	int rc = node_notices(n, now);
 
+	if (rc == 0)
+		rc = node_runs_flush(n, now);
 	return rc < 0 || n->audit == NULL ? rc : WITH_ACCESS(node_audit_flush(n, now));
 }
 
@@ -227,7 +233,7 @@ static uint64_t features_due_ns(const struct dtss_node *n)
 		next = node_earlier(next, WITH_CELLS(cell_map_next_ns(n)));
 	if (n->sched == NULL || n->quiet || n->leaving)
 		return next;
-	next = node_earlier(next, node_follow_next_ns(n));
+	next = node_earlier(next, node_earlier(node_follow_next_ns(n), node_runs_next_ns(n)));
 	return n->map != NULL && WITH_CELLS(cell_is_removed(n)) ? next : node_earlier(next, node_schedules_next_ns(n));
 }
 
@@ -297,6 +303,7 @@ void node_features_stop(struct dtss_node *n)
 {
 	(void)WITH_CELLS(node_cells_close(n));
 	node_queue_drop(n, &n->ops->needed.waiting);
+	node_queue_drop(n, &n->ops->runs.removals);
 	node_drop_requests(n);
 	node_queue_drop(n, &n->ops->bulk);
 	node_queue_drop(n, &n->guests->watchers);

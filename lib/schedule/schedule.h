@@ -65,7 +65,8 @@ struct slot_task {
 	char local[SLOT_TEXT_MAX];
 	char turn[DTSS_LABEL_VALUE_LEN_MAX + 1];
 };
-void slot_text(char *at, int64_t ns); /* as its label has it, in at most SLOT_TEXT_MAX bytes */
+void slot_text(char *at, int64_t ns);              /* as its label has it, in at most SLOT_TEXT_MAX bytes */
+int slot_parse(const char *text, int64_t *ret_ns); /* Returns 1 if slot_text() has written the text. */
 /* index: which task of a workflow, or 0. payload: what a signal brought, or NULL. */
 void slot_task_make(struct slot_task *ret, const struct timetable *t, size_t index, int64_t slot_ns,
 		    const char *payload);

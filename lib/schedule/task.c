@@ -39,6 +39,36 @@ void slot_text(char *at, int64_t ns)
 	*at = '\0';
 }
 
+static int64_t get_digits(const char *at, int width)
+{
+	int64_t number = 0;
+
+	while (width-- > 0)
+		number = number * 10 + (unsigned char)(*at++ - '0') % 10;
+	return number;
+}
+
+int slot_parse(const char *text, int64_t *ret_ns)
+{
+	const size_t len = strlen(text);
+	char same[SLOT_TEXT_MAX];
+	struct cron_date date;
+	int64_t seconds;
+
+	if (len != strlen("2027-01-05T03:00:00Z") && len != strlen("2027-01-05T03:00:00.250Z"))
+		return 0;
+	date.year = (int32_t)get_digits(text, 4);
+	date.month = (uint32_t)get_digits(text + 5, 2);
+	date.day = (uint32_t)get_digits(text + 8, 2);
+	if (date.year < 1700 || date.year > 2250 || date.month < 1 || date.month > 12 || date.day < 1 || date.day > 31)
+		return 0;
+	seconds = cron_date_day(&date) * CRON_DAY_S + get_digits(text + 11, 2) * 3600 + get_digits(text + 14, 2) * 60 +
+		  get_digits(text + 17, 2);
+	*ret_ns = seconds * CRON_SECOND_NS + (text[19] == '.' ? get_digits(text + 20, 3) * 1000000 : 0);
+	slot_text(same, *ret_ns);
+	return strcmp(same, text) == 0;
+}
+
 /* The same instant on the clocks of a zone. RFC 3339 has no seconds in an offset. */
 static void slot_local_text(char *at, int64_t ns, const struct dtss_zone *zone)
 {

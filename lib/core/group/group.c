@@ -62,7 +62,7 @@ int group_retry_reopens(const struct dtss_sched *s, const struct dtss_task_spec 
 
 /* ---- what is stored ---- */
 
-static size_t group_encode(const struct group *g, uint8_t *buf, size_t cap)
+size_t group_encode(const struct group *g, uint8_t *buf, size_t cap)
 {
 	struct wire_out out;
 	uint32_t state;
@@ -72,13 +72,16 @@ static size_t group_encode(const struct group *g, uint8_t *buf, size_t cap)
 	wire_put64(&out, g->seq);
 	for (state = DTSS_TASK_SUCCEEDED; state < DTSS_TASK_STATES; state++)
 		wire_put64(&out, g->counts[state]);
-	wire_put_news(&out, WIRE_NEWS_KIND | (g->unmet ? GROUP_NEWS_UNMET : 0) | (g->owner ? GROUP_NEWS_ORIGIN : 0));
+	wire_put_news(&out, WIRE_NEWS_KIND | (g->unmet ? GROUP_NEWS_UNMET : 0) | (g->owner ? GROUP_NEWS_ORIGIN : 0) |
+				    (g->run ? GROUP_NEWS_RUN : 0));
 	if (g->unmet)
 		wire_put64(&out, g->unmet);
 	if (g->owner) {
 		wire_put64(&out, g->owner);
 		wire_put64(&out, g->queue);
 	}
+	if (g->run)
+		wire_put8(&out, g->run);
 	return wire_end(&out);
 }
 
@@ -123,7 +126,7 @@ static void idle_insert(struct dtss_sched *s, struct group *g)
 
 void group_rest(struct dtss_sched *s, struct group *g)
 {
-	int idle = !g->live && !g->refs && !g->prepared && !g->ending;
+	int idle = !g->live && !g->refs && !g->prepared && !g->ending && !g->run;
 
 	DTSS_ASSERT(g->lasts <= g->refs);
 	DTSS_ASSERT(!g->fresh || g->prepared);
@@ -162,7 +165,7 @@ void group_free(struct dtss_sched *s, struct group *g)
 	sched_free(s, g, sizeof *g);
 }
 
-static struct group *group_make(struct dtss_sched *s, const char *name)
+struct group *group_make(struct dtss_sched *s, const char *name)
 {
 	char key[GROUP_KIND_LEN + DTSS_NAME_LEN_MAX + 1];
 	struct value *v;
@@ -221,25 +224,30 @@ int group_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 	return kin_get(s, t) ? 0 : DTSS_E_NOMEM;
 }
 
+void group_discard(struct dtss_sched *s, struct group *g)
+{
+	struct value *v = g->value;
+
+	DTSS_ASSERT(g->fresh);
+	DTSS_ASSERT(!v->dirty);
+	group_free(s, g);
+	value_unlink(s, v);
+	value_free(s, v);
+}
+
 void group_unprepare(struct dtss_sched *s, struct task *t)
 {
 	struct group *g = t->group;
-	struct value *v;
 
 	if (!g)
 		return;
 	DTSS_ASSERT(g->prepared > 0);
 	t->group = NULL;
 	g->prepared--;
-	if (!g->fresh || g->prepared) {
+	if (!g->fresh || g->prepared)
 		group_rest(s, g);
-		return;
-	}
-	v = g->value;
-	DTSS_ASSERT(!v->dirty);
-	group_free(s, g);
-	value_unlink(s, v);
-	value_free(s, v);
+	else
+		group_discard(s, g);
 }
 
 static void group_evict(struct dtss_sched *s)
@@ -258,6 +266,15 @@ static void group_evict(struct dtss_sched *s)
 	DTSS_ASSERT(v->dirty);
 }
 
+void group_establish(struct dtss_sched *s, struct group *g)
+{
+	DTSS_ASSERT(g->fresh && s->group_fresh > 0);
+	g->fresh = 0;
+	s->group_fresh--;
+	group_mark(s, g);
+	group_evict(s);
+}
+
 void group_admit(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t)
 {
 	struct group *g = t->group;
@@ -267,12 +284,8 @@ void group_admit(struct dtss_sched *s, const struct dtss_task_spec *spec, struct
 		DTSS_ASSERT(g->prepared > 0);
 		g->prepared--;
 		g->live++;
-		if (g->fresh) {
-			g->fresh = 0;
-			s->group_fresh--;
-			group_mark(s, g);
-			group_evict(s);
-		}
+		if (g->fresh)
+			group_establish(s, g);
 	}
 	if (spec->after_group && sched_since(s, RULES_0_2))
 		group_await(s, t, spec);

@@ -7,7 +7,6 @@
 struct value;
 struct kin;
 
-#define GROUP_KIND "group/"
 #define GROUP_KIND_LEN (sizeof GROUP_KIND - 1)
 #define GROUP_LEN_MAX 112 /* of what is stored of one */
 #define GROUP_RECORD_BYTES (VALUE_BYTES + GROUP_LEN_MAX)
@@ -40,6 +39,7 @@ struct group {
 	uint64_t owner;    /* The scope_hash() of its first task's owner; 0: none. It is stored. */
 	uint64_t queue;    /* The same of that task's queue, if the task has an owner. */
 	uint8_t closed;
+	uint8_t run;    /* enum group_run; it is stored */
 	uint8_t fresh;  /* it is made for the submit under way */
 	uint8_t ending; /* who waits is to be told */
 	uint8_t idle;   /* nothing needs it but who asks for its counts */

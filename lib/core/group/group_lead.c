@@ -4,13 +4,13 @@
 #include "base/sort.h"
 
 /* Groups as they were stored, and the tasks that were loaded beside them. */
-static int group_decode(struct group *g, const uint8_t *data, size_t len)
+int group_decode(struct group *g, const uint8_t *data, size_t len)
 {
 	uint32_t kind, flags, state, news;
 	struct wire_in in;
 	int error = wire_open(&in, data, len, &kind, &flags);
 
-	DTSS_ASSERT(g->value != NULL);
+	DTSS_ASSERT(data != NULL);
 	DTSS_ASSERT(g->live == 0);
 	if (error || kind != WIRE_GROUP)
 		return error ? error : DTSS_E_CORRUPT;
@@ -18,13 +18,15 @@ static int group_decode(struct group *g, const uint8_t *data, size_t len)
 	g->seq = wire_get64(&in);
 	for (state = DTSS_TASK_SUCCEEDED; state < DTSS_TASK_STATES; state++)
 		g->counts[state] = wire_get64(&in);
-	news = wire_get_news(&in, WIRE_NEWS_KIND | GROUP_NEWS_UNMET | GROUP_NEWS_ORIGIN);
+	news = wire_get_news(&in, WIRE_NEWS_KIND | GROUP_NEWS_UNMET | GROUP_NEWS_ORIGIN | GROUP_NEWS_RUN);
 	if (news & GROUP_NEWS_UNMET)
 		g->unmet = wire_get64(&in);
 	if (news & GROUP_NEWS_ORIGIN) {
 		g->owner = wire_get64(&in);
 		g->queue = wire_get64(&in);
 	}
+	if (news & GROUP_NEWS_RUN)
+		g->run = (uint8_t)wire_in_range(&in, wire_get8(&in), GROUP_RUN_STARTED, GROUP_RUN_QUEUED);
 	return wire_close(&in);
 }
 

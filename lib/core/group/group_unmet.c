@@ -9,7 +9,7 @@
  */
 
 /* This reads the label, because a finished task that was loaded from the store is not linked to its group. */
-static int is_member(const struct task *t, const char *group)
+int group_has_label(const struct task *t, const char *group)
 {
 	const uint64_t wanted = word_of_pair(DTSS_LABEL_GROUP, strlen(DTSS_LABEL_GROUP), group, strlen(group));
 	uint64_t labels[WORDS_MAX];
@@ -30,7 +30,7 @@ int group_unmet_by(const struct dtss_sched *s, const char *group, const struct d
 	    !after_culprit(s, after, when))
 		return 0;
 	parent = after_parent(s, after);
-	return parent ? !is_member(parent, group) : !(after->outcome & SPEC_OUTCOME_SAME_GROUP);
+	return parent ? !group_has_label(parent, group) : !(after->outcome & SPEC_OUTCOME_SAME_GROUP);
 }
 
 int group_unmet(const struct dtss_sched *s, const struct dtss_task_spec *spec)

@@ -174,8 +174,8 @@ static void batch_add_value(struct dtss_sched *s, struct value *v)
 {
 	DTSS_ASSERT(v->dirty);
 	DTSS_ASSERT(v->name_len > 0);
-	batch_add_named(s, DTSS_RECORD_VALUE, encode_value(v, batch_here(s), batch_left(s)), v->gone, v->name,
-			v->name_len);
+	batch_add_named(s, value_is_archive(v->name) ? DTSS_RECORD_ARCHIVE : DTSS_RECORD_VALUE,
+			encode_value(v, batch_here(s), batch_left(s)), v->gone, v->name, v->name_len);
 	v->dirty = 0;
 }
 
@@ -226,9 +226,14 @@ static void batch_free_gone(struct dtss_sched *s)
 	for (i = 0; i < o->once_count; i++)
 		if (o->onces[i]->gone)
 			once_free(s, o->onces[i]);
-	for (i = 0; i < o->value_count; i++)
-		if (o->values[i]->gone)
+	for (i = 0; i < o->value_count; i++) {
+		const int is_archive = value_is_archive(o->values[i]->name);
+
+		if (is_archive)
+			value_unlink(s, o->values[i]);
+		if (is_archive || o->values[i]->gone)
 			value_free(s, o->values[i]);
+	}
 	for (i = 0; i < o->worker_count; i++)
 		if (o->workers[i]->gone)
 			worker_free(s, o->workers[i]);

@@ -134,7 +134,7 @@ size_t encode_value(const struct value *v, void *buf, size_t cap)
 
 	DTSS_ASSERT(v->name[v->name_len] == 0);
 	memset(&b, 0, sizeof b);
-	b.kind = DTSS_RECORD_VALUE;
+	b.kind = value_is_archive(v->name) ? DTSS_RECORD_ARCHIVE : DTSS_RECORD_VALUE; /* Their bodies are alike. */
 	b.flags = v->gone ? DTSS_RECORD_DELETE : 0;
 	b.u.value.name = v->name;
 	b.u.value.data = v->data;

@@ -53,6 +53,11 @@ static int value_is_claim(const char *name)
 	return strncmp(name, RECORD_VALUE_CLAIM, sizeof RECORD_VALUE_CLAIM - 1) == 0;
 }
 
+int value_is_archive(const char *name)
+{
+	return strncmp(name, RECORD_VALUE_ARCHIVE, sizeof RECORD_VALUE_ARCHIVE - 1) == 0;
+}
+
 void value_link(struct dtss_sched *s, struct value *v)
 {
 	DTSS_ASSERT((s->value_first == NULL) == (s->value_last == NULL));
@@ -128,9 +133,13 @@ static int put_remove(struct dtss_sched *s, const struct dtss_time *now, struct 
 {
 	if (!v)
 		return DTSS_E_NOT_FOUND;
+	if (v->group && (v->group->live || v->group->refs || v->group->ending))
+		return sched_problem(s, DTSS_E_STATE, "group", "a group that is not in use", 0);
 	if (put_reserve(s, 0) != 0)
 		return DTSS_E_NOMEM;
 	DTSS_ASSERT(!v->gone);
+	if (v->group)
+		group_free(s, v->group);
 	value_unlink(s, v);
 	v->gone = 1;
 	put_event(s, now, v);
@@ -146,13 +155,17 @@ static int put_value(struct dtss_sched *s, const struct dtss_time *now, const ch
 	if (!s->epoch)
 		return DTSS_E_NOT_LEADER;
 	s->answer_seq = DTSS_NEVER;
-	error = put_check(s, name, data ? len : 0);
+	len = data ? len : 0;
+	error = put_check(s, name, len);
 	if (error)
 		return error;
 	v = value_find(s, name);
-	if (!data)
+	if (data && now && strncmp(name, GROUP_KIND, GROUP_KIND_LEN) == 0)
+		return group_put(s, *now, name + GROUP_KIND_LEN, data, len);
+	if (!data && !value_is_archive(name))
 		return put_remove(s, now, v);
-	if (!v && now && !value_is_claim(name) && s->values.count - s->limits.buckets - s->claims >= DTSS_VALUES_MAX)
+	if (!v && now && !value_is_claim(name) && !value_is_archive(name) &&
+	    s->values.count - s->limits.buckets - s->claims >= DTSS_VALUES_MAX)
 		return sched_problem(s, DTSS_E_FULL, "name", "at most 1000000 values", 0);
 	if (!v)
 		v = made = value_new(s, name);
@@ -161,8 +174,10 @@ static int put_value(struct dtss_sched *s, const struct dtss_time *now, const ch
 			value_free(s, made);
 		return DTSS_E_NOMEM;
 	}
-	memcpy(v->data, data, len);
+	memcpy(v->data, data ? data : "", len);
 	v->len = len;
+	v->gone =
+		!data; /* An archive value stays in the table until its batch is closed, so that it is written once. */
 	if (made)
 		value_link(s, v);
 	put_event(s, now, v);

@@ -353,6 +353,10 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 	} else if (t->state == DTSS_TASK_HELD) {
 		e.why = DTSS_WHY_HELD;
 		sentence_add(&out, "the task is on hold until it is released");
+	} else if (t->state == DTSS_TASK_BLOCKED && task_queued(t)) {
+		e.why = DTSS_WHY_GROUP;
+		e.subject = group_name(t->group);
+		sentence_quoted(&out, "run ", e.subject, " waits for another run of its schedule to finish");
 	} else if (t->state == DTSS_TASK_BLOCKED && !t->waiting && !(t->flags & TASK_AWAITS)) {
 		explain_group(t, &e, &out);
 	} else if (t->state == DTSS_TASK_BLOCKED && !t->waiting) {

@@ -11,6 +11,8 @@
  * A submit in two steps, so that many are all or nothing: prepare checks and allocates each (its key is in the table
  * already, so that a repetition within the same call finds it), admit changes the engine and cannot fail.
  */
+#define SUBMIT_CHECKED INT32_MIN /* A check that has passed undoes its preparations, as an error does. */
+
 /* The specification's bytes stand in s->scratch afterwards. */
 static int prepare_encode(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t *ret_len)
 {
@@ -70,6 +72,7 @@ struct prepare {
 	uint64_t hash;   /* of that for which its key stands; 0: itself */
 	int only_index;  /* 1: it is the only unfinished index of its array, so the task limits do not apply. */
 	int waits;       /* 1: it has a delay or a debounce period. */
+	int is_check;    /* as in struct submit */
 	int replaces;    /* 1: it replaces a waiting task or an uncreated index, so max_waiting does not apply. */
 };
 
@@ -231,7 +234,7 @@ static int task_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec,
 	if (!error)
 		error = prepare_parts(s, spec, q, twin, t);
 	if (!error)
-		error = group_prepare(s, spec, t, !ret_known);
+		error = group_prepare(s, spec, t, !ret_known || how->is_check);
 	if (!error && how->waits)
 		error = attempt_reserve(s, t, 1);
 	if (!error && limit_named(spec))
@@ -270,10 +273,12 @@ static void task_admit(struct dtss_sched *s, struct dtss_time now, struct task *
 	culprit = after_admit(s, spec, t);
 	signal_await(s, t, spec);
 	group_admit(s, spec, t);
-	if (t->limits && !culprit)
+	if (t->limits && !culprit && !task_kin(t)->ends_as)
 		limit_admit(s, now, spec, t);
 	batch_mark_task(s, t, MARK_TASK | MARK_SPEC);
-	if (culprit) {
+	if (task_kin(t)->ends_as) {
+		task_finish_unrun(s, now, t, t->kin->ends_as);
+	} else if (culprit) {
 		kin_blame(s, t, culprit);
 		t->kin->links.unmet = (uint64_t)group_unmet(s, spec);
 		task_move(s, now, t, DTSS_TASK_BLOCKED, DTSS_CAUSE_NONE);
@@ -356,7 +361,7 @@ static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct sub
 int submit_all(struct dtss_sched *s, struct dtss_time now, struct submit *in, struct task **tasks,
 	       dtss_task_id *ret_ids, uint8_t *ret_known)
 {
-	struct prepare how = { .id = s->meta.next_task };
+	struct prepare how = { .id = s->meta.next_task, .is_check = in->is_check };
 	size_t n, i, made = 0, at = 0;
 	uint64_t known = 0;
 	int error = 0;
@@ -385,7 +390,7 @@ int submit_all(struct dtss_sched *s, struct dtss_time now, struct submit *in, st
 	if (error >= 0 && s->group_count)
 		error = group_cycles(s, in, ret_known, made);
 	if (error >= 0)
-		error = submit_reserve(s, tasks, made);
+		error = in->is_check ? SUBMIT_CHECKED : submit_reserve(s, tasks, made);
 	for (n = 0; at < made && error >= 0; n++) {
 		i = in->order ? in->order[n] : n;
 		if (!ret_known[i])
@@ -399,7 +404,7 @@ int submit_all(struct dtss_sched *s, struct dtss_time now, struct submit *in, st
 	s->prepared = NULL;
 	if (error < 0)
 		ids_trim(&s->tasks, &s->mem);
-	return error;
+	return error == SUBMIT_CHECKED ? 0 : error;
 }
 
 /* The only one that is prepared. */
@@ -428,7 +433,10 @@ static int submit_one(struct dtss_sched *s, struct dtss_time now, const struct d
 int submit_again(struct dtss_sched *s, struct dtss_time now, const struct dtss_task_spec *spec, struct kin *kin,
 		 struct key *key, struct task **ret_task)
 {
-	const struct prepare how = { .id = s->meta.next_task };
+	/* A task that never waits does not count against the limits on waiting tasks. */
+	const struct prepare how = { .id = s->meta.next_task,
+				     .only_index = kin->ends_as != 0,
+				     .replaces = kin->ends_as != 0 };
 	struct task *t = NULL;
 	struct dtss_task_spec timed = *spec;
 	int error = spec_check_fields(spec, &s->problem);
@@ -465,7 +473,7 @@ int dtss_sched_submit(struct dtss_sched *s, struct dtss_time now, const struct d
 		      dtss_task_id *ret_id)
 {
 	struct dtss_task_spec known_spec;
-	struct submit in = { &known_spec, NULL, 1, NULL, NULL };
+	struct submit in = { .specs = &known_spec, .count = 1 };
 	struct task *t;
 	dtss_task_id id;
 	uint8_t known;

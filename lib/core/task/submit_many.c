@@ -68,7 +68,7 @@ int retry_submit(struct dtss_sched *s, struct dtss_time now, const struct dtss_t
 		 size_t count, dtss_task_id *ret_ids, uint8_t *ret_known)
 {
 	size_t each = sizeof(struct dtss_task_spec) + sizeof(struct task *) + sizeof(dtss_task_id) + 1;
-	struct submit in = { NULL, hashes, count, NULL, NULL };
+	struct submit in = { .hashes = hashes, .count = count, .is_check = ret_ids == NULL };
 	struct task **tasks;
 	dtss_task_id *ids;
 	uint8_t *known;
@@ -92,13 +92,18 @@ int retry_submit(struct dtss_sched *s, struct dtss_time now, const struct dtss_t
 		error = submit_import(s, specs, i, &in.specs[i]);
 	if (!error)
 		error = many_submit(s, now, &in, tasks, ids, known);
-	if (!error) {
+	if (!error && ret_ids) {
 		memcpy(ret_ids, ids, count * sizeof *ids);
 		if (ret_known)
 			memcpy(ret_known, known, count);
-	} else if (error == DTSS_E_CONFLICT) {
+	} else if (error == DTSS_E_CONFLICT && ret_ids) {
 		ret_ids[s->problem.index] = ids[s->problem.index];
 	}
 	sched_free(s, in.specs, count * each);
 	return error;
+}
+
+int retry_check(struct dtss_sched *s, struct dtss_time now, const struct dtss_task_spec *specs, size_t count)
+{
+	return retry_submit(s, now, specs, NULL, count, NULL, NULL);
 }

@@ -180,6 +180,23 @@ void task_ready_or_delayed(struct dtss_sched *s, struct dtss_time now, struct ta
 	task_move(s, now, t, later ? DTSS_TASK_DELAYED : DTSS_TASK_READY, cause);
 }
 
+/* An array counts as if all its indices had succeeded. */
+void task_finish_unrun(struct dtss_sched *s, struct dtss_time now, struct task *t, uint32_t state)
+{
+	const struct array *a = array_own(t);
+
+	DTSS_ASSERT(state == DTSS_TASK_SUCCEEDED || (state == DTSS_TASK_SKIPPED && !a));
+	DTSS_ASSERT(!a || !a->live);
+	if (t->state == DTSS_TASK_NEW || t->state == DTSS_TASK_BLOCKED)
+		task_move(s, now, t, DTSS_TASK_HELD, DTSS_CAUSE_NONE);
+	if (a) {
+		const uint64_t count = t->kin->links.array.count;
+
+		t->kin->links.array = (struct record_array){ count, count, a->span, count, 0, 0, 0 };
+	}
+	task_move(s, now, t, state, DTSS_CAUSE_NONE);
+}
+
 /* Did its worker speak all the time, and never hear of it? Then it is sent nothing more until it shows that it hears. */
 static void task_unheard(const struct task *t, const struct attempt *a)
 {

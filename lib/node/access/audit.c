@@ -95,6 +95,20 @@ static void audit_describe_schedule(struct dtss_node *n, struct node_request *r,
 		entry->action = "schedule.change";
 }
 
+static void audit_describe_runs(struct dtss_audit_entry *entry, const struct dtss_run_request *theirs)
+{
+	struct dtss_run_request request;
+
+	if (theirs == NULL || size_import(&request, sizeof request, theirs) != 0)
+		return;
+	entry->object = request.name != NULL ? request.name : request.schedule;
+	entry->detail = request.task != NULL              ? request.task :
+			request.flags & DTSS_RERUN_LATEST ? "latest definition" :
+							    NULL;
+	if (request.op == DTSS_RUNS_RERUN || request.op == DTSS_RUNS_STOP_BACKFILL)
+		entry->action = request.op == DTSS_RUNS_RERUN ? "run.rerun" : "backfill.cancel";
+}
+
 /* Leaves the action NULL if the request is not recorded. The request has not been validated yet. */
 static void audit_describe(struct dtss_node *n, struct node_request *r, struct dtss_audit_entry *entry,
 			   const struct dtss_request *request)
@@ -118,6 +132,12 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 		break;
 	case AUDIT_OF_SCHEDULE:
 		audit_describe_schedule(n, r, entry, request->u.schedule);
+		break;
+	case AUDIT_OF_RUNS:
+		audit_describe_runs(entry, request->u.runs);
+		break;
+	case AUDIT_OF_RETRY:
+		entry->action = request->mark != NULL ? "task.mark" : entry->action;
 		break;
 	case AUDIT_OF_SHARE:
 		audit_describe_share(r, entry, request);
@@ -226,13 +246,14 @@ static int audit_token(struct dtss_node *n, struct dtss_audit_entry entry, const
 
 static int audit_done(struct dtss_node *n, const struct node_request *r, struct dtss_audit_entry entry)
 {
-	char detail[48];
+	char detail[48 + DTSS_LABEL_VALUE_LEN_MAX];
 
 	switch (audit_subjects[r->answer.type]) {
 	case AUDIT_OF_SUBMIT:
 		return audit_submitted(n, &entry, &r->answer);
 	case AUDIT_OF_RETRY:
-		(void)snprintf(detail, sizeof detail, "as task %llu", (unsigned long long)r->answer.u.retry.v);
+		(void)snprintf(detail, sizeof detail, "as task %llu%s%s", (unsigned long long)r->answer.u.retry.v,
+			       r->mark != NULL && r->mark[0] != '\0' ? ": " : "", r->mark != NULL ? r->mark : "");
 		entry.detail = r->whole == NULL ? detail : entry.detail;
 		return r->known ? 0 : audit_add_tasks(n, &entry, r->task.v, r->task.v);
 	case AUDIT_OF_TASK:

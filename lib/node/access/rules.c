@@ -39,8 +39,8 @@ static const struct access_rule {
 
 void node_access_attach(struct dtss_node *n)
 {
-	static const struct access_hooks hooks = { node_access_schedule_op, node_audit_change, node_access_role,
-						   dtss_node_authorize_heartbeat, node_audit_denied };
+	static const struct access_hooks hooks = { node_access_schedule_op,       node_audit_change, node_access_role,
+						   dtss_node_authorize_heartbeat, node_audit_denied, node_access_runs };
 
 	n->ops->access = &hooks;
 }

@@ -3,6 +3,7 @@
 #define DTSS_NODE_KEEP_H
 
 #include <dtss/sched.h>
+#include <dtss/run.h>
 #include "base/keep.h"
 #include "codec/record.h"
 
@@ -14,6 +15,8 @@ const struct dtss_task_view *keep_task(struct keep *k, const struct dtss_task_vi
 const struct dtss_task_view *keep_linked(struct keep *k, const struct dtss_task_view *view,
 					 const struct record_links *links);
 const struct record_links *keep_links(const struct dtss_task_view *copy);
+const struct dtss_parameter *keep_parameters(struct keep *k, const struct dtss_parameter *from, size_t count);
+const struct dtss_workflow *keep_workflow(struct keep *k, const struct dtss_workflow *workflow);
 void keep_worker(struct keep *k, struct dtss_worker_view *ret_copy, const struct dtss_worker_view *view);
 void keep_query(struct keep *k, struct dtss_task_query *ret_copy, const struct dtss_task_query *query);
 const struct dtss_explanation *keep_explanation(struct keep *k, const struct dtss_explanation *explanation);

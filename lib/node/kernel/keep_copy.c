@@ -166,3 +166,23 @@ const struct dtss_explanation *keep_explanation(struct keep *k, const struct dts
 	copy->text = keep_string(k, explanation->text);
 	return copy;
 }
+
+const struct dtss_parameter *keep_parameters(struct keep *k, const struct dtss_parameter *from, size_t count)
+{
+	struct dtss_parameter *copy = keep_array(k, count, sizeof *copy);
+
+	for (size_t i = 0; copy != NULL && i < count; i++)
+		copy[i] = (struct dtss_parameter){ keep_string(k, from[i].name), keep_string(k, from[i].value),
+						   from[i].flags };
+	return copy;
+}
+
+const struct dtss_workflow *keep_workflow(struct keep *k, const struct dtss_workflow *workflow)
+{
+	const struct dtss_workflow copy = { sizeof copy, keep_string(k, workflow->name),
+					    keep_string(k, workflow->source),
+					    keep_parameters(k, workflow->parameters, workflow->parameter_count),
+					    workflow->parameter_count };
+
+	return keep_bytes(k, &copy, sizeof copy);
+}

@@ -46,6 +46,8 @@ static void once_known(struct node_request *r, const dtss_task_id *ids, const ui
 	case DTSS_REQUEST_SCHEDULE: /* a signal, if there is nothing to show */
 		if (r->answer.u.schedules.views == NULL)
 			r->answer.u.schedules.count = (size_t)ids[0].v;
+		else if (ids[0].v != 0) /* The view is in the request's arena. */
+			((struct dtss_schedule_view *)r->answer.u.schedules.views)->last_task = ids[0];
 		break;
 	default:
 		break;
@@ -99,6 +101,8 @@ void node_once_end(struct dtss_node *n, struct node_request *r)
 	case DTSS_REQUEST_SCHEDULE:
 		if (r->answer.u.schedules.views == NULL)
 			id.v = r->answer.u.schedules.count;
+		else if (r->fire != NULL)
+			id = r->answer.u.schedules.views->last_task;
 		break;
 	default:
 		break;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/request.h"
 #include "codec/answer.h"
 #include "codec/forward.h"
 #include "core/driver.h"
@@ -53,6 +54,25 @@ static size_t request_parts(const struct dtss_request *request)
 	return request->u.submit.count <= DTSS_SUBMIT_MANY_MAX ? request->u.submit.count : 0;
 }
 
+/* Returns 1 if it has answered the request. */
+static int request_keep_extensions(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+{
+	struct dtss_workflow workflow;
+	struct dtss_problem problem;
+	const int rc = request_check_extensions(request, &workflow, &problem);
+
+	if (rc < 0) {
+		node_answer_problem(n, r, rc, &problem);
+		return 1;
+	}
+	r->workflow = request->workflow != NULL ? keep_workflow(&r->keep, &workflow) : NULL;
+	r->mark = keep_string(&r->keep, request->mark);
+	if (!r->keep.failed)
+		return 0;
+	node_answer(n, r, DTSS_E_NOMEM, 0);
+	return 1;
+}
+
 void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_request *request)
 {
@@ -65,6 +85,8 @@ void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_r
 		n->client->ask(n, now, r, request);
 		return;
 	}
+	if ((request->workflow != NULL || request->mark != NULL) && request_keep_extensions(n, r, request))
+		return;
 	if (n->hooks->route(n, now, r, request)) /* A full disk in this cell does not stop the requests for others. */
 		return;
 	refusal = node_refusal(n, request->type);

@@ -97,7 +97,17 @@ struct node_request {
 	struct node_array *array;       /* RETRY of one: array.c */
 	struct node_reopen *reopen;     /* RETRY of an index or a continuation: array_reopen.c */
 	struct node_removal *removal;   /* REMOVE: deps/remove.c */
-	struct node_request *whole;     /* it is a part of that one; NULL: it is nobody's */
+	/* Runs; see ops/run/run.h. The first two are copies from the request. */
+	const struct dtss_workflow *workflow;
+	const char *mark;
+	struct run_read *run_read;
+	struct run_list *run_list;
+	struct rerun *rerun;
+	struct run_upgrade *run_upgrade;
+	uint8_t is_forced;          /* REMOVE by retention: 1 if a count or size limit has selected the task */
+	uint8_t is_index;           /* likewise: 1 if it is an index of an array */
+	uint8_t passes_run;         /* likewise: 1 if no run keeps it */
+	struct node_request *whole; /* it is a part of that one; NULL: it is nobody's */
 	/* cells/ */
 	const struct request_origin *origin; /* NULL unless another cell has forwarded it: codec/forward.h */
 	struct cell_call *call;              /* NULL unless it has asked for parts */

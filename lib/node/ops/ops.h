@@ -7,6 +7,7 @@
 #include "node/ops/deps/needed.h"
 #include "node/ops/log/log.h"
 #include "node/ops/log/steps.h"
+#include "node/ops/run/run.h"
 #include "node/ops/schedule/schedule.h"
 #include "node/ops/task/prune.h"
 
@@ -34,6 +35,9 @@ struct access_hooks {
 			 struct dtss_heartbeat_room *room, struct dtss_problem *ret_problem);
 	void (*denied)(const struct dtss_node *n, const struct dtss_principal *p, const char *address,
 		       const struct dtss_problem *problem);
+	/* As node_access_runs(). */
+	int (*runs)(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
+		    const struct dtss_task_spec *spec, size_t index);
 };
 
 /* What cells add to the parts below them. The function of the same name in node/cells describes each. */
@@ -62,6 +66,7 @@ struct node_ops {
 	const struct access_hooks *access; /* NULL: the part is omitted */
 	const struct cell_hooks *cells;    /* likewise */
 	struct node_schedules schedules;
+	struct node_runs runs;
 	struct node_retention *retention;     /* NULL: everything is kept */
 	struct node_event_names *event_names; /* events/names.c; NULL until events are first filtered */
 	struct node_follow follow;
@@ -112,6 +117,10 @@ int node_retention_asked(const struct dtss_node *n, uint64_t serial); /* 1: that
 uint64_t node_retention_next_ns(const struct dtss_node *n);
 void node_retention_again(struct dtss_node *n); /* the engine was loaded anew: what it removed may be there again */
 void node_retention_close(struct dtss_node *n);
+/* A task, or the record of a run, is too old if it finished before this time. 0: none is. */
+int64_t node_retention_until(const struct dtss_node *n, struct dtss_time now, const char *queue, uint32_t state);
+int64_t node_retention_runs_until(const struct dtss_node *n, struct dtss_time now);
+uint64_t node_retention_runs_max(const struct dtss_node *n);
 
 /* list/ */
 void node_list_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);

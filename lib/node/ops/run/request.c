@@ -1,8 +1,183 @@
 /* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "base/size.h"
 #include "node/ops/ops.h"
+
+/* The RUNS request. */
+
+#define RUNS_CANCEL_MAX 10000 /* tasks that one request cancels */
+#define RUNS_STATES ((1U << DTSS_RUN_STATE_END) - (1U << DTSS_RUN_QUEUED))
+
+static void runs_answer(struct dtss_node *n, struct node_request *r, struct dtss_run_page page)
+{
+	page.size = sizeof page;
+	r->answer.u.runs = keep_bytes(&r->keep, &page, sizeof page);
+	node_answer(n, r, 0, node_engine_seq(n));
+}
+
+static void runs_hide_values(const struct dtss_parameter *parameters, size_t count)
+{
+	for (size_t i = 0; parameters != NULL && i < count; i++)
+		((struct dtss_parameter *)parameters)[i].value = ""; /* They are a copy in the request's arena. */
+}
+
+static void runs_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			const struct dtss_store_done *done)
+{
+	(void)now, (void)done;
+	runs_answer(n, r, r->run_list->page);
+}
+
+static void runs_found(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
+{
+	(void)now;
+	if (read->run == NULL || !run_is_visible(r->principal, read->run)) {
+		node_answer_error(n, r, DTSS_E_NOT_FOUND, "run", "there is no run with this name");
+		return;
+	}
+	if (!run_shows_values(r->principal, read->run->owner))
+		runs_hide_values(read->run->parameters, read->run->parameter_count);
+	runs_answer(n, r, (struct dtss_run_page){ .runs = (const struct dtss_run *const *)&read->run, .count = 1 });
+}
+
+static void runs_definition(struct dtss_node *n, struct node_request *r, const struct node_schedule *one)
+{
+	struct dtss_workflow *workflow = (struct dtss_workflow *)workflow_description(n, &r->keep, one);
+
+	if (workflow != NULL && !run_shows_values(r->principal, one->plan.def.task->owner)) {
+		workflow->source = NULL;
+		runs_hide_values(workflow->parameters, workflow->parameter_count);
+	}
+	runs_answer(n, r, (struct dtss_run_page){ .version = workflow_version(one), .workflow = workflow });
+}
+
+/* ---- stopping a backfill ---- */
+
+/* Returns the number of tasks that it has cancelled, or an error. A run that has started still needs its final tasks. */
+static int runs_cancel(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one, const char *label,
+		       const char *value, int spares_finals)
+{
+	struct dtss_task_filter filter = schedule_unfinished(label, value);
+	struct dtss_task_view view;
+	int rc = 0, count = 0;
+
+	while (count < RUNS_CANCEL_MAX && (rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0) {
+		filter.after = view.id.v;
+		if (view.spec->array_of != 0 || !access_same_owner(view.spec, one->plan.def.task) ||
+		    (spares_finals && group_is_final(view.spec)) ||
+		    (strcmp(label, DTSS_LABEL_GROUP) != 0 && workflow_run_of_label(view.spec) != 0))
+			continue;
+		rc = node_engine_cancel(n, now, view.id, NULL);
+		if (rc < 0)
+			return rc;
+		count++;
+	}
+	return rc == DTSS_E_NOMEM ? rc : count;
+}
+
+/* The last runs go first, so that none of them starts between two requests. */
+static void runs_stop_backfill(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			       const struct node_schedule *one)
+{
+	const struct dtss_schedule *def = &one->plan.def;
+	const struct node_run *first = run_line(n, def->name, def->task->owner);
+	int rc = runs_cancel(n, now, one, backlog_label(BACKLOG_BACKFILL), def->name, 0), tasks = rc;
+	struct dtss_run_page page = { .cancelled = rc > 0 ? (uint64_t)rc : 0 };
+
+	for (const struct node_run *entry = first != NULL ? first->prev : NULL;
+	     entry != NULL && rc >= 0 && tasks < RUNS_CANCEL_MAX; entry = entry != first ? entry->prev : NULL) {
+		const struct dtss_run *run = &entry->record.run;
+
+		if (run->trigger != DTSS_TRIGGER_BACKFILL || run->tries > 1)
+			continue;
+		rc = runs_cancel(n, now, one, DTSS_LABEL_GROUP, run->name, run->state == DTSS_RUN_RUNNING);
+		page.cancelled += rc > 0;
+		tasks += rc;
+	}
+	page.next = tasks >= RUNS_CANCEL_MAX;
+	if (rc < 0)
+		node_answer(n, r, rc, 0);
+	else
+		runs_answer(n, r, page);
+}
+
+/* ---- the request ---- */
+
+static int runs_is_name(const char *name)
+{
+	return name == NULL || (name[0] != '\0' && strlen(name) <= DTSS_NAME_LEN_MAX);
+}
+
+/* Returns the member that does not fit the operation, or NULL. */
+static const char *runs_misfit(const struct node_request *r, const struct dtss_run_request *q)
+{
+	const int is_rerun = q->op == DTSS_RUNS_RERUN,
+		  has_range = q->op == DTSS_RUNS_LIST || (is_rerun && q->name == NULL);
+
+	if (q->op < DTSS_RUNS_LIST || q->op > DTSS_RUNS_DEFINITION)
+		return "op";
+	if (!runs_is_name(q->name) || (q->op == DTSS_RUNS_GET ? q->name == NULL : q->name != NULL && !is_rerun))
+		return "name";
+	if (!runs_is_name(q->schedule) || (q->op != DTSS_RUNS_LIST && (q->name == NULL) == (q->schedule == NULL)))
+		return "schedule";
+	if (q->flags & ~(is_rerun ? DTSS_RERUN_FAILED | DTSS_RERUN_LATEST | DTSS_RERUN_DRY : 0U))
+		return "flags";
+	if (!runs_is_name(q->task) || (q->task != NULL && (!is_rerun || q->flags & DTSS_RERUN_FAILED)))
+		return "task";
+	if (q->states & ~(has_range ? RUNS_STATES : 0))
+		return "state";
+	if (has_range ? q->to_ns != 0 && q->to_ns <= q->from_ns : q->from_ns != 0 || q->to_ns != 0)
+		return "to";
+	if (q->op == DTSS_RUNS_LIST ? q->limit < 1 || q->limit > DTSS_LIST_MAX : q->limit != 0 || q->after != 0)
+		return "limit";
+	return r->workflow != NULL && (!is_rerun || r->workflow->name != NULL || r->workflow->source != NULL) ?
+		       "workflow" :
+		       NULL;
+}
+
+static void runs_of_schedule(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			     const struct dtss_run_request *q)
+{
+	size_t at;
+	const struct node_schedule *one = schedule_find(n, q->schedule, &at);
+
+	if (one == NULL || !dtss_principal_may_schedule(r->principal, DTSS_RIGHT_READ, &one->plan.def))
+		schedule_missing(n, r);
+	else if (q->op == DTSS_RUNS_DEFINITION)
+		runs_definition(n, r, one);
+	else
+		runs_stop_backfill(n, now, r, one);
+}
 
 void node_op_runs(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
-	(void)now, (void)request;
-	node_answer(n, r, DTSS_E_UNSUPPORTED, 0);
+	struct dtss_run_request q;
+	const char *misfit = request->u.runs != NULL && size_import(&q, sizeof q, request->u.runs) == 0 ?
+				     runs_misfit(r, &q) :
+				     "runs";
+	const int writes = misfit == NULL && (q.op == DTSS_RUNS_RERUN || q.op == DTSS_RUNS_STOP_BACKFILL);
+
+	if (misfit != NULL) {
+		node_answer_invalid(n, r, misfit,
+				    strcmp(misfit, "to") == 0 ?
+					    "a time after from, in a list or a rerun of a schedule" :
+					    "a valid value that applies to this operation");
+		return;
+	}
+	if (q.op != DTSS_RUNS_RERUN || q.flags & DTSS_RERUN_DRY)
+		r->once = NULL;
+	if (writes && r->principal != NULL && r->principal->role == DTSS_ROLE_READER)
+		(void)node_deny_role(n, r, "admin, operator or submitter to change runs");
+	else if (writes && n->quiet)
+		node_answer(n, r, DTSS_E_NOSPC, 0);
+	else if (node_runs_refuse(n, r))
+		return;
+	else if (q.op == DTSS_RUNS_LIST)
+		run_list(n, r, &q, 0, runs_listed);
+	else if (q.op == DTSS_RUNS_GET)
+		run_read_record(n, now, r, q.name, runs_found);
+	else if (q.op == DTSS_RUNS_RERUN)
+		run_rerun(n, now, r, &q);
+	else
+		runs_of_schedule(n, now, r, &q);
 }

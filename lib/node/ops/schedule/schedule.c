@@ -77,6 +77,7 @@ static void slots_prune(const struct dtss_node *n, struct node_schedule *one)
 	slots->live_count = kept;
 	if (was_full && one->plan.def.overlap != DTSS_OVERLAP_ALLOW)
 		slots_refill(n, one);
+	workflow_add_repairs(n, one);
 }
 
 void slots_skip(struct slots *slots, int64_t slot_ns, uint64_t count, uint32_t reason)
@@ -160,6 +161,8 @@ static int schedule_backlog(const struct dtss_node *n, const struct node_schedul
 
 	if (one->slots.live_count == 0 || one->plan.def.overlap == DTSS_OVERLAP_ALLOW || replaces_others(one))
 		return BACKLOG_NONE;
+	if (workflow_has_repair(n, one))
+		return BACKLOG_BACKFILL;
 	for (backlog = BACKLOG_BACKFILL; backlog > BACKLOG_NONE; backlog--) {
 		filter = schedule_unfinished(backlog_label((enum backlog)backlog), one->plan.def.name);
 		while ((rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0 &&
@@ -194,7 +197,7 @@ static int schedule_try(struct dtss_node *n, struct dtss_time now, struct node_s
 }
 
 /* All but the one that was submitted just now. If that was refused, they go on. */
-static void cancel_others(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, uint64_t runs)
+void schedule_cancel_others(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, uint64_t runs)
 {
 	struct slots *slots = &one->slots;
 	uint32_t i;
@@ -232,7 +235,7 @@ static int schedule_run(struct dtss_node *n, struct dtss_time now, struct node_s
 		return schedule_try(n, now, one, slot_ns, backlog);
 	if (one->plan.def.overlap == DTSS_OVERLAP_CANCEL) {
 		rc = schedule_try(n, now, one, slot_ns, BACKLOG_NONE);
-		cancel_others(n, now, one, runs);
+		schedule_cancel_others(n, now, one, runs);
 		return rc;
 	}
 	if (one->plan.def.overlap == DTSS_OVERLAP_QUEUE && slots->queued_ns == 0)
@@ -248,10 +251,13 @@ static int signal_submit(struct dtss_node *n, struct dtss_time now, struct node_
 			 const char *payload, int backlog)
 {
 	uint64_t runs = one->slots.runs;
-	int rc = submit_regular(n, now, one, (struct schedule_run){ .slot_ns = at_ns, .payload = payload }, backlog);
+	const uint32_t trigger = signal_is_file(one->plan.def.signal) ? DTSS_TRIGGER_FILE : DTSS_TRIGGER_SIGNAL;
+	int rc = submit_regular(n, now, one,
+				(struct schedule_run){ .slot_ns = at_ns, .payload = payload, .trigger = trigger },
+				backlog);
 
 	if (one->plan.def.overlap == DTSS_OVERLAP_CANCEL)
-		cancel_others(n, now, one, runs);
+		schedule_cancel_others(n, now, one, runs);
 	return rc;
 }
 

@@ -76,6 +76,8 @@ struct schedule_run {
 	int in_order;        /* 1: it waits until the earlier runs have finished */
 	uint64_t after;      /* the worker's previous task, in case the turn label does not fit; 0: none */
 	enum backlog backlog;
+	uint32_t trigger;                  /* enum dtss_run_trigger; 0: the schedule's own time */
+	const struct dtss_run *overridden; /* its parameters; NULL: those of the definition */
 };
 
 /* Makes a regular run wait behind the backlog that it has found. */
@@ -119,6 +121,11 @@ int workflow_run_submit(struct dtss_node *n, struct dtss_time now, const struct 
 			const struct schedule_run *run, dtss_task_id *ret_first);
 /* Returns the run to which a task of the schedule belongs; outside a workflow, that is the task itself. */
 uint64_t workflow_run_of(const struct node_schedule *one, const struct dtss_task_view *task);
+/* The run that a task's labels name; 0: it is not a task of a scheduled workflow. */
+uint64_t workflow_run_of_label(const struct dtss_task_spec *spec);
+/* Adds the repairs of earlier runs to the live list. */
+void workflow_add_repairs(const struct dtss_node *n, struct node_schedule *one);
+int workflow_has_repair(const struct dtss_node *n, const struct node_schedule *one);
 /* Returns 0 if the run has finished, or if it is not the run of a workflow. */
 int workflow_run_is_active(const struct dtss_node *n, const struct node_schedule *one, uint64_t run);
 /* As schedule_task_since(), for an active run. */
@@ -163,6 +170,8 @@ int schedule_settle(struct dtss_node *n, struct dtss_time now,
 		    struct node_schedule *one); /* decides every slot up to now */
 int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_schedule *one,
 		    const struct schedule_run *run);
+/* Applies the overlap rule cancel_old. runs is slots.runs from before the submit. */
+void schedule_cancel_others(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, uint64_t runs);
 /* Returns the error of the submit, and then nothing was done. */
 int schedule_submit_file(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, const char *path);
 struct dtss_task_filter schedule_unfinished(const char *label, const char *value); /* selects tasks by a label */

@@ -22,6 +22,7 @@ struct node_fire {
 	uint64_t owner; /* of the schedule, as a hash */
 	int64_t slot_ns;
 	uint64_t after; /* history was searched up to this id */
+	int has_runs;   /* 1: the runs of workflows have records, which are searched last. */
 	int outdated;   /* 1: the slot may have got a task since the search began */
 };
 
@@ -40,7 +41,7 @@ static void fires_outdate(const struct node_queue *queue, int64_t slot_ns)
 	struct node_request *r;
 
 	for (r = queue->head; r != NULL; r = r->next)
-		if (r->resume == schedule_fire_resume && (slot_ns == 0 || r->fire->slot_ns == slot_ns))
+		if (r->fire != NULL && (slot_ns == 0 || r->fire->slot_ns == slot_ns))
 			r->fire->outdated = 1;
 }
 
@@ -51,42 +52,77 @@ void schedule_fires_outdate(struct dtss_node *n, int64_t slot_ns)
 	fires_outdate(&n->later, slot_ns);
 }
 
-static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns)
+/* Returns 1 if it has refused the request. Otherwise ret_run has the parameters, if the request overrides any. */
+static int fire_check(struct dtss_node *n, struct node_request *r, const struct node_schedule *one,
+		      struct dtss_run *ret_run)
 {
-	struct node_schedule *one = n->ops->schedules.names[at];
-	const int in_order = r->fire != NULL && one->plan.def.overlap != DTSS_OVERLAP_ALLOW; /* It is a past time. */
-	const struct schedule_run run = { .slot_ns = slot_ns,
-					  .in_order = in_order,
-					  .backlog = in_order ? BACKLOG_BACKFILL : BACKLOG_NONE };
-	const int64_t last_ns = one->slots.last_ns;
-	int rc;
+	const struct dtss_workflow *workflow = r->workflow != NULL ? workflow_description(n, &r->keep, one) : NULL;
 
 	if (plan_needs_file(&one->plan.def)) {
 		node_answer_invalid(n, r, "name",
 				    "a schedule that can run without a file, but this one uses {} for a file path");
-		return;
-	}
-	if (node_store_is_full(n)) {
+	} else if (node_store_is_full(n)) {
 		node_answer_full(n, r, DTSS_E_FULL);
+	} else if (r->keep.failed) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	} else {
+		*ret_run = (struct dtss_run){ .parameters = workflow != NULL ? workflow->parameters : NULL,
+					      .parameter_count = workflow != NULL ? workflow->parameter_count : 0 };
+		return r->workflow != NULL && (node_runs_refuse(n, r) || run_override(n, r, ret_run, r->workflow));
+	}
+	return 1;
+}
+
+static int fire_each(struct dtss_node *n, struct dtss_time now, struct node_schedule *one,
+		     const struct schedule_run *run)
+{
+	int rc = schedule_settle(n, now, one); /* Another slot may be under way. */
+
+	if (rc != 0)
+		return rc;
+	one->slots.each_ns = run->slot_ns;
+	one->slots.each_after[0] = '\0';
+	one->each_in_order_ns = run->in_order ? run->slot_ns : 0;
+	rc = schedule_settle(n, now, one);
+	one->each_in_order_ns = 0;
+	return rc;
+}
+
+static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, int64_t slot_ns)
+{
+	struct node_schedule *one = n->ops->schedules.names[at];
+	const struct dtss_schedule *def = &one->plan.def;
+	const int is_past = r->fire != NULL, is_run = def->task_count > 0 && node_runs_ready(n);
+	const struct slots before = one->slots;
+	struct dtss_run overridden;
+	const struct schedule_run run = { .slot_ns = slot_ns,
+					  .in_order = (is_past || is_run) && def->overlap != DTSS_OVERLAP_ALLOW,
+					  .backlog = is_past ? BACKLOG_BACKFILL : BACKLOG_NONE,
+					  .trigger = is_past ? DTSS_TRIGGER_BACKFILL : DTSS_TRIGGER_MANUAL,
+					  .overridden = r->workflow != NULL ? &overridden : NULL };
+	dtss_task_id fired;
+	int rc;
+
+	if (fire_check(n, r, one, &overridden))
 		return;
+	rc = def->each == NULL ? schedule_submit(n, now, one, &run) : fire_each(n, now, one, &run);
+	if (is_run && !is_past && def->overlap == DTSS_OVERLAP_CANCEL)
+		schedule_cancel_others(n, now, one, before.runs);
+	fired.v = one->slots.last_task;
+	if (one->slots.last_ns < before.last_ns) { /* The last run is the one with the latest scheduled time. */
+		one->slots.last_ns = before.last_ns;
+		one->slots.last_task = before.last_task;
 	}
-	if (one->plan.def.each == NULL) {
-		rc = schedule_submit(n, now, one, &run);
-	} else if ((rc = schedule_settle(n, now, one)) == 0) { /* another slot may be under way */
-		one->slots.each_ns = slot_ns;
-		one->slots.each_after[0] = '\0';
-		one->each_in_order_ns = in_order ? slot_ns : 0;
-		rc = schedule_settle(n, now, one);
-		one->each_in_order_ns = 0;
-	}
-	if (one->slots.last_ns < last_ns)
-		one->slots.last_ns = last_ns; /* what is made up for later does not make it the last */
 	if (rc == 0)
 		rc = schedule_save(n, now, one);
-	if (rc != 0)
+	if (rc != 0) {
 		node_answer_engine(n, r, rc, 0);
-	else
-		schedule_answer(n, now, r, at);
+		return;
+	}
+	schedule_view(n, now, r, at, 1);
+	if (r->answer.u.schedules.views != NULL) /* The response names what it has started. */
+		((struct dtss_schedule_view *)r->answer.u.schedules.views)->last_task = fired;
+	node_answer_engine(n, r, 0, node_engine_seq(n));
 }
 
 /* ---- the search for a task of the slot ---- */
@@ -106,6 +142,11 @@ static int fire_compare(struct node_request *r, const struct dtss_task_view *vie
 	struct dtss_problem problem = { "slot", expected, 0 };
 
 	if (name == NULL || strcmp(name, r->fire->name) != 0 || scope_hash(view->spec->owner) != r->fire->owner)
+		return 0;
+	if (r->fire->has_runs && workflow_run_of_label(view->spec) != 0)
+		return 0; /* The record of its run decides. */
+	if (view->state == DTSS_TASK_CANCELLED && workflow_run_of_label(view->spec) == 0 &&
+	    slot_label(view->spec, backlog_label(BACKLOG_BACKFILL)) != NULL)
 		return 0;
 	snprintf(expected, sizeof expected, "a scheduled time that has no task yet, but it has task %llu",
 		 (unsigned long long)view->id.v);
@@ -165,6 +206,7 @@ static void fire_search(struct dtss_node *n, struct dtss_time now, struct node_r
 
 	r->fire->after = 0;
 	r->fire->outdated = 0;
+	r->fire->has_runs = node_runs_ready(n);
 	if (rc == 0)
 		rc = fire_search_engine(n, r);
 	if (rc != 0)
@@ -201,6 +243,37 @@ static void fire_conclude(struct dtss_node *n, struct dtss_time now, struct node
 	}
 }
 
+static void fire_runs_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			     const struct dtss_store_done *done)
+{
+	const struct dtss_run_page *page = &r->run_list->page;
+	char expected[sizeof r->expected];
+	int rc = 0;
+
+	(void)done;
+	for (size_t i = 0; rc == 0 && i < page->count; i++) {
+		if (scope_hash(page->runs[i]->owner) != r->fire->owner)
+			continue;
+		(void)snprintf(expected, sizeof expected, "a scheduled time that has no run yet, but it has run %.100s",
+			       page->runs[i]->name);
+		node_answer_words(r, &(struct dtss_problem){ "slot", expected, 0 });
+		rc = DTSS_E_CONFLICT;
+	}
+	fire_conclude(n, now, r, rc);
+}
+
+/* A time whose run was cancelled can run again. */
+static void fire_search_runs(struct dtss_node *n, struct node_request *r)
+{
+	const struct dtss_run_request query = { .schedule = r->fire->name,
+						.from_ns = r->fire->slot_ns,
+						.to_ns = r->fire->slot_ns + 1,
+						.states = ~(1U << DTSS_RUN_CANCELLED),
+						.limit = FIRE_PAGE };
+
+	run_list(n, r, &query, 0, fire_runs_listed);
+}
+
 /* done is a page of history, or NULL: the next page is to be asked for. */
 static void schedule_fire_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 				 const struct dtss_store_done *done)
@@ -209,6 +282,8 @@ static void schedule_fire_resume(struct dtss_node *n, struct dtss_time now, stru
 
 	if (done == NULL) {
 		fire_ask(n, r);
+	} else if (rc == 0 && done->u.rows.next == 0 && r->fire->has_runs && n->ops->runs.count > 0) {
+		fire_search_runs(n, r);
 	} else if (rc != 0 || done->u.rows.next == 0) {
 		fire_conclude(n, now, r, rc);
 	} else {

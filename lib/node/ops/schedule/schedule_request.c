@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "node/kernel/cluster/gate.h"
 #include "node/ops/ops.h"
 #include "node/kernel/older.h"
 
@@ -175,6 +176,8 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 		rc = r->keep.failed ? DTSS_E_NOMEM : schedule_replace(n, now, made, old, at);
 		if (rc != 0)
 			schedule_free(n, made);
+		else if (r->workflow != NULL && (rc = workflow_describe(n, now, made, r->workflow)) != 0)
+			n->torn = 1; /* The definition must not be stored without its parameters. */
 	}
 	if (rc != 0)
 		node_answer(n, r, rc, 0);
@@ -195,6 +198,7 @@ static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct no
 	if (rc == 0)
 		rc = node_engine_put(n, now, name, NULL, 0);
 	if (rc == 0) {
+		(void)workflow_describe(n, now, one, NULL); /* One that stays applies only to the same tasks. */
 		schedule_owed_forget(all, one);
 		schedule_leave(all, one);
 		memmove(all->names + at, all->names + at + 1, (all->count - at) * sizeof *all->names);
@@ -287,6 +291,22 @@ int schedule_change(struct dtss_node *n, struct dtss_time now, struct node_reque
 	return node_once_begin(n, now, r, 1);
 }
 
+/* Returns 1 if it has refused the workflow that came with the request. */
+static int schedule_refuse_workflow(struct dtss_node *n, struct node_request *r,
+				    const struct dtss_schedule_request *request)
+{
+	const int defines = request->what == DTSS_SCHEDULE_PUT || request->what == DTSS_SCHEDULE_ADD;
+	struct dtss_schedule def = { 0 };
+
+	if (defines && request->schedule != NULL && size_import(&def, sizeof def, request->schedule) == 0 &&
+	    def.task_count > 0)
+		return node_gate_refuse(n, r, "source");
+	if (request->what == DTSS_SCHEDULE_FIRE && r->workflow->source == NULL)
+		return 0;
+	node_answer_invalid(n, r, "parameters", "a source and parameters only in a schedule that runs a workflow");
+	return 1;
+}
+
 /* 1: the request was answered. */
 static int schedule_admit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			  const struct dtss_schedule_request *request)
@@ -312,7 +332,7 @@ void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct nod
 		node_answer_invalid(n, r, "schedule", "a request that this library version supports");
 		return;
 	}
-	if (schedule_admit(n, now, r, &request))
+	if ((r->workflow != NULL && schedule_refuse_workflow(n, r, &request)) || schedule_admit(n, now, r, &request))
 		return;
 	if (request.what == DTSS_SCHEDULE_PUT || request.what == DTSS_SCHEDULE_ADD) {
 		schedule_put(n, now, r, request.what, request.schedule);

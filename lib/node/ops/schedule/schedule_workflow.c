@@ -16,15 +16,55 @@ static void run_group_name(char name[GROUP_NAME_MAX], const struct node_schedule
 		       (unsigned long long)run);
 }
 
-uint64_t workflow_run_of(const struct node_schedule *one, const struct dtss_task_view *task)
+uint64_t workflow_run_of_label(const struct dtss_task_spec *spec)
 {
-	const char *group = one->plan.def.task_count > 0 ? slot_label(task->spec, DTSS_LABEL_GROUP) : NULL;
-	const char *at = group != NULL ? strrchr(group, DTSS_SCHEDULE_RUN_MARK[0]) : NULL;
+	const char *group = slot_label(spec, DTSS_LABEL_GROUP), *schedule = slot_label(spec, SLOT_LABEL_SCHEDULE);
+	const size_t len = schedule != NULL ? strlen(schedule) : 0;
 	uint64_t run = 0;
 
-	while (at != NULL && *++at >= '0' && *at <= '9')
-		run = run * 10 + (uint64_t)(*at - '0');
+	if (group == NULL || len == 0 || strncmp(group, schedule, len) != 0 || group[len] != DTSS_SCHEDULE_RUN_MARK[0])
+		return 0;
+	for (group += len + 1; *group >= '0' && *group <= '9' && run <= DTSS_TASK_ID_MAX; group++)
+		run = run * 10 + (uint64_t)(*group - '0');
+	return *group == '\0' ? run : 0;
+}
+
+uint64_t workflow_run_of(const struct node_schedule *one, const struct dtss_task_view *task)
+{
+	const uint64_t run = one->plan.def.task_count > 0 ? workflow_run_of_label(task->spec) : 0;
+
 	return run != 0 ? run : task->id.v;
+}
+
+static struct node_run *workflow_line(const struct dtss_node *n, const struct node_schedule *one)
+{
+	return run_line(n, one->plan.def.name, one->plan.def.task->owner);
+}
+
+void workflow_add_repairs(const struct dtss_node *n, struct node_schedule *one)
+{
+	const struct node_run *first = workflow_line(n, one);
+	struct slots *slots = &one->slots;
+
+	for (const struct node_run *entry = first; entry != NULL && slots->live_count < SLOT_LIVE_MAX;
+	     entry = run_line_next(first, entry)) {
+		uint32_t at = 0;
+
+		while (at < slots->live_count && slots->live[at] != entry->record.run.id)
+			at++;
+		if (at == slots->live_count && entry->record.run.tries > 1)
+			slots->live[slots->live_count++] = entry->record.run.id;
+	}
+}
+
+int workflow_has_repair(const struct dtss_node *n, const struct node_schedule *one)
+{
+	const struct node_run *first = workflow_line(n, one);
+
+	for (const struct node_run *entry = first; entry != NULL; entry = run_line_next(first, entry))
+		if (entry->record.run.tries > 1)
+			return 1;
+	return 0;
 }
 
 int workflow_run_is_active(const struct dtss_node *n, const struct node_schedule *one, uint64_t run)
@@ -65,6 +105,8 @@ void workflow_run_cancel(struct dtss_node *n, struct dtss_time now, const struct
 	struct dtss_task_view view;
 
 	run_group_name(name, one, run);
+	if (run_find(n, name) != NULL && run_find(n, name)->record.run.tries > 1)
+		return; /* A regular run waits for a repair. */
 	filter = unfinished_tasks(name, run);
 	while (dtss_sched_task_next(n->sched, &filter, &view) == 0) {
 		const int is_final = view.spec->after_group != NULL && strcmp(view.spec->after_group, name) == 0;
@@ -75,60 +117,94 @@ void workflow_run_cancel(struct dtss_node *n, struct dtss_time now, const struct
 	}
 }
 
-struct run_names {
+/* One firing of a workflow schedule. */
+struct firing {
+	struct dtss_node *n;
+	struct dtss_time now;
+	const struct node_schedule *one;
 	uint64_t first;
 	char own[GROUP_NAME_MAX];
-	char previous[GROUP_NAME_MAX]; /* the group for which the run waits; "": none */
+	int is_chained; /* 1: its tasks wait for earlier ones by their labels, because no queue of runs orders them. */
+	char previous[GROUP_NAME_MAX]; /* then: the group for which it waits; "": none */
+	struct keep keep;
+	struct dtss_task_spec *specs;
+	size_t bytes; /* of them, encoded */
 };
 
-/* Fills in the run's tasks and returns their total encoded size. keep->failed tells of a lack of memory. */
-static size_t make_tasks(struct dtss_node *n, const struct node_schedule *one, const struct schedule_run *run,
-			 const struct run_names *names, struct keep *keep, struct dtss_task_spec *specs)
+static void firing_make_tasks(struct firing *f, const struct schedule_run *run)
 {
-	const struct timetable t = schedule_timetable(one);
-	struct slot_task *task = n->ops->schedules.task;
-	size_t i, bytes = 0;
+	const struct timetable t = schedule_timetable(f->one);
+	const size_t count = f->one->plan.def.task_count;
+	struct slot_task *task = f->n->ops->schedules.task;
 
-	for (i = 0; i < one->plan.def.task_count && !keep->failed; i++) {
+	f->specs = keep_array(&f->keep, count, sizeof *f->specs);
+	for (size_t i = 0; i < count && !f->keep.failed; i++) {
 		slot_task_make(task, &t, i, run->slot_ns, run->payload);
-		slot_task_join(task, names->own, names->previous[0] != '\0' ? names->previous : NULL);
-		if (run->in_order)
-			slot_task_in_turn(task, names->first, NULL);
-		slot_task_in_backlog(task, one->plan.def.name, run->backlog);
-		bytes += dtss_spec_encode(&task->spec, NULL, 0);
-		keep_spec(keep, &specs[i], &task->spec);
+		slot_task_join(task, f->own, f->previous[0] != '\0' ? f->previous : NULL);
+		if (f->is_chained)
+			slot_task_in_turn(task, f->first, NULL);
+		slot_task_in_backlog(task, f->one->plan.def.name, run->backlog);
+		keep_spec(&f->keep, &f->specs[i], &task->spec);
+		if (f->keep.failed)
+			return;
+		if (run->overridden != NULL)
+			run_export(run->overridden, &f->specs[i]);
+		f->bytes += dtss_spec_encode(&f->specs[i], NULL, 0);
 	}
-	return bytes;
 }
 
 /* S17: all memory is reserved before the submit, so the tasks, the closed group and the progress share one batch. */
+static int firing_submit(void *ctx)
+{
+	struct firing *f = ctx;
+	const size_t count = f->one->plan.def.task_count;
+	dtss_task_id *ids = keep_array(&f->keep, count, sizeof *ids);
+	uint8_t *known = keep_array(&f->keep, count, sizeof *known);
+	int rc = DTSS_E_NOMEM;
+
+	if (!f->keep.failed && schedule_save_prepare_many(f->n, f->one, count, f->bytes) == 0)
+		rc = node_engine_submit(f->n, f->now, f->specs, NULL, count, ids, known);
+	if (rc >= 0)
+		(void)node_engine_close(f->n, f->now, f->own);
+	return rc;
+}
+
+static int firing_record(struct firing *f, const struct schedule_run *run)
+{
+	const struct dtss_workflow *workflow = workflow_description(f->n, &f->keep, f->one);
+	struct dtss_run record = { .name = f->own,
+				   .workflow = f->one->plan.def.name,
+				   .schedule = f->one->plan.def.name,
+				   .scheduled_ns = run->slot_ns,
+				   .trigger = run->trigger != 0 ? run->trigger : DTSS_TRIGGER_SCHEDULE,
+				   .version = workflow_version(f->one) };
+
+	if (workflow != NULL) {
+		record.parameters = run->overridden != NULL ? run->overridden->parameters : workflow->parameters;
+		record.parameter_count = workflow->parameter_count;
+	}
+	return f->keep.failed ? DTSS_E_NOMEM : run_submit(f->n, f->now, &record, f->specs, firing_submit, f);
+}
+
 int workflow_run_submit(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one,
 			const struct schedule_run *run, dtss_task_id *ret_first)
 {
-	const size_t count = one->plan.def.task_count;
 	const struct slots *slots = &one->slots;
-	struct run_names names = { snapshot_next_task(n->sched), "", "" };
-	struct dtss_task_spec *specs;
-	dtss_task_id *ids;
-	struct keep keep;
-	uint8_t *known;
-	size_t bytes;
-	int rc = DTSS_E_NOMEM;
+	const int has_record = node_runs_ready(n);
+	struct firing f = { .n = n, .now = now, .one = one, .first = snapshot_next_task(n->sched) };
+	struct dtss_group taken;
+	int rc;
 
-	ret_first->v = names.first;
-	run_group_name(names.own, one, ret_first->v);
-	if (run->in_order && slots->live_count > 0 &&
-	    workflow_run_is_active(n, one, slots->live[slots->live_count - 1]))
-		run_group_name(names.previous, one, slots->live[slots->live_count - 1]);
-	keep_init(&keep, &n->mem);
-	specs = keep_array(&keep, count, sizeof *specs);
-	ids = keep_array(&keep, count, sizeof *ids);
-	known = keep_array(&keep, count, sizeof *known);
-	bytes = make_tasks(n, one, run, &names, &keep, specs);
-	if (!keep.failed && schedule_save_prepare_many(n, one, count, bytes) == 0)
-		rc = node_engine_submit(n, now, specs, NULL, count, ids, known);
-	if (rc >= 0)
-		(void)node_engine_close(n, now, names.own);
-	keep_fini(&keep);
+	ret_first->v = f.first;
+	run_group_name(f.own, one, f.first);
+	/* A task from before the schedule had a workflow is in no run. */
+	f.is_chained = run->in_order && (!has_record || (slots->live_count > 0 && workflow_line(n, one) == NULL));
+	if (f.is_chained && slots->live_count > 0 && workflow_run_is_active(n, one, slots->live[slots->live_count - 1]))
+		run_group_name(f.previous, one, slots->live[slots->live_count - 1]);
+	keep_init(&f.keep, &n->mem);
+	firing_make_tasks(&f, run);
+	rc = has_record && group_get(n->sched, f.own, &taken) != 0 ? firing_record(&f, run) : firing_submit(&f);
+	n->ops->runs.unrecorded += !has_record;
+	keep_fini(&f.keep);
 	return rc;
 }

@@ -129,7 +129,7 @@ int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss
 			p->exhausted = 0;
 			return 1;
 		}
-		rc = node_remove_expired(n, now, (dtss_task_id){ task->id }, task->state);
+		rc = node_remove_expired(n, now, (dtss_task_id){ task->id }, task->state, 1);
 		if (rc == DTSS_E_NOMEM) {
 			node_starve(n, now);
 			return 1;

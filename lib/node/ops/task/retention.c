@@ -43,6 +43,7 @@ struct node_retention {
 	struct keep keep;
 	struct retention_rule *rules;
 	size_t rule_count;
+	uint64_t run_age_ms, run_count_max;
 	size_t at;       /* the rule that is looked at; rule_count: SUMS comes first */
 	uint64_t serial; /* of the store's operation; 0: none is asked */
 	uint64_t due_ns;
@@ -94,6 +95,8 @@ static int retention_copy(struct node_retention *t, const struct dtss_retention 
 
 	t->rules = keep_array(&t->keep, from->rule_count, sizeof *t->rules);
 	t->rule_count = from->rule_count;
+	t->run_age_ms = from->run_age_ms != 0 ? from->run_age_ms : DTSS_RUN_AGE_MS_DEFAULT;
+	t->run_count_max = from->run_count_max != 0 ? from->run_count_max : DTSS_RUN_COUNT_DEFAULT;
 	for (i = 0; i < t->rule_count && !t->keep.failed; i++) {
 		t->rules[i].said = from->rules[i];
 		t->rules[i].said.queue = keep_string(&t->keep, from->rules[i].queue);
@@ -110,7 +113,7 @@ static int retention_check(const struct dtss_retention *r)
 {
 	size_t i;
 
-	if (r->rule_count > DTSS_RETENTION_RULES_MAX)
+	if (r->rule_count > DTSS_RETENTION_RULES_MAX || r->run_age_ms > INT64_MAX / NS_PER_MS)
 		return DTSS_E_TOO_BIG;
 	if (r->rule_count > 0 && r->rules == NULL)
 		return DTSS_E_INVALID;
@@ -203,12 +206,38 @@ static void retention_clock(struct node_retention *t, struct dtss_time now)
 	t->clock = clock;
 }
 
-/* Who finished before is too old by the rule; 0: nobody is. */
-static int64_t retention_until(const struct node_retention *t, const struct retention_rule *rule, struct dtss_time now)
+/* Who finished before is older than that; 0: nobody is. */
+static int64_t retention_until(const struct node_retention *t, uint64_t age_ms, struct dtss_time now)
 {
-	int64_t age_ns = (int64_t)(rule->said.age_ms * NS_PER_MS);
+	int64_t age_ns = (int64_t)(age_ms * NS_PER_MS);
 
 	return age_ns == 0 || now.mono_ns < t->clock_ns || now.wall_ns <= age_ns ? 0 : now.wall_ns - age_ns;
+}
+
+int64_t node_retention_until(const struct dtss_node *n, struct dtss_time now, const char *queue, uint32_t state)
+{
+	struct node_retention *t = n->ops->retention;
+	const size_t rule = t != NULL ? retention_decides(t, queue, state) : 0;
+
+	if (t == NULL || rule == t->rule_count)
+		return 0;
+	retention_clock(t, now);
+	return retention_until(t, t->rules[rule].said.age_ms, now);
+}
+
+int64_t node_retention_runs_until(const struct dtss_node *n, struct dtss_time now)
+{
+	struct node_retention *t = n->ops->retention;
+
+	if (t == NULL)
+		return 0;
+	retention_clock(t, now);
+	return retention_until(t, t->run_age_ms, now);
+}
+
+uint64_t node_retention_runs_max(const struct dtss_node *n)
+{
+	return n->ops->retention != NULL ? n->ops->retention->run_count_max : UINT64_MAX;
 }
 
 /* The oldest that the rule may decide about. 0: there is nothing to ask. */
@@ -218,7 +247,7 @@ static int retention_query(struct dtss_node *n, struct dtss_time now, struct dts
 	const struct retention_rule *rule = &t->rules[t->at];
 	uint64_t more = 2 * (snapshot_next_task(n->sched) - t->page_task);
 	int over = rule->over_count > 0 || rule->over_bytes > 0;
-	int64_t until = retention_until(t, rule, now);
+	int64_t until = retention_until(t, rule->said.age_ms, now);
 
 	if (rule->states == 0 || (!over && until == 0))
 		return 0;
@@ -336,10 +365,11 @@ static int retention_task(struct dtss_node *n, struct dtss_time now, const struc
 	int rc;
 
 	if (retention_decides(t, task->queue, task->state) == t->at) {
-		if (task->finished_ns >= retention_until(t, rule, now) && rule->over_count == 0 &&
+		if (task->finished_ns >= retention_until(t, rule->said.age_ms, now) && rule->over_count == 0 &&
 		    rule->over_bytes == 0)
 			return 0;
-		rc = node_remove_expired(n, now, (dtss_task_id){ task->id }, task->state);
+		rc = node_remove_expired(n, now, (dtss_task_id){ task->id }, task->state,
+					 rule->over_count > 0 || rule->over_bytes > 0);
 		if (rc < 0 && rc != DTSS_E_STATE && rc != DTSS_E_NOT_FOUND) /* the engine has it yet, or not any more */
 			return rc;
 		rule->over_count -= rule->over_count > 0;

@@ -91,7 +91,8 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 		return;
 	rc = DTSS_E_NOT_FOUND;
 	if (r->specs != NULL || !retry_leads(n->sched, specs, count) || node_submit_adds(n, specs, count) == 0)
-		rc = node_engine_submit(n, now, specs, r->hashes, count, ids, known);
+		rc = r->workflow != NULL ? node_run_submit(n, now, r, specs, count, ids, known) :
+					   node_engine_submit(n, now, specs, r->hashes, count, ids, known);
 	if (rc == DTSS_E_NOT_FOUND && r->specs == NULL) {
 		node_submit_lookup(n, now, r, specs, count);
 		return;
@@ -139,6 +140,8 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		node_answer_invalid(n, r, "tasks", "1 to 10000 task specifications");
 		return;
 	}
+	if (r->workflow != NULL && node_run_check_submit(n, r, specs, count))
+		return;
 	problem.index = node_submit_too_new(n, specs, count);
 	if (problem.index < count)
 		node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &problem);

@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <string.h>
+#include "codec/indices.h"
+#include "codec/scope.h"
+#include "node/ops/ops.h"
+
+/*
+ * The records of runs in the store. A run has one under each of these keys, in which every number has 16 hexadecimal digits:
+ *
+ *      archive/n NAME-HASH ID            to find it; only this copy has the parameters
+ *      archive/s SCHEDULE-HASH TIME ID   to list the runs of its schedule
+ *      archive/t TIME ID                 to list all runs
+ *      archive/i ID                      to remove the oldest records
+ *
+ * A name can be used again once its run's idempotency keys have expired. It then means the newest run that has it.
+ */
+#define ARCHIVE_TRIES_MAX 100000
+
+void run_key(char key[RUN_KEY_MAX], enum run_index index, const char *text, int64_t ns, uint64_t id)
+{
+	int len = snprintf(key, RUN_KEY_MAX, RECORD_VALUE_ARCHIVE "%c", (char)index);
+
+	if (index == RUN_BY_NAME || index == RUN_BY_SCHEDULE)
+		len += snprintf(key + len, RUN_KEY_MAX - (size_t)len, "%016llx", (unsigned long long)scope_hash(text));
+	if (index == RUN_BY_SCHEDULE || index == RUN_BY_TIME)
+		len += snprintf(key + len, RUN_KEY_MAX - (size_t)len, "%016llx", (unsigned long long)ns ^ 1ULL << 63);
+	(void)snprintf(key + len, RUN_KEY_MAX - (size_t)len, "%016llx", (unsigned long long)id);
+}
+
+/* The last copy has an event, without which the batch would not be stored. */
+int run_archive(struct dtss_node *n, struct dtss_time now, const struct node_run *entry)
+{
+	static const enum run_index indexes[] = { RUN_BY_SCHEDULE, RUN_BY_TIME, RUN_BY_ID, RUN_BY_NAME };
+	const size_t cap = run_record_encode(&entry->record, NULL, 0);
+	struct run_record record = entry->record;
+	void *bytes = n->mem.alloc(n->mem.ctx, cap);
+	char key[RUN_KEY_MAX];
+	int rc = 0;
+
+	if (bytes == NULL)
+		return DTSS_E_NOMEM;
+	for (size_t i = record.run.schedule == NULL; rc == 0 && i < sizeof indexes / sizeof indexes[0]; i++) {
+		const int is_whole = indexes[i] == RUN_BY_NAME;
+
+		record.run.parameter_count = is_whole ? entry->record.run.parameter_count : 0;
+		run_key(key, indexes[i], is_whole ? record.run.name : record.run.schedule, record.run.scheduled_ns,
+			record.run.id);
+		rc = (is_whole ? node_engine_put : node_engine_attach)(n, now, key, entry->is_deleted ? NULL : bytes,
+								       run_record_encode(&record, bytes, cap));
+	}
+	n->mem.release(n->mem.ctx, bytes, cap);
+	return rc;
+}
+
+void run_scan(struct dtss_node *n, struct node_request *r, const struct dtss_scan *scan, node_resume *resume)
+{
+	struct dtss_store_op op = { .type = DTSS_STORE_SCAN, .u.scan = *scan };
+
+	r->seq = 0;
+	node_store_ask(n, r, &op, resume);
+}
+
+int run_scanned(struct dtss_node *n, const struct dtss_record *row, struct run_record **ret_record)
+{
+	struct dtss_record_body *body;
+	int rc = dtss_record_decode(row->data, row->len, &n->mem, &body);
+
+	if (rc < 0)
+		return rc;
+	rc = body->kind == DTSS_RECORD_ARCHIVE ?
+		     run_record_decode(body->u.archive.data, body->u.archive.len, &n->mem, ret_record) :
+		     DTSS_E_CORRUPT;
+	dtss_record_free(body, &n->mem);
+	return rc;
+}
+
+/* ---- reading a run's record ---- */
+
+static void archive_found(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_run *run)
+{
+	struct run_read *read = r->run_read;
+
+	if (run != NULL && (read->run = keep_take(&r->keep, sizeof *read->run)) != NULL)
+		run_keep(&r->keep, read->run, run);
+	if (r->keep.failed) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
+	if (run != NULL)
+		run_refresh(n, read->run);
+	read->done(n, now, r, read);
+}
+
+static void archive_record_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				  const struct dtss_store_done *done)
+{
+	const struct run_read *read = r->run_read;
+	char from[RUN_KEY_MAX], to[RUN_KEY_MAX];
+	struct run_record *record = NULL;
+	int rc;
+
+	if (done == NULL) {
+		run_key(from, RUN_BY_NAME, read->name, 0, 0);
+		run_key(to, RUN_BY_NAME, read->name, 0, UINT64_MAX);
+		run_scan(n, r, &(struct dtss_scan){ from, to, 1, DTSS_ORDER_NEWEST }, archive_record_resume);
+		return;
+	}
+	rc = done->result == 0 && done->u.rows.count > 0 ? run_scanned(n, done->u.rows.records, &record) : done->result;
+	if (rc < 0)
+		node_answer(n, r, rc, 0);
+	else if (run_has_changed(n, read->name, read->since))
+		run_read_record(n, now, r, read->name, read->done);
+	else
+		archive_found(n, now, r,
+			      record != NULL && strcmp(record->run.name, read->name) == 0 ? &record->run : NULL);
+	block_free(record, &n->mem);
+}
+
+void run_read_record(struct dtss_node *n, struct dtss_time now, struct node_request *r, const char *name,
+		     run_read_done *done)
+{
+	const struct node_run *entry = run_find(n, name);
+	const struct run_read read = { .name = keep_string(&r->keep, name),
+				       .since = n->ops->runs.change_count,
+				       .done = done };
+
+	r->run_read = keep_bytes(&r->keep, &read, sizeof read);
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else if (entry != NULL)
+		archive_found(n, now, r, entry->is_deleted ? NULL : &entry->record.run);
+	else if (!node_hold_unless_stored(n, r, archive_record_resume))
+		archive_record_resume(n, now, r, NULL);
+}
+
+/* ---- reading its tasks ---- */
+
+int run_has_task_in_engine(const struct dtss_node *n, const char *name)
+{
+	const struct dtss_task_filter filter = { .label_name = DTSS_LABEL_GROUP, .label_value = name };
+	struct dtss_task_view view;
+	const int rc = dtss_sched_task_next(n->sched, &filter, &view);
+
+	return rc == DTSS_E_NOT_FOUND ? 0 : rc < 0 ? rc : 1;
+}
+
+/* An array can have a million indices, so the next page starts after its block of IDs. */
+static void archive_add_try(struct node_request *r, const struct node_found *found)
+{
+	const struct dtss_task_view *view = found->view;
+	struct run_read *read = r->run_read;
+	struct run_try *try;
+
+	if (view->id.v <= read->after)
+		return;
+	read->after = view->id.v;
+	if (view->spec->array_of != 0 && view->retry_of.v == 0)
+		return;
+	if (view->spec->array != NULL && view->spec->array_of == 0)
+		read->after = DTSS_ARRAY_TASK(view->id.v, indices_last(view->spec->array));
+	try = keep_take(&r->keep, sizeof *try);
+	if (try == NULL)
+		return;
+	try->view = keep_linked(&r->keep, view, &found->links);
+	try->record = (struct node_bytes){ keep_bytes(&r->keep, found->record->data, found->record->len),
+					   found->record->len };
+	*read->end = try;
+	read->end = &try->next;
+	read->try_count++;
+}
+
+static int archive_add_page(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
+{
+	const uint64_t before = r->run_read->after;
+	struct node_found found;
+	size_t used = 0;
+	int rc = done->result;
+
+	for (size_t at = 0; rc == 0 && at < done->u.rows.count; at += used) {
+		rc = node_found_read(n, &found, done->u.rows.records + at, done->u.rows.count - at, &used);
+		if (rc < 0)
+			return rc;
+		archive_add_try(r, &found);
+		node_found_free(n, &found);
+	}
+	if (rc == 0 && done->u.rows.next != 0 && done->u.rows.next <= before)
+		return DTSS_E_CORRUPT;
+	return rc == 0 && r->keep.failed ? DTSS_E_NOMEM : rc;
+}
+
+static void archive_tries_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				 const struct dtss_store_done *done)
+{
+	struct run_read *read = r->run_read;
+	struct dtss_task_query query = { .size = sizeof query, .limit = DTSS_LIST_MAX, .group = read->name };
+	const int rc = done != NULL ? archive_add_page(n, r, done) : 0;
+
+	read->is_cut = read->try_count > ARCHIVE_TRIES_MAX;
+	if (rc < 0) {
+		node_answer(n, r, rc, 0);
+	} else if (done != NULL && (done->u.rows.next == 0 || read->is_cut)) {
+		read->done(n, now, r, read);
+	} else {
+		if (done != NULL && read->after < done->u.rows.next)
+			read->after = done->u.rows.next;
+		query.after = read->after;
+		r->seq = 0;
+		node_store_ask(n, r, &(struct dtss_store_op){ .type = DTSS_STORE_FIND, .u.find = &query },
+			       archive_tries_resume);
+	}
+}
+
+void run_read_tries(struct dtss_node *n, struct node_request *r, struct run_read *read, run_read_done *done)
+{
+	r->run_read = read;
+	read->done = done;
+	read->end = &read->tries;
+	read->after = read->run != NULL ? read->run->id - 1 : 0;
+	if (!node_hold_unless_stored(n, r, archive_tries_resume))
+		archive_tries_resume(n, (struct dtss_time){ 0 }, r, NULL); /* It only asks the store. */
+}

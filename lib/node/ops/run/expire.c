@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "codec/indices.h"
+#include "node/ops/ops.h"
+
+/*
+ * Retention of runs. Retention selects single tasks, and each one that is in a group comes here first:
+ *
+ *      no run, or its tasks were removed ──► the task goes as any other
+ *      the run is active, or too young ────► the task stays
+ *      otherwise ──────────────────────────► all tasks of the run go, in one commit
+ *
+ * A count or size limit forces the removal of a finished run, whatever its age.
+ */
+#define EXPIRE_PAGE 100                       /* records at a time */
+#define EXPIRE_REST_MS 60000                  /* between two searches for old records */
+#define EXPIRE_SOON_NS INT64_C(3600000000000) /* Retention looks at a task that it has passed only this often. */
+
+int node_runs_guard_removals(struct dtss_node *n)
+{
+	return node_runs_ready(n) ? n->ops->runs.count > 0 : n->ops->runs.state == RUNS_UPGRADING;
+}
+
+int node_run_removal(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view)
+{
+	const char *name = node_runs_guard_removals(n) && !r->passes_run ? slot_label(view->spec, DTSS_LABEL_GROUP) :
+									   NULL;
+	struct run_read read = { .name = keep_string(&r->keep, name) };
+
+	if (name == NULL || name[0] == '\0')
+		return 0;
+	r->is_index = view->spec->array_of != 0;
+	r->run_read = keep_bytes(&r->keep, &read, sizeof read);
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else
+		node_queue_push(&n->ops->runs.removals, r);
+	n->dirty = 1;
+	return 1;
+}
+
+/* The indices of an active run are not bounded by the size of its workflow, so limits apply to them. */
+static void expire_apply(struct dtss_node *n, struct node_request *r, const struct dtss_run *kept)
+{
+	r->passes_run = kept == NULL || r->task.v < kept->id || (r->is_forced && r->is_index && run_is_active(kept));
+	if (r->passes_run)
+		node_lookup(n, r);
+	else
+		node_answer(n, r, 0, 0);
+}
+
+/* kept is the run if it keeps its tasks, and otherwise NULL. The same holds for its other tasks that wait. */
+static void expire_decide(struct dtss_node *n, struct node_request *r, const struct dtss_run *kept)
+{
+	struct node_runs *all = &n->ops->runs;
+
+	for (struct node_request *other = all->removals.head, *next; other != NULL; other = next) {
+		next = other->next;
+		if (strcmp(other->run_read->name, r->run_read->name) != 0 ||
+		    (kept != NULL && other->is_forced > r->is_forced))
+			continue;
+		node_queue_remove(other);
+		expire_apply(n, other, kept);
+	}
+	node_runs_answered(n, r);
+	expire_apply(n, r, kept);
+}
+
+static int expire_is_member(const void *ctx, uint64_t id)
+{
+	for (const struct run_try *try = ctx; try != NULL && try->view->id.v <= id; try = try->next) {
+		const struct dtss_task_spec *spec = try->view->spec;
+
+		if (try->view->id.v == id || (spec->array != NULL && spec->array_of == 0 &&
+					      id <= DTSS_ARRAY_TASK(try->view->id.v, indices_last(spec->array))))
+			return 1;
+	}
+	return 0;
+}
+
+/* A task that one outside the run may need takes the ordinary way, which checks that. */
+static int expire_task(struct dtss_node *n, struct dtss_time now, const struct run_read *read,
+		       const struct dtss_task_view *view)
+{
+	const uint64_t names[] = { view->id.v, view->retry_of.v, keep_links(view)->first };
+
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+		if (node_needed_outside(n, names[i], expire_is_member, read->tries))
+			return node_remove_expired(n, now, view->id, view->state, 1);
+	return node_remove_now(n, now, view->id, view->state);
+}
+
+static void expire_tries_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
+{
+	const struct run_try *try;
+	struct node_run *entry;
+	int rc = 0;
+
+	if (run_has_changed(n, read->name, read->since) || n->ops->needed.state != NEEDED_KNOWN) {
+		node_runs_answered(n, r);
+		node_queue_push(&n->ops->needed.waiting, r); /* It starts again once the dependents are known. */
+		return;
+	}
+	for (try = read->tries; try != NULL && !r->is_forced; try = try->next) {
+		if (try->view->finished_ns >=
+		    node_retention_until(n, now, access_queue(try->view->spec), try->view->state)) {
+			expire_decide(n, r, read->run); /* Retention comes back when that task is old enough. */
+			return;
+		}
+	}
+	read->run->flags |= DTSS_RUN_REMOVED;
+	entry = run_new(n, read->run);
+	if (entry == NULL) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
+	run_insert(n, entry, 0);
+	for (try = read->tries; try != NULL && rc != DTSS_E_NOMEM; try = try->next)
+		rc = expire_task(n, now, read, try->view);
+	n->torn |= rc == DTSS_E_NOMEM;
+	n->ops->needed.kept = 1; /* Retention may have passed the run's array indices. */
+	expire_decide(n, r, NULL);
+}
+
+static void expire_run_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
+{
+	const struct dtss_run *run = read->run;
+	int64_t until_ns;
+
+	if (run == NULL || run->flags & DTSS_RUN_REMOVED || r->task.v < run->id) {
+		expire_decide(n, r, run != NULL && !(run->flags & DTSS_RUN_REMOVED) ? run : NULL);
+		return;
+	}
+	until_ns = node_retention_until(n, now, run->queue, run_task_state(run));
+	if (run_is_active(run) || run_has_task_in_engine(n, run->name) != 0 ||
+	    (!r->is_forced && run->finished_ns >= until_ns)) {
+		n->ops->needed.kept |= run->finished_ns < until_ns + EXPIRE_SOON_NS;
+		expire_decide(n, r, run);
+		return;
+	}
+	run_read_tries(n, r, read, expire_tries_read);
+}
+
+void run_expire_next(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_runs *all = &n->ops->runs;
+	struct node_request *r = all->removals.head;
+	const int refusal = node_refusal(n, DTSS_REQUEST_REMOVE);
+
+	node_queue_remove(r);
+	if (refusal != 0 ||
+	    all->state != RUNS_READY) { /* During the upgrade, the task may be in a run without a record. */
+		node_answer(n, r, refusal != 0 ? refusal : DTSS_E_AGAIN, 0);
+		return;
+	}
+	all->worker = r;
+	run_read_record(n, now, r, r->run_read->name, expire_run_read);
+}
+
+/* ---- the records ---- */
+
+/* A record outlives its tasks. If they were removed by hand it does not say so, and then their own ages must have passed. */
+static int expire_record_is_due(struct dtss_node *n, struct dtss_time now, const struct dtss_run *run)
+{
+	for (uint32_t state = DTSS_TASK_SUCCEEDED; !(run->flags & DTSS_RUN_REMOVED) && state < DTSS_TASK_STATES;
+	     state++)
+		if (run->finished_ns >= node_retention_until(n, now, run->queue, state))
+			return 0;
+	return run->finished_ns < node_retention_runs_until(n, now);
+}
+
+/* Returns 1 if no later record can be due. */
+static int expire_record(struct dtss_node *n, struct dtss_time now, const struct node_request *r,
+			 const struct dtss_run *run)
+{
+	const int is_surplus = n->ops->runs.count > node_retention_runs_max(n);
+	struct node_run *entry;
+
+	if (!is_surplus && run->created_ns >= node_retention_runs_until(n, now))
+		return 1;
+	if (run_is_active(run) || run_find(n, run->name) != NULL || run_has_changed(n, run->name, r->retried) ||
+	    (!is_surplus && !expire_record_is_due(n, now, run)))
+		return 0;
+	entry = run_new(n, run);
+	if (entry == NULL)
+		return DTSS_E_NOMEM;
+	entry->is_deleted = 1;
+	run_insert(n, entry, 0);
+	return 0;
+}
+
+static void expire_records_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				  const struct dtss_store_done *done)
+{
+	struct node_runs *all = &n->ops->runs;
+	char from[RUN_KEY_MAX], to[RUN_KEY_MAX];
+	struct run_record *record;
+	int rc;
+
+	if (done == NULL) {
+		run_key(from, RUN_BY_ID, NULL, 0, all->after + 1);
+		run_key(to, RUN_BY_ID, NULL, 0, UINT64_MAX);
+		run_scan(n, r, &(struct dtss_scan){ from, to, EXPIRE_PAGE, DTSS_ORDER_OLDEST }, expire_records_resume);
+		return;
+	}
+	rc = n->quiet ? DTSS_E_NOSPC : done->result;
+	for (size_t i = 0;
+	     rc == 0 && i < done->u.rows.count && (rc = run_scanned(n, &done->u.rows.records[i], &record)) == 0; i++) {
+		rc = expire_record(n, now, r, &record->run);
+		all->after = record->run.id;
+		block_free(record, &n->mem);
+	}
+	if (rc != 0 || done->u.rows.count < EXPIRE_PAGE) {
+		all->after = 0;
+		all->due_ns = node_ns_after(now, EXPIRE_REST_MS);
+	}
+	node_answer(n, r, rc, 0);
+}
+
+void run_expire_records(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	r->retried = n->ops->runs.change_count;
+	if (!node_hold_unless_stored(n, r, expire_records_resume))
+		expire_records_resume(n, now, r, NULL);
+}

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "node/ops/ops.h"
+
+/* Lists of runs, the latest scheduled time first. */
+
+#define LIST_SCANS_MAX 10 /* After so many scans, a page ends even if it is not full. */
+
+static node_resume run_list_resume;
+
+static uint32_t run_list_scan_limit(const struct node_request *r)
+{
+	const struct run_list *l = r->run_list;
+
+	return l->query.states != 0 || !access_reads_all(r->principal) || l->query.limit == DTSS_LIST_MAX ?
+		       DTSS_LIST_MAX :
+		       l->query.limit + 1;
+}
+
+static void run_list_scan(struct dtss_node *n, struct node_request *r)
+{
+	const struct run_list *l = r->run_list;
+	const struct dtss_run_request *q = &l->query;
+	const enum run_index index = q->schedule != NULL ? RUN_BY_SCHEDULE : RUN_BY_TIME;
+	const int64_t to_ns = q->to_ns != 0 ? q->to_ns : INT64_MAX;
+	char from[RUN_KEY_MAX], to[RUN_KEY_MAX];
+
+	run_key(from, index, q->schedule, q->from_ns != 0 ? q->from_ns : INT64_MIN, 0);
+	if (l->page.next != 0 && l->page.next_ns < to_ns)
+		run_key(to, index, q->schedule, l->page.next_ns, l->page.next);
+	else
+		run_key(to, index, q->schedule, to_ns, 0);
+	run_scan(n, r, &(struct dtss_scan){ from, to, run_list_scan_limit(r), DTSS_ORDER_NEWEST }, run_list_resume);
+}
+
+/* Returns 1 if the run belongs on the next page. */
+static int run_list_add(struct dtss_node *n, struct node_request *r, struct dtss_run *run)
+{
+	struct run_list *l = r->run_list;
+	const int is_superseded = l->newest_only && l->page.next != 0 && l->page.next_ns == run->scheduled_ns;
+	struct dtss_run *copy;
+
+	run_refresh(n, run);
+	if (!is_superseded && (l->query.states == 0 || l->query.states >> run->state & 1) &&
+	    (l->query.schedule == NULL || strcmp(l->query.schedule, run->schedule) == 0) &&
+	    run_is_visible(r->principal, run)) {
+		if (l->page.count == l->query.limit)
+			return 1;
+		copy = keep_take(&r->keep, sizeof *copy);
+		if (copy != NULL)
+			run_keep(&r->keep, copy, run);
+		l->runs[l->page.count++] = copy;
+	}
+	l->page.next_ns = run->scheduled_ns;
+	l->page.next = run->id;
+	return 0;
+}
+
+static void run_list_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			    const struct dtss_store_done *done)
+{
+	struct run_list *l = r->run_list;
+	struct run_record *record;
+	int rc = done != NULL ? done->result : 0;
+
+	for (size_t i = 0; done != NULL && rc == 0 && i < done->u.rows.count; i++) {
+		rc = run_scanned(n, &done->u.rows.records[i], &record);
+		if (rc < 0)
+			break;
+		rc = run_list_add(n, r, &record->run);
+		block_free(record, &n->mem);
+	}
+	if (rc < 0 || r->keep.failed) {
+		node_answer(n, r, rc < 0 ? rc : DTSS_E_NOMEM, 0);
+		return;
+	}
+	if (done != NULL && rc == 0 && done->u.rows.count < run_list_scan_limit(r)) {
+		l->page.next = 0;
+		l->page.next_ns = 0;
+	} else if (rc == 0 && (l->scans++ < LIST_SCANS_MAX || l->newest_only)) {
+		run_list_scan(n, r);
+		return;
+	}
+	l->done(n, now, r, NULL);
+}
+
+void run_list(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query, int newest_only,
+	      node_resume *done)
+{
+	struct run_list l = { .query = *query, .newest_only = newest_only, .done = done };
+
+	l.query.schedule = keep_string(&r->keep, query->schedule);
+	l.runs = keep_array(&r->keep, query->limit, sizeof(const struct dtss_run *));
+	l.page = (struct dtss_run_page){
+		.size = sizeof l.page, .runs = l.runs, .next_ns = query->after_ns, .next = query->after
+	};
+	r->run_list = keep_bytes(&r->keep, &l, sizeof l);
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else if (!node_hold_unless_stored(n, r, run_list_resume))
+		run_list_scan(n, r);
+}

@@ -1,0 +1,403 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/ops/run/rerun.h"
+#include <string.h>
+#include "codec/spec.h"
+
+/*
+ * A rerun does all that was asked, or nothing. It reads and plans every run first, and then changes the engine in one step:
+ *
+ *      the runs ──► each: record ──► tasks ──► plan ──► dependencies outside the run ──► check all ──► create all
+ *         ▲                                                                                 │
+ *         └──────────────────────────── one of them has changed meanwhile ──────────────────┘
+ */
+#define RERUN_READS_MAX 5
+
+struct rerun {
+	struct dtss_run_request query;
+	struct rerun_plan *plans; /* the earliest scheduled time first */
+	size_t count, at;
+	size_t task_at, after_at; /* the dependency outside plans[at] that is being read */
+	size_t task_count;        /* selected so far */
+	uint32_t reads;
+};
+
+static void rerun_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+static void rerun_read_next(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+
+/* ---- creating the tasks ---- */
+
+/* Gives the dependencies that stay their IDs and outcomes, and the others their places in the whole request. */
+static struct dtss_task_spec rerun_resolve(struct keep *k, const struct rerun_plan *plan, const struct rerun_task *task,
+					   uint64_t base)
+{
+	struct dtss_task_spec spec = task->spec;
+	struct dtss_after *after = keep_bytes(k, spec.after, spec.after_count * sizeof *after);
+
+	spec.after = after;
+	for (size_t i = 0; after != NULL && i < spec.after_count; i++) {
+		const struct rerun_task *dependency = rerun_dependency(plan, &after[i]);
+		const struct dtss_task_view *view =
+			dependency != NULL && !dependency->is_selected ? dependency->latest->view : NULL;
+
+		if (view != NULL)
+			after[i] = (struct dtss_after){
+				view->id,
+				retry_outcome(view->state, view->cause, view->started_ns) |
+					(view->state != DTSS_TASK_SUCCEEDED ? SPEC_OUTCOME_SAME_GROUP : 0),
+				0
+			};
+		else if (dependency != NULL)
+			after[i].task.v = DTSS_TASK_SIBLING + base + dependency->position - 1;
+	}
+	return spec;
+}
+
+/* A task that is skipped at once because of a skipped one must name the cause of that skip, whose retry it follows. */
+static void rerun_blame(struct dtss_node *n, struct dtss_time now, const struct rerun_plan *plan,
+			const struct rerun_task *task, dtss_task_id id)
+{
+	struct record_links links;
+
+	(void)retry_links(n->sched, id, &links);
+	for (size_t i = 0; links.culprit != 0 && i < task->spec.after_count; i++) {
+		const struct rerun_task *dependency = rerun_dependency(plan, &task->spec.after[i]);
+		const struct dtss_task_view *view =
+			dependency != NULL && !dependency->is_selected ? dependency->latest->view : NULL;
+
+		if (view != NULL && view->id.v == links.culprit && keep_links(view)->culprit != 0)
+			(void)node_engine_blame(n, now, id, &(struct node_bytes){ NULL, 0 },
+						(dtss_task_id){ keep_links(view)->culprit });
+	}
+}
+
+static int rerun_create_task(struct dtss_node *n, struct dtss_time now, const struct rerun_plan *plan,
+			     const struct rerun_task *task, const struct dtss_task_spec *spec, dtss_task_id *ret_id)
+{
+	struct retry_from from = { .spec = spec,
+				   .follows = RETRY_HOLDS | (task->is_dropped ? RETRY_SKIPS : RETRY_FOLLOW_SKIPPED) };
+	struct group_state group;
+	uint8_t known;
+	int rc;
+
+	if (task->latest != NULL) {
+		from.record = task->latest->record.data;
+		from.record_len = task->latest->record.len;
+		rc = node_engine_retry(n, now, task->latest->view->id, &from, ret_id);
+		return rc > 0 ? DTSS_E_STATE : rc;
+	}
+	rc = group_state_get(n->sched, plan->run.name, &group);
+	if (rc == 0 && group.closed) { /* The table closes it again. */
+		group.closed = 0;
+		rc = run_put_group(n, now, plan->run.name, &group);
+	}
+	return rc < 0 ? rc : node_engine_submit(n, now, spec, NULL, 1, ret_id, &known);
+}
+
+/* The counts start afresh, because the run may have lost tasks, and a task may have become a failure handler. */
+static int rerun_count(struct dtss_node *n, struct dtss_time now, const struct rerun_plan *plan,
+		       const dtss_task_id *ids)
+{
+	struct group_state group;
+	struct record_links links;
+	int rc = group_state_get(n->sched, plan->run.name, &group);
+
+	memset(group.counts, 0, sizeof group.counts);
+	group.unmet = 0;
+	group.closed = 1;
+	for (const struct rerun_task *task = plan->tasks; rc == 0 && task != plan->tasks + plan->count; task++) {
+		struct dtss_task_view view = { 0 };
+
+		if (!task->is_selected && task->latest != NULL)
+			run_count_task(&group, task->latest->view, keep_links(task->latest->view));
+		else if (task->is_selected && retry_links(n->sched, ids[task->position - 1], &links) &&
+			 (rc = dtss_sched_task_get(n->sched, ids[task->position - 1], &view)) == 0)
+			run_count_task(&group, &view, &links);
+	}
+	return rc < 0 ? rc : run_put_group(n, now, plan->run.name, &group);
+}
+
+/* specs and ids are those of the whole request; the plan's start at base. */
+static int rerun_create(struct dtss_node *n, struct dtss_time now, struct rerun_plan *plan,
+			const struct dtss_task_spec *specs, dtss_task_id *ids, size_t base)
+{
+	struct node_run *entry = run_new(n, &plan->run);
+	int rc = entry != NULL ? run_begin_try(n, now, &entry->record.run) : DTSS_E_NOMEM;
+
+	if (rc == 0)
+		run_insert(n, entry, 0);
+	else if (entry != NULL)
+		run_free(n, entry);
+	for (size_t i = 0; rc == 0 && i < plan->selected; i++) {
+		const struct dtss_task_spec *spec = &specs[base + i];
+
+		for (size_t at = 0; at < spec->after_count; at++)
+			if (spec->after[at].task.v >= DTSS_TASK_SIBLING)
+				((struct dtss_after *)spec->after)[at].task =
+					ids[spec->after[at].task.v - DTSS_TASK_SIBLING];
+		rc = rerun_create_task(n, now, plan, plan->order[i], spec, &ids[base + i]);
+		if (rc == 0)
+			rerun_blame(n, now, plan, plan->order[i], ids[base + i]);
+	}
+	if (rc == 0)
+		rc = rerun_count(n, now, plan, ids + base);
+	run_refresh(n, &plan->run);
+	return rc;
+}
+
+/* ---- checking ---- */
+
+/* Returns 1 if it has answered the request. */
+static int rerun_check(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		       const struct dtss_task_spec *specs, size_t count)
+{
+	struct dtss_task_spec *keyless = keep_bytes(&r->keep, specs, count * sizeof *specs);
+	int rc = r->keep.failed ? DTSS_E_NOMEM : 0;
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if ((r->principal != NULL && n->ops->access->runs(n, r, r->principal, &specs[i], 0)) ||
+		    (n->cells != NULL && n->ops->cells->retry_is_refused(n, r, specs[i].queue)))
+			return 1;
+		keyless[i].key = NULL;
+	}
+	if (rc == 0 && count > 0 && node_store_is_full(n)) {
+		node_answer_full(n, r, DTSS_E_FULL);
+		return 1;
+	}
+	if (rc == 0 && count > 0)
+		rc = retry_check(n->sched, now, keyless, count);
+	if (rc < 0)
+		node_answer_engine(n, r, rc, 0);
+	return rc < 0;
+}
+
+static void rerun_page(struct node_request *r)
+{
+	const struct rerun *all = r->rerun;
+	const struct dtss_run **runs = keep_array(&r->keep, all->count, sizeof(const struct dtss_run *));
+	struct dtss_run_page page = { .size = sizeof page, .runs = runs };
+
+	for (size_t i = 0; runs != NULL && i < all->count; i++)
+		if (all->plans[i].selected > 0 || all->plans[i].order == NULL)
+			runs[page.count++] = &all->plans[i].run;
+	r->answer.u.runs = keep_bytes(&r->keep, &page, sizeof page);
+}
+
+static int rerun_is_outdated(const struct dtss_node *n, const struct rerun *all)
+{
+	for (size_t i = 0; i < all->count; i++)
+		if (run_has_changed(n, all->plans[i].run.name, all->plans[i].read->since))
+			return 1;
+	return 0;
+}
+
+/* Returns 1 if the request has been answered, because its idempotency key was known or for an error. */
+static int rerun_is_repeated(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	rerun_page(r);
+	if (!n->quiet)
+		return node_once_begin(n, now, r, 1);
+	node_answer(n, r, DTSS_E_NOSPC, 0);
+	return 1;
+}
+
+static void rerun_apply(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct rerun *all = r->rerun;
+	struct dtss_task_spec *specs = keep_array(&r->keep, all->task_count, sizeof *specs);
+	dtss_task_id *ids = keep_array(&r->keep, all->task_count, sizeof *ids);
+	const uint64_t before = snapshot_seq(n->sched);
+	size_t base = 0;
+	int rc = 0;
+
+	for (size_t i = 0; i < all->count && !r->keep.failed; base += all->plans[i++].selected)
+		for (size_t at = 0; at < all->plans[i].selected; at++)
+			specs[base + at] = rerun_resolve(&r->keep, &all->plans[i], all->plans[i].order[at], base);
+	if (rerun_is_repeated(n, now, r))
+		return;
+	if (rerun_is_outdated(n, all)) {
+		rerun_begin(n, now, r);
+		return;
+	}
+	if (rerun_check(n, now, r, specs, all->task_count))
+		return;
+	base = 0;
+	for (size_t i = 0; rc == 0 && i < all->count && !(all->query.flags & DTSS_RERUN_DRY);
+	     base += all->plans[i++].selected)
+		if (all->plans[i].selected > 0)
+			rc = rerun_create(n, now, &all->plans[i], specs, ids, base);
+	/* After the check, only memory can be lacking. The part that has been done must not be stored then. */
+	n->torn |= rc < 0 && snapshot_seq(n->sched) != before;
+	node_answer_engine(n, r, rc, rc < 0 ? 0 : snapshot_seq(n->sched));
+}
+
+/* ---- dependencies outside the run ---- */
+
+static struct dtss_after *rerun_next_outside(struct rerun *all)
+{
+	const struct rerun_plan *plan = &all->plans[all->at];
+
+	for (; all->task_at < plan->selected; all->task_at++, all->after_at = 0) {
+		const struct dtss_task_spec *spec = &plan->order[all->task_at]->spec;
+
+		for (; all->after_at < spec->after_count; all->after_at++)
+			if (spec->after[all->after_at].task.v < DTSS_TASK_SIBLING)
+				return (struct dtss_after *)&spec->after[all->after_at];
+	}
+	return NULL;
+}
+
+/* A task that has run had what it depended on, even if that has been removed since. Returns 0 or an error. */
+static int rerun_take_outside(struct dtss_node *n, struct rerun *all, const struct dtss_store_done *done)
+{
+	struct dtss_after *after = rerun_next_outside(all);
+	const struct rerun_task *task = all->plans[all->at].order[all->task_at];
+	const uint32_t when = spec_when(&task->spec, all->after_at);
+	struct node_found found;
+	const int rc = node_found_task(n, after->task.v, done, &found);
+
+	if (rc == DTSS_E_NOT_FOUND && task->latest->view->started_ns != 0)
+		after->outcome = after_held(when);
+	else if (rc < 0)
+		return rc;
+	else if (found.links.successor > after->task.v && when != DTSS_AFTER_NOTOK && when != DTSS_AFTER_EXCEPT)
+		after->task.v = found.links.successor;
+	else if (dtss_task_state_terminal(found.view->state))
+		after->outcome = retry_outcome(found.view->state, found.view->cause, found.view->started_ns);
+	all->after_at += rc < 0 || after->task.v == found.view->id.v;
+	if (rc == 0)
+		node_found_free(n, &found);
+	return 0;
+}
+
+static void rerun_read_outside(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			       const struct dtss_store_done *done)
+{
+	struct rerun *all = r->rerun;
+	const int rc = done != NULL ? rerun_take_outside(n, all, done) : 0;
+	const struct dtss_after *after = rerun_next_outside(all);
+
+	if (rc == DTSS_E_NOT_FOUND) {
+		(void)rerun_refuse(n, r, DTSS_E_STATE, &all->plans[all->at].run,
+				   "cannot be rerun: TASK depends on a task outside it that has been removed",
+				   all->plans[all->at].order[all->task_at]->spec.name);
+	} else if (rc < 0) {
+		node_answer(n, r, rc, 0);
+	} else if (after != NULL) {
+		node_ask_task(n, r, after->task.v, rerun_read_outside);
+	} else {
+		all->at++;
+		rerun_read_next(n, now, r);
+	}
+}
+
+/* ---- reading ---- */
+
+static void rerun_tries_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
+{
+	struct rerun *all = r->rerun;
+	struct rerun_plan *plan = &all->plans[all->at];
+
+	/* A repetition finds its own runs active, which is no reason to refuse it. */
+	if ((run_is_active(read->run) || run_has_changed(n, read->name, read->since)) && rerun_is_repeated(n, now, r))
+		return;
+	if (run_has_changed(n, read->name, read->since)) {
+		rerun_begin(n, now, r);
+		return;
+	}
+	if (rerun_plan(n, r, &all->query, plan))
+		return;
+	all->task_count += plan->selected;
+	all->task_at = all->after_at = 0;
+	if (all->task_count > DTSS_RERUN_TASKS_MAX)
+		node_answer_error(n, r, DTSS_E_TOO_BIG, "run",
+				  "a rerun can have at most 10000 tasks; select fewer runs");
+	else if (plan->selected == 0 && all->query.name != NULL)
+		(void)rerun_refuse(n, r, DTSS_E_STATE, &plan->run, "has no failed or cancelled task", NULL);
+	else
+		rerun_read_outside(n, now, r, NULL);
+}
+
+static void rerun_record_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
+{
+	struct rerun *all = r->rerun;
+
+	if (read->run == NULL || !run_is_visible(r->principal, read->run)) {
+		node_answer_error(n, r, DTSS_E_NOT_FOUND, "run", "there is no run with this name");
+		return;
+	}
+	all->plans[all->at].read = read;
+	all->plans[all->at].run = *read->run;
+	if (all->at > 0 || !rerun_is_repeated(n, now, r))
+		run_read_tries(n, r, read, rerun_tries_read);
+}
+
+static void rerun_read_next(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct rerun *all = r->rerun;
+
+	if (all->at < all->count)
+		run_read_record(n, now, r, all->plans[all->at].run.name, rerun_record_read);
+	else
+		rerun_apply(n, now, r);
+}
+
+static void rerun_read_all(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			   const struct dtss_run *const *runs, size_t count)
+{
+	struct rerun *all = r->rerun;
+
+	all->plans = keep_array(&r->keep, count, sizeof *all->plans);
+	all->count = count;
+	all->at = all->task_count = 0;
+	if (r->keep.failed) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
+	for (size_t i = 0; i < count; i++)
+		all->plans[i].run = *runs[count - 1 - i];
+	rerun_read_next(n, now, r);
+}
+
+static void rerun_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 const struct dtss_store_done *done)
+{
+	const struct dtss_run_page *page = &r->run_list->page;
+	size_t at;
+
+	(void)done;
+	if (page->next != 0)
+		node_answer_error(n, r, DTSS_E_TOO_BIG, "run",
+				  "a rerun can have at most 1000 runs; choose a shorter period");
+	else if (page->count == 0 && schedule_find(n, r->rerun->query.schedule, &at) == NULL)
+		schedule_missing(n, r);
+	else
+		rerun_read_all(n, now, r, page->runs, page->count);
+}
+
+static void rerun_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct rerun *all = r->rerun;
+	const struct dtss_run named = { .name = all->query.name }, *runs = &named;
+
+	if (all->reads++ == RERUN_READS_MAX)
+		node_answer_error(n, r, DTSS_E_STATE, "run", "the runs kept changing while they were read; try again");
+	else if (all->query.name != NULL)
+		rerun_read_all(n, now, r, &runs, 1);
+	else
+		run_list(n, r, &all->query, 1, rerun_listed);
+}
+
+void run_rerun(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_run_request *query)
+{
+	struct rerun all = { .query = *query };
+
+	all.query.name = keep_string(&r->keep, query->name);
+	all.query.schedule = keep_string(&r->keep, query->schedule);
+	all.query.task = keep_string(&r->keep, query->task);
+	all.query.limit = DTSS_RERUN_RUNS_MAX;
+	r->rerun = keep_bytes(&r->keep, &all, sizeof all);
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else
+		rerun_begin(n, now, r);
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_RERUN_H
+#define DTSS_NODE_RERUN_H
+
+#include "node/ops/ops.h"
+
+/* One task of a run: its tries so far, and what a rerun does with it. */
+struct rerun_task {
+	const struct run_try *latest; /* NULL: only the latest definition has it. */
+	const struct run_try *base;   /* the try that has its definition, since a retry may have only a part of that */
+	uint64_t first;               /* the ID of its first try */
+	/* A dependency on another task of the run is DTSS_TASK_SIBLING plus the index of that task. */
+	struct dtss_task_spec spec;
+	uint8_t is_selected;
+	uint8_t is_dropped; /* 1: the definition does not have it. */
+	size_t position;    /* in order, from 1; 0: it is not there */
+};
+
+/* The rerun of one run. Everything is in the arena of the request. */
+struct rerun_plan {
+	struct run_read *read;
+	struct dtss_run run; /* its new record */
+	struct rerun_task *tasks;
+	size_t count;
+	struct rerun_task **order; /* the selected tasks, each after its dependencies */
+	size_t selected;
+};
+
+/* Answers the request with a sentence about the run. Returns 1. */
+int rerun_refuse(struct dtss_node *n, struct node_request *r, int error, const struct dtss_run *run, const char *format,
+		 const char *task);
+/* Fills in the plan from plan->read. Returns 1 if it has answered the request. */
+int rerun_plan(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query,
+	       struct rerun_plan *plan);
+
+static inline struct rerun_task *rerun_dependency(const struct rerun_plan *plan, const struct dtss_after *after)
+{
+	return after->task.v >= DTSS_TASK_SIBLING ? &plan->tasks[after->task.v - DTSS_TASK_SIBLING] : NULL;
+}
+
+#endif

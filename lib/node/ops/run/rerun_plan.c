@@ -1,0 +1,443 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include <string.h>
+#include "codec/array_labels.h"
+#include "codec/cut.h"
+#include "codec/spec.h"
+#include "node/ops/run/rerun.h"
+
+/* Decides which tasks of a run a rerun creates, with which definitions, and in which order. It changes nothing. */
+
+int rerun_refuse(struct dtss_node *n, struct node_request *r, int error, const struct dtss_run *run, const char *format,
+		 const char *task)
+{
+	const char *at = strstr(format, "TASK");
+	char text[sizeof r->expected], name[41], own[33];
+
+	cut_text(name, sizeof name, run->name);
+	cut_text(own, sizeof own, at != NULL ? task : "");
+	(void)snprintf(text, sizeof text, "run %s %.*s%s%s", name,
+		       at != NULL ? (int)(at - format) : (int)strlen(format), format, own,
+		       at != NULL ? at + strlen("TASK") : "");
+	node_answer_error(n, r, error, task != NULL ? "task" : "run", text);
+	return 1;
+}
+
+/* ---- the tasks that the run has had ---- */
+
+/* The tasks with the IDs of all their tries, in ascending order. */
+struct plan_ids {
+	uint64_t *ids;
+	size_t *tasks;
+	size_t count;
+};
+
+/* Returns the index of the task that has or had a try with this ID, or plan->count. */
+static size_t plan_find_id(const struct rerun_plan *plan, const struct plan_ids *known, uint64_t id)
+{
+	size_t low = 0, high = known->count;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (known->ids[middle] == id)
+			return known->tasks[middle];
+		*(known->ids[middle] < id ? &low : &high) = middle + (known->ids[middle] < id);
+	}
+	for (low = 0; low < plan->count && plan->tasks[low].first != id;)
+		low++;
+	return low;
+}
+
+static int plan_same_try(const struct dtss_task_view *a, const struct dtss_task_view *b)
+{
+	const char *one = slot_label(a->spec, DTSS_LABEL_TRY), *other = slot_label(b->spec, DTSS_LABEL_TRY);
+
+	return strcmp(one != NULL ? one : "", other != NULL ? other : "") == 0;
+}
+
+static void plan_add_try(struct rerun_plan *plan, struct plan_ids *known, const struct run_try *try)
+{
+	const struct dtss_task_view *view = try->view;
+	const uint64_t first = keep_links(view)->first != 0 ? keep_links(view)->first : view->retry_of.v;
+	const size_t at = first != 0 ? plan_find_id(plan, known, first) : plan->count;
+	struct rerun_task *task = &plan->tasks[at];
+
+	if (at == plan->count) {
+		task->first = first != 0 ? first : view->id.v;
+		plan->count++;
+	}
+	if (task->base == NULL || !plan_same_try(task->base->view, view))
+		task->base = try;
+	task->latest = try;
+	task->is_dropped = slot_label(view->spec, DTSS_LABEL_DROPPED) != NULL;
+	known->ids[known->count] = view->id.v;
+	known->tasks[known->count++] = at;
+}
+
+/* The retry of an array lists only the indices that failed, and is recognized by the variables that it has got. */
+static int plan_is_partial_array(const struct dtss_task_spec *spec)
+{
+	for (size_t i = 0; spec->array != NULL && i < spec->env_count; i++)
+		if (strcmp(spec->env[i].name, SPEC_ARRAY_ENV "COUNT") == 0)
+			return 1;
+	return spec_array_origin(spec) != 0;
+}
+
+/* Returns 1 if the run still has all its tasks. */
+static int plan_take_tries(struct keep *k, struct rerun_plan *plan, size_t extra)
+{
+	const size_t most = plan->read->try_count;
+	struct plan_ids known = { keep_array(k, most, sizeof *known.ids), keep_array(k, most, sizeof *known.tasks), 0 };
+	int is_whole = !(plan->run.flags & (DTSS_RUN_REMOVED | DTSS_RUN_INCOMPLETE));
+	struct group_state group = { 0 };
+	struct dtss_run counted;
+
+	plan->tasks = keep_array(k, most + extra, sizeof *plan->tasks);
+	for (const struct run_try *try = plan->read->tries; try != NULL && !k->failed; try = try->next)
+		if (try->view->spec->array_of == 0)
+			plan_add_try(plan, &known, try);
+	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count && !k->failed; task++) {
+		const struct dtss_task_view *base = task->base->view;
+
+		run_count_task(&group, task->latest->view, keep_links(task->latest->view));
+		is_whole &= base->retry_of.v == 0 || !plan_is_partial_array(base->spec);
+		if (keep_links(task->latest->view)->successor != 0) {
+			is_whole = 0;
+			task->latest = NULL; /* Its retry was removed, and it cannot have a second one. */
+		}
+		keep_spec(k, &task->spec, base->spec);
+		for (size_t i = 0; i < task->spec.after_count && !k->failed; i++) {
+			struct dtss_after *after = (struct dtss_after *)&task->spec.after[i];
+			const size_t at = plan_find_id(plan, &known, after->task.v);
+
+			*after = (struct dtss_after){ { at < plan->count ? DTSS_TASK_SIBLING + at : after->task.v },
+						      0,
+						      0 };
+		}
+	}
+	run_take_counts(&counted, &group);
+	return is_whole && counted.tasks[0] == plan->run.tasks[0];
+}
+
+/* ---- the schedule's current definition ---- */
+
+static struct rerun_task *plan_find_name(const struct rerun_plan *plan, const char *name)
+{
+	for (size_t i = 0; i < plan->count; i++)
+		if (strcmp(plan->tasks[i].spec.name != NULL ? plan->tasks[i].spec.name : "", name) == 0)
+			return &plan->tasks[i];
+	return NULL;
+}
+
+/* Only the tasks have the payload of the signal or the path of the file that started the run. */
+static const char *plan_payload(const struct rerun_plan *plan)
+{
+	const char *variable = plan->run.trigger == DTSS_TRIGGER_FILE ? "DTSS_FILE" : "DTSS_PAYLOAD";
+
+	for (size_t i = 0; i < plan->count; i++)
+		for (size_t at = 0; at < plan->tasks[i].spec.env_count; at++)
+			if (strcmp(plan->tasks[i].spec.env[at].name, variable) == 0)
+				return plan->tasks[i].spec.env[at].value;
+	return NULL;
+}
+
+static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rerun_plan *plan,
+				 const struct node_schedule *one)
+{
+	const struct timetable t = schedule_timetable(one);
+	const size_t count = one->plan.def.task_count;
+	const char *payload = plan_payload(plan);
+	size_t *indices = keep_array(k, count, sizeof *indices);
+	struct slot_task *made = n->ops->schedules.task;
+
+	for (size_t i = 0; i < plan->count; i++) {
+		plan->tasks[i].is_selected = plan->tasks[i].is_dropped; /* It has been dropped before. */
+		plan->tasks[i].is_dropped = 1;
+	}
+	for (size_t i = 0; i < count && !k->failed; i++) {
+		struct rerun_task *task = plan_find_name(plan, one->plan.task[i].name);
+
+		if (task == NULL)
+			task = &plan->tasks[plan->count++];
+		indices[i] = (size_t)(task - plan->tasks);
+		task->is_selected |= task->latest == NULL; /* A task that is new to the run always runs. */
+		task->is_dropped = 0;
+		slot_task_make(made, &t, i, plan->run.scheduled_ns, payload);
+		slot_task_join(made, plan->run.name, NULL);
+		keep_spec(k, &task->spec, &made->spec);
+	}
+	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count && !k->failed; task++) {
+		task->is_selected &= !task->is_dropped;
+		for (size_t i = 0; !task->is_dropped && i < task->spec.after_count; i++)
+			((struct dtss_after *)task->spec.after)[i].task.v =
+				DTSS_TASK_SIBLING + indices[task->spec.after[i].task.v - DTSS_TASK_SIBLING];
+	}
+}
+
+/* The values that were set for the run still apply, unless the definition no longer has their parameters. */
+static int plan_take_parameters(struct dtss_node *n, struct node_request *r, struct rerun_plan *plan,
+				const struct node_schedule *one)
+{
+	const struct dtss_workflow *workflow = workflow_description(n, &r->keep, one);
+	const struct dtss_run old = plan->run;
+
+	plan->run.version = workflow_version(one);
+	plan->run.parameters = workflow != NULL ? workflow->parameters : NULL;
+	plan->run.parameter_count = workflow != NULL ? workflow->parameter_count : 0;
+	plan->run.flags &= ~(uint32_t)(DTSS_RUN_REMOVED | DTSS_RUN_INCOMPLETE);
+	for (size_t i = 0; i < old.parameter_count && !r->keep.failed; i++) {
+		const struct dtss_workflow set = { .parameters = &old.parameters[i], .parameter_count = 1 };
+
+		if (old.parameters[i].flags & DTSS_PARAMETER_SET &&
+		    run_parameter(&plan->run, old.parameters[i].name) != NULL && run_override(n, r, &plan->run, &set))
+			return 1;
+	}
+	return 0;
+}
+
+/* ---- the selection ---- */
+
+/* Failure handlers wait for the ordinary tasks, and the other final tasks wait for both. */
+static int plan_rank(const struct rerun_task *task)
+{
+	return !group_is_final(&task->spec) ? 0 : task->spec.on_failure ? 1 : 2;
+}
+
+static int plan_has_failed(const struct rerun_task *task)
+{
+	const struct dtss_task_view *view = task->latest != NULL ? task->latest->view : NULL;
+
+	return view != NULL && view->state != DTSS_TASK_SUCCEEDED &&
+	       (view->state != DTSS_TASK_SKIPPED || keep_links(view)->unmet);
+}
+
+/* Selects everything downstream of the selected tasks. A dropped task has no place in that graph. */
+static void plan_select_downstream(struct rerun_plan *plan)
+{
+	for (int more = 1; more;) {
+		int lowest = 3;
+
+		more = 0;
+		for (size_t i = 0; i < plan->count; i++)
+			if (plan->tasks[i].is_selected && plan_rank(&plan->tasks[i]) < lowest)
+				lowest = plan_rank(&plan->tasks[i]);
+		for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
+			if (task->is_selected || task->is_dropped)
+				continue;
+			task->is_selected = plan_rank(task) > lowest;
+			for (size_t i = 0; i < task->spec.after_count; i++) {
+				const struct rerun_task *dependency = rerun_dependency(plan, &task->spec.after[i]);
+
+				task->is_selected |= dependency != NULL && dependency->is_selected;
+			}
+			more |= task->is_selected;
+		}
+	}
+}
+
+static int plan_select(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query,
+		       struct rerun_plan *plan)
+{
+	struct rerun_task *named = query->task != NULL ? plan_find_name(plan, query->task) : NULL;
+
+	if (query->task != NULL && (named == NULL || named->is_dropped))
+		return rerun_refuse(n, r, DTSS_E_NOT_FOUND, &plan->run, "has no task TASK", query->task);
+	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
+		if (task->is_dropped &&
+		    (task->latest == NULL || slot_label(task->latest->view->spec, DTSS_LABEL_DROPPED) != NULL))
+			continue;
+		if (named != NULL)
+			task->is_selected |= task == named;
+		else
+			task->is_selected |= !(query->flags & DTSS_RERUN_FAILED) || plan_has_failed(task);
+	}
+	plan_select_downstream(plan);
+	return 0;
+}
+
+/* The named task must not be skipped at once because of a dependency that does not run again. */
+static int plan_check_named(struct dtss_node *n, struct node_request *r, const struct rerun_plan *plan,
+			    const struct rerun_task *named)
+{
+	for (size_t i = 0; i < named->spec.after_count; i++) {
+		const struct rerun_task *dependency = rerun_dependency(plan, &named->spec.after[i]);
+		const struct dtss_task_view *view =
+			dependency != NULL && !dependency->is_selected ? dependency->latest->view : NULL;
+		struct dtss_after after = { { 0 }, 0, 0 };
+
+		if (view == NULL)
+			continue;
+		after = (struct dtss_after){ view->id, retry_outcome(view->state, view->cause, view->started_ns), 0 };
+		if (retry_culprit(n->sched, &after, spec_when(&named->spec, i)).v != 0)
+			return rerun_refuse(
+				n, r, DTSS_E_STATE, &plan->run,
+				"would skip that task, because its condition on TASK does not hold; rerun or mark that one",
+				view->spec->name);
+	}
+	return 0;
+}
+
+static int plan_can_place(const struct rerun_plan *plan, const struct rerun_task *task)
+{
+	for (size_t i = 0; i < task->spec.after_count; i++) {
+		const struct rerun_task *dependency = rerun_dependency(plan, &task->spec.after[i]);
+
+		if (dependency != NULL && dependency->is_selected && dependency->position == 0)
+			return 0;
+	}
+	return 1;
+}
+
+/* Returns 0 if the tasks have a cycle, which reruns of parts with different definitions can leave behind. */
+static int plan_order(struct rerun_plan *plan)
+{
+	size_t wanted = 0;
+
+	for (size_t i = 0; i < plan->count; i++)
+		wanted += plan->tasks[i].is_selected;
+	for (int rank = 0; plan->selected < wanted && rank <= 2;) {
+		const size_t before = plan->selected;
+
+		for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
+			if (!task->is_selected || task->position != 0 || plan_rank(task) > rank ||
+			    !plan_can_place(plan, task))
+				continue;
+			plan->order[plan->selected++] = task;
+			task->position = plan->selected;
+		}
+		rank += plan->selected == before;
+	}
+	return plan->selected == wanted;
+}
+
+/* ---- the specifications ---- */
+
+static void plan_finish_spec(struct keep *k, const struct rerun_plan *plan, struct rerun_task *task, const char *try)
+{
+	struct dtss_task_spec *spec = &task->spec;
+
+	run_unchain(k, spec);
+	run_set_label(k, spec, DTSS_LABEL_MARKED, NULL);
+	run_set_label(k, spec, DTSS_LABEL_DROPPED, task->is_dropped ? "" : NULL);
+	run_set_label(k, spec, DTSS_LABEL_TRY, try);
+	run_export(&plan->run, spec);
+}
+
+static void plan_finish_specs(struct keep *k, struct rerun_plan *plan)
+{
+	const char **names = keep_array(k, plan->selected, sizeof *names);
+	char try[16];
+	const char *label;
+
+	(void)snprintf(try, sizeof try, "%lu", (unsigned long)plan->run.tries + 1);
+	label = keep_string(k, try);
+	for (size_t i = 0; i < plan->selected && !k->failed; i++) {
+		plan_finish_spec(k, plan, plan->order[i], label);
+		if (!plan->order[i]->is_dropped)
+			names[plan->run.selected_count++] =
+				plan->order[i]->spec.name != NULL ? plan->order[i]->spec.name : "";
+	}
+	plan->run.selected = names;
+}
+
+/* The replacement of a dropped task only records that, so it waits for nothing and has no indices. */
+static void plan_strip_dropped(struct keep *k, struct rerun_plan *plan)
+{
+	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
+		if (!task->is_dropped)
+			continue;
+		task->spec.after_count = 0;
+		task->spec.array = NULL;
+		task->spec.max_active = task->spec.max_failed = 0;
+		run_set_label(k, &task->spec, DTSS_LABEL_CONTINUES, NULL);
+	}
+}
+
+/* ---- the plan ---- */
+
+static int plan_lacks_memory(struct dtss_node *n, struct node_request *r)
+{
+	const int failed = r->keep.failed;
+
+	if (failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	return failed;
+}
+
+static int plan_check_run(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query,
+			  const struct rerun_plan *plan, const struct node_schedule *one)
+{
+	const struct dtss_run *run = &plan->run;
+
+	if (run_is_active(run) || run_has_task_in_engine(n, run->name) > 0)
+		return rerun_refuse(n, r, DTSS_E_STATE, run, "is still active; wait for it or cancel it", NULL);
+	if (plan->read->is_cut)
+		return rerun_refuse(n, r, DTSS_E_TOO_BIG, run, "has more than 100000 tries of tasks", NULL);
+	if (!(query->flags & DTSS_RERUN_LATEST))
+		return 0;
+	if (run->schedule == NULL)
+		return rerun_refuse(n, r, DTSS_E_INVALID, run,
+				    "has no schedule, and so no latest definition; submit its file again", NULL);
+	if (one == NULL || one->plan.def.task_count == 0 ||
+	    !access_same_owner(one->plan.def.task, &(struct dtss_task_spec){ .owner = run->owner }))
+		return rerun_refuse(
+			n, r, DTSS_E_STATE, run,
+			"has no latest definition: its schedule was removed, or has another owner or no workflow",
+			NULL);
+	return 0;
+}
+
+static int plan_check_tasks(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query,
+			    const struct rerun_plan *plan, int is_whole)
+{
+	const struct dtss_run *run = &plan->run;
+	const int is_latest = (query->flags & DTSS_RERUN_LATEST) != 0,
+		  is_part = query->task != NULL || query->flags & DTSS_RERUN_FAILED;
+
+	if (plan_lacks_memory(n, r))
+		return 1;
+	if (!is_whole && (!is_latest || is_part))
+		return rerun_refuse(
+			n, r, DTSS_E_STATE, run,
+			run->schedule != NULL ?
+				"no longer has all its tasks; it can only be rerun as a whole, with --latest" :
+				"no longer has all its tasks; submit its file again",
+			NULL);
+	if (is_latest && plan->count == 0 && run->trigger >= DTSS_TRIGGER_SIGNAL)
+		return rerun_refuse(
+			n, r, DTSS_E_STATE, run,
+			"cannot be rerun: the payload of its signal or the path of its file was removed with its tasks",
+			NULL);
+	return 0;
+}
+
+int rerun_plan(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query,
+	       struct rerun_plan *plan)
+{
+	const struct node_schedule *one = NULL;
+	size_t at;
+
+	plan->run = *plan->read->run;
+	if (query->flags & DTSS_RERUN_LATEST && plan->run.schedule != NULL)
+		one = schedule_find(n, plan->run.schedule, &at);
+	if (plan_check_run(n, r, query, plan, one) ||
+	    plan_check_tasks(n, r, query, plan,
+			     plan_take_tries(&r->keep, plan, one != NULL ? one->plan.def.task_count : 0)))
+		return 1;
+	if (one != NULL)
+		plan_take_definition(n, &r->keep, plan, one);
+	if (!r->keep.failed)
+		plan_strip_dropped(&r->keep, plan);
+	plan->order = keep_array(&r->keep, plan->count, sizeof(struct rerun_task *));
+	if (plan_lacks_memory(n, r) || (one != NULL && plan_take_parameters(n, r, plan, one)) ||
+	    plan_lacks_memory(n, r) || run_override(n, r, &plan->run, r->workflow) || plan_select(n, r, query, plan) ||
+	    (query->task != NULL && plan_check_named(n, r, plan, plan_find_name(plan, query->task))))
+		return 1;
+	if (!plan_order(plan))
+		return rerun_refuse(n, r, DTSS_E_STATE, &plan->run,
+				    "has tasks from definitions that contradict each other; rerun it with --latest",
+				    NULL);
+	plan_finish_specs(&r->keep, plan);
+	return plan_lacks_memory(n, r);
+}
