@@ -93,7 +93,10 @@ struct cli {
 	int keep; /* of step: what the command prints */
 	int no_env;
 	int dot;
-	int prune; /* of schedule import, as the next two */
+	int failed; /* of rerun, as the next */
+	int latest;
+	int cancel; /* of schedule backfill */
+	int prune;  /* of schedule import, as the next two */
 	int system;
 	const char *store;
 	const char *store_schema;
@@ -132,18 +135,19 @@ struct cli {
 
 /* The properties of a command that shared code acts on. */
 enum command_flag {
-	COMMAND_LOCAL = 1,            /* It needs no scheduler's address. */
-	COMMAND_ADDS_WORK = 2,        /* It may create the store that --path names. */
-	COMMAND_SELECTS = 4,          /* It selects tasks by ID, by group or with the filter options. */
-	COMMAND_CHANGES_TASKS = 8,    /* It takes --all and --dry-run, and no schedule's name in place of an ID. */
-	COMMAND_LAST_RUN = 16,        /* The name of a workflow schedule stands for the group of its last run. */
-	COMMAND_EXPLAINS = 32,        /* It warns if no worker can trigger the schedule that an operand names. */
-	COMMAND_WRAPS = 64,           /* It exits with its operand's status, so its own errors are CLI_NOT_RUN. */
-	COMMAND_EDITS = 128,          /* It changes a stored definition; an empty value restores the default. */
-	COMMAND_RUNS_WORKFLOW = 256,  /* It runs a workflow file once, without a schedule. */
-	COMMAND_NO_REHEARSAL = 512,   /* It is refused in a rehearsal although it is local. */
-	COMMAND_CHECKS_STORE = 1024,  /* It only verifies a store, which its operand may name. */
-	COMMAND_RESTORES_STORE = 2048 /* It replaces a store, whose directory it creates if necessary. */
+	COMMAND_LOCAL = 1,             /* It needs no scheduler's address. */
+	COMMAND_ADDS_WORK = 2,         /* It may create the store that --path names. */
+	COMMAND_SELECTS = 4,           /* It selects tasks by ID, by group or with the filter options. */
+	COMMAND_CHANGES_TASKS = 8,     /* It takes --all and --dry-run, and no schedule's name in place of an ID. */
+	COMMAND_LAST_RUN = 16,         /* The name of a workflow schedule stands for the group of its last run. */
+	COMMAND_EXPLAINS = 32,         /* It warns if no worker can trigger the schedule that an operand names. */
+	COMMAND_WRAPS = 64,            /* It exits with its operand's status, so its own errors are CLI_NOT_RUN. */
+	COMMAND_EDITS = 128,           /* It changes a stored definition; an empty value restores the default. */
+	COMMAND_RUNS_WORKFLOW = 256,   /* It runs a workflow file once, without a schedule. */
+	COMMAND_NO_REHEARSAL = 512,    /* It is refused in a rehearsal although it is local. */
+	COMMAND_CHECKS_STORE = 1024,   /* It only verifies a store, which its operand may name. */
+	COMMAND_RESTORES_STORE = 2048, /* It replaces a store, whose directory it creates if necessary. */
+	COMMAND_NEEDS_ID = 4096        /* It takes no schedule's name in place of an ID. */
 };
 
 struct command {
@@ -215,6 +219,9 @@ const char *signal_set_key(const struct option_arg *arg);
 int signal_is_offline(const struct cli *cli);
 int command_outbox(struct cli *cli);
 int command_schedule_import(struct cli *cli);
+int command_runs(struct cli *cli);
+int command_rerun(struct cli *cli);
+int command_mark(struct cli *cli);
 int command_graph(struct cli *cli);
 int graph_is_file(const char *operand);
 int command_rehearse(struct cli *cli);

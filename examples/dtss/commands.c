@@ -109,6 +109,10 @@ const struct command commands[] = {
 	  "quarantined tasks, unless you give --state. If you select tasks by ID, the IDs of the new tasks are printed. Otherwise dtss prints only how many tasks it retried.",
 	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS,
 	  .advise = retry_advice, .task_operation = &operation_retry },
+	{ "mark", "ID succeeded",
+	  "Mark a task as succeeded without running it.\n"
+	  "The task must be waiting, or have finished without success. It gets a succeeded replacement, whose ID is printed, and its dependents run.",
+	  2, 2, .run = command_mark, .flags = COMMAND_NEEDS_ID },
 	{ "hold", "[ID]...",
 	  "Prevent waiting tasks from starting until you release them.\n"
 	  "Select tasks by ID, with filters or with --all.",
@@ -250,7 +254,7 @@ const struct command commands[] = {
 	  .run = command_schedule_verb, .operation = "remove" },
 	{ "schedule backfill", "NAME",
 	  "Run a schedule for each scheduled time in a past period.\n"
-	  "Times that already have a task are skipped.",
+	  "Times that already have a run are skipped, unless it was cancelled; use dtss rerun to repeat them.",
 	  1, 1, .run = command_schedule_backfill },
 	{ "schedule import", "FILE",
 	  "Create a schedule for each job in a crontab.\n"
@@ -263,6 +267,14 @@ const struct command commands[] = {
 	  0, 1, .run = command_outbox, .flags = COMMAND_ADDS_WORK },
 	{ "signal", "NAME [PAYLOAD]", "Send a named signal to the schedules and tasks that wait for it.", 1, 2,
 	  .run = command_signal, .is_offline = signal_is_offline },
+	{ "runs", "[SCHEDULE|RUN]",
+	  "List workflow runs, latest last, or show one run.\n"
+	  "Times are in the schedule's zone. Without a schedule, they are in the local zone. See dtss_runs(7).",
+	  0, 1, .run = command_runs },
+	{ "rerun", "[RUN]",
+	  "Run a finished workflow run again, or all runs of a period.\n"
+	  "Every condition is evaluated again. Either all selected tasks run or none does. The names of the runs are printed. See dtss_runs(7).",
+	  0, 1, .run = command_rerun, .groups = help_rerun_groups },
 	{ "graph", "FILE|GROUP|ID",
 	  "Show the dependencies and task states of a workflow.\n"
 	  "Give a workflow file, the name of a group, or the ID of a task in a group.",

@@ -7,7 +7,7 @@ _dtss_options() {
 	dtss $1 --help 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
-_dtss_commands='run submit ls show logs result step progress wait why eta events top cancel retry hold release rm workers drain cordon uncordon queue limit stats what-if cluster cell token audit states graph rehearse workflow group cron schedule signal outbox ui up down store'
+_dtss_commands='run submit ls show logs result step progress wait why eta events top cancel retry mark hold release rm workers drain cordon uncordon queue limit stats what-if cluster cell token audit states runs rerun graph rehearse workflow group cron schedule signal outbox ui up down store'
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in
@@ -37,6 +37,9 @@ _dtss_columns='id state name queue worker tries age runtime end waits created st
 _dtss_operands() {
 	case $1 in
 	show | logs | result | wait | why | eta | cancel | retry | hold | release | rm) dtss ls --limit 200 --columns id 2>/dev/null ;;
+	mark) [[ $3 == [0-9]* ]] && echo succeeded || dtss ls --limit 200 --columns id 2>/dev/null ;;
+	runs) dtss schedule ls 2>/dev/null | cut -f1 ;;
+	rerun) dtss runs 2>/dev/null | cut -f1 ;;
 	drain | cordon | uncordon | workers\ forget) dtss workers 2>/dev/null | cut -f1 ;;
 	graph) compgen -f -- "$2"; dtss group ls 2>/dev/null | cut -f1 ;;
 	group\ close) dtss group ls 2>/dev/null | cut -f1 ;;
@@ -68,6 +71,9 @@ _dtss() {
 		fi
 		[[ ${COMP_WORDS[i + 1]} == -* ]] || command+=" ${COMP_WORDS[i + 1]}"
 	fi
+	if [[ $before == --state && ($command == runs || $command == rerun) ]]; then
+		COMPREPLY=($(compgen -W "queued running succeeded failed cancelled" -- "$word")) && return
+	fi
 	case $before in
 	--state) COMPREPLY=($(compgen -W "$_dtss_states" -- "$word")) && return ;;
 	--cause) COMPREPLY=($(compgen -W "$_dtss_causes" -- "$word")) && return ;;
@@ -84,7 +90,7 @@ _dtss() {
 	elif [[ -z $command ]]; then
 		COMPREPLY=($(compgen -W "$_dtss_commands help" -- "$word"))
 	else
-		COMPREPLY=($(compgen -W "$(_dtss_operands "$command" "$word")" -- "$word"))
+		COMPREPLY=($(compgen -W "$(_dtss_operands "$command" "$word" "$before")" -- "$word"))
 	fi
 }
 

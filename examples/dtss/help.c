@@ -15,10 +15,10 @@ static const struct {
 } topics[] = {
 	{ "Run", "run submit wait step progress outbox" },
 	{ "Inspect", "ls show logs result why eta events top ui states" },
-	{ "Control", "cancel retry hold release rm" },
+	{ "Control", "cancel retry mark hold release rm" },
 	{ "Limits", "queue limit" },
 	{ "Schedules", "schedule cron signal" },
-	{ "Workflows", "graph rehearse group workflow" },
+	{ "Workflows", "runs rerun graph rehearse group workflow" },
 	{ "Cluster", "up down workers drain cordon uncordon stats what-if cluster cell" },
 	{ "Security", "token audit" },
 	{ "Backups", "store" },
@@ -114,6 +114,15 @@ const struct option_group help_event_groups[] = {
 	{ NULL, NULL },
 };
 
+const struct option_group help_rerun_groups[] = {
+	{ "Runs of a period", "schedule from to state" },
+	{ "Tasks (default: all)", "task failed" },
+	{ "Definition", "latest set" },
+	{ "Output", "dry-run wait json" },
+	{ "Connection", CONNECTION },
+	{ NULL, NULL },
+};
+
 /* These commands accept the connection options like all others, but do not talk to a scheduler that they name. */
 static const struct option_group local_groups[] = {
 	{ "Agent", "slots tags resource users secrets-dir container-engine allow-volume allow-host-network" },
@@ -131,7 +140,7 @@ const struct option_group help_store_groups[] = {
 
 static const struct option_group plain_groups[] = {
 	{ "Options",
-	  "concurrency rate max-waiting weight cell cells cell-token-file own-url force shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to on tz system prune source read-only list remove dry-run key set wait timeout dot json" },
+	  "concurrency rate max-waiting weight cell cells cell-token-file own-url force shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to state limit reason cancel on tz system prune source read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };

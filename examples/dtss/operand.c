@@ -45,7 +45,7 @@ json_int_t operand_id(struct cli *cli, const char *text)
 	id = indices_id(cli, text);
 	if (id >= 0)
 		return id;
-	if (text[0] && text[digits] && !(cli->command->flags & COMMAND_CHANGES_TASKS))
+	if (text[0] && text[digits] && !(cli->command->flags & (COMMAND_CHANGES_TASKS | COMMAND_NEEDS_ID)))
 		return last_of_schedule(cli, text);
 	say("invalid task ID \"%.64s\": expected a positive integer", text);
 	return 0;

@@ -104,7 +104,7 @@ int call_begin(const struct cli *cli, struct call *call, const char *method, con
 {
 	if (call->is_open || again_is_unknown(call))
 		call_doubt(call);
-	call->is_submit = type == CALL_JSON && body && strcmp(path, "/tasks") == 0;
+	call->is_submit = type == CALL_JSON && body && (strcmp(path, "/tasks") == 0 || strcmp(path, "/runs") == 0);
 	call->in_doubt &= call->is_submit;
 	call->is_open = 1;
 	json_decref(call->json);

@@ -6,53 +6,26 @@
 #include <string.h>
 #include "common/rfc3339.h"
 #include "common/slots.h"
-#include "common/zoneinfo.h"
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/client/pages.h"
+#include "dtss/client/runs.h"
+#include "dtss/schedule/period.h"
 #include "dtss/tasks/view.h"
 
 /*
- * dtss schedule backfill: the slots of a span, less the excluded days, less those that have a task, are fired in their order.
- * So a backfill that was interrupted can be given again. The scheduler refuses a slot that got its task meanwhile.
+ * dtss schedule backfill: the slots of a span, less the excluded days, less those that have a run, are fired in their order.
+ * So a backfill that was interrupted can be given again. The scheduler refuses a slot that got its run meanwhile.
  */
 
 struct backfill {
 	struct cli *cli;
 	const json_t *schedule;
-	const struct dtss_zone *clocks; /* NULL: UTC */
-	int64_t from_ns, to_ns;
+	struct period period;
 	json_int_t runs; /* of the schedule, as last heard */
 	json_t *slots;   /* its names are the slots to fire */
 	json_t *stored;  /* its names are the slots that have a task */
 };
-
-static int read_time(const struct backfill *b, const char *option, const char *text, int64_t *ns)
-{
-	if (!text || zoneinfo_time(text, b->clocks, ns) == 0)
-		return 0;
-	say("%s: expected a time such as '2027-01-05 03:00', not \"%.64s\"", option, text);
-	return -1;
-}
-
-static int read_span(struct backfill *b)
-{
-	const int64_t now_ns = dtss_now().wall_ns;
-
-	b->from_ns = b->to_ns = now_ns;
-	if (read_time(b, "--from", b->cli->cron.from, &b->from_ns) != 0 ||
-	    read_time(b, "--to", b->cli->cron.to, &b->to_ns) != 0)
-		return -1;
-	if (b->to_ns > now_ns)
-		b->to_ns = now_ns;
-	if (b->from_ns < b->to_ns)
-		return 0;
-	if (b->from_ns >= now_ns)
-		say("--from must be in the past");
-	else
-		say("--to must be later than --from; to backfill a single day, give the next day as --to");
-	return -1;
-}
 
 static uint32_t dst_rules(const json_t *schedule)
 {
@@ -80,8 +53,9 @@ static int list_slots(struct backfill *b)
 		    task_text(b->schedule, "name"));
 		return -1;
 	}
-	at = slots_start(&view, &cron, b->from_ns);
-	for (int count = 0; dtss_cron_next(&cron, b->clocks, dst_rules(b->schedule), at, &at) == 0 && at < b->to_ns;
+	at = slots_start(&view, &cron, b->period.from_ns);
+	for (int count = 0;
+	     dtss_cron_next(&cron, b->period.clocks, dst_rules(b->schedule), at, &at) == 0 && at < b->period.to_ns;
 	     count++) {
 		rfc3339_format(slot, at, 0);
 		if (count == SLOTS_MAX) {
@@ -89,7 +63,8 @@ static int list_slots(struct backfill *b)
 			    SLOTS_MAX, slot);
 			return -1;
 		}
-		if (!slots_excluded(&schedule, b->clocks, at) && json_object_set_new(b->slots, slot, json_true()) != 0)
+		if (!slots_excluded(&schedule, b->period.clocks, at) &&
+		    json_object_set_new(b->slots, slot, json_true()) != 0)
 			return out_of_memory();
 	}
 	return 0;
@@ -97,15 +72,19 @@ static int list_slots(struct backfill *b)
 
 static int drop_slot_of(void *backfill, json_t *task)
 {
-	const char *slot = task_text(json_object_get(task, "labels"), "slot");
+	const json_t *labels = json_object_get(task, "labels");
+	const char *slot = task_text(labels, "slot");
 	struct backfill *b = backfill;
 
-	json_object_del(b->slots, slot);
+	if (json_object_get(b->schedule, "tasks") || !json_object_get(labels, "dtss:backfill") ||
+	    strcmp(task_text(task, "state"), "cancelled") != 0)
+		json_object_del(b->slots, slot);
 	(void)json_object_set_new(b->stored, slot, json_true()); /* A failure only causes a needless warning. */
 	return json_object_size(b->slots) == 0;
 }
 
-static int drop_those_that_ran(struct backfill *b)
+/* A single task has no run record, and neither has a workflow before release 0.4, so only the remaining tasks can tell. */
+static int drop_by_tasks(struct backfill *b)
 {
 	const size_t all = json_object_size(b->slots);
 	char label[sizeof "schedule=" + DTSS_NAME_LEN_MAX];
@@ -126,6 +105,45 @@ static int drop_those_that_ran(struct backfill *b)
 	if (rc == 0 && json_object_size(b->slots) > 0 && (json_int_t)json_object_size(b->stored) < b->runs)
 		say("warning: some earlier runs of this schedule were removed from the history; "
 		    "if they were in this period, the backfill repeats them");
+	return rc;
+}
+
+static void drop_by_records(struct backfill *b, const json_t *runs)
+{
+	char slot[RFC3339_LEN], from[PERIOD_TEXT_LEN], to[PERIOD_TEXT_LEN];
+	const size_t all = json_object_size(b->slots);
+	const json_t *run;
+	size_t i;
+
+	json_array_foreach (runs, i, run) {
+		rfc3339_format(slot, task_time(run, "scheduled"), 0);
+		if (strcmp(task_text(run, "state"), "cancelled") != 0)
+			json_object_del(b->slots, slot);
+	}
+	if (json_object_size(b->slots) < all)
+		say("skipped %zu of %zu scheduled times, because they already have a run; to repeat the failed runs, use "
+		    "`dtss rerun --schedule %s --from %s --to %s --state failed`, and add --latest for the current definition",
+		    all - json_object_size(b->slots), all, task_text(b->schedule, "name"),
+		    period_text(&b->period, b->period.from_ns, 0, from),
+		    period_text(&b->period, b->period.to_ns, 0, to));
+}
+
+static int drop_those_that_ran(struct backfill *b)
+{
+	const struct runs_query query = { .schedule = task_text(b->schedule, "name"),
+					  .from_ns = b->period.from_ns,
+					  .to_ns = b->period.to_ns };
+	const int is_workflow = json_object_get(b->schedule, "tasks") != NULL;
+	struct call call = { .quiet = 1, .advisory = 1 };
+	json_t *runs = json_array();
+	int rc = is_workflow ? runs_list(b->cli, &call, &query, runs) : -1;
+
+	if (rc == 0)
+		drop_by_records(b, runs);
+	else
+		rc = !is_workflow || runs_are_unavailable(&call) ? drop_by_tasks(b) : runs_tell(b->cli, &call);
+	json_decref(runs);
+	call_fini(&call);
 	return rc;
 }
 
@@ -155,7 +173,7 @@ static void print_fired(struct backfill *b, const json_t *schedule, const char *
 	b->runs = task_number(schedule, "runs");
 }
 
-static int fire(struct backfill *b, struct call *call, const char *slot)
+static int fire(struct backfill *b, struct call *call, const char *slot, const char *body)
 {
 	char rest[RFC3339_LEN + 16], *path;
 	int rc;
@@ -164,20 +182,22 @@ static int fire(struct backfill *b, struct call *call, const char *slot)
 	path = schedule_path(task_text(b->schedule, "name"), rest);
 	if (!path)
 		return -1;
-	rc = call_persist(b->cli, call, "POST", path, NULL);
+	rc = call_persist(b->cli, call, "POST", path, body);
 	free(path);
-	if (rc != 0 && call->status == 409) {
-		say("skipped %s: this time already has a task, or the schedule is about to run it", slot);
+	if (rc != 0 && strcmp(task_text(call->json, "code"), "CONFLICT") == 0) {
+		say("skipped %s: this time already has a run, or the schedule is about to run it", slot);
 		return 0;
 	}
-	if (rc == 0)
+	if (rc == 0 && b->cli->json)
+		print_json(call->json);
+	else if (rc == 0)
 		print_fired(b, call->json, slot);
 	else if (call->status != 0)
 		call_tell(b->cli, call);
 	return rc;
 }
 
-static int fire_all(struct backfill *b)
+static int fire_all(struct backfill *b, const char *body)
 {
 	struct call call = { .once = 1, .quiet = 1 };
 	const char *slot;
@@ -187,54 +207,53 @@ static int fire_all(struct backfill *b)
 	note_those_outside(b);
 	json_object_foreach (b->slots, slot, value) {
 		if (b->cli->dry_run)
-			puts(slot);
-		else if ((rc = fire(b, &call, slot)) != 0)
+			printf(b->cli->json ? "{\"slot\":\"%s\"}\n" : "%s\n", slot);
+		else if ((rc = fire(b, &call, slot, body)) != 0)
 			break;
 	}
 	call_fini(&call);
 	return rc;
 }
 
-/* Returns 0, or -1 if the scheduler did not provide the file, as release 0.2 does not. */
-static int open_stored_zone(const struct cli *cli, const json_t *schedule, struct zoneinfo *zone)
+static int backfill(struct cli *cli, const json_t *schedule)
 {
-	char *path = schedule_path(task_text(schedule, "name"), "/zone");
-	struct call call = { .quiet = 1 };
-	const char *hex = path && call_ask(cli, &call, "GET", path, NULL) == 0 ? task_text(call.json, "data") : "";
-	int rc;
+	struct backfill b = { .cli = cli,
+			      .schedule = schedule,
+			      .runs = task_number(schedule, "runs"),
+			      .slots = json_object(),
+			      .stored = json_object() };
+	char *body = NULL;
+	int rc = -1;
 
-	*zone = (struct zoneinfo){ .len = strlen(hex) / 2, .bytes = malloc(strlen(hex) / 2 + 1) };
-	for (size_t i = 0; zone->bytes && i < zone->len; i++)
-		zone->bytes[i] = (char)strtol((const char[]){ hex[2 * i], hex[2 * i + 1], '\0' }, NULL, 16);
-	rc = zone->bytes && zone->len > 0 && dtss_zone_open(&zone->zone, zone->bytes, zone->len) == 0 ? 0 : -1;
-	if (rc != 0)
-		zoneinfo_close(zone);
-	free(path);
-	call_fini(&call);
+	if (period_open(&b.period, cli, schedule) == 0 && period_limit_to_past(&b.period) == 0 &&
+	    schedule_overrides(cli, cli->operands[0], &body) == 0 && list_slots(&b) == 0 &&
+	    drop_those_that_ran(&b) == 0)
+		rc = fire_all(&b, body);
+	free(body);
+	json_decref(b.slots);
+	json_decref(b.stored);
+	period_close(&b.period);
 	return rc;
 }
 
-static int backfill(struct cli *cli, const json_t *schedule)
+static int cancel(const struct cli *cli)
 {
-	struct backfill b = { .cli = cli, .schedule = schedule, .runs = task_number(schedule, "runs") };
-	const char *tz = task_text(schedule, "tz");
-	struct problem p = { 0 };
-	struct zoneinfo zone;
+	char *path = schedule_path(cli->operands[0], "/backfill/cancel");
+	struct call call = { .quiet = 1 };
+	json_int_t count = 0;
 	int rc;
 
-	if ((!tz[0] || open_stored_zone(cli, schedule, &zone) != 0) &&
-	    zoneinfo_open(&zone, tz[0] ? tz : "UTC", &p) != 0) {
-		say("%s", p.sentence);
-		return -1;
-	}
-	b.clocks = zone.bytes ? &zone.zone : NULL;
-	b.slots = json_object();
-	b.stored = json_object();
-	rc = read_span(&b) == 0 && list_slots(&b) == 0 && drop_those_that_ran(&b) == 0 ? fire_all(&b) : -1;
-	json_decref(b.slots);
-	json_decref(b.stored);
-	zoneinfo_close(&zone);
-	return rc;
+	do {
+		rc = path && call_ask(cli, &call, "POST", path, NULL) == 0 ? 0 : runs_tell(cli, &call);
+		count += json_integer_value(json_object_get(call.json, "cancelled"));
+	} while (rc == 0 && json_is_true(json_object_get(call.json, "more")));
+	if (rc == 0 && cli->json)
+		printf("{\"cancelled\":%lld}\n", (long long)count);
+	else if (rc == 0 || count > 0)
+		printf("cancelled %lld %s\n", (long long)count, count == 1 ? "run" : "runs");
+	free(path);
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
 }
 
 int command_schedule_backfill(struct cli *cli)
@@ -243,6 +262,11 @@ int command_schedule_backfill(struct cli *cli)
 	char *path;
 	int rc;
 
+	if (cli->cancel && (cli->cron.from || cli->cron.to || cli->dry_run || json_object_size(cli->set) > 0))
+		return options_refuse(cli->program,
+				      "--cancel cannot be combined with --from, --to, --set or --dry-run");
+	if (cli->cancel)
+		return cancel(cli);
 	if (!cli->cron.from)
 		return options_refuse("dtss schedule backfill", "--from TIME is required");
 	path = schedule_path(cli->operands[0], "");

@@ -12,6 +12,7 @@
 #include "common/step.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/runs.h"
 #include "dtss/run/caller.h"
 #include "dtss/run/input.h"
 #include "dtss/schedule/directory.h"
@@ -76,13 +77,35 @@ json_t *schedule_definition(const json_t *view)
 	return definition;
 }
 
-int schedule_put(struct cli *cli, struct call *call, const json_t *schedule, int is_new)
+static int put(struct cli *cli, struct call *call, const json_t *schedule, int is_new)
 {
 	char *body = json_dumps(schedule, JSON_COMPACT);
 	const char *path = is_new ? "/schedules?new=1" : "/schedules";
 	const int rc = body ? call_persist(cli, call, "POST", path, body) : out_of_memory();
 
 	free(body);
+	return rc;
+}
+
+/* A workflow runs without its source and parameters too, so they must not be the reason for a refusal. */
+int schedule_put(struct cli *cli, struct call *call, json_t *schedule, int is_new)
+{
+	int rc, too_big;
+
+	if (!json_object_get(schedule, "source") && !json_object_get(schedule, "parameters"))
+		return put(cli, call, schedule, is_new);
+	call->quiet = 1;
+	rc = put(cli, call, schedule, is_new);
+	call->quiet = 0;
+	too_big = call->status == 413 || strcmp(task_text(call->json, "code"), "TOO_BIG") == 0;
+	if (rc == 0 || (!too_big && !runs_are_unavailable(call)))
+		return rc == 0 ? 0 : runs_tell(cli, call);
+	(void)json_object_del(schedule, "source");
+	(void)json_object_del(schedule, "parameters");
+	rc = put(cli, call, schedule, is_new);
+	if (rc == 0 && too_big)
+		say("warning: the schedule was stored without the workflow's source and parameters, "
+		    "because the request was too large with them");
 	return rc;
 }
 

@@ -183,6 +183,9 @@ int command_schedule_edit(struct cli *cli)
 	}
 	if (rc == 0 && owner)
 		rc = hand_over(cli, definition, owner);
+	if (rc == 0 && !cli->file && json_object_get(definition, "tasks") &&
+	    !json_equal(json_object_get(definition, "tasks"), json_object_get(old, "tasks")))
+		schedule_keep_source(cli, definition); /* The scheduler keeps it only for unchanged tasks. */
 	if (rc == 0)
 		rc = schedule_put(cli, &call, definition, 0);
 	if (rc == 0)

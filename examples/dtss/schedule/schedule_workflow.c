@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/client/runs.h"
 #include "dtss/run/jobs.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/schedule/saved_parameters.h"
@@ -92,6 +93,14 @@ static int make_template(const struct workflow *w, const char *schedule)
 	return 0;
 }
 
+static void describe(json_t *definition, const struct workflow *w, size_t len)
+{
+	if (len > DTSS_WORKFLOW_SOURCE_MAX || json_object_set_new(definition, "source", json_string(w->text)) != 0)
+		say("%s: warning: the schedule does not keep the text of this file, because it %s", w->path,
+		    len > DTSS_WORKFLOW_SOURCE_MAX ? "exceeds 512 KiB" : "is not valid UTF-8");
+	(void)json_object_set_new(definition, "parameters", workflow_parameters(w));
+}
+
 int schedule_take_workflow(struct cli *cli, json_t *definition)
 {
 	struct workflow w = { 0 };
@@ -114,11 +123,73 @@ int schedule_take_workflow(struct cli *cli, json_t *definition)
 	if (rc == 0)
 		rc = saved_parameters_store(cli, &w);
 	if (rc == 0) {
+		describe(definition, &w, len);
 		json_object_del(definition, "task");
 		rc = json_object_set(definition, "tasks", w.tasks);
 	}
 	workflow_fini(&w);
 	return rc;
+}
+
+/* ---- the stored source and parameters ---- */
+
+static int ask_workflow(const struct cli *cli, struct call *call, const char *name)
+{
+	char *path = schedule_path(name, "/workflow");
+	const int rc = path ? call_ask(cli, call, "GET", path, NULL) : -1;
+
+	free(path);
+	return rc;
+}
+
+void schedule_keep_source(const struct cli *cli, json_t *definition)
+{
+	struct call call = { .quiet = 1 };
+
+	if (ask_workflow(cli, &call, task_text(definition, "name")) == 0) { /* Either may be absent. */
+		(void)json_object_set(definition, "source", json_object_get(call.json, "source"));
+		(void)json_object_set(definition, "parameters", json_object_get(call.json, "parameters"));
+	}
+	call_fini(&call);
+}
+
+/* A dry run fires nothing, so the scheduler does not see its overrides. */
+static int check_overrides(const struct cli *cli, const json_t *parameters)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach (json_object_get(cli->set, "set"), name, value) {
+		const json_t *found = NULL;
+
+		for (size_t i = 0; i < json_array_size(parameters); i++)
+			if (strcmp(task_text(json_array_get(parameters, i), "name"), name) == 0)
+				found = json_array_get(parameters, i);
+		if (!found || json_is_true(json_object_get(found, "fixed"))) {
+			say("--set: the schedule has no parameter %s that can be overridden; see dtss_runs(7)", name);
+			return -1;
+		}
+	}
+	return 0;
+}
+
+/* An older scheduler would ignore the body and run with the stored values, so it is identified first. */
+int schedule_overrides(const struct cli *cli, const char *name, char **ret_body)
+{
+	struct call call = { .quiet = 1 };
+	int rc;
+
+	*ret_body = NULL;
+	if (json_object_size(cli->set) == 0)
+		return 0;
+	rc = ask_workflow(cli, &call, name) == 0 ? 0 : runs_tell(cli, &call);
+	if (rc == 0 && cli->dry_run)
+		rc = check_overrides(cli, json_object_get(call.json, "parameters"));
+	call_fini(&call);
+	if (rc != 0)
+		return -1;
+	*ret_body = json_dumps(cli->set, JSON_COMPACT);
+	return *ret_body ? 0 : out_of_memory();
 }
 
 /* ---- the schedule's name as an operand ---- */

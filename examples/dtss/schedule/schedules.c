@@ -7,6 +7,7 @@
 #include "common/rfc3339.h"
 #include "dtss/client/again.h"
 #include "dtss/client/pages.h"
+#include "dtss/client/runs.h"
 #include "dtss/output/table.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/tasks/filter.h"
@@ -62,15 +63,38 @@ static void when_text(const struct cli *cli, const json_t *schedule, const char 
 		snprintf(buf, 32, "%s", task_text(schedule, member));
 }
 
+/* Makes the run with the latest scheduled time the schedule's last run, and writes its state. Returns 0 without a record. */
+static int take_latest_run(const struct cli *cli, json_t *schedule, char *buf, size_t cap)
+{
+	const struct runs_query query = { .schedule = task_text(schedule, "name"), .limit = 1 };
+	struct call call = { .quiet = 1, .advisory = 1 };
+	json_t *runs = json_array(), *run;
+
+	if (json_object_get(schedule, "tasks") && task_number(schedule, "runs") > 0)
+		(void)runs_list(cli, &call, &query, runs);
+	run = json_array_get(runs, 0);
+	if (run) {
+		snprintf(buf, cap, "%s", task_text(run, "state"));
+		(void)json_object_set(schedule, "last", json_object_get(run, "scheduled"));
+		(void)json_object_set(schedule, "last_group", json_object_get(run, "name"));
+		(void)json_object_set(schedule, "last_task", json_object_get(run, "id"));
+	}
+	json_decref(runs);
+	call_fini(&call);
+	return buf[0] != '\0';
+}
+
 /* "running", "succeeded", "failed, exit 1"; "" when its last task has not begun to be, or was removed. Of one that was
  * retried it is what has come of that. */
-static void result_text(const struct cli *cli, const json_t *schedule, char *buf, size_t cap)
+static void result_text(const struct cli *cli, json_t *schedule, char *buf, size_t cap)
 {
 	json_int_t id = task_number(schedule, "last_task");
 	struct call call = { .quiet = 1 };
 	char end[64];
 
 	buf[0] = '\0';
+	if (take_latest_run(cli, schedule, buf, cap))
+		return;
 	if (task_text(schedule, "last_group")[0]) {
 		schedule_run_outcome(cli, task_text(schedule, "last_group"), buf, cap);
 		return;
@@ -96,7 +120,7 @@ const char *schedule_owner(const json_t *schedule)
 }
 
 /* On a terminal the result stands beside the time; programs have it behind what they knew before. */
-static void add_row(struct table *t, const json_t *schedule)
+static void add_row(struct table *t, json_t *schedule)
 {
 	const char *cron = task_text(schedule, "cron"), *signal = task_text(schedule, "signal");
 	char when[2 * DTSS_NAME_LEN_MAX + 16], command[COMMAND_TEXT_MAX], next[32], last[32], runs[24], skips[24],
@@ -109,11 +133,11 @@ static void add_row(struct table *t, const json_t *schedule)
 	}
 	snprintf(when, sizeof when, "%s%s%s", cron, cron[0] && signal[0] ? "; " : "", signal);
 	schedule_command_text(schedule, command, sizeof command);
+	result_text(t->cli, schedule, result, sizeof result);
 	when_text(t->cli, schedule, "next", next);
 	when_text(t->cli, schedule, "last", last);
 	snprintf(runs, sizeof runs, "%lld", (long long)task_number(schedule, "runs"));
 	snprintf(skips, sizeof skips, "%lld", (long long)task_number(schedule, "skips"));
-	result_text(t->cli, schedule, result, sizeof result);
 	table_add(t, (const char *[]){ task_text(schedule, "name"), when,
 				       json_is_true(json_object_get(schedule, "paused")) ? "paused" : next, last,
 				       t->cli->terminal ? result : runs, t->cli->terminal ? runs : skips,
@@ -158,14 +182,16 @@ static int each_schedule(struct cli *cli, const char *method, const char *rest,
 	int status = CLI_OK;
 
 	for (int i = 0; i < cli->operand_count; i++) {
-		char *path = schedule_path(cli->operands[i], rest);
+		char *path = schedule_path(cli->operands[i], rest), *body = NULL;
 
-		if (!path || call_ask(cli, &call, method, path, NULL) != 0)
+		if (!path || schedule_overrides(cli, cli->operands[i], &body) != 0 ||
+		    call_ask(cli, &call, method, path, body) != 0)
 			status = CLI_FAILED;
 		else if (answered && answered(cli, call.json) != 0)
 			status = CLI_FAILED;
 		else if (cli->json)
 			print_json(call.json);
+		free(body);
 		free(path);
 	}
 	call_fini(&call);
@@ -196,7 +222,7 @@ static int show(struct cli *cli, const json_t *schedule)
 		return 0;
 	plain = json_copy((json_t *)schedule);
 	task = json_copy(json_object_get(schedule, "task"));
-	result_text(cli, schedule, result, sizeof result);
+	result_text(cli, plain, result, sizeof result);
 	json_object_del(plain, "task");
 	json_object_del(plain, "tasks");
 	if (!task && schedule_owner(schedule)[0])
@@ -222,14 +248,28 @@ int command_schedule_show(struct cli *cli)
 	return each_schedule(cli, "GET", "", show);
 }
 
-/* A manual run ignores the overlap rule, except in a schedule for each worker. */
+/* Returns 1 if the run has a record, and therefore obeys the overlap rule. */
+static int note_if_queued(const struct cli *cli, const json_t *schedule)
+{
+	const char *name = task_text(schedule, "last_group");
+	json_t *run = name[0] ? runs_get(cli, name) : NULL;
+	const int found = run != NULL;
+
+	if (strcmp(task_text(run, "state"), "queued") == 0)
+		say("run %s is queued until the schedule's earlier runs have finished", name);
+	json_decref(run);
+	return found;
+}
+
+/* A manual run without a record ignores the overlap rule, except in a schedule for each worker. */
 static void warn_of_overlap(const struct cli *cli, const json_t *schedule)
 {
 	char label[sizeof "schedule=" + DTSS_NAME_LEN_MAX];
 	struct cli asks = *cli;
 	json_int_t oldest;
 
-	if (strcmp(task_text(schedule, "overlap"), "allow") == 0 || task_text(schedule, "each")[0])
+	if (strcmp(task_text(schedule, "overlap"), "allow") == 0 || task_text(schedule, "each")[0] ||
+	    note_if_queued(cli, schedule))
 		return;
 	snprintf(label, sizeof label, "schedule=%s", task_text(schedule, "name"));
 	(void)filter_set(&asks, "label", label);

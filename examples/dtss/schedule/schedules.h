@@ -14,7 +14,7 @@ const char *schedule_owner(const json_t *schedule); /* "": it has none */
 /* Of every schedule there is. take gives 0, or -1 to end it. 0, or -1. */
 int schedules_each(struct cli *cli, int (*take)(void *ctx, const json_t *schedule), void *ctx);
 /* Makes it, or puts it in place of that of its name. 0, or -1: told. */
-int schedule_put(struct cli *cli, struct call *call, const json_t *schedule, int is_new);
+int schedule_put(struct cli *cli, struct call *call, json_t *schedule, int is_new);
 /* The members that a client may send, of what the API shows. NULL: out of memory. */
 json_t *schedule_definition(const json_t *view);
 /* Takes the first word of "schedule add NAME --every 5s -- COMMAND". 1: it did; 0: the words are the command. */
@@ -34,13 +34,17 @@ int schedule_warn_unwatched(const struct cli *cli, const json_t *schedule, int e
 int schedule_check_options(const struct cli *cli, int has_workflow, int has_command);
 /* Sets the definition's tasks from --file, and its name if it has none. 0, or -1 after an error message. */
 int schedule_take_workflow(struct cli *cli, json_t *definition);
+/* Copies the stored source and parameters into a definition, if the scheduler has them. */
+void schedule_keep_source(const struct cli *cli, json_t *definition);
+/* Makes the body of a request to fire a schedule, or NULL without --set. 0, or -1 after an error message. */
+int schedule_overrides(const struct cli *cli, const char *name, char **ret_body);
 /* Replaces each operand that names a workflow schedule by the group of its most recent run. */
 void schedule_select_last_run(struct cli *cli);
 /* Prints a line with the group of the most recent run, or with the ID of its task. */
 void schedule_print_run(const json_t *schedule);
 /* Writes the command of a schedule, or a summary of its workflow. */
 void schedule_command_text(const json_t *schedule, char *buf, size_t cap);
-/* Writes the outcome of a workflow's run, such as "failed", or "" if the scheduler no longer knows the group. */
+/* Without a run record: writes the outcome of a workflow's run, such as "failed", or "" if the scheduler no longer knows the group. */
 void schedule_run_outcome(const struct cli *cli, const char *group, char *buf, size_t cap);
 
 #endif

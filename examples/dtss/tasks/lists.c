@@ -244,6 +244,15 @@ static void label_lost_count(json_t *task)
 						       (long long)counted, (long long)listed));
 }
 
+static void print_substitute(const json_t *task)
+{
+	char remark[SENTENCE_MAX];
+
+	task_remark(task, remark, sizeof remark);
+	if (task_substitute(task)[0])
+		output_printf(stdout, "%-18s%s\n", "note", remark);
+}
+
 static int show_each(struct cli *cli)
 {
 	struct call call = { 0 };
@@ -261,6 +270,7 @@ static int show_each(struct cli *cli)
 			if (cli->terminal)
 				label_lost_count(call.json);
 			print_members(call.json);
+			print_substitute(call.json);
 			print_digests(json_object_get(call.json, "attempts"));
 			print_usage(json_object_get(call.json, "attempts"));
 			print_attempts(cli, json_object_get(call.json, "attempts"));

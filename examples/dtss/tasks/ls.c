@@ -7,6 +7,7 @@
 #include "dtss/tasks/columns.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/client/pages.h"
+#include "dtss/client/runs.h"
 #include "dtss/tasks/rows.h"
 #include "dtss/output/table.h"
 
@@ -143,6 +144,8 @@ int command_ls(struct cli *cli)
 		print_rows(&list, !sorted);
 		print_end(&list, sorted);
 	}
+	if (rc == 0 && filter_value(cli, "group"))
+		(void)runs_tell_removed(cli, filter_value(cli, "group"));
 	rows_fini(&list.rows);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }

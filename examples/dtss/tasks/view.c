@@ -67,13 +67,30 @@ const char *task_cause(const json_t *object)
 	return strcmp(state, "cancelled") == 0 ? "array reached max_failed" : cause;
 }
 
+/* A waiting task that is marked succeeds without an attempt, and only its replacement has the label. */
+const char *task_substitute(const json_t *task)
+{
+	const json_t *labels = json_object_get(task, "labels");
+	const char *state = task_text(task, "state");
+
+	if (strcmp(state, "skipped") == 0 && json_object_get(labels, DTSS_LABEL_DROPPED))
+		return "dropped";
+	if (strcmp(state, "succeeded") != 0 || last_attempt(task))
+		return "";
+	if (json_object_get(labels, DTSS_LABEL_MARKED))
+		return "marked";
+	return task_number(task, "retried_by") > 0 && !json_object_get(task, "indices") ? "marked" : "";
+}
+
 void task_end(const json_t *object, char *buf, size_t cap)
 {
 	const char *cause = task_cause(object);
 	json_int_t code = task_number(object, "exit_code"), signal = task_number(object, "signal");
 
-	if (strcmp(cause, "released") == 0 &&
-	    is_snooze(json_object_get(object, "attempts") ? last_attempt(object) : object))
+	if (task_substitute(object)[0])
+		snprintf(buf, cap, "%s", task_substitute(object));
+	else if (strcmp(cause, "released") == 0 &&
+		 is_snooze(json_object_get(object, "attempts") ? last_attempt(object) : object))
 		snprintf(buf, cap, "snoozed");
 	else if (strcmp(cause, "exit") == 0 && code >= 0)
 		snprintf(buf, cap, "exit %lld", (long long)code);
@@ -115,7 +132,14 @@ static void attempt_remark(const json_t *attempt, char *buf, size_t cap)
 
 void task_remark(const json_t *task, char *buf, size_t cap)
 {
-	attempt_remark(last_attempt(task), buf, cap);
+	const char *reason = task_text(json_object_get(task, "labels"), DTSS_LABEL_MARKED);
+
+	if (strcmp(task_substitute(task), "marked") == 0)
+		snprintf(buf, cap, "marked as succeeded%s%s", reason[0] ? ": " : "", reason);
+	else if (strcmp(task_substitute(task), "dropped") == 0)
+		snprintf(buf, cap, "dropped from the workflow's latest definition");
+	else
+		attempt_remark(last_attempt(task), buf, cap);
 }
 
 /* A missing directory, volume or image has the same errno as a missing program. */

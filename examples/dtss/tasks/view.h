@@ -13,6 +13,8 @@ json_int_t task_number(const json_t *object, const char *name);
 int task_is_final(const json_t *task);
 /* A shell's status for a task that has ended; and a sentence on it when it is not the command's own, else "". */
 int task_status(const json_t *task, char *sentence, size_t cap);
+/* Returns "marked" or "dropped" if the scheduler finished the task that way without running it, and otherwise "". */
+const char *task_substitute(const json_t *task);
 /* "exit 7", "signal 9", "lost", or "" for what has not ended. object is a task or an attempt. */
 void task_end(const json_t *object, char *buf, size_t cap);
 /* The cause of a task, an attempt or an event, as it is shown to people. */
@@ -21,7 +23,7 @@ const char *task_cause(const json_t *object);
 void task_progress(const json_t *task, char *buf, size_t cap);
 /* The last line that a command wrote to stderr before it failed, or "". */
 const char *task_words(const json_t *task);
-/* What else the agent says of the end of its last attempt, or "". */
+/* What else the agent says of the end of its last attempt, or why the task was marked or dropped; or "". */
 void task_remark(const json_t *task, char *buf, size_t cap);
 /* Its arguments, as a shell would take them. */
 void task_command(const json_t *task, char *buf, size_t cap);

@@ -38,6 +38,8 @@ int wait_as_meant(const struct cli *cli, const json_t *task, struct wait_meant *
 	json_int_t culprit = task_number(task, "culprit");
 	struct call call = { .quiet = 1, .reached = 1 };
 
+	if (strcmp(task_substitute(task), "dropped") == 0)
+		return 1;
 	if (strcmp(task_text(task, "state"), "skipped") != 0 || culprit <= 0)
 		return group_is_unused_handler(task);
 	if (last->culprit == culprit)

@@ -2,6 +2,7 @@
 #include "dtss/tasks/filter.h"
 #include "dtss/workflow/group.h"
 #include "dtss/client/pages.h"
+#include "dtss/client/runs.h"
 #include "dtss/tasks/view.h"
 #include "dtss/tasks/wait.h"
 
@@ -92,6 +93,8 @@ int command_wait(struct cli *cli)
 			say("no tasks match the filters");
 		status = CLI_FAILED;
 	}
+	if (status == CLI_OK && whole && task_set_live(&set) == 0 && runs_tell_removed(cli, group))
+		status = CLI_FAILED; /* The tasks that outlive their run do not tell its outcome. */
 	if ((filter_value(cli, "state") || filter_value(cli, "cause")) && task_set_live(&set) == set.count)
 		set.since_ns = begin_ns;
 	if (status == CLI_OK) {

@@ -12,6 +12,7 @@
 #include "dtss/run/caller.h"
 #include "dtss/run/jobs.h"
 #include "dtss/client/pages.h"
+#include "dtss/client/runs.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/workflow.h"
 
@@ -44,6 +45,8 @@ static void fill(struct graph *g, const json_t *tasks, const json_t *index,
 
 		n->name = task_text(task, "name");
 		n->state = group_is_unused_handler(task) ? "not needed" : task_text(task, "state");
+		if (task_substitute(task)[0])
+			n->state = strcmp(n->state, "succeeded") == 0 ? "succeeded (marked)" : "dropped";
 		n->handler = json_is_true(json_object_get(task, "on_failure"));
 		n->edges = calloc(json_array_size(after) + 1, sizeof *n->edges);
 		if (!n->edges)
@@ -54,7 +57,7 @@ static void fill(struct graph *g, const json_t *tasks, const json_t *index,
 								     json_string_value(json_array_get(whens, e));
 			size_t at = from(index, element);
 
-			if (at < g->count)
+			if (at < i)
 				n->edges[n->edge_count++] = (struct graph_edge){ at, when ? when : "ok" };
 		}
 	}
@@ -116,11 +119,17 @@ static size_t by_id(const json_t *index, const json_t *element)
 	return at ? (size_t)json_integer_value(at) : SIZE_MAX;
 }
 
-/* A retry stands where the first task of its line stood, and with that one's edges, so retries do not change the picture. */
+/* A retry stands where the first task of its line stood, and with that one's edges, so retries do not change the picture.
+ * A rerun may have another definition, so its tasks keep their own edges. */
 struct found {
 	json_t *tasks, *lasts; /* those that wait for all others are drawn behind them */
 	json_t *index;         /* from each id to a place in tasks */
 };
+
+static const char *try_of(const json_t *task)
+{
+	return task_text(json_object_get(task, "labels"), DTSS_LABEL_TRY);
+}
 
 static int place(struct found *found, json_t *task)
 {
@@ -132,9 +141,45 @@ static int place(struct found *found, json_t *task)
 	json_object_set_new(found->index, key, json_integer((json_int_t)(old ? at : json_array_size(found->tasks))));
 	if (!old)
 		return json_array_append(found->tasks, task);
-	(void)json_object_set(task, "after", json_object_get(old, "after"));
-	(void)json_object_set(task, "after_when", json_object_get(old, "after_when"));
+	if (strcmp(try_of(task), try_of(old)) == 0) {
+		(void)json_object_set(task, "after", json_object_get(old, "after"));
+		(void)json_object_set(task, "after_when", json_object_get(old, "after_when"));
+	}
 	return json_array_set(found->tasks, at, task);
+}
+
+/* places has the new position of each task plus one, or 0 if the task was not visited yet. */
+static void visit(const struct found *found, size_t at, size_t *places, json_t *sorted)
+{
+	json_t *task = json_array_get(found->tasks, at), *element;
+	size_t i;
+
+	if (!task || places[at])
+		return;
+	places[at] = 1;
+	json_array_foreach (json_object_get(task, "after"), i, element)
+		visit(found, by_id(found->index, element), places, sorted);
+	(void)json_array_append(sorted, task);
+	places[at] = json_array_size(sorted);
+}
+
+/* A rerun with the latest definition can make a task depend on one that stands after it. */
+static void sort_by_dependencies(struct found *found)
+{
+	size_t *places = calloc(json_array_size(found->tasks) + 1, sizeof *places);
+	json_t *sorted = json_array(), *at;
+	const char *id;
+
+	if (!places)
+		abort();
+	for (size_t i = 0; i < json_array_size(found->tasks); i++)
+		visit(found, i, places, sorted);
+	json_object_foreach (found->index, id, at)
+		(void)json_integer_set(at, (json_int_t)places[json_integer_value(at)] - 1);
+	(void)json_array_clear(found->tasks);
+	(void)json_array_extend(found->tasks, sorted);
+	json_decref(sorted);
+	free(places);
 }
 
 static int add(void *ctx, json_t *task)
@@ -165,7 +210,7 @@ static void add_words(struct graph_node *n, const json_t *task)
 static int graph_group(struct cli *cli, const char *name)
 {
 	char path[CALL_PATH_MAX], counts[256];
-	struct call call = { 0 };
+	struct call call = { .quiet = 1 };
 	struct graph g = { .name = name };
 	struct found found = { json_array(), json_array(), json_object() };
 	json_t *tasks = found.tasks, *index = found.index;
@@ -173,8 +218,13 @@ static int graph_group(struct cli *cli, const char *name)
 
 	if (rc == 0)
 		rc = call_ask(cli, &call, "GET", path, NULL);
-	if (call.status == 404)
-		say("no file with that name exists either");
+	if (call.status && runs_tell_removed(cli, name)) {
+		rc = -1;
+	} else if (rc != 0 && call.status) {
+		call_tell(cli, &call);
+		if (call.status == 404)
+			say("no file with that name exists either");
+	}
 	if (rc == 0 && (filter_set(cli, "group", name) || filter_set(cli, "indices", "no")))
 		rc = -1;
 	if (rc == 0)
@@ -183,6 +233,7 @@ static int graph_group(struct cli *cli, const char *name)
 		(void)place(&found, json_array_get(found.lasts, i));
 	json_decref(found.lasts);
 	if (rc == 0) {
+		sort_by_dependencies(&found);
 		fill(&g, tasks, index, by_id);
 		for (size_t i = 0; i < g.count; i++)
 			add_words(&g.nodes[i], json_array_get(tasks, i));

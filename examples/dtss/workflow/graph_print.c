@@ -32,9 +32,11 @@ static void print_string(const char *text)
 static const char *colour(const char *state)
 {
 	static const char *const colours[][2] = {
-		{ "succeeded", "#b7e1b5" }, { "failed", "#f4b6b0" },  { "quarantined", "#f4b6b0" },
-		{ "expired", "#f4b6b0" },   { "running", "#bcd7f5" }, { "leased", "#bcd7f5" },
-		{ "cancelled", "#dddddd" }, { "skipped", "#dddddd" },
+		{ "succeeded", "#b7e1b5" },   { "failed", "#f4b6b0" },
+		{ "quarantined", "#f4b6b0" }, { "expired", "#f4b6b0" },
+		{ "running", "#bcd7f5" },     { "leased", "#bcd7f5" },
+		{ "cancelled", "#dddddd" },   { "skipped", "#dddddd" },
+		{ "dropped", "#dddddd" },     { "succeeded (marked)", "#b7e1b5" },
 	};
 
 	for (size_t i = 0; i < sizeof colours / sizeof colours[0]; i++)

@@ -6,6 +6,7 @@
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/client/pages.h"
+#include "dtss/client/runs.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/view.h"
 
@@ -118,8 +119,11 @@ int group_check(const struct cli *cli, const char *name)
 	char path[CALL_PATH_MAX];
 	struct call call = { .quiet = 1 };
 	struct cli asks = *cli;
-	int known = group_path(path, name, "") == 0 && call_ask(cli, &call, "GET", path, NULL) == 0;
+	int known;
 
+	if (runs_tell_removed(cli, name))
+		return -1;
+	known = group_path(path, name, "") == 0 && call_ask(cli, &call, "GET", path, NULL) == 0;
 	call_fini(&call);
 	asks.filter_count = 0;
 	if (!known && !filter_set(&asks, "group", name) && pages_each(&asks, PAGES_OLDEST, note_one, &known) == 0 &&

@@ -11,7 +11,7 @@ void group_counts(const json_t *group, char *buf, size_t cap);
 /* 1: a task in it has not ended. */
 int group_lives(struct cli *cli, const char *name);
 
-/* Returns 0 if there is or was such a group, or -1: told. */
+/* Returns 0 if there is or was such a group, or -1: told. A run whose tasks were removed is an error. */
 int group_check(const struct cli *cli, const char *name);
 
 /* A copy of cli whose filters match all tasks of --group, less indices and those that were retried. */

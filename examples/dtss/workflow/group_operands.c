@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/client/runs.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/filter.h"
 
@@ -32,6 +33,8 @@ static int is_group(const struct cli *cli, const char *operand)
 	    strlen(operand) > DTSS_LABEL_VALUE_LEN_MAX || group_path(path, operand, "") != 0)
 		return 0;
 	found = exists(cli, path);
+	if (found == 0 && runs_path(path, operand, "") == 0) /* The record of a run outlives its group. */
+		found = exists(cli, path);
 	if (found != 1 || cli->command->flags & COMMAND_CHANGES_TASKS)
 		return found;
 	schedule = schedule_path(operand, "");

@@ -10,7 +10,6 @@
 
 /* The parameters of a workflow. A value never becomes part of a script, so it can safely hold any text. */
 
-#define PARAMETERS_MAX 1000 /* They must fit into the environment of a task. */
 #define NAME_CHARACTERS IDENTIFIER "-."
 #define NAME_SIZE (DTSS_NAME_LEN_MAX + 1)
 
@@ -74,8 +73,8 @@ int parameters_read(struct workflow *w, const struct node *declared, json_t *giv
 
 	if (declared && declared->kind != NODE_MAP && !node_is_absent(declared))
 		return workflow_wrong(w, declared, "set: expected a mapping of parameters, such as {day: today}");
-	if (count / 2 > PARAMETERS_MAX)
-		return workflow_wrong(w, declared, "a workflow can have at most %d parameters", PARAMETERS_MAX);
+	if (count / 2 > DTSS_PARAMETERS_MAX)
+		return workflow_wrong(w, declared, "a workflow can have at most %d parameters", DTSS_PARAMETERS_MAX);
 	for (size_t i = 0; i < count; i += 2) {
 		name = declared->items[i]->text;
 		value = json_object_get(json_object_get(given, name) ? given : w->saved, name);
@@ -89,6 +88,30 @@ int parameters_read(struct workflow *w, const struct node *declared, json_t *giv
 		return -1;
 	}
 	return 0;
+}
+
+json_t *workflow_parameters(const struct workflow *w)
+{
+	json_t *list = json_array(), *value;
+	const char *name;
+	size_t bytes = 0;
+	int rc = 0;
+
+	json_object_foreach (w->parameters, name, value) {
+		const int fixed = json_object_get(w->fixed, name) || !json_object_get(w->exported, name);
+
+		bytes += strlen(name) + json_string_length(value);
+		rc |= json_array_append_new(list,
+					    json_pack("{s:s,s:O,s:b}", "name", name, "value", value, "fixed", fixed));
+		rc |= !name[0] || strlen(name) > DTSS_NAME_LEN_MAX;
+	}
+	if (rc == 0 && bytes <= DTSS_PARAMETERS_BYTES_MAX)
+		return list;
+	say("%s: warning: the parameters are not recorded and cannot be overridden later, because they exceed %d KiB "
+	    "or a name is not 1 to %d bytes long",
+	    w->path, DTSS_PARAMETERS_BYTES_MAX >> 10, DTSS_NAME_LEN_MAX);
+	json_decref(list);
+	return NULL;
 }
 
 /* ---- $NAME ---- */
@@ -116,6 +139,8 @@ static json_t *value_of(struct workflow *w, const struct node *n, const char *na
 	json_t *value = json_object_get(w->parameters, name);
 	char hint[96];
 
+	if (value)
+		json_object_set_new(w->fixed, name, json_true());
 	w->substituted += json_string_length(value);
 	if (!value && strncmp(name, "DTSS_", strlen("DTSS_")) == 0)
 		(void)workflow_wrong(w, n,
@@ -324,6 +349,7 @@ static json_t *with_assignments(const struct workflow *w, const char *script)
 		if (!value || json_object_get(done, name))
 			continue;
 		json_object_set_new(done, name, json_true());
+		json_object_set_new(w->fixed, name, json_true());
 		fprintf(out, "export %s='", name);
 		for (; *value; value++)
 			fputs(*value == '\'' ? "'\\''" : (char[]){ *value, '\0' }, out);
@@ -348,6 +374,7 @@ int parameters_export(const struct workflow *w, const struct node *at, json_t *t
 	if (json_object_size(w->exported) > 0) {
 		json_t *env = json_copy(w->exported);
 
+		(void)json_object_update(w->fixed, json_object_get(task, "env")); /* They shadow parameters. */
 		(void)json_object_update(env, json_object_get(task, "env"));
 		json_object_set_new(task, "env", env);
 	}

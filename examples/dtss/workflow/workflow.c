@@ -233,6 +233,7 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 				.tasks_0_2 = json_array(),
 				.parameters = json_object(),
 				.exported = json_object(),
+				.fixed = json_object(),
 				.saved = json_object_get(cli->set, "saved"),
 				.caller = cli->task,
 				.env = json_object_get(cli->task, "env"),
@@ -268,6 +269,7 @@ void workflow_fini(struct workflow *w)
 	json_decref(w->tasks_0_2);
 	json_decref(w->parameters);
 	json_decref(w->exported);
+	json_decref(w->fixed);
 	json_decref(w->warnings);
 	tree_fini(&w->tree);
 	free((void *)w->said);

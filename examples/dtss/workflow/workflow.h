@@ -21,6 +21,7 @@ struct workflow {
 	json_t *tasks_0_2;        /* each task as release 0.2 resolved it, to match its idempotency key */
 	json_t *parameters;       /* their values, by name */
 	json_t *exported;         /* the parameters that are also environment variables */
+	json_t *fixed;            /* its names are the parameters that have a use besides their variable */
 	const json_t *saved;      /* the values that an earlier --set gave a schedule, or NULL */
 	json_t *caller;           /* the members that come from the command line and the current directory */
 	json_t *env;              /* the variables of --env, which override those of the file, or NULL */
@@ -41,6 +42,9 @@ int workflow_is(const char *text);
 /* Prints an error with its location, as in "etl.yaml:7: ...". Returns -1. */
 int workflow_wrong(const struct workflow *w, const struct node *at, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
+
+/* parameters.c: returns the parameters as the HTTP API takes them, or NULL after a warning if they exceed its limits. */
+json_t *workflow_parameters(const struct workflow *w);
 
 /* workflow_after.c: resolves the names of dependencies and rejects cycles. */
 int workflow_after(struct workflow *w);

@@ -7,6 +7,7 @@
 #include <sys/random.h>
 #include "dtss/client/again.h"
 #include "dtss/client/pages.h"
+#include "dtss/client/runs.h"
 #include "dtss/workflow/group.h"
 #include "dtss/run/jobs.h"
 #include "dtss/run/parting.h"
@@ -107,10 +108,17 @@ static void print_tasks(struct cli *cli, const json_t *tasks, const char *group)
 		output_printf(stdout, "%s\n", group);
 }
 
-/* The scheduler names a task that it rejects by its position in the request, as in "[3].after: ...". */
-static size_t refused_task(const struct call *call, const char **ret_reason)
+/* The scheduler names a task that it rejects by its position in the request, as in "[3].after: ..." or "tasks[3].after: ...". */
+static const char *position_of(const struct call *call)
 {
 	const char *error = task_text(call->json, "error");
+
+	return error + (strncmp(error, "tasks[", strlen("tasks[")) == 0 ? strlen("tasks") : 0);
+}
+
+static size_t refused_task(const struct call *call, const char **ret_reason)
+{
+	const char *error = position_of(call);
 	char *end = NULL;
 	size_t i = error[0] == '[' ? strtoul(error + 1, &end, 10) : SIZE_MAX;
 
@@ -131,18 +139,29 @@ static void tell_refusal(const struct cli *cli, const struct call *call, const s
 		call_tell(cli, call);
 }
 
-static int post(struct cli *cli, struct call *call, const json_t *tasks)
+static int post(struct cli *cli, struct call *call, const char *path, const json_t *value)
 {
-	char *body = json_dumps(tasks, JSON_COMPACT);
+	char *body = json_dumps(value, JSON_COMPACT);
 	int rc;
 
 	if (!body)
 		abort();
 	call->unread = !cli->json && !cli->waited;
 	call->quiet = 1;
-	rc = call_persist(cli, call, "POST", "/tasks", body);
+	rc = call_persist(cli, call, "POST", path, body);
 	call->quiet = 0;
 	free(body);
+	return rc;
+}
+
+static int post_run(struct cli *cli, struct call *call, const struct workflow *w)
+{
+	json_t *run = json_pack("{s:s,s:O}", "workflow", w->name, "tasks", w->tasks);
+	int rc;
+
+	(void)json_object_set_new(run, "parameters", workflow_parameters(w));
+	rc = post(cli, call, "/runs", run);
+	json_decref(run);
 	return rc;
 }
 
@@ -171,7 +190,7 @@ static size_t conflicting_task(const struct call *call)
 
 	if (strcmp(task_text(call->json, "code"), "CONFLICT") != 0)
 		return SIZE_MAX;
-	return task_text(call->json, "error")[0] == '[' ? refused_task(call, &reason) : 0;
+	return position_of(call)[0] == '[' ? refused_task(call, &reason) : 0;
 }
 
 /*
@@ -195,7 +214,7 @@ static int post_old_forms(struct cli *cli, struct call *call, const struct workf
 			(void)use_old_form(w, tasks, i);
 	/* A key outlives a task that was removed, so the list may have missed some. */
 	for (int round = 0; changed && round < OLD_KEYS_ROUNDS_MAX; round++) {
-		rc = post(cli, &again, tasks);
+		rc = post(cli, &again, "/tasks", tasks);
 		changed = rc != 0 && use_old_form(w, tasks, conflicting_task(&again));
 	}
 	if (rc == 0) {
@@ -245,7 +264,9 @@ int workflow_submit(struct cli *cli, struct call *call, struct workflow *w, cons
 		return -1;
 	parting_words("to resume, submit the same file with --key %s; tasks that were accepted are not duplicated",
 		      key ? key : own);
-	rc = post(cli, call, w->tasks);
+	rc = post_run(cli, call, w);
+	if (rc != 0 && runs_are_unavailable(call))
+		rc = post(cli, call, "/tasks", w->tasks);
 	if (rc != 0 && key)
 		rc = post_old_forms(cli, call, w, group);
 	if (rc != 0 && call->status)

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_PERIOD_H
+#define DTSS_PERIOD_H
+
+#include "common/zoneinfo.h"
+#include "dtss/cli.h"
+
+#define PERIOD_TEXT_LEN 40
+
+/* The scheduled times that --from and --to select, and the zone in which they are read and printed. */
+struct period {
+	struct zoneinfo zone;
+	const struct dtss_zone *clocks; /* NULL: UTC */
+	int64_t from_ns;                /* 0: not given */
+	int64_t to_ns;                  /* exclusive; 0: not given */
+};
+
+/* Uses the local zone if schedule is NULL. Returns 0, or -1 after printing an error. Call period_close() in both cases. */
+int period_open(struct period *p, const struct cli *cli, const json_t *schedule);
+void period_close(struct period *p);
+/* Makes the period end now at the latest. Returns 0, or -1 after printing an error if nothing remains of it. */
+int period_limit_to_past(struct period *p);
+/* Writes a time in the zone: "2027-01-05 03:00:00" for people, and RFC 3339 with the offset for programs. */
+const char *period_text(const struct period *p, int64_t wall_ns, int people, char buf[PERIOD_TEXT_LEN]);
+/* Writes the heading of a column of scheduled times, which names the zone. */
+const char *period_heading(const struct period *p, char *buf, size_t cap);
+
+#endif

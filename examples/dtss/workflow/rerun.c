@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: MIT */
+/* dtss rerun and dtss mark. The scheduler decides what runs again. */
+#include "dtss/client/runs.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/rfc3339.h"
+#include "dtss/client/again.h"
+#include "dtss/output/table.h"
+#include "dtss/schedule/period.h"
+#include "dtss/schedule/schedules.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/tasks/view.h"
+
+static int check_usage(const struct cli *cli)
+{
+	const char *schedule = filter_value(cli, "schedule");
+
+	if ((cli->operand_count > 0) == (schedule != NULL))
+		return options_refuse(cli->program, "specify either a run, or --schedule NAME with --from TIME");
+	if (schedule && !cli->cron.from)
+		return options_refuse(cli->program, "--schedule requires --from TIME");
+	if (!schedule && (cli->cron.from || cli->cron.to || filter_value(cli, "state")))
+		return options_refuse(cli->program, "--from, --to and --state require --schedule instead of a run");
+	if (cli->failed && filter_value(cli, "task"))
+		return options_refuse(cli->program, "--failed cannot be combined with --task");
+	if (cli->dry_run && cli->wait)
+		return options_refuse(cli->program, "--dry-run cannot be combined with --wait");
+	return CLI_OK;
+}
+
+/* Returns the body of the request, or NULL after printing an error. */
+static json_t *make_body(const struct cli *cli, const struct period *period)
+{
+	const char *states = filter_value(cli, "state"), *task = filter_value(cli, "task");
+	json_t *body =
+		json_pack("{s:b,s:b,s:b}", "failed", cli->failed, "latest", cli->latest, "dry_run", cli->dry_run);
+	char from[RFC3339_LEN], to[RFC3339_LEN];
+	int rc = json_object_update(body, cli->set);
+
+	rfc3339_format(from, period->from_ns, 9);
+	rfc3339_format(to, period->to_ns, 9);
+	if (task)
+		rc |= json_object_set_new(body, "task", json_string(task));
+	if (cli->cron.from)
+		rc |= json_object_set_new(body, "from", json_string(from)) |
+		      json_object_set_new(body, "to", json_string(to));
+	if (states)
+		rc |= json_object_set_new(body, "state", json_array());
+	for (size_t len = 0; states; states = states[len] ? states + len + 1 : NULL) {
+		len = strcspn(states, ",");
+		rc |= json_array_append_new(json_object_get(body, "state"), json_stringn(states, len));
+	}
+	if (rc == 0)
+		return body;
+	say("--task or --state: invalid UTF-8");
+	json_decref(body);
+	return NULL;
+}
+
+static void print_selected(const struct cli *cli, const struct period *period, const json_t *runs)
+{
+	char heading[sizeof period->zone.name + 16], scheduled[PERIOD_TEXT_LEN];
+	struct table t = { cli, { "RUN", period_heading(period, heading, sizeof heading), "TASK" }, .columns = 3 };
+	const json_t *run, *task;
+	size_t i, k, tasks = 0;
+
+	json_array_foreach (runs, i, run) {
+		const json_t *selected = json_object_get(run, "selected");
+
+		tasks += json_array_size(selected);
+		period_text(period, task_time(run, "scheduled"), cli->terminal, scheduled);
+		if (!cli->dry_run)
+			output_printf(stdout, "%s\n", task_text(run, "name"));
+		json_array_foreach (cli->dry_run ? selected : NULL, k, task)
+			table_add(&t, (const char *[]){ task_text(run, "name"), scheduled,
+							json_is_string(task) ? json_string_value(task) : "" });
+	}
+	table_print(&t);
+	if (i == 0)
+		say("no runs match; use dtss runs to list the runs");
+	else if (tasks > 0) /* The response to a repeated request does not list them. */
+		say("%s %zu %s in %zu %s", cli->dry_run ? "would rerun" : "rerunning", tasks,
+		    tasks == 1 ? "task" : "tasks", i, i == 1 ? "run" : "runs");
+}
+
+static int wait_for_runs(const struct cli *cli, const json_t *runs)
+{
+	int status = CLI_OK;
+	const json_t *run;
+	size_t i;
+
+	json_array_foreach (runs, i, run) {
+		struct cli one = *cli;
+
+		one.operand_count = 0;
+		one.filter_count = 0;
+		one.json = 0;
+		(void)filter_set(&one, "group", task_text(run, "name"));
+		if (command_wait(&one) != CLI_OK)
+			status = CLI_FAILED;
+	}
+	return status;
+}
+
+static int rerun(const struct cli *cli, const char *path, const struct period *period)
+{
+	struct call call = { .once = !cli->dry_run, .quiet = 1 };
+	json_t *body = make_body(cli, period);
+	int status = CLI_FAILED;
+
+	if (body && call_post(cli, &call, path, body) == 0) {
+		const json_t *runs = json_object_get(call.json, "runs");
+
+		if (cli->json)
+			print_json(call.json);
+		else
+			print_selected(cli, period, runs);
+		status = cli->wait ? wait_for_runs(cli, runs) : CLI_OK;
+	} else {
+		(void)runs_tell(cli, &call);
+	}
+	json_decref(body);
+	call_fini(&call);
+	return status;
+}
+
+static int rerun_period(const struct cli *cli, const char *schedule)
+{
+	char *get = schedule_path(schedule, ""), *post = schedule_path(schedule, "/rerun");
+	struct period period = { 0 };
+	struct call call = { 0 };
+	int status = CLI_FAILED;
+
+	if (get && post && call_ask(cli, &call, "GET", get, NULL) == 0 && period_open(&period, cli, call.json) == 0 &&
+	    period_limit_to_past(&period) == 0)
+		status = rerun(cli, post, &period);
+	period_close(&period);
+	call_fini(&call);
+	free(get);
+	free(post);
+	return status;
+}
+
+int command_rerun(struct cli *cli)
+{
+	const struct period utc = { .zone.name = "UTC" };
+	char path[CALL_PATH_MAX];
+
+	if (check_usage(cli) != CLI_OK)
+		return CLI_USAGE;
+	if (cli->operand_count == 0)
+		return rerun_period(cli, filter_value(cli, "schedule"));
+	return runs_path(path, cli->operands[0], "/rerun") == 0 ? rerun(cli, path, &utc) : CLI_FAILED;
+}
+
+int command_mark(struct cli *cli)
+{
+	struct call call = { .once = 1, .quiet = 1 };
+	json_int_t id;
+	json_t *body;
+	char path[64];
+	int rc;
+
+	if (strcmp(cli->operands[1], "succeeded") != 0)
+		return options_refuse(
+			cli->program,
+			"cannot mark a task as \"%.64s\": the only state is succeeded; to stop a task, use "
+			"dtss cancel",
+			cli->operands[1]);
+	body = json_pack("{s:s,s:s}", "state", "succeeded", "reason",
+			 filter_value(cli, "reason") ? filter_value(cli, "reason") : "");
+	if (!body)
+		return options_refuse(cli->program, "--reason: invalid UTF-8");
+	if (!filter_value(cli, "reason"))
+		(void)json_object_del(body, "reason");
+	id = operand_id(cli, cli->operands[0]);
+	snprintf(path, sizeof path, "/tasks/%lld/mark", (long long)id);
+	rc = id > 0 && call_post(cli, &call, path, body) == 0 ? 0 : runs_tell(cli, &call);
+	if (rc == 0 && cli->json)
+		print_json(call.json);
+	else if (rc == 0)
+		printf("%lld\n", (long long)task_number(call.json, "id"));
+	json_decref(body);
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: MIT */
+/* dtss runs */
+#include "dtss/client/runs.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "dtss/client/again.h"
+#include "dtss/output/table.h"
+#include "dtss/schedule/period.h"
+#include "dtss/schedule/schedules.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/tasks/view.h"
+#include "dtss/workflow/group.h"
+
+static void add_row(struct table *t, const struct period *period, const json_t *run)
+{
+	char scheduled[PERIOD_TEXT_LEN], tries[24], runtime[32], counts[TABLE_CELL_MAX];
+
+	period_text(period, task_time(run, "scheduled"), t->cli->terminal, scheduled);
+	snprintf(tries, sizeof tries, "%lld", (long long)task_number(run, "tries"));
+	task_span(run, "started", "finished", runtime, sizeof runtime);
+	group_counts(run, counts, sizeof counts);
+	table_add(t, (const char *[]){ task_text(run, "name"), scheduled, task_text(run, "state"),
+				       task_text(run, "trigger"), tries, runtime, counts,
+				       json_is_true(json_object_get(run, "removed"))    ? "tasks removed" :
+				       json_is_true(json_object_get(run, "incomplete")) ? "incomplete" :
+											  "" });
+}
+
+static void print_runs(const struct cli *cli, const struct period *period, const json_t *runs, size_t count)
+{
+	char heading[sizeof period->zone.name + 16];
+	struct table t = { cli,
+			   { "RUN", period_heading(period, heading, sizeof heading), "STATE", "TRIGGER", "TRIES",
+			     "RUNTIME", "TASKS", "NOTE" },
+			   .columns = 8 };
+
+	while (count-- > 0) {
+		if (cli->json)
+			print_json(json_array_get(runs, count));
+		else
+			add_row(&t, period, json_array_get(runs, count));
+	}
+	table_print(&t);
+}
+
+/* The records outlive their schedule, so schedule may be NULL although name is not. */
+static int list(const struct cli *cli, const char *name, const json_t *schedule)
+{
+	const uint64_t limit = cli->limit ? cli->limit : cli->cron.from ? 0 : LIST_PAGE_SHOWN;
+	struct runs_query query = { name, filter_value(cli, "state"), .limit = limit ? limit + !cli->limit : 0 };
+	struct call call = { .quiet = 1 };
+	json_t *runs = json_array();
+	struct period period;
+	int rc = period_open(&period, cli, schedule);
+	size_t count;
+
+	query.from_ns = period.from_ns;
+	query.to_ns = period.to_ns;
+	if (rc == 0 && runs_list(cli, &call, &query, runs) != 0)
+		rc = runs_tell(cli, &call);
+	count = json_array_size(runs);
+	if (rc == 0)
+		print_runs(cli, &period, runs, limit && count > limit ? limit : count);
+	if (rc == 0 && limit && count > limit)
+		say("these are the latest %d runs; use --limit or --from to list more", LIST_PAGE_SHOWN);
+	if (rc == 0 && count == 0 && name && !schedule) {
+		say("there is no schedule or run %s; use dtss schedule ls to list the schedules", name);
+		rc = -1;
+	} else if (rc == 0 && count == 0 && json_object_get(schedule, "task")) {
+		say("schedule %s runs a single task, so it has no run records; use dtss ls --label schedule=%s", name,
+		    name);
+	}
+	period_close(&period);
+	json_decref(runs);
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+static int show(const struct cli *cli, json_t *run)
+{
+	json_t *parameters, *parameter;
+	char counts[TABLE_CELL_MAX];
+	size_t i;
+
+	if (cli->cron.from || cli->cron.to || cli->limit || filter_value(cli, "state"))
+		return options_refuse(cli->program, "%s is a run; --from, --to, --state and --limit apply to lists",
+				      cli->operands[0]);
+	if (cli->json) {
+		print_json(run);
+		return CLI_OK;
+	}
+	parameters = json_incref(json_object_get(run, "parameters"));
+	group_counts(run, counts, sizeof counts);
+	(void)json_object_set_new(run, "tasks", json_string(counts));
+	(void)json_object_del(run, "parameters");
+	print_members(run);
+	json_array_foreach (parameters, i, parameter)
+		output_printf(stdout, "%-18s%s=%s%s\n", "parameter", task_text(parameter, "name"),
+			      task_text(parameter, "value"),
+			      json_is_true(json_object_get(parameter, "set"))   ? " (overridden)" :
+			      json_is_true(json_object_get(parameter, "fixed")) ? " (fixed)" :
+										  "");
+	json_decref(parameters);
+	return CLI_OK;
+}
+
+int command_runs(struct cli *cli)
+{
+	const char *name = cli->operand_count > 0 ? cli->operands[0] : NULL;
+	struct call call = { .quiet = 1 };
+	int status = CLI_FAILED;
+	char *path;
+
+	if (!name)
+		return list(cli, NULL, NULL);
+	if (!name[0])
+		return options_refuse(cli->program, "the name of the schedule must not be empty");
+	path = schedule_path(name, "");
+	if (path && call_ask(cli, &call, "GET", path, NULL) == 0) {
+		status = list(cli, name, call.json);
+	} else if (call.status == 404) {
+		json_t *run = runs_get(cli, name);
+
+		status = run ? show(cli, run) : list(cli, name, NULL);
+		json_decref(run);
+	} else {
+		(void)runs_tell(cli, &call);
+	}
+	free(path);
+	call_fini(&call);
+	return status;
+}
