@@ -137,7 +137,7 @@
 	  ROUTE(route_local), node_op_relay) \
 	X(RUNS, REQUEST_ONCE | REQUEST_OWN_ONCE | REQUEST_DEFERS | REQUEST_LINK, ENCODING(runs, runs, runs), \
 	  ACCESS(READERS, "for this query", ROLE, ALL), AUDIT(NULL, CONTROL, RUNS), \
-	  ROUTE(route_local), node_op_runs)
+	  ROUTE(cell_route_runs), node_op_runs)
 /* clang-format on */
 
 enum request_flag {

@@ -123,6 +123,19 @@ static void call_part_answered(struct dtss_node *n, struct node_request *part)
 	node_queue_push(&n->calls->answered, part);
 }
 
+/* A cell of release 0.3 cannot decode a request about runs. Clients handle that as they handle an unfinished upgrade. */
+static void call_explain_version(struct node_request *part)
+{
+	const struct node_request *whole = part->part->whole;
+
+	if (part->answer.result != DTSS_E_VERSION ||
+	    (whole->answer.type != DTSS_REQUEST_RUNS && whole->workflow == NULL && whole->mark == NULL))
+		return;
+	(void)snprintf(part->expected, sizeof part->expected, "release 0.4 in cell %u", (unsigned)part->part->cell);
+	part->answer.result = DTSS_E_UNSUPPORTED;
+	part->answer.problem = (struct dtss_problem){ "runs", part->expected, 0 };
+}
+
 static void call_finish(struct dtss_node *n, struct dtss_time now, struct node_request *part)
 {
 	struct node_request *whole = part->part->whole;
@@ -138,6 +151,7 @@ static void call_finish(struct dtss_node *n, struct dtss_time now, struct node_r
 	whole->call->pending--;
 	if (!call_is_open(n, whole))
 		return;
+	call_explain_version(part);
 	if (part->part->done != NULL) {
 		part->part->done(n, now, whole, part);
 	} else if (whole->call->pending == 0 && (all_done = whole->call->all_done) != NULL) {
@@ -243,6 +257,9 @@ static int call_reads(const struct dtss_request *request)
 		       (request->u.cells->op == DTSS_CELL_LIST || request->u.cells->op >= DTSS_CELL_STATUS);
 	if (request->type == DTSS_REQUEST_TOKEN)
 		return request->u.tokens != NULL && request->u.tokens->op == DTSS_TOKEN_LIST;
+	if (request->type == DTSS_REQUEST_RUNS)
+		return request->u.runs != NULL && request->u.runs->op != DTSS_RUNS_STOP_BACKFILL &&
+		       (request->u.runs->op != DTSS_RUNS_RERUN || request->u.runs->flags & DTSS_RERUN_DRY);
 	if (request->type == DTSS_REQUEST_SCHEDULE)
 		return request->u.schedule != NULL && (request->u.schedule->what == DTSS_SCHEDULE_GET ||
 						       request->u.schedule->what == DTSS_SCHEDULE_LIST);

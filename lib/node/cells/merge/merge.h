@@ -108,6 +108,9 @@ int merge_names(struct dtss_node *n, struct dtss_time now, struct node_request *
 /* Answers the request from the parts that cell_fan_out() has started after merge_begin(). */
 void merge_names_done(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 
+/* --- runs.c: a RUNS request with the operation LIST, whose argument has the current size --- */
+int merge_runs(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
+
 /* --- tasks.c --- */
 /* Returns the members that can have tasks which match a valid query. */
 struct cell_set merge_query_cells(const struct dtss_node *n, const struct dtss_task_query *query);

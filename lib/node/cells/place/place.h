@@ -19,6 +19,8 @@ int cell_route_schedule(struct dtss_node *n, struct dtss_time now, struct node_r
 			const struct dtss_request *request, int stay);
 int cell_route_group(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_request *request);
+int cell_route_runs(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		    const struct dtss_request *request);
 int cell_route_queue_set(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			 const struct dtss_request *request);
 int cell_route_limit_set(struct dtss_node *n, struct dtss_time now, struct node_request *r,

@@ -163,13 +163,13 @@ static uint32_t *place_group_slot(const struct place_plan *plan, uint32_t *table
 	return &table[at];
 }
 
-static void place_connect(struct place_plan *plan, uint32_t *table)
+static void place_connect(struct place_plan *plan, uint32_t *table, int is_one_unit)
 {
 	for (size_t i = 0; i < plan->count; i++) {
 		const char *group = place_group(&plan->specs[i]);
 		uint32_t *slot = group != NULL ? place_group_slot(plan, table, group) : NULL;
 
-		plan->tasks[i].unit = plan->is_schedule ? 0 : (uint32_t)i;
+		plan->tasks[i].unit = is_one_unit ? 0 : (uint32_t)i;
 		if (slot != NULL && *slot == 0)
 			*slot = (uint32_t)i + 1;
 		else if (slot != NULL)
@@ -214,7 +214,7 @@ int place_begin(struct dtss_node *n, struct node_request *r, struct place_plan *
 		for (size_t name = 0; name < PLACE_NAMES; name++)
 			plan->tasks[i].found[name] = PLACE_NOWHERE;
 	}
-	place_connect(plan, table);
+	place_connect(plan, table, plan->is_schedule || r->workflow != NULL);
 	return 0;
 }
 

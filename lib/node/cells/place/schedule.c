@@ -167,9 +167,11 @@ static void place_put_look_up(struct dtss_node *n, struct dtss_time now, struct 
 static int place_put_keep(struct dtss_node *n, struct node_request *r, struct place_put *put,
 			  struct dtss_schedule_request known)
 {
-	const struct dtss_request request = {
-		.size = sizeof request, .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &known, .once = r->once
-	};
+	const struct dtss_request request = { .size = sizeof request,
+					      .type = DTSS_REQUEST_SCHEDULE,
+					      .u.schedule = &known,
+					      .once = r->once,
+					      .workflow = r->workflow };
 
 	put->def.task = put->plan.specs;
 	known.schedule = &put->def;

@@ -59,6 +59,7 @@ static void place_send(struct dtss_node *n, struct dtss_time now, struct node_re
 					      .type = DTSS_REQUEST_SUBMIT,
 					      .u.submit = { plan->specs, plan->count },
 					      .once = r->once,
+					      .workflow = r->workflow,
 					      .cell_flags = r->cell_flags & DTSS_CELLS_REPEATED };
 
 	if (cell_set_next(&plan->used, cell + 1) < DTSS_CELLS_MAX)
