@@ -600,6 +600,10 @@ const struct codec_sample codec_samples[] = {
 	{ "request_forwarded", encode_request_forwarded, again_request },
 	{ "answer_cells", encode_answer_cells, again_answer },
 	{ "answer_zone", encode_answer_zone, again_answer },
+	{ "run", encode_run, again_run },
+	{ "workflow", encode_workflow, again_workflow },
+	{ "record_archive", encode_archive, again_record },
+	{ "request_mark", encode_request_mark, again_request },
 	CODEC_REQUEST_MAP(SAMPLE_REQUEST)
 		CODEC_ANSWER_MAP(SAMPLE_ANSWER){ "answer_refusal", encode_refusal, again_answer },
 };

@@ -59,6 +59,7 @@ int again_signal(const void *data, size_t len, const struct dtss_mem *mem, void 
 	X(queue_set, DTSS_REQUEST_QUEUE_SET)                                                                           \
 	X(limits, DTSS_REQUEST_LIMITS)                                                                                 \
 	X(limit_set, DTSS_REQUEST_LIMIT_SET)                                                                           \
+	X(runs, DTSS_REQUEST_RUNS)                                                                                     \
 	X(schedule, DTSS_REQUEST_SCHEDULE)
 #define CODEC_ANSWER_MAP(X)                                                                                            \
 	X(submit, DTSS_REQUEST_SUBMIT)                                                                                 \
@@ -78,11 +79,18 @@ int again_signal(const void *data, size_t len, const struct dtss_mem *mem, void 
 	X(queue, DTSS_REQUEST_QUEUE_SET)                                                                               \
 	X(limits, DTSS_REQUEST_LIMITS)                                                                                 \
 	X(eta, DTSS_REQUEST_ETA)                                                                                       \
+	X(runs, DTSS_REQUEST_RUNS)                                                                                     \
 	X(schedules, DTSS_REQUEST_SCHEDULE)
 #define CODEC_REQUEST_ENCODE(name, type) size_t encode_request_##name(void *buf, size_t cap);
 #define CODEC_ANSWER_ENCODE(name, type) size_t encode_answer_##name(void *buf, size_t cap);
 CODEC_REQUEST_MAP(CODEC_REQUEST_ENCODE)
 CODEC_ANSWER_MAP(CODEC_ANSWER_ENCODE)
+size_t encode_run(void *buf, size_t cap);
+size_t encode_workflow(void *buf, size_t cap);
+size_t encode_archive(void *buf, size_t cap);
+size_t encode_request_mark(void *buf, size_t cap);
+int again_run(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len);
+int again_workflow(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len);
 size_t encode_refusal(void *buf, size_t cap);
 int again_request(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len);
 int again_answer(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len);

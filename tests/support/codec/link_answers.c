@@ -150,6 +150,41 @@ static const struct dtss_limit_view limit = { sizeof limit, "db", "alice", 6, 1,
 static const struct dtss_limit_view plain_limit = { .size = sizeof plain_limit, .key = "gpu" };
 static const struct dtss_limit_view *const limits[] = { &limit, &plain_limit };
 
+static const struct dtss_parameter parameters[] = { { "day", "monday", DTSS_PARAMETER_SET },
+						    { "table", "", DTSS_PARAMETER_FIXED } };
+static const char *const selected[] = { "load", "report" };
+static const struct dtss_run run = {
+	.size = sizeof run,
+	.name = "etl/42",
+	.workflow = "etl",
+	.schedule = "nightly",
+	.owner = "alice",
+	.queue = "night",
+	.id = 42,
+	.scheduled_ns = SAMPLE_NS,
+	.trigger = DTSS_TRIGGER_BACKFILL,
+	.state = DTSS_RUN_FAILED,
+	.flags = DTSS_RUN_REMOVED,
+	.tries = 3,
+	.version = 0x0123456789abcdef,
+	.tasks = { 78, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12 },
+	.unmet = 4,
+	.created_ns = SAMPLE_NS + 1,
+	.first_started_ns = SAMPLE_NS + 2,
+	.first_finished_ns = SAMPLE_NS + 3,
+	.started_ns = SAMPLE_NS + 4,
+	.finished_ns = SAMPLE_NS + 5,
+	.parameters = parameters,
+	.parameter_count = 2,
+	.selected = selected,
+	.selected_count = 2,
+};
+static const struct dtss_run *const runs[] = { &run };
+static const struct dtss_workflow workflow = { sizeof workflow, "etl", "tasks: {}\n", parameters, 2 };
+static const struct dtss_run_page run_page = {
+	sizeof run_page, runs, 1, SAMPLE_NS, 42, 5, 0xfedcba9876543210, &workflow
+};
+
 #define ANSWER(answer_type, ...)                                                                                       \
 	[answer_type] = { .answer = { .size = sizeof(struct dtss_answer),                                              \
 				      .token = UINT64_C(0x1122334455667700) + (answer_type),                           \
@@ -195,6 +230,7 @@ static const struct answer_held answers[LINK_TYPES_END] = {
 	ANSWER(DTSS_REQUEST_LIMITS, .u.limits = { limits, 2, 1 }),
 	ANSWER(DTSS_REQUEST_LIMIT_SET, .u.limits = { limits, 1, 0 }),
 	ANSWER(DTSS_REQUEST_WAIT_CHECK, .u.wait_check = { "task 1 holds key \"db\"", 1 }),
+	ANSWER(DTSS_REQUEST_RUNS, .u.runs = &run_page),
 };
 
 const struct answer_held *linked_answer(uint32_t type)
@@ -211,6 +247,8 @@ const struct answer_held *linked_answer(uint32_t type)
 	link_is_full(&schedules[0], sizeof schedules[0]);
 	link_is_full(&queue, sizeof queue);
 	link_is_full(&limit, sizeof limit);
+	link_is_full(&run, sizeof run);
+	link_is_full(&run_page, sizeof run_page);
 	return answers[type].answer.size != 0 ? &answers[type] : NULL;
 }
 

@@ -70,6 +70,13 @@ static const struct dtss_queue_settings queue_settings = { sizeof queue_settings
 static const struct dtss_limit_settings limit_settings = { sizeof limit_settings, "db", "alice", 38, 2, 3, 4000, 5, 1 };
 static const struct dtss_limit_query limit_query = { sizeof limit_query, "db", "alice", "api", "bob", 9 };
 
+static const struct dtss_run_request runs = { sizeof runs, DTSS_RUNS_RERUN, DTSS_RERUN_LATEST,
+					      "etl/42",    "etl",           "load",
+					      SAMPLE_NS,   SAMPLE_NS + 1,   1u << DTSS_RUN_FAILED,
+					      9,           SAMPLE_NS + 2,   43 };
+static const struct dtss_parameter parameter = { "day", "monday", DTSS_PARAMETER_FIXED };
+static const struct dtss_workflow workflow = { sizeof workflow, "etl", "tasks: {}\n", &parameter, 1 };
+
 #define REQUEST(request_type, ...)                                                                                     \
 	[request_type] = { .size = sizeof(struct dtss_request),                                                        \
 			   .token = UINT64_C(0x1122334455667700) + (request_type),                                     \
@@ -112,6 +119,7 @@ static const struct dtss_request requests[LINK_TYPES_END] = {
 	REQUEST(DTSS_REQUEST_LIMITS, .u.limit_query = &limit_query),
 	REQUEST(DTSS_REQUEST_LIMIT_SET, .u.limit_settings = &limit_settings),
 	REQUEST(DTSS_REQUEST_WAIT_CHECK, .u.wait_check = { { 7 }, { 5 }, 9 }),
+	REQUEST(DTSS_REQUEST_RUNS, .u.runs = &runs, .workflow = &workflow),
 };
 
 int link_type_known(uint32_t type)
@@ -148,6 +156,7 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_LIMITS:
 	case DTSS_REQUEST_LIMIT_SET:
 	case DTSS_REQUEST_WAIT_CHECK:
+	case DTSS_REQUEST_RUNS:
 		return 1;
 	case DTSS_REQUEST_WHAT_IF:
 	case DTSS_REQUEST_RELAY:
@@ -172,5 +181,7 @@ const struct dtss_request *linked_request(uint32_t type)
 	link_is_full(&queue_settings, sizeof queue_settings);
 	link_is_full(&limit_settings, sizeof limit_settings);
 	link_is_full(&limit_query, sizeof limit_query);
+	link_is_full(&runs, sizeof runs);
+	link_is_full(&workflow, sizeof workflow);
 	return requests[type].size != 0 ? &requests[type] : NULL;
 }

@@ -70,7 +70,42 @@ void link_same_schedule(const struct dtss_schedule *sample, const struct dtss_sc
 	END();
 }
 
+void link_same_parameters(const struct dtss_parameter *sample, const struct dtss_parameter *got, size_t count)
+{
+	struct dtss_parameter copy;
+
+	for (; count > 0; count--, sample++, got++) {
+		BEGIN(got);
+		TEXT(name);
+		TEXT(value);
+		END();
+	}
+}
+
+void link_same_workflow(const struct dtss_workflow *sample, const struct dtss_workflow *got)
+{
+	struct dtss_workflow copy;
+
+	BEGIN(got);
+	TEXT(name);
+	TEXT(source);
+	link_same_parameters(sample->parameters, got->parameters, sample->parameter_count);
+	SEEN(parameters);
+	END();
+}
+
 /* ---- requests ---- */
+
+static void same_run_request(const struct dtss_run_request *sample, const struct dtss_run_request *got)
+{
+	struct dtss_run_request copy;
+
+	BEGIN(got);
+	TEXT(name);
+	TEXT(schedule);
+	TEXT(task);
+	END();
+}
 
 static void same_once(const struct dtss_once *sample, const struct dtss_once *got)
 {
@@ -238,6 +273,11 @@ void link_same_request(const struct dtss_request *sample, const struct dtss_requ
 	} else if (sample->type == DTSS_REQUEST_SCHEDULE) {
 		same_schedule_request(sample->u.schedule, got->u.schedule);
 		SEEN(u.schedule);
+	} else if (sample->type == DTSS_REQUEST_RUNS) {
+		same_run_request(sample->u.runs, got->u.runs);
+		SEEN(u.runs);
+		link_same_workflow(sample->workflow, got->workflow);
+		SEEN(workflow);
 	}
 	END();
 }

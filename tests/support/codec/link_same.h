@@ -20,6 +20,8 @@
 void link_same_texts(const char *const *sample, const char *const *got, size_t count);
 void link_same_resources(const struct dtss_resource *sample, const struct dtss_resource *got, size_t count);
 void link_same_spec(const struct dtss_task_spec *sample, const struct dtss_task_spec *got);
+void link_same_parameters(const struct dtss_parameter *sample, const struct dtss_parameter *got, size_t count);
+void link_same_workflow(const struct dtss_workflow *sample, const struct dtss_workflow *got);
 void link_same_schedule(const struct dtss_schedule *sample, const struct dtss_schedule *got);
 
 #endif

@@ -114,6 +114,36 @@ static void same_queue_counts(const struct dtss_queue_counts *sample, const stru
 	END();
 }
 
+static void same_run(const struct dtss_run *sample, const struct dtss_run *got)
+{
+	struct dtss_run copy;
+
+	BEGIN(got);
+	TEXT(name);
+	TEXT(workflow);
+	TEXT(schedule);
+	TEXT(owner);
+	TEXT(queue);
+	link_same_parameters(sample->parameters, got->parameters, sample->parameter_count);
+	SEEN(parameters);
+	link_same_texts(sample->selected, got->selected, sample->selected_count);
+	SEEN(selected);
+	END();
+}
+
+static void same_run_page(const struct dtss_run_page *sample, const struct dtss_run_page *got)
+{
+	struct dtss_run_page copy;
+
+	BEGIN(got);
+	for (size_t i = 0; i < sample->count && i < got->count; i++)
+		same_run(sample->runs[i], got->runs[i]);
+	SEEN(runs);
+	link_same_workflow(sample->workflow, got->workflow);
+	SEEN(workflow);
+	END();
+}
+
 /* With arrays, whose counts are compared with all else. */
 static void same_lists(const struct dtss_answer *sample, const struct dtss_answer *got, struct dtss_answer *ret_copy)
 {
@@ -186,6 +216,9 @@ static void same_answer(const struct dtss_answer *sample, const struct dtss_answ
 	} else if (sample->type == DTSS_REQUEST_QUEUE_SET) {
 		same_queue_view(sample->u.queue, got->u.queue);
 		SEEN(u.queue);
+	} else if (sample->type == DTSS_REQUEST_RUNS) {
+		same_run_page(sample->u.runs, got->u.runs);
+		SEEN(u.runs);
 	} else if (sample->type == DTSS_REQUEST_WAIT_CHECK) {
 		TEXT(u.wait_check.conflict);
 	} else if (sample->type == DTSS_REQUEST_PLACE) {

@@ -6,7 +6,7 @@
 Suite *suite_unit_request_types(void);
 
 #define TYPE(name) (UINT64_C(1) << DTSS_REQUEST_##name)
-#define RELEASED ((TYPE(FORGET) << 1) - 2)
+#define RELEASED ((TYPE(RUNS) << 1) - 2)
 #define ACTIONS                                                                                                        \
 	(TYPE(SUBMIT) | TYPE(CANCEL) | TYPE(RETRY) | TYPE(HOLD) | TYPE(RELEASE) | TYPE(REMOVE) | TYPE(DRAIN) |         \
 	 TYPE(CORDON) | TYPE(UNCORDON) | TYPE(FORGET))
@@ -22,15 +22,16 @@ static const struct {
 				 TYPE(RECENT_GROUPS) | TYPE(AUDIT) | TYPE(QUEUES) | TYPE(LIMITS) | TYPE(WAIT_CHECK) |
 				 TYPE(RELAY) },
 	{ REQUEST_WRITES, ACTIONS | TYPE(LOG_APPEND) | TYPE(MANY) | TYPE(QUEUE_SET) | TYPE(LIMIT_SET) },
-	{ REQUEST_ONCE, ACTIONS | TYPE(SCHEDULE) },
-	{ REQUEST_OWN_ONCE, TYPE(SCHEDULE) },
-	{ REQUEST_DEFERS, TYPE(SUBMIT) | TYPE(RETRY) | TYPE(REMOVE) | TYPE(MANY) | TYPE(SCHEDULE) | TYPE(CELLS) },
+	{ REQUEST_ONCE, ACTIONS | TYPE(SCHEDULE) | TYPE(RUNS) },
+	{ REQUEST_OWN_ONCE, TYPE(SCHEDULE) | TYPE(RUNS) },
+	{ REQUEST_DEFERS,
+	  TYPE(SUBMIT) | TYPE(RETRY) | TYPE(REMOVE) | TYPE(MANY) | TYPE(SCHEDULE) | TYPE(CELLS) | TYPE(RUNS) },
 	{ REQUEST_CURSOR, TYPE(LIST) | TYPE(FIND) | TYPE(MANY) | TYPE(AUDIT) },
 };
 
 START_TEST(the_released_types_keep_their_flags)
 {
-	for (uint32_t type = 0; type <= DTSS_REQUEST_FORGET; type++)
+	for (uint32_t type = 0; type <= DTSS_REQUEST_RUNS; type++)
 		ck_assert_msg(request_is(type, pinned[_i].flag) == (int)(pinned[_i].types >> type & 1), "type %u",
 			      type);
 }
