@@ -270,22 +270,13 @@ static int measure(struct fleet *f)
 	return bench_fail(f->run, "leases were lost");
 }
 
-static int has_postgres(void)
-{
-#ifdef WITH_POSTGRES
-	return program_find("initdb") != NULL;
-#else
-	return 0;
-#endif
-}
-
 static int fleet(struct bench_run *run)
 {
 	struct fleet f = { .run = run, .agents = ha_size(run, AGENTS, QUICK_AGENTS), .leader = &f.schedulers[0] };
 	const char *settings = "tasks_max = 2000000\nopen_loopback = yes\n";
 	int rc;
 
-	if (!has_postgres()) {
+	if (!ha_has_postgres()) {
 		bench_row(run);
 		bench_text(run, "skipped", "needs_postgresql");
 		return 0;

@@ -112,6 +112,15 @@ def check_sql(site, release):
     assert [line for line in output if line in recorded] == recorded, f"program.sql printed {output}"
 
 
+def check_runs(site, url, recorded):
+    """Release 0.3 kept no records of runs, so the upgrade has to create one for the scheduled workflow."""
+    (schedule,) = recorded["schedules"]["schedules"]
+    runs = until(lambda: site.get(url, "runs?schedule=nightly"), "the runs have their records")["runs"]
+    same([{"name": schedule["last_group"], "id": schedule["last_task"], "scheduled": schedule["last"],
+           "workflow": "nightly", "trigger": "manual", "state": "succeeded", "incomplete": None,
+           "tasks": {"all": 2, "succeeded": 2}}], runs, f"{site.kind}.runs")
+
+
 def check_store(site, build, release):
     with tarfile.open(release / f"{site.kind}.tar.xz") as archive:
         archive.extractall()
@@ -127,8 +136,10 @@ def check_store(site, build, release):
             for listed in current[LOOKS[0]]["tasks"], current["queues"]["queues"]:
                 listed[:] = [item for item in listed if item["name"] != "sql"]
             same(recorded, current, site.kind)
+            check_runs(site, far, recorded)
             with site.agent(build, url), site.agent(build, far):
                 site.shell(build, RESUME)
+            assert [run["state"] for run in site.get(url, "runs")["runs"]] == ["succeeded"] * 2
             if site.kind == "postgres":
                 check_sql(site, release)
 

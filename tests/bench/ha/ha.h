@@ -17,6 +17,7 @@ extern const struct peer peers_linked[], peers_postgres[];
 uint64_t ha_size(struct bench_run *run, uint64_t full, uint64_t quick);
 void ha_require(int condition, const char *what);
 
+int ha_has_postgres(void); /* 1: the store is built, and the server is installed. */
 /* A new PostgreSQL server, which is also the peer for the SKIP LOCKED queue. */
 void ha_postgres_start(struct peer_server *postgres);
 void ha_postgres_stop(struct peer_server *postgres);

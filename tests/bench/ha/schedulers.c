@@ -38,6 +38,15 @@ uint64_t ha_size(struct bench_run *run, uint64_t full, uint64_t quick)
 	return size;
 }
 
+int ha_has_postgres(void)
+{
+#ifdef WITH_POSTGRES
+	return program_find("initdb") != NULL;
+#else
+	return 0;
+#endif
+}
+
 void ha_conninfo(const struct peer_server *postgres, char ret_conninfo[128])
 {
 	(void)snprintf(ret_conninfo, 128, "host=127.0.0.1 port=%u user=bench dbname=postgres sslmode=disable",
