@@ -6,10 +6,22 @@
 
 /* The argument of DTSS_STORE_SCAN. These functions are inline because most stores are libraries of their own. */
 
-static inline int scan_is_valid(const struct dtss_scan *scan)
+static inline int scan_check(const struct dtss_scan *scan)
 {
-	return scan->from != NULL && scan->to != NULL && scan->limit >= 1 && scan->limit <= DTSS_LIST_MAX &&
-	       scan->order <= DTSS_ORDER_NEWEST;
+	if (scan->from == NULL || scan->to == NULL || scan->limit == 0 || scan->order > DTSS_ORDER_NEWEST)
+		return DTSS_E_INVALID;
+	return scan->limit > DTSS_LIST_MAX ? DTSS_E_TOO_BIG : DTSS_OK;
+}
+
+/*
+ * A wrapper that was written for release 0.3 passes on the features of the store inside it, but it may reject a SCAN, or queue one
+ * without its strings. This operation fails with DTSS_E_TOO_BIG only if submit reaches a store that knows SCAN.
+ */
+static inline struct dtss_store_op scan_probe(void)
+{
+	return (struct dtss_store_op){ .size = sizeof(struct dtss_store_op),
+				       .type = DTSS_STORE_SCAN,
+				       .u.scan = { "", "", DTSS_LIST_MAX + 1, 0 } };
 }
 
 /* Returns the room that scan_copy() needs, or 0 if the operation is not a SCAN. */

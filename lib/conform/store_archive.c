@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/scan.h"
 #include "conform/conform.h"
 
 /* Cases for ARCHIVE records and SCAN. Each record's value is one letter, so a string describes the result of a scan. */
@@ -12,12 +13,12 @@ static void put(struct conform *c, const char *name, const char *letter, uint32_
 
 static void begin(struct conform *c)
 {
-	struct dtss_store_op probe = conform_op(DTSS_STORE_SCAN);
+	const struct dtss_store_op probe = scan_probe();
 
-	probe.u.scan = (struct dtss_scan){ "", "z", 1, DTSS_ORDER_OLDEST };
 	c->step = "info";
 	conform_require(c, (c->info.reserved & DTSS_STORE_HAS_ARCHIVE) != 0, "the store has no archive");
-	conform_result(c, conform_try(c, &probe), DTSS_OK); /* A wrapper may pass on the flag, but not the operation. */
+	conform_require(c, conform_submit(c, &probe) == DTSS_E_TOO_BIG,
+			"submit does not reject a limit that is too high with DTSS_E_TOO_BIG");
 	put(c, "n/\xc3\xa4", "e", 0);
 	put(c, "n/a", "c", 0);
 	put(c, "o", "f", 0);
@@ -55,11 +56,9 @@ static void expect(struct conform *c, struct dtss_scan scan, const char *letters
 
 static void case_range(struct conform *c)
 {
-	static const struct dtss_scan invalid[] = { { NULL, "z", 1, 0 },
-						    { "a", NULL, 1, 0 },
-						    { "a", "z", 0, 0 },
-						    { "a", "z", DTSS_LIST_MAX + 1, 0 },
-						    { "a", "z", 1, 2 } };
+	static const struct dtss_scan invalid[] = {
+		{ NULL, "z", 1, 0 }, { "a", NULL, 1, 0 }, { "a", "z", 0, 0 }, { "a", "z", 1, 2 }
+	};
 	struct dtss_store_op op = conform_op(DTSS_STORE_SCAN);
 
 	begin(c);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/cut.h"
+#include "codec/scan.h"
 #include "core/driver.h"
 #include "node/features.h"
 
@@ -88,6 +89,8 @@ static void node_open_wait(struct dtss_node *n, struct dtss_time now)
 /* Here every error that the node reports is final. */
 static int node_open_load(struct dtss_node *n, struct dtss_time now)
 {
+	struct dtss_store_op probe = scan_probe();
+	uint64_t serial;
 	int rc;
 
 	if (n->store == NULL) {
@@ -99,6 +102,8 @@ static int node_open_load(struct dtss_node *n, struct dtss_time now)
 	rc = n->store->ops->info(n->store, &n->store_info);
 	if (rc < 0)
 		return rc;
+	if (n->store_info.reserved & DTSS_STORE_HAS_ARCHIVE && node_store_submit(n, &probe, &serial) != DTSS_E_TOO_BIG)
+		n->store_info.reserved &= ~(uint32_t)DTSS_STORE_HAS_ARCHIVE;
 	rc = n->store_info.shared ? node_open_shared(n, now) : node_lead(n, now);
 	if (rc == 0)
 		node_open_wait(n, now);

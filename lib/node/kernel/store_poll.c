@@ -41,7 +41,8 @@ void node_store_refresh(struct dtss_node *n)
 	if (n->store->ops->info(n->store, &info) != 0)
 		return;
 	if (memcmp(info.identity, n->store_info.identity, DTSS_IDENTITY_LEN) != 0)
-		node_dismiss_guests(n); /* They learn the new identity when they connect again. */
+		node_dismiss_guests(n);         /* They learn the new identity when they connect again. */
+	info.reserved = n->store_info.reserved; /* The features were checked when the store was opened. */
 	n->store_info = info;
 }
 

@@ -165,6 +165,8 @@ static int disk_op_submit(struct dtss_store *store, const struct dtss_store_op *
 	struct sim *s = h->sim;
 	struct sim_disk_op *o, *ahead = h->tail && !h->tail->carried_out ? h->tail : NULL;
 
+	if (op->type == DTSS_STORE_SCAN && scan_check(&op->u.scan) < 0)
+		return scan_check(&op->u.scan);
 	if (s->schedulers[h->index].crash_now)
 		return 0; /* the process is dead already */
 	o = disk_op_new(s, op, h->index, token);

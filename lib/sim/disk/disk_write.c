@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/scan.h"
 #include "sim/sim.h"
 
 /*
@@ -239,9 +240,23 @@ void disk_carry_out(struct sim *s, struct sim_disk_op *o, const struct dtss_batc
 	}
 }
 
+static uint32_t disk_inner_features(struct dtss_store *inner)
+{
+	const struct dtss_store_op probe = scan_probe();
+	struct dtss_store_info info = { .size = sizeof info };
+	struct dtss_store_done done = { .size = sizeof done };
+	int rc = inner->ops->info(inner, &info);
+
+	if (rc < 0 || !(info.reserved & DTSS_STORE_HAS_ARCHIVE))
+		return 0;
+	rc = inner->ops->submit(inner, &probe, 0);
+	if (rc == 0)
+		(void)inner->ops->poll(inner, &done);
+	return rc == DTSS_E_TOO_BIG ? DTSS_STORE_HAS_ARCHIVE : 0;
+}
+
 void disk_inner_open(struct sim *s, int fresh)
 {
-	struct dtss_store_info info = { .size = sizeof info };
 	struct dtss_store *inner = NULL;
 	int error;
 
@@ -252,8 +267,8 @@ void disk_inner_open(struct sim *s, int fresh)
 	s->disk.inner = inner;
 	if (error)
 		sim_violate(s, "P10", "the store does not open", (uint64_t)-error, (uint64_t)fresh);
-	else if (inner->ops->info(inner, &info) == 0)
-		s->disk.features = info.reserved;
+	else
+		s->disk.features = disk_inner_features(inner);
 }
 
 void disk_init(struct sim *s)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/scan.h"
 #include "sim/sim.h"
 
 /*
@@ -138,6 +139,8 @@ static int connection_submit(struct dtss_store *store, const struct dtss_store_o
 	struct sim *s = h->sim;
 	struct sim_disk_op *o, *ahead = NULL, **link = &connection_of(h)->lanes[connection_lane(op->type)];
 
+	if (op->type == DTSS_STORE_SCAN && scan_check(&op->u.scan) < 0)
+		return scan_check(&op->u.scan);
 	if (s->schedulers[h->index].crash_now)
 		return 0;
 	o = disk_op_new(s, op, h->index, token);

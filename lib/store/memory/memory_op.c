@@ -10,7 +10,7 @@ int memory_op_check(const struct dtss_store_op *op)
 	struct dtss_task_query query;
 
 	if (op->size >= CONTRACT_OP_SIZE_FIRST && op->type == DTSS_STORE_SCAN)
-		return scan_is_valid(&op->u.scan) ? DTSS_OK : DTSS_E_INVALID;
+		return scan_check(&op->u.scan);
 	if (op->size < CONTRACT_OP_SIZE_FIRST || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_SUMS ||
 	    query_import(&query, op) < 0)
 		return DTSS_E_INVALID;

@@ -21,7 +21,7 @@ static int sqlite_op_check(const struct dtss_store_op *op)
 	struct dtss_task_query query;
 
 	if (op->size >= CONTRACT_OP_SIZE_FIRST && op->type == DTSS_STORE_SCAN)
-		return scan_is_valid(&op->u.scan) ? DTSS_OK : DTSS_E_INVALID;
+		return scan_check(&op->u.scan);
 	if (op->size < CONTRACT_OP_SIZE_FIRST || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_IMPORT ||
 	    op->type == DTSS_STORE_LOAD || op->type == DTSS_STORE_MEMBER || query_import(&query, op) < 0)
 		return DTSS_E_INVALID;

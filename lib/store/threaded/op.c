@@ -61,9 +61,10 @@ static int copy_query(struct lane_op *o)
 static int copy_scan(struct lane_op *o)
 {
 	struct dtss_scan *scan = &o->op.u.scan;
+	const int error = scan_check(scan);
 
-	if (!scan_is_valid(scan))
-		return DTSS_E_INVALID;
+	if (error < 0)
+		return error;
 	scan->from = keep_string(&o->keep, scan->from);
 	scan->to = keep_string(&o->keep, scan->to);
 	return DTSS_OK;

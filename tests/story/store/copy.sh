@@ -76,6 +76,19 @@ all_output_is_copied_except_that_of_removed_tasks() {
 	same_contents expected.db back.db
 }
 
+# The archive has several pages.
+the_records_of_runs_are_copied() {
+	start sqlite:jobs.db
+	echo 'tasks: {a: "true"}' >flow.yaml
+	ok dtss schedule add flow --cron @daily --tz UTC -f flow.yaml
+	ok curl -fs -X POST "$DTSS_URL/api/v2/schedules/flow/fire?slot=20[10-19]-[01-12]-0[1-3]T00:00:00Z"
+	stop
+	ok dtss store copy jobs.db "$URL"
+	ok dtss store copy "$URL" back.db
+	same_contents jobs.db back.db
+	same "$(grep -c '^(10, b' two)" 1440
+}
+
 events() {
 	curl -fs "$DTSS_URL/api/v2/events?after=$1&limit=${2:-10000}"
 }

@@ -11,6 +11,7 @@ static const char *const scenarios[] = {
 	"a_store_of_a_release_survives_a_round_trip 0.1.0",
 	"a_store_of_a_release_survives_a_round_trip 0.2.0",
 	"all_output_is_copied_except_that_of_removed_tasks",
+	"the_records_of_runs_are_copied",
 	"a_large_store_works_after_each_move",
 	"a_source_in_use_is_refused",
 	"a_restored_source_needs_a_scheduler_first",

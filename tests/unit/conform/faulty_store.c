@@ -279,14 +279,15 @@ START_TEST(missing_features_are_reported_as_skipped)
 
 	ck_assert_int_eq(dtss_store_conform(&cfg), 0);
 	ck_assert_int_eq(counts[DTSS_CONFORM_SKIPPED], 8);
-	ck_assert_str_eq(reports, "lead/exclusive: info: the leadership does not expire\n"
-				  "lead/members: info: the store is not shared\n"
-				  "history/find: FIND: the store does not implement this operation\n"
-				  "history/ended: ENDED: the store does not implement this operation\n"
-				  "history/sums: SUMS: the store does not implement this operation\n"
-				  "archive/range: SCAN: the store does not implement this operation\n"
-				  "archive/change: SCAN: the store does not implement this operation\n"
-				  "archive/reopen: SCAN: the store does not implement this operation\n");
+	ck_assert_str_eq(reports,
+			 "lead/exclusive: info: the leadership does not expire\n"
+			 "lead/members: info: the store is not shared\n"
+			 "history/find: FIND: the store does not implement this operation\n"
+			 "history/ended: ENDED: the store does not implement this operation\n"
+			 "history/sums: SUMS: the store does not implement this operation\n"
+			 "archive/range: SCAN: submit does not reject a limit that is too high with DTSS_E_TOO_BIG\n"
+			 "archive/change: SCAN: submit does not reject a limit that is too high with DTSS_E_TOO_BIG\n"
+			 "archive/reopen: SCAN: submit does not reject a limit that is too high with DTSS_E_TOO_BIG\n");
 }
 END_TEST
 
