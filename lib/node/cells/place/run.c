@@ -40,10 +40,27 @@ static void place_run_located(struct dtss_node *n, struct dtss_time now, struct 
 		cell_respond(n, r, found != NULL ? found : failed);
 }
 
-/* A rerun is all or nothing, so its runs must be in one cell. A cell that is down does not block another cell's schedule. */
+/* A cell that is down blocks a rerun only if it may have the schedule. */
+static void place_schedule_checked(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				   struct node_request *part)
+{
+	struct node_request *failed = r->call->parts;
+
+	while (failed->answer.result == 0)
+		failed = failed->part->next;
+	if (part->answer.result == 0)
+		cell_forward(n, now, r, part->part->cell, r->route, CELL_ASK_LOCAL);
+	else
+		cell_respond(n, r, failed);
+}
+
+/* A rerun is all or nothing, so its runs must be in one cell. */
 static void place_range_located(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct dtss_request *request = r->route;
+	const struct dtss_run_request definition = { sizeof definition, DTSS_RUNS_DEFINITION,
+						     .schedule = request->u.runs->schedule };
+	const struct dtss_request check = { .size = sizeof check, .type = DTSS_REQUEST_RUNS, .u.runs = &definition };
 	struct cell_set cells = { { 0 } };
 	char where[24], text[sizeof r->expected];
 	int count = 0, has_all = 1;
@@ -55,16 +72,19 @@ static void place_range_located(struct dtss_node *n, struct dtss_time now, struc
 			count++;
 		}
 	}
-	if (count > 1) {
+	if (count == 0) {
+		cell_forget(n, r);
+		place_in_schedule_cell(n, now, r, request);
+	} else if (count > 1) {
 		place_cells_text(where, sizeof where, &cells);
 		(void)snprintf(text, sizeof text,
 			       "the runs of this range are in %s; rerun those of each cell separately", where);
 		node_answer_error(n, r, DTSS_E_STATE, "run", text);
-	} else if (count == 1 && has_all) {
+	} else if (has_all) {
 		cell_forward(n, now, r, cell_set_next(&cells, 0), request, CELL_ASK_LOCAL);
-	} else {
-		cell_forget(n, r);
-		place_in_schedule_cell(n, now, r, request);
+	} else if (cell_ask(n, now, r, cell_set_next(&cells, 0), &check, CELL_ASK_LOCAL, place_schedule_checked) ==
+		   NULL) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
 	}
 }
 

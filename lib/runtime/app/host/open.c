@@ -188,7 +188,9 @@ static int host_set_retention(struct host *host, const struct dtss_retention *re
 		{ .age_ms = 30 * HOST_DAY_MS },
 		{ .states = 1U << DTSS_TASK_SUCCEEDED, .age_ms = 7 * HOST_DAY_MS },
 	};
-	static const struct dtss_retention fallback = { sizeof fallback, rules, sizeof rules / sizeof rules[0] };
+	static const struct dtss_retention fallback = { .size = sizeof fallback,
+							.rules = rules,
+							.rule_count = sizeof rules / sizeof rules[0] };
 	int rc;
 
 	if (retention == NULL && !(sums_flags & DTSS_SUMS_KEPT))

@@ -37,7 +37,7 @@ static int ask(struct dtss_request request)
 	if (client == NULL)
 		return net_ask(&net, 0, &request, &answer);
 	ck_assert_int_eq(dtss_node_request(client, net_now(&net), &request), 0);
-	for (int i = 0; i < 1000; i++) {
+	for (int i = 0; i < DTSS_LINK_PATIENCE_MS; i++) {
 		(void)dtss_node_step(client, net_now(&net));
 		if (dtss_node_answer(client, &answer) == 1)
 			return answer.result;
@@ -249,6 +249,10 @@ START_TEST(the_runs_of_a_moved_schedule_are_listed_but_not_rerun_together)
 	ck_assert_str_eq(
 		list((struct dtss_run_request){ .limit = 9, .schedule = "x", .states = 1 << DTSS_RUN_CANCELLED }),
 		"1/2 2/1 ");
+	net_kill(&net, 2);
+	ck_assert_int_eq(ask_runs(range, NULL), DTSS_E_NOT_LEADER);
+	net_start(&net, 2);
+	net_pass(&net, 3000);
 	range.from_ns = days_ago(1);
 	ck_assert_int_eq(ask_runs(range, NULL), 0);
 	ck_assert_uint_eq(DTSS_TASK_CELL(answer.u.runs->runs[0]->id), 2);
