@@ -6,7 +6,17 @@
 #include "bench/support/web.h"
 
 /*
- * The lists of a schedule with a long history, on SQLite and on PostgreSQL. The schedule runs three tasks every minute. One run
+ * The lists of a schedule with a long history, on SQLite and on PostgreSQL. The schedule is backfilled with a run of three
+ * tasks for every minute. One run in a hundred fails, and none is cancelled.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "bench/ha/ha.h"
+#include "bench/support/web.h"
+
+/*
+ * The lists of a schedule with a long history, on SQLite and on PostgreSQL. It is backfilled with three tasks for every minute. One run
  * in a hundred has failed, and none was cancelled.
  */
 #define RUN_TASKS 3
@@ -88,9 +98,8 @@ static void add_runs(const struct daemon *d, uint64_t runs)
 							 { .size = sizeof *tasks, .name = "prices" } };
 	const struct dtss_schedule etl = { .size = sizeof etl,
 					   .name = "etl",
-					   .when = "* * * * *",
+					   .when = "@yearly",
 					   .overlap = DTSS_OVERLAP_ALLOW,
-					   .end_ns = dtss_now().wall_ns,
 					   .task = tasks,
 					   .task_count = RUN_TASKS };
 	struct dtss_node *node = ha_connect(d, "worker", BATCH * RUN_TASKS);

@@ -15,6 +15,12 @@ START_TEST(the_basic_lead_and_commit_cases_pass)
 }
 END_TEST
 
+START_TEST(the_archive_cases_pass)
+{
+	kit_conform((enum store_kind)_i, "archive/");
+}
+END_TEST
+
 START_TEST(the_durability_class_is_the_documented_one)
 {
 	struct dtss_store_info info = { .size = sizeof info };
@@ -54,6 +60,7 @@ Suite *suite_conform_store(void)
 	TCase *tc = tcase_create("every store");
 
 	kit_add_test(tc, the_basic_lead_and_commit_cases_pass, STORE_MEMORY);
+	kit_add_test(tc, the_archive_cases_pass, STORE_MEMORY);
 	kit_add_test(tc, the_durability_class_is_the_documented_one, STORE_MEMORY);
 	tcase_add_loop_test(tc, too_many_operations_are_not_begun, STORE_MEMORY, STORE_SQLITE + 1);
 	kit_add_test(tc, too_many_operations_are_not_begun, STORE_SHARED);
