@@ -86,7 +86,7 @@ the_records_of_runs_are_copied() {
 	ok dtss store copy jobs.db "$URL"
 	ok dtss store copy "$URL" back.db
 	same_contents jobs.db back.db
-	same "$(grep -c '^(10, b' two)" 1440
+	same "$(grep -c '^(10, b.archive/' two)" 1440
 }
 
 events() {
