@@ -9,16 +9,6 @@
  * The lists of a schedule with a long history, on SQLite and on PostgreSQL. The schedule is backfilled with a run of three
  * tasks for every minute. One run in a hundred fails, and none is cancelled.
  */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include "bench/ha/ha.h"
-#include "bench/support/web.h"
-
-/*
- * The lists of a schedule with a long history, on SQLite and on PostgreSQL. It is backfilled with three tasks for every minute. One run
- * in a hundred has failed, and none was cancelled.
- */
 #define RUN_TASKS 3
 #define BATCH 200 /* runs that are active together */
 #define ROUNDS 5
