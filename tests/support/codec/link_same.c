@@ -86,6 +86,9 @@ void link_same_workflow(const struct dtss_workflow *sample, const struct dtss_wo
 {
 	struct dtss_workflow copy;
 
+	ck_assert_int_eq(got == NULL, sample == NULL);
+	if (sample == NULL)
+		return;
 	BEGIN(got);
 	TEXT(name);
 	TEXT(source);

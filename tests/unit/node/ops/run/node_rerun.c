@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: MIT */
+/* Repairs of workflow runs: rerun, retry and mark. */
+#include <check.h>
+#include <string.h>
+#include "support/fail_mem.h"
+#include "support/etl.h"
+
+Suite *suite_unit_node_rerun(void);
+
+#define GOOD " extract load report finally"
+#define REPAIR " load report finally"
+
+/* The runs etl@1, etl@6 and so on, in which load has failed. */
+static void fail_days(int days)
+{
+	for (int day = days; day > 0; day--)
+		etl_backfill(day, NULL, 0);
+	etl_work("load");
+}
+
+static struct dtss_run_request period(uint32_t flags)
+{
+	return (struct dtss_run_request){
+		.op = DTSS_RUNS_RERUN, .schedule = "etl", .from_ns = NOON - 9 * DAY, .to_ns = NOON, .flags = flags
+	};
+}
+
+START_TEST(a_whole_rerun_evaluates_every_condition_again)
+{
+	etl_backfill(1, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1:" GOOD);
+	etl_rerun("etl@1", DTSS_RERUN_FAILED, NULL, DTSS_E_STATE);
+	etl_rerun("etl@1", 0, NULL, 0);
+	etl_rerun("etl@1", 0, NULL, DTSS_E_STATE);
+	ck_assert_str_eq(etl_work("load"), "etl@1: extract load rollback finally");
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_FAILED);
+	ck_assert_uint_eq(etl_get("etl@1")->tries, 2);
+	ck_assert_uint_eq(etl_get("etl@1")->tasks[0], 5);
+	ck_assert_uint_eq(etl_task(2)->state, DTSS_TASK_SUCCEEDED);
+}
+END_TEST
+
+START_TEST(a_part_runs_with_everything_downstream)
+{
+	const struct dtss_run *run;
+
+	fail_days(1);
+	run = etl_rerun("etl@1", DTSS_RERUN_DRY | (_i ? DTSS_RERUN_FAILED : 0), _i ? NULL : "load", 0)->runs[0];
+	ck_assert_uint_eq(run->selected_count, 4);
+	ck_assert_str_eq(run->selected[0], "load");
+	ck_assert_str_eq(etl_work(""), "");
+	etl_rerun("etl@1", _i ? DTSS_RERUN_FAILED : 0, _i ? NULL : "load", 0);
+	ck_assert_str_eq(etl_work(""), "etl@1:" REPAIR);
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_SUCCEEDED);
+}
+END_TEST
+
+START_TEST(a_task_that_would_not_run_is_refused)
+{
+	fail_days(1);
+	etl_rerun("etl@1", 0, "report", DTSS_E_STATE);
+	ck_assert_ptr_nonnull(strstr(slots.answer.problem.expected, "condition on load"));
+	etl_rerun("etl@1", 0, "typo", DTSS_E_NOT_FOUND);
+	etl_rerun("etl@2", 0, NULL, DTSS_E_NOT_FOUND);
+	ck_assert_uint_eq(etl_get("etl@1")->tries, 1);
+}
+END_TEST
+
+START_TEST(the_latest_definition_adds_and_drops_tasks)
+{
+	uint64_t version;
+
+	fail_days(1);
+	version = etl_get("etl@1")->version;
+	etl_tasks[ETL_REPORT] = etl_tasks[ETL_TASKS];
+	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
+	etl_rerun("etl@1", DTSS_RERUN_FAILED, NULL, 0);
+	ck_assert_str_eq(etl_work("report"), "etl@1:" REPAIR);
+	ck_assert_uint_eq(etl_get("etl@1")->version, version);
+	etl_rerun("etl@1", DTSS_RERUN_FAILED | DTSS_RERUN_LATEST, NULL, 0);
+	ck_assert_str_eq(etl_work("report"), "etl@1: extra finally");
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_SUCCEEDED);
+	ck_assert_uint_ne(etl_get("etl@1")->version, version);
+	etl_rerun("etl@1", 0, NULL, 0);
+	ck_assert_str_eq(etl_work("report"), "etl@1: extract load extra finally");
+}
+END_TEST
+
+START_TEST(an_override_lasts_for_later_reruns)
+{
+	fail_days(1);
+	etl_ask(period(0), "BUCKET=other", DTSS_E_INVALID);
+	etl_ask(period(DTSS_RERUN_FAILED), "MODE=delta", 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: load=delta report=delta finally=delta");
+	etl_rerun("etl@1", _i ? DTSS_RERUN_LATEST : 0, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: extract=delta load=delta report=delta finally=delta");
+}
+END_TEST
+
+START_TEST(a_period_is_rerun_whole_or_not_at_all)
+{
+	fail_days(3);
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_REMOVE, .u.task = { 15 } }, NULL, 0);
+	etl_ask(period(0), NULL, DTSS_E_STATE);
+	ck_assert_ptr_nonnull(strstr(slots.answer.problem.expected, "etl@11"));
+	ck_assert_str_eq(etl_work(""), "");
+	ck_assert_uint_eq(etl_ask(period(DTSS_RERUN_LATEST), NULL, 0)->count, 3);
+	ck_assert_str_eq(etl_work(""), "etl@1:" GOOD " etl@6:" GOOD " etl@11:" GOOD);
+}
+END_TEST
+
+START_TEST(repairs_take_turns_and_a_regular_run_waits_for_them)
+{
+	static const uint32_t overlaps[] = { DTSS_OVERLAP_SKIP, DTSS_OVERLAP_QUEUE, DTSS_OVERLAP_CANCEL };
+
+	etl_put(overlaps[_i], ETL_TASKS);
+	fail_days(3);
+	slots.now.wall_ns = MIDNIGHT + DAY - 20 * S;
+	slots_pass(10);
+	etl_retry(12, NULL, 0);
+	etl_rerun("etl@1", DTSS_RERUN_FAILED, NULL, 0);
+	etl_retry(7, "loaded by hand", 0);
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_QUEUED);
+	slots_pass(30);
+	etl_restart();
+	slots_pass(10); /* The restart has lost an attempt, whose task backs off. */
+	ck_assert_str_eq(etl_work(""), "etl@11:" REPAIR " etl@1:" REPAIR " etl@6: report finally etl@26:" GOOD);
+	ck_assert_int_eq(slots_get("etl")->skipped_ns, 0);
+	ck_assert_uint_eq(etl_ask((struct dtss_run_request){ .op = DTSS_RUNS_LIST,
+							     .limit = 10,
+							     .states = 1U << DTSS_RUN_SUCCEEDED },
+				  NULL, 0)
+				  ->count,
+			  4);
+}
+END_TEST
+
+START_TEST(a_mark_replaces_a_failed_task_and_its_dependents_run)
+{
+	const struct dtss_task_view *view;
+
+	fail_days(1);
+	etl_retry(1, "", DTSS_E_STATE);
+	view = etl_task(etl_retry(2, "loaded by hand", 0));
+	ck_assert_uint_eq(view->state, DTSS_TASK_SUCCEEDED);
+	ck_assert_uint_eq(view->retry_of.v, 2);
+	ck_assert_int_eq(view->started_ns, 0);
+	ck_assert_uint_eq(etl_task(2)->state, DTSS_TASK_FAILED);
+	ck_assert_str_eq(etl_work(""), "etl@1: report finally");
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_SUCCEEDED);
+	etl_rerun("etl@1", 0, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1:" GOOD);
+}
+END_TEST
+
+START_TEST(a_marked_waiting_task_never_runs)
+{
+	etl_backfill(2, NULL, 0);
+	etl_backfill(1, NULL, 0);
+	etl_retry(6, "", 0);
+	ck_assert_str_eq(etl_work(""), "etl@1:" GOOD " etl@6:" REPAIR);
+	ck_assert_uint_eq(etl_get("etl@6")->state, DTSS_RUN_SUCCEEDED);
+}
+END_TEST
+
+START_TEST(a_lack_of_memory_never_splits_a_rerun)
+{
+	static struct fail_mem memory;
+	struct dtss_node_config config = { .size = sizeof config, .slots = 100, .mem = &memory.mem };
+	struct dtss_run_request query = period(DTSS_RERUN_FAILED);
+	const struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_RUNS, .u.runs = &query };
+
+	query.size = sizeof query;
+	for (size_t n = 1, has_failed = 1; has_failed; n++) {
+		int rc;
+
+		dtss_node_close(slots.node);
+		ck_assert_uint_eq(memory.blocks, 0);
+		fail_mem_init(&memory, 0);
+		ck_assert_int_eq(dtss_memory_open(&config.store, NULL), 0);
+		ck_assert_int_eq(dtss_node_open(&slots.node, &config, slots.now), 0);
+		etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
+		fail_days(2);
+		memory.fail_at = memory.count + n;
+		rc = dtss_node_request(slots.node, slots.now, &request);
+		for (int i = 0; rc == 0 && dtss_node_answer(slots.node, &slots.answer) == 0; i++) {
+			ck_assert_int_lt(i, 1000);
+			slots.now.mono_ns += S / 10;
+			(void)dtss_node_step(slots.node, slots.now);
+		}
+		rc = rc < 0 ? rc : slots.answer.result;
+		has_failed = memory.count >= memory.fail_at;
+		memory.fail_at = 0;
+		slots_pass(10);
+		ck_assert_str_eq(etl_work(""), rc == 0 ? "etl@1:" REPAIR " etl@6:" REPAIR : "");
+	}
+}
+END_TEST
+
+Suite *suite_unit_node_rerun(void)
+{
+	Suite *suite = suite_create("unit/node_rerun");
+	TCase *tcase = tcase_create("all");
+
+	tcase_set_timeout(tcase, 60);
+	tcase_add_checked_fixture(tcase, etl_setup, slots_teardown);
+	tcase_add_test(tcase, a_whole_rerun_evaluates_every_condition_again);
+	tcase_add_loop_test(tcase, a_part_runs_with_everything_downstream, 0, 2);
+	tcase_add_test(tcase, a_task_that_would_not_run_is_refused);
+	tcase_add_test(tcase, the_latest_definition_adds_and_drops_tasks);
+	tcase_add_loop_test(tcase, an_override_lasts_for_later_reruns, 0, 2);
+	tcase_add_test(tcase, a_period_is_rerun_whole_or_not_at_all);
+	tcase_add_loop_test(tcase, repairs_take_turns_and_a_regular_run_waits_for_them, 0, 3);
+	tcase_add_test(tcase, a_mark_replaces_a_failed_task_and_its_dependents_run);
+	tcase_add_test(tcase, a_marked_waiting_task_never_runs);
+	tcase_add_test(tcase, a_lack_of_memory_never_splits_a_rerun);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: MIT */
+/* The records of workflow runs, their order, and their retention. */
+#include <check.h>
+#include <string.h>
+#include "support/etl.h"
+
+Suite *suite_unit_node_runs(void);
+
+#define GOOD " extract load report finally"
+#define BAD " extract load rollback finally"
+
+static const struct dtss_run_page *list(struct dtss_run_request query)
+{
+	query.op = DTSS_RUNS_LIST;
+	query.limit = query.limit != 0 ? query.limit : 100;
+	return etl_ask(query, NULL, 0);
+}
+
+/* The default rules of the daemon, with a limit on the number of succeeded tasks and of records. */
+static void retain(uint64_t count_max, uint64_t run_count_max)
+{
+	const struct dtss_retention_rule rules[] = {
+		{ .age_ms = 30 * DAY / 1000000 },
+		{ .states = 1U << DTSS_TASK_SUCCEEDED, .age_ms = 7 * DAY / 1000000, .count_max = count_max }
+	};
+	const struct dtss_retention retention = {
+		.size = sizeof retention, .rules = rules, .rule_count = 2, .run_count_max = run_count_max
+	};
+
+	slots_ask(&(struct dtss_schedule_request){ .what = DTSS_SCHEDULE_PAUSE, .name = "etl" }, 0);
+	ck_assert_int_eq(dtss_node_retention(slots.node, &retention), 0);
+}
+
+static void pass_days(int days)
+{
+	slots.now.wall_ns += days * DAY;
+	slots_pass(4000);
+}
+
+static int tasks_left(uint64_t first, uint64_t last)
+{
+	int count = 0;
+
+	for (uint64_t id = first; id <= last; id++)
+		count += etl_task(id) != NULL;
+	return count;
+}
+
+START_TEST(a_record_follows_its_tasks_and_survives_restarts)
+{
+	const struct dtss_run *run;
+
+	etl_backfill(1, "MODE=delta", 0);
+	etl_restart();
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_RUNNING);
+	ck_assert_str_eq(etl_work("load"), "etl@1: extract=delta load=delta rollback=delta finally=delta");
+	etl_restart();
+	run = etl_get("etl@1");
+	ck_assert_str_eq(run->schedule, "etl");
+	ck_assert_int_eq(run->scheduled_ns, MIDNIGHT - DAY);
+	ck_assert_uint_eq(run->trigger, DTSS_TRIGGER_BACKFILL);
+	ck_assert_uint_eq(run->state, DTSS_RUN_FAILED);
+	ck_assert_uint_eq(run->tasks[0], 5);
+	ck_assert_uint_eq(run->tasks[DTSS_TASK_SUCCEEDED], 3);
+	ck_assert_uint_eq(run->tasks[DTSS_TASK_FAILED], 1);
+	ck_assert_uint_eq(run->tasks[DTSS_TASK_SKIPPED], 1);
+	ck_assert_int_gt(run->finished_ns, run->started_ns);
+	ck_assert_str_eq(run->parameters[1].value, "delta");
+}
+END_TEST
+
+START_TEST(only_a_variable_can_be_overridden)
+{
+	etl_backfill(1, _i ? "BUCKET=other" : "TYPO=1", DTSS_E_INVALID);
+	ck_assert_ptr_nonnull(strstr(slots.answer.problem.expected, _i ? "BUCKET" : "TYPO"));
+	ck_assert_uint_eq(list((struct dtss_run_request){ 0 })->count, 0);
+}
+END_TEST
+
+START_TEST(a_list_is_ordered_and_paged_by_scheduled_time)
+{
+	const struct dtss_run_page *page;
+
+	etl_backfill(1, NULL, 0);
+	etl_work("load");
+	etl_backfill(3, NULL, 0);
+	etl_backfill(2, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@6:" GOOD " etl@11:" GOOD);
+	ck_assert_uint_eq(slots_get("etl")->last_task.v, 1);
+	page = list((struct dtss_run_request){ .schedule = _i ? "etl" : NULL, .limit = 2 });
+	ck_assert_str_eq(page->runs[0]->name, "etl@1");
+	ck_assert_str_eq(page->runs[1]->name, "etl@11");
+	page = list((struct dtss_run_request){
+		.schedule = _i ? "etl" : NULL, .after = page->next, .after_ns = page->next_ns });
+	ck_assert_uint_eq(page->count, 1);
+	ck_assert_str_eq(page->runs[0]->name, "etl@6");
+	page = list((struct dtss_run_request){ .from_ns = MIDNIGHT - 2 * DAY, .states = 1U << DTSS_RUN_SUCCEEDED });
+	ck_assert_uint_eq(page->count, 1);
+	ck_assert_str_eq(page->runs[0]->name, "etl@11");
+}
+END_TEST
+
+START_TEST(the_times_of_a_stopped_backfill_can_be_backfilled_again)
+{
+	for (int day = 3; day > 0; day--)
+		etl_backfill(day, NULL, 0);
+	ck_assert_uint_eq(etl_get("etl@6")->state, DTSS_RUN_QUEUED);
+	etl_ask((struct dtss_run_request){ .op = DTSS_RUNS_STOP_BACKFILL, .schedule = "etl" }, NULL, 0);
+	ck_assert_uint_eq(slots.answer.u.runs->cancelled, 3);
+	ck_assert_str_eq(etl_work(""), "etl@1: finally");
+	ck_assert_uint_eq(list((struct dtss_run_request){ .states = 1U << DTSS_RUN_CANCELLED })->count, 3);
+	etl_backfill(2, NULL, 0);
+	etl_backfill(2, NULL, DTSS_E_CONFLICT);
+	ck_assert_str_eq(etl_work(""), "etl@16:" GOOD);
+}
+END_TEST
+
+START_TEST(the_tasks_of_a_failed_run_are_removed_together)
+{
+	retain(0, 0);
+	etl_backfill(1, NULL, 0);
+	ck_assert_str_eq(etl_work("load"), "etl@1:" BAD);
+	pass_days(29);
+	ck_assert_int_eq(tasks_left(1, 5), 5);
+	pass_days(2);
+	ck_assert_int_eq(tasks_left(1, 5), 0);
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_FAILED);
+	ck_assert_uint_eq(etl_get("etl@1")->flags, DTSS_RUN_REMOVED);
+	etl_backfill(1, NULL, DTSS_E_CONFLICT);
+	pass_days(368);
+	ck_assert_uint_eq(list((struct dtss_run_request){ 0 })->count, 1);
+	pass_days(2);
+	ck_assert_uint_eq(list((struct dtss_run_request){ 0 })->count, 0);
+}
+END_TEST
+
+START_TEST(a_repaired_run_stays_succeeded_and_then_needs_the_latest_definition)
+{
+	retain(0, 0);
+	etl_backfill(1, NULL, 0);
+	etl_work("load");
+	etl_rerun("etl@1", DTSS_RERUN_FAILED, NULL, 0);
+	etl_work("");
+	pass_days(8);
+	ck_assert_int_eq(tasks_left(1, 9), 9); /* The failed try is not old enough. */
+	pass_days(23);
+	ck_assert_int_eq(tasks_left(1, 9), 0);
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_SUCCEEDED);
+	etl_rerun("etl@1", 0, NULL, DTSS_E_STATE);
+	etl_rerun("etl@1", DTSS_RERUN_LATEST, "load", DTSS_E_STATE);
+	etl_rerun("etl@1", DTSS_RERUN_LATEST, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1:" GOOD);
+	ck_assert_uint_eq(etl_get("etl@1")->tasks[0], 5);
+	ck_assert_uint_eq(etl_get("etl@1")->flags, 0);
+}
+END_TEST
+
+START_TEST(count_limits_remove_the_oldest_runs_whole)
+{
+	retain(6, 2);
+	for (int day = 3; day > 0; day--)
+		etl_backfill(day, NULL, 0);
+	etl_work("");
+	pass_days(0);
+	ck_assert_int_eq(tasks_left(1, 10), 0);
+	ck_assert_int_eq(tasks_left(11, 15), 5);
+	ck_assert_uint_eq(list((struct dtss_run_request){ 0 })->count, 2);
+	etl_ask((struct dtss_run_request){ .op = DTSS_RUNS_GET, .name = "etl@1" }, NULL, DTSS_E_NOT_FOUND);
+}
+END_TEST
+
+START_TEST(a_member_that_does_not_apply_is_rejected)
+{
+	static const struct {
+		struct dtss_run_request query;
+		const char *field;
+	} cases[] = { { { .op = 0 }, "op" },
+		      { { .op = DTSS_RUNS_GET }, "name" },
+		      { { .op = DTSS_RUNS_LIST }, "limit" },
+		      { { .op = DTSS_RUNS_LIST, .limit = 1, .from_ns = 2, .to_ns = 1 }, "to" },
+		      { { .op = DTSS_RUNS_RERUN, .name = "a", .schedule = "b" }, "schedule" },
+		      { { .op = DTSS_RUNS_RERUN, .name = "a", .task = "b", .flags = DTSS_RERUN_FAILED }, "task" },
+		      { { .op = DTSS_RUNS_RERUN, .name = "a", .states = 1U << DTSS_RUN_FAILED }, "state" },
+		      { { .op = DTSS_RUNS_DEFINITION, .schedule = "etl", .flags = DTSS_RERUN_DRY }, "flags" } };
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		etl_ask(cases[i].query, NULL, DTSS_E_INVALID);
+		ck_assert_str_eq(slots.answer.problem.field, cases[i].field);
+	}
+}
+END_TEST
+
+Suite *suite_unit_node_runs(void)
+{
+	Suite *suite = suite_create("unit/node_runs");
+	TCase *tcase = tcase_create("all");
+
+	tcase_set_timeout(tcase, 60);
+	tcase_add_checked_fixture(tcase, etl_setup, slots_teardown);
+	tcase_add_test(tcase, a_record_follows_its_tasks_and_survives_restarts);
+	tcase_add_loop_test(tcase, only_a_variable_can_be_overridden, 0, 2);
+	tcase_add_loop_test(tcase, a_list_is_ordered_and_paged_by_scheduled_time, 0, 2);
+	tcase_add_test(tcase, the_times_of_a_stopped_backfill_can_be_backfilled_again);
+	tcase_add_test(tcase, the_tasks_of_a_failed_run_are_removed_together);
+	tcase_add_test(tcase, a_repaired_run_stays_succeeded_and_then_needs_the_latest_definition);
+	tcase_add_test(tcase, count_limits_remove_the_oldest_runs_whole);
+	tcase_add_test(tcase, a_member_that_does_not_apply_is_rejected);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}
