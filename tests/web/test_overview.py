@@ -90,7 +90,8 @@ def fill(cluster, name):
     cluster.wait_state(cluster.submit("sleep 600", name=name, queue=name), "running")
     run = f"workflows/{escaped}%401"
     return {"": ".problem", "workflows": "tbody", run: ".graph-node", f"{run}?view=gantt": ".gantt-name",
-            f"{run}?view=table": "tbody", "schedules": "tbody", f"schedules/{escaped}": ".run-grid",
+            f"{run}?view=table": "tbody", f"{run}?task=1&focus={escaped}": ".side-panel .log",
+            "schedules": "tbody", f"schedules/{escaped}": ".run-grid",
             "workers": "tbody", f"workers/{quote(WORKER)}": "tbody", "queues": "tbody"}
 
 
@@ -137,7 +138,7 @@ def test_a_submitter_changes_its_own_work_but_no_worker(page, new_cluster):
     page.click("button", "Run now")
     page.click("dialog button", "Run now")
     page.click(".notice a", "See why")
-    page.find("button", "Retry the failed tasks")
+    page.find("button", "Rerun the failed tasks")
     page.open(cluster, "#/")
     page.find(".problem", "own failed")
     assert "foreign" not in page.text("main")

@@ -42,12 +42,12 @@ def test_pause_resume_and_fire(page, cluster):
     assert len(slots(cluster)) == 1
 
 
-def test_next_runs_are_in_the_readers_zone(page, cluster):
+def test_next_runs_are_in_the_schedules_zone(page, cluster):
     add(cluster, "s", tz="America/New_York", end="2199-01-04T00:00:00Z", **{"except": "2199-01-02"})
     open_in_zone(page, cluster, "#/schedules/s", "Asia/Tokyo")
     page.find(".subtitle", "Every day at 02:30 (America/New_York)")
     times = [time.text for time in page.all(".next-runs li > time")]
-    assert times == ["Jan 1, 2199, 16:30:00 GMT+9", "Jan 3, 2199, 16:30:00 GMT+9"]
+    assert times == ["Jan 1, 2199, 02:30:00 EST", "Jan 3, 2199, 02:30:00 EST"]
     page.click("button", "Pause")
     page.find("[aria-label='Next runs']", "paused")
     assert not page.all(".next-runs")
@@ -77,7 +77,7 @@ def test_a_backfill_counts_first_and_leaves_out_what_ran(page, cluster):
     cluster.api("POST", "schedules/s/fire?slot=2026-01-02T02:30:00Z")
     open_in_zone(page, cluster, "#/schedules/s", "Asia/Tokyo")
     page.click("button", "Backfill")
-    count_runs(page, "2026-01-01T11:30", "2026-01-06T11:30")
+    count_runs(page, "2026-01-01T02:30", "2026-01-06T02:30")
     assert "1 time that already ran" in page.find("dialog", "Start 3 runs of s?").text
     assert len(slots(cluster)) == 1
     page.allow("fire.*409")
@@ -123,9 +123,6 @@ def test_backfilled_runs_show_their_night_and_are_in_date_order(page, cluster):
     assert [day.text for day in page.all(".run-grid thead th div")] == ["Jan 4", "Jan 3", "Jan 2", "Jan 1"]
     page.click(".notice a", "See why")
     page.find(".subtitle", "Scheduled for Jan 4, 2026, 02:30")
-    page.click(".tabs a", "Table")
-    page.find("tbody tr", "workflow nightly@1")
-    assert len(page.all("tbody tr", "nightly@")) == 1
     page.open(cluster, "#/")
     page.find(".problem", "scheduled for Jan 4, 2026, 02:30")
     page.find("[aria-label='Recent workflows'] tbody", "scheduled for Jan 1, 2026, 02:30")

@@ -2,6 +2,8 @@
 """The task page and the submit form."""
 import subprocess
 
+from selenium.webdriver import Keys
+
 from cluster import BUILD
 
 MARKUP = "<img src=x onerror=alert(1)>"
@@ -198,6 +200,25 @@ def test_output_that_was_not_stored_is_marked(cluster, page):
     page.click("button", "Load earlier")
     page.find(".log-gap", "not stored")
     assert log_text(page).startswith("1\n2\n3\n")
+
+
+def test_the_search_covers_output_that_is_not_loaded(cluster, page):
+    script = f"printf 'before\\nan \\033[31mErr\\033[0mor (1) {MARKUP}\\n'; seq 200000; echo 'error (1) again'"
+    task = cluster.submit(script, output_max=4 << 20)
+    cluster.wait_state(task, "succeeded")
+    page.open(cluster, f"#/tasks/{task}")
+    assert "before" not in page.find(".log", "again").text
+    page.type("input[type=search]", "error (1)")
+    page.find("[role=status]", "2 matching lines in 1.2 MiB.")
+    assert [line.text for line in page.all(".matches summary")] == [f"an Error (1) {MARKUP}", "error (1) again"]
+    assert [mark.text for mark in page.all("summary mark")] == ["Error (1)", "error (1)"]
+    page.click(".matches summary")
+    page.find(".matches details > div", f"before\nan Error (1) {MARKUP}\n1\n2\n3")
+    page.check_accessibility()
+    page.type("input[type=search]", Keys.BACKSPACE * 9, "9")
+    page.find("[role=status]", "Showing the last 500 matching lines.")
+    page.type("input[type=search]", Keys.BACKSPACE)
+    page.find(".log", "200000\nerror")
 
 
 def test_user_text_stays_text(cluster, page):

@@ -44,8 +44,9 @@ def test_a_newcomer_finds_why_the_nightly_run_failed_and_runs_it_again(page, clu
     page.find(".graph-node[title=report]", "Skipped")
 
     (cluster.dir / "fixed").touch()
-    page.click("button", "Retry the failed tasks")
-    page.click("dialog button", "Retry 1 task")
+    page.click("button", "Rerun the failed tasks")
+    page.find("dialog", "3 tasks will run: load, report, finally.")
+    page.click("dialog button", "Rerun")
     page.find(".graph-node[title=report]", "Succeeded")
     page.find(".page-title", "Succeeded")
     page.gone(".failures")
@@ -67,6 +68,12 @@ def test_the_graph_is_live_and_works_by_keyboard(page, cluster):
     page.find(".graph-node[title=d]", "Succeeded")
     assert focused(page) == "d"
     page.press(Keys.ENTER)
+    page.find(".side-panel h2", "d")
+    page.press(Keys.ESCAPE)
+    page.gone(".side-panel")
+    assert focused(page) == "d"
+    page.press(Keys.ENTER)
+    page.click(".side-panel a", "Open task 4")
     page.wait(lambda: page.driver.current_url.endswith("#/tasks/4"), "the task's page")
 
 
@@ -213,38 +220,34 @@ def test_a_failed_array_names_its_indices_even_after_one_was_retried(page, clust
     page.find("tbody tr", "extract [3]")
 
 
-def test_a_task_runs_again_with_its_downstream_tasks_and_then_the_whole_workflow(page, cluster):
-    ran = cluster.dir / "ran"
-    group = cluster.dtss("submit", "-f", "-", input=f"""
-tasks:
-  prep: echo prep >>{ran}
-  merge: {{after: prep, run: sleep 0.3; echo merge >>{ran}}}
-  check: {{after: merge, run: echo check >>{ran}}}
-  load: {{after: check, run: echo load >>{ran}}}
-finally: echo finally >>{ran}
-""")
-    everything = ["prep", "merge", "check", "load", "finally"]
-    cluster.dtss("wait", group)
-    page.open(cluster, f"#/workflows/{group}")
-    page.click(".graph-node[title=merge]")
-    page.find("h1", "merge")
-    page.click(".page-header button", "Retry")
-    page.find("dialog", "Dependents that have already run do not run again. In a workflow, the final tasks run again.")
-    page.click("dialog button", "Go back")
-    page.click("button", "Run again with downstream tasks")
-    text = page.find("dialog", "dependencies: merge, check, load.").text
-    assert "do not run again: prep." in text and "final tasks run again" in text
-    page.click("dialog button", "Run 3 tasks again")
-    page.wait(lambda: ran.read_text().split() == everything + everything[1:], "the downstream tasks")
-    page.click("button", "Run the whole workflow again")
-    assert "do not run again" not in page.find("dialog", "prep, merge, check, load.").text
-    page.click("dialog button", "Run 4 tasks again")
-    page.wait(lambda: ran.read_text().split() == everything + everything[1:] + everything, "all tasks")
+def test_the_graph_fills_the_window_and_cuts_no_name(page, new_cluster):
+    cluster = new_cluster(agents=())
+    names = [f"dbt_warehouse_staging_customer_orders_by_region_{i}" for i in range(12)]
+    submit(cluster, "g", [("a", "true", {}), ("W" * 40, "true", {})] + [(n, "true", {"after": ["a"]}) for n in names])
+    page.resize(2400, 1400)
+    page.open(cluster, "#/workflows/g")
+    view = page.find(".graph-viewport").rect
+    assert view["x"] + view["width"] > 2350 and 1350 < view["y"] + view["height"] <= 1400
+    assert [name.text for name in page.all(".node-name")
+            if name.get_property("scrollWidth") > name.get_property("clientWidth")] == []
 
 
-def test_running_again_is_refused_while_a_downstream_task_is_unfinished(page, cluster):
-    submit(cluster, "g", [("a", "true", {}), ("b", "true", {"after": ["a"], "hold": True})])
-    page.open(cluster, "#/tasks/1")
-    page.click("button", "Run again with downstream tasks")
-    page.find(".toast", "have not finished: b.")
-    assert len(cluster.api("GET", "tasks")["tasks"]) == 2
+def test_the_graph_is_limited_to_the_upstream_and_downstream_of_a_task(page, cluster):
+    submit(cluster, "g", [("a", "true", {}), ("b", "echo from b", {"after": ["a"]}), ("c", "true", {"after": ["b"]}),
+                          ("d", "true", {"after": ["c", "a"]}), ("sibling", "true", {"after": ["a"]})])
+
+    def shows(*names):
+        page.wait(lambda: [node.text for node in page.all(".node-name")] == list(names), f"the nodes {names}")
+
+    page.open(cluster, "#/workflows/g")
+    page.click(".graph-node[title=b]")
+    page.find(".side-panel .log", "from b")
+    assert not page.all("button", "Rerun")  # A plain group is not a run.
+    page.click(".side-panel a", "Upstream and downstream")
+    shows("a", "b", "c", "d")
+    page.click(".focus-bar a", "Upstream")
+    shows("a", "b")
+    page.click(".focus-bar a", "Downstream")
+    shows("b", "c", "d")
+    page.click("a", "Show all tasks")
+    shows("a", "b", "c", "d", "sibling")

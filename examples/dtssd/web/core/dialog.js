@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Dialogs and toasts. They live outside the page, so a live update cannot remove them.
 import { ApiError } from "./api.js";
-import { byId, element, h } from "./dom.js";
+import { byId, element, h, patch } from "./dom.js";
 import { icon } from "./icons.js";
 import { acted, connected, updates } from "./live.js";
-import { button, errorText } from "./widgets.js";
+import { button, errorText, notice } from "./widgets.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
@@ -14,12 +14,43 @@ const TOASTS_MAX = 3;
 /** Counts the sign-outs, so that an action that outlasts its session shows nothing. */
 let session = 0;
 
+/** @typedef {(values: Record<string, string>) => Promise<Child>} Preview */
+
+/** @param {HTMLFormElement} form @returns {Record<string, string>} */
+function valuesOf(form) {
+  return Object.fromEntries(/** @type {any} */ (new FormData(form)));
+}
+
+/**
+ * Shows the effect of the form's current values. The action is enabled only while that effect is on the screen.
+ * @param {HTMLFormElement} form @param {Preview} preview
+ */
+function keepPreviewed(form, preview) {
+  const action = /** @type {HTMLButtonElement} */ (form.querySelector("button:not([type])"));
+  const status = element("div.stack.tight", { role: "status" });
+  let latest = 0;
+  const update = async () => {
+    const mine = ++latest;
+    action.disabled = true;
+    const [ok, content] = await (form.checkValidity() ? preview(valuesOf(form)) : Promise.resolve(null)).then(
+      (effect) => [effect !== null, effect],
+      (error) => [false, notice("bad", errorText(error))],
+    );
+    if (mine !== latest) return;
+    patch(status, content);
+    action.disabled = !ok;
+  };
+  form.querySelectorAll(".dialog-body").forEach((body) => body.append(status));
+  form.addEventListener("input", update);
+  update();
+}
+
 /**
  * Asks for confirmation. Resolves to the values of the named inputs in `body`, or to null if the reader declines.
- * @param {{title: string, body?: Child, action: string, danger?: boolean}} question
+ * @param {{title: string, body?: Child, action: string, danger?: boolean, preview?: Preview}} question
  * @returns {Promise<Record<string, string> | null>}
  */
-export function confirm({ title, body, action, danger = false }) {
+export function confirm({ title, body, action, danger = false, preview }) {
   return new Promise((resolve) => {
     const form = /** @type {HTMLFormElement} */ (
       element(
@@ -44,9 +75,10 @@ export function confirm({ title, body, action, danger = false }) {
     );
     window.addEventListener("popstate", () => dialog.close(), { once: true });
     dialog.addEventListener("close", () => {
-      resolve(dialog.returnValue === "yes" ? Object.fromEntries(/** @type {any} */ (new FormData(form))) : null);
+      resolve(dialog.returnValue === "yes" ? valuesOf(form) : null);
       dialog.remove();
     });
+    if (preview) keepPreviewed(form, preview);
     document.body.append(dialog);
     dialog.showModal();
   });

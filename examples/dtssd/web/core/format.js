@@ -1,27 +1,64 @@
 // SPDX-License-Identifier: MIT
-// Formats numbers, durations and times. Times are shown in the reader's time zone.
+// Formats numbers, durations and times. Times are shown in the page's time zone.
 import { h, setText } from "./dom.js";
 
 /** @typedef {string | number | null | undefined} Time An RFC 3339 time, or milliseconds since 1970. */
 
 const numbers = new Intl.NumberFormat("en");
 const CLOCK = /** @type {const} */ ({ hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" });
-const today = new Intl.DateTimeFormat("en", CLOCK);
-const thisYear = new Intl.DateTimeFormat("en", { ...CLOCK, month: "short", day: "numeric" });
-const dayAndMinute = new Intl.DateTimeFormat("en", {
-  ...CLOCK,
-  second: undefined,
-  year: "numeric",
-  month: "short",
-  day: "numeric",
-});
-const complete = new Intl.DateTimeFormat("en", {
-  ...CLOCK,
-  year: "numeric",
-  month: "short",
-  day: "numeric",
-  timeZoneName: "short",
-});
+const DAY = /** @type {const} */ ({ month: "short", day: "numeric" });
+const DAY_MS = 86400000;
+
+/** @param {string} [timeZone] */
+function formatsIn(timeZone) {
+  /** @param {Intl.DateTimeFormatOptions} options */
+  const make = (options, locale = "en") => new Intl.DateTimeFormat(locale, { ...options, timeZone });
+  return {
+    today: make(CLOCK),
+    thisYear: make({ ...CLOCK, ...DAY }),
+    day: make(DAY),
+    minute: make({ ...CLOCK, second: undefined }),
+    dayAndMinute: make({ ...CLOCK, ...DAY, second: undefined, year: "numeric" }),
+    complete: make({ ...CLOCK, ...DAY, year: "numeric", timeZoneName: "short" }),
+    // Swedish dates have the form of ISO 8601.
+    iso: make({ ...CLOCK, year: "numeric", month: "2-digit", day: "2-digit" }, "sv"),
+  };
+}
+
+const readersZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+/** The time zone of all times on the page. */
+export let zone = readersZone;
+export let formats = formatsIn();
+
+/** @param {string} [name] The default is the reader's zone, which also replaces one that the browser does not know. */
+export function setZone(name = readersZone) {
+  if (name === zone) return;
+  try {
+    [formats, zone] = [formatsIn(name), name];
+  } catch {
+    [formats, zone] = [formatsIn(), readersZone];
+  }
+}
+
+/**
+ * "2026-12-26T14:03:09" in the page's zone.
+ * @param {string | number} time
+ */
+export function wallClock(time) {
+  return formats.iso.format(new Date(time)).replace(" ", "T");
+}
+
+/**
+ * The moment at which the clocks of the page's zone first show a time, in milliseconds since 1970.
+ * @param {string} text The value of a datetime-local input.
+ */
+export function fromWallClock(text) {
+  const wall = Date.parse(`${text}Z`);
+  const offset = (/** @type {number} */ ms) => Date.parse(`${wallClock(ms)}Z`) - ms;
+  // The offsets of the previous and the next day differ if the clocks change in between.
+  const [early, late] = [wall - offset(wall - DAY_MS), wall - offset(wall + DAY_MS)];
+  return early + offset(early) !== wall && late + offset(late) === wall ? late : early;
+}
 
 /**
  * "12,345"
@@ -81,10 +118,9 @@ export function millis(time) {
  * @param {string | number} time
  */
 export function clock(time) {
-  const date = new Date(time);
-  const now = new Date();
-  if (date.toDateString() === now.toDateString()) return today.format(date);
-  return (date.getFullYear() === now.getFullYear() ? thisYear : complete).format(date);
+  const [then, now] = [wallClock(time), wallClock(Date.now())];
+  const agree = (/** @type {number} */ length) => then.slice(0, length) === now.slice(0, length);
+  return (agree(10) ? formats.today : agree(4) ? formats.thisYear : formats.complete).format(new Date(time));
 }
 
 /**
@@ -92,7 +128,7 @@ export function clock(time) {
  * @param {string | number} time
  */
 export function fullTime(time) {
-  return complete.format(new Date(time));
+  return formats.complete.format(new Date(time));
 }
 
 /**
@@ -136,7 +172,7 @@ export function at(time) {
  * @param {string} time
  */
 export function dated(time) {
-  return h("time", { datetime: time, title: fullTime(time) }, dayAndMinute.format(new Date(time)));
+  return h("time", { datetime: time, title: fullTime(time) }, formats.dayAndMinute.format(new Date(time)));
 }
 
 /**

@@ -18,6 +18,8 @@ export const ICONS = {
   skipped: "M3 4l4 4l-4 4M9 4l4 4l-4 4",
   expired: "M4 2h8M4 14h8M5 2v2.5l6 7V14M11 2v2.5l-6 7V14",
   quarantined: "M8 1.75l5.25 2V8c0 3-2.25 5.25-5.25 6.25C5 13.25 2.75 11 2.75 8V3.75zM8 5.25V8.5M8 10.75v.01",
+  marked: "M3.5 14.25V2.25M3.5 2.75h9.25L10.5 6l2.25 3.25H3.5",
+  queued: `${RING}M5.25 8v.01M8 8v.01M10.75 8v.01`,
   warning: "M8 2l6.5 11.5h-13zM8 6.5v3M8 11.5v.01",
   info: `${RING}M8 7.5V11M8 5.25v.01`,
   overview: "M2.25 2.25h4.5v6.5h-4.5zM9.25 2.25h4.5v3h-4.5zM9.25 7.75h4.5v6h-4.5zM2.25 11.25h4.5v2.5h-4.5z",

@@ -29,6 +29,16 @@ export class Page {
     this.events = new EventTarget();
   }
 
+  /**
+   * A part of the page that can be closed earlier, with its own controller. It shares the query.
+   * @returns {Page}
+   */
+  part() {
+    const controller = new AbortController();
+    this.signal.addEventListener("abort", () => controller.abort(), { signal: controller.signal });
+    return Object.assign(Object.create(this), { controller, signal: controller.signal });
+  }
+
   /** @param {string} title */
   setTitle(title) {
     if (!this.signal.aborted) document.title = `${title} · dtss`;
@@ -126,7 +136,7 @@ export class Page {
       { signal },
     );
     updates.addEventListener("action", refresh, { signal });
-    this.events.addEventListener("query", refresh);
+    this.events.addEventListener("query", refresh, { signal });
     redraw();
     run();
     return { refresh, redraw };

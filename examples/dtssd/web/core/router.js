@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Maps the URL fragment to a view, and loads the view's module on first use.
 import { byId, element, h, patch } from "./dom.js";
+import { setZone } from "./format.js";
 import { connected, updates } from "./live.js";
 import { Page } from "./page.js";
 import { emptyState, errorState } from "./widgets.js";
@@ -58,6 +59,7 @@ async function mount(page, view) {
 export function closePage() {
   if (current) current.controller.abort();
   current = null;
+  setZone();
 }
 
 /** Shows the view for the current URL. */

@@ -75,9 +75,38 @@ export function badge(tone, iconName, text) {
   return h(`span.badge.tone-${tone}`, null, icon(iconName), h("span", null, text));
 }
 
-/** @param {string} state */
-export function stateBadge(state) {
-  return badge(TONES[state] || "neutral", state, capitalize(state));
+/** @typedef {{state: string, marked?: string, dropped?: boolean, labels?: Record<string, string>}} Stateful */
+
+/**
+ * Why a task or a graph node was marked as succeeded. The reason can be empty; undefined means that it is not marked.
+ * @param {Stateful} task
+ */
+export function markOf({ state, marked, labels = {} }) {
+  return state === "succeeded" ? (marked ?? labels["dtss:marked"]) : undefined;
+}
+
+/**
+ * Whether a rerun left the task out, because the latest definition of its workflow lacks it.
+ * @param {Stateful} task
+ */
+export function isDropped({ state, dropped = false, labels = {} }) {
+  return state === "skipped" && (dropped || "dtss:dropped" in labels);
+}
+
+/**
+ * How the state of a task, a graph node or a run is shown.
+ * @param {Stateful} task @returns {{tone: Tone, icon: string, text: string}}
+ */
+export function look(task) {
+  if (markOf(task) !== undefined) return { tone: "ok", icon: "marked", text: "Marked succeeded" };
+  const tone = task.state === "queued" ? "wait" : TONES[task.state] || "neutral";
+  return { tone, icon: task.state, text: isDropped(task) ? "Dropped" : capitalize(task.state) };
+}
+
+/** @param {Stateful} task */
+export function stateBadge(task) {
+  const shown = look(task);
+  return badge(shown.tone, shown.icon, shown.text);
 }
 
 /**

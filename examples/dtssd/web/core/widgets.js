@@ -2,6 +2,7 @@
 // Building blocks that all views share.
 import { ApiError } from "./api.js";
 import { h } from "./dom.js";
+import { zone } from "./format.js";
 import { icon } from "./icons.js";
 
 /** @typedef {import("./dom.js").Child} Child */
@@ -22,7 +23,12 @@ export function pageHeader(title, { parent, badge, subtitle, actions } = {}) {
       h("div.page-title", null, h("h1", null, title), badge),
       subtitle && h("p.subtitle", null, subtitle),
     ),
-    actions && h("div.actions", null, actions),
+    h(
+      "div.page-side",
+      null,
+      h("span.zone.hint", null, icon("delayed"), ` Times in ${zone}`),
+      actions && h("div.actions", null, actions),
+    ),
   );
 }
 

@@ -3,7 +3,7 @@
 import { h } from "../core/dom.js";
 import { dated, number } from "../core/format.js";
 import { icon } from "../core/icons.js";
-import { ACTIVE, FAILURES, STATES, TONES, WAITING, badge, capitalize } from "../core/states.js";
+import { ACTIVE, FAILURES, STATES, TONES, WAITING, badge, capitalize, look } from "../core/states.js";
 import { button } from "../core/widgets.js";
 import { slotOf } from "./task_model.js";
 
@@ -102,13 +102,13 @@ export function countLinks(counts, link) {
 
 /**
  * A small square with the icon of a state.
- * @param {string} state @param {string} link @param {string} label
+ * @param {import("../core/states.js").Stateful} task @param {string} link @param {string} label
  */
-export function stateMark(state, link, label, tabindex = 0) {
+export function stateMark(task, link, label, tabindex = 0) {
   return h(
     "a.state-mark",
-    { class: `tone-${TONES[state]}`, href: link, title: label, "aria-label": label, tabindex },
-    icon(state),
+    { class: `tone-${look(task).tone}`, href: link, title: label, "aria-label": label, tabindex },
+    icon(look(task).icon),
   );
 }
 
@@ -265,7 +265,9 @@ export function workflowTimes(page, redraw) {
     /** @param {string} group */
     scheduled(group) {
       const found = times.get(group);
-      return found && found.slot && h("span.hint", null, h("span.wide", null, " scheduled for"), " ", dated(found.slot));
+      return (
+        found && found.slot && h("span.hint", null, h("span.wide", null, " scheduled for"), " ", dated(found.slot))
+      );
     },
   };
 }

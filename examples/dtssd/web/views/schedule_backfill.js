@@ -1,39 +1,26 @@
 // SPDX-License-Identifier: MIT
-// Backfill: runs the scheduled times of a past period that have no task.
+// Backfill: runs the scheduled times of a past period that have no run.
 // The rules are those of `dtss schedule backfill`.
 import { ApiError, get, post } from "../core/api.js";
-import { confirm } from "../core/dialog.js";
+import { act, confirm } from "../core/dialog.js";
 import { element, h, patch } from "../core/dom.js";
-import { fullTime, millis, number, plural } from "../core/format.js";
-import { button, errorText, facts, field, notice } from "../core/widgets.js";
-import { schedulePath } from "./schedule_parts.js";
+import { fromWallClock, fullTime, millis, number, plural, wallClock } from "../core/format.js";
+import { button, errorText, facts, notice } from "../core/widgets.js";
+import { overrides, parameterFields, periodFields, withRuns } from "./run_model.js";
+import { loadWorkflow, schedulePath } from "./schedule_parts.js";
 
 /** @typedef {import("./schedule_parts.js").Schedule} Schedule */
-/** @typedef {Record<string, string>} Period The values of the inputs "from" and "to". */
+/** @typedef {Record<string, string>} Period The values of the inputs "from" and "to", and of the parameters. */
 
 const SLOTS_MAX = 10000;
 const HISTORY_PAGES_MAX = 50;
 const DAY_MS = 86400000;
 
 /**
- * The value of a datetime-local input.
- * @param {number} ms
+ * @param {Schedule} schedule @param {import("./run_model.js").Parameter[]} parameters @param {Period} period
+ * @param {string} problem
  */
-function localInput(ms) {
-  return new Date(ms - new Date(ms).getTimezoneOffset() * 60000).toISOString().slice(0, 16);
-}
-
-/** @param {Schedule} schedule @param {Period} period @param {string} problem */
-function askPeriod(schedule, period, problem) {
-  const input = (/** @type {string} */ name) =>
-    h("input", {
-      type: "datetime-local",
-      name,
-      value: period[name],
-      required: name === "from",
-      min: "1970-01-02T00:00",
-      max: "2199-12-31T23:59",
-    });
+function askPeriod(schedule, parameters, period, problem) {
   return confirm({
     title: `Backfill ${schedule.name}`,
     action: "Count the runs",
@@ -44,14 +31,28 @@ function askPeriod(schedule, period, problem) {
         "A backfill starts the runs that are missing in a past period. You see how many before any of them starts.",
       ),
       problem && notice("bad", problem),
-      field("From", input("from"), `Times are in your time zone, ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`),
-      field(
-        "Until",
-        input("to"),
-        "Only runs scheduled before this time are started. Leave it empty to backfill until now.",
-      ),
+      periodFields(period),
+      parameterFields(parameters, period),
     ],
   });
+}
+
+/**
+ * Finds the scheduled times whose run is recorded and not cancelled. Returns null if the schedule has no records.
+ * @param {Schedule} schedule @param {{from: string, to: string}} range
+ */
+async function recordedSlots({ name, tasks }, range) {
+  const query = { schedule: name, ...range, state: "queued,running,succeeded,failed", limit: 1000 };
+  const slots = new Set();
+  let after = "";
+  for (let count = 0; count < HISTORY_PAGES_MAX && (count === 0 || after); count++) {
+    /** @type {{runs: {scheduled: string}[], next?: string} | null | undefined} */
+    const found = tasks && (await withRuns(get("/runs", { ...query, after })));
+    if (!found) return null;
+    for (const run of found.runs) slots.add(millis(run.scheduled));
+    after = found.next || "";
+  }
+  return { slots, exact: !after, removed: false };
 }
 
 /**
@@ -61,9 +62,10 @@ function askPeriod(schedule, period, problem) {
  */
 async function storedSlots(schedule, from) {
   const slots = new Set();
+  let stopped = 0;
   let after = null;
   for (let count = 0; count < HISTORY_PAGES_MAX; count++) {
-    /** @type {{tasks: {created_at: string, labels: {slot?: string}}[], next: number | null}} */
+    /** @type {{tasks: {state: string, created_at: string, labels: Record<string, string>}[], next: number | null}} */
     const { tasks, next } = await get("/tasks", {
       label: `schedule=${schedule.name}`,
       indices: "no",
@@ -71,9 +73,12 @@ async function storedSlots(schedule, from) {
       limit: 1000,
       after,
     });
-    for (const task of tasks) slots.add(millis(task.labels.slot || 0));
+    for (const { state, labels } of tasks) {
+      if (state === "cancelled" && "dtss:backfill" in labels && !labels.group) stopped++;
+      else slots.add(millis(labels.slot || 0));
+    }
     if (tasks.some((task) => millis(task.created_at) < from)) return { slots, exact: true, removed: false };
-    if (!next) return { slots, exact: true, removed: slots.size < schedule.runs };
+    if (!next) return { slots, exact: true, removed: slots.size + stopped < schedule.runs };
     after = next;
   }
   return { slots, exact: false, removed: false };
@@ -84,23 +89,20 @@ async function storedSlots(schedule, from) {
  * @param {Schedule} schedule @param {Period} period
  */
 async function plan(schedule, period) {
-  const from = millis(period.from);
-  const to = Math.min(Date.now(), period.to ? millis(period.to) : Infinity);
+  const from = fromWallClock(period.from);
+  const to = Math.min(Date.now(), period.to ? fromWallClock(period.to) : Infinity);
   if (from >= Date.now()) return "“From” must be in the past.";
   if (from >= to) return "“Until” must be later than “From”. To backfill one day, give the next day as “Until”.";
+  const range = { from: new Date(from).toISOString(), to: new Date(to).toISOString() };
   /** @type {{times: string[], next?: string}} */
-  const { times, next } = await get(`${schedulePath(schedule.name)}/times`, {
-    from: new Date(from).toISOString(),
-    to: new Date(to).toISOString(),
-    limit: SLOTS_MAX,
-  });
+  const { times, next } = await get(`${schedulePath(schedule.name)}/times`, { ...range, limit: SLOTS_MAX });
   if (next)
     return `The period has more than ${number(SLOTS_MAX)} scheduled times. End it at ${fullTime(next)} or earlier.`;
   if (times.length === 0) return "The schedule has no scheduled time in this period. Choose a longer one.";
-  const { slots, exact, removed } = await storedSlots(schedule, from);
+  const { slots, exact, removed } = (await recordedSlots(schedule, range)) || (await storedSlots(schedule, from));
   const missing = times.filter((time) => !slots.has(millis(time)));
   if (missing.length === 0)
-    return `Every scheduled time of this period has already run (${number(times.length)} in all). To repeat a run, open it and retry its tasks.`;
+    return `Every scheduled time of this period has already run (${number(times.length)} in all). To repeat a run, open it and rerun or retry its tasks.`;
   return { missing, existing: times.length - missing.length, exact, removed };
 }
 
@@ -134,9 +136,9 @@ function askToStart(schedule, { missing, existing, exact, removed }) {
 
 /**
  * Submits the runs in order, behind a dialog that shows the progress and can stop it.
- * @param {Schedule} schedule @param {string[]} slots
+ * @param {Schedule} schedule @param {string[]} slots @param {unknown} body
  */
-async function submit(schedule, slots) {
+async function submit(schedule, slots, body) {
   const dialog = /** @type {HTMLDialogElement} */ (
     document.body.appendChild(element("dialog.dialog", { "aria-label": "Backfill progress" }))
   );
@@ -164,7 +166,7 @@ async function submit(schedule, slots) {
   try {
     for (; handled < slots.length && dialog.open; handled++, draw()) {
       // The scheduler rejects a time that has got a task in the meantime, so no time runs twice.
-      const after = await post(`${schedulePath(schedule.name)}/fire`, { query: { slot: slots[handled] } }).catch(
+      const after = await post(`${schedulePath(schedule.name)}/fire`, { query: { slot: slots[handled] }, body }).catch(
         (error) => (error instanceof ApiError && error.status === 409 ? { runs } : Promise.reject(error)),
       );
       started += after.runs > runs ? 1 : 0;
@@ -188,14 +190,43 @@ async function submit(schedule, slots) {
  * Asks for the period, shows the count, and submits the runs. Returns the message to show.
  * @param {Schedule} schedule
  */
-export async function backfill(schedule) {
+async function backfill(schedule) {
+  const { parameters = [] } = await loadWorkflow(schedule);
   /** @type {Period | null} */
-  let period = { from: `${localInput(Date.now() - 7 * DAY_MS).slice(0, 10)}T00:00`, to: "" };
+  let period = { from: `${wallClock(Date.now() - 7 * DAY_MS).slice(0, 10)}T00:00`, to: "" };
   let problem = "";
-  while ((period = await askPeriod(schedule, period, problem))) {
+  while ((period = await askPeriod(schedule, parameters, period, problem))) {
     const runs = await plan(schedule, period);
     problem = typeof runs === "string" ? runs : "";
-    if (typeof runs !== "string" && (await askToStart(schedule, runs))) return submit(schedule, runs.missing);
+    if (typeof runs !== "string" && (await askToStart(schedule, runs)))
+      return submit(schedule, runs.missing, overrides(parameters, period));
   }
   return null;
+}
+
+/** @param {Schedule} schedule */
+async function stop({ name }) {
+  const body = h(
+    "p",
+    null,
+    "The unfinished runs of its backfills are cancelled, and their running tasks are stopped. " +
+      "Regular runs go on. You can backfill the cancelled times again.",
+  );
+  if (!(await confirm({ title: `Stop backfilling ${name}?`, body, action: "Stop the backfill", danger: true })))
+    return null;
+  let count = 0;
+  for (let more = true; more;) {
+    const part = await post(`${schedulePath(name)}/backfill/cancel`);
+    count += part.cancelled;
+    ({ more } = part);
+  }
+  return count > 0 ? `Cancelled ${plural(count, "run")} of ${name}.` : `No backfill of ${name} is in progress.`;
+}
+
+/** @param {Schedule} schedule */
+export function backfillButtons(schedule) {
+  return [
+    button("Backfill…", () => act(() => backfill(schedule))),
+    button("Stop backfill…", () => act(() => stop(schedule))),
+  ];
 }

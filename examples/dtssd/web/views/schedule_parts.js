@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: MIT
 // The wording and the actions of a schedule, for the list of schedules and for the page of one.
-import { post } from "../core/api.js";
+import { get, post } from "../core/api.js";
 import { act, confirm } from "../core/dialog.js";
 import { h } from "../core/dom.js";
 import { clock, millis, plural } from "../core/format.js";
 import { href } from "../core/links.js";
-import { badge } from "../core/states.js";
+import { badge, capitalize, look } from "../core/states.js";
 import { button } from "../core/widgets.js";
 import { countStates, countsText, overallState, stateMark, toggleButton } from "./parts.js";
+import { overrides, parameterFields, withRuns } from "./run_model.js";
 
 /**
  * @typedef {{name: string, cron?: string, signal?: string, tz?: string, paused: boolean, next?: string,
  *   runs: number, skips: number, last_task?: number, last_group?: string, skipped?: string, skipped_for?: string,
  *   task?: any, tasks?: any[], each?: string, overlap: string, missed: string, except?: string, begin?: string,
  *   end?: string, splay_ms?: number, created: string}} Schedule
- * @typedef {{slot: string, group?: string, tasks: import("./workflow_node.js").GraphNode[]}} Run
+ * @typedef {{slot: string, group?: string, tasks: import("./workflow_node.js").GraphNode[],
+ *   record?: import("./run_model.js").RunRecord}} Run The run of a single task has no record.
+ * @typedef {{version?: string, source?: string, parameters?: import("./run_model.js").Parameter[]}} Workflow
  */
 
 /** @param {string} name */
@@ -23,13 +26,34 @@ export function schedulePath(name) {
 }
 
 /**
- * Loads the runs that were submitted last, and sorts them by scheduled time, latest first.
- * @param {import("../core/page.js").Page} page @param {string} name @param {number} limit
+ * Loads runs, the latest scheduled time first. Without records, it takes those that were submitted last, and ignores
+ * all of the query but its limit.
+ * @param {import("../core/page.js").Page} page @param {Schedule} schedule @param {import("../core/api.js").Query} query
+ * @returns {Promise<{runs: Run[], recorded: boolean, next?: string}>}
  */
-export async function loadRuns(page, name, limit) {
+export async function loadRuns(page, { name, tasks }, query) {
+  /** @type {{runs: import("./run_model.js").RunRecord[], next?: string} | null | undefined} */
+  const found = tasks && (await withRuns(page.get("/runs", { schedule: name, ...query })));
+  if (found) {
+    const runs = found.runs.map((record) => ({
+      slot: record.scheduled,
+      group: record.name,
+      tasks: record.nodes || [],
+      record,
+    }));
+    return { runs, recorded: true, next: found.next };
+  }
   /** @type {{runs: Run[]}} */
-  const { runs } = await page.get(`${schedulePath(name)}/runs`, { limit });
-  return runs.sort((a, b) => millis(b.slot) - millis(a.slot));
+  const { runs } = await page.get(`${schedulePath(name)}/runs`, { limit: query.limit });
+  return { runs: runs.sort((a, b) => millis(b.slot) - millis(a.slot)), recorded: false };
+}
+
+/**
+ * Loads the source and the parameters of a schedule's workflow, if it has any.
+ * @param {Schedule} schedule @param {AbortSignal} [signal] @returns {Promise<Workflow>}
+ */
+export async function loadWorkflow({ name, tasks }, signal) {
+  return (tasks && (await withRuns(get(`${schedulePath(name)}/workflow`, {}, signal)))) || {};
 }
 
 /** @param {Schedule} schedule */
@@ -52,8 +76,15 @@ export function runLink({ group, slot, tasks }) {
 
 /** @param {Run} run @param {number} tabindex */
 export function runMark(run, tabindex) {
-  const counts = countStates(run.tasks);
-  return stateMark(overallState(counts), runLink(run), `Run of ${clock(run.slot)}: ${countsText(counts)}`, tabindex);
+  const { record, tasks } = run;
+  const counts = record ? record.tasks : countStates(tasks);
+  const shown = record || (tasks.length === 1 ? tasks[0] : { state: overallState(counts) });
+  const summary = record
+    ? `${capitalize(record.state)} (${countsText(counts)}${record.removed ? "; tasks removed" : ""})`
+    : look(shown).icon === "marked"
+      ? look(shown).text
+      : countsText(counts);
+  return stateMark(shown, runLink(run), `Run of ${clock(run.slot)}: ${summary}`, tabindex);
 }
 
 /** @param {Schedule} schedule */
@@ -63,10 +94,15 @@ async function fire(schedule) {
     : schedule.each
       ? `its task for each worker with the tag ${schedule.each}`
       : "its task";
-  const body = h("p", null, `The schedule submits ${what} once, in addition to its regular runs.`);
-  if (!(await confirm({ title: `Run ${schedule.name} now?`, body, action: "Run now" }))) return null;
+  const { parameters = [] } = await loadWorkflow(schedule);
+  const body = [
+    h("p", null, `The schedule submits ${what} once, in addition to its regular runs.`),
+    parameterFields(parameters),
+  ];
+  const values = await confirm({ title: `Run ${schedule.name} now?`, body, action: "Run now" });
+  if (!values) return null;
   /** @type {Schedule} */
-  const after = await post(`${schedulePath(schedule.name)}/fire`);
+  const after = await post(`${schedulePath(schedule.name)}/fire`, { body: overrides(parameters, values) });
   if (after.runs === schedule.runs) throw new Error(`${schedule.name} did not run: ${skipReason(after)}.`);
   return [
     `Started ${schedule.name}. `,

@@ -8,6 +8,7 @@ import { can } from "../core/session.js";
 import { isFinished } from "../core/states.js";
 import { card, emptyState, notice, pageHeader, table } from "../core/widgets.js";
 import { listAll, nameFilter, nameLink, rowDetails, twoLines } from "./parts.js";
+import { hasEnded } from "./run_model.js";
 import { fireButton, loadRuns, pauseButton, pausedBadge, runMark, signalText } from "./schedule_parts.js";
 
 /** @typedef {import("./schedule_parts.js").Schedule} Schedule */
@@ -23,7 +24,9 @@ const RUNS_SHOWN = 8;
  * @param {History} history @param {Schedule} schedule @param {number} ageMs
  */
 function isStale({ count, runs }, schedule, ageMs) {
-  const unfinished = runs.some((run) => run.tasks.some((task) => !isFinished(task.state)));
+  const unfinished = runs.some(({ record, tasks }) =>
+    record ? !hasEnded(record) : tasks.some((task) => !isFinished(task.state)),
+  );
   return count !== schedule.runs || ageMs > (unfinished ? 2000 : 30000);
 }
 
@@ -103,11 +106,9 @@ export default function schedules(page) {
   const filter = nameFilter("schedules", 25, () => view.redraw());
   /** @type {(name: string) => Promise<History>} */
   const loadHistory = async (name) => {
-    const count = (latest.find((schedule) => schedule.name === name) || { runs: 0 }).runs;
-    return {
-      count,
-      runs: count === 0 ? [] : await loadRuns(page, name, RUNS_SHOWN),
-    };
+    const schedule = latest.find((other) => other.name === name);
+    if (!schedule || schedule.runs === 0) return { count: 0, runs: [] };
+    return { count: schedule.runs, runs: (await loadRuns(page, schedule, { limit: RUNS_SHOWN })).runs };
   };
   const histories = rowDetails(loadHistory, isStale, () => view.redraw());
   /** @type {{redraw: () => void}} */

@@ -2,11 +2,12 @@
 // The page of one task. It leads with the reason for the task's state.
 import { ApiError, optional, request } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { ago, dated } from "../core/format.js";
+import { ago, dated, setZone } from "../core/format.js";
 import { href, taskName } from "../core/links.js";
 import { FAILURES, isFinished, stateBadge } from "../core/states.js";
 import { notice, pageHeader } from "../core/widgets.js";
-import { OPERATIONS, allows, taskButton } from "./task_actions.js";
+import { recordLoader, zoneOf } from "./run_model.js";
+import { OPERATIONS, markButton, taskButton } from "./task_actions.js";
 import {
   commandCard,
   dependenciesCard,
@@ -21,7 +22,7 @@ import { estimator, progressCard } from "./task_eta.js";
 import { lastAttempt, slotOf } from "./task_model.js";
 import { outputCard } from "./task_output.js";
 import { diagnoser, whyPanel } from "./task_why.js";
-import { rerunButton } from "./workflow_rerun.js";
+import { downstreamButton } from "./workflow_rerun.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
@@ -30,13 +31,13 @@ const RELATED_SHOWN = 20;
 /** Progress causes no event, so the page asks for it. */
 const IDLE_MS = 3000;
 
-/** @param {Page} page @param {Task} task */
-function header(page, task) {
+/** @param {Page} page @param {Task} task @param {boolean} inRun */
+function header(page, task, inRun) {
   const { group } = task.labels || {};
   const primary = task.state === "held" ? "release" : FAILURES.includes(task.state) ? "retry" : "";
   return pageHeader(h("bdi", null, taskName(task)), {
     parent: ["Tasks", href.tasks()],
-    badge: stateBadge(task.state),
+    badge: stateBadge(task),
     subtitle: [
       `Task ${task.id}`,
       group && [" in workflow ", h("a", { href: href.workflow(group) }, group)],
@@ -45,12 +46,11 @@ function header(page, task) {
       ago(task.finished_at || task.created_at),
     ],
     // A retry of a skipped task would be skipped again. The explanation offers to retry the dependency instead.
-    actions: Object.keys(OPERATIONS)
-      .filter((name) => name !== "retry" || !task.culprit)
-      .map((name) => [
+    actions: Object.keys(OPERATIONS).map((name) => [
+      !(name === "retry" && task.culprit) &&
         taskButton(name, task, page.signal, { kind: name === primary ? "primary" : "" }),
-        name === "retry" && group && !task.array_of && allows(name, task) && rerunButton(page, group, task.id),
-      ]),
+      name === "retry" && [inRun && downstreamButton(page, task), markButton(task, page.signal)],
+    ]),
   });
 }
 
@@ -71,6 +71,23 @@ async function loadProducts(page, task) {
   return { steps: steps ? steps.steps : [], result, final: isFinished(task.state) && !task.stopping };
 }
 
+/**
+ * Whether the task belongs to a run, and the time zone of its schedule.
+ * @param {Page} page @param {Task} task
+ */
+async function loadOrigin(page, { labels = {} }) {
+  const [run, zone] = await Promise.all([
+    labels.group && recordLoader(page)(labels.group),
+    zoneOf(page, labels.schedule),
+  ]);
+  return { inRun: Boolean(run), zone };
+}
+
+/** @param {Task} task */
+function retriedNotice({ retried_by: id }) {
+  return id && notice("busy", "This task was retried as ", h("a", { href: href.task(id) }, `task ${id}`), ".");
+}
+
 /** @param {Page} page */
 export default function taskPage(page) {
   const [id] = page.params;
@@ -82,6 +99,8 @@ export default function taskPage(page) {
   let output = null;
   /** @type {Awaited<ReturnType<typeof loadProducts>> | null} */
   let products = null;
+  /** @type {Awaited<ReturnType<typeof loadOrigin>>} */
+  let origin;
 
   const load = async () => {
     /** @type {Task} */
@@ -98,6 +117,8 @@ export default function taskPage(page) {
       products && products.final ? products : loadProducts(page, task),
     ]);
     products = produced;
+    origin = origin || (await loadOrigin(page, task));
+    if (!page.signal.aborted) setZone(origin.zone);
     return { task, diagnosis, dependencies, dependents, ...produced };
   };
 
@@ -105,21 +126,15 @@ export default function taskPage(page) {
     idleMs: IDLE_MS,
     load,
     render: ({ task, diagnosis, dependencies, dependents, steps, result }) => [
-      header(page, task),
-      task.retried_by &&
-        notice(
-          "busy",
-          "This task was retried as ",
-          h("a", { href: href.task(task.retried_by) }, `task ${task.retried_by}`),
-          ".",
-        ),
+      header(page, task, origin.inRun),
+      retriedNotice(task),
       h(
         "div.task-layout",
         null,
         h(
           "div.stack",
           null,
-          whyPanel(page, diagnosis),
+          whyPanel(page.signal, diagnosis),
           progressCard(task),
           indicesCard(task),
           resultCard(task, result),

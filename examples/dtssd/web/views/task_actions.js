@@ -8,7 +8,7 @@ import { number, plural } from "../core/format.js";
 import { href, taskName } from "../core/links.js";
 import { can } from "../core/session.js";
 import { ACTIVE, STATES, WAITING, isFinished } from "../core/states.js";
-import { button } from "../core/widgets.js";
+import { button, field } from "../core/widgets.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/api.js").Query} Query */
@@ -80,7 +80,7 @@ async function applyToOne(name, task, signal) {
   const body = [
     h("p", null, h("strong", null, taskName(task))),
     h("p", null, effect),
-    inWorkflow && h("p", null, "To repeat the dependents too, go back and choose “Run again with downstream tasks”."),
+    inWorkflow && h("p", null, "In a run, “Rerun from here” repeats the dependents too."),
   ];
   const risky = danger || task.state === "succeeded";
   if (risky && !(await confirm({ title: `${label} task ${task.id}?`, body, action: `${label} task`, danger })))
@@ -100,6 +100,36 @@ export function taskButton(name, task, signal, { label = OPERATIONS[name].label,
   return (
     allows(name, task) &&
     button(label, () => act(() => applyToOne(name, task, signal)), { icon, kind: kind || (danger ? "danger" : "") })
+  );
+}
+
+/** @param {Task} task @param {AbortSignal} signal Aborted if the reader has left the page. */
+async function mark(task, signal) {
+  const body = [
+    h("p", null, h("strong", null, taskName(task))),
+    h(
+      "p",
+      null,
+      "A succeeded task without a result replaces this one, and its dependents then run. The command does not run.",
+    ),
+    field("Reason", h("input", { name: "reason", autocomplete: "off" }), "Optional. It is shown with the task."),
+  ];
+  const values = await confirm({ title: `Mark task ${task.id} as succeeded?`, body, action: "Mark succeeded" });
+  if (!values) return null;
+  const { id } = await post(`/tasks/${task.id}/mark`, {
+    body: { state: "succeeded", reason: values.reason || undefined },
+  });
+  if (!signal.aborted) location.hash = href.task(id);
+  return `Marked task ${task.id} as succeeded.`;
+}
+
+/** @param {Task} task @param {AbortSignal} signal */
+export function markButton(task, signal, kind = "") {
+  return (
+    can("submit") &&
+    !task.retried_by &&
+    ![...ACTIVE, "succeeded"].includes(task.state) &&
+    button("Mark succeeded…", () => act(() => mark(task, signal)), { icon: "marked", kind })
   );
 }
 

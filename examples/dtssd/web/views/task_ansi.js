@@ -31,6 +31,14 @@ function lastVersion(line) {
   return line.split("\r").filter(Boolean).pop() || "";
 }
 
+/**
+ * A line as it is shown, without its colours.
+ * @param {string} line
+ */
+export function plainLine(line) {
+  return lastVersion(line).replace(SEQUENCE, "");
+}
+
 /** @param {Colour} colour */
 function css(colour) {
   if (!colour) return "";

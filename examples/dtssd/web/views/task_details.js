@@ -7,7 +7,7 @@ import { h } from "../core/dom.js";
 import { at, bytes, duration, elapsed, millis, number, plural } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { commandText, href, taskLink } from "../core/links.js";
-import { FAILURES, TONES, capitalize, outcome, stateBadge } from "../core/states.js";
+import { FAILURES, TONES, capitalize, look, outcome, stateBadge } from "../core/states.js";
 import { card, facts } from "../core/widgets.js";
 import { hasFailed, originOf, splitDetail } from "./task_model.js";
 
@@ -129,7 +129,7 @@ export function timelineCard(page, task) {
           i >= hidden && attemptMoment(page, attempt, (i > 0 && attempts[i - 1].ended_at) || task.created_at),
       ),
       task.due_at && task.state === "delayed" && moment("due", "delayed", "Due to start", task.due_at),
-      task.finished_at && moment("finished", task.state, capitalize(task.state), task.finished_at),
+      task.finished_at && moment("finished", look(task).icon, look(task).text, task.finished_at),
     ),
   );
 }
@@ -264,7 +264,7 @@ function relatedCard(title, tasks, footer, note) {
           "li",
           { key: task.id },
           h("span", null, taskLink(task), note && h("span.hint", null, " ", note(task))),
-          stateBadge(task.state),
+          stateBadge(task),
         ),
       ),
     ),

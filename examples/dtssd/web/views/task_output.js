@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The output card of the task page. It polls once a second until the attempt has ended.
+// The card with a task's output. It polls once a second until the attempt has ended.
 import { apiUrl } from "../core/api.js";
 import { toast } from "../core/dialog.js";
 import { element, h } from "../core/dom.js";
@@ -7,6 +7,7 @@ import { bytes } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { button, card, errorText, tabs } from "../core/widgets.js";
 import { Log, readTail } from "./task_log.js";
+import { LogSearch } from "./task_search.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {{attempt: number, stream: string, log: Log, sizes: Record<string, number>, final: boolean}} Shown */
@@ -89,6 +90,7 @@ export function outputCard(page, current) {
   /** @type {Shown | null} */
   let shown = null;
   let { query } = page;
+  const search = new LogSearch(page.signal, () => view.redraw());
 
   const load = async () => {
     const { id, attempts = [] } = current();
@@ -108,6 +110,7 @@ export function outputCard(page, current) {
         ? shown.log
         : new Log(id, { attempt, stream }, page.signal);
     await log.poll();
+    search.setSource(id, attempt, stream);
     shown = {
       attempt,
       stream,
@@ -127,11 +130,12 @@ export function outputCard(page, current) {
     render: (data) =>
       card(
         "Output",
-        { flush: true, actions: controls(page, current(), data) },
-        content(data, () => view.redraw()),
+        { flush: true, actions: [data.log.size > 0 && search.box(), controls(page, current(), data)] },
+        search.results() || content(data, () => view.redraw()),
       ),
     // An element cannot scroll before it is in the document.
     after: ({ log }) => {
+      if (!log.node.isConnected) scrolled = null;
       if (scrolled === log || !log.node.isConnected) return;
       scrolled = log;
       log.scrollToEnd();

@@ -13,7 +13,10 @@ import {
   TONES,
   capitalize,
   explanationText,
+  isDropped,
   isFinished,
+  look,
+  markOf,
   outcome,
   stateBadge,
 } from "../core/states.js";
@@ -120,6 +123,9 @@ function sentence(explanation) {
 /** @param {Finding} finding @returns {Child} */
 function headline({ task, explanation }) {
   const last = lastAttempt(task);
+  const mark = markOf(task);
+  if (mark !== undefined) return `Marked as succeeded without running${mark && `: ${mark}`}`;
+  if (isDropped(task)) return "Not run, because the latest definition of the workflow lacks it";
   if (task.indices && isFinished(task.state)) return capitalize(progress(task.indices));
   if (task.state === "succeeded") return ["Succeeded in ", elapsed(task.started_at, task.finished_at)];
   if (task.state === "cancelled" && task.cause === "dependency") return outcome(task);
@@ -211,7 +217,8 @@ function advice({ task, explanation: { why, subject = "" } }) {
   if (why === "no_workers")
     return [h("p", null, "Start an agent on a machine that should run tasks:"), copyable("dtss-agent")];
   if (why === "signal" && task.awaits) return signalAdvice(task.awaits);
-  if (why === "concurrency" || why === "rate") return h("div.actions", null, link(href.limit(subject), "Show the limit"));
+  if (why === "concurrency" || why === "rate")
+    return h("div.actions", null, link(href.limit(subject), "Show the limit"));
   if (QUEUE_LIMITS.includes(why)) return h("div.actions", null, link("#/queues", "Show the queues"));
   if (why === "group" && task.after_group)
     return h("div.actions", null, link(href.workflow(task.after_group), "Open the workflow"));
@@ -243,8 +250,8 @@ function relation(task, root) {
   return task.indices && task.indices.failed && root.array_of ? "First failed index" : "Waiting for";
 }
 
-/** @param {Page} page @param {Diagnosis} diagnosis */
-function rootCause(page, { own, root, via, indices }) {
+/** @param {AbortSignal} signal @param {Diagnosis} diagnosis */
+function rootCause(signal, { own, root, via, indices }) {
   if (!root)
     return (
       own.task.culprit &&
@@ -254,10 +261,10 @@ function rootCause(page, { own, root, via, indices }) {
   const short = shortName(task);
   const action =
     task.state === "held"
-      ? taskButton("release", task, page.signal, { label: `Release ${short}`, kind: "primary" })
+      ? taskButton("release", task, signal, { label: `Release ${short}`, kind: "primary" })
       : own.task.culprit &&
         task.state !== "succeeded" &&
-        taskButton("retry", task, page.signal, { label: `Retry ${short}`, kind: "primary" });
+        taskButton("retry", task, signal, { label: `Retry ${short}`, kind: "primary" });
   return h(
     "div.root-cause",
     null,
@@ -266,7 +273,7 @@ function rootCause(page, { own, root, via, indices }) {
       null,
       h("span.muted", null, relation(own.task, task)),
       taskLink(task),
-      stateBadge(task.state),
+      stateBadge(task),
       via.length > 0 && h("span.muted", null, `through ${plural(via.length, "other task")}`),
     ),
     h("h3", null, headline(root)),
@@ -284,8 +291,8 @@ function rootCause(page, { own, root, via, indices }) {
   );
 }
 
-/** @param {Page} page @param {Diagnosis} diagnosis */
-export function whyPanel(page, diagnosis) {
+/** @param {AbortSignal} signal As for taskButton(). @param {Diagnosis} diagnosis */
+export function whyPanel(signal, diagnosis) {
   const { own, root } = diagnosis;
   const stuck = STUCK.includes((root || own).explanation.why);
   const failed = own.task.culprit && root && FAILURES.includes(root.task.state) && root.task;
@@ -296,9 +303,9 @@ export function whyPanel(page, diagnosis) {
     h(
       "div.why-headline",
       null,
-      icon(stuck ? "warning" : own.task.state),
+      icon(stuck ? "warning" : look(own.task).icon),
       h("h2", null, failed ? `Skipped because ${shortName(failed)} failed` : headline(own)),
     ),
-    h("div.why-body", null, particulars(own), lastLines(own), advice(own), rootCause(page, diagnosis)),
+    h("div.why-body", null, particulars(own), lastLines(own), advice(own), rootCause(signal, diagnosis)),
   );
 }

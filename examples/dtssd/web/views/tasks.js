@@ -3,16 +3,16 @@
 import { queryString } from "../core/api.js";
 import { copyable } from "../core/dialog.js";
 import { byId, h, isSelected } from "../core/dom.js";
-import { ago, elapsed, none, number, plural } from "../core/format.js";
+import { ago, elapsed, fullTime, none, number, plural } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href, taskLink } from "../core/links.js";
 import { can } from "../core/session.js";
-import { FAILURES, isFinished, outcome, stateBadge } from "../core/states.js";
+import { FAILURES, isFinished, markOf, outcome, stateBadge } from "../core/states.js";
 import { button, emptyState, pageHeader, table } from "../core/widgets.js";
 import { OPERATIONS, allows, applyToMany } from "./task_actions.js";
 import { describeFilter, filterBar } from "./task_filters.js";
 import { TaskList } from "./task_list.js";
-import { isSnoozed, lastAttempt, progress, progressText, splitDetail } from "./task_model.js";
+import { isSnoozed, lastAttempt, progress, progressText, slotOf, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
@@ -24,13 +24,15 @@ import { isSnoozed, lastAttempt, progress, progressText, splitDetail } from "./t
 function reason(task) {
   const { remark, lastLine } = splitDetail(lastAttempt(task));
   if (task.retried_by) return `Retried as #${task.retried_by}`;
+  if (markOf(task)) return markOf(task);
   if (task.culprit) return `Skipped because of #${task.culprit}`;
   if (task.indices && task.indices.begun) return progress(task.indices);
   if (FAILURES.includes(task.state)) return [outcome(task), lastLine || remark].filter(Boolean).join(": ");
   if (task.progress) return progressText(task.progress);
   if (isSnoozed(task)) return ["Snoozed; runs again ", ago(task.due_at)];
   if (task.state === "delayed") return [task.cause ? `${outcome(task)}; next attempt ` : "Starts ", ago(task.due_at)];
-  if (task.state === "ready") return task.concurrency || task.rate ? "Waits for a limit or a worker" : "Waits for a worker";
+  if (task.state === "ready")
+    return task.concurrency || task.rate ? "Waits for a limit or a worker" : "Waits for a worker";
   if (task.state !== "blocked") return "";
   if (task.after && task.after.length > 0)
     return `Depends on ${task.after.length > 3 ? plural(task.after.length, "task") : `#${task.after.join(", #")}`}`;
@@ -38,14 +40,22 @@ function reason(task) {
   return task.after_group ? `Waits for workflow ${task.after_group}` : "";
 }
 
+/** @param {Task} task */
+function runCell(task) {
+  const { group } = task.labels || {};
+  const title = slotOf(task) ? `${group}, scheduled for ${fullTime(slotOf(task))}` : group;
+  return group ? h("a", { href: href.workflow(group), title }, h("bdi", null, group)) : none();
+}
+
 /** @type {import("../core/widgets.js").Column<Task>[]} */
 const COLUMNS = [
-  { title: "State", class: "state", cell: (task) => stateBadge(task.state) },
+  { title: "State", class: "state", cell: (task) => stateBadge(task) },
   {
     title: "Task",
     class: "grow",
     cell: (task) => h("div.task-cell", null, taskLink(task), reason(task) && h("span.reason", null, reason(task))),
   },
+  { title: "Run", class: "wide short run", cell: runCell },
   { title: "Queue", class: "wide short", cell: (task) => task.queue },
   { title: "Worker", class: "widest short", cell: (task) => task.worker || none() },
   { title: "Duration", class: "wide num", cell: (task) => elapsed(task.started_at, task.finished_at) },

@@ -37,7 +37,7 @@ function runningTasks(worker, tasks) {
         columns: [
           { title: "Task", class: "grow", cell: (task) => taskLink(task) },
           { title: "Queue", class: "wide", cell: (task) => task.queue },
-          { title: "State", class: "wide", cell: (task) => stateBadge(task.state) },
+          { title: "State", class: "wide", cell: (task) => stateBadge(task) },
           {
             title: "Running for",
             class: "num",

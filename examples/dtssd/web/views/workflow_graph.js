@@ -5,18 +5,18 @@ import { number } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href } from "../core/links.js";
 import { sleep } from "../core/live.js";
-import { TONES } from "../core/states.js";
+import { look } from "../core/states.js";
 import { button } from "../core/widgets.js";
-import { NODE, dependencies, layOut } from "./workflow_layout.js";
+import { NODE, dependencies, layOut, nodeWidths } from "./workflow_layout.js";
 import { hasFailed, matches, nodeName, statusText } from "./workflow_node.js";
 
 /** @typedef {import("./workflow_node.js").GraphNode} GraphNode */
 /** @typedef {import("./workflow_layout.js").Layout} Layout */
 /** @typedef {import("./workflow_layout.js").Point} Point */
 
-const ZOOM = { min: 0.02, max: 1.5, step: 1.35, legible: 0.7 };
+const ZOOM = { min: 0.02, max: 1.5, step: 1.35, legible: 0.62 };
 const REST_FACTOR = 4;
-const HEIGHT = { min: 200, max: 640 };
+const HEIGHT_MIN = 200;
 /** @type {Record<string, Point | undefined>} */
 const DIRECTIONS = {
   ArrowLeft: { x: -1, y: 0 },
@@ -25,8 +25,8 @@ const DIRECTIONS = {
   ArrowDown: { x: 0, y: 1 },
 };
 
-/** @param {Point & {width?: number, height?: number}} box */
-function position({ x, y, width = NODE.width, height = NODE.height }) {
+/** @param {Point & {width: number, height?: number}} box */
+function position({ x, y, width, height = NODE.height }) {
   return { left: `${x}px`, top: `${y}px`, width: `${width}px`, height: `${height}px` };
 }
 
@@ -112,16 +112,17 @@ export class Graph {
   }
 
   /**
-   * The layout is kept until the dependencies change. Returns false if the graph is too large.
+   * The layout is kept until the dependencies or the names change. Returns false if the graph is too large.
    * @param {GraphNode[]} nodes Sorted by sortNodes().
    */
   prepare(nodes) {
     if (nodes === this.nodes) return this.layout !== null;
     const after = dependencies(nodes, this.group);
-    const structure = JSON.stringify(after);
+    const widths = nodeWidths(nodes);
+    const structure = JSON.stringify([after, widths]);
     if (structure !== this.structure) {
       const start = performance.now();
-      this.layout = layOut(after);
+      this.layout = layOut(after, widths);
       if (this.structure) this.rested = sleep(REST_FACTOR * (performance.now() - start));
     }
     this.structure = structure;
@@ -145,9 +146,9 @@ export class Graph {
           "a.graph-node",
           {
             key: i,
-            href: href.task(node.id),
+            href: node.state ? href.task(node.id) : null,
             class: [
-              `tone-${TONES[node.state]}`,
+              node.state ? `tone-${look(node).tone}` : "defined",
               node.indices && "array",
               i === current && "current",
               search && !matches(node, search) && "faded",
@@ -161,7 +162,7 @@ export class Graph {
             "data-node": node.id,
             onfocus: () => this.onselect(node.id),
           },
-          icon(node.state),
+          icon(node.state ? look(node).icon : "tasks"),
           h("bdi.node-name", null, nodeName(node)),
           h("span.node-status", null, statusText(node)),
         ),
@@ -184,7 +185,7 @@ export class Graph {
 
   resize() {
     const { width, height } = /** @type {Layout} */ (this.layout);
-    this.viewport.style.height = `${Math.min(HEIGHT.max, Math.max(HEIGHT.min, height + 32))}px`;
+    this.viewport.style.setProperty("--needed", `${Math.max(HEIGHT_MIN, height + 32)}px`);
     Object.assign(this.sizer.style, { width: `${width * this.scale}px`, height: `${height * this.scale}px` });
     Object.assign(this.canvas.style, { width: `${width}px`, height: `${height}px`, transform: `scale(${this.scale})` });
     this.canvas.classList.toggle("far", this.scale < 0.4);
@@ -204,13 +205,16 @@ export class Graph {
     return Math.min(1, (this.viewport.offsetWidth - 2) / width, (this.viewport.offsetHeight - 2) / height);
   }
 
-  /** Chooses the first view: everything if that is legible, and otherwise the most relevant task. */
-  place() {
+  /**
+   * Chooses the first view: everything if that is legible, and otherwise one task.
+   * @param {number} [id] That task (default: the most relevant one).
+   */
+  place(id) {
     if (!this.viewport.isConnected) this.placed = false;
     if (this.placed || !this.viewport.isConnected) return;
     this.placed = true;
     this.zoom(this.fitScale() >= ZOOM.legible ? this.fitScale() : 0.85);
-    this.reveal(this.nodes[this.mostRelevant()].id);
+    this.reveal((this.nodes.find((node) => node.id === id) || this.nodes[this.mostRelevant()]).id);
   }
 
   /**
@@ -221,7 +225,7 @@ export class Graph {
     const place = /** @type {Layout} */ (this.layout).places[this.nodes.findIndex((node) => node.id === id)];
     if (this.scale < ZOOM.legible) this.zoom(1);
     this.viewport.scrollTo(
-      (place.x + NODE.width / 2) * this.scale - this.viewport.clientWidth / 2,
+      (place.x + place.width / 2) * this.scale - this.viewport.clientWidth / 2,
       (place.y + NODE.height / 2) * this.scale - this.viewport.clientHeight / 2,
     );
   }

@@ -9,11 +9,12 @@ import { nodeName } from "./workflow_node.js";
 /** @typedef {{from: number, when: string}} Dependency `from` is an index into the sorted nodes. */
 /** @typedef {{from: number[], to: number[], label: string, points: Point[], at: Point}} Edge */
 /**
- * @typedef {{width: number, height: number, places: Point[], edges: Edge[],
+ * @typedef {{width: number, height: number, places: (Point & {width: number})[], edges: Edge[],
  *   frames: (Point & {width: number, height: number, count: number})[]}} Layout
  */
 
-export const NODE = { width: 184, height: 50 };
+/** `padding` is the width of a node without its name. */
+export const NODE = { width: 168, widthMax: 720, padding: 52, height: 50 };
 export const hasDagre = Boolean(dagre);
 
 const GAP = 10;
@@ -66,10 +67,45 @@ export function dependencies(nodes, group) {
 }
 
 /**
- * Many tasks with the same dependencies and dependents would form one very tall column. They become a grid instead.
- * @param {Dependency[][]} after
+ * A task with everything upstream of it, downstream of it, or both.
+ * @param {GraphNode[]} nodes @param {string} group @param {number} first An index into the nodes.
+ * @param {string} [side] "upstream" or "downstream" (default: both)
  */
-function blocks(after) {
+export function lineage(nodes, group, first, side) {
+  const links = dependencies(nodes, group).flatMap((list, to) => list.map(({ from }) => ({ from, to })));
+  /** @param {"from" | "to"} near @param {"from" | "to"} far */
+  const reach = (near, far) => {
+    const leaving = groupBy(links, (link) => link[near]);
+    const found = new Set([first]);
+    for (const i of found) for (const link of leaving.get(i) || []) found.add(link[far]);
+    return [...found];
+  };
+  const kept = new Set([
+    ...(side === "downstream" ? [] : reach("to", "from")),
+    ...(side === "upstream" ? [] : reach("from", "to")),
+  ]);
+  return nodes.filter((_, i) => kept.has(i));
+}
+
+/**
+ * The width that each node needs for its whole name.
+ * @param {GraphNode[]} nodes
+ */
+export function nodeWidths(nodes) {
+  const ruler = /** @type {CanvasRenderingContext2D} */ (document.createElement("canvas").getContext("2d"));
+  ruler.font = `600 13.5px ${getComputedStyle(document.body).fontFamily}`; // This is the font of .node-name.
+  return nodes.map((node) => {
+    const needed = Math.ceil(ruler.measureText(nodeName(node)).width) + NODE.padding;
+    // The status of an array is longer, such as "2 of 100 indices failed".
+    return Math.max(NODE.width + (node.indices ? 32 : 0), Math.min(NODE.widthMax, needed));
+  });
+}
+
+/**
+ * Many tasks with the same dependencies and dependents would form one very tall column. They become a grid instead.
+ * @param {Dependency[][]} after @param {number[]} widths
+ */
+function blocks(after, widths) {
   const dependents = after.map(() => /** @type {string[]} */ ([]));
   after.forEach((list, to) => list.forEach(({ from, when }) => dependents[from].push(`${to} ${when}`)));
   const alike = groupBy(
@@ -79,7 +115,8 @@ function blocks(after) {
   return [...alike.values()]
     .flatMap((same) => (same.length >= BLOCK_MIN ? [same] : same.map((i) => [i])))
     .map((members) => {
-      const columns = Math.ceil(Math.sqrt(members.length / 5));
+      const cell = Math.max(...members.map((i) => widths[i]));
+      const columns = Math.ceil(Math.sqrt((members.length * NODE.width) / (5 * cell)));
       const padding = members.length > 1 ? FRAME.padding : 0;
       const top = members.length > 1 ? FRAME.title + GAP : 0;
       return {
@@ -87,7 +124,7 @@ function blocks(after) {
         columns,
         padding,
         top,
-        width: columns * (NODE.width + GAP) - GAP + 2 * padding,
+        width: columns * (cell + GAP) - GAP + 2 * padding,
         height: Math.ceil(members.length / columns) * (NODE.height + GAP) - GAP + top + padding,
       };
     });
@@ -110,12 +147,23 @@ function work(count, links) {
 }
 
 /**
- * Returns null if the graph is too large to lay out.
- * @param {Dependency[][]} after @returns {Layout | null}
+ * Gives the single nodes of a column the same width, so that no edge starts or ends behind a wider neighbour.
+ * @param {{x: number, width: number}[]} singles
  */
-export function layOut(after) {
+function align(singles) {
+  for (const column of groupBy(singles, ({ x }) => Math.round(x)).values()) {
+    const width = Math.max(...column.map((single) => single.width));
+    column.forEach((single) => Object.assign(single, { width }));
+  }
+}
+
+/**
+ * Returns null if the graph is too large to lay out.
+ * @param {Dependency[][]} after @param {number[]} widths @returns {Layout | null}
+ */
+export function layOut(after, widths) {
   if (after.length > NODES_MAX) return null;
-  const boxes = blocks(after);
+  const boxes = blocks(after, widths);
   const boxOf = new Map(boxes.flatMap(({ members }, box) => members.map((i) => [i, box])));
   const links = boxes.flatMap(({ members }, to) =>
     [...groupBy(after[members[0]], ({ from }) => boxOf.get(from) || 0)].map(([from, [{ when }]]) => ({
@@ -144,17 +192,21 @@ export function layOut(after) {
   } catch {
     return null; // dagre is recursive.
   }
+  align(boxes.flatMap(({ members }, box) => (members.length === 1 ? [graph.node(`${box}`)] : [])));
 
   /** @type {Layout} */
   const layout = { width: graph.graph().width, height: graph.graph().height, places: [], edges: [], frames: [] };
-  boxes.forEach(({ members, columns, padding, top, width, height }, box) => {
+  boxes.forEach(({ members, columns, padding, top, height }, box) => {
+    const { width } = graph.node(`${box}`);
+    const step = (width - 2 * padding + GAP) / columns;
     const x = graph.node(`${box}`).x - width / 2;
     const y = graph.node(`${box}`).y - height / 2;
     if (members.length > 1) layout.frames.push({ x, y, width, height, count: members.length });
     members.forEach((i, n) => {
       layout.places[i] = {
-        x: x + padding + (n % columns) * (NODE.width + GAP),
+        x: x + padding + (n % columns) * step,
         y: y + top + Math.floor(n / columns) * (NODE.height + GAP),
+        width: step - GAP,
       };
     });
   });

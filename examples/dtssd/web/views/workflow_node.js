@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: MIT
 // A node of GET /groups/{name}/graph: a task, or a whole task array.
 import { number, plural, runTime } from "../core/format.js";
-import { FAILURES, capitalize, isFinished } from "../core/states.js";
+import { FAILURES, isFinished, look, markOf } from "../core/states.js";
 import { contains } from "./parts.js";
 
 /**
  * @typedef {{id: number, name?: string, state: string, cause?: string, after?: number[], after_when?: string[],
  *   after_group?: string, on_failure?: boolean, created_ms: number, started_ms?: number, finished_ms?: number,
- *   attempts?: number, retry_of?: number, indices?: {count: number, succeeded?: number,
- *   failed?: number}}} GraphNode
+ *   attempts?: number, retry_of?: number, marked?: string, dropped?: boolean, command?: string,
+ *   indices?: {count: number, succeeded?: number, failed?: number}}} GraphNode
+ * A task of a schedule's definition has an empty state, and its command.
  */
 
-/** @param {GraphNode} node */
+/** @param {{id: number, name?: string}} node */
 export function nodeName(node) {
   return node.name || `Task ${node.id}`;
 }
@@ -49,11 +50,13 @@ export function progressText({ indices }) {
  * @param {GraphNode} node
  */
 export function statusText(node) {
+  if (!node.state) return node.command || "";
+  if (markOf(node) !== undefined) return look(node).text;
   if (node.state === "failed" && node.indices && node.indices.failed) return progressText(node);
   // The retry of an array can have fewer indices than the array, so its count would mislead.
   if (node.state === "succeeded" && node.indices && node.retry_of) return "Succeeded on retry";
   const ms = node.finished_ms ? runMs(node) : null;
-  return [capitalize(node.state), progressText(node) || (ms !== null && runTime(ms))].filter(Boolean).join(" · ");
+  return [look(node).text, progressText(node) || (ms !== null && runTime(ms))].filter(Boolean).join(" · ");
 }
 
 /**
@@ -61,7 +64,6 @@ export function statusText(node) {
  * @param {GraphNode} node @param {string} search
  */
 export function matches(node, search) {
-  return (
-    contains(nodeName(node), search) || [node.state, `${node.id}`, `#${node.id}`].includes(search.trim().toLowerCase())
-  );
+  const words = [node.state, look(node).icon, `${node.id}`, `#${node.id}`];
+  return contains(nodeName(node), search) || words.includes(search.trim().toLowerCase());
 }

@@ -1,119 +1,141 @@
 // SPDX-License-Identifier: MIT
-// Runs a whole workflow again, or one task and the tasks downstream of it.
-import { post } from "../core/api.js";
+// The dialogs that rerun runs. The scheduler selects the tasks, and a dry run shows its choice before anything starts.
+import { get, post } from "../core/api.js";
 import { act, confirm } from "../core/dialog.js";
 import { h } from "../core/dom.js";
-import { number, plural } from "../core/format.js";
+import { dated, fromWallClock, number, plural } from "../core/format.js";
 import { href } from "../core/links.js";
-import { isFinished } from "../core/states.js";
 import { button } from "../core/widgets.js";
-import { nodeName } from "./workflow_node.js";
+import { overrides, parameterFields, periodFields, runPath } from "./run_model.js";
+import { loadWorkflow, schedulePath } from "./schedule_parts.js";
+import { allows } from "./task_actions.js";
 
 /** @typedef {import("../core/page.js").Page} Page */
-/** @typedef {import("./workflow_node.js").GraphNode} GraphNode */
+/** @typedef {import("./run_model.js").RunRecord} RunRecord */
+/** @typedef {{task?: string, failed?: boolean, latest?: boolean}} Choice */
 
-const IDS_MAX = 500; // The API's limit for one request.
-const NAMES_SHOWN = 12;
+const NAMES_SHOWN = 30;
+const RUNS_SHOWN = 10;
+const LATEST = "Use the schedule's latest definition";
 
-/** @param {GraphNode[]} nodes */
-function names(nodes) {
-  const more = nodes.length - NAMES_SHOWN;
-  return nodes.slice(0, NAMES_SHOWN).map(nodeName).join(", ") + (more > 0 ? ` and ${number(more)} more` : "");
+/** @param {string} name @param {string} label */
+function checkbox(name, label, checked = false) {
+  return h("label.row", null, h("input", { type: "checkbox", name, checked }), label);
 }
 
-/**
- * Sorts dependencies before their dependents. IDs do not give this order once a task has been retried.
- * @param {GraphNode[]} nodes
- */
-function dependenciesFirst(nodes) {
-  const entries = new Map(nodes.map((node) => [node.id, { node, open: 0, next: /** @type {number[]} */ ([]) }]));
-  for (const entry of entries.values()) {
-    for (const id of entry.node.after || []) {
-      const dependency = entries.get(id);
-      if (!dependency) continue;
-      dependency.next.push(entry.node.id);
-      entry.open++;
-    }
-  }
-  const sorted = [...entries.values()].filter(({ open }) => open === 0);
-  for (const { next } of sorted) {
-    for (const entry of next.map((id) => entries.get(id))) if (entry && --entry.open === 0) sorted.push(entry);
-  }
-  return sorted.map(({ node }) => node);
+/** @param {RunRecord[]} runs */
+function taskCount(runs) {
+  return plural(runs.flatMap((run) => run.selected || []).length, "task");
 }
 
-/**
- * A task and all tasks that depend on it, directly or not.
- * @param {GraphNode[]} sorted @param {number} first
- */
-function downstream(sorted, first) {
-  const ids = new Set([first]);
-  for (const node of sorted) if ((node.after || []).some((id) => ids.has(id))) ids.add(node.id);
-  return sorted.filter((node) => ids.has(node.id));
+/** @param {RunRecord[]} runs */
+function selectedTasks([{ selected = [] }]) {
+  const more = selected.length - NAMES_SHOWN;
+  return h(
+    "p",
+    null,
+    h("strong", null, `${plural(selected.length, "task")} will run: `),
+    selected.slice(0, NAMES_SHOWN).join(", "),
+    more > 0 ? ` and ${number(more)} more.` : ".",
+  );
 }
 
-/** @param {GraphNode[]} chosen @param {GraphNode[]} finals @param {GraphNode[]} others */
-function consequences(chosen, finals, others) {
-  const partial = chosen.filter(({ state, indices }) => state !== "succeeded" && indices && indices.succeeded);
+/** @param {RunRecord[]} runs */
+function selectedRuns(runs) {
+  if (runs.length === 0) throw new Error("No run of this period matches.");
   return [
-    `These tasks run again, each after its dependencies: ${names(chosen)}.`,
-    partial.length > 0 && `In ${names(partial)}, the indices that succeeded do not run again.`,
-    finals.length > 0 && `Afterwards, the workflow's final tasks run again: ${names(finals)}.`,
-    finals.some((node) => node.on_failure) && "A failure handler runs only if a task has failed.",
-    others.length > 0 && `These tasks do not run again: ${names(others)}.`,
-    chosen.some((node) => node.after_when) && "A task is skipped if the condition on its dependency is not met.",
-  ].map((text) => text && h("p", null, text));
+    h("strong", null, `${taskCount(runs)} of ${plural(runs.length, "run")} will run:`),
+    h(
+      "ul.related",
+      null,
+      runs.slice(0, RUNS_SHOWN).map((run) => h("li", null, dated(run.scheduled), taskCount([run]))),
+      runs.length > RUNS_SHOWN && h("li", null, `and ${number(runs.length - RUNS_SHOWN)} more`),
+    ),
+  ];
 }
 
 /**
- * A bulk retry keeps the order within a request, and the order of the IDs keeps it between requests.
- * @param {GraphNode[]} sorted
+ * Asks, with a preview that follows the form, and then reruns. Resolves to the runs, or to null if the reader declines.
+ * @param {string} path @param {{title: string, body: import("../core/dom.js").Child}} question
+ * @param {(values: Record<string, string>) => object} requestOf
+ * @param {(runs: RunRecord[]) => import("../core/dom.js").Child} describe @returns {Promise<RunRecord[] | null>}
  */
-async function retryAll(sorted) {
-  let done = 0;
-  for (let first = 0; first < sorted.length; first += IDS_MAX) {
-    const ids = sorted.slice(first, first + IDS_MAX).map((node) => node.id);
-    let after = "";
-    do {
-      const part = await post("/tasks/retry", { query: { ids: ids.join(), after } });
-      done += part.done;
-      after = part.next;
-    } while (after);
-  }
-  return done;
+async function askAndRerun(path, question, requestOf, describe) {
+  const send = async (/** @type {object} */ body) => (await post(`${path}/rerun`, { body })).runs;
+  const values = await confirm({
+    ...question,
+    action: "Rerun",
+    preview: async (typed) => describe(await send({ ...requestOf(typed), dry_run: true })),
+  });
+  return values && send(requestOf(values));
 }
 
-/** @param {Page} page @param {string} group @param {number} first The task to start from, or 0 for all tasks. */
-async function rerun(page, group, first) {
-  /** @type {{nodes: GraphNode[], complete: boolean}} */
-  const { nodes, complete } = await page.get(`/groups/${encodeURIComponent(group)}/graph`);
-  if (!complete) throw new Error(`${group} has too many tasks to run again from here. Use dtss retry.`);
-  const sorted = dependenciesFirst(nodes);
-  const isFinal = (/** @type {GraphNode} */ node) => node.after_group === group;
-  const chosen = first ? downstream(sorted, first) : sorted.filter((node) => !isFinal(node) || sorted.every(isFinal));
-  if (chosen.length === 0) throw new Error(`Task ${first} has already been retried. Open its retry.`);
-  const unfinished = chosen.filter((node) => !isFinished(node.state));
-  if (unfinished.length > 0)
-    throw new Error(`These tasks have not finished: ${names(unfinished)}. Wait for them, or cancel them.`);
-  const included = new Set(chosen);
-  const rest = sorted.filter((node) => !included.has(node));
-  // The scheduler itself runs the final tasks again after a retry of any other task.
-  const finals = new Set(chosen.every(isFinal) ? [] : rest.filter(isFinal));
-  const others = rest.filter((node) => !finals.has(node));
-  const question = {
-    title: first ? `Run ${nodeName(chosen[0])} and its downstream tasks again?` : `Run all of ${group} again?`,
-    body: consequences(chosen, [...finals], others),
-    action: `Run ${plural(chosen.length, "task")} again`,
-  };
-  if (!(await confirm(question))) return null;
-  const done = await retryAll(chosen);
-  if (first && !page.signal.aborted) location.hash = href.workflow(group);
-  const left = chosen.length - done;
-  return `Submitted ${plural(done, "task")} again.${left > 0 ? ` Left out ${number(left)} (already retried or removed).` : ""}`;
+/** @param {Page} page @param {string} name @param {Choice} choice */
+async function rerunOne(page, name, choice) {
+  /** @type {RunRecord} */
+  const { schedule, parameters = [], incomplete } = await get(runPath(name));
+  const what = choice.task
+    ? `${choice.task} and its downstream tasks`
+    : choice.failed
+      ? "the unsuccessful tasks"
+      : "all tasks";
+  const body = [
+    h("p", null, "Conditions on dependencies are evaluated again. Earlier tries and their logs stay visible."),
+    schedule && checkbox("latest", LATEST, Boolean(choice.latest || incomplete)),
+    parameterFields(parameters),
+  ];
+  const runs = await askAndRerun(
+    runPath(name),
+    { title: `Rerun ${what} of ${name}?`, body },
+    (values) => ({ ...choice, latest: Boolean(values.latest), ...overrides(parameters, values) }),
+    selectedTasks,
+  );
+  if (runs && !page.signal.aborted && page.path.startsWith("/tasks/")) location.hash = href.workflow(name);
+  return runs && `Submitted ${taskCount(runs)} of ${name} again.`;
 }
 
-/** @param {Page} page @param {string} group @param {number} first The task to start from, or 0 for all tasks. */
-export function rerunButton(page, group, first = 0) {
-  const label = first ? "Run again with downstream tasks" : "Run the whole workflow again";
-  return button(label, () => act(() => rerun(page, group, first)));
+/** @param {import("./schedule_parts.js").Schedule} schedule @param {Record<string, string>} period */
+async function rerunRange(schedule, period) {
+  const { parameters = [] } = await loadWorkflow(schedule);
+  const now = Date.now();
+  const body = [
+    periodFields(period),
+    checkbox("state", "Only the runs that failed", true),
+    checkbox("failed", "Only their unsuccessful tasks"),
+    checkbox("latest", LATEST),
+    parameterFields(parameters),
+  ];
+  /** @param {Record<string, string>} values */
+  const requestOf = (values) => ({
+    from: new Date(fromWallClock(values.from)).toISOString(),
+    to: new Date(values.to ? fromWallClock(values.to) : now).toISOString(),
+    state: values.state && ["failed"],
+    failed: Boolean(values.failed),
+    latest: Boolean(values.latest),
+    ...overrides(parameters, values),
+  });
+  const question = { title: `Rerun a period of ${schedule.name}`, body };
+  const runs = await askAndRerun(schedulePath(schedule.name), question, requestOf, selectedRuns);
+  return runs && `Submitted ${plural(runs.length, "run")} of ${schedule.name} again.`;
+}
+
+/** @param {string} label @param {Page} page @param {string} name The run. @param {Choice} choice */
+export function rerunButton(label, page, name, choice, kind = choice.failed ? "primary" : "") {
+  return button(label, () => act(() => rerunOne(page, name, choice)), { kind });
+}
+
+/** @param {Page} page @param {import("./task_model.js").Task} task A task of a run. */
+export function downstreamButton(page, task, kind = "") {
+  const { name, labels = {} } = task;
+  return (
+    name &&
+    !task.array_of &&
+    allows("retry", task) &&
+    rerunButton("Rerun from here…", page, labels.group, { task: name }, kind)
+  );
+}
+
+/** @param {import("./schedule_parts.js").Schedule} schedule @param {() => Record<string, string>} period */
+export function rangeButton(schedule, period) {
+  return button("Rerun a period…", () => act(() => rerunRange(schedule, period())));
 }

@@ -4,7 +4,7 @@ import { h } from "../core/dom.js";
 import { at, clock, duration, none, number, runTime } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href } from "../core/links.js";
-import { TONES, stateBadge } from "../core/states.js";
+import { look, stateBadge } from "../core/states.js";
 import { table } from "../core/widgets.js";
 import { matches, nodeName, progressText, runMs, statusText } from "./workflow_node.js";
 
@@ -136,8 +136,8 @@ function ganttRow(node, { cuts, place }, ready, isCurrent) {
   const size = node.indices && h("span.id", null, `×${number(node.indices.count)}`);
   return h(
     "li.gantt-row",
-    { key: node.id, class: `tone-${TONES[node.state]}${isCurrent ? " current" : ""}` },
-    h("span.gantt-name", null, icon(node.state), link(node), size),
+    { key: node.id, class: `tone-${look(node).tone}${isCurrent ? " current" : ""}` },
+    h("span.gantt-name", null, icon(look(node).icon), link(node), size),
     h("span.gantt-track", null, idle, bars),
     h("span.gantt-time", null, start ? runTime(ms) : none()),
   );
@@ -196,7 +196,7 @@ export function nodeTable(nodes, search, current, own) {
           class: "grow half",
           cell: (node) => [link(node), " ", h("span.id", null, progressText(node))],
         },
-        { title: "State", cell: (node) => stateBadge(node.state) },
+        { title: "State", cell: (node) => stateBadge(node) },
         { title: "Runs after", class: "grow half wide", cell: after },
         { title: "Started", class: "wide", cell: (node) => at(node.started_ms) },
         { title: "Duration", class: "num", cell: (node) => (node.started_ms ? runTime(runMs(node) || 0) : none()) },

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
-// The card with a workflow's tasks. It owns the search and the current task, which all three presentations share.
+// The card with a workflow's tasks. It owns the search, the focus and the side panel, which all presentations share.
 import { h } from "../core/dom.js";
 import { number } from "../core/format.js";
 import { href } from "../core/links.js";
 import { button, tabs } from "../core/widgets.js";
 import { countLinks, searchBox } from "./parts.js";
 import { Graph } from "./workflow_graph.js";
-import { hasDagre } from "./workflow_layout.js";
-import { hasFailed, matches } from "./workflow_node.js";
+import { hasDagre, lineage } from "./workflow_layout.js";
+import { hasFailed, matches, nodeName } from "./workflow_node.js";
+import { Panel } from "./workflow_panel.js";
 import { gantt, nodeTable } from "./workflow_rows.js";
 
 /** @typedef {import("./workflow_node.js").GraphNode} GraphNode */
@@ -17,8 +18,11 @@ const MODES = [...(hasDagre ? ["Graph"] : []), "Gantt", "Table"].map((label) => 
   value: label.toLowerCase(),
 }));
 const DEFAULT_MODE = hasDagre ? "graph" : "table";
-const TOO_LARGE = "This workflow has too many tasks or dependencies to draw, so its tasks are listed instead.";
+const TOO_LARGE =
+  "This workflow has too many tasks or dependencies to draw, so its tasks are listed instead. " +
+  "Open a task to draw only its upstream and downstream tasks.";
 const QUICK_LAYOUT_MAX = 100;
+const SIDES = Object.entries({ "": "Both", upstream: "Upstream", downstream: "Downstream" });
 
 export class TasksCard {
   /** @param {import("../core/page.js").Page} page @param {() => void} redraw */
@@ -34,6 +38,75 @@ export class TasksCard {
       this.current = id;
       redraw();
     });
+    /** @type {Panel | null} */
+    this.panel = null;
+    /** @type {{all: GraphNode[], key: string, nodes: GraphNode[]}} */
+    this.focused = { all: [], key: "", nodes: [] };
+    page.events.addEventListener("query", redraw);
+  }
+
+  /**
+   * A plain click on a task opens the side panel. The link still opens the task's page in a new tab.
+   * @param {MouseEvent} event
+   */
+  open(event) {
+    const link = /** @type {Element} */ (event.target).closest("[data-node]");
+    if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault();
+    this.page.setQuery({ task: link.getAttribute("data-node"), attempt: "", stream: "" });
+  }
+
+  /** Opens, replaces or closes the side panel as the query says. @param {boolean} inRun */
+  sidePanel(inRun) {
+    const id = Number(this.page.query.task) || 0;
+    if (id !== (this.panel ? this.panel.id : 0)) {
+      if (this.panel) this.panel.page.controller.abort();
+      this.panel = id ? new Panel(this.page, id, inRun) : null;
+      this.current = id || this.current;
+      // The panel takes room from the graph, which must not push the task out of view.
+      requestAnimationFrame(() => {
+        const link = this.page.root.querySelector(`[data-node="${id}"]`);
+        if (link) link.scrollIntoView({ block: "nearest", inline: "nearest" });
+      });
+    }
+    return this.panel && this.panel.root;
+  }
+
+  /**
+   * The tasks that the query's focus leaves. The focus is a name, because a rerun changes the IDs.
+   * @param {GraphNode[]} all
+   */
+  inFocus(all) {
+    const { focus, side } = this.page.query;
+    const key = JSON.stringify([focus, side]);
+    if (key !== this.focused.key) this.graph.placed = false;
+    else if (all === this.focused.all) return this.focused.nodes;
+    const first = all.findIndex((node) => nodeName(node) === focus);
+    this.focused = { all, key, nodes: first < 0 ? all : lineage(all, this.page.params[0], first, side) };
+    return this.focused.nodes;
+  }
+
+  focusBar() {
+    const { page, focused } = this;
+    const { focus, side = "" } = page.query;
+    return (
+      focused.nodes !== focused.all &&
+      h(
+        "div.row.focus-bar",
+        null,
+        h(
+          "span",
+          null,
+          `${number(focused.nodes.length)} of ${number(focused.all.length)} tasks, around `,
+          h("bdi", null, focus),
+        ),
+        tabs(
+          "Direction",
+          SIDES.map(([value, label]) => ({ label, href: page.href({ side: value }), current: value === side })),
+        ),
+        h("a.button.small", { href: page.href({ focus: "", side: "" }) }, "Show all tasks"),
+      )
+    );
   }
 
   /**
@@ -97,9 +170,11 @@ export class TasksCard {
     return [h("p.card-note", null, TOO_LARGE), asTable()];
   }
 
-  /** @param {GraphNode[]} nodes @param {import("./parts.js").Counts} counts */
-  render(nodes, counts) {
+  /** @param {GraphNode[]} all @param {import("./parts.js").Counts} counts @param {boolean} inRun */
+  render(all, counts, inRun) {
     const { page } = this;
+    const nodes = this.inFocus(all);
+    const panel = this.sidePanel(inRun);
     const mode = MODES.some(({ value }) => value === page.query.view) ? page.query.view : DEFAULT_MODE;
     const modes = MODES.map(({ value, label }) => ({
       label,
@@ -109,11 +184,16 @@ export class TasksCard {
     const link = (/** @type {string} */ state) =>
       href.tasks({ group: page.params[0], state, retried: "no", indices: "no" });
     return h(
-      "section.card",
-      { key: "tasks", "aria-label": "Tasks" },
-      h("div.card-header", null, tabs("Presentation", modes), this.tools(nodes)),
-      h("div.count-strip", null, countLinks(counts, link)),
-      this.content(nodes, mode),
+      "div.workbench",
+      { onkeydown: (/** @type {KeyboardEvent} */ event) => this.panel && this.panel.keydown(event) },
+      h(
+        "section.card",
+        { key: "tasks", "aria-label": "Tasks", onclick: (/** @type {MouseEvent} */ event) => this.open(event) },
+        h("div.card-header", null, tabs("Presentation", modes), this.tools(nodes)),
+        h("div.count-strip", null, countLinks(counts, link), this.focusBar()),
+        this.content(nodes, mode),
+      ),
+      panel,
     );
   }
 }

@@ -11,6 +11,7 @@ import { ACTIVE, FAILURES, WAITING, capitalize, explanationText, outcome } from 
 import { button, notice } from "../core/widgets.js";
 import { STUCK } from "./overview_attention.js";
 import { detailText, total } from "./parts.js";
+import { hasEnded } from "./run_model.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
 import { hasFailed, nodeName } from "./workflow_node.js";
 import { rerunButton } from "./workflow_rerun.js";
@@ -155,14 +156,23 @@ async function cancel(group) {
   return `Cancelled ${group}.`;
 }
 
-/** @param {Page} page @param {string} group @param {GraphNode[]} nodes @param {Counts} counts */
-export function workflowActions(page, group, nodes, counts) {
+/**
+ * A finished run is repaired by a rerun. An unfinished run, and a group that is no run, can only have tasks retried.
+ * @param {Page} page @param {import("./run_model.js").RunRecord | null} run @param {GraphNode[]} nodes
+ * @param {Counts} counts
+ */
+export function workflowActions(page, run, nodes, counts) {
+  const [group] = page.params;
   const failed = total(counts, FAILURES) > 0 || nodes.some(hasFailed);
+  if (can("submit") && run && hasEnded(run))
+    return [
+      rerunButton("Rerun…", page, group, {}),
+      run.state !== "succeeded" && rerunButton(`Rerun the ${run.state} tasks…`, page, group, { failed: true }),
+    ];
   return (
     can("submit") && [
-      total(counts, [...WAITING, ...ACTIVE]) > 0
-        ? button("Cancel the workflow", () => act(() => cancel(group)), { kind: "danger" })
-        : rerunButton(page, group),
+      total(counts, [...WAITING, ...ACTIVE]) > 0 &&
+        button("Cancel the workflow", () => act(() => cancel(group)), { kind: "danger" }),
       counts.cancelled > 0 &&
         button(
           failed ? "Retry failed and cancelled" : "Retry the cancelled tasks",

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: MIT
+// The record of a workflow run, and the form fields of the actions that start runs.
+import { ApiError, optional } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { zone } from "../core/format.js";
+import { field } from "../core/widgets.js";
+
+/**
+ * @typedef {{name: string, value: string, fixed?: boolean, set?: boolean}} Parameter
+ * @typedef {{name: string, schedule?: string, scheduled: string, trigger: string, state: string, tries: number,
+ *   version?: string, tasks: import("./parts.js").Counts, removed?: boolean, incomplete?: boolean, created: string,
+ *   first_started?: string, first_finished?: string, started?: string, finished?: string, parameters?: Parameter[],
+ *   selected?: string[], nodes?: import("./workflow_node.js").GraphNode[]}} RunRecord
+ */
+
+/** @param {RunRecord} run */
+export function hasEnded({ state }) {
+  return state !== "queued" && state !== "running";
+}
+
+/**
+ * Like optional(), but also resolves to null while the scheduler keeps no runs, such as during an upgrade.
+ * @template T @param {Promise<T>} response @returns {Promise<T | null>}
+ */
+export function withRuns(response) {
+  return optional(response).catch((error) =>
+    error instanceof ApiError && error.code === "UNSUPPORTED" ? null : Promise.reject(error),
+  );
+}
+
+/** @param {string} name */
+export function runPath(name) {
+  return `/runs/${encodeURIComponent(name)}`;
+}
+
+/**
+ * Returns a function that loads the record of one group. It does not ask again if the group has none.
+ * @param {import("../core/page.js").Page} page
+ */
+export function recordLoader(page) {
+  let plain = false;
+  return /** @returns {Promise<RunRecord | null>} */ async (/** @type {string} */ group) => {
+    const run = plain ? null : await withRuns(page.get(runPath(group)));
+    plain = !run;
+    return run;
+  };
+}
+
+/**
+ * The time zone of a schedule, if the schedule exists.
+ * @param {import("../core/page.js").Page} page @param {string} [name] @returns {Promise<string | undefined>}
+ */
+export async function zoneOf(page, name) {
+  const found = name && (await optional(page.get(`/schedules/${encodeURIComponent(name)}/zone`)));
+  return found ? found.tz || "UTC" : undefined;
+}
+
+/**
+ * The inputs "from" and "to".
+ * @param {Record<string, string>} values
+ */
+export function periodFields(values) {
+  const limits = { min: "1970-01-02T00:00", max: "2199-12-31T23:59" };
+  const input = (/** @type {string} */ name) =>
+    h("input", { type: "datetime-local", name, value: values[name], required: name === "from", ...limits });
+  return [
+    field("From", input("from"), `Times are in ${zone}.`),
+    field("Until", input("to"), "Only runs scheduled before this time count. Leave it empty to go on until now."),
+  ];
+}
+
+/**
+ * An input for each parameter.
+ * @param {Parameter[]} parameters @param {Record<string, string>} [values] The values of an earlier form.
+ */
+export function parameterFields(parameters, values = {}) {
+  return parameters.map(({ name, value, fixed }) =>
+    field(
+      name,
+      h("input.mono", { name: `set:${name}`, value: values[`set:${name}`] ?? value, disabled: Boolean(fixed) }),
+      fixed && "This parameter is more than a variable of every task, so only a new definition can change it.",
+    ),
+  );
+}
+
+/**
+ * The request body with the parameters that the reader has changed, or undefined if there are none.
+ * @param {Parameter[]} parameters @param {Record<string, string>} values
+ */
+export function overrides(parameters, values) {
+  // An input drops the line breaks of its initial value, which is no change by the reader.
+  const changed = parameters.filter(
+    ({ name, value, fixed }) => !fixed && values[`set:${name}`] !== value.replace(/[\r\n]/g, ""),
+  );
+  return changed.length > 0
+    ? { set: Object.fromEntries(changed.map(({ name }) => [name, values[`set:${name}`]])) }
+    : undefined;
+}

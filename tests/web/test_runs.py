@@ -1,0 +1,219 @@
+# SPDX-License-Identifier: MIT
+"""Workflow runs: their grid, parameters, reruns, marks and records."""
+from cluster import wait_for
+from test_schedules import FUTURE, add, count_runs, open_in_zone
+
+MARKUP = "<img src=x onerror=alert(1)>"
+ETL = """# MARKUP
+set: {region: eu, table: sales}
+tasks:
+  load: echo VERSION $region $DTSS_SLOT >>ran; test ! -e broken-$DTSS_SLOT
+  report: {after: load, run: [echo, "--table=${{ table }}"]}
+""".replace("MARKUP", MARKUP)
+
+
+def define(cluster, verb="add", version="v1"):
+    cluster.dtss("schedule", verb, "etl", "--cron", "30 2 * * *", "--begin", FUTURE, "-f", "-",
+                 input=ETL.replace("VERSION", version))
+
+
+def ran(cluster):
+    path = cluster.dir / "ran"
+    return path.read_text().splitlines() if path.exists() else []
+
+
+def wait_runs(cluster, *states):
+    """Waits until the runs have these states, the latest first."""
+    wait_for(lambda: [run["state"] for run in cluster.api("GET", "runs")["runs"]] == list(states), f"the runs {states}")
+
+
+def set_value(page, selector, value):
+    page.js("""arguments[0].value = arguments[1];
+        for (const type of ['input', 'change']) arguments[0].dispatchEvent(new Event(type, {bubbles: true}))""",
+            page.find(selector), value)
+
+
+def test_the_grid_is_paged_and_filtered_in_the_schedules_zone(page, cluster):
+    add(cluster, "s", tz="Europe/Berlin", tasks=[{"name": "a", "argv": ["true"]}, {"name": "b", "argv": ["true"]}])
+    for day in [25, *range(4, 25)]:
+        cluster.api("POST", f"schedules/s/fire?slot=2025-12-{day:02}T01:30:00Z")
+
+    def shows(days):
+        expected = [f"Dec {day}\n02:30" for day in days]
+        page.wait(lambda: [th.text for th in page.all(".run-grid thead th[title]")] == expected, f"the days {days}")
+
+    open_in_zone(page, cluster, "#/schedules/s", "America/Los_Angeles")
+    shows(range(25, 5, -1))
+    page.find(".zone", "Times in Europe/Berlin")
+    page.click("a", "Older")
+    shows([5, 4])
+    set_value(page, "input[name=from]", "2025-12-23")
+    shows([25, 24, 23])
+    set_value(page, "input[name=to]", "2025-12-24")
+    shows([24, 23])
+    wait_runs(cluster, *["succeeded"] * 22)
+    page.wait(lambda: len(page.all(".duration-bar.tone-ok")) == 2, "the durations")
+    page.click(".whole-run a")
+    page.find(".subtitle", "Scheduled for Dec 24, 2025, 02:30")
+    page.find(".zone", "Times in Europe/Berlin")
+    run = page.text("h1")
+    page.click("nav a", "Tasks")
+    page.find(".zone", "Times in America/Los_Angeles")
+    page.click("td.run a", run)
+    page.find("h1", run)
+
+
+def test_a_time_is_entered_correctly_when_the_clocks_change(page, cluster):
+    page.open(cluster)
+    page.find(".zone")
+    times = page.js("""return import('./ui/core/format.js').then(({setZone, fromWallClock}) => {
+        setZone('Europe/Berlin');
+        return arguments[0].map((time) => new Date(fromWallClock(time)).toISOString().slice(5, 16)) })""",
+                    ["2026-03-29T01:30", "2026-03-29T03:00", "2026-10-25T02:30", "2026-10-25T03:00"])
+    assert times == ["03-29T00:30", "03-29T01:00", "10-25T00:30", "10-25T02:00"]
+
+
+def test_the_schedule_shows_its_workflow_and_asks_for_parameters(page, cluster):
+    define(cluster)
+    page.open(cluster, "#/schedules/etl")
+    page.find(".source", f"# {MARKUP}\nset:")
+    page.find("[aria-label=Parameters]", "sales (cannot be overridden)")
+    assert [node.text for node in page.all(".node-name")] == ["load", "report"] and len(page.all(".edge")) == 1
+    page.click("button", "Backfill…")
+    assert not page.find("dialog input[name='set:table']").is_enabled()
+    set_value(page, "dialog input[name='set:region']", "us")
+    count_runs(page, "2026-01-01T00:00", "2026-01-02T00:00")
+    page.click("dialog button", "Start 1 run")
+    wait_runs(cluster, "succeeded")
+    page.click("button", "Run now")
+    set_value(page, "dialog input[name='set:region']", MARKUP)
+    page.check_accessibility()
+    page.click("dialog button", "Run now")
+    page.click(".toast a", "Open the run")
+    page.find(".parameters", f"region={MARKUP} (overridden)")
+    wait_runs(cluster, "succeeded", "succeeded")
+    assert [line.rsplit(" ", 1)[0] for line in ran(cluster)] == ["v1 us", f"v1 {MARKUP}"]
+
+
+def test_the_failed_days_of_a_period_are_repaired_with_the_latest_definition(page, cluster):
+    define(cluster)
+    broken = [cluster.dir / f"broken-2026-01-0{day}T02:30:00Z" for day in (1, 3)]
+    for path in broken:
+        path.touch()
+    cluster.dtss("schedule", "backfill", "etl", "--from", "2026-01-01", "--to", "2026-01-04")
+    wait_runs(cluster, "failed", "succeeded", "failed")
+    for path in broken:
+        path.unlink()
+    define(cluster, "edit", "v2")
+    page.open(cluster, "#/schedules/etl?from=2026-01-01&to=2026-01-03")
+    page.click("button", "Rerun a period")
+    page.click("dialog input[name=latest]")
+    assert "Jan 2" not in page.find("dialog [role=status]", "4 tasks of 2 runs will run").text
+    page.check_accessibility()
+    assert len(ran(cluster)) == 3
+    page.click("dialog button", "Rerun")
+    wait_runs(cluster, *["succeeded"] * 3)
+    assert ran(cluster)[3:] == ["v2 eu 2026-01-01T02:30:00Z", "v2 eu 2026-01-03T02:30:00Z"]
+
+
+def test_a_task_is_rerun_with_its_downstream_tasks_and_then_the_whole_run(page, cluster):
+    run = cluster.dtss("submit", "-f", "-", input="""
+tasks:
+  prep: echo prep >>ran
+  merge: {after: prep, run: echo merge >>ran}
+  load: {after: merge, run: echo load >>ran}
+finally: echo finally >>ran
+""")
+    everything = ["prep", "merge", "load", "finally"]
+    cluster.dtss("wait", run)
+    page.open(cluster, f"#/workflows/{run}")
+    page.click(".graph-node[title=merge]")
+    page.click(".side-panel button", "Rerun from here")
+    page.find("dialog", "3 tasks will run: merge, load, finally.")
+    page.click("dialog button", "Rerun")
+    page.wait(lambda: ran(cluster) == everything + everything[1:], "the downstream tasks")
+    page.click(".side-panel a", "Previous try")
+    page.find(".side-panel a", "Open task 2")
+    page.find(".subtitle", "try 2 finished")
+    page.click(".page-header button", "Rerun…")
+    page.find("dialog", "4 tasks will run")
+    page.click("dialog button", "Rerun")
+    page.wait(lambda: ran(cluster) == everything + everything[1:] + everything, "all tasks")
+
+
+def test_the_scheduler_says_why_it_refuses_a_rerun(page, cluster):
+    cluster.dtss("submit", "-f", "-", input="tasks: {a: 'true', b: {after: a, hold: true, run: 'true'}}")
+    page.allow("rerun.*409")
+    page.open(cluster, "#/tasks/1")
+    page.click("button", "Rerun from here")
+    page.find("dialog .notice", "finished")
+    assert not page.find("dialog button", "Rerun").is_enabled()
+
+
+def test_a_marked_task_is_shown_as_marked_everywhere(page, cluster):
+    add(cluster, "s", tasks=[{"name": "load", "argv": ["false"]},
+                             {"name": "next", "argv": ["true"], "after": ["load"]}])
+    cluster.api("POST", "schedules/s/fire")
+    wait_runs(cluster, "failed")
+    page.open(cluster, "#/workflows/s%401?task=1")
+    page.click(".side-panel button", "Mark succeeded")
+    page.type("dialog input[name=reason]", MARKUP)
+    page.click("dialog button", "Mark succeeded")
+    page.find(".side-panel .why", f"Marked as succeeded without running: {MARKUP}")
+    page.find(".graph-node[title=next]", "Succeeded")
+    marked = cluster.api("GET", "tasks/1")["retried_by"]
+    following = cluster.api("GET", "tasks/2")["retried_by"]
+    for route, selector in [("workflows/s%401", ".graph-node[title=load]"), ("workflows/s%401?view=gantt", ".gantt"),
+                            ("workflows/s%401?view=table", "tbody"), (f"tasks/{marked}", ".page-title"),
+                            (f"tasks/{following}", ".related"), ("tasks", "td.state")]:
+        page.open(cluster, f"#/{route}")
+        page.find(selector, "Marked succeeded")
+    page.find(".reason", MARKUP)
+    page.open(cluster, "#/schedules/s")
+    page.find(".run-grid a[aria-label^=load][aria-label$='Marked succeeded']")
+
+
+def test_a_stopped_backfill_can_be_started_again(page, new_cluster):
+    cluster = new_cluster(agents=())
+    define(cluster)
+    cluster.dtss("schedule", "backfill", "etl", "--from", "2026-01-01", "--to", "2026-01-04")
+    page.open(cluster, "#/schedules/etl")
+    page.find(".whole-run a[aria-label*=Queued]")
+    page.click("button", "Stop backfill")
+    page.click("dialog button", "Stop the backfill")
+    page.find(".toast", "Cancelled 3 runs of etl.")
+    wait_runs(cluster, *["cancelled"] * 3)
+    page.click("button", "Backfill…")
+    count_runs(page, "2026-01-01T00:00", "2026-01-04T00:00")
+    page.click("dialog button", "Start 3 runs")
+    page.find(".toast", "Started 3 runs of etl.")
+
+
+def test_a_removed_run_shows_its_record_and_can_be_rerun(page, new_cluster):
+    cluster = new_cluster(settings="keep = 1s\n")
+    define(cluster)
+    cluster.api("POST", "schedules/etl/fire")
+    wait_for(lambda: cluster.api("GET", "runs/etl%401").get("removed"), "retention")
+    page.allow("status of 404")  # Retention also removes the tasks of the rerun while the page reads them.
+    page.open(cluster, "#/schedules/etl")
+    page.click(".whole-run a[aria-label*='tasks removed']")
+    page.find(".notice", "have been removed")
+    page.find(".page-title", "Succeeded")
+    page.find("[aria-label=Record]", "2 succeeded")
+    page.check_accessibility()
+    page.click("button", "Rerun…")
+    page.click("dialog button", "Rerun")
+    page.wait(lambda: len(ran(cluster)) == 2, "the rerun")
+
+
+def test_the_pages_work_while_runs_are_unavailable(page, cluster):
+    define(cluster)
+    cluster.api("POST", "schedules/etl/fire")
+    page.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": """const real = fetch;
+        fetch = (url, options) => /v2.runs|workflow$/.test(url)
+            ? Promise.resolve(Response.json({error: 'upgrading', code: 'UNSUPPORTED'}, {status: 400}))
+            : real(url, options)"""})
+    page.open(cluster, "#/schedules/etl")
+    page.click(".whole-run a[aria-label$='2 succeeded']")
+    page.find(".graph-node[title=report]", "Succeeded")
+    assert not page.all("button", "Rerun")
