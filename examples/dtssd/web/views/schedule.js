@@ -43,6 +43,8 @@ const MISSED = new Map([
 /** @param {Run[]} runs */
 function lastFailure([run]) {
   const failed = run ? run.tasks.filter(hasFailed) : [];
+  if (failed.length === 0 && run && run.record && run.record.state === "failed")
+    return notice("bad", "The latest run failed. ", h("a", { href: runLink(run) }, "Open it"));
   return (
     failed.length > 0 &&
     notice(

@@ -72,8 +72,10 @@ function moveInGrid(event) {
 /** @param {Run} run @param {Run["tasks"] | undefined} tasks The run's tasks of one name. */
 function gridCell(run, tasks) {
   const key = run.group || run.slot;
-  if (!tasks && run.record && run.record.removed)
-    return h("td.muted", { key, title: "Removed" }, "·", h("span.visually-hidden", null, "Removed"));
+  if (run.record && run.tasks.length === 0) {
+    const title = run.record.removed ? "Removed" : "Too many tasks for this page; open the run";
+    return h("td.muted", { key, title }, run.record.removed ? "·" : "?", h("span.visually-hidden", null, title));
+  }
   if (!tasks) return h("td", { key }, h("span.visually-hidden", null, "Not in this run"));
   const counts = countStates(tasks);
   const [shown, text] =

@@ -14,7 +14,7 @@ import { hasFailed, matches, nodeName, statusText } from "./workflow_node.js";
 /** @typedef {import("./workflow_layout.js").Layout} Layout */
 /** @typedef {import("./workflow_layout.js").Point} Point */
 
-const ZOOM = { min: 0.02, max: 1.5, step: 1.35, legible: 0.62 };
+const ZOOM = { min: 0.02, max: 1.5, step: 1.35, legible: 0.55 };
 const REST_FACTOR = 4;
 const HEIGHT_MIN = 200;
 /** @type {Record<string, Point | undefined>} */
