@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Workflow runs: their grid, parameters, reruns, marks and records."""
-from cluster import wait_for
+import signal
+
+from cluster import SETTINGS, wait_for
 from test_schedules import FUTURE, add, count_runs, open_in_zone
 
 MARKUP = "<img src=x onerror=alert(1)>"
@@ -146,7 +148,7 @@ def test_the_scheduler_says_why_it_refuses_a_rerun(page, cluster):
     page.allow("rerun.*409")
     page.open(cluster, "#/tasks/1")
     page.click("button", "Rerun from here")
-    page.find("dialog .notice", "finished")
+    page.find("dialog .notice", "is still active; wait for it or cancel it")
     assert not page.find("dialog button", "Rerun").is_enabled()
 
 
@@ -189,12 +191,17 @@ def test_a_stopped_backfill_can_be_started_again(page, new_cluster):
     page.find(".toast", "Started 3 runs of etl.")
 
 
-def test_a_removed_run_shows_its_record_and_can_be_rerun(page, new_cluster):
-    cluster = new_cluster(settings="keep = 1s\n")
+def test_a_removed_run_shows_its_record_and_can_be_rerun(page, cluster):
+    def keep(rule):
+        (cluster.dir / "dtssd.conf").write_text(f"{SETTINGS}keep = {rule}\n")
+        cluster.scheduler.send_signal(signal.SIGHUP)
+
     define(cluster)
     cluster.api("POST", "schedules/etl/fire")
+    wait_runs(cluster, "succeeded")
+    keep("1")  # An age limit would not apply in the scheduler's first minute.
     wait_for(lambda: cluster.api("GET", "runs/etl%401").get("removed"), "retention")
-    page.allow("status of 404")  # Retention also removes the tasks of the rerun while the page reads them.
+    keep("forever")
     page.open(cluster, "#/schedules/etl")
     page.click(".whole-run a[aria-label*='tasks removed']")
     page.find(".notice", "have been removed")
@@ -203,7 +210,8 @@ def test_a_removed_run_shows_its_record_and_can_be_rerun(page, new_cluster):
     page.check_accessibility()
     page.click("button", "Rerun…")
     page.click("dialog button", "Rerun")
-    page.wait(lambda: len(ran(cluster)) == 2, "the rerun")
+    page.find(".graph-node[title=report]", "Succeeded")
+    assert len(ran(cluster)) == 2
 
 
 def test_the_pages_work_while_runs_are_unavailable(page, cluster):

@@ -75,7 +75,7 @@ async function rerunOne(page, name, choice) {
   /** @type {RunRecord} */
   const { schedule, parameters = [], incomplete } = await get(runPath(name));
   const what = choice.task
-    ? `${choice.task} and its downstream tasks`
+    ? `“${choice.task}” and the downstream tasks`
     : choice.failed
       ? "the unsuccessful tasks"
       : "all tasks";
