@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "support/cli.h"
-#include "support/slots.h"
+#include "support/schedule/slots.h"
 
 Suite *suite_story_cli_schedule_lifetime(void);
 

@@ -3,7 +3,7 @@
 #include <check.h>
 #include <string.h>
 #include "support/fail_mem.h"
-#include "support/etl.h"
+#include "support/schedule/etl.h"
 
 Suite *suite_unit_node_rerun(void);
 

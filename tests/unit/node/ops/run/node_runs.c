@@ -2,7 +2,7 @@
 /* The records of workflow runs, their order, and their retention. */
 #include <check.h>
 #include <string.h>
-#include "support/etl.h"
+#include "support/schedule/etl.h"
 
 Suite *suite_unit_node_runs(void);
 

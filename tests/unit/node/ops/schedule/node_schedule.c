@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/slots.h"
+#include "support/schedule/slots.h"
 
 Suite *suite_unit_node_schedule(void);
 

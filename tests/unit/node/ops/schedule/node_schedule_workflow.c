@@ -7,7 +7,7 @@
 #include "core/driver.h"
 #include "node/ops/ops.h"
 #include "support/fail_mem.h"
-#include "support/slots.h"
+#include "support/schedule/slots.h"
 
 Suite *suite_unit_node_schedule_workflow(void);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include "support/bridge.h"
-#include "support/slots.h"
+#include "support/schedule/slots.h"
 
 Suite *suite_unit_node_signal(void);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-#ifndef TESTS_SUPPORT_ETL_H
-#define TESTS_SUPPORT_ETL_H
+#ifndef TESTS_SUPPORT_SCHEDULE_ETL_H
+#define TESTS_SUPPORT_SCHEDULE_ETL_H
 
-#include "support/slots.h"
+#include "support/schedule/slots.h"
 
 /*
  * The daily schedule "etl" on the node of slots.h, with the parameters MODE and BUCKET (fixed):

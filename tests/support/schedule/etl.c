@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "support/etl.h"
+#include "support/schedule/etl.h"
 
 #include <check.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "support/rig_bytes.h"
-#include "support/slots.h"
+#include "support/schedule/slots.h"
 
 #include <check.h>
 #include <stdio.h>

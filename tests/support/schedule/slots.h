@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#ifndef TESTS_SUPPORT_SLOTS_H
-#define TESTS_SUPPORT_SLOTS_H
+#ifndef TESTS_SUPPORT_SCHEDULE_SLOTS_H
+#define TESTS_SUPPORT_SCHEDULE_SLOTS_H
 
 #include <dtss.h>
 
