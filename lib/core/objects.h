@@ -210,7 +210,7 @@ int group_blocks(const struct task *t); /* it waits for a group, which has not e
 /* Returns 1 if its workflow run waits for another run. */
 static inline int task_queued(const struct task *t)
 {
-	return t->group && t->group->run == GROUP_RUN_QUEUED;
+	return t->group && t->group->run == GROUP_RUN_QUEUED && t->state < DTSS_TASK_SUCCEEDED;
 }
 
 /* It waits for parents, for a signal, for the end of a group, or for its run's turn. */
