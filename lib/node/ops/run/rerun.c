@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/ops/run/rerun.h"
 #include <string.h>
+#include "codec/array_labels.h"
 #include "codec/spec.h"
+#include "node/ops/deps/array.h"
 
 /*
  * A rerun does all that was asked, or nothing. It reads and plans every run first, and then changes the engine in one step:
@@ -70,6 +72,18 @@ static void rerun_blame(struct dtss_node *n, struct dtss_time now, const struct 
 	}
 }
 
+/* The unsuccessful indices of an array must not be retried once the array has been rerun. */
+static int rerun_replace_indices(struct dtss_node *n, struct dtss_time now, const struct dtss_task_view *old,
+				 dtss_task_id id)
+{
+	const struct record_array *far = &keep_links(old)->array;
+	const uint64_t origin = spec_array_origin(old->spec);
+
+	if (far->succeeded == far->count)
+		return 0;
+	return node_array_replaced(n, now, origin != 0 ? origin : old->id.v, far->next, id, 1);
+}
+
 static int rerun_create_task(struct dtss_node *n, struct dtss_time now, const struct rerun_plan *plan,
 			     const struct rerun_task *task, const struct dtss_task_spec *spec, dtss_task_id *ret_id)
 {
@@ -83,6 +97,8 @@ static int rerun_create_task(struct dtss_node *n, struct dtss_time now, const st
 		from.record = task->latest->record.data;
 		from.record_len = task->latest->record.len;
 		rc = node_engine_retry(n, now, task->latest->view->id, &from, ret_id);
+		if (rc == 0)
+			return rerun_replace_indices(n, now, task->latest->view, *ret_id);
 		return rc > 0 ? DTSS_E_STATE : rc;
 	}
 	rc = group_state_get(n->sched, plan->run.name, &group);
