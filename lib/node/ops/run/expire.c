@@ -169,18 +169,21 @@ static int expire_record_is_due(struct dtss_node *n, struct dtss_time now, const
 	return run->finished_ns < node_retention_runs_until(n, now);
 }
 
-/* Returns 1 if no later record can be due. */
+/* Returns 1 if no later record can be due. The count limit selects the oldest records, but each waits for its tasks to go. */
 static int expire_record(struct dtss_node *n, struct dtss_time now, const struct node_request *r,
 			 const struct dtss_run *run)
 {
-	const int is_surplus = n->ops->runs.count > node_retention_runs_max(n);
+	struct node_runs *all = &n->ops->runs;
+	const int is_surplus = all->count > all->passed && all->count - all->passed > node_retention_runs_max(n);
 	struct node_run *entry;
 
 	if (!is_surplus && run->created_ns >= node_retention_runs_until(n, now))
 		return 1;
 	if (run_is_active(run) || run_find(n, run->name) != NULL || run_has_changed(n, run->name, r->retried) ||
-	    (!is_surplus && !expire_record_is_due(n, now, run)))
+	    (!(is_surplus && run->flags & DTSS_RUN_REMOVED) && !expire_record_is_due(n, now, run))) {
+		all->passed++;
 		return 0;
+	}
 	entry = run_new(n, run);
 	if (entry == NULL)
 		return DTSS_E_NOMEM;
@@ -211,7 +214,7 @@ static void expire_records_resume(struct dtss_node *n, struct dtss_time now, str
 		block_free(record, &n->mem);
 	}
 	if (rc != 0 || done->u.rows.count < EXPIRE_PAGE) {
-		all->after = 0;
+		all->after = all->passed = 0;
 		all->due_ns = node_ns_after(now, EXPIRE_REST_MS);
 	}
 	node_answer(n, r, rc, 0);

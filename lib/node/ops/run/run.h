@@ -51,6 +51,7 @@ struct node_runs {
 	struct node_queue removals; /* REMOVE requests of retention that wait for their turn */
 	uint64_t due_ns;            /* when to continue the upgrade, or to look for old records */
 	uint64_t after;             /* the task or run after which that continues */
+	uint64_t passed;            /* the records up to that one which have been kept */
 	uint64_t unrecorded;        /* counts the firings that got no record */
 };
 
