@@ -327,6 +327,15 @@
 	X(SIM_PROBE_DEBOUNCE_REPLACED, "a debounced task was replaced")                                                \
 	X(SIM_PROBE_DEBOUNCE_SUCCESSOR, "a debounced task got a successor")
 
+#define SIM_PROBE_RUN_MAP(X)                                                                                           \
+	X(SIM_PROBE_RUN_TURN, "a queued workflow run started")                                                         \
+	X(SIM_PROBE_RUN_REMOVED, "retention removed the tasks of a workflow run")                                      \
+	X(SIM_PROBE_RUN_FORGOTTEN, "retention removed the record of a workflow run")                                   \
+	X(SIM_PROBE_RERUN, "a workflow run was rerun")                                                                 \
+	X(SIM_PROBE_RERUN_REMOVED, "a workflow run was rerun after its tasks had been removed")                        \
+	X(SIM_PROBE_RERUN_MANY, "one request reran several workflow runs")                                             \
+	X(SIM_PROBE_MARKED, "a task was marked as succeeded")
+
 #define SIM_PROBE_MAP(X)                                                                                               \
 	SIM_PROBE_TASK_MAP(X)                                                                                          \
 	SIM_PROBE_ATTEMPT_MAP(X)                                                                                       \
@@ -334,7 +343,8 @@
 	SIM_PROBE_CLIENT_MAP(X)                                                                                        \
 	SIM_PROBE_STORE_MAP(X)                                                                                         \
 	SIM_PROBE_CLUSTER_MAP(X)                                                                                       \
-	SIM_PROBE_LIMIT_MAP(X)
+	SIM_PROBE_LIMIT_MAP(X)                                                                                         \
+	SIM_PROBE_RUN_MAP(X)
 
 enum sim_probe {
 #define SIM_PROBE_ENUM(name, text) name,

@@ -169,6 +169,8 @@ static void scheduler_open(struct sim *s, uint32_t index)
 	error = dtss_node_open(&sc->node, &cfg, clock_now(s, SIM_PLACE_SCHEDULERS + index));
 	if (!error && client_access(s))
 		error = dtss_node_audit(sc->node, NULL);
+	if (!error)
+		error = client_retention(s, sc->node);
 	if (error)
 		sim_violate(s, "P10", "the scheduler does not start again", (uint64_t)-error, index);
 	else

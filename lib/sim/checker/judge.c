@@ -209,11 +209,6 @@ static void judge_event(struct sim *s, uint32_t scheduler, const struct dtss_bat
 	}
 }
 
-static void judge_archive_record(struct sim *s, const struct dtss_archive_record *record, uint32_t flags)
-{
-	(void)s, (void)record, (void)flags;
-}
-
 /* What later events of the batch need to know comes first; what is compared with their outcome comes last. */
 static void judge_record(struct sim *s, const struct dtss_record *r, int first)
 {
@@ -259,6 +254,7 @@ void judge_batch(struct sim *s, uint32_t scheduler, const struct dtss_batch *b)
 	judge_worker_settle(s);
 	judge_key_settle(s);
 	judge_once_settle(s);
+	judge_run_settle(s);
 	judge_schedule_settle(s);
 	judge_file_settle(s);
 	judge_retry_settle(s, b);

@@ -6,6 +6,7 @@
 #include <dtss/sim.h>
 #include "sim/client/client.h"
 #include "sim/checker/judge_limit.h"
+#include "sim/checker/judge_run.h"
 #include "sim/checker/judge_schedule.h"
 #include "sim/shared/shared.h"
 
@@ -125,10 +126,16 @@ struct judge_task {
 	const char *slot_worker;          /* with slot_ns: the worker that it is for; "": any */
 	uint64_t said_successor, culprit; /* by its record */
 	uint8_t culprit_changed;
-	uint32_t team;                  /* its group, by the first job in it; 0: none */
-	uint8_t last;                   /* it waits for all others of that */
-	uint64_t run, awaited_run;      /* of a scheduled workflow, by their first tasks; 0: none */
-	uint64_t follows_run;           /* which had to finish before this first task was submitted */
+	uint32_t team;             /* its group, by the first job in it; 0: none */
+	uint8_t last;              /* it waits for all others of that */
+	uint64_t run, awaited_run; /* its group and the one that it waits for, by their first tasks; 0: none */
+	uint64_t home;             /* the same as run, or the group of its array if it is an index */
+	uint32_t member;           /* its number in its group, which its retries keep */
+	uint32_t try, shape;       /* its labels DTSS_LABEL_TRY and SIM_LABEL_SHAPE, or 0 */
+	uint8_t is_rerun;          /* A rerun has created it. */
+	uint8_t superseded;        /* It was removed, and its run has been rerun since. */
+	uint8_t marked, dropped, backfilled, mark_asked;
+	int64_t past_ns;                /* the scheduled time for which it was backfilled, or 0 */
 	uint8_t handler;                /* and runs only if one of them failed */
 	uint8_t awaits, heard;          /* a signal */
 	uint8_t follows;                /* a retry that nobody had to ask for */
@@ -151,10 +158,10 @@ struct judge_task {
 	uint64_t wait_ns, wait_low_ns, wait_high_ns; /* a backoff, and between what it must be; wait_ns 0: none */
 	uint8_t wait_fresh;                          /* only the bounds are known yet */
 	/* on the leader's monotonic clock; 0: not known, DTSS_NEVER: not set */
-	uint64_t due_ns;         /* end of a backoff */
-	uint64_t deadline_ns;    /* to start first */
-	uint64_t phase_ns;       /* leased or running since */
-	char queue[12], key[12]; /* of its specification; no key: "" */
+	uint64_t due_ns;                   /* end of a backoff */
+	uint64_t deadline_ns;              /* to start first */
+	uint64_t phase_ns;                 /* leased or running since */
+	char name[12], queue[12], key[12]; /* of its specification; no key: "" */
 	uint32_t past_count;
 	struct judge_past past[JUDGE_PAST_MAX];
 };
@@ -318,6 +325,7 @@ struct judge_stood {
 struct judge_team {
 	uint64_t unmet;
 	uint64_t ended[DTSS_TASK_STATES];
+	uint64_t first; /* task */
 	int there;
 };
 
@@ -340,6 +348,7 @@ struct judge_deposed {
 struct judge_asked {
 	uint64_t seq; /* that was durable */
 	uint64_t last_id;
+	struct judge_rerun *rerun;
 	uint32_t why;    /* what explain must answer; 0: not known */
 	uint32_t count;  /* ... and how many it must name */
 	uint8_t rest;    /* all that the engine knew was durable */
@@ -386,6 +395,10 @@ struct sim_judge {
 	struct judge_limits limits;
 	struct judge_file files[SIM_FILES_MAX];
 	struct judge_team teams[JUDGE_TEAMS_MAX];
+	struct judge_run runs[JUDGE_TASKS_MAX]; /* by their first tasks */
+	struct judge_rerun reruns[JUDGE_RERUNS_MAX];
+	uint32_t rerun_count;
+	int stop_asked; /* Backfills may have been stopped. */
 	struct judge_array arrays[JUDGE_ARRAYS_MAX];
 	uint32_t array_count;
 	uint64_t heard_below; /* tasks of lower ids may have heard a signal ... */
@@ -464,6 +477,8 @@ void judge_fork_end(struct sim *s);
 uint32_t judge_left_behind(const struct sim *s); /* tasks that are still to be retried with another */
 /* --- judge_group.c --- */
 uint64_t judge_final_owed(const struct sim *s); /* a final task that has yet to run again, or 0 */
+/* --- judge_run.c --- */
+uint64_t judge_run_active(const struct sim *s); /* a run that is queued or running, or 0 */
 /* --- judge_answer.c: P --- */
 void judge_asked(struct sim *s, uint32_t scheduler, const struct sim_call *call, uint64_t token);
 void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *call, const struct dtss_answer *a);

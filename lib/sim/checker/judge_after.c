@@ -42,7 +42,7 @@ static uint32_t after_answer(const struct judge_task *p, uint32_t when)
 	if (when == DTSS_AFTER_STARTED && !ended)
 		return p->started_wall ? HOLDS : p->perhaps_wall ? HOLDS | WAITS : WAITS;
 	if (when == DTSS_AFTER_STARTED)
-		return after_ran(p);
+		return p->marked ? HOLDS : after_ran(p);
 	if (!ended)
 		return WAITS;
 	if (when == DTSS_AFTER_EXCEPT)

@@ -90,6 +90,8 @@ void judge_asked(struct sim *s, uint32_t scheduler, const struct sim_call *call,
 		asked_deposed(asked, &s->judge.deposed[scheduler], f);
 	asked->removed = id && judge_task(s, id)->removed;
 	asked_note(s, scheduler, call, id);
+	if (call->ask == ASK_RUN)
+		judge_run_asked(s, call, asked);
 	if (scheduler != s->judge.reign.scheduler)
 		return;
 	sched = dtss_node_sched(s->schedulers[scheduler].node);
@@ -378,6 +380,8 @@ void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 		replied_place(s, call, a);
 	else if (call->ask == ASK_ACCESS)
 		judge_access_replied(s, call, a, asked);
+	else if (call->ask == ASK_RUN)
+		judge_run_replied(s, call, a, asked);
 	else if (call->ask == ASK_FILE)
 		judge_file_replied(s, call, a->result, asked);
 	else if (call->ask < ASK_DRAIN)

@@ -60,7 +60,8 @@ static int array_index_wanted(const struct sim_judge *j, const struct judge_arra
 
 	for (i = 0; i < 32; i++)
 		for (id = a->begun >> i & 1 ? a->origin + 1 + i : 0; id; id = j->tasks[JUDGE_AT(id)].successor)
-			if (j->tasks[JUDGE_AT(id)].retry_asked || j->tasks[JUDGE_AT(id)].state == DTSS_TASK_SKIPPED)
+			if (j->tasks[JUDGE_AT(id)].retry_asked || j->tasks[JUDGE_AT(id)].mark_asked ||
+			    j->tasks[JUDGE_AT(id)].state == DTSS_TASK_SKIPPED)
 				return 1;
 	return 0;
 }
@@ -172,7 +173,9 @@ uint64_t judge_array_span(struct sim *s, uint64_t id)
 	struct judge_array *a = array_of(s, id);
 	uint64_t span = 0, old = judge_task(s, id)->retry_of;
 
-	if (a && old)
+	if (a && judge_task(s, id)->is_rerun && (a->origin || a->all != array_bits(SIM_WORKFLOW_INDICES)))
+		sim_violate(s, "S44", "a rerun does not cover all indices of an array", id, a->all);
+	if (a && old && !judge_task(s, id)->is_rerun && !judge_task(s, id)->marked)
 		array_retried(s, a, array_of(s, old));
 	array_follows(s, id);
 	while (a && a->all >> span)
@@ -259,8 +262,12 @@ void judge_array_begins(struct sim *s, uint64_t id)
 void judge_array_ended(struct sim *s, uint64_t id, uint32_t state)
 {
 	uint64_t head = judge_task(s, id)->array_of;
-	struct judge_array *a = head ? array_of(s, head) : NULL;
+	struct judge_array *a = head ? array_of(s, head) : NULL, *own = array_of(s, id);
 
+	if (own && judge_task(s, id)->marked) { /* It counts as if all its indices had succeeded. */
+		own->begun = own->good = own->once = own->all;
+		own->succeeded = bits_count(own->all);
+	}
 	if (!a)
 		return;
 	a->live--;
@@ -284,7 +291,7 @@ void judge_array_runs_on(struct sim *s, const struct dtss_event *e)
 	const struct judge_array *a = array_of(s, e->task);
 	const struct judge_task *t = judge_task(s, e->task);
 
-	if (e->to == DTSS_TASK_DELAYED ? !t->hold_asked : e->to == DTSS_TASK_CANCELLED && !t->cancel_asked)
+	if (e->to == DTSS_TASK_DELAYED ? !t->hold_asked : e->to == DTSS_TASK_CANCELLED && !judge_may_cancel(s, t))
 		sim_violate(s, "S3", "an array was held or cancelled without a request", e->task, e->to);
 	if (e->to == DTSS_TASK_DELAYED || e->to == DTSS_TASK_CANCELLED)
 		return;

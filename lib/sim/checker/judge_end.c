@@ -17,6 +17,8 @@ static void end_tasks(struct sim *s)
 			continue; /* an index that never began, or none */
 		if (t->state < DTSS_TASK_SUCCEEDED)
 			sim_violate(s, "L1", "a task did not end after the faults stopped", id, t->state);
+		if (t->marked || t->dropped)
+			continue;
 		if (t->state == DTSS_TASK_SUCCEEDED && judge_doomed(s, t))
 			sim_violate(s, "S15", "a task succeeded although a dependency could not be met", id, 0);
 		if (t->state == DTSS_TASK_SUCCEEDED)
@@ -29,6 +31,8 @@ static void end_tasks(struct sim *s)
 static void end_retries(struct sim *s)
 {
 	judge_finals_end(s);
+	if (judge_run_active(s))
+		sim_violate(s, "L8", "a run did not finish after the faults stopped", judge_run_active(s), 0);
 	if (judge_left_behind(s))
 		sim_violate(s, "L1", "a skipped task was not retried with its failed dependency", judge_left_behind(s),
 			    0);

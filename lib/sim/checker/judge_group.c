@@ -7,11 +7,9 @@
 
 void judge_team_spec(struct sim *s, struct judge_task *t, const struct dtss_task_spec *spec)
 {
-	size_t i;
+	const char *group = judge_label(spec, DTSS_LABEL_GROUP);
 
-	for (i = 0; i < spec->label_count; i++)
-		if (strcmp(spec->labels[i].name, DTSS_LABEL_GROUP) == 0)
-			t->team = (uint32_t)atoi(spec->labels[i].value + 1);
+	t->team = group ? (uint32_t)atoi(group + 1) : 0;
 	DTSS_ASSERT(t->team < JUDGE_TEAMS_MAX);
 	t->last = spec->after_group != NULL;
 	t->handler = spec->on_failure != 0;
@@ -33,8 +31,7 @@ uint32_t judge_team_lives(struct sim *s, const struct judge_task *t)
 			    other->awaited_run == other->run && t->run == other->run &&
 			    (other->state == DTSS_TASK_BLOCKED || other->state == DTSS_TASK_HELD);
 
-		count += other != t && other->team == t->team && other->run == t->awaited_run &&
-			 other->state != DTSS_TASK_NEW &&
+		count += other != t && other->run == t->awaited_run && other->state != DTSS_TASK_NEW &&
 			 (other->state < DTSS_TASK_SUCCEEDED || judge_stopping(j, other)) && !waits;
 	}
 	return count;
@@ -48,7 +45,7 @@ static int judge_handler_not_needed(const struct sim *s, const struct judge_task
 	for (id = j->id_base + 1; t->handler && !t->attempts && id <= j->last_id; id++) {
 		const struct judge_task *other = &j->tasks[JUDGE_AT(id)];
 
-		if (other->team == t->team && !other->successor &&
+		if (other->run == t->run && !other->successor && !other->superseded &&
 		    (other->state == DTSS_TASK_FAILED || other->state == DTSS_TASK_EXPIRED ||
 		     other->state == DTSS_TASK_QUARANTINED || (other->state == DTSS_TASK_SKIPPED && other->unmet)))
 			return 0;
@@ -71,7 +68,7 @@ void judge_handler_moves(struct sim *s, const struct judge_task *t, const struct
 
 static int same_group(const struct judge_task *a, const struct judge_task *b)
 {
-	return (a->team || a->run) && a->team == b->team && a->run == b->run;
+	return a->run && a->run == b->run;
 }
 
 static int is_final(const struct judge_task *t)
@@ -134,7 +131,7 @@ void judge_team_skipped(struct sim *s, uint64_t id)
 	const struct judge_task *t = judge_task(s, id);
 	int outside = 0, other = 0;
 
-	for (uint32_t i = 0; (t->team || t->run) && !t->array_of && i < t->after_count; i++) {
+	for (uint32_t i = 0; t->run && i < t->after_count; i++) {
 		const struct judge_task *parent = judge_task(s, t->after[i]);
 		int counts = !same_group(t, parent) && t->when[i] != DTSS_AFTER_NOTOK &&
 			     t->when[i] != DTSS_AFTER_EXCEPT;

@@ -53,6 +53,7 @@ const char *judge_label(const struct dtss_task_spec *spec, const char *name); /*
 void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t flags);
 
 /* --- judge_task.c --- */
+int judge_may_cancel(const struct sim *s, const struct judge_task *t);
 void judge_task_event(struct sim *s, const struct dtss_event *e);
 void judge_attempt_event(struct sim *s, const struct dtss_event *e);
 void judge_retired_event(struct sim *s, const struct dtss_event *e);
@@ -190,6 +191,21 @@ void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32
 void judge_schedule_prepare(struct sim *s);
 void judge_schedule_settle(struct sim *s); /* the batch is over */
 void judge_schedule_rest(struct sim *s, struct dtss_time now);
+
+/* --- judge_run.c --- */
+struct judge_run *judge_run_named(struct sim *s, const char *name);
+void judge_run_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);
+void judge_archive_record(struct sim *s, const struct dtss_archive_record *r, uint32_t flags);
+int judge_queued(const struct sim *s, const struct judge_task *t);
+void judge_run_expired(struct sim *s, const struct judge_task *t, const struct dtss_event *e);
+void judge_run_settle(struct sim *s);
+
+/* --- judge_rerun.c --- */
+void judge_run_asked(struct sim *s, const struct sim_call *call, struct judge_asked *asked);
+int judge_mark_asked(const struct sim_judge *j, const struct judge_task *t);
+void judge_rerun_begins(struct sim *s, uint64_t first);
+void judge_run_replied(struct sim *s, const struct sim_call *call, const struct dtss_answer *a,
+		       const struct judge_asked *asked);
 
 /* --- judge_group.c --- */
 void judge_team_spec(struct sim *s, struct judge_task *t, const struct dtss_task_spec *spec);

@@ -12,7 +12,7 @@ void judge_notice_asked(struct judge_task *t, const struct dtss_task_spec *spec)
 
 	if (states >> DTSS_TASK_FAILED & 1)
 		states |= 1u << DTSS_TASK_EXPIRED | 1u << DTSS_TASK_QUARANTINED;
-	t->notify = spec->notify_run ? (uint32_t)states : 0;
+	t->notify = spec->notify_run && !t->marked && !t->dropped ? (uint32_t)states : 0;
 }
 
 void judge_notice_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)

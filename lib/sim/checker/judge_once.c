@@ -125,7 +125,7 @@ void judge_once_settle(struct sim *s)
 		const struct sim_job *job = client_job(s, t->job);
 
 		if (!t->key[0] && job && job->group && job->number % 2 == 1 && !t->once && !t->follows &&
-		    !(t->retry_of && judge_task(s, t->retry_of)->retry_free))
+		    !t->is_rerun && !t->marked && !(t->retry_of && judge_task(s, t->retry_of)->retry_free))
 			sim_violate(s, "S30", "an idempotent request was executed but not recorded", j->once_seen + 1,
 				    t->job);
 	}

@@ -156,7 +156,8 @@ static void rest_waits(struct sim *s, uint64_t id, struct dtss_time now)
 			sim_violate(s, "S14", "a task missed the signal that it waits for", id, s->judge.told_below);
 		return;
 	}
-	if (t->state == DTSS_TASK_BLOCKED && !judge_missing(s, t) && !judge_unsure(s, t) && !judge_team_lives(s, t))
+	if (t->state == DTSS_TASK_BLOCKED && !judge_missing(s, t) && !judge_unsure(s, t) && !judge_team_lives(s, t) &&
+	    !judge_queued(s, t))
 		sim_violate(s, "L1", "a task is blocked although all its dependencies are met", id, 0);
 	if (t->state != DTSS_TASK_DELAYED || (t->wait_ns && (!t->due_ns || t->due_ns >= now.mono_ns)))
 		return;

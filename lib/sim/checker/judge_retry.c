@@ -113,12 +113,14 @@ void judge_retry_begins(struct sim *s, uint64_t id)
 	old = judge_task(s, t->retry_of);
 	if (t->retry_of >= id || old->state < DTSS_TASK_SUCCEEDED)
 		sim_violate(s, "S3", "an unfinished task was retried", id, t->retry_of);
-	if (t->held_asked != old->on_hold && !(t->array && j->arrays[t->array - 1].origin))
+	if (t->held_asked != old->on_hold && !t->is_rerun && !t->marked &&
+	    !(t->array && j->arrays[t->array - 1].origin))
 		sim_violate(s, "S9", "a retry did not keep its task's latest hold state", id, t->retry_of);
 	if (old->successor)
 		sim_violate(s, "S2", "a task was retried twice", t->retry_of, id);
 	judge_team_retried(s, id);
-	if (!old->retry_asked && !retry_follows_another(j, old) && !judge_final_may_run_again(s, old))
+	if (!old->retry_asked && !t->is_rerun && !(t->marked && judge_mark_asked(j, old)) &&
+	    !retry_follows_another(j, old) && !judge_final_may_run_again(s, old))
 		sim_violate(s, "S3", "a task was retried without a request", id, t->retry_of);
 	judge_task(s, id)->follows = retry_follows_another(j, old);
 	if (!old->retry_asked && retry_follows_another(j, old))
@@ -176,10 +178,10 @@ void judge_retry_settle(struct sim *s, const struct dtss_batch *b)
 			sim_violate(s, "S2", "a task's record refers to the wrong retry", id, t->successor);
 		if (t->retry_of && j->tasks[JUDGE_AT(t->retry_of)].said_successor != id)
 			sim_violate(s, "S2", "a task's record does not refer to its retry", t->retry_of, id);
-		if ((t->state == DTSS_TASK_SKIPPED && !t->handler) != (t->culprit != 0) ||
-		    (t->culprit &&
-		     (j->tasks[JUDGE_AT(t->culprit)].state < DTSS_TASK_SUCCEEDED + !client_waits_otherwise(s) ||
-		      !retry_waited(s, id, t->culprit))))
+		if ((t->state == DTSS_TASK_SKIPPED && !t->handler && !t->dropped) != (t->culprit != 0) ||
+		    (t->culprit && (j->tasks[JUDGE_AT(t->culprit)].state <
+					    DTSS_TASK_SUCCEEDED + (uint32_t)(!t->shape && !client_waits_otherwise(s)) ||
+				    !retry_waited(s, id, t->culprit))))
 			sim_violate(s, "S15", "a task's record names the wrong failed dependency", id, t->culprit);
 	}
 }
@@ -207,7 +209,7 @@ uint32_t judge_left_behind(const struct sim *s)
 	for (id = j->id_base + 1; id <= j->last_id; id++) {
 		const struct judge_task *t = &j->tasks[JUDGE_AT(id)];
 
-		if (t->state != DTSS_TASK_SKIPPED || t->successor || t->removed || t->handler ||
+		if (t->state != DTSS_TASK_SKIPPED || t->successor || t->removed || t->handler || t->dropped ||
 		    judge_array_replaced(j, t))
 			continue;
 		for (i = 0; i < t->after_count; i++)
@@ -241,6 +243,7 @@ void judge_retry_replied(struct sim *s, uint64_t id, const struct dtss_answer *a
 void judge_retry_removed(struct sim *s, uint64_t id)
 {
 	const struct sim_judge *j = &s->judge;
+	const struct judge_task *gone = judge_task(s, id);
 	uint64_t other;
 	uint32_t i;
 
@@ -249,8 +252,10 @@ void judge_retry_removed(struct sim *s, uint64_t id)
 
 		if (t->state == DTSS_TASK_NEW || t->state == DTSS_TASK_SUCCEEDED || t->successor || t->removed)
 			continue;
+		if (t->home == gone->home && j->runs[JUDGE_AT(t->home)].now.flags & DTSS_RUN_REMOVED)
+			continue; /* It goes too: at once (S45), or later if it is an index. */
 		for (i = 0; i < t->after_count; i++)
-			if (t->after[i] == id || t->after[i] == j->tasks[JUDGE_AT(id)].retry_of)
+			if (t->after[i] == id || t->after[i] == gone->retry_of)
 				sim_violate(s, "S33", "a task was removed although a dependent needs it", id, other);
 	}
 }

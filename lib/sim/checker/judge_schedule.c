@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include "codec/schedule_record.h"
 #include "codec/wire.h"
 #include "sim/checker/judge_impl.h"
 
@@ -22,17 +23,31 @@ static int64_t interval_ns(uint32_t which)
 
 int judge_slot_by_hand(const char *slot)
 {
-	return strchr(slot, '.') != NULL || strcmp(slot, SIM_PAST_SLOT) == 0;
+	return strchr(slot, '.') != NULL || judge_slot_ns(slot) < 2 * SIM_PAST_SLOT_NS;
+}
+
+/* Returns 1 if the time of this backfilled task may get another one. The cancellation may be in the same batch. */
+static int schedule_past_is_free(const struct sim *s, const struct judge_task *t)
+{
+	const struct judge_run *run = &s->judge.runs[JUDGE_AT(t->run)];
+
+	if (run->was.state)
+		return run->forgotten || run->was.state == DTSS_RUN_CANCELLED || run->was.state < DTSS_RUN_SUCCEEDED;
+	return t->removed || t->state == DTSS_TASK_CANCELLED;
 }
 
 /* A schedule for each worker makes several tasks for a slot, but all of them in one batch. */
 static void schedule_past_task(struct sim *s, struct judge_schedule *sch, uint64_t id, int on_each)
 {
-	uint64_t other = on_each ? sch->past_task_before : sch->past_task;
+	const struct judge_task *t = judge_task(s, id);
 
 	SOMETIMES(s, SIM_PROBE_SLOT_PAST);
-	if (other != 0 && !judge_task(s, other)->removed)
-		sim_violate(s, "S17", "a manual run duplicated the task of a scheduled time", id, other);
+	for (uint64_t at = on_each ? sch->past_task_before : sch->past_task; at > s->judge.id_base; at--) {
+		const struct judge_task *other = judge_task(s, at);
+
+		if (other->schedule == t->schedule && other->past_ns == t->past_ns && !schedule_past_is_free(s, other))
+			sim_violate(s, "S17", "a manual run duplicated the task of a scheduled time", id, at);
+	}
 	sch->past_task = id;
 }
 
@@ -52,12 +67,13 @@ void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec
 	sch->idle_ns = 0; /* The task may have ended before the leader rests again. */
 	if (client_schedule_on_each(s, judge_task(s, id)->schedule - 1))
 		worker = judge_each_task(s, id, spec);
-	if (judge_task(s, id)->retry_of)
+	if (judge_task(s, id)->retry_of || judge_task(s, id)->try)
 		return; /* it did not make that one: somebody who retries an array met a task behind it */
 	sch->newest = id;
-	if (strcmp(slot, SIM_PAST_SLOT) == 0) {
+	if (judge_slot_ns(slot) < 2 * SIM_PAST_SLOT_NS) {
+		judge_task(s, id)->past_ns = judge_slot_ns(slot);
 		schedule_past_task(s, sch, id, worker[0] != '\0');
-		sch->past_in_order = worker[0] == '\0' && judge_label(spec, SIM_LABEL_ALONE) != NULL;
+		sch->past_in_order = judge_task(s, id)->run && sch->runs_alone;
 	}
 	if (judge_slot_by_hand(slot)) {
 		sch->by_hand++;
@@ -125,14 +141,18 @@ static void schedule_read(struct sim *s, struct judge_schedule *sch, const struc
 		SOMETIMES(s, SIM_PROBE_SLOT_MISSED + skipped_for - DTSS_SLOT_MISSED);
 }
 
-/* 1: the definition has a signal. It is read anew here, as plan_encode() writes it. */
-static int schedule_subscribes(const struct dtss_value_record *r)
+static void schedule_defined(struct sim *s, struct judge_schedule *sch, const struct dtss_value_record *r,
+			     uint32_t flags)
 {
-	struct wire_in in = wire_part((const uint8_t *)r->data + WIRE_HEADER, r->len - WIRE_HEADER);
+	struct dtss_schedule def = { .overlap = DTSS_OVERLAP_ALLOW };
+	const void *spec;
+	size_t len;
 
-	(void)wire_take(&in, (size_t)wire_get32(&in) + 1); /* the name */
-	(void)wire_take(&in, (size_t)wire_get32(&in) + 1); /* the expression, which both schedules have */
-	return wire_get32(&in) != WIRE_NULL;
+	if (!(flags & DTSS_RECORD_DELETE) && plan_enter(r->data, r->len, &def, &spec, &len) != 0)
+		sim_violate(s, "S20", "a schedule's definition cannot be decoded", 0, 0);
+	sch->edited = 1;
+	sch->subscribes = def.signal != NULL;
+	sch->runs_alone = def.overlap != DTSS_OVERLAP_ALLOW;
 }
 
 void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags)
@@ -150,11 +170,8 @@ void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32
 		judge_limit_record(s, r, flags);
 	if (strncmp(r->name, "group/t", 7) == 0)
 		judge_team_record(s, r);
-	if (strncmp(r->name, "schedule/s", 10) == 0) {
-		sch = &s->judge.schedules[r->name[10] - '0'];
-		sch->edited = 1;
-		sch->subscribes = !(flags & DTSS_RECORD_DELETE) && schedule_subscribes(r);
-	}
+	if (strncmp(r->name, "schedule/s", 10) == 0)
+		schedule_defined(s, &s->judge.schedules[r->name[10] - '0'], r, flags);
 	if (strncmp(r->name, "slots/s", 7) != 0)
 		return;
 	sch = &s->judge.schedules[r->name[7] - '0'];
@@ -246,8 +263,6 @@ void judge_schedule_settle(struct sim *s)
 			sch->slot[0] = '\0';
 		if (client_schedule_on_each(s, i))
 			judge_each_settle(s, same);
-		if (client_schedule_has_workflow(s, i))
-			judge_workflow_settle(s, same);
 		if (!sch->now.live) {
 			memset(&sch->now, 0, sizeof sch->now);
 			sch->left_over = 0;

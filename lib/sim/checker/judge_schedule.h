@@ -6,19 +6,12 @@
 #include <dtss/limits.h>
 #include <dtss/sim.h>
 
-/* Clients ask again and again for this slot, which is so old that no schedule comes to it by itself. */
-#define SIM_PAST_SLOT "1970-01-02T00:00:00Z"
+/* Clients ask again and again for this slot and the next minutes, which are so old that no schedule comes to them itself. */
 #define SIM_PAST_SLOT_NS (INT64_C(86400) * 1000000000)
 
-/* In some runs this schedule has a workflow: a first task, one that follows it, and a last one. */
+/* In some simulations this schedule has a workflow; see client_schedule.c. */
 #define SIM_WORKFLOW_SCHEDULE 0
-#define SIM_WORKFLOW_TASKS 3
-
-struct sim;
-struct dtss_task_spec;
-int client_schedule_has_workflow(const struct sim *s, uint32_t which);
-int judge_workflow_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);
-void judge_workflow_settle(struct sim *s, int same_schedule);
+#define SIM_WORKFLOW_INDICES "0-1"
 
 /* The signals that the store has, by their numbers. */
 struct judge_signals {
@@ -46,15 +39,15 @@ struct judge_schedule {
 		int live;
 		int overlapped; /* The record's last skip is new, and was due to the overlap policy. */
 	} was, now;
-	int past_in_order;      /* The task of SIM_PAST_SLOT was submitted while the schedule allowed no overlap. */
+	int past_in_order;      /* The last backfill was submitted while the schedule allowed no overlap. */
 	uint32_t made, by_hand; /* tasks, in the batch under way */
 	int edited;             /* its definition stands in that batch */
 	int subscribes;         /* to the signal */
-	uint64_t past_task, past_task_before; /* of SIM_PAST_SLOT: the newest, and the newest of earlier batches */
+	uint64_t past_task, past_task_before; /* of backfills: the newest, and the newest of earlier batches */
 	uint64_t idle_ns;                     /* since when none of its tasks lives; 0: one does */
 	uint64_t newest;                      /* task */
 	uint64_t inherited;                   /* tasks up to this one may be of a removed schedule of that name */
-	uint64_t runs_checked;                /* The runs of a workflow up to this task were checked. */
+	int runs_alone;                       /* Its definition allows no overlap. */
 	uint64_t twice;                       /* a task whose slot had one before; 0: none */
 	int64_t reached_ns;                   /* the highest decided_ns so far */
 	uint64_t again;                       /* a task whose slot is not after that of the one before; 0: none */

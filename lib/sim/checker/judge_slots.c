@@ -39,7 +39,7 @@ static int slot_has_run(struct sim *s, uint32_t which, int64_t slot_ns)
 	for (id = s->judge.schedules[which].newest; id > s->judge.id_base; id--)
 		if (judge_task(s, id)->schedule == which + 1 && judge_task(s, id)->slot_ns == slot_ns)
 			return 1;
-	return slot_ns == SIM_PAST_SLOT_NS;
+	return slot_ns < 2 * SIM_PAST_SLOT_NS;
 }
 
 void judge_spans_check(struct sim *s, uint32_t which)

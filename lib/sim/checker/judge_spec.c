@@ -84,17 +84,17 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	t->job = strtoul(spec->name[0] == 'j' ? spec->name + 1 : "0", NULL, 10) & 0xffff;
 	t->spec_hash = client_spec_hash(r->data, r->len);
 	t->asked_hash = client_spec_asked(s, spec, t->retry_of != 0);
-	if (judge_workflow_task(s, id, spec))
-		t->job = 0;
-	else if (spec->name[0] == 's')
+	judge_team_spec(s, t, spec);
+	judge_run_spec(s, id, spec);
+	if (spec->name[0] == 's')
 		judge_schedule_task(s, id, spec);
 	else if (spec->name[0] == 'f')
 		judge_file_task(s, id, spec);
 	else if (spec->name[0] == 'n')
 		judge_notice_task(s, id, spec);
-	else if (spec->name[0] == 'a')
+	else if (spec->name[0] == 'a' && !t->dropped)
 		judge_array_spec(s, id, spec);
-	else if (!client_submitted(s, t->job, t->asked_hash))
+	else if (!t->shape && !client_submitted(s, t->job, t->asked_hash))
 		sim_violate(s, "S3", "a task exists that no client submitted", id, t->job);
 	judge_notice_asked(t, spec);
 	t->container = spec->image != NULL;
@@ -104,7 +104,6 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	t->awaits = spec->awaits != NULL;
 	t->singleton = spec->singleton != 0;
 	spec_turn(t, spec);
-	judge_team_spec(s, t, spec);
 	judge_limit_spec(t, spec);
 	t->held_asked = (spec->flags & DTSS_SPEC_HELD) != 0;
 	t->timeout_ms = spec->timeout_ms;
@@ -113,6 +112,7 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	t->deadline_ns = DTSS_NEVER;
 	spec_policy(&t->policy, &spec->retry);
 	spec_after(s, id, t, spec);
+	spec_text(t->name, sizeof t->name, spec->name);
 	spec_text(t->queue, sizeof t->queue, spec->queue ? spec->queue : "default");
 	spec_text(t->key, sizeof t->key, spec->key ? spec->key : "");
 	dtss_spec_free(spec, &s->arena.mem);

@@ -73,6 +73,7 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 
 	if ((e->task != j->last_id + 1 && (!t->array_of || t->retry_of)) || !t->spec_seen)
 		sim_violate(s, "S3", "a new task has an unexpected ID or no specification", e->task, j->last_id);
+	judge_rerun_begins(s, e->task);
 	if (!t->array_of || t->retry_of)
 		j->last_id += 1 + judge_array_span(s, e->task);
 	if (t->array_of)
@@ -91,8 +92,10 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 		to = DTSS_TASK_BLOCKED;
 	else if (t->held_asked)
 		to = DTSS_TASK_HELD;
-	else if (t->handler)
-		to = DTSS_TASK_BLOCKED;
+	else if (t->handler || (t->run && t->schedule && e->to == DTSS_TASK_BLOCKED))
+		to = DTSS_TASK_BLOCKED; /* Its run may be queued. That is checked after the batch, and at rest. */
+	if (t->marked || t->dropped)
+		to = DTSS_TASK_HELD;
 	if (to == DTSS_TASK_READY && !judge_unsure(s, t))
 		task_later(s, t, e);
 	else if (e->to != to && !judge_unsure(s, t))
@@ -153,6 +156,8 @@ static void task_skipped(struct sim *s, const struct judge_task *t, const struct
 {
 	uint32_t i;
 
+	if (t->dropped)
+		return;
 	judge_team_skipped(s, e->task);
 	if (t->handler)
 		judge_handler_moves(s, t, e);
@@ -167,6 +172,18 @@ static void task_skipped(struct sim *s, const struct judge_task *t, const struct
 	}
 }
 
+int judge_may_cancel(const struct sim *s, const struct judge_task *t)
+{
+	return t->cancel_asked || (t->backfilled && s->judge.stop_asked);
+}
+
+/* A task that was waiting succeeds too, before its replacement does. */
+static void task_marked(struct sim *s, struct judge_task *t)
+{
+	t->marked = 1;
+	SOMETIMES(s, SIM_PROBE_MARKED);
+}
+
 static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss_event *e)
 {
 	task_let_go(s, t, e);
@@ -174,7 +191,7 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 		t->on_hold = e->to == DTSS_TASK_HELD;
 	switch (e->to) {
 	case DTSS_TASK_HELD:
-		if (!t->hold_asked)
+		if (!t->hold_asked && !judge_mark_asked(&s->judge, t))
 			sim_violate(s, "S3", "a task was held without a request", e->task, 0);
 		SOMETIMES(s, t->lost_last                  ? SIM_PROBE_HELD_AFTER_LOSS :
 			     t->state == DTSS_TASK_BLOCKED ? SIM_PROBE_HELD_BLOCKED :
@@ -182,7 +199,7 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 							     SIM_PROBE_HELD_READY);
 		break;
 	case DTSS_TASK_CANCELLED:
-		if (!t->cancel_asked && !t->keys.replaced_by && !judge_too_many_failed(&s->judge, t))
+		if (!judge_may_cancel(s, t) && !t->keys.replaced_by && !judge_too_many_failed(&s->judge, t))
 			sim_violate(s, "S3", "a task was cancelled without a request", e->task, 0);
 		SOMETIMES(s, SIM_PROBE_CANCEL_BLOCKED + t->state - DTSS_TASK_BLOCKED);
 		break;
@@ -193,7 +210,10 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 		task_expires(s, t, e);
 		break;
 	case DTSS_TASK_SUCCEEDED:
-		judge_late_success(s, e->task, e);
+		if (e->cause == DTSS_CAUSE_NONE && judge_mark_asked(&s->judge, t))
+			task_marked(s, t);
+		else
+			judge_late_success(s, e->task, e);
 		break;
 	case DTSS_TASK_LEASED:
 		judge_grant(s, e->task, e);
@@ -229,7 +249,7 @@ static void task_runs_on(struct sim *s, struct judge_task *t, const struct dtss_
 		if (!t->started_wall)
 			t->started_wall = e->wall_ns;
 	} else if (e->to == DTSS_TASK_CANCELLED) {
-		if (!t->cancel_asked)
+		if (!judge_may_cancel(s, t))
 			sim_violate(s, "S3", "a task was cancelled without a request", e->task, 0);
 		SOMETIMES(s, t->live == DTSS_ATTEMPT_LEASED ? SIM_PROBE_CANCEL_LEASED : SIM_PROBE_CANCEL_RUNNING);
 		t->live = DTSS_ATTEMPT_STOPPING;
@@ -340,7 +360,7 @@ void judge_removed_event(struct sim *s, const struct dtss_event *e)
 	if (!t->retired || t->removed || e->from != t->state)
 		sim_violate(s, "S10", "an unfinished or already removed task was removed", e->task, e->from);
 	if (!t->remove_asked)
-		sim_violate(s, "S3", "a task was removed without a request", e->task, 0);
+		judge_run_expired(s, t, e);
 	judge_retry_removed(s, e->task);
 	t->removed = 1;
 	SOMETIMES(s, SIM_PROBE_REMOVED);

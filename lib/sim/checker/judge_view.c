@@ -136,6 +136,8 @@ uint32_t judge_why(struct sim *s, uint64_t id, struct dtss_time now, uint32_t *r
 	case DTSS_TASK_NEW:
 		return 0;
 	case DTSS_TASK_BLOCKED:
+		if (judge_queued(s, t))
+			return DTSS_WHY_GROUP;
 		*ret_count = judge_missing(s, t);
 		if (dependencies_may_lag(s, t, *ret_count))
 			return 0;

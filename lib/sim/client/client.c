@@ -28,6 +28,8 @@ void client_init(struct sim *s, uint32_t index)
 		c->limit_ns = s->true_ns + SIM_S;
 	if (index == 0 && client_access(s))
 		c->access_ns = s->true_ns + SIM_S;
+	if (index == 0 && client_runs(s))
+		c->run_ns = s->true_ns + 3 * SIM_S;
 }
 
 void client_ask(struct sim *s, uint32_t index, uint32_t ask, uint32_t about, uint64_t arg, uint32_t more, uint32_t kind)
@@ -180,6 +182,8 @@ void client_turn(struct sim *s, uint32_t index)
 		client_limit_turn(s);
 	if (c->access_ns && c->access_ns <= s->true_ns)
 		client_access_turn(s);
+	if (c->run_ns && c->run_ns <= s->true_ns)
+		client_run_turn(s);
 	for (i = 0; i < c->job_count; i++)
 		if (c->jobs[i].next_ns && c->jobs[i].next_ns <= s->true_ns)
 			client_job_turn(s, index, i);
@@ -203,6 +207,8 @@ uint64_t client_next_ns(const struct sim *s, uint32_t index)
 		next = c->limit_ns;
 	if (c->access_ns && c->access_ns < next)
 		next = c->access_ns;
+	if (c->run_ns && c->run_ns < next)
+		next = c->run_ns;
 	for (i = 0; i < c->job_count; i++)
 		if (c->jobs[i].next_ns && c->jobs[i].next_ns < next)
 			next = c->jobs[i].next_ns;
@@ -377,6 +383,8 @@ void client_answer(struct sim *s, const struct sim_call *call, const struct sim_
 		client_limit_answer(s);
 	else if (call->ask == ASK_ACCESS)
 		client_access_answer(s, call, reply);
+	else if (call->ask == ASK_RUN)
+		client_run_answer(s);
 	else if (call->ask >= ASK_DRAIN)
 		client_other_answer(s, call, reply);
 	else
@@ -394,5 +402,5 @@ uint32_t client_left(const struct sim *s)
 		for (n = 0; n < s->clients[i].job_count; n++)
 			left += !s->clients[i].jobs[n].ended;
 	left += j->list_count[1] + j->list_count[2] + j->list_count[3];
-	return left ? left : judge_left_behind(s) + (judge_final_owed(s) != 0);
+	return left ? left : judge_left_behind(s) + (judge_final_owed(s) != 0) + (judge_run_active(s) != 0);
 }

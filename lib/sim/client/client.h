@@ -19,10 +19,16 @@ struct sim;
 #define SIM_EACH_SCHEDULE 1
 #define SIM_EACH_TAG "one"
 #define SIM_LABEL_ALONE "alone" /* tells the judge that the schedule of a task allows no overlap */
+#define SIM_LABEL_SHAPE "shape" /* the tasks of a workflow, as a set of the digits in their names */
 #define SIM_FILES_MAX 16
 #define SIM_FILE_DIR "/in/"
 #define SIM_ARRAYS 4
 #define SIM_OWNER "owner"
+#define SIM_PARAMETER "P" /* of the scheduled workflow */
+#define SIM_KEEP_MS 20000 /* the rules of retention */
+#define SIM_KEEP_SUCCEEDED_MS 4000
+#define SIM_KEEP_COUNT 5
+#define SIM_KEEP_RUNS 2
 #define SIM_SPLAY_MS 3000
 #define SIM_PLACEMENTS 3 /* workers that are known by placement heartbeats alone */
 
@@ -56,6 +62,7 @@ enum sim_ask {
 	ASK_ACCESS,
 	ASK_FORK,
 	ASK_LIMIT,
+	ASK_RUN,
 	SIM_ASKS
 };
 
@@ -69,6 +76,12 @@ enum sim_access {
 	ACCESS_AS_ATTEMPT,  /* An attempt, which may have ended, reads its own task. */
 	SIM_ACCESS_KINDS
 };
+
+/* The operations of ASK_RUN. Those after RUN_BACKFILL need a task. */
+enum sim_run_op { RUN_LIST, RUN_STOP, RUN_BACKFILL, RUN_GET, RUN_RERUN, RUN_CANCEL, RUN_RETRY, RUN_MARK, SIM_RUN_OPS };
+
+/* The variants of a rerun. The lower bits are DTSS_RERUN_FAILED and DTSS_RERUN_LATEST. */
+enum sim_run_kind { RUN_KIND_TASK = 4, RUN_KIND_RANGE = 8, SIM_RUN_KINDS = 16 };
 
 /* What a client asks: made into a dtss_request where it arrives. */
 struct sim_call {
@@ -169,6 +182,8 @@ struct sim_client {
 	uint64_t array_lead;         /* whom the last one follows, index by index */
 	uint64_t access_ns;          /* true time of the next ASK_ACCESS; 0: a response is awaited */
 	uint64_t limit_ns;           /* likewise, of ASK_LIMIT */
+	uint64_t run_ns;             /* likewise, of ASK_RUN */
+	struct sim_call run_call;    /* the last one; index counts the distinct requests */
 	uint32_t token_changes;      /* that were acknowledged */
 };
 
@@ -275,9 +290,21 @@ void client_ask(struct sim *s, uint32_t index, uint32_t ask, uint32_t about, uin
 /* --- client_schedule.c --- */
 int client_schedules(const struct sim *s);                        /* 1: this run has some */
 int client_schedule_on_each(const struct sim *s, uint32_t which); /* 1: it runs on each worker with SIM_EACH_TAG */
+int client_schedule_has_workflow(const struct sim *s, uint32_t which);
 void client_schedule_turn(struct sim *s);
 void client_schedule_answer(struct sim *s);
 int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r);
+
+/* --- client_run.c --- */
+int client_runs(const struct sim *s);           /* 1: an operator backfills, repairs and lists workflow runs */
+int client_retains(const struct sim *s);        /* 1: the schedulers have retention rules */
+int client_limits_history(const struct sim *s); /* 1: a rule limits the count of tasks */
+int client_retention(const struct sim *s, struct dtss_node *node);
+const struct dtss_workflow *client_job_workflow(const struct sim *s, const struct sim_job *job, uint32_t count);
+void client_run_turn(struct sim *s);
+void client_run_answer(struct sim *s);
+void client_run_request(const struct sim *s, const struct sim_call *call, struct dtss_run_request *ret);
+int client_run_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r);
 
 /* --- client_file.c --- */
 int client_files(const struct sim *s); /* 1: this run has some */

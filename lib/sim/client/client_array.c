@@ -12,10 +12,11 @@ int client_arrays(const struct sim *s)
 	return client_uses(s, USE_FAN) && client_uses(s, USE_PRIORITY);
 }
 
-/* Faults alone fail too few indices to exercise retries and followers, so in half of the runs every third attempt fails. */
+/* Faults alone fail too few indices and workflows to exercise retries and followers, so in half of the runs every third attempt fails. */
 int client_array_fails(const struct sim *s, const struct dtss_task_spec *spec, uint64_t fence)
 {
-	return spec->array_of && s->faults_on && client_uses(s, USE_RETRY) && fence % 3 == 0;
+	return (spec->array_of || (client_runs(s) && spec->name[0] == 'w')) && s->faults_on &&
+	       client_uses(s, USE_RETRY) && fence % 3 == 0;
 }
 
 /* Returns an index of that array which failed and was not retried, as a user would find it in a list, or else 0. */

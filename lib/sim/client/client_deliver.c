@@ -36,6 +36,7 @@ static int deliver_submit(struct sim *s, uint32_t scheduler, struct sim_job *job
 	r->type = DTSS_REQUEST_SUBMIT;
 	r->u.submit.specs = specs;
 	r->u.submit.count = count;
+	r->workflow = client_job_workflow(s, job, count);
 	return deliver(s, scheduler, r);
 }
 
@@ -207,6 +208,8 @@ static int deliver_other(struct sim *s, uint32_t scheduler, const struct sim_cal
 		return client_limit_deliver(s, scheduler, call, r);
 	case ASK_ACCESS:
 		return client_access_deliver(s, scheduler, call, r);
+	case ASK_RUN:
+		return client_run_deliver(s, scheduler, call, r);
 	case ASK_ARRAY:
 		return client_array_deliver(s, scheduler, call, r);
 	default:

@@ -8,6 +8,7 @@
  * of all that is about none: not drawn, so that the choices of older runs keep their meaning.
  *
  *      j17.9.0.1   about job 17: what is asked, for the how manieth time since that was decided, for how many jobs
+ *      j0.25       a rerun: the 25th request of its client
  *      c812        about no job: that very call; who asks it again means it
  */
 static int once_changes(uint32_t ask)
@@ -34,6 +35,8 @@ static int once_changes(uint32_t ask)
 
 int client_asks_once(const struct sim_call *call, const struct sim_job *job)
 {
+	if (call->ask == ASK_RUN)
+		return call->more == RUN_RERUN && call->index % 2 == 1;
 	return once_changes(call->ask) && (call->ask < ASK_DRAIN ? job->number : call->serial) % 2 == 1;
 }
 
@@ -61,11 +64,13 @@ const struct dtss_once *client_once(const struct sim *s, const struct sim_call *
 	if (call->ask < ASK_DRAIN)
 		snprintf(ret->key, sizeof ret->key, "j%u.%u.%u.%u", job->number, call->ask, call->round,
 			 call->ask == ASK_SUBMIT ? job->group : 1);
+	else if (call->ask == ASK_RUN)
+		snprintf(ret->key, sizeof ret->key, "j0.%u", call->index);
 	else
 		snprintf(ret->key, sizeof ret->key, "c%llu", (unsigned long long)call->serial);
 	ret->once.size = sizeof ret->once;
 	ret->once.key = ret->key;
-	ret->once.client = call->ask < ASK_DRAIN ? "j" : "c";
+	ret->once.client = call->ask < ASK_DRAIN || call->ask == ASK_RUN ? "j" : "c";
 	ret->once.hash = call->ask;
 	once_receipt(s, call, &ret->once);
 	return &ret->once;

@@ -109,7 +109,7 @@ static void other_listed(struct sim *s, struct sim_listing *l)
 
 		if (t->array_of || t->state == DTSS_TASK_NEW)
 			continue; /* an index may have begun meanwhile, and not each number is one */
-		if (!t->remove_asked && wanted != (int)(l->seen[JUDGE_AT(id) / 64] >> id % 64 & 1))
+		if (!t->remove_asked && !t->removed && wanted != (int)(l->seen[JUDGE_AT(id) / 64] >> id % 64 & 1))
 			sim_violate(s, "S26", "a task list omits a task or includes one that does not match", id,
 				    l->queue);
 	}

@@ -3,6 +3,14 @@
 #include <string.h>
 #include "sim/sim.h"
 
+#define WORKFLOW_TASKS 6
+
+struct workflow {
+	struct dtss_task_spec tasks[WORKFLOW_TASKS];
+	struct dtss_pair label;
+	char shape[12];
+};
+
 /*
  * Somebody who has schedules, s0 and s1, and does everything to them that can be done; after the faults they are removed,
  * again and again, for a put may come late. Whether a run has them is not drawn, so that the choices of older runs keep
@@ -36,25 +44,42 @@ int client_schedule_has_workflow(const struct sim *s, uint32_t which)
 	return which == SIM_WORKFLOW_SCHEDULE && client_schedules(s) && client_uses(s, USE_PLACES);
 }
 
-/* The last task either waits for the whole group, which closes it, or is an ordinary dependent. */
-static void schedule_workflow(struct dtss_schedule *def, struct dtss_task_spec tasks[SIM_WORKFLOW_TASKS], int has_final)
+/*
+ * A definition has s0, w1, and w2 or w4. If an operator repairs runs, some also have w3 and a5, and w2 can be a failure handler.
+ *
+ *      s0 ──► w1 ── on failure ──► w3          w2 is the final task
+ *       └───► w4, and the array a5
+ */
+static void schedule_workflow(const struct sim *s, uint32_t kind, struct dtss_schedule *def, struct workflow *w)
 {
-	static const struct dtss_after first = { .task = { DTSS_TASK_SIBLING } };
-	static const struct dtss_pair alone = { SIM_LABEL_ALONE, "1" };
+	static const char *const names[WORKFLOW_TASKS] = { "s0", "w1", "w2", "w3", "w4", "a5" };
+	static const struct dtss_after after[] = { { .task = { DTSS_TASK_SIBLING } },
+						   { .task = { DTSS_TASK_SIBLING + 1 } } };
+	static const struct dtss_pair env = { SIM_PARAMETER, "default" };
+	static const uint8_t on_failure = DTSS_AFTER_NOTOK;
+	const uint32_t more = client_runs(s) ? (kind % 2) << 3 | (kind % 7 < 3) << 5 : 0;
+	const uint32_t shape = 3 | (kind % 5 < 3 ? 1 << 2 : 1 << 4) | more;
 
-	tasks[0] = *def->task;
-	tasks[0].singleton = 0;
-	tasks[0].labels = &alone;
-	tasks[0].label_count = def->overlap == DTSS_OVERLAP_SKIP || def->overlap == DTSS_OVERLAP_QUEUE;
-	tasks[1] = tasks[0];
-	tasks[1].name = "w1";
-	tasks[1].after = &first;
-	tasks[1].after_count = 1;
-	tasks[2] = tasks[has_final ? 0 : 1];
-	tasks[2].name = "w2";
-	tasks[2].after_group = has_final ? def->name : NULL;
-	def->task = tasks;
-	def->task_count = SIM_WORKFLOW_TASKS;
+	snprintf(w->shape, sizeof w->shape, "%u", (unsigned)shape);
+	w->label = (struct dtss_pair){ SIM_LABEL_SHAPE, w->shape };
+	for (uint32_t i = 0; i < WORKFLOW_TASKS; i++) {
+		struct dtss_task_spec *task = &w->tasks[def->task_count];
+
+		*task = *def->task;
+		task->name = names[i];
+		task->singleton = 0;
+		task->labels = &w->label;
+		task->env = &env;
+		task->label_count = task->env_count = 1;
+		task->after = &after[i == 3];
+		task->after_when = i == 3 ? &on_failure : NULL;
+		task->after_count = i != 0 && i != 2;
+		task->after_group = i == 2 ? def->name : NULL;
+		task->on_failure = i == 2 && client_runs(s) && kind % 5 == 0;
+		task->array = i == 5 ? SIM_WORKFLOW_INDICES : NULL;
+		def->task_count += shape >> i & 1;
+	}
+	def->task = w->tasks;
 }
 
 void client_schedule_turn(struct sim *s)
@@ -84,10 +109,12 @@ void client_schedule_answer(struct sim *s)
 int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r)
 {
 	static const char *const when[SIM_SCHEDULES] = { "*/15 * * * * *", "*/20 * * * * *" };
+	static const struct dtss_parameter parameter = { SIM_PARAMETER, "default", 0 };
+	static const struct dtss_workflow description = { sizeof description, NULL, "source", &parameter, 1 };
 	struct dtss_schedule_request request = { .size = sizeof request };
 	struct dtss_schedule def = { .size = sizeof def };
 	struct dtss_task_spec task = { .size = sizeof task };
-	struct dtss_task_spec workflow[SIM_WORKFLOW_TASKS];
+	struct workflow workflow;
 	char name[8];
 
 	snprintf(name, sizeof name, "s%u", (unsigned)call->index);
@@ -108,7 +135,9 @@ int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_
 	if (client_schedule_on_each(s, call->index))
 		schedule_on_each(&def, &task);
 	if (client_schedule_has_workflow(s, call->index))
-		schedule_workflow(&def, workflow, call->kind % 5 < 3);
+		schedule_workflow(s, call->kind, &def, &workflow);
+	if (def.task_count > 0 && call->more == DTSS_SCHEDULE_PUT && client_runs(s) && call->kind % 4 != 0)
+		r->workflow = &description;
 	request.what = call->more;
 	request.name = call->more == DTSS_SCHEDULE_LIST ? NULL : name;
 	if (call->more == DTSS_SCHEDULE_SIGNAL)

@@ -177,6 +177,7 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 {
 	const struct sim_job *job = spec->name[0] == 'j' ? client_job(s, (uint32_t)atoi(spec->name + 1)) : NULL;
 	struct dtss_task_spec asked = *spec;
+	struct dtss_pair labels[DTSS_LABELS_MAX];
 	struct client_spec made;
 
 	if (!job || job->parent_count + (job->sibling != 0) != spec->after_count)
@@ -185,6 +186,11 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 	if (client_access(s) && (!spec->owner || strcmp(spec->owner, SIM_OWNER) != 0))
 		sim_violate(s, "S39", "a task does not belong to its submitter", job->number, (uint64_t)retry);
 	asked.owner = NULL;
+	asked.labels = labels;
+	asked.label_count = 0;
+	for (size_t i = 0; i < spec->label_count; i++)
+		if (!retry || strncmp(spec->labels[i].name, "dtss:", 5) != 0)
+			labels[asked.label_count++] = spec->labels[i];
 	asked.after = made.after;
 	if (job->delay_ms) { /* S18 checks the start time that it has become. */
 		asked.not_before_ns = 0;

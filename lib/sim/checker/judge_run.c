@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include "codec/run_record.h"
+#include "sim/checker/judge_impl.h"
+
+/*
+ * S42, S43, S45 and L8: the records of workflow runs, compared with their tasks after every batch, and so after every crash.
+ * A scheduled run's first task bears the schedule's name, so judge_schedule.c checks that each scheduled time gets one run.
+ */
+
+struct judge_run *judge_run_named(struct sim *s, const char *name)
+{
+	const char *mark = strchr(name, '@');
+	const uint64_t id = mark ? strtoull(mark + 1, NULL, 10) : s->judge.teams[atoi(name + 1)].first;
+
+	return &s->judge.runs[JUDGE_AT(id)];
+}
+
+static uint32_t label_number(const struct dtss_task_spec *spec, const char *name)
+{
+	return judge_label(spec, name) ? (uint32_t)atoi(judge_label(spec, name)) : 0;
+}
+
+/* Is called for every new task, after judge_team_spec(). */
+void judge_run_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
+{
+	const char *group = judge_label(spec, DTSS_LABEL_GROUP);
+	struct judge_task *t = judge_task(s, id);
+	struct judge_run *run;
+
+	t->marked = judge_label(spec, DTSS_LABEL_MARKED) != NULL;
+	t->dropped = judge_label(spec, DTSS_LABEL_DROPPED) != NULL;
+	t->backfilled = judge_label(spec, "dtss:backfill") != NULL;
+	if (group == NULL)
+		return;
+	if (t->team && !s->judge.teams[t->team].first)
+		s->judge.teams[t->team].first = id;
+	run = judge_run_named(s, group);
+	memcpy(run->name, group, strlen(group) + 1);
+	t->home = s->judge.id_base + (uint64_t)(run - s->judge.runs);
+	if (spec->array_of)
+		return;
+	t->run = t->home;
+	if (spec->after_group)
+		t->awaited_run = s->judge.id_base + (uint64_t)(judge_run_named(s, spec->after_group) - s->judge.runs);
+	t->try = label_number(spec, DTSS_LABEL_TRY);
+	t->shape = label_number(spec, SIM_LABEL_SHAPE);
+	t->member = t->team ? t->job - t->team : (uint32_t)(spec->name[1] - '0');
+	if (t->team)
+		return;
+	t->schedule = SIM_WORKFLOW_SCHEDULE + 1;
+	if (t->run == id)
+		run->shape = t->shape;
+	SOMETIMES(s, SIM_PROBE_SLOT_WORKFLOW);
+}
+
+/* This reads the copy that is stored under the run's name and ID. The others are seen in lists. */
+void judge_archive_record(struct sim *s, const struct dtss_archive_record *r, uint32_t flags)
+{
+	struct judge_run *run = &s->judge.runs[JUDGE_AT(strtoull(r->name + strlen(r->name) - 16, NULL, 16))];
+	struct run_record *record;
+
+	if (strncmp(r->name, "archive/n", 9) != 0)
+		return;
+	if (flags & DTSS_RECORD_DELETE) {
+		run->forgotten = 1;
+		SOMETIMES(s, SIM_PROBE_RUN_FORGOTTEN);
+	} else if (run_record_decode(r->data, r->len, &s->arena.mem, &record) != 0) {
+		sim_violate(s, "S20", "the record of a run cannot be decoded", 0, 0);
+	} else {
+		run->now = record->run;
+		run->forgotten = 0;
+		run->changed_seq = s->judge.last_seq;
+		run->created_seq = run->created_seq ? run->created_seq : run->changed_seq;
+		block_free(record, &s->arena.mem);
+	}
+}
+
+/* Returns 1 if the task's run was queued at the end of the last batch. During a batch, that is the batch itself. */
+int judge_queued(const struct sim *s, const struct judge_task *t)
+{
+	return s->judge.runs[JUDGE_AT(t->run)].now.state == DTSS_RUN_QUEUED;
+}
+
+/* S45: no request has asked for this removal. The ages mean nothing under a count limit, or once the clock was set. */
+void judge_run_expired(struct sim *s, const struct judge_task *t, const struct dtss_event *e)
+{
+	const int64_t ms = t->state == DTSS_TASK_SUCCEEDED ? SIM_KEEP_SUCCEEDED_MS : SIM_KEEP_MS;
+	struct judge_run *run = &s->judge.runs[JUDGE_AT(t->run)];
+
+	if (!client_retains(s) || strcmp(t->queue, "default") != 0)
+		sim_violate(s, "S3", "a task was removed without a request", e->task, 0);
+	run->expired = 1;
+	if (client_limits_history(s) || s->judge.clocks[s->judge.reign.scheduler].count > 1)
+		return;
+	if (e->wall_ns - t->finished_wall < ms * (int64_t)NS_PER_MS)
+		sim_violate(s, "S45", "a task was removed before its age limit", e->task, t->state);
+	if (run->now.state > DTSS_RUN_SUCCEEDED && e->wall_ns - run->now.finished_ns < SIM_KEEP_MS * (int64_t)NS_PER_MS)
+		sim_violate(s, "S45", "an unsuccessful run was removed before its age limit", e->task, t->run);
+}
+
+static void run_add_task(struct sim *s, const struct judge_task *t)
+{
+	struct judge_run *run = &s->judge.runs[JUDGE_AT(t->run)];
+
+	run->is_busy |= t->state < DTSS_TASK_SUCCEEDED || judge_stopping(&s->judge, t);
+	run->is_held |= t->retry_of && !t->retired;
+	run->is_started |= t->state > DTSS_TASK_HELD && t->state < DTSS_TASK_SUCCEEDED;
+	run->has_tasks |= !t->removed;
+	if (t->successor || t->superseded)
+		return;
+	run->counts[t->state] += !(t->handler && t->state == DTSS_TASK_SKIPPED);
+	run->unmet += t->unmet;
+	run->members |= (uint32_t)!t->dropped << t->member;
+}
+
+static void run_check_finished(struct sim *s, const struct judge_run *run)
+{
+	const uint64_t *counts = run->counts;
+	uint32_t state = counts[DTSS_TASK_CANCELLED] ? DTSS_RUN_CANCELLED : DTSS_RUN_SUCCEEDED;
+
+	if (counts[DTSS_TASK_FAILED] + counts[DTSS_TASK_EXPIRED] + counts[DTSS_TASK_QUARANTINED] + run->unmet > 0)
+		state = DTSS_RUN_FAILED;
+	if (run->now.state != state || run->now.unmet != run->unmet)
+		sim_violate(s, "S42", "a run's state does not match its tasks", run->now.id, run->now.state);
+	for (state = DTSS_TASK_BLOCKED; state < DTSS_TASK_STATES; state++)
+		if (run->now.tasks[state] != counts[state])
+			sim_violate(s, "S42", "a run's task count is wrong", run->now.id, state);
+}
+
+/* Runs that overlap already may go on when an edit forbids that, so only a start is checked. */
+static void run_check_start(struct sim *s, const struct judge_run *run)
+{
+	const struct judge_schedule *sch = &s->judge.schedules[SIM_WORKFLOW_SCHEDULE];
+
+	if (run->was.state == DTSS_RUN_QUEUED)
+		SOMETIMES(s, SIM_PROBE_RUN_TURN);
+	if (run->name[0] != 's' || sch->edited || !sch->runs_alone ||
+	    (!run->was.state && run->now.flags & DTSS_RUN_UPGRADED))
+		return;
+	for (const struct judge_run *other = s->judge.runs; other <= &s->judge.runs[JUDGE_AT(s->judge.last_id)];
+	     other++)
+		if (other != run && other->name[0] == 's' && other->now.state == DTSS_RUN_RUNNING)
+			sim_violate(s, "S43", "two runs of a schedule overlap", other->now.id, run->now.id);
+}
+
+static void run_check(struct sim *s, const struct judge_run *run)
+{
+	const uint32_t state = run->now.state;
+
+	if (state >= DTSS_RUN_SUCCEEDED ? run->is_busy : !run->is_busy && !run->is_held)
+		sim_violate(s, "S42", "a run is active without tasks, or has finished before them", run->now.id, state);
+	if (state >= DTSS_RUN_SUCCEEDED && !(run->now.flags & DTSS_RUN_INCOMPLETE))
+		run_check_finished(s, run);
+	if (state == DTSS_RUN_QUEUED && run->is_started)
+		sim_violate(s, "S43", "a task of a queued run has started", run->now.id, 0);
+	if (state == DTSS_RUN_RUNNING && (run->was.state != state || run->was.tries != run->now.tries))
+		run_check_start(s, run);
+	if (run->now.flags & DTSS_RUN_REMOVED ? run->has_tasks : run->expired && run->was.state)
+		sim_violate(s, "S45", "the tasks of a run were not removed together", run->now.id, run->now.flags);
+	if (run->forgotten && (state < DTSS_RUN_SUCCEEDED || run->has_tasks))
+		sim_violate(s, "S45", "the record of a run was removed before its tasks", run->now.id, state);
+	if (run->expired)
+		SOMETIMES(s, SIM_PROBE_RUN_REMOVED);
+}
+
+void judge_run_settle(struct sim *s)
+{
+	struct sim_judge *j = &s->judge;
+
+	for (uint64_t at = 1; at <= JUDGE_AT(j->last_id); at++) {
+		const struct judge_task *t = &j->tasks[at];
+
+		if ((t->marked || t->dropped) && t->state != (t->marked ? DTSS_TASK_SUCCEEDED : DTSS_TASK_SKIPPED))
+			sim_violate(s, "S44", "a marked or dropped task did not finish at once", j->id_base + at,
+				    t->state);
+		if (t->run)
+			run_add_task(s, t);
+	}
+	for (struct judge_run *run = j->runs; run <= &j->runs[JUDGE_AT(j->last_id)]; run++) {
+		if (!run->name[0])
+			continue;
+		if (run->shape && run->shape != run->members)
+			sim_violate(s, "S17", "a run does not have the tasks of its workflow", run->now.id,
+				    run->members);
+		if (run->now.state)
+			run_check(s, run);
+		run->was = run->now;
+		memset(run->counts, 0, sizeof run->counts);
+		run->unmet = run->shape = run->members = 0;
+		run->is_busy = run->is_held = run->is_started = run->has_tasks = run->expired = 0;
+	}
+}
+
+uint64_t judge_run_active(const struct sim *s)
+{
+	for (uint64_t at = 1; at <= JUDGE_AT(s->judge.last_id); at++)
+		if (s->judge.runs[at].now.state == DTSS_RUN_QUEUED || s->judge.runs[at].now.state == DTSS_RUN_RUNNING)
+			return s->judge.id_base + at;
+	return 0;
+}

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include "sim/sim.h"
+
+/*
+ * An operator who backfills, repairs and lists workflow runs. The choice of these simulations is not drawn, so that recorded
+ * choices keep their meaning. In a call, more is an enum sim_run_op, arg is a task, and kind has the bits of enum sim_run_kind.
+ */
+int client_runs(const struct sim *s)
+{
+	return client_uses(s, USE_VIEWS) && client_uses(s, USE_PLACES) && client_uses(s, USE_CANCEL);
+}
+
+int client_retains(const struct sim *s)
+{
+	return client_runs(s) && client_uses(s, USE_EXPLAIN);
+}
+
+int client_limits_history(const struct sim *s)
+{
+	return client_uses(s, USE_LOGS);
+}
+
+/* Clients must find their jobs, so the rules cover only the default queue, which has the tasks of schedules. */
+int client_retention(const struct sim *s, struct dtss_node *node)
+{
+	const struct dtss_retention_rule rules[] = {
+		{ .queue = "default", .age_ms = SIM_KEEP_MS },
+		{ .queue = "default",
+		  .states = 1U << DTSS_TASK_SUCCEEDED,
+		  .age_ms = SIM_KEEP_SUCCEEDED_MS,
+		  .count_max = client_limits_history(s) ? SIM_KEEP_COUNT : 0 },
+	};
+	const struct dtss_retention retention = { .size = sizeof retention,
+						  .rules = rules,
+						  .rule_count = sizeof rules / sizeof *rules,
+						  .run_count_max = client_uses(s, USE_GPUS) ? SIM_KEEP_RUNS : 0 };
+
+	return client_retains(s) ? dtss_node_retention(node, &retention) : 0;
+}
+
+/* The submitted groups that have an odd number are workflows. */
+const struct dtss_workflow *client_job_workflow(const struct sim *s, const struct sim_job *job, uint32_t count)
+{
+	static const struct dtss_workflow workflow = { .size = sizeof workflow, .name = "jobs" };
+
+	return client_runs(s) && count > 1 && job->team % 2 == 1 ? &workflow : NULL;
+}
+
+static int run_op_fits(const struct sim *s, const struct judge_task *t, uint32_t op, int is_choosy)
+{
+	const struct dtss_run *run = &s->judge.runs[JUDGE_AT(t->run)].now;
+	const int is_finished = t->state >= DTSS_TASK_SUCCEEDED;
+
+	if (t->state == DTSS_TASK_NEW || (t->successor && op != RUN_MARK))
+		return 0;
+	if (op == RUN_MARK)
+		return t->state != DTSS_TASK_SUCCEEDED && (t->run || t->job || t->array || t->array_of);
+	if (op == RUN_RERUN && is_choosy)
+		return t->schedule && run->state >= DTSS_RUN_SUCCEEDED;
+	return run->state && is_finished == (op != RUN_CANCEL);
+}
+
+/* Returns a task that suits the operation, as an operator would find it in a list, or 0. */
+static uint64_t run_pick(struct sim *s, uint32_t op)
+{
+	const uint64_t count = JUDGE_AT(s->judge.last_id), first = sim_choose(s, JUDGE_TASKS_MAX);
+
+	for (uint64_t i = first % 4 ? 0 : count; i < 2 * count;
+	     i++) /* It mostly prefers the finished runs of a schedule. */
+		if (run_op_fits(s, &s->judge.tasks[1 + (first + i) % count], op, i < count))
+			return s->judge.id_base + 1 + (first + i) % count;
+	return 0;
+}
+
+void client_run_turn(struct sim *s)
+{
+	struct sim_client *c = &s->clients[0];
+	struct sim_call *call = &c->run_call;
+
+	c->run_ns = 0;
+	if (!s->faults_on)
+		return;
+	if (call->more != RUN_RERUN || sim_choose(s, 4)) { /* Otherwise it repeats the request, with the same key. */
+		call->index++;
+		call->more = (uint32_t)sim_choose(s, SIM_RUN_OPS + 3);
+		call->more = call->more < SIM_RUN_OPS ? call->more : RUN_RERUN;
+		call->kind = (uint32_t)sim_choose(s, SIM_RUN_KINDS);
+		call->arg = run_pick(s, call->more);
+	}
+	if (JUDGE_AT(s->judge.last_id) >= SIM_RETRIED_MAX || (!call->arg && call->more > RUN_BACKFILL))
+		call->more = RUN_LIST;
+	client_ask(s, 0, ASK_RUN, call->index, call->arg, call->more, call->kind);
+}
+
+void client_run_answer(struct sim *s)
+{
+	s->clients[0].run_ns = s->true_ns + (20 + sim_choose(s, sim_choose(s, 2) ? 300 : 3000)) * SIM_MS;
+}
+
+void client_run_request(const struct sim *s, const struct sim_call *call, struct dtss_run_request *ret)
+{
+	enum { BAD = 1 << DTSS_RUN_FAILED | 1 << DTSS_RUN_CANCELLED, FINISHED = BAD | 1 << DTSS_RUN_SUCCEEDED };
+	static const uint32_t states[] = { 0, FINISHED, FINISHED, BAD };
+	const struct judge_task *t = &s->judge.tasks[JUDGE_AT(call->arg)];
+
+	*ret = (struct dtss_run_request){ .size = sizeof *ret, .op = DTSS_RUNS_LIST, .schedule = "s0" };
+	if (call->more == RUN_LIST) {
+		ret->limit = DTSS_LIST_MAX;
+		ret->schedule = call->kind % 2 ? ret->schedule : NULL;
+	} else if (call->more == RUN_STOP) {
+		ret->op = DTSS_RUNS_STOP_BACKFILL;
+	} else if (call->more == RUN_RERUN && call->kind & RUN_KIND_RANGE && t->schedule) {
+		ret->from_ns = 1;
+		ret->to_ns = call->kind & RUN_KIND_TASK && call->index % 3 == 0 ? 2 * SIM_PAST_SLOT_NS : INT64_MAX;
+		ret->states = states[call->index % 4];
+	} else {
+		ret->op = DTSS_RUNS_GET;
+		ret->schedule = NULL;
+		ret->name = s->judge.runs[JUDGE_AT(t->run)].name;
+	}
+	if (call->more != RUN_RERUN)
+		return;
+	ret->op = DTSS_RUNS_RERUN;
+	ret->flags = call->kind & (DTSS_RERUN_FAILED | (t->schedule ? DTSS_RERUN_LATEST : 0));
+	ret->flags |= call->index % 11 == 0 ? DTSS_RERUN_DRY : 0;
+	if (ret->name && call->kind & RUN_KIND_TASK && !(ret->flags & DTSS_RERUN_FAILED))
+		ret->task = t->name;
+}
+
+int client_run_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r)
+{
+	static const struct dtss_parameter set = { SIM_PARAMETER, "set", 0 };
+	static const struct dtss_workflow overrides = { sizeof overrides, NULL, NULL, &set, 1 };
+	struct dtss_schedule_request fire = { .size = sizeof fire, .what = DTSS_SCHEDULE_FIRE, .name = "s0" };
+	struct dtss_run_request request;
+
+	if (call->more == RUN_BACKFILL) {
+		fire.name = call->index % 4 ? "s0" : "s1";
+		fire.slot_ns = SIM_PAST_SLOT_NS + (int64_t)(call->kind % 4 * (60 * SIM_S));
+		r->type = DTSS_REQUEST_SCHEDULE;
+		r->u.schedule = &fire;
+	} else if (call->more >= RUN_CANCEL) {
+		r->type = call->more == RUN_CANCEL ? DTSS_REQUEST_CANCEL : DTSS_REQUEST_RETRY;
+		r->u.task.v = call->arg;
+		r->mark = call->more == RUN_MARK ? "checked" : NULL;
+	} else {
+		client_run_request(s, call, &request);
+		request.schedule = call->more == RUN_STOP && call->index % 4 == 0 ? "s1" : request.schedule;
+		r->type = DTSS_REQUEST_RUNS;
+		r->u.runs = &request;
+	}
+	if ((call->more == RUN_BACKFILL || call->more == RUN_RERUN) && call->index % 5 == 0)
+		r->workflow = &overrides;
+	return link_request(s, scheduler, r);
+}
