@@ -338,7 +338,7 @@ static void rerun_record_read(struct dtss_node *n, struct dtss_time now, struct 
 	struct rerun *all = r->rerun;
 
 	if (read->run == NULL || !run_is_visible(r->principal, read->run)) {
-		node_answer_error(n, r, DTSS_E_NOT_FOUND, "run", "there is no run with this name");
+		(void)rerun_refuse(n, r, DTSS_E_NOT_FOUND, &all->plans[all->at].run, "does not exist", NULL);
 		return;
 	}
 	all->plans[all->at].read = read;
