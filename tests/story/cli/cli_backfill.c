@@ -96,13 +96,25 @@ START_TEST(the_advice_for_a_cancelled_run_works)
 	cluster_open_with_agent(&c);
 	cli_shell(&c, &run,
 		  "dtss cordon one; echo 'tasks: {a: touch a, b: {after: a, run: touch b}}' | "
-		  "dtss schedule add n --cron @yearly -f -; for i in 1 2; do "
-		  "dtss schedule backfill n --from 2019-06-01 --to 2020-06-01; dtss cancel n@1; done; dtss retry n@1");
-	ck_assert_ptr_nonnull(strstr(run.err, "`dtss retry --group GROUP --state failed,cancelled`"));
+		  "dtss schedule add n --cron @yearly -f -; "
+		  "dtss schedule backfill n --from 2019-06-01 --to 2020-06-01; dtss cancel n@1; dtss retry n@1");
 	ck_assert_ptr_nonnull(strstr(run.err, "add --state cancelled"));
 	cli_shell(&c, &run,
 		  "{ dtss uncordon one; dtss retry --group n@1 --state failed,cancelled; } >&2; dtss wait n@1; ls a b");
 	ck_assert_msg(strcmp(run.out, "a\nb\n") == 0, "%s%s", run.out, run.err);
+	close_all();
+}
+END_TEST
+
+START_TEST(the_advice_for_a_failed_run_works)
+{
+	cluster_open_with_agent(&c);
+	cli_shell(
+		&c, &run,
+		"echo 'tasks: {a: cp ok a, b: {after: a, run: touch b}}' | dtss schedule add n --cron @yearly -f -; "
+		"for i in 1 2; do dtss schedule backfill n --from 2019-06-01 --to 2020-06-01 2>advice; dtss wait n@1; done");
+	cli_shell(&c, &run, "touch ok; $(cut -s -d'`' -f2 advice) && dtss wait n@1 && ls a b");
+	ck_assert_msg(strcmp(run.out, "n@1\na\nb\n") == 0, "%s%s", run.out, run.err);
 	close_all();
 }
 END_TEST
@@ -118,6 +130,7 @@ Suite *suite_story_cli_backfill(void)
 	tcase_add_test(tcase, backfills_at_once_make_one_task_a_slot);
 	tcase_add_test(tcase, a_paused_interval_that_was_run_by_hand_stays_in_step);
 	tcase_add_test(tcase, the_advice_for_a_cancelled_run_works);
+	tcase_add_test(tcase, the_advice_for_a_failed_run_works);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -172,7 +172,7 @@ START_TEST(a_backfill_on_each_worker_runs_every_day_in_order)
 }
 END_TEST
 
-START_TEST(a_manual_run_warns_if_it_overlaps_against_the_rule)
+START_TEST(a_manual_workflow_is_queued_and_a_manual_command_warns_of_overlap)
 {
 	prints("echo 'tasks: {a: {run: \"true\", tags: [absent]}}' >w.yaml; dtss schedule add " NEVER " -f w.yaml; "
 	       "dtss schedule add one " NEVER " --tag absent -- true; "
@@ -181,8 +181,9 @@ START_TEST(a_manual_run_warns_if_it_overlaps_against_the_rule)
 	       "w\none\nfree\nw@1\n2\n3\n4\n");
 	ck_assert_ptr_null(strstr(run.err, "overlap"));
 	prints("dtss schedule fire w one", "w@5\n6\n");
-	ck_assert_ptr_nonnull(strstr(run.err, "schedule w has an unfinished earlier run (task 1)"));
+	ck_assert_ptr_nonnull(strstr(run.err, "run w@5 is queued until the schedule's earlier runs have finished"));
 	ck_assert_ptr_nonnull(strstr(run.err, "schedule one has an unfinished earlier run (task 2)"));
+	prints("dtss ls --columns state | xargs", "ready ready ready ready blocked ready\n");
 }
 END_TEST
 
@@ -271,7 +272,7 @@ Suite *suite_story_cli_schedule_workflow(void)
 	tcase_add_test(tcase, a_backfill_runs_the_failure_handler_and_the_final_task_of_each_day);
 	tcase_add_test(tcase, a_backfill_warns_if_it_cannot_see_all_earlier_runs);
 	tcase_add_test(tcase, a_backfill_on_each_worker_runs_every_day_in_order);
-	tcase_add_test(tcase, a_manual_run_warns_if_it_overlaps_against_the_rule);
+	tcase_add_test(tcase, a_manual_workflow_is_queued_and_a_manual_command_warns_of_overlap);
 	tcase_add_test(tcase, what_cannot_apply_to_a_workflow_is_rejected);
 	tcase_add_test(tcase, a_thousand_tasks_fit_and_survive_a_crash);
 	tcase_add_test(tcase, a_workflow_is_scheduled_over_http);
