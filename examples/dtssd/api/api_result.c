@@ -8,6 +8,7 @@
 #include "common/group_outcome.h"
 #include "dtssd/api/api_outcome.h"
 #include "dtssd/relay/proxy.h"
+#include "dtssd/summary/scan.h"
 
 /*
  * What a task has left for others:
@@ -38,6 +39,7 @@ struct look {
 	int64_t index;         /* of the agent's task; -1: it is no index */
 	uint64_t array;        /* whose index is being looked at; else 0 */
 	uint64_t array_before; /* whose place that array took */
+	int has_followed;      /* 1: it has followed a retry of this index, so going back would be a loop. */
 	char name[DTSS_NAME_LEN_MAX + 1];
 	struct page page;
 };
@@ -86,6 +88,7 @@ static void page_next(struct exchange *x)
 		return;
 	}
 	look->index = page->indices[page->done++];
+	look->has_followed = 0;
 	x->task = look->of;
 	look_again(x);
 }
@@ -154,6 +157,21 @@ static void not_ended(struct exchange *x, const struct dtss_task_view *task)
 	none(x, DTSS_E_AGAIN, why);
 }
 
+/*
+ * Returns the earlier array whose results still count, or 0. A rerun runs all indices of its own definition, so it has none.
+ * A later retry of some indices keeps the rerun's label, and is recognized by the size of the whole array in its environment.
+ */
+static uint64_t earlier_array(const struct dtss_task_view *array)
+{
+	const struct dtss_task_spec *spec = array->spec;
+	int is_rerun = scan_label(spec, DTSS_LABEL_TRY) && !scan_label(spec, DTSS_LABEL_MARKED) &&
+		       !scan_label(spec, DTSS_LABEL_CONTINUES);
+
+	for (size_t i = 0; i < spec->env_count; i++)
+		is_rerun &= strcmp(spec->env[i].name, "DTSS_ARRAY_COUNT") != 0;
+	return is_rerun ? 0 : array->retry_of.v;
+}
+
 /* Leads from an array to the index of the agent's task. The retry of an array lacks the indices that had succeeded, so those
  * are looked for in the array before it. Returns 1 if it has dealt with the answer; task is NULL if there is no such task. */
 static int look_for_index(struct exchange *x, const struct dtss_task_view *task)
@@ -166,7 +184,7 @@ static int look_for_index(struct exchange *x, const struct dtss_task_view *task)
 		x->task = look->array_before;
 	} else if (task && task->spec->array && !task->spec->array_of) {
 		look->array = task->id.v;
-		look->array_before = task->retry_of.v;
+		look->array_before = look->has_followed ? 0 : earlier_array(task);
 		x->task = DTSS_ARRAY_TASK(task->id.v, (uint64_t)look->index);
 	} else {
 		return 0;
@@ -195,7 +213,7 @@ static int look_for_page(struct exchange *x, const struct dtss_task_view *task)
 		page->indices[page->count] = all[first + page->count];
 	if (!page->total) {
 		none(x, DTSS_E_NOT_FOUND, "has too many indices");
-	} else if (task->retry_of.v) {
+	} else if (earlier_array(task)) {
 		x->task = task->retry_of.v;
 		look_again(x);
 	} else {
@@ -238,6 +256,7 @@ static void task_looked_at(struct exchange *x, const struct dtss_answer *answer)
 		request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
 		exchange_ask(x, &request, result_read);
 	} else if (links.retried_by.v > x->task) { /* so this comes to an end */
+		look->has_followed = task->spec->array_of != 0;
 		x->task = links.retried_by.v;
 		look_again(x);
 	} else {
