@@ -130,11 +130,13 @@ static int rerun_period(const struct cli *cli, const char *schedule)
 {
 	char *get = schedule_path(schedule, ""), *post = schedule_path(schedule, "/rerun");
 	struct period period = { 0 };
-	struct call call = { 0 };
+	struct call call = { .quiet = 1 };
+	const int exists = get && post && call_ask(cli, &call, "GET", get, NULL) == 0;
 	int status = CLI_FAILED;
 
-	if (get && post && call_ask(cli, &call, "GET", get, NULL) == 0 && period_open(&period, cli, call.json) == 0 &&
-	    period_limit_to_past(&period) == 0)
+	if (!exists && call.status != 404) /* The runs outlive their schedule. */
+		(void)runs_tell(cli, &call);
+	else if (period_open(&period, cli, exists ? call.json : NULL) == 0 && period_limit_to_past(&period) == 0)
 		status = rerun(cli, post, &period);
 	period_close(&period);
 	call_fini(&call);

@@ -379,13 +379,18 @@ static void rerun_listed(struct dtss_node *n, struct dtss_time now, struct node_
 {
 	const struct dtss_run_page *page = &r->run_list->page;
 	size_t at;
+	const struct node_schedule *one = schedule_find(n, r->rerun->query.schedule, &at);
 
 	(void)done;
 	if (page->next != 0)
 		node_answer_error(n, r, DTSS_E_TOO_BIG, "run",
 				  "a rerun can have at most 1000 runs; choose a shorter period");
-	else if (page->count == 0 && schedule_find(n, r->rerun->query.schedule, &at) == NULL)
+	else if (page->count == 0 &&
+		 (one == NULL || !dtss_principal_may_schedule(r->principal, DTSS_RIGHT_READ, &one->plan.def)))
 		schedule_missing(n, r);
+	else if (page->count == 0 && one->plan.def.task_count == 0)
+		node_answer_error(n, r, DTSS_E_STATE, "run",
+				  "this schedule runs a single task, so it has no runs; retry its tasks instead");
 	else
 		rerun_read_all(n, now, r, page->runs, page->count);
 }
