@@ -113,6 +113,16 @@ START_TEST(a_repair_waits_for_a_run_instead_of_cancelling_it)
 }
 END_TEST
 
+START_TEST(a_manual_run_cancels_an_older_one_if_the_rule_says_so)
+{
+	write_file("w.yaml", "set: {v: old}\ntasks:\n  a: touch started; " AWAIT_GO "echo $v >>log\n");
+	prints(ADD "dtss schedule edit w --overlap cancel_old; dtss schedule fire w; " UNTIL("test -e started"),
+	       "w\nw@1\n");
+	prints("dtss schedule fire w --set v=new; " UNTIL("dtss runs w | grep -q '^w@1.*cancelled.manual'"), "w@2\n");
+	prints("touch go; " IDLE STATES "cat log", "cancelled\nsucceeded\nnew\n");
+}
+END_TEST
+
 START_TEST(retention_removes_whole_runs_and_their_records_outlive_them)
 {
 	write_file("w.yaml", "tasks:\n"
@@ -263,6 +273,56 @@ START_TEST(a_skipped_task_can_be_marked)
 }
 END_TEST
 
+START_TEST(a_mark_that_is_refused_changes_nothing)
+{
+	write_file("w.yaml", "tasks:\n"
+			     "  a: {array: 1-2, run: 'touch started; " AWAIT_GO "'}\n"
+			     "  b: {after: a, run: echo b >>log}\n");
+	prints("dtss submit -f w.yaml --key k; " UNTIL("test -e started"), "w-k\n");
+	refuses("dtss mark 1 succeeded", 1, "task 1 is not waiting or finished; cancel it first");
+	prints("touch go; dtss wait w-k; cat log", "b\n");
+	prints("dtss submit --hold $(seq -f '--label l%g=x' 32) -- touch ran >id", "");
+	refuses("dtss mark $(cat id) succeeded", 1, "labels");
+	prints("dtss release $(cat id) >/dev/null; dtss wait $(cat id); ls ran", "ran\n");
+}
+END_TEST
+
+#define RESULTS "  b: {after: a, run: 'cat $DTSS_RESULTS/a/* >log'}\n"
+
+START_TEST(the_dependent_of_a_marked_array_gets_the_results_that_exist)
+{
+	write_file("w.yaml", "tasks:\n  a: {array: 1-3, run: 'test $DTSS_ARRAY_INDEX != 2 && "
+			     "echo $DTSS_ARRAY_INDEX >$DTSS_RESULT'}\n" RESULTS);
+	prints("dtss submit -f w.yaml --key k --wait", "w-k\n");
+	cli_shell(&c, &run, _i == 0 ? "dtss mark 1 succeeded" : "dtss mark '1[2]' succeeded");
+	ck_assert_msg(run.status == 0, "%s", run.err);
+	prints(IDLE "xargs <log; dtss runs | cut -f3", "1 3\nsucceeded\n");
+}
+END_TEST
+
+START_TEST(the_dependent_of_a_rerun_array_gets_the_results_of_the_new_indices)
+{
+	write_file("w.yaml",
+		   "tasks:\n  a: {array: 1-3, run: 'test $DTSS_ARRAY_INDEX != 2 && echo old >$DTSS_RESULT'}\n" RESULTS);
+	prints(ADD BACKFILL(01, 02) IDLE, "");
+	write_file("w.yaml", "tasks:\n  a: {array: 3-5, run: 'test $DTSS_ARRAY_INDEX != 4 -o -e ok && "
+			     "echo $DTSS_ARRAY_INDEX >$DTSS_RESULT'}\n" RESULTS);
+	prints(EDIT "dtss rerun w@1 --latest --wait; touch ok; dtss retry --group w@1 >/dev/null; " IDLE "xargs <log",
+	       "w@1\n3 4 5\n");
+}
+END_TEST
+
+START_TEST(a_period_needs_a_schedule_that_has_or_had_runs)
+{
+	write_file("w.yaml", "tasks: {a: echo " DAY " >>log}\n");
+	prints(ADD BACKFILL(02, 03) IDLE "dtss schedule rm w; dtss schedule add one " DAILY " -- true", "one\n");
+	prints("dtss rerun --schedule w --from 2020-01-01 --wait; xargs <log", "w@1\n02 02\n");
+	refuses("dtss rerun w@1 --latest", 1, "its schedule was removed");
+	refuses("dtss rerun --schedule nope --from 2020-01-01", 1, "there is no schedule nope");
+	refuses("dtss rerun --schedule one --from 2020-01-01", 1, "runs a single task");
+}
+END_TEST
+
 static void create_token(const char *name, const char *role)
 {
 	struct test_token token;
@@ -397,6 +457,7 @@ Suite *suite_story_cli_runs(void)
 	tcase_add_loop_test(tcase, repairs_and_new_runs_take_turns, 0, 2);
 	tcase_add_loop_test(tcase, a_regular_run_waits_for_a_repair, 0, 3);
 	tcase_add_loop_test(tcase, a_repair_waits_for_a_run_instead_of_cancelling_it, 0, 3);
+	tcase_add_test(tcase, a_manual_run_cancels_an_older_one_if_the_rule_says_so);
 	tcase_add_test(tcase, retention_removes_whole_runs_and_their_records_outlive_them);
 	tcase_add_test(tcase, a_run_that_has_lost_a_task_is_not_rerun_in_part);
 	tcase_add_test(tcase, the_record_and_the_logs_show_the_earlier_try);
@@ -406,6 +467,10 @@ Suite *suite_story_cli_runs(void)
 	tcase_add_test(tcase, a_rerun_selects_a_task_or_the_failed_ones_with_their_dependents);
 	tcase_add_loop_test(tcase, a_marked_task_does_not_run_and_its_dependents_do, 0, 2);
 	tcase_add_test(tcase, a_skipped_task_can_be_marked);
+	tcase_add_test(tcase, a_mark_that_is_refused_changes_nothing);
+	tcase_add_loop_test(tcase, the_dependent_of_a_marked_array_gets_the_results_that_exist, 0, 2);
+	tcase_add_test(tcase, the_dependent_of_a_rerun_array_gets_the_results_of_the_new_indices);
+	tcase_add_test(tcase, a_period_needs_a_schedule_that_has_or_had_runs);
 	tcase_add_test(tcase, only_those_who_may_retry_a_task_may_repair_its_run);
 	tcase_add_test(tcase, only_a_parameter_that_is_nothing_but_a_variable_can_be_overridden);
 	tcase_add_test(tcase, a_definition_from_release_0_3_has_no_parameters_to_override);
