@@ -171,6 +171,7 @@ enum forecast_name_kind {
 	FORECAST_HISTORY = 1,
 	FORECAST_SINGLETON,
 	FORECAST_GROUP,
+	FORECAST_RUN, /* unlike its group, with the final tasks */
 	FORECAST_RATE,
 	FORECAST_SHARED_RATE
 };

@@ -105,9 +105,9 @@ static void model_edge(struct forecast *f, struct forecast_task *from, struct fo
 	to->dependencies++;
 }
 
-static struct forecast_task *model_group(struct forecast *f, const char *group)
+static struct forecast_task *model_group(struct forecast *f, uint64_t kind, const char *group)
 {
-	struct forecast_name *name = model_name(f, model_hash(f, FORECAST_GROUP, group), 1);
+	struct forecast_name *name = model_name(f, model_hash(f, kind, group), 1);
 
 	if (name != NULL && name->task == NULL)
 		name->task = model_barrier(f);
@@ -152,7 +152,7 @@ static void model_dependencies(struct forecast *f, struct forecast_task *t, stru
 			model_edge(f, dependency, t, spec_when(spec, i) == DTSS_AFTER_STARTED);
 	}
 	if (spec->after_group != NULL)
-		model_edge(f, model_group(f, spec->after_group), t, 0);
+		model_edge(f, model_group(f, FORECAST_GROUP, spec->after_group), t, 0);
 }
 
 /* Tasks arrive by ID or by finish time. In both orders, a singleton comes after the tasks that it waits for. */
@@ -166,6 +166,19 @@ static void model_singleton(struct forecast *f, struct forecast_task *t, struct 
 	if (spec->singleton && !t->running && name->task != NULL && name->task->id < t->id)
 		model_edge(f, name->task, gate, 0);
 	name->task = t;
+}
+
+/* The tasks of a queued workflow run wait for the run before it in its schedule's line. */
+static void model_run(struct forecast *f, struct forecast_task *t, struct forecast_task *gate, const char *group)
+{
+	const struct node_run *entry = group != NULL ? run_find(f->node, group) : NULL;
+	const struct dtss_run *run = entry != NULL ? &entry->record.run : NULL;
+
+	if (entry == NULL || entry->prev == NULL)
+		return;
+	model_edge(f, t, model_group(f, FORECAST_RUN, group), 0);
+	if (run->state == DTSS_RUN_QUEUED && run_line(f->node, run->schedule, run->owner) != entry)
+		model_edge(f, model_group(f, FORECAST_RUN, entry->prev->record.run.name), gate, 0);
 }
 
 struct forecast_task *forecast_add(struct forecast *f, const struct dtss_task_view *view)
@@ -197,9 +210,11 @@ struct forecast_task *forecast_add(struct forecast *f, const struct dtss_task_vi
 	if (!t->running)
 		model_dependencies(f, gate, array, spec);
 	model_singleton(f, t, gate, spec);
+	if (f->eta != NULL)
+		model_run(f, t, gate, group_of(spec));
 	/* Likewise, a replayed group does not wait for retries that were submitted after it had ended. */
 	if (group_of(spec) != NULL && !group_is_final(spec) && (view->retry_of.v == 0 || f->eta != NULL))
-		model_edge(f, t, model_group(f, group_of(spec)), 0);
+		model_edge(f, t, model_group(f, FORECAST_GROUP, group_of(spec)), 0);
 	return f->keep->failed ? NULL : gate;
 }
 

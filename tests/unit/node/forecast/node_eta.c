@@ -67,6 +67,31 @@ START_TEST(the_estimate_comes_true)
 }
 END_TEST
 
+START_TEST(a_queued_workflow_run_waits_for_the_runs_before_it)
+{
+	static const unsigned seconds = 10;
+	const struct dtss_task_spec task = {
+		.size = sizeof task, .name = "a", .payload = &seconds, .payload_len = sizeof seconds
+	};
+	const struct dtss_schedule def = {
+		.size = sizeof def, .name = "w", .when = "@yearly", .task = &task, .task_count = 1
+	};
+	struct dtss_schedule_request query = { .size = sizeof query, .what = DTSS_SCHEDULE_ADD, .schedule = &def };
+	const struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &query };
+	dtss_task_id last;
+
+	ck_assert_int_eq(farm_ask(request), 0);
+	query = (struct dtss_schedule_request){ .size = sizeof query, .what = DTSS_SCHEDULE_FIRE, .name = "w" };
+	for (int i = 0; i < 4; i++)
+		ck_assert_int_eq(farm_ask(request), 0);
+	last = farm.answer.u.schedules.views->last_task;
+	farm_pass(4);
+	EXPECT(last, 26, 36);
+	farm_pass(36);
+	estimate(last, DTSS_ETA_FINISHED);
+}
+END_TEST
+
 START_TEST(the_range_follows_the_spread_of_the_history)
 {
 	dtss_task_id task;
@@ -402,6 +427,7 @@ Suite *suite_unit_node_eta(void)
 	tcase_set_timeout(c, 120);
 	tcase_add_checked_fixture(c, setup, farm_close);
 	tcase_add_test(c, the_estimate_comes_true);
+	tcase_add_test(c, a_queued_workflow_run_waits_for_the_runs_before_it);
 	tcase_add_test(c, the_range_follows_the_spread_of_the_history);
 	tcase_add_test(c, too_little_history_is_reported);
 	tcase_add_test(c, history_belongs_to_a_name_or_command_and_an_owner);
