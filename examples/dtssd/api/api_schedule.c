@@ -7,8 +7,8 @@
 #include "common/json/json_schedule.h"
 #include "common/saved.h"
 #include "common/zoneinfo.h"
-#include "dtssd/api/parameters.h"
 #include "dtssd/http/mail.h"
+#include "dtssd/runs/parameters.h"
 
 struct schedules {
 	const struct dtss_schedule_view *views;

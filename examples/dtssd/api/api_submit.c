@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/api/api_run.h"
 #include "dtssd/api/conflict.h"
-#include "dtssd/api/parameters.h"
 #include "dtssd/relay/tunnel.h"
+#include "dtssd/runs/api_run.h"
+#include "dtssd/runs/parameters.h"
 
 /*
  * One task, an array (all or nothing), or NDJSON (each line for itself). The reply shows each task as it is

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/api/api_run.h"
 #include "dtssd/api/past.h"
 #include "dtssd/relay/proxy.h"
+#include "dtssd/runs/api_run.h"
 
 /* ---- one task ---- */
 

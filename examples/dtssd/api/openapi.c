@@ -3,11 +3,11 @@
 
 #include <string.h>
 #include "dtssd/api/api_outbox.h"
-#include "dtssd/api/api_run.h"
 #include "dtssd/api/api_tail.h"
 #include "dtssd/api/api_token.h"
 #include "dtssd/cells/headers.h"
 #include "dtssd/raft/raft.h"
+#include "dtssd/runs/api_run.h"
 
 /* What there is beside the answer of a route: other forms of it, and errors with more to say. */
 static const struct {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/api/api_run.h"
+#include "dtssd/runs/api_run.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/listing.h"
-#include "dtssd/api/parameters.h"
+#include "dtssd/runs/parameters.h"
 #include "dtssd/summary/scan.h"
 
 /* Runs as JSON, and GET /runs. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/api/parameters.h"
+#include "dtssd/runs/parameters.h"
 
 #define PARAMETER(member) JSON_MEMBER(struct dtss_parameter, member)
 #define FLAG(title, flag) .name = (title), .kind = &kind_truth, JSON_AT(struct dtss_parameter, flags), .bit = (flag)

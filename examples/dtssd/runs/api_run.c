@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/api/api_run.h"
+#include "dtssd/runs/api_run.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include "dtssd/api/parameters.h"
+#include "dtssd/runs/parameters.h"
 
 /* The requests about one run, or about the runs of one schedule. The node decides everything. */
 
