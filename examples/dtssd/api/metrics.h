@@ -8,7 +8,7 @@
 
 struct route;
 
-#define METRICS_ROUTES_MAX 96  /* what has none counts as the last */
+#define METRICS_ROUTES_MAX 128 /* what has none counts as the last */
 #define METRICS_METHODS_MAX 32 /* of gRPC; the first entry counts the calls of unknown methods */
 #define METRICS_CODES_FROM 200
 #define METRICS_CODES 312          /* up to 511 */

@@ -13,6 +13,7 @@
 #include "dtssd/api/api_share.h"
 #include "dtssd/api/api_tail.h"
 #include "dtssd/api/api_token.h"
+#include "dtssd/api/metrics.h"
 #include "dtssd/auth/api_session.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/runs/api_run.h"
@@ -237,6 +238,7 @@ const struct route routes[] = {
 	      "Check that the scheduler is the leader and its store accepts writes", NULL, &api_readiness),
 };
 const size_t route_count = sizeof routes / sizeof routes[0];
+_Static_assert(sizeof routes / sizeof routes[0] < METRICS_ROUTES_MAX, "each route needs its own counters");
 
 /* %XX as the byte; that each is one, and none a NUL, was seen to in the head. */
 static void decode(char *text)
