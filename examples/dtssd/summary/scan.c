@@ -92,7 +92,7 @@ static void copy_task(struct scan *scan, const struct json_shown *shown)
 		.retried_by = shown->links.retried_by.v,
 		.indices = shown->links.indices,
 	};
-	scan->latest_count += task->retried_by == 0;
+	scan->latest_count += !task->retried_by && !(task->on_failure && task->state == DTSS_TASK_SKIPPED);
 	if (view->attempt_count > 0) {
 		task->outcome = view->attempts[view->attempt_count - 1].outcome;
 		task->outcome.detail = scan_copy(scan, dtss_outcome_image(&task->outcome, NULL));
@@ -139,6 +139,15 @@ int scan_is_over(const struct exchange *x)
 	return (scan->until_ns && x->server->now.mono_ns >= scan->until_ns) || !x->connection;
 }
 
+/*
+ * This spares a search of all newer unfinished tasks. A group does not count a failure handler that was skipped, so the page
+ * must also have looked beyond the last task.
+ */
+static int has_expected(const struct scan *scan, uint64_t next)
+{
+	return scan->expected && scan->latest_count >= scan->expected && next > scan->tasks[scan->count - 1].id;
+}
+
 static void ask_page(struct exchange *x);
 
 static void page_answered(struct exchange *x, const struct dtss_answer *answer)
@@ -147,8 +156,7 @@ static void page_answered(struct exchange *x, const struct dtss_answer *answer)
 	int rc;
 
 	rc = take_page(x, scan, answer);
-	scan->complete = rc == 0 &&
-			 (answer->u.list.next == 0 || (scan->expected && scan->latest_count >= scan->expected));
+	scan->complete = rc == 0 && (answer->u.list.next == 0 || has_expected(scan, answer->u.list.next));
 	if (rc < 0) {
 		reply_nomem(x);
 	} else if (rc > 0 || scan->complete || scan_is_over(x)) {
