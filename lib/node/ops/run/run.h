@@ -173,9 +173,10 @@ void run_export(const struct dtss_run *run, struct dtss_task_spec *spec);
 /* Submits the tasks of a new run, as node_engine_submit() does. This fills in what follows from the tasks and the time. */
 int run_submit(struct dtss_node *n, struct dtss_time now, struct dtss_run *run, const struct dtss_task_spec *first,
 	       int (*submit)(void *ctx), void *ctx);
-/* For a SUBMIT with a workflow. The check returns 1 if it has answered the request. */
+/* For a SUBMIT with a workflow. The checks return 1 if they have answered the request. */
 int node_run_check_submit(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs,
 			  size_t count);
+int node_run_check_name(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count);
 int node_run_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		    const struct dtss_task_spec *specs, size_t count, dtss_task_id *ret_ids, uint8_t *ret_known);
 

@@ -81,6 +81,21 @@ int node_run_check_submit(struct dtss_node *n, struct node_request *r, const str
 	return rc < 0;
 }
 
+/* The tasks would join an existing group and get no run. Only a repetition, which has a known key, may name one. */
+int node_run_check_name(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count)
+{
+	struct dtss_task_spec spec;
+	struct group_state group;
+
+	for (size_t i = 0; i < count; i++) {
+		spec = start_spec(specs, i);
+		if (group_state_get(n->sched, group_of(&spec), &group) != 0 || submit_has_key(n->sched, &spec))
+			return 0;
+	}
+	node_answer_error(n, r, DTSS_E_STATE, "group", "a new name; a group with this name already exists");
+	return 1;
+}
+
 /* The version leaves out what is different in each submission of the same file. */
 static uint64_t start_version(struct keep *k, const struct dtss_task_spec *specs, size_t count)
 {

@@ -89,6 +89,8 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 	if (n->cells != NULL && (r->specs != NULL || r->admission != NULL) &&
 	    n->ops->cells->submit_is_stale(n, r, specs, count))
 		return;
+	if (r->workflow != NULL && node_run_check_name(n, r, specs, count))
+		return;
 	rc = DTSS_E_NOT_FOUND;
 	if (r->specs != NULL || !retry_leads(n->sched, specs, count) || node_submit_adds(n, specs, count) == 0)
 		rc = r->workflow != NULL ? node_run_submit(n, now, r, specs, count, ids, known) :
