@@ -25,6 +25,8 @@ static void refuse_task(struct exchange *x, const struct dtss_answer *answer)
 		snprintf(p.sentence, sizeof p.sentence, "%s has not finished", what);
 	else if (strcmp(p.expected, "a task that has not ended") == 0)
 		snprintf(p.sentence, sizeof p.sentence, "%s has already finished", what);
+	else if (strcmp(p.expected, "a task that has not succeeded") == 0)
+		snprintf(p.sentence, sizeof p.sentence, "%s or its latest retry has already succeeded", what);
 	else
 		snprintf(p.sentence, sizeof p.sentence, "%s is not %s", what, p.expected);
 	reply_problem(x, &p);

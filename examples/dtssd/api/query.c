@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/server.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,8 +50,12 @@ int exchange_query(struct exchange *x, void *base)
 void exchange_body(struct exchange *x, void *base, void (*send)(struct exchange *x, void *base))
 {
 	struct json_reader r = { 0 };
-	json_t *body = x->body_len > 0 ? json_read_text(&r, x->body, x->body_len) : json_read_text(&r, "{}", 2);
+	size_t blank = 0;
+	json_t *body;
 
+	while (blank < x->body_len && isspace((unsigned char)x->body[blank]))
+		blank++;
+	body = blank < x->body_len ? json_read_text(&r, x->body, x->body_len) : json_read_text(&r, "{}", 2);
 	if (body && json_read(&r, body, x->route->takes, base) == 0)
 		send(x, base);
 	else

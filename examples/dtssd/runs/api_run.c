@@ -7,12 +7,13 @@
 
 /* The requests about one run, or about the runs of one schedule. The node decides everything. */
 
-void api_run_refused(struct exchange *x, const struct dtss_answer *answer, const char *kind)
+/* kind is what the path names. */
+static void refuse_runs(struct exchange *x, const struct dtss_answer *answer, const char *kind)
 {
 	char what[DTSS_NAME_LEN_MAX + sizeof "schedule "];
 
 	snprintf(what, sizeof what, "%s %s", kind, x->segment);
-	reply_refusal(x, answer, problem_is_about_run(answer) ? NULL : what);
+	reply_refusal(x, answer, problem_is_about_run(answer) && x->route->handle != api_run_get ? NULL : what);
 }
 
 int api_run_check_period(struct exchange *x, int64_t from_ns, int64_t to_ns)
@@ -34,7 +35,7 @@ static void ask_runs(struct exchange *x, struct dtss_run_request runs, const str
 static void get_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	if (answer->result != 0)
-		api_run_refused(x, answer, "run");
+		refuse_runs(x, answer, "run");
 	else
 		api_run_reply(x, answer->u.runs->runs[0]);
 }
@@ -86,7 +87,7 @@ const struct json_shape api_rerun = { .name = "Rerun",
 static void rerun_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	if (answer->result != 0)
-		api_run_refused(x, answer, x->route->handle == api_run_rerun ? "run" : "schedule");
+		refuse_runs(x, answer, x->route->handle == api_run_rerun ? "run" : "schedule");
 	else
 		api_run_reply_page(x, answer->u.runs);
 }
@@ -97,10 +98,11 @@ static void rerun_send(struct exchange *x, void *base)
 
 	if (rerun->runs.schedule && api_run_check_period(x, rerun->runs.from_ns, rerun->runs.to_ns) != 0)
 		return;
-	if (rerun->runs.flags & DTSS_RERUN_DRY)
-		x->once_key = NULL; /* Nothing changes, and a repeated request needs the whole response. */
 	rerun->runs.op = DTSS_RUNS_RERUN;
-	ask_runs(x, rerun->runs, rerun->workflow.parameter_count ? &rerun->workflow : NULL, rerun_answered);
+	if (rerun->runs.task && rerun->runs.flags & DTSS_RERUN_FAILED)
+		reply_field(x, DTSS_E_INVALID, "failed", "either \"task\" or \"failed\", not both");
+	else
+		ask_runs(x, rerun->runs, rerun->workflow.parameter_count ? &rerun->workflow : NULL, rerun_answered);
 }
 
 void api_run_rerun(struct exchange *x)
@@ -131,7 +133,7 @@ const struct json_shape api_backfill_cancelled = { JSON_SHAPE("CancelledBackfill
 static void cancel_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	if (answer->result != 0)
-		api_run_refused(x, answer, "schedule");
+		refuse_runs(x, answer, "schedule");
 	else
 		reply_object(x, MHD_HTTP_OK, &api_backfill_cancelled,
 			     &(struct stopped){ answer->u.runs->cancelled, answer->u.runs->next != 0 });
@@ -168,7 +170,7 @@ static void workflow_answered(struct exchange *x, const struct dtss_answer *answ
 	struct definition definition = { 0 };
 
 	if (answer->result != 0) {
-		api_run_refused(x, answer, "schedule");
+		refuse_runs(x, answer, "schedule");
 		return;
 	}
 	snprintf(definition.version, sizeof definition.version, "%016" PRIx64, answer->u.runs->version);

@@ -14,8 +14,6 @@ void api_backfill_cancel(struct exchange *x);
 void api_schedule_workflow(struct exchange *x);
 extern const struct json_shape api_rerun, api_rerun_range, api_backfill_cancelled, api_workflow;
 
-/* Replies with the error of a request about the run or the schedule (kind) in the path. */
-void api_run_refused(struct exchange *x, const struct dtss_answer *answer, const char *kind);
 /* Returns 0 if the period is not empty, and otherwise an error that has been replied. */
 int api_run_check_period(struct exchange *x, int64_t from_ns, int64_t to_ns);
 

@@ -135,6 +135,18 @@ static const char *runs_misfit(const struct node_request *r, const struct dtss_r
 		       NULL;
 }
 
+static const char *runs_expected(const char *misfit, const struct dtss_run_request *q)
+{
+	if (strcmp(misfit, "to") == 0)
+		return "a time after from, in a list or a rerun of a schedule";
+	if (strcmp(misfit, "task") == 0) /* A problem with this field is a whole sentence. */
+		return "a task name has 1 to 255 bytes, and applies only to a rerun that does not select the failed tasks";
+	if ((strcmp(misfit, "name") == 0 && !runs_is_name(q->name)) ||
+	    (strcmp(misfit, "schedule") == 0 && !runs_is_name(q->schedule)))
+		return "a name of 1 to 255 bytes";
+	return "a valid value that applies to this operation";
+}
+
 static void runs_of_schedule(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			     const struct dtss_run_request *q)
 {
@@ -151,17 +163,14 @@ static void runs_of_schedule(struct dtss_node *n, struct dtss_time now, struct n
 
 void node_op_runs(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
-	struct dtss_run_request q;
+	struct dtss_run_request q = { 0 };
 	const char *misfit = request->u.runs != NULL && size_import(&q, sizeof q, request->u.runs) == 0 ?
 				     runs_misfit(r, &q) :
 				     "runs";
 	const int writes = misfit == NULL && (q.op == DTSS_RUNS_RERUN || q.op == DTSS_RUNS_STOP_BACKFILL);
 
 	if (misfit != NULL) {
-		node_answer_invalid(n, r, misfit,
-				    strcmp(misfit, "to") == 0 ?
-					    "a time after from, in a list or a rerun of a schedule" :
-					    "a valid value that applies to this operation");
+		node_answer_invalid(n, r, misfit, runs_expected(misfit, &q));
 		return;
 	}
 	if (q.op != DTSS_RUNS_RERUN || q.flags & DTSS_RERUN_DRY)
