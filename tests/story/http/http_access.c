@@ -49,7 +49,8 @@ static const struct {
  * Y: allowed. N: 404. D: 403. U: 401. C: 409. '-': allowed, but nothing is found or changed.
  *
  * In a target or a body, $Q is the team and its queue, $S its schedule, group and signal, and $W its worker. The tasks are
- * $R (running with the fencing token $F), $P (its dependency), $T (ready), $H (held) and $X (cancelled).
+ * $R (running with the fencing token $F), $P (its dependency), $T (ready), $H (held) and $X (cancelled). $S-flow is a
+ * schedule of a workflow, and $N is its cancelled run.
  */
 #define EVERYBODY "YY YY YY YY YY YY"
 #define ADMINS "YY DD DD DD DD DD"
@@ -92,6 +93,7 @@ static const struct access_case {
 	{ "POST", V2 "/tasks/{id}/cancel", V2 "/tasks/$T/cancel", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/remove", V2 "/tasks/$X/remove", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/retry", V2 "/tasks/$X/retry", "", CONTROL },
+	{ "POST", V2 "/tasks/{id}/mark", V2 "/tasks/$X/mark", "{\"state\":\"succeeded\"}", CONTROL },
 	{ "POST", V2 "/tasks/{id}/hold", V2 "/tasks/$T/hold", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/release", V2 "/tasks/$H/release", "", CONTROL },
 	{ "GET", V2 "/workers", NULL, NULL, EVERYBODY },
@@ -122,6 +124,16 @@ static const struct access_case {
 	{ "POST", V2 "/schedules/{name}/resume", V2 "/schedules/$S/resume", "", CONTROL },
 	{ "POST", V2 "/schedules/{name}/fire", V2 "/schedules/$S/fire", "", CONTROL },
 	{ "POST", V2 "/schedules/{name}/file", V2 "/schedules/$S-file/file", "/in/a", "YY YY YN NN DD YN" },
+	{ "GET", V2 "/schedules/{name}/workflow", V2 "/schedules/$S-flow/workflow", NULL, READ },
+	{ "POST", V2 "/schedules/{name}/rerun", V2 "/schedules/$S-flow/rerun",
+	  "{\"from\":\"2020-01-01T00:00:00Z\",\"to\":\"2021-01-01T00:00:00Z\"}", CONTROL },
+	{ "POST", V2 "/schedules/{name}/backfill/cancel", V2 "/schedules/$S-flow/backfill/cancel", "", CONTROL },
+	{ "POST", V2 "/runs", NULL,
+	  "{\"workflow\":\"w\",\"tasks\":[{\"argv\":[\"a\"],\"queue\":\"$Q\",\"hold\":true,\"labels\":{\"group\":\"$S-new\"}}]}",
+	  "YY YY YD YD DD DD" },
+	{ "GET", V2 "/runs", V2 "/runs?schedule=$S-flow&tasks=1", NULL, READ_MANY },
+	{ "GET", V2 "/runs/{name}", V2 "/runs/$N", NULL, READ },
+	{ "POST", V2 "/runs/{name}/rerun", V2 "/runs/$N/rerun", "", CONTROL },
 	{ "POST", V2 "/signals/{name}", V2 "/signals/$S", "", CONTROL_MANY },
 	{ "GET", V2 "/groups", NULL, NULL, "YY YY YY -- YY DD" },
 	{ "GET", V2 "/groups/{name}", V2 "/groups/$S", NULL, READ },
@@ -187,6 +199,7 @@ static struct http_reply reply;
 static struct test_token tokens[TOKENS];
 static struct team teams[2];
 static int generation;
+static int has_runs; /* Only the cases that need a run pay for it. */
 
 #define SET(team, letter, ...) (void)snprintf((team)->values[(letter) - 'A'], sizeof(team)->values[0], __VA_ARGS__)
 
@@ -248,6 +261,17 @@ static void take(struct team *team, int number, const char *reports)
 	SET(team, 'F', "%lld", (long long)http_int(&reply, "assign.0.fence"));
 }
 
+static void run_create(struct team *team)
+{
+	post(team->owner, team, V2 "/schedules",
+	     "{\"name\":\"$S-flow\",\"cron\":\"0 0 29 2 *\",\"source\":\"" ENV_VALUE "\","
+	     "\"parameters\":[{\"name\":\"A\",\"value\":\"" ENV_VALUE "\"}],"
+	     "\"tasks\":[{\"name\":\"a\",\"argv\":[\"$Q\"],\"queue\":\"$Q\",\"hold\":true}]}");
+	post(team->owner, team, V2 "/schedules/$S-flow/fire?slot=2020-02-29T00:00:00Z", "");
+	SET(team, 'N', "%s", http_text(&reply, "last_group"));
+	post(team->owner, team, V2 "/tasks/cancel?group=$N", "");
+}
+
 static void team_create(struct team *team, const char *name, enum caller_index owner)
 {
 	team->owner = owner;
@@ -274,6 +298,8 @@ static void team_create(struct team *team, const char *name, enum caller_index o
 	     "\"task\":{\"argv\":[\"$Q\"],\"queue\":\"$Q\",\"hold\":true,\"env\":{\"A\":\"" ENV_VALUE "\"}}}");
 	post(owner, team, V2 "/schedules",
 	     "{\"name\":\"$S-file\",\"signal\":\"file:$W:/in/*\",\"task\":{\"argv\":[\"$Q\"],\"queue\":\"$Q\",\"hold\":true}}");
+	if (has_runs)
+		run_create(team);
 	call(ADMIN, team, "GET", V2 "/stats", NULL);
 	SET(team, 'E', "%lld", (long long)http_int(&reply, "seq"));
 }
@@ -302,7 +328,7 @@ static char *team_state(const struct team *team)
 
 static int reply_is_empty(void)
 {
-	static const char *const lists[] = { "tasks", "schedules", "groups" };
+	static const char *const lists[] = { "tasks", "schedules", "groups", "runs" };
 
 	for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
 		if (json_is_array(json_object_get(reply.json, lists[i])))
@@ -391,6 +417,9 @@ START_TEST(each_role_has_exactly_its_rights)
 	const struct access_case *c = &cases[_i];
 	const int open = strcmp(c->route, "/healthz") == 0 || strcmp(c->route, "/readyz") == 0;
 
+	has_runs = c->target && (strstr(c->target, "$N") || strstr(c->target, "$S-flow"));
+	for (int i = 0; has_runs && i < 2; i++)
+		run_create(&teams[i]);
 	for (int who = CALLERS - 1; who >= 0; who--) {
 		check_cell(c, (enum caller_index)who, 1);
 		check_cell(c, (enum caller_index)who, 0);

@@ -17,6 +17,7 @@
 #define AGENT_R "{\"name\":\"r\",\"incarnation\":1,\"max_tasks\":1,\"tags\":[\"r\"],"
 #define ALL "*" /* a task with all that a task may have */
 
+#define PERIOD "\"from\":\"2020-01-01T00:00:00Z\",\"to\":\"2021-01-01T00:00:00Z\""
 #define GROUPS "/api/v2/groups"
 #define MANY                                                                                                           \
 	"&cause=rule&queue=q&name=n&label=l&worker=w&owner=o&group=g&search=s&key=k&depends_on=1&after=1.0.2&all=no&dry_run=yes"
@@ -318,9 +319,13 @@ static const char *const but[] = { "GET /readyz 503",
 				   "GraphNode.retry_of",
 				   "GraphNode.indices",
 				   "GraphNode.started_ms",
-				   "Attempt.image_digest", /* see story/image_fields */
-				   "Limit.next_ms",        /* see story/cli_limits */
-				   "Attempt.peak_memory",  /* these two: see story/agent_enforce */
+				   "GraphNode.dropped", /* these three: see story/http_runs */
+				   "WorkflowRun.owner",
+				   "WorkflowRun.removed",
+				   "WorkflowRun.incomplete", /* needs a store of release 0.3 */
+				   "Attempt.image_digest",   /* see story/image_fields */
+				   "Limit.next_ms",          /* see story/cli_limits */
+				   "Attempt.peak_memory",    /* these two: see story/agent_enforce */
 				   "Attempt.cpu_ms",
 				   "Answer.away_ms",
 				   "Assignment.spec_bytes",
@@ -352,6 +357,50 @@ static const char *const but[] = { "GET /readyz 503",
 				   "Task.payload",  /* needs a link; see test_calls.py */
 				   "Spec.array_of", /* of an index, which begins at a worker */
 				   NULL };
+
+/* The tasks are held, so they need no worker. $ in a path stands for the ID of the run's first task. */
+static void call_run_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
+{
+	static const char *const calls[][3] = {
+		{ "POST", TASKS "/$/cancel", "" },
+		{ "POST", TASKS "/$/mark", "{\"state\":\"succeeded\",\"reason\":\"r\"}" },
+		{ "GET", "/api/v2/runs/x@$", NULL },
+		{ "GET", SCHEDULES "/x/workflow", NULL },
+		{ "GET", "/api/v2/runs?schedule=x&tasks=1", NULL },
+		{ "POST", "/api/v2/runs/x@$/rerun",
+		  "{\"task\":\"a\",\"latest\":true,\"dry_run\":false,\"set\":{\"A\":\"3\"}}" },
+		{ "POST", TASKS "/cancel?group=x@$", "" },
+		{ "POST", "/api/v2/runs/x@$/rerun", "{\"failed\":true}" },
+		{ "POST", TASKS "/cancel?group=x@$", "" },
+		{ "POST", SCHEDULES "/x/rerun",
+		  "{" PERIOD ",\"task\":\"a\",\"latest\":true,\"dry_run\":false,\"set\":{}}" },
+		{ "POST", TASKS "/cancel?group=x@$", "" },
+		{ "POST", SCHEDULES "/x/rerun", "{" PERIOD ",\"failed\":true,\"state\":[\"cancelled\"]}" },
+		{ "POST", SCHEDULES "/x/backfill/cancel", "" },
+		{ "POST", "/api/v2/runs",
+		  "{\"workflow\":\"w\",\"parameters\":[],\"tasks\":[{\"argv\":[\"a\"],\"hold\":true,\"labels\":{\"group\":\"run\"}}]}" },
+		{ "GET", "/api/v2/runs?limit=1", NULL },
+		{ "GET", "/api/v2/runs?from=2020-01-01T00:00:00Z&to=2021-01-01T00:00:00Z&state=failed&after=1.1",
+		  NULL },
+	};
+	char path[128];
+	int id;
+
+	described_call(
+		d, reply, run, "POST", SCHEDULES,
+		"{\"name\":\"x\",\"cron\":\"@yearly\",\"source\":\"s\",\"parameters\":[{\"name\":\"A\",\"value\":\"1\"},"
+		"{\"name\":\"B\",\"value\":\"\",\"fixed\":true}],\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"],\"hold\":true}]}");
+	described_call(d, reply, run, "POST", SCHEDULES "/x/fire?slot=2020-01-01T00:00:00Z", "{\"set\":{\"A\":\"2\"}}");
+	id = (int)http_int(reply, "last_task");
+	for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+		const char *target = calls[i][1], *mark = strchr(target, '$');
+
+		if (mark)
+			snprintf(path, sizeof path, "%.*s%d%s", (int)(mark - target), target, id, mark + 1);
+		described_call(d, reply, run, calls[i][0], mark ? path : target, calls[i][2]);
+		ck_assert_msg(reply->status / 100 == 2, "%s: %s", target, reply->body);
+	}
+}
 
 /* These come last, because the first token gives all later tasks an owner. */
 static void call_token_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
@@ -429,6 +478,7 @@ START_TEST(what_is_described_is_what_comes)
 	do /* its second task comes while the first has not ended */
 		described_call(&d, &reply, &run, "GET", SCHEDULES "/u", NULL);
 	while (!strstr(reply.body, "\"skipped_for\":\"running\""));
+	call_run_routes(&d, &reply, &run);
 	if (tls_available()) { /* Without GnuTLS the token routes are described, but cannot succeed. */
 		call_token_routes(&d, &reply, &run);
 		described_whole(&d, but);
