@@ -121,6 +121,11 @@ def cron(r):
     return f"{minutes} {r.randrange(24)} {r.randint(1, 28)} {(time.gmtime().tm_mon + 5) % 12 + 1} *"
 
 
+def parameters(r):
+    return [{"name": name, "value": text(200, TEXT, 0)(r), **r.choice([{}, {"fixed": True}])}
+            for name in distinct(text(255, WORD + "_", prefix="P"), 40)(r)]
+
+
 def days(r):
     return " ".join(r.choice(["{0}-01-0{1}", "{0}-02-0{1}..{0}-02-10"]).format(2200 + at, r.randint(1, 9))
                     for at in range(length(r, 1, 20)))
@@ -203,6 +208,10 @@ SCHEDULE = {
     "each": Field(text(64)),
     "task": Field(None),
     "tasks": Field(None),
+}
+WORKFLOW = {  # The scheduler keeps these beside a schedule's tasks, and only HTTP has them.
+    "source": Field(text(50000, TEXT)),
+    "parameters": Field(parameters),
 }
 CALLED = {"here", "here_boot", "here_host", "here_env", "input", "input_min"}  # Only dtss(1) is meant to set these.
 SET_BY_SCHEDULER = {"owner", "array_of"}

@@ -22,7 +22,7 @@ import psycopg
 
 import forms
 from deployments import BUILD, SOURCE, WAIT_S, cleanup, eventually, load
-from fields import CALLED, SCHEDULE, SET_BY_SCHEDULER, TASK, canonical
+from fields import CALLED, SCHEDULE, SET_BY_SCHEDULER, TASK, WORKFLOW, canonical
 
 grpc_rig = load("grpc")
 Record = namedtuple("Record", "id state task")
@@ -97,10 +97,12 @@ class Http(Interface):
 
     def unknown(self):
         schemas = self.cell.call("/openapi.json")["components"]["schemas"]
-        spec, retry, rule, schedule = (schemas[name]["properties"].keys()
-                                       for name in ("Spec", "Retry", "Rule", "Schedule"))
+        spec, retry, rule, schedule, run, parameter = (
+            schemas[name]["properties"].keys()
+            for name in ("Spec", "Retry", "Rule", "Schedule", "RunSubmission", "Parameter"))
         return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry"} - forms.JSON.names())
-                | (rule - {*forms.json_rule({}), "action"}) | (schedule - SCHEDULE.keys()))
+                | (rule - {*forms.json_rule({}), "action"}) | (schedule - SCHEDULE.keys() - WORKFLOW.keys())
+                | (run - {"workflow", "parameters", "tasks"}) | (parameter - {"name", "value", "fixed"}))
 
     def submit(self, task):
         return self.cell.call("/tasks", forms.JSON.write(task))["id"]
@@ -127,9 +129,27 @@ class Http(Interface):
             seen.append(position)
             position = {"cursor": cursor} if cursor else {"after": after}
 
-    def put(self, schedule):
+    def submit_run(self, run, task):
+        return self.cell.call("/runs", {**run, "tasks": [forms.JSON.write(task)]})["tasks"][0]["id"]
+
+    def run(self, name):
+        return self.cell.call("/runs/" + quote(name, safe=""))
+
+    def runs(self, size):
+        found, query = [], {"limit": size}
+        while True:
+            page = self.cell.call("/runs?" + urlencode(query))
+            found += page["runs"]
+            if not page.get("next"):
+                return found
+            query["after"] = page["next"]
+
+    def put(self, schedule, workflow=()):
         # The default of overlap depends on the signal.
-        self.cell.call("/schedules", forms.JSON_SCHEDULE.write({"overlap": "skip", **schedule}))
+        self.cell.call("/schedules", {**forms.JSON_SCHEDULE.write({"overlap": "skip", **schedule}), **dict(workflow)})
+
+    def workflow(self, name):
+        return without(self.cell.call(f"/schedules/{quote(name, safe='')}/workflow"), {"version"})
 
     def schedule(self, name):
         return json_schedule(self.cell.call("/schedules/" + quote(name, safe="")))

@@ -16,7 +16,7 @@ import fields
 import forms
 import interfaces
 from deployments import KINDS, Deployment, cell_of, cleanup, eventually
-from fields import SCHEDULE, TASK, WORDS, canonical
+from fields import SCHEDULE, TASK, WORDS, WORKFLOW, canonical
 from interfaces import Http, Sql, without
 
 UNFINISHED = ["blocked", "held", "delayed", "ready", "running"]  # An array is running while its indices wait.
@@ -70,6 +70,7 @@ class Run:
         self.interfaces = interfaces.open_all(self.deployment, self.r)
         self.http = next(each for each in self.interfaces if type(each) is Http)
         self.tasks, self.cancelled, self.schedules = {}, set(), {}
+        self.workflows, self.runs = {}, {}
 
     def having(self, attribute):
         return [each for each in self.interfaces if getattr(each, attribute, None)]
@@ -91,6 +92,7 @@ class Run:
             names = {*writer.schedule_writes, *(f"task.{name}" for name in writer.task_writes - NOT_IN_SCHEDULES)}
             for schedule in covering(self.count // 2, names, lambda: self.make_schedule(writer)):
                 self.put(writer, schedule)
+        self.write_workflows()
         self.cancel_some()
         self.read_all()
         self.deployment.restart()
@@ -173,9 +175,9 @@ class Run:
 
     # ---- writing ----
 
-    def submit(self, writer, task):
+    def submit(self, writer, task, send=None):
         with doing(f"{writer} submits a task with {', '.join(sorted(task))}"):
-            before_ns, id, after_ns = time.time_ns(), writer.submit(task), time.time_ns()
+            before_ns, id, after_ns = time.time_ns(), (send or writer.submit)(task), time.time_ns()
             assert id not in self.tasks, f"the ID {id} was issued twice"
             (_, _, stored), = self.http.get([id])
             task = completed(writer, task, stored)
@@ -185,8 +187,9 @@ class Run:
                 assert before_ns - 10 ** 10 <= start_ns <= after_ns, f"the delay is off by {start_ns - before_ns} ns"
                 task["not_before"] = stored["not_before"]
             self.tasks[id] = task
+            return id
 
-    def put(self, writer, schedule):
+    def put(self, writer, schedule, *workflow):
         def complete(task, stored):
             task = completed(writer, task, stored)
             if isinstance(writer, interfaces.Python):  # It adds the arguments of the call, and a tag for the function.
@@ -196,11 +199,27 @@ class Run:
             return task
 
         with doing(f"{writer} puts a schedule"):
-            writer.put(schedule)
+            writer.put(schedule, *workflow)
             stored = self.http.schedule(schedule["name"])
             self.schedules[schedule["name"]] = {**schedule, **(
                 {"task": complete(schedule["task"], stored["task"])} if "task" in schedule else
                 {"tasks": list(map(complete, schedule["tasks"], stored["tasks"]))})}
+
+    def write_workflows(self):
+        """Store each description with a schedule, and submit a run with its parameters."""
+        def describe():
+            workflow = fields.draw(self.r, WORKFLOW, WORKFLOW)
+            return workflow, set(workflow)
+
+        for workflow in covering(self.count // 2, WORKFLOW, describe):
+            name, tasks = fields.unique(200)(self.r), self.make_workflow(self.http.task_writes - NOT_IN_SCHEDULES)
+            self.put(self.http, {"name": name, "signal": "never", "tasks": tasks}, workflow)
+            self.workflows[name] = workflow
+            run = {"workflow": fields.text(255)(self.r), **without(workflow, {"source"})}
+            task = self.draw_task(self.http.writes - NOT_IN_WORKFLOWS)
+            task["labels"] = {**task.get("labels", {}), "group": name}
+            id = self.submit(self.http, task, partial(self.http.submit_run, run))
+            self.runs[name] = {**run, "id": id, "owner": self.http.owner, "queue": task.get("queue", "default")}
 
     def cancel_some(self):
         """A finished task leaves the engine, so it is read from the store. These tasks affect no others."""
@@ -300,7 +319,18 @@ class Run:
             for each in found:
                 self.check_schedule(reader, each)
 
+    def read_workflows(self):
+        for name, workflow in self.workflows.items():
+            compare(self.http.workflow(name), workflow)
+        for name, run in self.runs.items():
+            actual = self.http.run(name)
+            compare({member: actual[member] for member in actual.keys() & {*run, "parameters"}}, run)
+        listed = [run["name"] for run in self.http.runs(self.r.randint(1, 3))]
+        assert listed == list(reversed(self.runs)), f"the list of runs is {listed}"
+
     def read_all(self):
+        with doing("Http reads workflows and runs"):
+            self.read_workflows()
         for reader in self.having("reads"):
             with doing(f"{reader} reads"):
                 self.read_tasks(reader)
