@@ -8,12 +8,14 @@ Suite *suite_unit_access_matrix(void);
 
 /* The objects of one side. Its submitter, its worker, its group and its schedule all have its name. */
 struct side {
-	const char *name, *queue, *trigger, *boot;
+	const char *name, *queue, *trigger, *boot, *run;
 	dtss_task_id running, ready, held, finished;
 	uint64_t fence;
 };
-static struct side sides[] = { { .name = "me", .queue = "a", .trigger = "file:me:/in/*", .boot = "boot:me" },
-			       { .name = "you", .queue = "b", .trigger = "file:you:/in/*", .boot = "boot:you" } };
+static struct side sides[] = {
+	{ .name = "me", .queue = "a", .trigger = "file:me:/in/*", .boot = "boot:me", .run = "mine" },
+	{ .name = "you", .queue = "b", .trigger = "file:you:/in/*", .boot = "boot:you", .run = "yours" }
+};
 
 enum frame { WATCH = 100, AGENT_HEARTBEAT, PROGRAM_HEARTBEAT, RESUME };
 
@@ -84,6 +86,11 @@ static const struct row {
 	{ S(GET),                         "YY YY YN YN DD DD YN YY" },
 	{ S(LIST),                        "YY YY Y- Y- Y- DD Y- YY" },
 	{ S(SIGNAL),                      "YY YY Y- DD YD DD Y- YY" },
+	{ R(RUNS), DTSS_RUNS_LIST,        "YY YY Y- Y- DD DD Y- YY" },
+	{ R(RUNS), DTSS_RUNS_GET,         "YY YY YN YN DD DD YN YY" },
+	{ R(RUNS), DTSS_RUNS_RERUN,       "YY YY YN DD DD DD YN YY" },
+	{ R(RUNS), DTSS_RUNS_STOP_BACKFILL, "YY YY YN DD DD DD YN YY" },
+	{ R(RUNS), DTSS_RUNS_DEFINITION,  "YY YY YN YN DD DD YN YY" },
 	{ R(TOKEN), 0,                    "YY DD DD DD DD DD DD DD" },
 	{ R(AUDIT), 0,                    "YY YY DD DD DD DD DD YY" },
 	{ WATCH, 0,                       "YY YY Y- Y- Y- DD Y- YY" },
@@ -133,6 +140,33 @@ static void build(struct side *side)
 	spec.concurrency = &limit;
 	side->held = submit_as(&owner, &spec);
 	ck_assert_int_eq(put_schedule(&owner, side, DTSS_SCHEDULE_ADD, side->name), 0);
+}
+
+static void build_finished_run(const struct side *side)
+{
+	const struct dtss_principal owner = principal_of(side, DTSS_ROLE_SUBMITTER);
+	const struct dtss_workflow workflow = { .size = sizeof workflow, .name = side->name };
+	const struct dtss_pair group = { DTSS_LABEL_GROUP, side->run };
+	struct dtss_task_spec spec = spec_in(side->queue);
+	const struct dtss_request request = { .type = R(SUBMIT), .u.submit = { &spec, 1 }, .workflow = &workflow };
+
+	spec.labels = &group;
+	spec.label_count = 1;
+	ck_assert_int_eq(ask_as(&owner, request), 0);
+	ck_assert_int_eq(ask_task_as(&owner, R(CANCEL), callers.answer.u.submit.ids[0]), 0);
+}
+
+static int ask_runs(const struct dtss_principal *p, const struct side *side, uint32_t op)
+{
+	struct dtss_run_request runs = { .size = sizeof runs, .op = op };
+
+	if (op == DTSS_RUNS_LIST)
+		runs.limit = 100;
+	else if (op == DTSS_RUNS_GET || op == DTSS_RUNS_RERUN)
+		runs.name = side->run;
+	else
+		runs.schedule = side->name;
+	return ask_as(p, (struct dtss_request){ .type = R(RUNS), .u.runs = &runs });
 }
 
 static int ask_schedule(const struct dtss_principal *p, const struct side *side, uint32_t what)
@@ -211,6 +245,8 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 	for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++)
 		if (requests[i].type == row->type)
 			return ask_as(p, requests[i]);
+	if (row->type == R(RUNS))
+		return ask_runs(p, side, row->variant);
 	return row->type == R(SCHEDULE) ? ask_schedule(p, side, row->variant) :
 					  ask_task_as(p, row->type, target(side, row));
 }
@@ -284,6 +320,9 @@ static int shows(const struct side *side, const struct row *row)
 			found |= strcmp(a->u.schedules.views[i].schedule->name, side->name) == 0;
 	else if (row->type == R(SCHEDULE) && row->variant == DTSS_SCHEDULE_SIGNAL)
 		found = a->u.schedules.more > 0;
+	else if (row->type == R(RUNS) && row->variant == DTSS_RUNS_LIST)
+		for (size_t i = 0; i < a->u.runs->count; i++)
+			found |= strcmp(a->u.runs->runs[i]->name, side->run) == 0;
 	else if (row->type == R(STATS))
 		found = a->u.stats->live[DTSS_TASK_HELD] > (uint64_t)(side - sides);
 	else if (row->type == R(MANY))
@@ -329,6 +368,8 @@ static char run_case(const struct row *row, size_t column, const struct side *si
 
 	callers_open(way);
 	ck_assert_int_eq(dtss_node_audit(callers.rig.node, NULL), 0);
+	for (int i = 0; row->type == R(RUNS) && i < 2; i++)
+		build_finished_run(&sides[i]);
 	build(&sides[0]);
 	build(&sides[1]);
 	if (column >= COLUMNS - 2) {
