@@ -188,6 +188,8 @@ void judge_file_end(struct sim *s);
 /* --- judge_schedule.c --- */
 void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);
 void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags);
+struct wire_in;
+int judge_skip_text(struct wire_in *in); /* Returns 0 if the string is NULL. */
 void judge_schedule_prepare(struct sim *s);
 void judge_schedule_settle(struct sim *s); /* the batch is over */
 void judge_schedule_rest(struct sim *s, struct dtss_time now);

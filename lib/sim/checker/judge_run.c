@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
-#include "codec/run_record.h"
+#include "codec/wire.h"
 #include "sim/checker/judge_impl.h"
 
 /*
@@ -54,25 +54,48 @@ void judge_run_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *spe
 	SOMETIMES(s, SIM_PROBE_SLOT_WORKFLOW);
 }
 
+/* Reads the numbers as run_put() writes them, because libdtss does not export its decoder. Returns 1 on success. */
+static int judge_read_run(const struct dtss_archive_record *r, struct dtss_run *ret)
+{
+	struct wire_in in = wire_part(r->data, r->len);
+
+	(void)wire_take(&in, WIRE_HEADER);
+	for (int i = 0; i < 5; i++) /* name, workflow, schedule, owner and queue */
+		(void)judge_skip_text(&in);
+	ret->id = wire_get64(&in);
+	ret->scheduled_ns = (int64_t)wire_get64(&in);
+	ret->trigger = wire_get8(&in);
+	ret->state = wire_get8(&in);
+	ret->flags = wire_get32(&in);
+	ret->tries = wire_get32(&in);
+	ret->version = wire_get64(&in);
+	ret->unmet = wire_get64(&in);
+	ret->created_ns = (int64_t)wire_get64(&in);
+	ret->first_started_ns = (int64_t)wire_get64(&in);
+	ret->first_finished_ns = (int64_t)wire_get64(&in);
+	ret->started_ns = (int64_t)wire_get64(&in);
+	ret->finished_ns = (int64_t)wire_get64(&in);
+	for (size_t state = 0; state < DTSS_TASK_STATES; state++)
+		ret->tasks[state] = wire_get32(&in);
+	return !in.failed;
+}
+
 /* This reads the copy that is stored under the run's name and ID. The others are seen in lists. */
 void judge_archive_record(struct sim *s, const struct dtss_archive_record *r, uint32_t flags)
 {
 	struct judge_run *run = &s->judge.runs[JUDGE_AT(strtoull(r->name + strlen(r->name) - 16, NULL, 16))];
-	struct run_record *record;
 
 	if (strncmp(r->name, "archive/n", 9) != 0)
 		return;
 	if (flags & DTSS_RECORD_DELETE) {
 		run->forgotten = 1;
 		SOMETIMES(s, SIM_PROBE_RUN_FORGOTTEN);
-	} else if (run_record_decode(r->data, r->len, &s->arena.mem, &record) != 0) {
+	} else if (!judge_read_run(r, &run->now)) {
 		sim_violate(s, "S20", "the record of a run cannot be decoded", 0, 0);
 	} else {
-		run->now = record->run;
 		run->forgotten = 0;
 		run->changed_seq = s->judge.last_seq;
 		run->created_seq = run->created_seq ? run->created_seq : run->changed_seq;
-		block_free(record, &s->arena.mem);
 	}
 }
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
-#include "codec/schedule_record.h"
 #include "codec/wire.h"
 #include "sim/checker/judge_impl.h"
 
@@ -141,18 +140,36 @@ static void schedule_read(struct sim *s, struct judge_schedule *sch, const struc
 		SOMETIMES(s, SIM_PROBE_SLOT_MISSED + skipped_for - DTSS_SLOT_MISSED);
 }
 
+int judge_skip_text(struct wire_in *in)
+{
+	const uint32_t len = wire_get32(in);
+
+	if (len != WIRE_NULL)
+		(void)wire_take(in, (size_t)len + 1);
+	return len != WIRE_NULL;
+}
+
+/* This reads the definition as plan_encode() writes it, because libdtss does not export its decoder. */
 static void schedule_defined(struct sim *s, struct judge_schedule *sch, const struct dtss_value_record *r,
 			     uint32_t flags)
 {
-	struct dtss_schedule def = { .overlap = DTSS_OVERLAP_ALLOW };
-	const void *spec;
-	size_t len;
+	struct wire_in in;
 
-	if (!(flags & DTSS_RECORD_DELETE) && plan_enter(r->data, r->len, &def, &spec, &len) != 0)
-		sim_violate(s, "S20", "a schedule's definition cannot be decoded", 0, 0);
 	sch->edited = 1;
-	sch->subscribes = def.signal != NULL;
-	sch->runs_alone = def.overlap != DTSS_OVERLAP_ALLOW;
+	sch->subscribes = sch->runs_alone = 0;
+	if (flags & DTSS_RECORD_DELETE)
+		return;
+	in = wire_part(r->data, r->len);
+	(void)wire_take(&in, WIRE_HEADER);
+	(void)judge_skip_text(&in); /* name */
+	(void)judge_skip_text(&in); /* when */
+	sch->subscribes = judge_skip_text(&in) != 0;
+	(void)judge_skip_text(&in); /* zone */
+	(void)judge_skip_text(&in); /* except */
+	(void)wire_take(&in, 2);    /* rules and missed */
+	sch->runs_alone = wire_get8(&in) != DTSS_OVERLAP_ALLOW;
+	if (in.failed)
+		sim_violate(s, "S20", "a schedule's definition cannot be decoded", 0, 0);
 }
 
 void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags)
