@@ -174,9 +174,12 @@ static void grid_fetched(struct exchange *x, const struct dtss_answer *answer)
 
 	if (!scan)
 		return;
-	if (page && (page->runs = scan_alloc(scan, answer->u.runs->count, sizeof *page->runs)))
-		show_page(page, answer->u.runs);
-	for (size_t i = 0; page && i < page->count; i++) {
+	if (!page || !(page->runs = scan_alloc(scan, answer->u.runs->count + 1, sizeof *page->runs))) {
+		reply_nomem(x);
+		return;
+	}
+	show_page(page, answer->u.runs);
+	for (size_t i = 0; i < page->count; i++) {
 		struct dtss_run *run = &page->runs[i].run;
 		const char **texts[] = { &run->name, &run->workflow, &run->schedule, &run->owner, &run->queue };
 
@@ -185,7 +188,7 @@ static void grid_fetched(struct exchange *x, const struct dtss_answer *answer)
 		run->parameter_count = 0;
 		page->runs[i].nodes = run->flags & DTSS_RUN_REMOVED ? &none : NULL;
 	}
-	if (!page || scan->memory.problem.code != 0) {
+	if (scan->memory.problem.code != 0) {
 		reply_nomem(x);
 		return;
 	}

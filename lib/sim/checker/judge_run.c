@@ -11,14 +11,14 @@
 struct judge_run *judge_run_named(struct sim *s, const char *name)
 {
 	const char *mark = strchr(name, '@');
-	const uint64_t id = mark ? strtoull(mark + 1, NULL, 10) : s->judge.teams[atoi(name + 1)].first;
+	const uint64_t id = mark ? strtoull(mark + 1, NULL, 10) : s->judge.teams[strtoul(name + 1, NULL, 10)].first;
 
 	return &s->judge.runs[JUDGE_AT(id)];
 }
 
 static uint32_t label_number(const struct dtss_task_spec *spec, const char *name)
 {
-	return judge_label(spec, name) ? (uint32_t)atoi(judge_label(spec, name)) : 0;
+	return judge_label(spec, name) ? (uint32_t)strtoul(judge_label(spec, name), NULL, 10) : 0;
 }
 
 /* Is called for every new task, after judge_team_spec(). */
