@@ -215,8 +215,11 @@ static int common_write(struct common_store *s, const struct dtss_store_op *op, 
 static int common_submit(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)
 {
 	struct common_store *s = common_of(store);
-	struct common_op *o = &s->ops[s->tail++ % COMMON_OPS_MAX];
+	struct common_op *o = &s->ops[s->tail % COMMON_OPS_MAX];
 
+	if (op->type == DTSS_STORE_SCAN)
+		return DTSS_E_INVALID; /* It does not copy the range, so its nodes keep no run records. */
+	s->tail++;
 	ck_assert_uint_le(s->tail - s->head, COMMON_OPS_MAX);
 	ck_assert_msg(op->type != DTSS_STORE_LIST && op->type != DTSS_STORE_FIND && op->type != DTSS_STORE_ENDED,
 		      "this store does not copy queries");
