@@ -3,6 +3,7 @@
 import pytest
 
 from test_access import ROWS
+from test_schedules import FUTURE
 from test_tasks import listed
 
 FIRST_OF_CELL_1 = (1 << 40) + 1
@@ -39,6 +40,19 @@ def test_a_task_of_another_cell_shows_its_output_and_can_be_cancelled(page, cell
     page.click("button", "Cancel")
     page.click("dialog button", "Cancel")
     page.find(".badge", "ancelled")
+
+
+def test_a_run_of_another_cell_is_shown_and_rerun(page, cells):
+    cells[0].dtss("schedule", "add", "s", "--cron", "30 2 * * *", "--begin", FUTURE, "-f", "-",
+                  input="queue: far\ntasks: {a: test -e fixed, b: {after: a, run: 'true'}}")
+    cells[0].api("POST", "schedules/s/fire")
+    page.open(cells[0], "#/schedules/s")
+    page.find(".run-grid a[aria-label^=b][aria-label*=Skipped]")
+    (cells[0].dir / "fixed").touch()
+    page.click(".whole-run a")
+    page.click("button", "Rerun the failed tasks")
+    page.click("dialog button", "Rerun")
+    assert int(page.find(".graph-node[title=b]", "Succeeded").get_attribute("data-node")) > FIRST_OF_CELL_1
 
 
 def test_cells_queues_and_workers_are_shown(page, cells):

@@ -118,6 +118,24 @@ def test_the_failed_days_of_a_period_are_repaired_with_the_latest_definition(pag
     assert ran(cluster)[3:] == ["v2 eu 2026-01-01T02:30:00Z", "v2 eu 2026-01-03T02:30:00Z"]
 
 
+def test_a_rerun_overrides_a_parameter_that_only_the_latest_definition_has(page, cluster):
+    cluster.dtss("schedule", "add", "etl", "--cron", "30 2 * * *", "--begin", FUTURE, "-f", "-",
+                 input="tasks: {load: 'false', report: {after: load, run: 'true'}}")
+    cluster.api("POST", "schedules/etl/fire?slot=2026-01-01T02:30:00Z")
+    wait_runs(cluster, "failed")
+    define(cluster, "edit", "v2")
+    page.allow("rerun.*400")
+    page.open(cluster, "#/workflows/etl%401")
+    page.click("button", "Rerun…")
+    set_value(page, "dialog input[name='set:region']", "eu")  # The default value counts as an override too.
+    page.find("dialog .notice", "region")
+    page.click("dialog input[name=latest]")
+    page.click("dialog button", "Rerun")
+    page.find(".parameters", "region=eu (overridden)")
+    wait_runs(cluster, "succeeded")
+    assert ran(cluster) == ["v2 eu 2026-01-01T02:30:00Z"]
+
+
 def test_a_task_is_rerun_with_its_downstream_tasks_and_then_the_whole_run(page, cluster):
     run = cluster.dtss("submit", "-f", "-", input="""
 tasks:
@@ -197,21 +215,40 @@ def test_a_removed_run_shows_its_record_and_can_be_rerun(page, cluster):
         cluster.scheduler.send_signal(signal.SIGHUP)
 
     define(cluster)
-    cluster.api("POST", "schedules/etl/fire")
-    wait_runs(cluster, "succeeded")
+    broken = cluster.dir / "broken-2026-01-01T02:30:00Z"
+    broken.touch()
+    cluster.api("POST", "schedules/etl/fire?slot=2026-01-01T02:30:00Z")
+    wait_runs(cluster, "failed")
+    broken.unlink()
     keep("1")  # An age limit would not apply in the scheduler's first minute.
     wait_for(lambda: cluster.api("GET", "runs/etl%401").get("removed"), "retention")
     keep("forever")
     page.open(cluster, "#/schedules/etl")
+    page.find(".notice", "The latest run failed.")
     page.click(".whole-run a[aria-label*='tasks removed']")
     page.find(".notice", "have been removed")
-    page.find(".page-title", "Succeeded")
-    page.find("[aria-label=Record]", "2 succeeded")
+    page.find(".page-title", "Failed")
+    page.find("[aria-label=Record]", "1 failed")
     page.check_accessibility()
     page.click("button", "Rerun…")
     page.click("dialog button", "Rerun")
     page.find(".graph-node[title=report]", "Succeeded")
     assert len(ran(cluster)) == 2
+
+
+def test_a_reader_sees_a_run_and_cannot_repair_it(page, new_cluster):
+    cluster = new_cluster(tokens=True)
+    add(cluster, "s", tasks=[{"name": "a", "argv": ["false"]}, {"name": "b", "argv": ["true"]}])
+    cluster.api("POST", "schedules/s/fire")
+    wait_runs(cluster, "failed")
+    page.sign_in(cluster, cluster.token("r", "reader"))
+    page.open(cluster, "#/schedules/s")
+    page.find(".run-grid a[aria-label^=a][aria-label*=Failed]")
+    assert not page.all("button", "Rerun") and not page.all("button", "ackfill")
+    page.click(".whole-run a")
+    page.click(".graph-node[title=a]")
+    page.find(".side-panel h2", "a")
+    assert not page.all("button", "Rerun") and not page.all("button", "Mark")
 
 
 def test_the_pages_work_while_runs_are_unavailable(page, cluster):

@@ -78,7 +78,7 @@ export function parameterFields(parameters, values = {}) {
     field(
       name,
       h("input.mono", { name: `set:${name}`, value: values[`set:${name}`] ?? value, disabled: Boolean(fixed) }),
-      fixed && "This parameter is more than a variable of every task, so only a new definition can change it.",
+      fixed && "Fixed: the workflow does not use it only as an environment variable. Edit the definition to change it.",
     ),
   );
 }

@@ -6,7 +6,8 @@ import { h } from "../core/dom.js";
 import { dated, fromWallClock, number, plural } from "../core/format.js";
 import { href } from "../core/links.js";
 import { button } from "../core/widgets.js";
-import { overrides, parameterFields, periodFields, runPath } from "./run_model.js";
+import { groupBy } from "./parts.js";
+import { overrides, parameterFields, periodFields, runPath, withRuns } from "./run_model.js";
 import { loadWorkflow, schedulePath } from "./schedule_parts.js";
 import { allows } from "./task_actions.js";
 
@@ -21,6 +22,23 @@ const LATEST = "Use the schedule's latest definition";
 /** @param {string} name @param {string} label */
 function checkbox(name, label, checked = false) {
   return h("label.row", null, h("input", { type: "checkbox", name, checked }), label);
+}
+
+/**
+ * The values that a rerun uses depend on the run and on the definition, so the inputs are empty and hold only overrides.
+ * @param {import("./run_model.js").Parameter[]} known A name that repeats is fixed only if it always is.
+ */
+function overrideForm(known) {
+  const parameters = [...groupBy(known, ({ name }) => name)].map(([name, same]) => ({
+    name,
+    value: "",
+    fixed: same.every(({ fixed }) => fixed),
+  }));
+  const fields = parameters.length > 0 && [
+    h("p", null, "Enter a value to override a parameter, or leave it empty."),
+    parameterFields(parameters),
+  ];
+  return { parameters, fields };
 }
 
 /** @param {RunRecord[]} runs */
@@ -73,7 +91,9 @@ async function askAndRerun(path, question, requestOf, describe) {
 /** @param {Page} page @param {string} name @param {Choice} choice */
 async function rerunOne(page, name, choice) {
   /** @type {RunRecord} */
-  const { schedule, parameters = [], incomplete } = await get(runPath(name));
+  const { schedule, parameters: own = [], incomplete } = await get(runPath(name));
+  const latest = schedule && (await withRuns(get(`${schedulePath(schedule)}/workflow`)));
+  const { parameters, fields } = overrideForm([...own, ...((latest && latest.parameters) || [])]);
   const what = choice.task
     ? `“${choice.task}” and the downstream tasks`
     : choice.failed
@@ -82,7 +102,7 @@ async function rerunOne(page, name, choice) {
   const body = [
     h("p", null, "Conditions on dependencies are evaluated again. Earlier tries and their logs stay visible."),
     schedule && checkbox("latest", LATEST, Boolean(choice.latest || incomplete)),
-    parameterFields(parameters),
+    fields,
   ];
   const runs = await askAndRerun(
     runPath(name),
@@ -96,14 +116,14 @@ async function rerunOne(page, name, choice) {
 
 /** @param {import("./schedule_parts.js").Schedule} schedule @param {Record<string, string>} period */
 async function rerunRange(schedule, period) {
-  const { parameters = [] } = await loadWorkflow(schedule);
+  const { parameters, fields } = overrideForm((await loadWorkflow(schedule)).parameters || []);
   const now = Date.now();
   const body = [
     periodFields(period),
     checkbox("state", "Only the runs that failed", true),
     checkbox("failed", "Only their unsuccessful tasks"),
     checkbox("latest", LATEST),
-    parameterFields(parameters),
+    fields,
   ];
   /** @param {Record<string, string>} values */
   const requestOf = (values) => ({

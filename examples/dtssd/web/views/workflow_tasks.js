@@ -67,6 +67,7 @@ export class TasksCard {
       requestAnimationFrame(() => {
         const link = this.page.root.querySelector(`[data-node="${id}"]`);
         if (link) link.scrollIntoView({ block: "nearest", inline: "nearest" });
+        if (this.panel) this.panel.root.scrollIntoView({ block: "nearest" }); // The log's last lines are at its bottom.
       });
     }
     return this.panel && this.panel.root;
