@@ -75,22 +75,24 @@ struct dtss_workflow {
 enum dtss_run_flag {
 	DTSS_RUN_REMOVED = 1,    /* Retention has removed its tasks. */
 	DTSS_RUN_INCOMPLETE = 2, /* It had lost tasks before it got its record, so its state may be wrong. */
-	DTSS_RUN_UPGRADED = 4    /* It got its record after it had been submitted, in the upgrade from release 0.3. */
+	DTSS_RUN_UPGRADED = 4,   /* It got its record after it had been submitted, in the upgrade from release 0.3. */
+	DTSS_RUN_MIXED = 8       /* Only some of its tasks have run with the definition that version names. */
 };
 
 /* A try lasts from when a run becomes active until it has finished. Times are 0 if they have not happened yet. */
 struct dtss_run {
 	size_t size;
-	const char *name;     /* also that of its group */
-	const char *workflow; /* the name of its workflow or schedule */
-	const char *schedule; /* NULL: it was submitted */
-	const char *owner;    /* of its tasks; NULL: none */
-	const char *queue;    /* of its first task */
-	uint64_t id;          /* the ID of its first task */
-	int64_t scheduled_ns; /* for a submitted run, the time of the submission */
-	uint32_t trigger;     /* enum dtss_run_trigger */
-	uint32_t state;       /* enum dtss_run_state */
-	uint32_t flags;       /* enum dtss_run_flag */
+	const char *name;       /* also that of its group */
+	const char *workflow;   /* the name of its workflow or schedule */
+	const char *schedule;   /* NULL: it was submitted */
+	const char *owner;      /* of its tasks; NULL: none */
+	const char *queue;      /* of its first task */
+	const char *local_time; /* DTSS_SLOT_LOCAL of its tasks, which a new time zone does not change; may be NULL */
+	uint64_t id;            /* the ID of its first task */
+	int64_t scheduled_ns;   /* for a submitted run, the time of the submission */
+	uint32_t trigger;       /* enum dtss_run_trigger */
+	uint32_t state;         /* enum dtss_run_state */
+	uint32_t flags;         /* enum dtss_run_flag */
 	uint32_t tries;
 	uint64_t version;                 /* a hash of the task definitions that the latest try used; 0: unknown */
 	uint64_t tasks[DTSS_TASK_STATES]; /* the latest tries of its tasks, by state; [0]: all of them */

@@ -17,6 +17,7 @@
 	X(TEXT, schedule, DTSS_NAME_LEN_MAX)                                                                           \
 	X(TEXT, owner, DTSS_OWNER_LEN_MAX)                                                                             \
 	X(NAME, queue, DTSS_NAME_LEN_MAX)                                                                              \
+	X(TEXT, local_time, RUN_LOCAL_TIME_MAX)                                                                        \
 	X(U64, id, 0)                                                                                                  \
 	X(I64, scheduled_ns, 0)                                                                                        \
 	X(KIND, trigger, DTSS_TRIGGER_END - 1)                                                                         \

@@ -8,6 +8,8 @@
 
 /* Runs and workflow descriptions as bytes, for a store and for a link. */
 
+#define RUN_LOCAL_TIME_MAX 31
+
 struct run_record {
 	struct dtss_run run;
 	uint64_t turn; /* orders the active runs of a schedule */

@@ -82,6 +82,7 @@ struct node_request {
 	uint8_t ran;                    /* 1: the old one had all that it waited for */
 	uint8_t known;                  /* 1: it had been retried before */
 	uint8_t follower;               /* 1: nobody asked, but it was skipped because of one that was retried */
+	uint8_t lacks_array;            /* 1: the task is an index whose array has been removed */
 	uint8_t for_finals;             /* 1: finals.c has made it */
 	uint8_t orders;                 /* 1: a part of a bulk retry that lets its dependencies go first; see many.c */
 	uint8_t all_indices;            /* 1: an array runs its succeeded indices again too */
@@ -105,7 +106,7 @@ struct node_request {
 	struct rerun *rerun;
 	struct run_upgrade *run_upgrade;
 	uint8_t is_forced;          /* REMOVE by retention: 1 if a count or size limit has selected the task */
-	uint8_t is_index;           /* likewise: 1 if it is an index of an array */
+	uint8_t is_index;           /* likewise, and in a mark: 1 if it is an index of an array */
 	uint8_t passes_run;         /* likewise: 1 if no run keeps it */
 	struct node_request *whole; /* it is a part of that one; NULL: it is nobody's */
 	/* cells/ */

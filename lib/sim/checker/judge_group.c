@@ -104,7 +104,7 @@ static int final_is_owed(const struct sim_judge *j, const struct judge_task *t)
 	const struct judge_task *retry = &j->tasks[JUDGE_AT(t->outdated_by)];
 	int in_order = t->finished_wall < retry->created_wall && retry->created_wall <= retry->finished_wall;
 
-	return t->outdated_by && in_order && !t->successor && !t->removed && !t->after_count;
+	return t->outdated_by && in_order && !t->successor && !t->removed && !t->after_count && !t->dropped;
 }
 
 uint64_t judge_final_owed(const struct sim *s)

@@ -22,11 +22,17 @@ void judge_run_asked(struct sim *s, const struct sim_call *call, struct judge_as
 	asked->rerun->is_stored = 0;
 }
 
-/* A mark applies to the newest try of the task that it names. */
+/* A mark applies to the newest try of the task that it names. The retry of an array has the new tries of its indices. */
 int judge_mark_asked(const struct sim_judge *j, const struct judge_task *t)
 {
+	uint64_t array;
+
 	while (!t->mark_asked && t->retry_of)
 		t = &j->tasks[JUDGE_AT(t->retry_of)];
+	for (array = t->array_of; array && (array = j->tasks[JUDGE_AT(array)].retry_of) != 0;)
+		for (const struct judge_task *old = &j->tasks[JUDGE_AT(array)]; old < t; old++)
+			if (old->mark_asked && old->array_of == array && old->array_index == t->array_index)
+				return 1;
 	return t->mark_asked;
 }
 
@@ -78,7 +84,9 @@ static void rerun_match(struct sim *s, struct judge_run *run, uint64_t first, ui
 		if (!r->is_open || !rerun_covers(&r->request, run))
 			continue;
 		selected = rerun_selects(s, &r->request, first, &all);
-		if (r->request.flags & DTSS_RERUN_LATEST ? created != ((selected | ~all) & shape) : created != selected)
+		if (r->request.flags & DTSS_RERUN_LATEST || run->was.flags & DTSS_RUN_MIXED)
+			selected = (selected | ~all) & shape;
+		if (created != selected)
 			continue;
 		match = r;
 		matches++;

@@ -116,6 +116,8 @@ void judge_retry_begins(struct sim *s, uint64_t id)
 	if (t->held_asked != old->on_hold && !t->is_rerun && !t->marked &&
 	    !(t->array && j->arrays[t->array - 1].origin))
 		sim_violate(s, "S9", "a retry did not keep its task's latest hold state", id, t->retry_of);
+	if (old->dropped && !t->is_rerun)
+		sim_violate(s, "S44", "a dropped task was retried", id, t->retry_of);
 	if (old->successor)
 		sim_violate(s, "S2", "a task was retried twice", t->retry_of, id);
 	judge_team_retried(s, id);

@@ -60,7 +60,7 @@ static int judge_read_run(const struct dtss_archive_record *r, struct dtss_run *
 	struct wire_in in = wire_part(r->data, r->len);
 
 	(void)wire_take(&in, WIRE_HEADER);
-	for (int i = 0; i < 5; i++) /* name, workflow, schedule, owner and queue */
+	for (int i = 0; i < 6; i++) /* name, workflow, schedule, owner, queue and local time */
 		(void)judge_skip_text(&in);
 	ret->id = wire_get64(&in);
 	ret->scheduled_ns = (int64_t)wire_get64(&in);
@@ -179,7 +179,8 @@ static void run_check(struct sim *s, const struct judge_run *run)
 		sim_violate(s, "S43", "a task of a queued run has started", run->now.id, 0);
 	if (state == DTSS_RUN_RUNNING && (run->was.state != state || run->was.tries != run->now.tries))
 		run_check_start(s, run);
-	if (run->now.flags & DTSS_RUN_REMOVED ? run->has_tasks : run->expired && run->was.state)
+	/* The node no longer knows that a removed retry was in the run, so it checks that retry's dependencies one by one. */
+	if (run->now.flags & DTSS_RUN_REMOVED ? run->has_tasks && !run->lost_index : run->expired && run->was.state)
 		sim_violate(s, "S45", "the tasks of a run were not removed together", run->now.id, run->now.flags);
 	if (run->forgotten && (state < DTSS_RUN_SUCCEEDED || run->has_tasks))
 		sim_violate(s, "S45", "the record of a run was removed before its tasks", run->now.id, state);
@@ -199,6 +200,8 @@ void judge_run_settle(struct sim *s)
 				    t->state);
 		if (t->run)
 			run_add_task(s, t);
+		else if (t->home && t->retry_of && t->removed)
+			j->runs[JUDGE_AT(t->home)].lost_index = 1;
 	}
 	for (struct judge_run *run = j->runs; run <= &j->runs[JUDGE_AT(j->last_id)]; run++) {
 		if (!run->name[0])

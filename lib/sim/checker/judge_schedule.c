@@ -297,14 +297,19 @@ void judge_schedule_settle(struct sim *s)
 	}
 }
 
-/* One of its tasks has not ended: what was missed waits for that. */
+/* Missed times wait while one of its tasks or runs is unfinished. A run outlasts its tasks until their retries are followed. */
 static int schedule_busy(struct sim *s, uint32_t which)
 {
 	uint64_t id;
 
-	for (id = s->judge.id_base + 1; id <= s->judge.last_id; id++)
-		if (judge_task(s, id)->schedule == which + 1 && judge_task(s, id)->state < DTSS_TASK_SUCCEEDED)
+	for (id = s->judge.id_base + 1; id <= s->judge.last_id; id++) {
+		const struct judge_task *t = judge_task(s, id);
+		const uint32_t run = s->judge.runs[JUDGE_AT(t->run)].now.state;
+
+		if (t->schedule == which + 1 &&
+		    (t->state < DTSS_TASK_SUCCEEDED || run == DTSS_RUN_QUEUED || run == DTSS_RUN_RUNNING))
 			return 1;
+	}
 	return 0;
 }
 

@@ -160,6 +160,7 @@ static const struct dtss_run run = {
 	.schedule = "nightly",
 	.owner = "alice",
 	.queue = "night",
+	.local_time = "2027-01-05T03:00:00+01:00",
 	.id = 42,
 	.scheduled_ns = SAMPLE_NS,
 	.trigger = DTSS_TRIGGER_BACKFILL,

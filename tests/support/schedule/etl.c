@@ -9,6 +9,7 @@
 #define READY_MAX 8
 
 struct dtss_task_spec etl_tasks[ETL_TASKS + 1];
+const char *etl_zone;
 
 void etl_setup(void)
 {
@@ -19,6 +20,7 @@ void etl_setup(void)
 	static const uint8_t notok = DTSS_AFTER_NOTOK;
 
 	slots_setup();
+	etl_zone = NULL;
 	for (size_t i = 0; i <= ETL_TASKS; i++) {
 		etl_tasks[i] = (struct dtss_task_spec){
 			.size = sizeof etl_tasks[0], .name = names[i], .env = env, .env_count = 2
@@ -65,6 +67,7 @@ void etl_put(uint32_t overlap, size_t task_count)
 	const struct dtss_schedule def = { .size = sizeof def,
 					   .name = "etl",
 					   .when = "@daily",
+					   .zone = etl_zone,
 					   .overlap = overlap,
 					   .task = etl_tasks,
 					   .task_count = task_count };

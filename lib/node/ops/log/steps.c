@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: MIT */
+#include <string.h>
 #include "node/ops/ops.h"
 
 /*
  *      task ──► its attempts, the last first ──► the first with steps: all that is known
  *       ▲                 │ none
- *       └── the task whose place it took, unless that succeeded: then all is to be done again
+ *       └── the task whose place it took, unless that succeeded or this is a rerun: then all steps run again
  */
 struct node_steps {
 	uint64_t *fences;
 	size_t left; /* to look at */
 	dtss_task_id before;
+	const char *try; /* DTSS_LABEL_TRY, which a rerun changes and a retry does not */
 };
 
 void node_steps_none(struct dtss_node *n, struct node_request *r)
@@ -50,15 +52,21 @@ static void steps_look(struct dtss_node *n, struct node_request *r)
 void node_steps_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view, uint64_t seq)
 {
 	struct node_steps *steps = r->steps != NULL ? r->steps : keep_take(&r->keep, sizeof *steps);
+	const char *try = slot_label(view->spec, DTSS_LABEL_TRY);
 	size_t i;
 
+	try = try != NULL ?
+	try:
+		"";
 	r->seq = seq > r->seq ? seq : r->seq;
-	if (r->steps != NULL && view->state == DTSS_TASK_SUCCEEDED) {
+	if (r->steps != NULL && (view->state == DTSS_TASK_SUCCEEDED || strcmp(try, steps->try) != 0)) {
 		node_steps_none(n, r);
 		return;
 	}
-	if (steps != NULL)
+	if (steps != NULL) {
 		steps->fences = keep_array(&r->keep, view->attempt_count, sizeof steps->fences[0]);
+		steps->try = keep_string(&r->keep, try);
+	}
 	if (r->keep.failed) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;

@@ -113,6 +113,14 @@ int run_override(struct dtss_node *n, struct node_request *r, struct dtss_run *r
 	return rc < 0;
 }
 
+const char *run_variable(const struct dtss_task_spec *spec, const char *name)
+{
+	for (size_t i = 0; i < spec->env_count; i++)
+		if (strcmp(spec->env[i].name, name) == 0)
+			return spec->env[i].value;
+	return NULL;
+}
+
 void run_export(const struct dtss_run *run, struct dtss_task_spec *spec)
 {
 	for (size_t i = 0; i < run->parameter_count; i++)

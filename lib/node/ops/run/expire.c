@@ -159,7 +159,13 @@ void run_expire_next(struct dtss_node *n, struct dtss_time now)
 
 /* ---- the records ---- */
 
-/* A record outlives its tasks. If they were removed by hand it does not say so, and then their own ages must have passed. */
+enum expire_next {
+	EXPIRE_CONTINUE,
+	EXPIRE_STOP, /* No later record can be due. */
+	EXPIRE_READ  /* The record in r->run_read is due unless it still has tasks. */
+};
+
+/* A record does not say that its tasks were removed by hand. The search for them waits until their own ages have passed. */
 static int expire_record_is_due(struct dtss_node *n, struct dtss_time now, const struct dtss_run *run)
 {
 	for (uint32_t state = DTSS_TASK_SUCCEEDED; !(run->flags & DTSS_RUN_REMOVED) && state < DTSS_TASK_STATES;
@@ -169,19 +175,13 @@ static int expire_record_is_due(struct dtss_node *n, struct dtss_time now, const
 	return run->finished_ns < node_retention_runs_until(n, now);
 }
 
-/* Returns 1 if no later record can be due. The count limit selects the oldest records, but each waits for its tasks to go. */
-static int expire_record(struct dtss_node *n, struct dtss_time now, const struct node_request *r,
-			 const struct dtss_run *run)
+static int expire_delete_record(struct dtss_node *n, const struct node_request *r, const struct dtss_run *run,
+				int is_due)
 {
-	struct node_runs *all = &n->ops->runs;
-	const int is_surplus = all->count > all->passed && all->count - all->passed > node_retention_runs_max(n);
 	struct node_run *entry;
 
-	if (!is_surplus && run->created_ns >= node_retention_runs_until(n, now))
-		return 1;
-	if (run_is_active(run) || run_find(n, run->name) != NULL || run_has_changed(n, run->name, r->retried) ||
-	    (!(is_surplus && run->flags & DTSS_RUN_REMOVED) && !expire_record_is_due(n, now, run))) {
-		all->passed++;
+	if (!is_due || run_find(n, run->name) != NULL || run_has_changed(n, run->name, r->retried)) {
+		n->ops->runs.passed++;
 		return 0;
 	}
 	entry = run_new(n, run);
@@ -190,6 +190,34 @@ static int expire_record(struct dtss_node *n, struct dtss_time now, const struct
 	entry->is_deleted = 1;
 	run_insert(n, entry, 0);
 	return 0;
+}
+
+static void expire_record_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
+{
+	(void)now;
+	node_answer(n, r, n->quiet ? DTSS_E_NOSPC : expire_delete_record(n, r, read->run, read->try_count == 0), 0);
+}
+
+/* The count limit selects the oldest records, but each waits for its tasks to go. Returns an enum expire_next, or an error. */
+static int expire_record(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_run *run)
+{
+	const struct node_runs *all = &n->ops->runs;
+	const int is_surplus = all->count > all->passed && all->count - all->passed > node_retention_runs_max(n);
+	const int is_due = !run_is_active(run) &&
+			   ((is_surplus && run->flags & DTSS_RUN_REMOVED) || expire_record_is_due(n, now, run));
+	struct dtss_run *copy;
+
+	if (!is_surplus && run->created_ns >= node_retention_runs_until(n, now))
+		return EXPIRE_STOP;
+	if (!is_due || run->flags & DTSS_RUN_REMOVED)
+		return expire_delete_record(n, r, run, is_due);
+	copy = keep_take(&r->keep, sizeof *copy);
+	if (copy != NULL)
+		run_keep(&r->keep, copy, run);
+	if (!r->keep.failed)
+		r->run_read = keep_bytes(&r->keep, &(struct run_read){ .name = copy->name, .run = copy },
+					 sizeof *r->run_read);
+	return r->keep.failed ? DTSS_E_NOMEM : EXPIRE_READ;
 }
 
 static void expire_records_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -212,6 +240,10 @@ static void expire_records_resume(struct dtss_node *n, struct dtss_time now, str
 		rc = expire_record(n, now, r, &record->run);
 		all->after = record->run.id;
 		block_free(record, &n->mem);
+	}
+	if (rc == EXPIRE_READ) {
+		run_read_tries(n, r, r->run_read, expire_record_read);
+		return;
 	}
 	if (rc != 0 || done->u.rows.count < EXPIRE_PAGE) {
 		all->after = all->passed = 0;

@@ -52,6 +52,15 @@ static void repair_run_read(struct dtss_node *n, struct dtss_time now, struct no
 	node_after_begin(n, now, r); /* It checks what has changed meanwhile, and comes back to node_run_retry(). */
 }
 
+/* Retention removes the indices of a run after its other tasks. Without its array, an index would count for nothing in the run. */
+static int repair_refuse_index(struct dtss_node *n, struct node_request *r)
+{
+	if (!r->lacks_array || r->follower)
+		return 0;
+	node_answer_error(n, r, DTSS_E_STATE, "state", "in its run any more, because its array was removed");
+	return 1;
+}
+
 int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_run **ret_entry)
 {
 	const char *name = run_of_spec(n, r->specs);
@@ -61,6 +70,8 @@ int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_reques
 
 	*ret_entry = NULL;
 	if (active != NULL && run_is_active(&active->record.run)) {
+		if (repair_refuse_index(n, r))
+			return 1;
 		if (active->record.run.tries > 1)
 			run_unchain(&r->keep, r->specs);
 		return 0;
@@ -72,6 +83,8 @@ int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_reques
 	}
 	if (name == NULL || read->run == NULL || r->task.v < read->run->id)
 		return 0;
+	if (repair_refuse_index(n, r))
+		return 1;
 	run_unchain(&r->keep, r->specs);
 	*ret_entry = run_new(n, read->run);
 	rc = *ret_entry != NULL ? run_begin_try(n, now, &(*ret_entry)->record.run) : DTSS_E_NOMEM;

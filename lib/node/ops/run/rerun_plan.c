@@ -78,10 +78,8 @@ static void plan_add_try(struct rerun_plan *plan, struct plan_ids *known, const 
 /* The retry of an array lists only the indices that failed, and is recognized by the variables that it has got. */
 static int plan_is_partial_array(const struct dtss_task_spec *spec)
 {
-	for (size_t i = 0; spec->array != NULL && i < spec->env_count; i++)
-		if (strcmp(spec->env[i].name, SPEC_ARRAY_ENV "COUNT") == 0)
-			return 1;
-	return spec_array_origin(spec) != 0;
+	return (spec->array != NULL && run_variable(spec, SPEC_ARRAY_ENV "COUNT") != NULL) ||
+	       spec_array_origin(spec) != 0;
 }
 
 /* Returns 1 if the run still has all its tasks. */
@@ -134,12 +132,11 @@ static struct rerun_task *plan_find_name(const struct rerun_plan *plan, const ch
 static const char *plan_payload(const struct rerun_plan *plan)
 {
 	const char *variable = plan->run.trigger == DTSS_TRIGGER_FILE ? "DTSS_FILE" : "DTSS_PAYLOAD";
+	const char *payload = NULL;
 
-	for (size_t i = 0; i < plan->count; i++)
-		for (size_t at = 0; at < plan->tasks[i].spec.env_count; at++)
-			if (strcmp(plan->tasks[i].spec.env[at].name, variable) == 0)
-				return plan->tasks[i].spec.env[at].value;
-	return NULL;
+	for (size_t i = 0; i < plan->count && payload == NULL; i++)
+		payload = run_variable(&plan->tasks[i].spec, variable);
+	return payload;
 }
 
 static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rerun_plan *plan,
@@ -165,6 +162,8 @@ static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rer
 		task->is_dropped = 0;
 		slot_task_make(made, &t, i, plan->run.scheduled_ns, payload);
 		slot_task_join(made, plan->run.name, NULL);
+		if (plan->run.local_time != NULL) /* In another time zone, the run might process another day. */
+			(void)snprintf(made->local, sizeof made->local, "%s", plan->run.local_time);
 		keep_spec(k, &task->spec, &made->spec);
 	}
 	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count && !k->failed; task++) {
@@ -177,7 +176,7 @@ static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rer
 
 /* The values that were set for the run still apply, unless the definition no longer has their parameters. */
 static int plan_take_parameters(struct dtss_node *n, struct node_request *r, struct rerun_plan *plan,
-				const struct node_schedule *one)
+				const struct node_schedule *one, int is_part)
 {
 	const struct dtss_workflow *workflow = workflow_description(n, &r->keep, one);
 	const struct dtss_run old = plan->run;
@@ -185,7 +184,10 @@ static int plan_take_parameters(struct dtss_node *n, struct node_request *r, str
 	plan->run.version = workflow_version(one);
 	plan->run.parameters = workflow != NULL ? workflow->parameters : NULL;
 	plan->run.parameter_count = workflow != NULL ? workflow->parameter_count : 0;
-	plan->run.flags &= ~(uint32_t)(DTSS_RUN_REMOVED | DTSS_RUN_INCOMPLETE);
+	if (!is_part)
+		plan->run.flags &= ~(uint32_t)(DTSS_RUN_REMOVED | DTSS_RUN_INCOMPLETE | DTSS_RUN_MIXED);
+	else if (plan->run.version != old.version)
+		plan->run.flags |= DTSS_RUN_MIXED;
 	for (size_t i = 0; i < old.parameter_count && !r->keep.failed; i++) {
 		const struct dtss_workflow set = { .parameters = &old.parameters[i], .parameter_count = 1 };
 
@@ -212,7 +214,14 @@ static int plan_has_failed(const struct rerun_task *task)
 	       (view->state != DTSS_TASK_SKIPPED || keep_links(view)->unmet);
 }
 
-/* Selects everything downstream of the selected tasks. A dropped task has no place in that graph. */
+/* Returns 1 if the task is dropped, and no try of it is left to replace. */
+static int plan_is_gone(const struct rerun_task *task)
+{
+	return task->is_dropped &&
+	       (task->latest == NULL || slot_label(task->latest->view->spec, DTSS_LABEL_DROPPED) != NULL);
+}
+
+/* Selects everything downstream of the selected tasks. That includes a dropped final task, which would otherwise run again. */
 static void plan_select_downstream(struct rerun_plan *plan)
 {
 	for (int more = 1; more;) {
@@ -223,7 +232,7 @@ static void plan_select_downstream(struct rerun_plan *plan)
 			if (plan->tasks[i].is_selected && plan_rank(&plan->tasks[i]) < lowest)
 				lowest = plan_rank(&plan->tasks[i]);
 		for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
-			if (task->is_selected || task->is_dropped)
+			if (task->is_selected || plan_is_gone(task))
 				continue;
 			task->is_selected = plan_rank(task) > lowest;
 			for (size_t i = 0; i < task->spec.after_count; i++) {
@@ -244,11 +253,10 @@ static int plan_select(struct dtss_node *n, struct node_request *r, const struct
 	if (query->task != NULL && (named == NULL || named->is_dropped))
 		return rerun_refuse(n, r, DTSS_E_NOT_FOUND, &plan->run, "has no task TASK", query->task);
 	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
-		if (task->is_dropped &&
-		    (task->latest == NULL || slot_label(task->latest->view->spec, DTSS_LABEL_DROPPED) != NULL))
+		if (plan_is_gone(task))
 			continue;
 		if (named != NULL)
-			task->is_selected |= task == named;
+			task->is_selected |= task == named || (task->is_dropped && plan_has_failed(task));
 		else
 			task->is_selected |= !(query->flags & DTSS_RERUN_FAILED) || plan_has_failed(task);
 	}
@@ -272,7 +280,7 @@ static int plan_check_named(struct dtss_node *n, struct node_request *r, const s
 		if (retry_culprit(n->sched, &after, spec_when(&named->spec, i)).v != 0)
 			return rerun_refuse(
 				n, r, DTSS_E_STATE, &plan->run,
-				"would skip that task, because its condition on TASK does not hold; rerun or mark that one",
+				"would skip the task because of its dependency TASK; rerun or mark the dependency instead",
 				view->spec->name);
 	}
 	return 0;
@@ -365,6 +373,11 @@ static int plan_lacks_memory(struct dtss_node *n, struct node_request *r)
 	return failed;
 }
 
+static int plan_is_part(const struct dtss_run_request *query)
+{
+	return query->task != NULL || query->flags & DTSS_RERUN_FAILED;
+}
+
 static int plan_check_run(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query,
 			  const struct rerun_plan *plan, const struct node_schedule *one)
 {
@@ -374,17 +387,26 @@ static int plan_check_run(struct dtss_node *n, struct node_request *r, const str
 		return rerun_refuse(n, r, DTSS_E_STATE, run, "is still active; wait for it or cancel it", NULL);
 	if (plan->read->is_cut)
 		return rerun_refuse(n, r, DTSS_E_TOO_BIG, run, "has more than 100000 tries of tasks", NULL);
-	if (!(query->flags & DTSS_RERUN_LATEST))
+	if (!(query->flags & DTSS_RERUN_LATEST) && run->flags & DTSS_RUN_MIXED &&
+	    (one == NULL || workflow_version(one) != run->version))
+		return rerun_refuse(
+			n, r, DTSS_E_STATE, run,
+			"was partly rerun with a definition that has been replaced since; rerun it with --latest",
+			NULL);
+	if (!(query->flags & DTSS_RERUN_LATEST) && one == NULL)
 		return 0;
 	if (run->schedule == NULL)
 		return rerun_refuse(n, r, DTSS_E_INVALID, run,
 				    "has no schedule, and so no latest definition; submit its file again", NULL);
-	if (one == NULL || one->plan.def.task_count == 0 ||
-	    !access_same_owner(one->plan.def.task, &(struct dtss_task_spec){ .owner = run->owner }))
-		return rerun_refuse(
-			n, r, DTSS_E_STATE, run,
-			"has no latest definition: its schedule was removed, or has another owner or no workflow",
-			NULL);
+	if (one == NULL || one->plan.def.task_count == 0)
+		return rerun_refuse(n, r, DTSS_E_STATE, run,
+				    one == NULL ?
+					    "has no latest definition, because its schedule was removed" :
+					    "has no latest definition, because its schedule no longer runs a workflow",
+				    NULL);
+	if (!access_same_owner(one->plan.def.task, &(struct dtss_task_spec){ .owner = run->owner }))
+		return rerun_refuse(n, r, DTSS_E_STATE, run,
+				    "belongs to an earlier owner of its schedule; backfill its time instead", NULL);
 	return 0;
 }
 
@@ -392,12 +414,11 @@ static int plan_check_tasks(struct dtss_node *n, struct node_request *r, const s
 			    const struct rerun_plan *plan, int is_whole)
 {
 	const struct dtss_run *run = &plan->run;
-	const int is_latest = (query->flags & DTSS_RERUN_LATEST) != 0,
-		  is_part = query->task != NULL || query->flags & DTSS_RERUN_FAILED;
+	const int is_latest = (query->flags & DTSS_RERUN_LATEST) != 0;
 
 	if (plan_lacks_memory(n, r))
 		return 1;
-	if (!is_whole && (!is_latest || is_part))
+	if (!is_whole && (!is_latest || plan_is_part(query)))
 		return rerun_refuse(
 			n, r, DTSS_E_STATE, run,
 			run->schedule != NULL ?
@@ -419,7 +440,8 @@ int rerun_plan(struct dtss_node *n, struct node_request *r, const struct dtss_ru
 	size_t at;
 
 	plan->run = *plan->read->run;
-	if (query->flags & DTSS_RERUN_LATEST && plan->run.schedule != NULL)
+	/* Some tasks of a mixed run still have the commands that an earlier rerun was meant to replace. */
+	if ((query->flags & DTSS_RERUN_LATEST || plan->run.flags & DTSS_RUN_MIXED) && plan->run.schedule != NULL)
 		one = schedule_find(n, plan->run.schedule, &at);
 	if (plan_check_run(n, r, query, plan, one) ||
 	    plan_check_tasks(n, r, query, plan,
@@ -430,7 +452,7 @@ int rerun_plan(struct dtss_node *n, struct node_request *r, const struct dtss_ru
 	if (!r->keep.failed)
 		plan_strip_dropped(&r->keep, plan);
 	plan->order = keep_array(&r->keep, plan->count, sizeof(struct rerun_task *));
-	if (plan_lacks_memory(n, r) || (one != NULL && plan_take_parameters(n, r, plan, one)) ||
+	if (plan_lacks_memory(n, r) || (one != NULL && plan_take_parameters(n, r, plan, one, plan_is_part(query))) ||
 	    plan_lacks_memory(n, r) || run_override(n, r, &plan->run, r->workflow) || plan_select(n, r, query, plan) ||
 	    (query->task != NULL && plan_check_named(n, r, plan, plan_find_name(plan, query->task))))
 		return 1;

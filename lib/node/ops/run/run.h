@@ -165,6 +165,7 @@ struct dtss_parameter *run_parameter(const struct dtss_run *run, const char *nam
 /* Applies overrides, which may be NULL, to the parameters of the run. Returns 1 if it has answered the request. */
 int run_override(struct dtss_node *n, struct node_request *r, struct dtss_run *run,
 		 const struct dtss_workflow *overrides);
+const char *run_variable(const struct dtss_task_spec *spec, const char *name); /* its value, or NULL */
 /* Gives the variables of a specification the values of the run's parameters. It must own its environment. */
 void run_export(const struct dtss_run *run, struct dtss_task_spec *spec);
 

@@ -30,19 +30,11 @@ static int upgrade_is_submitted(const struct dtss_task_spec *spec, const char *g
 	       strcmp(spec->key + len + 1, spec->name) == 0;
 }
 
-static int upgrade_has_variable(const struct dtss_task_spec *spec, const char *name)
-{
-	for (size_t i = 0; i < spec->env_count; i++)
-		if (strcmp(spec->env[i].name, name) == 0)
-			return 1;
-	return 0;
-}
-
 static uint32_t upgrade_trigger(const struct dtss_task_spec *spec, int64_t scheduled_ns)
 {
-	if (upgrade_has_variable(spec, "DTSS_FILE"))
+	if (run_variable(spec, "DTSS_FILE") != NULL)
 		return DTSS_TRIGGER_FILE;
-	if (upgrade_has_variable(spec, "DTSS_PAYLOAD"))
+	if (run_variable(spec, "DTSS_PAYLOAD") != NULL)
 		return DTSS_TRIGGER_SIGNAL;
 	if (slot_label(spec, backlog_label(BACKLOG_BACKFILL)) != NULL)
 		return DTSS_TRIGGER_BACKFILL;
@@ -53,7 +45,7 @@ static uint32_t upgrade_trigger(const struct dtss_task_spec *spec, int64_t sched
 static int upgrade_describe(struct keep *k, const struct dtss_task_view *view, struct dtss_run *run)
 {
 	const struct dtss_task_spec *spec = view->spec;
-	const char *slot = slot_label(spec, SLOT_LABEL);
+	const char *slot = slot_label(spec, SLOT_LABEL), *local = run_variable(spec, "DTSS_SLOT_LOCAL");
 	char *workflow;
 
 	*run = (struct dtss_run){ .name = group_of(spec),
@@ -65,6 +57,7 @@ static int upgrade_describe(struct keep *k, const struct dtss_task_view *view, s
 				  .created_ns = view->created_ns };
 	if (run->id != 0 && run->id <= view->id.v && slot != NULL && slot_parse(slot, &run->scheduled_ns)) {
 		run->workflow = run->schedule = slot_label(spec, SLOT_LABEL_SCHEDULE);
+		run->local_time = local != NULL && strlen(local) <= RUN_LOCAL_TIME_MAX ? local : NULL;
 		run->trigger = upgrade_trigger(spec, run->scheduled_ns);
 		return 1;
 	}

@@ -175,6 +175,7 @@ static int firing_record(struct firing *f, const struct schedule_run *run)
 	struct dtss_run record = { .name = f->own,
 				   .workflow = f->one->plan.def.name,
 				   .schedule = f->one->plan.def.name,
+				   .local_time = f->n->ops->schedules.task->local,
 				   .scheduled_ns = run->slot_ns,
 				   .trigger = run->trigger != 0 ? run->trigger : DTSS_TRIGGER_SCHEDULE,
 				   .version = workflow_version(f->one) };

@@ -59,7 +59,7 @@ START_TEST(a_task_that_would_not_run_is_refused)
 {
 	fail_days(1);
 	etl_rerun("etl@1", 0, "report", DTSS_E_STATE);
-	ck_assert_ptr_nonnull(strstr(slots.answer.problem.expected, "condition on load"));
+	ck_assert_ptr_nonnull(strstr(slots.answer.problem.expected, "dependency load"));
 	etl_rerun("etl@1", 0, "typo", DTSS_E_NOT_FOUND);
 	etl_rerun("etl@2", 0, NULL, DTSS_E_NOT_FOUND);
 	ck_assert_uint_eq(etl_get("etl@1")->tries, 1);
@@ -83,6 +83,88 @@ START_TEST(the_latest_definition_adds_and_drops_tasks)
 	ck_assert_uint_ne(etl_get("etl@1")->version, version);
 	etl_rerun("etl@1", 0, NULL, 0);
 	ck_assert_str_eq(etl_work("report"), "etl@1: extract load extra finally");
+}
+END_TEST
+
+START_TEST(a_dropped_task_neither_fails_the_run_nor_comes_back)
+{
+	etl_backfill(1, NULL, 0);
+	etl_work("extract");
+	etl_tasks[ETL_EXTRACT].name = "fetch";
+	etl_tasks[ETL_FINALLY].name = "cleanup";
+	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
+	etl_rerun("etl@1", DTSS_RERUN_LATEST, _i ? "load" : NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: fetch load report cleanup");
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_SUCCEEDED);
+	etl_retry(etl_retry(1, NULL, 0), NULL, DTSS_E_STATE);
+	etl_retry(1, "", DTSS_E_STATE);
+	etl_retry(etl_retry(3, NULL, 0), NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: report cleanup");
+}
+END_TEST
+
+START_TEST(a_later_rerun_does_not_bring_back_replaced_commands)
+{
+	static const struct dtss_pair fixed[] = { { "MODE", "full" }, { "FIXED", "yes" } };
+	struct dtss_work work;
+
+	fail_days(1);
+	etl_tasks[ETL_EXTRACT].env = fixed;
+	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
+	etl_rerun("etl@1", DTSS_RERUN_FAILED | DTSS_RERUN_LATEST, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1:" REPAIR);
+	if (_i) {
+		etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS - 1);
+		etl_rerun("etl@1", 0, NULL, DTSS_E_STATE);
+	}
+	ck_assert_uint_eq(etl_rerun("etl@1", _i ? DTSS_RERUN_LATEST : 0, NULL, 0)->runs[0]->flags, 0);
+	slots_pass(1);
+	ck_assert_int_eq(dtss_node_take(slots.node, slots.now, &work), 1);
+	ck_assert_str_eq(work.spec->env[0].name, "FIXED");
+}
+END_TEST
+
+START_TEST(a_rerun_repeats_the_steps_that_a_retry_skips)
+{
+	static const struct dtss_outcome failure = { .cause = DTSS_CAUSE_EXIT, .exit_code = 1 };
+	struct dtss_work work;
+	const void *value;
+	size_t len;
+
+	etl_backfill(1, NULL, 0);
+	for (int try = 0; try < 4; try++) {
+		const int is_retry = try % 2;
+
+		slots_pass(1);
+		ck_assert_int_eq(dtss_node_take(slots.node, slots.now, &work), 1);
+		ck_assert_int_eq(dtss_node_recall(slots.node, slots.now, work.fence, "fetch", &value, &len), is_retry);
+		if (!is_retry)
+			ck_assert_int_eq(dtss_node_record(slots.node, slots.now, work.fence, "fetch", "", 0), 0);
+		ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, work.fence, &failure), 0);
+		etl_work("");
+		if (is_retry)
+			etl_rerun("etl@1", 0, NULL, 0);
+		else
+			etl_retry(work.task.v, NULL, 0);
+	}
+}
+END_TEST
+
+START_TEST(a_new_time_zone_does_not_change_the_day_of_a_run)
+{
+	static const char *const argv[] = { "true" };
+	struct dtss_work work;
+
+	fail_days(1);
+	etl_tasks[ETL_EXTRACT].argv = argv;
+	etl_tasks[ETL_EXTRACT].argc = 1;
+	etl_zone = "America/Los_Angeles";
+	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
+	etl_rerun("etl@1", DTSS_RERUN_LATEST, NULL, 0);
+	slots_pass(1);
+	ck_assert_int_eq(dtss_node_take(slots.node, slots.now, &work), 1);
+	ck_assert_str_eq(work.spec->env[2].name, "DTSS_SLOT_LOCAL");
+	ck_assert_str_eq(work.spec->env[2].value + strlen("2027-01-05"), "T00:00:00+00:00");
 }
 END_TEST
 
@@ -163,6 +245,19 @@ START_TEST(a_marked_waiting_task_never_runs)
 }
 END_TEST
 
+START_TEST(a_mark_of_an_old_index_does_not_mark_the_new_array)
+{
+	etl_tasks[ETL_EXTRACT].array = "0-1";
+	etl_put(DTSS_OVERLAP_SKIP, 1);
+	etl_backfill(1, NULL, 0);
+	etl_work("extract");
+	etl_rerun("etl@1", 0, NULL, 0);
+	ck_assert_str_eq(etl_work("extract"), "etl@1: extract extract");
+	etl_retry(DTSS_ARRAY_TASK(1, 0), "", DTSS_E_STATE);
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_FAILED);
+}
+END_TEST
+
 START_TEST(a_lack_of_memory_never_splits_a_rerun)
 {
 	static struct fail_mem memory;
@@ -208,11 +303,16 @@ Suite *suite_unit_node_rerun(void)
 	tcase_add_loop_test(tcase, a_part_runs_with_everything_downstream, 0, 2);
 	tcase_add_test(tcase, a_task_that_would_not_run_is_refused);
 	tcase_add_test(tcase, the_latest_definition_adds_and_drops_tasks);
+	tcase_add_loop_test(tcase, a_dropped_task_neither_fails_the_run_nor_comes_back, 0, 2);
+	tcase_add_loop_test(tcase, a_later_rerun_does_not_bring_back_replaced_commands, 0, 2);
+	tcase_add_test(tcase, a_rerun_repeats_the_steps_that_a_retry_skips);
+	tcase_add_test(tcase, a_new_time_zone_does_not_change_the_day_of_a_run);
 	tcase_add_loop_test(tcase, an_override_lasts_for_later_reruns, 0, 2);
 	tcase_add_test(tcase, a_period_is_rerun_whole_or_not_at_all);
 	tcase_add_loop_test(tcase, repairs_take_turns_and_a_regular_run_waits_for_them, 0, 3);
 	tcase_add_test(tcase, a_mark_replaces_a_failed_task_and_its_dependents_run);
 	tcase_add_test(tcase, a_marked_waiting_task_never_runs);
+	tcase_add_test(tcase, a_mark_of_an_old_index_does_not_mark_the_new_array);
 	tcase_add_test(tcase, a_lack_of_memory_never_splits_a_rerun);
 	suite_add_tcase(suite, tcase);
 	return suite;
