@@ -60,7 +60,7 @@ static int array_index_wanted(const struct sim_judge *j, const struct judge_arra
 
 	for (i = 0; i < 32; i++)
 		for (id = a->begun >> i & 1 ? a->origin + 1 + i : 0; id; id = j->tasks[JUDGE_AT(id)].successor)
-			if (j->tasks[JUDGE_AT(id)].retry_asked || j->tasks[JUDGE_AT(id)].mark_asked ||
+			if (j->tasks[JUDGE_AT(id)].retry_asked || judge_mark_asked(j, &j->tasks[JUDGE_AT(id)]) ||
 			    j->tasks[JUDGE_AT(id)].state == DTSS_TASK_SKIPPED)
 				return 1;
 	return 0;

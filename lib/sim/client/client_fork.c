@@ -40,7 +40,9 @@ int client_fork_deliver(struct sim *s, uint32_t scheduler, const struct sim_call
 	struct dtss_task_spec spec = { .size = sizeof spec, .payload = "work", .payload_len = 4, .priority = 100 };
 	struct dtss_request r = { .size = sizeof r, .token = token };
 
-	if (call->kind == FORK_UNCORDON) { /* The first worker can run every task. */
+	spec.queue = client_retains(s) ? "kept" :
+					 NULL; /* Retention could remove it before the client has seen it finish. */
+	if (call->kind == FORK_UNCORDON) {     /* The first worker can run every task. */
 		r.type = DTSS_REQUEST_UNCORDON;
 		r.u.worker = s->workers[0].name;
 	} else if (call->kind == FORK_SUBMIT) {

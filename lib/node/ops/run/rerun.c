@@ -382,6 +382,8 @@ static void rerun_listed(struct dtss_node *n, struct dtss_time now, struct node_
 	const struct node_schedule *one = schedule_find(n, r->rerun->query.schedule, &at);
 
 	(void)done;
+	if (page->count == 0 && rerun_is_repeated(n, now, r))
+		return; /* Its own runs no longer have the states that it selects. */
 	if (page->next != 0)
 		node_answer_error(n, r, DTSS_E_TOO_BIG, "run",
 				  "a rerun can have at most 1000 runs; choose a shorter period");
