@@ -32,7 +32,7 @@ static void end_retries(struct sim *s)
 {
 	judge_finals_end(s);
 	if (judge_run_active(s))
-		sim_violate(s, "L8", "a run did not finish after the faults stopped", judge_run_active(s), 0);
+		sim_violate(s, "L9", "a run did not finish after the faults stopped", judge_run_active(s), 0);
 	if (judge_left_behind(s))
 		sim_violate(s, "L1", "a skipped task was not retried with its failed dependency", judge_left_behind(s),
 			    0);

@@ -4,7 +4,7 @@
 #include "sim/checker/judge_impl.h"
 
 /*
- * S42, S43, S45 and L8: the records of workflow runs, compared with their tasks after every batch, and so after every crash.
+ * S42, S43, S45 and L9: the records of workflow runs, compared with their tasks after every batch, and so after every crash.
  * A scheduled run's first task bears the schedule's name, so judge_schedule.c checks that each scheduled time gets one run.
  */
 
