@@ -186,6 +186,7 @@ int limiter_overridden(const struct limiter *g)
 void limiter_resolve(struct dtss_sched *s, struct limiter *g)
 {
 	const struct limit *l = g->limit;
+	const uint32_t before = g->quota.count;
 
 	g->quota = g->override.count || !l->root ? g->override : l->root->limiters[g->kind].override;
 	if (!g->quota.count && g->counted == g) {
@@ -193,6 +194,8 @@ void limiter_resolve(struct dtss_sched *s, struct limiter *g)
 		for (const struct limit *m = l->shared ? l->members : NULL; m; m = m->next_member)
 			limiter_consider(&m->limiters[g->kind], &g->quota);
 	}
+	/* L4: a place that is reserved for a starved task may no longer be the last one. */
+	s->due_at_once |= g->quota.count != before && l->keep.starved && sched_since(s, RULES_0_4);
 	limiter_refresh(s, g);
 }
 

@@ -395,6 +395,26 @@ START_TEST(a_task_that_cannot_start_reserves_no_place)
 }
 END_TEST
 
+START_TEST(a_reserved_place_is_released_when_the_limit_rises)
+{
+	dtss_task_id strict, later;
+
+	configure(0, WAIT_MS);
+	engine_join(&e, "w", 8, NULL);
+	keyed("b", 1, 0, NULL);
+	keyed("ab", 2, 0, NULL);
+	engine_pass(&e, WAIT_MS);
+	strict = keyed("a", 1, 0, NULL);
+	later = keyed("a", 2, 0, NULL);
+	assert_state(later, DTSS_TASK_READY);
+	ck_assert_int_eq(dtss_sched_hold(e.s, e.now, strict), 0);
+	assert_state(later, DTSS_TASK_READY);
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, strict, NULL), 0);
+	ck_assert_uint_le(dtss_sched_next_ns(e.s), e.now.mono_ns);
+	assert_state(later, DTSS_TASK_LEASED);
+}
+END_TEST
+
 START_TEST(a_backlog_behind_its_own_kind_reserves_no_place)
 {
 	configure(0, WAIT_MS);
@@ -442,6 +462,7 @@ Suite *suite_unit_starve(void)
 	tcase_add_loop_test(c, a_blocked_reservation_gets_a_second_worker, 0, ENGINE_CHANGES);
 	tcase_add_loop_test(c, a_starved_task_reserves_a_place_in_its_keys, 0, ENGINE_CHANGES);
 	tcase_add_loop_test(c, a_task_that_cannot_start_reserves_no_place, 0, 2);
+	tcase_add_test(c, a_reserved_place_is_released_when_the_limit_rises);
 	tcase_add_loop_test(c, a_backlog_behind_its_own_kind_reserves_no_place, 0, ENGINE_CHANGES);
 	suite_add_tcase(s, c);
 	return s;
