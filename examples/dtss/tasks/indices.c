@@ -74,7 +74,8 @@ json_int_t indices_id(struct cli *cli, const char *text)
 		return 0;
 	for (next = DTSS_ARRAY_TASK(array, index); next > id; next = task_number(call.json, "retried_by")) {
 		rc = call_ask_task(cli, &call, next);
-		if (rc != 0 || (id == 0 && array_of(call.json) != array))
+		/* After a rerun or a mark of the array, the successor is a whole array, which must not pass for the index. */
+		if (rc != 0 || (id == 0 && array_of(call.json) != array) || json_object_get(call.json, "indices"))
 			break;
 		id = next;
 	}

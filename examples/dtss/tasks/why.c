@@ -142,7 +142,7 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 	if (!cli->at && !json_object_get(answer, "indices") && strcmp(task_text(answer, "why"), "finished") == 0) {
 		if (strstr(clean, "failed"))
 			print_failure(cli, task_number(answer, "id"));
-		else if (strstr(clean, "succeeded") || strstr(clean, "skipped"))
+		else if (strstr(clean, "succeeded"))
 			print_remark(cli, task_number(answer, "id"));
 	}
 	print_links(cli, answer);

@@ -312,6 +312,15 @@ START_TEST(the_dependent_of_a_rerun_array_gets_the_results_of_the_new_indices)
 }
 END_TEST
 
+START_TEST(an_index_of_a_rerun_array_does_not_stand_for_the_new_array)
+{
+	write_file("w.yaml", "tasks:\n  a: {array: 1-2, run: 'false'}\n  b: {after: a, run: echo b >>log}\n");
+	prints("dtss submit -f w.yaml --key k --wait; dtss rerun w-k --failed --wait", "w-k\nw-k\n");
+	refuses("dtss mark '1[2]' succeeded", 1, "mark an index of the new array");
+	prints(IDLE "ls log; dtss runs | cut -f3", "failed\n");
+}
+END_TEST
+
 START_TEST(a_period_needs_a_schedule_that_has_or_had_runs)
 {
 	write_file("w.yaml", "tasks: {a: echo " DAY " >>log}\n");
@@ -470,6 +479,7 @@ Suite *suite_story_cli_runs(void)
 	tcase_add_test(tcase, a_mark_that_is_refused_changes_nothing);
 	tcase_add_loop_test(tcase, the_dependent_of_a_marked_array_gets_the_results_that_exist, 0, 2);
 	tcase_add_test(tcase, the_dependent_of_a_rerun_array_gets_the_results_of_the_new_indices);
+	tcase_add_test(tcase, an_index_of_a_rerun_array_does_not_stand_for_the_new_array);
 	tcase_add_test(tcase, a_period_needs_a_schedule_that_has_or_had_runs);
 	tcase_add_test(tcase, only_those_who_may_retry_a_task_may_repair_its_run);
 	tcase_add_test(tcase, only_a_parameter_that_is_nothing_but_a_variable_can_be_overridden);

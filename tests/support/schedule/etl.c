@@ -9,6 +9,7 @@
 #define READY_MAX 8
 
 struct dtss_task_spec etl_tasks[ETL_TASKS + 1];
+struct dtss_parameter etl_parameters[2];
 const char *etl_zone;
 
 void etl_setup(void)
@@ -20,6 +21,8 @@ void etl_setup(void)
 	static const uint8_t notok = DTSS_AFTER_NOTOK;
 
 	slots_setup();
+	etl_parameters[0] = (struct dtss_parameter){ "BUCKET", "raw", DTSS_PARAMETER_FIXED };
+	etl_parameters[1] = (struct dtss_parameter){ "MODE", "full", 0 };
 	etl_zone = NULL;
 	for (size_t i = 0; i <= ETL_TASKS; i++) {
 		etl_tasks[i] = (struct dtss_task_spec){
@@ -59,10 +62,8 @@ void etl_request(struct dtss_request request, const char *set, int result)
 
 void etl_put(uint32_t overlap, size_t task_count)
 {
-	static const struct dtss_parameter parameters[] = { { "BUCKET", "raw", DTSS_PARAMETER_FIXED },
-							    { "MODE", "full", 0 } };
 	static const struct dtss_workflow workflow = {
-		.size = sizeof workflow, .source = "name: etl\n", .parameters = parameters, .parameter_count = 2
+		.size = sizeof workflow, .source = "name: etl\n", .parameters = etl_parameters, .parameter_count = 2
 	};
 	const struct dtss_schedule def = { .size = sizeof def,
 					   .name = "etl",

@@ -15,6 +15,7 @@
 
 enum { ETL_EXTRACT, ETL_LOAD, ETL_REPORT, ETL_ROLLBACK, ETL_FINALLY, ETL_TASKS };
 extern struct dtss_task_spec etl_tasks[ETL_TASKS + 1];
+extern struct dtss_parameter etl_parameters[2];
 extern const char *etl_zone; /* NULL: UTC */
 
 void etl_setup(void);

@@ -105,7 +105,7 @@ int run_override(struct dtss_node *n, struct node_request *r, struct dtss_run *r
 				"it is not only an environment variable, but was substituted into the tasks; "
 				"define the workflow again with the new value");
 		own->value = given->value;
-		own->flags |= DTSS_PARAMETER_SET;
+		own->flags |= own->flags & DTSS_PARAMETER_FIXED ? 0 : DTSS_PARAMETER_SET;
 	}
 	rc = workflow_import(&checked, &all, &problem);
 	if (rc < 0)

@@ -8,7 +8,8 @@
 struct rerun_task {
 	const struct run_try *latest; /* NULL: only the latest definition has it. */
 	const struct run_try *base;   /* the try that has its definition, since a retry may have only a part of that */
-	uint64_t first;               /* the ID of its first try */
+	const struct rerun_task *cause; /* the task of the run because of which its latest try was skipped, or NULL */
+	uint64_t first;                 /* the ID of its first try */
 	/* A dependency on another task of the run is DTSS_TASK_SIBLING plus the index of that task. */
 	struct dtss_task_spec spec;
 	uint8_t is_selected;

@@ -97,7 +97,10 @@ static int plan_take_tries(struct keep *k, struct rerun_plan *plan, size_t extra
 			plan_add_try(plan, &known, try);
 	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count && !k->failed; task++) {
 		const struct dtss_task_view *base = task->base->view;
+		const uint64_t culprit = keep_links(task->latest->view)->culprit;
+		const size_t cause = culprit != 0 ? plan_find_id(plan, &known, culprit) : plan->count;
 
+		task->cause = cause < plan->count ? &plan->tasks[cause] : NULL;
 		run_count_task(&group, task->latest->view, keep_links(task->latest->view));
 		is_whole &= base->retry_of.v == 0 || !plan_is_partial_array(base->spec);
 		if (keep_links(task->latest->view)->successor != 0) {
@@ -174,9 +177,17 @@ static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rer
 	}
 }
 
+static int plan_overrides(const struct node_request *r, const char *name)
+{
+	for (size_t i = 0; r->workflow != NULL && i < r->workflow->parameter_count; i++)
+		if (strcmp(r->workflow->parameters[i].name, name) == 0)
+			return 1;
+	return 0;
+}
+
 /* The values that were set for the run still apply, unless the definition no longer has their parameters. */
 static int plan_take_parameters(struct dtss_node *n, struct node_request *r, struct rerun_plan *plan,
-				const struct node_schedule *one, int is_part)
+				const struct node_schedule *one)
 {
 	const struct dtss_workflow *workflow = workflow_description(n, &r->keep, one);
 	const struct dtss_run old = plan->run;
@@ -184,15 +195,21 @@ static int plan_take_parameters(struct dtss_node *n, struct node_request *r, str
 	plan->run.version = workflow_version(one);
 	plan->run.parameters = workflow != NULL ? workflow->parameters : NULL;
 	plan->run.parameter_count = workflow != NULL ? workflow->parameter_count : 0;
-	if (!is_part)
-		plan->run.flags &= ~(uint32_t)(DTSS_RUN_REMOVED | DTSS_RUN_INCOMPLETE | DTSS_RUN_MIXED);
-	else if (plan->run.version != old.version)
-		plan->run.flags |= DTSS_RUN_MIXED;
+	plan->run.flags &= ~(uint32_t)(DTSS_RUN_REMOVED | DTSS_RUN_INCOMPLETE);
+	if (plan->run.version != old.version)
+		plan->run.flags |= DTSS_RUN_MIXED; /* It is cleared if all tasks are selected. */
 	for (size_t i = 0; i < old.parameter_count && !r->keep.failed; i++) {
 		const struct dtss_workflow set = { .parameters = &old.parameters[i], .parameter_count = 1 };
+		const struct dtss_parameter *own = run_parameter(&plan->run, set.parameters->name);
 
-		if (old.parameters[i].flags & DTSS_PARAMETER_SET &&
-		    run_parameter(&plan->run, old.parameters[i].name) != NULL && run_override(n, r, &plan->run, &set))
+		if (!(set.parameters->flags & DTSS_PARAMETER_SET) || own == NULL || plan_overrides(r, own->name))
+			continue;
+		if (own->flags & DTSS_PARAMETER_FIXED && strcmp(own->value, set.parameters->value) != 0)
+			return rerun_refuse(
+				n, r, DTSS_E_STATE, &plan->run,
+				"overrides TASK, which is now fixed; use --set to give it the value of the definition",
+				own->name);
+		if (run_override(n, r, &plan->run, &set))
 			return 1;
 	}
 	return 0;
@@ -221,7 +238,10 @@ static int plan_is_gone(const struct rerun_task *task)
 	       (task->latest == NULL || slot_label(task->latest->view->spec, DTSS_LABEL_DROPPED) != NULL);
 }
 
-/* Selects everything downstream of the selected tasks. That includes a dropped final task, which would otherwise run again. */
+/*
+ * Selects everything downstream of the selected tasks. That includes a task that was skipped because of one of them, even if
+ * the latest definition no longer has that dependency. Any rerun also drops all tasks that the definition lacks.
+ */
 static void plan_select_downstream(struct rerun_plan *plan)
 {
 	for (int more = 1; more;) {
@@ -234,7 +254,8 @@ static void plan_select_downstream(struct rerun_plan *plan)
 		for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
 			if (task->is_selected || plan_is_gone(task))
 				continue;
-			task->is_selected = plan_rank(task) > lowest;
+			task->is_selected = plan_rank(task) > lowest || (task->is_dropped && lowest < 3) ||
+					    (task->cause != NULL && task->cause->is_selected);
 			for (size_t i = 0; i < task->spec.after_count; i++) {
 				const struct rerun_task *dependency = rerun_dependency(plan, &task->spec.after[i]);
 
@@ -251,16 +272,23 @@ static int plan_select(struct dtss_node *n, struct node_request *r, const struct
 	struct rerun_task *named = query->task != NULL ? plan_find_name(plan, query->task) : NULL;
 
 	if (query->task != NULL && (named == NULL || named->is_dropped))
-		return rerun_refuse(n, r, DTSS_E_NOT_FOUND, &plan->run, "has no task TASK", query->task);
+		return rerun_refuse(n, r, DTSS_E_NOT_FOUND, &plan->run,
+				    named != NULL ? "no longer has the task TASK in its definition" :
+						    "has no task TASK",
+				    query->task);
 	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
 		if (plan_is_gone(task))
 			continue;
 		if (named != NULL)
-			task->is_selected |= task == named || (task->is_dropped && plan_has_failed(task));
+			task->is_selected |= task == named;
 		else
 			task->is_selected |= !(query->flags & DTSS_RERUN_FAILED) || plan_has_failed(task);
 	}
 	plan_select_downstream(plan);
+	for (size_t i = 0; i < plan->count; i++)
+		if (!plan->tasks[i].is_selected && !plan->tasks[i].is_dropped)
+			return 0;
+	plan->run.flags &= ~(uint32_t)DTSS_RUN_MIXED;
 	return 0;
 }
 
@@ -373,11 +401,6 @@ static int plan_lacks_memory(struct dtss_node *n, struct node_request *r)
 	return failed;
 }
 
-static int plan_is_part(const struct dtss_run_request *query)
-{
-	return query->task != NULL || query->flags & DTSS_RERUN_FAILED;
-}
-
 static int plan_check_run(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query,
 			  const struct rerun_plan *plan, const struct node_schedule *one)
 {
@@ -414,11 +437,12 @@ static int plan_check_tasks(struct dtss_node *n, struct node_request *r, const s
 			    const struct rerun_plan *plan, int is_whole)
 {
 	const struct dtss_run *run = &plan->run;
-	const int is_latest = (query->flags & DTSS_RERUN_LATEST) != 0;
+	const int is_latest = (query->flags & DTSS_RERUN_LATEST) != 0,
+		  is_part = query->task != NULL || query->flags & DTSS_RERUN_FAILED;
 
 	if (plan_lacks_memory(n, r))
 		return 1;
-	if (!is_whole && (!is_latest || plan_is_part(query)))
+	if (!is_whole && (!is_latest || is_part))
 		return rerun_refuse(
 			n, r, DTSS_E_STATE, run,
 			run->schedule != NULL ?
@@ -452,7 +476,7 @@ int rerun_plan(struct dtss_node *n, struct node_request *r, const struct dtss_ru
 	if (!r->keep.failed)
 		plan_strip_dropped(&r->keep, plan);
 	plan->order = keep_array(&r->keep, plan->count, sizeof(struct rerun_task *));
-	if (plan_lacks_memory(n, r) || (one != NULL && plan_take_parameters(n, r, plan, one, plan_is_part(query))) ||
+	if (plan_lacks_memory(n, r) || (one != NULL && plan_take_parameters(n, r, plan, one)) ||
 	    plan_lacks_memory(n, r) || run_override(n, r, &plan->run, r->workflow) || plan_select(n, r, query, plan) ||
 	    (query->task != NULL && plan_check_named(n, r, plan, plan_find_name(plan, query->task))))
 		return 1;

@@ -71,7 +71,12 @@ void node_explain_task(struct dtss_node *n, struct node_request *r, const struct
 	struct sentence out = { text, QUERY_TEXT_MAX - 1 };
 
 	if (text != NULL) {
-		explain_outcome(&out, view->state, view->cause);
+		if (slot_label(view->spec, DTSS_LABEL_DROPPED) != NULL)
+			sentence_add(
+				&out,
+				"the task has ended: skipped, because it was dropped from the workflow's latest definition");
+		else
+			explain_outcome(&out, view->state, view->cause);
 		explain_replaced(&out, &r->links);
 		if (r->links.array.count > 0) {
 			sentence_add(&out, "; ");

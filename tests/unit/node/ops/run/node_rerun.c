@@ -103,6 +103,37 @@ START_TEST(a_dropped_task_neither_fails_the_run_nor_comes_back)
 }
 END_TEST
 
+START_TEST(a_task_that_was_skipped_because_of_a_dropped_one_runs)
+{
+	fail_days(1);
+	etl_tasks[ETL_REPORT].after = etl_tasks[ETL_LOAD].after;
+	etl_tasks[ETL_LOAD] = etl_tasks[ETL_REPORT];
+	etl_put(DTSS_OVERLAP_SKIP, 2);
+	etl_rerun("etl@1", DTSS_RERUN_FAILED | DTSS_RERUN_LATEST, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: report");
+	etl_retry(etl_retry(1 + ETL_ROLLBACK, NULL, 0), NULL, DTSS_E_STATE);
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_EXPLAIN,
+					   .u.task = { etl_retry(1 + ETL_LOAD, NULL, 0) } },
+		    NULL, 0);
+	ck_assert_ptr_nonnull(strstr(slots.answer.u.explanation->text, "because it was dropped"));
+}
+END_TEST
+
+START_TEST(an_override_of_a_parameter_that_is_now_fixed_can_be_withdrawn)
+{
+	const struct dtss_run_request latest = { .op = DTSS_RUNS_RERUN, .name = "etl@1", .flags = DTSS_RERUN_LATEST };
+
+	etl_backfill(1, "MODE=delta", 0);
+	etl_work("");
+	etl_parameters[1].flags = DTSS_PARAMETER_FIXED;
+	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
+	etl_ask(latest, NULL, DTSS_E_STATE);
+	etl_ask(latest, "MODE=full", 0);
+	ck_assert_str_eq(etl_work(""), "etl@1:" GOOD);
+	etl_ask(latest, NULL, 0);
+}
+END_TEST
+
 START_TEST(a_later_rerun_does_not_bring_back_replaced_commands)
 {
 	static const struct dtss_pair fixed[] = { { "MODE", "full" }, { "FIXED", "yes" } };
@@ -305,6 +336,8 @@ Suite *suite_unit_node_rerun(void)
 	tcase_add_test(tcase, the_latest_definition_adds_and_drops_tasks);
 	tcase_add_loop_test(tcase, a_dropped_task_neither_fails_the_run_nor_comes_back, 0, 2);
 	tcase_add_loop_test(tcase, a_later_rerun_does_not_bring_back_replaced_commands, 0, 2);
+	tcase_add_test(tcase, a_task_that_was_skipped_because_of_a_dropped_one_runs);
+	tcase_add_test(tcase, an_override_of_a_parameter_that_is_now_fixed_can_be_withdrawn);
 	tcase_add_test(tcase, a_rerun_repeats_the_steps_that_a_retry_skips);
 	tcase_add_test(tcase, a_new_time_zone_does_not_change_the_day_of_a_run);
 	tcase_add_loop_test(tcase, an_override_lasts_for_later_reruns, 0, 2);
