@@ -39,7 +39,9 @@ static void tell_known(json_int_t id, const json_t *newest)
 	long long next = (long long)task_number(newest, "id");
 	const char *state = task_text(newest, "state");
 
-	if (task_is_final(newest) && strcmp(state, "succeeded") != 0)
+	if (strcmp(task_substitute(newest), "dropped") == 0)
+		say("task %lld was not retried, because a rerun has dropped it from its workflow", (long long)id);
+	else if (task_is_final(newest) && strcmp(state, "succeeded") != 0)
 		say("task %lld was already retried as task %lld (state: %s); to retry again, run dtss retry %lld",
 		    (long long)id, next, state, next);
 	else

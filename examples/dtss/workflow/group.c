@@ -165,7 +165,7 @@ static int add_last(void *ctx, json_t *task)
 	struct lasts *lasts = ctx;
 	json_t *id = json_object_get(task, "id");
 
-	if (!group_is_last(task) || !task_is_final(task))
+	if (!group_is_last(task) || !task_is_final(task) || strcmp(task_substitute(task), "dropped") == 0)
 		return 0;
 	if (group_is_unused_handler(task) && json_array_append(lasts->unused, id) != 0)
 		return -1;

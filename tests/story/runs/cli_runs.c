@@ -188,6 +188,19 @@ START_TEST(the_latest_definition_adds_changes_and_drops_tasks)
 }
 END_TEST
 
+START_TEST(a_retry_of_a_run_leaves_out_its_dropped_tasks)
+{
+	write_file("w.yaml", "tasks: {a: test -e ok && echo a >>log}\non_failure: echo alarm >>log\n");
+	prints(ADD BACKFILL(05, 06) IDLE, "");
+	write_file("w.yaml", "tasks: {a: test -e ok && echo a >>log}\n");
+	prints(EDIT
+	       "dtss rerun w@1 --failed --latest --wait; touch ok; dtss retry --group w@1 >/dev/null; echo $?; " IDLE
+	       "xargs <log",
+	       "w@1\n0\nalarm a\n");
+	refuses("dtss retry 2", 0, "has dropped it");
+}
+END_TEST
+
 START_TEST(a_backfill_of_older_days_does_not_hide_the_latest_failure)
 {
 	write_file("w.yaml", "tasks: {a: 'test " DAY " != 20 && echo " DAY " >>log'}\n");
@@ -471,6 +484,7 @@ Suite *suite_story_cli_runs(void)
 	tcase_add_test(tcase, a_run_that_has_lost_a_task_is_not_rerun_in_part);
 	tcase_add_test(tcase, the_record_and_the_logs_show_the_earlier_try);
 	tcase_add_test(tcase, the_latest_definition_adds_changes_and_drops_tasks);
+	tcase_add_test(tcase, a_retry_of_a_run_leaves_out_its_dropped_tasks);
 	tcase_add_test(tcase, a_backfill_of_older_days_does_not_hide_the_latest_failure);
 	tcase_add_test(tcase, a_rerun_evaluates_every_condition_again);
 	tcase_add_test(tcase, a_rerun_selects_a_task_or_the_failed_ones_with_their_dependents);

@@ -8,12 +8,12 @@
 struct rerun_task {
 	const struct run_try *latest; /* NULL: only the latest definition has it. */
 	const struct run_try *base;   /* the try that has its definition, since a retry may have only a part of that */
-	const struct rerun_task *cause; /* the task of the run because of which its latest try was skipped, or NULL */
-	uint64_t first;                 /* the ID of its first try */
+	uint64_t first;               /* the ID of its first try */
 	/* A dependency on another task of the run is DTSS_TASK_SIBLING plus the index of that task. */
 	struct dtss_task_spec spec;
 	uint8_t is_selected;
 	uint8_t is_dropped; /* 1: the definition does not have it. */
+	uint8_t is_rewired; /* 1: it was skipped, and the definition gives it other conditions. */
 	size_t position;    /* in order, from 1; 0: it is not there */
 };
 

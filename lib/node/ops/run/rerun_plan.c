@@ -97,10 +97,7 @@ static int plan_take_tries(struct keep *k, struct rerun_plan *plan, size_t extra
 			plan_add_try(plan, &known, try);
 	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count && !k->failed; task++) {
 		const struct dtss_task_view *base = task->base->view;
-		const uint64_t culprit = keep_links(task->latest->view)->culprit;
-		const size_t cause = culprit != 0 ? plan_find_id(plan, &known, culprit) : plan->count;
 
-		task->cause = cause < plan->count ? &plan->tasks[cause] : NULL;
 		run_count_task(&group, task->latest->view, keep_links(task->latest->view));
 		is_whole &= base->retry_of.v == 0 || !plan_is_partial_array(base->spec);
 		if (keep_links(task->latest->view)->successor != 0) {
@@ -142,6 +139,20 @@ static const char *plan_payload(const struct rerun_plan *plan)
 	return payload;
 }
 
+/* The old specification names its dependencies by their index in the plan, and the new one by that in the definition. */
+static int plan_same_conditions(const struct rerun_plan *plan, const struct dtss_task_spec *old,
+				const struct plan *definition, const struct dtss_task_spec *spec)
+{
+	if (old->after_count != spec->after_count || old->on_failure != spec->on_failure)
+		return 0;
+	for (size_t i = 0; i < spec->after_count; i++)
+		if (spec_when(old, i) != spec_when(spec, i) ||
+		    rerun_dependency(plan, &old->after[i]) !=
+			    plan_find_name(plan, definition->task[spec->after[i].task.v - DTSS_TASK_SIBLING].name))
+			return 0;
+	return 1;
+}
+
 static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rerun_plan *plan,
 				 const struct node_schedule *one)
 {
@@ -163,6 +174,8 @@ static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rer
 		indices[i] = (size_t)(task - plan->tasks);
 		task->is_selected |= task->latest == NULL; /* A task that is new to the run always runs. */
 		task->is_dropped = 0;
+		task->is_rewired = task->latest != NULL && task->latest->view->state == DTSS_TASK_SKIPPED &&
+				   !plan_same_conditions(plan, &task->spec, &one->plan, &one->plan.task[i]);
 		slot_task_make(made, &t, i, plan->run.scheduled_ns, payload);
 		slot_task_join(made, plan->run.name, NULL);
 		if (plan->run.local_time != NULL) /* In another time zone, the run might process another day. */
@@ -207,7 +220,7 @@ static int plan_take_parameters(struct dtss_node *n, struct node_request *r, str
 		if (own->flags & DTSS_PARAMETER_FIXED && strcmp(own->value, set.parameters->value) != 0)
 			return rerun_refuse(
 				n, r, DTSS_E_STATE, &plan->run,
-				"overrides TASK, which is now fixed; use --set to give it the value of the definition",
+				"overrides TASK, which is now fixed; add --set with the value that the schedule has",
 				own->name);
 		if (run_override(n, r, &plan->run, &set))
 			return 1;
@@ -238,10 +251,7 @@ static int plan_is_gone(const struct rerun_task *task)
 	       (task->latest == NULL || slot_label(task->latest->view->spec, DTSS_LABEL_DROPPED) != NULL);
 }
 
-/*
- * Selects everything downstream of the selected tasks. That includes a task that was skipped because of one of them, even if
- * the latest definition no longer has that dependency. Any rerun also drops all tasks that the definition lacks.
- */
+/* Selects everything downstream of the selected tasks. Any rerun also replaces the dropped and the rewired tasks. */
 static void plan_select_downstream(struct rerun_plan *plan)
 {
 	for (int more = 1; more;) {
@@ -254,8 +264,8 @@ static void plan_select_downstream(struct rerun_plan *plan)
 		for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
 			if (task->is_selected || plan_is_gone(task))
 				continue;
-			task->is_selected = plan_rank(task) > lowest || (task->is_dropped && lowest < 3) ||
-					    (task->cause != NULL && task->cause->is_selected);
+			task->is_selected = plan_rank(task) > lowest ||
+					    ((task->is_dropped || task->is_rewired) && lowest < 3);
 			for (size_t i = 0; i < task->spec.after_count; i++) {
 				const struct rerun_task *dependency = rerun_dependency(plan, &task->spec.after[i]);
 

@@ -147,6 +147,8 @@ static int many_spares(const struct node_many *m, const struct dtss_task_view *v
 {
 	if (m->verb == DTSS_REQUEST_HOLD) /* Of the running tasks, only an array can be held. */
 		return view->state == DTSS_TASK_RUNNING && view->attempt_count > 0;
+	if (m->verb == DTSS_REQUEST_RETRY) /* A dropped task is no longer a part of its workflow. */
+		return slot_label(view->spec, DTSS_LABEL_DROPPED) != NULL;
 	if (m->verb != DTSS_REQUEST_CANCEL || m->query.id_count > 0 || !group_is_final(view->spec) ||
 	    view->state == DTSS_TASK_HELD)
 		return 0;
