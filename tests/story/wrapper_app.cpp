@@ -48,7 +48,7 @@ static void settings(const std::string &)
 {
 	dtss::options options = dtss::in_process();
 	dtss_retention_rule rule = dtss_retention_rule();
-	const dtss_retention retention = { sizeof retention, &rule, 1 };
+	const dtss_retention retention = { sizeof retention, &rule, 1, 0, 0 };
 	dtss_config scheduler = dtss_config();
 	dtss::problem why;
 

@@ -19,7 +19,8 @@ int reopen_prepare(struct dtss_sched *s, const struct array *a)
 	if (a->origin > a->task->kin->retry_of)
 		return sched_problem(s, DTSS_E_INVALID, "labels",
 				     "no label named " DTSS_LABEL_CONTINUES " (reserved for the scheduler)", 0);
-	if (s->task_count + 2 > s->cfg.tasks_max) /* Without room for the index, it would only fail again. */
+	/* Without room for the index, it would only fail again. */
+	if (s->task_count + 2 > s->cfg.tasks_max && !a->task->kin->exceeds)
 		return sched_problem(s, DTSS_E_FULL, "tasks", "fewer unfinished tasks", 0);
 	return 0;
 }

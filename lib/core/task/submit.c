@@ -433,10 +433,7 @@ static int submit_one(struct dtss_sched *s, struct dtss_time now, const struct d
 int submit_again(struct dtss_sched *s, struct dtss_time now, const struct dtss_task_spec *spec, struct kin *kin,
 		 struct key *key, struct task **ret_task)
 {
-	/* A task that never waits does not count against the limits on waiting tasks. */
-	const struct prepare how = { .id = s->meta.next_task,
-				     .only_index = kin->ends_as != 0,
-				     .replaces = kin->ends_as != 0 };
+	const struct prepare how = { .id = s->meta.next_task, .only_index = kin->exceeds, .replaces = kin->exceeds };
 	struct task *t = NULL;
 	struct dtss_task_spec timed = *spec;
 	int error = spec_check_fields(spec, &s->problem);

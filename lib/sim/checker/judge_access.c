@@ -66,6 +66,7 @@ void judge_access_replied(struct sim *s, const struct sim_call *call, const stru
 		access_tokens(s, call->more, a);
 	if (call->kind == ACCESS_AUDIT_TOKENS)
 		access_token_entries(s, call->more, a->u.audit);
-	if (call->kind == ACCESS_AUDIT_JOB)
+	/* A repeated submit can return the replacement of a marked task, which nobody has submitted. */
+	if (call->kind == ACCESS_AUDIT_JOB && !judge_task(s, id)->retry_of)
 		access_job_entries(s, id, a->u.audit);
 }

@@ -104,8 +104,6 @@ static int final_is_owed(const struct sim_judge *j, const struct judge_task *t)
 	const struct judge_task *retry = &j->tasks[JUDGE_AT(t->outdated_by)];
 	int in_order = t->finished_wall < retry->created_wall && retry->created_wall <= retry->finished_wall;
 
-	if (t->state == DTSS_TASK_CANCELLED && retry->follows)
-		return 0; /* It may have been cancelled after the request that led to this retry. */
 	return t->outdated_by && in_order && !t->successor && !t->removed && !t->after_count && !t->dropped;
 }
 

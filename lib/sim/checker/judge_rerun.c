@@ -36,6 +36,18 @@ int judge_mark_asked(const struct sim_judge *j, const struct judge_task *t)
 	return t->mark_asked;
 }
 
+/* Returns the tasks of its run on which a task depends. The continuation of an array does not list them. */
+static uint32_t rerun_dependencies(struct sim *s, const struct judge_task *t)
+{
+	uint32_t members = 0;
+
+	while (t->array && !t->after_count && t->retry_of)
+		t = judge_task(s, t->retry_of);
+	for (uint32_t i = 0; i < t->after_count; i++)
+		members |= (uint32_t)(judge_task(s, t->after[i])->run == t->run) << judge_task(s, t->after[i])->member;
+	return members;
+}
+
 /* Returns the tasks that a request selects from the run whose new tasks begin with this ID, and in *ret_all all its tasks. */
 static uint32_t rerun_selects(struct sim *s, const struct dtss_run_request *request, uint64_t first, uint32_t *ret_all)
 {
@@ -53,9 +65,7 @@ static uint32_t rerun_selects(struct sim *s, const struct dtss_run_request *requ
 
 			if (t->run != run || t->successor || t->superseded || t->dropped)
 				continue;
-			for (uint32_t i = 0; i < t->after_count; i++)
-				is_selected |= judge_task(s, t->after[i])->run == run &&
-					       selected >> judge_task(s, t->after[i])->member & 1;
+			is_selected |= (rerun_dependencies(s, t) & selected) != 0;
 			selected |= (uint32_t)is_selected << t->member;
 			finals |= (uint32_t)(t->awaited_run == run) << t->member;
 			*ret_all |= 1U << t->member;

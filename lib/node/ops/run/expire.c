@@ -175,33 +175,29 @@ static int expire_record_is_due(struct dtss_node *n, struct dtss_time now, const
 	return run->finished_ns < node_retention_runs_until(n, now);
 }
 
-static int expire_delete_record(struct dtss_node *n, const struct node_request *r, const struct dtss_run *run,
-				int is_due)
+static void expire_record_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
 {
 	struct node_run *entry;
 
-	if (!is_due || run_find(n, run->name) != NULL || run_has_changed(n, run->name, r->retried)) {
-		n->ops->runs.passed++;
-		return 0;
-	}
-	entry = run_new(n, run);
-	if (entry == NULL)
-		return DTSS_E_NOMEM;
-	entry->is_deleted = 1;
-	run_insert(n, entry, 0);
-	return 0;
-}
-
-static void expire_record_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
-{
 	(void)now;
-	node_answer(n, r, n->quiet ? DTSS_E_NOSPC : expire_delete_record(n, r, read->run, read->try_count == 0), 0);
+	if (n->quiet || read->try_count > 0 || run_find(n, read->name) != NULL ||
+	    run_has_changed(n, read->name, r->retried)) {
+		n->ops->runs.passed++;
+		node_answer(n, r, 0, 0);
+		return;
+	}
+	entry = run_new(n, read->run);
+	if (entry != NULL) {
+		entry->is_deleted = 1;
+		run_insert(n, entry, 0);
+	}
+	node_answer(n, r, entry != NULL ? 0 : DTSS_E_NOMEM, 0);
 }
 
 /* The count limit selects the oldest records, but each waits for its tasks to go. Returns an enum expire_next, or an error. */
 static int expire_record(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_run *run)
 {
-	const struct node_runs *all = &n->ops->runs;
+	struct node_runs *all = &n->ops->runs;
 	const int is_surplus = all->count > all->passed && all->count - all->passed > node_retention_runs_max(n);
 	const int is_due = !run_is_active(run) &&
 			   ((is_surplus && run->flags & DTSS_RUN_REMOVED) || expire_record_is_due(n, now, run));
@@ -209,8 +205,10 @@ static int expire_record(struct dtss_node *n, struct dtss_time now, struct node_
 
 	if (!is_surplus && run->created_ns >= node_retention_runs_until(n, now))
 		return EXPIRE_STOP;
-	if (!is_due || run->flags & DTSS_RUN_REMOVED)
-		return expire_delete_record(n, r, run, is_due);
+	if (!is_due) {
+		all->passed++;
+		return EXPIRE_CONTINUE;
+	}
 	copy = keep_take(&r->keep, sizeof *copy);
 	if (copy != NULL)
 		run_keep(&r->keep, copy, run);

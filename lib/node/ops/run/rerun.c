@@ -56,7 +56,7 @@ static struct dtss_task_spec rerun_resolve(struct keep *k, const struct rerun_pl
 
 /* A task that is skipped at once because of a skipped one must name the cause of that skip, whose retry it follows. */
 static void rerun_blame(struct dtss_node *n, struct dtss_time now, const struct rerun_plan *plan,
-			const struct rerun_task *task, dtss_task_id id)
+			const struct rerun_task *task, const struct dtss_task_spec *spec, dtss_task_id id)
 {
 	struct record_links links;
 
@@ -65,10 +65,12 @@ static void rerun_blame(struct dtss_node *n, struct dtss_time now, const struct 
 		const struct rerun_task *dependency = rerun_dependency(plan, &task->spec.after[i]);
 		const struct dtss_task_view *view =
 			dependency != NULL && !dependency->is_selected ? dependency->latest->view : NULL;
+		const dtss_task_id cause = { view != NULL         ? keep_links(view)->culprit :
+					     task->causes != NULL ? task->causes[i] :
+								    0 };
 
-		if (view != NULL && view->id.v == links.culprit && keep_links(view)->culprit != 0)
-			(void)node_engine_blame(n, now, id, &(struct node_bytes){ NULL, 0 },
-						(dtss_task_id){ keep_links(view)->culprit });
+		if (spec->after[i].task.v == links.culprit && cause.v != 0)
+			(void)node_engine_blame(n, now, id, &(struct node_bytes){ NULL, 0 }, cause);
 	}
 }
 
@@ -152,7 +154,7 @@ static int rerun_create(struct dtss_node *n, struct dtss_time now, struct rerun_
 					ids[spec->after[at].task.v - DTSS_TASK_SIBLING];
 		rc = rerun_create_task(n, now, plan, plan->order[i], spec, &ids[base + i]);
 		if (rc == 0)
-			rerun_blame(n, now, plan, plan->order[i], ids[base + i]);
+			rerun_blame(n, now, plan, plan->order[i], spec, ids[base + i]);
 	}
 	if (rc == 0)
 		rc = rerun_count(n, now, plan, ids + base);
@@ -263,10 +265,11 @@ static struct dtss_after *rerun_next_outside(struct rerun *all)
 }
 
 /* A task that has run had what it depended on, even if that has been removed since. Returns 0 or an error. */
-static int rerun_take_outside(struct dtss_node *n, struct rerun *all, const struct dtss_store_done *done)
+static int rerun_take_outside(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
 {
+	struct rerun *all = r->rerun;
 	struct dtss_after *after = rerun_next_outside(all);
-	const struct rerun_task *task = all->plans[all->at].order[all->task_at];
+	struct rerun_task *task = all->plans[all->at].order[all->task_at];
 	const uint32_t when = spec_when(&task->spec, all->after_at);
 	struct node_found found;
 	const int rc = node_found_task(n, after->task.v, done, &found);
@@ -279,6 +282,10 @@ static int rerun_take_outside(struct dtss_node *n, struct rerun *all, const stru
 		after->task.v = found.links.successor;
 	else if (dtss_task_state_terminal(found.view->state))
 		after->outcome = retry_outcome(found.view->state, found.view->cause, found.view->started_ns);
+	if (task->causes == NULL)
+		task->causes = keep_array(&r->keep, task->spec.after_count, sizeof *task->causes);
+	if (task->causes != NULL)
+		task->causes[all->after_at] = rc == 0 ? found.links.culprit : 0;
 	all->after_at += rc < 0 || after->task.v == found.view->id.v;
 	if (rc == 0)
 		node_found_free(n, &found);
@@ -289,7 +296,7 @@ static void rerun_read_outside(struct dtss_node *n, struct dtss_time now, struct
 			       const struct dtss_store_done *done)
 {
 	struct rerun *all = r->rerun;
-	const int rc = done != NULL ? rerun_take_outside(n, all, done) : 0;
+	const int rc = done != NULL ? rerun_take_outside(n, r, done) : 0;
 	const struct dtss_after *after = rerun_next_outside(all);
 
 	if (rc == DTSS_E_NOT_FOUND) {

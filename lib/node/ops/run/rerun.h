@@ -11,6 +11,7 @@ struct rerun_task {
 	uint64_t first;               /* the ID of its first try */
 	/* A dependency on another task of the run is DTSS_TASK_SIBLING plus the index of that task. */
 	struct dtss_task_spec spec;
+	uint64_t *causes; /* for each dependency outside the run: why it was skipped, or 0. May be NULL. */
 	uint8_t is_selected;
 	uint8_t is_dropped; /* 1: the definition does not have it. */
 	uint8_t is_rewired; /* 1: it was skipped, and the definition gives it other conditions. */

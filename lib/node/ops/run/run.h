@@ -101,6 +101,7 @@ void node_runs_drop(struct dtss_node *n);
 int node_runs_ready(struct dtss_node *n); /* 1: every run has a record, and new ones get one. */
 int node_runs_refuse(struct dtss_node *n, struct node_request *r); /* Unless they are ready, answers and returns 1. */
 int node_runs_flush(struct dtss_node *n, struct dtss_time now);    /* 0 or DTSS_E_NOMEM */
+int node_runs_are_queued(const struct dtss_node *n);
 struct node_run *run_find(const struct dtss_node *n, const char *name);
 struct node_run *run_line(const struct dtss_node *n, const char *schedule,
 			  const char *owner); /* its first run, or NULL */

@@ -42,6 +42,18 @@ struct node_run *run_line(const struct dtss_node *n, const char *schedule, const
 	return map_find(&n->ops->runs.lines, scope_hash(schedule), table_has_line, &key);
 }
 
+int node_runs_are_queued(const struct dtss_node *n)
+{
+	size_t cursor = 0;
+	void *first;
+
+	while (map_next(&n->ops->runs.lines, &cursor, &first))
+		for (const struct node_run *entry = first; entry != NULL; entry = run_line_next(first, entry))
+			if (entry->record.run.state == DTSS_RUN_QUEUED)
+				return 1;
+	return 0;
+}
+
 void run_note_change(struct dtss_node *n, const char *name)
 {
 	struct node_runs *all = &n->ops->runs;

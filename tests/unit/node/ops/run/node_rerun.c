@@ -300,6 +300,29 @@ START_TEST(a_mark_of_an_old_index_does_not_mark_the_new_array)
 }
 END_TEST
 
+static void limit_waiting(uint64_t count)
+{
+	const struct dtss_queue_settings settings = {
+		.size = sizeof settings, .queue = "default", .fields = DTSS_SHARE_MAX_WAITING, .max_waiting = count
+	};
+
+	ck_assert_int_eq(dtss_sched_queue_set(dtss_node_sched(slots.node), slots.now, &settings), 0);
+}
+
+START_TEST(queued_runs_that_fill_the_queue_do_not_block_a_repair)
+{
+	etl_backfill(2, NULL, 0);
+	etl_work("extract");
+	limit_waiting(1);
+	etl_retry(1, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: extract load"); /* Its other dependents did not fit. */
+	limit_waiting(ETL_TASKS);
+	etl_backfill(1, NULL, 0);
+	slots_pass(2);
+	ck_assert_str_eq(etl_work(""), "etl@1: report finally etl@8:" GOOD);
+}
+END_TEST
+
 START_TEST(a_lack_of_memory_never_splits_a_rerun)
 {
 	static struct fail_mem memory;
@@ -358,6 +381,7 @@ Suite *suite_unit_node_rerun(void)
 	tcase_add_test(tcase, a_mark_replaces_a_failed_task_and_its_dependents_run);
 	tcase_add_test(tcase, a_marked_waiting_task_never_runs);
 	tcase_add_test(tcase, a_mark_of_an_old_index_does_not_mark_the_new_array);
+	tcase_add_test(tcase, queued_runs_that_fill_the_queue_do_not_block_a_repair);
 	tcase_add_test(tcase, a_lack_of_memory_never_splits_a_rerun);
 	suite_add_tcase(suite, tcase);
 	return suite;
