@@ -40,7 +40,7 @@
 	X(DTSS_TRIGGER_SIGNAL, 5, "signal")                                                                            \
 	X(DTSS_TRIGGER_FILE, 6, "file")
 
-#define DTSS_RUN_ENUM(name, value, text) name = value,
+#define DTSS_RUN_ENUM(name, value, text) name = (value),
 enum dtss_run_state { DTSS_RUN_STATE_MAP(DTSS_RUN_ENUM) DTSS_RUN_STATE_END = 6 };
 enum dtss_run_trigger { DTSS_RUN_TRIGGER_MAP(DTSS_RUN_ENUM) DTSS_TRIGGER_END = 7 };
 #undef DTSS_RUN_ENUM

@@ -58,7 +58,7 @@ static void merge_runs_done(struct dtss_node *n, struct dtss_time now, struct no
 	page.runs = runs = keep_array(&r->keep, m->item_count, sizeof(const struct dtss_run *));
 	for (; runs != NULL && page.count < m->item_count; page.count++)
 		runs[page.count] = merge_run(m->items[page.count]);
-	if (m->more && page.count > 0) {
+	if (m->more && runs != NULL && page.count > 0) {
 		page.next_ns = runs[page.count - 1]->scheduled_ns;
 		page.next = runs[page.count - 1]->id;
 	}

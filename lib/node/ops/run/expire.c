@@ -210,11 +210,10 @@ static int expire_record(struct dtss_node *n, struct dtss_time now, struct node_
 		return EXPIRE_CONTINUE;
 	}
 	copy = keep_take(&r->keep, sizeof *copy);
-	if (copy != NULL)
-		run_keep(&r->keep, copy, run);
-	if (!r->keep.failed)
-		r->run_read = keep_bytes(&r->keep, &(struct run_read){ .name = copy->name, .run = copy },
-					 sizeof *r->run_read);
+	if (copy == NULL)
+		return DTSS_E_NOMEM;
+	run_keep(&r->keep, copy, run);
+	r->run_read = keep_bytes(&r->keep, &(struct run_read){ .name = copy->name, .run = copy }, sizeof *r->run_read);
 	return r->keep.failed ? DTSS_E_NOMEM : EXPIRE_READ;
 }
 
