@@ -96,7 +96,8 @@ struct dtss_run {
 	uint32_t tries;
 	uint64_t version;                 /* a hash of the task definitions that the latest try used; 0: unknown */
 	uint64_t tasks[DTSS_TASK_STATES]; /* the latest tries of its tasks, by state; [0]: all of them */
-	uint64_t unmet; /* those that were skipped because a dependency outside the run did not succeed */
+	uint64_t unmet;    /* those that were skipped because a dependency outside the run did not succeed */
+	uint64_t handlers; /* its failure handlers, which tasks omits unless they ran; 0 after an upgrade */
 	int64_t created_ns;
 	int64_t first_started_ns; /* of the first try */
 	int64_t first_finished_ns;

@@ -170,6 +170,7 @@ static const struct dtss_run run = {
 	.version = 0x0123456789abcdef,
 	.tasks = { 78, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12 },
 	.unmet = 4,
+	.handlers = 1,
 	.created_ns = SAMPLE_NS + 1,
 	.first_started_ns = SAMPLE_NS + 2,
 	.first_finished_ns = SAMPLE_NS + 3,

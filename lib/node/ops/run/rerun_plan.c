@@ -82,6 +82,17 @@ static int plan_is_partial_array(const struct dtss_task_spec *spec)
 	       spec_array_origin(spec) != 0;
 }
 
+/* The counts of a run omit a failure handler that was not needed, so they do not show that it has been removed. */
+static uint64_t plan_count_handlers(const struct rerun_plan *plan)
+{
+	uint64_t count = 0;
+
+	for (const struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++)
+		if (!task->is_dropped && (task->is_selected || task->latest != NULL))
+			count += (task->is_selected ? &task->spec : task->latest->view->spec)->on_failure != 0;
+	return count;
+}
+
 /* Returns 1 if the run still has all its tasks. */
 static int plan_take_tries(struct keep *k, struct rerun_plan *plan, size_t extra)
 {
@@ -115,7 +126,7 @@ static int plan_take_tries(struct keep *k, struct rerun_plan *plan, size_t extra
 		}
 	}
 	run_take_counts(&counted, &group);
-	return is_whole && counted.tasks[0] == plan->run.tasks[0];
+	return is_whole && counted.tasks[0] == plan->run.tasks[0] && plan_count_handlers(plan) >= plan->run.handlers;
 }
 
 /* ---- the schedule's current definition ---- */
@@ -495,5 +506,6 @@ int rerun_plan(struct dtss_node *n, struct node_request *r, const struct dtss_ru
 				    "has tasks from definitions that contradict each other; rerun it with --latest",
 				    NULL);
 	plan_finish_specs(&r->keep, plan);
+	plan->run.handlers = plan_count_handlers(plan);
 	return plan_lacks_memory(n, r);
 }

@@ -133,6 +133,8 @@ int node_run_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		return DTSS_E_NOT_LEADER; /* The engine was replaced while the request waited. */
 	if (group_state_get(n->sched, run.name, &group) == 0 || node_submit_adds(n, specs, count) <= 0)
 		return start_submit(&submit); /* It is a repetition, whose run exists. */
+	for (size_t i = 0; i < count; i++)
+		run.handlers += start_spec(specs, i).on_failure != 0;
 	run.version = start_version(&r->keep, specs, count);
 	return r->keep.failed ? DTSS_E_NOMEM : run_submit(n, now, &run, &first, start_submit, &submit);
 }

@@ -180,6 +180,8 @@ static int firing_record(struct firing *f, const struct schedule_run *run)
 				   .trigger = run->trigger != 0 ? run->trigger : DTSS_TRIGGER_SCHEDULE,
 				   .version = workflow_version(f->one) };
 
+	for (size_t i = 0; i < f->one->plan.def.task_count; i++)
+		record.handlers += f->one->plan.task[i].on_failure != 0;
 	if (workflow != NULL) {
 		record.parameters = run->overridden != NULL ? run->overridden->parameters : workflow->parameters;
 		record.parameter_count = workflow->parameter_count;

@@ -233,6 +233,20 @@ START_TEST(a_period_is_rerun_whole_or_not_at_all)
 }
 END_TEST
 
+START_TEST(a_run_that_has_lost_its_unused_failure_handler_is_not_whole)
+{
+	etl_tasks[ETL_FINALLY].on_failure = 1;
+	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
+	etl_backfill(1, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: extract load report");
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_REMOVE, .u.task = { 1 + ETL_FINALLY } }, NULL, 0);
+	etl_rerun("etl@1", 0, NULL, DTSS_E_STATE);
+	etl_rerun("etl@1", DTSS_RERUN_LATEST, NULL, 0);
+	ck_assert_str_eq(etl_work("report"), "etl@1:" GOOD);
+	etl_rerun("etl@1", 0, NULL, 0);
+}
+END_TEST
+
 START_TEST(repairs_take_turns_and_a_regular_run_waits_for_them)
 {
 	static const uint32_t overlaps[] = { DTSS_OVERLAP_SKIP, DTSS_OVERLAP_QUEUE, DTSS_OVERLAP_CANCEL };
@@ -377,6 +391,7 @@ Suite *suite_unit_node_rerun(void)
 	tcase_add_test(tcase, a_new_time_zone_does_not_change_the_day_of_a_run);
 	tcase_add_loop_test(tcase, an_override_lasts_for_later_reruns, 0, 2);
 	tcase_add_test(tcase, a_period_is_rerun_whole_or_not_at_all);
+	tcase_add_test(tcase, a_run_that_has_lost_its_unused_failure_handler_is_not_whole);
 	tcase_add_loop_test(tcase, repairs_take_turns_and_a_regular_run_waits_for_them, 0, 3);
 	tcase_add_test(tcase, a_mark_replaces_a_failed_task_and_its_dependents_run);
 	tcase_add_test(tcase, a_marked_waiting_task_never_runs);
