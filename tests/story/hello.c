@@ -171,7 +171,7 @@ START_TEST(cpp_runs_the_scheduler_in_its_process)
 	outside_ok("{ PATH= ./a.out crash; echo $?; } 2>killed", "137\n");
 	outside_ok("PATH= ./a.out resume",
 		   "hello, world!\n"
-		   "to use a file from several processes, open it without dtss::in_process() in all of them\n"
+		   "close it first, and call dtss_app_close() again if it returned DTSS_E_BUSY\n"
 		   "DTSS_E_FORKED\n");
 	outside_ok("PATH= ./a.out settings", "DTSS_E_FULL\n2\n");
 	outside_ok("PATH= ./a.out errors",
