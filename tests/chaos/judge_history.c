@@ -139,6 +139,8 @@ static void story_op(struct story *s, const struct op *op)
 		blame(s, "S22: an attempt was granted after the cancel");
 }
 
+#define CLOCK_LAG_MS 20
+
 /* From the answer to a hold to the next call that may have released it. */
 static void story_holds(struct story *s, const struct op *ops, size_t count)
 {
@@ -150,7 +152,8 @@ static void story_holds(struct story *s, const struct op *ops, size_t count)
 		if (op->plan != s->n || !is_about(s, op))
 			continue;
 		if (op->kind == OP_RELEASE && held_ms >= 0) {
-			if (granted_between(s->task, held_ms, op->begin_ms))
+			/* The scheduler reads its clock before its requests, so a grant can bear a time just before its release. */
+			if (granted_between(s->task, held_ms, op->begin_ms - CLOCK_LAG_MS))
 				blame(s, "an attempt was granted while it was held");
 			held_ms = -1;
 		}
