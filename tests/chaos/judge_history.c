@@ -139,7 +139,23 @@ static void story_op(struct story *s, const struct op *op)
 		blame(s, "S22: an attempt was granted after the cancel");
 }
 
-#define CLOCK_LAG_MS 20
+/*
+ * A release succeeds only while the task is held, so an attempt in its response was granted after it. That grant can bear an
+ * earlier time than the request, because the scheduler reads its clock before its requests.
+ */
+static int64_t released_ms(const json_t *task, const struct op *release)
+{
+	int64_t latest_ms = release->begin_ms;
+	json_t *attempt;
+	size_t i;
+
+	if (release->outcome != OK || strcmp(release->state, "leased") != 0)
+		return release->begin_ms;
+	json_array_foreach (json_object_get(task, "attempts"), i, attempt)
+		if (time_of(attempt, "granted_at") <= release->end_ms)
+			latest_ms = time_of(attempt, "granted_at");
+	return latest_ms < release->begin_ms ? latest_ms : release->begin_ms;
+}
 
 /* From the answer to a hold to the next call that may have released it. */
 static void story_holds(struct story *s, const struct op *ops, size_t count)
@@ -152,8 +168,7 @@ static void story_holds(struct story *s, const struct op *ops, size_t count)
 		if (op->plan != s->n || !is_about(s, op))
 			continue;
 		if (op->kind == OP_RELEASE && held_ms >= 0) {
-			/* The scheduler reads its clock before its requests, so a grant can bear a time just before its release. */
-			if (granted_between(s->task, held_ms, op->begin_ms - CLOCK_LAG_MS))
+			if (granted_between(s->task, held_ms, released_ms(s->task, op)))
 				blame(s, "an attempt was granted while it was held");
 			held_ms = -1;
 		}
