@@ -82,6 +82,7 @@ struct node_request {
 	uint8_t ran;                    /* 1: the old one had all that it waited for */
 	uint8_t known;                  /* 1: it had been retried before */
 	uint8_t follower;               /* 1: nobody asked, but it was skipped because of one that was retried */
+	uint8_t rewired;                /* 1: a dependency has been replaced by its retry */
 	uint8_t lacks_array;            /* 1: the task is an index whose array has been removed */
 	uint8_t exceeds;                /* RETRY_EXCEEDS, or 0 */
 	uint8_t for_finals;             /* 1: finals.c has made it */
