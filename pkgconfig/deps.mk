@@ -4,7 +4,8 @@
 
 PACKAGES_deps += gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libcurl3-gnutls libyaml-dev check \
 	libgnutls28-dev mandoc python3 python3-pytest python3-flask gunicorn tzdata dpkg-dev iproute2 curl spin \
-	python3-psycopg python3-sqlalchemy libjs-chart.js libjs-ansi-up libnghttp2-dev libprotobuf-c-dev protobuf-c-compiler libprotobuf-dev \
+	python3-psycopg python3-sqlalchemy python3-gevent python3-pydantic \
+	libjs-chart.js libjs-ansi-up libnghttp2-dev libprotobuf-c-dev protobuf-c-compiler libprotobuf-dev \
 	zlib1g-dev libuv1-dev python3-grpcio python3-grpc-tools python3-protobuf python3-hpack
 PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu \
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go \

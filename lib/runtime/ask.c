@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "base/check.h"
+#include "base/units.h"
+#include "node/worker/tune.h"
 #include "runtime/impl.h"
 
 /* Requests, whose answers any thread may find: it hands them to who waits. */
@@ -106,6 +108,19 @@ void hub_asks_drop(struct hub *h)
 		ask_done(h, h->asks, DTSS_E_CLOSED);
 }
 
+uint64_t hub_turn_deadlines(struct hub *h, struct dtss_time now)
+{
+	uint64_t next_ns = DTSS_NEVER;
+
+	for (const struct hub_ask *ask = h->asks; ask != NULL; ask = ask->next) {
+		if (ask->due_ns != 0 && ask->due_ns <= now.mono_ns)
+			dtss_private_withdraw(h->node, ask->request.token);
+		else if (ask->due_ns != 0 && ask->due_ns < next_ns)
+			next_ns = ask->due_ns;
+	}
+	return next_ns;
+}
+
 int hub_begin(struct hub *h, struct hub_ask *ask)
 {
 	int rc;
@@ -161,11 +176,13 @@ void hub_keep_ids(struct hub_ask *ask, const struct dtss_answer *answer)
 		ids[i] = answer->u.submit.ids[i].v;
 }
 
-int hub_submit(struct hub *h, const struct dtss_task_spec *specs, size_t count, uint64_t *ret_ids, char *message)
+int hub_submit(struct hub *h, const struct dtss_task_spec *specs, size_t count, uint64_t timeout_ms, uint64_t *ret_ids,
+	       char *message)
 {
 	struct hub_ask ask = { .keep = hub_keep_ids, .out = ret_ids, .message = message };
 	int rc;
 
+	ask.due_ns = dtss_now().mono_ns + timeout_ms * NS_PER_MS;
 	ask.request.u.submit.specs = specs;
 	ask.request.u.submit.count = count;
 	rc = hub_ask(h, &ask, DTSS_REQUEST_SUBMIT);

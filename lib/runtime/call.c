@@ -2,6 +2,7 @@
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include "base/units.h"
 #include "runtime/impl.h"
 
 /*
@@ -86,7 +87,7 @@ static int call_begin(struct hub *h, struct hub_call *call, int count, struct hu
 	return 0;
 }
 
-int hub_call_submit(struct hub *h, const struct dtss_task_spec *spec, struct hub_call **ret_call)
+int hub_call_submit(struct hub *h, const struct dtss_task_spec *spec, uint64_t timeout_ms, struct hub_call **ret_call)
 {
 	struct hub_call *call = calloc(1, sizeof *call);
 
@@ -95,6 +96,7 @@ int hub_call_submit(struct hub *h, const struct dtss_task_spec *spec, struct hub
 	call->asks[0].request.type = DTSS_REQUEST_SUBMIT;
 	call->asks[0].request.u.submit.specs = spec;
 	call->asks[0].request.u.submit.count = 1;
+	call->asks[0].due_ns = dtss_now().mono_ns + timeout_ms * NS_PER_MS;
 	call->asks[0].keep = hub_keep_ids;
 	call->asks[0].out = &call->reply.task.id;
 	return call_begin(h, call, 1, ret_call);

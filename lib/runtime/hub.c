@@ -55,11 +55,12 @@ static void hub_turns(struct hub *h, int may_connect)
 {
 	struct dtss_answer answer = { .size = sizeof answer };
 	struct dtss_time now;
-	uint64_t again_ns, attached_ns;
+	uint64_t again_ns, attached_ns, deadline_ns;
 	int turns = 0;
 
 	do {
 		now = dtss_now();
+		deadline_ns = hub_turn_deadlines(h, now);
 		(void)dtss_node_step(h->node, now); /* what goes wrong is told to those who ask */
 		hub_turn_events(h);
 		hub_turn_takes(h, now);
@@ -72,6 +73,8 @@ static void hub_turns(struct hub *h, int may_connect)
 			h->due_ns = again_ns;
 		if (attached_ns < h->due_ns)
 			h->due_ns = attached_ns;
+		if (deadline_ns < h->due_ns)
+			h->due_ns = deadline_ns;
 	} while (++turns < HUB_TURNS_MAX && h->due_ns <= now.mono_ns && (may_connect || hub_is_connected(h)));
 	if (!pthread_equal(pthread_self(), h->thread))
 		hub_wake(h);

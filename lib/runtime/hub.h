@@ -109,8 +109,12 @@ void hub_forked(struct hub *hub);
 
 /* ---- asking: ask.c ---- */
 
-/* After DTSS_E_CONFLICT, ret_ids[0] is the task that has the idempotency key. */
-int hub_submit(struct hub *hub, const struct dtss_task_spec *specs, size_t count, uint64_t *ret_ids, char *message);
+/*
+ * After DTSS_E_CONFLICT, ret_ids[0] is the task that has the idempotency key. If a scheduler has not responded after
+ * timeout_ms, the result is DTSS_E_UNKNOWN if the request was sent, and otherwise DTSS_E_NOT_LEADER.
+ */
+int hub_submit(struct hub *hub, const struct dtss_task_spec *specs, size_t count, uint64_t timeout_ms,
+	       uint64_t *ret_ids, char *message);
 int hub_check(const struct dtss_task_spec *spec, char *message); /* as dtss_spec_check() */
 int hub_task(struct hub *hub, uint64_t task, struct hub_task *ret_task);
 /* Reads the task, and waits up to timeout_ms if it has not ended. Returns 1 if it may have ended since; read it again then. */
@@ -187,7 +191,8 @@ struct hub_reply {
  * These two never block. They return DTSS_E_AGAIN if the hub is busy or not connected; use hub_submit() or hub_task() then.
  * hub_call_result() reads a task and its result in one round trip.
  */
-int hub_call_submit(struct hub *hub, const struct dtss_task_spec *spec, struct hub_call **ret_call);
+int hub_call_submit(struct hub *hub, const struct dtss_task_spec *spec, uint64_t timeout_ms,
+		    struct hub_call **ret_call);
 int hub_call_result(struct hub *hub, uint64_t task, struct hub_call **ret_call);
 /* Returns 1 with the reply, and frees the call. Returns 0 after timeout_ms, unless that is negative. */
 int hub_call_wait(struct hub_call *call, int timeout_ms, struct hub_reply *ret_reply);

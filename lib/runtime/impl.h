@@ -38,6 +38,7 @@ struct hub_ask {
 	char *message;
 	char *cell_problem; /* gets the message only if another cell has caused the error */
 	char *missing;      /* NULL, or DTSS_CELLS_MAX flags for the cells that the response may lack */
+	uint64_t due_ns;    /* when a submit is withdrawn, on the monotonic clock; 0: never */
 	int is_cell_problem;
 	int result;
 	int done;
@@ -117,6 +118,8 @@ int hub_enter(struct hub *hub);
 void hub_turn_by(struct hub *hub, uint64_t due_ns);
 /* With the lock: lets the node do what there is to do, and gives everybody what came for him. */
 void hub_turn(struct hub *hub);
+/* With the lock: withdraws the submits that are overdue. Returns when the next one is due. */
+uint64_t hub_turn_deadlines(struct hub *hub, struct dtss_time now);
 /* Like hub_turn(), but leaves reconnecting, which can block, to the hub's thread. */
 void hub_turn_while_connected(struct hub *hub);
 int hub_is_connected(struct hub *hub);                           /* with the lock */

@@ -29,6 +29,7 @@ import time
 import uuid
 import weakref
 from contextlib import AsyncExitStack, nullcontext, suppress
+from datetime import timedelta
 from typing import (TYPE_CHECKING, Any, Callable, Counter, Dict, Generator, Generic, Iterable, Iterator, List,
                     Mapping, NamedTuple, Optional, Sequence, Set, Tuple, Type, TypeVar, Union, cast, overload)
 
@@ -39,11 +40,12 @@ from ._attempt import Attempt, current, log, running, waiter
 from ._call import RawShape, Shape, from_json, name_of
 from ._control import Fatal, Retry, Snooze
 from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange
-from ._interrupt import aside, deadline
+from ._interrupt import aside, deadline, holding
 from ._lifecycle import Lifecycle
 from ._limits import KEEP, LimitInfo, QueueInfo
 from ._middleware import Call, Hooks, require_async, trace_context
-from ._native import NOT_FOUND, Error, Hub, Refused, Stopped, View, lacks_cell, tag_prefix
+from ._native import (NOT_FOUND, OVERRUN_S, PATIENCE_S, Error, Hub, Refused, Stopped, Unavailable, View, lacks_cell,
+                      tag_prefix)
 from ._options import Options
 from ._outbox import CELL_SHIFT, Outboxes
 from ._postgres import Uncommitted, driver_of
@@ -67,13 +69,13 @@ R = TypeVar("R")
 F = TypeVar("F", bound=Callable[..., Any])
 Around = TypeVar("Around", bound=Callable[[Call, Callable[[], Any]], Any])
 OnSubmit = TypeVar("OnSubmit", bound=Callable[[Call], None])
+Duration = Union[float, timedelta]
 Exceptions = Union[Type[BaseException], Tuple[Type[BaseException], ...]]
 
 __all__ = ["open", "Queue", "Task", "Job", "Jobs", "Progress", "Attempt", "current", "Error", "Refused",
            "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
-           "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete"]
+           "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable"]
 WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
-OVERRUN_S = 1  # After the timeout of a wait, the scheduler has this long to report the job's state.
 SKEW_NS = 60 * 10 ** 9  # With a scheduler of release 0.2, delays this close count as equal for an idempotency key.
 TOKEN_MAX = 2048
 REVIVAL_POLLS, REVIVAL_POLL_S = 100, 0.01
@@ -283,7 +285,7 @@ class Job(Generic[R]):
         """Follow a job that did not succeed to its newest manual retry."""
         hub, polls = self.queue._hub, 0
         try:
-            with nullcontext() if until is None else deadline(until):
+            with deadline(until):
                 view = hub.task_with_result(id) if with_result else hub.task(id, wait_ms)
         except Refused as error:
             if error.code != c.DTSS_E_NOT_FOUND:
@@ -437,27 +439,27 @@ class Task(Generic[P, R]):
         return _inputs.pack(self.queue, self.shape, args, kwargs, options)
 
     def _submit(self, made: Any) -> List[int]:
-        hub, delay_ms = self.queue._hub, made[0].delay_ms
+        delay_ms = made[0].delay_ms
         try:
-            return hub.submit(made, len(made))
+            return self.queue._submit(made)
         except Refused as error:
             if error.code != c.DTSS_E_VERSION or not (use_start_times(made) | drop_inherited_headers(made)):
                 raise
-        return self._submit_to_release_0_2(hub, made, delay_ms)
+        return self._submit_to_release_0_2(made, delay_ms)
 
-    def _submit_to_release_0_2(self, hub: Hub, made: Any, delay_ms: int) -> List[int]:
+    def _submit_to_release_0_2(self, made: Any, delay_ms: int) -> List[int]:
         """The start time moves with each submit. That alone must not cause a conflict."""
         try:
-            return hub.submit(made, len(made))
+            return self.queue._submit(made)
         except Refused as conflict:
             try:
-                known = hub.task(conflict._job)
+                known = self.queue._hub.task(conflict._job)
             except Refused:
                 raise conflict from None
             if abs(known.not_before_ns - known.created_ns - delay_ms * 10 ** 6) > SKEW_NS:
                 raise
         made[0].not_before_ns = known.not_before_ns
-        return hub.submit(made, len(made))
+        return self.queue._submit(made)
 
     def _warn_if_repeated(self, call: Packed) -> None:
         attempt = current()
@@ -545,7 +547,9 @@ class Queue:
     _declare_command = "python3 -m dtss declare MODULE:QUEUE"
 
     def __init__(self, path: Optional[str] = None, token: Optional[str] = None, name: str = "default",
-                 schema: str = "dtss", ca: File = None, client_cert: File = None, client_key: File = None) -> None:
+                 schema: str = "dtss", ca: File = None, client_cert: File = None, client_key: File = None,
+                 submit_timeout: Duration = PATIENCE_S) -> None:
+        self.submit_timeout: float = _options.number(float, 0.001)("submit_timeout", submit_timeout)
         if (ca or client_cert or client_key) and not uses_tls(path):
             raise Error(f"{path!r}: ca=, client_cert= and client_key= need a dtsss:// or https:// address")
         if token is not None and not ("\n" not in token and "\r" not in token and len(token.encode()) < TOKEN_MAX):
@@ -564,7 +568,7 @@ class Queue:
         self._own: Optional[Hub] = None
         self._elsewhere = self._takes_delays = False
         self._waiting: Dict[int, List[asyncio.Future[None]]] = {}
-        self._lock = threading.Lock()
+        self._lock, self._joining = threading.Lock(), threading.Lock()
         self._working = threading.Lock()
         self._lifecycle = Lifecycle()
         _queues.add(self)
@@ -582,7 +586,7 @@ class Queue:
         return self._own or self._join()
 
     def _join(self) -> Hub:
-        with self._lock:
+        with holding(self._joining):
             if self._elsewhere:
                 raise Error("an in-memory queue cannot be used after a fork; pass a file path to dtss.open()")
             if self._own is None:
@@ -591,7 +595,7 @@ class Queue:
 
     def close(self) -> None:
         """Close the connection to the store. The next call that needs it opens it again."""
-        with self._lock:
+        with holding(self._joining):
             hub, self._own = self._own, None
         if hub is not None:
             hub.close()
@@ -614,19 +618,37 @@ class Queue:
         """Return the transaction that stores a job which was submitted with this tx=, or None."""
         return tx if tx is None else unwrap_sqlalchemy(tx)
 
+    def _submit_deadline(self) -> deadline:
+        return deadline(None if self.path is None else time.monotonic() + self.submit_timeout)
+
+    def _hub_to_submit(self) -> Hub:
+        try:
+            return self._hub
+        except TimeoutError:
+            raise Unavailable(self.path, f"no response within {self.submit_timeout:g} s") from None
+        except Refused as error:
+            if error.code not in (c.DTSS_E_NOT_FOUND, c.DTSS_E_NOT_LEADER, c.DTSS_E_CLOSED):
+                raise
+            raise Unavailable(self.path, "" if str(error) == c.ERRORS[error.code] else str(error)) from None
+
+    def _submit(self, made: Any) -> List[int]:
+        with self._submit_deadline():
+            return self._hub_to_submit().submit(made, len(made))
+
     def _insert(self, tx: Any, made: Any, submit: Callable[[], List[int]]) -> Callable[[], Optional[int]]:
         """The task is checked first, while the caller can still roll back. Only dtss.django calls submit()."""
         spec = made[0]
-        if driver_of(tx) and is_remote(self.path):  # A PostgreSQL store takes jobs while no scheduler is running.
-            Hub.check(made)
-        else:
-            self._hub.check(made)
-        if spec.delay_ms and (spec.key is None or not self._outboxes_take_delays(tx)):
-            use_start_times(made)
-        if getattr(made, "inherited", False) and not self._outboxes_take_delays(tx):
-            drop_inherited_headers(made)
-        self._outboxes.check_cell(spec)
-        return self._outboxes.insert(tx, as_json(spec), payload_of(spec))
+        with self._submit_deadline():
+            if driver_of(tx) and is_remote(self.path):  # A PostgreSQL store needs no running scheduler.
+                Hub.check(made)
+            else:
+                self._hub_to_submit().check(made)
+            if spec.delay_ms and (spec.key is None or not self._outboxes_take_delays(tx)):
+                use_start_times(made)
+            if getattr(made, "inherited", False) and not self._outboxes_take_delays(tx):
+                drop_inherited_headers(made)
+            self._outboxes.check_cell(spec)
+            return self._outboxes.insert(tx, as_json(spec), payload_of(spec))
 
     async def _submit_aside(self, submit: Callable[[], R]) -> R:
         return await _aside(submit)
@@ -660,7 +682,7 @@ class Queue:
 
     def _forked(self) -> None:
         """A child joins as a program of its own; tasks in memory are its parent's."""
-        self._lock = threading.Lock()
+        self._lock, self._joining = threading.Lock(), threading.Lock()
         if self._own is not None:
             self._own.forked()
             self._own = None
@@ -818,8 +840,8 @@ class Queue:
         made = (c.dtss_task_spec * 1)(spec)
         tx = self._transaction(chosen.tx)
         if tx is None:
-            return Job(self, self._hub.submit(made, 1)[0], True, chosen.key is not None)
-        return Job(self, self._insert(tx, made, lambda: self._hub.submit(made, 1)), True)
+            return Job(self, self._submit(made)[0], True, chosen.key is not None)
+        return Job(self, self._insert(tx, made, lambda: self._submit(made)), True)
 
     def job(self, id: int, *, raw: bool = False) -> Job[Any]:
         """Return a handle for the job with this ID. With raw=True, its result is returned as bytes."""
@@ -911,7 +933,7 @@ os.register_at_fork(after_in_child=_forked)
 
 def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str] = None,
          queue: str = "default", schema: str = "dtss", ca: File = None, client_cert: File = None,
-         client_key: File = None) -> Queue:
+         client_key: File = None, submit_timeout: Duration = PATIENCE_S) -> Queue:
     """
     Open a job queue.
 
@@ -923,5 +945,8 @@ def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str
     ca     file with the only CA certificates to trust (default: $DTSS_CA, then the system's CAs)
     client_cert, client_key
            files of a client certificate (default: $DTSS_CLIENT_CERT and $DTSS_CLIENT_KEY)
+    submit_timeout
+           seconds or timedelta after which submit() stops waiting for the scheduler and raises Unavailable
     """
-    return Queue(None if path is None else os.fspath(path), token, queue, schema, ca, client_cert, client_key)
+    return Queue(None if path is None else os.fspath(path), token, queue, schema, ca, client_cert, client_key,
+                 submit_timeout)

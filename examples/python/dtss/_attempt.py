@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, 
 from . import _declared as c
 from . import _inputs, _loop, _schedule
 from ._control import Fatal, Retry, Snooze
+from ._interrupt import holding
 from ._middleware import Call
 from ._native import SUCCEEDED, Error, Hub, Outcome, Refused, Stopped, Unstorable, Work, cut
 
@@ -142,7 +143,7 @@ class Attempt:
     def _owners_hub(self) -> Hub:
         """Open the connection on first use, because most jobs submit nothing."""
         queue = self._task.queue
-        with self._linking:
+        with holding(self._linking):
             if self._ended:
                 raise Refused(c.DTSS_E_DENIED, f"job {self.job} has ended, so its token is no longer valid")
             if self._link is None:

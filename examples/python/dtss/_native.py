@@ -2,7 +2,9 @@
 """The library, called by ctypes: each call lets go of the interpreter lock, and the hub's thread keeps the leases."""
 import asyncio
 import ctypes
+import itertools
 import os
+import time
 import weakref
 from contextlib import suppress
 from pathlib import Path
@@ -10,7 +12,7 @@ from typing import Any, Callable, Iterable, List, NamedTuple, Optional, Tuple, T
 
 from . import _declared as c
 from ._access import Files, uses_tls
-from ._interrupt import interruptibly
+from ._interrupt import deadline, interruptibly, time_left, under_gevent
 
 _here = Path(__file__).parent
 if "DTSSD" not in os.environ and (_here / "dtssd").exists():
@@ -19,6 +21,8 @@ _lib = ctypes.CDLL(str(_here / "libhub.so"))
 c.declare(_lib)
 T = TypeVar("T")
 DIRECT_MS = 20  # A thread waits this long for a response itself, without hearing Ctrl-C. Then a helper thread waits.
+PATIENCE_S = c.DTSS_LINK_PATIENCE_MS / 1000
+OVERRUN_S = 1  # After a timeout, the hub has this long to report the outcome of a request.
 UNREACHABLE = (c.DTSS_E_DENIED, c.DTSS_E_NOT_LEADER, c.DTSS_E_UNKNOWN)  # A broken link can cause these errors.
 NOT_FOUND = ("it does not exist, or it belongs to another owner (if the scheduler uses tokens, a job that was "
              "submitted in a transaction belongs to the token dtss:outbox)")
@@ -55,6 +59,22 @@ class Refused(Error):
         super().__init__(message or c.ERRORS.get(code, f"error {code}"))
         self.code = code
         self._job = 0  # after a conflict: the job that has the idempotency key
+
+
+class Unavailable(Refused):
+    """
+    submit() got no response from the scheduler within the queue's submit_timeout.
+
+    If `maybe_accepted` is False, the job was not submitted and never will be. Otherwise the job may exist.
+    """
+
+    def __init__(self, path: Optional[str], reason: str = "", maybe_accepted: bool = False) -> None:
+        problem = f"no response from {path}" if maybe_accepted else f"cannot connect to {path}"
+        outcome = ("the job may have been accepted, so repeat the call only if the job has a key" if maybe_accepted
+                   else "the job was not submitted")
+        super().__init__(c.DTSS_E_UNKNOWN if maybe_accepted else c.DTSS_E_NOT_LEADER,
+                         f"{problem}{reason and f' ({reason})'}; {outcome}")
+        self.maybe_accepted = maybe_accepted
 
 
 def _refused(code: int, message: bytes, from_cell: bool) -> Refused:
@@ -212,12 +232,27 @@ class Hub:
                               _tls_wire(path, token, files) if path and uses_tls(path) else None)
         self._readers: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
         self._hub, message = ctypes.c_void_p(), self._message()
-        self._linked, self._closed = path is not None, False
-        _ok(interruptibly(_lib.hub_open, ctypes.byref(self._hub), config, message), message)
+        self._path, self._linked, self._closed = path, path is not None, False
+        finished = itertools.count()  # If the caller gives up, whoever finishes second closes the hub.
+
+        def connect() -> int:
+            code = int(_lib.hub_open(ctypes.byref(self._hub), config, message))
+            if next(finished) and code == 0:
+                _lib.hub_close(self._hub)
+                _lib.hub_destroy(self._hub)
+            return code
+
+        try:
+            code = interruptibly(connect)
+        except BaseException:
+            if next(finished) and self._hub:
+                self.close()
+            raise
+        _ok(code, message)
 
     def _ask(self, function: Callable[..., int], *arguments: Any) -> int:
         """Makes a call that may wait for the server. The lambda keeps this hub alive until the call has returned."""
-        if not self._linked:
+        if not self._linked and not under_gevent():
             return function(self._hub, *arguments)
         return self._explained(interruptibly(lambda: self._name_cell(function(self._hub, *arguments))))
 
@@ -227,13 +262,13 @@ class Hub:
             raise _refused(code, message.value, True)
         return code
 
-    def _call(self, begin: Callable[..., int], argument: Any) -> Any:
+    def _call(self, begin: Callable[..., int], *arguments: Any) -> Any:
         """Return a struct hub_reply, or None if the caller must use _ask(). This usually needs no helper thread."""
         call, reply = ctypes.c_void_p(), c.hub_reply()
-        if not self._linked or begin(self._hub, argument, ctypes.byref(call)) < 0:
+        if not self._linked or begin(self._hub, *arguments, ctypes.byref(call)) < 0:
             return None
-        if not _lib.hub_call_wait(call, DIRECT_MS, reply):
-            interruptibly(_lib.hub_call_wait, call, -1, reply)
+        if not _lib.hub_call_wait(call, 0 if under_gevent() else DIRECT_MS, reply):
+            interruptibly(lambda: (_lib.hub_call_wait(call, -1, reply), self, arguments))  # They must stay alive.
         return reply
 
     def _explained(self, code: int) -> int:
@@ -275,13 +310,26 @@ class Hub:
         _lib.hub_forked(self._hub)
 
     def submit(self, specs: Any, count: int) -> List[int]:
-        reply = self._call(_lib.hub_call_submit, specs) if count == 1 else None
+        """The hub withdraws the request at the caller's deadline, unless it is stuck in an attempt to connect."""
+        left = time_left(c.DTSS_DURATION_MS_MAX / 1000)
+        try:
+            with deadline(time.monotonic() + left + OVERRUN_S if self._linked else None):
+                return self._submit(specs, count, int(left * 1000) + 1)
+        except TimeoutError:
+            raise Unavailable(self._path, maybe_accepted=True) from None
+        except Refused as error:
+            if error._from_cell or error.code not in (c.DTSS_E_NOT_LEADER, c.DTSS_E_UNKNOWN) or not self._linked:
+                raise
+            raise Unavailable(self._path, self.link_problem(), error.code == c.DTSS_E_UNKNOWN) from None
+
+    def _submit(self, specs: Any, count: int, timeout_ms: int) -> List[int]:
+        reply = self._call(_lib.hub_call_submit, specs, timeout_ms) if count == 1 else None
         if reply is not None and reply.error != c.DTSS_E_CONFLICT:  # hub_submit() explains a conflict.
             if self._explained(reply.error) < 0:
                 raise _refused(reply.error, reply.message, bool(reply.is_cell_problem))
             return [reply.task.id]
         ids, message = (ctypes.c_uint64 * count)(), self._message()
-        code = self._ask(_lib.hub_submit, specs, count, ids, message)
+        code = self._ask(_lib.hub_submit, specs, count, timeout_ms, ids, message)
         if code == c.DTSS_E_CONFLICT and ids[0]:
             conflict = Refused(code, f"{message.value.decode(errors='replace')}; job {ids[0]} has this key")
             conflict._job = ids[0]

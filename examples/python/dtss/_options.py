@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import re
+from datetime import timedelta
 from typing import Any, Callable, Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Type, Union
 
 NUMBER_MAX = 2 ** 31 - 1  # ctypes would silently truncate a greater number.
@@ -44,14 +45,20 @@ def texts(option: str, values: Any) -> List[str]:
     return [text(option, value) for value in values]
 
 
+def seconds(value: Any) -> Any:
+    """Convert a timedelta, and leave any other value to the caller's check."""
+    return value.total_seconds() if isinstance(value, timedelta) else value
+
+
 def number(kind: type, least: float) -> Check:
     """Only durations can have a fraction."""
-    expected = "a number of seconds" if kind is float else "int"
+    expected = "a timedelta or a number of seconds" if kind is float else "int"
 
-    def check(option: str, value: Any) -> Any:
+    def check(option: str, given: Any) -> Any:
+        value = seconds(given) if kind is float else given
         in_range = isinstance(value, (int, kind)) and isinstance(value, (int, float)) and least <= value <= NUMBER_MAX
         if not in_range:
-            raise ValueError(f"{option}={value!r}: expected {expected} from {least} to {NUMBER_MAX}")
+            raise ValueError(f"{option}={given!r}: expected {expected} from {least} to {NUMBER_MAX}")
         return value
     return check
 

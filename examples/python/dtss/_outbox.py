@@ -17,13 +17,13 @@ from urllib.parse import quote
 
 from ._access import Files, hosts, is_remote, uses_tls
 from ._attempt import log
-from ._declared import DTSS_E_DENIED, DTSS_LINK_PATIENCE_MS
-from ._native import Error, Refused
+from ._declared import DTSS_E_DENIED
+from ._interrupt import time_left
+from ._native import PATIENCE_S, Error, Refused, Unavailable
 from ._postgres import SqlOutbox, Uncommitted, driver_of
 from ._spec import pairs_of
 
 T = TypeVar("T")
-PATIENCE_S = DTSS_LINK_PATIENCE_MS / 1000
 SILENT_S = 3.0  # After this time without a response, the next address of a list is tried.
 IDENTIFY_S = 2.0  # A PostgreSQL transaction waits this long for each response of a scheduler.
 IDENTIFY_AGAIN_S = 10.0  # If none has responded, transactions do not ask again for this time.
@@ -208,13 +208,13 @@ class Outboxes:
         return registration
 
     def _retry(self, request: Callable[[], T]) -> T:
-        until = time.monotonic() + PATIENCE_S
+        until = time.monotonic() + time_left(PATIENCE_S)
         while True:
             try:
                 return request()
             except (OSError, http.client.HTTPException) as error:
                 if time.monotonic() >= until:
-                    raise Error(f"{self.store}: {error}") from None
+                    raise Unavailable(self.store, str(error)) from None
                 time.sleep(0.05)
 
     def _identity(self) -> Optional[str]:
@@ -268,6 +268,7 @@ class Outboxes:
         raise failure
 
     def _connect(self, address: str, timeout: float) -> http.client.HTTPConnection:
+        timeout = time_left(timeout)
         if uses_tls(self.store):
             return http.client.HTTPSConnection(address, timeout=timeout, context=self.files.context())
         if is_remote(self.store):

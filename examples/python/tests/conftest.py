@@ -117,3 +117,14 @@ def server(tmp_path):
     yield program
     program.kill()
     program.communicate()
+
+
+@pytest.fixture
+def python_with():
+    """Return an interpreter that has a module. make deps installs the modules for the system's interpreter."""
+    def find(module):
+        for python in sys.executable, "/usr/bin/python3":
+            if subprocess.run([python, "-c", f"import {module}"], stderr=subprocess.DEVNULL).returncode == 0:
+                return python
+        (pytest.fail if os.environ.get("CI") else pytest.skip)(f"needs {module}; run make deps")
+    return find

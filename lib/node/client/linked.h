@@ -83,6 +83,7 @@ int node_linked_denied(const struct node_linked *l, struct dtss_time now, uint64
 const char *node_linked_why(const struct node_linked *l); /* why the link is down; "" if it is up, or unknown */
 int node_linked_put(struct dtss_node *n);                 /* sends what is unsent */
 void node_linked_give_up(struct dtss_node *n, struct dtss_time now);
+void node_linked_withdraw(struct dtss_node *n, uint64_t token); /* as dtss_private_withdraw() */
 int node_linked_round(struct dtss_node *n, struct dtss_time now);
 uint64_t node_linked_next_ns(const struct dtss_node *n);
 /* As a transport of the worker in this process. */
@@ -93,6 +94,7 @@ void node_linked_send(struct dtss_node *n, const struct dtss_message *message);
 #define node_linked_denied(l, now, for_ms) 0
 #define node_linked_why(l) ""
 #define node_linked_send(n, message) ((void)0)
+#define node_linked_withdraw(n, token) ((void)(n), (void)(token))
 #endif
 
 #endif

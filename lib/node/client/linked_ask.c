@@ -229,6 +229,23 @@ static void linked_deny(struct dtss_node *n)
 	}
 }
 
+void node_linked_withdraw(struct dtss_node *n, uint64_t token)
+{
+	int in_flight = 1;
+
+	for (struct node_request *r = n->asked.head; r != NULL; r = r->next) {
+		in_flight &= r != n->linked->unsent;
+		if (r->answer.token != token || r->answer.type != DTSS_REQUEST_SUBMIT)
+			continue;
+		if (in_flight || r == n->linked->unsent)
+			linked_done(n, r);
+		else
+			node_queue_remove(r);
+		linked_unreachable(n, r, r->sent ? DTSS_E_UNKNOWN : DTSS_E_NOT_LEADER);
+		return;
+	}
+}
+
 /* Nobody was there for long: whoever waits gets to know it. What was sent may have been done. */
 void node_linked_give_up(struct dtss_node *n, struct dtss_time now)
 {

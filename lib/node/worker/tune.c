@@ -44,6 +44,12 @@ const char *dtss_private_link_problem(const struct dtss_node *n)
 												    "";
 }
 
+void dtss_private_withdraw(struct dtss_node *n, uint64_t token)
+{
+	if (n->cfg.wire != NULL)
+		node_linked_withdraw(n, token);
+}
+
 uint64_t dtss_private_grace_ms(const struct dtss_node *n)
 {
 	uint64_t grace_ms = n->linked->wire != NULL ? n->linked->kill_grace_ms : n->sched_cfg.kill_grace_ms;
