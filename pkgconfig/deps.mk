@@ -9,7 +9,7 @@ PACKAGES_deps += gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev l
 	zlib1g-dev libuv1-dev python3-grpcio python3-grpc-tools python3-protobuf python3-hpack
 PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu \
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go \
-	clang-tidy-14 shellcheck patch musl-tools openssl golang-github-lib-pq-dev python3-psycopg2
+	clang-tidy-14 shellcheck patch musl-tools openssl golang-github-lib-pq-dev golang-github-jackc-pgx-v4-dev python3-psycopg2
 # Node.js runs only the linters of the web UI. One that is already installed is used, wherever it came from.
 PACKAGES_deps-web := chromium chromium-driver python3-selenium openssl $(if $(shell command -v npm),,npm)
 PACKAGES_deps-grpcurl := openssl

@@ -94,7 +94,7 @@ func (j *Jobs) acting(ctx context.Context) (*Jobs, error) {
 	}
 	var err error
 	if o := j.options; a.link.jobs == nil {
-		o.Token, o.Worker = a.link.token, ""
+		o.Token, o.Worker, o.AllowOffline = a.link.token, "", false
 		a.link.jobs, err = o.Open(ctx, j.path)
 	}
 	return a.link.jobs, err

@@ -12,6 +12,9 @@ const cellPoll = 250 * time.Millisecond
 
 // ask has a request done once, however often the connection breaks meanwhile, and returns the body of its answer.
 func (j *Jobs) ask(ctx context.Context, kind uint32, body func(w *writer)) (*reader, error) {
+	if err := j.awaitWelcome(ctx); err != nil {
+		return nil, err
+	}
 	return j.exchange(ctx, kind, func(token uint64) []byte { return j.request(token, kind, body) })
 }
 

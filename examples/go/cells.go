@@ -57,6 +57,9 @@ func (q queueCells) obstacle(t *Task) string {
 
 // checkCell finds a task that the outbox would reject after the commit, because it creates tasks only in its own cell.
 func (j *Jobs) checkCell(ctx context.Context, t *Task) error {
+	if j.neverConnected() {
+		return nil
+	}
 	stored, _ := j.cells.Load(t.Queue)
 	known, _ := stored.(queueCells)
 	if !j.isOld() && (time.Now().After(known.expiry) || known.obstacle(t) != "") {

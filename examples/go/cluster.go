@@ -44,6 +44,8 @@ type cluster struct {
 	rejected  bool                 // a scheduler has rejected the token in this round
 	silences  int                  // connections without a response since the last link
 	joins     int                  // requests for the first link that a cell with workers was allowed to refuse
+
+	misconfigured bool // TLS has failed, or a server that is not dtssd has responded.
 }
 
 func validAddress(address string) bool {
@@ -269,6 +271,7 @@ func (c *cluster) upgrade(ctx context.Context, dialer net.Dialer, address, to st
 	}
 	defer conn.Close()
 	if err != nil && tlsCause(err) != "" {
+		c.misconfigured = true
 		return nil, "", fail(-15, "%s%s: %s", c.scheme, address, tlsCause(err))
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) && c.silences < doublingsMax {
@@ -279,6 +282,7 @@ func (c *cluster) upgrade(ctx context.Context, dialer net.Dialer, address, to st
 		return nil, "", fail(-21, "%s%s: %v", c.scheme, address, err)
 	}
 	if err != nil {
+		c.misconfigured = true
 		return nil, "", fail(-15, "%s%s: the server is not dtssd", c.scheme, address)
 	}
 	leader, failure := c.refusal(address, response)
@@ -293,6 +297,7 @@ func (c *cluster) refusal(address string, response *http.Response) (string, *Err
 	}
 	failure := refused(c.scheme+address, c.token, response)
 	c.rejected = c.rejected || failure.Code == ErrDenied.Code
+	c.misconfigured = c.misconfigured || status < 500 && failure.Code == ErrIO.Code
 	return "", failure
 }
 

@@ -25,6 +25,10 @@ type Options struct {
 	Token  string   // bearer token; the default is that of DTSS_TOKEN
 	Schema string   // schema of a PostgreSQL store, for SubmitTx; the default is "dtss"
 
+	// AllowOffline lets Open succeed while no scheduler of a cluster is available. Jobs then connects in the background.
+	// SubmitTx and SubmitPgx work at once, and other calls wait for the connection.
+	AllowOffline bool
+
 	// Queues restricts the worker to tasks of these queues. By default, it runs tasks of all queues.
 	Queues []string
 
@@ -57,7 +61,8 @@ type Options struct {
 
 // Open connects to a scheduler. The path is a store file, "dtss://HOST:PORT", "dtsss://HOST:PORT" for TLS, or empty.
 //
-// For a cluster, list its schedulers, as in "dtss://a:8080,b:8080,c:8080". Jobs follows the leader.
+// For a cluster, list its schedulers, as in "dtss://a:8080,b:8080,c:8080". Jobs follows the leader. Open fails if none
+// of them is running, unless you set Options.AllowOffline.
 //
 // For a file, Open starts dtssd if no scheduler is serving the file yet. If the scheduler becomes unavailable later, calls
 // wait until it is back.

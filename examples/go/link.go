@@ -113,22 +113,16 @@ func (o Options) Open(ctx context.Context, path string) (*Jobs, error) {
 			*j.cluster.tls = tlsFiles{o.CA, o.ClientCert, o.ClientKey}
 		}
 	}
-	begun := time.Now()
-	for again := againMin; ; again = later(again) {
-		w, err := j.join(ctx)
-		if err == nil {
-			go j.keep(w)
-			return j, nil
-		}
-		if (!errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrClosed)) || time.Since(begun) > patience {
-			return nil, err
-		}
-		select {
-		case <-time.After(again):
-		case <-ctx.Done():
-			return nil, err
-		}
+	start := j.start
+	if o.AllowOffline && j.cluster != nil {
+		start = j.startOffline
 	}
+	w, err := start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	go j.keep(w)
+	return j, nil
 }
 
 func later(again time.Duration) time.Duration {
@@ -175,10 +169,11 @@ func interrupt(ctx context.Context, conn net.Conn) (off func()) {
 		select {
 		case <-ctx.Done():
 			conn.SetDeadline(time.Unix(1, 0))
+			<-over
 		case <-over:
 		}
 	}()
-	return func() { close(over) }
+	return func() { over <- struct{}{} } // It waits for the goroutine, so that a later end of ctx spares the connection.
 }
 
 // join begins a link: hello, and welcome.

@@ -52,10 +52,7 @@ func (w *wire) Write(p []byte) (int, error) {
 func (j *Jobs) probe() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.send(thing(kindWatch, 2, func(w *writer) {
-		w.u64(0)
-		w.u64(fromNow)
-	}))
+	j.send(watchFrame(0, fromNow))
 }
 
 // deposed reports whether a response shows that its scheduler no longer leads. The next leader knows by the idempotency key

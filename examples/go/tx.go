@@ -7,7 +7,6 @@ import (
 	"database/sql"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -30,16 +29,30 @@ func (e *RejectedError) Error() string {
 	return fmt.Sprintf("the scheduler rejected submission %s: %s", e.Ref, e.Reason)
 }
 
+// A rowQuery runs a query that returns one row, and scans the row into dest. It hides the database driver.
+type rowQuery func(ctx context.Context, query string, args []any, dest ...any) error
+
 // SubmitTx submits a task as part of tx: the scheduler accepts it exactly once if tx commits, and never if tx rolls back.
 // The transaction must be in the PostgreSQL database of the scheduler's store. After an error, roll tx back.
+//
+// For a transaction of pgx, use SubmitPgx.
 func (j *Jobs) SubmitTx(ctx context.Context, tx *sql.Tx, t Task) (Ref, error) {
+	if tx == nil {
+		return j.submitTx(ctx, nil, t)
+	}
+	return j.submitTx(ctx, func(ctx context.Context, query string, args []any, dest ...any) error {
+		return tx.QueryRowContext(ctx, query, args...).Scan(dest...)
+	}, t)
+}
+
+func (j *Jobs) submitTx(ctx context.Context, tx rowQuery, t Task) (Ref, error) {
 	if err := j.prepare(ctx, &t); err != nil {
 		return "", err
 	}
 	if record := recorder(ctx); record != nil {
 		return Ref(fmt.Sprint(record(t))), nil
 	}
-	if j.cluster == nil {
+	if j == nil || j.cluster == nil {
 		return "", fail(ErrUnsupported.Code, "SubmitTx needs a dtss:// scheduler with a PostgreSQL store")
 	}
 	if tx == nil {
@@ -57,7 +70,7 @@ func (j *Jobs) SubmitTx(ctx context.Context, tx *sql.Tx, t Task) (Ref, error) {
 	}
 	var ref string
 	query := "SELECT " + j.schema() + ".submit($1::text::jsonb, decode($2, 'hex'))::text"
-	if err := tx.QueryRowContext(ctx, query, text, hex.EncodeToString(t.Payload)).Scan(&ref); err != nil {
+	if err := tx(ctx, query, []any{text, hex.EncodeToString(t.Payload)}, &ref); err != nil {
 		return "", fmt.Errorf("SubmitTx: %w", err)
 	}
 	return Ref(ref), nil
@@ -68,6 +81,17 @@ func (j *Jobs) SubmitTx(ctx context.Context, tx *sql.Tx, t Task) (Ref, error) {
 // The error is a *RejectedError if the scheduler rejected the task. It is ErrNotFound if the transaction has not committed,
 // or if the task's row has been pruned from the outbox.
 func (j *Jobs) Accepted(ctx context.Context, db *sql.DB, ref Ref) (uint64, error) {
+	return j.accepted(ctx, func(ctx context.Context, query string, args []any, dest ...any) error {
+		tx, err := db.BeginTx(ctx, nil) // It keeps PgBouncer from changing the server in the middle of the query.
+		if err != nil {
+			return err
+		}
+		defer tx.Rollback()
+		return tx.QueryRowContext(ctx, query, args...).Scan(dest...)
+	}, ref)
+}
+
+func (j *Jobs) accepted(ctx context.Context, db rowQuery, ref Ref) (uint64, error) {
 	for {
 		id, err := j.outcome(ctx, db, ref)
 		if id != 0 || err != nil {
@@ -83,26 +107,27 @@ func (j *Jobs) Accepted(ctx context.Context, db *sql.DB, ref Ref) (uint64, error
 	}
 }
 
-// outcome returns 0 for a waiting row. Its transaction keeps PgBouncer from changing the server in the middle of the query.
-func (j *Jobs) outcome(ctx context.Context, db *sql.DB, ref Ref) (uint64, error) {
-	tx, err := db.BeginTx(ctx, nil)
-	if err != nil {
-		return 0, err
-	}
-	defer tx.Rollback()
+// outcome returns 0 for a waiting row. The query uses aggregates because each driver has its own error for "no rows".
+func (j *Jobs) outcome(ctx context.Context, db rowQuery, ref Ref) (uint64, error) {
+	var found, uncommitted bool
 	var id sql.NullInt64
 	var reason sql.NullString
-	query := "SELECT task_id, error FROM " + j.schema() + ".submissions WHERE ref = $1::text::uuid"
-	err = tx.QueryRowContext(ctx, query, string(ref)).Scan(&id, &reason)
+	query := "SELECT count(*) > 0, pg_current_xact_id_if_assigned() IS NOT NULL, max(task_id), max(error) FROM " +
+		j.schema() + ".submissions WHERE ref = $1::text::uuid"
+	err := db(ctx, query, []any{string(ref)}, &found, &uncommitted, &id, &reason)
 	switch {
-	case errors.Is(err, sql.ErrNoRows):
-		return 0, fail(ErrNotFound.Code, "submission %s is not committed, or was pruned", ref)
 	case err != nil && ctx.Err() != nil:
 		return 0, ctx.Err()
+	case err != nil:
+		return 0, err
+	case uncommitted:
+		return 0, fail(ErrInvalid.Code, "cannot wait for submission %s in an open transaction; commit first", ref)
+	case !found:
+		return 0, fail(ErrNotFound.Code, "submission %s is not committed, or was pruned", ref)
 	case reason.Valid:
 		return 0, &RejectedError{ref, reason.String}
 	}
-	return uint64(id.Int64), err
+	return uint64(id.Int64), nil
 }
 
 // schema returns the quoted name of the store's schema.
@@ -113,11 +138,14 @@ func (j *Jobs) schema() string {
 	return `"` + strings.ReplaceAll(j.options.Schema, `"`, `""`) + `"`
 }
 
-// checkStore makes sure that the scheduler will see what tx commits.
-func (j *Jobs) checkStore(ctx context.Context, tx *sql.Tx) error {
+// checkStore makes sure that the scheduler will see what tx commits. Before the first connection, any store passes.
+func (j *Jobs) checkStore(ctx context.Context, tx rowQuery) error {
 	var theirs string
-	if err := tx.QueryRowContext(ctx, "SELECT "+j.schema()+".store_identity()").Scan(&theirs); err != nil {
+	if err := tx(ctx, "SELECT "+j.schema()+".store_identity()", nil, &theirs); err != nil {
 		return fmt.Errorf("SubmitTx: cannot use the PostgreSQL store in schema %s through tx: %w", j.schema(), err)
+	}
+	if j.neverConnected() {
+		return nil
 	}
 	j.mu.Lock()
 	j.usesTx = true

@@ -48,15 +48,17 @@ func (j *Jobs) heard(id uint64) {
 	}
 }
 
+func watchFrame(token, after uint64) []byte {
+	return thing(kindWatch, 2, func(w *writer) {
+		w.u64(token)
+		w.u64(after)
+	})
+}
+
 // watch hears of events while somebody waits for one.
 func (j *Jobs) watch() {
 	for after := fromNow; ; {
-		r, err := j.exchange(context.Background(), 0, func(token uint64) []byte {
-			return thing(kindWatch, 2, func(w *writer) {
-				w.u64(token)
-				w.u64(after)
-			})
-		})
+		r, err := j.exchange(context.Background(), 0, func(token uint64) []byte { return watchFrame(token, after) })
 		if err == ErrClosed || err == ErrReplaced {
 			return
 		}

@@ -92,6 +92,12 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 	if len(j.queueTags) > 0 && len(j.options.Tags)+len(j.queueTags) > tagsMax-3 {
 		return fail(-3, "Work: Tags and Queues take more than %d worker tags", tagsMax-3)
 	}
+	if err := j.awaitWelcome(ctx); err != nil {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		return err
+	}
 	handle = Chain(handle, j.options.Middleware...)
 	j.mu.Lock()
 	if len(j.queueTags) > 0 && j.greeting.release < 3 {

@@ -8,7 +8,7 @@
 
 Suite *suite_story_sql_wrappers(void);
 
-/* Runs test_tx.py and tx_test.go, which submit in transactions of real drivers. Python goes through PgBouncer. */
+/* Runs test_tx.py and *_test.go, which submit in transactions of real drivers. Python and pgx go through PgBouncer. */
 
 static struct ha h, other;
 
@@ -69,15 +69,17 @@ START_TEST(python_takes_a_psycopg_connection)
 }
 END_TEST
 
-/* Debian installs the driver for GOPATH mode, so the module needs no dependency. */
+/* Debian installs the drivers for GOPATH mode, so the module needs no dependency. */
 START_TEST(go_takes_a_transaction)
 {
+	ck_assert_int_eq(setenv("TX_POOLED_DATABASE", getenv("TX_DATABASE"), 1), 0);
 	/* PgBouncer's default settings reject a startup parameter of lib/pq. */
 	ck_assert_int_eq(setenv("TX_DATABASE", h.pg.conninfo, 1), 0);
 	if (is_installed("command -v go && test -d /usr/share/gocode/src/github.com/lib/pq",
-			 "golang-github-lib-pq-dev"))
+			 "golang-github-lib-pq-dev") &&
+	    is_installed("test -d /usr/share/gocode/src/github.com/jackc/pgx/v4", "golang-github-jackc-pgx-v4-dev"))
 		outside_ok("mkdir -p src/tx && cp -R $DTSS_SOURCE/examples/go src/dtss && "
-			   "cp $DTSS_SOURCE/tests/story/sql/tx_test.go src/tx && "
+			   "cp $DTSS_SOURCE/tests/story/sql/*_test.go src/tx && "
 			   "GO111MODULE=off GOFLAGS= GOPATH=$PWD:/usr/share/gocode GOCACHE=$DTSS_BUILD/go/cache "
 			   "DTSSD=$DTSS_BUILD/dtssd go test -vet=off tx",
 			   NULL);
