@@ -361,6 +361,15 @@ int hub_schedule(struct hub *h, const struct dtss_schedule *schedule, char *mess
 	return hub_ask(h, &ask, DTSS_REQUEST_SCHEDULE);
 }
 
+int hub_unschedule(struct hub *h, const char *name, char *message)
+{
+	struct dtss_schedule_request remove = { .size = sizeof remove, .what = DTSS_SCHEDULE_REMOVE, .name = name };
+	struct hub_ask ask = { .message = message };
+
+	ask.request.u.schedule = &remove;
+	return hub_ask(h, &ask, DTSS_REQUEST_SCHEDULE);
+}
+
 static void keep_group(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	memcpy(ask->out, answer->u.groups.groups[0].tasks, sizeof answer->u.groups.groups[0].tasks);

@@ -128,6 +128,7 @@ int hub_wait_check(struct hub *hub, uint64_t task, uint64_t waiter, uint64_t fen
 int hub_cancel(struct hub *hub, uint64_t task, char *message);
 int hub_retry(struct hub *hub, uint64_t task, uint64_t *ret_id, char *message);
 int hub_schedule(struct hub *hub, const struct dtss_schedule *schedule, char *message);
+int hub_unschedule(struct hub *hub, const char *name, char *message);
 /* How many tasks of the group are in each state; [0]: all. ret_tasks has room for DTSS_TASK_STATES. */
 int hub_group(struct hub *hub, const char *name, uint64_t *ret_tasks);
 
@@ -159,6 +160,12 @@ int hub_needs(struct hub *hub, uint64_t task, struct hub_work **ret_list);
  * first task for each name and set of tags. Leaves out tasks that no Python worker could run, and those that have a start delay.
  */
 int hub_list(struct hub *hub, uint32_t states, uint32_t limit, uint64_t *cursor, struct hub_work **ret_list);
+
+/*
+ * Returns the next page of the schedules whose names come after `after`, which may be NULL. An entry has the schedule's task,
+ * and the schedule's name as its payload. The task of a workflow is left empty.
+ */
+int hub_schedules(struct hub *hub, const char *after, struct hub_work **ret_list);
 
 /* ---- steps and output: steps.c ---- */
 

@@ -118,3 +118,30 @@ int hub_needs(struct hub *h, uint64_t task, struct hub_work **ret_list)
 	ask.request.u.task.v = task;
 	return hub_found_give(&found, hub_ask(h, &ask, DTSS_REQUEST_GET), ret_list);
 }
+
+static void keep_schedules(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	for (size_t i = 0; i < answer->u.schedules.count; i++) {
+		const struct dtss_schedule *schedule = answer->u.schedules.views[i].schedule;
+		struct dtss_task_spec spec = { .size = sizeof spec, .payload = schedule->name };
+
+		spec.payload_len = strlen(schedule->name);
+		if (schedule->task_count == 0 && schedule->task != NULL) {
+			spec.name = schedule->task->name;
+			spec.tags = schedule->task->tags;
+			spec.tag_count = schedule->task->tag_count;
+		}
+		(void)hub_found_add(ask->out, &spec); /* hub_found_give() reports a failure. */
+	}
+}
+
+int hub_schedules(struct hub *h, const char *after, struct hub_work **ret_list)
+{
+	struct dtss_schedule_request list = { .size = sizeof list, .what = DTSS_SCHEDULE_LIST, .name = after };
+	struct hub_found found = { .hub = h };
+	struct hub_ask ask = { .keep = keep_schedules, .out = &found };
+
+	list.limit = DTSS_LIST_MAX;
+	ask.request.u.schedule = &list;
+	return hub_found_give(&found, hub_ask(h, &ask, DTSS_REQUEST_SCHEDULE), ret_list);
+}

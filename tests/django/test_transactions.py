@@ -20,6 +20,7 @@ SCENARIO = """
     with transaction.atomic():
         Order.objects.create()
         kept = note.submit("kept")
+        chained = q.task(name="upper")(lambda word: word.upper()).submit(kept)
         many = note.submit_many([("many",), ("more",)])
         with pytest.raises(ZeroDivisionError), transaction.atomic():
             note.submit("savepoint")
@@ -29,6 +30,7 @@ SCENARIO = """
     note.submit("outside")
     work()
     assert kept.result(30) == "kept" and many.results(30) == ["many", "more"] and many.progress() == (2, 0, 2)
+    assert chained.result(30) == "KEPT"
     with pytest.raises(dtss.Uncommitted):
         lost.id
 """

@@ -10,6 +10,7 @@
 
 struct outbox_made {
 	const char *sql, *read_only_sql, *prune_sql;
+	uint32_t after_refs;
 };
 static const struct json_field made_fields[] = {
 	{ JSON_MEMBER(struct outbox_made, sql), .kind = &kind_text, .flags = JSON_REQUIRED,
@@ -18,6 +19,8 @@ static const struct json_field made_fields[] = {
 	  .about = "SQL that creates a read-only outbox table instead" },
 	{ JSON_MEMBER(struct outbox_made, prune_sql), .kind = &kind_text, .flags = JSON_ALWAYS,
 	  .about = "SQL that deletes the processed rows of a read-only outbox; empty if there are none" },
+	{ JSON_MEMBER(struct outbox_made, after_refs), .kind = &kind_truth,
+	  .about = "True if a row can depend on earlier rows; absent before release 0.4" },
 };
 const struct json_shape api_outbox_made = { JSON_SHAPE("Outbox", made_fields, struct outbox_made), .tolerant = 1 };
 
@@ -115,7 +118,7 @@ static int add_outbox(const struct exchange *x, struct outbox_status *ret_status
 void api_outbox(struct exchange *x)
 {
 	char prune[256];
-	const struct outbox_made made = { OUTBOX_SQL, OUTBOX_READ_ONLY_SQL, prune };
+	const struct outbox_made made = { OUTBOX_SQL, OUTBOX_READ_ONLY_SQL, prune, 1 };
 	struct outbox_status status;
 	struct problem p;
 

@@ -34,15 +34,17 @@ static int run(struct outbox_ledger *ledger, char *sql)
 void outbox_ledger_close(struct outbox_ledger *ledger)
 {
 	sqlite3_finalize(ledger->find);
+	sqlite3_finalize(ledger->task);
 	sqlite3_finalize(ledger->add);
 	sqlite3_close(ledger->db);
-	ledger->find = ledger->add = NULL;
+	ledger->find = ledger->task = ledger->add = NULL;
 	ledger->db = NULL;
 }
 
 static int ledger_open(struct outbox_ledger *ledger)
 {
 	static const char find[] = "SELECT 1 FROM entries WHERE ref = ? AND id = ?";
+	static const char task[] = "SELECT task_id FROM entries WHERE ref = lower(?)";
 	static const char add[] = "INSERT OR REPLACE INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?)";
 	int rc;
 
@@ -55,6 +57,7 @@ static int ledger_open(struct outbox_ledger *ledger)
 	if (rc != SQLITE_OK || sqlite3_busy_timeout(ledger->db, LOCKED_MS) != SQLITE_OK ||
 	    sqlite3_exec(ledger->db, schema, NULL, NULL, NULL) != SQLITE_OK ||
 	    sqlite3_prepare_v2(ledger->db, find, -1, &ledger->find, NULL) != SQLITE_OK ||
+	    sqlite3_prepare_v2(ledger->db, task, -1, &ledger->task, NULL) != SQLITE_OK ||
 	    sqlite3_prepare_v2(ledger->db, add, -1, &ledger->add, NULL) != SQLITE_OK)
 		return -1;
 	return 0;
@@ -102,6 +105,17 @@ int outbox_ledger_has(struct outbox_ledger *ledger, const struct outbox_account 
 	sqlite3_bind_int64(ledger->find, 2, row->id);
 	rc = sqlite3_step(ledger->find);
 	sqlite3_reset(ledger->find);
+	return rc == SQLITE_ROW ? 1 : rc == SQLITE_DONE ? 0 : -1;
+}
+
+int outbox_ledger_task(struct outbox_ledger *ledger, const char *ref, uint64_t *ret_task)
+{
+	int rc;
+
+	sqlite3_bind_text(ledger->task, 1, ref, -1, SQLITE_STATIC);
+	rc = sqlite3_step(ledger->task);
+	*ret_task = rc == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(ledger->task, 0) : 0;
+	sqlite3_reset(ledger->task);
 	return rc == SQLITE_ROW ? 1 : rc == SQLITE_DONE ? 0 : -1;
 }
 

@@ -19,7 +19,7 @@ struct sqlite3_value;
 struct outbox_ledger {
 	char path[PATH_LEN_MAX + 16];
 	struct sqlite3 *db;
-	struct sqlite3_stmt *find, *add;
+	struct sqlite3_stmt *find, *task, *add;
 };
 
 /* The ledger's record of one outbox. */
@@ -49,6 +49,8 @@ int outbox_ledger_set_position(struct outbox_ledger *ledger, struct outbox_accou
 /* Returns 1 if the row has been processed. */
 int outbox_ledger_has(struct outbox_ledger *ledger, const struct outbox_account *account,
 		      const struct outbox_row_name *row);
+/* Returns 1 if a row with this ref has been processed. Its task ID is 0 if it was rejected. */
+int outbox_ledger_task(struct outbox_ledger *ledger, const char *ref, uint64_t *ret_task);
 /* Records the rows' task IDs, and deletes the entries of rows with IDs below keep_from. */
 int outbox_ledger_accept(struct outbox_ledger *ledger, struct outbox_account *account,
 			 const struct outbox_row_name *rows, const dtss_task_id *ids, size_t count, int64_t keep_from);

@@ -26,7 +26,51 @@ static int ledger_failed(struct outbox_table *table)
 
 /* ---- reading ---- */
 
-static int row_read(struct outbox_row *row, const char *ref, sqlite3_stmt *select, struct dtss_task_spec *ret_spec)
+/* The search for the rows that one row depends on. */
+struct lookup {
+	struct outbox_table *table;
+	int64_t row;
+	int any_waits; /* An earlier row has not been submitted yet. */
+	int error;
+};
+
+/* As outbox_ledger_task(). Such a table has no index on ref, but the row is usually close. */
+static int write_back_task(const struct lookup *lookup, const char *ref, uint64_t *ret_task)
+{
+	static const char sql[] = "SELECT task_id, NOT (" OUTBOX_WAITS
+				  ") FROM dtss_outbox WHERE id < ? AND " OUTBOX_REF_SQL
+				  " = lower(?) ORDER BY id DESC LIMIT 1";
+	sqlite3_stmt *select;
+	int rc;
+
+	if (sqlite3_prepare_v2(lookup->table->file.db, sql, -1, &select, NULL) != SQLITE_OK)
+		return -1;
+	sqlite3_bind_int64(select, 1, lookup->row);
+	sqlite3_bind_text(select, 2, ref, -1, SQLITE_STATIC);
+	rc = sqlite3_step(select);
+	*ret_task = rc == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(select, 0) : 0;
+	rc = rc == SQLITE_ROW ? sqlite3_column_int(select, 1) : rc == SQLITE_DONE ? 0 : -1;
+	sqlite3_finalize(select);
+	return rc;
+}
+
+static int find_ref(void *ctx, const char *ref, uint64_t *ret_task)
+{
+	struct lookup *lookup = ctx;
+	struct outbox_table *table = lookup->table;
+	int done = table->read_only ? outbox_ledger_task(table->ledger, ref, ret_task) :
+				      write_back_task(lookup, ref, ret_task);
+
+	if (done < 0)
+		lookup->error = table->read_only ? ledger_failed(table) : file_failed(table);
+	if (done < 0 || (!done && lookup->any_waits))
+		return DTSS_E_AGAIN;
+	return *ret_task != 0 ? 0 : DTSS_E_NOT_FOUND;
+}
+
+/* Returns DTSS_E_AGAIN if the row has to wait for an earlier one. */
+static int row_read(struct outbox_row *row, const char *ref, sqlite3_stmt *select, struct lookup *lookup,
+		    struct dtss_task_spec *ret_spec)
 {
 	const char *text;
 	int rc;
@@ -37,14 +81,15 @@ static int row_read(struct outbox_row *row, const char *ref, sqlite3_stmt *selec
 	if (!text || !row->text || !row->payload)
 		return DTSS_E_NOMEM;
 	rc = outbox_task_read(&row->task, text, (size_t)sqlite3_column_bytes(select, COLUMN_TASK),
-			      sqlite3_value_type(row->payload) != SQLITE_NULL, ret_spec);
+			      sqlite3_value_type(row->payload) != SQLITE_NULL,
+			      &(struct outbox_refs){ find_ref, lookup }, ret_spec);
 	if (rc != 0)
 		return rc;
 	snprintf(row->key, sizeof row->key, "outbox-%s", ref);
 	ret_spec->key = ret_spec->key ? ret_spec->key : row->key;
 	ret_spec->payload = sqlite3_value_blob(row->payload);
 	ret_spec->payload_len = (size_t)sqlite3_value_bytes(row->payload);
-	return 0;
+	return outbox_task_link(&row->task, ret_spec);
 }
 
 static void row_clear(struct outbox_row *row)
@@ -92,13 +137,18 @@ static int batch_add(struct outbox_table *table, struct outbox_batch *batch, sql
 	if (done < 0)
 		return ledger_failed(table);
 	if (!done) {
-		rc = row_read(row, ref, select, &batch->specs[batch->count]);
-		if (rc == 0 ? !outbox_stall_has(&table->stall, batch->specs[batch->count].queue) : batch->count == 0) {
+		struct lookup lookup = { table, name->id, batch->count > 0 || table->stall.skipped > 0, 0 };
+
+		rc = row_read(row, ref, select, &lookup, &batch->specs[batch->count]);
+		if (rc == 0 ? !outbox_stall_has(&table->stall, batch->specs[batch->count].queue) :
+			      rc != DTSS_E_AGAIN && batch->count == 0) {
 			batch->problem = row->task.reader.problem;
 			batch->count++;
 			return rc == 0 ? 1 : rc;
 		}
 		row_clear(row);
+		if (lookup.error != 0)
+			return lookup.error;
 	}
 	if (batch->count > 0)
 		return 0;

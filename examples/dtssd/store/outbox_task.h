@@ -8,11 +8,25 @@
 struct outbox_task {
 	struct json_reader reader; /* Its problem says why the row is not a task. */
 	json_t *json;
+	size_t first_ref; /* the index in "after" of the first task of "after_refs" */
+	size_t ref_count;
 };
 
-/* The task must be zeroed or cleared, and must be cleared afterwards. The caller adds the payload. */
+/* Looks up the earlier rows that "after_refs" names. */
+struct outbox_refs {
+	/* Returns 0, DTSS_E_AGAIN if the row may still become a task, or DTSS_E_NOT_FOUND if it never will. */
+	int (*find)(void *ctx, const char *ref, uint64_t *ret_task);
+	void *ctx;
+};
+
+/*
+ * The task must be zeroed or cleared, and must be cleared afterwards. The caller adds the payload. Without refs, a row that
+ * has "after_refs" is rejected.
+ */
 int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int has_payload,
-		     struct dtss_task_spec *ret_spec);
+		     const struct outbox_refs *refs, struct dtss_task_spec *ret_spec);
+/* Replaces each {"$row":N} in the payload with {"$job":ID}, if the task takes results as arguments. */
+int outbox_task_link(struct outbox_task *task, struct dtss_task_spec *spec);
 void outbox_task_clear(struct outbox_task *task);
 
 #endif

@@ -133,7 +133,7 @@ static int parse_page(struct sql_reader *r)
 	for (size_t i = 0; i < r->page.count; i++) {
 		const struct sql_row *row = &r->page.rows[i];
 		struct dtss_task_spec *spec = &r->specs[r->spec_count];
-		int rc = outbox_task_read(&r->tasks[i], row->task, row->task_len, row->payload != NULL, spec);
+		int rc = outbox_task_read(&r->tasks[i], row->task, row->task_len, row->payload != NULL, NULL, spec);
 
 		if (rc == DTSS_E_NOMEM)
 			return rc;

@@ -29,18 +29,20 @@ import time
 import uuid
 import weakref
 from contextlib import AsyncExitStack, nullcontext, suppress
-from datetime import timedelta
-from typing import (TYPE_CHECKING, Any, Callable, Counter, Dict, Generator, Generic, Iterable, Iterator, List,
-                    Mapping, NamedTuple, Optional, Sequence, Set, Tuple, Type, TypeVar, Union, cast, overload)
+from datetime import datetime
+from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Generator, Generic, Iterable, Iterator,
+                    List, Literal, Mapping, NamedTuple, Optional, Protocol, Sequence, Set, Tuple, Type, TypeVar, Union,
+                    cast, overload)
 
 from . import _declared as c
-from . import _container, _info, _inputs, _limits, _loop, _options, _schedule, _steps
+from . import _container, _convert, _info, _inputs, _limits, _loop, _options, _schedule, _steps
 from ._access import Files, is_remote, uses_tls
 from ._attempt import Attempt, current, log, running, waiter
-from ._call import RawShape, Shape, from_json, name_of
+from ._call import CONVERTED, RawShape, Shape, from_json, name_of
 from ._control import Fatal, Retry, Snooze
+from ._convert import register_type
 from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange
-from ._interrupt import aside, deadline, holding
+from ._interrupt import aside, deadline, holding, time_left
 from ._lifecycle import Lifecycle
 from ._limits import KEEP, LimitInfo, QueueInfo
 from ._middleware import Call, Hooks, require_async, trace_context
@@ -48,11 +50,13 @@ from ._native import (NOT_FOUND, OVERRUN_S, PATIENCE_S, Error, Hub, Refused, Sto
                       tag_prefix)
 from ._options import Options
 from ._outbox import CELL_SHIFT, Outboxes
-from ._postgres import Uncommitted, driver_of
+from ._postgres import Row, Uncommitted, driver_of
 from ._run import declare, work
 from ._spec import (SUBMIT_MANY_MAX, Packed, as_json, base_spec, drop_inherited_headers, payload_of, spec_from, specs,
                     use_start_times)
 from ._sqlalchemy import unwrap_sqlalchemy
+from ._typing import (T1, T2, T3, T4, T5, Duration, Given, Keyed, LongCall, Takes0, Takes1, Takes2, Takes3, Takes4,
+                      Takes5)
 
 if TYPE_CHECKING:
     from ._access import File
@@ -66,15 +70,16 @@ elif TYPE_CHECKING:
 else:
     P = TypeVar("P")
 R = TypeVar("R")
+T = TypeVar("T")
+Self = TypeVar("Self")
 F = TypeVar("F", bound=Callable[..., Any])
 Around = TypeVar("Around", bound=Callable[[Call, Callable[[], Any]], Any])
 OnSubmit = TypeVar("OnSubmit", bound=Callable[[Call], None])
-Duration = Union[float, timedelta]
 Exceptions = Union[Type[BaseException], Tuple[Type[BaseException], ...]]
 
-__all__ = ["open", "Queue", "Task", "Job", "Jobs", "Progress", "Attempt", "current", "Error", "Refused",
-           "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
-           "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable"]
+__all__ = ["open", "Queue", "Task", "AsyncTask", "Job", "Jobs", "Progress", "Attempt", "current", "Error",
+           "Refused", "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
+           "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable", "register_type"]
 WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
 SKEW_NS = 60 * 10 ** 9  # With a scheduler of release 0.2, delays this close count as equal for an idempotency key.
 TOKEN_MAX = 2048
@@ -86,10 +91,11 @@ class Failed(Error):
     Raised by Job.result() if the job did not succeed.
 
     `state` is the job's terminal state and `detail` is its error. If the job was skipped, `dependency` is the ID of
-    the job that caused this; otherwise it is None.
+    the job that caused this; otherwise it is None. `job_id` is the ID of the job itself.
     """
 
     def __init__(self, job: Job[Any], view: View) -> None:
+        self.job_id = view.id
         reason, self.dependency = view.detail or view.cause, view.culprit or None
         if view.cause == "dependency" and view.state != "skipped":  # In those states, the cause refers to an array.
             reason = "not all indices succeeded" if view.state == "failed" else "array reached max_failed"
@@ -103,6 +109,8 @@ class Failed(Error):
             with suppress(Refused):
                 why = job.queue._hub.why(view.id)
                 reason = why.partition(", because ")[2] or reason
+        if view.state == "expired":
+            reason = "it did not start before the time of expires="
         if reason == Retry.REASON and view.state == "failed":
             reason += ", but it has no retries left; increase retries=, or use dtss.Snooze"
         if view.cause == "lost_max":
@@ -124,12 +132,12 @@ class Job(Generic[R]):
     If the job did not succeed and `dtss retry` has replaced it, the handle follows the new job; `id` stays the same.
     """
 
-    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen")
+    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape")
 
     def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False,
-                 keyed: bool = False) -> None:
+                 keyed: bool = False, shape: Optional[Shape] = None) -> None:
         """Use Task.submit() or Queue.job() instead. With tx=, `id` is a function that polls for the job's ID."""
-        self.queue, self._id, self._raw, self._keyed = queue, id, raw, keyed
+        self.queue, self._id, self._raw, self._keyed, self._shape = queue, id, raw, keyed, shape
         self._seen = (0, 0)  # The ID and creation time of the job that was last looked up.
 
     def __repr__(self) -> str:
@@ -141,7 +149,7 @@ class Job(Generic[R]):
         return self._resolve(None)
 
     def _resolve(self, timeout: Optional[float]) -> int:
-        patience = c.DTSS_LINK_PATIENCE_MS / 1000 if timeout is None else timeout
+        patience = time_left(PATIENCE_S) if timeout is None else timeout
         until, source = time.monotonic() + patience, self._id
         if not callable(source):
             return source
@@ -188,27 +196,46 @@ class Job(Generic[R]):
         """Cancel the job. If it is running, current().stopping becomes true inside its function."""
         self.queue._hub.cancel(self._view().id)
 
+    async def acancel(self) -> None:
+        """Like cancel(), for use in asyncio code."""
+        await _aside(self.cancel)
+
     def retry(self) -> Job[R]:
         """Submit a finished job again, like `dtss retry`, and return the new job. Skipped dependents run again too."""
         view = self._view()
         if not view.ended:
             raise Refused(c.DTSS_E_STATE, f"{self} is {view.state}; only a finished job can be retried")
-        return Job(self.queue, self.queue._hub.retry(view.id), self._raw)
+        return Job(self.queue, self.queue._hub.retry(view.id), self._raw, shape=self._shape)
 
     def info(self) -> JobInfo:
         """Return the job's state, times, progress, labels and headers."""
         return self.queue._hub.describe(self._view().id, _info.info_of)
 
+    async def ainfo(self) -> JobInfo:
+        """Like info(), for use in asyncio code."""
+        return await _aside(self.info)
+
     def as_argument(self) -> R:
         """Return this job, typed as its result, so that a type checker accepts it as an argument of submit()."""
         return cast(R, self)
 
-    def result(self, timeout: Optional[float] = None) -> R:
+    def result(self, timeout: Optional[Duration] = None) -> R:
         """
         Wait for the job to finish and return its function's return value. You can call this more than once.
 
         Raises Failed if the job did not succeed, and TimeoutError if it has not finished after `timeout` seconds.
         """
+        return self._result(self._finished(_options.seconds(timeout)))
+
+    def result_as(self, kind: Type[T], timeout: Optional[Duration] = None) -> T:
+        """Like result(), but convert the JSON to this type. Use it for a job that another language has run."""
+        data = from_json(self._stored(self._finished(_options.seconds(timeout))))
+        try:
+            return cast(T, _convert.decode(data, kind))
+        except Exception as error:
+            raise Error(f"the result of {self} does not match {kind}: {error}") from None
+
+    def _finished(self, timeout: Optional[float]) -> View:
         until = None if timeout is None else time.monotonic() + timeout
         view, attempt = self._poll(self._resolve(timeout), None, until, timeout, with_result=True), waiter()
         while not view.ended:
@@ -216,7 +243,7 @@ class Job(Generic[R]):
                 attempt._check_wait(self.queue, view.id)
             with attempt._waiting(self.queue, view.id) if attempt else nullcontext():
                 view = self._block(view, until, timeout)
-        return self._result(view)
+        return view
 
     def _block(self, view: View, until: Optional[float], timeout: Optional[float]) -> View:
         """Wait until the job has ended or has been replaced by a retry."""
@@ -308,11 +335,18 @@ class Job(Generic[R]):
                 raise
         return view
 
-    def _result(self, view: View) -> R:
+    def _stored(self, view: View) -> Optional[bytes]:
         if view.state != "succeeded":
             raise Failed(self, view)
-        result = self.queue._hub.result(view.id) if view.result is None else view.result
-        return cast(R, result if self._raw else from_json(result))
+        return self.queue._hub.result(view.id) if view.result is None else view.result
+
+    def _result(self, view: View) -> R:
+        result = self._stored(view)
+        if self._raw or not (result and result.endswith(CONVERTED)):
+            return cast(R, result if self._raw else from_json(result))
+        if self._shape is None and (task := self.queue.tasks.get(self.info().name)):
+            self._shape = task.shape
+        return cast(R, self._shape.decode("return", from_json(result)) if self._shape else from_json(result))
 
 
 async def _aside(function: Callable[..., R], *arguments: Any) -> R:
@@ -356,12 +390,12 @@ class Jobs(List[Job[R]]):
         counts = self[0].queue._hub.group(self.group) if self else []
         return Progress(sum(counts[c.DTSS_TASK_SUCCEEDED:]), sum(counts[c.DTSS_TASK_FAILED:]), len(self))
 
-    def follow(self, pause: float = 0.2) -> Iterator[Progress]:
+    def follow(self, pause: Duration = 0.2) -> Iterator[Progress]:
         """Yield the progress now and after each change until all jobs have finished. Poll every `pause` seconds."""
         last, left = self.progress(), self[::-1] if waiter() else []
         yield last
         while last.done < last.total:
-            until = time.monotonic() + pause
+            until = time.monotonic() + _options.seconds(pause)
             with suppress(TimeoutError):  # Inside a job, waiting for the results lends the slot.
                 while left and (rest := until - time.monotonic()) > 0:
                     with suppress(Failed, Refused):
@@ -377,9 +411,9 @@ class Jobs(List[Job[R]]):
         """Return this list, typed as its results, so that a type checker accepts it as an argument of submit()."""
         return cast(List[R], self)
 
-    def results(self, timeout: Optional[float] = None) -> List[R]:
+    def results(self, timeout: Optional[Duration] = None) -> List[R]:
         """Wait up to `timeout` seconds in total and return all results in order. Raises like Job.result()."""
-        until = None if timeout is None else time.monotonic() + timeout
+        until = None if timeout is None else time.monotonic() + _options.seconds(timeout)
         return [job.result(until and max(0.001, until - time.monotonic())) for job in self]
 
 
@@ -398,7 +432,9 @@ class Task(Generic[P, R]):
 
     def submit(self, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
         """
-        Submit a call with these arguments, which must be JSON values, and return its Job once it is stored.
+        Submit a call with these arguments, and return its Job once it is stored.
+
+        An argument that is not a JSON value is converted by the type annotation of its parameter.
 
         An argument can be or contain a Job. The call then waits for that job and receives its result instead.
 
@@ -412,14 +448,15 @@ class Task(Generic[P, R]):
     def _submit_call(self, call: Packed, tx: Any) -> Job[R]:
         tx = self.queue._transaction(tx)
         if tx is not None:
-            return Job(self.queue, self._insert(tx, call), self._raw)
+            return Job(self.queue, self._insert(tx, call), self._raw, shape=self.shape)
         self._warn_if_repeated(call)
-        return Job(self.queue, self._submit(self._spec(call))[0], self._raw, call.options.key is not None)
+        return Job(self.queue, self._submit(self._spec(call))[0], self._raw, call.options.key is not None, self.shape)
 
     def _spec(self, call: Packed) -> Any:
         """Most calls differ from the previous one only in their payload."""
         options, (tag, template) = call.options, self._template
-        if options is not self._options or options.debounce or options.inherited:
+        if options is not self._options or options.debounce or options.inherited or options.after \
+                or options.expires is not None or options.when != "succeeded":
             return self._specs([call])
         if tag != call.tag:
             template = base_spec(self.name, self.queue.name, options, None, call.tag if self.queue.path else "")
@@ -434,9 +471,9 @@ class Task(Generic[P, R]):
             args, kwargs, options = self.queue._before_submit(self.name, args, kwargs, options)
         try:
             return Packed(*self.shape.pack(args, kwargs), options)
-        except Error:  # A Job is not a JSON value. Looking for jobs only now keeps ordinary calls fast.
+        except Error:  # Looking for jobs and for values to convert only now keeps ordinary calls fast.
             pass
-        return _inputs.pack(self.queue, self.shape, args, kwargs, options)
+        return _inputs.pack(self, args, kwargs, options)
 
     def _submit(self, made: Any) -> List[int]:
         delay_ms = made[0].delay_ms
@@ -476,7 +513,23 @@ class Task(Generic[P, R]):
             return self.submit(*args, **kwargs)  # A connection belongs to the thread that opened it.
         return await self.queue._submit_aside(functools.partial(self.submit, *args, **kwargs))
 
-    def submit_many(self, calls: Iterable[Tuple[Any, ...]]) -> Jobs[R]:
+    # A ParamSpec cannot describe a tuple, so each number of arguments has its own signature.
+    @overload
+    def submit_many(self: Takes0, calls: Iterable[Tuple[()]]) -> Jobs[R]: ...
+    @overload
+    def submit_many(self: Takes1[T1], calls: Iterable[Tuple[T1]]) -> Jobs[R]: ...
+    @overload
+    def submit_many(self: Takes2[T1, T2], calls: Iterable[Tuple[T1, T2]]) -> Jobs[R]: ...
+    @overload
+    def submit_many(self: Takes3[T1, T2, T3], calls: Iterable[Tuple[T1, T2, T3]]) -> Jobs[R]: ...
+    @overload
+    def submit_many(self: Takes4[T1, T2, T3, T4], calls: Iterable[Tuple[T1, T2, T3, T4]]) -> Jobs[R]: ...
+    @overload
+    def submit_many(self: Takes5[T1, T2, T3, T4, T5], calls: Iterable[Tuple[T1, T2, T3, T4, T5]]) -> Jobs[R]: ...
+    @overload
+    def submit_many(self, calls: Iterable[LongCall]) -> Jobs[R]: ...
+
+    def submit_many(self: Any, calls: Any) -> Jobs[R]:
         """Submit one job for each tuple of arguments in `calls`. The jobs are stored in batches of 10,000."""
         tx = self.queue._transaction(self._options.tx)
         # The scheduler recognises this form of name, and does not choose a cell by it.
@@ -491,7 +544,7 @@ class Task(Generic[P, R]):
             self._warn_if_repeated(batch[0])
             ids += self._submit(self._specs(batch, group))
         grouped = grouped and len({id >> CELL_SHIFT for id in ids if isinstance(id, int)}) <= 1
-        return Jobs((Job(self.queue, id, self._raw) for id in ids), group if grouped else None)
+        return Jobs((Job(self.queue, id, self._raw, shape=self.shape) for id in ids), group if grouped else None)
 
     def _pack_one_of_many(self, call: Any) -> Packed:
         if not isinstance(call, (tuple, list)):
@@ -499,22 +552,49 @@ class Task(Generic[P, R]):
         return self._pack(tuple(call), {})
 
     def _specs(self, calls: List[Packed], group: Optional[str] = None) -> Any:
+        calls = [self.queue._link(self.name, call, lambda job: None)[0] for call in calls]
         return specs(self.name, self.queue.name, calls, group, self.queue.path is not None)
 
     def _insert(self, tx: Any, call: Packed, group: Optional[str] = None) -> Callable[[], Optional[int]]:
-        made = self._specs([call], group)
-        return self.queue._insert(tx, made, lambda: self._submit(made))
+        made = self._row_spec(call, group, functools.partial(self.queue._ref_of, tx))
+        return self.queue._insert(tx, made, lambda: self._submit(self._specs([call], group) if made.refs else made))
 
-    def options(self, **changes: Any) -> Task[P, R]:
+    def _row_spec(self, call: Packed, group: Optional[str], ref_of: Callable[[Any], Optional[str]]) -> Any:
+        call, refs = self.queue._link(self.name, call, ref_of)
+        made = specs(self.name, self.queue.name, [call], group, self.queue.path is not None)
+        made.refs = refs
+        return made
+
+    @overload
+    def options(self: Self) -> Self: ...
+
+    @overload
+    def options(self: Self, *, retries: int = ..., backoff: Duration = ..., timeout: Optional[Duration] = ...,
+                priority: Given[int] = ..., delay: Given[Duration] = ..., at: Given[Optional[datetime]] = ...,
+                expires: Given[Union[Duration, datetime, None]] = ..., key: Given[Optional[str]] = ...,
+                after: Optional[Iterable[Job[Any]]] = ...,
+                when: Given[Literal["succeeded", "finished", "failed"]] = ..., tx: Any = ...,
+                queue: Given[Optional[str]] = ..., tags: Given[Iterable[str]] = ...,
+                prefer_tags: Given[Iterable[str]] = ..., avoid_tags: Given[Iterable[str]] = ...,
+                labels: Given[Mapping[str, str]] = ..., headers: Given[Mapping[str, str]] = ...,
+                concurrency: Keyed[int] = ..., rate: Keyed[str] = ..., debounce: Keyed[Duration] = ...,
+                debounce_max: Given[Optional[Duration]] = ..., fair_key: Given[Optional[str]] = ...,
+                group: Given[Optional[str]] = ...) -> Self: ...
+
+    def options(self, **changes: Any) -> Any:
         """
         Return a copy of this task that submits jobs with different options.
 
             resize.options(delay=60, key="a.png").submit("a.png", 200)
 
         In addition to retries, backoff, timeout and priority (see Queue.task), the options are:
-            delay         seconds to wait before the job may start
+            delay         seconds to wait before the job may start; any duration can also be a timedelta
+            at            datetime with a time zone before which the job does not start
+            expires       duration or datetime after which the job no longer starts
             key           idempotency key: submitting the same call with the same key again returns the same job
             after         jobs that must succeed before this job starts
+            when          condition for the jobs in `after` and in the arguments: "succeeded" (default), "finished"
+                          or "failed"; the function receives a dtss.Failed for an argument that did not succeed
             tx            database connection whose transaction stores the job
             queue         name of the job's queue
             tags          tags that the worker must have; see also prefer_tags and avoid_tags
@@ -539,6 +619,21 @@ class Task(Generic[P, R]):
                         "because a task without one may run in a thread, which cannot be stopped")
         options = self._options.changed(changes, self.shape.names)
         return Task(self.queue, self.function, self.shape, options, self._retry_on)
+
+
+if TYPE_CHECKING:
+    class AsyncTask(Task[P, R]):
+        """The type of a task whose function is async. Only a direct call returns a coroutine."""
+
+        def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Coroutine[Any, Any, R]: ...  # type: ignore[override]
+
+    class _Decorator(Protocol):
+        @overload
+        def __call__(self, function: Callable[P, Coroutine[Any, Any, R]]) -> AsyncTask[P, R]: ...  # type: ignore[misc]
+        @overload
+        def __call__(self, function: Callable[P, R]) -> Task[P, R]: ...
+else:
+    AsyncTask = Task
 
 
 class Queue:
@@ -635,6 +730,20 @@ class Queue:
         with self._submit_deadline():
             return self._hub_to_submit().submit(made, len(made))
 
+    def _link(self, name: str, call: Packed, ref_of: Callable[[Any], Optional[str]]) -> Tuple[Packed, List[str]]:
+        if not call.options.after and call.options.when == "succeeded":
+            return call, []
+        try:
+            with self._submit_deadline():
+                return _inputs.link(name, call, ref_of)
+        except TimeoutError:
+            raise Unavailable(self.path, "a dependency is still in the outbox") from None
+
+    def _ref_of(self, tx: Any, job: Any) -> Optional[str]:
+        """Return the ref of a job's row if a row of this transaction can depend on it."""
+        row = getattr(job, "_id", None)
+        return row.ref_in(tx) if isinstance(row, Row) and self._has_store_of(job.queue) else None
+
     def _insert(self, tx: Any, made: Any, submit: Callable[[], List[int]]) -> Callable[[], Optional[int]]:
         """The task is checked first, while the caller can still roll back. Only dtss.django calls submit()."""
         spec = made[0]
@@ -648,7 +757,7 @@ class Queue:
             if getattr(made, "inherited", False) and not self._outboxes_take_delays(tx):
                 drop_inherited_headers(made)
             self._outboxes.check_cell(spec)
-            return self._outboxes.insert(tx, as_json(spec), payload_of(spec))
+            return self._outboxes.insert(tx, as_json(spec, getattr(made, "refs", ())), payload_of(spec))
 
     async def _submit_aside(self, submit: Callable[[], R]) -> R:
         return await _aside(submit)
@@ -689,11 +798,14 @@ class Queue:
             self._elsewhere = self.path is None
 
     @overload
+    def task(self, function: Callable[P, Coroutine[Any, Any, R]]) -> AsyncTask[P, R]: ...  # type: ignore[misc]
+
+    @overload
     def task(self, function: Callable[P, R]) -> Task[P, R]: ...  # type: ignore[misc]
 
     @overload
     def task(self, *, name: Optional[str] = None, raw: bool = False, remote: bool = False,
-             retry_on: Exceptions = BaseException, **options: Any) -> Callable[[Callable[P, R]], Task[P, R]]: ...
+             retry_on: Exceptions = BaseException, **options: Any) -> _Decorator: ...
 
     def task(self, function: Any = None, *, name: Optional[str] = None, raw: bool = False, remote: bool = False,
              retry_on: Exceptions = BaseException, **options: Any) -> Any:
@@ -746,7 +858,7 @@ class Queue:
         self._hooks.add_on_submit(hook)
         return hook
 
-    def every(self, when: str, **options: Any) -> Callable[[Callable[[], R]], Task[[], R]]:
+    def every(self, when: str, **options: Any) -> _Decorator:
         """
         Run a function without arguments on a cron schedule. Use it as a decorator: @q.every("*/5 * * * *").
 
@@ -782,6 +894,16 @@ class Queue:
         """Create or update the schedules of every() without running jobs. Their jobs belong to this token."""
         self._import_tasks()
         declare(self, self._hub)
+
+    def prune_schedules(self, modules: Optional[Sequence[str]] = None) -> List[str]:
+        """
+        Remove the schedules of Python tasks that every() no longer declares, and return their names.
+
+        modules   modules, packages or task names whose schedules belong to this code
+                  (default: the modules that define this queue's tasks)
+        """
+        self._import_tasks()
+        return _schedule.prune(self._hub, [self, *filter(self._has_store_of, _queues)], modules)
 
     def _import_tasks(self) -> None:
         """Only the queue of dtss.django knows which modules define its tasks."""
@@ -830,15 +952,17 @@ class Queue:
         if None in [*chosen.debounce, *([] if name else [*chosen.concurrency, *chosen.rate])]:
             raise Error('a limit of a container job needs a key, such as concurrency={"db": 3} or debounce={"site": 5}')
         chosen = self._before_submit(_options.text("name", name), (), {}, chosen)[2]
-        spec = base_spec(name, self.name, chosen, None)
+        tx = self._transaction(chosen.tx)
+        call, refs = self._link(name, Packed("", b"", chosen), functools.partial(Queue._ref_of, self, tx))
+        spec = base_spec(name, self.name, call.options, None)
         _container.set_container(spec, image, pull, network, volumes)
         spec.entrypoint = None if entrypoint is None else _options.text("entrypoint", entrypoint).encode()
         _container.set_process(spec, command, env or {}, secrets, cwd)
         _container.set_resources(spec, resources or {})
         if self.path is None:
             raise Error("no agent can reach an in-memory queue; pass a file path or a dtss:// URL to dtss.open()")
-        made = (c.dtss_task_spec * 1)(spec)
-        tx = self._transaction(chosen.tx)
+        made: Any = (c.dtss_task_spec * 1)(spec)
+        made.refs = refs
         if tx is None:
             return Job(self, self._submit(made)[0], True, chosen.key is not None)
         return Job(self, self._insert(tx, made, lambda: self._submit(made)), True)

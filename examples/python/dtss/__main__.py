@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any, List, NoReturn
 
 from . import Error, Queue, _work_command
+from ._schedule import PRUNE_HELP
 
 EXAMPLES = """Examples:
   python -m dtss work tasks:q                    run jobs from the queue q in tasks.py
@@ -42,11 +43,13 @@ def find(where: str) -> Queue:
 
 def run_declare(given: argparse.Namespace) -> None:
     queue = find(given.queue)
-    if not queue.schedules:
+    if not queue.schedules and given.prune is None:
         raise Error(f"{given.queue} has no schedules; decorate a function with @q.every")
     queue.declare_schedules()
     for name, when in queue.schedules.items():
         print(f"{name}\t{when}")
+    for name in queue.prune_schedules(given.prune or None) if given.prune is not None else ():
+        print(f"{name}\tremoved")
 
 
 def run_dtss(arguments: List[str]) -> NoReturn:
@@ -95,6 +98,7 @@ def main() -> int:
     declare = commands.add_parser("declare", help="create or update the schedules of a queue",
                                   description="Create or update the schedules of @q.every. Use a submitter token.")
     declare.add_argument("queue", metavar="MODULE:QUEUE", help="module and variable of the queue, such as app.tasks:q")
+    declare.add_argument("--prune", nargs="*", metavar="MODULE", help=PRUNE_HELP)
     work = commands.add_parser(
         "work", help="run jobs from a queue", description="Run jobs from a queue until SIGINT or SIGTERM arrives.",
         epilog=EXAMPLES, formatter_class=verbatim)

@@ -20,6 +20,7 @@ from ._control import Fatal, Retry, Snooze
 from ._interrupt import holding
 from ._middleware import Call
 from ._native import SUCCEEDED, Error, Hub, Outcome, Refused, Stopped, Unstorable, Work, cut
+from ._spec import CONVERTED_HEADER, EXPIRES_HEADER
 
 if TYPE_CHECKING:
     from . import Queue, Task
@@ -98,6 +99,7 @@ class Attempt:
         self.job, self.number, self.fence = work.task, work.attempt, work.fence
         self.owner, self.queue = work.owner or None, work.queue
         self.headers: Dict[str, str] = dict(work.headers)
+        self._converted, self._expires = self.headers.pop(CONVERTED_HEADER, ""), self.headers.pop(EXPIRES_HEADER, "")
         self._host, self._task, self._work = host, task, work
         self._pid, self._lock = os.getpid(), threading.Lock()
         self._steps: Optional[Steps] = None
@@ -177,8 +179,12 @@ class Attempt:
     def _call(self, drive: Callable[[Any], Any]) -> Any:
         """Call the task's function inside the middleware. If it is async, return drive(coroutine)."""
         task, work, hooks = self._task, self._work, self._task.queue._hooks
-        payload = _inputs.resolve(task.queue, self.job, work.payload) if _inputs.TAG in work.tags else work.payload
-        args, kwargs = task.shape.unpack(payload, work.tag)
+        if self._expires and self.number == 1 and datetime.fromisoformat(self._expires).timestamp() <= time.time():
+            raise Fatal(f"the job expired at {self._expires}, before it started")
+        if self._converted or work.tags:
+            args, kwargs = _inputs.unpack(task, work, self._converted.split(",") if self._converted else ())
+        else:
+            args, kwargs = task.shape.unpack(work.payload, work.tag)
         if hooks.plain or hooks.awaited:
             return hooks.run(Call(task.name, work.queue, args, kwargs, self.headers), task.function, drive)
         value = task.function(*args, **kwargs)

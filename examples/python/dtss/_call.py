@@ -3,15 +3,18 @@
 import hashlib
 import inspect
 import json
+import logging
 import os
 import sys
 from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple
 
+from . import _convert
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_TAG_LEN_MAX
 from ._native import Error, Unstorable, tag_prefix
 
 _encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
 _decode = json.JSONDecoder().decode
+CONVERTED = b" \t"  # This suffix marks a converted result. Other readers of JSON ignore it.
 STARS: Dict[Any, str] = {inspect.Parameter.VAR_POSITIONAL: "*", inspect.Parameter.VAR_KEYWORD: "**"}
 
 
@@ -98,7 +101,9 @@ class Shape:
     """
 
     def __init__(self, name: str, function: Callable[..., Any]) -> None:
-        self.name = name
+        self.name, self._function = name, function
+        self._annotations: Dict[str, Any] = {}
+        self._warned = False
         self.signature = inspect.signature(function)
         self.parameters = list(self.signature.parameters.values())
         self.names = list(self.signature.parameters)
@@ -132,16 +137,53 @@ class Shape:
         return {p.name: list(bound.arguments[p.name]) if p.kind is p.VAR_POSITIONAL else bound.arguments[p.name]
                 for p in self.parameters[:count] if p.name in given or p.kind in STARS or _is_json(p.default)}
 
-    def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Tuple[str, bytes]:
-        """Return the tag and the payload of a call. Raise TypeError if Python would reject the call."""
+    def _annotation(self, name: str) -> Any:
+        """Return the type of a parameter's value or, for "return", of the result."""
+        if name not in self._annotations:
+            given = self.signature.return_annotation if name == "return" else self.signature.parameters[name].annotation
+            kind = Any if given is self.signature.empty else _convert.annotation_of(self._function, given)
+            of: Any = {"*": lambda item: List[item], "**": lambda item: Dict[str, item]}  # type: ignore[valid-type]
+            self._annotations[name] = of[self._stars[name]](kind) if self._stars.get(name) else kind
+        return self._annotations[name]
+
+    def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any],
+             converted: Optional[List[str]] = None) -> Tuple[str, bytes]:
+        """
+        Return the tag and the payload of a call. Raise TypeError if Python would reject the call.
+
+        With `converted`, convert the arguments that are not JSON values, and append their names to that list.
+        """
         values = self._bind(arguments, named)
         complete = not values or self.names[len(values) - 1] == next(reversed(values))
+        tag = self._tags[len(values)] if complete else self._tag(values)
+        if converted is None:
+            return tag, to_json(values, self.name)
+        for name, value in values.items():
+            if not _is_json(value):
+                values[name] = self._convert_argument(name, value)
+                converted.append(name)
+        return tag, _encode(values).encode()
+
+    def _convert_argument(self, name: str, value: Any) -> Any:
+        data = None
         try:
-            return self._tags[len(values)] if complete else self._tag(values), to_json(values, self.name)
-        except Error:
-            for argument, value in values.items():
-                to_json(value, f"{self.name}: argument {argument}")
-            raise
+            _encode(data := _convert.encode(value))
+            _convert.check(value, data, self._annotation(name))
+            return data
+        except Exception as error:
+            annotation = self.signature.parameters[name].annotation
+            problem = (f"it does not match the annotation {inspect.formatannotation(annotation)}: {error}"
+                       if annotation is not self.signature.empty else f"{error}; give the parameter a type annotation")
+            raise Error(f"{self.name}: argument {name} is not a JSON value and cannot be converted: "
+                        f"{problem if data is not None else error} ({type(value).__name__})") from None
+
+    def decode(self, name: str, data: Any) -> Any:
+        """Convert an argument or, for "return", a result back."""
+        try:
+            return _convert.decode(data, self._annotation(name))
+        except Exception as error:
+            what = "the result" if name == "return" else f"argument {name}"
+            raise Error(f"{self.name}: {what} does not match its type annotation: {error}") from None
 
     def arguments(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
         """Return the value of each parameter in this call, including defaults."""
@@ -151,7 +193,13 @@ class Shape:
 
     def unpack(self, payload: bytes, tag: str) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
         """Rebuild a call, which another version of the function may have submitted."""
-        values = _decode(payload.decode())
+        return self.call_of(_decode(payload.decode()), tag)
+
+    def call_of(self, values: Dict[str, Any], tag: str, converted: Iterable[str] = ()) -> Tuple[Tuple[Any, ...], Any]:
+        for name in converted:
+            if name not in self._stars:
+                raise Error(f"{self.name}: argument {name} was converted, so it needs a parameter of that name")
+            values[name] = self.decode(name, values[name])
         if self._ordinary and list(values) == self.names and "*" not in tag:
             return tuple(values.values()), {}
         positional: List[Any] = []
@@ -188,7 +236,26 @@ class Shape:
         return None
 
     def pack_result(self, value: Any) -> bytes:
-        return to_result(value, f"the result of {self.name}", DTSS_RESULT_LEN_MAX, isinstance(self, RawShape))
+        what = f"the result of {self.name}"
+        try:
+            return to_result(value, what, DTSS_RESULT_LEN_MAX, isinstance(self, RawShape))
+        except Unstorable:
+            if isinstance(self, RawShape) or _is_json(value):
+                raise
+        try:
+            data = _convert.encode(value)
+            plain = _decode(_encode(data))
+        except Exception as error:
+            raise Unstorable(f"{what} is not a JSON value and cannot be converted: {error}") from None
+        try:
+            _convert.check(value, data, self._annotation("return"))
+        except Exception as error:  # The function has done its work, so its job should not fail.
+            if not self._warned:
+                self._warned = True
+                logging.getLogger("dtss").warning("dtss: %s is passed on as plain JSON, because the function has no "
+                                                  "return annotation that matches it: %s", what, error)
+            return to_result(plain, what, DTSS_RESULT_LEN_MAX)
+        return to_result(plain, what, DTSS_RESULT_LEN_MAX - len(CONVERTED)) + CONVERTED
 
 
 class RawShape(Shape):
@@ -202,7 +269,8 @@ class RawShape(Shape):
     def tags(self) -> List[str]:
         return []
 
-    def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Tuple[str, bytes]:
+    def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any],
+             converted: Optional[List[str]] = None) -> Tuple[str, bytes]:
         payload = next(iter(self._bind(arguments, named).values()), self.parameters[0].default)
         return "", _raw(payload, f"the payload of {self.name}")
 

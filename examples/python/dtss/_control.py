@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: MIT
 """The exceptions with which a job decides about its next attempt."""
-from typing import Any, Optional
+from datetime import timedelta
+from typing import Any, Union
 
 from . import _declared as c
 from ._native import Error
+from ._options import seconds
 
 
 def _seconds(what: str, value: Any) -> float:
+    value = seconds(value)
     if not isinstance(value, (int, float)) or not 0 <= value <= c.DTSS_DURATION_MS_MAX / 1000:
         raise ValueError(f"{what}{value!r}): expected a number of seconds from 0 to {c.DTSS_DURATION_MS_MAX // 1000}")
     return value
@@ -25,7 +28,7 @@ class Retry(Error):
 
     REASON = "the job asked for a retry"
 
-    def __init__(self, reason: str = "", *, after: Optional[float] = None) -> None:
+    def __init__(self, reason: str = "", *, after: Union[float, timedelta, None] = None) -> None:
         if not isinstance(reason, str):
             raise TypeError(f"Retry({reason!r}): expected a reason as a string; pass the delay as after=SECONDS")
         self.after = None if after is None else _seconds("Retry(after=", after)
@@ -35,6 +38,6 @@ class Retry(Error):
 class Snooze(Error):
     """Raise Snooze(SECONDS) in a job to run it again after that time. The attempt does not count against `retries`."""
 
-    def __init__(self, seconds: float) -> None:
+    def __init__(self, seconds: Union[float, timedelta]) -> None:
         self.seconds = _seconds("Snooze(", seconds)
-        super().__init__(f"snoozed for {seconds:g} s")
+        super().__init__(f"snoozed for {self.seconds:g} s")

@@ -4,27 +4,34 @@ Jobs as arguments of other jobs. dtss_results(7) describes the encoding, which t
 
 The payload has the reference {"$job":ID} in place of each job. The worker replaces references only in a job that
 requires the tag dtss:inputs, so it never mistakes ordinary data for one.
+
+A job of an open transaction has no ID yet. Its reference is {"$row":N}, which the outbox replaces; see dtss_sql(7).
 """
 from __future__ import annotations
 
+import functools
+import json
 import re
 from collections import Counter
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Callable, Dict, List, Tuple
+from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Sequence, Tuple
 
 from . import _declared as c
-from ._call import RawShape, Shape
+from ._call import CONVERTED, RawShape, from_json
 from ._control import Fatal, Retry
-from ._native import Error, Refused
+from ._convert import Reference
+from ._native import Error, Refused, Work
 from ._options import Options
-from ._spec import Packed, dependency_id
+from ._spec import AFTER_WHEN, CONVERTED_HEADER, Packed, dependency_id
 
 if TYPE_CHECKING:
-    from . import Job, Queue
+    from . import Job, Queue, Task
 
 TAG = "dtss:inputs"
+TYPED_TAG = "dtss:typed"  # A worker of release 0.3 would pass unconverted arguments, and reject failed inputs.
 BYTES_MAX = 64 << 20  # of a payload with its results filled in
 REFERENCE = re.compile(rb'\{"\$job":([1-9][0-9]{0,18})\}')
+ROW = re.compile(rb'\{"\$row":([0-9]+)\}')
 
 
 def _replace(value: Any, refer: Callable[[Job[Any]], Any]) -> Any:
@@ -33,34 +40,67 @@ def _replace(value: Any, refer: Callable[[Job[Any]], Any]) -> Any:
         return refer(value)
     if isinstance(value, list):
         return [_replace(item, refer) for item in value]
+    if type(value) is tuple:
+        return tuple(_replace(item, refer) for item in value)
     if isinstance(value, dict):
         return {key: _replace(item, refer) for key, item in value.items()}
     return value
 
 
-def pack(queue: Queue, shape: Shape, args: Tuple[Any, ...], kwargs: Dict[str, Any], options: Options) -> Packed:
-    """Pack a call whose arguments may contain jobs."""
-    raw = isinstance(shape, RawShape)
-    jobs: List[Job[Any]] = []
+def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], options: Options) -> Packed:
+    """Pack a call whose arguments contain jobs or need conversion. Until link(), {"$row":N} is its Nth dependency."""
+    shape, raw = task.shape, isinstance(task.shape, RawShape)
+    after, uses = list(options.after), 0
 
     def refer(job: Job[Any]) -> Any:
-        if not queue._has_store_of(job.queue):
+        nonlocal uses
+        if not task.queue._has_store_of(job.queue):
             raise Error(f"{shape.name}: {job} is in another store, so it cannot be an argument")
         if job._raw and not raw:
             raise Error(f"{shape.name}: {job} returns bytes, which only a raw task can take as its argument")
-        jobs.append(job)
-        id = dependency_id(job, f"{shape.name}: a job among the arguments")
-        return b'{"$job":%d}' % id if raw else {"$job": id}
+        if raw and options.when != "succeeded":
+            raise Error(f"{shape.name}: a raw task cannot receive a failure; pass {job} in after= instead")
+        after.append(job)
+        uses += 1
+        return b'{"$row":%d}' % len(after) if raw else Reference({"$row": len(after)})
 
-    try:
-        args, kwargs = tuple(_replace(list(args), refer)), _replace(kwargs, refer)
-    except RecursionError:  # Shape.pack() names the argument.
-        jobs = []
-    tag, payload = shape.pack(args, kwargs)
-    if len(REFERENCE.findall(payload)) != len(jobs):
-        raise Error(f'{shape.name}: a call that has jobs as arguments cannot also contain data like {{"$job": 1}}')
-    after = {dependency_id(job): job for job in (*options.after, *jobs)}
-    return Packed(tag, payload, options._replace(after=list(after.values()), tags=[*options.tags, TAG]))
+    with suppress(RecursionError):  # Shape.pack() names the argument.
+        args, kwargs = _replace(args, refer), _replace(kwargs, refer)
+    converted: List[str] = []
+    tag, payload = shape.pack(args, kwargs, converted)
+    if uses and (len(ROW.findall(payload)) != uses or REFERENCE.search(payload)):
+        raise Error(f'{shape.name}: a call that has jobs as arguments cannot also contain data like {{"$job": 1}} or '
+                    '{"$row": 1}')
+    tags = [TAG] if uses else []
+    if (converted and shape.name in task.queue.tasks) or (uses and options.when != "succeeded"):
+        tags.append(TYPED_TAG)
+    if converted:
+        options = options._replace(headers={**options.headers, CONVERTED_HEADER: ",".join(converted)}, inherited=False)
+    return Packed(tag, payload, options._replace(after=after, tags=[*options.tags, *tags]))
+
+
+def link(name: str, call: Packed, ref_of: Callable[[Any], Optional[str]]) -> Tuple[Packed, List[str]]:
+    """Return the call with the dependencies that have IDs, and the refs of the others, which are rows of an outbox."""
+    options = call.options
+    jobs: Dict[int, Any] = {}
+    rows: Dict[str, int] = {}
+    references = []
+    for job in options.after:
+        if (ref := ref_of(job)) is None:
+            id = dependency_id(job, name)
+            jobs[id] = job
+            references.append(b'{"$job":%d}' % id)
+        else:
+            references.append(b'{"$row":%d}' % rows.setdefault(ref, len(rows) + 1))
+    if options.when == "failed" and len(jobs) + len(rows) != 1:
+        raise ValueError(f'{name}: when="failed" needs exactly one job, in after= or as an argument; '
+                         'for several, use when="finished"')
+    if not references:  # An empty fan-in starts at once.
+        return call._replace(options=options._replace(when="succeeded")), []
+    if TAG not in options.tags:
+        return call._replace(options=options._replace(after=list(jobs.values()))) if rows else call, list(rows)
+    payload = ROW.sub(lambda found: references[int(found[1]) - 1], call.payload)
+    return Packed(call.tag, payload, options._replace(after=list(jobs.values()))), list(rows)
 
 
 def _result(queue: Queue, job: int, id: int) -> Any:
@@ -85,13 +125,32 @@ def dependencies(entry: Any) -> List[int]:
     return [after.task for after in spec.after[:spec.after_count]]
 
 
-def resolve(queue: Queue, job: int, payload: bytes) -> bytes:
-    """Replace each reference with the result of its job."""
+def _failure(queue: Queue, id: int, when: int) -> Optional[Error]:
+    """Return the failure of an input. A fan-in uses the result of a manual retry, if that has succeeded since."""
     from . import Failed
-    results, size = {}, len(payload)
-    for id, uses in Counter(REFERENCE.findall(payload)).items():
+    job, view = queue.job(id), queue._hub.task(id)
+    retried = view.retried_by and AFTER_WHEN[when] == "any" and job.state == "succeeded"
+    return None if retried or view.state == "succeeded" else Failed(job, view)
+
+
+def _when(entry: Any) -> int:
+    spec = entry.spec.contents
+    return int(spec.after_when[0]) if spec.after_when else 0
+
+
+def _read(queue: Queue, work: Work) -> Dict[bytes, Any]:
+    """Return the result of each job that the payload refers to: bytes, None or, if the job allows it, Failed."""
+    from . import Failed
+    results: Dict[bytes, Any] = {}
+    size, when = len(work.payload), None if TYPED_TAG in work.tags else 0
+    for id, uses in Counter(REFERENCE.findall(work.payload)).items():
         try:
-            results[id] = _result(queue, job, int(id))
+            if when is None:
+                when = queue._hub.describe(work.task, _when)
+            if when and (failure := _failure(queue, int(id), when)):
+                results[id] = failure
+                continue
+            results[id] = _result(queue, work.task, int(id))
         except (Failed, TimeoutError, Refused) as error:
             passing = isinstance(error, Refused) and error.code not in (c.DTSS_E_NOT_FOUND, c.DTSS_E_DENIED)
             kind = Retry if passing else Fatal
@@ -99,5 +158,27 @@ def resolve(queue: Queue, job: int, payload: bytes) -> bytes:
         size += uses * len(results[id] or b"")
         if size > BYTES_MAX:
             raise Fatal(f"the results that are arguments of this job exceed {BYTES_MAX} bytes in total")
-    missing = b"" if REFERENCE.fullmatch(payload) else b"null"
-    return REFERENCE.sub(lambda found: results[found[1]] or missing, payload)
+    return results
+
+
+def unpack(task: Task[Any, Any], work: Work, converted: Sequence[str]) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
+    """Rebuild a call, with the result of each job in place of its reference."""
+    results = _read(task.queue, work) if TAG in work.tags else {}
+    typed = {id for id, result in results.items() if isinstance(result, bytes) and result.endswith(CONVERTED)}
+    if task._raw or not (converted or typed or any(isinstance(result, Error) for result in results.values())):
+        missing = b"" if REFERENCE.fullmatch(work.payload) else b"null"
+        payload = REFERENCE.sub(lambda found: results[found[1]] or missing, work.payload) if results else work.payload
+        return task.shape.unpack(payload, work.tag)
+    values, names = json.loads(work.payload), set(converted)
+
+    def fill(name: str, data: Dict[str, Any]) -> Any:
+        id = repr(data.get("$job")).encode()
+        if len(data) != 1 or id not in results:
+            return data
+        if id in typed:
+            names.add(name)
+        return results[id] if isinstance(results[id], Error) else from_json(results[id] or None)
+
+    for name in values if results else ():
+        values[name] = json.loads(json.dumps(values[name]), object_hook=functools.partial(fill, name))
+    return task.shape.call_of(values, work.tag, names)

@@ -8,7 +8,7 @@ import time
 import weakref
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, Callable, Iterable, List, NamedTuple, Optional, Tuple, Type, TypeVar
+from typing import Any, Callable, Dict, Iterable, List, NamedTuple, Optional, Tuple, Type, TypeVar
 
 from . import _declared as c
 from ._access import Files, uses_tls
@@ -444,6 +444,16 @@ class Hub:
     def schedule(self, schedule: Any) -> None:
         message = self._message()
         _ok(self._ask(_lib.hub_schedule, schedule, message), message)
+
+    def schedules(self) -> Dict[str, Work]:
+        """Return the task of each schedule, by the schedule's name."""
+        found: List[Work] = []
+        while page := self._list(_lib.hub_schedules, found[-1].payload if found else None):
+            found += page
+        return {task.payload.decode(errors="replace"): task for task in found}
+
+    def unschedule(self, name: str) -> None:
+        self._request(_lib.hub_unschedule, name.encode())
 
     def group(self, name: str) -> List[int]:
         counts = (ctypes.c_uint64 * len(c.STATES))()

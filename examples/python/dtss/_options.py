@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import inspect
 import re
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Any, Callable, Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Type, Union
 
 NUMBER_MAX = 2 ** 31 - 1  # ctypes would silently truncate a greater number.
 UNITS_MS = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
 RATE = re.compile(r"([0-9]+)/([0-9]*)(ms|s|m|h|d)(?::([0-9]+))?")
+WHEN = {"succeeded": "ok", "finished": "any", "failed": "notok"}  # with the names of enum dtss_after_when
+TIME_MAX = datetime.fromisoformat("2200-01-01T00:00:00+00:00")
 NOTHING: Mapping[str, Any] = {}
 
 Check = Callable[[str, Any], Any]  # takes the option's name and value, and returns the value to store
@@ -63,6 +65,23 @@ def number(kind: type, least: float) -> Check:
     return check
 
 
+def _time(option: str, value: Any) -> datetime:
+    if not (isinstance(value, datetime) and value.utcoffset() is not None and 0 < value.timestamp()
+            and value < TIME_MAX):
+        raise ValueError(f"{option}={value!r}: expected a datetime with a time zone, between 1970 and 2200")
+    return value
+
+
+def _expires(option: str, value: Any) -> Any:
+    return _time(option, value) if isinstance(value, datetime) else number(float, 0.001)(option, value)
+
+
+def _when(option: str, value: Any) -> str:
+    if not isinstance(value, str) or value not in WHEN:
+        raise ValueError(f"{option}={value!r}: expected one of {', '.join(WHEN)}")
+    return value
+
+
 def _optional(check: Check) -> Check:
     return lambda option, value: None if value is None else check(option, value)
 
@@ -106,6 +125,7 @@ def exception_types(value: Any) -> Tuple[Type[BaseException], ...]:
 
 pairs = _mapping(text)
 CHECKS: Dict[str, Check] = {
+    "at": _optional(_time), "expires": _optional(_expires), "when": _when,
     "retries": number(int, 0), "backoff": number(float, 0), "timeout": _optional(number(float, 0)),
     "priority": number(int, -NUMBER_MAX), "delay": number(float, -NUMBER_MAX), "key": _optional(text),
     "after": _jobs, "tx": lambda option, value: value, "queue": _optional(text), "tags": texts, "prefer_tags": texts,
@@ -141,6 +161,9 @@ class Options(NamedTuple):
     timeout: Optional[float] = None
     priority: int = 0
     delay: float = 0.0
+    at: Optional[datetime] = None
+    expires: Union[float, datetime, None] = None
+    when: str = "succeeded"
     key: Optional[str] = None
     after: Sequence[Any] = ()
     tx: Any = None
@@ -160,7 +183,14 @@ class Options(NamedTuple):
     inherited: bool = False  # The only headers are the submitter's trace context, which the caller has not asked for.
 
     def changed(self, changes: Mapping[str, Any], parameters: Sequence[str] = ()) -> Options:
-        values, computed = {}, dict(self.computed)
+        values: Dict[str, Any] = {}
+        computed = dict(self.computed)
+        for name, other in ("at", "delay"), ("delay", "at"):  # Each of them replaces the other.
+            if changes.get(name) is not None:
+                if changes.get(other) is not None:
+                    raise ValueError("at= and delay= both set the start time; pass only one of them")
+                values[other] = self._field_defaults[other]
+                computed.pop(other, None)
         for name, value in changes.items():
             if name == "retry_on":
                 raise TypeError("retry_on: the worker's code decides this, so pass it to @q.task")

@@ -20,7 +20,7 @@ from ._attempt import log
 from ._declared import DTSS_E_DENIED
 from ._interrupt import time_left
 from ._native import PATIENCE_S, Error, Refused, Unavailable
-from ._postgres import SqlOutbox, Uncommitted, driver_of
+from ._postgres import Row, SqlOutbox, Uncommitted, driver_of
 from ._spec import pairs_of
 
 T = TypeVar("T")
@@ -43,6 +43,7 @@ class _Table:
         # A scheduler of release 0.2 supports only write-back tables.
         self.schema = registration.get("read_only_sql", registration["sql"]).split(";")
         self.inserts, self.pruned_at = 0, time.monotonic()
+        self.links = bool(registration.get("after_refs"))  # A scheduler of release 0.3 would reject such a row.
 
     def prune_is_due(self) -> bool:
         self.inserts += 1
@@ -112,7 +113,16 @@ class Outboxes:
             if prune:
                 cursor.execute(prune)
             cursor.execute("INSERT INTO dtss_outbox(task, payload, ref) VALUES (?, ?, ?)", (task, payload, ref))
-            return functools.partial(self._job_id, tx, file, cursor.lastrowid, ref)
+            return Row(functools.partial(self._job_id, tx, file, cursor.lastrowid, ref),
+                       functools.partial(self._ref_in, file, cursor.lastrowid, ref))
+
+    def _ref_in(self, file: str, row: int, ref: bytes, tx: Any) -> Optional[str]:
+        """A row of another file or of another open transaction is not visible, and neither is one after a rollback."""
+        if isinstance(tx, sqlite3.Connection) and file in self._tables and self._tables[file].links:
+            with suppress(sqlite3.OperationalError):  # The table may not exist.
+                if tx.execute("SELECT 1 FROM dtss_outbox WHERE id = ? AND ref = ?", (row, ref)).fetchall():
+                    return ref.hex()
+        return None
 
     def waiting(self) -> bool:
         """Whether a committed row has not been taken yet, as far as this machine can tell."""
@@ -199,6 +209,7 @@ class Outboxes:
                     if renewal.get("code") == "UNSUPPORTED":  # The store has moved to PostgreSQL.
                         del self._tables[file]
                         raise Error(f"tx: {renewal['error']}")
+                    self._tables[file].links = bool(renewal.get("after_refs"))
                     return renewal
             return {}
         registration = self._retry(lambda: self._request("POST", "/outboxes", os.fsencode(file)))

@@ -26,6 +26,17 @@ class Uncommitted(Error):
         return super().__str__() or default
 
 
+class Row:
+    """A job in an outbox. Calling it returns the job's ID, or None while the row waits for the scheduler."""
+
+    def __init__(self, job_id: Callable[[], Optional[int]], ref_in: Callable[[Any], Optional[str]]) -> None:
+        """ref_in(tx) returns the row's ref if a row of that transaction can depend on it."""
+        self.job_id, self.ref_in = job_id, ref_in
+
+    def __call__(self) -> Optional[int]:
+        return self.job_id()
+
+
 def driver_of(tx: object) -> Any:
     """Return the module psycopg or psycopg2 if tx is one of its synchronous connections. Neither is imported."""
     three, two = sys.modules.get("psycopg"), sys.modules.get("psycopg2")
@@ -144,7 +155,14 @@ class SqlOutbox:
         self._queues.add(json.loads(task)["queue"])
         key = tx.info.dsn if hasattr(tx.info, "dsn") else tx.dsn, role
         reader = self._readers.get(key) or self._readers.setdefault(key, _Reader(tx, role))
-        return functools.partial(self._job_id, reader, ref)
+        return Row(functools.partial(self._job_id, reader, ref), functools.partial(self._ref_in, ref))
+
+    def _ref_in(self, ref: str, tx: Any) -> Optional[str]:
+        """A schema of release 0.3 lacks the function. A row of another open transaction is not visible."""
+        sql = (f"SELECT ref::text FROM {self._schema}.submissions WHERE ref = %s::uuid AND processed_at IS NULL "
+               "AND to_regproc(%s) IS NOT NULL")
+        row = driver_of(tx) and _select(tx, sql, ref, self._schema.replace("%%", "%") + ".outbox_link")
+        return row[0] if row else None
 
     def _job_id(self, reader: _Reader, ref: str) -> Optional[int]:
         row = reader.select(f"SELECT task_id, error FROM {self._schema}.submissions WHERE ref = %s::uuid", ref)

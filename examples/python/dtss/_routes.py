@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 TAKES_TAGGED = "dtss:takes:tagged"
 TAKES_PAYLOADS = "dtss:takes:payloads"  # Jobs of raw tasks require no tag.
 PREFERS = "dtss:prefers:"
-TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - PREFERRED_MAX - 4  # Two name the release, one is TAKES_*, and one is dtss:inputs.
+TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - PREFERRED_MAX - 5  # Two name the release, one is TAKES_*, two are of _inputs.
 OWN_TAGS_MAX = 32
 READY = 1 << c.DTSS_TASK_READY
 UNFINISHED = READY | 1 << c.DTSS_TASK_DELAYED | 1 << c.DTSS_TASK_LEASED | 1 << c.DTSS_TASK_RUNNING
@@ -40,7 +40,7 @@ class Routes:
         if len(self.own) > OWN_TAGS_MAX or not all(1 <= len(tag.encode()) <= c.DTSS_TAG_LEN_MAX for tag in self.own):
             raise Error(f"tags={tags!r}: expected at most {OWN_TAGS_MAX} tags of 1 to {c.DTSS_TAG_LEN_MAX} bytes")
         self.queue, self.hub, self.tags_max = queue, hub, TAGS_MAX - queue_tags - len(self.own)
-        self.own.append(_inputs.TAG)
+        self.own += [_inputs.TAG, _inputs.TYPED_TAG]
         self.shared = queue.path is not None  # The jobs of an in-memory queue have no tags.
         self.raw = any(task._raw for task in queue.tasks.values())
         self.usual = {tag: None for task in queue.tasks.values() for tag in task.shape.tags() if self.shared}

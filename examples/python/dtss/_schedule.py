@@ -6,14 +6,15 @@ import ctypes
 import importlib
 from contextlib import suppress
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Dict, NamedTuple, Optional
+from typing import TYPE_CHECKING, Any, Dict, List, NamedTuple, Optional, Sequence
 
 from . import _declared as c
 from ._native import Hub, Refused, Work
+from ._options import seconds, texts
 from ._spec import use_start_times
 
 if TYPE_CHECKING:
-    from . import Task
+    from . import Queue, Task
 
 TEXTS = {"name": "name", "tz": "zone", "except_days": "except", "on_signal": "signal"}
 CHOICES = {"missed": ("run_once", "skip", "run_all"), "overlap": ("skip", "allow", "queue_one", "cancel_old"),
@@ -22,6 +23,8 @@ DURATIONS = {"missed_within": "missed_ms", "splay": "splay_ms"}
 TIMES = {"begin": "begin_ns", "end": "end_ns"}
 OPTIONS = [*TEXTS, *CHOICES, "missed_max", *DURATIONS, *TIMES]
 TIME_MAX_S = 2 ** 63 // 10 ** 9
+PRUNE_HELP = ("also remove the schedules that are no longer declared, for tasks of these modules or packages "
+              "(default: the modules that define the queue's tasks)")
 
 
 class Schedule(NamedTuple):
@@ -40,6 +43,24 @@ class Schedule(NamedTuple):
             if error.code != c.DTSS_E_VERSION or not use_start_times(specs):
                 raise
             hub.schedule(made)
+
+
+def prune(hub: Hub, queues: List[Queue], modules: Optional[Sequence[str]]) -> List[str]:
+    """Remove the Python schedules of these modules that none of the queues declares. The first queue is the caller."""
+    own = {name.rpartition(".")[0] for name in queues[0].tasks} - {""}
+    prefixes = None if modules is None else tuple(f"{module}." for module in texts("modules", modules))
+    removed = []
+    for name, task in hub.schedules().items():
+        in_scope = task.name.rpartition(".")[0] in own if prefixes is None else f"{task.name}.".startswith(prefixes)
+        is_python = task.tag or queues[0].path is None
+        if in_scope and is_python and not any(name in queue._schedules for queue in queues):
+            try:
+                hub.unschedule(name)
+                removed.append(name)
+            except Refused as error:
+                if error.code != c.DTSS_E_NOT_FOUND:  # Another deployment may have been faster.
+                    raise Refused(error.code, f"cannot remove schedule {name}: {error}") from None
+    return removed
 
 
 def time_of(work: Work, schedule: Optional[Schedule]) -> Optional[datetime]:
@@ -74,6 +95,7 @@ def _field(name: str, value: Any) -> Dict[str, Any]:
             return {name: CHOICES[name].index(value)}
         expected = "one of " + ", ".join(CHOICES[name])
     elif name in DURATIONS:
+        value = seconds(value)
         if isinstance(value, (int, float)) and 0 <= value <= c.DTSS_DURATION_MS_MAX / 1000:
             return {DURATIONS[name]: int(value * 1000)}
         expected = f"a number of seconds from 0 to {c.DTSS_DURATION_MS_MAX // 1000}"

@@ -4,16 +4,20 @@ import ctypes
 import hashlib
 import json
 import time
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 from typing import Any, Dict, List, Mapping, NamedTuple, Optional, Sequence, Tuple
 
 from . import _declared as c
 from ._container import json_members
 from ._native import strings
-from ._options import Options, Rate
+from ._options import WHEN, Options, Rate
 from ._postgres import Uncommitted
 
 SUBMIT_MANY_MAX = c.DTSS_SUBMIT_MANY_MAX
+AFTER_WHEN = list(WHEN.values())  # by the value of enum dtss_after_when
+EPOCH = datetime.fromtimestamp(0, timezone.utc)
+# The package sets these headers for the worker. The task and middleware do not see them.
+CONVERTED_HEADER, EXPIRES_HEADER = "dtss-converted", "dtss-expires"
 
 
 class Packed(NamedTuple):
@@ -40,7 +44,7 @@ def specs(name: str, queue: str, calls: List[Packed], group: Optional[str], tagg
         if None in options.debounce:  # A call replaces only a call with the same arguments.
             spec.debounce = f"{name[:50]}:{hashlib.sha256(payload).hexdigest()[:32]}".encode()
     made.keep = templates, payloads  # The structs point into these objects.
-    made.inherited = all(call.options.inherited for call in calls)
+    made.inherited = all(call.options.inherited and call.options.expires is None for call in calls)
     return made
 
 
@@ -83,13 +87,16 @@ def payload_of(spec: Any) -> bytes:
     return ctypes.string_at(spec.payload, spec.payload_len)
 
 
-def as_json(spec: Any) -> str:
-    """Return the task as a row of an outbox has it, without its payload."""
+def as_json(spec: Any, refs: Sequence[str] = ()) -> str:
+    """Return the task as a row of an outbox has it, without its payload. It also depends on the rows `refs`."""
     task = {"name": spec.name.decode(), "queue": spec.queue.decode(), "priority": spec.priority,
             "timeout_ms": spec.timeout_ms, "tags": texts_of(spec.tags, spec.tag_count),
             "after": [spec.after[i].task for i in range(spec.after_count)],
             "retry": {name: getattr(spec.retry, name) for name in ("attempts_max", "backoff_ms_min", "backoff_ms_max")}}
-    optional = {"labels": pairs_of(spec.labels, spec.label_count), "headers": pairs_of(spec.headers, spec.header_count),
+    if spec.after_when:
+        task["after_when"] = [AFTER_WHEN[spec.after_when[0]]] * (spec.after_count + len(refs))
+    optional = {"after_refs": refs, "start_deadline_ms": spec.start_deadline_ms,
+                "labels": pairs_of(spec.labels, spec.label_count), "headers": pairs_of(spec.headers, spec.header_count),
                 "prefer_tags": texts_of(spec.prefer_tags, spec.prefer_tag_count),
                 "avoid_tags": texts_of(spec.avoid_tags, spec.avoid_tag_count),
                 "concurrency": {each.name.decode(): each.amount for each in spec.concurrency[:spec.concurrency_count]},
@@ -105,16 +112,17 @@ def as_json(spec: Any) -> str:
     if spec.delay_ms:
         task["not_before"] = f"+{spec.delay_ms}ms"
     elif spec.not_before_ns:
-        task["not_before"] = datetime.fromtimestamp(spec.not_before_ns / 1e9, timezone.utc).isoformat()
+        task["not_before"] = (EPOCH + timedelta(microseconds=spec.not_before_ns // 1000)).isoformat()
     return json.dumps(task)
 
 
-def dependency_id(job: Any, where: str = "after: a job in the list") -> int:
+def dependency_id(job: Any, name: str) -> int:
     try:
         return int(job.id)
     except Uncommitted:
-        raise Uncommitted(f"{where} has no ID, because its transaction is still open or was rolled back. "
-                          "A job cannot depend on a job of the same transaction; commit that one first") from None
+        raise Uncommitted(f"{name}: a job that it depends on has no ID, because its transaction is still open or was "
+                          "rolled back. Commit that transaction first, or submit both jobs in it, which needs a "
+                          "scheduler of release 0.4 or later") from None
 
 
 def _array(kind: Any, rows: Sequence[Tuple[Any, ...]]) -> Tuple[Any, int]:
@@ -139,12 +147,31 @@ def _set_limits(spec: Any, name: str, options: Options) -> None:
     spec.debounce_max_ms = round((options.debounce_max or 0) * 1000)
 
 
+def _set_times(spec: Any, options: Options) -> Mapping[str, str]:
+    """Return the job's headers. An outbox can delay the submission, so the worker checks a fixed expiry time too."""
+    spec.delay_ms = max(1, round(options.delay * 1000)) if options.delay > 0 else 0
+    spec.not_before_ns = (options.at - EPOCH) // timedelta(microseconds=1) * 1000 if options.at else 0
+    if options.expires is None:
+        return options.headers
+    now, expires, headers = time.time(), options.expires, options.headers
+    if isinstance(expires, datetime):
+        if options.key is not None:
+            raise ValueError(f"expires={expires!r}: a job with key= needs a duration, because the key compares it")
+        headers = {**headers, EXPIRES_HEADER: expires.isoformat()}
+        expires = expires.timestamp() - now
+    if 0 < (wait := options.at.timestamp() - now if options.at else options.delay) >= expires:
+        raise ValueError(f"expires={options.expires!r}: the job would expire before its start time, in {wait:.0f} s; "
+                         "a duration counts from the submission")
+    spec.start_deadline_ms = max(1, round(expires * 1000))
+    return headers
+
+
 def base_spec(name: str, queue: str, options: Options, group: Optional[str], tag: str = "") -> Any:
     queue = queue if options.queue is None else options.queue
     spec: Any = c.dtss_task_spec(ctypes.sizeof(c.dtss_task_spec), name.encode(), queue.encode())
     spec.key = None if options.key is None else options.key.encode()
     spec.priority = options.priority
-    spec.delay_ms = max(1, round(options.delay * 1000)) if options.delay > 0 else 0
+    headers = _set_times(spec, options)
     spec.timeout_ms = 0 if options.timeout is None else max(1, int(options.timeout * 1000))
     spec.retry.attempts_max = options.retries + 1
     spec.retry.backoff_ms_min = max(1, int(options.backoff * 1000))
@@ -152,13 +179,16 @@ def base_spec(name: str, queue: str, options: Options, group: Optional[str], tag
     tags = strings([tag, *options.tags] if tag else options.tags)
     spec.tags, spec.tag_count = tags, len(tags)
     if options.after:
-        spec.after, spec.after_count = _array(c.dtss_after, [(dependency_id(job),) for job in options.after])
+        spec.after, spec.after_count = _array(c.dtss_after, [(dependency_id(job, name),) for job in options.after])
+    if options.when != "succeeded":  # as_json() reads the first entry, even if all dependencies are rows.
+        whens = [AFTER_WHEN.index(WHEN[options.when])] * (spec.after_count + 1)
+        spec.after_when = (ctypes.c_uint8 * len(whens))(*whens)
     # A key compares the labels, so a job with a key cannot be in the random group of submit_many().
     group = options.own_group() or (group if options.key is None else None)
     if group is not None or options.labels:
         spec.labels, spec.label_count = _pairs(options.labels if group is None else {**options.labels, "group": group})
-    if options.headers:
-        spec.headers, spec.header_count = _pairs(options.headers)
+    if headers:
+        spec.headers, spec.header_count = _pairs(headers)
     if options.prefer_tags or options.avoid_tags:
         spec.prefer_tags, spec.prefer_tag_count = strings(options.prefer_tags), len(options.prefer_tags)
         spec.avoid_tags, spec.avoid_tag_count = strings(options.avoid_tags), len(options.avoid_tags)

@@ -34,7 +34,7 @@ from ._attempt import Attempt
 from ._info import STATES
 from ._native import Error, Hub, Refused, View, Work, cut
 from ._postgres import commit_probe, driver_of
-from ._spec import Packed, pairs_of, texts_of
+from ._spec import AFTER_WHEN, Packed, pairs_of, texts_of
 
 SNOOZES_MAX = 10_000
 
@@ -110,9 +110,9 @@ class Inline:
     def _start(self, queue: Queue, spec: Any) -> int:
         run = Run(len(self.runs) + 1, queue, spec)
         self.runs.append(run)
-        for after in spec.after[:spec.after_count]:
-            dependency = queue.job(after.task)._view()
-            if dependency.state != "succeeded":
+        for index, after in enumerate(spec.after[:spec.after_count]):
+            dependency, when = queue.job(after.task)._view(), spec.after_when[index] if spec.after_when else 0
+            if AFTER_WHEN[when] != "any" and dependency.state != ("failed" if when else "succeeded"):
                 run.view = View("skipped", True, "dependency", 0, "", culprit=dependency.culprit or dependency.id)
                 return run.id
         self._work(run, queue.tasks[spec.name.decode()], spec)
@@ -241,15 +241,20 @@ class Inline:
     def later(self, task: Task[Any, Any], tx: Any, call: Packed,
               group: Optional[str] = None) -> Callable[[], int]:
         """Simulate the outbox: once tx has committed, the job runs when it is queried or when work() is called."""
-        made = task._specs([call], group)
+        made = task._row_spec(call, group, lambda job: str(id(job)) if callable(getattr(job, "_id", 0)) else None)
+
+        def linked() -> Any:
+            return task._specs([call], group) if made.refs else made
+
         if hasattr(tx, "postpone"):  # a transaction of dtss.django
-            return cast(Callable[[], int], tx.postpone(made, lambda: task._submit(made)))
+            return cast(Callable[[], int], tx.postpone(made, lambda: task._submit(linked())))
         committed = commit_probe(tx) if driver_of(tx) else _sqlite_commit_probe(tx)
 
         @functools.lru_cache(maxsize=None)
         def job_id() -> int:
             if committed():
-                return self.of(task.queue).submit(made, 1)[0]
+                specs = linked()
+                return self.of(task.queue).submit(specs, 1)[0]
             raise Uncommitted()
 
         self._later.append(job_id)

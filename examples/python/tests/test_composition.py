@@ -75,8 +75,8 @@ def test_jobs_that_cannot_be_arguments(on_file, memory):
     with pytest.raises(dtss.Error, match="argument value is not a JSON value"):
         echo.submit((echo.submit(1),))
     with sqlite3.connect("app.db") as db:
-        with pytest.raises(dtss.Uncommitted, match="a job among the arguments has no ID"):
-            echo.submit(echo.submit(1, tx=db), tx=db)
+        with pytest.raises(dtss.Uncommitted, match="echo: a job that it depends on has no ID"):
+            echo.submit(echo.submit(1, tx=db))
         job = echo.submit([echo.submit(2)], tx=db)
     on_file.work(until_idle=True)
     assert job.result() == [2]

@@ -12,7 +12,8 @@ import pytest
 
 HERE = Path(__file__).parents[1]
 PAGE = (HERE.parents[1] / "man/dtss_python_handlers.7").read_text().split(".Ss OpenTelemetry")[0]
-OUTPUTS = ["200 1 2\n", "total: 5 words\n", "crm None 100/m\nuser:ann 1 None\n", "1 mailbox full ready\n",
+OUTPUTS = ["200 1 2\n", "total: 5 words\n", "1 ZeroDivisionError: division by zero\n0.25\n",
+           "crm None 100/m\nuser:ann 1 None\n", "1 mailbox full ready\n",
            "starting greet for acme\nhello, Ann\n", "[job 1] the disk is almost full\n"]
 TASKS, SCRIPT = re.findall(r"```python\n(.*?)```", (HERE / "README.md").read_text(), re.S)[:2]
 
@@ -20,6 +21,39 @@ TASKS, SCRIPT = re.findall(r"```python\n(.*?)```", (HERE / "README.md").read_tex
 def output_of(place, program):
     place.write("example.py", program)
     return place.begin("example.py").communicate(timeout=100)[0]
+TYPED = """
+from datetime import datetime, timedelta
+from typing import List, Tuple
+import dtss
+q = dtss.open(submit_timeout=timedelta(seconds=5))
+
+@q.task
+async def bare(n: int) -> str: return ""
+@q.task(retries=1)
+async def fetch(url: str, tries: int = 1) -> bytes: return b""
+@q.task(retries=1)
+def plain(url: str, tries: int = 1) -> int: return 1
+@q.every("* * * * *")
+async def tick() -> int: return 1
+
+async def main(pairs: List[Tuple[str, int]]) -> Tuple[str, bytes, bytes, int, List[bytes], List[int], str]:
+    job = await fetch.options(at=datetime.now(), key=lambda url: url, concurrency={"a": 1}, delay=1).asubmit("a")
+    await job.acancel()
+    fetch.submit_many([("a",)])
+    tick.submit_many([()])
+    fetch.submit_many([(1,)])  # wrong
+    plain.submit_many([("a", "b")])  # wrong
+    plain.submit_many([("a", 1, 2)])  # wrong
+    plain.options(retrys=1)  # wrong
+    plain.options(at="noon")  # wrong
+    plain.options(when="sometimes")  # wrong
+    fetch.submit(1)  # wrong
+    fetch.options(priority=1).submit("a").result() + "b"  # wrong
+    plain.submit_many(pairs).results()[0].upper()  # wrong
+    return (bare.submit(1).result(), await job, await fetch("a"), await tick.submit(),
+            fetch.submit_many(pairs).results(), plain.submit_many((str(n), n) for n in range(3)).results(),
+            (await job.ainfo()).state)
+"""
 
 
 def test_the_examples_of_the_page(place):
@@ -70,7 +104,16 @@ def test_mypy_accepts_the_examples_and_rejects_wrong_types(place):
         def correct(call: dtss.Call, proceed: Callable[[], Any]) -> Any:
             return proceed()
     """)
+    place.write("typed.py", TYPED)
     shutil.copytree(Path(dtss.__file__).parent, "dtss", ignore=lambda _, names: [n for n in names if n[-3:] != ".py"])
     found = subprocess.run(["mypy", "--strict", "--follow-imports=silent", "--cache-dir=/dev/null", "tasks.py",
-                            "script.py", "wrong.py", HERE / "linkcheck.py"], stdout=subprocess.PIPE, text=True).stdout
-    assert re.findall(r"(\S+): error", found) == [f"wrong.py:{line}" for line in range(4, 10)], found
+                            "script.py", "wrong.py", "typed.py", HERE / "linkcheck.py"],
+                           stdout=subprocess.PIPE, text=True).stdout
+    marked = [f"typed.py:{at}" for at, line in enumerate(TYPED.split("\n"), 1) if line.endswith("# wrong")]
+    assert set(re.findall(r"(\S+): error", found)) == {*marked, *(f"wrong.py:{line}" for line in range(4, 10))}, found
+
+
+def test_the_signature_of_options_lists_every_option():
+    import dtss
+    signature = Path(dtss.__file__).read_text().split("def options(self: Self, *,")[1].split("-> Self")[0]
+    assert sorted(re.findall(r"(\w+): ", signature)) == sorted(dtss._options.CHECKS)

@@ -68,11 +68,11 @@ def test_a_result_that_is_not_json_is_a_failure():
 
     @q.task(name="t")
     def task(kind):
-        return {1} if kind == "set" else "x" * 70000
+        return {object()} if kind == "set" else "x" * 70000
 
     jobs = task.submit("set"), task.submit("long")
     q.work(until_idle=True)
-    with pytest.raises(dtss.Failed, match="the result of t is not a JSON value.*set"):
+    with pytest.raises(dtss.Failed, match="the result of t is not a JSON value.*object is not a supported type"):
         jobs[0].result()
     with pytest.raises(dtss.Failed, match="70002 bytes; the limit is 65536"):
         jobs[1].result()

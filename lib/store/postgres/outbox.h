@@ -7,6 +7,9 @@
 /* The statements that create the outbox, followed by NULL. Each @ stands for the quoted name of the schema. */
 extern const char *const pg_outbox_schema[];
 
+/* These statements follow the others, and an upgrade of the schema repeats them. */
+extern const char *const pg_outbox_rows[];
+
 /*
  * If the batch holds tasks from the outbox, sets *ret_data to the argument of outbox_mark(), which the caller frees.
  * Otherwise sets it to NULL. Returns 0, DTSS_E_NOMEM, or the error of a record that cannot be decoded.

@@ -229,33 +229,6 @@ const char *const pg_outbox_schema[] = {
 	"  END IF;\n"
 	"END $fn$",
 
-	/* In this function current_user is the owner. The caller is the role of SET ROLE, or else the login role. */
-	"CREATE FUNCTION @.submit(task jsonb, payload bytea DEFAULT NULL) RETURNS uuid\n"
-	"LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $fn$\n"
-	"DECLARE\n"
-	"  caller name := coalesce(nullif(current_setting('role'), 'none'), session_user);\n"
-	"  queues text[];\n"
-	"  made uuid;\n"
-	"BEGIN\n"
-	"  PERFORM @.outbox_check_shape(task, payload);\n"
-	"  PERFORM @.outbox_check_values(task);\n"
-	"  task := task || jsonb_build_object('queue', coalesce(nullif(task ->> 'queue', ''), 'default'));\n"
-	"  IF NOT pg_has_role(caller, current_user, 'USAGE') THEN\n"
-	"    queues := ARRAY(SELECT queue FROM @.submit_queues WHERE pg_has_role(caller, role, 'USAGE'));\n"
-	"    IF NOT '*' = ANY (queues) THEN\n"
-	"      PERFORM @.outbox_check_rights(caller, queues, task);\n"
-	"    END IF;\n"
-	"  END IF;\n"
-	"  INSERT INTO @.outbox (submitter, queue, task, payload)\n"
-	"    VALUES (quote_ident(caller)::regrole, task ->> 'queue', task, payload) RETURNING ref INTO made;\n"
-	/* The check follows the insert, whose lock a copy must wait for before it closes the outbox. */
-	"  IF (SELECT epoch FROM @.head) < (SELECT last_value FROM @.outbox_min_epoch) THEN\n"
-	"    RAISE object_not_in_prerequisite_state USING\n"
-	"      MESSAGE = 'this store was copied with dtss store copy, so no scheduler would run the task',\n"
-	"      HINT = 'Submit to the copy, or start a scheduler on this store again.';\n"
-	"  END IF;\n"
-	"  RETURN made;\n"
-	"END $fn$;\n"
 	"CREATE FUNCTION @.store_identity() RETURNS text\n"
 	"LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $fn$\n"
 	"BEGIN\n"
@@ -280,40 +253,6 @@ const char *const pg_outbox_schema[] = {
 	"  IF pg_is_in_recovery() OR NOT EXISTS (SELECT FROM @.head WHERE epoch = leader) THEN\n"
 	"    RAISE object_not_in_prerequisite_state USING MESSAGE = 'this scheduler does not lead in this database';\n"
 	"  END IF;\n"
-	"END $fn$",
-
-	/*
-	 * Returns at most 1,000 waiting rows, or about 4 MiB, leaving out the full queues. A further row with ID 0
-	 * holds the position of the next read: every transaction before it has ended, and its rows were processed or
-	 * left out. An old snapshot keeps the index entries of processed rows, so a read must not start at the
-	 * beginning.
-	 */
-	"CREATE FUNCTION @.outbox_read(leader bigint, from_xid xid8, from_id bigint, full_queues bytea[])\n"
-	"RETURNS TABLE (row_id bigint, row_task bytea, row_payload bytea, next_xid xid8, next_id bigint)\n"
-	"LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp\n"
-	"SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off AS $fn$\n"
-	"DECLARE\n"
-	"  horizon xid8 := pg_snapshot_xmin(pg_current_snapshot());\n"
-	"  horizon_id bigint := 0;\n"
-	"  row_xid xid8;\n"
-	"  bytes bigint := 0;\n"
-	"BEGIN\n"
-	"  PERFORM @.outbox_fence(leader);\n"
-	"  FOR row_id, row_xid, row_task, row_payload IN\n"
-	"    SELECT id, xid, convert_to(task::text, 'UTF8'), payload FROM @.outbox\n"
-	"    WHERE processed_at IS NULL AND (xid, id) >= (from_xid, from_id)\n"
-	"      AND convert_to(queue, 'UTF8') <> ALL (full_queues)\n"
-	"    ORDER BY xid, id LIMIT 1000\n"
-	"  LOOP\n"
-	"    IF row_xid < horizon THEN\n"
-	"      horizon := row_xid;\n"
-	"      horizon_id := row_id;\n"
-	"    END IF;\n"
-	"    RETURN NEXT;\n"
-	"    bytes := bytes + length(row_task) + coalesce(length(row_payload), 0);\n"
-	"    EXIT WHEN bytes >= 4194304;\n"
-	"  END LOOP;\n"
-	"  RETURN QUERY SELECT 0::bigint, NULL::bytea, NULL::bytea, horizon, horizon_id;\n"
 	"END $fn$",
 
 	/*
@@ -375,8 +314,8 @@ const char *const pg_outbox_schema[] = {
 	"  GET DIAGNOSTICS deleted = ROW_COUNT;\n"
 	"  RETURN deleted;\n"
 	"END $fn$;\n"
-	"REVOKE ALL ON FUNCTION @.submit, @.store_identity, @.allow_submit, @.outbox_check_object,\n"
-	"  @.outbox_check_shape, @.outbox_check_rights, @.outbox_fence, @.outbox_read, @.outbox_mark,\n"
+	"REVOKE ALL ON FUNCTION @.store_identity, @.allow_submit, @.outbox_check_object,\n"
+	"  @.outbox_check_shape, @.outbox_check_rights, @.outbox_fence, @.outbox_mark,\n"
 	"  @.outbox_reject, @.outbox_prune, @.outbox_task_is_in, @.outbox_check_values FROM PUBLIC",
 
 	NULL

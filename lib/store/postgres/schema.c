@@ -76,6 +76,7 @@ static int create(struct pg_conn *conn, int has_schema)
 					     pg_schema_views,
 					     pg_schema_import,
 					     pg_outbox_schema,
+					     pg_outbox_rows,
 					     pg_schema_revision,
 					     NULL };
 
@@ -99,8 +100,13 @@ int pg_schema_upgrade(struct pg_conn *conn)
 	static const char after[] = "$script$;\n"
 				    "EXCEPTION WHEN OTHERS THEN PERFORM set_config('dtss.problem', SQLERRM, true);\n"
 				    "END $upgrade$; SELECT current_setting('dtss.problem', true) WHERE " OUTDATED;
-	const char *const *const parts[] = { pg_schema_lineage, pg_schema_write,    pg_schema_cluster,
-					     pg_schema_apply,   pg_schema_revision, NULL };
+	const char *const *const parts[] = { pg_schema_lineage,
+					     pg_schema_write,
+					     pg_schema_cluster,
+					     pg_schema_apply,
+					     pg_outbox_rows,
+					     pg_schema_revision,
+					     NULL };
 	PGresult *result = NULL;
 	int error = run_script(conn, before, parts, after, &result);
 

@@ -106,6 +106,11 @@ CELERY = {
     "time_limit=60": decorator("task(job)['timeout_ms']", "60000\n"),
     "add.delay(1, 2)": python(f"CELL\n{WORK}\nprint(job.result())", "3\n"),
     "countdown=60": python("job = CELL\nprint(job.state)\njob.cancel()", "delayed\n"),
+    "eta=TIME": python("from datetime import *\nTIME = datetime(2100, 1, 1, tzinfo=timezone.utc)\njob = CELL\n"
+                       "print(job.info().not_before == TIME)\njob.cancel()", "True\n"),
+    "expires=60": python("job = CELL\nprint(task(job)['start_deadline_ms'])\njob.cancel()", "60000\n"),
+    "link_error": python("@q.task\ndef alert(failure): return failure.state\njob = add.submit(1, '')\n"
+                         f"handler = CELL\n{WORK}\nprint(handler.result())", "failed\n"),
     "priority=9": python(f"low = add.submit(0, 0)\nhigh = CELL\n{WORK}\n"
                          "print(task(high)['attempts'][0]['fence'] < task(low)['attempts'][0]['fence'])", "True\n"),
     "result.get(timeout=10)": python(f"job = add.submit(1, 2)\n{WORK}\nprint(CELL)", "3\n"),

@@ -70,9 +70,47 @@ def test_keys_delays_and_rejections(echo: Any, db: Any) -> None:
     first.cancel()
 
 
-def test_after_cannot_name_a_job_of_the_same_transaction(echo: Any, db: Any) -> None:
-    with pytest.raises(dtss.Uncommitted, match="^after: .* same transaction"):
-        echo.options(after=[echo.submit(1, tx=db)]).submit(2, tx=db)
+def test_a_chain_and_a_fan_in_in_one_transaction(echo: Any, db: Any) -> None:
+    tx, data = echo.options(tx=db), 'é\\ {"$row":1}'
+    first = tx.submit(data)
+    last = tx.submit([tx.submit(first), *tx.submit_many([(1,), (2,)]), echo.submit(3), first])
+    plain = tx.options(after=[last]).submit({"$row": 1})
+    handler = tx.options(when="failed", after=[plain]).submit(0)
+    db.commit()
+    echo.queue.work(until_idle=True)
+    assert (last.result(30), plain.result(30)) == ([data, 1, 2, 3, data], {"$row": 1})
+    assert handler.state == "skipped"
+
+
+def test_a_row_can_depend_on_a_waiting_row_of_a_later_transaction(echo: Any, db: Any) -> None:
+    queue = "full-" + type(db).__module__
+    echo.queue.set_queue(queue, max_waiting=1)
+    blocker = echo.options(queue=queue, delay=3600).submit(0)
+    echo.submit(0, tx=db)
+    with psycopg.connect(DATABASE) as later:
+        parent = echo.options(queue=queue).submit(1, tx=later)
+    child, other = echo.submit([parent], tx=db), echo.submit(2, tx=db)
+    db.commit()
+    assert other.id
+    blocker.cancel()
+    assert child.id > parent.id > other.id
+    echo.queue.work(until_idle=True)
+    assert child.result(30) == [1]
+
+
+def test_a_row_needs_the_rows_that_it_depends_on(echo: Any, db: Any) -> None:
+    lost = echo.submit(1, tx=db)
+    db.rollback()
+    with pytest.raises(dtss.Uncommitted, match="a job that it depends on has no ID"):
+        echo.submit(lost, tx=db)
+    keyed = echo.options(key="taken")
+    keyed.submit(1)
+    child = echo.submit(keyed.submit(2, tx=db), tx=db)
+    db.commit()
+    with pytest.raises(dtss.Error, match="a row that this one depends on was rejected"):
+        child.id
+    with pytest.raises(Exception, match="after_refs: .* is not a submission of role"):
+        db.cursor().execute(f"SELECT {SCHEMA}.submit(jsonb_build_object('after_refs', ARRAY[gen_random_uuid()]), '')")
 
 
 def test_the_manual_s_recipe_submits_a_python_job(echo: Any, caplog: Any) -> None:

@@ -82,6 +82,14 @@ class ProjectQueue(Queue):
             return None
         return DjangoTransaction(next((each for each in opened if each.alias == self.database), opened[0]))
 
+    def _ref_of(self, tx: Any, job: Any) -> Optional[str]:
+        if not isinstance(tx, DjangoTransaction):
+            return super()._ref_of(tx, job)
+        postponed = getattr(getattr(job, "_id", None), "__self__", None)
+        if self.on_commit and any(entry[1] is postponed for entry in tx.connection.run_on_commit):
+            return str(id(postponed))  # It has an ID by the time that the dependent job is submitted.
+        return None if self.on_commit else super()._ref_of(tx.connection.connection, job)
+
     def _insert(self, tx: Any, made: Any, submit: Callable[[], List[int]]) -> Callable[[], Optional[int]]:
         if not isinstance(tx, DjangoTransaction):
             note_use(tx)

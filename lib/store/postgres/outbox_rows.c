@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: MIT */
+#include "store/postgres/outbox.h"
+
+/*
+ * The functions that add rows to the outbox and read them. A row can depend on earlier rows, which its member after_refs
+ * lists. outbox_read() holds it back until they are tasks, and then returns it with their IDs. So a scheduler of release 0.3
+ * reads it correctly too.
+ */
+const char *const pg_outbox_rows[] = {
+	/* Returns the greatest xid of the rows. The new row must come after them, or the reader's position could pass it. */
+	"CREATE OR REPLACE FUNCTION @.outbox_check_refs(caller name, queues text[], refs jsonb) RETURNS xid8\n"
+	"LANGUAGE plpgsql AS $fn$\n"
+	"DECLARE\n"
+	"  wanted text;\n"
+	"  its_xid xid8;\n"
+	"  place xid8;\n"
+	"BEGIN\n"
+	"  IF jsonb_typeof(refs) <> 'array' OR jsonb_array_length(refs) > 10000 THEN\n"
+	"    RAISE invalid_parameter_value USING MESSAGE = 'after_refs: expected an array of at most 10000 refs';\n"
+	"  END IF;\n"
+	"  FOR wanted IN SELECT jsonb_array_elements_text(refs) LOOP\n"
+	"    SELECT xid INTO its_xid FROM @.outbox WHERE ref = wanted::uuid AND (queues IS NULL\n"
+	"      OR (pg_has_role(caller, submitter, 'USAGE') AND queues && ARRAY[queue, '*']));\n"
+	"    IF NOT FOUND THEN\n"
+	"      RAISE invalid_parameter_value USING\n"
+	"        MESSAGE = format('after_refs: %s is not a submission of role %I', wanted, caller);\n"
+	"    END IF;\n"
+	"    place := greatest(place, its_xid);\n"
+	"  END LOOP;\n"
+	"  RETURN place;\n"
+	"END $fn$",
+
+	/* In this function current_user is the owner. The caller is the role of SET ROLE, or else the login role. */
+	"CREATE OR REPLACE FUNCTION @.submit(task jsonb, payload bytea DEFAULT NULL) RETURNS uuid\n"
+	"LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $fn$\n"
+	"DECLARE\n"
+	"  caller name := coalesce(nullif(current_setting('role'), 'none'), session_user);\n"
+	"  queues text[];\n"
+	"  made uuid;\n"
+	"  refs jsonb := task -> 'after_refs';\n"
+	"  place xid8 := pg_current_xact_id();\n"
+	"BEGIN\n"
+	"  PERFORM @.outbox_check_shape(CASE WHEN refs IS NULL THEN task ELSE task - 'after_refs' END, payload);\n"
+	"  PERFORM @.outbox_check_values(task);\n"
+	"  task := task || jsonb_build_object('queue', coalesce(nullif(task ->> 'queue', ''), 'default'));\n"
+	"  IF NOT pg_has_role(caller, current_user, 'USAGE') THEN\n"
+	"    queues := ARRAY(SELECT queue FROM @.submit_queues WHERE pg_has_role(caller, role, 'USAGE'));\n"
+	"    IF NOT '*' = ANY (queues) THEN\n"
+	"      PERFORM @.outbox_check_rights(caller, queues, task);\n"
+	"    END IF;\n"
+	"  END IF;\n"
+	"  IF refs IS NOT NULL THEN\n"
+	"    place := greatest(place, @.outbox_check_refs(caller, queues, refs));\n"
+	"  END IF;\n"
+	"  INSERT INTO @.outbox (xid, submitter, queue, task, payload)\n"
+	"    VALUES (place, quote_ident(caller)::regrole, task ->> 'queue', task, payload) RETURNING ref INTO made;\n"
+	/* The check follows the insert, whose lock a copy must wait for before it closes the outbox. */
+	"  IF (SELECT epoch FROM @.head) < (SELECT last_value FROM @.outbox_min_epoch) THEN\n"
+	"    RAISE object_not_in_prerequisite_state USING\n"
+	"      MESSAGE = 'this store was copied with dtss store copy, so no scheduler would run the task',\n"
+	"      HINT = 'Submit to the copy, or start a scheduler on this store again.';\n"
+	"  END IF;\n"
+	"  RETURN made;\n"
+	"END $fn$",
+
+	"CREATE OR REPLACE FUNCTION @.outbox_awaits(refs jsonb) RETURNS boolean\n"
+	"LANGUAGE plpgsql STABLE AS $fn$\n"
+	"BEGIN\n"
+	"  RETURN EXISTS (SELECT FROM jsonb_array_elements_text(refs) AS wanted\n"
+	"    WHERE (SELECT processed_at IS NULL FROM @.outbox WHERE ref = wanted::uuid));\n"
+	"END $fn$",
+
+	/* If one of the rows has no task, after_refs remains, and the scheduler rejects the row. */
+	"CREATE OR REPLACE FUNCTION @.outbox_link(INOUT task jsonb, INOUT payload bytea)\n"
+	"LANGUAGE plpgsql STABLE AS $fn$\n"
+	"DECLARE\n"
+	"  ids bigint[] := ARRAY(SELECT (SELECT task_id FROM @.outbox WHERE ref = wanted::uuid)\n"
+	"    FROM jsonb_array_elements_text(task -> 'after_refs') AS wanted);\n"
+	"BEGIN\n"
+	"  IF array_position(ids, NULL) IS NOT NULL THEN\n"
+	"    RETURN;\n"
+	"  END IF;\n"
+	"  task := (task - 'after_refs') || jsonb_build_object('after', coalesce(task -> 'after', '[]') || to_jsonb(ids));\n"
+	"  IF task -> 'tags' ? 'dtss:inputs' AND length(payload) > 0 THEN\n"
+	"    SELECT decode(string_agg(CASE WHEN n = 1 THEN part ELSE coalesce(\n"
+	"        '{\"$job\":' || ids[substring(part FROM '^([0-9]{1,5})[}]')::int] || substr(part, strpos(part, '}')),\n"
+	"        '{\"$row\":' || part) END, ''), 'escape') INTO payload\n"
+	"      FROM unnest(string_to_array(encode(payload, 'escape'), '{\"$row\":')) WITH ORDINALITY AS parts (part, n);\n"
+	"  END IF;\n"
+	"END $fn$",
+
+	/*
+	 * Returns at most 1,000 waiting rows, or about 4 MiB, leaving out the full queues. A further row with ID 0
+	 * holds the position of the next read: every transaction before it has ended, and its rows were processed or
+	 * left out. An old snapshot keeps the index entries of processed rows, so a read must not start at the
+	 * beginning.
+	 */
+	"CREATE OR REPLACE FUNCTION @.outbox_read(leader bigint, from_xid xid8, from_id bigint, full_queues bytea[])\n"
+	"RETURNS TABLE (row_id bigint, row_task bytea, row_payload bytea, next_xid xid8, next_id bigint)\n"
+	"LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp\n"
+	"SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off AS $fn$\n"
+	"DECLARE\n"
+	"  horizon xid8 := pg_snapshot_xmin(pg_current_snapshot());\n"
+	"  horizon_id bigint := 0;\n"
+	"  row_xid xid8;\n"
+	"  given jsonb;\n"
+	"  bytes bigint := 0;\n"
+	"BEGIN\n"
+	"  PERFORM @.outbox_fence(leader);\n"
+	"  FOR row_id, row_xid, given, row_payload IN\n"
+	"    SELECT id, xid, task, payload FROM @.outbox\n"
+	"    WHERE processed_at IS NULL AND (xid, id) >= (from_xid, from_id)\n"
+	"      AND convert_to(queue, 'UTF8') <> ALL (full_queues)\n"
+	"      AND CASE WHEN task ? 'after_refs' THEN NOT @.outbox_awaits(task -> 'after_refs') ELSE true END\n"
+	"    ORDER BY xid, id LIMIT 1000\n"
+	"  LOOP\n"
+	"    IF row_xid < horizon THEN\n"
+	"      horizon := row_xid;\n"
+	"      horizon_id := row_id;\n"
+	"    END IF;\n"
+	"    IF given ? 'after_refs' THEN\n"
+	"      SELECT * INTO given, row_payload FROM @.outbox_link(given, row_payload);\n"
+	"    END IF;\n"
+	"    row_task := convert_to(given::text, 'UTF8');\n"
+	"    RETURN NEXT;\n"
+	"    bytes := bytes + length(row_task) + coalesce(length(row_payload), 0);\n"
+	"    EXIT WHEN bytes >= 4194304;\n"
+	"  END LOOP;\n"
+	"  RETURN QUERY SELECT 0::bigint, NULL::bytea, NULL::bytea, horizon, horizon_id;\n"
+	"END $fn$",
+
+	"REVOKE ALL ON FUNCTION @.outbox_check_refs, @.submit, @.outbox_awaits, @.outbox_link, @.outbox_read FROM PUBLIC",
+	NULL
+};
