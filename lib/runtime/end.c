@@ -42,6 +42,8 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 			end->again_ns = now.mono_ns + HUB_AGAIN_NS;
 			return 0;
 		}
+		if (end->is_log) /* The attempt does not fail if its output is rejected. */
+			return 1;
 		/* Whoever waits for the result must not take it for none. */
 		if (rc < 0 && rc != DTSS_E_FENCED && end->append.request.u.log_append.chunk.stream == DTSS_LOG_RESULT) {
 			end->outcome.exit_code = 1;
@@ -62,13 +64,24 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 	return !end_may_come(rc);
 }
 
+/* An attempt's chunks are stored in order and before its outcome, after which the scheduler would reject them. */
+static int end_follows_log(const struct hub *h, const struct hub_end *end)
+{
+	for (const struct hub_end *earlier = h->ends; earlier != end; earlier = earlier->next)
+		if (earlier->fence == end->fence)
+			return 1;
+	return 0;
+}
+
 uint64_t hub_turn_ends(struct hub *h, struct dtss_time now)
 {
 	struct hub_end **link = &h->ends, *end;
 	uint64_t again_ns = DTSS_NEVER;
+	int logs_wait = 0;
 
 	while ((end = *link) != NULL) {
-		if (!end_go_on(h, end, now)) {
+		if ((logs_wait && end->state == HUB_END_NEW && end_follows_log(h, end)) || !end_go_on(h, end, now)) {
+			logs_wait |= (int)end->is_log;
 			if (end->again_ns != 0 && end->again_ns < again_ns)
 				again_ns = end->again_ns;
 			link = &end->next;
@@ -111,8 +124,10 @@ static int end_add(struct hub *h, struct hub_end *end)
 {
 	if (end == NULL)
 		return DTSS_E_NOMEM;
-	dtss_node_work_done(h->node, end->fence);
-	end->retires = end->fence == h->retiring_fence;
+	if (!end->is_log) {
+		dtss_node_work_done(h->node, end->fence);
+		end->retires = end->fence == h->retiring_fence;
+	}
 	*h->ends_last = end;
 	h->ends_last = &end->next;
 	h->end_count++;
@@ -163,6 +178,19 @@ int hub_fail(struct hub *h, uint64_t task, uint64_t fence, const struct dtss_out
 		end->outcome.detail = end->detail;
 	}
 	end->append.request.u.log_append.chunk.stream = DTSS_LOG_STDERR;
+	return end_report(h, end);
+}
+
+int hub_log(struct hub *h, uint64_t task, uint64_t fence, uint32_t stream, uint64_t offset, const char *text,
+	    size_t len)
+{
+	struct hub_end *end = end_new(task, fence, text, len);
+
+	if (end == NULL)
+		return DTSS_E_NOMEM;
+	end->is_log = 1;
+	end->append.request.u.log_append.chunk.stream = stream;
+	end->append.request.u.log_append.chunk.offset = offset;
 	return end_report(h, end);
 }
 

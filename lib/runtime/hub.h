@@ -177,8 +177,6 @@ int hub_steps(struct hub *hub, uint64_t task, struct hub_work **ret_list);
  */
 int hub_record(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_step *steps, size_t count,
 	       uint64_t *offset);
-/* Stores the stderr of an attempt that is about to succeed. */
-int hub_log(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len);
 
 /* ---- requests whose response is awaited in a second step: call.c ---- */
 
@@ -217,8 +215,8 @@ struct hub_attempt {
 
 /* Copies up to *count attempts of the task, oldest first. Then sets *count to the number of attempts that the task has. */
 int hub_attempts(struct hub *hub, uint64_t task, struct hub_attempt *ret_attempts, uint64_t *count);
-/* Reads the start of the attempt's stderr. */
-int hub_stderr(struct hub *hub, uint64_t task, uint32_t attempt, struct hub_text *ret_text);
+/* Reads as much of the attempt's stderr as fits, starting at offset. */
+int hub_stderr(struct hub *hub, uint64_t task, uint32_t attempt, uint64_t offset, struct hub_text *ret_text);
 
 /* ---- for event loops: wait.c ---- */
 
@@ -237,6 +235,9 @@ int hub_finish(struct hub *hub, uint64_t task, uint64_t fence, const char *text,
 /* text, which may be NULL, becomes the attempt's stderr. */
 int hub_fail(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_outcome *outcome, const char *text,
 	     size_t len);
+/* Appends to a running attempt's stdout or stderr in the background. Its outcome is stored after this text. */
+int hub_log(struct hub *hub, uint64_t task, uint64_t fence, uint32_t stream, uint64_t offset, const char *text,
+	    size_t len);
 /* As dtss_outcome_set_control(). Pass the outcome to hub_fail(); the text of a snooze should be NULL. */
 int hub_control(struct dtss_outcome *outcome, uint32_t control, uint64_t delay_ms);
 /* As dtss_node_progress(). */

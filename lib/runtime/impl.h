@@ -64,6 +64,7 @@ struct hub_end {
 	struct hub_end *next;
 	uint32_t state;
 	uint32_t has_result;
+	uint32_t is_log;   /* 1: this is only a chunk of output, and the attempt continues */
 	uint32_t retires;  /* 1: it is counted in hub.retiring */
 	uint64_t again_ns; /* not before */
 	uint64_t fence;

@@ -68,10 +68,3 @@ int hub_record(struct hub *h, uint64_t task, uint64_t fence, const struct dtss_s
 		*offset += chunk.len;
 	return rc;
 }
-
-int hub_log(struct hub *h, uint64_t task, uint64_t fence, const char *text, size_t len)
-{
-	const struct dtss_log_chunk chunk = { .fence = fence, .stream = DTSS_LOG_STDERR, .data = text, .len = len };
-
-	return steps_append(h, task, &chunk);
-}

@@ -908,6 +908,10 @@ class Queue:
     def _import_tasks(self) -> None:
         """Only the queue of dtss.django knows which modules define its tasks."""
 
+    def _import_task(self, name: str) -> Optional[str]:
+        """The queue of dtss.django imports a task that it lacks, or returns the reason why it cannot."""
+        return None
+
     @overload
     def step(self, function: F) -> F: ...
 

@@ -29,5 +29,12 @@ def attempts_of(hub: Hub, job: int) -> List[PastAttempt]:
 
 
 def stderr_of(hub: Hub, job: int, attempt: int) -> str:
-    code, text = hub._text(_lib.hub_stderr, job, attempt)
-    return "" if code == c.DTSS_E_NOT_FOUND else (_ok(code), text)[1].decode(errors="replace")
+    text = b""
+    while True:
+        code, page = hub._text(_lib.hub_stderr, job, attempt, len(text))
+        if code == c.DTSS_E_NOT_FOUND:
+            return ""
+        _ok(code)
+        text += page
+        if len(page) < c.hub_text.text.size:
+            return text.decode(errors="replace")

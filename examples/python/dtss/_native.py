@@ -124,6 +124,7 @@ class Outcome(NamedTuple):
     err: int = 0  # OUTCOME_PERMANENT or OUTCOME_DECLINED
     control: int = 0  # DTSS_CONTROL_RETRY or DTSS_CONTROL_SNOOZE
     delay_ms: int = 0
+    trace_offset: int = 0  # The attempt has already stored this many bytes of stderr.
 
     @property
     def succeeded(self) -> bool:
@@ -507,9 +508,9 @@ class Hub:
             _ok(_lib.hub_control(how, outcome.control, outcome.delay_ms))
         _ok(_lib.hub_fail(self._hub, work.task, work.fence, how, text or None, len(text)))
 
-    def log(self, work: Work, text: str) -> None:
-        data = text.encode(errors="replace")[:c.DTSS_LOG_CHUNK_MAX]
-        _ok(self._ask(_lib.hub_log, work.task, work.fence, data, len(data)))
+    def log(self, work: Work, stream: int, offset: int, data: bytes) -> None:
+        """Store output in the background. Call this before end()."""
+        _ok(_lib.hub_log(self._hub, work.task, work.fence, stream, offset, data, min(len(data), c.DTSS_LOG_CHUNK_MAX)))
 
     def progress(self, fence: int, done: int, total: int, message: bytes) -> int:
         return int(_lib.hub_progress(self._hub, fence, done, total, message))

@@ -9,6 +9,7 @@ or it reaches a limit.
 from __future__ import annotations
 
 import fcntl
+import functools
 import mmap
 import os
 import select
@@ -26,6 +27,7 @@ from . import _declared as c
 from ._attempt import Attempt, log
 from ._interrupt import interruptibly
 from ._native import RELEASED, Error, Hub, Outcome, Refused, Stopped, Work
+from ._output import Output
 from ._worker import Worker
 
 POLL_MS = 50  # how often a running job is checked for a timeout, a cancellation or a dead process
@@ -66,9 +68,9 @@ def _signal_name(number: int) -> str:
 class Child:
     """The code that runs in the child process. It is the Host of its attempts, and forwards their calls."""
 
-    def __init__(self, worker: Worker, channel: Connection, stop: mmap.mmap) -> None:
+    def __init__(self, worker: Worker, channel: Connection, stop: mmap.mmap, output: Output) -> None:
         self.queue, self.channel, self.stop = worker.queue, channel, stop
-        self.fence, self.interruptible = 0, False
+        self.output, self.fence, self.interruptible = output, 0, False
         self.lock = threading.Lock()  # One thread at a time uses the channel.
         self.cancelling, self.cancelled = threading.RLock(), False
 
@@ -83,6 +85,7 @@ class Child:
             return
         if hooks.cancel_queries:
             _signals.start_thread("dtss-stop", self._await_stop)
+        hooks.around_job = functools.partial(self.output.capture, hooks.around_job)
         self._run_jobs(bool(hooks))
         hooks.stop()
 
@@ -113,6 +116,8 @@ class Child:
                     self.channel.send(outcome)
 
     def _run(self, work: Work) -> Outcome:
+        if problem := self.queue._import_task(work.name):  # The supervisor may have imported it after the fork.
+            return Outcome(exit_code=1, detail=problem)
         attempt = Attempt(self, self.queue.tasks[work.name], work)
         try:
             self.fence, self.interruptible = work.fence, True
@@ -187,6 +192,7 @@ class Process:
         self.status: Optional[int] = None  # the exit status, or minus the signal number
         self.unknown = False  # The child has ended, but its status was not available.
         self.stop = mmap.mmap(-1, 1)  # shared with the child
+        self.output = Output(worker.hub)
         with _forking:
             self.channel, channel = Pipe()
             lifeline, self.lifeline = Pipe(duplex=False)
@@ -206,7 +212,7 @@ class Process:
             _private.add(channel)
             _attempt.running.clear()
             _attempt.child_pid = os.getpid()
-            child = Child(worker, channel, self.stop)
+            child = Child(worker, channel, self.stop, self.output)
             signal.set_wakeup_fd(-1)
             _signals.handle_stop(child.handle)
             _signals.set_mask(worker.mask - {signal.SIGTERM})
@@ -341,6 +347,10 @@ class ProcessRunner:
         process = self._prepare()
         if process is None:
             return RELEASED
+        process.output.begin(work)
+        return process.output.finish(self._supervise(process, work))
+
+    def _supervise(self, process: Process, work: Work) -> Outcome:
         self.lines = []
         with suppress(OSError):  # A dead child is noticed below.
             process.channel.send(work)
@@ -351,6 +361,7 @@ class ProcessRunner:
                     check_at = time.monotonic() + POLL_MS / 1000
                     if self.worker.stopping(work):
                         return self._stop(process, work)
+                    process.output.send_if_due()
         except (EOFError, OSError):
             return self._died(process, work)
         self._check_limits(process, work)

@@ -32,18 +32,22 @@ UNFINISHED = READY | 1 << c.DTSS_TASK_DELAYED | 1 << c.DTSS_TASK_LEASED | 1 << c
 SLOW_S, FAST_S = 1.0, 0.1  # pauses between two pages of ready jobs
 PAUSE_FACTOR = 50  # A worker keeps the scheduler busy with these pages for at most 2% of the time.
 WARNINGS_MAX = 20
+NO_TASK = "it has no task of that name"
+NEEDS_PROCESS = "it has a timeout, and a thread cannot be stopped; use work(processes=N) or --processes N"
 
 
 class Routes:
-    def __init__(self, queue: Queue, hub: Hub, queue_tags: int, tags: Sequence[str] = ()) -> None:
+    def __init__(self, queue: Queue, hub: Hub, queue_tags: int, tags: Sequence[str] = (), threaded: bool = False) -> None:
         self.own = list(dict.fromkeys(_options.texts("tags", tags)))
         if len(self.own) > OWN_TAGS_MAX or not all(1 <= len(tag.encode()) <= c.DTSS_TAG_LEN_MAX for tag in self.own):
             raise Error(f"tags={tags!r}: expected at most {OWN_TAGS_MAX} tags of 1 to {c.DTSS_TAG_LEN_MAX} bytes")
         self.queue, self.hub, self.tags_max = queue, hub, TAGS_MAX - queue_tags - len(self.own)
         self.own += [_inputs.TAG, _inputs.TYPED_TAG]
         self.shared = queue.path is not None  # The jobs of an in-memory queue have no tags.
-        self.raw = any(task._raw for task in queue.tasks.values())
-        self.usual = {tag: None for task in queue.tasks.values() for tag in task.shape.tags() if self.shared}
+        self.threaded = threaded
+        tasks = [task for name, task in queue.tasks.items() if self.runs(name)]
+        self.raw = any(task._raw for task in tasks)
+        self.usual = {tag: None for task in tasks for tag in task.shape.tags() if self.shared}
         self.tags = list(self.usual)[:self.tags_max]  # The list is replaced, never changed.
         self._cursor, self._lock = 0, threading.Lock()
         self._ready: Dict[str, None] = {}  # the tags found since the cursor was 0, oldest job first
@@ -54,11 +58,19 @@ class Routes:
         takes = [TAKES_PAYLOADS if self.raw else TAKES_TAGGED] if self.shared else []
         return self.tags + self.own + takes + [f"{PREFERS}{job}" for job in preferred]
 
+    def runs(self, name: str) -> bool:
+        task = self.queue.tasks.get(name)
+        return task is not None and not (self.threaded and task._options.timeout is not None)
+
     def problem(self, job: Work) -> Optional[str]:
         """Return the reason why this worker cannot run the job, or None."""
+        if job.tag and (problem := self.queue._import_task(job.name)):
+            return problem
         task = self.queue.tasks.get(job.name)
         if task is None:
-            return "it has no task of that name"
+            return NO_TASK
+        if not self.runs(job.name):
+            return NEEDS_PROCESS
         for tag in job.tags:
             if tag not in self.own:
                 return f"it requires the worker tag {tag!r}"
@@ -81,8 +93,8 @@ class Routes:
             problem = self.problem(job)
             if problem is None:
                 self._ready[job.tag] = None
-            elif job.name in self.queue.tasks and set(job.tags) <= set(self.own):  # Other workers may have the tags.
-                self._warn(job, problem)
+            elif problem != NO_TASK and set(job.tags) <= set(self.own):  # Other workers may have the task or the tags.
+                self.warn(job, problem)
             self.check_schedule(job)
         self.add(self._ready)
         if self._cursor == 0 or len(self._ready) >= self.tags_max:
@@ -97,7 +109,7 @@ class Routes:
             if cursor == 0:
                 for job in jobs:
                     if job.state == c.DTSS_TASK_READY and (job.tag or job.name in self.queue.tasks):
-                        self._warn(job, self.problem(job))
+                        self.warn(job, self.problem(job))
                         self.check_schedule(job)
                 return False
             page, cursor = self.hub.list(UNFINISHED, c.DTSS_LIST_MAX, cursor)
@@ -117,7 +129,7 @@ class Routes:
                         shlex.quote(job.schedule),
                         "" if job.name in self.queue.tasks else f" and `dtss cancel {job.task}`")
 
-    def _warn(self, job: Work, problem: Optional[str]) -> None:
+    def warn(self, job: Work, problem: Optional[str]) -> None:
         if (job.tag or job.name) not in self._warned and len(self._warned) < WARNINGS_MAX:
             self._warned.add(job.tag or job.name)
             log.warning("dtss: this worker cannot run job %d, %r: %s; the job waits until a worker can run it",

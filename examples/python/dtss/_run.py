@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import os
 import signal
+import sys
 import threading
 import time
 from contextlib import contextmanager
@@ -32,6 +33,8 @@ def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: 
     _check(queue, threads, processes, prefetch)
     _check_limits(processes, max_jobs, max_memory)
     names = _queue_names(queues)
+    if not processes:
+        _check_timeouts(queue, names)
     hub = queue._join()
     runner: Callable[[Worker], Runner] = ThreadRunner
     if processes:
@@ -108,10 +111,19 @@ def _check(queue: Queue, threads: int, processes: int, prefetch: int) -> None:
         raise Error("processes= does not work with an in-memory queue; use threads= or give dtss.open() a file")
     if processes and (threads > 1 or prefetch):
         raise Error("processes= cannot be combined with threads= or prefetch=: each process runs one job at a time")
+    monkey = sys.modules.get("gevent.monkey")
+    if monkey and monkey.is_module_patched("threading"):
+        raise Error("a worker needs real threads, but gevent has patched the module threading; call patch_all() "
+                    "only in your web server, and not in the modules that the worker imports")
+
+
+def _check_timeouts(queue: Queue, served: List[str]) -> None:
+    """If a job of such a task is submitted to a served queue anyway, the worker reports it and leaves it waiting."""
     for task in queue.tasks.values():
-        if task._options.timeout is not None and not processes:
+        usual = None if "queue" in task._options.computed else task._options.queue or queue.name
+        if task._options.timeout is not None and (not served or usual in served):
             raise Error(f"{task.name} has a timeout, and a thread cannot be stopped; "
-                        "use work(processes=N) or --processes N")
+                        "use work(processes=N) or --processes N, or exclude its queue with queues= or --queues")
 
 
 def _check_limits(processes: int, max_jobs: Optional[int], max_memory: Optional[int]) -> None:

@@ -17,7 +17,7 @@ from . import _declared as c
 from . import _signals
 from ._attempt import Attempt, log
 from ._native import DECLINED, RELEASED, Hub, Outcome, Refused, Work
-from ._routes import SLOW_S, WARNINGS_MAX, Routes
+from ._routes import NEEDS_PROCESS, SLOW_S, WARNINGS_MAX, Routes
 from ._slots import PREFERRED_MAX, Offer, Slots
 
 if TYPE_CHECKING:
@@ -86,7 +86,8 @@ class Worker:
         self.heard: List[int] = []  # A signal handler appends to this list, because it must not take locks.
         self.aborted = False
         self.error: Optional[BaseException] = None
-        self._routes, self._make_runner = Routes(queue, hub, hub.restrict(queues), tags), runner
+        self._routes = Routes(queue, hub, hub.restrict(queues), tags, threaded=runner is ThreadRunner)
+        self._make_runner = runner
         self._changed = threading.Condition(threading.Lock())  # protects slots and everything below
         self._runners: Set[Runner] = set()
         self._idle: List[SimpleQueue[Optional[Work]]] = []  # the inboxes of idle lanes
@@ -191,9 +192,11 @@ class Worker:
 
     def _accept(self, work: Work) -> None:
         """A job without a tag may be meant for another program."""
-        if work.name in self.queue.tasks:
+        if self._routes.runs(work.name):
             self.slots.pending[work.fence] = work
         else:
+            if work.name in self.queue.tasks:
+                self._routes.warn(work, NEEDS_PROCESS)
             self.hub.end(work, DECLINED)
 
     def _add_lane(self, work: Optional[Work] = None) -> None:
@@ -248,9 +251,10 @@ class Worker:
         """Report the outcome. Return the next job if one is at hand, which saves waking another thread."""
         if work.fence in self._notes:
             outcome = outcome._replace(trace="".join(self._notes.pop(work.fence)) + outcome.trace)
-            if outcome.succeeded:
-                with suppress(Refused):
-                    self.hub.log(work, outcome.trace)
+        if outcome.trace and (outcome.succeeded or outcome.trace_offset):
+            with suppress(Refused):
+                self.hub.log(work, c.DTSS_LOG_STDERR, outcome.trace_offset, outcome.trace.encode(errors="replace"))
+            outcome = outcome._replace(trace="")
         slots = self.slots
         with self._changed:
             slots.end(work)
@@ -265,7 +269,7 @@ class Worker:
                     self._offer(work.fence)
                 self.hub.end(work, outcome)
                 taken = self.hub.take(0) if simple else None
-                if taken is not None and taken.name in self.queue.tasks:
+                if taken is not None and self._routes.runs(taken.name):
                     following = taken
                     slots.start(taken)
                 elif taken is not None:

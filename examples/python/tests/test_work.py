@@ -205,7 +205,7 @@ def test_a_timeout_ends_the_process_and_needs_one(place):
         except dtss.Failed as error: print(error)
     """).splitlines()
     assert said == ["endless.endless has a timeout, and a thread cannot be stopped; "
-                    "use work(processes=N) or --processes N",
+                    "use work(processes=N) or --processes N, or exclude its queue with queues= or --queues",
                     "2", "job 1 failed: timeout"]
 
 

@@ -178,3 +178,27 @@ def test_results_of_any_size_arrive_whole(place):
     queue.work(until_idle=True)
     assert jobs.results(30) == values
     queue.close()
+
+
+@pytest.mark.parametrize("raw", [False, True])
+def test_a_thread_worker_serves_other_queues_than_those_of_tasks_with_a_timeout(any_store, raw, caplog):
+    q = any_store
+    slow = q.task(lambda data: data, name="slow", queue="slow", timeout=5, raw=raw)
+    q.task(lambda data: data, name="computed", queue=lambda data: data, timeout=5)
+    quick = q.task(lambda data: data, name="quick", raw=raw)
+    data = b"x" if raw else "x"
+    for queues in None, ["default", "slow"]:
+        with pytest.raises(dtss.Error, match="slow has a timeout.*exclude its queue"):
+            q.work(queues=queues, until_idle=True)
+    jobs = [slow.submit(data), slow.options(queue="default").submit(data), quick.submit(data)]
+    q.work(queues=["default"], until_idle=True)
+    assert jobs[2].result(0) == data and not any(job._view().ended for job in jobs[:2])
+    assert "cannot run job 2" in caplog.text and "it has a timeout" in caplog.text
+
+
+def test_a_worker_refuses_to_run_under_gevent(place):
+    place.write("green.py", "from gevent import monkey\nmonkey.patch_all()\nfrom app import q")
+    for options in [], ["--processes=1"]:
+        worker = place.begin("-m", "dtss", "work", "green:q", *options)
+        assert "dtss: a worker needs real threads, but gevent" in worker.communicate(timeout=30)[1]
+        assert worker.returncode == 1
