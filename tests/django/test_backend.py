@@ -193,3 +193,42 @@ def test_a_timeout_is_an_error_of_the_result(project):
 def test_wrong_options_are_reported_by_the_system_check(project, options, message):
     project.configure(f"TASKS['default']['OPTIONS'] = {options}")
     assert message in project.python("manage.py", "check", status=1)
+
+
+def test_a_missing_app_is_reported(project):
+    project.configure("INSTALLED_APPS = ['shop']")
+    project.write("shop/models.py", project.read("shop/models.py") + "from django.tasks import task\n"
+                  "@task\ndef early(): pass")
+    errors = project.python("manage.py", "check", "--fail-level=WARNING", status=1)
+    assert "(dtss.W001)" in errors and 'dtss: "dtss.django" is not in INSTALLED_APPS' in errors
+
+
+def test_a_task_outside_tasks_py_runs_and_has_a_result_in_other_processes(project):
+    project.write("shop/mail.py", TASKS + """
+    @task
+    def noisy():
+        __import__("sys").stderr.write("x" * 100_000)
+        raise Declined("after much output")
+    """)
+    project.worker("--processes=1")
+    id = project.run("""
+        import shop.mail
+        print(shop.mail.noisy.enqueue().id)
+        with pytest.raises(dtss.Failed):
+            q.job(1).result(60)
+    """).strip()
+    project.run(f"""
+        error, = default_task_backend.get_result({id!r}).errors
+        assert error.exception_class_path == "shop.mail.Declined"
+        assert error.traceback.startswith("Traceback") and error.traceback.endswith("Declined: after much output\\n")
+    """)
+
+
+def test_a_timeout_does_not_stop_a_thread_worker_for_other_queues(project):
+    project.configure("TASKS['slow'] = {**TASKS['default'], 'QUEUES': ['slow'], 'OPTIONS': {'timeout': 9}}")
+    project.write("shop/tasks.py", TASKS + "\n    @task(backend='slow', queue_name='slow')\n    def report(): pass")
+    project.run("""
+        report.enqueue(), echo.enqueue("quick")
+        work("--queues=default")
+        assert ran == ["quick"]
+    """)

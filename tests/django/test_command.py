@@ -43,15 +43,36 @@ def test_connections_are_closed_after_each_job(project, postgres):
     """)
 
 
-def test_tasks_outside_tasks_py_need_the_setting_imports(project):
-    project.write("shop/jobs.py", COUNT)
+def test_tasks_outside_the_installed_apps_need_the_setting_imports(project):
+    project.write("jobs.py", COUNT)
     project.write("shop/tasks.py", "import dtss\nown = dtss.open()\nown.task(lambda: 1, name='stray')")
-    errors = project.python("manage.py", "dtss_work", status=1)
-    assert "does not run stray" in errors and "found no tasks" in errors
-    project.configure("DTSS['imports'] = ['shop.jobs']")
-    project.run("from shop.jobs import *\ncount.submit(), count.options(queue='other').submit()")
+    project.run("from jobs import *\ncount.submit(), count.options(queue='other').submit()")
+    project.worker()
+    project.until(lambda: "add its module to DTSS['imports']" in project.read("worker.log"))
+    assert "does not run stray" in project.read("worker.log") and "found no tasks" in project.read("worker.log")
+    project.configure("DTSS['imports'] = ['jobs']")
     project.python("manage.py", "dtss_work", "--until-idle", "--queues=default", "--processes=1", "--max-jobs=1")
     assert project.run("print(q.job(1).state, q.job(2).state)") == "succeeded ready\n"
+
+
+@pytest.mark.parametrize("how", ["--threads=1", "--processes=2"])
+def test_the_worker_imports_declared_tasks_from_the_installed_apps(project, how):
+    mark = "\n    open('imported', 'a').write(__name__ + ' ')"
+    project.write("shop/mail/send.py", COUNT + "\n    q.on_start(lambda: None)")
+    project.write("shop/broken.py", COUNT + "\n    raise SystemExit('broken')")
+    project.write("shop/script.py", "\n    def count(): pass" + mark)
+    project.write("shop/cached.py", "\n    @staticmethod\n    def count(): open('called', 'w')")
+    project.write("outside.py", COUNT + mark)
+    project.run("""
+        for module in "shop.mail.send", "shop.broken", "shop.script", "shop.cached", "outside", "shop./../outside":
+            q.task(lambda: 0, name=module + ".count", remote=True).submit()
+    """)
+    assert project.worker(how, "--until-idle").wait(60) == 0
+    project.run("assert q.job(1).result(0) == 0 and [job.state for job in q.jobs()][:5] == ['ready'] * 5")
+    log = project.read("worker.log")
+    assert log.count("no installed app declares this task") == 4 and log.count("cannot import the task") == 1
+    assert "failed with SystemExit('broken')" in log and "shop.mail.send has a schedule or a start hook" in log
+    assert not (project.path / "imported").exists() and not (project.path / "called").exists()
 
 
 def test_reload(project):

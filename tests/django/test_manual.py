@@ -98,9 +98,9 @@ def test_the_advice_on_testing(shop):
         class Submitted(TestCase):
             def test(self):
                 with self.captureOnCommitCallbacks(execute=True):
-                    job = place_order("a@example.com")
-                assert q.jobs()[0].name == "shop.tasks.send_receipt"
-                job.cancel()
+                    place_order("a@example.com")
+                assert [job.name for job in q.jobs()] == ["shop.tasks.send_receipt"]
+            test_again = test
 
         class Sent(TransactionTestCase):
             def test(self):
@@ -109,3 +109,15 @@ def test_the_advice_on_testing(shop):
                 assert [each.to for each in mail.outbox] == [["b@example.com"]]
     """)
     shop.python("manage.py", "test", "shop")
+    shop.write("test_plain.py", """
+        import os, django, pytest
+        os.environ["DJANGO_SETTINGS_MODULE"] = "settings"
+        django.setup()
+        from shop.tasks import q, send_receipt
+
+        @pytest.mark.parametrize("order", [1, 2])
+        def test(order):
+            send_receipt.submit(order)
+            assert len(q.jobs()) == 1
+    """)
+    shop.python("-m", "pytest", "-p", "dtss.testing", "test_plain.py")

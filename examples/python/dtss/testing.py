@@ -18,6 +18,7 @@ import asyncio
 import ctypes
 import functools
 import sqlite3
+import sys
 import threading
 import time
 import uuid
@@ -278,6 +279,14 @@ def _sqlite_commit_probe(tx: sqlite3.Connection) -> Callable[[], bool]:
                 return bool(tx.execute("SELECT 1 FROM dtss_inline WHERE ref = ?", (ref,)).fetchall())
         return False
     return committed
+
+
+@pytest.fixture(autouse=True)
+def _dtss_empty_django_queue() -> Iterator[None]:
+    """A test that is not one of Django's test cases must not leave jobs in the project's in-memory queue either."""
+    yield
+    if testing := sys.modules.get("dtss.django._testing"):
+        testing.empty_queue()
 
 
 @pytest.fixture

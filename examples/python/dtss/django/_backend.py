@@ -7,9 +7,10 @@ import functools
 import inspect
 import secrets
 import sys
-from typing import Any, Dict, Mapping, Sequence
+from typing import Any, Dict, List, Mapping, Sequence
 
 from asgiref.sync import sync_to_async
+from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
 from django.tasks import Task, TaskContext, TaskResultStatus, task_backends
 from django.tasks.backends.base import BaseTaskBackend
@@ -23,7 +24,7 @@ from .. import Task as DtssTask
 from .._call import Shape
 from .._options import Options
 from . import _results
-from ._queue import project_queue
+from ._queue import NO_APP, app_is_installed, project_queue
 
 OPTIONS = ("retries", "backoff", "timeout", "tags", "prefer_tags", "avoid_tags", "concurrency", "rate", "fair_key")
 
@@ -41,6 +42,10 @@ class Backend(BaseTaskBackend):
                 Options().changed({} if callable(value) else {name: value})
             except (TypeError, ValueError) as error:
                 raise ImproperlyConfigured(f"TASKS[{alias!r}]['OPTIONS']: {error}") from None
+
+    def check(self, **kwargs: Any) -> List[Any]:
+        """This is only a warning, because a project may enqueue tasks that another project runs."""
+        return [] if app_is_installed() else [checks.Warning(NO_APP, "Add it to INSTALLED_APPS.", id="dtss.W001")]
 
     def validate_task(self, task: Any) -> None:
         """Django calls this whenever it creates a task, so importing a module registers its tasks."""
@@ -67,16 +72,17 @@ class Backend(BaseTaskBackend):
 
 
 def _register(task: Any, options: Mapping[str, Any]) -> None:
-    """Only the timeout is registered, because a worker must know it. enqueue() applies the backend's options."""
+    """A worker must know the timeout and the usual queue. enqueue() applies the other options of the backend."""
     queue, name = project_queue(), task.module_path
     known = _results.tasks.get(name)
-    if known is not None and known.func is task.func:
+    if known is not None and known.func is task.func and name in queue.tasks:
         return
     if known is None and name in queue.tasks:
         raise InvalidTask(f"{name}: @q.task has already registered a task with this name")
     runner = _runner(task)
-    queue.tasks[name] = DtssTask(queue, runner, Shape(name, runner), Options(timeout=options.get("timeout")))
     _results.tasks[name] = task
+    queue.tasks[name] = DtssTask(queue, runner, Shape(name, runner),
+                                 Options(timeout=options.get("timeout"), queue=task.queue_name))
 
 
 def register_all() -> None:

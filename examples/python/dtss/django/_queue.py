@@ -17,13 +17,16 @@ from django.utils.module_loading import autodiscover_modules
 
 from .. import Error, Queue, Uncommitted
 from .._access import is_remote
+from .._attempt import log
 from .._spec import use_start_times
 from .._step_django import note_use
+from . import _discovery
 
 R = TypeVar("R")
 OPEN_KEYS = ("path", "token", "schema", "ca", "client_cert", "client_key")
 KEYS = (*OPEN_KEYS, "queue", "database", "on_commit", "imports")
 ADVICE = 'set "on_commit": True in the setting DTSS to submit after the commit instead, which is not atomic'
+NO_APP = '"dtss.django" is not in INSTALLED_APPS, so the command `manage.py dtss_work` does not exist'
 
 
 class Postponed:
@@ -65,6 +68,7 @@ class ProjectQueue(Queue):
         self.database: str = config.get("database", DEFAULT_DB_ALIAS)
         self.on_commit: bool = config.get("on_commit", False)
         self.imports: List[str] = list(config.get("imports", ()))
+        self.after_import: Callable[[], None] = lambda: None  # A worker that forks closes the import's connections.
 
     def _import_tasks(self) -> None:
         if not apps.models_ready:
@@ -72,6 +76,9 @@ class ProjectQueue(Queue):
         autodiscover_modules("tasks")
         for module in self.imports:
             importlib.import_module(module)
+
+    def _import_task(self, name: str) -> Optional[str]:
+        return _discovery.import_task(self, name)
 
     def _transaction(self, tx: Any) -> Any:
         if tx is not None:
@@ -129,6 +136,11 @@ class ProjectQueue(Queue):
         return cast(R, await sync_to_async(submit)())
 
 
+def app_is_installed() -> bool:
+    """This reads the setting, because a module with tasks can be imported before Django has loaded its apps."""
+    return any(f"{app}.".startswith("dtss.django.") for app in settings.INSTALLED_APPS)
+
+
 @functools.lru_cache(maxsize=None)
 def project_queue() -> ProjectQueue:
     config = getattr(settings, "DTSS", None)
@@ -143,6 +155,10 @@ def project_queue() -> ProjectQueue:
         raise ImproperlyConfigured(f"DTSS['imports']: expected a list of module names, not {config['imports']!r}")
     if config.get("database", DEFAULT_DB_ALIAS) not in connections:
         raise ImproperlyConfigured(f"DTSS['database']: {config['database']!r} is not in DATABASES")
+    if not app_is_installed():  # Django runs the backend's system check only if django.tasks was imported in time.
+        log.warning("dtss: %s", NO_APP)
+    if config["path"] is None:
+        importlib.import_module("._testing", __package__)
     try:
         return ProjectQueue(config)
     except (Error, TypeError) as error:

@@ -86,14 +86,14 @@ def ready(task: Any, envelope: Envelope, args: Sequence[Any], kwargs: Mapping[st
 
 
 def _task(name: str) -> Any:
-    """A name from the store never selects a module to import. Only the modules that a worker imports are searched."""
+    """Search the modules that a worker would import."""
     if name not in tasks:
         from ._backend import register_all
         autodiscover_modules("tasks")
         for module in project_queue().imports:
             importlib.import_module(module)
         register_all()
-    if name not in tasks:
+    if project_queue()._import_task(name) or name not in tasks:
         raise TaskResultDoesNotExist(f"the result belongs to the task {name}, which this program does not define")
     return tasks[name]
 
@@ -131,7 +131,7 @@ def record_error(error: BaseException) -> Any:
 
 def _stored_error(hub: Hub, job: int, attempt: PastAttempt) -> Any:
     text = stderr_of(hub, job, attempt.number)
-    noted = re.search(f"^{CLASS_NOTE}(.*)\n", text, re.M)
+    noted = re.search(f"^{CLASS_NOTE}(.*)\n", text, re.M)  # The job's own output comes before this line.
     return TaskError(exception_class_path=noted[1] if noted and attempt.cause == "exit" else "dtss.Failed",
                      traceback=(text[noted.end():] if noted else text) or attempt.detail or attempt.cause)
 

@@ -19,13 +19,13 @@ class Command(BaseCommand):
 
     def handle(self, *arguments: str, **options: Any) -> None:
         try:
-            _work_command.work(self.load, options, self._called_from_command_line)
+            _work_command.work(lambda: self.load(options["processes"]), options, self._called_from_command_line)
         except Error as error:
             raise CommandError(str(error)) from None
         except KeyboardInterrupt:
             raise SystemExit(130) from None
 
-    def load(self) -> Queue:
+    def load(self, processes: int) -> Queue:
         queue = project_queue()
         if queue.path is None and self._called_from_command_line:
             raise Error("DTSS['path'] is None, so no other process can submit jobs to this worker; set it to a file")
@@ -37,8 +37,9 @@ class Command(BaseCommand):
             self.stderr.write(f"dtss: this worker does not run {name}, which belongs to another queue; "
                               "to change that, register it with `from dtss.django import q`")
         if not queue.tasks:
-            raise Error("found no tasks; define them in the module tasks.py of an installed app, "
-                        "or list their modules in DTSS['imports']")
+            self.stderr.write("dtss: found no tasks in the modules tasks.py and DTSS['imports']; "
+                              "other modules of the installed apps are imported when a job needs them")
+        queue.after_import = _connections.close_before_fork if processes else lambda: None
         queue._lifecycle.around_job = _connections.around_job
         queue._lifecycle.around_coroutine = _connections.around_coroutine
         queue._lifecycle.cancel_queries = _connections.cancel_queries
