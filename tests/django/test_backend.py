@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The interface of django.tasks."""
+import socket
+
 import django
 import pytest
 
@@ -62,6 +64,32 @@ def test_results(project, store):
             with pytest.raises(TaskResultDoesNotExist):
                 default_task_backend.get_result(unknown)
     """)
+
+
+@pytest.mark.parametrize("store", ["None", "'jobs.db'"])
+def test_dicts_keep_keys_that_are_not_strings(project, store):
+    project.configure(f"DTSS['path'] = {store}")
+    project.run("""
+        values = [{1: "a", "1": [{2.5: None, None: {True: 0}}]}, {"dtss:items": [[1, 2]]}, {"plain": {}}]
+        results = [echo.enqueue(value, second=value, other=value) for value in values]
+        assert [echo.get_result(result.id) for result in results] == results
+        assert ["dtss:typed" in job.tags for job in q.jobs()] == [False, True, True]
+        work()
+        assert repr(ran) == repr(values)
+        assert repr([echo.get_result(result.id).return_value for result in results]) == repr([[v, v] for v in values])
+    """)
+
+
+def test_enqueue_gives_up_when_no_scheduler_runs(project):
+    project.run("assert q.submit_timeout == 10")
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        project.configure(f"DTSS = {{'path': 'dtss://127.0.0.1:{unused.getsockname()[1]}', 'submit_timeout': 0.2}}")
+        project.run("""
+            with pytest.raises(dtss.Unavailable, match="cannot connect.*not submitted"):
+                echo.enqueue()
+            assert q.submit_timeout == 0.2
+        """)
 
 
 def test_errors(project):

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import functools
 import inspect
-import secrets
 import sys
+import uuid
 from typing import Any, Dict, List, Mapping, Sequence
 
 from asgiref.sync import sync_to_async
@@ -22,8 +22,9 @@ from django.utils.json import normalize_json
 from .. import Snooze
 from .. import Task as DtssTask
 from .._call import Shape
+from .._inputs import TYPED_TAG
 from .._options import Options
-from . import _results
+from . import _keys, _results
 from ._queue import NO_APP, app_is_installed, project_queue
 
 OPTIONS = ("retries", "backoff", "timeout", "tags", "prefer_tags", "avoid_tags", "concurrency", "rate", "fair_key")
@@ -45,7 +46,8 @@ class Backend(BaseTaskBackend):
 
     def check(self, **kwargs: Any) -> List[Any]:
         """This is only a warning, because a project may enqueue tasks that another project runs."""
-        return [] if app_is_installed() else [checks.Warning(NO_APP, "Add it to INSTALLED_APPS.", id="dtss.W001")]
+        hint = 'Add "dtss.django" to INSTALLED_APPS.'
+        return [] if app_is_installed() else [checks.Warning(NO_APP, hint, id="dtss.W001")]
 
     def validate_task(self, task: Any) -> None:
         """Django calls this whenever it creates a task, so importing a module registers its tasks."""
@@ -56,13 +58,17 @@ class Backend(BaseTaskBackend):
         self.validate_task(task)
         registered = project_queue().tasks[task.module_path]
         args, kwargs, now = normalize_json(args), normalize_json(kwargs), timezone.now()
-        envelope = _results.Envelope.of(secrets.token_hex(16), task, now, registered.shape, args, kwargs)
+        envelope = _results.Envelope.of(uuid.uuid4().hex, task, now, registered.shape, args, kwargs)
         options = {"timeout": None, **self.options, "queue": task.queue_name, "priority": int(task.priority),
                    "labels": {_results.LABEL: envelope.id}, "headers": {_results.HEADER: envelope.encode()}}
         if task.run_after is not None:
             options["delay"] = max(0, task.run_after.timestamp() - now.timestamp())
         chosen = registered.options(**options)
-        chosen._submit_call(chosen._pack(tuple(args), kwargs), None)  # submit() would take an argument named tx.
+        stored = _keys.encode(args), {name: _keys.encode(value) for name, value in kwargs.items()}
+        call = chosen._pack(tuple(stored[0]), stored[1])
+        if stored != (args, kwargs):  # A worker of release 0.3 would not restore the keys.
+            call = call._replace(options=call.options._replace(tags=[*call.options.tags, TYPED_TAG]))
+        chosen._submit_call(call, None)  # submit() would take an argument named tx.
         result = _results.ready(task, envelope, args, kwargs)
         task_enqueued.send(type(self), task_result=result)
         return result
@@ -98,7 +104,8 @@ def register_all() -> None:
 def _runner(task: Any) -> Any:
     """Return the function that the worker calls. It has the task's parameters, except for the context."""
     def call(result: Any, args: Sequence[Any], kwargs: Dict[str, Any]) -> Any:
-        return task.func(*([TaskContext(task_result=result)] if task.takes_context else []), *args, **kwargs)
+        context = [TaskContext(task_result=result)] if task.takes_context else []
+        return task.func(*context, *_keys.decode(args), **{name: _keys.decode(data) for name, data in kwargs.items()})
 
     def run(*args: Any, **kwargs: Any) -> Any:
         result = _start()
@@ -137,4 +144,4 @@ def _finish(result: Any, value: Any, error: Any) -> Any:
         _results.update(result, finished_at=timezone.now(), _return_value=value,
                         status=TaskResultStatus.SUCCESSFUL if error is None else TaskResultStatus.FAILED)
         task_finished.send_robust(type(result.task.get_backend()), task_result=result)
-    return value
+    return _keys.encode(value)

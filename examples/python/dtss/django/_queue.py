@@ -23,7 +23,8 @@ from .._step_django import note_use
 from . import _discovery
 
 R = TypeVar("R")
-OPEN_KEYS = ("path", "token", "schema", "ca", "client_cert", "client_key")
+OPEN_KEYS = ("path", "token", "schema", "ca", "client_cert", "client_key", "submit_timeout")
+SUBMIT_TIMEOUT_S = 10  # Gunicorn kills a worker whose request takes 30 seconds.
 KEYS = (*OPEN_KEYS, "queue", "database", "on_commit", "imports")
 ADVICE = 'set "on_commit": True in the setting DTSS to submit after the commit instead, which is not atomic'
 NO_APP = '"dtss.django" is not in INSTALLED_APPS, so the command `manage.py dtss_work` does not exist'
@@ -62,7 +63,7 @@ class ProjectQueue(Queue):
     _declare_command = "manage.py dtss_declare"
 
     def __init__(self, config: Mapping[str, Any]) -> None:
-        given = {key: config[key] for key in OPEN_KEYS if key in config}
+        given = {"submit_timeout": SUBMIT_TIMEOUT_S, **{key: config[key] for key in OPEN_KEYS if key in config}}
         given["path"] = config["path"] and os.fspath(config["path"])
         super().__init__(name=config.get("queue", "default"), **given)
         self.database: str = config.get("database", DEFAULT_DB_ALIAS)
@@ -161,5 +162,5 @@ def project_queue() -> ProjectQueue:
         importlib.import_module("._testing", __package__)
     try:
         return ProjectQueue(config)
-    except (Error, TypeError) as error:
+    except (Error, TypeError, ValueError) as error:
         raise ImproperlyConfigured(f"DTSS: {error}") from None

@@ -31,6 +31,7 @@ from .._call import Shape
 from .._history import PastAttempt, attempts_of, stderr_of
 from .._native import NOT_FOUND, Hub
 from .._spec import as_json, payload_of
+from . import _keys
 from ._queue import Postponed, project_queue
 
 LABEL = HEADER = "django-task"
@@ -109,7 +110,7 @@ def _arguments(shape: Shape, envelope: Envelope, payload: bytes, tag: str) -> Tu
             args += value if stars else [value]
         elif name not in envelope.defaults:
             kwargs[name] = value
-    return args, kwargs
+    return _keys.decode(args), {name: _keys.decode(data) for name, data in kwargs.items()}
 
 
 def _rebuild(name: str, queue: str, envelope: Envelope, payload: bytes, tags: Sequence[str]) -> Any:
@@ -191,7 +192,7 @@ def _stored(id: str) -> Any:
     update(result, status=status, finished_at=_time(info.finished.timestamp() if info.finished else None))
     _add_attempts(result, queue._hub, info.id)
     if status == TaskResultStatus.SUCCESSFUL:
-        update(result, _return_value=job.result())
+        update(result, _return_value=_keys.decode(job.result()))
     elif status == TaskResultStatus.FAILED and not result.errors:
         result.errors.append(TaskError(exception_class_path="dtss.Failed", traceback=job.why()))
     return result
