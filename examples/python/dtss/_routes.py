@@ -37,7 +37,8 @@ NEEDS_PROCESS = "it has a timeout, and a thread cannot be stopped; use work(proc
 
 
 class Routes:
-    def __init__(self, queue: Queue, hub: Hub, queue_tags: int, tags: Sequence[str] = (), threaded: bool = False) -> None:
+    def __init__(self, queue: Queue, hub: Hub, queue_tags: int, tags: Sequence[str] = (),
+                 threaded: bool = False) -> None:
         self.own = list(dict.fromkeys(_options.texts("tags", tags)))
         if len(self.own) > OWN_TAGS_MAX or not all(1 <= len(tag.encode()) <= c.DTSS_TAG_LEN_MAX for tag in self.own):
             raise Error(f"tags={tags!r}: expected at most {OWN_TAGS_MAX} tags of 1 to {c.DTSS_TAG_LEN_MAX} bytes")

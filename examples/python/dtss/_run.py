@@ -112,9 +112,10 @@ def _check(queue: Queue, threads: int, processes: int, prefetch: int) -> None:
     if processes and (threads > 1 or prefetch):
         raise Error("processes= cannot be combined with threads= or prefetch=: each process runs one job at a time")
     monkey = sys.modules.get("gevent.monkey")
-    if monkey and monkey.is_module_patched("threading"):
-        raise Error("a worker needs real threads, but gevent has patched the module threading; call patch_all() "
-                    "only in your web server, and not in the modules that the worker imports")
+    for module in ("threading", "os") if processes else ("threading",):
+        if monkey and monkey.is_module_patched(module):
+            raise Error(f"a worker cannot run under gevent, which has patched the module {module}; call patch_all() "
+                        "only in your web server, and not in the modules that the worker imports")
 
 
 def _check_timeouts(queue: Queue, served: List[str]) -> None:

@@ -197,8 +197,8 @@ def test_a_thread_worker_serves_other_queues_than_those_of_tasks_with_a_timeout(
 
 
 def test_a_worker_refuses_to_run_under_gevent(place):
-    place.write("green.py", "from gevent import monkey\nmonkey.patch_all()\nfrom app import q")
-    for options in [], ["--processes=1"]:
-        worker = place.begin("-m", "dtss", "work", "green:q", *options)
-        assert "dtss: a worker needs real threads, but gevent" in worker.communicate(timeout=30)[1]
+    for patches, how in ("", "--threads=1"), ("thread=False", "--processes=1"):
+        place.write("green.py", f"from gevent import monkey\nmonkey.patch_all({patches})\nfrom app import q")
+        worker = place.begin("-m", "dtss", "work", "green:q", how)
+        assert "dtss: a worker cannot run under gevent" in worker.communicate(timeout=30)[1]
         assert worker.returncode == 1

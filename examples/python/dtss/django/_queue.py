@@ -63,7 +63,8 @@ class ProjectQueue(Queue):
     _declare_command = "manage.py dtss_declare"
 
     def __init__(self, config: Mapping[str, Any]) -> None:
-        given = {"submit_timeout": SUBMIT_TIMEOUT_S, **{key: config[key] for key in OPEN_KEYS if key in config}}
+        given = {key: config[key] for key in OPEN_KEYS if key in config}
+        given.setdefault("submit_timeout", SUBMIT_TIMEOUT_S)
         given["path"] = config["path"] and os.fspath(config["path"])
         super().__init__(name=config.get("queue", "default"), **given)
         self.database: str = config.get("database", DEFAULT_DB_ALIAS)
