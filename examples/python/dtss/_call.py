@@ -159,23 +159,25 @@ class Shape:
         if converted is None:
             return tag, to_json(values, self.name)
         for name, value in values.items():
-            if not _is_json(value):
-                values[name] = self._convert_argument(name, value)
+            try:
+                to_json(value, f"{self.name}: argument {name}")
+            except Error as refusal:
+                values[name] = self._convert_argument(name, value, refusal)
                 converted.append(name)
         return tag, _encode(values).encode()
 
-    def _convert_argument(self, name: str, value: Any) -> Any:
+    def _convert_argument(self, name: str, value: Any, refusal: Error) -> Any:
         data = None
         try:
             _encode(data := _convert.encode(value))
             _convert.check(value, data, self._annotation(name))
             return data
         except Exception as error:
-            annotation = self.signature.parameters[name].annotation
-            problem = (f"it does not match the annotation {inspect.formatannotation(annotation)}: {error}"
-                       if annotation is not self.signature.empty else f"{error}; give the parameter a type annotation")
-            raise Error(f"{self.name}: argument {name} is not a JSON value and cannot be converted: "
-                        f"{problem if data is not None else error} ({type(value).__name__})") from None
+            annotation, problem = self.signature.parameters[name].annotation, str(error)
+            if data is not None:
+                problem = ("the parameter has no type annotation" if annotation is self.signature.empty else
+                           f"it does not match the annotation {inspect.formatannotation(annotation)}: {error}")
+            raise Error(f"{refusal}; it cannot be converted: {problem}") from None
 
     def decode(self, name: str, data: Any) -> Any:
         """Convert an argument or, for "return", a result back."""

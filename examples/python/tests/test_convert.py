@@ -204,7 +204,7 @@ def test_further_annotations(memory, annotation, value):
     (Tuple[float], (float("nan"),), "Out of range"), ("Undefined", ID, "'Undefined' is not defined"),
     (Tree, dataclasses.make_dataclass("Bush", [], bases=(Tree,))(Decimal(1), []), "it would change")])
 def test_a_value_that_cannot_be_converted_fails_at_submit(memory, annotation, value, problem):
-    with pytest.raises(dtss.Error, match=f"echo0: argument value is not a JSON value and cannot be .*{problem}"):
+    with pytest.raises(dtss.Error, match=f"echo0: argument value is not a JSON value: .* cannot be converted: .*{problem}"):
         echo_of(memory, annotation).submit(value)
     assert not memory.jobs()
 
@@ -257,4 +257,4 @@ def test_pydantic_models(place, python_with):
     done = subprocess.run([python_with("pydantic"), "models.py"], capture_output=True, text=True, timeout=60)
     assert done.stdout == ('{"orders":[{"Day":"2026-01-31","secret":null}]} '
                            "Order(day=datetime.date(2026, 1, 31), secret=None)\n")
-    assert "argument orders is not a JSON value and cannot be converted" in done.stderr
+    assert "cannot be converted: it does not match the annotation" in done.stderr
