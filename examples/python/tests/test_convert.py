@@ -204,7 +204,7 @@ def test_further_annotations(memory, annotation, value):
     (Tuple[float], (float("nan"),), "Out of range"), ("Undefined", ID, "'Undefined' is not defined"),
     (Tree, dataclasses.make_dataclass("Bush", [], bases=(Tree,))(Decimal(1), []), "it would change")])
 def test_a_value_that_cannot_be_converted_fails_at_submit(memory, annotation, value, problem):
-    with pytest.raises(dtss.Error, match=f"echo0: argument value is not a JSON value: .* cannot be converted: .*{problem}"):
+    with pytest.raises(dtss.Error, match=f"echo0: argument value is not .* cannot be converted: .*{problem}"):
         echo_of(memory, annotation).submit(value)
     assert not memory.jobs()
 

@@ -406,7 +406,7 @@ static PGconn *connect_as_new_role(char role[32])
 
 START_TEST(a_role_needs_a_grant_and_a_queue)
 {
-	char role[32];
+	char role[32], task[256];
 	PGconn *app, *admin;
 
 	begin(NULL, 1, NULL);
@@ -430,6 +430,11 @@ START_TEST(a_role_needs_a_grant_and_a_queue)
 	assert_exactly_once("2");
 	assert_sql("SELECT queue FROM tasks WHERE id = 2", "mail");
 	ck_assert_str_eq(postgres_sql(app, "SELECT string_agg(task_id::text, ' ') FROM submissions"), "2");
+	snprintf(task, sizeof task, "{" ARGV ", \"queue\": \"mail\", \"after_refs\": [\"%s\"]}",
+		 postgres_sql(db, "SELECT ref FROM submissions WHERE task_id = 1"));
+	assert_refused(app, task, "22023", "is not a submission of role");
+	postgres_sql(app, "BEGIN; SELECT submit('{" ARGV ", \"queue\": \"mail\"}' || "
+			  "jsonb_build_object('after_refs', ARRAY[ref])) FROM submissions; ROLLBACK");
 
 	admin = postgres_admin(&h.pg); /* SET ROLE decides, although the login role may do everything. */
 	postgres_sql(admin, "SET ROLE %s", role);
