@@ -170,7 +170,7 @@ const (
 	askLogRead        = 17                    // DTSS_REQUEST_LOG_READ
 	askedMax          = 500                   // DTSS_LINK_ASKED_MAX
 	streamResult      = 7                     // DTSS_LOG_RESULT
-	resultMax         = 65536                 // DTSS_RESULT_LEN_MAX
+	resultMax         = 2097152               // DTSS_RESULT_LEN_MAX
 	release           = 4                     // DTSS_RELEASE
 	streamSteps       = 8                     // DTSS_LOG_STEPS
 	stepsMax          = 1048576               // DTSS_STEPS_BYTES_MAX

@@ -71,6 +71,9 @@ func workerTags(own []string) []string {
 	if len(tags) < tagsMax {
 		tags = append(tags, inputsTag)
 	}
+	if len(tags) < tagsMax {
+		tags = append(tags, takesLarge)
+	}
 	return tags
 }
 

@@ -48,7 +48,7 @@ func TestRefusalsSayWhat(t *testing.T) {
 		about string
 	}{
 		{Task{Name: "b", Key: "k"}, ErrConflict, ""},
-		{Task{Payload: make([]byte, 300000)}, ErrTooBig, ""},
+		{Task{Payload: make([]byte, 1<<20+1)}, ErrTooBig, "payload"},
 		{Task{Attempts: 5000}, ErrTooBig, "retry.attempts_max"},
 		{Task{Attempts: -1}, ErrInvalid, "Attempts"},
 		{Task{Timeout: -1}, ErrInvalid, "Timeout"},
@@ -209,10 +209,10 @@ func TestAnOverrunIsReportedAsATimeout(t *testing.T) {
 func TestAResultIsOfItsLengthOrRefused(t *testing.T) {
 	ctx, j := join(t, filepath.Join(t.TempDir(), "jobs.db"))
 	go j.Work(ctx, 1, func(ctx context.Context, a *Attempt) ([]byte, error) {
-		return make([]byte, len(a.Payload)), nil
+		return make([]byte, 2*len(a.Payload)+len(a.Name)), nil
 	})
-	for n, want := range map[int]bool{0: true, 65536: true, 65537: false} {
-		result, err := j.Result(ctx, submit(ctx, t, j, Task{Payload: make([]byte, n)}))
+	for n, want := range map[int]bool{0: true, 65536: true, 65537: true, 2 << 20: true, 2<<20 + 1: false} {
+		result, err := j.Result(ctx, submit(ctx, t, j, Task{Name: "x"[:n%2], Payload: make([]byte, n/2)}))
 		if (err == nil) != want || (want && (len(result) != n || result == nil)) {
 			t.Errorf("%d: %d bytes, %v", n, len(result), err)
 		}

@@ -16,6 +16,7 @@ const (
 	timeoutSkew  = time.Second          // The scheduler may notice a timeout this much earlier than the worker.
 	knowsRelease = "dtss:2"             // a tag: it is given tasks that use what release 2 has brought
 	knowsMembers = "dtss:3"             // likewise for release 3, which also sends the member list
+	takesLarge   = "dtss:4"             // likewise for release 4, which has larger payloads
 )
 
 // A worker is this program at work. It speaks as an agent does: man pages dtss_link(7) and dtss_failure_model(7). Its lock is

@@ -298,7 +298,7 @@ DTSS_API struct dtss_app *dtss_job_app(const struct dtss_job *job);
 /* Returns 0, or an enum dtss_job_stop if the handler should stop. A handler that stops early must return nonzero. */
 DTSS_API int dtss_job_stopping(struct dtss_job *job);
 
-/* Sets the result, of at most 65,536 bytes. It is stored if the attempt succeeds. An invalid result fails the job. */
+/* Sets the result, of at most 2 MiB. It is stored if the attempt succeeds. An invalid result fails the job. */
 DTSS_API int dtss_job_set_result(struct dtss_job *job, const void *result, size_t result_len);
 
 /* Reports progress without writing to the disk. total may be 0 if it is unknown, and message may be NULL. */

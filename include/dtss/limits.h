@@ -41,7 +41,10 @@
 #define DTSS_ARRAY_INDEX_MAX 9999999 /* ids are reserved up to the greatest index: a block of them stays small */
 #define DTSS_ARRAY_LEN_MAX 65536     /* bytes that say which indices there are */
 #define DTSS_RULES_MAX 16
-#define DTSS_SPEC_BYTES_MAX 262144 /* the whole encoded specification, payload included */
+#define DTSS_PAYLOAD_LEN_MAX 1048576
+#define DTSS_SPEC_BYTES_MAX 1310720 /* the whole encoded specification, payload included */
+/* The same without the payload. With it, this limits arrays, scheduled tasks, and releases before 0.4. */
+#define DTSS_SPEC_SMALL_MAX 262144
 #define DTSS_SUBMIT_MANY_MAX 10000
 #define DTSS_AGEING_MS_MAX 2592000000    /* 30 days, for ageing_ms and reserve_ms */
 #define DTSS_DURATION_MS_MAX 31536000000 /* a year; longer waits are a calendar's business */
@@ -133,7 +136,9 @@
 #define DTSS_LOG_STREAM_MAX 16777216                     /* live bytes of one stream of one attempt */
 #define DTSS_LOG_TAIL_MAX 65536                          /* kept from the end beyond that */
 #define DTSS_LOG_NOTICE_MAX 256                          /* the sentence between the two */
-#define DTSS_RESULT_LEN_MAX 65536                        /* what an attempt leaves for others */
+#define DTSS_RESULT_LEN_MAX 2097152                      /* the result of an attempt */
+#define DTSS_RESULT_SMALL_MAX 65536                      /* the same in releases before 0.4 */
+#define DTSS_RESULT_CHUNK_MAX 2097156                    /* a result and its header, which a store gets at once */
 #define DTSS_STEP_VALUE_LEN_MAX 4096                     /* what a step leaves for the attempts after it */
 #define DTSS_STEPS_BYTES_MAX 1048576                     /* of all steps of a task: what one append may bring */
 #define DTSS_INPUT_MAX 9007199254740991                  /* the number of an input: what every reader of JSON keeps */

@@ -66,6 +66,8 @@ struct dtss_node_config {
 	uint64_t
 		lead_ms; /* the term of the leader lease; 0: DTSS_LEAD_MS_DEFAULT, or lease_ms if the store is not shared */
 	const char *advertise; /* the URL at which clients and agents reach this scheduler; NULL: none */
+	uint32_t release;      /* 3: the program gets no task that is too large for release 0.3; 0: DTSS_RELEASE */
+	uint32_t reserved2;
 };
 
 /* An attempt taken: work on spec, then finish it. Valid until the next call on the node; keep task and fence. */

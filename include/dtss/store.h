@@ -397,7 +397,7 @@ struct dtss_store_ops {
 	int (*load)(struct dtss_store *store, const void **ret_data, size_t *ret_len);
 	/*
 	 * 0: the completion will come, whatever happens. DTSS_E_FULL (more than DTSS_STORE_OPS_MAX wait), DTSS_E_NOMEM,
-	 * DTSS_E_INVALID, DTSS_E_TOO_BIG (a chunk over DTSS_LOG_CHUNK_MAX): not begun.
+	 * DTSS_E_INVALID, DTSS_E_TOO_BIG (a chunk over DTSS_LOG_CHUNK_MAX, or for a result DTSS_RESULT_CHUNK_MAX): not begun.
 	 */
 	int (*submit)(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token);
 	/* Never waits. 1 and a completion, or 0: none now. */

@@ -33,8 +33,9 @@ enum dtss_worker_kind {
 #define DTSS_TAG_RELEASE "dtss:"
 #define DTSS_TAG_RELEASE_2 "dtss:2"
 #define DTSS_TAG_RELEASE_3 "dtss:3"
-#define DTSS_TAG_ON "dtss:on:"     /* then its name, or that of its host: for tasks that belong to one */
-#define DTSS_TAG_USER "dtss:user:" /* then the name of a user as whom it runs tasks: a task with a user requires it */
+#define DTSS_TAG_RELEASE_4 "dtss:4" /* A task of more than DTSS_SPEC_SMALL_MAX bytes requires it. */
+#define DTSS_TAG_ON "dtss:on:"      /* then its name, or that of its host: for tasks that belong to one */
+#define DTSS_TAG_USER "dtss:user:"  /* then the name of a user as whom it runs tasks: a task with a user requires it */
 #define DTSS_TAG_SECRETS "dtss:secrets" /* since 0.3: the worker resolves secrets; a task with secrets requires it */
 #define DTSS_TAG_ENFORCE                                                                                               \
 	"dtss:enforce" /* since 0.3: the worker limits tasks to the memory and CPUs that they request */

@@ -90,6 +90,8 @@ static int agent_check_config(const struct dtss_agent_config *cfg)
 /* What it says of itself beside its own tags, if those leave room for it. */
 static size_t agent_release_tags(const struct dtss_agent_config *cfg)
 {
+	if (cfg->release >= 4 && cfg->tag_count + 3 + CONTAINER_TAGS_MAX <= DTSS_WORKER_TAGS_MAX)
+		return 3;
 	if (cfg->release >= 3 && cfg->tag_count + 1 < DTSS_WORKER_TAGS_MAX)
 		return 2;
 	return cfg->release >= 2 && cfg->tag_count < DTSS_WORKER_TAGS_MAX ? 1 : 0;
@@ -145,6 +147,8 @@ static int agent_identity_copy(struct dtss_agent *a, const struct dtss_agent_con
 		a->tags[i] = DTSS_TAG_RELEASE_2;
 	if (a->tag_count > i + 1)
 		a->tags[i + 1] = DTSS_TAG_RELEASE_3;
+	if (a->tag_count > i + 2)
+		a->tags[i + 2] = DTSS_TAG_RELEASE_4;
 	for (i = 0; i < cfg->resource_count; i++) {
 		a->resources[i].name = agent_identity_string(&at, cfg->resources[i].name);
 		a->resources[i].amount = cfg->resources[i].amount;

@@ -140,7 +140,7 @@ static int plan_check_task(const struct dtss_task_spec *task, struct dtss_proble
 		return plan_refuse(problem, DTSS_E_INVALID, "task.key", "no key, because each run is a new task");
 	if (task->after_count > 0)
 		return plan_refuse(problem, DTSS_E_INVALID, "task.after", "no dependencies in a scheduled task");
-	error = dtss_spec_check(task, problem);
+	error = spec_check_scheduled(task, problem);
 	if (error != 0)
 		return error;
 	if (task->label_count > DTSS_LABELS_MAX - 2 || slot_label(task, SLOT_LABEL) != NULL ||

@@ -113,7 +113,7 @@ int plan_check_workflow(const struct dtss_schedule *def, struct dtss_problem *pr
 	for (i = 0; i < def->task_count; i++) {
 		if (plan_task(def, i)->size != def->task->size || spec_resolve(&task, plan_task(def, i)) != 0)
 			return problem_say(problem, DTSS_E_INVALID, "size", "the same valid size in every task", i);
-		error = dtss_spec_check(&task, problem);
+		error = spec_check_scheduled(&task, problem);
 		if (error == 0)
 			error = check_task(def, i, &task, problem);
 		if (error != 0)

@@ -108,8 +108,13 @@ int spec_strip(struct dtss_task_spec *spec);
 void spec_strip_for_release_2(struct dtss_task_spec *spec);
 /* Returns 1 if spec_strip_for_release_2() would change an encoded specification whose checksum was verified. */
 int spec_is_beyond_release_2(const void *spec, size_t len);
-/* The tag of the agents that know all that it uses; NULL: every agent does. */
-const char *spec_release_tag(const struct dtss_task_spec *spec);
+/* Returns 1 if an encoded specification of this length is too large for releases before 0.4. */
+static inline int spec_is_large(size_t len)
+{
+	return len > DTSS_SPEC_SMALL_MAX;
+}
+/* The tag of the agents that know all that it uses, given its encoded length; NULL: every agent does. */
+const char *spec_release_tag(const struct dtss_task_spec *spec, size_t len);
 /* A specification of this library's own size, with the defaults of name, queue and retry in place of zeros.
  * DTSS_E_INVALID: its size. */
 int spec_resolve(struct dtss_task_spec *dst, const struct dtss_task_spec *src);
@@ -137,6 +142,12 @@ const char *spec_owner(const void *spec, size_t len);
 int spec_alike(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len);
 /* dtss_spec_check() of a resolved one, but for the length of its encoding. */
 int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem);
+/* The rest of dtss_spec_check(), given the encoded length. */
+int spec_check_len(const struct dtss_task_spec *spec, size_t len, struct dtss_problem *ret_problem);
+/* Checks a task of a schedule, which must not be large. */
+int spec_check_scheduled(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem);
+/* Limits the large payloads of one submit, which must fit into one batch. specs has the size of the program's release. */
+int spec_check_payloads(const struct dtss_task_spec *specs, size_t count, struct dtss_problem *ret_problem);
 
 /* Each returns what was expected instead, or NULL if the argument is valid. The key of the rate is not examined. */
 const char *spec_key_problem(const char *key);

@@ -5,6 +5,7 @@
 #include "codec/indices.h"
 #include "codec/order.h"
 #include "codec/problem.h"
+#include "codec/schedule_record.h"
 #include "codec/spec.h"
 #include "base/check.h"
 
@@ -12,6 +13,7 @@
 #define SPEC_TEXT(x) SPEC_TEXT_OF(x)
 #define SPEC_AT_MOST(max) "at most " SPEC_TEXT(max)
 #define SPEC_AT_MOST_BYTES(max) SPEC_AT_MOST(max) " bytes"
+#define SPEC_SMALL SPEC_AT_MOST_BYTES(DTSS_SPEC_SMALL_MAX) " in total"
 #define SPEC_CAUSES (((UINT32_C(1) << (DTSS_CAUSE_LOST + 1)) - 1) & ~UINT32_C(1)) /* EXIT to LOST */
 
 /* One string. at_most says max in words. */
@@ -41,7 +43,7 @@ static int spec_check_name(struct dtss_problem *ret, const char *field, size_t i
 /* Strings without a limit of their own: no longer than the whole. */
 static int spec_check_long(struct dtss_problem *ret, const char *field, size_t index, const char *s)
 {
-	return spec_check_text(ret, field, index, s, DTSS_SPEC_BYTES_MAX, SPEC_AT_MOST_BYTES(DTSS_SPEC_BYTES_MAX));
+	return spec_check_text(ret, field, index, s, DTSS_SPEC_SMALL_MAX, SPEC_AT_MOST_BYTES(DTSS_SPEC_SMALL_MAX));
 }
 
 static int spec_check_array(struct dtss_problem *ret, const char *field, const void *array, size_t count, size_t max,
@@ -92,8 +94,8 @@ static int spec_check_strings(const struct dtss_task_spec *spec, struct dtss_pro
 	if (error == DTSS_OK && spec->key != NULL)
 		error = spec_check_name(ret, "key", 0, spec->key);
 	if (error == DTSS_OK && spec->cwd != NULL)
-		error = spec_check_nonempty(ret, "cwd", 0, spec->cwd, DTSS_SPEC_BYTES_MAX,
-					    SPEC_AT_MOST_BYTES(DTSS_SPEC_BYTES_MAX));
+		error = spec_check_nonempty(ret, "cwd", 0, spec->cwd, DTSS_SPEC_SMALL_MAX,
+					    SPEC_AT_MOST_BYTES(DTSS_SPEC_SMALL_MAX));
 	if (error == DTSS_OK && spec->here != NULL)
 		error = spec_check_long(ret, "here", 0, spec->here);
 	if (error == DTSS_OK && spec->user != NULL)
@@ -444,8 +446,8 @@ static int spec_check_rules(const struct dtss_retry *retry, struct dtss_problem 
 
 static int spec_check_payload(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
-	return spec_check_array(ret, "payload", spec->payload, spec->payload_len, DTSS_SPEC_BYTES_MAX,
-				SPEC_AT_MOST_BYTES(DTSS_SPEC_BYTES_MAX));
+	return spec_check_array(ret, "payload", spec->payload, spec->payload_len, DTSS_PAYLOAD_LEN_MAX,
+				SPEC_AT_MOST_BYTES(DTSS_PAYLOAD_LEN_MAX));
 }
 
 int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem)
@@ -468,6 +470,20 @@ int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *re
 	return error;
 }
 
+/* Each index of an array copies the payload. A schedule adds to its task, which must not outgrow an older scheduler. */
+int spec_check_len(const struct dtss_task_spec *spec, size_t len, struct dtss_problem *ret_problem)
+{
+	if (!spec_is_large(len))
+		return DTSS_OK;
+	if (spec_is_large(len - spec->payload_len))
+		return problem_say(ret_problem, DTSS_E_TOO_BIG, "", SPEC_SMALL ", not counting the payload", 0);
+	if (spec->array != NULL && spec->array[0] != '\0')
+		return problem_say(ret_problem, DTSS_E_TOO_BIG, "", SPEC_SMALL " for an array", 0);
+	if (slot_label(spec, SLOT_LABEL) != NULL && slot_label(spec, SLOT_LABEL_SCHEDULE) != NULL)
+		return problem_say(ret_problem, DTSS_E_TOO_BIG, "", SPEC_SMALL " for a scheduled task", 0);
+	return DTSS_OK;
+}
+
 int dtss_spec_check(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem)
 {
 	struct dtss_task_spec resolved;
@@ -479,8 +495,33 @@ int dtss_spec_check(const struct dtss_task_spec *spec, struct dtss_problem *ret_
 	error = spec_check_fields(&resolved, ret_problem);
 	if (error < 0)
 		return error;
-	if (spec_encode(&resolved, NULL, 0) > DTSS_SPEC_BYTES_MAX)
-		return problem_say(ret_problem, DTSS_E_TOO_BIG, "", SPEC_AT_MOST_BYTES(DTSS_SPEC_BYTES_MAX) " in total",
-				   0);
+	return spec_check_len(&resolved, spec_encode(&resolved, NULL, 0), ret_problem);
+}
+
+int spec_check_scheduled(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem)
+{
+	int error = dtss_spec_check(spec, ret_problem);
+
+	if (error == DTSS_OK && spec_is_large(dtss_spec_encode(spec, NULL, 0)))
+		return problem_say(ret_problem, DTSS_E_TOO_BIG, "", SPEC_SMALL " for a scheduled task", 0);
+	return error;
+}
+
+int spec_check_payloads(const struct dtss_task_spec *specs, size_t count, struct dtss_problem *ret_problem)
+{
+	struct dtss_task_spec first;
+	uint64_t total = 0;
+
+	if (count <= DTSS_LINK_FRAME_MAX / DTSS_PAYLOAD_LEN_MAX || spec_resolve(&first, specs) < 0 ||
+	    specs->size < offsetof(struct dtss_task_spec, payload_len) + sizeof specs->payload_len)
+		return DTSS_OK;
+	for (size_t i = 0; i < count; i++) {
+		const struct dtss_task_spec *spec = (const void *)((const char *)specs + i * specs->size);
+
+		if (spec_is_large(spec->payload_len) && spec->payload_len <= DTSS_PAYLOAD_LEN_MAX)
+			total += spec->payload_len;
+	}
+	if (total > DTSS_LINK_FRAME_MAX)
+		return problem_say(ret_problem, DTSS_E_TOO_BIG, "tasks", "at most 64 MiB of payloads in one submit", 0);
 	return DTSS_OK;
 }

@@ -392,7 +392,8 @@ int spec_alike(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len)
 	if (a[4] != WIRE_FORMAT_FIRST)
 		return a_len == b_len && memcmp(a + 4, b + 4, a_len - 4) == 0;
 	DTSS_ASSERT(head >= SPEC_STRINGS_AT && head <= a_len);
-	return b_len >= head && wire_load32(b + SPEC_PAYLOAD_AT) == b_len - head && memcmp(a + 4, b + 4, 4) == 0 &&
+	return b_len >= head && spec_is_large(a_len) == spec_is_large(b_len) &&
+	       wire_load32(b + SPEC_PAYLOAD_AT) == b_len - head && memcmp(a + 4, b + 4, 4) == 0 &&
 	       memcmp(a + WIRE_HEADER, b + WIRE_HEADER, SPEC_PAYLOAD_AT - WIRE_HEADER) == 0 &&
 	       memcmp(a + SPEC_STRINGS_AT, b + SPEC_STRINGS_AT, head - SPEC_STRINGS_AT) == 0;
 }

@@ -255,8 +255,10 @@ void spec_strip_for_release_2(struct dtss_task_spec *spec)
 #undef SPEC_NEWS_STRIP
 }
 
-const char *spec_release_tag(const struct dtss_task_spec *spec)
+const char *spec_release_tag(const struct dtss_task_spec *spec, size_t len)
 {
+	if (spec_is_large(len))
+		return DTSS_TAG_RELEASE_4;
 	if (spec->on_failure != 0 || spec->secret_count > 0 || spec->image != NULL || spec_names_cell(spec))
 		return DTSS_TAG_RELEASE_3;
 	return spec_news(spec, SPEC_NEEDED) != 0 ? DTSS_TAG_RELEASE_2 : NULL;
@@ -287,7 +289,7 @@ static size_t spec_write(const struct dtss_task_spec *s, void *buf, size_t cap)
 
 	DTSS_ASSERT(s->tag_count <= DTSS_TASK_TAGS_MAX);
 	DTSS_ASSERT(s->resource_count <= DTSS_RESOURCES_MAX);
-	DTSS_ASSERT(s->payload_len <= DTSS_SPEC_BYTES_MAX);
+	DTSS_ASSERT(s->payload_len <= DTSS_PAYLOAD_LEN_MAX);
 	tag_count = spec_order_tags(tags, s);
 	wire_begin(&out, buf, cap, WIRE_SPEC, 0);
 	spec_put_numbers(&out, s, tag_count);

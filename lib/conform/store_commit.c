@@ -267,11 +267,12 @@ static void case_large(struct conform *c)
 static void case_long(struct conform *c)
 {
 	uint8_t *bytes = conform_alloc(c, DTSS_VALUE_BYTES_MAX);
-	struct dtss_task_spec spec = { .size = sizeof spec, .name = "job", .payload = bytes, .payload_len = 1 };
+	struct dtss_task_spec spec = {
+		.size = sizeof spec, .name = "job", .payload = bytes, .payload_len = DTSS_PAYLOAD_LEN_MAX
+	};
 
 	for (size_t i = 0; i < DTSS_VALUE_BYTES_MAX; i++)
 		bytes[i] = (uint8_t)(i % 251);
-	spec.payload_len += DTSS_SPEC_BYTES_MAX - dtss_spec_encode(&spec, NULL, 0);
 	conform_put_spec(c, 1, &spec);
 	conform_put_task(c, 1, DTSS_TASK_READY, 0);
 	conform_put(c, &(struct dtss_record_body){ .kind = DTSS_RECORD_VALUE,

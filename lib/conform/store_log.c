@@ -24,7 +24,7 @@ static unsigned char *pattern(struct conform *c, size_t len, size_t seed)
 /* Returns the whole content of a stream, which differs from that of all other streams. */
 static struct dtss_log_chunk content(struct conform *c, uint64_t fence, uint32_t stream)
 {
-	const size_t len = stream == DTSS_LOG_RESULT ? DTSS_RESULT_LEN_MAX : 100;
+	const size_t len = stream == DTSS_LOG_RESULT ? DTSS_RESULT_SMALL_MAX : 100;
 
 	return (struct dtss_log_chunk){ fence, stream, 0, 0, pattern(c, len, (size_t)fence * 10 + stream), len };
 }
@@ -61,10 +61,28 @@ static void case_output(struct conform *c)
 	expect_streams(c, DTSS_LOG_STDOUT, DTSS_LOG_STDERR_REST);
 }
 
+/* A store that was written before release 0.4 rejects the largest result. One that accepts it must return all of it. */
+static void check_largest_result(struct conform *c)
+{
+	struct dtss_store_op op = conform_op(DTSS_STORE_LOG_APPEND);
+	int rc;
+
+	op.u.log = output(0, pattern(c, DTSS_RESULT_CHUNK_MAX, 7), DTSS_RESULT_CHUNK_MAX);
+	op.u.log.fence = 31;
+	op.u.log.stream = DTSS_LOG_RESULT;
+	rc = conform_submit(c, &op);
+	if (rc == DTSS_E_TOO_BIG)
+		return;
+	conform_result(c, rc, DTSS_OK);
+	conform_result(c, conform_await(c, c->token, op.type), DTSS_OK);
+	conform_expect_bytes(c, op.u.log);
+}
+
 static void case_results(struct conform *c)
 {
 	commit_streams(c, DTSS_LOG_RESULT, DTSS_LOG_STEPS);
 	expect_streams(c, DTSS_LOG_RESULT, DTSS_LOG_STEPS);
+	check_largest_result(c);
 }
 
 static void case_reopen(struct conform *c)

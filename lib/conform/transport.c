@@ -140,7 +140,7 @@ static void case_intact(struct conform *c)
 static void case_large(struct conform *c)
 {
 	await(c, send_sample(c, conform_heartbeat, 1));
-	await(c, send_assign(c, DTSS_SPEC_BYTES_MAX - SMALL_SPEC_BYTES));
+	await(c, send_assign(c, DTSS_SPEC_SMALL_MAX - SMALL_SPEC_BYTES));
 }
 
 static void case_burst(struct conform *c)

@@ -321,7 +321,7 @@ void policy_put(struct dtss_sched *s, struct policy *p);
 const struct task *shared_twin(const struct task *t, const uint8_t *spec, size_t len);
 /* Gives t its policy and its lane: those of its twin, if it has one. DTSS_E_NOMEM. */
 int shared_get(struct dtss_sched *s, const struct dtss_task_spec *spec, const struct task *twin, struct task *t);
-struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec);
+struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t spec_len);
 void requirement_put(struct dtss_sched *s, struct requirement *n);
 /* Returns 1 if both have the same required tags and resources, whatever their queues and preferences. */
 int requirement_same_needs(const struct pool_requirement *a, const struct pool_requirement *b);

@@ -32,6 +32,8 @@ static int node_open_config(struct dtss_node *n)
 		return DTSS_E_INVALID;
 	if (c->lead_ms != 0 && c->lead_ms < DTSS_LEAD_MS_MIN)
 		return DTSS_E_INVALID;
+	if (c->release < 3 || c->release > DTSS_RELEASE)
+		return DTSS_E_INVALID;
 	if (c->lead_ms > DTSS_DURATION_MS_MAX || (c->advertise != NULL && strlen(c->advertise) > DTSS_MEMBER_URL_MAX))
 		return DTSS_E_TOO_BIG;
 	c->advertise = c->advertise != NULL ? keep_string(&n->keep, c->advertise) : "";
@@ -177,6 +179,8 @@ int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *c
 	rc = cfg != NULL ? size_import(&c, sizeof c, cfg) : 0;
 	if (rc < 0)
 		return rc;
+	if (cfg != NULL && cfg->size <= offsetof(struct dtss_node_config, release))
+		c.release = 3; /* The program may have buffers that the limits of its header have sized. */
 	if (c.path != NULL)
 		rc = node_open_wire(&c);
 	if (rc < 0) {

@@ -270,13 +270,28 @@ void hub_keep_log(struct hub_ask *ask, const struct dtss_answer *answer)
 	keep_text(ask->out, answer->u.log.data, answer->u.log.len);
 }
 
-int hub_result(struct hub *h, uint64_t task, struct hub_text *ret_text)
+static void keep_result(struct hub_ask *ask, const struct dtss_answer *answer)
 {
-	struct hub_ask ask = { .keep = hub_keep_log, .out = ret_text };
+	const size_t len = answer->u.log.len;
+	struct hub_work *result = malloc(sizeof *result + len);
+
+	if (result != NULL)
+		*result = (struct hub_work){ .payload = result + 1, .len = len };
+	if (result != NULL && len > 0)
+		memcpy(result + 1, answer->u.log.data, len);
+	*(struct hub_work **)ask->out = result;
+}
+
+int hub_result(struct hub *h, uint64_t task, struct hub_work **ret_result)
+{
+	struct hub_ask ask = { .keep = keep_result, .out = ret_result };
+	int rc;
 
 	ask.request.u.log_read.task.v = task;
 	ask.request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
-	return hub_ask(h, &ask, DTSS_REQUEST_LOG_READ);
+	ask.request.u.log_read.chunk.len = DTSS_RESULT_LEN_MAX;
+	rc = hub_ask(h, &ask, DTSS_REQUEST_LOG_READ);
+	return rc == 0 && *ret_result == NULL ? DTSS_E_NOMEM : rc;
 }
 
 static void keep_why(struct hub_ask *ask, const struct dtss_answer *answer)

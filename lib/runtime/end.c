@@ -7,6 +7,7 @@
 /* The ends of attempts are stored in the background, so that the thread that worked can take its next one. */
 
 #define HUB_AGAIN_NS UINT64_C(1000000000) /* what the store refused for now is tried again so much later */
+#define HUB_RESULT_TOO_NEW "more than 64 KiB needs release 0.4 on every scheduler, and a store that supports it"
 
 /* What may be otherwise in a while. */
 static int end_may_come(int error)
@@ -47,7 +48,10 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 		/* Whoever waits for the result must not take it for none. */
 		if (rc < 0 && rc != DTSS_E_FENCED && end->append.request.u.log_append.chunk.stream == DTSS_LOG_RESULT) {
 			end->outcome.exit_code = 1;
-			snprintf(end->detail, sizeof end->detail, "its result cannot be stored: %s", dtss_strerror(rc));
+			snprintf(end->detail, sizeof end->detail, "its result cannot be stored: %s",
+				 rc == DTSS_E_UNSUPPORTED || rc == DTSS_E_VERSION || rc == DTSS_E_TOO_BIG ?
+					 HUB_RESULT_TOO_NEW :
+					 dtss_strerror(rc));
 			end->outcome.detail = end->detail;
 		}
 	}

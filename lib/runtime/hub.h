@@ -119,7 +119,8 @@ int hub_check(const struct dtss_task_spec *spec, char *message); /* as dtss_spec
 int hub_task(struct hub *hub, uint64_t task, struct hub_task *ret_task);
 /* Reads the task, and waits up to timeout_ms if it has not ended. Returns 1 if it may have ended since; read it again then. */
 int hub_wait(struct hub *hub, uint64_t task, int timeout_ms, struct hub_task *ret_task);
-int hub_result(struct hub *hub, uint64_t task, struct hub_text *ret_text); /* DTSS_E_NOT_FOUND: it left none */
+/* The result is in payload and len. Free it with hub_free(). DTSS_E_NOT_FOUND: the task has none. */
+int hub_result(struct hub *hub, uint64_t task, struct hub_work **ret_result);
 int hub_why(struct hub *hub, uint64_t task, struct hub_text *ret_text);
 /* The estimate's text is in ret_text, and ret_eta->text is NULL. */
 int hub_eta(struct hub *hub, uint64_t task, struct dtss_eta *ret_eta, struct hub_text *ret_text);

@@ -139,6 +139,14 @@ void *arena_alloc(struct sim_arena *a, size_t size)
 	return block;
 }
 
+void *arena_alloc_large(struct sim_arena *a, size_t size)
+{
+	void *block = arena_get(a, size);
+
+	a->failed |= block == NULL;
+	return block;
+}
+
 void arena_free(struct sim_arena *a, void *block, size_t size)
 {
 	size_t kind, room;

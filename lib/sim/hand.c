@@ -12,13 +12,27 @@
  *                       ▲ │               whose name is its fence         │
  *                       └─┴── no answer: again, in a while                └── fenced: it gives the task back
  *
+ * A large result is also read back, by a client of this release or of an older one.
+ *
  * S31: a step that was recorded is known to every attempt that asks later, and a success has its whole result.
  */
 #define HAND_PATIENCE_NS (5 * SIM_S)
 #define HAND_AGAIN_NS SIM_S
 #define HAND_GIVE_UP_NS (30 * SIM_S) /* heartbeats may get through, and renew its lease, while answers do not */
 
-enum hand_stage { HAND_FIND = 1, HAND_RECORD, HAND_RESULT, HAND_TELL };
+enum hand_stage { HAND_FIND = 1, HAND_RECORD, HAND_RESULT, HAND_READ, HAND_TELL };
+
+#define HAND_LARGE (DTSS_RESULT_SMALL_MAX + 1)
+
+static int hand_is_large(const struct sim *s, uint64_t fence)
+{
+	return fence % 4 == 1 && client_uses_large(s);
+}
+
+static int hand_reader_is_older(uint64_t fence)
+{
+	return fence % 8 == 1;
+}
 
 static int hand_is_used(const struct sim *s, uint32_t worker)
 {
@@ -63,7 +77,7 @@ static void hand_ask(struct sim *s, uint32_t worker, uint32_t slot)
 	struct sim_call call;
 
 	memset(&call, 0, sizeof call);
-	call.ask = l->stage == HAND_FIND ? ASK_LOG_READ : ASK_LOG_APPEND;
+	call.ask = l->stage == HAND_FIND || l->stage == HAND_READ ? ASK_LOG_READ : ASK_LOG_APPEND;
 	call.worker = worker + 1;
 	call.index = slot;
 	call.arg = l->fence;
@@ -103,6 +117,22 @@ void hand_turn(struct sim *s, uint32_t worker)
 
 /* ---- at the scheduler ---- */
 
+/* The result is the fencing token, padded with zeros. */
+static int hand_deliver_large(struct sim *s, uint32_t scheduler, struct dtss_request *r)
+{
+	struct dtss_log_chunk *chunk = &r->u.log_append.chunk;
+	char *bytes = arena_alloc_large(&s->arena, HAND_LARGE);
+	int rc;
+
+	if (bytes == NULL)
+		return DTSS_E_NOMEM;
+	chunk->data = memcpy(memset(bytes, 0, HAND_LARGE), chunk->data, chunk->len);
+	chunk->len = HAND_LARGE;
+	rc = dtss_node_request(s->schedulers[scheduler].node, clock_now(s, SIM_PLACE_SCHEDULERS + scheduler), r);
+	arena_free(&s->arena, bytes, HAND_LARGE);
+	return rc;
+}
+
 int hand_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, uint64_t token)
 {
 	struct dtss_log_chunk *chunk;
@@ -114,11 +144,12 @@ int hand_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call,
 	memset(&r, 0, sizeof r);
 	r.size = sizeof r;
 	r.token = token;
-	r.type = call->kind == HAND_FIND ? DTSS_REQUEST_LOG_READ : DTSS_REQUEST_LOG_APPEND;
-	if (call->kind == HAND_FIND) {
+	r.type = call->ask == ASK_LOG_READ ? DTSS_REQUEST_LOG_READ : DTSS_REQUEST_LOG_APPEND;
+	if (call->ask == ASK_LOG_READ) {
 		r.u.log_read.task.v = call->task;
-		r.u.log_read.chunk.stream = DTSS_LOG_STEPS;
-		r.u.log_read.chunk.len = sizeof bytes;
+		r.u.log_read.chunk.stream = call->kind == HAND_FIND ? DTSS_LOG_STEPS : DTSS_LOG_RESULT;
+		r.u.log_read.chunk.len =
+			call->kind == HAND_FIND || hand_reader_is_older(call->arg) ? sizeof bytes : DTSS_RESULT_LEN_MAX;
 		return dtss_node_request(s->schedulers[scheduler].node, clock_now(s, SIM_PLACE_SCHEDULERS + scheduler),
 					 &r);
 	}
@@ -133,6 +164,8 @@ int hand_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call,
 	}
 	if (call->kind == HAND_RESULT)
 		chunk->len = (size_t)snprintf(bytes, sizeof bytes, "%llu", (unsigned long long)call->arg);
+	if (call->kind == HAND_RESULT && hand_is_large(s, call->arg))
+		return hand_deliver_large(s, scheduler, &r);
 	return dtss_node_request(s->schedulers[scheduler].node, clock_now(s, SIM_PLACE_SCHEDULERS + scheduler), &r);
 }
 
@@ -144,6 +177,13 @@ void hand_pack(const struct sim_call *call, const struct dtss_answer *a, struct 
 
 	memset(ret, 0, sizeof *ret);
 	ret->result = a->result;
+	if (call->kind == HAND_READ && a->result == 0) {
+		char start[24] = "";
+
+		memcpy(start, bytes, a->u.log.len < sizeof start ? a->u.log.len : sizeof start - 1);
+		ret->ids[0] = strtoull(start, NULL, 10);
+		ret->ids[1] = a->u.log.len;
+	}
 	while (call->kind == HAND_FIND && a->result == 0 && at < a->u.log.len && ret->count < SIM_PAGE_MAX) {
 		if (dtss_step_decode(bytes + at, a->u.log.len - at, &step, &used) < 0) {
 			ret->result = DTSS_E_CORRUPT;
@@ -208,7 +248,7 @@ static void hand_done(struct sim *s, struct sim_hand *l, const struct sim_reply 
 	} else {
 		if (f)
 			f->left_ns = s->true_ns;
-		l->stage = HAND_TELL;
+		l->stage = hand_is_large(s, l->fence) ? HAND_READ : HAND_TELL;
 	}
 	if (l->stage == HAND_RESULT && !success)
 		l->stage = HAND_TELL;
@@ -229,6 +269,23 @@ static void hand_refused(struct sim *s, struct sim_hand *l)
 	l->stage = HAND_TELL;
 }
 
+/* The result may be that of a later attempt by now. */
+static void hand_read(struct sim *s, struct sim_hand *l, const struct sim_reply *reply)
+{
+	const int is_older = hand_reader_is_older(l->fence);
+
+	l->stage = HAND_TELL;
+	if (reply && reply->result == DTSS_E_VERSION && is_older) {
+		SOMETIMES(s, SIM_PROBE_LARGE_REFUSED);
+	} else if (reply && (reply->result == DTSS_E_VERSION || reply->result == DTSS_E_CORRUPT)) {
+		sim_violate(s, "S31", "a stored result cannot be read", l->task, l->fence);
+	} else if (reply && reply->result == 0 && hand_is_large(s, reply->ids[0])) {
+		if (is_older || reply->ids[1] != HAND_LARGE)
+			sim_violate(s, "S31", "a large result was cut, or given to an older client", l->task, l->fence);
+		SOMETIMES(s, SIM_PROBE_LARGE_RESULT);
+	}
+}
+
 void hand_answer(struct sim *s, const struct sim_call *call, const struct sim_reply *reply)
 {
 	struct sim_worker *w = &s->workers[call->worker - 1];
@@ -237,7 +294,9 @@ void hand_answer(struct sim *s, const struct sim_call *call, const struct sim_re
 	if (!w->agent || l->fence != call->arg || l->stage != call->kind || l->next_ns)
 		return; /* it died meanwhile */
 	l->next_ns = s->true_ns + 1;
-	if (reply && reply->result == 0)
+	if (l->stage == HAND_READ)
+		hand_read(s, l, reply);
+	else if (reply && reply->result == 0)
 		hand_done(s, l, reply);
 	else if (reply && reply->result == DTSS_E_FENCED)
 		hand_refused(s, l);
@@ -278,7 +337,8 @@ void hand_end(struct sim *s, uint64_t id)
 	op.u.log.stream = DTSS_LOG_RESULT;
 	op.u.log.len = sizeof expected;
 	len = (size_t)snprintf(expected, sizeof expected, "%llu", (unsigned long long)f->fence);
-	if (disk_inner(s, &op, &done) != 0 || done.u.log.len != len + 4 ||
+	if (disk_inner(s, &op, &done) != 0 ||
+	    done.u.log.len != (hand_is_large(s, f->fence) ? sizeof expected : len + 4) ||
 	    memcmp((const char *)done.u.log.data + 4, expected, len) != 0)
 		sim_violate(s, "S31", "a succeeded task has an incomplete result", id, f->fence);
 	SOMETIMES(s, SIM_PROBE_RESULT_LEFT);

@@ -51,14 +51,22 @@ static int net_lost(struct sim *s, uint32_t from, uint32_t to)
 	return 1;
 }
 
-static void net_put(struct sim *s, uint32_t from, uint32_t to, size_t len, uint64_t due_ns)
+static void net_put(struct sim *s, uint32_t from, uint32_t to, const struct dtss_message *m, size_t len,
+		    uint64_t due_ns)
 {
-	struct sim_item *item = agenda_item(s, SIM_ITEM_MESSAGE, from, to);
+	void *bytes = len <= NET_SCRATCH ? arena_alloc(&s->arena, len) : arena_alloc_large(&s->arena, len);
+	struct sim_item *item;
 
-	item->bytes = arena_alloc(&s->arena, len);
+	if (bytes == NULL)
+		return;
+	item = agenda_item(s, SIM_ITEM_MESSAGE, from, to);
+	item->bytes = bytes;
 	item->len = (uint32_t)len;
 	item->serial = s->true_ns;
-	memcpy(item->bytes, s->net.scratch, len);
+	if (len <= NET_SCRATCH)
+		memcpy(bytes, s->net.scratch, len);
+	else
+		(void)dtss_message_encode(m, bytes, len);
 	s->net.under_way[to]++;
 	agenda_add(s, item, due_ns);
 }
@@ -74,18 +82,14 @@ void net_send(struct sim *s, uint32_t from, uint32_t to, const struct dtss_messa
 	if (net_lost(s, from, to))
 		return;
 	len = dtss_message_encode(m, s->net.scratch, NET_SCRATCH);
-	if (len > NET_SCRATCH) {
-		s->counts.lost_messages++;
-		return;
-	}
-	net_put(s, from, to, len, net_due(s, from));
+	net_put(s, from, to, m, len, net_due(s, from));
 	if (sim_fault(s, DTSS_SIM_FAULT_DUPLICATE)) {
 		s->counts.doubled_messages++;
-		net_put(s, from, to, len, net_due(s, from));
+		net_put(s, from, to, m, len, net_due(s, from));
 	}
 	if (sim_fault(s, DTSS_SIM_FAULT_REPLAY)) {
 		s->counts.doubled_messages++;
-		net_put(s, from, to, len, net_replay_due(s, from));
+		net_put(s, from, to, m, len, net_replay_due(s, from));
 	}
 }
 

@@ -291,6 +291,9 @@
 	X(SIM_PROBE_POWER_KEPT, "an unsynced write survived a power cut")                                              \
 	X(SIM_PROBE_OPENED_AGAIN, "a scheduler started from an existing store")                                        \
 	X(SIM_PROBE_STEPS_FOUND, "an attempt found steps stored by earlier attempts")                                  \
+	X(SIM_PROBE_LARGE_PAYLOAD, "a task with a large payload started")                                              \
+	X(SIM_PROBE_LARGE_RESULT, "a client read a large result")                                                      \
+	X(SIM_PROBE_LARGE_REFUSED, "an older client was refused a large result")                                       \
 	X(SIM_PROBE_RESULT_LEFT, "a succeeded task had stored a result")                                               \
 	X(SIM_PROBE_RESULT_REFUSED, "a result was refused because it arrived too late")                                \
 	X(SIM_PROBE_ARRAY_FULL, "an array reached max_active")                                                         \

@@ -101,7 +101,9 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 	p->task = start->task.v;
 	p->fence = start->fence;
 	p->timeout_ms = spec->timeout_ms;
-	proc_draw(s, p, spec->payload_len);
+	if (spec->payload_len > DTSS_SPEC_SMALL_MAX)
+		SOMETIMES(s, SIM_PROBE_LARGE_PAYLOAD);
+	proc_draw(s, p, spec->payload_len % DTSS_SPEC_SMALL_MAX);
 	if (client_array_fails(s, spec, p->fence))
 		p->exit_code = 1;
 	if (spec->timeout_ms && sim_fault(s, DTSS_SIM_FAULT_HANGS))

@@ -74,6 +74,7 @@ void arena_fini(struct sim_arena *a);
 int arena_ready(struct sim_arena *a); /* 1: there is enough for whatever happens next */
 void *arena_alloc(struct sim_arena *a,
 		  size_t size); /* not cleared; never NULL for what is needed between two of those */
+void *arena_alloc_large(struct sim_arena *a, size_t size); /* NULL: no memory, so the run ends. */
 void arena_free(struct sim_arena *a, void *block, size_t size);
 
 /* ---- clock.c: what a place believes the time to be ---- */

@@ -35,6 +35,12 @@ static inline enum contract_batch contract_batch_place(const struct dtss_batch *
 	return batch->last_seq == seq && batch->hash == hash && hash != 0 ? CONTRACT_RESENT : CONTRACT_FOREIGN;
 }
 
+/* Returns the most bytes of one LOG_APPEND or LOG_READ. A result is written at once, so that it is never incomplete. */
+static inline size_t contract_chunk_max(const struct dtss_log_chunk *chunk)
+{
+	return chunk->stream == DTSS_LOG_RESULT ? DTSS_RESULT_CHUNK_MAX : DTSS_LOG_CHUNK_MAX;
+}
+
 /* Returns 1 if a LOG_APPEND comes from a deposed leader. */
 static inline int contract_append_fenced(const struct dtss_store_op *op, int leads, uint64_t epoch)
 {

@@ -51,7 +51,7 @@ START_TEST(it_is_printed_as_it_was_written)
 	prints("dtss run -- sh -c 'echo shown; printf \"a\\0b\" >\"$DTSS_RESULT\"'; dtss result 1 | od -An -tx1",
 	       "shown\n 61 00 62\n");
 	prints("dtss submit -- sh -c 'echo 42 >\"$DTSS_RESULT\"'; dtss result --wait 2", "2\n42\n");
-	prints("head -c 65536 /dev/urandom >data; dtss run -- sh -c \"cp $PWD/data \\$DTSS_RESULT\"; dtss result 3 | cmp - "
+	prints("head -c 2097152 /dev/urandom >data; dtss run -- sh -c \"cp $PWD/data \\$DTSS_RESULT\"; dtss result 3 | cmp - "
 	       "data",
 	       "");
 	prints("dtss run -- sh -c ': >\"$DTSS_RESULT\"'; dtss result 4", "");
@@ -72,11 +72,11 @@ END_TEST
 /* Nobody is to work with half of it. */
 START_TEST(a_task_whose_result_is_not_taken_has_failed)
 {
-	cli_shell(&c, &run, "dtss run -- sh -c 'head -c 65537 /dev/zero >$DTSS_RESULT'");
+	cli_shell(&c, &run, "dtss run -- sh -c 'head -c 2097153 /dev/zero >$DTSS_RESULT'");
 	ck_assert_int_eq(run.status, 73);
-	ck_assert_ptr_nonnull(strstr(run.err, "result rejected: 65537 bytes exceed the limit of 65536"));
+	ck_assert_ptr_nonnull(strstr(run.err, "result rejected: 2097153 bytes exceed the limit of 2097152"));
 	cli_shell(&c, &run, "dtss why 1");
-	ck_assert_ptr_nonnull(strstr(run.out, "failed, exit 73: result rejected: 65537 bytes"));
+	ck_assert_ptr_nonnull(strstr(run.out, "failed, exit 73: result rejected: 2097153 bytes"));
 	cli_shell(&c, &run, "dtss run -- sh -c 'ln -s /etc/hostname $DTSS_RESULT'");
 	ck_assert_int_eq(run.status, 73);
 	ck_assert_ptr_nonnull(strstr(run.err, "not a link"));
@@ -90,6 +90,16 @@ START_TEST(the_task_that_took_its_place_answers)
 	cli_shell(&c, &run, "dtss run -- sh -c 'echo 5 >$DTSS_RESULT; test -e '$PWD'/now'");
 	ck_assert_int_eq(run.status, 1);
 	prints(": >now; dtss retry 1; dtss result --wait 1", "2\n5\n");
+}
+END_TEST
+
+/* The 33 indices take two pages, and the first page takes three responses. */
+START_TEST(a_task_gets_the_large_results_of_an_array)
+{
+	prints("dtss submit --name a --array 1-33 -- sh -c 'yes $DTSS_ARRAY_INDEX | head -c 600000 >$DTSS_RESULT'; "
+	       "dtss run --after 1 -- sh -c 'for i in $(seq 33); do yes $i | head -c 600000 | cmp - $DTSS_RESULTS/a/$i; "
+	       "done; ls $DTSS_RESULTS/a | wc -l'",
+	       "1\n33\n");
 }
 END_TEST
 
@@ -150,6 +160,7 @@ Suite *suite_story_results(void)
 	tcase_add_test(tcase, a_task_whose_result_is_not_taken_has_failed);
 	tcase_add_test(tcase, the_task_that_took_its_place_answers);
 	tcase_add_test(tcase, tasks_find_the_results_of_those_before_them);
+	tcase_add_test(tcase, a_task_gets_the_large_results_of_an_array);
 	tcase_add_test(tcase, it_waits_for_a_scheduler_that_is_away);
 	suite_add_tcase(suite, tcase);
 	tcase = tcase_create("users");

@@ -68,9 +68,12 @@ static int spec_bytes_read(struct json_reader *r, const json_t *value, const str
 	(void)field;
 	if (!bytes)
 		return DTSS_E_NOMEM;
-	for (size_t i = 0; i < len; i++)
-		if (sscanf(digits + 2 * i, "%2hhx", &bytes[i]) != 1)
+	for (size_t i = 0; i < len; i++) {
+		const char pair[] = { digits[2 * i], digits[2 * i + 1], '\0' }; /* sscanf() measures its whole input. */
+
+		if (sscanf(pair, "%2hhx", &bytes[i]) != 1)
 			return json_expected(r, DTSS_E_INVALID, "hexadecimal digits");
+	}
 	assign->spec = bytes;
 	assign->spec_len = len; /* the engine checks the sum */
 	return 0;

@@ -38,7 +38,7 @@ int heritage_want_outcome(struct heritage *h, uint64_t task)
 	if (!parts)
 		return ENOMEM;
 	h->parts = parts;
-	parts[h->count++] = (struct heritage_part){ task, 0, NULL };
+	parts[h->count++] = (struct heritage_part){ .task = task };
 	h->final_task = task;
 	if (!h->asks)
 		h->asks = calloc(HERITAGE_ASKS, sizeof *h->asks);
@@ -131,10 +131,26 @@ static json_t *line_take(const struct post *post, size_t *at)
 	return json_loadb(post->response + from, *at - from, 0, NULL);
 }
 
+/* Adds the rest of a page as a further part. */
+static int page_continue(struct heritage *h, size_t part, json_int_t skip)
+{
+	struct heritage_part *parts;
+
+	if (skip <= (json_int_t)h->parts[part].skip || skip >= ARRAY_RESULTS_PAGE)
+		return EBADMSG;
+	parts = realloc(h->parts, (h->count + 1) * sizeof *parts);
+	if (!parts)
+		return ENOMEM;
+	h->parts = parts;
+	parts[h->count++] = (struct heritage_part){ parts[part].task, parts[part].page, (size_t)skip, NULL };
+	return 0;
+}
+
 /* Each result on a page of an array has a line of JSON in front, with its index and its length. */
-static int page_put(const struct heritage *h, const char *dir, const struct account *account, const struct post *post,
+static int page_put(struct heritage *h, const char *dir, const struct account *account, const struct heritage_ask *ask,
 		    size_t at)
 {
+	const struct post *post = &ask->post;
 	int err = 0;
 
 	if ((mkdirat(h->own, dir, 0700) < 0 && errno != EEXIST) ||
@@ -144,9 +160,12 @@ static int page_put(const struct heritage *h, const char *dir, const struct acco
 		json_t *line = line_take(post, &at);
 		json_int_t index = 0, len = 0;
 		int rc = json_unpack(line, "{s:I s:I}", "index", &index, "bytes", &len);
+		json_int_t skip = json_integer_value(json_object_get(line, "skip"));
 		char file[48];
 
 		json_decref(line);
+		if (skip != 0)
+			return page_continue(h, ask->part, skip);
 		if (rc != 0 || (uint64_t)len > post->len - at)
 			return EBADMSG;
 		snprintf(file, sizeof file, "%s/%lld", dir, (long long)index);
@@ -167,7 +186,7 @@ static int pages_add(struct heritage *h, uint64_t task, json_int_t pages)
 		return ENOMEM;
 	h->parts = parts;
 	for (size_t page = 1; page < (size_t)pages; page++)
-		parts[h->count++] = (struct heritage_part){ task, page, NULL };
+		parts[h->count++] = (struct heritage_part){ .task = task, .page = page };
 	return 0;
 }
 
@@ -175,7 +194,8 @@ static int pages_add(struct heritage *h, uint64_t task, json_int_t pages)
 static int result_put(struct heritage *h, const struct heritage_ask *ask, const struct account *account)
 {
 	const struct post *post = &ask->post;
-	struct heritage_part *part = &h->parts[ask->part];
+	const uint64_t task = h->parts[ask->part].task;
+	const int is_first = h->parts[ask->part].page == 0 && h->parts[ask->part].skip == 0;
 	size_t head = 0;
 	json_t *whose = line_take(post, &head);
 	const char *name = json_string_value(json_object_get(whose, "name"));
@@ -183,18 +203,18 @@ static int result_put(struct heritage *h, const struct heritage_ask *ask, const 
 	char file[24];
 	int err = whose ? 0 : EBADMSG;
 
-	if (part->task == h->final_task) {
+	if (task == h->final_task) {
 		h->outcome = whose;
 		return err;
 	}
-	snprintf(file, sizeof file, "%llu", (unsigned long long)part->task);
+	snprintf(file, sizeof file, "%llu", (unsigned long long)task);
 	if (!err)
-		err = pages > 0 ? page_put(h, file, account, post, head) :
+		err = pages > 0 ? page_put(h, file, account, ask, head) :
 				  file_make(h, file, account, post->response + head, post->len - head);
-	if (!err && part->page == 0 && !(part->name = strdup(name ? name : "")))
+	if (!err && is_first && !(h->parts[ask->part].name = strdup(name ? name : "")))
 		err = ENOMEM;
-	if (!err && part->page == 0 && pages > 1)
-		err = pages_add(h, part->task, pages);
+	if (!err && is_first && pages > 1)
+		err = pages_add(h, task, pages);
 	json_decref(whose);
 	return err;
 }
@@ -236,6 +256,8 @@ static void ask_next(struct heritage *h, struct heritage_ask *ask, struct post_c
 	ask->open = 1;
 	snprintf(full, sizeof full, "%s&of=%llu&page=%zu", path, (unsigned long long)h->parts[ask->part].task,
 		 h->parts[ask->part].page);
+	if (h->parts[ask->part].skip > 0) /* An older scheduler rejects this parameter, but never asks for it. */
+		snprintf(full + strlen(full), sizeof full - strlen(full), "&skip=%zu", h->parts[ask->part].skip);
 	if (post_begin(client, &ask->post, full, POST_BYTES, calloc(1, 1), 0, POST_TIMEOUT_MS) < 0)
 		ask_failed(h, ask, now_ns);
 }

@@ -22,6 +22,7 @@
 struct heritage_part {
 	uint64_t task;
 	size_t page; /* The first page of an array says how many there are; the others are then added as parts. */
+	size_t skip; /* indices of the page that earlier responses have covered */
 	char *name;  /* of a task that left something */
 };
 

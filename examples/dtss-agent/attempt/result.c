@@ -27,7 +27,7 @@ static void result_refuse(struct result *r, const char *why)
 	(void)utf8_cut(r->why, sizeof r->why, why);
 }
 
-/* 1 and the file's length, as far as it counts. Its bytes may be another user's: a link to a file of ours is none of his. */
+/* Returns 1 and sets r->len to the file's length. Its bytes may be another user's: a link to a file of ours is none of his. */
 static int result_measure(struct result *r, int fd, const struct account *account)
 {
 	struct stat st;
@@ -39,8 +39,10 @@ static int result_measure(struct result *r, int fd, const struct account *accoun
 	else if (st.st_size > DTSS_RESULT_LEN_MAX)
 		snprintf(r->why, sizeof r->why, "%lld bytes exceed the limit of %d", (long long)st.st_size,
 			 DTSS_RESULT_LEN_MAX);
-	else
+	else {
+		r->len = (size_t)st.st_size;
 		return 1;
+	}
 	r->state = RESULT_REFUSED;
 	return 0;
 }
@@ -59,15 +61,17 @@ static void result_check(struct result *r, const struct secrets *secrets)
 
 static void result_load(struct result *r, int fd)
 {
+	const size_t size = r->len;
 	ssize_t n = 1;
 
-	r->bytes = malloc(DTSS_RESULT_LEN_MAX);
+	r->len = 0;
+	r->bytes = malloc(size + 1);
 	if (!r->bytes) {
 		result_refuse(r, strerror(ENOMEM));
 		return;
 	}
-	while (r->len < DTSS_RESULT_LEN_MAX && n > 0) {
-		n = read(fd, r->bytes + r->len, DTSS_RESULT_LEN_MAX - r->len);
+	while (r->len < size && n > 0) {
+		n = read(fd, r->bytes + r->len, size - r->len);
 		r->len += n > 0 ? (size_t)n : 0;
 	}
 	r->state = RESULT_WAITING;

@@ -38,6 +38,8 @@ static int farewell_post(struct dtss_transport *polls, const struct agent_daemon
 		tags[tag_count++] = DTSS_TAG_RELEASE_2;
 	if (tag_count < DTSS_WORKER_TAGS_MAX)
 		tags[tag_count++] = DTSS_TAG_RELEASE_3;
+	if (tag_count < DTSS_WORKER_TAGS_MAX)
+		tags[tag_count++] = DTSS_TAG_RELEASE_4;
 	message.u.heartbeat.heartbeat = (struct dtss_heartbeat){
 		.size = sizeof(struct dtss_heartbeat),
 		.name = s->name,

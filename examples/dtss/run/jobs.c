@@ -37,7 +37,7 @@ static int refuse_count(size_t line)
 static int refuse_size(size_t line)
 {
 	say("line %zu: too long: the limit is %d bytes for a task, and %d bytes for a JSON array of tasks", line,
-	    DTSS_SPEC_BYTES_MAX, HTTP_BODY_MAX);
+	    DTSS_SPEC_SMALL_MAX, HTTP_BODY_MAX);
 	return -1;
 }
 

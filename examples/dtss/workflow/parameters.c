@@ -343,7 +343,7 @@ static json_t *with_assignments(const struct workflow *w, const char *script)
 
 	if (!out)
 		tree_out_of_memory();
-	for (const char *rest = script; len <= DTSS_SPEC_BYTES_MAX && (rest = next_variable(w, rest, name));) {
+	for (const char *rest = script; len <= DTSS_SPEC_SMALL_MAX && (rest = next_variable(w, rest, name));) {
 		const char *value = json_string_value(json_object_get(w->exported, name));
 
 		if (!value || json_object_get(done, name))

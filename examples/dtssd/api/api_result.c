@@ -28,6 +28,7 @@ struct page {
 	uint64_t number;
 	uint32_t indices[ARRAY_RESULTS_PAGE];
 	size_t count, done;
+	size_t skip;  /* indices that the agent has from earlier responses */
 	size_t total; /* indices on all pages; 0 if the task is no array, or too large a one */
 	struct text body;
 };
@@ -35,11 +36,12 @@ struct page {
 struct look {
 	uint64_t until_ns;
 	int agent;
-	uint64_t of;           /* whose it is, as the agent knows it; that one may have been retried */
-	int64_t index;         /* of the agent's task; -1: it is no index */
-	uint64_t array;        /* whose index is being looked at; else 0 */
-	uint64_t array_before; /* whose place that array took */
-	int has_followed;      /* 1: it has followed a retry of this index, so going back would be a loop. */
+	struct dtss_request notice; /* an append to the stderr of the attempt, if its agent is older than 0.4 */
+	uint64_t of;                /* whose it is, as the agent knows it; that one may have been retried */
+	int64_t index;              /* of the agent's task; -1: it is no index */
+	uint64_t array;             /* whose index is being looked at; else 0 */
+	uint64_t array_before;      /* whose place that array took */
+	int has_followed;           /* 1: it has followed a retry of this index, so going back would be a loop. */
 	char name[DTSS_NAME_LEN_MAX + 1];
 	struct page page;
 };
@@ -76,15 +78,57 @@ static void put_whose(struct text *t, const struct look *look)
 	text_add(t, "\n", 1);
 }
 
+static int is_older_agent(const struct exchange *x)
+{
+	struct dtss_sched *sched = dtss_node_sched(x->server->node);
+	struct dtss_worker_view view;
+
+	if (!sched || dtss_sched_worker_get(sched, x->segment, &view) != 0)
+		return 0;
+	for (size_t i = 0; i < view.tag_count; i++)
+		if (strcmp(view.tags[i], DTSS_TAG_RELEASE_4) == 0)
+			return 0;
+	return 1;
+}
+
+static void page_reply(struct exchange *x, const struct dtss_answer *answer)
+{
+	(void)answer;
+	reply_result(x, &((struct look *)x->state)->page.body);
+}
+
+/* An older agent fails on the last line without knowing why, so the attempt's stderr gets the reason. */
+static void page_break(struct exchange *x)
+{
+	static const char reason[] = "dtss: the results of an array that this task depends on are too large for this "
+				     "agent; upgrade it to release 0.4\n";
+	struct look *look = x->state;
+	struct dtss_log_chunk *chunk = &look->notice.u.log_append.chunk;
+	char line[32];
+
+	text_add(&look->page.body, line, (size_t)snprintf(line, sizeof line, "{\"skip\":%zu}\n", look->page.done));
+	*chunk = (struct dtss_log_chunk){ chunk->fence, DTSS_LOG_STDERR, 0, 0, reason, sizeof reason - 1 };
+	if (is_older_agent(x))
+		exchange_ask(x, &look->notice, page_reply);
+	else
+		page_reply(x, NULL);
+}
+
 static void page_next(struct exchange *x)
 {
 	struct look *look = x->state;
 	struct page *page = &look->page;
 
-	if (page->done == 0)
+	if (page->body.len == 0) {
 		put_whose(&page->body, look);
-	if (page->done == page->count) {
-		reply_result(x, &page->body);
+		page->done = page->skip;
+	}
+	if (page->done >= page->count || page->body.failed) {
+		page_reply(x, NULL);
+		return;
+	}
+	if (page->body.len >= ARRAY_RESULTS_BYTES) {
+		page_break(x);
 		return;
 	}
 	look->index = page->indices[page->done++];
@@ -254,6 +298,7 @@ static void task_looked_at(struct exchange *x, const struct dtss_answer *answer)
 	} else if (task->state == DTSS_TASK_SUCCEEDED) {
 		snprintf(look->name, sizeof look->name, "%s", task->spec->name ? task->spec->name : "");
 		request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
+		request.u.log_read.chunk.len = DTSS_RESULT_LEN_MAX;
 		exchange_ask(x, &request, result_read);
 	} else if (links.retried_by.v > x->task) { /* so this comes to an end */
 		look->has_followed = task->spec->array_of != 0;
@@ -300,6 +345,7 @@ struct parent {
 	uint64_t fence;
 	dtss_task_id of;
 	uint64_t page;
+	uint64_t skip;
 };
 static const struct json_field parent_fields[] = {
 	ATTEMPT_FIELDS(struct parent, task, fence),
@@ -310,6 +356,9 @@ static const struct json_field parent_fields[] = {
 		  "own ID to fetch the group's outcome." },
 	{ JSON_MEMBER(struct parent, page), .kind = &kind_number, .max = ARRAY_RESULTS_MAX / ARRAY_RESULTS_PAGE,
 	  .about = "Page number, if the dependency is a task array (default: 0)" },
+	{ JSON_MEMBER(struct parent, skip), .kind = &kind_number, .max = ARRAY_RESULTS_PAGE - 1,
+	  .about =
+		  "Number of the page's indices to leave out, from the last line of the previous response (default: 0)" },
 };
 const struct json_shape api_parent_query = { JSON_SHAPE("ParentQuery", parent_fields, struct parent) };
 
@@ -365,6 +414,9 @@ void api_worker_result(struct exchange *x)
 	look->index = index;
 	look->of = parent.of.v;
 	look->page.number = parent.page;
+	look->page.skip = (size_t)parent.skip;
+	look->notice = (struct dtss_request){ .type = DTSS_REQUEST_LOG_APPEND,
+					      .u.log_append = { .task = parent.task, .chunk.fence = parent.fence } };
 	x->task = parent.of.v;
 	look_again(x);
 }

@@ -306,7 +306,7 @@ void api_worker_log(struct exchange *x)
 	chunk->stream = DTSS_LOG_STDOUT;
 	if (exchange_query(x, &append) != 0)
 		return;
-	if (x->body_len > DTSS_LOG_CHUNK_MAX) {
+	if (x->body_len > DTSS_LOG_CHUNK_MAX && (chunk->stream != DTSS_LOG_RESULT || append.recent || append.pass)) {
 		problem_set(&p, DTSS_E_TOO_BIG, "the body is too long: expected at most %d bytes", DTSS_LOG_CHUNK_MAX);
 		reply_status(x, MHD_HTTP_CONTENT_TOO_LARGE, &p);
 		return;

@@ -188,7 +188,8 @@ static int submit(struct sql_reader *r, size_t first, size_t *count, struct prob
 static int is_about_the_task(int result)
 {
 	return result == DTSS_E_INVALID || result == DTSS_E_TOO_BIG || result == DTSS_E_CONFLICT ||
-	       result == DTSS_E_NOT_FOUND || result == DTSS_E_STATE || result == DTSS_E_FULL || result == DTSS_E_DENIED;
+	       result == DTSS_E_NOT_FOUND || result == DTSS_E_STATE || result == DTSS_E_FULL ||
+	       result == DTSS_E_DENIED || result == DTSS_E_UNSUPPORTED;
 }
 
 /* A submit is all or nothing, so a refused one is halved until it is accepted or has one row. */
@@ -209,7 +210,7 @@ static int submit_page(struct sql_reader *r)
 			return DTSS_E_NOT_LEADER;
 		} else if (count > 1) {
 			count /= 2;
-		} else if (rc == DTSS_E_FULL) {
+		} else if (rc == DTSS_E_FULL || rc == DTSS_E_UNSUPPORTED) { /* The latter ends with the upgrade. */
 			skip_queue(r, r->specs[done].queue, &p);
 			break;
 		} else {

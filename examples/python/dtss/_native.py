@@ -414,8 +414,15 @@ class Hub:
         return code, ctypes.string_at(ctypes.addressof(text) + c.hub_text.text.offset, text.len)
 
     def result(self, task: int) -> Optional[bytes]:
-        code, text = self._text(_lib.hub_result, task)
-        return None if code == c.DTSS_E_NOT_FOUND else (_ok(code), text)[1]
+        result = ctypes.POINTER(c.hub_work)()
+        code = self._ask(_lib.hub_result, task, ctypes.byref(result))
+        if code == c.DTSS_E_NOT_FOUND:
+            return None
+        _ok(code)
+        try:
+            return ctypes.string_at(result.contents.payload, result.contents.len)
+        finally:
+            _lib.hub_free(result)
 
     def eta(self, task: int) -> Tuple[Any, bytes]:
         """Return a struct dtss_eta and its text."""

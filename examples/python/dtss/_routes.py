@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 TAKES_TAGGED = "dtss:takes:tagged"
 TAKES_PAYLOADS = "dtss:takes:payloads"  # Jobs of raw tasks require no tag.
 PREFERS = "dtss:prefers:"
-TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - PREFERRED_MAX - 5  # Two name the release, one is TAKES_*, two are of _inputs.
+TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - PREFERRED_MAX - 9  # Three each for the release and containers; TAKES_*; _inputs.
 OWN_TAGS_MAX = 32
 READY = 1 << c.DTSS_TASK_READY
 UNFINISHED = READY | 1 << c.DTSS_TASK_DELAYED | 1 << c.DTSS_TASK_LEASED | 1 << c.DTSS_TASK_RUNNING

@@ -68,13 +68,13 @@ def test_a_result_that_is_not_json_is_a_failure():
 
     @q.task(name="t")
     def task(kind):
-        return {object()} if kind == "set" else "x" * 70000
+        return {object()} if kind == "set" else "x" * 2100000
 
     jobs = task.submit("set"), task.submit("long")
     q.work(until_idle=True)
     with pytest.raises(dtss.Failed, match="the result of t is not a JSON value.*object is not a supported type"):
         jobs[0].result()
-    with pytest.raises(dtss.Failed, match="70002 bytes; the limit is 65536"):
+    with pytest.raises(dtss.Failed, match="2100002 bytes; the limit is 2097152"):
         jobs[1].result()
     q.close()
 

@@ -32,7 +32,7 @@ void request_get_log_append(struct pass *p, struct dtss_request *r)
 	chunk->fence = wire_get64(&p->in);
 	chunk->stream = wire_get32(&p->in);
 	chunk->offset = wire_get64(&p->in);
-	chunk->len = pass_count(p, DTSS_LOG_CHUNK_MAX, 1);
+	chunk->len = pass_count(p, chunk->stream == DTSS_LOG_RESULT ? SIZE_MAX : DTSS_LOG_CHUNK_MAX, 1);
 	chunk->data = wire_get_bytes(&p->in, chunk->len);
 }
 

@@ -26,7 +26,7 @@ int request_check_specs(const struct dtss_request *r, struct dtss_problem *ret)
 			return error;
 		}
 	}
-	return DTSS_OK;
+	return spec_check_payloads(specs, count, ret);
 }
 
 /* The array has the size of the program's own specifications. */

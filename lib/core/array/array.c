@@ -171,7 +171,7 @@ int array_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 		return 0;
 	if (spec->array_of)
 		return kin_get(s, t) ? 0 : DTSS_E_NOMEM;
-	if (t->spec_len + SPEC_ARRAY_BYTES > DTSS_SPEC_BYTES_MAX)
+	if (t->spec_len + SPEC_ARRAY_BYTES > DTSS_SPEC_SMALL_MAX)
 		return sched_problem(s, DTSS_E_TOO_BIG, "", "at most 261632 bytes in total for an array", 0);
 	error = array_new(s, spec, t);
 	if (error)

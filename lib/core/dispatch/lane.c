@@ -177,9 +177,9 @@ static struct lane *lane_get_keyed(struct dtss_sched *s, struct lane *keyless, c
 	return lane;
 }
 
-struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec)
+struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec, size_t spec_len)
 {
-	struct requirement *n = requirement_get(s, spec);
+	struct requirement *n = requirement_get(s, spec, spec_len);
 	struct lane *keyless, *lane;
 
 	if (n == NULL)

@@ -279,9 +279,9 @@ static struct requirement *requirement_with(struct dtss_sched *s, const struct d
 	return requirement_of(s, &with, takes_sort_of(spec));
 }
 
-struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec)
+struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t spec_len)
 {
-	const char *release = spec_release_tag(spec);
+	const char *release = spec_release_tag(spec, spec_len);
 
 	/* whoever names a user uses something of release 2 */
 	return release ? requirement_with(s, spec, release) : requirement_of(s, spec, takes_sort_of(spec));

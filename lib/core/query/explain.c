@@ -176,6 +176,8 @@ static int explain_container(const struct dtss_sched *s, const struct requiremen
 	return 0;
 }
 
+#define EXPLAIN_LARGE "a task of more than 256 KiB needs a worker of release 0.4 or later"
+
 /* Each tag is somewhere, but not all are at one place. */
 static void explain_tag_set(const struct requirement *n, struct sentence *out)
 {
@@ -187,6 +189,10 @@ static void explain_tag_set(const struct requirement *n, struct sentence *out)
 			sentence_quoted(out, "no agent that can run tasks as user ",
 					n->names[i]->text + sizeof DTSS_TAG_USER - 1,
 					" has all the other required tags");
+			return;
+		}
+		if (strcmp(n->names[i]->text, DTSS_TAG_RELEASE_4) == 0) {
+			sentence_add(out, EXPLAIN_LARGE ", but none has all the other required tags");
 			return;
 		}
 	}
@@ -224,6 +230,10 @@ static int explain_tag(const struct dtss_sched *s, const struct requirement *n, 
 		sentence_add(
 			out,
 			"the task has secrets, but no worker supports them; start a dtss-agent of release 0.3 or later");
+		return 1;
+	}
+	if (strcmp(e->subject, DTSS_TAG_RELEASE_4) == 0) {
+		sentence_add(out, EXPLAIN_LARGE ", but there is none");
 		return 1;
 	}
 	if (strncmp(e->subject, DTSS_TAG_RELEASE, sizeof DTSS_TAG_RELEASE - 1) == 0) {

@@ -17,9 +17,10 @@
 static int prepare_encode(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t *ret_len)
 {
 	size_t len = spec_encode(spec, s->scratch, s->scratch_cap);
+	struct dtss_problem problem;
 
-	if (len > DTSS_SPEC_BYTES_MAX)
-		return sched_problem(s, DTSS_E_TOO_BIG, "", "at most 262144 bytes in total", 0);
+	if (spec_is_large(len) && spec_check_len(spec, len, &problem) < 0)
+		return sched_problem(s, DTSS_E_TOO_BIG, problem.field, problem.expected, 0);
 	*ret_len = len;
 	if (len <= s->scratch_cap)
 		return 0;

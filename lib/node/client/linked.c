@@ -65,7 +65,7 @@ static void linked_break(struct dtss_node *n, struct dtss_time now, int error)
 static int linked_hello(struct dtss_node *n)
 {
 	struct node_linked *l = n->linked;
-	struct link_hello hello = { .release = DTSS_RELEASE };
+	struct link_hello hello = { .release = n->cfg.release };
 	size_t cap, len;
 	uint8_t *room;
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/kernel/older.h"
+#include <stdio.h>
+#include <string.h>
 #include "codec/spec.h"
 #include "core/driver.h"
 
@@ -52,4 +54,27 @@ void node_older_response(struct node_request *r)
 	if (r->answer.type == DTSS_REQUEST_EXPLAIN && r->answer.u.explanation->why > DTSS_WHY_GROUP)
 		((struct dtss_explanation *)r->answer.u.explanation)->why = DTSS_WHY_BUSY;
 	node_answer_each_spec(r, older_strip);
+}
+
+void node_older_refuse_large(struct node_request *r)
+{
+	struct dtss_answer *a = &r->answer;
+	const int is_list = a->type == DTSS_REQUEST_LIST || a->type == DTSS_REQUEST_FIND;
+	const size_t count = is_list ? a->u.list.count : a->type == DTSS_REQUEST_GET;
+	char field[32];
+
+	for (size_t i = 0; i < count; i++) {
+		const struct dtss_task_view *task = is_list ? a->u.list.tasks[i] : a->u.task;
+
+		if (task->spec->payload_len == 0 || !spec_is_large(dtss_spec_encode(task->spec, NULL, 0)))
+			continue;
+		(void)snprintf(field, sizeof field, "task %llu", (unsigned long long)task->id.v);
+		node_answer_words(r, &(struct dtss_problem){
+					     field,
+					     "a client of release 0.4 or later, because the task has more than 256 KiB",
+					     0 });
+		memset(&a->u, 0, sizeof a->u);
+		a->result = DTSS_E_VERSION;
+		return;
+	}
 }

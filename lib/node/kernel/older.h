@@ -12,6 +12,8 @@ int node_older_assign(struct dtss_node *n, const char *peer, int local, const st
 
 /* Removes from a successful response what a client of release 0.2 cannot decode. */
 void node_older_response(struct node_request *r);
+/* Turns a successful response into an error if it has a task that is too large for a client before release 0.4. */
+void node_older_refuse_large(struct node_request *r);
 /* Returns 1 if the request is from such a client, which would drop fields that it does not know by replacing this schedule. */
 int node_older_drops(const struct node_request *r, const struct dtss_schedule *old);
 

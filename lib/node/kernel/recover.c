@@ -15,6 +15,7 @@ void node_init(struct dtss_node *n, const struct dtss_node_config *cfg, const st
 {
 	n->mem = *mem;
 	n->cfg = *cfg;
+	n->cfg.release = cfg->release != 0 ? cfg->release : DTSS_RELEASE;
 	n->store = cfg->store;
 	n->transport = cfg->transport;
 	n->state = DTSS_NODE_LOADING;

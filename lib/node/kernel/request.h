@@ -137,6 +137,7 @@ struct node_request {
 	struct dtss_guest *guest; /* who asks over a link; NULL: this process */
 	size_t *guest_requests;   /* as in struct node_sender */
 	int is_release_2;         /* likewise; the parts of a routed request inherit it */
+	int takes_large;          /* LOG_READ: 1: the client has room for a result of DTSS_RESULT_LEN_MAX bytes. */
 };
 
 #endif

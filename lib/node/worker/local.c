@@ -48,7 +48,7 @@ int node_local_open(struct dtss_node *n, struct dtss_time now)
 	cfg.tags = n->cfg.tags;
 	cfg.tag_count = n->cfg.tag_count;
 	cfg.max_tasks = n->cfg.slots;
-	cfg.release = DTSS_RELEASE; /* what runs here is the submitter's own program */
+	cfg.release = n->cfg.release; /* what runs here is the submitter's own program */
 	if (n->linked->wire == NULL)
 		rc = dtss_loop_open(&n->loop, &n->local->far, n->cfg.worker, &n->mem);
 	if (rc < 0)

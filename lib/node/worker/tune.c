@@ -5,13 +5,16 @@
 
 void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count)
 {
+	const size_t all = count + n->cfg.release - 1;
+
 	tags[count] = DTSS_TAG_RELEASE_2;
 	tags[count + 1] = DTSS_TAG_RELEASE_3;
+	tags[count + 2] = DTSS_TAG_RELEASE_4;
 	n->cfg.tags = tags;
 	n->cfg.tag_count = count;
 	n->dirty = 1;
 	if (n->agent != NULL)
-		agent_retag(n->agent, now, tags, count + (count + 2 <= DTSS_WORKER_TAGS_MAX ? 2 : 1));
+		agent_retag(n->agent, now, tags, all < DTSS_WORKER_TAGS_MAX ? all : DTSS_WORKER_TAGS_MAX);
 }
 
 void dtss_private_delay_starts(struct dtss_node *n, uint32_t ms)

@@ -269,6 +269,7 @@ static void pending_begin(struct dtss_app *app, struct app_call *call)
 		ask->request.type = DTSS_REQUEST_LOG_READ;
 		ask->request.u.log_read.task.v = call->task;
 		ask->request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
+		ask->request.u.log_read.chunk.len = DTSS_RESULT_LEN_MAX;
 	} else {
 		ask->request.type = DTSS_REQUEST_GET;
 		ask->request.u.task.v = call->phase == APP_GET ? call->task : call->culprit;

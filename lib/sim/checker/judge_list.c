@@ -80,7 +80,9 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 		n.tags |= judge_tag_bit(s, "dtss:containers"); /* S21: it must not run on the host */
 	if (spec->volume_count)
 		n.tags |= judge_tag_bit(s, "dtss:containers:volumes");
-	if (spec->on_failure || spec->image || (j->id_base && (spec->after_count || spec->array_of)))
+	if (spec->payload_len > DTSS_SPEC_SMALL_MAX)
+		n.tags |= judge_tag_bit(s, "dtss:4"); /* S13: an older agent cannot decode it */
+	else if (spec->on_failure || spec->image || (j->id_base && (spec->after_count || spec->array_of)))
 		n.tags |= judge_tag_bit(s, "dtss:3");
 	else if (spec->output_max)
 		n.tags |= judge_tag_bit(s, "dtss:2"); /* S13: an older agent would ignore it */

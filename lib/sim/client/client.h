@@ -144,6 +144,7 @@ struct sim_job {
 	uint8_t awaits;            /* the signal of the schedules */
 	uint8_t container;         /* enum dtss_containers_flag: what it needs of an agent */
 	uint8_t fair;              /* 1: it may have a fair key and tag preferences */
+	uint8_t large;             /* 1: its payload is too large for release 0.3 */
 	uint8_t keyed, held, news; /* news: it uses what the first release did not know */
 	uint8_t limited, debounced;
 	uint8_t rounds[ASK_RETRY + 1]; /* how often each was decided */
@@ -278,6 +279,7 @@ enum client_use {
 	CLIENT_USES
 };
 int client_uses(const struct sim *s, enum client_use use);
+int client_uses_large(const struct sim *s);
 int client_uses_containers(const struct sim *s);
 void client_plan(struct sim *s, uint32_t index); /* draws the jobs of a client */
 

@@ -15,6 +15,13 @@ int client_uses_containers(const struct sim *s)
 	return client_uses(s, USE_TAGS) && !client_uses(s, USE_GPUS) && client_uses(s, USE_LOGS);
 }
 
+/* Large payloads and results are slow to copy and to hash, so only one run in 16 has them. */
+int client_uses_large(const struct sim *s)
+{
+	return client_uses(s, USE_LOGS) && client_uses(s, USE_VIEWS) && client_uses(s, USE_CHAINS) &&
+	       client_uses(s, USE_FAN);
+}
+
 /* 1 in n of the jobs, of runs that use it at all. */
 static int plan_use(struct sim *s, enum client_use use, uint32_t n)
 {
@@ -62,6 +69,7 @@ static void plan_requirements(struct sim *s, struct sim_job *job)
 	job->command = client_uses(s, USE_TAGS) && job->number % 3 == 1;
 	if (client_uses_containers(s) && job->number % 4 == 2)
 		job->container = DTSS_CONTAINERS_RUN | (job->number % 8 == 2 ? DTSS_CONTAINERS_VOLUMES : 0);
+	job->large = client_uses_large(s) && job->number == 2;
 	job->fair = draw_is_fair(s);
 	if (s->sched_cfg.reserve_ms != 0 && job->fair && client_uses(s, USE_GPUS)) /* Reservations need contention. */
 		job->gpus = job->number % 4 == 1 ? 2 : 1;

@@ -13,6 +13,8 @@ uint64_t client_spec_hash(const void *data, size_t len)
 	uint64_t hash = UINT64_C(0xcbf29ce484222325); /* FNV-1a (Fowler, Noll, Vo) */
 	size_t i;
 
+	if (len > DTSS_SPEC_SMALL_MAX) /* The header has the length and a checksum of the rest. */
+		len = SPEC_BYTES_MAX;
 	for (i = 0; i < len; i++)
 		hash = (hash ^ bytes[i]) * UINT64_C(0x100000001b3);
 	return hash;
@@ -119,7 +121,7 @@ static void spec_labels(const struct sim_job *job, enum client_variant variant, 
 void client_spec(const struct sim_job *job, enum client_variant variant, struct client_spec *m)
 {
 	static const char *const argv[] = { "work" }, *const volumes[] = { "/in:/in:ro" };
-	static const char work[512];
+	static const char work[DTSS_SPEC_SMALL_MAX + 512];
 	struct dtss_task_spec *spec = &m->spec;
 
 	memset(m, 0, sizeof *m);
@@ -131,7 +133,7 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 	spec->key = job->keyed ? m->key : NULL;
 	spec->queue = m->queue;
 	spec->payload = work; /* its length is how long it runs */
-	spec->payload_len = job->work;
+	spec->payload_len = job->work + (job->large ? DTSS_SPEC_SMALL_MAX : 0);
 	spec->argv = argv;
 	spec->argc = job->command;
 	spec->image = job->container ? "work:1" : NULL;
@@ -157,20 +159,28 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 		client_limit_spec(job->number, job->debounced, spec);
 }
 
-static uint64_t spec_encoded_hash(const struct dtss_task_spec *spec)
+static uint64_t spec_encoded_hash(struct sim *s, const struct dtss_task_spec *spec)
 {
-	uint8_t bytes[SPEC_BYTES_MAX];
-	size_t len = dtss_spec_encode(spec, bytes, sizeof bytes);
+	const size_t cap = SPEC_BYTES_MAX + (spec->payload_len > DTSS_SPEC_SMALL_MAX ? DTSS_SPEC_SMALL_MAX : 0);
+	uint8_t small[SPEC_BYTES_MAX];
+	uint8_t *bytes = cap == sizeof small ? small : arena_alloc_large(&s->arena, cap);
+	size_t len;
+	uint64_t hash;
 
-	DTSS_ASSERT(len <= sizeof bytes);
-	return client_spec_hash(bytes, len);
+	if (bytes == NULL)
+		return 0;
+	len = dtss_spec_encode(spec, bytes, cap);
+	DTSS_ASSERT(len <= cap);
+	hash = client_spec_hash(bytes, len);
+	if (bytes != small)
+		arena_free(&s->arena, bytes, cap);
+	return hash;
 }
 
 void client_spec_note(struct sim *s, struct sim_job *job, enum client_variant variant, const struct client_spec *made)
 {
-	(void)s;
 	if (!job->hash[variant])
-		job->hash[variant] = spec_encoded_hash(&made->spec);
+		job->hash[variant] = spec_encoded_hash(s, &made->spec);
 }
 
 uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int retry)
@@ -200,5 +210,5 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 		asked.key = made.spec.key;
 		asked.flags = made.spec.flags;
 	}
-	return spec_encoded_hash(&asked);
+	return spec_encoded_hash(s, &asked);
 }

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "base/check.h"
 #include "base/hash.h"
+#include "store/contract.h"
 #include "store/memory/memory.h"
 
 #define MEMORY_LOG_STREAM_MAX (DTSS_LOG_STREAM_MAX + DTSS_LOG_NOTICE_MAX + DTSS_LOG_TAIL_MAX)
@@ -76,6 +77,8 @@ static int memory_log_grow(struct memory_log *l, const struct dtss_mem *mem, str
 
 	if (len <= s->cap)
 		return DTSS_OK;
+	if (s->stream == DTSS_LOG_RESULT && len > DTSS_RESULT_SMALL_MAX)
+		cap = len; /* A result does not grow. */
 	while (cap < len)
 		cap *= 2;
 	data = s->cap > 0 ? mem->realloc(mem->ctx, s->data, s->cap, cap) : mem->alloc(mem->ctx, cap);
@@ -155,8 +158,8 @@ void memory_log_read(const struct memory_log *l, struct dtss_log_chunk *chunk)
 
 	if (chunk->len > left)
 		chunk->len = left;
-	if (chunk->len > DTSS_LOG_CHUNK_MAX)
-		chunk->len = DTSS_LOG_CHUNK_MAX;
+	if (chunk->len > contract_chunk_max(chunk))
+		chunk->len = contract_chunk_max(chunk);
 	chunk->data = chunk->len > 0 ? s->data + chunk->offset : NULL;
 }
 

@@ -6,6 +6,7 @@
 
 /* The statements that create the outbox, followed by NULL. Each @ stands for the quoted name of the schema. */
 extern const char *const pg_outbox_schema[];
+extern const char *const pg_outbox_shape[]; /* These come first, and an upgrade of the schema repeats them. */
 
 /* These statements follow the others, and an upgrade of the schema repeats them. */
 extern const char *const pg_outbox_rows[];

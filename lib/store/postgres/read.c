@@ -216,7 +216,7 @@ static int read_output(struct pg_conn *conn, struct lane_op *o)
 	(void)pg_int(&params, chunk.fence);
 	(void)pg_int(&params, chunk.stream);
 	(void)pg_int(&params, chunk.offset < INT32_MAX / 2 ? chunk.offset : INT32_MAX / 2);
-	(void)pg_int(&params, chunk.len < DTSS_LOG_CHUNK_MAX ? chunk.len : DTSS_LOG_CHUNK_MAX);
+	(void)pg_int(&params, chunk.len < contract_chunk_max(&chunk) ? chunk.len : contract_chunk_max(&chunk));
 	error = pg_call(conn, "SELECT @.read_output($1, $2, $3, $4)", &params, &pg_op_of(o)->result);
 	chunk.len = error == DTSS_OK ? (size_t)PQgetlength(pg_op_of(o)->result, 0, 0) : 0;
 	chunk.data = chunk.len > 0 ? PQgetvalue(pg_op_of(o)->result, 0, 0) : NULL;

@@ -75,6 +75,7 @@ static int create(struct pg_conn *conn, int has_schema)
 					     pg_schema_read,
 					     pg_schema_views,
 					     pg_schema_import,
+					     pg_outbox_shape,
 					     pg_outbox_schema,
 					     pg_outbox_rows,
 					     pg_schema_revision,
@@ -104,6 +105,7 @@ int pg_schema_upgrade(struct pg_conn *conn)
 					     pg_schema_write,
 					     pg_schema_cluster,
 					     pg_schema_apply,
+					     pg_outbox_shape,
 					     pg_outbox_rows,
 					     pg_schema_revision,
 					     NULL };

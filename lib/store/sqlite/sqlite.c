@@ -25,7 +25,7 @@ static int sqlite_op_check(const struct dtss_store_op *op)
 	if (op->size < CONTRACT_OP_SIZE_FIRST || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_IMPORT ||
 	    op->type == DTSS_STORE_LOAD || op->type == DTSS_STORE_MEMBER || query_import(&query, op) < 0)
 		return DTSS_E_INVALID;
-	if (op->type == DTSS_STORE_LOG_APPEND && op->u.log.len > DTSS_LOG_CHUNK_MAX)
+	if (op->type == DTSS_STORE_LOG_APPEND && op->u.log.len > contract_chunk_max(&op->u.log))
 		return DTSS_E_TOO_BIG;
 	return DTSS_OK;
 }

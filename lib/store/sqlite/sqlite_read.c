@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
+#include "store/contract.h"
 #include "store/sqlite/sqlite.h"
 
 #define SQLITE_ROOM_MIN 64
@@ -165,7 +166,7 @@ static void sqlite_log_take(sqlite3_stmt *st, const struct dtss_log_chunk *chunk
 
 int sqlite_log_read(struct sqlite_store *s, const struct dtss_log_chunk *chunk, struct dtss_store_done *done)
 {
-	size_t len = chunk->len < DTSS_LOG_CHUNK_MAX ? chunk->len : DTSS_LOG_CHUNK_MAX, got = 0;
+	size_t len = chunk->len < contract_chunk_max(chunk) ? chunk->len : contract_chunk_max(chunk), got = 0;
 	sqlite3_stmt *st = s->statements[STATEMENT_LOG_FROM];
 	unsigned char *bytes = sqlite_bytes(s, len);
 	int rc = sqlite3_bind_int64(st, 1, (sqlite3_int64)chunk->fence);

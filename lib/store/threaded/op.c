@@ -129,7 +129,7 @@ static int copy_arguments(struct lane_op *o)
 	case DTSS_STORE_ENDED:
 		return copy_query(o);
 	case DTSS_STORE_LOG_APPEND:
-		return o->op.u.log.len > DTSS_LOG_CHUNK_MAX ? DTSS_E_TOO_BIG : DTSS_OK;
+		return o->op.u.log.len > contract_chunk_max(&o->op.u.log) ? DTSS_E_TOO_BIG : DTSS_OK;
 	case DTSS_STORE_SCAN:
 		return copy_scan(o);
 	case DTSS_STORE_MEMBER:

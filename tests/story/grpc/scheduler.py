@@ -317,6 +317,8 @@ def results_are_bytes():
     Path("input").write_text("second")
     api.Wait(id=api.Retry(id=failed).id)
     same(api.GetResult(id=failed).data, b"second")
+    Path("input").write_bytes(largest := bytes(range(256)) * 8192)
+    assert api.GetResult(id=api.Retry(id=api.Get(id=failed + 1).id).id, wait_ms=20000).data == largest
 
 
 def a_shutdown_makes_a_waiting_result_unavailable():

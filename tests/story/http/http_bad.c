@@ -136,7 +136,7 @@ END_TEST
 
 START_TEST(a_task_over_its_limit)
 {
-	size_t len = DTSS_SPEC_BYTES_MAX + 1;
+	size_t len = DTSS_SPEC_SMALL_MAX + 1;
 	char *body = malloc(len + 64);
 
 	ck_assert(body != NULL);

@@ -148,7 +148,7 @@ static const struct step {
 	  200 },
 	{ "GET", TASKS "/13/result", NULL, 200 },
 	{ "POST", WORKERS "/r/poll?wait_ms=3000", AGENT_R "\"number\":3,\"fence_seen\":7}", 200 },
-	{ "POST", WORKERS "/r/result?task=14&fence=8&page=0&of=13", "", 200 },
+	{ "POST", WORKERS "/r/result?task=14&fence=8&page=0&skip=0&of=13", "", 200 },
 	{ "POST", WORKERS "/r/result?task=14&fence=8&page=0&of=12", "", 409 },
 	{ "POST", WORKERS "/r/steps?task=14&fence=8", "", 200 },
 	{ "POST", WORKERS "/r/steps?task=14&fence=7", "", 409 },

@@ -256,7 +256,10 @@ START_TEST(shape_errors_are_immediate)
 	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
 		assert_refused(db, bad[i][0], "22023", bad[i][1]);
 	assert_fails(db, "SELECT submit(NULL)", "22023", "expected a JSON object");
-	assert_fails(db, "SELECT submit('{}', repeat('x', 262144)::bytea)", "54000", "at most 262144 bytes");
+	assert_fails(db, "SELECT submit('{}', repeat('x', 1048577)::bytea)", "54000", "at most 1048576 bytes");
+	assert_fails(db, "SELECT submit('{\"array\": \"1-2\"}', repeat('x', 262144)::bytea)", "54000", "for an array");
+	assert_fails(db, "SELECT submit(jsonb_build_object('cwd', repeat('x', 262144)), '')", "54000",
+		     "at most 262144 bytes");
 	assert_fails(db, "SELECT submit(jsonb_build_object('key', repeat('x', 256)), '')", "22023", "key: expected");
 	assert_fails(db, "SELECT submit(jsonb_build_object('tags', ARRAY[repeat('x', 65)]), '')", "22023", "64 bytes");
 	assert_sql("SELECT count(*) FROM outbox", "0");

@@ -181,14 +181,18 @@ END_TEST
 
 START_TEST(a_payload_fits_into_the_whole)
 {
-	size_t empty = dtss_spec_encode(&spec, NULL, 0);
+	static const struct dtss_pair scheduled[] = { { "schedule", "s" }, { "slot", "1" } };
 
 	spec.payload = text;
-	spec.payload_len = DTSS_SPEC_BYTES_MAX - empty;
+	spec.payload_len = DTSS_PAYLOAD_LEN_MAX;
 	accepted();
+	spec.array = "1-2";
+	refused(DTSS_E_TOO_BIG, "", "at most 262144 bytes in total for an array", 0);
+	spec.array = NULL;
+	spec.labels = scheduled;
+	spec.label_count = 2;
+	refused(DTSS_E_TOO_BIG, "", "at most 262144 bytes in total for a scheduled task", 0);
 	spec.payload_len++;
-	refused(DTSS_E_TOO_BIG, "", "at most 262144 bytes in total", 0);
-	spec.payload_len = DTSS_SPEC_BYTES_MAX + 1;
 	ck_assert_int_eq(dtss_spec_check(&spec, &problem), DTSS_E_TOO_BIG);
 	ck_assert_str_eq(problem.field, "payload");
 	spec.payload_len = 1;
@@ -205,7 +209,14 @@ START_TEST(the_longest_that_is_accepted_can_be_decoded)
 
 	ck_assert_ptr_nonnull(bytes);
 	spec.payload = text;
-	spec.payload_len = DTSS_SPEC_BYTES_MAX - dtss_spec_encode(&spec, NULL, 0);
+	spec.payload_len = DTSS_PAYLOAD_LEN_MAX;
+	spec.cwd = "";
+	len = DTSS_SPEC_BYTES_MAX - dtss_spec_encode(&spec, NULL, 0);
+	spec.cwd = memset(text, 'x', len + 1);
+	text[len + 1] = '\0';
+	refused(DTSS_E_TOO_BIG, "", "at most 262144 bytes in total, not counting the payload", 0);
+	text[len] = '\0';
+	accepted();
 	len = dtss_spec_encode(&spec, bytes, DTSS_SPEC_BYTES_MAX);
 	ck_assert_uint_eq(len, DTSS_SPEC_BYTES_MAX);
 	ck_assert_int_eq(dtss_spec_decode(bytes, len, dtss_mem_libc(), &ret), DTSS_OK);

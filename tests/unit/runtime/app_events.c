@@ -76,6 +76,11 @@ START_TEST(a_submission_and_a_watch_each_bring_one_event)
 }
 END_TEST
 
+static int return_text(struct dtss_job *job, void *text)
+{
+	return dtss_job_set_result(job, text, strlen(text));
+}
+
 START_TEST(an_event_carries_the_largest_result)
 {
 	static char text[DTSS_RESULT_LEN_MAX + 1];
@@ -83,8 +88,9 @@ START_TEST(an_event_carries_the_largest_result)
 
 	memset(text, 'r', DTSS_RESULT_LEN_MAX);
 	app_reopen(NULL, NULL);
+	SUCCEEDS(dtss_app_handle(app, "text", return_text, text));
 	start_echo(1);
-	SUCCEEDS(dtss_app_watch(app, app_add("echo", text, NULL), NULL));
+	SUCCEEDS(dtss_app_watch(app, app_add("text", "", NULL), NULL));
 	event = next_event();
 	ck_assert(event.result_len == DTSS_RESULT_LEN_MAX && memcmp(event.result, text, sizeof text) == 0);
 	free(event.result);

@@ -160,6 +160,18 @@ END_TEST
 
 /* ---- results ---- */
 
+static int echo_twice(struct dtss_job *job, void *ctx)
+{
+	static char twice[DTSS_RESULT_LEN_MAX];
+	size_t len;
+	const void *payload = dtss_job_payload(job, &len);
+
+	(void)ctx;
+	memcpy(twice, payload, len);
+	memcpy(twice + len, payload, len);
+	return dtss_job_set_result(job, twice, 2 * len);
+}
+
 START_TEST(the_largest_result_arrives_whole)
 {
 	static unsigned char bytes[DTSS_RESULT_LEN_MAX + 1];
@@ -168,9 +180,9 @@ START_TEST(the_largest_result_arrives_whole)
 	size_t len;
 
 	for (size_t i = 0; i < DTSS_RESULT_LEN_MAX; i++)
-		bytes[i] = (unsigned char)(i % 251);
-	run(app_echo, 1, "", NULL);
-	SUCCEEDS(dtss_app_submit(app, "echo", bytes, DTSS_RESULT_LEN_MAX, NULL, &id));
+		bytes[i] = (unsigned char)(i % DTSS_PAYLOAD_LEN_MAX % 251);
+	run(echo_twice, 1, "", NULL);
+	SUCCEEDS(dtss_app_submit(app, "job", bytes, DTSS_PAYLOAD_LEN_MAX, NULL, &id));
 	SUCCEEDS(dtss_app_result(app, id, APP_WAIT_MS, &result, &len));
 	ck_assert(len == DTSS_RESULT_LEN_MAX && memcmp(result, bytes, sizeof bytes) == 0);
 	free(result);

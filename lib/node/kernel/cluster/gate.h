@@ -19,6 +19,8 @@
 struct node_request;
 
 /* The next three functions need an engine that leads. */
+#define GATE_UNTIL_UPGRADED "until every scheduler has run release 0.4 for 10 seconds; see dtss cluster status"
+
 int node_gate_pass(const struct dtss_node *n);         /* 1: data of this release may be stored */
 uint32_t node_gate_release(const struct dtss_node *n); /* the newest release whose data may be stored */
 /* If the gate is closed, responds to the request with the reason and returns 1. feature must be a string constant. */

@@ -133,7 +133,7 @@ void node_op_log_read(struct dtss_node *n, struct dtss_time now, struct node_req
 	r->chunk = request->u.log_read.chunk;
 	r->chunk.data = NULL;
 	if (r->chunk.stream == DTSS_LOG_RESULT)
-		node_result_whole(&r->chunk);
+		node_result_begin_read(r);
 	rc = dtss_sched_task_get(n->sched, r->task, &view);
 	if (rc == DTSS_E_NOT_FOUND)
 		node_lookup(n, r);
@@ -216,6 +216,8 @@ static void node_log_result(struct dtss_node *n, struct node_request *r, const s
 		r->answer.u.log.offset = r->chunk.len;
 	if (rc == DTSS_E_NOT_FOUND)
 		node_log_none(n, r, r->seq);
+	else if (rc == 1)
+		node_log_ask(n, r, DTSS_STORE_LOG_READ, &r->chunk, r->seq);
 	else
 		node_answer(n, r, rc, r->seq);
 }

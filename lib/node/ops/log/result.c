@@ -9,9 +9,10 @@
  *
  *      1 ─ length: three bytes, the lowest first ─ the bytes
  *
- * To change this, give the first byte another number, and read both.
+ * A result of more than DTSS_RESULT_SMALL_MAX bytes begins with 2, so that an earlier release reports DTSS_E_VERSION.
  */
 #define RESULT_FORMAT 1
+#define RESULT_FORMAT_LARGE 2
 #define RESULT_HEAD 4
 
 int node_result_check(struct dtss_node *n, struct node_request *r, const struct dtss_log_chunk *chunk)
@@ -20,9 +21,14 @@ int node_result_check(struct dtss_node *n, struct node_request *r, const struct 
 		node_answer_invalid(n, r, "offset", "0, because a result cannot be split into chunks");
 		return 0;
 	}
-	if (chunk->len <= DTSS_RESULT_LEN_MAX || r->answer.type == DTSS_REQUEST_LOG_READ)
+	if (chunk->len <= DTSS_RESULT_SMALL_MAX || r->answer.type == DTSS_REQUEST_LOG_READ)
 		return 1;
-	node_answer_error(n, r, DTSS_E_TOO_BIG, "len", "a result of at most 65536 bytes");
+	if (chunk->len > DTSS_RESULT_LEN_MAX)
+		node_answer_error(n, r, DTSS_E_TOO_BIG, "len", "a result of at most 2097152 bytes");
+	else if (!node_gate_pass(n))
+		node_answer_error(n, r, DTSS_E_UNSUPPORTED, "result", "at most 64 KiB " GATE_UNTIL_UPGRADED);
+	else
+		return 1;
 	return 0;
 }
 
@@ -46,7 +52,7 @@ int node_result_frame(struct node_request *r, struct dtss_log_chunk *chunk)
 	DTSS_ASSERT(chunk->len <= DTSS_RESULT_LEN_MAX);
 	if (bytes == NULL)
 		return DTSS_E_NOMEM;
-	bytes[0] = RESULT_FORMAT;
+	bytes[0] = chunk->len > DTSS_RESULT_SMALL_MAX ? RESULT_FORMAT_LARGE : RESULT_FORMAT;
 	bytes[1] = (unsigned char)(chunk->len & 0xff);
 	bytes[2] = (unsigned char)(chunk->len >> 8 & 0xff);
 	bytes[3] = (unsigned char)(chunk->len >> 16);
@@ -57,23 +63,35 @@ int node_result_frame(struct node_request *r, struct dtss_log_chunk *chunk)
 	return 0;
 }
 
-void node_result_whole(struct dtss_log_chunk *chunk)
+/* A store may allocate all that it is asked for, so the first read covers only a small result. */
+void node_result_begin_read(struct node_request *r)
 {
-	chunk->offset = 0;
-	chunk->len = RESULT_HEAD + DTSS_RESULT_LEN_MAX;
+	r->takes_large = r->chunk.len >= DTSS_RESULT_LEN_MAX;
+	r->chunk.len = RESULT_HEAD + DTSS_RESULT_SMALL_MAX;
 }
 
 int node_result_read(struct node_request *r, const struct dtss_log_chunk *stored)
 {
+	static const struct dtss_problem too_large = {
+		"result", "a client that accepts results of more than 64 KiB (release 0.4 or later)", 0
+	};
 	const unsigned char *bytes = stored->data;
 	size_t len;
 
 	if (stored->len == 0)
 		return DTSS_E_NOT_FOUND;
-	if (bytes[0] != RESULT_FORMAT)
+	if (bytes[0] != RESULT_FORMAT && bytes[0] != RESULT_FORMAT_LARGE)
 		return DTSS_E_VERSION;
 	len = stored->len < RESULT_HEAD ? SIZE_MAX : bytes[1] | (size_t)bytes[2] << 8 | (size_t)bytes[3] << 16;
-	if (len > stored->len - RESULT_HEAD)
+	if (bytes[0] == RESULT_FORMAT_LARGE && len <= DTSS_RESULT_LEN_MAX && RESULT_HEAD + len > r->chunk.len) {
+		if (!r->takes_large) { /* It would cut the result, or overflow its buffer. */
+			node_answer_words(r, &too_large);
+			return DTSS_E_VERSION;
+		}
+		r->chunk.len = RESULT_HEAD + len;
+		return 1;
+	}
+	if (stored->len < RESULT_HEAD || len > stored->len - RESULT_HEAD)
 		return DTSS_E_CORRUPT;
 	r->answer.u.log.data = keep_bytes(&r->keep, bytes + RESULT_HEAD, len);
 	r->answer.u.log.len = len;

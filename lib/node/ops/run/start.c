@@ -99,7 +99,7 @@ int node_run_check_name(struct dtss_node *n, struct node_request *r, const struc
 /* The version leaves out what is different in each submission of the same file. */
 static uint64_t start_version(struct keep *k, const struct dtss_task_spec *specs, size_t count)
 {
-	void *bytes = keep_take(k, DTSS_SPEC_BYTES_MAX);
+	void *bytes = keep_take(k, DTSS_SPEC_SMALL_MAX);
 	uint64_t version = 0;
 
 	for (size_t i = 0; bytes != NULL && i < count; i++) {
@@ -110,8 +110,13 @@ static uint64_t start_version(struct keep *k, const struct dtss_task_spec *specs
 		spec.label_count = 0;
 		spec.here_env = 0;
 		spec.on_failure = 0;
-		len = dtss_spec_encode(&spec, bytes, DTSS_SPEC_BYTES_MAX);
-		version = hash_bytes(version, 0, bytes, len <= DTSS_SPEC_BYTES_MAX ? len : 0);
+		len = dtss_spec_encode(&spec, bytes, DTSS_SPEC_SMALL_MAX);
+		if (spec_is_large(len)) {
+			version = hash_bytes(version, 0, spec.payload, spec.payload_len);
+			spec.payload_len = 0;
+			len = dtss_spec_encode(&spec, bytes, DTSS_SPEC_SMALL_MAX);
+		}
+		version = hash_bytes(version, 0, bytes, spec_is_large(len) ? 0 : len);
 	}
 	return version;
 }

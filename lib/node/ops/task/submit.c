@@ -112,18 +112,25 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 }
 
 /* Returns the index of the first task whose record some member of the cluster could not read, or count. */
-static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count)
+static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count,
+				  struct dtss_problem *problem)
 {
 	uint32_t lowest = node_gate_release(n);
 	struct dtss_task_spec known;
 	size_t i;
 
 	for (i = 0; lowest < DTSS_RELEASE && i < count; i++) {
-		const char *tag = NULL;
+		const char *tag;
+		size_t len;
 
-		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) == 0 &&
-		    dtss_spec_check(&known, NULL) == 0)
-			tag = spec_release_tag(&known);
+		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) != 0 ||
+		    dtss_spec_check(&known, NULL) != 0)
+			continue;
+		len = dtss_spec_encode(&known, NULL, 0);
+		if (spec_is_large(len))
+			*problem =
+				(struct dtss_problem){ "payload", "a task of at most 256 KiB " GATE_UNTIL_UPGRADED, 0 };
+		tag = spec_release_tag(&known, len);
 		if (tag != NULL && strtoul(tag + strlen(DTSS_TAG_RELEASE), NULL, 10) > lowest)
 			return i;
 	}
@@ -144,7 +151,11 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 	}
 	if (r->workflow != NULL && node_run_check_submit(n, r, specs, count))
 		return;
-	problem.index = node_submit_too_new(n, specs, count);
+	if (spec_check_payloads(specs, count, &problem) < 0) {
+		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
+		return;
+	}
+	problem.index = node_submit_too_new(n, specs, count, &problem);
 	if (problem.index < count)
 		node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &problem);
 	else if (node_store_is_full(n) && node_submit_adds(n, specs, count) > 0)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
+#include "node/kernel/older.h"
 #include "support/rig.h"
 
 Suite *suite_unit_node_older(void);
@@ -69,6 +70,71 @@ START_TEST(only_a_current_worker_is_sent_the_owner_and_the_sharing_fields)
 }
 END_TEST
 
+static const char payload[DTSS_PAYLOAD_LEN_MAX];
+
+/* The tasks of one submit share their requirements if they differ only in their payloads, unless one of them is large. */
+START_TEST(a_program_of_release_3_gets_no_large_task)
+{
+	struct dtss_task_spec specs[3] = { { .size = sizeof specs[0], .payload = payload, .payload_len = 1 } };
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_SUBMIT, .u.submit = { specs, 3 } };
+	const struct dtss_node_config cfg = { .size = _i == 0 ? offsetof(struct dtss_node_config, release) : sizeof cfg,
+					      .release = _i == 1 ? 3 : 0,
+					      .slots = 3 };
+	struct dtss_node *node;
+	struct dtss_work work;
+	size_t taken = 0;
+
+	specs[0].payload_len += DTSS_SPEC_SMALL_MAX - dtss_spec_encode(specs, NULL, 0);
+	specs[1] = specs[2] = specs[0];
+	specs[1].payload_len++;
+	ck_assert_int_eq(dtss_node_open(&node, &cfg, rig_now(&r)), 0);
+	ck_assert_int_eq(dtss_node_request(node, rig_now(&r), &request), 0);
+	while (dtss_node_take(node, rig_now(&r), &work) == 1)
+		taken += work.spec->payload_len;
+	ck_assert_uint_eq(taken, 2 * specs[0].payload_len + (_i == 2 ? specs[1].payload_len : 0));
+	dtss_node_close(node);
+}
+END_TEST
+
+START_TEST(a_client_of_release_3_gets_an_error_for_a_large_task)
+{
+	struct dtss_task_spec small = { .size = sizeof small, .payload = payload, .payload_len = 200000 },
+			      large = small;
+	const struct dtss_task_view views[] = { { .id = { 1 }, .spec = &small }, { .id = { 2 }, .spec = &large } };
+	const struct dtss_task_view *const tasks[] = { &views[0], &views[1] };
+	struct node_request response = { .answer = { .type = _i % 2 ? DTSS_REQUEST_FIND : DTSS_REQUEST_GET } };
+	const int has_large = _i / 2;
+
+	large.payload_len = DTSS_SPEC_SMALL_MAX;
+	if (_i % 2) {
+		response.answer.u.list.tasks = tasks;
+		response.answer.u.list.count = 1 + (size_t)has_large;
+	} else {
+		response.answer.u.task = tasks[has_large];
+	}
+	node_older_refuse_large(&response);
+	ck_assert_int_eq(response.answer.result, has_large ? DTSS_E_VERSION : 0);
+	ck_assert_str_eq(response.field, has_large ? "task 2" : "");
+}
+END_TEST
+
+START_TEST(the_large_payloads_of_one_submit_are_limited)
+{
+	static struct dtss_task_spec specs[65];
+	struct dtss_request request = rig_request(DTSS_REQUEST_SUBMIT);
+	struct dtss_answer answer;
+
+	for (size_t i = 0; i < 65; i++)
+		specs[i] = (struct dtss_task_spec){ .size = sizeof specs[i],
+						    .payload = payload,
+						    .payload_len = sizeof payload };
+	request.u.submit.specs = specs;
+	request.u.submit.count = 65;
+	ck_assert_int_eq(rig_ask(&r, &request, &answer), DTSS_E_TOO_BIG);
+	ck_assert_str_eq(answer.problem.expected, "at most 64 MiB of payloads in one submit");
+}
+END_TEST
+
 START_TEST(a_notification_keeps_the_owner_but_no_secret)
 {
 	struct dtss_task_spec spec = {
@@ -96,6 +162,9 @@ Suite *suite_unit_node_older(void)
 
 	tcase_add_checked_fixture(tc, set_up, tear_down);
 	tcase_add_loop_test(tc, only_a_current_worker_is_sent_the_owner_and_the_sharing_fields, 0, 6);
+	tcase_add_loop_test(tc, a_program_of_release_3_gets_no_large_task, 0, 3);
+	tcase_add_loop_test(tc, a_client_of_release_3_gets_an_error_for_a_large_task, 0, 4);
+	tcase_add_test(tc, the_large_payloads_of_one_submit_are_limited);
 	tcase_add_test(tc, a_notification_keeps_the_owner_but_no_secret);
 	suite_add_tcase(s, tc);
 	return s;

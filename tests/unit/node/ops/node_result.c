@@ -21,13 +21,19 @@ static int leave(struct rig *r, dtss_task_id id, uint64_t fence, const void *dat
 	return rig_ask(r, &request, ret_answer);
 }
 
-static int result_of(struct rig *r, dtss_task_id id, struct dtss_answer *ret_answer)
+static int read_into(struct rig *r, dtss_task_id id, size_t room, struct dtss_answer *ret_answer)
 {
 	struct dtss_request request = rig_request(DTSS_REQUEST_LOG_READ);
 
 	request.u.log_read.task = id;
 	request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
+	request.u.log_read.chunk.len = room;
 	return rig_ask(r, &request, ret_answer);
+}
+
+static int result_of(struct rig *r, dtss_task_id id, struct dtss_answer *ret_answer)
+{
+	return read_into(r, id, DTSS_RESULT_LEN_MAX, ret_answer);
 }
 
 static dtss_task_id running(struct rig *r)
@@ -44,7 +50,9 @@ static dtss_task_id running(struct rig *r)
 
 START_TEST(it_is_there_as_it_was_left)
 {
-	static const size_t lengths[] = { 0, 1, 255, 256, DTSS_RESULT_LEN_MAX };
+	static const size_t lengths[] = {
+		0, 1, 255, 256, DTSS_RESULT_SMALL_MAX, DTSS_RESULT_SMALL_MAX + 1, DTSS_RESULT_LEN_MAX
+	};
 	struct dtss_answer answer;
 	size_t i;
 
@@ -67,6 +75,23 @@ START_TEST(it_is_there_as_it_was_left)
 		ck_assert_uint_eq(answer.u.log.ended, 1);
 		rig_close(&r);
 	}
+}
+END_TEST
+
+/* Clients of 0.2 and 0.3 ask for 0 or for 65,536 bytes. */
+START_TEST(an_older_client_gets_a_small_result_or_an_error)
+{
+	const size_t len = DTSS_RESULT_SMALL_MAX + (size_t)_i % 2;
+	struct dtss_answer answer;
+	struct rig r = { 0 };
+	dtss_task_id id = running(&r);
+
+	ck_assert_int_eq(leave(&r, id, r.assign.fence, bytes, len, &answer), 0);
+	ck_assert_int_eq(read_into(&r, id, _i < 2 ? 0 : DTSS_RESULT_SMALL_MAX, &answer), _i % 2 ? DTSS_E_VERSION : 0);
+	ck_assert_uint_eq(answer.u.log.len, _i % 2 ? 0 : len);
+	if (_i % 2)
+		ck_assert_ptr_nonnull(strstr(answer.problem.expected, "release 0.4"));
+	rig_close(&r);
 }
 END_TEST
 
@@ -94,7 +119,7 @@ START_TEST(what_is_wrong_is_refused_and_leaves_nothing)
 	dtss_task_id id = running(&r);
 
 	ck_assert_int_eq(leave(&r, id, r.assign.fence, bytes, sizeof bytes, &answer), DTSS_E_TOO_BIG);
-	ck_assert_str_eq(answer.problem.expected, "a result of at most 65536 bytes");
+	ck_assert_str_eq(answer.problem.expected, "a result of at most 2097152 bytes");
 	ck_assert_int_eq(leave(&r, id, r.assign.fence + 1, "x", 1, &answer), DTSS_E_FENCED);
 	request.u.log_append.task = id;
 	request.u.log_append.chunk.fence = r.assign.fence;
@@ -163,6 +188,7 @@ Suite *suite_unit_node_result(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_add_test(tcase, it_is_there_as_it_was_left);
+	tcase_add_loop_test(tcase, an_older_client_gets_a_small_result_or_an_error, 0, 4);
 	tcase_add_test(tcase, the_first_one_counts);
 	tcase_add_test(tcase, what_is_wrong_is_refused_and_leaves_nothing);
 	tcase_add_test(tcase, a_late_success_has_its_result_too);

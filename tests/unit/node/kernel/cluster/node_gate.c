@@ -101,6 +101,27 @@ START_TEST(a_task_that_a_member_could_not_read_is_rejected)
 }
 END_TEST
 
+START_TEST(large_values_wait_for_the_gate)
+{
+	static const char bytes[DTSS_SPEC_SMALL_MAX];
+	struct dtss_task_spec spec = { .size = sizeof spec, .payload = bytes, .payload_len = 1 };
+	struct dtss_work work;
+	dtss_task_id id;
+
+	spec.payload_len += DTSS_SPEC_SMALL_MAX - dtss_spec_encode(&spec, NULL, 0);
+	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), 0);
+	ck_assert_int_eq(dtss_node_take(a->node, peers_now(&p), &work), 1);
+	spec.payload_len++;
+	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), DTSS_E_UNSUPPORTED);
+	ck_assert_int_eq(dtss_node_result(a->node, peers_now(&p), work.fence, bytes, DTSS_RESULT_SMALL_MAX + 1),
+			 DTSS_E_UNSUPPORTED);
+	peers_close(b);
+	peers_pass(&p, GATE_SETTLE_MS + 2000);
+	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), 0);
+	ck_assert_int_eq(dtss_node_result(a->node, peers_now(&p), work.fence, bytes, DTSS_RESULT_SMALL_MAX + 1), 0);
+}
+END_TEST
+
 START_TEST(a_new_cluster_does_not_wait)
 {
 	peers_init(&p);
@@ -132,6 +153,7 @@ Suite *suite_unit_node_gate(void)
 	tcase_add_test(upgrade, the_gate_stays_open_after_a_failover_and_if_an_old_member_registers);
 	tcase_add_test(upgrade, an_outage_of_the_store_restarts_the_wait);
 	tcase_add_test(upgrade, a_task_that_a_member_could_not_read_is_rejected);
+	tcase_add_test(upgrade, large_values_wait_for_the_gate);
 	tcase_add_test(other, a_new_cluster_does_not_wait);
 	tcase_add_test(other, the_marker_has_an_extension_bit);
 	suite_add_tcase(suite, upgrade);

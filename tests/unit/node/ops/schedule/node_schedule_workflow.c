@@ -282,7 +282,7 @@ START_TEST(the_largest_workflow_runs_and_a_larger_one_is_rejected)
 {
 	static struct dtss_task_spec many[DTSS_SCHEDULE_TASKS_MAX + 1];
 	static char names[DTSS_SCHEDULE_TASKS_MAX + 1][8];
-	static char payload[DTSS_SPEC_BYTES_MAX / 2];
+	static char payload[DTSS_SPEC_SMALL_MAX];
 
 	for (size_t i = 0; i <= DTSS_SCHEDULE_TASKS_MAX; i++) {
 		(void)snprintf(names[i], sizeof names[i], "t%zu", i);
@@ -293,6 +293,9 @@ START_TEST(the_largest_workflow_runs_and_a_larger_one_is_rejected)
 	put((struct dtss_schedule){ .task = many, .task_count = DTSS_SCHEDULE_TASKS_MAX + 1 }, DTSS_E_TOO_BIG);
 	put((struct dtss_schedule){ .task = many, .task_count = DTSS_SCHEDULE_TASKS_MAX }, 0);
 	many[0].payload_len = sizeof payload;
+	put((struct dtss_schedule){ .task = many }, DTSS_E_TOO_BIG);
+	put((struct dtss_schedule){ .task = many, .task_count = 2 }, DTSS_E_TOO_BIG);
+	many[0].payload_len = sizeof payload / 2;
 	put((struct dtss_schedule){ .task = many, .task_count = DTSS_SCHEDULE_TASKS_MAX }, DTSS_E_TOO_BIG);
 	restart();
 	fire("etl", 0, 0);

@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: MIT
+"""The largest payload and result, on each kind of store and through another cell."""
+
+import json
+import os
+import sys
+from typing import Any
+
+from rig import WAIT_S, Cell, cell_of, cleanup, deployment, eventually, main, same
+
+sys.path.insert(0, os.environ["DTSS_PYTHON"])
+import dtss  # noqa: E402
+
+ARGUMENT = ("0123456789abcdef!" * 70000)[:2**20 - 64]
+RESULT = (ARGUMENT * 3)[:2**21 - 2]  # JSON adds two quotes.
+
+
+def connect(cell: Cell) -> Any:
+    q = dtss.open(f"dtss://127.0.0.1:{cell.port}")
+    cleanup.callback(q.close)
+    q.task(name="grow")(lambda text: (text * 3)[:len(RESULT)])
+    q.task(name="check")(lambda text: text == RESULT)
+    return q
+
+
+def large_values_survive_a_restart() -> None:
+    store = os.environ["STORE"]
+    cell = Cell(0, *(("--state-dir", "replica") if store.startswith("redis") else ()), store=store)
+
+    def restart() -> None:
+        if store != "memory":
+            cell.process.popen.terminate()
+            cell.process.finish()
+            cell.start()
+        eventually(cell.leads)
+
+    eventually(cell.leads)
+    q = connect(cell)
+    grown = q.tasks["grow"].submit(ARGUMENT)
+    checked = q.tasks["check"].submit(grown)
+    restart()
+    q.work(until_idle=True)
+    restart()
+    assert checked.result(timeout=WAIT_S) and grown.result(timeout=WAIT_S) == RESULT
+    assert json.loads(cell.dtss("result", grown.id)) == RESULT
+
+
+def large_values_pass_through_another_cell() -> None:
+    entry, home = deployment(2, {"default": "1"})
+    q = connect(entry)
+    grown = q.tasks["grow"].submit(ARGUMENT)
+    same(cell_of(grown.id), 1)
+    connect(home).work(until_idle=True)
+    assert grown.result(timeout=WAIT_S) == RESULT
+    for query in "", "?wait_ms=1000":  # A waiting request is relayed, and the other is forwarded.
+        assert entry.call(f"/tasks/{grown.id}/result{query}") == RESULT
+
+
+main(globals())
