@@ -63,7 +63,7 @@ def after_the_gate(site: Deployment, old: pathlib.Path, new: pathlib.Path) -> No
                         "dtss wait $(cat array)")
     with site.agent(old, site.env["DTSS_URL"]):
         task = site.shell(old, "dtss submit --after $(cat array) -- sh -c 'cat $DTSS_RESULTS/[0-9]*/* | wc -c'").strip()
-        until(lambda: "upgrade it to release 0.4" in site.shell(old, f"dtss logs --attempt 1 {task} 2>&1 || true"),
+        until(lambda: "upgrade it to release 0.4" in site.shell(old, f"dtss logs --stderr {task}"),
               "the old agent gives the task back")
     with site.agent(new, site.env["DTSS_URL"]):
         has(site.shell(new, f"dtss wait {task}\ndtss logs {task}"), str(9 * 2097152))

@@ -97,7 +97,7 @@ END_TEST
 START_TEST(a_task_gets_the_large_results_of_an_array)
 {
 	prints("dtss submit --name a --array 1-33 -- sh -c 'yes $DTSS_ARRAY_INDEX | head -c 600000 >$DTSS_RESULT'; "
-	       "dtss run --after 1 -- sh -c 'for i in $(seq 33); do yes $i | head -c 600000 | cmp - $DTSS_RESULTS/a/$i; "
+	       "dtss wait 1 >log 2>&1; dtss run --after 1 -- sh -c 'for i in $(seq 33); do yes $i | head -c 600000 | cmp - $DTSS_RESULTS/a/$i; "
 	       "done; ls $DTSS_RESULTS/a | wc -l'",
 	       "1\n33\n");
 }

@@ -118,9 +118,12 @@ static void session_fill(struct session *session)
 	char chunk[FOLLOW_CHUNK_MAX];
 
 	if (x->status && !x->relay->read && session->state == FRAME_MORE) {
+		const size_t at = (size_t)session->sent + session->body.len, left = x->relay->len - at;
+		const size_t room = RELAY_WINDOW_BYTES - session->body.len;
+
 		if (x->relay->text)
-			text_add(&session->body, x->relay->text, x->relay->len);
-		session->state = x->relay->text ? FRAME_END : FRAME_CUT;
+			text_add(&session->body, x->relay->text + at, left < room ? left : room);
+		session->state = !x->relay->text ? FRAME_CUT : left > room ? FRAME_MORE : FRAME_END;
 	}
 	while (x->status && session->state == FRAME_MORE && !x->suspended && session->body.len < RELAY_WINDOW_BYTES) {
 		const ssize_t len = x->relay->read(x->relay->read_cls, 0, chunk, sizeof chunk);
