@@ -106,8 +106,9 @@ def record_store(site, build, release):
 
 
 def check_sql(site, release):
-    """A view may have additional columns."""
-    output = site.psql("-f", release / "program.sql").splitlines()
+    """A view may have additional columns, and the payload that is to exceed the limit must exceed today's."""
+    sql = (release / "program.sql").read_text().replace("repeat('x', 300000)", "repeat('x', 3000000)")
+    output = site.psql("-c", sql).splitlines()
     recorded = (release / "program.sql.txt").read_text().splitlines()
     assert [line for line in output if line in recorded] == recorded, f"program.sql printed {output}"
 

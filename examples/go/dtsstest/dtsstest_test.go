@@ -72,9 +72,9 @@ func TestItAppliesTheRetryRules(t *testing.T) {
 
 func TestEveryRunEnds(t *testing.T) {
 	for want, handler := range map[string]dtss.Handler{
-		"2 failed panic: oh":           func(context.Context, *dtss.Attempt) ([]byte, error) { panic("oh") },
-		"10000 delayed snoozed":        func(context.Context, *dtss.Attempt) ([]byte, error) { return nil, dtss.Snooze(0) },
-		"1 failed the result is 70000": func(context.Context, *dtss.Attempt) ([]byte, error) { return make([]byte, 70000), nil },
+		"2 failed panic: oh":             func(context.Context, *dtss.Attempt) ([]byte, error) { panic("oh") },
+		"10000 delayed snoozed":          func(context.Context, *dtss.Attempt) ([]byte, error) { return nil, dtss.Snooze(0) },
+		"1 failed the result is 3000000": func(context.Context, *dtss.Attempt) ([]byte, error) { return make([]byte, 3000000), nil },
 	} {
 		job := dtsstest.New(handler, dtss.Task{Attempts: 2})
 		if last := job.Run(ctx); !strings.HasPrefix(fmt.Sprint(len(job.Results), " ", last.State, " ", last.Err), want) {

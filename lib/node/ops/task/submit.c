@@ -151,7 +151,7 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 	}
 	if (r->workflow != NULL && node_run_check_submit(n, r, specs, count))
 		return;
-	if (spec_check_payloads(specs, count, &problem) < 0) {
+	if (count > 1 && spec_check_payloads(specs, count, &problem) < 0) {
 		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
 		return;
 	}
