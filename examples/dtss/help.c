@@ -82,7 +82,7 @@ const struct option_group help_task_groups[] = {
 	{ "Calendar", "tz begin end except splay dst-gap dst-fold" },
 	{ "Catch-up and overlap", "missed missed-max missed-within overlap" },
 	{ "Tasks from a file", "file lines set" },
-	{ "Identification", "name key queue group label header owner" },
+	{ "Identification", "name key unique queue group label header owner" },
 	{ "Process environment", "cwd env secret no-env user no-input output-max" },
 	{ "Container", "image entrypoint pull network volume" },
 	{ "Placement and resources", "on on-each tag prefer-tag avoid-tag cpus mem gpus resource priority" },

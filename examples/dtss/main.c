@@ -171,6 +171,7 @@ static int check_option_pairs(const struct cli *cli)
 	} pairs[] = {
 		{ "max_active", "array", "--max-active applies only to arrays; add --array, such as --array 1-10" },
 		{ "max_failed", "array", "--max-failed applies only to arrays; add --array, such as --array 1-10" },
+		{ "unique", "key", "--unique needs a key; add --key KEY" },
 		{ "notify_on", "notify_run", "--notify-on needs a command to run; add --notify-run" },
 		{ "debounce_max_ms", "debounce",
 		  "--debounce-max needs a key to debounce; add --debounce KEY=DURATION" },
@@ -182,6 +183,10 @@ static int check_option_pairs(const struct cli *cli)
 		  "--on-failure needs --group NAME and --after-group NAME with the same NAME" },
 	};
 
+	if (cli->file && json_object_get(cli->task, "unique")) {
+		say("--unique applies to a single task; in a file of JSON tasks, give each one \"key\" and \"unique\"");
+		return -1;
+	}
 	if (cli->file || cli->command->flags & COMMAND_EDITS)
 		return 0; /* The file or the stored schedule may have the other field. */
 	if (check_option_conflicts(cli->task) != 0)

@@ -406,7 +406,7 @@ static const struct described {
 	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL },
 	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "", NULL },
 	{ SCHEDULED, &json_schedule_asked, offsetof(struct cli, schedule), "", NULL },
-	{ SCHEDULED, &json_task, offsetof(struct cli, task), "key not-before after hold on-failure",
+	{ SCHEDULED, &json_task, offsetof(struct cli, task), "key unique not-before after hold on-failure",
 	  NULL }, /* of one alone */
 	{ SCHEDULED, &json_task_asked, offsetof(struct cli, task), "at in", NULL },
 };

@@ -95,6 +95,8 @@ struct dtss_job_options {
 	size_t after_count;
 	/* Further settings, such as tags, labels, concurrency limits and rate limits. Setting a field twice is an error. */
 	const struct dtss_task_spec *spec;
+	/* 1: the key matches only while its job is unfinished, and then whatever the payload and the other options are. */
+	uint64_t unique;
 };
 
 /* One job of a batch. The fields are the arguments of dtss_app_submit(). */

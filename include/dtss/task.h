@@ -88,7 +88,11 @@ struct dtss_after {
 
 #define DTSS_LABEL_GROUP "group" /* the label by which tasks belong together: its value is the name of their group */
 
-enum dtss_spec_flag { DTSS_SPEC_HELD = 1 /* starts as held */ };
+enum dtss_spec_flag {
+	DTSS_SPEC_HELD = 1, /* starts as held */
+	/* Since 0.4. The key matches only while the task is unfinished, and the other fields are not compared. */
+	DTSS_SPEC_UNIQUE = 2
+};
 
 /* When the agent pulls the image of a container task. Since 0.3. */
 enum dtss_pull {

@@ -93,6 +93,11 @@ static inline int spec_is_command(const struct dtss_task_spec *spec)
 {
 	return spec->argc > 0 || spec->image != NULL;
 }
+static inline void spec_drop_key(struct dtss_task_spec *spec)
+{
+	spec->key = NULL;
+	spec->flags &= ~(uint32_t)DTSS_SPEC_UNIQUE;
+}
 /* 1: one of these words is not DTSS_AFTER_OK. */
 int spec_has_whens(const struct dtss_task_spec *spec);
 /* What it waits for in the i-th of after. */
@@ -108,6 +113,8 @@ int spec_strip(struct dtss_task_spec *spec);
 void spec_strip_for_release_2(struct dtss_task_spec *spec);
 /* Returns 1 if spec_strip_for_release_2() would change an encoded specification whose checksum was verified. */
 int spec_is_beyond_release_2(const void *spec, size_t len);
+/* Returns 1 if such a specification has DTSS_SPEC_UNIQUE, which releases before 0.4 cannot decode. */
+int spec_is_unique(const void *spec);
 /* Returns 1 if an encoded specification of this length is too large for releases before 0.4. */
 static inline int spec_is_large(size_t len)
 {

@@ -312,8 +312,10 @@ static int spec_check_numbers(const struct dtss_task_spec *spec, struct dtss_pro
 		error = spec_check_handler(spec, ret);
 	if (error == DTSS_OK)
 		error = spec_check_range(ret, "singleton", spec->singleton, 1, "0 or 1");
-	if (error == DTSS_OK && (spec->flags & ~(uint32_t)DTSS_SPEC_HELD) != 0)
+	if (error == DTSS_OK && (spec->flags & ~(uint32_t)(DTSS_SPEC_HELD | DTSS_SPEC_UNIQUE)) != 0)
 		error = problem_say(ret, DTSS_E_INVALID, "flags", "only known flags", 0);
+	if (error == DTSS_OK && (spec->flags & DTSS_SPEC_UNIQUE) != 0 && spec->key == NULL)
+		error = problem_say(ret, DTSS_E_INVALID, "unique", "a task with a key", 0);
 	return error;
 }
 

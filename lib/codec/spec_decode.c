@@ -385,6 +385,11 @@ int spec_is_beyond_release_2(const void *spec, size_t len)
 	return fixed.owner != NULL || spec_news(&fixed, 0) >> 32 != 0;
 }
 
+int spec_is_unique(const void *spec)
+{
+	return (wire_load32((const uint8_t *)spec + WIRE_HEADER) & DTSS_SPEC_UNIQUE) != 0;
+}
+
 int spec_alike(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len)
 {
 	size_t head = a_len - wire_load32(a + SPEC_PAYLOAD_AT); /* the payload is the end, if no news follow */

@@ -149,6 +149,7 @@ TASK = {
     "headers": Field(mapping(text(255), text(1000, TEXT, 0), 32)),
     "priority": Field(number(1 - 2 ** 31, 2 ** 31 - 1)),
     "hold": Field(yes),
+    "unique": Field(yes),
     "not_before": Field(future),
     "delay_ms": Field(number(DAY_MS, YEAR_MS)),
     "timeout_ms": Field(number(1, YEAR_MS)),
@@ -219,7 +220,7 @@ SET_BY_SCHEDULER = {"owner", "array_of"}
 NEEDS = {"entrypoint": "image", "pull": "image", "network": "image", "volumes": "image", "notify_on": "notify_run",
          "max_active": "array", "max_failed": "array", "input_min": "input", "debounce": "debounce_ms",
          "debounce_ms": "debounce", "debounce_max_ms": "debounce", "after_when": "after", "on_failure": "after_group",
-         "singleton": "name"}
+         "singleton": "name", "unique": "key"}
 EXCLUDES = {"delay_ms": {"not_before"}, "debounce": {"array", "on_failure", "after", "after_group", "awaits"},
             "on_failure": {"after", "awaits", "singleton", "array", "start_deadline_ms"}}
 

@@ -33,7 +33,10 @@ class Form(dict):
         made = {}
         for name, value in values.items():
             outer, _, inner = self[name].name.rpartition(".")
-            (made.setdefault(outer, {}) if outer else made)[inner] = self[name].write(value)
+            value = self[name].write(value)
+            if inner == "flags":  # Several fields share this member.
+                value |= made.get(inner, 0)
+            (made.setdefault(outer, {}) if outer else made)[inner] = value
         return made
 
     def flat(self, native):
@@ -86,6 +89,10 @@ def bits(words):
             lambda mask: [one for at, one in enumerate(words) if mask >> at & 1])
 
 
+def flag(bit):
+    return "flags", lambda _: bit, lambda flags: bool(flags & bit)
+
+
 def rows(name, key, *members):
     """A mapping as an array of structs."""
     def write(mapping):
@@ -133,7 +140,7 @@ def duration(name):
     return name, "{}ms".format
 
 
-CLI = Form("name key queue cwd user image entrypoint pull network priority array hold singleton", {
+CLI = Form("name key queue cwd user image entrypoint pull network priority array hold singleton unique", {
     **{name: name.replace("_", "-") for name in ("output_max", "fair_key", "after_group", "on_failure", "max_active",
                                                  "max_failed", "notify_run")},
     "labels": ("label", pairs()), "headers": ("header", pairs()), "env": ("env", pairs()), "secrets": "secret",
@@ -169,7 +176,7 @@ C = Form("""name queue key argv cwd tags after priority start_deadline_ms timeou
     **{name: rows(name, "name", "value") for name in ("env", "labels", "headers")},
     **{name: rows(name, "name", "amount") for name in ("resources", "concurrency")},
     **{name: word(name, WORDS[name]) for name in ("pull", "network")},
-    "payload": ("payload", list, bytes), "hold": ("flags", int, bool), "not_before": "not_before_ns",
+    "payload": ("payload", list, bytes), "hold": flag(1), "unique": flag(2), "not_before": "not_before_ns",
     "retry.multiplier": ("retry.multiplier_milli", lambda factor: round(factor * 1000), lambda milli: milli / 1000),
     "retry.jitter": word("retry.jitter", [None, True, False]), "notify_on": ("notify_on", *bits(STATES)),
     "retry.rules": ("retry.rules", each(c_rule), each(rule_of_c)),
@@ -181,7 +188,7 @@ C_SCHEDULE = Form("name signal except missed_max missed_ms splay_ms each task ta
 
 CPP = Form("""name queue key argv tags after priority timeout_ms delay_ms image volumes entrypoint labels headers
     concurrency debounce debounce_ms debounce_max_ms fair_key prefer_tags avoid_tags owner""", {
-    **{name: C[name] for name in ("payload", "pull", "network")},
+    **{name: C[name] for name in ("payload", "pull", "network")}, "unique": ("unique", int),
     "retry.attempts_max": "attempts", "retry.backoff_ms_min": "backoff_ms",
     "rate": ("rates", values(lambda rate: dict(zip(("count", "period_ms", "burst"), rate))))})
 
@@ -189,7 +196,7 @@ CPP = Form("""name queue key argv tags after priority timeout_ms delay_ms image 
 # ---- Go ----
 
 GO = Form([], {
-    **{name: name.title().replace("_", "") for name in """name queue key argv env tags labels after priority secrets
+    **{name: name.title().replace("_", "") for name in """name queue key unique argv env tags labels after priority secrets
        image pull network volumes entrypoint headers concurrency fair_key prefer_tags avoid_tags owner""".split()},
     "payload": ("Payload", lambda data: base64.b64encode(data).decode(), base64.b64decode), "cwd": "Dir",
     "resources": "Needs", "retry.attempts_max": "Attempts", "retry.backoff_ms_min": nanoseconds("Backoff"),
@@ -207,8 +214,8 @@ def datetime_of(ns):
     return datetime.fromtimestamp(ns / 10 ** 9, timezone.utc)
 
 
-PYTHON_OPTIONS = Form("""name queue key priority after tags prefer_tags avoid_tags labels headers concurrency fair_key
-    debounce""", {
+PYTHON_OPTIONS = Form("""name queue key unique priority after tags prefer_tags avoid_tags labels headers concurrency
+    fair_key debounce""", {
     "retry.attempts_max": ("retries", lambda count: count - 1), "retry.backoff_ms_min": seconds("backoff"),
     "timeout_ms": seconds("timeout"), "delay_ms": seconds("delay"), "rate": ("rate", values(rate_text)),
     "debounce_ms": seconds("debounce_ms"), "debounce_max_ms": seconds("debounce_max")})

@@ -21,7 +21,7 @@ from interfaces import Http, Sql, without
 
 UNFINISHED = ["blocked", "held", "delayed", "ready", "running"]  # An array is running while its indices wait.
 INDEX_MAX = 12
-NOT_IN_SCHEDULES = {"key", "after", "after_when", "after_group", "on_failure"}
+NOT_IN_SCHEDULES = {"key", "unique", "after", "after_when", "after_group", "on_failure"}
 NOT_IN_WORKFLOWS = {"not_before", "debounce", "array"}
 NOT_COMPARED_BY_KEY = {"headers", "one_output", *fields.CALLED}
 
@@ -390,7 +390,7 @@ class Run:
         for name in sorted(name for name in self.http.writes if TASK[name].make and name != "key"):
             new = None
             while new is None:
-                old = self.draw_task(self.http.writes, ["key"], "default")
+                old = self.draw_task(self.http.writes - {"unique"}, ["key"], "default")
                 new = self.changed_task(old, name)
             with doing(f"a key with another {name}"):
                 id = self.http.submit(old)

@@ -332,7 +332,8 @@ json_t *jobs_task(const struct jobs *jobs, size_t i)
 	else if ((task = json_copy(jobs->options)))
 		rc = json_object_set_new(task, "argv", json_pack("[s,s,s]", "/bin/sh", "-c", jobs->lines[i].text)) ||
 		     json_task_bypass_entrypoint(task);
-	if (rc == 0 && task && jobs->key && !json_object_get(task, "key")) {
+	if (rc == 0 && task && jobs->key && !json_object_get(task, "key") &&
+	    !json_is_true(json_object_get(task, "unique"))) {
 		snprintf(key, sizeof key, "%s-%zu", jobs->key, i + 1);
 		rc = json_object_set_new(task, "key", json_string(key));
 	}

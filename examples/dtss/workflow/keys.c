@@ -37,6 +37,7 @@ static const struct workflow_key declared[] = {
 	KEY("notify_run", KEY_SCRIPT, KEY_ANYWHERE, NULL),
 	KEY("on", KEY_WORKER, KEY_ANYWHERE, NULL),
 	KEY("key", KEY_SINGLE, 0, NULL),
+	KEY("unique", KEY_FLAG, 0, NULL),
 	KEY("group", KEY_SINGLE, 0, NULL),
 };
 

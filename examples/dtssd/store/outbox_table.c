@@ -86,7 +86,8 @@ static int row_read(struct outbox_row *row, const char *ref, sqlite3_stmt *selec
 	if (rc != 0)
 		return rc;
 	snprintf(row->key, sizeof row->key, "outbox-%s", ref);
-	ret_spec->key = ret_spec->key ? ret_spec->key : row->key;
+	if (!ret_spec->key && !(ret_spec->flags & DTSS_SPEC_UNIQUE)) /* The scheduler rejects the latter. */
+		ret_spec->key = row->key;
 	ret_spec->payload = sqlite3_value_blob(row->payload);
 	ret_spec->payload_len = (size_t)sqlite3_value_bytes(row->payload);
 	return outbox_task_link(&row->task, ret_spec);

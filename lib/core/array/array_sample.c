@@ -98,7 +98,7 @@ static void sample_spec(struct array_index *m, const struct array *a)
 	struct dtss_task_spec *spec = &m->spec;
 
 	*spec = *m->whole;
-	spec->key = NULL;
+	spec_drop_key(spec);
 	spec->after = spec->after_count ? m->after : NULL;
 	spec->after_when = spec->after_when ? m->when : NULL;
 	sample_after(m);

@@ -5,7 +5,7 @@
 
 /*
  * The caller's own ids: unique for a queue and an owner, and remembered for key_ttl after the task has finished, so that a
- * repeated submit finds it. Those of finished tasks stand in a list, oldest first.
+ * repeated submit finds it, unless the task has DTSS_SPEC_UNIQUE. Those of finished tasks stand in a list, oldest first.
  */
 #define KEY_ROW_BYTES 72
 #define KEY_ROW_INLINE_MAX 950
@@ -138,6 +138,12 @@ void key_finish(struct dtss_sched *s, struct dtss_time now, struct key *k)
 	DTSS_ASSERT(k->task);
 	k->task->key = NULL; /* either may leave first */
 	k->task = NULL;
+	if (k->spec_hash == KEY_HASH_UNIQUE) { /* It has never had a record. */
+		DTSS_ASSERT(!k->dirty);
+		map_remove(&s->keys, k->hash, k);
+		key_free(s, k);
+		return;
+	}
 	k->finished_ns = now.wall_ns;
 	k->expires_ns = now.mono_ns + s->cfg.key_ttl_ms * NS_PER_MS;
 	key_append(s, k);

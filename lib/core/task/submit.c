@@ -34,8 +34,13 @@ int submit_key_hash(struct dtss_sched *s, const struct dtss_task_spec *spec, con
 		    uint64_t *ret_hash)
 {
 	struct dtss_task_spec asked = *spec;
-	int error = spec_strip(&asked) ? prepare_encode(s, &asked, &len) : 1;
+	int error;
 
+	if (spec->flags & DTSS_SPEC_UNIQUE) {
+		*ret_hash = KEY_HASH_UNIQUE;
+		return 0;
+	}
+	error = spec_strip(&asked) ? prepare_encode(s, &asked, &len) : 1;
 	if (error < 0)
 		return error;
 	*ret_hash = key_spec_hash(error ? bytes : s->scratch, len);
@@ -348,6 +353,8 @@ static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct sub
 		sibling_resolve(s, &in->specs[i], in->room, ids);
 		in->room += in->specs[i].after_count;
 	}
+	if (in->specs[i].flags & DTSS_SPEC_UNIQUE)
+		how->hash = 0;
 	if (!error && delay_ms)
 		error = delay_prepare(s, now, &in->specs[i], &how->hash);
 	how->replaces = !error && in->specs[i].debounce && debounce_replaces(s, now, &in->specs[i]);
@@ -414,6 +421,8 @@ static int submit_one(struct dtss_sched *s, struct dtss_time now, const struct d
 {
 	int error = array_prepare(s, spec, t);
 
+	if (!error && spec->flags & DTSS_SPEC_UNIQUE)
+		error = prepare_key(s, spec, 0, t);
 	if (!error)
 		error = after_prepare_retry(s, t);
 	if (!error && t->group)

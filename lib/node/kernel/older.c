@@ -11,18 +11,23 @@ int node_older_assign(struct dtss_node *n, const char *peer, int local, const st
 	struct dtss_task_spec *spec;
 	struct dtss_message older;
 	void *bytes;
+	int for_release_2;
 
 	DTSS_ASSERT(message->type == DTSS_MESSAGE_ASSIGN && n->sched != NULL);
-	if ((assign->token == NULL && !spec_is_beyond_release_2(assign->spec, assign->spec_len)) ||
-	    worker_tagged(n->sched, peer, DTSS_TAG_RELEASE_3))
+	for_release_2 = (assign->token != NULL || spec_is_beyond_release_2(assign->spec, assign->spec_len)) &&
+			!worker_tagged(n->sched, peer, DTSS_TAG_RELEASE_3);
+	if (!for_release_2 && (!spec_is_unique(assign->spec) || worker_tagged(n->sched, peer, DTSS_TAG_RELEASE_4)))
 		return 0;
 	if (spec_decode(assign->spec, assign->spec_len, &n->mem, &spec) != 0)
 		return 1; /* Without memory the assignment is lost, and the next heartbeat repeats it. */
 	bytes = n->mem.alloc(n->mem.ctx, assign->spec_len);
 	if (bytes != NULL) {
-		spec_strip_for_release_2(spec);
 		older = *message;
-		older.u.assign.token = NULL;
+		spec->flags &= ~(uint32_t)DTSS_SPEC_UNIQUE;
+		if (for_release_2) {
+			spec_strip_for_release_2(spec);
+			older.u.assign.token = NULL;
+		}
 		older.u.assign.spec = bytes;
 		older.u.assign.spec_len = spec_encode(spec, bytes, assign->spec_len);
 		node_send(n, peer, local, &older);
@@ -56,13 +61,22 @@ void node_older_response(struct node_request *r)
 	node_answer_each_spec(r, older_strip);
 }
 
-void node_older_refuse_large(struct node_request *r)
+static void older_hide_unique(const struct dtss_principal *p, struct dtss_task_spec *spec,
+			      const struct dtss_task_view *task)
+{
+	(void)p;
+	(void)task;
+	spec->flags &= ~(uint32_t)DTSS_SPEC_UNIQUE;
+}
+
+void node_older_response_3(struct node_request *r)
 {
 	struct dtss_answer *a = &r->answer;
 	const int is_list = a->type == DTSS_REQUEST_LIST || a->type == DTSS_REQUEST_FIND;
 	const size_t count = is_list ? a->u.list.count : a->type == DTSS_REQUEST_GET;
 	char field[32];
 
+	node_answer_each_spec(r, older_hide_unique);
 	for (size_t i = 0; i < count; i++) {
 		const struct dtss_task_view *task = is_list ? a->u.list.tasks[i] : a->u.task;
 

@@ -261,7 +261,7 @@ static void guest_deliver(struct dtss_node *n, struct node_request *r)
 		if (n->cells != NULL && guest->watches && r->answer.type == DTSS_REQUEST_GET)
 			n->ops->cells->waiters_note(n, r);
 		if (guest->release < 4 && r->answer.result == 0)
-			node_older_refuse_large(r);
+			node_older_response_3(r);
 		guest->broken = guest_put(n, guest, r) != 0;
 		node_guest_ready(guest);
 	}

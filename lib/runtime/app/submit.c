@@ -52,6 +52,9 @@ static int submit_apply(struct app_spec *made, const struct dtss_job_request *jo
 	SUBMIT_SET(after_count, options->after_count, "options.after");
 	if (twice != NULL)
 		return app_fail(DTSS_E_INVALID, "%s is also set in options.spec", twice);
+	if (options->unique > 1)
+		return app_fail(DTSS_E_INVALID, "options.unique must be 0 or 1");
+	spec->flags |= options->unique != 0 ? DTSS_SPEC_UNIQUE : 0;
 	/* One bound of the backoff moves the default of the other out of its way. */
 	if (retry->backoff_ms_max == 0 && retry->backoff_ms_min > DTSS_BACKOFF_MS_MAX_DEFAULT)
 		retry->backoff_ms_max = retry->backoff_ms_min;

@@ -98,6 +98,7 @@ struct judge_task {
 	uint32_t array;       /* index + 1, of one; 0: it is none */
 	uint64_t array_of;    /* of an index: its array */
 	uint32_t array_index;
+	uint8_t unique; /* It has DTSS_SPEC_UNIQUE. */
 	uint8_t spec_seen, retired, held_asked, cancel_asked, hold_asked, release_asked, retry_asked, remove_asked;
 	uint8_t unmet;        /* Its record says that a dependency outside its group is why it was skipped. */
 	uint64_t outdated_by; /* The latest retry in its group for which this final task could no longer wait, or 0. */

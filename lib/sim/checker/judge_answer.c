@@ -125,6 +125,8 @@ static void replied_submit(struct sim *s, const struct sim_call *call, const str
 				    job[i].number);
 		else if (!a->u.submit.known[i] && id <= asked->last_id && !client_asks_once(call, job))
 			sim_violate(s, "S2", "an existing task was reported as new", id, job[i].number);
+		else if (a->u.submit.known[i] && t->unique)
+			SOMETIMES(s, SIM_PROBE_UNIQUE_KNOWN);
 		else if (a->u.submit.known[i])
 			SOMETIMES(s, t->retired                      ? SIM_PROBE_KEY_KNOWN_HISTORY :
 				     t->state >= DTSS_TASK_SUCCEEDED ? SIM_PROBE_KEY_KNOWN_ENDED :

@@ -2,7 +2,7 @@
 #include "sim/checker/judge_impl.h"
 
 /* S2: a key is one task, while it lives and for key_ttl after, or until there are more than keys_max; the oldest goes
- * first. */
+ * first. The key of a unique task ends with that task. */
 
 static struct judge_key *key_find(struct sim *s, const char *queue, const char *key, uint64_t task)
 {
@@ -37,6 +37,16 @@ static int key_moves(struct sim *s, uint64_t id)
 	return 1;
 }
 
+static void key_taken_again(struct sim *s, uint64_t id)
+{
+	const struct judge_task *t = judge_task(s, id), *old = judge_task(s, t->retry_of);
+
+	if (t->unique)
+		SOMETIMES(s, SIM_PROBE_UNIQUE_RETRIED);
+	else if (!key_find(s, old->queue, old->key, 0))
+		sim_violate(s, "S2", "the retry of a unique task did not take its free key", t->retry_of, id);
+}
+
 void judge_key_begin(struct sim *s, uint64_t id)
 {
 	const struct judge_task *t = judge_task(s, id);
@@ -45,7 +55,9 @@ void judge_key_begin(struct sim *s, uint64_t id)
 	uint64_t n;
 	uint32_t i;
 
-	if (t->retry_of && key_moves(s, id))
+	if (t->retry_of && judge_task(s, t->retry_of)->unique)
+		key_taken_again(s, id);
+	else if (t->retry_of && key_moves(s, id))
 		return;
 	if (!t->key[0])
 		return;
@@ -75,6 +87,10 @@ void judge_key_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 
 	if (!k)
 		return;
+	if (judge_task(s, id)->unique) {
+		k->task = 0;
+		return;
+	}
 	k->finished_order = ++j->key_order;
 	k->finished_wall = e->wall_ns;
 	k->expires_ns = j->event_ns ? j->event_ns + s->judge.cfg.key_ttl_ms * NS_PER_MS : 0;

@@ -188,6 +188,14 @@ static void plan_delay(const struct sim *s, struct sim_job *job)
 		job->delay_ms = 100 + job->next_ns / SIM_MS % 15000;
 }
 
+/* A unique key matches every specification, so it has no conflicts. */
+static void plan_unique(struct sim_job *job)
+{
+	job->unique = job->keyed && job->group == 1 && job->number % 4 == 1;
+	if (job->unique)
+		job->plan &= ~(1u << ASK_CONFLICT);
+}
+
 static void plan_job(struct sim *s, struct sim_client *c, uint32_t at, uint32_t group_begin)
 {
 	uint64_t span = s->faults_end_ns - s->begin_ns;
@@ -258,5 +266,6 @@ void client_plan(struct sim *s, uint32_t index)
 		if (--group_left > (c->jobs[i].team != 0)) /* the last of a team waits for the others */
 			plan_sibling(s, &c->jobs[i], i + 1 - group_begin);
 		plan_delay(s, &c->jobs[i]);
+		plan_unique(&c->jobs[i]);
 	}
 }

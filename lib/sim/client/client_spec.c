@@ -144,7 +144,7 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 	spec->start_deadline_ms = job->deadline_ms;
 	spec->not_before_ns = job->not_before_ns;
 	spec->delay_ms = job->delay_ms;
-	spec->flags = job->held ? DTSS_SPEC_HELD : 0;
+	spec->flags = (job->held ? DTSS_SPEC_HELD : 0) | (job->unique ? DTSS_SPEC_UNIQUE : 0);
 	spec->output_max = job->news ? job->number : 0;
 	spec->awaits = job->awaits ? "go" : NULL;
 	spec->notify_run = job->news && job->number % 4 < 2 ? "tell" : NULL;

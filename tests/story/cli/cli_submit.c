@@ -185,12 +185,34 @@ START_TEST(a_key_resumes_a_longer_file_but_not_a_shifted_one)
 }
 END_TEST
 
+START_TEST(a_unique_key_matches_only_an_unfinished_task)
+{
+	cluster_open(&c, NULL);
+	cli(&c, &run, "submit", "--key", "k", "--unique", "echo", "a", NULL);
+	cli(&c, &run, "submit", "--key", "k", "--unique", "echo", "b", NULL);
+	ck_assert_str_eq(run.out, "1\n");
+	cli(&c, &run, "cancel", "1", NULL);
+	cli(&c, &run, "submit", "-f", file_with("{\"argv\":[\"a\"],\"key\":\"k\",\"unique\":true}"), NULL);
+	ck_assert_str_eq(run.out, "2\n");
+	cli(&c, &run, "retry", "1", NULL);
+	ck_assert_msg(run.status == 1 && strstr(run.err, "whose key no other task is using"), "%s", run.err);
+	cli(&c, &run, "submit", "--unique", "true", NULL);
+	ck_assert_msg(run.status == 2 && strstr(run.err, "--unique needs a key"), "%s", run.err);
+	cli(&c, &run, "submit", "-f", file_with("{\"argv\":[\"a\"],\"unique\":true}"), NULL);
+	ck_assert_msg(run.status != 0 && strstr(run.err, "unique: expected a task with a key"), "%s", run.err);
+	cli(&c, &run, "submit", "-f", file_with("tasks:\n  a: {run: date, unique: true}\n"), NULL);
+	ck_assert_msg(run.status != 0 && strstr(run.err, "unique"), "%s", run.err);
+	close_all();
+}
+END_TEST
+
 Suite *suite_story_cli_submit(void)
 {
 	Suite *suite = suite_create("story/cli_submit");
 	TCase *tcase = tcase_create("all");
 
 	tcase_add_test(tcase, files_bring_one_task_an_array_or_several);
+	tcase_add_test(tcase, a_unique_key_matches_only_an_unfinished_task);
 	tcase_add_test(tcase, a_mark_in_front_does_not_count_over_http_either);
 	tcase_add_test(tcase, a_mistake_anywhere_in_a_file_submits_nothing);
 	tcase_add_test(tcase, each_line_is_a_command_for_the_shell);

@@ -175,7 +175,7 @@ static int rerun_check(struct dtss_node *n, struct dtss_time now, struct node_re
 		if ((r->principal != NULL && n->ops->access->runs(n, r, r->principal, &specs[i], 0)) ||
 		    (n->cells != NULL && n->ops->cells->retry_is_refused(n, r, specs[i].queue)))
 			return 1;
-		keyless[i].key = NULL;
+		spec_drop_key(&keyless[i]);
 	}
 	if (rc == 0 && count > 0 && node_store_is_full(n)) {
 		node_answer_full(n, r, DTSS_E_FULL);

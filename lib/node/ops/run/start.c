@@ -106,7 +106,8 @@ static uint64_t start_version(struct keep *k, const struct dtss_task_spec *specs
 		struct dtss_task_spec spec = start_spec(specs, i);
 		size_t len;
 
-		spec.key = spec.after_group = NULL;
+		spec_drop_key(&spec);
+		spec.after_group = NULL;
 		spec.label_count = 0;
 		spec.here_env = 0;
 		spec.on_failure = 0;

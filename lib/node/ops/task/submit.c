@@ -126,6 +126,10 @@ static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_t
 		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) != 0 ||
 		    dtss_spec_check(&known, NULL) != 0)
 			continue;
+		if ((known.flags & DTSS_SPEC_UNIQUE) != 0) {
+			*problem = (struct dtss_problem){ "unique", "an ordinary key " GATE_UNTIL_UPGRADED, 0 };
+			return i;
+		}
 		len = dtss_spec_encode(&known, NULL, 0);
 		if (spec_is_large(len))
 			*problem =

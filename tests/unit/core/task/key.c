@@ -194,6 +194,50 @@ START_TEST(a_queue_and_a_key_do_not_run_together)
 }
 END_TEST
 
+START_TEST(a_unique_key_matches_any_unique_task_until_its_own_has_finished)
+{
+	dtss_task_id id, other;
+
+	spec.flags = DTSS_SPEC_UNIQUE;
+	spec.delay_ms = 1000;
+	id = engine_submit(&e, &spec);
+	engine_pump(&e);
+	if (_i)
+		engine_restart(&e);
+	spec.name = "another";
+	spec.delay_ms = 0;
+	ck_assert_int_eq(again("k", &other), 1);
+	ck_assert_uint_eq(other.v, id.v);
+	spec.flags = 0;
+	ck_assert_int_eq(again("k", &other), DTSS_E_CONFLICT);
+	spec.flags = DTSS_SPEC_UNIQUE;
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, id, NULL), 0);
+	engine_pump(&e);
+	if (_i)
+		engine_restart(&e);
+	ck_assert_int_eq(again("k", &other), 0);
+	ck_assert_uint_eq(other.v, id.v + 1);
+	ck_assert_int_eq(again(NULL, &other), DTSS_E_INVALID);
+	engine_pump(&e);
+}
+END_TEST
+
+START_TEST(the_retry_of_a_unique_task_takes_the_key_again)
+{
+	dtss_task_id id, retry, other;
+
+	spec.flags = DTSS_SPEC_UNIQUE;
+	id = engine_submit(&e, &spec);
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, id, NULL), 0);
+	ck_assert_int_eq(dtss_sched_retry(e.s, e.now, id, NULL, &retry), 0);
+	engine_pump(&e);
+	if (_i)
+		engine_restart(&e);
+	ck_assert_int_eq(again("k", &other), 1);
+	ck_assert_uint_eq(other.v, retry.v);
+}
+END_TEST
+
 Suite *suite_unit_key(void)
 {
 	Suite *s = suite_create("unit_key");
@@ -208,6 +252,8 @@ Suite *suite_unit_key(void)
 	tcase_add_test(c, a_key_may_be_forgotten_used_and_ended_again_in_one_batch);
 	tcase_add_test(c, a_key_may_leave_before_its_task);
 	tcase_add_test(c, a_queue_and_a_key_do_not_run_together);
+	tcase_add_loop_test(c, a_unique_key_matches_any_unique_task_until_its_own_has_finished, 0, 2);
+	tcase_add_loop_test(c, the_retry_of_a_unique_task_takes_the_key_again, 0, 2);
 	suite_add_tcase(s, c);
 	return s;
 }

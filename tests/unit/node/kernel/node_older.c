@@ -112,9 +112,30 @@ START_TEST(a_client_of_release_3_gets_an_error_for_a_large_task)
 	} else {
 		response.answer.u.task = tasks[has_large];
 	}
-	node_older_refuse_large(&response);
+	node_older_response_3(&response);
 	ck_assert_int_eq(response.answer.result, has_large ? DTSS_E_VERSION : 0);
 	ck_assert_str_eq(response.field, has_large ? "task 2" : "");
+}
+END_TEST
+
+START_TEST(an_older_program_sees_a_unique_task_with_an_ordinary_key)
+{
+	struct dtss_task_spec spec = { .size = sizeof spec, .key = "k", .flags = DTSS_SPEC_UNIQUE };
+	const struct dtss_task_view view = { .id = { 1 }, .spec = &spec };
+	struct node_request response = { .answer = { .type = DTSS_REQUEST_GET, .u.task = &view } };
+	const struct dtss_node_config cfg = { .size = sizeof cfg, .release = (uint32_t)_i, .slots = 1 };
+	struct dtss_node *node;
+	struct dtss_work work;
+	dtss_task_id id;
+
+	ck_assert_int_eq(dtss_node_open(&node, &cfg, rig_now(&r)), 0);
+	ck_assert_int_eq(dtss_node_submit(node, rig_now(&r), &spec, &id), 0);
+	ck_assert_int_eq(dtss_node_take(node, rig_now(&r), &work), 1);
+	ck_assert_str_eq(work.spec->key, "k");
+	ck_assert_uint_eq(work.spec->flags, _i == 3 ? 0 : DTSS_SPEC_UNIQUE);
+	dtss_node_close(node);
+	node_older_response_3(&response);
+	ck_assert_uint_eq(spec.flags, 0);
 }
 END_TEST
 
@@ -164,6 +185,7 @@ Suite *suite_unit_node_older(void)
 	tcase_add_loop_test(tc, only_a_current_worker_is_sent_the_owner_and_the_sharing_fields, 0, 6);
 	tcase_add_loop_test(tc, a_program_of_release_3_gets_no_large_task, 0, 3);
 	tcase_add_loop_test(tc, a_client_of_release_3_gets_an_error_for_a_large_task, 0, 4);
+	tcase_add_loop_test(tc, an_older_program_sees_a_unique_task_with_an_ordinary_key, 3, 5);
 	tcase_add_test(tc, the_large_payloads_of_one_submit_are_limited);
 	tcase_add_test(tc, a_notification_keeps_the_owner_but_no_secret);
 	suite_add_tcase(s, tc);

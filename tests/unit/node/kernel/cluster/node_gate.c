@@ -122,6 +122,18 @@ START_TEST(large_values_wait_for_the_gate)
 }
 END_TEST
 
+START_TEST(unique_tasks_wait_for_the_gate)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .key = "k", .flags = DTSS_SPEC_UNIQUE };
+	dtss_task_id id;
+
+	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), DTSS_E_UNSUPPORTED);
+	peers_close(b);
+	peers_pass(&p, GATE_SETTLE_MS + 2000);
+	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), 0);
+}
+END_TEST
+
 START_TEST(a_new_cluster_does_not_wait)
 {
 	peers_init(&p);
@@ -154,6 +166,7 @@ Suite *suite_unit_node_gate(void)
 	tcase_add_test(upgrade, an_outage_of_the_store_restarts_the_wait);
 	tcase_add_test(upgrade, a_task_that_a_member_could_not_read_is_rejected);
 	tcase_add_test(upgrade, large_values_wait_for_the_gate);
+	tcase_add_test(upgrade, unique_tasks_wait_for_the_gate);
 	tcase_add_test(other, a_new_cluster_does_not_wait);
 	tcase_add_test(other, the_marker_has_an_extension_bit);
 	suite_add_tcase(suite, upgrade);
