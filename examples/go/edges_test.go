@@ -238,6 +238,21 @@ func TestAKeyWithADelayNamesTheSameTask(t *testing.T) {
 	}
 }
 
+func TestAUniqueKeyMatchesOnlyAnUnfinishedTask(t *testing.T) {
+	ctx, j := join(t, newStore(t))
+	first := submit(ctx, t, j, Task{Key: "k", Unique: true, Payload: []byte("a")})
+	other := Task{Key: "k", Unique: true, Payload: []byte("b")}
+	if id := submit(ctx, t, j, other); id != first {
+		t.Errorf("got task %d while task %d was waiting", id, first)
+	}
+	if err := j.Cancel(ctx, first); err != nil {
+		t.Fatal(err)
+	}
+	if id := submit(ctx, t, j, other); id == first {
+		t.Error("the key matched a finished task")
+	}
+}
+
 func TestADelayCountsFromTheSchedulersClock(t *testing.T) {
 	ctx, j := join(t, newStore(t))
 	if _, err := j.Submit(ctx, Task{Delay: time.Hour}); err != nil {

@@ -118,6 +118,10 @@ type Task struct {
 	FairKey     string   // tasks with different keys, such as tenants, take turns within their queue
 	PreferTags  []string // workers with these tags are chosen first
 	AvoidTags   []string // workers with these tags are chosen last
+
+	// Unique makes Key match only while its task is unfinished. Submitting another unique task with that key then returns
+	// the existing ID, even if the other fields differ.
+	Unique bool
 }
 
 func ms(d time.Duration) uint64 {
@@ -175,7 +179,7 @@ func names[V any](m map[string]V) []string {
 }
 
 func (t *Task) encode(w *writer) {
-	w.u32(0) // flags
+	w.u32(t.flags())
 	w.i32(t.Priority)
 	if t.Start.IsZero() {
 		w.u64(0)

@@ -36,6 +36,15 @@ const (
 	newsHeaders      = 1 << 40
 )
 
+const flagUnique = 2 // DTSS_SPEC_UNIQUE
+
+func (t *Task) flags() uint32 {
+	if t.Unique {
+		return flagUnique
+	}
+	return 0
+}
+
 // sendsDelay reports whether the scheduler receives the Delay itself instead of a start time.
 func (t *Task) sendsDelay() bool {
 	return t.Delay > 0 && t.Start.IsZero()

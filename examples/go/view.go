@@ -222,7 +222,7 @@ func decodeKeyed[V any](r *reader, n uint32, value func() V) (all map[string]V) 
 
 func decodeOwnedTask(r *reader) (Task, string) {
 	var t Task
-	r.u32() // flags
+	t.Unique = r.u32()&flagUnique != 0
 	t.Priority = r.i32()
 	t.Start = r.time()
 	r.u64() // start_deadline_ms
