@@ -53,7 +53,7 @@ from ._outbox import CELL_SHIFT, Outboxes
 from ._postgres import Row, Uncommitted, driver_of
 from ._run import declare, work
 from ._spec import (SUBMIT_MANY_MAX, Packed, as_json, base_spec, drop_inherited_headers, payload_of, spec_from, specs,
-                    use_start_times)
+                    use_start_times, with_unique_key)
 from ._sqlalchemy import unwrap_sqlalchemy
 from ._typing import (T1, T2, T3, T4, T5, Duration, Given, Keyed, LongCall, Takes0, Takes1, Takes2, Takes3, Takes4,
                       Takes5)
@@ -450,7 +450,8 @@ class Task(Generic[P, R]):
         if tx is not None:
             return Job(self.queue, self._insert(tx, call), self._raw, shape=self.shape)
         self._warn_if_repeated(call)
-        return Job(self.queue, self._submit(self._spec(call))[0], self._raw, call.options.key is not None, self.shape)
+        keyed = call.options.key is not None and not call.options.unique
+        return Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape)
 
     def _spec(self, call: Packed) -> Any:
         """Most calls differ from the previous one only in their payload."""
@@ -470,10 +471,10 @@ class Task(Generic[P, R]):
         if hooks:
             args, kwargs, options = self.queue._before_submit(self.name, args, kwargs, options)
         try:
-            return Packed(*self.shape.pack(args, kwargs), options)
+            call: Optional[Packed] = Packed(*self.shape.pack(args, kwargs), options)
         except Error:  # Looking for jobs and for values to convert only now keeps ordinary calls fast.
-            pass
-        return _inputs.pack(self, args, kwargs, options)
+            call = None
+        return with_unique_key(self.name, call or _inputs.pack(self, args, kwargs, options))
 
     def _submit(self, made: Any) -> List[int]:
         delay_ms = made[0].delay_ms
@@ -572,7 +573,7 @@ class Task(Generic[P, R]):
     def options(self: Self, *, retries: int = ..., backoff: Duration = ..., timeout: Optional[Duration] = ...,
                 priority: Given[int] = ..., delay: Given[Duration] = ..., at: Given[Optional[datetime]] = ...,
                 expires: Given[Union[Duration, datetime, None]] = ..., key: Given[Optional[str]] = ...,
-                after: Optional[Iterable[Job[Any]]] = ...,
+                unique: Given[bool] = ..., after: Optional[Iterable[Job[Any]]] = ...,
                 when: Given[Literal["succeeded", "finished", "failed"]] = ..., tx: Any = ...,
                 queue: Given[Optional[str]] = ..., tags: Given[Iterable[str]] = ...,
                 prefer_tags: Given[Iterable[str]] = ..., avoid_tags: Given[Iterable[str]] = ...,
@@ -592,6 +593,8 @@ class Task(Generic[P, R]):
             at            datetime with a time zone before which the job does not start
             expires       duration or datetime after which the job no longer starts
             key           idempotency key: submitting the same call with the same key again returns the same job
+            unique        True: return the existing job while one with the same key, or else with the same arguments,
+                          is waiting or running
             after         jobs that must succeed before this job starts
             when          condition for the jobs in `after` and in the arguments: "succeeded" (default), "finished"
                           or "failed"; the function receives a dtss.Failed for an argument that did not succeed
@@ -968,7 +971,7 @@ class Queue:
         made: Any = (c.dtss_task_spec * 1)(spec)
         made.refs = refs
         if tx is None:
-            return Job(self, self._submit(made)[0], True, chosen.key is not None)
+            return Job(self, self._submit(made)[0], True, chosen.key is not None and not chosen.unique)
         return Job(self, self._insert(tx, made, lambda: self._submit(made)), True)
 
     def job(self, id: int, *, raw: bool = False) -> Job[Any]:

@@ -76,6 +76,12 @@ def _expires(option: str, value: Any) -> Any:
     return _time(option, value) if isinstance(value, datetime) else number(float, 0.001)(option, value)
 
 
+def _flag(option: str, value: Any) -> bool:
+    if not isinstance(value, bool):
+        raise ValueError(f"{option}={value!r}: expected True or False")
+    return value
+
+
 def _when(option: str, value: Any) -> str:
     if not isinstance(value, str) or value not in WHEN:
         raise ValueError(f"{option}={value!r}: expected one of {', '.join(WHEN)}")
@@ -125,7 +131,7 @@ def exception_types(value: Any) -> Tuple[Type[BaseException], ...]:
 
 pairs = _mapping(text)
 CHECKS: Dict[str, Check] = {
-    "at": _optional(_time), "expires": _optional(_expires), "when": _when,
+    "at": _optional(_time), "expires": _optional(_expires), "when": _when, "unique": _flag,
     "retries": number(int, 0), "backoff": number(float, 0), "timeout": _optional(number(float, 0)),
     "priority": number(int, -NUMBER_MAX), "delay": number(float, -NUMBER_MAX), "key": _optional(text),
     "after": _jobs, "tx": lambda option, value: value, "queue": _optional(text), "tags": texts, "prefer_tags": texts,
@@ -165,6 +171,7 @@ class Options(NamedTuple):
     expires: Union[float, datetime, None] = None
     when: str = "succeeded"
     key: Optional[str] = None
+    unique: bool = False
     after: Sequence[Any] = ()
     tx: Any = None
     queue: Optional[str] = None

@@ -36,7 +36,7 @@ class Schedule(NamedTuple):
     def put(self, hub: Hub) -> None:
         made = c.dtss_schedule(ctypes.sizeof(c.dtss_schedule), when=self.when.encode(),
                                **{**self.fields, "name": self.name.encode()})
-        made.task = specs = self.task._specs([self.task._pack((), {}, hooks=False)])
+        made.task = specs = self.task._specs([self.task.options(unique=False)._pack((), {}, hooks=False)])
         try:
             hub.schedule(made)
         except Refused as error:

@@ -28,6 +28,19 @@ class Packed(NamedTuple):
     options: Options
 
 
+def key_of_call(name: str, payload: bytes) -> str:
+    return f"{name[:50]}:{hashlib.sha256(payload).hexdigest()[:32]}"
+
+
+def with_unique_key(name: str, call: Packed) -> Packed:
+    """Give a unique call without a key one that stands for its task and arguments."""
+    if not call.options.unique or call.options.key is not None:
+        return call
+    if call.options.after:
+        raise ValueError(f"{name}: unique=True needs key= if the job depends on other jobs")
+    return call._replace(options=call.options._replace(key=key_of_call(name, name.encode() + call.payload)))
+
+
 def specs(name: str, queue: str, calls: List[Packed], group: Optional[str], tagged: bool) -> Any:
     """Return an array of struct dtss_task_spec. An in-memory queue needs no call tags, because it has one worker."""
     templates: Dict[Tuple[str, int], Any] = {}
@@ -42,7 +55,7 @@ def specs(name: str, queue: str, calls: List[Packed], group: Optional[str], tagg
         spec.payload, spec.payload_len = address, len(payload)
         address += len(payload)
         if None in options.debounce:  # A call replaces only a call with the same arguments.
-            spec.debounce = f"{name[:50]}:{hashlib.sha256(payload).hexdigest()[:32]}".encode()
+            spec.debounce = key_of_call(name, payload).encode()
     made.keep = templates, payloads  # The structs point into these objects.
     made.inherited = all(call.options.inherited and call.options.expires is None for call in calls)
     return made
@@ -109,6 +122,8 @@ def as_json(spec: Any, refs: Sequence[str] = ()) -> str:
         task.update(json_members(spec))
     if spec.key is not None:
         task["key"] = spec.key.decode()
+    if spec.flags & c.DTSS_SPEC_UNIQUE:
+        task["unique"] = True
     if spec.delay_ms:
         task["not_before"] = f"+{spec.delay_ms}ms"
     elif spec.not_before_ns:
@@ -155,7 +170,7 @@ def _set_times(spec: Any, options: Options) -> Mapping[str, str]:
         return options.headers
     now, expires, headers = time.time(), options.expires, options.headers
     if isinstance(expires, datetime):
-        if options.key is not None:
+        if options.key is not None and not options.unique:
             raise ValueError(f"expires={expires!r}: a job with key= needs a duration, because the key compares it")
         headers = {**headers, EXPIRES_HEADER: expires.isoformat()}
         expires = expires.timestamp() - now
@@ -170,6 +185,7 @@ def base_spec(name: str, queue: str, options: Options, group: Optional[str], tag
     queue = queue if options.queue is None else options.queue
     spec: Any = c.dtss_task_spec(ctypes.sizeof(c.dtss_task_spec), name.encode(), queue.encode())
     spec.key = None if options.key is None else options.key.encode()
+    spec.flags = c.DTSS_SPEC_UNIQUE if options.unique else 0
     spec.priority = options.priority
     headers = _set_times(spec, options)
     spec.timeout_ms = 0 if options.timeout is None else max(1, int(options.timeout * 1000))

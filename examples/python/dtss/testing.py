@@ -102,7 +102,7 @@ class Inline:
         if spec.name.decode() not in self._queue.now.tasks:
             raise Error(f"dtss_inline cannot run the remote task {spec.name.decode()}; replace it with a mock")
         key = spec.key and (spec.queue + b"/" + spec.key).decode()
-        if key in self._keys:
+        if key in self._keys and not (spec.flags & c.DTSS_SPEC_UNIQUE and self.runs[self._keys[key] - 1].view.ended):
             return self._keys[key]
         if key:
             self._keys[key] = len(self.runs) + 1

@@ -47,6 +47,18 @@ def test_submit_many_with_keys_can_be_repeated(on_file):
     assert jobs.progress() == (1, 1, 4)
 
 
+def test_a_unique_job_matches_only_while_it_is_unfinished(on_file):
+    index = on_file.task(name="index", unique=True)(lambda shop: None)
+    first = index.submit(1)
+    assert index.options(priority=5).submit(1).id == first.id != index.submit(2).id
+    assert [job.id for job in index.submit_many([(1,), (3,), (3,)])] == [first.id, 3, 3]
+    assert index.options(key="all").submit(4).id == index.options(key="all").submit(5).id
+    first.cancel()
+    assert index.submit(1).id != first.id
+    with pytest.raises(ValueError, match="needs key="):
+        index.submit(first)
+
+
 def test_progress_counts_only_its_own_jobs_of_a_group(memory):
     echo = memory.task(name="echo", group="report")(lambda value: value)
     first, jobs = echo.submit(0), echo.submit_many([(1,), (2,)])
