@@ -306,7 +306,7 @@ const char *const pg_outbox_shape[] = {
 	"    \"debounce_max_ms\": \"number\", \"fair_key\": \"string\", \"unique\": \"boolean\",\n"
 	"    \"prefer_tags\": \"array\", \"avoid_tags\": \"array\",\n"
 	"    \"image\": \"string\", \"pull\": \"string\", \"network\": \"string\", \"volumes\": \"array\"}');\n"
-	"  IF task @> '{\"unique\": true}' AND NOT task ? 'key' THEN\n"
+	"  IF task ->> 'unique' = 'true' AND NOT task ? 'key' THEN\n"
 	"    RAISE invalid_parameter_value USING MESSAGE = 'unique: expected a task with a key';\n"
 	"  END IF;\n"
 	"  IF task ? 'retry' THEN\n"
