@@ -164,7 +164,7 @@ struct task {
 	std::string fair_key;
 	std::vector<std::string> prefer_tags, avoid_tags;
 	std::set<std::uint64_t> inputs; /* the tasks that were passed to input() */
-	bool unique = false;            /* The key matches only an unfinished task, whatever its other members. */
+	bool unique = false;            /* The key matches only an unfinished task, and compares only the name. */
 
 	task(std::string its_name = std::string(), std::string its_payload = std::string())
 	    : name(std::move(its_name)), payload(std::move(its_payload)), priority(0), attempts(0), backoff_ms(0),

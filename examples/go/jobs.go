@@ -119,8 +119,8 @@ type Task struct {
 	PreferTags  []string // workers with these tags are chosen first
 	AvoidTags   []string // workers with these tags are chosen last
 
-	// Unique makes Key match only while its task is unfinished. Submitting another unique task with that key then returns
-	// the existing ID, even if the other fields differ.
+	// Unique makes Key match only while its task is unfinished. Submitting a unique task with the same Name and Key
+	// then returns the existing ID, even if the other fields differ.
 	Unique bool
 }
 

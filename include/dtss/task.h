@@ -90,7 +90,7 @@ struct dtss_after {
 
 enum dtss_spec_flag {
 	DTSS_SPEC_HELD = 1, /* starts as held */
-	/* Since 0.4. The key matches only while the task is unfinished, and the other fields are not compared. */
+	/* Since 0.4. The key matches only while the task is unfinished, and only the name is compared. */
 	DTSS_SPEC_UNIQUE = 2
 };
 

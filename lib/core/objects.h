@@ -86,9 +86,6 @@ struct policy {
 	struct dtss_retry_rule rules[];
 };
 
-/* The spec_hash of every task with DTSS_SPEC_UNIQUE, so that their other fields are not compared. */
-#define KEY_HASH_UNIQUE UINT64_MAX
-
 struct key {
 	uint64_t hash;
 	struct queue *queue;

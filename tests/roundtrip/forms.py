@@ -218,7 +218,8 @@ PYTHON_OPTIONS = Form("""name queue key unique priority after tags prefer_tags a
     fair_key debounce""", {
     "retry.attempts_max": ("retries", lambda count: count - 1), "retry.backoff_ms_min": seconds("backoff"),
     "timeout_ms": seconds("timeout"), "delay_ms": seconds("delay"), "rate": ("rate", values(rate_text)),
-    "debounce_ms": seconds("debounce_ms"), "debounce_max_ms": seconds("debounce_max")})
+    "debounce_ms": seconds("debounce_ms"), "debounce_max_ms": seconds("debounce_max"),
+    "not_before": ("at", datetime_of), "start_deadline_ms": seconds("expires")})
 PYTHON_FUNCTION = Form("payload", PYTHON_OPTIONS)
 PYTHON_CONTAINER = Form("image pull network volumes entrypoint env secrets cwd resources",
                         {**PYTHON_OPTIONS, "argv": "command"})

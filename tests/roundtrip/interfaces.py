@@ -459,7 +459,7 @@ class Python(Interface):
 
     def unknown(self):
         options = {*dtss._options.CHECKS, *inspect.signature(dtss.Queue.submit_container).parameters}
-        return ((options - forms.PYTHON_CONTAINER.names() - {"self", "options", "tx", "group"})
+        return ((options - forms.PYTHON_CONTAINER.names() - {"self", "options", "tx", "group", "when"})
                 | (set(dtss._schedule.OPTIONS) - forms.PYTHON_SCHEDULE.names()))
 
     def options(self, task):

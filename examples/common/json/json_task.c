@@ -510,7 +510,7 @@ static const struct json_field task_fields[] = {
 	  JSON_AT(struct dtss_task_spec, flags),
 	  .bit = DTSS_SPEC_UNIQUE,
 	  .since = "0.4",
-	  .about = "The key matches only while the task is unfinished, and the other fields are not compared",
+	  .about = "The key matches only while the task is unfinished, and only the name is compared",
 	  .option = { "unique", NULL, "match --key only with an unfinished task, whatever its options" } },
 	{ .name = "hold",
 	  .kind = &kind_truth,

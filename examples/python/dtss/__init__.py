@@ -121,7 +121,7 @@ class Failed(Error):
         if job._keyed and current():
             text += f"; its key returns the same job in every attempt, so run `dtss retry {view.id}` first"
         super().__init__(text)
-        self.state, self.detail = view.state, view.detail
+        self.state, self.detail = view.state, view.detail or reason
 
 
 class Job(Generic[R]):

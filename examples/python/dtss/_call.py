@@ -6,10 +6,11 @@ import json
 import logging
 import os
 import sys
+from contextlib import suppress
 from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple
 
 from . import _convert
-from ._declared import DTSS_RESULT_LEN_MAX, DTSS_TAG_LEN_MAX
+from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
 from ._native import Error, Unstorable, tag_prefix
 
 _encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
@@ -40,12 +41,20 @@ def _module_of(path: str) -> str:
     return ".".join(parts[:-1] if parts[-1] == "__main__" else parts)
 
 
+def _compact(value: Any, text: str) -> bytes:
+    """A long text is stored as UTF-8. A shorter one keeps the escapes of release 0.3, because keys compare payloads."""
+    if len(text) > DTSS_SPEC_SMALL_MAX:
+        with suppress(UnicodeEncodeError):  # A lone surrogate needs its escape.
+            return json.dumps(value, ensure_ascii=False, separators=(",", ":")).encode()
+    return text.encode()
+
+
 def to_json(value: Any, what: str) -> bytes:
     """The same value comes back, or it is refused: a tuple would be a list, and the key 1 would be "1"."""
     try:
         text = _encode(value)
         if _decode(text) == value:
-            return text.encode()
+            return _compact(value, text)
         problem = _change(value) + "it would change when converted to JSON and back"
     except (TypeError, ValueError, RecursionError) as error:
         problem = str(error)
@@ -137,6 +146,9 @@ class Shape:
         return {p.name: list(bound.arguments[p.name]) if p.kind is p.VAR_POSITIONAL else bound.arguments[p.name]
                 for p in self.parameters[:count] if p.name in given or p.kind in STARS or _is_json(p.default)}
 
+    def is_annotated(self, name: str) -> bool:
+        return name in self._stars and self.signature.parameters[name].annotation is not self.signature.empty
+
     def _annotation(self, name: str) -> Any:
         """Return the type of a parameter's value or, for "return", of the result."""
         if name not in self._annotations:
@@ -164,7 +176,7 @@ class Shape:
             except Error as refusal:
                 values[name] = self._convert_argument(name, value, refusal)
                 converted.append(name)
-        return tag, _encode(values).encode()
+        return tag, _compact(values, _encode(values))
 
     def _convert_argument(self, name: str, value: Any, refusal: Error) -> Any:
         data = None
@@ -199,8 +211,9 @@ class Shape:
 
     def call_of(self, values: Dict[str, Any], tag: str, converted: Iterable[str] = ()) -> Tuple[Tuple[Any, ...], Any]:
         for name in converted:
-            if name not in self._stars:
-                raise Error(f"{self.name}: argument {name} was converted, so it needs a parameter of that name")
+            if not self.is_annotated(name):
+                raise Error(f"{self.name}: argument {name} was converted to JSON, so it needs a parameter of that name "
+                            "with a type annotation")
             values[name] = self.decode(name, values[name])
         if self._ordinary and list(values) == self.names and "*" not in tag:
             return tuple(values.values()), {}
@@ -254,9 +267,8 @@ class Shape:
         except Exception as error:  # The function has done its work, so its job should not fail.
             if not self._warned:
                 self._warned = True
-                logging.getLogger("dtss").warning("dtss: %s is passed on as plain JSON, because the function has no "
-                                                  "return annotation that matches it: %s", what, error)
-            return to_result(plain, what, DTSS_RESULT_LEN_MAX)
+                logging.getLogger("dtss").warning("dtss: %s is stored as plain JSON, and the function has no return "
+                                                  "annotation that restores it: %s", what, error)
         return to_result(plain, what, DTSS_RESULT_LEN_MAX - len(CONVERTED)) + CONVERTED
 
 

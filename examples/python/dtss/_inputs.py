@@ -161,6 +161,14 @@ def _read(queue: Queue, work: Work) -> Dict[bytes, Any]:
     return results
 
 
+def _as_returned(task: Task[Any, Any], name: str, id: int, result: bytes) -> Any:
+    """Convert a result for a parameter without an annotation, by the return annotation of the job's own function."""
+    producer = task.queue.tasks.get(task.queue.job(id).info().name)
+    if producer is None:
+        raise Error(f"{task.name}: argument {name} is a converted result, so its parameter needs a type annotation")
+    return producer.shape.decode("return", from_json(result))
+
+
 def unpack(task: Task[Any, Any], work: Work, converted: Sequence[str]) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
     """Rebuild a call, with the result of each job in place of its reference."""
     results = _read(task.queue, work) if TAG in work.tags else {}
@@ -175,6 +183,8 @@ def unpack(task: Task[Any, Any], work: Work, converted: Sequence[str]) -> Tuple[
         id = repr(data.get("$job")).encode()
         if len(data) != 1 or id not in results:
             return data
+        if id in typed and not task.shape.is_annotated(name):
+            return _as_returned(task, name, int(id), results[id])
         if id in typed:
             names.add(name)
         return results[id] if isinstance(results[id], Error) else from_json(results[id] or None)

@@ -138,6 +138,7 @@ CHECKS: Dict[str, Check] = {
     "avoid_tags": texts, "labels": pairs, "headers": pairs, "concurrency": _keyed(number(int, 1)),
     "rate": _keyed(rate), "debounce": _debounce, "debounce_max": _optional(number(float, 0.001)),
     "fair_key": _optional(text), "group": _optional(text)}
+CELERY = {"eta": "at", "countdown": "delay", "max_retries": "retries", "time_limit": "timeout"}
 FIXED = ("retries", "backoff", "timeout", "after", "tx")  # These options cannot be computed from the arguments.
 
 
@@ -202,7 +203,8 @@ class Options(NamedTuple):
             if name == "retry_on":
                 raise TypeError("retry_on: the worker's code decides this, so pass it to @q.task")
             if name not in CHECKS:
-                raise TypeError(f"{name}: unknown option; the options are {', '.join(CHECKS)}")
+                hint = f"use {CELERY[name]}=" if name in CELERY else f"the options are {', '.join(CHECKS)}"
+                raise TypeError(f"{name}: unknown option; {hint}")
             if callable(value) and name not in FIXED:
                 computed[name] = Computed(name, value, parameters)
             else:

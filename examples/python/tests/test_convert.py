@@ -213,7 +213,7 @@ def test_a_result_without_a_matching_annotation_is_plain_json(memory, caplog):
     jobs = memory.task(name="pair")(lambda: (ID, 2)).submit_many([(), ()])
     memory.work(until_idle=True)
     assert jobs.results() == [[str(ID), 2]] * 2 and jobs[0].result_as(Tuple[UUID, int]) == (ID, 2)
-    assert caplog.text.count("the result of pair is passed on as plain JSON") == 1
+    assert caplog.text.count("the result of pair is stored as plain JSON") == 1
     with pytest.raises(dtss.Error, match="the result of job 1 does not match"):
         jobs[0].result_as(UUID)
 
@@ -225,6 +225,32 @@ def test_converted_results_as_arguments(memory):
             echo_of(memory, UUID, seen).submit(first.submit(str(ID)))]
     memory.work(until_idle=True)
     assert [seen[job.id] for job in jobs] == [(ID, date.min), [ID], str(ID)]
+
+
+def test_one_annotation_is_enough_to_pass_on_a_result(memory):
+    seen = {}
+    untyped = memory.task(name="untyped")(lambda: ID)
+    kind = memory.task(name="kind")(lambda values: [type(value).__name__ for value in values])
+    typed_receiver = echo_of(memory, UUID, seen).submit(untyped.submit())
+    untyped_receiver = kind.submit([echo_of(memory, date).submit(date.min), 1])
+    memory.work(until_idle=True)
+    assert seen[typed_receiver.id] == ID and untyped_receiver.result() == ["date", "int"]
+
+
+def test_a_worker_without_the_annotation_fails_the_attempt(on_file):
+    task = echo_of(on_file, UUID)
+    job = task.submit(ID)
+    on_file.tasks.clear()
+    on_file.task(name=task.name)(lambda value: value)
+    on_file.work(until_idle=True)
+    with pytest.raises(dtss.Failed, match="needs a parameter of that name with a type annotation"):
+        job.result()
+
+
+def test_long_text_is_measured_as_utf_8(memory):
+    job = memory.task(name="twice")(lambda text: 2 * text).submit("\u00e9" * 500000)
+    memory.work(until_idle=True)
+    assert job.result() == "\u00e9" * 1000000
 
 
 def test_a_worker_whose_annotation_differs_fails_the_attempt(on_file):

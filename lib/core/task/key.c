@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/record.h"
+#include "codec/spec.h"
 #include "codec/wire.h"
 #include "core/engine.h"
 
@@ -134,11 +135,12 @@ void key_arm(struct dtss_sched *s)
 
 void key_finish(struct dtss_sched *s, struct dtss_time now, struct key *k)
 {
+	const int is_unique = spec_is_unique(task_spec(k->task));
+
 	DTSS_ASSERT(k->task->key == k);
-	DTSS_ASSERT(k->task);
 	k->task->key = NULL; /* either may leave first */
 	k->task = NULL;
-	if (k->spec_hash == KEY_HASH_UNIQUE) { /* It has never had a record. */
+	if (is_unique) { /* It has never had a record. */
 		DTSS_ASSERT(!k->dirty);
 		map_remove(&s->keys, k->hash, k);
 		key_free(s, k);

@@ -105,7 +105,8 @@ class ProjectQueue(Queue):
             return super()._insert(tx, made, submit)
         connection = tx.connection
         if self.on_commit:
-            self._hub.check(made)
+            with self._submit_deadline():
+                self._hub_to_submit().check(made)
             if made[0].key is None:  # A delay counts from now, not from the commit.
                 use_start_times(made)
             return tx.postpone(made, submit)

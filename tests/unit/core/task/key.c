@@ -194,7 +194,7 @@ START_TEST(a_queue_and_a_key_do_not_run_together)
 }
 END_TEST
 
-START_TEST(a_unique_key_matches_any_unique_task_until_its_own_has_finished)
+START_TEST(a_unique_key_compares_only_the_name_until_its_task_has_finished)
 {
 	dtss_task_id id, other;
 
@@ -205,6 +205,8 @@ START_TEST(a_unique_key_matches_any_unique_task_until_its_own_has_finished)
 	if (_i)
 		engine_restart(&e);
 	spec.name = "another";
+	ck_assert_int_eq(again("k", &other), DTSS_E_CONFLICT);
+	spec.name = "job";
 	spec.delay_ms = 0;
 	ck_assert_int_eq(again("k", &other), 1);
 	ck_assert_uint_eq(other.v, id.v);
@@ -252,7 +254,7 @@ Suite *suite_unit_key(void)
 	tcase_add_test(c, a_key_may_be_forgotten_used_and_ended_again_in_one_batch);
 	tcase_add_test(c, a_key_may_leave_before_its_task);
 	tcase_add_test(c, a_queue_and_a_key_do_not_run_together);
-	tcase_add_loop_test(c, a_unique_key_matches_any_unique_task_until_its_own_has_finished, 0, 2);
+	tcase_add_loop_test(c, a_unique_key_compares_only_the_name_until_its_task_has_finished, 0, 2);
 	tcase_add_loop_test(c, the_retry_of_a_unique_task_takes_the_key_again, 0, 2);
 	suite_add_tcase(s, c);
 	return s;
