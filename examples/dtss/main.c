@@ -183,7 +183,7 @@ static int check_option_pairs(const struct cli *cli)
 		  "--on-failure needs --group NAME and --after-group NAME with the same NAME" },
 	};
 
-	if (cli->file && json_object_get(cli->task, "unique")) {
+	if ((cli->file || cli->lines) && json_object_get(cli->task, "unique")) {
 		say("--unique applies to a single task; in a file of JSON tasks, give each one \"key\" and \"unique\"");
 		return -1;
 	}

@@ -251,6 +251,17 @@ func TestAUniqueKeyMatchesOnlyAnUnfinishedTask(t *testing.T) {
 	if id := submit(ctx, t, j, other); id == first {
 		t.Error("the key matched a finished task")
 	}
+	if _, err := j.Submit(ctx, Task{Unique: true}); !errors.Is(err, ErrInvalid) {
+		t.Error(err)
+	}
+}
+
+func TestAScheduledTaskMustBeSmall(t *testing.T) {
+	ctx, j := join(t, newStore(t))
+	err := j.Schedule(ctx, Schedule{When: "@daily", Task: Task{Name: "large", Payload: make([]byte, scheduledMax)}})
+	if !errors.Is(err, ErrTooBig) {
+		t.Error(err)
+	}
 }
 
 func TestADelayCountsFromTheSchedulersClock(t *testing.T) {

@@ -140,6 +140,8 @@ func (t *Task) check() error {
 		return fail(-2, "MaxBackoff is %v, but must be at least Backoff (%v)", t.MaxBackoff, t.backoff())
 	case t.Delay > 0 && !t.Start.IsZero():
 		return fail(-2, "Start and Delay are both set; set only one of them")
+	case t.Unique && (t.Key == "" || t.Debounce.Key != ""):
+		return fail(-2, "Unique needs a Key, and cannot be combined with Debounce")
 	}
 	if err := t.eachText(checkNUL); err != nil {
 		return err

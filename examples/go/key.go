@@ -36,7 +36,10 @@ const (
 	newsHeaders      = 1 << 40
 )
 
-const flagUnique = 2 // DTSS_SPEC_UNIQUE
+const (
+	flagUnique   = 2      // DTSS_SPEC_UNIQUE
+	scheduledMax = 262144 // DTSS_SPEC_SMALL_MAX
+)
 
 func (t *Task) flags() uint32 {
 	if t.Unique {

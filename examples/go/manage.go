@@ -241,8 +241,11 @@ func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 	if err := checkNUL("When and Zone", s.When, s.Zone); err != nil {
 		return err
 	}
+	spec := s.Task.spec()
+	if len(spec) > scheduledMax {
+		return fail(ErrTooBig.Code, "the Task has %d bytes, but a scheduled task can have at most %d", len(spec), scheduledMax)
+	}
 	return j.changeSchedule(ctx, schedulePut, s.Name, thing(kindSchedule, 2, func(w *writer) {
-		spec := s.Task.spec()
 		w.text(s.Name)
 		for _, text := range []string{s.When, "", s.Zone, ""} { // when, signal, zone, except
 			w.given(text)

@@ -316,6 +316,9 @@ static int spec_check_numbers(const struct dtss_task_spec *spec, struct dtss_pro
 		error = problem_say(ret, DTSS_E_INVALID, "flags", "only known flags", 0);
 	if (error == DTSS_OK && (spec->flags & DTSS_SPEC_UNIQUE) != 0 && spec->key == NULL)
 		error = problem_say(ret, DTSS_E_INVALID, "unique", "a task with a key", 0);
+	if (error == DTSS_OK && (spec->flags & DTSS_SPEC_UNIQUE) != 0 && spec->debounce != NULL)
+		error = problem_say(ret, DTSS_E_INVALID, "unique", "no debounce, which would never replace the task",
+				    0);
 	return error;
 }
 

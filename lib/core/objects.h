@@ -98,6 +98,7 @@ struct key {
 	uint8_t dirty;           /* in the open batch's list */
 	uint8_t gone;            /* deleted; freed when the batch is closed */
 	uint8_t staged;          /* built while loading; until the engine leads, it is in the table staged */
+	uint8_t is_unique;       /* Its task has DTSS_SPEC_UNIQUE, and spec_hash is key_name_hash(). */
 	uint32_t len;
 	char text[]; /* ends with NUL */
 };

@@ -222,6 +222,7 @@ NEEDS = {"entrypoint": "image", "pull": "image", "network": "image", "volumes": 
          "debounce_ms": "debounce", "debounce_max_ms": "debounce", "after_when": "after", "on_failure": "after_group",
          "singleton": "name", "unique": "key"}
 EXCLUDES = {"delay_ms": {"not_before"}, "debounce": {"array", "on_failure", "after", "after_group", "awaits"},
+            "unique": {"debounce"},
             "on_failure": {"after", "awaits", "singleton", "array", "start_deadline_ms"}}
 
 

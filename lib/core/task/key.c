@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/record.h"
-#include "codec/spec.h"
 #include "codec/wire.h"
 #include "core/engine.h"
 
 /*
  * The caller's own ids: unique for a queue and an owner, and remembered for key_ttl after the task has finished, so that a
- * repeated submit finds it, unless the task has DTSS_SPEC_UNIQUE. Those of finished tasks stand in a list, oldest first.
+ * repeated submit finds it. Those of finished tasks stand in a list, oldest first.
+ *
+ * The key of a task with DTSS_SPEC_UNIQUE ends with that task. It matches only unique tasks of the same name, so several keys
+ * in the table can have the same text.
  */
 #define KEY_ROW_BYTES 72
 #define KEY_ROW_INLINE_MAX 950
@@ -15,14 +17,29 @@
 struct key_name {
 	const char *queue;
 	const char *text;
+	int is_unique;
+	uint64_t name_hash;
 };
+
+static int key_same_text(const void *item, const void *name)
+{
+	const struct key *k = item;
+	const struct key_name *n = name;
+
+	return strcmp(k->text, n->text) == 0 && strcmp(k->queue->name->text, n->queue) == 0;
+}
 
 static int key_equal(const void *item, const void *name)
 {
 	const struct key *k = item;
 	const struct key_name *n = name;
 
-	return strcmp(k->text, n->text) == 0 && strcmp(k->queue->name->text, n->queue) == 0;
+	return k->is_unique == n->is_unique && (!k->is_unique || k->spec_hash == n->name_hash) && key_same_text(k, n);
+}
+
+uint64_t key_name_hash(const struct dtss_task_spec *spec)
+{
+	return spec->name ? hash_bytes(0, 0, spec->name, strlen(spec->name)) : hash_bytes(0, 0, "", 0);
 }
 
 static uint64_t key_hash(const struct dtss_sched *s, const char *queue, const char *text)
@@ -32,7 +49,7 @@ static uint64_t key_hash(const struct dtss_sched *s, const char *queue, const ch
 
 struct key *key_find(const struct dtss_sched *s, const char *queue, const char *text)
 {
-	struct key_name name = { queue, text };
+	struct key_name name = { queue, text, 0, 0 };
 
 	return map_find(&s->keys, key_hash(s, queue, text), key_equal, &name);
 }
@@ -74,18 +91,40 @@ static const char *key_text(const struct dtss_task_spec *spec, char text[RECORD_
 	return text;
 }
 
-struct key *key_of(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+static struct key *key_search(const struct dtss_sched *s, const struct dtss_task_spec *spec,
+			      int (*equal)(const void *item, const void *name))
 {
 	char text[RECORD_OWNED_KEY_LEN_MAX + 1];
+	struct key_name name = { spec->queue ? spec->queue : "default", NULL, 0, 0 };
 
-	return spec->key ? key_find(s, spec->queue ? spec->queue : "default", key_text(spec, text)) : NULL;
+	if (!spec->key)
+		return NULL;
+	name.text = key_text(spec, text);
+	name.is_unique = (spec->flags & DTSS_SPEC_UNIQUE) != 0;
+	name.name_hash = name.is_unique ? key_name_hash(spec) : 0;
+	return map_find(&s->keys, key_hash(s, name.queue, name.text), equal, &name);
+}
+
+struct key *key_of(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	return key_search(s, spec, key_equal);
+}
+
+int key_is_used(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	return key_search(s, spec, key_same_text) != NULL;
 }
 
 struct key *key_new_of(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec)
 {
 	char text[RECORD_OWNED_KEY_LEN_MAX + 1];
+	struct key *k = key_new(s, q, key_text(spec, text));
 
-	return key_new(s, q, key_text(spec, text));
+	if (k && spec->flags & DTSS_SPEC_UNIQUE) {
+		k->is_unique = 1;
+		k->spec_hash = key_name_hash(spec);
+	}
+	return k;
 }
 
 void key_free(struct dtss_sched *s, struct key *k)
@@ -135,12 +174,11 @@ void key_arm(struct dtss_sched *s)
 
 void key_finish(struct dtss_sched *s, struct dtss_time now, struct key *k)
 {
-	const int is_unique = spec_is_unique(task_spec(k->task));
-
 	DTSS_ASSERT(k->task->key == k);
+	DTSS_ASSERT(k->task);
 	k->task->key = NULL; /* either may leave first */
 	k->task = NULL;
-	if (is_unique) { /* It has never had a record. */
+	if (k->is_unique) { /* It has never had a record. */
 		DTSS_ASSERT(!k->dirty);
 		map_remove(&s->keys, k->hash, k);
 		key_free(s, k);

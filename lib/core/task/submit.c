@@ -33,12 +33,11 @@ static int prepare_encode(struct dtss_sched *s, const struct dtss_task_spec *spe
 int submit_key_hash(struct dtss_sched *s, const struct dtss_task_spec *spec, const void *bytes, size_t len,
 		    uint64_t *ret_hash)
 {
-	const char *name = spec->name ? spec->name : "";
 	struct dtss_task_spec asked = *spec;
 	int error;
 
-	if (spec->flags & DTSS_SPEC_UNIQUE) { /* Only the name is compared, so that other work is never dropped. */
-		*ret_hash = hash_bytes(0, 0, name, strlen(name));
+	if (spec->flags & DTSS_SPEC_UNIQUE) {
+		*ret_hash = key_name_hash(spec);
 		return 0;
 	}
 	error = spec_strip(&asked) ? prepare_encode(s, &asked, &len) : 1;
@@ -50,7 +49,7 @@ int submit_key_hash(struct dtss_sched *s, const struct dtss_task_spec *spec, con
 
 int submit_has_key(const struct dtss_sched *s, const struct dtss_task_spec *spec)
 {
-	return key_of(s, spec) != NULL;
+	return key_is_used(s, spec);
 }
 
 /* hash: of that for which its key stands; 0: itself. 1: key and specification are known. */

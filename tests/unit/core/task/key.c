@@ -194,7 +194,7 @@ START_TEST(a_queue_and_a_key_do_not_run_together)
 }
 END_TEST
 
-START_TEST(a_unique_key_compares_only_the_name_until_its_task_has_finished)
+START_TEST(a_unique_key_matches_other_options_until_its_task_has_finished)
 {
 	dtss_task_id id, other;
 
@@ -204,15 +204,9 @@ START_TEST(a_unique_key_compares_only_the_name_until_its_task_has_finished)
 	engine_pump(&e);
 	if (_i)
 		engine_restart(&e);
-	spec.name = "another";
-	ck_assert_int_eq(again("k", &other), DTSS_E_CONFLICT);
-	spec.name = "job";
 	spec.delay_ms = 0;
 	ck_assert_int_eq(again("k", &other), 1);
 	ck_assert_uint_eq(other.v, id.v);
-	spec.flags = 0;
-	ck_assert_int_eq(again("k", &other), DTSS_E_CONFLICT);
-	spec.flags = DTSS_SPEC_UNIQUE;
 	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, id, NULL), 0);
 	engine_pump(&e);
 	if (_i)
@@ -221,6 +215,28 @@ START_TEST(a_unique_key_compares_only_the_name_until_its_task_has_finished)
 	ck_assert_uint_eq(other.v, id.v + 1);
 	ck_assert_int_eq(again(NULL, &other), DTSS_E_INVALID);
 	engine_pump(&e);
+}
+END_TEST
+
+START_TEST(a_unique_key_is_separate_from_ordinary_keys_and_for_each_name)
+{
+	const dtss_task_id ordinary = finished("k");
+	dtss_task_id id;
+
+	for (int known = 0; known <= 1; known++) {
+		spec.flags = DTSS_SPEC_UNIQUE;
+		spec.name = "another";
+		ck_assert_int_eq(again("k", &id), known);
+		ck_assert_uint_eq(id.v, ordinary.v + 1);
+		spec.name = "job";
+		ck_assert_int_eq(again("k", &id), known);
+		ck_assert_uint_eq(id.v, ordinary.v + 2);
+		spec.flags = 0;
+		ck_assert_int_eq(again("k", &id), 1);
+		ck_assert_uint_eq(id.v, ordinary.v);
+		engine_pump(&e);
+		engine_restart(&e);
+	}
 }
 END_TEST
 
@@ -254,7 +270,8 @@ Suite *suite_unit_key(void)
 	tcase_add_test(c, a_key_may_be_forgotten_used_and_ended_again_in_one_batch);
 	tcase_add_test(c, a_key_may_leave_before_its_task);
 	tcase_add_test(c, a_queue_and_a_key_do_not_run_together);
-	tcase_add_loop_test(c, a_unique_key_compares_only_the_name_until_its_task_has_finished, 0, 2);
+	tcase_add_loop_test(c, a_unique_key_matches_other_options_until_its_task_has_finished, 0, 2);
+	tcase_add_test(c, a_unique_key_is_separate_from_ordinary_keys_and_for_each_name);
 	tcase_add_loop_test(c, the_retry_of_a_unique_task_takes_the_key_again, 0, 2);
 	suite_add_tcase(s, c);
 	return s;
