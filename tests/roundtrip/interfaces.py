@@ -445,7 +445,8 @@ class Python(Interface):
     form = forms.PYTHON_FUNCTION
     writes, needs, reads = form.keys(), {"name", "payload"}, forms.PYTHON_INFO.keys()
     filters, schedule_writes = {"queue", "name", "labels", "state"}, forms.PYTHON_SCHEDULE.keys()
-    task_writes, schedule_needs = form.keys() - {"payload"}, {"name", "task", "cron"}
+    task_writes = form.keys() - {"payload", "not_before", "start_deadline_ms"}
+    schedule_needs = {"name", "task", "cron"}
     STATUS = set("id state attempts snoozes error progress created started finished retried_by".split())
 
     def __init__(self, deployment, cell):

@@ -116,6 +116,8 @@ class Run:
     def relate(self, writer, task):
         """Add dependencies and a group. They tie a task to a cell, so a spread queue has none."""
         r = self.r
+        if isinstance(writer, interfaces.Python) and task.keys() & {"not_before", "delay_ms"}:
+            task.pop("start_deadline_ms", None)  # Python rejects a job that would expire before its start time.
         if task["queue"] == "spread":
             return
         others = {id: other for id, other in self.tasks.items()

@@ -191,7 +191,7 @@ static void plan_delay(const struct sim *s, struct sim_job *job)
 /* A unique key matches every specification, so it has no conflicts. */
 static void plan_unique(struct sim_job *job)
 {
-	job->unique = job->keyed && job->group == 1 && job->number % 4 == 1;
+	job->unique = job->keyed && job->group == 1 && job->number % 4 == 1 && !(job->limited && job->debounced);
 	if (job->unique)
 		job->plan &= ~(1u << ASK_CONFLICT);
 }
