@@ -389,10 +389,11 @@ class Run:
 
     def change_keyed_tasks(self):
         """A key accepts the same task again, and rejects a changed one with the name of the field."""
-        for name in sorted(name for name in self.http.writes if TASK[name].make and name != "key"):
+        writes = self.http.writes - {"unique"}  # A unique task has a separate key, which compares nothing.
+        for name in sorted(name for name in writes if TASK[name].make and name != "key"):
             new = None
             while new is None:
-                old = self.draw_task(self.http.writes - {"unique"}, ["key"], "default")
+                old = self.draw_task(writes, ["key"], "default")
                 new = self.changed_task(old, name)
             with doing(f"a key with another {name}"):
                 id = self.http.submit(old)
