@@ -196,8 +196,9 @@ CPP = Form("""name queue key argv tags after priority timeout_ms delay_ms image 
 # ---- Go ----
 
 GO = Form([], {
-    **{name: name.title().replace("_", "") for name in """name queue key unique argv env tags labels after priority secrets
-       image pull network volumes entrypoint headers concurrency fair_key prefer_tags avoid_tags owner""".split()},
+    **{name: name.title().replace("_", "") for name in """name queue key unique argv env tags labels after priority
+       secrets image pull network volumes entrypoint headers concurrency fair_key prefer_tags avoid_tags
+       owner""".split()},
     "payload": ("Payload", lambda data: base64.b64encode(data).decode(), base64.b64decode), "cwd": "Dir",
     "resources": "Needs", "retry.attempts_max": "Attempts", "retry.backoff_ms_min": nanoseconds("Backoff"),
     "retry.backoff_ms_max": nanoseconds("MaxBackoff"), "timeout_ms": nanoseconds("Timeout"),

@@ -72,7 +72,9 @@ END_TEST
 /* Debian installs the drivers for GOPATH mode, so the module needs no dependency. */
 START_TEST(go_takes_a_transaction)
 {
-	ck_assert_int_eq(setenv("TX_POOLED_DATABASE", getenv("TX_DATABASE"), 1), 0);
+	const char *pooled = getenv("TX_DATABASE");
+
+	ck_assert(pooled != NULL && setenv("TX_POOLED_DATABASE", pooled, 1) == 0);
 	/* PgBouncer's default settings reject a startup parameter of lib/pq. */
 	ck_assert_int_eq(setenv("TX_DATABASE", h.pg.conninfo, 1), 0);
 	if (is_installed("command -v go && test -d /usr/share/gocode/src/github.com/lib/pq",
