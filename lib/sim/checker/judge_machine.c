@@ -281,7 +281,7 @@ void judge_answered(struct sim *s, uint32_t worker, const struct dtss_message *m
 			SOMETIMES(s, SIM_PROBE_REPORT_FENCED);
 			judge_superseded(s, a->acks[i].fence);
 		}
-	if (a->result != 0)
+	if (a->result != 0 || a->epoch < s->workers[worker].absent.epoch) /* An agent ignores older epochs. */
 		return;
 	sent = &w->sent[a->number % JUDGE_SENT_MAX];
 	if (sent->number != a->number || sent->incarnation != a->incarnation)

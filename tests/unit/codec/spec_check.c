@@ -128,7 +128,7 @@ START_TEST(unknown_flags_are_refused)
 {
 	spec.flags = DTSS_SPEC_HELD;
 	accepted();
-	spec.flags = 2;
+	spec.flags = 4;
 	refused(DTSS_E_INVALID, "flags", "only known flags", 0);
 }
 END_TEST
