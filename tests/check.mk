@@ -72,13 +72,22 @@ $(BUILD)/check: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(suites)
 
 # The makefiles in the subdirectories add the programs that their tests run to check-programs.
 .PHONY: check-programs
-check-programs: $(BUILD)/dtss-sim-strained $(BUILD)/probe all stage amalgamation python
+check-programs: $(BUILD)/dtss-sim-strained $(BUILD)/probe all stage amalgamation fast-python
+
+# Tests start Python thousands of times. They bypass a version manager's launcher, and find the package compiled.
+.PHONY: fast-python
+fast-python: python
+	@mkdir -p $(BUILD)/bin
+	@printf '#!/bin/sh\nexec "%s" "$$@"\n' "$$(python3 -c 'import sys; print(sys.executable)')" >$(BUILD)/bin/python3.$(new)
+	@chmod +x $(BUILD)/bin/python3.$(new) && mv $(BUILD)/bin/python3.$(new) $(BUILD)/bin/python3
+	@python3 -m compileall -q $(PACKAGE)
+
 runner := $(BUILD)/check $(BUILD)/supervise
 # glibc overwrites freed memory, so that a use after free gives wrong results even without a sanitizer. It does not do that
 # for blocks in its thread cache.
 test_environment := export MALLOC_PERTURB_=165 GLIBC_TUNABLES=glibc.malloc.tcache_count=0 DTSS_BUILD=$(abspath $(BUILD)) \
-	DTSS_STAGE=$(abspath $(STAGE)) DTSS_SOURCE=$(CURDIR) DTSS_PYTHON=$(abspath $(PACKAGE)) PATH="$$PATH:$(TOOLS)" \
-	CHECK_JOBS=$(JOBS);
+	DTSS_STAGE=$(abspath $(STAGE)) DTSS_SOURCE=$(CURDIR) DTSS_PYTHON=$(abspath $(PACKAGE)) \
+	PATH="$(abspath $(BUILD))/bin:$$PATH:$(TOOLS)" CHECK_JOBS=$(JOBS);
 supervise := $(abspath $(BUILD))/supervise
 # run_suites LIST: a command that runs the suites in SUITES, or else those in LIST, or else all.
 run_suites = $(supervise) $(BUILD)/check $(if $(SUITES),,$(call names_of,$(call suite_files,$(1))))
