@@ -39,9 +39,7 @@ static void tell_known(json_int_t id, const json_t *newest)
 	long long next = (long long)task_number(newest, "id");
 	const char *state = task_text(newest, "state");
 
-	if (strcmp(task_substitute(newest), "dropped") == 0)
-		say("task %lld was not retried, because a rerun has dropped it from its workflow", (long long)id);
-	else if (task_is_final(newest) && strcmp(state, "succeeded") != 0)
+	if (task_is_final(newest) && strcmp(state, "succeeded") != 0)
 		say("task %lld was already retried as task %lld (state: %s); to retry again, run dtss retry %lld",
 		    (long long)id, next, state, next);
 	else
@@ -70,6 +68,12 @@ static int each_in_order(struct cli *cli, const struct task_operation *op)
 	for (int i = 0; i < cli->operand_count; i++) {
 		snprintf(path, sizeof path, "/tasks/%lld/%s", (long long)tasks[i].id, op->route);
 		if (tasks[i].id == 0 || call_ask(cli, &call, "POST", path, NULL) != 0) {
+			status = CLI_FAILED;
+			continue;
+		}
+		if (retry && strcmp(task_substitute(call.json), "dropped") == 0) {
+			say("task %lld was not retried, because a rerun has dropped it from its workflow",
+			    (long long)tasks[i].id);
 			status = CLI_FAILED;
 			continue;
 		}

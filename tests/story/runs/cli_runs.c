@@ -197,7 +197,7 @@ START_TEST(a_retry_of_a_run_leaves_out_its_dropped_tasks)
 	       "dtss rerun w@1 --failed --latest --wait; touch ok; dtss retry --group w@1 >/dev/null; echo $?; " IDLE
 	       "xargs <log",
 	       "w@1\n0\nalarm a\n");
-	refuses("dtss retry 2", 0, "has dropped it");
+	refuses("dtss retry 2", 1, "has dropped it");
 }
 END_TEST
 

@@ -14,7 +14,7 @@ struct rerun_task {
 	uint64_t *causes; /* for each dependency outside the run: why it was skipped, or 0. May be NULL. */
 	uint8_t is_selected;
 	uint8_t is_dropped; /* 1: the definition does not have it. */
-	uint8_t is_rewired; /* 1: it was skipped, and the definition gives it other conditions. */
+	uint8_t is_rewired; /* 1: it has not succeeded, and the definition gives it other conditions. */
 	size_t position;    /* in order, from 1; 0: it is not there */
 };
 

@@ -185,7 +185,7 @@ static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rer
 		indices[i] = (size_t)(task - plan->tasks);
 		task->is_selected |= task->latest == NULL; /* A task that is new to the run always runs. */
 		task->is_dropped = 0;
-		task->is_rewired = task->latest != NULL && task->latest->view->state == DTSS_TASK_SKIPPED &&
+		task->is_rewired = task->latest != NULL && task->latest->view->state != DTSS_TASK_SUCCEEDED &&
 				   !plan_same_conditions(plan, &task->spec, &one->plan, &one->plan.task[i]);
 		slot_task_make(made, &t, i, plan->run.scheduled_ns, payload);
 		slot_task_join(made, plan->run.name, NULL);

@@ -130,6 +130,18 @@ START_TEST(a_skipped_task_with_a_new_condition_is_evaluated_again)
 }
 END_TEST
 
+/* Otherwise its retry would wait for the former dependency, and its skip would make the run succeed. */
+START_TEST(a_failed_task_with_other_dependencies_runs_again)
+{
+	etl_backfill(1, NULL, 0);
+	etl_work("report");
+	etl_tasks[ETL_REPORT].after_count = 0;
+	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
+	etl_rerun("etl@1", DTSS_RERUN_LATEST, "finally", 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: report finally");
+}
+END_TEST
+
 START_TEST(an_override_of_a_parameter_that_is_now_fixed_can_be_withdrawn)
 {
 	const struct dtss_run_request latest = { .op = DTSS_RUNS_RERUN, .name = "etl@1", .flags = DTSS_RERUN_LATEST };
@@ -386,6 +398,7 @@ Suite *suite_unit_node_rerun(void)
 	tcase_add_loop_test(tcase, a_later_rerun_does_not_bring_back_replaced_commands, 0, 2);
 	tcase_add_test(tcase, a_task_that_was_skipped_because_of_a_dropped_one_runs);
 	tcase_add_test(tcase, a_skipped_task_with_a_new_condition_is_evaluated_again);
+	tcase_add_test(tcase, a_failed_task_with_other_dependencies_runs_again);
 	tcase_add_test(tcase, an_override_of_a_parameter_that_is_now_fixed_can_be_withdrawn);
 	tcase_add_test(tcase, a_rerun_repeats_the_steps_that_a_retry_skips);
 	tcase_add_test(tcase, a_new_time_zone_does_not_change_the_day_of_a_run);
