@@ -82,8 +82,8 @@
 #define INPUT_WAIT_MS 10000             /* so long an agent is kept waiting for what a task reads */
 #define RESULT_WAIT_MS_MAX 20000        /* likewise, who wants the result of a task: clients give up after 30 s */
 #define ARRAY_RESULTS_MAX 10000         /* indices whose results a dependent finds: as many as it may have parents */
-#define ARRAY_RESULTS_PAGE 32           /* of them on one page */
-#define ARRAY_RESULTS_BYTES 8388608     /* A response ends after the result that reaches this; an agent takes 16 MiB. */
+#define ARRAY_RESULTS_PAGE 32           /* indices on one page of results */
+#define ARRAY_RESULTS_BYTES 8388608     /* A response is continued after this size. Agents accept 16 MiB. */
 #define LIST_LIMIT_DEFAULT 100
 #define STORE_TROUBLE_MS 10000            /* how long /readyz remembers that the store refused a write */
 #define TRACE_BYTES_MAX 1099511627776     /* a terabyte: nobody looks further back */

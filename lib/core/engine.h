@@ -225,7 +225,7 @@ int absence_told(const struct dtss_absence_record *r);        /* there is one to
 /* --- key.c --- */
 uint64_t key_spec_hash(const void *spec, size_t len);
 struct key *key_of(const struct dtss_sched *s, const struct dtss_task_spec *spec); /* NULL: it has none, or a new one */
-int key_is_used(const struct dtss_sched *s, const struct dtss_task_spec *spec);    /* by a task that is unique or not */
+int key_is_used(const struct dtss_sched *s, const struct dtss_task_spec *spec);    /* as a unique or an ordinary key */
 uint64_t key_name_hash(const struct dtss_task_spec *spec);
 struct key *key_new_of(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec); /* as key_new() */
 struct key *key_find(const struct dtss_sched *s, const char *queue, const char *text);

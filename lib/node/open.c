@@ -180,7 +180,7 @@ int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *c
 	if (rc < 0)
 		return rc;
 	if (cfg != NULL && cfg->size <= offsetof(struct dtss_node_config, release))
-		c.release = 3; /* The program may have buffers that the limits of its header have sized. */
+		c.release = 3; /* Its buffers may be sized by the limits of an older header. */
 	if (c.path != NULL)
 		rc = node_open_wire(&c);
 	if (rc < 0) {

@@ -7,7 +7,7 @@
 /* The ends of attempts are stored in the background, so that the thread that worked can take its next one. */
 
 #define HUB_AGAIN_NS UINT64_C(1000000000) /* what the store refused for now is tried again so much later */
-#define HUB_RESULT_TOO_NEW "more than 64 KiB needs release 0.4 on every scheduler, and a store that supports it"
+#define HUB_RESULT_TOO_NEW "a result over 64 KiB needs release 0.4 on every scheduler, and a store that supports it"
 
 /* What may be otherwise in a while. */
 static int end_may_come(int error)

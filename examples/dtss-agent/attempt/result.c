@@ -27,7 +27,7 @@ static void result_refuse(struct result *r, const char *why)
 	(void)utf8_cut(r->why, sizeof r->why, why);
 }
 
-/* Returns 1 and sets r->len to the file's length. Its bytes may be another user's: a link to a file of ours is none of his. */
+/* Returns 1 and sets r->len if the file is valid. The owner check stops a task from linking to one of the agent's files. */
 static int result_measure(struct result *r, int fd, const struct account *account)
 {
 	struct stat st;
