@@ -13,10 +13,17 @@ static uint64_t asked_task(struct sim *s, const struct sim_call *call)
 	return call->ask < ASK_DRAIN ? s->clients[call->client].jobs[call->index].id : 0;
 }
 
-static void asked_removal(struct sim *s, const struct sim_job *job)
+/* A removal by name also applies to the tasks that the engine has created, but has not stored yet. */
+static void asked_removal(struct sim *s, uint32_t scheduler, struct sim_job *job)
 {
+	const struct dtss_sched *sched = dtss_node_sched(s->schedulers[scheduler].node);
+	struct dtss_stats stats = { .size = sizeof stats };
 	uint64_t id;
 
+	if (sched && client_removes_all(job))
+		dtss_sched_stats(sched, &stats);
+	if (stats.seq > job->removal_seq)
+		job->removal_seq = stats.seq;
 	for (id = s->judge.id_base + 1; id <= s->judge.last_id && client_removes_all(job); id++)
 		judge_task(s, id)->remove_asked |= judge_task(s, id)->job == job->number;
 }
@@ -46,7 +53,7 @@ static void asked_note(struct sim *s, uint32_t scheduler, const struct sim_call 
 		t->remove_asked |= call->ask == ASK_REMOVE;
 	}
 	if (call->ask == ASK_REMOVE)
-		asked_removal(s, &s->clients[call->client].jobs[call->index]);
+		asked_removal(s, scheduler, &s->clients[call->client].jobs[call->index]);
 	if (call->ask == ASK_PLACEMENT) {
 		snprintf(name, sizeof name, "p%u", (unsigned)call->index);
 		judge_worker_named(s, name)->heard[scheduler].any_ns = judge_now(s, scheduler).mono_ns;

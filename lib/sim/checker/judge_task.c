@@ -108,6 +108,7 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 	else if (t->after_count && !judge_missing(s, t))
 		SOMETIMES(s, SIM_PROBE_PARENT_DONE_AT_SUBMIT);
 	t->reign = j->reign.count;
+	t->remove_asked |= client_job(s, t->job) && e->seq <= client_job(s, t->job)->removal_seq;
 	judge_retry_begins(s, e->task);
 	judge_key_begin(s, e->task);
 }

@@ -121,6 +121,7 @@ struct sim_job {
 	uint64_t hash[2];   /* of its specifications: as it is, with other contents; 0: never submitted */
 	uint64_t successor; /* of which it was told, and which it may retry too */
 	uint64_t cancel_ns, hold_ns;
+	uint64_t removal_seq; /* The engine's last event when a removal by name was requested. */
 	uint64_t delay_ms, timeout_ms, deadline_ms, backoff_min_ms, backoff_max_ms;
 	int64_t not_before_ns;
 	uint32_t number; /* over all clients, from 1: its name is j and this */
