@@ -135,6 +135,8 @@ int group_is_final(const struct dtss_task_spec *spec); /* 1: the task waits for 
 int group_retry_reopens(const struct dtss_sched *s, const struct dtss_task_spec *spec);
 /* Returns 1 if the task would be skipped because a dependency outside its group did not succeed. */
 int group_unmet(const struct dtss_sched *s, const struct dtss_task_spec *spec);
+/* As group_unmet(), for one dependency of a task in that group. group may be NULL. */
+int group_unmet_by(const struct dtss_sched *s, const char *group, const struct dtss_after *after, uint32_t when);
 const char *group_of(const struct dtss_task_spec *spec); /* NULL: it is in none */
 
 /* progress.c: the progress of a live attempt. DTSS_E_FENCED, DTSS_E_NOMEM. progress_get() returns NULL if there is none. */

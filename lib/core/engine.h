@@ -275,8 +275,6 @@ void group_unprepare(struct dtss_sched *s, struct task *t);
 void group_admit(struct dtss_sched *s, const struct dtss_task_spec *spec, struct task *t);
 void group_moved(struct dtss_sched *s, struct task *t, uint32_t from, uint32_t to); /* it is in one */
 void group_replaced(struct dtss_sched *s, const struct task *successor, const struct amended *old);
-/* As group_unmet(), for one dependency of a task in that group. group may be NULL. */
-int group_unmet_by(const struct dtss_sched *s, const char *group, const struct dtss_after *after, uint32_t when);
 
 /* --- group_cycle.c --- */
 /* Refuses prepared tasks that would wait for themselves through the end of a group: DTSS_E_INVALID, DTSS_E_NOMEM. */
