@@ -60,7 +60,7 @@ static int memory_commit(struct memory_store *m, const struct dtss_batch *batch,
 	}
 	memory_ring_push(&m->events, m->mem, &events, batch->last_seq);
 	memory_ring_push(&m->followed, m->mem, &whole, batch->last_seq);
-	while (m->results.bytes > DTSS_MEMORY_RESULT_BYTES_MAX && memory_rows_drop_oldest(&m->rows, m->mem))
+	while (memory_evict(m))
 		memory_forget(m);
 	m->seq = batch->last_seq;
 	m->hash = batch->hash;

@@ -43,8 +43,12 @@ struct memory_task {
 	struct memory_row *attempts;
 	uint64_t id;
 	size_t bytes; /* that the history has counted for it */
-	int done;
-	uint16_t size; /* of the block */
+	struct memory_task *next_spared;
+	struct memory_task **spared_link; /* points to this task if it is past its turn for eviction; otherwise NULL */
+	size_t spared_results;            /* the size of its results at that turn */
+	uint8_t done;
+	uint8_t succeeded; /* 1: it no longer pins its dependencies */
+	uint16_t size;     /* of the block */
 	uint16_t used;
 };
 
@@ -61,8 +65,11 @@ struct memory_history {
 	size_t slot_count;
 	size_t slot_cap;
 	size_t count; /* slots that have a task */
-	size_t bytes; /* of their records */
-	size_t first; /* none before has one: nearly always where the oldest stands */
+	size_t bytes; /* of their records, without the spared tasks */
+	size_t spared_count;
+	size_t spared_results;
+	struct memory_task *next; /* to be evicted; all older tasks have been spared */
+	size_t first;             /* none before has one: nearly always where the oldest stands */
 	struct memory_task *oldest;
 	struct memory_task *newest;
 };
@@ -85,6 +92,8 @@ void memory_table_fini(struct map *table, const struct dtss_mem *mem);          
 int memory_history_reserve(struct memory_history *h, const struct dtss_mem *mem, size_t extra); /* DTSS_E_NOMEM */
 void memory_history_add(struct memory_history *h, struct memory_task *t);   /* room reserved before */
 void memory_history_count(struct memory_history *h, struct memory_task *t); /* Call it when its rows have changed. */
+/* Exempts the task from the limits, and moves it to the list. */
+void memory_history_spare(struct memory_history *h, struct memory_task *t, struct memory_task **list);
 void memory_history_remove(struct memory_history *h, struct memory_task *t);
 size_t memory_history_after(const struct memory_history *h, uint64_t id); /* the first slot beyond */
 void memory_history_fini(struct memory_history *h, const struct dtss_mem *mem);
@@ -106,7 +115,9 @@ struct memory_rows {
 	struct memory_archive archive;
 	struct memory_row *meta;
 	struct memory_history history;
-	struct memory_task *gone; /* those that the last commit dropped */
+	struct memory_task *gone;     /* those that the last commit dropped */
+	struct map pins;              /* memory_evict.c */
+	struct memory_task *unpinned; /* spared tasks that have lost their pin */
 };
 
 /* Where load is. Zero to begin. */
@@ -124,8 +135,7 @@ int memory_rows_commit(struct memory_rows *m, const struct dtss_mem *mem, const 
 		       size_t count);
 /* A task that was dropped, to be freed, or NULL. */
 struct memory_task *memory_rows_gone(struct memory_rows *m);
-/* Drops the finished task that ended first. 0: there is none. */
-int memory_rows_drop_oldest(struct memory_rows *m, const struct dtss_mem *mem);
+void memory_rows_task_drop(struct memory_rows *m, const struct dtss_mem *mem, struct memory_task *t);
 /* --- memory_walk.c --- */
 /* The records of the task, at most cap of them written. Returns how many there are. */
 size_t memory_rows_of(const struct memory_task *t, struct dtss_record *records, size_t cap);
@@ -178,6 +188,7 @@ int memory_log_append(struct memory_log *l, const struct dtss_mem *mem, const st
 		      uint64_t *ret_offset);
 /* data and len of what is stored at the chunk's offset, at most its len. */
 void memory_log_read(const struct memory_log *l, struct dtss_log_chunk *chunk);
+size_t memory_log_bytes(const struct memory_log *l, uint64_t fence);
 void memory_log_forget(struct memory_log *l, const struct dtss_mem *mem, uint64_t fence);
 void memory_log_init(struct memory_log *l, size_t bytes_max);
 void memory_log_fini(struct memory_log *l, const struct dtss_mem *mem);
@@ -247,6 +258,13 @@ int memory_room(const struct dtss_mem *mem, void **array, size_t *cap, size_t us
 
 /* memory_archive.c */
 int memory_scan(struct memory_store *m, const struct dtss_scan *scan, struct dtss_store_done *done);
+
+/* memory_evict.c. These two pin and unpin the dependencies in a SPEC row, and ignore NULL and other rows. */
+int memory_pin(struct memory_rows *m, const struct dtss_mem *mem, const struct memory_row *row); /* DTSS_E_NOMEM */
+void memory_unpin(struct memory_rows *m, const struct dtss_mem *mem, const struct memory_row *row);
+void memory_pins_fini(struct memory_rows *m, const struct dtss_mem *mem);
+/* Drops or spares one finished task. Returns 0 if none is due. */
+int memory_evict(struct memory_store *m);
 
 /* memory_find.c */
 int memory_find(struct memory_store *m, const struct dtss_task_query *q, struct dtss_store_done *done);

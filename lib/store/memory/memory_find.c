@@ -6,7 +6,7 @@
 #include "store/memory/memory.h"
 
 /*
- * Lists of finished tasks. There are at most DTSS_MEMORY_HISTORY_MAX, so no index is kept for them: by id they are looked at
+ * Lists of finished tasks. Eviction limits their number, so no index is kept for them: by id they are looked at
  * in slices; by when they finished, the first of all are chosen at once from what their TASK records say.
  */
 struct memory_page {

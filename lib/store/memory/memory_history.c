@@ -102,6 +102,8 @@ void memory_history_add(struct memory_history *h, struct memory_task *t)
 	else
 		h->oldest = t;
 	h->newest = t;
+	if (h->next == NULL)
+		h->next = t;
 	h->count++;
 }
 
@@ -109,8 +111,35 @@ void memory_history_count(struct memory_history *h, struct memory_task *t)
 {
 	DTSS_ASSERT(t->done && h->bytes >= t->bytes);
 	h->bytes -= t->bytes;
-	t->bytes = memory_task_bytes(t);
+	t->bytes = t->spared_link == NULL ? memory_task_bytes(t) : 0;
 	h->bytes += t->bytes;
+}
+
+/* Takes the task out of the eviction order, or out of its list of spared tasks. */
+static void memory_history_dequeue(struct memory_history *h, const struct memory_task *t)
+{
+	if (h->next == t)
+		h->next = t->newer;
+	if (t->spared_link == NULL)
+		return;
+	*t->spared_link = t->next_spared;
+	if (t->next_spared != NULL)
+		t->next_spared->spared_link = t->spared_link;
+	h->spared_count--;
+	h->spared_results -= t->spared_results;
+}
+
+void memory_history_spare(struct memory_history *h, struct memory_task *t, struct memory_task **list)
+{
+	memory_history_dequeue(h, t);
+	t->spared_link = list;
+	t->next_spared = *list;
+	if (*list != NULL)
+		(*list)->spared_link = &t->next_spared;
+	*list = t;
+	h->spared_count++;
+	h->spared_results += t->spared_results;
+	memory_history_count(h, t);
 }
 
 void memory_history_remove(struct memory_history *h, struct memory_task *t)
@@ -123,6 +152,7 @@ void memory_history_remove(struct memory_history *h, struct memory_task *t)
 	i = h->slots[h->first].task == t ? h->first : memory_history_after(h, t->id) - 1;
 	DTSS_ASSERT(i < h->slot_count && h->slots[i].task == t);
 	h->slots[i].task = NULL;
+	memory_history_dequeue(h, t);
 	if (t->older != NULL)
 		t->older->newer = t->newer;
 	else

@@ -163,6 +163,19 @@ void memory_log_read(const struct memory_log *l, struct dtss_log_chunk *chunk)
 	chunk->data = chunk->len > 0 ? s->data + chunk->offset : NULL;
 }
 
+size_t memory_log_bytes(const struct memory_log *l, uint64_t fence)
+{
+	struct dtss_log_chunk chunk = { .fence = fence };
+	size_t bytes = 0;
+
+	for (chunk.stream = DTSS_LOG_STDOUT; chunk.stream <= DTSS_LOG_STEPS; chunk.stream++) {
+		const struct memory_stream *s = memory_log_find(l, &chunk);
+
+		bytes += s != NULL ? s->cap + sizeof *s : 0;
+	}
+	return bytes;
+}
+
 void memory_log_forget(struct memory_log *l, const struct dtss_mem *mem, uint64_t fence)
 {
 	struct dtss_log_chunk chunk = { .fence = fence };

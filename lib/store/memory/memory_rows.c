@@ -37,10 +37,12 @@ static struct memory_task *memory_rows_task_make(struct memory_rows *m, const st
 	return NULL;
 }
 
-static void memory_rows_task_drop(struct memory_rows *m, const struct dtss_mem *mem, struct memory_task *t)
+void memory_rows_task_drop(struct memory_rows *m, const struct dtss_mem *mem, struct memory_task *t)
 {
 	if (t->done)
 		memory_history_remove(&m->history, t);
+	if (!t->succeeded)
+		memory_unpin(m, mem, t->spec);
 	memory_table_remove(&m->tasks, mem, t);
 	t->older = m->gone;
 	m->gone = t;
@@ -52,14 +54,6 @@ static void memory_rows_task_drop_empty(struct memory_rows *m, const struct dtss
 
 	if (t != NULL && t->task == NULL && t->spec == NULL && t->attempts == NULL)
 		memory_rows_task_drop(m, mem, t);
-}
-
-int memory_rows_drop_oldest(struct memory_rows *m, const struct dtss_mem *mem)
-{
-	if (m->history.oldest == NULL)
-		return 0;
-	memory_rows_task_drop(m, mem, m->history.oldest);
-	return 1;
 }
 
 struct memory_task *memory_rows_gone(struct memory_rows *m)
@@ -104,6 +98,7 @@ static void memory_rows_abort(struct memory_rows *m, const struct dtss_mem *mem,
 	size_t i;
 
 	for (i = 0; i < count; i++) {
+		memory_unpin(m, mem, fresh[i].row);
 		if (fresh[i].row != NULL && fresh[i].row->claimed)
 			fresh[i].row->claimed = 0;
 		else
@@ -131,6 +126,10 @@ static int memory_rows_prepare_one(struct memory_rows *m, const struct dtss_mem 
 	f->row = memory_rows_claim(m, f->task, r);
 	if (f->row == NULL)
 		f->row = memory_row_new(mem, f->task, r);
+	if (memory_pin(m, mem, f->row) < 0) {
+		memory_row_free(mem, f->row);
+		f->row = NULL;
+	}
 	return f->row != NULL ? DTSS_OK : DTSS_E_NOMEM;
 }
 
@@ -196,12 +195,20 @@ static void memory_rows_put_task(struct memory_rows *m, const struct dtss_mem *m
 	DTSS_ASSERT(t != NULL || f->row == NULL);
 	if (t == NULL)
 		return;
+	if (r->kind == DTSS_RECORD_SPEC)
+		memory_unpin(m, mem, t->succeeded ? f->row : t->spec);
 	if (r->kind == DTSS_RECORD_ATTEMPT)
 		memory_rows_put_attempt(mem, t, r->sub, f->row);
 	else
 		memory_rows_put(mem, r->kind == DTSS_RECORD_TASK ? &t->task : &t->spec, f->row);
-	if (f->row != NULL && r->kind == DTSS_RECORD_TASK && (r->flags & DTSS_RECORD_DONE) && !t->done)
+	if (f->row != NULL && r->kind == DTSS_RECORD_TASK && (r->flags & DTSS_RECORD_DONE) && !t->done) {
+		struct record_end end;
+
 		memory_history_add(&m->history, t);
+		t->succeeded = record_end(r->data, r->len, &end) && end.state == DTSS_TASK_SUCCEEDED;
+		if (t->succeeded)
+			memory_unpin(m, mem, t->spec);
+	}
 	if (t->done)
 		memory_history_count(&m->history, t);
 }
@@ -254,8 +261,6 @@ static void memory_rows_drop(struct memory_rows *m, const struct dtss_mem *mem, 
 		else if (memory_rows_is_task(&records[i]) && (records[i].flags & DTSS_RECORD_DELETE))
 			memory_rows_task_drop_empty(m, mem, records[i].id);
 	}
-	while (m->history.count > DTSS_MEMORY_HISTORY_MAX || m->history.bytes > MEMORY_HISTORY_BYTES_MAX)
-		memory_rows_task_drop(m, mem, m->history.oldest);
 }
 
 int memory_rows_commit(struct memory_rows *m, const struct dtss_mem *mem, const struct dtss_record *records,
@@ -284,6 +289,7 @@ void memory_rows_init(struct memory_rows *m)
 	memset(m, 0, sizeof *m);
 	map_init(&m->tasks);
 	map_init(&m->named);
+	map_init(&m->pins);
 }
 
 void memory_rows_fini(struct memory_rows *m, const struct dtss_mem *mem)
@@ -295,6 +301,7 @@ void memory_rows_fini(struct memory_rows *m, const struct dtss_mem *mem)
 	while (map_next(&m->named, &cursor, &item))
 		memory_row_free(mem, item);
 	memory_row_free(mem, m->meta);
+	memory_pins_fini(m, mem);
 	memory_table_fini(&m->tasks, mem);
 	map_fini(&m->named, mem);
 	memory_archive_fini(&m->archive, mem);

@@ -2,6 +2,7 @@
 /* What only the memory store promises: its bounds, and that a failed allocation changes nothing. */
 #include <check.h>
 #include <stdlib.h>
+#include "codec/record.h"
 #include "store/memory/memory.h"
 #include "support/fail_mem.h"
 #include "support/store/store_kit.h"
@@ -12,6 +13,16 @@ Suite *suite_unit_memory_store(void);
 
 static struct store_kit k;
 static struct fail_mem memory;
+
+static void spec_after(uint64_t id, uint64_t first, size_t count)
+{
+	static struct dtss_after after[DTSS_AFTER_MAX];
+	const struct dtss_task_spec spec = { .size = sizeof spec, .after = after, .after_count = count };
+
+	for (size_t i = 0; i < count; i++)
+		after[i].task.v = first + i;
+	kit_add_spec(&k, id, &spec);
+}
 
 static void build(int step)
 {
@@ -29,6 +40,8 @@ static void build(int step)
 		kit_attempt(&k, id - 1, 2, 10 * id + 5); /* over the one that is there */
 		kit_task(&k, id - 1, DTSS_TASK_FAILED, DTSS_RECORD_DONE);
 	}
+	kit_task(&k, 100, DTSS_TASK_BLOCKED, 0);
+	spec_after(100, id, 3);
 	if (step == 3)
 		kit_key(&k, "q", "odd", id, DTSS_RECORD_DELETE);
 }
@@ -371,6 +384,84 @@ START_TEST(a_result_stays_as_long_as_its_task)
 }
 END_TEST
 
+#define FITTING (DTSS_MEMORY_RESULT_BYTES_MAX / DTSS_RESULT_LEN_MAX)
+
+static void finish_with_results(uint64_t first, uint64_t count)
+{
+	static char data[DTSS_RESULT_LEN_MAX];
+	struct dtss_store_op put = { .size = sizeof put, .type = DTSS_STORE_LOG_APPEND };
+
+	for (uint64_t id = first; id < first + count; id++) {
+		put.u.log = (struct dtss_log_chunk){
+			.fence = id, .stream = DTSS_LOG_RESULT, .data = data, .len = sizeof data
+		};
+		operate(&put, DTSS_OK);
+		kit_attempt(&k, id, 1, id);
+		kit_finished(&k, id, DTSS_TASK_SUCCEEDED, "a");
+		ck_assert_int_eq(kit_commit(&k), DTSS_OK);
+	}
+}
+
+START_TEST(needed_results_stay_beyond_the_limit)
+{
+	const uint64_t count = FITTING + 10;
+
+	kit_open(&k, STORE_MEMORY);
+	for (uint64_t id = 500; id <= 501; id++) {
+		kit_task(&k, id, DTSS_TASK_BLOCKED, 0);
+		spec_after(id, 1, count);
+	}
+	finish_with_results(1, count);
+	finish_with_results(1000, count);
+	ck_assert(!have(1000) && have(1020)); /* The other tasks still get the whole limit. */
+	kit_task(&k, 500, DTSS_TASK_SUCCEEDED, DTSS_RECORD_DONE);
+	kit_task(&k, 501, DTSS_TASK_FAILED, DTSS_RECORD_DONE); /* Its retry would need the results. */
+	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
+	for (uint64_t id = 1; id <= count; id++)
+		ck_assert(have(id) && result_len(id) > 0);
+	kit_task(&k, 2, DTSS_TASK_SUCCEEDED, DTSS_RECORD_DONE | DTSS_RECORD_DELETE);
+	finish_with_results(2000, count);
+	ck_assert(!have(501) && !have(2009) && have(2012));
+	for (uint64_t id = 1; id <= count; id++)
+		ck_assert(!have(id) && result_len(id) == 0);
+	kit_close(&k);
+}
+END_TEST
+
+static void finish_linked(uint64_t id, uint64_t retry_of, uint64_t successor)
+{
+	const struct dtss_task_record task = { .id = id, .retry_of = retry_of, .state = DTSS_TASK_FAILED, .done = 1 };
+	const struct record_links links = { .successor = successor };
+	const size_t len = record_encode_task(&task, DTSS_RECORD_DONE, &links, k.bytes + k.used, k.cap - k.used);
+
+	wire_seal(k.bytes + k.used, len);
+	ck_assert_int_eq(dtss_record_peek(k.bytes + k.used, len, &k.records[k.count++]), DTSS_OK);
+	k.used += len;
+	kit_spec(&k, id, "q", "array", NULL);
+}
+
+/* Tasks 1 to 3 are an array and its retries, and task 4 is an index of the second one. */
+START_TEST(a_dependent_keeps_retries_and_indices)
+{
+	const struct dtss_task_spec index = { .size = sizeof index, .array = "0", .array_of = 2 };
+
+	kit_open(&k, STORE_MEMORY);
+	kit_task(&k, 4, DTSS_TASK_SUCCEEDED, DTSS_RECORD_DONE);
+	kit_add_spec(&k, 4, &index);
+	finish_linked(1, 0, 2);
+	finish_linked(2, 1, 3);
+	finish_linked(3, 2, 0);
+	kit_task(&k, 5, DTSS_TASK_BLOCKED, 0);
+	spec_after(5, (uint64_t)_i, 1);
+	finish_with_results(10, FITTING + 1);
+	ck_assert(have(1) && have(2) && have(3) && have(4) && !have(10));
+	kit_task(&k, 5, DTSS_TASK_SUCCEEDED, DTSS_RECORD_DONE);
+	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
+	ck_assert(!have(1) && !have(2) && !have(3) && !have(4));
+	kit_close(&k);
+}
+END_TEST
+
 Suite *suite_unit_memory_store(void)
 {
 	Suite *s = suite_create("unit/memory_store");
@@ -385,6 +476,8 @@ Suite *suite_unit_memory_store(void)
 	tcase_add_test(tc, big_batches_leave_the_ring_sooner);
 	tcase_add_test(tc, logs_are_bounded_together);
 	tcase_add_test(tc, a_result_stays_as_long_as_its_task);
+	tcase_add_test(tc, needed_results_stay_beyond_the_limit);
+	tcase_add_loop_test(tc, a_dependent_keeps_retries_and_indices, 1, 4);
 	suite_add_tcase(s, tc);
 	return s;
 }
