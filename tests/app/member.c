@@ -72,6 +72,13 @@ static int hold(struct dtss_job *job, void *ctx)
 	return work(job, ctx);
 }
 
+/* Takes as long as "hold", and then kills the process. */
+static int crash(struct dtss_job *job, void *ctx)
+{
+	(void)hold(job, ctx);
+	return kill(getpid(), SIGKILL);
+}
+
 static int obey(struct dtss_job *job, void *ctx)
 {
 	int reason;
@@ -125,6 +132,7 @@ static int start(int threads)
 
 	if ((rc = dtss_app_handle(app, "work", work, NULL)) < 0 ||
 	    (rc = dtss_app_handle(app, "hold", hold, NULL)) < 0 ||
+	    (rc = dtss_app_handle(app, "crash", crash, NULL)) < 0 ||
 	    (rc = dtss_app_handle(app, "obey", obey, NULL)) < 0 ||
 	    (rc = dtss_app_handle(app, "parent", parent, NULL)) < 0 ||
 	    (rc = dtss_app_handle(app, "steps", steps, NULL)) < 0)

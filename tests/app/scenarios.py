@@ -87,6 +87,42 @@ def a_step_survives_a_crash():
     second.close()
 
 
+def lose_twice(*names):
+    for submitted in names, ():
+        member = Member("jobs.db").opened(4)
+        for name in submitted:
+            member.call(f"submit {name} x")
+        eventually(lambda: len(member.noted("held")) == len(names))
+        member.process.kill()
+        member.ended(KILLED)
+
+
+def only_the_crashing_job_is_quarantined():
+    lose_twice("hold", "crash", "hold", "hold")
+    member = Member("jobs.db").opened()
+    member.send(*["release"] * 4, "start 4")
+    member.ended(KILLED)
+    member = Member("jobs.db").opened(4)
+    for command in ["release"] * 3 + ["wait_all"]:
+        member.call(command)
+    member.call("list")
+    states = [state for _, state, _ in sorted(member.noted("job"))]
+    assert states == ["succeeded", "quarantined", "succeeded", "succeeded"], states
+    held = len(member.noted("held"))
+    for _ in range(4):
+        member.call("submit obey x")
+    eventually(lambda: len(member.noted("held")) == held + 4)
+    member.close()
+
+
+def a_job_that_runs_alone_can_wait_for_a_child():
+    lose_twice("parent")
+    member = Member("jobs.db").opened(2)
+    member.call("release")
+    member.call("result 1 30000")
+    member.close()
+
+
 def a_file_in_use_is_refused():
     owner = Member("jobs.db").opened(1)
     for options in {}, SHARED:

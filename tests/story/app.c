@@ -8,6 +8,8 @@ Suite *suite_story_app(void);
 static const char *const scenarios[] = {
 	"a_file_survives_kills",
 	"a_step_survives_a_crash",
+	"only_the_crashing_job_is_quarantined",
+	"a_job_that_runs_alone_can_wait_for_a_child",
 	"a_file_in_use_is_refused",
 	"a_shared_file_serves_processes_and_the_command",
 	"a_client_needs_the_token_and_outlives_a_restart",

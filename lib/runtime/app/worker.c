@@ -143,6 +143,12 @@ static void app_report(struct dtss_job *job, const struct dtss_outcome *outcome,
 		(void)poll(NULL, 0, WORKER_RETRY_MS);
 }
 
+/* Unlike a release, a snooze has no backoff. A scheduler that lacks it also lacks progress reports. */
+static int app_can_snooze(const struct dtss_job *job)
+{
+	return hub_progress(job->app->hub, job->work->fence, 0, 0, "") != DTSS_E_VERSION;
+}
+
 static void app_report_failure(struct dtss_job *job, int status)
 {
 	char detail[DTSS_DETAIL_LEN_MAX + 1];
@@ -154,8 +160,7 @@ static void app_report_failure(struct dtss_job *job, int status)
 	cut_text(detail, sizeof detail, job->message);
 	if (job->interrupted && job->control == DTSS_CONTROL_NONE) {
 		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .detail = HOST_WAS_CLOSING };
-		/* Unlike a release, a snooze has no backoff. A scheduler that lacks it also lacks progress reports. */
-		if (hub_progress(job->app->hub, job->work->fence, 0, 0, "") != DTSS_E_VERSION)
+		if (app_can_snooze(job))
 			job->control = DTSS_CONTROL_SNOOZE;
 	}
 	if (job->control != DTSS_CONTROL_NONE)
@@ -168,14 +173,8 @@ static void app_report_failure(struct dtss_job *job, int status)
 static void app_call_handler(struct dtss_job *job, const struct app_handler *handler)
 {
 	const unsigned errors = app_error_count();
-	struct hub_entry *entry;
 	int status;
 
-	/* The scheduler also numbers the attempts that do not count. If it cannot be asked, its number stands. */
-	if (job->work->attempt > 1 && hub_describe(job->app->hub, job->work->task, &entry) == 0) {
-		job->work->attempt = entry->runs > 0 ? entry->runs : 1;
-		hub_entries_free(entry);
-	}
 	app_thread_job = job;
 	status = handler->function(job, handler->ctx);
 	app_thread_job = NULL;
@@ -190,6 +189,32 @@ static void app_call_handler(struct dtss_job *job, const struct app_handler *han
 		app_report_failure(job, status);
 	else
 		app_report(job, NULL, job->result, job->result_len);
+}
+
+static void app_attempt(struct dtss_job *job, const struct app_handler *handler)
+{
+	struct dtss_outcome snooze = { .cause = DTSS_CAUSE_RELEASED,
+				       .detail = "another job was running alone after crashes" };
+	struct hub_entry *entry;
+	uint64_t snooze_ms;
+
+	/* The scheduler also numbers the attempts that do not count. If it cannot be asked, its number stands. */
+	if (job->work->attempt > 1 && hub_describe(job->app->hub, job->work->task, &entry) == 0) {
+		const uint32_t lost = entry->task.lost, lost_max = entry->spec->retry.lost_max;
+
+		job->work->attempt = entry->runs > 0 ? entry->runs : 1;
+		job->is_suspect = lost > 0 && lost + 1 >= (lost_max != 0 ? lost_max : DTSS_LOST_MAX_DEFAULT);
+		hub_entries_free(entry);
+	}
+	snooze_ms = app_admit(job);
+	if (snooze_ms == 0) {
+		app_call_handler(job, handler);
+		app_dismiss(job);
+		return;
+	}
+	if (app_can_snooze(job))
+		(void)dtss_outcome_set_control(&snooze, DTSS_CONTROL_SNOOZE, snooze_ms);
+	app_report(job, &snooze, NULL, 0);
 }
 
 static void app_count_running(struct dtss_app *app, int change)
@@ -212,7 +237,7 @@ static void app_run_job(struct dtss_app *app, struct hub_work *work)
 	pthread_mutex_init(&job.lock, NULL);
 	if (handler != NULL && !app->closing) {
 		app_count_running(app, 1);
-		app_call_handler(&job, handler);
+		app_attempt(&job, handler);
 		app_count_running(app, -1);
 	} else {
 		(void)snprintf(job.message, sizeof job.message, "no handler for task name \"%.200s\"", work->name);
