@@ -249,8 +249,8 @@ static CURLcode call_attempt(const struct cli *cli, struct call *call)
 }
 
 /*
- * A handshake that fails for no known cause is repeated. A dtssd without TLS usually responds with an HTTP error, which
- * shows the cause. But for about one handshake in ten, the random bytes make it close the connection without a response.
+ * A handshake that fails for no known cause is repeated. A dtssd without TLS responds with an HTTP error, which shows the
+ * cause. But before release 0.4, it closes the connection without a response for about one handshake in ten.
  */
 void call_perform(const struct cli *cli, struct call *call)
 {

@@ -2,6 +2,7 @@
 #include "dtssd/http/preface.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -12,11 +13,31 @@
 #include "dtssd/tls/tls.h"
 
 #define PREFACE "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+#define TLS_RECORD_HANDSHAKE 0x16
+#define NO_TLS_BODY "{\"error\":\"this port does not use TLS\",\"code\":\"INVALID\"}\n"
 #define ROUND_CONNECTIONS 256
 
 enum protocol { PROTOCOL_UNKNOWN, PROTOCOL_HTTP1, PROTOCOL_HTTP2 };
 
-/* libmicrohttpd also gets the connections that have failed or closed. */
+/*
+ * A TLS client recognizes a plain port by its HTTP response, but libmicrohttpd sends none for some hellos. The hello is
+ * discarded, because closing with unread data would reset the connection.
+ */
+static void refuse_tls(int fd)
+{
+	char text[4096];
+	int len = snprintf(text, sizeof text,
+			   "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: application/json\r\n"
+			   "Content-Length: %zu\r\n\r\n" NO_TLS_BODY,
+			   strlen(NO_TLS_BODY));
+
+	(void)send(fd, text, (size_t)len, MSG_DONTWAIT | MSG_NOSIGNAL);
+	shutdown(fd, SHUT_RDWR);
+	while (recv(fd, text, sizeof text, MSG_DONTWAIT) > 0)
+		continue;
+}
+
+/* libmicrohttpd also gets the connections that have failed, closed or been refused. */
 static enum protocol detect(const struct connection *c)
 {
 	char first[sizeof PREFACE - 1];
@@ -27,6 +48,8 @@ static enum protocol detect(const struct connection *c)
 	len = recv(c->fd, first, sizeof first, MSG_PEEK | MSG_DONTWAIT);
 	if (len < 0 && errno == EAGAIN)
 		return PROTOCOL_UNKNOWN;
+	if (len > 0 && first[0] == TLS_RECORD_HANDSHAKE)
+		refuse_tls(c->fd);
 	if (len <= 0 || memcmp(first, PREFACE, (size_t)len) != 0)
 		return PROTOCOL_HTTP1;
 	return (size_t)len == sizeof first ? PROTOCOL_HTTP2 : PROTOCOL_UNKNOWN;
