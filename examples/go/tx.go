@@ -7,6 +7,7 @@ import (
 	"database/sql"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -32,8 +33,50 @@ func (e *RejectedError) Error() string {
 // A rowQuery runs a query that returns one row, and scans the row into dest. It hides the database driver.
 type rowQuery func(ctx context.Context, query string, args []any, dest ...any) error
 
+// exec runs a statement that returns no rows. The drivers' errors for "no rows" have only their text in common.
+func (q rowQuery) exec(ctx context.Context, statement string) error {
+	if err := q(ctx, statement, nil); err != nil && !strings.HasSuffix(err.Error(), "no rows in result set") {
+		return err
+	}
+	return nil
+}
+
+// inSavepoint runs a query whose rejection must not abort the transaction.
+func (q rowQuery) inSavepoint(ctx context.Context, query string, args []any, dest ...any) error {
+	if err := q.exec(ctx, "SAVEPOINT dtss_submit"); err != nil {
+		return err
+	}
+	result := q(ctx, query, args, dest...)
+	if result != nil {
+		var driver interface{ SQLState() string }
+		if !errors.As(result, &driver) || rejections[driver.SQLState()] == nil ||
+			q.exec(ctx, "ROLLBACK TO SAVEPOINT dtss_submit") != nil {
+			return result
+		}
+		result = rejection{result, fail(rejections[driver.SQLState()].Code, "%v", result)}
+	}
+	if err := q.exec(ctx, "RELEASE SAVEPOINT dtss_submit"); err != nil {
+		return err
+	}
+	return result
+}
+
+// rejections maps the SQLSTATE codes with which PostgreSQL rejects a task. 22P05 is for a NUL in a string.
+var rejections = map[string]*Error{"22023": ErrInvalid, "22P05": ErrInvalid, "54000": ErrTooBig, "42501": ErrDenied}
+
+// A rejection is a driver's error that also matches an error of this package.
+type rejection struct {
+	error
+	kind *Error
+}
+
+func (r rejection) Unwrap() error        { return r.error }
+func (r rejection) Is(target error) bool { return r.kind.Is(target) }
+func (r rejection) As(target any) bool   { return errors.As(r.kind, target) }
+
 // SubmitTx submits a task as part of tx: the scheduler accepts it exactly once if tx commits, and never if tx rolls back.
-// The transaction must be in the PostgreSQL database of the scheduler's store. After an error, roll tx back.
+// The transaction must be in the PostgreSQL database of the scheduler's store.
+// Do not use tx concurrently. After ErrInvalid, ErrTooBig or ErrDenied it is still usable; after other errors, roll it back.
 //
 // For a transaction of pgx, use SubmitPgx.
 func (j *Jobs) SubmitTx(ctx context.Context, tx *sql.Tx, t Task) (Ref, error) {
@@ -70,7 +113,7 @@ func (j *Jobs) submitTx(ctx context.Context, tx rowQuery, t Task) (Ref, error) {
 	}
 	var ref string
 	query := "SELECT " + j.schema() + ".submit($1::text::jsonb, decode($2, 'hex'))::text"
-	if err := tx(ctx, query, []any{text, hex.EncodeToString(t.Payload)}, &ref); err != nil {
+	if err := tx.inSavepoint(ctx, query, []any{text, hex.EncodeToString(t.Payload)}, &ref); err != nil {
 		return "", fmt.Errorf("SubmitTx: %w", err)
 	}
 	return Ref(ref), nil

@@ -5,6 +5,7 @@ package tx
 import (
 	"errors"
 	"os"
+	"strings"
 	"testing"
 
 	"dtss"
@@ -89,6 +90,34 @@ func TestPgxErrors(t *testing.T) {
 	}
 	if _, ok := any(pool).(dtss.PgxTx[pgx.Row]); ok {
 		t.Error("a pool passes for a transaction")
+	}
+}
+
+func TestARejectionLeavesTheTransactionUsable(t *testing.T) {
+	jobs, pool := openPgx(t, os.Getenv("TX_DATABASE"))
+	_, _, sqlTx := open(t, os.Getenv("TX_SCHEDULER"), "TX_SCHEMA", "TX_DATABASE")
+	tx := must(pool.Begin(ctx))
+	defer tx.Rollback(ctx)
+	var refs []dtss.Ref
+	for _, submit := range []func(dtss.Task) (dtss.Ref, error){
+		func(task dtss.Task) (dtss.Ref, error) { return dtss.SubmitPgx[pgx.Row](ctx, jobs, tx, task) },
+		func(task dtss.Task) (dtss.Ref, error) { return jobs.SubmitTx(ctx, sqlTx, task) },
+	} {
+		refs = append(refs, must(submit(dtss.Task{Queue: "usable"})))
+		var driver interface{ SQLState() string }
+		_, err := submit(dtss.Task{Name: strings.Repeat("n", 300)})
+		if !errors.Is(err, dtss.ErrInvalid) || !errors.As(err, &driver) || !errors.As(err, new(*dtss.Error)) {
+			t.Errorf("an invalid task: %v", err)
+		}
+		if _, err := submit(dtss.Task{Payload: make([]byte, 1<<20+1)}); !errors.Is(err, dtss.ErrTooBig) {
+			t.Errorf("a large task: %v", err)
+		}
+		refs = append(refs, must(submit(dtss.Task{Queue: "usable"})))
+	}
+	check(t, tx.Commit(ctx))
+	check(t, sqlTx.Commit())
+	for _, ref := range refs {
+		must(dtss.AcceptedPgx[pgx.Row](ctx, jobs, pool, ref))
 	}
 }
 
