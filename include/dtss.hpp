@@ -911,13 +911,14 @@ class core
 	{
 		std::unique_lock<std::mutex> lock(mutex_);
 		vigil v = { task, false, false, handler_task() };
-		unsigned seconds = 0;
+		unsigned seconds = 0, strikes = 0;
 		int ms = 1;
 
 		vigils_.push_back(&v);
 		for (;;) {
 			v.stopped = v.stopped || (stopped_ && !running_.empty());
 			bool give_up = v.stopped && running_.count(task) == 0;
+			const bool was_stuck = stuck_;
 
 			v.news = false;
 			lock.unlock();
@@ -930,8 +931,8 @@ class core
 				interrupt_handler();
 				break;
 			}
-			/* The check takes several requests, so it runs after one second and then every ten. */
-			if (ms == 1000 && seconds++ % 10 == 0 && is_deadlocked(v)) {
+			/* The check takes several requests, so it runs after one second and then normally every ten. */
+			if (ms == 1000 && (seconds++ % 10 == 0 || was_stuck) && is_deadlocked(v, strikes)) {
 				why.code = DTSS_E_STATE;
 				why.text =
 					"waiting for task " + std::to_string(task) +
@@ -946,6 +947,8 @@ class core
 		}
 		lock.lock();
 		vigils_.erase(std::find(vigils_.begin(), vigils_.end(), &v));
+		if (v.waiter != 0)
+			set_stuck(false);
 	}
 
 	/* names is null if the handler is a single function for all tasks. */
@@ -1047,10 +1050,9 @@ class core
 	void interrupt_handler();
 	std::uint64_t handler_task() const;
 
-	/* If all worker threads wait and own is the newest of their waits, maps each waiting task to the task that it awaits. */
+	/* With the lock. If all worker threads wait and own is the newest wait, maps each waiting task to the task that it awaits. */
 	wait_map handler_waits(const vigil &own)
 	{
-		std::lock_guard<std::mutex> lock(mutex_);
 		const vigil *newest = nullptr;
 		wait_map waits;
 
@@ -1085,7 +1087,7 @@ class core
 			tags.count(DTSS_TAG_TAKES_TAGGED));
 	}
 
-	/* Whether the task, or the dependency that blocks it, needs a thread of this node, given that no other worker runs handlers. */
+	/* Whether the task, or the dependency that blocks it, needs a thread of this node, given that no other worker is free. */
 	bool needs_thread(std::uint64_t task, const wait_map &waits, std::size_t visible_workers)
 	{
 		dtss_explanation reason = dtss_explanation();
@@ -1109,25 +1111,51 @@ class core
 		return lookup(DTSS_REQUEST_GET, task, is_stuck);
 	}
 
-	bool is_deadlocked(const vigil &own)
+	/* With the lock. A node whose threads all wait for tasks that need a thread offers no slots, which other workers can see. */
+	void set_stuck(bool stuck)
 	{
+		if (stuck == stuck_ || stopped_)
+			return;
+		stuck_ = stuck;
+		(void)dtss_node_slots(node_, dtss_now(), stuck ? 0 : working_);
+		settle();
+	}
+
+	/* A stuck worker of <dtss/app.h> has a tag instead. */
+	static bool can_progress(const dtss_worker_view &w)
+	{
+		return runs_handlers(w) && w.max_tasks > 0 &&
+		       std::count(w.tags, w.tags + w.tag_count, std::string("dtss:app:stuck")) == 0;
+	}
+
+	/* The state of other workers may be out of date, so three checks in a row must agree. strikes counts them. */
+	bool is_deadlocked(const vigil &own, unsigned &strikes)
+	{
+		std::unique_lock<std::mutex> lock(mutex_);
 		const wait_map waits = handler_waits(own);
 		std::size_t visible = 0; /* A token with the worker role does not see all workers. */
-		auto is_alone = [&](const dtss_answer &answer) {
+		bool alone = false, all_stuck = false;
+		auto survey = [&](const dtss_answer &answer) {
 			const dtss_worker_view *all = answer.u.workers.workers;
 
 			visible = answer.u.workers.count;
+			alone = std::count_if(all, all + visible, runs_handlers) == 1;
+			all_stuck = std::none_of(all, all + visible, can_progress);
 			/* A node that takes commands may not be the worker that is counted. */
-			return std::count_if(all, all + visible, runs_handlers) == 1 &&
-			       std::count(options_.tags.begin(), options_.tags.end(), DTSS_TAG_TAKES_COMMANDS) == 0;
+			return std::count(options_.tags.begin(), options_.tags.end(), DTSS_TAG_TAKES_COMMANDS) == 0;
 		};
 
-		if (waits.empty() || !lookup(DTSS_REQUEST_WORKERS, 0, is_alone))
-			return false;
+		lock.unlock();
+		bool stuck = !waits.empty() && lookup(DTSS_REQUEST_WORKERS, 0, survey);
+
 		for (const auto &wait : waits)
-			if (!needs_thread(wait.second, waits, visible))
-				return false;
-		return handler_waits(own) == waits;
+			stuck = stuck && needs_thread(wait.second, waits, visible);
+		lock.lock();
+		stuck = stuck && handler_waits(own) == waits;
+		if (!waits.empty())
+			set_stuck(stuck && !alone);
+		strikes = stuck && all_stuck ? strikes + 1 : 0;
+		return stuck && (alone || strikes >= 3);
 	}
 
 	static bool starts_with(const std::string &path, const char *scheme)
@@ -1229,6 +1257,11 @@ class core
 		if (advice != std::string::npos)
 			why.text.replace(advice, std::string::npos,
 					 "open it without dtss::in_process() in all of them");
+		const std::size_t closing = why.text.find("close it first, and call dtss_app_close()");
+
+		if (closing != std::string::npos)
+			why.text.replace(closing, std::string::npos,
+					 "use the dtss::node that has it open, or destroy that node first");
 		return false;
 	}
 
@@ -1435,6 +1468,7 @@ class core
 	std::multiset<std::uint64_t> running_; /* the tasks of the running handlers */
 	std::set<std::string> names_;          /* the task names that have a handler */
 	bool any_name_ = false;                /* A single function handles all names. */
+	bool stuck_ = false;                   /* See set_stuck(). */
 	bool abandoned_ = false;               /* A handler has destroyed the node. */
 	const pid_t pid_ = getpid();
 	std::string path_; /* empty if it cannot be opened again: the scheduler is in this process */
@@ -1882,7 +1916,7 @@ inline void core::work(unsigned threads, const handlers *names, const std::funct
 	if (names != nullptr)
 		for (const auto &named : *names)
 			names_.insert(named.first);
-	stopped_ = false;
+	stopped_ = stuck_ = false;
 	(void)dtss_node_slots(node_, dtss_now(), working_ += threads);
 	settle();
 	for (unsigned i = 0; i < threads; i++)

@@ -159,7 +159,7 @@ START_TEST(the_cpp_readme_and_example_application_work)
 }
 END_TEST
 
-/* All scenarios share one test, so that the program is compiled once. Only the last one can find dtssd. */
+/* All scenarios share one test, so that the program is compiled once. Only the last two can find dtssd. */
 START_TEST(cpp_runs_the_scheduler_in_its_process)
 {
 	struct postgres pg;
@@ -169,10 +169,11 @@ START_TEST(cpp_runs_the_scheduler_in_its_process)
 		   "");
 	unsetenv("DTSSD");
 	outside_ok("{ PATH= ./a.out crash; echo $?; } 2>killed", "137\n");
-	outside_ok("PATH= ./a.out resume",
-		   "hello, world!\n"
-		   "close it first, and call dtss_app_close() again if it returned DTSS_E_BUSY\n"
-		   "DTSS_E_FORKED\n");
+	outside_ok("PATH= ./a.out resume", "hello, world!\n"
+					   "use the dtss::node that has it open, or destroy that node first\n"
+					   "DTSS_E_FORKED\n");
+	outside_ok("PATH= ./a.out hold ./a.out",
+		   "to use a file from several processes, open it without dtss::in_process() in all of them\n");
 	outside_ok("PATH= ./a.out settings", "DTSS_E_FULL\n2\n");
 	outside_ok("PATH= ./a.out errors",
 		   "a postgres: location needs options from dtss::in_process() and the library libdtss-app\n"
@@ -185,6 +186,7 @@ START_TEST(cpp_runs_the_scheduler_in_its_process)
 		outside_ok("PATH= ./a.out cluster \"$CONNINFO\"", "ran on the second member\n");
 	}
 	outside_ok("PATH=$DTSS_BUILD ./a.out declining", "failed failed done\n");
+	outside_ok("PATH=$DTSS_BUILD ./a.out deadlock", "detected\ndetected\n");
 }
 END_TEST
 

@@ -44,6 +44,25 @@ static void resume(const std::string &)
 	wait(nullptr);
 }
 
+static void hold(const std::string &command)
+{
+	const dtss::node jobs = dtss::open("jobs.db", dtss::in_process());
+
+	if (fork() == 0) {
+		execl(command.c_str(), command.c_str(), "held", nullptr);
+		_exit(1);
+	}
+	wait(nullptr);
+}
+
+static void held(const std::string &)
+{
+	dtss::problem why;
+
+	dtss::open("jobs.db", dtss::in_process(), why);
+	std::cout << why.text.substr(why.text.rfind("; ") + 2) << "\n";
+}
+
 static void settings(const std::string &)
 {
 	dtss::options options = dtss::in_process();
@@ -126,11 +145,36 @@ static void declining(const std::string &)
 	std::cout << jobs.result(1) << "\n";
 }
 
+/* The only thread of each worker waits for a child. Afterwards both workers take tasks again, so the second round works too. */
+static void deadlock(const std::string &)
+{
+	std::atomic<int> started(0);
+	dtss::node nodes[] = { dtss::open("deadlock.db"), dtss::open("deadlock.db") };
+
+	for (dtss::node &node : nodes) {
+		auto parent = [&](dtss::attempt &a) {
+			for (started++; started < std::stoi(a.payload());)
+				poll(nullptr, 0, 10);
+			return node.result(node.submit({ "child" }));
+		};
+
+		node.work(1, dtss::handlers{ { "parent", parent }, { "child", [](dtss::attempt &) { return ""; } } });
+	}
+	for (const char *count : { "2", "4" }) {
+		std::string details;
+
+		for (auto id : { nodes[0].submit({ "parent", count }), nodes[0].submit({ "parent", count }) })
+			details += nodes[0].wait(id).detail;
+		std::cout << (details.find("would deadlock") != std::string::npos ? "detected" : details) << "\n";
+	}
+}
+
 int main(int argc, char **argv)
 {
 	const std::map<std::string, void (*)(const std::string &)> all = {
 		{ "crash", crash },   { "resume", resume },   { "settings", settings },
 		{ "errors", errors }, { "cluster", cluster }, { "declining", declining },
+		{ "hold", hold },     { "held", held },       { "deadlock", deadlock },
 	};
 
 	all.at(argv[1])(argc > 2 ? argv[2] : "");
