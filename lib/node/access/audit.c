@@ -95,16 +95,55 @@ static void audit_describe_schedule(struct dtss_node *n, struct node_request *r,
 		entry->action = "schedule.change";
 }
 
-static void audit_describe_runs(struct dtss_audit_entry *entry, const struct dtss_run_request *theirs)
+static void audit_append_names(char *text, size_t cap, const char *title, const char *const *names, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		size_t len = strlen(text);
+
+		(void)snprintf(text + len, cap - len, "%s%s", i == 0 ? title : ",", names[i]);
+	}
+}
+
+static void audit_append_time(char *text, size_t cap, const char *title, int64_t ns)
+{
+	char time[SLOT_TEXT_MAX];
+
+	slot_text(time, ns);
+	audit_append_names(text, cap, title, &(const char *){ time }, ns != 0);
+}
+
+static const char *audit_rerun_detail(struct node_request *r, const struct dtss_run_request *q)
+{
+#define X(name, value, text) [value] = (text),
+	static const char *const names[] = { DTSS_RUN_STATE_MAP(X) };
+#undef X
+	char text[2 * DTSS_NAME_LEN_MAX] = "";
+	const char *states[DTSS_RUN_STATE_END];
+	size_t count = 0;
+
+	for (uint32_t state = DTSS_RUN_QUEUED; state < DTSS_RUN_STATE_END; state++)
+		if (q->states >> state & 1)
+			states[count++] = names[state];
+	audit_append_time(text, sizeof text, "; from ", q->from_ns);
+	audit_append_time(text, sizeof text, "; to ", q->to_ns);
+	audit_append_names(text, sizeof text, "; state ", states, count);
+	audit_append_names(text, sizeof text, "; ", &(const char *){ "latest definition" },
+			   (q->flags & DTSS_RERUN_LATEST) != 0);
+	audit_append_names(text, sizeof text, "; ", &(const char *){ "failed tasks" },
+			   (q->flags & DTSS_RERUN_FAILED) != 0);
+	audit_append_names(text, sizeof text, "; task ", &q->task, q->task != NULL);
+	return keep_string(&r->keep, text + strspn(text, "; "));
+}
+
+static void audit_describe_runs(struct node_request *r, struct dtss_audit_entry *entry,
+				const struct dtss_run_request *theirs)
 {
 	struct dtss_run_request request;
 
 	if (theirs == NULL || size_import(&request, sizeof request, theirs) != 0)
 		return;
 	entry->object = request.name != NULL ? request.name : request.schedule;
-	entry->detail = request.task != NULL              ? request.task :
-			request.flags & DTSS_RERUN_LATEST ? "latest definition" :
-							    NULL;
+	entry->detail = request.op == DTSS_RUNS_RERUN ? audit_rerun_detail(r, &request) : NULL;
 	if (request.op == DTSS_RUNS_RERUN || request.op == DTSS_RUNS_STOP_BACKFILL)
 		entry->action = request.op == DTSS_RUNS_RERUN ? "run.rerun" : "backfill.cancel";
 }
@@ -134,7 +173,7 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 		audit_describe_schedule(n, r, entry, request->u.schedule);
 		break;
 	case AUDIT_OF_RUNS:
-		audit_describe_runs(entry, request->u.runs);
+		audit_describe_runs(r, entry, request->u.runs);
 		break;
 	case AUDIT_OF_RETRY:
 		entry->action = request->mark != NULL ? "task.mark" : entry->action;
@@ -214,15 +253,6 @@ static int audit_submitted(struct dtss_node *n, const struct dtss_audit_entry *e
 		rc = audit_add_tasks(n, entry, first, ids[i].v);
 	}
 	return rc;
-}
-
-static void audit_append_names(char *text, size_t cap, const char *title, const char *const *names, size_t count)
-{
-	for (size_t i = 0; i < count; i++) {
-		size_t len = strlen(text);
-
-		(void)snprintf(text + len, cap - len, "%s%s", i == 0 ? title : ",", names[i]);
-	}
 }
 
 /* The name of an invitation is generated, so the object comes from the response. */
