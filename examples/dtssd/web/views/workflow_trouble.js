@@ -141,7 +141,7 @@ async function cancel(group) {
   const body = h(
     "p",
     null,
-    "Running tasks are stopped, and waiting tasks do not start. If the workflow has a final task, that task still runs.",
+    "Running tasks are stopped, and waiting tasks do not start. A final task still runs, unless the run is queued.",
   );
   if (
     !(await confirm({

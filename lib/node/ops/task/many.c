@@ -141,16 +141,32 @@ static void many_look(struct dtss_node *n, struct dtss_time now, struct node_req
 	many_ask(n, now, r, &request);
 }
 
+/* A queued run has nothing to clean up, unless the request leaves one of its tasks to run. */
+static int many_covers_queued_run(const struct dtss_node *n, const struct node_many *m, const char *group)
+{
+	const struct node_run *entry = run_find(n, group);
+	struct dtss_task_filter filter = schedule_unfinished(DTSS_LABEL_GROUP, group);
+	struct dtss_task_view view;
+	int rc;
+
+	if (entry == NULL || entry->record.run.state != DTSS_RUN_QUEUED)
+		return 0;
+	filter.after = entry->record.run.id - 1;
+	while ((rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0 && dtss_task_query_match(&m->query, &view))
+		filter.after = view.id.v;
+	return rc == DTSS_E_NOT_FOUND;
+}
+
 /* The last task of a group is there for when all others have ended, also because they were cancelled, and that may happen
  * just now. Who names it, or finds it at work, means it. */
-static int many_spares(const struct node_many *m, const struct dtss_task_view *view)
+static int many_spares(const struct dtss_node *n, const struct node_many *m, const struct dtss_task_view *view)
 {
 	if (m->verb == DTSS_REQUEST_HOLD) /* Of the running tasks, only an array can be held. */
 		return view->state == DTSS_TASK_RUNNING && view->attempt_count > 0;
 	if (m->verb == DTSS_REQUEST_RETRY) /* A dropped task is no longer a part of its workflow. */
 		return slot_label(view->spec, DTSS_LABEL_DROPPED) != NULL;
 	if (m->verb != DTSS_REQUEST_CANCEL || m->query.id_count > 0 || !group_is_final(view->spec) ||
-	    view->state == DTSS_TASK_HELD)
+	    view->state == DTSS_TASK_HELD || many_covers_queued_run(n, m, view->spec->after_group))
 		return 0;
 	return view->attempt_count == 0 || view->attempts[0].granted_ns >= m->begin_ns;
 }
@@ -274,7 +290,7 @@ static void many_leave_page(struct node_many *m)
 	m->page_left = 1;
 }
 
-static void many_page(struct node_many *m, const struct dtss_answer *page)
+static void many_page(const struct dtss_node *n, struct node_many *m, const struct dtss_answer *page)
 {
 	int ordered = 0;
 
@@ -282,7 +298,7 @@ static void many_page(struct node_many *m, const struct dtss_answer *page)
 	for (size_t i = 0; i < page->u.list.count; i++) {
 		const struct dtss_task_view *view = page->u.list.tasks[i];
 
-		if (view->id.v >= m->done.below || many_spares(m, view))
+		if (view->id.v >= m->done.below || many_spares(n, m, view))
 			continue;
 		m->done.found++;
 		if (m->flags & DTSS_MANY_COUNT)
@@ -298,7 +314,7 @@ static void many_page(struct node_many *m, const struct dtss_answer *page)
 }
 
 /* What changed meanwhile is no error: it is left as it is. */
-static void many_answered(struct node_request *r, const struct node_request *part)
+static void many_answered(const struct dtss_node *n, struct node_request *r, const struct node_request *part)
 {
 	struct node_many *m = r->many;
 	int32_t result = part->answer.result;
@@ -306,7 +322,7 @@ static void many_answered(struct node_request *r, const struct node_request *par
 	DTSS_ASSERT(m->parts > 0);
 	m->parts--;
 	if (result == 0 && part->answer.type == DTSS_REQUEST_FIND) {
-		many_page(m, &part->answer);
+		many_page(n, m, &part->answer);
 	} else if (part->postponed && result == DTSS_E_STATE) {
 		many_push(r, &m->postponed, (struct many_pending){ .id = part->task.v, .token = part->answer.token });
 	} else if (part->answer.token == MANY_AHEAD &&
@@ -379,7 +395,7 @@ static int many_part_done(struct dtss_node *n, struct dtss_time now, struct node
 {
 	struct node_request *r = part->whole;
 
-	many_answered(r, part);
+	many_answered(n, r, part);
 	node_request_free(n, part);
 	if (r->many->parts > 0)
 		return 0;
