@@ -172,10 +172,11 @@ uint64_t judge_array_span(struct sim *s, uint64_t id)
 {
 	struct judge_array *a = array_of(s, id);
 	uint64_t span = 0, old = judge_task(s, id)->retry_of;
+	const int is_whole = a && a->all == array_bits(SIM_WORKFLOW_INDICES);
 
-	if (a && judge_task(s, id)->is_rerun && (a->origin || a->all != array_bits(SIM_WORKFLOW_INDICES)))
+	if (a && judge_task(s, id)->is_rerun && (a->origin || (!old && !is_whole)))
 		sim_violate(s, "S44", "a rerun does not cover all indices of an array", id, a->all);
-	if (a && old && !judge_task(s, id)->is_rerun && !judge_task(s, id)->marked)
+	if (a && old && !(judge_task(s, id)->is_rerun && is_whole) && !judge_task(s, id)->marked)
 		array_retried(s, a, array_of(s, old));
 	array_follows(s, id);
 	while (a && a->all >> span)

@@ -82,6 +82,17 @@ static int rerun_covers(const struct dtss_run_request *request, const struct jud
 	       run->now.scheduled_ns < request->to_ns;
 }
 
+/* Returns 1 if an array of the rerun omits one of its two indices. judge_array.c checks that this index has succeeded. */
+static int rerun_omits_index(struct sim *s, uint64_t first)
+{
+	const struct judge_task *head = judge_task(s, first);
+
+	for (const struct judge_task *t = head; t < s->judge.tasks + JUDGE_TASKS_MAX; t++)
+		if (t->run == head->run && t->is_rerun && t->array && s->judge.arrays[t->array - 1].all != 3)
+			return 1;
+	return 0;
+}
+
 /* created: the new tasks, except for those that stand for a task which the latest definition lacks. */
 static void rerun_match(struct sim *s, struct judge_run *run, uint64_t first, uint32_t created, uint32_t shape)
 {
@@ -96,7 +107,7 @@ static void rerun_match(struct sim *s, struct judge_run *run, uint64_t first, ui
 		selected = rerun_selects(s, &r->request, first, &all);
 		if (r->request.flags & DTSS_RERUN_LATEST || run->was.flags & DTSS_RUN_MIXED)
 			selected = (selected | ~all) & shape;
-		if (created != selected)
+		if (created != selected || (!(r->request.flags & DTSS_RERUN_FAILED) && rerun_omits_index(s, first)))
 			continue;
 		match = r;
 		matches++;

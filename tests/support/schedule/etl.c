@@ -150,6 +150,8 @@ const char *etl_work(const char *failing)
 			const char *group = value_of(spec->labels, spec->label_count, DTSS_LABEL_GROUP);
 			const char *mode = value_of(spec->env, spec->env_count, "MODE");
 			const int is_set = strcmp(mode, "full") != 0;
+			const int fails = strcmp(spec->name, failing) == 0 ||
+					  (spec->array != NULL && strcmp(spec->array, failing) == 0);
 
 			ck_assert_uint_lt(len, sizeof log - 400);
 			if (strcmp(group, run) != 0) {
@@ -159,9 +161,8 @@ const char *etl_work(const char *failing)
 			}
 			len += (size_t)snprintf(log + len, sizeof log - len, " %s%s%s", spec->name, is_set ? "=" : "",
 						is_set ? mode : "");
-			ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, work[i].fence,
-							  strcmp(spec->name, failing) == 0 ? &failure : NULL),
-					 0);
+			ck_assert_int_eq(
+				dtss_node_finish(slots.node, slots.now, work[i].fence, fails ? &failure : NULL), 0);
 		}
 	}
 	return log + 1;

@@ -30,8 +30,9 @@ const struct dtss_run *etl_get(const char *name);
 /* The ID of the task that replaces this one. reason is NULL for a retry. */
 uint64_t etl_retry(uint64_t id, const char *reason, int result);
 /*
- * Runs tasks until none is ready, checking that two runs never have ready tasks at once. Tasks named failing fail. Returns their
- * names, each followed by "=MODE" unless that has its default value. The name of the run precedes its tasks.
+ * Runs tasks until none is ready, checking that two runs never have ready tasks at once. The tasks whose name or array
+ * index is failing fail. Returns the names of all tasks, each followed by "=MODE" unless that has its default value.
+ * The name of the run precedes its tasks.
  */
 const char *etl_work(const char *failing);
 const struct dtss_task_view *etl_task(uint64_t id); /* NULL: it has been removed. */

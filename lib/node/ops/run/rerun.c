@@ -18,8 +18,10 @@ struct rerun {
 	struct dtss_run_request query;
 	struct rerun_plan *plans; /* the earliest scheduled time first */
 	size_t count, at;
-	size_t task_at, after_at; /* the dependency outside plans[at] that is being read */
-	size_t task_count;        /* selected so far */
+	size_t task_at, after_at;    /* the dependency outside plans[at] that is being read */
+	size_t task_count;           /* selected so far */
+	size_t array_at;             /* the task of plans[at] whose indices are being read */
+	struct dtss_task_spec array; /* its latest try */
 	uint32_t reads;
 };
 
@@ -313,6 +315,49 @@ static void rerun_read_outside(struct dtss_node *n, struct dtss_time now, struct
 	}
 }
 
+/* ---- the unsuccessful indices of arrays ---- */
+
+static node_resume rerun_indices_read;
+
+static void rerun_read_indices(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct rerun *all = r->rerun;
+	const struct rerun_plan *plan = &all->plans[all->at];
+
+	for (; all->query.flags & DTSS_RERUN_FAILED && all->array_at < plan->selected; all->array_at++) {
+		if (rerun_can_reduce(plan, plan->order[all->array_at])) {
+			const struct dtss_task_view *view = plan->order[all->array_at]->latest->view;
+			const uint64_t origin = spec_array_origin(view->spec);
+
+			all->array = *view->spec;
+			r->specs = &all->array;
+			r->links = *keep_links(view);
+			node_array_reduce(n, now, r, origin != 0 ? origin : view->id.v, rerun_indices_read);
+			return;
+		}
+	}
+	rerun_read_outside(n, now, r, NULL);
+}
+
+static void rerun_indices_read(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			       const struct dtss_store_done *done)
+{
+	struct rerun *all = r->rerun;
+	struct rerun_task *task = all->plans[all->at].order[all->array_at++];
+
+	(void)done;
+	task->is_reduced = all->array.array != NULL;
+	if (task->is_reduced) {
+		task->spec.array = all->array.array;
+		task->spec.env = all->array.env;
+		task->spec.env_count = all->array.env_count;
+	}
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else
+		rerun_read_indices(n, now, r);
+}
+
 /* ---- reading ---- */
 
 static void rerun_tries_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
@@ -330,14 +375,14 @@ static void rerun_tries_read(struct dtss_node *n, struct dtss_time now, struct n
 	if (rerun_plan(n, r, &all->query, plan))
 		return;
 	all->task_count += plan->selected;
-	all->task_at = all->after_at = 0;
+	all->task_at = all->after_at = all->array_at = 0;
 	if (all->task_count > DTSS_RERUN_TASKS_MAX)
 		node_answer_error(n, r, DTSS_E_TOO_BIG, "run",
 				  "a rerun can have at most 10000 tasks; select fewer runs");
 	else if (plan->selected == 0 && all->query.name != NULL)
 		(void)rerun_refuse(n, r, DTSS_E_STATE, &plan->run, "has no failed or cancelled task", NULL);
 	else
-		rerun_read_outside(n, now, r, NULL);
+		rerun_read_indices(n, now, r);
 }
 
 static void rerun_record_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)

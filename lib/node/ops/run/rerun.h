@@ -15,6 +15,7 @@ struct rerun_task {
 	uint8_t is_selected;
 	uint8_t is_dropped; /* 1: the definition does not have it. */
 	uint8_t is_rewired; /* 1: it has not succeeded, and the definition gives it other conditions. */
+	uint8_t is_reduced; /* 1: it is an array that runs only its unsuccessful indices. */
 	size_t position;    /* in order, from 1; 0: it is not there */
 };
 
@@ -34,6 +35,8 @@ int rerun_refuse(struct dtss_node *n, struct node_request *r, int error, const s
 /* Fills in the plan from plan->read. Returns 1 if it has answered the request. */
 int rerun_plan(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query,
 	       struct rerun_plan *plan);
+/* Returns 1 if the task is an array whose succeeded indices stay valid. Decide on its dependencies first. */
+int rerun_can_reduce(const struct rerun_plan *plan, const struct rerun_task *task);
 
 static inline struct rerun_task *rerun_dependency(const struct rerun_plan *plan, const struct dtss_after *after)
 {

@@ -56,6 +56,22 @@ static int plan_same_try(const struct dtss_task_view *a, const struct dtss_task_
 	return strcmp(one != NULL ? one : "", other != NULL ? other : "") == 0;
 }
 
+/* The retry of an array lists only the indices that failed, and is recognized by the variables that it has got. */
+static int plan_is_partial_array(const struct dtss_task_spec *spec)
+{
+	return (spec->array != NULL && run_variable(spec, SPEC_ARRAY_ENV "COUNT") != NULL) ||
+	       spec_array_origin(spec) != 0;
+}
+
+/* A retry keeps the definition of the try before it, and so does a rerun of only the unsuccessful indices. */
+static int plan_keeps_definition(const struct rerun_task *task, const struct dtss_task_view *view)
+{
+	return plan_same_try(task->latest->view, view) ||
+	       (view->retry_of.v == task->latest->view->id.v && plan_is_partial_array(view->spec) &&
+		run_variable(view->spec, SPEC_ARRAY_ENV "MIN") != NULL &&
+		!plan_is_partial_array(task->base->view->spec));
+}
+
 static void plan_add_try(struct rerun_plan *plan, struct plan_ids *known, const struct run_try *try)
 {
 	const struct dtss_task_view *view = try->view;
@@ -67,19 +83,12 @@ static void plan_add_try(struct rerun_plan *plan, struct plan_ids *known, const 
 		task->first = first != 0 ? first : view->id.v;
 		plan->count++;
 	}
-	if (task->base == NULL || !plan_same_try(task->base->view, view))
+	if (task->base == NULL || !plan_keeps_definition(task, view))
 		task->base = try;
 	task->latest = try;
 	task->is_dropped = slot_label(view->spec, DTSS_LABEL_DROPPED) != NULL;
 	known->ids[known->count] = view->id.v;
 	known->tasks[known->count++] = at;
-}
-
-/* The retry of an array lists only the indices that failed, and is recognized by the variables that it has got. */
-static int plan_is_partial_array(const struct dtss_task_spec *spec)
-{
-	return (spec->array != NULL && run_variable(spec, SPEC_ARRAY_ENV "COUNT") != NULL) ||
-	       spec_array_origin(spec) != 0;
 }
 
 /* The counts of a run omit a failure handler that was not needed, so they do not show that it has been removed. */
@@ -409,6 +418,31 @@ static void plan_strip_dropped(struct keep *k, struct rerun_plan *plan)
 		task->spec.max_active = task->spec.max_failed = 0;
 		run_set_label(k, &task->spec, DTSS_LABEL_CONTINUES, NULL);
 	}
+}
+
+int rerun_can_reduce(const struct rerun_plan *plan, const struct rerun_task *task)
+{
+	const struct dtss_run *old = plan->read->run;
+	const struct dtss_task_spec *spec = &task->spec;
+
+	if (spec->array == NULL || task->latest == NULL || task->latest->view->spec->array == NULL ||
+	    task->latest->view->state == DTSS_TASK_SUCCEEDED || group_is_final(spec) || plan_is_partial_array(spec) ||
+	    old->version != plan->run.version || old->flags & DTSS_RUN_MIXED)
+		return 0;
+	for (size_t i = 0; i < spec->env_count; i++) {
+		const char *value = run_variable(task->latest->view->spec, spec->env[i].name);
+
+		if (value == NULL || strcmp(value, spec->env[i].value) != 0)
+			return 0;
+	}
+	for (size_t i = 0; i < spec->after_count; i++) {
+		const struct rerun_task *dependency = rerun_dependency(plan, &spec->after[i]);
+
+		if (dependency != NULL && dependency->is_selected &&
+		    !(dependency->is_reduced && spec_when(spec, i) == DTSS_AFTER_EACH))
+			return 0;
+	}
+	return keep_links(task->latest->view)->array.succeeded > 0 || plan_is_partial_array(task->latest->view->spec);
 }
 
 /* ---- the plan ---- */

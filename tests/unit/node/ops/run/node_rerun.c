@@ -313,6 +313,82 @@ START_TEST(a_marked_waiting_task_never_runs)
 }
 END_TEST
 
+/* Each index of load follows that of extract, and index 1 of extract has failed. */
+static void fail_one_index(void)
+{
+	static const uint8_t each = DTSS_AFTER_EACH;
+
+	etl_tasks[ETL_EXTRACT].array = etl_tasks[ETL_LOAD].array = "0-2";
+	etl_tasks[ETL_LOAD].after_when = &each;
+	etl_put(DTSS_OVERLAP_SKIP, 3);
+	etl_backfill(1, NULL, 0);
+	ck_assert_str_eq(etl_work("1"), "etl@1: extract extract extract load load");
+}
+
+START_TEST(a_rerun_of_the_failed_tasks_omits_succeeded_indices)
+{
+	fail_one_index();
+	if (_i < 2)
+		etl_rerun("etl@1", DTSS_RERUN_FAILED | (_i ? DTSS_RERUN_LATEST : 0), NULL, 0);
+	else
+		etl_retry(_i == 2 ? 1 : DTSS_ARRAY_TASK(1, 1), NULL, 0);
+	ck_assert_str_eq(etl_work("1"), "etl@1: extract");
+	etl_rerun("etl@1", DTSS_RERUN_FAILED, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: extract load report");
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_SUCCEEDED);
+	etl_rerun("etl@1", 0, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: extract extract extract load load load report");
+}
+END_TEST
+
+START_TEST(all_indices_run_with_a_new_definition_or_after_a_removal)
+{
+	const struct dtss_request remove = { .type = DTSS_REQUEST_REMOVE, .u.task = { DTSS_ARRAY_TASK(1, 1) } };
+
+	etl_tasks[ETL_EXTRACT].array = "0-2";
+	etl_put(DTSS_OVERLAP_SKIP, 1);
+	etl_backfill(1, NULL, 0);
+	etl_work("1");
+	etl_tasks[ETL_EXTRACT].priority = _i;
+	etl_put(DTSS_OVERLAP_SKIP, 1);
+	if (_i == 0)
+		etl_request(remove, NULL, 0);
+	etl_rerun("etl@1", DTSS_RERUN_FAILED | DTSS_RERUN_LATEST, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: extract extract extract");
+}
+END_TEST
+
+START_TEST(all_indices_run_with_a_new_parameter)
+{
+	fail_one_index();
+	etl_ask(period(DTSS_RERUN_FAILED), "MODE=x", 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: extract=x extract=x extract=x load=x load=x load=x report=x");
+}
+END_TEST
+
+static void cancel_matching(struct dtss_task_query query)
+{
+	const struct dtss_many many = { .size = sizeof many, .verb = DTSS_REQUEST_CANCEL, .query = &query };
+
+	query.size = sizeof query;
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_MANY, .u.many = &many }, NULL, 0);
+}
+
+START_TEST(only_a_run_that_has_started_runs_its_final_task_when_cancelled)
+{
+	fail_days(1);
+	for (int day = 2; day <= 4; day++)
+		etl_backfill(day, NULL, 0);
+	etl_rerun("etl@1", 0, NULL, 0);
+	cancel_matching((struct dtss_task_query){ .group = "etl@1" });
+	cancel_matching((struct dtss_task_query){ .group = "etl@11" });
+	cancel_matching((struct dtss_task_query){ .group = "etl@16", .name = "finally" });
+	cancel_matching((struct dtss_task_query){ .group = "etl@6" });
+	ck_assert_str_eq(etl_work(""), "etl@6: finally etl@16:" GOOD);
+	ck_assert_uint_eq(etl_get("etl@11")->state, DTSS_RUN_CANCELLED);
+}
+END_TEST
+
 START_TEST(a_mark_of_an_old_index_does_not_mark_the_new_array)
 {
 	etl_tasks[ETL_EXTRACT].array = "0-1";
@@ -408,6 +484,10 @@ Suite *suite_unit_node_rerun(void)
 	tcase_add_loop_test(tcase, repairs_take_turns_and_a_regular_run_waits_for_them, 0, 3);
 	tcase_add_test(tcase, a_mark_replaces_a_failed_task_and_its_dependents_run);
 	tcase_add_test(tcase, a_marked_waiting_task_never_runs);
+	tcase_add_loop_test(tcase, a_rerun_of_the_failed_tasks_omits_succeeded_indices, 0, 4);
+	tcase_add_loop_test(tcase, all_indices_run_with_a_new_definition_or_after_a_removal, 0, 2);
+	tcase_add_test(tcase, all_indices_run_with_a_new_parameter);
+	tcase_add_test(tcase, only_a_run_that_has_started_runs_its_final_task_when_cancelled);
 	tcase_add_test(tcase, a_mark_of_an_old_index_does_not_mark_the_new_array);
 	tcase_add_test(tcase, queued_runs_that_fill_the_queue_do_not_block_a_repair);
 	tcase_add_test(tcase, a_lack_of_memory_never_splits_a_rerun);
