@@ -118,6 +118,16 @@ def test_the_failed_days_of_a_period_are_repaired_with_the_latest_definition(pag
     assert ran(cluster)[3:] == ["v2 eu 2026-01-01T02:30:00Z", "v2 eu 2026-01-03T02:30:00Z"]
 
 
+def test_the_preview_of_a_period_shows_a_runs_own_time_after_a_change_of_zone(page, cluster):
+    add(cluster, "s", tz="Europe/Berlin", tasks=[{"name": "a", "argv": ["false"]}])
+    cluster.api("POST", "schedules/s/fire?slot=2026-01-02T01:30:00Z")
+    wait_runs(cluster, "failed")
+    cluster.dtss("schedule", "edit", "s", "--tz", "America/Los_Angeles")
+    page.open(cluster, "#/schedules/s?from=2026-01-01&to=2026-01-01")
+    page.click("button", "Rerun a period")
+    page.find("dialog [role=status]", "runs as 2026-01-02T02:30:00+01:00")
+
+
 def test_a_rerun_overrides_a_parameter_that_only_the_latest_definition_has(page, cluster):
     cluster.dtss("schedule", "add", "etl", "--cron", "30 2 * * *", "--begin", FUTURE, "-f", "-",
                  input="tasks: {load: 'false', report: {after: load, run: 'true'}}")

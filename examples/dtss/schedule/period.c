@@ -6,8 +6,13 @@
 #include <string.h>
 #include "common/rfc3339.h"
 #include "dtss/client/again.h"
+#include "dtss/client/runs.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/view.h"
+
+#define WALL_LEN (sizeof "2027-01-05T03:00:00" - 1)
+#define ZONES_APART_NS (26 * INT64_C(3600000000000)) /* the largest difference between two time zones */
+#define FREQUENT_RUNS 100
 
 /* Returns 0, or -1 if the scheduler did not provide the file, as release 0.2 does not. */
 static int open_stored_zone(const struct cli *cli, const json_t *schedule, struct zoneinfo *zone)
@@ -91,6 +96,74 @@ const char *period_text(const struct period *p, int64_t wall_ns, int people, cha
 			 abs(minutes) / 60, abs(minutes) % 60);
 	}
 	return buf;
+}
+
+/* Compares the run's own local time with the time that the period's zone has at wall_ns. */
+static int compare_local(const struct period *p, const json_t *run, int64_t wall_ns)
+{
+	char text[PERIOD_TEXT_LEN];
+
+	return strncmp(task_text(run, "local_time"), period_text(p, wall_ns, 0, text), WALL_LEN);
+}
+
+static int has_other_zone(const struct period *p, const json_t *run)
+{
+	return task_text(run, "local_time")[0] && compare_local(p, run, task_time(run, "scheduled")) != 0;
+}
+
+void period_run_text(const struct period *p, const json_t *run, int people, char buf[PERIOD_TEXT_LEN])
+{
+	if (p->follows_runs && has_other_zone(p, run))
+		snprintf(buf, PERIOD_TEXT_LEN, "%s", task_text(run, "local_time"));
+	else
+		period_text(p, task_time(run, "scheduled"), people, buf);
+}
+
+static int move_bound(const struct period *p, const struct cli *cli, const char *schedule, const char *text,
+		      int64_t *ns)
+{
+	const int64_t given_ns = *ns;
+	struct runs_query query = { .schedule = schedule, .to_ns = given_ns, .limit = FREQUENT_RUNS };
+	struct call call = { .quiet = 1 };
+	json_t *runs, *run;
+	size_t i;
+	int rc;
+
+	if (!text || rfc3339_parse(text, &query.from_ns) == 0 || given_ns <= ZONES_APART_NS ||
+	    given_ns > INT64_MAX - ZONES_APART_NS)
+		return 0;
+	runs = json_array();
+	query.from_ns = given_ns - ZONES_APART_NS;
+	rc = runs_list(cli, &call, &query, runs);
+	/* Reading two days of a frequent schedule is slow, so the run before the bound decides whether that is needed. */
+	if (rc == 0 && (json_array_size(runs) < FREQUENT_RUNS || has_other_zone(p, json_array_get(runs, 0)))) {
+		query.to_ns += ZONES_APART_NS;
+		query.limit = 0;
+		rc = runs_list(cli, &call, &query, runs);
+	}
+	json_array_foreach (runs, i, run) {
+		const int64_t run_ns = task_time(run, "scheduled");
+		const int is_before = compare_local(p, run, given_ns) < 0;
+
+		if (has_other_zone(p, run) && is_before != (run_ns < *ns))
+			*ns = is_before ? run_ns + 1 : run_ns - 1;
+	}
+	if (rc != 0)
+		(void)runs_tell(cli, &call);
+	json_decref(runs);
+	call_fini(&call);
+	return rc;
+}
+
+int period_follow_runs(struct period *p, const struct cli *cli, const char *schedule)
+{
+	p->follows_runs = 1;
+	if (move_bound(p, cli, schedule, cli->cron.from, &p->from_ns) != 0 ||
+	    move_bound(p, cli, schedule, cli->cron.to, &p->to_ns) != 0)
+		return -1;
+	if (cli->cron.to && p->to_ns <= p->from_ns) /* The period has no run, but it must stay valid. */
+		p->to_ns = p->from_ns + 1;
+	return 0;
 }
 
 const char *period_heading(const struct period *p, char *buf, size_t cap)

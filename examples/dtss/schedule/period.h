@@ -11,6 +11,7 @@
 struct period {
 	struct zoneinfo zone;
 	const struct dtss_zone *clocks; /* NULL: UTC */
+	int follows_runs;               /* 1: period_follow_runs() was called. */
 	int64_t from_ns;                /* 0: not given */
 	int64_t to_ns;                  /* exclusive; 0: not given */
 };
@@ -22,6 +23,10 @@ void period_close(struct period *p);
 int period_limit_to_past(struct period *p);
 /* Writes a time in the zone: "2027-01-05 03:00:00" for people, and RFC 3339 with the offset for programs. */
 const char *period_text(const struct period *p, int64_t wall_ns, int people, char buf[PERIOD_TEXT_LEN]);
+/* The same for a run, but one from another zone gets its own local time, with the offset. */
+void period_run_text(const struct period *p, const json_t *run, int people, char buf[PERIOD_TEXT_LEN]);
+/* Moves the bounds so that they select a schedule's runs by their own local times. Returns 0, or -1 after printing an error. */
+int period_follow_runs(struct period *p, const struct cli *cli, const char *schedule);
 /* Writes the heading of a column of scheduled times, which names the zone. */
 const char *period_heading(const struct period *p, char *buf, size_t cap);
 

@@ -70,7 +70,7 @@ static void print_selected(const struct cli *cli, const struct period *period, c
 		const json_t *selected = json_object_get(run, "selected");
 
 		tasks += json_array_size(selected);
-		period_text(period, task_time(run, "scheduled"), cli->terminal, scheduled);
+		period_run_text(period, run, cli->terminal, scheduled);
 		if (!cli->dry_run)
 			output_printf(stdout, "%s\n", task_text(run, "name"));
 		json_array_foreach (cli->dry_run ? selected : NULL, k, task)
@@ -136,7 +136,8 @@ static int rerun_period(const struct cli *cli, const char *schedule)
 
 	if (!exists && call.status != 404) /* The runs outlive their schedule. */
 		(void)runs_tell(cli, &call);
-	else if (period_open(&period, cli, exists ? call.json : NULL) == 0 && period_limit_to_past(&period) == 0)
+	else if (period_open(&period, cli, exists ? call.json : NULL) == 0 &&
+		 period_follow_runs(&period, cli, schedule) == 0 && period_limit_to_past(&period) == 0)
 		status = rerun(cli, post, &period);
 	period_close(&period);
 	call_fini(&call);

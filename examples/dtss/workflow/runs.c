@@ -17,7 +17,7 @@ static void add_row(struct table *t, const struct period *period, const json_t *
 {
 	char scheduled[PERIOD_TEXT_LEN], tries[24], runtime[32], counts[TABLE_CELL_MAX];
 
-	period_text(period, task_time(run, "scheduled"), t->cli->terminal, scheduled);
+	period_run_text(period, run, t->cli->terminal, scheduled);
 	snprintf(tries, sizeof tries, "%lld", (long long)task_number(run, "tries"));
 	task_span(run, "started", "finished", runtime, sizeof runtime);
 	group_counts(run, counts, sizeof counts);
@@ -56,6 +56,8 @@ static int list(const struct cli *cli, const char *name, const json_t *schedule)
 	int rc = period_open(&period, cli, schedule);
 	size_t count;
 
+	if (rc == 0 && name)
+		rc = period_follow_runs(&period, cli, name);
 	query.from_ns = period.from_ns;
 	query.to_ns = period.to_ns;
 	if (rc == 0 && runs_list(cli, &call, &query, runs) != 0)

@@ -56,6 +56,9 @@ static const struct json_field run_fields[] = {
 	{ RUN(id), .kind = &kind_number, .flags = JSON_THERE, .about = "ID of its first task" },
 	{ AS("scheduled", scheduled_ns), .kind = &kind_time, .flags = JSON_THERE,
 	  .about = "The scheduled time, or the time of the submission" },
+	{ RUN(local_time), .kind = &kind_text,
+	  .about =
+		  "The scheduled time in the zone that the schedule had when it created the run, as in DTSS_SLOT_LOCAL" },
 	{ RUN(trigger), .kind = &kind_word, .words = &triggers, .flags = JSON_THERE },
 	{ RUN(state), .kind = &kind_word, .words = &api_run_states, .flags = JSON_THERE },
 	{ RUN(tries), .kind = &kind_number, .flags = JSON_THERE, .about = "How often the run has become active" },
@@ -181,7 +184,8 @@ static void grid_fetched(struct exchange *x, const struct dtss_answer *answer)
 	show_page(page, answer->u.runs);
 	for (size_t i = 0; i < page->count; i++) {
 		struct dtss_run *run = &page->runs[i].run;
-		const char **texts[] = { &run->name, &run->workflow, &run->schedule, &run->owner, &run->queue };
+		const char **texts[] = { &run->name,  &run->workflow, &run->schedule,
+					 &run->owner, &run->queue,    &run->local_time };
 
 		for (size_t k = 0; k < sizeof texts / sizeof texts[0]; k++)
 			*texts[k] = scan_copy(scan, *texts[k]);

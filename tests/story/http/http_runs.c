@@ -359,6 +359,7 @@ START_TEST(a_period_is_repaired_with_the_latest_definition)
 	EXPECT_NODES(1, "name", "a b c d");
 	EXPECT_NODES(1, "dropped", "- true true -");
 	expect_audit("run.rerun", "etl");
+	EXPECT("entries", "detail", "from " DAY(1) "; to " DAY(9) "; state failed; latest definition");
 	end();
 }
 END_TEST
@@ -508,6 +509,7 @@ START_TEST(retention_keeps_or_removes_a_run_whole)
 	reconfigure("keep = 8\n");
 	await("/runs?tasks=1", "removed", "- - true");
 	EXPECT("runs", "state", "succeeded failed failed");
+	EXPECT("runs", "local_time", "2020-01-03T00:00:00+00:00 2020-01-02T00:00:00+00:00 2020-01-01T00:00:00+00:00");
 	EXPECT_NODES(2, "id", "");
 	ck_assert_int_eq(http_int(&reply, "runs.2.tasks.all"), 3);
 	get("/tasks");

@@ -334,6 +334,29 @@ START_TEST(an_index_of_a_rerun_array_does_not_stand_for_the_new_array)
 }
 END_TEST
 
+START_TEST(the_dependent_of_a_repaired_array_gets_the_old_and_the_new_results)
+{
+	write_file("w.yaml", "tasks:\n  a: {array: 1-3, run: 'test $DTSS_ARRAY_INDEX != 2 -o -e ok && "
+			     "echo $DTSS_ARRAY_INDEX/$DTSS_ARRAY_COUNT$(cat ok) >$DTSS_RESULT'}\n" RESULTS);
+	prints(ADD BACKFILL(01, 02) IDLE "echo new >ok; dtss rerun w@1 --failed --wait; xargs <log",
+	       "w@1\n1/3 2/3new 3/3\n");
+}
+END_TEST
+
+START_TEST(a_period_selects_the_runs_own_days_after_a_change_of_zone)
+{
+	write_file("w.yaml", "tasks: {a: echo " DAY " >>log}\n");
+	prints(ADD BACKFILL(01, 05) IDLE "rm log; dtss schedule edit w --tz America/Los_Angeles >/dev/null", "");
+	prints("dtss rerun --schedule w --wait" PERIOD(02, 03) "; cat log", "w@2\n02\n");
+	prints("dtss runs w" PERIOD(02, 03) " | cut -f2", "2020-03-02T00:30:00+01:00\n");
+	prints("dtss runs w --from 2020-03-02T00:00:00-08:00 --to 2020-03-03T00:00:00-08:00 | cut -f1", "w@3\n");
+	prints("dtss schedule edit w --tz Asia/Tokyo >/dev/null; "
+	       "dtss runs w --from '2020-03-02 01:00' --to '2020-03-03 01:00' | cut -f1",
+	       "w@3\n");
+	prints("dtss runs w --from '2020-03-02 01:00' --to '2020-03-02 02:00'; echo $?", "0\n");
+}
+END_TEST
+
 START_TEST(a_period_needs_a_schedule_that_has_or_had_runs)
 {
 	write_file("w.yaml", "tasks: {a: echo " DAY " >>log}\n");
@@ -494,6 +517,8 @@ Suite *suite_story_cli_runs(void)
 	tcase_add_loop_test(tcase, the_dependent_of_a_marked_array_gets_the_results_that_exist, 0, 2);
 	tcase_add_test(tcase, the_dependent_of_a_rerun_array_gets_the_results_of_the_new_indices);
 	tcase_add_test(tcase, an_index_of_a_rerun_array_does_not_stand_for_the_new_array);
+	tcase_add_test(tcase, the_dependent_of_a_repaired_array_gets_the_old_and_the_new_results);
+	tcase_add_test(tcase, a_period_selects_the_runs_own_days_after_a_change_of_zone);
 	tcase_add_test(tcase, a_period_needs_a_schedule_that_has_or_had_runs);
 	tcase_add_test(tcase, only_those_who_may_retry_a_task_may_repair_its_run);
 	tcase_add_test(tcase, only_a_parameter_that_is_nothing_but_a_variable_can_be_overridden);

@@ -10,7 +10,7 @@ import { field } from "../core/widgets.js";
  * @typedef {{name: string, schedule?: string, scheduled: string, trigger: string, state: string, tries: number,
  *   version?: string, tasks: import("./parts.js").Counts, removed?: boolean, incomplete?: boolean, created: string,
  *   first_started?: string, first_finished?: string, started?: string, finished?: string, parameters?: Parameter[],
- *   selected?: string[], nodes?: import("./workflow_node.js").GraphNode[]}} RunRecord
+ *   local_time?: string, selected?: string[], nodes?: import("./workflow_node.js").GraphNode[]}} RunRecord
  */
 
 /** @param {RunRecord} run */

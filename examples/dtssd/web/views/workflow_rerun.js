@@ -3,7 +3,7 @@
 import { get, post } from "../core/api.js";
 import { act, confirm } from "../core/dialog.js";
 import { h } from "../core/dom.js";
-import { dated, fromWallClock, number, plural } from "../core/format.js";
+import { dated, fromWallClock, number, plural, wallClock } from "../core/format.js";
 import { href } from "../core/links.js";
 import { button } from "../core/widgets.js";
 import { groupBy } from "./parts.js";
@@ -58,6 +58,14 @@ function selectedTasks([{ selected = [] }]) {
   );
 }
 
+/**
+ * A run keeps its local time when the schedule's zone changes, so it may process another day than the page shows.
+ * @param {RunRecord} run
+ */
+function ownTime({ scheduled, local_time: own }) {
+  return own && !own.startsWith(wallClock(scheduled)) && h("strong", null, `runs as ${own}`);
+}
+
 /** @param {RunRecord[]} runs */
 function selectedRuns(runs) {
   if (runs.length === 0) throw new Error("No run of this period matches.");
@@ -66,7 +74,7 @@ function selectedRuns(runs) {
     h(
       "ul.related",
       null,
-      runs.slice(0, RUNS_SHOWN).map((run) => h("li", null, dated(run.scheduled), taskCount([run]))),
+      runs.slice(0, RUNS_SHOWN).map((run) => h("li", null, dated(run.scheduled), ownTime(run), taskCount([run]))),
       runs.length > RUNS_SHOWN && h("li", null, `and ${number(runs.length - RUNS_SHOWN)} more`),
     ),
   ];
