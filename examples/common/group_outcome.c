@@ -10,12 +10,21 @@
 #define FAILED GROUP_OUTCOME_PREFIX "FAILED"
 #define OUTCOME GROUP_OUTCOME_PREFIX "OUTCOME"
 
-int group_outcome_wanted(const struct dtss_task_spec *spec)
+static const char *label_value(const struct dtss_task_spec *spec, const char *name)
 {
-	for (size_t i = 0; spec->after_group && i < spec->label_count; i++)
-		if (strcmp(spec->labels[i].name, DTSS_LABEL_GROUP) == 0)
-			return strcmp(spec->labels[i].value, spec->after_group) == 0;
-	return 0;
+	for (size_t i = 0; i < spec->label_count; i++)
+		if (strcmp(spec->labels[i].name, name) == 0)
+			return spec->labels[i].value;
+	return NULL;
+}
+
+const char *group_outcome_wanted(const struct dtss_task_spec *spec)
+{
+	const char *group = label_value(spec, DTSS_LABEL_GROUP);
+
+	if (spec->array_of)
+		return label_value(spec, "dtss:final") ? group : NULL;
+	return group && spec->after_group && strcmp(group, spec->after_group) == 0 ? group : NULL;
 }
 
 json_t *group_outcome_new(const struct dtss_group *group)

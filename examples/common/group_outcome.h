@@ -12,8 +12,8 @@
  * The environment variables that tell a group's final tasks how it ended. The node is asked twice: for the group's counts,
  * and with group_outcome_query() for its failed tasks.
  */
-/* Returns 1 if the task waits for its own group. */
-int group_outcome_wanted(const struct dtss_task_spec *spec);
+/* Returns the name of the task's group if the task, or its array, waits for that group; otherwise NULL. */
+const char *group_outcome_wanted(const struct dtss_task_spec *spec);
 /* Returns an object of strings, or NULL without memory. */
 json_t *group_outcome_new(const struct dtss_group *group);
 struct dtss_task_query group_outcome_query(const json_t *outcome);

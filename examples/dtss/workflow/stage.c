@@ -172,7 +172,7 @@ static struct process *spawn_with_outcome(struct stage *s, const struct dtss_wor
 	    dtss_spec_decode(bytes, len, dtss_mem_libc(), &copy) != 0)
 		abort();
 	final.spec = copy;
-	if (look_at_outcome(s, copy->after_group) == 0)
+	if (look_at_outcome(s, group_outcome_wanted(copy)) == 0)
 		p = stage_spawn(s, &final, task);
 	json_decref(s->outcome);
 	s->outcome = NULL;

@@ -377,7 +377,7 @@ static int parent_is(const struct exchange *x, const struct parent *parent, int6
 	last = &view.attempts[view.attempt_count - 1];
 	if (parent->of.v == parent->task.v && group_outcome_wanted(view.spec) &&
 	    strcmp(last->worker, x->segment) == 0) {
-		snprintf(group, DTSS_NAME_LEN_MAX + 1, "%s", view.spec->after_group);
+		snprintf(group, DTSS_NAME_LEN_MAX + 1, "%s", group_outcome_wanted(view.spec));
 		return 1;
 	}
 	for (size_t i = 0; i < view.spec->after_count && strcmp(last->worker, x->segment) == 0; i++)

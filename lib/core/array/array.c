@@ -388,6 +388,33 @@ static void array_end(struct dtss_sched *s, struct dtss_time now, struct array *
 		task_move(s, now, a->task, DTSS_TASK_FAILED, DTSS_CAUSE_DEPENDENCY);
 }
 
+/* Returns an array that this one follows and that was skipped, so that no index can run, or NULL. */
+static const struct task *array_skipped_lead(const struct dtss_sched *s, const struct array *a)
+{
+	if (!sched_since(s, RULES_0_4) || a->task->state != DTSS_TASK_RUNNING || array_far(a)->begun)
+		return NULL;
+	for (uint32_t i = 0; i < a->lead_count; i++)
+		if (a->leads[i].lead && a->leads[i].lead->task->state == DTSS_TASK_SKIPPED)
+			return a->leads[i].lead->task;
+	return NULL;
+}
+
+/* S15: the outcome is the same as if the lead had been skipped before this array was submitted. */
+static int array_skip(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct task *lead)
+{
+	const struct dtss_after after = { { lead->ready.id }, 0, 0 };
+
+	DTSS_ASSERT(t->state == DTSS_TASK_RUNNING);
+	DTSS_ASSERT(lead->state == DTSS_TASK_SKIPPED);
+	if (batch_reserve(s, 3, 3 * BATCH_BYTES) != 0)
+		return DTSS_E_NOMEM;
+	kin_blame(s, t, after_culprit(s, &after, DTSS_AFTER_EACH));
+	t->kin->links.unmet = t->group && group_unmet_by(s, group_name(t->group), &after, DTSS_AFTER_EACH);
+	task_move(s, now, t, DTSS_TASK_DELAYED, DTSS_CAUSE_NONE); /* Only a waiting task can be skipped. */
+	task_move(s, now, t, DTSS_TASK_SKIPPED, DTSS_CAUSE_DEPENDENCY);
+	return 0;
+}
+
 /* Nobody asks any more how that index ended. */
 static int array_let_go(struct dtss_sched *s, struct dtss_time now, struct array *a)
 {
@@ -406,8 +433,12 @@ static int array_let_go(struct dtss_sched *s, struct dtss_time now, struct array
 int array_step(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	struct array *a = array_own(t);
+	const struct task *skipped;
 
 	DTSS_ASSERT(a != NULL && !task_waits(t->state));
+	skipped = array_skipped_lead(s, a);
+	if (skipped)
+		return array_skip(s, now, t, skipped);
 	if (a->kept && !array_keeps(a->kept))
 		return array_let_go(s, now, a);
 	if (t->state == DTSS_TASK_RUNNING && array_more(a))

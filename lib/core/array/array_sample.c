@@ -121,6 +121,18 @@ static void sample_spec(struct array_index *m, const struct array *a)
 	sample_labels(m, m->pairs + spec->env_count);
 }
 
+/* An index does not wait for the group, so only this label tells its worker to provide the group's outcome. */
+static void sample_label_final(struct array_index *m)
+{
+	static const struct dtss_pair label = { "dtss:final", "1" };
+
+	for (size_t i = 0; i < m->spec.label_count; i++)
+		if (strcmp(m->spec.labels[i].name, label.name) == 0)
+			return;
+	if (group_is_final(m->whole) && m->spec.label_count < DTSS_LABELS_MAX)
+		m->pairs[m->spec.env_count + m->spec.label_count++] = label;
+}
+
 static int sample_make(struct dtss_sched *s, struct array *a)
 {
 	struct dtss_task_spec *whole;
@@ -132,7 +144,7 @@ static int sample_make(struct dtss_sched *s, struct array *a)
 		return error;
 	DTSS_ASSERT(whole->array && !whole->array_of);
 	DTSS_ASSERT(!a->sample);
-	pairs = whole->env_count + SPEC_ARRAY_ENVS + whole->label_count + SPEC_ARRAY_LABELS;
+	pairs = whole->env_count + SPEC_ARRAY_ENVS + whole->label_count + SPEC_ARRAY_LABELS + 1;
 	size = sizeof *m + pairs * sizeof *m->pairs + whole->after_count * (sizeof *m->after + sizeof *m->when);
 	m = sched_alloc(s, size);
 	if (!m) {
@@ -145,6 +157,8 @@ static int sample_make(struct dtss_sched *s, struct array *a)
 	m->after = (struct dtss_after *)(void *)(m->pairs + pairs);
 	m->when = (uint8_t *)(m->after + whole->after_count);
 	sample_spec(m, a);
+	if (sched_since(s, RULES_0_4))
+		sample_label_final(m);
 	a->sample = m;
 	return 0;
 }

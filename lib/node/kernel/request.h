@@ -83,7 +83,7 @@ struct node_request {
 	uint8_t known;                  /* 1: it had been retried before */
 	uint8_t follower;               /* 1: nobody asked, but it was skipped because of one that was retried */
 	uint8_t rewired;                /* 1: a dependency has been replaced by its retry */
-	uint8_t lacks_array;            /* 1: the task is an index whose array has been removed */
+	uint8_t lacks_array;            /* 1: the task is an index whose array was removed or replaced */
 	uint8_t exceeds;                /* RETRY_EXCEEDS, or 0 */
 	uint8_t for_finals;             /* 1: finals.c has made it */
 	uint8_t orders;                 /* 1: a part of a bulk retry that lets its dependencies go first; see many.c */

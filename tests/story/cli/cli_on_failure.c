@@ -62,6 +62,16 @@ START_TEST(a_workflow_that_needs_no_handler_has_succeeded)
 }
 END_TEST
 
+START_TEST(each_index_of_a_final_array_gets_the_outcome_of_each_try)
+{
+	save("tasks: {a: test -e a}\nfinally:\n  array: 1-2%1\n  run: echo $DTSS_ARRAY_INDEX $DTSS_GROUP_NAME "
+	     "$DTSS_GROUP_OUTCOME >>log; test -e a -o $DTSS_ARRAY_INDEX = 1\n");
+	expect("dtss submit -f w --key k --wait; cat log; rm log", "w-k\n1 w-k failed\n2 w-k failed\n");
+	expect("touch a; dtss retry --group w-k >/dev/null; dtss wait --group w-k; echo $?; cat log",
+	       "0\n1 w-k succeeded\n2 w-k succeeded\n");
+}
+END_TEST
+
 START_TEST(a_retry_runs_the_handler_again_only_after_another_failure)
 {
 	save("tasks:\n  a: test -e a\n  'b $(touch x); c': test -e b\n  d: {run: 'true', after: a}\n" HANDLERS);
@@ -166,6 +176,7 @@ Suite *suite_story_cli_on_failure(void)
 	tcase_set_timeout(tcase, 60);
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_test(tcase, a_workflow_that_needs_no_handler_has_succeeded);
+	tcase_add_test(tcase, each_index_of_a_final_array_gets_the_outcome_of_each_try);
 	tcase_add_test(tcase, a_retry_runs_the_handler_again_only_after_another_failure);
 	tcase_add_test(tcase, failures_of_final_tasks_do_not_run_the_handler);
 	tcase_add_test(tcase, expiry_is_a_failure_and_cancellation_is_not);

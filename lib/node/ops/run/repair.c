@@ -52,12 +52,13 @@ static void repair_run_read(struct dtss_node *n, struct dtss_time now, struct no
 	node_after_begin(n, now, r); /* It checks what has changed meanwhile, and comes back to node_run_retry(). */
 }
 
-/* Retention removes the indices of a run after its other tasks. Without its array, an index would count for nothing in the run. */
+/* An index outlives an array that was replaced or removed. Its retry would then count for nothing in the run. */
 static int repair_refuse_index(struct dtss_node *n, struct node_request *r)
 {
 	if (!r->lacks_array || r->follower)
 		return 0;
-	node_answer_error(n, r, DTSS_E_STATE, "state", "in its run any more, because its array was removed");
+	node_answer_error(n, r, DTSS_E_STATE, "state",
+			  "in its run any more, because its array was replaced or removed; use dtss rerun");
 	return 1;
 }
 

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: MIT */
+/* Arrays in workflow runs. */
+#include <check.h>
+#include "support/schedule/etl.h"
+
+Suite *suite_unit_node_run_arrays(void);
+
+#define FINAL_ID 5 /* The ID of "finally" if no other task is an array. */
+
+static void start_with_array(size_t task)
+{
+	etl_tasks[task].array = "0-1";
+	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
+	etl_backfill(2, NULL, 0);
+}
+
+START_TEST(a_retried_index_of_a_succeeded_array_counts_in_its_run)
+{
+	start_with_array(ETL_EXTRACT);
+	etl_work("");
+	etl_backfill(1, NULL, 0);
+	etl_retry(DTSS_ARRAY_TASK(1, 1), NULL, 0);
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_QUEUED);
+	ck_assert_str_eq(etl_work("extract"), "etl@8: extract extract finally etl@1: extract finally");
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_FAILED);
+}
+END_TEST
+
+START_TEST(an_index_of_a_replaced_or_dropped_array_does_not_run)
+{
+	start_with_array(ETL_EXTRACT);
+	etl_work("");
+	etl_tasks[ETL_EXTRACT].name = _i ? "fetch" : "extract";
+	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
+	etl_rerun("etl@1", DTSS_RERUN_LATEST, NULL, 0);
+	etl_retry(DTSS_ARRAY_TASK(1, 0), NULL, DTSS_E_STATE);
+	etl_work("");
+	etl_retry(DTSS_ARRAY_TASK(1, 0), NULL, DTSS_E_STATE);
+	ck_assert_str_eq(etl_work(""), "");
+}
+END_TEST
+
+/* extract (1), then the array load (2), which the array report (5) follows index by index. */
+static void start_with_each(const uint8_t *load_when)
+{
+	static const uint8_t each = DTSS_AFTER_EACH;
+
+	etl_tasks[ETL_LOAD].after_when = load_when;
+	etl_tasks[ETL_REPORT].after_when = &each;
+	etl_tasks[ETL_REPORT].array = "0-1";
+	start_with_array(ETL_LOAD);
+}
+
+START_TEST(an_array_is_skipped_with_the_array_that_it_follows)
+{
+	static const uint8_t notok = DTSS_AFTER_NOTOK;
+
+	start_with_each(&notok);
+	slots_pass(1);
+	if (_i)
+		etl_restart();
+	ck_assert_str_eq(etl_work(""), "etl@1: extract finally");
+	ck_assert_uint_eq(etl_task(5)->state, DTSS_TASK_SKIPPED);
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_SUCCEEDED);
+}
+END_TEST
+
+START_TEST(a_skipped_following_array_runs_after_a_repair)
+{
+	start_with_each(NULL);
+	etl_work("extract");
+	ck_assert_uint_eq(etl_task(5)->state, DTSS_TASK_SKIPPED);
+	if (_i)
+		etl_rerun("etl@1", DTSS_RERUN_FAILED, NULL, 0);
+	else
+		etl_retry(1, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: extract load load report report finally");
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_SUCCEEDED);
+}
+END_TEST
+
+START_TEST(a_final_array_runs_all_indices_again)
+{
+	start_with_array(ETL_FINALLY);
+	etl_work("finally");
+	etl_retry(DTSS_ARRAY_TASK(FINAL_ID, 0), NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: finally");
+	if (_i)
+		etl_rerun("etl@1", 0, "report", 0);
+	else
+		etl_retry(3, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: report finally finally");
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_SUCCEEDED);
+}
+END_TEST
+
+Suite *suite_unit_node_run_arrays(void)
+{
+	Suite *suite = suite_create("unit/node_run_arrays");
+	TCase *tcase = tcase_create("arrays");
+
+	tcase_add_checked_fixture(tcase, etl_setup, slots_teardown);
+	tcase_add_test(tcase, a_retried_index_of_a_succeeded_array_counts_in_its_run);
+	tcase_add_loop_test(tcase, an_index_of_a_replaced_or_dropped_array_does_not_run, 0, 2);
+	tcase_add_loop_test(tcase, an_array_is_skipped_with_the_array_that_it_follows, 0, 2);
+	tcase_add_loop_test(tcase, a_skipped_following_array_runs_after_a_repair, 0, 2);
+	tcase_add_loop_test(tcase, a_final_array_runs_all_indices_again, 0, 2);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}
