@@ -78,10 +78,13 @@ static void array_retried(struct sim *s, struct judge_array *a, const struct jud
 
 	while (judge_task(s, first)->retry_of)
 		first = judge_task(s, first)->retry_of;
-	if (rest && !a->origin && a->all != rest && judge_task(s, old->id)->rerun_asked) {
+	if (rest && !a->origin && a->all != rest &&
+	    (judge_task(s, old->id)->rerun_asked || judge_task(s, a->id)->last)) {
 		SOMETIMES(s, SIM_PROBE_ARRAY_RERUN);
 		rest = 0;
 	}
+	if (judge_task(s, a->id)->last && a->all != old->all)
+		sim_violate(s, "S14", "the retry of a final array does not cover all indices", a->id, a->all);
 	if (!rest && !a->origin && a->all != array_of(s, first)->all)
 		sim_violate(s, "S35", "the retry of a succeeded array does not cover all indices", a->id, a->all);
 	if ((rest || a->origin) && a->all != (a->origin ? old->all : rest))
@@ -98,12 +101,20 @@ static void array_retried(struct sim *s, struct judge_array *a, const struct jud
 	judge_task(s, old->id)->retry_asked |= array_index_wanted(&s->judge, a);
 }
 
+/* The successor of a dropped array is not an array. */
+static int array_is_continued(const struct sim_judge *j, const struct judge_task *t)
+{
+	const struct judge_task *next = &j->tasks[JUDGE_AT(t->successor)];
+
+	return t->successor && next->array && j->arrays[next->array - 1].origin;
+}
+
 /* The retry of an index counts for no array only when the array has succeeded, is gone, or was retried as a whole. */
 static void array_index_alone(struct sim *s, uint64_t id)
 {
 	const struct judge_task *head = judge_task(s, id);
 
-	while (!head->removed && head->successor && array_of(s, head->successor)->origin)
+	while (!head->removed && array_is_continued(&s->judge, head))
 		head = judge_task(s, head->successor);
 	if (!head->removed && !head->successor && head->state != DTSS_TASK_SUCCEEDED)
 		sim_violate(s, "S35", "an array does not count a retried index", id, head->state);
@@ -115,7 +126,7 @@ int judge_array_replaced(const struct sim_judge *j, const struct judge_task *t)
 
 	if (!t->array_of || t->state == DTSS_TASK_SUCCEEDED)
 		return 0;
-	while (head->successor && j->arrays[j->tasks[JUDGE_AT(head->successor)].array - 1].origin)
+	while (array_is_continued(j, head))
 		head = &j->tasks[JUDGE_AT(head->successor)];
 	return head->successor != 0;
 }
@@ -222,6 +233,9 @@ static void array_again(struct sim *s, struct judge_task *t)
 			    t->array_of);
 	if (head->retired || (head->state >= DTSS_TASK_SUCCEEDED && (head->state != DTSS_TASK_CANCELLED || !a->live))) {
 		array_index_alone(s, t->array_of);
+		if (old->state != DTSS_TASK_SKIPPED && s->judge.runs[JUDGE_AT(t->home)].now.state &&
+		    !s->judge.runs[JUDGE_AT(t->home)].forgotten)
+			sim_violate(s, "S42", "a run does not count a retried index", t->retry_of, t->home);
 		t->array_of = 0;
 		return;
 	}
@@ -287,12 +301,18 @@ static int array_over(const struct judge_array *a)
 	return a->origin || a->begun == a->all || (a->max_failed && a->failed >= a->max_failed);
 }
 
+static int array_lead_skipped(struct sim *s, const struct judge_array *a)
+{
+	return a->lead && judge_task(s, a->lead)->state == DTSS_TASK_SKIPPED;
+}
+
 void judge_array_runs_on(struct sim *s, const struct dtss_event *e)
 {
 	const struct judge_array *a = array_of(s, e->task);
 	const struct judge_task *t = judge_task(s, e->task);
 
-	if (e->to == DTSS_TASK_DELAYED ? !t->hold_asked : e->to == DTSS_TASK_CANCELLED && !judge_may_cancel(s, t))
+	if (e->to == DTSS_TASK_DELAYED ? !t->hold_asked && !array_lead_skipped(s, a) :
+					 e->to == DTSS_TASK_CANCELLED && !judge_may_cancel(s, t))
 		sim_violate(s, "S3", "an array was held or cancelled without a request", e->task, e->to);
 	if (e->to == DTSS_TASK_DELAYED || e->to == DTSS_TASK_CANCELLED)
 		return;
@@ -300,6 +320,8 @@ void judge_array_runs_on(struct sim *s, const struct dtss_event *e)
 	    (e->to == DTSS_TASK_SUCCEEDED) != (a->good == a->all) ||
 	    (e->to != DTSS_TASK_SUCCEEDED && e->to != DTSS_TASK_FAILED))
 		sim_violate(s, "S35", "an array's terminal state does not match its indices", e->task, e->to);
+	if (array_lead_skipped(s, a))
+		sim_violate(s, "S15", "an array was not skipped with the array that it follows", e->task, a->lead);
 	if (a->begun != a->all)
 		SOMETIMES(s, SIM_PROBE_ARRAY_GIVEN_UP);
 	SOMETIMES(s, e->to == DTSS_TASK_SUCCEEDED ? SIM_PROBE_ARRAY_SUCCEEDED : SIM_PROBE_ARRAY_FAILED);
@@ -341,7 +363,7 @@ void judge_array_settle(struct sim *s, const struct dtss_batch *b)
 /* The array, or a retry of one of its indices, has not ended. */
 static int array_goes_on(struct sim *s, uint64_t id)
 {
-	while (judge_task(s, id)->successor && array_of(s, judge_task(s, id)->successor)->origin)
+	while (array_is_continued(&s->judge, judge_task(s, id)))
 		id = judge_task(s, id)->successor;
 	return judge_task(s, id)->state < DTSS_TASK_SUCCEEDED;
 }

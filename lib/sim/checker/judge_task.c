@@ -153,12 +153,15 @@ static void task_let_go(struct sim *s, const struct judge_task *t, const struct 
 							  SIM_PROBE_CHAIN_READY);
 }
 
-static void task_skipped(struct sim *s, const struct judge_task *t, const struct dtss_event *e)
+static void task_skipped(struct sim *s, struct judge_task *t, const struct dtss_event *e)
 {
 	uint32_t i;
 
 	if (t->dropped)
 		return;
+	for (i = 0; i < t->after_count; i++) /* A skipped array has no indices to follow. */
+		if (t->when[i] == JUDGE_AFTER_FOLLOWED && judge_task(s, t->after[i])->state == DTSS_TASK_SKIPPED)
+			t->when[i] = DTSS_AFTER_EACH;
 	judge_team_skipped(s, e->task);
 	if (t->handler)
 		judge_handler_moves(s, t, e);

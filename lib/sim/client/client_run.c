@@ -49,7 +49,7 @@ const struct dtss_workflow *client_job_workflow(const struct sim *s, const struc
 
 static int run_op_fits(const struct sim *s, const struct judge_task *t, uint32_t op, int is_choosy)
 {
-	const struct dtss_run *run = &s->judge.runs[JUDGE_AT(t->run)].now;
+	const struct dtss_run *run = &s->judge.runs[JUDGE_AT(op == RUN_RETRY ? t->home : t->run)].now;
 	const int is_finished = t->state >= DTSS_TASK_SUCCEEDED;
 
 	if (t->state == DTSS_TASK_NEW || (t->successor && op != RUN_MARK))

@@ -3,7 +3,7 @@
 #include <string.h>
 #include "sim/sim.h"
 
-#define WORKFLOW_TASKS 6
+#define WORKFLOW_TASKS 7
 
 struct workflow {
 	struct dtss_task_spec tasks[WORKFLOW_TASKS];
@@ -45,19 +45,22 @@ int client_schedule_has_workflow(const struct sim *s, uint32_t which)
 }
 
 /*
- * A definition has s0, w1, and w2 or w4. If an operator repairs runs, some also have w3 and a5, and w2 can be a failure handler.
+ * A definition has s0, w1, and w2 or w4. If an operator repairs runs, some also have w3, a5 and a6, and w2 can be a failure
+ * handler or the array a2.
  *
  *      s0 ──► w1 ── on failure ──► w3          w2 is the final task
- *       └───► w4, and the array a5
+ *       └───► w4, and the array a5 ── each ──► a6
  */
 static void schedule_workflow(const struct sim *s, uint32_t kind, struct dtss_schedule *def, struct workflow *w)
 {
-	static const char *const names[WORKFLOW_TASKS] = { "s0", "w1", "w2", "w3", "w4", "a5" };
+	static const char *const names[WORKFLOW_TASKS] = { "s0", "w1", "w2", "w3", "w4", "a5", "a6" };
 	static const struct dtss_after after[] = { { .task = { DTSS_TASK_SIBLING } },
-						   { .task = { DTSS_TASK_SIBLING + 1 } } };
+						   { .task = { DTSS_TASK_SIBLING + 1 } },
+						   { .task = { DTSS_TASK_SIBLING + 3 } },
+						   { .task = { DTSS_TASK_SIBLING + 4 } } };
 	static const struct dtss_pair env = { SIM_PARAMETER, "default" };
-	static const uint8_t on_failure = DTSS_AFTER_NOTOK;
-	const uint32_t more = client_runs(s) ? (kind % 2) << 3 | (kind % 7 < 3) << 5 : 0;
+	static const uint8_t on_failure = DTSS_AFTER_NOTOK, each = DTSS_AFTER_EACH;
+	const uint32_t more = client_runs(s) ? (kind % 2) << 3 | (kind % 7 < 3) << 5 | (kind % 7 < 2) << 6 : 0;
 	const uint32_t shape = 3 | (kind % 5 < 3 ? 1 << 2 : 1 << 4) | more;
 
 	snprintf(w->shape, sizeof w->shape, "%u", (unsigned)shape);
@@ -66,7 +69,7 @@ static void schedule_workflow(const struct sim *s, uint32_t kind, struct dtss_sc
 		struct dtss_task_spec *task = &w->tasks[def->task_count];
 
 		*task = *def->task;
-		task->name = names[i];
+		task->name = i == 2 && client_runs(s) && kind % 5 == 2 ? "a2" : names[i];
 		task->singleton = 0;
 		task->labels = &w->label;
 		task->env = &env;
@@ -76,7 +79,11 @@ static void schedule_workflow(const struct sim *s, uint32_t kind, struct dtss_sc
 		task->after_count = i != 0 && i != 2;
 		task->after_group = i == 2 ? def->name : NULL;
 		task->on_failure = i == 2 && client_runs(s) && kind % 5 == 0;
-		task->array = i == 5 ? SIM_WORKFLOW_INDICES : NULL;
+		task->array = task->name[0] == 'a' ? SIM_WORKFLOW_INDICES : NULL;
+		if (i == 6) {
+			task->after = &after[2 + kind % 2]; /* The position of a5 depends on w3. */
+			task->after_when = &each;
+		}
 		def->task_count += shape >> i & 1;
 	}
 	def->task = w->tasks;
