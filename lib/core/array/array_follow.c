@@ -168,9 +168,14 @@ void follow_tell(struct dtss_sched *s, const struct array *a)
 	const struct array_lead *l;
 	uint32_t i;
 
-	for (l = a->followers; l; l = l->next)
-		if (!task_waits(l->follower->task->state) && !l->follower->task->done)
+	for (l = a->followers; l; l = l->next) {
+		const struct task *t = l->follower->task;
+
+		if (dtss_task_state_terminal(t->state) && sched_since(s, RULES_0_4))
+			continue; /* L1: array_arm() would cancel the timer that evicts a finished array. */
+		if (!task_waits(t->state) && !t->done)
 			array_arm(s, l->follower);
+	}
 	for (i = 0; i < a->lead_count; i++) {
 		const struct array *lead = a->leads[i].lead;
 

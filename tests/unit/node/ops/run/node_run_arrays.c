@@ -79,6 +79,21 @@ START_TEST(a_skipped_following_array_runs_after_a_repair)
 }
 END_TEST
 
+START_TEST(arrays_that_are_cancelled_together_leave_the_engine)
+{
+	struct dtss_sched *sched = dtss_node_sched(slots.node);
+	struct dtss_task_view view = { 0 };
+
+	start_with_each(NULL);
+	etl_retry(1, "", 0);
+	slots_pass(1);
+	ck_assert_int_eq(dtss_sched_cancel(sched, slots.now, (dtss_task_id){ _i ? 2 : 5 }, NULL), 0);
+	ck_assert_int_eq(dtss_sched_cancel(sched, slots.now, (dtss_task_id){ _i ? 5 : 2 }, NULL), 0);
+	etl_work("");
+	ck_assert_int_eq(dtss_sched_task_get(sched, (dtss_task_id){ 5 }, &view), DTSS_E_NOT_FOUND);
+}
+END_TEST
+
 START_TEST(a_final_array_runs_all_indices_again)
 {
 	start_with_array(ETL_FINALLY);
@@ -105,6 +120,7 @@ Suite *suite_unit_node_run_arrays(void)
 	tcase_add_loop_test(tcase, an_array_is_skipped_with_the_array_that_it_follows, 0, 2);
 	tcase_add_loop_test(tcase, a_skipped_following_array_runs_after_a_repair, 0, 2);
 	tcase_add_loop_test(tcase, a_final_array_runs_all_indices_again, 0, 2);
+	tcase_add_loop_test(tcase, arrays_that_are_cancelled_together_leave_the_engine, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
