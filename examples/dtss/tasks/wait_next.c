@@ -6,12 +6,14 @@
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/group.h"
 
-static int was_retried(const struct cli *cli, json_int_t id)
+/* The scheduler does not reconsider a skip whose cause is a success, as under a notok condition. */
+static int failure_was_retried(const struct cli *cli, json_int_t id)
 {
 	struct call call = { .quiet = 1, .reached = 1 };
 	int retried;
 
-	retried = call_persist_task(cli, &call, id) == 0 && task_number(call.json, "retried_by") > 0;
+	retried = call_persist_task(cli, &call, id) == 0 && task_number(call.json, "retried_by") > 0 &&
+		  strcmp(task_text(call.json, "state"), "succeeded") != 0;
 	call_fini(&call);
 	return retried;
 }
@@ -30,7 +32,7 @@ json_int_t wait_next(const struct cli *cli, const json_t *task)
 		return 0;
 	if (next > 0)
 		return next;
-	return strcmp(state, "skipped") == 0 && culprit > 0 && was_retried(cli, culprit) ? WAIT_NEXT_SOON : 0;
+	return strcmp(state, "skipped") == 0 && culprit > 0 && failure_was_retried(cli, culprit) ? WAIT_NEXT_SOON : 0;
 }
 
 int wait_as_meant(const struct cli *cli, const json_t *task, struct wait_meant *last)
