@@ -74,7 +74,7 @@ struct dtss_workflow {
 
 enum dtss_run_flag {
 	DTSS_RUN_REMOVED = 1,    /* Retention has removed its tasks. */
-	DTSS_RUN_INCOMPLETE = 2, /* It had lost tasks before it got its record, so its state may be wrong. */
+	DTSS_RUN_INCOMPLETE = 2, /* A user or release 0.3 has removed tasks from it, so its state may be wrong. */
 	DTSS_RUN_UPGRADED = 4,   /* It got its record after it had been submitted, in the upgrade from release 0.3. */
 	DTSS_RUN_MIXED = 8       /* Only some of its tasks have run with the definition that version names. */
 };

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <string.h>
 #include "dtss/tasks/filter.h"
 #include "dtss/workflow/group.h"
 #include "dtss/client/pages.h"
@@ -67,6 +68,22 @@ static int wait_for_more(struct cli *cli, const char *group, json_int_t after, i
 	return status;
 }
 
+/* The remaining tasks of an incomplete run may all have succeeded although the run has not. */
+static int check_incomplete(const struct cli *cli, const char *name)
+{
+	json_t *run = runs_get(cli, name);
+	int status = CLI_OK;
+
+	if (json_is_true(json_object_get(run, "incomplete"))) {
+		say("run %s is incomplete, because some of its tasks were removed; its recorded state is %s", name,
+		    task_text(run, "state"));
+		if (strcmp(task_text(run, "state"), "failed") == 0 || strcmp(task_text(run, "state"), "cancelled") == 0)
+			status = CLI_FAILED;
+	}
+	json_decref(run);
+	return status;
+}
+
 int command_wait(struct cli *cli)
 {
 	struct task_set set = { 0 };
@@ -100,7 +117,8 @@ int command_wait(struct cli *cli)
 	if (status == CLI_OK) {
 		json_int_t last = last_id(&set);
 
-		return wait_for_more(cli, whole ? group : NULL, last, wait_for(cli, &set));
+		status = wait_for_more(cli, whole ? group : NULL, last, wait_for(cli, &set));
+		return status == CLI_OK && whole ? check_incomplete(cli, group) : status;
 	}
 	task_set_fini(&set);
 	return status;

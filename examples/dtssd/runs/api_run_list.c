@@ -69,7 +69,7 @@ static const struct json_field run_fields[] = {
 	{ AS("removed", flags), .kind = &kind_truth, .bit = DTSS_RUN_REMOVED,
 	  .about = "True if retention has removed its tasks" },
 	{ AS("incomplete", flags), .kind = &kind_truth, .bit = DTSS_RUN_INCOMPLETE,
-	  .about = "True if it had lost tasks before it got its record, so that its state may be wrong" },
+	  .about = "True if some of its tasks were removed by a user or by release 0.3, so its state may be wrong" },
 	{ AS("created", created_ns), .kind = &kind_time_ms, .flags = JSON_THERE },
 	{ AS("first_started", first_started_ns), .kind = &kind_time_ms, .about = "Start of the first try" },
 	{ AS("first_finished", first_finished_ns), .kind = &kind_time_ms, .about = "End of the first try" },

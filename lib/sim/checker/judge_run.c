@@ -135,6 +135,9 @@ static void run_add_task(struct sim *s, const struct judge_task *t)
 		return;
 	run->counts[t->state] += !(t->handler && t->state == DTSS_TASK_SKIPPED);
 	run->unmet += t->unmet;
+	if (t->removed && run->now.state && !run->forgotten &&
+	    !(run->now.flags & (DTSS_RUN_REMOVED | DTSS_RUN_INCOMPLETE | DTSS_RUN_UPGRADED)))
+		sim_violate(s, "S45", "the record of a run does not show that it has lost a task", run->now.id, t->job);
 	run->members |= (uint32_t)!t->dropped << t->member;
 }
 
@@ -174,7 +177,8 @@ static void run_check(struct sim *s, const struct judge_run *run)
 
 	if (state >= DTSS_RUN_SUCCEEDED ? run->is_busy : !run->is_busy && !run->is_held)
 		sim_violate(s, "S42", "a run is active without tasks, or has finished before them", run->now.id, state);
-	if (state >= DTSS_RUN_SUCCEEDED && !(run->now.flags & DTSS_RUN_INCOMPLETE))
+	if (state >= DTSS_RUN_SUCCEEDED &&
+	    !(run->now.flags & DTSS_RUN_INCOMPLETE && run->now.flags & DTSS_RUN_UPGRADED))
 		run_check_finished(s, run);
 	if (state == DTSS_RUN_QUEUED && run->is_started)
 		sim_violate(s, "S43", "a task of a queued run has started", run->now.id, 0);

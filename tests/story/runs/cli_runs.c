@@ -83,6 +83,22 @@ START_TEST(repairs_and_new_runs_take_turns)
 }
 END_TEST
 
+START_TEST(wait_reports_a_run_whose_failed_task_was_removed)
+{
+	write_file("w.yaml", "tasks:\n  a: 'false'\n  b: 'true'\n");
+	prints(ADD BACKFILL(01, 02) IDLE "dtss rm 1 >/dev/null; dtss runs w | grep -o incomplete", "incomplete\n");
+	refuses("dtss wait w@1", 1, "its recorded state is failed");
+}
+END_TEST
+
+/* dtss wait would expect the skipped task's retry for a minute. */
+START_TEST(wait_expects_no_retry_of_a_branch_that_was_not_taken)
+{
+	write_file("w.yaml", "tasks:\n  a: 'true'\n  b: {after: 'notok:a', run: 'true'}\n");
+	prints(ADD BACKFILL(01, 02) IDLE "dtss retry 1 >/dev/null; timeout 50 dtss wait w@1; echo $?", "0\n");
+}
+END_TEST
+
 START_TEST(a_regular_run_waits_for_a_repair)
 {
 	static const char *const rules[] = { "rule=skip", "rule=queue_one", "rule=cancel_old" };
@@ -513,6 +529,8 @@ Suite *suite_story_cli_runs(void)
 	tcase_add_test(tcase, a_rerun_selects_a_task_or_the_failed_ones_with_their_dependents);
 	tcase_add_loop_test(tcase, a_marked_task_does_not_run_and_its_dependents_do, 0, 2);
 	tcase_add_test(tcase, a_skipped_task_can_be_marked);
+	tcase_add_test(tcase, wait_reports_a_run_whose_failed_task_was_removed);
+	tcase_add_test(tcase, wait_expects_no_retry_of_a_branch_that_was_not_taken);
 	tcase_add_test(tcase, a_mark_that_is_refused_changes_nothing);
 	tcase_add_loop_test(tcase, the_dependent_of_a_marked_array_gets_the_results_that_exist, 0, 2);
 	tcase_add_test(tcase, the_dependent_of_a_rerun_array_gets_the_results_of_the_new_indices);

@@ -143,7 +143,7 @@ export default function workflow(page) {
         run && parameterTags(run),
         run &&
           run.incomplete &&
-          notice("warn", "This run had lost tasks before it was recorded, so its state may be wrong."),
+          notice("warn", "Some tasks of this run were removed, so its state may be wrong."),
         troubleNotices(group, trouble, counts),
         !complete &&
           notice(

@@ -107,9 +107,10 @@ static void archive_record_resume(struct dtss_node *n, struct dtss_time now, str
 		return;
 	}
 	rc = done->result == 0 && done->u.rows.count > 0 ? run_scanned(n, done->u.rows.records, &record) : done->result;
+	/* Each part of a bulk removal changes the run, so a removal decides for itself whether to read it again. */
 	if (rc < 0)
 		node_answer(n, r, rc, 0);
-	else if (run_has_changed(n, read->name, read->since))
+	else if ((r->removal == NULL || r->internal) && run_has_changed(n, read->name, read->since))
 		run_read_record(n, now, r, read->name, read->done);
 	else
 		archive_found(n, now, r,

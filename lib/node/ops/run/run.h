@@ -94,6 +94,12 @@ static inline int run_is_active(const struct dtss_run *run)
 	return run->state <= DTSS_RUN_RUNNING;
 }
 
+/* Returns 1 if the run exists, and its record shows no loss of tasks. */
+static inline int run_is_intact(const struct dtss_run *run)
+{
+	return run != NULL && !(run->flags & (DTSS_RUN_REMOVED | DTSS_RUN_INCOMPLETE));
+}
+
 /* ---- table.c ---- */
 
 int node_runs_load(struct dtss_node *n);
@@ -109,6 +115,7 @@ struct node_run *run_line(const struct dtss_node *n, const char *schedule,
 struct node_run *run_new(struct dtss_node *n, const struct dtss_run *run);
 void run_free(struct dtss_node *n, struct node_run *entry);
 void run_insert(struct dtss_node *n, struct node_run *entry, int is_new); /* It replaces a finished run of its name. */
+int run_set_incomplete(struct dtss_node *n, const struct dtss_run *run);  /* 0 or DTSS_E_NOMEM */
 void run_note_change(struct dtss_node *n, const char *name);
 int run_has_changed(const struct dtss_node *n, const char *name, uint64_t since);
 

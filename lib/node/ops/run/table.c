@@ -172,6 +172,21 @@ void run_insert(struct dtss_node *n, struct node_run *entry, int is_new)
 	n->dirty = 1;
 }
 
+int run_set_incomplete(struct dtss_node *n, const struct dtss_run *run)
+{
+	struct node_run *entry = run_find(n, run->name);
+
+	if (entry == NULL && (entry = run_new(n, run)) != NULL)
+		run_insert(n, entry, 0);
+	if (entry == NULL)
+		return DTSS_E_NOMEM;
+	if (entry->record.run.id == run->id)
+		entry->record.run.flags |= DTSS_RUN_INCOMPLETE;
+	entry->is_changed = 1;
+	table_touch(&n->ops->runs, entry);
+	return 0;
+}
+
 /* ---- before a batch ---- */
 
 /* The overlap rule: a queued run starts when it is the first, and no run of its schedule is running. */

@@ -103,6 +103,38 @@ START_TEST(a_dropped_task_neither_fails_the_run_nor_comes_back)
 }
 END_TEST
 
+START_TEST(a_task_whose_dependency_was_dropped_is_not_retried)
+{
+	etl_backfill(1, NULL, 0);
+	etl_work("report");
+	etl_tasks[ETL_EXTRACT].name = "fetch";
+	etl_tasks[ETL_LOAD].after_count = 0;
+	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
+	etl_rerun("etl@1", DTSS_RERUN_FAILED | DTSS_RERUN_LATEST, NULL, 0);
+	ck_assert_str_eq(etl_work("report"), "etl@1: report fetch finally");
+	etl_retry(1 + ETL_LOAD, NULL, DTSS_E_STATE);
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_FAILED);
+	etl_rerun("etl@1", 0, "load", 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: load report finally");
+}
+END_TEST
+
+START_TEST(a_run_is_incomplete_from_a_removal_until_it_is_rerun)
+{
+	fail_days(1);
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_REMOVE, .u.task = { 1 + ETL_REPORT } }, NULL, 0);
+	etl_restart();
+	etl_retry(1 + ETL_LOAD, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: load finally");
+	ck_assert(etl_get("etl@1")->flags & DTSS_RUN_INCOMPLETE);
+	etl_rerun("etl@1", DTSS_RERUN_LATEST, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "etl@1:" GOOD);
+	/* An earlier try is no loss. */
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_REMOVE, .u.task = { 1 + ETL_FINALLY } }, NULL, 0);
+	ck_assert(!(etl_get("etl@1")->flags & DTSS_RUN_INCOMPLETE));
+}
+END_TEST
+
 START_TEST(a_task_that_was_skipped_because_of_a_dropped_one_runs)
 {
 	fail_days(1);
@@ -473,6 +505,8 @@ Suite *suite_unit_node_rerun(void)
 	tcase_add_loop_test(tcase, a_dropped_task_neither_fails_the_run_nor_comes_back, 0, 2);
 	tcase_add_loop_test(tcase, a_later_rerun_does_not_bring_back_replaced_commands, 0, 2);
 	tcase_add_test(tcase, a_task_that_was_skipped_because_of_a_dropped_one_runs);
+	tcase_add_test(tcase, a_task_whose_dependency_was_dropped_is_not_retried);
+	tcase_add_test(tcase, a_run_is_incomplete_from_a_removal_until_it_is_rerun);
 	tcase_add_test(tcase, a_skipped_task_with_a_new_condition_is_evaluated_again);
 	tcase_add_test(tcase, a_failed_task_with_other_dependencies_runs_again);
 	tcase_add_test(tcase, an_override_of_a_parameter_that_is_now_fixed_can_be_withdrawn);
