@@ -69,6 +69,8 @@ ifdef macos # Its linker finds libraries named .so too. It has no version script
 shared_flags = -Wl,-install_name,@rpath/$*.so.$(soversion)
 else
 shared_flags = -Wl,-soname,$*.so.$(soversion) -Wl,--version-script=$<
+# A program's RUNPATH does not apply to indirect dependencies, so our libraries must find each other.
+shared_flags += $(if $(filter %.so,$^),-Wl$(comma)-rpath$(comma)'$$ORIGIN')
 ifndef freebsd # There, environ is defined by the program, and so is undefined in a library.
 shared_flags += -Wl,-z,defs $(addprefix -Wl$(comma)--dynamic-list=,$(filter %.dynamic,$^))
 endif

@@ -56,6 +56,8 @@ chmod +x "$tmp/bin/ldconfig"
 PATH="$tmp/bin:$PATH"
 quietly install PREFIX="$tmp/other"
 grep -q "rpath,$tmp/other/lib" "$tmp/log" || complain "nobody says that the loader does not look in LIBDIR"
+LD_LIBRARY_PATH=
+builds hello $(PKG_CONFIG_PATH="$tmp/other/lib/pkgconfig" pkg-config --cflags --libs libdtss-app) "-Wl,-rpath,$tmp/other/lib"
 [ ! -e "$tmp/made" ] || complain "ldconfig runs for a directory that it does not know"
 quietly uninstall PREFIX="$tmp/other"
 gone "$tmp/other" ""
