@@ -346,7 +346,7 @@ class Job(Generic[R]):
             return cast(R, result if self._raw else from_json(result))
         if self._shape is None and (task := self.queue.tasks.get(self.info().name)):
             self._shape = task.shape
-        return cast(R, self._shape.decode("return", from_json(result)) if self._shape else from_json(result))
+        return cast(R, self._shape.unpack_result(result) if self._shape else from_json(result))
 
 
 async def _aside(function: Callable[..., R], *arguments: Any) -> R:
@@ -660,6 +660,7 @@ class Queue:
         self._files = Files.of(ca, client_cert, client_key) if uses_tls(path) else Files()
         self._outboxes = Outboxes(path, token, name, schema, self._files)
         self.tasks: Dict[str, Task[Any, Any]] = {}
+        self._remote: Dict[str, Shape] = {}
         self._schedules: Dict[str, _schedule.Schedule] = {}
         self._steps: Counter[str] = Counter()
         self._hooks = Hooks()
@@ -835,7 +836,9 @@ class Queue:
         if self._hooks.awaited:
             require_async(shape.name, function)
         task = Task(self, function, shape, Options().changed(options, shape.names), _options.exception_types(retry_on))
-        if not remote and self.tasks.setdefault(task.name, task) is not task:
+        if remote:
+            self._remote[task.name] = shape
+        elif self.tasks.setdefault(task.name, task) is not task:
             raise Error(f"{task.name}: a task with this name is already registered; use name= to choose another")
         return task
 

@@ -17,9 +17,10 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, 
 from . import _declared as c
 from . import _inputs, _loop, _schedule
 from ._control import Fatal, Retry, Snooze
+from ._convert import UnknownField
 from ._interrupt import holding
 from ._middleware import Call
-from ._native import SUCCEEDED, Error, Hub, Outcome, Refused, Stopped, Unstorable, Work, cut
+from ._native import DECLINED, SUCCEEDED, Error, Hub, Outcome, Refused, Stopped, Unstorable, Work, cut
 from ._spec import CONVERTED_HEADER, EXPIRES_HEADER
 
 if TYPE_CHECKING:
@@ -84,6 +85,10 @@ class Host(Protocol):
 
     def resume(self, fence: int, force: bool) -> bool:
         """Try to get a slot back. Return whether the attempt may continue."""
+
+
+class _Declined(Exception):
+    """The job needs another version of the code. Its function has not started."""
 
 
 class Attempt:
@@ -182,7 +187,10 @@ class Attempt:
         if self._expires and self.number == 1 and datetime.fromisoformat(self._expires).timestamp() <= time.time():
             raise Fatal(f"the job expired at {self._expires}, before it started")
         if self._converted or work.tags:
-            args, kwargs = _inputs.unpack(task, work, self._converted.split(",") if self._converted else ())
+            try:
+                args, kwargs = _inputs.unpack(task, work, self._converted.split(",") if self._converted else ())
+            except UnknownField as error:
+                raise _Declined(error) from None
         else:
             args, kwargs = task.shape.unpack(work.payload, work.tag)
         if hooks.plain or hooks.awaited:
@@ -193,6 +201,9 @@ class Attempt:
     def _failure(self, error: BaseException) -> Outcome:
         if isinstance(error, (Stopped, asyncio.CancelledError)) and self.stopping:
             return Outcome(cause=c.DTSS_CAUSE_CANCEL, trace=traceback.format_exc())
+        if isinstance(error, _Declined):
+            log.warning("dtss: job %d waits for a worker with other code: %s", self.job, error)
+            return DECLINED._replace(detail=str(error))
         if isinstance(error, Snooze):  # A traceback in the job's log would make the record grow with each snooze.
             log.info("job %d (%s) %s", self.job, self._task.name, error)
             return Outcome(exit_code=1, detail=str(error), control=c.DTSS_CONTROL_SNOOZE,

@@ -16,6 +16,7 @@ from ._native import Error, Unstorable, tag_prefix
 _encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
 _decode = json.JSONDecoder().decode
 CONVERTED = b" \t"  # This suffix marks a converted result. Other readers of JSON ignore it.
+INEXACT = b"\t" + CONVERTED  # The return annotation does not restore this result.
 STARS: Dict[Any, str] = {inspect.Parameter.VAR_POSITIONAL: "*", inspect.Parameter.VAR_KEYWORD: "**"}
 
 
@@ -149,6 +150,12 @@ class Shape:
     def is_annotated(self, name: str) -> bool:
         return name in self._stars and self.signature.parameters[name].annotation is not self.signature.empty
 
+    def names_a_class(self, name: str) -> bool:
+        try:
+            return _convert.names_a_class(self._annotation(name))
+        except Exception:  # The annotation may use names that only a type checker imports.
+            return False
+
     def _annotation(self, name: str) -> Any:
         """Return the type of a parameter's value or, for "return", of the result."""
         if name not in self._annotations:
@@ -197,7 +204,12 @@ class Shape:
             return _convert.decode(data, self._annotation(name))
         except Exception as error:
             what = "the result" if name == "return" else f"argument {name}"
-            raise Error(f"{self.name}: {what} does not match its type annotation: {error}") from None
+            kind = type(error) if isinstance(error, _convert.UnknownField) else Error
+            raise kind(f"{self.name}: {what} does not match its type annotation: {error}") from None
+
+    def unpack_result(self, result: bytes) -> Any:
+        data = from_json(result)
+        return self.decode("return", _convert.Returned(data, False) if result.endswith(INEXACT) else data)
 
     def arguments(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
         """Return the value of each parameter in this call, including defaults."""
@@ -264,12 +276,14 @@ class Shape:
             raise Unstorable(f"{what} is not a JSON value and cannot be converted: {error}") from None
         try:
             _convert.check(value, data, self._annotation("return"))
+            mark = CONVERTED
         except Exception as error:  # The function has done its work, so its job should not fail.
+            mark = INEXACT
             if not self._warned:
                 self._warned = True
                 logging.getLogger("dtss").warning("dtss: %s is stored as plain JSON, and the function has no return "
                                                   "annotation that restores it: %s", what, error)
-        return to_result(plain, what, DTSS_RESULT_LEN_MAX - len(CONVERTED)) + CONVERTED
+        return to_result(plain, what, DTSS_RESULT_LEN_MAX - len(mark)) + mark
 
 
 class RawShape(Shape):

@@ -36,6 +36,18 @@ class Reference(Dict[str, int]):
     """Stands for the result of a job. Like the exception of a failed job, it matches any annotation."""
 
 
+@dataclasses.dataclass(eq=False)
+class Returned:
+    """A job's result, or a part of it. If `exact`, the value has its original types; otherwise it is JSON."""
+
+    value: Any
+    exact: bool
+
+
+class UnknownField(Error):
+    """The data comes from another version of a class."""
+
+
 class Codec(NamedTuple):
     encode: Callable[[Any], Any]
     decode: Callable[[Any], Any]
@@ -103,6 +115,8 @@ def encode(value: Any) -> Any:
     kind = type(value)
     if kind in SCALARS or kind is Reference:
         return value
+    if kind is Returned:
+        return encode(value.value)
     if codec := _codec_of(kind):
         return json.loads(json.dumps(codec.encode(value)))
     if isinstance(value, Enum):
@@ -126,10 +140,16 @@ def encode(value: Any) -> Any:
     raise ValueError(f"{kind.__name__} is not a supported type; see dtss.register_type()")
 
 
+def _dumps(data: Any) -> str:
+    return json.dumps(data, default=encode)
+
+
 def decode(data: Any, annotation: Any) -> Any:
     """Raise an exception if the data does not match the annotation. None matches all annotations."""
     if data is None or isinstance(data, (Reference, Error)):
         return data
+    if isinstance(data, Returned) and data.value is None:
+        return None
     kind, arguments = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
     if kind in (Any, object) or isinstance(kind, TypeVar):
         return _untyped(data)
@@ -139,16 +159,22 @@ def decode(data: Any, annotation: Any) -> Any:
         return _member(data, arguments, annotation)
     if not isinstance(kind, type):  # NewType, or a type statement
         return decode(data, getattr(kind, "__supertype__", None) or kind.__value__)
+    if isinstance(data, Returned):
+        if data.exact and _is_record(type(data.value)) and _is_record(kind):
+            if not isinstance(data.value, kind):
+                raise ValueError(f"expected {kind.__name__}, not {type(data.value).__name__}")
+            return data.value
+        data = _parts(data)
     if kind in SCALARS:
         return _expect(data, *SCALARS[kind] or (kind,))
     if codec := _codec_of(kind):
-        if not isinstance(value := codec.decode(data), kind):
+        if not isinstance(value := codec.decode(encode(data)), kind):
             raise ValueError(f"{kind.__name__} needs its own dtss.register_type()")
         return value
     if issubclass(kind, Enum):
         return kind(data) if issubclass(kind, Flag) else _member(data, kind, annotation)
     if _is_model(kind):
-        return (getattr(kind, "model_validate_json", None) or getattr(kind, "parse_raw"))(json.dumps(data))
+        return (getattr(kind, "model_validate_json", None) or getattr(kind, "parse_raw"))(_dumps(data))
     if kind in LISTS or kind in SETS or (kind is tuple and (not arguments or arguments[-1] is ...)):
         items = [decode(item, arguments[0] if arguments else Any) for item in _expect(data, list, tuple)]
         return items if kind in LISTS else SETS.get(kind, tuple)(items)
@@ -158,37 +184,76 @@ def decode(data: Any, annotation: Any) -> Any:
     return _decode_record(data, kind, () if arguments == ((),) else arguments)  # Python 3.8 has that for Tuple[()].
 
 
+def _is_record(kind: type) -> bool:
+    return dataclasses.is_dataclass(kind) or _is_model(kind) or issubclass(kind, Enum) or hasattr(kind, "_fields")
+
+
+def names_a_class(annotation: Any) -> bool:
+    """Whether the annotation contains a class that no JSON value can stand in for."""
+    kind = typing.get_origin(annotation) or getattr(annotation, "__supertype__", annotation)
+    if isinstance(kind, type) and (_is_record(kind) or _codec_of(kind)):
+        return True
+    return any(map(names_a_class, typing.get_args(annotation)))
+
+
+def _parts(whole: Returned) -> Any:
+    """Return the outermost level of a result as JSON, so that each part is decoded by its own annotation."""
+    value, exact = whole.value, whole.exact
+    if _codec_of(type(value)):
+        return encode(value)
+    if dataclasses.is_dataclass(value):
+        value = _fields(value)
+    if isinstance(value, dict):
+        return {key if type(key) is str else Returned(key, exact): Returned(item, exact) for key, item in value.items()}
+    if isinstance(value, (list, tuple, set, frozenset)):
+        return [Returned(item, exact) for item in value]
+    return encode(value)
+
+
 def _untyped(data: Any) -> Any:
+    if isinstance(data, Returned):
+        return data.value
     if isinstance(data, tuple):
         raise ValueError("a tuple becomes a list")
-    for item in data.values() if isinstance(data, dict) else data if isinstance(data, list) else ():
-        _untyped(item)
-    return data
+    if type(data) is dict:
+        return {key: _untyped(item) for key, item in data.items()}
+    return list(map(_untyped, data)) if isinstance(data, list) else data
 
 
 def _decode_union(data: Any, members: Tuple[Any, ...]) -> Any:
     """Types of JSON come last, because a value of such a type usually needs no conversion."""
     problems = []
+    matches: typing.List[Any] = []
     for member in sorted(members, key=lambda member: member in SCALARS):
         try:
-            return decode(data, member)
+            value = decode(data, member)
         except Exception as error:
-            problems.append(str(error))
-    raise ValueError("no member of the union matches: " + "; ".join(problems))
+            problems.append(error)
+            continue
+        if not isinstance(data, Returned) or (data.exact and _essence(value) == _essence(data.value)):
+            return value
+        if not matches or member not in SCALARS:
+            matches.append(value)
+    if len(set(map(_essence, matches))) > 1:
+        raise ValueError("several members of the union match, and no return annotation identifies the right one")
+    if matches:
+        return matches[0]
+    kind = UnknownField if any(isinstance(problem, UnknownField) for problem in problems) else ValueError
+    raise kind("no member of the union matches: " + "; ".join(map(str, problems)))
 
 
 def _member(data: Any, members: Any, annotation: Any) -> Any:
     for member in members:
-        if json.dumps(encode(member)) == json.dumps(data):
+        if json.dumps(encode(member)) == _dumps(data):
             return member
     raise ValueError(f"{data!r} is not a value of {annotation}")
 
 
-def _decode_key(key: str, annotation: Any) -> Any:
+def _decode_key(key: Any, annotation: Any) -> Any:
     try:
         return decode(key, annotation)
     except Exception:
-        return decode(json.loads(key), annotation)
+        return decode(json.loads(key) if isinstance(key, str) else _text(encode(key)), annotation)
 
 
 @functools.lru_cache(maxsize=1000)
@@ -206,7 +271,9 @@ def _decode_record(data: Any, kind: Any, arguments: Tuple[Any, ...]) -> Any:
     if not (dataclasses.is_dataclass(kind) or hasattr(kind, "__total__")):
         raise ValueError(f"{kind.__name__} is not a supported type; see dtss.register_type()")
     for name in _expect(data, dict).keys() - _hints(kind).keys():
-        raise ValueError(f"{kind.__name__} has no field {name}")
+        # No submitter has checked a result against this annotation, so a newer worker is unlikely to accept it.
+        error = ValueError if isinstance(data[name], Returned) else UnknownField
+        raise error(f"{kind.__name__} has no field {name}")
     values = {name: decode(item, _hints(kind)[name]) for name, item in data.items()}
     if issubclass(kind, dict):
         return values

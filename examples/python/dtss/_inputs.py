@@ -17,9 +17,10 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Sequence, Tuple
 
 from . import _declared as c
-from ._call import CONVERTED, RawShape, from_json
+from ._call import CONVERTED, INEXACT, RawShape, from_json
 from ._control import Fatal, Retry
-from ._convert import Reference
+from ._convert import Reference, Returned
+from ._info import info_of
 from ._native import Error, Refused, Work
 from ._options import Options
 from ._spec import AFTER_WHEN, CONVERTED_HEADER, Packed, dependency_id
@@ -161,33 +162,56 @@ def _read(queue: Queue, work: Work) -> Dict[bytes, Any]:
     return results
 
 
-def _as_returned(task: Task[Any, Any], name: str, id: int, result: bytes) -> Any:
-    """Convert a result for a parameter without an annotation, by the return annotation of the job's own function."""
-    producer = task.queue.tasks.get(task.queue.job(id).info().name)
-    if producer is None:
+def _producer(queue: Queue, id: bytes) -> str:
+    """Return the name of a job's task, or "" if only the job's retry still exists."""
+    try:
+        return str(queue._hub.describe(int(id), info_of).name)
+    except Refused as error:
+        if error.code != c.DTSS_E_NOT_FOUND:
+            raise Retry(f"cannot read job {int(id)}, which is an argument: {error}") from None
+        return ""
+
+
+def _as_returned(task: Task[Any, Any], name: str, producer: str, result: bytes) -> Returned:
+    """Restore a converted result by the return annotation of its own function, as far as this worker knows that."""
+    shape = task.queue.tasks[producer].shape if producer in task.queue.tasks else task.queue._remote.get(producer)
+    if shape is None and not task.shape.is_annotated(name):
         raise Error(f"{task.name}: argument {name} is a converted result, so its parameter needs a type annotation")
-    return producer.shape.decode("return", from_json(result))
+    doubtful = task.shape.is_annotated(name) and (producer not in task.queue.tasks or result.endswith(INEXACT))
+    if shape is None or (doubtful and (task.shape.names_a_class(name) or not shape.names_a_class("return"))):
+        return Returned(from_json(result), False)
+    return Returned(shape.unpack_result(result), True)
 
 
 def unpack(task: Task[Any, Any], work: Work, converted: Sequence[str]) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
     """Rebuild a call, with the result of each job in place of its reference."""
     results = _read(task.queue, work) if TAG in work.tags else {}
     typed = {id for id, result in results.items() if isinstance(result, bytes) and result.endswith(CONVERTED)}
-    if task._raw or not (converted or typed or any(isinstance(result, Error) for result in results.values())):
+    remote = {name for name, shape in task.queue._remote.items()
+              if results and shape.names_a_class("return") and not REFERENCE.fullmatch(work.payload)}
+    if task._raw or not (converted or typed or remote or any(isinstance(each, Error) for each in results.values())):
         missing = b"" if REFERENCE.fullmatch(work.payload) else b"null"
         payload = REFERENCE.sub(lambda found: results[found[1]] or missing, work.payload) if results else work.payload
         return task.shape.unpack(payload, work.tag)
     values, names = json.loads(work.payload), set(converted)
+    producer = functools.lru_cache(maxsize=None)(functools.partial(_producer, task.queue))
 
     def fill(name: str, data: Dict[str, Any]) -> Any:
         id = repr(data.get("$job")).encode()
         if len(data) != 1 or id not in results:
             return data
-        if id in typed and not task.shape.is_annotated(name):
-            return _as_returned(task, name, int(id), results[id])
+        if isinstance(results[id], Error):
+            return results[id]
         if id in typed:
-            names.add(name)
-        return results[id] if isinstance(results[id], Error) else from_json(results[id] or None)
+            returned = _as_returned(task, name, producer(id), results[id])
+        elif remote and task.shape.names_a_class(name) and producer(id) in remote:  # Only Python marks its results.
+            returned = Returned(from_json(results[id] or None), False)
+        else:
+            return from_json(results[id] or None)
+        if not task.shape.is_annotated(name):
+            return returned.value
+        names.add(name)
+        return returned
 
     for name in values if results else ():
         values[name] = json.loads(json.dumps(values[name]), object_hook=functools.partial(fill, name))

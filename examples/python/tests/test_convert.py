@@ -237,6 +237,81 @@ def test_one_annotation_is_enough_to_pass_on_a_result(memory):
     assert seen[typed_receiver.id] == ID and untyped_receiver.result() == ["date", "int"]
 
 
+Charge, Refund = (dataclasses.make_dataclass(name, [("amount", Decimal)]) for name in ("Charge", "Refund"))
+ONE = Decimal("1.10")
+
+
+@pytest.mark.parametrize("returns, value, takes, expected", [
+    (Refund, Refund(ONE), Union[Charge, Refund], Refund(ONE)), (Refund, Refund(ONE), Any, Refund(ONE)),
+    (List[Refund], [Refund(ONE)], Union[List[Charge], List[Refund]], [Refund(ONE)]),
+    (Union[Charge, Refund], Charge(ONE), Union[Refund, Charge], Charge(ONE)),
+    (Dict[str, Decimal], {"a": ONE}, dict, {"a": ONE}), (Dict[str, Decimal], {"a": ONE}, Dict[str, Any], {"a": ONE}),
+    (Dict[UUID, int], {ID: 1}, dict, {ID: 1}), (Dict[int, int], {1: 1}, Dict[str, int], {"1": 1}),
+    (Tuple[Decimal, None], (ONE, None), list, [ONE, None]), (Refund, Refund(ONE), dict, {"amount": ONE}),
+    (Tuple[str, Decimal], ("1", ONE), List[Union[Decimal, str]], ["1", ONE]), (Decimal, ONE, str, "1.10"),
+    (Any, ONE, Union[str, Decimal], ONE), (dict, {"a": ONE}, Dict[str, Decimal], {"a": ONE})])
+def test_chained_results_keep_their_types(memory, returns, value, takes, expected):
+    def produce() -> returns:
+        return value
+    seen = {}
+    job = echo_of(memory, takes, seen).submit(memory.task(produce).submit())
+    memory.work(until_idle=True)
+    assert exact(seen[job.id]) == exact(expected)
+
+
+def test_chained_random_values_are_unchanged(memory):
+    r, seen, sent = random.Random(SEED), {}, []
+    for _ in range(100):
+        annotation, make, _ = random_kind(r, r.randrange(4))
+        echo, value = echo_of(memory, annotation, seen), make(r)
+        sent.append((echo.submit(echo.submit(value)), value))
+    memory.work(until_idle=True)
+    assert [exact(seen[job.id]) for job, _ in sent] == [exact(value) for _, value in sent]
+
+
+@pytest.mark.parametrize("returns, takes, problem", [
+    (Any, Union[Charge, Refund], "several members"), (Union[Charge, Refund], Union[Charge, Refund], "several members"),
+    (Union[Charge, Refund], Any, "several members"), (Refund, Charge, "expected Charge, not Refund")])
+def test_chained_results_never_become_another_class(memory, returns, takes, problem):
+    def produce() -> returns:
+        return Refund(ONE)
+    first = memory.task(produce).submit()
+    job = echo_of(memory, takes).submit(first)
+    memory.work(until_idle=True)
+    for refused in [job, first] if returns == takes else [job]:
+        with pytest.raises(dtss.Error, match=problem):
+            refused.result()
+
+
+def test_chained_results_of_remote_tasks(on_file):
+    seen, other = {}, dtss.open("jobs.db")
+    other.task(name="go")(lambda value: {"amount": "1.10"})
+    first = echo_of(on_file, Refund, name="go", remote=True).submit(None)
+    other.work(until_idle=True)
+    other.close()
+    jobs = [echo_of(on_file, takes, seen).submit(first) for takes in (Refund, Optional[Refund], dict, "Undefined")]
+    on_file.work(until_idle=True)
+    assert [seen[job.id] for job in jobs] == [Refund(ONE)] * 2 + [{"amount": "1.10"}] * 2
+
+
+@pytest.mark.parametrize("mode", ["--threads", "--processes"])
+def test_a_job_with_a_new_field_waits_for_a_new_worker(place, on_file, mode):
+    place.write("old.py", """
+        import dataclasses, typing, dtss
+        q = dtss.open("jobs.db")
+
+        @q.task(name="echo0")
+        def echo(value: typing.Optional[dataclasses.make_dataclass("Refund", [])]): ...
+    """)
+    job = echo_of(on_file, Refund).submit(Refund(ONE))
+    old = place.begin("-m", "dtss", "work", "old:q", mode, "1")
+    assert any("Refund has no field amount" in line for line in old.stderr)
+    old.terminate()
+    old.communicate(timeout=30)
+    on_file.work(until_idle=True)
+    assert job.result(30) == Refund(ONE)
+
+
 def test_a_worker_without_the_annotation_fails_the_attempt(on_file):
     task = echo_of(on_file, UUID)
     job = task.submit(ID)
