@@ -343,3 +343,13 @@ func TestAnOlderSchedulerDoesNotIgnoreRetryControl(t *testing.T) {
 		t.Error(o, err)
 	}
 }
+
+func TestAnExpiredPythonJobDoesNotRun(t *testing.T) {
+	ctx, j := working(t, Options{}, func(context.Context, *Attempt) ([]byte, error) { return nil, nil })
+	for year, expired := range map[string]bool{"2001": true, "2190": false} {
+		task := Task{Headers: map[string]string{"dtss-expires": year + "-01-31T12:00:00.250000+01:00"}}
+		if _, err := j.Result(ctx, submit(ctx, t, j, task)); (err != nil) != expired {
+			t.Error(year, err)
+		}
+	}
+}

@@ -114,7 +114,7 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 		return fail(-8, "Work is already running")
 	}
 	storing, giveUp := context.WithCancel(context.Background())
-	w.handle, w.slots, w.leaving, w.storing = withInputs(handle), n, false, storing
+	w.handle, w.slots, w.leaving, w.storing = withExpiry(withInputs(handle)), n, false, storing
 	w.change()
 	j.mu.Unlock()
 
@@ -152,6 +152,18 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 		return w.err
 	}
 	return ctx.Err()
+}
+
+// withExpiry enforces the expiry time of a Python job. The scheduler's deadline is too late if an outbox has delayed the job.
+func withExpiry(handle Handler) Handler {
+	return func(ctx context.Context, a *Attempt) ([]byte, error) {
+		if text := a.Headers["dtss-expires"]; text != "" && a.Number == 1 {
+			if expires, err := time.Parse(time.RFC3339, text); err == nil && !time.Now().Before(expires) {
+				return nil, Fatal(fmt.Errorf("the job expired at %s, before it started", text))
+			}
+		}
+		return handle(ctx, a)
+	}
 }
 
 // withInputs fills in the results that a payload refers to, before any middleware sees it.

@@ -178,6 +178,8 @@ def _set_times(spec: Any, options: Options) -> Mapping[str, str]:
         raise ValueError(f"expires={options.expires!r}: the job would expire before its start time, in {wait:.0f} s; "
                          "a duration counts from the submission")
     spec.start_deadline_ms = max(1, round(expires * 1000))
+    if expires <= 0:  # Without a delay, an idle worker would get the job within the shortest possible deadline.
+        spec.delay_ms, spec.not_before_ns = 60000, 0
     return headers
 
 

@@ -41,6 +41,19 @@ def test_a_job_that_expires_does_not_run(place, on_file, tx):
     assert [job.result() for job in timely] == [{}, {}]
 
 
+@pytest.mark.parametrize("options", [{}, {"at": now() - 2 * HOUR}, {"unique": True}, {"debounce": MS}])
+def test_a_job_that_has_already_expired_reaches_no_worker(place, on_file, options):
+    add = on_file.task(name="app.add", remote=True)(lambda a: None)
+    place.begin("-m", "dtss", "work", "app:q")
+    assert add.submit(1).result(30) == 2
+    late = add.options(expires=now() - HOUR, **options)
+    with sqlite3.connect("app.db") as db:
+        jobs = [late.submit(number, tx=db if number % 2 else None) for number in range(6)]
+    for job in jobs:
+        with pytest.raises(dtss.Failed, match="expired: it did not start before"):
+            job.result(30)
+
+
 def test_a_time_of_expiry_holds_although_the_commit_is_late(place, on_file):
     runs, expires = [], now() + 1000 * MS
     with sqlite3.connect("app.db") as db:
