@@ -474,7 +474,7 @@ class Task(Generic[P, R]):
             call: Optional[Packed] = Packed(*self.shape.pack(args, kwargs), options)
         except Error:  # Looking for jobs and for values to convert only now keeps ordinary calls fast.
             call = None
-        return with_unique_key(self.name, call or _inputs.pack(self, args, kwargs, options))
+        return with_unique_key(self.shape, call or _inputs.pack(self, args, kwargs, options))
 
     def _submit(self, made: Any) -> List[int]:
         delay_ms = made[0].delay_ms

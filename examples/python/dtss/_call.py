@@ -211,6 +211,16 @@ class Shape:
         data = from_json(result)
         return self.decode("return", _convert.Returned(data, False) if result.endswith(INEXACT) else data)
 
+    def canonical(self, payload: bytes) -> bytes:
+        """Return a form of the payload that depends neither on the order of keys nor on explicit defaults."""
+        values, text = json.loads(payload), json.JSONEncoder(sort_keys=True).encode
+        for p in self.parameters:
+            with suppress(Exception):  # A default need not have a JSON form.
+                if p.name in values and p.default is not p.empty \
+                        and text(values[p.name]) == text(_convert.encode(p.default)):
+                    del values[p.name]
+        return text(values).encode()
+
     def arguments(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
         """Return the value of each parameter in this call, including defaults."""
         bound = self.signature.bind(*arguments, **named)
@@ -296,6 +306,9 @@ class RawShape(Shape):
 
     def tags(self) -> List[str]:
         return []
+
+    def canonical(self, payload: bytes) -> bytes:
+        return payload
 
     def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any],
              converted: Optional[List[str]] = None) -> Tuple[str, bytes]:

@@ -8,6 +8,7 @@ from datetime import datetime, timedelta, timezone
 from typing import Any, Dict, List, Mapping, NamedTuple, Optional, Sequence, Tuple
 
 from . import _declared as c
+from ._call import Shape
 from ._container import json_members
 from ._native import strings
 from ._options import WHEN, Options, Rate
@@ -32,13 +33,14 @@ def key_of_call(name: str, payload: bytes) -> str:
     return f"{name[:50]}:{hashlib.sha256(payload).hexdigest()[:32]}"
 
 
-def with_unique_key(name: str, call: Packed) -> Packed:
+def with_unique_key(shape: Shape, call: Packed) -> Packed:
     """Give a unique call without a key one that stands for its task and arguments."""
     if not call.options.unique or call.options.key is not None:
         return call
     if call.options.after:
-        raise ValueError(f"{name}: unique=True needs key= if the job depends on other jobs")
-    return call._replace(options=call.options._replace(key=key_of_call(name, name.encode() + call.payload)))
+        raise ValueError(f"{shape.name}: unique=True needs key= if the job depends on other jobs")
+    key = key_of_call(shape.name, shape.name.encode() + shape.canonical(call.payload))
+    return call._replace(options=call.options._replace(key=key))
 
 
 def specs(name: str, queue: str, calls: List[Packed], group: Optional[str], tagged: bool) -> Any:

@@ -59,6 +59,16 @@ def test_a_unique_job_matches_only_while_it_is_unfinished(on_file):
         index.submit(first)
 
 
+def test_unique_ignores_key_order_and_explicit_defaults(memory):
+    task = memory.task(name="t", unique=True)(lambda x, y=1, z=object(), **more: None)
+    x = {"a": 1, "b": 2}
+    assert task.submit(x).id == task.submit({"b": 2, "a": 1}).id == task.submit(x, 1).id == task.submit(y=1, x=x).id
+    assert task.submit(x, a=1, b=2).id == task.submit(x, b=2, a=1).id
+    assert len({task.submit(x, *rest).id for rest in [(), (2,), (True,), (1, None)]}) == 4
+    raw = memory.task(name="raw", raw=True, unique=True)(lambda payload: None)
+    assert raw.submit(b"a").id == raw.submit(b"a").id != raw.submit(b"b").id
+
+
 def test_progress_counts_only_its_own_jobs_of_a_group(memory):
     echo = memory.task(name="echo", group="report")(lambda value: value)
     first, jobs = echo.submit(0), echo.submit_many([(1,), (2,)])
