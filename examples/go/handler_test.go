@@ -353,3 +353,13 @@ func TestAnExpiredPythonJobDoesNotRun(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyPayloadsEscapeHTML(t *testing.T) {
+	echo := Define(Task{}, func(_ context.Context, in string) (string, error) { return in, nil })
+	task, err := echo.Task("<")
+	must(t, err)
+	result, err := echo.Handle(context.Background(), &Attempt{Payload: task.Payload})
+	if err != nil || string(result) != `"<"` || string(task.Payload) != `"\u003c"` {
+		t.Errorf("payload %s, result %s, %v", task.Payload, result, err)
+	}
+}

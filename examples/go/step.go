@@ -74,7 +74,7 @@ func StepContext[T any](ctx context.Context, name string, f func(context.Context
 		a.scope.use(full, -1)
 		return value, err
 	}
-	text, err := json.Marshal(value)
+	text, err := marshalResult(value)
 	if err != nil {
 		return value, fail(-2, "step %q: %v", full, err)
 	}

@@ -3,6 +3,7 @@
 package dtss
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -42,12 +43,22 @@ func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 		if err != nil {
 			return nil, err
 		}
-		result, err := json.Marshal(out)
+		result, err := marshalResult(out)
 		if err != nil { // A retry would only repeat the side effects of f.
 			return nil, Fatal(fmt.Errorf("cannot encode the result: %w", err))
 		}
 		return result, nil
 	}
+}
+
+// marshalResult is json.Marshal without the six-byte escapes for <, > and &. Payloads keep them, because idempotency keys
+// compare payloads.
+func marshalResult(value any) ([]byte, error) {
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	err := encoder.Encode(value)
+	return bytes.TrimSuffix(text.Bytes(), []byte("\n")), err
 }
 
 // Call submits t with in as its JSON payload, waits for the task to finish, and decodes its JSON result. It is the
