@@ -110,7 +110,7 @@ CELERY = {
                        "print(job.info().not_before == TIME)\njob.cancel()", "True\n"),
     "expires=60": python("job = CELL\nprint(task(job)['start_deadline_ms'])\njob.cancel()", "60000\n"),
     "link_error": python("@q.task\ndef alert(failure): return failure.state\njob = add.submit(1, '')\n"
-                         f"handler = CELL\n{WORK}\nprint(handler.result())", "failed\n"),
+                         f"job = add.submit(job, 1)\nhandler = CELL\n{WORK}\nprint(handler.result())", "skipped\n"),
     "priority=9": python(f"low = add.submit(0, 0)\nhigh = CELL\n{WORK}\n"
                          "print(task(high)['attempts'][0]['fence'] < task(low)['attempts'][0]['fence'])", "True\n"),
     "result.get(timeout=10)": python(f"job = add.submit(1, 2)\n{WORK}\nprint(CELL)", "3\n"),
