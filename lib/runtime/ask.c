@@ -102,10 +102,10 @@ void hub_answered(struct hub *h, const struct dtss_answer *answer)
 	ask_done(h, ask, answer->result);
 }
 
-void hub_asks_drop(struct hub *h)
+void hub_asks_drop(struct hub *h, int error)
 {
 	while (h->asks != NULL)
-		ask_done(h, h->asks, DTSS_E_CLOSED);
+		ask_done(h, h->asks, error);
 }
 
 uint64_t hub_turn_deadlines(struct hub *h, struct dtss_time now)

@@ -131,6 +131,8 @@ static int end_add(struct hub *h, struct hub_end *end)
 	if (!end->is_log) {
 		dtss_node_work_done(h->node, end->fence);
 		end->retires = end->fence == h->retiring_fence;
+		h->resume.held--;
+		h->resume.stale -= end->fence <= h->resume.stale_fence;
 	}
 	*h->ends_last = end;
 	h->ends_last = &end->next;

@@ -55,7 +55,7 @@ static void hub_turns(struct hub *h, int may_connect)
 {
 	struct dtss_answer answer = { .size = sizeof answer };
 	struct dtss_time now;
-	uint64_t again_ns, attached_ns, deadline_ns;
+	uint64_t again_ns, attached_ns, deadline_ns, resume_ns;
 	int turns = 0;
 
 	do {
@@ -64,6 +64,7 @@ static void hub_turns(struct hub *h, int may_connect)
 		(void)dtss_node_step(h->node, now); /* what goes wrong is told to those who ask */
 		hub_turn_events(h);
 		hub_turn_takes(h, now);
+		resume_ns = hub_turn_resume(h, &now);
 		while (dtss_node_answer(h->node, &answer) == 1)
 			hub_answered(h, &answer);
 		again_ns = hub_turn_ends(h, now);
@@ -75,6 +76,8 @@ static void hub_turns(struct hub *h, int may_connect)
 			h->due_ns = attached_ns;
 		if (deadline_ns < h->due_ns)
 			h->due_ns = deadline_ns;
+		if (resume_ns < h->due_ns)
+			h->due_ns = resume_ns;
 	} while (++turns < HUB_TURNS_MAX && h->due_ns <= now.mono_ns && (may_connect || hub_is_connected(h)));
 	if (!pthread_equal(pthread_self(), h->thread))
 		hub_wake(h);
@@ -242,7 +245,7 @@ void hub_destroy(struct hub *h)
 	free(h);
 }
 
-static int hub_open_node(struct hub *h, const struct hub_config *cfg, char *message)
+int hub_open_node(struct hub *h, const struct hub_config *cfg, struct dtss_node **ret_node, char *message)
 {
 	struct dtss_node_config node = { .size = sizeof node };
 	int rc;
@@ -255,11 +258,11 @@ static int hub_open_node(struct hub *h, const struct hub_config *cfg, char *mess
 	node.zone_ctx = &h->zone;
 	node.message = message;
 	node.message_cap = message != NULL ? HUB_MESSAGE_MAX : 0;
-	rc = dtss_node_open(&h->node, &node, dtss_now());
+	rc = dtss_node_open(ret_node, &node, dtss_now());
 	if (rc < 0)
-		h->node = NULL;
+		*ret_node = NULL;
 	else
-		dtss_private_delay_starts(h->node, HUB_BRIEF_MS);
+		dtss_private_delay_starts(*ret_node, HUB_BRIEF_MS);
 	if (rc < 0 && message != NULL && message[0] == '\0')
 		snprintf(message, HUB_MESSAGE_MAX, "%s", dtss_strerror(rc));
 	return rc;
@@ -296,7 +299,7 @@ int hub_open(struct hub **ret_hub, const struct hub_config *cfg, char *message)
 	if (h == NULL)
 		return rc;
 	if (rc == 0)
-		rc = hub_open_node(h, cfg, message);
+		rc = hub_open_node(h, cfg, &h->node, message);
 	if (rc == 0)
 		rc = hub_start(h);
 	if (rc < 0)
@@ -311,7 +314,7 @@ void hub_close(struct hub *h)
 	if (hub_enter(h) < 0)
 		return;
 	h->closing = 1;
-	hub_asks_drop(h);
+	hub_asks_drop(h, DTSS_E_CLOSED);
 	hub_waiters_wake(h);
 	pthread_cond_broadcast(&h->came);
 	hub_wake(h);

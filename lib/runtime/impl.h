@@ -74,6 +74,17 @@ struct hub_end {
 	char result[];
 };
 
+/* See resume.c. */
+struct hub_resume {
+	struct dtss_wire *wire; /* NULL: DTSS_E_REPLACED is final */
+	char worker[DTSS_NAME_LEN_MAX + 1];
+	uint64_t epoch;       /* of the scheduler when the node was opened */
+	uint64_t again_ns;    /* the earliest time to open another node */
+	uint64_t last_fence;  /* the highest one that was taken */
+	uint64_t stale_fence; /* the highest one that was taken from an earlier node */
+	uint32_t held, stale; /* attempts without an outcome: all, and those of earlier nodes */
+};
+
 struct hub {
 	pthread_mutex_t lock;
 	pthread_cond_t came;   /* an attempt for somebody who waits */
@@ -108,12 +119,18 @@ struct hub {
 	int tell[2];
 	pthread_condattr_t clock;
 	const char **tags; /* one block, which the node borrows */
+	size_t tag_count;
+	struct hub_resume resume;
 	struct dtss_queue_tags queues;
 	void *zone;                                        /* the time zone file that the node asked for last */
 	uint64_t (*turn)(void *ctx, struct dtss_time now); /* see hub_attach() */
 	void *turn_ctx;
 };
 
+int hub_open_node(struct hub *hub, const struct hub_config *cfg, struct dtss_node **ret_node, char *message);
+/* resume.c: lets a hub that was opened with cfg->wire continue after its store has lost commits. */
+void hub_resume_enable(struct hub *hub, const struct hub_config *cfg);
+uint64_t hub_turn_resume(struct hub *hub, struct dtss_time *now); /* resume.c: when it needs another turn */
 /* Takes the lock, or returns DTSS_E_CLOSED without it. */
 int hub_enter(struct hub *hub);
 /* With the lock: the hub's thread has a turn by then. */
@@ -159,7 +176,7 @@ void hub_task_of(struct hub *hub, const struct dtss_task_view *view, size_t inde
 struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *token);
 /* zone.c: ctx points to the pointer to its buffer, which the caller frees. */
 int hub_zone(void *ctx, const char *name, const void **ret_bytes, size_t *ret_len);
-void hub_asks_drop(struct hub *hub); /* ask.c */
+void hub_asks_drop(struct hub *hub, int error); /* ask.c */
 
 enum hub_terms { HUB_TERMS_PYTHON = 1, HUB_TERMS_C };
 

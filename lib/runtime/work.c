@@ -125,6 +125,9 @@ void hub_turn_takes(struct hub *h, struct dtss_time now)
 		*h->work_last = work;
 		h->work_last = &work->next;
 		h->takes++;
+		h->resume.held++;
+		if (taken.fence > h->resume.last_fence)
+			h->resume.last_fence = taken.fence;
 		pthread_cond_signal(&h->came);
 	}
 	work_drop_unwanted(h);
@@ -240,6 +243,7 @@ static int work_retag(struct hub *h, const char *const *tags, size_t own_count)
 	dtss_private_retag(h->node, dtss_now(), copy, count);
 	free((void *)h->tags);
 	h->tags = copy;
+	h->tag_count = count;
 	return 0;
 }
 
@@ -256,7 +260,7 @@ void hub_abandon(struct hub *h, struct dtss_time now)
 {
 	const uint32_t before = h->abandoned;
 
-	h->abandoned = dtss_private_abandon(h->node, now);
+	h->abandoned = dtss_private_abandon(h->node, now) + h->resume.stale;
 	if (h->abandoned != before)
 		(void)hub_resize(h, now); /* A larger count has been accepted before. */
 }

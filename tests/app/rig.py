@@ -45,6 +45,10 @@ def reserve_address():
     return "%s:%d" % reservation.getsockname()
 
 
+def postgres(*arguments):
+    return subprocess.check_output(["bash", SOURCE + "/examples/demo/postgres.sh", *arguments], text=True).strip()
+
+
 class Member:
     """One app-member process. Its first response is that of dtss_app_open()."""
 
@@ -123,9 +127,8 @@ class Cluster:
         return Member(location or self.location, **{"listen": reserve_address(), **self.options, **options})
 
     def sql(self, query):
-        return subprocess.check_output(
-            ["bash", SOURCE + "/examples/demo/postgres.sh", "psql", os.environ["POSTGRES_DIR"], "-d",
-             os.environ["CONNINFO"], "-Atc", query.replace("@", self.schema or "dtss")], text=True).split()
+        return postgres("psql", os.environ["POSTGRES_DIR"], "-d", os.environ["CONNINFO"], "-Atc",
+                        query.replace("@", self.schema or "dtss")).split()
 
     def leader(self, members):
         """Waits until the database has a lease for one of the members."""

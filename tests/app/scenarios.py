@@ -11,9 +11,10 @@ import socket
 import struct
 import subprocess
 import sys
+import tempfile
 import time
 
-from rig import BUILD, TOKEN, WAIT_S, Cluster, Member, eventually, kill_all, reserve_address, spawn
+from rig import BUILD, TOKEN, WAIT_S, Cluster, Member, eventually, kill_all, postgres, reserve_address, spawn
 
 KILLED = -signal.SIGKILL
 SHARED = {"shared": 1, "env": {"DTSSD": BUILD + "/dtssd"}}
@@ -173,6 +174,23 @@ def a_client_needs_the_token_and_outlives_a_restart():
     assert worker.noted("ran") == [["before"], ["during"]]
 
 
+def a_client_rejects_a_store_that_reissues_ids():
+    address = reserve_address()
+    dtssd = start_dtssd(address)
+    old = Member("dtss://" + address).opened()
+    job = old.call("submit work old")
+    dtssd.kill()
+    dtssd.wait()
+    os.mkdir("new")
+    os.chdir("new")
+    start_dtssd(address)
+    new = Member("dtss://" + address).opened(1)
+    assert new.call("submit work new") == job
+    for _ in range(2):
+        old.call(f"result {job}", "DTSS_E_REPLACED")
+    close(old, new)
+
+
 def a_handler_learns_that_its_lease_is_lost():
     address = reserve_address()
     with open("dtssd.conf", "w") as file:
@@ -263,6 +281,42 @@ def a_cluster_survives_its_leader(jobs=90, kills=1):
         members = survivors + everyone[-1:]
     repeated = check_nothing_lost(members[-1], everyone, 3 * share * kills)
     return f"postgres jobs={3 * share * kills} kills={kills} lost=0 repeated={repeated}"
+
+
+def a_cluster_survives_a_failover_that_loses_commits():
+    primary, replica = tempfile.mkdtemp(dir="/tmp"), tempfile.mkdtemp(dir="/tmp")
+    for directory in primary, replica:
+        postgres("watch", directory, str(os.getpid()))
+    conninfo = postgres("start", primary)
+    port, = (word for word in conninfo.split() if word.startswith("port="))
+    options = {"token": TOKEN, "lead_ms": 1000, "lease_ms": 3000}
+    busy, obedient = (Member("postgres:" + conninfo, listen=reserve_address(), **options).opened() for _ in range(2))
+    client = Member("dtss://" + busy.options["listen"], token=TOKEN).opened()
+    kept = client.call("submit hold kept")
+    postgres("replica", replica, primary)
+    busy.call("start 1")
+    eventually(lambda: busy.noted("held"))
+    lost = client.call("submit obey")
+    obedient.call("start 1")
+    eventually(lambda: obedient.noted("held"))
+    client.call(f"watch {lost}")
+    client.send(f"result {kept}")
+    postgres("kill", primary)
+    with open(replica + "/port", "w") as file:
+        file.write(port[len("port="):])
+    postgres("start", replica)
+    postgres("promote", replica)
+    obedient.call("release")
+    assert client.expect() == "kept"
+    client.call("next_event", "1")
+    assert client.noted("event") == [["DTSS_E_NOT_FOUND", lost, "-"]]
+    for i, submitter in enumerate([busy, obedient, client]):  # The busy thread must not be assigned a job.
+        submitter.call(f"result {lost}", "DTSS_E_NOT_FOUND")
+        run_job(submitter, obedient, f"new{i}")
+    obedient.close()
+    busy.call("release")
+    run_job(client, busy, "last")
+    close(client, busy)
 
 
 def a_cluster_admits_clients_and_members_with_its_token():

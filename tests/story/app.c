@@ -13,6 +13,7 @@ static const char *const scenarios[] = {
 	"a_file_in_use_is_refused",
 	"a_shared_file_serves_processes_and_the_command",
 	"a_client_needs_the_token_and_outlives_a_restart",
+	"a_client_rejects_a_store_that_reissues_ids",
 	"a_handler_learns_that_its_lease_is_lost",
 	"a_deadlock_across_processes_is_an_error",
 	"a_busy_process_is_no_deadlock",

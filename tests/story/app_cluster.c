@@ -11,6 +11,7 @@ static const char *const scenarios[] = {
 	"a_cluster_survives_its_leader",
 	"a_cluster_admits_clients_and_members_with_its_token",
 	"a_member_advertises_its_address",
+	"a_cluster_survives_a_failover_that_loses_commits",
 };
 
 /* The first one uses the default schema, so it needs a database of its own. */

@@ -121,6 +121,7 @@ static int app_open_hub(struct dtss_app *app, const char *location, struct dtss_
 	pthread_mutex_init(&app->lock, NULL);
 	pthread_cond_init(&app->changed, &app->hub->clock);
 	(void)hub_queues(app->hub, options->queues, options->queue_count); /* They have been checked. */
+	hub_resume_enable(app->hub, &config);
 	hub_attach(app->hub, app_calls_turn, app);
 	return 0;
 }
