@@ -187,9 +187,7 @@ def unpack(task: Task[Any, Any], work: Work, converted: Sequence[str]) -> Tuple[
     """Rebuild a call, with the result of each job in place of its reference."""
     results = _read(task.queue, work) if TAG in work.tags else {}
     typed = {id for id, result in results.items() if isinstance(result, bytes) and result.endswith(CONVERTED)}
-    remote = {name for name, shape in task.queue._remote.items()
-              if results and shape.names_a_class("return") and not REFERENCE.fullmatch(work.payload)}
-    if task._raw or not (converted or typed or remote or any(isinstance(each, Error) for each in results.values())):
+    if task._raw or not (converted or typed or any(isinstance(result, Error) for result in results.values())):
         missing = b"" if REFERENCE.fullmatch(work.payload) else b"null"
         payload = REFERENCE.sub(lambda found: results[found[1]] or missing, work.payload) if results else work.payload
         return task.shape.unpack(payload, work.tag)
@@ -202,12 +200,9 @@ def unpack(task: Task[Any, Any], work: Work, converted: Sequence[str]) -> Tuple[
             return data
         if isinstance(results[id], Error):
             return results[id]
-        if id in typed:
-            returned = _as_returned(task, name, producer(id), results[id])
-        elif remote and task.shape.names_a_class(name) and producer(id) in remote:  # Only Python marks its results.
-            returned = Returned(from_json(results[id] or None), False)
-        else:
+        if id not in typed:
             return from_json(results[id] or None)
+        returned = _as_returned(task, name, producer(id), results[id])
         if not task.shape.is_annotated(name):
             return returned.value
         names.add(name)

@@ -283,7 +283,7 @@ def test_chained_results_never_become_another_class(memory, returns, takes, prob
             refused.result()
 
 
-def test_chained_results_of_remote_tasks(on_file):
+def test_plain_results_of_remote_tasks_stay_json_as_in_release_0_3(on_file):
     seen, other = {}, dtss.open("jobs.db")
     other.task(name="go")(lambda value: {"amount": "1.10"})
     first = echo_of(on_file, Refund, name="go", remote=True).submit(None)
@@ -291,7 +291,7 @@ def test_chained_results_of_remote_tasks(on_file):
     other.close()
     jobs = [echo_of(on_file, takes, seen).submit(first) for takes in (Refund, Optional[Refund], dict, "Undefined")]
     on_file.work(until_idle=True)
-    assert [seen[job.id] for job in jobs] == [Refund(ONE)] * 2 + [{"amount": "1.10"}] * 2
+    assert [seen[job.id] for job in jobs] == [{"amount": "1.10"}] * 4
 
 
 @pytest.mark.parametrize("mode", ["--threads", "--processes"])
