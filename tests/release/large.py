@@ -74,7 +74,9 @@ def main(old: pathlib.Path, new: pathlib.Path) -> None:
         cluster.restart(0, old)
         before_the_gate(site, new, "262144")
         cluster.restart(1, new)
-        cluster.restart(0, old)  # The new scheduler takes over.
+        cluster.members.pop(0).close()
+        until(cluster.settled, "the new scheduler takes over")
+        cluster.restart(0, old)
         before_the_gate(site, new, "until every scheduler has run release 0.4")
         cluster.restart(0, new)
         after_the_gate(site, old, new)
