@@ -40,7 +40,11 @@ $(BUILD)/suites.c: FORCE
 	echo '{ NULL, NULL } };'; } >$@.$(new)
 	$(replace_if_changed)
 
-compile_test = $(quiet)$(CC) $(C11) $(fuzz_name) $(CFLAGS) $(HARDEN) -fPIE -Iinclude -Ilib -Itests -Iexamples \
+# Optimization triples the compile time of a suite, whose code mostly runs once. The torture suites and the support code have
+# hot loops, so they stay optimized. Without its range analysis, gcc warns of truncation that cannot happen.
+SUITE_CFLAGS := -O0 -U_FORTIFY_SOURCE $(call taken,-Wno-format-truncation -Wno-format-overflow)
+$(call objects,$(filter-out tests/torture/%,$(all_suites))): suite_cflags := $(SUITE_CFLAGS)
+compile_test = $(quiet)$(CC) $(C11) $(fuzz_name) $(CFLAGS) $(HARDEN) $(suite_cflags) -fPIE -Iinclude -Ilib -Itests -Iexamples \
 	$(examples_cflags) $(call package_cflags,check) $(depend) -c $< -o $@
 $(BUILD)/tests/%.o: tests/%.c | check-needs
 	@mkdir -p $(@D)
