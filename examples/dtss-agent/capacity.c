@@ -36,12 +36,20 @@ static void capacity_offer(struct capacity *c, struct dtss_agent *engine, struct
 {
 	c->offered = slots;
 	c->grow_ns = now.mono_ns + CAPACITY_GROW_MS * NS_PER_MS;
-	(void)dtss_agent_resize(engine, now, c->held ? 0 : slots); /* The number is within the limit. */
+	(void)dtss_agent_resize(engine, now, c->held || c->provisional ? 0 : slots); /* It is within the limit. */
 }
 
 void capacity_hold(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, int held)
 {
 	c->held = held;
+	capacity_offer(c, engine, now, c->offered);
+}
+
+void capacity_confirm(struct capacity *c, struct dtss_agent *engine, struct dtss_time now)
+{
+	if (!c->provisional)
+		return;
+	c->provisional = 0;
 	capacity_offer(c, engine, now, c->offered);
 }
 

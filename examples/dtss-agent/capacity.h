@@ -11,6 +11,7 @@ struct capacity {
 	uint32_t slots;          /* the most that it offers */
 	uint32_t offered;        /* fewer than slots after a shortage */
 	int held;                /* 1: it offers none for now */
+	int provisional;         /* 1: it offers none before capacity_confirm() */
 	uint32_t downloads;      /* how many results of dependencies one attempt may fetch at a time */
 	uint64_t grow_ns;        /* when to offer more again */
 	uint64_t quiet_ns;       /* until when further rejections are not logged */
@@ -22,8 +23,9 @@ void capacity_init(struct capacity *c, uint32_t wanted);
 /* Logs a task that this machine could not start. After a shortage, offers only as many slots as there are running tasks. */
 void capacity_rejected(struct capacity *c, struct dtss_agent *engine, struct dtss_time now,
 		       const struct dtss_outcome *outcome, uint32_t running);
-/* Offers no slots while held is 1. */
+/* Offers no slots while held is 1, or while the agent is provisional. */
 void capacity_hold(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, int held);
+void capacity_confirm(struct capacity *c, struct dtss_agent *engine, struct dtss_time now);
 /* Gradually offers withdrawn slots again. Lowers *ret_again_ns to the time of the next increase. */
 void capacity_step(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, uint64_t *ret_again_ns);
 

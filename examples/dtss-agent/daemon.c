@@ -253,6 +253,8 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 
 		if (message->type == DTSS_MESSAGE_ANSWER) {
 			daemon_result(d, message->u.answer.result);
+			if (d->result == DTSS_OK && journal_answered(&d->journal) == 0)
+				capacity_confirm(&d->capacity, d->engine, now);
 			daemon_check_queues(d, &message->u.answer);
 			daemon_check_name(d, &message->u.answer);
 			finder_learn(&d->finder, &message->u.answer);

@@ -57,7 +57,7 @@ struct agent_daemon {
 	struct post_client client;
 	struct finder finder;
 	struct journal journal;
-	char replaces[DTSS_TAG_LEN_MAX + 1]; /* the tag that declares the previous agent dead; empty: none */
+	char replaces[JOURNAL_ENDED_MAX][DTSS_TAG_LEN_MAX + 1]; /* tags that declare earlier agents dead, or empty */
 	struct guard guard;
 	struct capacity capacity;
 	struct cgroup_home cgroups;

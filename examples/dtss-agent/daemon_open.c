@@ -55,9 +55,6 @@ static int daemon_open_journal(struct agent_daemon *d, const char *base, const s
 			 count);
 	least = d->journal.incarnation + 2; /* The number between is for the farewell of the last agent. */
 	least = wall_ms > least ? wall_ms : least;
-	if (d->journal.ended != 0)
-		snprintf(d->replaces, sizeof d->replaces, DTSS_TAG_REPLACES "%llu",
-			 (unsigned long long)d->journal.ended);
 	/* Incarnations are even, so that none can pass for the farewell of another machine's agent. */
 	rc = journal_begin(&d->journal, least + least % 2);
 	if (rc < 0)
@@ -168,9 +165,18 @@ size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WOR
 		tags[count++] = DTSS_TAG_TAKES_COMMANDS;
 	if (count < DTSS_WORKER_TAGS_MAX - 2) /* It is useless without both release tags. */
 		tags[count++] = DTSS_TAG_SECRETS;
-	if (d->replaces[0] && count < DTSS_WORKER_TAGS_MAX - 5) /* The release and container tags matter more. */
-		tags[count++] = d->replaces;
+	for (size_t i = JOURNAL_ENDED_MAX; i-- > 0;)
+		if (d->replaces[i][0] && count < DTSS_WORKER_TAGS_MAX - 5) /* Release and container tags matter more. */
+			tags[count++] = d->replaces[i];
 	return count;
+}
+
+static void daemon_open_predecessors(struct agent_daemon *d)
+{
+	for (size_t i = 0; i < d->journal.ended_count; i++)
+		snprintf(d->replaces[i], sizeof d->replaces[i], DTSS_TAG_REPLACES "%llu",
+			 (unsigned long long)d->journal.ended[i]);
+	d->capacity.provisional = journal_is_provisional(&d->journal);
 }
 
 static int daemon_open_engine(struct agent_daemon *d, const struct state *saved)
@@ -211,6 +217,8 @@ static int daemon_open_engine(struct agent_daemon *d, const struct state *saved)
 	}
 	dtss_agent_stats(d->engine, &stats);
 	d->untold = stats.held;
+	if (d->capacity.provisional)
+		capacity_hold(&d->capacity, d->engine, dtss_now(), 0);
 	return 0;
 }
 
@@ -390,8 +398,10 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings, c
 	}
 	capacity_init(&d->capacity, settings->slots ? settings->slots : machine_slots());
 	if ((rc = kernel_check()) != 0 || (rc = daemon_open_accounts(d)) != 0 || (rc = daemon_open_cgroups(d)) != 0 ||
-	    (rc = daemon_open_journal(d, base, saved)) != 0 || (rc = daemon_open_dir(d, base, saved != NULL)) != 0 ||
-	    (rc = daemon_open_engine(d, saved)) != 0 || (rc = daemon_open_client(d)) != 0 ||
+	    (rc = daemon_open_journal(d, base, saved)) != 0 || (rc = daemon_open_dir(d, base, saved != NULL)) != 0)
+		return rc;
+	daemon_open_predecessors(d);
+	if ((rc = daemon_open_engine(d, saved)) != 0 || (rc = daemon_open_client(d)) != 0 ||
 	    (rc = daemon_open_guard(d)) != 0)
 		return rc;
 	daemon_warn_of_accounts(d);

@@ -2,6 +2,7 @@
 /* Real agents that are cloned, frozen or cut off. */
 #include <check.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include "support/cli.h"
@@ -63,19 +64,41 @@ START_TEST(a_clone_waits_for_the_tasks_of_the_original)
 }
 END_TEST
 
+static void await_log(const char *text, int count)
+{
+	char command[128];
+
+	snprintf(command, sizeof command, "until [ $(grep -c '%s' one.log) = %d ]; do sleep 0.02; done", text, count);
+	cli_shell(&c, &run, command);
+	ck_assert_int_eq(run.status, 0);
+}
+
+static const struct {
+	int count;
+	int reexecs;
+} restarts[] = { { 1, 0 }, { 2, 0 }, { 1, 1 }, { 12, 0 }, { 12, 1 } };
+
 /* Without a scheduler, the guard cannot report the death, so only the next agent can. */
 START_TEST(a_restart_in_the_same_directory_frees_the_tasks_at_once)
 {
-	const pid_t agent = run_a_task("heartbeat_ms = 200\nlease_ms = 600000\n");
+	pid_t agent = run_a_task("heartbeat_ms = 200\nlease_ms = 600000\n");
 
 	cluster_scheduler_kill(&c);
-	cluster_kill(&c, agent, SIGKILL);
-	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--grace", "1", NULL);
-	cluster_log_has(&c, "one", "; retrying until it responds");
-	cli_shell(&c, &run, "until [ $(grep -c 'starting agent' one.log) = 2 ]; do sleep 0.05; done");
+	for (int i = 0; i < restarts[_i].count; i++) {
+		cluster_kill(&c, agent, SIGKILL);
+		c.agent_count = 0;
+		agent = cluster_agent(&c, CLUSTER_SAME, "one", "--grace", "1", NULL);
+		await_log("starting agent", i + 2);
+	}
+	if (restarts[_i].reexecs) {
+		ck_assert_int_eq(kill(agent, SIGUSR2), 0);
+		await_log("re-executed", 1);
+	}
 	cluster_scheduler_start(&c);
-	cluster_log_has(&c, "dtssd", "task 1: attempt 1 on worker one was lost");
+	cli_shell(&c, &run, "dtss run true");
+	ck_assert_int_eq(run.status, 0);
 	ck_assert_int_eq(cluster_log_count(&c, "one", "name conflict"), 0);
+	cluster_log_has(&c, "dtssd", "task 1: attempt 1 on worker one was lost");
 }
 END_TEST
 
@@ -120,7 +143,8 @@ Suite *suite_story_leases(void)
 	tcase_set_timeout(tcase, 120);
 	tcase_add_checked_fixture(tcase, NULL, teardown);
 	tcase_add_test(tcase, a_clone_waits_for_the_tasks_of_the_original);
-	tcase_add_test(tcase, a_restart_in_the_same_directory_frees_the_tasks_at_once);
+	tcase_add_loop_test(tcase, a_restart_in_the_same_directory_frees_the_tasks_at_once, 0,
+			    sizeof restarts / sizeof *restarts);
 	tcase_add_test(tcase, forgetting_a_dead_worker_frees_its_key);
 	tcase_add_test(tcase, a_paused_scheduler_names_the_real_cause);
 	suite_add_tcase(suite, tcase);

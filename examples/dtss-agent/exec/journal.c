@@ -89,11 +89,18 @@ static void journal_drop(struct journal *j, uint64_t fence)
 	j->gone++;
 }
 
+static void journal_add_ended(struct journal *j, uint64_t incarnation)
+{
+	if (j->ended_count == JOURNAL_ENDED_MAX)
+		memmove(j->ended, j->ended + 1, --j->ended_count * sizeof *j->ended);
+	j->ended[j->ended_count++] = incarnation;
+}
+
 static int journal_line(struct journal *j, char *line)
 {
 	struct kin kin = { 0 }, *known;
-	uint64_t sum, fence, start;
-	char boot[40];
+	uint64_t sum, fence, start, ended;
+	char boot[40], place[sizeof j->place] = "";
 	unsigned controller;
 	int pid;
 
@@ -103,10 +110,8 @@ static int journal_line(struct journal *j, char *line)
 	if (strlen(line) < 18 || sscanf(line, "%16" SCNx64 " ", &sum) != 1 || sum != journal_sum(line + 17))
 		return j->damaged++, 0;
 	line += 17;
-	if (sscanf(line, "incarnation %" SCNu64, &j->incarnation) == 1) {
-		const char *place = strrchr(line, ' ');
-
-		j->ended = place && strcmp(place + 1, j->place) == 0 ? j->incarnation : 0;
+	if (sscanf(line, "incarnation %" SCNu64 " %95s %" SCNu64, &j->incarnation, place, &j->unanswered) >= 1) {
+		j->is_own = strcmp(place, j->place) == 0;
 		return 0;
 	}
 	if (sscanf(line, "intent %" SCNu64 " %" SCNu32 " %" SCNu64 " %39s %511s", &kin.task, &kin.attempt, &kin.fence,
@@ -125,6 +130,8 @@ static int journal_line(struct journal *j, char *line)
 		memcpy(known->limited[controller], kin.cgroup, sizeof kin.cgroup);
 	} else if (sscanf(line, "gone %" SCNu64, &fence) == 1) {
 		journal_drop(j, fence);
+	} else if (sscanf(line, "ended %" SCNu64, &ended) == 1 && j->is_own) {
+		journal_add_ended(j, ended);
 	}
 	return 0;
 }
@@ -146,7 +153,7 @@ int journal_read(struct journal *j)
 	ssize_t len;
 	int rc = 0, is_empty = 1;
 
-	j->count = j->gone = j->damaged = 0;
+	j->count = j->gone = j->damaged = j->ended_count = 0;
 	if (!f)
 		return errno == ENOENT ? 0 : -errno;
 	while (rc == 0 && (len = getline(&line, &cap, f)) > 0) {
@@ -216,6 +223,24 @@ static int journal_lock(struct journal *j, const char *lock, int wait_ms)
 	return 0;
 }
 
+/* Notes that the incarnation in the file has ended, and that a new one begins. */
+static void journal_succeed(struct journal *j)
+{
+	if (!j->is_own || j->damaged > 0) { /* A damaged line may hide a process. */
+		j->unanswered = 1;
+		return;
+	}
+	if (j->unanswered > JOURNAL_UNANSWERED_MAX + 1 && j->ended_count > 0)
+		j->ended_count--; /* Its predecessor was provisional, and so holds no lease. */
+	journal_add_ended(j, j->incarnation);
+	j->unanswered++;
+}
+
+int journal_is_provisional(const struct journal *j)
+{
+	return j->unanswered > JOURNAL_UNANSWERED_MAX;
+}
+
 int journal_open(struct journal *j, const char *path, int wait_ms)
 {
 	char lock[PATH_LEN_MAX + 8];
@@ -235,8 +260,7 @@ int journal_open(struct journal *j, const char *path, int wait_ms)
 			 path);
 		j->count = 0;
 	}
-	if (j->damaged > 0)
-		j->ended = 0; /* A damaged line may hide a process. */
+	journal_succeed(j);
 	if (rc < 0)
 		journal_close(j);
 	return rc;
@@ -252,7 +276,8 @@ int journal_resume(struct journal *j, const char *path, int lock_fd, uint64_t in
 	if (rc == 0)
 		rc = journal_read(j);
 	j->incarnation = incarnation;
-	j->ended = 0;
+	if (!j->is_own)
+		j->unanswered = 1; /* Release 0.3 records no place, so journal_answered() must. */
 	return rc;
 }
 
@@ -301,7 +326,9 @@ int journal_begin(struct journal *j, uint64_t incarnation)
 	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (fd < 0)
 		return -errno;
-	rc = journal_write(fd, &end, "incarnation %" PRIu64 " %s", incarnation, j->place);
+	rc = journal_write(fd, &end, "incarnation %" PRIu64 " %s %" PRIu64, incarnation, j->place, j->unanswered);
+	for (size_t i = 0; rc == 0 && i < j->ended_count; i++)
+		rc = journal_write(fd, &end, "ended %" PRIu64, j->ended[i]);
 	for (size_t i = 0; rc == 0 && i < j->count; i++)
 		rc = journal_put(j, fd, &end, &j->live[i]);
 	journal_make_room(fd, end);
@@ -320,6 +347,17 @@ int journal_begin(struct journal *j, uint64_t incarnation)
 	j->gone = 0;
 	j->incarnation = incarnation;
 	return 0;
+}
+
+int journal_answered(struct journal *j)
+{
+	int rc = 0;
+
+	if (j->unanswered > 0)
+		rc = journal_write(j->fd, &j->end, "incarnation %" PRIu64 " %s 0", j->incarnation, j->place);
+	if (rc == 0)
+		j->unanswered = 0;
+	return rc;
 }
 
 int journal_intent(struct journal *j, const struct kin *kin)

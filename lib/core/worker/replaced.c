@@ -53,9 +53,13 @@ int worker_has_twin(const struct dtss_sched *s, const struct worker *w)
 int worker_conflicts(const struct dtss_sched *s, const struct dtss_heartbeat *hb)
 {
 	const struct worker *w = worker_find(s, hb->name);
+	const struct task *t;
 
 	if (!w || w->kind != DTSS_WORKER_AGENT || hb->incarnation <= w->incarnation)
 		return 0;
-	return (w->live || (w->status == DTSS_WORKER_ONLINE && !w->stopping)) &&
+	for (t = w->live; t; t = t->tries->next_live)
+		if (!replaced_proves(task_live(t)->incarnation, hb->incarnation, hb->tags, hb->tag_count))
+			return 1;
+	return w->status == DTSS_WORKER_ONLINE && !w->stopping &&
 	       !replaced_proves(w->incarnation, hb->incarnation, hb->tags, hb->tag_count);
 }

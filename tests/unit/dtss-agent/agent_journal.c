@@ -135,6 +135,8 @@ START_TEST(a_copy_lists_no_attempts)
 	char lock[128], moved[128];
 	struct journal j;
 
+	open_begun(&j, 3);
+	journal_close(&j);
 	open_begun(&j, 5);
 	intend(&j, 1);
 	journal_close(&j);
@@ -146,8 +148,43 @@ START_TEST(a_copy_lists_no_attempts)
 	ck_assert_int_eq(journal_open(&j, path, 0), 0);
 	ck_assert_uint_eq(j.count, _i == 1 ? 0 : 1);
 	ck_assert_uint_eq(j.incarnation, 5);
-	ck_assert_uint_eq(j.ended, 0);
+	ck_assert_uint_eq(j.ended_count, 0);
 	journal_close(&j);
+}
+END_TEST
+
+static int has_ended(const struct journal *j, uint64_t incarnation)
+{
+	for (size_t i = 0; i < j->ended_count; i++)
+		if (j->ended[i] == incarnation)
+			return 1;
+	return 0;
+}
+
+/* Any incarnation that offers slots may get leases, even if no response reaches it. */
+START_TEST(a_crash_loop_names_every_possible_lease_holder)
+{
+	uint64_t holders[JOURNAL_ENDED_MAX];
+	size_t count = 0;
+	struct journal j;
+
+	for (uint64_t n = 1; n <= 260; n++) {
+		open_begun(&j, n);
+		ck_assert(n == 1 || has_ended(&j, n - 1));
+		for (size_t i = 0; i < count; i++)
+			ck_assert(has_ended(&j, holders[i]));
+		if (n == 1 || n == 2 || n == 5 || n == 9 || n == 14 || n == 250) {
+			ck_assert_int_eq(journal_answered(&j), 0);
+			ck_assert(!journal_is_provisional(&j));
+			count = 0;
+		}
+		ck_assert_uint_lt(count, JOURNAL_ENDED_MAX);
+		if (!journal_is_provisional(&j))
+			holders[count++] = n;
+		if (n % 7 == 0)
+			ck_assert_int_eq(journal_begin(&j, n), 0); /* as a compaction does */
+		journal_close(&j);
+	}
 }
 END_TEST
 
@@ -278,12 +315,14 @@ Suite *suite_unit_agent_journal(void)
 	Suite *suite = suite_create("unit/agent_journal");
 	TCase *tcase = tcase_create("all");
 
+	tcase_set_timeout(tcase, 300); /* Each start syncs twice. */
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_test(tcase, what_is_not_gone_is_found_again);
 	tcase_add_test(tcase, torn_and_damaged_lines_are_passed_over);
 	tcase_add_test(tcase, only_one_has_it);
 	tcase_add_test(tcase, attempts_of_another_boot_are_over);
 	tcase_add_loop_test(tcase, a_copy_lists_no_attempts, 0, 2);
+	tcase_add_test(tcase, a_crash_loop_names_every_possible_lease_holder);
 	tcase_add_test(tcase, it_does_not_grow_for_ever);
 	tcase_add_test(tcase, lines_stand_where_there_was_room_already);
 	tcase_add_test(tcase, it_kills_its_own_and_nobody_else);

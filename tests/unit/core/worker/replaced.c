@@ -74,6 +74,22 @@ START_TEST(the_same_work_directory_frees_the_task_at_once)
 }
 END_TEST
 
+START_TEST(a_farewell_whose_attempts_are_not_lost_yet_is_no_conflict)
+{
+	struct dtss_heartbeat heartbeat;
+
+	engine_reborn(w);
+	w->incarnation = 1001;
+	heartbeat = engine_heartbeat(&e, w);
+	heartbeat.flags |= DTSS_HEARTBEAT_STOPPING;
+	ck_assert_int_eq(dtss_sched_heartbeat(e.s, e.now, &heartbeat), 0);
+	w->incarnation = 2000;
+	w->tags[w->tag_count++] = DTSS_TAG_REPLACES "1000";
+	heartbeat = engine_heartbeat(&e, w);
+	ck_assert(!worker_conflicts(e.s, &heartbeat));
+}
+END_TEST
+
 /* The lease runs only once the assignment is stored, however long that takes. */
 START_TEST(a_second_machine_does_not_end_an_attempt_that_is_not_stored_yet)
 {
@@ -183,6 +199,7 @@ Suite *suite_unit_replaced(void)
 	tcase_add_test(tcase, a_second_machine_does_not_end_the_grace_period);
 	tcase_add_test(tcase, the_same_work_directory_frees_the_task_at_once);
 	tcase_add_test(tcase, a_second_machine_does_not_end_an_attempt_that_is_not_stored_yet);
+	tcase_add_test(tcase, a_farewell_whose_attempts_are_not_lost_yet_is_no_conflict);
 	tcase_add_test(tcase, a_report_of_the_old_machine_counts);
 	tcase_add_test(tcase, only_a_silent_worker_can_be_forgotten);
 	tcase_add_test(tcase, forgetting_spares_the_second_machine);
