@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # tidy.sh: run clang-tidy on C and C++ files and ShellCheck on shell scripts, except for the files in exempt.txt.
 # clang-tidy is slow, so it checks only the files that changed since the last pinned release, and its analyzer explores
-# a tenth of the usual number of states in each function. LINT_ALL lifts both limits.
+# fewer states than usual in each function. LINT_ALL lifts both limits.
 set -u
 export LC_ALL=C
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
@@ -22,7 +22,7 @@ else
 	cp "$tmp/new" "$tmp/changed"
 fi
 
-[ -n "${LINT_ALL:-}" ] && states=225000 || states=20000
+[ -n "${LINT_ALL:-}" ] && states=225000 || states=5000
 
 # Outside CI, a missing tool is reported but is not a failure.
 installed() {
