@@ -58,18 +58,20 @@ static int wanted(const char *name, char **names, int count)
 	return count == 0;
 }
 
-/* These start first, so that a run does not end with one of them running alone. */
-static int is_long(const char *name)
-{
-	static const char *const names[] = { "story_cluster_clients", "story_operation", "story_python",
-					     "story_sql_submit",      "story_store",     "story_store_copy",
-					     "story_wrappers" };
-	size_t i;
+/* Suites start in the order of these prefixes, the longest suites first, so that all processes finish at about the same time. */
+static const char *const start_order[] = { "story_python",  "story_hello",    "story_clients",
+					   "story_go",      "story_wrappers", "story_store",
+					   "torture_chaos", "release_",       "story_",
+					   "conform_",      "sim_",           "torture_",
+					   "unit_postgres", "unit_agent",     "" };
 
-	for (i = 0; i < sizeof names / sizeof names[0]; i++)
-		if (strcmp(names[i], name) == 0)
-			return 1;
-	return 0;
+static size_t start_rank(const char *name)
+{
+	size_t rank = 0;
+
+	while (strncmp(name, start_order[rank], strlen(start_order[rank])) != 0)
+		rank++;
+	return rank;
 }
 
 /* Those that are to run, ended by NULL; or it says which there are. */
@@ -81,9 +83,9 @@ static const struct suite **choose(char **names, int count, int *ret_count)
 	for (suite = suites; suite->name; suite++)
 		there++;
 	chosen = calloc((size_t)there + 1, sizeof *chosen);
-	for (int take_long = 1; take_long >= 0; take_long--)
+	for (size_t rank = 0; rank < sizeof start_order / sizeof start_order[0]; rank++)
 		for (suite = suites; chosen && suite->name; suite++)
-			if (is_long(suite->name) == take_long && wanted(suite->name, names, count))
+			if (start_rank(suite->name) == rank && wanted(suite->name, names, count))
 				chosen[added++] = suite;
 	*ret_count = added;
 	if (added >= count && added > 0)
