@@ -53,7 +53,8 @@ $(BUILD)/workflow.schema.json: $(BUILD)/dtss
 # Refresh the loader's cache if it covers LIBDIR. ldconfig -vNX only lists the directories.
 install: all $(workflow_schema)
 	@for m in $(installed); do \
-		from=$${m%%:*} to=$${m#*:}; mkdir -p "$${to%/*}" && rm -f "$$to" || exit 1; \
+		from=$${m%%:*} to=$${m#*:}; [ -d "$${to%/*}" ] || mkdir -p "$${to%/*}" || exit 1; \
+		rm -f "$$to" || exit 1; \
 		case $$to in \
 			*.pc) $(pc_place) "$$from" >"$$to" ;; \
 			*.cmake) $(cmake_place) "$$from" >"$$to" ;; \
@@ -69,7 +70,7 @@ install: all $(workflow_schema)
 		done; \
 		echo 'install: the dynamic loader does not search $(LIBDIR); link with -Wl,-rpath,$(LIBDIR), or set LD_LIBRARY_PATH'; }
 uninstall:
-	@for m in $(installed); do rm -f "$${m#*:}"; done
+	@for m in $(installed); do set -- "$$@" "$${m#*:}"; done; rm -f "$$@"
 	@rmdir "$(DESTDIR)$(INCLUDEDIR)/dtss/v1" "$(DESTDIR)$(INCLUDEDIR)/dtss" "$(DESTDIR)$(LIBDIR)/cmake/dtss" "$(DESTDIR)$(DATADIR)/gocode/src/dtss" \
 		"$(DESTDIR)$(DATADIR)/dtss" 2>/dev/null || :
 
