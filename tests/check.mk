@@ -78,13 +78,16 @@ $(BUILD)/check: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(suites)
 .PHONY: check-programs
 check-programs: $(BUILD)/dtss-sim-strained $(BUILD)/probe all stage amalgamation fast-python
 
-# Tests start Python thousands of times. They bypass a version manager's launcher, and find the package compiled.
+# Tests start Python thousands of times. They bypass a version manager's launcher, and find the package compiled. If only the
+# system's interpreter has the packages of make deps, all tests use it, instead of trying both.
+test_python = $(shell for p in python3 /usr/bin/python3; do $$p -c 'import pytest, sys; print(sys.executable)' 2>/dev/null && exit; done; \
+	python3 -c 'import sys; print(sys.executable)')
 .PHONY: fast-python
 fast-python: python
 	@mkdir -p $(BUILD)/bin
-	@printf '#!/bin/sh\nexec "%s" "$$@"\n' "$$(python3 -c 'import sys; print(sys.executable)')" >$(BUILD)/bin/python3.$(new)
+	@printf '#!/bin/sh\nexec "%s" "$$@"\n' "$(test_python)" >$(BUILD)/bin/python3.$(new)
 	@chmod +x $(BUILD)/bin/python3.$(new) && mv $(BUILD)/bin/python3.$(new) $(BUILD)/bin/python3
-	@python3 -m compileall -q $(PACKAGE)
+	@$(BUILD)/bin/python3 -m compileall -q $(PACKAGE)
 
 runner := $(BUILD)/check $(BUILD)/supervise
 # glibc overwrites freed memory, so that a use after free gives wrong results even without a sanitizer. It does not do that
@@ -114,11 +117,11 @@ without-go:
 $(BUILD)/wrapper-cpp: tests/story/wrapper.cpp $(wildcard tests/story/wrapper_*.hpp) $(STAGE)/include/dtss.hpp \
 		$(BUILD)/libdtss-tls.a $(BUILD)/libdtss.a | $(if $(SANITIZE),,stage)
 	$(call say,CXX $<)
-	$(quiet)$(CXX) -std=c++11 -Wall -Wextra $(WERROR) -O1 $(if $(SANITIZE),-g $(HARDEN)) -I$(STAGE)/include $< $(filter %.a,$^) \
+	$(quiet)$(CXX) -std=c++11 -Wall -Wextra $(WERROR) $(if $(SANITIZE),-g1 $(HARDEN)) -I$(STAGE)/include $< $(filter %.a,$^) \
 		$(call package_libs,libcurl) -pthread -o $@
 $(BUILD)/wrapper-python: tests/story/wrapper.py
 	@mkdir -p $(@D) && printf '#!/bin/sh\nPYTHONPATH=$$DTSS_PYTHON exec "%s" "%s" "$$@"\n' \
-		"$(if $(SANITIZE),python3,$$(python3 -c 'import sys; print(sys.executable)'))" $(abspath $<) >$@ && chmod +x $@
+		"$(if $(SANITIZE),python3,$(test_python))" $(abspath $<) >$@ && chmod +x $@
 $(BUILD)/wrapper-go: tests/story/wrapper.go $(wildcard examples/go/*.go examples/go/internal/*/*.go)
 	$(call say,GO $<)
 	@mkdir -p $(BUILD)/go && cp $< $(BUILD)/go/main.go

@@ -44,6 +44,7 @@ find_programs() {
 	IFS=: read -ra places <<<"$PATH:$(dirname "$self")/../../build/tools"
 	bin='' pgbouncer=''
 	for place in "${places[@]/%//postgresql}" ''; do
+		[ -d "$place/usr" ] || continue
 		[ -n "$bin" ] || bin=$(printf '%s\n' "$place"/usr/lib/postgresql/*/bin/initdb | sort -V | tail -n 1)
 		[ -x "$bin" ] || bin=
 		[ -n "$pgbouncer" ] || [ ! -x "$place/usr/sbin/pgbouncer" ] || pgbouncer=$place/usr/sbin/pgbouncer

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-# make check-raft: the tests of the Raft store, then the store and cluster suites on it. RAFT_TESTS takes arguments for pytest,
-# and skips those suites.
+# make check-raft: the tests of the Raft store, then the cluster suites on it. RAFT_TESTS takes arguments for pytest,
+# and skips those suites. The conformance suites of make check already cover every store that was built.
 
 .PHONY: check-raft raft-needs
 raft-needs:
@@ -13,4 +13,4 @@ check-raft: raft-needs $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise) $(
 		$(supervise) sh -c '$(if $(RAFT_TESTS),,ls test_*.py | xargs -n 1 -P 3) "$$@"' - \
 		$$python -B -m pytest -q -p no:cacheprovider --tb=short $(RAFT_TESTS)
 	@$(if $(RAFT_TESTS),:,$(test_environment) DTSS_TEST_STORE=raft \
-		$(call run_suites,conform story/cluster story/tokens_cluster story/store_replicated))
+		$(call run_suites,story/cluster story/tokens_cluster))

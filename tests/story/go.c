@@ -58,10 +58,12 @@ START_TEST(its_own_tests_pass)
 }
 END_TEST
 
+/* make lint runs go vet, which would analyze the standard library again here. */
 START_TEST(dtsstest_needs_neither_a_scheduler_nor_cgo)
 {
 	if (enter_module())
-		outside_ok("GOCACHE=$DTSS_BUILD/go/cache DTSSD=/nothing CGO_ENABLED=0 go test dtss/dtsstest", NULL);
+		outside_ok("GOCACHE=$DTSS_BUILD/go/cache DTSSD=/nothing CGO_ENABLED=0 go test -vet=off dtss/dtsstest",
+			   NULL);
 }
 END_TEST
 

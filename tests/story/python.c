@@ -18,10 +18,11 @@ START_TEST(its_own_tests_pass)
 			  "cp -RL $DTSS_PYTHON package && $p -m compileall -q package",
 		   "");
 	outside_ok(PYTHON "half() { $p -m pytest -q -p no:cacheprovider -o faulthandler_timeout=100 --basetemp=$PWD/$1 "
-			  "-k \"$2\" $DTSS_SOURCE/examples/python/tests >$1.said 2>&1 || "
+			  "$2 >$1.said 2>&1 || "
 			  "{ echo failed; tail -c 2000 $1.said; }; }; "
-			  "first='test_work.py or test_slots.py or test_calls.py'; "
-			  "half a \"$first\" | { half b \"not ($first)\"; cat; }",
+			  "all=$DTSS_SOURCE/examples/python/tests; "
+			  "first=\"$all/test_work.py $all/test_slots.py $all/test_calls.py\"; "
+			  "half a \"$first\" | { half b \"$all $(printf ' --ignore=%s' $first)\"; cat; }",
 		   "");
 }
 END_TEST

@@ -112,7 +112,7 @@ void postgres_shared(struct postgres *pg)
 		pthread_mutex_consistent(&run->lock);
 	if (run->server.port == 0) {
 		make_directory(pg, run->runner);
-		postgres_start(pg, "");
+		postgres_start(pg, "autovacuum=off"); /* It would visit every finished test's database each minute. */
 		run->server = *pg;
 	}
 	*pg = run->server;
