@@ -23,7 +23,7 @@ const char *group_outcome_wanted(const struct dtss_task_spec *spec)
 	const char *group = label_value(spec, DTSS_LABEL_GROUP);
 
 	if (spec->array_of)
-		return label_value(spec, "dtss:final") ? group : NULL;
+		return label_value(spec, DTSS_LABEL_FINAL) ? group : NULL;
 	return group && spec->after_group && strcmp(group, spec->after_group) == 0 ? group : NULL;
 }
 

@@ -50,9 +50,14 @@
 #define DTSS_DURATION_MS_MAX 31536000000 /* a year; longer waits are a calendar's business */
 
 /* retry */
-#define DTSS_ATTEMPTS_MAX 1000   /* attempts_max, and all attempts of a task together: every loop is bounded */
-#define DTSS_LOST_MAX_DEFAULT 3  /* workers that one task may take down before it is quarantined */
-#define DTSS_SNOOZES_MAX 1000000 /* of one task; a snooze does not count toward DTSS_ATTEMPTS_MAX */
+#define DTSS_ATTEMPTS_MAX 1000            /* attempts_max, and all attempts of a task together: every loop is bounded */
+#define DTSS_LOST_MAX_DEFAULT 3           /* workers that one task may take down before it is quarantined */
+#define DTSS_CONDITION_LEN_MAX 32768      /* The most bytes of run_if or run_unless. */
+#define DTSS_GIVE_UP_MS_DEFAULT 604800000 /* A week leaves time to repair the run that a task waits for. */
+#define DTSS_ITEMS_MAX 10000              /* A dependent can still collect the results of this many indices. */
+#define DTSS_ITEM_LEN_MAX 32768           /* An item must fit into an environment variable. */
+#define DTSS_ITEMS_BYTES_MAX 1000000      /* All items of an array are stored in one value. */
+#define DTSS_SNOOZES_MAX 1000000          /* of one task; a snooze does not count toward DTSS_ATTEMPTS_MAX */
 #define DTSS_BACKOFF_MS_MIN_DEFAULT 1000
 #define DTSS_BACKOFF_MS_MAX_DEFAULT 300000
 #define DTSS_BACKOFF_FREE_MS 100 /* after ends that count nowhere, so that they cannot spin */

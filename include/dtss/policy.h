@@ -23,7 +23,7 @@
 	X(DTSS_CAUSE_DEADLINE, 11, "start_deadline")  /* it waited longer than start_deadline_ms */                    \
 	X(DTSS_CAUSE_LOST_MAX, 12, "lost_max")        /* it took too many workers down */                              \
 	X(DTSS_CAUSE_ATTEMPTS, 13, "attempts")        /* more than DTSS_ATTEMPTS_MAX attempts together */              \
-	X(DTSS_CAUSE_RULE, 14, "rule")                /* a retry rule said so */
+	X(DTSS_CAUSE_RULE, 14, "rule")                /* a retry rule, a condition or a limit on items */
 
 enum dtss_cause {
 #define DTSS_CAUSE_ENUM(name, value, text) name = value,
@@ -40,6 +40,9 @@ struct dtss_outcome {
 	int32_t err;        /* for START_FAILED: errno */
 	const char *detail; /* a sentence for people, at most DTSS_DETAIL_LEN_MAX; NULL: none */
 };
+
+/* Since 0.4. The err of a condition or a sensor's check that has stored no output, steps or result; see dtss_flow(7). */
+#define DTSS_ERR_SILENT_CHECK 65538
 
 /* A handler's own decision about the next attempt; see dtss_outcome_control(3). Since 0.3. */
 enum dtss_control {

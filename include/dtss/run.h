@@ -13,6 +13,7 @@
 #define DTSS_WORKFLOW_SOURCE_MAX 524288     /* The most bytes of a workflow's source text. */
 #define DTSS_PARAMETERS_MAX 1000            /* The most parameters of a workflow. */
 #define DTSS_PARAMETERS_BYTES_MAX 262144    /* The most bytes of their names and values together. */
+#define DTSS_DESCRIPTION_LEN_MAX 4096       /* The most bytes of a workflow's description. */
 #define DTSS_RERUN_RUNS_MAX 1000            /* The most runs of one rerun. */
 #define DTSS_RERUN_TASKS_MAX 10000          /* The most tasks of one rerun, in all of its runs. */
 #define DTSS_RUN_AGE_MS_DEFAULT 34560000000 /* A run's record is kept for 400 days. */
@@ -70,6 +71,9 @@ struct dtss_workflow {
 	const char *source; /* NULL: unknown */
 	const struct dtss_parameter *parameters;
 	size_t parameter_count;
+	const char *description; /* NULL: none, as for the next two */
+	const char *project;     /* the set of files that dtss apply has deployed it from */
+	const char *commit;      /* of the file, in git */
 };
 
 enum dtss_run_flag {
@@ -107,6 +111,8 @@ struct dtss_run {
 	size_t parameter_count;
 	const char *const *selected; /* in the response to a rerun: the names of the tasks that run again */
 	size_t selected_count;
+	uint64_t allowed;   /* tasks whose failure was allowed; tasks counts them as succeeded */
+	const char *commit; /* of the definition that version names; NULL: unknown */
 };
 
 enum dtss_run_op {

@@ -59,13 +59,16 @@ struct dtss_rate {
 	X(DTSS_AFTER_NOTOK, 2, "notok")     /* it failed, expired or was quarantined; or was cancelled while it ran */ \
 	X(DTSS_AFTER_EXCEPT, 3, "except")   /* what it ran on failed it: see DTSS_OUTCOME_EXCEPT */                    \
 	X(DTSS_AFTER_STARTED, 4, "started") /* it has begun to run */                                                  \
-	X(DTSS_AFTER_EACH, 5, "each")       /* of an array, each index in that of the other one: it succeeded */
+	X(DTSS_AFTER_EACH, 5, "each")       /* of an array, each index in that of the other one: it succeeded */       \
+	X(DTSS_AFTER_JOIN, 6, "join")       /* Since 0.4: it succeeded or was left out; one of these must succeed. */  \
+	X(DTSS_AFTER_ELSE, 7, "else")       /* As notok, but its success leaves the dependent out. */                  \
+	X(DTSS_AFTER_ITEMS, 8, "items")     /* As ok, and its result lists the items of the dependent array. */
 
 enum dtss_after_when {
 #define DTSS_AFTER_WHEN_ENUM(name, value, text) name = value,
 	DTSS_AFTER_WHEN_MAP(DTSS_AFTER_WHEN_ENUM)
 #undef DTSS_AFTER_WHEN_ENUM
-		DTSS_AFTER_WHENS = 6 /* how many there are */
+		DTSS_AFTER_WHENS = 9 /* how many there are */
 };
 
 /* What became of a task in a number: its final state, and these. */
@@ -73,7 +76,8 @@ enum dtss_outcome_flag {
 	DTSS_OUTCOME_STATE = 15,  /* the bits of the state */
 	DTSS_OUTCOME_RAN = 16,    /* it had begun to run */
 	DTSS_OUTCOME_EXCEPT = 32, /* it ended as start_failed, lost_max or attempts, without an end of its own */
-	DTSS_OUTCOME_BITS = 63
+	DTSS_OUTCOME_BITS = 63,
+	DTSS_OUTCOME_HARMLESS = 64 /* Since 0.4. It was left out, or its failure is allowed. */
 };
 
 /* In place of an id in dtss_after: this number and the index of another specification of the same submit. */
@@ -209,7 +213,22 @@ struct dtss_task_spec {
 	/* Metadata for the handler, such as a W3C traceparent. An idempotency key does not compare it. */
 	const struct dtss_pair *headers;
 	size_t header_count; /* at most DTSS_HEADERS_MAX */
+	/* Since release 4; see dtss_flow(7). A task that sets one of these requires a worker of release 4. */
+	const char *run_if;      /* A command for /bin/sh. Status 1 leaves the task out. NULL: none */
+	const char *run_unless;  /* Likewise, but status 0 leaves it out. */
+	uint64_t allow_failure;  /* 1: its dependents and its group treat a failure as a success. */
+	uint64_t check_every_ms; /* A sensor: the command repeats at this interval until it succeeds. 0: no sensor */
+	uint64_t give_up_ms;     /* A sensor or after_run fails after this long. 0: DTSS_GIVE_UP_MS_DEFAULT */
+	/* The task waits for this schedule's run of the same day. Without a command or payload, it then succeeds. */
+	const char *after_run;
+	uint64_t after_run_same_time; /* 1: the run of the same scheduled time instead */
+	int64_t after_run_offset_ms;  /* added to the task's own scheduled time before the comparison */
 };
+
+/* A task that was left out by a condition is skipped with this cause. Since 0.4, as are the next two. */
+#define DTSS_CAUSE_LEFT_OUT DTSS_CAUSE_RULE
+#define DTSS_ITEMS_ARRAY "0-9999"     /* The array of a task with DTSS_AFTER_ITEMS: DTSS_ITEMS_MAX possible indices. */
+#define DTSS_LABEL_FINAL "dtss:final" /* The indices of an array that waits for its own group have this label. */
 
 #define DTSS_LABEL_ARRAY "dtss:array" /* each index of an array has this label: the array's id */
 /* An array that took the place of an ended one, to count the retry of an index, has this label: that array's id. */

@@ -12,6 +12,6 @@
  * A worker declines a task for which it has no handler by releasing the attempt with this value in the outcome's err field.
  * It is greater than every errno value. Schedulers before 0.3 treat such an outcome as an ordinary release.
  */
-#define OUTCOME_DECLINED 65537
+#define OUTCOME_DECLINED 65537 /* DTSS_ERR_SILENT_CHECK has the next value. */
 
 #endif

@@ -69,6 +69,22 @@ struct record_links {
 	uint64_t debounce_by; /* wall clock: the end of its maximum wait */
 	uint64_t replaced_by; /* the task whose debounce key cancelled this one */
 	uint64_t snoozes;     /* how often the task has snoozed */
+	uint64_t flow;        /* enum record_flow */
+	uint64_t pending_ns;  /* wall clock: since when it has waited for nothing but its run or its items */
+};
+
+/* The state of a task's control flow; see core/flow/flow.h. */
+enum record_flow {
+	FLOW_ALLOWED = 1,    /* Its failure is allowed. */
+	FLOW_SENSOR = 2,     /* Its attempts are checks. */
+	FLOW_CONDITION = 4,  /* Its attempts evaluate the condition, which has not let it run yet. */
+	FLOW_PASSED = 8,     /* Its condition has let it run. */
+	FLOW_LEFT = 16,      /* A dependency leaves it out, unless another one fails. */
+	FLOW_UNJOINED = 32,  /* None of the tasks that it joins has succeeded yet. */
+	FLOW_NEEDS_RUN = 64, /* The run that it waits for has not succeeded yet. */
+	FLOW_NEEDS_ITEMS = 128,
+	FLOW_HAS_ITEMS = 256, /* The engine keeps its items in a value. */
+	FLOW_VERDICT = 65536  /* This is multiplied by the enum flow_verdict that has ended the task. */
 };
 
 #define RECORD_LINKS 4 /* numbers, in the order of enum task_news */
@@ -78,7 +94,8 @@ struct record_links {
 #define RECORD_DEBOUNCE (RECORD_BYPASSED + 1)
 #define RECORD_REPLACED (RECORD_DEBOUNCE + 2)
 #define RECORD_SNOOZES (RECORD_REPLACED + 1)
-#define RECORD_NUMBERS (RECORD_SNOOZES + 1)
+#define RECORD_FLOW (RECORD_SNOOZES + 1)
+#define RECORD_NUMBERS (RECORD_FLOW + 2)
 #define RECORD_TASK_VALUE 59 /* bytes of a TASK's value, behind its id; then come the links */
 
 static inline struct record_links record_links_of(const uint64_t *values, uint32_t news)
@@ -105,6 +122,8 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.debounce_by = values[RECORD_DEBOUNCE + 1];
 	links.replaced_by = values[RECORD_REPLACED];
 	links.snoozes = values[RECORD_SNOOZES];
+	links.flow = values[RECORD_FLOW];
+	links.pending_ns = values[RECORD_FLOW + 1];
 	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);
 	links.unmet = (news & TASK_NEWS_UNMET) != 0;
 	return links;
@@ -135,6 +154,8 @@ static inline struct record_links record_links(const void *data, size_t len)
 		values[RECORD_REPLACED] = wire_next64(&p);
 	if (news & TASK_NEWS_SNOOZES && end - p >= 8)
 		values[RECORD_SNOOZES] = wire_next64(&p);
+	for (i = RECORD_FLOW; news & TASK_NEWS_FLOW && i < RECORD_NUMBERS && end - p >= 8; i++)
+		values[i] = wire_next64(&p);
 	return record_links_of(values, news);
 }
 

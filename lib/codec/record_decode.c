@@ -116,10 +116,11 @@ static int record_array_sound(const struct record_array *a)
 /* What took its place is younger than the task, and what it takes the place of is older. */
 static void record_get_links(struct wire_in *in, uint64_t id, struct record_links *links)
 {
-	uint32_t news = wire_get_news(in, ((1u << RECORD_LINKS) - 1) | TASK_NEWS_FOLLOWS | TASK_NEWS_HEARD |
-						  TASK_NEWS_HELD | TASK_NEWS_RELEASED | TASK_NEWS_ARRAY |
-						  TASK_NEWS_TOLERATED | TASK_NEWS_UNMET | TASK_NEWS_BYPASSED |
-						  TASK_NEWS_DEBOUNCE | TASK_NEWS_REPLACED | TASK_NEWS_SNOOZES);
+	uint32_t news =
+		wire_get_news(in, ((1u << RECORD_LINKS) - 1) | TASK_NEWS_FOLLOWS | TASK_NEWS_HEARD | TASK_NEWS_HELD |
+					  TASK_NEWS_RELEASED | TASK_NEWS_ARRAY | TASK_NEWS_TOLERATED | TASK_NEWS_UNMET |
+					  TASK_NEWS_BYPASSED | TASK_NEWS_DEBOUNCE | TASK_NEWS_REPLACED |
+					  TASK_NEWS_SNOOZES | TASK_NEWS_FLOW);
 	uint64_t values[RECORD_NUMBERS] = { 0 };
 	uint32_t i;
 
@@ -137,6 +138,8 @@ static void record_get_links(struct wire_in *in, uint64_t id, struct record_link
 		values[RECORD_REPLACED] = wire_get64(in);
 	if (news & TASK_NEWS_SNOOZES)
 		values[RECORD_SNOOZES] = wire_get64(in);
+	for (i = RECORD_FLOW; news & TASK_NEWS_FLOW && i < RECORD_NUMBERS; i++)
+		values[i] = wire_get64(in);
 	*links = record_links_of(values, news);
 	if (links->debounce_at > links->debounce_by || links->debounce_by > INT64_MAX ||
 	    (links->replaced_by && links->replaced_by <= id))

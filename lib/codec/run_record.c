@@ -26,6 +26,7 @@
 	X(U32, tries, 0)                                                                                               \
 	X(U64, version, 0)                                                                                             \
 	X(U64, unmet, 0)                                                                                               \
+	X(U64, allowed, 0)                                                                                             \
 	X(U64, handlers, 0)                                                                                            \
 	X(I64, created_ns, 0)                                                                                          \
 	X(I64, first_started_ns, 0)                                                                                    \

@@ -13,7 +13,7 @@
 #define SPEC_PAYLOAD_AT (SPEC_STRINGS_AT - 4) /* the last count: its length */
 
 /*
- * X(bit, kind, member, use): what came after the first release, in the order in which it is written; a NUMBER has 64 bits,
+ * X(bit, kind, member, use): what came after the first release, in the order in which it is written; a NUMBER or SIGNED has 64 bits,
  * a TEXT may be NULL, WHENS are a byte for each of after, or NULL, and a SET is a count and the sorted strings.
  * AMOUNTS, RATES and PAIRS are a count and the elements, sorted by name.
  * An empty TEXT counts as NULL, but an empty TEXT_OR_EMPTY is a value.
@@ -57,7 +57,15 @@
 	X(37, TEXT, fair_key, SPEC_COMPARED)                                                                           \
 	X(38, SET, prefer_tags, SPEC_COMPARED)                                                                         \
 	X(39, SET, avoid_tags, SPEC_COMPARED)                                                                          \
-	X(40, PAIRS, headers, 0)
+	X(40, PAIRS, headers, 0)                                                                                       \
+	X(41, TEXT, run_if, SPEC_COMPARED | SPEC_NEEDED)                                                               \
+	X(42, TEXT, run_unless, SPEC_COMPARED | SPEC_NEEDED)                                                           \
+	X(43, NUMBER, allow_failure, SPEC_COMPARED | SPEC_NEEDED)                                                      \
+	X(44, NUMBER, check_every_ms, SPEC_COMPARED | SPEC_NEEDED)                                                     \
+	X(45, NUMBER, give_up_ms, SPEC_COMPARED | SPEC_NEEDED)                                                         \
+	X(46, TEXT, after_run, SPEC_COMPARED | SPEC_NEEDED)                                                            \
+	X(47, NUMBER, after_run_same_time, SPEC_COMPARED | SPEC_NEEDED)                                                \
+	X(48, SIGNED, after_run_offset_ms, SPEC_COMPARED | SPEC_NEEDED)
 
 #define SPEC_NEWS_OF_RELEASE_2 20 /* Release 0.2 knows the bits below this one. */
 #define SPEC_NEWS_MORE (UINT32_C(1) << 29)

@@ -7,6 +7,7 @@
 #include "codec/problem.h"
 #include "codec/schedule_record.h"
 #include "codec/spec.h"
+#include "codec/spec_flow.h"
 #include "base/check.h"
 
 #define SPEC_TEXT_OF(x) #x
@@ -241,7 +242,7 @@ static int spec_check_labels(const struct dtss_task_spec *spec, struct dtss_prob
 
 static int spec_is_outcome(uint32_t outcome)
 {
-	return outcome == 0 || ((outcome & ~SPEC_OUTCOME_SAME_GROUP) <= DTSS_OUTCOME_BITS &&
+	return outcome == 0 || ((outcome & ~(SPEC_OUTCOME_SAME_GROUP | DTSS_OUTCOME_HARMLESS)) <= DTSS_OUTCOME_BITS &&
 				dtss_task_state_terminal(outcome & DTSS_OUTCOME_STATE));
 }
 
@@ -261,7 +262,7 @@ static int spec_check_after(const struct dtss_task_spec *spec, struct dtss_probl
 					    i);
 		else if (spec_when(spec, i) >= DTSS_AFTER_WHENS)
 			error = problem_say(ret, DTSS_E_INVALID, "after_when",
-					    "ok, any, notok, except, started or each", i);
+					    "ok, any, notok, except, started, each, join, else or items", i);
 		else if (spec_when(spec, i) == DTSS_AFTER_EACH &&
 			 (spec->array == NULL || spec->array[0] == '\0' || spec->array_of != 0))
 			error = problem_say(ret, DTSS_E_INVALID, "after_when",
@@ -458,10 +459,10 @@ static int spec_check_payload(const struct dtss_task_spec *spec, struct dtss_pro
 int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem)
 {
 	static int (*const checks[])(const struct dtss_task_spec *, struct dtss_problem *) = {
-		spec_check_strings,   spec_check_argv,    spec_check_env,     spec_check_tags,
-		spec_check_resources, spec_check_labels,  spec_check_after,   spec_check_numbers,
-		spec_check_call,      spec_check_notify,  spec_check_indices, spec_check_payload,
-		spec_check_owner,     spec_check_secrets, container_check,    spec_check_sharing
+		spec_check_strings, spec_check_argv,    spec_check_env,     spec_check_tags,    spec_check_resources,
+		spec_check_labels,  spec_check_after,   spec_check_numbers, spec_check_call,    spec_check_notify,
+		spec_check_indices, spec_check_payload, spec_check_owner,   spec_check_secrets, container_check,
+		spec_check_sharing, spec_check_flow
 	};
 	size_t i;
 	int error = DTSS_OK;

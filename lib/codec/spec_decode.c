@@ -9,6 +9,7 @@
 #define SPEC_RULE_BYTES 13
 #define SPEC_RATE_NUMBERS_BYTES (3 * sizeof(uint64_t))
 #define SPEC_GET_NUMBER(in, b, spec, member) wire_get64(in)
+#define SPEC_GET_SIGNED(in, b, spec, member) (int64_t) wire_get64(in)
 #define SPEC_GET_TEXT(in, b, spec, member) wire_get_string(in, WIRE_TEXT_MAX)
 #define SPEC_GET_TEXT_OR_EMPTY SPEC_GET_TEXT
 #define SPEC_GET_WHENS(in, b, spec, member) wire_get_bytes(in, (spec)->after_count)

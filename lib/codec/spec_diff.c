@@ -131,6 +131,7 @@ static const char *diff_retry(const struct dtss_retry *a, const struct dtss_retr
 #define DIFF_ARRAY(field, member, count, value_differs)                                                                \
 	diff_sets(d, field, DIFF_SET_OF(a, member, count), DIFF_SET_OF(b, member, count), sizeof a->member[0],         \
 		  value_differs)
+#define DIFF_SIGNED DIFF_NUMBER
 #define DIFF_NUMBER(member) diff_note(d, a->member != b->member, #member, NULL)
 #define DIFF_TEXT(member) diff_note(d, diff_text(a->member, b->member), #member, NULL)
 #define DIFF_TEXT_OR_EMPTY(member) diff_note(d, diff_optional_text(a->member, b->member), #member, NULL)

@@ -2,6 +2,7 @@
 #include "codec/order.h"
 #include "codec/parts.h"
 #include "codec/spec.h"
+#include "codec/spec_flow.h"
 #include "codec/wire.h"
 #include "base/check.h"
 #include "base/size.h"
@@ -166,6 +167,7 @@ static void spec_put_arrays(struct wire_out *out, const struct dtss_task_spec *s
 }
 
 #define SPEC_HAS_NUMBER(spec, member) ((spec)->member > 0)
+#define SPEC_HAS_SIGNED(spec, member) ((spec)->member != 0)
 #define SPEC_HAS_TEXT(spec, member) ((spec)->member != NULL && (spec)->member[0] != '\0')
 #define SPEC_HAS_TEXT_OR_EMPTY(spec, member) ((spec)->member != NULL)
 #define SPEC_HAS_WHENS(spec, member) ((spec)->member != NULL && spec_has_whens(spec))
@@ -174,6 +176,7 @@ static void spec_put_arrays(struct wire_out *out, const struct dtss_task_spec *s
 #define SPEC_HAS_RATES SPEC_HAS_SET
 #define SPEC_HAS_PAIRS SPEC_HAS_SET
 #define SPEC_CLEAR_NUMBER(spec, member) (spec)->member = 0
+#define SPEC_CLEAR_SIGNED SPEC_CLEAR_NUMBER
 #define SPEC_CLEAR_TEXT(spec, member) (spec)->member = NULL
 #define SPEC_CLEAR_TEXT_OR_EMPTY SPEC_CLEAR_TEXT
 #define SPEC_CLEAR_WHENS SPEC_CLEAR_TEXT
@@ -189,6 +192,7 @@ static void spec_put_arrays(struct wire_out *out, const struct dtss_task_spec *s
 #define SPEC_PUT_PAIRS(out, spec, member)                                                                              \
 	SPEC_PUT_COUNTED(out, spec_put_pairs, (spec)->member, (spec)->SPEC_COUNT_##member)
 #define SPEC_PUT_NUMBER(out, spec, member) wire_put64(out, (spec)->member)
+#define SPEC_PUT_SIGNED(out, spec, member) wire_put64(out, (uint64_t)(spec)->member)
 #define SPEC_PUT_TEXT(out, spec, member) wire_put_string(out, (spec)->member)
 #define SPEC_PUT_TEXT_OR_EMPTY SPEC_PUT_TEXT
 #define SPEC_PUT_WHENS(out, spec, member) wire_put_bytes(out, (spec)->member, (spec)->after_count)
@@ -257,7 +261,7 @@ void spec_strip_for_release_2(struct dtss_task_spec *spec)
 
 const char *spec_release_tag(const struct dtss_task_spec *spec, size_t len)
 {
-	if (spec_is_large(len))
+	if (spec_is_large(len) || spec_has_flow(spec))
 		return DTSS_TAG_RELEASE_4;
 	if (spec->on_failure != 0 || spec->secret_count > 0 || spec->image != NULL || spec_names_cell(spec))
 		return DTSS_TAG_RELEASE_3;

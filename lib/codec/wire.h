@@ -107,12 +107,14 @@ enum task_news {
 	TASK_NEWS_BYPASSED = 524288,  /* one number, after tolerated */
 	TASK_NEWS_DEBOUNCE = 1048576, /* two numbers, after bypassed */
 	TASK_NEWS_REPLACED = 2097152, /* one number, after those */
-	TASK_NEWS_SNOOZES = 4194304   /* one number, after replaced */
+	TASK_NEWS_SNOOZES = 4194304,  /* one number, after replaced */
+	TASK_NEWS_FLOW = 8388608      /* two numbers, after snoozes */
 };
 enum group_news {
 	GROUP_NEWS_UNMET = 1,  /* one number */
 	GROUP_NEWS_ORIGIN = 2, /* two numbers */
-	GROUP_NEWS_RUN = 4     /* one byte */
+	GROUP_NEWS_RUN = 4,    /* one byte */
+	GROUP_NEWS_ALLOWED = 8 /* one number */
 };
 /* These have no fields; see RECORD_VALUE_TOKENS. */
 enum value_news { VALUE_NEWS_TOKENS = 1, VALUE_NEWS_SHARE = 2, VALUE_NEWS_CELLS = 4, VALUE_NEWS_RELEASE_4 = 8 };

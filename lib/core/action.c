@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/engine.h"
+#include "core/flow/flow.h"
 
 /*
  * A ring of what is to be told. Those at the head are durable and may be handed out; the others wait for their batch.
@@ -109,7 +110,9 @@ static int action_fill_message(struct dtss_sched *s, const struct pending *p)
 		if (!a || a->fence != p->u.message.fence || a->state != DTSS_ATTEMPT_LEASED || !p->u.message.lease_ms)
 			return 0;
 		action_fill_assign(s, t, a, p);
-		return 1;
+		/* Without memory the assignment is lost, and the next heartbeat repeats it. */
+		return !(flow_of(t) & (FLOW_CONDITION | FLOW_PASSED | FLOW_SENSOR)) ||
+		       check_assign(s, t, &s->message.u.assign) == 0;
 	}
 	s->message.u.stop.task = (dtss_task_id){ p->u.message.task };
 	s->message.u.stop.fence = p->u.message.fence;

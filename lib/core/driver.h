@@ -13,6 +13,7 @@
 #include "core/config.h"
 #include "core/deps/retry.h"
 #include "core/dispatch/takes.h"
+#include "core/flow/pending.h"
 #include "core/query/find.h"
 #include "core/rules.h"
 #include "core/task/notice.h"
@@ -66,7 +67,7 @@ enum group_run {
 
 struct group_state {
 	uint64_t counts[DTSS_TASK_STATES]; /* Only those of finished tasks can be put. */
-	uint64_t unmet;
+	uint64_t unmet, allowed;
 	uint64_t owner, queue; /* as in struct group_origin */
 	uint8_t closed;
 	uint8_t run;        /* enum group_run */

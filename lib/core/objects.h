@@ -422,6 +422,9 @@ struct dtss_sched {
 	const struct explain_reader *reader; /* of the explanation under way; NULL: it may name every task */
 	uint8_t *scratch;                    /* for encoding one record */
 	size_t scratch_cap;
+	uint8_t *assigned; /* the specification of the last assignment, if flow/check.c has rewritten it */
+	size_t assigned_cap;
+	uint64_t pending_changes;     /* Only the driver reads it, so no snapshot has it. */
 	int due_at_once, notices;     /* 1: a tick has work left; and: the end of a task is to be told */
 	enum sched_rules rules;       /* The release whose decisions this engine makes. */
 	int restoring;                /* 1: the volatile part of a snapshot has begun: no record comes any more */

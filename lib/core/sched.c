@@ -201,6 +201,7 @@ void dtss_sched_destroy(struct dtss_sched *s)
 	dtss_spec_free(s->view_spec, &mem);
 	sched_free(s, s->view, s->view_cap);
 	sched_free(s, s->scratch, s->scratch_cap);
+	sched_free(s, s->assigned, s->assigned_cap);
 	ids_fini(&s->tasks, &mem);
 	map_fini(&s->keys, &mem);
 	map_fini(&s->staged, &mem);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/flow/flow.h"
 #include "core/dispatch/fair.h"
 
 /* Every invariant of the engine, by the identifier it has in dtss_failure_model(7). since: 0.1 */
@@ -87,8 +88,9 @@ static void verify_task(const struct dtss_sched *s, const struct task *t, struct
 	verify(v, waiting == t->waiting, "S14", "the count of unmet dependencies must be correct", id, 0);
 	verify(v, !task_blocked(t) || t->state == DTSS_TASK_BLOCKED || t->state == DTSS_TASK_HELD, "S14",
 	       "a task that waits for a task or signal must be blocked or held", id, 0);
-	verify(v, task_blocked(t) || t->flags & TASK_AFTER_GROUP || t->state != DTSS_TASK_BLOCKED, "L1",
-	       "a blocked task must be waiting for something", id, 0);
+	verify(v,
+	       task_blocked(t) || t->flags & TASK_AFTER_GROUP || flow_needs_driver(t) || t->state != DTSS_TASK_BLOCKED,
+	       "L1", "a blocked task must be waiting for something", id, 0);
 	if (t->state == DTSS_TASK_DELAYED)
 		verify(v, t->timer.link != NULL, "L1", "a delayed task must have a timer", id, 0);
 	if (dtss_task_state_terminal(t->state))

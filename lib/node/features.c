@@ -160,6 +160,7 @@ static void features_unload(struct dtss_node *n)
 	node_retention_again(n);
 	n->ops->prune = (struct node_prune){ 0 };
 	node_follow_forget(n);
+	node_pending_forget(n);
 	(void)WITH_ACCESS(node_audit_forget(n));
 }
 
@@ -182,6 +183,7 @@ static int features_work(struct dtss_node *n, struct dtss_time now)
 	node_prune(n, now);
 	more = node_follow(n, now);
 	more |= node_runs_work(n, now);
+	more |= node_pending_work(n, now);
 	more |= WITH_CELLS(node_cells_round(n, now));
 	return node_needed(n) || more;
 }
@@ -234,6 +236,7 @@ static uint64_t features_due_ns(const struct dtss_node *n)
 	if (n->sched == NULL || n->quiet || n->leaving)
 		return next;
 	next = node_earlier(next, node_earlier(node_follow_next_ns(n), node_runs_next_ns(n)));
+	next = node_earlier(next, node_pending_next_ns(n));
 	return n->map != NULL && WITH_CELLS(cell_is_removed(n)) ? next : node_earlier(next, node_schedules_next_ns(n));
 }
 

@@ -50,9 +50,10 @@ int json_after_kind(struct problem *p, const char *text)
 	snprintf(word, sizeof word, "%.*s", (int)strcspn(text, ":"), text);
 	for (size_t i = 0; i < DTSS_AFTER_WHENS; i++)
 		nearest_try(&near, when_names[i]);
-	return problem_set(p, DTSS_E_INVALID,
-			   "unknown condition \"%s\"%s%s%s; use ok, any, notok, except, started or each", word,
-			   near.best ? " (did you mean " : "", near.best ? near.best : "", near.best ? "?)" : "");
+	return problem_set(
+		p, DTSS_E_INVALID,
+		"unknown condition \"%s\"%s%s%s; use ok, any, notok, except, started, each, join, else or items", word,
+		near.best ? " (did you mean " : "", near.best ? near.best : "", near.best ? "?)" : "");
 }
 
 /* ---- one of them ---- */
@@ -169,6 +170,8 @@ static int after_read(struct json_reader *r, const json_t *value, const struct j
 		}
 		json_path_pop(r, mark);
 		any |= when[i];
+		if (when[i] == DTSS_AFTER_ITEMS && !spec->array)
+			spec->array = DTSS_ITEMS_ARRAY;
 	}
 	spec->after = after;
 	spec->after_count = count;

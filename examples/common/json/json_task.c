@@ -426,7 +426,10 @@ static const struct json_field task_fields[] = {
 		      "notok:ID    the task failed\n"
 		      "except:ID   the task failed because of an infrastructure error\n"
 		      "started:ID  the task started\n"
-		      "each:ID     for arrays: the same index of array ID succeeded" } },
+		      "each:ID     for arrays: the same index of array ID succeeded\n"
+		      "join:ID     the task succeeded or was left out, and one such task succeeded\n"
+		      "else:ID     as notok, but its success leaves this task out\n"
+		      "items:ID    as ok, and run once for each item in its result" } },
 	PLAIN(singleton, kind_truth, 0, 0, "0.2",
 	      "Block the task until all older tasks with the same name, queue and owner have finished",
 	      OPTION("singleton", NULL,
@@ -436,8 +439,8 @@ static const struct json_field task_fields[] = {
 	  .flags = JSON_BESIDE,
 	  .since = "0.2",
 	  .about = "Condition for each entry of after: ok (it succeeded), any (it finished), notok (it "
-		   "failed), except (an infrastructure failure ended it), started (it started) or "
-		   "each (the same array index succeeded)" },
+		   "failed), except (an infrastructure failure ended it), started (it started), "
+		   "each (the same array index succeeded), or since 0.4 join, else or items; see dtss_flow(7)" },
 	{ .name = "retry",
 	  .kind = &kind_object,
 	  .take = retries_take,
@@ -505,6 +508,37 @@ static const struct json_field task_fields[] = {
 	  .since = "0.3",
 	  .about = "Workers with these tags are chosen last",
 	  .option = { "avoid-tag", "TAG", "avoid workers that have TAG unless no other is free (repeatable)" } },
+	PLAIN(run_if, kind_text, 1, 0, "0.4", "Shell command; status 0 lets the task run, and status 1 leaves it out",
+	      OPTION("if", "COMMAND", "run the task only if the shell command COMMAND exits with status 0")),
+	PLAIN(run_unless, kind_text, 1, 0, "0.4",
+	      "Shell command; status 1 lets the task run, and status 0 leaves it out",
+	      OPTION("unless", "COMMAND", "leave the task out if the shell command COMMAND exits with status 0")),
+	PLAIN(allow_failure, kind_truth, 0, 0, "0.4",
+	      "Dependents and the group treat a failure of the task as a success",
+	      OPTION("allow-failure", NULL, "let dependents run and the group succeed even if the task fails")),
+	PLAIN(check_every_ms, kind_ms, 1, DTSS_DURATION_MS_MAX, "0.4",
+	      "Makes the task a sensor, which repeats its command at this interval until it succeeds",
+	      OPTION("check-every", "DURATION",
+		     "repeat the command every DURATION until it succeeds, without using up retries")),
+	PLAIN(give_up_ms, kind_ms, 1, DTSS_DURATION_MS_MAX, "0.4",
+	      "A sensor or a task with after_run fails after waiting this long (default: 7 days)",
+	      OPTION("give-up", "DURATION", "with --check-every or --after-run, fail after DURATION (default: 7d)")),
+	PLAIN(after_run, kind_text, 1, 0, "0.4", "Schedule whose run of the same day must succeed first",
+	      OPTION("after-run", "SCHEDULE", "start after SCHEDULE's run of the same day has succeeded")),
+	{ .name = "after_run_same_time",
+	  .kind = &kind_truth,
+	  JSON_AT(struct dtss_task_spec, after_run_same_time),
+	  .flags = JSON_BESIDE,
+	  .since = "0.4",
+	  .about = "after_run selects the run of the same scheduled time, not of the same day" },
+	{ .name = "after_run_offset_ms",
+	  .kind = &kind_ms,
+	  JSON_AT(struct dtss_task_spec, after_run_offset_ms),
+	  .min = -(int64_t)DTSS_DURATION_MS_MAX,
+	  .max = DTSS_DURATION_MS_MAX,
+	  .flags = JSON_BESIDE,
+	  .since = "0.4",
+	  .about = "Added to the task's scheduled time before after_run selects the run" },
 	{ .name = "unique",
 	  .kind = &kind_truth,
 	  JSON_AT(struct dtss_task_spec, flags),
@@ -532,7 +566,7 @@ static int task_check(struct json_reader *r, const json_t *value, const void *ba
 	}
 	if (spec->image)
 		return 0;
-	if (spec->argc == 0 && (!r->lenient || json_object_get(value, "argv"))) {
+	if (spec->argc == 0 && (!(r->lenient || spec->after_run) || json_object_get(value, "argv"))) {
 		(void)json_path_push(r, "argv", -1);
 		return json_expected(r, DTSS_E_INVALID, "an array of at least one string");
 	}

@@ -34,6 +34,6 @@ int api_overrides_read(struct json_reader *r, const json_t *value, const struct 
 		return DTSS_E_NOMEM;
 	for (size_t i = 0; i < pairs.count; i++)
 		parameters[i] = (struct dtss_parameter){ pairs.all[i].name, pairs.all[i].value, 0 };
-	*workflow = (struct dtss_workflow){ sizeof *workflow, NULL, NULL, parameters, pairs.count };
+	*workflow = (struct dtss_workflow){ sizeof *workflow, NULL, NULL, parameters, pairs.count, NULL, NULL, NULL };
 	return 0;
 }

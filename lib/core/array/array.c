@@ -3,6 +3,7 @@
 #include "codec/indices.h"
 #include "codec/spec.h"
 #include "core/engine.h"
+#include "core/flow/flow.h"
 
 /*
  * The life of an array: array.h draws it. Whatever it does by itself, it does when its timer fires, one step at a time, so
@@ -31,7 +32,8 @@ int array_stays(const struct task *t)
 {
 	const struct array *a = array_own(t);
 
-	return a ? a->live || a->stopping || a->kept || array_followed(a) : t->kin && array_keeps(t);
+	return a ? a->live || a->stopping || a->kept || array_followed(a) || flow_of(t) & FLOW_HAS_ITEMS :
+		   t->kin && array_keeps(t);
 }
 
 uint64_t array_uncreated(const struct array *a)
@@ -173,10 +175,12 @@ int array_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 		return kin_get(s, t) ? 0 : DTSS_E_NOMEM;
 	if (t->spec_len + SPEC_ARRAY_BYTES > DTSS_SPEC_SMALL_MAX)
 		return sched_problem(s, DTSS_E_TOO_BIG, "", "at most 261632 bytes in total for an array", 0);
+	if (spec_items_source(spec) && t->spec_len + SPEC_ARRAY_BYTES + DTSS_ITEM_LEN_MAX > DTSS_SPEC_SMALL_MAX)
+		return sched_problem(s, DTSS_E_TOO_BIG, "", "at most 228864 bytes in total for an array of items", 0);
 	error = array_new(s, spec, t);
 	if (error)
 		return error;
-	t->kin->links.array.count = indices_count(spec->array);
+	t->kin->links.array.count = spec_has_all_items(spec) ? 0 : indices_count(spec->array);
 	DTSS_ASSERT(array_own(t) != NULL);
 	array_count_in_queue(array_own(t), array_uncreated(array_own(t)));
 	if (t->ready.id + array_own(t)->span > DTSS_CELL_LAST_ID(s->cfg.cell))
@@ -204,7 +208,8 @@ int array_lead(struct dtss_sched *s, const struct dtss_task_spec *spec, struct t
 		return 0;
 	if (!spec->array_of) {
 		error = array_new(s, spec, t);
-		if (!error && t->kin->links.array.count != indices_count(spec->array))
+		if (!error && (spec_has_all_items(spec) ? t->kin->links.array.count > DTSS_ITEMS_MAX :
+							  t->kin->links.array.count != indices_count(spec->array)))
 			error = DTSS_E_CORRUPT;
 		if (error)
 			return error;
@@ -247,10 +252,15 @@ static int array_more(const struct array *a)
 	return !a->origin && far->begun < far->count && (!a->max_failed || far->failed < a->max_failed);
 }
 
+static int array_has_unused_items(const struct task *t)
+{
+	return flow_of(t) & FLOW_HAS_ITEMS && dtss_task_state_terminal(t->state);
+}
+
 /* Has it something to do by itself? */
 static int array_wants(const struct dtss_sched *s, const struct array *a)
 {
-	if (a->kept && !array_keeps(a->kept))
+	if ((a->kept && !array_keeps(a->kept)) || array_has_unused_items(a->task))
 		return 1;
 	if (a->task->state != DTSS_TASK_RUNNING)
 		return a->task->state == DTSS_TASK_CANCELLED && a->live > 0;
@@ -408,9 +418,13 @@ static int array_skip(struct dtss_sched *s, struct dtss_time now, struct task *t
 	DTSS_ASSERT(lead->state == DTSS_TASK_SKIPPED);
 	if (batch_reserve(s, 3, 3 * BATCH_BYTES) != 0)
 		return DTSS_E_NOMEM;
+	if (lead->cause == DTSS_CAUSE_LEFT_OUT) {
+		task_move(s, now, t, DTSS_TASK_SKIPPED, DTSS_CAUSE_LEFT_OUT);
+		return 0;
+	}
 	kin_blame(s, t, after_culprit(s, &after, DTSS_AFTER_EACH));
 	t->kin->links.unmet = t->group && group_unmet_by(s, group_name(t->group), &after, DTSS_AFTER_EACH);
-	task_move(s, now, t, DTSS_TASK_DELAYED, DTSS_CAUSE_NONE); /* Only a waiting task can be skipped. */
+	task_move(s, now, t, DTSS_TASK_DELAYED, DTSS_CAUSE_NONE); /* Release 0.3 skips only waiting tasks. */
 	task_move(s, now, t, DTSS_TASK_SKIPPED, DTSS_CAUSE_DEPENDENCY);
 	return 0;
 }
@@ -439,6 +453,8 @@ int array_step(struct dtss_sched *s, struct dtss_time now, struct task *t)
 	skipped = array_skipped_lead(s, a);
 	if (skipped)
 		return array_skip(s, now, t, skipped);
+	if (array_has_unused_items(t))
+		return pending_drop_items(s, now, t);
 	if (a->kept && !array_keeps(a->kept))
 		return array_let_go(s, now, a);
 	if (t->state == DTSS_TASK_RUNNING && array_more(a))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/spec.h"
 #include "core/engine.h"
+#include "core/flow/flow.h"
 
 /*
  * An array may follow another one, index by index: each begins behind its counterpart, as a task behind another.
@@ -22,7 +23,8 @@ static const struct record_array *follow_far(const struct array *a)
 /* Does it still need what it follows? */
 static int follow_needs(const struct array *a)
 {
-	return !dtss_task_state_terminal(a->task->state) && follow_far(a)->begun < follow_far(a)->count;
+	return !dtss_task_state_terminal(a->task->state) &&
+	       (follow_far(a)->begun < follow_far(a)->count || !follow_far(a)->count);
 }
 
 int array_followed(const struct array *a)
@@ -231,7 +233,7 @@ static enum follow_answer follow_one(const struct dtss_sched *s, const struct ar
 	*ret_id = DTSS_ARRAY_TASK(lead->task->ready.id, index);
 	if (!lead->origin && index < far->next)
 		return follow_begun(s, *ret_id);
-	if (lead->origin ? lead->task->state == DTSS_TASK_SUCCEEDED : far->begun == far->count)
+	if (lead->origin || !far->count ? lead->task->state == DTSS_TASK_SUCCEEDED : far->begun == far->count)
 		return FOLLOW_FREE; /* it has no such index */
 	*ret_id = lead->task->ready.id;
 	return dtss_task_state_terminal(lead->task->state) ? FOLLOW_BEHIND : FOLLOW_WAITS; /* it never began */

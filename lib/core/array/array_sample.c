@@ -2,6 +2,7 @@
 #include "codec/indices.h"
 #include "codec/spec.h"
 #include "core/engine.h"
+#include "core/flow/flow.h"
 #include "core/deps/retry.h"
 
 /*
@@ -22,6 +23,8 @@ struct array_index {
 	char index[SAMPLE_DIGITS], task[SAMPLE_DIGITS], count[SAMPLE_DIGITS], min[SAMPLE_DIGITS], max[SAMPLE_DIGITS];
 	struct dtss_after *after; /* as many as the array has */
 	uint8_t *when;
+	struct dtss_pair *item; /* NULL: the array has no items. */
+	struct item_cursor cursor;
 	struct dtss_pair pairs[];
 };
 
@@ -95,6 +98,7 @@ static void sample_after(struct array_index *m)
 
 static void sample_spec(struct array_index *m, const struct array *a)
 {
+	const uint64_t count = a->task->kin->links.array.count;
 	struct dtss_task_spec *spec = &m->spec;
 
 	*spec = *m->whole;
@@ -103,6 +107,7 @@ static void sample_spec(struct array_index *m, const struct array *a)
 	spec->after_when = spec->after_when ? m->when : NULL;
 	sample_after(m);
 	spec->awaits = NULL;
+	spec_drop_run(spec);
 	spec->singleton = 0;
 	spec->after_group = NULL;
 	spec->not_before_ns = 0;
@@ -114,17 +119,19 @@ static void sample_spec(struct array_index *m, const struct array *a)
 	spec->array = m->index;
 	spec->array_of = a->task->ready.id;
 	sample_number(m->task, a->task->ready.id);
-	sample_number(m->count, indices_count(m->whole->array));
+	sample_number(m->count, count);
 	sample_number(m->min, indices_from(m->whole->array, 0));
-	sample_number(m->max, indices_last(m->whole->array));
+	sample_number(m->max, spec_has_all_items(m->whole) ? count - 1 : indices_last(m->whole->array));
 	sample_env(m, m->pairs);
+	if (flow_of(a->task) & FLOW_HAS_ITEMS)
+		m->item = &m->pairs[spec->env_count++];
 	sample_labels(m, m->pairs + spec->env_count);
 }
 
 /* An index does not wait for the group, so only this label tells its worker to provide the group's outcome. */
 static void sample_label_final(struct array_index *m)
 {
-	static const struct dtss_pair label = { "dtss:final", "1" };
+	static const struct dtss_pair label = { DTSS_LABEL_FINAL, "1" };
 
 	for (size_t i = 0; i < m->spec.label_count; i++)
 		if (strcmp(m->spec.labels[i].name, label.name) == 0)
@@ -144,7 +151,8 @@ static int sample_make(struct dtss_sched *s, struct array *a)
 		return error;
 	DTSS_ASSERT(whole->array && !whole->array_of);
 	DTSS_ASSERT(!a->sample);
-	pairs = whole->env_count + SPEC_ARRAY_ENVS + whole->label_count + SPEC_ARRAY_LABELS + 1;
+	pairs = whole->env_count + SPEC_ARRAY_ENVS + whole->label_count + SPEC_ARRAY_LABELS +
+		2; /* The item and the final label may follow. */
 	size = sizeof *m + pairs * sizeof *m->pairs + whole->after_count * (sizeof *m->after + sizeof *m->when);
 	m = sched_alloc(s, size);
 	if (!m) {
@@ -191,6 +199,12 @@ int array_sample(struct dtss_sched *s, struct array *a, uint64_t from, const str
 	*ret_index = indices_from(a->sample->whole->array, from);
 	DTSS_ASSERT(*ret_index != INDICES_END);
 	sample_number(a->sample->index, *ret_index);
+	if (a->sample->item) {
+		*a->sample->item =
+			(struct dtss_pair){ SPEC_ITEM_ENV, pending_item(s, a->task, &a->sample->cursor, *ret_index) };
+		if (!a->sample->item->value)
+			return DTSS_E_CORRUPT;
+	}
 	if (a->lead_count) { /* else it waits for nobody */
 		sample_after(a->sample);
 		(void)follow_may(s, a, *ret_index, a->sample->after, a->sample->when);

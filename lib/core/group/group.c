@@ -73,7 +73,7 @@ size_t group_encode(const struct group *g, uint8_t *buf, size_t cap)
 	for (state = DTSS_TASK_SUCCEEDED; state < DTSS_TASK_STATES; state++)
 		wire_put64(&out, g->counts[state]);
 	wire_put_news(&out, WIRE_NEWS_KIND | (g->unmet ? GROUP_NEWS_UNMET : 0) | (g->owner ? GROUP_NEWS_ORIGIN : 0) |
-				    (g->run ? GROUP_NEWS_RUN : 0));
+				    (g->run ? GROUP_NEWS_RUN : 0) | (g->allowed ? GROUP_NEWS_ALLOWED : 0));
 	if (g->unmet)
 		wire_put64(&out, g->unmet);
 	if (g->owner) {
@@ -82,6 +82,8 @@ size_t group_encode(const struct group *g, uint8_t *buf, size_t cap)
 	}
 	if (g->run)
 		wire_put8(&out, g->run);
+	if (g->allowed)
+		wire_put64(&out, g->allowed);
 	return wire_end(&out);
 }
 
@@ -297,6 +299,7 @@ void group_admit(struct dtss_sched *s, const struct dtss_task_spec *spec, struct
 
 void group_moved(struct dtss_sched *s, struct task *t, uint32_t from, uint32_t to)
 {
+	const int is_allowed = flow_is_allowed(to, &task_kin(t)->links);
 	struct group *g = t->group;
 
 	DTSS_ASSERT(from == DTSS_TASK_NEW || g->counts[from] > 0);
@@ -304,10 +307,11 @@ void group_moved(struct dtss_sched *s, struct task *t, uint32_t from, uint32_t t
 	if (from != DTSS_TASK_NEW)
 		g->counts[from]--;
 	if (to != DTSS_TASK_SKIPPED || !task_kin(t)->handler)
-		g->counts[to]++;
+		g->counts[is_allowed ? DTSS_TASK_SUCCEEDED : to]++;
 	if (!dtss_task_state_terminal(to))
 		return;
 	g->unmet += task_kin(t)->links.unmet;
+	g->allowed += (uint64_t)is_allowed;
 	g->live--;
 	g->seq = s->meta.seq + 1;
 	group_mark(s, g);
@@ -319,7 +323,8 @@ void group_moved(struct dtss_sched *s, struct task *t, uint32_t from, uint32_t t
 void group_replaced(struct dtss_sched *s, const struct task *successor, const struct amended *old)
 {
 	struct group *g = successor->group;
-	const uint32_t state = old->task.state;
+	const int is_allowed = flow_is_allowed(old->task.state, &old->links);
+	const uint32_t state = is_allowed ? DTSS_TASK_SUCCEEDED : old->task.state;
 
 	DTSS_ASSERT(dtss_task_state_terminal(state));
 	if (state == DTSS_TASK_SKIPPED && task_kin(successor)->handler)
@@ -329,6 +334,7 @@ void group_replaced(struct dtss_sched *s, const struct task *successor, const st
 	if (!g || !g->counts[state])
 		return; /* it was forgotten meanwhile */
 	g->counts[state]--;
+	g->allowed -= is_allowed && g->allowed;
 	group_mark(s, g);
 	DTSS_ASSERT(g->value->dirty);
 }

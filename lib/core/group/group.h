@@ -28,6 +28,7 @@ struct group {
 	struct group *older, *newer; /* among the idle ones, by seq */
 	struct kin *first, *last;    /* tasks that wait for its end, by id */
 	uint64_t counts[DTSS_TASK_STATES];
+	uint64_t allowed;  /* Tasks whose failure is allowed; they count as succeeded. */
 	uint64_t unmet;    /* Of the skipped tasks, those that count as failures; see group_unmet.c. It is stored. */
 	uint64_t live;     /* unfinished tasks */
 	uint64_t lasts;    /* of them, those that wait for the others */

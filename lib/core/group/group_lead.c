@@ -18,7 +18,8 @@ int group_decode(struct group *g, const uint8_t *data, size_t len)
 	g->seq = wire_get64(&in);
 	for (state = DTSS_TASK_SUCCEEDED; state < DTSS_TASK_STATES; state++)
 		g->counts[state] = wire_get64(&in);
-	news = wire_get_news(&in, WIRE_NEWS_KIND | GROUP_NEWS_UNMET | GROUP_NEWS_ORIGIN | GROUP_NEWS_RUN);
+	news = wire_get_news(&in, WIRE_NEWS_KIND | GROUP_NEWS_UNMET | GROUP_NEWS_ORIGIN | GROUP_NEWS_RUN |
+					  GROUP_NEWS_ALLOWED);
 	if (news & GROUP_NEWS_UNMET)
 		g->unmet = wire_get64(&in);
 	if (news & GROUP_NEWS_ORIGIN) {
@@ -27,6 +28,8 @@ int group_decode(struct group *g, const uint8_t *data, size_t len)
 	}
 	if (news & GROUP_NEWS_RUN)
 		g->run = (uint8_t)wire_in_range(&in, wire_get8(&in), GROUP_RUN_STARTED, GROUP_RUN_QUEUED);
+	if (news & GROUP_NEWS_ALLOWED)
+		g->allowed = wire_get64(&in);
 	return wire_close(&in);
 }
 

@@ -17,6 +17,7 @@ int group_state_get(const struct dtss_sched *s, const char *name, struct group_s
 		return DTSS_E_NOT_FOUND;
 	DTSS_ASSERT(g->run <= GROUP_RUN_QUEUED);
 	*ret = (struct group_state){ .unmet = g->unmet,
+				     .allowed = g->allowed,
 				     .owner = g->owner,
 				     .queue = g->queue,
 				     .closed = g->closed,
@@ -37,6 +38,7 @@ static void put_finished(uint64_t *to, const uint64_t *from)
 size_t group_state_encode(const struct group_state *state, uint8_t buf[GROUP_STATE_BYTES])
 {
 	struct group g = { .unmet = state->unmet,
+			   .allowed = state->allowed,
 			   .owner = state->owner,
 			   .queue = state->queue,
 			   .closed = state->closed,
@@ -103,6 +105,7 @@ static void put_apply(struct dtss_sched *s, struct dtss_time now, struct group *
 	DTSS_ASSERT(!g->prepared);
 	put_finished(g->counts, from->counts);
 	g->unmet = from->unmet;
+	g->allowed = from->allowed;
 	g->owner = from->owner;
 	g->queue = from->queue;
 	g->closed = from->closed;

@@ -2,6 +2,7 @@
 #include "codec/spec.h"
 #include "codec/words.h"
 #include "core/engine.h"
+#include "core/flow/flow.h"
 
 /*
  * S14: a group has failed if one of its tasks was skipped because a dependency outside the group did not succeed. No task of
@@ -26,8 +27,7 @@ int group_unmet_by(const struct dtss_sched *s, const char *group, const struct d
 {
 	const struct task *parent;
 
-	if (!group || !sched_since(s, RULES_0_3) || when == DTSS_AFTER_NOTOK || when == DTSS_AFTER_EXCEPT ||
-	    !after_culprit(s, after, when))
+	if (!group || !sched_since(s, RULES_0_3) || spec_when_is_failure(when) || !after_culprit(s, after, when))
 		return 0;
 	parent = after_parent(s, after);
 	return parent ? !group_has_label(parent, group) : !(after->outcome & SPEC_OUTCOME_SAME_GROUP);

@@ -2,6 +2,7 @@
 #include "codec/spec.h"
 #include "core/dispatch/fair.h"
 #include "core/engine.h"
+#include "core/flow/flow.h"
 #include "base/sort.h"
 
 /*
@@ -58,7 +59,7 @@ int lead_key(struct dtss_sched *s, struct task *t, struct dtss_task_spec **ret_s
 /* A group may have ended, and who waits for it was not yet told. */
 static int lead_blocked(const struct task *t)
 {
-	return t->flags & TASK_AFTER_GROUP || task_blocked(t);
+	return t->flags & TASK_AFTER_GROUP || task_blocked(t) || flow_needs_driver(t);
 }
 
 /* A parent that is not loaded was all that this child wanted: it would not have left before that knew otherwise. One that is
@@ -81,6 +82,8 @@ static int lead_deps(struct dtss_sched *s, struct task *t, const struct dtss_tas
 	for (i = 0; i < spec->after_count; i++)
 		deps += spec_when(spec, i) != DTSS_AFTER_EACH && task_any(s, spec->after[i].task.v) != NULL;
 	signal_await(s, t, spec);
+	if (flow_needs_driver(t))
+		pending_index(s, t);
 	predecessor = stopping_predecessor(s, t, 1);
 	deps += (size_t)(spec->singleton != 0) + (predecessor != NULL);
 	if (!deps)

@@ -148,7 +148,7 @@ static int load_said(struct dtss_sched *s, const struct load_spec *in, struct lo
 	ret->not_before_ns = spec->not_before_ns;
 	ret->priority = spec->priority;
 	ret->loaded = spec->after_count || spec->awaits || spec->start_deadline_ms || spec->array || spec->singleton ||
-				      spec->after_group || group_of(spec) || limit_named(spec) ?
+				      spec->after_group || spec->after_run || group_of(spec) || limit_named(spec) ?
 			      LOADED_SPEC | LOADED_MORE :
 			      LOADED_SPEC;
 	notice_asked(s, spec);

@@ -3,6 +3,22 @@
 
 /* Who waits for whom, there and back. */
 
+/* Release 0.3 wrote the engine's two own conditions with the numbers that the later public conditions have now. */
+static const uint8_t snapshot_whens[AFTER_STOPPED + 1] = { DTSS_AFTER_OK,     DTSS_AFTER_ANY,     DTSS_AFTER_NOTOK,
+							   DTSS_AFTER_EXCEPT, DTSS_AFTER_STARTED, DTSS_AFTER_EACH,
+							   AFTER_SINGLE,      AFTER_STOPPED,      DTSS_AFTER_JOIN,
+							   DTSS_AFTER_ELSE,   DTSS_AFTER_ITEMS };
+
+static uint32_t snapshot_when_code(uint32_t when)
+{
+	uint32_t code = 0;
+
+	DTSS_ASSERT(when <= AFTER_STOPPED);
+	while (snapshot_whens[code] != when)
+		code++;
+	return code;
+}
+
 /* The children of a task, those that wait for its start behind the others. */
 static const struct dep *snapshot_child(const struct task *t, const struct dep *before)
 {
@@ -25,7 +41,7 @@ static void snapshot_put_children(struct wire_out *out, const struct task *t, ui
 	}
 	wire_put_news(out, plain ? 0 : SNAPSHOT_CHILDREN_WHEN);
 	for (d = snapshot_child(t, NULL); d && !plain; d = snapshot_child(t, d))
-		wire_put8(out, d->when);
+		wire_put8(out, snapshot_when_code(d->when));
 }
 
 int snapshot_children(struct dtss_sched *s, struct dtss_snapshot *c, const void **ret_piece, size_t *ret_len)
@@ -99,6 +115,7 @@ int restore_children(struct dtss_sched *s, struct wire_in *in)
 		    (child->state != DTSS_TASK_BLOCKED && child->state != DTSS_TASK_HELD) ||
 		    child->ready.id <= parent->ready.id)
 			return DTSS_E_CORRUPT; /* S15 */
+		when = snapshot_whens[when];
 		if (depend_prepare(s, parent, when) != 0)
 			return DTSS_E_NOMEM;
 		depend_link(child, &child->deps[index], parent, when);

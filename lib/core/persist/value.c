@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/persist/snapshot.h"
+#include "core/flow/flow.h"
 
 /*
  * What programs on top of the engine must know after a restart, and in the same breath as what the engine did: the engine
@@ -162,6 +163,8 @@ static int put_value(struct dtss_sched *s, const struct dtss_time *now, const ch
 	v = value_find(s, name);
 	if (data && now && strncmp(name, GROUP_KIND, GROUP_KIND_LEN) == 0)
 		return group_put(s, *now, name + GROUP_KIND_LEN, data, len);
+	if (data && now && strncmp(name, PENDING_KIND, sizeof PENDING_KIND - 1) == 0)
+		return pending_put(s, *now, name, data, len);
 	if (!data && !value_is_archive(name))
 		return put_remove(s, now, v);
 	if (!v && now && !value_is_claim(name) && !value_is_archive(name) &&

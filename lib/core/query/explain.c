@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/driver.h"
 #include "core/engine.h"
+#include "core/flow/flow.h"
 #include "core/task/delay.h"
 #include "core/query/explain_owner.h"
 #include "core/task/snooze.h"
@@ -293,7 +294,7 @@ static void explain_delayed(const struct dtss_sched *s, const struct task *t, st
 	e->why = DTSS_WHY_DELAYED;
 	e->count = left / NS_PER_MS;
 	if (snooze_was_last(t))
-		sentence_add(out, "its handler snoozed it; it runs again in ");
+		explain_snooze(now, t, out);
 	else
 		sentence_add(out, t->attempt_count ? "retry backoff ends in " : "the earliest start time is in ");
 	sentence_span(out, e->count);
@@ -356,13 +357,16 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 		e.why = DTSS_WHY_FINISHED;
 		explain_outcome(&out, t->state, t->cause);
 		explain_replaced(&out, &task_kin(t)->links);
-		if (array_own(t)) {
+		explain_flow(&out, t->state, t->cause, &task_kin(t)->links);
+		if (task_kin(t)->links.array.count) {
 			sentence_add(&out, "; ");
 			array_tell(&out, &t->kin->links.array, t->state);
 		}
 	} else if (t->state == DTSS_TASK_HELD) {
 		e.why = DTSS_WHY_HELD;
 		sentence_add(&out, "the task is on hold until it is released");
+	} else if (flow_is_pending(t)) {
+		explain_pending(t, &e, &out);
 	} else if (t->state == DTSS_TASK_BLOCKED && task_queued(t)) {
 		e.why = DTSS_WHY_GROUP;
 		e.subject = group_name(t->group);

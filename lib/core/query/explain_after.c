@@ -11,7 +11,8 @@ static const char *const awaited[] = {
 	[DTSS_AFTER_OK] = " to succeed",    [DTSS_AFTER_ANY] = " to end",
 	[DTSS_AFTER_NOTOK] = " to fail",    [DTSS_AFTER_EXCEPT] = " to fail because of its worker",
 	[DTSS_AFTER_STARTED] = " to start", [AFTER_SINGLE] = " with the same name to end",
-	[AFTER_STOPPED] = " to stop",
+	[AFTER_STOPPED] = " to stop",       [DTSS_AFTER_JOIN] = " to succeed or be left out",
+	[DTSS_AFTER_ELSE] = " to fail",     [DTSS_AFTER_ITEMS] = " to list the items",
 };
 
 static const char *explain_awaited(const struct task *t, uint32_t when)

@@ -2,6 +2,7 @@
 #include "core/dispatch/decline.h"
 #include "core/dispatch/fair.h"
 #include "core/engine.h"
+#include "core/flow/flow.h"
 #include "core/task/snooze.h"
 
 int attempt_reserve(struct dtss_sched *s, struct task *t, uint32_t count)
@@ -242,6 +243,8 @@ static void attempt_decide(struct dtss_sched *s, struct dtss_time now, struct ta
 	DTSS_ASSERT(task_live(t) == NULL);
 	DTSS_ASSERT(t->attempt_count > 0);
 	s->meta.losses += (uint64_t)given_back;
+	if (flow_of(t) && check_finish(s, now, t, o))
+		return;
 	if (o->cause == DTSS_CAUSE_EXIT && o->exit_code == 0)
 		task_move(s, now, t, DTSS_TASK_SUCCEEDED, DTSS_CAUSE_EXIT);
 	else if (o->cause == DTSS_CAUSE_LOST && !given_back)

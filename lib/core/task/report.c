@@ -3,6 +3,7 @@
 #include "codec/usage.h"
 #include "core/dispatch/decline.h"
 #include "core/engine.h"
+#include "core/flow/flow.h"
 
 /*
  * Only the live attempt's fencing token is accepted (S5), with two exceptions for lost attempts. A success counts until the
@@ -80,8 +81,8 @@ static int report_end_detail(struct dtss_sched *s, const struct attempt *a, cons
 	return report_detail(s, detail, ret_detail);
 }
 
-/* Gives a lost attempt the reason, unless its worker has named one. The new detail is written to text. */
-static void report_explain_loss(struct dtss_outcome *o, char text[DTSS_DETAIL_LEN_MAX + 1])
+/* Gives an attempt the reason, unless its worker has named one. The new detail is written to text. */
+static void report_explain(struct dtss_outcome *o, const char *reason, char text[DTSS_DETAIL_LEN_MAX + 1])
 {
 	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1], measured[DTSS_DETAIL_LEN_MAX + 1];
 	uint64_t peak_bytes, cpu_ms;
@@ -90,8 +91,8 @@ static void report_explain_loss(struct dtss_outcome *o, char text[DTSS_DETAIL_LE
 
 	if (message && *message)
 		return;
-	usage_detail(measured, peak_bytes / 1024, cpu_ms, REPORT_SELF_STOPPED);
-	image_detail(text, digest, has_usage ? measured : REPORT_SELF_STOPPED);
+	usage_detail(measured, peak_bytes / 1024, cpu_ms, reason);
+	image_detail(text, digest, has_usage ? measured : reason);
 	o->detail = text;
 }
 
@@ -138,13 +139,33 @@ static int report_ended(struct dtss_sched *s, struct dtss_time now, struct task 
 	return 0;
 }
 
+static int report_check_ended(struct dtss_sched *s, struct dtss_time now, struct task *t, struct dtss_outcome o)
+{
+	char text[DTSS_DETAIL_LEN_MAX + 1];
+	int has_passed, error;
+
+	DTSS_ASSERT(t->kin != NULL);
+	has_passed = check_interpret(now, t, &o);
+	if (has_passed)
+		report_explain(&o, "the condition lets the task run", text);
+	else if (flow_of(t) & FLOW_CONDITION && o.cause == DTSS_CAUSE_EXIT && !dtss_task_state_terminal(t->state))
+		report_explain(&o,
+			       o.exit_code ? "the condition must exit with status 0 or 1" :
+					     "the condition leaves the task out",
+			       text);
+	error = report_ended(s, now, t, task_live(t), &o);
+	if (!error && has_passed)
+		t->kin->links.flow ^= FLOW_CONDITION | FLOW_PASSED;
+	return error;
+}
+
 static int report_is_late_success(const struct task *t, const struct dtss_report *r)
 {
 	const struct attempt *a = t && t->attempt_count ? &t->tries->at[t->attempt_count - 1] : NULL;
 
 	return a && a->fence == r->fence && a->state == DTSS_ATTEMPT_ENDED && a->cause == DTSS_CAUSE_LOST &&
 	       r->kind == DTSS_REPORT_ENDED && r->outcome.cause == DTSS_CAUSE_EXIT && r->outcome.exit_code == 0 &&
-	       dtss_task_edge(t->state, DTSS_TASK_SUCCEEDED);
+	       dtss_task_edge(t->state, DTSS_TASK_SUCCEEDED) && !(flow_of(t) & FLOW_CONDITION);
 }
 
 static int report_late_success(struct dtss_sched *s, struct dtss_time now, struct task *t)
@@ -190,7 +211,7 @@ static int report_refund(struct dtss_sched *s, struct dtss_time now, struct task
 		return 0;
 	e.attempt = (uint32_t)(a - t->tries->at) + 1;
 	records = t->attempt_count - e.attempt + 1;
-	report_explain_loss(&o, text);
+	report_explain(&o, REPORT_SELF_STOPPED, text);
 	if (batch_reserve(s, records, records * BATCH_BYTES) != 0 || report_end_detail(s, a, &o, &detail) != 0)
 		return DTSS_E_NOMEM;
 	if (a->detail)
@@ -226,9 +247,11 @@ int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct d
 	if (error)
 		return error;
 	if (r.kind == DTSS_REPORT_ENDED && r.outcome.cause == DTSS_CAUSE_LOST && sched_since(s, RULES_0_4))
-		report_explain_loss(&r.outcome, text);
+		report_explain(&r.outcome, REPORT_SELF_STOPPED, text);
 	t = task_find(s, r.task.v);
 	a = t ? task_live(t) : NULL;
+	if (a && a->fence == r.fence && r.kind == DTSS_REPORT_ENDED && flow_of(t) & (FLOW_CONDITION | FLOW_SENSOR))
+		return report_check_ended(s, now, t, r.outcome);
 	if (a && a->fence == r.fence)
 		return r.kind == DTSS_REPORT_STARTED ? report_started(s, now, t, a, &r.outcome) :
 						       report_ended(s, now, t, a, &r.outcome);

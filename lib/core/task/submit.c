@@ -5,6 +5,7 @@
 #include "codec/spec.h"
 #include "core/driver.h"
 #include "core/engine.h"
+#include "core/flow/flow.h"
 #include "core/task/delay.h"
 
 /*
@@ -106,7 +107,7 @@ static int prepare_max_waiting(struct dtss_sched *s, const struct dtss_task_spec
 			       const struct prepare *how)
 {
 	const int is_array = spec->array && spec->array[0] && !spec->array_of && !spec_array_origin(spec);
-	uint64_t added = is_array ? indices_count(spec->array) : 1;
+	uint64_t added = is_array && !spec_has_all_items(spec) ? indices_count(spec->array) : 1;
 
 	if ((uint64_t)q->waiting + q->prepared + q->uncreated + added <= limit_max_waiting(q))
 		return 0;
@@ -238,6 +239,8 @@ static int task_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec,
 		return DTSS_E_NOMEM;
 	error = after_prepare(s, spec, t);
 	if (!error)
+		error = flow_prepare(s, spec, t);
+	if (!error)
 		error = prepare_parts(s, spec, q, twin, t);
 	if (!error)
 		error = group_prepare(s, spec, t, !ret_known || how->is_check);
@@ -278,8 +281,10 @@ static void task_admit(struct dtss_sched *s, struct dtss_time now, struct task *
 	array_admit(s, spec, t);
 	culprit = after_admit(s, spec, t);
 	signal_await(s, t, spec);
+	if (flow_needs_driver(t))
+		pending_index(s, t);
 	group_admit(s, spec, t);
-	if (t->limits && !culprit && !task_kin(t)->ends_as)
+	if (t->limits && !culprit && !task_kin(t)->ends_as && !task_kin(t)->is_left_out)
 		limit_admit(s, now, spec, t);
 	batch_mark_task(s, t, MARK_TASK | MARK_SPEC);
 	if (task_kin(t)->ends_as) {
@@ -289,6 +294,9 @@ static void task_admit(struct dtss_sched *s, struct dtss_time now, struct task *
 		t->kin->links.unmet = (uint64_t)group_unmet(s, spec);
 		task_move(s, now, t, DTSS_TASK_BLOCKED, DTSS_CAUSE_NONE);
 		task_move(s, now, t, DTSS_TASK_SKIPPED, DTSS_CAUSE_DEPENDENCY); /* S15 */
+	} else if (task_kin(t)->is_left_out) {
+		task_move(s, now, t, DTSS_TASK_BLOCKED, DTSS_CAUSE_NONE);
+		task_move(s, now, t, DTSS_TASK_SKIPPED, DTSS_CAUSE_LEFT_OUT);
 	} else if (spec->flags & DTSS_SPEC_HELD) {
 		task_move(s, now, t, DTSS_TASK_HELD, DTSS_CAUSE_NONE);
 	} else if (task_blocked(t)) {
@@ -456,6 +464,7 @@ int submit_again(struct dtss_sched *s, struct dtss_time now, const struct dtss_t
 		sched_free(s, kin, sizeof *kin);
 		return error;
 	}
+	flow_prepare_retry(kin, t);
 	kin_free(s, t);
 	t->kin = kin;
 	error = submit_one(s, now, &timed, key, t);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
 #include "core/engine.h"
+#include "core/flow/flow.h"
 #include "core/task/delay.h"
 
 struct task *task_any(const struct dtss_sched *s, uint64_t id)
@@ -177,7 +178,10 @@ void task_ready_or_delayed(struct dtss_sched *s, struct dtss_time now, struct ta
 {
 	int later = task_tries(t)->due_ns > now.mono_ns || delay_start_time(s, t) > now.wall_ns || array_own(t);
 
-	task_move(s, now, t, later ? DTSS_TASK_DELAYED : DTSS_TASK_READY, cause);
+	if (flow_needs_driver(t))
+		pending_begin(s, now, t);
+	else
+		task_move(s, now, t, later ? DTSS_TASK_DELAYED : DTSS_TASK_READY, cause);
 }
 
 /* An array counts as if all its indices had succeeded. */
@@ -189,7 +193,7 @@ void task_finish_unrun(struct dtss_sched *s, struct dtss_time now, struct task *
 	DTSS_ASSERT(!a || !a->live);
 	if (t->state == DTSS_TASK_NEW || t->state == DTSS_TASK_BLOCKED)
 		task_move(s, now, t, DTSS_TASK_HELD, DTSS_CAUSE_NONE);
-	if (a) {
+	if (a && t->kin->links.array.count) {
 		const uint64_t count = t->kin->links.array.count;
 
 		t->kin->links.array = (struct record_array){ count, count, a->span, count, 0, 0, 0 };

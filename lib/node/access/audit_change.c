@@ -22,6 +22,7 @@ static int change_text(const char *a, const char *b)
 	return strcmp(a != NULL ? a : "", b != NULL ? b : "") != 0;
 }
 
+#define CHANGE_SIGNED CHANGE_NUMBER
 #define CHANGE_NUMBER(member) change_note(text, #member, a->member != b->member)
 #define CHANGE_TEXT(member) change_note(text, #member, change_text(a->member, b->member))
 

@@ -51,6 +51,7 @@ static const struct dtss_rate *keep_rates(struct keep *k, const struct dtss_rate
 }
 
 /* A number is copied with the structure. */
+#define KEEP_SIGNED KEEP_NUMBER
 #define KEEP_NUMBER(k, copy, spec, member)
 #define KEEP_TEXT(k, copy, spec, member) (copy)->member = keep_string(k, (spec)->member);
 #define KEEP_TEXT_OR_EMPTY KEEP_TEXT
@@ -179,10 +180,14 @@ const struct dtss_parameter *keep_parameters(struct keep *k, const struct dtss_p
 
 const struct dtss_workflow *keep_workflow(struct keep *k, const struct dtss_workflow *workflow)
 {
-	const struct dtss_workflow copy = { sizeof copy, keep_string(k, workflow->name),
+	const struct dtss_workflow copy = { sizeof copy,
+					    keep_string(k, workflow->name),
 					    keep_string(k, workflow->source),
 					    keep_parameters(k, workflow->parameters, workflow->parameter_count),
-					    workflow->parameter_count };
+					    workflow->parameter_count,
+					    keep_string(k, workflow->description),
+					    keep_string(k, workflow->project),
+					    keep_string(k, workflow->commit) };
 
 	return keep_bytes(k, &copy, sizeof copy);
 }

@@ -7,6 +7,7 @@
 #include "node/ops/deps/needed.h"
 #include "node/ops/log/log.h"
 #include "node/ops/log/steps.h"
+#include "node/ops/flow/pending.h"
 #include "node/ops/run/run.h"
 #include "node/ops/schedule/schedule.h"
 #include "node/ops/task/prune.h"
@@ -70,6 +71,7 @@ struct node_ops {
 	struct node_retention *retention;     /* NULL: everything is kept */
 	struct node_event_names *event_names; /* events/names.c; NULL until events are first filtered */
 	struct node_follow follow;
+	struct node_pending pending;
 	struct node_needed needed;
 	struct node_prune prune;
 	struct node_queue bulk;             /* MANY requests that wait for their parts */

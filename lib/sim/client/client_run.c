@@ -131,7 +131,7 @@ void client_run_request(const struct sim *s, const struct sim_call *call, struct
 int client_run_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r)
 {
 	static const struct dtss_parameter set = { SIM_PARAMETER, "set", 0 };
-	static const struct dtss_workflow overrides = { sizeof overrides, NULL, NULL, &set, 1 };
+	static const struct dtss_workflow overrides = { sizeof overrides, NULL, NULL, &set, 1, NULL, NULL, NULL };
 	struct dtss_schedule_request fire = { .size = sizeof fire, .what = DTSS_SCHEDULE_FIRE, .name = "s0" };
 	struct dtss_run_request request;
 

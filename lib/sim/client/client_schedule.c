@@ -119,7 +119,9 @@ int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_
 {
 	static const char *const when[SIM_SCHEDULES] = { "*/15 * * * * *", "*/20 * * * * *" };
 	static const struct dtss_parameter parameter = { SIM_PARAMETER, "default", 0 };
-	static const struct dtss_workflow description = { sizeof description, NULL, "source", &parameter, 1 };
+	static const struct dtss_workflow description = {
+		sizeof description, NULL, "source", &parameter, 1, NULL, NULL, NULL
+	};
 	struct dtss_schedule_request request = { .size = sizeof request };
 	struct dtss_schedule def = { .size = sizeof def };
 	struct dtss_task_spec task = { .size = sizeof task };

@@ -182,7 +182,7 @@ static const struct dtss_run run = {
 	.selected_count = 2,
 };
 static const struct dtss_run *const runs[] = { &run };
-static const struct dtss_workflow workflow = { sizeof workflow, "etl", "tasks: {}\n", parameters, 2 };
+static const struct dtss_workflow workflow = { sizeof workflow, "etl", "tasks: {}\n", parameters, 2, NULL, NULL, NULL };
 static const struct dtss_run_page run_page = {
 	sizeof run_page, runs, 1, SAMPLE_NS, 42, 5, 0xfedcba9876543210, &workflow
 };

@@ -84,7 +84,8 @@ static int definition_refuse(struct dtss_node *n, struct node_request *r, const 
 int run_override(struct dtss_node *n, struct node_request *r, struct dtss_run *run,
 		 const struct dtss_workflow *overrides)
 {
-	const struct dtss_workflow all = { sizeof all, NULL, NULL, run->parameters, run->parameter_count };
+	const struct dtss_workflow all = { sizeof all,           NULL, NULL, run->parameters,
+					   run->parameter_count, NULL, NULL, NULL };
 	struct dtss_problem problem;
 	struct dtss_workflow checked;
 	int rc;

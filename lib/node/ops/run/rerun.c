@@ -2,7 +2,7 @@
 #include "node/ops/run/rerun.h"
 #include <string.h>
 #include "codec/array_labels.h"
-#include "codec/spec.h"
+#include "codec/spec_flow.h"
 #include "node/ops/deps/array.h"
 
 /*
@@ -46,7 +46,7 @@ static struct dtss_task_spec rerun_resolve(struct keep *k, const struct rerun_pl
 		if (view != NULL)
 			after[i] = (struct dtss_after){
 				view->id,
-				retry_outcome(view->state, view->cause, view->started_ns) |
+				retry_outcome(view->state, view->cause, view->started_ns, keep_links(view)) |
 					(view->state != DTSS_TASK_SUCCEEDED ? SPEC_OUTCOME_SAME_GROUP : 0),
 				0
 			};
@@ -122,7 +122,7 @@ static int rerun_count(struct dtss_node *n, struct dtss_time now, const struct r
 	int rc = group_state_get(n->sched, plan->run.name, &group);
 
 	memset(group.counts, 0, sizeof group.counts);
-	group.unmet = 0;
+	group.unmet = group.allowed = 0;
 	group.closed = 1;
 	for (const struct rerun_task *task = plan->tasks; rc == 0 && task != plan->tasks + plan->count; task++) {
 		struct dtss_task_view view = { 0 };
@@ -280,10 +280,12 @@ static int rerun_take_outside(struct dtss_node *n, struct node_request *r, const
 		after->outcome = after_held(when);
 	else if (rc < 0)
 		return rc;
-	else if (found.links.successor > after->task.v && when != DTSS_AFTER_NOTOK && when != DTSS_AFTER_EXCEPT)
+	else if (found.links.successor > after->task.v && !spec_when_is_failure(when) &&
+		 !spec_pins_source(&task->spec, all->after_at))
 		after->task.v = found.links.successor;
 	else if (dtss_task_state_terminal(found.view->state))
-		after->outcome = retry_outcome(found.view->state, found.view->cause, found.view->started_ns);
+		after->outcome =
+			retry_outcome(found.view->state, found.view->cause, found.view->started_ns, &found.links);
 	if (task->causes == NULL)
 		task->causes = keep_array(&r->keep, task->spec.after_count, sizeof *task->causes);
 	if (task->causes != NULL)

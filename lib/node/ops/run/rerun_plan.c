@@ -3,7 +3,7 @@
 #include <string.h>
 #include "codec/array_labels.h"
 #include "codec/cut.h"
-#include "codec/spec.h"
+#include "codec/spec_flow.h"
 #include "node/ops/run/rerun.h"
 
 /* Decides which tasks of a run a rerun creates, with which definitions, and in which order. It changes nothing. */
@@ -334,8 +334,11 @@ static int plan_check_named(struct dtss_node *n, struct node_request *r, const s
 
 		if (view == NULL)
 			continue;
-		after = (struct dtss_after){ view->id, retry_outcome(view->state, view->cause, view->started_ns), 0 };
-		if (retry_culprit(n->sched, &after, spec_when(&named->spec, i)).v != 0)
+		after = (struct dtss_after){
+			view->id, retry_outcome(view->state, view->cause, view->started_ns, keep_links(view)), 0
+		};
+		if (retry_culprit(n->sched, &after, spec_when(&named->spec, i)).v != 0 ||
+		    flow_leaves_out(spec_when(&named->spec, i), after.outcome))
 			return rerun_refuse(
 				n, r, DTSS_E_STATE, &plan->run,
 				"would skip the task because of its dependency TASK; rerun or mark the dependency instead",
@@ -420,6 +423,16 @@ static void plan_strip_dropped(struct keep *k, struct rerun_plan *plan)
 	}
 }
 
+/* The indices of an array refer to the items of one try of its source. */
+static int plan_keeps_items(const struct rerun_task *task, const struct rerun_task *source)
+{
+	const struct dtss_after *used = spec_items_source(task->latest->view->spec);
+
+	if (used == NULL) /* A continuation has no dependencies. */
+		used = spec_items_source(task->base->view->spec);
+	return source != NULL && used != NULL && source->latest->view->id.v == used->task.v;
+}
+
 int rerun_can_reduce(const struct rerun_plan *plan, const struct rerun_task *task)
 {
 	const struct dtss_run *old = plan->read->run;
@@ -440,6 +453,8 @@ int rerun_can_reduce(const struct rerun_plan *plan, const struct rerun_task *tas
 
 		if (dependency != NULL && dependency->is_selected &&
 		    !(dependency->is_reduced && spec_when(spec, i) == DTSS_AFTER_EACH))
+			return 0;
+		if (spec_when(spec, i) == DTSS_AFTER_ITEMS && !plan_keeps_items(task, dependency))
 			return 0;
 	}
 	return keep_links(task->latest->view)->array.succeeded > 0 || plan_is_partial_array(task->latest->view->spec);

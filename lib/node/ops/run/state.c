@@ -28,13 +28,17 @@ void run_take_counts(struct dtss_run *run, const struct group_state *group)
 		run->tasks[0] += group->counts[state];
 	}
 	run->unmet = group->unmet;
+	run->allowed = group->allowed;
 }
 
 /* As the engine does, this leaves out a failure handler that was not needed. */
 void run_count_task(struct group_state *group, const struct dtss_task_view *view, const struct record_links *links)
 {
+	const int is_allowed = flow_is_allowed(view->state, links);
+
 	if (view->state != DTSS_TASK_SKIPPED || !view->spec->on_failure)
-		group->counts[view->state]++;
+		group->counts[is_allowed ? DTSS_TASK_SUCCEEDED : view->state]++;
+	group->allowed += (uint64_t)is_allowed;
 	group->unmet += links->unmet;
 }
 
@@ -57,6 +61,7 @@ uint32_t run_task_state(const struct dtss_run *run)
 struct group_state run_group(const struct dtss_run *run)
 {
 	struct group_state group = { .unmet = run->unmet,
+				     .allowed = run->allowed,
 				     .owner = scope_hash(run->owner),
 				     .closed = run->tasks[0] > 0 };
 

@@ -78,6 +78,7 @@ void node_explain_task(struct dtss_node *n, struct node_request *r, const struct
 		else
 			explain_outcome(&out, view->state, view->cause);
 		explain_replaced(&out, &r->links);
+		explain_flow(&out, view->state, view->cause, &r->links);
 		if (r->links.array.count > 0) {
 			sentence_add(&out, "; ");
 			array_tell(&out, &r->links.array, view->state);

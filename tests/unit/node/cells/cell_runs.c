@@ -78,7 +78,7 @@ static void add_schedule(const char *name, const char *queue)
 	const struct dtss_schedule def = {
 		.size = sizeof def, .name = name, .when = "0 0 * * *", .task = &task, .task_count = 1
 	};
-	const struct dtss_workflow workflow = { sizeof workflow, NULL, "the source", &day, 1 };
+	const struct dtss_workflow workflow = { sizeof workflow, NULL, "the source", &day, 1, NULL, NULL, NULL };
 
 	ck_assert_int_eq(ask_schedule((struct dtss_schedule_request){ .what = DTSS_SCHEDULE_ADD, .schedule = &def },
 				      &workflow),
@@ -181,7 +181,7 @@ START_TEST(a_submitted_run_is_repaired_through_another_cell)
 		  .env_count = 1 },
 		{ .size = sizeof *specs, .name = "b", .queue = "one", .labels = labels + 1, .label_count = 1 }
 	};
-	const struct dtss_workflow workflow = { sizeof workflow, "etl", NULL, &day, 1 };
+	const struct dtss_workflow workflow = { sizeof workflow, "etl", NULL, &day, 1, NULL, NULL, NULL };
 	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT, .u.submit = { specs, 2 }, .workflow = &workflow };
 	uint64_t id;
 

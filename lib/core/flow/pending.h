@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CORE_PENDING_H
+#define DTSS_CORE_PENDING_H
+
+#include <dtss/sched.h>
+#include "codec/record.h"
+
+/*
+ * The engine knows neither runs nor results. A task that needs one stays blocked after everything else has let it start, and is
+ * then called pending. The driver looks the run or the items up, and puts its verdict as the value PENDING_KIND ID:
+ *
+ *      one byte of enum flow_verdict | for VERDICT_ITEMS, each item with its NUL
+ */
+#define PENDING_KIND "pending/"
+#define PENDING_NAME_MAX 32
+
+enum flow_verdict {
+	VERDICT_RUN_SUCCEEDED = 1,
+	VERDICT_ITEMS = 2,
+	VERDICT_NO_RESULT = 3, /* There are no items. The verdicts after this one fail the task. */
+	VERDICT_GAVE_UP = 4,
+	VERDICT_TOO_MANY_ITEMS = 5,
+	VERDICT_ITEMS_TOO_LONG = 6,
+	VERDICT_ITEM_HAS_NUL = 7,
+	VERDICT_BAD_JSON = 8,
+	VERDICT_NO_SOURCE = 9,
+	VERDICT_END = 10
+};
+
+const char *pending_name(char name[PENDING_NAME_MAX], uint64_t id);
+/* This number grows whenever a task may have become pending. */
+uint64_t pending_changes(const struct dtss_sched *s);
+/* Returns the next pending task, or 0. *at starts at 0. */
+dtss_task_id pending_next(const struct dtss_sched *s, uint64_t *at);
+
+/* Returns 1 if a task has ended in a failure that is allowed. Its group counts it as succeeded. */
+static inline int flow_is_allowed(uint32_t state, const struct record_links *links)
+{
+	return links->flow & FLOW_ALLOWED &&
+	       (state == DTSS_TASK_FAILED || state == DTSS_TASK_EXPIRED || state == DTSS_TASK_QUARANTINED);
+}
+
+static inline int flow_is_left_out(uint32_t state, uint32_t cause)
+{
+	return state == DTSS_TASK_SKIPPED && cause == DTSS_CAUSE_LEFT_OUT;
+}
+
+/* Returns 1 if a dependency with this condition and outcome leaves its dependent out. */
+int flow_leaves_out(uint32_t when, uint32_t outcome);
+
+/* explain_flow.c: extends the description of a finished task. */
+struct sentence;
+void explain_flow(struct sentence *out, uint32_t state, uint32_t cause, const struct record_links *links);
+
+#endif

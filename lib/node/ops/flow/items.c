@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/ops/ops.h"
+#include "node/ops/log/result.h"
+
+/* Reads the items of a pending array: first its source task, for the fencing token, and then that task's result. */
+
+static node_resume items_result_read, items_source_read;
+
+static void items_decide(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint8_t verdict)
+{
+	node_pending_decide(n, now, r, &verdict, 1);
+}
+
+static void items_ask_result(struct dtss_node *n, struct node_request *r)
+{
+	struct dtss_store_op op = { .type = DTSS_STORE_LOG_READ };
+
+	op.u.log = r->chunk;
+	node_store_ask(n, r, &op, items_result_read);
+}
+
+static void items_result_read(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			      const struct dtss_store_done *done)
+{
+	const int rc = done->result < 0 ? done->result : node_result_read(r, &done->u.log);
+	uint8_t *verdict = rc == 0 ? keep_take(&r->keep, r->answer.u.log.len + 2) : NULL;
+
+	if (rc == 1)
+		items_ask_result(n, r);
+	else if (rc == DTSS_E_NOT_FOUND || rc == DTSS_E_CORRUPT)
+		items_decide(n, now, r, rc == DTSS_E_CORRUPT ? VERDICT_NO_SOURCE : VERDICT_NO_RESULT);
+	else if (verdict == NULL)
+		node_answer(n, r, rc < 0 ? rc : DTSS_E_NOMEM, 0);
+	else
+		node_pending_decide(n, now, r, verdict,
+				    items_parse(r->answer.u.log.data, r->answer.u.log.len, verdict));
+}
+
+static void items_source_found(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			       const struct dtss_task_view *source)
+{
+	if (source->spec->array != NULL && source->spec->array_of == 0) {
+		items_decide(n, now, r, VERDICT_NO_SOURCE);
+	} else if (source->state != DTSS_TASK_SUCCEEDED || source->cause != DTSS_CAUSE_EXIT ||
+		   source->attempt_count == 0) {
+		items_decide(n, now, r, VERDICT_NO_RESULT); /* It was marked, or its failure is allowed. */
+	} else {
+		r->chunk.fence = source->attempts[source->attempt_count - 1].fence;
+		r->chunk.stream = DTSS_LOG_RESULT;
+		r->chunk.len = DTSS_RESULT_LEN_MAX;
+		node_result_begin_read(r);
+		items_ask_result(n, r);
+	}
+}
+
+static void items_source_read(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			      const struct dtss_store_done *done)
+{
+	struct node_found found;
+	int rc;
+
+	if (done == NULL) {
+		node_ask_task(n, r, r->task.v, items_source_read);
+		return;
+	}
+	rc = node_found_task(n, r->task.v, done, &found);
+	if (rc == 0) {
+		items_source_found(n, now, r, found.view);
+		node_found_free(n, &found);
+	} else if (rc == DTSS_E_NOT_FOUND) {
+		items_decide(n, now, r, VERDICT_NO_SOURCE);
+	} else {
+		node_answer(n, r, rc, 0);
+	}
+}
+
+void node_items_read(struct dtss_node *n, struct node_request *r, dtss_task_id source)
+{
+	r->task = source;
+	if (!node_hold_unless_stored(n, r, items_source_read))
+		node_ask_task(n, r, source.v, items_source_read);
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_PENDING_H
+#define DTSS_NODE_PENDING_H
+
+#include "core/driver.h"
+#include "node/kernel/node.h"
+
+/* Gives the engine its verdicts on pending tasks (core/flow/pending.h), in passes with one internal request at a time. */
+struct node_pending {
+	struct node_request *worker; /* NULL: no task is being looked at. */
+	dtss_task_id task;           /* of that request */
+	uint64_t changes;            /* pending_changes() when the pass began */
+	uint64_t at;                 /* the cursor of the pass */
+	uint64_t wake_ns;            /* Another pass begins then, even without a change. 0: never */
+	int is_in_pass;
+};
+
+/* pending.c */
+int node_pending_work(struct dtss_node *n, struct dtss_time now);
+uint64_t node_pending_next_ns(const struct dtss_node *n);
+void node_pending_forget(struct dtss_node *n);
+void node_pending_wake(struct dtss_node *n, uint64_t mono_ns);
+/* Puts the verdict, and answers the request. */
+void node_pending_decide(struct dtss_node *n, struct dtss_time now, struct node_request *r, const uint8_t *data,
+			 size_t len);
+
+/* items.c */
+void node_items_read(struct dtss_node *n, struct node_request *r, dtss_task_id source);
+
+/* items_parse.c: writes the verdict on a result to out, which has len + 2 bytes, and returns its length. */
+size_t items_parse(const uint8_t *result, size_t len, uint8_t *out);
+
+#endif
