@@ -130,7 +130,7 @@ replicated_objects := $(call objects,$(call under,lib/store/replicated lib/store
 $(threaded_objects): C99 := $(C11)
 $(replicated_objects): C99 := $(C11) $(call package_cflags,sqlite3) $(call package_cflags,libzstd)
 is_threaded = $(threaded_$(1))$(replicated_$(1))
-shared_objects = $(if $(filter $(1),$(backends)),$(call objects,lib/base/keep.c)) \
+shared_objects = $(if $(filter $(1),$(backends)),$(call objects,lib/base/keep.c lib/base/hash_crc.c)) \
 	$(if $(is_threaded),$(threaded_objects)) $(if $(replicated_$(1)),$(replicated_objects))
 
 $(BUILD)/private/libdtss-replicated.a: $(call objects,$(call under,lib/store/replicated,*.c)) $(threaded_objects) # for its own tests

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: MIT
 """Seeded damage to files, and a workload whose acknowledged results must survive it."""
+import contextlib
 import os
 import random
 import re
+import sqlite3
 import subprocess
 
 from rig import flip, overwrite, until
@@ -10,6 +12,7 @@ from rig import flip, overwrite, until
 SEED, ROUNDS = os.environ.get("SEED") or "1", int(os.environ.get("ROUNDS") or 1)
 HARMS = "flip", "zero", "truncate", "delete"
 SECTOR, BLOCK = 512, 4096
+RESULT = b"271828182846"
 REPORT = r"error: .*(damaged|corrupt|not a store|is not the log of|has format \d+|restore the store file)"
 
 
@@ -104,6 +107,27 @@ def add_finished_tasks(site, members, count):
     return ids
 
 
+def add_result(site, members):
+    """Run a task whose result, and nothing else in the store, contains RESULT. Return its ID."""
+    spec = {"argv": ["sh", "-c", 'echo $((271828182845 + 1)) >"$DTSS_RESULT"']}
+    task, agent = ask(site, members, "tasks", spec)["id"], start_agent(site, members)
+    until(lambda: ask(site, members, f"tasks/{task}", method="GET")["state"] == "succeeded", "it succeeds")
+    agent.terminate()
+    agent.wait()
+    return task
+
+
+def damage_result(path):
+    """SQL reaches the cache of a running scheduler, which a write to the file would not."""
+    with contextlib.closing(sqlite3.connect(path, timeout=60)) as db, db:
+        (data,), = db.execute("SELECT data FROM log WHERE instr(data, ?)", [RESULT])
+        db.execute("UPDATE log SET data = ? WHERE data = ?", [data.replace(RESULT, b"3" + RESULT[1:]), data])
+
+
+def get_result(member, task):
+    return member.call("GET", f"/api/v2/tasks/{task}/result", decode=bytes)
+
+
 def add_snapshot(site, members):
     filler = [{"argv": ["true"], "queue": "filler", "env": {"A": "x" * 100000}}] * 12
     while not all(any((m.dir / "log").glob("snapshot-*")) for m in members):
@@ -114,7 +138,7 @@ def add_snapshot(site, members):
 
 def read(member, ids):
     """
-    Return each task (None: it is missing), and then what has no checksum in an SQLite file: the list and the output.
+    Return each task (None: it is missing), the list, which has no checksum in an SQLite file, and the output.
     Return None if the member does not respond to all of that.
     """
     tasks = {task: member.call("GET", f"/api/v2/tasks/{task}") for task in ids}
@@ -124,7 +148,7 @@ def read(member, ids):
     if {status for status, _ in [*tasks.values(), *output]} - {200, 404} or status != 200:
         return None
     return ({task: body if status == 200 else None for task, (status, body) in tasks.items()},
-            ([task["id"] for task in page["tasks"] if task["id"] in ids], output))
+            [task["id"] for task in page["tasks"] if task["id"] in ids], output)
 
 
 def read_cluster(site, members, ids):

@@ -63,6 +63,7 @@ class Cluster:
             found = read_cluster(self.site, running, self.ids)
         assert found[0] == self.expected[0]
         assert found[1] == self.expected[1] or (kind == "replica" and harm in ("flip", "zero"))
+        assert found[2] == self.expected[2]
         assert add_tasks(self.site, running, 1)[0] > max(self.ids)
         stored = ask(self.site, running, "cluster", method="GET")["seq"]
         for member in running:

@@ -5,7 +5,8 @@ import subprocess
 
 import pytest
 
-from damage import Image, add_finished_tasks, add_tasks, assert_reported, cases, kill_all, read
+from damage import (Image, add_finished_tasks, add_result, add_tasks, assert_reported, cases, damage_result, get_result,
+                    kill_all, read)
 from rig import until
 
 KINDS = {"database": r"jobs\.db", "wal": r"jobs\.db-wal", "shm": r"jobs\.db-shm", "lock": r"jobs\.db\.lock",
@@ -64,3 +65,17 @@ def test_damage(site, store, one, kind, harm, number):
         assert fails_the_check(site, store.path)
     else:
         assert found == store.expected or (kind == "database" and harm in ("flip", "zero"))
+        assert found[2] == store.expected[2]
+
+
+def test_a_damaged_result_is_an_error(site, store, one):
+    store.image.restore()
+    task = add_result(site, [one.start()])
+    one.stop()
+    damage_result(store.path)
+    assert get_result(one.start(), task)[0] >= 500
+    check = site.spawn("dtss", "store", "check", store.path, stderr=subprocess.PIPE)
+    assert f"result or steps of task {task}" in check.communicate()[1]
+    assert read(one, store.ids) == store.expected
+    site.dtss([one], "rm", str(task))
+    assert not fails_the_check(site, store.path)

@@ -79,6 +79,8 @@ static int check_file(struct sqlite_snapshot *file, void *ctx)
 
 	if (error == DTSS_OK)
 		error = check_records(file);
+	if (error == DTSS_OK)
+		error = sqlite_verify_chunks(file);
 	if (error < 0)
 		return error;
 	error = replica_head_read(file->db, &snapshot->head);

@@ -170,6 +170,8 @@ struct sqlite_store {
 	sqlite3 *writer;
 	sqlite3 *reader;
 	sqlite3_stmt *statements[STATEMENTS];
+	sqlite3_stmt *checksum_put; /* Both are NULL until their table exists. */
+	sqlite3_stmt *checksum_get;
 	uint8_t identity[DTSS_IDENTITY_LEN];
 	struct sqlite_head head;  /* durable */
 	struct sqlite_head group; /* as it will be when the open transaction is */
@@ -402,6 +404,13 @@ int sqlite_unpack_events(const uint8_t *row, size_t row_len, uint8_t *ret_batch)
 size_t sqlite_pack_record(const uint8_t *record, size_t len, uint8_t ret_row[SQLITE_PACKED_ROOM]);
 size_t sqlite_unpack_record(const uint8_t *row, size_t row_len, uint8_t ret_record[SQLITE_PACKED_ROOM]);
 int sqlite_unpacked_register(sqlite3 *db); /* the SQL function unpacked(row) */
+
+/* ---- sqlite_checksum.c ---- */
+
+/* Stores the checksum of a new row of the table log. Returns an SQLite result code. */
+int sqlite_checksum_put(struct sqlite_store *s, const struct dtss_log_chunk *row);
+/* Verifies a row, or, with a length of 0, that no row covers the offset. A mismatch leaves the store usable. */
+int sqlite_checksum_verify(struct sqlite_store *s, const struct dtss_log_chunk *row);
 
 /* ---- sqlite_read.c ---- */
 

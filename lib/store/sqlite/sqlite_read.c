@@ -147,21 +147,26 @@ int sqlite_scan(struct sqlite_store *s, const struct dtss_scan *scan, struct dts
 /* ---- logs ---- */
 
 /* Copies what of the row is wanted; *got bytes from chunk->offset on are there already. */
-static void sqlite_log_take(sqlite3_stmt *st, const struct dtss_log_chunk *chunk, size_t len, unsigned char *bytes,
-			    size_t *got)
+static int sqlite_log_take(struct sqlite_store *s, const struct dtss_log_chunk *chunk, size_t len, unsigned char *bytes,
+			   size_t *got)
 {
-	uint64_t offset = (uint64_t)sqlite3_column_int64(st, 0), want = chunk->offset + *got;
-	const unsigned char *blob = sqlite3_column_blob(st, 1);
-	size_t size = (size_t)sqlite3_column_bytes(st, 1), skip;
+	sqlite3_stmt *st = s->statements[STATEMENT_LOG_FROM];
+	const uint64_t want = chunk->offset + *got;
+	struct dtss_log_chunk row = *chunk;
+	size_t size, skip;
 
-	if (blob == NULL || want < offset || want - offset >= size)
-		return;
-	skip = (size_t)(want - offset);
-	size -= skip;
-	if (size > len - *got)
-		size = len - *got;
-	memcpy(bytes + *got, blob + skip, size);
+	row.offset = (uint64_t)sqlite3_column_int64(st, 0);
+	row.data = sqlite3_column_blob(st, 1);
+	if (row.data == NULL && sqlite3_errcode(s->reader) == SQLITE_NOMEM)
+		return DTSS_E_NOMEM;
+	row.len = (size_t)sqlite3_column_bytes(st, 1);
+	if (row.data == NULL || want < row.offset || want - row.offset >= row.len)
+		return DTSS_OK;
+	skip = (size_t)(want - row.offset);
+	size = row.len - skip < len - *got ? row.len - skip : len - *got;
+	memcpy(bytes + *got, (const char *)row.data + skip, size);
 	*got += size;
+	return sqlite_checksum_verify(s, &row);
 }
 
 int sqlite_log_read(struct sqlite_store *s, const struct dtss_log_chunk *chunk, struct dtss_store_done *done)
@@ -169,7 +174,8 @@ int sqlite_log_read(struct sqlite_store *s, const struct dtss_log_chunk *chunk, 
 	size_t len = chunk->len < contract_chunk_max(chunk) ? chunk->len : contract_chunk_max(chunk), got = 0;
 	sqlite3_stmt *st = s->statements[STATEMENT_LOG_FROM];
 	unsigned char *bytes = sqlite_bytes(s, len);
-	int rc = sqlite3_bind_int64(st, 1, (sqlite3_int64)chunk->fence);
+	struct dtss_log_chunk end = { .fence = chunk->fence, .stream = chunk->stream };
+	int error = DTSS_OK, rc = sqlite3_bind_int64(st, 1, (sqlite3_int64)chunk->fence);
 
 	if (bytes == NULL)
 		return DTSS_E_NOMEM;
@@ -179,13 +185,18 @@ int sqlite_log_read(struct sqlite_store *s, const struct dtss_log_chunk *chunk, 
 		rc = sqlite3_bind_int64(st, 3, (sqlite3_int64)chunk->offset);
 	if (rc == SQLITE_OK)
 		rc = sqlite3_step(st);
-	while (rc == SQLITE_ROW && got < len) {
-		sqlite_log_take(st, chunk, len, bytes, &got);
+	while (rc == SQLITE_ROW && got < len && error == DTSS_OK) {
+		error = sqlite_log_take(s, chunk, len, bytes, &got);
 		rc = sqlite3_step(st);
 	}
 	(void)sqlite3_reset(st); /* says the same again */
 	if (rc != SQLITE_ROW && rc != SQLITE_DONE)
 		return sqlite_fail(s, s->reader, rc);
+	end.offset = chunk->offset + got;
+	if (error == DTSS_OK && got < len)
+		error = sqlite_checksum_verify(s, &end);
+	if (error < 0)
+		return error;
 	done->u.log = *chunk;
 	done->u.log.data = got > 0 ? bytes : NULL;
 	done->u.log.len = got;

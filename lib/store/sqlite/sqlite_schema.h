@@ -30,6 +30,8 @@
  *
  * The rows of kind 10 in named are the ARCHIVE records, which a load skips.
  *
+ * sqlite_checksum.c adds the table log_checksum, which older releases ignore.
+ *
  * gone has the fences of removed tasks whose output is still there: it goes piece by piece.
  *
  * event holds a row for each batch, without its records (sqlite_pack_events.c), and batch the newest ones whole, while somebody

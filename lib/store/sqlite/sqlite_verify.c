@@ -2,6 +2,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "base/hash.h"
+#include "codec/record.h"
 #include "store/sqlite/sqlite_snapshot.h"
 
 #define VERIFY_HASH_START UINT64_C(0xcbf29ce484222325) /* FNV-1a */
@@ -100,7 +102,61 @@ static int verify_events(struct sqlite_snapshot *s, sqlite3_stmt *st, void *ctx)
 					     (long long)sqlite3_column_int64(st, 0), dtss_strerror(error));
 }
 
-/* ---- the checksum of a backup, which also covers output and other rows that have none of their own ---- */
+/* ---- output, results, steps and standard input ---- */
+
+/* The columns are a task ID and an attempt. Names the task if the damaged chunk belongs to that attempt. */
+static int verify_owner(struct sqlite_snapshot *s, sqlite3_stmt *st, void *fence)
+{
+	const void *data = sqlite3_column_blob(st, 1);
+
+	if (data == NULL || record_fence(data, (size_t)sqlite3_column_bytes(st, 1)) != *(uint64_t *)fence)
+		return DTSS_OK;
+	return sqlite_say(s->message, DTSS_E_CORRUPT,
+			  "the store is corrupt: bad checksum in the output, result or steps of task %lld",
+			  (long long)sqlite3_column_int64(st, 0));
+}
+
+/* The columns are the fencing token, the bytes, and their expected size and checksum. */
+static int verify_chunk(struct sqlite_snapshot *s, sqlite3_stmt *st, void *missing)
+{
+	uint64_t fence = (uint64_t)sqlite3_column_int64(st, 0);
+	const void *data = sqlite3_column_blob(st, 1);
+	const int len = data != NULL ? sqlite3_column_bytes(st, 1) : 0;
+
+	--*(uint64_t *)missing;
+	if (len == sqlite3_column_int64(st, 2) && hash_crc32c(0, data, (size_t)len) == sqlite3_column_int64(st, 3))
+		return DTSS_OK;
+	(void)sqlite_say(s->message, DTSS_E_CORRUPT, "the store is corrupt: bad checksum in the %s of a task",
+			 fence > INT64_MAX ? "standard input" : "output");
+	(void)verify_rows(s,
+			  "SELECT id, unpacked(first) FROM task UNION ALL SELECT id, unpacked(first) FROM history"
+			  " UNION ALL SELECT id, data FROM attempt",
+			  verify_owner, &fence);
+	return DTSS_E_CORRUPT;
+}
+
+/* CROSS JOIN makes log the outer table, because each search in it would read several large rows. */
+int sqlite_verify_chunks(struct sqlite_snapshot *s)
+{
+	uint64_t exists = 0, missing = 0;
+	int error = sqlite_snapshot_number(
+		s, "SELECT 1 FROM sqlite_master WHERE name IN ('log_checksum', 'log_removed')", &exists);
+
+	if (error < 0 || !exists)
+		return error;
+	error = sqlite_snapshot_number(s, "SELECT count(*) FROM log_checksum", &missing);
+	if (error == DTSS_OK)
+		error = verify_rows(
+			s,
+			"SELECT fence, data, size, crc FROM log CROSS JOIN log_checksum USING(fence, stream, offset)",
+			verify_chunk, &missing);
+	if (error < 0 || missing == 0)
+		return error;
+	return sqlite_say(s->message, DTSS_E_CORRUPT,
+			  "the store is corrupt: part of a task's output, result, steps or standard input is missing");
+}
+
+/* ---- the checksum of a backup, which also covers the rows that have none of their own ---- */
 
 static int verify_hash_row(struct sqlite_snapshot *s, sqlite3_stmt *st, void *ctx)
 {
@@ -212,7 +268,9 @@ int sqlite_verify(struct sqlite_snapshot *s)
 	for (i = 0; error == DTSS_OK && i < sizeof verify_steps / sizeof verify_steps[0]; i++)
 		if (s->format >= verify_steps[i].oldest && s->format <= verify_steps[i].newest)
 			error = verify_rows(s, verify_steps[i].sql, verify_steps[i].each, NULL);
-	return error < 0 ? error : verify_seal(s);
+	if (error == DTSS_OK)
+		error = verify_seal(s);
+	return error < 0 ? error : sqlite_verify_chunks(s);
 }
 
 static int verify_and_count(struct sqlite_snapshot *s, void *summary)

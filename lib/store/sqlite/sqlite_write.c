@@ -175,14 +175,20 @@ static int sqlite_log_put(struct sqlite_store *s, const struct dtss_log_chunk *c
 {
 	sqlite3_stmt *st = s->statements[STATEMENT_LOG_PUT];
 	size_t known = (size_t)(end - chunk->offset);
+	struct dtss_log_chunk row = *chunk;
 	int rc = sqlite_log_bind(st, chunk);
 
 	DTSS_ASSERT(known < chunk->len);
+	row.offset = end;
+	row.data = (const char *)chunk->data + known;
+	row.len -= known;
+	if (rc == SQLITE_OK)
+		rc = sqlite_checksum_put(s, &row);
 	if (rc == SQLITE_OK)
 		rc = sqlite3_bind_int64(st, 3, (sqlite3_int64)end);
 	if (rc == SQLITE_OK)
-		rc = sqlite3_bind_blob64(st, 4, (const char *)chunk->data + known, chunk->len - known, SQLITE_STATIC);
-	s->group_bytes += chunk->len - known;
+		rc = sqlite3_bind_blob64(st, 4, row.data, row.len, SQLITE_STATIC);
+	s->group_bytes += row.len;
 	if (chunk->fence > s->logged && chunk->fence <= INT64_MAX) /* no input */
 		s->logged = chunk->fence;
 	return rc == SQLITE_OK ? sqlite_run(s, STATEMENT_LOG_PUT) : rc;

@@ -279,6 +279,69 @@ START_TEST(removing_a_task_whose_fence_is_damaged_leaves_the_output_of_others)
 }
 END_TEST
 
+static int read_output(uint64_t fence, uint64_t offset)
+{
+	struct dtss_store_op op = { .size = sizeof op, .type = DTSS_STORE_LOG_READ };
+	struct dtss_store_done done;
+
+	op.u.log = (struct dtss_log_chunk){ .fence = fence, .stream = DTSS_LOG_STDOUT, .offset = offset, .len = 100 };
+	kit_do(&k, &op, &done);
+	return done.result;
+}
+
+static int check_file(void)
+{
+	struct dtss_sqlite_summary summary;
+
+	return dtss_sqlite_check(k.path, &summary, NULL, 0);
+}
+
+static void append_chunks(uint64_t fence)
+{
+	uint64_t end = 0;
+
+	while (end < 12)
+		ck_assert_int_eq(kit_append(&k, fence, end, "good", 4, &end), DTSS_OK);
+}
+
+static const char *const chunk_damages[] = {
+	"UPDATE log SET data = 'gold' WHERE fence = 1 AND offset = 0",
+	"UPDATE log SET data = 'goo' WHERE fence = 1 AND offset = 8",
+	"UPDATE log SET data = '' WHERE fence = 1 AND offset = 8",
+	"UPDATE log SET offset = 5 WHERE fence = 1 AND offset = 4",
+	"UPDATE log SET offset = 7 WHERE fence = 1 AND offset = 8",
+	"UPDATE log SET fence = 9 WHERE fence = 1 AND offset = 8",
+	"UPDATE log SET fence = 9 WHERE fence = 1",
+};
+
+START_TEST(a_damaged_chunk_fails_only_its_own_reads)
+{
+	append_chunks(1);
+	ck_assert_int_eq(check_file(), DTSS_OK);
+	change(chunk_damages[_i]);
+	ck_assert_int_eq(read_output(1, 2), DTSS_E_CORRUPT);
+	ck_assert_int_eq(check_file(), DTSS_E_CORRUPT);
+	append_chunks(2);
+	ck_assert_int_eq(read_output(2, 0), DTSS_OK);
+}
+END_TEST
+
+START_TEST(older_releases_can_add_and_remove_chunks)
+{
+	change("INSERT INTO log VALUES(1, 1, 0, 'good')");
+	ck_assert_int_eq(read_output(1, 0), DTSS_OK);
+	append_chunks(1);
+	append_chunks(2);
+	change("INSERT INTO log VALUES(1, 1, 12, 'more');"
+	       "DELETE FROM log WHERE fence = 2; INSERT INTO log VALUES(2, 1, 0, 'other')");
+	ck_assert_int_eq(read_output(1, 0), DTSS_OK);
+	ck_assert_int_eq(read_output(2, 0), DTSS_OK);
+	ck_assert_int_eq(check_file(), DTSS_OK);
+	change("UPDATE log SET data = 'gold' WHERE offset = 4");
+	ck_assert_int_eq(read_output(1, 0), DTSS_E_CORRUPT);
+}
+END_TEST
+
 Suite *suite_unit_sqlite_format(void)
 {
 	Suite *s = suite_create("unit/sqlite_format");
@@ -286,6 +349,9 @@ Suite *suite_unit_sqlite_format(void)
 
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, a_store_of_the_first_release_is_brought_up_to_date);
+	tcase_add_loop_test(tc, a_damaged_chunk_fails_only_its_own_reads, 0,
+			    sizeof chunk_damages / sizeof *chunk_damages);
+	tcase_add_test(tc, older_releases_can_add_and_remove_chunks);
 	tcase_add_test(tc, a_newer_format_is_refused_wherever_it_stands);
 	tcase_add_test(tc, a_first_attempt_is_found_wherever_its_batch_had_it);
 	tcase_add_test(tc, a_first_attempt_goes_into_the_history_with_its_task);
