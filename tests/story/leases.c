@@ -108,7 +108,7 @@ START_TEST(forgetting_a_dead_worker_frees_its_key)
 
 	cli(&c, &run, "workers", "forget", "one", NULL);
 	ck_assert_int_eq(run.status, 1);
-	ck_assert_ptr_nonnull(strstr(run.err, "not online"));
+	ck_assert_ptr_nonnull(strstr(run.err, "worker one: expected one that is not online"));
 	ck_assert_int_eq(kill(agent, SIGSTOP), 0);
 	cluster_scheduler_kill(&c);
 	cluster_scheduler_start(&c);

@@ -76,7 +76,11 @@ static void verb_answered(struct exchange *x, const struct dtss_answer *answer)
 		return;
 	}
 	snprintf(what, sizeof what, "worker %s", x->segment);
-	reply_refusal(x, answer, what);
+	if (answer->result == DTSS_E_STATE && x->route->verb == DTSS_REQUEST_FORGET && answer->problem.field &&
+	    strcmp(answer->problem.field, "worker") == 0)
+		reply_error(x, answer->result, "%s: expected %s", what, answer->problem.expected);
+	else
+		reply_refusal(x, answer, what);
 }
 
 void api_worker_verb(struct exchange *x)
