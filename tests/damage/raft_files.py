@@ -61,6 +61,7 @@ class Cluster:
                 return
             running[0].spawn()
             found = read_cluster(self.site, running, self.ids)
+        assert ("witness is damaged" in victim.log()) == (kind == "witness" and harm != "delete")
         assert found[0] == self.expected[0]
         assert found[1] == self.expected[1] or (kind == "replica" and harm in ("flip", "zero"))
         assert found[2] == self.expected[2]

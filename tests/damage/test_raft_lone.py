@@ -29,5 +29,6 @@ def test_a_damaged_result_is_repaired(site, is_running):
             one.start()
         _, body = until(lambda: (response := get_result(one, task))[0] == 200 and response, "it has the result")
         assert body.strip() == RESULT
+        assert one.log().count("replica.db was damaged") == 1
     finally:
         kill_all([one])

@@ -16,6 +16,12 @@ static struct dtss_layer *new_layer(void *port)
 	return tls_layer_client(((const struct raft_port *)port)->ca);
 }
 
+static void log_warning(void *port, const char *message)
+{
+	(void)port;
+	log_line(LOG_WARNING, "%s", message);
+}
+
 static int choose_ca(struct raft_port *port, const struct settings *settings, struct problem *p)
 {
 	const char *ca = settings->tls_ca ? settings->tls_ca : getenv("DTSS_CA");
@@ -61,6 +67,7 @@ int raft_store_open(struct dtss_store **ret_store, const struct settings *settin
 		.election_ms = election_ms < DTSS_RAFT_ELECTION_MS_MAX ? election_ms : DTSS_RAFT_ELECTION_MS_MAX,
 		.new_layer = new_layer,
 		.ctx = port,
+		.warn = log_warning,
 	};
 	struct problem p = { 0 };
 	int rc;

@@ -197,6 +197,8 @@ static int start(struct rs *s, const struct dtss_raft_config *cfg, char problem[
 	int rc;
 
 	snprintf(s->url, sizeof s->url, "%s", cfg->url != NULL ? cfg->url : "");
+	s->base.warn = cfg->warn;
+	s->base.warn_ctx = cfg->ctx;
 	s->network.new_layer = cfg->new_layer;
 	s->network.ctx = cfg->ctx;
 	s->election_ms = cfg->election_ms != 0 ? cfg->election_ms : DTSS_RAFT_ELECTION_MS_DEFAULT;

@@ -11,6 +11,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <unistd.h>
 #include "store/raft/member.h"
 
@@ -26,10 +27,12 @@ static int witness_open(const char *dir, int flags)
 }
 
 /* A witness that is missing or damaged proves nothing, so it stays zero. */
-static void witness_read(struct rs_witness *ret, const char *dir)
+static void witness_read(struct rs *s)
 {
+	struct rs_witness *ret = &s->witness;
+	char message[PATH_MAX + 128];
 	unsigned char bytes[WORDS * 8];
-	int fd = witness_open(dir, O_RDONLY);
+	int fd = witness_open(s->log_dir, O_RDONLY);
 
 	if (fd < 0)
 		return;
@@ -38,6 +41,11 @@ static void witness_read(struct rs_witness *ret, const char *dir)
 		ret->index = rs_word_get(bytes, WORD_INDEX);
 		ret->term = rs_word_get(bytes, WORD_TERM);
 		ret->vote = rs_word_get(bytes, WORD_VOTE);
+	} else if (s->base.warn != NULL) {
+		snprintf(message, sizeof message,
+			 "%s/" WITNESS_FILE " is damaged, so this start cannot detect lost log entries; check the disk",
+			 s->log_dir);
+		s->base.warn(s->base.warn_ctx, message);
 	}
 	close(fd);
 }
@@ -59,7 +67,7 @@ int rs_witness_check(struct rs *s, const struct rs_loaded *loaded, char problem[
 	const struct rs_witness *w = &s->witness;
 	raft_index last = loaded->first + loaded->count - 1;
 
-	witness_read(&s->witness, s->log_dir);
+	witness_read(s);
 	if (last < w->index)
 		return rs_damaged(s, problem, "it has lost %llu of %llu entries", w->index - last, w->index);
 	if (loaded->term < w->term || (loaded->term == w->term && w->vote != 0 && loaded->voted_for != w->vote) ||

@@ -95,7 +95,9 @@ struct replicated_snapshot {
 };
 
 struct replicated_log {
-	const struct replicated_log_ops *ops; /* first in every adapter */
+	const struct replicated_log_ops *ops;         /* first in every adapter */
+	void (*warn)(void *ctx, const char *message); /* reports repaired damage; may be NULL */
+	void *warn_ctx;
 };
 
 struct replicated_log_ops {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <unistd.h>
 #include "store/replicated/replicated.h"
 #include "store/sqlite/sqlite_snapshot.h"
@@ -253,10 +254,22 @@ static int download(struct repl_lane *lane, struct snapshot *snapshot)
 	return error < 0 && error != DTSS_E_VERSION ? DTSS_E_AGAIN : error;
 }
 
+static void warn_of_damage(const struct repl_store *s)
+{
+	char message[SQLITE_NAME_MAX + 128];
+
+	if (s->log->warn == NULL)
+		return;
+	(void)snprintf(message, sizeof message,
+		       "the replica %s was damaged; rebuilding it from the log; check the disk", s->replica.path);
+	s->log->warn(s->log->warn_ctx, message);
+}
+
 static int replace(struct repl_lane *lane, const struct snapshot *snapshot)
 {
 	struct repl_store *s = lane->store;
 	struct replica *r = &s->replica;
+	const int was_damaged = r->damaged;
 	int error;
 
 	if (snapshot->head.index > 0 && memcmp(snapshot->head.log_id, r->head.log_id, REPLICATED_ID_LEN) != 0)
@@ -264,6 +277,8 @@ static int replace(struct repl_lane *lane, const struct snapshot *snapshot)
 	error = replica_replace(r, snapshot->head.index > 0 ? snapshot->path : NULL);
 	if (error < 0)
 		return repl_fail(lane, error == DTSS_E_VERSION ? error : DTSS_E_AGAIN, "%s", r->problem);
+	if (was_damaged)
+		warn_of_damage(s);
 	r->head.snapshot_index = r->head.index;
 	r->head.log_bytes = 0;
 	r->committed = r->head;
