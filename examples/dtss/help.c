@@ -88,6 +88,7 @@ const struct option_group help_task_groups[] = {
 	{ "Placement and resources", "on on-each tag prefer-tag avoid-tag cpus mem gpus resource priority" },
 	{ "Limits and fair share", "concurrency rate debounce debounce-max fair-key" },
 	{ "Start conditions", "at in not-before after after-group on-failure await singleton hold" },
+	{ "Control flow", "if unless allow-failure check-every after-run give-up" },
 	{ "Retries and time limits", "retries timeout start-deadline" },
 	{ "Arrays", "array max-active max-failed" },
 	{ "Notification", "notify-run notify-on" },

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtss/tasks/flow.h"
 
 /* Warnings about text that is valid here, but means something else in other workflow tools. */
 
@@ -89,16 +90,16 @@ void habits_check_array(struct workflow *w, const struct node *n, const char *in
 /* A script that gives the variable a default, as in ${DTSS_SLOT:-today}, is prepared for its absence. */
 static int needs_variable(const json_t *task, const char *name)
 {
-	const json_t *word;
-	size_t i;
+	const json_t *argv = json_object_get(task, "argv");
 
-	json_array_foreach (json_object_get(task, "argv"), i, word) {
-		for (const char *at = json_string_value(word); at && (at = strstr(at, name)); at++) {
+	for (size_t i = 0; i <= json_array_size(argv); i++) {
+		const char *word = i == 0 ? task_condition(task) : json_string_value(json_array_get(argv, i - 1));
+
+		for (const char *at = word; at && (at = strstr(at, name)); at++) {
 			const char *rest = at + strlen(name);
 
 			if (strspn(rest, IDENTIFIER) == 0)
-				return strspn(rest + (*rest == ':'), "-+=") == 0 || at == json_string_value(word) ||
-				       at[-1] != '{';
+				return strspn(rest + (*rest == ':'), "-+=") == 0 || at == word || at[-1] != '{';
 		}
 	}
 	return 0;

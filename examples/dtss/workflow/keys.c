@@ -29,6 +29,15 @@ static const struct workflow_key declared[] = {
 	KEY("shell", KEY_SHELL, KEY_ANYWHERE,
 	    "Program that runs scripts, such as bash -euo pipefail (default: /bin/sh)"),
 	KEY("after", KEY_DEPENDENCIES, KEY_IN_TASK, "Dependencies, such as load, notok:load or any:load"),
+	KEY("if", KEY_CONDITION, KEY_IN_TASK, "A script; status 0 lets the task run, and status 1 leaves it out"),
+	KEY("unless", KEY_CONDITION, KEY_IN_TASK, "A script; status 1 lets the task run, and status 0 leaves it out"),
+	KEY("join", KEY_DEPENDENCIES, KEY_IN_TASK, "Branches, of which one must succeed and none may fail"),
+	KEY("allow_failure", KEY_FLAG, KEY_IN_TASK, NULL),
+	KEY("for_each", KEY_SOURCE, KEY_IN_TASK, "Run once for each item in this task's result, with $DTSS_ITEM set"),
+	KEY("until", KEY_COMMAND, KEY_IN_TASK, "In place of run: a command that repeats until it succeeds"),
+	KEY("every", KEY_SINGLE, KEY_IN_TASK, "The pause between two checks of until (default: 1m)"),
+	KEY("give_up", KEY_SINGLE, KEY_IN_TASK, "Fail if until or after_run has waited this long (default: 7d)"),
+	KEY("after_run", KEY_RUN, KEY_IN_TASK, "A schedule whose run of the same day must succeed first"),
 	KEY("after_when", KEY_MEMBER, KEY_IN_TASK, NULL),
 	KEY("after_group", KEY_SINGLE, KEY_IN_TASK, NULL),
 	KEY("array", KEY_JOINED, KEY_IN_TASK, NULL),
@@ -41,7 +50,19 @@ static const struct workflow_key declared[] = {
 	KEY("group", KEY_SINGLE, 0, NULL),
 };
 
-static int same_name(const char *a, const char *b)
+/* These members are set only through the keys above, which check them and paste no parameter into a script. */
+static int is_indirect(const char *member)
+{
+	static const char *const members[] = { "run_if",     "run_unless",          "check_every_ms",
+					       "give_up_ms", "after_run_same_time", "after_run_offset_ms" };
+
+	for (size_t i = 0; i < LENGTH(members); i++)
+		if (strcmp(member, members[i]) == 0)
+			return 1;
+	return 0;
+}
+
+int workflow_key_equal(const char *a, const char *b)
 {
 	while (*a && (*a == *b || (*a == '-' && *b == '_') || (*a == '_' && *b == '-')))
 		a++, b++;
@@ -53,7 +74,7 @@ static size_t position(const struct workflow_key *keys, const char *name)
 {
 	size_t i = 0;
 
-	while (keys[i].name && !same_name(keys[i].name, name))
+	while (keys[i].name && !workflow_key_equal(keys[i].name, name))
 		i++;
 	return i;
 }
@@ -80,7 +101,8 @@ static void add_options(struct workflow_key *keys, const struct json_shape *shap
 		if (!option->name)
 			continue;
 		type = !option->value ? KEY_FLAG : strstr(option->help, "(repeatable)") ? KEY_REPEATED : KEY_SINGLE;
-		entry(keys, option->name, type, option->help)->option = field;
+		entry(keys, strcmp(option->name, "check-every") == 0 ? "every" : option->name, type, option->help)
+			->option = field;
 	}
 }
 
@@ -94,7 +116,8 @@ const struct workflow_key *workflow_keys(void)
 	add_options(keys, &json_task);
 	add_options(keys, &json_task_asked);
 	for (const struct json_field *field = json_task.fields; field < json_task.fields + json_task.count; field++)
-		entry(keys, field->name, KEY_MEMBER, field->about)->member = field;
+		if (!is_indirect(field->name))
+			entry(keys, field->name, KEY_MEMBER, field->about)->member = field;
 	/* The plural reads its items as the option does, so that a source may be relative. */
 	keys[position(keys, "volumes")].option = keys[position(keys, "volume")].option;
 	keys[position(keys, "volumes")].type = KEY_REPEATED;
@@ -135,17 +158,27 @@ static const struct {
 	{ " retrydelay maxretrydelay backoff retryexponentialbackoff ",
 	  "; set the delay in milliseconds, such as retry: {backoff_ms_min: 60000, backoff_ms_max: 600000}" },
 	{ " catchup ", "; use dtss schedule add --missed RULE, or dtss schedule backfill" },
-	{ " triggerrule ", "; put the condition on each dependency, such as after: any:load or after: notok:load" },
+	{ " triggerrule ", "; put the condition on each dependency, such as after: any:load or after: notok:load, "
+			   "or use \"join:\" after branches" },
 	{ " dependsonpast ",
 	  "; a run cannot depend on the previous run's outcome; dtss schedule add --overlap keeps runs apart" },
 	{ " runson workerselector ", "; use \"on:\" for a worker's name or \"tag:\" for a tag" },
-	{ " if when condition precondition preconditions ",
-	  "; test the condition in the script, or use a dependency such as after: notok:load" },
-	{ " continueon continueonerror allowfailure ", "; let the next task use a dependency such as after: any:load" },
+	{ " when condition precondition preconditions rules only onlyif skipif branch runif rununless ",
+	  "; use \"if:\" or \"unless:\" with a shell command, such as if: test -e input.csv" },
+	{ " else ", "; give the other branch \"unless:\", or use after: else:load to run it if load fails" },
+	{ " continueon continueonerror allowfailure ignoreerror ignoreerrors softfail optional ",
+	  "; use allow_failure: true" },
+	{ " withitems withparam foreach items loop map expand ",
+	  "; use \"for_each:\" with a task that writes the items to $DTSS_RESULT, and read $DTSS_ITEM" },
+	{ " sensor waitfor waituntil poll pokeinterval interval checkevery checkeveryms giveupms ",
+	  "; write a sensor, such as {until: test -e DONE, every: 1m, give_up: 6h}" },
+	{ " externaldagid externaltasksensor executiondelta afterrunsametime afterrunoffsetms ",
+	  "; use \"after_run:\", such as after_run: {schedule: fx, match: time, offset: -1d}" },
 	{ " handleron afterscript onexit ",
 	  "; use a top-level \"finally:\" or a dependency such as after: notok:load" },
 	{ " mailon ", "; use \"notify_run:\" and \"notify_on:\"" },
-	{ " strategy matrix parallel ", "; use \"array:\", such as array: 1-10, and read $DTSS_ARRAY_INDEX" },
+	{ " strategy matrix parallel ",
+	  "; use \"array:\", such as array: 1-10, and read $DTSS_ARRAY_INDEX, or use \"for_each:\"" },
 	{ " schedule scheduleinterval cron repeatpolicy ",
 	  "; use dtss schedule add to run a workflow at scheduled times" },
 	{ " container ", "; use \"image:\", such as image: debian:12" },

@@ -16,6 +16,9 @@ enum key_type {
 	KEY_SHELL,        /* a program and its arguments, in one string or in a list */
 	KEY_SCRIPT,       /* a script for /bin/sh */
 	KEY_DEPENDENCIES, /* one name or a list of names */
+	KEY_SOURCE,       /* one name */
+	KEY_CONDITION,    /* a script, true or false */
+	KEY_RUN,          /* the name of a schedule, or a mapping that selects one of its runs */
 	KEY_FLAG,         /* true or false */
 	KEY_SINGLE,       /* the value of an option of dtss run */
 	KEY_WORKER,       /* like KEY_SINGLE; it becomes a tag, but a task's value replaces the file's */
@@ -38,6 +41,7 @@ struct workflow_key {
 
 /* Returns the table, which ends with an entry without a name. */
 const struct workflow_key *workflow_keys(void);
+int workflow_key_equal(const char *a, const char *b);
 /* Returns NULL if there is no such key. */
 const struct workflow_key *workflow_key_find(const char *name);
 /* Writes advice to follow 'unknown key "NAME"', or an empty string. */

@@ -350,10 +350,9 @@ static json_t *with_assignments(const struct workflow *w, const char *script)
 			continue;
 		json_object_set_new(done, name, json_true());
 		json_object_set_new(w->fixed, name, json_true());
-		fprintf(out, "export %s='", name);
-		for (; *value; value++)
-			fputs(*value == '\'' ? "'\\''" : (char[]){ *value, '\0' }, out);
-		fputs("'; ", out);
+		fprintf(out, "export %s=", name);
+		script_quote(out, value);
+		fputs("; ", out);
 		(void)fflush(out);
 	}
 	fputs(script, out);

@@ -119,6 +119,18 @@ static json_t *repeated_schema(const struct workflow_key *key)
 	return one_or_many(scalar());
 }
 
+static json_t *run_schema(const struct workflow_key *key)
+{
+	json_t *words = json_pack("{s:[s,s]}", "enum", "day", "time");
+	json_t *map = closed_map(json_pack("{s:o, s:o, s:o, s:o, s:o}", "schedule", scalar(), "match",
+					   adapt(words, key->member), "offset", scalar(), "give_up", scalar(),
+					   "give-up", scalar()));
+
+	json_decref(words);
+	json_object_set_new(map, "required", json_pack("[s]", "schedule"));
+	return either(scalar(), map);
+}
+
 static json_t *key_schema(const struct workflow_key *key)
 {
 	switch (key->type) {
@@ -140,6 +152,10 @@ static json_t *key_schema(const struct workflow_key *key)
 		return repeated_schema(key);
 	case KEY_MEMBER:
 		return member_schema(key->member);
+	case KEY_RUN:
+		return run_schema(key);
+	case KEY_SOURCE:
+	case KEY_CONDITION:
 	case KEY_NAME:
 	case KEY_SCRIPT:
 	case KEY_SINGLE:
@@ -170,7 +186,7 @@ static json_t *mapping_schema(unsigned scope)
 			continue;
 		schema = described(key_schema(key), key->about);
 		add_spelling(properties, key->name, '_', schema);
-		if (key->option)
+		if (key->option || key->type == KEY_SOURCE)
 			add_spelling(properties, key->name, '-', schema);
 		json_decref(schema);
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/workflow/reader.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include "common/text.h"
 
@@ -157,6 +158,38 @@ static json_t *command_of(json_t *words, const char *text)
 		json_array_append_new(argv, json_string(option));
 	json_array_append_new(argv, json_string(text));
 	return argv;
+}
+
+void script_quote(FILE *out, const char *text)
+{
+	fputc('\'', out);
+	for (; *text; text++)
+		fputs(*text == '\'' ? "'\\''" : (char[]){ *text, '\0' }, out);
+	fputc('\'', out);
+}
+
+json_t *script_for_sh(const json_t *argv)
+{
+	char *text = NULL;
+	json_t *script;
+	size_t len = 0;
+	FILE *out;
+
+	if (json_array_size(argv) == 3 && strcmp(word_at(argv, 0), "/bin/sh") == 0 &&
+	    strcmp(word_at(argv, 1), "-c") == 0)
+		return json_incref(json_array_get(argv, 2));
+	out = open_memstream(&text, &len);
+	if (!out)
+		tree_out_of_memory();
+	for (size_t i = 0; i < json_array_size(argv); i++) {
+		fputs(i == 0 ? "exec " : " ", out);
+		script_quote(out, word_at(argv, i));
+	}
+	if (fclose(out) != 0)
+		tree_out_of_memory();
+	script = json_stringn(text, len);
+	free(text);
+	return script;
 }
 
 json_t *script_command(struct workflow *w, const struct node *script, const json_t *shell)

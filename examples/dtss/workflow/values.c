@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/nearest.h"
+#include "common/units.h"
 
 /* Converts the value of a key by the key's type. Every part of a value is either used or rejected. */
 
@@ -406,7 +407,7 @@ static json_t *shell_of(struct workflow *w, const struct node *value)
 }
 
 /* The names stay as they are written until all tasks are known. */
-static json_t *dependencies_of(struct workflow *w, const struct node *value)
+static json_t *dependencies_of(struct workflow *w, const char *key, const struct node *value)
 {
 	json_t *list = json_array();
 
@@ -415,8 +416,8 @@ static json_t *dependencies_of(struct workflow *w, const struct node *value)
 
 		if (item->kind != NODE_TEXT)
 			(void)workflow_wrong(
-				w, item,
-				"after: expected task names such as load or notok:load, with no space after the colon");
+				w, item, "%s: expected task names such as load%s", key,
+				strcmp(key, "after") == 0 ? " or notok:load, with no space after the colon" : "");
 		list = append(list, item->kind == NODE_TEXT ? parameters_text(w, item, TEXT_VALUE) : NULL);
 	}
 	return list;
@@ -425,6 +426,63 @@ static json_t *dependencies_of(struct workflow *w, const struct node *value)
 static int put(json_t *settings, const char *name, json_t *value)
 {
 	return value ? json_object_set_new(settings, name, value) : -1;
+}
+
+/* ---- control flow ---- */
+
+/* A truth value is not passed to the task's shell, in which "yes" would never end. */
+static json_t *condition_of(const struct workflow *w, const struct node *value)
+{
+	json_t *truth = parse_truth(value->text);
+
+	if (value->kind != NODE_TEXT)
+		return refuse(w, value, "a shell command (in quotes if it starts with [ or {)");
+	return truth ? truth : json_string(value->text);
+}
+
+static json_t *parse_match(const char *text)
+{
+	return strcmp(text, "time") == 0 ? json_true() : strcmp(text, "day") == 0 ? json_false() : NULL;
+}
+
+static json_t *parse_offset(const char *text)
+{
+	const char *span = text + (text[0] == '-' || text[0] == '+');
+	int64_t ms = 0;
+
+	if (span[0] == '0' && (!span[1] || (strchr("smhd", span[1]) && !span[2])))
+		return json_integer(0);
+	/* A bare -1 probably means a day or a run, not a second. */
+	if (!span[strspn(span, "0123456789")] || units_duration_ms(span, DTSS_DURATION_MS_MAX, &ms) != 0)
+		return NULL;
+	return json_integer(text[0] == '-' ? -ms : ms);
+}
+
+static int read_run(struct workflow *w, const struct workflow_key *key, const struct node *map, json_t *settings)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < map->count; i += 2) {
+		const struct node *value = map->items[i + 1];
+		const char *name = map->items[i]->text;
+
+		if (strcmp(name, "schedule") == 0)
+			rc = read_single(w, key, value, settings);
+		else if (workflow_key_equal(name, "give_up"))
+			rc = read_single(w, workflow_key_find(name), value, settings);
+		else if (strcmp(name, "match") == 0)
+			rc = put(settings, "after_run_same_time", scalar_of(w, value, parse_match, "day or time"));
+		else if (strcmp(name, "offset") == 0)
+			rc = put(settings, "after_run_offset_ms",
+				 scalar_of(w, value, parse_offset, "an offset such as -1d or 2h (at most one year)"));
+		else
+			rc = workflow_wrong(w, map->items[i],
+					    "after_run: unknown key \"%s\"; use schedule, match, offset or give_up",
+					    name);
+	}
+	if (rc == 0 && !tree_get(map, "schedule"))
+		return workflow_wrong(w, map, "after_run: missing \"schedule:\" with the name of a schedule");
+	return rc;
 }
 
 int workflow_value(struct workflow *w, const struct workflow_key *key, const struct node *value, json_t *settings)
@@ -439,8 +497,18 @@ int workflow_value(struct workflow *w, const struct workflow_key *key, const str
 		return put(settings, "argv", argv_of(w, value));
 	case KEY_SHELL:
 		return put(settings, SETTING_SHELL, shell_of(w, value));
+	case KEY_SOURCE:
 	case KEY_DEPENDENCIES:
-		return put(settings, "after", dependencies_of(w, value));
+		if (key->type == KEY_SOURCE && value->kind != NODE_TEXT)
+			return workflow_wrong(
+				w, value,
+				"for_each: expected the name of one task; for fixed items, add a task "
+				"such as list: printf '%%s\\n' a b >\"$DTSS_RESULT\" and write for_each: list");
+		return put(settings, key->name, dependencies_of(w, key->name, value));
+	case KEY_CONDITION:
+		return put(settings, key->option->name, condition_of(w, value));
+	case KEY_RUN:
+		return (value->kind == NODE_MAP ? read_run : read_single)(w, key, value, settings);
 	case KEY_FLAG:
 		return put(settings, key->option->name, scalar_of(w, value, parse_truth, "true or false"));
 	case KEY_SCRIPT:

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/workflow/workflow.h"
+#include "dtss/workflow/reader.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,11 +19,11 @@ const char *workflow_awaited(const json_t *element)
 					 "";
 }
 
-static const struct node *place(const struct workflow *w, size_t task)
+const struct node *workflow_place(const struct workflow *w, size_t task, const char *key)
 {
-	const struct node *after = tree_get(w->said[task], "after");
+	const struct node *value = tree_get(w->said[task], key);
 
-	return after ? after : w->said[task];
+	return value ? value : w->said[task];
 }
 
 static int is_id(const char *name)
@@ -31,8 +31,9 @@ static int is_id(const char *name)
 	return name[0] && !name[strspn(name, "0123456789")];
 }
 
-static int unknown(const struct workflow *w, size_t task, const char *name, const json_t *names)
+static int unknown(const struct workflow *w, size_t task, const char *key, const char *name, const json_t *names)
 {
+	const struct node *at = workflow_place(w, task, key);
 	struct nearest near = { name, NULL, 0 };
 	const char *known, *colon = strchr(name, ':');
 	struct problem p;
@@ -40,23 +41,18 @@ static int unknown(const struct workflow *w, size_t task, const char *name, cons
 
 	for (size_t i = json_array_size(w->tasks) - (size_t)w->has_last; i < json_array_size(w->tasks); i++)
 		if (strcmp(name, json_string_value(json_object_get(json_array_get(w->tasks, i), "name"))) == 0)
-			return workflow_wrong(w, place(w, task),
-					      "a task cannot depend on \"%s\", which runs after all other tasks", name);
+			return workflow_wrong(w, at, "a task cannot depend on \"%s\", which runs after all other tasks",
+					      name);
 	if (colon && (is_id(colon + 1) || json_object_get(names, colon + 1)) && json_after_kind(&p, name) != 0)
-		return workflow_wrong(w, place(w, task), "%s", p.sentence);
+		return workflow_wrong(w, at, "%s", p.sentence);
 	json_object_foreach ((json_t *)names, known, index)
 		nearest_try(&near, known);
-	return workflow_wrong(w, place(w, task), "after: this file has no task named %s%s%s%s", name,
+	return workflow_wrong(w, at, "%s: this file has no task named %s%s%s%s", key, name,
 			      near.best ? " (did you mean " : "", near.best ? near.best : "",
-			      near.best           ? "?)" :
-			      strpbrk(name, ", ") ? "; write several dependencies as a list, such as [a, b]" :
-						    "");
-}
-
-/* A task that is not in the file may be one. */
-static int is_array(const struct workflow *w, const json_t *index)
-{
-	return !index || json_object_get(json_array_get(w->tasks, (size_t)json_integer_value(index)), "array");
+			      near.best                    ? "?)" :
+			      strcmp(key, "for_each") == 0 ? "; name a task that writes the items to $DTSS_RESULT" :
+			      strpbrk(name, ", ")          ? "; write several dependencies as a list, such as [a, b]" :
+							     "");
 }
 
 /* Names become what cannot be taken for an id; what is none, is one. */
@@ -77,15 +73,15 @@ static int name_all(struct workflow *w, size_t task, const json_t *names)
 			name = json_after_split(name, &prefix);
 			when = whens[prefix];
 		}
-		if (when && strcmp(when, "each") == 0 && !is_array(w, json_object_get(names, name)))
-			return workflow_wrong(w, place(w, task), "each:%s: that task is not an array", name);
 		if (!when && !strchr(name, ':') && !is_id(name) && json_object_get(names, name))
 			continue; /* A plain name is the cheapest to send and to read. */
 		if (json_object_get(names, name))
 			json_array_set_new(after, i,
 					   json_pack("{s:s, s:s}", "task", name, "when", when ? when : whens[0]));
+		else if (when && json_is_object(element))
+			return unknown(w, task, strcmp(when, "items") == 0 ? "for_each" : when, name, names);
 		else if (!is_id(name))
-			return unknown(w, task, name, names);
+			return unknown(w, task, "after", name, names);
 	}
 	return 0;
 }
@@ -117,7 +113,7 @@ static int refuse_cycle(const struct walk *walk, size_t from, size_t to)
 		if (i == to)
 			break;
 	}
-	return workflow_wrong(walk->w, place(walk->w, from), "dependency cycle: %s", text);
+	return workflow_wrong(walk->w, workflow_place(walk->w, from, "after"), "dependency cycle: %s", text);
 }
 
 /* Without recursion, since a chain may be long. */
@@ -170,6 +166,8 @@ int workflow_after(struct workflow *w)
 		rc = name_all(w, i, names);
 	for (i = 0; i < count && rc == 0; i++)
 		rc = walk.over[i] ? 0 : look_from(&walk, i);
+	if (rc == 0)
+		rc = flow_link(w, names);
 	free(walk.from);
 	free(walk.next);
 	free(walk.over);

@@ -12,6 +12,7 @@
 #include "dtss/run/jobs.h"
 #include "dtss/run/parting.h"
 #include "dtss/tasks/filter.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/task_set.h"
 #include "dtss/tasks/view.h"
 
@@ -28,7 +29,7 @@ static void explain_array_limit(const json_t *task, struct problem *p)
 {
 	const char *limit = task_number(task, "max_active") > 0 ? "max_active" : "max_failed";
 
-	if (!json_object_get(task, "array") && task_number(task, limit) > 0)
+	if (!task_is_array(task) && task_number(task, limit) > 0)
 		(void)problem_set(p, DTSS_E_INVALID,
 				  "%s limits the indices of one array, but this task is not an array; "
 				  "set it only on tasks that have \"array:\", not at the top level",

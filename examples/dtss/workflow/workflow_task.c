@@ -6,6 +6,7 @@
 #include <string.h>
 #include "common/group_outcome.h"
 #include "common/json/json_container.h"
+#include "dtss/tasks/flow.h"
 
 /* Combines the keys of a mapping into settings, and the settings of the file and of a task into a task. */
 
@@ -74,14 +75,14 @@ static const char *combine_pairs(json_t *earlier, json_t *pairs)
  */
 static const char *combine(json_t *settings, json_t *members)
 {
-	int has_command = json_object_get(settings, "argv") || json_object_get(settings, SETTING_SCRIPT);
+	int is_second = json_object_get(settings, "argv") || json_object_get(settings, SETTING_SCRIPT);
 	const char *name, *conflict = NULL;
 	json_t *value;
 
 	json_object_foreach (members, name, value) {
 		json_t *earlier = json_object_get(settings, name);
 
-		if (has_command && (strcmp(name, "argv") == 0 || strcmp(name, SETTING_SCRIPT) == 0))
+		if (is_second && (strcmp(name, "argv") == 0 || strcmp(name, SETTING_SCRIPT) == 0))
 			conflict = "the command";
 		else if (!earlier)
 			json_object_set(settings, name, value);
@@ -107,6 +108,8 @@ static int read_key(struct workflow *w, const struct node *map, size_t i, unsign
 		return refuse_key(w, name, value, scope);
 	if (strcmp(key->name, "cwd") == 0 && value->kind == NODE_TEXT && value->text[0] == '~')
 		return workflow_wrong(w, value, "cwd: ~ is not expanded; write the absolute path");
+	if (flow_check_value(w, key, value) != 0)
+		return -1;
 	if (node_is_absent(value))
 		return 0;
 	members = json_object();
@@ -114,7 +117,10 @@ static int read_key(struct workflow *w, const struct node *map, size_t i, unsign
 	if (rc == 0 && json_object_get(json_object_get(members, "labels"), DTSS_LABEL_GROUP))
 		rc = workflow_wrong(w, value, "the label " DTSS_LABEL_GROUP " cannot be set; the workflow assigns it");
 	conflict = rc == 0 ? combine(settings, members) : NULL;
-	if (conflict && i < map->own) /* A key from "<<" gives way. */
+	if (conflict && i < map->own && key->type == KEY_COMMAND && tree_get(map, "until"))
+		rc = workflow_wrong(w, name,
+				    "until takes the place of run; move \"run:\" into a task that depends on this one");
+	else if (conflict && i < map->own) /* A key from "<<" gives way. */
 		rc = workflow_wrong(
 			w, name, "%s conflicts with an earlier key that sets the same value (%s); remove one of them",
 			name->text, conflict);
@@ -195,13 +201,20 @@ static json_t *own_settings(struct workflow *w, const struct node *definition)
 	return NULL;
 }
 
+static int has_command(const json_t *own)
+{
+	return json_object_get(own, SETTING_SCRIPT) || json_object_get(own, "argv") || json_task_has_image(own);
+}
+
 static int check_command(const struct workflow *w, const struct node *definition, const json_t *own)
 {
 	const char *script = json_string_value(json_object_get(own, SETTING_SCRIPT));
 
 	/* An inherited image does not count, because its command would silently run in place of a forgotten "run:". */
-	if (!script && !json_object_get(own, "argv") && !json_task_has_image(own))
+	if (!has_command(own) && !json_object_get(own, "after_run"))
 		return workflow_wrong(w, definition, "the task has no command; add \"run:\"");
+	if (task_condition(own) && !script_has_shebang(task_condition(own)))
+		return 0; /* The condition uses the shell. */
 	if (json_object_get(own, SETTING_SHELL) && !script && !json_object_get(own, "argv"))
 		return workflow_wrong(
 			w, tree_get(definition, "shell"),
@@ -221,7 +234,7 @@ static void choose_container_or_host(const struct workflow *w, const json_t *own
 	const char *name;
 	json_t *value;
 
-	if (json_task_has_image(task)) {
+	if (json_task_has_image(task) && has_command(own)) {
 		json_object_foreach (w->caller, name, value)
 			if ((strncmp(name, "here", strlen("here")) == 0 || strcmp(name, "cwd") == 0) &&
 			    json_object_get(task, name) == value)
@@ -351,7 +364,9 @@ int workflow_add_task(struct workflow *w, const char *name, const struct node *d
 	w->said[json_array_size(w->tasks)] = definition;
 	json_array_append_new(w->tasks, task);
 	json_object_set_new(task, "name", json_string(name));
-	rc = resolve(w, definition, task);
+	rc = flow_resolve(w, definition, command_node(definition), is_final, task);
+	if (rc == 0)
+		rc = resolve(w, definition, task);
 	if (rc == 0 && is_final)
 		rc = make_final(w, definition, own, task);
 	if (rc == 0 && is_final && strcmp(name, "on_failure") == 0)

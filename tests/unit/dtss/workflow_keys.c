@@ -69,11 +69,16 @@ __attribute__((format(printf, 1, 2))) static json_t *resolve(const char *fmt, ..
 static json_t *with(const struct workflow_key *key, const char *in_file, const char *in_task)
 {
 	const int needs_image = key->option && strstr("entrypoint pull network volumes", key->option->name);
+	const int needs_sensor = strcmp(key->name, "every") == 0 || strcmp(key->name, "give_up") == 0;
+	const int needs_tasks = strcmp(key->name, "join") == 0 || key->type == KEY_SOURCE;
 
-	return resolve("%s%s: %s\ntasks:\n  t:\n    %s\n    %s%s %s\n", needs_image ? "image: i\n" : "",
+	return resolve("%s%s: %s\ntasks:\n  t:\n    %s\n    %s%s %s\n%s", needs_image ? "image: i\n" : "",
 		       in_file ? key->name : "x-unused", in_file ? in_file : "",
-		       key->type == KEY_COMMAND && in_task ? "" : "run: x", in_task ? key->name : "",
-		       in_task ? ":" : "", in_task ? in_task : "");
+		       key->type == KEY_COMMAND && in_task ? "" :
+		       needs_sensor                        ? "until: x" :
+							     "run: x",
+		       in_task ? key->name : "", in_task ? ":" : "", in_task ? in_task : "",
+		       needs_tasks ? "  2: x\n  4: x\n" : "");
 }
 
 static json_t *with_at(const struct workflow_key *key, unsigned scope, const char *value)
@@ -326,6 +331,9 @@ START_TEST(the_schema_accepts_the_examples_of_the_manual_and_finds_mistakes)
 {
 	static const char *const mistakes[] = {
 		"name: x",
+		"tasks: {t: {after_run: {match: day}}}",
+		"tasks: {t: {after_run: {schedule: fx, match: week}}}",
+		"tasks: {t: {run: x, for_each: [a, b]}}",
 		"tasks: [x]",
 		"tasks: {t: {run: x, timeut: 1s}}",
 		"tasks: {t: {run: x, retry: 3}}",
@@ -346,6 +354,7 @@ START_TEST(the_schema_accepts_the_examples_of_the_manual_and_finds_mistakes)
 		}
 	}
 	ck_assert_int_ge(count, 4);
+	ck_assert(is_valid(schema, "tasks: {t: {after_run: {schedule: fx, match: time, offset: -1d, give_up: 6h}}}"));
 	ck_assert(is_valid(schema, "x-a: &a {retries: 1}\ntasks: {t: {<<: *a, run: x}}"));
 	for (size_t i = 0; i < LENGTH(mistakes); i++)
 		ck_assert_msg(!is_valid(schema, mistakes[i]), "%s", mistakes[i]);
@@ -409,6 +418,12 @@ static int repeats_an_alias(const char *lines, size_t last, const struct workflo
 	return 0;
 }
 
+/* A task without an image inherits no container option, so the only task that would use this default may override it. */
+static int is_overridden(const char *file, const char *task, const struct workflow_key *key)
+{
+	return strcmp(key->name, "entrypoint") == 0 && strstr(task, " entrypoint:") && !strstr(file, "image:");
+}
+
 /* Adds random keys to a file, one by one. The task "plain" inherits every default. Returns how many were accepted. */
 static size_t grow_file(uint64_t seed, size_t key_count, const json_t *schema)
 {
@@ -425,7 +440,7 @@ static size_t grow_file(uint64_t seed, size_t key_count, const json_t *schema)
 		json_t *after;
 
 		random_line(&r, key->name, in_file, &serial, parts[in_file] + len, sizeof parts[0] - len);
-		if (repeats_an_alias(parts[in_file], len, key)) {
+		if (repeats_an_alias(parts[in_file], len, key) || (in_file && is_overridden(parts[1], parts[0], key))) {
 			parts[in_file][len] = '\0';
 			continue;
 		}
