@@ -8,6 +8,7 @@
 struct rerun_task {
 	const struct run_try *latest; /* NULL: only the latest definition has it. */
 	const struct run_try *base;   /* the try that has its definition, since a retry may have only a part of that */
+	uint64_t source;              /* the task whose items its latest try has; 0: none */
 	uint64_t first;               /* the ID of its first try */
 	/* A dependency on another task of the run is DTSS_TASK_SIBLING plus the index of that task. */
 	struct dtss_task_spec spec;

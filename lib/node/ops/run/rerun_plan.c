@@ -86,6 +86,8 @@ static void plan_add_try(struct rerun_plan *plan, struct plan_ids *known, const 
 	if (task->base == NULL || !plan_keeps_definition(task, view))
 		task->base = try;
 	task->latest = try;
+	if (spec_items_source(view->spec) != NULL)
+		task->source = spec_items_source(view->spec)->task.v;
 	task->is_dropped = slot_label(view->spec, DTSS_LABEL_DROPPED) != NULL;
 	known->ids[known->count] = view->id.v;
 	known->tasks[known->count++] = at;
@@ -423,16 +425,6 @@ static void plan_strip_dropped(struct keep *k, struct rerun_plan *plan)
 	}
 }
 
-/* The indices of an array refer to the items of one try of its source. */
-static int plan_keeps_items(const struct rerun_task *task, const struct rerun_task *source)
-{
-	const struct dtss_after *used = spec_items_source(task->latest->view->spec);
-
-	if (used == NULL) /* A continuation has no dependencies. */
-		used = spec_items_source(task->base->view->spec);
-	return source != NULL && used != NULL && source->latest->view->id.v == used->task.v;
-}
-
 int rerun_can_reduce(const struct rerun_plan *plan, const struct rerun_task *task)
 {
 	const struct dtss_run *old = plan->read->run;
@@ -454,8 +446,9 @@ int rerun_can_reduce(const struct rerun_plan *plan, const struct rerun_task *tas
 		if (dependency != NULL && dependency->is_selected &&
 		    !(dependency->is_reduced && spec_when(spec, i) == DTSS_AFTER_EACH))
 			return 0;
-		if (spec_when(spec, i) == DTSS_AFTER_ITEMS && !plan_keeps_items(task, dependency))
-			return 0;
+		if (spec_when(spec, i) == DTSS_AFTER_ITEMS &&
+		    (dependency == NULL || dependency->latest->view->id.v != task->source))
+			return 0; /* The indices refer to other items now. */
 	}
 	return keep_links(task->latest->view)->array.succeeded > 0 || plan_is_partial_array(task->latest->view->spec);
 }
