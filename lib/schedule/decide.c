@@ -104,6 +104,21 @@ int64_t timetable_next_run(const struct timetable *t, int64_t after_ns)
 	return slot;
 }
 
+uint64_t timetable_count(const struct timetable *t, struct span span, uint64_t max, int64_t *last_ns)
+{
+	const int64_t next = plan_next(t->plan, t->zone, t->slots->decided_ns);
+	int64_t slot = in_step(t->plan, next != NONE ? next : t->slots->decided_ns, span.first_ns - 1);
+	uint64_t count = 0;
+
+	while (count < max && (slot = plan_next(t->plan, t->zone, slot)) <= span.last_ns) {
+		if (excluded(t->plan, t->zone, slot))
+			continue;
+		*last_ns = slot;
+		count++;
+	}
+	return count;
+}
+
 /* How many slots are in (after_ns, end_ns), but no more than max. after_ns is in step. */
 static uint64_t slots_between(const struct timetable *t, int64_t after_ns, int64_t end_ns, uint64_t max)
 {

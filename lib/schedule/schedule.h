@@ -40,6 +40,8 @@ int64_t plan_next(const struct plan *plan, const struct dtss_zone *zone, int64_t
 int64_t timetable_next(const struct timetable *t, int64_t after_ns);
 /* The same, and it also passes over days that are left out. */
 int64_t timetable_next_run(const struct timetable *t, int64_t after_ns);
+/* Counts up to max slots in a span, past or future, without the days that are left out. Sets last_ns if there is one. */
+uint64_t timetable_count(const struct timetable *t, struct span span, uint64_t max, int64_t *last_ns);
 
 /*
  * A regular run that overlaps a backfill waits its turn, whatever the overlap policy would drop. So does one that overlaps

@@ -133,7 +133,7 @@ void slot_task_make(struct slot_task *ret, const struct timetable *t, size_t ind
 		spec->env = pair_add(ret->env, DTSS_ENV_MAX, spec->env, &spec->env_count,
 				     signal_is_file(plan->def.signal) ? "DTSS_FILE" : "DTSS_PAYLOAD", payload);
 	/* It comes last, so that it takes no room that a schedule of release 0.2 needs. */
-	if ((spec->argc > 0 || spec->image != NULL) &&
+	if ((spec->argc > 0 || spec->image != NULL || spec->after_run != NULL) &&
 	    spec->env_count + (spec->array != NULL ? SPEC_ARRAY_ENVS : 0) < DTSS_ENV_MAX)
 		spec->env =
 			pair_add(ret->env, DTSS_ENV_MAX, spec->env, &spec->env_count, "DTSS_SLOT_LOCAL", ret->local);

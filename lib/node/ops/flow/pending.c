@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-#include "codec/spec_flow.h"
-#include "node/ops/ops.h"
+#include "node/ops/flow/after_run.h"
 
-#define PENDING_AGAIN_MS 1000 /* after an error */
+#define PENDING_ROUND_MAX 256 /* tasks that one round looks at */
 
 void node_pending_wake(struct dtss_node *n, uint64_t mono_ns)
 {
@@ -41,30 +40,47 @@ static int pending_may_work(const struct dtss_node *n)
 uint64_t node_pending_next_ns(const struct dtss_node *n)
 {
 	const struct node_pending *p = &n->ops->pending;
+	const int64_t wall_ns = (int64_t)(n->awake_ns + n->wall_offset);
+	uint64_t next = p->wake_ns != 0 ? p->wake_ns : DTSS_NEVER;
 
 	if (!pending_may_work(n))
 		return DTSS_NEVER;
 	if (p->is_in_pass || p->changes != pending_changes(n->sched))
 		return 0;
-	return p->wake_ns != 0 ? p->wake_ns : DTSS_NEVER;
+	if (p->give_up_ns != 0)
+		next = p->give_up_ns > wall_ns ? node_earlier(next, (uint64_t)p->give_up_ns - n->wall_offset) : 0;
+	return next;
 }
 
 void node_pending_forget(struct dtss_node *n)
 {
-	n->ops->pending = (struct node_pending){ .worker = n->ops->pending.worker };
+	struct node_pending *p = &n->ops->pending;
+
+	after_run_sweep(n, 1);
+	*p = (struct node_pending){ .worker = p->worker, .waits.reads = p->waits.reads };
 }
 
-static void pending_look(struct dtss_node *n, struct node_request *r)
+static int pending_look(struct dtss_node *n, struct dtss_time now)
 {
+	struct node_pending *p = &n->ops->pending;
 	struct dtss_task_view view = { 0 };
 	struct record_links links;
-	const int rc = dtss_sched_task_get(n->sched, n->ops->pending.task, &view);
+	const int rc = dtss_sched_task_get(n->sched, p->task, &view);
 
-	(void)retry_links(n->sched, n->ops->pending.task, &links);
-	if (rc < 0 || links.flow & FLOW_NEEDS_RUN || spec_items_source(view.spec) == NULL)
-		node_answer(n, r, rc, 0);
-	else
-		node_items_read(n, r, spec_items_source(view.spec)->task);
+	if (rc < 0)
+		return rc;
+	(void)retry_links(n->sched, p->task, &links);
+	if (links.flow & FLOW_NEEDS_RUN && view.spec->after_run != NULL)
+		return after_run_look(n, now, &view, links.pending_ns);
+	if (spec_items_source(view.spec) == NULL)
+		return 0;
+	p->worker = node_request_new(n, 0, DTSS_REQUEST_LOG_READ);
+	if (p->worker == NULL)
+		return DTSS_E_NOMEM;
+	p->worker->waited = NODE_GIVEN_UP;
+	p->worker->cleanup = pending_answered;
+	node_items_read(n, p->worker, spec_items_source(view.spec)->task);
+	return 0;
 }
 
 int node_pending_work(struct dtss_node *n, struct dtss_time now)
@@ -74,19 +90,20 @@ int node_pending_work(struct dtss_node *n, struct dtss_time now)
 	if (now.mono_ns < node_pending_next_ns(n))
 		return 0;
 	if (!p->is_in_pass)
-		*p = (struct node_pending){ .changes = pending_changes(n->sched) };
-	p->task = pending_next(n->sched, &p->at);
-	p->is_in_pass = p->task.v != 0;
-	if (!p->is_in_pass)
-		return 1;
-	p->worker = node_request_new(n, 0, DTSS_REQUEST_LOG_READ);
-	if (p->worker == NULL) {
-		node_pending_wake(n, node_ns_after(now, PENDING_AGAIN_MS));
-		node_starve(n, now);
-		return 0;
+		*p = (struct node_pending){ .changes = pending_changes(n->sched), .is_in_pass = 1, .waits = p->waits };
+	for (int i = 0; i < PENDING_ROUND_MAX && p->is_in_pass && pending_may_work(n); i++) {
+		int rc = 0;
+
+		p->task = pending_next(n->sched, &p->at);
+		p->is_in_pass = p->task.v != 0;
+		if (p->is_in_pass)
+			rc = pending_look(n, now);
+		else
+			after_run_sweep(n, 0);
+		if (rc < 0)
+			node_pending_wake(n, node_ns_after(now, PENDING_AGAIN_MS));
+		if (rc == DTSS_E_NOMEM)
+			node_starve(n, now);
 	}
-	p->worker->waited = NODE_GIVEN_UP;
-	p->worker->cleanup = pending_answered;
-	pending_look(n, p->worker);
 	return 1;
 }

@@ -2,8 +2,19 @@
 #ifndef DTSS_NODE_PENDING_H
 #define DTSS_NODE_PENDING_H
 
+#include "base/map.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
+
+#define PENDING_AGAIN_MS 1000 /* after an error */
+#define PENDING_AT_ONCE 1     /* for node_pending_wake() */
+
+/* The days and times whose runs are awaited; see after_run.c. */
+struct node_run_waits {
+	struct map windows;
+	struct run_wait *first;
+	size_t reads; /* These requests do not hold up a pass. */
+};
 
 /* Gives the engine its verdicts on pending tasks (core/flow/pending.h), in passes with one internal request at a time. */
 struct node_pending {
@@ -12,7 +23,9 @@ struct node_pending {
 	uint64_t changes;            /* pending_changes() when the pass began */
 	uint64_t at;                 /* the cursor of the pass */
 	uint64_t wake_ns;            /* Another pass begins then, even without a change. 0: never */
+	int64_t give_up_ns;          /* the same by the wall clock */
 	int is_in_pass;
+	struct node_run_waits waits;
 };
 
 /* pending.c */

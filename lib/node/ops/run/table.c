@@ -5,6 +5,7 @@
 #include "base/sort.h"
 #include "codec/scope.h"
 #include "node/kernel/cluster/gate.h"
+#include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
 
 /* The runs that the leader has in memory: the active ones, and those whose records have yet to be written. */
@@ -151,6 +152,11 @@ static void table_remove_finished(struct dtss_node *n, struct node_run *entry)
 	run_free(n, entry);
 }
 
+static void table_outdate_waits(struct dtss_node *n, const struct dtss_run *run)
+{
+	after_run_outdate(n, run->schedule, run->scheduled_ns, run->scheduled_ns);
+}
+
 void run_insert(struct dtss_node *n, struct node_run *entry, int is_new)
 {
 	struct node_runs *all = &n->ops->runs;
@@ -165,6 +171,7 @@ void run_insert(struct dtss_node *n, struct node_run *entry, int is_new)
 	entry->is_changed = 1;
 	table_join_line(n, entry);
 	table_touch(all, entry);
+	table_outdate_waits(n, &entry->record.run);
 	if (!is_new || entry->record.run.flags & DTSS_RUN_UPGRADED)
 		run_note_change(n, name);
 	all->count += (uint64_t)is_new - (entry->is_deleted && all->count > 0);
@@ -271,6 +278,8 @@ static int table_write(struct dtss_node *n, struct dtss_time now, struct node_ru
 	}
 	if (rc == 0 && entry->is_changed && (rc = table_write_active(n, now, entry)) == 0)
 		rc = run_archive(n, now, entry);
+	if (entry->is_changed)
+		table_outdate_waits(n, run);
 	entry->is_changed &= rc < 0;
 	return rc;
 }

@@ -3,6 +3,7 @@
 #include "codec/turn.h"
 #include "core/driver.h"
 #include "cron/cron.h"
+#include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
 
 #define SCHEDULE_STEP_MAX 1024 /* decisions of one round */
@@ -382,6 +383,7 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 			slots_skip(&one->slots, d.slot_ns, d.count, d.reason);
 		else
 			rc = schedule_run(n, now, one, d.slot_ns);
+		after_run_outdate(n, one->plan.def.name, before.decided_ns + 1, d.slot_ns);
 		one->slots.decided_ns = d.slot_ns;
 		one->slots.clock_ns = now.wall_ns;
 	}

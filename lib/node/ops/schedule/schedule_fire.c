@@ -3,6 +3,7 @@
 #include <string.h>
 #include "codec/scope.h"
 #include "cron/cron.h"
+#include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
 
 /*
@@ -297,7 +298,8 @@ void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_reques
 	struct node_schedule *one = n->ops->schedules.names[at];
 
 	if (slot_ns == 0) {
-		fire_submit(n, now, r, at, slot_by_hand(now.wall_ns));
+		if (!after_run_check_manual(n, r, &one->plan))
+			fire_submit(n, now, r, at, slot_by_hand(now.wall_ns));
 		return;
 	}
 	if (slot_ns % CRON_SECOND_NS != 0) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "node/kernel/cluster/gate.h"
+#include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
 #include "node/kernel/older.h"
 
@@ -83,6 +84,7 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 		rc = schedule_write(n, now, made, old != NULL);
 	if (rc != 0)
 		return rc;
+	after_run_outdate(n, made->plan.def.name, INT64_MIN, INT64_MAX);
 	if (old == NULL) {
 		schedule_add(n, made);
 		return 0;
@@ -157,7 +159,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 		return;
 	}
 	old = schedule_find(n, def.name, &at);
-	if (schedule_refuse_put(n, r, what, old))
+	if (schedule_refuse_put(n, r, what, old) || after_run_check_schedule(n, r, &def))
 		return;
 	rc = schedule_decode(n, &def, &made);
 	if (rc == 0) {
@@ -199,6 +201,7 @@ static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct no
 		rc = node_engine_put(n, now, name, NULL, 0);
 	if (rc == 0) {
 		(void)workflow_describe(n, now, one, NULL); /* One that stays applies only to the same tasks. */
+		after_run_outdate(n, one->plan.def.name, INT64_MIN, INT64_MAX);
 		schedule_owed_forget(all, one);
 		schedule_leave(all, one);
 		memmove(all->names + at, all->names + at + 1, (all->count - at) * sizeof *all->names);

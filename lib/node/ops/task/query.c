@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/driver.h"
 #include "base/sentence.h"
+#include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
 
 /* GET and EXPLAIN. */
@@ -40,14 +41,14 @@ static int query_may_read(const void *principal, const char *owner, const char *
 	return dtss_principal_may_task(principal, DTSS_RIGHT_READ, &view);
 }
 
-void node_op_explain(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		     const struct dtss_request *request)
+static void query_explain(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_store_done *done)
 {
 	const struct explain_reader reader = { query_may_read, r->principal };
 	struct dtss_explanation explanation = { .size = sizeof explanation };
 	int rc;
 
-	r->task = request->u.task;
+	(void)done;
 	rc = explain_for(n->sched, now, r->task, &reader, &explanation);
 	if (rc == DTSS_E_NOT_FOUND) {
 		node_lookup(n, r);
@@ -58,7 +59,15 @@ void node_op_explain(struct dtss_node *n, struct dtss_time now, struct node_requ
 		n->ops->cells->explain(n, r, &explanation);
 	if (rc == 0)
 		r->answer.u.explanation = keep_explanation(&r->keep, &explanation);
-	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
+	if (rc != 0 || !after_run_explain(n, now, r, query_explain))
+		node_answer_engine(n, r, rc, r->run_list != NULL ? node_engine_seq(n) : dtss_sched_seq(n->sched));
+}
+
+void node_op_explain(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_request *request)
+{
+	r->task = request->u.task;
+	query_explain(n, now, r, NULL);
 }
 
 #define QUERY_TEXT_MAX 512

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_AFTER_RUN_H
+#define DTSS_NODE_AFTER_RUN_H
+
+#include "base/sentence.h"
+#include "codec/spec_flow.h"
+#include "node/ops/ops.h"
+
+/* Tasks that wait for the run of a schedule; see dtss_flow(7). */
+
+#define AFTER_RUN_DAY_MS INT64_C(86400000)
+#define AFTER_RUN_LOCAL "DTSS_SLOT_LOCAL"
+
+/* The scheduled times whose runs a task waits for: one day, or one instant. */
+struct run_window {
+	struct span times;
+	int64_t day;       /* its local date, in days since 1970 */
+	int32_t is_own;    /* 1: the task belongs to the schedule that it waits for. */
+	int32_t is_manual; /* 1: the task's own run was started manually. */
+};
+
+/* after_run.c */
+int after_run_look(struct dtss_node *n, struct dtss_time now, const struct dtss_task_view *task, uint64_t pending_ns);
+/* Forgets the windows that no task has needed since the previous call, or all of them. */
+void after_run_sweep(struct dtss_node *n, int all);
+/* Call this when the schedule's runs or timetable change between these two times, inclusive. */
+void after_run_outdate(struct dtss_node *n, const char *schedule, int64_t first_ns, int64_t last_ns);
+/* Extends an explanation. Returns 1 if it has to read the runs first; resume must then call it again. */
+int after_run_explain(struct dtss_node *n, struct dtss_time now, struct node_request *r, node_resume *resume);
+
+/* after_run_window.c */
+const struct node_schedule *after_run_target(const struct dtss_node *n, const struct dtss_principal *p,
+					     const char *name);
+/* Returns 0 if the task's DTSS_SLOT_LOCAL is invalid. */
+int after_run_window(const struct dtss_node *n, const struct dtss_task_view *task, struct run_window *ret_window);
+/* Makes the specification of a retry remember when the first try was submitted. */
+void after_run_keep_day(struct keep *k, struct dtss_task_spec *spec, int64_t created_ns);
+
+/* after_run_rule.c */
+void after_run_list(struct dtss_node *n, struct node_request *r, const char *schedule, const struct run_window *window,
+		    node_resume *done);
+/* Returns 1 if the runs that the request has listed end the wait. Otherwise it describes what is missing. */
+int after_run_is_met(const struct dtss_node *n, const struct node_request *r, const struct run_window *window,
+		     struct sentence *out);
+
+/* after_run_check.c. These return 1 if they have rejected the request. */
+int after_run_check_submit(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs,
+			   size_t count);
+int after_run_check_schedule(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def);
+int after_run_check_manual(struct dtss_node *n, struct node_request *r, const struct plan *plan);
+
+#endif

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: MIT */
+#include "codec/scope.h"
+#include "node/ops/flow/after_run.h"
+
+/*
+ * Decides whether the runs in a window end a wait. Regular runs are counted, not matched with the times of the cron expression,
+ * so a past day stays complete when a schedule moves to another hour.
+ */
+#define RULE_RUNS_MAX 2000 /* A schedule that runs every minute fits, even on a day of 25 hours. */
+
+struct rule_tally {
+	uint64_t expected;  /* the times that the timetable has in the window */
+	int64_t last_ns;    /* the last of them */
+	uint64_t succeeded; /* the times whose regular run has succeeded */
+	int64_t regular_ns; /* the time of the previous regular run in the list */
+	int is_replaced;    /* 1: a manual run has succeeded in place of the only regular one. */
+	const struct dtss_run *obstacle;
+	const struct dtss_run *success; /* the one that finished last */
+	const struct dtss_run *failure; /* likewise, among the manual and the replaced runs */
+};
+
+void after_run_list(struct dtss_node *n, struct node_request *r, const char *schedule, const struct run_window *window,
+		    node_resume *done)
+{
+	/* With a filter on states, the list is read in pages that the store accepts. A bound of 0 would mean none. */
+	const struct dtss_run_request query = { .schedule = schedule,
+						.from_ns = window->times.first_ns + (window->times.first_ns == 0),
+						.to_ns = window->times.last_ns + (window->times.last_ns != -1),
+						.states = ~0U,
+						.limit = RULE_RUNS_MAX };
+
+	run_list(n, r, &query, 0, done);
+}
+
+static const struct dtss_run *rule_later(const struct dtss_run *known, const struct dtss_run *run)
+{
+	return known != NULL && known->finished_ns >= run->finished_ns ? known : run;
+}
+
+/* The runs come with the latest scheduled time first, and the newest run of each time first. */
+static void rule_count(struct rule_tally *t, const struct run_window *window, const struct dtss_run *run)
+{
+	const int is_regular = run->trigger == DTSS_TRIGGER_SCHEDULE || run->trigger == DTSS_TRIGGER_BACKFILL;
+	const int is_manual = run->trigger == DTSS_TRIGGER_MANUAL;
+	const int is_superseded = is_regular && t->regular_ns == run->scheduled_ns;
+
+	if (is_regular)
+		t->regular_ns = run->scheduled_ns;
+	if (!run_is_active(run) && (is_superseded || (!is_regular && run->state == DTSS_RUN_CANCELLED)))
+		return;
+	if (run->state == DTSS_RUN_SUCCEEDED) {
+		t->success = rule_later(t->success, run);
+		t->succeeded += (uint64_t)is_regular;
+		t->is_replaced |= is_manual && t->expected <= 1 &&
+				  (run->scheduled_ns > t->last_ns || window->is_manual);
+	} else if (!run_is_active(run) && (is_manual || (is_regular && t->is_replaced))) {
+		t->failure = rule_later(t->failure, run);
+	} else {
+		t->obstacle = run;
+	}
+}
+
+static void rule_describe(const struct rule_tally *t, const struct node_schedule *one, struct sentence *out)
+{
+	const int is_over = t->last_ns <= one->slots.decided_ns && t->last_ns != one->slots.queued_ns;
+	char due[SLOT_TEXT_MAX];
+
+	if (t->obstacle != NULL) {
+		sentence_add(out, "run ");
+		sentence_add(out, t->obstacle->name);
+		if (run_is_active(t->obstacle))
+			sentence_add(out, t->obstacle->state == DTSS_RUN_QUEUED ? " is queued" : " is running");
+		else
+			sentence_add(out, t->obstacle->state == DTSS_RUN_FAILED ? " has failed (see dtss rerun)" :
+										  " was cancelled (see dtss rerun)");
+	} else if (t->expected == 0) {
+		sentence_add(out, "the run does not exist, and none is scheduled");
+	} else {
+		if (t->expected > 1) {
+			sentence_number(out, t->succeeded);
+			sentence_add(out, " of ");
+			sentence_number(out, t->expected);
+		}
+		sentence_add(out, t->expected > 1 ? " runs have succeeded, and the last" :
+						    "the run does not exist yet, and");
+		sentence_add(out, is_over ? " was due at " : " is due at ");
+		slot_text(due, t->last_ns);
+		sentence_add(out, due);
+		sentence_add(out, is_over ? " (see dtss schedule backfill)" : "");
+	}
+	sentence_add(out, one->slots.paused ? "; the schedule is paused" : "");
+}
+
+static int rule_is_complete(const struct rule_tally *t, const struct node_schedule *one,
+			    const struct run_window *window)
+{
+	if (t->success == NULL) /* A schedule's first run has no predecessor. */
+		return window->is_own && window->times.first_ns <= one->slots.created_ns &&
+		       t->last_ns <= one->slots.created_ns;
+	return t->is_replaced || (t->succeeded >= t->expected && t->last_ns <= one->slots.decided_ns);
+}
+
+int after_run_is_met(const struct dtss_node *n, const struct node_request *r, const struct run_window *window,
+		     struct sentence *out)
+{
+	const struct node_schedule *one = after_run_target(n, r->principal, r->run_list->query.schedule);
+	const struct dtss_run_page *page = &r->run_list->page;
+	struct rule_tally t = { .last_ns = INT64_MIN, .regular_ns = INT64_MIN };
+	struct timetable timetable;
+
+	if (one == NULL || one->plan.def.task_count == 0) {
+		sentence_add(out, one == NULL ? "the schedule was removed" : "the schedule no longer runs a workflow");
+		sentence_add(out, one == NULL && !access_reads_all(r->principal) ? ", or you may not read it" : "");
+		return 0;
+	}
+	timetable = schedule_timetable(one);
+	t.expected = timetable_count(&timetable, window->times, RULE_RUNS_MAX + 1, &t.last_ns);
+	if (t.expected > RULE_RUNS_MAX || page->next != 0) {
+		sentence_add(out, "the day exceeds the limit of 2000 runs; match the time instead");
+		return 0;
+	}
+	for (size_t i = 0; i < page->count; i++) /* Another owner may have had a schedule of this name before. */
+		if (page->runs[i]->created_ns > one->slots.created_ns ||
+		    scope_hash(page->runs[i]->owner) == scope_hash(one->plan.def.task->owner))
+			rule_count(&t, window, page->runs[i]);
+	if (t.obstacle == NULL && t.failure != NULL && rule_later(t.success, t.failure) != t.success)
+		t.obstacle = t.failure; /* It may have damaged the output of the successful run. */
+	if (t.obstacle == NULL && rule_is_complete(&t, one, window))
+		return 1;
+	rule_describe(&t, one, out);
+	return 0;
+}

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: MIT */
+#include "cron/cron.h"
+#include "node/ops/flow/after_run.h"
+
+/* Finds the day or the time whose runs a task waits for. cron/cron.h explains local seconds. */
+
+#define WINDOW_LABEL "dtss:submitted"
+#define WINDOW_LOCAL_MAX INT64_C(8800000000) /* Nanoseconds overflow 13 years later. */
+
+/* A task's own scheduled time, and the clock by which its days are counted. */
+struct window_clock {
+	int64_t ns;
+	const struct dtss_zone *zone; /* NULL: the offset from UTC is always fixed_s. */
+	int64_t fixed_s;
+};
+
+const struct node_schedule *after_run_target(const struct dtss_node *n, const struct dtss_principal *p,
+					     const char *name)
+{
+	size_t at;
+	const struct node_schedule *one = schedule_find(n, name, &at);
+
+	return one != NULL && dtss_principal_may_schedule(p, DTSS_RIGHT_READ, &one->plan.def) ? one : NULL;
+}
+
+static int64_t window_local(const struct window_clock *clock)
+{
+	return cron_floor(clock->ns, CRON_SECOND_NS) + dtss_zone_offset(clock->zone, clock->ns) + clock->fixed_s;
+}
+
+/* Returns the first instant at which the clock has reached a local second, which it may skip or show twice. */
+static int64_t window_instant(const struct window_clock *clock, int64_t local)
+{
+	struct zone_span span = { .end = local - INT64_C(2) * CRON_DAY_S };
+	struct zone zone;
+	int64_t utc;
+
+	zone_unpack(&zone, clock->zone);
+	do {
+		zone_span(&zone, span.end, &span);
+		utc = local - span.offset_s - clock->fixed_s;
+	} while (utc >= span.end);
+	return (utc > span.begin ? utc : span.begin) * CRON_SECOND_NS;
+}
+
+/* Reads "Z" or "+02:00". */
+static int window_parse_offset(const char *text, int64_t *ret_s)
+{
+	char date[] = "1970-01-01T00:00";
+	const char *end;
+
+	if (strlen(text) == strlen("+00:00") && (text[0] == '+' || text[0] == '-'))
+		memcpy(strchr(date, 'T') + 1, text + 1, sizeof "00:00");
+	else if (strcmp(text, "Z") != 0)
+		return 0;
+	if (cron_read_date(date, &end, ret_s) != 0 || *end != '\0')
+		return 0;
+	*ret_s *= text[0] == '-' ? -1 : 1;
+	return 1;
+}
+
+/* An offset that contradicts the zone wins, so a task keeps its day when its schedule moves to another zone. */
+static int window_parse(struct window_clock *clock, const char *text)
+{
+	int64_t local, offset_s;
+
+	if (cron_read_date(text, &text, &local) != 0 || local < 0 || local > WINDOW_LOCAL_MAX)
+		return 0;
+	if (*text == '.')
+		for (text++; *text >= '0' && *text <= '9';)
+			text++;
+	if (*text == '\0') {
+		clock->ns = window_instant(clock, local);
+		return 1;
+	}
+	if (!window_parse_offset(text, &offset_s))
+		return 0;
+	clock->ns = (local - offset_s) * CRON_SECOND_NS;
+	if (window_local(clock) != local)
+		*clock = (struct window_clock){ clock->ns, NULL, offset_s };
+	return 1;
+}
+
+static void window_select(struct window_clock clock, const struct dtss_task_spec *spec, struct run_window *window)
+{
+	const int64_t days_ms = spec->after_run_offset_ms % AFTER_RUN_DAY_MS == 0 ? spec->after_run_offset_ms : 0;
+	int64_t local;
+
+	clock.ns += (spec->after_run_offset_ms - days_ms) * (int64_t)NS_PER_MS;
+	local = window_local(&clock) + days_ms / 1000;
+	window->day = cron_floor(local, CRON_DAY_S);
+	if (spec->after_run_same_time) {
+		window->times.first_ns = window->times.last_ns = days_ms != 0 ? window_instant(&clock, local) :
+										clock.ns;
+	} else {
+		window->times.first_ns = window_instant(&clock, window->day * CRON_DAY_S);
+		window->times.last_ns = window_instant(&clock, (window->day + 1) * CRON_DAY_S) - 1;
+	}
+}
+
+int after_run_window(const struct dtss_node *n, const struct dtss_task_view *task, struct run_window *ret_window)
+{
+	const struct dtss_task_spec *spec = task->spec;
+	const char *own = slot_label(spec, SLOT_LABEL_SCHEDULE), *local = run_variable(spec, AFTER_RUN_LOCAL);
+	const char *first = slot_label(spec, own != NULL ? SLOT_LABEL : WINDOW_LABEL), *group = run_of_spec(n, spec);
+	const struct node_schedule *one = after_run_target(n, NULL, own != NULL ? own : spec->after_run);
+	const struct node_run *entry = group != NULL ? run_find(n, group) : NULL;
+	struct window_clock clock = { 0, one != NULL ? schedule_timetable(one).zone : NULL, 0 };
+
+	if (entry != NULL)
+		clock.ns = entry->record.run.scheduled_ns;
+	else if (first == NULL || !slot_parse(first, &clock.ns))
+		clock.ns = task->created_ns;
+	if (local != NULL && !window_parse(&clock, local))
+		return 0;
+	ret_window->is_own = own != NULL && strcmp(own, spec->after_run) == 0;
+	ret_window->is_manual = entry != NULL && entry->record.run.trigger == DTSS_TRIGGER_MANUAL;
+	window_select(clock, spec, ret_window);
+	return 1;
+}
+
+void after_run_keep_day(struct keep *k, struct dtss_task_spec *spec, int64_t created_ns)
+{
+	char text[SLOT_TEXT_MAX];
+
+	if (!spec_has_text(spec->after_run) || slot_label(spec, SLOT_LABEL_SCHEDULE) != NULL ||
+	    slot_label(spec, WINDOW_LABEL) != NULL)
+		return;
+	slot_text(text, created_ns - created_ns % (int64_t)NS_PER_MS);
+	run_set_label(k, spec, WINDOW_LABEL, keep_string(k, text));
+}
