@@ -18,6 +18,7 @@
 	X(TEXT, owner, DTSS_OWNER_LEN_MAX)                                                                             \
 	X(NAME, queue, DTSS_NAME_LEN_MAX)                                                                              \
 	X(TEXT, local_time, RUN_LOCAL_TIME_MAX)                                                                        \
+	X(TEXT, commit, DTSS_NAME_LEN_MAX)                                                                             \
 	X(U64, id, 0)                                                                                                  \
 	X(I64, scheduled_ns, 0)                                                                                        \
 	X(KIND, trigger, DTSS_TRIGGER_END - 1)                                                                         \
@@ -138,15 +139,25 @@ static int parameters_check(const struct dtss_workflow *w, struct dtss_problem *
 	return 0;
 }
 
+static int is_optional_name(const char *text)
+{
+	return text == NULL || (text[0] != '\0' && strlen(text) <= DTSS_NAME_LEN_MAX);
+}
+
 int workflow_import(struct dtss_workflow *ret, const struct dtss_workflow *theirs, struct dtss_problem *ret_problem)
 {
 	if (size_import(ret, sizeof *ret, theirs) != 0)
 		return problem_say(ret_problem, DTSS_E_INVALID, "workflow",
 				   "a struct size that this library version supports", 0);
-	if (ret->name != NULL && (ret->name[0] == '\0' || strlen(ret->name) > DTSS_NAME_LEN_MAX))
+	if (!is_optional_name(ret->name))
 		return problem_say(ret_problem, DTSS_E_INVALID, "workflow", "a name of 1 to 255 bytes", 0);
 	if (ret->source != NULL && strlen(ret->source) > DTSS_WORKFLOW_SOURCE_MAX)
 		return problem_say(ret_problem, DTSS_E_TOO_BIG, "source", "at most 512 KiB", 0);
+	if (ret->description != NULL && strlen(ret->description) > DTSS_DESCRIPTION_LEN_MAX)
+		return problem_say(ret_problem, DTSS_E_TOO_BIG, "description", "at most 4096 bytes", 0);
+	if (!is_optional_name(ret->project) || !is_optional_name(ret->commit))
+		return problem_say(ret_problem, DTSS_E_INVALID, is_optional_name(ret->project) ? "commit" : "project",
+				   "1 to 255 bytes", 0);
 	return parameters_check(ret, ret_problem);
 }
 
@@ -154,6 +165,9 @@ void workflow_put(struct wire_out *out, const struct dtss_workflow *from)
 {
 	wire_put_string(out, from->name);
 	wire_put_string(out, from->source);
+	wire_put_string(out, from->description);
+	wire_put_string(out, from->project);
+	wire_put_string(out, from->commit);
 	parameters_put(out, from->parameters, from->parameter_count);
 }
 
@@ -162,6 +176,9 @@ static void workflow_get(struct pass *p, struct dtss_workflow *to)
 	to->size = sizeof *to;
 	to->name = pass_text(p, DTSS_NAME_LEN_MAX);
 	to->source = pass_text(p, DTSS_WORKFLOW_SOURCE_MAX);
+	to->description = pass_text(p, DTSS_DESCRIPTION_LEN_MAX);
+	to->project = pass_text(p, DTSS_NAME_LEN_MAX);
+	to->commit = pass_text(p, DTSS_NAME_LEN_MAX);
 	to->parameters = parameters_get(p, &to->parameter_count);
 }
 

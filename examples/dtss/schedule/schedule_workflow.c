@@ -146,10 +146,23 @@ void schedule_keep_source(const struct cli *cli, json_t *definition)
 {
 	struct call call = { .quiet = 1 };
 
-	if (ask_workflow(cli, &call, task_text(definition, "name")) == 0) { /* Either may be absent. */
+	if (ask_workflow(cli, &call, task_text(definition, "name")) == 0) { /* Each may be absent. */
 		(void)json_object_set(definition, "source", json_object_get(call.json, "source"));
 		(void)json_object_set(definition, "parameters", json_object_get(call.json, "parameters"));
+		(void)json_object_set(definition, "description", json_object_get(call.json, "description"));
+		(void)json_object_set(definition, "commit", json_object_get(call.json, "commit"));
 	}
+	call_fini(&call);
+}
+
+void schedule_add_origin(const struct cli *cli, json_t *view)
+{
+	static const char *const members[] = { "description", "project", "commit" };
+	struct call call = { .quiet = 1, .advisory = 1 };
+
+	if (json_object_get(view, "tasks") && ask_workflow(cli, &call, task_text(view, "name")) == 0)
+		for (size_t i = 0; i < LENGTH(members); i++)
+			(void)json_object_set(view, members[i], json_object_get(call.json, members[i]));
 	call_fini(&call);
 }
 

@@ -218,6 +218,7 @@ static int show(struct cli *cli, const json_t *schedule)
 	char words[SENTENCE_MAX], command[COMMAND_TEXT_MAX], result[96];
 
 	warn_of_future_run(schedule);
+	schedule_add_origin(cli, (json_t *)schedule);
 	if (cli->json)
 		return 0;
 	plain = json_copy((json_t *)schedule);

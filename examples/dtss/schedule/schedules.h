@@ -36,6 +36,8 @@ int schedule_check_options(const struct cli *cli, int has_workflow, int has_comm
 int schedule_take_workflow(struct cli *cli, json_t *definition);
 /* Copies the stored source and parameters into a definition, if the scheduler has them. */
 void schedule_keep_source(const struct cli *cli, json_t *definition);
+/* Adds the description, the project and the commit of its workflow to the view of a schedule. */
+void schedule_add_origin(const struct cli *cli, json_t *view);
 /* Makes the body of a request to fire a schedule, or NULL without --set. 0, or -1 after an error message. */
 int schedule_overrides(const struct cli *cli, const char *name, char **ret_body);
 /* Replaces each operand that names a workflow schedule by the group of its most recent run. */

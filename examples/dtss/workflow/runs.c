@@ -13,19 +13,32 @@
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/group.h"
 
+static void count_tasks(const json_t *run, char counts[TABLE_CELL_MAX])
+{
+	const long long allowed = task_number(run, "allowed");
+
+	group_counts(run, counts, TABLE_CELL_MAX);
+	if (allowed > 0)
+		snprintf(counts + strlen(counts), TABLE_CELL_MAX - strlen(counts), " (including %lld allowed %s)",
+			 allowed, allowed == 1 ? "failure" : "failures");
+}
+
 static void add_row(struct table *t, const struct period *period, const json_t *run)
 {
-	char scheduled[PERIOD_TEXT_LEN], tries[24], runtime[32], counts[TABLE_CELL_MAX];
+	char scheduled[PERIOD_TEXT_LEN], tries[24], runtime[32], counts[TABLE_CELL_MAX], brief[32];
+	const char *commit = task_text(run, "commit");
 
+	snprintf(brief, sizeof brief, "%.12s%s", commit, strlen(commit) > 12 ? strchrnul(commit + 12, '-') : "");
 	period_run_text(period, run, t->cli->terminal, scheduled);
 	snprintf(tries, sizeof tries, "%lld", (long long)task_number(run, "tries"));
 	task_span(run, "started", "finished", runtime, sizeof runtime);
-	group_counts(run, counts, sizeof counts);
+	count_tasks(run, counts);
 	table_add(t, (const char *[]){ task_text(run, "name"), scheduled, task_text(run, "state"),
 				       task_text(run, "trigger"), tries, runtime, counts,
 				       json_is_true(json_object_get(run, "removed"))    ? "tasks removed" :
 				       json_is_true(json_object_get(run, "incomplete")) ? "incomplete" :
-											  "" });
+											  "",
+				       brief });
 }
 
 static void print_runs(const struct cli *cli, const struct period *period, const json_t *runs, size_t count)
@@ -33,9 +46,12 @@ static void print_runs(const struct cli *cli, const struct period *period, const
 	char heading[sizeof period->zone.name + 16];
 	struct table t = { cli,
 			   { "RUN", period_heading(period, heading, sizeof heading), "STATE", "TRIGGER", "TRIES",
-			     "RUNTIME", "TASKS", "NOTE" },
+			     "RUNTIME", "TASKS", "NOTE", "COMMIT" },
 			   .columns = 8 };
 
+	for (size_t i = 0; i < count; i++)
+		if (json_object_get(json_array_get(runs, i), "commit"))
+			t.columns = 9;
 	while (count-- > 0) {
 		if (cli->json)
 			print_json(json_array_get(runs, count));
@@ -94,9 +110,10 @@ static int show(const struct cli *cli, json_t *run)
 		return CLI_OK;
 	}
 	parameters = json_incref(json_object_get(run, "parameters"));
-	group_counts(run, counts, sizeof counts);
+	count_tasks(run, counts);
 	(void)json_object_set_new(run, "tasks", json_string(counts));
 	(void)json_object_del(run, "parameters");
+	(void)json_object_del(run, "allowed");
 	print_members(run);
 	json_array_foreach (parameters, i, parameter)
 		output_printf(stdout, "%-18s%s=%s%s\n", "parameter", task_text(parameter, "name"),

@@ -10,6 +10,8 @@
 #include "dtssd/http/mail.h"
 #include "dtssd/runs/parameters.h"
 
+#define DTSS_SCHEDULE_CHECK 11 /* the operation of dry_run=1 */
+
 struct schedules {
 	const struct dtss_schedule_view *views;
 	size_t count;
@@ -31,6 +33,7 @@ const struct json_shape api_schedule_page = { JSON_SHAPE("SchedulePage", schedul
 
 struct put_query {
 	uint32_t is_new;
+	uint32_t dry_run;
 };
 static const struct json_field put_fields[] = {
 	{ .name = "new",
@@ -38,6 +41,8 @@ static const struct json_field put_fields[] = {
 	  JSON_AT(struct put_query, is_new),
 	  .max = 1,
 	  .about = "Set to 1 to fail with status 409 instead of replacing a schedule with the same name" },
+	{ JSON_MEMBER(struct put_query, dry_run), .kind = &kind_number, .max = 1, .since = "0.4",
+	  .about = "Set to 1 to check the definition and return it with its defaults, without storing it" },
 };
 const struct json_shape api_schedule_put_query = { JSON_SHAPE("SchedulePutQuery", put_fields, struct put_query) };
 
@@ -195,6 +200,21 @@ static const struct json_field definition_fields[] = {
 	  .since = "0.4",
 	  .about = "The source text of the workflow, at most 512 KiB; it is stored, but not parsed" },
 	PARAMETERS_FIELD(struct put),
+	{ .name = "description",
+	  .kind = &kind_text,
+	  JSON_AT(struct put, workflow.description),
+	  .since = "0.4",
+	  .about = "What the workflow does, in at most 4,096 bytes" },
+	{ .name = "project",
+	  .kind = &kind_text,
+	  JSON_AT(struct put, workflow.project),
+	  .since = "0.4",
+	  .about = "The project of dtss apply that manages the schedule" },
+	{ .name = "commit",
+	  .kind = &kind_text,
+	  JSON_AT(struct put, workflow.commit),
+	  .since = "0.4",
+	  .about = "Git commit of the workflow's file, followed by -dirty if the file differed from it" },
 };
 const struct json_shape api_schedule_definition = { JSON_SHAPE("Schedule", definition_fields, struct put) };
 
@@ -306,10 +326,14 @@ void api_schedules_put(struct exchange *x)
 
 	if (exchange_query(x, &query) != 0)
 		return;
+	if (query.dry_run && query.is_new) {
+		reply_field(x, DTSS_E_INVALID, "dry_run", "either \"new\" or \"dry_run\", not both");
+		return;
+	}
 	put = exchange_state(x, sizeof *put, put_free);
 	if (!put)
 		return;
-	put->verb = query.is_new ? DTSS_SCHEDULE_ADD : DTSS_SCHEDULE_PUT;
+	put->verb = query.dry_run ? DTSS_SCHEDULE_CHECK : query.is_new ? DTSS_SCHEDULE_ADD : DTSS_SCHEDULE_PUT;
 	put->body = json_read_text(&put->reader, x->body ? x->body : "", x->body_len);
 	if (!put->body || read_description(put) != 0)
 		reply_problem(x, &put->reader.problem);

@@ -162,6 +162,18 @@ static const struct json_field definition_fields[] = {
 	  .kind = &kind_objects,
 	  JSON_MANY(struct definition, workflow.parameters, workflow.parameter_count),
 	  .of = &api_parameter_shown },
+	{ .name = "description",
+	  .kind = &kind_text,
+	  JSON_AT(struct definition, workflow.description),
+	  .about = "What the workflow does, in at most 4,096 bytes" },
+	{ .name = "project",
+	  .kind = &kind_text,
+	  JSON_AT(struct definition, workflow.project),
+	  .about = "The project of dtss apply that manages the schedule" },
+	{ .name = "commit",
+	  .kind = &kind_text,
+	  JSON_AT(struct definition, workflow.commit),
+	  .about = "Git commit of the workflow's file, followed by -dirty if the file differed from it" },
 };
 const struct json_shape api_workflow = { JSON_SHAPE("Workflow", definition_fields, struct definition), .tolerant = 1 };
 

@@ -64,8 +64,10 @@ static const struct json_field run_fields[] = {
 	{ RUN(tries), .kind = &kind_number, .flags = JSON_THERE, .about = "How often the run has become active" },
 	{ RUN(version), .kind = &kind_text, .write = version_write,
 	  .about = "A hash of the definition that the latest try used, as 16 hexadecimal digits; absent if unknown" },
+	{ RUN(commit), .kind = &kind_text, .about = "Git commit of that definition; absent if unknown" },
 	{ RUN(tasks), .kind = &kind_counts, .words = &summary_counts, .flags = JSON_THERE,
 	  .about = "The latest tries of its tasks, counted by state" },
+	{ RUN(allowed), .kind = &kind_number, .about = "Number of allowed failures, which tasks counts as succeeded" },
 	{ AS("removed", flags), .kind = &kind_truth, .bit = DTSS_RUN_REMOVED,
 	  .about = "True if retention has removed its tasks" },
 	{ AS("incomplete", flags), .kind = &kind_truth, .bit = DTSS_RUN_INCOMPLETE,
@@ -184,8 +186,8 @@ static void grid_fetched(struct exchange *x, const struct dtss_answer *answer)
 	show_page(page, answer->u.runs);
 	for (size_t i = 0; i < page->count; i++) {
 		struct dtss_run *run = &page->runs[i].run;
-		const char **texts[] = { &run->name,  &run->workflow, &run->schedule,
-					 &run->owner, &run->queue,    &run->local_time };
+		const char **texts[] = { &run->name,  &run->workflow,   &run->schedule, &run->owner,
+					 &run->queue, &run->local_time, &run->commit };
 
 		for (size_t k = 0; k < sizeof texts / sizeof texts[0]; k++)
 			*texts[k] = scan_copy(scan, *texts[k]);

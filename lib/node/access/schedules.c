@@ -4,6 +4,7 @@
 #include "codec/cut.h"
 #include "codec/scope.h"
 #include "node/access/access.h"
+#include "node/ops/schedule/schedule_preview.h"
 
 /* Schedules and signals. A schedule's owner is the owner of its tasks. Only an admin can change it. */
 #define ACCESS_BOOT_SIGNAL "boot:"
@@ -180,7 +181,7 @@ static int schedules_put(struct dtss_node *n, struct dtss_time now, struct node_
 		return 1;
 	}
 	request->schedule = def;
-	if (old == NULL || request->what != DTSS_SCHEDULE_PUT)
+	if (old == NULL || request->what == DTSS_SCHEDULE_ADD)
 		return schedules_stamp(n, r, def, NULL, r->principal);
 	return schedules_edit(n, now, r, def, &old->plan.def);
 }
@@ -266,7 +267,7 @@ void node_access_schedule(struct dtss_node *n, struct dtss_time now, struct node
 	}
 	if (schedules_check_role(n, r, request.what))
 		return;
-	if (request.what == DTSS_SCHEDULE_PUT || request.what == DTSS_SCHEDULE_ADD) {
+	if (schedule_verb_defines(request.what)) {
 		answered = schedules_put(n, now, r, &request, &def);
 	} else {
 		request.schedule = NULL; /* A repeated request would be answered with the schedule of this name. */

@@ -170,6 +170,8 @@ static const struct dtss_run run = {
 	.version = 0x0123456789abcdef,
 	.tasks = { 78, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12 },
 	.unmet = 4,
+	.allowed = 2,
+	.commit = "4fe6486d-dirty",
 	.handlers = 1,
 	.created_ns = SAMPLE_NS + 1,
 	.first_started_ns = SAMPLE_NS + 2,
@@ -182,7 +184,8 @@ static const struct dtss_run run = {
 	.selected_count = 2,
 };
 static const struct dtss_run *const runs[] = { &run };
-static const struct dtss_workflow workflow = { sizeof workflow, "etl", "tasks: {}\n", parameters, 2, NULL, NULL, NULL };
+static const struct dtss_workflow workflow = { sizeof workflow, "etl",  "tasks: {}\n", parameters, 2,
+					       "Loads sales.",  "shop", "4fe6486d" };
 static const struct dtss_run_page run_page = {
 	sizeof run_page, runs, 1, SAMPLE_NS, 42, 5, 0xfedcba9876543210, &workflow
 };

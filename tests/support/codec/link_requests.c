@@ -75,7 +75,8 @@ static const struct dtss_run_request runs = { sizeof runs, DTSS_RUNS_RERUN, DTSS
 					      SAMPLE_NS,   SAMPLE_NS + 1,   1u << DTSS_RUN_FAILED,
 					      9,           SAMPLE_NS + 2,   43 };
 static const struct dtss_parameter parameter = { "day", "monday", DTSS_PARAMETER_FIXED };
-static const struct dtss_workflow workflow = { sizeof workflow, "etl", "tasks: {}\n", &parameter, 1, NULL, NULL, NULL };
+static const struct dtss_workflow workflow = { sizeof workflow, "etl",  "tasks: {}\n", &parameter, 1,
+					       "Loads sales.",  "shop", "4fe6486d" };
 
 #define REQUEST(request_type, ...)                                                                                     \
 	[request_type] = { .size = sizeof(struct dtss_request),                                                        \

@@ -92,6 +92,9 @@ void link_same_workflow(const struct dtss_workflow *sample, const struct dtss_wo
 	BEGIN(got);
 	TEXT(name);
 	TEXT(source);
+	TEXT(description);
+	TEXT(project);
+	TEXT(commit);
 	link_same_parameters(sample->parameters, got->parameters, sample->parameter_count);
 	SEEN(parameters);
 	END();

@@ -125,6 +125,7 @@ static void same_run(const struct dtss_run *sample, const struct dtss_run *got)
 	TEXT(owner);
 	TEXT(queue);
 	TEXT(local_time);
+	TEXT(commit);
 	link_same_parameters(sample->parameters, got->parameters, sample->parameter_count);
 	SEEN(parameters);
 	link_same_texts(sample->selected, got->selected, sample->selected_count);

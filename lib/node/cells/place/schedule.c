@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "core/driver.h"
+#include "node/ops/schedule/schedule_preview.h"
 
 /* Routes schedules and signals. A schedule creates all its tasks in its own cell. */
 #define PLACE_BOOT_SIGNAL "boot:"
@@ -247,8 +248,8 @@ int cell_route_schedule(struct dtss_node *n, struct dtss_time now, struct node_r
 	size_t at;
 
 	if (request->u.schedule == NULL || size_import(&known, sizeof known, request->u.schedule) != 0)
-		return 0; /* Invalid requests are rejected as without cells. */
-	if (known.what == DTSS_SCHEDULE_PUT || known.what == DTSS_SCHEDULE_ADD) /* Other roles are denied here. */
+		return 0;                      /* Invalid requests are rejected as without cells. */
+	if (schedule_verb_defines(known.what)) /* Other roles are denied here. */
 		return (r->principal == NULL || r->principal->role <= DTSS_ROLE_SUBMITTER) &&
 		       place_put(n, now, r, &known, stay);
 	if (stay || known.what == DTSS_SCHEDULE_LIST || known.name == NULL || strlen(known.name) > DTSS_NAME_LEN_MAX)

@@ -46,7 +46,8 @@ int after_run_is_met(const struct dtss_node *n, const struct node_request *r, co
 /* after_run_check.c. These return 1 if they have rejected the request. */
 int after_run_check_submit(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs,
 			   size_t count);
-int after_run_check_schedule(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def);
+int after_run_check_schedule(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def,
+			     int is_preview);
 int after_run_check_manual(struct dtss_node *n, struct node_request *r, const struct plan *plan);
 
 #endif

@@ -31,9 +31,9 @@ int after_run_check_manual(struct dtss_node *n, struct node_request *r, const st
 	return 0;
 }
 
-/* own is the schedule that is being defined, or NULL. */
+/* own is the schedule that is being defined, or NULL. A preview may name a schedule that is deployed with it. */
 static int awaited_check(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec,
-			 const struct dtss_schedule *own, size_t index)
+			 const struct dtss_schedule *own, size_t index, int is_preview)
 {
 	const struct node_schedule *one = after_run_target(n, r->principal, spec->after_run);
 	const int is_own = own != NULL && strcmp(own->name, spec->after_run) == 0;
@@ -42,14 +42,14 @@ static int awaited_check(struct dtss_node *n, struct node_request *r, const stru
 	struct run_window window;
 
 	cut_text(name, sizeof name, spec->after_run);
-	if (!is_own && one == NULL) {
+	if (!is_preview && !is_own && one == NULL) {
 		(void)snprintf(text, sizeof text, "the name of a schedule, but there is no schedule \"%s\"%s", name,
 			       n->cells != NULL ?
 				       " in this task's cell; use a queue that is only in the schedule's cell" :
 				       "");
 		return awaited_reject(n, r, text, index);
 	}
-	if ((is_own ? own : &one->plan.def)->task_count == 0) {
+	if ((is_own || !is_preview) && (is_own ? own : &one->plan.def)->task_count == 0) {
 		(void)snprintf(text, sizeof text,
 			       "a schedule that runs a workflow, but \"%s\" runs a single command and records no runs; "
 			       "put its command in a workflow file",
@@ -92,7 +92,7 @@ int after_run_check_submit(struct dtss_node *n, struct node_request *r, const st
 
 		if (theirs->after_run != NULL && size_import(&spec, sizeof spec, theirs) == 0 &&
 		    spec_has_text(spec.after_run) && node_submit_adds(n, &spec, 1) > 0 &&
-		    awaited_check(n, r, &spec, NULL, i))
+		    awaited_check(n, r, &spec, NULL, i, 0))
 			return 1;
 	}
 	return 0;
@@ -155,7 +155,8 @@ static int awaited_check_cycle(struct dtss_node *n, struct node_request *r, cons
 	return 0;
 }
 
-int after_run_check_schedule(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def)
+int after_run_check_schedule(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def,
+			     int is_preview)
 {
 	struct dtss_task_spec spec = { 0 };
 	int waits = 0;
@@ -163,9 +164,9 @@ int after_run_check_schedule(struct dtss_node *n, struct node_request *r, const 
 	for (size_t i = 0; i < plan_task_count(def); i++) {
 		(void)spec_resolve(&spec, plan_task(def, i));
 		if ((spec_has_flow(&spec) && node_gate_refuse(n, r, "tasks")) ||
-		    (spec_has_text(spec.after_run) && awaited_check(n, r, &spec, def, i)))
+		    (spec_has_text(spec.after_run) && awaited_check(n, r, &spec, def, i, is_preview)))
 			return 1;
 		waits |= spec_has_text(spec.after_run);
 	}
-	return waits && awaited_check_cycle(n, r, def);
+	return waits && !is_preview && awaited_check_cycle(n, r, def);
 }

@@ -57,6 +57,9 @@ const struct dtss_workflow *workflow_description(struct dtss_node *n, struct kee
 	k->failed |= workflow_record_decode(data, len, &n->mem, &record) == DTSS_E_NOMEM;
 	if (record != NULL && record->version == workflow_version(one))
 		copy = keep_workflow(k, &record->workflow);
+	else if (record != NULL && record->workflow.project != NULL) /* An edited schedule stays in its project. */
+		copy = keep_workflow(k, &(struct dtss_workflow){ .size = sizeof *copy,
+								 .project = record->workflow.project });
 	block_free(record, &n->mem);
 	return copy;
 }

@@ -228,6 +228,7 @@ static int plan_take_parameters(struct dtss_node *n, struct node_request *r, str
 	const struct dtss_run old = plan->run;
 
 	plan->run.version = workflow_version(one);
+	plan->run.commit = workflow != NULL ? workflow->commit : NULL;
 	plan->run.parameters = workflow != NULL ? workflow->parameters : NULL;
 	plan->run.parameter_count = workflow != NULL ? workflow->parameter_count : 0;
 	plan->run.flags &= ~(uint32_t)(DTSS_RUN_REMOVED | DTSS_RUN_INCOMPLETE);

@@ -15,6 +15,7 @@ void run_keep(struct keep *k, struct dtss_run *ret_copy, const struct dtss_run *
 	ret_copy->owner = keep_string(k, run->owner);
 	ret_copy->queue = keep_string(k, run->queue);
 	ret_copy->local_time = keep_string(k, run->local_time);
+	ret_copy->commit = keep_string(k, run->commit);
 	ret_copy->parameters = keep_parameters(k, run->parameters, run->parameter_count);
 	ret_copy->selected = NULL;
 	ret_copy->selected_count = 0;

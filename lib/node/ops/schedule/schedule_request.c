@@ -4,6 +4,7 @@
 #include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
 #include "node/kernel/older.h"
+#include "node/ops/schedule/schedule_preview.h"
 
 /* ---- verbs ---- */
 
@@ -138,6 +139,25 @@ static int schedule_refuse_put(struct dtss_node *n, struct node_request *r, uint
 	return 1;
 }
 
+/* A file whose schedule has ended must not block the deployment of its project. */
+static int schedule_is_redeployed(const struct node_request *r, const struct node_schedule *old,
+				  const struct dtss_schedule *def)
+{
+	return old != NULL && r->workflow != NULL && r->workflow->project != NULL && same_times(&old->plan.def, def);
+}
+
+/* A definition that names no project leaves the schedule in the one that it has. */
+static void schedule_keep_project(struct dtss_node *n, struct node_request *r, const struct node_schedule *old)
+{
+	const struct dtss_workflow *stored;
+
+	if (old == NULL || r->workflow == NULL || r->workflow->project != NULL)
+		return;
+	stored = workflow_description(n, &r->keep, old);
+	if (stored != NULL) /* The request owns its copy of the workflow. */
+		((struct dtss_workflow *)r->workflow)->project = stored->project;
+}
+
 static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t what,
 			 const struct dtss_schedule *theirs)
 {
@@ -159,12 +179,12 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 		return;
 	}
 	old = schedule_find(n, def.name, &at);
-	if (schedule_refuse_put(n, r, what, old) || after_run_check_schedule(n, r, &def))
+	if (schedule_refuse_put(n, r, what, old) || after_run_check_schedule(n, r, &def, what == DTSS_SCHEDULE_CHECK))
 		return;
 	rc = schedule_decode(n, &def, &made);
 	if (rc == 0) {
 		made->zone = zone;
-		if (def.signal == NULL &&
+		if (def.signal == NULL && !schedule_is_redeployed(r, old, &def) &&
 		    plan_next(&made->plan, zone != NULL ? &zone->zone : NULL, now.wall_ns) == INT64_MAX) {
 			schedule_free(n, made);
 			node_answer_invalid(n, r, def.end_ns != 0 ? "end" : "when",
@@ -173,6 +193,11 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 						    "an expression with at least one run time in the future");
 			return;
 		}
+		if (what == DTSS_SCHEDULE_CHECK) {
+			schedule_preview(n, now, r, made);
+			return;
+		}
+		schedule_keep_project(n, r, old);
 		if (old != NULL && r->audit != NULL)
 			n->ops->access->schedule_changed(r, &old->plan.def, &made->plan.def);
 		rc = r->keep.failed ? DTSS_E_NOMEM : schedule_replace(n, now, made, old, at);
@@ -298,7 +323,7 @@ int schedule_change(struct dtss_node *n, struct dtss_time now, struct node_reque
 static int schedule_refuse_workflow(struct dtss_node *n, struct node_request *r,
 				    const struct dtss_schedule_request *request)
 {
-	const int defines = request->what == DTSS_SCHEDULE_PUT || request->what == DTSS_SCHEDULE_ADD;
+	const int defines = schedule_verb_defines(request->what);
 	struct dtss_schedule def = { 0 };
 
 	if (defines && request->schedule != NULL && size_import(&def, sizeof def, request->schedule) == 0 &&
@@ -320,6 +345,8 @@ static int schedule_admit(struct dtss_node *n, struct dtss_time now, struct node
 		r->once = NULL;
 		return 0;
 	}
+	if (request->what == DTSS_SCHEDULE_CHECK)
+		r->once = NULL;
 	return schedule_change(n, now, r, request->what != DTSS_SCHEDULE_SIGNAL ? name : NULL);
 }
 
@@ -337,7 +364,7 @@ void node_schedule_request(struct dtss_node *n, struct dtss_time now, struct nod
 	}
 	if ((r->workflow != NULL && schedule_refuse_workflow(n, r, &request)) || schedule_admit(n, now, r, &request))
 		return;
-	if (request.what == DTSS_SCHEDULE_PUT || request.what == DTSS_SCHEDULE_ADD) {
+	if (schedule_verb_defines(request.what)) {
 		schedule_put(n, now, r, request.what, request.schedule);
 		schedule_wake_agents(n, watched);
 		return;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "node/ops/ops.h"
+#include "node/ops/schedule/schedule_preview.h"
 
 /* Schedules as they are shown. */
 
@@ -59,6 +60,19 @@ void schedule_get(struct dtss_node *n, struct dtss_time now, struct node_request
 
 	if (view != NULL)
 		view_make(now, r, view, n->ops->schedules.names[at], n->ops->schedules.names[at]->zone);
+	r->answer.u.schedules.views = view;
+	r->answer.u.schedules.count = 1;
+	node_answer(n, r, 0, node_engine_seq(n));
+}
+
+void schedule_preview(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_schedule *made)
+{
+	struct dtss_schedule_view *view = keep_take(&r->keep, sizeof *view);
+
+	made->slots.decided_ns = made->slots.clock_ns = now.wall_ns;
+	if (view != NULL)
+		view_make(now, r, view, made, NULL);
+	schedule_free(n, made);
 	r->answer.u.schedules.views = view;
 	r->answer.u.schedules.count = 1;
 	node_answer(n, r, 0, node_engine_seq(n));

@@ -185,6 +185,7 @@ static int firing_record(struct firing *f, const struct schedule_run *run)
 	if (workflow != NULL) {
 		record.parameters = run->overridden != NULL ? run->overridden->parameters : workflow->parameters;
 		record.parameter_count = workflow->parameter_count;
+		record.commit = workflow->commit;
 	}
 	return f->keep.failed ? DTSS_E_NOMEM : run_submit(f->n, f->now, &record, f->specs, firing_submit, f);
 }
