@@ -70,6 +70,7 @@ static int judge_read_run(const struct dtss_archive_record *r, struct dtss_run *
 	ret->tries = wire_get32(&in);
 	ret->version = wire_get64(&in);
 	ret->unmet = wire_get64(&in);
+	ret->allowed = wire_get64(&in);
 	ret->handlers = wire_get64(&in);
 	ret->created_ns = (int64_t)wire_get64(&in);
 	ret->first_started_ns = (int64_t)wire_get64(&in);
