@@ -96,7 +96,7 @@ static void verify_task(const struct dtss_sched *s, const struct task *t, struct
 	if (dtss_task_state_terminal(t->state))
 		verify(v, depend_told(t) || t->resolving, "S15", "the dependents of a finished task must be notified",
 		       id, 0);
-	else if (t->started_ns)
+	else if (t->started_ns && !(flow_of(t) & FLOW_CONDITION))
 		verify(v, !task_kin(t)->at_start || task_kin(t)->starting, "L1",
 		       "dependents that wait for a task to start must be notified", id, 0);
 	if (t->key)

@@ -154,8 +154,10 @@ static int report_check_ended(struct dtss_sched *s, struct dtss_time now, struct
 					     "the condition leaves the task out",
 			       text);
 	error = report_ended(s, now, t, task_live(t), &o);
-	if (!error && has_passed)
+	if (!error && has_passed) {
 		t->kin->links.flow ^= FLOW_CONDITION | FLOW_PASSED;
+		depend_started(s, t);
+	}
 	return error;
 }
 

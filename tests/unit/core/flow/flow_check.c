@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: MIT */
+/* Conditions and sensors in the engine. */
+#include <check.h>
+#include "support/engine.h"
+
+Suite *suite_unit_flow_check(void);
+
+static struct engine e;
+static struct dtss_task_spec spec;
+
+static void setup(void)
+{
+	static const char *const argv[] = { "true" };
+
+	spec = (struct dtss_task_spec){ .size = sizeof spec, .name = "job", .argv = argv, .argc = 1 };
+	engine_open(&e, NULL);
+	(void)engine_join(&e, "w", 2, "dtss:4");
+}
+
+static void teardown(void)
+{
+	engine_close(&e);
+}
+
+static dtss_task_id start(void)
+{
+	const dtss_task_id id = engine_submit(&e, &spec);
+
+	engine_pump(&e);
+	ck_assert_int_eq(engine_started(&e, id), 0);
+	return id;
+}
+
+/* The loop index is the condition's exit status. */
+START_TEST(a_task_has_not_started_while_its_condition_runs)
+{
+	static const uint32_t causes[] = { DTSS_CAUSE_NONE, DTSS_CAUSE_LEFT_OUT, DTSS_CAUSE_DEPENDENCY };
+	static const uint8_t when = DTSS_AFTER_STARTED;
+	struct dtss_after after = { 0 };
+	dtss_task_id dependent;
+
+	spec.run_if = "condition";
+	after.task = start();
+	spec.after = &after;
+	spec.after_when = &when;
+	spec.after_count = 1;
+	dependent = engine_submit(&e, &spec);
+	engine_pump(&e);
+	engine_restart(&e);
+	engine_pass(&e, ENGINE_BEAT_MS + 1);
+	ck_assert_uint_eq(engine_state(&e, dependent), DTSS_TASK_BLOCKED);
+	ck_assert_int_eq(engine_exit(&e, after.task, _i), 0);
+	ck_assert_uint_eq(engine_state(&e, dependent), _i ? DTSS_TASK_SKIPPED : DTSS_TASK_LEASED);
+	ck_assert_uint_eq(engine_cause(&e, dependent), causes[_i]);
+}
+END_TEST
+
+Suite *suite_unit_flow_check(void)
+{
+	Suite *s = suite_create("unit_flow_check");
+	TCase *t = tcase_create("all");
+
+	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_loop_test(t, a_task_has_not_started_while_its_condition_runs, 0, 3);
+	suite_add_tcase(s, t);
+	return s;
+}
