@@ -145,6 +145,7 @@ static int report_check_ended(struct dtss_sched *s, struct dtss_time now, struct
 	int has_passed, error;
 
 	DTSS_ASSERT(t->kin != NULL);
+	wall_note(s, now, t); /* A step of the wall clock is not time that a sensor has waited. */
 	has_passed = check_interpret(now, t, &o);
 	if (has_passed)
 		report_explain(&o, "the condition lets the task run", text);

@@ -55,6 +55,19 @@ START_TEST(a_task_has_not_started_while_its_condition_runs)
 }
 END_TEST
 
+START_TEST(a_sensor_survives_a_step_of_the_wall_clock)
+{
+	dtss_task_id id;
+
+	spec.check_every_ms = 1000;
+	spec.give_up_ms = 60000;
+	id = start();
+	e.now.wall_ns += INT64_C(3600000000000);
+	ck_assert_int_eq(engine_exit(&e, id, 1), 0);
+	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_DELAYED);
+}
+END_TEST
+
 Suite *suite_unit_flow_check(void)
 {
 	Suite *s = suite_create("unit_flow_check");
@@ -62,6 +75,7 @@ Suite *suite_unit_flow_check(void)
 
 	tcase_add_checked_fixture(t, setup, teardown);
 	tcase_add_loop_test(t, a_task_has_not_started_while_its_condition_runs, 0, 3);
+	tcase_add_test(t, a_sensor_survives_a_step_of_the_wall_clock);
 	suite_add_tcase(s, t);
 	return s;
 }
