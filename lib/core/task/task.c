@@ -233,6 +233,10 @@ static void task_attempt_fired(struct dtss_sched *s, struct dtss_time now, struc
 		stop = 1;
 	}
 	task_unheard(t, a);
+	if (flow_of(t) & FLOW_SENSOR) {
+		wall_note(s, now, t);
+		(void)check_interpret(now, t, &o);
+	}
 	attempt_end(s, now, t, &o, NULL);
 	if (stop) /* rests on that end */
 		action_stop(s, w, t->ready.id, fence, DTSS_CAUSE_TIMEOUT);

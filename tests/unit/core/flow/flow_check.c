@@ -68,6 +68,18 @@ START_TEST(a_sensor_survives_a_step_of_the_wall_clock)
 }
 END_TEST
 
+START_TEST(a_check_that_cannot_be_killed_uses_no_retry)
+{
+	dtss_task_id id;
+
+	spec.check_every_ms = 600000;
+	spec.timeout_ms = 1000;
+	id = start();
+	engine_pass(&e, 120000);
+	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_DELAYED);
+}
+END_TEST
+
 Suite *suite_unit_flow_check(void)
 {
 	Suite *s = suite_create("unit_flow_check");
@@ -76,6 +88,7 @@ Suite *suite_unit_flow_check(void)
 	tcase_add_checked_fixture(t, setup, teardown);
 	tcase_add_loop_test(t, a_task_has_not_started_while_its_condition_runs, 0, 3);
 	tcase_add_test(t, a_sensor_survives_a_step_of_the_wall_clock);
+	tcase_add_test(t, a_check_that_cannot_be_killed_uses_no_retry);
 	suite_add_tcase(s, t);
 	return s;
 }
