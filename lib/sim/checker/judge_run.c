@@ -60,7 +60,7 @@ static int judge_read_run(const struct dtss_archive_record *r, struct dtss_run *
 	struct wire_in in = wire_part(r->data, r->len);
 
 	(void)wire_take(&in, WIRE_HEADER);
-	for (int i = 0; i < 6; i++) /* name, workflow, schedule, owner, queue and local time */
+	for (int i = 0; i < 7; i++) /* name, workflow, schedule, owner, queue, local time and commit */
 		(void)judge_skip_text(&in);
 	ret->id = wire_get64(&in);
 	ret->scheduled_ns = (int64_t)wire_get64(&in);
