@@ -134,6 +134,36 @@ START_TEST(unique_tasks_wait_for_the_gate)
 }
 END_TEST
 
+static int put_schedule(const struct dtss_task_spec *task, size_t task_count)
+{
+	const struct dtss_schedule def = {
+		.size = sizeof def, .name = "fx", .signal = "go", .task = task, .task_count = task_count
+	};
+	const struct dtss_schedule_request put = { .size = sizeof put, .what = DTSS_SCHEDULE_PUT, .schedule = &def };
+	const struct dtss_request request = { .size = sizeof request,
+					      .type = DTSS_REQUEST_SCHEDULE,
+					      .u.schedule = &put };
+	struct dtss_answer answer = { .size = sizeof answer };
+
+	ck_assert_int_eq(dtss_node_request(a->node, peers_now(&p), &request), 0);
+	peers_pass(&p, 100);
+	ck_assert_int_eq(dtss_node_answer(a->node, &answer), 1);
+	return answer.result;
+}
+
+START_TEST(scheduled_control_flow_waits_for_the_gate)
+{
+	struct dtss_task_spec task = { .size = sizeof task, .name = "job" };
+
+	ck_assert_int_eq(put_schedule(&task, (size_t)_i), 0);
+	task.allow_failure = 1;
+	ck_assert_int_eq(put_schedule(&task, (size_t)_i), DTSS_E_UNSUPPORTED);
+	peers_close(b);
+	peers_pass(&p, GATE_SETTLE_MS + 2000);
+	ck_assert_int_eq(put_schedule(&task, (size_t)_i), 0);
+}
+END_TEST
+
 START_TEST(a_new_cluster_does_not_wait)
 {
 	peers_init(&p);
@@ -167,6 +197,7 @@ Suite *suite_unit_node_gate(void)
 	tcase_add_test(upgrade, a_task_that_a_member_could_not_read_is_rejected);
 	tcase_add_test(upgrade, large_values_wait_for_the_gate);
 	tcase_add_test(upgrade, unique_tasks_wait_for_the_gate);
+	tcase_add_loop_test(upgrade, scheduled_control_flow_waits_for_the_gate, 0, 2);
 	tcase_add_test(other, a_new_cluster_does_not_wait);
 	tcase_add_test(other, the_marker_has_an_extension_bit);
 	suite_add_tcase(suite, upgrade);

@@ -296,7 +296,7 @@ START_TEST(the_record_is_enough_and_is_read_before_giving_up)
 }
 END_TEST
 
-/* The submission meets each stage of the rerun. */
+/* The submission meets each stage of the rerun, with and without a cached success. */
 START_TEST(a_run_that_is_being_rerun_has_not_succeeded)
 {
 	const struct dtss_run_request query = { .size = sizeof query, .op = DTSS_RUNS_RERUN, .name = "fx@1" };
@@ -309,10 +309,12 @@ START_TEST(a_run_that_is_being_rerun_has_not_succeeded)
 
 	fire("fx", MIDNIGHT + 2 * HOUR);
 	etl_work("");
+	if (_i % 2)
+		PASSED(submit(NULL, 0));
 	watch_store();
 	for (int step = 0; step < 30; step++) {
 		completions_left = 0;
-		if (step == _i)
+		if (step == _i / 2)
 			ck_assert_int_eq(dtss_node_request(slots.node, slots.now, &wait), 0);
 		if (step == 2)
 			ck_assert_int_eq(dtss_node_request(slots.node, slots.now, &rerun), 0);
@@ -461,7 +463,7 @@ Suite *suite_unit_node_after_run(void)
 	tcase_add_loop_test(tcase, a_retry_keeps_the_day, 0, 2);
 	tcase_add_loop_test(tcase, a_rerun_keeps_the_day_in_a_new_zone, 0, 2);
 	tcase_add_test(tcase, the_record_is_enough_and_is_read_before_giving_up);
-	tcase_add_loop_test(tcase, a_run_that_is_being_rerun_has_not_succeeded, 0, 6);
+	tcase_add_loop_test(tcase, a_run_that_is_being_rerun_has_not_succeeded, 0, 12);
 	tcase_add_test(tcase, waiting_tasks_share_their_reads);
 	tcase_add_test(tcase, a_schedule_can_wait_for_its_previous_run);
 	tcase_add_test(tcase, a_run_with_an_allowed_failure_and_a_left_out_task_has_succeeded);
