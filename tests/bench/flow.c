@@ -99,7 +99,7 @@ static void measure_sensors(struct bench_run *run, struct dtss_node *node, size_
 	dtss_sched_stats(dtss_node_sched(node), &stats);
 	bench_row(run);
 	bench_count(run, "waiting_sensors", stats.live[DTSS_TASK_DELAYED]);
-	bench_count(run, "slots_used", stats.slots_used);
+	bench_count(run, "slots_used", stats.used);
 }
 
 static int flow(struct bench_run *run)
