@@ -147,7 +147,8 @@ enum command_flag {
 	COMMAND_NO_REHEARSAL = 512,    /* It is refused in a rehearsal although it is local. */
 	COMMAND_CHECKS_STORE = 1024,   /* It only verifies a store, which its operand may name. */
 	COMMAND_RESTORES_STORE = 2048, /* It replaces a store, whose directory it creates if necessary. */
-	COMMAND_NEEDS_ID = 4096        /* It takes no schedule's name in place of an ID. */
+	COMMAND_NEEDS_ID = 4096,       /* It takes no schedule's name in place of an ID. */
+	COMMAND_DEPLOYS = 8192         /* Its tasks take nothing from the caller's directory or environment. */
 };
 
 struct command {
@@ -219,6 +220,7 @@ const char *signal_set_key(const struct option_arg *arg);
 int signal_is_offline(const struct cli *cli);
 int command_outbox(struct cli *cli);
 int command_schedule_import(struct cli *cli);
+int command_apply(struct cli *cli);
 int command_runs(struct cli *cli);
 int command_rerun(struct cli *cli);
 int command_mark(struct cli *cli);

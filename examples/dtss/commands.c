@@ -260,6 +260,10 @@ const struct command commands[] = {
 	  "Create a schedule for each job in a crontab.\n"
 	  "Use - as FILE to read stdin. Cron keeps running the jobs until you remove them from the crontab.",
 	  1, 1, .run = command_schedule_import, .flags = COMMAND_ADDS_WORK },
+	{ "apply", "PATH...",
+	  "Make the schedules match workflow files.\n"
+	  "A directory is searched recursively. All files are checked before anything is changed.",
+	  1, INT_MAX, .run = command_apply, .flags = COMMAND_ADDS_WORK | COMMAND_DEPLOYS },
 	{ "outbox", "[FILE]",
 	  "Register an application's SQLite database as a source of tasks.\n"
 	  "This command prints the SQL that creates the outbox table in FILE. From then on, the scheduler turns each "

@@ -17,7 +17,7 @@ static const struct {
 	{ "Inspect", "ls show logs result why eta events top ui states" },
 	{ "Control", "cancel retry mark hold release rm" },
 	{ "Limits", "queue limit" },
-	{ "Schedules", "schedule cron signal" },
+	{ "Schedules", "schedule apply cron signal" },
 	{ "Workflows", "runs rerun graph rehearse group workflow" },
 	{ "Cluster", "up down workers drain cordon uncordon stats what-if cluster cell" },
 	{ "Security", "token audit" },
@@ -141,7 +141,7 @@ const struct option_group help_store_groups[] = {
 
 static const struct option_group plain_groups[] = {
 	{ "Options",
-	  "concurrency rate max-waiting weight cell cells cell-token-file own-url force shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to state limit reason cancel on tz system prune source read-only list remove dry-run key set wait timeout dot json" },
+	  "concurrency rate max-waiting weight cell cells cell-token-file own-url force shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to state limit reason cancel on tz system project prune source read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };

@@ -7,6 +7,7 @@
 #include "common/json/json_container.h"
 #include "dtss/run/caller.h"
 #include "dtss/run/jobs.h"
+#include "dtss/schedule/schedules.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/group.h"
 #include "dtss/workflow/workflow.h"
@@ -118,6 +119,8 @@ static int show_workflow(struct cli *cli, char *text, size_t len, const char *ke
 
 	if (rc == 0)
 		rc = workflow_preview(&w, key);
+	if (rc == 0 && !cli->json)
+		schedule_print_heading(&w, "#");
 	json_array_foreach (rc == 0 ? w.tasks : NULL, i, task) {
 		int is_final = !cli->json && group_is_last(task);
 

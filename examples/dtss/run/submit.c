@@ -212,6 +212,8 @@ static int submit_workflow(struct cli *cli, struct call *call, char *text, size_
 		rc = workflow_read(cli, strcmp(cli->file, "-") == 0 ? "stdin" : cli->file, text, len, &w);
 	else
 		free(text);
+	if (rc == 0 && w.schedule)
+		say("%s has a schedule, but dtss submit runs it only once; use dtss apply to schedule it", w.path);
 	if (rc == 0)
 		rc = workflow_submit(cli, call, &w, key);
 	workflow_fini(&w);

@@ -42,7 +42,9 @@ void schedule_words(const json_t *schedule, char *buf, size_t cap)
 	struct dtss_cron cron;
 	size_t len = 0;
 
-	if (strncmp(signal, DTSS_SIGNAL_FILE, FILE_LEN) == 0 && strchr(signal, '/'))
+	if (strncmp(signal, DTSS_SIGNAL_FILE "/", FILE_LEN + 1) == 0) /* It has no worker yet. */
+		len = (size_t)snprintf(buf, cap, "for each file %s%s", signal + FILE_LEN, when[0] ? "; and " : "");
+	else if (strncmp(signal, DTSS_SIGNAL_FILE, FILE_LEN) == 0 && strchr(signal, '/'))
 		len = (size_t)snprintf(buf, cap, "for each file %s on %.*s%s", strchr(signal, '/'),
 				       (int)strcspn(signal + FILE_LEN, ":"), signal + FILE_LEN,
 				       when[0] ? "; and " : "");
@@ -102,6 +104,8 @@ int schedule_put(struct cli *cli, struct call *call, json_t *schedule, int is_ne
 		return rc == 0 ? 0 : runs_tell(cli, call);
 	(void)json_object_del(schedule, "source");
 	(void)json_object_del(schedule, "parameters");
+	if (!too_big)
+		(void)json_object_del(schedule, "description");
 	rc = put(cli, call, schedule, is_new);
 	if (rc == 0 && too_big)
 		say("warning: the schedule was stored without the workflow's source and parameters, "
@@ -189,7 +193,8 @@ static int refuse_without_trigger(const struct cli *cli)
 		"expected --cron EXPRESSION, --every DURATION, --on-signal NAME or --on-file PATTERN";
 
 	if (cli->operand_count <= 1)
-		return options_refuse("dtss schedule add", "%s", expected);
+		return options_refuse("dtss schedule add", "%s%s", expected,
+				      cli->file ? ", or \"schedule:\" in the file" : "");
 	return options_refuse("dtss schedule add",
 			      "%s before the command \"%.64s\", as in: [NAME] --every 5s -- COMMAND", expected,
 			      cli->operands[0]);
@@ -363,6 +368,13 @@ static int bind_workflow(const json_t *schedule)
 	return 0;
 }
 
+int schedule_lacks_watcher(const json_t *schedule)
+{
+	return !task_on(json_schedule_task(schedule, 0)) &&
+	       (strcmp(task_text(schedule, "cron"), "@reboot") == 0 ||
+		strncmp(task_text(schedule, "signal"), DTSS_SIGNAL_FILE "/", FILE_LEN + 1) == 0);
+}
+
 int schedule_bind(json_t *schedule)
 {
 	return take_reboot(schedule) == 0 && take_files(schedule) == 0 ? bind_workflow(schedule) : -1;
@@ -397,17 +409,19 @@ int command_schedule_add(struct cli *cli)
 	if (cli->operand_count == 0 && !cli->file && !json_task_has_image(cli->task))
 		return options_refuse("dtss schedule add", "missing argument: expected %s or --file FILE",
 				      cli->command->operands);
-	if (!has_trigger(cli))
+	if (!has_trigger(cli) && !cli->file)
 		return refuse_without_trigger(cli);
 	if (schedule_check_options(cli, cli->file != NULL, cli->operand_count > 0) != CLI_OK)
 		return CLI_USAGE;
 	rc = take_name(cli);
-	if (rc == 0)
+	if (rc == 0 && has_trigger(cli))
 		rc = take_zone(cli);
 	if (rc == 0)
 		rc = schedule_directory_choose(cli, cli->schedule);
 	if (rc == 0)
 		rc = cli->file ? schedule_take_workflow(cli, cli->schedule) : take_task(cli);
+	if (rc == 0 && !has_trigger(cli))
+		return refuse_without_trigger(cli);
 	if (rc == 0)
 		rc = schedule_bind(cli->schedule);
 	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409)

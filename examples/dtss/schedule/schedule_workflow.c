@@ -11,7 +11,7 @@
 #include "dtss/schedule/saved_parameters.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/group.h"
-#include "dtss/workflow/workflow.h"
+#include "dtss/workflow/timing.h"
 
 /* Schedules that run a workflow. The file is read here, once; the scheduler stores the resulting list of tasks. */
 
@@ -99,6 +99,38 @@ static void describe(json_t *definition, const struct workflow *w, size_t len)
 		say("%s: warning: the schedule does not keep the text of this file, because it %s", w->path,
 		    len > DTSS_WORKFLOW_SOURCE_MAX ? "exceeds 512 KiB" : "is not valid UTF-8");
 	(void)json_object_set_new(definition, "parameters", workflow_parameters(w));
+	(void)json_object_set(definition, "description", w->description);
+}
+
+/* The file's schedule is complete. An option that overrode a part of it would be lost with the next version of the file. */
+static int take_timing(const struct cli *cli, const struct workflow *w, json_t *definition)
+{
+	const struct json_field *field;
+
+	for (size_t i = 0; (field = timing_option(i)); i++) {
+		if (json_object_get(cli->given, field->option.name))
+			return workflow_wrong(w, tree_get(w->tree.top, "schedule"),
+					      "the file has its own schedule; set %s there instead of using --%s",
+					      field->option.name, field->option.name);
+		(void)json_object_del(definition, field->name);
+	}
+	return json_object_update(definition, w->schedule) == 0 ? 0 : out_of_memory();
+}
+
+int schedule_define(const struct cli *cli, const struct workflow *w, json_t *definition)
+{
+	if (!json_object_get(definition, "name") &&
+	    json_object_set_new(definition, "name", json_string(w->name)) != 0) {
+		say("%s: the workflow's name is not valid UTF-8; set \"name:\" in the file", w->path);
+		return -1;
+	}
+	if ((w->schedule && take_timing(cli, w, definition) != 0) ||
+	    make_template(w, task_text(definition, "name")) != 0 || schedule_directory_check(cli, w->tasks) != 0 ||
+	    saved_parameters_store(cli, w) != 0)
+		return -1;
+	describe(definition, w, strlen(w->text));
+	json_object_del(definition, "task");
+	return json_object_set(definition, "tasks", w->tasks);
 }
 
 int schedule_take_workflow(struct cli *cli, json_t *definition)
@@ -111,22 +143,8 @@ int schedule_take_workflow(struct cli *cli, json_t *definition)
 	if (saved_parameters_load(cli, definition) != 0 || jobs_text(cli, &text, &len) != 0)
 		return -1;
 	rc = workflow_read(cli, strcmp(cli->file, "-") == 0 ? "stdin" : cli->file, text, len, &w);
-	if (rc == 0 && !json_object_get(definition, "name") &&
-	    json_object_set_new(definition, "name", json_string(w.name)) != 0) {
-		say("%s: the workflow's name is not valid UTF-8; specify --name", w.path);
-		rc = -1;
-	}
 	if (rc == 0)
-		rc = make_template(&w, task_text(definition, "name"));
-	if (rc == 0)
-		rc = schedule_directory_check(cli, w.tasks);
-	if (rc == 0)
-		rc = saved_parameters_store(cli, &w);
-	if (rc == 0) {
-		describe(definition, &w, len);
-		json_object_del(definition, "task");
-		rc = json_object_set(definition, "tasks", w.tasks);
-	}
+		rc = schedule_define(cli, &w, definition);
 	workflow_fini(&w);
 	return rc;
 }
@@ -237,6 +255,20 @@ void schedule_select_last_run(struct cli *cli)
 }
 
 /* ---- output ---- */
+
+void schedule_print_heading(const struct workflow *w, const char *prefix)
+{
+	char words[SENTENCE_MAX];
+
+	for (const char *line = json_string_value(w->description); line && *line; line += strspn(line, "\n")) {
+		output_printf(stdout, "%s %.*s\n", prefix, (int)strcspn(line, "\n"), line);
+		line += strcspn(line, "\n");
+	}
+	if (!w->schedule)
+		return;
+	schedule_words(w->schedule, words, sizeof words);
+	output_printf(stdout, "%s schedule: %s\n", prefix, words);
+}
 
 void schedule_print_run(const json_t *schedule)
 {

@@ -21,6 +21,8 @@ json_t *schedule_definition(const json_t *view);
 int schedule_take_name(struct cli *cli, char **words, int count);
 /* Gives cli's task the current directory, which it must then use on this machine. 0, or -1 after an error message. */
 int schedule_place(struct cli *cli);
+/* Returns 1 if schedule_bind() would bind a new definition to this machine. */
+int schedule_lacks_watcher(const json_t *schedule);
 /* Binds a schedule for files, or for @reboot, to the machine of its task. 0, or -1: told. */
 int schedule_bind(json_t *schedule);
 /* Prints what the scheduler has answered to a put. */
@@ -34,6 +36,9 @@ int schedule_warn_unwatched(const struct cli *cli, const json_t *schedule, int e
 int schedule_check_options(const struct cli *cli, int has_workflow, int has_command);
 /* Sets the definition's tasks from --file, and its name if it has none. 0, or -1 after an error message. */
 int schedule_take_workflow(struct cli *cli, json_t *definition);
+/* The same for a file that has been read. */
+struct workflow;
+int schedule_define(const struct cli *cli, const struct workflow *w, json_t *definition);
 /* Copies the stored source and parameters into a definition, if the scheduler has them. */
 void schedule_keep_source(const struct cli *cli, json_t *definition);
 /* Adds the description, the project and the commit of its workflow to the view of a schedule. */
@@ -42,6 +47,8 @@ void schedule_add_origin(const struct cli *cli, json_t *view);
 int schedule_overrides(const struct cli *cli, const char *name, char **ret_body);
 /* Replaces each operand that names a workflow schedule by the group of its most recent run. */
 void schedule_select_last_run(struct cli *cli);
+/* Prints the description and the schedule, if the file has them, as lines that start with the prefix. */
+void schedule_print_heading(const struct workflow *w, const char *prefix);
 /* Prints a line with the group of the most recent run, or with the ID of its task. */
 void schedule_print_run(const json_t *schedule);
 /* Writes the command of a schedule, or a summary of its workflow. */

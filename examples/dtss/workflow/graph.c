@@ -13,6 +13,7 @@
 #include "dtss/run/jobs.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
+#include "dtss/schedule/schedules.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/workflow.h"
 
@@ -87,6 +88,7 @@ static int graph_file(struct cli *cli, const char *path)
 		workflow_fini(&w);
 		return CLI_FAILED;
 	}
+	schedule_print_heading(&w, cli->dot ? "//" : "#");
 	tasks = w.ordered;
 	index = json_object();
 	for (size_t i = 0; i < json_array_size(tasks); i++)

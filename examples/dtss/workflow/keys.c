@@ -21,6 +21,8 @@
 static const struct workflow_key declared[] = {
 	KEY("tasks", KEY_TASKS, KEY_IN_FILE, "The tasks, by name"),
 	KEY("name", KEY_NAME, KEY_IN_FILE, "Base of the group's name (default: the file name up to its first dot)"),
+	KEY("description", KEY_DESCRIPTION, KEY_IN_FILE, "What the workflow does"),
+	KEY("schedule", KEY_SCHEDULE, KEY_IN_FILE, "When the workflow runs once dtss apply has deployed it"),
 	KEY("set", KEY_PARAMETERS, KEY_IN_FILE, "Parameters and their defaults; one without a default is required"),
 	KEY("on_failure", KEY_FINAL_TASK, KEY_IN_FILE, "A task that runs before finally if another task has failed"),
 	KEY("finally", KEY_FINAL_TASK, KEY_IN_FILE, "A task that runs after all others, whatever their outcomes"),
@@ -179,8 +181,8 @@ static const struct {
 	{ " mailon ", "; use \"notify_run:\" and \"notify_on:\"" },
 	{ " strategy matrix parallel ",
 	  "; use \"array:\", such as array: 1-10, and read $DTSS_ARRAY_INDEX, or use \"for_each:\"" },
-	{ " schedule scheduleinterval cron repeatpolicy ",
-	  "; use dtss schedule add to run a workflow at scheduled times" },
+	{ " scheduleinterval tz timezone overlap cron repeatpolicy ",
+	  "; use a top-level \"schedule:\", such as schedule: {cron: \"30 2 * * *\", tz: UTC}" },
 	{ " container ", "; use \"image:\", such as image: debian:12" },
 	{ " pullpolicy imagepullpolicy ", " (did you mean pull?)" },
 	{ " networkmode networks ", " (did you mean network?)" },
@@ -190,7 +192,7 @@ static const struct {
 	  "; set \"image:\" to run in a container, or call a tool such as docker in \"run:\"" },
 	{ " output outputs ", "; write the result to the file $DTSS_RESULT, and read it from $DTSS_RESULTS/NAME" },
 	{ " defaults default ", "; put defaults such as \"shell:\" directly at the top level" },
-	{ " description version ", "; remove it, or turn it into a comment" },
+	{ " version ", "; remove it, or turn it into a comment" },
 };
 
 static const char *foreign_hint(const char *name)

@@ -10,6 +10,8 @@ enum key_type {
 	KEY_TASKS,
 	KEY_NAME,
 	KEY_PARAMETERS,
+	KEY_DESCRIPTION,
+	KEY_SCHEDULE,
 	KEY_FINAL_TASK, /* a task that is named after its key and waits for all tasks under "tasks" */
 	/* the settings of a task */
 	KEY_COMMAND,      /* a script, or a program and its arguments */

@@ -19,8 +19,8 @@ static void count_tasks(const json_t *run, char counts[TABLE_CELL_MAX])
 
 	group_counts(run, counts, TABLE_CELL_MAX);
 	if (allowed > 0)
-		snprintf(counts + strlen(counts), TABLE_CELL_MAX - strlen(counts), " (including %lld allowed %s)",
-			 allowed, allowed == 1 ? "failure" : "failures");
+		snprintf(counts + strlen(counts), TABLE_CELL_MAX - strlen(counts), " (%lld allowed %s)", allowed,
+			 allowed == 1 ? "failure" : "failures");
 }
 
 static void add_row(struct table *t, const struct period *period, const json_t *run)

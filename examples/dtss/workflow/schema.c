@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtss/cli.h"
+#include "dtss/workflow/timing.h"
 
 /* The JSON Schema of a workflow file, for editors. It checks keys and types; the reader also checks the values. */
 
@@ -131,6 +131,8 @@ static json_t *run_schema(const struct workflow_key *key)
 	return either(scalar(), map);
 }
 
+static json_t *schedule_schema(void);
+
 static json_t *key_schema(const struct workflow_key *key)
 {
 	switch (key->type) {
@@ -156,6 +158,9 @@ static json_t *key_schema(const struct workflow_key *key)
 		return run_schema(key);
 	case KEY_SOURCE:
 	case KEY_CONDITION:
+	case KEY_SCHEDULE:
+		return schedule_schema();
+	case KEY_DESCRIPTION:
 	case KEY_NAME:
 	case KEY_SCRIPT:
 	case KEY_SINGLE:
@@ -173,6 +178,22 @@ static void add_spelling(json_t *properties, const char *name, char separator, j
 	for (char *at = spelling; (at = strpbrk(at, "-_")); at++)
 		*at = separator;
 	json_object_set(properties, spelling, schema);
+}
+
+static json_t *schedule_schema(void)
+{
+	json_t *properties = json_object();
+	const struct json_field *field;
+
+	for (size_t i = 0; (field = timing_option(i)); i++) {
+		json_t *schema = described(field->words ? member_schema(field) : scalar(),
+					   strcmp(field->name, "tz") == 0 ? field->about : field->option.help);
+
+		add_spelling(properties, field->option.name, '_', schema);
+		add_spelling(properties, field->option.name, '-', schema);
+		json_decref(schema);
+	}
+	return either(scalar(), closed_map(properties));
 }
 
 static json_t *mapping_schema(unsigned scope)

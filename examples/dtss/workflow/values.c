@@ -251,6 +251,14 @@ static int take(const struct workflow *w, const struct node *at, const struct js
 {
 	struct problem p = { 0 };
 
+	if (w->is_deployed && strcmp(option->name, "env") == 0 && !strchr(text, '='))
+		return workflow_wrong(w, at,
+				      "env: dtss apply does not read %.64s from your environment; "
+				      "write NAME=VALUE, or use a parameter or \"secrets:\"",
+				      text);
+	if (w->is_deployed && strcmp(option->name, "volumes") == 0 && text[0] == '.')
+		return workflow_wrong(w, at, "volume: dtss apply needs an absolute path on the worker, not \"%.64s\"",
+				      text);
 	if ((option->take ? option->take : option->kind->take)(&p, settings, option, text) == 0)
 		return 0;
 	if (strncmp(p.sentence, "expected", strlen("expected")) == 0 && strlen(text) < SHOWN_MAX)
@@ -529,6 +537,8 @@ int workflow_value(struct workflow *w, const struct workflow_key *key, const str
 	case KEY_TASKS:
 	case KEY_NAME:
 	case KEY_PARAMETERS:
+	case KEY_DESCRIPTION:
+	case KEY_SCHEDULE:
 	case KEY_FINAL_TASK:
 		break; /* workflow.c reads the structure of the file. */
 	}

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtss/workflow/timing.h"
 #include "dtss/workflow/typography.h"
 
 /* The structure of a workflow file, and the messages about it. */
@@ -212,6 +213,23 @@ static int read_name(struct workflow *w)
 	return 0;
 }
 
+/* A description is prose, so it can mention a parameter without using it. */
+static int read_description(struct workflow *w)
+{
+	const struct node *n = tree_get(w->tree.top, "description");
+	size_t len = n ? strlen(n->text) : 0;
+
+	if (!n || node_is_absent(n))
+		return 0;
+	while (len > 0 && n->text[len - 1] == '\n')
+		len--;
+	if (n->kind != NODE_TEXT || len > DTSS_DESCRIPTION_LEN_MAX)
+		return workflow_wrong(w, n, "description: expected a string of at most %d bytes",
+				      DTSS_DESCRIPTION_LEN_MAX);
+	w->description = len > 0 ? json_stringn(n->text, len) : NULL;
+	return 0;
+}
+
 static json_malloc_t json_allocate;
 
 /* A failed allocation would otherwise drop a member of a task unnoticed. */
@@ -228,6 +246,7 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 {
 	*w = (struct workflow){ .path = path,
 				.text = text,
+				.is_deployed = cli->command && cli->command->flags & COMMAND_DEPLOYS,
 				.tasks = json_array(),
 				.ordered = json_array(),
 				.tasks_0_2 = json_array(),
@@ -242,7 +261,8 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 		return report(w, w->tree.line, w->tree.problem);
 	if (check_shape(w) != 0 ||
 	    parameters_read(w, tree_get(w->tree.top, "set"), json_object_get(cli->set, "set")) != 0 ||
-	    read_name(w) != 0 || read_tasks(w, cli->task) != 0 || workflow_after(w) != 0)
+	    read_name(w) != 0 || read_description(w) != 0 || timing_read(w) != 0 || read_tasks(w, cli->task) != 0 ||
+	    workflow_after(w) != 0)
 		return -1;
 	if (cli->command && cli->command->flags & COMMAND_RUNS_WORKFLOW)
 		habits_check_unscheduled(w);
@@ -265,6 +285,8 @@ int workflow_read(struct cli *cli, const char *path, char *text, size_t len, str
 void workflow_fini(struct workflow *w)
 {
 	json_decref(w->tasks);
+	json_decref(w->description);
+	json_decref(w->schedule);
 	json_decref(w->ordered);
 	json_decref(w->tasks_0_2);
 	json_decref(w->parameters);

@@ -14,6 +14,9 @@ struct workflow {
 	char *text;
 	struct tree tree;
 	const char *name;         /* the base of its groups' names */
+	json_t *description;      /* a string, or NULL */
+	json_t *schedule;         /* the members of a schedule that the file sets, or NULL */
+	int is_deployed;          /* 1: the tasks must take nothing from the caller's directory or environment. */
 	json_t *tasks;            /* an array of objects in the order of the file, followed by the final tasks */
 	json_t *ordered;          /* the same objects, each after its dependencies */
 	const struct node **said; /* the definition of each task */

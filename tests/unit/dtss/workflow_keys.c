@@ -30,6 +30,7 @@ static const char *const samples[][2] = {
 	{ "{a: 1}", "{b: 2}" },
 	{ "always", "never" },
 	{ "none", "host" },
+	{ "0 2 * * *", "0 4 * * *" },
 	{ "/a:/a", "/b:/b" },
 	{ "2099-01-01T00:00:00Z", "2099-02-02T00:00:00Z" },
 	{ "{lost_max: 2}", "{backoff_ms_min: 4}" },
@@ -56,6 +57,9 @@ __attribute__((format(printf, 1, 2))) static json_t *resolve(const char *fmt, ..
 	if (workflow_read(&cli, "w", text, strlen(text), &w) == 0 && workflow_group(&w, w.name) == 0 &&
 	    (!as_submitted || workflow_check(&w) == 0))
 		tasks = json_incref(w.tasks);
+	if (tasks && (w.schedule || w.description)) /* These keys change the workflow, but none of its tasks. */
+		json_array_append_new(tasks,
+				      json_pack("{s:O*, s:O*}", "schedule", w.schedule, "description", w.description));
 	ck_assert(dup2(saved, STDERR_FILENO) >= 0 && pread(fileno(log), said, sizeof said - 1, 0) >= 0);
 	ck_assert_msg(tasks || strncmp(said, "dtss: w:", strlen("dtss: w:")) == 0, "%s: %s", text, said);
 	ck_assert(close(saved) == 0 && fclose(log) == 0);

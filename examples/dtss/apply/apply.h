@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_APPLY_H
+#define DTSS_APPLY_H
+
+#include "dtss/client/call.h"
+
+/*
+ * dtss apply. It reads the files, lets the scheduler check each definition, orders the changes, and only then makes them.
+ * Functions that return -1 have printed an error.
+ */
+struct deployment {
+	struct cli *cli;
+	struct call call;
+	const char *project;
+	json_t *unused;  /* the values of --set that no file has declared yet */
+	json_t *commits; /* by directory: a cache for apply_commit() */
+	json_t *order;   /* an array of schedule names, each after those that it waits for */
+	/* The keys of these objects are schedule names. */
+	json_t *paths;   /* the file */
+	json_t *wanted;  /* the request that the file results in */
+	json_t *checked; /* the definition that the scheduler would store for that request */
+	json_t *stored;  /* the current definition */
+	json_t *paused;
+	json_t *gone; /* with --prune: the project's schedules that no file defines */
+};
+
+/* files.c: calls apply_read() for each file that the operands name or contain. */
+int apply_find(struct deployment *d);
+/* read.c: adds a file to wanted. Returns 1, or 0 if the file was found in a directory and is not a workflow. */
+int apply_read(struct deployment *d, const char *path, int is_operand);
+/* order.c: checks the schedules that after_run names, and fills order. */
+int apply_order(struct deployment *d);
+/* git.c: returns the commit of a file as a new string, or NULL. */
+json_t *apply_commit(struct deployment *d, const char *path);
+/* diff.c: these print indented lines about a definition. */
+void apply_print_differences(json_t *before, json_t *after);
+void apply_print_directories(const json_t *definition);
+
+#endif

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/apply/apply.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "common/json/json_container.h"
+#include "common/json/json_schedule.h"
+#include "dtss/tasks/view.h"
+
+/* The differences between two definitions. They end up in CI logs, so a value is printed only if it cannot be confidential. */
+#define PREFIX_SIZE (DTSS_NAME_LEN_MAX + 16)
+
+typedef void difference_fn(const char *prefix, const char *name, json_t *before, json_t *after);
+
+static void compare(const char *prefix, json_t *before, json_t *after, difference_fn *print)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach (after, name, value)
+		if (!json_equal(json_object_get(before, name), value))
+			print(prefix, name, json_object_get(before, name), value);
+	json_object_foreach (before, name, value)
+		if (!json_object_get(after, name))
+			print(prefix, name, value, NULL);
+}
+
+static void print_name(const char *prefix, const char *name, json_t *before, json_t *after)
+{
+	output_printf(stdout, "  %s%s: %s\n", prefix, name, !before ? "added" : !after ? "removed" : "changed");
+}
+
+static void print_values(const char *prefix, const char *name, json_t *before, json_t *after)
+{
+	char *from = json_dumps(before, JSON_ENCODE_ANY), *to = json_dumps(after, JSON_ENCODE_ANY);
+
+	output_printf(stdout, "  %s%s: %s -> %s\n", prefix, name, from ? from : "none", to ? to : "none");
+	free(from);
+	free(to);
+}
+
+static json_t *command_text(json_t *argv)
+{
+	json_t *task = json_pack("{s:O*}", "argv", argv);
+	char text[COMMAND_TEXT_MAX];
+
+	task_command(task, text, sizeof text);
+	json_decref(task);
+	return argv ? json_string(text) : NULL;
+}
+
+/* Long commands are cut as in dtss schedule show, possibly before the difference. */
+static void print_commands(const char *prefix, json_t *before, json_t *after)
+{
+	json_t *from = command_text(before), *to = command_text(after);
+
+	(json_equal(from, to) ? print_name : print_values)(prefix, "command", from, to);
+	json_decref(from);
+	json_decref(to);
+}
+
+static int is_public(const char *name, const json_t *value)
+{
+	static const char *const names[] = { "after", "after_when", "after_run", "array",     "cwd",  "here",
+					     "image", "owner",      "queue",     "resources", "tags", "user" };
+
+	for (size_t i = 0; i < LENGTH(names); i++)
+		if (strcmp(names[i], name) == 0)
+			return 1;
+	return json_is_number(value) || json_is_boolean(value);
+}
+
+static void print_task_member(const char *prefix, const char *name, json_t *before, json_t *after)
+{
+	char inner[2 * PREFIX_SIZE];
+
+	snprintf(inner, sizeof inner, "%s%s.", prefix, name);
+	if (strcmp(name, "argv") == 0)
+		print_commands(prefix, before, after);
+	else if (json_is_object(after ? after : before))
+		compare(inner, before, after,
+			is_public(name, NULL) || strcmp(name, "retry") == 0 ? print_values : print_name);
+	else if (strncmp(name, "here_", strlen("here_")) != 0) /* Fingerprints mean nothing to a reader. */
+		(is_public(name, after ? after : before) ? print_values : print_name)(
+			prefix, strcmp(name, "here") == 0 ? "directory" : name, before, after);
+}
+
+static void print_task(const char *prefix, const char *name, json_t *before, json_t *after)
+{
+	char inner[PREFIX_SIZE];
+
+	snprintf(inner, sizeof inner, "%s%s: ", prefix, name);
+	if (before && after)
+		compare(inner, before, after, print_task_member);
+	else
+		print_name(prefix, name, before, after);
+}
+
+static json_t *by_name(const json_t *list)
+{
+	json_t *object = json_object(), *item;
+	size_t i;
+
+	json_array_foreach (list, i, item)
+		(void)json_object_set(object, task_text(item, "name"), item);
+	return object;
+}
+
+static void print_member(const char *prefix, const char *name, json_t *before, json_t *after)
+{
+	json_t *from = by_name(before), *to = by_name(after);
+
+	if (strcmp(name, "tasks") == 0)
+		compare("task ", from, to, print_task);
+	else if (strcmp(name, "parameters") == 0)
+		compare("parameter ", from, to, print_name);
+	else if (strcmp(name, "source") == 0 || strcmp(name, "task") == 0)
+		print_name(prefix, name, before, after);
+	else
+		print_values(prefix, name, before, after);
+	json_decref(from);
+	json_decref(to);
+}
+
+void apply_print_differences(json_t *before, json_t *after)
+{
+	compare("", before, after, print_member);
+}
+
+void apply_print_directories(const json_t *definition)
+{
+	json_t *shown = json_object(), *task;
+	size_t i;
+
+	json_array_foreach (json_object_get(definition, "tasks"), i, task) {
+		const char *path = task_text(task, "cwd");
+
+		if (json_task_has_image(task))
+			path = "containers";
+		else if (!path[0])
+			path = "empty temporary directories; set \"cwd:\" to choose one";
+		if (json_task_is_command(task) && !json_object_get(shown, path)) {
+			output_printf(stdout, "  tasks run in %s\n", path);
+			(void)json_object_set_new(shown, path, json_true());
+		}
+	}
+	json_decref(shown);
+}

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/apply/apply.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "common/json/json_schedule.h"
+#include "dtss/tasks/view.h"
+
+/*
+ * The scheduler checks after_run in each request. If a schedule is stored after all that it waits for, directly or not,
+ * then it sees only their final definitions, and no intermediate state has a cycle.
+ */
+struct frame {
+	const char *name;
+	size_t task; /* the next one to follow */
+};
+
+static const json_t *final_definition(const struct deployment *d, const char *name)
+{
+	return json_object_get(json_object_get(d->wanted, name) ? d->wanted : d->stored, name);
+}
+
+static int is_pruned(const struct deployment *d, const char *name)
+{
+	return json_object_get(d->gone, name) != NULL;
+}
+
+static int check_targets(const struct deployment *d, const char *name)
+{
+	const json_t *definition = final_definition(d, name);
+	const char *path = task_text(d->paths, name);
+
+	for (size_t i = 0; !is_pruned(d, name) && i < json_schedule_task_count(definition); i++) {
+		const json_t *task = json_schedule_task(definition, i);
+		const char *target = task_text(task, "after_run");
+
+		if (is_pruned(d, target))
+			say("cannot prune schedule %s, because schedule %s waits for it with after_run", target, name);
+		else if (target[0] && path[0] && !final_definition(d, target))
+			say("%s: %s: after_run: there is no schedule %s", path, task_text(task, "name"), target);
+		else if (target[0] && path[0] && !json_object_get(final_definition(d, target), "tasks"))
+			say("%s: %s: after_run: schedule %s does not run a workflow", path, task_text(task, "name"),
+			    target);
+		else
+			continue;
+		return -1;
+	}
+	return 0;
+}
+
+static int report_cycle(const struct frame *stack, size_t depth, const char *target)
+{
+	char text[SENTENCE_MAX] = "";
+	size_t len = 0;
+
+	for (size_t i = 0; i < depth && len < sizeof text; i++)
+		if (len > 0 || strcmp(stack[i].name, target) == 0)
+			len += (size_t)snprintf(text + len, sizeof text - len, "%s -> ", stack[i].name);
+	say("after_run: the schedules would wait for each other in a cycle: %s%s", text, target);
+	return -1;
+}
+
+/* A depth-first search. In done, a name is false while it is on the stack. */
+static int add_in_order(struct deployment *d, struct frame *stack, json_t *done, const char *root)
+{
+	size_t depth = !json_object_get(done, root);
+
+	stack[0] = (struct frame){ root, 0 };
+	while (depth > 0) {
+		struct frame *top = &stack[depth - 1];
+		const json_t *definition = final_definition(d, top->name);
+		const int is_done = top->task == json_schedule_task_count(definition);
+		const json_t *task = json_schedule_task(definition, top->task++);
+		const char *target = task_text(task, "after_run");
+
+		if (json_object_set_new(done, top->name, json_boolean(is_done)) != 0 ||
+		    (is_done && json_array_append_new(d->order, json_string(top->name)) != 0))
+			return out_of_memory();
+		depth -= (size_t)is_done;
+		if (is_done || !final_definition(d, target) ||
+		    (strcmp(target, top->name) == 0 && task_number(task, "after_run_offset_ms") < 0))
+			continue;
+		if (json_is_false(json_object_get(done, target)))
+			return report_cycle(stack, depth, target);
+		if (!json_object_get(done, target))
+			stack[depth++] = (struct frame){ target, 0 };
+	}
+	return 0;
+}
+
+int apply_order(struct deployment *d)
+{
+	struct frame *stack = calloc(json_object_size(d->wanted) + json_object_size(d->stored) + 1, sizeof *stack);
+	json_t *done, *value;
+	const char *name;
+	int rc = 0;
+
+	if (!stack)
+		return out_of_memory();
+	done = json_object();
+	json_object_foreach (d->wanted, name, value)
+		rc |= check_targets(d, name);
+	json_object_foreach (d->stored, name, value)
+		if (!json_object_get(d->wanted, name))
+			rc |= check_targets(d, name);
+	json_object_foreach (d->wanted, name, value)
+		if (rc == 0)
+			rc = add_in_order(d, stack, done, name);
+	json_object_foreach (d->gone, name, value)
+		if (rc == 0)
+			rc = add_in_order(d, stack, done, name);
+	json_decref(done);
+	free(stack);
+	return rc;
+}
