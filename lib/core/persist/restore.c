@@ -300,6 +300,18 @@ static int restore_timers(struct dtss_sched *s, struct wire_in *in)
 	return 0;
 }
 
+/* No group was ending when the snapshot was taken, but one seems to while only its final tasks have joined it. */
+static void restore_no_ending(struct dtss_sched *s)
+{
+	while (s->ending) {
+		struct group *g = s->ending;
+
+		s->ending = g->next;
+		g->next = NULL;
+		g->ending = 0;
+	}
+}
+
 /* Is it whole? */
 static int restore_last(struct dtss_sched *s, struct wire_in *in)
 {
@@ -309,6 +321,7 @@ static int restore_last(struct dtss_sched *s, struct wire_in *in)
 	DTSS_ASSERT(s->epoch == 0);
 	if (!epoch || wire_close(in) != 0)
 		return DTSS_E_CORRUPT;
+	restore_no_ending(s);
 	s->due_at_once = due_at_once != 0 || s->fair.reserved != NULL; /* See restore_parked(). */
 	s->answer_seq = DTSS_NEVER;
 	s->epoch = epoch;

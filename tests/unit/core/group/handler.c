@@ -135,6 +135,24 @@ START_TEST(a_handler_waits_for_its_own_group_and_nothing_else)
 }
 END_TEST
 
+START_TEST(a_snapshot_with_only_final_tasks_is_restored)
+{
+	struct dtss_snapshot cursor = { .size = sizeof cursor };
+	struct dtss_sched *copy;
+	const void *piece;
+	size_t len;
+
+	ck_assert_int_eq(dtss_sched_hold(e.s, e.now, handler), 0);
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, work, &(int){ 0 }), 0);
+	engine_pump(&e);
+	ck_assert_int_eq(dtss_sched_create(&copy, &e.cfg, dtss_mem_libc()), 0);
+	while (dtss_sched_snapshot(e.s, &cursor, &piece, &len) == 1)
+		ck_assert_int_ge(dtss_sched_restore(copy, piece, len), 0);
+	ck_assert_uint_eq(dtss_sched_digest_all(copy), dtss_sched_digest_all(e.s));
+	dtss_sched_destroy(copy);
+}
+END_TEST
+
 Suite *suite_unit_handler(void)
 {
 	Suite *s = suite_create("unit/handler");
@@ -148,6 +166,7 @@ Suite *suite_unit_handler(void)
 	tcase_add_test(tcase, a_held_handler_is_decided_when_it_is_released);
 	tcase_add_test(tcase, an_older_agent_is_not_given_a_handler);
 	tcase_add_test(tcase, a_handler_waits_for_its_own_group_and_nothing_else);
+	tcase_add_test(tcase, a_snapshot_with_only_final_tasks_is_restored);
 	suite_add_tcase(s, tcase);
 	return s;
 }
