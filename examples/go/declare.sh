@@ -31,7 +31,7 @@ static void name(const char *c)
 	if (value < 0) printf("Err"), name(&#c[strlen("DTSS_E_")]), printf(" = known(%d, \"%s\")\n", value, text);
 #define STATE(c, value, text) if (value > 0) name(&#c[strlen("DTSS_TASK_")]), printf(" State = %d\n", value);
 #define TEXT(c, value, text) printf("%d: \"%s\",\n", value, text);
-#define FIELD(bit, kind, member, use) printf("%d: '%c', // %s\n", bit, #kind[0], #member);
+#define FIELD(bit, kind, member, use) printf("%d: '%c', // %s\n", bit, strcmp(#kind, "SIGNED") ? #kind[0] : 'N', #member);
 #define STRING(go, c) puts(#go " = \"" c "\" // " #c)
 #define NUMBER(go, c) printf(#go " = %llu // " #c "\n", (unsigned long long)(c))
 
@@ -97,6 +97,8 @@ int main(void)
 	NUMBER(causeLost, DTSS_CAUSE_LOST);
 	NUMBER(causeCancel, DTSS_CAUSE_CANCEL);
 	NUMBER(causeDependency, DTSS_CAUSE_DEPENDENCY);
+	NUMBER(causeLeftOut, DTSS_CAUSE_LEFT_OUT);
+	NUMBER(errSilentCheck, DTSS_ERR_SILENT_CHECK);
 	NUMBER(errDeclined, OUTCOME_DECLINED);
 	NUMBER(errPermanent, OUTCOME_PERMANENT);
 	NUMBER(controlDelayed, CONTROL_DELAYED);

@@ -137,6 +137,14 @@ var specFields = [...]byte{
 	38: 'S', // prefer_tags
 	39: 'S', // avoid_tags
 	40: 'P', // headers
+	41: 'T', // run_if
+	42: 'T', // run_unless
+	43: 'N', // allow_failure
+	44: 'N', // check_every_ms
+	45: 'N', // give_up_ms
+	46: 'T', // after_run
+	47: 'N', // after_run_same_time
+	48: 'N', // after_run_offset_ms
 }
 
 // The output streams that Jobs.Output can read.
@@ -188,6 +196,8 @@ const (
 	causeLost         = 8                     // DTSS_CAUSE_LOST
 	causeCancel       = 9                     // DTSS_CAUSE_CANCEL
 	causeDependency   = 10                    // DTSS_CAUSE_DEPENDENCY
+	causeLeftOut      = 14                    // DTSS_CAUSE_LEFT_OUT
+	errSilentCheck    = 65538                 // DTSS_ERR_SILENT_CHECK
 	errDeclined       = 65537                 // OUTCOME_DECLINED
 	errPermanent      = 65536                 // OUTCOME_PERMANENT
 	controlDelayed    = 1073741824            // CONTROL_DELAYED

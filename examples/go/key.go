@@ -34,6 +34,7 @@ const (
 	newsPreferTags   = 1 << 38
 	newsAvoidTags    = 1 << 39
 	newsHeaders      = 1 << 40
+	newsChecks       = 1<<41 | 1<<42 | 1<<44 // run_if, run_unless and check_every_ms
 )
 
 const (

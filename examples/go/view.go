@@ -46,7 +46,7 @@ func decodeView(r *reader) (v view) {
 	v.Failures = int(r.u32())
 	r.u32() // lost_count
 	v.Created, v.Started, v.Finished, v.Due = r.time(), r.time(), r.time(), r.time()
-	v.Task, v.Owner = decodeOwnedTask(r.inner())
+	v.Task, v.Owner, _ = decodeOwnedTask(r.inner())
 	v.Attempts = int(r.u32())
 	for i := 0; i < v.Attempts && !r.bad; i++ {
 		r.take(4 + 1 + 5*8)
@@ -67,6 +67,8 @@ func reasonOf(o Outcome, cause uint8) string {
 		return ""
 	case cause == causeExit:
 		return fmt.Sprintf("exit %d", o.ExitCode)
+	case cause == causeLeftOut && o.State == Skipped:
+		return "left out by a condition"
 	case cause == causeDependency && o.State == Failed:
 		return "not all indices succeeded"
 	case cause == causeDependency && o.State == Cancelled:
@@ -137,16 +139,16 @@ func (j *Jobs) wasRetried(ctx context.Context, id uint64) bool {
 
 // decodeTask reads those fields of a task specification that Task has.
 func decodeTask(r *reader) Task {
-	t, _ := decodeOwnedTask(r)
+	t, _, _ := decodeOwnedTask(r)
 	return t
 }
 
 // decodeExtensions reads the extension fields of a specification, and skips those that Task does not have.
-func decodeExtensions(r *reader, t *Task) (owner string) {
+func decodeExtensions(r *reader, t *Task) (owner string, mask uint64) {
 	if len(r.b) == 0 {
-		return ""
+		return "", 0
 	}
-	mask := uint64(r.u32())
+	mask = uint64(r.u32())
 	if mask&newsMore != 0 {
 		mask |= uint64(r.u32()) << 32
 	}
@@ -165,7 +167,7 @@ func decodeExtensions(r *reader, t *Task) (owner string) {
 			r.texts(r.u32())
 		}
 	}
-	return owner
+	return owner, mask
 }
 
 // decodeField reads one extension field, or returns false if Task does not have it.
@@ -220,7 +222,8 @@ func decodeKeyed[V any](r *reader, n uint32, value func() V) (all map[string]V) 
 	return all
 }
 
-func decodeOwnedTask(r *reader) (Task, string) {
+// decodeOwnedTask also returns the owner and the mask of the extension fields.
+func decodeOwnedTask(r *reader) (Task, string, uint64) {
 	var t Task
 	t.Unique = r.u32()&flagUnique != 0
 	t.Priority = r.i32()
@@ -245,6 +248,6 @@ func decodeOwnedTask(r *reader) (Task, string) {
 	}
 	r.take((4 + 1 + 4 + 4) * uint64(n[6])) // rules
 	t.Payload = append([]byte{}, r.take(uint64(n[7]))...)
-	owner := decodeExtensions(r, &t)
-	return t, owner
+	owner, mask := decodeExtensions(r, &t)
+	return t, owner, mask
 }

@@ -52,6 +52,7 @@ type Attempt struct {
 	scope     scope
 	logMu     sync.Mutex
 	logged    uint64 // bytes in its stderr log
+	isCheck   bool   // It evaluates a condition, or is the check of a sensor.
 	stored    bool   // Output or steps may be stored under its fencing token.
 	state     uint8  // of an attempt
 	stop      uint8  // the cause for which it is to stop; 0: it is not
@@ -357,6 +358,9 @@ func (w *worker) end(a *Attempt, f *failure) {
 			}
 		}
 		a.cause = a.stop
+	}
+	if a.isCheck && !a.stored && a.errno == 0 {
+		a.errno = errSilentCheck
 	}
 	a.state = ended
 	close(a.ended)

@@ -424,7 +424,8 @@ func (w *worker) serves(queue string) bool {
 
 // specified takes what a handler needs to know of a specification. It returns the task's queue.
 func (a *Attempt) specified(r *reader) string {
-	t, owner := decodeOwnedTask(r)
+	t, owner, mask := decodeOwnedTask(r)
+	a.isCheck = mask&newsChecks != 0
 	a.Owner, a.MaxAttempts, a.timeout, a.after = owner, t.Attempts, t.Timeout, t.After
 	for _, tag := range t.Tags {
 		a.hasInputs = a.hasInputs || tag == inputsTag

@@ -240,6 +240,21 @@ int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t 
 	return 1;
 }
 
+/* A sensor's check stores its output and result only if it has succeeded, so that the next check can replace a failed one. */
+static void attempt_collect(struct attempts *all, struct attempt *a, struct dtss_time now)
+{
+	const int has_succeeded = a->outcome.cause == DTSS_CAUSE_EXIT && a->outcome.exit_code == 0 &&
+				  !(a->streams[0].held && a->interrupted);
+
+	if (attempt_began(a) && a->heritage.place && has_succeeded)
+		result_find(&a->result, a->heritage.place, a->spawn.account, &a->secrets);
+	for (int i = 0; i < 2; i++) {
+		stream_read(&a->streams[i], all->dir, 1); /* Any remaining writer is not a process of this attempt. */
+		stream_end(&a->streams[i], now.mono_ns);
+		a->streams[i].held &= !has_succeeded;
+	}
+}
+
 static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_time now)
 {
 	int living = a->kin.pid || a->container ? attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS) : 0;
@@ -263,13 +278,7 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 	input_fini(&a->input, all->client);
 	steps_fini(&a->steps, all->client);
 	a->state = ATTEMPT_DELIVERING;
-	if (attempt_began(a) && a->heritage.place && a->outcome.cause == DTSS_CAUSE_EXIT && a->outcome.exit_code == 0)
-		result_find(&a->result, a->heritage.place, a->spawn.account, &a->secrets);
-	for (int i = 0; i < 2; i++) {
-		stream_read(&a->streams[i], all->dir,
-			    1); /* whoever might still hold the other end is none of this attempt */
-		stream_end(&a->streams[i], now.mono_ns);
-	}
+	attempt_collect(all, a, now);
 }
 
 static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dtss_time now)
@@ -303,6 +312,7 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 	input_step(&a->input, all->client, a->input_path, now.mono_ns, &again);
 	a->steps.progress.unsupported = release > 0 && release < 3;
 	steps_step(&a->steps, all->client, a->steps_path, a->log_path, now.mono_ns, &again);
+	a->is_silent &= a->steps.sending == 0;
 	for (int i = 0; i < 2; i++)
 		delivered &= stream_step(&a->streams[i], all->client, a->log_path, now.mono_ns, &again) ||
 			     !attempt_began(a);

@@ -46,6 +46,7 @@ struct attempt {
 	enum attempt_state state;
 	int stop;        /* 1: was told to end, 2: is being killed */
 	int interrupted; /* 1: that happened before its first process had exited */
+	int is_silent;   /* 1: it is a condition or a sensor's check, and is not known to have stored anything. */
 	int pidfd;
 	int exec_fd;
 	int exec_ready;           /* the last wait found that it has run, or why it has not */

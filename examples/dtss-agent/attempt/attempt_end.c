@@ -38,6 +38,8 @@ static void attempt_words(struct attempt *a)
 	if (a->container && !a->container->started)
 		return; /* The output is the agent's own. */
 	stream_last_line(&a->streams[a->spawn.one_output ? 0 : 1], line, sizeof a->detail - taken);
+	if (!line[0] && a->streams[0].held)
+		stream_last_line(&a->streams[0], line, sizeof a->detail - taken);
 	if (line[0])
 		attempt_remark(a, LAST_WORDS "%s", line);
 }
@@ -66,7 +68,7 @@ static void attempt_remarks(struct attempt *a)
 	if (a->result.state != RESULT_NONE && a->result.state != RESULT_TAKEN) {
 		result_judge(&a->result, &a->outcome);
 		attempt_remark(a, "%s", a->result.why);
-	} else if (a->outcome.cause != DTSS_CAUSE_EXIT || a->outcome.exit_code != 0) {
+	} else if (a->outcome.cause != DTSS_CAUSE_EXIT || a->outcome.exit_code != 0 || a->streams[0].held) {
 		attempt_words(a);
 	}
 }
@@ -76,6 +78,10 @@ void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time n
 	if (!a->remarked)
 		attempt_remarks(a);
 	a->remarked = 1;
+	for (int i = 0; i < 2; i++)
+		a->is_silent &= a->streams[i].held || a->streams[i].size + a->streams[i].beyond == 0;
+	if (a->is_silent && a->result.state == RESULT_NONE && a->outcome.err == 0)
+		a->outcome.err = DTSS_ERR_SILENT_CHECK;
 	a->state = ATTEMPT_ENDED;
 	if (a->usage.peak_bytes > 0)
 		(void)dtss_agent_usage(all->engine, a->kin.fence, a->usage.peak_bytes, a->usage.cpu_us / 1000);

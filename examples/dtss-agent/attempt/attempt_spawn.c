@@ -75,8 +75,11 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 	/* The engine frees its bytes when the attempt starts, but a container keeps the specification. */
 	err = dtss_spec_decode_copy(start->spec, start->spec_len, dtss_mem_libc(), &spec);
 	err = err == 0 ? 0 : err == DTSS_E_NOMEM ? ENOMEM : EBADMSG;
-	for (int i = 0; spec && i < 2; i++)
+	for (int i = 0; spec && i < 2; i++) {
 		stream_limit(&a->streams[i], spec->output_max);
+		a->streams[i].held = spec->check_every_ms != 0;
+	}
+	a->is_silent = spec && (spec->run_if || spec->run_unless || spec->check_every_ms);
 	if (!err && (err = attempt_account(a, all->accounts, spec->user)) != 0) {
 		dtss_spec_free(spec, dtss_mem_libc());
 		return err; /* it is not the task's fault: another agent may */

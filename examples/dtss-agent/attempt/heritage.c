@@ -26,8 +26,9 @@ int heritage_init(struct heritage *h, const char *dir, uint64_t fence, const str
 	h->asks = calloc(HERITAGE_ASKS, sizeof *h->asks);
 	if (!h->parts || !h->asks)
 		return ENOMEM;
-	for (; h->count < spec->after_count; h->count++)
-		h->parts[h->count].task = spec->after[h->count].task.v;
+	for (size_t i = 0; i < spec->after_count; i++) /* An index has its item, and does not need the whole list. */
+		if (!spec->after_when || spec->after_when[i] != DTSS_AFTER_ITEMS)
+			h->parts[h->count++].task = spec->after[i].task.v;
 	return 0;
 }
 
@@ -73,7 +74,7 @@ int heritage_make(struct heritage *h)
 		return errno;
 	h->made = 1;
 	h->own = -1;
-	if (h->count == 0)
+	if (!h->parts)
 		return 0;
 	snprintf(results, sizeof results, "%s/results", h->place);
 	if (mkdir(results, 0700) < 0)

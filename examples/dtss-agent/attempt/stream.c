@@ -97,7 +97,7 @@ void stream_put(struct stream *s, const char *dir, const char *data, size_t len)
 	}
 	if (n == len)
 		return;
-	if (!s->full && s->news)
+	if (!s->full && s->news && !s->held)
 		s->pass = malloc(STREAM_PASS_MAX);
 	s->full = 1;
 	pass_put(s, data + n, len - n);
@@ -357,7 +357,7 @@ int stream_step(struct stream *s, struct post_client *client, const char *path, 
 		stream_answered(s, now_ns);
 	if (s->ended && now_ns >= s->moved_ns + STREAM_GIVE_UP_MS * NS_PER_MS)
 		s->over = 1;
-	if (s->over) {
+	if (s->over || s->held) {
 		post_cancel(client, &s->post);
 		return (int)s->ended;
 	}
@@ -415,5 +415,5 @@ void stream_last_line(const struct stream *s, char *buf, size_t cap)
 
 uint64_t stream_lost(const struct stream *s)
 {
-	return s->size + s->tail_len - s->sent;
+	return s->held ? 0 : s->size + s->tail_len - s->sent;
 }

@@ -58,6 +58,7 @@ struct stream {
 	uint64_t moved_ns; /* when something was acknowledged, or the end came */
 	uint32_t failures; /* in a row */
 	uint32_t full;     /* nothing more goes to the spool */
+	uint32_t held;     /* 1: nothing is sent. If it is still set after the end, the output is discarded. */
 	uint32_t ended;
 	uint32_t over;    /* given up: nobody will take it */
 	const char *name; /* "stdout" */

@@ -99,6 +99,7 @@ static void stream_transfer(struct stream *stream, const struct secrets *secrets
 	STATE_NUMBER(s, "sent", stream->sent);
 	STATE_NUMBER(s, "moved_ns", stream->moved_ns);
 	STATE_NUMBER(s, "full", stream->full);
+	STATE_NUMBER(s, "held", stream->held);
 	STATE_NUMBER(s, "ended", stream->ended);
 	STATE_NUMBER(s, "over", stream->over);
 }
@@ -219,6 +220,7 @@ static void attempt_transfer(struct attempt *a, const struct attempts *all, stru
 	STATE_NUMBER(s, "state", a->state);
 	STATE_NUMBER(s, "stop", a->stop);
 	STATE_NUMBER(s, "interrupted", a->interrupted);
+	STATE_NUMBER(s, "is_silent", a->is_silent);
 	STATE_NUMBER(s, "remarked", a->remarked);
 	STATE_NUMBER(s, "clearing_ns", a->clearing_ns);
 	STATE_NUMBER(s, "oom_kills", a->oom_kills);

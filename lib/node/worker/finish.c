@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include "codec/control.h"
+#include "codec/spec_flow.h"
 #include "node/worker/local.h"
 
 /* A scheduler before 0.3 would ignore retry control, so the attempt fails with an explanation instead. */
@@ -39,6 +40,9 @@ static int node_finish_report(struct dtss_node *n, struct dtss_time now, struct 
 	if (outcome != NULL)
 		reported = *outcome;
 	node_finish_control(n, taken, &reported, detail, sizeof detail);
+	if (reported.err == 0 && !taken->stored &&
+	    (spec_has_condition(&taken->spec) || taken->spec.check_every_ms != 0))
+		reported.err = DTSS_ERR_SILENT_CHECK;
 	outcome = &reported;
 	if ((taken->returned || (taken->stop == NODE_STOP_UNTOLD && !taken->stop_polled)) &&
 	    outcome->cause == DTSS_CAUSE_EXIT && outcome->exit_code == 0)

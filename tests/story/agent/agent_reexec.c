@@ -77,6 +77,25 @@ START_TEST(tasks_keep_their_attempts_gpus_and_secrets)
 }
 END_TEST
 
+START_TEST(the_output_of_a_check_stays_held_back)
+{
+	struct cluster c;
+
+	cluster_open(&c, NULL);
+	(void)cluster_agent(&c, CLUSTER_SAME, "one", NULL);
+	expect(&c,
+	       "dtss submit --check-every 1ms -- sh -c 'test -e held && exec echo yes; echo no | tee held; " AWAIT(
+		       "release") "; false'",
+	       "1\n");
+	cluster_file_appears(&c, "held");
+	cluster_tasks(&c, "state=running", 1);
+	reexec(&c);
+	expect(&c, "touch release; dtss wait 1; dtss logs 1", "yes\n");
+	expect_one_attempt(&c, 1, "succeeded");
+	cluster_close(&c);
+}
+END_TEST
+
 /* The output is longer than the task's limit, so it also passes through the buffers for a follower and for the tail. */
 START_TEST(no_input_or_output_is_lost_or_repeated)
 {
@@ -247,6 +266,7 @@ Suite *suite_story_agent_reexec(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_add_loop_test(tcase, tasks_keep_their_attempts_gpus_and_secrets, 0, 2);
+	tcase_add_test(tcase, the_output_of_a_check_stays_held_back);
 	tcase_add_test(tcase, no_input_or_output_is_lost_or_repeated);
 	tcase_add_test(tcase, a_step_and_a_timeout_continue);
 	tcase_add_test(tcase, it_works_while_the_scheduler_is_down);
