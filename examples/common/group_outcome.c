@@ -104,14 +104,33 @@ static int add_unmet(json_t *outcome, const struct dtss_task_view *task)
 	return json_object_set_new(outcome, OUTCOME, json_string("failed"));
 }
 
+static int add_task(json_t *outcome, struct dtss_task_query *query, const struct dtss_task_view *task)
+{
+	if (query->flags & DTSS_FIND_UNMET) /* These are all counted, so the limit stays. */
+		return add_unmet(outcome, task);
+	if (task->state == DTSS_TASK_SKIPPED && task->cause == DTSS_CAUSE_LEFT_OUT) {
+		query->limit = 0;
+		return json_object_set_new(outcome, OUTCOME, json_string("succeeded"));
+	}
+	if (task->state == DTSS_TASK_SKIPPED || task->spec->allow_failure)
+		return 0;
+	query->limit--;
+	return add_name(outcome, task);
+}
+
 int group_outcome_add(json_t *outcome, struct dtss_task_query *query, const struct dtss_answer *answer)
 {
-	const int unmet = (query->flags & DTSS_FIND_UNMET) != 0; /* These are all counted, so the limit stays. */
-
-	for (size_t i = 0; i < answer->u.list.count && query->limit > 0; i++, query->limit -= !unmet)
-		if ((unmet ? add_unmet : add_name)(outcome, answer->u.list.tasks[i]) != 0)
+	for (size_t i = 0; i < answer->u.list.count && query->limit > 0; i++)
+		if (add_task(outcome, query, answer->u.list.tasks[i]) != 0)
 			return -1;
 	query->after = answer->u.list.next;
 	query->after_ns = answer->u.list.next_ns;
+	/* The group's counts do not show whether its skipped tasks were left out, so a second search looks for one. */
+	if (query->after == 0 && query->flags & DTSS_FIND_UNMET &&
+	    strcmp(json_string_value(json_object_get(outcome, OUTCOME)), "skipped") == 0) {
+		query->flags &= ~(uint32_t)DTSS_FIND_UNMET;
+		query->after_ns = 0;
+		return 1;
+	}
 	return query->limit > 0 && query->after != 0;
 }

@@ -138,7 +138,7 @@ static const struct {
 	  "after[0]: expected a task ID such as 12 or \"notok:12\" (names work only within a JSON array of tasks), not "
 	  "\"b\"" },
 	{ "{\"argv\":[\"a\"],\"after\":[{\"task\":1,\"when\":\"later\"}]}",
-	  "after[0].when: expected one of: ok, any, notok, except, started, each, not \"later\"" },
+	  "after[0].when: expected one of: ok, any, notok, except, started, each, join, else, items, not \"later\"" },
 	{ "{\"argv\":[\"a\"],\"after\":[{\"when\":\"ok\"}]}", "after[0].task: expected an integer above 0" },
 	{ "{\"argv\":[\"a\"],\"after\":[1],\"after_when\":[]}",
 	  "after_when: expected one condition for each task in after" },

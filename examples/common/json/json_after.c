@@ -21,7 +21,8 @@ struct json_named {
 	struct json_named *next;
 	struct dtss_after *after; /* to be filled in */
 	const char *name;
-	long task, element; /* where it stands */
+	long task, element;     /* where it stands */
+	const json_t *prefixed; /* the request's task names that start like a condition of release 0.4, as keys */
 };
 
 /* The parts of "notok:13": what is waited for, and of whom. */
@@ -69,7 +70,8 @@ static int named_read(struct json_reader *r, const char *name, long element, str
 	named = json_reader_alloc(r, 1, sizeof *named);
 	if (!named)
 		return DTSS_E_NOMEM;
-	*named = (struct json_named){ r->named, after, name, r->element, element };
+	*named =
+		(struct json_named){ r->named, after, name, r->element, element, r->named ? r->named->prefixed : NULL };
 	r->named = named;
 	after->task.v = DTSS_TASK_SIBLING;
 	return 0;
@@ -89,6 +91,8 @@ static int text_read(struct json_reader *r, const json_t *value, long element, s
 	const char *text = json_text_of(value);
 	int64_t id;
 
+	if (text && r->named && json_object_get(r->named->prefixed, text))
+		return named_read(r, text, element, after);
 	text = text ? json_after_split(text, when) : "";
 	if (text[0] && strspn(text, "0123456789") < strlen(text))
 		return named_read(r, text, element, after);
@@ -220,7 +224,7 @@ static int after_take(struct problem *p, json_t *task, const struct json_field *
 	if (!named && option_number(whom, 1, DTSS_TASK_ID_MAX, &id) != 0)
 		return problem_set(p, DTSS_E_INVALID,
 				   "expected a task ID such as 12 or notok:12 (the optional prefix is ok:, any:, "
-				   "notok:, except:, started: or each:)");
+				   "notok:, except:, started:, each:, join:, else: or items:)");
 	if (!all && json_object_set_new(task, field->name, json_array()) == 0)
 		all = json_object_get(task, field->name);
 	if (json_array_append_new(all, when == DTSS_AFTER_OK && !named ? json_integer(id) : json_string(text)) == 0)
@@ -255,6 +259,8 @@ static int when_read(struct json_reader *r, const json_t *value, const struct js
 			return rc;
 		json_path_pop(r, mark);
 		when[i] = (uint8_t)number;
+		if (when[i] == DTSS_AFTER_ITEMS && !spec->array)
+			spec->array = DTSS_ITEMS_ARRAY;
 	}
 	spec->after_when = when;
 	return 0;
@@ -333,7 +339,7 @@ static int names_resolve(struct json_reader *r, const struct dtss_task_spec *spe
 	for (size_t i = 0; i < count; i++)
 		names[i] = (struct json_name){ specs[i].name ? specs[i].name : "", i };
 	qsort(names, count, sizeof *names, name_order);
-	for (struct json_named *named = r->named; named; named = named->next) {
+	for (struct json_named *named = r->named; named->next; named = named->next) {
 		struct json_name wanted = { named->name, 0 };
 		struct json_name *found = bsearch(&wanted, names, count, sizeof *names, name_order);
 
@@ -345,11 +351,10 @@ static int names_resolve(struct json_reader *r, const struct dtss_task_spec *spe
 	return 0;
 }
 
-int json_read_tasks(struct json_reader *r, const json_t *array, struct dtss_task_spec *specs)
+static int tasks_read(struct json_reader *r, const json_t *array, struct dtss_task_spec *specs)
 {
 	size_t count = json_array_size(array);
 
-	r->among = 1;
 	for (size_t i = 0; i < count; i++) {
 		size_t mark = json_path_push(r, "", (long)i);
 		int rc;
@@ -360,5 +365,28 @@ int json_read_tasks(struct json_reader *r, const json_t *array, struct dtss_task
 			return rc;
 		json_path_pop(r, mark);
 	}
-	return r->named ? names_resolve(r, specs, count) : 0;
+	return r->named->next ? names_resolve(r, specs, count) : 0;
+}
+
+/* In release 0.3, "join:x" could only be a name. A task of that name therefore takes precedence over the condition. */
+int json_read_tasks(struct json_reader *r, const json_t *array, struct dtss_task_spec *specs)
+{
+	json_t *prefixed = json_object();
+	struct json_named list_end = { .prefixed = prefixed };
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < json_array_size(array); i++) {
+		const char *name = json_string_value(json_object_get(json_array_get(array, i), "name"));
+		uint8_t when;
+
+		if (name && json_after_split(name, &when) != name && when > DTSS_AFTER_EACH)
+			rc = json_object_set_new_nocheck(prefixed, name, json_true());
+	}
+	r->among = 1;
+	r->named = &list_end;
+	rc = rc == 0 ? tasks_read(r, array, specs) :
+		       problem_set(&r->problem, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+	r->named = NULL;
+	json_decref(prefixed);
+	return rc;
 }

@@ -213,6 +213,16 @@ static void due_write(struct text *t, const struct json_field *field, const void
 		kind_time_ms.write(t, field, base);
 }
 
+static void left_out_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_task_view *view = base;
+
+	if (view->state != DTSS_TASK_SKIPPED || view->cause != DTSS_CAUSE_LEFT_OUT)
+		return;
+	text_key(t, field->name);
+	text_truth(t, 1);
+}
+
 static const char *const task_state_names[] = { DTSS_TASK_STATE_MAP(WORD) };
 static const struct json_words task_states = WORDS(task_state_names, DTSS_TASK_BLOCKED);
 
@@ -242,6 +252,11 @@ static const struct json_field task_fields[] = {
 	  TASK(cause),
 	  .words = &json_causes,
 	  .about = "Reason for the current state" },
+	{ .name = "left_out",
+	  .kind = &kind_truth,
+	  .write = left_out_write,
+	  .since = "0.4",
+	  .about = "True if the task was skipped because of a condition, which is not a failure" },
 	{ .name = "created_at", .kind = &kind_time_ms, TASK(created_ns) },
 	{ .name = "started_at", .kind = &kind_time_ms, TASK(started_ns), .about = "When the first attempt started" },
 	{ .name = "finished_at", .kind = &kind_time_ms, TASK(finished_ns) },

@@ -29,7 +29,7 @@ struct page {
 	uint32_t indices[ARRAY_RESULTS_PAGE];
 	size_t count, done;
 	size_t skip;  /* indices that the agent has from earlier responses */
-	size_t total; /* indices on all pages; 0 if the task is no array, or too large a one */
+	size_t pages; /* 0 if the task is no array, or too large a one */
 	struct text body;
 };
 
@@ -72,8 +72,8 @@ static void put_whose(struct text *t, const struct look *look)
 	text_open(t, '{');
 	text_put_number(t, "id", look->of);
 	text_put_string(t, "name", look->name);
-	if (look->page.total)
-		text_put_number(t, "pages", (look->page.total + ARRAY_RESULTS_PAGE - 1) / ARRAY_RESULTS_PAGE);
+	if (look->page.pages)
+		text_put_number(t, "pages", look->page.pages);
 	text_close(t, '}');
 	text_add(t, "\n", 1);
 }
@@ -152,7 +152,7 @@ static void none(struct exchange *x, int code, const char *why)
 	const struct look *look = x->state;
 	struct problem p = { 0 };
 
-	if (look->page.total) {
+	if (look->page.pages) {
 		page_next(x);
 		return;
 	}
@@ -177,7 +177,7 @@ static void result_read(struct exchange *x, const struct dtss_answer *answer)
 		reply_refusal(x, answer, NULL);
 		return;
 	}
-	if (look->page.total) {
+	if (look->page.pages) {
 		page_add(look, answer->u.log.data, answer->u.log.len);
 		page_next(x);
 		return;
@@ -201,19 +201,25 @@ static void not_ended(struct exchange *x, const struct dtss_task_view *task)
 	none(x, DTSS_E_AGAIN, why);
 }
 
+static int has_items(const struct dtss_task_spec *spec)
+{
+	return spec->after_when && memchr(spec->after_when, DTSS_AFTER_ITEMS, spec->after_count);
+}
+
 /*
- * Returns the earlier array whose results still count, or 0. A rerun runs all indices of its own definition, so it has none.
- * A later retry of some indices keeps the rerun's label, and is recognized by the size of the whole array in its environment.
+ * Returns the earlier array whose results still count, or 0. A rerun runs all indices of its own definition, so it has none, and
+ * neither has an array that reads its items anew. A later retry of some indices keeps the rerun's label and the source of the
+ * items, and is recognized by the size of the whole array in its environment.
  */
 static uint64_t earlier_array(const struct dtss_task_view *array)
 {
 	const struct dtss_task_spec *spec = array->spec;
-	int is_rerun = scan_label(spec, DTSS_LABEL_TRY) && !scan_label(spec, DTSS_LABEL_MARKED) &&
+	int is_whole = (scan_label(spec, DTSS_LABEL_TRY) || has_items(spec)) && !scan_label(spec, DTSS_LABEL_MARKED) &&
 		       !scan_label(spec, DTSS_LABEL_CONTINUES);
 
 	for (size_t i = 0; i < spec->env_count; i++)
-		is_rerun &= strcmp(spec->env[i].name, "DTSS_ARRAY_COUNT") != 0;
-	return is_rerun ? 0 : array->retry_of.v;
+		is_whole &= strcmp(spec->env[i].name, "DTSS_ARRAY_COUNT") != 0;
+	return is_whole ? 0 : array->retry_of.v;
 }
 
 /* Leads from an array to the index of the agent's task. The retry of an array lacks the indices that had succeeded, so those
@@ -246,16 +252,21 @@ static int look_for_page(struct exchange *x, const struct dtss_task_view *task)
 {
 	struct look *look = x->state;
 	struct page *page = &look->page;
-	size_t first = (size_t)page->number * ARRAY_RESULTS_PAGE;
+	size_t first = (size_t)page->number * ARRAY_RESULTS_PAGE, total;
+	struct dtss_task_links links = { .size = sizeof links };
 	uint32_t all[ARRAY_RESULTS_MAX];
 
 	if (!task || !task->spec->array || task->spec->array_of)
 		return 0;
 	snprintf(look->name, sizeof look->name, "%s", task->spec->name ? task->spec->name : "");
-	page->total = array_list(task->spec->array, all);
-	for (page->count = 0; page->count < ARRAY_RESULTS_PAGE && first + page->count < page->total; page->count++)
+	total = array_list(task->spec->array, all);
+	(void)dtss_node_answer_links(x->server->node, 0, &links);
+	if (has_items(task->spec) && links.indices.count < total)
+		total = (size_t)links.indices.count;
+	page->pages = total ? (total + ARRAY_RESULTS_PAGE - 1) / ARRAY_RESULTS_PAGE : (size_t)has_items(task->spec);
+	for (page->count = 0; page->count < ARRAY_RESULTS_PAGE && first + page->count < total; page->count++)
 		page->indices[page->count] = all[first + page->count];
-	if (!page->total) {
+	if (!page->pages) {
 		none(x, DTSS_E_NOT_FOUND, "has too many indices");
 	} else if (earlier_array(task)) {
 		x->task = task->retry_of.v;

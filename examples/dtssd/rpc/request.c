@@ -23,6 +23,7 @@ static size_t size_of(ProtobufCType type)
 	case PROTOBUF_C_TYPE_STRING:
 	case PROTOBUF_C_TYPE_MESSAGE:
 		return sizeof(void *);
+	case PROTOBUF_C_TYPE_INT64:
 	case PROTOBUF_C_TYPE_UINT64:
 	case PROTOBUF_C_TYPE_DOUBLE:
 		return sizeof(uint64_t);
@@ -68,6 +69,8 @@ static void write_number(struct text *t, ProtobufCType type, const void *value)
 {
 	if (type == PROTOBUF_C_TYPE_UINT64)
 		text_number(t, *(const uint64_t *)value);
+	else if (type == PROTOBUF_C_TYPE_INT64)
+		text_integer(t, *(const int64_t *)value);
 	else if (type == PROTOBUF_C_TYPE_UINT32)
 		text_number(t, *(const uint32_t *)value);
 	else

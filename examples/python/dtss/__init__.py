@@ -99,6 +99,8 @@ class Failed(Error):
         reason, self.dependency = view.detail or view.cause, view.culprit or None
         if view.cause == "dependency" and view.state != "skipped":  # In those states, the cause refers to an array.
             reason = "not all indices succeeded" if view.state == "failed" else "array reached max_failed"
+        if view.cause == "rule" and view.state == "skipped":
+            reason = "left out by a condition"
         if view.culprit:
             reason = f"its dependency job {view.culprit} did not succeed"
             with suppress(Refused):  # The dependency may have been removed.

@@ -202,6 +202,10 @@ void dtss_principal_redact(const struct dtss_principal *p, struct dtss_task_spec
 	spec->argv = spec->argc > 0 ? hidden : NULL;
 	spec->argc = spec->argc > 0;
 	spec->notify_run = spec->notify_run != NULL ? hidden[0] : NULL;
+	if (spec->size >= offsetof(struct dtss_task_spec, allow_failure)) { /* An older program's struct is shorter. */
+		spec->run_if = spec->run_if != NULL ? hidden[0] : NULL;
+		spec->run_unless = spec->run_unless != NULL ? hidden[0] : NULL;
+	}
 }
 
 int node_access_lists(const struct node_request *r, const struct dtss_task_view *task)

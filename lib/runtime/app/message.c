@@ -84,6 +84,8 @@ void app_describe_job(const struct hub_task *task, const char *name, char *ret_t
 			       colon[0] != '\0' ? "; its last attempt ended with: " : "", task->detail);
 	else if (task->state == DTSS_TASK_SKIPPED && task->culprit != 0)
 		(void)snprintf(rest, cap, "was skipped because job %" PRIu64 " did not succeed", task->culprit);
+	else if (task->state == DTSS_TASK_SKIPPED && task->cause == DTSS_CAUSE_LEFT_OUT)
+		(void)snprintf(rest, cap, "was left out by a condition");
 	else if (task->state == DTSS_TASK_QUARANTINED && task->cause == DTSS_CAUSE_LOST_MAX)
 		(void)snprintf(rest, cap,
 			       "was quarantined because its worker was lost %" PRIu32

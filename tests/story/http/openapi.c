@@ -359,6 +359,26 @@ static const char *const but[] = { "GET /readyz 503",
 				   "Spec.array_of", /* of an index, which begins at a worker */
 				   NULL };
 
+static void submit_control_flow(struct described *d, struct http_reply *reply, struct dtssd_run *run)
+{
+	char text[128];
+
+	described_call(d, reply, run, "POST", SCHEDULES,
+		       "{\"name\":\"fx\",\"cron\":\"0 0 29 2 *\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"]}]}");
+	described_call(
+		d, reply, run, "POST", TASKS,
+		"{\"argv\":[\"a\"],\"run_if\":\"a\",\"allow_failure\":true,\"check_every_ms\":1,\"give_up_ms\":900000,"
+		"\"after_run\":\"fx\",\"after_run_same_time\":true,\"after_run_offset_ms\":-1,"
+		"\"env\":{\"DTSS_SLOT_LOCAL\":\"2096-02-29T00:00:00+00:00\"}}");
+	ck_assert_msg(reply->status == 201, "%s", reply->body);
+	snprintf(text, sizeof text, TASKS "/%d/mark", (int)http_int(reply, "id"));
+	described_call(d, reply, run, "POST", text, "{\"state\":\"succeeded\"}");
+	snprintf(text, sizeof text, "{\"argv\":[\"a\"],\"run_unless\":\"a\",\"after\":[\"else:%d\"]}",
+		 (int)http_int(reply, "id"));
+	described_call(d, reply, run, "POST", TASKS, text);
+	ck_assert_msg(strstr(reply->body, "\"left_out\":true"), "%s", reply->body);
+}
+
 /* The tasks are held, so they need no worker. $ in a path stands for the ID of the run's first task. */
 static void call_run_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
 {
@@ -439,6 +459,10 @@ START_TEST(what_is_described_is_what_comes)
 	struct http_reply reply = { 0 };
 	struct dtssd_run run;
 	struct described d;
+	static const char *const of_flow[] = {
+		"run_if",     "run_unless", "allow_failure",       "check_every_ms",
+		"give_up_ms", "after_run",  "after_run_same_time", "after_run_offset_ms"
+	};
 	json_t *sample = sample_of(&json_task);
 	char path[64], *all;
 
@@ -455,6 +479,9 @@ START_TEST(what_is_described_is_what_comes)
 	json_object_del(sample, "debounce_ms");
 	json_object_del(sample, "debounce_max_ms");
 	json_object_del(sample, "avoid_tags");
+	/* These would keep the sample from running; submit_control_flow() has them. */
+	for (size_t i = 0; i < sizeof of_flow / sizeof of_flow[0]; i++)
+		json_object_del(sample, of_flow[i]);
 	all = json_dumps(sample, JSON_COMPACT);
 	dtssd_start(&run, NULL);
 	described_open(&d, &run);
@@ -480,6 +507,7 @@ START_TEST(what_is_described_is_what_comes)
 		described_call(&d, &reply, &run, "GET", SCHEDULES "/u", NULL);
 	while (!strstr(reply.body, "\"skipped_for\":\"running\""));
 	call_run_routes(&d, &reply, &run);
+	submit_control_flow(&d, &reply, &run);
 	if (tls_available()) { /* Without GnuTLS the token routes are described, but cannot succeed. */
 		call_token_routes(&d, &reply, &run);
 		described_whole(&d, but);

@@ -169,6 +169,41 @@ static size_t encode_spec_handler(void *buf, size_t cap)
 	return dtss_spec_encode(&spec, buf, cap);
 }
 
+static size_t encode_spec_flow(void *buf, size_t cap)
+{
+	static const char *const argv[] = { "true" };
+	const struct dtss_task_spec spec = { .size = sizeof spec,
+					     .argv = argv,
+					     .argc = 1,
+					     .run_if = "test -e in",
+					     .allow_failure = 1,
+					     .check_every_ms = 60000,
+					     .give_up_ms = 3600000,
+					     .after_run = "fx",
+					     .after_run_same_time = 1,
+					     .after_run_offset_ms = -86400000 };
+
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
+static size_t encode_spec_unless(void *buf, size_t cap)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .image = "debian:12", .run_unless = "test -e out" };
+
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
+static size_t encode_spec_items(void *buf, size_t cap)
+{
+	static const struct dtss_after after[] = { { .task = { 1 } }, { .task = { 2 } }, { .task = { 3 } } };
+	static const uint8_t when[] = { DTSS_AFTER_JOIN, DTSS_AFTER_ELSE, DTSS_AFTER_ITEMS };
+	const struct dtss_task_spec spec = {
+		.size = sizeof spec, .after = after, .after_count = 3, .after_when = when, .array = DTSS_ITEMS_ARRAY
+	};
+
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
 static size_t encode_spec_owner(void *buf, size_t cap)
 {
 	static const char *const secrets[] = { "DB_PASSWORD", "API_KEY" };
@@ -324,6 +359,16 @@ static size_t encode_task_debounced(void *buf, size_t cap)
 static size_t encode_task_snoozed(void *buf, size_t cap)
 {
 	static const struct record_links links = { .first = 40, .snoozes = 10000 };
+	size_t len = record_encode_task(&sample_task.u.task, sample_task.flags, &links, buf, cap);
+
+	if (len <= cap)
+		wire_seal(buf, len);
+	return len;
+}
+
+static size_t encode_task_flow(void *buf, size_t cap)
+{
+	static const struct record_links links = { .flow = FLOW_ALLOWED | FLOW_NEEDS_RUN, .pending_ns = 1700000000 };
 	size_t len = record_encode_task(&sample_task.u.task, sample_task.flags, &links, buf, cap);
 
 	if (len <= cap)
@@ -593,6 +638,10 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_container", encode_spec_container, again_spec },
 	{ "spec_entrypoint", encode_spec_entrypoint, again_spec },
 	{ "spec_sharing", encode_spec_sharing, again_spec },
+	{ "spec_flow", encode_spec_flow, again_spec },
+	{ "spec_unless", encode_spec_unless, again_spec },
+	{ "spec_items", encode_spec_items, again_spec },
+	{ "record_task_flow", encode_task_flow, again_task_links },
 	{ "message_assign_token", encode_assign_token, again_message },
 	{ "message_renewed_token", encode_renewed_token, again_message },
 	{ "request_owner", encode_request_owner, again_request },
