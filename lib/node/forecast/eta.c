@@ -119,6 +119,8 @@ static int eta_is_stuck(const struct forecast *f, const struct dtss_task_view *v
 {
 	struct dtss_group group = { .size = sizeof group };
 
+	if (links->flow & (FLOW_SENSOR | FLOW_NEEDS_RUN | FLOW_NEEDS_ITEMS))
+		return 1;
 	if (view->state != DTSS_TASK_BLOCKED)
 		return view->state == DTSS_TASK_HELD;
 	if (view->spec->awaits != NULL && !links->heard)
@@ -310,7 +312,8 @@ static void eta_finish(struct forecast *f)
 	e->result.finish = eta_range(e->ends);
 	if (e->ends[ETA_SHORT] == 0) {
 		eta_conclude(f, DTSS_ETA_STUCK,
-			     "it or a dependency waits for a release, a signal, a paused queue or a matching worker");
+			     "it or a dependency waits for a release, a signal, a sensor, another run, its items, "
+			     "a paused queue or a matching worker");
 	} else if (e->unknown_blocks && e->starts[ETA_SHORT] != e->starts[ETA_TYPICAL]) {
 		e->result.start = e->result.finish = eta_exactly(0);
 		eta_conclude(f, DTSS_ETA_NO_HISTORY,
@@ -404,7 +407,7 @@ int forecast_eta_target(struct forecast *f, const struct dtss_task_view *view)
 	f->target = forecast_node(f, view->id.v);
 	if (f->keep->failed)
 		return DTSS_E_NOMEM;
-	e->own_only = view->attempt_count > 0 && view->attempts[view->attempt_count - 1].state != DTSS_ATTEMPT_ENDED;
+	e->own_only = forecast_is_running(view);
 	if (e->own_only) {
 		e->started_ns = f->target->granted_ns = view->attempts[view->attempt_count - 1].granted_ns;
 		f->target->running = 1;

@@ -190,6 +190,7 @@ void forecast_link(struct forecast *f, struct forecast_task *t); /* for each tas
 const struct dtss_task_spec *forecast_spec(struct forecast *f, const struct dtss_task_spec *spec, uint64_t worker);
 void forecast_pin_tag(char ret_tag[DTSS_TAG_LEN_MAX + 1], uint64_t worker);
 int forecast_is_array(const struct dtss_task_spec *spec);
+int forecast_is_running(const struct dtss_task_view *view); /* A sensor counts as waiting, even during a check. */
 
 /* --- run.c --- */
 int forecast_run_begin(struct forecast *f);

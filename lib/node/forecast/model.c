@@ -139,6 +139,12 @@ int forecast_is_array(const struct dtss_task_spec *spec)
 	return spec->array != NULL && spec->array[0] != '\0' && spec->array_of == 0;
 }
 
+int forecast_is_running(const struct dtss_task_view *view)
+{
+	return view->attempt_count > 0 && view->attempts[view->attempt_count - 1].state != DTSS_ATTEMPT_ENDED &&
+	       view->spec->check_every_ms == 0;
+}
+
 /* t is the task itself, or the gate of its array. */
 static void model_dependencies(struct forecast *f, struct forecast_task *t, struct forecast_array *array,
 			       const struct dtss_task_spec *spec)
@@ -191,8 +197,7 @@ struct forecast_task *forecast_add(struct forecast *f, const struct dtss_task_vi
 		return NULL;
 	t->known = 1;
 	t->arrival_ns = view->created_ns;
-	t->running = f->eta != NULL && view->attempt_count > 0 &&
-		     view->attempts[view->attempt_count - 1].state != DTSS_ATTEMPT_ENDED;
+	t->running = f->eta != NULL && forecast_is_running(view);
 	if (spec->array_of != 0) {
 		/* The array of a retried index ended earlier, as far as its dependents were concerned. */
 		if (view->retry_of.v == 0 || f->eta != NULL)

@@ -129,7 +129,7 @@ static int what_if_take(struct forecast *f, const struct dtss_task_view *view, c
 		return 0;
 	/* A task does not record when its hold, signal, debounce or snooze ended, so its start stands in for that time. */
 	if (spec->flags & DTSS_SPEC_HELD || links->hold != 0 || spec->awaits != NULL || spec->debounce != NULL ||
-	    links->snoozes != 0)
+	    links->snoozes != 0 || spec->after_run != NULL)
 		t->earliest_ns = view->attempt_count > 0 ? view->attempts[0].granted_ns : view->started_ns;
 	if (forecast_is_array(spec)) {
 		if (view->created_ns >= f->begin_ns && spec_array_origin(spec) == 0)

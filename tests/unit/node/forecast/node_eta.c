@@ -195,6 +195,22 @@ START_TEST(dependencies_delays_and_holds_count)
 }
 END_TEST
 
+START_TEST(sensors_and_unknown_items_have_no_estimate)
+{
+	static const char *const argv[] = { "true" };
+	static const uint8_t items = DTSS_AFTER_ITEMS;
+	struct dtss_after after = { submit_many(SPEC(.allow_failure = 1), 1), 0, 0 };
+
+	EXPECT(after.task, 0, 10);
+	estimate(submit_many(SPEC(.after = &after, .after_count = 1, .after_when = &items, .array = DTSS_ITEMS_ARRAY),
+			     1),
+		 DTSS_ETA_STUCK);
+	after.task = submit_many(SPEC(.argv = argv, .argc = 1, .check_every_ms = 1000), 1);
+	estimate(after.task, DTSS_ETA_STUCK);
+	estimate(submit_many(SPEC(.after = &after, .after_count = 1), 1), DTSS_ETA_STUCK);
+}
+END_TEST
+
 START_TEST(an_array_counts_with_all_its_indices)
 {
 	const dtss_task_id array = submit_many(SPEC(.array = "1-1000"), 1);
@@ -434,6 +450,7 @@ Suite *suite_unit_node_eta(void)
 	tcase_add_test(c, a_rare_name_is_found_behind_many_other_tasks);
 	tcase_add_test(c, priorities_tags_and_draining_workers_count);
 	tcase_add_test(c, dependencies_delays_and_holds_count);
+	tcase_add_test(c, sensors_and_unknown_items_have_no_estimate);
 	tcase_add_test(c, an_array_counts_with_all_its_indices);
 	tcase_add_test(c, limits_count);
 	tcase_add_loop_test(c, the_used_part_of_a_queue_rate_counts, 0, 2);
