@@ -64,8 +64,10 @@ const struct json_shape api_failures_query = { JSON_SHAPE("FailuresQuery", query
 /* The node could drop these tasks too, but would then read up to 100 pages of them before the time limit is checked. */
 static enum scan_verdict judge_task(struct scan *scan, const struct json_shown *shown)
 {
+	const struct dtss_task_spec *spec = shown->task->spec;
+
 	(void)scan;
-	return shown->links.retried_by.v || shown->task->spec->array_of ? SCAN_SKIP : SCAN_KEEP;
+	return shown->links.retried_by.v || spec->array_of || spec->allow_failure ? SCAN_SKIP : SCAN_KEEP;
 }
 
 static void reply_failures(struct exchange *x, struct scan *scan)

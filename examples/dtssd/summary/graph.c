@@ -50,6 +50,11 @@ static const struct json_field node_fields[] = {
 	  .about = "Present if the task did not run but was marked as succeeded: the reason, which can be empty" },
 	{ NODE(dropped), .kind = &kind_truth, .since = "0.4",
 	  .about = "True if the task was skipped because the latest definition of its workflow lacks it" },
+	{ NODE(allow_failure), .kind = &kind_truth, .since = "0.4" },
+	{ NODE(check_every_ms), .kind = &kind_number, .since = "0.4" },
+	{ NODE(after_run), .kind = &kind_text, .since = "0.4" },
+	{ NODE(for_each), .kind = &kind_truth, .since = "0.4",
+	  .about = "True if the task runs once for each item in a result; without items, it has no indices" },
 	{ NODE(indices), .kind = &kind_indices, .of = &json_indices, .about = "Progress of a task array" },
 };
 const struct json_shape api_graph_node = { JSON_SHAPE("GraphNode", node_fields, struct brief), .tolerant = 1 };
@@ -77,6 +82,7 @@ static void inherit_edges(struct brief *retry, const struct brief *task)
 {
 	if (retry->indices.count == 0 || retry->after_count > 0 || retry->after_group)
 		return;
+	retry->for_each = task->for_each;
 	retry->after = task->after;
 	retry->after_when = task->after_when;
 	retry->after_count = task->after_count;

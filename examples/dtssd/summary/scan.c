@@ -84,6 +84,11 @@ static void copy_task(struct scan *scan, const struct json_shown *shown)
 		.state = view->state,
 		.cause = view->cause,
 		.on_failure = view->spec->on_failure,
+		.allow_failure = view->spec->allow_failure,
+		.check_every_ms = view->spec->check_every_ms,
+		.after_run = scan_copy(scan, view->spec->after_run),
+		.for_each = view->spec->after_when &&
+			    memchr(view->spec->after_when, DTSS_AFTER_ITEMS, view->spec->after_count),
 		.created_ns = view->created_ns,
 		.started_ns = view->started_ns,
 		.finished_ns = view->finished_ns,

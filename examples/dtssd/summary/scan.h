@@ -23,7 +23,9 @@ struct brief {
 	const char **after_when; /* NULL: all are "ok". */
 	size_t after_count;
 	const char *after_group;
-	uint64_t on_failure;
+	const char *after_run;
+	uint64_t on_failure, allow_failure, check_every_ms;
+	uint32_t for_each;
 	int64_t created_ns, started_ns, finished_ns;
 	uint64_t attempts;
 	struct dtss_outcome outcome; /* of the last attempt */

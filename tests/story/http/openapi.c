@@ -319,6 +319,10 @@ static const char *const but[] = { "GET /readyz 503",
 				   "GraphNode.retry_of",
 				   "GraphNode.indices",
 				   "GraphNode.started_ms",
+				   "GraphNode.allow_failure", /* these four: see web/test_flow.py */
+				   "GraphNode.check_every_ms",
+				   "GraphNode.after_run",
+				   "GraphNode.for_each",
 				   "GraphNode.dropped", /* these three: see story/http_runs */
 				   "WorkflowRun.owner",
 				   "WorkflowRun.removed",

@@ -75,7 +75,24 @@ export function badge(tone, iconName, text) {
   return h(`span.badge.tone-${tone}`, null, icon(iconName), h("span", null, text));
 }
 
-/** @typedef {{state: string, marked?: string, dropped?: boolean, labels?: Record<string, string>}} Stateful */
+/**
+ * @typedef {{state: string, cause?: string, allow_failure?: boolean, marked?: string, dropped?: boolean,
+ *   labels?: Record<string, string>}} Stateful
+ */
+
+/** @param {Stateful} task */
+export function isLeftOut({ state, cause }) {
+  return state === "skipped" && cause === "rule";
+}
+
+/**
+ * The state under which a task is shown and counted. The UI adds "left_out" and "allowed" to the scheduler's states.
+ * @param {Stateful} task
+ */
+export function shownState(task) {
+  if (isLeftOut(task)) return "left_out";
+  return task.allow_failure && FAILURES.includes(task.state) ? "allowed" : task.state;
+}
 
 /**
  * Why a task or a graph node was marked as succeeded. The reason can be empty; undefined means that it is not marked.
@@ -86,7 +103,7 @@ export function markOf({ state, marked, labels = {} }) {
 }
 
 /**
- * Whether a rerun left the task out, because the latest definition of its workflow lacks it.
+ * Whether a rerun skipped the task, because the latest definition of its workflow lacks it.
  * @param {Stateful} task
  */
 export function isDropped({ state, dropped = false, labels = {} }) {
@@ -99,6 +116,8 @@ export function isDropped({ state, dropped = false, labels = {} }) {
  */
 export function look(task) {
   if (markOf(task) !== undefined) return { tone: "ok", icon: "marked", text: "Marked succeeded" };
+  if (shownState(task) === "left_out") return { tone: "neutral", icon: "left_out", text: "Left out" };
+  if (shownState(task) === "allowed") return { tone: "warn", icon: "allowed", text: "Failed (allowed)" };
   const tone = task.state === "queued" ? "wait" : TONES[task.state] || "neutral";
   return { tone, icon: task.state, text: isDropped(task) ? "Dropped" : capitalize(task.state) };
 }
@@ -110,10 +129,26 @@ export function stateBadge(task) {
 }
 
 /**
- * How a task or an attempt ended, such as "Exited with status 3".
- * @param {{state?: string, cause?: string, exit_code?: number, signal?: number, control?: string}} end
+ * @typedef {{state?: string, cause?: string, exit_code?: number, signal?: number, control?: string,
+ *   check_every_ms?: number, after_run?: string, started_at?: string}} End
  */
-export function outcome({ state, cause = "", exit_code: status, signal, control }) {
+
+/**
+ * Whether a sensor, or a wait for a run, has reached give_up.
+ * @param {End} task
+ */
+export function gaveUp({ state, cause, check_every_ms: every, after_run: awaited, started_at: started }) {
+  return state === "failed" && cause === "timeout" && Boolean(every || (awaited && !started));
+}
+
+/**
+ * How a task or an attempt ended, such as "Exited with status 3".
+ * @param {End} end
+ */
+export function outcome(end) {
+  const { state, cause = "", exit_code: status, signal, control } = end;
+  if (gaveUp(end)) return "Gave up waiting";
+  if (cause === "rule" && state === "failed") return "Could not read its items";
   if (control === "snooze") return "Snoozed";
   // An unmet dependency skips a task. In the other states, this cause refers to an array.
   if (cause === "dependency" && state === "failed") return "Not all indices succeeded";

@@ -47,12 +47,12 @@ function item({ key, tone, icon: iconName, title, text, code, time, link }) {
 }
 
 /**
- * Loads the facts that the list of failures lacks: the scheduled time, and the failed indices of an array.
+ * Loads the facts that the list of failures lacks: the specification, the scheduled time, and the failed indices.
  * @param {Page} page @param {string} id
  */
 async function loadParticulars(page, id) {
   const task = await optional(page.get(`/tasks/${id}`));
-  return { slot: task ? slotOf(task) : "", indices: await loadFailedIndices(page, task) };
+  return { task, slot: task ? slotOf(task) : "", indices: await loadFailedIndices(page, task) };
 }
 
 /**
@@ -95,7 +95,7 @@ function failureItem(failure, particulars, complete, since) {
       group && [count > 1 ? ", last in " : " in ", h("a", { href: href.workflow(group) }, h("bdi", null, group))],
       slot && [", scheduled for ", dated(slot)],
     ],
-    ...causeOf(failure, indices),
+    ...causeOf({ ...(particulars && particulars.task), ...failure }, indices),
     time: ago(failure.finished_at),
     link: group ? ["Open workflow", href.workflow(group)] : ["Open task", href.task(task)],
   });
@@ -138,6 +138,7 @@ function waitedLong(task) {
   const readyAtOnce =
     !task.after &&
     !task.after_group &&
+    !task.after_run &&
     !task.awaits &&
     !task.not_before &&
     !task.hold &&
@@ -269,7 +270,9 @@ export function attention(page, redraw) {
   return {
     fill: () =>
       particulars.fill(
-        shown.filter(({ group, cause }) => group || cause === "dependency").map(({ task }) => ({ name: String(task) })),
+        shown
+          .filter(({ group, cause }) => group || cause === "dependency" || cause === "timeout")
+          .map(({ task }) => ({ name: String(task) })),
       ),
 
     async load() {

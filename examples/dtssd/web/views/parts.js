@@ -3,7 +3,7 @@
 import { h } from "../core/dom.js";
 import { dated, number } from "../core/format.js";
 import { icon } from "../core/icons.js";
-import { ACTIVE, FAILURES, STATES, TONES, WAITING, badge, capitalize, look } from "../core/states.js";
+import { ACTIVE, FAILURES, WAITING, badge, look, shownState } from "../core/states.js";
 import { button } from "../core/widgets.js";
 import { slotOf } from "./task_model.js";
 
@@ -14,7 +14,7 @@ import { slotOf } from "./task_model.js";
 const PAGES_MAX = 10;
 const RETRY_MS = 10000;
 const DETAILS_KEPT = 1000;
-const BAR_ORDER = ["succeeded", ...FAILURES, ...ACTIVE, ...WAITING, "cancelled", "skipped"];
+const BAR_ORDER = ["succeeded", "allowed", ...FAILURES, ...ACTIVE, ...WAITING, "cancelled", "skipped", "left_out"];
 
 /** @param {Counts} counts @param {string[]} states */
 export function total(counts, states) {
@@ -37,7 +37,7 @@ export function groupBy(items, keyOf) {
 
 /** @param {{state: string}[]} tasks @returns {Counts} */
 export function countStates(tasks) {
-  return Object.fromEntries([...groupBy(tasks, (task) => task.state)].map(([state, same]) => [state, same.length]));
+  return Object.fromEntries([...groupBy(tasks, shownState)].map(([state, same]) => [state, same.length]));
 }
 
 /**
@@ -47,16 +47,21 @@ export function countStates(tasks) {
 export function overallState(counts) {
   if (total(counts, FAILURES) > 0) return "failed";
   if (total(counts, ACTIVE) > 0) return "running";
-  return (
-    ["ready", "held", "delayed", "blocked", "cancelled", "succeeded"].find((state) => counts[state] > 0) || "skipped"
-  );
+  const others = ["ready", "held", "delayed", "blocked", "cancelled", "succeeded", "allowed", "skipped", "left_out"];
+  return others.find((state) => counts[state] > 0) || "skipped";
 }
 
 /** @param {Counts} counts */
 export function overallBadge(counts) {
   const state = overallState(counts);
   const failing = state === "failed" && total(counts, [...WAITING, ...ACTIVE]) > 0;
-  return badge(TONES[state], state, failing ? "Failing" : state === "ready" ? "Waiting" : capitalize(state));
+  const { tone, text } = look({ state });
+  return badge(tone, state, failing ? "Failing" : state === "ready" ? "Waiting" : text);
+}
+
+/** @param {Counts} counts @param {string} state */
+function countText(counts, state) {
+  return `${number(counts[state])} ${look({ state }).text.toLowerCase()}`;
 }
 
 /**
@@ -65,7 +70,7 @@ export function overallBadge(counts) {
  */
 export function countsText(counts) {
   return BAR_ORDER.filter((state) => counts[state] > 0)
-    .map((state) => `${number(counts[state])} ${state}`)
+    .map((state) => countText(counts, state))
     .join(", ");
 }
 
@@ -78,9 +83,9 @@ export function stateBar(counts) {
     "span.state-bar",
     { title: countsText(counts), "aria-hidden": true },
     BAR_ORDER.filter((state) => counts[state] > 0).map((state) =>
-      h(`span.tone-${TONES[state]}`, {
+      h(`span.tone-${look({ state }).tone}`, {
         key: state,
-        style: { "flex-grow": (counts[state] / total(counts, STATES)) * 100 },
+        style: { "flex-grow": (counts[state] / total(counts, BAR_ORDER)) * 100 },
       }),
     ),
   );
@@ -95,7 +100,7 @@ export function countLinks(counts, link) {
     "span.count-links",
     null,
     BAR_ORDER.filter((state) => counts[state] > 0).map((state) =>
-      h(`a.tone-${TONES[state]}`, { key: state, href: link(state) }, icon(state), `${number(counts[state])} ${state}`),
+      h(`a.tone-${look({ state }).tone}`, { key: state, href: link(state) }, icon(state), countText(counts, state)),
     ),
   );
 }

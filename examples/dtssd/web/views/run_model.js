@@ -3,6 +3,7 @@
 import { ApiError, optional } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { zone } from "../core/format.js";
+import { isLeftOut } from "../core/states.js";
 import { field } from "../core/widgets.js";
 
 /**
@@ -10,12 +11,23 @@ import { field } from "../core/widgets.js";
  * @typedef {{name: string, schedule?: string, scheduled: string, trigger: string, state: string, tries: number,
  *   version?: string, tasks: import("./parts.js").Counts, removed?: boolean, incomplete?: boolean, created: string,
  *   first_started?: string, first_finished?: string, started?: string, finished?: string, parameters?: Parameter[],
+ *   allowed?: number, commit?: string,
  *   local_time?: string, selected?: string[], nodes?: import("./workflow_node.js").GraphNode[]}} RunRecord
  */
 
 /** @param {RunRecord} run */
 export function hasEnded({ state }) {
   return state !== "queued" && state !== "running";
+}
+
+/**
+ * The record counts allowed failures as succeeded, and left-out tasks as skipped.
+ * @param {RunRecord} run @returns {import("./parts.js").Counts}
+ */
+export function runCounts({ tasks, allowed = 0, nodes = [] }) {
+  const { succeeded = 0, skipped = 0 } = tasks;
+  const leftOut = nodes.filter((node) => isLeftOut(node) && !node.on_failure).length;
+  return { ...tasks, succeeded: succeeded - allowed, allowed, skipped: skipped - leftOut, left_out: leftOut };
 }
 
 /**

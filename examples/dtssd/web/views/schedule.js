@@ -106,6 +106,19 @@ function definition(schedule) {
   );
 }
 
+/** @param {import("./task_model.js").Task} task */
+function definedText(task) {
+  return [
+    task.after_run && `after a run of ${task.after_run}`,
+    task.run_if && `if ${task.run_if}`,
+    task.run_unless && `unless ${task.run_unless}`,
+    task.allow_failure && "may fail",
+    `${task.check_every_ms ? "until " : ""}${commandText(task)}`,
+  ]
+    .filter(Boolean)
+    .join(" · ");
+}
+
 /** @param {Schedule} schedule @param {Graph} graph */
 function graphCard({ tasks = [] }, graph) {
   const ids = new Map(tasks.map((task, i) => [task.name, i + 1]));
@@ -114,7 +127,8 @@ function graphCard({ tasks = [] }, graph) {
     id: i + 1,
     state: "",
     created_ms: 0,
-    command: commandText(task),
+    command: definedText(task),
+    for_each: (task.after_when || []).includes("items"),
     after: (task.after || []).map((/** @type {{task: string}} */ dependency) => ids.get(dependency.task)),
   }));
   return card(

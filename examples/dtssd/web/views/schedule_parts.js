@@ -8,7 +8,7 @@ import { href } from "../core/links.js";
 import { badge, capitalize, look } from "../core/states.js";
 import { button } from "../core/widgets.js";
 import { countStates, countsText, overallState, stateMark, toggleButton } from "./parts.js";
-import { overrides, parameterFields, withRuns } from "./run_model.js";
+import { overrides, parameterFields, runCounts, withRuns } from "./run_model.js";
 
 /**
  * @typedef {{name: string, cron?: string, signal?: string, tz?: string, paused: boolean, next?: string,
@@ -77,7 +77,7 @@ export function runLink({ group, slot, tasks }) {
 /** @param {Run} run @param {number} tabindex */
 export function runMark(run, tabindex) {
   const { record, tasks } = run;
-  const counts = record ? record.tasks : countStates(tasks);
+  const counts = record ? runCounts(record) : countStates(tasks);
   const shown = record || (tasks.length === 1 ? tasks[0] : { state: overallState(counts) });
   const summary = record
     ? `${capitalize(record.state)} (${countsText(counts)}${record.removed ? "; tasks removed" : ""})`

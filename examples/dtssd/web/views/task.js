@@ -4,7 +4,7 @@ import { ApiError, optional, request } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { ago, dated, setZone } from "../core/format.js";
 import { href, taskName } from "../core/links.js";
-import { FAILURES, isFinished, stateBadge } from "../core/states.js";
+import { FAILURES, isFinished, isLeftOut, stateBadge } from "../core/states.js";
 import { notice, pageHeader } from "../core/widgets.js";
 import { recordLoader, zoneOf } from "./run_model.js";
 import { OPERATIONS, markButton, taskButton } from "./task_actions.js";
@@ -19,6 +19,7 @@ import {
   timelineCard,
 } from "./task_details.js";
 import { estimator, progressCard } from "./task_eta.js";
+import { flowCard, sourceOf } from "./task_flow.js";
 import { lastAttempt, slotOf } from "./task_model.js";
 import { outputCard } from "./task_output.js";
 import { diagnoser, whyPanel } from "./task_why.js";
@@ -66,7 +67,7 @@ async function loadProducts(page, task) {
     );
   const [steps, result] = await Promise.all([
     lastAttempt(task) && optional(page.get(`/tasks/${task.id}/steps`)),
-    task.state === "succeeded" && !task.indices ? readResult() : null,
+    task.state === "succeeded" && !task.indices && !sourceOf(task) ? readResult() : null,
   ]);
   return { steps: steps ? steps.steps : [], result, final: isFinished(task.state) && !task.stopping };
 }
@@ -108,7 +109,7 @@ export default function taskPage(page) {
     const ids = (task.after || []).slice(0, RELATED_SHOWN).join();
     latest = task;
     estimate.update(task);
-    page.setTitle(`${taskName(task)} (${task.state})`);
+    page.setTitle(`${taskName(task)} (${isLeftOut(task) ? "left out" : task.state})`);
     if (!output && lastAttempt(task)) output = outputCard(page, () => latest);
     const [diagnosis, dependencies, dependents, produced] = await Promise.all([
       diagnose(task),
@@ -135,6 +136,7 @@ export default function taskPage(page) {
           "div.stack",
           null,
           whyPanel(page.signal, diagnosis),
+          flowCard(task),
           progressCard(task),
           indicesCard(task),
           resultCard(task, result),

@@ -7,7 +7,7 @@ import { h } from "../core/dom.js";
 import { number, plural } from "../core/format.js";
 import { href, taskName } from "../core/links.js";
 import { can } from "../core/session.js";
-import { ACTIVE, STATES, WAITING, isFinished } from "../core/states.js";
+import { ACTIVE, STATES, WAITING, isFinished, isLeftOut } from "../core/states.js";
 import { button, field } from "../core/widgets.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
@@ -69,7 +69,7 @@ export function allows(name, task) {
   return (
     can("submit") &&
     (runningArray || OPERATIONS[name].states.includes(task.state)) &&
-    !(name === "retry" && task.retried_by)
+    !(name === "retry" && (task.retried_by || isLeftOut(task)))
   );
 }
 
@@ -128,6 +128,7 @@ export function markButton(task, signal, kind = "") {
   return (
     can("submit") &&
     !task.retried_by &&
+    !isLeftOut(task) &&
     ![...ACTIVE, "succeeded"].includes(task.state) &&
     button("Mark succeeded…", () => act(() => mark(task, signal)), { icon: "marked", kind })
   );
@@ -190,7 +191,7 @@ export async function applyToMany(name, query, { scope, report, signal }) {
       report(`${number(count)} of ${number(found)} done…`),
     );
     const reason = name === "remove" ? "changed in the meantime, or needed by a dependent" : "changed in the meantime";
-    const note = withoutCells(lacking) || (done < found ? ` Left out ${number(found - done)} (${reason}).` : "");
+    const note = withoutCells(lacking) || (done < found ? ` Omitted ${number(found - done)} (${reason}).` : "");
     return `${past} ${plural(done, "task")}.${note}`;
   });
   report("");

@@ -9,6 +9,7 @@ import { icon } from "../core/icons.js";
 import { commandText, href, taskLink } from "../core/links.js";
 import { FAILURES, TONES, capitalize, look, outcome, stateBadge } from "../core/states.js";
 import { card, facts } from "../core/widgets.js";
+import { checkOutcome, sourceOf } from "./task_flow.js";
 import { hasFailed, originOf, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
@@ -28,6 +29,9 @@ const CONDITIONS = {
   except: "must fail because of its worker",
   started: "must start",
   each: "index by index",
+  join: "must succeed or be left out",
+  else: "must fail, or this task is left out",
+  items: "lists the items",
 };
 
 /**
@@ -41,7 +45,7 @@ function moment(key, state, title, time, ...details) {
   return h(
     "li",
     { key },
-    h(`span.toned.tone-${TONES[state] || "neutral"}`, null, icon(state)),
+    h(`span.toned.tone-${look({ state }).tone}`, null, icon(state)),
     h("div", null, h("div.moment", null, h("span", null, title), time && h("span.muted", null, at(time))), details),
   );
 }
@@ -69,11 +73,14 @@ function controlText({ control, delay_ms: delay = 0 }) {
   return control && `The handler asked to run again after ${duration(delay)}.`;
 }
 
-/** @param {import("../core/page.js").Page} page @param {Attempt} attempt @param {string} readySince */
-function attemptMoment(page, attempt, readySince) {
+/**
+ * @param {import("../core/page.js").Page} page @param {Task} task @param {Attempt} attempt @param {string} readySince
+ */
+function attemptMoment(page, task, attempt, readySince) {
+  const check = checkOutcome(task, attempt);
   const { remark, lastLine } = splitDetail(attempt);
   const ended = attempt.state === "ended";
-  const state = attemptState(attempt);
+  const state = check ? "info" : attemptState(attempt);
   const usage = usageText(attempt);
   const began = attempt.started_at || attempt.granted_at;
   const showOutput = () =>
@@ -84,7 +91,7 @@ function attemptMoment(page, attempt, readySince) {
     [
       h("a", { href: page.href({ attempt: attempt.attempt }), onclick: showOutput }, `Attempt ${attempt.attempt}`),
       ": ",
-      ended ? outcome(attempt) : capitalize(attempt.state),
+      ended ? check || outcome(attempt) : capitalize(attempt.state),
     ],
     began,
     h(
@@ -98,10 +105,10 @@ function attemptMoment(page, attempt, readySince) {
       ],
     ),
     usage && h("p.hint", { key: "usage" }, capitalize(usage)),
-    attempt.control && h("p.hint", { key: "control" }, controlText(attempt)),
+    attempt.control && !check && h("p.hint", { key: "control" }, controlText(attempt)),
     attempt.image_digest &&
       h("p.hint.mono.truncate", { key: "digest", title: attempt.image_digest }, `Image ${attempt.image_digest}`),
-    (lastLine || remark) && h("p.hint.mono.truncate", { title: attempt.detail }, lastLine || remark),
+    (lastLine || (remark && !check)) && h("p.hint.mono.truncate", { title: attempt.detail }, lastLine || remark),
   );
 }
 
@@ -126,7 +133,7 @@ export function timelineCard(page, task) {
       hidden > 0 && moment("hidden", "retry", plural(hidden, "earlier attempt"), undefined),
       attempts.map(
         (attempt, i) =>
-          i >= hidden && attemptMoment(page, attempt, (i > 0 && attempts[i - 1].ended_at) || task.created_at),
+          i >= hidden && attemptMoment(page, task, attempt, (i > 0 && attempts[i - 1].ended_at) || task.created_at),
       ),
       task.due_at && task.state === "delayed" && moment("due", "delayed", "Due to start", task.due_at),
       task.finished_at && moment("finished", look(task).icon, look(task).text, task.finished_at),
@@ -192,7 +199,7 @@ export function detailsCard(task) {
       ["Key", task.key && h("span.mono", null, task.key)],
       ["Priority", task.priority || null],
       ["Retries", limit > 1 ? `Up to ${number(limit - 1)}` : "None"],
-      ["Snoozes", task.snoozes ? number(task.snoozes) : null],
+      ["Snoozes", task.snoozes && !(task.check_every_ms || task.run_if || task.run_unless) ? number(task.snoozes) : null],
       ["Time limit", task.timeout_ms ? duration(task.timeout_ms) : "None"],
       ["Concurrency", limitTags(task.concurrency)],
       ["Rate", limitTags(task.rate)],
@@ -225,10 +232,10 @@ export function detailsCard(task) {
 }
 
 /** @param {Task} task */
-export function commandCard({ id, argv = [], image, payload }) {
+export function commandCard({ id, argv = [], image, payload, after_run: awaited }) {
   const absent = image
     ? "This task runs its image's own command."
-    : "This task has no command. A connected client handles it.";
+    : `This task has no command. ${awaited && !payload ? "It only waits for a run" : "A connected client handles it"}.`;
   return card(
     "Command",
     null,
@@ -310,8 +317,10 @@ export function dependentsCard({ id }, { tasks, next }) {
 
 /** @param {Task} task */
 export function indicesCard(task) {
-  const { array, indices } = task;
+  const { indices } = task;
   if (!indices) return null;
+  // An array of items reserves all possible indices.
+  const array = sourceOf(task) && task.array === "0-9999" ? `0-${indices.count - 1}` : task.array;
   const id = originOf(task);
   const ends = /** @type {const} */ (["succeeded", "failed", "cancelled", "skipped"]).filter(
     (state) => indices[state] > 0,

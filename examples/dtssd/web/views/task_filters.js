@@ -24,7 +24,14 @@ const PRESETS = {
  */
 const FIELDS = {
   state: { label: "State", options: Object.fromEntries(STATES.map((state) => [state, capitalize(state)])) },
-  cause: { label: "Cause", options: { ...CAUSES, dependency: "Dependency not met, or array failed" } },
+  cause: {
+    label: "Cause",
+    options: {
+      ...CAUSES,
+      dependency: "Dependency not met, or array failed",
+      rule: "Left out, bad items, or quarantine rule",
+    },
+  },
   since: {
     label: "Finished",
     options: { "1h": "In the last hour", "24h": "In the last 24 hours", "7d": "In the last 7 days" },

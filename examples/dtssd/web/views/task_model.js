@@ -19,7 +19,9 @@ import { number } from "../core/format.js";
  *   due_at?: string, failed_count?: number, retry_of?: number, retried_by?: number, culprit?: number,
  *   stopping?: boolean, attempts?: Attempt[], concurrency?: Record<string, number>, rate?: Record<string, string>,
  *   debounce?: string, debounce_ms?: number, debounce_max_ms?: number, fair_key?: string, prefer_tags?: string[],
- *   avoid_tags?: string[], headers?: Record<string, string>, progress?: Progress, snoozes?: number}} Task
+ *   avoid_tags?: string[], headers?: Record<string, string>, progress?: Progress, snoozes?: number,
+ *   run_if?: string, run_unless?: string, allow_failure?: boolean, check_every_ms?: number, give_up_ms?: number,
+ *   after_run?: string, after_run_same_time?: boolean, after_run_offset_ms?: number}} Task
  */
 
 const LAST_WORDS = "last words: ";

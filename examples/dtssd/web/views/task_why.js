@@ -10,11 +10,12 @@ import { can } from "../core/session.js";
 import {
   ACTIVE,
   FAILURES,
-  TONES,
   capitalize,
   explanationText,
+  gaveUp,
   isDropped,
   isFinished,
+  isLeftOut,
   look,
   markOf,
   outcome,
@@ -23,6 +24,7 @@ import {
 import { button } from "../core/widgets.js";
 import { taskButton } from "./task_actions.js";
 import { Painter, coloursReady } from "./task_ansi.js";
+import { hasNoItems } from "./task_flow.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
 import { fromLineStart, readTail } from "./task_log.js";
 import { hasFailed, isSnoozed, lastAttempt, progress, splitDetail } from "./task_model.js";
@@ -41,6 +43,7 @@ const EXCERPT_LINES = 10;
 const CHAIN_MAX = 8;
 /** No worker can take the task until somebody changes the cluster. */
 const STUCK = ["no_workers", "no_tag", "no_tag_set", "not_online", "paused"];
+const LEFT_OUT = "This is not a failure. To decide again, rerun the workflow from the task that chose the branch.";
 const QUEUE_LIMITS = ["paused", "queue_concurrency", "queue_rate"];
 
 /**
@@ -120,12 +123,26 @@ function sentence(explanation) {
   return capitalize(explanationText(explanation).replace(/^the task has ended: /, ""));
 }
 
+/**
+ * The headline of a task whose state comes from its control flow, or "".
+ * @param {Task} task @param {Explanation} explanation
+ */
+function flowHeadline(task, explanation) {
+  if (isLeftOut(task)) return sentence(explanation).replace(/^.*; it was left out/, "Left out");
+  if (hasNoItems(task)) return "No items, so there was nothing to run";
+  if (gaveUp(task)) return outcome(task);
+  if (task.after_run && task.state === "succeeded" && !task.started_at) return "The awaited run has succeeded";
+  return task.check_every_ms && isSnoozed(task) ? sentence(explanation) : "";
+}
+
 /** @param {Finding} finding @returns {Child} */
 function headline({ task, explanation }) {
+  const flow = flowHeadline(task, explanation);
   const last = lastAttempt(task);
   const mark = markOf(task);
   if (mark !== undefined) return `Marked as succeeded without running${mark && `: ${mark}`}`;
   if (isDropped(task)) return "Not run, because the latest definition of the workflow lacks it";
+  if (flow) return flow;
   if (task.indices && isFinished(task.state)) return capitalize(progress(task.indices));
   if (task.state === "succeeded") return ["Succeeded in ", elapsed(task.started_at, task.finished_at)];
   if (task.state === "cancelled" && task.cause === "dependency") return outcome(task);
@@ -144,6 +161,15 @@ function headline({ task, explanation }) {
 }
 
 /**
+ * The part of the explanation that reports a problem with a condition or with the items.
+ * @param {Explanation} explanation
+ */
+export function failureReason({ text }) {
+  const found = /, because (.*)/.exec(text);
+  return found && h("p", { key: "reason" }, capitalize(found[1]), ".");
+}
+
+/**
  * The facts below the headline.
  * @param {Finding} finding @returns {Child}
  */
@@ -155,7 +181,8 @@ function particulars({ task, explanation }) {
   const where = failed && failed.worker && [" on ", h("a", { href: href.worker(failed.worker) }, failed.worker)];
   return [
     (task.state === "quarantined" || task.state === "expired") && h("p", { key: "rule" }, sentence(explanation), "."),
-    remark && h("p", { key: "remark" }, remark),
+    task.state === "failed" && task.cause === "rule" && failureReason(explanation),
+    isLeftOut(task) ? h("p", { key: "left out" }, LEFT_OUT) : remark && h("p", { key: "remark" }, remark),
     failed &&
       h(
         "p.muted",
@@ -172,7 +199,7 @@ function particulars({ task, explanation }) {
 /** @param {Finding} finding */
 function lastLines({ task, excerpt }) {
   const { lastLine } = splitDetail(lastAttempt(task));
-  if (!excerpt && !lastLine) return null;
+  if (!excerpt && (!lastLine || task.check_every_ms)) return null;
   const label = excerpt ? `Last lines of ${task.one_output ? "the output" : excerpt.stream}` : "Last line of stderr";
   return h(
     "figure.excerpt",
@@ -296,7 +323,7 @@ export function whyPanel(signal, diagnosis) {
   const { own, root } = diagnosis;
   const stuck = STUCK.includes((root || own).explanation.why);
   const failed = own.task.culprit && root && FAILURES.includes(root.task.state) && root.task;
-  const tone = stuck || own.task.culprit ? "warn" : TONES[own.task.state];
+  const tone = stuck || own.task.culprit ? "warn" : look(own.task).tone;
   return h(
     `section.why.card.tone-${tone}`,
     { "aria-label": "Explanation" },

@@ -7,10 +7,11 @@ import { ago, elapsed, fullTime, none, number, plural } from "../core/format.js"
 import { icon } from "../core/icons.js";
 import { href, taskLink } from "../core/links.js";
 import { can } from "../core/session.js";
-import { FAILURES, isFinished, markOf, outcome, stateBadge } from "../core/states.js";
+import { FAILURES, isFinished, isLeftOut, markOf, outcome, stateBadge } from "../core/states.js";
 import { button, emptyState, pageHeader, table } from "../core/widgets.js";
 import { OPERATIONS, allows, applyToMany } from "./task_actions.js";
 import { describeFilter, filterBar } from "./task_filters.js";
+import { checksOf, hasNoItems, itemOf } from "./task_flow.js";
 import { TaskList } from "./task_list.js";
 import { isSnoozed, lastAttempt, progress, progressText, slotOf, splitDetail } from "./task_model.js";
 
@@ -26,18 +27,34 @@ function reason(task) {
   if (task.retried_by) return `Retried as #${task.retried_by}`;
   if (markOf(task)) return markOf(task);
   if (task.culprit) return `Skipped because of #${task.culprit}`;
+  if (isLeftOut(task)) return lastAttempt(task) ? "By its condition" : "Its branch was not taken";
+  if (hasNoItems(task)) return "No items";
   if (task.indices && task.indices.begun) return progress(task.indices);
   if (FAILURES.includes(task.state)) return [outcome(task), lastLine || remark].filter(Boolean).join(": ");
   if (task.progress) return progressText(task.progress);
+  if (isSnoozed(task) && task.check_every_ms)
+    return [`Checked ${plural(checksOf(task), "time")}; next check `, ago(task.due_at), lastLine && `: ${lastLine}`];
   if (isSnoozed(task)) return ["Snoozed; runs again ", ago(task.due_at)];
   if (task.state === "delayed") return [task.cause ? `${outcome(task)}; next attempt ` : "Starts ", ago(task.due_at)];
   if (task.state === "ready")
     return task.concurrency || task.rate ? "Waits for a limit or a worker" : "Waits for a worker";
-  if (task.state !== "blocked") return "";
+  return task.state === "blocked" ? blockedReason(task) : "";
+}
+
+/** @param {Task} task */
+function blockedReason(task) {
+  if (task.after_run) return `Waits for a run of ${task.after_run}`;
   if (task.after && task.after.length > 0)
     return `Depends on ${task.after.length > 3 ? plural(task.after.length, "task") : `#${task.after.join(", #")}`}`;
   if (task.awaits) return `Waits for signal ${task.awaits}`;
   return task.after_group ? `Waits for workflow ${task.after_group}` : "";
+}
+
+/** @param {Task} task */
+function taskCell(task) {
+  const [item, why] = [itemOf(task), reason(task)];
+  const note = item ? [h("bdi", null, item.slice(0, 200)), why && " · ", why] : why;
+  return h("div.task-cell", null, taskLink(task), note && h("span.reason", null, note));
 }
 
 /** @param {Task} task */
@@ -50,11 +67,7 @@ function runCell(task) {
 /** @type {import("../core/widgets.js").Column<Task>[]} */
 const COLUMNS = [
   { title: "State", class: "state", cell: (task) => stateBadge(task) },
-  {
-    title: "Task",
-    class: "grow",
-    cell: (task) => h("div.task-cell", null, taskLink(task), reason(task) && h("span.reason", null, reason(task))),
-  },
+  { title: "Task", class: "grow", cell: taskCell },
   { title: "Run", class: "wide short run", cell: runCell },
   { title: "Queue", class: "wide short", cell: (task) => task.queue },
   { title: "Worker", class: "widest short", cell: (task) => task.worker || none() },

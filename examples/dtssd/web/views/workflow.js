@@ -8,7 +8,7 @@ import { can } from "../core/session.js";
 import { isFinished, stateBadge } from "../core/states.js";
 import { card, facts, notice, pageHeader } from "../core/widgets.js";
 import { countStates, countsText, overallBadge } from "./parts.js";
-import { recordLoader, zoneOf } from "./run_model.js";
+import { recordLoader, runCounts, zoneOf } from "./run_model.js";
 import { slotOf } from "./task_model.js";
 import { sortNodes } from "./workflow_layout.js";
 import { rerunButton } from "./workflow_rerun.js";
@@ -30,10 +30,11 @@ function timesOf(nodes) {
 }
 
 /**
- * @param {{created: string | number, started?: string, finished?: string | number, tries?: number}} times
+ * @param {{created: string | number, started?: string, finished?: string | number, tries?: number,
+ *   commit?: string}} times
  * @param {{schedule: string, slot: string}} origin
  */
-function subtitle({ created, started, finished, tries = 1 }, { schedule, slot }) {
+function subtitle({ created, started, finished, tries = 1, commit }, { schedule, slot }) {
   return [
     slot ? ["Scheduled for ", h("strong", null, dated(slot)), " · submitted "] : "Submitted ",
     at(created),
@@ -43,6 +44,7 @@ function subtitle({ created, started, finished, tries = 1 }, { schedule, slot })
       finished ? " finished after " : " unfinished for ",
       elapsed(started || created, finished),
     ],
+    commit && [" · commit ", h("span.mono", null, commit.replace(/^([0-9a-f]{12})[0-9a-f]+/, "$1"))],
   ];
 }
 
@@ -72,7 +74,7 @@ function removedRun(run) {
       "Record",
       null,
       facts([
-        ["Tasks", countsText(run.tasks)],
+        ["Tasks", countsText(runCounts(run))],
         ["Trigger", run.trigger],
         ["Tries", plural(run.tries, "try", "tries")],
         ["First try", run.first_started && [at(run.first_started), " to ", at(run.first_finished)]],

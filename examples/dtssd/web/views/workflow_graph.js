@@ -5,7 +5,7 @@ import { number } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href } from "../core/links.js";
 import { sleep } from "../core/live.js";
-import { look } from "../core/states.js";
+import { isLeftOut, look, shownState } from "../core/states.js";
 import { button } from "../core/widgets.js";
 import { NODE, dependencies, layOut, nodeWidths } from "./workflow_layout.js";
 import { hasFailed, matches, nodeName, statusText } from "./workflow_node.js";
@@ -149,7 +149,9 @@ export class Graph {
             href: node.state ? href.task(node.id) : null,
             class: [
               node.state ? `tone-${look(node).tone}` : "defined",
-              node.indices && "array",
+              (node.indices || node.for_each) && "array",
+              isLeftOut(node) && "left-out",
+              shownState(node) === "allowed" && "allowed",
               i === current && "current",
               search && !matches(node, search) && "faded",
             ]
@@ -164,7 +166,7 @@ export class Graph {
           },
           icon(node.state ? look(node).icon : "tasks"),
           h("bdi.node-name", null, nodeName(node)),
-          h("span.node-status", null, statusText(node)),
+          h("span.node-status", { title: node.command }, statusText(node)),
         ),
       ),
     );

@@ -30,6 +30,9 @@ const CONDITIONS = new Map([
   ["except", "if broken"],
   ["started", "once started"],
   ["each", "each index"],
+  ["join", "join"],
+  ["else", "else"],
+  ["items", "each item"],
 ]);
 const byName = new Intl.Collator("en", { numeric: true });
 
@@ -97,7 +100,7 @@ export function nodeWidths(nodes) {
   return nodes.map((node) => {
     const needed = Math.ceil(ruler.measureText(nodeName(node)).width) + NODE.padding;
     // The status of an array is longer, such as "2 of 100 indices failed".
-    return Math.max(NODE.width + (node.indices ? 32 : 0), Math.min(NODE.widthMax, needed));
+    return Math.max(NODE.width + (node.indices || node.for_each ? 32 : 0), Math.min(NODE.widthMax, needed));
   });
 }
 
@@ -166,10 +169,10 @@ export function layOut(after, widths) {
   const boxes = blocks(after, widths);
   const boxOf = new Map(boxes.flatMap(({ members }, box) => members.map((i) => [i, box])));
   const links = boxes.flatMap(({ members }, to) =>
-    [...groupBy(after[members[0]], ({ from }) => boxOf.get(from) || 0)].map(([from, [{ when }]]) => ({
+    [...groupBy(after[members[0]], ({ from }) => boxOf.get(from) || 0)].map(([from, same]) => ({
       from,
       to,
-      when,
+      when: same.map(({ when }) => when).find(Boolean) || "", // The source of items can be a plain dependency too.
     })),
   );
   if (work(boxes.length, links) > WORK_MAX) return null;

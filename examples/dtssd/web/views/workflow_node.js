@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
 // A node of GET /groups/{name}/graph: a task, or a whole task array.
 import { number, plural, runTime } from "../core/format.js";
-import { FAILURES, isFinished, look, markOf } from "../core/states.js";
+import { FAILURES, isFinished, isLeftOut, look, markOf } from "../core/states.js";
 import { contains } from "./parts.js";
 
 /**
  * @typedef {{id: number, name?: string, state: string, cause?: string, after?: number[], after_when?: string[],
  *   after_group?: string, on_failure?: boolean, created_ms: number, started_ms?: number, finished_ms?: number,
  *   attempts?: number, retry_of?: number, marked?: string, dropped?: boolean, command?: string,
+ *   allow_failure?: boolean, check_every_ms?: number, after_run?: string, for_each?: boolean,
  *   indices?: {count: number, succeeded?: number, failed?: number}}} GraphNode
  * A task of a schedule's definition has an empty state, and its command.
  */
@@ -18,10 +19,11 @@ export function nodeName(node) {
 }
 
 /**
- * An array counts as soon as one index has failed.
+ * An array counts as soon as one index has failed. An allowed failure does not count.
  * @param {GraphNode} node
  */
 export function hasFailed(node) {
+  if (node.allow_failure) return false;
   return (
     FAILURES.includes(node.state) ||
     (!isFinished(node.state) && node.indices !== undefined && Boolean(node.indices.failed))
@@ -37,10 +39,10 @@ export function runMs({ started_ms: start, finished_ms: end }) {
  * "2 of 100 indices failed", "98 of 100 done", "100 indices"
  * @param {GraphNode} node
  */
-export function progressText({ indices }) {
-  if (!indices) return "";
+export function progressText({ indices, for_each: items, state, marked }) {
+  if (!indices) return items && state === "succeeded" && marked === undefined ? "no items" : "";
   const { count, succeeded = 0, failed } = indices;
-  const all = plural(count, "index", "indices");
+  const all = items ? plural(count, "item") : plural(count, "index", "indices");
   if (failed) return `${number(failed)} of ${all} failed`;
   return succeeded > 0 && succeeded < count ? `${number(succeeded)} of ${number(count)} done` : all;
 }
@@ -51,7 +53,9 @@ export function progressText({ indices }) {
  */
 export function statusText(node) {
   if (!node.state) return node.command || "";
-  if (markOf(node) !== undefined) return look(node).text;
+  if (markOf(node) !== undefined || isLeftOut(node) || look(node).icon === "allowed") return look(node).text;
+  if (node.state === "blocked" && node.after_run) return `Waits for ${node.after_run}`;
+  if (node.state === "delayed" && node.check_every_ms && node.started_ms) return "Between checks";
   if (node.state === "failed" && node.indices && node.indices.failed) return progressText(node);
   // The retry of an array can have fewer indices than the array, so its count would mislead.
   if (node.state === "succeeded" && node.indices && node.retry_of) return "Succeeded on retry";
@@ -64,6 +68,6 @@ export function statusText(node) {
  * @param {GraphNode} node @param {string} search
  */
 export function matches(node, search) {
-  const words = [node.state, look(node).icon, `${node.id}`, `#${node.id}`];
+  const words = [node.state, look(node).icon.replace("_", " "), `${node.id}`, `#${node.id}`];
   return contains(nodeName(node), search) || words.includes(search.trim().toLowerCase());
 }

@@ -4,9 +4,10 @@ import { element, h } from "../core/dom.js";
 import { at, elapsed } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href } from "../core/links.js";
-import { FAILURES, outcome, stateBadge } from "../core/states.js";
+import { FAILURES, isLeftOut, outcome, stateBadge } from "../core/states.js";
 import { button } from "../core/widgets.js";
 import { markButton, taskButton } from "./task_actions.js";
+import { flowFacts } from "./task_flow.js";
 import { lastAttempt } from "./task_model.js";
 import { outputCard } from "./task_output.js";
 import { diagnoser, whyPanel } from "./task_why.js";
@@ -20,6 +21,7 @@ const STAY = AbortSignal.abort();
 
 /** @param {Task} task */
 function summary(task) {
+  if (isLeftOut(task)) return null;
   return [
     FAILURES.includes(task.state) && lastAttempt(task) && `${outcome(task)}. `,
     task.started_at && ["Started ", at(task.started_at), task.worker && ` on ${task.worker}`, ", ran "],
@@ -46,7 +48,7 @@ export class Panel {
       task = await page.get(`/tasks/${id}`);
       if (wasNewest && task.retried_by) page.setQuery({ task: task.retried_by, attempt: "", stream: "" });
       if (!output && lastAttempt(task)) output = outputCard(page, () => task);
-      return output && task.started_at && task.state !== "delayed" ? null : diagnose(task);
+      return output && task.started_at && task.state !== "delayed" && !isLeftOut(task) ? null : diagnose(task);
     };
     page.live({
       root: content,
@@ -90,6 +92,7 @@ export class Panel {
         otherTry(task.retry_of, "Previous try"),
         otherTry(task.retried_by, "Next try"),
       ),
+      flowFacts(task),
       h(
         "div.actions",
         null,

@@ -5,11 +5,12 @@ import { act, confirm } from "../core/dialog.js";
 import { h } from "../core/dom.js";
 import { dated, fromWallClock, number, plural, wallClock } from "../core/format.js";
 import { href } from "../core/links.js";
+import { can } from "../core/session.js";
+import { isFinished } from "../core/states.js";
 import { button } from "../core/widgets.js";
 import { groupBy } from "./parts.js";
 import { overrides, parameterFields, periodFields, runPath, withRuns } from "./run_model.js";
 import { loadWorkflow, schedulePath } from "./schedule_parts.js";
-import { allows } from "./task_actions.js";
 
 /** @typedef {import("../core/page.js").Page} Page */
 /** @typedef {import("./run_model.js").RunRecord} RunRecord */
@@ -108,7 +109,7 @@ async function rerunOne(page, name, choice) {
       ? "the unsuccessful tasks"
       : "all tasks";
   const body = [
-    h("p", null, "Conditions on dependencies are evaluated again. Earlier tries and their logs stay visible."),
+    h("p", null, "Conditions and dependencies are evaluated again. Earlier tries and their logs stay visible."),
     schedule && checkbox("latest", LATEST, Boolean(choice.latest || incomplete)),
     fields,
   ];
@@ -158,7 +159,9 @@ export function downstreamButton(page, task, kind = "") {
   return (
     name &&
     !task.array_of &&
-    allows("retry", task) &&
+    !task.retried_by &&
+    isFinished(task.state) &&
+    can("submit") &&
     rerunButton("Rerun from here…", page, labels.group, { task: name }, kind)
   );
 }

@@ -4,7 +4,7 @@ import { h } from "../core/dom.js";
 import { at, clock, duration, none, number, runTime } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href } from "../core/links.js";
-import { look, stateBadge } from "../core/states.js";
+import { isLeftOut, look, stateBadge } from "../core/states.js";
 import { table } from "../core/widgets.js";
 import { matches, nodeName, progressText, runMs, statusText } from "./workflow_node.js";
 
@@ -121,7 +121,7 @@ function ganttHeader({ start, offset }) {
 function ganttRow(node, { cuts, place }, ready, isCurrent) {
   /** @param {number} from @param {number} to */
   const span = (from, to) => ({ left: `${place(from) * 100}%`, width: `${(place(to) - place(from)) * 100}%` });
-  const start = node.started_ms;
+  const start = !isLeftOut(node) && node.started_ms; // A bar for its condition would suggest that the task ran.
   const ms = runMs(node) || 0;
   const idle = cuts.map(({ from, to }) =>
     h("span.gantt-cut", { style: span(from, to), title: `Idle for ${duration(to - from)}` }),
@@ -130,7 +130,7 @@ function ganttRow(node, { cuts, place }, ready, isCurrent) {
     ? [
         ready < start && h("span.gantt-wait", { style: span(ready, start) }),
         h("span.gantt-bar", { style: span(start, start + ms), title: `${statusText(node)}, started ${clock(start)}` }),
-        h("span.visually-hidden", null, `${node.state}, started ${clock(start)}`),
+        h("span.visually-hidden", null, `${look(node).text}, started ${clock(start)}`),
       ]
     : h("span.hint", null, statusText(node));
   const size = node.indices && h("span.id", null, `×${number(node.indices.count)}`);
@@ -172,12 +172,13 @@ export function nodeTable(nodes, search, current, own) {
   const names = new Map(nodes.map((node) => [node.id, nodeName(node)]));
   const awaited = new Map(nodes.map((node) => [node.id, node.after_group]));
   /** @param {GraphNode} node */
-  const after = ({ after: ids = [], after_when: when, after_group: group, on_failure: onFailure }) =>
+  const after = ({ after: ids = [], after_when: when, after_group: group, on_failure: onFailure, after_run: run }) =>
     [
       ...ids
         .slice(0, DEPENDENCIES_SHOWN)
         .map((id, i) => `${names.get(id) || `#${id}`}${when && when[i] !== "ok" ? ` (${when[i]})` : ""}`),
       ids.length > DEPENDENCIES_SHOWN && `${number(ids.length - DEPENDENCIES_SHOWN)} more`,
+      run && `a run of ${run}`,
       group === own && (onFailure ? "a failure in this workflow" : "all other tasks"),
       // A dependency that waits for the same workflow implies this wait.
       group && group !== own && !ids.some((id) => awaited.get(id) === group) && `workflow ${group}`,

@@ -3,6 +3,7 @@
 import { h } from "../core/dom.js";
 import { number } from "../core/format.js";
 import { href } from "../core/links.js";
+import { FAILURES } from "../core/states.js";
 import { button, tabs } from "../core/widgets.js";
 import { countLinks, searchBox } from "./parts.js";
 import { Graph } from "./workflow_graph.js";
@@ -182,8 +183,14 @@ export class TasksCard {
       href: page.href({ view: value }),
       current: value === mode,
     }));
+    /** @type {Record<string, import("../core/api.js").Query>} */
+    const filters = {
+      allowed: { state: FAILURES.join() },
+      left_out: { state: "skipped", cause: "rule" },
+      skipped: counts.left_out ? { cause: "dependency" } : {},
+    };
     const link = (/** @type {string} */ state) =>
-      href.tasks({ group: page.params[0], state, retried: "no", indices: "no" });
+      href.tasks({ group: page.params[0], state, ...filters[state], retried: "no", indices: "no" });
     return h(
       "div.workbench",
       { onkeydown: (/** @type {KeyboardEvent} */ event) => this.panel && this.panel.keydown(event) },

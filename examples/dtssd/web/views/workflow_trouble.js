@@ -12,7 +12,9 @@ import { button, notice } from "../core/widgets.js";
 import { STUCK } from "./overview_attention.js";
 import { detailText, total } from "./parts.js";
 import { hasEnded } from "./run_model.js";
+import { itemOf } from "./task_flow.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
+import { failureReason } from "./task_why.js";
 import { hasFailed, nodeName } from "./workflow_node.js";
 import { rerunButton } from "./workflow_rerun.js";
 
@@ -20,7 +22,7 @@ import { rerunButton } from "./workflow_rerun.js";
 /** @typedef {import("./workflow_node.js").GraphNode} GraphNode */
 /** @typedef {import("./parts.js").Counts} Counts */
 /** @typedef {import("./task_indices.js").FailedIndices} FailedIndices */
-/** @typedef {{node: GraphNode, task: any, indices: FailedIndices | null, output: string}} Failure */
+/** @typedef {{node: GraphNode, task: any, indices: FailedIndices | null, why: any, output: string}} Failure */
 
 const FAILURES_SHOWN = 3;
 const TAIL = { bytes: 2048, lines: 6 };
@@ -55,7 +57,9 @@ async function loadFailure(page, node) {
   const own = await optional(page.get(`/tasks/${node.id}`));
   const indices = await loadFailedIndices(page, own);
   const task = indices ? indices.tasks[0] : own;
-  return { node, task, indices, output: task && task.attempts.length > 0 ? await lastLines(page, task.id) : "" };
+  const unclear = task && task.state === "failed" && (task.cause === "rule" || task.run_if || task.run_unless);
+  const why = unclear && (await optional(page.get(`/tasks/${task.id}/explain`)));
+  return { node, task, indices, why, output: task && task.attempts.length > 0 ? await lastLines(page, task.id) : "" };
 }
 
 /**
@@ -189,7 +193,7 @@ export function workflowActions(page, run, nodes, counts) {
 }
 
 /** @param {Failure} failure */
-function failureSection({ node, task, indices, output }) {
+function failureSection({ node, task, indices, why, output }) {
   const last = (task && task.attempts[task.attempts.length - 1]) || {};
   const state = task ? task.state : node.state;
   const detail = detailText(last.detail);
@@ -215,6 +219,8 @@ function failureSection({ node, task, indices, output }) {
         last.attempt > 1 && `, attempt ${last.attempt}`,
       ),
     ),
+    why && (output || !detail) && failureReason(why),
+    task && itemOf(task) && h("p.truncate", { key: "item" }, "Item: ", h("code", null, itemOf(task))),
     indices && indices.count > 1 && h("p", { key: "indices" }, failedIndicesText(indices), "."),
     detail && !(output && /last words: /.test(last.detail)) && h("p", null, capitalize(detail)),
     output ? h("pre.failure-output", null, output) : last.started_at && h("p.muted", null, "No output was recorded."),
@@ -251,7 +257,8 @@ export function troubleNotices(group, { failures, failedCount, waiting }, counts
       notice(
         STUCK.includes(waiting.why.why) ? "warn" : "wait",
         h("a", { href: href.task(waiting.node.id) }, h("bdi", null, nodeName(waiting.node))),
-        ` has not started: ${explanationText(waiting.why)}`,
+        ` ${waiting.node.check_every_ms ? "is waiting" : "has not started"}: ${explanationText(waiting.why)}`,
+        waiting.node.after_run && [". ", h("a", { href: href.schedule(waiting.node.after_run) }, "Open the schedule")],
       ),
   ];
 }
