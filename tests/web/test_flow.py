@@ -12,7 +12,8 @@ def fire(cluster, *tasks, **members):
     """Starts a run of the schedule "s". Returns its route and the IDs of its tasks by name."""
     add(cluster, "s", tasks=tasks, **members)
     run = cluster.api("POST", "schedules/s/fire")["last_group"]
-    return f"#/workflows/{run}", {node["name"]: node["id"] for node in cluster.api("GET", f"groups/{run}/graph")["nodes"]}
+    nodes = cluster.api("GET", f"groups/{run}/graph")["nodes"]
+    return f"#/workflows/{run}", {node["name"]: node["id"] for node in nodes}
 
 
 def test_left_out_tasks_and_allowed_failures_are_no_failures(page, new_cluster):
@@ -21,15 +22,17 @@ def test_left_out_tasks_and_allowed_failures_are_no_failures(page, new_cluster):
         cluster, task("list", f"printf '%s\\n' '{MARKUP}' b >$DTSS_RESULT"), task("load", after=["list", "items:list"]),
         task("full", after=["load"], run_if=f"false # {MARKUP}"), task("delta", after=["load"], run_unless="false"),
         task("stats", "exit 3", after=["load"], allow_failure=True), task("cached", after=["else:list"]),
-        task("publish", after=["join:full", "join:delta"]), task("none", after=["items:delta"]))
+        task("publish", after=["join:full", "join:delta"]), task("none", after=["items:delta"]),
+        description=MARKUP, project="sales", commit="ab" * 20 + "-dirty")
     wait_runs(cluster, "succeeded")
     assert cluster.api("GET", "failures")["failures"] == []
     page.sign_in(cluster)
     page.open(cluster, route)
-    for name, status in {"load": "2 items", "none": "no items", "full": "Left out", "stats": "Failed (allowed)"}.items():
-        page.find(f"[data-node='{ids[name]}']", status)
+    for name, text in {"load": "2 items", "none": "no items", "full": "Left out", "stats": "Failed (allowed)"}.items():
+        page.find(f"[data-node='{ids[name]}']", text)
     assert {label.text for label in page.all(".graph-edges text")} == {"join", "else", "each item"}
     assert not page.all("main .tone-bad")
+    page.find(".subtitle", "commit abababababab-dirty")
     page.click(".graph-node", "full")
     page.find(".side-panel", "Left out by its condition")
     page.find(".side-panel .facts", f"false # {MARKUP}")
@@ -42,6 +45,9 @@ def test_left_out_tasks_and_allowed_failures_are_no_failures(page, new_cluster):
     page.open(cluster, "#/schedules/s")
     page.find(".state-mark[title^=full][title$='Left out']")
     page.find(".state-mark[title^=none][title$='no items']")
+    page.find(".whole-run a[title*='5 succeeded, 1 failed (allowed), 2 left out']")
+    page.find(".description", MARKUP)
+    page.find("[aria-label=Definition]", "Project\nsales\nCommit\nabab")
     page.find(".graph-node", "unless false")
     assert not page.all("main .tone-bad")
     page.open(cluster, f"#/tasks/{ids['load']}")

@@ -80,8 +80,8 @@ function nextRuns(schedule, times) {
   );
 }
 
-/** @param {Schedule} schedule */
-function definition(schedule) {
+/** @param {Schedule} schedule @param {import("./schedule_parts.js").Workflow} workflow */
+function definition(schedule, { project, commit }) {
   const { task, tasks, cron, skips } = schedule;
   return card(
     "Definition",
@@ -93,6 +93,8 @@ function definition(schedule) {
         "Submits",
         tasks ? `A workflow of ${plural(tasks.length, "task")}` : h("span.mono", null, commandText(task) || task.name),
       ],
+      ["Project", project],
+      ["Commit", commit && h("span.mono", null, commit)],
       ["On workers", schedule.each && `Each one with the tag ${schedule.each}`],
       ["Except", schedule.except],
       ["Begins", schedule.begin && at(schedule.begin)],
@@ -211,10 +213,11 @@ export default function scheduleView(page) {
           fireButton(schedule, "primary"),
         ],
       }),
+      workflow.description && h("p.plain.description", null, workflow.description),
       !page.query.after && !page.query.to && lastFailure(found.runs),
       runsCard(page, schedule, found),
       schedule.tasks && hasDagre && graphCard(schedule, graph),
-      h("div.columns", null, nextRuns(schedule, times), definition(schedule)),
+      h("div.columns", null, nextRuns(schedule, times), definition(schedule, workflow)),
       schedule.tasks && workflowCards(workflow),
     ],
   });

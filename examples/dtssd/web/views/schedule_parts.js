@@ -17,7 +17,8 @@ import { overrides, parameterFields, runCounts, withRuns } from "./run_model.js"
  *   end?: string, splay_ms?: number, created: string}} Schedule
  * @typedef {{slot: string, group?: string, tasks: import("./workflow_node.js").GraphNode[],
  *   record?: import("./run_model.js").RunRecord}} Run The run of a single task has no record.
- * @typedef {{version?: string, source?: string, parameters?: import("./run_model.js").Parameter[]}} Workflow
+ * @typedef {{version?: string, source?: string, parameters?: import("./run_model.js").Parameter[],
+ *   description?: string, project?: string, commit?: string}} Workflow
  */
 
 /** @param {string} name */
