@@ -11,6 +11,7 @@
 #include "dtss/client/address.h"
 #include "dtss/client/cells.h"
 #include "dtss/help.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/schedule/schedules.h"
@@ -142,7 +143,8 @@ static int check_option_conflicts(const json_t *task)
 	static const char *const not_on_failure[][2] = {
 		{ "after", "--after" },         { "awaits", "--await" },
 		{ "singleton", "--singleton" }, { "start_deadline_ms", "--start-deadline" },
-		{ "array", "--array" },
+		{ "array", "--array" },         { "run_if", "--if" },
+		{ "run_unless", "--unless" },   { "after_run", "--after-run" },
 	};
 	const json_t *after = json_object_get(task, "after");
 
@@ -152,7 +154,12 @@ static int check_option_conflicts(const json_t *task)
 			return -1;
 		}
 	}
-	for (size_t i = 0; i < json_array_size(after) && !json_object_get(task, "array"); i++) {
+	if (json_object_get(task, "give_up_ms") && !json_object_get(task, "check_every_ms") &&
+	    !json_object_get(task, "after_run")) {
+		say("--give-up needs --check-every or --after-run; use --timeout to limit a command");
+		return -1;
+	}
+	for (size_t i = 0; i < json_array_size(after) && !task_is_array(task); i++) {
 		const char *text = json_string_value(json_array_get(after, i));
 
 		if (text && strncmp(text, "each:", strlen("each:")) == 0) {
@@ -197,7 +204,8 @@ static int check_option_pairs(const struct cli *cli)
 		return -1;
 	}
 	for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
-		if (json_object_get(cli->task, pairs[i].field) && !json_object_get(cli->task, pairs[i].needs)) {
+		if (json_object_get(cli->task, pairs[i].field) && !json_object_get(cli->task, pairs[i].needs) &&
+		    !(strcmp(pairs[i].needs, "array") == 0 && task_has_items(cli->task))) {
 			say("%s", pairs[i].message);
 			return -1;
 		}

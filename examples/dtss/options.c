@@ -302,6 +302,7 @@ static const struct option_def options[] = {
 	  .commands = "schedule.import" },
 	{ "on", "WORKER", "run the jobs on this worker or host (default: this machine)", TEXT(on),
 	  .commands = "schedule.import" },
+	{ "json", NULL, "print each task of the graph as one line of JSON", FLAG(json), .commands = "graph" },
 	{ "dot", NULL, "print a graph in the DOT language of Graphviz", FLAG(dot), .commands = "states graph" },
 	{ "slots", "NUMBER", "run up to NUMBER tasks at a time (default: the number of CPUs)", .set = up_set,
 	  .commands = "up", .flags = UP_AGENT },

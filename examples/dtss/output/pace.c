@@ -63,6 +63,7 @@ static void about(uint64_t ms, char *buf, size_t cap)
 
 void pace_line(const struct pace *pace, uint64_t now_ms, const struct task_set *set, char *buf, size_t cap)
 {
+	const size_t allowed = set->harmless[DTSS_TASK_FAILED] + set->harmless[DTSS_TASK_QUARANTINED];
 	const struct {
 		const char *word;
 		size_t count;
@@ -71,10 +72,12 @@ void pace_line(const struct pace *pace, uint64_t now_ms, const struct task_set *
 		{ "running", count_of(set, DTSS_TASK_LEASED, DTSS_TASK_RUNNING), 1 },
 		{ "waiting", count_of(set, DTSS_TASK_NEW, DTSS_TASK_READY), 1 },
 		{ "done", set->counts[DTSS_TASK_SUCCEEDED], 1 },
-		{ "failed", set->counts[DTSS_TASK_FAILED] + set->counts[DTSS_TASK_QUARANTINED], 0 },
+		{ "failed", set->counts[DTSS_TASK_FAILED] + set->counts[DTSS_TASK_QUARANTINED] - allowed, 0 },
+		{ "failed (allowed)", allowed + set->harmless[DTSS_TASK_EXPIRED], 0 },
 		{ "cancelled", set->counts[DTSS_TASK_CANCELLED], 0 },
-		{ "skipped", set->counts[DTSS_TASK_SKIPPED], 0 },
-		{ "expired", set->counts[DTSS_TASK_EXPIRED], 0 },
+		{ "skipped", set->counts[DTSS_TASK_SKIPPED] - set->harmless[DTSS_TASK_SKIPPED], 0 },
+		{ "left out", set->harmless[DTSS_TASK_SKIPPED], 0 },
+		{ "expired", set->counts[DTSS_TASK_EXPIRED] - set->harmless[DTSS_TASK_EXPIRED], 0 },
 		{ "removed", set->counts[TASK_SET_GONE], 0 },
 	};
 	uint64_t left_ms = pace_left(pace, now_ms, set);

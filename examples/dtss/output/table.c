@@ -53,6 +53,7 @@ static const char *word_colour(const char *text)
 		{ "leased", "\033[36m" },    { "failed", "\033[31m" },     { "quarantined", "\033[31m" },
 		{ "expired", "\033[31m" },   { "offline", "\033[31m" },    { "cancelled", "\033[33m" },
 		{ "skipped", "\033[33m" },   { "suspicious", "\033[33m" }, { "delayed", "\033[33m" },
+		{ "gave up", "\033[31m" },
 	};
 
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)

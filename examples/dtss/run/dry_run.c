@@ -98,7 +98,7 @@ static void print_task(const struct cli *cli, json_t *task, size_t number)
 	if (json_array_size(json_object_get(task, "argv")) > 0)
 		print_words(json_incref(json_object_get(task, "argv")));
 	else
-		fputs("(the image's own)", stdout);
+		fputs(json_task_has_image(task) ? "(the image's own)" : "(none)", stdout);
 	putchar('\n');
 	print_pairs("env", json_object_get(task, "env"));
 	json_object_foreach (task, member, value)

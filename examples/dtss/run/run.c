@@ -5,6 +5,7 @@
 #include "dtss/run/caller.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/run/input.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
 #include "dtss/tasks/why.h"
 #include "dtss/run/watch.h"
@@ -25,7 +26,9 @@ int command_run(struct cli *cli)
 	}
 	if (task) {
 		status = task_status(task, sentence, sizeof sentence);
-		why_add_replacement(cli, task, sentence, sizeof sentence);
+		why_add_reason(cli, task, sentence, sizeof sentence);
+		if (task_gave_up(task) && task_words(task)[0])
+			snprintf(sentence, sizeof sentence, "gave up: %s", task_words(task));
 		if (!sentence[0]) /* the status is the command's own; but something may have been otherwise than here */
 			task_remark(task, sentence, sizeof sentence);
 		if (sentence[0])

@@ -7,6 +7,7 @@
 #include "dtss/run/input.h"
 #include "dtss/run/parting.h"
 #include "dtss/tasks/deadlock.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
 
 static void watch_fail(struct watch *w)
@@ -105,6 +106,19 @@ static void watch_explained(struct watch *w)
 	w->explain_ms = over || tell_waiting(w->call.json) ? UINT64_MAX : watch_ms() + EXPLAIN_AGAIN_MS;
 }
 
+/* Only the start of the next attempt shows whether it overwrites a snoozed one or gets the next number. */
+static void watch_snoozed(struct watch *w, const json_t *task, const json_t *attempt)
+{
+	const int64_t ms = task_span_ns(attempt, "ended_at", NULL) / (int64_t)NS_PER_MS / WAIT_COST;
+
+	if (!w->told_check && task_is_sensing(task) && task_number(attempt, "delay_ms") > 0) {
+		w->told_check = 1;
+		output_printf(stderr, "waiting: the check has not succeeded yet%s%s\n", task_words(task)[0] ? ": " : "",
+			      task_words(task));
+	}
+	w->resume_ms = watch_ms() + (uint64_t)(ms < WAIT_MS_MIN ? WAIT_MS_MIN : ms > WAIT_MS_MAX ? WAIT_MS_MAX : ms);
+}
+
 /* The follows have ended: because the attempt has, or because the scheduler is stopping. If not, it is back. */
 static void watch_looked(struct watch *w)
 {
@@ -112,6 +126,7 @@ static void watch_looked(struct watch *w)
 	const json_t *attempt = json_array_get(attempts, w->attempt - 1);
 	int later = json_array_size(attempts) > w->attempt, final = task_is_final(task);
 	int ended = later || strcmp(task_text(attempt, "state"), "ended") == 0;
+	const int snoozed = strcmp(task_text(attempt, "control"), "snooze") == 0;
 
 	w->apart_ms = 0;
 	if (!watch_all_ended(w)) {    /* who has cancelled it does not wait for all that it had written */
@@ -124,16 +139,20 @@ static void watch_looked(struct watch *w)
 		w->drain_ms = w->drain_ms || !final ? w->drain_ms : watch_ms() + DRAIN_MS;
 		return;
 	}
+	w->attempt_ended &= w->fence == task_number(attempt, "fence");
+	w->fence = task_number(attempt, "fence");
 	if (!ended && !final) {
 		watch_pause(w, 0);
 		watch_attempt(w, w->attempt, 0);
 	} else if (!w->attempt_ended) {
 		watch_attempt(w, w->attempt, 1);
+	} else if (snoozed && !later && !final) {
+		watch_snoozed(w, task, attempt);
 	} else if ((final && !later) || w->plan->one_attempt) {
 		w->task = json_incref(w->call.json);
 		w->over = 1;
 	} else {
-		w->explain_ms = tell_again(w->id, attempt) ? watch_ms() + EXPLAIN_MS : UINT64_MAX;
+		w->explain_ms = !snoozed && tell_again(w->id, attempt) ? watch_ms() + EXPLAIN_MS : UINT64_MAX;
 		watch_attempt(w, w->attempt + 1, 0);
 	}
 }

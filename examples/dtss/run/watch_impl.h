@@ -28,6 +28,8 @@ struct watch {
 	enum question asking;
 	json_int_t id;
 	unsigned attempt;
+	json_int_t fence;  /* of that attempt at the last look; it changes when a snoozed attempt is overwritten */
+	int told_check;    /* A failed check of a sensor has been reported. */
 	int attempt_ended; /* it cannot write any more: what is left is being read */
 	struct follow follows[2];
 	size_t follow_count;

@@ -8,6 +8,7 @@
 #include "dtss/client/queues.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
 
 /* ---- what is shown ---- */
@@ -34,6 +35,11 @@ static void show_id(const struct column *column, const json_t *task, int people,
 		indices_name(task, buf, cap);
 	else
 		show_number(column, task, people, buf, cap);
+}
+
+static void show_state(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	snprintf(buf, cap, "%s", people ? task_state_text(task) : task_text(task, column->member));
 }
 
 static void show_index(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
@@ -86,7 +92,11 @@ static void show_name(const struct column *column, const json_t *task, int peopl
 	indices_far(task, far, sizeof far);
 	if (people && far[0])
 		snprintf(buf + strlen(buf), cap - strlen(buf), " (%s)", far);
+	if (people && task_item(task)[0])
+		snprintf(buf + strlen(buf), cap - strlen(buf), " (%s)", task_item(task));
 	task_progress(task, far, sizeof far);
+	if (task_is_sensing(task))
+		snprintf(far, sizeof far, "%s", task_words(task));
 	if (people && far[0])
 		snprintf(buf + strlen(buf), cap - strlen(buf), ": %s", far);
 }
@@ -100,6 +110,19 @@ static void show_tries(const struct column *column, const json_t *task, int peop
 static void cause_text(const json_t *task, char *buf, size_t cap)
 {
 	snprintf(buf, cap, "%s", task_cause(task));
+}
+
+/* The state is not always among the columns, and programs get it without this note. */
+static void end_text(const json_t *task, char *buf, size_t cap)
+{
+	task_end(task, buf, cap);
+	if (task_is_allowed_failure(task))
+		snprintf(buf + strlen(buf), cap - strlen(buf), " (allowed)");
+}
+
+static void item_text(const json_t *task, char *buf, size_t cap)
+{
+	snprintf(buf, cap, "%s", task_item(task));
 }
 
 static void reason_text(const json_t *task, char *buf, size_t cap)
@@ -168,6 +191,7 @@ void columns_memory_text(json_int_t bytes, char *buf, size_t cap)
 static void show_waits(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
 {
 	static const struct column due = { .member = "due_at" };
+	const char *schedule = task_text(task, "after_run");
 	const char *state = task_text(task, "state");
 
 	buf[0] = '\0';
@@ -175,7 +199,7 @@ static void show_waits(const struct column *column, const json_t *task, int peop
 		show_many(column, task, people, buf, cap);
 	else if (strcmp(state, "blocked") == 0 && task_text(task, "after_group")[0])
 		snprintf(buf, cap, "group %s", task_text(task, "after_group"));
-	else if (strcmp(state, "blocked") == 0)
+	else if (strcmp(state, "blocked") == 0 && (task_text(task, "awaits")[0] || !schedule[0]))
 		snprintf(buf, cap, "signal %s", task_text(task, "awaits"));
 	else if (strcmp(state, "held") == 0)
 		snprintf(buf, cap, "release");
@@ -183,6 +207,8 @@ static void show_waits(const struct column *column, const json_t *task, int peop
 		show_time(&due, task, people, buf, cap);
 	else if (strcmp(state, "ready") == 0)
 		snprintf(buf, cap, "%s", ready_waits_for(task));
+	if (strcmp(state, "blocked") == 0 && schedule[0])
+		snprintf(buf + strlen(buf), cap - strlen(buf), "%srun of %s", buf[0] ? "," : "", schedule);
 }
 
 /* The largest peak, or the total CPU time, of all attempts. Returns -1 if no attempt was measured. */
@@ -270,14 +296,14 @@ static void key_span(const struct column *column, const json_t *task, char *buf,
 
 static const struct column columns[] = {
 	{ "id", "ID", show_id, key_number, .member = "id" },
-	{ "state", "STATE", show_text, .member = "state" },
+	{ "state", "STATE", show_state, .member = "state" },
 	{ "name", "NAME", show_name, .member = "name" },
 	{ "queue", "QUEUE", show_text, .member = "queue" },
 	{ "worker", "WORKER", show_text, .member = "worker" },
 	{ "tries", "TRIES", show_tries, key_number, .member = "attempts" },
 	{ "age", "AGE", show_span, key_span, .member = "created_at" },
 	{ "runtime", "RUNTIME", show_span, key_span, .member = "started_at", .until = "finished_at" },
-	{ "end", "END", show_plain, .text = task_end },
+	{ "end", "END", show_plain, .text = end_text },
 	{ "waits", "WAITS FOR", show_waits, .member = "after" },
 	{ "created", "CREATED", show_time, key_text, .member = "created_at" },
 	{ "started", "STARTED", show_time, key_text, .member = "started_at" },
@@ -300,6 +326,7 @@ static const struct column columns[] = {
 	{ "snoozes", "SNOOZES", show_number, key_number, .member = "snoozes" },
 	{ "peak_memory", "PEAK MEMORY", show_usage, key_usage, .member = "peak_memory" },
 	{ "cpu_time", "CPU TIME", show_usage, key_usage, .member = "cpu_ms" },
+	{ "item", "ITEM", show_plain, .text = item_text },
 };
 
 #define PLAIN "id,state,name,queue,worker,tries,age,runtime,end,waits,created,started,finished,reason"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/tasks/flow.h"
 
-#include <stdio.h>
 #include <string.h>
 #include "dtss/tasks/view.h"
 
@@ -39,4 +38,54 @@ int task_is_array(const json_t *task)
 const char *task_condition(const json_t *task)
 {
 	return json_string_value(json_object_get(task, json_object_get(task, "run_if") ? "run_if" : "run_unless"));
+}
+
+/* ---- outcomes ---- */
+
+static int is_in(const json_t *task, const char *state, const char *cause)
+{
+	return strcmp(task_text(task, "state"), state) == 0 && (!cause || strcmp(task_text(task, "cause"), cause) == 0);
+}
+
+int task_is_left_out(const json_t *task)
+{
+	return is_in(task, "skipped", "rule");
+}
+
+int task_is_allowed_failure(const json_t *task)
+{
+	return json_is_true(json_object_get(task, "allow_failure")) &&
+	       (is_in(task, "failed", NULL) || is_in(task, "expired", NULL) || is_in(task, "quarantined", NULL));
+}
+
+/* The same cause is recorded if a condition, or the command of a task with after_run, times out. */
+int task_gave_up(const json_t *task)
+{
+	if (!is_in(task, "failed", "timeout"))
+		return 0;
+	if (json_array_size(json_object_get(task, "attempts")) == 0)
+		return json_object_get(task, "after_run") != NULL;
+	return json_object_get(task, "check_every_ms") && (!task_condition(task) || task_number(task, "snoozes") > 0);
+}
+
+int task_has_bad_items(const json_t *task)
+{
+	return is_in(task, "failed", "rule") && task_has_items(task);
+}
+
+int task_is_sensing(const json_t *task)
+{
+	return json_object_get(task, "check_every_ms") && is_in(task, "delayed", "released");
+}
+
+const char *task_state_text(const json_t *task)
+{
+	if (task_is_allowed_failure(task))
+		return task_gave_up(task) ? "gave up (allowed)" : "failed (allowed)";
+	return task_is_left_out(task) ? "left out" : task_gave_up(task) ? "gave up" : task_text(task, "state");
+}
+
+const char *task_item(const json_t *task)
+{
+	return task_number(task, "array_of") > 0 ? task_text(json_object_get(task, "env"), "DTSS_ITEM") : "";
 }

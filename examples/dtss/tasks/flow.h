@@ -15,4 +15,16 @@ int task_is_array(const json_t *task);
 /* Returns the command of if or unless, or NULL. */
 const char *task_condition(const json_t *task);
 
+int task_is_left_out(const json_t *task);
+int task_is_allowed_failure(const json_t *task);
+int task_gave_up(const json_t *task);
+/* Returns 1 if the task failed because its items could not be read. */
+int task_has_bad_items(const json_t *task);
+/* Returns 1 for a sensor between two checks. */
+int task_is_sensing(const json_t *task);
+/* Returns the state as people see it, such as "left out" or "failed (allowed)". */
+const char *task_state_text(const json_t *task);
+/* Returns the item of an index, or "". */
+const char *task_item(const json_t *task);
+
 #endif

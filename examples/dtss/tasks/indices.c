@@ -6,6 +6,7 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
 
 /* ---- 42[7] ---- */
@@ -37,7 +38,7 @@ int indices_check(const struct cli *cli)
 	int rc;
 
 	rc = call_ask_task(cli, &call, atoll(filter_value(cli, "array")));
-	if (rc == 0 && !json_object_get(call.json, "indices")) {
+	if (rc == 0 && !task_is_array(call.json)) {
 		say("task %s is not an array", filter_value(cli, "array"));
 		rc = -1;
 	}
@@ -75,7 +76,7 @@ json_int_t indices_id(struct cli *cli, const char *text)
 	for (next = DTSS_ARRAY_TASK(array, index); next > id; next = task_number(call.json, "retried_by")) {
 		rc = call_ask_task(cli, &call, next);
 		/* After a rerun or a mark of the array, the successor is a whole array, which must not pass for the index. */
-		if (rc != 0 || (id == 0 && array_of(call.json) != array) || json_object_get(call.json, "indices"))
+		if (rc != 0 || (id == 0 && array_of(call.json) != array) || task_is_array(call.json))
 			break;
 		id = next;
 	}
@@ -136,6 +137,9 @@ void indices_far(const json_t *task, char *buf, size_t cap)
 	size_t ended = number(indices, "succeeded"), len;
 
 	buf[0] = '\0';
+	if (!indices && task_has_items(task) && strcmp(task_text(task, "state"), "succeeded") == 0 &&
+	    !task_substitute(task)[0])
+		snprintf(buf, cap, "no items");
 	if (!indices)
 		return;
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)

@@ -7,7 +7,9 @@
 #include "dtss/tasks/filter.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/columns.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
+#include "dtss/tasks/why.h"
 
 static const char *number_text(char *buf, size_t cap, json_int_t number)
 {
@@ -212,7 +214,7 @@ void print_members(const json_t *object)
 	json_object_foreach ((json_t *)object, name, value) {
 		if (strcmp(name, "attempts") == 0)
 			continue;
-		output_printf(stdout, "%-18s", name);
+		output_printf(stdout, "%-17s ", name);
 		task_command(object, command, sizeof command);
 		if (strcmp(name, "progress") == 0)
 			task_progress(object, command, sizeof command);
@@ -253,6 +255,33 @@ static void print_substitute(const json_t *task)
 		output_printf(stdout, "%-18s%s\n", "note", remark);
 }
 
+/* The array of a task with for_each is only the range of IDs that it has reserved. */
+static void label_items(json_t *task)
+{
+	const long long count = task_number(json_object_get(task, "indices"), "count");
+
+	if (task_has_items(task) && strcmp(task_text(task, "array"), DTSS_ITEMS_ARRAY) == 0)
+		(void)json_object_set_new(task, "array",
+					  count > 0 ? json_sprintf("%lld item%s", count, count == 1 ? "" : "s") :
+						      json_string(task_is_final(task) ? "no items" :
+											"items not known yet"));
+}
+
+static void print_flow(const struct cli *cli, const json_t *task)
+{
+	char note[SENTENCE_MAX];
+
+	snprintf(note, sizeof note, "%s", task_state_text(task));
+	if (task_has_bad_items(task))
+		why_add_reason(cli, task, note, sizeof note);
+	if (strcmp(note, task_text(task, "state")) != 0)
+		output_printf(stdout, "%-18s%s\n", "note", note);
+	if (task_item(task)[0])
+		output_printf(stdout, "%-18s%s\n", "item", task_item(task));
+	if ((task_is_sensing(task) || task_gave_up(task)) && task_words(task)[0])
+		output_printf(stdout, "%-18s%s\n", "last_check", task_words(task));
+}
+
 static int show_each(struct cli *cli)
 {
 	struct call call = { 0 };
@@ -269,8 +298,10 @@ static int show_each(struct cli *cli)
 			fputs(i ? "\n" : "", stdout);
 			if (cli->terminal)
 				label_lost_count(call.json);
+			label_items(call.json);
 			print_members(call.json);
 			print_substitute(call.json);
+			print_flow(cli, call.json);
 			print_digests(json_object_get(call.json, "attempts"));
 			print_usage(json_object_get(call.json, "attempts"));
 			print_attempts(cli, json_object_get(call.json, "attempts"));

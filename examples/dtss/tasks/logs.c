@@ -9,6 +9,7 @@
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/output/merge.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
 #include "dtss/run/watch.h"
 #include "dtss/run/follow.h"
@@ -89,7 +90,12 @@ static void tell_elsewhere(const json_t *task)
 	json_int_t next = task_number(task, "retried_by");
 	long long id = task_number(task, "id");
 
-	if (json_object_get(task, "indices"))
+	if (task_is_left_out(task))
+		say("task %lld has no output, because it was left out", id);
+	else if (task_is_sensing(task) || task_gave_up(task))
+		say("task %lld %s%s%s", id, task_gave_up(task) ? "gave up" : "waits for its next check",
+		    task_words(task)[0] ? "; last check: " : "", task_words(task));
+	else if (task_is_array(task))
 		say("task %lld is an array; use dtss logs --array %lld to print the output of its indices", id, id);
 	else if (next > 0)
 		say("task %lld has no output; it was retried as task %lld", id, (long long)next);
@@ -99,8 +105,7 @@ static void tell_nothing(const struct cli *cli, struct call *call, json_int_t id
 {
 	call->quiet = 1;
 	/* A group includes the indices of its arrays. */
-	if (call_ask_task(cli, call, id) == 0 &&
-	    !(json_object_get(cli->given, "group") && json_object_get(call->json, "indices")))
+	if (call_ask_task(cli, call, id) == 0 && !(json_object_get(cli->given, "group") && task_is_array(call->json)))
 		tell_elsewhere(call->json);
 }
 
@@ -134,7 +139,7 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 
 	if (call_ask_task(cli, call, id) != 0)
 		return CLI_FAILED;
-	if (json_object_get(call->json, "indices") && cli->operand_count == 1)
+	if (task_is_array(call->json) && cli->operand_count == 1)
 		return follow_array(cli, id);
 	if (plan.attempt == 0)
 		plan.attempt = (unsigned)json_array_size(json_object_get(call->json, "attempts"));
@@ -153,7 +158,7 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 	}
 	plan.attempt += plan.attempt == 0;
 	end = watch_task(cli, &plan);
-	if (json_array_size(json_object_get(end, "attempts")) == 0)
+	if (json_array_size(json_object_get(end, "attempts")) == 0 || task_gave_up(end))
 		tell_elsewhere(end);
 	json_decref(end);
 	return end ? CLI_OK : CLI_FAILED;

@@ -8,6 +8,7 @@
 #include "dtss/output/merge.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/task_set.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
 
 struct selection {
@@ -27,7 +28,7 @@ static int select_task(void *ctx, json_t *task)
 	struct selection *s = ctx;
 	char key[24];
 
-	if (json_object_get(task, "indices")) {
+	if (task_is_array(task)) {
 		s->has_array = 1;
 		s->growing |= !task_is_final(task);
 		return 0;
@@ -51,7 +52,7 @@ static int select_array(struct selection *s, json_int_t id)
 		rc = call_persist_task(s->cli, &call, id);
 		id = task_number(call.json, "retried_by");
 	} while (rc == 0 && id > 0);
-	if (rc == 0 && json_object_get(call.json, "indices"))
+	if (rc == 0 && task_is_array(call.json))
 		(void)select_task(s, call.json);
 	call_fini(&call);
 	return rc;

@@ -8,7 +8,7 @@ void task_set_add(struct task_set *set, json_int_t id, uint32_t state)
 {
 	if (grow_array(&set->tasks, &set->cap, set->count + 1, sizeof *set->tasks) != 0)
 		abort(); /* to wait for a part of them would be wrong */
-	set->tasks[set->count++] = (struct task_set_one){ id, state };
+	set->tasks[set->count++] = (struct task_set_one){ id, state, 0 };
 	set->counts[state]++;
 }
 
@@ -36,7 +36,7 @@ void task_set_sort(struct task_set *set)
 void task_set_replace(struct task_set *set, size_t i, json_int_t id)
 {
 	set->counts[set->tasks[i].state]--;
-	set->tasks[i] = (struct task_set_one){ id, 0 };
+	set->tasks[i] = (struct task_set_one){ id, 0, 0 };
 	set->counts[0]++;
 	task_set_sort(set);
 }

@@ -11,6 +11,7 @@
 struct task_set_one {
 	json_int_t id;
 	uint32_t state; /* 0: not known yet */
+	int may_fail;   /* It has allow_failure. */
 };
 
 /*
@@ -26,8 +27,9 @@ struct task_set {
 	size_t *by_id;
 	size_t count;
 	size_t cap;
-	size_t counts[TASK_SET_GONE + 1]; /* by state */
-	int64_t since_ns;                 /* none of them had ended then; 0: some had */
+	size_t counts[TASK_SET_GONE + 1];   /* by state */
+	size_t harmless[TASK_SET_GONE + 1]; /* of these, the known allowed failures and tasks that were left out */
+	int64_t since_ns;                   /* none of them had ended then; 0: some had */
 };
 
 void task_set_add(struct task_set *set, json_int_t id, uint32_t state);

@@ -13,6 +13,7 @@
 #include "common/utf8.h"
 #include "common/words.h"
 #include "dtss/run/needs.h"
+#include "dtss/tasks/flow.h"
 
 static const json_t *last_attempt(const json_t *task)
 {
@@ -32,6 +33,12 @@ const char *task_cause(const json_t *object)
 	const char *cause = task_text(object, "cause");
 	const char *state = task_text(object, json_object_get(object, "to") ? "to" : "state");
 
+	if (strcmp(cause, "rule") == 0 && strcmp(state, "skipped") == 0)
+		return "left out";
+	if (task_gave_up(object))
+		return "gave up";
+	if (task_has_bad_items(object))
+		return "invalid items";
 	if (strcmp(cause, "dependency") != 0)
 		return cause;
 	if (strcmp(state, "failed") == 0)
@@ -51,7 +58,9 @@ const char *task_substitute(const json_t *task)
 		return "";
 	if (json_object_get(labels, DTSS_LABEL_MARKED))
 		return "marked";
-	return task_number(task, "retried_by") > 0 && !json_object_get(task, "indices") ? "marked" : "";
+	if (json_object_get(task, "after_run") && json_array_size(json_object_get(task, "argv")) == 0)
+		return "";
+	return task_number(task, "retried_by") > 0 && !task_is_array(task) ? "marked" : "";
 }
 
 void task_end(const json_t *object, char *buf, size_t cap)
@@ -63,7 +72,7 @@ void task_end(const json_t *object, char *buf, size_t cap)
 		snprintf(buf, cap, "%s", task_substitute(object));
 	else if (strcmp(cause, "released") == 0 &&
 		 is_snooze(json_object_get(object, "attempts") ? last_attempt(object) : object))
-		snprintf(buf, cap, "snoozed");
+		snprintf(buf, cap, "%s", task_is_sensing(object) ? "not yet" : "snoozed");
 	else if (strcmp(cause, "exit") == 0 && code >= 0)
 		snprintf(buf, cap, "exit %lld", (long long)code);
 	else if (strcmp(cause, "signal") == 0 && signal > 0)
@@ -110,6 +119,9 @@ void task_remark(const json_t *task, char *buf, size_t cap)
 		snprintf(buf, cap, "marked as succeeded%s%s", reason[0] ? ": " : "", reason);
 	else if (strcmp(task_substitute(task), "dropped") == 0)
 		snprintf(buf, cap, "dropped from the workflow's latest definition");
+	else if (task_has_bad_items(task))
+		snprintf(buf, cap, "the source's result is not a valid list of at most %d items; see dtss why %lld",
+			 DTSS_ITEMS_MAX, (long long)task_number(task, "id"));
 	else
 		attempt_remark(last_attempt(task), buf, cap);
 }
@@ -167,6 +179,10 @@ int task_status(const json_t *task, char *sentence, size_t cap)
 	sentence[0] = '\0';
 	if (strcmp(state, "succeeded") == 0)
 		return CLI_OK;
+	if (task_is_left_out(task) || task_gave_up(task)) {
+		snprintf(sentence, cap, "%s", cause);
+		return task_is_left_out(task) ? CLI_OK : CLI_NOT_RUN;
+	}
 	if (strcmp(state, "failed") == 0 && last)
 		return attempt_status(last, sentence, cap);
 	if (strcmp(state, "skipped") == 0 && task_number(task, "culprit") > 0) {
@@ -249,6 +265,8 @@ void task_command(const json_t *task, char *buf, size_t cap)
 	}
 	if (i == 0 && json_task_has_image(task))
 		fprintf(out, "(image %s)", task_text(task, "image"));
+	else if (i == 0 && json_object_get(task, "after_run"))
+		fprintf(out, "(waits for schedule %s)", task_text(task, "after_run"));
 	(void)fclose(out); /* what does not fit is cut */
 	buf[cap - 1] = '\0';
 }

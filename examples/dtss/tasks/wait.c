@@ -15,6 +15,7 @@
 #include "dtss/output/live.h"
 #include "dtss/output/pace.h"
 #include "dtss/run/parting.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
 #include "dtss/tasks/why.h"
 
@@ -45,6 +46,7 @@ struct wait {
 	int stopping;     /* A cancelled task was still running. No event reports its state again, so it is polled. */
 	size_t told;      /* so many of the set, in its order */
 	size_t failed;
+	size_t allowed;   /* failures that do not count as failed */
 	uint64_t next_ms; /* since then what takes the place of the next to be told has been expected; 0: it is not */
 	int shown;        /* a line on the terminal */
 	int checked;      /* Each task has been checked for a deadlock. */
@@ -123,6 +125,8 @@ static void see_task(struct wait *w, json_int_t id, json_t *task)
 {
 	if (task && !w->checked && !w->deadlock && !task_is_final(task) && is_awaited(w, id))
 		w->deadlock = deadlock_check(w->cli, id) != 0;
+	for (size_t i = task_set_from(w->set, id); i < w->set->count && nth(w, i)->id == id; i++)
+		w->set->tasks[w->set->by_id[i]].may_fail = json_is_true(json_object_get(task, "allow_failure"));
 	w->stopping |= json_is_true(json_object_get(task, "stopping"));
 	task_set_see(w->set, id, task ? wait_state(task) : TASK_SET_GONE);
 }
@@ -332,18 +336,24 @@ static int tell(struct wait *w, const struct task_set_one *one)
 {
 	char sentence[SENTENCE_MAX], end[64];
 	const char *words;
+	const int allowed = one->may_fail && (one->state == DTSS_TASK_FAILED || one->state == DTSS_TASK_EXPIRED ||
+					      one->state == DTSS_TASK_QUARANTINED);
+	int quiet;
 
 	if (one->state == DTSS_TASK_SKIPPED) {
 		if (look_at(w, one->id) != 0)
 			return -1;
 		if (wait_as_meant(w->cli, w->call.json, &w->meant)) {
+			w->set->harmless[DTSS_TASK_SKIPPED] += (size_t)task_is_left_out(w->call.json);
 			if (w->cli->json)
 				print_json(w->call.json);
 			return 0;
 		}
 	}
-	w->failed += one->state != DTSS_TASK_SUCCEEDED;
-	if (one->state == TASK_SET_GONE || (!w->cli->json && (one->state == DTSS_TASK_SUCCEEDED || !is_told(w))))
+	w->failed += one->state != DTSS_TASK_SUCCEEDED && !allowed;
+	w->set->harmless[one->state] += (size_t)allowed;
+	quiet = one->state == DTSS_TASK_SUCCEEDED || !is_told(w) || (allowed && ++w->allowed > JOBS_TOLD_MAX);
+	if (one->state == TASK_SET_GONE || (!w->cli->json && quiet))
 		return 0;
 	if (look_at(w, one->id) != 0)
 		return -1;
@@ -351,13 +361,14 @@ static int tell(struct wait *w, const struct task_set_one *one)
 		live_show("");
 		print_json(w->call.json);
 	}
-	if (one->state == DTSS_TASK_SUCCEEDED || one->state == TASK_SET_GONE || !is_told(w))
+	if (quiet || one->state == TASK_SET_GONE)
 		return 0;
 	task_end(w->call.json, end, sizeof end);
 	(void)task_status(w->call.json, sentence, sizeof sentence);
-	why_add_replacement(w->cli, w->call.json, sentence, sizeof sentence);
+	why_add_reason(w->cli, w->call.json, sentence, sizeof sentence);
 	words = task_words(w->call.json);
-	say("task %lld: %s%s%s", (long long)one->id, sentence[0] ? sentence : end, words[0] ? ": " : "", words);
+	say("task %lld: %s%s%s%s", (long long)one->id, sentence[0] ? sentence : end, allowed ? " (allowed)" : "",
+	    words[0] ? ": " : "", words);
 	if (task_number(json_object_get(w->call.json, "indices"), "skipped") > 0)
 		say("array %lld%s%s has skipped indices; dtss why --array %lld --state skipped shows the reason",
 		    (long long)one->id, task_text(w->call.json, "name")[0] ? " named " : "",

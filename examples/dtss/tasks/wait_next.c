@@ -3,6 +3,7 @@
 
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/group.h"
 
@@ -40,7 +41,7 @@ int wait_as_meant(const struct cli *cli, const json_t *task, struct wait_meant *
 	json_int_t culprit = task_number(task, "culprit");
 	struct call call = { .quiet = 1, .reached = 1 };
 
-	if (strcmp(task_substitute(task), "dropped") == 0)
+	if (strcmp(task_substitute(task), "dropped") == 0 || task_is_left_out(task))
 		return 1;
 	if (strcmp(task_text(task, "state"), "skipped") != 0 || culprit <= 0)
 		return group_is_unused_handler(task);

@@ -11,7 +11,10 @@
 
 static int add(void *ctx, json_t *task)
 {
-	task_set_add(ctx, task_number(task, "id"), wait_state(task));
+	struct task_set *set = ctx;
+
+	task_set_add(set, task_number(task, "id"), wait_state(task));
+	set->tasks[set->count - 1].may_fail = json_is_true(json_object_get(task, "allow_failure"));
 	return 0;
 }
 

@@ -10,6 +10,7 @@
 #include "dtss/client/cells.h"
 #include "dtss/monitor/event_cells.h"
 #include "dtss/tasks/filter.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
 
 /* The last line that says something: most programs name there what went wrong. It ends with a NUL then. */
@@ -39,18 +40,20 @@ static void print_words(const struct cli *cli, struct call *call)
 	printf("%s%s", clean[0] ? "; last output: " : "", clean);
 }
 
-void why_add_replacement(const struct cli *cli, const json_t *task, char *sentence, size_t cap)
+void why_add_reason(const struct cli *cli, const json_t *task, char *sentence, size_t cap)
 {
 	const size_t len = strlen(sentence);
 	struct call call = { .quiet = 1 };
 	const char *reason;
 	char path[64];
 
-	if (!task_text(task, "debounce")[0] || strcmp(task_text(task, "state"), "cancelled") != 0)
+	if (!task_has_bad_items(task) &&
+	    (!task_text(task, "debounce")[0] || strcmp(task_text(task, "state"), "cancelled") != 0))
 		return;
 	snprintf(path, sizeof path, "/tasks/%lld/explain", (long long)task_number(task, "id"));
 	if (call_ask(cli, &call, "GET", path, NULL) == 0 &&
-	    (reason = strstr(task_text(call.json, "text"), ", because task ")))
+	    (reason =
+		     strstr(task_text(call.json, "text"), task_has_bad_items(task) ? ", because " : ", because task ")))
 		snprintf(sentence + len, cap - len, "%s", reason);
 	call_fini(&call);
 }
@@ -73,12 +76,14 @@ static void print_failure(const struct cli *cli, json_int_t id)
 	char sentence[END_MAX + SENTENCE_MAX], clean[LOG_LINE_MAX];
 	struct call call = { 0 };
 
-	if (call_ask_task(cli, &call, id) == 0) {
+	/* The scheduler has explained invalid items and giving up. */
+	if (call_ask_task(cli, &call, id) == 0 && !task_has_bad_items(call.json)) {
 		(void)task_status(call.json, sentence, sizeof sentence);
 		if (!sentence[0])
 			own_end(call.json, sentence, sizeof sentence);
 		log_escape(clean, sizeof clean, sentence);
-		printf(", %s", clean);
+		if (!task_gave_up(call.json))
+			printf(", %s", clean);
 		print_words(cli, &call);
 	}
 	call_fini(&call);
@@ -94,6 +99,15 @@ static void print_remark(const struct cli *cli, json_int_t id)
 		task_remark(call.json, remark, sizeof remark);
 	log_escape(clean, sizeof clean, remark);
 	printf("%s%s", clean[0] ? "; " : "", clean);
+	call_fini(&call);
+}
+
+static void print_last_check(const struct cli *cli, json_int_t id)
+{
+	struct call call = { .quiet = 1 };
+
+	if (call_ask_task(cli, &call, id) == 0 && task_words(call.json)[0])
+		print_words(cli, &call);
 	call_fini(&call);
 }
 
@@ -145,6 +159,8 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 		else if (strstr(clean, "succeeded"))
 			print_remark(cli, task_number(answer, "id"));
 	}
+	if (!cli->at && strstr(clean, "the sensor has checked"))
+		print_last_check(cli, task_number(answer, "id"));
 	print_links(cli, answer);
 	putchar('\n');
 	return CLI_OK;

@@ -4,7 +4,7 @@
 
 #include "dtss/cli.h"
 
-/* If another task has replaced this debounced task, appends that task's ID to the sentence from task_status(). */
-void why_add_replacement(const struct cli *cli, const json_t *task, char *sentence, size_t cap);
+/* Appends to the sentence from task_status() which task replaced a debounced one, or why the items are invalid. */
+void why_add_reason(const struct cli *cli, const json_t *task, char *sentence, size_t cap);
 
 #endif

@@ -23,7 +23,7 @@ static int check_dependency(const struct workflow *w, size_t at, uint8_t when, c
 				      "for_each: %s has no command, so it lists no items", name);
 	if (when == DTSS_AFTER_STARTED && task_condition(parent))
 		return workflow_wrong(w, workflow_place(w, at, "after"),
-				      "started:%s would be met as soon as that task's condition starts; "
+				      "started:%s would be met before that task's command starts; "
 				      "move the condition to a task that %s depends on",
 				      name, name);
 	return 0;

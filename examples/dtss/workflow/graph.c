@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/utf8.h"
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/workflow/group.h"
@@ -14,6 +15,7 @@
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
 #include "dtss/schedule/schedules.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/workflow.h"
 
@@ -44,8 +46,9 @@ static void fill(struct graph *g, const json_t *tasks, const json_t *index,
 		const json_t *whens = json_object_get(task, "after_when");
 		struct graph_node *n = &g->nodes[i];
 
+		n->task = task;
 		n->name = task_text(task, "name");
-		n->state = group_is_unused_handler(task) ? "not needed" : task_text(task, "state");
+		n->state = group_is_unused_handler(task) ? "not needed" : task_state_text(task);
 		if (task_substitute(task)[0])
 			n->state = strcmp(n->state, "succeeded") == 0 ? "succeeded (marked)" : "dropped";
 		n->handler = json_is_true(json_object_get(task, "on_failure"));
@@ -97,7 +100,7 @@ static int graph_file(struct cli *cli, const char *path)
 	g.name = w.name;
 	for (size_t i = g.count - (size_t)w.has_last; i < g.count; i++)
 		g.nodes[i].last = 1;
-	(cli->dot ? graph_dot(&g) : graph_tree(&g));
+	graph_print(cli, &g);
 	graph_fini(&g);
 	json_decref(index);
 	workflow_fini(&w);
@@ -198,15 +201,31 @@ static int add(void *ctx, json_t *task)
 /* How it stands, beside its state. */
 static void add_words(struct graph_node *n, const json_t *task)
 {
+	const int failed = strncmp(n->state, "failed", strlen("failed")) == 0;
 	char end[32], span[24];
 
 	task_end(task, end, sizeof end);
 	task_span(task, "started_at", "finished_at", span, sizeof span);
-	snprintf(n->words, sizeof n->words, "%s%s%s", span, span[0] && strcmp(n->state, "failed") == 0 ? ", " : "",
-		 strcmp(n->state, "failed") == 0 ? end : "");
-	if (json_object_get(task, "indices"))
+	snprintf(n->words, sizeof n->words, "%s%s%s", span, span[0] && failed ? ", " : "", failed ? end : "");
+	if (task_is_left_out(task))
+		n->words[0] = '\0';
+	if (task_is_sensing(task) && task_words(task)[0])
+		utf8_cut(n->words, sizeof n->words, task_words(task));
+	if (task_is_array(task) && !task_has_bad_items(task))
 		indices_far(task, n->words, sizeof n->words);
 	n->last = group_is_last(task);
+}
+
+/* The scheduler counts a task that was left out as skipped, and an allowed failure as succeeded. */
+static void recount(json_t *counts, const json_t *task)
+{
+	json_t *from = json_object_get(counts, task_is_left_out(task) ? "skipped" : "succeeded");
+	const char *to = task_state_text(task);
+
+	if (!task_is_left_out(task) && !task_is_allowed_failure(task))
+		return;
+	(void)json_integer_set(from, json_integer_value(from) - 1);
+	(void)json_object_set_new(counts, to, json_integer(json_integer_value(json_object_get(counts, to)) + 1));
 }
 
 static int graph_group(struct cli *cli, const char *name)
@@ -237,12 +256,14 @@ static int graph_group(struct cli *cli, const char *name)
 	if (rc == 0) {
 		sort_by_dependencies(&found);
 		fill(&g, tasks, index, by_id);
-		for (size_t i = 0; i < g.count; i++)
+		for (size_t i = 0; i < g.count; i++) {
 			add_words(&g.nodes[i], json_array_get(tasks, i));
+			recount(json_object_get(call.json, "tasks"), g.nodes[i].task);
+		}
 		group_counts(call.json, counts, sizeof counts);
-		if (!cli->dot)
+		if (!cli->dot && !cli->json)
 			output_printf(stdout, "%s: %s\n", name, counts);
-		(cli->dot ? graph_dot(&g) : graph_tree(&g));
+		graph_print(cli, &g);
 		graph_fini(&g);
 	}
 	json_decref(index);
@@ -279,6 +300,8 @@ int command_graph(struct cli *cli)
 {
 	const char *what = cli->operands[0];
 
+	if (cli->dot && cli->json)
+		return options_refuse("dtss graph", "specify either --dot or --json, not both");
 	if (graph_is_file(what))
 		return graph_file(cli, what);
 	if (json_object_size(cli->set) > 0)

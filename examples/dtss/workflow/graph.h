@@ -11,6 +11,7 @@ struct graph_edge {
 };
 
 struct graph_node {
+	const json_t *task;
 	const char *name;  /* or its command, when it has none */
 	const char *state; /* "": it was not submitted */
 	char words[64];    /* how long it runs, how it ended */
@@ -28,7 +29,7 @@ struct graph {
 	size_t count;
 };
 
-void graph_dot(const struct graph *g);
-void graph_tree(struct graph *g);
+/* Prints a tree, DOT or JSON, as the options select. */
+void graph_print(const struct cli *cli, struct graph *g);
 
 #endif

@@ -6,6 +6,23 @@
 #include <string.h>
 #include "common/log.h"
 #include "common/utf8.h"
+#include "dtss/tasks/view.h"
+
+/* Lists the keys of dtss_flow(7) that no edge shows, as in "if, allow_failure". */
+static void flow_text(const json_t *task, char *buf, size_t cap)
+{
+	static const char *const keys[][2] = { { "run_if", "if" },
+					       { "run_unless", "unless" },
+					       { "check_every_ms", "until" },
+					       { "allow_failure", "allow_failure" },
+					       { "after_run", "after_run " } };
+
+	buf[0] = '\0';
+	for (size_t i = 0; i < LENGTH(keys); i++)
+		if (json_object_get(task, keys[i][0]) && !json_is_false(json_object_get(task, keys[i][0])))
+			snprintf(buf + strlen(buf), cap - strlen(buf), "%s%s", buf[0] ? ", " : "", keys[i][1]);
+	snprintf(buf + strlen(buf), cap - strlen(buf), "%s", task_text(task, "after_run"));
+}
 
 /* ---- in the language of Graphviz ---- */
 
@@ -32,11 +49,13 @@ static void print_string(const char *text)
 static const char *colour(const char *state)
 {
 	static const char *const colours[][2] = {
-		{ "succeeded", "#b7e1b5" },   { "failed", "#f4b6b0" },
-		{ "quarantined", "#f4b6b0" }, { "expired", "#f4b6b0" },
-		{ "running", "#bcd7f5" },     { "leased", "#bcd7f5" },
-		{ "cancelled", "#dddddd" },   { "skipped", "#dddddd" },
-		{ "dropped", "#dddddd" },     { "succeeded (marked)", "#b7e1b5" },
+		{ "succeeded", "#b7e1b5" },        { "failed", "#f4b6b0" },
+		{ "quarantined", "#f4b6b0" },      { "expired", "#f4b6b0" },
+		{ "running", "#bcd7f5" },          { "leased", "#bcd7f5" },
+		{ "cancelled", "#dddddd" },        { "skipped", "#dddddd" },
+		{ "dropped", "#dddddd" },          { "succeeded (marked)", "#b7e1b5" },
+		{ "left out", "#f5f5f5" },         { "gave up", "#f4b6b0" },
+		{ "failed (allowed)", "#f7dfa5" }, { "gave up (allowed)", "#f7dfa5" },
 	};
 
 	for (size_t i = 0; i < sizeof colours / sizeof colours[0]; i++)
@@ -62,8 +81,10 @@ static void print_last(const struct graph *g)
 	free(awaited);
 }
 
-void graph_dot(const struct graph *g)
+static void graph_dot(const struct graph *g)
 {
+	char flow[SENTENCE_MAX];
+
 	fputs("digraph \"", stdout);
 	print_string(g->name);
 	puts("\" {\n\trankdir=LR;\n\tnode [shape=box, style=\"rounded,filled\"];");
@@ -72,6 +93,9 @@ void graph_dot(const struct graph *g)
 
 		printf("\tn%zu [fillcolor=\"%s\", label=\"", i, colour(n->state));
 		print_string(n->name);
+		flow_text(n->task, flow, sizeof flow);
+		fputs(flow[0] ? "\\n" : "", stdout);
+		print_string(flow);
 		printf("%s%s%s\"];\n", n->state[0] ? "\\n" : "", n->state, n->last ? "\", peripheries=\"2" : "");
 	}
 	print_last(g);
@@ -139,7 +163,7 @@ static void print_edges(const struct graph *g, const struct graph_node *n)
 
 static void print_node(const struct graph *g, const struct graph_node *n, size_t width)
 {
-	char clean[256];
+	char clean[256], flow[SENTENCE_MAX];
 	const char *end;
 	size_t indent = 2 * (n->depth < 40 ? n->depth : 40);
 
@@ -147,14 +171,18 @@ static void print_node(const struct graph *g, const struct graph_node *n, size_t
 	printf("%*s%s", (int)indent, "", clean);
 	if (n->state[0]) {
 		indent += utf8_width(clean, sizeof clean, &end);
+		log_escape(clean, sizeof clean, n->words);
 		printf("%*s%s%s%s", indent < width ? (int)(width - indent) + 2 : 2, "", n->state,
-		       n->words[0] ? " " : "", n->words);
+		       n->words[0] ? " " : "", clean);
 	}
 	print_edges(g, n);
+	flow_text(n->task, flow, sizeof flow);
+	if (flow[0])
+		output_printf(stdout, "  [%s]", flow);
 	putchar('\n');
 }
 
-void graph_tree(struct graph *g)
+static void graph_tree(struct graph *g)
 {
 	size_t *ways = calloc(g->count + 1, sizeof *ways), depth = 0, width = 0, at = g->count ? 1 : 0;
 	const char *end;
@@ -178,4 +206,14 @@ void graph_tree(struct graph *g)
 			at = g->nodes[ways[--depth] - 1].next;
 	}
 	free(ways);
+}
+
+void graph_print(const struct cli *cli, struct graph *g)
+{
+	if (cli->dot)
+		graph_dot(g);
+	else if (!cli->json)
+		graph_tree(g);
+	for (size_t i = 0; cli->json && i < g->count; i++)
+		print_json(g->nodes[i].task);
 }

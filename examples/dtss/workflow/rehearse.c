@@ -8,11 +8,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "dtss/run/jobs.h"
 #include "dtss/output/live.h"
+
+#define CHECKS_MAX 100           /* of one sensor in one run */
+#define CHECK_PAUSE_MS_MAX 60000 /* The clock skips a pause only while no task runs. */
 
 /* Each task of a workflow, and each of its steps, is killed once in the middle and once at its end; and what then comes of the
  * whole is compared with what came of it without. */
@@ -147,7 +151,12 @@ static int check_baseline(const struct rehearsal *r, const struct stage *s)
 	int rc = 0;
 
 	for (size_t i = 0; i < r->count; i++) {
-		if (s->states[i] == DTSS_TASK_SUCCEEDED || s->states[i] == DTSS_TASK_SKIPPED)
+		if (s->states[i] == DTSS_TASK_SKIPPED && (r->specs[i].run_if || r->specs[i].run_unless))
+			say("task %s is left out, so its command is not rehearsed", name_of(r, i));
+		if (s->states[i] == DTSS_TASK_FAILED && r->specs[i].allow_failure)
+			say("task %s fails even when nothing is killed, which allow_failure permits", name_of(r, i));
+		if (s->states[i] == DTSS_TASK_SUCCEEDED || s->states[i] == DTSS_TASK_SKIPPED ||
+		    r->specs[i].allow_failure)
 			continue;
 		say("task %s fails even when nothing is killed (its state is %s); fix it and rehearse again",
 		    name_of(r, i), dtss_task_state_name(s->states[i]));
@@ -290,6 +299,38 @@ static int check_images(const struct dtss_task_spec *specs, size_t count)
 	return 0;
 }
 
+/* Returns 0, or -1 after printing an error. */
+static int adapt_flow(struct dtss_task_spec *spec)
+{
+	static const char *const nothing[] = { "true" };
+	const uint64_t give_up_ms = spec->give_up_ms ? spec->give_up_ms : DTSS_GIVE_UP_MS_DEFAULT;
+	const uint64_t pauses = CHECKS_MAX - 1;
+
+	for (size_t i = 0; spec->after_when && i < spec->after_count; i++) {
+		if (spec->after_when[i] == DTSS_AFTER_ITEMS && spec->after[i].task.v < DTSS_TASK_SIBLING) {
+			say("task %s takes its items from a task outside the file, which a rehearsal cannot read",
+			    spec->name);
+			return -1;
+		}
+	}
+	if (spec->after_run)
+		say("task %s waits for a run of schedule %s; assuming that it has succeeded", spec->name,
+		    spec->after_run);
+	if (spec->argc == 0) {
+		spec->argv = nothing;
+		spec->argc = 1;
+	}
+	spec->after_run = NULL;
+	spec->after_run_offset_ms = 0;
+	spec->after_run_same_time = spec->give_up_ms = 0;
+	if (spec->check_every_ms) {
+		say("task %s is a sensor; checking at most %d times, and skipping the pauses", spec->name, CHECKS_MAX);
+		spec->check_every_ms = MIN(MAX(spec->check_every_ms, give_up_ms / pauses + 1), CHECK_PAUSE_MS_MAX);
+		spec->give_up_ms = MIN(give_up_ms, spec->check_every_ms * pauses);
+	}
+	return 0;
+}
+
 /* Tasks of the real scheduler are not here, and their ids would name others: they count as done. */
 static void strip_after(struct dtss_task_spec *spec)
 {
@@ -336,6 +377,8 @@ static int rehearse(struct rehearsal *r)
 		rc = check_images(r->specs, r->count);
 	if (rc == 0)
 		rc = check_secrets(r->specs, r->count);
+	for (size_t i = 0; rc == 0 && i < r->count; i++)
+		rc = adapt_flow(&r->specs[i]);
 	if (rc == 0) {
 		r->slots = slots_for(r->specs, r->count);
 		tell_stand_in(r->specs, r->count);

@@ -50,7 +50,8 @@ struct process {
 	size_t task;
 	uint64_t id, fence, begin_ns, kill_ns; /* 0: it is not to be killed */
 	int killed;
-	size_t asked; /* names of steps so far, which are numbered */
+	int is_condition; /* It is never killed, so that the kill hits the command. */
+	size_t asked;     /* names of steps so far, which are numbered */
 	char **names;
 	char place[PATH_LEN_MAX]; /* what an agent has for an attempt */
 	struct client clients[STAGE_CLIENTS_MAX];

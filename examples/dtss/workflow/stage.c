@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "common/files.h"
 #include "common/group_outcome.h"
 
 /* Ctrl-C ends all processes, and takes the copies away. */
@@ -184,7 +185,7 @@ static struct process *spawn_with_outcome(struct stage *s, const struct dtss_wor
 static int start(struct stage *s, const struct dtss_work *work)
 {
 	size_t task = stage_task(s, work->task.v);
-	int doomed = is_moment(s, task) && !s->moment->late;
+	int doomed = is_moment(s, task) && !s->moment->late && !work->spec->run_if && !work->spec->run_unless;
 	struct process *p;
 
 	if (doomed && s->moment->wait_ns == 0) {
@@ -219,11 +220,41 @@ static int take(struct stage *s)
 	return rc < 0 ? -1 : 0;
 }
 
+static int is_source(const struct stage *s, size_t task)
+{
+	for (const struct dtss_task_spec *spec = s->specs; spec < s->specs + s->count; spec++)
+		for (size_t i = 0; spec->after_when && i < spec->after_count; i++)
+			if (spec->after_when[i] == DTSS_AFTER_ITEMS &&
+			    spec->after[i].task.v == DTSS_TASK_SIBLING + task)
+				return 1;
+	return 0;
+}
+
+/* The scheduler reads items from its own store. As with an agent, a result that cannot be stored fails the attempt. */
+static int store_result(struct stage *s, const struct process *p)
+{
+	char path[PATH_LEN_MAX + 16], *text = NULL;
+	struct problem problem = { 0 };
+	size_t len = 0;
+	int rc;
+
+	snprintf(path, sizeof path, "%s/result", p->place);
+	if (access(path, F_OK) != 0)
+		return 0;
+	rc = file_read(path, DTSS_RESULT_LEN_MAX, &text, &len, &problem);
+	if (rc == 0)
+		rc = dtss_node_result(s->node, clock_of(s), p->fence, text, len);
+	if (rc != 0)
+		say("task %s: cannot store its result: %s", s->specs[p->task].name,
+		    problem.sentence[0] ? problem.sentence : dtss_strerror(rc));
+	free(text);
+	return rc;
+}
 /* How it ended, or that nobody knows. */
 static void finish(struct stage *s, struct process *p, int status)
 {
 	struct dtss_outcome outcome = { .cause = DTSS_CAUSE_EXIT, .exit_code = WEXITSTATUS(status) };
-	int done = WIFEXITED(status) && WEXITSTATUS(status) == 0;
+	int done = WIFEXITED(status) && WEXITSTATUS(status) == 0 && !p->is_condition;
 
 	if (!p->killed && done && is_moment(s, p->task)) {
 		s->over = 1;
@@ -231,11 +262,15 @@ static void finish(struct stage *s, struct process *p, int status)
 	}
 	if (WIFSIGNALED(status))
 		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)WTERMSIG(status) };
+	if (p->is_condition || (s->specs[p->task].check_every_ms && !done))
+		outcome.err = DTSS_ERR_SILENT_CHECK;
 	if (p->killed)
 		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED };
-	else
+	else if (!p->is_condition)
 		stage_saw(s, p->task, NULL, stage_now() - p->begin_ns);
-	if (done && !p->killed)
+	if (done && !p->killed && is_source(s, p->task) && store_result(s, p) != 0)
+		outcome.exit_code = 1;
+	else if (done && !p->killed)
 		stage_result(s, p);
 	(void)dtss_node_finish(s->node, clock_of(s), p->fence, &outcome); /* it may have been stopped */
 }

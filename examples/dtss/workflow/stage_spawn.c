@@ -137,6 +137,8 @@ static void link_results(const struct stage *s, const struct process *p, const s
 		size_t parent = stage_task(s, id);
 		int gathers = !spec->array_of && s->specs[parent].array;
 
+		if (spec->after_when && spec->after_when[i] == DTSS_AFTER_ITEMS)
+			continue;
 		snprintf(from, sizeof from, "%s/results/%" PRIu64, p->place, id);
 		if (spec->array_of && s->specs[parent].array)
 			id = DTSS_ARRAY_TASK(s->ids[parent].v, strtoull(spec->array, NULL, 10));
@@ -170,6 +172,7 @@ struct process *stage_spawn(struct stage *s, const struct dtss_work *work, size_
 		abort();
 	p->pid_fd = p->steps_fd = -1;
 	p->task = task;
+	p->is_condition = work->spec->run_if || work->spec->run_unless;
 	p->id = work->task.v;
 	p->fence = work->fence;
 	fflush(stdout);

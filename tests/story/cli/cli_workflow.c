@@ -108,7 +108,7 @@ static const char *const mistakes[][2] = {
 	{ "tasks:\n  a:\n  run: x\n", "w:2: the task has no command; write one after its name" },
 	{ "build: make\n", "w:1: missing \"tasks:\"" },
 	{ "tasks:\n  a: x\n  b: {run: x, after: failed:a}\n",
-	  "w:3: unknown condition \"failed\" (did you mean notok?); use ok, any, notok, except, started or each" },
+	  "w:3: unknown condition \"failed\" (did you mean notok?); use ok, any, notok, except, started, each, join, else or items" },
 	{ "tasks:\n  a: x\n  finally: y\n", "w:3: \"finally\" must be at the same level as \"tasks\"" },
 	{ "tasks:\n  a: x\nfinaly: y\n", "w:3: unknown key \"finaly\" (did you mean finally?)" },
 	{ "tasks:\n  a: x\n  b: {run: y, after: [notok: a]}\n",
