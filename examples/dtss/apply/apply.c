@@ -177,8 +177,7 @@ static int fail(const struct deployment *d, const char *name)
 static int store(struct deployment *d, const char *name)
 {
 	json_t *wanted = json_object_get(d->wanted, name), *stored = json_object_get(d->stored, name);
-	json_t *checked = json_object_get(d->checked, name), *task;
-	size_t i;
+	json_t *checked = json_object_get(d->checked, name);
 
 	if (!d->cli->dry_run) {
 		(void)json_object_set_new(wanted, "commit", apply_commit(d, task_text(d->paths, name)));
@@ -191,8 +190,6 @@ static int store(struct deployment *d, const char *name)
 	apply_print_directories(checked);
 	(void)fflush(stdout);
 	(void)schedule_warn_unwatched(d->cli, checked, 0);
-	json_array_foreach (json_object_get(checked, "tasks"), i, task)
-		needs_note(task);
 	return 0;
 }
 
