@@ -10,6 +10,7 @@
 #include "dtss/client/runs.h"
 #include "dtss/output/table.h"
 #include "dtss/schedule/directory.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
 
@@ -103,7 +104,7 @@ static void result_text(const struct cli *cli, json_t *schedule, char *buf, size
 		if (call_ask_task(cli, &call, id) != 0)
 			break;
 		task_end(call.json, end, sizeof end);
-		snprintf(buf, cap, "%s%s%s", task_text(call.json, "state"),
+		snprintf(buf, cap, "%s%s%s", task_state_text(call.json),
 			 strcmp(task_text(call.json, "state"), "failed") == 0 ? ", " : "",
 			 strcmp(task_text(call.json, "state"), "failed") == 0 ? end : "");
 		id = task_number(call.json, "retried_by");
