@@ -48,17 +48,18 @@ def check_output(command, shown, out):
         rows = [re.split(r"  +", line) for line in shown.splitlines()[1:]]
         matches = rows == [line.split("\t") for line in out.splitlines()]
     else:
-        matches = out == shown
+        matches = re.sub(r"/.*/dtss-tutorial", "/home/you/dtss-tutorial", out) == shown
     require(matches, f"{command}\nthe page shows {shown!r}, got {out!r}")
 
 
 def main():
-    # A real run at 02:30 would shift the task IDs, so use a time zone in which that is hours away.
-    os.environ["TZ"] = "Asia/Tokyo" if time.gmtime().tm_hour < 6 else "UTC"
+    # A real run at 02:30 would shift the task IDs, and midnight would separate two runs of one day.
+    # So use a time zone in which both are hours away.
+    os.environ["TZ"] = "UTC" if 6 <= time.gmtime().tm_hour < 21 else "Asia/Tokyo"
     with Shell() as shell:
         for block in blocks(source("dtss_tutorial.7")):
             require(block.startswith("$ "), f"this block is not a shell session:\n{block}")
-            for command, shown in session(block):
+            for command, shown in session(block.replace(" UTC", " " + os.environ["TZ"])):
                 status = STATUSES[command].pop(0) if STATUSES.get(command) else 0
                 check_output(command, shown, shell.expect(command, status=status).out)
                 if command in CLAIMS:
