@@ -283,7 +283,7 @@ static void assert_known(const struct json_shape *shape, const char *before, con
 		snprintf(expected, sizeof expected, "%s: expected a JSON %s", field->name, type);
 		assert_refused(db, task, "22023", internal ? "unknown field" : expected);
 		if (!internal && strcmp(type, "number") == 0 && field->max > 0) {
-			snprintf(task, sizeof task, "%s{%s\"%s\": -1e10}%s", before, before[0] ? "" : ARGV ", ",
+			snprintf(task, sizeof task, "%s{%s\"%s\": -1e11}%s", before, before[0] ? "" : ARGV ", ",
 				 field->name, after);
 			snprintf(expected, sizeof expected, "%s: expected an integer, %lld..%lld,", field->name,
 				 (long long)field->min, (long long)field->max);
@@ -462,6 +462,7 @@ START_TEST(a_role_stays_in_its_queues)
 		{ "\"labels\": {\"schedule\": \"nightly\"}", "the label" },
 		{ "\"labels\": {\"dtss:array\": \"1\"}", "the label" },
 		{ "\"user\": \"root\"", "set user" },
+		{ "\"after_run\": \"fx\"", "set after_run" },
 		{ "\"tags\": [\"dtss:user:root\"]", "the tag" },
 	};
 	char role[32], task[256];
