@@ -19,10 +19,12 @@ CAUSES = ["exit", "signal", "timeout", "start_failed", "out_of_memory", "rejecte
 FINISHED = ["succeeded", "failed", "cancelled", "skipped", "expired", "quarantined"]
 WORDS = {  # in the order of their numbers in C
     "pull": ["missing", "always", "never"], "network": [None, "none", "bridge", "host"],
-    "after_when": ["ok", "any", "notok", "except", "started", "each"],
+    "after_when": ["ok", "any", "notok", "except", "started", "each", "join", "else", "items"],
     "action": [None, "retry", "fail", "ignore", "quarantine"],
     "dst_gap": ["run_at_transition", "skip"], "dst_fold": ["first", "second", "both"],
     "missed": ["run_once", "skip", "run_all"], "overlap": ["skip", "allow", "queue_one", "cancel_old"]}
+SINGLE_WHENS = [when for when in WORDS["after_when"] if when not in ("each", "items")]  # These two need an array.
+AWAITED = ["awaited", "awaited é"]  # the schedules that after_run names
 
 # make(random) returns a value. It is None if the scheduler sets the field, or if the value must refer to another task.
 Field = namedtuple("Field", "make default is_set", defaults=(None, False))
@@ -184,6 +186,14 @@ TASK = {
     "debounce_ms": Field(number(3600000, 20 * DAY_MS)),
     "debounce_max_ms": Field(number(20 * DAY_MS, YEAR_MS)),
     "fair_key": Field(text(255)),
+    "run_if": Field(text(1000, TEXT)),
+    "run_unless": Field(text(1000, TEXT)),
+    "allow_failure": Field(yes),
+    "check_every_ms": Field(number(1, YEAR_MS)),
+    "give_up_ms": Field(number(DAY_MS, YEAR_MS)),
+    "after_run": Field(one_of(AWAITED)),
+    "after_run_same_time": Field(yes),
+    "after_run_offset_ms": Field(number(-YEAR_MS, YEAR_MS)),
     "one_output": Field(yes),
     "here": Field(text(1000, prefix="/")),
     "here_boot": Field(number(1, 2 ** 53)),
@@ -213,6 +223,9 @@ SCHEDULE = {
 WORKFLOW = {  # The scheduler keeps these beside a schedule's tasks, and only HTTP has them.
     "source": Field(text(50000, TEXT)),
     "parameters": Field(parameters),
+    "description": Field(text(4096, TEXT)),
+    "project": Field(text(255)),
+    "commit": Field(text(255)),
 }
 CALLED = {"here", "here_boot", "here_host", "here_env", "input", "input_min"}  # Only dtss(1) is meant to set these.
 SET_BY_SCHEDULER = {"owner", "array_of"}
@@ -220,9 +233,12 @@ SET_BY_SCHEDULER = {"owner", "array_of"}
 NEEDS = {"entrypoint": "image", "pull": "image", "network": "image", "volumes": "image", "notify_on": "notify_run",
          "max_active": "array", "max_failed": "array", "input_min": "input", "debounce": "debounce_ms",
          "debounce_ms": "debounce", "debounce_max_ms": "debounce", "after_when": "after", "on_failure": "after_group",
-         "singleton": "name", "unique": "key"}
+         "singleton": "name", "unique": "key", "run_if": "argv", "run_unless": "argv", "check_every_ms": "argv",
+         "give_up_ms": "check_every_ms", "after_run_same_time": "after_run", "after_run_offset_ms": "after_run"}
 EXCLUDES = {"delay_ms": {"not_before"}, "debounce": {"array", "on_failure", "after", "after_group", "awaits"},
-            "unique": {"debounce"},
+            "unique": {"debounce"}, "after_run": {"debounce", "on_failure"},
+            "run_if": {"run_unless", "array", "debounce", "on_failure"},
+            "run_unless": {"array", "debounce", "on_failure"},
             "on_failure": {"after", "awaits", "singleton", "array", "start_deadline_ms"}}
 
 
@@ -242,6 +258,8 @@ def is_valid(task):
     return (all(needed in task for name, needed in NEEDS.items() if name in task)
             and not any(others & task.keys() for name, others in EXCLUDES.items() if name in task)
             and bool(task.keys() & {"argv", "image"} or "payload" in task and "secrets" not in task)
+            and ("after_run" not in task or task.get("queue", "default") in ("default", "q" * 255))  # the same cell
+            and ("after_run_same_time" not in task or "DTSS_SLOT_LOCAL" in task.get("env", {}))
             and ("argv" in task or task.get("entrypoint") != ""))
 
 
@@ -265,4 +283,6 @@ def prune(r, task):
                 task.pop(loser, None)
     while lacking := [name for name, needed in NEEDS.items() if name in task and needed not in task]:
         del task[lacking[0]]
+    if "after_run_same_time" in task:
+        task["env"] = {**task.get("env", {}), "DTSS_SLOT_LOCAL": "2096-01-05T03:00:00+01:00"}
     return task

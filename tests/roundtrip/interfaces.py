@@ -30,7 +30,7 @@ PAGES_MAX = 1000
 HTTP_FILTERS = {"queue", "name", "label", "labels", "state", "owner", "group", "key", "search", "depends_on", "ids"}
 LIBRARY_FILTERS = {"queue", "name", "label", "state"}
 TASK_STATUS = set("""id state worker exit_code signal cause created_at started_at finished_at due_at failed_count
-    lost_count retry_of stopping attempts retried_by culprit indices snoozes progress payload""".split())
+    lost_count retry_of stopping attempts retried_by culprit indices snoozes progress payload left_out""".split())
 SCHEDULE_STATUS = set("paused created next last last_task last_group runs skips skipped skipped_for".split())
 
 
@@ -43,7 +43,7 @@ def json_record(task):
 
 
 def json_schedule(schedule):
-    return forms.JSON_SCHEDULE.read(without(schedule, SCHEDULE_STATUS))
+    return forms.JSON_SCHEDULE.read(without(schedule, SCHEDULE_STATUS | {"description", "project", "commit"}))
 
 
 def filter_texts(filters):
@@ -283,7 +283,9 @@ class CliFile(Interface):
 class Sql(Interface):
     """dtss.submit() and the view dtss.tasks. Only cell 0 is on PostgreSQL. The view escapes backslashes."""
 
-    writes, reads, filters = TASK.keys() - CALLED - {"user"}, {"name", "queue"}, {"queue", "name", "state"}
+    # The submitter dtss:outbox cannot see the schedules of other owners.
+    writes = TASK.keys() - CALLED - {"user", "after_run", "after_run_same_time", "after_run_offset_ms"}
+    reads, filters = {"name", "queue"}, {"queue", "name", "state"}
 
     def __init__(self, deployment, cell):
         super().__init__(deployment, cell)

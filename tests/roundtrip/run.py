@@ -16,12 +16,12 @@ import fields
 import forms
 import interfaces
 from deployments import KINDS, Deployment, cell_of, cleanup, eventually
-from fields import SCHEDULE, TASK, WORDS, WORKFLOW, canonical
+from fields import SCHEDULE, TASK, WORKFLOW, canonical
 from interfaces import Http, Sql, without
 
 UNFINISHED = ["blocked", "held", "delayed", "ready", "running"]  # An array is running while its indices wait.
 INDEX_MAX = 12
-NOT_IN_SCHEDULES = {"key", "unique", "after", "after_when", "after_group", "on_failure"}
+NOT_IN_SCHEDULES = {"key", "unique", "after", "after_when", "after_group", "on_failure", "after_run_same_time"}
 NOT_IN_WORKFLOWS = {"not_before", "debounce", "array"}
 NOT_COMPARED_BY_KEY = {"headers", "one_output", *fields.CALLED}
 
@@ -79,6 +79,8 @@ class Run:
         for each in self.interfaces:
             unknown = sorted(each.unknown())
             assert not unknown, f"{each} has fields that the model lacks: {unknown}; add them to fields.py and forms.py"
+        for name in fields.AWAITED:
+            self.put(self.http, {"name": name, "cron": fields.cron(self.r), "tasks": [{"name": "a", "argv": ["a"]}]})
         writers = [(each, covering(self.count, each.writes, partial(self.make_task, each)))
                    for each in self.having("writes")]
         while writers:  # The writers take turns, so that their tasks depend on each other.
@@ -130,14 +132,14 @@ class Run:
         group = r.choice([None, None, None, fields.unique(255)(r)])
         if others and r.random() < 0.4:
             task["after"] = r.sample(list(others), r.randint(1, min(4, len(others))))
-            task["after_when"] = r.choices(WORDS["after_when"][:-1], k=len(task["after"]))
+            task["after_when"] = r.choices(fields.SINGLE_WHENS, k=len(task["after"]))
         elif groups and "singleton" not in task and r.random() < 0.3:  # A task that waits could close a cycle.
             group = r.choice(groups)
         if "after_group" in writer.writes and r.random() < 0.3:
             task["after_group"], group = r.choice(groups), None
             if r.random() < 0.5:  # A failure handler joins its group and closes it.
                 task["on_failure"], group = True, task["after_group"]
-                for name in fields.EXCLUDES["on_failure"] | {"debounce"}:
+                for name in fields.EXCLUDES["on_failure"] | {"debounce", "run_if", "run_unless", "after_run"}:
                     task.pop(name, None)
         if group:
             task["labels"] = {**task.get("labels", {}), "group": group}
@@ -154,7 +156,7 @@ class Run:
             task["name"] = fields.unique(100)(self.r)
             if tasks and self.r.random() < 0.7:
                 task["after"] = [other["name"] for other in self.r.sample(tasks, self.r.randint(1, at))]
-                task["after_when"] = self.r.choices(WORDS["after_when"][:-1], k=len(task["after"]))
+                task["after_when"] = self.r.choices(fields.SINGLE_WHENS, k=len(task["after"]))
             tasks.append(canonical(task))
         return tasks
 
@@ -217,7 +219,7 @@ class Run:
             name, tasks = fields.unique(200)(self.r), self.make_workflow(self.http.task_writes - NOT_IN_SCHEDULES)
             self.put(self.http, {"name": name, "signal": "never", "tasks": tasks}, workflow)
             self.workflows[name] = workflow
-            run = {"workflow": fields.text(255)(self.r), **without(workflow, {"source"})}
+            run = {"workflow": fields.text(255)(self.r), **without(workflow, WORKFLOW.keys() - {"parameters"})}
             task = self.draw_task(self.http.writes - NOT_IN_WORKFLOWS)
             task["labels"] = {**task.get("labels", {}), "group": name}
             id = self.submit(self.http, task, partial(self.http.submit_run, run))
