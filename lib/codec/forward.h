@@ -11,6 +11,7 @@ struct answer_held;
 
 #define FORWARD_FLAGS 31     /* enum cell_ask_flag */
 #define FORWARD_RELEASE_2 32 /* a further flag: the client is of release 0.2 */
+#define FORWARD_RELEASE_3 64 /* likewise for 0.3; a cell of that release rejects this flag */
 #define FORWARD_HOPS_MAX 4
 
 struct request_origin {

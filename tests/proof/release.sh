@@ -145,6 +145,8 @@ for release in tests/release/[0-9]*; do
 	$MAKE -s --no-print-directory -C "$dir/$version" BUILD=build CC="$CC" stage python || exit 1
 	what="large values and programs of $version"
 	case $version in 0.3.*) python3 -B tests/release/large.py "$old" "$today" || wrong 'the scenario fails' ;; esac
+	what="control flow and programs of $version"
+	case $version in 0.3.*) python3 -B tests/release/flow.py "$old" "$today" || wrong 'the scenario fails' ;; esac
 	what="wrappers of $version, scheduler of today"
 	wrappers "$PWD/$release" "$dir/$version" "$old" "$today" || wrong 'the output differs'
 	what="wrappers of today, scheduler of $version"

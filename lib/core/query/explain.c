@@ -177,7 +177,7 @@ static int explain_container(const struct dtss_sched *s, const struct requiremen
 	return 0;
 }
 
-#define EXPLAIN_LARGE "a task of more than 256 KiB needs a worker of release 0.4 or later"
+#define EXPLAIN_RELEASE_4 "a task with control flow or more than 256 KiB needs a worker of release 0.4 or later"
 
 /* Each tag is somewhere, but not all are at one place. */
 static void explain_tag_set(const struct requirement *n, struct sentence *out)
@@ -193,7 +193,7 @@ static void explain_tag_set(const struct requirement *n, struct sentence *out)
 			return;
 		}
 		if (strcmp(n->names[i]->text, DTSS_TAG_RELEASE_4) == 0) {
-			sentence_add(out, EXPLAIN_LARGE ", but none has all the other required tags");
+			sentence_add(out, EXPLAIN_RELEASE_4 ", but none has all the other required tags");
 			return;
 		}
 	}
@@ -234,7 +234,7 @@ static int explain_tag(const struct dtss_sched *s, const struct requirement *n, 
 		return 1;
 	}
 	if (strcmp(e->subject, DTSS_TAG_RELEASE_4) == 0) {
-		sentence_add(out, EXPLAIN_LARGE ", but there is none");
+		sentence_add(out, EXPLAIN_RELEASE_4 ", but there is none");
 		return 1;
 	}
 	if (strncmp(e->subject, DTSS_TAG_RELEASE, sizeof DTSS_TAG_RELEASE - 1) == 0) {

@@ -45,7 +45,7 @@ static int call_attach(struct dtss_node *n, struct node_request *whole, struct n
 	call->pending++;
 	call->writes |= !part->reads;
 	part->part->whole = whole;
-	part->is_release_2 = whole->is_release_2;
+	part->older_release = whole->older_release;
 	return 0;
 }
 
@@ -328,7 +328,7 @@ static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_r
 	const struct request_origin *before = p->whole != NULL ? p->whole->origin : NULL;
 	struct request_origin origin = { .cell = cell_self(n), .flags = p->flags & FORWARD_FLAGS };
 
-	if (part->is_release_2)
+	if (part->older_release == 2)
 		origin.flags |= FORWARD_RELEASE_2;
 	origin.hops = before != NULL && !(p->flags & CELL_ASK_LOCAL) ? before->hops + 1 : 1;
 	if (n->cells == NULL || !cell_set_has(&n->cells->members, p->cell)) {
@@ -340,6 +340,9 @@ static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_r
 	} else if (n->cells->peers[p->cell] == NULL) {
 		node_answer(n, part, DTSS_E_NOMEM, 0);
 	} else {
+		if (part->older_release == 3 && request->type == DTSS_REQUEST_SCHEDULE &&
+		    request->u.schedule->what == DTSS_SCHEDULE_PUT && !cell_peer_is_older(n->cells->peers[p->cell]))
+			origin.flags |= FORWARD_RELEASE_3;
 		origin.version = n->cells->version;
 		memcpy(origin.identity, n->store_info.identity, sizeof origin.identity);
 		part->serial = request->token = ++n->serial;

@@ -306,3 +306,8 @@ uint64_t cell_peer_next_ns(const struct cell_peer *peer)
 		return next; /* Only patient parts outlast that time. */
 	return peer_give_up_ns(peer) < next ? peer_give_up_ns(peer) : next;
 }
+
+int cell_peer_is_older(const struct cell_peer *peer)
+{
+	return peer->link != NULL && peer->link->linked->release == 3;
+}

@@ -2,7 +2,7 @@
 #include "node/kernel/older.h"
 #include <stdio.h>
 #include <string.h>
-#include "codec/spec.h"
+#include "codec/spec_flow.h"
 #include "core/driver.h"
 
 int node_older_assign(struct dtss_node *n, const char *peer, int local, const struct dtss_message *message)
@@ -43,7 +43,7 @@ int node_older_drops(const struct node_request *r, const struct dtss_schedule *o
 
 	if (r->principal != NULL) /* The access check has kept the owner. */
 		task.owner = NULL;
-	return r->is_release_2 && (old->task_count > 0 || spec_news(&task, 0) >> SPEC_NEWS_OF_RELEASE_2 != 0);
+	return r->older_release == 2 && (old->task_count > 0 || spec_news(&task, 0) >> SPEC_NEWS_OF_RELEASE_2 != 0);
 }
 
 static void older_strip(const struct dtss_principal *p, struct dtss_task_spec *spec, const struct dtss_task_view *task)
@@ -61,12 +61,21 @@ void node_older_response(struct node_request *r)
 	node_answer_each_spec(r, older_strip);
 }
 
-static void older_hide_unique(const struct dtss_principal *p, struct dtss_task_spec *spec,
-			      const struct dtss_task_view *task)
+/* The new conditions become the nearest ones that release 0.3 can decode. */
+static void older_strip_3(const struct dtss_principal *p, struct dtss_task_spec *spec,
+			  const struct dtss_task_view *task)
 {
+	uint8_t *when = (uint8_t *)spec->after_when;
+
 	(void)p;
 	(void)task;
 	spec->flags &= ~(uint32_t)DTSS_SPEC_UNIQUE;
+	spec->run_if = spec->run_unless = NULL;
+	spec->allow_failure = spec->check_every_ms = 0;
+	spec_drop_run(spec);
+	for (size_t i = 0; when != NULL && i < spec->after_count; i++)
+		if (when[i] > DTSS_AFTER_EACH)
+			when[i] = when[i] == DTSS_AFTER_ELSE ? DTSS_AFTER_NOTOK : DTSS_AFTER_OK;
 }
 
 void node_older_response_3(struct node_request *r)
@@ -76,7 +85,7 @@ void node_older_response_3(struct node_request *r)
 	const size_t count = is_list ? a->u.list.count : a->type == DTSS_REQUEST_GET;
 	char field[32];
 
-	node_answer_each_spec(r, older_hide_unique);
+	node_answer_each_spec(r, older_strip_3);
 	for (size_t i = 0; i < count; i++) {
 		const struct dtss_task_view *task = is_list ? a->u.list.tasks[i] : a->u.task;
 

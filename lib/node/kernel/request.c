@@ -147,7 +147,7 @@ void node_request_from(struct node_request *r, const struct node_sender *sender)
 	r->guest = sender->guest;
 	r->guest_requests = sender->request_count;
 	r->deliver = sender->deliver;
-	r->is_release_2 = sender->is_release_2;
+	r->older_release = sender->older_release;
 	++*r->guest_requests;
 }
 

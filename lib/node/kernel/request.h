@@ -23,7 +23,8 @@ struct node_sender {
 	size_t *request_count; /* The kernel counts the guest's requests here. */
 	node_callback *deliver;
 	const struct request_origin *origin; /* NULL unless another cell has forwarded the request */
-	int is_release_2;                    /* 1: the client, or the one that the other cell speaks for, is of 0.2. */
+	uint32_t
+		older_release; /* 2 or 3 if the client, or the one that the other cell speaks for, is that old; else 0 */
 };
 
 struct node_bytes {
@@ -136,7 +137,7 @@ struct node_request {
 	struct answer_held *held; /* likewise: what the answer points to */
 	struct dtss_guest *guest; /* who asks over a link; NULL: this process */
 	size_t *guest_requests;   /* as in struct node_sender */
-	int is_release_2;         /* likewise; the parts of a routed request inherit it */
+	uint32_t older_release;   /* likewise; the parts of a routed request inherit it */
 	int takes_large;          /* LOG_READ: 1: the client has room for a result of DTSS_RESULT_LEN_MAX bytes. */
 };
 

@@ -273,8 +273,12 @@ static void guest_deliver(struct dtss_node *n, struct node_request *r)
 struct node_sender node_guest_sender(struct dtss_guest *guest, const struct request_origin *origin)
 {
 	const int is_release_2 = origin != NULL ? (origin->flags & FORWARD_RELEASE_2) != 0 : guest->release < 3;
+	const int is_release_3 = guest->release < 4 || (origin != NULL && origin->flags & FORWARD_RELEASE_3);
 
-	return (struct node_sender){ guest, &guest->asked, guest_deliver, origin, is_release_2 };
+	return (struct node_sender){ guest, &guest->asked, guest_deliver, origin,
+				     is_release_2 ? 2 :
+				     is_release_3 ? 3 :
+						    0 };
 }
 
 struct node_request *node_guest_request_new(struct dtss_guest *guest, uint64_t token, uint32_t type)

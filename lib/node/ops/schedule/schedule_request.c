@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/spec_flow.h"
 #include "node/kernel/cluster/gate.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
@@ -122,12 +123,25 @@ static int schedule_decode(struct dtss_node *n, const struct dtss_schedule *def,
 	return rc;
 }
 
+static int schedule_has_flow(const struct dtss_schedule *def)
+{
+	for (size_t i = 0; i < plan_task_count(def); i++)
+		if (spec_has_flow(&def->task[i]))
+			return 1;
+	return 0;
+}
+
 /* old is the schedule that has the same name, or NULL. Returns 1 if it has refused the request. */
 static int schedule_refuse_put(struct dtss_node *n, struct node_request *r, uint32_t what,
 			       const struct node_schedule *old)
 {
 	if (old != NULL && what == DTSS_SCHEDULE_ADD)
 		node_answer_error(n, r, DTSS_E_CONFLICT, "name", "a name that no other schedule uses");
+	else if (old != NULL && r->older_release != 0 && schedule_has_flow(&old->plan.def))
+		node_answer_error(
+			n, r, DTSS_E_UNSUPPORTED, "schedule",
+			"a client of release 0.4 or later, because the existing schedule has control flow that "
+			"older ones would drop; upgrade the program, or remove the schedule first");
 	else if (old != NULL && node_older_drops(r, &old->plan.def))
 		node_answer_error(n, r, DTSS_E_UNSUPPORTED, "schedule",
 				  "a client of release 0.3 or later, because the existing schedule has fields that "

@@ -295,7 +295,7 @@ START_TEST(a_backfill_ignores_the_runs_of_an_earlier_namesake)
 }
 END_TEST
 
-static int put_as_release_2(const struct dtss_principal *p)
+static int put_as_release(uint32_t release, const struct dtss_principal *p)
 {
 	struct dtss_task_spec plain = spec_in("shared");
 	const struct dtss_schedule older = {
@@ -303,7 +303,7 @@ static int put_as_release_2(const struct dtss_principal *p)
 	};
 	int result;
 
-	callers.release = 2;
+	callers.release = release;
 	result = ask_schedule_as(p, (struct dtss_schedule_request){ .what = DTSS_SCHEDULE_PUT, .schedule = &older });
 	callers.release = DTSS_RELEASE;
 	return result;
@@ -318,16 +318,46 @@ START_TEST(a_client_of_release_2_cannot_drop_fields_that_it_does_not_know)
 	task.argv = &secret;
 	task.argc = 1;
 	ck_assert_int_eq(put(&as_alice), 0);
-	ck_assert_int_eq(put_as_release_2(&as_alice), 0);
+	ck_assert_int_eq(put_as_release(2, &as_alice), 0);
 	ck_assert_str_eq(shown(NULL, def.name)->schedule->task->owner, "alice");
 	def.task_count = _i == 0;
 	task.fair_key = _i == 1 ? "tenant" : NULL;
 	task.secrets = &secret;
 	task.secret_count = _i == 2;
 	ck_assert_int_eq(put(&as_alice), 0);
-	assert_problem(put_as_release_2(editor), DTSS_E_UNSUPPORTED, "schedule", "upgrade the program");
+	assert_problem(put_as_release(2, editor), DTSS_E_UNSUPPORTED, "schedule", "upgrade the program");
 	ck_assert_str_eq(shown(NULL, def.name)->schedule->signal, "go");
 	ck_assert_int_eq(put(&as_alice), 0);
+}
+END_TEST
+
+START_TEST(an_older_client_cannot_drop_control_flow)
+{
+	const uint32_t release = 2 + (uint32_t)_i;
+
+	open_with_schedule(CALLERS_OVER_LINK);
+	ck_assert_int_eq(put_as_release(release, &as_alice), 0);
+	task.allow_failure = 1;
+	ck_assert_int_eq(put(&as_alice), 0);
+	assert_problem(put_as_release(release, &as_alice), DTSS_E_UNSUPPORTED, "schedule", "remove the schedule first");
+	callers.release = release;
+	ck_assert_uint_eq(shown(NULL, def.name)->schedule->task->allow_failure, 0);
+	callers.release = DTSS_RELEASE;
+	ck_assert_uint_eq(shown(NULL, def.name)->schedule->task->allow_failure, 1);
+	ck_assert_int_eq(put_as_release(DTSS_RELEASE, &as_alice), 0);
+}
+END_TEST
+
+START_TEST(a_condition_is_as_private_as_the_command)
+{
+	struct dtss_task_spec spec = { .size = sizeof spec, .owner = "alice", .run_if = "a", .run_unless = "b" };
+
+	open_with_schedule(CALLERS_OVER_LINK);
+	dtss_principal_redact(&as_alice, &spec, NULL);
+	ck_assert_str_eq(spec.run_if, "a");
+	dtss_principal_redact(&as_wa, &spec, NULL);
+	ck_assert_str_eq(spec.run_if, "(hidden)");
+	ck_assert_str_eq(spec.run_unless, "(hidden)");
 }
 END_TEST
 
@@ -349,6 +379,8 @@ Suite *suite_unit_access_schedules(void)
 	tcase_add_loop_test(tcase, a_schedule_leaves_the_runs_of_an_earlier_namesake_alone, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_backfill_ignores_the_runs_of_an_earlier_namesake, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_client_of_release_2_cannot_drop_fields_that_it_does_not_know, 0, 4);
+	tcase_add_loop_test(tcase, an_older_client_cannot_drop_control_flow, 0, 2);
+	tcase_add_test(tcase, a_condition_is_as_private_as_the_command);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

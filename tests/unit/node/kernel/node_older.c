@@ -139,6 +139,64 @@ START_TEST(an_older_program_sees_a_unique_task_with_an_ordinary_key)
 }
 END_TEST
 
+static const char *const command[] = { "true" };
+
+START_TEST(an_older_client_sees_a_task_without_its_control_flow)
+{
+	const struct dtss_after after[] = { { .task = { 1 } }, { .task = { 2 } }, { .task = { 3 } } };
+	const uint8_t older[] = { DTSS_AFTER_OK, DTSS_AFTER_NOTOK, DTSS_AFTER_OK };
+	uint8_t when[] = { DTSS_AFTER_JOIN, DTSS_AFTER_ELSE, DTSS_AFTER_ITEMS }, got[512], expected[512];
+	const struct dtss_task_spec plain = {
+		.size = sizeof plain, .after = after, .after_count = 3, .after_when = older
+	};
+	struct dtss_task_spec spec = plain;
+	const struct dtss_task_view view = { .id = { 4 }, .spec = &spec };
+	struct node_request response = { .answer = { .type = DTSS_REQUEST_GET, .u.task = &view } };
+	const size_t len = dtss_spec_encode(&plain, expected, sizeof expected);
+
+	spec.after_when = when;
+	spec.run_if = spec.run_unless = spec.after_run = "x";
+	spec.allow_failure = spec.check_every_ms = spec.give_up_ms = spec.after_run_same_time = 1;
+	spec.after_run_offset_ms = -1;
+	node_older_response_3(&response);
+	ck_assert_uint_eq(dtss_spec_encode(&spec, got, sizeof got), len);
+	ck_assert_mem_eq(got, expected, len);
+}
+END_TEST
+
+START_TEST(only_a_current_worker_gets_checks_and_they_do_not_add_up)
+{
+	const struct dtss_task_spec spec = {
+		.size = sizeof spec, .argv = command, .argc = 1, .run_unless = "x", .check_every_ms = 1
+	};
+	const char *const tag = DTSS_TAG_TAKES_COMMANDS;
+	const struct dtss_node_config cfg = {
+		.size = sizeof cfg, .release = 3 + (uint32_t)_i, .slots = 1, .tags = &tag, .tag_count = 1
+	};
+	const struct dtss_outcome no = { .cause = DTSS_CAUSE_EXIT, .exit_code = 1 };
+	struct dtss_time now = rig_now(&r);
+	struct dtss_task_view view;
+	struct dtss_node *node;
+	struct dtss_work work;
+	dtss_task_id id;
+	int checks = 0;
+
+	ck_assert_int_eq(dtss_node_open(&node, &cfg, now), 0);
+	ck_assert_int_eq(dtss_node_submit(node, now, &spec, &id), 0);
+	for (; checks < 1100 && dtss_node_take(node, now, &work) == 1; checks++) {
+		if (checks == 5) /* This check has stored something, so it is kept. */
+			ck_assert_int_eq(dtss_node_result(node, now, work.fence, "x", 1), 0);
+		ck_assert_int_eq(dtss_node_finish(node, now, work.fence, &no), 0);
+		now.mono_ns += 200000000;
+		now.wall_ns += 200000000;
+	}
+	ck_assert_int_eq(checks, _i ? 1100 : 0);
+	ck_assert_int_eq(dtss_sched_task_get(dtss_node_sched(node), id, &view), 0);
+	ck_assert_uint_eq(view.attempt_count, _i ? 2 : 0);
+	dtss_node_close(node);
+}
+END_TEST
+
 START_TEST(the_large_payloads_of_one_submit_are_limited)
 {
 	static struct dtss_task_spec specs[65];
@@ -186,6 +244,8 @@ Suite *suite_unit_node_older(void)
 	tcase_add_loop_test(tc, a_program_of_release_3_gets_no_large_task, 0, 3);
 	tcase_add_loop_test(tc, a_client_of_release_3_gets_an_error_for_a_large_task, 0, 4);
 	tcase_add_loop_test(tc, an_older_program_sees_a_unique_task_with_an_ordinary_key, 3, 5);
+	tcase_add_test(tc, an_older_client_sees_a_task_without_its_control_flow);
+	tcase_add_loop_test(tc, only_a_current_worker_gets_checks_and_they_do_not_add_up, 0, 2);
 	tcase_add_test(tc, the_large_payloads_of_one_submit_are_limited);
 	tcase_add_test(tc, a_notification_keeps_the_owner_but_no_secret);
 	suite_add_tcase(s, tc);

@@ -164,6 +164,18 @@ START_TEST(scheduled_control_flow_waits_for_the_gate)
 }
 END_TEST
 
+START_TEST(control_flow_waits_for_the_gate)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .allow_failure = 1 };
+	dtss_task_id id;
+
+	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), DTSS_E_UNSUPPORTED);
+	peers_close(b);
+	peers_pass(&p, GATE_SETTLE_MS + 2000);
+	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), 0);
+}
+END_TEST
+
 START_TEST(a_new_cluster_does_not_wait)
 {
 	peers_init(&p);
@@ -198,6 +210,7 @@ Suite *suite_unit_node_gate(void)
 	tcase_add_test(upgrade, large_values_wait_for_the_gate);
 	tcase_add_test(upgrade, unique_tasks_wait_for_the_gate);
 	tcase_add_loop_test(upgrade, scheduled_control_flow_waits_for_the_gate, 0, 2);
+	tcase_add_test(upgrade, control_flow_waits_for_the_gate);
 	tcase_add_test(other, a_new_cluster_does_not_wait);
 	tcase_add_test(other, the_marker_has_an_extension_bit);
 	suite_add_tcase(suite, upgrade);
