@@ -105,7 +105,8 @@ enum dtss_schedule_verb {
 	DTSS_SCHEDULE_SIGNAL = 9, /* name: of a signal, and payload: runs what has it; count says how many those are */
 	DTSS_SCHEDULE_ADD = 8,    /* schedule: DTSS_E_CONFLICT if there is one of its name */
 	DTSS_SCHEDULE_FILE =
-		10 /* name, and if slot_ns is set, created then: a file has come for it, whose path is payload */
+		10, /* name, and if slot_ns is set, created then: a file has come for it, whose path is payload */
+	DTSS_SCHEDULE_CHECK = 11 /* Since 0.4. Makes the checks of PUT that involve no other schedule. */
 };
 
 struct dtss_schedule_request {

@@ -15,7 +15,7 @@ asan: stage python
 
 # The edges, where our code meets processes, files and other languages. These suites run only programs, so the ordinary
 # test runner serves, and the Python package and the C++ program use the instrumented library.
-asan_suites := story/agent story/cli story/share story/wrappers story/python story/app story/app_cluster
+asan_suites := story/agent story/cli story/cli_flow story/cli_apply story/share story/wrappers story/python story/app story/app_cluster
 asan-programs: stage
 	@+$(in_asan_build) $(addprefix $(BUILD)/asan/,dtssd dtss dtss-agent probe wrapper-cpp wrapper-python app-member) python
 

@@ -10,8 +10,6 @@
 #include "dtssd/http/mail.h"
 #include "dtssd/runs/parameters.h"
 
-#define DTSS_SCHEDULE_CHECK 11 /* the operation of dry_run=1 */
-
 struct schedules {
 	const struct dtss_schedule_view *views;
 	size_t count;

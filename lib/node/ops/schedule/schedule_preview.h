@@ -4,9 +4,6 @@
 
 #include "node/ops/ops.h"
 
-/* This operation makes the checks of DTSS_SCHEDULE_PUT that involve no other schedule, and stores no definition. */
-#define DTSS_SCHEDULE_CHECK 11
-
 static inline int schedule_verb_defines(uint32_t what)
 {
 	return what == DTSS_SCHEDULE_PUT || what == DTSS_SCHEDULE_ADD || what == DTSS_SCHEDULE_CHECK;
