@@ -2521,6 +2521,8 @@ class node
 		if (end.cause == DTSS_CAUSE_DEPENDENCY && end.state != DTSS_TASK_SKIPPED)
 			return end.state == DTSS_TASK_FAILED ? ": not all indices succeeded" :
 							       ": array reached max_failed";
+		if (end.cause == DTSS_CAUSE_LEFT_OUT && end.state == DTSS_TASK_SKIPPED)
+			return ": left out by a condition";
 		return std::string(": ") + dtss_cause_name(end.cause) + detail;
 	}
 

@@ -231,6 +231,8 @@ static const struct step {
 	{ "POST", TASKS "/retry?array=1&indices=no&dry_run=yes", "", 200 },
 	{ "POST", TASKS "/remove?array=1&indices=no&dry_run=yes", "", 200 },
 	/* a scheduled workflow */
+	{ "POST", SCHEDULES "?dry_run=1",
+	  "{\"name\":\"w\",\"cron\":\"@yearly\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"]}]}", 200 },
 	{ "POST", SCHEDULES, "{\"name\":\"w\",\"cron\":\"@yearly\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"]}]}",
 	  200 },
 	{ "POST", SCHEDULES "/w/fire", "", 200 },
