@@ -86,7 +86,9 @@ static int take_stored(void *ctx, const json_t *view)
 		return copy_description(definition, d->call.json);
 	if (strcmp(task_text(d->call.json, "project"), d->project) != 0)
 		return 0;
-	return json_object_set(d->gone, name, definition) == 0 ? 0 : out_of_memory();
+	return json_object_set_new(d->gone, name, json_copy(definition)) == 0 ?
+		       copy_description(definition, d->call.json) :
+		       out_of_memory();
 }
 
 static int check_project(const struct deployment *d, const char *name)
@@ -111,7 +113,8 @@ static int check_wanted(struct deployment *d, const char *name, const json_t *wa
 	if (post(d, "/schedules?dry_run=1", wanted) != 0) {
 		if (d->call.status != 409 || strncmp(task_text(d->call.json, "error"), "name:", strlen("name:")) != 0)
 			return report(d, name);
-		say("%s: the name %s belongs to a schedule of another owner", task_text(d->paths, name), name);
+		say("%s: the name %s belongs to a schedule of another owner; choose another \"name:\", or ask an admin to remove that schedule",
+		    task_text(d->paths, name), name);
 		return -1;
 	}
 	if (json_object_set_new(d->checked, name, schedule_definition(d->call.json)) != 0)
@@ -189,6 +192,7 @@ static int store(struct deployment *d, const char *name)
 		apply_print_differences(stored, checked);
 	apply_print_directories(checked);
 	(void)fflush(stdout);
+	schedule_warn_long_wait(checked);
 	(void)schedule_warn_unwatched(d->cli, checked, 0);
 	return 0;
 }
@@ -237,8 +241,8 @@ int command_apply(struct cli *cli)
 {
 	const char *project = filter_value(cli, "project");
 	struct deployment d = { .cli = cli, .call.quiet = 1, .project = project ? project : "default" };
-	json_t **const objects[] = { &d.unused,  &d.commits, &d.paths,  &d.wanted,
-				     &d.checked, &d.stored,  &d.paused, &d.gone };
+	json_t **const objects[] = { &d.unused, &d.commits, &d.paths, &d.wanted, &d.checked,
+				     &d.stored, &d.paused,  &d.gone,  &d.skipped };
 	int rc = -1;
 
 	if (cli->prune && !project)
@@ -249,7 +253,7 @@ int command_apply(struct cli *cli)
 		*objects[i] = json_object();
 	d.order = json_array();
 	(void)json_object_update(d.unused, json_object_get(cli->set, "set"));
-	if (apply_find(&d) == 0 && check(&d) == 0)
+	if (apply_find(&d) == 0 && check(&d) == 0 && apply_guard(&d) == 0)
 		rc = change(&d);
 	else
 		say("nothing was changed");

@@ -20,6 +20,7 @@ struct deployment {
 	json_t *wanted;  /* the request that the file results in */
 	json_t *checked; /* the definition that the scheduler would store for that request */
 	json_t *stored;  /* the current definition */
+	json_t *skipped; /* a file that is not a workflow, by each name that its schedule could have */
 	json_t *paused;
 	json_t *gone; /* with --prune: the project's schedules that no file defines */
 };
@@ -30,6 +31,8 @@ int apply_find(struct deployment *d);
 int apply_read(struct deployment *d, const char *path, int is_operand);
 /* order.c: checks the schedules that after_run names, and fills order. */
 int apply_order(struct deployment *d);
+/* guards.c: refuses changes that are probably accidents, or warns of them with --force. */
+int apply_guard(struct deployment *d);
 /* git.c: returns the commit of a file as a new string, or NULL. */
 json_t *apply_commit(struct deployment *d, const char *path);
 /* diff.c: these print indented lines about a definition. */

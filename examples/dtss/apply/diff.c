@@ -49,12 +49,18 @@ static json_t *command_text(json_t *argv)
 	return argv ? json_string(text) : NULL;
 }
 
-/* Long commands are cut as in dtss schedule show, possibly before the difference. */
-static void print_commands(const char *prefix, json_t *before, json_t *after)
+static json_t *duration_value(const json_t *ms)
 {
-	json_t *from = command_text(before), *to = command_text(after);
+	char text[32];
 
-	(json_equal(from, to) ? print_name : print_values)(prefix, "command", from, to);
+	span_text(json_integer_value(ms) * 1000000, text, sizeof text);
+	return ms ? json_string(text) : NULL;
+}
+
+/* Releases both texts. They can be equal, because long commands are cut and durations are rounded. */
+static void print_texts(const char *prefix, const char *name, json_t *from, json_t *to)
+{
+	(json_equal(from, to) ? print_name : print_values)(prefix, name, from, to);
 	json_decref(from);
 	json_decref(to);
 }
@@ -76,7 +82,13 @@ static void print_task_member(const char *prefix, const char *name, json_t *befo
 
 	snprintf(inner, sizeof inner, "%s%s.", prefix, name);
 	if (strcmp(name, "argv") == 0)
-		print_commands(prefix, before, after);
+		print_texts(prefix, "command", command_text(before), command_text(after));
+	else if (strcmp(name, "run_if") == 0 || strcmp(name, "run_unless") == 0)
+		print_values(prefix, name + strlen("run_"), before, after);
+	else if (strcmp(name, "give_up_ms") == 0)
+		print_texts(prefix, "give_up", duration_value(before), duration_value(after));
+	else if (strcmp(name, "check_every_ms") == 0)
+		print_texts(prefix, "every", duration_value(before), duration_value(after));
 	else if (json_is_object(after ? after : before))
 		compare(inner, before, after,
 			is_public(name, NULL) || strcmp(name, "retry") == 0 ? print_values : print_name);

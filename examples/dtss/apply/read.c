@@ -92,6 +92,20 @@ static json_t *own_parameters(struct deployment *d, const struct node *top)
 	return set;
 }
 
+static int skip(struct deployment *d, const char *path, const struct node *name)
+{
+	const char *slash = strrchr(path, '/'), *base = slash ? slash + 1 : path;
+	char stem[DTSS_NAME_LEN_MAX + 1];
+
+	say("%s: skipped, because it has neither \"tasks:\" nor \"schedule:\"", path);
+	snprintf(stem, sizeof stem, "%.*s", (int)strcspn(base, "."), base);
+	if (json_object_set_new_nocheck(d->skipped, stem, json_string_nocheck(path)) != 0 ||
+	    (name && name->kind == NODE_TEXT &&
+	     json_object_set_new_nocheck(d->skipped, name->text, json_string_nocheck(path)) != 0))
+		return out_of_memory();
+	return 0;
+}
+
 int apply_read(struct deployment *d, const char *path, int is_operand)
 {
 	struct cli cli = *d->cli;
@@ -113,7 +127,7 @@ int apply_read(struct deployment *d, const char *path, int is_operand)
 	if (is_operand || !top || top->count == 0 || tree_get(top, "tasks") || tree_get(top, "schedule")) {
 		rc = workflow_read(&cli, path, text, len, &w) == 0 && define(d, &cli, &w) == 0 ? 1 : -1;
 	} else {
-		say("%s: skipped, because it has neither \"tasks:\" nor \"schedule:\"", path);
+		rc = skip(d, path, tree_get(top, "name"));
 		free(text);
 	}
 	workflow_fini(&w);

@@ -113,6 +113,22 @@ int schedule_put(struct cli *cli, struct call *call, json_t *schedule, int is_ne
 	return rc;
 }
 
+void schedule_warn_long_wait(const json_t *schedule)
+{
+	if (!task_text(schedule, "cron")[0] || strcmp(task_text(schedule, "overlap"), "skip") != 0)
+		return;
+	for (size_t i = 0; i < json_schedule_task_count(schedule); i++) {
+		const json_t *task = json_schedule_task(schedule, i);
+
+		if (json_object_get(task, "give_up_ms") ||
+		    (!json_object_get(task, "check_every_ms") && !json_object_get(task, "after_run")))
+			continue;
+		say("warning: schedule %s skips its runs for up to 7 days while %s waits; set give_up on that task, or set overlap to allow",
+		    task_text(schedule, "name"), task_text(task, "name")[0] ? task_text(task, "name") : "its task");
+		return;
+	}
+}
+
 /* The name alone, for scripts; people are told how it was understood. */
 void schedule_told(const struct cli *cli, const json_t *schedule)
 {
@@ -123,6 +139,7 @@ void schedule_told(const struct cli *cli, const json_t *schedule)
 	needs_note(json_object_get(schedule, "task"));
 	json_array_foreach (json_object_get(schedule, "tasks"), i, task)
 		needs_note(task);
+	schedule_warn_long_wait(schedule);
 	if (!schedule_warn_unwatched(cli, schedule, 0))
 		needs_check(cli);
 	if (cli->json) {

@@ -206,8 +206,13 @@ static void show_tasks(const json_t *tasks)
 	size_t i;
 
 	json_array_foreach (tasks, i, task) {
+		const char *condition = task_condition(task);
+		const char *key = json_object_get(task, "run_if") ? " (if: " : " (unless: ";
+
 		task_command(task, command, sizeof command);
-		line = json_pack("{s:s++}", "task", task_text(task, "name"), ": ", command);
+		line = json_pack("{s:s++++++}", "task", task_text(task, "name"), ": ",
+				 json_object_get(task, "check_every_ms") ? "until " : "", command, condition ? key : "",
+				 condition ? condition : "", condition ? ")" : "");
 		print_members(line);
 		json_decref(line);
 	}

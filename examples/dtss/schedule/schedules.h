@@ -25,6 +25,8 @@ int schedule_place(struct cli *cli);
 int schedule_lacks_watcher(const json_t *schedule);
 /* Binds a schedule for files, or for @reboot, to the machine of its task. 0, or -1: told. */
 int schedule_bind(json_t *schedule);
+/* Warns if a task that waits for the default give_up would make the schedule skip its runs. */
+void schedule_warn_long_wait(const json_t *schedule);
 /* Prints what the scheduler has answered to a put. */
 void schedule_told(const struct cli *cli, const json_t *schedule);
 

@@ -277,6 +277,76 @@ START_TEST(permissions_are_checked_first)
 }
 END_TEST
 
+START_TEST(another_owners_project_needs_force)
+{
+	struct test_token token;
+	char path[sizeof c.dir + 16];
+
+	tokens_create(&token, c.url, "ci", "submitter", NULL);
+	snprintf(path, sizeof path, "%s/ci", c.dir);
+	tokens_save(&token, path);
+	prints("flow a; apply --token-file ci f; flow a '# edited'; apply f; show a owner", "added a\nchanged a\nci\n");
+	refuses("flow b; dtss apply --project p f", "but ci owns schedule a");
+	refuses("rm f/a.yaml; dtss apply --project p f", "but ci owns schedule a");
+	prints("dtss apply --project q --dry-run f | grep -c ^added; apply --force f", "1\nadded b\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "warning: f/b.yaml: the new schedule"));
+	refuses("dtss apply --project p --prune f", "pruning schedule a, which belongs to ci");
+	prints("apply --prune --force f", "unchanged b\nremoved a\n");
+}
+END_TEST
+
+START_TEST(a_skipped_file_is_not_gone)
+{
+	prints("flow a; flow b; flow c 'name: v'; apply f", "added a\nadded b\nadded v\n");
+	refuses("echo 'kind: x' >f/b.yaml; dtss apply --project p --prune --force f", "f/b.yaml still exists");
+	refuses("flow b; echo 'name: v' >f/c.yaml; dtss apply --project p --prune f", "f/c.yaml still exists");
+	refuses("echo 'Tasks: x' >f/c.yaml; dtss apply --project p --prune f", "such as f/c.yaml");
+	prints("mv f/c.yaml f/config.yaml; flow c 'name: v'; rm f/b.yaml; apply --prune f",
+	       "unchanged a\nunchanged v\nremoved b\n");
+}
+END_TEST
+
+START_TEST(a_rename_strands_no_run)
+{
+	prints("flow a; waits w a; apply f; dtss schedule fire w", "added a\nadded w\nw@1\n");
+	refuses("mv f/a.yaml f/b.yaml; waits w b; dtss apply --project p --prune f", "task 1 of run w@1");
+	prints("apply --prune --force --dry-run f | tail -1; dtss cancel 1 >/dev/null; apply --prune f | tail -1",
+	       "removed a\nremoved a\n");
+}
+END_TEST
+
+START_TEST(a_rename_ends_no_pause)
+{
+	prints("flow a; flow k; apply f; dtss schedule pause a", "added a\nadded k\n");
+	refuses("mv f/a.yaml f/b.yaml; dtss apply --project p --prune f", "paused schedule a and adding b");
+	prints("rm f/b.yaml; apply --prune f", "unchanged k\nremoved a\n");
+}
+END_TEST
+
+START_TEST(conditions_are_shown)
+{
+	prints("flow a 'finally: {run: [x], if: old}'; apply f; show a task | tail -1\n"
+	       "flow a 'finally: {run: [x], unless: new}'; dtss apply --project p f | grep finally; show a task | tail -1",
+	       "added a\n"
+	       "finally: x (if: old)\n"
+	       "  task finally: unless: none -> \"new\"\n"
+	       "  task finally: if: \"old\" -> none\n"
+	       "finally: x (unless: new)\n");
+}
+END_TEST
+
+START_TEST(a_wait_that_can_skip_a_week_gets_a_warning)
+{
+	prints("w() { printf '%s\\n' \"schedule: {$1}\" \"tasks: {t: {$2}, u: {$2}}\" >f/w.yaml; }\n"
+	       "n() { printf %s $(dtss \"$@\" 2>&1 | grep -c 'give_up.*overlap'); }\n"
+	       "flow a; w 'every: 1d' 'after_run: a'; n apply f; n apply f\n"
+	       "w 'every: 1d' 'until: x'; n schedule edit w -f f/w.yaml; n schedule add v -f f/w.yaml\n"
+	       "w 'every: 1d, overlap: allow' 'until: x'; n apply f; w 'on_signal: s' 'until: x'; n apply f\n"
+	       "w 'every: 1d' 'until: x, give_up: 6h'; dtss apply f 2>&1 | grep 't: give_up\\|set give_up'",
+	       "101100  task t: give_up: none -> \"6h00m\"\n");
+}
+END_TEST
+
 Suite *suite_story_cli_apply(void)
 {
 	Suite *suite = suite_create("story/cli_apply");
@@ -294,8 +364,15 @@ Suite *suite_story_cli_apply(void)
 	tcase_add_test(tcase, a_failure_midway_is_reported_exactly);
 	tcase_add_test(tcase, runs_record_the_commit);
 	tcase_add_test(tcase, other_commands_use_the_schedule_or_mention_it);
-	if (tls_available())
+	tcase_add_test(tcase, a_skipped_file_is_not_gone);
+	tcase_add_test(tcase, a_rename_strands_no_run);
+	tcase_add_test(tcase, a_rename_ends_no_pause);
+	tcase_add_test(tcase, conditions_are_shown);
+	tcase_add_test(tcase, a_wait_that_can_skip_a_week_gets_a_warning);
+	if (tls_available()) {
 		tcase_add_test(tcase, permissions_are_checked_first);
+		tcase_add_test(tcase, another_owners_project_needs_force);
+	}
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
