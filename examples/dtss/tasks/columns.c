@@ -199,8 +199,10 @@ static void show_waits(const struct column *column, const json_t *task, int peop
 		show_many(column, task, people, buf, cap);
 	else if (strcmp(state, "blocked") == 0 && task_text(task, "after_group")[0])
 		snprintf(buf, cap, "group %s", task_text(task, "after_group"));
-	else if (strcmp(state, "blocked") == 0 && (task_text(task, "awaits")[0] || !schedule[0]))
+	else if (strcmp(state, "blocked") == 0 && task_text(task, "awaits")[0])
 		snprintf(buf, cap, "signal %s", task_text(task, "awaits"));
+	else if (strcmp(state, "blocked") == 0 && !schedule[0])
+		snprintf(buf, cap, "another %s", json_is_true(json_object_get(task, "singleton")) ? "task" : "run");
 	else if (strcmp(state, "held") == 0)
 		snprintf(buf, cap, "release");
 	else if (strcmp(state, "delayed") == 0)

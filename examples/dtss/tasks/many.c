@@ -12,6 +12,7 @@
 #include "dtss/tasks/indices.h"
 #include "dtss/output/live.h"
 #include "dtss/tasks/view.h"
+#include "dtss/workflow/rerun_hint.h"
 
 /*
  * The scheduler works through the tasks, and answers in between, so that a person sees how far it is and no proxy loses its
@@ -217,6 +218,8 @@ int many_run(struct cli *cli)
 		print(cli, &m);
 	if (rc == 0 && m.found == 0 && m.verb->retries)
 		retry_hint(cli);
+	if (rc == 0 && m.done > 0 && m.verb->retries && filter_value(cli, "group"))
+		rerun_hint_group(cli, filter_value(cli, "group"));
 	if (m.left > 0 && m.verb->removes)
 		say("%lld %s still in use and not removed; dtss rm ID shows the reason", (long long)m.left,
 		    m.left == 1 ? "task is" : "tasks are");

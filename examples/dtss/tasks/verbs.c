@@ -10,6 +10,7 @@
 #include "dtss/tasks/many.h"
 #include "dtss/tasks/order.h"
 #include "dtss/tasks/view.h"
+#include "dtss/workflow/rerun_hint.h"
 
 int each_task(struct cli *cli, const char *method, const char *verb,
 	      int (*answered)(struct cli *cli, json_int_t id, const struct call *call))
@@ -90,6 +91,8 @@ static int each_in_order(struct cli *cli, const struct task_operation *op)
 		else if (json_is_object(result) && retry)
 			printf("%lld\n", (long long)task_number(result, "id"));
 	}
+	if (created)
+		rerun_hint_tasks(cli, results);
 	json_decref(results);
 	call_fini(&call);
 	free(tasks);

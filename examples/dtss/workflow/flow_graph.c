@@ -13,6 +13,11 @@ static int check_dependency(const struct workflow *w, size_t at, uint8_t when, c
 
 	if (when == DTSS_AFTER_EACH && !task_is_array(parent))
 		return workflow_wrong(w, workflow_place(w, at, "after"), "each:%s: that task is not an array", name);
+	if (when == DTSS_AFTER_EACH && !task_is_array(json_array_get(w->tasks, at)))
+		return workflow_wrong(w, workflow_place(w, at, "after"),
+				      "each:%s: this task is not an array; give it the same %s as %s, "
+				      "or write after: %s to wait for all indices",
+				      name, task_has_items(parent) ? "for_each" : "array", name, name);
 	if (when == DTSS_AFTER_ITEMS && task_is_array(parent))
 		return workflow_wrong(w, workflow_place(w, at, "for_each"),
 				      "for_each: %s is an array, which has no single result; give both tasks the same "

@@ -162,14 +162,15 @@ static const struct {
 	{ " catchup ", "; use dtss schedule add --missed RULE, or dtss schedule backfill" },
 	{ " triggerrule ", "; put the condition on each dependency, such as after: any:load or after: notok:load, "
 			   "or use \"join:\" after branches" },
-	{ " dependsonpast ",
-	  "; a run cannot depend on the previous run's outcome; dtss schedule add --overlap keeps runs apart" },
+	{ " dependsonpast ", "; wait for the previous run with after_run: {schedule: NAME, offset: -1d}, "
+			     "and give the schedule overlap: allow" },
 	{ " runson workerselector ", "; use \"on:\" for a worker's name or \"tag:\" for a tag" },
 	{ " when condition precondition preconditions rules only onlyif skipif branch runif rununless ",
 	  "; use \"if:\" or \"unless:\" with a shell command, such as if: test -e input.csv" },
 	{ " else ", "; give the other branch \"unless:\", or use after: else:load to run it if load fails" },
-	{ " continueon continueonerror allowfailure ignoreerror ignoreerrors softfail optional ",
-	  "; use allow_failure: true" },
+	{ " continueon continueonerror allowfailure ignoreerror ignoreerrors optional ", "; use allow_failure: true" },
+	{ " softfail ", "; give the sensor allow_failure: true, let it write to $DTSS_RESULT on success, "
+			"and give its dependents if: test -e \"$DTSS_RESULTS/SENSOR\"" },
 	{ " withitems withparam foreach items loop map expand ",
 	  "; use \"for_each:\" with a task that writes the items to $DTSS_RESULT, and read $DTSS_ITEM" },
 	{ " sensor waitfor waituntil poll pokeinterval interval checkevery checkeveryms giveupms ",

@@ -5,13 +5,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "common/rfc3339.h"
 #include "dtss/client/again.h"
 #include "dtss/output/table.h"
 #include "dtss/schedule/period.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/filter.h"
+#include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
+#include "dtss/workflow/rerun_hint.h"
+
+#define MARK_WAIT_S 30 /* Most checks of a sensor take a few seconds at most. */
 
 static int check_usage(const struct cli *cli)
 {
@@ -77,7 +82,8 @@ static void print_selected(const struct cli *cli, const struct period *period, c
 			table_add(&t, (const char *[]){ task_text(run, "name"), scheduled,
 							json_is_string(task) ? json_string_value(task) : "" });
 	}
-	table_print(&t);
+	if (t.count > 0)
+		table_print(&t);
 	if (i == 0)
 		say("no runs match; use dtss runs to list the runs");
 	else if (tasks > 0) /* The response to a repeated request does not list them. */
@@ -158,12 +164,44 @@ int command_rerun(struct cli *cli)
 	return runs_path(path, cli->operands[0], "/rerun") == 0 ? rerun(cli, path, &utc) : CLI_FAILED;
 }
 
+/* Fetches the newest try of a task, and returns 1 if it is an unfinished sensor. */
+static int fetch_sensor(const struct cli *cli, struct call *call, json_int_t id)
+{
+	for (; id > 0; id = task_number(call->json, "retried_by"))
+		if (call_ask_task(cli, call, id) != 0)
+			return 0;
+	return json_object_get(call->json, "check_every_ms") && !task_is_array(call->json) &&
+	       !task_is_final(call->json);
+}
+
+/* A running task cannot be marked, so a sensor is marked in the pause after its check. */
+static int post_mark(const struct cli *cli, struct call *call, json_int_t id, const json_t *body)
+{
+	const uint64_t until_ns = dtss_now().mono_ns + NS_PER_MS * 1000 * MARK_WAIT_S;
+	struct call sensor = { .quiet = 1 };
+	char path[64];
+	int rc, waits;
+
+	snprintf(path, sizeof path, "/tasks/%lld/mark", (long long)id);
+	rc = call_post(cli, call, path, body);
+	waits = call->status == 409 && fetch_sensor(cli, &sensor, id);
+	if (waits)
+		say("task %lld is running a check; waiting up to %ds for it to finish", (long long)id, MARK_WAIT_S);
+	while (waits && call->status == 409 && dtss_now().mono_ns < until_ns) {
+		usleep(WAIT_MS_MIN * 1000);
+		waits = fetch_sensor(cli, &sensor, id);
+		if (strcmp(task_text(sensor.json, "state"), "running") != 0)
+			rc = call_post(cli, call, path, body);
+	}
+	call_fini(&sensor);
+	return rc;
+}
+
 int command_mark(struct cli *cli)
 {
 	struct call call = { .once = 1, .quiet = 1 };
 	json_int_t id;
-	json_t *body;
-	char path[64];
+	json_t *body, *marked;
 	int rc;
 
 	if (strcmp(cli->operands[1], "succeeded") != 0)
@@ -179,12 +217,14 @@ int command_mark(struct cli *cli)
 	if (!filter_value(cli, "reason"))
 		(void)json_object_del(body, "reason");
 	id = operand_id(cli, cli->operands[0]);
-	snprintf(path, sizeof path, "/tasks/%lld/mark", (long long)id);
-	rc = id > 0 && call_post(cli, &call, path, body) == 0 ? 0 : runs_tell(cli, &call);
+	rc = id > 0 && post_mark(cli, &call, id, body) == 0 ? 0 : runs_tell(cli, &call);
 	if (rc == 0 && cli->json)
 		print_json(call.json);
 	else if (rc == 0)
 		printf("%lld\n", (long long)task_number(call.json, "id"));
+	marked = rc == 0 ? json_pack("[O]", call.json) : NULL;
+	rerun_hint_tasks(cli, marked);
+	json_decref(marked);
 	json_decref(body);
 	call_fini(&call);
 	return rc == 0 ? CLI_OK : CLI_FAILED;

@@ -124,7 +124,7 @@ static const char *const mistakes[][2] = {
 	{ "tasks:\n  a: {run: x, retry_delay: 5m}\n", "w:2: unknown key \"retry_delay\"; set the delay" },
 	{ "tasks:\n  a: {run: x, backoff: 2}\n", "w:2: unknown key \"backoff\"; set the delay" },
 	{ "tasks:\n  a: {run: x, trigger_rule: all_done}\n", "w:2: unknown key \"trigger_rule\"; put the condition" },
-	{ "depends_on_past: true\ntasks: {a: x}\n", "w:1: unknown key \"depends_on_past\"; a run cannot depend" },
+	{ "depends_on_past: true\ntasks: {a: x}\n", "w:1: unknown key \"depends_on_past\"; wait for the previous" },
 	{ "catchup: false\ntasks: {a: x}\n", "w:1: unknown key \"catchup\"; use dtss schedule add --missed" },
 	{ "make\nmake test\n", "w:1: expected \"tasks:\"" },
 	{ "tasks:\n  a: x\n---\ntasks:\n  b: y\n",

@@ -211,6 +211,59 @@ START_TEST(a_waiting_sensor_shows_its_last_check)
 }
 END_TEST
 
+START_TEST(a_retry_says_how_to_repeat_the_dependents)
+{
+	save("tasks:\n"
+	     "  a b: {run: test -e ok, allow_failure: true}\n"
+	     "  c: {run: echo c >>log, after: a b}\n"
+	     "  list: test -e ok && echo x >\"$DTSS_RESULT\"\n"
+	     "  load: {run: echo $DTSS_ITEM, for_each: list}\n");
+	expect("dtss submit -f w --key k --wait; dtss retry 1 2>&1 | grep -o 'dtss rerun.*'",
+	       "w-k\n"
+	       "dtss rerun w-k --task 'a b'\n");
+	expect("dtss wait --group w-k; touch ok; dtss retry --group w-k 2>&1 | grep -o 'dtss rerun.*' | tee hint",
+	       "dtss rerun w-k --task 'a b'\n");
+	expect("dtss wait --group w-k; dtss retry $(dtss ls --name list --state succeeded --columns id) 2>&1 | grep -o 'dtss rerun.*'",
+	       "dtss rerun w-k --task list\n");
+	expect("dtss wait --group w-k; sh hint; dtss wait --group w-k; cat log", "w-k\n"
+										 "c\n"
+										 "c\n");
+}
+END_TEST
+
+START_TEST(marking_a_source_warns)
+{
+	save("tasks: {list: 'false', other: 'false', load: {run: x, for_each: list, after: other}}\n");
+	expect("dtss submit -f w --key k --wait\n"
+	       "for id in 1 2; do dtss mark $id succeeded 2>&1 | grep -c 'load gets no items.*--task list$'; done",
+	       "w-k\n"
+	       "1\n"
+	       "0\n");
+}
+END_TEST
+
+START_TEST(a_mark_waits_for_the_running_check)
+{
+	save("tasks: {a: {until: touch began; until test -s err; do sleep 0.02; done; false, every: 1h}}\n");
+	expect("dtss submit -f w --key k; until test -e began; do sleep 0.02; done\n"
+	       "dtss mark 1 succeeded 2>err; echo $?; grep -c 'waiting up to' err; dtss mark 1 succeeded; echo $?",
+	       "w-k\n"
+	       "2\n"
+	       "0\n"
+	       "1\n"
+	       "1\n");
+}
+END_TEST
+
+START_TEST(a_queued_run_waits_for_another_run)
+{
+	save("tasks: {a: {until: 'false', every: 1h}}\n");
+	expect("{ dtss schedule add --on-signal never --overlap skip -f w; dtss schedule fire w; } >/dev/null\n"
+	       "dtss ls --group $(dtss schedule fire w) --columns waits",
+	       "another run\n");
+}
+END_TEST
+
 START_TEST(a_rehearsal_follows_the_control_flow)
 {
 	save("tasks:\n"
@@ -250,6 +303,9 @@ START_TEST(mistakes_are_reported_with_their_line)
 		{ "run: x, if: '{{tasks.a.status}} == x'", "not an expression" },
 		{ "run: x, if: always()", "not an expression" },
 		{ "run: x, run_if: x", "use \"if:\"" },
+		{ "until: x, soft_fail: true", "if: test -e" },
+		{ "run: x, depends_on_past: true", "offset: -1d" },
+		{ "run: x, after: each:many", "write after: many" },
 		{ "run: x, withItems: x", "use \"for_each:\"" },
 		{ "after_run: {match: day}", "missing \"schedule:\"" },
 		{ "after_run: {schedule: s, offset: -1}", "an offset such as" },
@@ -305,6 +361,10 @@ Suite *suite_story_cli_flow(void)
 	tcase_add_test(tcase, no_items_and_too_many_are_explained);
 	tcase_add_test(tcase, run_follows_overwritten_attempts);
 	tcase_add_test(tcase, a_waiting_sensor_shows_its_last_check);
+	tcase_add_test(tcase, a_retry_says_how_to_repeat_the_dependents);
+	tcase_add_test(tcase, marking_a_source_warns);
+	tcase_add_test(tcase, a_mark_waits_for_the_running_check);
+	tcase_add_test(tcase, a_queued_run_waits_for_another_run);
 	tcase_add_test(tcase, a_rehearsal_follows_the_control_flow);
 	tcase_add_test(tcase, mistakes_are_reported_with_their_line);
 	tcase_add_test(tcase, keys_become_members_and_names_stay_names);
