@@ -5,7 +5,7 @@
 #include "sim/checker/judge_impl.h"
 
 /*
- * What an agent does for a process that has ended, before it tells the end. In one of four runs, so that the others keep
+ * What an agent does for a process that has ended, before it tells the end. In three of eight runs, so that the others keep
  * their meaning; and an agent of the first release does nothing of it.
  *
  *      its end ──► FIND the steps ──► RECORD one of its own ──► leave a RESULT, of a success ──► tell it
@@ -24,9 +24,16 @@ enum hand_stage { HAND_FIND = 1, HAND_RECORD, HAND_RESULT, HAND_READ, HAND_TELL 
 
 #define HAND_LARGE (DTSS_RESULT_SMALL_MAX + 1)
 
-static int hand_is_large(const struct sim *s, uint64_t fence)
+int hand_is_large(const struct sim *s, uint64_t fence)
 {
 	return fence % 4 == 1 && client_uses_large(s);
+}
+
+static size_t hand_result(const struct sim *s, uint64_t fence, char ret_text[SIM_RESULT_MAX])
+{
+	if (client_flows(s) && !hand_is_large(s, fence))
+		return client_items(fence, ret_text);
+	return (size_t)snprintf(ret_text, SIM_RESULT_MAX, "%llu", (unsigned long long)fence);
 }
 
 static int hand_reader_is_older(uint64_t fence)
@@ -36,7 +43,8 @@ static int hand_reader_is_older(uint64_t fence)
 
 static int hand_is_used(const struct sim *s, uint32_t worker)
 {
-	return !s->judge.fork.on && worker % 2 == 0 && client_uses(s, USE_LOGS) && client_uses(s, USE_VIEWS);
+	return !s->judge.fork.on && worker % 2 == 0 && (client_uses(s, USE_LOGS) || client_flows(s)) &&
+	       client_uses(s, USE_VIEWS);
 }
 
 int hand_begin(struct sim *s, uint32_t worker, uint64_t task, uint64_t fence, const struct dtss_outcome *o)
@@ -163,7 +171,7 @@ int hand_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call,
 		chunk->len += dtss_step_encode(&step, bytes + chunk->len, sizeof bytes - chunk->len);
 	}
 	if (call->kind == HAND_RESULT)
-		chunk->len = (size_t)snprintf(bytes, sizeof bytes, "%llu", (unsigned long long)call->arg);
+		chunk->len = hand_result(s, call->arg, bytes);
 	if (call->kind == HAND_RESULT && hand_is_large(s, call->arg))
 		return hand_deliver_large(s, scheduler, &r);
 	return dtss_node_request(s->schedulers[scheduler].node, clock_now(s, SIM_PLACE_SCHEDULERS + scheduler), &r);
@@ -325,7 +333,7 @@ void hand_end(struct sim *s, uint64_t id)
 	const struct judge_fence *f = judge_fence(s, t->fence);
 	struct dtss_store_done done;
 	struct dtss_store_op op;
-	char expected[24];
+	char expected[SIM_RESULT_MAX];
 	size_t len;
 
 	if (t->removed || !f || !f->left_ns)
@@ -336,7 +344,7 @@ void hand_end(struct sim *s, uint64_t id)
 	op.u.log.fence = f->fence;
 	op.u.log.stream = DTSS_LOG_RESULT;
 	op.u.log.len = sizeof expected;
-	len = (size_t)snprintf(expected, sizeof expected, "%llu", (unsigned long long)f->fence);
+	len = hand_result(s, f->fence, expected);
 	if (disk_inner(s, &op, &done) != 0 ||
 	    done.u.log.len != (hand_is_large(s, f->fence) ? sizeof expected : len + 4) ||
 	    memcmp((const char *)done.u.log.data + 4, expected, len) != 0)

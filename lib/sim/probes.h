@@ -341,6 +341,19 @@
 	X(SIM_PROBE_RERUN_MANY, "one request reran several workflow runs")                                             \
 	X(SIM_PROBE_MARKED, "a task was marked as succeeded")
 
+#define SIM_PROBE_FLOW_MAP(X)                                                                                          \
+	X(SIM_PROBE_CONDITION_PASSED, "a condition let its task run")                                                  \
+	X(SIM_PROBE_LEFT_OUT, "a task was left out because of its dependencies")                                       \
+	X(SIM_PROBE_JOINED, "a join ran after one of its branches was left out")                                       \
+	X(SIM_PROBE_FAILURE_ALLOWED, "a task ran after an allowed failure")                                            \
+	X(SIM_PROBE_SENSOR_GAVE_UP, "a sensor gave up")                                                                \
+	X(SIM_PROBE_ITEMS, "an array got its items")                                                                   \
+	X(SIM_PROBE_ITEMS_NONE, "an array had no items")                                                               \
+	X(SIM_PROBE_ITEMS_BAD, "an array could not read its items")                                                    \
+	X(SIM_PROBE_ITEMS_RETRIED, "some items of an array were retried")                                              \
+	X(SIM_PROBE_RUN_AWAITED, "a task continued after the run of another schedule")                                 \
+	X(SIM_PROBE_RUN_GIVEN_UP, "a task gave up waiting for a run")
+
 #define SIM_PROBE_MAP(X)                                                                                               \
 	SIM_PROBE_TASK_MAP(X)                                                                                          \
 	SIM_PROBE_ATTEMPT_MAP(X)                                                                                       \
@@ -349,7 +362,8 @@
 	SIM_PROBE_STORE_MAP(X)                                                                                         \
 	SIM_PROBE_CLUSTER_MAP(X)                                                                                       \
 	SIM_PROBE_LIMIT_MAP(X)                                                                                         \
-	SIM_PROBE_RUN_MAP(X)
+	SIM_PROBE_RUN_MAP(X)                                                                                           \
+	SIM_PROBE_FLOW_MAP(X)
 
 enum sim_probe {
 #define SIM_PROBE_ENUM(name, text) name,

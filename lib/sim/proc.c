@@ -103,9 +103,13 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 	p->timeout_ms = spec->timeout_ms;
 	if (spec->payload_len > DTSS_SPEC_SMALL_MAX)
 		SOMETIMES(s, SIM_PROBE_LARGE_PAYLOAD);
-	proc_draw(s, p, spec->payload_len % DTSS_SPEC_SMALL_MAX);
+	proc_draw(s, p, spec->run_if || spec->run_unless ? 1 : spec->payload_len % DTSS_SPEC_SMALL_MAX);
 	if (client_array_fails(s, spec, p->fence))
 		p->exit_code = 1;
+	if (!p->exit_code)
+		p->exit_code = client_flow_status(s, spec, p->fence);
+	p->is_check = spec->run_if || spec->run_unless || spec->check_every_ms;
+	judge_check_started(s, p->fence, spec);
 	if (spec->timeout_ms && sim_fault(s, DTSS_SIM_FAULT_HANGS))
 		p->end_ns = DTSS_NEVER;
 	dtss_spec_free(spec, &s->arena.mem);
@@ -152,6 +156,10 @@ static int proc_control(const struct sim_proc *p, struct dtss_outcome *o)
 {
 	const uint32_t control = p->fence % 3 == 0 ? DTSS_CONTROL_RETRY : DTSS_CONTROL_SNOOZE;
 
+	if (p->is_check) {
+		o->err = p->fence % 4 ? DTSS_ERR_SILENT_CHECK : 0;
+		return o->err != 0;
+	}
 	if (o->exit_code != 3)
 		return 0;
 	DTSS_ASSERT(dtss_outcome_set_control(o, control, p->fence * 37 % 8 * 300) == 0);

@@ -272,6 +272,7 @@ struct sim_proc {
 	uint32_t cause; /* enum dtss_cause */
 	uint32_t signal;
 	int container;
+	int is_check; /* It is a condition, or the check of a sensor. */
 	int ignores_term;
 	int excused; /* its agent was paused: it may overlap with its successor */
 };
@@ -331,6 +332,7 @@ void hand_turn(struct sim *s, uint32_t worker);
 int hand_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, uint64_t token);
 void hand_pack(const struct sim_call *call, const struct dtss_answer *a, struct sim_reply *ret);
 void hand_answer(struct sim *s, const struct sim_call *call, const struct sim_reply *reply);
+int hand_is_large(const struct sim *s, uint64_t fence); /* That attempt pads its result with NUL bytes. */
 void hand_power(struct sim *s);
 void hand_end(struct sim *s, uint64_t id); /* of a task that succeeded */
 

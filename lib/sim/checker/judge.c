@@ -11,7 +11,7 @@ struct dtss_time judge_now(const struct sim *s, uint32_t scheduler)
 
 struct judge_task *judge_task(struct sim *s, uint64_t id)
 {
-	DTSS_ASSERT(id > s->judge.id_base && id - s->judge.id_base < JUDGE_TASKS_MAX); /* the clients submit fewer */
+	DTSS_ASSERT(id > s->judge.id_base && JUDGE_AT(id) < JUDGE_TASKS_MAX); /* the clients submit fewer */
 	return &s->judge.tasks[JUDGE_AT(id)];
 }
 

@@ -26,7 +26,10 @@
 #define JUDGE_DECLINED 65537   /* the err of an attempt that its worker released for lack of a handler */
 #define JUDGE_TASKS_MAX 1024   /* ids; a run makes fewer */
 #define JUDGE_FENCES_MAX 1024  /* the newest attempts; a power of two */
-#define JUDGE_AT(id) ((id)&DTSS_CELL_LAST_ID(0)) /* the index of a task in the arrays of the model */
+/* The model keeps only a few of the IDs that an array of items reserves. The gap is larger than the whole model. */
+#define JUDGE_ITEM_IDS 8
+#define JUDGE_GAP (DTSS_ITEMS_MAX - JUDGE_ITEM_IDS)
+#define JUDGE_AT(id) (((id)&DTSS_CELL_LAST_ID(0)) % JUDGE_GAP) /* the index of a task in the arrays of the model */
 #define JUDGE_KEYS_MAX 384
 #define JUDGE_ONCES_MAX 1024
 #define JUDGE_REQUIREMENTS_MAX 64
@@ -86,6 +89,18 @@ struct judge_fair {
 	uint64_t served[SIM_QUEUES + 1][SIM_TENANTS]; /* the last assignment under this leader; 0: none */
 };
 
+/* See dtss_flow(7). */
+struct judge_flow {
+	uint64_t every_ms, give_up_ms;
+	uint64_t source;      /* The task that lists this array's items, or 0. */
+	uint64_t items_fence; /* The attempt that has listed its items, or 0. */
+	int64_t awaited_ns;   /* The scheduled time of the run that it still waits for, or 0. */
+	uint8_t allows_failure, has_work;
+	uint8_t needs_condition, has_passed;
+	uint8_t passing_status;         /* The condition's exit status that lets the task run. */
+	uint8_t needs_items, has_items; /* They have not been read yet; they are stored. */
+};
+
 struct judge_task {
 	uint32_t state; /* enum dtss_task_state; NEW: not yet */
 	uint32_t cause;
@@ -126,7 +141,7 @@ struct judge_task {
 	int64_t slot_ns;                  /* for which its schedule made it; 0: none, or by hand */
 	const char *slot_worker;          /* with slot_ns: the worker that it is for; "": any */
 	uint64_t said_successor, culprit; /* by its record */
-	uint8_t culprit_changed;
+	uint8_t culprit_changed, said_heard;
 	uint32_t team;             /* its group, by the first job in it; 0: none */
 	uint8_t last;              /* it waits for all others of that */
 	uint64_t run, awaited_run; /* its group and the one that it waits for, by their first tasks; 0: none */
@@ -144,6 +159,7 @@ struct judge_task {
 	struct judge_policy policy;
 	struct judge_fair_task fair;
 	struct judge_keys keys;
+	struct judge_flow flow;
 	uint64_t timeout_ms, deadline_ms;
 	int64_t not_before_ns;
 	uint32_t after_count;
@@ -178,6 +194,7 @@ struct judge_array {
 	uint32_t tolerated; /* failed, at the latest retry of an index */
 	uint64_t origin;    /* of a continuation: the array that made its indices */
 	uint64_t lead;      /* whom it follows; 0: nobody */
+	uint8_t is_unsized; /* Its items decide its indices, so all is 0 until they are read. */
 };
 
 /* An attempt: what is known of its process, and what was reported of it. */
@@ -195,7 +212,7 @@ struct judge_fence {
 	uint64_t task;
 	uint32_t attempt, worker;
 	uint8_t live, ran, reported_count, started_reported, unlisted;
-	uint8_t stop_told;
+	uint8_t stop_told, is_condition;
 	uint8_t charged;   /* Its loss counts against lost_max. */
 	uint8_t forgotten; /* the leader heard that its worker has it no more */
 	/* the reign in which the leader heard that a worker has it, though ...; 0: none */
@@ -407,11 +424,12 @@ struct sim_judge {
 	struct judge_signals signals;
 	int64_t notices; /* ends that wait to be told */
 	struct judge_deposed deposed[JUDGE_SCHEDULERS_MAX];
-	uint64_t ready[JUDGE_TASKS_MAX]; /* ids */
-	uint64_t live[JUDGE_TASKS_MAX];  /* ids of tasks with a live attempt */
-	uint64_t waits[JUDGE_TASKS_MAX]; /* ids of the other unfinished ones */
-	uint16_t place[JUDGE_TASKS_MAX]; /* where a task stands in its list */
-	uint8_t list[JUDGE_TASKS_MAX];   /* which: 0 none, 1 ready, 2 live, 3 waits */
+	uint64_t ready[JUDGE_TASKS_MAX];   /* ids */
+	uint64_t live[JUDGE_TASKS_MAX];    /* ids of tasks with a live attempt */
+	uint64_t waits[JUDGE_TASKS_MAX];   /* ids of the other unfinished ones */
+	uint16_t place[JUDGE_TASKS_MAX];   /* where a task stands in its list */
+	uint8_t list[JUDGE_TASKS_MAX];     /* which: 0 none, 1 ready, 2 live, 3 waits */
+	uint8_t gaps[JUDGE_TASKS_MAX + 1]; /* The number of gaps in the IDs before each task. */
 	uint32_t list_count[4];
 	char tags[JUDGE_TAGS_MAX][24], resources[JUDGE_RESOURCES_MAX][24];
 	uint32_t tag_count, resource_count, requirement_count, key_count, worker_count, return_count;
@@ -441,6 +459,22 @@ struct sim_judge {
 	int quiet;           /* at rest, and no answer of the store is awaited: all messages are out */
 	int dirty;           /* something happened since the last look at rest */
 };
+
+/* This is the inverse of JUDGE_AT(). */
+static inline uint64_t judge_id_at(const struct sim_judge *j, uint64_t at)
+{
+	return j->id_base + at + (uint64_t)j->gaps[at] * JUDGE_GAP;
+}
+
+static inline uint64_t judge_next(const struct sim_judge *j, uint64_t id)
+{
+	return j->gaps[JUDGE_TASKS_MAX] ? judge_id_at(j, JUDGE_AT(id) + 1) : id + 1;
+}
+
+static inline uint64_t judge_previous(const struct sim_judge *j, uint64_t id)
+{
+	return judge_id_at(j, JUDGE_AT(id) - 1);
+}
 
 struct sim;
 struct sim_proc;
@@ -474,6 +508,8 @@ void judge_fork_batch(struct sim *s, const struct dtss_batch *b);
 void judge_fork_acknowledged(struct sim *s, uint64_t task);
 int judge_fork_may_overlap(struct sim *s, uint64_t task);
 void judge_fork_end(struct sim *s);
+/* --- judge_check.c --- */
+void judge_check_started(struct sim *s, uint64_t fence, const struct dtss_task_spec *spec);
 /* --- judge_retry.c --- */
 uint32_t judge_left_behind(const struct sim *s); /* tasks that are still to be retried with another */
 /* --- judge_group.c --- */

@@ -11,6 +11,8 @@ enum { WAITS = 1, HOLDS = 2, NEVER = 4 };
 static const uint32_t after_ends[DTSS_AFTER_WHENS] = {
 	[DTSS_AFTER_OK] = 1u << DTSS_TASK_SUCCEEDED,
 	[DTSS_AFTER_EACH] = 1u << DTSS_TASK_SUCCEEDED,
+	[DTSS_AFTER_JOIN] = 1u << DTSS_TASK_SUCCEEDED,
+	[DTSS_AFTER_ITEMS] = 1u << DTSS_TASK_SUCCEEDED,
 	[DTSS_AFTER_ANY] = UINT32_MAX,
 	[DTSS_AFTER_NOTOK] = 1u << DTSS_TASK_FAILED | 1u << DTSS_TASK_EXPIRED | 1u << DTSS_TASK_QUARANTINED,
 };
@@ -26,6 +28,8 @@ static int after_failed_by_worker(const struct judge_task *p)
 /* HOLDS: it has begun to run; NEVER: it has not. */
 static uint32_t after_ran(const struct judge_task *p)
 {
+	if (p->flow.needs_condition)
+		return NEVER;
 	if (p->state == DTSS_TASK_CANCELLED ? p->ran : p->started_wall != 0)
 		return HOLDS;
 	if (p->perhaps_wall || (p->state == DTSS_TASK_CANCELLED && p->attempts))
@@ -39,10 +43,17 @@ static uint32_t after_answer(const struct judge_task *p, uint32_t when)
 
 	if (when == JUDGE_AFTER_FOLLOWED || (when == DTSS_AFTER_EACH && !ended))
 		return HOLDS;
+	if (judge_is_left_out(p) || (when == DTSS_AFTER_ELSE && p->state == DTSS_TASK_SUCCEEDED))
+		return HOLDS; /* See judge_leaves_out(). */
+	if (judge_is_allowed(p) && when != DTSS_AFTER_EXCEPT)
+		return HOLDS;
+	when = when == DTSS_AFTER_ELSE ? DTSS_AFTER_NOTOK : when;
+	if (when == DTSS_AFTER_STARTED && p->flow.needs_condition && !p->marked)
+		return ended ? NEVER : WAITS;
 	if (when == DTSS_AFTER_STARTED && !ended)
 		return p->started_wall ? HOLDS : p->perhaps_wall ? HOLDS | WAITS : WAITS;
 	if (when == DTSS_AFTER_STARTED)
-		return p->marked ? HOLDS : after_ran(p);
+		return p->marked || p->state == DTSS_TASK_SUCCEEDED ? HOLDS : after_ran(p);
 	if (!ended)
 		return WAITS;
 	if (when == DTSS_AFTER_EXCEPT)
@@ -57,7 +68,7 @@ static uint32_t after_single(const struct sim_judge *j, const struct judge_task 
 {
 	uint64_t id = t->turn_below ? t->turn_below : judge_id_of(j, t), older;
 
-	for (older = j->id_base + 1; t->singleton && older < id; older++)
+	for (older = j->id_base + 1; t->singleton && older < id; older = judge_next(j, older))
 		if (j->tasks[JUDGE_AT(older)].schedule == t->schedule &&
 		    (!t->turn_on || j->tasks[JUDGE_AT(older)].on_hash == t->on_hash) &&
 		    (j->tasks[JUDGE_AT(older)].state < DTSS_TASK_SUCCEEDED || j->tasks[JUDGE_AT(older)].live))
@@ -71,12 +82,31 @@ uint32_t judge_missing(struct sim *s, const struct judge_task *t)
 
 	for (i = 0; i < t->after_count; i++) {
 		const struct judge_task *parent = judge_task(s, t->after[i]);
-		int needs_end = t->when[i] == DTSS_AFTER_ANY || t->when[i] == DTSS_AFTER_NOTOK;
+		int needs_end = t->when[i] == DTSS_AFTER_ANY || t->when[i] == DTSS_AFTER_NOTOK ||
+				t->when[i] == DTSS_AFTER_ELSE;
 
 		missing += !(after_answer(parent, t->when[i]) & HOLDS) ||
 			   (needs_end && judge_stopping(&s->judge, parent));
 	}
 	return missing;
+}
+
+int judge_leaves_out(struct sim *s, const struct judge_task *t)
+{
+	int is_out = 0, joins = 0, has_joined = 0;
+
+	for (uint32_t i = 0; i < t->after_count; i++) {
+		const struct judge_task *p = judge_task(s, t->after[i]);
+
+		if (t->when[i] == DTSS_AFTER_JOIN) {
+			joins = 1;
+			has_joined |= !judge_is_left_out(p);
+		} else if (t->when[i] != DTSS_AFTER_ANY && t->when[i] != JUDGE_AFTER_FOLLOWED) {
+			is_out |= judge_is_left_out(p) ||
+				  (t->when[i] == DTSS_AFTER_ELSE && p->state == DTSS_TASK_SUCCEEDED);
+		}
+	}
+	return (is_out || (joins && !has_joined)) && !judge_missing(s, t);
 }
 
 int judge_doomed(struct sim *s, const struct judge_task *t)
@@ -136,6 +166,10 @@ void judge_after_probe(struct sim *s, const struct judge_task *t)
 			SOMETIMES(s, SIM_PROBE_AFTER_ANY);
 		if (t->when[i] == DTSS_AFTER_NOTOK)
 			SOMETIMES(s, SIM_PROBE_AFTER_NOTOK);
+		if (t->when[i] == DTSS_AFTER_JOIN && judge_is_left_out(judge_task(s, t->after[i])))
+			SOMETIMES(s, SIM_PROBE_JOINED);
+		if (judge_is_allowed(judge_task(s, t->after[i])))
+			SOMETIMES(s, SIM_PROBE_FAILURE_ALLOWED);
 		if (t->when[i] == DTSS_AFTER_EXCEPT)
 			SOMETIMES(s, SIM_PROBE_AFTER_EXCEPT);
 		if (t->when[i] == DTSS_AFTER_STARTED)

@@ -24,7 +24,8 @@ static void asked_removal(struct sim *s, uint32_t scheduler, struct sim_job *job
 		dtss_sched_stats(sched, &stats);
 	if (stats.seq > job->removal_seq)
 		job->removal_seq = stats.seq;
-	for (id = s->judge.id_base + 1; id <= s->judge.last_id && client_removes_all(job); id++)
+	for (id = s->judge.id_base + 1; id <= s->judge.last_id && client_removes_all(job);
+	     id = judge_next(&s->judge, id))
 		judge_task(s, id)->remove_asked |= judge_task(s, id)->job == job->number;
 }
 

@@ -76,6 +76,13 @@ static void array_retried(struct sim *s, struct judge_array *a, const struct jud
 	uint32_t rest = old->all & ~old->good;
 	uint64_t first = old->id;
 
+	if (a->is_unsized) {
+		if (rest && old->good && !judge_task(s, old->id)->rerun_asked)
+			sim_violate(s, "S47", "an array's retry repeats items that have succeeded", a->id, old->good);
+		return;
+	}
+	if (a->origin || judge_task(s, a->id)->flow.source)
+		judge_task(s, a->id)->flow.items_fence = judge_task(s, old->id)->flow.items_fence;
 	while (judge_task(s, first)->retry_of)
 		first = judge_task(s, first)->retry_of;
 	if (rest && !a->origin && a->all != rest &&
@@ -98,6 +105,7 @@ static void array_retried(struct sim *s, struct judge_array *a, const struct jud
 	a->id = own.id;
 	a->origin = own.origin;
 	a->lead = 0;
+	a->is_unsized = 0;
 	judge_task(s, old->id)->retry_asked |= array_index_wanted(&s->judge, a);
 }
 
@@ -142,10 +150,13 @@ static void array_new(struct sim *s, uint64_t id, const struct dtss_task_spec *s
 	t->array = j->array_count;
 	memset(a, 0, sizeof *a);
 	a->id = id;
-	a->all = array_bits(spec->array);
+	a->is_unsized = strcmp(spec->array, DTSS_ITEMS_ARRAY) == 0;
+	a->all = a->is_unsized ? 0 : array_bits(spec->array);
 	a->max_active = (uint32_t)spec->max_active;
 	a->max_failed = (uint32_t)spec->max_failed;
 	a->origin = array_origin(spec);
+	for (uint64_t at = JUDGE_AT(id) + JUDGE_ITEM_IDS; a->is_unsized && at <= JUDGE_TASKS_MAX; at++)
+		j->gaps[at]++;
 }
 
 void judge_array_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
@@ -179,11 +190,18 @@ static void array_follows(struct sim *s, uint64_t id)
 		}
 }
 
+int judge_array_is_whole(const struct sim_judge *j, const struct judge_task *t)
+{
+	const struct judge_array *a = &j->arrays[t->array - 1];
+
+	return t->flow.source ? a->is_unsized : a->all == array_bits(SIM_WORKFLOW_INDICES);
+}
+
 uint64_t judge_array_span(struct sim *s, uint64_t id)
 {
 	struct judge_array *a = array_of(s, id);
 	uint64_t span = 0, old = judge_task(s, id)->retry_of;
-	const int is_whole = a && a->all == array_bits(SIM_WORKFLOW_INDICES);
+	const int is_whole = a && judge_array_is_whole(&s->judge, judge_task(s, id));
 
 	if (a && judge_task(s, id)->is_rerun && (a->origin || (!old && !is_whole)))
 		sim_violate(s, "S44", "a rerun does not cover all indices of an array", id, a->all);
@@ -192,7 +210,7 @@ uint64_t judge_array_span(struct sim *s, uint64_t id)
 	array_follows(s, id);
 	while (a && a->all >> span)
 		span++;
-	return span;
+	return a && a->is_unsized ? DTSS_ITEMS_MAX : span;
 }
 
 /* ---- its indices ---- */
@@ -254,6 +272,7 @@ void judge_array_begins(struct sim *s, uint64_t id)
 	struct judge_array *a = array_of(s, head);
 	uint32_t bit = UINT32_C(1) << judge_task(s, id)->array_index;
 
+	judge_item_begins(s, id);
 	if (judge_task(s, id)->retry_of) {
 		array_again(s, judge_task(s, id));
 		return;
@@ -333,7 +352,7 @@ void judge_array_cancelled(struct sim *s, uint64_t id)
 	const struct judge_array *a = array_of(s, id);
 	uint64_t i;
 
-	for (i = id + 1; a && i <= s->judge.last_id; i++)
+	for (i = id + 1; a && i <= s->judge.last_id; i = judge_next(&s->judge, i))
 		judge_task(s, i)->cancel_asked |= judge_task(s, i)->array_of == id;
 	if (a && a->live)
 		SOMETIMES(s, SIM_PROBE_ARRAY_CANCELLED);

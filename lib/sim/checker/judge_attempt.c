@@ -146,7 +146,7 @@ static int attempt_concluded(struct sim *s, const struct judge_task *t, struct j
 		SOMETIMES(s, SIM_PROBE_CANCEL_UNTOLD);
 		return t->live == DTSS_ATTEMPT_STOPPING && !f->told_ns;
 	}
-	if (cause == DTSS_CAUSE_TIMEOUT) {
+	if (cause == DTSS_CAUSE_TIMEOUT || (cause == DTSS_CAUSE_RELEASED && t->flow.every_ms && !f->is_condition)) {
 		f->given_up = 1;
 		SOMETIMES(s, SIM_PROBE_TIMEOUT_BACKSTOP);
 		return t->live == DTSS_ATTEMPT_RUNNING && t->timeout_ms &&
@@ -318,6 +318,8 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 	const struct dtss_outcome *o = f ? &f->record : &lost;
 	uint32_t to;
 
+	if (f && t->live != DTSS_ATTEMPT_STOPPING)
+		judge_check_reports(t, f, e);
 	if (f && f->record_state != DTSS_ATTEMPT_ENDED && f->reported_count)
 		o = &f->reported[0]; /* The next attempt has overwritten a snooze within one batch. */
 	if (e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX)
@@ -339,8 +341,10 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 		if (o->cause == DTSS_CAUSE_CANCEL)
 			SOMETIMES(s, SIM_PROBE_END_CANCEL);
 	} else {
+		to = judge_check_ended(s, t, o, e);
 		/* S29: its agent may have said so, or the lease was over before; where it went tells which */
-		to = attempt_decide(s, t, o, f && attempt_was_reported(f, o) && e->to == DTSS_TASK_DELAYED);
+		if (!to)
+			to = attempt_decide(s, t, o, f && attempt_was_reported(f, o) && e->to == DTSS_TASK_DELAYED);
 		if (f)
 			f->charged = o->cause == DTSS_CAUSE_LOST && to != DTSS_TASK_DELAYED;
 		if (to != e->to)
@@ -376,6 +380,8 @@ void judge_late_success(struct sim *s, uint64_t id, const struct dtss_event *e)
 	struct judge_fence *f = judge_fence(s, t->fence);
 	const struct dtss_outcome success = { DTSS_CAUSE_EXIT, 0, 0, 0, NULL };
 
+	if (t->flow.needs_condition)
+		sim_violate(s, "S46", "the status of a condition was taken for that of its task", id, e->fence);
 	if (!t->lost_last || e->fence != t->fence)
 		sim_violate(s, "S5", "a late success was accepted for an attempt that was not lost", id, e->fence);
 	if (f && !attempt_was_reported(f, &success))

@@ -6,7 +6,7 @@
 /* Returns the newest task below the ID that has the same debounce key as t and has not really ended; or 0. */
 static uint64_t debounce_below(const struct sim_judge *j, const struct judge_task *t, uint64_t id)
 {
-	while (t->keys.debounce_ms && --id > j->id_base) {
+	while (t->keys.debounce_ms && (id = judge_previous(j, id)) > j->id_base) {
 		const struct judge_task *u = &j->tasks[JUDGE_AT(id)];
 
 		if (u->keys.debounce_ms && !u->keys.replaced_by && u->keys.owned == t->keys.owned &&
@@ -75,7 +75,8 @@ void judge_debounce_grant(struct sim *s, const struct judge_task *t, uint64_t id
 
 void judge_debounce_settle(struct sim *s)
 {
-	for (uint64_t id = s->judge.id_base + 1; client_limits(s) && id <= s->judge.last_id; id++) {
+	for (uint64_t id = s->judge.id_base + 1; client_limits(s) && id <= s->judge.last_id;
+	     id = judge_next(&s->judge, id)) {
 		const struct judge_task *t = &s->judge.tasks[JUDGE_AT(id)];
 
 		if (t->keys.replaced_by && t->state != DTSS_TASK_CANCELLED)

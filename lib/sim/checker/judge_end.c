@@ -10,7 +10,7 @@ static void end_tasks(struct sim *s)
 	const struct sim_judge *j = &s->judge;
 	uint64_t id;
 
-	for (id = j->id_base + 1; id <= j->last_id && !s->violation.id; id++) {
+	for (id = j->id_base + 1; id <= j->last_id && !s->violation.id; id = judge_next(j, id)) {
 		const struct judge_task *t = &j->tasks[JUDGE_AT(id)];
 
 		if (t->state == DTSS_TASK_NEW)
@@ -23,7 +23,8 @@ static void end_tasks(struct sim *s)
 			sim_violate(s, "S15", "a task succeeded although a dependency could not be met", id, 0);
 		if (t->state == DTSS_TASK_SUCCEEDED)
 			hand_end(s, id);
-		if (t->state == DTSS_TASK_SKIPPED && !t->handler && !judge_doomed(s, t) && !judge_unsure(s, t))
+		if (t->state == DTSS_TASK_SKIPPED && !t->handler && !judge_is_left_out(t) && !judge_doomed(s, t) &&
+		    !judge_unsure(s, t))
 			sim_violate(s, "S15", "a task was skipped although all its dependencies were met", id, 0);
 	}
 }
@@ -42,7 +43,7 @@ static void end_orphan(struct sim *s, uint32_t job)
 {
 	uint64_t id;
 
-	for (id = s->judge.id_base + 1; id <= s->judge.last_id; id++)
+	for (id = s->judge.id_base + 1; id <= s->judge.last_id; id = judge_next(&s->judge, id))
 		if (s->judge.tasks[JUDGE_AT(id)].job == job)
 			SOMETIMES(s, SIM_PROBE_ORPHAN_TASK);
 }
@@ -89,7 +90,7 @@ static void end_counts(struct sim *s)
 			if (j->workers[i].taken[n])
 				sim_violate(s, "S23", "resources are in use although nothing is running", i, n);
 	}
-	for (uint64_t id = j->id_base + 1; id <= j->last_id; id++)
+	for (uint64_t id = j->id_base + 1; id <= j->last_id; id = judge_next(j, id))
 		leased -= j->tasks[JUDGE_AT(id)].live != 0;
 	if (leased)
 		sim_violate(s, "S23", "the lease count is not 0 although there are no leases", leased, 0);

@@ -157,7 +157,7 @@ void judge_fold_store(struct sim *s)
 		if (fresh && dtss_sched_load(fresh, data, len) != 0)
 			sim_violate(s, "S20", "a stored record cannot be loaded", j->last_seq, 0);
 	}
-	for (id = j->id_base + 1; id <= j->last_id; id++)
+	for (id = j->id_base + 1; id <= j->last_id; id = judge_next(j, id))
 		live += j->tasks[JUDGE_AT(id)].state != DTSS_TASK_NEW && !j->tasks[JUDGE_AT(id)].retired;
 	if (more < 0 || f.seq != j->last_seq)
 		sim_violate(s, "S1", "the last stored batch is missing", f.seq, j->last_seq);

@@ -165,6 +165,7 @@ static void grant_fence(struct sim *s, uint64_t id, const struct dtss_event *e, 
 	if (s->violation.id)
 		return;
 	f->live = 1;
+	f->is_condition = t->flow.needs_condition;
 	f->worker = (uint32_t)(w - s->judge.workers);
 	f->renewed_ns = s->judge.event_ns ? judge_now(s, s->judge.reign.scheduler).mono_ns : 0;
 }

@@ -25,7 +25,7 @@ uint32_t judge_team_lives(struct sim *s, const struct judge_task *t)
 	uint32_t count = 0;
 	uint64_t id;
 
-	for (id = j->id_base + 1; t->last && !t->attempts && id <= j->last_id; id++) {
+	for (id = j->id_base + 1; t->last && !t->attempts && id <= j->last_id; id = judge_next(j, id)) {
 		const struct judge_task *other = &j->tasks[JUDGE_AT(id)];
 		int waits = other->last && (t->handler || !other->handler) && !other->attempts &&
 			    other->awaited_run == other->run && t->run == other->run &&
@@ -42,10 +42,10 @@ static int judge_handler_not_needed(const struct sim *s, const struct judge_task
 	const struct sim_judge *j = &s->judge;
 	uint64_t id;
 
-	for (id = j->id_base + 1; t->handler && !t->attempts && id <= j->last_id; id++) {
+	for (id = j->id_base + 1; t->handler && !t->attempts && id <= j->last_id; id = judge_next(j, id)) {
 		const struct judge_task *other = &j->tasks[JUDGE_AT(id)];
 
-		if (other->run == t->run && !other->successor && !other->superseded &&
+		if (other->run == t->run && !other->successor && !other->superseded && !judge_is_allowed(other) &&
 		    (other->state == DTSS_TASK_FAILED || other->state == DTSS_TASK_EXPIRED ||
 		     other->state == DTSS_TASK_QUARANTINED || (other->state == DTSS_TASK_SKIPPED && other->unmet)))
 			return 0;
@@ -80,7 +80,8 @@ void judge_team_retried(struct sim *s, uint64_t id)
 {
 	const struct judge_task *retry = judge_task(s, id);
 
-	for (uint64_t other = s->judge.id_base + 1; other < id && !is_final(retry) && !retry->array_of; other++) {
+	for (uint64_t other = s->judge.id_base + 1; other < id && !is_final(retry) && !retry->array_of;
+	     other = judge_next(&s->judge, other)) {
 		struct judge_task *t = judge_task(s, other);
 
 		if (same_group(t, retry) && is_final(t) && t->state >= DTSS_TASK_SUCCEEDED)
@@ -109,7 +110,7 @@ static int final_is_owed(const struct sim_judge *j, const struct judge_task *t)
 
 uint64_t judge_final_owed(const struct sim *s)
 {
-	for (uint64_t id = s->judge.id_base + 1; id <= s->judge.last_id; id++)
+	for (uint64_t id = s->judge.id_base + 1; id <= s->judge.last_id; id = judge_next(&s->judge, id))
 		if (final_is_owed(&s->judge, &s->judge.tasks[JUDGE_AT(id)]))
 			return id;
 	return 0;
@@ -134,7 +135,7 @@ void judge_team_skipped(struct sim *s, uint64_t id)
 	for (uint32_t i = 0; t->run && i < t->after_count; i++) {
 		const struct judge_task *parent = judge_task(s, t->after[i]);
 		int counts = !same_group(t, parent) && t->when[i] != DTSS_AFTER_NOTOK &&
-			     t->when[i] != DTSS_AFTER_EXCEPT;
+			     t->when[i] != DTSS_AFTER_EXCEPT && t->when[i] != DTSS_AFTER_ELSE;
 
 		outside |= judge_in_vain(parent, t->when[i]) && counts;
 		other |= judge_in_vain(parent, t->when[i]) && !counts;
@@ -165,10 +166,11 @@ void judge_team_settle(struct sim *s)
 	uint64_t counts[JUDGE_TEAMS_MAX][DTSS_TASK_STATES] = { { 0 } }, unmet[JUDGE_TEAMS_MAX] = { 0 }, id;
 	uint32_t team, state;
 
-	for (id = j->id_base + 1; id <= j->last_id; id++) {
+	for (id = j->id_base + 1; id <= j->last_id; id = judge_next(j, id)) {
 		const struct judge_task *t = &j->tasks[JUDGE_AT(id)];
 
-		counts[t->team][t->state] += !t->successor && !(t->handler && t->state == DTSS_TASK_SKIPPED);
+		counts[t->team][judge_is_allowed(t) ? DTSS_TASK_SUCCEEDED : t->state] +=
+			!t->successor && !(t->handler && t->state == DTSS_TASK_SKIPPED);
 		unmet[t->team] += !t->successor && t->unmet;
 	}
 	for (team = 1; team < JUDGE_TEAMS_MAX; team++)

@@ -13,7 +13,24 @@ enum judge_list { JUDGE_NONE = 0, JUDGE_READY = 1, JUDGE_LIVE = 2, JUDGE_WAITS =
 
 static inline uint64_t judge_id_of(const struct sim_judge *j, const struct judge_task *t)
 {
-	return j->id_base + (uint64_t)(t - j->tasks);
+	return judge_id_at(j, (uint64_t)(t - j->tasks));
+}
+
+static inline int judge_is_left_out(const struct judge_task *t)
+{
+	return t->state == DTSS_TASK_SKIPPED && t->cause == DTSS_CAUSE_LEFT_OUT;
+}
+
+/* Returns 1 if the task has failed, but counts as succeeded. */
+static inline int judge_is_allowed(const struct judge_task *t)
+{
+	return t->flow.allows_failure &&
+	       (t->state == DTSS_TASK_FAILED || t->state == DTSS_TASK_EXPIRED || t->state == DTSS_TASK_QUARANTINED);
+}
+
+static inline int judge_is_pending(const struct judge_task *t)
+{
+	return t->flow.needs_items || t->flow.awaited_ns;
 }
 
 /* --- judge.c --- */
@@ -69,6 +86,26 @@ int judge_in_vain(const struct judge_task *parent, uint32_t when); /* 1: or nobo
 uint64_t judge_last_for(const struct sim_judge *j, uint64_t id, uint32_t when);
 int judge_stands_for(const struct sim_judge *j, uint64_t id, uint64_t other, uint32_t when); /* 1: other may be that */
 void judge_after_probe(struct sim *s, const struct judge_task *t);
+int judge_leaves_out(struct sim *s, const struct judge_task *t); /* Its dependencies are met, and leave it out. */
+
+/* --- judge_check.c --- */
+void judge_check_spec(struct judge_task *t, const struct dtss_task_spec *spec);
+void judge_check_retried(struct judge_task *t, const struct judge_task *old);
+void judge_check_reports(const struct judge_task *t, struct judge_fence *f, const struct dtss_event *e);
+void judge_give_up(struct sim *s, const struct judge_task *t, int64_t since_wall, const struct dtss_event *e);
+/* Returns the task's next state, or 0 if the ordinary rules decide it. */
+uint32_t judge_check_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o,
+			   const struct dtss_event *e);
+
+/* --- judge_after_run.c --- */
+void judge_after_run_spec(struct judge_task *t, const struct dtss_task_spec *spec);
+void judge_after_run_ends(struct sim *s, struct judge_task *t, const struct dtss_event *e);
+
+/* --- judge_items.c --- */
+void judge_items_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);
+void judge_item_begins(struct sim *s, uint64_t id);
+void judge_items_read(struct sim *s, struct judge_task *t, const struct dtss_event *e);
+void judge_items_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags);
 
 /* --- judge_stopping.c --- */
 int judge_stopping(const struct sim_judge *j, const struct judge_task *t); /* It is cancelled, but its work goes on. */
@@ -227,6 +264,7 @@ void judge_array_begins(struct sim *s, uint64_t id);                            
 void judge_array_ended(struct sim *s, uint64_t id, uint32_t state);                   /* any task */
 /* Returns 1 if t is an index that the retry of its whole array has replaced. */
 int judge_array_replaced(const struct sim_judge *j, const struct judge_task *t);
+int judge_array_is_whole(const struct sim_judge *j, const struct judge_task *t); /* of the scheduled workflow */
 void judge_array_runs_on(struct sim *s, const struct dtss_event *e);
 void judge_array_cancelled(struct sim *s, uint64_t id); /* any task */
 void judge_array_settle(struct sim *s, const struct dtss_batch *b);

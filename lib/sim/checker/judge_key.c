@@ -71,7 +71,7 @@ void judge_key_begin(struct sim *s, uint64_t id)
 	if (i == j->key_count)
 		j->key_count++;
 	k = &j->keys[i];
-	for (n = j->id_base + 1; n < id; n++)
+	for (n = j->id_base + 1; n < id; n = judge_next(j, n))
 		if (j->tasks[JUDGE_AT(n)].key_gone && strcmp(j->tasks[JUDGE_AT(n)].key, t->key) == 0)
 			SOMETIMES(s, SIM_PROBE_KEY_USED_AGAIN);
 	memset(k, 0, sizeof *k);

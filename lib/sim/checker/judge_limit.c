@@ -103,7 +103,7 @@ void judge_limit_count(struct sim *s, uint64_t now_ns)
 		if (l->started_ns == DTSS_NEVER && now_ns)
 			l->started_ns = now_ns;
 	}
-	for (uint64_t id = s->judge.id_base + 1; id <= s->judge.last_id; id++) {
+	for (uint64_t id = s->judge.id_base + 1; id <= s->judge.last_id; id = judge_next(&s->judge, id)) {
 		const struct judge_task *t = &s->judge.tasks[JUDGE_AT(id)];
 
 		if (t->live || (t->state != DTSS_TASK_NEW && t->state < DTSS_TASK_SUCCEEDED))

@@ -67,6 +67,14 @@ static void requirement_queue(struct sim *s, const char *queue, struct judge_req
 	n->queue = strcmp(queue, "q0") == 0 ? q0 : strcmp(queue, "q1") == 0 ? q1 : 0;
 }
 
+static int requirement_has_flow(const struct dtss_task_spec *spec)
+{
+	for (size_t i = 0; spec->after_when && i < spec->after_count; i++)
+		if (spec->after_when[i] >= DTSS_AFTER_JOIN)
+			return 1;
+	return spec->run_if || spec->run_unless || spec->allow_failure || spec->check_every_ms || spec->after_run;
+}
+
 uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *spec)
 {
 	struct sim_judge *j = &s->judge;
@@ -80,7 +88,7 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 		n.tags |= judge_tag_bit(s, "dtss:containers"); /* S21: it must not run on the host */
 	if (spec->volume_count)
 		n.tags |= judge_tag_bit(s, "dtss:containers:volumes");
-	if (spec->payload_len > DTSS_SPEC_SMALL_MAX)
+	if (spec->payload_len > DTSS_SPEC_SMALL_MAX || requirement_has_flow(spec))
 		n.tags |= judge_tag_bit(s, "dtss:4"); /* S13: an older agent cannot decode it */
 	else if (spec->on_failure || spec->image || (j->id_base && (spec->after_count || spec->array_of)))
 		n.tags |= judge_tag_bit(s, "dtss:3");

@@ -120,7 +120,7 @@ void judge_once_settle(struct sim *s)
 {
 	struct sim_judge *j = &s->judge;
 
-	for (; j->once_seen < j->last_id; j->once_seen++) {
+	for (; j->once_seen < j->last_id; j->once_seen = judge_next(j, j->once_seen)) {
 		const struct judge_task *t = judge_task(s, j->once_seen + 1);
 		const struct sim_job *job = client_job(s, t->job);
 

@@ -82,13 +82,13 @@ static int rerun_covers(const struct dtss_run_request *request, const struct jud
 	       run->now.scheduled_ns < request->to_ns;
 }
 
-/* Returns 1 if an array of the rerun omits one of its two indices. judge_array.c checks that this index has succeeded. */
+/* Returns 1 if an array of the rerun omits one of its indices. judge_array.c checks that this index has succeeded. */
 static int rerun_omits_index(struct sim *s, uint64_t first)
 {
 	const struct judge_task *head = judge_task(s, first);
 
 	for (const struct judge_task *t = head; t < s->judge.tasks + JUDGE_TASKS_MAX; t++)
-		if (t->run == head->run && t->is_rerun && t->array && s->judge.arrays[t->array - 1].all != 3)
+		if (t->run == head->run && t->is_rerun && t->array && !judge_array_is_whole(&s->judge, t))
 			return 1;
 	return 0;
 }

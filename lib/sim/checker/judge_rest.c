@@ -75,7 +75,7 @@ void judge_reign(struct sim *s, uint32_t scheduler, uint64_t epoch, const struct
 	r->lead_wall = e->wall_ns;
 	r->count++;
 	s->counts.leads++;
-	for (id = j->id_base + 1; id <= j->last_id; id++) {
+	for (id = j->id_base + 1; id <= j->last_id; id = judge_next(j, id)) {
 		struct judge_task *t = &j->tasks[JUDGE_AT(id)];
 
 		reign_probe(s, t);
@@ -151,13 +151,15 @@ static void rest_waits(struct sim *s, uint64_t id, struct dtss_time now)
 	rest_deadline(s, id, now.mono_ns);
 	if ((t->state == DTSS_TASK_BLOCKED || t->state == DTSS_TASK_HELD) && judge_doomed(s, t))
 		sim_violate(s, "S15", "a task whose dependency cannot be met was not skipped", id, 0);
+	if (judge_leaves_out(s, t) && !judge_unsure(s, t))
+		sim_violate(s, "S46", "a task was not left out with its dependencies", id, 0);
 	if (t->awaits && !t->heard && t->state != DTSS_TASK_DELAYED) {
 		if (id < s->judge.told_below)
 			sim_violate(s, "S14", "a task missed the signal that it waits for", id, s->judge.told_below);
 		return;
 	}
 	if (t->state == DTSS_TASK_BLOCKED && !judge_missing(s, t) && !judge_unsure(s, t) && !judge_team_lives(s, t) &&
-	    !judge_queued(s, t))
+	    !judge_queued(s, t) && !judge_is_pending(t))
 		sim_violate(s, "L1", "a task is blocked although all its dependencies are met", id, 0);
 	if (t->state != DTSS_TASK_DELAYED || (t->wait_ns && (!t->due_ns || t->due_ns >= now.mono_ns)))
 		return;

@@ -30,6 +30,7 @@ void judge_retry_prepare(struct sim *s, const struct dtss_batch *b)
 			t->retry_of = body->u.task.retry_of;
 		t->said_successor = links.successor;
 		t->culprit = links.culprit;
+		t->said_heard = links.heard != 0;
 		t->unmet = (uint8_t)links.unmet;
 		dtss_record_free(body, &s->arena.mem);
 	}
@@ -66,7 +67,7 @@ static int retry_descends(const struct sim_judge *j, uint64_t id, uint64_t ances
 
 static int retry_follows_latest(uint32_t when)
 {
-	return when != DTSS_AFTER_NOTOK && when != DTSS_AFTER_EXCEPT;
+	return when != DTSS_AFTER_NOTOK && when != DTSS_AFTER_EXCEPT && when != DTSS_AFTER_ELSE;
 }
 
 /* S14: a retry does not depend on a task whose own retry is unfinished, or existed when it was first requested. */
@@ -80,6 +81,8 @@ static void retry_keeps_order(struct sim *s, uint64_t id)
 		const struct judge_task *parent = &j->tasks[JUDGE_AT(t->after[i])],
 					*next = &j->tasks[JUDGE_AT(parent->successor)];
 
+		if (t->when[i] == DTSS_AFTER_ITEMS && (!t->array || !j->arrays[t->array - 1].is_unsized))
+			continue; /* S47: it keeps its items. */
 		if (!parent->successor || parent->removed || next->removed)
 			continue;
 		if (next->state < DTSS_TASK_SUCCEEDED ||
@@ -118,6 +121,9 @@ void judge_retry_begins(struct sim *s, uint64_t id)
 		sim_violate(s, "S9", "a retry did not keep its task's latest hold state", id, t->retry_of);
 	if (old->dropped && !t->is_rerun)
 		sim_violate(s, "S44", "a dropped task was retried", id, t->retry_of);
+	if (judge_is_left_out(old) && !t->is_rerun && !old->last && old->name[0] != 'a')
+		sim_violate(s, "S46", "a task that was left out was retried", id, t->retry_of);
+	judge_check_retried(judge_task(s, id), old);
 	if (old->successor)
 		sim_violate(s, "S2", "a task was retried twice", t->retry_of, id);
 	judge_team_retried(s, id);
@@ -180,7 +186,8 @@ void judge_retry_settle(struct sim *s, const struct dtss_batch *b)
 			sim_violate(s, "S2", "a task's record refers to the wrong retry", id, t->successor);
 		if (t->retry_of && j->tasks[JUDGE_AT(t->retry_of)].said_successor != id)
 			sim_violate(s, "S2", "a task's record does not refer to its retry", t->retry_of, id);
-		if ((t->state == DTSS_TASK_SKIPPED && !t->handler && !t->dropped) != (t->culprit != 0) ||
+		if ((t->state == DTSS_TASK_SKIPPED && !t->handler && !t->dropped && !judge_is_left_out(t)) !=
+			    (t->culprit != 0) ||
 		    (t->culprit && (j->tasks[JUDGE_AT(t->culprit)].state <
 					    DTSS_TASK_SUCCEEDED + (uint32_t)(!t->shape && !client_waits_otherwise(s)) ||
 				    !retry_waited(s, id, t->culprit))))
@@ -208,11 +215,11 @@ uint32_t judge_left_behind(const struct sim *s)
 	uint32_t i, left = 0;
 	uint64_t id;
 
-	for (id = j->id_base + 1; id <= j->last_id; id++) {
+	for (id = j->id_base + 1; id <= j->last_id; id = judge_next(j, id)) {
 		const struct judge_task *t = &j->tasks[JUDGE_AT(id)];
 
 		if (t->state != DTSS_TASK_SKIPPED || t->successor || t->removed || t->handler || t->dropped ||
-		    judge_array_replaced(j, t))
+		    judge_is_left_out(t) || judge_array_replaced(j, t))
 			continue;
 		for (i = 0; i < t->after_count; i++)
 			if (retry_hopeless(j, t->after[i], t->when[i]))
@@ -249,7 +256,7 @@ void judge_retry_removed(struct sim *s, uint64_t id)
 	uint64_t other;
 	uint32_t i;
 
-	for (other = j->id_base + 1; other <= j->last_id; other++) {
+	for (other = j->id_base + 1; other <= j->last_id; other = judge_next(j, other)) {
 		const struct judge_task *t = &j->tasks[JUDGE_AT(other)];
 
 		if (t->state == DTSS_TASK_NEW || t->state == DTSS_TASK_SUCCEEDED || t->successor || t->removed)

@@ -37,12 +37,13 @@ void judge_run_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *spe
 		s->judge.teams[t->team].first = id;
 	run = judge_run_named(s, group);
 	memcpy(run->name, group, strlen(group) + 1);
-	t->home = s->judge.id_base + (uint64_t)(run - s->judge.runs);
+	t->home = judge_id_at(&s->judge, (uint64_t)(run - s->judge.runs));
 	if (spec->array_of)
 		return;
 	t->run = t->home;
 	if (spec->after_group)
-		t->awaited_run = s->judge.id_base + (uint64_t)(judge_run_named(s, spec->after_group) - s->judge.runs);
+		t->awaited_run =
+			judge_id_at(&s->judge, (uint64_t)(judge_run_named(s, spec->after_group) - s->judge.runs));
 	t->try = label_number(spec, DTSS_LABEL_TRY);
 	t->shape = label_number(spec, SIM_LABEL_SHAPE);
 	t->member = t->team ? t->job - t->team : (uint32_t)(spec->name[1] - '0');
@@ -134,7 +135,9 @@ static void run_add_task(struct sim *s, const struct judge_task *t)
 	run->has_tasks |= !t->removed;
 	if (t->successor || t->superseded)
 		return;
-	run->counts[t->state] += !(t->handler && t->state == DTSS_TASK_SKIPPED);
+	run->allowed += (uint64_t)judge_is_allowed(t);
+	run->counts[judge_is_allowed(t) ? DTSS_TASK_SUCCEEDED : t->state] +=
+		!(t->handler && t->state == DTSS_TASK_SKIPPED);
 	run->unmet += t->unmet;
 	if (t->removed && run->now.state && !run->forgotten &&
 	    !(run->now.flags & (DTSS_RUN_REMOVED | DTSS_RUN_INCOMPLETE | DTSS_RUN_UPGRADED)))
@@ -149,7 +152,7 @@ static void run_check_finished(struct sim *s, const struct judge_run *run)
 
 	if (counts[DTSS_TASK_FAILED] + counts[DTSS_TASK_EXPIRED] + counts[DTSS_TASK_QUARANTINED] + run->unmet > 0)
 		state = DTSS_RUN_FAILED;
-	if (run->now.state != state || run->now.unmet != run->unmet)
+	if (run->now.state != state || run->now.unmet != run->unmet || run->now.allowed != run->allowed)
 		sim_violate(s, "S42", "a run's state does not match its tasks", run->now.id, run->now.state);
 	for (state = DTSS_TASK_BLOCKED; state < DTSS_TASK_STATES; state++)
 		if (run->now.tasks[state] != counts[state])
@@ -202,7 +205,7 @@ void judge_run_settle(struct sim *s)
 		const struct judge_task *t = &j->tasks[at];
 
 		if ((t->marked || t->dropped) && t->state != (t->marked ? DTSS_TASK_SUCCEEDED : DTSS_TASK_SKIPPED))
-			sim_violate(s, "S44", "a marked or dropped task did not finish at once", j->id_base + at,
+			sim_violate(s, "S44", "a marked or dropped task did not finish at once", judge_id_at(j, at),
 				    t->state);
 		if (t->run)
 			run_add_task(s, t);
@@ -219,7 +222,7 @@ void judge_run_settle(struct sim *s)
 			run_check(s, run);
 		run->was = run->now;
 		memset(run->counts, 0, sizeof run->counts);
-		run->unmet = run->shape = run->members = 0;
+		run->allowed = run->unmet = run->shape = run->members = 0;
 		run->is_busy = run->is_held = run->is_started = run->has_tasks = run->expired = 0;
 	}
 }
@@ -228,6 +231,6 @@ uint64_t judge_run_active(const struct sim *s)
 {
 	for (uint64_t at = 1; at <= JUDGE_AT(s->judge.last_id); at++)
 		if (s->judge.runs[at].now.state == DTSS_RUN_QUEUED || s->judge.runs[at].now.state == DTSS_RUN_RUNNING)
-			return s->judge.id_base + at;
+			return judge_id_at(&s->judge, at);
 	return 0;
 }

@@ -41,7 +41,8 @@ static void schedule_past_task(struct sim *s, struct judge_schedule *sch, uint64
 	const struct judge_task *t = judge_task(s, id);
 
 	SOMETIMES(s, SIM_PROBE_SLOT_PAST);
-	for (uint64_t at = on_each ? sch->past_task_before : sch->past_task; at > s->judge.id_base; at--) {
+	for (uint64_t at = on_each ? sch->past_task_before : sch->past_task; at > s->judge.id_base;
+	     at = judge_previous(&s->judge, at)) {
 		const struct judge_task *other = judge_task(s, at);
 
 		if (other->schedule == t->schedule && other->past_ns == t->past_ns && !schedule_past_is_free(s, other))
@@ -183,6 +184,8 @@ void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32
 		judge_signal_record(s, r, flags);
 	if (strncmp(r->name, "receipt:", 8) == 0)
 		judge_receipt_record(s, r, flags);
+	if (strncmp(r->name, "pending/", 8) == 0)
+		judge_items_record(s, r, flags);
 	if (strncmp(r->name, "share/", 6) == 0)
 		judge_limit_record(s, r, flags);
 	if (strncmp(r->name, "group/t", 7) == 0)
@@ -207,7 +210,8 @@ void judge_schedule_prepare(struct sim *s)
 	for (i = 0; i < SIM_SCHEDULES; i++) {
 		struct judge_schedule *sch = &s->judge.schedules[i];
 
-		for (id = s->judge.id_base + 1; sch->made + sch->by_hand > 0 && id < sch->newest; id++)
+		for (id = s->judge.id_base + 1; sch->made + sch->by_hand > 0 && id < sch->newest;
+		     id = judge_next(&s->judge, id))
 			if (judge_task(s, id)->schedule == i + 1)
 				judge_task(s, id)->cancel_asked = 1;
 	}
@@ -302,7 +306,7 @@ static int schedule_busy(struct sim *s, uint32_t which)
 {
 	uint64_t id;
 
-	for (id = s->judge.id_base + 1; id <= s->judge.last_id; id++) {
+	for (id = s->judge.id_base + 1; id <= s->judge.last_id; id = judge_next(&s->judge, id)) {
 		const struct judge_task *t = judge_task(s, id);
 		const uint32_t run = s->judge.runs[JUDGE_AT(t->run)].now.state;
 

@@ -27,7 +27,7 @@ static void signal_removed(struct sim_judge *j, uint64_t number)
 	if (i < all->count)
 		all->stored[i] = all->stored[--all->count];
 	else /* It came and went in the same batch, so whoever is there may have heard it. */
-		j->heard_below = j->id_base + JUDGE_TASKS_MAX;
+		j->heard_below = UINT64_MAX;
 }
 
 void judge_signal_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags)
@@ -81,6 +81,10 @@ void judge_heard_event(struct sim *s, const struct dtss_event *e)
 {
 	const struct judge_task *t = judge_task(s, e->task);
 
+	/* The same event stores the progress of a task's control flow. */
+	if (client_flows(s) && (t->after_count || judge_is_pending(t)) && (t->heard || !t->said_heard) &&
+	    t->state == e->from && e->from == e->to)
+		return;
 	if (!t->awaits || t->heard || t->state != e->from || e->from != e->to)
 		sim_violate(s, "S14", "a task received a signal that it does not wait for", e->task, t->state);
 	judge_hears(s, e->task);

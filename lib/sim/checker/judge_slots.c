@@ -22,7 +22,7 @@ uint64_t judge_slot_twin(struct sim *s, uint64_t id, uint64_t after)
 {
 	const struct judge_task *t = judge_task(s, id);
 
-	while (--id > after && id > s->judge.id_base) {
+	while ((id = judge_previous(&s->judge, id)) > after && id > s->judge.id_base) {
 		const struct judge_task *other = judge_task(s, id);
 
 		if (other->schedule == t->schedule && other->slot_ns == t->slot_ns &&
@@ -36,7 +36,7 @@ static int slot_has_run(struct sim *s, uint32_t which, int64_t slot_ns)
 {
 	uint64_t id;
 
-	for (id = s->judge.schedules[which].newest; id > s->judge.id_base; id--)
+	for (id = s->judge.schedules[which].newest; id > s->judge.id_base; id = judge_previous(&s->judge, id))
 		if (judge_task(s, id)->schedule == which + 1 && judge_task(s, id)->slot_ns == slot_ns)
 			return 1;
 	return slot_ns < 2 * SIM_PAST_SLOT_NS;

@@ -113,6 +113,10 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	t->deadline_ns = DTSS_NEVER;
 	spec_policy(&t->policy, &spec->retry);
 	spec_after(s, id, t, spec);
+	t->flow.allows_failure = spec->allow_failure != 0;
+	judge_check_spec(t, spec);
+	judge_after_run_spec(t, spec);
+	judge_items_spec(s, id, spec);
 	spec_text(t->name, sizeof t->name, spec->name);
 	spec_text(t->queue, sizeof t->queue, spec->queue ? spec->queue : "default");
 	spec_text(t->key, sizeof t->key, spec->key ? spec->key : "");

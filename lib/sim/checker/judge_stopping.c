@@ -9,7 +9,7 @@ static uint32_t stopping_indices(const struct sim_judge *j, uint64_t array, uint
 	uint32_t count = 0;
 	uint64_t id;
 
-	for (id = array + 1; id <= j->last_id; id++) {
+	for (id = array + 1; id <= j->last_id; id = judge_next(j, id)) {
 		const struct judge_task *t = &j->tasks[JUDGE_AT(id)];
 		int unfinished = t->state != DTSS_TASK_NEW && t->state < DTSS_TASK_SUCCEEDED;
 

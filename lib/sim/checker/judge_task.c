@@ -7,11 +7,12 @@
 #define TO_END (TO(DTSS_TASK_CANCELLED) | TO(DTSS_TASK_SKIPPED) | TO(DTSS_TASK_EXPIRED))
 #define TO_RUN_END                                                                                                     \
 	(TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_READY) | TO(DTSS_TASK_SUCCEEDED) | TO(DTSS_TASK_FAILED) |                \
-	 TO(DTSS_TASK_CANCELLED) | TO(DTSS_TASK_QUARANTINED))
+	 TO(DTSS_TASK_CANCELLED) | TO(DTSS_TASK_QUARANTINED) | TO(DTSS_TASK_SKIPPED))
 
 static const uint32_t judge_edges[DTSS_TASK_STATES] = {
 	[DTSS_TASK_NEW] = TO(DTSS_TASK_BLOCKED) | TO(DTSS_TASK_HELD) | TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_READY),
-	[DTSS_TASK_BLOCKED] = TO(DTSS_TASK_HELD) | TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_READY) | TO_END,
+	[DTSS_TASK_BLOCKED] = TO(DTSS_TASK_HELD) | TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_READY) |
+			      TO(DTSS_TASK_SUCCEEDED) | TO(DTSS_TASK_FAILED) | TO_END,
 	[DTSS_TASK_HELD] = TO(DTSS_TASK_BLOCKED) | TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_READY) |
 			   TO(DTSS_TASK_SUCCEEDED) | TO_END,
 	[DTSS_TASK_DELAYED] = TO(DTSS_TASK_HELD) | TO(DTSS_TASK_READY) | TO(DTSS_TASK_RUNNING) |
@@ -27,7 +28,7 @@ static void task_later(struct sim *s, const struct judge_task *t, const struct d
 	uint64_t now_ns = s->judge.event_ns;
 	int later = t->not_before_ns > e->wall_ns || (t->wait_ns && t->due_ns > now_ns) || t->array;
 
-	if (judge_missing(s, t))
+	if (judge_missing(s, t) || judge_leaves_out(s, t) || judge_is_pending(t))
 		sim_violate(s, "S14", "a task became ready before its dependencies were met", e->task, e->to);
 	if (judge_team_lives(s, t))
 		sim_violate(s, "S14", "a group's final task ran before all others had finished", e->task, t->team);
@@ -39,7 +40,7 @@ static void task_later(struct sim *s, const struct judge_task *t, const struct d
 		judge_hears(s, e->task);
 	else if (t->awaits && !t->heard)
 		sim_violate(s, "S14", "a task became ready before its signal arrived", e->task, e->to);
-	if (!now_ns || (t->wait_ns && !t->due_ns))
+	if (!now_ns || e->to >= DTSS_TASK_SUCCEEDED || (t->wait_ns && !t->due_ns))
 		return;
 	if (later != (e->to == DTSS_TASK_DELAYED))
 		sim_violate(s, "S18",
@@ -87,8 +88,9 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 	t->on_hold = t->held_asked;
 	t->heard = t->retry_of && judge_task(s, t->retry_of)->heard;
 	task_first_wait(s, t, e);
-	if (judge_doomed(s, t) ||
-	    (!t->held_asked && (judge_missing(s, t) || (t->awaits && !t->heard) || judge_team_lives(s, t))))
+	if (judge_doomed(s, t) || judge_leaves_out(s, t) ||
+	    (!t->held_asked &&
+	     (judge_is_pending(t) || judge_missing(s, t) || (t->awaits && !t->heard) || judge_team_lives(s, t))))
 		to = DTSS_TASK_BLOCKED;
 	else if (t->held_asked)
 		to = DTSS_TASK_HELD;
@@ -162,6 +164,13 @@ static void task_skipped(struct sim *s, struct judge_task *t, const struct dtss_
 	for (i = 0; i < t->after_count; i++) /* A skipped array has no indices to follow. */
 		if (t->when[i] == JUDGE_AFTER_FOLLOWED && judge_task(s, t->after[i])->state == DTSS_TASK_SKIPPED)
 			t->when[i] = DTSS_AFTER_EACH;
+	if (e->cause == DTSS_CAUSE_LEFT_OUT) {
+		if (!judge_leaves_out(s, t) || t->unmet)
+			sim_violate(s, "S46", "a task was left out although its dependencies do not say so", e->task,
+				    0);
+		SOMETIMES(s, SIM_PROBE_LEFT_OUT);
+		return;
+	}
 	judge_team_skipped(s, e->task);
 	if (t->handler)
 		judge_handler_moves(s, t, e);
@@ -223,7 +232,7 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 		judge_grant(s, e->task, e);
 		break;
 	case DTSS_TASK_BLOCKED:
-		if (!t->after_count && !t->awaits && !t->singleton && !t->last && !t->retry_of)
+		if (!t->after_count && !t->awaits && !t->singleton && !t->last && !t->retry_of && !judge_is_pending(t))
 			sim_violate(s, "S15", "a task is blocked but waits for nothing", e->task, 0);
 		if (!t->release_asked)
 			sim_violate(s, "S9", "a held task was released without a request", e->task, e->to);
@@ -236,6 +245,19 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 		else
 			task_later(s, t, e);
 	}
+}
+
+/* Only a task that waits for its items or for a run can succeed or fail while it is blocked. */
+static void task_unblocked(struct sim *s, struct judge_task *t, const struct dtss_event *e)
+{
+	task_let_go(s, t, e);
+	if (t->flow.needs_items)
+		judge_items_read(s, t, e);
+	else if (t->flow.awaited_ns)
+		judge_after_run_ends(s, t, e);
+	else if (e->to >= DTSS_TASK_SUCCEEDED)
+		sim_violate(s, "S9", "a task made an illegal state transition", e->from, e->to);
+	task_later(s, t, e);
 }
 
 static void task_runs_on(struct sim *s, struct judge_task *t, const struct dtss_event *e)
@@ -318,7 +340,9 @@ void judge_task_event(struct sim *s, const struct dtss_event *e)
 		return;
 	if (t->state == DTSS_TASK_NEW)
 		task_begins(s, t, e);
-	else if (t->array && t->state == DTSS_TASK_RUNNING)
+	else if (t->state == DTSS_TASK_BLOCKED && !(TO(e->to) & (TO_END | TO(DTSS_TASK_HELD))))
+		task_unblocked(s, t, e);
+	else if (t->array && t->state == DTSS_TASK_RUNNING && e->to != DTSS_TASK_SKIPPED)
 		judge_array_runs_on(s, e);
 	else if (t->live)
 		task_runs_on(s, t, e);
@@ -352,6 +376,8 @@ void judge_retired_event(struct sim *s, const struct dtss_event *e)
 
 	if (t->retired || t->state < DTSS_TASK_SUCCEEDED || t->live || e->from != t->state || e->to != t->state)
 		sim_violate(s, "S10", "an unfinished task was evicted from the engine", e->task, e->to);
+	if (t->flow.has_items)
+		sim_violate(s, "S47", "the items of a finished array are still stored", e->task, 0);
 	t->retired = 1;
 	if (s->judge.batches != t->ended_batch)
 		SOMETIMES(s, SIM_PROBE_RETIRED_LATER);

@@ -47,7 +47,7 @@ void judge_view_stats(struct sim *s, const struct dtss_stats *stats)
 	uint64_t live[DTSS_TASK_STATES] = { 0 }, workers = 0, id;
 	uint32_t i;
 
-	for (id = j->id_base + 1; id <= j->last_id; id++)
+	for (id = j->id_base + 1; id <= j->last_id; id = judge_next(j, id))
 		if (j->tasks[JUDGE_AT(id)].state < DTSS_TASK_SUCCEEDED)
 			live[j->tasks[JUDGE_AT(id)].state]++;
 	for (i = DTSS_TASK_BLOCKED; i < DTSS_TASK_SUCCEEDED; i++)

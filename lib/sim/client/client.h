@@ -149,6 +149,7 @@ struct sim_job {
 	uint8_t unique;            /* It has DTSS_SPEC_UNIQUE. */
 	uint8_t keyed, held, news; /* news: it uses what the first release did not know */
 	uint8_t limited, debounced;
+	uint32_t flow;                 /* The number for client_flow_spec(), or 0. */
 	uint8_t rounds[ASK_RETRY + 1]; /* how often each was decided */
 };
 
@@ -171,6 +172,7 @@ struct sim_files {
 struct sim_client {
 	uint32_t scheduler;             /* the one that it talks to */
 	uint32_t uses;                  /* bit set of enum client_use, the same for all */
+	int walls_agree;                /* The wall clocks of the schedulers are right, and are never set. */
 	uint32_t job_count, jobs_begin; /* number of its first job, less one */
 	struct sim_job jobs[SIM_JOBS_MAX];
 	uint64_t other_ns; /* true: when it asks something that is about no job; 0: an answer is awaited */
@@ -183,6 +185,7 @@ struct sim_client {
 	uint32_t array_turns;
 	uint64_t arrays[SIM_ARRAYS]; /* ids; 0: not acknowledged */
 	uint64_t array_lead;         /* whom the last one follows, index by index */
+	uint64_t array_source;       /* The task that lists the items of the first one. */
 	uint64_t access_ns;          /* true time of the next ASK_ACCESS; 0: a response is awaited */
 	uint64_t limit_ns;           /* likewise, of ASK_LIMIT */
 	uint64_t run_ns;             /* likewise, of ASK_RUN */
@@ -309,6 +312,15 @@ void client_run_turn(struct sim *s);
 void client_run_answer(struct sim *s);
 void client_run_request(const struct sim *s, const struct sim_call *call, struct dtss_run_request *ret);
 int client_run_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r);
+
+/* --- client_flow.c --- */
+#define SIM_CONDITION "condition"
+#define SIM_RESULT_MAX 96
+int client_flows(const struct sim *s);                               /* 1: this run uses control flow */
+void client_flow_spec(uint32_t number, struct dtss_task_spec *spec); /* Adds the keys that the number selects. */
+int32_t client_flow_status(const struct sim *s, const struct dtss_task_spec *spec, uint64_t fence);
+int client_item_count(uint64_t fence); /* in the result of that attempt; -1: it is malformed */
+size_t client_items(uint64_t fence, char ret_text[SIM_RESULT_MAX]);
 
 /* --- client_file.c --- */
 int client_files(const struct sim *s); /* 1: this run has some */

@@ -24,13 +24,21 @@ static uint64_t client_array_failed_index(const struct sim *s, uint64_t array)
 {
 	uint64_t id;
 
-	for (id = array + 1; id <= s->judge.last_id; id++) {
+	for (id = array + 1; id <= s->judge.last_id; id = judge_next(&s->judge, id)) {
 		const struct judge_task *t = &s->judge.tasks[JUDGE_AT(id)];
 
 		if (t->array_of == array && t->state == DTSS_TASK_FAILED && !t->successor && !t->removed)
 			return id;
 	}
 	return 0;
+}
+
+/* Returns 1 once there is a job that can list the items. Its client must not remove it. */
+static int client_array_has_source(struct sim_client *c)
+{
+	for (uint32_t i = 0; i < c->job_count && !c->array_source; i++)
+		c->array_source = c->jobs[i].number % 3 != 1 ? c->jobs[i].id : 0;
+	return c->array_source != 0;
 }
 
 void client_array_turn(struct sim *s)
@@ -45,6 +53,11 @@ void client_array_turn(struct sim *s)
 	c->array_ns = 0;
 	if (!s->faults_on)
 		return; /* they end by themselves */
+	if (client_flows(s) && !client_array_has_source(c)) {
+		c->array_turns = 0;
+		c->array_ns = s->true_ns + SIM_S;
+		return;
+	}
 	if (which == SIM_ARRAYS - 1 && !c->array_lead)
 		c->array_lead = c->arrays[0]; /* that stays, for its key stands for it */
 	if (c->arrays[which])
@@ -78,7 +91,8 @@ void client_array_answer(struct sim *s, const struct sim_call *call, const struc
 int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r)
 {
 	static const char *const indices[SIM_ARRAYS] = { "0-5", "1-9:2", "0,3,4,7", "2-6" };
-	static const uint8_t each = DTSS_AFTER_EACH;
+	static const uint8_t each = DTSS_AFTER_EACH, items = DTSS_AFTER_ITEMS;
+	const struct dtss_after source = { { s->clients[0].array_source }, 0, 0 };
 	struct dtss_task_spec spec = { .size = sizeof spec };
 	struct dtss_after lead = { { s->clients[0].array_lead }, 0, 0 };
 	const dtss_task_id id = { call->arg };
@@ -105,6 +119,15 @@ int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 		spec.after_count = 1;
 		spec.max_active = (uint64_t)client_uses(s, USE_CHAINS); /* With 1 it lags behind. */
 	}
+	if (call->index == 0 && source.task.v) {
+		spec.array = DTSS_ITEMS_ARRAY;
+		spec.after = &source;
+		spec.after_when = &items;
+		spec.after_count = 1;
+		spec.max_active = source.task.v % 3;
+	}
+	if (client_flows(s))
+		client_flow_spec((uint32_t)s->sched_cfg.seed + call->index, &spec);
 	if (client_limits(s))
 		client_limit_spec(call->index + 1, 0, &spec);
 	r->type = call->more;

@@ -37,7 +37,8 @@ static int other_free(struct sim *s, uint32_t index)
 {
 	uint64_t id;
 
-	for (id = s->judge.id_base + 1; !s->faults_on && index == 0 && id <= s->judge.last_id; id++)
+	for (id = s->judge.id_base + 1; !s->faults_on && index == 0 && id <= s->judge.last_id;
+	     id = judge_next(&s->judge, id))
 		if (s->judge.tasks[JUDGE_AT(id)].state == DTSS_TASK_HELD) {
 			client_ask(s, index, ASK_FREE, 0, id, 0, 0);
 			return 1;
@@ -103,13 +104,14 @@ static void other_listed(struct sim *s, struct sim_listing *l)
 	uint64_t id;
 
 	l->on = 0;
-	for (id = s->judge.id_base + 1; id <= l->from; id++) {
+	for (id = s->judge.id_base + 1; id <= l->from; id = judge_next(&s->judge, id)) {
 		const struct judge_task *t = &s->judge.tasks[JUDGE_AT(id)];
 		int wanted = l->queue == SIM_QUEUES || t->queue[1] - '0' == (int)l->queue;
 
 		if (t->array_of || t->state == DTSS_TASK_NEW)
 			continue; /* an index may have begun meanwhile, and not each number is one */
-		if (!t->remove_asked && !t->removed && wanted != (int)(l->seen[JUDGE_AT(id) / 64] >> id % 64 & 1))
+		if (!t->remove_asked && !t->removed &&
+		    wanted != (int)(l->seen[JUDGE_AT(id) / 64] >> JUDGE_AT(id) % 64 & 1))
 			sim_violate(s, "S26", "a task list omits a task or includes one that does not match", id,
 				    l->queue);
 	}
@@ -124,7 +126,7 @@ static void other_page(struct sim *s, struct sim_listing *l, const struct sim_re
 
 	for (i = 0; i < reply->count; i++) {
 		uint64_t id = reply->ids[i];
-		uint64_t bit = UINT64_C(1) << id % 64;
+		uint64_t bit = UINT64_C(1) << JUDGE_AT(id) % 64;
 
 		DTSS_ASSERT(JUDGE_AT(id) < 64 * sizeof l->seen / sizeof *l->seen);
 		if (id <= l->after || l->seen[JUDGE_AT(id) / 64] & bit)

@@ -71,6 +71,7 @@ static void plan_requirements(struct sim *s, struct sim_job *job)
 		job->container = DTSS_CONTAINERS_RUN | (job->number % 8 == 2 ? DTSS_CONTAINERS_VOLUMES : 0);
 	job->large = client_uses_large(s) && job->number == 2;
 	job->fair = draw_is_fair(s);
+	job->flow = client_flows(s) && !job->large ? (uint32_t)s->sched_cfg.seed + 13 * job->number : 0;
 	if (s->sched_cfg.reserve_ms != 0 && job->fair && client_uses(s, USE_GPUS)) /* Reservations need contention. */
 		job->gpus = job->number % 4 == 1 ? 2 : 1;
 	job->awaits = client_schedules(s) && job->number % 5 == 1;
@@ -118,6 +119,11 @@ static void plan_whens(const struct sim *s, struct sim_job *job)
 
 	for (i = 0; i < job->parent_count && client_waits_otherwise(s); i++)
 		job->when[i] = whens[(job->number + 3 * i) % sizeof whens];
+	for (i = 0; i < job->parent_count && client_flows(s); i++)
+		if (job->number % 3 == 0 && i < 3)
+			job->when[i] = DTSS_AFTER_JOIN;
+		else if ((job->number + i) % 4 == 0)
+			job->when[i] = DTSS_AFTER_ELSE;
 }
 
 /* It waits for the next one of its group, which stands behind it. Alone it cannot be submitted again. */
@@ -173,8 +179,11 @@ static void plan_uses(struct sim *s)
 
 	for (i = 0; i < CLIENT_USES; i++)
 		s->clients[0].uses |= (uint32_t)sim_choose(s, 2) << i;
-	if (!plan_walls_agree(s))
+	s->clients[0].walls_agree = plan_walls_agree(s);
+	if (!s->clients[0].walls_agree)
 		s->clients[0].uses &= ~(1u << USE_NOT_BEFORE);
+	else if (client_flows(s)) /* Few simulations can use after_run, so they all get the workflow that it needs. */
+		s->clients[0].uses |= 1u << USE_LATE | 1u << USE_PLACES;
 	s->judge.places = client_uses(s, USE_PLACES);
 }
 

@@ -69,7 +69,7 @@ static uint64_t run_pick(struct sim *s, uint32_t op)
 	for (uint64_t i = first % 4 ? 0 : count; i < 2 * count;
 	     i++) /* It mostly prefers the finished runs of a schedule. */
 		if (run_op_fits(s, &s->judge.tasks[1 + (first + i) % count], op, i < count))
-			return s->judge.id_base + 1 + (first + i) % count;
+			return judge_id_at(&s->judge, 1 + (first + i) % count);
 	return 0;
 }
 

@@ -3,10 +3,11 @@
 #include <string.h>
 #include "sim/sim.h"
 
-#define WORKFLOW_TASKS 7
+#define WORKFLOW_TASKS 8
 
 struct workflow {
 	struct dtss_task_spec tasks[WORKFLOW_TASKS];
+	struct dtss_after joined[2];
 	struct dtss_pair label;
 	char shape[12];
 };
@@ -44,6 +45,38 @@ int client_schedule_has_workflow(const struct sim *s, uint32_t which)
 	return which == SIM_WORKFLOW_SCHEDULE && client_schedules(s) && client_uses(s, USE_PLACES);
 }
 
+/* The check of reruns assumes that a task has the same dependencies in every definition. */
+static uint32_t schedule_joined(const struct sim *s)
+{
+	return 3 + (uint32_t)(s->sched_cfg.seed % 3);
+}
+
+/* With control flow, w3 is a fallback, a5 runs for each item of s0, and w7 joins w1 and one of w3, w4 and a5. */
+static void schedule_flow(const struct sim *s, uint32_t kind, size_t count, struct workflow *w)
+{
+	static const uint8_t fallback = DTSS_AFTER_ELSE, items = DTSS_AFTER_ITEMS;
+	static const uint8_t join[] = { DTSS_AFTER_JOIN, DTSS_AFTER_JOIN };
+
+	for (size_t i = 0; i < count; i++) {
+		struct dtss_task_spec *task = &w->tasks[i];
+
+		if (i == 1 || (uint32_t)(task->name[1] - '0') == schedule_joined(s))
+			w->joined[i != 1] = (struct dtss_after){ .task = { DTSS_TASK_SIBLING + i } };
+		if (task->name[1] == '7') {
+			task->after = w->joined;
+			task->after_when = join;
+			task->after_count = 2;
+		}
+		if (task->name[1] == '3')
+			task->after_when = &fallback;
+		if (task->name[1] == '5') {
+			task->after_when = &items;
+			task->array = DTSS_ITEMS_ARRAY;
+		}
+		client_flow_spec((uint32_t)s->sched_cfg.seed + kind + 13U * (uint8_t)task->name[1], task);
+	}
+}
+
 /*
  * A definition has s0, w1, and w2 or w4. If an operator repairs runs, some also have w3, a5 and a6, and w2 can be a failure
  * handler or the array a2.
@@ -53,7 +86,7 @@ int client_schedule_has_workflow(const struct sim *s, uint32_t which)
  */
 static void schedule_workflow(const struct sim *s, uint32_t kind, struct dtss_schedule *def, struct workflow *w)
 {
-	static const char *const names[WORKFLOW_TASKS] = { "s0", "w1", "w2", "w3", "w4", "a5", "a6" };
+	static const char *const names[WORKFLOW_TASKS] = { "s0", "w1", "w2", "w3", "w4", "a5", "a6", "w7" };
 	static const struct dtss_after after[] = { { .task = { DTSS_TASK_SIBLING } },
 						   { .task = { DTSS_TASK_SIBLING + 1 } },
 						   { .task = { DTSS_TASK_SIBLING + 3 } },
@@ -62,8 +95,10 @@ static void schedule_workflow(const struct sim *s, uint32_t kind, struct dtss_sc
 	static const uint8_t on_failure = DTSS_AFTER_NOTOK, each = DTSS_AFTER_EACH;
 	/* The check of S33 does not know that an index of a replaced or removed array needs nothing any more. */
 	const int has_each = kind % 7 < 2 && !client_retains(s);
-	const uint32_t more = client_runs(s) ? (kind % 2) << 3 | (kind % 7 < 3) << 5 | has_each << 6 : 0;
-	const uint32_t shape = 3 | (kind % 5 < 3 ? 1 << 2 : 1 << 4) | more;
+	const uint32_t more =
+		client_runs(s) || client_flows(s) ? (kind % 2) << 3 | (kind % 7 < 3) << 5 | has_each << 6 : 0;
+	const uint32_t branches = 3 | (kind % 5 < 3 ? 1 << 2 : 1 << 4) | more;
+	const uint32_t shape = branches | (client_flows(s) && branches >> schedule_joined(s) & 1 ? 1 << 7 : 0);
 
 	snprintf(w->shape, sizeof w->shape, "%u", (unsigned)shape);
 	w->label = (struct dtss_pair){ SIM_LABEL_SHAPE, w->shape };
@@ -88,7 +123,20 @@ static void schedule_workflow(const struct sim *s, uint32_t kind, struct dtss_sc
 		}
 		def->task_count += shape >> i & 1;
 	}
+	if (client_flows(s))
+		schedule_flow(s, kind, def->task_count, w);
 	def->task = w->tasks;
+}
+
+/* Whatever the offset, every third time of s1 matches one of s0. Only the wall clock ends the other waits. */
+static void schedule_after_run(uint32_t kind, struct dtss_schedule *def, struct dtss_task_spec *task)
+{
+	def->signal = NULL;
+	task->after_run = "s0";
+	task->after_run_same_time = 1;
+	task->after_run_offset_ms = kind % 2 ? 0 : -5000 * (int64_t)(kind % 5);
+	task->give_up_ms = 4000 + kind % 7 * 4000;
+	task->payload_len = def->each ? 0 : kind % 3; /* An older agent could never run its own task. */
 }
 
 void client_schedule_turn(struct sim *s)
@@ -147,6 +195,8 @@ int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_
 		schedule_on_each(&def, &task);
 	if (client_schedule_has_workflow(s, call->index))
 		schedule_workflow(s, call->kind, &def, &workflow);
+	else if (client_flows(s) && client_schedule_has_workflow(s, SIM_WORKFLOW_SCHEDULE) && s->clients[0].walls_agree)
+		schedule_after_run(call->kind, &def, &task);
 	if (def.task_count > 0 && call->more == DTSS_SCHEDULE_PUT && client_runs(s) && call->kind % 4 != 0)
 		r->workflow = &description;
 	request.what = call->more;

@@ -157,6 +157,8 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 	spec_labels(job, variant, m);
 	if (job->limited)
 		client_limit_spec(job->number, job->debounced, spec);
+	if (job->flow)
+		client_flow_spec(job->flow, spec);
 }
 
 static uint64_t spec_encoded_hash(struct sim *s, const struct dtss_task_spec *spec)

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include "sim/sim.h"
+
+/* The workload for dtss_flow(7). Nothing here is drawn, so that the other simulations keep their choices. */
+int client_flows(const struct sim *s)
+{
+	return client_uses(s, USE_VIEWS) && client_uses(s, USE_INVALID);
+}
+
+void client_flow_spec(uint32_t number, struct dtss_task_spec *spec)
+{
+	static const char *const argv[] = { "work" };
+
+	spec->allow_failure = number % 5 < 2;
+	if (number % 7 < 2 && !spec->after_group && !spec->debounce && !spec->array)
+		*(number % 7 ? &spec->run_if : &spec->run_unless) = SIM_CONDITION;
+	if (number % 4 == 3) {
+		spec->check_every_ms = 200 + number % 3 * 900;
+		spec->give_up_ms = 1500 + number % 11 * 2000;
+		spec->payload_len = 2; /* A check is short. */
+	}
+	if (spec->run_if || spec->run_unless || spec->check_every_ms) {
+		spec->argv = argv;
+		spec->argc = 1;
+	}
+}
+
+int32_t client_flow_status(const struct sim *s, const struct dtss_task_spec *spec, uint64_t fence)
+{
+	if (spec->run_if || spec->run_unless)
+		return (fence % 5 < 2) == (spec->run_if != NULL);
+	if (!s->faults_on || fence % 5 < 2)
+		return 0;
+	return spec->check_every_ms && fence % 13 == 0 ? 127 : spec->check_every_ms || spec->allow_failure;
+}
+
+int client_item_count(uint64_t fence)
+{
+	return (int)(fence % 7) - 1;
+}
+
+/* Each item is "FENCE.INDEX", so that it shows which attempt has listed it. */
+size_t client_items(uint64_t fence, char ret_text[SIM_RESULT_MAX])
+{
+	const int count = client_item_count(fence), is_json = count <= 0 || fence % 3 == 0;
+	size_t len = 0;
+
+	for (int i = 0; i < count; i++)
+		len += (size_t)snprintf(ret_text + len, SIM_RESULT_MAX - len, is_json ? "%s\"%u.%d\"" : "%s%u.%d\n",
+					!is_json ? "" :
+					i        ? "," :
+						   "[",
+					(unsigned)fence, i);
+	if (is_json)
+		len += (size_t)snprintf(ret_text + len, SIM_RESULT_MAX - len,
+					count < 0 ? "[\"cut" :
+					count     ? "]" :
+						    "[]");
+	return len;
+}
