@@ -169,6 +169,23 @@ START_TEST(count_limits_remove_the_oldest_runs_whole)
 }
 END_TEST
 
+START_TEST(an_index_that_outlives_the_record_of_its_run_is_not_retried)
+{
+	etl_tasks[ETL_EXTRACT].array = "0";
+	etl_put(DTSS_OVERLAP_SKIP, 1);
+	etl_backfill(1, NULL, 0);
+	etl_work("extract");
+	etl_rerun("etl@1", 0, NULL, 0);
+	for (int day = 2; day < 5; day++)
+		etl_backfill(day, NULL, 0);
+	etl_work("");
+	retain(2, 1);
+	pass_days(0);
+	etl_ask((struct dtss_run_request){ .op = DTSS_RUNS_GET, .name = "etl@1" }, NULL, DTSS_E_NOT_FOUND);
+	etl_retry(DTSS_ARRAY_TASK(1, 0), NULL, DTSS_E_STATE);
+}
+END_TEST
+
 START_TEST(a_member_that_does_not_apply_is_rejected)
 {
 	static const struct {
@@ -204,6 +221,7 @@ Suite *suite_unit_node_runs(void)
 	tcase_add_test(tcase, the_tasks_of_a_failed_run_are_removed_together);
 	tcase_add_test(tcase, a_repaired_run_stays_succeeded_and_then_needs_the_latest_definition);
 	tcase_add_test(tcase, count_limits_remove_the_oldest_runs_whole);
+	tcase_add_test(tcase, an_index_that_outlives_the_record_of_its_run_is_not_retried);
 	tcase_add_test(tcase, a_member_that_does_not_apply_is_rejected);
 	suite_add_tcase(suite, tcase);
 	return suite;
