@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Conditions and sensors in the engine. */
+/* Conditions, fallbacks and sensors in the engine. */
 #include <check.h>
 #include "support/engine.h"
 
@@ -80,6 +80,25 @@ START_TEST(a_check_that_cannot_be_killed_uses_no_retry)
 }
 END_TEST
 
+START_TEST(two_dependencies_on_one_stopping_task_skip_their_dependent)
+{
+	static const uint8_t when[] = { DTSS_AFTER_OK, DTSS_AFTER_ELSE };
+	const dtss_task_id id = start(), other = engine_after(&e, "other", id);
+	const struct dtss_after after[] = { { .task = id }, { .task = id } };
+	dtss_task_id dependent;
+	int is_stopping;
+
+	spec.after = after;
+	spec.after_when = when;
+	spec.after_count = 2;
+	dependent = engine_submit(&e, &spec);
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, id, &is_stopping), 0);
+	engine_pump(&e);
+	ck_assert_uint_eq(engine_state(&e, dependent), DTSS_TASK_SKIPPED);
+	ck_assert_uint_eq(engine_state(&e, other), DTSS_TASK_SKIPPED);
+}
+END_TEST
+
 Suite *suite_unit_flow_check(void)
 {
 	Suite *s = suite_create("unit_flow_check");
@@ -89,6 +108,7 @@ Suite *suite_unit_flow_check(void)
 	tcase_add_loop_test(t, a_task_has_not_started_while_its_condition_runs, 0, 3);
 	tcase_add_test(t, a_sensor_survives_a_step_of_the_wall_clock);
 	tcase_add_test(t, a_check_that_cannot_be_killed_uses_no_retry);
+	tcase_add_test(t, two_dependencies_on_one_stopping_task_skip_their_dependent);
 	suite_add_tcase(s, t);
 	return s;
 }
