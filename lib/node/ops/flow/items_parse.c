@@ -189,8 +189,10 @@ static int items_json(struct items *p)
 		return 0;
 	first = *p;
 	if (items_array(p)) {
-		(void)items_take_token(p, "");
-		return p->at == p->end;
+		if (items_take_token(p, "["))
+			return 0;
+		if (p->at == p->end)
+			return 1;
 	}
 	p->verdict = VERDICT_BAD_JSON;
 	return items_take_token(&first, "\"'{[") || first.at == first.end ||

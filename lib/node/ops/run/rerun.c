@@ -92,7 +92,8 @@ static int rerun_create_task(struct dtss_node *n, struct dtss_time now, const st
 			     const struct rerun_task *task, const struct dtss_task_spec *spec, dtss_task_id *ret_id)
 {
 	struct retry_from from = { .spec = spec,
-				   .follows = RETRY_HOLDS | (task->is_dropped ? RETRY_SKIPS : RETRY_FOLLOW_SKIPPED) };
+				   .follows = RETRY_HOLDS | (task->reevaluates ? RETRY_REEVALUATES : 0) |
+					      (task->is_dropped ? RETRY_SKIPS : RETRY_FOLLOW_SKIPPED) };
 	struct group_state group;
 	uint8_t known;
 	int rc;

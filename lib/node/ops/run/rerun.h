@@ -14,10 +14,11 @@ struct rerun_task {
 	struct dtss_task_spec spec;
 	uint64_t *causes; /* for each dependency outside the run: why it was skipped, or 0. May be NULL. */
 	uint8_t is_selected;
-	uint8_t is_dropped; /* 1: the definition does not have it. */
-	uint8_t is_rewired; /* 1: it has not succeeded, and the definition gives it other conditions. */
-	uint8_t is_reduced; /* 1: it is an array that runs only its unsuccessful indices. */
-	size_t position;    /* in order, from 1; 0: it is not there */
+	uint8_t is_dropped;  /* 1: the definition does not have it. */
+	uint8_t is_rewired;  /* 1: it has not succeeded, and the definition gives it other conditions. */
+	uint8_t is_reduced;  /* 1: it is an array that runs only its unsuccessful indices. */
+	uint8_t reevaluates; /* 1: the whole run or a dependency runs again, so an earlier condition no longer counts. */
+	size_t position;     /* in order, from 1; 0: it is not there */
 };
 
 /* The rerun of one run. Everything is in the arena of the request. */
@@ -43,5 +44,13 @@ static inline struct rerun_task *rerun_dependency(const struct rerun_plan *plan,
 {
 	return after->task.v >= DTSS_TASK_SIBLING ? &plan->tasks[after->task.v - DTSS_TASK_SIBLING] : NULL;
 }
+struct rerun_task *rerun_find_name(const struct rerun_plan *plan, const char *name); /* NULL: there is none. */
+
+/* rerun_select.c. The first two return 1 if they have refused the request. */
+int rerun_select(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query,
+		 struct rerun_plan *plan);
+int rerun_check_named(struct dtss_node *n, struct node_request *r, const struct rerun_plan *plan,
+		      const struct rerun_task *named);
+int rerun_order(struct rerun_plan *plan);
 
 #endif

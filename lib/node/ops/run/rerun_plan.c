@@ -6,7 +6,7 @@
 #include "codec/spec_flow.h"
 #include "node/ops/run/rerun.h"
 
-/* Decides which tasks of a run a rerun creates, with which definitions, and in which order. It changes nothing. */
+/* Finds the tasks of a run, and the definitions with which a rerun creates them. It changes nothing. */
 
 int rerun_refuse(struct dtss_node *n, struct node_request *r, int error, const struct dtss_run *run, const char *format,
 		 const char *task)
@@ -49,10 +49,8 @@ static size_t plan_find_id(const struct rerun_plan *plan, const struct plan_ids 
 	return low;
 }
 
-static int plan_same_try(const struct dtss_task_view *a, const struct dtss_task_view *b)
+static int plan_same_text(const char *one, const char *other)
 {
-	const char *one = slot_label(a->spec, DTSS_LABEL_TRY), *other = slot_label(b->spec, DTSS_LABEL_TRY);
-
 	return strcmp(one != NULL ? one : "", other != NULL ? other : "") == 0;
 }
 
@@ -66,7 +64,8 @@ static int plan_is_partial_array(const struct dtss_task_spec *spec)
 /* A retry keeps the definition of the try before it, and so does a rerun of only the unsuccessful indices. */
 static int plan_keeps_definition(const struct rerun_task *task, const struct dtss_task_view *view)
 {
-	return plan_same_try(task->latest->view, view) ||
+	return plan_same_text(slot_label(task->latest->view->spec, DTSS_LABEL_TRY),
+			      slot_label(view->spec, DTSS_LABEL_TRY)) ||
 	       (view->retry_of.v == task->latest->view->id.v && plan_is_partial_array(view->spec) &&
 		run_variable(view->spec, SPEC_ARRAY_ENV "MIN") != NULL &&
 		!plan_is_partial_array(task->base->view->spec));
@@ -142,7 +141,7 @@ static int plan_take_tries(struct keep *k, struct rerun_plan *plan, size_t extra
 
 /* ---- the schedule's current definition ---- */
 
-static struct rerun_task *plan_find_name(const struct rerun_plan *plan, const char *name)
+struct rerun_task *rerun_find_name(const struct rerun_plan *plan, const char *name)
 {
 	for (size_t i = 0; i < plan->count; i++)
 		if (strcmp(plan->tasks[i].spec.name != NULL ? plan->tasks[i].spec.name : "", name) == 0)
@@ -165,12 +164,13 @@ static const char *plan_payload(const struct rerun_plan *plan)
 static int plan_same_conditions(const struct rerun_plan *plan, const struct dtss_task_spec *old,
 				const struct plan *definition, const struct dtss_task_spec *spec)
 {
-	if (old->after_count != spec->after_count || old->on_failure != spec->on_failure)
+	if (old->after_count != spec->after_count || old->on_failure != spec->on_failure ||
+	    !plan_same_text(old->run_if, spec->run_if) || !plan_same_text(old->run_unless, spec->run_unless))
 		return 0;
 	for (size_t i = 0; i < spec->after_count; i++)
 		if (spec_when(old, i) != spec_when(spec, i) ||
 		    rerun_dependency(plan, &old->after[i]) !=
-			    plan_find_name(plan, definition->task[spec->after[i].task.v - DTSS_TASK_SIBLING].name))
+			    rerun_find_name(plan, definition->task[spec->after[i].task.v - DTSS_TASK_SIBLING].name))
 			return 0;
 	return 1;
 }
@@ -189,7 +189,7 @@ static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rer
 		plan->tasks[i].is_dropped = 1;
 	}
 	for (size_t i = 0; i < count && !k->failed; i++) {
-		struct rerun_task *task = plan_find_name(plan, one->plan.task[i].name);
+		struct rerun_task *task = rerun_find_name(plan, one->plan.task[i].name);
 
 		if (task == NULL)
 			task = &plan->tasks[plan->count++];
@@ -249,138 +249,6 @@ static int plan_take_parameters(struct dtss_node *n, struct node_request *r, str
 			return 1;
 	}
 	return 0;
-}
-
-/* ---- the selection ---- */
-
-/* Failure handlers wait for the ordinary tasks, and the other final tasks wait for both. */
-static int plan_rank(const struct rerun_task *task)
-{
-	return !group_is_final(&task->spec) ? 0 : task->spec.on_failure ? 1 : 2;
-}
-
-static int plan_has_failed(const struct rerun_task *task)
-{
-	const struct dtss_task_view *view = task->latest != NULL ? task->latest->view : NULL;
-
-	return view != NULL && view->state != DTSS_TASK_SUCCEEDED &&
-	       (view->state != DTSS_TASK_SKIPPED || keep_links(view)->unmet);
-}
-
-/* Returns 1 if the task is dropped, and no try of it is left to replace. */
-static int plan_is_gone(const struct rerun_task *task)
-{
-	return task->is_dropped &&
-	       (task->latest == NULL || slot_label(task->latest->view->spec, DTSS_LABEL_DROPPED) != NULL);
-}
-
-/* Selects everything downstream of the selected tasks. Any rerun also replaces the dropped and the rewired tasks. */
-static void plan_select_downstream(struct rerun_plan *plan)
-{
-	for (int more = 1; more;) {
-		int lowest = 3;
-
-		more = 0;
-		for (size_t i = 0; i < plan->count; i++)
-			if (plan->tasks[i].is_selected && plan_rank(&plan->tasks[i]) < lowest)
-				lowest = plan_rank(&plan->tasks[i]);
-		for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
-			if (task->is_selected || plan_is_gone(task))
-				continue;
-			task->is_selected = plan_rank(task) > lowest ||
-					    ((task->is_dropped || task->is_rewired) && lowest < 3);
-			for (size_t i = 0; i < task->spec.after_count; i++) {
-				const struct rerun_task *dependency = rerun_dependency(plan, &task->spec.after[i]);
-
-				task->is_selected |= dependency != NULL && dependency->is_selected;
-			}
-			more |= task->is_selected;
-		}
-	}
-}
-
-static int plan_select(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query,
-		       struct rerun_plan *plan)
-{
-	struct rerun_task *named = query->task != NULL ? plan_find_name(plan, query->task) : NULL;
-
-	if (query->task != NULL && (named == NULL || named->is_dropped))
-		return rerun_refuse(n, r, DTSS_E_NOT_FOUND, &plan->run,
-				    named != NULL ? "no longer has the task TASK in its definition" :
-						    "has no task TASK",
-				    query->task);
-	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
-		if (plan_is_gone(task))
-			continue;
-		if (named != NULL)
-			task->is_selected |= task == named;
-		else
-			task->is_selected |= !(query->flags & DTSS_RERUN_FAILED) || plan_has_failed(task);
-	}
-	plan_select_downstream(plan);
-	for (size_t i = 0; i < plan->count; i++)
-		if (!plan->tasks[i].is_selected && !plan->tasks[i].is_dropped)
-			return 0;
-	plan->run.flags &= ~(uint32_t)DTSS_RUN_MIXED;
-	return 0;
-}
-
-/* The named task must not be skipped at once because of a dependency that does not run again. */
-static int plan_check_named(struct dtss_node *n, struct node_request *r, const struct rerun_plan *plan,
-			    const struct rerun_task *named)
-{
-	for (size_t i = 0; i < named->spec.after_count; i++) {
-		const struct rerun_task *dependency = rerun_dependency(plan, &named->spec.after[i]);
-		const struct dtss_task_view *view =
-			dependency != NULL && !dependency->is_selected ? dependency->latest->view : NULL;
-		struct dtss_after after = { { 0 }, 0, 0 };
-
-		if (view == NULL)
-			continue;
-		after = (struct dtss_after){
-			view->id, retry_outcome(view->state, view->cause, view->started_ns, keep_links(view)), 0
-		};
-		if (retry_culprit(n->sched, &after, spec_when(&named->spec, i)).v != 0 ||
-		    flow_leaves_out(spec_when(&named->spec, i), after.outcome))
-			return rerun_refuse(
-				n, r, DTSS_E_STATE, &plan->run,
-				"would skip the task because of its dependency TASK; rerun or mark the dependency instead",
-				view->spec->name);
-	}
-	return 0;
-}
-
-static int plan_can_place(const struct rerun_plan *plan, const struct rerun_task *task)
-{
-	for (size_t i = 0; i < task->spec.after_count; i++) {
-		const struct rerun_task *dependency = rerun_dependency(plan, &task->spec.after[i]);
-
-		if (dependency != NULL && dependency->is_selected && dependency->position == 0)
-			return 0;
-	}
-	return 1;
-}
-
-/* Returns 0 if the tasks have a cycle, which reruns of parts with different definitions can leave behind. */
-static int plan_order(struct rerun_plan *plan)
-{
-	size_t wanted = 0;
-
-	for (size_t i = 0; i < plan->count; i++)
-		wanted += plan->tasks[i].is_selected;
-	for (int rank = 0; plan->selected < wanted && rank <= 2;) {
-		const size_t before = plan->selected;
-
-		for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
-			if (!task->is_selected || task->position != 0 || plan_rank(task) > rank ||
-			    !plan_can_place(plan, task))
-				continue;
-			plan->order[plan->selected++] = task;
-			task->position = plan->selected;
-		}
-		rank += plan->selected == before;
-	}
-	return plan->selected == wanted;
 }
 
 /* ---- the specifications ---- */
@@ -541,10 +409,10 @@ int rerun_plan(struct dtss_node *n, struct node_request *r, const struct dtss_ru
 		plan_strip_dropped(&r->keep, plan);
 	plan->order = keep_array(&r->keep, plan->count, sizeof(struct rerun_task *));
 	if (plan_lacks_memory(n, r) || (one != NULL && plan_take_parameters(n, r, plan, one)) ||
-	    plan_lacks_memory(n, r) || run_override(n, r, &plan->run, r->workflow) || plan_select(n, r, query, plan) ||
-	    (query->task != NULL && plan_check_named(n, r, plan, plan_find_name(plan, query->task))))
+	    plan_lacks_memory(n, r) || run_override(n, r, &plan->run, r->workflow) || rerun_select(n, r, query, plan) ||
+	    (query->task != NULL && rerun_check_named(n, r, plan, rerun_find_name(plan, query->task))))
 		return 1;
-	if (!plan_order(plan))
+	if (!rerun_order(plan))
 		return rerun_refuse(n, r, DTSS_E_STATE, &plan->run,
 				    "has tasks from definitions that contradict each other; rerun it with --latest",
 				    NULL);

@@ -47,6 +47,8 @@ static const struct {
 	{ "[\"a\"]\n[\"b\"]\n", "[\"a\"]|[\"b\"]|", VERDICT_ITEMS },
 	{ "['a', 'b']", "", VERDICT_BAD_JSON },
 	{ "[\"a\", \"b", "", VERDICT_BAD_JSON },
+	{ "[\"a\"]\ndone", "", VERDICT_BAD_JSON },
+	{ "[2026] b", "[2026] b|", VERDICT_ITEMS },
 	{ "[1, 2,]", "", VERDICT_BAD_JSON },
 	{ "[\"\\ud83d\"]", "", VERDICT_BAD_JSON },
 	{ "[\"\\u0000\"]", "", VERDICT_ITEM_HAS_NUL },

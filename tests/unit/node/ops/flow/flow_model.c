@@ -40,7 +40,7 @@ static struct task {
 	unsigned failed_checks, failing_indices, item_count;
 	/* the reference */
 	enum outcome outcome;
-	int has_passed, is_selected;
+	int has_passed, is_marked, is_selected;
 	struct items result, items;
 	unsigned failed_indices;
 	struct effects expected;
@@ -158,7 +158,27 @@ static enum outcome run_task(struct task *t)
 	return t->fails ? failure(t) : SUCCEEDED;
 }
 
-/* Evaluates the selected tasks, everything downstream of them, and the skipped tasks, which follow every repair. */
+static int has_old_items(const struct task *t)
+{
+	return t->source != NULL && t->outcome <= FAILED && !t->is_marked &&
+	       t->items.letter != t->source->result.letter;
+}
+
+static void complete_selection(void)
+{
+	for (int turn = 0; turn < TASKS * TASKS; turn++) {
+		struct task *t = &tasks[turn % TASKS];
+
+		for (size_t i = 0; i < specs[t - tasks].after_count; i++) {
+			struct task *before = dependency(t, i);
+
+			t->is_selected |= before->is_selected;
+			before->is_selected |= t->is_selected && before->source == t->source && has_old_items(before);
+		}
+	}
+}
+
+/* Evaluates the selected tasks, and the skipped tasks, which follow every repair. */
 static void evaluate(int only_failed_indices)
 {
 	for (struct task *t = tasks; t != tasks + TASKS; t++) {
@@ -166,7 +186,6 @@ static void evaluate(int only_failed_indices)
 
 		for (size_t i = 0; i < specs[t - tasks].after_count; i++)
 			is_downstream |= dependency(t, i)->is_selected;
-		t->is_selected |= is_downstream;
 		if (!t->is_selected && t->outcome != SKIPPED)
 			continue;
 		if (only_failed_indices && !is_downstream && t->failed_indices != 0 &&
@@ -174,7 +193,8 @@ static void evaluate(int only_failed_indices)
 			t->outcome = run_indices(t, t->failed_indices);
 			continue;
 		}
-		t->has_passed = 0;
+		t->has_passed &= !is_downstream && t->outcome != SUCCEEDED;
+		t->is_marked = 0;
 		t->failed_indices = 0;
 		t->outcome = decide(t) == SUCCEEDED ? run_task(t) : decide(t);
 	}
@@ -296,6 +316,7 @@ static void retry_or_mark(struct task *t)
 		TELL(" mark %s", t->name);
 		etl_retry(t->id, "by hand", 0);
 		t->outcome = SUCCEEDED;
+		t->is_marked = 1;
 		t->result = (struct items){ 0, letter };
 		t->failed_indices = 0;
 	} else {
@@ -306,6 +327,7 @@ static void retry_or_mark(struct task *t)
 			t->failing_indices = 0;
 		}
 		t->has_passed &= t->outcome != SUCCEEDED;
+		t->is_marked = 0;
 		etl_retry(t->id, NULL, 0);
 		t->outcome = t->failed_indices != 0 ? run_indices(t, t->failed_indices) : run_task(t);
 	}
@@ -323,7 +345,7 @@ static void repair(void)
 
 		TELL(" rerun --failed");
 		for (t = tasks; t != tasks + TASKS; t++) {
-			t->is_selected = t->outcome == FAILED || t->outcome == ALLOWED;
+			t->is_selected = t->outcome == FAILED || t->outcome == ALLOWED || has_old_items(t);
 			result = t->is_selected ? 0 : result;
 		}
 		etl_rerun(RUN, DTSS_RERUN_FAILED, NULL, result);
@@ -337,10 +359,13 @@ static void repair(void)
 		TELL(" rerun");
 		if (t->outcome == LEFT_OUT)
 			etl_retry(t->id, NULL, DTSS_E_STATE);
-		for (t = tasks; t != tasks + TASKS; t++)
+		for (t = tasks; t != tasks + TASKS; t++) {
 			t->is_selected = 1;
+			t->has_passed = 0;
+		}
 		etl_rerun(RUN, 0, NULL, 0);
 	}
+	complete_selection();
 	evaluate(kind == 0);
 }
 
