@@ -419,12 +419,12 @@ static int array_skip(struct dtss_sched *s, struct dtss_time now, struct task *t
 	if (batch_reserve(s, 3, 3 * BATCH_BYTES) != 0)
 		return DTSS_E_NOMEM;
 	if (lead->cause == DTSS_CAUSE_LEFT_OUT) {
-		task_move(s, now, t, DTSS_TASK_SKIPPED, DTSS_CAUSE_LEFT_OUT);
+		flow_finish(s, now, t, DTSS_TASK_SKIPPED, DTSS_CAUSE_LEFT_OUT);
 		return 0;
 	}
 	kin_blame(s, t, after_culprit(s, &after, DTSS_AFTER_EACH));
 	t->kin->links.unmet = t->group && group_unmet_by(s, group_name(t->group), &after, DTSS_AFTER_EACH);
-	task_move(s, now, t, DTSS_TASK_DELAYED, DTSS_CAUSE_NONE); /* Release 0.3 skips only waiting tasks. */
+	task_move(s, now, t, DTSS_TASK_DELAYED, DTSS_CAUSE_NONE); /* Only a waiting task can be skipped. */
 	task_move(s, now, t, DTSS_TASK_SKIPPED, DTSS_CAUSE_DEPENDENCY);
 	return 0;
 }

@@ -67,6 +67,17 @@ void flow_prepare_retry(struct kin *kin, const struct task *t)
 	kin->is_left_out = task_kin(t)->is_left_out;
 }
 
+/* S9: the table of transitions is released, so the task takes the shortest way through it. */
+void flow_finish(struct dtss_sched *s, struct dtss_time now, struct task *t, uint32_t state, uint32_t cause)
+{
+	DTSS_ASSERT(dtss_task_state_terminal(state));
+	DTSS_ASSERT(task_live(t) == NULL);
+	task_move(s, now, t, DTSS_TASK_DELAYED, DTSS_CAUSE_RULE);
+	if (state == DTSS_TASK_FAILED)
+		task_move(s, now, t, DTSS_TASK_RUNNING, DTSS_CAUSE_RULE);
+	task_move(s, now, t, state, cause);
+}
+
 void flow_changed(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	struct dtss_event e = { .type = DTSS_EVENT_HEARD, .task = t->ready.id, .from = t->state, .to = t->state };

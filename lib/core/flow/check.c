@@ -109,7 +109,7 @@ int check_finish(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	DTSS_ASSERT(task_live(t) == NULL);
 	DTSS_ASSERT(!dtss_task_state_terminal(t->state));
 	if (flow_of(t) & FLOW_CONDITION && o->cause == DTSS_CAUSE_EXIT && o->exit_code == 0) {
-		task_move(s, now, t, DTSS_TASK_SKIPPED, DTSS_CAUSE_LEFT_OUT);
+		flow_finish(s, now, t, DTSS_TASK_SKIPPED, DTSS_CAUSE_LEFT_OUT);
 		return 1;
 	}
 	if (!check_is_not_yet(t, o) || check_left_ms(now, t) > 0)

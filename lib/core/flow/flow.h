@@ -44,12 +44,14 @@ int flow_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struct
 void flow_prepare_retry(struct kin *kin, const struct task *t);
 /* A dependency is met. The task needs a kin if flow_leaves_out() holds. Returns 1 if it is left out now. */
 int flow_dependency_met(struct dtss_sched *s, struct dtss_time now, struct task *t, uint32_t when, uint32_t outcome);
+/* Finishes a task that is blocked or has no attempt any more. The batch needs room for two transitions. */
+void flow_finish(struct dtss_sched *s, struct dtss_time now, struct task *t, uint32_t state, uint32_t cause);
 /* Stores a change of a waiting task that is no transition. */
 void flow_changed(struct dtss_sched *s, struct dtss_time now, struct task *t);
 
 /* --- pending.c --- */
 void pending_index(struct dtss_sched *s, const struct task *t); /* Lets pending_next() find it. */
-void pending_begin(struct dtss_sched *s, struct dtss_time now, struct task *t);
+void pending_enter(struct dtss_sched *s, struct dtss_time now, struct task *t);
 int pending_put(struct dtss_sched *s, struct dtss_time now, const char *name, const uint8_t *data, size_t len);
 int pending_drop_items(struct dtss_sched *s, struct dtss_time now, struct task *t); /* DTSS_E_NOMEM */
 struct item_cursor {

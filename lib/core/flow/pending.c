@@ -48,7 +48,7 @@ const char *pending_name(char name[PENDING_NAME_MAX], uint64_t id)
 	return name;
 }
 
-void pending_begin(struct dtss_sched *s, struct dtss_time now, struct task *t)
+void pending_enter(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	const int is_first = t->kin->links.pending_ns == 0;
 
@@ -83,10 +83,10 @@ static void pending_end(struct dtss_sched *s, struct dtss_time now, struct task 
 	DTSS_ASSERT(verdict < VERDICT_END);
 	t->kin->links.flow |= (uint64_t)verdict * FLOW_VERDICT;
 	if (verdict <= VERDICT_NO_RESULT)
-		task_move(s, now, t, DTSS_TASK_SUCCEEDED, DTSS_CAUSE_NONE);
+		flow_finish(s, now, t, DTSS_TASK_SUCCEEDED, DTSS_CAUSE_NONE);
 	else
-		task_move(s, now, t, DTSS_TASK_FAILED,
-			  verdict == VERDICT_GAVE_UP ? DTSS_CAUSE_TIMEOUT : DTSS_CAUSE_RULE);
+		flow_finish(s, now, t, DTSS_TASK_FAILED,
+			    verdict == VERDICT_GAVE_UP ? DTSS_CAUSE_TIMEOUT : DTSS_CAUSE_RULE);
 }
 
 static void pending_take_run(struct dtss_sched *s, struct dtss_time now, struct task *t)

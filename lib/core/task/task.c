@@ -179,7 +179,7 @@ void task_ready_or_delayed(struct dtss_sched *s, struct dtss_time now, struct ta
 	int later = task_tries(t)->due_ns > now.mono_ns || delay_start_time(s, t) > now.wall_ns || array_own(t);
 
 	if (flow_needs_driver(t))
-		pending_begin(s, now, t);
+		pending_enter(s, now, t);
 	else
 		task_move(s, now, t, later ? DTSS_TASK_DELAYED : DTSS_TASK_READY, cause);
 }

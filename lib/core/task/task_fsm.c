@@ -12,8 +12,7 @@
  *    └──────────────┘        waiting ends as cancelled, expired, skipped; or as succeeded: a late report of success
  *                            from a lost attempt, while no newer fence was granted
  *
- * An array goes from delayed to running at once: nobody is given it. A condition can skip a task that has an attempt, and the
- * verdict on a run or on items can finish a blocked one; see flow/flow.h.
+ * An array goes from delayed to running at once: nobody is given it.
  *
  * dtss_task_states(7) and `dtss states --dot` come from here.
  */
@@ -22,8 +21,7 @@
 
 static const uint16_t task_edges[DTSS_TASK_STATES] = {
 	[DTSS_TASK_NEW] = TO(DTSS_TASK_BLOCKED) | TO(DTSS_TASK_HELD) | TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_READY),
-	[DTSS_TASK_BLOCKED] = TO(DTSS_TASK_READY) | TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_HELD) | TO_WAITING_END |
-			      TO(DTSS_TASK_SUCCEEDED) | TO(DTSS_TASK_FAILED),
+	[DTSS_TASK_BLOCKED] = TO(DTSS_TASK_READY) | TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_HELD) | TO_WAITING_END,
 	[DTSS_TASK_HELD] = TO(DTSS_TASK_BLOCKED) | TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_READY) | TO_WAITING_END |
 			   TO(DTSS_TASK_SUCCEEDED),
 	[DTSS_TASK_DELAYED] = TO(DTSS_TASK_READY) | TO(DTSS_TASK_RUNNING) | TO(DTSS_TASK_HELD) | TO_WAITING_END |
@@ -31,10 +29,9 @@ static const uint16_t task_edges[DTSS_TASK_STATES] = {
 	[DTSS_TASK_READY] = TO(DTSS_TASK_LEASED) | TO(DTSS_TASK_HELD) | TO_WAITING_END | TO(DTSS_TASK_SUCCEEDED),
 	[DTSS_TASK_LEASED] = TO(DTSS_TASK_RUNNING) | TO(DTSS_TASK_READY) | TO(DTSS_TASK_DELAYED) |
 			     TO(DTSS_TASK_FAILED) | TO(DTSS_TASK_CANCELLED) | TO(DTSS_TASK_QUARANTINED) |
-			     TO(DTSS_TASK_SKIPPED) | TO(DTSS_TASK_SUCCEEDED),
+			     TO(DTSS_TASK_SUCCEEDED),
 	[DTSS_TASK_RUNNING] = TO(DTSS_TASK_SUCCEEDED) | TO(DTSS_TASK_FAILED) | TO(DTSS_TASK_DELAYED) |
-			      TO(DTSS_TASK_READY) | TO(DTSS_TASK_CANCELLED) | TO(DTSS_TASK_QUARANTINED) |
-			      TO(DTSS_TASK_SKIPPED),
+			      TO(DTSS_TASK_READY) | TO(DTSS_TASK_CANCELLED) | TO(DTSS_TASK_QUARANTINED),
 };
 
 int dtss_task_edge(uint32_t from, uint32_t to)

@@ -48,6 +48,16 @@ static uint32_t rerun_dependencies(struct sim *s, const struct judge_task *t)
 	return members;
 }
 
+/* Returns 1 if an array has run for the items of a source that was retried since. */
+static int rerun_has_old_items(struct sim *s, const struct judge_task *t)
+{
+	if (t->marked || t->state == DTSS_TASK_SKIPPED)
+		return 0;
+	while (t->array && !t->after_count && t->retry_of)
+		t = judge_task(s, t->retry_of);
+	return t->flow.source && judge_task(s, t->flow.source)->successor;
+}
+
 /* Returns the tasks that a request selects from the run whose new tasks begin with this ID, and in *ret_all all its tasks. */
 static uint32_t rerun_selects(struct sim *s, const struct dtss_run_request *request, uint64_t first, uint32_t *ret_all)
 {
@@ -61,7 +71,8 @@ static uint32_t rerun_selects(struct sim *s, const struct dtss_run_request *requ
 			const int has_failed = t->state != DTSS_TASK_SUCCEEDED &&
 					       (t->state != DTSS_TASK_SKIPPED || t->unmet);
 			int is_selected = request->task ? strcmp(request->task, t->name) == 0 :
-							  has_failed || !(request->flags & DTSS_RERUN_FAILED);
+							  has_failed || rerun_has_old_items(s, t) ||
+								  !(request->flags & DTSS_RERUN_FAILED);
 
 			if (t->run != run || t->successor || t->superseded || t->dropped)
 				continue;

@@ -32,6 +32,7 @@ void judge_retry_prepare(struct sim *s, const struct dtss_batch *b)
 		t->culprit = links.culprit;
 		t->said_heard = links.heard != 0;
 		t->unmet = (uint8_t)links.unmet;
+		t->flow.said_passed = (links.flow & FLOW_PASSED) != 0;
 		dtss_record_free(body, &s->arena.mem);
 	}
 }

@@ -7,12 +7,11 @@
 #define TO_END (TO(DTSS_TASK_CANCELLED) | TO(DTSS_TASK_SKIPPED) | TO(DTSS_TASK_EXPIRED))
 #define TO_RUN_END                                                                                                     \
 	(TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_READY) | TO(DTSS_TASK_SUCCEEDED) | TO(DTSS_TASK_FAILED) |                \
-	 TO(DTSS_TASK_CANCELLED) | TO(DTSS_TASK_QUARANTINED) | TO(DTSS_TASK_SKIPPED))
+	 TO(DTSS_TASK_CANCELLED) | TO(DTSS_TASK_QUARANTINED))
 
 static const uint32_t judge_edges[DTSS_TASK_STATES] = {
 	[DTSS_TASK_NEW] = TO(DTSS_TASK_BLOCKED) | TO(DTSS_TASK_HELD) | TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_READY),
-	[DTSS_TASK_BLOCKED] = TO(DTSS_TASK_HELD) | TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_READY) |
-			      TO(DTSS_TASK_SUCCEEDED) | TO(DTSS_TASK_FAILED) | TO_END,
+	[DTSS_TASK_BLOCKED] = TO(DTSS_TASK_HELD) | TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_READY) | TO_END,
 	[DTSS_TASK_HELD] = TO(DTSS_TASK_BLOCKED) | TO(DTSS_TASK_DELAYED) | TO(DTSS_TASK_READY) |
 			   TO(DTSS_TASK_SUCCEEDED) | TO_END,
 	[DTSS_TASK_DELAYED] = TO(DTSS_TASK_HELD) | TO(DTSS_TASK_READY) | TO(DTSS_TASK_RUNNING) |
@@ -323,20 +322,30 @@ static void task_moves(struct sim *s, struct judge_task *t, const struct dtss_ev
 		judge_list_put(s, e->task, e->to < DTSS_TASK_SUCCEEDED ? JUDGE_WAITS : JUDGE_NONE);
 }
 
+/* Returns 1 for an intermediate event of a task that control flow finishes. The last event then counts as the only one. */
+static int task_check_edge(struct sim *s, struct judge_task *t, const struct dtss_event *e)
+{
+	const uint32_t from = t->flow.passes ? t->flow.passes : t->state;
+	const int is_intermediate = e->to < DTSS_TASK_SUCCEEDED && e->cause == DTSS_CAUSE_RULE;
+
+	if (e->from != from || (t->flow.passes && !is_intermediate && e->to < DTSS_TASK_SUCCEEDED))
+		sim_violate(s, "S19", "a task's event does not continue from its previous state", e->task, e->from);
+	if (from >= DTSS_TASK_SUCCEEDED || t->retired)
+		sim_violate(s, "S10", "a task left a terminal state", e->task, e->to);
+	else if (e->to >= DTSS_TASK_STATES || !(judge_edges[from] & TO(e->to)))
+		sim_violate(s, "S9", "a task made an illegal state transition", e->from, e->to);
+	else if (!is_intermediate && (from == DTSS_TASK_DELAYED && e->to == DTSS_TASK_RUNNING) !=
+					     (t->array && !t->live && e->to == DTSS_TASK_RUNNING))
+		sim_violate(s, "S9", "a task that is not an array is running without a worker", e->task, e->to);
+	t->flow.passes = (uint8_t)(is_intermediate ? e->to : 0);
+	return is_intermediate;
+}
+
 void judge_task_event(struct sim *s, const struct dtss_event *e)
 {
 	struct judge_task *t = judge_task(s, e->task);
 
-	if (e->from != t->state)
-		sim_violate(s, "S19", "a task's event does not continue from its previous state", e->task, e->from);
-	if (t->state >= DTSS_TASK_SUCCEEDED || t->retired)
-		sim_violate(s, "S10", "a task left a terminal state", e->task, e->to);
-	else if (e->to >= DTSS_TASK_STATES || !(judge_edges[t->state] & TO(e->to)))
-		sim_violate(s, "S9", "a task made an illegal state transition", e->from, e->to);
-	else if ((t->state == DTSS_TASK_DELAYED && e->to == DTSS_TASK_RUNNING) !=
-		 (t->array && !t->live && e->to == DTSS_TASK_RUNNING))
-		sim_violate(s, "S9", "a task that is not an array is running without a worker", e->task, e->to);
-	if (s->violation.id)
+	if (task_check_edge(s, t, e) || s->violation.id)
 		return;
 	if (t->state == DTSS_TASK_NEW)
 		task_begins(s, t, e);

@@ -11,7 +11,7 @@ void node_pending_wake(struct dtss_node *n, uint64_t mono_ns)
 		p->wake_ns = mono_ns;
 }
 
-static void pending_answered(struct dtss_node *n, struct node_request *r)
+static void pending_request_done(struct dtss_node *n, struct node_request *r)
 {
 	n->ops->pending.worker = NULL;
 	n->dirty = 1;
@@ -78,7 +78,7 @@ static int pending_look(struct dtss_node *n, struct dtss_time now)
 	if (p->worker == NULL)
 		return DTSS_E_NOMEM;
 	p->worker->waited = NODE_GIVEN_UP;
-	p->worker->cleanup = pending_answered;
+	p->worker->cleanup = pending_request_done;
 	node_items_read(n, p->worker, spec_items_source(view.spec)->task);
 	return 0;
 }

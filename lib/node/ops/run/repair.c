@@ -82,7 +82,8 @@ int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_reques
 		run_read_record(n, now, r, name, repair_run_read);
 		return 1;
 	}
-	if (name != NULL && read->run == NULL && slot_label(r->specs, SLOT_LABEL_SCHEDULE) != NULL)
+	if (name != NULL && read->run == NULL && slot_label(r->specs, SLOT_LABEL_SCHEDULE) != NULL &&
+	    strchr(name, '@') != NULL)
 		return repair_refuse_index(n, r); /* Retention has removed the record too. */
 	if (name == NULL || read->run == NULL || r->task.v < read->run->id)
 		return 0;

@@ -8,12 +8,12 @@ Suite *suite_unit_task_fsm(void);
 
 /* S9: DESIGN's table, once more and by name: new edges are to be written in both places. */
 static const char edges[] = "new: blocked held delayed ready\n"
-			    "blocked: held delayed ready succeeded failed cancelled skipped expired\n"
+			    "blocked: held delayed ready cancelled skipped expired\n"
 			    "held: blocked delayed ready succeeded cancelled skipped expired\n"
 			    "delayed: held ready running succeeded cancelled skipped expired\n"
 			    "ready: held leased succeeded cancelled skipped expired\n"
-			    "leased: delayed ready running succeeded failed cancelled skipped quarantined\n"
-			    "running: delayed ready succeeded failed cancelled skipped quarantined\n"
+			    "leased: delayed ready running succeeded failed cancelled quarantined\n"
+			    "running: delayed ready succeeded failed cancelled quarantined\n"
 			    "succeeded:\nfailed:\ncancelled:\nskipped:\nexpired:\nquarantined:\n";
 
 START_TEST(the_edges_are_those_of_the_table)
