@@ -90,7 +90,7 @@ int judge_leaves_out(struct sim *s, const struct judge_task *t); /* Its dependen
 
 /* --- judge_check.c --- */
 void judge_check_spec(struct judge_task *t, const struct dtss_task_spec *spec);
-void judge_check_retried(struct judge_task *t, const struct judge_task *old);
+void judge_check_retried(struct sim *s, struct judge_task *t, const struct judge_task *old);
 void judge_check_reports(const struct judge_task *t, struct judge_fence *f, const struct dtss_event *e);
 void judge_give_up(struct sim *s, const struct judge_task *t, int64_t since_wall, const struct dtss_event *e);
 /* Returns the task's next state, or 0 if the ordinary rules decide it. */

@@ -124,7 +124,7 @@ void judge_retry_begins(struct sim *s, uint64_t id)
 		sim_violate(s, "S44", "a dropped task was retried", id, t->retry_of);
 	if (judge_is_left_out(old) && !t->is_rerun && !old->last && old->name[0] != 'a')
 		sim_violate(s, "S46", "a task that was left out was retried", id, t->retry_of);
-	judge_check_retried(judge_task(s, id), old);
+	judge_check_retried(s, judge_task(s, id), old);
 	if (old->successor)
 		sim_violate(s, "S2", "a task was retried twice", t->retry_of, id);
 	judge_team_retried(s, id);
