@@ -415,7 +415,8 @@ static void call_run_routes(struct described *d, struct http_reply *reply, const
 
 	described_call(
 		d, reply, run, "POST", SCHEDULES,
-		"{\"name\":\"x\",\"cron\":\"@yearly\",\"source\":\"s\",\"parameters\":[{\"name\":\"A\",\"value\":\"1\"},"
+		"{\"description\":\"d\",\"project\":\"p\",\"commit\":\"abc\","
+		"\"name\":\"x\",\"cron\":\"@yearly\",\"source\":\"s\",\"parameters\":[{\"name\":\"A\",\"value\":\"1\"},"
 		"{\"name\":\"B\",\"value\":\"\",\"fixed\":true}],\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"],\"hold\":true}]}");
 	described_call(d, reply, run, "POST", SCHEDULES "/x/fire?slot=2020-01-01T00:00:00Z", "{\"set\":{\"A\":\"2\"}}");
 	id = (int)http_int(reply, "last_task");
