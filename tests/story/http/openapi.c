@@ -321,7 +321,8 @@ static const char *const but[] = { "GET /readyz 503",
 				   "GraphNode.retry_of",
 				   "GraphNode.indices",
 				   "GraphNode.started_ms",
-				   "GraphNode.allow_failure", /* these four: see web/test_flow.py */
+				   "GraphNode.allow_failure", /* these five: see web/test_flow.py */
+				   "WorkflowRun.allowed",
 				   "GraphNode.check_every_ms",
 				   "GraphNode.after_run",
 				   "GraphNode.for_each",
