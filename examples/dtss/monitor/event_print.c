@@ -24,6 +24,8 @@ static int is_type(const json_t *event, const char *type)
 
 int event_is_shown(const json_t *event)
 {
+	if (is_type(event, "heard")) /* With this cause, it only stores a step of control flow. */
+		return strcmp(task_text(event, "cause"), "rule") != 0;
 	return !is_type(event, "retired") && !is_type(event, "key") && !is_type(event, "value");
 }
 

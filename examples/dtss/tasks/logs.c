@@ -95,6 +95,8 @@ static void tell_elsewhere(const json_t *task)
 	else if (task_is_sensing(task) || task_gave_up(task))
 		say("task %lld %s%s%s", id, task_gave_up(task) ? "gave up" : "waits for its next check",
 		    task_words(task)[0] ? "; last check: " : "", task_words(task));
+	else if (task_has_items(task) && !json_object_get(task, "indices"))
+		say("task %lld has no output, because it has no items; see dtss why %lld", id, id);
 	else if (task_is_array(task))
 		say("task %lld is an array; use dtss logs --array %lld to print the output of its indices", id, id);
 	else if (next > 0)
@@ -139,7 +141,8 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 
 	if (call_ask_task(cli, call, id) != 0)
 		return CLI_FAILED;
-	if (task_is_array(call->json) && cli->operand_count == 1)
+	if (task_is_array(call->json) && cli->operand_count == 1 &&
+	    (json_object_get(call->json, "indices") || !task_is_final(call->json)))
 		return follow_array(cli, id);
 	if (plan.attempt == 0)
 		plan.attempt = (unsigned)json_array_size(json_object_get(call->json, "attempts"));

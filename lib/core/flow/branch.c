@@ -80,7 +80,11 @@ void flow_finish(struct dtss_sched *s, struct dtss_time now, struct task *t, uin
 
 void flow_changed(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
-	struct dtss_event e = { .type = DTSS_EVENT_HEARD, .task = t->ready.id, .from = t->state, .to = t->state };
+	struct dtss_event e = { .type = DTSS_EVENT_HEARD,
+				.cause = DTSS_CAUSE_RULE,
+				.task = t->ready.id,
+				.from = t->state,
+				.to = t->state };
 
 	DTSS_ASSERT(t->state == DTSS_TASK_BLOCKED || t->state == DTSS_TASK_HELD);
 	DTSS_ASSERT(t->kin != NULL);

@@ -31,6 +31,8 @@ void explain_flow(struct sentence *out, uint32_t state, uint32_t cause, const st
 		sentence_add(out, explain_left_out(links->flow));
 	else if (links->flow / FLOW_VERDICT < VERDICT_END)
 		sentence_add(out, explain_verdicts[links->flow / FLOW_VERDICT]);
+	if (links->flow / FLOW_VERDICT > VERDICT_GAVE_UP)
+		sentence_add(out, "; fix the source, and rerun it with dtss rerun --task");
 	if (links->flow & FLOW_CONDITION && state == DTSS_TASK_FAILED && links->flow < FLOW_VERDICT)
 		sentence_add(out, ", because its condition did not exit with status 0 or 1");
 	if (flow_is_allowed(state, links))

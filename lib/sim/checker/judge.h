@@ -96,7 +96,7 @@ struct judge_flow {
 	uint64_t items_fence; /* The attempt that has listed its items, or 0. */
 	int64_t awaited_ns;   /* The scheduled time of the run that it still waits for, or 0. */
 	uint8_t allows_failure, has_work;
-	uint8_t has_condition, needs_condition, has_passed;
+	uint8_t needs_condition, has_passed;
 	uint8_t said_passed;            /* Its record says that the condition has let it run. */
 	uint8_t passes;                 /* The state after an intermediate event, or 0. */
 	uint8_t passing_status;         /* The condition's exit status that lets the task run. */

@@ -58,17 +58,6 @@ static int rerun_has_old_items(struct sim *s, const struct judge_task *t)
 	return t->flow.source && judge_task(s, t->flow.source)->successor;
 }
 
-/* Returns 1 if the rerun gives an unsuccessful task another condition. Its new tasks begin with this ID. */
-static int rerun_changes_condition(struct sim *s, const struct judge_task *old, uint64_t first)
-{
-	for (const struct judge_task *t = judge_task(s, first); t < s->judge.tasks + JUDGE_TASKS_MAX; t++)
-		if (t->retry_of && judge_task(s, t->retry_of) == old)
-			return old->state != DTSS_TASK_SUCCEEDED &&
-			       (t->flow.has_condition != old->flow.has_condition ||
-				t->flow.passing_status != old->flow.passing_status);
-	return 0;
-}
-
 /* Returns the tasks that a request selects from the run whose new tasks begin with this ID, and in *ret_all all its tasks. */
 static uint32_t rerun_selects(struct sim *s, const struct dtss_run_request *request, uint64_t first, uint32_t *ret_all)
 {
@@ -87,8 +76,7 @@ static uint32_t rerun_selects(struct sim *s, const struct dtss_run_request *requ
 
 			if (t->run != run || t->successor || t->superseded || t->dropped)
 				continue;
-			is_selected |= (rerun_dependencies(s, t) & selected) != 0 ||
-				       rerun_changes_condition(s, t, first);
+			is_selected |= (rerun_dependencies(s, t) & selected) != 0;
 			selected |= (uint32_t)is_selected << t->member;
 			finals |= (uint32_t)(t->awaited_run == run) << t->member;
 			*ret_all |= 1U << t->member;

@@ -82,8 +82,8 @@ void judge_heard_event(struct sim *s, const struct dtss_event *e)
 	const struct judge_task *t = judge_task(s, e->task);
 
 	/* The same event stores the progress of a task's control flow. */
-	if (client_flows(s) && (t->after_count || judge_is_pending(t)) && (t->heard || !t->said_heard) &&
-	    t->state == e->from && e->from == e->to)
+	if (e->cause == DTSS_CAUSE_RULE && (t->after_count || judge_is_pending(t)) && t->state == e->from &&
+	    e->from == e->to)
 		return;
 	if (!t->awaits || t->heard || t->state != e->from || e->from != e->to)
 		sim_violate(s, "S14", "a task received a signal that it does not wait for", e->task, t->state);

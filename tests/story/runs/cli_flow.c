@@ -171,7 +171,7 @@ START_TEST(no_items_and_too_many_are_explained)
 	     "  list: cp items \"$DTSS_RESULT\"\n"
 	     "  a: {run: touch ran, for_each: list}\n");
 	expect("seq 10001 >items; dtss submit -f w --key k --wait 2>err >/dev/null; echo $?\n"
-	       "{ cat err; dtss show 2; dtss why 2; } | grep -c 'more than 10000 items$'",
+	       "{ cat err; dtss show 2; dtss why 2; } | grep -c 'more than 10000 items; fix the source.*--task$'",
 	       "1\n"
 	       "3\n");
 	expect(": >items; dtss rerun w-k --wait; echo $?; dtss graph w-k | grep -c 'succeeded no items'\n"

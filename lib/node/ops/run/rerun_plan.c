@@ -164,8 +164,7 @@ static const char *plan_payload(const struct rerun_plan *plan)
 static int plan_same_conditions(const struct rerun_plan *plan, const struct dtss_task_spec *old,
 				const struct plan *definition, const struct dtss_task_spec *spec)
 {
-	if (old->after_count != spec->after_count || old->on_failure != spec->on_failure ||
-	    !plan_same_text(old->run_if, spec->run_if) || !plan_same_text(old->run_unless, spec->run_unless))
+	if (old->after_count != spec->after_count || old->on_failure != spec->on_failure)
 		return 0;
 	for (size_t i = 0; i < spec->after_count; i++)
 		if (spec_when(old, i) != spec_when(spec, i) ||

@@ -109,9 +109,9 @@ int rerun_select(struct dtss_node *n, struct node_request *r, const struct dtss_
 					     plan_has_old_items(plan, task);
 	}
 	plan_select_downstream(plan);
-	/* The other branch stays left out when a failed one is repaired, so the failed one must stay chosen. */
+	/* The other branch stays left out when only this one runs again, so this one must stay chosen. */
 	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++)
-		task->reevaluates = (named == NULL && !(query->flags & DTSS_RERUN_FAILED)) || task->is_rewired ||
+		task->reevaluates = (named == NULL && !(query->flags & DTSS_RERUN_FAILED)) ||
 				    plan_is_downstream(plan, task);
 	for (size_t i = 0; i < plan->count; i++)
 		if (!plan->tasks[i].is_selected && !plan->tasks[i].is_dropped)

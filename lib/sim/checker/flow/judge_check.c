@@ -5,7 +5,7 @@
 
 void judge_check_spec(struct judge_task *t, const struct dtss_task_spec *spec)
 {
-	t->flow.has_condition = t->flow.needs_condition = spec->run_if || spec->run_unless;
+	t->flow.needs_condition = spec->run_if || spec->run_unless;
 	t->flow.passing_status = spec->run_unless != NULL;
 	t->flow.every_ms = spec->check_every_ms;
 	t->flow.give_up_ms = spec->give_up_ms;
@@ -14,8 +14,7 @@ void judge_check_spec(struct judge_task *t, const struct dtss_task_spec *spec)
 /* A whole rerun and a partial one can create the same tasks, so the record decides unless a dependency runs again. */
 void judge_check_retried(struct sim *s, struct judge_task *t, const struct judge_task *old)
 {
-	t->flow.has_passed = old->flow.has_passed && old->state != DTSS_TASK_SUCCEEDED &&
-			     (!t->is_rerun || t->flow.said_passed);
+	t->flow.has_passed = old->flow.has_passed && (!t->is_rerun || t->flow.said_passed);
 	for (uint32_t i = 0; t->is_rerun && i < t->after_count; i++)
 		t->flow.has_passed &= judge_task(s, t->after[i])->try != t->try;
 	t->flow.needs_condition &= !t->flow.has_passed;

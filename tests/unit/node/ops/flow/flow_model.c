@@ -31,10 +31,10 @@ struct items {
 };
 
 static struct task {
-	char name[2];
+	struct task *source;
 	struct dtss_after after[DEPS];
 	uint8_t when[DEPS];
-	struct task *source;
+	char name[2];
 	/* what its commands do in this round */
 	int condition_status, fails;
 	unsigned failed_checks, failing_indices, item_count;
@@ -193,7 +193,7 @@ static void evaluate(int only_failed_indices)
 			t->outcome = run_indices(t, t->failed_indices);
 			continue;
 		}
-		t->has_passed &= !is_downstream && t->outcome != SUCCEEDED;
+		t->has_passed &= !is_downstream;
 		t->is_marked = 0;
 		t->failed_indices = 0;
 		t->outcome = decide(t) == SUCCEEDED ? run_task(t) : decide(t);
@@ -326,7 +326,6 @@ static void retry_or_mark(struct task *t)
 			t->fails = 0;
 			t->failing_indices = 0;
 		}
-		t->has_passed &= t->outcome != SUCCEEDED;
 		t->is_marked = 0;
 		etl_retry(t->id, NULL, 0);
 		t->outcome = t->failed_indices != 0 ? run_indices(t, t->failed_indices) : run_task(t);
