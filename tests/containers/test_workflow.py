@@ -66,3 +66,22 @@ def test_the_log_of_a_group_has_no_hint_about_its_arrays(new_cluster):
     cluster.dtss("submit", "--wait", "--group", "g", "--array", "1-1", "--", "echo", "index")
     logs = subprocess.run([BUILD / "dtss", "logs", "--group", "g"], env=cluster.env, capture_output=True, text=True)
     assert "index" in logs.stdout and "is an array" not in logs.stderr
+
+
+def test_conditions_sensors_and_items_run_in_the_container(cluster):
+    group = cluster.dtss("submit", "-f", "-", input=f"""
+image: {IMAGE}
+network: none
+tasks:
+  list:
+    until: echo check; test $DTSS_FENCE -gt 1 && echo 'a b' >"$DTSS_RESULT"
+    every: 10ms
+  item: {{for_each: list, run: echo "$DTSS_ITEM" >"$DTSS_RESULT"}}
+  taken: {{after: item, if: test /bin/sh -ef /bin/busybox, run: cat "$DTSS_RESULTS/item/0"}}
+  other: {{after: item, unless: test /bin/sh -ef /bin/busybox, run: exit 1}}
+""")
+    cluster.dtss("wait", "--group", group)
+    tasks = {task["name"]: task for task in cluster.api("GET", f"tasks?group={group}")["tasks"]}
+    assert (tasks["list"]["snoozes"], len(tasks["list"]["attempts"])) == (1, 1)
+    assert cluster.dtss("logs", tasks["taken"]["id"]) == "a b"
+    assert tasks["other"]["left_out"]
