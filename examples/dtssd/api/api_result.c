@@ -39,6 +39,7 @@ struct look {
 	struct dtss_request notice; /* an append to the stderr of the attempt, if its agent is older than 0.4 */
 	uint64_t of;                /* whose it is, as the agent knows it; that one may have been retried */
 	int64_t index;              /* of the agent's task; -1: it is no index */
+	uint64_t item;              /* item_hash() of the agent's task */
 	uint64_t array;             /* whose index is being looked at; else 0 */
 	uint64_t array_before;      /* whose place that array took */
 	int has_followed;           /* 1: it has followed a retry of this index, so going back would be a loop. */
@@ -206,6 +207,15 @@ static int has_items(const struct dtss_task_spec *spec)
 	return spec->after_when && memchr(spec->after_when, DTSS_AFTER_ITEMS, spec->after_count);
 }
 
+/* Returns 0 if the task is not an index with an item. */
+static uint64_t item_hash(const struct dtss_task_spec *spec)
+{
+	for (size_t i = 0; spec->array_of && has_items(spec) && i < spec->env_count; i++)
+		if (strcmp(spec->env[i].name, "DTSS_ITEM") == 0)
+			return text_hash(TEXT_HASH, spec->env[i].value, strlen(spec->env[i].value)) | 1;
+	return 0;
+}
+
 /*
  * Returns the earlier array whose results still count, or 0. A rerun runs all indices of its own definition, so it has none, and
  * neither has an array that reads its items anew. A later retry of some indices keeps the rerun's label and the source of the
@@ -306,6 +316,9 @@ static void task_looked_at(struct exchange *x, const struct dtss_answer *answer)
 			 (unsigned long long)DTSS_ARRAY_TASK(x->task, 0),
 			 (unsigned long long)DTSS_ARRAY_TASK(x->task, 1));
 		none(x, DTSS_E_NOT_FOUND, why);
+	} else if (look->item && item_hash(task->spec) && item_hash(task->spec) != look->item) {
+		none(x, DTSS_E_NOT_FOUND,
+		     "has another item"); /* Only one of the arrays has run again with new items. */
 	} else if (task->state == DTSS_TASK_SUCCEEDED) {
 		snprintf(look->name, sizeof look->name, "%s", task->spec->name ? task->spec->name : "");
 		request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
@@ -374,7 +387,7 @@ static const struct json_field parent_fields[] = {
 const struct json_shape api_parent_query = { JSON_SHAPE("ParentQuery", parent_fields, struct parent) };
 
 /* 1: that worker has the attempt, and its task waited for the other one, or asks for the outcome of its group. */
-static int parent_is(const struct exchange *x, const struct parent *parent, int64_t *ret_index,
+static int parent_is(const struct exchange *x, const struct parent *parent, int64_t *ret_index, uint64_t *ret_item,
 		     char group[DTSS_NAME_LEN_MAX + 1])
 {
 	struct dtss_sched *sched = dtss_node_sched(x->server->node);
@@ -385,6 +398,7 @@ static int parent_is(const struct exchange *x, const struct parent *parent, int6
 	    dtss_sched_task_get(sched, parent->task, &view) != 0 || view.attempt_count == 0)
 		return 0;
 	*ret_index = view.spec->array_of ? atoll(view.spec->array) : -1;
+	*ret_item = item_hash(view.spec);
 	last = &view.attempts[view.attempt_count - 1];
 	if (parent->of.v == parent->task.v && group_outcome_wanted(view.spec) &&
 	    strcmp(last->worker, x->segment) == 0) {
@@ -402,11 +416,12 @@ void api_worker_result(struct exchange *x)
 	struct parent parent = { .fence = 0 };
 	char group[DTSS_NAME_LEN_MAX + 1] = "";
 	int64_t index = -1;
+	uint64_t item = 0;
 	struct look *look;
 
 	if (exchange_query(x, &parent) != 0)
 		return;
-	x->delegated = parent_is(x, &parent, &index, group);
+	x->delegated = parent_is(x, &parent, &index, &item, group);
 	if (dtss_node_sched(x->server->node) && !x->delegated) {
 		reply_error(x, DTSS_E_FENCED,
 			    "worker %s may fetch only the results that its running attempts depend on, but it runs "
@@ -423,6 +438,7 @@ void api_worker_result(struct exchange *x)
 		return;
 	look->agent = 1;
 	look->index = index;
+	look->item = item;
 	look->of = parent.of.v;
 	look->page.number = parent.page;
 	look->page.skip = (size_t)parent.skip;

@@ -165,6 +165,19 @@ START_TEST(a_schedule_keeps_the_keys)
 }
 END_TEST
 
+START_TEST(an_index_never_gets_the_result_of_another_item)
+{
+	save("tasks:\n"
+	     "  list: cp items \"$DTSS_RESULT\"\n"
+	     "  a: {for_each: list, run: echo $DTSS_ITEM >$DTSS_RESULT}\n"
+	     "  b: {for_each: list, after: each:a, run: echo $DTSS_ITEM $(cat $DTSS_RESULTS/a) >>pairs}\n");
+	expect("{ echo old >items; dtss submit -f w --key k --wait; echo new >items\n"
+	       "for id in 1 10003; do dtss retry $id; dtss wait w-k; done; } >/dev/null 2>&1; cat pairs",
+	       "old old\n"
+	       "new\n");
+}
+END_TEST
+
 START_TEST(no_items_and_too_many_are_explained)
 {
 	save("tasks:\n"
@@ -363,6 +376,7 @@ Suite *suite_story_cli_flow(void)
 	tcase_add_test(tcase, a_waiting_sensor_shows_its_last_check);
 	tcase_add_test(tcase, a_retry_says_how_to_repeat_the_dependents);
 	tcase_add_test(tcase, marking_a_source_warns);
+	tcase_add_test(tcase, an_index_never_gets_the_result_of_another_item);
 	tcase_add_test(tcase, a_mark_waits_for_the_running_check);
 	tcase_add_test(tcase, a_queued_run_waits_for_another_run);
 	tcase_add_test(tcase, a_rehearsal_follows_the_control_flow);
