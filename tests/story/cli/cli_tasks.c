@@ -330,8 +330,7 @@ START_TEST(states_are_those_of_the_library)
 		}
 	}
 	cli(&c, &run, "states", NULL);
-	ck_assert_ptr_nonnull(
-		strstr(run.out, "running -> delayed ready succeeded failed cancelled skipped quarantined\n"));
+	ck_assert_ptr_nonnull(strstr(run.out, "running -> delayed ready succeeded failed cancelled quarantined\n"));
 	close_all();
 }
 END_TEST
