@@ -156,10 +156,10 @@ static json_t *key_schema(const struct workflow_key *key)
 		return member_schema(key->member);
 	case KEY_RUN:
 		return run_schema(key);
-	case KEY_SOURCE:
-	case KEY_CONDITION:
 	case KEY_SCHEDULE:
 		return schedule_schema();
+	case KEY_SOURCE:
+	case KEY_CONDITION:
 	case KEY_DESCRIPTION:
 	case KEY_NAME:
 	case KEY_SCRIPT:

@@ -359,6 +359,8 @@ START_TEST(the_schema_accepts_the_examples_of_the_manual_and_finds_mistakes)
 	}
 	ck_assert_int_ge(count, 4);
 	ck_assert(is_valid(schema, "tasks: {t: {after_run: {schedule: fx, match: time, offset: -1d, give_up: 6h}}}"));
+	ck_assert(!is_valid(schema, "tasks: {t: {run: x, if: {cron: '@daily'}}}"));
+	ck_assert(!is_valid(schema, "tasks: {t: {run: x, for_each: {cron: '@daily'}}}"));
 	ck_assert(is_valid(schema, "x-a: &a {retries: 1}\ntasks: {t: {<<: *a, run: x}}"));
 	for (size_t i = 0; i < LENGTH(mistakes); i++)
 		ck_assert_msg(!is_valid(schema, mistakes[i]), "%s", mistakes[i]);
