@@ -250,6 +250,7 @@ static int store_result(struct stage *s, const struct process *p)
 	free(text);
 	return rc;
 }
+
 /* How it ended, or that nobody knows. */
 static void finish(struct stage *s, struct process *p, int status)
 {
