@@ -23,6 +23,8 @@
 #define DTSS_SECRET_NAME_LEN_MAX 128
 #define DTSS_IMAGE_LEN_MAX 512        /* a repository name of 255 bytes, a tag and a digest */
 #define DTSS_IMAGE_DIGEST_LEN_MAX 135 /* "sha512:" and 128 digits */
+#define DTSS_ARTIFACTS_MAX 64         /* The most artifact patterns of one task. */
+#define DTSS_ARTIFACT_LEN_MAX 1024    /* The most bytes of a pattern. */
 #define DTSS_VOLUMES_MAX 32           /* of one task */
 #define DTSS_VOLUME_LEN_MAX 4095      /* so that each of its two paths fits PATH_MAX */
 #define DTSS_ATTEMPT_TOKEN_LEN_MAX 127

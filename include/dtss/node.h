@@ -500,6 +500,9 @@ DTSS_API int dtss_node_leave(struct dtss_node *node, struct dtss_time now, uint6
 /* From now on; until then, and with NULL, everything is kept. It is copied. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOMEM:
  * what was said before stays. */
 DTSS_API int dtss_node_retention(struct dtss_node *node, const struct dtss_retention *retention);
+/* For a server that stores files. NULL lets the node accept tasks with uploads or artifacts. Any other text, which is copied,
+ * says what is expected first. DTSS_E_UNSUPPORTED: the node is a client of another. Since 0.4. */
+DTSS_API int dtss_node_files(struct dtss_node *node, const char *expected);
 /* Starts the audit trail, or changes its configuration; NULL: the defaults. DTSS_E_INVALID, DTSS_E_NOMEM;
  * DTSS_E_UNSUPPORTED: the node is a client of another. */
 DTSS_API int dtss_node_audit(struct dtss_node *node, const struct dtss_audit_config *config);

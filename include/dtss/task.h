@@ -223,6 +223,10 @@ struct dtss_task_spec {
 	const char *after_run;
 	uint64_t after_run_same_time; /* 1: the run of the same scheduled time instead */
 	int64_t after_run_offset_ms;  /* added to the task's own scheduled time before the comparison */
+	/* Since release 4; see dtss_files(7). A task that sets one of these requires an agent with DTSS_TAG_FILES. */
+	const char *uploads;          /* the ID of an upload, as dtssd returned it; NULL: none */
+	const char *const *artifacts; /* patterns of the files to keep, relative to the task's directory */
+	size_t artifact_count;        /* at most DTSS_ARTIFACTS_MAX */
 };
 
 /* A task that was left out by a condition is skipped with this cause. Since 0.4, as are the next two. */

@@ -65,7 +65,9 @@
 	X(45, NUMBER, give_up_ms, SPEC_COMPARED | SPEC_NEEDED)                                                         \
 	X(46, TEXT, after_run, SPEC_COMPARED | SPEC_NEEDED)                                                            \
 	X(47, NUMBER, after_run_same_time, SPEC_COMPARED | SPEC_NEEDED)                                                \
-	X(48, SIGNED, after_run_offset_ms, SPEC_COMPARED | SPEC_NEEDED)
+	X(48, SIGNED, after_run_offset_ms, SPEC_COMPARED | SPEC_NEEDED)                                                \
+	X(49, TEXT, uploads, SPEC_COMPARED | SPEC_NEEDED)                                                              \
+	X(50, SET, artifacts, SPEC_COMPARED | SPEC_NEEDED)
 
 #define SPEC_NEWS_OF_RELEASE_2 20 /* Release 0.2 knows the bits below this one. */
 #define SPEC_NEWS_MORE (UINT32_C(1) << 29)
@@ -78,7 +80,8 @@
 #define SPEC_COUNT_prefer_tags prefer_tag_count
 #define SPEC_COUNT_avoid_tags avoid_tag_count
 #define SPEC_COUNT_headers header_count
-#define SPEC_SET_MAX (DTSS_SECRETS_MAX + DTSS_VOLUMES_MAX) /* no SET has more */
+#define SPEC_COUNT_artifacts artifact_count
+#define SPEC_SET_MAX DTSS_ARTIFACTS_MAX /* no SET has more */
 
 /* What the engine adds to the specification of an index: see core/array_spec.c. */
 #define SPEC_ARRAY_ENV "DTSS_ARRAY_"

@@ -7,7 +7,7 @@
 #include "codec/problem.h"
 #include "codec/schedule_record.h"
 #include "codec/spec.h"
-#include "codec/spec_flow.h"
+#include "codec/spec_files.h"
 #include "base/check.h"
 
 #define SPEC_TEXT_OF(x) #x
@@ -462,7 +462,7 @@ int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *re
 		spec_check_strings, spec_check_argv,    spec_check_env,     spec_check_tags,    spec_check_resources,
 		spec_check_labels,  spec_check_after,   spec_check_numbers, spec_check_call,    spec_check_notify,
 		spec_check_indices, spec_check_payload, spec_check_owner,   spec_check_secrets, container_check,
-		spec_check_sharing, spec_check_flow
+		spec_check_sharing, spec_check_flow,    spec_check_files
 	};
 	size_t i;
 	int error = DTSS_OK;

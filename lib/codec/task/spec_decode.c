@@ -243,6 +243,7 @@ void spec_measure(struct block *b, const struct dtss_task_spec *spec)
 	block_add(b, spec->prefer_tag_count, sizeof spec->prefer_tags[0]);
 	block_add(b, spec->avoid_tag_count, sizeof spec->avoid_tags[0]);
 	block_add(b, spec->header_count, sizeof spec->headers[0]);
+	block_add(b, spec->artifact_count, sizeof spec->artifacts[0]);
 }
 
 static int spec_sorted(const void *array, size_t count, size_t stride)
@@ -265,6 +266,7 @@ static int spec_sharing_canonical(const struct dtss_task_spec *spec)
 	       spec_sorted(spec->rates, spec->rate_count, sizeof spec->rates[0]) &&
 	       spec_sorted(spec->prefer_tags, spec->prefer_tag_count, sizeof spec->prefer_tags[0]) &&
 	       spec_sorted(spec->avoid_tags, spec->avoid_tag_count, sizeof spec->avoid_tags[0]) &&
+	       spec_sorted(spec->artifacts, spec->artifact_count, sizeof spec->artifacts[0]) &&
 	       spec_sorted(spec->headers, spec->header_count, sizeof spec->headers[0]);
 }
 

@@ -2,7 +2,7 @@
 #include "codec/order.h"
 #include "codec/parts.h"
 #include "codec/spec.h"
-#include "codec/spec_flow.h"
+#include "codec/spec_files.h"
 #include "codec/wire.h"
 #include "base/check.h"
 #include "base/size.h"
@@ -261,7 +261,7 @@ void spec_strip_for_release_2(struct dtss_task_spec *spec)
 
 const char *spec_release_tag(const struct dtss_task_spec *spec, size_t len)
 {
-	if (spec_is_large(len) || spec_has_flow(spec))
+	if (spec_is_large(len) || spec_has_flow(spec) || spec_has_files(spec))
 		return DTSS_TAG_RELEASE_4;
 	if (spec->on_failure != 0 || spec->secret_count > 0 || spec->image != NULL || spec_names_cell(spec))
 		return DTSS_TAG_RELEASE_3;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/container.h"
-#include "codec/spec.h"
+#include "codec/spec_files.h"
 #include "core/engine.h"
 #include "core/dispatch/queues.h"
 #include "core/dispatch/takes.h"
 
-/* A task requires its own tags, and one each for the release of its fields, its user and its secrets, and those for its container. */
-#define REQUIREMENT_TAGS_MAX (DTSS_TASK_TAGS_MAX + 3 + CONTAINER_TAGS_MAX)
+/* A task requires its own tags, one each for its release, user, secrets and files, and those for its container. */
+#define REQUIREMENT_TAGS_MAX (DTSS_TASK_TAGS_MAX + 4 + CONTAINER_TAGS_MAX)
 
 /*
  * The required tags and resources that many tasks share. One block:
@@ -275,6 +275,8 @@ static struct requirement *requirement_with(struct dtss_sched *s, const struct d
 	}
 	if (spec->secret_count)
 		tags[with.tag_count++] = DTSS_TAG_SECRETS;
+	if (spec_has_files(spec))
+		tags[with.tag_count++] = DTSS_TAG_FILES;
 	with.tag_count += container_tags(container_needs(spec), tags + with.tag_count);
 	return requirement_of(s, &with, takes_sort_of(spec));
 }

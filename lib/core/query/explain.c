@@ -177,7 +177,7 @@ static int explain_container(const struct dtss_sched *s, const struct requiremen
 	return 0;
 }
 
-#define EXPLAIN_RELEASE_4 "a task with control flow or more than 256 KiB needs a worker of release 0.4 or later"
+#define EXPLAIN_RELEASE_4 "a task with files, control flow or more than 256 KiB needs a worker of release 0.4 or later"
 
 /* Each tag is somewhere, but not all are at one place. */
 static void explain_tag_set(const struct requirement *n, struct sentence *out)
@@ -231,6 +231,12 @@ static int explain_tag(const struct dtss_sched *s, const struct requirement *n, 
 		sentence_add(
 			out,
 			"the task has secrets, but no worker supports them; start a dtss-agent of release 0.3 or later");
+		return 1;
+	}
+	if (strcmp(e->subject, DTSS_TAG_FILES) == 0) {
+		sentence_add(
+			out,
+			"the task has uploads or artifacts, but no agent can transfer files; install libarchive13 on a worker and restart its dtss-agent");
 		return 1;
 	}
 	if (strcmp(e->subject, DTSS_TAG_RELEASE_4) == 0) {

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "codec/request.h"
 #include "codec/scope.h"
+#include "codec/spec_files.h"
 #include "core/driver.h"
 #include "node/access/access.h"
 
@@ -60,6 +61,12 @@ static int specs_label_is_reserved(const char *name)
 static int specs_check_reserved(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec,
 				size_t index)
 {
+	const char *sender = spec->uploads != NULL ? spec_upload_sender(spec->uploads) : NULL;
+
+	/* The server checks that this sender has sent the content, so a hash alone gives no access. */
+	if (sender != NULL && strcmp(sender, r->principal->name) != 0)
+		return node_deny(n, r, "uploads", "a submitter may use only its own uploads; upload the files again",
+				 index);
 	for (size_t i = 0; i < spec->label_count; i++)
 		if (specs_label_is_reserved(spec->labels[i].name))
 			return node_deny(n, r, "labels",

@@ -263,6 +263,9 @@ static void model_waiting_fields(struct dtss_task_spec *copy, const struct dtss_
 	copy->user = spec->user;
 	copy->secrets = spec->secrets;
 	copy->secret_count = spec->secret_count;
+	copy->uploads = spec->uploads;
+	copy->artifacts = spec->artifacts;
+	copy->artifact_count = spec->artifact_count;
 	copy->image = spec->image;
 	copy->network = spec->network;
 	copy->volumes = spec->volumes;

@@ -2,7 +2,7 @@
 #include "node/kernel/older.h"
 #include <stdio.h>
 #include <string.h>
-#include "codec/spec_flow.h"
+#include "codec/spec_files.h"
 #include "core/driver.h"
 
 int node_older_assign(struct dtss_node *n, const char *peer, int local, const struct dtss_message *message)
@@ -73,6 +73,7 @@ static void older_strip_3(const struct dtss_principal *p, struct dtss_task_spec 
 	spec->run_if = spec->run_unless = NULL;
 	spec->allow_failure = spec->check_every_ms = 0;
 	spec_drop_run(spec);
+	spec_drop_files(spec);
 	for (size_t i = 0; when != NULL && i < spec->after_count; i++)
 		if (when[i] > DTSS_AFTER_EACH)
 			when[i] = when[i] == DTSS_AFTER_ELSE ? DTSS_AFTER_NOTOK : DTSS_AFTER_OK;

@@ -77,7 +77,12 @@ struct node_ops {
 	struct node_queue bulk;             /* MANY requests that wait for their parts */
 	uint64_t retried[NODE_RETRIED_MAX]; /* a ring of the IDs that were last retried or removed */
 	uint64_t retried_count;
+	int has_files;            /* 1: tasks may have uploads and artifacts. */
+	char files_expected[192]; /* Otherwise, the reason from dtss_node_files(); "": the program stores no files. */
 };
+
+/* task/files.c: returns 1 if it has refused the request, because a new task has files that cannot be stored. */
+int node_files_refuse(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count);
 
 /* task/engine.c, queue/engine.c: calls of the engine that are recorded, as in kernel/engine.c */
 /* hashes: as of retry_submit() */

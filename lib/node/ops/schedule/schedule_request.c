@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "codec/spec_flow.h"
+#include "codec/spec_files.h"
 #include "node/kernel/cluster/gate.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
@@ -123,10 +123,10 @@ static int schedule_decode(struct dtss_node *n, const struct dtss_schedule *def,
 	return rc;
 }
 
-static int schedule_has_flow(const struct dtss_schedule *def)
+static int schedule_needs_release_4(const struct dtss_schedule *def)
 {
 	for (size_t i = 0; i < plan_task_count(def); i++)
-		if (spec_has_flow(&def->task[i]))
+		if (spec_has_flow(&def->task[i]) || spec_has_files(&def->task[i]))
 			return 1;
 	return 0;
 }
@@ -137,10 +137,10 @@ static int schedule_refuse_put(struct dtss_node *n, struct node_request *r, uint
 {
 	if (old != NULL && what == DTSS_SCHEDULE_ADD)
 		node_answer_error(n, r, DTSS_E_CONFLICT, "name", "a name that no other schedule uses");
-	else if (old != NULL && r->older_release != 0 && schedule_has_flow(&old->plan.def))
+	else if (old != NULL && r->older_release != 0 && schedule_needs_release_4(&old->plan.def))
 		node_answer_error(
 			n, r, DTSS_E_UNSUPPORTED, "schedule",
-			"a client of release 0.4 or later, because the existing schedule has control flow that "
+			"a client of release 0.4 or later, because the existing schedule has files or control flow that "
 			"older ones would drop; upgrade the program, or remove the schedule first");
 	else if (old != NULL && node_older_drops(r, &old->plan.def))
 		node_answer_error(n, r, DTSS_E_UNSUPPORTED, "schedule",
@@ -193,7 +193,8 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 		return;
 	}
 	old = schedule_find(n, def.name, &at);
-	if (schedule_refuse_put(n, r, what, old) || after_run_check_schedule(n, r, &def, what == DTSS_SCHEDULE_CHECK))
+	if (schedule_refuse_put(n, r, what, old) || node_files_refuse(n, r, def.task, plan_task_count(&def)) ||
+	    after_run_check_schedule(n, r, &def, what == DTSS_SCHEDULE_CHECK))
 		return;
 	rc = schedule_decode(n, &def, &made);
 	if (rc == 0) {

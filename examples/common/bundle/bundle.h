@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef COMMON_BUNDLE_BUNDLE_H
+#define COMMON_BUNDLE_BUNDLE_H
+
+#include <curl/curl.h>
+#include "common/bundle/manifest.h"
+
+/*
+ * Sends and receives bundles, for dtss and dtss-agent. The calls block, and change the current directory while they run.
+ * Each returns 0, or one of these with c->problem:
+ *
+ *	DTSS_E_INVALID    a pattern matches nothing, or a file cannot be sent
+ *	DTSS_E_TOO_BIG    a limit of manifest.h is exceeded
+ *	DTSS_E_CONFLICT   a different file exists; all other files have been written
+ *	DTSS_E_IO         a local file cannot be written, for example on a full disk
+ *	DTSS_E_AGAIN      the scheduler or its storage was unavailable for retry_ms, or a hook gave up
+ *	DTSS_E_STATE      the scheduler refused; see c->status
+ *	DTSS_E_CORRUPT, DTSS_E_NOMEM, DTSS_E_UNSUPPORTED
+ */
+#define BUNDLE_ID_CAP (DIGEST_LEN + 1 + DTSS_OWNER_LEN_MAX + 1)
+
+/* The caller sets the members up to retry_ms, and zeroes the others. Only prepare is required. */
+struct courier {
+	void *ctx;
+	/* Creates or resets *easy, and sets its method, TLS options, headers and URL. path is below /api/v2. Returns 0 or -1. */
+	int (*prepare)(void *ctx, CURL **easy, const char *method, const char *path);
+	/* The scheduler was unreachable, unavailable or not the leader. Select the address of the next try, or return -1. */
+	int (*recover)(void *ctx, CURL *easy, CURLcode result);
+	/* Called at least five times a second. Return -1 to stop. */
+	int (*progress)(void *ctx, uint64_t done_bytes, uint64_t total_bytes);
+	/* Called with 1 before the tree is read or written, and with 0 before any other hook and before a call returns. */
+	void (*as_user)(void *ctx, int is_on);
+	/* Returns 1 after it has filled in all of data. The courier checks the hash, and fetches a wrong block again. */
+	int (*cache_get)(void *ctx, const char *hash, void *data, size_t len);
+	void (*cache_put)(void *ctx, const char *hash, const void *data, size_t len);
+	uint64_t retry_ms; /* how long requests are repeated while none succeeds */
+
+	struct problem problem;
+	long status; /* of the last HTTP response */
+	struct courier_state *state;
+};
+
+/* Returns NULL, or a message that names the missing package. The first call loads libarchive. */
+const char *bundle_unsupported(void);
+void courier_fini(struct courier *c);
+
+/* Makes a GET request. The caller frees *ret_body, which ends with a NUL, and is NULL after status 204. */
+int courier_get(struct courier *c, const char *path, char **ret_body, size_t *ret_len);
+
+enum bundle_flag {
+	BUNDLE_FOLLOW = 1,  /* Follow the links that a pattern leads through, as for uploads. */
+	BUNDLE_PARTIAL = 2, /* Leave out what is missing or unreadable, as for a failed attempt. */
+	BUNDLE_FORCE = 4    /* Replace different files. */
+};
+
+struct bundle_source {
+	const char *dir;
+	const char *const *patterns; /* paths or shell patterns; ** matches any number of directories */
+	size_t count;
+	unsigned flags;
+};
+
+/* Sends the blocks, and posts the manifest to path. If path is NULL, nothing is sent, and ret_id is only the hash. */
+int bundle_send(struct courier *c, const struct bundle_source *source, const char *path, char ret_id[BUNDLE_ID_CAP]);
+
+/* path is a route that serves a bundle, with a query. rec->text is NULL if there is no bundle. */
+int bundle_manifest(struct courier *c, const char *path, struct manifest *ret);
+/* Writes the bundle into the existing directory dir, below the relative path subdir, which may be NULL. */
+int bundle_receive(struct courier *c, const char *path, const struct manifest *m, const char *dir, const char *subdir,
+		   unsigned flags);
+
+#endif

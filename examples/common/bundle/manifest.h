@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef COMMON_BUNDLE_MANIFEST_H
+#define COMMON_BUNDLE_MANIFEST_H
+
+#include "common/problem.h"
+#include "common/text.h"
+
+/*
+ * A bundle is a directory tree: an upload, or the artifacts of an attempt. The contents of its files, one after the other, are
+ * cut into blocks, which are stored and transferred under their SHA-256. The manifest lists the entries and the blocks. It is
+ * stored like a block, and its hash identifies the bundle. dtss_files(7) specifies the format.
+ */
+#define MANIFEST_HEADER "dtss-files 1"
+#define DIGEST_LEN 64
+#define BLOCK_BYTES_MAX 2097152    /* A block is one HTTP request, which must arrive within 30 seconds. */
+#define MANIFEST_BYTES_MAX 6291456 /* A manifest must fit into HTTP_BODY_MAX. */
+#define BUNDLE_ENTRIES_MAX 100000
+#define BUNDLE_BYTES_MAX (UINT64_C(64) << 30)
+#define BUNDLE_PATH_LEN_MAX 1024
+
+/* The header with which a scheduler tells an agent that a dependency declares artifacts. */
+#define ARTIFACTS_HEADER "Dtss-Artifacts"
+
+enum record_type {
+	RECORD_FILE = 'f',
+	RECORD_EXECUTABLE = 'x',
+	RECORD_DIRECTORY = 'd',
+	RECORD_LINK = 'l',
+	RECORD_BLOCK = 'b'
+};
+
+struct manifest_record {
+	enum record_type type;
+	uint64_t size;
+	const char *name;   /* the path of an entry, or the hash of a block */
+	const char *target; /* of a link; otherwise NULL */
+};
+
+struct manifest {
+	char *text;
+	size_t len;
+	struct manifest_record *entries; /* sorted by path */
+	size_t entry_count;
+	const struct manifest_record *blocks;
+	size_t block_count;
+	uint64_t bytes; /* of all files */
+};
+
+/* Appends a record. An empty text gets the header first; a NULL record adds nothing else. */
+void manifest_add(struct text *t, const struct manifest_record *record);
+/* Checks and indexes a manifest. Takes over text, even on failure. Returns 0, or the problem. */
+int manifest_parse(struct manifest *m, char *text, size_t len, struct problem *p);
+void manifest_fini(struct manifest *m);
+
+/* Returns 0 if the program was built without GnuTLS. digest_of() then returns "", which matches no hash. */
+int digest_is_available(void);
+char *digest_of(char ret_hash[DIGEST_LEN + 1], const void *data, size_t len);
+int digest_matches(const char *hash, const void *data, size_t len);
+int digest_is_valid(const char *hash);
+
+#endif
