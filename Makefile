@@ -82,7 +82,7 @@
 #: without GnuTLS, and so without a TLS server, stored tokens and browser sign-in. WITH_GRPC=no builds without gRPC.
 #: WITH_ZLIB=no builds without zlib, and so without compressed gRPC requests.
 #: WEB_ROOTS= builds the web UI without its JavaScript libraries. WITH_CONTAINERS=no builds an agent that
-#: cannot run containers. WITH_RAFT=no builds without libraft.
+#: cannot run containers. WITH_RAFT=no builds without libraft, and WITH_FILES=no without libarchive and S3.
 
 BUILD ?= build
 # Test programs that make deps-proof unpacks instead of installing them.

@@ -4,9 +4,9 @@
 programs := dtssd dtss-agent dtss dtss-sim
 # GnuTLS is optional: without it there is no TLS server, no stored token and no "dtss cluster init".
 gnutls := $(if $(filter no,$(WITH_GNUTLS))$(strip $(call missing,gnutls)),,gnutls)
-include examples/dtssd/grpc/grpc.mk
-needs_dtssd := libmicrohttpd jansson $(sort sqlite3 $(backend_needs)) $(gnutls) $(grpc)
-needs_dtss-agent := libcurl jansson
+include examples/dtssd/grpc/grpc.mk examples/common/bundle/bundle.mk
+needs_dtssd := libmicrohttpd jansson $(sort sqlite3 $(backend_needs)) $(gnutls) $(grpc) $(s3)
+needs_dtss-agent := libcurl jansson $(gnutls)
 needs_dtss := libcurl jansson yaml-0.1 $(backend_needs) $(gnutls)
 $(foreach p,$(programs),$(eval missing_$(p) := $(strip $(call missing,$(needs_$(p))))))
 
@@ -24,6 +24,7 @@ programs: $(foreach l,$(extra_libraries),$(addprefix $(BUILD)/$(l),.a .so .pc)) 
 	@$(foreach n,$(backends) tls $(programs),$(if $(missing_$(n)),\
 		echo 'skipped: $(if $(filter $(n),$(backends) tls),libdtss-)$(n) needs $(missing_$(n)); run make $(or $(deps_of_$(n)),deps)';)):
 	@$(if $(gnutls)$(WITH_GNUTLS),:,echo 'skipped: TLS and stored tokens in dtssd need gnutls; run make deps')
+	@$(if $(bundles)$(WITH_FILES)$(WITH_GNUTLS),:,echo 'skipped: uploads and artifacts need libarchive-dev and gnutls; run make deps')
 	@$(if $(grpc)$(WITH_GRPC),:,echo 'skipped: gRPC in dtssd needs $(missing_grpc); run make deps')
 	@$(if $(grpc),$(if $(zlib)$(WITH_ZLIB),:,echo 'skipped: compressed gRPC requests need zlib1g-dev; run make deps'),:)
 	@$(if $(static_libc)$(WITH_CONTAINERS),:,echo 'skipped: containers in dtss-agent need a static C library (libc6-dev)')
@@ -58,7 +59,7 @@ $(gnutls_stamp):
 
 include examples/dtssd/ui/ui.mk examples/dtss-agent/container/init/init.mk
 
-$(BUILD)/common.a: $(call objects,$(call under,examples/common,*.c))
+$(BUILD)/common.a: $(call objects,$(filter-out $(left_out_common),$(call under,examples/common,*.c)))
 
 define program_rules
 $(BUILD)/$(1).a: $(call objects,$(filter-out %/main.c $(left_out_$(1)),$(call under,examples/$(1),*.c)))

@@ -23,6 +23,7 @@
 #include "dtssd/link/file_watch.h"
 #include "dtssd/link/links.h"
 #include "dtssd/events/feed.h"
+#include "dtssd/files/files.h"
 #include "dtssd/grpc/grpc.h"
 #include "dtssd/http/listen.h"
 #include "dtssd/machine.h"
@@ -329,6 +330,7 @@ static void announce(struct dtssd *d)
 /* 0, or the exit status. */
 static int start(struct dtssd *d)
 {
+	struct problem p;
 	int status;
 
 	if (d->settings.log_file && log_to(d->settings.log_file) != 0)
@@ -349,6 +351,8 @@ static int start(struct dtssd *d)
 	status = open_node(d) == 0 ? open_auth(d) : EXIT_FAILURE;
 	if (status != 0)
 		return status;
+	if (file_service_open(&d->server, d->settings.files, d->settings.files_bytes_max, d->file, &p) != 0)
+		return options_refuse("dtssd", "--files: %s", p.sentence);
 	if (open_links(d) != 0 || open_server(d) != 0)
 		return EXIT_FAILURE;
 	if (d->settings.file) {
@@ -453,6 +457,7 @@ static int wait_for_news(struct dtssd *d)
 		{ .fd = server_fd(d->server.plain), .events = POLLIN },
 		{ .fd = tls_fd(d->server.tls), .events = POLLIN },
 		{ .fd = d->server.connections.silent_epoll, .events = POLLIN },
+		{ .fd = d->server.files->pool.fd, .events = POLLIN },
 		{ .fd = grpc_fd(&d->server), .events = POLLIN },
 	};
 	const int ready = poll(fds, sizeof fds / sizeof fds[0], idle_ms(d));
@@ -522,6 +527,7 @@ static void one_round(struct dtssd *d)
 	if (s->membership)
 		follow_cluster(d);
 	past_answer(s);
+	file_service_step(s->files);
 	server_sweep(s);
 	grpc_write(s);
 	connections_sweep(&s->connections);
@@ -602,6 +608,7 @@ int main(int argc, char **argv)
 	dtss_node_close(d.server.node);
 	sql_outbox_close(
 		d.server.sql_outbox); /* It may wait for its thread, so the next leader must not wait for it. */
+	file_service_close(d.server.files);
 	cell_wires_close(&d.wires);
 	tls_close(d.server.tls);
 	free(d.membership.raft);

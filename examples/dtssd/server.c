@@ -9,6 +9,7 @@
 #include "dtssd/cells/headers.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/events/feed.h"
+#include "dtssd/files/files.h"
 #include "dtssd/http/relay.h"
 #include "dtssd/link/identity.h"
 #include "dtssd/relay/host.h"
@@ -223,6 +224,12 @@ static void exchange_free(struct exchange *x)
 	mem->release(mem->ctx, x, x->size);
 }
 
+void exchange_release(struct exchange *x)
+{
+	if (--x->asked == 0 && !x->connection)
+		exchange_free(x);
+}
+
 /* An exchange whose client has gone meanwhile gets its answers like any other: the last one is its end. */
 static void take_answer(struct exchange *x, size_t index, const struct dtss_answer *answer)
 {
@@ -252,6 +259,8 @@ void server_answers(struct server *s)
 			continue;
 		if (ask->exchange)
 			take_answer(ask->exchange, ask->index, &answer);
+		else if (s->files && ask == &s->files->cleanup.ask)
+			file_cleanup_answered(&s->files->cleanup, &answer);
 		else
 			sql_outbox_answered(s->sql_outbox, s, &answer);
 	}

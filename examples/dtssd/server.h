@@ -17,6 +17,7 @@ struct auth;
 struct caller;
 struct exchange;
 struct feed;
+struct file_service;
 struct grpc;
 struct host;
 struct links;
@@ -64,6 +65,7 @@ struct server {
 	struct host *host;               /* the routes that run for other cells; or NULL */
 	struct past *past;               /* a look into it that is under way; or NULL */
 	struct metrics *metrics;
+	struct file_service *files;    /* uploads and artifacts */
 	struct series *series;         /* see summary/series.c */
 	struct membership *membership; /* NULL: the store is not shared */
 	int standby;                   /* the store is shared, and this scheduler is not its leader */
@@ -160,7 +162,8 @@ enum route_flag {
 	ROUTE_COMMIT = 4,   /* it asks the node, and needs its connection for nothing but the reply */
 	ROUTE_ONCE = 8,     /* an Idempotency-Key has a meaning */
 	ROUTE_STANDBY = 16, /* a scheduler that is not the leader serves it too */
-	ROUTE_JOIN = 32     /* It accepts an invitation, and no other credential. */
+	ROUTE_JOIN = 32,    /* It accepts an invitation, and no other credential. */
+	ROUTE_FILES = 64    /* It receives files; see api_files_admit(). */
 };
 
 /* Who may call a route when the store has tokens. */
@@ -169,6 +172,7 @@ enum route_rule {
 	ROUTE_RULE_ANY,        /* every client that was admitted */
 	ROUTE_RULE_WORKER,     /* the worker that the path names */
 	ROUTE_RULE_ALL_QUEUES, /* those who may read every queue */
+	ROUTE_RULE_WRITER,     /* everyone but a reader */
 	ROUTE_RULE_ADMIN
 };
 
@@ -252,6 +256,8 @@ const char *exchange_actor(const struct exchange *x, char *text, size_t cap);
 void exchange_ask(struct exchange *x, struct dtss_request *request, answered_fn *answered);
 /* The same, but a refusal becomes the error response, so succeeded() gets only an answer whose result is 0. */
 void exchange_fetch(struct exchange *x, struct dtss_request *request, answered_fn *succeeded);
+/* Ends work for which the caller has incremented x->asked. It frees an exchange whose client has left. */
+void exchange_release(struct exchange *x);
 /* due() is called in ms, on the grid; again replaces. */
 void exchange_wait(struct exchange *x, uint64_t ms, void (*due)(struct exchange *x));
 void exchange_wait_end(struct exchange *x);
@@ -327,6 +333,10 @@ void log_appended(struct exchange *x, const struct dtss_answer *answer);
 /* 1: the attempt is not of the worker in the path, which was replied. */
 int log_of_another(struct exchange *x, dtss_task_id task, uint64_t fence);
 /* The query parameters with which an agent names one of its attempts. */
+struct attempt_name { /* of api_attempt_query */
+	dtss_task_id task;
+	uint64_t fence;
+};
 /* clang-format off */
 #define ATTEMPT_FIELDS(structure, task, fence) \
 	{ .name = "task", .kind = &kind_number, JSON_AT(structure, task), .min = 1, .max = DTSS_TASK_ID_MAX, \

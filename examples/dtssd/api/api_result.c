@@ -5,10 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/array_list.h"
+#include "common/bundle/manifest.h"
 #include "common/group_outcome.h"
 #include "dtssd/api/api_outcome.h"
 #include "dtssd/relay/proxy.h"
 #include "dtssd/summary/scan.h"
+#include "dtssd/files/api_files.h"
 
 /*
  * What a task has left for others:
@@ -23,6 +25,8 @@
  * gets the results of all indices, a page to a request:
  *
  *	GET array ──► back along its retries to the first, which names all indices ──► each index of the page, as above
+ *
+ * The artifacts of a dependency are found in the same way, so that they always come from the task whose result counts.
  */
 struct page {
 	uint64_t number;
@@ -33,7 +37,12 @@ struct page {
 	struct text body;
 };
 
+enum wanted { WANT_RESULT, WANT_NOTHING, WANT_ARTIFACTS, WANT_INDICES };
+
 struct look {
+	enum wanted wanted;
+	uint64_t block;    /* of the artifacts */
+	int has_artifacts; /* 1: the dependency declares some. */
 	uint64_t until_ns;
 	int agent;
 	struct dtss_request notice; /* an append to the stderr of the attempt, if its agent is older than 0.4 */
@@ -58,11 +67,20 @@ static const struct json_field wait_fields[] = {
 };
 const struct json_shape api_result_query = { JSON_SHAPE("ResultQuery", wait_fields, uint64_t) };
 
+static void report_artifacts(struct exchange *x)
+{
+	const struct look *look = x->state;
+
+	if (look->agent && look->has_artifacts)
+		MHD_add_response_header(x->response, ARTIFACTS_HEADER, "1");
+}
+
 /* The reply takes the text over. */
 static void reply_result(struct exchange *x, struct text *t)
 {
 	text_add(t, "", 1); /* so that there are bytes, however empty it is */
 	reply_text(x, MHD_HTTP_OK, "application/octet-stream", t->failed ? NULL : t->bytes, t->len - 1);
+	report_artifacts(x);
 	if (t->failed)
 		text_fini(t);
 	*t = (struct text){ 0 };
@@ -98,19 +116,27 @@ static void page_reply(struct exchange *x, const struct dtss_answer *answer)
 	reply_result(x, &((struct look *)x->state)->page.body);
 }
 
+/* Writes to the stderr of the agent's attempt. */
+static void notify(struct exchange *x, const char *text, answered_fn *then)
+{
+	struct look *look = x->state;
+	struct dtss_log_chunk *chunk = &look->notice.u.log_append.chunk;
+
+	*chunk = (struct dtss_log_chunk){ chunk->fence, DTSS_LOG_STDERR, 0, 0, text, strlen(text) };
+	exchange_ask(x, &look->notice, then);
+}
+
 /* An older agent fails on the last line without knowing why, so the attempt's stderr gets the reason. */
 static void page_break(struct exchange *x)
 {
 	static const char reason[] = "dtss: the results of an array that this task depends on are too large for this "
 				     "agent; upgrade it to release 0.4\n";
 	struct look *look = x->state;
-	struct dtss_log_chunk *chunk = &look->notice.u.log_append.chunk;
 	char line[32];
 
 	text_add(&look->page.body, line, (size_t)snprintf(line, sizeof line, "{\"skip\":%zu}\n", look->page.done));
-	*chunk = (struct dtss_log_chunk){ chunk->fence, DTSS_LOG_STDERR, 0, 0, reason, sizeof reason - 1 };
 	if (is_older_agent(x))
-		exchange_ask(x, &look->notice, page_reply);
+		notify(x, reason, page_reply);
 	else
 		page_reply(x, NULL);
 }
@@ -159,6 +185,7 @@ static void none(struct exchange *x, int code, const char *why)
 	}
 	if (look->agent) {
 		reply_text(x, MHD_HTTP_NO_CONTENT, "application/octet-stream", calloc(1, 1), 0);
+		report_artifacts(x);
 		return;
 	}
 	problem_set(&p, code, "task %llu %s", (unsigned long long)x->task, why);
@@ -256,6 +283,49 @@ static int look_for_index(struct exchange *x, const struct dtss_task_view *task)
 	return 1;
 }
 
+static size_t array_indices(struct exchange *x, const struct dtss_task_view *array, uint32_t all[ARRAY_RESULTS_MAX])
+{
+	struct dtss_task_links links = { .size = sizeof links };
+	const size_t total = array_list(array->spec->array, all);
+
+	(void)dtss_node_answer_links(x->server->node, 0, &links);
+	return has_items(array->spec) && links.indices.count < total ? (size_t)links.indices.count : total;
+}
+
+/* Lists the indices whose artifacts the agent's task receives. As for results, the oldest array that is still kept decides. */
+static void look_for_indices(struct exchange *x, const struct dtss_task_view *task)
+{
+	struct look *look = x->state;
+	struct text *t = &look->page.body;
+	uint32_t all[ARRAY_RESULTS_MAX] = { (uint32_t)look->index };
+
+	if (task && task->spec->array && !task->spec->array_of) {
+		const size_t total = look->index >= 0 ? 1 : array_indices(x, task, all);
+
+		if (total == 0 && !has_items(task->spec)) {
+			reply_error(x, DTSS_E_TOO_BIG, "a task can receive the artifacts of at most %d indices",
+				    ARRAY_RESULTS_MAX);
+			return;
+		}
+		t->len = 0;
+		text_open(t, '{');
+		text_put_open(t, "indices", '[');
+		for (size_t i = 0; i < total; i++)
+			text_number(t, all[i]);
+		text_close(t, ']');
+		text_close(t, '}');
+		x->task = earlier_array(task);
+		if (x->task) {
+			look_again(x);
+			return;
+		}
+	}
+	if (t->len > 0 || t->failed)
+		reply_result(x, t);
+	else
+		none(x, DTSS_E_NOT_FOUND, "is no array");
+}
+
 /* Chooses the indices of the page. A retry has only some of them, so the oldest array that is still kept decides. Returns as
  * look_for_index() does. */
 static int look_for_page(struct exchange *x, const struct dtss_task_view *task)
@@ -263,16 +333,12 @@ static int look_for_page(struct exchange *x, const struct dtss_task_view *task)
 	struct look *look = x->state;
 	struct page *page = &look->page;
 	size_t first = (size_t)page->number * ARRAY_RESULTS_PAGE, total;
-	struct dtss_task_links links = { .size = sizeof links };
 	uint32_t all[ARRAY_RESULTS_MAX];
 
 	if (!task || !task->spec->array || task->spec->array_of)
 		return 0;
 	snprintf(look->name, sizeof look->name, "%s", task->spec->name ? task->spec->name : "");
-	total = array_list(task->spec->array, all);
-	(void)dtss_node_answer_links(x->server->node, 0, &links);
-	if (has_items(task->spec) && links.indices.count < total)
-		total = (size_t)links.indices.count;
+	total = array_indices(x, task, all);
 	page->pages = total ? (total + ARRAY_RESULTS_PAGE - 1) / ARRAY_RESULTS_PAGE : (size_t)has_items(task->spec);
 	for (page->count = 0; page->count < ARRAY_RESULTS_PAGE && first + page->count < total; page->count++)
 		page->indices[page->count] = all[first + page->count];
@@ -287,6 +353,32 @@ static int look_for_page(struct exchange *x, const struct dtss_task_view *task)
 	return 1;
 }
 
+static void refuse_older_agent(struct exchange *x, const struct dtss_answer *answer)
+{
+	(void)answer;
+	reply_error(x, DTSS_E_UNSUPPORTED, "the dependency has artifacts, which need an agent of release 0.4");
+}
+
+/* Returns as look_for_index() does. */
+static int look_for_agent(struct exchange *x, const struct dtss_task_view *task)
+{
+	struct look *look = x->state;
+
+	look->has_artifacts |= task && task->spec->artifact_count > 0;
+	if (look->has_artifacts && is_older_agent(x)) /* It would run the task without the files. */
+		notify(x,
+		       "dtss: this agent cannot receive the artifacts of the task's dependencies; upgrade it to release 0.4\n",
+		       refuse_older_agent);
+	else if (look->wanted == WANT_NOTHING)
+		none(x, DTSS_E_NOT_FOUND, "lists the items");
+	else if (look->wanted == WANT_INDICES)
+		look_for_indices(x, task);
+	else
+		return look->index >= 0 ? look_for_index(x, task) :
+					  look->wanted == WANT_RESULT && look_for_page(x, task);
+	return 1;
+}
+
 static void task_looked_at(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_LOG_READ, .u.log_read.task = { x->task } };
@@ -296,7 +388,7 @@ static void task_looked_at(struct exchange *x, const struct dtss_answer *answer)
 	char what[32], why[256];
 
 	if (look->agent && (answer->result == 0 || answer->result == DTSS_E_NOT_FOUND) &&
-	    (look->index >= 0 ? look_for_index : look_for_page)(x, answer->result == 0 ? task : NULL))
+	    look_for_agent(x, answer->result == 0 ? task : NULL))
 		return;
 	if (answer->result != 0) {
 		snprintf(what, sizeof what, "task %llu", (unsigned long long)x->task);
@@ -319,6 +411,8 @@ static void task_looked_at(struct exchange *x, const struct dtss_answer *answer)
 	} else if (look->item && item_hash(task->spec) && item_hash(task->spec) != look->item) {
 		none(x, DTSS_E_NOT_FOUND,
 		     "has another item"); /* Only one of the arrays has run again with new items. */
+	} else if (task->state == DTSS_TASK_SUCCEEDED && look->wanted == WANT_ARTIFACTS) {
+		reply_artifacts(x, task, look->block);
 	} else if (task->state == DTSS_TASK_SUCCEEDED) {
 		snprintf(look->name, sizeof look->name, "%s", task->spec->name ? task->spec->name : "");
 		request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
@@ -370,6 +464,9 @@ struct parent {
 	dtss_task_id of;
 	uint64_t page;
 	uint64_t skip;
+	int64_t index; /* This and the following members are for files. */
+	uint64_t indices;
+	uint64_t block;
 };
 static const struct json_field parent_fields[] = {
 	ATTEMPT_FIELDS(struct parent, task, fence),
@@ -386,64 +483,101 @@ static const struct json_field parent_fields[] = {
 };
 const struct json_shape api_parent_query = { JSON_SHAPE("ParentQuery", parent_fields, struct parent) };
 
-/* 1: that worker has the attempt, and its task waited for the other one, or asks for the outcome of its group. */
-static int parent_is(const struct exchange *x, const struct parent *parent, int64_t *ret_index, uint64_t *ret_item,
-		     char group[DTSS_NAME_LEN_MAX + 1])
+static const struct json_field files_fields[] = {
+	ATTEMPT_FIELDS(struct parent, task, fence),
+	{ JSON_MEMBER(struct parent, of), .kind = &kind_number, .max = DTSS_TASK_ID_MAX,
+	  .about = "ID of the dependency whose artifacts to fetch (default: the task's uploads)" },
+	{ JSON_MEMBER(struct parent, index), .kind = &kind_number, .max = UINT32_MAX,
+	  .about = "Index, if the dependency is an array" },
+	{ JSON_MEMBER(struct parent, indices), .kind = &kind_number, .max = 1,
+	  .about = "1: list the indices to fetch, as JSON" },
+	{ JSON_MEMBER(struct parent, block), .kind = &kind_number, .max = UINT32_MAX,
+	  .about = "Number of a block, from 1 (default: the manifest)" },
+};
+const struct json_shape api_worker_files_query = { JSON_SHAPE("WorkerFilesQuery", files_fields, struct parent) };
+
+/* Returns a bit for each enum dtss_after_when with which the task depends on the other one. */
+static unsigned conditions_on(const struct dtss_task_spec *spec, dtss_task_id other)
+{
+	unsigned conditions = 0;
+
+	for (size_t i = 0; i < spec->after_count; i++)
+		if (spec->after[i].task.v == other.v)
+			conditions |= 1U << (spec->after_when ? spec->after_when[i] : DTSS_AFTER_OK);
+	return conditions;
+}
+
+/* Returns the specification of the attempt that the query names, if the worker may read what it asks for. Otherwise responds. */
+static const struct dtss_task_spec *attempt_spec(struct exchange *x, struct parent *parent)
 {
 	struct dtss_sched *sched = dtss_node_sched(x->server->node);
-	const struct dtss_attempt_view *last;
 	struct dtss_task_view view;
 
-	if (!sched || !dtss_sched_fence_live(sched, parent->task, parent->fence) ||
-	    dtss_sched_task_get(sched, parent->task, &view) != 0 || view.attempt_count == 0)
-		return 0;
-	*ret_index = view.spec->array_of ? atoll(view.spec->array) : -1;
-	*ret_item = item_hash(view.spec);
-	last = &view.attempts[view.attempt_count - 1];
-	if (parent->of.v == parent->task.v && group_outcome_wanted(view.spec) &&
-	    strcmp(last->worker, x->segment) == 0) {
-		snprintf(group, DTSS_NAME_LEN_MAX + 1, "%s", group_outcome_wanted(view.spec));
-		return 1;
+	if (exchange_query(x, parent) != 0)
+		return NULL;
+	if (!sched) {
+		reply_error(x, DTSS_E_AGAIN, "the store is not loaded; try again later");
+		return NULL;
 	}
-	for (size_t i = 0; i < view.spec->after_count && strcmp(last->worker, x->segment) == 0; i++)
-		if (view.spec->after[i].task.v == parent->of.v)
-			return 1;
-	return 0;
+	x->delegated = dtss_sched_fence_live(sched, parent->task, parent->fence) &&
+		       dtss_sched_task_get(sched, parent->task, &view) == 0 && view.attempt_count > 0 &&
+		       strcmp(view.attempts[view.attempt_count - 1].worker, x->segment) == 0 &&
+		       (parent->of.v == 0 || conditions_on(view.spec, parent->of) ||
+			(parent->of.v == parent->task.v && group_outcome_wanted(view.spec)));
+	if (x->delegated)
+		return view.spec;
+	reply_error(x, DTSS_E_FENCED,
+		    "worker %s may fetch only the results that its running attempts depend on, but it runs "
+		    "no attempt with fencing token %llu that depends on task %llu",
+		    x->segment, (unsigned long long)parent->fence, (unsigned long long)parent->of.v);
+	return NULL;
+}
+
+/* paired is the specification of an index that gets only the same index of an array, or NULL. */
+static void look_for_parent(struct exchange *x, const struct parent *parent, const struct dtss_task_spec *paired,
+			    enum wanted wanted)
+{
+	struct look *look = exchange_state(x, sizeof *look, look_free);
+
+	if (!look)
+		return;
+	look->agent = 1;
+	look->wanted = wanted;
+	look->block = parent->block;
+	look->index = paired && paired->array_of ? atoll(paired->array) : parent->index;
+	look->item = paired ? item_hash(paired) : 0;
+	look->of = parent->of.v;
+	look->page.number = parent->page;
+	look->page.skip = (size_t)parent->skip;
+	look->notice = (struct dtss_request){ .type = DTSS_REQUEST_LOG_APPEND,
+					      .u.log_append = { .task = parent->task, .chunk.fence = parent->fence } };
+	x->task = parent->of.v;
+	look_again(x);
 }
 
 void api_worker_result(struct exchange *x)
 {
-	struct parent parent = { .fence = 0 };
-	char group[DTSS_NAME_LEN_MAX + 1] = "";
-	int64_t index = -1;
-	uint64_t item = 0;
-	struct look *look;
+	struct parent parent = { .index = -1 };
+	const struct dtss_task_spec *spec = attempt_spec(x, &parent);
+	char group[DTSS_NAME_LEN_MAX + 1];
 
-	if (exchange_query(x, &parent) != 0)
-		return;
-	x->delegated = parent_is(x, &parent, &index, &item, group);
-	if (dtss_node_sched(x->server->node) && !x->delegated) {
-		reply_error(x, DTSS_E_FENCED,
-			    "worker %s may fetch only the results that its running attempts depend on, but it runs "
-			    "no attempt with fencing token %llu that depends on task %llu",
-			    x->segment, (unsigned long long)parent.fence, (unsigned long long)parent.of.v);
-		return;
-	}
-	if (group[0]) {
+	if (spec && parent.of.v == parent.task.v) {
+		snprintf(group, sizeof group, "%s", group_outcome_wanted(spec));
 		api_outcome_reply(x, group);
-		return;
+	} else if (spec) { /* An index has its item, and does not need the whole list. */
+		look_for_parent(x, &parent, spec,
+				conditions_on(spec, parent.of) == 1U << DTSS_AFTER_ITEMS ? WANT_NOTHING : WANT_RESULT);
 	}
-	look = exchange_state(x, sizeof *look, look_free);
-	if (!look)
-		return;
-	look->agent = 1;
-	look->index = index;
-	look->item = item;
-	look->of = parent.of.v;
-	look->page.number = parent.page;
-	look->page.skip = (size_t)parent.skip;
-	look->notice = (struct dtss_request){ .type = DTSS_REQUEST_LOG_APPEND,
-					      .u.log_append = { .task = parent.task, .chunk.fence = parent.fence } };
-	x->task = parent.of.v;
-	look_again(x);
+}
+
+void api_worker_files(struct exchange *x)
+{
+	struct parent parent = { .index = -1 };
+	const struct dtss_task_spec *spec = attempt_spec(x, &parent);
+
+	if (spec && parent.of.v == 0)
+		reply_uploads(x, spec, parent.block);
+	else if (spec)
+		look_for_parent(x, &parent, conditions_on(spec, parent.of) == 1U << DTSS_AFTER_EACH ? spec : NULL,
+				parent.indices ? WANT_INDICES : WANT_ARTIFACTS);
 }

@@ -3,14 +3,10 @@
 
 /* What attempts of a task have done: its agent asks once, when the first `dtss step` of an attempt asks it. */
 
-struct attempt_of {
-	dtss_task_id task;
-	uint64_t fence;
-};
 static const struct json_field attempt_fields[] = {
-	ATTEMPT_FIELDS(struct attempt_of, task, fence),
+	ATTEMPT_FIELDS(struct attempt_name, task, fence),
 };
-const struct json_shape api_attempt_query = { JSON_SHAPE("AttemptQuery", attempt_fields, struct attempt_of) };
+const struct json_shape api_attempt_query = { JSON_SHAPE("AttemptQuery", attempt_fields, struct attempt_name) };
 
 static void steps_read(struct exchange *x, const struct dtss_answer *answer)
 {
@@ -21,7 +17,7 @@ void api_worker_steps(struct exchange *x)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_LOG_READ };
 	struct dtss_sched *sched = dtss_node_sched(x->server->node);
-	struct attempt_of of = { .fence = 0 };
+	struct attempt_name of = { .fence = 0 };
 
 	if (exchange_query(x, &of) != 0 || log_of_another(x, of.task, of.fence))
 		return;

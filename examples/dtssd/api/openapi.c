@@ -8,6 +8,7 @@
 #include "dtssd/cells/headers.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/runs/api_run.h"
+#include "dtssd/files/api_files.h"
 
 /* What there is beside the answer of a route: other forms of it, and errors with more to say. */
 static const struct {
@@ -140,6 +141,11 @@ static const struct raw_route {
 	{ api_schedule_file, "text/plain", NULL, NULL },
 	{ api_outbox, "text/plain", NULL, NULL },
 	{ api_outbox_remove, "text/plain", NULL, NULL },
+	{ api_files_block, BYTES, NULL, NULL },
+	{ api_files_upload, BYTES, NULL, NULL },
+	{ api_worker_artifacts, BYTES, NULL, NULL },
+	{ api_worker_files, NULL, BYTES, "There are no files" },
+	{ api_task_files, NULL, BYTES, "There are no files" },
 	{ api_task_result, NULL, BYTES, NULL },
 	{ api_worker_steps, NULL, BYTES, NULL },
 	{ api_worker_input, NULL, BYTES, "The input has ended" },
@@ -167,7 +173,7 @@ static json_t *body_of(const struct route *route)
 		return json_pack("{s:b, s:{s:{s:{s:[o, o]}}, s:{s:o}}}", "required", 1, "content", "application/json",
 				 "schema", "oneOf", reference(&json_task), many(&json_task), "application/x-ndjson",
 				 "schema", reference(&json_task));
-	if (raw_of(route).takes)
+	if (raw_of(route).takes && strcmp(route->method, "GET") != 0)
 		return json_pack("{s:o}", "content", raw_content(raw_of(route).takes));
 	if (!route->takes)
 		return NULL;

@@ -18,6 +18,7 @@
 #include "dtssd/raft/raft.h"
 #include "dtssd/runs/api_run.h"
 #include "dtssd/summary/summary.h"
+#include "dtssd/files/api_files.h"
 
 #define V2 "/api/v2"
 
@@ -103,6 +104,24 @@ const struct route routes[] = {
 	      "Fetch the result of a dependency (for agents); 204 if there is none", NULL, NULL),
 	ROUTE("POST", V2 "/workers/{name}/steps", WORKER, api_worker_steps, 0, &api_attempt_query,
 	      "Fetch the steps that earlier attempts completed (for agents)", NULL, NULL),
+	ROUTE("GET", V2 "/workers/{name}/files", WORKER, api_worker_files, 0, &api_worker_files_query,
+	      "Fetch the uploads of a task or the artifacts of a dependency (for agents)", NULL, NULL),
+	ROUTE("POST", V2 "/workers/{name}/files", WORKER, api_worker_artifacts, ROUTE_FILES, &api_attempt_query,
+	      "Store the manifest of an attempt's artifacts (for agents)", NULL, &api_files_id),
+	ROUTE("GET", V2 "/tasks/{id}/artifacts", NODE, api_task_files, 0, &api_artifacts_query,
+	      "List the artifacts of a task", NULL, &api_artifact_list),
+	ROUTE("GET", V2 "/tasks/{id}/files", NODE, api_task_files, 0, &api_task_files_query,
+	      "Download an artifact, or the manifest or a block of all artifacts", NULL, NULL),
+	ROUTE("GET", V2 "/files", ANY, api_files_get, 0, &api_files_query, "Get the usage of the file storage", NULL,
+	      &api_files_usage),
+	ROUTE("GET", V2 "/files/blocks/{name}", WRITER, api_files_block, ROUTE_FILES, NULL,
+	      "Check whether you have sent the block with this SHA-256", NULL, &api_files_id),
+	ROUTE("POST", V2 "/files/blocks/{name}", WRITER, api_files_block, ROUTE_FILES, NULL,
+	      "Store a block under its SHA-256", NULL, &api_files_id),
+	ROUTE("POST", V2 "/files/uploads", WRITER, api_files_upload, ROUTE_FILES, NULL,
+	      "Store the manifest of an upload, and get its ID", NULL, &api_files_id),
+	ROUTE("POST", V2 "/files/gc", ADMIN, api_files_gc, 0, &api_files_gc_query, "Remove unused files", NULL,
+	      &api_files_cleaned),
 	ROUTE("POST", V2 "/schedules", NODE, api_schedules_put, ROUTE_COMMIT | ROUTE_ONCE, &api_schedule_put_query,
 	      "Create or replace a schedule", &api_schedule_definition, &json_schedule_view),
 	ROUTE("GET", V2 "/schedules", NODE, api_schedules_list, 0, &api_schedule_page_query,

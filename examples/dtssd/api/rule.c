@@ -25,6 +25,8 @@ static const char *requirement(const struct exchange *x, enum route_rule rule)
 		    (p->role == DTSS_ROLE_READER && p->queue_count == 0))
 			return NULL;
 		return "an admin, an operator or a reader of all queues";
+	case ROUTE_RULE_WRITER:
+		return p->role != DTSS_ROLE_READER ? NULL : "a role that can submit or run tasks";
 	case ROUTE_RULE_ADMIN:
 		break;
 	}

@@ -11,6 +11,7 @@
 #include "dtssd/cells/headers.h"
 #include "dtssd/cells/peer.h"
 #include "dtssd/cluster/cluster.h"
+#include "dtssd/files/api_files.h"
 #include "dtssd/link/identity.h"
 #include "dtssd/ui/assets.h"
 
@@ -89,6 +90,8 @@ void admit_route(struct exchange *x)
 	if (!standby_refuses(x) && !rule_refuses(x, x->route->rule) && !(x->route->flags & ROUTE_V1) &&
 	    !identity_refuses(x) && !cell_headers_refuse(x) && (!(x->route->flags & ROUTE_ONCE) || once_admit(x) == 0))
 		exchange_each(x, MHD_GET_ARGUMENT_KIND, admit_parameter, x);
+	if (!x->status && x->route->flags & ROUTE_FILES)
+		api_files_admit(x);
 }
 
 void admit(struct exchange *x, const char *method, const char *version)

@@ -214,6 +214,9 @@ static const struct option_def keys[] = {
 	  "record the scheduler's inputs in DIR for a later replay; \"off\" records nothing (default: "
 	  "PATH.trace for sqlite:PATH; off for other stores)",
 	  TEXT(trace, set_trace, KEY_PATH), .expected = "expected a directory, or off" },
+	{ "files", "LOCATION",
+	  "store uploads and artifacts in a directory or in s3://BUCKET/PREFIX (default: PATH.files for sqlite:PATH)",
+	  TEXT(files, set_text, KEY_PATH), .expected = "expected a directory or s3://BUCKET/PREFIX" },
 	{ "token-file", "FILE",
 	  "require the bearer token in the first line of FILE; needed to listen on a "
 	  "non-loopback address",
@@ -260,6 +263,7 @@ static const struct option_def keys[] = {
 	{ "audit_bytes_max", NUMBER(audit_bytes_max, DTSS_AUDIT_BYTES_MIN, DTSS_AUDIT_BYTES_MAX),
 	  .flags = KEY_CLUSTER | KEY_LIVE },
 	{ "trace_bytes_max", NUMBER(trace_bytes_max, DTSS_TRACE_BYTES_MIN, TRACE_BYTES_MAX) },
+	{ "files_bytes_max", NUMBER(files_bytes_max, 1048576, INT64_C(1) << 50) },
 	{ "http_head_ms", NUMBER(http.head_ms, 1, HTTP_MS_MAX), .flags = KEY_LIVE },
 	{ "http_body_ms", NUMBER(http.body_ms, 1, HTTP_MS_MAX), .flags = KEY_LIVE },
 	{ "http_body_ms_max", NUMBER(http.body_ms_max, 1, HTTP_MS_MAX), .flags = KEY_LIVE },

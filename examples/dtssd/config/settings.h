@@ -36,6 +36,8 @@ struct settings {
 	uint64_t trace_bytes_max; /* 0: the default */
 	uint64_t audit_bytes_max; /* 0: the default */
 	uint64_t event_bytes_max; /* 0: the store's default */
+	char *files;              /* a directory or s3://BUCKET/PREFIX; NULL: beside the database */
+	uint64_t files_bytes_max; /* 0: the default */
 	char *hosts;              /* names with commas between them */
 	uint64_t away_ms;         /* how long agents are left their work when it goes in good order */
 	char *keep;               /* retention.h; NULL: the default */

@@ -8,6 +8,7 @@
 #include <sys/un.h>
 #include "common/log.h"
 #include "dtssd/api/recent.h"
+#include "dtssd/files/files.h"
 #include "dtssd/grpc/grpc.h"
 #include "dtssd/http/preface.h"
 #include "dtssd/tls/tls.h"
@@ -21,6 +22,8 @@
  */
 #define ACCEPTS_OF_A_LOOK 10
 #define ACCEPTING_LOOKS_MAX 32
+/* One look moves only a few kilobytes of a file, so a round looks again for this long while data is flowing. */
+#define TRANSFER_SLICE_NS 250000
 
 static void http_log(void *cls, const char *fmt, va_list args)
 {
@@ -99,7 +102,7 @@ void server_adopt(void *ctx, int fd)
  */
 void server_look(struct server *s)
 {
-	int looks = 0, answered = s->resumed, more, accepting;
+	int looks = 0, answered = s->resumed, more, accepting, transferring;
 	size_t before, accepted;
 
 	s->round++;
@@ -119,7 +122,9 @@ void server_look(struct server *s)
 		looks++;
 		more = s->resumed || (answered && looks < HTTP_LOOKS) || s->requests - before >= HTTP_CROWD;
 		accepting = !s->tls && s->connections.accepted - accepted >= ACCEPTS_OF_A_LOOK;
-	} while ((more && looks < HTTP_LOOKS_MAX) || (accepting && looks < ACCEPTING_LOOKS_MAX));
+		transferring = file_service_is_transferring(s->files) && server_idle_ms(s) == 0 &&
+			       dtss_now().mono_ns - s->now.mono_ns < TRANSFER_SLICE_NS;
+	} while (transferring || (more && looks < HTTP_LOOKS_MAX) || (accepting && looks < ACCEPTING_LOOKS_MAX));
 	grpc_read(s);
 }
 

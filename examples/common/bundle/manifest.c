@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: MIT */
+#include "common/bundle/manifest.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/memory.h"
+
+void manifest_add(struct text *t, const struct manifest_record *record)
+{
+	char head[32];
+
+	if (t->len == 0)
+		text_add(t, MANIFEST_HEADER, sizeof MANIFEST_HEADER);
+	if (!record)
+		return;
+	text_add(t, head,
+		 (size_t)snprintf(head, sizeof head, "%c %llu ", record->type, (unsigned long long)record->size));
+	text_add(t, record->name, strlen(record->name) + 1);
+	if (record->target)
+		text_add(t, record->target, strlen(record->target) + 1);
+}
+
+static int path_is_valid(const char *path)
+{
+	if (strlen(path) > BUNDLE_PATH_LEN_MAX)
+		return 0;
+	do {
+		const size_t len = strcspn(path, "/");
+
+		if (len <= 2 && strspn(path, ".") == len)
+			return 0;
+		path += len;
+	} while (*path++);
+	return 1;
+}
+
+/* Returns the start of the next record, or NULL if this one is malformed. */
+static const char *record_read(struct manifest_record *r, const char *at, const char *end)
+{
+	char *after;
+
+	if (!at[0] || !strchr("fxdlb", at[0]) || at[1] != ' ' || at[2] < '0' || at[2] > '9')
+		return NULL;
+	*r = (struct manifest_record){ (enum record_type)at[0], strtoull(at + 2, &after, 10), NULL, NULL };
+	if (*after != ' ')
+		return NULL;
+	r->name = after + 1;
+	at += strlen(at) + 1;
+	if (r->type != RECORD_LINK)
+		return at;
+	r->target = at;
+	return at < end && at[0] && strlen(at) < PATH_LEN_MAX ? at + strlen(at) + 1 : NULL;
+}
+
+/* Counts the record, or returns what was expected instead. */
+static const char *record_count(struct manifest *m, const struct manifest_record *r)
+{
+	if (r->type == RECORD_BLOCK) {
+		if (!digest_is_valid(r->name) || r->size == 0 || r->size > BLOCK_BYTES_MAX)
+			return "a block of 1 byte to 2 MiB with its SHA-256";
+		m->block_count++;
+		return NULL;
+	}
+	if (!path_is_valid(r->name))
+		return "a relative path of at most 1024 bytes, without \".\", \"..\" or empty parts";
+	if (m->block_count > 0 || (m->entry_count > 0 && strcmp(r[-1].name, r->name) >= 0))
+		return "unique paths in byte order, before the blocks";
+	if (r->size > 0 && r->type != RECORD_FILE && r->type != RECORD_EXECUTABLE)
+		return "size 0 for a directory or link";
+	if (m->entry_count == BUNDLE_ENTRIES_MAX || r->size > BUNDLE_BYTES_MAX - m->bytes)
+		return "at most 100000 entries and 64 GiB";
+	m->entry_count++;
+	m->bytes += r->size;
+	return NULL;
+}
+
+static int records_read(struct manifest *m, struct problem *p)
+{
+	const char *at = m->text + sizeof MANIFEST_HEADER, *end = m->text + m->len;
+	uint64_t block_bytes = 0;
+	size_t cap = 0;
+
+	for (size_t i = 0; at < end; i++) {
+		const char *expected = "\"TYPE SIZE NAME\", and a target after a link";
+
+		if (grow_array(&m->entries, &cap, i + 1, sizeof *m->entries) != 0)
+			return problem_set(p, DTSS_E_NOMEM, "out of memory");
+		at = record_read(&m->entries[i], at, end);
+		if (at)
+			expected = record_count(m, &m->entries[i]);
+		if (expected)
+			return problem_set(p, DTSS_E_INVALID, "record %zu of the manifest: expected %s", i + 1,
+					   expected);
+		m->blocks = m->entries + m->entry_count;
+		block_bytes += m->block_count > 0 ? m->entries[i].size : 0;
+	}
+	return block_bytes == m->bytes ?
+		       0 :
+		       problem_set(p, DTSS_E_INVALID, "the manifest's files and blocks differ in total size");
+}
+
+int manifest_parse(struct manifest *m, char *text, size_t len, struct problem *p)
+{
+	int rc;
+
+	*m = (struct manifest){ .len = len };
+	m->text = text;
+	if (len > MANIFEST_BYTES_MAX)
+		rc = problem_set(p, DTSS_E_TOO_BIG, "the manifest exceeds the limit of 6 MiB");
+	else if (len == 0 || text[len - 1] || strcmp(text, MANIFEST_HEADER) != 0)
+		rc = problem_set(p, DTSS_E_INVALID,
+				 "expected a manifest that starts with \"" MANIFEST_HEADER "\"; see dtss_files(7)");
+	else
+		rc = records_read(m, p);
+	if (rc != 0)
+		manifest_fini(m);
+	return rc;
+}
+
+void manifest_fini(struct manifest *m)
+{
+	free(m->text);
+	free(m->entries);
+	*m = (struct manifest){ 0 };
+}

@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: MIT */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "common/bundle/courier.h"
+#include "common/bundle/libarchive.h"
+
+/* Each file is written under a temporary name and then renamed, so an interruption leaves no truncated file. */
+#define EXTRACT_FLAGS                                                                                                  \
+	(ARCHIVE_EXTRACT_SECURE_SYMLINKS | ARCHIVE_EXTRACT_SECURE_NODOTDOT | ARCHIVE_EXTRACT_SECURE_NOABSOLUTEPATHS |  \
+	 ARCHIVE_EXTRACT_NO_OVERWRITE)
+
+struct receiving {
+	struct courier *courier;
+	const char *path;
+	const struct manifest *manifest;
+	unsigned flags;
+	struct archive *disk;
+	size_t requested, opened; /* blocks */
+	const char *data;         /* the unread part of the open block */
+	size_t left;
+	size_t conflicts;
+	char conflict[200]; /* the first one */
+	char temporary[48];
+};
+
+/* ---- blocks ---- */
+
+static void request_block(struct receiving *r, size_t i)
+{
+	const struct manifest_record *block = &r->manifest->blocks[i];
+	struct courier *c = r->courier;
+	struct parcel *p = &c->state->parcels[i % COURIER_WINDOW];
+
+	if (c->cache_get && !p->body)
+		p->body = malloc(BLOCK_BYTES_MAX);
+	if (!c->cache_get || !p->body || !c->cache_get(c->ctx, block->name, p->body, (size_t)block->size) ||
+	    !digest_matches(block->name, p->body, (size_t)block->size))
+		courier_queue(p, "GET", "%s&block=%zu", r->path, i + 1);
+}
+
+static int open_block(struct receiving *r)
+{
+	const struct manifest_record *block = &r->manifest->blocks[r->opened];
+	struct courier *c = r->courier;
+	struct parcel *p = &c->state->parcels[r->opened % COURIER_WINDOW];
+	int is_cached, rc;
+
+	courier_switch(c, 0);
+	while (r->requested < r->manifest->block_count && r->requested < r->opened + COURIER_WINDOW)
+		request_block(r, r->requested++);
+	is_cached = p->state == PARCEL_IDLE;
+	rc = courier_wait(c, p);
+	r->opened++;
+	r->data = is_cached ? p->body : p->response.bytes;
+	r->left = (size_t)block->size;
+	if (rc != 0 || is_cached)
+		return rc;
+	if (p->response.len != r->left || !digest_matches(block->name, r->data, r->left))
+		return problem_set(&c->problem, DTSS_E_CORRUPT,
+				   "block %s has a wrong checksum; the file storage may be damaged", block->name);
+	courier_switch(c, 0);
+	if (c->cache_put)
+		c->cache_put(c->ctx, block->name, r->data, r->left);
+	courier_switch(c, 1);
+	return 0;
+}
+
+static int cannot_write(struct receiving *r, const char *path, const char *why)
+{
+	return problem_set(&r->courier->problem, DTSS_E_IO, "cannot write \"%.200s\": %s", path, why);
+}
+
+/* Writes the next bytes to the open file, or discards them if path is NULL. */
+static int copy_data(struct receiving *r, uint64_t size, const char *path)
+{
+	while (size > 0) {
+		const int rc = r->left > 0 ? 0 : open_block(r);
+		const size_t len = size < r->left ? (size_t)size : r->left;
+
+		if (rc != 0)
+			return rc;
+		if (path && libarchive.write_data(r->disk, r->data, len) != (la_ssize_t)len)
+			return cannot_write(r, path, libarchive_error(r->disk));
+		r->data += len;
+		r->left -= len;
+		r->courier->state->done_bytes += len;
+		size -= len;
+	}
+	return 0;
+}
+
+/* ---- entries ---- */
+
+static int files_are_equal(const char *first, const char *second)
+{
+	const int a = open(first, O_RDONLY | O_NOFOLLOW | O_CLOEXEC),
+		  b = open(second, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	char data[2][32768];
+	ssize_t n;
+
+	do
+		n = read(a, data[0], sizeof data[0]);
+	while (n > 0 && read(b, data[1], sizeof data[1]) == n && memcmp(data[0], data[1], (size_t)n) == 0);
+	close(a);
+	close(b);
+	return n == 0;
+}
+
+static int is_same(const struct manifest_record *e, const char *temporary, const char *path, const struct stat *st)
+{
+	char target[PATH_LEN_MAX] = "";
+
+	if (e->target)
+		return readlink(path, target, sizeof target - 1) > 0 && strcmp(target, e->target) == 0;
+	return S_ISREG(st->st_mode) && (uint64_t)st->st_size == e->size && files_are_equal(temporary, path);
+}
+
+static void note_conflict(struct receiving *r, const char *path)
+{
+	if (r->conflicts++ == 0)
+		snprintf(r->conflict, sizeof r->conflict, "%.199s", path);
+}
+
+/* Returns 1 if a file or link stands where path needs a directory. With BUNDLE_FORCE it is removed, but never followed. */
+static int is_obstructed(struct receiving *r, char *path)
+{
+	int found = 0;
+
+	for (char *slash = strchr(path, '/'); slash && !found; slash = strchr(slash + 1, '/')) {
+		struct stat st;
+
+		*slash = '\0';
+		found = lstat(path, &st) == 0 && !S_ISDIR(st.st_mode) &&
+			(!(r->flags & BUNDLE_FORCE) || unlink(path) != 0);
+		if (found && strcmp(r->conflict, path) != 0)
+			note_conflict(r, path);
+		*slash = '/';
+	}
+	return found;
+}
+
+static int create(struct receiving *r, const struct manifest_record *e, const char *as, const char *path)
+{
+	const mode_t type = e->target ? S_IFLNK : e->type == RECORD_DIRECTORY ? S_IFDIR : S_IFREG;
+	struct archive_entry *entry = libarchive.entry_new();
+	int rc;
+
+	if (!entry)
+		return cannot_write(r, path, strerror(ENOMEM));
+	libarchive.entry_copy_pathname(entry, as);
+	libarchive.entry_copy_symlink(entry, e->target);
+	libarchive.entry_set_mode(entry, type | (e->type == RECORD_FILE ? 0666 : 0777));
+	rc = libarchive.write_header(r->disk, entry) == ARCHIVE_OK ? copy_data(r, e->size, path) :
+								     cannot_write(r, path, libarchive_error(r->disk));
+	if (libarchive.write_finish_entry(r->disk) != ARCHIVE_OK && rc == 0)
+		rc = cannot_write(r, path, libarchive_error(r->disk));
+	libarchive.entry_free(entry);
+	return rc;
+}
+
+static int receive_entry(struct receiving *r, const struct manifest_record *e, const char *subdir)
+{
+	char path[PATH_LEN_MAX], temporary[PATH_LEN_MAX + sizeof r->temporary];
+	struct stat st;
+	int rc;
+
+	if (snprintf(path, sizeof path, "%s%s%s%s", subdir, subdir[0] ? "/" : "", e->name,
+		     e->type == RECORD_DIRECTORY ? "/" : "") >= PATH_LEN_MAX)
+		return cannot_write(r, path, strerror(ENAMETOOLONG));
+	if (is_obstructed(r, path))
+		return copy_data(r, e->size, NULL);
+	if (e->type == RECORD_DIRECTORY)
+		return lstat(path, &st) == 0 ? 0 : create(r, e, path, path);
+	snprintf(temporary, sizeof temporary, "%.*s%s", (int)(basename(path) - path), path, r->temporary);
+	rc = create(r, e, temporary, path);
+	if (rc == 0 && (r->flags & BUNDLE_FORCE || lstat(path, &st) != 0)) {
+		if (rename(temporary, path) == 0)
+			return 0;
+		rc = cannot_write(r, path, strerror(errno));
+	} else if (rc == 0 && !is_same(e, temporary, path, &st)) {
+		note_conflict(r, path);
+	}
+	(void)unlink(temporary);
+	return rc;
+}
+
+int bundle_receive(struct courier *c, const char *path, const struct manifest *m, const char *dir, const char *subdir,
+		   unsigned flags)
+{
+	struct receiving r = { .courier = c, .path = path, .manifest = m, .flags = flags };
+	int rc = courier_enter(c, dir);
+
+	if (rc != 0)
+		return rc;
+	c->state->total_bytes = m->bytes;
+	snprintf(r.temporary, sizeof r.temporary, ".dtss-%x-%llx.part", (unsigned)getpid(),
+		 (unsigned long long)dtss_now().wall_ns);
+	r.disk = libarchive.write_disk_new();
+	if (!r.disk || libarchive.write_disk_set_options(r.disk, EXTRACT_FLAGS) != ARCHIVE_OK)
+		rc = cannot_write(&r, dir, strerror(ENOMEM));
+	for (size_t i = 0; rc == 0 && i < m->entry_count; i++) {
+		rc = receive_entry(&r, &m->entries[i], subdir ? subdir : "");
+		rc = rc != 0 ? rc : courier_tick(c);
+	}
+	libarchive.free(r.disk);
+	courier_leave(c);
+	if (rc == 0 && r.conflicts > 1)
+		return problem_set(&c->problem, DTSS_E_CONFLICT, "different files exist at \"%s\" and %zu more",
+				   r.conflict, r.conflicts - 1);
+	if (rc == 0 && r.conflicts == 1)
+		return problem_set(&c->problem, DTSS_E_CONFLICT, "a different file exists at \"%s\"", r.conflict);
+	return rc;
+}

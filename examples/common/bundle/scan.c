@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: MIT */
+#include "common/bundle/scan.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "common/bundle/courier.h"
+#include "common/bundle/libarchive.h"
+
+/* glob(3) is not used, because it follows links out of the tree and does not know "**". */
+struct walk {
+	struct tree_scan *scan;
+	struct courier *courier;
+	unsigned flags;
+	size_t matches;
+	char path[PATH_LEN_MAX]; /* starts with "." */
+};
+
+static const char *shown(const char *path)
+{
+	return strncmp(path, "./", 2) == 0 ? path + 2 : path;
+}
+
+static int unreadable(struct walk *w, const char *path, const char *why)
+{
+	return w->flags & BUNDLE_PARTIAL ? 0 :
+					   problem_set(&w->courier->problem, DTSS_E_INVALID,
+						       "cannot send \"%.200s\": %s", shown(path), why);
+}
+
+static int compare(const void *a, const void *b)
+{
+	return strcmp(((const struct scanned *)a)->record.name, ((const struct scanned *)b)->record.name);
+}
+
+/* Patterns may overlap. A link that one of them has followed gives way to its target. */
+static int deduplicate(struct walk *w)
+{
+	struct tree_scan *s = w->scan;
+	size_t kept = 0;
+
+	if (s->count > 1)
+		qsort(s->entries, s->count, sizeof *s->entries, compare);
+	for (size_t i = 0; i < s->count; i++)
+		if (kept == 0 || compare(&s->entries[kept - 1], &s->entries[i]) != 0)
+			s->entries[kept++] = s->entries[i];
+		else if (s->entries[kept - 1].record.type == RECORD_LINK)
+			s->entries[kept - 1] = s->entries[i];
+	s->count = kept;
+	s->bytes = 0;
+	for (size_t i = 0; i < kept && s->bytes <= BUNDLE_BYTES_MAX; i++)
+		s->bytes += s->entries[i].record.size;
+	if (kept > BUNDLE_ENTRIES_MAX)
+		return problem_set(&w->courier->problem, DTSS_E_TOO_BIG,
+				   "there are more than %d files; pack them into an archive", BUNDLE_ENTRIES_MAX);
+	return s->bytes > BUNDLE_BYTES_MAX ?
+		       problem_set(&w->courier->problem, DTSS_E_TOO_BIG, "the files exceed the limit of 64 GiB") :
+		       0;
+}
+
+static const char *keep(struct tree_scan *s, const char *text)
+{
+	char *copy = arena_take(&s->names, strlen(text) + 1);
+
+	return copy ? memcpy(copy, text, strlen(text) + 1) : NULL;
+}
+
+static int add_entry(struct walk *w, const char *path, const struct stat *st, const char *target)
+{
+	struct manifest_record r = { .type = target ? RECORD_LINK : RECORD_DIRECTORY };
+	struct tree_scan *s = w->scan;
+
+	if (strcmp(path, ".") == 0)
+		return 0;
+	if (strlen(shown(path)) > BUNDLE_PATH_LEN_MAX)
+		return unreadable(w, path, "the path is longer than 1024 bytes");
+	if (S_ISREG(st->st_mode)) {
+		if (faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) != 0)
+			return unreadable(w, path, strerror(errno));
+		r.type = st->st_mode & S_IXUSR ? RECORD_EXECUTABLE : RECORD_FILE;
+		r.size = (uint64_t)st->st_size;
+	} else if (!target && !S_ISDIR(st->st_mode)) {
+		return unreadable(w, path, "it is not a regular file, directory or link");
+	}
+	r.name = keep(s, shown(path));
+	r.target = target ? keep(s, target) : NULL;
+	if (!r.name || (target && !r.target) || grow_array(&s->entries, &s->cap, s->count + 1, sizeof *s->entries) != 0)
+		return problem_set(&w->courier->problem, DTSS_E_NOMEM, "out of memory");
+	s->entries[s->count++] = (struct scanned){ r, st->st_dev, st->st_ino, st->st_mtim };
+	return s->count > BUNDLE_ENTRIES_MAX * 3 / 2 ? deduplicate(w) : courier_tick(w->courier);
+}
+
+/* Adds the directory at w->path with everything in it. Only that path itself may be a link that is followed. */
+static int add_tree(struct walk *w)
+{
+	struct archive *disk = libarchive.read_disk_new();
+	struct archive_entry *entry;
+	int rc = 0, status;
+
+	if (!disk)
+		return problem_set(&w->courier->problem, DTSS_E_NOMEM, "out of memory");
+	libarchive.read_disk_set_behavior(disk, ARCHIVE_READDISK_NO_XATTR | ARCHIVE_READDISK_NO_ACL |
+							ARCHIVE_READDISK_NO_FFLAGS);
+	libarchive.read_disk_set_symlink_hybrid(disk);
+	status = libarchive.read_disk_open(disk, w->path);
+	while (rc == 0 && status != ARCHIVE_EOF) {
+		status = libarchive.read_next_header(disk, &entry);
+		if (status == ARCHIVE_OK) {
+			libarchive.read_disk_descend(disk);
+			rc = add_entry(w, libarchive.entry_pathname(entry), libarchive.entry_stat(entry),
+				       libarchive.entry_symlink(entry));
+		} else if (status != ARCHIVE_EOF) {
+			rc = unreadable(w, w->path, libarchive.error_string(disk) ? libarchive.error_string(disk) : "");
+			status = status == ARCHIVE_FATAL ? ARCHIVE_EOF : status;
+		}
+	}
+	libarchive.free(disk);
+	return rc;
+}
+
+static int match(struct walk *w, const char *pattern);
+
+/* Continues at w->path. rest is "" at the end of the pattern, and otherwise starts with a slash. */
+static int visit(struct walk *w, const char *rest, int may_follow)
+{
+	char target[PATH_LEN_MAX] = "";
+	struct stat st;
+	int rc;
+
+	if (lstat(w->path, &st) != 0 || (S_ISLNK(st.st_mode) && readlink(w->path, target, sizeof target - 1) < 0))
+		return errno == ENOENT ? 0 : unreadable(w, w->path, strerror(errno));
+	if (target[0] && may_follow && (rest[0] || target[0] == '/' || strstr(target, "..")))
+		(void)stat(w->path, &st); /* A dangling link stays a link. */
+	if (rest[0] && !S_ISDIR(st.st_mode))
+		return 0;
+	if (rest[strspn(rest, "/")]) {
+		const size_t before = w->matches;
+
+		rc = match(w, rest + strspn(rest, "/"));
+		return rc == 0 && target[0] && w->matches > before ? add_entry(w, w->path, &st, NULL) : rc;
+	}
+	w->matches++;
+	return S_ISDIR(st.st_mode) ? add_tree(w) : add_entry(w, w->path, &st, S_ISLNK(st.st_mode) ? target : NULL);
+}
+
+static int visit_child(struct walk *w, const char *name, const char *rest, int may_follow)
+{
+	const size_t len = strlen(w->path);
+	int rc;
+
+	if (len > BUNDLE_PATH_LEN_MAX)
+		return unreadable(w, w->path, "the path is longer than 1024 bytes");
+	snprintf(w->path + len, sizeof w->path - len, "/%s", name);
+	rc = visit(w, rest, may_follow);
+	w->path[len] = '\0';
+	return rc != 0 ? rc : courier_tick(w->courier);
+}
+
+/* Matches a pattern below the directory w->path. A slash precedes the pattern in memory. */
+static int match(struct walk *w, const char *pattern)
+{
+	const char *rest = pattern + strcspn(pattern, "/");
+	const int may_follow = (w->flags & BUNDLE_FOLLOW) != 0, is_deep = strncmp(pattern, "**/", 3) == 0;
+	const size_t before = w->matches;
+	char part[BUNDLE_PATH_LEN_MAX + 1];
+	struct dirent *child;
+	DIR *dir;
+	int rc;
+
+	snprintf(part, sizeof part, "%.*s", (int)(rest - pattern), pattern);
+	/* The name of an existing file stands for itself, even if it has brackets. */
+	rc = is_deep || strcmp(part, ".") == 0 ? visit(w, rest, may_follow) : visit_child(w, part, rest, may_follow);
+	if (rc != 0 || !strpbrk(part, w->matches > before ? "*?" : "*?[\\"))
+		return rc;
+	dir = opendir(w->path);
+	if (!dir)
+		return unreadable(w, w->path, strerror(errno));
+	while (rc == 0 && (child = readdir(dir)))
+		if (strcmp(child->d_name, ".") != 0 && strcmp(child->d_name, "..") != 0 &&
+		    fnmatch(part, child->d_name, FNM_PERIOD) == 0)
+			rc = visit_child(w, child->d_name, is_deep ? pattern - 1 : rest, may_follow && !is_deep);
+	closedir(dir);
+	return rc;
+}
+
+static int scan_pattern(struct walk *w, const char *pattern)
+{
+	char slashed[BUNDLE_PATH_LEN_MAX + 3];
+	const size_t len = (size_t)snprintf(slashed, sizeof slashed, "/%s/", pattern);
+	int rc;
+
+	if (slashed[1] == '/' || strstr(slashed, "/../") || len >= sizeof slashed)
+		return problem_set(
+			&w->courier->problem, DTSS_E_INVALID,
+			"cannot send \"%.200s\": expected a relative path of at most 1024 bytes, without \"..\"",
+			pattern);
+	slashed[len - 1] = '\0';
+	w->matches = 0;
+	rc = match(w, slashed + 1);
+	if (rc == 0 && w->matches == 0 && !(w->flags & BUNDLE_PARTIAL))
+		return problem_set(&w->courier->problem, DTSS_E_INVALID, "no file matches \"%s\"", pattern);
+	return rc;
+}
+
+int tree_scan(struct tree_scan *scan, struct courier *c, const struct bundle_source *source)
+{
+	struct walk w = { scan, c, source->flags, 0, "." };
+	int rc = 0;
+
+	*scan = (struct tree_scan){ 0 };
+	for (size_t i = 0; rc == 0 && i < source->count; i++)
+		rc = scan_pattern(&w, source->patterns[i]);
+	return rc != 0 ? rc : deduplicate(&w);
+}
+
+void tree_scan_fini(struct tree_scan *scan)
+{
+	free(scan->entries);
+	arena_clear(&scan->names);
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef COMMON_BUNDLE_SCAN_H
+#define COMMON_BUNDLE_SCAN_H
+
+#include <sys/stat.h>
+#include "common/bundle/bundle.h"
+#include "common/memory.h"
+
+struct scanned {
+	struct manifest_record record;
+	dev_t device; /* These three show whether the file changes before it has been read. */
+	ino_t inode;
+	struct timespec modified;
+};
+
+struct tree_scan {
+	struct scanned *entries; /* sorted by path */
+	size_t count, cap;
+	uint64_t bytes;
+	struct arena names;
+};
+
+/* Finds the entries that the patterns select in the current directory. Call tree_scan_fini() in any case. */
+int tree_scan(struct tree_scan *scan, struct courier *c, const struct bundle_source *source);
+void tree_scan_fini(struct tree_scan *scan);
+
+#endif

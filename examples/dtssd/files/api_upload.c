@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
+#include <string.h>
+#include "dtssd/files/api_files.h"
+#include "dtssd/files/files.h"
+
+/* The routes that receive blocks and manifests. */
+#define INCOMING_BYTES_MAX (12 * (size_t)BLOCK_BYTES_MAX)
+
+struct incoming {
+	struct file_job job;
+	struct exchange *exchange;
+	size_t held;
+	char sender[DTSS_OWNER_LEN_MAX + 1];
+	char ref[REF_CAP]; /* "": an upload */
+	char id[DIGEST_LEN + 1 + DTSS_OWNER_LEN_MAX + 1];
+};
+
+struct file_usage {
+	uint64_t bytes, bytes_max, upload;
+};
+static const struct json_field query_fields[] = {
+	{ JSON_MEMBER(struct file_usage, bytes), .kind = &kind_number, .max = INT64_MAX,
+	  .about = "Fail if this many bytes can never be stored" },
+	{ JSON_MEMBER(struct file_usage, upload), .kind = &kind_number, .max = 1,
+	  .about = "1: fail if uploads are refused" },
+};
+const struct json_shape api_files_query = { JSON_SHAPE("FileStorageQuery", query_fields, struct file_usage) };
+static const struct json_field usage_fields[] = {
+	{ JSON_MEMBER(struct file_usage, bytes), .kind = &kind_number, .flags = JSON_THERE },
+	{ JSON_MEMBER(struct file_usage, bytes_max), .kind = &kind_number, .flags = JSON_THERE },
+};
+const struct json_shape api_files_usage = { JSON_SHAPE("FileStorage", usage_fields, struct file_usage) };
+static const struct json_field id_fields[] = {
+	{ JSON_MEMBER(struct incoming, id), .kind = &kind_text, .flags = JSON_THERE | JSON_WITHIN },
+};
+const struct json_shape api_files_id = { JSON_SHAPE("StoredFiles", id_fields, struct incoming) };
+
+void api_files_get(struct exchange *x)
+{
+	struct file_usage usage = { 0 };
+	struct problem p;
+
+	if (exchange_query(x, &usage) != 0 || file_service_refuses(x, (int)usage.upload))
+		return;
+	usage.bytes_max = x->server->files->repository.bytes_max;
+	if (usage.bytes > usage.bytes_max) {
+		problem_set(&p, DTSS_E_NOSPC, "the files have %llu bytes, but the scheduler's files_bytes_max is %llu",
+			    (unsigned long long)usage.bytes, (unsigned long long)usage.bytes_max);
+		reply_storage_problem(x, &p);
+		return;
+	}
+	usage.bytes = (uint64_t)x->server->files->repository.bytes;
+	reply_object(x, MHD_HTTP_OK, &api_files_usage, &usage);
+}
+
+static void incoming_free(void *state)
+{
+	struct incoming *in = state;
+
+	in->exchange->server->files->held[TRANSFER_IN] -= in->held;
+	free(in);
+}
+
+void api_files_admit(struct exchange *x)
+{
+	const char *length = exchange_header(x, MHD_HTTP_HEADER_CONTENT_LENGTH);
+	const size_t len = x->route->method[0] == 'G' ? 0 : length ? (size_t)strtoull(length, NULL, 10) : HTTP_BODY_MAX;
+	struct incoming *in;
+
+	if (file_service_refuses(x, x->route->handle == api_files_upload))
+		return;
+	if (x->server->files->held[TRANSFER_IN] + len > INCOMING_BYTES_MAX) {
+		reply_error(x, DTSS_E_FULL, "the scheduler is receiving too many files at once; try again later");
+		return;
+	}
+	in = exchange_state(x, sizeof *in, incoming_free);
+	if (!in)
+		return;
+	in->exchange = x;
+	in->held = len;
+	snprintf(in->sender, sizeof in->sender, "%s", x->principal ? x->principal->name : "");
+	x->server->files->held[TRANSFER_IN] += len;
+}
+
+static void stored(struct file_job *job)
+{
+	struct incoming *in = (struct incoming *)job;
+
+	if (job->result != 0)
+		reply_storage_problem(in->exchange, &job->problem);
+	else
+		reply_object(in->exchange, MHD_HTTP_OK, &api_files_id, in);
+	exchange_release(in->exchange);
+}
+
+static void start(struct exchange *x, int (*run)(struct file_job *job, struct file_session *session))
+{
+	struct incoming *in = x->state;
+
+	in->job.run = run;
+	in->job.done = stored;
+	x->asked++;
+	file_service_run(x->server->files, &in->job);
+}
+
+static int run_block(struct file_job *job, struct file_session *session)
+{
+	struct incoming *in = (struct incoming *)job;
+	const struct exchange *x = in->exchange;
+
+	if (!digest_is_valid(x->segment))
+		return problem_set(&session->storage.problem, DTSS_E_INVALID,
+				   "expected a SHA-256 of 64 lowercase hexadecimal digits in the path");
+	memcpy(in->id, x->segment, DIGEST_LEN + 1);
+	if (x->route->method[0] == 'G')
+		return repository_has_block(session, in->id, in->sender);
+	return repository_put_block(session, in->id, in->sender, x->body, x->body_len);
+}
+
+void api_files_block(struct exchange *x)
+{
+	start(x, run_block);
+}
+
+static int run_commit(struct file_job *job, struct file_session *session)
+{
+	struct incoming *in = (struct incoming *)job;
+	char hash[DIGEST_LEN + 1];
+	struct manifest m;
+	int rc = manifest_parse(&m, in->exchange->body, in->exchange->body_len, &session->storage.problem);
+
+	in->exchange->body = NULL;
+	if (rc != 0)
+		return rc;
+	snprintf(in->id, sizeof in->id, "%s%s%s", digest_of(hash, m.text, m.len), in->sender[0] ? ":" : "", in->sender);
+	if (!in->ref[0])
+		ref_of_upload(in->ref, in->id);
+	rc = repository_commit(session, in->ref, in->sender, &m);
+	manifest_fini(&m);
+	return rc;
+}
+
+void api_files_upload(struct exchange *x)
+{
+	start(x, run_commit);
+}
+
+/* As with a result, a lost attempt can still succeed while the task has no newer one. */
+static int may_store(const struct exchange *x, const struct dtss_task_view *task, uint64_t fence)
+{
+	const struct dtss_attempt_view *last = task->attempt_count > 0 ? &task->attempts[task->attempt_count - 1] :
+									 NULL;
+
+	return last && last->fence == fence && strcmp(last->worker, x->segment) == 0 &&
+	       task->spec->artifact_count > 0 &&
+	       (last->state != DTSS_ATTEMPT_ENDED ||
+		(last->outcome.cause == DTSS_CAUSE_LOST && !dtss_task_state_terminal(task->state)));
+}
+
+void api_worker_artifacts(struct exchange *x)
+{
+	struct dtss_sched *sched = dtss_node_sched(x->server->node);
+	struct attempt_name attempt = { .fence = 0 };
+	struct dtss_task_view task;
+
+	if (exchange_query(x, &attempt) != 0)
+		return;
+	if (!sched) {
+		reply_error(x, DTSS_E_AGAIN, "the store is not loaded; try again later");
+	} else if (dtss_sched_task_get(sched, attempt.task, &task) != 0 || !may_store(x, &task, attempt.fence)) {
+		reply_error(x, DTSS_E_FENCED, "the attempt has ended, or does not belong to worker %s", x->segment);
+	} else {
+		ref_of_attempt(((struct incoming *)x->state)->ref, &task, attempt.fence);
+		start(x, run_commit);
+	}
+}

@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include <unistd.h>
+#include "common/log.h"
+#include "dtssd/files/api_files.h"
+#include "dtssd/files/files.h"
+
+/*
+ * Starts cleanups, and finds the live refs for them; see sweep.h. Schedules are read first, and then tasks by ascending ID.
+ * A firing or a retry copies a ref only in that direction, so no ref can escape the scan.
+ */
+#define CLEANUP_MS 3600000
+#define CLEANUP_AGAIN_MS 60000
+#define UNUSED_MS 86400000
+#define VALID_MS 1500 /* The loop runs at least once a second. */
+#define PAGE 100      /* One page is read per round. */
+
+struct cleaned {
+	uint64_t removed, removed_bytes, bytes;
+};
+static const struct json_field cleaned_fields[] = {
+	{ JSON_MEMBER(struct cleaned, removed), .kind = &kind_number, .flags = JSON_THERE,
+	  .about = "Number of removed blocks" },
+	{ JSON_MEMBER(struct cleaned, removed_bytes), .kind = &kind_number, .flags = JSON_THERE },
+	{ JSON_MEMBER(struct cleaned, bytes), .kind = &kind_number, .flags = JSON_THERE,
+	  .about = "Bytes that are still stored" },
+};
+const struct json_shape api_files_cleaned = { JSON_SHAPE("FileCleanup", cleaned_fields, struct cleaned) };
+
+static const struct json_field age_fields[] = {
+	{ .name = "age_ms",
+	  .kind = &kind_number,
+	  .size = sizeof(uint64_t),
+	  .max = DTSS_DURATION_MS_MAX,
+	  .about = "Keep unused uploads and unfinished transfers for this long (default: one day)" },
+};
+const struct json_shape api_files_gc_query = { JSON_SHAPE("FileCleanupQuery", age_fields, uint64_t) };
+
+static void finished(struct file_job *job)
+{
+	struct file_cleanup *c = (struct file_cleanup *)job;
+	const struct cleaned cleaned = { c->sweep.removed, c->sweep.removed_bytes,
+					 (uint64_t)c->files->repository.bytes };
+	const struct problem *p = c->failure.code ? &c->failure : job->result ? &job->problem : NULL;
+
+	c->state = CLEANUP_IDLE;
+	c->due_ns = c->files->server->now.mono_ns +
+		    (p && p->code == DTSS_E_AGAIN ? CLEANUP_AGAIN_MS : CLEANUP_MS) * NS_PER_MS;
+	if (p)
+		log_line(LOG_WARNING, "cannot remove unused files: %s", p->sentence);
+	else if (cleaned.removed > 0)
+		log_line(LOG_INFO, "removed %llu bytes of unused files", (unsigned long long)cleaned.removed_bytes);
+	if (!c->client)
+		return;
+	if (p)
+		reply_storage_problem(c->client, p);
+	else
+		reply_object(c->client, MHD_HTTP_OK, &api_files_cleaned, &cleaned);
+	exchange_release(c->client);
+}
+
+static int run_finish(struct file_job *job, struct file_session *session)
+{
+	return sweep_finish(&((struct file_cleanup *)job)->sweep, session);
+}
+
+static void finish(struct file_cleanup *c)
+{
+	if (c->failure.code)
+		c->sweep.valid_ms = 0;
+	c->state = CLEANUP_WAITING;
+	c->job.run = run_finish;
+	c->job.done = finished;
+	file_pool_add(&c->files->pool, &c->job);
+}
+
+static void mark_uploads(struct file_cleanup *c, const struct dtss_task_spec *spec)
+{
+	char ref[REF_CAP];
+
+	if (!spec->uploads)
+		return;
+	ref_of_upload(ref, spec->uploads);
+	name_set_add(&c->sweep.live, ref);
+}
+
+static void mark_schedules(struct file_cleanup *c, const struct dtss_answer *answer)
+{
+	for (size_t i = 0; i < answer->u.schedules.count; i++) {
+		const struct dtss_schedule *schedule = answer->u.schedules.views[i].schedule;
+
+		for (size_t t = 0; t == 0 || t < schedule->task_count; t++)
+			mark_uploads(c, &schedule->task[t]);
+		snprintf(c->last_schedule, sizeof c->last_schedule, "%s", schedule->name);
+	}
+	c->has_schedules = !answer->u.schedules.more;
+}
+
+static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
+{
+	char ref[REF_CAP];
+
+	for (size_t i = 0; i < answer->u.list.count; i++) {
+		const struct dtss_task_view *task = answer->u.list.tasks[i];
+
+		mark_uploads(c, task->spec);
+		for (size_t a = 0; task->spec->artifact_count > 0 && a < task->attempt_count; a++) {
+			ref_of_attempt(ref, task, task->attempts[a].fence);
+			name_set_add(&c->sweep.live, ref);
+		}
+	}
+	c->last_task = answer->u.list.next;
+	if (c->last_task == 0)
+		finish(c);
+}
+
+void file_cleanup_answered(struct file_cleanup *c, const struct dtss_answer *answer)
+{
+	c->state = CLEANUP_PAGE_DUE;
+	if (answer->result != 0) {
+		problem_set(&c->failure, DTSS_E_AGAIN, "cannot list the tasks: %s", dtss_strerror(answer->result));
+		finish(c);
+	} else {
+		(c->has_schedules ? mark_tasks : mark_schedules)(c, answer);
+	}
+}
+
+static void ask_page(struct file_cleanup *c)
+{
+	const struct dtss_schedule_request schedules = { .size = sizeof schedules,
+							 .what = DTSS_SCHEDULE_LIST,
+							 .limit = PAGE,
+							 .name = c->last_schedule[0] ? c->last_schedule : NULL };
+	const struct dtss_task_query tasks = { .size = sizeof tasks, .limit = PAGE, .after = c->last_task };
+	struct dtss_request request = { .size = sizeof request,
+					.token = (uintptr_t)&c->ask,
+					.type = DTSS_REQUEST_SCHEDULE,
+					.u.schedule = &schedules,
+					.cell_flags = DTSS_CELLS_HERE };
+	struct server *s = c->files->server;
+	int rc;
+
+	if (c->has_schedules) {
+		request.type = DTSS_REQUEST_FIND;
+		request.u.find = &tasks;
+	}
+	c->state = CLEANUP_WAITING;
+	s->resumed = 1; /* The response may be ready at once. */
+	rc = dtss_node_request(s->node, s->now, &request);
+	if (rc != 0)
+		file_cleanup_answered(c, &(struct dtss_answer){ .result = rc });
+}
+
+static int run_begin(struct file_job *job, struct file_session *session)
+{
+	return sweep_begin(&((struct file_cleanup *)job)->sweep, session);
+}
+
+static void begun(struct file_job *job)
+{
+	struct file_cleanup *c = (struct file_cleanup *)job;
+
+	c->state = CLEANUP_PAGE_DUE;
+	c->sweep.live.is_incomplete = job->result != 0;
+	if (job->result < 0)
+		c->failure = job->problem;
+	if (job->result != 0)
+		finish(c);
+}
+
+static void begin(struct file_cleanup *c, uint64_t age_ms, struct exchange *client)
+{
+	*c = (struct file_cleanup){ .job = { .run = run_begin, .done = begun },
+				    .files = c->files,
+				    .state = CLEANUP_WAITING,
+				    .sweep = { .age_ms = age_ms, .valid_ms = clock_ms() + VALID_MS },
+				    .epoch = c->epoch,
+				    .client = client };
+	file_service_run(c->files, &c->job);
+}
+
+void file_cleanup_step(struct file_cleanup *c)
+{
+	const struct server *s = c->files->server;
+	struct dtss_node_info info = { .size = sizeof info };
+	int is_leading;
+
+	dtss_node_info(s->node, &info);
+	is_leading = info.state == DTSS_NODE_LEADING && !s->leaving;
+	if (c->state != CLEANUP_IDLE) {
+		c->sweep.valid_ms = c->sweep.valid_ms && is_leading && info.epoch == c->epoch ?
+					    s->now.mono_ns / NS_PER_MS + VALID_MS :
+					    0;
+		if (c->state == CLEANUP_PAGE_DUE)
+			ask_page(c);
+	} else if (is_leading && (info.epoch != c->epoch || s->now.mono_ns >= c->due_ns)) {
+		c->epoch = info.epoch; /* A new leader has to count the bytes in use. */
+		c->due_ns = s->now.mono_ns + CLEANUP_MS * NS_PER_MS;
+		if (!c->files->is_default || access(c->files->location, F_OK) == 0)
+			begin(c, UNUSED_MS, NULL);
+	}
+}
+
+void api_files_gc(struct exchange *x)
+{
+	uint64_t age_ms = UNUSED_MS;
+
+	if (file_service_refuses(x, 0) || exchange_query(x, &age_ms) != 0)
+		return;
+	if (x->server->leaving || exchange_left(x)) {
+		reply_error(x, DTSS_E_AGAIN, "the scheduler is stopping");
+	} else if (x->server->files->cleanup.state != CLEANUP_IDLE) {
+		exchange_wait(x, HTTP_WAIT_GRID_MS, api_files_gc);
+	} else {
+		x->asked++;
+		begin(&x->server->files->cleanup, age_ms, x);
+	}
+}

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/files/files.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static int choose_storage(struct file_service *f, const char *setting, const char *store_file, struct problem *p)
+{
+	size_t len;
+
+	f->is_default = !setting;
+	if (!digest_is_available()) {
+		file_service_expect(f, "a dtssd that was built with GnuTLS (libgnutls28-dev)");
+		return setting ? problem_set(p, DTSS_E_UNSUPPORTED, "expected %s", f->expected) : 0;
+	}
+	len = (size_t)snprintf(f->location, sizeof f->location, "%s%s", setting ? setting : store_file,
+			       setting ? "" : ".files");
+	if (len >= sizeof f->location || (!setting && !store_file[0])) {
+		f->location[0] = '\0';
+		file_service_expect(
+			f, "file storage; start every scheduler with --files s3://BUCKET or --files SHARED_DIRECTORY");
+		return setting ? problem_set(p, DTSS_E_TOO_BIG, "expected at most %d bytes", STORAGE_LOCATION_MAX) : 0;
+	}
+	while (len > 1 && f->location[len - 1] == '/' && strcmp(f->location, "s3://") != 0)
+		f->location[--len] = '\0';
+	f->check.is_verified = !f->server->membership;
+	file_service_expect(f, f->check.is_verified ? "" : "verified file storage; try again in a few seconds");
+	if (strncmp(f->location, "s3://", strlen("s3://")) == 0)
+		f->pool.prototype.storage.ops = storage_s3(f->location, p);
+	else if (f->location[strcspn(f->location, ":/")] == ':')
+		problem_set(p, DTSS_E_INVALID, "expected a directory or s3://BUCKET/PREFIX");
+	else
+		f->pool.prototype.storage.ops = &storage_directory;
+	return f->pool.prototype.storage.ops ? 0 : p->code;
+}
+
+int file_service_open(struct server *s, const char *setting, uint64_t bytes_max, const char *store_file,
+		      struct problem *p)
+{
+	struct file_service *f = s->files = calloc(1, sizeof *f);
+
+	if (!f)
+		return problem_set(p, DTSS_E_NOMEM, "out of memory");
+	f->server = s;
+	f->cleanup.files = f->check.files = f;
+	f->repository.bytes_max = bytes_max ? bytes_max : FILES_BYTES_DEFAULT;
+	pthread_mutex_init(&f->repository.lock, NULL);
+	file_pool_init(&f->pool, &f->repository, f->location);
+	return choose_storage(f, setting, store_file, p);
+}
+
+void file_service_step(struct file_service *f)
+{
+	if (!f->location[0])
+		return;
+	file_pool_step(&f->pool);
+	if (!f->is_default)
+		member_check_step(&f->check);
+	file_cleanup_step(&f->cleanup);
+}
+
+void file_service_close(struct file_service *f)
+{
+	if (!f)
+		return;
+	f->cleanup.sweep.valid_ms = 0;
+	file_pool_fini(&f->pool);
+	name_set_clear(&f->cleanup.sweep.live);
+	name_set_clear(&f->repository.in_use);
+	free(f->check.members);
+	free(f);
+}
+
+int file_service_is_transferring(const struct file_service *f)
+{
+	return f && (f->held[TRANSFER_IN] || f->held[TRANSFER_OUT] || f->held[TRANSFER_STREAM]);
+}
+
+void file_service_run(struct file_service *f, struct file_job *job)
+{
+	struct dtss_node_info info = { .size = sizeof info };
+
+	dtss_node_info(f->server->node, &info);
+	text_hex(job->store, info.identity, sizeof info.identity);
+	file_pool_add(&f->pool, job);
+}
+
+void file_service_expect(struct file_service *f, const char *expected)
+{
+	snprintf(f->expected, sizeof f->expected, "%s", expected);
+	(void)dtss_node_files(f->server->node, expected[0] ? f->expected : NULL); /* This node is no client. */
+}
+
+int file_service_refuses(struct exchange *x, int is_upload)
+{
+	const struct file_service *f = x->server->files;
+
+	if (!f || !f->location[0])
+		reply_field(x, DTSS_E_UNSUPPORTED, "files", f ? f->expected : "file storage");
+	else if (is_upload && f->expected[0])
+		reply_field(x,
+			    f->check.doubt_ns && x->server->now.mono_ns > f->check.doubt_ns ? DTSS_E_UNSUPPORTED :
+											      DTSS_E_AGAIN,
+			    "uploads", f->expected);
+	return x->status != 0;
+}
+
+/* Clients repeat a request after status 503, which would not help with a full, damaged or misconfigured storage. */
+void reply_storage_problem(struct exchange *x, const struct problem *p)
+{
+	if (p->code == DTSS_E_NOSPC)
+		reply_status(x, MHD_HTTP_INSUFFICIENT_STORAGE, p);
+	else if (p->code == DTSS_E_IO || p->code == DTSS_E_CORRUPT)
+		reply_status(x, MHD_HTTP_INTERNAL_SERVER_ERROR, p);
+	else
+		reply_problem(x, p);
+}

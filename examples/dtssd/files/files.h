@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_FILES_FILES_H
+#define DTSSD_FILES_FILES_H
+
+#include "dtssd/files/pool.h"
+#include "dtssd/files/sweep.h"
+#include "dtssd/server.h"
+
+/* The scheduler's side of uploads and artifacts; see dtss_files(7). */
+#define FILES_BYTES_DEFAULT (UINT64_C(100) << 30)
+
+/* Each kind of transfer has its own memory budget, so slow clients of one kind do not block the others. */
+enum transfer_kind { TRANSFER_IN, TRANSFER_OUT, TRANSFER_STREAM, TRANSFER_KINDS };
+
+struct file_cleanup {
+	struct file_job job;
+	struct file_service *files;
+	enum { CLEANUP_IDLE, CLEANUP_WAITING, CLEANUP_PAGE_DUE } state;
+	struct sweep sweep;
+	uint64_t due_ns, epoch;
+	struct exchange *client; /* NULL: it runs by itself */
+	struct problem failure;
+	struct ask ask;
+	int has_schedules; /* 1: all schedules have been read. */
+	char last_schedule[DTSS_NAME_LEN_MAX + 1];
+	uint64_t last_task;
+};
+
+struct member_check {
+	struct file_job job;
+	struct file_service *files;
+	int is_running, is_verified;
+	uint64_t due_ns, signature;
+	uint64_t doubt_ns;           /* until when a failure may be only temporary; 0: the last check passed */
+	struct member_name *members; /* this scheduler, and then all members */
+	size_t count;
+};
+
+struct file_service {
+	struct server *server;
+	char location[STORAGE_LOCATION_MAX + 1]; /* "": there is no storage */
+	int is_default;                          /* 1: beside the SQLite file, where it is created on demand */
+	char expected[PROBLEM_EXPECTED_MAX];     /* why tasks with files are refused; "": they are not */
+	struct repository repository;
+	struct file_pool pool;
+	size_t held[TRANSFER_KINDS]; /* bytes */
+	struct file_cleanup cleanup;
+	struct member_check check;
+};
+
+/* setting may be NULL, and store_file "". Returns 0, or the problem. */
+int file_service_open(struct server *s, const char *setting, uint64_t bytes_max, const char *store_file,
+		      struct problem *p);
+void file_service_step(struct file_service *f);
+void file_service_close(struct file_service *f);
+int file_service_is_transferring(const struct file_service *f);
+void file_service_run(struct file_service *f, struct file_job *job);
+void file_service_expect(struct file_service *f, const char *expected);
+/* Responds and returns 1 if there is no storage, or if is_upload and the members do not share it. */
+int file_service_refuses(struct exchange *x, int is_upload);
+void reply_storage_problem(struct exchange *x, const struct problem *p);
+
+void member_check_step(struct member_check *c);
+void file_cleanup_step(struct file_cleanup *c);
+void file_cleanup_answered(struct file_cleanup *c, const struct dtss_answer *answer);
+
+#endif

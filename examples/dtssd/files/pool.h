@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_FILES_POOL_H
+#define DTSSD_FILES_POOL_H
+
+#include "dtssd/files/repository.h"
+
+/* Threads that hash and use the storage, so that the scheduler's loop never waits for either. They start on demand. */
+#define POOL_THREADS 6
+
+struct file_job {
+	int (*run)(struct file_job *job, struct file_session *session); /* on a thread */
+	void (*done)(struct file_job *job);                             /* on the loop */
+	char store[STORE_NAME_CAP];
+	int result;
+	struct problem problem;
+	struct file_job *next;
+};
+
+struct file_pool {
+	struct file_session prototype; /* Each thread has a copy. */
+	int fd;                        /* readable when a job is done; -1 before the first job */
+	atomic_int is_stopping;
+	pthread_t threads[POOL_THREADS];
+	size_t thread_count, job_count;
+	pthread_mutex_t lock; /* for the lists */
+	pthread_cond_t has_work;
+	struct file_job *first, *last, *finished;
+};
+
+void file_pool_init(struct file_pool *pool, struct repository *repository, const char *location);
+/* done() is called by file_pool_step(), or at once if there can be no thread. */
+void file_pool_add(struct file_pool *pool, struct file_job *job);
+void file_pool_step(struct file_pool *pool);
+/* Waits for the running jobs, and drops the others. */
+void file_pool_fini(struct file_pool *pool);
+
+#endif

@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/files/repository.h"
+
+#include <search.h>
+#include <stdio.h>
+#include <string.h>
+
+/* ---- names ---- */
+
+static void *set_key(const char *name)
+{
+	return (void *)(uintptr_t)text_hash(TEXT_HASH, name,
+					    strcspn(name, ".")); /* NOLINT: it is never dereferenced. */
+}
+
+static int set_compare(const void *a, const void *b)
+{
+	return ((uintptr_t)a > (uintptr_t)b) - ((uintptr_t)a < (uintptr_t)b);
+}
+
+static void set_release(void *key)
+{
+	(void)key;
+}
+
+void name_set_add(struct name_set *set, const char *name)
+{
+	set->is_incomplete |= !tsearch(set_key(name), &set->root, set_compare);
+}
+
+int name_set_has(const struct name_set *set, const char *name)
+{
+	return set->is_incomplete || tfind(set_key(name), &set->root, set_compare);
+}
+
+void name_set_clear(struct name_set *set)
+{
+	tdestroy(set->root, set_release);
+	*set = (struct name_set){ 0 };
+}
+
+void ref_of_upload(char ret_ref[REF_CAP], const char *id)
+{
+	const char *sender = id[DIGEST_LEN] ? id + DIGEST_LEN + 1 : "";
+	char hash[DIGEST_LEN + 1];
+
+	snprintf(ret_ref, REF_CAP, "upload-%.64s-%.32s", id, digest_of(hash, sender, strlen(sender)));
+}
+
+void ref_of_attempt(char ret_ref[REF_CAP], const struct dtss_task_view *task, uint64_t fence)
+{
+	snprintf(ret_ref, REF_CAP, "task-%llu-%llu-%lld", (unsigned long long)task->id.v, (unsigned long long)fence,
+		 (long long)task->created_ns);
+}
+
+char *repository_key(char ret_key[STORAGE_KEY_CAP], const char *store, const char *dir, const char *name)
+{
+	snprintf(ret_key, STORAGE_KEY_CAP, "%.64s/%.8s/%.160s", store, dir, name);
+	return ret_key;
+}
+
+static char *receipt_key(char key[STORAGE_KEY_CAP], const struct file_session *s, const char *block, const char *sender)
+{
+	char hash[DIGEST_LEN + 1];
+
+	snprintf(key, STORAGE_KEY_CAP, "%s/sent/%.64s.%.32s", s->store, block, digest_of(hash, sender, strlen(sender)));
+	return key;
+}
+
+/* ---- reading ---- */
+
+struct search {
+	struct file_session *session;
+	const char *dir, *name;
+	struct text *found;
+};
+
+/* Returns 1 if the store has the object. */
+static int search_store(void *ctx, const struct storage_object *store)
+{
+	const struct search *search = ctx;
+	struct storage *storage = &search->session->storage;
+	char key[STORAGE_KEY_CAP];
+	const int rc =
+		storage->ops->get(storage, repository_key(key, store->name, search->dir, search->name), search->found);
+
+	return rc == 0 ? 1 : rc == DTSS_E_NOT_FOUND ? 0 : rc;
+}
+
+static int find(struct file_session *s, const char *dir, const char *name, struct text *ret)
+{
+	struct search search = { s, dir, name, ret };
+	int rc = search_store(&search, &(struct storage_object){ .name = s->store });
+
+	if (rc == 0)
+		rc = s->storage.ops->list(&s->storage, "stores/", search_store, &search);
+	return rc == 1 ? 0 : rc == 0 ? DTSS_E_NOT_FOUND : rc;
+}
+
+int repository_get_block(struct file_session *s, const char *hash, int verify, struct text *ret)
+{
+	const int rc = find(s, "blocks", hash, ret);
+
+	if (rc == DTSS_E_NOT_FOUND || (rc == 0 && verify && !digest_matches(hash, ret->bytes, ret->len)))
+		return problem_set(&s->storage.problem, DTSS_E_CORRUPT, "a block is %s in the file storage: %s",
+				   rc ? "missing" : "damaged", hash);
+	return rc;
+}
+
+int repository_open(struct file_session *s, const char *ref)
+{
+	struct text t = { 0 };
+	int rc = find(s, "refs", ref, &t);
+
+	s->ref[0] = '\0';
+	manifest_fini(&s->manifest);
+	snprintf(s->hash, sizeof s->hash, "%.64s", rc == 0 && t.len == DIGEST_LEN ? t.bytes : "");
+	if (rc == 0 && !digest_is_valid(s->hash))
+		rc = problem_set(&s->storage.problem, DTSS_E_CORRUPT, "%s is damaged in the file storage", ref);
+	if (rc == 0)
+		rc = repository_get_block(s, s->hash, 1, &t);
+	if (rc != 0) {
+		text_fini(&t);
+		return rc;
+	}
+	rc = manifest_parse(&s->manifest, t.bytes, t.len, &s->storage.problem);
+	snprintf(s->ref, sizeof s->ref, "%s", rc == 0 ? ref : "");
+	return rc;
+}
+
+/* ---- writing ---- */
+
+void repository_protect(struct repository *r, const char *name)
+{
+	pthread_mutex_lock(&r->lock);
+	if (r->is_collecting)
+		name_set_add(&r->in_use, name);
+	pthread_mutex_unlock(&r->lock);
+}
+
+/* The caller decrements the counter when it has finished. */
+static atomic_int *begin_writing(struct repository *r)
+{
+	atomic_int *writers;
+
+	pthread_mutex_lock(&r->lock);
+	writers = &r->writers[r->generation];
+	++*writers;
+	pthread_mutex_unlock(&r->lock);
+	return writers;
+}
+
+/* An existing block is written again, which repairs a damaged one. */
+static int store_block(struct file_session *s, const char *hash, const void *data, size_t len)
+{
+	struct repository *r = s->repository;
+	char key[STORAGE_KEY_CAP];
+	int64_t added;
+	int rc = 0;
+
+	snprintf(key, sizeof key, "stores/%s", s->store);
+	if (strcmp(s->registered, s->store) != 0)
+		rc = s->storage.ops->put(&s->storage, key, MANIFEST_HEADER, strlen(MANIFEST_HEADER));
+	if (rc != 0)
+		return rc;
+	memcpy(s->registered, s->store, sizeof s->store);
+	repository_protect(r, hash);
+	rc = s->storage.ops->get(&s->storage, repository_key(key, s->store, "blocks", hash), NULL);
+	if (rc != 0 && rc != DTSS_E_NOT_FOUND)
+		return rc;
+	added = rc == 0 ? 0 : (int64_t)len;
+	if (atomic_fetch_add(&r->bytes, added) + added > (int64_t)r->bytes_max && added > 0)
+		rc = problem_set(
+			&s->storage.problem, DTSS_E_NOSPC,
+			"the file storage is full; remove tasks and run dtss store gc, or raise files_bytes_max (%llu)",
+			(unsigned long long)r->bytes_max);
+	else
+		rc = s->storage.ops->put(&s->storage, key, data, len);
+	r->bytes -= rc != 0 ? added : 0;
+	return rc;
+}
+
+static int store_bundle(struct file_session *s, const char *ref, const struct manifest *m)
+{
+	char key[STORAGE_KEY_CAP], hash[DIGEST_LEN + 1];
+	const int rc = store_block(s, digest_of(hash, m->text, m->len), m->text, m->len);
+
+	repository_protect(s->repository, ref);
+	return rc != 0 ? rc :
+			 s->storage.ops->put(&s->storage, repository_key(key, s->store, "refs", ref), hash, DIGEST_LEN);
+}
+
+int repository_has_block(struct file_session *s, const char *hash, const char *sender)
+{
+	char key[STORAGE_KEY_CAP];
+	struct text t = { 0 };
+	int rc = s->storage.ops->get(&s->storage, receipt_key(key, s, hash, sender), NULL);
+
+	if (rc == 0) /* Otherwise sending the files again could not replace a damaged block. */
+		rc = repository_get_block(s, hash, 1, &t);
+	text_fini(&t);
+	if (rc == DTSS_E_NOT_FOUND || rc == DTSS_E_CORRUPT)
+		return problem_set(&s->storage.problem, DTSS_E_NOT_FOUND, "you have not sent this block");
+	return rc;
+}
+
+int repository_put_block(struct file_session *s, const char *hash, const char *sender, const void *data, size_t len)
+{
+	char key[STORAGE_KEY_CAP];
+	atomic_int *writers;
+	int rc;
+
+	if (len == 0 || len > BLOCK_BYTES_MAX || !digest_matches(hash, data, len))
+		return problem_set(&s->storage.problem, DTSS_E_INVALID,
+				   "expected a body of 1 byte to 2 MiB with the SHA-256 %s", hash);
+	writers = begin_writing(s->repository);
+	rc = store_block(s, hash, data, len);
+	if (rc == 0)
+		rc = s->storage.ops->put(&s->storage, receipt_key(key, s, hash, sender), "", 0);
+	--*writers;
+	return rc;
+}
+
+int repository_commit(struct file_session *s, const char *ref, const char *sender, const struct manifest *m)
+{
+	atomic_int *writers = begin_writing(s->repository);
+	char key[STORAGE_KEY_CAP];
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < m->block_count; i++) {
+		repository_protect(s->repository, m->blocks[i].name);
+		rc = s->storage.ops->get(&s->storage, receipt_key(key, s, m->blocks[i].name, sender), NULL);
+		if (rc == DTSS_E_NOT_FOUND)
+			rc = problem_set(&s->storage.problem, DTSS_E_COMPACTED,
+					 "you have not sent block %s, or it has expired", m->blocks[i].name);
+	}
+	if (rc == 0)
+		rc = store_bundle(s, ref, m);
+	--*writers;
+	return rc;
+}
+
+int repository_adopt(struct file_session *s, const char *ref)
+{
+	char key[STORAGE_KEY_CAP];
+	struct text t = { 0 };
+	int rc = repository_open(s, ref);
+
+	for (size_t i = 0; rc == 0 && i < s->manifest.block_count && !*s->storage.is_stopping; i++) {
+		const char *hash = s->manifest.blocks[i].name;
+
+		rc = s->storage.ops->get(&s->storage, repository_key(key, s->store, "blocks", hash), NULL);
+		if (rc != DTSS_E_NOT_FOUND)
+			continue;
+		rc = repository_get_block(s, hash, 1, &t);
+		rc = rc != 0 ? rc : store_block(s, hash, t.bytes, t.len);
+	}
+	text_fini(&t);
+	return rc != 0 || *s->storage.is_stopping ? rc : store_bundle(s, ref, &s->manifest);
+}

@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: MIT */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+#include "common/files.h"
+#include "dtssd/files/storage.h"
+
+#define RESERVE_BYTES (UINT64_C(1) << 30) /* The task store may be on the same disk, and must stay writable. */
+
+static char *path_of(char path[PATH_LEN_MAX], const struct storage *s, const char *key)
+{
+	snprintf(path, PATH_LEN_MAX, "%s/%s", s->location, key);
+	return path;
+}
+
+static int fail(struct storage *s, const char *verb, int err)
+{
+	const int code = err == ENOENT                                   ? DTSS_E_NOT_FOUND :
+			 err == ENOSPC || err == EDQUOT                  ? DTSS_E_NOSPC :
+			 err == EMFILE || err == ENOMEM || err == ESTALE ? DTSS_E_AGAIN :
+									   DTSS_E_IO;
+
+	return problem_set(&s->problem, code, "cannot %s the file storage: %s (%s)", verb, strerror(err), s->location);
+}
+
+/* This and the next two functions return 0 or an errno. */
+static int sync_parent(const char *path)
+{
+	char parent[PATH_LEN_MAX];
+
+	snprintf(parent, sizeof parent, "%.*s.", (int)(basename(path) - path), path);
+	return file_sync(parent) == 0 ? 0 : errno;
+}
+
+/* The parents of the location itself are not created, because they may be a missing mount. */
+static int make_parents(const struct storage *s, char *path)
+{
+	int err = 0;
+
+	for (char *slash = path + strlen(s->location); slash && !err; slash = strchr(slash + 1, '/')) {
+		*slash = '\0';
+		err = mkdir(path, 0700) == 0 ? sync_parent(path) : errno == EEXIST ? 0 : errno;
+		*slash = '/';
+	}
+	return err;
+}
+
+static int write_durably(int fd, const char *data, size_t len)
+{
+	struct statvfs disk;
+
+	if (fstatvfs(fd, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize < RESERVE_BYTES &&
+	    disk.f_bavail < disk.f_blocks / 20)
+		return ENOSPC;
+	for (size_t at = 0; at < len;) {
+		const ssize_t n = write(fd, data + at, len - at);
+
+		if (n < 0)
+			return errno;
+		at += (size_t)n;
+	}
+	return fdatasync(fd) == 0 ? 0 : errno;
+}
+
+static int directory_put(struct storage *s, const char *key, const void *data, size_t len)
+{
+	char path[PATH_LEN_MAX], temporary[PATH_LEN_MAX + 8];
+	int err = make_parents(s, path_of(path, s, key)), fd;
+
+	snprintf(temporary, sizeof temporary, "%s.XXXXXX", path);
+	fd = err ? -1 : mkostemp(temporary, O_CLOEXEC);
+	if (fd < 0)
+		err = err ? err : errno;
+	else if (len > 0)
+		err = write_durably(fd, data, len);
+	if (fd >= 0 && (close(fd) != 0 || err || rename(temporary, path) != 0)) {
+		err = err ? err : errno;
+		(void)unlink(temporary);
+	}
+	if (!err && len > 0)
+		err = sync_parent(path);
+	if (err && fail(s, "write to", err) == DTSS_E_NOT_FOUND)
+		s->problem.code = DTSS_E_IO;
+	return err ? s->problem.code : 0;
+}
+
+static int directory_get(struct storage *s, const char *key, struct text *ret)
+{
+	char path[PATH_LEN_MAX];
+	const int fd = open(path_of(path, s, key), O_RDONLY | O_CLOEXEC);
+	struct stat st;
+	ssize_t n = 0;
+	int err;
+
+	if (fd < 0)
+		return fail(s, "read", errno);
+	if (ret) {
+		text_fini(ret);
+		n = fstat(fd, &st);
+		*ret = (struct text){
+			.cap = (n == 0 && st.st_size < MANIFEST_BYTES_MAX ? (size_t)st.st_size : MANIFEST_BYTES_MAX) + 1
+		};
+		ret->bytes = malloc(ret->cap);
+		while ((n = ret->bytes ? read(fd, ret->bytes + ret->len, ret->cap - 1 - ret->len) : -1) > 0)
+			ret->len += (size_t)n;
+	}
+	err = errno;
+	close(fd);
+	return n < 0 ? fail(s, "read", err) : 0;
+}
+
+static int directory_remove(struct storage *s, const char *key)
+{
+	char path[PATH_LEN_MAX];
+
+	return unlink(path_of(path, s, key)) == 0 || errno == ENOENT ? 0 : fail(s, "clean up", errno);
+}
+
+static int directory_list(struct storage *s, const char *key, storage_visit_fn *visit, void *ctx)
+{
+	char path[PATH_LEN_MAX];
+	DIR *dir = opendir(path_of(path, s, key));
+	const struct dirent *entry;
+	struct stat st;
+	int rc = 0;
+
+	if (!dir)
+		return errno == ENOENT ? 0 : fail(s, "list", errno);
+	do {
+		errno = 0;
+		entry = readdir(dir);
+		if (!entry || fstatat(dirfd(dir), entry->d_name, &st, 0) != 0)
+			rc = errno == 0 || errno == ENOENT ? 0 : fail(s, "list", errno);
+		else if (S_ISREG(st.st_mode) && entry->d_name[0] != '.')
+			rc = visit(ctx, &(struct storage_object){ entry->d_name, (uint64_t)st.st_size, st.st_mtime });
+	} while (rc == 0 && entry);
+	closedir(dir);
+	return rc;
+}
+
+const struct storage_ops storage_directory = { directory_put, directory_get, directory_remove, directory_list, NULL };

@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/files/sweep.h"
+
+#include <poll.h>
+#include <string.h>
+#include "common/clock.h"
+
+#define PAUSE_MS 10
+
+static int list(struct sweep *w, const char *store, const char *dir, storage_visit_fn *visit)
+{
+	char key[STORAGE_KEY_CAP];
+
+	return w->session->storage.ops->list(&w->session->storage, store ? repository_key(key, store, dir, "") : dir,
+					     visit, w);
+}
+
+static int check_leading(struct sweep *w)
+{
+	while (w->valid_ms < clock_ms()) {
+		if (w->valid_ms == 0)
+			return problem_set(&w->session->storage.problem, DTSS_E_AGAIN,
+					   "the cleanup was interrupted; try again");
+		(void)poll(NULL, 0, PAUSE_MS);
+	}
+	return 0;
+}
+
+static int count_block(void *ctx, const struct storage_object *block)
+{
+	struct sweep *w = ctx;
+
+	w->counted += (int64_t)block->size;
+	return check_leading(w);
+}
+
+int sweep_begin(struct sweep *w, struct file_session *s)
+{
+	struct repository *r = s->repository;
+	int64_t before;
+	int rc;
+
+	w->session = s;
+	w->expired = time(NULL) - (time_t)(w->age_ms / 1000);
+	w->removed = w->removed_bytes = 0;
+	w->counted = 0;
+	pthread_mutex_lock(&r->lock);
+	r->is_collecting = 1;
+	r->generation = !r->generation;
+	pthread_mutex_unlock(&r->lock);
+	while (r->writers[!r->generation] > 0)
+		(void)poll(NULL, 0, PAUSE_MS);
+	before = r->bytes;
+	rc = list(w, s->store, "blocks", count_block);
+	if (rc != 0)
+		return rc;
+	r->bytes += w->counted - before;
+	rc = list(w, NULL, "stores/", count_block);
+	return rc != 0 ? rc : w->counted == 0;
+}
+
+/* Returns 1 if it has removed the object, and 0 if that is in use. */
+static int remove_unused(struct sweep *w, const char *dir, const char *name)
+{
+	struct file_session *s = w->session;
+	char key[STORAGE_KEY_CAP];
+	int rc = check_leading(w);
+
+	pthread_mutex_lock(&s->repository->lock);
+	if (rc == 0 && !name_set_has(&s->repository->in_use, name)) {
+		rc = s->storage.ops->remove(&s->storage, repository_key(key, s->store, dir, name));
+		rc = rc == 0 ? 1 : rc;
+	}
+	pthread_mutex_unlock(&s->repository->lock);
+	return rc;
+}
+
+/* If the manifest of a live ref cannot be read, its blocks are unknown, and the cleanup fails. */
+static int visit_ref(void *ctx, const struct storage_object *ref)
+{
+	struct sweep *w = ctx;
+	struct file_session *s = w->session;
+	const int is_live = !strchr(ref->name, '.') &&
+			    (name_set_has(&w->live, ref->name) || (ref->name[0] == 'u' && ref->modified > w->expired));
+	int rc = repository_open(s, ref->name);
+
+	for (size_t i = 0; rc == 0 && i <= s->manifest.block_count; i++) {
+		const char *hash = i < s->manifest.block_count ? s->manifest.blocks[i].name : s->hash;
+
+		if (is_live)
+			repository_protect(s->repository, hash);
+		else
+			name_set_add(&w->freed, hash);
+	}
+	if (is_live && (rc == DTSS_E_CORRUPT || rc == DTSS_E_NOT_FOUND))
+		return problem_set(
+			&s->storage.problem, DTSS_E_CORRUPT,
+			"%s is damaged in the file storage; restore it, or remove the task or schedule that uses it",
+			ref->name);
+	if (is_live)
+		return rc != 0 ? rc : check_leading(w);
+	rc = remove_unused(w, "refs", ref->name);
+	return rc < 0 ? rc : 0;
+}
+
+/* A block of no ref belongs to a transfer, which may still be running. */
+static int is_expired(const struct sweep *w, const struct storage_object *object)
+{
+	return object->modified <= w->expired || name_set_has(&w->freed, object->name);
+}
+
+static int visit_receipt(void *ctx, const struct storage_object *receipt)
+{
+	struct sweep *w = ctx;
+	const int rc = is_expired(w, receipt) ? remove_unused(w, "sent", receipt->name) : 0;
+
+	if (rc == 0) /* A commit takes a receipt as proof that the block exists. */
+		repository_protect(w->session->repository, receipt->name);
+	return rc < 0 ? rc : 0;
+}
+
+static int visit_block(void *ctx, const struct storage_object *block)
+{
+	struct sweep *w = ctx;
+	const int rc = is_expired(w, block) ? remove_unused(w, "blocks", block->name) : 0;
+
+	if (rc != 1)
+		return rc;
+	w->removed++;
+	w->removed_bytes += block->size;
+	w->session->repository->bytes -= (int64_t)block->size;
+	return 0;
+}
+
+static int visit_foreign_ref(void *ctx, const struct storage_object *ref)
+{
+	struct sweep *w = ctx;
+	struct file_session *s = w->session;
+	char key[STORAGE_KEY_CAP];
+	int rc = check_leading(w);
+
+	if (rc == 0 && !strchr(ref->name, '.') && name_set_has(&w->live, ref->name))
+		rc = s->storage.ops->get(&s->storage, repository_key(key, s->store, "refs", ref->name), NULL);
+	return rc == DTSS_E_NOT_FOUND ? repository_adopt(s, ref->name) : rc;
+}
+
+/* The original of a restored store, or the cell that received an upload, does not know that this store needs the files. */
+static int visit_store(void *ctx, const struct storage_object *store)
+{
+	struct sweep *w = ctx;
+
+	return strcmp(store->name, w->session->store) == 0 ? 0 : list(w, store->name, "refs", visit_foreign_ref);
+}
+
+int sweep_finish(struct sweep *w, struct file_session *s)
+{
+	struct problem adoption;
+	int rc;
+
+	w->session = s;
+	rc = check_leading(w);
+	/* Neither part waits for the other: the copies may need room, and the originals may expire. */
+	s->storage.problem.code = rc != 0 ? rc : list(w, NULL, "stores/", visit_store);
+	adoption = s->storage.problem;
+	rc = rc != 0 ? rc : list(w, s->store, "refs", visit_ref);
+	rc = rc != 0 ? rc : list(w, s->store, "sent", visit_receipt);
+	rc = rc != 0 ? rc : list(w, s->store, "blocks", visit_block);
+	if (rc == 0)
+		s->storage.problem = adoption;
+	pthread_mutex_lock(&s->repository->lock);
+	s->repository->is_collecting = 0;
+	name_set_clear(&s->repository->in_use);
+	pthread_mutex_unlock(&s->repository->lock);
+	name_set_clear(&w->freed);
+	name_set_clear(&w->live);
+	return rc != 0 ? rc : adoption.code;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_FILES_SWEEP_H
+#define DTSSD_FILES_SWEEP_H
+
+#include "dtssd/files/repository.h"
+
+/*
+ * The part of a cleanup that runs on a thread:
+ *
+ *	sweep_begin() ──► the loop adds the refs of all schedules and tasks to live ──► sweep_finish()
+ *
+ * Whatever is written after sweep_begin() is protected. Whatever was written before belongs to an attempt that the loop sees,
+ * or is kept because of its age.
+ */
+struct sweep {
+	uint64_t age_ms; /* Unused uploads and blocks are kept this long. */
+	struct name_set live;
+	/* The loop renews this time while it leads, so a suspended leader removes nothing when it wakes. 0: cancelled */
+	_Atomic uint64_t valid_ms;
+	uint64_t removed, removed_bytes;
+
+	struct file_session *session;
+	time_t expired;        /* Objects from this time or earlier are old. */
+	struct name_set freed; /* the blocks of the removed refs */
+	int64_t counted;
+};
+
+/* Also counts the bytes in use. Returns 1 if the storage is empty, so that live is not needed. */
+int sweep_begin(struct sweep *w, struct file_session *s);
+/* Must follow in any case. */
+int sweep_finish(struct sweep *w, struct file_session *s);
+
+#endif
