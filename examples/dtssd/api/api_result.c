@@ -289,7 +289,9 @@ static size_t array_indices(struct exchange *x, const struct dtss_task_view *arr
 	const size_t total = array_list(array->spec->array, all);
 
 	(void)dtss_node_answer_links(x->server->node, 0, &links);
-	return has_items(array->spec) && links.indices.count < total ? (size_t)links.indices.count : total;
+	return has_items(array->spec) && !array->spec->array_of && links.indices.count < total ?
+		       (size_t)links.indices.count :
+		       total;
 }
 
 /* Lists the indices whose artifacts the agent's task receives. As for results, the oldest array that is still kept decides. */
@@ -299,8 +301,8 @@ static void look_for_indices(struct exchange *x, const struct dtss_task_view *ta
 	struct text *t = &look->page.body;
 	uint32_t all[ARRAY_RESULTS_MAX] = { (uint32_t)look->index };
 
-	if (task && task->spec->array && !task->spec->array_of) {
-		const size_t total = look->index >= 0 ? 1 : array_indices(x, task, all);
+	if (task && task->spec->array) {
+		const size_t total = look->index >= 0 && !task->spec->array_of ? 1 : array_indices(x, task, all);
 
 		if (total == 0 && !has_items(task->spec)) {
 			reply_error(x, DTSS_E_TOO_BIG, "a task can receive the artifacts of at most %d indices",
@@ -314,7 +316,7 @@ static void look_for_indices(struct exchange *x, const struct dtss_task_view *ta
 			text_number(t, all[i]);
 		text_close(t, ']');
 		text_close(t, '}');
-		x->task = earlier_array(task);
+		x->task = task->spec->array_of ? 0 : earlier_array(task);
 		if (x->task) {
 			look_again(x);
 			return;
@@ -577,7 +579,7 @@ void api_worker_files(struct exchange *x)
 
 	if (spec && parent.of.v == 0)
 		reply_uploads(x, spec, parent.block);
-	else if (spec)
-		look_for_parent(x, &parent, conditions_on(spec, parent.of) == 1U << DTSS_AFTER_EACH ? spec : NULL,
+	else if (spec) /* An index has the "each" condition of its array as "started". */
+		look_for_parent(x, &parent, conditions_on(spec, parent.of) == 1U << DTSS_AFTER_STARTED ? spec : NULL,
 				parent.indices ? WANT_INDICES : WANT_ARTIFACTS);
 }
