@@ -292,6 +292,7 @@ static void daemon_action(struct agent_daemon *d, struct dtss_time now, const st
 		attempt_start(&d->attempts, now, &action->u.start);
 		break;
 	case DTSS_AGENT_STOP:
+		attempt_files_stop(&d->attempts, action->u.stop.fence, action->u.stop.cause);
 		/* told twice to end: there is no time for what a task does about SIGTERM */
 		attempt_stop(&d->attempts, action->u.stop.fence, action->u.stop.force != 0 || d->signals > 1);
 		break;

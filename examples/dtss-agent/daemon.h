@@ -28,6 +28,7 @@ struct settings {
 	struct machine machine;
 	uint32_t slots; /* 0: one for each usable CPU */
 	uint64_t grace_ms, file_quiet_ms;
+	int64_t cache_bytes;
 	const char *path;
 	const char *state_home;
 	const char *secrets_dir; /* NULL: none */
@@ -70,6 +71,7 @@ struct agent_daemon {
 		watched; /* another number when the schedules change that wait for files, by the last answer; 0: none does */
 	struct containers containers;
 	struct attempts attempts;
+	int transfers_files;
 	int signal_fd;
 	int signals;     /* how often it was told to end */
 	uint64_t end_ns; /* then it ends, whatever is not yet done */

@@ -18,6 +18,7 @@
 #include "dtss-agent/net/transport.h"
 #include "dtss-agent/exec/kernel.h"
 #include "dtss-agent/exec/tree.h"
+#include "dtss-agent/files/child.h"
 #include "dtss-agent/secret/ca_copy.h"
 
 /* Kills what an agent of this name left running here, before anybody is told that there is a new one. */
@@ -165,6 +166,8 @@ size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WOR
 		tags[count++] = DTSS_TAG_TAKES_COMMANDS;
 	if (count < DTSS_WORKER_TAGS_MAX - 2) /* It is useless without both release tags. */
 		tags[count++] = DTSS_TAG_SECRETS;
+	if (d->transfers_files && count < DTSS_WORKER_TAGS_MAX - 6) /* Release and container tags matter more. */
+		tags[count++] = DTSS_TAG_FILES;
 	for (size_t i = JOURNAL_ENDED_MAX; i-- > 0;)
 		if (d->replaces[i][0] && count < DTSS_WORKER_TAGS_MAX - 5) /* Release and container tags matter more. */
 			tags[count++] = d->replaces[i];
@@ -344,6 +347,7 @@ static int daemon_open_attempts(struct agent_daemon *d)
 		.ca_file = d->ca_copy[0] ? d->ca_copy : s->tls.ca,
 		.dir = d->dir,
 		.worker = d->worker,
+		.cache_bytes = (uint64_t)s->cache_bytes,
 		.steps_fd = epoll_create1(EPOLL_CLOEXEC),
 	};
 	if (d->attempts.steps_fd < 0)
@@ -401,6 +405,7 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings, c
 	    (rc = daemon_open_journal(d, base, saved)) != 0 || (rc = daemon_open_dir(d, base, saved != NULL)) != 0)
 		return rc;
 	daemon_open_predecessors(d);
+	d->transfers_files = child_probe();
 	if ((rc = daemon_open_engine(d, saved)) != 0 || (rc = daemon_open_client(d)) != 0 ||
 	    (rc = daemon_open_guard(d)) != 0)
 		return rc;

@@ -9,7 +9,9 @@
 #include "common/log.h"
 #include "common/options.h"
 #include "common/saved.h"
+#include "common/units.h"
 #include "dtss-agent/daemon.h"
+#include "dtss-agent/files/child.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/net/credentials.h"
 #include "dtss-agent/net/join.h"
@@ -207,6 +209,16 @@ static const char *set_work_dir(const struct option_arg *arg)
 	return arg->value[0] && strlen(arg->value) < sizeof s->work_dir ? NULL : "expected a directory";
 }
 
+static const char *set_cache_size(const struct option_arg *arg)
+{
+	int64_t *bytes = &((struct settings *)arg->ctx)->cache_bytes;
+
+	*bytes = 0;
+	return strcmp(arg->value, "0") == 0 || units_amount(arg->value, CACHE_BYTES_MAX, bytes) == 0 ?
+		       NULL :
+		       "expected a size of up to 1T, such as 500M or 20G, or 0";
+}
+
 static const char *set_state_home(const struct option_arg *arg)
 {
 	((struct settings *)arg->ctx)->state_home = arg->value;
@@ -257,6 +269,9 @@ static const struct option_def defs[] = {
 	  "keep the agent's state and the tasks' temporary directories in DIR (default: "
 	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)",
 	  .set = set_work_dir },
+	{ "cache-size", "SIZE",
+	  "cache up to SIZE of received uploads and artifacts; 0 disables the cache (default: 10G)",
+	  .set = set_cache_size },
 	{ "path", "DIR:DIR", "look for the tasks' programs in these directories (default: " PATH_DEFAULT ")",
 	  .set = set_path },
 	{ "state-home", "DIR", "set XDG_STATE_HOME to DIR for tasks that run as the agent's user (default: unset)",
@@ -303,7 +318,7 @@ static const struct option_def defs[] = {
 static const struct option_group groups[] = {
 	{ "Connection", "server join token-file ca client-cert client-key name poll address" },
 	{ "Capacity", "slots queues tags resource enforce" },
-	{ "Task execution", "user users allow-root secrets-dir work-dir path state-home grace file-quiet" },
+	{ "Task execution", "user users allow-root secrets-dir work-dir cache-size path state-home grace file-quiet" },
 	{ "Containers", "container-engine allow-volume allow-host-network pull-timeout" },
 	{ "Logging", "log-format log-file" },
 	{ NULL, NULL },
@@ -524,6 +539,7 @@ int main(int argc, char **argv)
 	struct settings settings = {
 		.grace_ms = DTSS_KILL_GRACE_MS_DEFAULT,
 		.file_quiet_ms = WATCH_QUIET_MS,
+		.cache_bytes = CACHE_BYTES_DEFAULT,
 		.path = PATH_DEFAULT,
 		.tls = { .size = sizeof settings.tls },
 	};
@@ -540,6 +556,8 @@ int main(int argc, char **argv)
 	const int checks = argc > 1 && strcmp(argv[1], REEXEC_CHECK_OPTION) == 0;
 	int rc;
 
+	if (argc == 2 && strcmp(argv[1], CHILD_OPTION) == 0)
+		child_main();
 	argc -= checks;
 	argv += checks;
 	rc = prepare_process(&settings, argc, argv) < 0 ? -2 : options_parse(&options, argc, argv);

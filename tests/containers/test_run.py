@@ -161,3 +161,10 @@ def test_the_networks(new_cluster, engine):
     assert "--allow-host-network" in cluster.dtss("why", on_host, check=False)
     cluster.start_agent("b", "--container-engine", engine.url, "--allow-host-network")
     cluster.wait_state(on_host, "succeeded")
+
+
+def test_artifacts_pass_through_a_fresh_directory(cluster):
+    first = start_task(cluster, "! mv $PWD /.dtss/task/moved && echo $PWD $DTSS_FILES >out", artifacts=["out"])
+    second = start_task(cluster, "pwd; cat $DTSS_FILES/out", after=[int(first)], cwd="/etc")
+    attempts_when(cluster, second, "succeeded")
+    assert cluster.dtss("logs", second).split() == ["/etc", "/.dtss/files", "/.dtss/files"]

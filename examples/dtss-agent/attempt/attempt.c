@@ -39,7 +39,7 @@ static int attempt_began(const struct attempt *a)
 static enum kin_scope attempt_scope(const struct attempts *all, const struct attempt *a)
 {
 	for (const struct attempt *other = all->first; other; other = other->next)
-		if (other != a && attempt_alive(other))
+		if (other != a && (attempt_alive(other) || other->files.child.pid))
 			return KIN_OURS;
 	return KIN_ALONE;
 }
@@ -250,9 +250,12 @@ static void attempt_collect(struct attempts *all, struct attempt *a, struct dtss
 		result_find(&a->result, a->heritage.place, a->spawn.account, &a->secrets);
 	for (int i = 0; i < 2; i++) {
 		stream_read(&a->streams[i], all->dir, 1); /* Any remaining writer is not a process of this attempt. */
-		stream_end(&a->streams[i], now.mono_ns);
 		a->streams[i].held &= !has_succeeded;
 	}
+	if (attempt_files_send(all, a))
+		return;
+	for (int i = 0; i < 2; i++)
+		stream_end(&a->streams[i], now.mono_ns);
 }
 
 static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_time now)
@@ -307,6 +310,8 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 		attempt_sample(a, now.mono_ns, &again);
 	if (a->state == ATTEMPT_INTENDED)
 		heritage_step(&a->heritage, a->spawn.account, all->client, a->heritage_path, now.mono_ns, &again);
+	if (a->files.phase == FILES_RECEIVING || a->files.phase == FILES_SENDING)
+		attempt_files_step(all, a, now.mono_ns, &again);
 	if (a->state == ATTEMPT_INTENDED || a->state == ATTEMPT_ENDED)
 		return again;
 	input_step(&a->input, all->client, a->input_path, now.mono_ns, &again);
@@ -315,7 +320,7 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 	a->is_silent &= a->steps.sending == 0;
 	for (int i = 0; i < 2; i++)
 		delivered &= stream_step(&a->streams[i], all->client, a->log_path, now.mono_ns, &again) ||
-			     !attempt_began(a);
+			     (!attempt_began(a) && a->streams[i].size == 0);
 	if (a->state == ATTEMPT_DELIVERING)
 		delivered &= result_step(&a->result, all->client, a->log_path, now.mono_ns, &again);
 	if (a->state == ATTEMPT_DELIVERING && delivered)
@@ -367,6 +372,7 @@ int attempts_kill(struct attempts *all, int wait_ms)
 
 static void attempt_free(struct attempt *a, struct post_client *client)
 {
+	attempt_files_fini(a);
 	container_free(a->container);
 	spawn_fini(&a->spawn);
 	input_fini(&a->input, client);

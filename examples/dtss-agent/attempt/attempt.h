@@ -10,6 +10,7 @@
 #include "dtss-agent/exec/enforce.h"
 #include "dtss-agent/exec/usage.h"
 #include "dtss-agent/gpus.h"
+#include "dtss-agent/attempt/attempt_files.h"
 #include "dtss-agent/attempt/heritage.h"
 #include "dtss-agent/attempt/input.h"
 #include "dtss-agent/exec/journal.h"
@@ -59,6 +60,8 @@ struct attempt {
 	struct secrets secrets;   /* the task's secrets and the attempt's token */
 	struct gpu_claim gpus;    /* held until the state is past ATTEMPT_CLEARING */
 
+	struct attempt_files files;
+
 	struct container *container; /* NULL: the task runs on the host */
 	const char *spool_dir;       /* for the messages of the container */
 
@@ -105,6 +108,7 @@ struct attempts {
 	const char *ca_file;               /* absolute; NULL: the system's certificates */
 	const char *dir;                   /* each gets a directory in it */
 	const char *worker;                /* the name, as it stands in a URL */
+	uint64_t cache_bytes;              /* --cache-size */
 	int at_once;                       /* one does not start, or needs results first: the next step sees to it */
 };
 
@@ -131,6 +135,8 @@ void attempt_sample(struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns);
 void attempt_measure(struct attempt *a);
 /* attempt_end.c: tells the engine how it ended. */
 void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time now);
+/* Appends to the outcome's message. */
+void attempt_remark(struct attempt *a, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* It does not start. Unless something else is known, that is not the task's fault: another worker may have more luck. */
 void attempt_fail(struct attempt *a, int err, const char *detail);
 /* Call this after attempt_fail(). If this machine is the cause, it logs that and may reduce the offered slots. */

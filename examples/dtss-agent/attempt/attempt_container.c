@@ -59,6 +59,7 @@ void attempt_container_begin(struct attempt *a, struct attempts *all)
 	const struct container_task task = {
 		.spawn = &a->spawn,
 		.place = a->heritage.place,
+		.files = a->dir,
 		.gpu_ids = a->gpus.ids,
 		.log = attempt_log,
 		.ctx = a,

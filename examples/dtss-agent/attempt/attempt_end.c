@@ -13,8 +13,7 @@
 
 /* What is said of an attempt's end, when all are gone and what they left was delivered. */
 
-/* Another fact for people, behind what is known already. */
-static void attempt_remark(struct attempt *a, const char *fmt, ...)
+void attempt_remark(struct attempt *a, const char *fmt, ...)
 {
 	size_t len = strlen(a->detail);
 	va_list args;
@@ -51,6 +50,9 @@ static void attempt_remarks(struct attempt *a)
 
 	if (a->outcome.cause == DTSS_CAUSE_OOM && !a->container && !a->detail[0])
 		attempt_remark(a, "a process was killed for lack of memory on the worker; reserve memory with --mem");
+	attempt_files_judge(a);
+	if (attempt_lacks_upload(a))
+		attempt_remark(a, "to send a file with the task, use --upload");
 	if (a->here_err)
 		attempt_remark(a, "ran in a temporary directory: %s \"%s\"",
 			       a->here_err == ENOENT ? "this worker does not have the submitter's directory" :

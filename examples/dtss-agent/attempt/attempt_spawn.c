@@ -102,6 +102,8 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 		err = attempt_secrets(a, all, spec, dtss_agent_token(all->engine, start->fence));
 	a->spawn.one_output = spec && spec->one_output;
 	a->spawn.has_input = spec && spec->input;
+	if (!err)
+		err = attempt_files_prepare(a, spec);
 	if (!err && spec->image)
 		return attempt_container_prepare(a, all, spec);
 	if (!err && spec->cwd && spec->cwd[0])
@@ -257,7 +259,7 @@ static int attempt_outcome(struct attempt *a)
 /* What it runs in: after the intent, so that whoever clears up knows of it. */
 static int attempt_place(struct attempt *a, const struct attempts *all)
 {
-	int err = attempt_heritage(a, all);
+	int err = a->files.err ? a->files.err : attempt_heritage(a, all);
 
 	if (!err)
 		err = attempt_outcome(a);
@@ -311,7 +313,7 @@ void attempts_spawn(struct attempts *all, struct dtss_time now)
 	for (struct attempt *a = all->first; a; a = a->next) {
 		int err;
 
-		if (!attempt_due(a))
+		if (!attempt_due(a) || (!a->stop && !attempt_files_receive(all, a)))
 			continue;
 		err = a->stop ? ECANCELED : attempt_gpus(a, all);
 		if (err == EBUSY)

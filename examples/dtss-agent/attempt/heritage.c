@@ -26,9 +26,8 @@ int heritage_init(struct heritage *h, const char *dir, uint64_t fence, const str
 	h->asks = calloc(HERITAGE_ASKS, sizeof *h->asks);
 	if (!h->parts || !h->asks)
 		return ENOMEM;
-	for (size_t i = 0; i < spec->after_count; i++) /* An index has its item, and does not need the whole list. */
-		if (!spec->after_when || spec->after_when[i] != DTSS_AFTER_ITEMS)
-			h->parts[h->count++].task = spec->after[i].task.v;
+	for (size_t i = 0; i < spec->after_count; i++)
+		h->parts[h->count++].task = spec->after[i].task.v;
 	return 0;
 }
 
@@ -49,6 +48,7 @@ int heritage_want_outcome(struct heritage *h, uint64_t task)
 void heritage_fini(struct heritage *h, struct post_client *client)
 {
 	json_decref(h->outcome);
+	text_fini(&h->sources);
 	for (size_t i = 0; h->asks && i < HERITAGE_ASKS; i++)
 		post_fini(client, &h->asks[i].post);
 	for (size_t i = 0; i < h->count; i++)
@@ -229,11 +229,14 @@ static void ask_failed(struct heritage *h, const struct heritage_ask *ask, uint6
 
 static void ask_answered(struct heritage *h, struct heritage_ask *ask, const struct account *account, uint64_t now_ns)
 {
+	const struct heritage_part part = h->parts[ask->part];
 	long status = ask->post.status;
 
 	ask->post.state = POST_IDLE;
 	if (status == 200 || status == 204) {
-		h->err = status == 200 ? result_put(h, ask, account) : 0;
+		if (ask->post.artifacts[0] && part.page == 0 && part.skip == 0 && part.task != h->final_task)
+			text_add(&h->sources, (const char *)&part.task, sizeof part.task);
+		h->err = h->sources.failed ? ENOMEM : status == 200 ? result_put(h, ask, account) : 0;
 		h->failures = 0;
 		h->moved_ns = now_ns;
 		h->answered++;

@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <dtss.h>
+#include "common/text.h"
 #include "dtss-agent/exec/account.h"
 #include "dtss-agent/net/post.h"
 
@@ -40,6 +41,7 @@ struct heritage {
 	size_t answered;
 	uint64_t final_task;       /* the attempt's own task, if it gets the outcome of its group; else 0 */
 	json_t *outcome;           /* that outcome, as environment variables */
+	struct text sources;       /* the IDs of the dependencies that declare artifacts, as uint64_t */
 	int made;                  /* the place is there */
 	int err;                   /* why it cannot be had */
 	int own;                   /* a descriptor of PLACE/results; -1: there is none */

@@ -407,7 +407,7 @@ void stream_last_line(const struct stream *s, char *buf, size_t cap)
 	while ((line = saved_line(&rest))) {
 		leave_out_colours(line);
 		line = saved_trim(line);
-		last = line[0] ? line : last;
+		last = line[0] && strncmp(line, STREAM_NOTE, strlen(STREAM_NOTE)) != 0 ? line : last;
 	}
 	/* Removing colors may have joined the pieces of a secret. */
 	(void)utf8_cut(buf, cap, secrets_find(s->mask.secrets, last, strlen(last)) ? MASK_TEXT : last);

@@ -64,6 +64,8 @@ struct stream {
 	const char *name; /* "stdout" */
 };
 
+#define STREAM_NOTE "dtss-agent: " /* starts a line that the agent adds, which stream_last_line() skips */
+
 void stream_init(struct stream *s, const char *name);
 /* Before anything is read: as a specification says it. 0 is the most. */
 void stream_limit(struct stream *s, uint64_t output_max);

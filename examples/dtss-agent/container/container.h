@@ -29,6 +29,7 @@ struct container_task {
 	struct spawn
 		*spawn; /* the environment, the account and the pipes; the container closes its ends of the pipes */
 	const char *place;
+	const char *files;                                    /* the directory for uploads and artifacts; NULL: none */
 	const char *gpu_ids;                                  /* separated by commas; NULL: none */
 	void (*log)(void *ctx, const char *text, size_t len); /* adds to the task's stderr */
 	void *ctx;

@@ -157,6 +157,7 @@ static void start_create(struct container *c, const char *image_id)
 		.volumes = &c->volumes,
 		.bin_dir = all->bin_dir,
 		.place = c->task.place,
+		.files = c->task.files,
 		.gpu_ids = c->task.gpu_ids,
 		.grace_ms = all->grace_ms,
 		.store = all->store,
@@ -265,7 +266,7 @@ static int start_hand_over(struct container *c, pid_t pid)
 	if (c->kin.pid)
 		err = -journal_pid(c->all->journal, c->kin.fence, c->kin.pid, c->kin.start);
 	spawn.argv = c->argv;
-	spawn.cwd = c->spec->cwd && c->spec->cwd[0] ? c->spec->cwd : NULL;
+	spawn.cwd = c->spec->cwd && c->spec->cwd[0] ? c->spec->cwd : c->task.files ? INIT_FILES : NULL;
 	return err ? err : control_run(&c->control, &spawn, &c->volumes, &login);
 }
 

@@ -67,14 +67,14 @@ static void tool_close(struct tool *tool)
 	*tool = (struct tool){ 0 };
 }
 
-static int tool_fork(struct tool *tool, const char *path, const char *const *argv, const char *input)
+static int tool_fork(struct tool *tool, const char *path, const char *const *argv, const char *input, size_t len)
 {
 	int err;
 
 	for (int i = 0; i < 3; i++)
 		if ((tool->files[i] = memfd_create("tool", MFD_CLOEXEC)) < 0)
 			return errno;
-	if (pwrite(tool->files[0], input, strlen(input), 0) < 0 || (tool->pid = fork()) < 0)
+	if (pwrite(tool->files[0], input, len, 0) < 0 || (tool->pid = fork()) < 0)
 		return errno;
 	if (tool->pid == 0)
 		tool_exec(tool, path, argv);
@@ -88,13 +88,18 @@ static int tool_fork(struct tool *tool, const char *path, const char *const *arg
 
 int tool_start(struct tool *tool, const char *const *argv, const char *input, uint64_t timeout_ms)
 {
+	return tool_start_bytes(tool, argv, input, strlen(input), timeout_ms);
+}
+
+int tool_start_bytes(struct tool *tool, const char *const *argv, const char *input, size_t len, uint64_t timeout_ms)
+{
 	char path[PATH_LEN_MAX];
 	int err = tool_find(argv[0], path);
 
 	*tool = (struct tool){ .pidfd = -1, .files = { -1, -1, -1 } };
 	tool->deadline_ns = dtss_now().mono_ns + timeout_ms * NS_PER_MS;
 	if (!err)
-		err = tool_fork(tool, path, argv, input);
+		err = tool_fork(tool, path, argv, input, len);
 	if (err)
 		tool_close(tool);
 	return err;

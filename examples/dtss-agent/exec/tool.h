@@ -22,6 +22,7 @@ enum tool_state { TOOL_RUNNING, TOOL_EXITED, TOOL_TIMED_OUT, TOOL_TOO_MUCH_OUTPU
 /* Searches the absolute directories in PATH for argv[0], unless that is an absolute path.
  * Returns 0, ENOENT if it is not there, or another errno. */
 int tool_start(struct tool *tool, const char *const *argv, const char *input, uint64_t timeout_ms);
+int tool_start_bytes(struct tool *tool, const char *const *argv, const char *input, size_t len, uint64_t timeout_ms);
 /* Waits for up to wait_ms. Do not call it again after it has returned another state than TOOL_RUNNING. */
 enum tool_state tool_poll(struct tool *tool, int wait_ms);
 /* Kills the program and its process group if it still runs, and erases its output. */

@@ -156,6 +156,8 @@ static void wait_step(struct agent_daemon *d, struct dtss_time now)
 	} else if (waited_ms >= REEXEC_HOLD_MS && !d->capacity.held) {
 		log_line(LOG_INFO, "SIGUSR2: taking no new tasks until those that are starting have started");
 		capacity_hold(&d->capacity, d->engine, now, 1);
+	} else if (waited_ms >= REEXEC_HOLD_MS) {
+		attempts_release_receiving(&d->attempts, now.mono_ns);
 	}
 }
 

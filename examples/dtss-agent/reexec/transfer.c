@@ -127,6 +127,17 @@ static void result_transfer(struct result *r, struct state s)
 		state_bytes(s, "bytes", state_saving(s) && !r->bytes ? &r->post.body : &r->bytes, &r->len, 0);
 }
 
+/* The child speaks only this program's protocol. The next step starts a new one, which sends the missing blocks. */
+static void files_transfer(struct attempt_files *f, struct state s)
+{
+	tool_fini(&f->child);
+	STATE_NUMBER(s, "phase", f->phase);
+	STATE_NUMBER(s, "has_cwd", f->has_cwd);
+	STATE_NUMBER(s, "is_condition", f->is_condition);
+	STATE_NUMBER(s, "stop_cause", f->stop_cause);
+	state_bytes(s, "patterns", &f->patterns.bytes, &f->patterns.len, 0);
+}
+
 /* ---- containers ---- */
 
 /*
@@ -234,6 +245,7 @@ static void attempt_transfer(struct attempt *a, const struct attempts *all, stru
 	stream_transfer(&a->streams[0], &a->secrets, state_object(s, "stdout"));
 	stream_transfer(&a->streams[1], &a->secrets, state_object(s, "stderr"));
 	result_transfer(&a->result, state_object(s, "result"));
+	files_transfer(&a->files, state_object(s, "files"));
 	steps_transfer(&a->steps, all->steps_fd, state_object(s, "steps"));
 	if (state_flag(s, "has_container", a->container != NULL))
 		container_transfer(a, all, state_object(s, "container"));

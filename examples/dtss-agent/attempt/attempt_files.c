@@ -1,0 +1,277 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/attempt/attempt.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "common/utf8.h"
+#include "dtss-agent/container/container.h"
+#include "dtss-agent/container/init/protocol.h"
+#include "dtss-agent/files/child.h"
+
+int attempt_files_prepare(struct attempt *a, const struct dtss_task_spec *spec)
+{
+	struct attempt_files *f = &a->files;
+
+	f->has_uploads = spec->uploads && spec->uploads[0];
+	f->has_artifacts = spec->artifact_count > 0;
+	f->has_cwd = spec->cwd && spec->cwd[0];
+	f->is_condition = spec->run_if || spec->run_unless;
+	for (size_t i = 0; !f->is_condition && i < spec->artifact_count; i++)
+		text_add(&f->patterns, spec->artifacts[i], strlen(spec->artifacts[i]) + 1);
+	return f->patterns.failed ? ENOMEM : 0;
+}
+
+void attempt_files_fini(struct attempt *a)
+{
+	char *path;
+
+	tool_fini(&a->files.child);
+	text_fini(&a->files.patterns);
+	if (a->files.phase != FILES_NONE && a->dir && asprintf(&path, "%s" CHILD_RECEIVED, a->dir) > 0) {
+		(void)unlink(path);
+		free(path);
+	}
+}
+
+static int has_succeeded(const struct attempt *a)
+{
+	return a->outcome.cause == DTSS_CAUSE_EXIT && a->outcome.exit_code == 0 && !a->interrupted;
+}
+
+/* ---- before and after the command ---- */
+
+/* The parent directory is the agent's, so a task of another user or in a container cannot replace this one. */
+static int make_directory(const struct attempts *all, struct attempt *a)
+{
+	const struct account *account = a->spawn.account;
+	char path[PATH_LEN_MAX];
+
+	snprintf(path, sizeof path, "%s/%llu", all->dir, (unsigned long long)a->kin.fence);
+	free(a->here);
+	a->spawn.here = a->here = NULL;
+	a->here_err = 0;
+	if (!a->files.has_cwd) {
+		free(a->cwd);
+		if (!(a->cwd = strdup(path)))
+			return ENOMEM;
+	}
+	if (!(a->dir = strdup(path)) || mkdir(path, 0700) < 0 ||
+	    (account->drop && chown(path, account->uid, account->gid) < 0))
+		return errno;
+	return spawn_set_variable(&a->spawn, "DTSS_FILES", a->container ? INIT_FILES : path);
+}
+
+int attempt_files_receive(struct attempts *all, struct attempt *a)
+{
+	struct attempt_files *f = &a->files;
+	const int receives = f->has_uploads || a->heritage.sources.len > 0;
+
+	if (f->phase == FILES_NONE && !a->heritage.err && (receives || f->has_artifacts)) {
+		f->err = make_directory(all, a);
+		if (f->err)
+			attempt_remark(a, "cannot create the task's directory: %s", strerror(f->err));
+		f->phase = receives && !f->err ? FILES_RECEIVING : FILES_READY;
+		all->at_once = 1;
+	}
+	return f->phase != FILES_RECEIVING;
+}
+
+int attempt_files_send(struct attempts *all, struct attempt *a)
+{
+	struct attempt_files *f = &a->files;
+	const int has_run = (a->container ? a->container->started : a->kin.pid != 0) &&
+			    a->outcome.cause != DTSS_CAUSE_START_FAILED && a->outcome.cause != DTSS_CAUSE_REJECTED;
+
+	if (!has_run || f->is_condition || a->streams[0].held || f->stop_cause == DTSS_CAUSE_LOST ||
+	    f->stop_cause == DTSS_CAUSE_RELEASED)
+		return 0;
+	if (f->phase == FILES_NONE)
+		attempt_note_leftover(all, a, NULL);
+	else
+		f->phase = FILES_SENDING;
+	return f->phase == FILES_SENDING;
+}
+
+void attempt_files_judge(struct attempt *a)
+{
+	if (a->files.patterns.len == 0 || !has_succeeded(a))
+		return;
+	a->outcome.cause = DTSS_CAUSE_RELEASED;
+	attempt_remark(a, "the command succeeded, but its artifacts were not stored");
+}
+
+/* ---- the child ---- */
+
+/* Returns a hash of the target. */
+static uint64_t current_target(const struct post_client *client, struct child_target *ret)
+{
+	const char *header = post_client_authorization(client);
+
+	snprintf(ret->url, sizeof ret->url, "%s", client->base);
+	snprintf(ret->token.text, sizeof ret->token.text, "%s",
+		 header ? header + strlen("Authorization: Bearer ") : "");
+	return text_hash(text_hash(TEXT_HASH, ret->url, strlen(ret->url) + 1), ret->token.text,
+			 strlen(ret->token.text));
+}
+
+static void add(struct text *input, const void *bytes, size_t len)
+{
+	if (len > 0)
+		text_add(input, bytes, len);
+}
+
+static int start_child(const struct attempts *all, struct attempt *a)
+{
+	static const char *const argv[] = { "/proc/self/exe", CHILD_OPTION, NULL };
+	const char *tls[] = { all->client->tls.ca, all->client->tls.cert, all->client->tls.key };
+	const struct account *account = a->spawn.account;
+	struct attempt_files *f = &a->files;
+	struct child_job job = {
+		.agent = getpid(),
+		.is_sending = f->phase == FILES_SENDING,
+		.is_partial = !has_succeeded(a),
+		.has_uploads = f->has_uploads,
+		.drops = account->drop,
+		.uid = account->uid,
+		.gid = account->gid,
+		.source_count = a->heritage.sources.len / sizeof(uint64_t),
+		.group_count = (size_t)account->group_count,
+		.patterns_len = f->patterns.len,
+		.cache_bytes = all->cache_bytes,
+		.near = all->client->near,
+	};
+	struct child_target target = { 0 };
+	struct text input = { 0 };
+	int err;
+
+	snprintf(job.route, sizeof job.route, "/workers/%s/files?task=%llu&fence=%llu", all->worker,
+		 (unsigned long long)a->kin.task, (unsigned long long)a->kin.fence);
+	snprintf(job.dir, sizeof job.dir, "%s", a->dir);
+	snprintf(job.cache, sizeof job.cache, "%s/cache", all->dir);
+	for (int i = 0; i < 3; i++)
+		snprintf(job.tls[i], sizeof job.tls[i], "%s", tls[i] ? tls[i] : "");
+	f->target = current_target(all->client, &target);
+	add(&input, &job, sizeof job);
+	add(&input, a->heritage.sources.bytes, a->heritage.sources.len);
+	add(&input, account->groups, job.group_count * sizeof(gid_t));
+	add(&input, f->patterns.bytes, f->patterns.len);
+	add(&input, &target, sizeof target);
+	f->input_len = input.len;
+	err = input.failed ? ENOMEM :
+			     tool_start_bytes(&f->child, argv, input.bytes, input.len,
+					      f->stop_cause ? TRANSFER_STOPPED_MS : TRANSFER_MS_MAX);
+	text_fini(&input);
+	return err;
+}
+
+static void finish(struct attempts *all, struct attempt *a, enum child_verdict verdict, const char *why)
+{
+	struct attempt_files *f = &a->files;
+	const int was_sending = f->phase == FILES_SENDING;
+	char cut[DTSS_DETAIL_LEN_MAX + 1 - USAGE_ROOM];
+
+	tool_fini(&f->child);
+	f->phase = FILES_READY;
+	if (verdict == CHILD_SUCCEEDED && was_sending) {
+		text_fini(&f->patterns);
+	} else if (verdict != CHILD_SUCCEEDED && (!was_sending || f->patterns.len > 0)) {
+		why = secrets_find(&a->secrets, why, strlen(why)) ? "cannot transfer the file " MASK_TEXT : why;
+		attempt_note(all, a, why);
+		attempt_remark(a, "%s", utf8_cut(cut, sizeof cut, why));
+		f->err = EIO;
+		if (!was_sending && verdict == CHILD_FAILED)
+			a->outcome.cause = DTSS_CAUSE_START_FAILED;
+		else if (has_succeeded(a) && verdict != CHILD_UNAVAILABLE) /* err keeps a sensor from checking again. */
+			a->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT,
+							    .exit_code = EXIT_RESULT_REFUSED,
+							    .err = EIO,
+							    .detail = a->detail };
+	}
+	if (a->steps.progress.text[0])
+		(void)progress_note(&a->steps.progress, "0 0 ", 4);
+	for (int i = 0; was_sending && i < 2; i++)
+		stream_end(&a->streams[i], dtss_now().mono_ns);
+}
+
+/* Passes on a new leader or token, and the progress of a transfer that takes long enough to be watched. */
+static void follow_child(struct attempts *all, struct attempt *a, const char *progress, uint64_t now_ns,
+			 uint64_t *ret_again_ns)
+{
+	struct attempt_files *f = &a->files;
+	struct child_target target = { 0 };
+	const uint64_t hash = current_target(all->client, &target),
+		       again_ns = now_ns + DTSS_PROGRESS_GAP_MS * NS_PER_MS;
+
+	if (hash != f->target &&
+	    pwrite(f->child.files[0], &target, sizeof target, (off_t)f->input_len) == sizeof target) {
+		f->input_len += sizeof target;
+		f->target = hash;
+	}
+	if (now_ns - f->began_ns >= TRANSFER_QUIET_MS * NS_PER_MS && strcmp(progress, a->steps.progress.text) != 0 &&
+	    !secrets_find(&a->secrets, progress, strlen(progress)))
+		(void)progress_note(&a->steps.progress, progress, strlen(progress));
+	progress_step(&a->steps.progress, all->client, a->log_path, now_ns, ret_again_ns);
+	*ret_again_ns = again_ns < *ret_again_ns ? again_ns : *ret_again_ns;
+}
+
+void attempt_files_step(struct attempts *all, struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns)
+{
+	struct attempt_files *f = &a->files;
+	struct child_report report = { 0 };
+	enum tool_state state;
+	int err;
+
+	f->began_ns = f->child.pid ? f->began_ns : now_ns;
+	if (!f->child.pid && (err = start_child(all, a)) != 0) {
+		snprintf(report.why, sizeof report.why, "cannot start the file transfer: %s", strerror(err));
+		finish(all, a, CHILD_UNAVAILABLE, report.why);
+		return;
+	}
+	state = tool_poll(&f->child, 0);
+	(void)!pread(f->child.files[1], &report, sizeof report, 0);
+	if (state == TOOL_RUNNING) {
+		follow_child(all, a, report.progress, now_ns, ret_again_ns);
+	} else if (state == TOOL_TIMED_OUT) {
+		finish(all, a, CHILD_FAILED,
+		       f->stop_cause ? "cannot store the artifacts of a stopped task within a minute" :
+				       "cannot transfer the files within 23 hours");
+	} else if (report.verdict == CHILD_UNFINISHED) {
+		finish(all, a, CHILD_UNABLE, "the process that transfers the files has died");
+	} else if (report.verdict == CHILD_UNAVAILABLE && !f->stop_cause && a->result.moved_ns > f->began_ns) {
+		tool_fini(&f->child); /* As for a result, time in which no scheduler leads does not count. */
+		*ret_again_ns = now_ns;
+	} else {
+		if (report.leftover[0])
+			attempt_note_leftover(all, a, report.leftover);
+		finish(all, a, report.verdict, report.why);
+	}
+}
+
+void attempts_release_receiving(struct attempts *all, uint64_t now_ns)
+{
+	for (struct attempt *a = all->first; a; a = a->next) {
+		if (a->files.phase != FILES_RECEIVING)
+			continue;
+		finish(all, a, CHILD_UNAVAILABLE, "the file transfer was stopped for an upgrade of the agent");
+		a->outcome.cause = DTSS_CAUSE_RELEASED;
+		a->state = ATTEMPT_CLEARING;
+		a->clearing_ns = now_ns;
+	}
+}
+
+/* A second request only ends the command's grace period, which does not limit the transfer that follows the command. */
+void attempt_files_stop(struct attempts *all, uint64_t fence, uint32_t cause)
+{
+	for (struct attempt *a = all->first; a; a = a->next) {
+		if (a->kin.fence != fence || a->files.stop_cause)
+			continue;
+		a->files.stop_cause = cause;
+		if (a->files.phase == FILES_RECEIVING || a->files.phase == FILES_SENDING) {
+			finish(all, a, CHILD_UNAVAILABLE, "the file transfer was stopped");
+			all->at_once = 1;
+		}
+	}
+}

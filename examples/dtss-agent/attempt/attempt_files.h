@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef AGENT_ATTEMPT_FILES_H
+#define AGENT_ATTEMPT_FILES_H
+
+#include <dtss.h>
+#include "common/text.h"
+#include "dtss-agent/exec/tool.h"
+
+/* Files are received in ATTEMPT_INTENDED and sent in ATTEMPT_DELIVERING, when the task's timeout is not running. */
+enum files_phase { FILES_NONE, FILES_RECEIVING, FILES_READY, FILES_SENDING };
+
+struct attempt_files {
+	enum files_phase phase;
+	int has_uploads, has_artifacts, has_cwd, is_condition;
+	struct text patterns; /* of the artifacts that are still to be stored; each ends with a NUL */
+	int err;              /* why the command cannot start */
+	uint32_t stop_cause;
+	struct tool child;
+	size_t input_len; /* of the child */
+	uint64_t target;  /* a hash of the child's current URL and token */
+	uint64_t began_ns;
+};
+
+struct attempt;
+struct attempts;
+
+int attempt_files_prepare(struct attempt *a, const struct dtss_task_spec *spec); /* Returns 0 or ENOMEM. */
+/* Call it once the dependencies' results have arrived. Returns 1 if the command may start, or files.err is set. */
+int attempt_files_receive(struct attempts *all, struct attempt *a);
+/* Call it once all output has been read. Returns 1 if a transfer follows, which then ends the output streams. */
+int attempt_files_send(struct attempts *all, struct attempt *a);
+void attempt_files_step(struct attempts *all, struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns);
+void attempt_files_stop(struct attempts *all, uint64_t fence, uint32_t cause);
+/* Returns the attempts that are receiving files to the scheduler. The cache keeps what has arrived. */
+void attempts_release_receiving(struct attempts *all, uint64_t now_ns);
+/* Withdraws a success whose artifacts have not been stored. */
+void attempt_files_judge(struct attempt *a);
+void attempt_files_fini(struct attempt *a);
+
+/* attempt_advice.c: these two add a line to the task's stderr. */
+void attempt_note(const struct attempts *all, struct attempt *a, const char *text);
+void attempt_note_leftover(const struct attempts *all, struct attempt *a, const char *path); /* NULL: any file */
+/* Returns 1 if the attempt has failed for lack of a program or script that --upload could provide. */
+int attempt_lacks_upload(const struct attempt *a);
+
+#endif

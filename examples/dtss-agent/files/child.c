@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/files/child.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "common/bundle/bundle.h"
+#include "common/curl_http.h"
+#include "common/log.h"
+#include "dtss-agent/exec/account.h"
+#include "dtss-agent/files/cache.h"
+#include "dtss-agent/files/leftover.h"
+#include "dtss-agent/limits.h"
+#include "dtss-agent/net/post.h"
+
+/* The process does one job, and exits without freeing anything. */
+static struct {
+	const struct child_job *job;
+	const gid_t *groups;
+	off_t read_len; /* of stdin */
+	struct child_target target;
+	struct child_report report;
+	struct post_client client;
+	struct courier courier;
+	struct cache cache;
+	FILE *received;
+	char dir[32];
+	char what[96]; /* the current bundle, for messages */
+	uint64_t denied_ms;
+} child;
+
+int child_probe(void)
+{
+	const pid_t pid = fork();
+	int status;
+
+	if (pid == 0) {
+		const char *why = bundle_unsupported();
+
+		if (why)
+			log_line(LOG_INFO, "not accepting tasks with files: %s", why);
+		_exit(why != NULL);
+	}
+	return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
+}
+
+static _Noreturn void finish(enum child_verdict verdict, const char *why)
+{
+	child.report.verdict = verdict;
+	snprintf(child.report.why, sizeof child.report.why, "cannot %s %s: %.380s",
+		 child.job->is_sending ? "store" : "receive", child.what, why);
+	_exit(pwrite(STDOUT_FILENO, &child.report, sizeof child.report, 0) < 0);
+}
+
+static void *take(size_t len)
+{
+	void *bytes = calloc(1, len + 1);
+
+	if (!bytes || pread(STDIN_FILENO, bytes, len, child.read_len) != (ssize_t)len)
+		_exit(2);
+	child.read_len += (off_t)len;
+	return bytes;
+}
+
+/* ---- the courier's hooks ---- */
+
+static int prepare(void *ctx, CURL **easy, const char *method, const char *path)
+{
+	struct child_target next;
+	char url[3 * PATH_LEN_MAX];
+
+	(void)ctx;
+	for (; pread(STDIN_FILENO, &next, sizeof next, child.read_len) == sizeof next; child.read_len += sizeof next) {
+		child.target = next;
+		if (post_client_token(&child.client, next.token.text) < 0)
+			return -1;
+	}
+	if (!*easy && !(*easy = curl_easy_init()))
+		return -1;
+	curl_easy_reset(*easy);
+	near_close(&child.client.near); /* A restarted scheduler has a new socket. */
+	if (child.job->near.socket[0]) {
+		(void)near_borrow(&child.client.near, &child.job->near); /* If this fails, so does the request. */
+		if (curl_easy_setopt(*easy, CURLOPT_UNIX_SOCKET_PATH,
+				     child.client.near.socket[0] ? child.client.near.socket : child.job->near.path))
+			return -1;
+	}
+	snprintf(url, sizeof url, "%s/api/v2%s", child.target.url, path);
+	return -(curl_easy_setopt(*easy, CURLOPT_URL, url) || curl_easy_setopt(*easy, CURLOPT_CUSTOMREQUEST, method) ||
+		 curl_easy_setopt(*easy, CURLOPT_HTTPHEADER, child.client.headers[POST_BYTES]) ||
+		 curl_easy_setopt(*easy, CURLOPT_CONNECTTIMEOUT_MS, (long)POST_CONNECT_MS) ||
+		 curl_easy_setopt(*easy, CURLOPT_PROXY, "") || curl_http_only(*easy) ||
+		 dtss_tls_curl(*easy, &child.client.tls));
+}
+
+static int progress(void *ctx, uint64_t done_bytes, uint64_t total_bytes)
+{
+	const char *why =
+		child.courier.status / 100 == 2 || child.courier.status == 404 ? "" : child.courier.problem.sentence;
+
+	(void)ctx;
+	snprintf(child.report.progress, sizeof child.report.progress, "%llu %llu %s %s%s%.130s",
+		 (unsigned long long)done_bytes, (unsigned long long)total_bytes,
+		 child.job->is_sending ? "storing" : "receiving", child.what, why[0] ? "; retrying: " : "", why);
+	return -(pwrite(STDOUT_FILENO, &child.report, offsetof(struct child_report, why), 0) < 0);
+}
+
+/* The kernel forgets the parent-death signal whenever the IDs change. */
+static void as_user(void *ctx, int is_on)
+{
+	const struct child_job *job = child.job;
+
+	(void)ctx;
+	if (job->drops && (is_on ? account_set_file_rights(job->uid, job->gid, child.groups, (int)job->group_count) :
+				   account_set_file_rights(geteuid(), getegid(), NULL, 0)))
+		finish(CHILD_UNABLE, "cannot switch to the task's user");
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != job->agent)
+		_exit(1);
+}
+
+/* ---- transfers ---- */
+
+/* Returns 0 after a success, and 1 if the call must be repeated. Any other error ends the process. */
+static int must_repeat(int rc)
+{
+	const long status = rc == DTSS_E_STATE ? child.courier.status : 0;
+	const char *why = child.courier.problem.sentence;
+
+	child.denied_ms = status == 401 ? child.denied_ms + TRANSFER_DENIED_MS : 0;
+	if (rc == 0)
+		return 0;
+	if (status == 401 && child.denied_ms < TRANSFER_RETRY_MS) { /* SIGHUP may bring the agent a new token. */
+		usleep(TRANSFER_DENIED_MS * 1000);
+		return 1;
+	}
+	if (rc == DTSS_E_IO && cache_abandon(&child.cache))
+		return 1;
+	if (rc == DTSS_E_AGAIN || status == 401 || status == 409)
+		finish(CHILD_UNAVAILABLE, why);
+	finish(rc == DTSS_E_IO || rc == DTSS_E_NOMEM ? CHILD_UNABLE : CHILD_FAILED, why);
+}
+
+static void receive_bundle(const char *route, const char *subdir)
+{
+	struct manifest m;
+
+	while (must_repeat(bundle_manifest(&child.courier, route, &m)))
+		continue;
+	cache_select(&child.cache, &m);
+	while (m.text && must_repeat(bundle_receive(&child.courier, route, &m, child.dir, subdir, 0)))
+		continue;
+	cache_release(&child.cache);
+	leftover_exclude(child.received, &m, subdir);
+	manifest_fini(&m);
+}
+
+static void receive_dependency(unsigned long long task)
+{
+	char route[PATH_LEN_MAX + 64], subdir[24], *body;
+	char *end = route + snprintf(route, sizeof route, "%s&of=%llu", child.job->route, task);
+	json_t *response, *index;
+	size_t len, i;
+
+	snprintf(child.what, sizeof child.what, "the artifacts of task %llu", task);
+	sprintf(end, "&indices=1");
+	while (must_repeat(courier_get(&child.courier, route, &body, &len)))
+		continue;
+	*end = '\0';
+	response = json_loadb(body, len, 0, NULL);
+	if (!body)
+		receive_bundle(route, NULL);
+	else if (!json_is_array(json_object_get(response, "indices")))
+		finish(CHILD_UNAVAILABLE, "the scheduler's list of indices is malformed");
+	json_array_foreach (json_object_get(response, "indices"), i, index) {
+		snprintf(subdir, sizeof subdir, "%lld", (long long)json_integer_value(index));
+		snprintf(child.what, sizeof child.what, "the artifacts of task %llu, index %s", task, subdir);
+		sprintf(end, "&index=%s", subdir);
+		receive_bundle(route, subdir);
+	}
+	json_decref(response);
+	free(body);
+}
+
+static void receive_all(const uint64_t *sources)
+{
+	cache_open(&child.cache, child.job->cache, child.job->cache_bytes);
+	if (child.job->has_uploads)
+		receive_bundle(child.job->route, NULL);
+	for (size_t i = 0; i < child.job->source_count; i++)
+		receive_dependency(sources[i]);
+	if (!child.received || fflush(child.received) != 0)
+		finish(CHILD_UNABLE, "cannot write to the agent's work directory");
+}
+
+static void send_all(const char *list)
+{
+	const char *patterns[DTSS_ARTIFACTS_MAX];
+	struct bundle_source source = { child.dir, patterns, 0, child.job->is_partial ? BUNDLE_PARTIAL : 0 };
+	char id[BUNDLE_ID_CAP];
+	int rc = 0;
+
+	for (; *list && source.count < DTSS_ARTIFACTS_MAX; list += strlen(list) + 1)
+		patterns[source.count++] = list;
+	as_user(NULL, 1);
+	leftover_find(child.received, &source, child.report.leftover);
+	as_user(NULL, 0);
+	while (source.count > 0 &&
+	       (rc = bundle_send(&child.courier, &source, child.job->route, id)) != DTSS_E_INVALID && must_repeat(rc))
+		continue;
+	if (rc != 0) { /* The attempt fails, and a failed attempt keeps the files that exist. */
+		const struct problem first = child.courier.problem;
+
+		source.flags = BUNDLE_PARTIAL;
+		(void)bundle_send(&child.courier, &source, child.job->route, id);
+		finish(CHILD_FAILED, first.sentence);
+	}
+}
+
+void child_main(void)
+{
+	const struct child_job *job = child.job = take(sizeof *job);
+	const uint64_t *sources = take(job->source_count * sizeof *sources);
+	const char **tls[] = { &child.client.tls.ca, &child.client.tls.cert, &child.client.tls.key }, *patterns;
+	char path[PATH_LEN_MAX + sizeof CHILD_RECEIVED];
+	int dir_fd;
+
+	child.groups = take(job->group_count * sizeof *child.groups);
+	patterns = take(job->patterns_len);
+	for (int i = 0; i < 3; i++)
+		*tls[i] = job->tls[i][0] ? job->tls[i] : NULL;
+	child.courier = (struct courier){
+		&child.cache,           .prepare = prepare,     .progress = progress,         .as_user = as_user,
+		.cache_get = cache_get, .cache_put = cache_put, .retry_ms = TRANSFER_RETRY_MS
+	};
+	snprintf(child.what, sizeof child.what, job->has_uploads && !job->is_sending ? "the uploads" : "the artifacts");
+	(void)prctl(PR_SET_NAME, "dtss-transfer");
+	(void)signal(SIGPIPE, SIG_IGN);
+	(void)signal(SIGXFSZ, SIG_IGN);
+	(void)signal(SIGTERM,
+		     SIG_IGN); /* A service manager may signal all processes, but the agent sets the grace period. */
+	as_user(NULL, 0);
+	if ((!job->is_sending || patterns[0]) && bundle_unsupported())
+		finish(CHILD_UNABLE, bundle_unsupported());
+	/* A task that runs as the agent's own user can rename its directory. */
+	dir_fd = open(job->dir, O_PATH | O_DIRECTORY | O_NOFOLLOW);
+	if (dir_fd < 0)
+		finish(CHILD_FAILED, "the task's directory was removed or replaced");
+	snprintf(child.dir, sizeof child.dir, "/proc/self/fd/%d/.", dir_fd);
+	snprintf(path, sizeof path, "%s" CHILD_RECEIVED, job->dir);
+	umask(077);
+	child.received = fopen(path, job->is_sending ? "r" : "w");
+	umask(022);
+	if (job->is_sending)
+		send_all(patterns);
+	else
+		receive_all(sources);
+	finish(CHILD_SUCCEEDED, "");
+}

@@ -1,0 +1,286 @@
+# SPDX-License-Identifier: MIT
+"""The agent's side of uploads and artifacts. Usage: transfers.py SCENARIO"""
+
+import hashlib
+import http.client
+import json
+import os
+import resource
+import signal
+import socket
+import sys
+import threading
+from contextlib import suppress
+from pathlib import Path
+
+from rig import Process, Server, cleanup, eventually, same
+
+FETCH, SEND = b"&block=", b"POST /api/v2/files/"
+ADVICE = "use --upload"
+
+
+class Gate:
+    """A proxy that records requests, holds those that contain `held`, and rejects those that contain `denied`."""
+
+    def __init__(self, port):
+        self.port, self.held, self.denied, self.seen = port, None, None, []
+        self.sockets = [socket.create_server(("127.0.0.1", 0))]
+        self.url = f"http://127.0.0.1:{self.sockets[0].getsockname()[1]}"
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        with suppress(OSError):
+            while True:
+                pair = self.sockets[0].accept()[0], socket.create_connection(("127.0.0.1", self.port))
+                self.sockets += pair
+                for ends in pair, pair[::-1]:
+                    threading.Thread(target=self.copy, args=ends, daemon=True).start()
+
+    def copy(self, source, target):
+        with suppress(OSError):
+            while data := source.recv(65536):
+                self.seen.append(data[:200])
+                eventually(lambda: not self.held or self.held not in data)
+                if self.denied and self.denied in data:
+                    source.sendall(b"HTTP/1.1 401 No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
+                    break
+                target.sendall(data)
+            target.shutdown(socket.SHUT_WR)
+
+    def count(self, text):
+        return sum(text in data for data in self.seen)
+
+    def close(self):
+        for end in self.sockets:
+            with suppress(OSError):
+                end.shutdown(socket.SHUT_RDWR)
+
+
+class Site(Server):
+    def __init__(self, *options, gates=1):
+        super().__init__()
+        os.chmod(".", 0o755)
+        self.gates = [Gate(self.port) for _ in range(gates)]
+        self.gate = self.gates[0]
+        self.options = ["--server", ",".join(gate.url for gate in self.gates), "--name", "w", "--work-dir", "w",
+                        "--slots", 4, "--grace", 1, *(options or ["--allow-root"])]
+        self.start()
+
+    def start(self):
+        self.worker = Process("dtss-agent", *self.options)
+        eventually(lambda: "registered" in self.worker.err.read_text())
+
+    def upload(self, name, text):
+        digest = hashlib.sha256(text.encode()).hexdigest()
+        connection = http.client.HTTPConnection("127.0.0.1", self.port)
+        connection.request("POST", f"/api/v2/files/blocks/{digest}", text)
+        connection.getresponse().read()
+        connection.request("POST", "/api/v2/files/uploads",
+                           f"dtss-files 1\0x {len(text)} {name}\0b {len(text)} {digest}\0")
+        return json.load(connection.getresponse())["id"]
+
+    def sh(self, script, **task):
+        return self.submit(**{"argv": ["sh", "-c", script], "retry": {"attempts_max": 1}, **task})
+
+    def hold(self, request, script="echo 1 >out", **task):
+        """Submits a task, and waits until its transfer hangs."""
+        self.gate.held, before = request, self.gate.count(request)
+        task = self.sh(script, **{"artifacts": ["out"], **task})
+        eventually(lambda: self.gate.count(request) > before)
+        return task
+
+    def ends(self, task, state="succeeded"):
+        """Returns the last attempt."""
+        eventually(lambda: self.call(f"/tasks/{task}")["state"] in ("succeeded", "failed", "cancelled", "skipped"))
+        found = self.call(f"/tasks/{task}")
+        assert found["state"] == state, found
+        return (found.get("attempts") or [None])[-1]
+
+    def first(self, task):
+        """Returns the first attempt once it has ended."""
+        return eventually(lambda: [attempt for attempt in self.call(f"/tasks/{task}").get("attempts", [])
+                                   if attempt["state"] == "ended"])[0]
+
+    def log(self, task, stream="stderr"):
+        return self.request(f"/tasks/{task}/log?stream={stream}").read().decode()
+
+    def kept(self, task):
+        return [file["path"] for file in self.call(f"/tasks/{task}/artifacts")["files"]]
+
+    def children(self):
+        return [pid for pid, parent in transfers().items() if parent == self.worker.popen.pid]
+
+
+def transfers():
+    """Maps each live transfer process to its parent."""
+    found = {}
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with suppress(OSError):
+            _, name, state, parent = Path(f"/proc/{pid}/stat").read_bytes().split()[:4]
+            if name == b"(dtss-transfer)" and state != b"Z":
+                found[pid] = int(parent)
+    return found
+
+
+def has(text, part):
+    assert part in text, text
+
+
+def files_pass_through_a_fresh_directory():
+    s = Site()
+    job = s.upload("job", '#!/bin/sh -e\n[ "$PWD" = "$DTSS_FILES" ]; mkdir -p a/b; echo 1 >a/b/c.csv\n')
+    first = s.sh("./job", uploads=job, artifacts=["./**/*.csv"], here="/tmp", here_boot=1)
+    array = s.sh("echo 2 >n", array="3-4", artifacts=["n"])
+    items = s.sh("echo '[1]' >$DTSS_RESULT; touch list", artifacts=["list"])
+    both = s.sh("cat a/b/c.csv 3/n 4/n", after=[first, array])
+    elsewhere = s.sh("pwd; ls $DTSS_FILES", after=[first], cwd="/")
+    for task, out in (first, ""), (both, "1\n2\n2\n"), (elsewhere, "/\na\n"):
+        same((s.ends(task).get("detail", ""), s.log(task, "stdout"), s.log(task)), ("", out, ""))
+    s.ends(s.sh("test -e list", after=[f"items:{items}"]))
+    assert "libarchive" not in Path(f"/proc/{s.worker.popen.pid}/maps").read_text()
+    eventually(lambda: os.listdir("w/agent-w") == ["cache"])
+
+
+def failures_have_a_reason_and_keep_what_exists():
+    s = Site()
+    missing = s.sh("touch a; printf unfinished >&2", artifacts=["a", "b*"])
+    has(s.ends(missing, "failed")["detail"], 'no file matches "b*"')
+    same(s.log(missing), 'unfinished\ndtss-agent: cannot store the artifacts: no file matches "b*"\n')
+    failed = s.sh("touch a; exit 3", artifacts=["a", "b"])
+    same(s.ends(failed, "failed")["exit_code"], 3)
+    late = s.sh("sleep 600", uploads=s.upload("a", "1"), artifacts=["a", "b"], timeout_ms=50)
+    same(s.ends(late, "failed")["cause"], "timeout")
+    cancelled = s.sh("touch a; echo up; sleep 600", artifacts=["a", "b"])
+    eventually(lambda: s.log(cancelled, "stdout") == "up\n")
+    s.dtss("cancel", cancelled)
+    s.first(cancelled)
+    same([s.kept(task) for task in (missing, failed, late, cancelled)], [["a"]] * 4)
+
+    clash = s.sh("true", uploads=s.upload("a", "1"), after=[s.sh("echo 2 >a", artifacts=["a"])])
+    same(s.ends(clash, "failed")["cause"], "start_failed")
+    has(s.log(clash), 'a different file exists at "a"')
+    swapped = s.sh(f"touch a; mv $PWD {Path.cwd()}/moved; ln -s {Path.cwd()}/moved $PWD", artifacts=["a"])
+    has(s.ends(swapped, "failed")["detail"], "removed or replaced")
+    same(s.kept(swapped), [])
+
+
+def checks_receive_but_do_not_send():
+    s = Site()
+    files = {"uploads": s.upload("in", "1"), "artifacts": ["in"]}
+    s.ends(s.sh("true", run_unless="test -e in", **files), "skipped")
+    same(s.gate.count(SEND), 0)
+    s.ends(s.sh("true", run_if="test -e in", **files))
+    s.ends(s.sh(f"test -e in && ! mkdir {Path.cwd()}/once", check_every_ms=1000, **files))
+    same(s.gate.count(SEND), 2)
+    has(s.ends(s.sh("true", check_every_ms=1000, artifacts=["no"]), "failed")["detail"], "no file matches")
+
+
+def the_cache_fetches_once_and_evicts_the_oldest():
+    s = Site("--allow-root", "--cache-size", "250K")
+    a, b, c = (s.upload("in", letter * 100000) for letter in "abc")
+    array = s.hold(FETCH, "! grep -q x in && echo x >in", uploads=a, array="1-5", artifacts=[])
+    eventually(lambda: len(s.children()) == 4)
+    s.gate.held = None
+    s.ends(array)
+    for upload, fetched in (b, 2), (a, 2), (c, 3), (s.upload("in", "d" * 300000), 4), (a, 4), (b, 5):
+        s.ends(s.sh("true", uploads=upload))
+        same(s.gate.count(FETCH), fetched)
+    same([block.write_text("x" * 100000) for block in Path("w/agent-w/cache").glob("[!.]*")], [100000] * 2)
+    s.ends(s.sh("grep -q a in", uploads=a))
+
+
+def a_transfer_shows_progress_and_can_be_stopped():
+    s = Site()
+    for request, message in (FETCH, "receiving the uploads"), (SEND, "storing the artifacts"):
+        task = s.hold(request, uploads=s.upload("in", "1"))
+        s.ends(s.sh("true"))
+        eventually(lambda task=task, message=message: message in str(s.call(f"/tasks/{task}").get("progress")))
+        same(len(s.children()), 1)
+        s.dtss("cancel", task)
+        s.first(task)
+        eventually(lambda: not s.children())
+
+
+def a_transfer_follows_the_leader_the_token_and_an_upgrade():
+    token = Path("token")
+    token.touch(0o600)
+    token.write_text("old" * 8)
+    s = Site("--allow-root", "--token-file", token, gates=2)
+    s.gates[1].held = FETCH
+    task = s.hold(FETCH, uploads=s.upload("in", "1"))
+    s.gate.close()
+    s.gate = s.gates[1]
+    eventually(lambda: s.gate.count(FETCH))
+    token.write_text("new" * 8)
+    s.worker.popen.send_signal(signal.SIGHUP)
+    eventually(lambda: "reloaded the token" in s.worker.err.read_text())
+    s.gate.denied, s.gate.held = b"old" * 8, SEND
+    eventually(lambda: s.gate.count(SEND))
+    receiving = s.hold(b"/files", uploads=s.upload("in", "2"))
+    s.worker.popen.send_signal(signal.SIGUSR2)
+    eventually(lambda: "re-executed" in s.worker.err.read_text())
+    s.gate.held = None
+    same((s.ends(task), s.kept(task), s.log(task)), (s.first(task), ["out"], ""))
+    s.ends(receiving)
+    same(s.first(receiving)["cause"], "released")
+
+
+def success_needs_stored_artifacts_when_the_agent_ends():
+    s = Site(*(["--user", "nobody"] if os.getuid() == 0 else []))
+    task = s.hold(SEND)
+    s.worker.stop()
+    same(s.first(task)["cause"], "released")
+    s.start()
+    eventually(lambda: s.gate.count(SEND) == 2)
+    child, = s.children()
+    s.worker.kill()
+    eventually(lambda: child not in transfers())
+    s.options += ["--grace", 60]
+    s.start()
+    eventually(lambda: s.gate.count(SEND) == 3)
+    s.worker.popen.terminate()
+    eventually(lambda: "shutting down" in s.worker.err.read_text())
+    s.gate.held = None
+    s.ends(task)
+    same(s.kept(task), ["out"])
+
+
+def files_belong_to_the_tasks_user():
+    s = Site("--user", "nobody")
+    script = "stat -c %U . in; ls ../cache || mv $PWD $PWD.x || echo denied; echo 1 >out; chmod 0 out"
+    task = s.sh(script, uploads=s.upload("in", "1"), artifacts=["out"])
+    has(s.ends(task, "failed")["detail"], 'cannot send "out": Permission denied')
+    same((s.log(task, "stdout"), s.kept(task)), ("nobody\nnobody\ndenied\n", []))
+
+
+def a_worker_that_cannot_receive_rejects_the_task():
+    s = Site()
+    source = s.sh("head -c 600000 /dev/zero >out", artifacts=["out"])
+    s.ends(source)
+    resource.prlimit(s.worker.popen.pid, resource.RLIMIT_FSIZE, (500000, 500000))
+    full = s.first(s.sh("true", after=[source]))
+    has(full["detail"], 'cannot write "out": File too large')
+    s.worker.stop()
+    Path("libarchive.so.13").touch()
+    os.environ["LD_LIBRARY_PATH"] = str(Path.cwd())
+    s.start()
+    has(s.worker.err.read_text(), "not accepting tasks with files")
+    unable = s.first(s.sh("true", after=[source]))
+    has(unable["detail"], "libarchive")
+    same((full["cause"], unable["cause"]), ("rejected", "rejected"))
+
+
+def missing_and_deleted_files_are_explained():
+    s = Site()
+    for argv in ["./job"], ["sh", "-c", "./job"], ["sh", "job"], [sys.executable, "-S", "job"]:
+        has(s.ends(s.sh("", argv=argv), "failed")["detail"], ADVICE)
+    for task in s.sh("./job", cwd=str(Path.cwd())), s.sh("echo no >&2; exit 2"):
+        assert ADVICE not in s.ends(task, "failed")["detail"]
+    for files in {}, {"uploads": s.upload("in", "1"), "artifacts": ["*.csv"]}:
+        task = s.sh("touch .lost.csv; echo why >&2; false", **files)
+        same((s.ends(task, "failed")["detail"], s.log(task, "stdout")), ("last words: why", ""))
+        has(s.log(task), 'why\ndtss-agent: deleting the task\'s temporary directory, including ".lost.csv"')
+
+
+with cleanup:
+    globals()[sys.argv[1]]()
