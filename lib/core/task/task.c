@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/spec_files.h"
 #include "core/dispatch/fair.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
@@ -113,6 +114,19 @@ static uint64_t task_start_ms(const struct dtss_sched *s, const struct task *t)
 	return s->cfg.start_confirm_ms + (t->lane->requirement->container ? DTSS_PULL_MS_MAX : 0);
 }
 
+/* An agent receives files before the start, and stores artifacts after the run timeout. Any dependency may have some. */
+static int task_may_transfer(const struct task *t, const struct attempt *a)
+{
+	struct dtss_task_spec spec;
+	struct wire_in in;
+
+	for (uint32_t i = 0; i < a->worker->shape.tag_count; i++)
+		if (strcmp(a->worker->shape.tags[i], DTSS_TAG_FILES) == 0)
+			return spec_enter(&in, task_spec(t), t->spec_len, &spec) == DTSS_OK &&
+			       (spec_has_files(&spec) || spec.after_count > 0);
+	return 0;
+}
+
 /* The end of the live attempt's patience: its lease, its confirmation of the start, or the backstop behind its run
  * timeout (the agent stops it long before; a worker that does not must not keep the task for ever). */
 static uint64_t task_attempt_due(const struct dtss_sched *s, const struct task *t)
@@ -127,6 +141,8 @@ static uint64_t task_attempt_due(const struct dtss_sched *s, const struct task *
 		other = t->tries->phase_ns + task_start_ms(s, t) * NS_PER_MS;
 	else if (a->state == DTSS_ATTEMPT_RUNNING && t->u.timeout_ms)
 		other = t->tries->phase_ns + (t->u.timeout_ms + s->cfg.kill_grace_ms + s->cfg.lease_ms) * NS_PER_MS;
+	if (other < due && task_may_transfer(t, a))
+		other += (uint64_t)DTSS_PULL_MS_MAX * NS_PER_MS;
 	if (other < away_ns)
 		other = away_ns;
 	return due < other ? due : other;

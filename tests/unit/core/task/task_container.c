@@ -122,6 +122,26 @@ START_TEST(a_pull_may_outlast_the_start_confirmation)
 }
 END_TEST
 
+START_TEST(a_file_transfer_may_outlast_the_start_confirmation_and_the_timeout)
+{
+	struct dtss_task_spec spec = engine_spec("producer");
+	dtss_task_id id, consumer, plain;
+
+	add_tag(engine_join(&e, "a", 8, DTSS_TAG_RELEASE_4), DTSS_TAG_FILES);
+	spec.argv = spec.artifacts = (const char *const[]){ "out" };
+	spec.argc = spec.artifact_count = spec.timeout_ms = 1;
+	id = submit(&spec);
+	ck_assert_int_eq(engine_started(&e, id), 0);
+	engine_pass(&e, 3600000);
+	consumer = engine_after(&e, "consumer", id);
+	ck_assert_int_eq(engine_exit(&e, id, 0), 0);
+	plain = engine_task(&e, "plain");
+	engine_pass(&e, 3600000);
+	ck_assert_uint_eq(engine_view(&e, consumer).attempts[0].state, DTSS_ATTEMPT_LEASED);
+	ck_assert_uint_eq(engine_view(&e, plain).attempts[0].outcome.cause, DTSS_CAUSE_REJECTED);
+}
+END_TEST
+
 START_TEST(a_task_may_require_every_kind_of_tag_at_once)
 {
 	char names[DTSS_TASK_TAGS_MAX][16];
@@ -251,6 +271,7 @@ Suite *suite_unit_task_container(void)
 	tcase_add_test(tc, why_names_the_tagged_worker_that_has_no_engine);
 	tcase_add_test(tc, a_task_may_require_every_kind_of_tag_at_once);
 	tcase_add_test(tc, a_pull_may_outlast_the_start_confirmation);
+	tcase_add_test(tc, a_file_transfer_may_outlast_the_start_confirmation_and_the_timeout);
 	tcase_add_loop_test(tc, the_digest_survives_a_restart_and_the_loss_of_the_worker, 0, 2);
 	tcase_add_loop_test(tc, the_digest_stays_before_the_message_of_the_end, 0, 2);
 	tcase_add_test(tc, the_start_of_a_host_task_records_no_detail);
