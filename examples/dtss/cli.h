@@ -67,12 +67,14 @@ struct cli {
 	struct columns columns; /* of ls: to show; and to sort by */
 	struct columns sort;
 	const char *file;
-	const char *lines;     /* likewise, of commands for a shell */
-	const char *key;       /* of signal */
-	const char *only_cell; /* the only cell to ask; NULL: all */
-	const char *check;     /* of rehearse */
-	uint64_t limit;        /* 0: none was given */
-	uint64_t timeout_ms;   /* of drain --wait; 0: none */
+	const char *lines;      /* likewise, of commands for a shell */
+	const char *key;        /* of signal */
+	const char *only_cell;  /* the only cell to ask; NULL: all */
+	const char *check;      /* of rehearse */
+	const char *to;         /* the directory for artifacts; NULL: list them */
+	const char *older_than; /* of store gc */
+	uint64_t limit;         /* 0: none was given */
+	uint64_t timeout_ms;    /* of drain --wait; 0: none */
 	uint64_t attempt;
 	uint64_t tail;      /* lines of a log; 0: all */
 	const char *at;     /* of why: the position of an event; NULL: now */
@@ -189,6 +191,7 @@ int command_ls(struct cli *cli);
 int command_show(struct cli *cli);
 int command_logs(struct cli *cli);
 int command_result(struct cli *cli);
+int command_artifacts(struct cli *cli);
 int command_step(struct cli *cli);
 int command_progress(struct cli *cli);
 int command_wait(struct cli *cli);
@@ -231,6 +234,7 @@ int command_group_ls(struct cli *cli);
 int command_group_close(struct cli *cli);
 int command_store(struct cli *cli); /* backup, restore, check */
 int command_store_copy(struct cli *cli);
+int command_store_gc(struct cli *cli);
 int command_token_create(struct cli *cli);
 int command_token_ls(struct cli *cli);
 int command_token_rotate(struct cli *cli);

@@ -7,7 +7,7 @@ _dtss_options() {
 	dtss $1 --help 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
-_dtss_commands='run submit ls show logs result step progress wait why eta events top cancel retry mark hold release rm workers drain cordon uncordon queue limit stats what-if cluster cell token audit states runs rerun graph rehearse workflow group cron schedule apply signal outbox ui up down store'
+_dtss_commands='run submit ls show logs result artifacts step progress wait why eta events top cancel retry mark hold release rm workers drain cordon uncordon queue limit stats what-if cluster cell token audit states runs rerun graph rehearse workflow group cron schedule apply signal outbox ui up down store'
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in
@@ -17,7 +17,7 @@ _dtss_seconds() {
 	group) echo ls close ;;
 	limit) echo ls set ;;
 	queue) echo ls pause resume set ;;
-	store) echo backup restore check copy ;;
+	store) echo backup restore check copy gc ;;
 	token) echo create ls rotate revoke ;;
 	workers) echo forget ;;
 	workflow) echo schema ;;
@@ -37,6 +37,8 @@ _dtss_columns='id state name queue worker tries age runtime end waits created st
 _dtss_operands() {
 	case $1 in
 	show | logs | result | wait | why | eta | cancel | retry | hold | release | rm) dtss ls --limit 200 --columns id 2>/dev/null ;;
+	artifacts) dtss ls --limit 200 --columns id 2>/dev/null; dtss runs 2>/dev/null | cut -f1 ;;
+	store\ gc) ;;
 	mark) [[ $3 == [0-9]* ]] && echo succeeded || dtss ls --limit 200 --columns id 2>/dev/null ;;
 	runs) dtss schedule ls 2>/dev/null | cut -f1 ;;
 	rerun) dtss runs 2>/dev/null | cut -f1 ;;
@@ -77,13 +79,14 @@ _dtss() {
 	case $before in
 	--state) COMPREPLY=($(compgen -W "$_dtss_states" -- "$word")) && return ;;
 	--cause) COMPREPLY=($(compgen -W "$_dtss_causes" -- "$word")) && return ;;
+	--to) [[ $command == artifacts ]] && COMPREPLY=($(compgen -d -- "$word")); return ;;
 	--pull) COMPREPLY=($(compgen -W "missing always never" -- "$word")) && return ;;
 	--network) COMPREPLY=($(compgen -W "none bridge host" -- "$word")) && return ;;
 	--worker) COMPREPLY=($(compgen -W "$(dtss workers 2>/dev/null | cut -f1)" -- "$word")) && return ;;
 	--group | --after-group) COMPREPLY=($(compgen -W "$(dtss group ls 2>/dev/null | cut -f1)" -- "$word")) && return ;;
 	--schedule) COMPREPLY=($(compgen -W "$(dtss schedule ls 2>/dev/null | cut -f1)" -- "$word")) && return ;;
 	--columns | --sort) COMPREPLY=($(compgen -W "$_dtss_columns" -- "$word")) && return ;;
-	--file | -f | --lines | --path | --token-file | --cell-token-file | --ca | --client-cert | --client-key | --cwd | --config | --secrets-dir | --allow-volume) COMPREPLY=($(compgen -f -- "$word")) && return ;;
+	--file | -f | --lines | --path | --token-file | --cell-token-file | --ca | --client-cert | --client-key | --cwd | --upload | --artifact | --config | --secrets-dir | --allow-volume) COMPREPLY=($(compgen -f -- "$word")) && return ;;
 	esac
 	if [[ $word == -* ]]; then
 		COMPREPLY=($(compgen -W "$(_dtss_options "$command")" -- "$word"))

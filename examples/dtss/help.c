@@ -14,7 +14,7 @@ static const struct {
 	const char *commands; /* in display order; "schedule" stands for all of its subcommands */
 } topics[] = {
 	{ "Run", "run submit wait step progress outbox" },
-	{ "Inspect", "ls show logs result why eta events top ui states" },
+	{ "Inspect", "ls show logs result artifacts why eta events top ui states" },
 	{ "Control", "cancel retry mark hold release rm" },
 	{ "Limits", "queue limit" },
 	{ "Schedules", "schedule apply cron signal" },
@@ -84,6 +84,7 @@ const struct option_group help_task_groups[] = {
 	{ "Tasks from a file", "file lines set" },
 	{ "Identification", "name key unique queue group label header owner" },
 	{ "Process environment", "cwd env secret no-env user no-input output-max" },
+	{ "Files", "upload artifact force" },
 	{ "Container", "image entrypoint pull network volume" },
 	{ "Placement and resources", "on on-each tag prefer-tag avoid-tag cpus mem gpus resource priority" },
 	{ "Limits and fair share", "concurrency rate debounce debounce-max fair-key" },
@@ -141,7 +142,7 @@ const struct option_group help_store_groups[] = {
 
 static const struct option_group plain_groups[] = {
 	{ "Options",
-	  "concurrency rate max-waiting weight cell cells cell-token-file own-url force shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to state limit reason cancel on tz system project prune source read-only list remove dry-run key set wait timeout dot json" },
+	  "concurrency rate max-waiting weight cell cells cell-token-file own-url force shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to attempt older-than state limit reason cancel on tz system project prune source read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };

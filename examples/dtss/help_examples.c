@@ -39,6 +39,9 @@ static const struct {
 	  { { "Store a result in a task, then wait for it and print it",
 	      "id=$(dtss submit -- sh -c 'date >\"$DTSS_RESULT\"')\n"
 	      "dtss result --wait \"$id\"" } } },
+	{ "artifacts",
+	  { { "List the files of task 42", "dtss artifacts 42" },
+	    { "Download the files of a workflow run", "dtss artifacts etl-x7k2qm --to results" } } },
 	{ "step",
 	  { { "In a task's script, skip the download if an earlier attempt completed it",
 	      "dtss step download -- ./download.sh" },
@@ -202,6 +205,7 @@ static const struct {
 	{ "store copy",
 	  { { "Move a stopped scheduler's store to PostgreSQL", "dtss store copy jobs.db postgres://dtss@db/jobs" },
 	    { "Move it back", "dtss store copy postgres://dtss@db/jobs jobs-new.db" } } },
+	{ "store gc", { { "Also remove unused uploads that are only an hour old", "dtss store gc --older-than 1h" } } },
 	{ "ui",
 	  { { "Open the web UI of your scheduler", "dtss ui" },
 	    { "Look at a store file", "dtss ui --path jobs.db" } } },

@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "dtss/client/address.h"
 #include "dtss/client/cells.h"
+#include "dtss/files/files.h"
 #include "dtss/help.h"
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/filter.h"
@@ -153,6 +154,10 @@ static int check_option_conflicts(const json_t *task)
 			say("--on-failure cannot be combined with %s", not_on_failure[i][1]);
 			return -1;
 		}
+	}
+	if (task_has_files(task) && json_string_length(json_object_get(task, "cwd")) > 0) {
+		say("--cwd cannot be combined with --upload or --artifact, which run the task in a fresh directory");
+		return -1;
 	}
 	if (json_object_get(task, "give_up_ms") && !json_object_get(task, "check_every_ms") &&
 	    !json_object_get(task, "after_run")) {

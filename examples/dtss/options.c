@@ -235,6 +235,16 @@ static const struct option_def options[] = {
 	{ "tail", "NUMBER", "print only the last NUMBER lines", COUNT(tail, DTSS_TASKS_MAX_DEFAULT),
 	  .commands = "logs" },
 	{ "stderr", NULL, "print the task's stderr instead of its stdout", FLAG(from_stderr), .commands = "logs" },
+	{ "to", "DIR", "download the files into DIR, which is created if necessary", TEXT(to),
+	  .commands = "artifacts" },
+	{ "force", NULL, "let artifacts replace local files that differ", FLAG(force), .commands = "run artifacts" },
+	{ "attempt", "NUMBER", "use the files of this attempt (default: the latest)",
+	  COUNT(attempt, DTSS_TASKS_MAX_DEFAULT), .commands = "artifacts" },
+	{ "json", NULL, "print the files of each task as one line of JSON", FLAG(json), .commands = "artifacts" },
+	{ "older-than", "DURATION", "remove unused uploads that were sent more than DURATION ago (default: 1d)",
+	  TEXT(older_than), .commands = "store.gc" },
+	{ "cell", "NUMBER", "clean up the files of this cell (default: the cell that you connect to)", .set = set_cell,
+	  .commands = "store.gc" },
 	{ "at", "EVENT", "explain the task's state just after EVENT, a position that dtss events has printed", TEXT(at),
 	  .commands = "why" },
 	{ "number", "NUMBER", "show NUMBER run times (default: 5) (-n)", COUNT(cron.count, INT32_MAX),
@@ -359,7 +369,7 @@ static const struct option_def options[] = {
 		  "submit ls show wait why cancel retry hold release rm workers workers.forget drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
 		  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit "
 		  "queue.ls queue.pause queue.resume queue.set limit.ls limit.set eta what-if cell.add cell.ls cell.rm "
-		  "runs rerun mark schedule.backfill" },
+		  "runs rerun mark schedule.backfill store.gc" },
 	{ "url", "URL",
 	  "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then your own "
 	  "scheduler from 'dtss up' or 'dtss cluster init', then http://127.0.0.1:8080)",

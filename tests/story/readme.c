@@ -42,11 +42,11 @@ START_TEST(the_workflow_fails_and_is_repaired)
 	ck_assert_ptr_nonnull(mkdtemp(c.dir));
 	read_section("Workflows");
 	logs = strstr(run.out, "$ dtss logs");
-	fix = strstr(run.out, "$ mkdir out");
+	fix = strstr(run.out, "$ dtss rerun");
 	ck_assert_msg(logs != NULL && fix != NULL, "%s", run.out);
-	cause = strstr(logs, "out/sorted.txt");
+	cause = strstr(logs, "three");
 	ck_assert_msg(cause != NULL && cause < fix, "the logs do not show the cause: %s", run.out);
-	ck_assert_msg(strstr(fix, "cat top.txt\n100\n99\n98\n") != NULL, "%s", run.out);
+	ck_assert_msg(strstr(fix, "cat out/top/top.txt\n100\n99\n98\n") != NULL, "%s", run.out);
 	cli_free(&run);
 	ck_assert_int_eq(remove(c.dir), 0);
 }

@@ -344,3 +344,24 @@ def test_the_outcome_of_an_array_or_its_indices_names_no_dependency(cluster, pag
     assert page.js("""return import('./ui/core/states.js').then(
         ({outcome}) => ['failed', 'cancelled', 'skipped'].map(state => outcome({state, cause: 'dependency'})))""") == [
         "Not all indices succeeded", "Its array reached max_failed", "Dependency not met"]
+
+
+def test_artifacts_are_downloaded_and_never_rendered(new_cluster, page, tmp_path):
+    cluster = new_cluster(tokens=True)
+    script = f"mkdir d; echo '{MARKUP}' >'d/a #&+.html'; ln -s d link; touch '{MARKUP}' $(seq -f z%g 200); exit 1"
+    task = cluster.submit(f"{until(cluster, 'go')}; {script}", artifacts=["*"])
+    page.sign_in(cluster)
+    page.open(cluster, f"#/tasks/{task}")
+    page.find(card("Details"), "Artifacts")
+    (cluster.dir / "go").touch()
+    for text in (MARKUP, "link links to d", "3 files not shown", "did not succeed", f"dtss artifacts {task}"):
+        page.find(card("Artifacts"), text)
+    page.driver.execute_cdp_cmd("Page.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(tmp_path)})
+    saved = tmp_path / "a #&+.html"
+    link = page.find(".artifacts a", saved.name)
+    for fetch in (link.click, lambda: page.js("location.href = arguments[0].href", link)):
+        fetch()
+        page.wait(lambda: saved.exists() and saved.read_text() == MARKUP + "\n", "the download")
+        saved.unlink()
+    assert not page.all("main img")
+    page.check_accessibility()

@@ -89,6 +89,9 @@ static const struct json_field asked_fields[] = {
 	{ .name = "resources",
 	  .take = gpus_take,
 	  .option = { "gpus", "NUMBER", "reserve GPUs (same as --resource gpu=NUMBER)" } },
+	{ .name = "uploads",
+	  .kind = &kind_texts,
+	  .option = { "upload", "PATH", "send a file or directory with the task (repeatable)" } },
 };
 const struct json_shape json_task_asked = { .fields = asked_fields,
 					    .count = sizeof asked_fields / sizeof asked_fields[0] };

@@ -7,6 +7,7 @@
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/runs.h"
+#include "dtss/files/files.h"
 #include "dtss/run/needs.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/filter.h"
@@ -74,6 +75,7 @@ static int take_stored(void *ctx, const json_t *view)
 
 	if (json_object_set_new(d->stored, name, definition) != 0)
 		return out_of_memory();
+	apply_put_hashes(definition, apply_take_hashes(definition));
 	(void)json_object_set(d->paused, name, json_object_get(view, "paused"));
 	if (!is_wanted && !d->cli->prune)
 		return 0;
@@ -108,7 +110,7 @@ static int check_project(const struct deployment *d, const char *name)
 }
 
 /* The response has the defaults, the owner and the order of a stored definition, so the two can be compared. */
-static int check_wanted(struct deployment *d, const char *name, const json_t *wanted)
+static int check_request(struct deployment *d, const char *name, const json_t *wanted)
 {
 	if (post(d, "/schedules?dry_run=1", wanted) != 0) {
 		if (d->call.status != 409 || strncmp(task_text(d->call.json, "error"), "name:", strlen("name:")) != 0)
@@ -122,9 +124,21 @@ static int check_wanted(struct deployment *d, const char *name, const json_t *wa
 	return check_project(d, name) | copy_description(json_object_get(d->checked, name), wanted);
 }
 
-/* A caller who may replace a schedule may also remove it. It does not matter whether the definition is still valid. */
-static int check_gone(struct deployment *d, const char *name, const json_t *stored)
+/* The scheduler would reject uploads that have not been sent, so it checks the definition without them. */
+static int check_wanted(struct deployment *d, const char *name, const json_t *wanted)
 {
+	json_t *request = json_deep_copy(wanted), *hashes = apply_hash_uploads(d, name, request);
+	const int rc = hashes ? check_request(d, name, request) : -1;
+
+	apply_put_hashes(json_object_get(d->checked, name), hashes);
+	json_decref(request);
+	return rc;
+}
+
+/* A caller who may replace a schedule may also remove it. It does not matter whether the definition is still valid. */
+static int check_gone(struct deployment *d, const char *name, json_t *stored)
+{
+	json_decref(apply_take_hashes(stored));
 	if (post(d, "/schedules?dry_run=1", stored) == 0 || d->call.status == 400)
 		return 0;
 	if (d->call.status != 409)
@@ -159,6 +173,24 @@ static int is_unchanged(const struct deployment *d, const char *name)
 	return json_equal(json_object_get(d->stored, name), json_object_get(d->checked, name));
 }
 
+/* All uploads are sent before the first change, so that a full storage leaves no partial deployment. */
+static int complete_requests(struct deployment *d)
+{
+	const char *name;
+	json_t *wanted;
+
+	json_object_foreach (d->wanted, name, wanted) {
+		json_t *tasks = json_object_get(wanted, "tasks");
+
+		if (d->cli->dry_run || is_unchanged(d, name))
+			continue;
+		(void)json_object_set_new(wanted, "commit", apply_commit(d, task_text(d->paths, name), tasks));
+		if (uploads_resolve(d->cli, tasks, task_text(d->paths, name), UPLOADS_SEND) != 0)
+			return -1;
+	}
+	return 0;
+}
+
 /* The output must be complete even if the process is killed during the next request. */
 static void print_outcome(const struct deployment *d, const char *outcome, const char *name)
 {
@@ -182,11 +214,8 @@ static int store(struct deployment *d, const char *name)
 	json_t *wanted = json_object_get(d->wanted, name), *stored = json_object_get(d->stored, name);
 	json_t *checked = json_object_get(d->checked, name);
 
-	if (!d->cli->dry_run) {
-		(void)json_object_set_new(wanted, "commit", apply_commit(d, task_text(d->paths, name)));
-		if (post(d, stored ? "/schedules" : "/schedules?new=1", wanted) != 0)
-			return fail(d, name);
-	}
+	if (!d->cli->dry_run && post(d, stored ? "/schedules" : "/schedules?new=1", wanted) != 0)
+		return fail(d, name);
 	print_outcome(d, stored ? "changed" : "added", name);
 	if (stored)
 		apply_print_differences(stored, checked);
@@ -253,7 +282,7 @@ int command_apply(struct cli *cli)
 		*objects[i] = json_object();
 	d.order = json_array();
 	(void)json_object_update(d.unused, json_object_get(cli->set, "set"));
-	if (apply_find(&d) == 0 && check(&d) == 0 && apply_guard(&d) == 0)
+	if (apply_find(&d) == 0 && check(&d) == 0 && apply_guard(&d) == 0 && complete_requests(&d) == 0)
 		rc = change(&d);
 	else
 		say("nothing was changed");

@@ -33,8 +33,13 @@ int apply_read(struct deployment *d, const char *path, int is_operand);
 int apply_order(struct deployment *d);
 /* guards.c: refuses changes that are probably accidents, or warns of them with --force. */
 int apply_guard(struct deployment *d);
-/* git.c: returns the commit of a file as a new string, or NULL. */
-json_t *apply_commit(struct deployment *d, const char *path);
+/* git.c: returns the commit of a file and its tasks' uploads as a new string, or NULL. */
+json_t *apply_commit(struct deployment *d, const char *path, const json_t *tasks);
+/* uploads.c: removes the upload IDs from a definition, and returns their hashes by task name. */
+json_t *apply_take_hashes(json_t *definition);
+/* The same for a definition that has patterns. Returns NULL after printing an error. */
+json_t *apply_hash_uploads(const struct deployment *d, const char *name, json_t *definition);
+void apply_put_hashes(json_t *definition, json_t *hashes); /* Releases the hashes. */
 /* diff.c: these print indented lines about a definition. */
 void apply_print_differences(json_t *before, json_t *after);
 void apply_print_directories(const json_t *definition);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include "common/json/json_container.h"
 #include "common/json/json_schedule.h"
+#include "dtss/files/files.h"
 #include "dtss/tasks/view.h"
 
 /* The differences between two definitions. They end up in CI logs, so a value is printed only if it cannot be confidential. */
@@ -67,8 +68,9 @@ static void print_texts(const char *prefix, const char *name, json_t *from, json
 
 static int is_public(const char *name, const json_t *value)
 {
-	static const char *const names[] = { "after", "after_when", "after_run", "array",     "cwd",  "here",
-					     "image", "owner",      "queue",     "resources", "tags", "user" };
+	static const char *const names[] = { "after",     "after_when", "after_run", "array", "artifacts",
+					     "cwd",       "here",       "image",     "owner", "queue",
+					     "resources", "tags",       "user" };
 
 	for (size_t i = 0; i < LENGTH(names); i++)
 		if (strcmp(names[i], name) == 0)
@@ -141,7 +143,7 @@ void apply_print_differences(json_t *before, json_t *after)
 
 void apply_print_directories(const json_t *definition)
 {
-	json_t *shown = json_object(), *task;
+	json_t *shown = json_object(), *fresh = files_fresh_tasks(json_object_get(definition, "tasks")), *task;
 	size_t i;
 
 	json_array_foreach (json_object_get(definition, "tasks"), i, task) {
@@ -149,6 +151,8 @@ void apply_print_directories(const json_t *definition)
 
 		if (json_task_has_image(task))
 			path = "containers";
+		else if (json_object_get(fresh, task_text(task, "name")))
+			path = "fresh directories with their files";
 		else if (!path[0])
 			path = "empty temporary directories; set \"cwd:\" to choose one";
 		if (json_task_is_command(task) && !json_object_get(shown, path)) {
@@ -157,4 +161,5 @@ void apply_print_directories(const json_t *definition)
 		}
 	}
 	json_decref(shown);
+	json_decref(fresh);
 }

@@ -97,8 +97,30 @@ static json_t *ask_commit(const char *directory, const char *name)
 	return json_sprintf("%.*s%s", (int)strspn(id, "0123456789abcdef"), id, is_dirty ? DIRTY : "");
 }
 
+/* The wildcards of git differ, so a pattern stands for the directory before its first wildcard. */
+static json_t *ask_with_uploads(const char *directory, const char *name, const json_t *tasks)
+{
+	json_t *commit = ask_commit(directory, name), *asked = json_object(), *task, *pattern;
+	char path[PATH_LEN_MAX];
+	size_t i, k;
+
+	json_array_foreach (tasks, i, task)
+		json_array_foreach (json_object_get(task, "uploads"), k, pattern) {
+			snprintf(path, sizeof path, "./%s", json_string_value(pattern));
+			while (strpbrk(path, "*?["))
+				*strrchr(path, '/') = '\0';
+			if (!commit || strstr(json_string_value(commit), DIRTY) || json_object_get(asked, path))
+				continue;
+			(void)json_object_set_new(asked, path, json_true());
+			json_decref(commit);
+			commit = ask_commit(directory, path);
+		}
+	json_decref(asked);
+	return commit;
+}
+
 /* One process serves all files of a directory, unless something in it has changed. */
-json_t *apply_commit(struct deployment *d, const char *path)
+json_t *apply_commit(struct deployment *d, const char *path, const json_t *tasks)
 {
 	char *resolved = realpath(path, NULL), *slash = resolved ? strrchr(resolved, '/') : NULL;
 	const char *directory = slash == resolved ? "/" : resolved;
@@ -109,8 +131,9 @@ json_t *apply_commit(struct deployment *d, const char *path)
 		if (!json_object_get(d->commits, directory))
 			(void)json_object_set_new_nocheck(d->commits, directory, ask_commit(directory, "."));
 		commit = json_object_get(d->commits, directory);
-		commit = commit && strstr(json_string_value(commit), DIRTY) ? ask_commit(directory, slash + 1) :
-									      json_incref(commit);
+		commit = commit && strstr(json_string_value(commit), DIRTY) ?
+				 ask_with_uploads(directory, slash + 1, tasks) :
+				 json_incref(commit);
 	}
 	free(resolved);
 	if (json_string_length(commit) > 0)

@@ -5,6 +5,7 @@
 #include <string.h>
 #include "common/json/json_container.h"
 #include "common/saved.h"
+#include "dtss/files/files.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/reader.h"
@@ -25,7 +26,7 @@ static int needs_directory(const json_t *task)
 	       is_relative(task_text(task, "run_if")) || is_relative(task_text(task, "run_unless"));
 }
 
-static int check_directories(const struct workflow *w)
+static int check_directories(const struct workflow *w, const json_t *fresh)
 {
 	const json_t *task;
 	size_t i;
@@ -37,11 +38,12 @@ static int check_directories(const struct workflow *w)
 			return workflow_wrong(w, w->said[i],
 					      "%s: cwd must be an absolute path on the worker, not \"%.64s\"", name,
 					      cwd);
-		if (!cwd[0] && !json_task_has_image(task) && needs_directory(task))
+		if (!cwd[0] && !json_task_has_image(task) && !json_is_true(json_object_get(fresh, name)) &&
+		    needs_directory(task))
 			return workflow_wrong(
 				w, w->said[i],
 				"%s: the command has a relative path, but would run in an empty temporary directory; "
-				"set \"cwd:\" to the directory that has your programs on the worker",
+				"set \"cwd:\" to the directory that has your programs on the worker, or send them with \"uploads:\"",
 				name);
 	}
 	return 0;
@@ -49,7 +51,8 @@ static int check_directories(const struct workflow *w)
 
 static int define(struct deployment *d, const struct cli *cli, const struct workflow *w)
 {
-	json_t *definition;
+	json_t *definition, *fresh;
+	int rc;
 
 	if (!w->schedule)
 		return workflow_wrong(w, w->tree.top,
@@ -64,7 +67,10 @@ static int define(struct deployment *d, const struct cli *cli, const struct work
 	if (json_object_set_new_nocheck(d->wanted, w->name, definition) != 0 ||
 	    json_object_set_new_nocheck(d->paths, w->name, json_string_nocheck(w->path)) != 0)
 		return out_of_memory();
-	if (check_directories(w) != 0 || schedule_define(cli, w, definition) != 0)
+	fresh = files_fresh_tasks(w->tasks);
+	rc = check_directories(w, fresh);
+	json_decref(fresh);
+	if (rc != 0 || schedule_define(cli, w, definition) != 0)
 		return -1;
 	if (schedule_lacks_watcher(definition))
 		return workflow_wrong(w, tree_get(w->tree.top, "schedule"),

@@ -312,7 +312,8 @@ static void tell_rejection(const struct cli *cli, const char *error)
 	(void)snprintf(option, sizeof option, "%.*s", (int)len, error);
 	if (strcmp(option, "after_when") == 0)
 		option[strlen("after")] = '\0';
-	if (strcmp(option, "secrets") == 0 || strcmp(option, "tags") == 0 || strcmp(option, "labels") == 0)
+	if (strcmp(option, "secrets") == 0 || strcmp(option, "tags") == 0 || strcmp(option, "labels") == 0 ||
+	    strcmp(option, "uploads") == 0 || strcmp(option, "artifacts") == 0)
 		option[len - 1] = '\0';
 	if (strlen(option) > 3 && strcmp(option + strlen(option) - 3, "_ms") == 0)
 		option[strlen(option) - 3] = '\0';

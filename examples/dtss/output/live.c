@@ -8,6 +8,9 @@
 #include "common/log.h"
 #include "common/utf8.h"
 
+#define BAR "########################------------------------"
+#define BAR_WIDTH ((int)(sizeof BAR - 1) / 2)
+
 int live_is_on(void)
 {
 	return isatty(STDERR_FILENO);
@@ -29,4 +32,14 @@ void live_show(const char *text)
 	(void)utf8_width(clean, size.ws_col - 1u, &end);
 	fprintf(stderr, "\r\033[K%.*s", (int)(end - clean), clean);
 	there = text[0] != '\0';
+}
+
+void live_show_bar(uint64_t done, uint64_t total, const char *text)
+{
+	const int percent = done >= total ? 100 : (int)(100.0 * (double)done / (double)total);
+	char line[LOG_LINE_MAX];
+
+	(void)snprintf(line, sizeof line, "[%.*s] %3d%%  %s", BAR_WIDTH, &BAR[BAR_WIDTH - percent * BAR_WIDTH / 100],
+		       percent, text);
+	live_show(line);
 }

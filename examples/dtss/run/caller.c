@@ -12,6 +12,7 @@
 #include "common/place.h"
 #include "common/token_secret.h"
 #include "dtss/client/again.h"
+#include "dtss/files/files.h"
 #include "dtss/tasks/view.h"
 
 /* Steals the value. */
@@ -72,6 +73,8 @@ int caller_place(struct cli *cli)
 	}
 	if (json_task_has_image(cli->task))
 		return 0; /* A container has neither our directory nor our environment. */
+	if (!cwd && task_has_files(cli->task) && !task_notifies(cli->task))
+		return 0;
 	here = get_current_dir_name();
 	rc = cwd ? caller_absolute(cli, cwd, here) : caller_here(cli, here);
 	free(here);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json_container.h"
+#include "dtss/files/files.h"
 #include "dtss/run/caller.h"
 #include "dtss/run/jobs.h"
 #include "dtss/schedule/schedules.h"
@@ -119,6 +120,8 @@ static int show_workflow(struct cli *cli, char *text, size_t len, const char *ke
 
 	if (rc == 0)
 		rc = workflow_preview(&w, key);
+	if (rc == 0)
+		rc = uploads_resolve(cli, w.tasks, w.path, UPLOADS_CHECK);
 	if (rc == 0 && !cli->json)
 		schedule_print_heading(&w, "#");
 	json_array_foreach (rc == 0 ? w.tasks : NULL, i, task) {
@@ -143,6 +146,8 @@ static int show_jobs(struct cli *cli, char *text, size_t len, const char *key)
 	struct jobs jobs = { 0 };
 	int rc = jobs_read(cli, &jobs, text, len);
 
+	if (rc == 0)
+		rc = uploads_resolve(cli, cli->task, NULL, UPLOADS_CHECK);
 	if (rc == 0 && key)
 		rc = jobs_give_keys(&jobs, key);
 	for (size_t i = 0; rc == 0 && i < jobs.count; i++) {

@@ -7,6 +7,7 @@
 #include <dtss.h>
 #include "common/json/json_container.h"
 #include "common/saved.h"
+#include "dtss/files/files.h"
 #include "dtss/run/shell_text.h"
 #include "dtss/run/needs.h"
 
@@ -371,7 +372,7 @@ static int check_task(const json_t *task, long element, int among, struct proble
 
 static int check_job(const struct jobs *jobs, size_t i, struct problem *p)
 {
-	json_t *task;
+	json_t *task, *checked;
 	int rc;
 
 	if (jobs->options && !saved_is_utf8(jobs->lines[i].text))
@@ -379,8 +380,10 @@ static int check_job(const struct jobs *jobs, size_t i, struct problem *p)
 	if (jobs->options && shell_check_characters(jobs->lines[i].text, p) != 0)
 		return DTSS_E_INVALID;
 	task = jobs_task(jobs, i);
-	rc = task ? check_task(task, jobs->lines ? -1 : (long)i, !jobs->lines, p) :
-		    problem_set(p, DTSS_E_NOMEM, "out of memory");
+	checked = jobs->options ? files_checkable(task) : json_incref(task);
+	rc = checked ? check_task(checked, jobs->lines ? -1 : (long)i, !jobs->lines, p) :
+		       problem_set(p, DTSS_E_NOMEM, "out of memory");
+	json_decref(checked);
 	json_decref(task);
 	return rc;
 }
@@ -410,7 +413,11 @@ static int check_tasks(const struct cli *cli, const struct jobs *jobs)
 
 int jobs_check(const json_t *task, struct problem *p)
 {
-	return check_task(task, -1, 1, p);
+	json_t *checked = files_checkable(task);
+	const int rc = check_task(checked, -1, 1, p);
+
+	json_decref(checked);
+	return rc;
 }
 
 int jobs_text(const struct cli *cli, char **ret_text, size_t *ret_len)

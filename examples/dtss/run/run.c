@@ -2,6 +2,7 @@
 #include "dtss/cli.h"
 
 #include <stdlib.h>
+#include "dtss/files/files.h"
 #include "dtss/run/caller.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/run/input.h"
@@ -18,6 +19,10 @@ int command_run(struct cli *cli)
 	struct input input = { 0 };
 	json_t *task = NULL;
 
+	if (cli->force && !json_object_get(cli->task, "artifacts")) {
+		say("--force applies only to artifacts; add --artifact PATTERN");
+		return CLI_NOT_RUN;
+	}
 	if (indices_after(cli) == 0 && caller_place(cli) == 0 && caller_env(cli) == 0 && caller_output(cli) == 0 &&
 	    input_open(cli, &input) == 0 && task_complete(cli, &body) == 0) {
 		plan.body = body;
@@ -33,6 +38,8 @@ int command_run(struct cli *cli)
 			task_remark(task, sentence, sizeof sentence);
 		if (sentence[0])
 			say("task %lld: %s", (long long)task_number(task, "id"), sentence);
+		if (artifacts_copy_back(cli, task) != 0 && status == CLI_OK)
+			status = CLI_NOT_RUN;
 	}
 	json_decref(task);
 	free(body);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/files/files.h"
 #include "dtss/run/caller.h"
 #include "dtss/run/dry_run.h"
 #include "dtss/run/input.h"
@@ -240,6 +241,8 @@ static int submit_jobs(struct cli *cli, struct call *call, char *text, size_t le
 	rc = cli->lines && (caller_place(cli) != 0 || caller_env(cli) != 0) ? -1 : 0;
 	if (rc == 0)
 		rc = jobs_read(cli, &jobs, text, len);
+	if (rc == 0)
+		rc = uploads_resolve(cli, cli->task, NULL, UPLOADS_SEND);
 	count = jobs.count;
 	if (rc == 0 && (rc = jobs_give_keys(&jobs, key)) == 0) {
 		parting_words(

@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "common/json/json_container.h"
 #include "common/json/json_schedule.h"
+#include "dtss/files/files.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/view.h"
 
@@ -25,13 +26,19 @@ void schedule_directory_forget(json_t *task)
 
 static const json_t *first_host_task(const json_t *definition)
 {
-	for (size_t i = 0; i < json_schedule_task_count(definition); i++) {
+	json_t *fresh = files_fresh_tasks(json_object_get(definition, "tasks"));
+	const json_t *found = NULL;
+
+	for (size_t i = 0; !found && i < json_schedule_task_count(definition); i++) {
 		const json_t *task = json_schedule_task(definition, i);
 
-		if (json_object_get(task, "argv") && !json_task_has_image(task))
-			return task;
+		if (json_object_get(task, "argv") && !json_task_has_image(task) &&
+		    (task_notifies(task) ||
+		     (!task_has_files(task) && !json_object_get(fresh, task_text(task, "name")))))
+			found = task;
 	}
-	return NULL;
+	json_decref(fresh);
+	return found;
 }
 
 /* Returns the value of an earlier --cwd, or NULL. */
@@ -73,7 +80,7 @@ int schedule_directory_choose(struct cli *cli, const json_t *definition)
 
 	if (json_object_get(cli->unset, "cwd"))
 		return 0;
-	if (!old || json_object_get(cli->task, "cwd") || json_task_has_image(cli->task))
+	if (!old || json_object_get(cli->task, "cwd") || json_task_has_image(cli->task) || task_has_files(cli->task))
 		rc = schedule_place(cli);
 	else
 		rc = keep(cli, definition, old);
@@ -92,7 +99,8 @@ int schedule_directory_check(const struct cli *cli, const json_t *tasks)
 	json_array_foreach (tasks, i, task)
 		if (json_equal(json_object_get(task, "cwd"), cwd))
 			return 0;
-	say("--cwd has no effect, because every task gets its \"cwd:\" from the file or runs in a container");
+	say("--cwd has no effect, because every task gets its \"cwd:\" from the file or runs in a container, "
+	    "or has uploads or artifacts");
 	return -1;
 }
 

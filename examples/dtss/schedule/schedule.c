@@ -13,6 +13,7 @@
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/runs.h"
+#include "dtss/files/files.h"
 #include "dtss/run/caller.h"
 #include "dtss/run/input.h"
 #include "dtss/schedule/directory.h"
@@ -94,6 +95,8 @@ int schedule_put(struct cli *cli, struct call *call, json_t *schedule, int is_ne
 {
 	int rc, too_big;
 
+	if (uploads_resolve(cli, json_object_get(schedule, cli->file ? "tasks" : "task"), cli->file, UPLOADS_SEND) != 0)
+		return -1;
 	if (!json_object_get(schedule, "source") && !json_object_get(schedule, "parameters"))
 		return put(cli, call, schedule, is_new);
 	call->quiet = 1;

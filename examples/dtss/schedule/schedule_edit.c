@@ -6,6 +6,7 @@
 #include "common/json/json_container.h"
 #include "common/json/json_schedule.h"
 #include "dtss/client/again.h"
+#include "dtss/files/files.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
@@ -133,6 +134,8 @@ static int merge(struct cli *cli, json_t *definition, const json_t *old)
 	if (json_object_update(definition, cli->schedule) != 0 ||
 	    (json_object_get(definition, "task") && merge_task(json_object_get(definition, "task"), cli->task) != 0))
 		return out_of_memory();
+	if (task_has_files(json_object_get(definition, "task")) && !task_notifies(json_object_get(definition, "task")))
+		schedule_directory_forget(json_object_get(definition, "task"));
 	if (cli->file && schedule_take_workflow(cli, definition) != 0)
 		return -1;
 	if (follows_on(cli, definition) && json_object_set_new(definition, "cron", json_string("@reboot")) != 0)

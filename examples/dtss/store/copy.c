@@ -271,6 +271,7 @@ int command_store_copy(struct cli *cli)
 	printf("use only one of the two stores from now on, or unfinished tasks and schedules will run twice\n");
 	if (c.target.backend == &copy_redis)
 		puts(REMOVE_REPLICAS);
+	store_print_files_note("copied", NULL);
 	return CLI_OK;
 }
 
@@ -289,5 +290,6 @@ int copy_restore(const char *address, const char *backup)
 	puts(store_raft_dir(address) ?
 		     "start a scheduler on this directory, and let the others join it with new directories" :
 		     REMOVE_REPLICAS);
+	store_print_files_note("restored", NULL);
 	return CLI_OK;
 }

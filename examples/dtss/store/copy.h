@@ -51,6 +51,9 @@ struct copy_backend {
 
 extern const struct copy_backend copy_sqlite, copy_postgres, copy_redis, copy_raft, copy_backup;
 
+/* files.c: prints that files were not "copied", for example. path is that of a SQLite store, or NULL. */
+void store_print_files_note(const char *verb, const char *path);
+
 /* ---- copy.c ---- */
 
 /* Chooses the backend for an address. role names it in errors. */

@@ -6,8 +6,6 @@
 #include "common/text.h"
 #include "dtss/output/live.h"
 
-#define BAR "########################------------------------"
-#define BAR_WIDTH ((int)(sizeof BAR - 1) / 2)
 #define BAR_PERIOD_NS 100000000
 
 const char *const copy_part_names[COPY_PARTS] = { "unfinished tasks", "output", "finished tasks", "events" };
@@ -25,17 +23,14 @@ struct reader {
 static void show_progress(struct reader *r)
 {
 	uint64_t now_ns = dtss_now().mono_ns, count = r->summary->counts[r->part];
-	int percent = count >= r->total ? 100 : (int)(100.0 * (double)count / (double)r->total);
 	char line[128];
 
 	if (r->shown_ns > 0 && now_ns - r->shown_ns < BAR_PERIOD_NS)
 		return;
 	r->shown_ns = now_ns;
-	(void)snprintf(line, sizeof line, "[%.*s] %3d%%  step %d of %d: %s %s", BAR_WIDTH,
-		       &BAR[BAR_WIDTH - percent * BAR_WIDTH / 100], percent,
-		       (int)r->part + (r->writer ? 1 : 1 + COPY_PARTS), 2 * COPY_PARTS,
-		       r->writer ? "copying" : "verifying", copy_part_names[r->part]);
-	live_show(line);
+	(void)snprintf(line, sizeof line, "step %d of %d: %s %s", (int)r->part + (r->writer ? 1 : 1 + COPY_PARTS),
+		       2 * COPY_PARTS, r->writer ? "copying" : "verifying", copy_part_names[r->part]);
+	live_show_bar(count, r->total, line);
 }
 
 static int advance(struct reader *r, uint64_t count)

@@ -36,6 +36,7 @@ static int store_check(const char *path)
 	}
 	printf("%s is intact", path);
 	print_tasks(&summary);
+	store_print_files_note("checked", NULL);
 	return CLI_OK;
 }
 
@@ -50,6 +51,7 @@ static int store_backup(const char *name, const char *path, const char *backup)
 	}
 	printf("backed up %s to %s", name, backup);
 	print_tasks(&summary);
+	store_print_files_note("backed up", strcmp(name, path) == 0 ? path : NULL);
 	return CLI_OK;
 }
 
@@ -83,6 +85,7 @@ static int store_restore(const struct located *store, const char *backup)
 	if (summary.kept[0])
 		printf("the previous store was kept as %s%s\n", real ? real : store->path, summary.kept);
 	free(real);
+	store_print_files_note("restored", store->path);
 	return CLI_OK;
 }
 

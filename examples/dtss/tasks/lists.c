@@ -282,6 +282,12 @@ static void print_flow(const struct cli *cli, const json_t *task)
 		output_printf(stdout, "%-18s%s\n", "last_check", task_words(task));
 }
 
+static void print_download(const json_t *task)
+{
+	if (json_object_get(task, "artifacts") && task_is_final(task) && json_object_get(task, "started_at"))
+		printf("%-18sdtss artifacts %lld --to DIR\n", "download", (long long)task_number(task, "id"));
+}
+
 static int show_each(struct cli *cli)
 {
 	struct call call = { 0 };
@@ -302,6 +308,7 @@ static int show_each(struct cli *cli)
 			print_members(call.json);
 			print_substitute(call.json);
 			print_flow(cli, call.json);
+			print_download(call.json);
 			print_digests(json_object_get(call.json, "attempts"));
 			print_usage(json_object_get(call.json, "attempts"));
 			print_attempts(cli, json_object_get(call.json, "attempts"));

@@ -12,6 +12,7 @@
 #include "common/rfc3339.h"
 #include "common/utf8.h"
 #include "common/words.h"
+#include "dtss/files/files.h"
 #include "dtss/run/needs.h"
 #include "dtss/tasks/flow.h"
 
@@ -398,7 +399,8 @@ char *task_plain(struct cli *cli, const struct call *call)
 	const char unknown[] = "unknown field \"";
 	int fewer = 0;
 
-	if (call->status != 400 || strncmp(task_text(call->json, "error"), unknown, sizeof unknown - 1) != 0)
+	if (call->status != 400 || task_has_files(cli->task) ||
+	    strncmp(task_text(call->json, "error"), unknown, sizeof unknown - 1) != 0)
 		return NULL;
 	for (size_t i = 0; i < json_task.count; i++)
 		fewer |= (json_task.fields[i].flags & JSON_CALLED) &&
@@ -424,6 +426,8 @@ int task_complete(struct cli *cli, char **ret_body)
 {
 	needs_note(cli->task);
 	if (cli->operand_count > 0 && task_take_command(cli, cli->operands, cli->operand_count) != 0)
+		return -1;
+	if (uploads_resolve(cli, cli->task, NULL, cli->dry_run ? UPLOADS_CHECK : UPLOADS_SEND) != 0)
 		return -1;
 	if (task_give_key(cli->task) == 0)
 		*ret_body = json_dumps(cli->task, JSON_COMPACT);

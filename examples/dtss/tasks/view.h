@@ -40,7 +40,8 @@ void task_when(const json_t *object, const char *member, char *buf, size_t cap);
 int task_new_key(char key[TASK_KEY_LEN]);
 /* Makes the words the command of cli's task. 0, or -1: told. */
 int task_take_command(struct cli *cli, char **words, int count);
-/* Completes cli->task from the operands; gives it a key, so that it may be submitted again when an answer is lost. */
+/* Completes cli->task from the operands, and sends its uploads.
+ * Gives it a key, so that it may be submitted again when an answer is lost. */
 int task_complete(struct cli *cli, char **ret_body);
 /* Says why a task waits, if that is worth a word: not what is on its way to a worker. 1: it was. */
 int tell_waiting(const json_t *explanation);

@@ -25,5 +25,7 @@ int group_lasts(const struct cli *cli, json_t *ids);
 
 /* group_operands.c: runs the command, once more for each operand that names a group. Returns the worst exit status. */
 int group_run_command(struct cli *cli);
+/* Returns 1 if the operand names a group or a run, 0 if it does not, or -1 after printing an error. */
+int group_is_operand(const struct cli *cli, const char *operand);
 
 #endif

@@ -23,7 +23,7 @@ static int exists(const struct cli *cli, const char *path)
 }
 
 /* A schedule of the same name comes first, for the commands that accept one. */
-static int is_group(const struct cli *cli, const char *operand)
+int group_is_operand(const struct cli *cli, const char *operand)
 {
 	char path[CALL_PATH_MAX], *schedule;
 	int64_t array, index;
@@ -62,7 +62,7 @@ int group_run_command(struct cli *cli)
 	if (!names)
 		abort();
 	for (int i = 0; i < count && status == CLI_OK; i++) {
-		int found = is_group(cli, cli->operands[i]);
+		int found = group_is_operand(cli, cli->operands[i]);
 
 		status = found < 0 ? CLI_FAILED : CLI_OK;
 		if (found > 0)

@@ -40,6 +40,7 @@ static const struct workflow_key declared[] = {
 	KEY("every", KEY_SINGLE, KEY_IN_TASK, "The pause between two checks of until (default: 1m)"),
 	KEY("give_up", KEY_SINGLE, KEY_IN_TASK, "Fail if until or after_run has waited this long (default: 7d)"),
 	KEY("after_run", KEY_RUN, KEY_IN_TASK, "A schedule whose run of the same day must succeed first"),
+	KEY("uploads", KEY_REPEATED, KEY_ANYWHERE, "Files and directories to send, relative to the workflow file"),
 	KEY("after_when", KEY_MEMBER, KEY_IN_TASK, NULL),
 	KEY("after_group", KEY_SINGLE, KEY_IN_TASK, NULL),
 	KEY("array", KEY_JOINED, KEY_IN_TASK, NULL),
@@ -108,6 +109,16 @@ static void add_options(struct workflow_key *keys, const struct json_shape *shap
 	}
 }
 
+/* The plural reads its items as the option does, and not as the member of the HTTP API. */
+static void add_plural(struct workflow_key *keys, const char *plural, const char *option)
+{
+	struct workflow_key *key = &keys[position(keys, plural)];
+
+	key->option = keys[position(keys, option)].option;
+	key->member = NULL;
+	key->type = KEY_REPEATED;
+}
+
 const struct workflow_key *workflow_keys(void)
 {
 	static struct workflow_key keys[KEYS_MAX + 1];
@@ -120,9 +131,9 @@ const struct workflow_key *workflow_keys(void)
 	for (const struct json_field *field = json_task.fields; field < json_task.fields + json_task.count; field++)
 		if (!is_indirect(field->name))
 			entry(keys, field->name, KEY_MEMBER, field->about)->member = field;
-	/* The plural reads its items as the option does, so that a source may be relative. */
-	keys[position(keys, "volumes")].option = keys[position(keys, "volume")].option;
-	keys[position(keys, "volumes")].type = KEY_REPEATED;
+	add_plural(keys, "volumes", "volume");
+	add_plural(keys, "uploads", "upload");
+	add_plural(keys, "artifacts", "artifact");
 	return keys;
 }
 
@@ -191,7 +202,9 @@ static const struct {
 	{ " privileged capadd devices ", "; a task cannot give its container extra privileges" },
 	{ " uses executor build ports ",
 	  "; set \"image:\" to run in a container, or call a tool such as docker in \"run:\"" },
-	{ " output outputs ", "; write the result to the file $DTSS_RESULT, and read it from $DTSS_RESULTS/NAME" },
+	{ " output outputs ", "; write the result to the file $DTSS_RESULT, and read it from $DTSS_RESULTS/NAME; "
+			      "list files under \"artifacts:\"" },
+	{ " files transferinputfiles ", "; send files with \"uploads:\", and keep files with \"artifacts:\"" },
 	{ " defaults default ", "; put defaults such as \"shell:\" directly at the top level" },
 	{ " version ", "; remove it, or turn it into a comment" },
 };

@@ -85,6 +85,8 @@ json_t *task_settings_read(struct workflow *w, const struct node *map, unsigned 
 json_t *task_settings_merge(const json_t *defaults, const json_t *own);
 /* Rejects container options in the file's defaults if no task has an image. */
 int task_settings_check_used(const struct workflow *w, const json_t *defaults);
+/* Removes the submitter's directory from the tasks that have or receive files. */
+void workflow_detach_tasks(const struct workflow *w, int keeps_env);
 /* Appends a task to w->tasks. */
 int workflow_add_task(struct workflow *w, const char *name, const struct node *definition, const json_t *defaults,
 		      int is_final);

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "dtss/files/files.h"
 #include "dtss/run/jobs.h"
 #include "dtss/output/live.h"
 
@@ -299,6 +300,18 @@ static int check_images(const struct dtss_task_spec *specs, size_t count)
 	return 0;
 }
 
+/* All tasks of a rehearsal share one directory, which would hide a missing upload and invent leftovers after a crash. */
+static int check_files(const struct workflow *w)
+{
+	for (size_t i = 0; i < json_array_size(w->tasks); i++)
+		if (task_has_files(json_array_get(w->tasks, i)))
+			return workflow_wrong(
+				w, w->said[i],
+				"a rehearsal cannot transfer files, because its tasks share one directory; "
+				"rehearse a copy of the workflow without \"uploads:\" and \"artifacts:\"");
+	return 0;
+}
+
 /* Returns 0, or -1 after printing an error. */
 static int adapt_flow(struct dtss_task_spec *spec)
 {
@@ -436,6 +449,8 @@ int command_rehearse(struct cli *cli)
 		rc = workflow_read(cli, cli->file, text, len, &r.w);
 	if (rc == 0)
 		rc = workflow_check(&r.w);
+	if (rc == 0)
+		rc = check_files(&r.w);
 	if (rc == 0)
 		rc = workflow_group(&r.w, r.w.name);
 	if (rc == 0)

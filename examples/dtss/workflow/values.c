@@ -531,7 +531,7 @@ int workflow_value(struct workflow *w, const struct workflow_key *key, const str
 			return workflow_wrong(w, value,
 					      "secrets: expected a list of names, such as [API_KEY]; "
 					      "the values belong in the agent's secrets directory");
-		if (key->member && ((value->kind == NODE_MAP && strcmp(key->name, "volumes") != 0) || !key->option))
+		if (key->member && (value->kind == NODE_MAP || !key->option))
 			return put(settings, key->member->name, member_of(w, value, key->member));
 		return read_options(w, key, value, settings);
 	case KEY_TASKS:

@@ -266,6 +266,7 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 		return -1;
 	if (cli->command && cli->command->flags & COMMAND_RUNS_WORKFLOW)
 		habits_check_unscheduled(w);
+	workflow_detach_tasks(w, cli->command && cli->command->flags & COMMAND_RUNS_WORKFLOW);
 	print_warnings(w);
 	return 0;
 }

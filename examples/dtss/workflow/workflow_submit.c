@@ -8,6 +8,7 @@
 #include "dtss/client/again.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
+#include "dtss/files/files.h"
 #include "dtss/workflow/group.h"
 #include "dtss/run/jobs.h"
 #include "dtss/run/parting.h"
@@ -182,7 +183,7 @@ static int use_old_form(const struct workflow *w, json_t *tasks, size_t i)
 	for (size_t k = 0; task && k < sizeof assigned / sizeof assigned[0]; k++)
 		if (json_object_get(task, assigned[k]))
 			json_object_set(old, assigned[k], json_object_get(task, assigned[k]));
-	return task && !json_equal(task, old) && json_array_set(tasks, i, old) == 0;
+	return task && !task_has_files(task) && !json_equal(task, old) && json_array_set(tasks, i, old) == 0;
 }
 
 static size_t conflicting_task(const struct call *call)
@@ -261,7 +262,8 @@ int workflow_submit(struct cli *cli, struct call *call, struct workflow *w, cons
 	char group[GROUP_SIZE], own[WORKFLOW_KEY_LEN + 1];
 	int rc;
 
-	if ((!key && new_key(own) != 0) || prepare(w, key ? key : own, 0, group) != 0)
+	if ((!key && new_key(own) != 0) || prepare(w, key ? key : own, 0, group) != 0 ||
+	    uploads_resolve(cli, w->tasks, w->path, UPLOADS_SEND) != 0)
 		return -1;
 	parting_words("to resume, submit the same file with --key %s; tasks that were accepted are not duplicated",
 		      key ? key : own);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "common/group_outcome.h"
 #include "common/json/json_container.h"
+#include "dtss/files/files.h"
 #include "dtss/tasks/flow.h"
 
 /* Combines the keys of a mapping into settings, and the settings of the file and of a task into a task. */
@@ -36,7 +37,8 @@ static int refuse_key(const struct workflow *w, const struct node *name, const s
 static int is_set(const char *member)
 {
 	return strcmp(member, "tags") == 0 || strcmp(member, "secrets") == 0 || strcmp(member, "volumes") == 0 ||
-	       strcmp(member, "prefer_tags") == 0 || strcmp(member, "avoid_tags") == 0;
+	       strcmp(member, "prefer_tags") == 0 || strcmp(member, "avoid_tags") == 0 ||
+	       strcmp(member, "uploads") == 0 || strcmp(member, "artifacts") == 0;
 }
 
 /* A secret or a volume may be named only once. Tags keep their duplicates, which are part of what an idempotency key stands for. */
@@ -145,7 +147,7 @@ json_t *task_settings_read(struct workflow *w, const struct node *map, unsigned 
 
 /* ---- defaults ---- */
 
-/* Mappings, tags, secrets and volumes are merged, and anything else is replaced. The result shares no list or mapping with the defaults. */
+/* Mappings and the lists of is_set() are merged, and anything else is replaced. The result shares no list or mapping with the defaults. */
 json_t *task_settings_merge(const json_t *defaults, const json_t *own)
 {
 	json_t *merged = json_object(), *value;
@@ -245,6 +247,34 @@ static void choose_container_or_host(const struct workflow *w, const json_t *own
 	for (size_t i = 0; i < sizeof container_options / sizeof container_options[0]; i++)
 		if (!json_object_get(own, container_options[i]))
 			(void)json_object_del(task, container_options[i]);
+}
+
+/* Only a command inherits files, and a task with files does not inherit --cwd. */
+static void inherit_files(const struct workflow *w, const json_t *own, json_t *task)
+{
+	if (!has_command(own) && !task_has_files(own)) {
+		(void)json_object_del(task, "uploads");
+		(void)json_object_del(task, "artifacts");
+	}
+	if (task_has_files(task) && json_object_get(task, "cwd") == json_object_get(w->caller, "cwd"))
+		(void)json_object_del(task, "cwd");
+}
+
+void workflow_detach_tasks(const struct workflow *w, int keeps_env)
+{
+	json_t *fresh = files_fresh_tasks(w->tasks), *task;
+	size_t i;
+
+	json_array_foreach (w->tasks, i, task) {
+		if (!json_object_get(fresh, json_string_value(json_object_get(task, "name"))) || task_notifies(task))
+			continue;
+		(void)json_object_del(task, "here");
+		(void)json_object_del(task, "here_boot");
+		(void)json_object_del(task, "here_host");
+		if (!keeps_env)
+			(void)json_object_del(task, "here_env");
+	}
+	json_decref(fresh);
 }
 
 int task_settings_check_used(const struct workflow *w, const json_t *defaults)
@@ -360,6 +390,7 @@ int workflow_add_task(struct workflow *w, const char *name, const struct node *d
 	}
 	task = task_settings_merge(defaults, own);
 	choose_container_or_host(w, own, task);
+	inherit_files(w, own, task);
 	(void)json_object_update(json_object_get(task, "env"), w->env);
 	w->said[json_array_size(w->tasks)] = definition;
 	json_array_append_new(w->tasks, task);

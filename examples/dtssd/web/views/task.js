@@ -8,6 +8,7 @@ import { FAILURES, isFinished, isLeftOut, stateBadge } from "../core/states.js";
 import { notice, pageHeader } from "../core/widgets.js";
 import { recordLoader, zoneOf } from "./run_model.js";
 import { OPERATIONS, markButton, taskButton } from "./task_actions.js";
+import { artifactsCard, artifactsLoader } from "./task_artifacts.js";
 import {
   commandCard,
   dependenciesCard,
@@ -84,6 +85,11 @@ async function loadOrigin(page, { labels = {} }) {
   return { inRun: Boolean(run), zone };
 }
 
+/** @param {Page} page @param {Task} task */
+function loadDependencies(page, { after = [] }) {
+  return after.length > 0 ? page.get("/tasks", { ids: after.slice(0, RELATED_SHOWN).join() }) : { tasks: [] };
+}
+
 /** @param {Task} task */
 function retriedNotice({ retried_by: id }) {
   return id && notice("busy", "This task was retried as ", h("a", { href: href.task(id) }, `task ${id}`), ".");
@@ -93,6 +99,7 @@ function retriedNotice({ retried_by: id }) {
 export default function taskPage(page) {
   const [id] = page.params;
   const diagnose = diagnoser(page);
+  const loadArtifacts = artifactsLoader(page);
   const estimate = estimator(page, () => view.redraw());
   /** @type {Task} */
   let latest;
@@ -106,27 +113,27 @@ export default function taskPage(page) {
   const load = async () => {
     /** @type {Task} */
     const task = await page.get(`/tasks/${id}`);
-    const ids = (task.after || []).slice(0, RELATED_SHOWN).join();
     latest = task;
     estimate.update(task);
     page.setTitle(`${taskName(task)} (${isLeftOut(task) ? "left out" : task.state})`);
     if (!output && lastAttempt(task)) output = outputCard(page, () => latest);
-    const [diagnosis, dependencies, dependents, produced] = await Promise.all([
+    const [diagnosis, dependencies, dependents, produced, artifacts] = await Promise.all([
       diagnose(task),
-      ids ? page.get("/tasks", { ids }) : { tasks: [] },
+      loadDependencies(page, task),
       page.get("/tasks", { depends_on: id, indices: "no", limit: RELATED_SHOWN }),
       products && products.final ? products : loadProducts(page, task),
+      loadArtifacts(task),
     ]);
     products = produced;
     origin = origin || (await loadOrigin(page, task));
     if (!page.signal.aborted) setZone(origin.zone);
-    return { task, diagnosis, dependencies, dependents, ...produced };
+    return { task, diagnosis, dependencies, dependents, artifacts, ...produced };
   };
 
   const view = page.live({
     idleMs: IDLE_MS,
     load,
-    render: ({ task, diagnosis, dependencies, dependents, steps, result }) => [
+    render: ({ task, diagnosis, dependencies, dependents, steps, result, artifacts }) => [
       header(page, task, origin.inRun),
       retriedNotice(task),
       h(
@@ -140,6 +147,7 @@ export default function taskPage(page) {
           progressCard(task),
           indicesCard(task),
           resultCard(task, result),
+          artifactsCard(task, artifacts),
           output,
           commandCard(task),
         ),

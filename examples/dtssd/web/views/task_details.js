@@ -214,6 +214,8 @@ export function detailsCard(task) {
       ["Pull", task.image && PULLS[task.pull || "missing"]],
       ["Network", task.network && capitalize(task.network)],
       ["Volumes", tags(task.volumes || [])],
+      ["Uploads", task.uploads && h("span.mono", { title: task.uploads }, task.uploads.slice(0, 12))],
+      ["Artifacts", tags(task.artifacts || [])],
       ["User", task.user],
       ["Directory", task.cwd && h("span.mono", null, task.cwd)],
       ["Secrets", tags(task.secrets || [])],

@@ -21,7 +21,8 @@ import { number } from "../core/format.js";
  *   debounce?: string, debounce_ms?: number, debounce_max_ms?: number, fair_key?: string, prefer_tags?: string[],
  *   avoid_tags?: string[], headers?: Record<string, string>, progress?: Progress, snoozes?: number,
  *   run_if?: string, run_unless?: string, allow_failure?: boolean, check_every_ms?: number, give_up_ms?: number,
- *   after_run?: string, after_run_same_time?: boolean, after_run_offset_ms?: number}} Task
+ *   after_run?: string, after_run_same_time?: boolean, after_run_offset_ms?: number, uploads?: string,
+ *   artifacts?: string[]}} Task
  */
 
 const LAST_WORDS = "last words: ";

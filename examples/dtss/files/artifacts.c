@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/files/files.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/stat.h>
+#include "dtss/client/again.h"
+#include "dtss/client/pages.h"
+#include "dtss/files/transfer.h"
+#include "dtss/run/parting.h"
+#include "dtss/tasks/filter.h"
+#include "dtss/tasks/flow.h"
+#include "dtss/tasks/indices.h"
+#include "dtss/tasks/view.h"
+#include "dtss/workflow/group.h"
+
+/* Lists and downloads the artifacts of a task, an array or a run. */
+#define SUBDIR_SIZE (DTSS_NAME_LEN_MAX + 64)
+#define FETCH_ADVICE "to fetch the artifacts, run dtss artifacts %lld --to DIR"
+
+struct collection {
+	struct cli *cli;
+	struct call call;
+	struct transfer transfer;
+	json_t *names; /* the subdirectories that the tasks of a run have taken */
+	size_t files, conflicts;
+	int failed;
+};
+
+/* ---- one task ---- */
+
+static int make_directories(const char *dir)
+{
+	char path[PATH_LEN_MAX];
+
+	snprintf(path, sizeof path, "%s/", dir);
+	for (char *slash = strchr(path + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
+		*slash = '\0';
+		if (mkdir(path, 0777) != 0 && errno != EEXIST) {
+			say("--to: cannot create %s: %s", path, strerror(errno));
+			return -1;
+		}
+		*slash = '/';
+	}
+	return 0;
+}
+
+/* The attempt is named, because the task may start another one between two requests. */
+static int download(struct collection *c, long long id, const char *subdir)
+{
+	char path[96];
+	int rc;
+
+	if (c->files == 0 && make_directories(c->cli->to) != 0)
+		return -1;
+	snprintf(path, sizeof path, "/tasks/%lld/files?attempt=%lld", id,
+		 (long long)task_number(c->call.json, "attempt"));
+	rc = transfer_receive(&c->transfer, path, c->cli->to, subdir[0] ? subdir : NULL);
+	if (rc != 0)
+		say("task %lld: %s", id, c->transfer.courier.problem.sentence);
+	c->conflicts += rc == DTSS_E_CONFLICT;
+	return rc == 0 || rc == DTSS_E_CONFLICT ? 0 : -1;
+}
+
+/* A table would shorten long paths. */
+static void print_files(const struct collection *c, long long id, const char *subdir)
+{
+	const json_t *file;
+	size_t i;
+
+	if (c->cli->terminal && c->files == 0)
+		printf("%-8s  %-10s  %11s  PATH\n", "TASK", "TYPE", "SIZE");
+	json_array_foreach (json_object_get(c->call.json, "files"), i, file)
+		output_printf(stdout, c->cli->terminal ? "%-8lld  %-10s  %11lld  %s%s%s\n" : "%lld\t%s\t%lld\t%s%s%s\n",
+			      id, task_text(file, "type"), (long long)json_integer_value(json_object_get(file, "size")),
+			      subdir, subdir[0] ? "/" : "", task_text(file, "path"));
+}
+
+/* Fetches the list into c->call. Returns its length. */
+static size_t list_files(struct collection *c, long long id)
+{
+	char path[96];
+	const size_t len = (size_t)snprintf(path, sizeof path, "/tasks/%lld/artifacts", id);
+
+	if (c->cli->attempt)
+		snprintf(path + len, sizeof path - len, "?attempt=%llu", (unsigned long long)c->cli->attempt);
+	c->failed |= call_persist(c->cli, &c->call, "GET", path, NULL) != 0;
+	return json_array_size(json_object_get(c->call.json, "files"));
+}
+
+static int has_succeeded(const json_t *task)
+{
+	return strcmp(task_text(task, "state"), "succeeded") == 0;
+}
+
+static void collect_one(struct collection *c, long long id, const char *subdir)
+{
+	const size_t count = list_files(c, id);
+
+	if (c->failed)
+		return;
+	if (c->cli->json) {
+		(void)json_object_set_new(c->call.json, "task", json_integer(id));
+		(void)json_object_set_new(c->call.json, "directory", json_string(subdir));
+		print_json(c->call.json);
+	}
+	if (count > 0 && c->cli->to)
+		c->failed = download(c, id, subdir) != 0;
+	else if (count > 0 && !c->cli->json)
+		print_files(c, id, subdir);
+	c->files += count;
+}
+
+/* ---- arrays and runs ---- */
+
+/* A retry has a higher ID, so it replaces the earlier task of its index. */
+static int note_index(void *indices, json_t *task)
+{
+	if (!task_is_array(task) &&
+	    json_object_set_new(indices, task_text(task, "array"), json_integer(task_number(task, "id"))) != 0)
+		abort();
+	return 0;
+}
+
+static void collect_indices(struct collection *c, long long array, const char *subdir)
+{
+	json_t *indices = json_object(), *task;
+	char id[24], inner[2 * SUBDIR_SIZE];
+	struct cli selection = *c->cli;
+	const char *index;
+
+	snprintf(id, sizeof id, "%lld", array);
+	selection.filter_count = 0;
+	c->failed = filter_set(&selection, "array", id) || indices_filter(&selection) != 0 ||
+		    pages_each(&selection, PAGES_OLDEST, note_index, indices) != 0;
+	json_object_foreach (indices, index, task) {
+		snprintf(inner, sizeof inner, "%s%s%lld", subdir, subdir[0] ? "/" : "", atoll(index));
+		if (!c->failed)
+			collect_one(c, json_integer_value(task), inner);
+	}
+	json_decref(indices);
+}
+
+static void collect(struct collection *c, const json_t *task, const char *subdir)
+{
+	const long long id = task_number(task, "id"), retry = task_number(task, "retried_by");
+
+	if (retry > 0)
+		say("task %lld was retried as task %lld; see dtss artifacts %lld", id, retry, retry);
+	else if (!has_succeeded(task) && !task_is_left_out(task))
+		say("warning: the artifacts of task %lld may be incomplete (state: %s)", id, task_text(task, "state"));
+	(task_is_array(task) ? collect_indices : collect_one)(c, id, subdir);
+}
+
+/* The ID stands in for a name that is taken, could be another task's ID, or is not a visible file name. */
+static int collect_member(void *ctx, json_t *task)
+{
+	const char *name = task_text(task, "name");
+	struct collection *c = ctx;
+	char id[24];
+
+	if (!json_object_get(task, "artifacts"))
+		return 0;
+	snprintf(id, sizeof id, "%lld", (long long)task_number(task, "id"));
+	if (!name[strspn(name, "0123456789")] || name[0] == '.' || strchr(name, '/') ||
+	    json_object_get(c->names, name) || json_object_set_new(c->names, name, json_true()) != 0)
+		name = id;
+	collect(c, task, name);
+	return c->failed;
+}
+
+static int refuse_attempt(void)
+{
+	say("--attempt applies to one task, not to a run or an array; give the ID of a task or an index");
+	return -1;
+}
+
+static int collect_run(struct collection *c, const char *run)
+{
+	struct cli members;
+
+	if (c->cli->attempt)
+		return refuse_attempt();
+	(void)filter_set(c->cli, "group", run);
+	members = group_members(c->cli);
+	if (pages_each(&members, PAGES_OLDEST, collect_member, c) != 0)
+		return -1;
+	return c->files > 0 || c->failed ? 0 : group_check(c->cli, run);
+}
+
+static int collect_task(struct collection *c, const char *operand)
+{
+	const json_int_t id = operand_id(c->cli, operand);
+	struct call call = { 0 };
+	int rc = id > 0 ? call_ask_task(c->cli, &call, id) : -1;
+
+	if (rc == 0 && c->cli->attempt && task_is_array(call.json))
+		rc = refuse_attempt();
+	if (rc == 0 && json_object_get(call.json, "artifacts"))
+		collect(c, call.json, "");
+	call_fini(&call);
+	return rc;
+}
+
+/* ---- the commands ---- */
+
+static int finish(struct collection *c)
+{
+	courier_fini(&c->transfer.courier);
+	call_fini(&c->call);
+	json_decref(c->names);
+	return c->failed || c->conflicts > 0 ? -1 : 0;
+}
+
+int command_artifacts(struct cli *cli)
+{
+	struct collection c = { .cli = cli };
+	const char *operand = cli->operands[0];
+	int is_run;
+
+	if (cli->to && !cli->to[0])
+		return options_refuse(cli->program, "--to: expected the name of a directory");
+	if (cli->force && !cli->to)
+		return options_refuse(cli->program, "--force applies only to a download; add --to DIR");
+	transfer_init(&c.transfer, cli);
+	c.names = json_object();
+	is_run = group_is_operand(cli, operand);
+	if (is_run < 0 || (is_run ? collect_run : collect_task)(&c, operand) != 0)
+		c.failed = 1;
+	if (!c.failed && c.files == 0) {
+		say("%s %s has no artifacts", is_run ? "run" : "task", operand);
+		c.failed = cli->to != NULL;
+	}
+	if (c.conflicts > 0 && !cli->force)
+		say("your files were kept; add --force to replace them, or choose another directory");
+	return finish(&c) == 0 ? CLI_OK : CLI_FAILED;
+}
+
+int artifacts_copy_back(struct cli *cli, const json_t *task)
+{
+	struct collection c = { .cli = cli, .call.reached = 1 };
+	const long long id = task_number(task, "id");
+	sigset_t none;
+
+	if (!json_object_get(task, "artifacts"))
+		return 0;
+	parting_words("interrupted; " FETCH_ADVICE, id);
+	sigemptyset(&none);
+	(void)sigprocmask(SIG_SETMASK, &none, NULL); /* watch_task() leaves Ctrl-C blocked. */
+	cli->to = ".";
+	transfer_init(&c.transfer, cli);
+	if (has_succeeded(task))
+		collect(&c, task, "");
+	else if (task_is_array(task) || list_files(&c, id) > 0)
+		say("task %lld did not succeed, so nothing was copied; " FETCH_ADVICE, id, id);
+	if (c.failed)
+		say(FETCH_ADVICE, id);
+	else if (c.conflicts > 0)
+		say("the task succeeded, but your files were kept; to replace them, run dtss artifacts %lld --to . --force",
+		    id);
+	return finish(&c);
+}

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/files/transfer.h"
+
+#include <signal.h>
+#include <string.h>
+#include "dtss/client/again.h"
+#include "dtss/client/cells.h"
+#include "dtss/client/identity.h"
+#include "dtss/client/members.h"
+#include "dtss/output/live.h"
+
+#define MIB 1048576.0
+#define BAR_BYTES_MIN 8388608 /* A smaller transfer gets a bar only if it is slow. */
+#define BAR_DELAY_MS 500
+#define BAR_PERIOD_MS 100
+
+static const int signals[] = { SIGINT, SIGTERM, SIGHUP, SIGXFSZ };
+static struct sigaction previous[LENGTH(signals)];
+static volatile sig_atomic_t caught;
+
+/* identity_check() is left out, because it would exit before the temporary file is removed. */
+static size_t read_header(char *line, size_t one, size_t count, void *ctx)
+{
+	(void)ctx;
+	members_header(line, count);
+	return one * count;
+}
+
+static int prepare(void *ctx, CURL **easy, const char *method, const char *path)
+{
+	const struct transfer *t = ctx;
+
+	if (call_prepare(t->cli, easy, method, path) != 0)
+		return -1;
+	(void)curl_easy_setopt(*easy, CURLOPT_HTTPHEADER, identity_headers(t->cli, CALL_BYTES));
+	(void)curl_easy_setopt(*easy, CURLOPT_HEADERFUNCTION, read_header);
+	return 0;
+}
+
+/* Several requests fail together, and only the first of them may select the next scheduler. */
+static int recover(void *ctx, CURL *easy, CURLcode result)
+{
+	const size_t len = strlen(members_url());
+	struct transfer *t = ctx;
+	char *url = NULL;
+
+	(void)result;
+	(void)curl_easy_getinfo(easy, CURLINFO_EFFECTIVE_URL, &url);
+	if (url && strncasecmp(url, members_url(), len) == 0 && url[len] == '/')
+		(void)members_advance(t->cli);
+	if (!t->has_warned)
+		say("%s; retrying (press Ctrl-C to stop)", t->courier.problem.sentence);
+	t->has_warned = 1;
+	return 0;
+}
+
+static int show_progress(void *ctx, uint64_t done_bytes, uint64_t total_bytes)
+{
+	const uint64_t now_ms = clock_ms();
+	struct transfer *t = ctx;
+	char text[64];
+
+	if (total_bytes > 0 && t->show_ms == 0)
+		t->show_ms = now_ms + (total_bytes < BAR_BYTES_MIN ? BAR_DELAY_MS : 0);
+	if (total_bytes > 0 && now_ms >= t->show_ms) {
+		t->show_ms = now_ms + BAR_PERIOD_MS;
+		snprintf(text, sizeof text, "%s %.1f of %.1f MiB", t->action, (double)done_bytes / MIB,
+			 (double)total_bytes / MIB);
+		live_show_bar(done_bytes, total_bytes, text);
+	}
+	return caught ? -1 : 0;
+}
+
+void transfer_init(struct transfer *t, const struct cli *cli)
+{
+	*t = (struct transfer){ .courier = { t, prepare, recover, show_progress, .retry_ms = ASK_MS_MAX }, .cli = cli };
+}
+
+int transfer_check(const struct cli *cli)
+{
+	struct call call = { .quiet = 1 };
+	const int rc = call_fetch(cli, &call, "/files?bytes=0");
+
+	if (cells_is_plain_404(&call))
+		say("files need a scheduler of release 0.4 or later");
+	else if (rc != 0 && call.status)
+		call_tell(cli, &call);
+	call_fini(&call);
+	return rc;
+}
+
+/* A file size limit also makes the write fail, which is reported. */
+static void on_signal(int number)
+{
+	if (number != SIGXFSZ)
+		caught = number;
+}
+
+static void begin(struct transfer *t, const char *action)
+{
+	const struct sigaction handler = { .sa_handler = on_signal, .sa_flags = SA_RESTART };
+
+	t->action = action;
+	for (size_t i = 0; i < LENGTH(signals); i++)
+		if (sigaction(signals[i], NULL, &previous[i]) == 0 && previous[i].sa_handler != SIG_IGN)
+			(void)sigaction(signals[i], &handler, NULL);
+}
+
+static int end(int rc)
+{
+	live_show("");
+	members_confirm();
+	for (size_t i = 0; i < LENGTH(signals); i++)
+		(void)sigaction(signals[i], &previous[i], NULL);
+	if (caught)
+		(void)raise(caught);
+	return rc;
+}
+
+int transfer_send(struct transfer *t, const struct bundle_source *source, const char *path, char ret_id[BUNDLE_ID_CAP])
+{
+	begin(t, path ? "uploading" : "reading");
+	return end(bundle_send(&t->courier, source, path, ret_id));
+}
+
+int transfer_receive(struct transfer *t, const char *path, const char *dir, const char *subdir)
+{
+	struct manifest m;
+	int rc;
+
+	begin(t, "downloading");
+	rc = bundle_manifest(&t->courier, path, &m);
+	if (rc == 0 && !m.text)
+		rc = problem_set(&t->courier.problem, DTSS_E_STATE, "the artifacts have been removed");
+	if (rc == 0)
+		rc = bundle_receive(&t->courier, path, &m, dir, subdir, t->cli->force ? BUNDLE_FORCE : 0);
+	manifest_fini(&m);
+	return end(rc);
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_FILES_TRANSFER_H
+#define DTSS_FILES_TRANSFER_H
+
+#include "common/bundle/bundle.h"
+#include "dtss/cli.h"
+
+/* Moves bundles to and from the current leader, with a progress bar. A signal takes effect after the cleanup. */
+struct transfer {
+	struct courier courier;
+	const struct cli *cli;
+	const char *action; /* such as "uploading" */
+	uint64_t show_ms;   /* when the bar is drawn next */
+	int has_warned;
+};
+
+/* Release it with courier_fini(). */
+void transfer_init(struct transfer *t, const struct cli *cli);
+/* Returns 0 if the scheduler can store files, or -1 after printing the reason. */
+int transfer_check(const struct cli *cli);
+/* These return as bundle_send() and bundle_receive() do. */
+int transfer_send(struct transfer *t, const struct bundle_source *source, const char *path, char ret_id[BUNDLE_ID_CAP]);
+int transfer_receive(struct transfer *t, const char *path, const char *dir, const char *subdir);
+
+#endif
