@@ -3,15 +3,16 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include "dtss/client/again.h"
+#include "dtss/client/cells.h"
 #include "dtss/client/pages.h"
 #include "dtss/files/transfer.h"
 #include "dtss/run/parting.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/flow.h"
-#include "dtss/tasks/indices.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/group.h"
 
@@ -114,32 +115,65 @@ static void collect_one(struct collection *c, long long id, const char *subdir)
 
 /* ---- arrays and runs ---- */
 
-/* A retry has a higher ID, so it replaces the earlier task of its index. */
-static int note_index(void *indices, json_t *task)
+struct index_tasks {
+	struct index_task {
+		long long index, id;
+	} * all;
+	size_t count, cap;
+};
+
+static int note_index(void *ctx, json_t *task)
 {
-	if (!task_is_array(task) &&
-	    json_object_set_new(indices, task_text(task, "array"), json_integer(task_number(task, "id"))) != 0)
+	struct index_tasks *t = ctx;
+
+	if (grow_array(&t->all, &t->cap, t->count + 1, sizeof *t->all) != 0)
 		abort();
+	if (!task_is_array(task))
+		t->all[t->count++] = (struct index_task){ atoll(task_text(task, "array")), task_number(task, "id") };
 	return 0;
+}
+
+/* The latest retry of an index comes first. */
+static int compare_indices(const void *first, const void *second)
+{
+	const struct index_task *a = first, *b = second;
+
+	return a->index != b->index ? (int)(a->index - b->index) : (a->id < b->id) - (a->id > b->id);
+}
+
+/* A retry lacks the indices that had succeeded, but a rerun starts anew. dtssd applies the same rule for dependents. */
+static long long earlier_array(const json_t *array)
+{
+	const json_t *labels = json_object_get(array, "labels");
+	const int is_whole = (json_object_get(labels, DTSS_LABEL_TRY) || task_has_items(array)) &&
+			     !json_object_get(labels, DTSS_LABEL_MARKED) &&
+			     !json_object_get(labels, DTSS_LABEL_CONTINUES) &&
+			     !json_object_get(json_object_get(array, "env"), "DTSS_ARRAY_COUNT");
+
+	return is_whole ? 0 : task_number(array, "retry_of");
 }
 
 static void collect_indices(struct collection *c, long long array, const char *subdir)
 {
-	json_t *indices = json_object(), *task;
-	char id[24], inner[2 * SUBDIR_SIZE];
 	struct cli selection = *c->cli;
-	const char *index;
+	struct index_tasks t = { 0 };
+	char text[SUBDIR_SIZE];
 
-	snprintf(id, sizeof id, "%lld", array);
-	selection.filter_count = 0;
-	c->failed = filter_set(&selection, "array", id) || indices_filter(&selection) != 0 ||
-		    pages_each(&selection, PAGES_OLDEST, note_index, indices) != 0;
-	json_object_foreach (indices, index, task) {
-		snprintf(inner, sizeof inner, "%s%s%lld", subdir, subdir[0] ? "/" : "", atoll(index));
-		if (!c->failed)
-			collect_one(c, json_integer_value(task), inner);
+	for (; array > 0 && !c->failed; array = earlier_array(c->call.json)) {
+		snprintf(text, sizeof text, "%lld", array);
+		selection.filter_count = 0;
+		c->failed = filter_set(&selection, "array", text) ||
+			    pages_each(&selection, PAGES_OLDEST, note_index, &t) != 0 ||
+			    (call_ask_task(c->cli, &c->call, array) != 0 && !cells_is_plain_404(&c->call));
 	}
-	json_decref(indices);
+	if (t.count > 1)
+		qsort(t.all, t.count, sizeof *t.all, compare_indices);
+	for (size_t i = 0; i < t.count && !c->failed; i++) {
+		snprintf(text, sizeof text, "%s%s%lld", subdir, subdir[0] ? "/" : "", t.all[i].index);
+		if (i == 0 || t.all[i].index != t.all[i - 1].index)
+			collect_one(c, t.all[i].id, text);
+	}
+	free(t.all);
 }
 
 static void collect(struct collection *c, const json_t *task, const char *subdir)

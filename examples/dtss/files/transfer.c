@@ -79,7 +79,7 @@ void transfer_init(struct transfer *t, const struct cli *cli)
 int transfer_check(const struct cli *cli)
 {
 	struct call call = { .quiet = 1 };
-	const int rc = call_fetch(cli, &call, "/files?bytes=0");
+	const int rc = call_fetch(cli, &call, "/files?bytes=0&upload=1");
 
 	if (cells_is_plain_404(&call))
 		say("files need a scheduler of release 0.4 or later");

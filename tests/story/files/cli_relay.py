@@ -9,11 +9,11 @@ from pathlib import Path
 
 
 class Relay(http.server.BaseHTTPRequestHandler):
-    puts = 0
+    blocks = 0
 
     def do_GET(self):
-        Relay.puts += self.command == "PUT"
-        if Relay.puts > 1 or "block=2" in self.path:
+        Relay.blocks += self.command == "POST" and "/blocks/" in self.path
+        if Relay.blocks > 1 or "block=2" in self.path:
             Path("struck").touch()
             if sys.argv[2] == "exit":
                 os._exit(0)
@@ -27,7 +27,7 @@ class Relay(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
-    do_PUT = do_POST = do_GET
+    do_POST = do_GET
 
 
 server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Relay)

@@ -83,7 +83,7 @@ run_copies_artifacts_back_and_keeps_different_files() {
 	program p/job.sh 'mkdir out; cp data/in out/a.csv; touch stray'
 	job() (cd p && dtss run "$@" --upload job.sh --upload data/ --artifact 'out/*.csv' -- ./job.sh)
 	ok job
-	same "$(cat out p/out/a.csv; echo p/*)" "$(printf '1\np/data p/job.sh p/out')"
+	same "$(cat p/out/a.csv; echo p/*)" "$(printf '1\np/data p/job.sh p/out')"
 	ok job
 	echo 2 >p/data/in
 	refused 125 'dtss artifacts 3 --to . --force' job
@@ -98,7 +98,7 @@ run_copies_artifacts_back_and_keeps_different_files() {
 	ok dtss show 1
 	has out '^uploads  *[0-9a-f]\{64\}' && has out 'out/\*.csv' && has out 'dtss artifacts 1 --to'
 	refused 7 'dtss artifacts [0-9]* --to DIR' dtss run --artifact core -- sh -c 'touch core; exit 7'
-	refused 125 'nothing\*' dtss run --artifact 'nothing*' -- true
+	refused 73 'nothing\*' dtss run --artifact 'nothing*' -- true
 	ok test ! -e core -a ! -e p/stray
 	id=$(dtss submit -- sh -c 'printf "a\nb\n" >"$DTSS_RESULT"')
 	ok dtss run -n --after "items:$id" --artifact item -- sh -c 'echo $DTSS_ITEM >item'
@@ -118,12 +118,20 @@ runs_arrays_and_retries_have_their_own_files() {
 	ok dtss retry --group "$run"
 	ok dtss wait "$run"
 	same "$(paths "$run")" 'extract/rows.csv report/report.html 3/x each/1/i each/2/i'
-	ok dtss artifacts 4 --to c
-	same "$(cat c/1/i c/2/i | xargs) $(paths '4[2]')" '2 0 i'
+	ok dtss artifacts "$run" --to c
+	same "$(cat c/each/1/i c/each/2/i | xargs) $(paths '4[2]')" '2 0 i'
 	refused 1 '--attempt applies to one task' dtss artifacts 4 --attempt 1
 	refused 1 '--attempt applies to one task' dtss artifacts "$run" --attempt 1
 	ok dtss artifacts "$run" --json
 	has out '"path":"i".*"directory":"each/2"'
+	ok dtss retry '4[2]'
+	ok dtss wait "$run"
+	same "$(paths "$run" | sed 's/.*x //')" 'each/1/i each/2/i'
+
+	printf '%s\n' 'set: {n: 2}' 'tasks:' '  l: seq $n >$DTSS_RESULT' '  e: {run: touch i, for_each: l, artifacts: i}' >e.yaml
+	run=$(dtss submit --wait -f e.yaml)
+	ok dtss rerun "$run" --set n=1 --wait
+	same "$(paths "$run")" e/0/i
 
 	printf '%s\n' '{"argv": ["sh", "-c", "touch \"a\u001b\n$DTSS_ATTEMPT\"; false"], "artifacts": ["a*"],' \
 		'"retry": {"attempts_max": 2, "backoff_ms_min": 1}}' >t.json
