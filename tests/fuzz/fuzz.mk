@@ -6,7 +6,7 @@
 fuzz_sources := $(sort $(wildcard tests/fuzz/*.c))
 fuzz_targets := $(fuzz_sources:tests/fuzz/%.c=%)
 fuzz_support := $(call objects,$(filter-out %/corpora.c,$(wildcard tests/fuzz/support/*.c)))
-fuzz_inputs = $(call test_inputs,jansson yaml-0.1 $(backend_needs) $(gnutls))
+fuzz_inputs = $(call test_inputs,jansson yaml-0.1 $(backend_needs) $(gnutls) $(s3))
 check-programs: $(BUILD)/corpora
 
 ifdef FUZZER
