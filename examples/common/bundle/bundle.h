@@ -63,7 +63,7 @@ struct bundle_source {
 /* Sends the blocks, and posts the manifest to path. If path is NULL, nothing is sent, and ret_id is only the hash. */
 int bundle_send(struct courier *c, const struct bundle_source *source, const char *path, char ret_id[BUNDLE_ID_CAP]);
 
-/* path is a route that serves a bundle, with a query. rec->text is NULL if there is no bundle. */
+/* path is a route that serves a bundle, with a query. ret->text is NULL if there is no bundle. */
 int bundle_manifest(struct courier *c, const char *path, struct manifest *ret);
 /* Writes the bundle into the existing directory dir, below the relative path subdir, which may be NULL. */
 int bundle_receive(struct courier *c, const char *path, const struct manifest *m, const char *dir, const char *subdir,

@@ -42,6 +42,7 @@ static void abandon(struct courier_state *s)
 		*p = (struct parcel){ .easy = p->easy };
 	}
 	s->failing_ms = 0;
+	s->is_serial = 0;
 }
 
 void courier_fini(struct courier *c)
@@ -177,6 +178,10 @@ static int parcel_finish(struct courier *c, struct parcel *p, CURLcode result)
 		s->failing_ms = 0;
 		return 0;
 	}
+	if (p->response.len > MANIFEST_BYTES_MAX)
+		return problem_set(&c->problem, DTSS_E_TOO_BIG, "the scheduler's response exceeds the limit of 6 MiB");
+	/* On a slow line, blocks that share it would all miss the scheduler's time limit again. */
+	s->is_serial |= p->body_len > 0 && !p->is_offer && (c->status == 0 || c->status == 408);
 	is_temporary = c->status == 0 || c->status == 307 || c->status == 429 || away_of(c->status) != AWAY_NOT;
 	parcel_explain(c, p, is_temporary ? DTSS_E_AGAIN : DTSS_E_STATE, result);
 	s->failing_ms = s->failing_ms ? s->failing_ms : now_ms;
@@ -195,6 +200,14 @@ static int report(struct courier *c)
 	return 0;
 }
 
+static int may_start(const struct courier_state *s, const struct parcel *p)
+{
+	for (int i = 0; s->is_serial && i < COURIER_WINDOW; i++)
+		if (s->parcels[i].state == PARCEL_BUSY)
+			return 0;
+	return p->state == PARCEL_DUE && p->due_ms <= s->reported_ms;
+}
+
 /* Sets how long the caller may sleep. */
 static int advance(struct courier *c, int *ret_ms)
 {
@@ -204,7 +217,7 @@ static int advance(struct courier *c, int *ret_ms)
 
 	*ret_ms = TICK_MS;
 	for (struct parcel *p = s->parcels; rc == 0 && p < s->parcels + COURIER_WINDOW; p++)
-		if (p->state == PARCEL_DUE && p->due_ms <= s->reported_ms)
+		if (may_start(s, p))
 			rc = parcel_start(c, p);
 	if (rc == 0 && curl_multi_perform(s->multi, &count) != CURLM_OK)
 		rc = no_memory(c);

@@ -21,7 +21,7 @@ void manifest_add(struct text *t, const struct manifest_record *record)
 		text_add(t, record->target, strlen(record->target) + 1);
 }
 
-static int path_is_valid(const char *path)
+int manifest_path_is_valid(const char *path)
 {
 	if (strlen(path) > BUNDLE_PATH_LEN_MAX)
 		return 0;
@@ -62,7 +62,7 @@ static const char *record_count(struct manifest *m, const struct manifest_record
 		m->block_count++;
 		return NULL;
 	}
-	if (!path_is_valid(r->name))
+	if (!manifest_path_is_valid(r->name))
 		return "a relative path of at most 1024 bytes, without \".\", \"..\" or empty parts";
 	if (m->block_count > 0 || (m->entry_count > 0 && strcmp(r[-1].name, r->name) >= 0))
 		return "unique paths in byte order, before the blocks";
@@ -110,7 +110,8 @@ int manifest_parse(struct manifest *m, char *text, size_t len, struct problem *p
 		rc = problem_set(p, DTSS_E_TOO_BIG, "the manifest exceeds the limit of 6 MiB");
 	else if (len == 0 || text[len - 1] || strcmp(text, MANIFEST_HEADER) != 0)
 		rc = problem_set(p, DTSS_E_INVALID,
-				 "expected a manifest that starts with \"" MANIFEST_HEADER "\"; see dtss_files(7)");
+				 "expected a manifest that starts with \"" MANIFEST_HEADER
+				 "\" and ends with a NUL; see dtss_files(7)");
 	else
 		rc = records_read(m, p);
 	if (rc != 0)

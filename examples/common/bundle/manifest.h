@@ -51,6 +51,7 @@ void manifest_add(struct text *t, const struct manifest_record *record);
 /* Checks and indexes a manifest. Takes over text, even on failure. Returns 0, or the problem. */
 int manifest_parse(struct manifest *m, char *text, size_t len, struct problem *p);
 void manifest_fini(struct manifest *m);
+int manifest_path_is_valid(const char *path);
 
 /* Returns 0 if the program was built without GnuTLS. digest_of() then returns "", which matches no hash. */
 int digest_is_available(void);

@@ -24,6 +24,7 @@ struct receiving {
 	size_t left;
 	size_t conflicts;
 	char conflict[200]; /* the first one */
+	char last_conflict[PATH_LEN_MAX];
 	char temporary[48];
 };
 
@@ -95,34 +96,43 @@ static int copy_data(struct receiving *r, uint64_t size, const char *path)
 
 /* ---- entries ---- */
 
-static int files_are_equal(const char *first, const char *second)
+/* These two return 1, 0 or an error. */
+static int files_are_equal(struct courier *c, const char *first, const char *second)
 {
 	const int a = open(first, O_RDONLY | O_NOFOLLOW | O_CLOEXEC),
 		  b = open(second, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	char data[2][32768];
 	ssize_t n;
+	int rc;
 
-	do
+	do {
+		rc = courier_tick(c);
 		n = read(a, data[0], sizeof data[0]);
-	while (n > 0 && read(b, data[1], sizeof data[1]) == n && memcmp(data[0], data[1], (size_t)n) == 0);
+	} while (rc == 0 && n > 0 && read(b, data[1], sizeof data[1]) == n && memcmp(data[0], data[1], (size_t)n) == 0);
 	close(a);
 	close(b);
-	return n == 0;
+	return rc != 0 ? rc : n == 0;
 }
 
-static int is_same(const struct manifest_record *e, const char *temporary, const char *path, const struct stat *st)
+static int is_same(struct courier *c, const struct manifest_record *e, const char *temporary, const char *path,
+		   const struct stat *old)
 {
 	char target[PATH_LEN_MAX] = "";
+	struct stat st; /* Some file systems ignore the mode that the manifest asks for. */
 
 	if (e->target)
 		return readlink(path, target, sizeof target - 1) > 0 && strcmp(target, e->target) == 0;
-	return S_ISREG(st->st_mode) && (uint64_t)st->st_size == e->size && files_are_equal(temporary, path);
+	if (lstat(temporary, &st) != 0 || st.st_size != old->st_size ||
+	    (st.st_mode ^ old->st_mode) & (S_IFMT | S_IXUSR))
+		return 0;
+	return files_are_equal(c, temporary, path);
 }
 
 static void note_conflict(struct receiving *r, const char *path)
 {
-	if (r->conflicts++ == 0)
+	if (strcmp(r->last_conflict, path) != 0 && r->conflicts++ == 0)
 		snprintf(r->conflict, sizeof r->conflict, "%.199s", path);
+	snprintf(r->last_conflict, sizeof r->last_conflict, "%s", path);
 }
 
 /* Returns 1 if a file or link stands where path needs a directory. With BUNDLE_FORCE it is removed, but never followed. */
@@ -136,7 +146,7 @@ static int is_obstructed(struct receiving *r, char *path)
 		*slash = '\0';
 		found = lstat(path, &st) == 0 && !S_ISDIR(st.st_mode) &&
 			(!(r->flags & BUNDLE_FORCE) || unlink(path) != 0);
-		if (found && strcmp(r->conflict, path) != 0)
+		if (found)
 			note_conflict(r, path);
 		*slash = '/';
 	}
@@ -147,15 +157,21 @@ static int create(struct receiving *r, const struct manifest_record *e, const ch
 {
 	const mode_t type = e->target ? S_IFLNK : e->type == RECORD_DIRECTORY ? S_IFDIR : S_IFREG;
 	struct archive_entry *entry = libarchive.entry_new();
-	int rc;
+	int rc, fd;
 
 	if (!entry)
 		return cannot_write(r, path, strerror(ENOMEM));
 	libarchive.entry_copy_pathname(entry, as);
 	libarchive.entry_copy_symlink(entry, e->target);
 	libarchive.entry_set_mode(entry, type | (e->type == RECORD_FILE ? 0666 : 0777));
-	rc = libarchive.write_header(r->disk, entry) == ARCHIVE_OK ? copy_data(r, e->size, path) :
+	rc = libarchive.write_header(r->disk, entry) == ARCHIVE_OK ? 0 :
 								     cannot_write(r, path, libarchive_error(r->disk));
+	/* NFS may report a full disk only from close(). libarchive ignores that, but a second descriptor gets the error too. */
+	fd = rc == 0 && e->size > 0 ? open(as, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
+	if (rc == 0)
+		rc = copy_data(r, e->size, path);
+	if (fd >= 0 && close(fd) != 0 && rc == 0)
+		rc = cannot_write(r, path, strerror(errno));
 	if (libarchive.write_finish_entry(r->disk) != ARCHIVE_OK && rc == 0)
 		rc = cannot_write(r, path, libarchive_error(r->disk));
 	libarchive.entry_free(entry);
@@ -166,7 +182,7 @@ static int receive_entry(struct receiving *r, const struct manifest_record *e, c
 {
 	char path[PATH_LEN_MAX], temporary[PATH_LEN_MAX + sizeof r->temporary];
 	struct stat st;
-	int rc;
+	int rc, exists;
 
 	if (snprintf(path, sizeof path, "%s%s%s%s", subdir, subdir[0] ? "/" : "", e->name,
 		     e->type == RECORD_DIRECTORY ? "/" : "") >= PATH_LEN_MAX)
@@ -177,23 +193,30 @@ static int receive_entry(struct receiving *r, const struct manifest_record *e, c
 		return lstat(path, &st) == 0 ? 0 : create(r, e, path, path);
 	snprintf(temporary, sizeof temporary, "%.*s%s", (int)(basename(path) - path), path, r->temporary);
 	rc = create(r, e, temporary, path);
-	if (rc == 0 && (r->flags & BUNDLE_FORCE || lstat(path, &st) != 0)) {
+	exists = lstat(path, &st) == 0;
+	if (rc == 0 && exists)
+		rc = is_same(r->courier, e, temporary, path, &st);
+	if (rc == 0 && (r->flags & BUNDLE_FORCE || !exists)) {
 		if (rename(temporary, path) == 0)
 			return 0;
 		rc = cannot_write(r, path, strerror(errno));
-	} else if (rc == 0 && !is_same(e, temporary, path, &st)) {
+	} else if (rc == 0) {
 		note_conflict(r, path);
 	}
 	(void)unlink(temporary);
-	return rc;
+	return rc < 0 ? rc : 0;
 }
 
 int bundle_receive(struct courier *c, const char *path, const struct manifest *m, const char *dir, const char *subdir,
 		   unsigned flags)
 {
 	struct receiving r = { .courier = c, .path = path, .manifest = m, .flags = flags };
-	int rc = courier_enter(c, dir);
+	int rc;
 
+	if (subdir && !manifest_path_is_valid(subdir))
+		return problem_set(&c->problem, DTSS_E_INVALID,
+				   "cannot write to \"%.200s\": expected a relative path without \"..\"", subdir);
+	rc = courier_enter(c, dir);
 	if (rc != 0)
 		return rc;
 	c->state->total_bytes = m->bytes;

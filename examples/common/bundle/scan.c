@@ -11,6 +11,8 @@
 #include "common/bundle/courier.h"
 #include "common/bundle/libarchive.h"
 
+#define DEEP_WILDCARDS_MAX 3 /* Each "**" multiplies the work by the depth of the tree. */
+
 /* glob(3) is not used, because it follows links out of the tree and does not know "**". */
 struct walk {
 	struct tree_scan *scan;
@@ -94,6 +96,22 @@ static int add_entry(struct walk *w, const char *path, const struct stat *st, co
 	return s->count > BUNDLE_ENTRIES_MAX * 3 / 2 ? deduplicate(w) : courier_tick(w->courier);
 }
 
+/*
+ * The entry's own status is not used, because libarchive may drop inode numbers from 2^63. A directory without search
+ * permission is not entered, because libarchive could not leave it again.
+ */
+static int add_found(struct walk *w, struct archive *disk, struct archive_entry *entry)
+{
+	const char *path = libarchive.entry_pathname(entry), *target = libarchive.entry_symlink(entry);
+	struct stat st;
+
+	if (fstatat(AT_FDCWD, path, &st, w->flags & BUNDLE_FOLLOW && !target ? 0 : AT_SYMLINK_NOFOLLOW) != 0 ||
+	    (S_ISDIR(st.st_mode) && faccessat(AT_FDCWD, path, R_OK | X_OK, AT_EACCESS) != 0))
+		return unreadable(w, path, strerror(errno));
+	libarchive.read_disk_descend(disk);
+	return add_entry(w, path, &st, S_ISLNK(st.st_mode) ? target : NULL);
+}
+
 /* Adds the directory at w->path with everything in it. Only that path itself may be a link that is followed. */
 static int add_tree(struct walk *w)
 {
@@ -104,15 +122,14 @@ static int add_tree(struct walk *w)
 	if (!disk)
 		return problem_set(&w->courier->problem, DTSS_E_NOMEM, "out of memory");
 	libarchive.read_disk_set_behavior(disk, ARCHIVE_READDISK_NO_XATTR | ARCHIVE_READDISK_NO_ACL |
-							ARCHIVE_READDISK_NO_FFLAGS);
-	libarchive.read_disk_set_symlink_hybrid(disk);
+							ARCHIVE_READDISK_NO_FFLAGS | ARCHIVE_READDISK_NO_SPARSE);
+	if (w->flags & BUNDLE_FOLLOW)
+		libarchive.read_disk_set_symlink_hybrid(disk);
 	status = libarchive.read_disk_open(disk, w->path);
 	while (rc == 0 && status != ARCHIVE_EOF) {
 		status = libarchive.read_next_header(disk, &entry);
-		if (status == ARCHIVE_OK) {
-			libarchive.read_disk_descend(disk);
-			rc = add_entry(w, libarchive.entry_pathname(entry), libarchive.entry_stat(entry),
-				       libarchive.entry_symlink(entry));
+		if (status == ARCHIVE_OK || status == ARCHIVE_WARN) { /* It warns if another file has disappeared. */
+			rc = add_found(w, disk, entry);
 		} else if (status != ARCHIVE_EOF) {
 			rc = unreadable(w, w->path, libarchive.error_string(disk) ? libarchive.error_string(disk) : "");
 			status = status == ARCHIVE_FATAL ? ARCHIVE_EOF : status;
@@ -191,13 +208,18 @@ static int scan_pattern(struct walk *w, const char *pattern)
 {
 	char slashed[BUNDLE_PATH_LEN_MAX + 3];
 	const size_t len = (size_t)snprintf(slashed, sizeof slashed, "/%s/", pattern);
-	int rc;
+	int rc, deep = 0;
 
 	if (slashed[1] == '/' || strstr(slashed, "/../") || len >= sizeof slashed)
 		return problem_set(
 			&w->courier->problem, DTSS_E_INVALID,
 			"cannot send \"%.200s\": expected a relative path of at most 1024 bytes, without \"..\"",
 			pattern);
+	for (const char *at = slashed; (at = strstr(at, "/**/")); at++)
+		if (++deep > DEEP_WILDCARDS_MAX)
+			return problem_set(&w->courier->problem, DTSS_E_INVALID,
+					   "cannot send \"%.200s\": use ** at most %d times in a pattern", pattern,
+					   DEEP_WILDCARDS_MAX);
 	slashed[len - 1] = '\0';
 	w->matches = 0;
 	rc = match(w, slashed + 1);
