@@ -145,6 +145,8 @@ var specFields = [...]byte{
 	46: 'T', // after_run
 	47: 'N', // after_run_same_time
 	48: 'N', // after_run_offset_ms
+	49: 'T', // uploads
+	50: 'S', // artifacts
 }
 
 // The output streams that Jobs.Output can read.

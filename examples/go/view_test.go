@@ -15,3 +15,16 @@ func TestControlFlowFieldsAreSkipped(t *testing.T) {
 		t.Errorf("mask %x, reader %+v", mask, r)
 	}
 }
+
+func TestFileFieldsAreSkipped(t *testing.T) {
+	var w writer
+	w.u32(newsMore)
+	w.u32(1<<(49-32) | 1<<(50-32))
+	w.text("id") // uploads
+	w.u32(2)
+	w.texts([]string{"a", "b"}) // artifacts
+	r := reader{b: w.b}
+	if _, mask := decodeExtensions(&r, &Task{}); r.bad || len(r.b) != 0 {
+		t.Errorf("mask %x, reader %+v", mask, r)
+	}
+}

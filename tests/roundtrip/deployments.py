@@ -40,11 +40,12 @@ class Deployment:
 
     def __init__(self, kind):
         self.conninfo = None if kind == "sqlite" else start_postgres()
-        first = rig.Cell(0, store=self.conninfo and f"postgres:{self.conninfo}", token="0" * 32)
+        files = "--files", cleanup.enter_context(tempfile.TemporaryDirectory())
+        first = rig.Cell(0, *files, store=self.conninfo and f"postgres:{self.conninfo}", token="0" * 32)
         self.cells = [first]
         eventually(first.leads)
         if kind == "cells":
-            self.cells.append(rig.Cell(1, token="1" * 32))
+            self.cells.append(rig.Cell(1, *files, token="1" * 32))
             first.add(self.cells[1])
             for queue, cells in self.QUEUES.items():
                 first.dtss("queue", "set", queue, "--cells", cells)
@@ -56,6 +57,7 @@ class Deployment:
     def wait(self):
         for cell in self.cells:
             eventually(lambda: cell.request("/tasks?limit=1").status == 200)
+            eventually(lambda: cell.request("/files?upload=1").status == 200)
             eventually(lambda: len(self.cells) == 1 or cell.sees(0, 1))
 
     def restart(self):

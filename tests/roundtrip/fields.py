@@ -194,6 +194,8 @@ TASK = {
     "after_run": Field(one_of(AWAITED)),
     "after_run_same_time": Field(yes),
     "after_run_offset_ms": Field(number(-YEAR_MS, YEAR_MS)),
+    "uploads": Field(lambda r: r.randbytes(32).hex() + r.choice(["", ":alice"])),
+    "artifacts": Field(distinct(text(1024, WORD + " é/*?[]\\,", prefix="a"), 64), is_set=True),
     "one_output": Field(yes),
     "here": Field(text(1000, prefix="/")),
     "here_boot": Field(number(1, 2 ** 53)),
@@ -234,9 +236,10 @@ NEEDS = {"entrypoint": "image", "pull": "image", "network": "image", "volumes": 
          "max_active": "array", "max_failed": "array", "input_min": "input", "debounce": "debounce_ms",
          "debounce_ms": "debounce", "debounce_max_ms": "debounce", "after_when": "after", "on_failure": "after_group",
          "singleton": "name", "unique": "key", "run_if": "argv", "run_unless": "argv", "check_every_ms": "argv",
-         "give_up_ms": "check_every_ms", "after_run_same_time": "after_run", "after_run_offset_ms": "after_run"}
+         "give_up_ms": "check_every_ms", "after_run_same_time": "after_run", "after_run_offset_ms": "after_run",
+         "uploads": "argv", "artifacts": "argv"}
 EXCLUDES = {"delay_ms": {"not_before"}, "debounce": {"array", "on_failure", "after", "after_group", "awaits"},
-            "unique": {"debounce"}, "after_run": {"debounce", "on_failure"},
+            "unique": {"debounce"}, "after_run": {"debounce", "on_failure"}, "cwd": {"uploads", "artifacts"},
             "run_if": {"run_unless", "array", "debounce", "on_failure"},
             "run_unless": {"array", "debounce", "on_failure"},
             "on_failure": {"after", "awaits", "singleton", "array", "start_deadline_ms"}}

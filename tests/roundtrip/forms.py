@@ -144,7 +144,7 @@ CLI = Form("name key queue cwd user image entrypoint pull network priority array
     **{name: name.replace("_", "-") for name in ("output_max", "fair_key", "after_group", "on_failure", "max_active",
                                                  "max_failed", "notify_run", "allow_failure", "after_run")},
     "run_if": "if", "run_unless": "unless", "check_every_ms": duration("check-every"),
-    "give_up_ms": duration("give-up"),
+    "give_up_ms": duration("give-up"), "artifacts": "artifact",
     "labels": ("label", pairs()), "headers": ("header", pairs()), "env": ("env", pairs()), "secrets": "secret",
     "volumes": "volume", "tags": "tag", "prefer_tags": "prefer-tag", "avoid_tags": "avoid-tag", "awaits": "await",
     "resources": ("resource", pairs()), "concurrency": ("concurrency", pairs()), "rate": ("rate", pairs(rate_text)),
@@ -174,7 +174,7 @@ C = Form("""name queue key argv cwd tags after priority start_deadline_ms timeou
     retry.backoff_ms_min retry.backoff_ms_max output_max here here_boot here_host input input_min user awaits here_env
     notify_run array array_of max_active max_failed after_group delay_ms owner secrets image volumes entrypoint
     debounce debounce_ms debounce_max_ms fair_key prefer_tags avoid_tags run_if run_unless check_every_ms give_up_ms
-    after_run after_run_offset_ms""", {
+    after_run after_run_offset_ms uploads artifacts""", {
     **{name: (name, int, bool)
        for name in ("one_output", "singleton", "on_failure", "allow_failure", "after_run_same_time")},
     **{name: rows(name, "name", "value") for name in ("env", "labels", "headers")},

@@ -229,7 +229,7 @@ class Cli(Interface):
     task_writes = forms.CLI.keys() - {"name", "singleton", "hold", "not_before", "delay_ms"}
     # These options set no field, or are another way to write one.
     OTHERS = set("""file lines set group no-env on on-each cpus mem gpus at every on-file dry-run wait json url server
-        path token-file ca client-cert client-key version help""".split())
+        path token-file ca client-cert client-key upload version help""".split())
 
     def unknown(self):
         usage = self.cell.dtss("submit", "--help") + self.cell.dtss("schedule", "add", "--help")
@@ -283,8 +283,8 @@ class CliFile(Interface):
 class Sql(Interface):
     """dtss.submit() and the view dtss.tasks. Only cell 0 is on PostgreSQL. The view escapes backslashes."""
 
-    # The submitter dtss:outbox cannot see the schedules of other owners.
-    writes = TASK.keys() - CALLED - {"user", "after_run", "after_run_same_time", "after_run_offset_ms"}
+    # The submitter dtss:outbox cannot see the schedules or use the uploads of other owners.
+    writes = TASK.keys() - CALLED - {"user", "uploads", "after_run", "after_run_same_time", "after_run_offset_ms"}
     reads, filters = {"name", "queue"}, {"queue", "name", "state"}
 
     def __init__(self, deployment, cell):

@@ -256,6 +256,12 @@ void described_close(struct described *d)
 void described_call(struct described *d, struct http_reply *reply, const struct dtssd_run *run, const char *method,
 		    const char *path, const char *body)
 {
+	described_send(d, reply, run, method, path, body, body ? strlen(body) : 0);
+}
+
+void described_send(struct described *d, struct http_reply *reply, const struct dtssd_run *run, const char *method,
+		    const char *path, const char *body, size_t len)
+{
 	json_t *operation = operation_of(d, method, path), *response, *sent = body ? json_loads(body, 0, NULL) : NULL;
 	json_t *field = field_of(operation);
 	char status[16], where[256], header[128];
@@ -267,7 +273,7 @@ void described_call(struct described *d, struct http_reply *reply, const struct 
 		 field ? json_string_value(json_object_get(field, "name")) : "X-Request-Id", ++d->calls);
 	if (body && strstr(body, "}\n{"))
 		snprintf(header, sizeof header, "Content-Type: application/x-ndjson");
-	http_call(reply, run, method, path, header, body, body ? strlen(body) : 0);
+	http_call(reply, run, method, path, header, body, len);
 	snprintf(status, sizeof status, "%ld", reply->status);
 	snprintf(where, sizeof where, "%s %s %s", method, path, status);
 	response = json_object_get(json_object_get(operation, "responses"), status);

@@ -18,6 +18,9 @@ void described_close(struct described *d);
 /* As http_call(), and looks at the request, if it was taken, and at the reply. */
 void described_call(struct described *d, struct http_reply *reply, const struct dtssd_run *run, const char *method,
 		    const char *path, const char *body);
+/* The same for a body with NUL bytes, which also ends with one. */
+void described_send(struct described *d, struct http_reply *reply, const struct dtssd_run *run, const char *method,
+		    const char *path, const char *body, size_t len);
 /* but: what cannot be had here, each as "GET /readyz 503", ended by NULL. */
 void described_whole(const struct described *d, const char *const *but);
 

@@ -263,7 +263,7 @@ static json_t *responses_of(const struct route *route)
 		json_object_set_new(json_object_get(json_object_get(all, "200"), "content"), "application/x-ndjson",
 				    json_pack("{s:{s:[o, o]}}", "schema", "oneOf", reference(&json_task_view),
 					      reference(&json_error)));
-	if (raw_of(route).empty)
+	if (raw_of(route).empty && !route->gives)
 		json_object_set_new(all, "204", json_pack("{s:s}", "description", raw_of(route).empty));
 	add_headers(all, route);
 	return all;

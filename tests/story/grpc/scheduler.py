@@ -117,7 +117,7 @@ def the_python_example_of_the_manual_works():
 
 def a_specification_means_the_same_as_over_http():
     """The scheduler returns the same ID for a key only if the specification is identical."""
-    server, api = start()
+    server, api = start(config="files = files\n")
     first = submit(api, hold=True)
     common = {
         "argv": ["echo", AWKWARD, "", "x" * 200, "y" * 20000], "name": "ü", "key": "k", "queue": "q", "cwd": "/a",
@@ -146,6 +146,7 @@ def a_specification_means_the_same_as_over_http():
         ({"argv": ["a"], "key": "3d", "run_if": "b", "allow_failure": True, "check_every_ms": 5, "give_up_ms": 9},) * 2,
         ({"argv": ["a"], "key": "3e", "after": [str(first)], "after_when": ["CONDITION_ITEMS"]},
          {"argv": ["a"], "key": "3e", "after": [f"items:{first}"]}),
+        ({"argv": ["a"], "key": "3f", "uploads": "0" * 64, "artifacts": ["b/*", "a"]},) * 2,
         ({"argv": ["a"], "key": "4", "array": "1-5", "max_active": 2, "max_failed": 1},) * 2,
         ({"argv": ["a"], "key": "5", "name": "n", "singleton": True, "awaits": "s", "not_before": "+1h",
           "start_deadline_ms": 1 << 34},) * 2,

@@ -17,6 +17,9 @@ Suite *suite_story_http_access(void);
 
 #define V2 "/api/v2"
 #define ENV_VALUE "a-private-value"
+#define BLOCK "982d9e3eb996f559e633f4d194def3761d909f5a3b647d1a851fead67c32c9d1" /* the SHA-256 of "text" */
+#define NO_FILES "dtss-files 1$0"
+#define ONE_FILE NO_FILES "f 4 $Q$0b 4 " BLOCK "$0"
 
 enum caller_index {
 	ADMIN,
@@ -46,11 +49,11 @@ static const struct {
 
 /*
  * expected has two letters for each caller, in the order of enum caller_index: for the own team's object and for the foreign one.
- * Y: allowed. N: 404. D: 403. U: 401. C: 409. '-': allowed, but nothing is found or changed.
+ * Y: allowed. N: 404. D: 403. U: 401. C: 409. G: 410. '-': allowed, but nothing is found or changed.
  *
  * In a target or a body, $Q is the team and its queue, $S its schedule, group and signal, and $W its worker. The tasks are
  * $R (running with the fencing token $F), $P (its dependency), $T (ready), $H (held) and $X (cancelled). $S-flow is a
- * schedule of a workflow, and $N is its cancelled run.
+ * schedule of a workflow, and $N is its cancelled run. $I is the ID of its upload, and $0 a NUL byte.
  */
 #define EVERYBODY "YY YY YY YY YY YY"
 #define ADMINS "YY DD DD DD DD DD"
@@ -112,6 +115,22 @@ static const struct access_case {
 	{ "POST", V2 "/workers/{name}/result", V2 "/workers/$O/result?task=$R&fence=$F&of=$P", "",
 	  "YC DD DD DD DD YC" },
 	{ "POST", V2 "/workers/{name}/steps", V2 "/workers/$W/steps?task=$R&fence=$F", "", AGENTS },
+	{ "GET", V2 "/workers/{name}/files", V2 "/workers/$W/files?task=$R&fence=$F&block=1", NULL, AGENTS },
+	{ "GET", V2 "/workers/{name}/files", V2 "/workers/$O/files?task=$R&fence=$F&of=$P&block=1", NULL,
+	  "YC DD DD DD DD YC" },
+	{ "GET", V2 "/workers/{name}/files", V2 "/workers/$W/files?task=$R&fence=$F&of=$X", NULL, "CC DD DD DD DD CD" },
+	{ "POST", V2 "/workers/{name}/files", V2 "/workers/$W/files?task=$R&fence=$F", NO_FILES, AGENTS },
+	{ "POST", V2 "/workers/{name}/files", V2 "/workers/$O/files?task=$R&fence=$F", NO_FILES, "YC DD DD DD DD YC" },
+	{ "GET", V2 "/tasks/{id}/artifacts", V2 "/tasks/$R/artifacts", NULL, READ_ATTEMPT },
+	{ "GET", V2 "/tasks/{id}/files", V2 "/tasks/$R/files?path=$Q", NULL, READ_ATTEMPT },
+	{ "GET", V2 "/files", NULL, NULL, EVERYBODY },
+	/* Only the admin and the owners have sent the block. */
+	{ "GET", V2 "/files/blocks/{name}", V2 "/files/blocks/" BLOCK, NULL, "YY NN YY NN DD NN" },
+	{ "POST", V2 "/files/uploads", NULL, ONE_FILE, "YY GG YY GG DD GG" },
+	{ "POST", V2 "/files/blocks/{name}", V2 "/files/blocks/" BLOCK, "text", "YY YY YY YY DD YY" },
+	{ "POST", V2 "/files/gc", NULL, "", ADMINS },
+	{ "POST", V2 "/tasks", NULL, "{\"argv\":[\"a\"],\"queue\":\"own\",\"hold\":true,\"uploads\":\"$I\"}",
+	  "YY YY YD DD DD DD" },
 	{ "POST", V2 "/schedules", NULL,
 	  "{\"name\":\"$S\",\"signal\":\"other\",\"task\":{\"argv\":[\"a\"],\"queue\":\"$Q\"}}", "YY YY YC CC DD DD" },
 	{ "GET", V2 "/schedules", V2 "/schedules?signal=$S", NULL, "YY YY Y- -- Y- --" },
@@ -199,11 +218,11 @@ static struct http_reply reply;
 static struct test_token tokens[TOKENS];
 static struct team teams[2];
 static int generation;
-static int has_runs; /* Only the cases that need a run pay for it. */
+static int has_runs, has_files; /* Only the cases that need them pay for them. */
 
 #define SET(team, letter, ...) (void)snprintf((team)->values[(letter) - 'A'], sizeof(team)->values[0], __VA_ARGS__)
 
-static const char *expand(char *out, size_t cap, const struct team *team, const char *text)
+static size_t expand(char *out, size_t cap, const struct team *team, const char *text)
 {
 	size_t len = 0;
 
@@ -211,12 +230,14 @@ static const char *expand(char *out, size_t cap, const struct team *team, const 
 		const int variable = *text == '$';
 
 		text += variable;
-		len += (size_t)(variable ? snprintf(out + len, cap - len, "%s", team->values[*text - 'A']) :
-					   snprintf(out + len, cap - len, "%c", *text));
+		if (variable && *text != '0')
+			len += (size_t)snprintf(out + len, cap - len, "%s", team->values[*text - 'A']);
+		else
+			out[len++] = (char)(variable ? 0 : *text);
 		ck_assert_uint_lt(len, cap);
 	}
 	out[len] = '\0';
-	return out;
+	return len;
 }
 
 static void call(enum caller_index who, const struct team *team, const char *method, const char *target,
@@ -224,9 +245,9 @@ static void call(enum caller_index who, const struct team *team, const char *met
 {
 	char path[256], text[1024];
 
-	http_call(&reply, &run, method, expand(path, sizeof path, team, target), tokens[who].header,
-		  body ? expand(text, sizeof text, team, body) : NULL,
-		  body ? strlen(expand(text, sizeof text, team, body)) : 0);
+	expand(path, sizeof path, team, target);
+	http_call(&reply, &run, method, path, tokens[who].header, body ? text : NULL,
+		  body ? expand(text, sizeof text, team, body) : 0);
 }
 
 static void post(enum caller_index who, const struct team *team, const char *target, const char *body)
@@ -241,8 +262,8 @@ static void submit(struct team *team, char letter, const char *members)
 
 	(void)snprintf(body, sizeof body,
 		       "{\"argv\":[\"$Q\"],\"queue\":\"$Q\",\"labels\":{\"group\":\"$S\"},\"env\":{\"A\":\"" ENV_VALUE
-		       "\"},%s}",
-		       members);
+		       "\"},%s%s}",
+		       members, has_files ? ",\"uploads\":\"$I\",\"artifacts\":[\"*\"]" : "");
 	post(team->owner, team, V2 "/tasks", body);
 	SET(team, letter, "%lld", (long long)http_int(&reply, "id"));
 }
@@ -252,13 +273,18 @@ static void take(struct team *team, int number, const char *reports)
 {
 	char body[512];
 
-	(void)snprintf(body, sizeof body,
-		       "{\"name\":\"$W\",\"incarnation\":1,\"number\":%d,\"max_tasks\":8,\"address\":\"a:1\","
-		       "\"tags\":[\"$S\",\"dtss:2\",\"dtss:3\"],\"fence_seen\":$F,\"reports\":[%s]}",
-		       number, reports);
+	(void)snprintf(
+		body, sizeof body,
+		"{\"name\":\"$W\",\"incarnation\":1,\"number\":%d,\"max_tasks\":8,\"address\":\"a:1\","
+		"\"tags\":[\"$S\",\"dtss:2\",\"dtss:3\",\"dtss:4\",\"dtss:files\"],\"fence_seen\":$F,\"reports\":[%s]}",
+		number, reports);
 	post(team->owner == OWNER ? WORKER : FOREIGN_WORKER, team, V2 "/workers/$W/poll?wait_ms=3000", body);
 	ck_assert_msg(http_int(&reply, "assign.0.fence") > 0, "no assignment: %s", reply.body);
 	SET(team, 'F', "%lld", (long long)http_int(&reply, "assign.0.fence"));
+	if (has_files)
+		post(ADMIN, team,
+		     number == 1 ? V2 "/workers/$W/files?task=$P&fence=$F" : V2 "/workers/$W/files?task=$R&fence=$F",
+		     ONE_FILE);
 }
 
 static void run_create(struct team *team)
@@ -282,6 +308,12 @@ static void team_create(struct team *team, const char *name, enum caller_index o
 	SET(team, 'D', "%s", run.dir);
 	SET(team, 'U', "%s", run.url);
 	SET(team, 'F', "0");
+	if (has_files) {
+		post(ADMIN, team, V2 "/files/blocks/" BLOCK, "text");
+		post(owner, team, V2 "/files/blocks/" BLOCK, "text");
+		post(owner, team, V2 "/files/uploads", ONE_FILE);
+		SET(team, 'I', "%s", http_text(&reply, "id"));
+	}
 	submit(team, 'P', "\"tags\":[\"$S\"]");
 	submit(team, 'R', "\"tags\":[\"$S\"],\"after\":[$P],\"input\":1");
 	submit(team, 'T', "\"tags\":[\"none\"],\"input\":2");
@@ -312,12 +344,13 @@ static char *team_state(const struct team *team)
 					       V2 "/schedules/$S-file",
 					       V2 "/groups/$S",
 					       V2 "/tasks/$R/log",
-					       V2 "/tokens" };
+					       V2 "/tokens",
+					       V2 "/tasks/$R/artifacts" };
 	char *text = NULL;
 	size_t len = 0;
 	FILE *out = open_memstream(&text, &len);
 
-	for (size_t i = 0; i < sizeof targets / sizeof targets[0]; i++) {
+	for (size_t i = 0; i < sizeof targets / sizeof targets[0] - !has_files; i++) {
 		call(ADMIN, team, "GET", targets[i], NULL);
 		ck_assert_int_eq(reply.status, 200);
 		(void)fputs(reply.body, out);
@@ -346,6 +379,7 @@ static char verdict(const struct access_case *c)
 		      reply.status == 403 ? 'D' :
 		      reply.status == 404 ? 'N' :
 		      reply.status == 409 ? 'C' :
+		      reply.status == 410 ? 'G' :
 					    '?');
 }
 
@@ -387,8 +421,6 @@ static void setup(void)
 		tokens_create(&tokens[i], run.url, people[i].name, people[i].role, people[i].queues);
 	tokens_create(&spare, run.url, "own-spare", "reader", NULL);
 	tokens_create(&spare, run.url, "foreign-spare", "reader", NULL);
-	team_create(&teams[0], "own", OWNER);
-	team_create(&teams[1], "foreign", FOREIGN_OWNER);
 	post(ADMIN, &teams[0], "/api/v1/heartbeat", "{\"worker_id\":\"placed\",\"address\":\"a:1\",\"max_tasks\":99}");
 }
 
@@ -418,8 +450,9 @@ START_TEST(each_role_has_exactly_its_rights)
 	const int open = strcmp(c->route, "/healthz") == 0 || strcmp(c->route, "/readyz") == 0;
 
 	has_runs = c->target && (strstr(c->target, "$N") || strstr(c->target, "$S-flow"));
-	for (int i = 0; has_runs && i < 2; i++)
-		run_create(&teams[i]);
+	has_files = strstr(c->route, "/files") || strstr(c->route, "/artifacts") || (c->body && strstr(c->body, "$I"));
+	team_create(&teams[0], "own", OWNER);
+	team_create(&teams[1], "foreign", FOREIGN_OWNER);
 	for (int who = CALLERS - 1; who >= 0; who--) {
 		check_cell(c, (enum caller_index)who, 1);
 		check_cell(c, (enum caller_index)who, 0);

@@ -431,6 +431,47 @@ static void call_run_routes(struct described *d, struct http_reply *reply, const
 	}
 }
 
+#define BLOCK "982d9e3eb996f559e633f4d194def3761d909f5a3b647d1a851fead67c32c9d1" /* the SHA-256 of "text" */
+#define AGENT_F                                                                                                        \
+	"{\"name\":\"f\",\"incarnation\":1,\"max_tasks\":1,\"tags\":[\"dtss:4\",\"dtss:files\",\"dtss:queue:f\"]}"
+
+static void call_file_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
+{
+	static const char manifest[] = "dtss-files 1\0f 4 a\0l 0 b\0a\0b 4 " BLOCK;
+	/* The paths follow /tasks/ID, or the query of the agent's route if they do not start with a slash. */
+	static const struct step calls[] = {
+		{ "GET", "/files", NULL, 204 },
+		{ "GET", "&block=1", NULL, 200 },
+		{ "GET", "&of=13&index=0&indices=1", NULL, 204 },
+		{ "POST", "", manifest, 200 },
+		{ "GET", "/artifacts?attempt=1", NULL, 200 },
+		{ "GET", "/files?attempt=1&block=1", NULL, 200 },
+		{ "GET", "/files?path=a", NULL, 200 },
+	};
+	char text[256], task[64], agent[64];
+
+	described_call(d, reply, run, "GET", "/api/v2/files?bytes=4&upload=1", NULL);
+	described_call(d, reply, run, "POST", "/api/v2/files/blocks/" BLOCK, "text");
+	described_call(d, reply, run, "GET", "/api/v2/files/blocks/" BLOCK, NULL);
+	described_send(d, reply, run, "POST", "/api/v2/files/uploads", manifest, sizeof manifest);
+	snprintf(text, sizeof text,
+		 "{\"argv\":[\"a\"],\"queue\":\"f\",\"after\":[13],\"uploads\":\"%s\",\"artifacts\":[\"*\"]}",
+		 http_text(reply, "id"));
+	described_call(d, reply, run, "POST", TASKS, text);
+	ck_assert_msg(reply->status == 201, "%s", reply->body);
+	snprintf(task, sizeof task, TASKS "/%d", (int)http_int(reply, "id"));
+	described_call(d, reply, run, "POST", WORKERS "/f/poll?wait_ms=3000", AGENT_F);
+	snprintf(agent, sizeof agent, WORKERS "/f/files?task=%d&fence=%d", (int)http_int(reply, "assign.0.task"),
+		 (int)http_int(reply, "assign.0.fence"));
+	for (const struct step *c = calls; c < calls + sizeof calls / sizeof calls[0]; c++) {
+		snprintf(text, sizeof text, "%s%s", c->path[0] == '/' ? task : agent, c->path);
+		described_send(d, reply, run, c->method, text, c->body, c->body ? sizeof manifest : 0);
+		ck_assert_msg(reply->status == c->status, "%s: %ld %s", text, reply->status, reply->body);
+	}
+	ck_assert_str_eq(reply->body, "text");
+	described_call(d, reply, run, "POST", "/api/v2/files/gc?age_ms=60000", "");
+}
+
 /* These come last, because the first token gives all later tasks an owner. */
 static void call_token_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
 {
@@ -467,10 +508,9 @@ START_TEST(what_is_described_is_what_comes)
 	struct http_reply reply = { 0 };
 	struct dtssd_run run;
 	struct described d;
-	static const char *const of_flow[] = {
-		"run_if",     "run_unless", "allow_failure",       "check_every_ms",
-		"give_up_ms", "after_run",  "after_run_same_time", "after_run_offset_ms"
-	};
+	static const char *const of_flow[] = { "run_if",     "run_unless", "allow_failure",       "check_every_ms",
+					       "give_up_ms", "after_run",  "after_run_same_time", "after_run_offset_ms",
+					       "uploads",    "artifacts" };
 	json_t *sample = sample_of(&json_task);
 	char path[64], *all;
 
@@ -487,7 +527,7 @@ START_TEST(what_is_described_is_what_comes)
 	json_object_del(sample, "debounce_ms");
 	json_object_del(sample, "debounce_max_ms");
 	json_object_del(sample, "avoid_tags");
-	/* These would keep the sample from running; submit_control_flow() has them. */
+	/* These would keep the sample from running; submit_control_flow() and call_file_routes() have them. */
 	for (size_t i = 0; i < sizeof of_flow / sizeof of_flow[0]; i++)
 		json_object_del(sample, of_flow[i]);
 	all = json_dumps(sample, JSON_COMPACT);
@@ -516,7 +556,8 @@ START_TEST(what_is_described_is_what_comes)
 	while (!strstr(reply.body, "\"skipped_for\":\"running\""));
 	call_run_routes(&d, &reply, &run);
 	submit_control_flow(&d, &reply, &run);
-	if (tls_available()) { /* Without GnuTLS the token routes are described, but cannot succeed. */
+	if (tls_available()) { /* Without GnuTLS these routes are described, but cannot succeed. */
+		call_file_routes(&d, &reply, &run);
 		call_token_routes(&d, &reply, &run);
 		described_whole(&d, but);
 	}

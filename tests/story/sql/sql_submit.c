@@ -299,6 +299,9 @@ START_TEST(the_fields_are_those_of_the_http_api)
 {
 	begin(NULL, 1, NULL);
 	assert_known(&json_task, "", "");
+	assert_refused(db, "{" ARGV ", \"artifacts\": [1]}", "22023", "artifacts: expected only strings");
+	assert_refused(db, "{" ARGV ", \"artifacts\": [\"a\", \"a/..\"]}", "22023", "relative patterns");
+	assert_refused(db, "{" ARGV ", \"artifacts\": [\"..a\"], \"cwd\": \"/\"}", "22023", "cwd: expected none");
 	postgres_sql(db,
 		     "SELECT submit('{" ARGV ", \"concurrency\": {\"db\": 3}, \"rate\": {\"api\": \"5/1m30s:2\"}}')");
 	assert_exactly_once("1");

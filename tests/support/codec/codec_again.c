@@ -193,6 +193,20 @@ static size_t encode_spec_unless(void *buf, size_t cap)
 	return dtss_spec_encode(&spec, buf, cap);
 }
 
+static size_t encode_spec_files(void *buf, size_t cap)
+{
+	static const char *const artifacts[] = { "out/*.csv", "log" };
+	const struct dtss_task_spec spec = {
+		.size = sizeof spec,
+		.image = "debian:12",
+		.uploads = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef:alice",
+		.artifacts = artifacts,
+		.artifact_count = 2
+	};
+
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
 static size_t encode_spec_items(void *buf, size_t cap)
 {
 	static const struct dtss_after after[] = { { .task = { 1 } }, { .task = { 2 } }, { .task = { 3 } } };
@@ -640,6 +654,7 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_sharing", encode_spec_sharing, again_spec },
 	{ "spec_flow", encode_spec_flow, again_spec },
 	{ "spec_unless", encode_spec_unless, again_spec },
+	{ "spec_files", encode_spec_files, again_spec },
 	{ "spec_items", encode_spec_items, again_spec },
 	{ "record_task_flow", encode_task_flow, again_task_links },
 	{ "message_assign_token", encode_assign_token, again_message },

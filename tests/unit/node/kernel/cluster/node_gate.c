@@ -164,6 +164,25 @@ START_TEST(scheduled_control_flow_waits_for_the_gate)
 }
 END_TEST
 
+START_TEST(files_wait_for_the_gate)
+{
+	struct dtss_task_spec spec = { .size = sizeof spec, .name = "job", .argc = 1, .artifact_count = (size_t)_i };
+	dtss_task_id id;
+
+	spec.argv = spec.artifacts = &spec.name;
+	spec.uploads = _i ? NULL : "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
+	ck_assert_int_eq(dtss_node_files(a->node, NULL), 0);
+	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), DTSS_E_UNSUPPORTED);
+	ck_assert_int_eq(put_schedule(&spec, 0), DTSS_E_UNSUPPORTED);
+	ck_assert_int_eq(put_schedule(&spec, 1), DTSS_E_UNSUPPORTED);
+	peers_close(b);
+	peers_pass(&p, GATE_SETTLE_MS + 2000);
+	ck_assert_int_eq(dtss_node_submit(a->node, peers_now(&p), &spec, &id), 0);
+	ck_assert_int_eq(put_schedule(&spec, 0), 0);
+	ck_assert_int_eq(put_schedule(&spec, 1), 0);
+}
+END_TEST
+
 START_TEST(control_flow_waits_for_the_gate)
 {
 	const struct dtss_task_spec spec = { .size = sizeof spec, .allow_failure = 1 };
@@ -211,6 +230,7 @@ Suite *suite_unit_node_gate(void)
 	tcase_add_test(upgrade, unique_tasks_wait_for_the_gate);
 	tcase_add_loop_test(upgrade, scheduled_control_flow_waits_for_the_gate, 0, 2);
 	tcase_add_test(upgrade, control_flow_waits_for_the_gate);
+	tcase_add_loop_test(upgrade, files_wait_for_the_gate, 0, 2);
 	tcase_add_test(other, a_new_cluster_does_not_wait);
 	tcase_add_test(other, the_marker_has_an_extension_bit);
 	suite_add_tcase(suite, upgrade);
