@@ -19,9 +19,10 @@
 #define MESSAGE_MAX 2048
 #define WARNINGS_MAX 65536 /* for the names of 200 tokens */
 
+/* Scripts expect one line from backup and check, so the note about files continues it. */
 static void print_tasks(const struct dtss_sqlite_summary *summary)
 {
-	printf(": %llu unfinished and %llu finished tasks\n", (unsigned long long)summary->unfinished,
+	printf(": %llu unfinished and %llu finished tasks; ", (unsigned long long)summary->unfinished,
 	       (unsigned long long)summary->finished);
 }
 
@@ -80,12 +81,12 @@ static int store_restore(const struct located *store, const char *backup)
 		output_printf(stderr, "dtss: warning: %s\n", line); /* say() would cut a long list. */
 	printf("restored %s from %s", store->path, backup);
 	print_tasks(&summary);
+	store_print_files_note("restored", store->path);
 	printf("new task IDs start at %llu\n", (unsigned long long)summary.next_task);
 	real = realpath(store->path, NULL);
 	if (summary.kept[0])
 		printf("the previous store was kept as %s%s\n", real ? real : store->path, summary.kept);
 	free(real);
-	store_print_files_note("restored", store->path);
 	return CLI_OK;
 }
 

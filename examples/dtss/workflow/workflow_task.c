@@ -249,6 +249,12 @@ static void choose_container_or_host(const struct workflow *w, const json_t *own
 			(void)json_object_del(task, container_options[i]);
 }
 
+static void drop_callers_value(const struct workflow *w, json_t *task, const char *member)
+{
+	if (json_object_get(task, member) == json_object_get(w->caller, member))
+		(void)json_object_del(task, member);
+}
+
 /* Only a command inherits files, and a task with files does not inherit --cwd. */
 static void inherit_files(const struct workflow *w, const json_t *own, json_t *task)
 {
@@ -256,8 +262,8 @@ static void inherit_files(const struct workflow *w, const json_t *own, json_t *t
 		(void)json_object_del(task, "uploads");
 		(void)json_object_del(task, "artifacts");
 	}
-	if (task_has_files(task) && json_object_get(task, "cwd") == json_object_get(w->caller, "cwd"))
-		(void)json_object_del(task, "cwd");
+	if (task_has_files(task))
+		drop_callers_value(w, task, "cwd");
 }
 
 void workflow_detach_tasks(const struct workflow *w, int keeps_env)
@@ -268,11 +274,11 @@ void workflow_detach_tasks(const struct workflow *w, int keeps_env)
 	json_array_foreach (w->tasks, i, task) {
 		if (!json_object_get(fresh, json_string_value(json_object_get(task, "name"))) || task_notifies(task))
 			continue;
-		(void)json_object_del(task, "here");
-		(void)json_object_del(task, "here_boot");
-		(void)json_object_del(task, "here_host");
+		drop_callers_value(w, task, "here");
+		drop_callers_value(w, task, "here_boot");
+		drop_callers_value(w, task, "here_host");
 		if (!keeps_env)
-			(void)json_object_del(task, "here_env");
+			drop_callers_value(w, task, "here_env");
 	}
 	json_decref(fresh);
 }

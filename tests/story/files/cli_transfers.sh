@@ -52,6 +52,8 @@ bad_input_is_rejected_and_previews_need_no_scheduler() {
 	same "$(grep -c directory: out)" 1
 	refused 1 'stdin: extract: uploads: no file matches "scripts/"' dtss submit --dry-run -f - <f/w.yaml
 	refused 1 'w.yaml:3: a rehearsal cannot transfer files' dtss rehearse -f f/w.yaml
+	complete='. "$DTSS_SOURCE/examples/dtss/completion.bash"; COMP_WORDS=(dtss "$@") COMP_CWORD=$#; _dtss; echo "${COMPREPLY[@]}"'
+	same "$(bash -c "$complete" - artifacts --to f/) $(bash -c "$complete" - run --upload f/w)" 'f/scripts f/w.yaml'
 	rm -r f/scripts
 	ok dtss graph f/w.yaml
 	refused 1 'relative to the workflow file' dtss submit --dry-run -f f/w.yaml
