@@ -129,7 +129,8 @@ static int note_index(void *ctx, json_t *task)
 	if (grow_array(&t->all, &t->cap, t->count + 1, sizeof *t->all) != 0)
 		abort();
 	if (!task_is_array(task))
-		t->all[t->count++] = (struct index_task){ atoll(task_text(task, "array")), task_number(task, "id") };
+		t->all[t->count++] =
+			(struct index_task){ strtoll(task_text(task, "array"), NULL, 10), task_number(task, "id") };
 	return 0;
 }
 

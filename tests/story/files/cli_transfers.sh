@@ -73,6 +73,7 @@ bad_input_is_rejected_and_previews_need_no_scheduler() {
 	refused 2 'in the file' dtss submit --upload f -f f/w.yaml
 	refused 2 'in the workflow file' dtss schedule add --every 1h --upload f -f f/w.yaml
 	refused 2 '--upload' dtss outbox --upload f x.db
+	refused 1 'not a task ID, a run' dtss artifacts unknown
 	refused 2 'add --to' dtss artifacts 1 --force
 	refused 2 '--to' dtss artifacts 1 --to ''
 	refused 2 '--older-than' dtss store gc --older-than soon
