@@ -171,6 +171,8 @@ static void scheduler_open(struct sim *s, uint32_t index)
 		error = dtss_node_audit(sc->node, NULL);
 	if (!error)
 		error = client_retention(s, sc->node);
+	if (!error)
+		error = dtss_node_files(sc->node, NULL);
 	if (error)
 		sim_violate(s, "P10", "the scheduler does not start again", (uint64_t)-error, index);
 	else

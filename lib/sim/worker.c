@@ -81,6 +81,8 @@ static void worker_create(struct sim *s, uint32_t index, const void *saved, size
 	else if (client_uses(s, USE_TAGS) && index == 2)
 		for (size_t i = 0; i < sizeof preferences / sizeof preferences[0]; i++)
 			tags[cfg.tag_count++] = preferences[i];
+	if (client_uses_containers(s) && index % 6 == 0)
+		tags[cfg.tag_count++] = DTSS_TAG_FILES;
 	if (w->replaces[0])
 		tags[cfg.tag_count++] = w->replaces;
 	cfg.max_tasks = w->slots;

@@ -78,6 +78,7 @@ static int requirement_has_flow(const struct dtss_task_spec *spec)
 uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *spec)
 {
 	struct sim_judge *j = &s->judge;
+	const int has_files = spec->uploads || spec->artifact_count;
 	struct judge_requirement n;
 	uint32_t i;
 
@@ -88,7 +89,9 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 		n.tags |= judge_tag_bit(s, "dtss:containers"); /* S21: it must not run on the host */
 	if (spec->volume_count)
 		n.tags |= judge_tag_bit(s, "dtss:containers:volumes");
-	if (spec->payload_len > DTSS_SPEC_SMALL_MAX || requirement_has_flow(spec))
+	if (has_files)
+		n.tags |= judge_tag_bit(s, "dtss:files"); /* S21: it must not run without its files */
+	if (spec->payload_len > DTSS_SPEC_SMALL_MAX || requirement_has_flow(spec) || has_files)
 		n.tags |= judge_tag_bit(s, "dtss:4"); /* S13: an older agent cannot decode it */
 	else if (spec->on_failure || spec->image || (j->id_base && (spec->after_count || spec->array_of)))
 		n.tags |= judge_tag_bit(s, "dtss:3");

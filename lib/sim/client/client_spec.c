@@ -139,6 +139,10 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 	spec->image = job->container ? "work:1" : NULL;
 	spec->volumes = volumes;
 	spec->volume_count = (job->container & DTSS_CONTAINERS_VOLUMES) != 0;
+	spec->artifacts = argv;
+	spec->artifact_count = job->container && job->number % 3 == 0;
+	if (job->container && job->number % 5 == 4)
+		spec->uploads = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef:" SIM_OWNER;
 	spec->priority = job->priority;
 	spec->timeout_ms = job->timeout_ms;
 	spec->start_deadline_ms = job->deadline_ms;
