@@ -42,7 +42,7 @@ static enum MHD_Result respond(struct MHD_Connection *c, unsigned status, const 
 static enum MHD_Result get(struct MHD_Connection *c, const char *url, struct text *copy)
 {
 	const char *number = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "block");
-	const struct text *block = number ? block_of(depot.manifest.blocks[atoi(number) - 1].name) : NULL;
+	const struct text *block = number ? block_of(depot.manifest.blocks[strtoul(number, NULL, 10) - 1].name) : NULL;
 
 	if (strstr(url, "/files"))
 		return respond(c, !strstr(url, "/blocks/") || block_of(basename(url))->len ? 200 : 404, "{}", 2);
@@ -50,7 +50,7 @@ static enum MHD_Result get(struct MHD_Connection *c, const char *url, struct tex
 		return respond(c, 200, depot.manifest.text, depot.manifest.len);
 	depot.blocks_out++;
 	text_add(copy, block->bytes, block->len);
-	if (depot.is_damaged && (size_t)atoi(number) == depot.manifest.block_count)
+	if (depot.is_damaged && strtoul(number, NULL, 10) == depot.manifest.block_count)
 		copy->bytes[0] ^= 1;
 	return respond(c, 200, copy->bytes, copy->len);
 }
