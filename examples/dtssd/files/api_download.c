@@ -21,8 +21,9 @@ struct outgoing {
 	size_t held;
 	uint64_t until_ns;
 	struct text body;
-	uint64_t size, sent; /* of the streamed file */
-	size_t at;           /* its next byte in the body */
+	char hash[DIGEST_LEN + 1]; /* of the manifest with which the stream began */
+	uint64_t size, sent;       /* of the streamed file */
+	size_t at;                 /* its next byte in the body */
 };
 
 static const struct json_field query_fields[] = {
@@ -74,13 +75,16 @@ static int load_file_part(struct outgoing *out, struct file_session *s)
 	size_t i = 0;
 	int rc;
 
+	if (out->sent > 0 && strcmp(out->hash, s->hash) != 0) /* The attempt has stored other files meanwhile. */
+		return DTSS_E_NOT_FOUND;
+	memcpy(out->hash, s->hash, sizeof out->hash);
 	while (i < m->entry_count && strcmp(m->entries[i].name, out->path) != 0)
 		offset += m->entries[i++].size;
 	if (i == m->entry_count || m->entries[i].type == RECORD_DIRECTORY || m->entries[i].type == RECORD_LINK)
 		return DTSS_E_NOT_FOUND;
 	out->size = m->entries[i].size;
-	if (out->sent >= out->size)
-		return out->sent > 0 ? DTSS_E_NOT_FOUND : 0;
+	if (out->size == 0)
+		return 0;
 	for (i = 0; offset >= m->blocks[i].size; i++)
 		offset -= m->blocks[i].size;
 	out->at = (size_t)offset;
@@ -94,7 +98,7 @@ static int load(struct file_job *job, struct file_session *s)
 {
 	struct outgoing *out = (struct outgoing *)job;
 	const struct manifest *m = &s->manifest;
-	const int rc = (out->block || out->sent) && strcmp(s->ref, out->ref) == 0 ? 0 : repository_open(s, out->ref);
+	const int rc = (out->block || out->sent) && repository_is_open(s, out->ref) ? 0 : repository_open(s, out->ref);
 
 	if (rc == DTSS_E_NOT_FOUND && out->is_required)
 		return problem_set(&s->storage.problem, DTSS_E_CORRUPT,

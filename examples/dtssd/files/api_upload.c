@@ -11,6 +11,7 @@ struct incoming {
 	struct file_job job;
 	struct exchange *exchange;
 	size_t held;
+	uint64_t epoch;
 	char sender[DTSS_OWNER_LEN_MAX + 1];
 	char ref[REF_CAP]; /* "": an upload */
 	char id[DIGEST_LEN + 1 + DTSS_OWNER_LEN_MAX + 1];
@@ -83,12 +84,15 @@ void api_files_admit(struct exchange *x)
 	x->server->files->held[TRANSFER_IN] += len;
 }
 
+/* The cleanup of a new leader does not know what an earlier one is still writing. */
 static void stored(struct file_job *job)
 {
 	struct incoming *in = (struct incoming *)job;
 
 	if (job->result != 0)
 		reply_storage_problem(in->exchange, &job->problem);
+	else if (!in->epoch || in->epoch != file_service_epoch(in->exchange->server->files))
+		reply_error(in->exchange, DTSS_E_AGAIN, "the leader has changed; repeat the request");
 	else
 		reply_object(in->exchange, MHD_HTTP_OK, &api_files_id, in);
 	exchange_release(in->exchange);
@@ -98,6 +102,7 @@ static void start(struct exchange *x, int (*run)(struct file_job *job, struct fi
 {
 	struct incoming *in = x->state;
 
+	in->epoch = file_service_epoch(x->server->files);
 	in->job.run = run;
 	in->job.done = stored;
 	x->asked++;

@@ -173,7 +173,10 @@ static void begin(struct file_cleanup *c, uint64_t age_ms, struct exchange *clie
 	*c = (struct file_cleanup){ .job = { .run = run_begin, .done = begun },
 				    .files = c->files,
 				    .state = CLEANUP_WAITING,
-				    .sweep = { .age_ms = age_ms, .valid_ms = clock_ms() + VALID_MS },
+				    .sweep = { .age_ms = age_ms,
+					       .epoch = c->files->is_default ? 0 : c->epoch,
+					       .process = c->files->process,
+					       .valid_ms = clock_ms() + VALID_MS },
 				    .epoch = c->epoch,
 				    .client = client };
 	file_service_run(c->files, &c->job);
@@ -182,19 +185,14 @@ static void begin(struct file_cleanup *c, uint64_t age_ms, struct exchange *clie
 void file_cleanup_step(struct file_cleanup *c)
 {
 	const struct server *s = c->files->server;
-	struct dtss_node_info info = { .size = sizeof info };
-	int is_leading;
+	const uint64_t epoch = s->leaving ? 0 : file_service_epoch(c->files);
 
-	dtss_node_info(s->node, &info);
-	is_leading = info.state == DTSS_NODE_LEADING && !s->leaving;
 	if (c->state != CLEANUP_IDLE) {
-		c->sweep.valid_ms = c->sweep.valid_ms && is_leading && info.epoch == c->epoch ?
-					    s->now.mono_ns / NS_PER_MS + VALID_MS :
-					    0;
+		c->sweep.valid_ms = c->sweep.valid_ms && epoch == c->epoch ? s->now.mono_ns / NS_PER_MS + VALID_MS : 0;
 		if (c->state == CLEANUP_PAGE_DUE)
 			ask_page(c);
-	} else if (is_leading && (info.epoch != c->epoch || s->now.mono_ns >= c->due_ns)) {
-		c->epoch = info.epoch; /* A new leader has to count the bytes in use. */
+	} else if (epoch && (epoch != c->epoch || s->now.mono_ns >= c->due_ns)) {
+		c->epoch = epoch; /* A new leader has to count the bytes in use. */
 		c->due_ns = s->now.mono_ns + CLEANUP_MS * NS_PER_MS;
 		if (!c->files->is_default || access(c->files->location, F_OK) == 0)
 			begin(c, UNUSED_MS, NULL);
@@ -203,16 +201,19 @@ void file_cleanup_step(struct file_cleanup *c)
 
 void api_files_gc(struct exchange *x)
 {
+	struct file_service *f = x->server->files;
 	uint64_t age_ms = UNUSED_MS;
 
 	if (file_service_refuses(x, 0) || exchange_query(x, &age_ms) != 0)
 		return;
 	if (x->server->leaving || exchange_left(x)) {
 		reply_error(x, DTSS_E_AGAIN, "the scheduler is stopping");
-	} else if (x->server->files->cleanup.state != CLEANUP_IDLE) {
+	} else if (!file_service_epoch(f)) {
+		reply_error(x, DTSS_E_AGAIN, "the store is not loaded; try again later");
+	} else if (f->cleanup.state != CLEANUP_IDLE || f->cleanup.epoch != file_service_epoch(f)) {
 		exchange_wait(x, HTTP_WAIT_GRID_MS, api_files_gc);
 	} else {
 		x->asked++;
-		begin(&x->server->files->cleanup, age_ms, x);
+		begin(&f->cleanup, age_ms, x);
 	}
 }

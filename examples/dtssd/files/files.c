@@ -45,6 +45,8 @@ int file_service_open(struct server *s, const char *setting, uint64_t bytes_max,
 	f->cleanup.files = f->check.files = f;
 	f->repository.bytes_max = bytes_max ? bytes_max : FILES_BYTES_DEFAULT;
 	pthread_mutex_init(&f->repository.lock, NULL);
+	pthread_cond_init(&f->repository.has_removed, NULL);
+	f->process = (uint64_t)dtss_now().wall_ns;
 	file_pool_init(&f->pool, &f->repository, f->location);
 	return choose_storage(f, setting, store_file, p);
 }
@@ -74,6 +76,14 @@ void file_service_close(struct file_service *f)
 int file_service_is_transferring(const struct file_service *f)
 {
 	return f && (f->held[TRANSFER_IN] || f->held[TRANSFER_OUT] || f->held[TRANSFER_STREAM]);
+}
+
+uint64_t file_service_epoch(const struct file_service *f)
+{
+	struct dtss_node_info info = { .size = sizeof info };
+
+	dtss_node_info(f->server->node, &info);
+	return info.state == DTSS_NODE_LEADING ? info.epoch : 0;
 }
 
 void file_service_run(struct file_service *f, struct file_job *job)

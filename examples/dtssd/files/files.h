@@ -41,6 +41,7 @@ struct file_service {
 	char location[STORAGE_LOCATION_MAX + 1]; /* "": there is no storage */
 	int is_default;                          /* 1: beside the SQLite file, where it is created on demand */
 	char expected[PROBLEM_EXPECTED_MAX];     /* why tasks with files are refused; "": they are not */
+	uint64_t process;                        /* its start time, which tells it from other leaders */
 	struct repository repository;
 	struct file_pool pool;
 	size_t held[TRANSFER_KINDS]; /* bytes */
@@ -54,6 +55,8 @@ int file_service_open(struct server *s, const char *setting, uint64_t bytes_max,
 void file_service_step(struct file_service *f);
 void file_service_close(struct file_service *f);
 int file_service_is_transferring(const struct file_service *f);
+/* Returns 0 unless this scheduler is the leader. */
+uint64_t file_service_epoch(const struct file_service *f);
 void file_service_run(struct file_service *f, struct file_job *job);
 void file_service_expect(struct file_service *f, const char *expected);
 /* Responds and returns 1 if there is no storage, or if is_upload and the members do not share it. */

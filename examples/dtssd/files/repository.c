@@ -107,11 +107,23 @@ int repository_get_block(struct file_session *s, const char *hash, int verify, s
 	return rc;
 }
 
+static atomic_uint *version_of(const struct file_session *s, const char *ref)
+{
+	return &s->repository->versions[text_hash(TEXT_HASH, ref, strlen(ref)) % REF_BUCKETS];
+}
+
+int repository_is_open(const struct file_session *s, const char *ref)
+{
+	return strcmp(s->ref, ref) == 0 && s->version == *version_of(s, ref);
+}
+
 int repository_open(struct file_session *s, const char *ref)
 {
 	struct text t = { 0 };
-	int rc = find(s, "refs", ref, &t);
+	int rc;
 
+	s->version = *version_of(s, ref);
+	rc = find(s, "refs", ref, &t);
 	s->ref[0] = '\0';
 	manifest_fini(&s->manifest);
 	snprintf(s->hash, sizeof s->hash, "%.64s", rc == 0 && t.len == DIGEST_LEN ? t.bytes : "");
@@ -135,6 +147,8 @@ void repository_protect(struct repository *r, const char *name)
 	pthread_mutex_lock(&r->lock);
 	if (r->is_collecting)
 		name_set_add(&r->in_use, name);
+	while (r->removing && set_key(r->removing) == set_key(name))
+		pthread_cond_wait(&r->has_removed, &r->lock);
 	pthread_mutex_unlock(&r->lock);
 }
 
@@ -183,11 +197,13 @@ static int store_block(struct file_session *s, const char *hash, const void *dat
 static int store_bundle(struct file_session *s, const char *ref, const struct manifest *m)
 {
 	char key[STORAGE_KEY_CAP], hash[DIGEST_LEN + 1];
-	const int rc = store_block(s, digest_of(hash, m->text, m->len), m->text, m->len);
+	int rc = store_block(s, digest_of(hash, m->text, m->len), m->text, m->len);
 
 	repository_protect(s->repository, ref);
-	return rc != 0 ? rc :
-			 s->storage.ops->put(&s->storage, repository_key(key, s->store, "refs", ref), hash, DIGEST_LEN);
+	if (rc == 0)
+		rc = s->storage.ops->put(&s->storage, repository_key(key, s->store, "refs", ref), hash, DIGEST_LEN);
+	++*version_of(s, ref);
+	return rc;
 }
 
 int repository_has_block(struct file_session *s, const char *hash, const char *sender)

@@ -12,6 +12,7 @@
  *	STORE/sent/HASH.SENDER                an empty receipt: the block exists, and this sender knows its content
  *	STORE/refs/upload-HASH-SENDER         the hash of an upload's manifest
  *	STORE/refs/task-ID-FENCE-CREATED      the hash of the manifest of an attempt's artifacts
+ *	STORE/epochs/EPOCH.PROCESS            a process that has led the store; see sweep.c
  *	stores/STORE                          a store that has written here
  *	members/HASH                          see members.c
  *
@@ -19,6 +20,7 @@
  */
 #define STORE_NAME_CAP (2 * DTSS_IDENTITY_LEN + 1)
 #define REF_CAP 144
+#define REF_BUCKETS 256
 
 /* A set of object names, of which only the part before the first dot counts. It may contain a name by mistake. */
 struct name_set {
@@ -34,7 +36,11 @@ void name_set_clear(struct name_set *set);
 struct repository {
 	uint64_t bytes_max;
 	_Atomic int64_t bytes; /* of the blocks */
-	pthread_mutex_t lock;  /* for the following members, and for removals */
+	atomic_uint
+		versions[REF_BUCKETS]; /* Writing a ref increments its bucket, which invalidates cached manifests. */
+	pthread_mutex_t lock;          /* for the following members */
+	const char *removing;          /* the object that the cleanup is removing, or NULL */
+	pthread_cond_t has_removed;
 	int is_collecting;
 	struct name_set in_use;
 	unsigned generation; /* 0 or 1; a cleanup switches it, and waits for the writers of the other one */
@@ -48,6 +54,7 @@ struct file_session {
 	char store[STORE_NAME_CAP];
 	char registered[STORE_NAME_CAP];
 	char ref[REF_CAP]; /* of the cached manifest; "": none */
+	unsigned version;
 	char hash[DIGEST_LEN + 1];
 	struct manifest manifest;
 };
@@ -64,6 +71,7 @@ int repository_put_block(struct file_session *s, const char *hash, const char *s
 int repository_commit(struct file_session *s, const char *ref, const char *sender, const struct manifest *m);
 /* Loads s->manifest and s->hash. DTSS_E_NOT_FOUND means only that there is no such ref. */
 int repository_open(struct file_session *s, const char *ref);
+int repository_is_open(const struct file_session *s, const char *ref);
 int repository_get_block(struct file_session *s, const char *hash, int verify, struct text *ret);
 /* Copies a bundle from another store. */
 int repository_adopt(struct file_session *s, const char *ref);

@@ -74,7 +74,8 @@ static int judge(struct storage *s, const char *method, CURLcode result, struct 
 		    status == 403 ? "; check the scheduler's AWS credentials" : "");
 	if (status == 404 && strcmp(method, "PUT") != 0 && strncmp(code, "NoSuchBucket", strlen("NoSuchBucket")) != 0)
 		s->problem.code = DTSS_E_NOT_FOUND;
-	else if (status >= 500 || status == 429 || status == 409)
+	else if (status >= 500 || status == 429 || status == 409 ||
+		 strncmp(code, "RequestTimeout", strlen("RequestTimeout")) == 0)
 		s->problem.code = status == 507 ? DTSS_E_NOSPC : DTSS_E_AGAIN;
 	return s->problem.code;
 }

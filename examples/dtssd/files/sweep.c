@@ -2,6 +2,8 @@
 #include "dtssd/files/sweep.h"
 
 #include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "common/clock.h"
 
@@ -34,6 +36,40 @@ static int count_block(void *ctx, const struct storage_object *block)
 	return check_leading(w);
 }
 
+static int visit_epoch(void *ctx, const struct storage_object *claim)
+{
+	struct sweep *w = ctx;
+
+	if (name_set_has(&w->epochs, claim->name) || strtoull(claim->name, NULL, 10) > w->epoch)
+		return problem_set(
+			&w->session->storage.problem, DTSS_E_CONFLICT,
+			"a copy of this store has used the same file storage; retire one of the two, and then "
+			"delete %s/epochs there",
+			w->session->store);
+	name_set_add(&w->epochs, claim->name);
+	return 0;
+}
+
+/*
+ * After dtss store copy, two stores have one identity, and each would remove the new files of the other. A single store grants
+ * each epoch once and in ascending order, so the leaders' claims reveal the second one.
+ */
+static int claim_epoch(struct sweep *w)
+{
+	struct storage *storage = &w->session->storage;
+	char key[STORAGE_KEY_CAP], name[48];
+	int rc;
+
+	snprintf(name, sizeof name, "%llu.%llu", (unsigned long long)w->epoch, (unsigned long long)w->process);
+	rc = storage->ops->get(storage, repository_key(key, w->session->store, "epochs", name), NULL);
+	if (rc == DTSS_E_NOT_FOUND)
+		rc = storage->ops->put(storage, key, "", 0);
+	if (rc == 0 || rc == DTSS_E_NOSPC) /* A full storage needs its cleanup. */
+		rc = list(w, w->session->store, "epochs", visit_epoch);
+	name_set_clear(&w->epochs);
+	return rc;
+}
+
 int sweep_begin(struct sweep *w, struct file_session *s)
 {
 	struct repository *r = s->repository;
@@ -55,23 +91,30 @@ int sweep_begin(struct sweep *w, struct file_session *s)
 	if (rc != 0)
 		return rc;
 	r->bytes += w->counted - before;
-	rc = list(w, NULL, "stores/", count_block);
+	rc = w->epoch ? claim_epoch(w) : 0;
+	rc = rc != 0 ? rc : list(w, NULL, "stores/", count_block);
 	return rc != 0 ? rc : w->counted == 0;
 }
 
-/* Returns 1 if it has removed the object, and 0 if that is in use. */
+/* Returns 1 if it has removed the object, and 0 if that is in use. Only the writers of this object wait meanwhile. */
 static int remove_unused(struct sweep *w, const char *dir, const char *name)
 {
 	struct file_session *s = w->session;
+	struct repository *r = s->repository;
 	char key[STORAGE_KEY_CAP];
 	int rc = check_leading(w);
 
-	pthread_mutex_lock(&s->repository->lock);
-	if (rc == 0 && !name_set_has(&s->repository->in_use, name)) {
+	pthread_mutex_lock(&r->lock);
+	if (rc == 0 && !name_set_has(&r->in_use, name)) {
+		r->removing = name;
+		pthread_mutex_unlock(&r->lock);
 		rc = s->storage.ops->remove(&s->storage, repository_key(key, s->store, dir, name));
 		rc = rc == 0 ? 1 : rc;
+		pthread_mutex_lock(&r->lock);
+		r->removing = NULL;
+		pthread_cond_broadcast(&r->has_removed);
 	}
-	pthread_mutex_unlock(&s->repository->lock);
+	pthread_mutex_unlock(&r->lock);
 	return rc;
 }
 
@@ -141,7 +184,12 @@ static int visit_foreign_ref(void *ctx, const struct storage_object *ref)
 
 	if (rc == 0 && !strchr(ref->name, '.') && name_set_has(&w->live, ref->name))
 		rc = s->storage.ops->get(&s->storage, repository_key(key, s->store, "refs", ref->name), NULL);
-	return rc == DTSS_E_NOT_FOUND ? repository_adopt(s, ref->name) : rc;
+	if (rc == DTSS_E_NOT_FOUND)
+		rc = repository_adopt(s, ref->name);
+	if (rc == 0 || rc == DTSS_E_AGAIN)
+		return rc;
+	w->adoption = s->storage.problem; /* The other bundles can still be saved. */
+	return 0;
 }
 
 /* The original of a restored store, or the cell that received an upload, does not know that this store needs the files. */
@@ -154,24 +202,23 @@ static int visit_store(void *ctx, const struct storage_object *store)
 
 int sweep_finish(struct sweep *w, struct file_session *s)
 {
-	struct problem adoption;
 	int rc;
 
 	w->session = s;
 	rc = check_leading(w);
 	/* Neither part waits for the other: the copies may need room, and the originals may expire. */
-	s->storage.problem.code = rc != 0 ? rc : list(w, NULL, "stores/", visit_store);
-	adoption = s->storage.problem;
+	if (rc == 0 && list(w, NULL, "stores/", visit_store) != 0)
+		w->adoption = s->storage.problem;
 	rc = rc != 0 ? rc : list(w, s->store, "refs", visit_ref);
 	rc = rc != 0 ? rc : list(w, s->store, "sent", visit_receipt);
 	rc = rc != 0 ? rc : list(w, s->store, "blocks", visit_block);
 	if (rc == 0)
-		s->storage.problem = adoption;
+		s->storage.problem = w->adoption;
 	pthread_mutex_lock(&s->repository->lock);
 	s->repository->is_collecting = 0;
 	name_set_clear(&s->repository->in_use);
 	pthread_mutex_unlock(&s->repository->lock);
 	name_set_clear(&w->freed);
 	name_set_clear(&w->live);
-	return rc != 0 ? rc : adoption.code;
+	return rc != 0 ? rc : w->adoption.code;
 }

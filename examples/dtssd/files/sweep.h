@@ -13,7 +13,8 @@
  * or is kept because of its age.
  */
 struct sweep {
-	uint64_t age_ms; /* Unused uploads and blocks are kept this long. */
+	uint64_t age_ms;         /* Unused uploads and blocks are kept this long. */
+	uint64_t epoch, process; /* of the leader; epoch 0: no copy of the store uses this location. */
 	struct name_set live;
 	/* The loop renews this time while it leads, so a suspended leader removes nothing when it wakes. 0: cancelled */
 	_Atomic uint64_t valid_ms;
@@ -22,6 +23,8 @@ struct sweep {
 	struct file_session *session;
 	time_t expired;        /* Objects from this time or earlier are old. */
 	struct name_set freed; /* the blocks of the removed refs */
+	struct name_set epochs;
+	struct problem adoption; /* why a bundle could not be copied */
 	int64_t counted;
 };
 
