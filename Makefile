@@ -47,10 +47,13 @@
 #: make check-raft    test the Raft store; RAFT_TESTS="test_members.py -k removal" selects tests
 #: make check-damage  damage each kind of file that a store or the agent keeps; takes SEED=N, ROUNDS=N and
 #:                    DAMAGE_TESTS="test_sqlite.py -k wal"
+#: make check-files   test uploads and artifacts in a directory and on S3; FILES_TESTS="-k quota" selects tests
+#: make deps-files    like deps, plus the S3 server SeaweedFS from conda-forge (needs micromamba)
 #: make check-omit    build the library without its optional parts, and run a program on it
 #: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports
 #: make asan          run all tests of make check under AddressSanitizer and UBSan
 #: make check-asan    run only the app, agent, CLI, C++ and Python suites that way; also make check-containers-asan
+#:                    and make check-files-asan
 #: make lint          run the static checks; prints nothing on success. make lint-NAME runs tests/lint/NAME.sh
 #: make lint-all      like lint, but run clang-tidy with a deeper analysis, and on unchanged files too
 #: make format        format the C sources with clang-format
@@ -71,6 +74,7 @@
 #: make bench-ha      measure failover and throughput on PostgreSQL, Redis and Raft; NAME="failover:10000" selects one
 #:                    and its size
 #: make bench-containers  compare a container task with docker run --rm, as root; takes ROUNDS=N and ENGINE=docker
+#: make bench-files   compare file transfers with nginx; FILES_BENCH="--mib 4200 --s3" sets the size and the storage
 #: make bench-python  compare the Python package with RQ, Celery and huey; NAME=burn runs 1,000,000 empty jobs
 #: make bench-go      compare the Go package with the C client; MS=2000 sets the length of each run
 #: make bench-launch  compare 3,000 empty commands with xargs, GNU parallel and Slurm; NAME=dtss selects one

@@ -18,7 +18,7 @@ PACKAGES_deps-peers := python3-rq python3-celery
 PACKAGES_deps-containers := conmon runc catatonit tini iptables
 
 wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
-	deps-django deps-launch deps-portability,$(MAKECMDGOALS))
+	deps-django deps-files deps-launch deps-portability,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
@@ -46,12 +46,12 @@ install = missing=; for p in $(1); do \
 	$$sudo apt-get update -qq && \
 	$$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null
 
-.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl telemetry django huey launchers libraft zig others $(others)
+.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl seaweedfs telemetry django huey launchers libraft zig others $(others)
 $(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web,$(wanted)),web-tools) \
 		$(if $(filter deps-grpcurl,$(wanted)),grpcurl) $(if $(filter deps-raft,$(wanted)),libraft) \
 		$(if $(filter deps-telemetry,$(wanted)),telemetry) $(if $(filter deps-django,$(wanted)),django) \
 		$(if $(filter deps-peers,$(wanted)),huey) $(if $(filter deps-launch,$(wanted)),launchers) \
-		$(if $(filter deps-portability,$(wanted)),zig)
+		$(if $(filter deps-portability,$(wanted)),zig) $(if $(filter deps-files,$(wanted)),seaweedfs)
 	@:
 unpack: packages
 	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && for u in $(unpacked); do \
@@ -105,6 +105,13 @@ grpcurl:
 	echo 'deps: installing grpcurl from conda-forge in $(TOOLS)'; \
 	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS) && \
 	micromamba create -qy -p $$tmp/env --override-channels -c conda-forge grpcurl >/dev/null && cp $$tmp/env/bin/grpcurl $(TOOLS)/
+# Debian has no SeaweedFS. Its options change between releases, so the release is pinned.
+seaweedfs:
+	@! command -v weed >/dev/null && [ ! -x $(TOOLS)/weed ] || exit 0; \
+	command -v micromamba >/dev/null || { echo 'deps: SeaweedFS is missing; put weed or micromamba in PATH' >&2; exit 1; }; \
+	echo 'deps: installing SeaweedFS from conda-forge in $(TOOLS)'; \
+	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS) && \
+	micromamba create -qy -p $$tmp/env --override-channels -c conda-forge seaweedfs=4.18 >/dev/null && cp $$tmp/env/bin/weed $(TOOLS)/
 # Debian 12 has no OpenTelemetry SDK for Python, and only release 1 of Sentry's.
 telemetry:
 	@[ ! -x $(TOOLS)/telemetry/bin/python ] || exit 0; \

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # The tests under AddressSanitizer and UBSan. These targets share one build.
 
-.PHONY: asan check-asan check-containers-asan asan-programs asan-app
+.PHONY: asan check-asan check-containers-asan check-files-asan asan-programs asan-app
 asan_build := $(abspath $(BUILD))/asan
 # Instrumented code takes twice as long to compile with -O1 -g. Reports need only the line numbers of -g1.
 # Instrumentation causes false warnings, so only the ordinary build treats warnings as errors.
@@ -28,5 +28,5 @@ check-asan: asan-programs $(runner) $(if $(SUITES),,asan-app)
 	@$(test_environment) DTSS_BUILD=$(asan_build) DTSS_PYTHON=$(asan_build)/python CC='$(CC)' \
 		sh tests/asan/run.sh $(call run_suites,$(asan_suites))
 
-check-containers-asan: asan-programs
-	@+$(in_asan_build) check-containers
+check-containers-asan check-files-asan: asan-programs
+	@+$(in_asan_build) $(@:-asan=)

@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: MIT
+"""Clusters, cells and copies of a store that use one location."""
+from installation import Client, manifest_of
+from rig import STEADY, until
+from storages import Directory
+
+TASK = {"argv": ["true"], "artifacts": ["data"]}
+
+
+def stop(api):
+    api.agent.terminate()
+    api.agent.wait()
+    api.member.stop()
+
+
+def back_up(site):
+    """Make restored.db from store.db."""
+    for command, store in ("backup", "store.db"), ("restore", "restored.db"):
+        assert site.spawn("dtss", "store", command, "--path", store, "backup").wait() == 0
+
+
+def test_a_restored_copy_deletes_nothing_and_copies_its_files(api, site, storage):
+    task, held = api.produce(b"before"), api.submit("cat data", uploads=api.upload(b"upload"), hold=True)
+    back_up(site)
+    api.produce(b"after")
+    original = storage.find()
+    restored = site.serve(storage, store="restored.db")
+    assert restored.artifact(task) == b"before"
+    restored.gc()
+    assert original <= storage.find() and len(storage.copies(b"after")) == 1
+    for key in original:
+        storage.remove(key)
+    restored.post(f"/tasks/{held}/release")
+    restored.wait(held)
+    assert restored.artifact(task) == b"before" and restored.output(held) == "upload"
+
+
+def test_damaged_files_do_not_keep_the_others_from_being_copied(api, site, storage):
+    contents = [b"%d" % i for i in range(8)]
+    for data in contents:
+        api.submit("true", uploads=api.upload(data), hold=True)
+    for data in contents[::2]:
+        storage.remove(*storage.copies(data))
+    back_up(site)
+    assert "missing" in Client(site.scheduler(storage, store="restored.db").start()).gc(500)
+    assert [len(storage.copies(manifest_of(data))) for data in contents] == [1, 2] * 4
+
+
+def test_the_source_of_a_store_copy_deletes_nothing(api, site, storage):
+    before = api.produce(b"before")
+    stop(api)
+    site.dtss([], "store", "copy", "store.db", "copy.db")
+    copy = site.serve(storage, store="copy.db")
+    after = copy.produce(b"after")
+    copy.gc()
+    for _ in range(2):  # The second time, the source has the later epoch.
+        api.member.start()
+        status, response = api.call("POST", "/files/gc")
+        assert (copy.artifact(before), copy.artifact(after)) == (b"before", b"after")
+        assert status == 409 and "copy of this store" in response["error"]
+        api.member.stop()
+    assert "/epochs" in copy.gc(409)
+    for key in storage.find("/epochs/"):
+        storage.remove(key)
+    copy.post(f"/tasks/{before}/remove")
+    assert copy.gc()["removed"] == 2
+
+
+def test_two_cells(site, storage):
+    near, far = [site.serve(storage, "", "--cell", cell, store=f"{cell}.db") for cell in (0, 1)]
+    near.dtss("cell", "add", far.member.url)
+    near.dtss("queue", "set", "far", "--cells", "1")
+    own = near.produce(b"near")
+    task = near.run("printf ed >>data", queue="far", uploads=near.upload(b"upload"), artifacts=["data"])
+    assert task >> 40 == 1
+    far.gc()
+    near.gc()
+    assert near.artifact(task) == b"uploaded" and far.artifact(own) == b"near"
+    assert len(storage.copies(b"upload")) == len(storage.copies(b"near")) == 1
+    near.post(f"/tasks/{task}/remove")
+    assert far.gc()["bytes"] == 0 and near.artifact(own) == b"near"
+
+
+def test_a_cluster_with_shared_storage(site, storage):
+    members = site.raft([storage] * 3, STEADY)
+    api = Client(site.leader(members))
+    site.agent(members)
+    until(lambda: api.call("GET", "/files?upload=1")[0] == 200, "the storage is verified")
+    task = api.produce(b"data")
+    api.member.stop()
+    api = Client(site.leader(members))
+    assert api.gc()["removed"] == 0
+    assert api.artifact(api.run("printf 2 >>data", after=[task], artifacts=["data"])) == b"data2"
+
+
+def test_a_cluster_without_shared_storage_refuses_files(site, directory):
+    members = site.raft([directory, directory, Directory(site.path / "private")], STEADY)
+    api = Client(site.leader(members))
+    until(lambda: api.call("GET", "/files?upload=1")[0] == 400, "uploads are refused")
+    for path, body in ("/tasks", TASK), ("/schedules", {"name": "s", "signal": "s", "task": TASK}):
+        assert f"{members[2].url} does not share it" in api.post(path, body, 400)
+    api.submit("true")
+    members[2].stop()
+    members[2].start("--files", directory.location)
+    until(lambda: api.call("POST", "/tasks", TASK)[0] == 201, "files are accepted")
+
+
+def test_a_cluster_has_no_default_storage(site):
+    api = Client(*site.raft([None], STEADY))
+    assert "--files" in api.post("/tasks", TASK, 400) and "--files" in api.send(b"x", 400)
