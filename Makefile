@@ -47,7 +47,8 @@
 #: make check-raft    test the Raft store; RAFT_TESTS="test_members.py -k removal" selects tests
 #: make check-damage  damage each kind of file that a store or the agent keeps; takes SEED=N, ROUNDS=N and
 #:                    DAMAGE_TESTS="test_sqlite.py -k wal"
-#: make check-files   test uploads and artifacts in a directory and on S3; FILES_TESTS="-k quota" selects tests
+#: make check-files   test uploads and artifacts in a directory and on S3; FILES_TESTS="-k quota" selects tests,
+#:                    and BOTH=1 repeats all of them on S3
 #: make deps-files    like deps, plus the S3 server SeaweedFS from conda-forge (needs micromamba)
 #: make check-omit    build the library without its optional parts, and run a program on it
 #: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports

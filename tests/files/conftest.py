@@ -1,8 +1,20 @@
 # SPDX-License-Identifier: MIT
+import os
+
 import pytest
 
 from installation import Installation
 from storages import Bucket, Directory, SeaweedFS
+
+
+def pytest_configure(config):
+    config.addinivalue_line("markers", "on_both: always run in a directory and on S3")
+
+
+def pytest_collection_modifyitems(items):
+    """Unless BOTH is set, only the tests of code that differs between the storages are repeated on S3."""
+    items[:] = [item for item in items
+                if os.environ.get("BOTH") or "[s3" not in item.name or item.get_closest_marker("on_both")]
 
 
 @pytest.fixture(scope="session")

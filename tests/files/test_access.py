@@ -23,6 +23,7 @@ def attempt_path(api, task, number=1):
     return f"/workers/{attempt['worker']}/files?task={task}&fence={attempt['fence']}"
 
 
+@pytest.mark.on_both
 def test_a_hash_gives_no_access(admin, storage):
     alice, bob = admin.user("alice", "submitter"), admin.user("bob", "submitter")
     block = f"/files/blocks/{sha256(b'private')}"

@@ -4,10 +4,13 @@ import os
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
+
 from installation import Client, manifest_of
 from rig import until
 
 
+@pytest.mark.on_both
 def test_artifacts_last_as_long_as_their_task(api, storage):
     first, second = api.produce(b"shared"), api.produce(b"shared")
     api.post(f"/tasks/{first}/remove")
@@ -19,6 +22,7 @@ def test_artifacts_last_as_long_as_their_task(api, storage):
     assert not storage.find() and api.get("/files")["bytes"] == 0
 
 
+@pytest.mark.on_both
 def test_recent_transfers_are_kept(site, storage):
     api = Client(site.scheduler(storage).start())
     api.upload(b"unused")
@@ -80,6 +84,7 @@ def test_schedules_retries_and_arrays_keep_their_uploads(api, storage):
     assert api.gc()["bytes"] == 0 and not storage.find()
 
 
+@pytest.mark.on_both
 def test_more_than_1000_keys(api, storage):
     task = api.produce(b"kept")
     before, parent = storage.find(), os.path.dirname(*storage.copies(b"kept"))

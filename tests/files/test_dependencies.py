@@ -37,6 +37,7 @@ def latest(api, name, after=0):
                              default=0), f"a task {name}")
 
 
+@pytest.mark.on_both
 def test_the_workflow_of_the_manual_on_two_agents_with_tls_and_tokens(site, storage):
     site.secure()
     admin = Client(site.scheduler(storage).start())

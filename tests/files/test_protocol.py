@@ -18,7 +18,7 @@ def test_the_example_of_the_manual(api, site):
     page = (pathlib.Path(__file__).parents[2] / "man/dtss_files.7").read_text()
     script = re.search(r"^api=.*?\n(.*?)^\.Ed", page, re.M | re.S)[1].replace("\\e", "\\")
     (site.path / "job.sh").write_text("#!/bin/sh\necho hello\n")
-    out = subprocess.check_output(["sh", "-ec", script], cwd=site.path, text=True,
+    out = subprocess.check_output(["sh", "-ec", script], cwd=site.path, text=True, stderr=subprocess.PIPE,
                                   env={"PATH": os.environ["PATH"], "api": api.member.url + "/api/v2"})
     assert api.output(api.run("./job.sh", uploads=re.findall('"id":"(.*)"', out)[1])) == "hello\n"
 

@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: MIT
 """Clusters, cells and copies of a store that use one location."""
+import subprocess
+
+import pytest
+
 from installation import Client, manifest_of
 from rig import STEADY, until
 from storages import Directory
@@ -16,9 +20,10 @@ def stop(api):
 def back_up(site):
     """Make restored.db from store.db."""
     for command, store in ("backup", "store.db"), ("restore", "restored.db"):
-        assert site.spawn("dtss", "store", command, "--path", store, "backup").wait() == 0
+        assert site.spawn("dtss", "store", command, "--path", store, "backup", stdout=subprocess.DEVNULL).wait() == 0
 
 
+@pytest.mark.on_both
 def test_a_restored_copy_deletes_nothing_and_copies_its_files(api, site, storage):
     task, held = api.produce(b"before"), api.submit("cat data", uploads=api.upload(b"upload"), hold=True)
     back_up(site)
@@ -46,6 +51,7 @@ def test_damaged_files_do_not_keep_the_others_from_being_copied(api, site, stora
     assert [len(storage.copies(manifest_of(data))) for data in contents] == [1, 2] * 4
 
 
+@pytest.mark.on_both
 def test_the_source_of_a_store_copy_deletes_nothing(api, site, storage):
     before = api.produce(b"before")
     stop(api)

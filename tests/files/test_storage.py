@@ -54,6 +54,7 @@ def test_a_large_file_is_stored_once_under_any_name(api, storage):
     assert len(storage.find("/blocks/") - before) == 2  # one block and the manifest
 
 
+@pytest.mark.on_both
 def test_the_quota_survives_a_restart_and_a_cleanup_frees_it(site, storage):
     api, data = site.serve(storage, f"files_bytes_max = {MIB}\n"), os.urandom(700000)
     assert "files_bytes_max" in api.get(f"/files?bytes={MIB + 1}", 507)
@@ -88,6 +89,7 @@ def test_a_full_disk_fails_the_attempt(site, directory):
 
 
 @pytest.mark.parametrize("damage", [b"dana", b"da", None])
+@pytest.mark.on_both
 def test_a_damaged_block_is_never_delivered_and_can_be_sent_again(api, storage, damage):
     upload, task = api.upload(b"data"), api.produce(b"data")
     key, = storage.copies(b"data")

@@ -1,10 +1,10 @@
 #!/bin/sh
 # files.sh: kills the leader, the agent or the S3 server during a transfer, KILLS (50) times. SEED (1) chooses the moments.
-# It needs make deps-files deps-raft.
+# It also repeats all of make check-files on S3. It needs make deps-files deps-raft.
 set -u
 BUILD=${BUILD:-build} MAKE=${MAKE:-make}
 log=$BUILD/proof/files.log
 mkdir -p "$BUILD/proof"
-$MAKE -s --no-print-directory BUILD="$BUILD" check-files KILLS="${KILLS:-50}" FILES_TESTS='-s test_kills.py' >"$log" 2>&1 ||
+$MAKE -s --no-print-directory BUILD="$BUILD" check-files KILLS="${KILLS:-50}" BOTH=1 FILES_TESTS=-s >"$log" 2>&1 ||
 	{ cat "$log"; echo "files: failed; see $log"; exit 1; }
 grep '^files: ' "$log"
