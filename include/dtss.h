@@ -41,6 +41,7 @@
 #include <dtss/token.h>
 #include <dtss/trace.h>
 #include <dtss/transport.h>
+#include <dtss/usage.h>
 
 /* Level 3, the engine: the scheduling logic and its data. It is pure C99, without I/O, a clock or threads. */
 #include <dtss/sched.h>

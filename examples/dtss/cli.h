@@ -89,6 +89,7 @@ struct cli {
 	int force;
 	int yes; /* it is meant */
 	int from_stderr;
+	int new_tasks; /* of logs */
 	int no_input;
 	int keep; /* of step: what the command prints */
 	int no_env;
@@ -205,6 +206,7 @@ int command_events(struct cli *cli);
 int command_top(struct cli *cli);
 int command_cluster_status(struct cli *cli);
 int command_audit(struct cli *cli);
+int command_usage(struct cli *cli);
 int command_states(struct cli *cli);
 int command_cron(struct cli *cli);
 int command_schedule_add(struct cli *cli);

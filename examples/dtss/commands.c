@@ -224,6 +224,10 @@ const struct command commands[] = {
 	  "Revoke tokens or invitations, and disconnect their clients.\n"
 	  "The tasks and schedules of a revoked token keep running; this command lists them. If you create a token with the same name, it becomes their owner.",
 	  1, INT_MAX, .run = command_token_revoke },
+	{ "usage", "",
+	  "Report the CPU, memory and GPU hours of each owner, queue or day.\n"
+	  "Every attempt and array index counts, even if its task has been removed. Days are in UTC.",
+	  0, 0, .run = command_usage },
 	{ "audit", "",
 	  "Show who submitted, cancelled, retried, removed or changed what.\n"
 	  "The oldest entry comes first. If entries from the requested period have been deleted, dtss prints a warning. See dtss_security(7).",

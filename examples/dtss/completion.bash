@@ -7,7 +7,7 @@ _dtss_options() {
 	dtss $1 --help 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
-_dtss_commands='run submit ls show logs result step progress wait why eta events top cancel retry mark hold release rm workers drain cordon uncordon queue limit stats what-if cluster cell token audit states runs rerun graph rehearse workflow group cron schedule apply signal outbox ui up down store'
+_dtss_commands='run submit ls show logs result step progress wait why eta events top cancel retry mark hold release rm workers drain cordon uncordon queue limit stats what-if cluster cell token usage audit states runs rerun graph rehearse workflow group cron schedule apply signal outbox ui up down store'
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in

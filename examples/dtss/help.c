@@ -19,7 +19,7 @@ static const struct {
 	{ "Limits", "queue limit" },
 	{ "Schedules", "schedule apply cron signal" },
 	{ "Workflows", "runs rerun graph rehearse group workflow" },
-	{ "Cluster", "up down workers drain cordon uncordon stats what-if cluster cell" },
+	{ "Cluster", "up down workers drain cordon uncordon stats usage what-if cluster cell" },
 	{ "Security", "token audit" },
 	{ "Backups", "store" },
 };
@@ -102,7 +102,7 @@ static const struct option_group filter_groups[] = {
 	  "state name search key queue label group owner mine worker array cause since until" },
 	{ "Selection", "all retried indices limit cell" },
 	{ "Confirmation", "dry-run yes" },
-	{ "Output", "follow tail stderr attempt at sort columns json jsonl" },
+	{ "Output", "follow new tail stderr attempt at sort columns json jsonl" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };
@@ -141,7 +141,7 @@ const struct option_group help_store_groups[] = {
 
 static const struct option_group plain_groups[] = {
 	{ "Options",
-	  "concurrency rate max-waiting weight cell cells cell-token-file own-url force shared private role queue run-as expires overlap since until add-workers like without policy actor action object owner mine from to state limit reason cancel on tz system project prune source read-only list remove dry-run key set wait timeout dot json" },
+	  "concurrency rate max-waiting weight cell cells cell-token-file own-url force shared private role queue run-as expires overlap by since until add-workers like without policy actor action object owner mine from to state limit reason cancel on tz system project prune source read-only list remove dry-run key set wait timeout dot json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };

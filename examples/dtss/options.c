@@ -154,6 +154,13 @@ static const struct option_def options[] = {
 	  .set = set_filter, .commands = "audit" },
 	{ "object", "NAME|ID", "show only the entries about this task, schedule, worker, token, queue or key",
 	  .set = set_filter, .commands = "audit" },
+	{ "by", "KEY,KEY", "group by owner, queue or day, or by several of them (default: owner)", .set = set_filter,
+	  .commands = "usage" },
+	{ "since", "DAY", "start with DAY: a date such as 2027-01-01, or an age such as 30d (default: the oldest day)",
+	  .set = set_filter, .commands = "usage" },
+	{ "until", "DAY", "end before DAY (default: include today)", .set = set_filter, .commands = "usage" },
+	{ "owner", "NAME", "count only the tasks of the token NAME", .set = set_filter, .commands = "usage" },
+	{ "queue", "QUEUE", "count only the tasks in this queue", .set = set_filter, .commands = "usage" },
 	{ "owner", "NAME", "list only the schedules that the token NAME owns", .set = set_filter,
 	  .commands = "schedule.ls" },
 	{ "mine", NULL, "list only the schedules that you own", FLAG(mine), .commands = "schedule.ls" },
@@ -181,7 +188,7 @@ static const struct option_def options[] = {
 	  "(default: all cells)",
 	  .set = set_cell, .flags = COMMAND_SELECTS,
 	  .commands =
-		  "stats top workers workers.forget drain cordon uncordon audit group.ls queue.ls limit.ls schedule.ls" },
+		  "stats top workers workers.forget drain cordon uncordon audit usage group.ls queue.ls limit.ls schedule.ls" },
 	{ "cell", "NUMBER", "replay the tasks of this cell; required if there are several cells", .set = set_cell,
 	  .commands = "what-if" },
 	{ "interval", "DURATION", "measure the rates and update the screen every DURATION (default: 2s)",
@@ -235,6 +242,10 @@ static const struct option_def options[] = {
 	{ "tail", "NUMBER", "print only the last NUMBER lines", COUNT(tail, DTSS_TASKS_MAX_DEFAULT),
 	  .commands = "logs" },
 	{ "stderr", NULL, "print the task's stderr instead of its stdout", FLAG(from_stderr), .commands = "logs" },
+	{ "json", NULL, "print each line of stdout and stderr as a JSON record with its task, attempt, stream and time",
+	  FLAG(json), .commands = "logs" },
+	{ "new", NULL, "with --follow, also follow matching tasks that start later, until you stop the command",
+	  FLAG(new_tasks), .commands = "logs" },
 	{ "at", "EVENT", "explain the task's state just after EVENT, a position that dtss events has printed", TEXT(at),
 	  .commands = "why" },
 	{ "number", "NUMBER", "show NUMBER run times (default: 5) (-n)", COUNT(cron.count, INT32_MAX),
@@ -359,7 +370,7 @@ static const struct option_def options[] = {
 		  "submit ls show wait why cancel retry hold release rm workers workers.forget drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
 		  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit "
 		  "queue.ls queue.pause queue.resume queue.set limit.ls limit.set eta what-if cell.add cell.ls cell.rm "
-		  "runs rerun mark schedule.backfill" },
+		  "runs rerun mark schedule.backfill usage" },
 	{ "url", "URL",
 	  "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then your own "
 	  "scheduler from 'dtss up' or 'dtss cluster init', then http://127.0.0.1:8080)",

@@ -162,6 +162,7 @@ static int open_node(struct dtssd *d)
 	char message[PROBLEM_SENTENCE_MAX] = "";
 	int rc = open_store(d, &config.store);
 
+	config.accounting = 1;
 	config.zone = zoneinfo_give;
 	config.message = message;
 	config.message_cap = sizeof message;

@@ -17,6 +17,7 @@
 #include <dtss/token.h>
 #include <dtss/trace.h>
 #include <dtss/transport.h>
+#include <dtss/usage.h>
 
 /*
  * The driver: pumps an engine against a store, a transport and a clock, and is the only caller of their vtables. It
@@ -67,7 +68,7 @@ struct dtss_node_config {
 		lead_ms; /* the term of the leader lease; 0: DTSS_LEAD_MS_DEFAULT, or lease_ms if the store is not shared */
 	const char *advertise; /* the URL at which clients and agents reach this scheduler; NULL: none */
 	uint32_t release;      /* 3: the program gets no task that is too large for release 0.3; 0: DTSS_RELEASE */
-	uint32_t reserved2;
+	uint32_t accounting;   /* 1: keep usage totals; 0: only if the store already has some */
 };
 
 /* An attempt taken: work on spec, then finish it. Valid until the next call on the node; keep task and fence. */
@@ -149,7 +150,8 @@ enum dtss_request_type {
 	DTSS_REQUEST_CELLS = 35,         /* u.cells */
 	DTSS_REQUEST_RELAY = 36,  /* u.relay, for another cell's server; the response is u.log; not over a link */
 	DTSS_REQUEST_FORGET = 37, /* u.worker: declares it dead; since 0.4 */
-	DTSS_REQUEST_RUNS = 38    /* u.runs; since 0.4 */
+	DTSS_REQUEST_RUNS = 38,   /* u.runs; since 0.4 */
+	DTSS_REQUEST_USAGE = 39   /* u.usage; since 0.4, not over a link */
 };
 
 enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };
@@ -227,6 +229,7 @@ struct dtss_request {
 		const struct dtss_token_request *tokens;
 		const struct dtss_cell_request *cells;
 		const struct dtss_run_request *runs;
+		const struct dtss_usage_query *usage;
 		const struct dtss_queue_settings *queue_settings;
 		const struct dtss_limit_settings *limit_settings;
 		const struct dtss_limit_query *limit_query;
@@ -339,6 +342,7 @@ struct dtss_answer {
 		const struct dtss_queue_view *queue;
 		const struct dtss_cell_report *cells;
 		const struct dtss_run_page *runs;
+		const struct dtss_usage_report *usage;
 		struct {
 			const struct dtss_limit_view *const *views; /* sorted by key, then by owner */
 			size_t count;
@@ -500,6 +504,9 @@ DTSS_API int dtss_node_leave(struct dtss_node *node, struct dtss_time now, uint6
 /* From now on; until then, and with NULL, everything is kept. It is copied. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOMEM:
  * what was said before stays. */
 DTSS_API int dtss_node_retention(struct dtss_node *node, const struct dtss_retention *retention);
+/* Since 0.4. Iterates over the usage, by owner and queue, of the attempts that have ended under this leader. Pass NULL for the
+ * first row. Returns NULL after the last. A row is valid until any other call on the node. */
+DTSS_API const struct dtss_usage *dtss_node_usage(const struct dtss_node *node, const struct dtss_usage *previous);
 /* Starts the audit trail, or changes its configuration; NULL: the defaults. DTSS_E_INVALID, DTSS_E_NOMEM;
  * DTSS_E_UNSUPPORTED: the node is a client of another. */
 DTSS_API int dtss_node_audit(struct dtss_node *node, const struct dtss_audit_config *config);

@@ -129,6 +129,9 @@
 	X(AUDIT, REQUEST_READS | REQUEST_CURSOR, ENCODING(audit, audit, audit), \
 	  ACCESS(MANAGERS, "to read the audit log", ROLE, ALL), NO_AUDIT, \
 	  MERGE(merge_audit), node_op_audit) \
+	X(USAGE, REQUEST_READS, ENCODING(usage, usage, usage), \
+	  ACCESS(READERS, "for this query", ROLE, ALL), NO_AUDIT, \
+	  MERGE(merge_usage), node_op_usage) \
 	X(CELLS, REQUEST_DEFERS | REQUEST_LINK, ENCODING(cells, cells, cells), \
 	  ACCESS(READERS, "for this query", ROLE, ALL), NO_AUDIT, \
 	  ROUTE(route_local), node_op_cells) \

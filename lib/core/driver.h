@@ -16,6 +16,7 @@
 #include "core/flow/pending.h"
 #include "core/query/find.h"
 #include "core/rules.h"
+#include "core/task/meter.h"
 #include "core/task/notice.h"
 
 /*

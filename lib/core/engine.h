@@ -112,7 +112,8 @@ void tally_started(struct dtss_sched *s, struct dtss_time now, const struct task
 void tally_attempt(struct dtss_sched *s, const struct dtss_outcome *o); /* one has ended */
 
 /* --- wall.c --- */
-void wall_follow(struct dtss_sched *s, struct dtss_time now); /* looks whether the wall clock was set */
+uint64_t wall_offset_at(const struct dtss_sched *s, struct dtss_time now); /* as wall_follow() would set it */
+void wall_follow(struct dtss_sched *s, struct dtss_time now);              /* looks whether the wall clock was set */
 /* An instant of a task is about to be noted: the earlier ones move by what the wall clock jumped since. */
 void wall_note(struct dtss_sched *s, struct dtss_time now, struct task *t);
 void wall_lead(const struct dtss_sched *s, struct dtss_time now, struct task *t); /* they were loaded */

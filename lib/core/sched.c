@@ -134,6 +134,7 @@ static void sched_drop_open(struct dtss_sched *s)
 	sched_free(s, s->open.keys, s->open.key_cap * sizeof *s->open.keys);
 	sched_free(s, s->open.onces, s->open.once_cap * sizeof *s->open.onces);
 	sched_free(s, s->open.values, s->open.value_cap * sizeof *s->open.values);
+	sched_free(s, s->open.meters, s->open.meter_cap * sizeof *s->open.meters);
 	sched_free(s, s->open.amended, s->open.amended_cap * sizeof *s->open.amended);
 	sched_free(s, s->open.events, s->open.event_cap * sizeof *s->open.events);
 	sched_free(s, s->closed.records, s->closed.record_cap * sizeof *s->closed.records);

@@ -19,6 +19,11 @@ static int wall_jumped(const struct dtss_sched *s, struct dtss_time now)
 	return offset - s->wall_offset + least - 1 > 2 * (least - 1);
 }
 
+uint64_t wall_offset_at(const struct dtss_sched *s, struct dtss_time now)
+{
+	return wall_jumped(s, now) ? (uint64_t)now.wall_ns - now.mono_ns : s->wall_offset;
+}
+
 /* not_before follows the wall clock: those who wait for it wait anew. */
 void wall_follow(struct dtss_sched *s, struct dtss_time now)
 {

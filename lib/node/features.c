@@ -6,6 +6,7 @@
 #include "node/cells/map.h"
 #include "node/ops/deps/notice.h"
 #include "node/ops/events/events.h"
+#include "node/ops/usage/ledger.h"
 
 /*
  * Attaches the parts of the node to the kernel's hooks. This file decides the order in which they run, and it is the only one
@@ -143,6 +144,8 @@ static int features_lead(struct dtss_node *n, struct dtss_time now)
 	int rc = features_check(n);
 
 	if (rc == 0)
+		rc = node_ledger_load(n);
+	if (rc == 0)
 		rc = node_runs_load(n);
 	if (rc == 0)
 		rc = node_schedules_load(n, now);
@@ -157,6 +160,7 @@ static void features_unload(struct dtss_node *n)
 {
 	node_schedules_drop(n);
 	node_runs_drop(n);
+	node_ledger_drop(n);
 	node_retention_again(n);
 	n->ops->prune = (struct node_prune){ 0 };
 	node_follow_forget(n);
@@ -194,6 +198,8 @@ static int features_prepare(struct dtss_node *n, struct dtss_time now)
 
 	if (rc == 0)
 		rc = node_runs_flush(n, now);
+	if (rc >= 0 && n->ops->ledger != NULL)
+		rc = node_ledger_flush(n, now);
 	return rc < 0 || n->audit == NULL ? rc : WITH_ACCESS(node_audit_flush(n, now));
 }
 

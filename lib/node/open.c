@@ -38,7 +38,7 @@ static int node_open_config(struct dtss_node *n)
 		return DTSS_E_TOO_BIG;
 	c->advertise = c->advertise != NULL ? keep_string(&n->keep, c->advertise) : "";
 	c->sched = &n->sched_cfg;
-	if (n->cfg.wire != NULL && (c->store != NULL || c->transport != NULL || c->trace != NULL))
+	if (n->cfg.wire != NULL && (c->store != NULL || c->transport != NULL || c->trace != NULL || c->accounting))
 		return DTSS_E_INVALID; /* who leads has those */
 	c->holder = keep_string(&n->keep, c->holder != NULL ? c->holder : "node");
 	if (c->worker == NULL)

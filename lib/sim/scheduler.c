@@ -162,6 +162,7 @@ static void scheduler_open(struct sim *s, uint32_t index)
 	cfg.mem = &s->arena.mem;
 	cfg.sched = &s->sched_cfg;
 	cfg.holder = sc->holder;
+	cfg.accounting = 1;
 	if (s->shared.on)
 		scheduler_join(s, index, &cfg);
 	sim_say(s, SIM_PLACE_SCHEDULERS + index, "starts");

@@ -27,6 +27,7 @@ void callers_open(int way)
 	memset(&callers, 0, sizeof callers);
 	callers.way = (enum callers_way)way;
 	callers.release = DTSS_RELEASE;
+	callers.rig.accounting = 1;
 	rig_open(&callers.rig);
 }
 

@@ -145,3 +145,15 @@ def test_the_form_submits_limits(page, cluster):
     task = cluster.api("GET", "tasks/1")
     assert [task[name] for name in fields] == [
         {"db": 2}, {"api": "10/s"}, "doc", 600000, "blue", ["ssd"], ["spot"], {"a": "b"}]
+
+
+def test_usage_is_shown_by_queue(page, cluster):
+    cluster.wait_state(cluster.submit(queue="<b>mail"), "succeeded")
+    page.open(cluster, "#/queues")
+    page.click(".tabs a", "Usage")
+    page.click(".card .tabs a", "All")
+    page.find(".card .tabs a[aria-current]", "All")
+    page.click(".card .tabs a", "Queue")
+    page.find("tbody tr", "<b>mail")
+    page.find("tbody tr", "Total")
+    check_layout(page)

@@ -20,6 +20,7 @@
 struct source {
 	json_int_t id;
 	pid_t pid;
+	int is_json; /* Its lines name their task already. */
 	size_t len;
 	char line[MERGE_LINE_MAX];
 };
@@ -51,7 +52,10 @@ static int source_read(struct source *source, int fd)
 		;
 	if (n <= 0 || (whole == 0 && source->len == sizeof source->line))
 		whole = source->len; /* the last line, or one that is longer than any that people read */
-	merge_print(source->id, source->line, whole);
+	if (source->is_json)
+		fwrite(source->line, 1, whole, stdout);
+	else
+		merge_print(source->id, source->line, whole);
 	source->len -= whole;
 	memmove(source->line, source->line + whole, source->len);
 	return n > 0;
@@ -118,6 +122,7 @@ static void merge_add(struct merge *m, struct cli *cli, json_int_t id, int (*pri
 	if (!source)
 		abort();
 	source->id = id;
+	source->is_json = cli->json;
 	m->sources[i] = source;
 	m->fds[i] = (struct pollfd){ source_start(cli, source, print), POLLIN, 0 };
 	if (m->fds[i].fd < 0)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "common/away.h"
 #include "dtss/client/again.h"
+#include "dtss/output/records.h"
 
 /* The response to a live request starts after the bytes that were left out. Returns 1 the first time. */
 static int follow_count_gap(struct follow *f)
@@ -104,12 +105,24 @@ const char *follow_done(struct follow *f, CURLM *multi, CURLcode result)
 				    curl_easy_strerror(result);
 }
 
+static ssize_t follow_write(struct follow *f, size_t len)
+{
+	if (!f->records)
+		return write(f->fd, f->buf + f->at, len);
+	records_add(f->records, f->buf + f->at, len);
+	if (fflush(stdout) == 0 && !ferror(stdout))
+		return (ssize_t)len;
+	if (errno == EINTR || errno == EAGAIN) /* The records cannot be written again. */
+		errno = EIO;
+	return -1;
+}
+
 int follow_flush(struct follow *f)
 {
 	struct pollfd room = { f->fd, POLLOUT, 0 };
 
 	while (f->len > 0 && poll(&room, 1, 0) == 1) {
-		ssize_t n = write(f->fd, f->buf + f->at, f->len < SINK_WRITE_MAX ? f->len : SINK_WRITE_MAX);
+		ssize_t n = follow_write(f, f->len < SINK_WRITE_MAX ? f->len : SINK_WRITE_MAX);
 
 		if (n < 0 && (errno == EINTR || errno == EAGAIN))
 			return 0;

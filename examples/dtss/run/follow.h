@@ -4,6 +4,8 @@
 
 #include "dtss/cli.h"
 
+struct records;
+
 /* Marks a gap in the output of a running task. */
 #define FOLLOW_NOTICE "\n[dtss: %llu bytes are left out here]\n"
 #define FOLLOW_NOTICE_MAX 64
@@ -18,6 +20,7 @@
 struct follow {
 	const char *stream;
 	int fd;
+	struct records *records; /* NULL: The bytes go to fd unchanged. */
 	int deaf;                /* nobody reads fd any more */
 	int ended;               /* all of the attempt was taken */
 	int refused;             /* it never will be */

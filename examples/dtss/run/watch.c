@@ -9,6 +9,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "dtss/output/records.h"
 #include "dtss/run/input.h"
 
 uint64_t watch_ms(void)
@@ -183,7 +184,8 @@ static int watch_open(struct watch *w)
 	for (unsigned bit = WATCH_STDOUT; bit <= WATCH_STDERR; bit++) {
 		if (!(w->plan->streams & bit))
 			continue;
-		w->follows[w->follow_count].taken = w->plan->offset;
+		w->follows[w->follow_count].taken = w->plan->offsets[w->follow_count];
+		w->follows[w->follow_count].records = w->plan->records ? &w->plan->records[w->follow_count] : NULL;
 		w->follows[w->follow_count].stream = bit == WATCH_STDOUT ? "stdout" : "stderr";
 		w->follows[w->follow_count++].fd = bit == WATCH_STDOUT || w->plan->to_stdout ? STDOUT_FILENO :
 											       STDERR_FILENO;

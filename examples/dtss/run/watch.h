@@ -5,6 +5,7 @@
 #include "dtss/cli.h"
 
 struct input;
+struct records;
 
 enum watch_stream { WATCH_STDOUT = 1, WATCH_STDERR = 2 };
 
@@ -12,12 +13,13 @@ enum watch_stream { WATCH_STDOUT = 1, WATCH_STDERR = 2 };
 struct watch_plan {
 	const char *body; /* submits this first, and Ctrl-C cancels it; NULL: id exists */
 	json_int_t id;
-	unsigned attempt;    /* the first to follow */
-	uint64_t offset;     /* where to begin in its streams */
-	int one_attempt;     /* ends with that one */
-	unsigned streams;    /* bits of enum watch_stream */
-	int to_stdout;       /* both streams */
-	struct input *input; /* what the task reads; NULL: nothing */
+	unsigned attempt;        /* the first to follow */
+	uint64_t offsets[2];     /* where to begin in each selected stream */
+	struct records *records; /* one for each selected stream; NULL: print the bytes unchanged */
+	int one_attempt;         /* ends with that one */
+	unsigned streams;        /* bits of enum watch_stream */
+	int to_stdout;           /* both streams */
+	struct input *input;     /* what the task reads; NULL: nothing */
 };
 
 /* The task as it was when it ended, which the caller owns; NULL: what went wrong was told. */

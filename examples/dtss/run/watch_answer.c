@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "dtss/client/members.h"
+#include "dtss/output/records.h"
 #include "dtss/run/input.h"
 #include "dtss/run/parting.h"
 #include "dtss/tasks/deadlock.h"
@@ -69,6 +70,10 @@ int watch_all_ended(const struct watch *w)
 static void watch_attempt(struct watch *w, unsigned attempt, int ended)
 {
 	for (size_t i = 0; i < w->follow_count; i++) {
+		if (w->follows[i].records && attempt != w->attempt) {
+			records_end(w->follows[i].records);
+			w->follows[i].records->attempt = attempt;
+		}
 		w->follows[i].ended = 0;
 		w->follows[i].taken = attempt == w->attempt ? w->follows[i].taken : 0;
 	}

@@ -14,6 +14,10 @@
 #include "dtss/run/watch.h"
 #include "dtss/run/follow.h"
 #include "dtss/tasks/logs_array.h"
+#include "dtss/tasks/logs_new.h"
+#include "dtss/output/records.h"
+
+#define OFFSET_BEYOND_END (UINT64_C(1) << 52)
 
 /* Where the last lines begin, so many of them. */
 static size_t tail_at(const char *text, size_t len, uint64_t lines)
@@ -128,6 +132,55 @@ static int follow_array(const struct cli *cli, json_int_t id)
 	return status;
 }
 
+/* Prints the stored lines of one stream. *ret_end is the offset at which to continue. */
+static int fetch_records(const struct cli *cli, struct records *r, uint64_t *ret_end)
+{
+	struct cli one = *cli;
+	struct call call = { 0 };
+	int rc;
+
+	one.from_stderr = strcmp(r->stream, "stderr") == 0;
+	*ret_end = OFFSET_BEYOND_END; /* This stays if the attempt has ended with truncated output. */
+	rc = fetch_log(&one, &call, task_number(r->task, "id"), r->attempt, ret_end);
+	if (rc == 0 && call.len > 0) {
+		const size_t at = cli->tail ? tail_at(call.text, call.len, cli->tail) : 0;
+
+		records_add(r, call.text + at, call.len - at);
+	}
+	if (!cli->follow)
+		records_end(r);
+	call_fini(&call);
+	return rc;
+}
+
+static int print_records(struct cli *cli, const json_t *task)
+{
+	const unsigned attempts = (unsigned)json_array_size(json_object_get(task, "attempts"));
+	const unsigned attempt = cli->attempt ? (unsigned)cli->attempt : attempts && !cli->new_tasks ? attempts : 1;
+	const int fetches = cli->follow ? cli->tail && attempt <= attempts : attempts || cli->attempt;
+	struct records both[] = { { task, "stdout", attempt, 0, "" }, { task, "stderr", attempt, 0, "" } };
+	struct watch_plan plan = {
+		.id = task_number(task, "id"), .attempt = attempt, .one_attempt = cli->attempt != 0, .to_stdout = 1
+	};
+	json_t *end;
+
+	plan.streams = cli->from_stderr ? WATCH_STDERR : WATCH_STDOUT | WATCH_STDERR;
+	plan.records = &both[cli->from_stderr];
+	for (size_t i = 0; fetches && plan.records + i < both + LENGTH(both); i++)
+		if (fetch_records(cli, &plan.records[i], &plan.offsets[i]) != 0)
+			return CLI_FAILED;
+	if (!cli->follow) {
+		if (attempts == 0 && cli->operand_count == 1)
+			tell_elsewhere(task);
+		return CLI_OK;
+	}
+	end = watch_task(cli, &plan);
+	records_end(&both[0]);
+	records_end(&both[1]);
+	json_decref(end);
+	return end ? CLI_OK : CLI_FAILED;
+}
+
 static int follow(struct cli *cli, struct call *call, json_int_t id)
 {
 	struct watch_plan plan = {
@@ -139,18 +192,21 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 	};
 	json_t *end;
 
-	if (call_ask_task(cli, call, id) != 0)
+	call->reached = cli->new_tasks;
+	if ((cli->new_tasks ? call_persist_task : call_ask_task)(cli, call, id) != 0)
 		return CLI_FAILED;
 	if (task_is_array(call->json) && cli->operand_count == 1 &&
 	    (json_object_get(call->json, "indices") || !task_is_final(call->json)))
 		return follow_array(cli, id);
-	if (plan.attempt == 0)
+	if (cli->json)
+		return print_records(cli, call->json);
+	if (plan.attempt == 0 && !cli->new_tasks)
 		plan.attempt = (unsigned)json_array_size(json_object_get(call->json, "attempts"));
 	if (cli->tail && plan.attempt) {
 		int final = task_is_final(call->json);
 		size_t at;
 
-		if (fetch_log(cli, call, id, plan.attempt, &plan.offset) != 0)
+		if (fetch_log(cli, call, id, plan.attempt, &plan.offsets[0]) != 0)
 			return CLI_FAILED;
 		at = tail_at(call->text, call->len, cli->tail);
 		if (at < call->len)
@@ -172,6 +228,8 @@ static int print_log(struct cli *cli, struct call *call, json_int_t id)
 	uint64_t end;
 	size_t at;
 
+	if (cli->json)
+		return call_ask_task(cli, call, id) == 0 ? print_records(cli, call->json) : CLI_FAILED;
 	if (fetch_log(cli, call, id, cli->attempt, &end) != 0)
 		return CLI_FAILED;
 	at = cli->tail ? tail_at(call->text, call->len, cli->tail) : 0;
@@ -214,8 +272,11 @@ static int logs_each(struct cli *cli)
 
 int command_logs(struct cli *cli)
 {
-	int status = filter_check(cli);
+	int status;
 
+	if (cli->new_tasks)
+		return logs_follow_new(cli, logs_of);
+	status = filter_check(cli);
 	if (status != CLI_OK)
 		return status;
 	if (cli->follow && cli->operand_count == 0 && logs_follow_arrays(cli, logs_of, &status))

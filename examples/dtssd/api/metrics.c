@@ -201,6 +201,35 @@ static void workers(FILE *out, const struct dtss_sched *sched)
 	single(out, "worker_slots_used", "gauge", "Task slots in use on online workers.", stats.used);
 }
 
+static void usage(FILE *out, const struct dtss_node *node)
+{
+	static const char *const counters[][2] = {
+		{ "usage_tasks_total", "Tasks whose first attempt has finished, by owner and queue." },
+		{ "usage_wall_seconds_total", "Wall time of finished attempts." },
+		{ "usage_cpu_reserved_seconds_total", "Wall time multiplied by the reserved CPUs." },
+		{ "usage_cpu_used_seconds_total", "Measured CPU time of finished attempts." },
+		{ "usage_memory_byte_seconds_total", "Wall time multiplied by the reserved memory." },
+		{ "usage_gpu_seconds_total", "Wall time multiplied by the reserved GPUs." },
+	};
+	enum { COUNTERS = sizeof counters / sizeof counters[0] };
+	char owner[LABEL_MAX], queue[LABEL_MAX];
+
+	for (size_t i = 0; i < COUNTERS; i++) {
+		family(out, counters[i][0], "counter", counters[i][1]);
+		for (const struct dtss_usage *u = NULL; (u = dtss_node_usage(node, u));) {
+			const double thousandths[COUNTERS] = { (double)u->tasks * 1000,
+							       (double)u->wall_ms,
+							       (double)u->cpu_reserved_ms,
+							       (double)u->cpu_used_ms,
+							       (double)u->memory_gib_ms * (1 << 30),
+							       (double)u->gpu_ms };
+
+			fprintf(out, "dtss_%s{owner=\"%s\",queue=\"%s\"} %.15g\n", counters[i][0],
+				label(owner, u->owner), label(queue, u->queue), thousandths[i] / 1000);
+		}
+	}
+}
+
 /* ---- what the daemon counts ---- */
 
 static void commits(FILE *out, const struct metrics *m)
@@ -327,6 +356,7 @@ static void all(FILE *out, const struct server *server)
 		queue_settings(out, sched);
 		attempts(out, sched);
 		workers(out, sched);
+		usage(out, server->node);
 	}
 	/* promtool rejects a name in which "days" is a word of its own. */
 	family(out, "tls_certificate_daysleft", "gauge", "Days until the server's certificate chain expires.");

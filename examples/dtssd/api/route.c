@@ -190,6 +190,8 @@ const struct route routes[] = {
 	      "List events as NDJSON, or stream them as server-sent events", NULL, &api_event),
 	ROUTE("GET", V2 "/audit", NODE, api_audit, 0, &api_audit_query, "List the audit trail, oldest entry first",
 	      NULL, &api_audit_page),
+	ROUTE("GET", V2 "/usage", NODE, api_usage, 0, &api_usage_query, "Get the resource usage by day, owner or queue",
+	      NULL, &api_usage_report),
 	ROUTE("GET", V2 "/stats", NODE, api_stats_get, 0, NULL, "Get scheduler statistics", NULL, &json_stats),
 	ROUTE("GET", V2 "/stats/series", ALL_QUEUES, api_series_get, 0, &api_series_query,
 	      "Get throughput and waiting time over the last hour or day", NULL, &api_series),

@@ -337,6 +337,7 @@ const struct grpc_method scheduler_methods[] = {
 	METHOD("SetQueueCells", set_queue_cells, rpc_set_queue_cells, 0),
 	METHOD("GetEta", get_eta, rpc_get_eta, 0),
 	METHOD("WhatIf", what_if, rpc_what_if, 0),
+	METHOD("GetUsage", get_usage, rpc_get_usage, 0),
 	METHOD("Logs", logs, rpc_logs, GRPC_STREAM),
 	METHOD("Watch", watch, rpc_watch, GRPC_STREAM),
 	{ NULL },

@@ -59,3 +59,14 @@ void rpc_set_limit(struct call *call, const ProtobufCMessage *message)
 
 	forward_settings(call, forward, "key", request->settings != NULL);
 }
+
+static void usage_replied(struct call *call, const struct forward_reply *reply)
+{
+	gateway_reply(call, reply, &dtss__v1__usage_report__descriptor);
+}
+
+void rpc_get_usage(struct call *call, const ProtobufCMessage *message)
+{
+	(void)message;
+	gateway_query(call, (struct forward){ .handle = api_usage, .replied = usage_replied }, NULL);
+}

@@ -9,5 +9,6 @@ void rpc_list_queues(struct call *call, const ProtobufCMessage *message);
 void rpc_set_queue(struct call *call, const ProtobufCMessage *message);
 void rpc_list_limits(struct call *call, const ProtobufCMessage *message);
 void rpc_set_limit(struct call *call, const ProtobufCMessage *message);
+void rpc_get_usage(struct call *call, const ProtobufCMessage *message);
 
 #endif

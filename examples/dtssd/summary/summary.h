@@ -25,4 +25,7 @@ extern const struct json_kind kind_numbers;    /* an array of 64-bit numbers */
 extern const struct json_words summary_states; /* the states of a task */
 extern const struct json_words summary_counts; /* the same, after "all" */
 
+extern const struct json_shape api_usage_query, api_usage_report;
+void api_usage(struct exchange *x);
+
 #endif

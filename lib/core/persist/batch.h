@@ -10,6 +10,7 @@ struct key;
 struct once;
 struct value;
 struct amended;
+struct meter;
 
 /* A finished task whose records go. Until that is stored, the engine knows that it is gone. */
 struct removal {
@@ -33,6 +34,9 @@ struct open_batch {
 	size_t once_count, once_cap;
 	struct value **values;
 	size_t value_count, value_cap;
+	struct meter *meters; /* see task/meter.h */
+	size_t meter_count, meter_cap;
+	int is_metered;
 	struct amended *amended;
 	size_t amended_count, amended_cap;
 	size_t blamed; /* of amended: only those before it may change again */

@@ -18,6 +18,9 @@ static int batch_reserve_lists(struct dtss_sched *s, size_t n)
 	    sched_grow(s, (void **)&o->keys, &o->key_cap, o->key_count + n, sizeof *o->keys) != 0 ||
 	    sched_grow(s, (void **)&o->values, &o->value_cap, o->value_count + groups, sizeof *o->values) != 0)
 		return DTSS_E_NOMEM;
+	if (o->is_metered &&
+	    sched_grow(s, (void **)&o->meters, &o->meter_cap, o->meter_count + n, sizeof *o->meters) != 0)
+		return DTSS_E_NOMEM;
 	records = o->record_count + 1 + n * 5 + groups;
 	return sched_grow(s, (void **)&s->closed.records, &s->closed.record_cap, records, sizeof *s->closed.records);
 }

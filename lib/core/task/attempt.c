@@ -274,6 +274,8 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	a->worker = NULL;
 	a->state = DTSS_ATTEMPT_ENDED;
 	a->ended_ns = now.wall_ns;
+	if (s->open.is_metered)
+		meter_note(s, t, o);
 	a->cause = (uint8_t)o->cause;
 	a->exit_code = o->exit_code;
 	a->signal = (uint8_t)o->signal;

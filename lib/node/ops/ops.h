@@ -70,6 +70,7 @@ struct node_ops {
 	struct node_runs runs;
 	struct node_retention *retention;     /* NULL: everything is kept */
 	struct node_event_names *event_names; /* events/names.c; NULL until events are first filtered */
+	struct node_ledger *ledger;           /* NULL: there is no accounting */
 	struct node_follow follow;
 	struct node_pending pending;
 	struct node_needed needed;

@@ -257,6 +257,7 @@ void judge_batch(struct sim *s, uint32_t scheduler, const struct dtss_batch *b)
 	judge_run_settle(s);
 	judge_schedule_settle(s);
 	judge_file_settle(s);
+	judge_usage_settle(s);
 	judge_retry_settle(s, b);
 	judge_team_settle(s);
 	judge_array_settle(s, b);

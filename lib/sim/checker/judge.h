@@ -8,6 +8,7 @@
 #include "sim/checker/judge_limit.h"
 #include "sim/checker/judge_run.h"
 #include "sim/checker/judge_schedule.h"
+#include "sim/checker/usage/judge_usage.h"
 #include "sim/shared/shared.h"
 
 /*
@@ -180,6 +181,7 @@ struct judge_task {
 	uint64_t due_ns;                   /* end of a backoff */
 	uint64_t deadline_ns;              /* to start first */
 	uint64_t phase_ns;                 /* leased or running since */
+	uint8_t is_counted;                /* in the usage totals */
 	char name[12], queue[12], key[12]; /* of its specification; no key: "" */
 	uint32_t past_count;
 	struct judge_past past[JUDGE_PAST_MAX];
@@ -203,6 +205,7 @@ struct judge_array {
 struct judge_fence {
 	uint8_t has_digest; /* Its last record has the digest of an image. */
 	uint64_t fence;
+	int64_t granted_wall;
 	uint64_t incarnation;
 	uint64_t ended_seq;       /* it was live until then; 0: it still is, or never was */
 	uint64_t renewed_ns;      /* on the clock of the leader: the last heartbeat that it took, or the beginning */
@@ -412,6 +415,7 @@ struct sim_judge {
 	uint64_t unreached_seq; /* the event that stored the list of unreached workers */
 	struct judge_schedule schedules[SIM_SCHEDULES];
 	struct judge_each each;
+	struct judge_usage usage;
 	struct judge_limits limits;
 	struct judge_file files[SIM_FILES_MAX];
 	struct judge_team teams[JUDGE_TEAMS_MAX];

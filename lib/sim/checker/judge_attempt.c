@@ -31,6 +31,7 @@ void judge_attempt_record(struct sim *s, const struct dtss_attempt_record *r, ui
 		sim_violate(s, "S10", "a running attempt has a digest without an image, or the reverse", r->id,
 			    v->fence);
 	f->has_digest = has_digest;
+	f->granted_wall = v->granted_ns;
 	f->record = v->outcome;
 	f->record.detail = NULL;
 	f->record_state = v->state;
@@ -318,6 +319,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 	const struct dtss_outcome *o = f ? &f->record : &lost;
 	uint32_t to;
 
+	judge_usage_ended(s, t, e);
 	if (f && t->live != DTSS_ATTEMPT_STOPPING)
 		judge_check_reports(t, f, e);
 	if (f && f->record_state != DTSS_ATTEMPT_ENDED && f->reported_count)

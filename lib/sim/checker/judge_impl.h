@@ -304,6 +304,11 @@ void judge_view_stats(struct sim *s, const struct dtss_stats *stats);
 void judge_view_workers(struct sim *s, const struct dtss_answer *a, int rest);
 void judge_view_task(struct sim *s, const struct dtss_task_view *v, uint64_t since_seq, int rest);
 
+/* --- usage/judge_usage.c: S52 --- */
+void judge_usage_ended(struct sim *s, struct judge_task *t, const struct dtss_event *e);
+void judge_usage_record(struct sim *s, const struct dtss_value_record *r);
+void judge_usage_settle(struct sim *s);
+
 /* --- judge_watch.c: S19 --- */
 void judge_watch_committed(struct sim *s, const struct dtss_event *e);
 void judge_watch(struct sim *s);

@@ -182,6 +182,8 @@ void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32
 		judge_unreached_record(s, r);
 	if (strncmp(r->name, "signal/", 7) == 0)
 		judge_signal_record(s, r, flags);
+	if (strncmp(r->name, "usage/", 6) == 0)
+		judge_usage_record(s, r);
 	if (strncmp(r->name, "receipt:", 8) == 0)
 		judge_receipt_record(s, r, flags);
 	if (strncmp(r->name, "pending/", 8) == 0)

@@ -536,6 +536,9 @@ def tasks_are_estimated_and_replayed():
     same(api.WhatIf().after.workers, 1)
     fails("NOT_FOUND", "there is no task 99", api.GetEta, id=99)
     fails("INVALID_ARGUMENT", "nobody", api.WhatIf, without=["nobody"])
+    usage = api.GetUsage(by="queue", since="2d")
+    same(([(row.queue, row.tasks) for row in usage.rows], usage.total.attempts), ([("default", 3)], 3))
+    fails("INVALID_ARGUMENT", "a date", api.GetUsage, until="May")
 
 
 def the_methods_work_on_postgresql():

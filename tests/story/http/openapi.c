@@ -217,6 +217,8 @@ static const struct step {
 	{ "GET", "/api/v2/audit?since=1h&actor=127.0.0.1&after=0&limit=1", NULL, 200 },
 	{ "GET", "/api/v2/audit?action=task&object=1&cursor=start", NULL, 200 },
 	{ "GET", "/api/v2/audit", NULL, 200 },
+	{ "GET", "/api/v2/usage?by=day,owner,queue&since=7d&until=2100-01-01", NULL, 200 },
+	{ "GET", "/api/v2/usage?owner=ann&queue=q", NULL, 200 },
 	{ "GET", "/api/v2/openapi.json", NULL, 200 },
 	{ "GET", "/metrics", NULL, 200 },
 	{ "GET", "/healthz", NULL, 200 },
@@ -327,6 +329,7 @@ static const char *const but[] = { "GET /readyz 503",
 				   "GraphNode.after_run",
 				   "GraphNode.for_each",
 				   "GraphNode.dropped", /* these three: see story/http_runs */
+				   "Usage.owner",       /* see story/cli_usage */
 				   "WorkflowRun.owner",
 				   "WorkflowRun.removed",
 				   "WorkflowRun.incomplete", /* needs a store of release 0.3 */

@@ -186,7 +186,7 @@ void net_start(struct cell_net *net, uint32_t cell)
 {
 	struct net_cell *c = &net->cells[cell];
 	struct dtss_config sched = net->sched;
-	struct dtss_node_config config = { .size = sizeof config, .sched = &sched, .mem = net->mem };
+	struct dtss_node_config config = { .size = sizeof config, .sched = &sched, .mem = net->mem, .accounting = 1 };
 	const struct dtss_cells_config cells = { .size = sizeof cells, .open = wire_open, .ctx = c };
 
 	sched.size = sizeof sched;

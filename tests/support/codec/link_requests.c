@@ -163,6 +163,7 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_RELAY:
 	case DTSS_REQUEST_TOKEN:
 	case DTSS_REQUEST_AUDIT:
+	case DTSS_REQUEST_USAGE:
 	case DTSS_REQUEST_RECENT_GROUPS:
 	case DTSS_REQUEST_CELLS:
 		break; /* These are not part of the documented link protocol. */

@@ -25,18 +25,23 @@ static const struct dtss_audit_query query = { sizeof query, 1, 2, "alice", 3, "
 static const struct dtss_audit_entry entry = { 1, 2, 3, "alice", "10.0.0.7", "task.hold", "17", "", 3, 0 };
 static const struct dtss_audit_gap gap = { 4, 2, 0 };
 static const struct dtss_audit_page page = { sizeof page, &entry, 1, &gap, 1, 5 };
+static const struct dtss_usage_query usage_query = { sizeof usage_query, 3, 4, 5, "alice", "night" };
+static const struct dtss_usage usage = { 1, "", "night", 2, 3, 4, 5, 6, 7, 8 }, *const usage_rows[] = { &usage };
+static const struct dtss_usage_report report = { sizeof report, usage_rows, 1, &usage };
 
 static const struct dtss_request requests[] = {
 	{ sizeof requests[0], .type = DTSS_REQUEST_TOKEN, .u.tokens = &token_request },
 	{ sizeof requests[0], .type = DTSS_REQUEST_WHAT_IF, .u.what_if = &change },
 	{ sizeof requests[0], .type = DTSS_REQUEST_AUDIT, .u.audit = &query },
 	{ sizeof requests[0], .type = DTSS_REQUEST_RECENT_GROUPS, .u.groups = { NULL, 9 } },
+	{ sizeof requests[0], .type = DTSS_REQUEST_USAGE, .u.usage = &usage_query },
 };
 static const struct dtss_answer answers[] = {
 	{ .type = DTSS_REQUEST_TOKEN, .u.tokens = { tokens, 2 } },
 	{ .type = DTSS_REQUEST_WHAT_IF, .u.what_if = &result },
 	{ .type = DTSS_REQUEST_AUDIT, .u.audit = &page },
 	{ .type = DTSS_REQUEST_RECENT_GROUPS, .u.groups.more = 1 },
+	{ .type = DTSS_REQUEST_USAGE, .u.usage = &report },
 };
 
 START_TEST(a_request_travels_only_between_cells)
@@ -92,8 +97,8 @@ Suite *suite_unit_forward(void)
 	Suite *suite = suite_create("unit/forward");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_loop_test(tcase, a_request_travels_only_between_cells, 0, 4);
-	tcase_add_loop_test(tcase, its_response_travels_back, 0, 4);
+	tcase_add_loop_test(tcase, a_request_travels_only_between_cells, 0, 5);
+	tcase_add_loop_test(tcase, its_response_travels_back, 0, 5);
 	tcase_add_loop_test(tcase, an_incomplete_request_is_not_encoded, 0, 3);
 	suite_add_tcase(suite, tcase);
 	return suite;

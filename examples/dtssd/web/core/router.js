@@ -20,6 +20,7 @@ const ROUTES = [
   { pattern: /^\/workers\/(.+)$/, view: "worker", section: "workers" },
   { pattern: /^\/queues$/, view: "queues", section: "queues" },
   { pattern: /^\/limits$/, view: "limits", section: "queues" },
+  { pattern: /^\/usage$/, view: "usage", section: "queues" },
   { pattern: /^\/what-if$/, view: "what_if", section: "queues" },
 ];
 

@@ -10,7 +10,8 @@ import { field, tabs } from "../core/widgets.js";
 
 /** @param {string} current The path of the page, without its slash. */
 export function shareTabs(current) {
-  const pages = [["queues", "Queues"], ["limits", "Limits"], ...(readsAll() ? [["what-if", "What if"]] : [])];
+  const pages = [["queues", "Queues"], ["limits", "Limits"], ["usage", "Usage"]];
+  if (readsAll()) pages.push(["what-if", "What if"]);
   return tabs(
     "Queues and limits",
     pages.map(([path, label]) => ({ label, href: `#/${path}`, current: path === current })),

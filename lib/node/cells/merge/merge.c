@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/cells/merge/merge.h"
+#include "node/ops/usage/ledger.h"
 
 /* The beginning and the end of a merged request, and the requests that have no pages. */
 
@@ -145,6 +146,22 @@ static void merge_stats_done(struct dtss_node *n, struct dtss_time now, struct n
 	merge_succeed(n, r);
 }
 
+static void merge_usage_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct merge *m = r->route;
+	struct totals sum = { .keep = &r->keep };
+	int rc = 0;
+
+	(void)now;
+	if (merge_collect(n, r, 0) || merge_refuses(n, r))
+		return;
+	for (const struct merge_source *s = m->sources; s < m->sources + m->source_count; s++)
+		for (size_t i = 0; i < s->answer->u.usage->count && rc == 0; i++)
+			rc = usage_report_add(n, &sum, s->answer->u.usage->rows[i]);
+	if (!usage_report_finish(n, r, &sum, rc))
+		merge_succeed(n, r);
+}
+
 /* ---- drain, cordon, uncordon and forget ---- */
 
 /* After a move, the old cell forgets the agent. That the agent is online in its new cell is then no error. */
@@ -203,6 +220,11 @@ int merge_what_if(struct dtss_node *n, struct dtss_time now, struct node_request
 int merge_stats(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
 	return merge_fan_out(n, now, r, request, merge_stats_done);
+}
+
+int merge_usage(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
+{
+	return merge_fan_out(n, now, r, request, merge_usage_done);
 }
 
 int merge_worker(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)

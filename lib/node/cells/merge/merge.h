@@ -100,6 +100,7 @@ int merge_what_if(struct dtss_node *n, struct dtss_time now, struct node_request
 		  const struct dtss_request *request);
 int merge_tasks(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
 int merge_audit(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
+int merge_usage(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
 int merge_many(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
 int merge_groups(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);
 int merge_names(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request);

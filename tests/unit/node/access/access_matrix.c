@@ -92,6 +92,7 @@ static const struct row {
 	{ R(RUNS), DTSS_RUNS_STOP_BACKFILL, "YY YY YN DD DD DD YN YY" },
 	{ R(RUNS), DTSS_RUNS_DEFINITION,  "YY YY YN YN DD DD YN YY" },
 	{ R(TOKEN), 0,                    "YY DD DD DD DD DD DD DD" },
+	{ R(USAGE), 0,                    "YY YY Y- Y- DD DD Y- YY" },
 	{ R(AUDIT), 0,                    "YY YY DD DD DD DD DD YY" },
 	{ WATCH, 0,                       "YY YY Y- Y- Y- DD Y- YY" },
 	{ AGENT_HEARTBEAT, 0,             "YY DD DD DD YD DD DD DD" },
@@ -201,6 +202,7 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 	const struct dtss_token_request tokens = { .size = sizeof tokens, .op = DTSS_TOKEN_LIST };
 	const struct dtss_cell_request cells = { .size = sizeof cells,
 						 .op = row->variant ? DTSS_CELL_SYNC : DTSS_CELL_LIST };
+	const struct dtss_usage_query usage = { .size = sizeof usage, .owner = side->name };
 	const struct dtss_audit_query audit = { .size = sizeof audit, .limit = 1 };
 	const struct dtss_what_if what_if = { .size = sizeof what_if,
 					      .since_ns = rig_now(&callers.rig).wall_ns - 1000000000 };
@@ -237,6 +239,7 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 		{ .type = R(LIMITS), .u.limit_query = row->variant ? &owned : NULL },
 		{ .type = R(WAIT_CHECK), .u.wait_check = { side->running, side->running, side->fence } },
 		{ .type = R(TOKEN), .u.tokens = &tokens },
+		{ .type = R(USAGE), .u.usage = &usage },
 		{ .type = R(AUDIT), .u.audit = &audit },
 		{ .type = R(CELLS), .u.cells = &cells },
 	};
@@ -323,6 +326,8 @@ static int shows(const struct side *side, const struct row *row)
 	else if (row->type == R(RUNS) && row->variant == DTSS_RUNS_LIST)
 		for (size_t i = 0; i < a->u.runs->count; i++)
 			found |= strcmp(a->u.runs->runs[i]->name, side->run) == 0;
+	else if (row->type == R(USAGE))
+		found = a->u.usage->count > 0;
 	else if (row->type == R(STATS))
 		found = a->u.stats->live[DTSS_TASK_HELD] > (uint64_t)(side - sides);
 	else if (row->type == R(MANY))

@@ -600,6 +600,33 @@ START_TEST(the_audit_trail_is_paged_by_id_or_by_time)
 }
 END_TEST
 
+START_TEST(usage_is_added_up)
+{
+	const struct dtss_usage_query query = { .size = sizeof query, .by = DTSS_USAGE_BY_QUEUE };
+	const struct dtss_principal stranger = { .size = sizeof stranger, .name = "eve", .role = DTSS_ROLE_SUBMITTER };
+	struct dtss_request request = { .type = DTSS_REQUEST_USAGE, .u.usage = &query };
+	struct dtss_work work;
+
+	for (uint32_t cell = 0; cell < CELLS; cell++)
+		ck_assert_int_eq(dtss_node_take(net.cells[cell].node, net_now(&net), &work), 1);
+	ck_assert_int_eq(ask(0, request), 0);
+	ck_assert_uint_eq(answer.u.usage->count, 1);
+	ck_assert_str_eq(answer.u.usage->rows[0]->queue, "default");
+	ck_assert_uint_eq(answer.u.usage->total->tasks, CELLS);
+	ck_assert_int_eq(
+		ask(0, (struct dtss_request){ .type = DTSS_REQUEST_USAGE, .u.usage = &query, .principal = &stranger }),
+		0);
+	ck_assert_uint_eq(answer.u.usage->count, 0);
+	ck_assert_int_eq(ask(0, (struct dtss_request){ .type = DTSS_REQUEST_USAGE }), DTSS_E_INVALID);
+	net_kill(&net, 1);
+	ck_assert_int_lt(ask(0, request), 0);
+	request.cell_flags = DTSS_CELLS_PARTIAL;
+	ck_assert_int_eq(ask(0, request), 0);
+	ck_assert_uint_eq(answer.u.usage->total->tasks, CELLS - 1);
+	assert_missing_1();
+}
+END_TEST
+
 START_TEST(each_allocation_may_fail)
 {
 	const struct dtss_task_query query = { .size = sizeof query, .limit = 100 };
@@ -661,6 +688,7 @@ Suite *suite_unit_cell_merge(void)
 	tcase_add_test(tcase, schedules_are_sorted_by_name);
 	tcase_add_test(tcase, groups_are_listed_in_both_orders);
 	tcase_add_loop_test(tcase, the_audit_trail_is_paged_by_id_or_by_time, 0, 2);
+	tcase_add_test(tcase, usage_is_added_up);
 	tcase_add_loop_test(tcase, each_allocation_may_fail, 0, 8);
 	suite_add_tcase(suite, tcase);
 	return suite;
