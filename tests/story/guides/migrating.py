@@ -176,6 +176,7 @@ SLURM = {
     "srun ./job.sh": ("CELL", "done\n"),
     "squeue": (WAITING + "CELL | cut -f 2", "ready\n"),
     "sacct": ("CELL | cut -f 2 | uniq", "succeeded\n"),
+    "sreport": ("CELL | awk '{ print ($2 >= 3) }'", "1\n"),
     "Pending reason": (WAITING + "CELL | grep -c absent", "1\n"),
     "scontrol show job ID": (WAITING + "CELL | grep -c '^state.*ready'", "1\n"),
     "cat slurm-ID.out": ("ID=$(dtss submit --wait ./job.sh); CELL", "done\n"),
