@@ -156,8 +156,8 @@ const struct command commands[] = {
 	{ "queue resume", "QUEUE...", "Resume paused queues.", 1, INT_MAX, .run = command_queue_verb,
 	  .operation = "resume" },
 	{ "queue set", "QUEUE",
-	  "Change the limits, the weight or the cells of a queue.\n"
-	  "The change applies immediately, even to waiting tasks. Settings that you do not specify are kept. The value none removes a setting. See dtss_limits(7).",
+	  "Change the limits, defaults, caps, fair share or cells of a queue.\n"
+	  "Defaults and caps apply to new tasks; other changes also apply to waiting tasks. Settings that you do not specify are kept. The value none removes a setting. See dtss_limits(7).",
 	  1, 1, .run = command_queue_set },
 	{ "limit ls", "[KEY]",
 	  "List the concurrency and rate keys with their limits and load.\n"

@@ -2,7 +2,10 @@
 
 package dtss
 
-import "context"
+import (
+	"context"
+	"math/bits"
+)
 
 // QueueInfo describes a queue. A setting that is not set is zero.
 type QueueInfo struct {
@@ -174,11 +177,15 @@ func (j *Jobs) Queues(ctx context.Context) ([]QueueInfo, error) {
 		w.given(last.Name)
 		w.u32(listMax)
 	}, func(r *reader) QueueInfo {
-		q := QueueInfo{Name: r.text(), Paused: r.u8() != 0}
+		name, flags := r.text(), r.u8()
+		q := QueueInfo{Name: name, Paused: flags&1 != 0}
 		q.Concurrency, q.Rate = decodeLimits(r)
 		q.MaxWaiting, q.Weight, q.Waiting = int(r.u64()), int(r.u64()), int(r.u64())
 		r.u64() // ready
 		q.Running = int(r.u64())
+		if flags&2 != 0 { // A policy follows: two masks, and a value for each bit of the first.
+			r.take(8 + 8*uint64(bits.OnesCount64(r.u64())))
+		}
 		r.take(8 * stateCount)
 		return q
 	})

@@ -11,6 +11,26 @@ import (
 	"time"
 )
 
+func TestAQueueWithAPolicyIsListed(t *testing.T) {
+	const sharePolicy, maxGPUAndPriority = 128, 1<<5 | 1<<9
+	ctx, j := working(t, Options{}, func(context.Context, *Attempt) ([]byte, error) { return nil, nil })
+	_, err := j.ask(ctx, askQueueSet, func(w *writer) {
+		w.given("a")
+		for _, number := range []uint64{sharePolicy, 0, 0, 0, 0, 0, 0, 0, maxGPUAndPriority, 0, 1, 2} {
+			w.u64(number)
+		}
+	})
+	must(t, err)
+	must(t, j.Pause(ctx, "b"))
+	queues, err := j.Queues(ctx)
+	if must(t, err); !reflect.DeepEqual(queues, []QueueInfo{{Name: "a"}, {Name: "b", Paused: true}}) {
+		t.Errorf("%+v", queues)
+	}
+	if _, err = j.Submit(ctx, Task{Name: "n", Queue: "a", Priority: 3}); !errors.Is(err, ErrInvalid) {
+		t.Errorf("a task above the cap: %v", err)
+	}
+}
+
 func TestQueuesAndLimitsCanBeSetAndListed(t *testing.T) {
 	ctx, j := working(t, Options{}, func(context.Context, *Attempt) ([]byte, error) { return nil, nil })
 	rate := Rate{10, time.Second, 2}

@@ -19,21 +19,45 @@ enum dtss_share_field {
 	DTSS_SHARE_MAX_WAITING = 8, /* queues only */
 	DTSS_SHARE_WEIGHT = 16,     /* queues only */
 	DTSS_SHARE_SHARED = 32,     /* keys only */
-	DTSS_SHARE_REMOVE = 64      /* A selected concurrency, rate, max_waiting or weight that is 0 is removed. */
+	DTSS_SHARE_REMOVE = 64,     /* A selected concurrency, rate, max_waiting or weight that is 0 is removed. */
+	DTSS_SHARE_POLICY = 128     /* queues only; since 0.4 */
+};
+
+/* The rules of a queue's policy. Defaults and caps apply when a task is submitted. Since 0.4. */
+enum dtss_queue_rule {
+	DTSS_QUEUE_DEFAULT_CPU = 0, /* in thousandths of a CPU */
+	DTSS_QUEUE_MAX_CPU = 1,
+	DTSS_QUEUE_DEFAULT_MEMORY = 2, /* in bytes */
+	DTSS_QUEUE_MAX_MEMORY = 3,
+	DTSS_QUEUE_DEFAULT_GPU = 4,
+	DTSS_QUEUE_MAX_GPU = 5,         /* may be 0 */
+	DTSS_QUEUE_DEFAULT_TIMEOUT = 6, /* in milliseconds */
+	DTSS_QUEUE_MAX_TIMEOUT = 7,
+	DTSS_QUEUE_DEFAULT_PRIORITY = 8,
+	DTSS_QUEUE_MAX_PRIORITY = 9,
+	DTSS_QUEUE_FAIR_BY_OWNER = 10 /* Its only value is 1; see dtss_fairness(7). */
+};
+
+/* Both masks have a bit 1 << enum dtss_queue_rule for each rule. A change keeps the rules that are in neither. */
+struct dtss_queue_policy {
+	uint64_t set;
+	uint64_t remove;    /* 0 in a view */
+	int64_t values[16]; /* by enum dtss_queue_rule; 0 unless the rule is in set */
 };
 
 /* A selected limit or weight of 0 is an error, unless fields has DTSS_SHARE_REMOVE. */
 struct dtss_queue_settings {
 	size_t size;
 	const char *queue;
-	uint64_t fields;         /* enum dtss_share_field; at least one */
-	uint64_t paused;         /* 1: no task of the queue starts */
-	uint64_t concurrency;    /* attempts at a time, including stopping ones; at most DTSS_LIMIT_MAX */
-	uint64_t rate_count;     /* starts per period; at most DTSS_LIMIT_MAX */
-	uint64_t rate_period_ms; /* 1 to DTSS_DURATION_MS_MAX if rate_count is set */
-	uint64_t rate_burst;     /* at most DTSS_LIMIT_MAX; 0: 1 */
-	uint64_t max_waiting;    /* a submission beyond this many waiting tasks fails with DTSS_E_FULL */
-	uint64_t weight;         /* at most DTSS_WEIGHT_MAX; see dtss_fairness(7) */
+	uint64_t fields;                 /* enum dtss_share_field; at least one */
+	uint64_t paused;                 /* 1: no task of the queue starts */
+	uint64_t concurrency;            /* attempts at a time, including stopping ones; at most DTSS_LIMIT_MAX */
+	uint64_t rate_count;             /* starts per period; at most DTSS_LIMIT_MAX */
+	uint64_t rate_period_ms;         /* 1 to DTSS_DURATION_MS_MAX if rate_count is set */
+	uint64_t rate_burst;             /* at most DTSS_LIMIT_MAX; 0: 1 */
+	uint64_t max_waiting;            /* a submission beyond this many waiting tasks fails with DTSS_E_FULL */
+	uint64_t weight;                 /* at most DTSS_WEIGHT_MAX; see dtss_fairness(7) */
+	struct dtss_queue_policy policy; /* since 0.4 */
 };
 
 struct dtss_queue_view {
@@ -48,7 +72,8 @@ struct dtss_queue_view {
 	uint64_t weight;
 	uint64_t waiting; /* tasks that are blocked, held, delayed or ready */
 	uint64_t ready;
-	uint64_t running; /* attempts that are leased, running or stopping */
+	uint64_t running;                /* attempts that are leased, running or stopping */
+	struct dtss_queue_policy policy; /* since 0.4 */
 };
 
 /*

@@ -20,10 +20,11 @@ struct dtss_node;
 #define DTSS_TOKEN_OUTBOX "dtss:outbox" /* the owner of tasks from outboxes; a submitter token may have this name */
 
 enum dtss_token_flag {
-	DTSS_TOKEN_INVITATION = 1, /* It can only be exchanged for a worker token, once. */
-	DTSS_TOKEN_REVOKED = 2,    /* Only its name is remembered, because it may own tasks. */
-	DTSS_TOKEN_SUCCESSOR = 4,  /* It replaced a revoked or expired token of the same name, and owns its tasks. */
-	DTSS_TOKEN_ROTATED = 8     /* previous_hash and overlap_end_ns are set. */
+	DTSS_TOKEN_INVITATION = 1,   /* It can only be exchanged for a worker token, once. */
+	DTSS_TOKEN_REVOKED = 2,      /* Only its name is remembered, because it may own tasks. */
+	DTSS_TOKEN_SUCCESSOR = 4,    /* It replaced a revoked or expired token of the same name, and owns its tasks. */
+	DTSS_TOKEN_ROTATED = 8,      /* previous_hash and overlap_end_ns are set. */
+	DTSS_TOKEN_DEFAULT_USER = 16 /* Commands without a user run as the first of its users. Since 0.4. */
 };
 
 struct dtss_token {

@@ -102,6 +102,9 @@ int queue_has_keys(const struct dtss_sched *s, const char *name); /* 0: the engi
  * after the last override. */
 int limit_override_next(const struct dtss_sched *s, const void **at, struct dtss_limit_settings *ret_settings);
 
+/* caps.c: DTSS_E_INVALID if the task exceeds a cap of its queue; see dtss_sched_problem(). */
+int caps_check(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t index);
+
 /* limit_rate.c: the debt of a queue's rate is the time until its whole burst is available again. */
 uint64_t queue_rate_debt_ns(const struct dtss_sched *s, struct dtss_time now, const char *queue);
 /* Only for the private engine of a forecast, because the debt is not stored. The queue must have a rate. DTSS_E_NOMEM. */

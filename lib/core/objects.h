@@ -76,6 +76,7 @@ struct queue {
 	uint32_t counts[DTSS_TASK_STATES]; /* its tasks that have not been retired, by state */
 	struct task *loaded;               /* the last of its tasks whose specification was loaded; NULL: it has left */
 	struct fair_queue fair;
+	struct dtss_queue_policy policy; /* part of its settings */
 };
 
 struct policy {

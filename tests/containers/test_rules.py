@@ -81,6 +81,16 @@ def test_volumes_must_be_below_an_allowed_path(new_cluster, engine):
     assert "/.dtss is reserved" in cluster.run("--image", IMAGE, "--volume", f"{data}:/.dtss/bin").stderr
 
 
+def test_a_task_can_have_the_ids_of_the_images_user_without_an_account(new_cluster, engine):
+    engine.add_image("localhost/user:2", ["USER 4242:4243"])
+    cluster = new_cluster()
+    cluster.dir.chmod(0o755)
+    cluster.start_agent("a", "--container-engine", engine.url, "--users", "4242:4243")
+    task = start_task(cluster, "echo $(id -u) $(id -G) >$DTSS_RESULT", image="localhost/user:2", user="4242:4243")
+    cluster.wait_state(task, "succeeded")
+    assert cluster.dtss("result", task).strip() == "4242 4243"
+
+
 def test_a_volume_is_resolved_with_the_tasks_user_and_groups(new_cluster, engine):
     cluster = new_cluster()
     cluster.dir.chmod(0o755)

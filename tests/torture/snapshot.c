@@ -125,6 +125,9 @@ static void do_settings(void)
 	q.fields = DTSS_SHARE_PAUSED | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE | DTSS_SHARE_WEIGHT | DTSS_SHARE_REMOVE;
 	q.paused = dice(5) == 0;
 	q.weight = dice(3);
+	q.fields |= DTSS_SHARE_POLICY;
+	q.policy.values[DTSS_QUEUE_FAIR_BY_OWNER] = q.weight != 1;
+	*(q.weight != 1 ? &q.policy.set : &q.policy.remove) = 1U << DTSS_QUEUE_FAIR_BY_OWNER;
 	k.fields = DTSS_SHARE_SHARED | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE | DTSS_SHARE_REMOVE;
 	k.shared = dice(2);
 	k.concurrency = q.concurrency = dice(4);

@@ -56,6 +56,21 @@ def test_queue_settings_are_changed_and_removed(page, cluster):
     wait_for(lambda: not {"rate", "concurrency"} & set(queue(cluster, "mail")), "the removal of the settings")
 
 
+def test_the_policy_of_a_queue_is_shown_and_changed(page, cluster):
+    cluster.dtss("queue", "set", "lab", "--max-cpus", "2.5", "--default-timeout", "1h")
+    page.open(cluster, "#/queues")
+    page.click("button", "Settings")
+    page.click("dialog summary", "Defaults and caps")
+    page.type("dialog [name=fair_by]", "owner")
+    page.type("dialog [name=max_memory]", "0.5")
+    page.type("dialog [name=max_gpu]", "0")
+    page.type("dialog [name=default_timeout_ms]", CLEAR)
+    check_layout(page)
+    page.click("dialog button", "Save")
+    page.find("tbody", "Fair share by owner · Maximum CPUs 2.5 · Maximum memory (GiB) 0.5 · Maximum GPUs 0")
+    assert queue(cluster, "lab")["max_memory"] == 2**29 and "default_timeout_ms" not in queue(cluster, "lab")
+
+
 def test_a_waiting_task_leads_to_its_limit_which_can_be_raised(page, cluster):
     key = "<b>db/1"
     first, second = (cluster.submit("sleep 600", name=name, concurrency={key: 1}) for name in ("first", "second"))

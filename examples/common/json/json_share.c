@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/json/json_limit.h"
+#include "common/json/json_policy.h"
 
 #define NONE "none" /* removes a setting */
 
@@ -18,6 +19,10 @@ uint64_t json_share_fields(const json_t *settings)
 	for (size_t bit = 0; bit < sizeof field_names / sizeof field_names[0]; bit++)
 		if (json_object_get(settings, field_names[bit]))
 			fields |= UINT64_C(1) << bit;
+	for (size_t i = 0; i < json_queue_settings.count; i++)
+		if (json_queue_settings.fields[i].kind == &kind_queue_rule &&
+		    json_object_get(settings, json_queue_settings.fields[i].name))
+			fields |= DTSS_SHARE_POLICY;
 	return fields;
 }
 
@@ -102,6 +107,14 @@ static const struct json_kind kind_rate = { rate_read, rate_write, rate_describe
 	.name = #member, .kind = &kind_number, .read = setting_read, .take = setting_take, JSON_AT(structure, member), \
 	.min = 1, .max = (most), .flags = JSON_NULLABLE
 #define SHOWN(structure, member) .name = #member, .kind = &kind_number, JSON_AT(structure, member)
+#define RULE(structure, member, rule, least, most)                                                                     \
+	.name = (member), .kind = &kind_queue_rule, JSON_AT(structure, policy.set), .bit = (rule), .min = (least),     \
+	.max = (most)
+#define RULE_SETTING(member, rule, least, most, flag, value, help, text)                                               \
+	{ RULE(struct dtss_queue_settings, member, rule, least, most), .flags = JSON_NULLABLE,                         \
+	  .about = text "; null removes the setting", .option = { flag, value, help } },
+#define RULE_SHOWN(member, rule, least, most, flag, value, help, text)                                                 \
+	{ RULE(struct dtss_queue_view, member, rule, least, most), .about = (text) },
 
 static const struct json_field queue_settings_fields[] = {
 	{ .name = "paused",
@@ -122,6 +135,7 @@ static const struct json_field queue_settings_fields[] = {
 	{ SETTING(struct dtss_queue_settings, weight, DTSS_WEIGHT_MAX),
 	  .about = "The queue's share of the slots, relative to other queues; null removes the weight",
 	  .option = { "weight", "W", "set the queue's fair-share weight; see dtss_fairness(7)" } },
+	JSON_QUEUE_RULES(RULE_SETTING)
 };
 const struct json_shape json_queue_settings = { JSON_SHAPE("QueueSettings", queue_settings_fields,
 							   struct dtss_queue_settings) };
@@ -142,6 +156,7 @@ static const struct json_field queue_view_fields[] = {
 	{ SHOWN(struct dtss_queue_view, ready), .flags = JSON_THERE, .about = "Tasks that are ready" },
 	{ SHOWN(struct dtss_queue_view, running), .flags = JSON_THERE,
 	  .about = "Attempts that are leased, running or stopping" },
+	JSON_QUEUE_RULES(RULE_SHOWN)
 };
 const struct json_shape json_queue_view = { JSON_SHAPE("QueueState", queue_view_fields, struct dtss_queue_view),
 					    .tolerant = 1 };

@@ -12,6 +12,7 @@ struct json_token_wanted {
 	struct dtss_principal principal;
 	uint64_t expires_ms; /* from now; 0: never */
 	uint64_t overlap_ms;
+	const char *user; /* the default user */
 };
 extern const struct json_shape json_token_create, json_token_rotate, json_token_invite, json_token_join;
 
@@ -22,6 +23,7 @@ struct json_token {
 	int64_t expires_ns;
 	int64_t overlap_end_ns;
 	uint32_t takes_over;
+	const char *user;
 	const char *secret; /* only in the response that creates it */
 };
 extern const struct json_shape json_token;

@@ -121,7 +121,7 @@ static void container_remark_user(struct container *c)
 	(void)utf8_cut(wanted, sizeof wanted, user ? user : "");
 	wanted[strcspn(wanted, ":")] = '\0';
 	snprintf(uid, sizeof uid, "%u", (unsigned)account->uid);
-	if (wanted[0] && strcmp(wanted, uid) != 0 && strcmp(wanted, account->name) != 0)
+	if (wanted[0] && !strchr(account->name, ':') && strcmp(wanted, uid) != 0 && strcmp(wanted, account->name) != 0)
 		snprintf(c->detail, sizeof c->detail, "ran as the worker's user %.64s, not as the image's USER %s",
 			 account->name, wanted);
 }

@@ -46,11 +46,32 @@ static int account_own_groups(struct account *account)
 	return -ENOMEM;
 }
 
+/* "UID:GID" needs no account on the host, which an image's USER seldom has. The largest ID would mean "no change". */
+static int account_from_ids(struct account *account, const char *name)
+{
+	char text[48], *end;
+	const unsigned long uid = strtoul(name, &end, 10), gid = strtoul(end + 1, NULL, 10);
+	const struct passwd pw = { .pw_name = text, .pw_dir = (char[]){ "/" } };
+
+	snprintf(text, sizeof text, "%lu:%lu", uid, gid);
+	if (strcmp(text, name) != 0 || uid >= UINT32_MAX || gid >= UINT32_MAX)
+		return -ENOENT;
+	if (geteuid() != 0)
+		return -EPERM;
+	*account = (struct account){ .drop = 1, .uid = (uid_t)uid, .gid = (gid_t)gid };
+	if (account_describe(account, &pw) == 0)
+		return 0;
+	account_fini(account);
+	return -ENOMEM;
+}
+
 int account_find(struct account *account, const char *name)
 {
 	const struct passwd *pw;
 
 	*account = (struct account){ .uid = getuid(), .gid = getgid() };
+	if (name && strchr(name, ':'))
+		return account_from_ids(account, name);
 	errno = 0;
 	pw = name ? getpwnam(name) : getpwuid(getuid());
 	if (!pw && name)
@@ -130,7 +151,9 @@ static int accounts_add(struct accounts *accounts, const char *option, const cha
 	rc = account_find(account, name);
 	if (rc < 0) {
 		snprintf(refusal, 256, "%s %.64s: %s", option, name ? name : "",
-			 rc == -ENOENT ? "no such user" : strerror(-rc));
+			 rc == -ENOENT ? "no such user" :
+			 rc == -EPERM  ? "only root can run tasks as another user" :
+					 strerror(-rc));
 		return -1;
 	}
 	accounts->count++;

@@ -130,6 +130,25 @@ static int spawn_trace_context(struct spawn *spawn, const struct dtss_task_spec 
 	return err ? err : spawn_set_variable(spawn, "TRACEPARENT", parent);
 }
 
+/* Thread counts are integers, so the CPUs are rounded up. A value that was inherited describes another task. */
+static int spawn_resource(struct spawn *spawn, const struct dtss_task_spec *spec, const char *variable,
+			  const char *resource, uint64_t unit)
+{
+	char text[24];
+
+	if (env_value(spec, NULL, variable))
+		return 0;
+	spawn_unset_variable(spawn, variable);
+	for (size_t i = 0; i < spec->resource_count; i++) {
+		if (strcmp(spec->resources[i].name, resource) != 0)
+			continue;
+		snprintf(text, sizeof text, "%llu",
+			 (unsigned long long)((spec->resources[i].amount + unit - 1) / unit));
+		return spawn_set_variable(spawn, variable, text);
+	}
+	return 0;
+}
+
 static int spawn_environment(struct spawn *spawn, const struct dtss_agent_start *start,
 			     const struct dtss_task_spec *spec, const char *caller, const char *search,
 			     char detail[DTSS_DETAIL_LEN_MAX + 1])
@@ -162,7 +181,9 @@ static int spawn_environment(struct spawn *spawn, const struct dtss_agent_start 
 		}
 		err = env_put(spawn->envp, &n, spec->env[i].name, spec->env[i].value);
 	}
-	return err;
+	if (!err)
+		err = spawn_resource(spawn, spec, "DTSS_CPUS", "cpu", 1000);
+	return err ? err : spawn_resource(spawn, spec, "DTSS_MEMORY", "memory", 1);
 }
 
 static int spawn_search(struct spawn *spawn, size_t *n, const char *name, const char *search)

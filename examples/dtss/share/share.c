@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json_share.h"
+#include "common/json/json_policy.h"
 #include "dtss/cell/cell.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
@@ -19,7 +20,8 @@ struct kind {
 	const char *plural; /* the route, and the member of a page */
 	const char *noun;
 	struct table table;
-	void (*add)(struct table *t, const json_t *element);
+	void (*add)(struct kind *kind, const json_t *element);
+	json_t *notes; /* the lines below the table; NULL: none */
 };
 
 /* ---- rows ---- */
@@ -32,20 +34,29 @@ static const char *number_text(const json_t *object, const char *member, char te
 	return text;
 }
 
-static void add_queue(struct table *t, const json_t *queue)
+/* A policy is too wide for a column. It follows the table on a terminal, and is a tenth field elsewhere. */
+static void add_queue(struct kind *kind, const json_t *queue)
 {
-	char numbers[6][NUMBER_CAP];
+	char numbers[6][NUMBER_CAP], policy[512];
+	const int has_policy = json_policy_text(queue, policy, sizeof policy)[0] != '\0';
 
-	table_add(t, (const char *[]){
-			     task_text(queue, "name"),
-			     json_is_true(json_object_get(queue, "paused")) ? "paused" : "active",
-			     number_text(queue, "running", numbers[0]), number_text(queue, "ready", numbers[1]),
-			     number_text(queue, "waiting", numbers[2]), number_text(queue, "concurrency", numbers[3]),
-			     task_text(queue, "rate"), number_text(queue, "max_waiting", numbers[4]),
-			     number_text(queue, "weight", numbers[5]) });
+	kind->table.columns = has_policy && !kind->table.cli->terminal ? 10 : 9;
+	if (has_policy && kind->table.cli->terminal) {
+		kind->notes = kind->notes ? kind->notes : json_array();
+		(void)json_array_append_new(kind->notes,
+					    json_sprintf("policy of %s: %s", task_text(queue, "name"), policy));
+	}
+	table_add(&kind->table,
+		  (const char *[]){ task_text(queue, "name"),
+				    json_is_true(json_object_get(queue, "paused")) ? "paused" : "active",
+				    number_text(queue, "running", numbers[0]), number_text(queue, "ready", numbers[1]),
+				    number_text(queue, "waiting", numbers[2]),
+				    number_text(queue, "concurrency", numbers[3]), task_text(queue, "rate"),
+				    number_text(queue, "max_waiting", numbers[4]),
+				    number_text(queue, "weight", numbers[5]), policy });
 }
 
-static void add_limit(struct table *t, const json_t *limit)
+static void add_limit(struct kind *kind, const json_t *limit)
 {
 	const int concurrency = json_lists(limit, "overridden", "concurrency"),
 		  rate = json_lists(limit, "overridden", "rate");
@@ -56,11 +67,12 @@ static void add_limit(struct table *t, const json_t *limit)
 	snprintf(overridden, sizeof overridden, "%s%s%s%s%s", concurrency ? "concurrency" : "",
 		 concurrency && no_concurrency ? " (unused)" : "", concurrency && rate ? "," : "", rate ? "rate" : "",
 		 rate && no_rate ? " (unused)" : "");
-	table_add(t, (const char *[]){
-			     task_text(limit, "key"),
-			     json_is_true(json_object_get(limit, "shared")) ? "(shared)" : task_text(limit, "owner"),
-			     number_text(limit, "running", numbers[0]), number_text(limit, "waiting", numbers[1]),
-			     number_text(limit, "concurrency", numbers[2]), task_text(limit, "rate"), overridden });
+	table_add(&kind->table,
+		  (const char *[]){
+			  task_text(limit, "key"),
+			  json_is_true(json_object_get(limit, "shared")) ? "(shared)" : task_text(limit, "owner"),
+			  number_text(limit, "running", numbers[0]), number_text(limit, "waiting", numbers[1]),
+			  number_text(limit, "concurrency", numbers[2]), task_text(limit, "rate"), overridden });
 }
 
 static struct kind queues_of(const struct cli *cli)
@@ -70,7 +82,7 @@ static struct kind queues_of(const struct cli *cli)
 				       "MAX-WAITING", "WEIGHT" },
 				     .columns = 9 };
 
-	return (struct kind){ "queues", "queue name", table, add_queue };
+	return (struct kind){ "queues", "queue name", table, add_queue, NULL };
 }
 
 static struct kind limits_of(const struct cli *cli)
@@ -79,7 +91,7 @@ static struct kind limits_of(const struct cli *cli)
 				     { "KEY", "OWNER", "RUNNING", "WAITING", "CONCURRENCY", "RATE", "OVERRIDE" },
 				     .columns = 7 };
 
-	return (struct kind){ "limits", "key", table, add_limit };
+	return (struct kind){ "limits", "key", table, add_limit, NULL };
 }
 
 static void add_page(struct kind *kind, const json_t *page)
@@ -87,7 +99,16 @@ static void add_page(struct kind *kind, const json_t *page)
 	const json_t *elements = json_object_get(page, kind->plural);
 
 	for (size_t i = 0; i < json_array_size(elements); i++)
-		kind->add(&kind->table, json_array_get(elements, i));
+		kind->add(kind, json_array_get(elements, i));
+}
+
+static void print_table(struct kind *kind)
+{
+	table_print(&kind->table);
+	(void)fflush(stdout); /* The table comes before notes and warnings; main() reports write errors. */
+	for (size_t i = 0; i < json_array_size(kind->notes); i++)
+		say("%s", json_string_value(json_array_get(kind->notes, i)));
+	json_decref(kind->notes);
 }
 
 static int has_tasks(const json_t *queue_or_key)
@@ -141,8 +162,7 @@ static int list(const struct cli *cli, struct kind kind, char path[CALL_PATH_MAX
 		if (rc != 0)
 			break;
 	}
-	table_print(&kind.table);
-	(void)fflush(stdout); /* The table comes before the warnings; main() reports write errors. */
+	print_table(&kind);
 	for (size_t i = 0; i < json_array_size(warnings); i++)
 		if (json_is_string(json_array_get(warnings, i)))
 			say("%s", json_string_value(json_array_get(warnings, i)));
@@ -186,7 +206,7 @@ static void report_queue(const struct cli *cli, struct kind *kind, const json_t 
 		say("note: queue \"%s\" has no unfinished tasks; check the name if you expected some",
 		    task_text(queue, "name"));
 	if (cli->terminal && !cli->json)
-		add_queue(&kind->table, queue);
+		add_queue(kind, queue);
 }
 
 static int change_queues(struct cli *cli, const char *verb)
@@ -204,7 +224,7 @@ static int change_queues(struct cli *cli, const char *verb)
 		call_fini(&call);
 	}
 	if (kind.table.count > 0)
-		table_print(&kind.table);
+		print_table(&kind);
 	return status;
 }
 
@@ -222,7 +242,7 @@ int command_queue_set(struct cli *cli)
 	if (!has_settings && !cli->cell.numbers)
 		return options_refuse(
 			"dtss queue set",
-			"nothing to change: specify --concurrency, --rate, --max-waiting, --weight or --cells");
+			"nothing to change: specify --concurrency, --rate, --max-waiting, --weight, --cells, --fair-by, a default or a cap");
 	if (cli->cell.numbers &&
 	    (path_add(path, "/", cli->operands[0], "queue name") != 0 || path_add(path, "/", "cells", "verb") != 0))
 		return CLI_FAILED;

@@ -71,7 +71,7 @@ int command_token_create(struct cli *cli)
 static void print_tokens(const struct cli *cli, const json_t *tokens)
 {
 	struct table table = { cli, { "NAME", "ROLE", "STATE", "QUEUES", "RUN-AS", "EXPIRES" }, .columns = 6 };
-	char queues[NAMES_TEXT_MAX], users[NAMES_TEXT_MAX], when[32];
+	char queues[NAMES_TEXT_MAX], users[NAMES_TEXT_MAX], marked[NAMES_TEXT_MAX + sizeof "default:"], when[32];
 
 	for (size_t i = 0; i < json_array_size(tokens); i++) {
 		const json_t *token = json_array_get(tokens, i);
@@ -83,6 +83,10 @@ static void print_tokens(const struct cli *cli, const json_t *tokens)
 					cli->terminal ? when : task_text(token, "expires") };
 
 		task_when(token, "expires", when, sizeof when);
+		if (json_object_get(token, "user")) { /* It is the first of the list. */
+			snprintf(marked, sizeof marked, "default:%s", users);
+			cells[4] = marked;
+		}
 		table_add(&table, cells);
 	}
 	table_print(&table);

@@ -25,6 +25,9 @@ static struct json_token shown_token(const struct exchange *x, const struct dtss
 
 	return (struct json_token){ .principal = token->principal,
 				    .state = state,
+				    .user = token->flags & DTSS_TOKEN_DEFAULT_USER && token->principal->user_count > 0 ?
+						    token->principal->users[0] :
+						    NULL,
 				    .created_ns = token->created_ns,
 				    .expires_ns = token->expires_ns,
 				    .overlap_end_ns =
@@ -105,13 +108,31 @@ static int ask_to_create(struct exchange *x, struct json_token_wanted *wanted, u
 	return 0;
 }
 
+/* The node expects the default user first among the token's users. */
+static int put_user_first(struct json_reader *r, struct dtss_principal *who, const char *user)
+{
+	const char **users = json_reader_alloc(r, who->user_count + 1, sizeof *users);
+	size_t count = 0;
+
+	if (!users)
+		return DTSS_E_NOMEM;
+	users[count++] = user;
+	for (size_t i = 0; i < who->user_count; i++)
+		if (strcmp(who->users[i], user) != 0)
+			users[count++] = who->users[i];
+	who->users = users;
+	who->user_count = count;
+	return 0;
+}
+
 static void create(struct exchange *x, struct json_token_wanted wanted, uint32_t flags)
 {
 	struct json_reader r = { 0 };
 	json_t *body = json_read_text(&r, x->body ? x->body : "", x->body_len);
 
 	if (!body || json_read(&r, body, x->route->takes, &wanted) != 0 ||
-	    ask_to_create(x, &wanted, flags, &r.problem) != 0)
+	    (wanted.user && put_user_first(&r, &wanted.principal, wanted.user) != 0) ||
+	    ask_to_create(x, &wanted, wanted.user ? DTSS_TOKEN_DEFAULT_USER : flags, &r.problem) != 0)
 		reply_problem(x, &r.problem);
 	json_reader_fini(&r);
 	json_decref(body);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/share.h"
 #include "codec/body/body.h"
+#include "codec/body/queue_policy.h"
 
 /* The requests about queues and limits. The lists of fields follow the rules of fields.h. */
 #define FIELDS_LIMITS(X)                                                                                               \
@@ -19,7 +20,7 @@
 
 #define FIELDS_QUEUE_VIEW(X)                                                                                           \
 	X(NAME, queue, DTSS_NAME_LEN_MAX)                                                                              \
-	X(U8, paused, 1)                                                                                               \
+	X(U8, paused, 3)                                                                                               \
 	FIELDS_LIMITS(X)                                                                                               \
 	X(U64, max_waiting, 0)                                                                                         \
 	X(U64, weight, 0)                                                                                              \
@@ -68,20 +69,58 @@
 		return room;                                                                                           \
 	}
 
-SHARE_CODEC(queue_settings, FIELDS_QUEUE_SETTINGS)
-SHARE_CODEC(queue_view, FIELDS_QUEUE_VIEW)
 SHARE_CODEC(limit_settings, FIELDS_LIMIT_SETTINGS)
 SHARE_CODEC(limit_query, FIELDS_LIMIT_QUERY)
 SHARE_CODEC(limit_view, FIELDS_LIMIT_VIEW)
 
 void share_put_queue_settings(struct wire_out *out, const struct dtss_queue_settings *settings)
 {
-	put_queue_settings(out, settings);
+	struct dtss_queue_settings known = { 0 }, *from = &known;
+
+	if (settings != NULL)
+		(void)size_import(&known, sizeof known, settings);
+	FIELDS_QUEUE_SETTINGS(FIELDS_PUT)
+	if (known.fields & DTSS_SHARE_POLICY)
+		queue_policy_put(out, &known.policy);
 }
 
 const struct dtss_queue_settings *share_get_queue_settings(struct pass *p)
 {
-	return get_queue_settings(p);
+	struct dtss_queue_settings *room = pass_array(p, 1, sizeof *room), first, *to = room != NULL ? room : &first;
+
+	*to = (struct dtss_queue_settings){ .size = sizeof *to };
+	FIELDS_QUEUE_SETTINGS(FIELDS_GET)
+	if (to->fields & DTSS_SHARE_POLICY)
+		queue_policy_get(&p->in, &to->policy);
+	return room;
+}
+
+/* This bit in the byte of paused announces a policy, so a queue without one keeps the encoding of release 0.3. */
+#define QUEUE_VIEW_HAS_POLICY UINT64_C(2)
+
+static void put_queue_view(struct wire_out *out, const struct dtss_queue_view *view)
+{
+	struct dtss_queue_view known = { 0 }, *from = &known;
+
+	if (view != NULL)
+		(void)size_import(&known, sizeof known, view);
+	known.paused |= known.policy.set != 0 ? QUEUE_VIEW_HAS_POLICY : 0;
+	FIELDS_QUEUE_VIEW(FIELDS_PUT)
+	if (known.policy.set != 0)
+		queue_policy_put(out, &known.policy);
+}
+
+static const struct dtss_queue_view *get_queue_view(struct pass *p)
+{
+	struct dtss_queue_view *room = pass_array(p, 1, sizeof *room), first, *to = room != NULL ? room : &first;
+
+	*to = (struct dtss_queue_view){ .size = sizeof *to };
+	FIELDS_QUEUE_VIEW(FIELDS_GET)
+	if (to->paused & QUEUE_VIEW_HAS_POLICY)
+		queue_policy_get(&p->in, &to->policy);
+	(void)wire_in_range(&p->in, to->policy.remove == 0, 1, 1);
+	to->paused &= ~QUEUE_VIEW_HAS_POLICY;
+	return room;
 }
 
 static int share_check_size(int valid, struct dtss_problem *ret)
@@ -93,18 +132,19 @@ int request_check_queue_set(const struct dtss_request *r, struct dtss_problem *r
 {
 	struct dtss_queue_settings known;
 
-	return share_check_size(
-		r->u.queue_settings != NULL && size_import(&known, sizeof known, r->u.queue_settings) == 0, ret);
+	if (r->u.queue_settings == NULL || size_import(&known, sizeof known, r->u.queue_settings) != 0)
+		return share_check_size(0, ret);
+	return queue_policy_check(&known.policy, known.fields, ret);
 }
 
 void request_put_queue_set(struct wire_out *out, const struct dtss_request *r)
 {
-	put_queue_settings(out, r->u.queue_settings);
+	share_put_queue_settings(out, r->u.queue_settings);
 }
 
 void request_get_queue_set(struct pass *p, struct dtss_request *r)
 {
-	r->u.queue_settings = get_queue_settings(p);
+	r->u.queue_settings = share_get_queue_settings(p);
 }
 
 int request_check_limit_set(const struct dtss_request *r, struct dtss_problem *ret)

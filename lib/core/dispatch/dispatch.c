@@ -282,7 +282,7 @@ static int dispatch_step(struct dtss_sched *s, struct dtss_time now, size_t *bud
 	}
 	if (t->attempt_count)
 		w = decline_choose(s, t, w);
-	again = s->fair.starved ? reserve_instead(s, now, t, w) : 0;
+	again = s->fair.starved || t->queue->fair.by_owner ? reserve_instead(s, now, t, w) : 0;
 	if (again)
 		return again < 0 ? again : 0;
 	return dispatch_grant(s, now, t, w, budget);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
+#include "core/owner/owner.h"
 
 /*
  * S21: the party with the fewest running attempts per weight is served first. Turns break ties, as in stride scheduling
@@ -72,6 +73,8 @@ static inline void fair_add(struct dtss_sched *s, const struct task *t, uint32_t
 
 	party_add(&s->fair.shares, q->weight != 0 ? &q->party : &s->fair.unweighted, 1, running);
 	party_add(&q->tenants, &t->lane->tenant->party, 1, running);
+	if (t->lane->tenant->owner != NULL)
+		owner_count(t, 1, running);
 	if (q->weight == 0) {
 		q->party.active++;
 		q->party.running += running;
@@ -84,6 +87,8 @@ static inline void fair_subtract(struct dtss_sched *s, const struct task *t, uin
 
 	party_subtract(&s->fair.shares, q->weight != 0 ? &q->party : &s->fair.unweighted, 1, running);
 	party_subtract(&q->tenants, &t->lane->tenant->party, 1, running);
+	if (t->lane->tenant->owner != NULL)
+		owner_count(t, -1, running);
 	if (q->weight == 0) {
 		q->party.active--;
 		q->party.running -= running;

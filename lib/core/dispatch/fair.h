@@ -82,7 +82,7 @@ void reserve_begin(struct dtss_sched *s, struct worker *w, struct task *t);
 void reserve_end(struct dtss_sched *s, struct worker *w);
 
 /* --- fair_snapshot.c: the volatile state, as part of each task's section --- */
-#define FAIR_SNAPSHOT_BYTES (64 + 4 * RESERVE_WORKERS_MAX)
+#define FAIR_SNAPSHOT_BYTES (64 + 8 * (2 * OWNER_RESOURCES + 6) + 4 * RESERVE_WORKERS_MAX)
 int fair_snapshot_needed(const struct dtss_sched *s, const struct task *t);
 void fair_snapshot_put(struct wire_out *out, const struct dtss_sched *s, const struct task *t);
 int fair_snapshot_get(struct wire_in *in, struct dtss_sched *s, struct task *t); /* DTSS_E_CORRUPT */

@@ -7,7 +7,7 @@
 struct keyed_tenant {
 	struct tenant tenant; /* must be first */
 	const struct queue *queue;
-	char key[];
+	struct owner_share owner[]; /* none or one, followed by the key */
 };
 
 struct tenant_name {
@@ -30,7 +30,13 @@ static int tenant_equal(const void *item, const void *key)
 	const struct keyed_tenant *keyed = item;
 	const struct tenant_name *name = key;
 
-	return keyed->queue == name->queue && strcmp(keyed->key, name->key) == 0;
+	return keyed->queue == name->queue && (keyed->tenant.owner != NULL) == name->queue->fair.by_owner &&
+	       strcmp(keyed->tenant.key, name->key) == 0;
+}
+
+static size_t tenant_size(const char *key, size_t owners)
+{
+	return sizeof(struct keyed_tenant) + owners * sizeof(struct owner_share) + strlen(key) + 1;
 }
 
 static struct tenant *tenant_get(struct dtss_sched *s, struct queue *q, const char *key)
@@ -43,11 +49,12 @@ static struct tenant *tenant_get(struct dtss_sched *s, struct queue *q, const ch
 		return &keyed->tenant;
 	if (map_reserve(&s->fair.tenants, &s->mem, 1) != 0)
 		return NULL;
-	keyed = sched_alloc(s, sizeof *keyed + strlen(key) + 1);
+	keyed = sched_alloc(s, tenant_size(key, q->fair.by_owner));
 	if (keyed == NULL)
 		return NULL;
-	memset(keyed, 0, sizeof *keyed);
-	keyed->tenant.key = memcpy(keyed->key, key, strlen(key) + 1);
+	memset(keyed, 0, tenant_size(key, q->fair.by_owner));
+	keyed->tenant.owner = q->fair.by_owner ? keyed->owner : NULL;
+	keyed->tenant.key = memcpy(keyed->owner + q->fair.by_owner, key, strlen(key) + 1);
 	keyed->queue = q;
 	q->fair.keyed++;
 	map_insert(&s->fair.tenants, hash, keyed);
@@ -60,7 +67,7 @@ static void tenant_free_if_unused(struct dtss_sched *s, struct queue *q, struct 
 		return;
 	q->fair.keyed--;
 	map_remove(&s->fair.tenants, tenant_hash(s, q, tenant->key), tenant);
-	sched_free(s, tenant, sizeof(struct keyed_tenant) + strlen(tenant->key) + 1);
+	sched_free(s, tenant, tenant_size(tenant->key, tenant->owner != NULL));
 }
 
 /* No decision depends on the layout of the table, so the hash may use an address. */
@@ -177,18 +184,29 @@ static struct lane *lane_get_keyed(struct dtss_sched *s, struct lane *keyless, c
 	return lane;
 }
 
+/* Returns NULL for the keyless tenant. An owner must not gain further shares by inventing fair keys. */
+static const char *tenant_key(const struct queue *q, const struct dtss_task_spec *spec)
+{
+	if (q->fair.by_owner && spec->owner != NULL && spec->owner[0] != '\0')
+		return spec->owner;
+	if (spec->fair_key != NULL && spec->fair_key[0] != '\0')
+		return spec->fair_key;
+	return q->fair.by_owner ? "" : NULL;
+}
+
 struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec, size_t spec_len)
 {
 	struct requirement *n = requirement_get(s, spec, spec_len);
+	const char *key = tenant_key(q, spec);
 	struct lane *keyless, *lane;
 
 	if (n == NULL)
 		return NULL;
 	keyless = lane_get_keyless(s, q, n);
 	requirement_put(s, n);
-	if (keyless == NULL || spec->fair_key == NULL || spec->fair_key[0] == '\0')
+	if (keyless == NULL || key == NULL)
 		return keyless;
-	lane = lane_get_keyed(s, keyless, spec->fair_key);
+	lane = lane_get_keyed(s, keyless, key);
 	lane_put(s, keyless);
 	return lane;
 }

@@ -38,11 +38,33 @@ struct rotation {
 	uint32_t parties; /* that are active */
 };
 
+enum owner_resource { OWNER_SLOTS, OWNER_CPU, OWNER_MEMORY, OWNER_GPU, OWNER_RESOURCES };
+
+/* Part of a tenant in a queue that is shared by owner; see owner/share.c. */
+struct owner_share {
+	struct tenant *next, **link;    /* among the queue's active tenants */
+	uint64_t held[OWNER_RESOURCES]; /* by its attempts */
+	uint64_t last[OWNER_RESOURCES]; /* by the attempt that it started last */
+	uint64_t share;                 /* its dominant share at the queue's latest update */
+	uint64_t recent;                /* the moving average of that share */
+	uint64_t rank;                  /* The lowest goes first. */
+};
+
+/* Part of such a queue. It is all zero while no tenant is active. */
+struct owner_queue {
+	struct tenant *active;
+	uint64_t capacity[OWNER_RESOURCES]; /* of the workers that serve the queue */
+	uint64_t measure_ms;                /* mono: when the capacity becomes stale */
+	uint64_t updated_ms;                /* mono; 0: never */
+	uint64_t mean;                      /* of the tenants' recent shares */
+};
+
 struct tenant {
 	struct party party;
-	struct lane *lanes;    /* without their twins */
-	struct lane *unmapped; /* one of them that is not in fair_state.lanes; most tenants have no other */
-	const char *key;       /* NULL: the tasks without a fair key */
+	struct lane *lanes;        /* without their twins */
+	struct lane *unmapped;     /* one of them that is not in fair_state.lanes; most tenants have no other */
+	const char *key;           /* NULL: the tasks without a fair key */
+	struct owner_share *owner; /* NULL unless the queue is shared by owner */
 };
 
 struct lane {
@@ -79,9 +101,11 @@ struct fair_queue {
 	struct party party; /* the counts are always kept; the turn matters only with a weight */
 	struct rotation tenants;
 	struct tenant keyless;
-	uint32_t weight; /* 0: none */
-	uint32_t keyed;  /* tenants with a fair key */
-	uint8_t closed;  /* 1: none of its tasks may start */
+	uint32_t weight;  /* 0: none */
+	uint32_t keyed;   /* tenants with a fair key */
+	uint8_t closed;   /* 1: none of its tasks may start */
+	uint8_t by_owner; /* 1: its tenants are owners, and the keyless tenant has no tasks */
+	struct owner_queue owners;
 };
 
 /* Part of the engine. */

@@ -18,7 +18,11 @@ static int compare_shares(const struct dtss_sched *s, const struct task *a, cons
 
 static int compare_tenants(const struct task *a, const struct task *b)
 {
-	return fair_compare(&a->lane->tenant->party, 1, &b->lane->tenant->party, 1);
+	const struct tenant *x = a->lane->tenant, *y = b->lane->tenant;
+
+	if (x->owner != NULL && x->owner->rank != y->owner->rank)
+		return x->owner->rank < y->owner->rank ? -1 : 1;
+	return fair_compare(&x->party, 1, &y->party, 1);
 }
 
 /* fairness is the result of comparing the parties of the two tasks. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
+#include "core/owner/owner.h"
 
 /*
  * L4: small tasks must not keep a large task out for ever. When a task is about to overtake a starved task on a worker that
@@ -12,6 +13,7 @@
 struct overtaking {
 	const struct task *task;
 	const struct worker *worker;
+	int by_owner; /* 1: the shares of the owners decide, not the waiting time. */
 };
 
 static const struct pool_requirement *needs_of(const struct task *t)
@@ -126,6 +128,7 @@ struct worker *reserve_review(struct dtss_sched *s, struct dtss_time now)
 
 static int may_reserve_another(const struct order *o, const struct task *t)
 {
+	const struct overtaking *by = o->context;
 	uint64_t count = 0, longest_ms = 0;
 
 	for (const struct worker *w = o->s->fair.reserved; w != NULL; w = w->next_reserved) {
@@ -136,6 +139,8 @@ static int may_reserve_another(const struct order *o, const struct task *t)
 		count++;
 		longest_ms = waited_ms > longest_ms ? waited_ms : longest_ms;
 	}
+	if (by->by_owner)
+		return owner_may_reserve(t, by->task, count);
 	return count == 0 || (count < RESERVE_WORKERS_MAX && count < longest_ms / o->s->cfg.reserve_ms);
 }
 
@@ -149,16 +154,43 @@ static int is_overtaken(const struct order *o, const struct task *t)
 	return may_reserve_another(o, t) && reserve_place(o->s, t) == NULL;
 }
 
+/* S21: an owner of small tasks would otherwise take every resource that becomes free, whatever its share. */
+static struct task *overtaken_owner(const struct order *o, const struct task *t)
+{
+	struct task *best = NULL;
+
+	for (const struct lane *lane = t->queue->fair.keyless.lanes; lane != NULL; lane = lane->next) {
+		for (const struct lane *each = lane; each != NULL; each = each->aged) {
+			struct task *large = line_next_tenant(each->line);
+
+			if (large != NULL && order_by_tenant(large, t) &&
+			    (best == NULL || large->ready.id < best->ready.id) && is_overtaken(o, large))
+				best = large;
+		}
+	}
+	return best;
+}
+
 int reserve_instead(struct dtss_sched *s, struct dtss_time now, const struct task *t, struct worker *w)
 {
-	const struct overtaking by = { t, w };
+	struct overtaking by = { t, w, 1 };
 	const struct order o = { s, now, is_overtaken, &by, 1 };
-	struct task *large = w->reserved_for == NULL && needs_of(t)->resource_count > 0 ? order_choose(&o) : NULL;
+	struct task *large;
 
+	if (w->reserved_for != NULL || needs_of(t)->resource_count == 0)
+		return 0;
+	large = t->queue->fair.by_owner ? overtaken_owner(&o, t) : NULL;
+	by.by_owner = large != NULL;
+	if (large == NULL && s->fair.starved != 0 && s->cfg.reserve_ms != 0)
+		large = order_choose(&o);
 	if (large == NULL)
 		return 0;
 	if (gate_closed(s, now, large))
 		return gate_divert(s, now, large) != 0 ? DTSS_E_NOMEM : 1;
+	if (by.by_owner && !large->ready.starved) {
+		starve_mark(s, large, 0, 1);
+		task_arm(s, now, large);
+	}
 	if (!large->ready.starved || !fair_ahead(s, large, t))
 		return 0;
 	DTSS_ASSERT(keeps_out(large, t));

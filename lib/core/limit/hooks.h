@@ -20,9 +20,11 @@ struct limits {
 	struct bucket_timer *heap;
 	struct limit *kept; /* a list of the keys whose waiters wait for a reserved place */
 	size_t heap_count, heap_cap;
-	size_t buckets;   /* that are charged */
-	size_t overrides; /* keys with stored settings */
-	uint64_t now_ns;  /* mono: the latest tick. Rate limits open only in a tick. */
+	size_t buckets;    /* that are charged */
+	size_t overrides;  /* keys with stored settings */
+	size_t policies;   /* queues with a policy */
+	uint64_t now_ns;   /* mono: the latest tick. Rate limits open only in a tick. */
+	char refusal[192]; /* the text of the latest problem with a cap */
 };
 
 static inline int limit_named(const struct dtss_task_spec *spec)

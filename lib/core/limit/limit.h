@@ -178,6 +178,7 @@ void debounce_release(struct dtss_sched *s, struct task *t);
 /* --- limit_store.c --- */
 enum limit_record { LIMIT_RECORD_SETTINGS, LIMIT_RECORD_BUCKET };
 struct limit_settings {
+	struct dtss_queue_policy policy;
 	struct quota overrides[LIMITER_KINDS];
 	uint32_t max_waiting, weight;
 	uint8_t paused, shared;

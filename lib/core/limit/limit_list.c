@@ -23,6 +23,7 @@ static int queue_describe(const struct queue *q, struct dtss_queue_view *ret_vie
 		v.rate_burst = rate->burst;
 		v.max_waiting = q->limit->max_waiting;
 		v.weight = q->limit->weight;
+		v.policy = q->policy;
 	}
 	memcpy(ret_view, &v, v.size);
 	return 0;

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/body/queue_policy.h"
 #include "codec/spec.h"
+#include "core/limit/caps.h"
 #include "core/limit/limit.h"
 
 /* The operations that change queue settings and key overrides. A queue with settings stays in the table of queues. */
 #define SHARE_LIMIT_FIELDS (DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE)
-#define SHARE_QUEUE_FIELDS (SHARE_LIMIT_FIELDS | DTSS_SHARE_PAUSED | DTSS_SHARE_MAX_WAITING | DTSS_SHARE_WEIGHT)
+#define SHARE_QUEUE_FIELDS                                                                                             \
+	(SHARE_LIMIT_FIELDS | DTSS_SHARE_PAUSED | DTSS_SHARE_MAX_WAITING | DTSS_SHARE_WEIGHT | DTSS_SHARE_POLICY)
 #define SHARE_KEY_FIELDS (SHARE_LIMIT_FIELDS | DTSS_SHARE_SHARED)
 
 /* The members of both public structures. */
@@ -12,6 +15,7 @@ struct share_change {
 	uint64_t fields, concurrency;
 	struct dtss_rate rate;
 	uint64_t paused, max_waiting, weight, shared;
+	struct dtss_queue_policy policy;
 };
 
 uint32_t limit_max_waiting(const struct queue *q)
@@ -83,7 +87,7 @@ static int share_set(struct dtss_sched *s, struct dtss_time now, const struct li
 		     const struct share_change *c)
 {
 	struct limit *l = limit_get_named(s, name, queue);
-	struct limit_settings to;
+	struct limit_settings to = { 0 };
 	int error;
 
 	if (!l)
@@ -98,9 +102,11 @@ static int share_set(struct dtss_sched *s, struct dtss_time now, const struct li
 	to.weight = c->fields & DTSS_SHARE_WEIGHT ? (uint32_t)c->weight : l->weight;
 	to.paused = c->fields & DTSS_SHARE_PAUSED ? (uint8_t)c->paused : l->paused;
 	to.shared = c->fields & DTSS_SHARE_SHARED ? (uint8_t)c->shared : l->shared;
+	if (queue)
+		to.policy = l->queue->policy;
 	if (l->root && l->root->shared && (c->concurrency || c->rate.count))
 		error = sched_problem(s, DTSS_E_STATE, "owner", "no owner, because the key is shared", 0);
-	else
+	else if ((error = caps_merge(s, &to.policy, &c->policy)) == 0)
 		error = limit_configure(s, now, l, &to);
 	limit_put(s, l);
 	return error;
@@ -137,10 +143,13 @@ int dtss_sched_queue_set(struct dtss_sched *s, struct dtss_time now, const struc
 				   .rate = { NULL, in.rate_count, in.rate_period_ms, in.rate_burst },
 				   .paused = in.paused,
 				   .max_waiting = in.max_waiting,
-				   .weight = in.weight };
+				   .weight = in.weight,
+				   .policy = in.policy };
 	error = share_check_name(s, "queue", in.queue);
 	if (!error)
 		error = share_check(s, &c, SHARE_QUEUE_FIELDS);
+	if (!error)
+		error = queue_policy_check(&in.policy, in.fields, &s->problem);
 	if (!error && s->queues.count >= s->cfg.queues_max && !queue_find(s, in.queue))
 		error = sched_problem(s, DTSS_E_FULL, "queue", "fewer queues in use", 0);
 	return error ? error : share_set(s, now, &name, in.queue, &c);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/body/queue_policy.h"
 #include "core/dispatch/fair.h"
 #include "core/driver.h"
 #include "core/limit/limit.h"
+#include "core/owner/owner.h"
 
 /*
  * The values in which settings and buckets are stored:
@@ -124,7 +126,7 @@ int limit_override_next(const struct dtss_sched *s, const void **at, struct dtss
 static int settings_any(const struct limit_settings *to)
 {
 	return to->overrides[LIMITER_CONCURRENCY].count || to->overrides[LIMITER_RATE].count || to->max_waiting ||
-	       to->weight || to->paused || to->shared;
+	       to->weight || to->paused || to->shared || to->policy.set;
 }
 
 /* The caller holds a reference of its own. */
@@ -142,6 +144,8 @@ static void settings_apply(struct dtss_sched *s, struct limit *l, const struct l
 	if (l->type == LIMIT_QUEUE) {
 		l->limiters[LIMITER_CONCURRENCY].running = l->queue->fair.party.running;
 		fair_set_weight(s, l->queue, l->weight);
+		s->limits.policies += (size_t)((to->policy.set != 0) - (l->queue->policy.set != 0));
+		l->queue->policy = to->policy;
 	}
 	if (l->shared != to->shared)
 		limit_share(s, l, to->shared);
@@ -153,20 +157,11 @@ static void settings_apply(struct dtss_sched *s, struct limit *l, const struct l
 	}
 }
 
-int limit_configure(struct dtss_sched *s, struct dtss_time now, struct limit *l, const struct limit_settings *to)
+static size_t settings_encode(const struct limit *l, const struct limit_settings *to, uint8_t *data, size_t cap)
 {
-	char name[LIMIT_VALUE_NAME_MAX];
-	uint8_t data[LIMIT_RECORD_MAX];
-	const int reshared = l->shared != to->shared;
 	struct wire_out out;
-	int error;
 
-	if (!l->configured && !settings_any(to))
-		return 0;
-	if (!l->configured && l->type == LIMIT_KEY && s->limits.overrides >= DTSS_LIMIT_OVERRIDES_MAX)
-		return sched_problem(s, DTSS_E_FULL, "key", "at most 100000 keys with overrides", 0);
-	limit_value_name(l, LIMIT_RECORD_SETTINGS, name);
-	limit_record_begin(&out, l, data, sizeof data);
+	limit_record_begin(&out, l, data, cap);
 	wire_put32(&out, to->overrides[LIMITER_CONCURRENCY].count);
 	wire_put32(&out, to->overrides[LIMITER_RATE].count);
 	wire_put32(&out, to->overrides[LIMITER_RATE].burst);
@@ -175,9 +170,33 @@ int limit_configure(struct dtss_sched *s, struct dtss_time now, struct limit *l,
 	wire_put32(&out, to->weight);
 	wire_put8(&out, to->paused);
 	wire_put8(&out, to->shared);
+	if (!to->policy.set)
+		return limit_record_end(&out);
+	wire_put_news(&out, WIRE_NEWS_KIND | QUEUE_POLICY_NEWS);
+	queue_policy_put(&out, &to->policy);
+	return wire_end(&out);
+}
+
+int limit_configure(struct dtss_sched *s, struct dtss_time now, struct limit *l, const struct limit_settings *to)
+{
+	char name[LIMIT_VALUE_NAME_MAX];
+	uint8_t data[LIMIT_RECORD_MAX + QUEUE_POLICY_BYTES];
+	const int reshared = l->shared != to->shared;
+	struct owner_switch change = { 0 };
+	int error;
+
+	if (!l->configured && !settings_any(to))
+		return 0;
+	if (!l->configured && l->type == LIMIT_KEY && s->limits.overrides >= DTSS_LIMIT_OVERRIDES_MAX)
+		return sched_problem(s, DTSS_E_FULL, "key", "at most 100000 keys with overrides", 0);
+	limit_value_name(l, LIMIT_RECORD_SETTINGS, name);
 	if (reshared && bucket_merge_reserve(s, l, to->shared) != 0)
 		return DTSS_E_NOMEM;
-	error = value_put(s, now, name, settings_any(to) ? data : NULL, limit_record_end(&out));
+	error = l->type == LIMIT_QUEUE ? owner_switch_prepare(s, l->queue, &to->policy, &change) : 0;
+	if (!error)
+		error = value_put(s, now, name, settings_any(to) ? data : NULL,
+				  settings_encode(l, to, data, sizeof data));
+	owner_switch_end(s, now, &change, !error);
 	if (error)
 		return error;
 	settings_apply(s, l, to);
@@ -200,7 +219,13 @@ static int settings_load(struct dtss_sched *s, struct limit *l, struct wire_in *
 	to.weight = wire_in_range(in, wire_get32(in), 0, DTSS_WEIGHT_MAX);
 	to.paused = (uint8_t)wire_in_range(in, wire_get8(in), 0, is_queue);
 	to.shared = (uint8_t)wire_in_range(in, wire_get8(in), 0, !is_queue && !l->root);
-	if (in->failed || !limit_rate_valid(&to.overrides[LIMITER_RATE]) || !settings_any(&to))
+	if (in->failed || !limit_rate_valid(&to.overrides[LIMITER_RATE]))
+		return DTSS_E_CORRUPT;
+	if (wire_get_news(in, is_queue ? QUEUE_POLICY_NEWS : 0) & QUEUE_POLICY_NEWS)
+		queue_policy_get(in, &to.policy);
+	if (in->failed)
+		return wire_error(in);
+	if (to.policy.remove || !settings_any(&to))
 		return DTSS_E_CORRUPT;
 	settings_apply(s, l, &to);
 	return 0;
@@ -219,7 +244,8 @@ static int limit_load(struct dtss_sched *s, struct dtss_time now, struct value *
 		error = opened->record == LIMIT_RECORD_SETTINGS ? settings_load(s, l, &opened->in) :
 								  bucket_load(s, now, l, v, &opened->in);
 	limit_put(s, l);
-	(void)wire_get_news(&opened->in, 0);
+	if (opened->record != LIMIT_RECORD_SETTINGS)
+		(void)wire_get_news(&opened->in, 0);
 	return error ? error : wire_close(&opened->in);
 }
 
@@ -235,7 +261,7 @@ int limits_lead(struct dtss_sched *s, struct dtss_time now)
 		if (rc == 1)
 			rc = limit_load(s, now, v, &opened);
 	}
-	return rc;
+	return rc < 0 ? rc : owner_switch_loaded(s, now);
 }
 
 void limits_drop(struct dtss_sched *s)

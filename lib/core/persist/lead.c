@@ -4,6 +4,7 @@
 #include "core/engine.h"
 #include "core/flow/flow.h"
 #include "base/sort.h"
+#include "core/owner/owner.h"
 
 /*
  * From records to an engine that decides: joins what was loaded, starts every lease in full, and continues every wait
@@ -370,6 +371,7 @@ int dtss_sched_lead(struct dtss_sched *s, struct dtss_time now, uint64_t epoch)
 		if (dtss_task_state_terminal(t->state) && (depend_awaited(t) || !task_live(t)))
 			depend_enqueue(s, t);
 	lead_start_workers(s, now);
+	owner_lead(s, now);
 	lead_start_keys(s, now);
 	once_lead(s, now);
 	groups_settle(s);

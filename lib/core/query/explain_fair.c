@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/sentence.h"
 #include "core/dispatch/fair.h"
+#include "core/owner/owner.h"
 #include "core/query/explain_owner.h"
 
 /* Explains how fair share, ageing, reservations and tag preferences affect a task. */
@@ -34,6 +35,19 @@ static void write_tenant(struct sentence *out, const struct tenant *tenant)
 	sentence_add(out, " running)");
 }
 
+static void explain_owners(const struct dtss_sched *s, const struct task *t, const struct task *next,
+			   struct sentence *out)
+{
+	sentence_add(out, "; fair share favors ");
+	owner_explain(s, next, out);
+	if (fair_same_party(s, next, t)) {
+		sentence_add(out, next == t ? ", and this task is next" : ", whose earlier tasks go first");
+		return;
+	}
+	sentence_add(out, " over ");
+	owner_explain(s, t, out);
+}
+
 static void explain_next_slot(const struct dtss_sched *s, const struct task *t, const struct task *next,
 			      struct sentence *out)
 {
@@ -42,6 +56,10 @@ static void explain_next_slot(const struct dtss_sched *s, const struct task *t, 
 
 	if (!by_share && !by_tenant && (next->queue != t->queue || s->fair.shares.parties == 1))
 		return;
+	if (by_tenant && t->queue->fair.by_owner) {
+		explain_owners(s, t, next, out);
+		return;
+	}
 	if (next != t && fair_same_party(s, next, t)) {
 		sentence_add(out, by_tenant && t->lane->tenant->key != NULL ?
 					  "; other tasks with the same fair key go first" :

@@ -3,6 +3,7 @@
 #include "core/dispatch/fair.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
+#include "core/owner/owner.h"
 #include "core/task/snooze.h"
 
 int attempt_reserve(struct dtss_sched *s, struct task *t, uint32_t count)
@@ -141,6 +142,8 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	find_add_worker(s, t->ready.id, w->name);
 	fair_served(s, t);
 	attempt_link(s, t, w);
+	if (t->queue->fair.by_owner)
+		owner_started(s, now, t);
 	batch_mark_task(s, t, MARK_ATTEMPT);
 	task_move(s, now, t, DTSS_TASK_LEASED, DTSS_CAUSE_NONE);
 	action_assign(s, t, s->cfg.lease_ms);
@@ -269,6 +272,8 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	DTSS_ASSERT(a);
 	wall_note(s, now, t);
 	attempt_unlink(s, t, a->worker);
+	if (t->queue->fair.by_owner)
+		owner_update(s, now, t->queue);
 	if (t->tries->progress)
 		progress_free(s, t);
 	a->worker = NULL;

@@ -6,6 +6,7 @@
 #include "core/driver.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
+#include "core/limit/caps.h"
 #include "core/task/delay.h"
 
 /*
@@ -331,19 +332,29 @@ static void delay_resolve(struct dtss_time now, struct dtss_task_spec *spec)
 	spec->delay_ms = 0;
 }
 
-/* S2: the stored task has a start time, but its key stands for the delay, which is the same in every submission. */
-static int delay_prepare(struct dtss_sched *s, struct dtss_time now, struct dtss_task_spec *spec, uint64_t *hash)
+/* S2: the stored task gets a start time for its delay, and its queue's defaults. Its key stands for what was submitted. */
+static int prepare_asked_hash(struct dtss_sched *s, const struct dtss_task_spec *spec, uint64_t *hash)
 {
 	size_t len = 0;
-	int error = 0;
+	int error;
 
-	if (spec->key && !*hash) {
-		error = prepare_encode(s, spec, &len);
-		if (!error)
-			error = submit_key_hash(s, spec, s->scratch, len, hash);
-	}
-	delay_resolve(now, spec);
-	return error;
+	if (!spec->key || *hash)
+		return 0;
+	error = prepare_encode(s, spec, &len);
+	return error ? error : submit_key_hash(s, spec, s->scratch, len, hash);
+}
+
+/* A repeated submission finds its task even if the cap has been lowered since. */
+static int task_prepare_capped(struct dtss_sched *s, const struct dtss_task_spec *spec, struct prepare *how,
+			       struct task **ret_task, uint64_t *ret_known)
+{
+	struct dtss_resource room[DTSS_RESOURCES_MAX];
+	struct dtss_task_spec filled = *spec;
+	int error = key_of(s, spec) ? 0 : caps_check(s, spec, 0);
+
+	if (!error && caps_fill(s, &filled, room))
+		error = prepare_asked_hash(s, spec, &how->hash);
+	return error ? error : task_prepare(s, &filled, how, ret_task, ret_known);
 }
 
 /* The next one: what it waits for among the others has ids by now. */
@@ -363,12 +374,15 @@ static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct sub
 	}
 	if (in->specs[i].flags & DTSS_SPEC_UNIQUE)
 		how->hash = 0;
-	if (!error && delay_ms)
-		error = delay_prepare(s, now, &in->specs[i], &how->hash);
+	if (!error && delay_ms) {
+		error = prepare_asked_hash(s, &in->specs[i], &how->hash);
+		delay_resolve(now, &in->specs[i]);
+	}
 	how->replaces = !error && in->specs[i].debounce && debounce_replaces(s, now, &in->specs[i]);
 	how->waits = (delay_ms || in->specs[i].debounce) && sched_since(s, RULES_0_4);
 	if (!error)
-		error = task_prepare(s, &in->specs[i], how, ret_task, ret_known);
+		error = s->limits.policies ? task_prepare_capped(s, &in->specs[i], how, ret_task, ret_known) :
+					     task_prepare(s, &in->specs[i], how, ret_task, ret_known);
 	if (!error && how->waits)
 		delay_extend(*ret_task, now, delay_ms * NS_PER_MS);
 	return error;
@@ -454,10 +468,12 @@ int submit_again(struct dtss_sched *s, struct dtss_time now, const struct dtss_t
 	const struct prepare how = { .id = s->meta.next_task, .only_index = kin->exceeds, .replaces = kin->exceeds };
 	struct task *t = NULL;
 	struct dtss_task_spec timed = *spec;
+	struct dtss_resource room[DTSS_RESOURCES_MAX];
 	int error = spec_check_fields(spec, &s->problem);
 
 	if (!error) {
 		delay_resolve(now, &timed);
+		(void)caps_fill(s, &timed, room);
 		error = task_prepare(s, &timed, &how, &t, NULL);
 	}
 	if (error) {

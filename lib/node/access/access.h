@@ -40,6 +40,9 @@ int node_access_runs(struct dtss_node *n, struct node_request *r, const struct d
 /* Gives a task without a queue the default queue of p. */
 int node_access_default_queue(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
 			      struct dtss_task_spec *spec);
+/* Gives the default user of p's token to the commands that name none. */
+int node_access_default_user(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
+			     struct dtss_task_spec *specs, size_t count);
 /* Checks a valid specification, and gives it its owner, which may be NULL. */
 int node_access_stamp(struct dtss_node *n, struct node_request *r, struct dtss_task_spec *spec, const char *owner,
 		      size_t index);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "codec/body/queue_policy.h"
 #include "node/access/audit_log.h"
 #include "node/access/access.h"
 
@@ -34,6 +35,19 @@ static void share_note_rate(char detail[SHARE_DETAIL_CAP], uint64_t count, uint6
 	share_note(detail, "rate", value);
 }
 
+static void share_note_policy(char detail[SHARE_DETAIL_CAP], const struct dtss_queue_policy *policy)
+{
+	char value[24];
+
+	for (int rule = 0; rule < QUEUE_RULES; rule++) {
+		(void)snprintf(value, sizeof value, "%lld", (long long)policy->values[rule]);
+		if (queue_policy_has(policy, rule))
+			share_note(detail, queue_rule_name(rule), rule == DTSS_QUEUE_FAIR_BY_OWNER ? "owner" : value);
+		else if (policy->remove >> rule & 1)
+			share_note(detail, queue_rule_name(rule), "none");
+	}
+}
+
 static void share_describe_queue(char detail[SHARE_DETAIL_CAP], struct dtss_audit_entry *entry,
 				 const struct dtss_queue_settings *s)
 {
@@ -50,6 +64,7 @@ static void share_describe_queue(char detail[SHARE_DETAIL_CAP], struct dtss_audi
 		share_note_number(detail, "max_waiting", s->max_waiting);
 	if (s->fields & DTSS_SHARE_WEIGHT)
 		share_note_number(detail, "weight", s->weight);
+	share_note_policy(detail, &s->policy);
 }
 
 static void share_describe_limit(char detail[SHARE_DETAIL_CAP], struct dtss_audit_entry *entry,

@@ -107,6 +107,8 @@ static int schedules_stamp(struct dtss_node *n, struct node_request *r, struct d
 		if (old != NULL && !access_owns(r->principal, old->task))
 			schedules_restore(&tasks[i], old);
 	}
+	if (node_access_default_user(n, r, owner, tasks, plan_task_count(def)))
+		return 1;
 	def->task = tasks;
 	return (def->task_count == 0 && node_access_joins(n, r, tasks, 0)) || schedules_check_groups(n, r, def) ||
 	       schedules_check_trigger(n, r, r->principal, def->signal);

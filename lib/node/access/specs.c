@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "codec/request.h"
 #include "codec/scope.h"
+#include "codec/spec.h"
 #include "core/driver.h"
 #include "node/access/access.h"
 
@@ -48,6 +49,23 @@ int node_access_default_queue(struct dtss_node *n, struct node_request *r, const
 		return 0;
 	node_answer(n, r, DTSS_E_NOMEM, 0);
 	return 1;
+}
+
+/* A handler runs inside its worker's process, so only commands get the user. */
+int node_access_default_user(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
+			     struct dtss_task_spec *specs, size_t count)
+{
+	const struct dtss_token *token = NULL;
+	const int rc = p->user_count > 0 ? token_get(n->sched, p->name, &r->keep, &token) : DTSS_E_NOT_FOUND;
+
+	if (rc < 0 && rc != DTSS_E_NOT_FOUND) {
+		node_answer(n, r, rc, 0);
+		return 1;
+	}
+	for (size_t i = 0; rc == 0 && (token->flags & DTSS_TOKEN_DEFAULT_USER) && i < count; i++)
+		if (spec_is_command(&specs[i]) && (specs[i].user == NULL || specs[i].user[0] == '\0'))
+			specs[i].user = p->users[0];
+	return 0;
 }
 
 /* The scheduler finds the runs of a schedule and the parts of an array by these labels. */
@@ -130,5 +148,5 @@ int node_access_submit(struct dtss_node *n, struct node_request *r, struct dtss_
 			specs[i].owner = node_access_key_owner(n, &specs[i], specs[i].owner);
 	}
 	request->u.submit.specs = specs;
-	return 0;
+	return node_access_default_user(n, r, r->principal, specs, count);
 }

@@ -87,6 +87,7 @@ static int token_names_fit(const char *const *names, size_t count, size_t count_
 static int token_check_rights(struct token_change *c)
 {
 	const struct dtss_principal *who = &c->who;
+	const size_t default_users = (c->token.flags & DTSS_TOKEN_DEFAULT_USER) != 0;
 
 	if (who->role < DTSS_ROLE_ADMIN || who->role >= DTSS_ROLE_END)
 		return token_refuse(c, DTSS_E_INVALID, "role", "admin, operator, submitter, reader or worker");
@@ -96,11 +97,16 @@ static int token_check_rights(struct token_change *c)
 		return token_refuse(c, DTSS_E_INVALID, "run_as", "at most 32 names of 1 to 54 bytes");
 	if (who->queue_count > 0 && (who->role == DTSS_ROLE_ADMIN || who->role == DTSS_ROLE_OPERATOR))
 		return token_refuse(c, DTSS_E_INVALID, "queues", "none, because admins and operators use all queues");
-	if (who->user_count > 0 && who->role != DTSS_ROLE_SUBMITTER)
+	if (default_users > 0 && (who->user_count == 0 || who->role > DTSS_ROLE_SUBMITTER))
+		return token_refuse(c, DTSS_E_INVALID, "user",
+				    "a default user only for an admin, operator or submitter");
+	if (default_users > 0 && !node_gate_pass(c->n))
+		return token_refuse(c, DTSS_E_UNSUPPORTED, "user", "no default user " GATE_UNTIL_UPGRADED);
+	if (who->user_count > default_users && who->role != DTSS_ROLE_SUBMITTER)
 		return token_refuse(c, DTSS_E_INVALID, "run_as", "none, because it applies only to the role submitter");
-	if ((c->token.flags & ~(uint32_t)DTSS_TOKEN_INVITATION) != 0)
-		return token_refuse(c, DTSS_E_INVALID, "flags", "0 or DTSS_TOKEN_INVITATION");
-	if (c->token.flags != 0 && (who->role != DTSS_ROLE_WORKER || c->token.expires_ns == 0))
+	if ((c->token.flags & ~(uint32_t)(DTSS_TOKEN_INVITATION | DTSS_TOKEN_DEFAULT_USER)) != 0)
+		return token_refuse(c, DTSS_E_INVALID, "flags", "0, DTSS_TOKEN_INVITATION or DTSS_TOKEN_DEFAULT_USER");
+	if ((c->token.flags & DTSS_TOKEN_INVITATION) && (who->role != DTSS_ROLE_WORKER || c->token.expires_ns == 0))
 		return token_refuse(c, DTSS_E_INVALID, "role", "the role worker and an expiry time for an invitation");
 	if (token_is_dead(&c->token, c->now))
 		return token_refuse(c, DTSS_E_INVALID, "expires", "a time in the future");

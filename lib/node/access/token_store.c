@@ -11,7 +11,9 @@
 #define TOKEN_VALUE_NAME_CAP (sizeof TOKEN_VALUE_PREFIX + DTSS_OWNER_LEN_MAX)
 #define TOKEN_BYTES_MAX                                                                                                \
 	(192 + (size_t)(1 + DTSS_PRINCIPAL_QUEUES_MAX + DTSS_PRINCIPAL_USERS_MAX) * (DTSS_NAME_LEN_MAX + 5))
-#define TOKEN_FLAGS (DTSS_TOKEN_INVITATION | DTSS_TOKEN_REVOKED | DTSS_TOKEN_SUCCESSOR | DTSS_TOKEN_ROTATED)
+#define TOKEN_FLAGS                                                                                                    \
+	(DTSS_TOKEN_INVITATION | DTSS_TOKEN_REVOKED | DTSS_TOKEN_SUCCESSOR | DTSS_TOKEN_ROTATED |                      \
+	 DTSS_TOKEN_DEFAULT_USER)
 
 static void token_value_name(const char *name, char ret_name[TOKEN_VALUE_NAME_CAP])
 {

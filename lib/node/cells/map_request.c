@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "codec/body/body.h"
+#include "codec/body/queue_policy.h"
 #include "core/driver.h"
 #include "node/cells/map_change.h"
 #include "node/cells/place/place.h"
@@ -115,16 +116,19 @@ static struct dtss_queue_settings status_settings(struct dtss_node *n, const cha
 	struct dtss_queue_view v = { .size = sizeof v };
 
 	(void)dtss_sched_queue_get(n->sched, queue, &v); /* An unknown queue has no settings. */
+	if (v.policy.set != 0)
+		v.policy.remove = QUEUE_RULES_ALL & ~v.policy.set;
 	return (struct dtss_queue_settings){ .size = sizeof(struct dtss_queue_settings),
 					     .queue = queue,
-					     .fields = MAP_QUEUE_FIELDS,
+					     .fields = MAP_QUEUE_FIELDS | (v.policy.set != 0 ? DTSS_SHARE_POLICY : 0),
 					     .paused = v.paused,
 					     .concurrency = v.concurrency,
 					     .rate_count = v.rate_count,
 					     .rate_period_ms = v.rate_period_ms,
 					     .rate_burst = v.rate_burst,
 					     .max_waiting = v.max_waiting,
-					     .weight = v.weight };
+					     .weight = v.weight,
+					     .policy = v.policy };
 }
 
 void map_respond_status(struct dtss_node *n, struct node_request *r, const char *queue, int with_copy)

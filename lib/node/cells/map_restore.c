@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "node/access/audit_log.h"
 #include "node/cells/map_change.h"
+#include "node/cells/peer.h"
 
 /*
  * After a restore, or a failover of its database, the store of cell 0 may lack versions that other cells have. Cell 0 then
@@ -207,6 +208,21 @@ static void restore_audit_unknown(struct dtss_node *n, const struct node_request
 		n->torn = 1; /* An action must not be stored without its entry. */
 }
 
+/* A cell that cannot decode one token refuses all later changes of tokens, including revocations. */
+static int restore_token_is_too_new(const struct dtss_node *n, const struct dtss_token_request *request)
+{
+	if (n->cells == NULL || request->op != DTSS_TOKEN_CREATE || request->token == NULL ||
+	    !(request->token->flags & DTSS_TOKEN_DEFAULT_USER))
+		return 0;
+	for (size_t cell = 0; cell < DTSS_CELLS_MAX; cell++) {
+		const struct cell_peer *peer = n->cells->peers[cell];
+
+		if (peer != NULL && (peer->down_ns != DTSS_NEVER || cell_peer_is_older(peer)))
+			return 1;
+	}
+	return 0;
+}
+
 /* An unknown name is recorded too, because a lost version may have it. */
 int cell_map_admit_token(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			 const struct dtss_token_request *request)
@@ -221,6 +237,12 @@ int cell_map_admit_token(struct dtss_node *n, struct dtss_time now, struct node_
 			r, &(struct dtss_problem){ DTSS_CELL_FIELD,
 						   "tokens can be changed only in cell 0; send the request there", 0 });
 		return DTSS_E_STATE;
+	}
+	if (restore_token_is_too_new(n, request)) {
+		node_answer_words(r, &(struct dtss_problem){
+					     "user",
+					     "no default user until every cell is reachable and runs release 0.4", 0 });
+		return DTSS_E_UNSUPPORTED;
 	}
 	rc = map_check_store(n, now);
 	if (rc < 0 || n->map == NULL || !n->map->is_recovering || (rc = cell_map_newest(n, &r->keep, &map)) < 0)

@@ -35,7 +35,7 @@ static void forecast_copy_queues(struct forecast *f, struct dtss_time now)
 
 	while (!f->keep->failed && dtss_sched_queue_next(f->node->sched, name, &q) == 0) {
 		name = keep_string(f->keep, q.queue);
-		if ((q.paused | q.concurrency | q.rate_count | q.weight) == 0 ||
+		if ((q.paused | q.concurrency | q.rate_count | q.weight | q.policy.set) == 0 ||
 		    (share = forecast_add_share(f)) == NULL)
 			continue;
 		share->debt_ns = queue_rate_debt_ns(f->node->sched, now, name);
@@ -47,6 +47,9 @@ static void forecast_copy_queues(struct forecast *f, struct dtss_time now)
 							     .rate_period_ms = q.rate_period_ms,
 							     .rate_burst = q.rate_burst,
 							     .weight = q.weight };
+		/* Defaults and caps do not concern tasks that have already been accepted. */
+		share->queue.policy.set = q.policy.set & 1U << DTSS_QUEUE_FAIR_BY_OWNER;
+		share->queue.policy.values[DTSS_QUEUE_FAIR_BY_OWNER] = q.policy.values[DTSS_QUEUE_FAIR_BY_OWNER];
 	}
 }
 
@@ -187,6 +190,7 @@ static int forecast_set_limits(struct forecast *f, const struct forecast_share *
 	int rc;
 
 	settings.fields = DTSS_SHARE_PAUSED | DTSS_SHARE_CONCURRENCY | DTSS_SHARE_RATE | DTSS_SHARE_REMOVE;
+	settings.fields |= settings.policy.set != 0 ? DTSS_SHARE_POLICY : 0;
 	settings.paused = f->eta != NULL && settings.paused;
 	settings.weight = 0;
 	rc = dtss_sched_queue_set(f->engine, forecast_now(f), &settings);

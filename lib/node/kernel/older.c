@@ -78,6 +78,12 @@ static void older_strip_3(const struct dtss_principal *p, struct dtss_task_spec 
 			when[i] = when[i] == DTSS_AFTER_ELSE ? DTSS_AFTER_NOTOK : DTSS_AFTER_OK;
 }
 
+static void older_strip_policy(const struct dtss_queue_view *view)
+{
+	if (view != NULL)
+		memset(&((struct dtss_queue_view *)view)->policy, 0, sizeof view->policy);
+}
+
 void node_older_response_3(struct node_request *r)
 {
 	struct dtss_answer *a = &r->answer;
@@ -86,6 +92,10 @@ void node_older_response_3(struct node_request *r)
 	char field[32];
 
 	node_answer_each_spec(r, older_strip_3);
+	if (a->type == DTSS_REQUEST_QUEUE_SET)
+		older_strip_policy(a->u.queue);
+	for (size_t i = 0; a->type == DTSS_REQUEST_QUEUES && i < a->u.queues.count; i++)
+		older_strip_policy(a->u.queues.queues[i].view);
 	for (size_t i = 0; i < count; i++) {
 		const struct dtss_task_view *task = is_list ? a->u.list.tasks[i] : a->u.task;
 

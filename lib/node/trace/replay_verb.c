@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/body/queue_policy.h"
 #include "codec/parts.h"
 #include "core/driver.h"
 #include "node/trace/replay.h"
@@ -141,6 +142,8 @@ static int replay_queue_set(struct dtss_replay *r, struct wire_in *in)
 #define X(member) q.member = wire_get64(in);
 	TRACE_QUEUE_NUMBERS(X)
 #undef X
+	if (q.fields & DTSS_SHARE_POLICY)
+		queue_policy_get(in, &q.policy);
 	return replay_whole(in) ? dtss_sched_queue_set(r->sched, r->info.now, &q) : 0;
 }
 

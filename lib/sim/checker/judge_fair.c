@@ -56,8 +56,23 @@ static int same_queue(const struct judge_task *a, const struct judge_task *b)
 	return strcmp(a->queue, b->queue) == 0;
 }
 
-static int same_tenant(const struct judge_task *a, const struct judge_task *b)
+/* Only the queues of jobs have weights and fair keys. All others have the number SIM_QUEUES. */
+static uint32_t queue_number(const struct judge_task *t)
 {
+	return t->queue[0] == 'q' && t->queue[1] >= '0' && t->queue[1] < '0' + SIM_QUEUES ?
+		       (uint32_t)(t->queue[1] - '0') :
+		       SIM_QUEUES;
+}
+
+static int is_by_owner(const struct sim_judge *j, const struct judge_task *t)
+{
+	return queue_number(t) < SIM_QUEUES && j->limits.queues[queue_number(t)].by_owner;
+}
+
+static int same_tenant(const struct sim_judge *j, const struct judge_task *a, const struct judge_task *b)
+{
+	if (is_by_owner(j, a) && (a->keys.owned || b->keys.owned))
+		return same_queue(a, b) && a->keys.owned == b->keys.owned;
 	return same_queue(a, b) && a->fair.tenant == b->fair.tenant;
 }
 
@@ -66,16 +81,8 @@ static uint64_t tenant_running(const struct sim_judge *j, const struct judge_tas
 	uint64_t running = 0;
 
 	for (uint32_t i = 0; i < j->list_count[JUDGE_LIVE]; i++)
-		running += (uint64_t)same_tenant(&j->tasks[JUDGE_AT(j->live[i])], t);
+		running += (uint64_t)same_tenant(j, &j->tasks[JUDGE_AT(j->live[i])], t);
 	return running;
-}
-
-/* Only the queues of jobs have weights and fair keys. All others have the number SIM_QUEUES. */
-static uint32_t queue_number(const struct judge_task *t)
-{
-	return t->queue[0] == 'q' && t->queue[1] >= '0' && t->queue[1] < '0' + SIM_QUEUES ?
-		       (uint32_t)(t->queue[1] - '0') :
-		       SIM_QUEUES;
 }
 
 /* All unweighted queues are the share SIM_QUEUES. */
@@ -106,7 +113,10 @@ static int tenant_is_ahead(struct sim *s, const struct judge_task *u, const stru
 {
 	uint64_t own = tenant_running(&s->judge, u), other = tenant_running(&s->judge, t);
 
-	if (own != other)
+	/* Capacities and recent usage leave no event. An owner that this leader has not served is ranked by its share alone. */
+	if (is_by_owner(&s->judge, t))
+		return own == 0 && other > 0 && !u->keys.owned && *tenant_served(s, u) == 0;
+	if (own != other || s->judge.limits.had_owners) /* A switch starts the turns anew. */
 		return own < other;
 	return *tenant_served(s, t) > *tenant_served(s, u) && *tenant_served(s, t) > u->fair.ready_gift;
 }
@@ -130,7 +140,7 @@ static int is_older_than_queue(const struct sim *s, uint64_t u_id, uint64_t t_id
 	for (uint32_t i = 0; i < j->list_count[JUDGE_READY]; i++) {
 		const struct judge_task *x = &j->tasks[JUDGE_AT(j->ready[i])];
 
-		if (same_queue(x, t) && !same_tenant(x, t) && !is_older(s, u_id, j->ready[i]))
+		if (same_queue(x, t) && !same_tenant(j, x, t) && !is_older(s, u_id, j->ready[i]))
 			return 0;
 	}
 	return is_older(s, u_id, t_id);
@@ -150,7 +160,7 @@ int judge_fair_ahead(struct sim *s, uint64_t u_id, uint64_t t_id)
 		return share_usage(j, u_share, t_share) < share_usage(j, t_share, u_share);
 	if (!same_queue(u, t))
 		return is_older_than_queue(s, u_id, t_id);
-	return same_tenant(u, t) ? is_older(s, u_id, t_id) : tenant_is_ahead(s, u, t);
+	return same_tenant(j, u, t) ? is_older(s, u_id, t_id) : tenant_is_ahead(s, u, t);
 }
 
 static int needs_resources(const struct sim_judge *j, const struct judge_task *t)
@@ -163,7 +173,8 @@ static int needs_resources(const struct sim_judge *j, const struct judge_task *t
 
 int judge_may_reserve(const struct sim *s, const struct judge_task *t, uint64_t now_ns)
 {
-	return may_have_waited(s, t, s->judge.cfg.reserve_ms, now_ns) && needs_resources(&s->judge, t);
+	return (s->judge.limits.had_owners || may_have_waited(s, t, s->judge.cfg.reserve_ms, now_ns)) &&
+	       needs_resources(&s->judge, t);
 }
 
 /* Returns 1 if the task would fit on the worker once that is idle, but does not fit now. */
@@ -182,7 +193,9 @@ int judge_may_be_reserved(const struct sim *s, const struct judge_worker *w, con
 {
 	const struct sim_judge *j = &s->judge;
 
-	for (uint32_t i = 0; j->cfg.reserve_ms != 0 && needs_resources(j, t) && i < j->list_count[JUDGE_READY]; i++) {
+	for (uint32_t i = 0; (j->cfg.reserve_ms != 0 || j->limits.had_owners) && needs_resources(j, t) &&
+			     i < j->list_count[JUDGE_READY];
+	     i++) {
 		const struct judge_task *large = &j->tasks[JUDGE_AT(j->ready[i])];
 
 		if (large != t && judge_may_reserve(s, large, now_ns) && waits_for_room(j, large, w))
@@ -249,7 +262,7 @@ void judge_fair_grant(struct sim *s, uint64_t id, const struct judge_worker *w, 
 			continue;
 		if (share_of(j, u) != share_of(j, t))
 			SOMETIMES(s, SIM_PROBE_GRANT_BY_WEIGHT);
-		if (same_queue(u, t) && !same_tenant(u, t))
+		if (same_queue(u, t) && !same_tenant(j, u, t))
 			SOMETIMES(s, SIM_PROBE_GRANT_BY_TENANT);
 	}
 	*tenant_served(s, t) = j->gifts + 1;

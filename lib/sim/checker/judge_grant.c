@@ -41,7 +41,7 @@ static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, 
 		    judge_limited(j, u))
 			continue;
 		if ((u->requirement == t->requirement && !judge_may_be_reserved(s, w, u, j->event_ns) &&
-		     (w->changes == 0 || j->cfg.reserve_ms == 0)) ||
+		     (w->changes == 0 || (j->cfg.reserve_ms == 0 && !j->limits.had_owners))) ||
 		    grant_somebody_fits(s, u)) {
 			sim_violate(s, "S21", "a task was assigned before one that is ahead of it", id, j->ready[i]);
 			return;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/body/queue_policy.h"
 #include "codec/wire.h"
 #include "sim/checker/judge_impl.h"
 
@@ -52,6 +53,8 @@ void judge_limit_record(struct sim *s, const struct dtss_value_record *r, uint32
 	to->weight = wire_get32(&in);
 	to->paused = (uint8_t)wire_get8(&in);
 	to->shared = (uint8_t)wire_get8(&in);
+	to->by_owner = (wire_get32(&in) & QUEUE_POLICY_NEWS) != 0; /* The operator sets no other rule. */
+	all->had_owners |= to->by_owner;
 }
 
 /* Returns the index of the limiter of the task's queue; SIM_QUEUES if the operator never changes that queue. */
@@ -164,7 +167,7 @@ static int limit_may_be_kept(const struct sim_judge *j, const struct judge_task 
 {
 	const uint32_t own = limit_sets(&j->limits, t).concurrency;
 
-	for (uint32_t n = 0; j->cfg.reserve_ms != 0 && n < j->list_count[JUDGE_READY]; n++) {
+	for (uint32_t n = 0; (j->cfg.reserve_ms != 0 || j->limits.had_owners) && n < j->list_count[JUDGE_READY]; n++) {
 		const struct judge_task *other = &j->tasks[JUDGE_AT(j->ready[n])];
 		const uint32_t both = own & limit_sets(&j->limits, other).concurrency;
 

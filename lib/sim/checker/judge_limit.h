@@ -25,7 +25,7 @@ struct judge_keys {
 struct judge_settings {
 	uint32_t concurrency, weight;
 	struct judge_rate rate;
-	uint8_t paused, shared;
+	uint8_t paused, shared, by_owner;
 };
 
 /* A queue, a key without an owner, or a key with one. Times are on the leader's monotonic clock. */
@@ -45,6 +45,7 @@ struct judge_limits {
 	struct judge_limiter limiters[JUDGE_LIMITERS];
 	uint64_t now_ns; /* of the latest event or check; 0: not known */
 	int changing;    /* The current batch changes settings, and its events do not say when. */
+	int had_owners;  /* A queue has been shared by owner, so tasks may reserve workers without waiting. */
 };
 
 #endif

@@ -337,8 +337,9 @@ void client_access_answer(struct sim *s, const struct sim_call *call, const stru
 int client_access_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, const struct dtss_request *r);
 
 /* --- client_limit.c --- */
-int client_weights(const struct sim *s); /* 1: the operator changes the weights of queues */
-int client_limits(const struct sim *s);  /* 1: this run has limits */
+int client_fair_by_owner(const struct sim *s); /* 1: a change of a weight also switches fair share by owner */
+int client_weights(const struct sim *s);       /* 1: the operator changes the weights of queues */
+int client_limits(const struct sim *s);        /* 1: this run has limits */
 void client_limit_spec(uint32_t number, int debounces, struct dtss_task_spec *spec); /* Adds the keys of that job. */
 void client_limit_turn(struct sim *s);
 void client_limit_answer(struct sim *s);

@@ -16,6 +16,11 @@ int client_weights(const struct sim *s)
 	return draw_is_fair(s) && client_uses(s, USE_LIST);
 }
 
+int client_fair_by_owner(const struct sim *s)
+{
+	return client_weights(s) && client_uses(s, USE_GPUS);
+}
+
 /* Tasks disagree about concurrency limits. They agree about rates, which only the operator changes. */
 void client_limit_spec(uint32_t number, int debounces, struct dtss_task_spec *spec)
 {
@@ -75,6 +80,11 @@ int client_limit_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 		k.rate_count = q.rate_count = call->more;
 		k.rate_period_ms = q.rate_period_ms = 1000;
 		k.rate_burst = q.rate_burst = call->more - 1;
+	}
+	if (call->kind == DTSS_SHARE_WEIGHT && client_fair_by_owner(s)) {
+		q.fields |= DTSS_SHARE_POLICY;
+		q.policy.values[DTSS_QUEUE_FAIR_BY_OWNER] = call->arg != 0;
+		*(call->arg ? &q.policy.set : &q.policy.remove) = 1U << DTSS_QUEUE_FAIR_BY_OWNER;
 	}
 	if (call->more == 0)
 		k.fields = q.fields |= DTSS_SHARE_REMOVE;

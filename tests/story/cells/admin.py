@@ -106,6 +106,7 @@ def mistakes_are_explained():
 def a_queue_moves_and_its_old_cell_is_removed():
     first, second, third = deployment(3)
     same(second.spawn("queue", "set", "mail", "--cells", "2", "--concurrency", "3").finish()[1], "")
+    first.dtss("queue", "set", "mail", "--max-priority", "4")
     task = first.submit(queue="mail", key="k")
     first.dtss("schedule", "add", "s", "--every", "1h", "--queue", "mail", "--", "true")
     same(rows(second), [["0", "up", "0", "0", "0", first.url, "*"], ["1", "up", "0", "0", "0", second.url, "-"],
@@ -117,6 +118,8 @@ def a_queue_moves_and_its_old_cell_is_removed():
     first.dtss("schedule", "rm", "s")
     has(first.spawn("queue", "set", "mail", "--cells", "1").finish()[1], "cell 2 still has task keys", "for up to ")
     same([(queue["concurrency"], queue.get("weight")) for queue in first.call("/queues")["queues"]], [(3, None)])
+    has(first.dtss("submit", "--queue", "mail", "--priority", "5", "true", status=1), "at most 4 (the queue's cap)")
+    eventually(lambda: first.request("/tokens", {"name": "ann", "role": "submitter", "user": "a1"}).status == 201)
     same(second.submit(queue="mail", key="k"), task)
     has(first.dtss("cell", "rm", "2", status=1), "may hold task keys", "--force")
     same(third.dtss("cell", "rm", "2", "--force"), "removed cell 2\n")

@@ -89,7 +89,7 @@ def the_messages_have_every_member_of_the_http_api():
     for_the_cli = "here", "here_boot", "here_host", "here_env", "input", "input_min"
     compare_schema(document, schemas["Task"], fields("Task", "spec") + fields("TaskSpec"), "Task", for_the_cli)
     compare_schema(document, schemas["Worker"], fields("Worker"), "Worker")
-    for_null = "remove_concurrency", "remove_max_waiting", "remove_weight"
+    for_null = [field.name for field in fields("QueueSettings") if field.name.startswith("remove_")]
     for name in "Queue", "QueueSettings", "Limit", "LimitSettings":
         compare_schema(document, schemas[name], fields(name, "overridden", *for_null), name, ("overridden",))
     for_pages = ("store",)  # gRPC has only event streams, whose cursor contains the store.
@@ -572,6 +572,11 @@ def queues_and_limits_are_set_and_listed():
     same((queue.concurrency, queue.weight), (2, 0))
     queue = api.SetQueue(queue="a/b", settings={"paused": False, "remove_concurrency": True})
     same((queue.paused, queue.concurrency, queue.rate), (False, 0, "6/m"))
+    queue = api.SetQueue(queue="a/b", settings={"max_gpu": 0, "max_priority": -1, "fair_by": "owner"})
+    same((queue.HasField("max_gpu"), queue.max_priority, queue.fair_by), (True, -1, "owner"))
+    fails("INVALID_ARGUMENT", "at most -1 (the queue's cap)", lambda: submit(api, queue="a/b", priority=1))
+    queue = api.SetQueue(queue="a/b", settings={"remove_max_gpu": True, "fair_by": "none"})
+    same((queue.HasField("max_gpu"), queue.max_priority, queue.fair_by), (False, -1, ""))
     submit(api, concurrency={"db": 3, "api": 1})
     same([(each.name, each.waiting, each.tasks["all"]) for page in pages(api.ListQueues, limit=1)
           for each in page.queues], [("a/b", 0, 0), ("default", 1, 1)])

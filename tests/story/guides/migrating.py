@@ -214,6 +214,8 @@ SLURM = {
     "--hold": ("state $(dtss submit CELL ./job.sh)", "held\n"),
     "--chdir=DIR": ("DIR=/; dtss run CELL pwd", "/\n"),
     "--export=NONE": ("export MINE=1; dtss run printenv MINE; status dtss run CELL printenv MINE", "1\n1\n"),
+    "$SLURM_CPUS_PER_TASK": ("dtss run --cpus 2 -- sh -c 'echo CELL'", "2\n"),
+    "$SLURM_MEM_PER_NODE": ("dtss run --mem 1G -- sh -c 'echo CELL'", "1073741824\n"),
     "$SLURM_JOB_ID": ("id=$(dtss submit --wait -- sh -c 'echo CELL'); [ $(dtss logs $id) = $id ]", ""),
     "$SLURM_ARRAY_TASK_ID": ("dtss logs --array $(dtss submit --wait --array 4,6 -- sh -c 'echo CELL')", "4\n6\n"),
     DIFFERENCES: ("""

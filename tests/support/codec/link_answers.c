@@ -144,7 +144,7 @@ static const struct dtss_group groups[] = {
 	{ .size = sizeof groups[0], .name = "flac" },
 };
 
-static const struct dtss_queue_view queue = { sizeof queue, "night", 1, 2, 3, 4000, 5, 6, 7, 8, 9, 10 };
+static const struct dtss_queue_view queue = { sizeof queue, "night", 1, 2, 3, 4000, 5, 6, 7, 8, 9, 10, { 0 } };
 static const struct dtss_queue_counts queues[] = { { "night", { 9, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12 }, &queue } };
 static const struct dtss_limit_view limit = { sizeof limit, "db", "alice", 6, 1, 2, 3, 4000, 5, 6, 7, 8 };
 static const struct dtss_limit_view plain_limit = { .size = sizeof plain_limit, .key = "gpu" };
@@ -250,7 +250,7 @@ const struct answer_held *linked_answer(uint32_t type)
 	link_is_full(&stats, sizeof stats);
 	link_is_full(&events[0], sizeof events[0]);
 	link_is_full(&schedules[0], sizeof schedules[0]);
-	link_is_full(&queue, sizeof queue);
+	link_is_full(&queue, offsetof(struct dtss_queue_view, policy)); /* The sample has the bytes of 0.3. */
 	link_is_full(&limit, sizeof limit);
 	link_is_full(&run, sizeof run);
 	link_is_full(&run_page, sizeof run_page);

@@ -66,7 +66,9 @@ static const struct dtss_schedule_request schedule_request = {
 	.signal = "file:",
 };
 
-static const struct dtss_queue_settings queue_settings = { sizeof queue_settings, "night", 31, 1, 2, 3, 4000, 5, 6, 7 };
+static const struct dtss_queue_settings queue_settings = {
+	sizeof queue_settings, "night", 31, 1, 2, 3, 4000, 5, 6, 7, { 0 }
+};
 static const struct dtss_limit_settings limit_settings = { sizeof limit_settings, "db", "alice", 38, 2, 3, 4000, 5, 1 };
 static const struct dtss_limit_query limit_query = { sizeof limit_query, "db", "alice", "api", "bob", 9 };
 
@@ -180,7 +182,7 @@ const struct dtss_request *linked_request(uint32_t type)
 	link_is_full(&many, sizeof many);
 	link_is_full(&heartbeat, sizeof heartbeat);
 	link_is_full(&schedule_request, sizeof schedule_request);
-	link_is_full(&queue_settings, sizeof queue_settings);
+	link_is_full(&queue_settings, offsetof(struct dtss_queue_settings, policy)); /* It has the bytes of 0.3. */
 	link_is_full(&limit_settings, sizeof limit_settings);
 	link_is_full(&limit_query, sizeof limit_query);
 	link_is_full(&runs, sizeof runs);

@@ -48,6 +48,19 @@ START_TEST(each_type_comes_back)
 }
 END_TEST
 
+START_TEST(a_queue_policy_comes_back)
+{
+	struct answer_held sample = *linked_answer(DTSS_REQUEST_QUEUE_SET), *held;
+	struct dtss_queue_view view = *sample.answer.u.queue;
+
+	view.policy = (struct dtss_queue_policy){ 0x7ff, 0, { 1, 2, 3, 4, 5, 6, 7, 8, -9, 10, 1 } };
+	sample.answer.u.queue = &view;
+	held = through_bytes(&sample);
+	link_same_answer(&sample, held);
+	discard(held);
+}
+END_TEST
+
 START_TEST(each_refusal_comes_back)
 {
 	struct answer_held sample = link_refusal((uint32_t)_i), *held;
@@ -269,6 +282,7 @@ Suite *suite_unit_answer(void)
 	TCase *tc = tcase_create("answer");
 
 	tcase_add_loop_test(tc, each_type_comes_back, 0, LINK_TYPES_END);
+	tcase_add_test(tc, a_queue_policy_comes_back);
 	tcase_add_loop_test(tc, each_refusal_comes_back, 0, LINK_TYPES_END);
 	tcase_add_test(tc, a_refusal_has_only_a_problem);
 	tcase_add_test(tc, a_signal_has_a_count_and_nothing_to_show);

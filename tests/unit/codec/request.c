@@ -53,6 +53,20 @@ START_TEST(each_type_comes_back)
 }
 END_TEST
 
+START_TEST(a_queue_policy_comes_back)
+{
+	struct dtss_request sample = *linked_request(DTSS_REQUEST_QUEUE_SET), *request;
+	struct dtss_queue_settings settings = *sample.u.queue_settings;
+
+	settings.fields |= DTSS_SHARE_POLICY;
+	settings.policy = (struct dtss_queue_policy){ 0x7fe, 1, { 0, 2, 3, 4, 5, 6, 7, 8, -9, 10, 1 } };
+	sample.u.queue_settings = &settings;
+	request = through_bytes(&sample);
+	link_same_request(&sample, request);
+	discard(request);
+}
+END_TEST
+
 START_TEST(each_type_without_more_comes_back)
 {
 	struct dtss_request sample, *request;
@@ -221,6 +235,7 @@ Suite *suite_unit_request(void)
 	TCase *tc = tcase_create("request");
 
 	tcase_add_loop_test(tc, each_type_comes_back, 0, LINK_TYPES_END);
+	tcase_add_test(tc, a_queue_policy_comes_back);
 	tcase_add_loop_test(tc, each_type_without_more_comes_back, 0, LINK_TYPES_END);
 	tcase_add_test(tc, an_unknown_type_still_has_a_token);
 	tcase_add_test(tc, a_text_that_is_too_long_is_said_to_be);

@@ -16,11 +16,29 @@ import { isAvailable } from "./worker_parts.js";
 
 /**
  * @typedef {{name: string, tasks: import("./parts.js").Counts, paused?: boolean, concurrency?: number, rate?: string,
- *   max_waiting?: number, weight?: number, cells?: number[]}} Queue
+ *   max_waiting?: number, weight?: number, cells?: number[], fair_by?: string} & Record<string, unknown>} Queue
  */
 /** @typedef {import("./worker_parts.js").Worker} Worker */
 
 const ALWAYS = ["ready", "running", "succeeded", "failed"];
+const QUANTITIES = [
+  { member: "cpu", noun: "CPUs", unit: 1000 },
+  { member: "memory", noun: "memory (GiB)", unit: 2 ** 30 },
+  { member: "gpu", noun: "GPUs", unit: 1 },
+  { member: "timeout_ms", noun: "timeout (minutes)", unit: 60000 },
+  { member: "priority", noun: "priority", unit: 1 },
+];
+
+/** @param {Queue} queue @returns {import("./share_parts.js").Setting[]} */
+function defaultsAndCaps(queue) {
+  return QUANTITIES.flatMap(({ member, noun, unit }) =>
+    Object.entries({ default: "Default", max: "Maximum" }).map(([prefix, word]) => {
+      const name = `${prefix}_${member}`;
+      const value = name in queue ? Number((Number(queue[name]) / unit).toFixed(5)) : undefined;
+      return { name, label: `${word} ${noun}`, hint: "", value, unit };
+    }),
+  );
+}
 
 /** @param {Queue} queue @param {Worker[]} workers */
 function serving(queue, workers) {
@@ -36,20 +54,24 @@ function serving(queue, workers) {
 }
 
 /** @param {Queue} queue */
-function settingsText({ concurrency, rate, max_waiting: waiting, weight, cells }) {
+function settingsText(queue) {
+  const { concurrency, rate, max_waiting: waiting, weight, cells } = queue;
   return [
     cells && `In ${cellNames(cells)}`,
     concurrency && `Concurrency ${number(concurrency)}`,
     rate && `Rate ${rate}`,
     waiting && `At most ${number(waiting)} waiting`,
     weight && `Weight ${number(weight)}`,
+    queue.fair_by && `Fair share by ${queue.fair_by}`,
+    ...defaultsAndCaps(queue).map(({ label, value }) => value !== undefined && `${label} ${value}`),
   ]
     .filter(Boolean)
     .join(" · ");
 }
 
 /** @param {Queue} queue */
-function edit({ name, concurrency, rate, max_waiting: waiting, weight }) {
+function edit(queue) {
+  const { name, concurrency, rate, max_waiting: waiting, weight } = queue;
   return editSettings({
     title: `Settings of ${name}`,
     path: `/queues/${encodeURIComponent(name)}/set`,
@@ -58,7 +80,9 @@ function edit({ name, concurrency, rate, max_waiting: waiting, weight }) {
       { name: "rate", label: "Rate", hint: "Starts per period, such as 10/s or 100/5m.", value: rate },
       { name: "max_waiting", label: "Maximum waiting tasks", hint: "More are rejected.", value: waiting },
       { name: "weight", label: "Weight", hint: "The queue's share of the slots, relative to others.", value: weight },
+      { name: "fair_by", label: "Fair share by", hint: "Enter owner for equal shares.", value: queue.fair_by },
     ],
+    caps: defaultsAndCaps(queue),
   });
 }
 

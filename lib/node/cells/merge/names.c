@@ -156,7 +156,8 @@ static int merge_queue_differs(const struct dtss_queue_view *a, const struct dts
 	b = b != NULL ? b : &none;
 	return a->paused != b->paused || a->concurrency != b->concurrency || a->rate_count != b->rate_count ||
 	       a->rate_period_ms != b->rate_period_ms || a->rate_burst != b->rate_burst ||
-	       a->max_waiting != b->max_waiting || a->weight != b->weight;
+	       a->max_waiting != b->max_waiting || a->weight != b->weight ||
+	       memcmp(&a->policy, &b->policy, sizeof a->policy) != 0;
 }
 
 static int merge_limit_differs(const struct dtss_limit_view *a, const struct dtss_limit_view *b)

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/body/queue_policy.h"
 #include "codec/parts.h"
 #include "node/ops/ops.h"
 #include "codec/trace.h"
@@ -14,12 +15,14 @@ int node_engine_queue_set(struct dtss_node *n, struct dtss_time now, const struc
 	struct wire_out out;
 
 	if (rc < 0 || size_import(&known, sizeof known, settings) != 0 ||
-	    !node_trace_call(n, &out, TRACE_QUEUE_SET, 0, now, rc, SHARE_FRAME_BYTES))
+	    !node_trace_call(n, &out, TRACE_QUEUE_SET, 0, now, rc, SHARE_FRAME_BYTES + QUEUE_POLICY_BYTES))
 		return rc;
 	wire_put_string(&out, known.queue);
 #define X(member) wire_put64(&out, known.member);
 	TRACE_QUEUE_NUMBERS(X)
 #undef X
+	if (known.fields & DTSS_SHARE_POLICY)
+		queue_policy_put(&out, &known.policy);
 	node_trace_done(n, &out);
 	return rc;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/spec_flow.h"
+#include "core/driver.h"
 #include "node/kernel/cluster/gate.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
@@ -172,6 +173,20 @@ static void schedule_keep_project(struct dtss_node *n, struct node_request *r, c
 		((struct dtss_workflow *)r->workflow)->project = stored->project;
 }
 
+/* Returns 1 if a task exceeds a cap of its queue, and the request was answered. */
+static int schedule_refuse_caps(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def)
+{
+	struct dtss_task_spec spec;
+
+	for (size_t i = 0; i < plan_task_count(def); i++) {
+		if (size_import(&spec, sizeof spec, plan_task(def, i)) == 0 && caps_check(n->sched, &spec, i) != 0) {
+			node_answer_engine(n, r, DTSS_E_INVALID, 0);
+			return 1;
+		}
+	}
+	return 0;
+}
+
 static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t what,
 			 const struct dtss_schedule *theirs)
 {
@@ -193,7 +208,8 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 		return;
 	}
 	old = schedule_find(n, def.name, &at);
-	if (schedule_refuse_put(n, r, what, old) || after_run_check_schedule(n, r, &def, what == DTSS_SCHEDULE_CHECK))
+	if (schedule_refuse_put(n, r, what, old) || schedule_refuse_caps(n, r, &def) ||
+	    after_run_check_schedule(n, r, &def, what == DTSS_SCHEDULE_CHECK))
 		return;
 	rc = schedule_decode(n, &def, &made);
 	if (rc == 0) {

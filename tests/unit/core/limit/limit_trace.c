@@ -19,14 +19,15 @@ START_TEST(settings_and_keys_are_replayed)
 						   .queue = "q",
 						   .fields = DTSS_SHARE_PAUSED | DTSS_SHARE_CONCURRENCY |
 							     DTSS_SHARE_RATE | DTSS_SHARE_MAX_WAITING |
-							     DTSS_SHARE_WEIGHT,
+							     DTSS_SHARE_WEIGHT | DTSS_SHARE_POLICY,
 						   .paused = 1,
 						   .concurrency = 2,
 						   .rate_count = 3,
 						   .rate_period_ms = 4,
 						   .rate_burst = 5,
 						   .max_waiting = 6,
-						   .weight = 7 };
+						   .weight = 7,
+						   .policy = { .set = 1U << DTSS_QUEUE_DEFAULT_CPU, .values = { 8 } } };
 	const struct dtss_limit_settings keys[] = {
 		{ .size = sizeof keys[0], .key = "a", .fields = DTSS_SHARE_SHARED, .shared = 1 },
 		{ .size = sizeof keys[0],

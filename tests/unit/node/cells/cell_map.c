@@ -389,7 +389,7 @@ static struct dtss_queue_view queue_in(uint32_t cell)
 
 START_TEST(settings_follow_their_queue)
 {
-	const struct dtss_queue_settings settings = { sizeof settings, "mail", 31, 1, 2, 3, 4000, 5, 6, 7 };
+	const struct dtss_queue_settings settings = { sizeof settings, "mail", 31, 1, 2, 3, 4000, 5, 6, 7, { 0 } };
 
 	ck_assert_int_eq(
 		try_request((struct dtss_request){ .type = DTSS_REQUEST_QUEUE_SET, .u.queue_settings = &settings }), 0);

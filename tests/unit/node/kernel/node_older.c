@@ -118,6 +118,17 @@ START_TEST(a_client_of_release_3_gets_an_error_for_a_large_task)
 }
 END_TEST
 
+START_TEST(an_older_program_sees_a_queue_without_its_policy)
+{
+	struct dtss_queue_view view = { .size = sizeof view, .policy.set = 1U << DTSS_QUEUE_MAX_GPU };
+	const struct dtss_queue_counts counts = { .view = &view };
+	struct node_request response = { .answer = { .type = DTSS_REQUEST_QUEUES, .u.queues = { &counts, 1, 0 } } };
+
+	node_older_response_3(&response);
+	ck_assert_uint_eq(view.policy.set, 0);
+}
+END_TEST
+
 START_TEST(an_older_program_sees_a_unique_task_with_an_ordinary_key)
 {
 	struct dtss_task_spec spec = { .size = sizeof spec, .key = "k", .flags = DTSS_SPEC_UNIQUE };
@@ -243,6 +254,7 @@ Suite *suite_unit_node_older(void)
 	tcase_add_loop_test(tc, only_a_current_worker_is_sent_the_owner_and_the_sharing_fields, 0, 6);
 	tcase_add_loop_test(tc, a_program_of_release_3_gets_no_large_task, 0, 3);
 	tcase_add_loop_test(tc, a_client_of_release_3_gets_an_error_for_a_large_task, 0, 4);
+	tcase_add_test(tc, an_older_program_sees_a_queue_without_its_policy);
 	tcase_add_loop_test(tc, an_older_program_sees_a_unique_task_with_an_ordinary_key, 3, 5);
 	tcase_add_test(tc, an_older_client_sees_a_task_without_its_control_flow);
 	tcase_add_loop_test(tc, only_a_current_worker_gets_checks_and_they_do_not_add_up, 0, 2);

@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/limit/caps.h"
+#include "codec/body/queue_policy.h"
+
+/* Each quantity has two consecutive rules: its default, which also identifies the quantity here, and its cap. */
+#define CAPS_ONE_CPU 1000
+
+static const char *caps_name(int rule)
+{
+	static const char names[][8] = { "cpu", "memory", "gpu" };
+
+	return names[rule / 2];
+}
+
+static int caps_is_resource(int rule)
+{
+	return rule < DTSS_QUEUE_DEFAULT_TIMEOUT;
+}
+
+static const struct queue *caps_queue(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	const struct queue *q = s->limits.policies ? queue_find(s, spec->queue ? spec->queue : "default") : NULL;
+
+	return q && q->policy.set ? q : NULL;
+}
+
+/* Returns 0 if the task does not specify the quantity. */
+static int64_t caps_asked(const struct dtss_task_spec *spec, int rule)
+{
+	if (!caps_is_resource(rule))
+		return rule == DTSS_QUEUE_DEFAULT_TIMEOUT ? (int64_t)spec->timeout_ms : spec->priority;
+	for (size_t i = 0; i < spec->resource_count; i++)
+		if (strcmp(spec->resources[i].name, caps_name(rule)) == 0)
+			return (int64_t)spec->resources[i].amount;
+	return 0;
+}
+
+/* A task without CPUs, memory or a timeout is unlimited, so a cap implies a default. */
+static int64_t caps_default(const struct dtss_queue_policy *policy, int rule)
+{
+	const int64_t cap = policy->values[rule + 1];
+
+	if (queue_policy_has(policy, rule))
+		return policy->values[rule];
+	if (rule == DTSS_QUEUE_DEFAULT_CPU)
+		return cap < CAPS_ONE_CPU ? cap : CAPS_ONE_CPU;
+	if (rule == DTSS_QUEUE_DEFAULT_MEMORY || rule == DTSS_QUEUE_DEFAULT_TIMEOUT)
+		return cap;
+	return cap < 0 ? cap : 0;
+}
+
+/* Writes the exact value in the largest unit that divides it. A rounded cap might itself be refused. */
+static void caps_write(struct sentence *out, int rule, int64_t value)
+{
+	static const char sizes[][8] = { " bytes", "K", "M", "G", "T" }, times[][4] = { "ms", "s", "m", "h", "d" };
+	static const uint64_t steps[] = { 1000, 60, 60, 24 };
+	const int is_size = rule == DTSS_QUEUE_DEFAULT_MEMORY, is_time = rule == DTSS_QUEUE_DEFAULT_TIMEOUT;
+	uint64_t n = (uint64_t)(value < 0 ? -value : value);
+	size_t unit = 0;
+
+	if (rule == DTSS_QUEUE_DEFAULT_CPU) {
+		sentence_number(out, n / 1000);
+		sentence_add(out, n % 1000 ? "." : "");
+		for (uint64_t rest = n % 1000; rest; rest = rest % 100 * 10)
+			sentence_number(out, rest / 100);
+		sentence_add(out, n == CAPS_ONE_CPU ? " CPU" : " CPUs");
+		return;
+	}
+	for (; (is_size || is_time) && unit < 4 && n % (is_size ? 1024 : steps[unit]) == 0; unit++)
+		n /= is_size ? 1024 : steps[unit];
+	sentence_add(out, value < 0 ? "-" : "");
+	sentence_number(out, n);
+	sentence_add(out, is_size ? sizes[unit] : is_time ? times[unit] : "");
+}
+
+/* Returns NULL, or what was expected instead of the value. */
+static const char *caps_problem(struct dtss_sched *s, const struct dtss_queue_policy *policy, int rule, int64_t value)
+{
+	struct sentence out = { s->limits.refusal, sizeof s->limits.refusal - 1 };
+
+	if (!queue_policy_has(policy, rule + 1) || value <= policy->values[rule + 1])
+		return NULL;
+	sentence_add(&out, "at most ");
+	caps_write(&out, rule, policy->values[rule + 1]);
+	sentence_add(&out, " (the queue's cap), not ");
+	caps_write(&out, rule, value);
+	return s->limits.refusal;
+}
+
+int caps_merge(struct dtss_sched *s, struct dtss_queue_policy *policy, const struct dtss_queue_policy *change)
+{
+	policy->set = (policy->set | change->set) & ~change->remove;
+	for (int rule = 0; rule < QUEUE_RULES; rule++)
+		if ((change->set | change->remove) >> rule & 1)
+			policy->values[rule] = change->values[rule];
+	for (int rule = 0; rule <= DTSS_QUEUE_DEFAULT_PRIORITY; rule += 2) {
+		const char *expected = caps_problem(s, policy, rule, caps_default(policy, rule));
+
+		if (expected)
+			return sched_problem(s, DTSS_E_INVALID, queue_rule_name(rule), expected, 0);
+	}
+	return 0;
+}
+
+int caps_check(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t index)
+{
+	static const char fields[][20] = { "resources.cpu", "resources.memory", "resources.gpu", "timeout_ms",
+					   "priority" };
+	const struct queue *q = caps_queue(s, spec);
+	size_t resources = spec->resource_count;
+
+	for (int rule = 0; q && rule <= DTSS_QUEUE_DEFAULT_PRIORITY; rule += 2) {
+		const int64_t asked = caps_asked(spec, rule);
+		const char *expected = asked ? caps_problem(s, &q->policy, rule, asked) : NULL;
+
+		if (expected)
+			return sched_problem(s, DTSS_E_INVALID, fields[rule / 2], expected, index);
+		if (!asked && caps_is_resource(rule) && caps_default(&q->policy, rule) &&
+		    ++resources > DTSS_RESOURCES_MAX)
+			return sched_problem(s, DTSS_E_INVALID, "resources",
+					     "at most 16, including the queue's defaults", index);
+	}
+	return 0;
+}
+
+int caps_fill(const struct dtss_sched *s, struct dtss_task_spec *spec, struct dtss_resource room[DTSS_RESOURCES_MAX])
+{
+	const struct queue *q = caps_queue(s, spec);
+	int filled = 0;
+
+	for (int rule = 0; q && rule <= DTSS_QUEUE_DEFAULT_PRIORITY; rule += 2) {
+		const int64_t value = caps_asked(spec, rule) ? 0 : caps_default(&q->policy, rule);
+
+		if (!value)
+			continue;
+		filled = 1;
+		if (rule == DTSS_QUEUE_DEFAULT_TIMEOUT) {
+			spec->timeout_ms = (uint64_t)value;
+		} else if (rule == DTSS_QUEUE_DEFAULT_PRIORITY) {
+			spec->priority = (int32_t)value;
+		} else if (spec->resource_count < DTSS_RESOURCES_MAX) {
+			for (size_t i = 0; i < spec->resource_count; i++)
+				room[i] = spec->resources[i];
+			room[spec->resource_count++] = (struct dtss_resource){ caps_name(rule), (uint64_t)value };
+			spec->resources = room;
+		}
+	}
+	return filled;
+}

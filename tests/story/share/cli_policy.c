@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <string.h>
+#include "support/cli.h"
+
+/* Defaults, caps, default users and fair share by owner, as an administrator uses them. */
+Suite *suite_story_cli_policy(void);
+
+#define AS(name) "DTSS_TOKEN=$(cat " name ") dtss "
+
+static struct cluster c;
+static struct cli_run run;
+
+static void setup(void)
+{
+	cluster_open(&c, NULL);
+}
+
+static void teardown(void)
+{
+	cli_free(&run);
+	cluster_close(&c);
+}
+
+static void expect(const char *script, const char *text)
+{
+	cli_shell(&c, &run, script);
+	ck_assert_msg(strstr(run.out, text) || strstr(run.err, text), "%s\nprinted:\n%s\nstderr:\n%s", script, run.out,
+		      run.err);
+}
+
+static void restart(void)
+{
+	cluster_scheduler_kill(&c);
+	cluster_scheduler_start(&c);
+}
+
+START_TEST(caps_apply_to_tasks_arrays_retries_and_schedules)
+{
+	expect("dtss schedule add old --every 1d --gpus 1 -- true; dtss submit --priority 9 true; dtss cancel 1",
+	       "1\n");
+	expect("dtss queue set default --max-mem 1G --max-gpus 0 --max-priority 0 --max-timeout 2h --json", "max_gpu");
+	restart();
+	expect("dtss queue ls", "\t--max-mem 1G --max-gpus 0 --max-timeout 2h --max-priority 0\n");
+	expect("dtss submit --mem 1025M true", "expected at most 1G (the queue's cap), not 1025M");
+	expect("dtss submit --array 1-3 --timeout 3h true", "at most 2h (the queue's cap)");
+	expect("dtss retry 1", "at most 0 (the queue's cap), not 9");
+	expect("dtss schedule add new --every 1d --gpus 1 -- true", "at most 0 (the queue's cap), not 1");
+	expect("dtss schedule fire old", "at most 0 (the queue's cap), not 1");
+	expect("dtss queue set default --default-mem 2G", "at most 1G (the queue's cap), not 2G");
+	expect("dtss queue set default --default-mem 4000", "a size of at least 1M");
+	expect("dtss queue set default --max-priority none; dtss retry 1", "2\n");
+}
+END_TEST
+
+START_TEST(a_task_is_told_its_resources)
+{
+	cluster_agent(&c, CLUSTER_SAME, "one", NULL);
+	expect("DTSS_CPUS=7 dtss run sh -c 'echo [$DTSS_CPUS$DTSS_MEMORY]'", "[]\n");
+	expect("dtss queue set default --default-cpus 0.5 --default-mem 64M;"
+	       "dtss submit --wait --array 1-2 sh -c 'echo $DTSS_CPUS $DTSS_MEMORY'; dtss logs 2[2]",
+	       "1 67108864\n");
+}
+END_TEST
+
+START_TEST(commands_get_the_default_user_of_their_token)
+{
+	expect("dtss token create ann --role submitter --run-as lab --user a1 >ann;"
+	       "dtss token create op --role operator --user o1 >op; dtss token rotate ann >ann; dtss token ls",
+	       "default:a1,lab");
+	expect("dtss token create r --role reader --user r1", "only for an admin, operator or submitter");
+	restart();
+	expect(AS("ann") "submit true; dtss show 1 --json", "\"a1\"");
+	expect(AS("ann") "submit --user lab true; dtss show 2 --json", "\"lab\"");
+	expect(AS("op") "submit true; dtss show 3 --json", "\"o1\"");
+	expect(AS("ann") "schedule add s --every 1d -- true; dtss schedule fire s; dtss show 4 --json", "\"a1\"");
+}
+END_TEST
+
+START_TEST(an_owner_does_not_wait_for_the_array_of_another)
+{
+	cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "1", NULL);
+	expect("for name in ann bob; do dtss token create $name --role submitter >$name; done;" AS(
+		       "ann") "submit --array 1-3 -- sh -c \"$PWD/probe wait $PWD/go; echo ann >>$PWD/order\";"
+			      "until dtss why '1[1]' | grep -q running; do sleep 0.02; done;" AS(
+				      "bob") "submit -- sh -c \"echo bob >>$PWD/order\"",
+	       "1\n6\n");
+	expect("dtss queue set default --fair-by owner; dtss why 6", "favors owner \"bob\" (0% of the slots)");
+	expect(AS("ann") "why '1[2]'", "favors another owner (0% of the slots) over owner \"ann\" (100% of the slots)");
+	expect("touch go; dtss wait 1 6; xargs <order", "ann bob ann ann\n");
+}
+END_TEST
+
+Suite *suite_story_cli_policy(void)
+{
+	Suite *s = suite_create("story_cli_policy");
+	TCase *t = tcase_create("cli_policy");
+
+	tcase_set_timeout(t, 60);
+	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_test(t, caps_apply_to_tasks_arrays_retries_and_schedules);
+	tcase_add_test(t, a_task_is_told_its_resources);
+	tcase_add_test(t, commands_get_the_default_user_of_their_token);
+	tcase_add_test(t, an_owner_does_not_wait_for_the_array_of_another);
+	suite_add_tcase(s, t);
+	return s;
+}
