@@ -88,6 +88,10 @@ static void daemon_reload(struct agent_daemon *d)
 	struct token token = { 0 };
 	int rc;
 
+	tool_fini(&d->gpu_tool);
+	d->attempts.detects_gpus = d->machine.detects_gpus;
+	if (d->attempts.detects_gpus)
+		gpus_detect_start(&d->gpu_tool, GPUS_DETECT_MS);
 	if (d->ca_copy[0] && ca_copy(d->settings->tls.ca, d->ca_copy, &problem) != 0)
 		log_line(LOG_ERROR, "SIGHUP: tasks keep the current CA certificates: %s", problem.sentence);
 	rc = credentials_reread(d->settings, &token, &problem);
@@ -99,6 +103,25 @@ static void daemon_reload(struct agent_daemon *d)
 		log_line(LOG_ERROR, "SIGHUP: reload failed, keeping the current token: out of memory");
 	else
 		log_line(LOG_INFO, "SIGHUP: reloaded the token; changing options requires a restart");
+}
+
+/* nvidia-smi can hang for longer than a lease, so the main loop does not wait for it. */
+static void daemon_detect_gpus(struct agent_daemon *d, struct dtss_time now, uint64_t *ret_until_ns)
+{
+	const uint64_t again_ns = now.mono_ns + TOOL_POLL_MS * NS_PER_MS;
+	const uint32_t before = d->machine.gpus.count;
+	uint32_t present;
+
+	if (!gpus_detect_poll(&d->gpu_tool, 0, &present)) {
+		*ret_until_ns = again_ns < *ret_until_ns ? again_ns : *ret_until_ns;
+		return;
+	}
+	d->attempts.detects_gpus = 0;
+	machine_set_gpus(&d->machine, present);
+	if (dtss_agent_resources(d->engine, now, d->machine.resources, d->machine.count) != 0)
+		log_line(LOG_ERROR, "SIGHUP: cannot offer the detected GPUs: out of memory");
+	else if (before > 0 || d->machine.gpus.count > 0)
+		log_line(LOG_INFO, "SIGHUP: offering gpu=%u (previously %u)", d->machine.gpus.count, before);
 }
 
 static void daemon_signals(struct agent_daemon *d, struct dtss_time now)
@@ -389,6 +412,8 @@ static void daemon_round(struct agent_daemon *d, uint64_t *ret_until_ns)
 	containers_receive(&d->containers, now);
 	*ret_until_ns = attempts_step(&d->attempts, now);
 	containers_send(&d->containers, now, ret_until_ns);
+	if (d->attempts.detects_gpus)
+		daemon_detect_gpus(d, now, ret_until_ns);
 	capacity_step(&d->capacity, d->engine, now, ret_until_ns);
 	(void)dtss_agent_tick(d->engine, now);
 	daemon_tell_fenced(d, now);

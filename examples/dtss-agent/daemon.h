@@ -60,6 +60,8 @@ struct agent_daemon {
 	char replaces[JOURNAL_ENDED_MAX][DTSS_TAG_LEN_MAX + 1]; /* tags that declare earlier agents dead, or empty */
 	struct guard guard;
 	struct capacity capacity;
+	struct machine machine; /* as in the settings, but with the GPUs that were detected last */
+	struct tool gpu_tool;
 	struct cgroup_home cgroups;
 	struct enforcer enforcer;
 	struct reexec reexec;

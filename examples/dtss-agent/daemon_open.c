@@ -331,7 +331,7 @@ static int daemon_open_attempts(struct agent_daemon *d)
 		.client = &d->client,
 		.journal = &d->journal,
 		.capacity = &d->capacity,
-		.gpus = &s->machine.gpus,
+		.gpus = &d->machine.gpus,
 		.cgroups = &d->cgroups,
 		.enforcer = &d->enforcer,
 		.accounts = &d->accounts,
@@ -396,6 +396,7 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings, c
 		log_line(LOG_ERROR, "cannot set up signals: %s", strerror(errno));
 		return 1;
 	}
+	d->machine = settings->machine;
 	capacity_init(&d->capacity, settings->slots ? settings->slots : machine_slots());
 	if ((rc = kernel_check()) != 0 || (rc = daemon_open_accounts(d)) != 0 || (rc = daemon_open_cgroups(d)) != 0 ||
 	    (rc = daemon_open_journal(d, base, saved)) != 0 || (rc = daemon_open_dir(d, base, saved != NULL)) != 0)
@@ -423,6 +424,7 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings, c
 void agent_daemon_close(struct agent_daemon *d)
 {
 	tool_fini(&d->reexec.check);
+	tool_fini(&d->gpu_tool);
 	attempts_fini(&d->attempts);
 	containers_close(&d->containers);
 	for (size_t i = 0; i < sizeof d->boots / sizeof d->boots[0]; i++)

@@ -38,28 +38,43 @@ static void gpus_warn(const char *reason)
 		 reason);
 }
 
-uint32_t gpus_detect(uint64_t timeout_ms)
+void gpus_detect_start(struct tool *tool, uint64_t timeout_ms)
 {
 	static const char *const argv[] = { "nvidia-smi", "--list-gpus", NULL };
-	enum tool_state state;
-	struct tool tool;
-	uint32_t count = 0;
-	int err = tool_start(&tool, argv, "", timeout_ms);
+	const int err = tool_start(tool, argv, "", timeout_ms);
 
-	if (err != 0) {
-		if (err != ENOENT)
-			gpus_warn(strerror(err));
+	if (err != 0 && err != ENOENT)
+		gpus_warn(strerror(err));
+}
+
+int gpus_detect_poll(struct tool *tool, int wait_ms, uint32_t *ret_count)
+{
+	enum tool_state state;
+
+	*ret_count = 0;
+	if (tool->pid == 0)
+		return 1;
+	state = tool_poll(tool, wait_ms);
+	if (state == TOOL_RUNNING)
 		return 0;
-	}
-	while ((state = tool_poll(&tool, TOOL_POLL_MS)) == TOOL_RUNNING)
-		continue;
 	if (state == TOOL_TIMED_OUT)
 		gpus_warn("it did not finish in time");
 	else if (state != TOOL_EXITED)
 		gpus_warn("its output is too long");
-	else if ((count = gpus_count_lines(tool.out)) == 0)
-		gpus_warn(tool.out[0] ? tool.out : tool.err[0] ? tool.err : "it listed no device");
-	tool_fini(&tool);
+	else if ((*ret_count = gpus_count_lines(tool->out)) == 0)
+		gpus_warn(tool->out[0] ? tool->out : tool->err[0] ? tool->err : "it listed no device");
+	tool_fini(tool);
+	return 1;
+}
+
+uint32_t gpus_detect(uint64_t timeout_ms)
+{
+	struct tool tool;
+	uint32_t count;
+
+	gpus_detect_start(&tool, timeout_ms);
+	while (!gpus_detect_poll(&tool, TOOL_POLL_MS, &count))
+		continue;
 	return count;
 }
 
@@ -205,7 +220,7 @@ int gpu_claim_take(struct gpu_claim *claim, const struct gpus *gpus, const struc
 		}
 	}
 	if (count < claim->wanted)
-		return EBUSY;
+		return claim->wanted > gpus->count ? ENODEV : EBUSY;
 	if (count > 0 && !(claim->ids = malloc(count * sizeof gpus->ids[0])))
 		return ENOMEM;
 	for (uint32_t n = 0; n < gpus->count; n++)

@@ -32,6 +32,10 @@ struct gpu_claim {
 
 /* Returns the number of GPUs that nvidia-smi lists. If that program exists but fails, it logs a warning and returns 0. */
 uint32_t gpus_detect(uint64_t timeout_ms);
+/* The same without blocking. gpus_detect_poll() returns 1 once the count is known. */
+struct tool;
+void gpus_detect_start(struct tool *tool, uint64_t timeout_ms);
+int gpus_detect_poll(struct tool *tool, int wait_ms, uint32_t *ret_count);
 /*
  * Takes the IDs from visible, a value of CUDA_VISIBLE_DEVICES. Like CUDA, it stops at the first entry that is neither a
  * UUID nor an index below present. If visible is NULL, the IDs are 0 to present - 1.
@@ -43,7 +47,7 @@ int gpu_claim_init(struct gpu_claim *claim, const struct gpus *gpus, const struc
 		   char detail[DTSS_DETAIL_LEN_MAX + 1]);
 /* Adds the devices of a claim to busy. */
 void gpu_claim_mark(const struct gpu_claim *claim, struct gpu_set *busy);
-/* Takes devices that are not busy. Returns 0, EBUSY if too few are free, or ENOMEM. */
+/* Takes devices that are not busy. Returns 0, EBUSY if too few are free, ENODEV if too few are left, or ENOMEM. */
 int gpu_claim_take(struct gpu_claim *claim, const struct gpus *gpus, const struct gpu_set *busy);
 /* Returns the task's CUDA_VISIBLE_DEVICES, possibly in indices, or NULL if the variable stays as it is. */
 const char *gpu_claim_visible(const struct gpu_claim *claim, char indices[GPU_INDICES_CAP]);

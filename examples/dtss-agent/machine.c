@@ -141,13 +141,21 @@ const char *machine_find_gpus(struct machine *m, int known)
 	} else {
 		if (!known)
 			gpus_init(&m->gpus, visible, gpus_detect(GPUS_DETECT_MS));
-		if (m->count < DTSS_RESOURCES_MAX)
+		m->detects_gpus = m->count < DTSS_RESOURCES_MAX;
+		if (m->detects_gpus)
 			machine_found(m, GPUS_RESOURCE, m->gpus.count, -1);
 		else if (m->gpus.count > 0)
 			log_line(LOG_WARNING, "offering no GPUs, because a worker can have at most %d resources",
 				 DTSS_RESOURCES_MAX);
 	}
 	return NULL;
+}
+
+void machine_set_gpus(struct machine *m, uint32_t present)
+{
+	m->count -= m->gpus.count > 0; /* Detected GPUs are the last resource. */
+	gpus_init(&m->gpus, getenv(GPUS_VARIABLE), present);
+	machine_found(m, GPUS_RESOURCE, m->gpus.count, -1);
 }
 
 uint32_t machine_slots(void)

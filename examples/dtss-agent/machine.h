@@ -13,6 +13,7 @@ struct machine {
 	struct dtss_resource resources[DTSS_RESOURCES_MAX];
 	size_t count;
 	struct gpus gpus;
+	int detects_gpus; /* 0: --resource has set their number */
 };
 
 /* "NAME=AMOUNT", kept by reference with its '=' replaced. NULL: fine; else a sentence. */
@@ -22,6 +23,8 @@ void machine_look(struct machine *m);
 /* Chooses the GPUs' IDs, and detects the resource "gpu" unless it was offered. If m->gpus is known already, nothing
  * is detected. Returns NULL or an error message. */
 const char *machine_find_gpus(struct machine *m, int known);
+/* Replaces the detected GPUs. The remaining devices keep their positions, so the claims of running tasks stay valid. */
+void machine_set_gpus(struct machine *m, uint32_t present);
 /* Returns the default number of slots: the CPUs that the affinity mask and CPU quotas allow, rounded up. */
 uint32_t machine_slots(void);
 /* How often the kernel has killed for want of memory, on the whole machine. 0: it does not say. */

@@ -146,7 +146,7 @@ const struct command commands[] = {
 	  .run = command_drain, .operation = "drain" },
 	{ "cordon", "WORKER...", "Stop assigning tasks to workers, as drain does, but list them as cordoned.", 1,
 	  INT_MAX, .run = command_worker_verb, .operation = "cordon" },
-	{ "uncordon", "WORKER...", "Let drained or cordoned workers receive tasks again.", 1, INT_MAX,
+	{ "uncordon", "WORKER...", "Let drained, cordoned or paused workers receive tasks again.", 1, INT_MAX,
 	  .run = command_worker_verb, .operation = "uncordon" },
 	{ "queue ls", "", "List the queues with their settings and load.", 0, 0, .run = command_queue_ls },
 	{ "queue pause", "QUEUE...",

@@ -284,6 +284,8 @@ static const struct option_def options[] = {
 	{ "wait", NULL, "wait for the runs to finish; exit with 0 if all of them succeeded", FLAG(wait),
 	  .commands = "rerun" },
 	{ "reason", "TEXT", "record why the task was marked", .set = set_filter, .commands = "mark" },
+	{ "reason", "TEXT", "record why the workers are out of service; dtss workers shows it", .set = set_filter,
+	  .commands = "drain cordon" },
 	{ "dry-run", NULL, "print what would be done, but change nothing", FLAG(dry_run),
 	  .commands = "schedule.backfill schedule.import rerun apply" },
 	{ "key", "KEY", "idempotency key: a signal sent again with the same KEY is ignored", .set = signal_set_key,

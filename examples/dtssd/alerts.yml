@@ -98,6 +98,13 @@ groups:
         annotations:
           summary: "{{ $value }} tasks are ready, but no worker is online"
           description: "Run `dtss workers` to see when each worker was last seen."
+      - alert: DtssWorkerPaused
+        expr: dtss_workers_paused > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Workers are paused, because tasks fail there and succeed elsewhere
+          description: "Run `dtss workers` to see a failed task of each. Repair the worker, then run `dtss uncordon WORKER`."
       - alert: DtssQueueStands
         expr: >
           sum by (instance, queue) (dtss_tasks{state="ready"}) > 0

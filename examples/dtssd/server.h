@@ -308,8 +308,8 @@ void server_touch(struct server *s, uint64_t task);
 /* openapi.c: the description of the API, made from the routes and what they take and give. */
 json_t *openapi_document(void);
 extern const struct json_shape api_v1_beat, api_v1_status, api_v1_place, api_v1_placement, api_v1_worker;
-extern const struct json_shape api_task_page, api_task_removed, api_worker_page, api_worker_name, api_log_length,
-	api_log_gap;
+extern const struct json_shape api_task_page, api_task_removed, api_worker_page, api_worker_name, api_worker_reason,
+	api_log_length, api_log_gap;
 extern const struct json_shape api_schedule_page, api_signal_sent, api_schedule_name, api_schedule_put_query,
 	api_schedule_page_query, api_schedule_fire_query, api_schedule_file_query, api_schedule_definition,
 	api_schedule_firing;

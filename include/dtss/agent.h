@@ -138,6 +138,9 @@ DTSS_API void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence);
 DTSS_API int dtss_agent_drain(struct dtss_agent *a, struct dtss_time now, uint64_t grace_ms);
 /* Another number of slots, at once; 0 takes no work; running attempts are not touched. DTSS_E_TOO_BIG. */
 DTSS_API int dtss_agent_resize(struct dtss_agent *a, struct dtss_time now, uint32_t max_tasks);
+/* Replaces the offered resources. Running attempts continue. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOMEM. Since 0.4. */
+DTSS_API int dtss_agent_resources(struct dtss_agent *a, struct dtss_time now, const struct dtss_resource *resources,
+				  size_t count);
 /* Sets which container tasks the agent accepts from now on: enum dtss_containers_flag. A new agent accepts none. Running
  * attempts continue. DTSS_E_INVALID; DTSS_E_TOO_BIG: the agent has too many other tags. Since 0.3. */
 DTSS_API int dtss_agent_containers(struct dtss_agent *a, struct dtss_time now, uint32_t flags);

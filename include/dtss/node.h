@@ -266,7 +266,8 @@ struct dtss_request {
 	const char *cursor;  /* the position of a list in every cell; "": its start; NULL: it is paged by after */
 	/* Since 0.4, for SUBMIT, SCHEDULE and RUNS; see struct dtss_workflow. NULL: none. */
 	const struct dtss_workflow *workflow;
-	/* Since 0.4, for RETRY: the new task succeeds without running, for this reason, which may be "". NULL: it runs. */
+	/* Since 0.4, for RETRY: the new task succeeds without running, for this reason, which may be "". NULL: it runs.
+	 * For DRAIN and CORDON: the reason to show with the worker; "" removes it, and NULL keeps it. */
 	const char *mark;
 };
 
@@ -304,6 +305,7 @@ struct dtss_answer {
 		struct {
 			const struct dtss_worker_view *workers;
 			size_t count;
+			const struct dtss_worker_health *health; /* since 0.4: of each worker; NULL: all zero */
 		} workers;
 		const struct dtss_stats *stats;
 		struct {

@@ -294,6 +294,9 @@ DTSS_API int dtss_sched_task_next(struct dtss_sched *s, const struct dtss_task_f
 DTSS_API int dtss_sched_worker_get(struct dtss_sched *s, const char *name, struct dtss_worker_view *ret_view);
 /* The worker with the smallest name (byte by byte) above after; NULL: the first. DTSS_E_NOT_FOUND: none. */
 DTSS_API int dtss_sched_worker_next(struct dtss_sched *s, const char *after, struct dtss_worker_view *ret_view);
+/* DTSS_E_NOT_FOUND. Since 0.4. */
+DTSS_API int dtss_sched_worker_health(const struct dtss_sched *s, const char *name,
+				      struct dtss_worker_health *ret_health);
 /* 1 when the attempt with this fence is live or stopping, else 0. */
 DTSS_API int dtss_sched_fence_live(const struct dtss_sched *s, dtss_task_id id, uint64_t fence);
 /* Why it does not run. DTSS_E_NOT_FOUND, DTSS_E_NOT_LEADER. */

@@ -140,6 +140,15 @@ struct dtss_worker_view {
 	int64_t skew_ns;      /* its clock minus ours, at the last heartbeat that told */
 };
 
+/* Why a worker is out of service; all zero for a worker in service. Since 0.4. */
+struct dtss_worker_health {
+	uint32_t pauses; /* how many times in a row the scheduler has paused it; 0: it is not paused */
+	uint32_t reserved;
+	int64_t trial_ns;   /* the wall clock time from which a paused worker may get a trial task */
+	dtss_task_id task;  /* a task that failed on the paused worker and succeeded on another */
+	const char *reason; /* the operator's reason for a drain or cordon; NULL: none */
+};
+
 #ifdef __cplusplus
 extern "C" {
 #endif

@@ -127,12 +127,11 @@ static const char *agent_identity_string(char **at, const char *string)
 static int agent_identity_copy(struct dtss_agent *a, const struct dtss_agent_config *cfg)
 {
 	size_t i, size = agent_identity_size(cfg);
-	char *at;
+	char *at = a->mem.alloc(a->mem.ctx, size);
 
-	DTSS_ASSERT(a->identity_block == NULL);
-	a->identity_block = a->mem.alloc(a->mem.ctx, size);
-	if (a->identity_block == NULL)
+	if (at == NULL)
 		return DTSS_E_NOMEM;
+	a->identity_block = at;
 	a->identity_size = size;
 	a->resources = a->identity_block;
 	a->tags = (const char **)(void *)(a->resources + cfg->resource_count);
@@ -155,6 +154,29 @@ static int agent_identity_copy(struct dtss_agent *a, const struct dtss_agent_con
 	}
 	a->resource_count = cfg->resource_count;
 	DTSS_ASSERT(at == (char *)a->identity_block + size);
+	return 0;
+}
+
+int dtss_agent_resources(struct dtss_agent *a, struct dtss_time now, const struct dtss_resource *resources,
+			 size_t count)
+{
+	const struct dtss_agent_config cfg = { .name = a->name,
+					       .address = a->address,
+					       .tags = a->tags,
+					       .tag_count = a->tag_count,
+					       .resources = resources,
+					       .resource_count = count };
+	void *old = a->identity_block;
+	const size_t old_size = a->identity_size;
+	int result = agent_check_resources(&cfg);
+
+	if (result == 0)
+		result = agent_identity_copy(a, &cfg);
+	if (result < 0)
+		return result;
+	a->mem.release(a->mem.ctx, old, old_size);
+	agent_enter(a, now);
+	agent_changed(a);
 	return 0;
 }
 

@@ -39,6 +39,11 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 int answer_decode(const void *data, size_t len, const struct dtss_mem *mem, struct answer_held **ret_answer);
 void answer_free(struct answer_held *answer, const struct dtss_mem *mem); /* NULL is fine */
 size_t answer_task_count(const struct dtss_answer *answer);               /* the tasks that may have links */
+/* body/worker.c: the extension fields of a list of workers. answer_health_news() returns LINKS_NEWS_HEALTH or 0. */
+struct pass;
+uint32_t answer_health_news(const struct dtss_answer *a);
+void answer_put_health(struct wire_out *out, const struct dtss_answer *a);
+void answer_get_health(struct pass *p, struct dtss_answer *a);
 /* As dtss_node_answer_links() of the node that gave the answer. */
 int answer_task_links(const struct answer_held *answer, size_t i, struct dtss_task_links *ret_links);
 

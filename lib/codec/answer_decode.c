@@ -86,6 +86,8 @@ static void answer_get_news(struct pass *p, struct answer_held *held)
 	if (news & LINKS_NEWS_PROGRESS)
 		answer_get_progress(p, held);
 	forward_get_answer_news(p, news, held);
+	if (news & LINKS_NEWS_HEALTH)
+		answer_get_health(p, &held->answer);
 	if ((news & ~(WIRE_NEWS_KIND | WIRE_NEWS_VALUE | LINKS_NEWS_KNOWN)) != 0)
 		p->in.left = 0;
 }

@@ -136,8 +136,8 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 	}
 	arrays = answer_arrays(links, tasks);
 	progress = answer_progress_count(links, tasks) > 0 ? LINKS_NEWS_PROGRESS : 0;
-	wire_put_news(out,
-		      WIRE_NEWS_KIND | (arrays > 0 ? LINKS_NEWS_INDICES : 0) | progress | forward_answer_news(held));
+	wire_put_news(out, WIRE_NEWS_KIND | (arrays > 0 ? LINKS_NEWS_INDICES : 0) | progress |
+				   forward_answer_news(held) | answer_health_news(answer));
 	if (arrays > 0) {
 		wire_put32(out, arrays);
 		answer_put_arrays(out, links, tasks);
@@ -145,6 +145,8 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 	if (progress)
 		answer_put_progress(out, links, tasks);
 	forward_put_answer_news(out, held);
+	if (answer_health_news(answer))
+		answer_put_health(out, answer);
 	if (out->len > DTSS_LINK_FRAME_MAX)
 		return answer_put_refusal(answer, buf, cap);
 	return wire_end(out);

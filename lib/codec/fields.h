@@ -125,6 +125,12 @@
 	X(I64, last_seen_ns, 0)                                                                                        \
 	X(I64, skew_ns, 0)
 
+#define FIELDS_HEALTH(X)                                                                                               \
+	X(U32, pauses, 0)                                                                                              \
+	X(I64, trial_ns, 0)                                                                                            \
+	X(U64, task.v, 0)                                                                                              \
+	X(TEXT, reason, DTSS_LABEL_VALUE_LEN_MAX)
+
 #define FIELDS_EXPLANATION(X)                                                                                          \
 	X(KIND, why, DTSS_WHY_QUEUE_RATE)                                                                              \
 	X(U32, candidates, 0)                                                                                          \

@@ -19,8 +19,10 @@ int request_task_query(const struct dtss_request *r, struct dtss_task_query *ret
 int request_check_extensions(const struct dtss_request *r, struct dtss_workflow *ret_workflow,
 			     struct dtss_problem *ret_problem)
 {
-	if (r->mark != NULL && r->type != DTSS_REQUEST_RETRY)
-		return problem_say(ret_problem, DTSS_E_INVALID, "reason", "none, except in a retry", 0);
+	if (r->mark != NULL && r->type != DTSS_REQUEST_RETRY && r->type != DTSS_REQUEST_DRAIN &&
+	    r->type != DTSS_REQUEST_CORDON)
+		return problem_say(ret_problem, DTSS_E_INVALID, "reason", "none, except in a retry, drain or cordon",
+				   0);
 	if (r->mark != NULL && strlen(r->mark) > DTSS_LABEL_VALUE_LEN_MAX)
 		return problem_say(ret_problem, DTSS_E_INVALID, "reason", "at most 255 bytes", 0);
 	if (r->workflow == NULL)

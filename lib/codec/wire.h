@@ -124,7 +124,8 @@ enum links_news {
 	LINKS_NEWS_CELLS = 4,    /* struct dtss_answer_cells */
 	LINKS_NEWS_INFOS = 8,    /* the names for each event */
 	LINKS_NEWS_ZONE = 16,    /* the time zone file of the first schedule; only between cells */
-	LINKS_NEWS_KNOWN = 31
+	LINKS_NEWS_HEALTH = 32,  /* the health of each worker */
+	LINKS_NEWS_KNOWN = 63
 };
 enum batch_news { BATCH_NEWS_ACTORS = 1 }; /* their names, and for each event which of them */
 

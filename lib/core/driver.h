@@ -149,6 +149,10 @@ struct progress;
 int progress_set(struct dtss_sched *s, dtss_task_id id, uint64_t fence, const struct progress *progress);
 const struct progress *progress_get(const struct dtss_sched *s, dtss_task_id id, uint64_t fence);
 
+/* The reason for a drain or cordon is a value, with its final NUL. Returns buf, which holds the name of that value. */
+#define WORKER_REASON "reason/"
+#define WORKER_REASON_BYTES (sizeof WORKER_REASON + DTSS_NAME_LEN_MAX)
+const char *worker_reason_name(char buf[WORKER_REASON_BYTES], const char *worker);
 /* Returns 1 if a worker of that name is registered with the tag. */
 int worker_tagged(const struct dtss_sched *s, const char *name, const char *tag);
 /* Returns the best enum dtss_worker_status among the workers that have this name or its DTSS_TAG_ON, or 0 if there is none. */

@@ -219,7 +219,7 @@ void absence_heard(struct dtss_sched *s, struct dtss_time now, struct worker *w,
 void absence_over(struct dtss_sched *s, struct worker *w); /* nothing that it had is waited for any more */
 uint64_t absence_until_ns(const struct dtss_sched *s, const struct worker *w); /* mono; 0: its leases decide */
 /* The end of its section in a snapshot; it has so many attempts. DTSS_E_CORRUPT. */
-int absence_restore(struct dtss_sched *s, struct worker *w, size_t count, struct wire_in *in);
+int absence_restore(struct dtss_sched *s, struct worker *w, size_t count, int away);
 int absence_tick(struct dtss_sched *s, struct dtss_time now); /* DTSS_E_NOMEM */
 int absence_told(const struct dtss_absence_record *r);        /* there is one to be stored */
 

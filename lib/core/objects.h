@@ -141,6 +141,8 @@ struct tries {
 	uint64_t due_wait_ns;
 	uint64_t wall_offset;      /* wall - mono, to which its instants belong: wall.c */
 	struct progress *progress; /* of the live attempt; volatile, and NULL until it reports any */
+	uint64_t avoid_ns;         /* mono: until when the ready task waits for a better worker, or 0; see avoid.c */
+	struct avoiders *avoiders; /* NULL: it is not diverted for that reason */
 	uint32_t listed;           /* its worker's listing that listed it last */
 	uint16_t from, to;         /* of the attempts those marked */
 	uint32_t cap;
@@ -274,6 +276,17 @@ struct worker_shape {
 	uint32_t *queues;                /* for the pool, with room for tag_cap + 1; NULL: it serves all */
 };
 
+/* Volatile; see worker/health.c. */
+struct health {
+	uint64_t since;   /* the newest fencing token at the worker's last success */
+	uint32_t strikes; /* tasks that have failed on it since, and succeeded elsewhere */
+	uint32_t pauses;  /* 0: it is not paused, and the following fields are 0 too */
+	uint64_t due_ns;  /* mono: the end of the pause or of the trial; 0: the worker takes tasks */
+	uint64_t trial;   /* the fencing token of its trial attempt, or 0 */
+	uint64_t task;
+	int64_t trial_wall_ns;
+};
+
 #define WORKER_SAID 112 /* what most say is shorter */
 
 /*
@@ -310,6 +323,7 @@ struct worker {
 	uint64_t last_seen_ns; /* mono */
 	int64_t last_seen_wall_ns, skew_ns;
 	char said[WORKER_SAID]; /* as in its shape; empty: too long for here */
+	struct health health;
 	struct worker_shape shape;
 	struct worker *lower, *higher, *prev, *next; /* in the roster */
 	uint64_t hash;                               /* of its name */
@@ -325,6 +339,7 @@ struct worker {
 	struct worker *next_improved;
 	struct task *reserved_for; /* NULL: none; see dispatch/reserve.c */
 	struct worker *next_reserved;
+	struct worker *next_paused, *next_hidden;
 };
 
 static inline const char *worker_said(const struct worker *w)
@@ -401,6 +416,10 @@ struct dtss_sched {
 	struct requirement *parked;
 	struct fair_state fair;
 	struct worker *improved;
+	struct worker *paused;
+	struct map avoiders; /* see dispatch/avoid.c */
+	struct avoiders *first_avoiders;
+	size_t avoiding; /* tasks with an avoid_ns */
 	struct task *resolving_head, *resolving_tail;
 	size_t array_count;                   /* without any, nobody looks for what they keep */
 	struct kin *starting, *starting_last; /* of tasks that began: who waits for that is to be told */

@@ -207,6 +207,7 @@ void dtss_sched_destroy(struct dtss_sched *s)
 	map_fini(&s->keys, &mem);
 	map_fini(&s->staged, &mem);
 	map_fini(&s->workers, &mem);
+	map_fini(&s->avoiders, &mem);
 	removals_drop(s);
 	map_fini(&s->removals, &mem);
 	map_fini(&s->queues, &mem);

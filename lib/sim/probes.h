@@ -132,6 +132,8 @@
 	X(SIM_PROBE_CLOSED_WITH_UNTAKEN, "an embedded node closed with attempts that it had not taken")                \
 	X(SIM_PROBE_DRAINED, "a worker was drained")                                                                   \
 	X(SIM_PROBE_DRAINED_BUSY, "a worker was drained while it had work")                                            \
+	X(SIM_PROBE_PAUSED_WORKER, "a worker failed enough tasks to be paused")                                        \
+	X(SIM_PROBE_FAULT_EXCUSED, "a missing secret did not use up an attempt")                                       \
 	X(SIM_PROBE_CORDONED, "a worker was cordoned")                                                                 \
 	X(SIM_PROBE_UNCORDONED, "a worker was uncordoned")                                                             \
 	X(SIM_PROBE_DRAINED_NEW_INCARNATION, "a drained worker restarted")                                             \

@@ -233,6 +233,18 @@ tests:
       - eval_time: 22m
         alertname: DtssTasksFail
         exp_alerts: []
+  - name: a worker is paused
+    interval: 1m
+    input_series:
+      - { series: 'dtss_workers_paused{job="dtss",instance="a:8080"}', values: 0 1 1 1 }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: DtssWorkerPaused
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss, instance: "a:8080" }
+            exp_annotations:
+              summary: "Workers are paused, because tasks fail there and succeed elsewhere"
+              description: "Run `dtss workers` to see a failed task of each. Repair the worker, then run `dtss uncordon WORKER`."
   - name: attempts are lost
     interval: 1m
     input_series:

@@ -14,7 +14,7 @@
  */
 #define ENGINE_TASKS 16384
 #define ENGINE_AT(e, id) ((id) + 1 - DTSS_CELL_FIRST_ID((e)->cfg.cell)) /* the index in its array of tasks */
-#define ENGINE_AGENTS 8
+#define ENGINE_AGENTS 10
 #define ENGINE_SENT 8192
 #define ENGINE_BEAT_MS 3000
 

@@ -54,3 +54,24 @@ def test_a_cordon_can_be_undone_on_a_phone(page, cluster):
     assert worker(cluster)["cordoned"] and not worker(cluster)["draining"]
     page.click("button", "Undo cordon")
     wait_for(lambda: not worker(cluster)["cordoned"], "the end of the cordon")
+
+
+def test_a_paused_worker_is_shown_resumed_and_cordoned_with_a_reason(page, new_cluster):
+    cluster = new_cluster(agents=())
+    (cluster.dir / "secrets/default").mkdir(parents=True)
+    (cluster.dir / "secrets/default/KEY").write_text("hunter2")
+    cluster.start_agent("bad")
+    cluster.start_agent("good", "--secrets-dir", str(cluster.dir / "secrets"))
+    wait_for(lambda: len(cluster.api("GET", "workers")["workers"]) == 2, "both workers")
+    wait_for(lambda: cluster.submit(secrets=["KEY"]) and worker(cluster).get("pauses"), "the pause")
+    page.open(cluster, "#/")
+    page.find("main", "Worker bad is paused")
+    page.open(cluster, "#/workers/bad")
+    page.find(".badge", "Paused")
+    page.find("a", "Open task")
+    page.click("button", "Resume")
+    page.find(".badge", "Online")
+    page.click(".page-header button", "Cordon")
+    page.find("dialog input").send_keys("<b>no key")
+    page.click("dialog button", "Cordon")
+    page.find("main", "Out of service: <b>no key")

@@ -210,6 +210,7 @@ extern const struct json_shape json_worker; /* struct json_shown_worker */
 struct json_shown_worker {
 	struct dtss_worker_view view; /* first */
 	const uint8_t *cell;
+	struct dtss_worker_health health;
 };
 /* Writes a member of the type const uint8_t *, unless it is NULL. */
 void json_cell_write(struct text *t, const struct json_field *field, const void *base);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define WORKER(member) JSON_AT(struct dtss_worker_view, member)
+#define HEALTH(member) JSON_AT(struct json_shown_worker, health.member)
 #define WORD(name, value, text) [value] = (text),
 #define WORDS(names, from)                                                                                             \
 	{                                                                                                              \
@@ -168,6 +169,26 @@ static const struct json_field worker_fields[] = {
 	  WORKER(stopping),
 	  .flags = JSON_THERE,
 	  .about = "True if the agent is shutting down" },
+	{ .name = "reason",
+	  .kind = &kind_text,
+	  HEALTH(reason),
+	  .since = "0.4",
+	  .about = "The operator's reason for the drain or cordon" },
+	{ .name = "pauses",
+	  .kind = &kind_number,
+	  HEALTH(pauses),
+	  .since = "0.4",
+	  .about = "How many times in a row the worker was paused for failing tasks; absent unless it is paused" },
+	{ .name = "failed_task",
+	  .kind = &kind_number,
+	  HEALTH(task),
+	  .since = "0.4",
+	  .about = "A task that failed on the paused worker and succeeded on another" },
+	{ .name = "trial_at",
+	  .kind = &kind_time_ms,
+	  HEALTH(trial_ns),
+	  .since = "0.4",
+	  .about = "From when the paused worker may get a trial task" },
 	{ .name = "max_tasks",
 	  .kind = &kind_number,
 	  WORKER(max_tasks),

@@ -41,7 +41,7 @@ static enum kin_scope attempt_scope(const struct attempts *all, const struct att
 	for (const struct attempt *other = all->first; other; other = other->next)
 		if (other != a && attempt_alive(other))
 			return KIN_OURS;
-	return KIN_ALONE;
+	return all->detects_gpus ? KIN_OURS : KIN_ALONE;
 }
 
 void attempt_fail(struct attempt *a, int err, const char *detail)

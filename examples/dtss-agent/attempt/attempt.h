@@ -92,6 +92,7 @@ struct attempts {
 	struct journal *journal;
 	struct capacity *capacity;
 	const struct gpus *gpus;
+	int detects_gpus; /* 1: nvidia-smi is running, and must not be taken for a process of a task. */
 	const struct cgroup_home *cgroups;
 	const struct enforcer *enforcer;
 	const struct accounts *accounts;

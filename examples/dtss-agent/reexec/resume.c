@@ -45,7 +45,7 @@ static void daemon_transfer(struct agent_daemon *d, struct state s)
 void reexec_save(struct agent_daemon *d, struct state s)
 {
 	size_t len = dtss_agent_save(d->engine, NULL, 0);
-	struct gpus gpus = d->settings->machine.gpus;
+	struct gpus gpus = d->machine.gpus;
 	char *engine = malloc(len);
 
 	if (!engine) {

@@ -61,10 +61,23 @@ static const char *queues_text(char *buf, size_t cap, const json_t *worker)
 
 const char *worker_status_text(const json_t *worker, char *buf, size_t cap)
 {
-	snprintf(buf, cap, "%s%s%s%s", task_text(worker, "status"),
+	snprintf(buf, cap, "%s%s%s%s%s", task_text(worker, "status"),
+		 task_number(worker, "pauses") > 0 ? ",paused" : "",
 		 json_is_true(json_object_get(worker, "draining")) ? ",draining" : "",
 		 json_is_true(json_object_get(worker, "cordoned")) ? ",cordoned" : "",
 		 json_is_true(json_object_get(worker, "stopping")) ? ",stopping" : "");
+	return buf;
+}
+
+#define PAUSE_REASON "tasks fail here but succeed elsewhere"
+
+static const char *reason_text(char *buf, size_t cap, const json_t *worker)
+{
+	if (json_object_get(worker, "reason") || task_number(worker, "pauses") <= 0)
+		return task_text(worker, "reason");
+	if (!json_object_get(worker, "failed_task"))
+		return PAUSE_REASON;
+	snprintf(buf, cap, PAUSE_REASON "; see dtss show %lld", (long long)task_number(worker, "failed_task"));
 	return buf;
 }
 
@@ -72,10 +85,10 @@ int command_workers(struct cli *cli)
 {
 	struct table t = { cli,
 			   { "NAME", "STATUS", "TASKS", "SLOTS", "TAGS", "ADDRESS", "SEEN", "RESOURCES", "QUEUES",
-			     "CONTAINERS", "ENFORCE", "CELL" },
+			     "CONTAINERS", "ENFORCE", "CELL", "REASON" },
 			   .columns = cli->terminal ? 8 : 7 }; /* programs count on those of the first release */
 	char status[64], used[24], slots[24], tags[TABLE_CELL_MAX], seen[32], resources[TABLE_CELL_MAX];
-	char queues[TABLE_CELL_MAX], containers[TABLE_CELL_MAX], cell[24];
+	char queues[TABLE_CELL_MAX], containers[TABLE_CELL_MAX], cell[24], reason[96];
 	struct call call = { 0 };
 	const json_t *worker;
 	size_t i;
@@ -94,6 +107,9 @@ int command_workers(struct cli *cli)
 		t.columns = 11;
 	if (any_has(json_object_get(call.json, "workers"), "cell"))
 		t.columns = 12;
+	if (!cli->terminal && (any_has(json_object_get(call.json, "workers"), "reason") ||
+			       any_has(json_object_get(call.json, "workers"), "pauses")))
+		t.columns = 13;
 	json_array_foreach (cli->json ? NULL : json_object_get(call.json, "workers"), i, worker) {
 		worker_status_text(worker, status, sizeof status);
 		number_text(used, sizeof used, task_number(worker, "used"));
@@ -107,9 +123,19 @@ int command_workers(struct cli *cli)
 				      queues_text(queues, sizeof queues, worker),
 				      table_join(containers, sizeof containers, json_object_get(worker, "containers")),
 				      json_is_true(json_object_get(worker, "enforce")) ? "mem,cpus" : "",
-				      number_text(cell, sizeof cell, task_number(worker, "cell")) });
+				      json_object_get(worker, "cell") ?
+					      number_text(cell, sizeof cell, task_number(worker, "cell")) :
+					      "",
+				      reason_text(reason, sizeof reason, worker) });
 	}
 	table_print(&t);
+	/* On a terminal, a column would be too narrow for a sentence. */
+	json_array_foreach (cli->terminal && !cli->json ? json_object_get(call.json, "workers") : NULL, i, worker) {
+		const char *text = reason_text(reason, sizeof reason, worker);
+
+		if (text[0])
+			output_printf(stdout, "%s: %s\n", task_text(worker, "name"), text);
+	}
 	call_fini(&call);
 	return CLI_OK;
 }

@@ -160,10 +160,16 @@ int command_task_verb(struct cli *cli)
 
 int command_worker_verb(struct cli *cli)
 {
+	const char *reason = filter_value(cli, "reason");
+	json_t *object = reason ? json_pack("{s:s}", "reason", reason) : NULL;
+	char *body = json_dumps(object, JSON_COMPACT);
 	struct call call = { .once = 1 };
 	int status = CLI_OK;
 	char path[1024];
 
+	json_decref(object);
+	if (reason && !body)
+		return options_refuse(cli->program, "--reason: invalid UTF-8");
 	for (int i = 0; i < cli->operand_count; i++) {
 		char *name = curl_easy_escape(NULL, cli->operands[i], 0);
 		int len = snprintf(path, sizeof path, "/workers/%s/%s", name ? name : "", cli->command->operation);
@@ -172,12 +178,13 @@ int command_worker_verb(struct cli *cli)
 		if (len >= (int)sizeof path) {
 			say("worker name \"%.64s...\" is too long", cli->operands[i]);
 			status = CLI_FAILED;
-		} else if (call_ask(cli, &call, "POST", path, NULL) != 0) {
+		} else if (call_ask(cli, &call, "POST", path, body) != 0) {
 			status = CLI_FAILED;
 		} else if (cli->json) {
 			print_json(call.json);
 		}
 	}
+	free(body);
 	call_fini(&call);
 	return status;
 }

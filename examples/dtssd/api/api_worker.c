@@ -45,7 +45,9 @@ static void reply_workers(struct exchange *x, const struct dtss_answer *answer)
 		return;
 	}
 	for (size_t i = 0; i < count; i++) {
-		shown[i] = (struct json_shown_worker){ workers[i], cells ? &cells[i] : NULL };
+		shown[i] = (struct json_shown_worker){ .view = workers[i], .cell = cells ? &cells[i] : NULL };
+		if (answer->u.workers.health)
+			shown[i].health = answer->u.workers.health[i];
 		if (has_exited(&workers[i])) {
 			shown[i].view.status = DTSS_WORKER_OFFLINE;
 			shown[i].view.stopping = 0;
@@ -83,11 +85,28 @@ static void verb_answered(struct exchange *x, const struct dtss_answer *answer)
 		reply_refusal(x, answer, what);
 }
 
+static const struct json_field reason_fields[] = {
+	{ .name = "reason",
+	  .kind = &kind_text,
+	  JSON_AT(struct dtss_request, mark),
+	  .since = "0.4",
+	  .about = "Why the worker is out of service, in at most 255 bytes; an empty string removes the reason" },
+};
+const struct json_shape api_worker_reason = { JSON_SHAPE("WorkerReason", reason_fields, struct dtss_request) };
+
+static void verb_send(struct exchange *x, void *request)
+{
+	exchange_ask(x, request, verb_answered);
+}
+
 void api_worker_verb(struct exchange *x)
 {
 	struct dtss_request request = { .type = x->route->verb, .u.worker = x->segment };
 
-	exchange_ask(x, &request, verb_answered);
+	if (x->route->takes)
+		exchange_body(x, &request, verb_send);
+	else
+		verb_send(x, &request);
 }
 
 /* ---- for agents ---- */

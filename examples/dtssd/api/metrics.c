@@ -188,7 +188,20 @@ static void attempts(FILE *out, const struct dtss_sched *sched)
 	spans_put(out, "task_dispatch_seconds", &stats.starts, "");
 }
 
-static void workers(FILE *out, const struct dtss_sched *sched)
+/* A worker that is offline, drained or cordoned needs no further alert. */
+static uint64_t workers_paused(struct dtss_sched *sched)
+{
+	struct dtss_worker_view w = { 0 };
+	struct dtss_worker_health health;
+	uint64_t count = 0;
+
+	while (dtss_sched_worker_next(sched, w.name, &w) == 0)
+		count += w.status == DTSS_WORKER_ONLINE && !w.draining && !w.cordoned &&
+			 dtss_sched_worker_health(sched, w.name, &health) == 0 && health.pauses > 0;
+	return count;
+}
+
+static void workers(FILE *out, struct dtss_sched *sched)
 {
 	struct dtss_stats stats = { .size = sizeof stats };
 
@@ -197,6 +210,8 @@ static void workers(FILE *out, const struct dtss_sched *sched)
 	for (uint32_t status = DTSS_WORKER_ONLINE; status < DTSS_WORKER_STATUSES; status++)
 		fprintf(out, "dtss_workers{status=\"%s\"} %llu\n", dtss_worker_status_name(status),
 			(unsigned long long)stats.workers[status]);
+	single(out, "workers_paused", "gauge", "Workers that are paused because their tasks keep failing.",
+	       workers_paused(sched));
 	single(out, "worker_slots", "gauge", "Total task slots on online workers.", stats.slots);
 	single(out, "worker_slots_used", "gauge", "Task slots in use on online workers.", stats.used);
 }

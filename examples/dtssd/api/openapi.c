@@ -172,8 +172,9 @@ static json_t *body_of(const struct route *route)
 	if (!route->takes)
 		return NULL;
 	return json_pack("{s:b, s:{s:{s:o}}}", "required",
-			 route->handle != api_schedule_fire && route->handle != api_run_rerun, "content",
-			 "application/json", "schema", reference(route->takes));
+			 route->handle != api_schedule_fire && route->handle != api_run_rerun &&
+				 route->handle != api_worker_verb,
+			 "content", "application/json", "schema", reference(route->takes));
 }
 
 /* Returns NULL for a route whose successful response has no body. */

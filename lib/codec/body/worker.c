@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/answer.h"
 #include "codec/body/body.h"
 #include "codec/heartbeat.h"
 #include "codec/parts.h"
@@ -108,6 +109,42 @@ void answer_get_workers(struct pass *p, struct dtss_answer *a)
 		answer_get_worker(p, workers != NULL ? &workers[i] : &first);
 	a->u.workers.workers = workers;
 	a->u.workers.count = count;
+}
+
+uint32_t answer_health_news(const struct dtss_answer *a)
+{
+	if (a->type != DTSS_REQUEST_WORKERS || a->result < 0 || a->u.workers.health == NULL)
+		return 0;
+	for (size_t i = 0; i < a->u.workers.count; i++)
+		if (a->u.workers.health[i].pauses != 0 || a->u.workers.health[i].reason != NULL)
+			return LINKS_NEWS_HEALTH;
+	return 0;
+}
+
+void answer_put_health(struct wire_out *out, const struct dtss_answer *a)
+{
+	for (size_t i = 0; i < a->u.workers.count; i++) {
+		const struct dtss_worker_health *from = &a->u.workers.health[i];
+
+		FIELDS_HEALTH(FIELDS_PUT)
+	}
+}
+
+void answer_get_health(struct pass *p, struct dtss_answer *a)
+{
+	const size_t count = a->type == DTSS_REQUEST_WORKERS && a->result >= 0 ? a->u.workers.count : 0;
+	struct dtss_worker_health *health = pass_array(p, count, sizeof *health), first;
+	int has_any = 0;
+
+	for (size_t i = 0; i < count && !p->in.failed; i++) {
+		struct dtss_worker_health *to = health != NULL ? &health[i] : &first;
+
+		FIELDS_HEALTH(FIELDS_GET)
+		has_any |= to->pauses != 0 || to->reason != NULL;
+	}
+	p->in.failed |= !has_any;
+	if (has_any)
+		a->u.workers.health = health;
 }
 
 void answer_put_stats(struct wire_out *out, const struct dtss_answer *a)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "core/dispatch/decline.h"
+#include "core/dispatch/avoid.h"
 #include "core/dispatch/fair.h"
 #include "core/dispatch/prefer.h"
 
@@ -152,14 +152,17 @@ void dispatch_unqueue(struct dtss_sched *s, struct task *t)
 		t->kin->gated = NULL;
 		return;
 	}
-	line_remove(s, t);
+	if (t->attempt_count && t->tries->avoiders)
+		avoid_unqueue(s, t);
+	else
+		line_remove(s, t);
 }
 
 void dispatch_improved(struct dtss_sched *s, struct worker *w)
 {
 	DTSS_ASSERT(!w->gone);
 	DTSS_ASSERT(!w->improved || s->improved != NULL);
-	if (!s->parked && !prefer_any(w))
+	if (!s->parked && !s->avoiding && !prefer_any(w))
 		return;
 	s->due_at_once = 1;
 	if (w->improved)
@@ -190,7 +193,7 @@ static int unpark_wanted(const struct requirement *n, const struct worker *impro
 	const struct worker *w;
 
 	for (w = improved; w; w = w->next_improved)
-		if (pool_fits(&w->entry, &n->pool))
+		if (pool_fits(&w->entry, &n->pool) || w->health.pauses) /* See health_last_resort(). */
 			return 1;
 	return 0;
 }
@@ -281,7 +284,7 @@ static int dispatch_step(struct dtss_sched *s, struct dtss_time now, size_t *bud
 		return 0;
 	}
 	if (t->attempt_count)
-		w = decline_choose(s, t, w);
+		w = avoid_choose(s, t, w);
 	again = s->fair.starved || t->queue->fair.by_owner ? reserve_instead(s, now, t, w) : 0;
 	if (again)
 		return again < 0 ? again : 0;
@@ -298,6 +301,8 @@ int dispatch_run(struct dtss_sched *s, struct dtss_time now, size_t *budget)
 
 		if (s->limits.kept)
 			limits_review(s);
+		if (s->first_avoiders)
+			avoid_review(s);
 		if (s->improved)
 			dispatch_unpark(s);
 		if (!*budget || (!w && !s->heap_count))

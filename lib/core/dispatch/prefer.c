@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/prefer.h"
 #include "core/dispatch/fair.h"
+#include "core/dispatch/avoid.h"
 
 /*
  * A task that waits for another task lends its slot. Without a preference, that slot would go to the oldest ready task,
@@ -41,6 +42,8 @@ static int prefer_grant(struct dtss_sched *s, struct dtss_time now, struct worke
 		if (t == NULL || !t->ready.queued || !pool_fits(&w->entry, &t->lane->requirement->pool))
 			continue;
 		if (gate_closed(s, now, t)) /* S35: a preference overrides no hold and no limit. */
+			continue;
+		if (avoid_waits(t) && avoid_choose(s, t, w) != w)
 			continue;
 		if (dispatch_grant(s, now, t, w, budget) != 0)
 			return DTSS_E_NOMEM;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
 #include "core/owner/owner.h"
+#include "core/worker/health.h"
 
 /*
  * L4: small tasks must not keep a large task out for ever. When a task is about to overtake a starved task on a worker that
@@ -71,6 +72,8 @@ struct worker *reserve_place(struct dtss_sched *s, const struct task *t)
 	struct pool_requirement *needs = &t->lane->requirement->pool;
 	struct worker *w = (struct worker *)pool_best(s->pool, needs);
 
+	if (w == NULL && s->paused != NULL)
+		return health_last_resort(s, t);
 	if (w == NULL || w->reserved_for == NULL || !reserve_blocks(w, t))
 		return w;
 	reserve_hide(s, t, 1);

@@ -129,6 +129,8 @@ uint64_t dtss_sched_digest_all(const struct dtss_sched *s)
 					   w->entry.for_place, w->entry.slot, w->fence_seen,  w->deaf_fence };
 
 		sum += digest_words(words, sizeof words / sizeof *words);
+		if (w->health.strikes)
+			sum += hash_word(hash_word(w->number ^ w->health.due_ns) + w->health.strikes);
 		if (w->away)
 			sum += hash_word(w->number ^ s->away_until_ns);
 	}

@@ -5,6 +5,7 @@
 #include "core/flow/flow.h"
 #include "base/sort.h"
 #include "core/owner/owner.h"
+#include "core/dispatch/avoid.h"
 
 /*
  * From records to an engine that decides: joins what was loaded, starts every lease in full, and continues every wait
@@ -280,6 +281,8 @@ static void lead_start_task(struct dtss_sched *s, struct task *t, struct dtss_ti
 	task_enter(s, t, now.mono_ns);
 	if (t->state == DTSS_TASK_READY && starve_watched(s))
 		starve_lead(s, now, t);
+	if (r && t->state == DTSS_TASK_READY)
+		avoid_begin(s, now, t);
 	if (task_kin(t)->links.follows)
 		kin_follow(s, t->kin);
 	task_arm(s, now, t);

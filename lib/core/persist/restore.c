@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/persist/snapshot.h"
+#include "core/dispatch/avoid.h"
 #include "core/dispatch/fair.h"
+#include "core/worker/health.h"
 
 /*
  * An engine from the pieces of a snapshot. Until the last piece it does not lead, so no verb sees it half made. What
@@ -143,6 +145,7 @@ static int restore_worker(struct dtss_sched *s, struct wire_in *in)
 	struct worker *w = name ? worker_find(s, name) : NULL;
 	const uint8_t *ids;
 	size_t count;
+	uint32_t news;
 	int error;
 
 	if (!w || in->failed)
@@ -153,7 +156,12 @@ static int restore_worker(struct dtss_sched *s, struct wire_in *in)
 	restore_worker_fields(s, w, in);
 	count = wire_get_count(in, UINT32_MAX, 8);
 	ids = wire_get_bytes(in, count * 8);
-	error = absence_restore(s, w, count, in) != 0 ? DTSS_E_CORRUPT : restore_live(s, w, ids, count);
+	news = wire_get_news(in, SNAPSHOT_WORKER_AWAY | SNAPSHOT_WORKER_HEALTH);
+	if (news & SNAPSHOT_WORKER_HEALTH)
+		health_snapshot_get(in, s, w);
+	error = in->failed ? DTSS_E_CORRUPT : absence_restore(s, w, count, (news & SNAPSHOT_WORKER_AWAY) != 0);
+	if (!error)
+		error = restore_live(s, w, ids, count);
 	worker_refresh(s, w);
 	return error;
 }
@@ -177,7 +185,7 @@ static int restore_task(struct dtss_sched *s, struct wire_in *in)
 	deps = wire_get32(in);
 	flags = wire_get8(in);
 	r->wall_offset = s->wall_offset;
-	news = wire_get_news(in, SNAPSHOT_TASK_WALL | SNAPSHOT_TASK_FAIR);
+	news = wire_get_news(in, SNAPSHOT_TASK_WALL | SNAPSHOT_TASK_FAIR | SNAPSHOT_TASK_AVOID);
 	if (news & SNAPSHOT_TASK_WALL)
 		r->wall_offset = wire_get64(in);
 	if (none.renewed_ns | none.phase_ns | none.due_ns | none.listed)
@@ -192,6 +200,14 @@ static int restore_task(struct dtss_sched *s, struct wire_in *in)
 	task_enter(s, t, s->restored_ns);
 	if (news & SNAPSHOT_TASK_FAIR && fair_snapshot_get(in, s, t) != 0)
 		return DTSS_E_CORRUPT;
+	if (news & SNAPSHOT_TASK_AVOID) {
+		r->avoid_ns = wire_get64(in);
+		if (!r->avoid_ns || !t->attempt_count || t->state != DTSS_TASK_READY)
+			return DTSS_E_CORRUPT;
+		s->avoiding++;
+		if (wire_in_range(in, wire_get8(in), 0, 1) && avoid_divert(s, t) != 0)
+			return DTSS_E_NOMEM;
+	}
 	return restore_deps(s, t, deps);
 }
 

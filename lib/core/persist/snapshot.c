@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/persist/snapshot.h"
 #include "core/dispatch/fair.h"
+#include "core/worker/health.h"
 
 /* The pieces of a snapshot, one a call; snapshot.h says what they are. */
 int snapshot_room(struct dtss_sched *s, size_t size)
@@ -132,6 +133,7 @@ static int snapshot_engine(struct dtss_sched *s, struct dtss_snapshot *c, const 
 
 static void snapshot_put_worker(struct wire_out *out, const struct worker *w)
 {
+	const uint32_t health = w->health.since || w->health.strikes ? SNAPSHOT_WORKER_HEALTH : 0;
 	const struct task *t;
 	int i;
 
@@ -158,7 +160,9 @@ static void snapshot_put_worker(struct wire_out *out, const struct worker *w)
 	wire_put32(out, w->leased);
 	for (t = w->live; t; t = t->tries->next_live)
 		wire_put64(out, t->ready.id);
-	wire_put_news(out, w->away ? SNAPSHOT_WORKER_AWAY : 0);
+	wire_put_news(out, (w->away ? SNAPSHOT_WORKER_AWAY : 0) | health);
+	if (health)
+		health_snapshot_put(out, w);
 }
 
 static int snapshot_worker_state(struct dtss_sched *s, struct dtss_snapshot *c, const void **ret_piece, size_t *ret_len)
@@ -173,7 +177,8 @@ static int snapshot_worker_state(struct dtss_sched *s, struct dtss_snapshot *c, 
 		c->phase = PHASE_TASK_STATES;
 		return 0;
 	}
-	if (snapshot_begin(s, &out, SNAPSHOT_WORKER, w->name->len + 192 + (size_t)w->leased * 8) != 0)
+	if (snapshot_begin(s, &out, SNAPSHOT_WORKER,
+			   w->name->len + 192 + HEALTH_SNAPSHOT_BYTES + (size_t)w->leased * 8) != 0)
 		return DTSS_E_NOMEM;
 	snapshot_put_worker(&out, w);
 	c->at--;
@@ -194,7 +199,7 @@ static int snapshot_task_state(struct dtss_sched *s, struct dtss_snapshot *c, co
 		return 0;
 	}
 	DTSS_ASSERT(!t->done && !t->marks);
-	if (snapshot_begin(s, &out, SNAPSHOT_TASK, 80 + FAIR_SNAPSHOT_BYTES) != 0)
+	if (snapshot_begin(s, &out, SNAPSHOT_TASK, 89 + FAIR_SNAPSHOT_BYTES) != 0)
 		return DTSS_E_NOMEM;
 	a = task_live(t);
 	r = task_tries(t);
@@ -209,12 +214,16 @@ static int snapshot_task_state(struct dtss_sched *s, struct dtss_snapshot *c, co
 	wire_put8(&out, (a && a->sent ? SNAPSHOT_SENT : 0) | (a && a->rejected ? SNAPSHOT_REJECTED : 0) |
 				(task_kin(t)->links.follows && !task_kin(t)->waits ? SNAPSHOT_FOLLOWED : 0));
 	news = (t->tries && r->wall_offset != s->wall_offset ? SNAPSHOT_TASK_WALL : 0) |
-	       (fair_snapshot_needed(s, t) ? SNAPSHOT_TASK_FAIR : 0);
+	       (fair_snapshot_needed(s, t) ? SNAPSHOT_TASK_FAIR : 0) | (r->avoid_ns ? SNAPSHOT_TASK_AVOID : 0);
 	wire_put_news(&out, news);
 	if (news & SNAPSHOT_TASK_WALL)
 		wire_put64(&out, r->wall_offset);
 	if (news & SNAPSHOT_TASK_FAIR)
 		fair_snapshot_put(&out, s, t);
+	if (news & SNAPSHOT_TASK_AVOID) {
+		wire_put64(&out, r->avoid_ns);
+		wire_put8(&out, r->avoiders != NULL);
+	}
 	c->at = t->ready.id;
 	return snapshot_end(s, &out, ret_piece, ret_len);
 }

@@ -58,7 +58,8 @@ enum snapshot_phase {
 /* What came after the first release, in each section: bits of wire_put_news(). */
 enum snapshot_task_news {
 	SNAPSHOT_TASK_WALL = 1, /* its instants belong to another setting of the wall clock */
-	SNAPSHOT_TASK_FAIR = 2  /* see dispatch/fair_snapshot.c */
+	SNAPSHOT_TASK_FAIR = 2, /* see dispatch/fair_snapshot.c */
+	SNAPSHOT_TASK_AVOID = 4 /* until when it waits for a better worker */
 };
 enum snapshot_engine_news {
 	SNAPSHOT_ENGINE_AWAY = 1,  /* until when workers may be away */
@@ -66,7 +67,10 @@ enum snapshot_engine_news {
 };
 enum snapshot_children_news { SNAPSHOT_CHILDREN_WHEN = 1 }; /* what each of them waits for, a byte each */
 enum snapshot_lists_news { SNAPSHOT_LISTS_STARTING = 1 };   /* tasks whose start is to be told: a count, and ids */
-enum snapshot_worker_news { SNAPSHOT_WORKER_AWAY = 1 };     /* it is; that is all */
+enum snapshot_worker_news {
+	SNAPSHOT_WORKER_AWAY = 1,  /* it is; that is all */
+	SNAPSHOT_WORKER_HEALTH = 2 /* see worker/health.c */
+};
 
 enum snapshot_task_flag { SNAPSHOT_SENT = 1, SNAPSHOT_REJECTED = 2, /* of the live attempt */ SNAPSHOT_FOLLOWED = 4 };
 

@@ -7,6 +7,7 @@
 #include "core/task/snooze.h"
 #include "base/sentence.h"
 #include "core/dispatch/takes.h"
+#include "core/dispatch/avoid.h"
 
 /* Why does it not run? One sentence. */
 
@@ -384,7 +385,8 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 	} else if (t->state == DTSS_TASK_DELAYED) {
 		explain_delayed(s, t, now, &e, &out);
 	} else if (t->state == DTSS_TASK_READY) {
-		if (!explain_limit(s, now, t, &e, &out) && !explain_gate(s, t, &e, &out))
+		if (!explain_limit(s, now, t, &e, &out) && !explain_gate(s, t, &e, &out) &&
+		    !explain_avoid(s, now, t, &e, &out))
 			explain_waits_for_worker(s, t, &e, &out);
 		explain_array_ahead(s, t, &e, &out);
 		if (e.why == DTSS_WHY_BUSY)

@@ -2,12 +2,13 @@
 #include "base/sentence.h"
 #include "core/engine.h"
 #include "core/query/explain_owner.h"
+#include "core/dispatch/avoid.h"
 
 /* Explains a ready task for which workers with the right tags exist: they are too small, unavailable or busy. */
 
 #define EXPLAIN_WORKERS_MAX 3 /* Only this many workers are described; the rest are counted. */
 
-enum worker_fit { FIT_OTHER_TAGS, FIT_TOO_SMALL, FIT_UNAVAILABLE, FIT_AVAILABLE, FITS };
+enum worker_fit { FIT_OTHER_TAGS, FIT_TOO_SMALL, FIT_UNAVAILABLE, FIT_PAUSED, FIT_AVAILABLE, FITS };
 
 static uint64_t amount_in(const struct pool_amount *amounts, size_t count, uint32_t resource)
 {
@@ -65,6 +66,8 @@ static enum worker_fit worker_fit(const struct worker *w, const struct requireme
 		return FIT_OTHER_TAGS;
 	if (resource_short(w, n, amount_total))
 		return FIT_TOO_SMALL;
+	if (w->health.due_ns && w->status == DTSS_WORKER_ONLINE && !w->draining && !w->cordoned && !w->stopping)
+		return FIT_PAUSED;
 	return w->entry.for_task ? FIT_AVAILABLE : FIT_UNAVAILABLE;
 }
 
@@ -157,7 +160,7 @@ static void write_workers(struct sentence *out, const struct dtss_sched *s, cons
 			write_too_small(out, w, n);
 		else if (fit == FIT_UNAVAILABLE)
 			write_unavailable(out, w);
-		else
+		else if (fit == FIT_AVAILABLE)
 			write_busy(out, s, w, n);
 	}
 	if (count > written) {
@@ -233,13 +236,13 @@ int explain_workers(const struct dtss_sched *s, const struct requirement *n, str
 
 	for (w = s->first_worker; w; w = w->next)
 		counts[worker_fit(w, n)]++;
-	e->candidates = counts[FIT_TOO_SMALL] + counts[FIT_UNAVAILABLE] + counts[FIT_AVAILABLE];
+	e->candidates = counts[FIT_TOO_SMALL] + counts[FIT_UNAVAILABLE] + counts[FIT_PAUSED] + counts[FIT_AVAILABLE];
 	if (!e->candidates)
 		return 0;
 	if (counts[FIT_TOO_SMALL] == e->candidates) {
 		e->why = DTSS_WHY_RESOURCE;
 		explain_too_small(s, n, e, out);
-	} else if (!counts[FIT_AVAILABLE]) {
+	} else if (!counts[FIT_AVAILABLE] && !counts[FIT_PAUSED]) {
 		e->why = DTSS_WHY_NOT_ONLINE;
 		sentence_add(out, "all matching workers are unavailable");
 		write_workers(out, s, n, FIT_UNAVAILABLE, counts[FIT_UNAVAILABLE]);
@@ -247,10 +250,29 @@ int explain_workers(const struct dtss_sched *s, const struct requirement *n, str
 		e->why = DTSS_WHY_BUSY;
 		sentence_add(out, "all matching workers are busy");
 		write_workers(out, s, n, FIT_AVAILABLE, counts[FIT_AVAILABLE]);
+		sentence_add(out, counts[FIT_PAUSED] ? "; paused after repeated failures" : "");
+		write_workers(out, s, n, FIT_PAUSED, counts[FIT_PAUSED]);
 		sentence_add(out, "; wait, or add a worker");
 	} else {
 		e->why = DTSS_WHY_DISPATCHING;
 		sentence_add(out, "the task is about to be assigned to a worker, after any tasks ahead of it");
 	}
+	return 1;
+}
+
+int explain_avoid(const struct dtss_sched *s, struct dtss_time now, const struct task *t, struct dtss_explanation *e,
+		  struct sentence *out)
+{
+	const struct worker *w = avoid_waits(t) ? avoid_awaited(s, t) : NULL;
+
+	if (!w)
+		return 0;
+	e->why = DTSS_WHY_BUSY;
+	e->subject = w->name->text;
+	for (const struct worker *each = s->first_worker; each; each = each->next)
+		e->candidates += worker_fit(each, t->lane->requirement) != FIT_OTHER_TAGS;
+	sentence_add(out, "the retry avoids the workers on which the task failed, and waits up to ");
+	sentence_span(out, t->tries->avoid_ns > now.mono_ns ? (t->tries->avoid_ns - now.mono_ns) / NS_PER_MS : 0);
+	sentence_quoted(out, " for another worker, such as ", e->subject, "");
 	return 1;
 }

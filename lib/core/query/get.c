@@ -120,6 +120,23 @@ int dtss_sched_worker_next(struct dtss_sched *s, const char *after, struct dtss_
 	return 0;
 }
 
+int dtss_sched_worker_health(const struct dtss_sched *s, const char *name, struct dtss_worker_health *ret_health)
+{
+	const struct worker *w = worker_find(s, name);
+	char buf[WORKER_REASON_BYTES];
+	const struct value *reason;
+
+	if (!w)
+		return DTSS_E_NOT_FOUND;
+	*ret_health = (struct dtss_worker_health){ .pauses = w->health.pauses,
+						   .trial_ns = w->health.trial_wall_ns,
+						   .task = { w->health.task } };
+	reason = w->draining || w->cordoned ? value_find(s, worker_reason_name(buf, name)) : NULL;
+	if (reason && reason->len > 0 && reason->data[reason->len - 1] == 0)
+		ret_health->reason = (const char *)reason->data;
+	return 0;
+}
+
 void dtss_sched_stats(const struct dtss_sched *s, struct dtss_stats *ret_stats)
 {
 	struct dtss_stats stats = s->stats;

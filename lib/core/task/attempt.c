@@ -5,6 +5,8 @@
 #include "core/flow/flow.h"
 #include "core/owner/owner.h"
 #include "core/task/snooze.h"
+#include "core/dispatch/avoid.h"
+#include "core/worker/health.h"
 
 int attempt_reserve(struct dtss_sched *s, struct task *t, uint32_t count)
 {
@@ -144,6 +146,8 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	attempt_link(s, t, w);
 	if (t->queue->fair.by_owner)
 		owner_started(s, now, t);
+	if (w->health.pauses)
+		health_granted(s, now, w, a->fence);
 	batch_mark_task(s, t, MARK_ATTEMPT);
 	task_move(s, now, t, DTSS_TASK_LEASED, DTSS_CAUSE_NONE);
 	action_assign(s, t, s->cfg.lease_ms);
@@ -202,6 +206,8 @@ static void attempt_failed(struct dtss_sched *s, struct dtss_time now, struct ta
 
 	DTSS_ASSERT(t->failed_count <= t->policy->retry.attempts_max);
 	DTSS_ASSERT(task_live(t) == NULL);
+	if (action == DTSS_RETRY_RETRY && avoid_excuses(s, t))
+		action = DTSS_RETRY_IGNORE;
 	if (action != DTSS_RETRY_IGNORE)
 		t->failed_count++;
 	if (action == DTSS_RETRY_QUARANTINE)
@@ -276,7 +282,6 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 		owner_update(s, now, t->queue);
 	if (t->tries->progress)
 		progress_free(s, t);
-	a->worker = NULL;
 	a->state = DTSS_ATTEMPT_ENDED;
 	a->ended_ns = now.wall_ns;
 	if (s->open.is_metered)
@@ -285,6 +290,8 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	a->exit_code = o->exit_code;
 	a->signal = (uint8_t)o->signal;
 	a->err = o->err;
+	health_ended(s, now, t, a->worker);
+	a->worker = NULL;
 	if (detail && a->detail)
 		sched_free(s, a->detail, strlen(a->detail) + 1);
 	if (detail) /* Otherwise the image's digest stays. */

@@ -3,6 +3,7 @@
 #include "core/engine.h"
 #include "core/flow/flow.h"
 #include "core/task/delay.h"
+#include "core/dispatch/avoid.h"
 
 struct task *task_any(const struct dtss_sched *s, uint64_t id)
 {
@@ -170,6 +171,8 @@ void task_arm(struct dtss_sched *s, struct dtss_time now, struct task *t)
 
 		due = until < due ? until : due;
 	}
+	if (avoid_waits(t) && t->tries->avoid_ns < due)
+		due = t->tries->avoid_ns;
 	wheel_set(&s->wheel, &t->timer, due);
 }
 
@@ -251,6 +254,8 @@ void task_due(struct dtss_sched *s, struct dtss_time now, struct task *t)
 		task_attempt_fired(s, now, t, a);
 		return;
 	}
+	if (avoid_waits(t) && now.mono_ns >= t->tries->avoid_ns)
+		avoid_end(s, t);
 	if (t->state == DTSS_TASK_READY && starve_watched(s))
 		starve_due(s, now, t);
 	if (task_waits(t->state) && !t->started_ns && now.mono_ns >= t->deadline_ns)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
 #include "core/engine.h"
+#include "core/dispatch/avoid.h"
 
 /*
  * The life of a task: one table, written by one function.
@@ -75,6 +76,8 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 	if (from == DTSS_TASK_READY) {
 		dispatch_unqueue(s, t);
 		fair_count_ready(s, t, -1);
+		if (avoid_waits(t))
+			avoid_end(s, t);
 		if (t->ready.aged || t->ready.starved)
 			starve_end(s, t);
 	}
@@ -115,6 +118,8 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 	if (t->kin && t->kin->array)
 		array_moved(s, t, from);
 	if (to == DTSS_TASK_READY) {
+		if (a)
+			avoid_begin(s, now, t);
 		fair_count_ready(s, t, 1);
 		dispatch_queue(s, t);
 	}

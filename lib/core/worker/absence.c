@@ -177,14 +177,14 @@ int absence_tick(struct dtss_sched *s, struct dtss_time now)
 	return 0;
 }
 
-int absence_restore(struct dtss_sched *s, struct worker *w, size_t count, struct wire_in *in)
+int absence_restore(struct dtss_sched *s, struct worker *w, size_t count, int away)
 {
 	DTSS_ASSERT(s->epoch == 0);
 	DTSS_ASSERT(s->away_count <= s->worker_count);
 	s->away_count -= w->away;
-	w->away = (wire_get_news(in, SNAPSHOT_WORKER_AWAY) & SNAPSHOT_WORKER_AWAY) != 0;
+	w->away = away != 0;
 	s->away_count += w->away;
-	return in->failed || (w->away && !(count && s->absence.wait_ms)) ? DTSS_E_CORRUPT : 0;
+	return w->away && !(count && s->absence.wait_ms) ? DTSS_E_CORRUPT : 0;
 }
 
 int dtss_sched_leave(struct dtss_sched *s, struct dtss_time now, uint64_t away_ms)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/engine.h"
+#include "core/worker/health.h"
 
 /* An operator's word about a worker: no new work. A drained one is meant to become empty, a cordoned one may stay as it
  * is; both last over incarnations until uncordon. */
@@ -44,5 +45,18 @@ int dtss_sched_cordon(struct dtss_sched *s, struct dtss_time now, const char *wo
 
 int dtss_sched_uncordon(struct dtss_sched *s, struct dtss_time now, const char *worker)
 {
-	return drain_set(s, now, worker, 0, 0);
+	const int error = drain_set(s, now, worker, 0, 0);
+
+	if (!error)
+		health_clear(s, worker_find(s, worker));
+	return error;
+}
+
+const char *worker_reason_name(char buf[WORKER_REASON_BYTES], const char *worker)
+{
+	struct sentence out = { buf, WORKER_REASON_BYTES - 1 };
+
+	sentence_add(&out, WORKER_REASON);
+	sentence_add(&out, worker);
+	return buf;
 }

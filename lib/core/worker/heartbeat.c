@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/engine.h"
 #include "codec/heartbeat.h"
+#include "core/worker/health.h"
 
 /*
  * A worker announces itself and lists the attempts that it has.
@@ -117,6 +118,7 @@ static void heartbeat_succeed(struct dtss_sched *s, struct dtss_time now, struct
 
 	DTSS_ASSERT(hb->incarnation > w->incarnation || hb->kind != w->kind);
 	DTSS_ASSERT((w->live != NULL) == (w->leased > 0));
+	health_clear(s, w);
 	w->incarnation = hb->incarnation;
 	w->kind = (uint8_t)hb->kind;
 	w->heartbeat = 0;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/engine.h"
 #include "core/dispatch/takes.h"
+#include "core/worker/health.h"
 
 static int worker_equal(const void *item, const void *name)
 {
@@ -124,6 +125,7 @@ void worker_extract(struct dtss_sched *s, struct worker *w)
 {
 	DTSS_ASSERT(s->workers.count == s->worker_count);
 	DTSS_ASSERT(!w->live);
+	health_clear(s, w);
 	roster_remove(s, w);
 	s->stats.workers[w->status]--;
 	worker_count_slots(s, w, 0, 0);
@@ -132,6 +134,7 @@ void worker_extract(struct dtss_sched *s, struct worker *w)
 	wheel_cancel(&s->wheel, &w->young_timer);
 	pool_remove(s->pool, &w->entry);
 	dispatch_forget(s, w);
+	health_worker_left(s);
 }
 
 /* It is in no table any more. */
@@ -147,6 +150,7 @@ void worker_refresh(struct dtss_sched *s, struct worker *w)
 	int open = w->status == DTSS_WORKER_ONLINE && !w->draining && !w->cordoned && !w->stopping;
 	int had_room = w->entry.for_task && w->entry.used < w->entry.max;
 	uint32_t used = worker_used(w);
+	const uint8_t was_for_task = w->entry.for_task;
 
 	DTSS_ASSERT(!w->gone);
 	DTSS_ASSERT(w->leased == 0 || w->live != NULL);
@@ -154,7 +158,7 @@ void worker_refresh(struct dtss_sched *s, struct worker *w)
 	w->entry.max = w->max_tasks;
 	if (w->most_tasks < w->max_tasks)
 		w->most_tasks = w->max_tasks;
-	w->entry.for_task = open && w->kind == DTSS_WORKER_AGENT && !w->deaf;
+	w->entry.for_task = open && w->kind == DTSS_WORKER_AGENT && !w->deaf && !w->health.due_ns;
 	w->entry.for_place = open && (w->kind == DTSS_WORKER_PLACEMENT || w->reachable);
 	pool_update(s->pool, &w->entry);
 	if (w->status == DTSS_WORKER_ONLINE)
@@ -163,6 +167,8 @@ void worker_refresh(struct dtss_sched *s, struct worker *w)
 		worker_count_slots(s, w, 0, 0);
 	if (!had_room && w->entry.for_task && w->entry.used < w->entry.max)
 		dispatch_improved(s, w);
+	if (w->entry.for_task < was_for_task || w->health.pauses)
+		health_worker_left(s);
 	DTSS_ASSERT(w->entry.used <= w->entry.max);
 }
 
@@ -180,6 +186,7 @@ void worker_event(struct dtss_sched *s, struct dtss_time now, struct worker *w, 
 	batch_mark_worker(s, w);
 	batch_event(s, now, &e);
 	w->event_seq = s->meta.seq;
+	health_worker_left(s);
 }
 
 static void worker_status(struct dtss_sched *s, struct worker *w, uint32_t status)
@@ -190,6 +197,7 @@ static void worker_status(struct dtss_sched *s, struct worker *w, uint32_t statu
 	w->status = (uint8_t)status;
 	s->stats.workers[w->status]++;
 	worker_refresh(s, w);
+	health_worker_left(s);
 	DTSS_ASSERT(w->status == status);
 }
 
@@ -210,14 +218,15 @@ void worker_seen(struct dtss_sched *s, struct dtss_time now, struct worker *w)
 /* A heartbeat writes last_seen only; the timer looks when it fires. */
 void worker_arm(struct dtss_sched *s, struct worker *w)
 {
-	uint64_t ms = s->cfg.suspicious_ms;
+	uint64_t ms = s->cfg.suspicious_ms, due_ns;
 
 	DTSS_ASSERT(w->timer.owner == TIMER_WORKER);
 	if (w->status == DTSS_WORKER_SUSPICIOUS)
 		ms = s->cfg.offline_ms;
 	else if (w->status == DTSS_WORKER_OFFLINE)
 		ms = s->cfg.worker_forget_ms;
-	wheel_set(&s->wheel, &w->timer, w->last_seen_ns + ms * NS_PER_MS);
+	due_ns = w->last_seen_ns + ms * NS_PER_MS;
+	wheel_set(&s->wheel, &w->timer, w->health.due_ns && w->health.due_ns < due_ns ? w->health.due_ns : due_ns);
 }
 
 void worker_forget(struct dtss_sched *s, struct dtss_time now, struct worker *w, uint32_t cause)
@@ -242,6 +251,8 @@ void worker_due(struct dtss_sched *s, struct dtss_time now, struct worker *w)
 	uint64_t silent = now.mono_ns - w->last_seen_ns;
 
 	DTSS_ASSERT(w->timer.link == NULL);
+	if (w->health.due_ns && now.mono_ns >= w->health.due_ns)
+		health_due(s, w);
 	if (w->status == DTSS_WORKER_ONLINE && silent >= s->cfg.suspicious_ms * NS_PER_MS) {
 		worker_status(s, w, DTSS_WORKER_SUSPICIOUS);
 	}

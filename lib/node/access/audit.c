@@ -159,6 +159,7 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 	switch (audit_subjects[request->type]) {
 	case AUDIT_OF_WORKER:
 		entry->object = request->u.worker;
+		entry->detail = request->mark;
 		break;
 	case AUDIT_OF_GROUP:
 		entry->object = request->u.group.name;

@@ -22,11 +22,18 @@ static void response_redact(const struct dtss_principal *p, struct dtss_task_spe
 static void response_workers(struct node_request *r)
 {
 	struct dtss_worker_view *workers = (struct dtss_worker_view *)r->answer.u.workers.workers;
+	struct dtss_worker_health *health = (struct dtss_worker_health *)r->answer.u.workers.health;
 	size_t count = 0;
 
-	for (size_t i = 0; i < r->answer.u.workers.count; i++)
-		if (dtss_principal_may_worker(r->principal, DTSS_RIGHT_READ, &workers[i]))
-			workers[count++] = workers[i];
+	for (size_t i = 0; i < r->answer.u.workers.count; i++) {
+		if (!dtss_principal_may_worker(r->principal, DTSS_RIGHT_READ, &workers[i]))
+			continue;
+		if (health != NULL)
+			health[count] = health[i];
+		if (health != NULL && r->principal->role > DTSS_ROLE_OPERATOR)
+			health[count].task.v = 0; /* It may be somebody else's task. */
+		workers[count++] = workers[i];
+	}
 	r->answer.u.workers.count = count;
 }
 

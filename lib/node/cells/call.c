@@ -134,6 +134,8 @@ static void call_explain_version(struct node_request *part)
 	(void)snprintf(part->expected, sizeof part->expected, "release 0.4 in cell %u", (unsigned)part->part->cell);
 	part->answer.result = DTSS_E_UNSUPPORTED;
 	part->answer.problem = (struct dtss_problem){ "runs", part->expected, 0 };
+	if (whole->mark != NULL && whole->answer.type != DTSS_REQUEST_RETRY)
+		part->answer.problem.field = "reason";
 }
 
 static void call_finish(struct dtss_node *n, struct dtss_time now, struct node_request *part)

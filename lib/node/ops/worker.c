@@ -1,8 +1,26 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "core/driver.h"
+#include "node/kernel/cluster/gate.h"
 #include "node/ops/ops.h"
 
 /* The operations on workers, and the statistics. Responses about volatile state do not wait for a commit. */
+
+/* A reason is visible only while its worker is drained or cordoned. It is stored first, so an error changes nothing visible. */
+static int worker_store_reason(struct dtss_node *n, struct dtss_time now, const char *worker, const char *reason)
+{
+	struct dtss_worker_health health = { 0 };
+	const int is_known = dtss_sched_worker_health(n->sched, worker, &health) == 0;
+	char name[WORKER_REASON_BYTES];
+	int rc;
+
+	if ((reason == NULL && health.reason != NULL) || strlen(worker) > DTSS_NAME_LEN_MAX)
+		return 0;
+	if (reason != NULL && reason[0] != '\0' && is_known)
+		return node_engine_put(n, now, worker_reason_name(name, worker), reason, strlen(reason) + 1);
+	rc = node_engine_put(n, now, worker_reason_name(name, worker), NULL, 0);
+	return rc == DTSS_E_NOT_FOUND ? 0 : rc;
+}
 
 static void worker_control(struct dtss_node *n, struct dtss_time now, struct node_request *r, const char *worker,
 			   int (*change)(struct dtss_node *n, struct dtss_time now, const char *worker))
@@ -13,7 +31,13 @@ static void worker_control(struct dtss_node *n, struct dtss_time now, struct nod
 		node_answer_invalid(n, r, "worker", "the name of a worker");
 		return;
 	}
-	rc = change(n, now, worker);
+	if (r->mark != NULL && node_gate_refuse(n, r, "reason"))
+		return;
+	rc = worker_store_reason(n, now, worker, r->mark);
+	if (rc == 0)
+		rc = change(n, now, worker);
+	if (rc == 0) /* This removes a reason that is no longer visible. After an error, the next request does. */
+		(void)worker_store_reason(n, now, worker, NULL);
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 
@@ -104,6 +128,7 @@ void node_op_workers(struct dtss_node *n, struct dtss_time now, struct node_requ
 {
 	size_t cap = node_workers_count(n), count = 0;
 	struct dtss_worker_view *workers = keep_array(&r->keep, cap, sizeof *workers);
+	struct dtss_worker_health *health = keep_array(&r->keep, cap, sizeof *health);
 	struct dtss_worker_view view;
 	const char *after = NULL;
 
@@ -113,9 +138,12 @@ void node_op_workers(struct dtss_node *n, struct dtss_time now, struct node_requ
 		if (dtss_sched_worker_next(n->sched, after, &view) != 0)
 			break;
 		keep_worker(&r->keep, &workers[count], &view);
+		(void)dtss_sched_worker_health(n->sched, view.name, &health[count]);
+		health[count].reason = keep_string(&r->keep, health[count].reason);
 		after = workers[count++].name;
 	}
 	r->answer.u.workers.workers = workers;
+	r->answer.u.workers.health = health;
 	r->answer.u.workers.count = count;
 	node_answer(n, r, 0, 0);
 }

@@ -22,6 +22,7 @@
  * Nothing of the engine is asked but what it answers to a client, and whether it has anything left to do: at rest, with
  * all that it knows durable, all that was due must have happened.
  */
+#define JUDGE_NO_SECRET 126    /* ENOKEY */
 #define JUDGE_PERMANENT 65536  /* the err of a failure that a retry would repeat */
 #define JUDGE_STORED 536870912 /* the bit in the err of a snooze whose attempt keeps its record */
 #define JUDGE_DECLINED 65537   /* the err of an attempt that its worker released for lack of a handler */
@@ -132,13 +133,14 @@ struct judge_task {
 	uint8_t after_lead;   /* it backs off, and a leader began meanwhile */
 	int32_t priority;
 	uint32_t attempts, failed, lost, free;
-	uint8_t snoozed, replaceable; /* Its last attempt snoozed, and the next one takes the same number. */
-	uint32_t declined;            /* the number of the last attempt that a worker declined, or 0 */
-	uint32_t live;                /* enum dtss_attempt_state of the last attempt; 0: none is live */
-	uint64_t fence;               /* of the last attempt */
-	uint32_t worker;              /* index + 1 */
-	uint64_t reign, ended_batch;  /* under which leader it was submitted, and in which batch it ended */
-	uint64_t live_seq;            /* the event that made its attempt leased, or stopping */
+	uint8_t snoozed, replaceable;  /* Its last attempt snoozed, and the next one takes the same number. */
+	uint32_t failed_on, unable_on; /* bit sets of the workers on which it failed, and that could not start it */
+	uint32_t declined;             /* the number of the last attempt that a worker declined, or 0 */
+	uint32_t live;                 /* enum dtss_attempt_state of the last attempt; 0: none is live */
+	uint64_t fence;                /* of the last attempt */
+	uint32_t worker;               /* index + 1 */
+	uint64_t reign, ended_batch;   /* under which leader it was submitted, and in which batch it ended */
+	uint64_t live_seq;             /* the event that made its attempt leased, or stopping */
 	uint64_t retry_of, successor;
 	uint64_t retry_asked_at;          /* the newest task when its retry was first requested */
 	int64_t slot_ns;                  /* for which its schedule made it; 0: none, or by hand */
@@ -307,6 +309,7 @@ struct judge_worker {
 	struct judge_shape now, next; /* next: by its record in the batch under way */
 	uint32_t changes;             /* in the batch under way; more than one: what it was in between is not known */
 	uint32_t leased, most_tasks;
+	uint32_t strikes; /* no fewer than the leader has counted; see judge_health.c */
 	uint8_t drain_asked, cordon_asked;
 	uint8_t away; /* it had work when the leader began, and has not heard from it */
 	uint8_t twinned; /* A second process has been heard meanwhile, so only the first one's attempts are sure of the wait. */

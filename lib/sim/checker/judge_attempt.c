@@ -334,6 +334,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 	if (f && !attempt_was_reported(f, o) && !attempt_concluded(s, t, f, o->cause))
 		sim_violate(s, "S5", "an outcome was recorded that no worker reported", id, o->cause);
 	attempt_began(t, f, o, e);
+	judge_health_ended(s, t, o);
 	if (o->cause == DTSS_CAUSE_LOST && f && attempt_was_reported(f, o))
 		SOMETIMES(s, SIM_PROBE_LOST_REPORTED);
 	if (t->live == DTSS_ATTEMPT_STOPPING) {
@@ -344,6 +345,11 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 			SOMETIMES(s, SIM_PROBE_END_CANCEL);
 	} else {
 		to = judge_check_ended(s, t, o, e);
+		if (!to && judge_fault_excused(s, t, o, e->to)) {
+			t->free++;
+			attempt_wait(t, 0);
+			to = DTSS_TASK_DELAYED;
+		}
 		/* S29: its agent may have said so, or the lease was over before; where it went tells which */
 		if (!to)
 			to = attempt_decide(s, t, o, f && attempt_was_reported(f, o) && e->to == DTSS_TASK_DELAYED);

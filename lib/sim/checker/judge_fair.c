@@ -222,14 +222,15 @@ static void check_reservation(struct sim *s, uint64_t id, const struct judge_wor
 	const struct sim_judge *j = &s->judge;
 	uint64_t starved = 0;
 
-	if (j->cfg.reserve_ms == 0 || w->changes > 0 || !needs_resources(j, &j->tasks[JUDGE_AT(id)]))
+	if (j->cfg.reserve_ms == 0 || w->changes > 0 || judge_may_be_paused(w) ||
+	    !needs_resources(j, &j->tasks[JUDGE_AT(id)]))
 		return;
 	for (uint32_t i = 0; i < j->list_count[JUDGE_READY]; i++) {
 		const struct judge_task *large = &j->tasks[JUDGE_AT(j->ready[i])];
 
 		if (!waits_for_room(j, large, w) || judge_gated(j, large))
 			continue;
-		if (judge_limited(j, large) || !has_waited(s, large, j->cfg.reserve_ms) ||
+		if (large->failed_on || judge_limited(j, large) || !has_waited(s, large, j->cfg.reserve_ms) ||
 		    !judge_fair_ahead(s, j->ready[i], id) || may_wait_elsewhere(j, large, w))
 			return;
 		starved = j->ready[i];

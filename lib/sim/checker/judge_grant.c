@@ -15,7 +15,7 @@ static int grant_open(const struct sim *s, const struct judge_worker *w)
 static int grant_could_take(const struct sim *s, const struct judge_worker *w, const struct judge_task *t)
 {
 	return judge_fits(w, &s->judge.requirements[t->requirement]) && grant_open(s, w) &&
-	       !judge_may_be_reserved(s, w, t, s->judge.event_ns);
+	       !judge_may_avoid(&s->judge, t, w) && !judge_may_be_reserved(s, w, t, s->judge.event_ns);
 }
 
 static int grant_somebody_fits(const struct sim *s, const struct judge_task *t)
@@ -40,7 +40,8 @@ static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, 
 		if (j->ready[i] == id || !judge_fair_ahead(s, j->ready[i], id) || judge_gated(j, u) ||
 		    judge_limited(j, u))
 			continue;
-		if ((u->requirement == t->requirement && !judge_may_be_reserved(s, w, u, j->event_ns) &&
+		if ((u->requirement == t->requirement && !u->failed_on &&
+		     !judge_may_be_reserved(s, w, u, j->event_ns) &&
 		     (w->changes == 0 || (j->cfg.reserve_ms == 0 && !j->limits.had_owners))) ||
 		    grant_somebody_fits(s, u)) {
 			sim_violate(s, "S21", "a task was assigned before one that is ahead of it", id, j->ready[i]);
@@ -76,6 +77,9 @@ static void grant_placement(struct sim *s, const struct judge_task *t, const str
 		if (v == w || !grant_could_take(s, v, t))
 			continue;
 		fit++;
+		if (judge_may_avoid(&s->judge, t, w))
+			sim_violate(s, "S21", "a retry returned to a failed worker, although another had room",
+				    s->judge.last_fence, v->now.number);
 		if (t->declined) { /* Avoiding a worker takes precedence over the policy. */
 			if (t->declined == t->attempts && !t->snoozed && w == &s->judge.workers[t->worker - 1])
 				sim_violate(s, "S21",
@@ -227,6 +231,7 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	}
 	judge_fair_grant(s, id, w, grant_asked_for(s, id, w));
 	judge_limit_grant(s, t, e);
+	judge_health_grant(s, id, w);
 	grant_probe(s, t, w);
 	s->judge.grants++;
 	s->judge.retries += t->attempts != 0 && !t->snoozed;

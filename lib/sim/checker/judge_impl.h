@@ -45,6 +45,12 @@ void judge_list_put(struct sim *s, uint64_t id, enum judge_list list);
 int judge_matches(const struct judge_worker *w, const struct judge_requirement *n); /* by its tags alone */
 /* By the worker's record, and what it runs: has it all tags, a free slot, and enough of each resource? */
 int judge_serves(const struct judge_worker *w, const struct judge_requirement *n);
+/* judge_health.c */
+int judge_may_be_paused(const struct judge_worker *w);
+int judge_may_avoid(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w);
+void judge_health_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o);
+int judge_fault_excused(struct sim *s, const struct judge_task *t, const struct dtss_outcome *o, uint32_t to);
+void judge_health_grant(struct sim *s, uint64_t id, const struct judge_worker *w);
 int judge_fits(const struct judge_worker *w, const struct judge_requirement *n);
 /* Beyond doubt online, open, and with a load that is known, at that time; ns is on the leader's clock. */
 int judge_open(const struct sim *s, const struct judge_worker *w, uint64_t at_ns, uint64_t at_true_ns);

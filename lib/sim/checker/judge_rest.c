@@ -92,7 +92,7 @@ void judge_reign(struct sim *s, uint32_t scheduler, uint64_t epoch, const struct
 			SOMETIMES(s, SIM_PROBE_BACKOFF_OVER_ON_LEAD);
 	}
 	for (i = 0; i < j->worker_count; i++)
-		j->workers[i].given = 0;
+		j->workers[i].given = j->workers[i].strikes = 0;
 	j->strangers = 0;
 	judge_key_lead(s);
 	judge_once_lead(s);
@@ -181,10 +181,10 @@ static void rest_ready(struct sim *s, uint64_t now)
 		rest_deadline(s, j->ready[i], now);
 		if (asked & bit || judge_gated(j, t) || judge_limited(j, t))
 			continue;
-		asked |= bit;
+		asked |= t->failed_on ? 0 : bit;
 		for (n = 0; n < j->worker_count; n++) {
 			if (!judge_fits(&j->workers[n], &j->requirements[t->requirement]) ||
-			    !judge_open(s, &j->workers[n], now, s->true_ns))
+			    !judge_open(s, &j->workers[n], now, s->true_ns) || judge_may_avoid(j, t, &j->workers[n]))
 				continue;
 			if (judge_may_be_reserved(s, &j->workers[n], t, now))
 				SOMETIMES(s, SIM_PROBE_WORKER_RESERVED);

@@ -84,6 +84,8 @@ void judge_view_workers(struct sim *s, const struct dtss_answer *a, int rest)
 		    v->max_tasks != w->now.max_tasks || !v->draining != !w->now.draining ||
 		    !v->cordoned != !w->now.cordoned)
 			sim_violate(s, "S26", "a reported worker differs from its record", v->number, w->now.number);
+		if (a->u.workers.health && a->u.workers.health[i].pauses && !judge_may_be_paused(w))
+			sim_violate(s, "L4", "a worker was paused without enough evidence", v->number, w->strikes);
 		if (v->leased != w->leased)
 			sim_violate(s, "S23", "a worker's reported lease count is wrong", v->leased, w->leased);
 		SOMETIMES(s, SIM_PROBE_WORKERS_AT_REST);

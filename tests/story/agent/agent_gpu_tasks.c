@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Tasks that request GPUs, on a real agent. A script stands in for nvidia-smi. */
 #include <check.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,18 +24,20 @@ static void expect(struct cluster *c, const char *script, const char *out)
 }
 
 /* The machine has four GPUs. visible is the agent's own CUDA_VISIBLE_DEVICES, or NULL. */
-static void open_with_gpus(struct cluster *c, const char *visible)
+static pid_t open_with_gpus(struct cluster *c, const char *visible)
 {
 	char path[4096];
+	pid_t agent;
 
 	cluster_open(c, "kill_grace_ms = 600000\n");
 	expect(c, "mkdir gpu; printf '#!/bin/sh\\nseq -f \"GPU %%g: T4\" 0 3\\n' >gpu/nvidia-smi; chmod +x gpu/*", "");
 	snprintf(path, sizeof path, "%s/gpu:%s", c->dir, getenv("PATH"));
 	ck_assert(setenv("PATH", path, 1) == 0 && unsetenv("CUDA_DEVICE_ORDER") == 0);
 	ck_assert_int_eq(visible ? setenv("CUDA_VISIBLE_DEVICES", visible, 1) : unsetenv("CUDA_VISIBLE_DEVICES"), 0);
-	(void)cluster_agent(c, CLUSTER_SAME, "one", "--slots", "4", "--grace", "600", NULL);
+	agent = cluster_agent(c, CLUSTER_SAME, "one", "--slots", "4", "--grace", "600", NULL);
 	cluster_agent_online(c, "one");
 	ck_assert_int_eq(unsetenv("CUDA_VISIBLE_DEVICES"), 0);
+	return agent;
 }
 
 START_TEST(concurrent_tasks_get_different_devices)
@@ -74,6 +77,23 @@ START_TEST(a_device_is_held_until_the_processes_have_exited)
 }
 END_TEST
 
+START_TEST(sighup_detects_the_devices_again)
+{
+	struct cluster c;
+	const pid_t agent = open_with_gpus(&c, NULL);
+
+	expect(&c, "dtss submit --gpus 1 -- " HOLD "; sed -i 's/0 3/1 0/' gpu/nvidia-smi", "1\n");
+	cluster_file_appears(&c, "held");
+	ck_assert_int_eq(kill(agent, SIGHUP), 0);
+	expect(&c,
+	       "while dtss workers --json | grep -q '\"gpu\"'; do sleep 0.02; done; sed -i 's/1 0/0 5/' gpu/nvidia-smi",
+	       "");
+	ck_assert_int_eq(kill(agent, SIGHUP), 0);
+	expect(&c, "dtss run --gpus 5 -- " SHOW "; touch release; dtss wait 1", "1,2,3,4,5 PCI_BUS_ID\n");
+	cluster_close(&c);
+}
+END_TEST
+
 START_TEST(an_agent_does_not_offer_more_devices_than_it_may_use)
 {
 	struct cluster c;
@@ -94,6 +114,7 @@ Suite *suite_story_agent_gpu_tasks(void)
 	tcase_add_test(tcase, concurrent_tasks_get_different_devices);
 	tcase_add_test(tcase, a_device_is_held_until_the_processes_have_exited);
 	tcase_add_test(tcase, an_agent_does_not_offer_more_devices_than_it_may_use);
+	tcase_add_test(tcase, sighup_detects_the_devices_again);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

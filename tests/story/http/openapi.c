@@ -132,6 +132,8 @@ static const struct step {
 	{ "GET", WORKERS, NULL, 200 },
 	{ "POST", WORKERS "/w/drain", "", 200 },
 	{ "POST", WORKERS "/w/cordon", "", 200 },
+	{ "POST", WORKERS "/w/cordon", "{\"reason\":\"new disk\"}", 200 },
+	{ "GET", WORKERS, NULL, 200 },
 	{ "POST", WORKERS "/w/uncordon", "", 200 },
 	{ "POST", WORKERS "/w/forget", "", 409 },
 	{ "POST", WORKERS "/gone/poll", "{\"name\":\"gone\",\"incarnation\":1,\"stopping\":true}", 200 },
@@ -312,6 +314,9 @@ static const char *const but[] = { "GET /readyz 503",
 				   "AuditEntry.cell",
 				   "Worker.cell",
 				   "Series.cell",
+				   "Worker.pauses", /* these three need a paused worker; see story/agent_failing */
+				   "Worker.failed_task",
+				   "Worker.trial_at",
 				   "QueuePage.warnings", /* these two need differing cells; see story/cell_admin */
 				   "LimitPage.warnings",
 				   "AuditEntry.task", /* these three: see story/audit */

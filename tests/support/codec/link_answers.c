@@ -218,7 +218,7 @@ static const struct answer_held answers[LINK_TYPES_END] = {
 	ANSWER(DTSS_REQUEST_CORDON, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_UNCORDON, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_FORGET, .u.retry = { 0 }),
-	ANSWER(DTSS_REQUEST_WORKERS, .u.workers = { workers, 2 }),
+	ANSWER(DTSS_REQUEST_WORKERS, .u.workers = { workers, 2, NULL }),
 	ANSWER(DTSS_REQUEST_STATS, .u.stats = &stats),
 	ANSWER(DTSS_REQUEST_LOG_APPEND, .u.log = { .offset = 1ULL << 33 }),
 	ANSWER(DTSS_REQUEST_LOG_READ, .u.log = { 1ULL << 33, "not found\n", 10, 2, 1 }),

@@ -49,6 +49,19 @@ static void same_eta(const struct dtss_eta *sample, const struct dtss_eta *got)
 	END();
 }
 
+static void same_health(const struct dtss_answer *sample, const struct dtss_answer *got)
+{
+	static const struct dtss_worker_health none;
+
+	for (size_t i = 0; i < sample->u.workers.count && i < got->u.workers.count; i++) {
+		const struct dtss_worker_health *a = sample->u.workers.health ? &sample->u.workers.health[i] : &none;
+		const struct dtss_worker_health *b = got->u.workers.health ? &got->u.workers.health[i] : &none;
+
+		ck_assert(a->pauses == b->pauses && a->trial_ns == b->trial_ns && a->task.v == b->task.v);
+		ck_assert_pstr_eq(a->reason, b->reason);
+	}
+}
+
 static void same_worker(const struct dtss_worker_view *sample, const struct dtss_worker_view *got)
 {
 	struct dtss_worker_view copy;
@@ -158,6 +171,8 @@ static void same_lists(const struct dtss_answer *sample, const struct dtss_answe
 	} else if (sample->type == DTSS_REQUEST_WORKERS) {
 		for (i = 0; i < sample->u.workers.count && i < got->u.workers.count; i++)
 			same_worker(&sample->u.workers.workers[i], &got->u.workers.workers[i]);
+		same_health(sample, got);
+		ret_copy->u.workers.health = sample->u.workers.health;
 		ret_copy->u.workers.workers = sample->u.workers.workers;
 	} else if (sample->type == DTSS_REQUEST_EVENTS) {
 		ck_assert_uint_eq(got->u.events.count, sample->u.events.count);

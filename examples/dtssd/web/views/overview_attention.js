@@ -179,7 +179,8 @@ function stuckItem({ why, tasks, more }) {
  */
 function workerItem(workers, status) {
   const lost = workers
-    .filter((worker) => worker.status === status && !worker.draining && !worker.cordoned)
+    .filter((worker) => (worker.pauses && worker.status === "online" ? "paused" : worker.status) === status)
+    .filter((worker) => !worker.draining && !worker.cordoned)
     .sort((a, b) => millis(b.last_seen_at || 0) - millis(a.last_seen_at || 0));
   if (lost.length === 0) return null;
   const names = lost
@@ -195,10 +196,13 @@ function workerItem(workers, status) {
       names,
       lost.length > 3 && ` and ${number(lost.length - 3)} more`,
       one ? " is " : " are ",
-      status === "offline" ? "offline" : "not responding",
+      status === "suspicious" ? "not responding" : status,
     ],
-    text: "Check that the agent is running and can reach the scheduler",
-    time: lost[0].last_seen_at && ago(lost[0].last_seen_at),
+    text:
+      status === "paused"
+        ? "Tasks fail there and succeed elsewhere"
+        : "Check that the agent is running and can reach the scheduler",
+    time: status !== "paused" && lost[0].last_seen_at && ago(lost[0].last_seen_at),
     link: one ? ["Open worker", href.worker(lost[0].name, lost[0].cell)] : ["Open workers", "#/workers"],
   });
 }
@@ -299,6 +303,7 @@ export function attention(page, redraw) {
         ...clusterItems(cluster),
         ...shown.map((failure) => failureItem(failure, particulars.get(String(failure.task)), complete, since)),
         ...stuck.map(stuckItem),
+        workerItem(workers, "paused"),
         workerItem(workers, "offline"),
         workerItem(workers, "suspicious"),
       ].filter(Boolean);

@@ -136,6 +136,12 @@ export default function worker(page) {
             "warn",
             "The scheduler has lost contact with this worker. Check that its agent is running and can reach the scheduler.",
           ),
+        found.reason && notice("warn", ["Out of service: ", h("bdi", null, found.reason)]),
+        Boolean(found.pauses) &&
+          notice("warn", [
+            "This worker is paused, because tasks fail here and succeed elsewhere. It returns when a trial task succeeds. ",
+            found.failed_task && h("a", { href: href.task(found.failed_task) }, `Open task ${found.failed_task}`),
+          ]),
         runningTasks(found, tasks),
         h("div.columns", null, load(found, tasks), details(found)),
       ];

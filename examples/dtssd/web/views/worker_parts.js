@@ -8,14 +8,14 @@ import { bytes, number, plural } from "../core/format.js";
 import { shellQuote } from "../core/links.js";
 import { can, principal } from "../core/session.js";
 import { ACTIVE, badge } from "../core/states.js";
-import { button, emptyState } from "../core/widgets.js";
+import { button, emptyState, field } from "../core/widgets.js";
 import { groupBy, toggleButton } from "./parts.js";
 
 /**
  * @typedef {{name: string, kind: string, status: string, draining: boolean, cordoned: boolean, stopping?: boolean,
  *   max_tasks: number, leased: number, address?: string, tags?: string[], users?: string[], queues?: string[],
  *   containers?: string[], resources?: Record<string, number>, last_seen_at?: string, skew_ms?: number,
- *   enforce?: boolean, cell?: number}} Worker
+ *   enforce?: boolean, cell?: number, reason?: string, pauses?: number, failed_task?: number}} Worker
  * @typedef {{id: number, state: string, worker?: string, queue: string, resources?: Record<string, number>,
  *   started_at?: string, attempts: {started_at?: string}[]}} RunningTask
  */
@@ -25,7 +25,7 @@ import { groupBy, toggleButton } from "./parts.js";
  * @param {Worker} worker
  */
 export function isAvailable(worker) {
-  return worker.status === "online" && !worker.draining && !worker.cordoned && !worker.stopping;
+  return worker.status === "online" && !worker.draining && !worker.cordoned && !worker.stopping && !worker.pauses;
 }
 
 /**
@@ -69,11 +69,12 @@ export async function loadWorkers(page, name) {
 }
 
 /** @param {Worker} worker */
-export function workerBadges({ status, draining, cordoned, stopping, leased }) {
+export function workerBadges({ status, draining, cordoned, stopping, leased, pauses }) {
   const badges = [
     status === "offline" && badge("bad", "failed", "Offline"),
     status === "suspicious" && badge("warn", "warning", "Not responding"),
     stopping && status === "online" && badge("warn", "cancelled", "Stopping"),
+    Boolean(pauses) && badge("bad", "warning", "Paused"),
     draining && badge("warn", "held", leased > 0 ? "Draining" : "Drained"),
     cordoned && badge("warn", "blocked", "Cordoned"),
   ].filter(Boolean);
@@ -116,10 +117,10 @@ export function resourceMeter({ resources = {}, leased }, tasks, name) {
   );
 }
 
-/** @param {Worker} worker @param {string} verb @param {string} message */
-function send(worker, verb, message) {
+/** @param {Worker} worker @param {string} verb @param {string} message @param {{reason: string}} [body] */
+function send(worker, verb, message, body) {
   const headers = worker.cell === undefined ? undefined : { "Dtss-Cell": String(worker.cell) };
-  return act(() => post(`/workers/${encodeURIComponent(worker.name)}/${verb}`, { headers }).then(() => message));
+  return act(() => post(`/workers/${encodeURIComponent(worker.name)}/${verb}`, { headers, body }).then(() => message));
 }
 
 /** @param {Worker} worker @param {"Drain" | "Cordon"} action */
@@ -137,10 +138,16 @@ async function close(worker, action) {
         ? "It is shown as drained when its last task has finished."
         : "It is shown as cordoned, so that others know to leave it out of service.",
     ),
+    field(
+      "Reason",
+      h("input", { name: "reason", autocomplete: "off", maxlength: 255 }),
+      "Optional. It is shown with the worker.",
+    ),
   ];
-  if (await confirm({ title: `${action} ${worker.name}?`, body, action })) {
-    await send(worker, action.toLowerCase(), `${worker.name} gets no new tasks.`);
-  }
+  const values = await confirm({ title: `${action} ${worker.name}?`, body, action });
+  if (!values) return;
+  const { reason } = values;
+  await send(worker, action.toLowerCase(), `${worker.name} gets no new tasks.`, reason ? { reason } : undefined);
 }
 
 /** @param {Worker} worker @param {string} [kind] */
@@ -154,6 +161,11 @@ export function workerActions(worker, kind) {
     });
   }
   return [
+    Boolean(worker.pauses) &&
+      button("Resume", () => send(worker, "uncordon", `${worker.name} is back in service.`), {
+        kind,
+        label: `Resume ${worker.name}`,
+      }),
     toggleButton("Drain", () => close(worker, "Drain"), { kind, label: `Drain ${worker.name}` }),
     button("Cordon", () => close(worker, "Cordon"), { kind, label: `Cordon ${worker.name}` }),
   ];

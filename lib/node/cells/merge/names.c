@@ -54,9 +54,16 @@ static int merge_is_new_name(const struct merge *m, size_t i)
 static void merge_workers(struct node_request *r, const struct merge *m)
 {
 	struct dtss_worker_view *workers = keep_array(&r->keep, m->item_count, sizeof *workers);
+	struct dtss_worker_health *health = keep_array(&r->keep, m->item_count, sizeof *health);
 
-	for (size_t i = 0; workers != NULL && i < m->item_count; i++)
-		workers[i] = m->items[i].source->answer->u.workers.workers[m->items[i].index];
+	for (size_t i = 0; !r->keep.failed && i < m->item_count; i++) {
+		const struct dtss_answer *a = m->items[i].source->answer;
+
+		workers[i] = a->u.workers.workers[m->items[i].index];
+		if (a->u.workers.health != NULL)
+			health[i] = a->u.workers.health[m->items[i].index];
+	}
+	r->answer.u.workers.health = health;
 	r->answer.u.workers.workers = workers;
 	r->answer.u.workers.count = m->item_count;
 	merge_name_cells(r);

@@ -417,7 +417,7 @@ static void add_worker(uint32_t cell, const char *name)
 START_TEST(workers_are_listed_and_drained_in_their_cells)
 {
 	static const uint8_t expected[] = { 2, 0, 1 };
-	struct dtss_request drain = { .type = DTSS_REQUEST_DRAIN, .u.worker = "moved" };
+	struct dtss_request drain = { .type = DTSS_REQUEST_DRAIN, .u.worker = "moved", .mark = "new disk" };
 
 	add_worker(0, "moved");
 	add_worker(1, "moved");
@@ -426,8 +426,10 @@ START_TEST(workers_are_listed_and_drained_in_their_cells)
 	ck_assert_int_eq(ask(1, (struct dtss_request){ .type = DTSS_REQUEST_WORKERS }), 0);
 	ck_assert_uint_eq(cells.item_count, 3);
 	ck_assert_mem_eq(cells.items, expected, 3);
-	for (size_t i = 0; i < 3; i++)
+	for (size_t i = 0; i < 3; i++) {
 		ck_assert_uint_eq(answer.u.workers.workers[i].draining, i > 0);
+		ck_assert_pstr_eq(answer.u.workers.health[i].reason, i > 0 ? "new disk" : NULL);
+	}
 	ck_assert_int_eq(ask(1, (struct dtss_request){ .type = DTSS_REQUEST_STATS }), 0);
 	ck_assert_uint_eq(answer.u.stats->slots, 6);
 	ck_assert_uint_eq(answer.u.stats->totals[0], TASKS);

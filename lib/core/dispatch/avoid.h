@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CORE_AVOID_H
+#define DTSS_CORE_AVOID_H
+
+#include "core/engine.h"
+
+/* How long a retry waits for a busy worker. Handlers are usually short, and the busy program may not even have the handler. */
+#define AVOID_COMMAND_MS 300000
+#define AVOID_HANDLER_MS 30000
+#define AVOID_FAULTS_MAX 32 /* A misspelled secret must not visit every worker of a large cluster. */
+
+/* How well a worker suits a task, judging by the task's attempts. The lowest rank is the best. */
+enum avoid_rank { AVOID_UNTRIED, AVOID_FAILED, AVOID_UNABLE };
+
+static inline int avoid_waits(const struct task *t)
+{
+	return t->tries && t->tries->avoid_ns;
+}
+
+int avoid_is_failure(const struct attempt *a);
+/* Returns the task's last attempt that failed on the worker or was declined by it, or NULL. */
+const struct attempt *avoid_last(const struct task *t, const struct intern *worker);
+/* Returns 1 if the last attempt failed through its worker's fault, and another worker could run the task. */
+int avoid_excuses(const struct dtss_sched *s, const struct task *t);
+/* Returns the worker for a task with attempts, given the best one by the placement policy. */
+struct worker *avoid_choose(const struct dtss_sched *s, const struct task *t, struct worker *best);
+/* Returns a busy worker that the task prefers to all workers with room, or NULL. Requires avoid_waits(). */
+const struct worker *avoid_awaited(const struct dtss_sched *s, const struct task *t);
+/* Is 0 for an attempt that says nothing about its worker. */
+enum avoid_rank avoid_rank_of(const struct attempt *a);
+
+/* --- avoid_wait.c --- */
+void avoid_begin(struct dtss_sched *s, struct dtss_time now, struct task *t); /* The task has become ready. */
+void avoid_end(struct dtss_sched *s, struct task *t);
+int avoid_divert(struct dtss_sched *s, struct task *t); /* DTSS_E_NOMEM */
+void avoid_unqueue(struct dtss_sched *s, struct task *t);
+void avoid_review(struct dtss_sched *s);
+
+/* query/explain_workers.c: returns 1 if the task waits for a better worker, and explains that. */
+int explain_avoid(const struct dtss_sched *s, struct dtss_time now, const struct task *t, struct dtss_explanation *e,
+		  struct sentence *out);
+
+#endif

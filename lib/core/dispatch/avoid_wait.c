@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/dispatch/avoid.h"
+
+/*
+ * L4: a retry that waits for a better worker must not block the tasks behind it, so it is diverted from its lane. The tasks of
+ * a lane that have failed on the same workers wait together. Before each step of dispatch, the best of them returns to the lane
+ * if it may start. Where a task waits does not affect any decision, and is not stored.
+ */
+struct avoiders {
+	uint64_t hash;
+	struct avoiders *next, **link;
+	struct ready ready; /* never empty */
+};
+
+void avoid_begin(struct dtss_sched *s, struct dtss_time now, struct task *t)
+{
+	const uint64_t wait_ms = t->lane->requirement->pool.sort == TAKES_COMMAND ? AVOID_COMMAND_MS : AVOID_HANDLER_MS;
+	uint32_t left = t->attempt_count;
+
+	DTSS_ASSERT(t->state == DTSS_TASK_READY && !avoid_waits(t));
+	while (left > 0 && !avoid_is_failure(&t->tries->at[left - 1]))
+		left--;
+	if (left == 0 || !sched_since(s, RULES_0_4))
+		return;
+	t->tries->avoid_ns = now.mono_ns + wait_ms * NS_PER_MS;
+	s->avoiding++;
+}
+
+static void return_to_lane(struct dtss_sched *s, struct task *t)
+{
+	avoid_unqueue(s, t);
+	dispatch_queue(s, t);
+}
+
+void avoid_end(struct dtss_sched *s, struct task *t)
+{
+	DTSS_ASSERT(avoid_waits(t) && s->avoiding > 0);
+	t->tries->avoid_ns = 0;
+	s->avoiding--;
+	if (t->tries->avoiders)
+		return_to_lane(s, t);
+}
+
+static int avoiders_equal(const void *item, const void *key)
+{
+	const struct task *a = (const struct task *)ready_head(&((const struct avoiders *)item)->ready), *b = key;
+
+	if (a->lane != b->lane || a->ready.aged != b->ready.aged || a->attempt_count != b->attempt_count)
+		return 0;
+	for (uint32_t i = 0; i < a->attempt_count; i++)
+		if (a->tries->at[i].worker_name != b->tries->at[i].worker_name ||
+		    avoid_rank_of(&a->tries->at[i]) != avoid_rank_of(&b->tries->at[i]))
+			return 0;
+	return 1;
+}
+
+int avoid_divert(struct dtss_sched *s, struct task *t)
+{
+	uint64_t hash = (uintptr_t)t->lane;
+	struct avoiders *a;
+
+	for (uint32_t i = 0; i < t->attempt_count; i++)
+		hash = hash_word(hash ^ t->tries->at[i].worker_name->hash);
+	a = map_find(&s->avoiders, hash, avoiders_equal, t);
+	if (!a) {
+		a = map_reserve(&s->avoiders, &s->mem, 1) == 0 ? sched_alloc(s, sizeof *a) : NULL;
+		if (!a)
+			return DTSS_E_NOMEM;
+		*a = (struct avoiders){ .hash = hash, .next = s->first_avoiders, .link = &s->first_avoiders };
+		if (a->next)
+			a->next->link = &a->next;
+		s->first_avoiders = a;
+		map_insert(&s->avoiders, hash, a);
+	}
+	dispatch_unqueue(s, t);
+	ready_push(&a->ready, &t->ready);
+	t->tries->avoiders = a;
+	return 0;
+}
+
+void avoid_unqueue(struct dtss_sched *s, struct task *t)
+{
+	struct avoiders *a = t->tries->avoiders;
+
+	t->tries->avoiders = NULL;
+	ready_remove(&a->ready, &t->ready);
+	if (a->ready.count > 0)
+		return;
+	*a->link = a->next;
+	if (a->next)
+		a->next->link = a->link;
+	map_remove(&s->avoiders, a->hash, a);
+	sched_free(s, a, sizeof *a);
+}
+
+void avoid_review(struct dtss_sched *s)
+{
+	for (struct avoiders *a = s->first_avoiders, *next; a; a = next) {
+		struct task *t = (struct task *)ready_head(&a->ready);
+
+		next = a->next;
+		if (!avoid_awaited(s, t))
+			return_to_lane(s, t);
+	}
+}

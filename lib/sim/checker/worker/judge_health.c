@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: MIT */
+#include "sim/checker/judge_impl.h"
+
+/*
+ * S11, S21: retries avoid the workers on which they failed, and only such workers are paused. A pause leaves no event, so the
+ * checker counts an upper bound of the evidence, and expects nothing of a worker that may be paused.
+ */
+#define JUDGE_STRIKES 5
+#define JUDGE_AVOID_MS 30000 /* the shorter of the two waits */
+
+int judge_may_be_paused(const struct judge_worker *w)
+{
+	return w->strikes >= JUDGE_STRIKES;
+}
+
+int judge_may_avoid(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w)
+{
+	return t->failed_on != 0 && ((t->failed_on | t->unable_on) >> (w - j->workers) & 1);
+}
+
+void judge_health_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o)
+{
+	struct judge_worker *w = &s->judge.workers[t->worker - 1];
+	const uint32_t bit = 1U << (t->worker - 1);
+
+	if (o->cause == DTSS_CAUSE_EXIT && o->exit_code == 0) {
+		for (uint32_t i = 0; i < s->judge.worker_count; i++)
+			if (t->failed_on >> i & 1 && ++s->judge.workers[i].strikes == JUDGE_STRIKES)
+				SOMETIMES(s, SIM_PROBE_PAUSED_WORKER);
+		w->strikes = 0;
+		return;
+	}
+	if (o->cause <= DTSS_CAUSE_OOM)
+		t->failed_on |= bit;
+	if (o->err == JUDGE_DECLINED || o->err == JUDGE_NO_SECRET)
+		t->unable_on |= bit;
+}
+
+/* Returns 1 if a worker outside the bit set could surely run the task once it is idle. */
+static int has_other_worker(const struct sim *s, const struct judge_task *t, uint32_t except)
+{
+	const struct judge_requirement *n = &s->judge.requirements[t->requirement];
+
+	for (uint32_t i = 0; i < s->judge.worker_count; i++) {
+		const struct judge_worker *w = &s->judge.workers[i];
+		int fits = !(except >> i & 1) && w->now.kind == DTSS_WORKER_AGENT && w->now.max_tasks > 0;
+
+		for (uint32_t r = 0; r < JUDGE_RESOURCES_MAX; r++)
+			fits &= n->amounts[r] <= w->now.amounts[r];
+		if (fits && judge_matches(w, n) && judge_serves(w, n) &&
+		    judge_open(s, w, s->judge.silence_ns, s->judge.event_true))
+			return 1;
+	}
+	return 0;
+}
+
+/* Only tasks without retries lack a secret, so the new state shows whether the failure has counted. */
+int judge_fault_excused(struct sim *s, const struct judge_task *t, const struct dtss_outcome *o, uint32_t to)
+{
+	if (o->err != JUDGE_NO_SECRET)
+		return 0;
+	if (to != DTSS_TASK_DELAYED) /* The heartbeats of the same moment may have come after the report. */
+		return 0;
+	SOMETIMES(s, SIM_PROBE_FAULT_EXCUSED);
+	for (uint32_t i = 0; i < s->judge.worker_count; i++)
+		if (!(t->unable_on >> i & 1))
+			return 1;
+	return 0;
+}
+
+void judge_health_grant(struct sim *s, uint64_t id, const struct judge_worker *w)
+{
+	const struct sim_judge *j = &s->judge;
+	const struct judge_task *t = judge_task(s, id);
+
+	if (!judge_may_avoid(j, t, w) || t->fair.ready_reign != j->reign.count || !t->fair.ready_ns || !j->event_ns)
+		return;
+	if (j->event_ns < t->fair.ready_ns + JUDGE_AVOID_MS * NS_PER_MS &&
+	    has_other_worker(s, t, t->failed_on | t->unable_on))
+		sim_violate(s, "S21", "a retry did not wait for a worker on which it had not failed", id,
+			    w->now.number);
+}
