@@ -6,6 +6,21 @@
 
 #define MEMBER_NAME_MAX 40
 
+/* A value that only the stored task has may be a default of its queue or token, so any other difference comes first. */
+static int differs_beyond_defaults(struct dtss_task_spec asked, const struct dtss_task_spec *stored,
+				   struct dtss_difference *ret)
+{
+	asked.queue = asked.queue ? asked.queue : stored->queue;
+	asked.user = asked.user ? asked.user : stored->user;
+	asked.timeout_ms = asked.timeout_ms ? asked.timeout_ms : stored->timeout_ms;
+	asked.priority = asked.priority ? asked.priority : stored->priority;
+	if (asked.resource_count < stored->resource_count) {
+		asked.resources = stored->resources;
+		asked.resource_count = stored->resource_count;
+	}
+	return dtss_spec_diff(&asked, stored, DTSS_DIFF_KEY, ret, 1) > 0;
+}
+
 /*
  * The stored task has a time in place of a delay, and IDs in place of names in after. A retry is younger than its delay and
  * may have been released. Values that cannot be compared for these reasons are made equal.
@@ -34,7 +49,8 @@ static void compare(struct dtss_task_spec asked, const struct dtss_task_view *vi
 	}
 	if (by_name)
 		asked.after = stored.after;
-	if (dtss_spec_diff(&asked, &stored, DTSS_DIFF_KEY, &first, 1) > 0)
+	if (differs_beyond_defaults(asked, &stored, &first) ||
+	    dtss_spec_diff(&asked, &stored, DTSS_DIFF_KEY, &first, 1) > 0)
 		(void)snprintf(field, PROBLEM_FIELD_MAX, "%s%s%s", first.field, first.member ? "." : "",
 			       first.member ? utf8_cut(member, sizeof member, first.member) : "");
 	/* The stored task does not show whether its dependencies were given by name, or its start as a delay. */

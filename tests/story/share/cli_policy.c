@@ -50,6 +50,7 @@ START_TEST(caps_apply_to_tasks_arrays_retries_and_schedules)
 	expect("dtss queue set default --default-mem 2G", "at most 1G (the queue's cap), not 2G");
 	expect("dtss queue set default --default-mem 4000", "a size of at least 1M");
 	expect("dtss queue set default --max-priority none; dtss retry 1", "2\n");
+	expect("dtss submit --key k true; dtss submit --key k --retries 2 true", "(retry");
 }
 END_TEST
 
