@@ -150,7 +150,7 @@ const struct command commands[] = {
 	  .run = command_drain, .operation = "drain" },
 	{ "cordon", "WORKER...", "Stop assigning tasks to workers, as drain does, but list them as cordoned.", 1,
 	  INT_MAX, .run = command_worker_verb, .operation = "cordon" },
-	{ "uncordon", "WORKER...", "Let drained or cordoned workers receive tasks again.", 1, INT_MAX,
+	{ "uncordon", "WORKER...", "Let drained, cordoned or paused workers receive tasks again.", 1, INT_MAX,
 	  .run = command_worker_verb, .operation = "uncordon" },
 	{ "queue ls", "", "List the queues with their settings and load.", 0, 0, .run = command_queue_ls },
 	{ "queue pause", "QUEUE...",
@@ -160,8 +160,8 @@ const struct command commands[] = {
 	{ "queue resume", "QUEUE...", "Resume paused queues.", 1, INT_MAX, .run = command_queue_verb,
 	  .operation = "resume" },
 	{ "queue set", "QUEUE",
-	  "Change the limits, the weight or the cells of a queue.\n"
-	  "The change applies immediately, even to waiting tasks. Settings that you do not specify are kept. The value none removes a setting. See dtss_limits(7).",
+	  "Change the limits, defaults, caps, fair share or cells of a queue.\n"
+	  "Defaults and caps apply to new tasks; other changes also apply to waiting tasks. Settings that you do not specify are kept. The value none removes a setting. See dtss_limits(7).",
 	  1, 1, .run = command_queue_set },
 	{ "limit ls", "[KEY]",
 	  "List the concurrency and rate keys with their limits and load.\n"
@@ -228,6 +228,10 @@ const struct command commands[] = {
 	  "Revoke tokens or invitations, and disconnect their clients.\n"
 	  "The tasks and schedules of a revoked token keep running; this command lists them. If you create a token with the same name, it becomes their owner.",
 	  1, INT_MAX, .run = command_token_revoke },
+	{ "usage", "",
+	  "Report the CPU, memory and GPU hours of each owner, queue or day.\n"
+	  "Every attempt and array index counts, even if its task has been removed. Days are in UTC.",
+	  0, 0, .run = command_usage },
 	{ "audit", "",
 	  "Show who submitted, cancelled, retried, removed or changed what.\n"
 	  "The oldest entry comes first. If entries from the requested period have been deleted, dtss prints a warning. See dtss_security(7).",

@@ -16,6 +16,7 @@
 #include "core/flow/pending.h"
 #include "core/query/find.h"
 #include "core/rules.h"
+#include "core/task/meter.h"
 #include "core/task/notice.h"
 
 /*
@@ -101,6 +102,9 @@ int queue_has_keys(const struct dtss_sched *s, const char *name); /* 0: the engi
  * after the last override. */
 int limit_override_next(const struct dtss_sched *s, const void **at, struct dtss_limit_settings *ret_settings);
 
+/* caps.c: DTSS_E_INVALID if the task exceeds a cap of its queue; see dtss_sched_problem(). */
+int caps_check(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t index);
+
 /* limit_rate.c: the debt of a queue's rate is the time until its whole burst is available again. */
 uint64_t queue_rate_debt_ns(const struct dtss_sched *s, struct dtss_time now, const char *queue);
 /* Only for the private engine of a forecast, because the debt is not stored. The queue must have a rate. DTSS_E_NOMEM. */
@@ -145,6 +149,10 @@ struct progress;
 int progress_set(struct dtss_sched *s, dtss_task_id id, uint64_t fence, const struct progress *progress);
 const struct progress *progress_get(const struct dtss_sched *s, dtss_task_id id, uint64_t fence);
 
+/* The reason for a drain or cordon is a value, with its final NUL. Returns buf, which holds the name of that value. */
+#define WORKER_REASON "reason/"
+#define WORKER_REASON_BYTES (sizeof WORKER_REASON + DTSS_NAME_LEN_MAX)
+const char *worker_reason_name(char buf[WORKER_REASON_BYTES], const char *worker);
 /* Returns 1 if a worker of that name is registered with the tag. */
 int worker_tagged(const struct dtss_sched *s, const char *name, const char *tag);
 /* Returns the best enum dtss_worker_status among the workers that have this name or its DTSS_TAG_ON, or 0 if there is none. */

@@ -56,6 +56,21 @@ def test_queue_settings_are_changed_and_removed(page, cluster):
     wait_for(lambda: not {"rate", "concurrency"} & set(queue(cluster, "mail")), "the removal of the settings")
 
 
+def test_the_policy_of_a_queue_is_shown_and_changed(page, cluster):
+    cluster.dtss("queue", "set", "lab", "--max-cpus", "2.5", "--default-timeout", "1h")
+    page.open(cluster, "#/queues")
+    page.click("button", "Settings")
+    page.click("dialog summary", "Defaults and caps")
+    page.type("dialog [name=fair_by]", "owner")
+    page.type("dialog [name=max_memory]", "0.5")
+    page.type("dialog [name=max_gpu]", "0")
+    page.type("dialog [name=default_timeout_ms]", CLEAR)
+    check_layout(page)
+    page.click("dialog button", "Save")
+    page.find("tbody", "Fair share by owner · Maximum CPUs 2.5 · Maximum memory (GiB) 0.5 · Maximum GPUs 0")
+    assert queue(cluster, "lab")["max_memory"] == 2**29 and "default_timeout_ms" not in queue(cluster, "lab")
+
+
 def test_a_waiting_task_leads_to_its_limit_which_can_be_raised(page, cluster):
     key = "<b>db/1"
     first, second = (cluster.submit("sleep 600", name=name, concurrency={key: 1}) for name in ("first", "second"))
@@ -145,3 +160,15 @@ def test_the_form_submits_limits(page, cluster):
     task = cluster.api("GET", "tasks/1")
     assert [task[name] for name in fields] == [
         {"db": 2}, {"api": "10/s"}, "doc", 600000, "blue", ["ssd"], ["spot"], {"a": "b"}]
+
+
+def test_usage_is_shown_by_queue(page, cluster):
+    cluster.wait_state(cluster.submit(queue="<b>mail"), "succeeded")
+    page.open(cluster, "#/queues")
+    page.click(".tabs a", "Usage")
+    page.click(".card .tabs a", "All")
+    page.find(".card .tabs a[aria-current]", "All")
+    page.click(".card .tabs a", "Queue")
+    page.find("tbody tr", "<b>mail")
+    page.find("tbody tr", "Total")
+    check_layout(page)

@@ -4,6 +4,8 @@
 #include "core/engine.h"
 #include "core/flow/flow.h"
 #include "base/sort.h"
+#include "core/owner/owner.h"
+#include "core/dispatch/avoid.h"
 
 /*
  * From records to an engine that decides: joins what was loaded, starts every lease in full, and continues every wait
@@ -279,6 +281,8 @@ static void lead_start_task(struct dtss_sched *s, struct task *t, struct dtss_ti
 	task_enter(s, t, now.mono_ns);
 	if (t->state == DTSS_TASK_READY && starve_watched(s))
 		starve_lead(s, now, t);
+	if (r && t->state == DTSS_TASK_READY)
+		avoid_begin(s, now, t);
 	if (task_kin(t)->links.follows)
 		kin_follow(s, t->kin);
 	task_arm(s, now, t);
@@ -370,6 +374,7 @@ int dtss_sched_lead(struct dtss_sched *s, struct dtss_time now, uint64_t epoch)
 		if (dtss_task_state_terminal(t->state) && (depend_awaited(t) || !task_live(t)))
 			depend_enqueue(s, t);
 	lead_start_workers(s, now);
+	owner_lead(s, now);
 	lead_start_keys(s, now);
 	once_lead(s, now);
 	groups_settle(s);

@@ -3,7 +3,10 @@
 #include "core/dispatch/fair.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
+#include "core/owner/owner.h"
 #include "core/task/snooze.h"
+#include "core/dispatch/avoid.h"
+#include "core/worker/health.h"
 
 int attempt_reserve(struct dtss_sched *s, struct task *t, uint32_t count)
 {
@@ -141,6 +144,10 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	find_add_worker(s, t->ready.id, w->name);
 	fair_served(s, t);
 	attempt_link(s, t, w);
+	if (t->queue->fair.by_owner)
+		owner_started(s, now, t);
+	if (w->health.pauses)
+		health_granted(s, now, w, a->fence);
 	batch_mark_task(s, t, MARK_ATTEMPT);
 	task_move(s, now, t, DTSS_TASK_LEASED, DTSS_CAUSE_NONE);
 	action_assign(s, t, s->cfg.lease_ms);
@@ -199,6 +206,8 @@ static void attempt_failed(struct dtss_sched *s, struct dtss_time now, struct ta
 
 	DTSS_ASSERT(t->failed_count <= t->policy->retry.attempts_max);
 	DTSS_ASSERT(task_live(t) == NULL);
+	if (action == DTSS_RETRY_RETRY && avoid_excuses(s, t))
+		action = DTSS_RETRY_IGNORE;
 	if (action != DTSS_RETRY_IGNORE)
 		t->failed_count++;
 	if (action == DTSS_RETRY_QUARANTINE)
@@ -269,15 +278,20 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	DTSS_ASSERT(a);
 	wall_note(s, now, t);
 	attempt_unlink(s, t, a->worker);
+	if (t->queue->fair.by_owner)
+		owner_update(s, now, t->queue);
 	if (t->tries->progress)
 		progress_free(s, t);
-	a->worker = NULL;
 	a->state = DTSS_ATTEMPT_ENDED;
 	a->ended_ns = now.wall_ns;
+	if (s->open.is_metered)
+		meter_note(s, t, o);
 	a->cause = (uint8_t)o->cause;
 	a->exit_code = o->exit_code;
 	a->signal = (uint8_t)o->signal;
 	a->err = o->err;
+	health_ended(s, now, t, a->worker);
+	a->worker = NULL;
 	if (detail && a->detail)
 		sched_free(s, a->detail, strlen(a->detail) + 1);
 	if (detail) /* Otherwise the image's digest stays. */

@@ -45,6 +45,12 @@ void judge_list_put(struct sim *s, uint64_t id, enum judge_list list);
 int judge_matches(const struct judge_worker *w, const struct judge_requirement *n); /* by its tags alone */
 /* By the worker's record, and what it runs: has it all tags, a free slot, and enough of each resource? */
 int judge_serves(const struct judge_worker *w, const struct judge_requirement *n);
+/* judge_health.c */
+int judge_may_be_paused(const struct judge_worker *w);
+int judge_may_avoid(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w);
+void judge_health_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o);
+int judge_fault_excused(struct sim *s, const struct judge_task *t, const struct dtss_outcome *o, uint32_t to);
+void judge_health_grant(struct sim *s, uint64_t id, const struct judge_worker *w);
 int judge_fits(const struct judge_worker *w, const struct judge_requirement *n);
 /* Beyond doubt online, open, and with a load that is known, at that time; ns is on the leader's clock. */
 int judge_open(const struct sim *s, const struct judge_worker *w, uint64_t at_ns, uint64_t at_true_ns);
@@ -303,6 +309,11 @@ uint32_t judge_why(struct sim *s, uint64_t id, struct dtss_time now, uint32_t *r
 void judge_view_stats(struct sim *s, const struct dtss_stats *stats);
 void judge_view_workers(struct sim *s, const struct dtss_answer *a, int rest);
 void judge_view_task(struct sim *s, const struct dtss_task_view *v, uint64_t since_seq, int rest);
+
+/* --- usage/judge_usage.c: S52 --- */
+void judge_usage_ended(struct sim *s, struct judge_task *t, const struct dtss_event *e);
+void judge_usage_record(struct sim *s, const struct dtss_value_record *r);
+void judge_usage_settle(struct sim *s);
 
 /* --- judge_watch.c: S19 --- */
 void judge_watch_committed(struct sim *s, const struct dtss_event *e);

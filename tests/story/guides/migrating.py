@@ -176,6 +176,7 @@ SLURM = {
     "srun ./job.sh": ("CELL", "done\n"),
     "squeue": (WAITING + "CELL | cut -f 2", "ready\n"),
     "sacct": ("CELL | cut -f 2 | uniq", "succeeded\n"),
+    "sreport": ("CELL | awk '{ print ($2 >= 3) }'", "1\n"),
     "Pending reason": (WAITING + "CELL | grep -c absent", "1\n"),
     "scontrol show job ID": (WAITING + "CELL | grep -c '^state.*ready'", "1\n"),
     "cat slurm-ID.out": ("ID=$(dtss submit --wait ./job.sh); CELL", "done\n"),
@@ -213,6 +214,8 @@ SLURM = {
     "--hold": ("state $(dtss submit CELL ./job.sh)", "held\n"),
     "--chdir=DIR": ("DIR=/; dtss run CELL pwd", "/\n"),
     "--export=NONE": ("export MINE=1; dtss run printenv MINE; status dtss run CELL printenv MINE", "1\n1\n"),
+    "$SLURM_CPUS_PER_TASK": ("dtss run --cpus 2 -- sh -c 'echo CELL'", "2\n"),
+    "$SLURM_MEM_PER_NODE": ("dtss run --mem 1G -- sh -c 'echo CELL'", "1073741824\n"),
     "$SLURM_JOB_ID": ("id=$(dtss submit --wait -- sh -c 'echo CELL'); [ $(dtss logs $id) = $id ]", ""),
     "$SLURM_ARRAY_TASK_ID": ("dtss logs --array $(dtss submit --wait --array 4,6 -- sh -c 'echo CELL')", "4\n6\n"),
     DIFFERENCES: ("""

@@ -132,6 +132,8 @@ static const struct step {
 	{ "GET", WORKERS, NULL, 200 },
 	{ "POST", WORKERS "/w/drain", "", 200 },
 	{ "POST", WORKERS "/w/cordon", "", 200 },
+	{ "POST", WORKERS "/w/cordon", "{\"reason\":\"new disk\"}", 200 },
+	{ "GET", WORKERS, NULL, 200 },
 	{ "POST", WORKERS "/w/uncordon", "", 200 },
 	{ "POST", WORKERS "/w/forget", "", 409 },
 	{ "POST", WORKERS "/gone/poll", "{\"name\":\"gone\",\"incarnation\":1,\"stopping\":true}", 200 },
@@ -217,6 +219,8 @@ static const struct step {
 	{ "GET", "/api/v2/audit?since=1h&actor=127.0.0.1&after=0&limit=1", NULL, 200 },
 	{ "GET", "/api/v2/audit?action=task&object=1&cursor=start", NULL, 200 },
 	{ "GET", "/api/v2/audit", NULL, 200 },
+	{ "GET", "/api/v2/usage?by=day,owner,queue&since=7d&until=2100-01-01", NULL, 200 },
+	{ "GET", "/api/v2/usage?owner=ann&queue=q", NULL, 200 },
 	{ "GET", "/api/v2/openapi.json", NULL, 200 },
 	{ "GET", "/metrics", NULL, 200 },
 	{ "GET", "/healthz", NULL, 200 },
@@ -256,6 +260,11 @@ static const struct step {
 	  201 },
 	{ "POST", "/api/v2/queues/s/set",
 	  "{\"paused\":false,\"concurrency\":1,\"rate\":\"1/s\",\"max_waiting\":9,\"weight\":2}", 200 },
+	{ "POST", "/api/v2/queues/capped/set",
+	  "{\"default_cpu\":1,\"max_cpu\":2,\"default_memory\":3,\"max_memory\":4,\"default_gpu\":5,\"max_gpu\":6,"
+	  "\"default_timeout_ms\":7,\"max_timeout_ms\":8,\"default_priority\":-1,\"max_priority\":0,\"fair_by\":\"owner\"}",
+	  200 },
+	{ "GET", "/api/v2/queues", NULL, 200 },
 	{ "POST", "/api/v2/queues/s/set", "{}", 400 },
 	{ "POST", "/api/v2/queues/s/pause", "", 200 },
 	{ "POST", "/api/v2/queues/s/resume", "", 200 },
@@ -305,6 +314,9 @@ static const char *const but[] = { "GET /readyz 503",
 				   "AuditEntry.cell",
 				   "Worker.cell",
 				   "Series.cell",
+				   "Worker.pauses", /* these three need a paused worker; see story/agent_failing */
+				   "Worker.failed_task",
+				   "Worker.trial_at",
 				   "QueuePage.warnings", /* these two need differing cells; see story/cell_admin */
 				   "LimitPage.warnings",
 				   "AuditEntry.task", /* these three: see story/audit */
@@ -327,6 +339,7 @@ static const char *const but[] = { "GET /readyz 503",
 				   "GraphNode.after_run",
 				   "GraphNode.for_each",
 				   "GraphNode.dropped", /* these three: see story/http_runs */
+				   "Usage.owner",       /* see story/cli_usage */
 				   "WorkflowRun.owner",
 				   "WorkflowRun.removed",
 				   "WorkflowRun.incomplete", /* needs a store of release 0.3 */
@@ -480,7 +493,7 @@ static void call_token_routes(struct described *d, struct http_reply *reply, con
 		{ "POST", "/api/v2/tokens/t/rotate", "{\"overlap_ms\":60000,\"expires_ms\":90000}" },
 		{ "POST", "/api/v2/tokens/t/revoke", "" },
 		{ "POST", "/api/v2/tokens",
-		  "{\"name\":\"t\",\"role\":\"submitter\",\"queues\":[\"q\"],\"run_as\":[\"u\"],\"expires_ms\":60000}" },
+		  "{\"name\":\"t\",\"role\":\"submitter\",\"queues\":[\"q\"],\"run_as\":[\"u\"],\"user\":\"u\",\"expires_ms\":60000}" },
 		{ "POST", "/api/v2/invitations", "{\"name\":\"w\",\"queues\":[\"q\"],\"expires_ms\":60000}" },
 		{ "GET", "/api/v2/tokens", NULL },
 		{ "GET", "/api/v2/whoami", NULL },
