@@ -124,7 +124,8 @@ static int task_may_transfer(const struct task *t, const struct attempt *a)
 	for (uint32_t i = 0; i < a->worker->shape.tag_count; i++)
 		if (strcmp(a->worker->shape.tags[i], DTSS_TAG_FILES) == 0)
 			return spec_enter(&in, task_spec(t), t->spec_len, &spec) == DTSS_OK &&
-			       (spec_has_files(&spec) || spec.after_count > 0);
+			       (a->state == DTSS_ATTEMPT_LEASED ? spec_has_text(spec.uploads) || spec.after_count > 0 :
+								  spec.artifact_count > 0);
 	return 0;
 }
 

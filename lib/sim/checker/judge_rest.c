@@ -128,7 +128,11 @@ static void rest_live(struct sim *s, uint64_t id, uint64_t now)
 	if (f->told_ns && f->renewed_max_ns && now > f->renewed_max_ns + c->lease_ms * NS_PER_MS)
 		sim_violate(s, "L2", "a lease was not reclaimed in time", id,
 			    (now - f->renewed_max_ns) / NS_PER_MS - c->lease_ms);
-	if (worker->tags & judge_tag_bit(s, "dtss:files")) /* A transfer may extend the next two limits. */
+	/* A transfer may extend the next two limits. Before the start, any dependency may have artifacts. */
+	if ((t->live == DTSS_ATTEMPT_LEASED && (t->after_count > 0 || t->array_of) ?
+		     worker->tags :
+		     s->judge.requirements[t->requirement].tags) &
+	    judge_tag_bit(s, "dtss:files"))
 		now -= now < DTSS_PULL_MS_MAX * NS_PER_MS ? now : DTSS_PULL_MS_MAX * NS_PER_MS;
 	if (t->live == DTSS_ATTEMPT_LEASED && f->told_ns && now > f->told_ns + judge_start_ms(s, t) * NS_PER_MS)
 		sim_violate(s, "L2", "an attempt whose start was never confirmed is still active", id, f->fence);
