@@ -283,7 +283,7 @@ static const struct option_def keys[] = {
 static const struct option_group groups[] = {
 	{ "Network and access", "listen token-file open-loopback" },
 	{ "TLS, see dtss_security(7)", "tls-cert tls-key tls-client-ca tls-ca" },
-	{ "Storage", "store store-schema state-dir trace for" },
+	{ "Storage", "store store-schema state-dir files trace for" },
 	{ "High availability, see dtss_cluster(7) and dtss_raft(7)", "advertise join join-token-file" },
 	{ "Scaling out, see dtss_cells(7)", "cell" },
 	{ "Configuration and logging", "config log-format log-file" },

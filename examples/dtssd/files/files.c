@@ -24,7 +24,9 @@ static int choose_storage(struct file_service *f, const char *setting, const cha
 	while (len > 1 && f->location[len - 1] == '/' && strcmp(f->location, "s3://") != 0)
 		f->location[--len] = '\0';
 	f->check.is_verified = !f->server->membership;
-	file_service_expect(f, f->check.is_verified ? "" : "verified file storage; try again in a few seconds");
+	file_service_expect(f, "");
+	if (!f->check.is_verified) /* Only uploads wait for the check. A refusal would be final for the row of an outbox. */
+		snprintf(f->expected, sizeof f->expected, "verified file storage; try again in a few seconds");
 	if (strncmp(f->location, "s3://", strlen("s3://")) == 0)
 		f->pool.prototype.storage.ops = storage_s3(f->location, p);
 	else if (f->location[strcspn(f->location, ":/")] == ':')

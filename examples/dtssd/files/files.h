@@ -40,7 +40,7 @@ struct file_service {
 	struct server *server;
 	char location[STORAGE_LOCATION_MAX + 1]; /* "": there is no storage */
 	int is_default;                          /* 1: beside the SQLite file, where it is created on demand */
-	char expected[PROBLEM_EXPECTED_MAX];     /* why tasks with files are refused; "": they are not */
+	char expected[PROBLEM_EXPECTED_MAX];     /* why uploads are refused; "": they are not */
 	uint64_t process;                        /* its start time, which tells it from other leaders */
 	struct repository repository;
 	struct file_pool pool;
