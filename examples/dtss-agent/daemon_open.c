@@ -315,13 +315,14 @@ static int daemon_open_task_access(struct agent_daemon *d)
 static int daemon_open_containers(struct agent_daemon *d)
 {
 	const struct settings *s = d->settings;
-	int other_users = 0;
+	int other_users = s->containers.image_user;
 
 	for (size_t i = 0; i < d->accounts.count; i++)
 		other_users |= d->accounts.all[i].uid != geteuid();
 	d->containers = (struct containers){
 		.options = &s->containers, .agent = d->engine, .journal = &d->journal, .grace_ms = s->grace_ms
 	};
+	d->containers.allow_root = s->allow_root;
 	return containers_open(&d->containers, s->name, s->work_dir, d->dir, other_users);
 }
 

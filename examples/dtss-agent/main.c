@@ -291,6 +291,8 @@ static const struct option_def defs[] = {
 	{ "allow-volume", "PATH", "let container tasks mount PATH and everything below it (repeatable)",
 	  .set = set_volume },
 	{ "allow-host-network", NULL, "let container tasks use this machine's network", FLAG(containers.host_network) },
+	{ "image-user", NULL, "run container tasks that name no user as their image's USER",
+	  FLAG(containers.image_user) },
 	{ "pull-timeout", "SECONDS", "fail a task whose image takes longer than this to pull (default: 600)",
 	  SECONDS(containers.pull_ms, DTSS_PULL_MS_MAX) },
 	{ "token-file", "FILE", "read the bearer token from FILE (default: the token in $DTSS_TOKEN)",
@@ -320,7 +322,7 @@ static const struct option_group groups[] = {
 	{ "Connection", "server join token-file ca client-cert client-key name poll address" },
 	{ "Capacity", "slots queues tags resource enforce" },
 	{ "Task execution", "user users allow-root secrets-dir work-dir cache-size path state-home grace file-quiet" },
-	{ "Containers", "container-engine allow-volume allow-host-network pull-timeout" },
+	{ "Containers", "container-engine allow-volume allow-host-network image-user pull-timeout" },
 	{ "Logging", "log-format log-file" },
 	{ NULL, NULL },
 };
@@ -426,8 +428,12 @@ static int check_containers(struct container_options *o)
 
 	if (o->volume_roots.count > 0)
 		given = "--allow-volume";
+	if (o->image_user)
+		given = "--image-user";
 	if (given && !o->automatic && o->sockets.count == 0)
 		return options_refuse(PROGRAM, "%s applies only to containers; add --container-engine auto", given);
+	if (o->image_user && geteuid() != 0)
+		return options_refuse(PROGRAM, "--image-user: only root can run tasks as another user");
 	if (o->pull_ms == 0)
 		o->pull_ms = PULL_MS_DEFAULT;
 	return 0;

@@ -91,10 +91,10 @@ class Engine:
     def has_image(self, name):
         return self.request("GET", f"/images/{name}/json")[0] == 200
 
-    def add_image(self, name, changes=()):
+    def add_image(self, name, changes=(), rootfs=None):
         """Imports BusyBox as NAME:TAG. Changes are Dockerfile instructions, such as "USER 7"."""
         query = [("fromSrc", "-"), ("repo", name), *(("changes", c) for c in ["ENV PATH=/bin", *changes])]
-        status, data = self.request("POST", "/images/create?" + urllib.parse.urlencode(query), self.rootfs)
+        status, data = self.request("POST", "/images/create?" + urllib.parse.urlencode(query), rootfs or self.rootfs)
         assert status == 200 and self.has_image(name), data
 
     def reset(self):

@@ -167,6 +167,7 @@ def test_dtss_up_uses_the_engine_in_docker_host_and_remembers_what_it_allows(new
 @pytest.mark.parametrize("options, status, message", [
     (["--container-engine", "tcp://engine.invalid:2375"], 2, "expected a socket on this machine"),
     (["--allow-volume", "/tmp"], 2, "--allow-volume applies only to containers; add --container-engine"),
+    (["--image-user"], 2, "--image-user applies only to containers"),
     (["--allow-host-network"], 2, "--allow-host-network applies only to containers"),
     (["--allow-volume", "/absent"], 2, "--allow-volume: /absent: No such file"),
     (["--pull-timeout", "0"], 2, "expected a number from 1 to 86400"),

@@ -125,6 +125,10 @@ void attempt_start(struct attempts *all, struct dtss_time now, const struct dtss
 		attempt_rejected(all, a, now);
 		a->state = ATTEMPT_DELIVERING;
 	}
+	if (!err && a->container && a->container->lookup) {
+		a->spawn.in = a->spawn.out[0] = a->spawn.out[1] = -1;
+		attempt_container_begin(a, all);
+	}
 	if (err || !heritage_ready(&a->heritage))
 		all->at_once = 1;
 }

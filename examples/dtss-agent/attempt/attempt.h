@@ -126,7 +126,7 @@ int attempt_secrets(struct attempt *a, const struct attempts *all, const struct 
 int attempt_container_prepare(struct attempt *a, const struct attempts *all, struct dtss_task_spec *spec);
 /* Adds the container's files to the attempt's place, while that is still the agent's. Returns 0 or a positive errno. */
 int attempt_container_place(struct attempt *a, const struct attempts *all);
-/* Takes the place of fork, once the pipes exist. */
+/* Takes the place of fork, once the pipes exist. An earlier call looks up the image's USER, if that is needed. */
 void attempt_container_begin(struct attempt *a, struct attempts *all);
 /* Follows the container from ATTEMPT_STARTING to ATTEMPT_CLEARING. */
 void attempt_container_step(struct attempts *all, struct attempt *a, struct dtss_time now, uint64_t *ret_again_ns);

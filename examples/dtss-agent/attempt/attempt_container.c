@@ -21,6 +21,8 @@ int attempt_container_prepare(struct attempt *a, const struct attempts *all, str
 	}
 	a->kin.container = 1;
 	a->container = container_new(all->containers, spec, &a->kin);
+	if (a->container && all->containers->options->image_user && !spec->user)
+		a->container->lookup = LOOKUP_WANTED;
 	return a->container ? 0 : ENOMEM;
 }
 
@@ -76,6 +78,11 @@ void attempt_container_step(struct attempts *all, struct attempt *a, struct dtss
 	struct container *c = a->container;
 
 	container_step(c, now.mono_ns, ret_again_ns);
+	if (c->lookup == LOOKUP_DONE) { /* The attempt's files and pipes can now be created for their owner. */
+		c->lookup = LOOKUP_NONE;
+		a->state = ATTEMPT_INTENDED;
+		all->at_once = 1;
+	}
 	if (a->state == ATTEMPT_STARTING && c->handed_over && c->digest)
 		(void)dtss_agent_image(all->engine, a->kin.fence, c->digest); /* A malformed digest is not recorded. */
 	if (a->state == ATTEMPT_STARTING && c->started) {

@@ -32,7 +32,8 @@ static json_t *config_binds(const struct container_config *config)
 {
 	json_t *binds = append(json_array(), json_sprintf("%s:" INIT_BIN ":ro", config->bin_dir));
 
-	binds = append(binds, json_sprintf("%s:" INIT_PLACE ":rw", config->place));
+	if (config->place)
+		binds = append(binds, json_sprintf("%s:" INIT_PLACE ":rw", config->place));
 	if (config->files)
 		binds = append(binds, json_sprintf("%s:" INIT_FILES ":rw", config->files));
 	for (size_t i = 0; i < config->volumes->count; i++) {

@@ -14,7 +14,7 @@ struct container_config {
 	const struct account *account;
 	const struct volumes *volumes;
 	const char *bin_dir; /* has dtss-init */
-	const char *place;   /* has the attempt's results and sockets */
+	const char *place;   /* has the attempt's results and sockets; NULL: none */
 	const char *files;   /* has its uploads and artifacts; NULL: none */
 	const char *gpu_ids; /* separated by commas; NULL: none */
 	uint64_t grace_ms;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include "common/utf8.h"
 #include "dtss-agent/container/config.h"
+#include "dtss-agent/container/image.h"
 
 #define SHOWN_MAX 64 /* bytes of a path in a message */
 
@@ -73,7 +74,7 @@ void container_fail(struct container *c, enum dtss_cause cause, int err, const c
 
 void container_request(struct container *c, const char *method, const char *operation)
 {
-	char path[sizeof c->entry->name + 32];
+	char path[sizeof c->entry->name + 48];
 	const struct engine_call call = { .method = method, .path = path, .timeout_ms = ENGINE_REQUEST_MS };
 
 	snprintf(path, sizeof path, "/containers/%s/%s", c->entry->name, operation);
@@ -114,11 +115,10 @@ static void container_ran_out_of_memory(struct container *c)
 /* Such an image often fails because its directories belong to its own user. */
 static void container_remark_user(struct container *c)
 {
-	const char *user = json_string_value(json_object_get(json_object_get(c->image, "Config"), "User"));
 	const struct account *account = c->task.spawn->account;
 	char wanted[SHOWN_MAX], uid[24];
 
-	(void)utf8_cut(wanted, sizeof wanted, user ? user : "");
+	(void)utf8_cut(wanted, sizeof wanted, image_user_text(c->image));
 	wanted[strcspn(wanted, ":")] = '\0';
 	snprintf(uid, sizeof uid, "%u", (unsigned)account->uid);
 	if (wanted[0] && !strchr(account->name, ':') && strcmp(wanted, uid) != 0 && strcmp(wanted, account->name) != 0)

@@ -4,6 +4,7 @@
 
 #include "dtss-agent/container/containers.h"
 #include "dtss-agent/container/control.h"
+#include "dtss-agent/container/image_user.h"
 #include "dtss-agent/container/pull.h"
 
 /*
@@ -23,6 +24,9 @@ enum container_state {
 	CONTAINER_EXPLAINING, /* asking whether a failed task ran out of memory */
 	CONTAINER_ENDED       /* the outcome is known, but processes may remain until container_kill() returns 0 */
 };
+
+/* To resolve an image's USER, a first pass reads two files in CONTAINER_CREATING, from a container that never starts. */
+enum container_lookup { LOOKUP_NONE, LOOKUP_WANTED, LOOKUP_PASSWD, LOOKUP_GROUP, LOOKUP_DONE };
 
 /* What the attempt provides. Everything is borrowed until the container has ended. */
 struct container_task {
@@ -46,6 +50,8 @@ struct container {
 	json_t *image;
 	char **argv; /* borrows from image and spec */
 	struct volumes volumes;
+	enum container_lookup lookup;
+	struct image_user user;
 	struct inventory_entry *entry; /* has the container's name and the requests about it */
 	struct control control;
 	uint64_t due_ns;      /* when the current state acts next */

@@ -45,6 +45,7 @@ static void start_retry(struct container *c, const char *what, const char *why, 
 	}
 	inventory_release(&c->entry);
 	c->retried = 1;
+	c->lookup = c->lookup ? LOOKUP_WANTED : LOOKUP_NONE;
 	c->state = CONTAINER_NEW;
 	c->due_ns = now_ns + ENGINE_RETRY_MS * NS_PER_MS;
 }
@@ -100,7 +101,7 @@ void container_begin(struct container *c, const struct container_task *task)
 		container_fail(c, DTSS_CAUSE_START_FAILED, ENOTSUP,
 			       "%s cannot give GPUs to a container through its API; upgrade to Podman 5.4",
 			       c->all->engine.product);
-	else
+	else if (!c->lookup)
 		(void)start_check_volumes(c);
 }
 
@@ -156,7 +157,7 @@ static void start_create(struct container *c, const char *image_id)
 		.account = c->task.spawn->account,
 		.volumes = &c->volumes,
 		.bin_dir = all->bin_dir,
-		.place = c->task.place,
+		.place = c->lookup ? NULL : c->task.place,
 		.files = c->task.files,
 		.gpu_ids = c->task.gpu_ids,
 		.grace_ms = all->grace_ms,
@@ -205,7 +206,9 @@ static void start_with_image(struct container *c, uint64_t now_ns)
 		container_fail(c, DTSS_CAUSE_START_FAILED, EINVAL,
 			       "image \"%s\" has no command of its own; give the task a command",
 			       utf8_cut(shown, sizeof shown, c->spec->image));
-	else if (start_check_volumes(c))
+	else if (c->lookup && !image_user_text(c->image)[0])
+		c->lookup = LOOKUP_DONE;
+	else if (c->lookup || start_check_volumes(c))
 		start_create(c, id);
 }
 
@@ -246,6 +249,43 @@ static void start_created(struct container *c, uint64_t now_ns)
 	container_request(c, "POST", "start");
 	c->deadline_ns = now_ns + ENGINE_REQUEST_MS * NS_PER_MS;
 	c->state = CONTAINER_STARTING;
+}
+
+static void start_adopt_user(struct container *c, const char *why)
+{
+	char shown[SHOWN_MAX];
+
+	if (!why && c->user.account.uid == 0 && !c->all->allow_root)
+		why = "is root, which needs an agent with --allow-root";
+	if (why) {
+		container_fail(c, DTSS_CAUSE_START_FAILED, EPERM, "the image's USER %s %s; choose a user with --user",
+			       utf8_cut(shown, sizeof shown, image_user_text(c->image)), why);
+		return;
+	}
+	inventory_release(&c->entry);
+	c->task.spawn->account = &c->user.account;
+	c->lookup = LOOKUP_DONE;
+	c->state = CONTAINER_FINDING; /* The second pass uses the same response, even if the tag has moved. */
+}
+
+static void start_look_up(struct container *c, uint64_t now_ns)
+{
+	const struct engine_request *request = &c->entry->request;
+	const size_t len = request->status == 200 ? request->len : 0;
+
+	if (request->status / 100 != 2 && (request->status != 404 || c->lookup == LOOKUP_WANTED)) {
+		start_request_failed(c, request, "cannot look up the image's USER", now_ns);
+	} else if (c->lookup == LOOKUP_WANTED) {
+		container_request(c, "GET", "archive?path=/etc/passwd");
+		c->lookup = LOOKUP_PASSWD;
+	} else if (c->lookup == LOOKUP_PASSWD) {
+		image_user_init(&c->user, image_user_text(c->image));
+		image_user_read_passwd(&c->user, request->response, len);
+		container_request(c, "GET", "archive?path=/etc/group");
+		c->lookup = LOOKUP_GROUP;
+	} else {
+		start_adopt_user(c, image_user_read_group(&c->user, request->response, len));
+	}
 }
 
 /* ---- dtss-init ---- */
@@ -344,7 +384,7 @@ void container_start_step(struct container *c, uint64_t now_ns, uint64_t *ret_ag
 	if (c->state == CONTAINER_PULLING)
 		start_pulling(c, now_ns, ret_again_ns);
 	if (c->state == CONTAINER_CREATING && c->entry->request.state == ENGINE_DONE)
-		start_created(c, now_ns);
+		(c->lookup ? start_look_up : start_created)(c, now_ns);
 	if (c->state == CONTAINER_STARTING)
 		start_starting(c, now_ns, ret_again_ns);
 	if (c->state == CONTAINER_NEW && c->due_ns < *ret_again_ns)

@@ -13,6 +13,7 @@ struct container_options {
 	int automatic;
 	struct volume_roots volume_roots;
 	int host_network;
+	int image_user;
 	uint64_t pull_ms;
 };
 
@@ -23,6 +24,7 @@ struct containers {
 	struct dtss_agent *agent;
 	struct journal *journal;
 	uint64_t grace_ms;
+	int allow_root;
 
 	int enabled;
 	int epoll_fd; /* watches the engine's client and the connections to dtss-init */

@@ -40,6 +40,13 @@ const char *image_digest(const json_t *image, const char *name)
 	return json_string_value(json_object_get(image, "Id"));
 }
 
+const char *image_user_text(const json_t *image)
+{
+	const char *user = json_string_value(json_object_get(json_object_get(image, "Config"), "User"));
+
+	return user ? user : "";
+}
+
 int image_sets_variable(const json_t *image, const char *prefix)
 {
 	const json_t *value;

@@ -15,6 +15,7 @@ const char *image_digest(const json_t *image, const char *name);
  * The array ends with NULL and borrows its strings. Returns NULL if memory is short.
  */
 char **image_command(const json_t *image, const struct dtss_task_spec *spec);
+const char *image_user_text(const json_t *image); /* "": it has no USER */
 /* Returns 1 if the image's environment has the variable. The prefix is "NAME=". */
 int image_sets_variable(const json_t *image, const char *prefix);
 

@@ -176,6 +176,23 @@ static void container_entry_transfer(struct container *c, struct state s)
 		state_fail(s, ENOMEM);
 }
 
+static int has_image_user(const struct attempt *a)
+{
+	return a->container && a->spawn.account == &a->container->user.account;
+}
+
+static void image_user_transfer(struct attempt *a, struct state s)
+{
+	struct image_user *u = &a->container->user;
+
+	if (!state_saving(s))
+		image_user_init(u, "");
+	STATE_CHARS(s, "name", u->name);
+	STATE_NUMBER(s, "uid", u->account.uid);
+	STATE_NUMBER(s, "gid", u->account.gid);
+	a->spawn.account = &u->account; /* The user owns the result and the artifacts, so it needs no other groups. */
+}
+
 static void container_transfer(struct attempt *a, const struct attempts *all, struct state s)
 {
 	struct container *c;
@@ -188,6 +205,8 @@ static void container_transfer(struct attempt *a, const struct attempts *all, st
 		return;
 	}
 	spec_transfer(c, s);
+	if (state_flag(s, "has_user", has_image_user(a)))
+		image_user_transfer(a, state_object(s, "user"));
 	if (state_flag(s, "began", c->task.spawn != NULL))
 		c->task.spawn = &a->spawn;
 	kin_transfer(&c->kin, state_object(s, "kin"));
@@ -209,7 +228,7 @@ static void container_transfer(struct attempt *a, const struct attempts *all, st
 
 static void attempt_place_transfer(struct attempt *a, const struct attempts *all, struct state s)
 {
-	size_t account = a->spawn.account ? (size_t)(a->spawn.account - all->accounts->all) : 0;
+	size_t account = a->spawn.account && !has_image_user(a) ? (size_t)(a->spawn.account - all->accounts->all) : 0;
 
 	STATE_NUMBER(s, "account", account); /* The options are the same, so the accounts are in the same order. */
 	if (!state_saving(s)) {

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/container/image_user.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NO_ID UINT32_MAX
+enum { TAR_SIZE = 124, TAR_TYPE = 156, TAR_BLOCK = 512 };
+
+static uint32_t parse_id(const char *text)
+{
+	const unsigned long long id = strtoull(text, NULL, 10);
+
+	return text[0] && !text[strspn(text, "0123456789")] && id <= INT32_MAX ? (uint32_t)id : NO_ID;
+}
+
+/* Returns the first regular file, or NULL. Padding ends its text, or else the NUL after the engine's response. */
+static char *tar_text(char *tar, size_t len)
+{
+	for (size_t at = 0, size = 0; size < len && at + TAR_BLOCK < len;) {
+		if (tar[at + TAR_TYPE] == '0')
+			return tar + at + TAR_BLOCK;
+		size = strtoul(tar + at + TAR_SIZE, NULL, 8);
+		at += TAR_BLOCK + (size + TAR_BLOCK - 1) / TAR_BLOCK * TAR_BLOCK;
+	}
+	return NULL;
+}
+
+/* Splits the next line that has at least four fields. Returns 0 at the end of the text. */
+static int next_entry(char **text, char *fields[4])
+{
+	for (char *line; (line = strsep(text, "\n")) != NULL;)
+		for (int i = 0; (fields[i] = strsep(&line, ":")) != NULL; i++)
+			if (i == 3)
+				return 1;
+	return 0;
+}
+
+void image_user_init(struct image_user *u, const char *text)
+{
+	const int len = (int)strcspn(text, ":");
+
+	snprintf(u->name, sizeof u->name, "%.*s", len, text);
+	snprintf(u->group, sizeof u->group, "%s", text + len + (text[len] == ':'));
+	u->account = (struct account){ .drop = 1, .uid = parse_id(u->name), .groups = u->groups, .name = u->name };
+}
+
+void image_user_read_passwd(struct image_user *u, char *tar, size_t len)
+{
+	for (char *text = tar_text(tar, len), *fields[4]; next_entry(&text, fields);) {
+		if (u->account.uid == NO_ID ? strcmp(fields[0], u->name) != 0 : parse_id(fields[2]) != u->account.uid)
+			continue;
+		snprintf(u->name, sizeof u->name, "%s", fields[0]);
+		u->account.uid = parse_id(fields[2]);
+		u->account.gid = parse_id(fields[3]);
+		return;
+	}
+}
+
+const char *image_user_read_group(struct image_user *u, char *tar, size_t len)
+{
+	if (u->group[0])
+		u->account.gid = parse_id(u->group);
+	for (char *text = tar_text(tar, len), *fields[4]; next_entry(&text, fields);) {
+		if (u->account.gid == NO_ID && strcmp(fields[0], u->group) == 0)
+			u->account.gid = parse_id(fields[2]);
+		while (!u->group[0] && fields[3]) {
+			if (strcmp(strsep(&fields[3], ","), u->name) != 0 || parse_id(fields[2]) == NO_ID)
+				continue;
+			if (u->account.group_count == IMAGE_GROUPS_MAX)
+				return "is in more than 64 groups";
+			u->groups[u->account.group_count++] = parse_id(fields[2]);
+		}
+	}
+	return u->account.uid == NO_ID ? "is not in the image's /etc/passwd" :
+	       u->account.gid == NO_ID ? "has a group that is not in the image's /etc/group" :
+					 NULL;
+}
