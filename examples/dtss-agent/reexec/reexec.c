@@ -46,15 +46,24 @@ static void reexec_abandon(struct agent_daemon *d, struct dtss_time now, const c
 
 /* ---- checking the new program ---- */
 
+static int artifacts_are_due(const struct agent_daemon *d)
+{
+	for (const struct attempt *a = d->attempts.first; a; a = a->next)
+		if (a->state != ATTEMPT_ENDED && a->files.patterns.len > 0)
+			return 1;
+	return 0;
+}
+
 static void check_begin(struct agent_daemon *d, struct dtss_time now)
 {
 	const struct command_line *line = &d->settings->command;
 	const char **argv = calloc((size_t)line->argc + 2, sizeof *argv);
 	int err = !argv ? ENOMEM : stat(line->path, &d->reexec.checked) < 0 ? errno : 0;
 
+	d->reexec.checked_artifacts = artifacts_are_due(d);
 	if (argv && !err) {
 		argv[0] = line->path;
-		argv[1] = REEXEC_CHECK_OPTION;
+		argv[1] = d->reexec.checked_artifacts ? REEXEC_CHECK_ARTIFACTS : REEXEC_CHECK_OPTION;
 		memcpy(argv + 2, line->argv + 1, (size_t)(line->argc - 1) * sizeof *argv);
 		err = tool_start(&d->reexec.check, argv, "", REEXEC_CHECK_MS);
 	}
@@ -80,8 +89,11 @@ static void check_step(struct agent_daemon *d, struct dtss_time now)
 	} else if (!r->check.err[0]) {
 		reexec_abandon(d, now, "it ended without a message and may be damaged; install it again");
 	} else if (strstr(r->check.err, "--can-resume")) {
-		reexec_abandon(d, now,
-			       "it cannot take over running tasks from this release; restart the agent instead");
+		reexec_abandon(
+			d, now,
+			r->checked_artifacts ?
+				"it cannot store the artifacts of running tasks; drain the worker first" :
+				"it cannot take over running tasks from this release; restart the agent instead");
 	} else {
 		reexec_abandon(d, now, r->check.err);
 	}
@@ -147,7 +159,7 @@ static void wait_step(struct agent_daemon *d, struct dtss_time now)
 	const uint64_t waited_ms = (now.mono_ns - d->reexec.since_ns) / NS_PER_MS;
 	const size_t unsettled = attempts_unsettled(&d->attempts);
 
-	if (unsettled == 0 && check_is_current(d)) {
+	if (unsettled == 0 && check_is_current(d) && (d->reexec.checked_artifacts || !artifacts_are_due(d))) {
 		reexec_now(d, now);
 	} else if (unsettled == 0) {
 		check_begin(d, now);

@@ -19,7 +19,8 @@
  *
  * After any failure before exec, the agent logs the reason and continues with the old program.
  */
-#define REEXEC_CHECK_OPTION "--can-resume=" STATE_FORMAT /* as the first argument; release 0.2 rejects it */
+#define REEXEC_CHECK_OPTION "--can-resume=" STATE_FORMAT        /* as the first argument; release 0.2 rejects it */
+#define REEXEC_CHECK_ARTIFACTS REEXEC_CHECK_OPTION "+artifacts" /* instead, if any are due; release 0.3 rejects it */
 #define REEXEC_CHECK_PASSED "ready\n"
 
 /* The command line with which the agent was started. */
@@ -35,7 +36,8 @@ struct reexec {
 	enum reexec_phase phase;
 	struct tool check;
 	struct stat checked; /* the program's file */
-	uint64_t since_ns;   /* of the phase REEXEC_WAITING */
+	int checked_artifacts;
+	uint64_t since_ns; /* of the phase REEXEC_WAITING */
 };
 
 struct agent_daemon;

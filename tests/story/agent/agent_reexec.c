@@ -207,6 +207,30 @@ START_TEST(an_unsuitable_program_is_not_executed)
 }
 END_TEST
 
+/* The script responds as release 0.3 does. The task starts while the first check is in progress. */
+START_TEST(a_program_that_would_lose_artifacts_is_not_executed)
+{
+	struct cluster c;
+
+	cluster_open_with_agent(&c);
+	expect(&c,
+	       "mv dtss-agent real; cat >dtss-agent <<END; chmod +x dtss-agent\n#!/bin/sh\ncd $PWD; touch checking\n"
+	       "[ \\$1 = --can-resume=1 ] || { echo unknown option \\$1 >&2; exit 2; }\n"
+	       "until [ -e held ]; do sleep 0.02; done; echo ready\nEND\n",
+	       "");
+	ck_assert_int_eq(kill(c.agents[0], SIGUSR2), 0);
+	cluster_file_appears(&c, "checking");
+	expect(&c, "dtss submit --artifact out -- sh -c \"echo kept >out; cd $PWD; touch held; " AWAIT("go") "\"",
+	       "1\n");
+	cluster_log_has(&c, "one", "cannot store the artifacts of running tasks");
+	expect(&c, "mv real dtss-agent", "");
+	reexec(&c);
+	expect(&c, "touch go; dtss run --after 1 -- cat out", "kept\n");
+	expect_one_attempt(&c, 1, "succeeded");
+	cluster_close(&c);
+}
+END_TEST
+
 START_TEST(the_new_guard_kills_the_tasks_of_a_killed_agent)
 {
 	const enum cluster_rights rights = _i ? CLUSTER_NOBODY : CLUSTER_SAME;
@@ -272,6 +296,7 @@ Suite *suite_story_agent_reexec(void)
 	tcase_add_test(tcase, it_works_while_the_scheduler_is_down);
 	tcase_add_test(tcase, a_busy_agent_runs_every_task_once);
 	tcase_add_test(tcase, an_unsuitable_program_is_not_executed);
+	tcase_add_test(tcase, a_program_that_would_lose_artifacts_is_not_executed);
 	tcase_add_loop_test(tcase, the_new_guard_kills_the_tasks_of_a_killed_agent, 0, 2);
 	tcase_add_test(tcase, an_agent_that_cannot_restore_its_state_starts_afresh);
 	tcase_add_test(tcase, a_package_upgrade_signals_only_an_agent_that_supports_it);
