@@ -131,6 +131,8 @@ for release in tests/release/[0-9]*; do
 	done
 	what="upgrade from $version"
 	upgrade "$old"
+	what="rollback to $version"
+	[ "$version" != 0.3.0 ] || python3 -B tests/release/rollback.py "$old" "$today" || wrong 'it fails'
 	for kind in postgres redis raft; do
 		[ -e "$release/$kind.tar.xz" ] || continue # Clusters appeared in 0.3.
 		what="rolling upgrade from $version on $kind"
