@@ -155,6 +155,21 @@ START_TEST(a_full_queue_holds_up_only_its_own_rows)
 }
 END_TEST
 
+START_TEST(a_row_above_a_cap_is_refused)
+{
+	register_app(WRITE_BACK);
+	shared_says("dtss queue set default --max-priority 1 >said 2>&1", "");
+	run_in("app.db", "INSERT INTO dtss_outbox(task) VALUES ('{\"priority\": 2, \"argv\": [\"true\"]}')");
+	insert("a");
+	shared_says(UNTIL_TASK("a") NAMES, "a\n");
+	while (number_in("app.db", "SELECT count(error) FROM dtss_outbox") == 0)
+		shared_nap(1);
+	ck_assert_int_eq(number_in("app.db",
+				   "SELECT count(*) FROM dtss_outbox WHERE error LIKE '%priority%at most 1 %cap%'"),
+			 1);
+}
+END_TEST
+
 START_TEST(rows_that_are_held_up_at_startup_are_logged)
 {
 	register_app(_i);
@@ -261,6 +276,7 @@ Suite *suite_story_outbox_use(void)
 	tcase_add_loop_test(tcase, a_full_queue_holds_up_only_its_own_rows, 0, KINDS);
 	tcase_add_loop_test(tcase, rows_that_are_held_up_at_startup_are_logged, 0, KINDS);
 	tcase_add_loop_test(tcase, a_row_that_overtook_a_full_queue_is_submitted_once_after_a_crash, 0, KINDS);
+	tcase_add_test(tcase, a_row_above_a_cap_is_refused);
 	tcase_add_test(tcase, a_read_only_outbox_is_not_changed_and_its_application_prunes_it);
 	tcase_add_test(tcase, an_old_backup_is_not_submitted_again_after_its_entries_are_deleted);
 	tcase_add_loop_test(tcase, a_removed_outbox_keeps_its_rows_until_it_is_registered_again, 0, KINDS);

@@ -120,6 +120,15 @@ const char *schedule_owner(const json_t *schedule)
 	return task_text(task ? task : json_array_get(json_object_get(schedule, "tasks"), 0), "owner");
 }
 
+/* A refused run has no task, so the schedule's result is still that of an earlier run. */
+static void warn_of_refusal(const json_t *schedule)
+{
+	if (strcmp(task_text(schedule, "skipped_for"), "refused") == 0 &&
+	    task_time(schedule, "skipped") > task_time(schedule, "last"))
+		say("warning: the latest run of schedule %s was refused; check its queue's caps and length with 'dtss queue ls'",
+		    task_text(schedule, "name"));
+}
+
 /* On a terminal the result stands beside the time; programs have it behind what they knew before. */
 static void add_row(struct table *t, json_t *schedule)
 {
@@ -128,6 +137,7 @@ static void add_row(struct table *t, json_t *schedule)
 		result[96];
 
 	warn_of_future_run(schedule);
+	warn_of_refusal(schedule);
 	if (t->cli->json) {
 		print_json(schedule);
 		return;
@@ -224,6 +234,7 @@ static int show(struct cli *cli, const json_t *schedule)
 	char words[SENTENCE_MAX], command[COMMAND_TEXT_MAX], result[96];
 
 	warn_of_future_run(schedule);
+	warn_of_refusal(schedule);
 	schedule_add_origin(cli, (json_t *)schedule);
 	if (cli->json)
 		return 0;

@@ -54,6 +54,44 @@ START_TEST(caps_apply_to_tasks_arrays_retries_and_schedules)
 }
 END_TEST
 
+START_TEST(a_lowered_cap_refuses_the_retry_of_an_array_or_index)
+{
+	cluster_agent(&c, CLUSTER_SAME, "one", NULL);
+	expect("dtss submit --hold --priority 9 --array 1-2 -- sh -c '[ $DTSS_ARRAY_INDEX = 1 ] || ./probe wait go; [ -e ok ]';"
+	       "dtss queue set default --max-priority 0; dtss release 1; dtss wait '1[1]'; dtss retry '1[1]'",
+	       "(the queue's cap), not 9");
+	expect("touch go; dtss wait 1; dtss retry 1", "(the queue's cap), not 9");
+	expect("dtss retry '1[2]'", "(the queue's cap), not 9");
+	expect("echo [$(dtss ls --columns state)]", "[failed]");
+	expect("touch ok; dtss queue set default --max-priority none; dtss wait $(dtss retry 1); echo status $?",
+	       "status 0");
+}
+END_TEST
+
+START_TEST(a_lowered_cap_does_not_strand_the_followers_of_a_retry)
+{
+	cluster_agent(&c, CLUSTER_SAME, "one", NULL);
+	expect("dtss submit --hold --group g -- test -e ok;"
+	       "dtss submit --group g --after 1 --priority 9 --array 1-2 -- sh -c 'echo index >>ran';"
+	       "dtss submit --group g --after-group g --priority 9 -- sh -c 'echo final >>ran';"
+	       "dtss release 1; dtss wait --group g; dtss queue set default --max-priority 0; touch ok;"
+	       "dtss retry 1; dtss wait --group g; xargs <ran",
+	       "final index index final\n");
+}
+END_TEST
+
+START_TEST(a_lowered_cap_skips_timed_runs_but_allows_marks_and_notifications)
+{
+	expect("dtss submit --hold --priority 9 --notify-run true true; dtss submit --hold --priority 9 true;"
+	       "dtss submit --hold --priority 9 --array 1-2 true; dtss schedule add s --every 1s --overlap allow --priority 9 -- true;"
+	       "dtss queue set default --max-priority 0; dtss cancel 1; dtss ls --name notice",
+	       "notice");
+	expect("for id in 1 2 3; do dtss mark $id succeeded || exit; done; echo all done", "all done");
+	expect("until dtss schedule ls --json | grep -q refused; do sleep 0.05; done; dtss schedule ls",
+	       "the latest run of schedule s was refused");
+}
+END_TEST
+
 START_TEST(a_task_is_told_its_resources)
 {
 	cluster_agent(&c, CLUSTER_SAME, "one", NULL);
@@ -100,6 +138,9 @@ Suite *suite_story_cli_policy(void)
 	tcase_set_timeout(t, 60);
 	tcase_add_checked_fixture(t, setup, teardown);
 	tcase_add_test(t, caps_apply_to_tasks_arrays_retries_and_schedules);
+	tcase_add_test(t, a_lowered_cap_refuses_the_retry_of_an_array_or_index);
+	tcase_add_test(t, a_lowered_cap_does_not_strand_the_followers_of_a_retry);
+	tcase_add_test(t, a_lowered_cap_skips_timed_runs_but_allows_marks_and_notifications);
 	tcase_add_test(t, a_task_is_told_its_resources);
 	tcase_add_test(t, commands_get_the_default_user_of_their_token);
 	tcase_add_test(t, an_owner_does_not_wait_for_the_array_of_another);

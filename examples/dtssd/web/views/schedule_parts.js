@@ -122,7 +122,7 @@ export function skipReason({ skipped_for: reason = "" }) {
       ["missed", "the scheduler could not start it on time"],
       ["running", "an earlier run had not finished"],
       ["paused", "the schedule was paused"],
-      ["refused", "the queue was full"],
+      ["refused", "the queue was full, or a task exceeded its caps"],
       ["excluded", "the day is excluded"],
       ["away", "no online worker had the tag"],
     ]).get(reason) || reason
