@@ -78,6 +78,36 @@ def test_arrays(api):
     assert api.get(f"/tasks/{array}/artifacts")["files"] == []
 
 
+def test_each_stays_paired_after_a_mark(api):
+    lead = api.submit("echo 1 >data; [ $DTSS_ARRAY_INDEX != 1 ]", array="0-2", artifacts=["data"], hold=True)
+    each = api.submit("cat */data >copy || :", array="0-2", after=[lead], after_when=["each"], artifacts=["copy"])
+    gather = api.submit(SHOW, name="gather", after=[each])
+    api.post(f"/tasks/{lead}/release")
+    api.wait(gather, "skipped")
+    api.wait(lead, "failed")
+    api.dtss("mark", lead, "succeeded")
+    done = until(lambda: api.get("/tasks?name=gather&state=succeeded")["tasks"], "the last task succeeds")
+    assert received(api, done[0]["id"]) == ["0/copy:1", "2/copy:1"]
+
+
+def test_each_stays_paired_when_one_index_is_retried(api, tmp_path):
+    lead = api.run("echo 1 >data", array="0-1", artifacts=["data"])
+    each = api.run(f"{SHOW}; [ -e {tmp_path}/fixed ]", "failed", array="0-1", after=[lead], after_when=["each"])
+    (tmp_path / "fixed").touch()
+    for index in 0, 1:
+        assert received(api, api.post(f"/tasks/{each + 1 + index}/retry")["id"]) == [f"{index}/data:1"]
+
+
+def test_each_passes_on_only_the_files_of_the_same_item(api):
+    first, second = (api.submit(f"printf '%s\\n' {items} >$DTSS_RESULT", hold=True) for items in ("x y", "x z"))
+    lead = api.submit("echo $DTSS_ITEM >data", array="0-9999", after=[first], after_when=["items"], artifacts=["data"])
+    each = api.submit(SHOW, array="0-9999", after=[second, lead], after_when=["items", "each"])
+    for source in first, second:
+        api.post(f"/tasks/{source}/release")
+    api.wait(each)
+    assert [received(api, each + 1 + i) for i in (0, 1)] == [["0/data:x"], []]
+
+
 def test_an_array_with_too_many_indices(api):
     array = api.submit("true", array="0-10000", artifacts=["data"], hold=True)
     api.post(f"/tasks/{array}/cancel")

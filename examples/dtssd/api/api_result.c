@@ -41,8 +41,10 @@ enum wanted { WANT_RESULT, WANT_NOTHING, WANT_ARTIFACTS, WANT_INDICES };
 
 struct look {
 	enum wanted wanted;
-	uint64_t block;    /* of the artifacts */
-	int has_artifacts; /* 1: the dependency declares some. */
+	size_t position;     /* of the dependency in the specification of the agent's task */
+	int64_t asked_index; /* from the query; -1: none */
+	uint64_t block;      /* of the artifacts */
+	int has_artifacts;   /* 1: the dependency declares some. */
 	uint64_t until_ns;
 	int agent;
 	struct dtss_request notice; /* an append to the stderr of the attempt, if its agent is older than 0.4 */
@@ -535,8 +537,31 @@ static const struct dtss_task_spec *attempt_spec(struct exchange *x, struct pare
 	return NULL;
 }
 
-/* paired is the specification of an index that gets only the same index of an array, or NULL. */
-static void look_for_parent(struct exchange *x, const struct parent *parent, const struct dtss_task_spec *paired,
+/* An index gets the files of all indices, unless the condition is "each". Only the specification of its array shows that. */
+static void own_array_found(struct exchange *x, const struct dtss_answer *answer)
+{
+	const struct dtss_task_spec *array = answer->result == 0 ? answer->u.task->spec : NULL;
+	struct dtss_request earlier = { .type = DTSS_REQUEST_GET };
+	struct look *look = x->state;
+
+	if (!array) {
+		reply_refusal(x, answer, "record of this index's array");
+		return;
+	}
+	if (scan_label(array, DTSS_LABEL_CONTINUES) && array->after_count == 0) {
+		earlier.u.task = answer->u.task->retry_of;
+		exchange_ask(x, &earlier, own_array_found);
+		return;
+	}
+	if (!array->after_when || look->position >= array->after_count ||
+	    array->after_when[look->position] != DTSS_AFTER_EACH) {
+		look->index = look->asked_index;
+		look->item = 0;
+	}
+	look_again(x);
+}
+
+static void look_for_parent(struct exchange *x, const struct parent *parent, const struct dtss_task_spec *spec,
 			    enum wanted wanted)
 {
 	struct look *look = exchange_state(x, sizeof *look, look_free);
@@ -546,15 +571,22 @@ static void look_for_parent(struct exchange *x, const struct parent *parent, con
 	look->agent = 1;
 	look->wanted = wanted;
 	look->block = parent->block;
-	look->index = paired && paired->array_of ? atoll(paired->array) : parent->index;
-	look->item = paired ? item_hash(paired) : 0;
+	look->index = spec->array_of ? atoll(spec->array) : parent->index;
+	look->item = item_hash(spec);
+	look->asked_index = parent->index;
 	look->of = parent->of.v;
 	look->page.number = parent->page;
 	look->page.skip = (size_t)parent->skip;
 	look->notice = (struct dtss_request){ .type = DTSS_REQUEST_LOG_APPEND,
 					      .u.log_append = { .task = parent->task, .chunk.fence = parent->fence } };
 	x->task = parent->of.v;
-	look_again(x);
+	while (look->position < spec->after_count && spec->after[look->position].task.v != look->of)
+		look->position++;
+	if (spec->array_of && wanted >= WANT_ARTIFACTS)
+		exchange_ask(x, &(struct dtss_request){ .type = DTSS_REQUEST_GET, .u.task = { spec->array_of } },
+			     own_array_found);
+	else
+		look_again(x);
 }
 
 void api_worker_result(struct exchange *x)
@@ -579,7 +611,6 @@ void api_worker_files(struct exchange *x)
 
 	if (spec && parent.of.v == 0)
 		reply_uploads(x, spec, parent.block);
-	else if (spec) /* An index has the "each" condition of its array as "started". */
-		look_for_parent(x, &parent, conditions_on(spec, parent.of) == 1U << DTSS_AFTER_STARTED ? spec : NULL,
-				parent.indices ? WANT_INDICES : WANT_ARTIFACTS);
+	else if (spec)
+		look_for_parent(x, &parent, spec, parent.indices ? WANT_INDICES : WANT_ARTIFACTS);
 }
