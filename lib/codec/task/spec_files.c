@@ -6,9 +6,9 @@
 
 const char *spec_upload_sender(const char *uploads)
 {
-	if (strspn(uploads, "0123456789abcdef") != UPLOAD_HASH_LEN)
-		return NULL;
-	uploads += UPLOAD_HASH_LEN;
+	for (size_t i = 0; i < UPLOAD_HASH_LEN; i++, uploads++)
+		if ((*uploads < '0' || *uploads > '9') && (*uploads < 'a' || *uploads > 'f'))
+			return NULL;
 	if (uploads[0] == '\0')
 		return uploads;
 	return uploads[0] == ':' && uploads[1] != '\0' && strlen(uploads + 1) <= DTSS_OWNER_LEN_MAX ? uploads + 1 :
