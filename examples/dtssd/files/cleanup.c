@@ -50,6 +50,15 @@ static void finished(struct file_job *job)
 		log_line(LOG_WARNING, "cannot remove unused files: %s", p->sentence);
 	else if (cleaned.removed > 0)
 		log_line(LOG_INFO, "removed %llu bytes of unused files", (unsigned long long)cleaned.removed_bytes);
+	if (!p && c->sweep.missing > 0) {
+		p = &c->failure;
+		problem_set(
+			&c->failure, DTSS_E_CORRUPT,
+			"the cleanup has finished, but uploads, artifacts or blocks are missing from the file storage: %lld; "
+			"restore them, or remove the tasks and schedules that use them",
+			(long long)c->sweep.missing);
+		log_line(LOG_WARNING, "%s", p->sentence);
+	}
 	if (!c->client)
 		return;
 	if (p)
@@ -81,6 +90,7 @@ static void mark_uploads(struct file_cleanup *c, const struct dtss_task_spec *sp
 	if (!spec->uploads)
 		return;
 	ref_of_upload(ref, spec->uploads);
+	sweep_require(&c->sweep, ref);
 	name_set_add(&c->sweep.live, ref);
 }
 
@@ -106,6 +116,8 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 		mark_uploads(c, task->spec);
 		for (size_t a = 0; task->spec->artifact_count > 0 && a < task->attempt_count; a++) {
 			ref_of_attempt(ref, task, task->attempts[a].fence);
+			if (task->state == DTSS_TASK_SUCCEEDED && a + 1 == task->attempt_count)
+				sweep_require(&c->sweep, ref);
 			name_set_add(&c->sweep.live, ref);
 		}
 	}
@@ -161,6 +173,8 @@ static void begun(struct file_job *job)
 	struct file_cleanup *c = (struct file_cleanup *)job;
 
 	c->state = CLEANUP_PAGE_DUE;
+	if (job->result > 0 && c->client) /* An empty storage needs no cleanup, but may have lost every file. */
+		return;
 	c->sweep.live.is_incomplete = job->result != 0;
 	if (job->result < 0)
 		c->failure = job->problem;

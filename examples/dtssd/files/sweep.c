@@ -118,6 +118,17 @@ static int remove_unused(struct sweep *w, const char *dir, const char *name)
 	return rc;
 }
 
+void sweep_require(struct sweep *w, const char *name)
+{
+	w->missing += !name_set_has(&w->required, name);
+	name_set_add(&w->required, name);
+}
+
+static int is_required(const struct sweep *w, const char *name)
+{
+	return !strchr(name, '.') && name_set_has(&w->required, name);
+}
+
 /* If the manifest of a live ref cannot be read, its blocks are unknown, and the cleanup fails. */
 static int visit_ref(void *ctx, const struct storage_object *ref)
 {
@@ -127,9 +138,12 @@ static int visit_ref(void *ctx, const struct storage_object *ref)
 			    (name_set_has(&w->live, ref->name) || (ref->name[0] == 'u' && ref->modified > w->expired));
 	int rc = repository_open(s, ref->name);
 
+	w->missing -= is_required(w, ref->name);
 	for (size_t i = 0; rc == 0 && i <= s->manifest.block_count; i++) {
 		const char *hash = i < s->manifest.block_count ? s->manifest.blocks[i].name : s->hash;
 
+		if (is_required(w, ref->name))
+			sweep_require(w, hash);
 		if (is_live)
 			repository_protect(s->repository, hash);
 		else
@@ -167,6 +181,7 @@ static int visit_block(void *ctx, const struct storage_object *block)
 	struct sweep *w = ctx;
 	const int rc = is_expired(w, block) ? remove_unused(w, "blocks", block->name) : 0;
 
+	w->missing -= is_required(w, block->name);
 	if (rc != 1)
 		return rc;
 	w->removed++;
@@ -220,5 +235,6 @@ int sweep_finish(struct sweep *w, struct file_session *s)
 	pthread_mutex_unlock(&s->repository->lock);
 	name_set_clear(&w->freed);
 	name_set_clear(&w->live);
+	name_set_clear(&w->required);
 	return rc != 0 ? rc : w->adoption.code;
 }

@@ -19,6 +19,8 @@ struct sweep {
 	/* The loop renews this time while it leads, so a suspended leader removes nothing when it wakes. 0: cancelled */
 	_Atomic uint64_t valid_ms;
 	uint64_t removed, removed_bytes;
+	struct name_set required; /* the refs and blocks that must exist */
+	int64_t missing;          /* how many of them have not been found */
 
 	struct file_session *session;
 	time_t expired;        /* Objects from this time or earlier are old. */
@@ -30,6 +32,7 @@ struct sweep {
 
 /* Also counts the bytes in use. Returns 1 if the storage is empty, so that live is not needed. */
 int sweep_begin(struct sweep *w, struct file_session *s);
+void sweep_require(struct sweep *w, const char *name);
 /* Must follow in any case. */
 int sweep_finish(struct sweep *w, struct file_session *s);
 
