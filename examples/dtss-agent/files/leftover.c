@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/files/leftover.h"
 
-#include <fnmatch.h>
 #include <ftw.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/bundle/pattern.h"
 #include "common/memory.h"
 
 /* nftw() passes no context. */
@@ -29,25 +29,6 @@ static int compare(const void *a, const void *b)
 	return memcmp(a, b, sizeof(uint64_t));
 }
 
-/* Returns 1 if the pattern matches the path or one of its parents, by the rules of bundle_send(). */
-static int covers(const char *pattern, const char *path)
-{
-	const size_t len = strcspn(pattern, "/"), name_len = strcspn(path, "/");
-	const char *rest = pattern + len + strspn(pattern + len, "/"),
-		   *below = path + name_len + (path[name_len] == '/');
-	char part[DTSS_ARTIFACT_LEN_MAX + 1], name[NAME_MAX + 1];
-
-	if (len == 0 || name_len == 0)
-		return len == 0;
-	if (strncmp(pattern, "**/", 3) == 0)
-		return covers(rest, path) || (path[0] != '.' && covers(pattern, below));
-	snprintf(part, sizeof part, "%.*s", (int)len, pattern);
-	snprintf(name, sizeof name, "%.*s", (int)name_len, path);
-	if (strcmp(part, ".") == 0)
-		return covers(rest, path);
-	return (strcmp(part, name) == 0 || fnmatch(part, name, FNM_PERIOD) == 0) && covers(rest, below);
-}
-
 /* Python writes bytecode beside every uploaded module, and nobody misses that. */
 static int visit(const char *full, const struct stat *st, int type, struct FTW *at)
 {
@@ -58,7 +39,7 @@ static int visit(const char *full, const struct stat *st, int type, struct FTW *
 	    (search.count && bsearch(&hash, search.hashes, search.count, sizeof hash, compare)))
 		return 0;
 	for (size_t i = 0; i < search.kept->count; i++)
-		if (covers(search.kept->patterns[i], path))
+		if (pattern_covers(search.kept->patterns[i], path))
 			return 0;
 	return snprintf(search.found, PATH_LEN_MAX, "%s", path);
 }

@@ -173,7 +173,10 @@ static int is_unchanged(const struct deployment *d, const char *name)
 	return json_equal(json_object_get(d->stored, name), json_object_get(d->checked, name));
 }
 
-/* All uploads are sent before the first change, so that a full storage leaves no partial deployment. */
+/*
+ * All uploads are sent before the first change, so that a full storage leaves no partial deployment.
+ * Unchanged ones are included, because the storage may have lost them.
+ */
 static int complete_requests(struct deployment *d)
 {
 	const char *name;
@@ -182,9 +185,10 @@ static int complete_requests(struct deployment *d)
 	json_object_foreach (d->wanted, name, wanted) {
 		json_t *tasks = json_object_get(wanted, "tasks");
 
-		if (d->cli->dry_run || is_unchanged(d, name))
+		if (d->cli->dry_run)
 			continue;
-		(void)json_object_set_new(wanted, "commit", apply_commit(d, task_text(d->paths, name), tasks));
+		if (!is_unchanged(d, name))
+			(void)json_object_set_new(wanted, "commit", apply_commit(d, task_text(d->paths, name), tasks));
 		if (uploads_resolve(d->cli, tasks, task_text(d->paths, name), UPLOADS_SEND) != 0)
 			return -1;
 	}

@@ -27,8 +27,15 @@ struct deployment {
 
 /* files.c: calls apply_read() for each file that the operands name or contain. */
 int apply_find(struct deployment *d);
+
+enum apply_mode {
+	APPLY_OPERAND,   /* The file must be a workflow. */
+	APPLY_SCHEDULED, /* Read it only if it has both tasks and a schedule. */
+	APPLY_REST       /* The uploads are known now, so data can be told from a damaged workflow. */
+};
+
 /* read.c: adds a file to wanted. Returns 1, or 0 if the file was found in a directory and is not a workflow. */
-int apply_read(struct deployment *d, const char *path, int is_operand);
+int apply_read(struct deployment *d, const char *path, enum apply_mode mode);
 /* order.c: checks the schedules that after_run names, and fills order. */
 int apply_order(struct deployment *d);
 /* guards.c: refuses changes that are probably accidents, or warns of them with --force. */
@@ -40,6 +47,7 @@ json_t *apply_take_hashes(json_t *definition);
 /* The same for a definition that has patterns. Returns NULL after printing an error. */
 json_t *apply_hash_uploads(const struct deployment *d, const char *name, json_t *definition);
 void apply_put_hashes(json_t *definition, json_t *hashes); /* Releases the hashes. */
+int apply_is_uploaded(const struct deployment *d, const char *path);
 /* diff.c: these print indented lines about a definition. */
 void apply_print_differences(json_t *before, json_t *after);
 void apply_print_directories(const json_t *definition);

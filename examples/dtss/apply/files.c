@@ -13,6 +13,7 @@
 struct search {
 	struct deployment *d;
 	json_t *seen; /* the result of apply_read() for each file */
+	json_t *rest; /* by the same keys: the paths of the current operand that may be uploaded data */
 	size_t entries;
 };
 
@@ -38,8 +39,28 @@ static int read_once(struct search *s, const FTSENT *e)
 		 (unsigned long long)e->fts_statp->st_ino, e->fts_name);
 	if (json_object_get(s->seen, key))
 		return (int)json_integer_value(json_object_get(s->seen, key));
-	rc = apply_read(s->d, e->fts_path, e->fts_level == FTS_ROOTLEVEL);
-	return rc == 0 || json_object_set_new_nocheck(s->seen, key, json_integer(rc)) == 0 ? rc : out_of_memory();
+	rc = apply_read(s->d, e->fts_path, e->fts_level == FTS_ROOTLEVEL ? APPLY_OPERAND : APPLY_SCHEDULED);
+	if (rc == 0)
+		return json_object_set_new_nocheck(s->rest, key, json_string_nocheck(e->fts_path)) == 0 ?
+			       0 :
+			       out_of_memory();
+	return json_object_set_new_nocheck(s->seen, key, json_integer(rc)) == 0 ? rc : out_of_memory();
+}
+
+static int read_rest(struct search *s)
+{
+	const char *key;
+	json_t *path;
+	int rc = 0;
+
+	json_object_foreach (s->rest, key, path) {
+		if (apply_read(s->d, json_string_value(path), APPLY_REST) >= 0)
+			continue;
+		rc = -1;
+		(void)json_object_set_new_nocheck(s->seen, key, json_integer(rc));
+	}
+	(void)json_object_clear(s->rest);
+	return rc;
 }
 
 /* Returns 1 for a workflow, 0 for anything else, or -1. */
@@ -86,6 +107,7 @@ static int search_operand(struct search *s, char *path)
 	error = errno; /* At the end, fts_read() clears it. */
 	if (tree)
 		(void)fts_close(tree);
+	failed |= read_rest(s) < 0;
 	if (is_full(s))
 		say("%s: dtss apply reads at most %d workflows among %d files and directories", path, WORKFLOWS_MAX,
 		    ENTRIES_MAX);
@@ -101,12 +123,13 @@ static int search_operand(struct search *s, char *path)
 
 int apply_find(struct deployment *d)
 {
-	struct search s = { d, json_object(), 0 };
+	struct search s = { d, json_object(), json_object(), 0 };
 	int rc = 0;
 
 	for (int i = 0; i < d->cli->operand_count && !is_full(&s); i++)
 		rc |= search_operand(&s, d->cli->operands[i]);
 	json_decref(s.seen);
+	json_decref(s.rest);
 	if (rc != 0 || json_object_size(d->unused) == 0)
 		return rc;
 	say("--set: none of the files has a parameter %s", json_object_iter_key(json_object_iter(d->unused)));

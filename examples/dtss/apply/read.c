@@ -103,7 +103,6 @@ static int skip(struct deployment *d, const char *path, const struct node *name)
 	const char *slash = strrchr(path, '/'), *base = slash ? slash + 1 : path;
 	char stem[DTSS_NAME_LEN_MAX + 1];
 
-	say("%s: skipped, because it has neither \"tasks:\" nor \"schedule:\"", path);
 	snprintf(stem, sizeof stem, "%.*s", (int)strcspn(base, "."), base);
 	if (json_object_set_new_nocheck(d->skipped, stem, json_string_nocheck(path)) != 0 ||
 	    (name && name->kind == NODE_TEXT &&
@@ -112,7 +111,7 @@ static int skip(struct deployment *d, const char *path, const struct node *name)
 	return 0;
 }
 
-int apply_read(struct deployment *d, const char *path, int is_operand)
+int apply_read(struct deployment *d, const char *path, enum apply_mode mode)
 {
 	struct cli cli = *d->cli;
 	struct problem p = { 0 };
@@ -123,16 +122,24 @@ int apply_read(struct deployment *d, const char *path, int is_operand)
 	size_t len;
 	int rc = 0;
 
+	if (mode == APPLY_REST && apply_is_uploaded(d, path))
+		return skip(d, path, NULL);
 	if (saved_read(path, TREE_BYTES_MAX, &text, &len, &p) != 0) {
+		if (mode == APPLY_SCHEDULED)
+			return 0;
 		say("%s", p.sentence);
 		return -1;
 	}
 	/* An empty or malformed file may be a damaged workflow, so the reader gets to reject it. */
 	top = tree_parse(&tree, text, len) == 0 ? tree.top : NULL;
 	cli.set = own_parameters(d, top);
-	if (is_operand || !top || top->count == 0 || tree_get(top, "tasks") || tree_get(top, "schedule")) {
+	if (mode == APPLY_SCHEDULED && !(top && tree_get(top, "tasks") && tree_get(top, "schedule"))) {
+		free(text);
+	} else if (mode == APPLY_OPERAND || !top || top->count == 0 || tree_get(top, "tasks") ||
+		   tree_get(top, "schedule")) {
 		rc = workflow_read(&cli, path, text, len, &w) == 0 && define(d, &cli, &w) == 0 ? 1 : -1;
 	} else {
+		say("%s: skipped, because it has neither \"tasks:\" nor \"schedule:\"", path);
 		rc = skip(d, path, tree_get(top, "name"));
 		free(text);
 	}

@@ -2,11 +2,12 @@
 #include "dtss/apply/apply.h"
 
 #include <string.h>
+#include "common/bundle/pattern.h"
 #include "dtss/files/files.h"
 #include "dtss/files/transfer.h"
 #include "dtss/tasks/view.h"
 
-/* Uploads are compared by their hashes. So the sender makes no difference, and unchanged files are not sent. */
+/* Uploads are compared by their hashes, so the sender makes no difference. */
 
 json_t *apply_take_hashes(json_t *definition)
 {
@@ -32,6 +33,28 @@ void apply_put_hashes(json_t *definition, json_t *hashes)
 	json_array_foreach (json_object_get(definition, "tasks"), i, task)
 		(void)json_object_set(task, "uploads", json_object_get(hashes, task_text(task, "name")));
 	json_decref(hashes);
+}
+
+/* A pattern such as ".", which includes the workflow itself, does not separate data from workflows. */
+int apply_is_uploaded(const struct deployment *d, const char *path)
+{
+	const json_t *wanted, *task, *pattern;
+	const char *name;
+	size_t i, k;
+
+	json_object_foreach (d->wanted, name, wanted) {
+		const char *file = task_text(d->paths, name), *slash = strrchr(file, '/');
+		const size_t len = slash ? (size_t)(slash - file) + 1 : 0;
+
+		if (strncmp(path, file, len) != 0)
+			continue;
+		json_array_foreach (json_object_get(wanted, "tasks"), i, task)
+			json_array_foreach (json_object_get(task, "uploads"), k, pattern)
+				if (pattern_covers(json_string_value(pattern), path + len) &&
+				    !pattern_covers(json_string_value(pattern), file + len))
+					return 1;
+	}
+	return 0;
 }
 
 json_t *apply_hash_uploads(const struct deployment *d, const char *name, json_t *definition)
