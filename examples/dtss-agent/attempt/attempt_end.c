@@ -34,6 +34,8 @@ static void attempt_words(struct attempt *a)
 
 	if (taken + LAST_WORDS_MIN > sizeof a->detail)
 		return;
+	if (a->files.err && a->outcome.err == EIO)
+		return; /* The command has succeeded, so its output would hide the reason. */
 	if (a->container && !a->container->started)
 		return; /* The output is the agent's own. */
 	stream_last_line(&a->streams[a->spawn.one_output ? 0 : 1], line, sizeof a->detail - taken);

@@ -393,7 +393,8 @@ static void leave_out_colours(char *text)
 
 void stream_last_line(const struct stream *s, char *buf, size_t cap)
 {
-	char text[LAST_LINE_LOOK + 1], *rest = text, *line, *last = text;
+	char text[LAST_LINE_LOOK + 1], *rest = text, *line;
+	const char *last = "";
 	size_t len = s->tail_len < LAST_LINE_LOOK ? s->tail_len : LAST_LINE_LOOK;
 	uint64_t before = s->size < LAST_LINE_LOOK - len ? s->size : LAST_LINE_LOOK - len;
 	ssize_t n = before ? pread(s->spool, text, (size_t)before, (off_t)(s->size - before)) : 0;

@@ -180,12 +180,14 @@ static void collect_indices(struct collection *c, long long array, const char *s
 static void collect(struct collection *c, const json_t *task, const char *subdir)
 {
 	const long long id = task_number(task, "id"), retry = task_number(task, "retried_by");
+	const size_t before = c->files;
 
+	(task_is_array(task) ? collect_indices : collect_one)(c, id, subdir);
 	if (retry > 0)
 		say("task %lld was retried as task %lld; see dtss artifacts %lld", id, retry, retry);
-	else if (!has_succeeded(task) && !task_is_left_out(task))
+	else if (!has_succeeded(task) && !task_is_left_out(task) &&
+		 (c->files > before || json_object_get(task, "started_at")))
 		say("warning: the artifacts of task %lld may be incomplete (state: %s)", id, task_text(task, "state"));
-	(task_is_array(task) ? collect_indices : collect_one)(c, id, subdir);
 }
 
 /* The ID stands in for a name that is taken, could be another task's ID, or is not a visible file name. */

@@ -334,7 +334,7 @@ static int is_told(const struct wait *w)
 /* 0, or -1: told. */
 static int tell(struct wait *w, const struct task_set_one *one)
 {
-	char sentence[SENTENCE_MAX], end[64];
+	char sentence[SENTENCE_MAX], remark[SENTENCE_MAX], end[64];
 	const char *words;
 	const int allowed = one->may_fail && (one->state == DTSS_TASK_FAILED || one->state == DTSS_TASK_EXPIRED ||
 					      one->state == DTSS_TASK_QUARANTINED);
@@ -366,7 +366,8 @@ static int tell(struct wait *w, const struct task_set_one *one)
 	task_end(w->call.json, end, sizeof end);
 	(void)task_status(w->call.json, sentence, sizeof sentence);
 	why_add_reason(w->cli, w->call.json, sentence, sizeof sentence);
-	words = task_words(w->call.json);
+	task_remark(w->call.json, remark, sizeof remark);
+	words = sentence[0] || task_words(w->call.json)[0] ? task_words(w->call.json) : remark;
 	say("task %lld: %s%s%s%s", (long long)one->id, sentence[0] ? sentence : end, allowed ? " (allowed)" : "",
 	    words[0] ? ": " : "", words);
 	if (task_number(json_object_get(w->call.json, "indices"), "skipped") > 0)

@@ -13,14 +13,14 @@
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
 
-/* The last line that says something: most programs name there what went wrong. It ends with a NUL then. */
+/* Returns the last line that is neither blank nor a note of the agent. Most programs report their error there. */
 static const char *last_line(char *text)
 {
 	const char *last = "";
 	char *rest = text, *line;
 
 	while ((line = saved_line(&rest)))
-		if ((line = saved_trim(line))[0])
+		if ((line = saved_trim(line))[0] && strncmp(line, "dtss-agent: ", strlen("dtss-agent: ")) != 0)
 			last = line;
 	return last;
 }
