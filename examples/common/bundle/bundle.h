@@ -58,6 +58,7 @@ struct bundle_source {
 	const char *const *patterns; /* paths or shell patterns; ** matches any number of directories */
 	size_t count;
 	unsigned flags;
+	const char *task_dir; /* dir as a task sees it, or NULL; absolute links into it become relative */
 };
 
 /* Sends the blocks, and posts the manifest to path. If path is NULL, nothing is sent, and ret_id is only the hash. */

@@ -20,6 +20,7 @@ struct walk {
 	unsigned flags;
 	size_t matches;
 	char path[PATH_LEN_MAX]; /* starts with "." */
+	const char *roots[2];    /* the task's directory as the task sees it, and without links; or NULL */
 };
 
 static const char *shown(const char *path)
@@ -71,6 +72,25 @@ static const char *keep(struct tree_scan *s, const char *text)
 	return copy ? memcpy(copy, text, strlen(text) + 1) : NULL;
 }
 
+/* The task's directory is deleted, so an absolute link into it would dangle. */
+static const char *keep_target(struct walk *w, const char *path, const char *target)
+{
+	char relative[2 * PATH_LEN_MAX], *end = relative;
+
+	for (size_t i = 0; i < 2 && w->roots[i]; i++) {
+		const size_t len = strlen(w->roots[i]);
+
+		if (strncmp(target, w->roots[i], len) != 0 || (target[len] && target[len] != '/'))
+			continue;
+		for (; (path = strchr(path, '/')); path++)
+			end = stpcpy(end, "../");
+		target += len + strspn(target + len, "/");
+		snprintf(end, PATH_LEN_MAX, "%s", target[0] ? target : ".");
+		return keep(w->scan, relative);
+	}
+	return keep(w->scan, target);
+}
+
 static int add_entry(struct walk *w, const char *path, const struct stat *st, const char *target)
 {
 	struct manifest_record r = { .type = target ? RECORD_LINK : RECORD_DIRECTORY };
@@ -89,7 +109,7 @@ static int add_entry(struct walk *w, const char *path, const struct stat *st, co
 		return unreadable(w, path, "it is not a regular file, directory or link");
 	}
 	r.name = keep(s, shown(path));
-	r.target = target ? keep(s, target) : NULL;
+	r.target = target ? keep_target(w, shown(path), target) : NULL;
 	if (!r.name || (target && !r.target) || grow_array(&s->entries, &s->cap, s->count + 1, sizeof *s->entries) != 0)
 		return problem_set(&w->courier->problem, DTSS_E_NOMEM, "out of memory");
 	s->entries[s->count++] = (struct scanned){ r, st->st_dev, st->st_ino, st->st_mtim };
@@ -230,7 +250,8 @@ static int scan_pattern(struct walk *w, const char *pattern)
 
 int tree_scan(struct tree_scan *scan, struct courier *c, const struct bundle_source *source)
 {
-	struct walk w = { scan, c, source->flags, 0, "." };
+	char cwd[PATH_LEN_MAX];
+	struct walk w = { scan, c, source->flags, 0, ".", { source->task_dir, getcwd(cwd, sizeof cwd) } };
 	int rc = 0;
 
 	*scan = (struct tree_scan){ 0 };

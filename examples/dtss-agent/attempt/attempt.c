@@ -283,9 +283,9 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 	a->kin.cgroup[0] = a->kin.limited[CGROUP_MEMORY][0] = a->kin.limited[CGROUP_CPU][0] = '\0';
 	attempt_gone(all, a);
 	input_fini(&a->input, all->client);
-	steps_fini(&a->steps, all->client);
 	a->state = ATTEMPT_DELIVERING;
 	attempt_collect(all, a, now);
+	steps_fini(&a->steps, all->client);
 }
 
 static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dtss_time now)
@@ -320,6 +320,9 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 		return again;
 	input_step(&a->input, all->client, a->input_path, now.mono_ns, &again);
 	a->steps.progress.unsupported = release > 0 && release < 3;
+	if (a->files.patterns.len > 0)
+		a->steps.over =
+			"a task with artifacts cannot use dtss step, because a retry would lack the files of skipped steps; split it into tasks";
 	steps_step(&a->steps, all->client, a->steps_path, a->log_path, now.mono_ns, &again);
 	a->is_silent &= a->steps.sending == 0;
 	for (int i = 0; i < 2; i++)

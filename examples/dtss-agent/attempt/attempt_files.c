@@ -41,6 +41,15 @@ static int has_succeeded(const struct attempt *a)
 	return a->outcome.cause == DTSS_CAUSE_EXIT && a->outcome.exit_code == 0 && !a->interrupted;
 }
 
+/* err keeps a sensor from checking again. */
+static void refuse_success(struct attempt *a)
+{
+	a->files.err = EIO;
+	a->outcome = (struct dtss_outcome){
+		.cause = DTSS_CAUSE_EXIT, .exit_code = EXIT_RESULT_REFUSED, .err = EIO, .detail = a->detail
+	};
+}
+
 /* ---- before and after the command ---- */
 
 /* The parent directory is the agent's, so a task of another user or in a container cannot replace this one. */
@@ -88,6 +97,10 @@ int attempt_files_send(struct attempts *all, struct attempt *a)
 	if (!has_run || f->is_condition || a->streams[0].held || f->stop_cause == DTSS_CAUSE_LOST ||
 	    f->stop_cause == DTSS_CAUSE_RELEASED)
 		return 0;
+	if (f->patterns.len > 0 && a->steps.over && a->steps.passed && has_succeeded(a)) {
+		attempt_remark(a, "%s", a->steps.over); /* The script has ignored this error. */
+		refuse_success(a);
+	}
 	if (f->phase == FILES_NONE)
 		attempt_note_leftover(all, a, NULL);
 	else
@@ -134,6 +147,7 @@ static int start_child(const struct attempts *all, struct attempt *a)
 		.is_sending = f->phase == FILES_SENDING,
 		.is_partial = !has_succeeded(a),
 		.has_uploads = f->has_uploads,
+		.has_container = a->container != NULL,
 		.drops = account->drop,
 		.uid = account->uid,
 		.gid = account->gid,
@@ -184,11 +198,8 @@ static void finish(struct attempts *all, struct attempt *a, enum child_verdict v
 		f->err = EIO;
 		if (!was_sending && verdict == CHILD_FAILED)
 			a->outcome.cause = DTSS_CAUSE_START_FAILED;
-		else if (has_succeeded(a) && verdict != CHILD_UNAVAILABLE) /* err keeps a sensor from checking again. */
-			a->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT,
-							    .exit_code = EXIT_RESULT_REFUSED,
-							    .err = EIO,
-							    .detail = a->detail };
+		else if (has_succeeded(a) && verdict != CHILD_UNAVAILABLE)
+			refuse_success(a);
 	}
 	if (a->steps.progress.text[0])
 		(void)progress_note(&a->steps.progress, "0 0 ", 4);

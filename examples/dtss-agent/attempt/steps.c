@@ -236,6 +236,8 @@ static void client_hears(struct steps *s, struct steps_client *c, const char *me
 		memcpy(c->name, message + 1, len - 1);
 		c->name[len - 1] = '\0';
 		c->state = CLIENT_ASKS;
+		if (s->over && !s->passed) /* This tells attempt_files_send() that the task uses steps. */
+			name_pass(s, c->name);
 		if (why)
 			client_refuse(c, why);
 	} else if (message[0] == '+' && c->state == CLIENT_WORKS && step.value_len <= DTSS_STEP_VALUE_LEN_MAX) {

@@ -13,6 +13,7 @@
 #include "common/bundle/bundle.h"
 #include "common/curl_http.h"
 #include "common/log.h"
+#include "dtss-agent/container/init/protocol.h"
 #include "dtss-agent/exec/account.h"
 #include "dtss-agent/files/cache.h"
 #include "dtss-agent/files/leftover.h"
@@ -201,7 +202,8 @@ static void receive_all(const uint64_t *sources)
 static void send_all(const char *list)
 {
 	const char *patterns[DTSS_ARTIFACTS_MAX];
-	struct bundle_source source = { child.dir, patterns, 0, child.job->is_partial ? BUNDLE_PARTIAL : 0 };
+	struct bundle_source source = { child.dir, patterns, 0, child.job->is_partial ? BUNDLE_PARTIAL : 0,
+					child.job->has_container ? INIT_FILES : child.job->dir };
 	char id[BUNDLE_ID_CAP];
 	int rc = 0;
 

@@ -18,7 +18,7 @@
 
 struct child_job {
 	pid_t agent;
-	int is_sending, is_partial, has_uploads, drops;
+	int is_sending, is_partial, has_uploads, has_container, drops;
 	uid_t uid;
 	gid_t gid;
 	size_t source_count, group_count, patterns_len;

@@ -31,7 +31,7 @@ static int send_list(struct uploading *u, const json_t *task, const char *key)
 	const char **patterns = calloc(json_array_size(list) + 1, sizeof *patterns);
 	const char *reason = u->transfer.courier.problem.sentence;
 	char dir[PATH_LEN_MAX], id[BUNDLE_ID_CAP];
-	const struct bundle_source source = { dir, patterns, json_array_size(list), BUNDLE_FOLLOW };
+	const struct bundle_source source = { dir, patterns, json_array_size(list), BUNDLE_FOLLOW, NULL };
 	int rc;
 
 	if (!patterns)

@@ -143,7 +143,7 @@ int depot_send(const char *patterns, unsigned flags)
 {
 	char text[2048], id[BUNDLE_ID_CAP], *rest = text;
 	const char *list[8];
-	struct bundle_source source = { "in", list, 0, flags };
+	struct bundle_source source = { "in", list, 0, flags, NULL };
 
 	snprintf(text, sizeof text, "%s", patterns);
 	while (rest)

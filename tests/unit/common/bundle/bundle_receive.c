@@ -58,7 +58,7 @@ static void random_tree(struct rand *r, const char *dir, int count)
 
 START_TEST(a_random_tree_arrives_unchanged)
 {
-	const struct bundle_source copy = { "out/a/7", (const char *const[]){ "." }, 1, 0 };
+	const struct bundle_source copy = { "out/a/7", (const char *const[]){ "." }, 1, 0, NULL };
 	char id[BUNDLE_ID_CAP];
 
 	(void)setlocale(LC_ALL, _i % 2 ? "C.UTF-8" : "C");
