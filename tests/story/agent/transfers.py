@@ -284,3 +284,4 @@ def missing_and_deleted_files_are_explained():
 
 with cleanup:
     globals()[sys.argv[1]]()
+os._exit(0)  # Python 3.11 can crash if a thread of a gate wakes while the interpreter shuts down.
