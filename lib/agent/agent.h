@@ -83,6 +83,8 @@ struct agent_attempt {
 	uint64_t started_told_ns; /* when a heartbeat carried the report last; 0: none did */
 	uint64_t ended_told_ns;
 	uint64_t listed_from; /* number of the first heartbeat that listed it; 0: none did */
+	uint64_t assigned_ns; /* 0: unknown, because the saved state does not include it */
+	uint64_t done_ns;     /* when the work finished; 0: unknown */
 	uint64_t peak_kib;
 	uint64_t cpu_ms;
 	struct dtss_outcome outcome;

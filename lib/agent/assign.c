@@ -96,6 +96,7 @@ static void agent_assign_fill(const struct dtss_agent *a, struct agent_attempt *
 	t->attempt = m->attempt;
 	t->epoch = m->epoch;
 	t->covered = (uint8_t)agent_members_cover(a);
+	t->assigned_ns = a->now.mono_ns;
 	t->timeout_ns = DTSS_NEVER;
 	t->kill_ns = DTSS_NEVER;
 	t->lease_from_ns = agent_assign_from_ns(a, m);

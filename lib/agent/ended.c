@@ -4,6 +4,7 @@
 #include "codec/image.h"
 #include "codec/usage.h"
 #include "base/check.h"
+#include "base/units.h"
 
 /*
  * X3: a process that handles the stop signal may exit with code 0 and leave its work unfinished. Once the driver has been
@@ -19,8 +20,10 @@ void dtss_agent_work_done(struct dtss_agent *a, uint64_t fence)
 {
 	struct agent_attempt *t = agent_attempt_find(a, fence);
 
-	if (t != NULL)
-		t->timeout_ns = DTSS_NEVER;
+	if (t == NULL)
+		return;
+	t->timeout_ns = DTSS_NEVER;
+	t->done_ns = a->now.mono_ns;
 }
 
 void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence)
@@ -45,6 +48,14 @@ int dtss_agent_usage(struct dtss_agent *a, uint64_t fence, uint64_t peak_bytes, 
 	return 0;
 }
 
+/* The duration excludes the delivery of output, which waits for the scheduler. It is rounded up, because 0 omits it. */
+static uint64_t agent_wall_ms(const struct dtss_agent *a, const struct agent_attempt *t)
+{
+	const uint64_t end_ns = t->done_ns ? t->done_ns : a->now.mono_ns;
+
+	return a->scheduler_release >= 4 && t->assigned_ns ? (end_ns - t->assigned_ns) / NS_PER_MS + 1 : 0;
+}
+
 int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome)
 {
 	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1], measured[DTSS_DETAIL_LEN_MAX + 1];
@@ -66,7 +77,7 @@ int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 		t->outcome.err = 0; /* Otherwise a released retry would read as a snooze. */
 	t->outcome.detail = NULL;
 	if (t->has_usage)
-		usage_detail(measured, t->peak_kib, t->cpu_ms, outcome->detail);
+		usage_detail(measured, t->peak_kib, t->cpu_ms, agent_wall_ms(a, t), outcome->detail);
 	if (outcome->detail != NULL || t->has_image || t->has_usage) {
 		image_detail(t->detail, digest, t->has_usage ? measured : outcome->detail);
 		t->outcome.detail = t->detail;

@@ -11,6 +11,7 @@
  * longer counts against lost_max.
  */
 #define REPORT_SELF_STOPPED "the worker stopped the attempt, because it could not renew its lease with the scheduler"
+#define REPORT_LATE_MS 1000 /* A shorter delay is the ordinary cost of assigning and reporting. */
 
 static int report_check(struct dtss_sched *s, const struct dtss_report *r)
 {
@@ -91,7 +92,7 @@ static void report_explain(struct dtss_outcome *o, const char *reason, char text
 
 	if (message && *message)
 		return;
-	usage_detail(measured, peak_bytes / 1024, cpu_ms, reason);
+	usage_detail(measured, peak_bytes / 1024, cpu_ms, 0, reason);
 	image_detail(text, digest, has_usage ? measured : reason);
 	o->detail = text;
 }
@@ -159,6 +160,21 @@ static int report_check_ended(struct dtss_sched *s, struct dtss_time now, struct
 		t->kin->links.flow ^= FLOW_CONDITION | FLOW_PASSED;
 		depend_started(s, t);
 	}
+	return error;
+}
+
+/* The time that a report has waited, as during an outage, is not usage. wall_ms is the agent's measurement, or 0. */
+static int report_metered(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o,
+			  uint64_t wall_ms)
+{
+	const size_t at = s->open.meter_count;
+	const int error = flow_of(t) & (FLOW_CONDITION | FLOW_SENSOR) ? report_check_ended(s, now, t, *o) :
+									report_ended(s, now, t, task_live(t), o);
+	struct meter *m = wall_ms && at < s->open.meter_count ? &s->open.meters[at] : NULL;
+
+	if (m && m->ended_ns > m->granted_ns &&
+	    ((uint64_t)m->ended_ns - (uint64_t)m->granted_ns) / NS_PER_MS > wall_ms + REPORT_LATE_MS)
+		m->ended_ns = m->granted_ns + (int64_t)(wall_ms * NS_PER_MS);
 	return error;
 }
 
@@ -233,7 +249,8 @@ static int report_refund(struct dtss_sched *s, struct dtss_time now, struct task
 
 int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct dtss_report *report)
 {
-	char text[DTSS_DETAIL_LEN_MAX + 1];
+	char text[DTSS_DETAIL_LEN_MAX + 1], stored[DTSS_DETAIL_LEN_MAX + 1];
+	uint64_t wall_ms;
 	struct dtss_report r;
 	struct attempt *a;
 	struct task *t;
@@ -249,15 +266,14 @@ int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct d
 	error = report_check(s, &r);
 	if (error)
 		return error;
+	wall_ms = r.kind == DTSS_REPORT_ENDED ? usage_take_wall(&r.outcome, stored) : 0;
 	if (r.kind == DTSS_REPORT_ENDED && r.outcome.cause == DTSS_CAUSE_LOST && sched_since(s, RULES_0_4))
 		report_explain(&r.outcome, REPORT_SELF_STOPPED, text);
 	t = task_find(s, r.task.v);
 	a = t ? task_live(t) : NULL;
-	if (a && a->fence == r.fence && r.kind == DTSS_REPORT_ENDED && flow_of(t) & (FLOW_CONDITION | FLOW_SENSOR))
-		return report_check_ended(s, now, t, r.outcome);
 	if (a && a->fence == r.fence)
 		return r.kind == DTSS_REPORT_STARTED ? report_started(s, now, t, a, &r.outcome) :
-						       report_ended(s, now, t, a, &r.outcome);
+						       report_metered(s, now, t, &r.outcome, wall_ms);
 	if (report_is_late_success(t, &r))
 		return report_late_success(s, now, t);
 	if (t && sched_since(s, RULES_0_4) && report_refund(s, now, t, &r) != 0)

@@ -103,6 +103,26 @@ START_TEST(the_usage_is_reported_only_to_a_scheduler_that_knows_it)
 }
 END_TEST
 
+START_TEST(the_duration_is_reported_only_to_a_scheduler_that_knows_it)
+{
+	struct dtss_message answer = { .size = sizeof answer, .type = DTSS_MESSAGE_ANSWER };
+	const struct dtss_outcome success = { .cause = DTSS_CAUSE_EXIT };
+	struct agent_story s;
+
+	story_open(&s, 1);
+	answer.u.answer = (struct dtss_message_answer){ .number = 1, .incarnation = 5, .release = (uint32_t)_i };
+	ck_assert_int_eq(dtss_agent_message(s.agent, (struct dtss_time){ .mono_ns = 100000000 }, &answer), 0);
+	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
+	ck_assert_int_eq(dtss_agent_usage(s.agent, 1, 1024, 70), 0);
+	ck_assert_int_eq(dtss_agent_tick(s.agent, (struct dtss_time){ .mono_ns = 399500000 }), 0);
+	dtss_agent_work_done(s.agent, 1);
+	ck_assert_int_eq(dtss_agent_ended(s.agent, (struct dtss_time){ .mono_ns = 900000000 }, 1, &success), 0);
+	ck_assert_str_eq(dtss_agent_last(s.agent)->u.heartbeat.reports[0].outcome.detail,
+			 _i == 3 ? "usage=1KiB,70ms" : "usage=1KiB,70ms,300ms");
+	story_close(&s);
+}
+END_TEST
+
 START_TEST(a_message_that_only_resembles_a_usage_stays_a_message)
 {
 	static const char *const details[] = {
@@ -127,6 +147,7 @@ Suite *suite_unit_agent_save(void)
 	tcase_add_test(tcase, a_restored_agent_acts_like_the_saved_one);
 	tcase_add_test(tcase, a_failed_restore_leaves_nothing);
 	tcase_add_loop_test(tcase, the_usage_is_reported_only_to_a_scheduler_that_knows_it, 2, 4);
+	tcase_add_loop_test(tcase, the_duration_is_reported_only_to_a_scheduler_that_knows_it, 3, 5);
 	tcase_add_test(tcase, a_message_that_only_resembles_a_usage_stays_a_message);
 	suite_add_tcase(suite, tcase);
 	return suite;

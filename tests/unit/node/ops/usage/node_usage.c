@@ -111,6 +111,25 @@ START_TEST(an_attempt_is_split_at_midnight_and_outlives_its_task)
 }
 END_TEST
 
+START_TEST(the_delay_of_a_report_is_not_usage)
+{
+	struct dtss_outcome late = { .cause = DTSS_CAUSE_EXIT, .detail = "usage=1KiB,9ms,700ms; a, b" };
+	struct dtss_work work = start(NULL, NULL);
+
+	rig_pass(&r, 3000);
+	ck_assert_int_eq(rig_finish(&r, work.fence, &late), 0);
+	ck_assert_uint_eq(total()->wall_ms, 700);
+	ck_assert_uint_eq(total()->cpu_used_ms, 9);
+	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_GET, work.task, &answer), 0);
+	ck_assert_str_eq(answer.u.task->attempts[0].outcome.detail, "usage=1KiB,9ms; a, b");
+	work = start(NULL, NULL);
+	rig_pass(&r, 100);
+	late.detail = "usage=1KiB,9ms,999999999999ms"; /* An agent cannot increase the charge. */
+	ck_assert_int_eq(rig_finish(&r, work.fence, &late), 0);
+	ck_assert_uint_eq(total()->wall_ms, 800);
+}
+END_TEST
+
 START_TEST(a_step_of_the_clock_is_not_usage)
 {
 	const struct dtss_work work = start(NULL, NULL);
@@ -251,6 +270,7 @@ Suite *suite_unit_node_usage(void)
 	tcase_set_timeout(t, 60);
 	tcase_add_checked_fixture(t, setup, teardown);
 	tcase_add_test(t, an_attempt_is_split_at_midnight_and_outlives_its_task);
+	tcase_add_test(t, the_delay_of_a_report_is_not_usage);
 	tcase_add_loop_test(t, a_step_of_the_clock_is_not_usage, 0, 2);
 	tcase_add_test(t, a_client_sees_only_what_it_may_read);
 	tcase_add_test(t, many_names_lose_their_labels_but_no_usage);
