@@ -2,12 +2,14 @@
 #include "dtssd/incidents.h"
 
 #include <inttypes.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 #include "common/log.h"
 #include "dtssd/server.h"
 
 #define WINDOW_NS (INCIDENT_WINDOW_S * UINT64_C(1000000000))
+#define PAUSE_CHECK_NS UINT64_C(1000000000)
 
 static const char *const kind_names[INCIDENT_KINDS] = {
 	[INCIDENT_OFFLINE] = "workers that went offline",
@@ -19,7 +21,7 @@ static const char *const kind_names[INCIDENT_KINDS] = {
 	[INCIDENT_HANDSHAKE] = "failed TLS handshakes",
 };
 
-void incidents_flush(struct server *s)
+static void close_windows(struct server *s)
 {
 	for (size_t kind = 0; kind < INCIDENT_KINDS; kind++) {
 		struct incident_window *window = &s->incidents.windows[kind];
@@ -33,12 +35,47 @@ void incidents_flush(struct server *s)
 	}
 }
 
+/* A pause is not stored and has no event, so this compares the paused workers with those of the previous check. */
+static void log_pauses(const struct server *s)
+{
+	static json_t *known;
+	static uint64_t next_ns;
+	struct dtss_sched *sched = dtss_node_sched(s->node);
+	struct dtss_worker_view w = { 0 };
+	struct dtss_worker_health health;
+	json_t *paused;
+
+	if (s->now.mono_ns < next_ns)
+		return;
+	next_ns = s->now.mono_ns + PAUSE_CHECK_NS;
+	paused = json_object();
+	while (sched && dtss_sched_worker_next(sched, w.name, &w) == 0 &&
+	       dtss_sched_worker_health(sched, w.name, &health) == 0) {
+		const int was_paused = json_object_get(known, w.name) != NULL;
+
+		if (health.pauses && json_object_set_new_nocheck(paused, w.name, json_true()) == 0 && !was_paused)
+			log_line(LOG_WARNING,
+				 "worker %s is paused: tasks fail there but succeed elsewhere; see dtss show %" PRIu64,
+				 w.name, health.task.v);
+		if (!health.pauses && was_paused)
+			log_line(LOG_INFO, "worker %s is no longer paused", w.name);
+	}
+	json_decref(known);
+	known = paused;
+}
+
+void incidents_flush(struct server *s)
+{
+	close_windows(s);
+	log_pauses(s);
+}
+
 /* Counts an incident, and returns 1 if it may be logged. */
 static int within_limit(struct server *s, enum incident_kind kind)
 {
 	struct incident_window *window = &s->incidents.windows[kind];
 
-	incidents_flush(s);
+	close_windows(s);
 	s->incidents.totals[kind]++;
 	if (window->count++ == 0)
 		window->start_ns = s->now.mono_ns;

@@ -41,7 +41,10 @@ START_TEST(a_sweep_survives_and_the_worker_is_paused)
 	expect(":" BAD " | tr -d 0-9", "online,paused\ttasks fail here but succeed elsewhere; see dtss show \n");
 	expect("dtss workers --json | grep -c trial_at", "1\n");
 	expect("curl -s $DTSS_URL/metrics | grep ^dtss_workers_paused", "dtss_workers_paused 1\n");
+	cluster_log_has(&c, "dtssd", "worker bad is paused");
 	expect("dtss uncordon bad" BAD, "online\n");
+	cluster_log_has(&c, "dtssd", "worker bad is no longer paused");
+	ck_assert_int_eq(cluster_log_count(&c, "dtssd", "worker bad is paused"), 1);
 }
 END_TEST
 
