@@ -302,6 +302,9 @@ static void tell_queue_full(const struct cli *cli, const char *message)
 /* The scheduler names the JSON field, but without a file the user has typed an option. */
 static void tell_rejection(const struct cli *cli, const char *error)
 {
+	static const char *const resources[][2] = { { "resources.cpu", "cpus" },
+						    { "resources.memory", "mem" },
+						    { "resources.gpu", "gpus" } };
 	const size_t len = strcspn(error, ":");
 	char option[PROBLEM_FIELD_MAX];
 
@@ -310,6 +313,9 @@ static void tell_rejection(const struct cli *cli, const char *error)
 		return;
 	}
 	(void)snprintf(option, sizeof option, "%.*s", (int)len, error);
+	for (size_t i = 0; i < LENGTH(resources); i++)
+		if (strcmp(option, resources[i][0]) == 0)
+			(void)snprintf(option, sizeof option, "%s", resources[i][1]);
 	if (strcmp(option, "after_when") == 0)
 		option[strlen("after")] = '\0';
 	if (strcmp(option, "secrets") == 0 || strcmp(option, "tags") == 0 || strcmp(option, "labels") == 0 ||

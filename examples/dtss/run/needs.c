@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "common/json/json_container.h"
 #include "dtss/client/again.h"
+#include "dtss/client/queues.h"
 #include "dtss/tasks/view.h"
 
 #define DOCKER_MEMORY_MIN (6LL * MEGABYTE)
@@ -169,11 +170,37 @@ static int check_need(const json_t *workers, const json_t *need)
 }
 
 /* One request without retries: a warning is not worth waiting for. */
+static int is_zero(const json_t *task, const char *member)
+{
+	return json_is_integer(json_object_get(task, member)) && task_number(task, member) == 0;
+}
+
+void needs_check_zeros(const struct cli *cli)
+{
+	const int priority = is_zero(cli->task, "priority"), timeout = is_zero(cli->task, "timeout_ms");
+	const char *name = task_text(cli->task, "queue");
+	json_t *queues = priority || timeout ? queues_fetch(cli) : NULL;
+	const json_t *q = json_object_get(queues, name[0] ? name : "default");
+
+	if (!name[0] && json_object_size(queues) == 1) /* The token may be limited to this queue. */
+		q = json_object_iter_value(json_object_iter(queues));
+	if (priority && (json_integer_value(json_object_get(q, "default_priority")) ||
+			 json_integer_value(json_object_get(q, "max_priority")) < 0))
+		say("warning: --priority 0 selects the default priority of queue \"%s\", which is not 0; see dtss queue ls",
+		    task_text(q, "name"));
+	if (timeout && (json_integer_value(json_object_get(q, "default_timeout_ms")) ||
+			json_integer_value(json_object_get(q, "max_timeout_ms"))))
+		say("warning: --timeout 0 selects the default timeout of queue \"%s\", so the task has a time limit; see dtss queue ls",
+		    task_text(q, "name"));
+	json_decref(queues);
+}
+
 void needs_check(const struct cli *cli)
 {
 	struct call call = { 0 };
 	int warnings = 0;
 
+	needs_check_zeros(cli);
 	if (needs)
 		(void)call_round(cli, &call, "GET", "/workers", CALL_JSON, NULL);
 	for (size_t i = 0; i < json_array_size(needs) && warnings < WARNINGS_MAX; i++)

@@ -10,5 +10,7 @@
 void needs_note(const json_t *task);
 /* Warns about the remembered requirements that no known worker meets. Says nothing if no worker is known. */
 void needs_check(const struct cli *cli);
+/* Warns if the queue replaces a priority or timeout of 0 with its default. needs_check() includes this. */
+void needs_check_zeros(const struct cli *cli);
 
 #endif

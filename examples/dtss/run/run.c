@@ -6,6 +6,7 @@
 #include "dtss/run/caller.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/run/input.h"
+#include "dtss/run/needs.h"
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
 #include "dtss/tasks/why.h"
@@ -25,6 +26,7 @@ int command_run(struct cli *cli)
 	}
 	if (indices_after(cli) == 0 && caller_place(cli) == 0 && caller_env(cli) == 0 && caller_output(cli) == 0 &&
 	    input_open(cli, &input) == 0 && task_complete(cli, &body) == 0) {
+		needs_check_zeros(cli);
 		plan.body = body;
 		plan.input = &input;
 		task = watch_task(cli, &plan);

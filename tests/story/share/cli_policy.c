@@ -42,10 +42,11 @@ START_TEST(caps_apply_to_tasks_arrays_retries_and_schedules)
 	expect("dtss queue set default --max-mem 1G --max-gpus 0 --max-priority 0 --max-timeout 2h --json", "max_gpu");
 	restart();
 	expect("dtss queue ls", "\t--max-mem 1G --max-gpus 0 --max-timeout 2h --max-priority 0\n");
-	expect("dtss submit --mem 1025M true", "expected at most 1G (the queue's cap), not 1025M");
+	expect("dtss submit --mem 1025M true", "--mem: expected at most 1G (the queue's cap), not 1025M");
 	expect("dtss submit --array 1-3 --timeout 3h true", "at most 2h (the queue's cap)");
 	expect("dtss retry 1", "at most 0 (the queue's cap), not 9");
-	expect("dtss schedule add new --every 1d --gpus 1 -- true", "at most 0 (the queue's cap), not 1");
+	expect("dtss schedule add new --every 1d --gpus 1 -- true",
+	       "--gpus: expected at most 0 (the queue's cap), not 1");
 	expect("dtss schedule fire old", "at most 0 (the queue's cap), not 1");
 	expect("dtss queue set default --default-mem 2G", "at most 1G (the queue's cap), not 2G");
 	expect("dtss queue set default --default-mem 4000", "a size of at least 1M");
@@ -92,6 +93,18 @@ START_TEST(a_lowered_cap_skips_timed_runs_but_allows_marks_and_notifications)
 }
 END_TEST
 
+START_TEST(a_zero_that_becomes_a_default_is_reported)
+{
+	cluster_agent(&c, CLUSTER_SAME, "one", NULL);
+	expect("dtss queue set lab --default-priority -5 --max-timeout 1h --max-cpus 1; dtss submit --queue lab --cpus 2 true",
+	       "--cpus: expected at most 1 CPU");
+	expect("echo [$(dtss submit --priority 0 --timeout 0 true 2>&1 </dev/null)]", "[1]");
+	expect("dtss run -n --queue lab --timeout 0 true", "--timeout 0 selects the default");
+	expect("dtss token create ann --role submitter --queue lab >ann;" AS("ann") "submit --priority 0 true",
+	       "--priority 0 selects the default priority of queue \"lab\"");
+}
+END_TEST
+
 START_TEST(a_task_is_told_its_resources)
 {
 	cluster_agent(&c, CLUSTER_SAME, "one", NULL);
@@ -113,6 +126,8 @@ START_TEST(commands_get_the_default_user_of_their_token)
 	expect(AS("ann") "submit --user lab true; dtss show 2 --json", "\"lab\"");
 	expect(AS("op") "submit true; dtss show 3 --json", "\"o1\"");
 	expect(AS("ann") "schedule add s --every 1d -- true; dtss schedule fire s; dtss show 4 --json", "\"a1\"");
+	expect("dtss token revoke ann; dtss token create ann --role submitter --user a2 >ann", "keep their Unix user");
+	expect(AS("ann") "schedule edit s --user a2; dtss schedule show s --json", "\"a2\"");
 }
 END_TEST
 
@@ -141,6 +156,7 @@ Suite *suite_story_cli_policy(void)
 	tcase_add_test(t, a_lowered_cap_refuses_the_retry_of_an_array_or_index);
 	tcase_add_test(t, a_lowered_cap_does_not_strand_the_followers_of_a_retry);
 	tcase_add_test(t, a_lowered_cap_skips_timed_runs_but_allows_marks_and_notifications);
+	tcase_add_test(t, a_zero_that_becomes_a_default_is_reported);
 	tcase_add_test(t, a_task_is_told_its_resources);
 	tcase_add_test(t, commands_get_the_default_user_of_their_token);
 	tcase_add_test(t, an_owner_does_not_wait_for_the_array_of_another);
