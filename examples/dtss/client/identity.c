@@ -4,18 +4,21 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #define PREFIX STORE_HEADER ": "
 #define PREFIX_LEN (sizeof PREFIX - 1)
 #define DIGITS ((size_t)2 * DTSS_IDENTITY_LEN)
 
 static const struct cli *command;
+static pid_t command_pid;
 static int has_response, is_refusal;
 static char request_line[PREFIX_LEN + DIGITS + 1] = PREFIX "*";
 
 void identity_forget(const struct cli *cli)
 {
 	command = cli;
+	command_pid = getpid();
 	has_response = 0;
 	memcpy(request_line + PREFIX_LEN, "*", sizeof "*");
 }
@@ -52,6 +55,8 @@ void identity_check(const char *line, size_t len)
 	/* Without a refusal, the request was sent before a store was known, and has reached another cell. */
 	if (!is_refusal || memcmp(known, line + PREFIX_LEN, DIGITS) == 0)
 		return;
+	if (command->new_tasks && getpid() != command_pid)
+		exit(CLI_FAILED); /* The parent process reports it at its next search. */
 	say("the store at %s was restored or replaced while this command was running. %s", command->url,
 	    command->command->after_restore ? command->command->after_restore :
 					      "Task IDs may now refer to other tasks; check your tasks with dtss ls");

@@ -35,7 +35,7 @@ int pages_each(struct cli *cli, enum pages_order order, int (*take)(void *ctx, j
 {
 	size_t size = order == PAGES_NEWEST && cli->limit && cli->limit < LIST_PAGE ? cli->limit : LIST_PAGE;
 	char path[CALL_PATH_MAX + CURSOR_LEN_MAX + 128], query[CALL_PATH_MAX], cursor[CURSOR_LEN_MAX + 1];
-	struct call call = { .quiet = 1 };
+	struct call call = { .quiet = 1, .reached = cli->new_tasks };
 	json_int_t after = 0;
 	int rc = 0, over = 0;
 
@@ -50,7 +50,7 @@ int pages_each(struct cli *cli, enum pages_order order, int (*take)(void *ctx, j
 		}
 		snprintf(path, sizeof path, "/tasks?limit=%zu&after=%lld%s%s%s%s", size, (long long)after,
 			 order == PAGES_NEWEST ? "&order=newest" : "", query, cursor[0] ? "&cursor=" : "", cursor);
-		rc = call_ask(cli, &call, "GET", path, NULL);
+		rc = (cli->new_tasks ? call_persist : call_ask)(cli, &call, "GET", path, NULL);
 		if (rc != 0) {
 			rc = refused(cli, &call, cursor);
 			continue;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "common/rfc3339.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/output/table.h"
@@ -9,6 +10,7 @@
 
 /* dtss usage */
 #define HOUR_MS 3600000
+#define DAY_NS (INT64_C(1000000) * DTSS_USAGE_DAY_MS)
 
 static const struct {
 	const char *member, *head;
@@ -61,6 +63,17 @@ static void print_report(const struct cli *cli, const json_t *report)
 	table_print(&table);
 }
 
+/* The scheduler has accepted the value, so it is a time, a date or an age. */
+static void note_rounding(const struct cli *cli, const char *option, const char *edge)
+{
+	const char *text = filter_value(cli, option);
+	int64_t ns;
+
+	if (text && (rfc3339_parse(text, &ns) == 0 ? ns % DAY_NS != 0 : !strchr(text, '-')))
+		say("note: usage is counted in whole days, so --%s %s was rounded to the %s of that day (UTC)", option,
+		    text, edge);
+}
+
 int command_usage(struct cli *cli)
 {
 	char path[CALL_PATH_MAX + 16], query[CALL_PATH_MAX];
@@ -73,6 +86,10 @@ int command_usage(struct cli *cli)
 		query[0] = '?';
 	snprintf(path, sizeof path, "/usage%s", query);
 	rc = call_ask(cli, &call, "GET", path, NULL);
+	if (rc == 0) {
+		note_rounding(cli, "since", "start");
+		note_rounding(cli, "until", "end");
+	}
 	if (rc == 0 && cli->json)
 		print_json(call.json);
 	else if (rc == 0)

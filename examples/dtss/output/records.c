@@ -22,6 +22,8 @@ static int64_t arrival_ns(const struct records *r)
 static void record_print(struct records *r, int is_partial)
 {
 	const char *queue = task_text(r->task, "queue");
+	const json_int_t array = task_number(r->task, "array_of"),
+			 index = strtoll(task_text(r->task, "array"), NULL, 10);
 	char text[3 * RECORD_TEXT_MAX + 1], time[RFC3339_LEN];
 	json_t *record;
 	size_t len = 0;
@@ -32,10 +34,11 @@ static void record_print(struct records *r, int is_partial)
 		len += strlen(text + len) + 1;
 	}
 	rfc3339_format(time, arrival_ns(r), 3);
-	record = json_pack("{ss sI si ss ss ss sO* ss% sO*}", "time", time, "task", task_number(r->task, "id"),
+	record = json_pack("{ss sI si ss ss ss sO* so* so* ss% sO*}", "time", time, "task", task_number(r->task, "id"),
 			   "attempt", (int)r->attempt, "stream", r->stream, "name", task_text(r->task, "name"), "queue",
-			   queue[0] ? queue : "default", "owner", json_object_get(r->task, "owner"), "text", text,
-			   len - 1, "partial", is_partial ? json_true() : NULL);
+			   queue[0] ? queue : "default", "owner", json_object_get(r->task, "owner"), "array",
+			   array > 0 ? json_integer(array) : NULL, "index", array > 0 ? json_integer(index) : NULL,
+			   "text", text, len - 1, "partial", is_partial ? json_true() : NULL);
 	if (!record)
 		abort(); /* as in table_add() */
 	print_json(record);

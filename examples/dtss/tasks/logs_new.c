@@ -29,7 +29,7 @@ struct search {
 	int64_t latest_ns;  /* the latest finish time so far */
 	uint64_t latest_ms; /* when it was reported */
 	uint64_t next_ms;
-	uint64_t give_up_ms; /* 0: The last search succeeded. */
+	uint64_t give_up_ms; /* unless a search succeeds before then */
 };
 
 static int note_task(void *ctx, json_t *task)
@@ -81,6 +81,7 @@ static int search_tasks(struct search *s)
 			    NEW_OVERLAP_NS / 1000000; /* Then all clocks have passed that time. */
 	const int64_t next_since_ns = s->latest_ns - (is_idle ? 0 : NEW_OVERLAP_NS);
 	char since[RFC3339_LEN];
+	uint64_t took_ms;
 
 	task_set_fini(&s->found);
 	s->found = (struct task_set){ 0 };
@@ -94,7 +95,9 @@ static int search_tasks(struct search *s)
 	}
 	if (next_since_ns > s->since_ns && !cells_missing_text()[0])
 		advance(s, next_since_ns);
-	s->next_ms = clock_ms() + (clock_ms() - begin_ms) + NEW_SEARCH_MS;
+	took_ms = clock_ms() - begin_ms; /* This can include an outage. */
+	s->next_ms = clock_ms() + (took_ms < BACKOFF_MS_MAX ? took_ms : BACKOFF_MS_MAX) + NEW_SEARCH_MS;
+	s->give_up_ms = clock_ms() + AWAY_MS_MAX;
 	return 0;
 }
 
@@ -102,14 +105,9 @@ static json_int_t next_task(void *ctx)
 {
 	struct search *s = ctx;
 
-	if (s->started == s->found.count && clock_ms() >= s->next_ms) {
-		if (search_tasks(s) == 0)
-			s->give_up_ms = 0;
-		else if (!s->give_up_ms)
-			s->give_up_ms = clock_ms() + AWAY_MS_MAX;
-		else if (clock_ms() >= s->give_up_ms)
-			return MERGE_END;
-	}
+	if (s->started == s->found.count && clock_ms() >= s->next_ms && search_tasks(s) != 0 &&
+	    clock_ms() >= s->give_up_ms)
+		return MERGE_END;
 	return s->started < s->found.count ? s->found.tasks[s->started++].id : MERGE_LATER;
 }
 

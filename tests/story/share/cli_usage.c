@@ -63,6 +63,9 @@ START_TEST(indices_and_retries_count_and_survive_removal_and_a_crash)
 	expect("dtss run -n --queue c --cpus 0.5 --mem 256M sleep 0.05; dtss usage --queue c --json | tr -cs 0-9 ' ' | "
 	       "awk '{ print ($3 >= 50), (($3 / 2 - $4) ^ 2 <= 1), (($3 / 4 - $6) ^ 2 <= 1) }'",
 	       "1 1 1\n");
+	expect("dtss usage --queue b --since 2d --until $(date -u +%F)T23:59:59Z | cut -f 3", "2\n");
+	ck_assert_int_eq(cli_count(run.err, "was rounded"), 2);
+	expect("dtss usage --since 2020-01-01 --until 2020-01-02T00:00:00Z 2>&1", "");
 	fails("dtss usage --by user", "owner");
 	fails("dtss usage --since January", "a date such as");
 	fails("dtss usage --since 2027-01-05 --until 2027-01-05", "the end is exclusive");
@@ -92,6 +95,34 @@ START_TEST(each_line_becomes_a_record)
 }
 END_TEST
 
+START_TEST(a_shipper_waits_for_the_scheduler_and_reports_another_store_once)
+{
+	struct cli_run shipper = { 0 };
+	char script[256];
+
+	if (c->address[0])
+		return; /* The restore needs an SQLite store. */
+	cluster_scheduler_kill(c);
+	cli_shell_start(c, &shipper, "exec dtss logs --json --follow --new");
+	cli_says(&shipper, 1, "retrying");
+	cluster_scheduler_start(c);
+	expect("dtss submit sh -c \"echo live; $PWD/probe wait $PWD/go\"", "1\n");
+	cli_says(&shipper, 0, "live");
+	cluster_scheduler_kill(c);
+	(void)snprintf(script, sizeof script,
+		       "cd '%s' && dtss store backup --path store.db copy && dtss store restore --path store.db copy",
+		       c->store);
+	cli_shell(c, &run, script);
+	ck_assert_msg(run.status == 0, "%s", run.err);
+	cluster_scheduler_start(c);
+	cli_end(c, &shipper);
+	ck_assert_int_eq(cli_count(shipper.err, "restored or replaced"), 1);
+	ck_assert_int_eq(cli_count(shipper.err, "cannot reach"), 0);
+	cli_free(&shipper);
+	expect("touch go", "");
+}
+END_TEST
+
 START_TEST(new_tasks_are_followed_through_a_restart)
 {
 	struct cli_run shipper = { 0 };
@@ -110,6 +141,7 @@ START_TEST(new_tasks_are_followed_through_a_restart)
 	expect("dtss submit --queue q --array 1-3 echo index" QUIET UNTIL(
 		       "[ $(grep -c ':\"index\"}' shipped) = 3 ]") "wc -l <shipped",
 	       "8\n");
+	expect("grep -o 'array.:5,.index.:[0-9]*' shipped | cut -d: -f3 | sort", "1\n2\n3\n");
 	ck_assert_int_eq(kill(shipper.pid, SIGTERM), 0);
 	cli_end(c, &shipper);
 	cli_free(&shipper);
@@ -130,6 +162,7 @@ Suite *suite_story_cli_usage(void)
 	tcase_add_test(tc, indices_and_retries_count_and_survive_removal_and_a_crash);
 	tcase_add_test(tc, a_submitter_sees_only_its_own);
 	tcase_add_test(tc, each_line_becomes_a_record);
+	tcase_add_test(tc, a_shipper_waits_for_the_scheduler_and_reports_another_store_once);
 	tcase_add_test(tc, new_tasks_are_followed_through_a_restart);
 	suite_add_tcase(s, tc);
 	return s;
