@@ -43,14 +43,13 @@ const struct attempt *avoid_last(const struct task *t, const struct intern *work
 	return NULL;
 }
 
-/* A trial should not use up the last attempt of a task, so a paused worker never counts as untried. */
+/* A trial should not use up the last attempt of a task, so a paused worker ranks below those in service. */
 static enum avoid_rank worker_rank(const struct task *t, const struct worker *w)
 {
 	const struct attempt *a = avoid_last(t, w->name);
+	const enum avoid_rank rank = a ? avoid_rank_of(a) : AVOID_UNTRIED;
 
-	if (a)
-		return avoid_rank_of(a);
-	return w->health.pauses ? AVOID_FAILED : AVOID_UNTRIED;
+	return w->health.pauses && rank < AVOID_PAUSED ? AVOID_PAUSED : rank;
 }
 
 /* Returns the best worker with room whose rank is at most that, or NULL. The others are hidden from the pool meanwhile. */
@@ -96,7 +95,7 @@ int avoid_excuses(const struct dtss_sched *s, const struct task *t)
 		return 0;
 	for (uint32_t i = 0; i < t->attempt_count; i++)
 		workers += is_worker_fault(&at[i]) && avoid_last(t, at[i].worker_name) == &at[i];
-	return workers <= AVOID_FAULTS_MAX && find_within(s, t, AVOID_FAILED) != NULL;
+	return workers <= AVOID_FAULTS_MAX && find_within(s, t, AVOID_PAUSED) != NULL;
 }
 
 struct worker *avoid_choose(const struct dtss_sched *s, const struct task *t, struct worker *best)
@@ -117,6 +116,11 @@ const struct worker *avoid_awaited(const struct dtss_sched *s, const struct task
 	DTSS_ASSERT(avoid_waits(t));
 	if (!pool_best(s->pool, &t->lane->requirement->pool))
 		return NULL; /* It waits like any other task. */
+	if (avoid_has_expired(t)) {
+		const int is_trial = s->paused && !place_within(s, t, AVOID_FAILED) && place_within(s, t, AVOID_PAUSED);
+
+		return is_trial ? find_within(s, t, AVOID_FAILED) : NULL;
+	}
 	for (enum avoid_rank rank = AVOID_UNTRIED; !w && rank < AVOID_UNABLE && !place_within(s, t, rank); rank++)
 		w = find_within(s, t, rank);
 	return w;

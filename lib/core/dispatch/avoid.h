@@ -10,11 +10,17 @@
 #define AVOID_FAULTS_MAX 32 /* A misspelled secret must not visit every worker of a large cluster. */
 
 /* How well a worker suits a task, judging by the task's attempts. The lowest rank is the best. */
-enum avoid_rank { AVOID_UNTRIED, AVOID_FAILED, AVOID_UNABLE };
+enum avoid_rank { AVOID_UNTRIED, AVOID_FAILED, AVOID_PAUSED, AVOID_UNABLE };
 
 static inline int avoid_waits(const struct task *t)
 {
 	return t->tries && t->tries->avoid_ns;
+}
+
+/* Once its wait has expired, a retry avoids only paused workers. Requires avoid_waits(). */
+static inline int avoid_has_expired(const struct task *t)
+{
+	return t->tries->avoid_ns == DTSS_NEVER;
 }
 
 int avoid_is_failure(const struct attempt *a);
@@ -31,6 +37,7 @@ enum avoid_rank avoid_rank_of(const struct attempt *a);
 
 /* --- avoid_wait.c --- */
 void avoid_begin(struct dtss_sched *s, struct dtss_time now, struct task *t); /* The task has become ready. */
+void avoid_expire(struct dtss_sched *s, struct task *t);
 void avoid_end(struct dtss_sched *s, struct task *t);
 int avoid_divert(struct dtss_sched *s, struct task *t); /* DTSS_E_NOMEM */
 void avoid_unqueue(struct dtss_sched *s, struct task *t);

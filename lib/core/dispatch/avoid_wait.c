@@ -32,6 +32,13 @@ static void return_to_lane(struct dtss_sched *s, struct task *t)
 	dispatch_queue(s, t);
 }
 
+void avoid_expire(struct dtss_sched *s, struct task *t)
+{
+	t->tries->avoid_ns = DTSS_NEVER;
+	if (t->tries->avoiders)
+		return_to_lane(s, t);
+}
+
 void avoid_end(struct dtss_sched *s, struct task *t)
 {
 	DTSS_ASSERT(avoid_waits(t) && s->avoiding > 0);
@@ -45,7 +52,8 @@ static int avoiders_equal(const void *item, const void *key)
 {
 	const struct task *a = (const struct task *)ready_head(&((const struct avoiders *)item)->ready), *b = key;
 
-	if (a->lane != b->lane || a->ready.aged != b->ready.aged || a->attempt_count != b->attempt_count)
+	if (a->lane != b->lane || a->ready.aged != b->ready.aged || a->attempt_count != b->attempt_count ||
+	    avoid_has_expired(a) != avoid_has_expired(b))
 		return 0;
 	for (uint32_t i = 0; i < a->attempt_count; i++)
 		if (a->tries->at[i].worker_name != b->tries->at[i].worker_name ||

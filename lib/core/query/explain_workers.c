@@ -271,8 +271,13 @@ int explain_avoid(const struct dtss_sched *s, struct dtss_time now, const struct
 	e->subject = w->name->text;
 	for (const struct worker *each = s->first_worker; each; each = each->next)
 		e->candidates += worker_fit(each, t->lane->requirement) != FIT_OTHER_TAGS;
-	sentence_add(out, "the retry avoids the workers on which the task failed, and waits up to ");
-	sentence_span(out, t->tries->avoid_ns > now.mono_ns ? (t->tries->avoid_ns - now.mono_ns) / NS_PER_MS : 0);
+	if (avoid_has_expired(t)) {
+		sentence_add(out, "the retry avoids paused workers, and waits");
+	} else {
+		sentence_add(out, "the retry avoids the workers on which the task failed, and waits up to ");
+		sentence_span(out,
+			      t->tries->avoid_ns > now.mono_ns ? (t->tries->avoid_ns - now.mono_ns) / NS_PER_MS : 0);
+	}
 	sentence_quoted(out, " for another worker, such as ", e->subject, "");
 	return 1;
 }

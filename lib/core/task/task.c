@@ -272,7 +272,7 @@ void task_due(struct dtss_sched *s, struct dtss_time now, struct task *t)
 		return;
 	}
 	if (avoid_waits(t) && now.mono_ns >= t->tries->avoid_ns)
-		avoid_end(s, t);
+		avoid_expire(s, t);
 	if (t->state == DTSS_TASK_READY && starve_watched(s))
 		starve_due(s, now, t);
 	if (task_waits(t->state) && !t->started_ns && now.mono_ns >= t->deadline_ns)

@@ -192,6 +192,35 @@ START_TEST(the_last_matching_worker_gets_tasks)
 }
 END_TEST
 
+START_TEST(a_retry_is_no_trial_after_its_wait)
+{
+	dtss_task_id fifth, busy, id;
+
+	strike(4);
+	busy = submit(1, "good");
+	exits(fifth = submit(2, NULL), bad, 1);
+	engine_pass(&e, 2000);
+	exits(busy, good, 0);
+	busy = submit(1, "good");
+	exits(id = submit(2, NULL), bad, 1);
+	exits(fifth, good, 0);
+	ck_assert_uint_eq(pauses(bad), 1);
+	ck_assert_int_eq(engine_started(&e, busy), 0);
+	engine_pass(&e, 310000);
+	restore();
+	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_READY);
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, id), "avoids paused workers"));
+	if (_i == 0)
+		exits(busy, good, 0);
+	else if (_i == 1)
+		exits(submit(1, NULL), bad, 0);
+	else
+		ck_assert_int_eq(dtss_sched_cordon(e.s, e.now, "good"), 0);
+	engine_pump(&e);
+	exits(id, _i == 0 ? good : bad, 0);
+}
+END_TEST
+
 START_TEST(at_most_half_of_the_workers_are_paused)
 {
 	strike(5);
@@ -269,6 +298,7 @@ Suite *suite_unit_health(void)
 	tcase_add_test(tcase, a_paused_worker_gets_single_trials_with_a_growing_backoff);
 	tcase_add_loop_test(tcase, a_long_trial_a_restart_or_an_uncordon_ends_the_pause, 0, 3);
 	tcase_add_test(tcase, the_last_matching_worker_gets_tasks);
+	tcase_add_loop_test(tcase, a_retry_is_no_trial_after_its_wait, 0, 3);
 	tcase_add_test(tcase, at_most_half_of_the_workers_are_paused);
 	tcase_add_test(tcase, a_success_or_a_long_run_speaks_for_the_worker);
 	tcase_add_loop_test(tcase, one_bad_worker_in_ten_fails_no_task, 0, 3);
