@@ -66,7 +66,7 @@ static void pause_worker(struct dtss_sched *s, struct dtss_time now, struct work
 	set_due(s, w, now.mono_ns + wait_ns);
 }
 
-void health_clear(struct dtss_sched *s, struct worker *w)
+void health_forget(struct dtss_sched *s, struct worker *w)
 {
 	struct worker **link = &s->paused;
 
@@ -78,6 +78,15 @@ void health_clear(struct dtss_sched *s, struct worker *w)
 		link = &(*link)->next_paused;
 	*link = w->next_paused;
 	w->health = (struct health){ .since = w->health.since };
+}
+
+void health_clear(struct dtss_sched *s, struct worker *w)
+{
+	const int was_paused = w->health.pauses != 0;
+
+	health_forget(s, w);
+	if (!was_paused)
+		return;
 	worker_refresh(s, w);
 	dispatch_improved(s, w);
 }

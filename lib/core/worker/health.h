@@ -15,8 +15,9 @@
 int health_could_run(const struct worker *w, const struct task *t);
 void health_granted(struct dtss_sched *s, struct dtss_time now, struct worker *w, uint64_t fence); /* It is paused. */
 void health_ended(struct dtss_sched *s, struct dtss_time now, const struct task *t, struct worker *w);
-void health_due(struct dtss_sched *s, struct worker *w);   /* Its due_ns has passed. */
-void health_clear(struct dtss_sched *s, struct worker *w); /* Forgets its failures, and ends a pause. */
+void health_due(struct dtss_sched *s, struct worker *w);    /* Its due_ns has passed. */
+void health_clear(struct dtss_sched *s, struct worker *w);  /* Forgets its failures, and ends a pause. */
+void health_forget(struct dtss_sched *s, struct worker *w); /* The same for a worker that is being removed. */
 /* Call this when a worker may have stopped matching some tasks, which then go to avoided or paused workers. */
 void health_worker_left(struct dtss_sched *s);
 /* Returns a paused worker with room, if no other worker matches the task; otherwise NULL. */

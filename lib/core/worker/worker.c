@@ -125,7 +125,7 @@ void worker_extract(struct dtss_sched *s, struct worker *w)
 {
 	DTSS_ASSERT(s->workers.count == s->worker_count);
 	DTSS_ASSERT(!w->live);
-	health_clear(s, w);
+	health_forget(s, w);
 	roster_remove(s, w);
 	s->stats.workers[w->status]--;
 	worker_count_slots(s, w, 0, 0);

@@ -156,6 +156,7 @@ START_TEST(a_paused_worker_gets_single_trials_with_a_growing_backoff)
 		ck_assert_uint_eq(bad->held_count, 0);
 		engine_pass(&e, 200);
 		ck_assert_uint_eq(bad->held_count, 1);
+		restore(); /* This also destroys an engine during a trial. */
 		exits(id, bad, n < 6);
 	}
 	ck_assert_uint_eq(pauses(bad), 0);
