@@ -156,8 +156,8 @@ void draw_all(struct sim *s)
 
 	draw_faults(s);
 	draw_config(s);
-	s->wild = sim_choose(s, 8) == 7;
-	s->permanent = sim_choose(s, 10) >= 7;
+	s->wild = sim_choose(s, 8) == 7 && !s->sweep.on;
+	s->permanent = sim_choose(s, 10) >= 7 && !s->sweep.on;
 	s->faults_end_ns = s->begin_ns + (30 + sim_choose(s, 60)) * SIM_S;
 	s->scheduler_count = draw_up_to(s, cfg->schedulers_max, SIM_SCHEDULERS_MAX);
 	if (s->scheduler_count == 1 && !cfg->sched)
@@ -167,7 +167,10 @@ void draw_all(struct sim *s)
 	if (draw_is_shared(s))
 		shared_draw(s);
 	draw_enabled_faults(s);
-	s->worker_count = draw_up_to(s, cfg->workers_max, 1 + (uint32_t)sim_choose(s, SIM_WORKERS_MAX)); /* often few */
+	s->worker_count =
+		draw_up_to(s, cfg->workers_max, 1 + (uint32_t)sim_choose(s, DTSS_SIM_WORKERS_MAX)); /* often few */
+	if (s->sweep.on)
+		s->worker_count = SIM_WORKERS_MAX;
 	s->client_count = draw_up_to(s, cfg->clients_max, SIM_CLIENTS_MAX);
 	for (i = 0; i < SIM_PLACES; i++)
 		s->wake_ns[i] = DTSS_NEVER;

@@ -80,16 +80,25 @@ static void fault_isolate(struct sim *s, uint32_t place, uint64_t until_ns)
 	}
 }
 
+/* Returns a bit set of places. It omits the additional workers of a sweep, so that recorded choices keep their meaning. */
+static uint64_t fault_places(struct sim *s)
+{
+	const uint32_t first = SIM_PLACE_WORKERS + DTSS_SIM_WORKERS_MAX;
+	const uint64_t drawn = sim_choose(s, UINT64_C(1) << (first + SIM_PLACES - SIM_PLACE_CLIENTS));
+
+	return drawn % (UINT64_C(1) << first) | drawn >> first << SIM_PLACE_CLIENTS;
+}
+
 /* Each place is on one side; partial: each link is cut or not by itself, so two ends may still share a third. */
 static void fault_partition(struct sim *s, uint64_t until_ns)
 {
-	uint64_t sides = sim_choose(s, UINT64_C(1) << SIM_PLACES);
+	uint64_t sides = fault_places(s);
 	int partial = (int)sim_choose(s, 2);
 	uint32_t i, j;
 
 	sim_say(s, SIM_PLACE_STORE, "the network is partitioned");
 	for (i = 0; i < s->scheduler_count; i++) {
-		uint64_t links = partial ? sim_choose(s, UINT64_C(1) << SIM_PLACES) : (sides >> i & 1 ? ~sides : sides);
+		uint64_t links = partial ? fault_places(s) : (sides >> i & 1 ? ~sides : sides);
 
 		for (j = 0; j < SIM_PLACES; j++)
 			if (links >> j & 1)

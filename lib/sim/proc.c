@@ -78,6 +78,11 @@ static int proc_is_broken(const struct sim *s, uint32_t worker)
 	       worker == s->worker_count - 1;
 }
 
+static int proc_fails_in_sweep(const struct sim *s, uint32_t worker, uint64_t task)
+{
+	return task % 10 < s->sweep.bad_tasks || (worker == SIM_WORKERS_MAX - 1 && s->sweep.bad_worker);
+}
+
 void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *start)
 {
 	struct dtss_outcome failed = { DTSS_CAUSE_START_FAILED, 0, 0, 2, "no such file" };
@@ -102,7 +107,7 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 	for (p = w->procs; p->end_ns; p++)
 		DTSS_ASSERT(p < w->procs + w->slots * 4 - 1);
 	DTSS_ASSERT(dtss_spec_decode(start->spec, start->spec_len, &s->arena.mem, &spec) == 0);
-	if (proc_is_broken(s, worker)) {
+	if (proc_is_broken(s, worker) || proc_fails_in_sweep(s, worker, start->task.v)) {
 		if (spec->retry.attempts_max == 1 && spec->retry.rule_count == 0)
 			failed.err = JUDGE_NO_SECRET;
 		dtss_spec_free(spec, &s->arena.mem);

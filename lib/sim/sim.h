@@ -29,7 +29,6 @@
  * its own clock (clock.c).
  */
 #define SIM_SCHEDULERS_MAX DTSS_SIM_SCHEDULERS_MAX
-#define SIM_WORKERS_MAX DTSS_SIM_WORKERS_MAX
 #define SIM_CLIENTS_MAX DTSS_SIM_CLIENTS_MAX
 #define SIM_SLOTS_MAX 4
 #define SIM_PROCS_MAX (SIM_SLOTS_MAX * 4) /* with those that are being stopped for good */
@@ -354,8 +353,16 @@ void embedded_program(struct sim *s); /* Some runs end with it. */
 
 /* ---- the whole ---- */
 
+/* A test may set this before sim_go(). Ten workers then run only independent commands with one retry. */
+struct sim_sweep {
+	int on;
+	uint32_t bad_tasks; /* This many tasks in ten fail on every worker. */
+	int bad_worker;     /* The last worker fails every task. */
+};
+
 struct sim {
 	struct dtss_sim_config cfg;
+	struct sim_sweep sweep;
 	const struct dtss_mem *mem;
 	struct sim_arena arena;
 	struct sim_choice choice;

@@ -58,7 +58,7 @@ static uint32_t timeline_columns(const struct sim_timeline *t, uint32_t columns[
 	static const uint32_t order[][2] = { { SIM_PLACE_CLIENTS, DTSS_SIM_CLIENTS_MAX },
 					     { SIM_PLACE_SCHEDULERS, DTSS_SIM_SCHEDULERS_MAX },
 					     { SIM_PLACE_STORE, 1 },
-					     { SIM_PLACE_WORKERS, DTSS_SIM_WORKERS_MAX } };
+					     { SIM_PLACE_WORKERS, SIM_WORKERS_MAX } };
 	uint64_t kept = t->said < SIM_LINES_MAX ? t->said : SIM_LINES_MAX, i;
 	int spoke[SIM_PLACES] = { 0 };
 	uint32_t count = 0, o, p;

@@ -14,11 +14,13 @@
 #define SIM_LINES_MAX 16384   /* as many as a long run's last minutes: 2 MiB */
 #define SIM_LINE_TEXT_MAX 116 /* a violation's sentence */
 
+#define SIM_WORKERS_MAX 10 /* Only a sweep has more than DTSS_SIM_WORKERS_MAX. */
+
 /* Numbers of places: their columns stand in the order client, scheduler, disk, worker. */
 enum sim_place {
 	SIM_PLACE_SCHEDULERS = 0,
 	SIM_PLACE_WORKERS = SIM_PLACE_SCHEDULERS + DTSS_SIM_SCHEDULERS_MAX,
-	SIM_PLACE_CLIENTS = SIM_PLACE_WORKERS + DTSS_SIM_WORKERS_MAX,
+	SIM_PLACE_CLIENTS = SIM_PLACE_WORKERS + SIM_WORKERS_MAX,
 	SIM_PLACE_STORE = SIM_PLACE_CLIENTS + DTSS_SIM_CLIENTS_MAX,
 	SIM_PLACES = SIM_PLACE_STORE + 1
 };

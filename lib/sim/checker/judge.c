@@ -317,6 +317,8 @@ void judge_step(struct sim *s, uint32_t scheduler)
 	s->judge.quiet = !disk_oldest(s, scheduler);
 	if (s->judge.dirty || s->judge.rests % 8 == 0)
 		judge_rest(s, now);
+	if (s->judge.dirty)
+		judge_health_pauses(s, sched);
 	s->judge.dirty = 0;
 	if (s->judge.rests % CHECK_EVERY)
 		return;

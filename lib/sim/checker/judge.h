@@ -412,6 +412,7 @@ struct sim_judge {
 	struct judge_return returns[JUDGE_RETURNS_MAX]; /* in the order of the batch's records */
 	struct judge_clock clocks[JUDGE_SCHEDULERS_MAX];
 	struct judge_stood stood[JUDGE_SCHEDULERS_MAX][JUDGE_STOOD_MAX]; /* the last one first */
+	uint32_t ever_paused;                                            /* a bit set of indexes into sim.workers */
 	struct judge_reign reign;
 	struct judge_fair fair;
 	struct dtss_absence_record absence;

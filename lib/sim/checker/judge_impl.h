@@ -50,6 +50,7 @@ int judge_may_be_paused(const struct judge_worker *w);
 int judge_may_avoid(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w);
 void judge_health_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o);
 int judge_fault_excused(struct sim *s, const struct judge_task *t, const struct dtss_outcome *o, uint32_t to);
+void judge_health_pauses(struct sim *s, const struct dtss_sched *leader);
 void judge_health_grant(struct sim *s, uint64_t id, const struct judge_worker *w);
 int judge_fits(const struct judge_worker *w, const struct judge_requirement *n);
 /* Beyond doubt online, open, and with a load that is known, at that time; ns is on the leader's clock. */

@@ -30,7 +30,7 @@ static int plan_use(struct sim *s, enum client_use use, uint32_t n)
 
 static void plan_retry(struct sim *s, struct sim_job *job)
 {
-	job->attempts_max = 1 + (uint32_t)sim_choose(s, 4);
+	job->attempts_max = s->sweep.on ? 2 : 1 + (uint32_t)sim_choose(s, 4);
 	job->lost_max = 1000; /* so that faults alone do not end it */
 	if (plan_use(s, USE_LOST, 3))
 		job->lost_max = 1 + (uint32_t)sim_choose(s, 3);
@@ -66,7 +66,7 @@ static void plan_requirements(struct sim *s, struct sim_job *job)
 		job->gpus = 1 + (uint32_t)sim_choose(s, 2);
 	/* not drawn, so that the choices of older runs keep their meaning */
 	job->news = client_uses(s, USE_TAGS) && client_uses(s, USE_GPUS) && job->number % 3 == 0;
-	job->command = client_uses(s, USE_TAGS) && job->number % 3 == 1;
+	job->command = s->sweep.on || (client_uses(s, USE_TAGS) && job->number % 3 == 1);
 	if (client_uses_containers(s) && job->number % 4 == 2)
 		job->container = DTSS_CONTAINERS_RUN | (job->number % 8 == 2 ? DTSS_CONTAINERS_VOLUMES : 0);
 	job->large = client_uses_large(s) && job->number == 2;
@@ -179,6 +179,8 @@ static void plan_uses(struct sim *s)
 
 	for (i = 0; i < CLIENT_USES; i++)
 		s->clients[0].uses |= (uint32_t)sim_choose(s, 2) << i;
+	if (s->sweep.on)
+		s->clients[0].uses = 1u << USE_BURST;
 	s->clients[0].walls_agree = plan_walls_agree(s);
 	if (!s->clients[0].walls_agree)
 		s->clients[0].uses &= ~(1u << USE_NOT_BEFORE);
@@ -214,6 +216,8 @@ static void plan_job(struct sim *s, struct sim_client *c, uint32_t at, uint32_t 
 	job->next_ns = s->true_ns + 1 + sim_choose(s, span / SIM_MS) * SIM_MS / (client_uses(s, USE_BURST) ? 20 : 1);
 	if (plan_use(s, USE_LATE, 4))
 		job->next_ns = s->faults_end_ns + sim_choose(s, 30000) * SIM_MS;
+	if (s->sweep.on) /* All workers have found the leader by then. */
+		job->next_ns += 30 * SIM_S;
 	job->keyed = !plan_use(s, USE_UNKEYED, 4);
 	job->queue = (uint32_t)sim_choose(s, SIM_QUEUES);
 	job->set = (uint32_t)sim_choose(s, 3);
@@ -256,7 +260,7 @@ void client_plan(struct sim *s, uint32_t index)
 		plan_uses(s);
 	else
 		c->jobs_begin = s->clients[index - 1].jobs_begin + s->clients[index - 1].job_count;
-	c->job_count = plan_count(s);
+	c->job_count = s->sweep.on ? SIM_JOBS_MAX : plan_count(s);
 	for (i = 0; i < c->job_count; i++) {
 		if (!group_left) {
 			group_begin = i;

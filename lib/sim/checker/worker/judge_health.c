@@ -36,6 +36,21 @@ void judge_health_ended(struct sim *s, struct judge_task *t, const struct dtss_o
 		t->unable_on |= bit;
 }
 
+void judge_health_pauses(struct sim *s, const struct dtss_sched *leader)
+{
+	for (uint32_t i = 0; i < s->worker_count; i++) {
+		struct dtss_worker_health health;
+		const struct judge_worker *w;
+
+		if (dtss_sched_worker_health(leader, s->workers[i].name, &health) != 0 || !health.pauses)
+			continue;
+		s->judge.ever_paused |= 1U << i;
+		w = judge_worker_named(s, s->workers[i].name);
+		if (!judge_may_be_paused(w))
+			sim_violate(s, "L4", "a worker was paused without enough evidence", w->now.number, w->strikes);
+	}
+}
+
 /* Returns 1 if a worker outside the bit set could surely run the task once it is idle. */
 static int has_other_worker(const struct sim *s, const struct judge_task *t, uint32_t except)
 {
