@@ -53,7 +53,8 @@ void judge_limit_record(struct sim *s, const struct dtss_value_record *r, uint32
 	to->weight = wire_get32(&in);
 	to->paused = (uint8_t)wire_get8(&in);
 	to->shared = (uint8_t)wire_get8(&in);
-	to->by_owner = (wire_get32(&in) & QUEUE_POLICY_NEWS) != 0; /* The operator sets no other rule. */
+	if (wire_get32(&in) & QUEUE_POLICY_NEWS)
+		to->by_owner = wire_get64(&in) >> DTSS_QUEUE_FAIR_BY_OWNER & 1;
 	all->had_owners |= to->by_owner;
 }
 

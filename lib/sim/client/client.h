@@ -15,6 +15,7 @@ struct sim;
 #define SIM_QUEUES 3
 #define SIM_TENANTS 3 /* of a queue, including the tasks without a fair key */
 #define SIM_LIMIT_KEYS 2
+#define SIM_QUEUE_PRIORITY (-7) /* A queue's default. No task asks for it, so the checker can recognize it. */
 #define SIM_SCHEDULES 2
 #define SIM_EACH_SCHEDULE 1
 #define SIM_EACH_TAG "one"

@@ -65,6 +65,15 @@ void client_limit_answer(struct sim *s)
 	s->clients[0].limit_ns = s->true_ns + (100 + sim_choose(s, 4000)) * SIM_MS;
 }
 
+/* Sets or removes a default priority, and a cap that the largest tasks just meet. */
+static void limit_caps(struct dtss_queue_settings *q, int sets)
+{
+	q->fields |= DTSS_SHARE_POLICY;
+	*(sets ? &q->policy.set : &q->policy.remove) |= 1U << DTSS_QUEUE_DEFAULT_PRIORITY | 1U << DTSS_QUEUE_MAX_GPU;
+	q->policy.values[DTSS_QUEUE_DEFAULT_PRIORITY] = sets ? SIM_QUEUE_PRIORITY : 0;
+	q->policy.values[DTSS_QUEUE_MAX_GPU] = sets ? 2 : 0;
+}
+
 int client_limit_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r)
 {
 	char name[12];
@@ -86,6 +95,8 @@ int client_limit_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 		q.policy.values[DTSS_QUEUE_FAIR_BY_OWNER] = call->arg != 0;
 		*(call->arg ? &q.policy.set : &q.policy.remove) = 1U << DTSS_QUEUE_FAIR_BY_OWNER;
 	}
+	if (!(call->kind & DTSS_SHARE_SHARED) && client_uses(s, USE_AGAIN))
+		limit_caps(&q, call->more >= 2);
 	if (call->more == 0)
 		k.fields = q.fields |= DTSS_SHARE_REMOVE;
 	r->type = call->kind & DTSS_SHARE_SHARED ? DTSS_REQUEST_LIMIT_SET : DTSS_REQUEST_QUEUE_SET;

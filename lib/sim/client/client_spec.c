@@ -201,6 +201,10 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 	client_spec(job, CLIENT_PLAIN, &made);
 	if (client_access(s) && (!spec->owner || strcmp(spec->owner, SIM_OWNER) != 0))
 		sim_violate(s, "S39", "a task does not belong to its submitter", job->number, (uint64_t)retry);
+	if (asked.priority == SIM_QUEUE_PRIORITY) {
+		SOMETIMES(s, SIM_PROBE_QUEUE_DEFAULT);
+		asked.priority = 0;
+	}
 	asked.owner = NULL;
 	asked.labels = labels;
 	asked.label_count = 0;
