@@ -64,14 +64,14 @@ static void print_report(const struct cli *cli, const json_t *report)
 }
 
 /* The scheduler has accepted the value, so it is a time, a date or an age. */
-static void note_rounding(const struct cli *cli, const char *option, const char *edge)
+static void note_rounding(const struct cli *cli, const char *option)
 {
 	const char *text = filter_value(cli, option);
 	int64_t ns;
 
-	if (text && (rfc3339_parse(text, &ns) == 0 ? ns % DAY_NS != 0 : !strchr(text, '-')))
-		say("note: usage is counted in whole days, so --%s %s was rounded to the %s of that day (UTC)", option,
-		    text, edge);
+	if (text &&
+	    (rfc3339_parse(text, &ns) == 0 ? ns % DAY_NS != 0 && ns % DAY_NS < DAY_NS - NS_PER_S : !strchr(text, '-')))
+		say("note: usage is counted in whole days, so --%s %s was rounded down to midnight UTC", option, text);
 }
 
 int command_usage(struct cli *cli)
@@ -87,8 +87,8 @@ int command_usage(struct cli *cli)
 	snprintf(path, sizeof path, "/usage%s", query);
 	rc = call_ask(cli, &call, "GET", path, NULL);
 	if (rc == 0) {
-		note_rounding(cli, "since", "start");
-		note_rounding(cli, "until", "end");
+		note_rounding(cli, "since");
+		note_rounding(cli, "until");
 	}
 	if (rc == 0 && cli->json)
 		print_json(call.json);

@@ -59,7 +59,7 @@ static const struct json_field parameter_fields[] = {
 	{ PARAMETER(by), .about = "Group by day, owner or queue, or by several, separated by commas (default: owner)" },
 	{ PARAMETER(since),
 	  .about = "First day in UTC: a date, or the day of a time or an age, e.g. 2027-01-01 or 30d" },
-	{ PARAMETER(until), .about = "The day after the last one; a time or an age is rounded up to midnight UTC" },
+	{ PARAMETER(until), .about = "The day after the last one, in the same forms" },
 	{ PARAMETER(owner), .about = "Only the tasks of this owner" },
 	{ PARAMETER(queue), .about = "Only the tasks in this queue" },
 };
@@ -88,7 +88,8 @@ static void reply_report(struct exchange *x, const struct dtss_answer *answer)
 	free(report.rows);
 }
 
-static int read_day(struct exchange *x, const char *field, const char *text, int rounds_up, uint64_t *ret_day)
+/* Both ends are rounded alike, so that adjacent periods share no day. People write 23:59:59 for the following midnight. */
+static int read_day(struct exchange *x, const char *field, const char *text, uint64_t *ret_day)
 {
 	char midnight[RFC3339_LEN];
 	int64_t ns, ms;
@@ -101,7 +102,7 @@ static int read_day(struct exchange *x, const char *field, const char *text, int
 	else if (rfc3339_parse(strlen(text) == DATE_LEN ? midnight : text, &ns) != 0)
 		return reply_field(x, DTSS_E_INVALID, field,
 				   "a date such as 2027-01-31, an RFC 3339 time, or an age such as 30d");
-	*ret_day = ns >= DAY_NS ? (uint64_t)(ns / DAY_NS + (rounds_up && ns % DAY_NS != 0)) :
+	*ret_day = ns >= DAY_NS ? (uint64_t)(ns / DAY_NS + (ns % DAY_NS >= DAY_NS - NS_PER_S)) :
 				  1; /* 0 would mean no limit. */
 	return 0;
 }
@@ -119,8 +120,8 @@ void api_usage(struct exchange *x)
 
 	if (exchange_query(x, &given) != 0 ||
 	    listing_read_set(x, &keys, given.by ? given.by : "owner", &query.by) != 0 ||
-	    read_day(x, "since", given.since, 0, &query.since_day) != 0 ||
-	    read_day(x, "until", given.until, 1, &query.until_day) != 0)
+	    read_day(x, "since", given.since, &query.since_day) != 0 ||
+	    read_day(x, "until", given.until, &query.until_day) != 0)
 		return;
 	query.owner = given.owner;
 	query.queue = given.queue;

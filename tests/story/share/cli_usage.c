@@ -64,6 +64,10 @@ START_TEST(indices_and_retries_count_and_survive_removal_and_a_crash)
 	       "awk '{ print ($3 >= 50), (($3 / 2 - $4) ^ 2 <= 1), (($3 / 4 - $6) ^ 2 <= 1) }'",
 	       "1 1 1\n");
 	expect("dtss usage --queue b --since 2d --until $(date -u +%F)T23:59:59Z | cut -f 3", "2\n");
+	ck_assert_int_eq(cli_count(run.err, "was rounded"), 1);
+	expect("for end in since until; do dtss usage --queue b --$end $(date -u +%F)T12:00:00Z; done | "
+	       "awk -F '\t' '{ n += $3 } END { print n }'",
+	       "2\n");
 	ck_assert_int_eq(cli_count(run.err, "was rounded"), 2);
 	expect("dtss usage --since 2020-01-01 --until 2020-01-02T00:00:00Z 2>&1", "");
 	fails("dtss usage --by user", "owner");
