@@ -15,6 +15,7 @@ struct dtss_sim {
 	char id[16], text[256], shrink_id[16];
 	uint64_t probes[SIM_PROBES];
 	struct sim_shrink shrink;
+	uint64_t budget; /* for its tries */
 	int shrinking;
 	struct dtss_sim_choice *list; /* of advance */
 	size_t list_cap;
@@ -135,6 +136,7 @@ static int api_play(struct dtss_sim *sim, const struct dtss_sim_config *cfg, int
 	if (s) {
 		api_source(&s->choice, cfg);
 		s->choice.is_trial = is_trial;
+		s->budget = is_trial ? sim->budget : 0;
 		if (cfg->flags & DTSS_SIM_RECORD)
 			choice_record(&s->choice, &sim->mem);
 		if (cfg->flags & DTSS_SIM_TIMELINE)
@@ -142,6 +144,8 @@ static int api_play(struct dtss_sim *sim, const struct dtss_sim_config *cfg, int
 		if (!error)
 			error = sim_go(s);
 		error = s->choice.lost ? DTSS_E_NOMEM : error;
+		if (!is_trial) /* With zeroed choices, a client can repeat a request without any delay. */
+			sim->budget = 4 * s->counts.happenings + 5000;
 		api_keep(sim, s);
 		sim_free(s);
 	}

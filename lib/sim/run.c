@@ -225,6 +225,8 @@ static int run_all(struct sim *s)
 	       s->counts.happenings < RUN_HAPPENINGS_MAX && !run_stalled(s)) {
 		if (!arena_ready(&s->arena))
 			return DTSS_E_NOMEM;
+		if (s->budget && s->counts.happenings > s->budget)
+			return 0;
 		run_next(s);
 	}
 	s->counts.simulated_ms = (s->true_ns - s->begin_ns) / SIM_MS;

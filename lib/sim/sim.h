@@ -363,6 +363,7 @@ struct sim_sweep {
 struct sim {
 	struct dtss_sim_config cfg;
 	struct sim_sweep sweep;
+	uint64_t budget; /* A try of the shrinker is abandoned after this many happenings. 0: no limit */
 	const struct dtss_mem *mem;
 	struct sim_arena arena;
 	struct sim_choice choice;
