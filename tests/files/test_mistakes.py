@@ -56,6 +56,8 @@ def test_apply_takes_uploaded_files_as_data(api, flows):
     (flows / "data/inner.yaml").write_text(SCHEDULE % "x.yaml")
     text = api.dtss("apply", "--project", "p", "./flows/")
     assert text.count("added") == 2 and "skipped" not in text
+    (flows / "data/inner.yaml").write_text("schedule: {on_signal: go}\ntasks: {a: [}\n")
+    assert "inner.yaml" in api.dtss("apply", "--project", "p", flows, status=1)
     (flows / "data/inner.yaml").write_text("{")
     assert "cannot prune schedule inner" in api.dtss("apply", "--project", "p", "--prune", flows, status=1)
     (flows / "w.yaml").write_text(SCHEDULE % "., data")

@@ -111,6 +111,15 @@ static int skip(struct deployment *d, const char *path, const struct node *name)
 	return 0;
 }
 
+/* A syntax error must not turn a workflow into data. */
+static int resembles_workflow(const char *path)
+{
+	char head[65536] = "\n";
+
+	return file_head(path, head + 1, sizeof head - 1) > 0 && strstr(head, "\ntasks:") &&
+	       strstr(head, "\nschedule:");
+}
+
 int apply_read(struct deployment *d, const char *path, enum apply_mode mode)
 {
 	struct cli cli = *d->cli;
@@ -122,7 +131,7 @@ int apply_read(struct deployment *d, const char *path, enum apply_mode mode)
 	size_t len;
 	int rc = 0;
 
-	if (mode == APPLY_REST && apply_is_uploaded(d, path))
+	if (mode == APPLY_REST && apply_is_uploaded(d, path) && !resembles_workflow(path))
 		return skip(d, path, NULL);
 	if (saved_read(path, TREE_BYTES_MAX, &text, &len, &p) != 0) {
 		if (mode == APPLY_SCHEDULED)

@@ -212,7 +212,7 @@ START_TEST(every_example_of_the_page_is_one)
 		}
 		at = end + 1;
 	}
-	ck_assert_int_eq(count, 7);
+	ck_assert_int_eq(count, 8);
 	free(page);
 	close_all();
 }
