@@ -37,6 +37,7 @@ prepare() {
 	flags=$(pkg-config --cflags libcurl jansson yaml-0.1 2>/dev/null) libs=$(pkg-config --libs libcurl jansson yaml-0.1 2>/dev/null)
 	mkdir "$dir/src" && cd "$dir/src" && cp -r "$root/include" . && mkdir examples objects &&
 		cp -r "$root/examples/common" "$root/examples/dtss" examples || fail 'cannot copy the sources'
+	rm examples/common/bundle/{libarchive,receive,scan,send}.c # These need optional packages, and absent.c replaces them.
 	mapfile -t sources < <(find examples/common examples/dtss -name '*.c' | sort)
 	cat >compile <<-END
 		#!/bin/sh

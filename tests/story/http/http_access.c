@@ -179,6 +179,7 @@ static const struct access_case {
 	{ "GET", V2 "/events", NULL, NULL, EVERYBODY },
 	{ "GET", V2 "/events?queue=default", NULL, NULL, EVERYBODY },
 	{ "GET", V2 "/stats", NULL, NULL, "YY YY YY YY YY DD" },
+	{ "GET", V2 "/usage", NULL, NULL, "YY YY YY YY YY DD" },
 	{ "GET", V2 "/stats/series", NULL, NULL, MANAGERS },
 	{ "GET", V2 "/queues", NULL, NULL, "YY YY YY YY YY DD" },
 	{ "POST", V2 "/queues/{name}/set", V2 "/queues/$Q/set", "{\"max_waiting\":1000}", MANAGERS },
