@@ -33,6 +33,7 @@ static const struct {
 	FIXED(dtss_store_done, 64),     FIXED(dtss_task_view, 96),     FIXED(dtss_time, 16),
 	FIXED(dtss_tls_config, 32),     FIXED(dtss_tokens, 40),        FIXED(dtss_violation, 32),
 	FIXED(dtss_work, 32),           FIXED(dtss_worker_view, 112),  FIXED(dtss_zone, 128),
+	FIXED(dtss_worker_health, 32),
 };
 
 /* These may grow, because the library writes no more than the caller's size, or BATCH_WRITTEN. */

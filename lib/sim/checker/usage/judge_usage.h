@@ -4,7 +4,7 @@
 
 #include <dtss/usage.h>
 
-#define JUDGE_USAGE_ROWS 4096 /* A wrong clock can spread an attempt over many days. */
+#define JUDGE_USAGE_ROWS 16384 /* A wrong clock can spread an attempt over many days. */
 
 /* Each amount is weighted by the hash of its queue, so that a wrong queue shows too. */
 struct judge_amounts {
