@@ -76,7 +76,7 @@ static int cannot_write(struct receiving *r, const char *path, const char *why)
 }
 
 /* Writes the next bytes to the open file, or discards them if path is NULL. */
-static int copy_data(struct receiving *r, uint64_t size, const char *path)
+static int copy_data(struct receiving *r, uint64_t size, const char *path, int fd)
 {
 	while (size > 0) {
 		const int rc = r->left > 0 ? 0 : open_block(r);
@@ -86,6 +86,9 @@ static int copy_data(struct receiving *r, uint64_t size, const char *path)
 			return rc;
 		if (path && libarchive.write_data(r->disk, r->data, len) != (la_ssize_t)len)
 			return cannot_write(r, path, libarchive_error(r->disk));
+		/* Gigabytes of unwritten pages would later stall the commits of a store on the same disk. */
+		if (fd >= 0 && len == BLOCK_BYTES_MAX)
+			(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 		r->data += len;
 		r->left -= len;
 		r->courier->state->done_bytes += len;
@@ -169,7 +172,7 @@ static int create(struct receiving *r, const struct manifest_record *e, const ch
 	/* NFS may report a full disk only from close(). libarchive ignores that, but a second descriptor gets the error too. */
 	fd = rc == 0 && e->size > 0 ? open(as, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
 	if (rc == 0)
-		rc = copy_data(r, e->size, path);
+		rc = copy_data(r, e->size, path, fd);
 	if (fd >= 0 && close(fd) != 0 && rc == 0)
 		rc = cannot_write(r, path, strerror(errno));
 	if (libarchive.write_finish_entry(r->disk) != ARCHIVE_OK && rc == 0)
@@ -188,7 +191,7 @@ static int receive_entry(struct receiving *r, const struct manifest_record *e, c
 		     e->type == RECORD_DIRECTORY ? "/" : "") >= PATH_LEN_MAX)
 		return cannot_write(r, path, strerror(ENAMETOOLONG));
 	if (is_obstructed(r, path))
-		return copy_data(r, e->size, NULL);
+		return copy_data(r, e->size, NULL, -1);
 	if (e->type == RECORD_DIRECTORY)
 		return lstat(path, &st) == 0 ? 0 : create(r, e, path, path);
 	snprintf(temporary, sizeof temporary, "%.*s%s", (int)(basename(path) - path), path, r->temporary);

@@ -131,7 +131,8 @@ void cache_put(void *ctx, const char *hash, const void *data, size_t len)
 	bytes += needed;
 	if (pwrite(c->lock_fd, &bytes, sizeof bytes, 0) > 0 &&
 	    (fd = openat(c->dir_fd, hash, O_WRONLY | O_CREAT | O_NOFOLLOW, 0600)) >= 0) {
-		(void)!write(fd, data, len);
+		if (write(fd, data, len) == BLOCK_BYTES_MAX) /* Unwritten pages must not pile up. */
+			(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 		close(fd);
 	}
 	(void)lock(c, 0, F_UNLCK);
