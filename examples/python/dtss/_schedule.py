@@ -97,7 +97,7 @@ def _field(name: str, value: Any) -> Dict[str, Any]:
     elif name in DURATIONS:
         value = seconds(value)
         if isinstance(value, (int, float)) and 0 <= value <= c.DTSS_DURATION_MS_MAX / 1000:
-            return {DURATIONS[name]: int(value * 1000)}
+            return {DURATIONS[name]: round(value * 1000)}
         expected = f"a number of seconds from 0 to {c.DTSS_DURATION_MS_MAX // 1000}"
     elif name in TIMES:
         if isinstance(value, datetime) and value.tzinfo is not None and 0 < value.timestamp() < TIME_MAX_S:
