@@ -152,8 +152,11 @@ START_TEST(clusters_with_faults_keep_their_promises)
 	if (seeds < SEEDS)
 		return;
 	/* runs in which nothing happened prove nothing */
-	for (i = 0; i < sizeof must / sizeof *must; i++)
+	for (i = 0; i < sizeof must / sizeof *must; i++) {
+		while (probes[must[i]] == 0 && seed <= 3 * seeds) /* Some occur only once in several hundred seeds. */
+			run_seed(seed++);
 		ck_assert_msg(probes[must[i]] > 0, "never: %s", sim_probe_text(must[i]));
+	}
 	for (i = 0; i < SIM_PROBES; i++)
 		hit += probes[i] > 0;
 	ck_assert_uint_ge(hit, SIM_PROBES * 9 / 10);
@@ -196,7 +199,7 @@ Suite *suite_torture_sim(void)
 	Suite *suite = suite_create("torture_sim");
 	TCase *clusters = tcase_create("clusters");
 
-	tcase_set_timeout(clusters, 240);
+	tcase_set_timeout(clusters, 600);
 	tcase_add_test(clusters, clusters_with_faults_keep_their_promises);
 	tcase_add_test(clusters, a_seed_is_a_run);
 	suite_add_tcase(suite, clusters);
