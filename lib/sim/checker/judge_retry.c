@@ -59,6 +59,22 @@ static int retry_follows_another(const struct sim_judge *j, const struct judge_t
 	       retry_skipped_dependency(j, t);
 }
 
+/*
+ * Returns 1 if the task has inherited its skip from an indirect dependency that has been retried. If the remaining cause changes
+ * how the task counts in its group, the node records that with a retry, although the tasks in between stay skipped.
+ */
+static int retry_skipped_ancestor(const struct sim_judge *j, const struct judge_task *t)
+{
+	for (uint32_t i = 0; t->state == DTSS_TASK_SKIPPED && i < t->after_count; i++) {
+		const struct judge_task *p = &j->tasks[JUDGE_AT(t->after[i])];
+
+		if (p->state == DTSS_TASK_SKIPPED && judge_in_vain(p, t->when[i]) &&
+		    (retry_skipped_dependency(j, p) || retry_skipped_ancestor(j, p)))
+			return 1;
+	}
+	return 0;
+}
+
 static int retry_descends(const struct sim_judge *j, uint64_t id, uint64_t ancestor)
 {
 	while (id && id != ancestor)
@@ -129,7 +145,8 @@ void judge_retry_begins(struct sim *s, uint64_t id)
 		sim_violate(s, "S2", "a task was retried twice", t->retry_of, id);
 	judge_team_retried(s, id);
 	if (!old->retry_asked && !t->is_rerun && !(t->marked && judge_mark_asked(j, old)) &&
-	    !retry_follows_another(j, old) && !judge_final_may_run_again(s, old))
+	    !retry_follows_another(j, old) && !judge_final_may_run_again(s, old) &&
+	    !(old->run && t->culprit && retry_skipped_ancestor(j, old)))
 		sim_violate(s, "S3", "a task was retried without a request", id, t->retry_of);
 	judge_task(s, id)->follows = retry_follows_another(j, old);
 	if (!old->retry_asked && retry_follows_another(j, old))
