@@ -66,10 +66,11 @@ def test_files_results_and_pipes_work_across_a_reexecution(new_cluster, engine):
     cluster.start_agent("a", "--container-engine", engine.url, "--image-user", "--allow-volume", shared)
     options = ["--network", "none", "--image", image_of(engine, "app")]
     assert cluster.dtss("run", *options, "--", "cat", "/dev/stdin", input="piped") == "piped"
+    assert cluster.dtss("run", *options, "--", "dtss", "step", "s", "--", "echo", "stepped") == "stepped"
     first = start_task(cluster, "id -u >$DTSS_RESULT", image=image_of(engine, "toor"))
     task = cluster.dtss("submit", *options, "--after", first, "--upload", "in", "--artifact", "out", "--volume",
                         f"{shared}:/shared", "--", "sh", "-ec", "umask 77; cat $DTSS_RESULTS/* >>in; cp in out; "
-                        "dtss step s -- echo ready; until [ -e /shared/go ]; do sleep 0.1; done; id -u >$DTSS_RESULT")
+                        "echo ready; until [ -e /shared/go ]; do sleep 0.1; done; id -u >$DTSS_RESULT")
     wait_output(cluster, task, "ready")
     reexecute(cluster, 1)
     (shared / "go").touch()
