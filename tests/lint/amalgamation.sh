@@ -1,6 +1,7 @@
 #!/bin/sh
 # amalgamation.sh: the library in one file compiles without a word as C99, by gcc, by clang, and for Windows, and defines no
 # global name without dtss_. A compiler that is not there is named; where CI is set, that is an error.
+# GCC needs half a minute for -Wmisleading-indentation on the amalgamation. The ordinary build checks each file for it.
 set -u
 build=${BUILD:-build}
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
@@ -12,9 +13,9 @@ try() { # COMPILER DEFINE: what it is with the define, and, but for what only an
 		[ -z "${CI:-}" ] || code=1
 		return
 	}
-	"$@" -std=c99 -pedantic -Wall -Wextra -Werror -c "$build/dtss.c" -o "$tmp/one.o" || { code=1; return; }
+	"$@" -std=c99 -pedantic -Wall -Wextra -Werror -Wno-misleading-indentation -c "$build/dtss.c" -o "$tmp/one.o" || { code=1; return; }
 	nm -g --defined-only "$tmp/one.o" | awk 'NF == 3 && $3 !~ /^[.]?dtss_/ { print "amalgamation: it defines " $3 }' | grep . && code=1
-	"$1" -std=c99 -pedantic -Wall -Wextra -Werror -fsyntax-only "$build/dtss.c" || code=1
+	"$1" -std=c99 -pedantic -Wall -Wextra -Werror -Wno-misleading-indentation -fsyntax-only "$build/dtss.c" || code=1
 }
 
 try gcc -DDTSS_FULL ${LINT_ALL:+-O2} # Optimization finds more warnings, but takes over a minute.

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # run.sh: runs program.c on the smallest library and on the amalgamation without cells, and compiles the amalgamation
 # without each optional part.
+# GCC needs half a minute for -Wmisleading-indentation on the amalgamation. The ordinary build checks each file for it.
 set -eu
 build=$(realpath "${BUILD:-build}")
 source=$(pwd)
@@ -12,7 +13,7 @@ cd "$tmp"
 run() {
 	name=$1
 	shift
-	$CC -std=c99 -pedantic -Wall -Wextra -Werror "$source/tests/omit/program.c" "$@" -lsqlite3 -pthread -o program
+	$CC -std=c99 -pedantic -Wall -Wextra -Werror -Wno-misleading-indentation "$source/tests/omit/program.c" "$@" -lsqlite3 -pthread -o program
 	rm -rf store && mkdir store && tar -xf "$source/tests/release/0.3.0/sqlite.tar.xz" -C store
 	./program store/store.db
 	echo "omit: passed without $name"
@@ -26,5 +27,5 @@ run cells -DDTSS_OMIT_CELLS -DDTSS_FULL -I"$build" "$build/dtss.c"
 # A private function is static there, so a call into an omitted part is an error without linking.
 for flags in $all "$all"; do
 	# shellcheck disable=SC2086
-	$CC -std=c99 -pedantic -Wall -Wextra -Werror -fsyntax-only -DDTSS_FULL $flags "$build/dtss.c"
+	$CC -std=c99 -pedantic -Wall -Wextra -Werror -Wno-misleading-indentation -fsyntax-only -DDTSS_FULL $flags "$build/dtss.c"
 done
