@@ -2,6 +2,7 @@
 #include "agent/tune.h"
 #include "agent/agent.h"
 #include "base/check.h"
+#include "codec/cut.h"
 
 void agent_retag(struct dtss_agent *a, struct dtss_time now, const char **tags, size_t count)
 {
@@ -18,4 +19,21 @@ void agent_delay_starts(struct dtss_agent *a, uint32_t ms)
 	a->start_delay_ms = ms;
 	if (a->changed && a->changed_ns > a->now.mono_ns)
 		a->changed_ns = a->now.mono_ns;
+}
+
+void agent_amend(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome)
+{
+	struct agent_attempt *t;
+
+	agent_enter(a, now);
+	t = agent_attempt_find(a, fence);
+	if (t == NULL || t->state != AGENT_ENDED)
+		return;
+	t->outcome = *outcome;
+	if (outcome->detail != NULL) {
+		cut_text(t->detail, sizeof t->detail, outcome->detail);
+		t->outcome.detail = t->detail;
+	}
+	t->ended_told_ns = 0;
+	agent_changed(a);
 }

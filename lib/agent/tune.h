@@ -10,5 +10,7 @@
 void agent_retag(struct dtss_agent *a, struct dtss_time now, const char **tags, size_t count);
 /* Lets the report of a start wait this long, so that a brief attempt reports its start and its end together. */
 void agent_delay_starts(struct dtss_agent *a, uint32_t ms);
+/* Replaces the outcome of an attempt whose report the scheduler has not applied, and reports it again. */
+void agent_amend(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome);
 
 #endif

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "node/worker/tune.h"
 #include "runtime/impl.h"
 
 /* The ends of attempts are stored in the background, so that the thread that worked can take its next one. */
@@ -16,12 +17,14 @@ static int end_may_come(int error)
 	       error == DTSS_E_NOMEM || error == DTSS_E_AGAIN || error == DTSS_E_IO;
 }
 
-static void end_append(struct hub *h, struct hub_end *end)
+static void end_append(struct hub *h, struct hub_end *end, struct dtss_time now)
 {
 	end->append.request.type = DTSS_REQUEST_LOG_APPEND;
 	end->append.result = hub_begin(h, &end->append);
 	end->append.done = end->append.result < 0;
 	end->state = HUB_END_RESULT;
+	if (!end->append.done && !end->retires && end->append.request.u.log_append.chunk.stream == DTSS_LOG_RESULT)
+		dtss_private_succeed(h->node, now, end->fence);
 }
 
 /* 1: it is over. */
@@ -33,7 +36,7 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 		return 0;
 	end->again_ns = 0;
 	if (end->state == HUB_END_NEW && end->has_result)
-		end_append(h, end);
+		end_append(h, end, now);
 	if (end->state == HUB_END_RESULT) {
 		if (!end->append.done)
 			return 0;

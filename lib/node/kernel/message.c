@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "base/provisional.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
 #include "node/kernel/older.h"
@@ -21,6 +22,28 @@ void node_send(struct dtss_node *n, const char *peer, int local, const struct dt
 		(void)transport->ops->send(transport, peer, message);
 }
 
+/* A provisional success is tied to the write of its result: if either fails, so does the other. */
+static int node_message_report(struct dtss_node *n, struct dtss_time now, const struct dtss_report *report)
+{
+	struct node_request *r = n->asked.head;
+	struct dtss_report success;
+	int rc;
+
+	if (report->kind != DTSS_REPORT_ENDED || report->outcome.err != OUTCOME_PROVISIONAL)
+		return node_engine_report(n, now, report);
+	while (r != NULL && (r->answer.type != DTSS_REQUEST_LOG_APPEND || r->chunk.stream != DTSS_LOG_RESULT ||
+			     r->chunk.fence != report->fence))
+		r = r->next;
+	if (r == NULL || !(n->store_info.reserved & STORE_CHAINS_RESULTS))
+		return DTSS_E_AGAIN;
+	success = *report;
+	success.outcome.err = 0;
+	rc = node_engine_report(n, now, &success);
+	if (rc == 0)
+		r->seq = node_engine_seq(n);
+	return rc;
+}
+
 static void node_message_reports(struct dtss_node *n, struct dtss_time now, const struct dtss_message_heartbeat *m,
 				 struct node_reply *reply)
 {
@@ -28,7 +51,7 @@ static void node_message_reports(struct dtss_node *n, struct dtss_time now, cons
 	size_t i;
 
 	for (i = 0; i < m->report_count && i < DTSS_HEARTBEAT_REPORTS_MAX; i++) {
-		int rc = node_engine_report(n, now, &m->reports[i]);
+		int rc = node_message_report(n, now, &m->reports[i]);
 		struct dtss_ack *ack = &reply->acks[answer->ack_count];
 
 		if (rc != 0 && rc != DTSS_E_FENCED)

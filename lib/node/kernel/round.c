@@ -68,7 +68,10 @@ static int node_tick(struct dtss_node *n, struct dtss_time now)
 /* A poll syncs what the store was given. Output and results wait for this round's batch instead, and share its fsync. */
 static int node_append_waits(const struct dtss_node *n)
 {
-	return n->commit_serial == 0 && n->asked.head != NULL && n->asked.head->answer.type == DTSS_REQUEST_LOG_APPEND;
+	for (const struct node_request *r = n->asked.head; r != NULL && n->commit_serial == 0; r = r->next)
+		if (r->answer.type == DTSS_REQUEST_LOG_APPEND && (r == n->asked.head || r->seq > n->stored))
+			return 1;
+	return 0;
 }
 
 /* Messages come before the tick: a report that is here already must not lose against its own lease. */

@@ -83,6 +83,11 @@ static void node_store_done(struct dtss_node *n, struct dtss_time now, const str
 		n->hooks->completion(n, now, done);
 		return;
 	}
+	if (done->type == DTSS_STORE_LOG_APPEND && done->result < 0 && r->seq > n->stored) {
+		node_recover(n, now,
+			     done->result); /* The engine holds a success whose result is lost. This answers r. */
+		return;
+	}
 	node_queue_remove(r);
 	if (done->type == DTSS_STORE_LOG_APPEND && done->result == DTSS_E_EPOCH)
 		node_answer(n, r, DTSS_E_NOT_LEADER, 0); /* The next renewal or commit deposes the node. */

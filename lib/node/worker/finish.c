@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include <string.h>
+#include "agent/tune.h"
+#include "base/provisional.h"
 #include "codec/control.h"
 #include "codec/spec_flow.h"
 #include "node/worker/local.h"
+#include "node/worker/tune.h"
 
 /* A scheduler before 0.3 would ignore retry control, so the attempt fails with an explanation instead. */
 static void node_finish_control(const struct dtss_node *n, const struct node_taken *taken, struct dtss_outcome *outcome,
@@ -61,6 +65,19 @@ static int node_finish_report(struct dtss_node *n, struct dtss_time now, struct 
 	return 0;
 }
 
+/* With another store, the scheduler would ignore the report. */
+void dtss_private_succeed(struct dtss_node *n, struct dtss_time now, uint64_t fence)
+{
+	static const struct dtss_outcome success = { .cause = DTSS_CAUSE_EXIT, .err = OUTCOME_PROVISIONAL };
+	struct node_taken *taken = node_taken_find(n, fence);
+
+	if (n->linked->state != LINKED_HERE || n->linked->release < 4 || strcmp(n->linked->store, "sqlite") != 0 ||
+	    taken == NULL || taken->state != NODE_TAKEN_GIVEN || taken->stop != NODE_STOP_NONE)
+		return;
+	(void)node_linked_put(n); /* The result must arrive first. */
+	taken->provisional = node_finish_report(n, now, taken, &success) == 0;
+}
+
 /* Did the attempt end as it was reported here? */
 static int node_finish_is_ours(const struct node_taken *taken, const struct dtss_task_view *view)
 {
@@ -105,6 +122,11 @@ static int node_finish_begin(struct dtss_node *n, struct dtss_time now, uint64_t
 	if (taken == NULL || taken->state == NODE_TAKEN_NEW)
 		return DTSS_E_NOT_FOUND;
 	*ret_taken = taken;
+	if (taken->provisional && taken->state == NODE_TAKEN_ENDED) {
+		agent_amend(n->agent, now, fence, outcome);
+		taken->exit_code = outcome->exit_code;
+		taken->provisional = 0;
+	}
 	return taken->state == NODE_TAKEN_GIVEN ? node_finish_report(n, now, taken, outcome) : 0;
 }
 

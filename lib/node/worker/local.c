@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/tune.h"
+#include "base/provisional.h"
 #include "core/driver.h"
 #include "node/worker/local.h"
 
@@ -129,6 +130,11 @@ static void node_local_forget(struct dtss_node *n, uint64_t fence)
 
 static void node_local_send(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message)
 {
+	/* After a reconnection, an older scheduler would take the report for final. Its replacement brings another heartbeat. */
+	for (size_t i = 0; n->linked->wire != NULL && n->linked->release < 4 && i < message->u.heartbeat.report_count;
+	     i++)
+		if (message->u.heartbeat.reports[i].outcome.err == OUTCOME_PROVISIONAL)
+			return;
 	if (n->linked->wire != NULL)
 		node_linked_send(n, message);
 	else if (n->local->far->ops->send(n->local->far, NULL, message) == DTSS_E_NOMEM)

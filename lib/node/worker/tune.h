@@ -16,6 +16,11 @@
 DTSS_API void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count);
 /* Saves the scheduler a commit for each brief attempt of a client: see agent_delay_starts(). Call it before the first take. */
 DTSS_API void dtss_private_delay_starts(struct dtss_node *n, uint32_t ms);
+/*
+ * Call this right after requesting the append of an attempt's result. If the scheduler can store both in one commit, it reports
+ * the success too. Once the append has its response, call dtss_node_end() as usual, with an outcome of DTSS_CAUSE_EXIT.
+ */
+DTSS_API void dtss_private_succeed(struct dtss_node *n, struct dtss_time now, uint64_t fence);
 /* Stops receiving events over the link, until dtss_node_event() is called again. */
 DTSS_API void dtss_private_unwatch(struct dtss_node *n);
 /* Registers a worker that has no slots. Returns 1 once the scheduler has accepted it, 0 until then, or an error. */

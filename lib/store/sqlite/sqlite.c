@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
+#include "base/provisional.h"
 #include "codec/scan.h"
 #include "store/contract.h"
 #include "store/sqlite/sqlite.h"
@@ -109,6 +110,8 @@ static int sqlite_info(struct dtss_store *store, struct dtss_store_info *ret_inf
 	contract_info_reset(ret_info);
 	memcpy(ret_info->identity, sqlite_of(store)->identity, DTSS_IDENTITY_LEN);
 	ret_info->durability = DTSS_DURABILITY_D2;
+	if (ret_info->size == sizeof *ret_info)
+		ret_info->reserved |= STORE_CHAINS_RESULTS;
 	return sqlite_of(store)->failed == DTSS_E_REPLACED ? DTSS_E_REPLACED : sqlite_moved_check(sqlite_of(store));
 }
 

@@ -235,6 +235,12 @@ void sqlite_write(struct sqlite_store *s, const struct dtss_store_op *op, struct
 {
 	int rc;
 
+	for (const struct sqlite_op *at = s->first; op->type == DTSS_STORE_COMMIT && at != NULL; at = at->next) {
+		if (at->type == DTSS_STORE_LOG_APPEND && at->u.log.stream == DTSS_LOG_RESULT && at->result < 0) {
+			o->result = at->result; /* The batch may hold the success; see STORE_CHAINS_RESULTS. */
+			return;
+		}
+	}
 	o->result = sqlite_group_begin(s);
 	if (o->result < 0)
 		return;
