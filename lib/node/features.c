@@ -235,6 +235,9 @@ static uint64_t features_due_ns(const struct dtss_node *n)
 {
 	uint64_t next = node_earlier(node_retention_next_ns(n), node_prune_next_ns(n));
 
+	for (const struct node_request *r = n->guests->watchers.head; r != NULL; r = r->next)
+		if (r->answer.type == DTSS_REQUEST_LOG_READ) /* See node_guest_await(). */
+			next = node_earlier(next, r->watch_after);
 	if (n->calls->peers != NULL)
 		next = node_earlier(next, WITH_CELLS(node_cells_next_ns(n)));
 	if (n->map != NULL)

@@ -3,10 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include "base/units.h"
+#include "node/ops/log/result.h"
 #include "runtime/impl.h"
 
 /*
- * The two most frequent requests, for a thread that must stay interruptible. A call has its own lock, because the hub's
+ * The most frequent requests, for a thread that must stay interruptible. A call has its own lock, because the hub's
  * thread may hold the hub's lock for a long time while it connects.
  */
 
@@ -48,6 +49,16 @@ static void call_keep_result(struct hub_ask *ask, const struct dtss_answer *answ
 		memcpy(reply->result, answer->u.log.data, answer->u.log.len);
 	reply->result_len = answer->u.log.len;
 	reply->result_attempt = answer->u.log.attempt;
+}
+
+static void call_keep_success(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	struct hub_reply *reply = &((struct hub_call *)ask->owner)->reply;
+
+	call_keep_result(ask, answer);
+	reply->result_len = answer->u.log.len;
+	reply->task.state = answer->u.log.ended ? DTSS_TASK_SUCCEEDED : DTSS_TASK_NEW;
+	reply->task.created_ns = (int64_t)answer->u.log.offset;
 }
 
 static int call_enter(struct hub *h)
@@ -116,6 +127,20 @@ int hub_call_result(struct hub *h, uint64_t task, struct hub_call **ret_call)
 	call->asks[1].request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
 	call->asks[1].keep = call_keep_result;
 	return call_begin(h, call, 2, ret_call);
+}
+
+int hub_call_success(struct hub *h, uint64_t task, struct hub_call **ret_call)
+{
+	struct hub_call *call = calloc(1, sizeof *call);
+
+	if (call == NULL)
+		return DTSS_E_AGAIN;
+	call->asks[0].request.type = DTSS_REQUEST_LOG_READ;
+	call->asks[0].request.u.log_read.task.v = task;
+	call->asks[0].request.u.log_read.attempt = RESULT_OF_SUCCESS;
+	call->asks[0].request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
+	call->asks[0].keep = call_keep_success;
+	return call_begin(h, call, 1, ret_call);
 }
 
 int hub_call_wait(struct hub_call *call, int timeout_ms, struct hub_reply *ret_reply)

@@ -194,12 +194,15 @@ struct hub_reply {
 };
 
 /*
- * These two never block. They return DTSS_E_AGAIN if the hub is busy or not connected; use hub_submit() or hub_task() then.
- * hub_call_result() reads a task and its result in one round trip.
+ * These three never block. They return DTSS_E_AGAIN if the hub is busy or not connected; use hub_submit() or hub_task() then.
+ * hub_call_result() reads a task and its result in one round trip. hub_call_success() is cheaper, and gives a running task a
+ * few milliseconds. If it finds a success, it sets the task's state and creation time, and result_len even if the result
+ * does not fit. Otherwise use hub_call_result().
  */
 int hub_call_submit(struct hub *hub, const struct dtss_task_spec *spec, uint64_t timeout_ms,
 		    struct hub_call **ret_call);
 int hub_call_result(struct hub *hub, uint64_t task, struct hub_call **ret_call);
+int hub_call_success(struct hub *hub, uint64_t task, struct hub_call **ret_call);
 /* Returns 1 with the reply, and frees the call. Returns 0 after timeout_ms, unless that is negative. */
 int hub_call_wait(struct hub_call *call, int timeout_ms, struct hub_reply *ret_reply);
 

@@ -239,7 +239,9 @@ class Job(Generic[R]):
 
     def _finished(self, timeout: Optional[float]) -> View:
         until = None if timeout is None else time.monotonic() + timeout
-        view, attempt = self._poll(self._resolve(timeout), None, until, timeout, with_result=True), waiter()
+        attempt = waiter()  # A job must lend its slot before it waits.
+        wait_s = 0 if attempt else WAIT_S if timeout is None else min(timeout, WAIT_S)
+        view = self._poll(self._resolve(timeout), None, until, timeout, wait_s, with_result=True)
         while not view.ended:
             if attempt and not view.down_since:
                 attempt._check_wait(self.queue, view.id)
@@ -315,7 +317,7 @@ class Job(Generic[R]):
         hub, polls = self.queue._hub, 0
         try:
             with deadline(until):
-                view = hub.task_with_result(id) if with_result else hub.task(id, wait_ms)
+                view = hub.task_with_result(id, wait_ms) if with_result else hub.task(id, wait_ms)
         except Refused as error:
             if error.code != c.DTSS_E_NOT_FOUND:
                 raise
@@ -340,7 +342,7 @@ class Job(Generic[R]):
     def _stored(self, view: View) -> Optional[bytes]:
         if view.state != "succeeded":
             raise Failed(self, view)
-        return self.queue._hub.result(view.id) if view.result is None else view.result
+        return self.queue._hub.result(view.id) if view.result is None and not view.has_no_result else view.result
 
     def _result(self, view: View) -> R:
         result = self._stored(view)

@@ -152,6 +152,7 @@ class View(NamedTuple):
     image_digest: str = ""
     result: Optional[bytes] = None  # only from task_with_result()
     down_since: float = 0  # If set, the job's cell has been unreachable since this monotonic time; `detail` says why.
+    has_no_result: bool = False  # only from task_with_result()
 
 
 def view_of(got: Any) -> View:
@@ -160,6 +161,11 @@ def view_of(got: Any) -> View:
     return View(state, ended, c.CAUSES[got.cause], got.attempts, got.detail.decode(errors="replace"), got.id,
                 got.retried_by, got.lost, got.created_ns, got.not_before_ns, got.culprit,
                 got.owner.decode(errors="replace"), got.image_digest.decode())
+
+
+def _included(reply: Any) -> bytes:
+    """Return the result in a struct hub_reply."""
+    return ctypes.string_at(ctypes.addressof(reply) + c.hub_reply.result.offset, reply.result_len)
 
 
 def cut(text: str, limit: int) -> bytes:
@@ -350,9 +356,18 @@ class Hub:
             return self.task_with_result(task)
         return view_of(got)
 
-    def task_with_result(self, task: int) -> View:
-        """Like task(). If the job has succeeded with a short result, the view usually includes it."""
-        reply = self._call(_lib.hub_call_result, task)
+    def task_with_result(self, task: int, wait_ms: int = 0) -> View:
+        """
+        Like task(). If the job has succeeded with a short result, the view usually includes it. It waits for at most
+        DIRECT_MS, and the view of a success may then lack the other details.
+        """
+        reply = self._call(_lib.hub_call_success, task) if wait_ms >= DIRECT_MS else None
+        if reply is not None and (got := reply.task).state == c.DTSS_TASK_SUCCEEDED:
+            result = _included(reply) if reply.result_attempt else None
+            return View("succeeded", True, "", 0, "", task, created_ns=got.created_ns, result=result,
+                        has_no_result=result is None and not reply.result_len)
+        if reply is None or reply.error not in UNREACHABLE:
+            reply = self._call(_lib.hub_call_result, task)
         if reply is None:
             return self.task(task)
         if self._explained(reply.error) < 0:
@@ -361,8 +376,7 @@ class Hub:
         view = view_of(reply.task)
         if view.state != "succeeded" or reply.result_attempt != max(1, view.attempts):
             return view
-        return view._replace(result=ctypes.string_at(ctypes.addressof(reply) + c.hub_reply.result.offset,
-                                                     reply.result_len))
+        return view._replace(result=_included(reply))
 
     def describe(self, task: int, convert: Callable[[Any], T]) -> T:
         first = ctypes.POINTER(c.hub_entry)()

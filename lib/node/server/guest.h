@@ -102,6 +102,8 @@ struct node_sender node_guest_sender(struct dtss_guest *guest, const struct requ
 struct node_request *node_guest_request_new(struct dtss_guest *guest, uint64_t token,
 					    uint32_t type); /* NULL: no memory */
 int node_guest_watch(struct dtss_guest *guest, const uint8_t *frame, size_t len);
+/* Returns 1 if it holds the request, which is a read of RESULT_OF_SUCCESS, until the task's attempt ends. */
+int node_guest_await(struct dtss_guest *guest, struct dtss_time now, const struct dtss_request *request);
 int node_guests_tell(struct dtss_node *n);    /* who watches gets to know what is new */
 void node_guests_close(struct dtss_node *n);  /* none is left */
 void node_server_attach(struct dtss_node *n); /* hooks.c: installs n->server */

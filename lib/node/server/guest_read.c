@@ -43,7 +43,7 @@ static int guest_request(struct dtss_guest *guest, struct dtss_time now, const u
 		rc = DTSS_E_DENIED;
 	else if (origin != NULL && request->principal != NULL && !access_is_valid(request->principal))
 		rc = DTSS_E_INVALID;
-	else
+	else if (origin != NULL || !node_guest_await(guest, now, request))
 		rc = node_request(n, now, request, &sender);
 	if (rc != 0)
 		rc = guest_refuse(guest, request->token, request->type, rc);

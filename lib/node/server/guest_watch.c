@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/ops/events/events.h"
+#include "node/ops/log/log.h"
+#include "node/ops/log/result.h"
 #include "node/server/guest.h"
+
+#define GUEST_AWAIT_MS 15 /* For a longer task, the cost of watching events does not matter. */
 
 /*
  * Guests that want to hear what happens. Each asks for what came after an event, and is answered when there is something: so
@@ -58,6 +62,57 @@ static int guest_recent(struct dtss_node *n, struct node_request *r)
 	return 1;
 }
 
+/* The request waits among the watchers, with its deadline in watch_after. One that needs an access check is not held. */
+int node_guest_await(struct dtss_guest *guest, struct dtss_time now, const struct dtss_request *request)
+{
+	const struct dtss_log_chunk *chunk = &request->u.log_read.chunk;
+	struct dtss_node *n = guest->node;
+	struct dtss_task_view view = { 0 };
+	struct node_request *r;
+
+	if (request->type != DTSS_REQUEST_LOG_READ || request->u.log_read.attempt != RESULT_OF_SUCCESS ||
+	    chunk->stream != DTSS_LOG_RESULT || chunk->offset != 0 || request->cell_flags != 0 ||
+	    guest->principal != NULL || n->sched == NULL || n->request_count >= DTSS_NODE_REQUESTS_MAX ||
+	    dtss_sched_task_get(n->sched, request->u.log_read.task, &view) < 0 || view.attempt_count == 0 ||
+	    (view.state != DTSS_TASK_LEASED && view.state != DTSS_TASK_RUNNING))
+		return 0;
+	r = node_guest_request_new(guest, request->token, request->type);
+	if (r == NULL)
+		return 0;
+	r->task = view.id;
+	r->attempt = RESULT_OF_SUCCESS;
+	r->chunk = *chunk;
+	r->chunk.fence = view.attempts[view.attempt_count - 1].fence;
+	r->answer.u.log.offset = (uint64_t)view.created_ns;
+	r->watch_after = node_ns_after(now, GUEST_AWAIT_MS);
+	node_result_begin_read(r);
+	node_queue_push(&n->guests->watchers, r);
+	return 1;
+}
+
+/* Returns 1 if the wait is over. An event is durable, and spares the store a lookup of the task. */
+static int guest_awaited(struct dtss_node *n, struct node_request *r)
+{
+	const int is_live = n->sched != NULL && dtss_sched_fence_live(n->sched, r->task, r->chunk.fence);
+	const struct dtss_event *end = NULL;
+
+	for (size_t i = 0; !is_live && i < n->event_count; i++)
+		if (n->events[i].type == DTSS_EVENT_TASK && n->events[i].task == r->task.v &&
+		    dtss_task_state_terminal(n->events[i].to))
+			end = &n->events[i];
+	if (end == NULL && n->awake_ns < r->watch_after)
+		return 0;
+	node_queue_remove(r);
+	if (end == NULL || end->to != DTSS_TASK_SUCCEEDED || end->fence != r->chunk.fence) {
+		node_answer(n, r, 0, 0);
+		return 1;
+	}
+	r->answer.u.log.attempt = end->attempt;
+	r->answer.u.log.ended = 1;
+	node_log_ask(n, r, DTSS_STORE_LOG_READ, &r->chunk, 0);
+	return 1;
+}
+
 int node_guests_tell(struct dtss_node *n)
 {
 	const struct cell_hooks *cells = n->ops->cells;
@@ -66,6 +121,10 @@ int node_guests_tell(struct dtss_node *n)
 
 	for (r = n->guests->watchers.head; r != NULL; r = next) {
 		next = r->next;
+		if (r->answer.type == DTSS_REQUEST_LOG_READ) {
+			count += guest_awaited(n, r);
+			continue;
+		}
 		if (cells != NULL && cells->waiters_tell(n, r)) {
 			count++;
 			continue;

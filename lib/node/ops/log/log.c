@@ -143,10 +143,20 @@ void node_op_log_read(struct dtss_node *n, struct dtss_time now, struct node_req
 		node_log_task(n, r, &view, dtss_sched_seq(n->sched));
 }
 
+static int node_log_wants_success(const struct node_request *r)
+{
+	return r->attempt == RESULT_OF_SUCCESS && r->chunk.stream == DTSS_LOG_RESULT && r->guest != NULL;
+}
+
 static void node_log_none(struct dtss_node *n, struct node_request *r, uint64_t seq)
 {
 	const struct dtss_problem problem = { "result", "an attempt that stored a result", 0 };
 
+	if (node_log_wants_success(r)) {
+		r->answer.u.log.attempt = 0;
+		node_answer(n, r, 0, seq);
+		return;
+	}
 	node_answer_words(r, &problem);
 	node_answer(n, r, DTSS_E_NOT_FOUND, seq);
 }
@@ -167,6 +177,10 @@ void node_log_task(struct dtss_node *n, struct node_request *r, const struct dts
 {
 	const struct dtss_attempt_view *attempt = node_log_attempt(view, r->attempt);
 
+	if (node_log_wants_success(r)) {
+		r->answer.u.log.offset = (uint64_t)view->created_ns;
+		attempt = view->state == DTSS_TASK_SUCCEEDED ? node_log_attempt(view, 0) : NULL;
+	}
 	if (r->chunk.stream == DTSS_LOG_STEPS && r->attempt == 0) {
 		node_steps_task(n, r, view, seq);
 		return;
@@ -177,7 +191,7 @@ void node_log_task(struct dtss_node *n, struct node_request *r, const struct dts
 		node_log_ask(n, r, DTSS_STORE_LOG_READ, &r->chunk, seq);
 		return;
 	}
-	if (attempt == NULL && r->attempt != 0) {
+	if (attempt == NULL && r->attempt != 0 && !node_log_wants_success(r)) {
 		node_answer_error(n, r, DTSS_E_NOT_FOUND, "attempt", "the number of an existing attempt of this task");
 		return;
 	}

@@ -8,6 +8,9 @@
 struct dtss_node;
 struct node_request;
 
+/* A client's LOG_READ with this attempt number needs no GET beside it; see "Results and steps" in dtss_link(7). */
+#define RESULT_OF_SUCCESS UINT32_MAX
+
 /* 0: it cannot be, which was answered. */
 int node_result_check(struct dtss_node *n, struct node_request *r, const struct dtss_log_chunk *chunk);
 /* 1: the attempt was lost, and its success would still be believed. */
