@@ -10,34 +10,43 @@
 #define LEDGER_NAME_CAP 64
 #define LEDGER_STORE_BYTES 4096 /* of a store's size limit for each row, which takes about a sixteenth of that */
 
+/* Loads and long attempts visit consecutive days, so the search starts where the previous one ended. */
 static struct totals_row *ledger_row(struct dtss_node *n, const struct dtss_usage *key, size_t limit)
 {
 	struct node_ledger *l = n->ops->ledger;
-	struct ledger_day **link = &l->newest, *d;
+	struct ledger_day *newer = l->recent, **link, *d;
 	struct totals_row *row;
 
-	while (*link != NULL && (*link)->day > key->day)
-		link = &(*link)->older;
+	while (newer != NULL && newer->day <= key->day)
+		newer = newer->newer;
+	link = newer != NULL ? &newer->older : &l->newest;
+	for (; *link != NULL && (*link)->day > key->day; link = &newer->older)
+		newer = *link;
 	d = *link;
 	if (d == NULL || d->day != key->day) {
 		d = n->mem.alloc(n->mem.ctx, sizeof *d);
 		if (d == NULL)
 			return NULL;
-		*d = (struct ledger_day){ .older = *link, .day = key->day, .totals.keep = &d->keep };
+		*d = (struct ledger_day){ .older = *link, .newer = newer, .day = key->day, .totals.keep = &d->keep };
 		keep_init(&d->keep, &n->mem);
+		if (d->older != NULL)
+			d->older->newer = d;
 		*link = d;
 	}
+	l->recent = d;
 	l->row_count -= d->totals.map.count;
 	row = totals_row(n, &d->totals, key, limit);
 	l->row_count += d->totals.map.count;
 	return row;
 }
 
+/* Only for the oldest day, or for all days in turn: an older day would keep its pointer to this one. */
 static void ledger_free_day(struct dtss_node *n, struct ledger_day **link)
 {
 	struct ledger_day *d = *link;
 
 	*link = d->older;
+	n->ops->ledger->recent = NULL;
 	n->ops->ledger->row_count -= d->totals.map.count;
 	map_fini(&d->totals.map, &n->mem);
 	keep_fini(&d->keep);

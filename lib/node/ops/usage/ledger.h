@@ -27,7 +27,7 @@ struct totals {
 };
 
 struct ledger_day {
-	struct ledger_day *older;
+	struct ledger_day *older, *newer;
 	uint64_t day;
 	struct totals totals;
 	struct keep keep;
@@ -35,6 +35,7 @@ struct ledger_day {
 
 struct node_ledger {
 	struct ledger_day *newest;
+	struct ledger_day *recent; /* the day that was looked up last, or NULL */
 	size_t row_count;
 	struct totals_row *changed; /* since they were last written */
 	int may_evict;              /* 1: The open batch has totals, so it will be stored. */
