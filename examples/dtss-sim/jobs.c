@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -67,13 +68,15 @@ void job_assert_failed(const char *file, int line, const char *condition)
 /* In the child: until the pipe is closed. */
 static void job_main(const struct tool *t, int from, int to)
 {
+	/* The limit counts CPU time, because a process that is starved or suspended does not hang. */
+	const struct itimerval limit = { .it_value.tv_sec = SEED_SECONDS_MAX };
 	struct seed_result result;
 	uint64_t seeds[2];
 
 	results_fd = to;
 	while (read(from, seeds, sizeof seeds) == (ssize_t)sizeof seeds)
 		for (running = seeds[0]; running < seeds[1]; running++) {
-			alarm(SEED_SECONDS_MAX);
+			setitimer(ITIMER_PROF, &limit, NULL);
 			seed_run(t, running, &result);
 			if (write(to, &result, sizeof result) != (ssize_t)sizeof result)
 				_exit(1);
@@ -181,7 +184,7 @@ static int job_died(struct jobs *j, struct job *job)
 	rc = job_replace(j, job, &status);
 	if (rc != 0 || !WIFSIGNALED(status))
 		return -1;
-	snprintf(r.violation.id, sizeof r.violation.id, WTERMSIG(status) == SIGALRM ? "hang" : "crash");
+	snprintf(r.violation.id, sizeof r.violation.id, WTERMSIG(status) == SIGPROF ? "hang" : "crash");
 	snprintf(r.violation.text, sizeof r.violation.text, "the process was killed by signal %d (%s)",
 		 WTERMSIG(status), strsignal(WTERMSIG(status)));
 	sum_add(&job->span->sum, &r);

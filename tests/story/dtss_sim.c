@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "dtss-sim/tool.h"
@@ -306,6 +308,33 @@ START_TEST(a_process_that_dies_is_a_violation_of_its_seed)
 }
 END_TEST
 
+/* Shortens the limit on CPU time and exceeds it. Fails instead if there is no such limit, or one on real time. */
+static int open_spinning(void *ctx, int fresh, struct dtss_store **ret_store)
+{
+	struct itimerval left = { 0 };
+
+	(void)ctx;
+	(void)fresh;
+	(void)ret_store;
+	setitimer(ITIMER_PROF, &(struct itimerval){ .it_value.tv_usec = 10000 }, &left);
+	if (alarm(0) != 0 || left.it_value.tv_sec == 0)
+		abort();
+	for (;;)
+		;
+	return 0;
+}
+
+START_TEST(a_hang_is_measured_in_cpu_time)
+{
+	struct tool t = { .seeds = 1, .jobs = 1, .plain = 1 };
+
+	t.cfg = (struct dtss_sim_config){ .size = sizeof t.cfg, .store_open = open_spinning };
+	signal(SIGTERM, SIG_DFL); /* A new job would inherit Check's handler, which signals the whole test. */
+	ck_assert_int_eq(jobs_run(&t), 0);
+	ck_assert_str_eq(t.sum.told[0].id, "hang");
+}
+END_TEST
+
 START_TEST(the_example_finds_its_bug_and_none_without_it)
 {
 	ck_assert_int_eq(run(output, "cp $DTSS_SOURCE/examples/embed/sim.c . && cc -Wall -Wextra -Werror sim.c -o sim "
@@ -340,6 +369,7 @@ Suite *suite_story_dtss_sim(void)
 	tcase_add_test(t, a_test_with_large_values_has_no_long_lines);
 	tcase_add_test(t, brief_is_a_line_for_each);
 	tcase_add_test(t, a_process_that_dies_is_a_violation_of_its_seed);
+	tcase_add_test(t, a_hang_is_measured_in_cpu_time);
 	tcase_add_test(t, the_example_finds_its_bug_and_none_without_it);
 	suite_add_tcase(s, t);
 	return s;
