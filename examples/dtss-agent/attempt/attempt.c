@@ -86,7 +86,7 @@ struct attempt *attempt_new(struct attempts *all, const struct kin *kin)
 	if (!a)
 		return NULL;
 	a->kin = *kin;
-	a->pidfd = a->exec_fd = -1;
+	a->pidfd = a->exec_fd = a->reuse.socket = -1;
 	for (int i = 0; i < CGROUP_GROUPS; i++)
 		a->spawn.cgroup_fds[i] = -1;
 	a->state = ATTEMPT_INTENDED;
@@ -285,6 +285,8 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 	input_fini(&a->input, all->client);
 	a->state = ATTEMPT_DELIVERING;
 	attempt_collect(all, a, now);
+	if (a->reuse.is_possible)
+		a->reuse.socket = steps_detach(&a->steps);
 	steps_fini(&a->steps, all->client);
 }
 
@@ -384,6 +386,7 @@ static void attempt_free(struct attempt *a, struct post_client *client)
 	spawn_fini(&a->spawn);
 	input_fini(&a->input, client);
 	steps_fini(&a->steps, client);
+	reuse_fini(a);
 	heritage_fini(&a->heritage, client);
 	result_fini(&a->result, client);
 	for (int i = 0; i < 2; i++)

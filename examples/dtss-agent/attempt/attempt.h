@@ -16,6 +16,7 @@
 #include "dtss-agent/exec/journal.h"
 #include "dtss-agent/exec/kin.h"
 #include "dtss-agent/attempt/result.h"
+#include "dtss-agent/attempt/reuse.h"
 #include "dtss-agent/exec/spawn.h"
 #include "dtss-agent/attempt/steps.h"
 #include "dtss-agent/attempt/stream.h"
@@ -61,6 +62,7 @@ struct attempt {
 	struct gpu_claim gpus;    /* held until the state is past ATTEMPT_CLEARING */
 
 	struct attempt_files files;
+	struct reuse reuse; /* not transferred, so the next program creates new directories */
 
 	struct container *container; /* NULL: the task runs on the host */
 	const char *spool_dir;       /* for the messages of the container */

@@ -236,13 +236,19 @@ static int attempt_fork(struct attempts *all, struct attempt *a)
 /* Its place is the user's only when all that is ours in it is there. */
 static int attempt_heritage(struct attempt *a, const struct attempts *all)
 {
+	const int reused = reuse_take(a, all);
 	int err = a->heritage.place ? heritage_make(&a->heritage) : 0;
 
 	if (!err && a->heritage.place)
-		err = steps_open(&a->steps, a->heritage.place, a->spawn.account, all->steps_fd);
+		err = steps_open(&a->steps, a->heritage.place, a->spawn.account, reused, all->steps_fd);
 	if (!err && a->container)
 		err = attempt_container_place(a, all);
-	return err ? err : heritage_give(&a->heritage, a->spawn.account, a->detail);
+	if (err || reused >= 0)
+		return err;
+	err = heritage_give(&a->heritage, a->spawn.account, a->detail);
+	if (!err)
+		reuse_note(a);
+	return err;
 }
 
 static int attempt_outcome(struct attempt *a)

@@ -42,13 +42,16 @@ static int steps_watch(struct steps *s, int fd)
 	return epoll_ctl(s->epoll_fd, EPOLL_CTL_ADD, fd, &event) < 0 ? errno : 0;
 }
 
-int steps_open(struct steps *s, const char *place, const struct account *account, int epoll_fd)
+int steps_open(struct steps *s, const char *place, const struct account *account, int fd, int epoll_fd)
 {
+	s->fd = fd;
 	s->epoll_fd = epoll_fd;
 	if (asprintf(&s->path, "%s/steps", place) < 0) {
 		s->path = NULL;
 		return ENOMEM;
 	}
+	if (fd >= 0)
+		return steps_watch(s, fd);
 	s->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (s->fd < 0)
 		return errno;
@@ -57,6 +60,18 @@ int steps_open(struct steps *s, const char *place, const struct account *account
 	    (account->drop && lchown(s->path, account->uid, account->gid) < 0))
 		return errno;
 	return steps_watch(s, s->fd);
+}
+
+int steps_detach(struct steps *s)
+{
+	const int fd = s->fd;
+
+	if (epoll_ctl(s->epoll_fd, EPOLL_CTL_DEL, fd, NULL) < 0)
+		return -1;
+	free(s->path);
+	s->path = NULL;
+	s->fd = -1;
+	return fd;
 }
 
 void steps_note_output(struct steps *s, int stream, int fd)

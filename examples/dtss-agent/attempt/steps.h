@@ -52,8 +52,10 @@ struct steps {
 };
 
 void steps_init(struct steps *s);
-/* Listens in place, for the account alone, and lets epoll_fd know. 0, or a positive errno. */
-int steps_open(struct steps *s, const char *place, const struct account *account, int epoll_fd);
+/* Listens in place, for the account alone. fd is a socket that already does, or -1. Returns 0 or a positive errno. */
+int steps_open(struct steps *s, const char *place, const struct account *account, int fd, int epoll_fd);
+/* Returns the listening socket, or -1. The caller then owns the socket and its file. */
+int steps_detach(struct steps *s);
 /* Records that fd is the task's stdout (stream 0) or stderr (stream 1). */
 void steps_note_output(struct steps *s, int stream, int fd);
 void steps_fini(struct steps *s, struct post_client *client);

@@ -50,6 +50,18 @@ START_TEST(a_task_gets_the_umask_along_with_the_environment)
 }
 END_TEST
 
+/* Every fourth task leaves a file, so the others can pass on their directories. */
+START_TEST(consecutive_tasks_share_no_steps_results_or_files)
+{
+	cli_shell(&c, &run,
+		  "dtss submit --wait --array 1-16 -- sh -ec '[ \"$(ls -A ${DTSS_RESULT%/*})\" = steps ]; "
+		  "[ $(dtss step --keep s -- echo $DTSS_TASK) = $DTSS_TASK ]; echo $DTSS_TASK >$DTSS_RESULT; "
+		  "[ $((DTSS_TASK % 4)) != 0 ] || : >$DTSS_RESULT.tmp; "
+		  "setsid sh -c \"cd ${DTSS_RESULT%/*}; while [ -S $DTSS_STEPS ]; do :; done; : >late\" &'");
+	ck_assert_msg(run.status == 0, "%s%s", run.out, run.err);
+}
+END_TEST
+
 static const struct {
 	const char *line, *warning;
 } skipped[] = {
@@ -106,6 +118,7 @@ Suite *suite_story_agent_shell(void)
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_test(tcase, another_user_can_open_the_standard_streams_by_name);
 	tcase_add_test(tcase, a_task_gets_the_umask_along_with_the_environment);
+	tcase_add_test(tcase, consecutive_tasks_share_no_steps_results_or_files);
 	tcase_add_loop_test(tcase, a_skipped_step_warns_if_its_output_is_missed, 0, sizeof skipped / sizeof skipped[0]);
 	tcase_add_loop_test(tcase, a_task_that_triggers_itself_is_named_in_the_log, 0, 2);
 	suite_add_tcase(suite, tcase);
