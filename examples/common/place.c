@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 #include "common/caller_env.h"
 #include "common/files.h"
@@ -40,6 +41,9 @@ static uint64_t place_number(uint64_t identity, const uint64_t *parts, size_t si
 
 int place_of(const char *path, struct place *ret_place)
 {
+	static _Thread_local uint64_t boot_id, machine_id;
+	static _Thread_local time_t read_at = -1;
+	const time_t now = time(NULL);
 	struct statx st;
 
 	if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &st) < 0)
@@ -47,9 +51,13 @@ int place_of(const char *path, struct place *ret_place)
 	uint64_t boot[] = { st.stx_dev_major, st.stx_dev_minor, st.stx_ino };
 	uint64_t host[] = { st.stx_ino, (uint64_t)st.stx_btime.tv_sec, st.stx_btime.tv_nsec };
 
-	ret_place->boot = place_number(place_identity("/proc/sys/kernel/random/boot_id"), boot, sizeof boot);
-	ret_place->host =
-		st.stx_mask & STATX_BTIME ? place_number(place_identity("/etc/machine-id"), host, sizeof host) : 0;
+	if (now != read_at || !boot_id || !machine_id) { /* An agent gets here twice for each task. */
+		boot_id = place_identity("/proc/sys/kernel/random/boot_id");
+		machine_id = place_identity("/etc/machine-id");
+		read_at = now;
+	}
+	ret_place->boot = place_number(boot_id, boot, sizeof boot);
+	ret_place->host = st.stx_mask & STATX_BTIME ? place_number(machine_id, host, sizeof host) : 0;
 	return 0;
 }
 

@@ -22,6 +22,9 @@
 #define CAPACITY_LOG_MS 60000                     /* between two warnings about tasks that could not be started */
 
 #define SPAWN_PATHS_MAX 64 /* directories of --path */
+#define SPAWN_IDLE_MAX 8   /* threads that wait to start another process */
+#define SPAWN_IDLE_S 2     /* until such a thread exits, so that an idle agent has none */
+#define OOM_COUNT_MS 20    /* tasks that start within this time share one reading of /proc/vmstat */
 #define HERE_SHOWN_MAX 120 /* bytes of a path in a remark on an attempt's end, which has others, too */
 #define CLOSER_FDS_MAX 32  /* removed directories that wait to be freed */
 #define TREE_DEPTH_MAX 256 /* of directories that a task left: each takes a descriptor while it is removed */

@@ -283,6 +283,8 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 	a->kin.cgroup[0] = a->kin.limited[CGROUP_MEMORY][0] = a->kin.limited[CGROUP_CPU][0] = '\0';
 	attempt_gone(all, a);
 	input_fini(&a->input, all->client);
+	if (a->outcome.cause == DTSS_CAUSE_OOM)
+		all->oom_stale_ns = 0; /* This kill must not count against the next task. */
 	a->state = ATTEMPT_DELIVERING;
 	attempt_collect(all, a, now);
 	if (a->reuse.is_possible)

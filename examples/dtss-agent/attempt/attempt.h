@@ -112,6 +112,8 @@ struct attempts {
 	const char *dir;                   /* each gets a directory in it */
 	const char *worker;                /* the name, as it stands in a URL */
 	uint64_t cache_bytes;              /* --cache-size */
+	uint64_t oom_kills;                /* of the whole machine */
+	uint64_t oom_stale_ns;             /* when that count must be read again */
 	int at_once;                       /* one does not start, or needs results first: the next step sees to it */
 };
 

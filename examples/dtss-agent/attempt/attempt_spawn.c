@@ -199,8 +199,20 @@ static int attempt_pipes(struct attempt *a)
 	return 0;
 }
 
+static uint64_t attempts_oom_kills(struct attempts *all)
+{
+	const uint64_t now_ns = dtss_now().mono_ns;
+
+	if (now_ns >= all->oom_stale_ns) {
+		all->oom_kills = machine_oom_kills();
+		all->oom_stale_ns = now_ns + OOM_COUNT_MS * NS_PER_MS;
+	}
+	return all->oom_kills;
+}
+
 static int attempt_fork(struct attempts *all, struct attempt *a)
 {
+	const uint64_t tick = kin_tick();
 	struct spawned s;
 	int err;
 
@@ -218,9 +230,9 @@ static int attempt_fork(struct attempts *all, struct attempt *a)
 	cgroup_close(a->spawn.cgroup_fds);
 	if (err)
 		return err;
-	a->oom_kills = machine_oom_kills(); /* It is read while the child prepares itself. */
+	a->oom_kills = attempts_oom_kills(all); /* It is read while the child prepares itself. */
 	a->kin.pid = s.pid;
-	a->kin.start = kin_start_of(s.pid);
+	a->kin.start = kin_start_since(s.pid, tick);
 	a->pidfd = s.pidfd;
 	a->exec_fd = s.exec_fd;
 	a->state = ATTEMPT_STARTING;

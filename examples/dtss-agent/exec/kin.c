@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 #include "common/files.h"
 #include "common/memory.h"
@@ -93,6 +94,25 @@ uint64_t kin_start_of(pid_t pid)
 	struct proc proc;
 
 	return proc_stat(pid, &proc) == 0 ? proc.start : 0;
+}
+
+uint64_t kin_tick(void)
+{
+	const uint64_t per_s = (uint64_t)sysconf(_SC_CLK_TCK);
+	struct timespec now = { 0 };
+
+	(void)clock_gettime(CLOCK_BOOTTIME, &now);
+	return (uint64_t)now.tv_sec * per_s + (uint64_t)now.tv_nsec * per_s / (1000 * NS_PER_MS);
+}
+
+/* If the tick has not changed, it is the start time. An emulated /proc may use another clock, so it must agree once. */
+uint64_t kin_start_since(pid_t pid, uint64_t tick)
+{
+	static int proc_agrees;
+	const uint64_t start = proc_agrees && kin_tick() == tick ? tick : kin_start_of(pid);
+
+	proc_agrees |= start == tick;
+	return start;
 }
 
 static int proc_compare(const void *a, const void *b)

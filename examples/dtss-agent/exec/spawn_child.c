@@ -51,12 +51,13 @@ static _Noreturn void child_fail_exec(const struct spawn *spawn, int fd)
 }
 
 /* Handlers, ignored signals and the mask are inherited; a task starts with none of ours. */
-static void child_signals(void)
+static void child_signals(const sigset_t *altered)
 {
 	sigset_t none;
 
-	for (int s = 1; s < NSIG; s++) /* KILL and STOP refuse: they are as they should be */
-		(void)signal(s, SIG_DFL);
+	for (int s = 1; s < NSIG; s++)
+		if (sigismember(altered, s) == 1)
+			(void)signal(s, SIG_DFL);
 	sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
 }
@@ -139,7 +140,7 @@ static void child_exec(const struct spawn *spawn)
 	errno = found;
 }
 
-void spawn_child_run(const struct spawn_child *c)
+void spawn_child_run(const struct spawn_child *c, const sigset_t *altered)
 {
 	const struct spawn *spawn = &c->spawn;
 	pid_t pid = getpid();
@@ -148,7 +149,7 @@ void spawn_child_run(const struct spawn_child *c)
 	if (write(c->exec_fd, &pid, sizeof pid) < 0)
 		_exit(126);
 	close(c->go[1]); /* else we would hold it open ourselves, and never see the agent die */
-	child_signals();
+	child_signals(altered);
 	if (setsid() < 0)
 		child_fail(c->exec_fd, SPAWN_FILES);
 	for (int i = CGROUP_GROUPS - 1; i >= 0; i--)

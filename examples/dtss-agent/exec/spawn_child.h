@@ -2,6 +2,7 @@
 #ifndef AGENT_SPAWN_CHILD_H
 #define AGENT_SPAWN_CHILD_H
 
+#include <signal.h>
 #include "dtss-agent/exec/spawn.h"
 
 /* What a process has until it runs a task. */
@@ -11,7 +12,7 @@ struct spawn_child {
 	int exec_fd;
 };
 
-/* Tells its pid on exec_fd. Ends in exec, or in the end of the process. */
-_Noreturn void spawn_child_run(const struct spawn_child *child);
+/* Reports its pid on exec_fd, and ends in exec or exit. altered has the signals that the agent ignores or handles. */
+_Noreturn void spawn_child_run(const struct spawn_child *child, const sigset_t *altered);
 
 #endif

@@ -67,7 +67,7 @@ int tree_remove(const char *path)
 static int tree_remove_empty(const char *path)
 {
 	int fd = open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-	int gone = rmdir(path) == 0 || errno == ENOENT;
+	int gone = (fd < 0 && errno == ENOENT) || rmdir(path) == 0 || errno == ENOENT;
 
 	closer_close(fd);
 	return gone;

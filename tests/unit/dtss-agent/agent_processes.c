@@ -96,6 +96,21 @@ START_TEST(a_process_whose_main_thread_has_exited_is_killed)
 }
 END_TEST
 
+START_TEST(the_clock_gives_the_same_start_time_as_proc)
+{
+	for (int i = 0; i < 40; i++) {
+		const uint64_t tick = kin_tick();
+		const pid_t pid = fork();
+
+		if (pid == 0)
+			_exit(0);
+		ck_assert_uint_eq(kin_start_since(pid, tick), kin_start_of(pid));
+		ck_assert_uint_eq(kin_start_since(pid, tick - 1), kin_start_of(pid));
+		ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
+	}
+}
+END_TEST
+
 START_TEST(agents_with_the_same_incarnation_never_share_a_group)
 {
 	char paths[3][CGROUP_PATH_MAX];
@@ -177,6 +192,7 @@ Suite *suite_unit_agent_processes(void)
 
 	tcase_add_loop_test(tcase, a_process_in_exec_or_fork_is_never_taken_for_gone, 0, 2);
 	tcase_add_test(tcase, a_process_whose_main_thread_has_exited_is_killed);
+	tcase_add_test(tcase, the_clock_gives_the_same_start_time_as_proc);
 	tcase_add_test(tcase, agents_with_the_same_incarnation_never_share_a_group);
 	tcase_add_test(tcase, nested_groups_are_emptied_and_removed);
 	tcase_add_test(tcase, an_orphan_outside_the_cgroup_is_left_alone);

@@ -111,6 +111,25 @@ START_TEST(what_fails_in_a_child_is_told_and_is_no_error_of_the_agent)
 }
 END_TEST
 
+/* The second round finds idle threads, but too few. */
+START_TEST(a_child_that_has_not_reached_exec_delays_no_other)
+{
+	char *argv[] = { "true", NULL }, *paths[] = { "/bin/true", NULL };
+	const struct account same = { 0 };
+	struct spawn spawn = spawn_of(argv, paths, &same, -1);
+	struct spawned children[2 * SPAWN_IDLE_MAX];
+	struct spawn_failure failure;
+	siginfo_t ended = { 0 };
+
+	for (int round = 0; round < 2; round++) {
+		for (int i = 0; i < 2 * SPAWN_IDLE_MAX; i++)
+			ck_assert_int_eq(spawn_fork(&spawn, &children[i]), 0);
+		for (int i = 2 * SPAWN_IDLE_MAX - 1; i >= 0; i--)
+			ck_assert_int_eq(let_go(&children[i], &ended, &failure), 0);
+	}
+}
+END_TEST
+
 /* Whoever may look into its memory must not find the agent's. */
 START_TEST(a_child_that_gives_up_rights_has_memory_of_its_own)
 {
@@ -139,6 +158,7 @@ Suite *suite_unit_agent_spawn(void)
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, a_process_enters_its_group);
 	tcase_add_test(tc, what_fails_in_a_child_is_told_and_is_no_error_of_the_agent);
+	tcase_add_test(tc, a_child_that_has_not_reached_exec_delays_no_other);
 	tcase_add_test(tc, a_child_that_gives_up_rights_has_memory_of_its_own);
 	return s;
 }
