@@ -27,6 +27,7 @@ struct settings {
 	char *queue_lists;             /* the values of all --queues options */
 	struct machine machine;
 	uint32_t slots; /* 0: one for each usable CPU */
+	uint32_t prefetch;
 	uint64_t grace_ms, file_quiet_ms;
 	int64_t cache_bytes;
 	const char *path;
@@ -58,6 +59,7 @@ struct agent_daemon {
 	struct post_client client;
 	struct finder finder;
 	struct journal journal;
+	char prefetch_tag[DTSS_TAG_LEN_MAX + 1];
 	char replaces[JOURNAL_ENDED_MAX][DTSS_TAG_LEN_MAX + 1]; /* tags that declare earlier agents dead, or empty */
 	struct guard guard;
 	struct capacity capacity;

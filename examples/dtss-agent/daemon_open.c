@@ -171,6 +171,8 @@ size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WOR
 	for (size_t i = JOURNAL_ENDED_MAX; i-- > 0;)
 		if (d->replaces[i][0] && count < DTSS_WORKER_TAGS_MAX - 5) /* Release and container tags matter more. */
 			tags[count++] = d->replaces[i];
+	if (d->settings->prefetch > 0 && count < DTSS_WORKER_TAGS_MAX - 6)
+		tags[count++] = d->prefetch_tag;
 	return count;
 }
 
@@ -402,6 +404,7 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings, c
 		return 1;
 	}
 	d->machine = settings->machine;
+	snprintf(d->prefetch_tag, sizeof d->prefetch_tag, DTSS_TAG_PREFETCH "%u", settings->prefetch);
 	capacity_init(&d->capacity, settings->slots ? settings->slots : machine_slots());
 	if ((rc = kernel_check()) != 0 || (rc = daemon_open_accounts(d)) != 0 || (rc = daemon_open_cgroups(d)) != 0 ||
 	    (rc = daemon_open_journal(d, base, saved)) != 0 || (rc = daemon_open_dir(d, base, saved != NULL)) != 0)

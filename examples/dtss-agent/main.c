@@ -257,6 +257,8 @@ static const struct option_def defs[] = {
 	{ "queues", "QUEUE,QUEUE", "run only tasks from these queues (default: all; repeatable)", .set = set_queues },
 	{ "slots", "NUMBER", "run up to NUMBER tasks at once (default: the number of usable CPUs)",
 	  OPTION_UINT(struct settings, slots, 1, DTSS_WORKER_TASKS_MAX) },
+	{ "prefetch", "NUMBER", "hold up to NUMBER short tasks in advance; 0 disables this (default: 32)",
+	  OPTION_UINT(struct settings, prefetch, 0, DTSS_PREFETCH_MAX) },
 	{ "resource", "NAME=AMOUNT",
 	  "offer a resource, e.g. licence=2; cpu, memory and gpu are detected automatically (repeatable)",
 	  .set = set_resource },
@@ -320,7 +322,7 @@ static const struct option_def defs[] = {
 
 static const struct option_group groups[] = {
 	{ "Connection", "server join token-file ca client-cert client-key name poll address" },
-	{ "Capacity", "slots queues tags resource enforce" },
+	{ "Capacity", "slots prefetch queues tags resource enforce" },
 	{ "Task execution", "user users allow-root secrets-dir work-dir cache-size path state-home grace file-quiet" },
 	{ "Containers", "container-engine allow-volume allow-host-network image-user pull-timeout" },
 	{ "Logging", "log-format log-file" },
@@ -544,6 +546,7 @@ static int prepare_process(struct settings *s, int argc, char **argv)
 int main(int argc, char **argv)
 {
 	struct settings settings = {
+		.prefetch = DTSS_PREFETCH_DEFAULT,
 		.grace_ms = DTSS_KILL_GRACE_MS_DEFAULT,
 		.file_quiet_ms = WATCH_QUIET_MS,
 		.cache_bytes = CACHE_BYTES_DEFAULT,

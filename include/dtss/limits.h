@@ -138,6 +138,11 @@
 #define DTSS_AGENT_REPORT_AGAIN_MS 1000 /* a report that was not acknowledged is not repeated sooner */
 #define DTSS_AGENT_SENT_MAX 64          /* heartbeats whose sending time is remembered; later answers renew nothing */
 
+/* Since 0.4: tasks that a worker holds beyond its slots. */
+#define DTSS_PREFETCH_DEFAULT 32 /* of dtss-agent */
+#define DTSS_PREFETCH_MAX 10000
+#define DTSS_PREFETCH_WAIT_MS 1000 /* A worker returns a task that has waited this long for a slot. */
+
 /* logs */
 #define DTSS_LOG_CHUNK_MAX 1048576                       /* one append */
 #define DTSS_LOG_STREAM_MAX 16777216                     /* live bytes of one stream of one attempt */

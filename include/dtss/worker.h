@@ -40,8 +40,8 @@ enum dtss_worker_kind {
 #define DTSS_TAG_ENFORCE                                                                                               \
 	"dtss:enforce" /* since 0.3: the worker limits tasks to the memory and CPUs that they request */
 
-/* Since 0.4. The agent transfers files. A task with uploads or artifacts requires it. */
-#define DTSS_TAG_FILES "dtss:files"
+#define DTSS_TAG_FILES "dtss:files" /* since 0.4: it transfers files, as tasks with uploads or artifacts require */
+#define DTSS_TAG_PREFETCH "dtss:prefetch:" /* since 0.4: then the number of tasks that it may hold beyond its slots */
 
 /* Since 0.4. The number of an earlier incarnation follows: the agent knows that all processes of that one have exited. */
 #define DTSS_TAG_REPLACES "dtss:replaces:"

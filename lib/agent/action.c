@@ -60,6 +60,7 @@ int dtss_agent_next_action(struct dtss_agent *a, struct dtss_agent_action *ret_a
 {
 	DTSS_ASSERT(a != NULL);
 	DTSS_ASSERT(ret_action != NULL);
+	agent_prefetch_fill(a);
 	if (!a->notice_reset && !a->notice_stale && a->agenda_first == NULL && !a->send)
 		return 0;
 	memset(ret_action, 0, sizeof *ret_action);

@@ -4,6 +4,7 @@
 
 #include <dtss/agent.h>
 #include <dtss/limits.h>
+#include "codec/prefetch.h"
 
 /*
  * An attempt on this worker.
@@ -62,6 +63,7 @@ struct agent_attempt {
 	uint8_t state;  /* enum agent_state */
 	uint8_t on_agenda;
 	uint8_t waits;      /* X6: an older attempt of the task has not ended yet */
+	uint8_t prefetched; /* It is QUEUED, and waits for a slot. */
 	uint8_t awaited;    /* a newer one was made to wait for it */
 	uint8_t given;      /* the driver knows it */
 	uint8_t stop_given; /* the driver was told to stop it */
@@ -183,6 +185,12 @@ struct dtss_agent {
 	struct agent_attempt *agenda_first;
 	struct agent_attempt *agenda_last;
 
+	/* prefetch.c; these follow from the tags and the attempts, so they are not saved */
+	uint32_t prefetch_max;
+	uint32_t prefetched;
+	uint64_t prefetch_from; /* No prefetched attempt has a lower fencing token. */
+	int has_offered;        /* 1: prefetch_max is or was above 0. */
+
 	uint64_t started_total;
 	uint64_t ended_total;
 	uint64_t fenced_total;
@@ -214,6 +222,7 @@ void agent_disown(struct dtss_agent *a, int force); /* every attempt: stopped, a
 uint64_t agent_ns_after(uint64_t from_ns, uint64_t ms); /* saturates below DTSS_NEVER */
 uint64_t agent_lease_term_ns(const struct dtss_agent *a, uint64_t from_ns, uint64_t lease_ms); /* SIGTERM */
 uint64_t agent_lease_kill_ns(uint64_t from_ns, uint64_t lease_ms);                             /* SIGKILL */
+uint64_t agent_attempt_deadline(const struct dtss_agent *a, const struct agent_attempt *t);
 void agent_deadlines(struct dtss_agent *a);
 uint64_t agent_deadline_next(const struct dtss_agent *a);
 
@@ -239,6 +248,15 @@ void agent_members_void(struct dtss_agent *a);               /* another leader o
 int agent_members_cover(const struct dtss_agent *a);         /* 1: the list covers an attempt that is assigned now */
 uint64_t agent_members_until_ns(const struct dtss_agent *a); /* the end of the grace period; 0: it has not begun */
 void agent_members_free(struct dtss_agent *a);
+
+/* prefetch.c */
+void agent_prefetch_configure(struct dtss_agent *a); /* The tags have changed. */
+void agent_prefetch_hold(struct dtss_agent *a, struct agent_attempt *t);
+void agent_prefetch_fill(struct dtss_agent *a);                  /* Gives the free slots to prefetched attempts. */
+void agent_prefetch_return(struct dtss_agent *a, uint64_t task); /* 0: of every task */
+void agent_prefetch_outcome(struct agent_attempt *t);
+void agent_prefetch_poll(struct dtss_agent *a);
+uint64_t agent_report_ns(const struct dtss_agent *a, uint32_t delay_ms); /* when a new report is due */
 
 /* last.c */
 int agent_recall(struct dtss_agent *a, const struct dtss_message *last); /* DTSS_E_INVALID, DTSS_E_NOMEM */

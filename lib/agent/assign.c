@@ -9,6 +9,7 @@
 struct agent_refusal {
 	uint32_t cause;
 	const char *detail;
+	int lacks_slot; /* 1: it is returned or, with cause NONE, prefetched. */
 };
 
 /* The run timeout is all that the engine needs to know of a specification. */
@@ -112,13 +113,15 @@ static void agent_assign_refuse(struct dtss_agent *a, struct agent_attempt *t, c
 	agent_spec_release(a, t);
 	t->outcome.cause = refusal->cause;
 	t->outcome.detail = refusal->detail;
+	if (refusal->lacks_slot)
+		agent_prefetch_outcome(t);
 	agent_attempt_insert(a, t);
 	agent_changed(a);
 	DTSS_ASSERT(t->spec == NULL);
 }
 
 /* X6, since 0.1.0: what is left of an older attempt of the task dies first. */
-static void agent_assign_accept(struct dtss_agent *a, struct agent_attempt *t)
+static void agent_assign_accept(struct dtss_agent *a, struct agent_attempt *t, int lacks_slot)
 {
 	size_t i;
 
@@ -133,7 +136,9 @@ static void agent_assign_accept(struct dtss_agent *a, struct agent_attempt *t)
 		a->attempts[i]->awaited = 1;
 		agent_stop(a, a->attempts[i], DTSS_CAUSE_LOST, 1);
 	}
-	if (!t->waits)
+	if (lacks_slot)
+		agent_prefetch_hold(a, t);
+	else if (!t->waits)
 		agent_agenda_add(a, t);
 }
 
@@ -141,15 +146,18 @@ static void agent_assign_accept(struct dtss_agent *a, struct agent_attempt *t)
 static int agent_assign_judge(struct dtss_agent *a, const struct dtss_message_assign *m, int waits,
 			      uint64_t *ret_timeout_ms, struct agent_refusal *ret_refusal)
 {
+	const int is_full = !waits && a->alive >= a->max_tasks && (a->prefetched > 0 || agent_used(a) >= a->max_tasks);
+	const int may_wait = a->has_offered && m->attempt == 1 && a->scheduler_release >= 4;
 	int result;
 
 	memset(ret_refusal, 0, sizeof *ret_refusal);
+	ret_refusal->lacks_slot = may_wait && (is_full || a->draining);
 	if (a->draining) {
 		ret_refusal->cause = DTSS_CAUSE_RELEASED;
 		ret_refusal->detail = "the worker is draining";
 		return 0;
 	}
-	if (!waits && a->alive >= a->max_tasks && agent_used(a) >= a->max_tasks) {
+	if (is_full && (!may_wait || a->max_tasks == 0 || a->prefetched >= a->prefetch_max)) {
 		ret_refusal->cause = DTSS_CAUSE_REJECTED;
 		ret_refusal->detail = "the worker has no free slot";
 		return 0;
@@ -201,12 +209,15 @@ int agent_assign(struct dtss_agent *a, const struct dtss_message_assign *m)
 		return DTSS_E_INVALID;
 	if (agent_assign_drops(a, m))
 		return 0;
-	if (a->count >= (size_t)a->max_tasks + DTSS_AGENT_UNACKED_MAX) {
+	if (a->count >= (size_t)a->max_tasks + a->prefetch_max + DTSS_AGENT_UNACKED_MAX) {
 		agent_follow(a, m->epoch);
 		a->fence_seen = m->fence; /* seen and not listed: rejected */
 		agent_changed(a);
 		return 0;
 	}
+	if (m->task.v <= a->task_max)
+		agent_prefetch_return(a, m->task.v); /* It has no slot that this attempt could take over. */
+	agent_prefetch_fill(a);
 	waits = agent_assign_waits(a, m);
 	if (agent_assign_judge(a, m, waits, &timeout_ms, &refusal) < 0 || agent_assign_alloc(a, m, &t) < 0)
 		return DTSS_E_NOMEM;
@@ -220,6 +231,6 @@ int agent_assign(struct dtss_agent *a, const struct dtss_message_assign *m)
 	if (refusal.cause != DTSS_CAUSE_NONE)
 		agent_assign_refuse(a, t, &refusal);
 	else
-		agent_assign_accept(a, t);
+		agent_assign_accept(a, t, refusal.lacks_slot);
 	return 0;
 }

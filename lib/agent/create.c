@@ -191,6 +191,7 @@ static void agent_defaults(struct dtss_agent *a, const struct dtss_agent_config 
 	a->heartbeat_ms = cfg->heartbeat_ms > 0 ? cfg->heartbeat_ms : DTSS_HEARTBEAT_MS_DEFAULT;
 	a->lease_ms = DTSS_LEASE_MS_DEFAULT;
 	a->answered_ns = -1;
+	agent_prefetch_configure(a);
 	DTSS_ASSERT(a->max_tasks > 0);
 }
 

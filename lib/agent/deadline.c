@@ -64,6 +64,10 @@ static uint64_t agent_term_ns(const struct dtss_agent *a, const struct agent_att
 		ns = t->timeout_ns;
 		*ret_cause = DTSS_CAUSE_TIMEOUT;
 	}
+	if (t->prefetched && agent_ns_after(t->assigned_ns, DTSS_PREFETCH_WAIT_MS) < ns) {
+		ns = agent_ns_after(t->assigned_ns, DTSS_PREFETCH_WAIT_MS);
+		*ret_cause = DTSS_CAUSE_RELEASED;
+	}
 	if (a->draining && a->drain_ns < ns) {
 		ns = a->drain_ns;
 		*ret_cause = DTSS_CAUSE_RELEASED;
@@ -78,7 +82,7 @@ static uint64_t agent_kill_ns(const struct dtss_agent *a, const struct agent_att
 	return t->kill_ns < lease_ns ? t->kill_ns : lease_ns;
 }
 
-static uint64_t agent_attempt_deadline(const struct dtss_agent *a, const struct agent_attempt *t)
+uint64_t agent_attempt_deadline(const struct dtss_agent *a, const struct agent_attempt *t)
 {
 	uint32_t cause;
 

@@ -193,4 +193,5 @@ void agent_heartbeat_make(struct dtss_agent *a)
 	memcpy(m->identity, a->identity, DTSS_IDENTITY_LEN);
 	m->reports = a->reports;
 	m->report_count = agent_heartbeat_reports(a);
+	agent_prefetch_poll(a);
 }

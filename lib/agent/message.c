@@ -33,7 +33,9 @@ static void agent_stop_message(struct dtss_agent *a, const struct dtss_message_s
 		return;
 	agent_follow(a, m->epoch);
 	t = agent_attempt_find(a, m->fence);
-	if (t != NULL && t->task.v == m->task.v) {
+	if (m->cause == DTSS_CAUSE_RELEASED) { /* S53: a recall stops nothing that has started. */
+		agent_prefetch_return(a, 0);
+	} else if (t != NULL && t->task.v == m->task.v) {
 		agent_stop(a, t, agent_stop_cause(m->cause), 0);
 	} else if (m->fence > a->fence_seen) {
 		a->fence_seen = m->fence;

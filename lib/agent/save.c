@@ -215,6 +215,9 @@ static int restore_attempts(struct wire_in *in, struct dtss_agent *a)
 			return DTSS_E_CORRUPT;
 		agent_agenda_add(a, t);
 	}
+	for (size_t i = 0; result == 0 && i < a->count; i++)
+		if (a->attempts[i]->state == AGENT_QUEUED && !a->attempts[i]->on_agenda && !a->attempts[i]->waits)
+			agent_prefetch_hold(a, a->attempts[i]);
 	return result;
 }
 

@@ -19,7 +19,7 @@ int dtss_agent_started(struct dtss_agent *a, struct dtss_time now, uint64_t fenc
 	a->started_total++;
 	if (t->timeout_ms > 0)
 		t->timeout_ns = agent_ns_after(a->now.mono_ns, t->timeout_ms);
-	agent_changed_by(a, agent_ns_after(a->now.mono_ns, a->start_delay_ms));
+	agent_changed_by(a, agent_report_ns(a, a->start_delay_ms));
 	DTSS_ASSERT(t->started && t->given);
 	return 0;
 }

@@ -42,7 +42,7 @@ void agent_end(struct dtss_agent *a, struct agent_attempt *t, uint32_t input)
 	if (t->orphan)
 		agent_acked(a, t);
 	else
-		agent_changed(a);
+		agent_changed_by(a, t->given ? agent_report_ns(a, 0) : a->now.mono_ns);
 }
 
 static void agent_stop_queued(struct dtss_agent *a, struct agent_attempt *t, uint32_t cause)
@@ -51,6 +51,10 @@ static void agent_stop_queued(struct dtss_agent *a, struct agent_attempt *t, uin
 	DTSS_ASSERT(!t->given);
 	t->outcome.cause = cause;
 	t->outcome.detail = "it was stopped before it was started";
+	if (t->prefetched)
+		agent_prefetch_outcome(t);
+	a->prefetched -= t->prefetched;
+	t->prefetched = 0;
 	agent_end(a, t, AGENT_IN_TERM);
 }
 

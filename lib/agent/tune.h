@@ -12,5 +12,8 @@ void agent_retag(struct dtss_agent *a, struct dtss_time now, const char **tags, 
 void agent_delay_starts(struct dtss_agent *a, uint32_t ms);
 /* Replaces the outcome of an attempt whose report the scheduler has not applied, and reports it again. */
 void agent_amend(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome);
+uint32_t agent_prefetched(const struct dtss_agent *a); /* the number of attempts that wait for a slot */
+/* Starts the first of them, for a driver that has a free slot but has not yet reported the last end. Returns 1, or 0. */
+int agent_prefetch_pull(struct dtss_agent *a, struct dtss_time now);
 
 #endif

@@ -287,6 +287,16 @@ struct health {
 	int64_t trial_wall_ns;
 };
 
+/* Volatile; see dispatch/prefetch.c. */
+struct prefetch {
+	uint32_t max;   /* from the worker's tags */
+	uint32_t count; /* of its leases, those that are prefetched and unstarted */
+	uint32_t pace;
+	uint32_t is_listed; /* in dtss_sched.prefetching */
+	uint64_t period;    /* in which the pace was updated */
+	struct worker *next;
+};
+
 #define WORKER_SAID 112 /* what most say is shorter */
 
 /*
@@ -323,6 +333,7 @@ struct worker {
 	uint64_t last_seen_ns; /* mono */
 	int64_t last_seen_wall_ns, skew_ns;
 	char said[WORKER_SAID]; /* as in its shape; empty: too long for here */
+	struct prefetch prefetch;
 	struct health health;
 	struct worker_shape shape;
 	struct worker *lower, *higher, *prev, *next; /* in the roster */
@@ -417,7 +428,8 @@ struct dtss_sched {
 	struct fair_state fair;
 	struct worker *improved;
 	struct worker *paused;
-	struct map avoiders; /* see dispatch/avoid.c */
+	struct worker *prefetching; /* empty between ticks */
+	struct map avoiders;        /* see dispatch/avoid.c */
 	struct avoiders *first_avoiders;
 	size_t avoiding; /* tasks with an avoid_ns */
 	struct task *resolving_head, *resolving_tail;

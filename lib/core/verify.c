@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/flow/flow.h"
 #include "core/dispatch/fair.h"
+#include "core/dispatch/prefetch.h"
 
 /* Every invariant of the engine, by the identifier it has in dtss_failure_model(7). since: 0.1 */
 struct verify {
@@ -156,12 +157,13 @@ static void verify_tasks(const struct dtss_sched *s, struct verify *v)
 
 static void verify_worker(const struct dtss_sched *s, const struct worker *w, struct verify *v)
 {
-	uint32_t leased = 0, running = 0, i;
+	uint32_t leased = 0, running = 0, prefetched = 0, i;
 	uint64_t taken[DTSS_RESOURCES_MAX] = { 0 };
 	const struct task *t;
 
 	for (t = w->live; t; t = t->tries->next_live) {
 		leased++;
+		prefetched += task_live(t) && prefetch_unstarted(task_live(t));
 		running += task_live(t) && task_live(t)->incarnation == w->incarnation;
 		verify(v, task_live(t) && task_live(t)->worker == w, "S23",
 		       "an active attempt must be listed under its own worker", t->ready.id, w->number);
@@ -175,7 +177,8 @@ static void verify_worker(const struct dtss_sched *s, const struct worker *w, st
 	}
 	verify(v, !w->reserved_for || w->reserved_for->ready.starved, "L4",
 	       "a worker may be reserved only for a starved task", 0, w->number);
-	verify(v, leased == w->leased, "S23", "a worker's lease count must be correct", 0, w->number);
+	verify(v, leased == w->leased && prefetched == w->prefetch.count, "S23",
+	       "a worker's lease count must be correct", 0, w->number);
 	verify(v, !w->away || (leased && s->absence.wait_ms), "S29",
 	       "a worker awaited after downtime must hold a lease", 0, w->number);
 	verify(v, running <= w->most_tasks, "S13", "a worker must not have more leases than slots", 0, w->number);

@@ -161,7 +161,7 @@ static int end_report(struct hub *h, struct hub_end *end)
 		return DTSS_E_CLOSED;
 	}
 	rc = end_add(h, end);
-	if (h->prefetch > 0 && h->takes > 0)
+	if (dtss_private_prefetched(h->node) > 0)
 		hub_turn_by(h, dtss_now().mono_ns + HUB_GATHER_NS);
 	else
 		hub_turn(h);

@@ -253,14 +253,12 @@ int hub_queues(struct hub *hub, const char *const *queues, size_t count);
 /* Before the worker has had slots: returns 1 if the scheduler accepts it, 0 if that is not known yet, or an error. */
 int hub_admit(struct hub *hub);
 /*
- * Sets the number of slots, the number of extra attempts to prefetch and, unless tags is NULL, the worker's tags. With no
- * slots, prefetched attempts are released.
+ * Sets the number of slots and, unless tags is NULL, the worker's tags. With no slots, unstarted attempts are released.
  *
  * retiring is 0, or the fencing token of the attempt that the caller reports next. That attempt keeps an extra slot until
  * its outcome is sent. Giving up its slot earlier would reject an assignment that is on its way, and giving it up later
  * would let the scheduler fill it.
  */
-int hub_slots(struct hub *hub, uint32_t slots, uint32_t prefetch, const char *const *tags, size_t tag_count,
-	      uint64_t retiring);
+int hub_slots(struct hub *hub, uint32_t slots, const char *const *tags, size_t tag_count, uint64_t retiring);
 
 #endif

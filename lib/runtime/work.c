@@ -107,7 +107,8 @@ void hub_turn_takes(struct hub *h, struct dtss_time now)
 	struct hub_work *work;
 	int rc = 0;
 
-	while (h->works && (h->slots == 0 || h->taking + h->prefetch > h->takes)) {
+	while (h->works && (h->slots == 0 || h->taking > h->takes)) {
+		dtss_private_pull(h->node, now);
 		rc = dtss_node_take(h->node, now, &taken);
 		hub_turn_events(h);
 		if (rc != 1)
@@ -145,6 +146,12 @@ int hub_take(struct hub *h, int timeout_ms, struct hub_work **ret_work)
 		return DTSS_E_CLOSED;
 	h->taking++;
 	work_drop_unwanted(h);
+	if (h->takes == 0 && dtss_private_prefetched(h->node) > 0) {
+		const struct dtss_time now = dtss_now();
+
+		hub_turn_takes(h, now);
+		hub_turn_by(h, now.mono_ns + HUB_GATHER_NS);
+	}
 	if (h->takes == 0)
 		hub_turn(h);
 	while (h->takes == 0 && h->slots > 0 && h->take_error == 0 && !h->closing && rc == 0 && timeout_ms > 0)
@@ -253,7 +260,7 @@ int hub_resize(struct hub *h, struct dtss_time now)
 
 	if (h->is_serial && usable > 0)
 		return dtss_node_slots(h->node, now, 1);
-	return dtss_node_slots(h->node, now, usable > 0 ? usable + h->retiring + (uint32_t)h->prefetch : 0);
+	return dtss_node_slots(h->node, now, usable > 0 ? usable + h->retiring : 0);
 }
 
 void hub_abandon(struct hub *h, struct dtss_time now)
@@ -280,8 +287,7 @@ int hub_admit(struct hub *h)
 }
 
 /* Tags and slots change under one lock, so the scheduler learns of both in the same heartbeat. */
-int hub_slots(struct hub *h, uint32_t slots, uint32_t prefetch, const char *const *tags, size_t tag_count,
-	      uint64_t retiring)
+int hub_slots(struct hub *h, uint32_t slots, const char *const *tags, size_t tag_count, uint64_t retiring)
 {
 	int rc;
 
@@ -289,7 +295,6 @@ int hub_slots(struct hub *h, uint32_t slots, uint32_t prefetch, const char *cons
 		return DTSS_E_CLOSED;
 	h->works |= slots > 0;
 	h->slots = slots;
-	h->prefetch = slots > 0 ? (int)prefetch : 0;
 	if (retiring != 0) {
 		h->retiring++;
 		h->retiring_fence = retiring;

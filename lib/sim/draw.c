@@ -106,6 +106,12 @@ int draw_is_fair(const struct sim *s)
 	return !s->cfg.sched && s->sched_cfg.seed % 4 == 3;
 }
 
+/* In one run of seven, few workers get bursts of short tasks, and prefetch them. This is not drawn either. */
+int draw_is_brief(const struct sim *s)
+{
+	return !s->cfg.sched && !s->sweep.on && s->sched_cfg.seed % 7 == 5;
+}
+
 static void draw_config(struct sim *s)
 {
 	static const uint64_t leases_ms[] = { 30000, 10000, 5000, 2000 };
@@ -169,6 +175,8 @@ void draw_all(struct sim *s)
 	draw_enabled_faults(s);
 	s->worker_count =
 		draw_up_to(s, cfg->workers_max, 1 + (uint32_t)sim_choose(s, DTSS_SIM_WORKERS_MAX)); /* often few */
+	if (draw_is_brief(s))
+		s->worker_count = 1 + (s->worker_count - 1) % 3;
 	if (s->sweep.on)
 		s->worker_count = SIM_WORKERS_MAX;
 	s->client_count = draw_up_to(s, cfg->clients_max, SIM_CLIENTS_MAX);

@@ -357,6 +357,13 @@
 	X(SIM_PROBE_RUN_AWAITED, "a task continued after the run of another schedule")                                 \
 	X(SIM_PROBE_RUN_GIVEN_UP, "a task gave up waiting for a run")
 
+#define SIM_PROBE_PREFETCH_MAP(X)                                                                                      \
+	X(SIM_PROBE_PREFETCHED, "a task was prefetched")                                                               \
+	X(SIM_PROBE_PREFETCH_RECALLED, "a prefetched task was recalled")                                               \
+	X(SIM_PROBE_PREFETCH_RETURNED, "a prefetched task was returned")                                               \
+	X(SIM_PROBE_PREFETCH_CANCELLED, "a prefetched task was cancelled before its start")                            \
+	X(SIM_PROBE_PREFETCH_LOST, "a prefetched task was lost with its worker")
+
 #define SIM_PROBE_MAP(X)                                                                                               \
 	SIM_PROBE_TASK_MAP(X)                                                                                          \
 	SIM_PROBE_ATTEMPT_MAP(X)                                                                                       \
@@ -366,7 +373,8 @@
 	SIM_PROBE_CLUSTER_MAP(X)                                                                                       \
 	SIM_PROBE_LIMIT_MAP(X)                                                                                         \
 	SIM_PROBE_RUN_MAP(X)                                                                                           \
-	SIM_PROBE_FLOW_MAP(X)
+	SIM_PROBE_FLOW_MAP(X)                                                                                          \
+	SIM_PROBE_PREFETCH_MAP(X)
 
 enum sim_probe {
 #define SIM_PROBE_ENUM(name, text) name,

@@ -38,7 +38,9 @@ static struct sim_proc *proc_find(struct sim_worker *w, uint64_t fence)
 /* How it will end, if nobody stops it. */
 static void proc_draw(struct sim *s, struct sim_proc *p, uint64_t tenths)
 {
-	p->end_ns = s->true_ns + (1 + sim_choose(s, 2 * tenths + 1)) * PROC_TENTH_NS;
+	const uint64_t unit_ns = draw_is_brief(s) && p->fence % 12 != 0 ? SIM_MS / 4 : PROC_TENTH_NS;
+
+	p->end_ns = s->true_ns + (1 + sim_choose(s, 2 * tenths + 1)) * unit_ns;
 	p->cause = DTSS_CAUSE_EXIT;
 	if (sim_fault(s, DTSS_SIM_FAULT_FAILS))
 		p->exit_code = 1 + (int32_t)sim_choose(s, 3);

@@ -63,7 +63,7 @@ static void worker_create(struct sim *s, uint32_t index, const void *saved, size
 	static const char *const preferences[] = { "dtss:prefers:5", "dtss:prefers:12", "dtss:prefers:30" };
 	struct sim_worker *w = &s->workers[index];
 	struct dtss_resource gpus = { "gpu", w->gpus };
-	const char *tags[sizeof w->tags / sizeof w->tags[0] + 2];
+	const char *tags[sizeof w->tags / sizeof w->tags[0] + 3];
 	struct dtss_agent_config cfg;
 
 	memset(&cfg, 0, sizeof cfg);
@@ -85,6 +85,8 @@ static void worker_create(struct sim *s, uint32_t index, const void *saved, size
 		tags[cfg.tag_count++] = DTSS_TAG_FILES;
 	if (w->replaces[0])
 		tags[cfg.tag_count++] = w->replaces;
+	if (draw_is_brief(s) && worker_release(s, index) >= 4)
+		tags[cfg.tag_count++] = JUDGE_PREFETCH_TAG;
 	cfg.max_tasks = w->slots;
 	cfg.resources = &gpus;
 	cfg.resource_count = w->gpus ? 1 : 0;
@@ -135,6 +137,8 @@ void worker_init(struct sim *s, uint32_t index)
 
 	snprintf(w->name, sizeof w->name, "w%u", (unsigned)index);
 	w->slots = 1 + (uint32_t)sim_choose(s, SIM_SLOTS_MAX);
+	if (draw_is_brief(s))
+		w->slots = 1 + w->slots / SIM_SLOTS_MAX;
 	/* the first has every tag, and GPUs, so that all work can be done */
 	w->gpus = index == 0 ? 2 : (uint32_t)sim_choose(s, 3);
 	w->tag_count = index == 0 ? 2 : (size_t)sim_choose(s, 2);

@@ -94,6 +94,7 @@ static void story_make_answer(struct agent_story *s, struct dtss_message *messag
 	m->away_ms = s->away_ms;
 	m->orphan_ms = s->orphan_ms;
 	m->members = s->members;
+	m->release = s->release;
 	m->members_version = s->members_version;
 	m->grace_ms = s->grace_ms;
 }

@@ -32,7 +32,8 @@ struct agent_story {
 	const char *members;
 	uint64_t members_version;
 	uint64_t grace_ms;
-	uint64_t heard;   /* the heartbeat that assignments name; 0: none */
+	uint64_t heard; /* the heartbeat that assignments name; 0: none */
+	uint32_t release;
 	uint8_t identity; /* every byte of it */
 	int answers;      /* 1: every heartbeat is answered at once, with all acknowledgements */
 	int quiet;        /* 1: nothing is written, for stories of thousands */

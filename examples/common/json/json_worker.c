@@ -45,6 +45,7 @@ int json_tag_is_own(const char *tag)
 	       strncmp(tag, DTSS_TAG_TAKES, sizeof DTSS_TAG_TAKES - 1) == 0 || dtss_tag_is_queue(tag) ||
 	       strcmp(tag, DTSS_TAG_SECRETS) == 0 || strcmp(tag, DTSS_TAG_FILES) == 0 ||
 	       strcmp(tag, DTSS_TAG_ENFORCE) == 0 || container_word(tag) ||
+	       strncmp(tag, DTSS_TAG_PREFETCH, sizeof DTSS_TAG_PREFETCH - 1) == 0 ||
 	       strncmp(tag, DTSS_TAG_REPLACES, sizeof DTSS_TAG_REPLACES - 1) == 0;
 }
 

@@ -1048,7 +1048,7 @@ class Queue:
 
         threads     number of threads that run jobs
         processes   number of child processes, each running one job at a time; required for tasks with a timeout
-        prefetch    number of extra jobs to fetch in advance, which speeds up very short jobs
+        prefetch    maximum number of jobs to hold in advance, which speeds up very short jobs
         until_idle  also return when no jobs are left
         queues      run only jobs of these queues (default: all queues)
         tags        also run jobs that require these tags

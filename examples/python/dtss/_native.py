@@ -545,9 +545,9 @@ class Hub:
     def grace_ms(self) -> int:
         return _ok(_lib.hub_grace_ms(self._hub))
 
-    def slots(self, slots: int, prefetch: int, tags: Optional[List[str]], retiring: int) -> None:
+    def slots(self, slots: int, tags: Optional[List[str]], retiring: int) -> None:
         names = None if tags is None else strings(tags)
-        _ok(_lib.hub_slots(self._hub, slots, prefetch, names, len(tags or ()), retiring))
+        _ok(_lib.hub_slots(self._hub, slots, names, len(tags or ()), retiring))
 
     def steps(self, work: Work) -> List[Tuple[str, bytes]]:
         return [(step.name, step.payload) for step in self._list(_lib.hub_steps, work.task)]

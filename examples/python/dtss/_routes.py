@@ -17,7 +17,7 @@ from . import _declared as c
 from . import _inputs, _options
 from ._attempt import log
 from ._native import Error, Hub, Work
-from ._slots import PREFERRED_MAX
+from ._slots import PREFERRED_MAX, Offer
 
 if TYPE_CHECKING:
     from . import Queue
@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 TAKES_TAGGED = "dtss:takes:tagged"
 TAKES_PAYLOADS = "dtss:takes:payloads"  # Jobs of raw tasks require no tag.
 PREFERS = "dtss:prefers:"
+PREFETCH = "dtss:prefetch:"
 TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - PREFERRED_MAX - 9  # Three each for the release and containers; TAKES_*; _inputs.
 OWN_TAGS_MAX = 32
 READY = 1 << c.DTSS_TASK_READY
@@ -55,9 +56,10 @@ class Routes:
         self._warned: Set[str] = set()
         self._modules = {name.rpartition(".")[0] for name in queue.tasks}
 
-    def advertised(self, preferred: Iterable[int]) -> List[str]:
+    def advertised(self, offer: Offer) -> List[str]:
         takes = [TAKES_PAYLOADS if self.raw else TAKES_TAGGED] if self.shared else []
-        return self.tags + self.own + takes + [f"{PREFERS}{job}" for job in preferred]
+        wanted = [f"{PREFETCH}{offer.prefetch}"] if offer.prefetch else [f"{PREFERS}{job}" for job in offer.preferred]
+        return self.tags + self.own + takes + wanted
 
     def runs(self, name: str) -> bool:
         task = self.queue.tasks.get(name)

@@ -84,24 +84,19 @@ class Slots:
         self.waits.pop(work.fence, None)
 
     def pop_startable(self) -> Optional[Work]:
-        """A job beyond the prefetch limit means that the scheduler had no awaited job for a lent slot. It runs too."""
+        """An unrelated job means that the scheduler had no awaited job for a lent slot. It runs too."""
         if not self.pending or not self.free():
             return None
         work = next(filter(self._is_awaited, self.pending.values()), None)
         if work is None and not self.stopping:
-            if len(self.pending) > self.prefetch:
-                self.ready = []
-            elif not self.unreserved():
-                return None
+            self.ready = []
             work = next(iter(self.pending.values()))
         return work and self.pending.pop(work.fence)
 
     def pop_surplus(self) -> List[Work]:
         """Return the jobs that this worker will not start soon."""
-        if len(self.pending) <= self.prefetch and not self.stopping:
-            return []
         unrelated = [work for work in self.pending.values() if not self._is_awaited(work)]
-        return [self.pending.pop(work.fence) for work in unrelated[0 if self.stopping else self.prefetch:]]
+        return [self.pending.pop(work.fence) for work in unrelated]
 
     def offer(self) -> Offer:
         if not self.waits:
@@ -109,7 +104,7 @@ class Slots:
             return Offer(0, 0) if self.stopping else Offer(slots, self.prefetch)
         wanted = [job for job in self.ready if job not in self.seen][:min(self.free(), PREFERRED_MAX)]
         slots = len(self.started) + max(self.unreserved(), len(wanted))
-        return Offer(slots, 0 if self.stopping else self.prefetch, tuple(wanted))
+        return Offer(slots, 0, tuple(wanted))  # Prefetched jobs would take the lent slots.
 
     def begin_wait(self, fence: int, job: int) -> None:
         if fence in self.started:

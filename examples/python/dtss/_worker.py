@@ -184,9 +184,9 @@ class Worker:
     def _offer(self, ending: int = 0) -> None:
         """`ending` is the fencing token of an attempt whose outcome is reported next."""
         offer, tags = self.slots.offer(), self._routes.tags
-        same_tags = tags is self._tags and offer.preferred == self._offered.preferred
+        same_tags = tags is self._tags and offer[1:] == self._offered[1:]
         if offer != self._offered or not same_tags:
-            self.hub.slots(offer.slots, offer.prefetch, None if same_tags else self._routes.advertised(offer.preferred),
+            self.hub.slots(offer.slots, None if same_tags else self._routes.advertised(offer),
                            ending if offer.slots < self._offered.slots else 0)
             self._offered, self._tags = offer, tags
 

@@ -2,6 +2,7 @@
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/fair.h"
 #include "core/dispatch/prefer.h"
+#include "core/dispatch/prefetch.h"
 
 /*
  * Each requirement has its own ready queues, so a task that fits nowhere blocks nobody else. Requirements with waiting
@@ -162,7 +163,7 @@ void dispatch_improved(struct dtss_sched *s, struct worker *w)
 {
 	DTSS_ASSERT(!w->gone);
 	DTSS_ASSERT(!w->improved || s->improved != NULL);
-	if (!s->parked && !s->avoiding && !prefer_any(w))
+	if (!s->parked && !s->avoiding && !prefetch_active(w) && !prefer_any(w))
 		return;
 	s->due_at_once = 1;
 	if (w->improved)
@@ -221,6 +222,7 @@ static void dispatch_unpark(struct dtss_sched *s)
 	while ((improved = s->improved) != NULL) {
 		s->improved = improved->next_improved;
 		improved->improved = 0;
+		prefetch_visit(s, improved);
 	}
 	DTSS_ASSERT(s->improved == NULL);
 }
@@ -254,6 +256,8 @@ int dispatch_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	if (s->stamp == UINT32_MAX)
 		dispatch_renumber(s);
 	attempt_grant(s, now, t, w);
+	if (w->prefetch.max)
+		prefetch_visit(s, w);
 	*budget -= 1;
 	return 0;
 }
@@ -309,7 +313,7 @@ int dispatch_run(struct dtss_sched *s, struct dtss_time now, size_t *budget)
 			break;
 		error = w ? dispatch_grant(s, now, w->reserved_for, w, budget) : dispatch_step(s, now, budget);
 	}
-	return error;
+	return prefetch_run(s, now, error ? &(size_t){ 0 } : budget) != 0 ? DTSS_E_NOMEM : error;
 }
 
 int dispatch_pending(const struct dtss_sched *s)

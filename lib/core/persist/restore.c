@@ -156,9 +156,13 @@ static int restore_worker(struct dtss_sched *s, struct wire_in *in)
 	restore_worker_fields(s, w, in);
 	count = wire_get_count(in, UINT32_MAX, 8);
 	ids = wire_get_bytes(in, count * 8);
-	news = wire_get_news(in, SNAPSHOT_WORKER_AWAY | SNAPSHOT_WORKER_HEALTH);
+	news = wire_get_news(in, SNAPSHOT_WORKER_AWAY | SNAPSHOT_WORKER_HEALTH | SNAPSHOT_WORKER_PACE);
 	if (news & SNAPSHOT_WORKER_HEALTH)
 		health_snapshot_get(in, s, w);
+	if (news & SNAPSHOT_WORKER_PACE) {
+		w->prefetch.pace = wire_get32(in);
+		w->prefetch.period = wire_get64(in);
+	}
 	error = in->failed ? DTSS_E_CORRUPT : absence_restore(s, w, count, (news & SNAPSHOT_WORKER_AWAY) != 0);
 	if (!error)
 		error = restore_live(s, w, ids, count);

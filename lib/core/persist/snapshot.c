@@ -160,9 +160,14 @@ static void snapshot_put_worker(struct wire_out *out, const struct worker *w)
 	wire_put32(out, w->leased);
 	for (t = w->live; t; t = t->tries->next_live)
 		wire_put64(out, t->ready.id);
-	wire_put_news(out, (w->away ? SNAPSHOT_WORKER_AWAY : 0) | health);
+	wire_put_news(out,
+		      (w->away ? SNAPSHOT_WORKER_AWAY : 0) | health | (w->prefetch.pace ? SNAPSHOT_WORKER_PACE : 0));
 	if (health)
 		health_snapshot_put(out, w);
+	if (w->prefetch.pace) {
+		wire_put32(out, w->prefetch.pace);
+		wire_put64(out, w->prefetch.period);
+	}
 }
 
 static int snapshot_worker_state(struct dtss_sched *s, struct dtss_snapshot *c, const void **ret_piece, size_t *ret_len)
@@ -178,7 +183,7 @@ static int snapshot_worker_state(struct dtss_sched *s, struct dtss_snapshot *c, 
 		return 0;
 	}
 	if (snapshot_begin(s, &out, SNAPSHOT_WORKER,
-			   w->name->len + 192 + HEALTH_SNAPSHOT_BYTES + (size_t)w->leased * 8) != 0)
+			   w->name->len + 204 + HEALTH_SNAPSHOT_BYTES + (size_t)w->leased * 8) != 0)
 		return DTSS_E_NOMEM;
 	snapshot_put_worker(&out, w);
 	c->at--;

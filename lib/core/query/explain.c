@@ -8,6 +8,7 @@
 #include "base/sentence.h"
 #include "core/dispatch/takes.h"
 #include "core/dispatch/avoid.h"
+#include "core/dispatch/prefetch.h"
 
 /* Why does it not run? One sentence. */
 
@@ -332,6 +333,8 @@ static void explain_attempt(const struct dtss_sched *s, const struct task *t, st
 			t->state == DTSS_TASK_RUNNING ? "" : ", which has not yet confirmed the start");
 	if (t->state == DTSS_TASK_RUNNING)
 		explain_silence(s, t, now, out);
+	else if (prefetch_unstarted(a))
+		sentence_add(out, "; the task was prefetched, and is waiting there for a free slot");
 	else if (t->lane->requirement->container)
 		sentence_add(out, "; if it is pulling the image, the task's stderr shows the progress");
 	explain_preference(s, t, out);

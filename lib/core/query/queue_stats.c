@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/driver.h"
 #include "core/engine.h"
+#include "core/dispatch/prefetch.h"
 
 /*
  * What is counted as it happens, for monitors. It is no part of what is stored, and decides nothing.
@@ -89,7 +90,7 @@ void tally_move(struct dtss_time now, struct task *t, uint32_t from, uint32_t to
 	stats->tasks[to]++;
 	t->queue->counts[from] -= from != DTSS_TASK_NEW;
 	t->queue->counts[to]++;
-	if (to == DTSS_TASK_LEASED)
+	if (to == DTSS_TASK_LEASED && !prefetch_unstarted(task_live(t)))
 		tally_span(&stats->waits, (uint32_t)(tally_ms(now.mono_ns) - t->ready_ms) * NS_PER_MS);
 	if (to == DTSS_TASK_READY)
 		t->ready_ms = tally_ms(now.mono_ns);
@@ -99,7 +100,10 @@ void tally_started(struct dtss_sched *s, struct dtss_time now, const struct task
 {
 	DTSS_ASSERT(t->tries != NULL);
 	DTSS_ASSERT(task_live(t));
-	tally_span(&s->attempt_stats.starts, now.mono_ns - t->tries->phase_ns);
+	if (prefetch_unstarted(task_live(t))) /* It has waited for a slot until now. */
+		tally_span(&t->queue->tally->stats.waits, (uint32_t)(tally_ms(now.mono_ns) - t->ready_ms) * NS_PER_MS);
+	else
+		tally_span(&s->attempt_stats.starts, now.mono_ns - t->tries->phase_ns);
 }
 
 void tally_attempt(struct dtss_sched *s, const struct dtss_outcome *o)

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/control.h"
 #include "core/dispatch/decline.h"
 #include "core/dispatch/fair.h"
 #include "core/engine.h"
@@ -7,6 +8,7 @@
 #include "core/task/snooze.h"
 #include "core/dispatch/avoid.h"
 #include "core/worker/health.h"
+#include "core/dispatch/prefetch.h"
 
 int attempt_reserve(struct dtss_sched *s, struct task *t, uint32_t count)
 {
@@ -85,6 +87,7 @@ void attempt_link(struct dtss_sched *s, struct task *t, struct worker *w)
 		w->live->tries->link_live = &r->next_live;
 	w->live = t;
 	w->leased++;
+	w->prefetch.count += (uint32_t)prefetch_unstarted(task_live(t));
 	fair_count_running(s, t, 1);
 	attempt_account(&w->shape, t->lane->requirement, 1);
 	if (task_limited(t))
@@ -99,6 +102,7 @@ void attempt_unlink(struct dtss_sched *s, struct task *t, struct worker *w)
 	DTSS_ASSERT(w->leased > 0);
 	task_unlink_live(t);
 	w->leased--;
+	w->prefetch.count -= (uint32_t)prefetch_unstarted(task_live(t));
 	fair_count_running(s, t, -1);
 	if (task_limited(t))
 		limit_running(s, t, -1);
@@ -110,6 +114,21 @@ void attempt_unlink(struct dtss_sched *s, struct task *t, struct worker *w)
 		dispatch_improved(s, w);
 }
 
+/* Stores find an attempt's output and steps by the fencing token in its record, so an attempt that has any must stay. */
+static void attempt_overwrite(struct dtss_sched *s, struct task *t)
+{
+	const struct attempt *a = &t->tries->at[t->attempt_count - 1];
+
+	if (!prefetch_returned(t) && !(snooze_was_last(t) && control_is_replaceable(a->cause, a->err)))
+		return;
+	if (prefetch_returned(t) && task_kin(t)->array)
+		t->kin->array->started--;
+	intern_put(&s->names, &s->mem, a->worker_name);
+	if (a->detail)
+		sched_free(s, a->detail, strlen(a->detail) + 1);
+	t->attempt_count--;
+}
+
 void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, struct worker *w)
 {
 	struct tries *r = t->tries;
@@ -118,12 +137,12 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 
 	DTSS_ASSERT(t->state == DTSS_TASK_READY);
 	DTSS_ASSERT(t->attempt_count < r->cap);
-	DTSS_ASSERT(worker_used(w) < w->max_tasks); /* S13 */
+	DTSS_ASSERT(worker_used(w) < w->max_tasks + w->prefetch.max); /* S13 */
 	if (task_limited(t))
 		limit_charge(s, now, t);
 	wall_note(s, now, t);
-	if (snoozed)
-		snooze_drop(s, t);
+	if (t->attempt_count)
+		attempt_overwrite(s, t);
 	a = &r->at[t->attempt_count];
 	memset(a, 0, sizeof *a);
 	a->fence = ++s->meta.fence; /* S6 */
@@ -133,6 +152,10 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	w->name->refs++;
 	a->granted_ns = now.wall_ns;
 	a->state = DTSS_ATTEMPT_LEASED;
+	if (w->leased >= w->max_tasks) {
+		a->err = OUTCOME_PREFETCHED;
+		w->most_tasks = w->most_tasks > w->leased ? w->most_tasks : w->leased + 1;
+	}
 	if (t->attempt_count++ && !snoozed)
 		s->meta.retries++;
 	s->meta.grants++;
@@ -251,6 +274,11 @@ static void attempt_decide(struct dtss_sched *s, struct dtss_time now, struct ta
 
 	DTSS_ASSERT(task_live(t) == NULL);
 	DTSS_ASSERT(t->attempt_count > 0);
+	if (prefetch_unstarted(&t->tries->at[t->attempt_count - 1])) { /* S53: the task had no part in this. */
+		s->meta.losses += o->cause == DTSS_CAUSE_LOST;
+		task_move(s, now, t, DTSS_TASK_READY, o->cause);
+		return;
+	}
 	s->meta.losses += (uint64_t)given_back;
 	if (flow_of(t) && check_finish(s, now, t, o))
 		return;
@@ -269,6 +297,30 @@ static void attempt_decide(struct dtss_sched *s, struct dtss_time now, struct ta
 		attempt_free_end(s, now, t, o->cause);
 }
 
+/* A prefetched attempt keeps its mark if it was returned or lost. No report can put that mark on another attempt. */
+static void attempt_record_end(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o)
+{
+	struct attempt *a = task_live(t);
+	const int is_unstarted = prefetch_unstarted(a);
+
+	a->state = DTSS_ATTEMPT_ENDED;
+	a->ended_ns = now.wall_ns;
+	a->cause = (uint8_t)o->cause;
+	a->exit_code = o->exit_code;
+	a->signal = (uint8_t)o->signal;
+	if (is_unstarted)
+		a->granted_ns = now.wall_ns;
+	if (!is_unstarted || (o->cause != DTSS_CAUSE_LOST && (o->cause != DTSS_CAUSE_RELEASED || o->err != a->err)))
+		a->err = o->err != OUTCOME_PREFETCHED ? o->err : 0;
+	if (a->worker->prefetch.max && sched_since(s, RULES_0_4))
+		prefetch_ended(now, a->worker, t);
+	if (prefetch_returned(t))
+		return;
+	if (s->open.is_metered)
+		meter_note(s, t, o);
+	tally_attempt(s, o);
+}
+
 void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o, char *detail)
 {
 	struct attempt *a = task_live(t);
@@ -282,21 +334,13 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 		owner_update(s, now, t->queue);
 	if (t->tries->progress)
 		progress_free(s, t);
-	a->state = DTSS_ATTEMPT_ENDED;
-	a->ended_ns = now.wall_ns;
-	if (s->open.is_metered)
-		meter_note(s, t, o);
-	a->cause = (uint8_t)o->cause;
-	a->exit_code = o->exit_code;
-	a->signal = (uint8_t)o->signal;
-	a->err = o->err;
+	attempt_record_end(s, now, t, o);
 	health_ended(s, now, t, a->worker);
 	a->worker = NULL;
 	if (detail && a->detail)
 		sched_free(s, a->detail, strlen(a->detail) + 1);
 	if (detail) /* Otherwise the image's digest stays. */
 		a->detail = detail;
-	tally_attempt(s, o);
 	batch_mark_task(s, t, MARK_ATTEMPT);
 	if (!stopping) {
 		attempt_decide(s, now, t, o);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/engine.h"
+#include "core/dispatch/prefetch.h"
 
 static struct meter meter_read(const struct dtss_sched *s, const struct task *t)
 {
@@ -59,6 +60,8 @@ int meter_each_live(const struct dtss_sched *s, struct dtss_time now, int (*visi
 		for (const struct task *t = w->live; t && !rc; t = t->tries->next_live) {
 			struct meter m = meter_read(s, t);
 
+			if (prefetch_unstarted(task_live(t)))
+				continue;
 			/* A step of the wall clock is not time that the attempt has run; see wall.c. */
 			m.granted_ns = (int64_t)((uint64_t)m.granted_ns + offset - t->tries->wall_offset);
 			m.ended_ns = now.wall_ns;

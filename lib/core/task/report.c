@@ -4,6 +4,7 @@
 #include "core/dispatch/decline.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
+#include "core/dispatch/prefetch.h"
 
 /*
  * Only the live attempt's fencing token is accepted (S5), with two exceptions for lost attempts. A success counts until the
@@ -37,6 +38,8 @@ static void report_began(struct dtss_sched *s, struct dtss_time now, struct task
 	DTSS_ASSERT(t->attempt_count > 0);
 	DTSS_ASSERT(a == &t->tries->at[t->attempt_count - 1]);
 	wall_note(s, now, t);
+	if (a->worker && prefetch_unstarted(a))
+		prefetch_started(s, now, a);
 	if (!a->started_ns)
 		a->started_ns = now.wall_ns;
 	if (!t->started_ns) /* what was cancelled meanwhile did not begin after its end */
@@ -195,6 +198,8 @@ static int report_late_success(struct dtss_sched *s, struct dtss_time now, struc
 	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0)
 		return DTSS_E_NOMEM;
 	a->cause = DTSS_CAUSE_EXIT;
+	if (prefetch_unstarted(a))
+		a->err = 0;
 	report_began(s, now, t, a);
 	a->ended_ns = now.wall_ns;
 	batch_mark_task(s, t, MARK_ATTEMPT);
@@ -212,7 +217,8 @@ static struct attempt *report_charged(const struct task *t, uint64_t fence)
 
 	while (a && a->fence > fence && a != t->tries->at)
 		a--;
-	if (!a || a->fence != fence || a->cause != DTSS_CAUSE_LOST || a->signal || a->exit_code)
+	if (!a || a->fence != fence || a->cause != DTSS_CAUSE_LOST || a->signal || a->exit_code ||
+	    prefetch_unstarted(a))
 		return NULL;
 	return image_skip(a->detail, NULL) ? NULL : a;
 }

@@ -18,16 +18,3 @@ int snooze_was_last(const struct task *t)
 
 	return a && a->cause == DTSS_CAUSE_RELEASED && a->err >= CONTROL_DELAYED;
 }
-
-/* Stores find an attempt's output and steps by the fencing token in its record, so an attempt that has any must stay. */
-void snooze_drop(struct dtss_sched *s, struct task *t)
-{
-	struct attempt *a = snooze_was_last(t) ? &t->tries->at[t->attempt_count - 1] : NULL;
-
-	if (!a || !control_is_replaceable(a->cause, a->err))
-		return;
-	intern_put(&s->names, &s->mem, a->worker_name);
-	if (a->detail)
-		sched_free(s, a->detail, strlen(a->detail) + 1);
-	t->attempt_count--;
-}

@@ -8,7 +8,5 @@
 uint32_t snooze_control(const struct dtss_sched *s, const struct dtss_outcome *o, uint64_t *ret_wait_ns);
 /* Returns 1 if the task's last attempt ended with a snooze. */
 int snooze_was_last(const struct task *t);
-/* Before a grant: drops the last attempt if it is a snooze that stored nothing, so that the new one takes its number. */
-void snooze_drop(struct dtss_sched *s, struct task *t);
 
 #endif

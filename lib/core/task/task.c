@@ -5,6 +5,7 @@
 #include "core/flow/flow.h"
 #include "core/task/delay.h"
 #include "core/dispatch/avoid.h"
+#include "core/dispatch/prefetch.h"
 
 struct task *task_any(const struct dtss_sched *s, uint64_t id)
 {
@@ -112,7 +113,8 @@ uint64_t task_silence_ns(const struct dtss_sched *s, const struct task *t)
 /* A container starts only after its image has been pulled. The lease still detects a dead agent meanwhile. */
 static uint64_t task_start_ms(const struct dtss_sched *s, const struct task *t)
 {
-	return s->cfg.start_confirm_ms + (t->lane->requirement->container ? DTSS_PULL_MS_MAX : 0);
+	return s->cfg.start_confirm_ms + (t->lane->requirement->container ? DTSS_PULL_MS_MAX : 0) +
+	       (prefetch_unstarted(task_live(t)) ? DTSS_PREFETCH_WAIT_MS : 0);
 }
 
 /* An agent receives files before the start, and stores artifacts after the run timeout. Any dependency may have some. */

@@ -2,6 +2,7 @@
 #include "core/engine.h"
 #include "codec/heartbeat.h"
 #include "core/worker/health.h"
+#include "core/dispatch/prefetch.h"
 
 /*
  * A worker announces itself and lists the attempts that it has.
@@ -126,6 +127,7 @@ static void heartbeat_succeed(struct dtss_sched *s, struct dtss_time now, struct
 	worker_deafen(w, 0, 0);
 	w->stopping = 0;
 	w->most_tasks = 0;
+	w->prefetch.pace = 0;
 	w->foreign = w->old_total = 0;
 	for (t = w->live; t; t = t->tries->next_live)
 		wheel_set(&s->wheel, &t->timer, now.mono_ns);
@@ -265,6 +267,8 @@ static void heartbeat_load(struct dtss_sched *s, struct dtss_time now, struct wo
 	unknown = heartbeat_listed(s, now, w, hb);
 	heartbeat_unlisted(s, now, w, hb);
 	w->foreign = unknown + (used > hb->held_count ? used - (uint32_t)hb->held_count : 0);
+	if (w->leased && prefetch_active(w))
+		dispatch_improved(s, w);
 }
 
 /* Does it hold nothing, and say that its load is as it was? A placement worker's is looked at by time, too. */

@@ -2,6 +2,7 @@
 #include "core/engine.h"
 #include "core/dispatch/takes.h"
 #include "core/worker/health.h"
+#include "core/dispatch/prefetch.h"
 
 static int worker_equal(const void *item, const void *name)
 {
@@ -13,9 +14,14 @@ struct worker *worker_find(const struct dtss_sched *s, const char *name)
 	return map_find(&s->workers, hash_bytes(s->key0, s->key1, name, strlen(name)), worker_equal, name);
 }
 
+/* A prefetched attempt uses a slot only if one is left for it. */
 uint32_t worker_used(const struct worker *w)
 {
-	return w->leased + w->foreign + w->young_total + w->old_total;
+	const uint32_t all = w->leased + w->foreign + w->young_total + w->old_total;
+
+	if (all <= w->max_tasks)
+		return all;
+	return all - w->prefetch.count > w->max_tasks ? all - w->prefetch.count : w->max_tasks;
 }
 
 int worker_unstarted(const struct dtss_sched *s, const char *name, uint64_t incarnation, struct dtss_held *ret_held)
@@ -54,6 +60,7 @@ static void worker_adopt(struct worker *w, const struct worker_shape *shape)
 	w->shape = *shape;
 	worker_say(w);
 	w->entry.refuses = takes ? TAKES_ALL ^ takes : 0;
+	w->prefetch.max = prefetch_offered(shape->tags, shape->tag_count);
 	w->entry.queues = shape->queues;
 	w->entry.tags = shape->tag_numbers;
 	w->entry.tag_count = (uint16_t)shape->tag_count;

@@ -141,7 +141,7 @@ static void node_local_send(struct dtss_node *n, struct dtss_time now, const str
 		node_starve(n, now);
 }
 
-static int node_local_actions(struct dtss_node *n, struct dtss_time now)
+int node_local_actions(struct dtss_node *n, struct dtss_time now)
 {
 	struct dtss_agent_action action;
 	int count = 0;

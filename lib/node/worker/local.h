@@ -78,6 +78,7 @@ struct node_local {
 void node_local_attach(struct dtss_node *n); /* installs n->worker */
 int node_local_open(struct dtss_node *n, struct dtss_time now);
 void node_local_close(struct dtss_node *n);
+int node_local_actions(struct dtss_node *n, struct dtss_time now); /* 1: the agent had some */
 void node_local_last_word(struct dtss_node *n);
 /* Returns the attempts that the program has not taken to this node's engine. Returns 1 if there were any. */
 int node_local_release(struct dtss_node *n, struct dtss_time now);

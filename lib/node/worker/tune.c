@@ -22,6 +22,17 @@ void dtss_private_delay_starts(struct dtss_node *n, uint32_t ms)
 	n->local->start_delay_ms = n->linked->wire != NULL ? ms : 0;
 }
 
+uint32_t dtss_private_prefetched(const struct dtss_node *n)
+{
+	return n->agent != NULL ? agent_prefetched(n->agent) : 0;
+}
+
+void dtss_private_pull(struct dtss_node *n, struct dtss_time now)
+{
+	if (dtss_private_prefetched(n) > 0 && n->local->fresh == NULL && agent_prefetch_pull(n->agent, now))
+		(void)node_local_actions(n, now);
+}
+
 void dtss_private_unwatch(struct dtss_node *n)
 {
 	n->wants_events = 0;

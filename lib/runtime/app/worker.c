@@ -84,7 +84,7 @@ int app_offer(struct dtss_app *app)
 	pthread_mutex_unlock(&app->lock);
 	for (size_t i = 0; i < survey.count; i++)
 		tags[count++] = survey.tags[i];
-	rc = hub_slots(app->hub, (uint32_t)slots, 0, app->closing ? NULL : tags, count, 0);
+	rc = hub_slots(app->hub, (uint32_t)slots, app->closing ? NULL : tags, count, 0);
 	pthread_mutex_unlock(&app->offer_lock);
 	return rc;
 }

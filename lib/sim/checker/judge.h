@@ -25,9 +25,12 @@
 #define JUDGE_NO_SECRET 126    /* ENOKEY */
 #define JUDGE_PERMANENT 65536  /* the err of a failure that a retry would repeat */
 #define JUDGE_STORED 536870912 /* the bit in the err of a snooze whose attempt keeps its record */
-#define JUDGE_DECLINED 65537   /* the err of an attempt that its worker released for lack of a handler */
-#define JUDGE_TASKS_MAX 1024   /* ids; a run makes fewer */
-#define JUDGE_FENCES_MAX 1024  /* the newest attempts; a power of two */
+#define JUDGE_PREFETCH 4
+#define JUDGE_PREFETCH_TAG "dtss:prefetch:4"
+#define JUDGE_UNSTARTED 65540 /* the err of an attempt that its worker returned without starting it */
+#define JUDGE_DECLINED 65537  /* the err of an attempt that its worker released for lack of a handler */
+#define JUDGE_TASKS_MAX 1024  /* ids; a run makes fewer */
+#define JUDGE_FENCES_MAX 1024 /* the newest attempts; a power of two */
 /* The model keeps only a few of the IDs that an array of items reserves. The gap is larger than the whole model. */
 #define JUDGE_ITEM_IDS 8
 #define JUDGE_GAP (DTSS_ITEMS_MAX - JUDGE_ITEM_IDS)
@@ -134,6 +137,7 @@ struct judge_task {
 	int32_t priority;
 	uint32_t attempts, failed, lost, free;
 	uint8_t snoozed, replaceable;  /* Its last attempt snoozed, and the next one takes the same number. */
+	uint8_t prefetched, returned;  /* Its last attempt had no slot and no reported start; it was given back. */
 	uint32_t failed_on, unable_on; /* bit sets of the workers on which it failed, and that could not start it */
 	uint32_t declined;             /* the number of the last attempt that a worker declined, or 0 */
 	uint32_t live;                 /* enum dtss_attempt_state of the last attempt; 0: none is live */
@@ -220,8 +224,10 @@ struct judge_fence {
 	uint32_t attempt, worker;
 	uint8_t live, ran, reported_count, started_reported, unlisted;
 	uint8_t stop_told, is_condition;
-	uint8_t charged;   /* Its loss counts against lost_max. */
-	uint8_t forgotten; /* the leader heard that its worker has it no more */
+	uint8_t launched, recalled; /* Its agent has begun to start it; it was told to return it before that. */
+	uint64_t received_ns;       /* on the clock of its agent; 0: not yet */
+	uint8_t charged;            /* Its loss counts against lost_max. */
+	uint8_t forgotten;          /* the leader heard that its worker has it no more */
 	/* the reign in which the leader heard that a worker has it, though ...; 0: none */
 	uint64_t stranger;    /* ... it is not live */
 	uint64_t stop_owed;   /* ... it is to be stopped, and the worker does not know yet */

@@ -34,6 +34,7 @@ void judge_assigned(struct sim *s, uint32_t worker, const struct dtss_message_as
 	if (!f)
 		return;
 	f->epoch = m->epoch;
+	f->received_ns = clock_now(s, SIM_PLACE_WORKERS + worker).mono_ns;
 	if (m->heartbeat && sent->number == m->heartbeat && sent->incarnation == m->incarnation)
 		from_ns = sent->true_ns;
 	f->term_ns = from_ns + judge_term_ns(m->lease_ms ? m->lease_ms : s->sched_cfg.lease_ms);
@@ -56,7 +57,9 @@ void judge_delivered(struct sim *s, uint32_t worker, const struct dtss_message *
 
 	if (m->type == DTSS_MESSAGE_STOP && m->u.stop.incarnation == w->incarnation)
 		judge_follow(s, worker, m->u.stop.epoch);
-	if (m->type == DTSS_MESSAGE_STOP)
+	if (m->type == DTSS_MESSAGE_STOP && m->u.stop.cause == DTSS_CAUSE_RELEASED)
+		judge_prefetch_recalled(s, worker, &m->u.stop);
+	else if (m->type == DTSS_MESSAGE_STOP)
 		judge_superseded(s, m->u.stop.fence);
 	for (i = 0; m->type == DTSS_MESSAGE_ASSIGN && i < SIM_PROCS_MAX; i++)
 		if (w->procs[i].end_ns && w->procs[i].task == m->u.assign.task.v &&

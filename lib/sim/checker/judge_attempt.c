@@ -311,6 +311,17 @@ static void attempt_began(struct judge_task *t, const struct judge_fence *f, con
 		t->perhaps_wall = at;      /* it may have been lost for its silence all the same */
 }
 
+static void attempt_stopped(struct sim *s, const struct judge_task *t, const struct dtss_outcome *o)
+{
+	SOMETIMES(s, o->cause == DTSS_CAUSE_LOST ? SIM_PROBE_STOPPING_LOST : SIM_PROBE_STOPPING_ENDED);
+	if (o->cause == DTSS_CAUSE_EXIT && o->exit_code == 0)
+		SOMETIMES(s, SIM_PROBE_SUCCESS_AFTER_CANCEL);
+	if (o->cause == DTSS_CAUSE_CANCEL)
+		SOMETIMES(s, SIM_PROBE_END_CANCEL);
+	if (o->cause == DTSS_CAUSE_RELEASED && o->err == JUDGE_DECLINED)
+		judge_limit_refund(s, t);
+}
+
 void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 {
 	struct judge_task *t = judge_task(s, id);
@@ -318,8 +329,8 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 	struct dtss_outcome lost = { DTSS_CAUSE_LOST, 0, 0, 0, NULL };
 	const struct dtss_outcome *o = f ? &f->record : &lost;
 	uint32_t to;
+	int is_excused;
 
-	judge_usage_ended(s, t, e);
 	if (f && t->live != DTSS_ATTEMPT_STOPPING)
 		judge_check_reports(t, f, e);
 	if (f && f->record_state != DTSS_ATTEMPT_ENDED && f->reported_count)
@@ -333,18 +344,17 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 		s->judge.workers[t->worker - 1].heard[s->judge.reign.scheduler].fuzzy = 1;
 	if (f && !attempt_was_reported(f, o) && !attempt_concluded(s, t, f, o->cause))
 		sim_violate(s, "S5", "an outcome was recorded that no worker reported", id, o->cause);
+	is_excused = judge_prefetch_ended(s, t, o, e);
+	if (!t->returned)
+		judge_usage_ended(s, t, e);
 	attempt_began(t, f, o, e);
 	judge_health_ended(s, t, o);
 	if (o->cause == DTSS_CAUSE_LOST && f && attempt_was_reported(f, o))
 		SOMETIMES(s, SIM_PROBE_LOST_REPORTED);
 	if (t->live == DTSS_ATTEMPT_STOPPING) {
-		SOMETIMES(s, o->cause == DTSS_CAUSE_LOST ? SIM_PROBE_STOPPING_LOST : SIM_PROBE_STOPPING_ENDED);
-		if (o->cause == DTSS_CAUSE_EXIT && o->exit_code == 0)
-			SOMETIMES(s, SIM_PROBE_SUCCESS_AFTER_CANCEL);
-		if (o->cause == DTSS_CAUSE_CANCEL)
-			SOMETIMES(s, SIM_PROBE_END_CANCEL);
+		attempt_stopped(s, t, o);
 	} else {
-		to = judge_check_ended(s, t, o, e);
+		to = is_excused ? DTSS_TASK_READY : judge_check_ended(s, t, o, e);
 		if (!to && judge_fault_excused(s, t, o, e->to)) {
 			t->free++;
 			attempt_wait(t, 0);
@@ -354,7 +364,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 		if (!to)
 			to = attempt_decide(s, t, o, f && attempt_was_reported(f, o) && e->to == DTSS_TASK_DELAYED);
 		if (f)
-			f->charged = o->cause == DTSS_CAUSE_LOST && to != DTSS_TASK_DELAYED;
+			f->charged = o->cause == DTSS_CAUSE_LOST && to != DTSS_TASK_DELAYED && !is_excused;
 		if (to != e->to)
 			sim_violate(s, "S11", "a task's state after an attempt contradicts its retry policy", id,
 				    (uint64_t)e->to << 8 | to);

@@ -143,7 +143,7 @@ static void grant_room(struct sim *s, uint64_t id, const struct judge_task *t, c
 		sim_violate(s, "S21", "a worker without the tags was given the task", id, w->now.number);
 	if (!judge_serves(w, n) && w->changes <= 1)
 		sim_violate(s, "S21", "a worker was given a task of a queue that it does not serve", id, w->now.number);
-	if (w->leased >= (w->changes > 1 ? w->most_tasks : w->now.max_tasks))
+	if (w->leased >= (w->changes > 1 ? w->most_tasks : w->now.max_tasks) + judge_prefetch_room(s, w))
 		sim_violate(s, "S13", "a worker has more leases than slots", id, w->now.number);
 	for (i = 0; i < JUDGE_RESOURCES_MAX && w->changes <= 1; i++)
 		if (n->amounts[i] && w->taken[i] + n->amounts[i] > w->now.amounts[i])
@@ -223,6 +223,7 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	grant_fence(s, id, e, t, w);
 	grant_allowed(s, id, w);
 	grant_room(s, id, t, w);
+	judge_prefetch_grant(s, id, w);
 	s->judge.last_fence = e->fence;
 	if (!grant_asked_for(s, id, w) && !judge_may_reserve(s, t, s->judge.event_ns)) {
 		if (s->judge.event_ns)
@@ -234,9 +235,9 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	judge_health_grant(s, id, w);
 	grant_probe(s, t, w);
 	s->judge.grants++;
-	s->judge.retries += t->attempts != 0 && !t->snoozed;
+	s->judge.retries += t->attempts != 0 && !t->snoozed && !t->returned;
 	t->attempts += !t->replaceable;
-	t->snoozed = t->replaceable = 0;
+	t->snoozed = t->replaceable = t->returned = 0;
 	t->fence = e->fence;
 	t->live = DTSS_ATTEMPT_LEASED;
 	t->live_seq = e->seq;

@@ -62,6 +62,14 @@ uint64_t judge_start_ms(const struct sim *s, const struct judge_task *t); /* how
 uint32_t judge_tag_bit(struct sim *s, const char *tag);                   /* 0: too many tags */
 uint32_t judge_resource(struct sim *s, const char *name);
 
+/* --- worker/judge_prefetch.c --- */
+uint32_t judge_prefetch_room(struct sim *s, const struct judge_worker *w); /* leases beyond its slots */
+void judge_prefetch_grant(struct sim *s, uint64_t id, const struct judge_worker *w);
+/* Returns 1 if the attempt's end must not count against the task. */
+int judge_prefetch_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o, const struct dtss_event *e);
+void judge_prefetch_recalled(struct sim *s, uint32_t worker, const struct dtss_message_stop *m);
+void judge_prefetch_launched(struct sim *s, uint32_t worker, uint64_t fence);
+
 /* --- judge_slots.c --- */
 int64_t judge_slot_ns(const char *label);
 /* Returns a task between after and id that has the same schedule, slot and worker as id, or 0. */

@@ -121,7 +121,8 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 
 uint64_t judge_start_ms(const struct sim *s, const struct judge_task *t)
 {
-	return s->judge.cfg.start_confirm_ms + (t->container ? DTSS_PULL_MS_MAX : 0);
+	return s->judge.cfg.start_confirm_ms + (t->container ? DTSS_PULL_MS_MAX : 0) +
+	       (t->prefetched ? DTSS_PREFETCH_WAIT_MS : 0);
 }
 
 int judge_matches(const struct judge_worker *w, const struct judge_requirement *n)

@@ -82,6 +82,6 @@ void judge_owes_no_more(struct sim *s, const struct dtss_message *m)
 
 	if (f)
 		f->assign_owed = 0;
-	if (m->type == DTSS_MESSAGE_STOP)
+	if (m->type == DTSS_MESSAGE_STOP && m->u.stop.cause != DTSS_CAUSE_RELEASED)
 		owed_stop_told(s, &m->u.stop);
 }

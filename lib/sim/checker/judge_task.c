@@ -270,6 +270,7 @@ static void task_runs_on(struct sim *s, struct judge_task *t, const struct dtss_
 			sim_violate(s, "S5", "a task is running, but its worker never reported the start", e->task,
 				    e->fence);
 		t->live = DTSS_ATTEMPT_RUNNING;
+		t->prefetched = 0;
 		t->phase_ns = s->judge.silence_ns;
 		if (!t->started_wall)
 			t->started_wall = e->wall_ns;

@@ -146,6 +146,11 @@ static void client_job_turn(struct sim *s, uint32_t index, uint32_t at)
 		job->next_ns = s->true_ns + 3000 * SIM_MS; /* the first of its group submits it, once all is known */
 		return;
 	}
+	if (job->id && draw_is_brief(s) && client_planned(job, ASK_CANCEL) && s->true_ns < job->cancel_ns + SIM_S / 2 &&
+	    s->judge.tasks[JUDGE_AT(job->id)].state == DTSS_TASK_READY) {
+		job->next_ns = s->true_ns + 5 * SIM_MS; /* The cancellation should meet the task on its worker. */
+		return;
+	}
 	if (job->id)
 		ask = client_next_ask(s, job);
 	if (ask == ASK_EXPLAIN && client_removes(s, c, at))
@@ -255,6 +260,8 @@ static void client_submit_failed(struct sim *s, struct sim_job *job, const struc
 	uint32_t i;
 
 	job->next_ns = s->true_ns + (500 + sim_choose(s, 4000)) * SIM_MS;
+	if (draw_is_brief(s)) /* The jobs come back together, as another burst. */
+		job->cancel_ns = job->next_ns = (s->true_ns / SIM_S + 2) * SIM_S;
 	if (reply && reply->result == DTSS_E_TOO_BIG)
 		client_split(job);
 	if (reply && reply->result == DTSS_E_STATE)
@@ -274,7 +281,8 @@ static void client_acknowledged(struct sim *s, struct sim_job *job, const struct
 	for (i = 0; i < reply->count; i++) {
 		if (!job[i].id)
 			job[i].id = reply->ids[i];
-		job[i].next_ns = s->true_ns + (CLIENT_PAUSE_MS + sim_choose(s, 5000)) * SIM_MS;
+		job[i].next_ns =
+			s->true_ns + (CLIENT_PAUSE_MS + sim_choose(s, 5000)) * SIM_MS / (draw_is_brief(s) ? 40 : 1);
 		s->counts.known += reply->known >> i & 1;
 	}
 	if (reply->count > 1)

@@ -137,14 +137,14 @@ static void plan_sibling(const struct sim *s, struct sim_job *job, uint32_t next
 
 static void plan_asks(struct sim *s, struct sim_job *job)
 {
-	uint64_t later = job->next_ns + sim_choose(s, 30000) * SIM_MS;
+	uint64_t later = job->next_ns + sim_choose(s, 30000) * SIM_MS / (draw_is_brief(s) ? 1000 : 1);
 
 	job->held = plan_use(s, USE_HELD, 5) && job->keyed;
 	if (job->held)
 		job->plan |= 1u << ASK_RELEASE;
 	if (plan_use(s, USE_HOLD, 5))
 		job->plan |= 1u << ASK_HOLD | 1u << ASK_RELEASE;
-	if (plan_use(s, USE_CANCEL, 5))
+	if (plan_use(s, USE_CANCEL, draw_is_brief(s) ? 2 : 5))
 		job->plan |= 1u << ASK_CANCEL;
 	if (!job->held && plan_use(s, USE_RETRY, 8))
 		job->plan |= 1u << ASK_RETRY;
@@ -181,6 +181,8 @@ static void plan_uses(struct sim *s)
 		s->clients[0].uses |= (uint32_t)sim_choose(s, 2) << i;
 	if (s->sweep.on)
 		s->clients[0].uses = 1u << USE_BURST;
+	if (draw_is_brief(s) && s->sched_cfg.seed % 3 != 0) /* Tasks with these features hold up prefetching. */
+		s->clients[0].uses &= ~(1u << USE_GPUS | 1u << USE_DEADLINE | 1u << USE_CHAINS);
 	s->clients[0].walls_agree = plan_walls_agree(s);
 	if (!s->clients[0].walls_agree)
 		s->clients[0].uses &= ~(1u << USE_NOT_BEFORE);
@@ -216,6 +218,8 @@ static void plan_job(struct sim *s, struct sim_client *c, uint32_t at, uint32_t 
 	job->next_ns = s->true_ns + 1 + sim_choose(s, span / SIM_MS) * SIM_MS / (client_uses(s, USE_BURST) ? 20 : 1);
 	if (plan_use(s, USE_LATE, 4))
 		job->next_ns = s->faults_end_ns + sim_choose(s, 30000) * SIM_MS;
+	if (draw_is_brief(s))
+		job->next_ns = s->true_ns + 3 * SIM_S + job->next_ns / SIM_MS % (at % 4 ? 20 : 200) * SIM_MS;
 	if (s->sweep.on) /* All workers have found the leader by then. */
 		job->next_ns += 30 * SIM_S;
 	job->keyed = !plan_use(s, USE_UNKEYED, 4);

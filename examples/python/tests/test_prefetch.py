@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: MIT
+"""A worker with prefetch=. Prefetching begins only after some jobs have finished quickly."""
+import json
+
+import pytest
+
+JOBS = 400
+
+
+def act_on_a_prefetched_job(q, action):
+    """Call action(job) from a running job, for a job that waits on the worker. Return jobs, runs and its number."""
+    ran, acted = [], []
+
+    @q.task
+    def note(number):
+        ran.append(number)
+        if not acted and 20 < number < len(jobs) - 1 and "prefetched" in jobs[number + 1].why():
+            acted.append(number + 1)
+            action(jobs[number + 1])
+
+    for _ in range(20):
+        ran.clear()
+        jobs = note.submit_many([(number,) for number in range(JOBS)])
+        q.work(prefetch=8, until_idle=True)
+        if acted:
+            assert jobs[acted[0] - 1].state == "succeeded"
+            return jobs, ran, acted[0]
+    pytest.fail("no job was prefetched")
+
+
+def test_a_long_job_does_not_keep_the_prefetched_ones(place, any_store):
+    jobs, ran, _ = act_on_a_prefetched_job(any_store, lambda job: place.until(lambda: job.state == "ready"))
+    assert sorted(ran) == list(range(JOBS))
+    assert {job.info().attempts for job in jobs} == {1}
+
+
+def test_a_cancelled_job_does_not_begin(place, on_file):
+    def cancel(job):
+        job.cancel()
+        place.until(lambda: json.loads(place.dtss("show", "--json", str(job.id)))["attempts"][0]["state"] == "ended")
+
+    _, ran, cancelled = act_on_a_prefetched_job(on_file, cancel)
+    assert sorted([*ran, cancelled]) == list(range(JOBS))
+
+
+def test_a_job_can_wait_for_a_prefetched_one(any_store):
+    _, ran, _ = act_on_a_prefetched_job(any_store, lambda job: job.result(30))
+    assert sorted(ran) == list(range(JOBS))

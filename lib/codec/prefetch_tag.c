@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "codec/prefetch.h"
+
+uint32_t prefetch_offered(const char *const *tags, size_t count)
+{
+	uint32_t most = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		uint32_t number = 0;
+
+		if (strncmp(tags[i], DTSS_TAG_PREFETCH, sizeof DTSS_TAG_PREFETCH - 1) != 0)
+			continue;
+		for (const char *at = tags[i] + sizeof DTSS_TAG_PREFETCH - 1;
+		     *at >= '0' && *at <= '9' && number < DTSS_PREFETCH_MAX; at++)
+			number = number * 10 + (uint32_t)(*at - '0');
+		most = number > most ? number : most;
+	}
+	return most < DTSS_PREFETCH_MAX ? most : DTSS_PREFETCH_MAX;
+}

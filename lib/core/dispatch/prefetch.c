@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/dispatch/prefetch.h"
+#include "core/dispatch/fair.h"
+#include "core/dispatch/prefer.h"
+#include "core/flow/flow.h"
+#include "core/limit/limit.h"
+#include "core/worker/health.h"
+
+/*
+ * S53: a full worker that finishes tasks quickly gets its next tasks in advance, so that no slot waits for a commit.
+ *
+ *      ready ──► leased, unstarted ── start reported ──► running
+ *        ▲           │       │
+ *        ├─ returned ┘       │       The next attempt overwrites this one.
+ *        └─ lease expired ───┘       The loss does not count, and the task is not prefetched again.
+ *
+ * A task is prefetched only if its worker's next free slot would go to it anyway. When that stops being true, the worker is asked
+ * to return what it has not started. This is decided anew after each of its heartbeats, so a lost request needs no state.
+ */
+#define PREFETCH_HALF_LIFE_NS (UINT64_C(250) * NS_PER_MS)
+#define PREFETCH_REQUIREMENTS_MAX 256 /* With more waiting requirements, finding the next task would cost too much. */
+
+/* The pace is the number of recent successes. Half of it is the work of 125 to 250 ms. */
+static void prefetch_decay(struct prefetch *p, struct dtss_time now)
+{
+	const uint64_t period = now.mono_ns / PREFETCH_HALF_LIFE_NS;
+
+	p->pace = period - p->period < 32 ? p->pace >> (period - p->period) : 0;
+	p->period = period;
+}
+
+/* Each return undoes two successes, so a worker cannot spend its time taking and returning the same tasks. */
+void prefetch_ended(struct dtss_time now, struct worker *w, const struct task *t)
+{
+	const struct attempt *a = &t->tries->at[t->attempt_count - 1];
+	struct prefetch *p = &w->prefetch;
+
+	DTSS_ASSERT(a->state == DTSS_ATTEMPT_ENDED);
+	prefetch_decay(p, now);
+	if (a->cause == DTSS_CAUSE_EXIT && a->exit_code == 0)
+		p->pace += p->pace < 4 * (w->max_tasks + p->max);
+	else
+		p->pace -= p->pace < 2 ? p->pace : 2;
+}
+
+/* Usage and forecasts count from the grant, so the time spent waiting on the worker must not be part of the attempt. */
+void prefetch_started(struct dtss_sched *s, struct dtss_time now, struct attempt *a)
+{
+	DTSS_ASSERT(prefetch_unstarted(a));
+	DTSS_ASSERT(a->worker->prefetch.count > 0);
+	a->err = 0;
+	a->granted_ns = now.wall_ns;
+	a->worker->prefetch.count--;
+	worker_refresh(s, a->worker);
+}
+
+/* Returns 1 if no limit, hold or share depends on when the task starts. These can change while it waits on a worker. */
+static int prefetch_unconstrained(const struct dtss_sched *s, const struct task *t)
+{
+	const struct fair_queue *q = &t->queue->fair;
+	const struct limit *l = t->queue->limit;
+	const struct array *a = task_kin(t)->array;
+
+	if (s->fair.shares.parties > 1 || q->tenants.parties > 1 || q->by_owner || q->closed || t->limits)
+		return 0;
+	if (l && (l->limiters[LIMITER_CONCURRENCY].quota.count || l->limiters[LIMITER_RATE].quota.count))
+		return 0;
+	return !a || (a->task->state == DTSS_TASK_RUNNING && !a->max_active && !a->max_failed);
+}
+
+/* A lost attempt may have started unreported, so a task that must not run twice is never prefetched. */
+static int prefetch_suits(const struct task *t)
+{
+	const struct requirement *n = t->lane->requirement;
+
+	if (n->pool.resource_count || n->pool.preference || n->container || t->spec_len > DTSS_SPEC_SMALL_MAX)
+		return 0;
+	return (t->attempt_count == 0 || prefetch_returned(t)) && t->policy->retry.lost_max > 1 &&
+	       t->deadline_ns == DTSS_NEVER && !(flow_of(t) & (FLOW_CONDITION | FLOW_SENSOR));
+}
+
+/* Finds the first ready task that the worker could run, or NULL. Returns 0 if priority and ID do not decide that. */
+static int prefetch_next(const struct dtss_sched *s, const struct worker *w, struct task **ret_task)
+{
+	size_t count = 0;
+
+	DTSS_ASSERT(s->heap_count == 0);
+	*ret_task = NULL;
+	for (const struct requirement *n = s->parked; n; n = n->next_parked) {
+		struct task *t = dispatch_head(s, n);
+
+		if (++count > PREFETCH_REQUIREMENTS_MAX)
+			return 0;
+		if (!health_could_run(w, t))
+			continue;
+		if (n->lines[1][0] || n->lines[1][1])
+			return 0;
+		if (!*ret_task || ready_before(&t->ready, &(*ret_task)->ready))
+			*ret_task = t;
+	}
+	return 1;
+}
+
+/* Returns a prefetched task that should not be the next to start on this worker, or NULL. */
+static const struct task *prefetch_misplaced(struct dtss_sched *s, const struct worker *w)
+{
+	const struct requirement *busy = NULL;
+	struct task *next = NULL;
+	const int is_open = w->entry.for_task && prefetch_next(s, w, &next);
+
+	for (const struct task *t = w->live; t; t = t->tries->next_live) {
+		struct requirement *n = t->lane->requirement;
+
+		if (t->state != DTSS_TASK_LEASED || !prefetch_unstarted(task_live(t)) || t->tries->listed != w->listing)
+			continue;
+		if (!is_open || !prefetch_unconstrained(s, t) || (next && next->ready.priority > t->ready.priority) ||
+		    (n != busy && pool_best(s->pool, &n->pool)))
+			return t;
+		busy = n;
+	}
+	return NULL;
+}
+
+static int prefetch_has_room(const struct worker *w)
+{
+	return w->entry.for_task && w->max_tasks > 0 && !w->foreign && !w->health.pauses && w->leased >= w->max_tasks &&
+	       w->leased < w->max_tasks + w->prefetch.max && w->leased < w->prefetch.pace / 2;
+}
+
+static int prefetch_review(struct dtss_sched *s, struct dtss_time now, struct worker *w, size_t *budget)
+{
+	const struct task *misplaced = w->leased > w->max_tasks ? prefetch_misplaced(s, w) : NULL;
+	struct task *t;
+	int error = 0;
+
+	if (misplaced) {
+		if (ring_reserve(s, 1) != 0)
+			return DTSS_E_NOMEM;
+		action_stop(s, w, misplaced->ready.id, task_live(misplaced)->fence, DTSS_CAUSE_RELEASED);
+		*budget -= 1;
+		return 0;
+	}
+	if (prefer_any(w))
+		return 0;
+	prefetch_decay(&w->prefetch, now);
+	while (!error && *budget && !s->heap_count && prefetch_has_room(w) && prefetch_next(s, w, &t) && t &&
+	       prefetch_suits(t) && prefetch_unconstrained(s, t))
+		error = dispatch_grant(s, now, t, w, budget);
+	return error;
+}
+
+void prefetch_visit(struct dtss_sched *s, struct worker *w)
+{
+	if (w->prefetch.is_listed || !prefetch_active(w))
+		return;
+	w->prefetch.is_listed = 1;
+	w->prefetch.next = s->prefetching;
+	s->prefetching = w;
+}
+
+int prefetch_run(struct dtss_sched *s, struct dtss_time now, size_t *budget)
+{
+	struct worker *w;
+	int error = 0;
+
+	while ((w = s->prefetching) != NULL) {
+		DTSS_ASSERT(w->prefetch.is_listed && !w->gone);
+		s->prefetching = w->prefetch.next;
+		if (!error && *budget && !s->heap_count)
+			error = prefetch_review(s, now, w, budget);
+		else
+			dispatch_improved(s, w);
+		w->prefetch.is_listed = 0;
+	}
+	return error;
+}

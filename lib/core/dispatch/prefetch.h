@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CORE_PREFETCH_H
+#define DTSS_CORE_PREFETCH_H
+
+#include "codec/prefetch.h"
+#include "core/engine.h"
+
+/* Returns 1 if the attempt was granted without a free slot, and its worker has not reported a start. */
+static inline int prefetch_unstarted(const struct attempt *a)
+{
+	return a->err == OUTCOME_PREFETCHED && !a->started_ns;
+}
+
+/* Returns 1 if the task's only attempt was returned unstarted. The next attempt overwrites it. */
+static inline int prefetch_returned(const struct task *t)
+{
+	return t->attempt_count == 1 && prefetch_unstarted(t->tries->at) && t->tries->at->cause == DTSS_CAUSE_RELEASED;
+}
+
+/* Returns 1 if the next tick must review the worker's prefetched attempts, or may add some. */
+static inline int prefetch_active(const struct worker *w)
+{
+	return w->prefetch.count > 0 || (w->prefetch.max > 0 && w->prefetch.pace / 2 > w->max_tasks);
+}
+
+void prefetch_visit(struct dtss_sched *s, struct worker *w); /* Lists an active worker for prefetch_run(). */
+/* Ends each dispatch, and empties that list. With a budget of 0 it does nothing else. DTSS_E_NOMEM. */
+int prefetch_run(struct dtss_sched *s, struct dtss_time now, size_t *budget);
+/* The unstarted attempt has got a slot, and is an ordinary attempt from now on. */
+void prefetch_started(struct dtss_sched *s, struct dtss_time now, struct attempt *a);
+void prefetch_ended(struct dtss_time now, struct worker *w, const struct task *t); /* Any attempt of w has ended. */
+
+#endif

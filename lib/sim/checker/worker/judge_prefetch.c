@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: MIT */
+#include "sim/checker/judge_impl.h"
+
+/* S53: which tasks a full worker may hold, and what happens to those that it does not start. */
+
+uint32_t judge_prefetch_room(struct sim *s, const struct judge_worker *w)
+{
+	return draw_is_brief(s) && w->now.tags & judge_tag_bit(s, JUDGE_PREFETCH_TAG) ? JUDGE_PREFETCH : 0;
+}
+
+static int prefetch_is_forbidden(const struct sim_judge *j, const struct judge_task *t)
+{
+	const struct judge_array *a = t->array_of ? &j->arrays[j->tasks[JUDGE_AT(t->array_of)].array - 1] : NULL;
+
+	for (uint32_t i = 0; i < JUDGE_RESOURCES_MAX; i++)
+		if (j->requirements[t->requirement].amounts[i])
+			return 1;
+	for (uint32_t i = 0; i < SIM_LIMIT_KEYS; i++)
+		if (t->keys.concurrency[i] || t->keys.rates[i].interval_ns)
+			return 1;
+	return t->attempts > t->returned || t->policy.lost_max == 1 || t->deadline_ms || t->container ||
+	       (a && (a->max_active || a->max_failed));
+}
+
+/* The checks of every grant cover the order, as if the worker had a free slot for this task's requirement. */
+void judge_prefetch_grant(struct sim *s, uint64_t id, const struct judge_worker *w)
+{
+	const struct sim_judge *j = &s->judge;
+	struct judge_task *t = judge_task(s, id);
+
+	t->prefetched = w->leased >= w->now.max_tasks && judge_prefetch_room(s, w);
+	if (!t->prefetched)
+		return;
+	SOMETIMES(s, SIM_PROBE_PREFETCHED);
+	if (prefetch_is_forbidden(j, t))
+		sim_violate(s, "S53", "a retry or a task with a limit was prefetched", id, w->now.number);
+	for (const struct judge_worker *v = j->workers; v < j->workers + j->worker_count; v++)
+		if (judge_fits(v, &j->requirements[t->requirement]) && judge_open(s, v, j->silence_ns, j->event_true))
+			sim_violate(s, "S53", "a task was prefetched although a worker was idle", id, v->now.number);
+}
+
+/* A loss that the worker reports is that of a started attempt, and delays the task. */
+int judge_prefetch_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o, const struct dtss_event *e)
+{
+	const struct judge_fence *f = judge_fence(s, t->fence);
+
+	t->returned = t->prefetched && o->cause == DTSS_CAUSE_RELEASED && o->err == JUDGE_UNSTARTED;
+	if (t->returned && f && f->launched)
+		sim_violate(s, "S53", "a task was returned although it had started", e->task, t->fence);
+	if (t->returned)
+		SOMETIMES(s, t->live == DTSS_ATTEMPT_STOPPING ? SIM_PROBE_PREFETCH_CANCELLED :
+								SIM_PROBE_PREFETCH_RETURNED);
+	t->replaceable = t->returned;
+	if (!t->prefetched || o->cause != DTSS_CAUSE_LOST || e->to == DTSS_TASK_DELAYED ||
+	    t->live == DTSS_ATTEMPT_STOPPING)
+		return t->returned;
+	SOMETIMES(s, SIM_PROBE_PREFETCH_LOST);
+	s->judge.losses++;
+	s->counts.losses++;
+	t->lost_last = 1;
+	return 1;
+}
+
+void judge_prefetch_recalled(struct sim *s, uint32_t worker, const struct dtss_message_stop *m)
+{
+	const struct sim_worker *w = &s->workers[worker];
+	struct judge_fence *f = judge_fence(s, m->fence);
+
+	SOMETIMES(s, SIM_PROBE_PREFETCH_RECALLED);
+	if (f && f->received_ns && m->incarnation == w->incarnation && m->epoch >= w->absent.epoch)
+		f->recalled = 1;
+}
+
+void judge_prefetch_launched(struct sim *s, uint32_t worker, uint64_t fence)
+{
+	const uint64_t now_ns = clock_now(s, SIM_PLACE_WORKERS + worker).mono_ns;
+	struct judge_fence *f = judge_fence(s, fence);
+
+	if (!f)
+		return;
+	f->launched = 1;
+	if (f->attempt > 1 || s->judge.fork.on || !judge_task(s, f->task)->prefetched)
+		return;
+	if (f->recalled)
+		sim_violate(s, "S53", "a prefetched task started after its recall", f->task, fence);
+	if (now_ns > f->received_ns + DTSS_PREFETCH_WAIT_MS * NS_PER_MS)
+		sim_violate(s, "S53", "a prefetched task waited too long on its worker", f->task, fence);
+}

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <string.h>
+#include "codec/prefetch.h"
+#include "support/engine.h"
+
+/* S53, in the scheduler. */
+Suite *suite_unit_prefetch(void);
+
+static struct engine e;
+static struct engine_agent *agent;
+static dtss_task_id running;
+
+static dtss_task_id submit(struct dtss_task_spec spec)
+{
+	dtss_task_id id;
+
+	spec.size = sizeof spec;
+	id = engine_submit(&e, &spec);
+	engine_pump(&e);
+	ck_assert_int_eq(engine_beat(&e, agent), 0);
+	return id;
+}
+
+static dtss_task_id plain(void)
+{
+	return submit(engine_spec("t"));
+}
+
+/* The agent has finished many short tasks, and its only slot is busy. */
+static void set_up(void)
+{
+	engine_open(&e, NULL);
+	agent = engine_agent(&e, "w", 1, DTSS_TAG_PREFETCH "2");
+	agent->resources[agent->resource_count++] = (struct dtss_resource){ "gpu", 4 };
+	for (int i = 0; i < 12; i++)
+		ck_assert_int_eq(engine_exit(&e, plain(), 0), 0);
+	running = plain();
+	ck_assert_int_eq(engine_started(&e, running), 0);
+}
+
+static void tear_down(void)
+{
+	engine_close(&e);
+}
+
+static void give_back(dtss_task_id id)
+{
+	const struct dtss_report report = {
+		sizeof report,        id,
+		engine_fence(&e, id), 1,
+		DTSS_REPORT_ENDED,    { .cause = DTSS_CAUSE_RELEASED, .err = OUTCOME_PREFETCHED }
+	};
+
+	ck_assert_int_eq(engine_beat(&e, agent), 0);
+	ck_assert_uint_eq(engine_last(&e, DTSS_MESSAGE_STOP)->cause, DTSS_CAUSE_RELEASED);
+	ck_assert_ptr_eq(engine_holder(&e, id), agent); /* The lease stands until the worker confirms. */
+	e.tasks[ENGINE_AT(&e, id.v)].snoozed = 1;
+	engine_forget(&e, id);
+	ck_assert_int_eq(dtss_sched_report(e.s, e.now, &report), 0);
+	engine_pump(&e);
+	ck_assert_int_eq(engine_beat(&e, agent), 0);
+}
+
+START_TEST(a_full_worker_holds_as_many_as_it_offers)
+{
+	const dtss_task_id first = plain(), second = plain(), third = plain();
+	struct dtss_worker_view worker;
+
+	ck_assert_uint_eq(engine_state(&e, second), DTSS_TASK_LEASED);
+	ck_assert_uint_eq(engine_state(&e, third), DTSS_TASK_READY);
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, first), "prefetched"));
+	ck_assert_int_eq(dtss_sched_worker_get(e.s, "w", &worker), 0);
+	ck_assert(worker.used == 1 && worker.leased == 3);
+	ck_assert_uint_eq(engine_count(&e, DTSS_MESSAGE_STOP, NULL), 0);
+	engine_sleep(&e, 100);
+	ck_assert_int_eq(engine_exit(&e, running, 0), 0);
+	ck_assert_int_eq(engine_started(&e, first), 0);
+	ck_assert_int_eq(engine_view(&e, first).attempts[0].granted_ns, e.now.wall_ns);
+	ck_assert_int_eq(engine_view(&e, first).attempts[0].outcome.err, 0);
+}
+END_TEST
+
+START_TEST(long_tasks_are_not_prefetched)
+{
+	engine_pass(&e, 1000);
+	ck_assert_uint_eq(engine_state(&e, plain()), DTSS_TASK_READY);
+}
+END_TEST
+
+START_TEST(an_unsuitable_task_is_neither_prefetched_nor_overtaken)
+{
+	static const struct dtss_resource gpu = { "gpu", 1 };
+	static const char *const tag = "fast";
+	const struct dtss_task_spec specs[] = {
+		{ .resources = &gpu, .resource_count = 1 },
+		{ .concurrency = &gpu, .concurrency_count = 1 },
+		{ .prefer_tags = &tag, .prefer_tag_count = 1 },
+		{ .retry.lost_max = 1 },
+		{ .start_deadline_ms = 5000 },
+		{ .fair_key = "other" },
+		{ .array = "0-3", .max_active = 3 },
+		{ .array = "0-3", .max_failed = 1 },
+	};
+
+	(void)submit(specs[_i]);
+	(void)plain();
+	ck_assert_uint_eq(agent->held_count, 1);
+}
+END_TEST
+
+START_TEST(an_idle_worker_takes_over_the_first_attempt)
+{
+	const dtss_task_id id = plain();
+	const struct engine_agent *idle;
+
+	if (_i == 1)
+		engine_takeover(&e);
+	idle = engine_join(&e, "idle", 1, NULL);
+	give_back(id);
+	ck_assert_ptr_eq(engine_holder(&e, id), idle);
+	ck_assert_uint_eq(engine_view(&e, id).attempt_count, 1);
+}
+END_TEST
+
+START_TEST(a_higher_priority_or_another_tenant_goes_first)
+{
+	const dtss_task_id id = plain();
+	const dtss_task_id rival = submit((struct dtss_task_spec){ .priority = !_i, .fair_key = _i ? "other" : NULL });
+
+	ck_assert_uint_eq(engine_state(&e, rival), DTSS_TASK_READY);
+	give_back(id);
+	ck_assert_int_eq(engine_exit(&e, running, 0), 0);
+	ck_assert_uint_eq(engine_state(&e, rival), DTSS_TASK_LEASED);
+	ck_assert(engine_state(&e, id) == DTSS_TASK_READY || engine_fence(&e, id) > engine_fence(&e, rival));
+}
+END_TEST
+
+START_TEST(a_pause_a_cordon_or_a_hold_applies_to_prefetched_tasks)
+{
+	const struct dtss_queue_settings paused = { sizeof paused, "default", .fields = DTSS_SHARE_PAUSED,
+						    .paused = 1 };
+	const dtss_task_id array = submit((struct dtss_task_spec){ .array = "0" });
+	const dtss_task_id id = { DTSS_ARRAY_TASK(array.v, 0) };
+
+	if (_i == 0)
+		ck_assert_int_eq(dtss_sched_queue_set(e.s, e.now, &paused), 0);
+	if (_i == 1)
+		ck_assert_int_eq(dtss_sched_cordon(e.s, e.now, "w"), 0);
+	if (_i == 2)
+		ck_assert_int_eq(dtss_sched_hold(e.s, e.now, array), 0);
+	give_back(id);
+	ck_assert_int_eq(engine_exit(&e, running, 0), 0);
+	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_READY);
+}
+END_TEST
+
+START_TEST(a_crash_counts_only_against_the_started_task)
+{
+	const dtss_task_id id = plain();
+
+	if (_i == 1)
+		engine_restart(&e);
+	agent->silent = 1;
+	engine_pass(&e, DTSS_LEASE_MS_DEFAULT - 100);
+	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_LEASED);
+	engine_wait(&e, id, DTSS_TASK_READY, 1000);
+	ck_assert_uint_eq(engine_view(&e, running).lost_count, 1);
+	ck_assert_uint_eq(engine_view(&e, id).lost_count, 0);
+}
+END_TEST
+
+START_TEST(a_retry_is_not_prefetched)
+{
+	const dtss_task_id id = plain();
+
+	ck_assert_int_eq(engine_cause_end(&e, running, DTSS_CAUSE_RELEASED), 0);
+	ck_assert_int_eq(engine_started(&e, id), 0);
+	engine_wait(&e, running, DTSS_TASK_READY, 200);
+	ck_assert_int_eq(engine_beat(&e, agent), 0);
+	ck_assert_uint_eq(engine_state(&e, running), DTSS_TASK_READY);
+}
+END_TEST
+
+START_TEST(a_snapshot_keeps_the_pace)
+{
+	struct dtss_snapshot cursor = { .size = sizeof cursor };
+	struct dtss_sched *copy;
+	const void *piece;
+	size_t len;
+
+	(void)plain();
+	ck_assert_int_eq(dtss_sched_create(&copy, &e.cfg, NULL), 0);
+	while (dtss_sched_snapshot(e.s, &cursor, &piece, &len) == 1)
+		ck_assert_int_eq(dtss_sched_restore(copy, piece, len), 0);
+	dtss_sched_destroy(e.s);
+	e.s = copy;
+	ck_assert_uint_eq(engine_state(&e, plain()), DTSS_TASK_LEASED);
+}
+END_TEST
+
+Suite *suite_unit_prefetch(void)
+{
+	Suite *suite = suite_create("unit/prefetch");
+	TCase *tcase = tcase_create("all");
+
+	tcase_add_checked_fixture(tcase, set_up, tear_down);
+	tcase_add_test(tcase, a_full_worker_holds_as_many_as_it_offers);
+	tcase_add_test(tcase, long_tasks_are_not_prefetched);
+	tcase_add_loop_test(tcase, an_unsuitable_task_is_neither_prefetched_nor_overtaken, 0, 8);
+	tcase_add_loop_test(tcase, an_idle_worker_takes_over_the_first_attempt, 0, 2);
+	tcase_add_loop_test(tcase, a_higher_priority_or_another_tenant_goes_first, 0, 2);
+	tcase_add_loop_test(tcase, a_pause_a_cordon_or_a_hold_applies_to_prefetched_tasks, 0, 3);
+	tcase_add_loop_test(tcase, a_crash_counts_only_against_the_started_task, 0, 2);
+	tcase_add_test(tcase, a_retry_is_not_prefetched);
+	tcase_add_test(tcase, a_snapshot_keeps_the_pace);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}
