@@ -135,7 +135,9 @@ static const uint32_t must[] = {
 	SIM_PROBE_SENSOR_GAVE_UP,
 	SIM_PROBE_ITEMS, /* S47 */
 	SIM_PROBE_ITEMS_NONE,
-	SIM_PROBE_RUN_GIVEN_UP, /* S48 */
+	SIM_PROBE_RUN_GIVEN_UP,      /* S48 */
+	SIM_PROBE_PREFETCH_RECALLED, /* S53 */
+	SIM_PROBE_PREFETCH_RETURNED,
 };
 
 START_TEST(clusters_with_faults_keep_their_promises)
