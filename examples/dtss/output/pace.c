@@ -18,6 +18,8 @@ static size_t count_of(const struct task_set *set, uint32_t from, uint32_t to)
 
 void pace_note(struct pace *pace, uint64_t now_ms, size_t ended)
 {
+	pace->moved = ended != pace->ended;
+	pace->ended = ended;
 	if (pace->count > 0 &&
 	    (ended == pace->samples[pace->count - 1].ended || now_ms - pace->samples[pace->count - 1].ms < SAMPLE_MS))
 		return;
@@ -44,6 +46,14 @@ uint64_t pace_left(const struct pace *pace, uint64_t now_ms, const struct task_s
 	if (lately < ENDED_MIN || lately <= running || span_ms < SAMPLE_MS)
 		return 0;
 	return task_set_live(set) * span_ms / lately + 1;
+}
+
+/* A straggler seems about to finish for a long time, so the estimate counts only while tasks keep finishing. */
+uint64_t pace_pause(const struct pace *pace, uint64_t now_ms, const struct task_set *set, uint64_t pause_ms)
+{
+	const uint64_t left_ms = pace->moved ? pace_left(pace, now_ms, set) : 0;
+
+	return left_ms > 0 && left_ms / 2 < pause_ms ? left_ms / 2 : pause_ms;
 }
 
 /* No finer than it is known. */

@@ -15,12 +15,16 @@ struct pace {
 		size_t ended;
 	} samples[PACE_SAMPLES];
 	size_t count;
+	size_t ended; /* at the last pace_note() */
+	int moved;    /* That number differed from the one before. */
 };
 
 /* To be called again and again: so many have ended until now. */
 void pace_note(struct pace *pace, uint64_t now_ms, size_t ended);
 /* About how long the set still takes, in ms; 0: nothing can be said about it. */
 uint64_t pace_left(const struct pace *pace, uint64_t now_ms, const struct task_set *set);
+/* Shortens the pause before the next look if the set is about to finish. */
+uint64_t pace_pause(const struct pace *pace, uint64_t now_ms, const struct task_set *set, uint64_t pause_ms);
 /* "running 12, waiting 80, done 108, failed 2, about 3 min". */
 void pace_line(const struct pace *pace, uint64_t now_ms, const struct task_set *set, char *buf, size_t cap);
 

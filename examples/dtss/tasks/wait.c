@@ -473,7 +473,9 @@ static void show_end(struct wait *w)
 static void pause_after(const struct wait *w, uint64_t asked_ms)
 {
 	uint64_t now = clock_ms(), pause_ms = (now - w->begin_ms) / WAIT_COST;
+	struct task_set indices = { 0 };
 
+	pause_ms = pace_pause(&w->pace, now, shown_set(w, &indices), pause_ms);
 	pause_ms = pause_ms < WAIT_MS_MIN ? WAIT_MS_MIN : pause_ms > WAIT_MS_MAX ? WAIT_MS_MAX : pause_ms;
 	if ((w->no_events || w->stopping) && pause_ms < (now - asked_ms) * WAIT_COST)
 		pause_ms = (now - asked_ms) * WAIT_COST;

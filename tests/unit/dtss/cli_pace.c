@@ -87,11 +87,26 @@ START_TEST(only_the_last_while_counts)
 }
 END_TEST
 
+START_TEST(the_pause_shrinks_near_the_end_but_not_for_a_straggler)
+{
+	struct task_set few = { .count = 1004, .counts = { [DTSS_TASK_RUNNING] = 4, [DTSS_TASK_SUCCEEDED] = 1000 } };
+	struct pace seen = { 0 };
+
+	pace_note(&seen, 0, 0);
+	pace_note(&seen, 10000, 1000);
+	ck_assert_uint_eq(pace_pause(&seen, 10000, &few, 1000), 20);
+	ck_assert_uint_eq(pace_pause(&seen, 10000, &few, 10), 10);
+	pace_note(&seen, 10050, 1000);
+	ck_assert_uint_eq(pace_pause(&seen, 10050, &few, 1000), 1000);
+}
+END_TEST
+
 Suite *suite_unit_cli_pace(void)
 {
 	Suite *suite = suite_create("unit/cli_pace");
 	TCase *tcase = tcase_create("all");
 
+	tcase_add_test(tcase, the_pause_shrinks_near_the_end_but_not_for_a_straggler);
 	tcase_add_test(tcase, an_estimate_comes_when_there_is_a_rate);
 	tcase_add_test(tcase, what_does_not_run_may_take_any_time);
 	tcase_add_test(tcase, only_the_last_while_counts);
