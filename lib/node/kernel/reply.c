@@ -1,7 +1,26 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "base/hash.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
+
+#define REPLY_SPREAD_WORKERS 256 /* The heartbeats of fewer workers take only a few milliseconds together. */
+#define REPLY_SPREAD_PARTS 4     /* An interval is shortened by at most one of these parts. */
+
+/*
+ * Workers that receive tasks together also respond together. With equal intervals they would stay in step, and each burst of
+ * heartbeats would delay all other requests. In a large fleet, each worker therefore has its own interval.
+ */
+static uint64_t node_reply_heartbeat_ms(const struct dtss_node *n, const char *worker)
+{
+	const uint64_t ms = config_heartbeat_ms(&n->sched_cfg);
+	struct dtss_stats stats;
+
+	dtss_sched_stats(n->sched, &stats);
+	if (stats.workers[DTSS_WORKER_ONLINE] < REPLY_SPREAD_WORKERS)
+		return ms;
+	return ms - hash_bytes(0, 0, worker, strlen(worker)) % (ms / REPLY_SPREAD_PARTS + 1);
+}
 
 static int node_reply_tagged(const struct dtss_heartbeat *hb, const char *tag)
 {
@@ -23,7 +42,7 @@ static uint64_t node_reply_fill(struct dtss_node *n, const struct dtss_heartbeat
 	answer->epoch = n->epoch;
 	memcpy(answer->identity, n->store_info.identity, DTSS_IDENTITY_LEN);
 	answer->lease_ms = config_lease_ms(&n->sched_cfg);
-	answer->heartbeat_ms = config_heartbeat_ms(&n->sched_cfg);
+	answer->heartbeat_ms = node_reply_heartbeat_ms(n, hb->name);
 	if (!node_reply_tagged(hb, DTSS_TAG_RELEASE_2))
 		return 0;
 	answer->release = DTSS_RELEASE;

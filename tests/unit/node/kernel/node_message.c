@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include <stdio.h>
 #include <string.h>
+#include "node/kernel/node.h"
 #include "support/rig.h"
 
 Suite *suite_unit_node_message(void);
@@ -22,6 +24,45 @@ START_TEST(a_heartbeat_is_answered_with_who_we_are)
 	ck_assert_mem_eq(r.answer.identity, info.identity, DTSS_IDENTITY_LEN);
 	ck_assert_uint_eq(r.answer.lease_ms, 12345);
 	ck_assert_uint_eq(r.answer.heartbeat_ms, 12345 / 5); /* a short lease asks for more of them */
+	rig_close(&r);
+}
+END_TEST
+
+/* Registers a worker, and returns the heartbeat interval in its next response. */
+static uint64_t interval_of(struct rig *r, int worker)
+{
+	char name[16];
+	const struct dtss_message_heartbeat m = {
+		.heartbeat = { .size = sizeof m.heartbeat, .name = name, .incarnation = 1, .kind = DTSS_WORKER_AGENT }
+	};
+	struct node_reply *reply;
+	uint64_t ms;
+
+	(void)snprintf(name, sizeof name, "w%d", worker);
+	ck_assert_int_eq(node_engine_heartbeat(r->node, rig_now(r), &m.heartbeat), 0);
+	reply = node_reply_new(r->node, &m, name);
+	ms = reply->message.u.answer.heartbeat_ms;
+	node_reply_give(r->node, reply);
+	return ms;
+}
+
+START_TEST(the_heartbeats_of_a_large_fleet_are_spread_out)
+{
+	int tenths[10] = { 0 };
+	struct rig r = { 0 };
+
+	rig_open(&r);
+	for (int worker = 1; worker < 256; worker++)
+		ck_assert_uint_eq(interval_of(&r, worker), 3000);
+	for (int worker = 256; worker > 0; worker--) {
+		const uint64_t ms = interval_of(&r, worker);
+
+		ck_assert(ms >= 2250 && ms <= 3000);
+		ck_assert_uint_eq(interval_of(&r, worker), ms);
+		tenths[(ms - 2250) / 76]++;
+	}
+	for (int i = 0; i < 10; i++)
+		ck_assert_int_le(tenths[i], 256 / 6);
 	rig_close(&r);
 }
 END_TEST
@@ -203,6 +244,7 @@ Suite *suite_unit_node_message(void)
 	TCase *t = tcase_create("message");
 
 	tcase_add_test(t, a_heartbeat_is_answered_with_who_we_are);
+	tcase_add_test(t, the_heartbeats_of_a_large_fleet_are_spread_out);
 	tcase_add_test(t, an_answer_waits_for_what_it_acknowledges);
 	tcase_add_test(t, a_stale_report_is_acknowledged_as_fenced);
 	tcase_add_test(t, an_agent_of_another_store_is_told_ours_and_nothing_is_applied);
