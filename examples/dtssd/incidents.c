@@ -21,6 +21,9 @@ static const char *const kind_names[INCIDENT_KINDS] = {
 	[INCIDENT_HANDSHAKE] = "failed TLS handshakes",
 };
 
+/* Only a retry can pause a worker. Looking for pauses without a reason would hold up a large fleet every second. */
+static int has_retry_changed;
+
 static void close_windows(struct server *s)
 {
 	for (size_t kind = 0; kind < INCIDENT_KINDS; kind++) {
@@ -45,8 +48,9 @@ static void log_pauses(const struct server *s)
 	struct dtss_worker_health health;
 	json_t *paused;
 
-	if (s->now.mono_ns < next_ns)
+	if (s->now.mono_ns < next_ns || (!has_retry_changed && json_object_size(known) == 0))
 		return;
+	has_retry_changed = 0;
 	next_ns = s->now.mono_ns + PAUSE_CHECK_NS;
 	paused = json_object();
 	while (sched && dtss_sched_worker_next(sched, w.name, &w) == 0 &&
@@ -108,6 +112,7 @@ static void worker_changed(struct server *s, const struct dtss_event *e)
 
 static void task_changed(struct server *s, const struct dtss_event *e)
 {
+	has_retry_changed |= e->attempt > 1;
 	if ((e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX) && within_limit(s, INCIDENT_LOST))
 		log_line(LOG_WARNING, "task %" PRIu64 ": attempt %" PRIu32 " on worker %s %s", e->task, e->attempt,
 			 worker_name(s, e->worker),
