@@ -533,6 +533,7 @@ static void one_round(struct dtssd *d)
 	grpc_write(s);
 	connections_sweep(&s->connections);
 	tell_news(s, &d->told);
+	metrics_round(s->metrics, s->now.mono_ns, dtss_now().mono_ns);
 }
 
 /* Somebody came when it was about to go: it listens again. */

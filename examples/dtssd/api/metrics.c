@@ -14,6 +14,27 @@
  * same however many tasks there are; and it does not wait for the store, since a full disk is what one wants to see.
  */
 #define LABEL_MAX (3 * 2 * DTSS_NAME_LEN_MAX + 1) /* each byte a U+FFFD; or an escape */
+#define ROUND_MINUTE_NS (60000 * NS_PER_MS)
+
+/* The maximum expires instead of being reset by a scrape, so that several monitors see the same value. */
+void metrics_round(struct metrics *metrics, uint64_t began_ns, uint64_t ended_ns)
+{
+	const uint64_t minute = ended_ns / ROUND_MINUTE_NS;
+	uint64_t *max_ns = metrics->rounds_max_ns;
+
+	if (minute != metrics->round_minute) {
+		metrics->round_minute = minute;
+		max_ns[1] = max_ns[0];
+		max_ns[0] = 0;
+	}
+	if (ended_ns - began_ns > max_ns[0])
+		max_ns[0] = ended_ns - began_ns;
+}
+
+uint64_t metrics_round_max_ns(const struct metrics *metrics)
+{
+	return metrics->rounds_max_ns[metrics->rounds_max_ns[1] > metrics->rounds_max_ns[0]];
+}
 
 void metrics_request(struct metrics *metrics, const struct route *route, unsigned status)
 {
@@ -377,6 +398,8 @@ static void all(FILE *out, const struct server *server)
 	family(out, "tls_certificate_daysleft", "gauge", "Days until the server's certificate chain expires.");
 	if (server->tls)
 		fprintf(out, "dtss_tls_certificate_daysleft %.3f\n", tls_days_left(server->tls));
+	family(out, "longest_round_seconds", "gauge", "Longest round of the event loop in the last 1 to 2 minutes.");
+	fprintf(out, "dtss_longest_round_seconds %.9g\n", (double)metrics_round_max_ns(server->metrics) / 1e9);
 	commits(out, server->metrics);
 	requests(out, server->metrics);
 	calls(out, server->metrics);

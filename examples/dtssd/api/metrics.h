@@ -27,8 +27,13 @@ struct metrics {
 	uint64_t commits[METRICS_COMMIT_CLASSES];
 	uint64_t commits_us;
 	uint64_t commits_failed;
+	uint64_t round_minute;     /* of the monotonic clock, in which the last round ended */
+	uint64_t rounds_max_ns[2]; /* in that minute, and in the one before */
 };
 
+/* Records one round of the event loop. */
+void metrics_round(struct metrics *metrics, uint64_t began_ns, uint64_t ended_ns);
+uint64_t metrics_round_max_ns(const struct metrics *metrics);
 /* route NULL: there is none of that path and method. metrics NULL: nobody counts. */
 void metrics_request(struct metrics *metrics, const struct route *route, unsigned status);
 /* method must stay, and is compared by its address. NULL: it is unknown. */

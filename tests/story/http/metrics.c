@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/metrics.h"
 #include "support/cli.h"
 #include "support/dtssd.h"
 #include "support/page.h"
@@ -64,7 +65,21 @@ START_TEST(numbers_follow_what_happens)
 	has("\ndtss_http_requests_total{method=\"POST\",route=\"/api/v2/tasks\",code=\"201\"} 3\n");
 	has("\ndtss_http_requests_total{method=\"GET\",route=\"/metrics\",code=\"200\"} 1\n");
 	ck_assert_ptr_null(strstr(reply.body, "\ndtss_store_commit_seconds_count 0\n"));
+	has("\ndtss_longest_round_seconds ");
+	ck_assert_ptr_null(strstr(reply.body, "\ndtss_longest_round_seconds 0\n"));
 	close_all();
+}
+END_TEST
+
+START_TEST(the_longest_round_is_reported_for_at_least_a_minute)
+{
+	const uint64_t second_ns = 1000000000;
+	static struct metrics m;
+
+	for (uint64_t second = 1; second < 200; second++) {
+		metrics_round(&m, second * second_ns, second * second_ns + (second == 59 ? 440 : 7));
+		ck_assert_uint_eq(metrics_round_max_ns(&m), second >= 59 && second < 120 ? 440 : 7);
+	}
 }
 END_TEST
 
@@ -161,6 +176,7 @@ Suite *suite_story_metrics(void)
 	TCase *t = tcase_create("metrics");
 
 	tcase_add_test(t, numbers_follow_what_happens);
+	tcase_add_test(t, the_longest_round_is_reported_for_at_least_a_minute);
 	tcase_add_test(t, each_is_described_and_the_alerts_rest_on_them);
 	tcase_add_test(t, the_dashboard_uses_only_existing_metrics);
 	tcase_add_test(t, prometheus_has_nothing_to_say_against_them);
