@@ -64,6 +64,9 @@ func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint6
 	j.submitted = j.submitted || kind == askSubmit
 	j.unsent = append(j.unsent, c)
 	j.put()
+	if a, ok := ctx.Value(resultKey{}).(*Attempt); ok {
+		a.worker.succeed(a)
+	}
 	j.mu.Unlock()
 	select {
 	case r := <-c.answer:

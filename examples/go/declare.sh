@@ -10,6 +10,7 @@ cat >"$dir/declare.c" <<'END'
 #include <string.h>
 #include <dtss.h>
 #include "base/permanent.h"
+#include "base/provisional.h"
 #include "codec/control.h"
 #include "codec/spec.h"
 #include "codec/wire.h"
@@ -100,6 +101,7 @@ int main(void)
 	NUMBER(causeLeftOut, DTSS_CAUSE_LEFT_OUT);
 	NUMBER(errSilentCheck, DTSS_ERR_SILENT_CHECK);
 	NUMBER(errDeclined, OUTCOME_DECLINED);
+	NUMBER(errProvisional, OUTCOME_PROVISIONAL);
 	NUMBER(errPermanent, OUTCOME_PERMANENT);
 	NUMBER(controlDelayed, CONTROL_DELAYED);
 	NUMBER(controlStored, CONTROL_STORED);

@@ -201,6 +201,7 @@ const (
 	causeLeftOut      = 14                    // DTSS_CAUSE_LEFT_OUT
 	errSilentCheck    = 65538                 // DTSS_ERR_SILENT_CHECK
 	errDeclined       = 65537                 // OUTCOME_DECLINED
+	errProvisional    = 65539                 // OUTCOME_PROVISIONAL
 	errPermanent      = 65536                 // OUTCOME_PERMANENT
 	controlDelayed    = 1073741824            // CONTROL_DELAYED
 	controlStored     = 536870912             // CONTROL_STORED

@@ -363,3 +363,29 @@ func TestOnlyPayloadsEscapeHTML(t *testing.T) {
 		t.Errorf("payload %s, result %s, %v", task.Payload, result, err)
 	}
 }
+
+// The header of SQLite's WAL index counts transactions. The scheduler also commits on its own, so one clean run suffices.
+func TestResultAndSuccessShareACommit(t *testing.T) {
+	path, proceed := newStore(t), make(chan struct{})
+	ctx, j := join(t, path)
+	go j.Work(ctx, 1, func(context.Context, *Attempt) ([]byte, error) { <-proceed; return []byte("42"), nil })
+	commits := func() byte {
+		index, err := os.ReadFile(path + "-shm")
+		must(t, err)
+		return index[8] + index[11] // The lowest byte is at one of the ends.
+	}
+	for try := 0; try < 10; try++ {
+		id := submit(ctx, t, j, Task{Name: "a"})
+		until(ctx, t, j, id, func(i Info) bool { return i.State == Running })
+		before := commits()
+		proceed <- struct{}{}
+		until(ctx, t, j, id, finished)
+		if result, err := j.Result(ctx, id); string(result) != "42" {
+			t.Fatal(result, err)
+		}
+		if commits()-before == 1 {
+			return
+		}
+	}
+	t.Fatal("every task took more than one commit")
+}

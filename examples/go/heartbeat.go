@@ -140,7 +140,7 @@ func (w *worker) report(o *writer, a *Attempt, now time.Time, count uint32) uint
 		a.startTold = now
 		n++
 	}
-	if a.state == ended && now.Sub(a.endTold) >= tellAgain {
+	if a.state == ended && now.Sub(a.endTold) >= tellAgain && (a.errno != errProvisional || w.j.greeting.provisional) {
 		one(2)
 		a.endTold = now
 		n++

@@ -67,6 +67,7 @@ type greeting struct {
 	incarnation uint64
 	heartbeat   time.Duration
 	grace       time.Duration // between a stop and its being too late
+	provisional bool          // A success may be reported before its result is stored; see dtss_link(7).
 }
 
 type call struct {
@@ -293,6 +294,7 @@ func (j *Jobs) greet(c *wire, moving bool) error {
 	if result < 0 {
 		return fail(result, "%s", j.path)
 	}
+	g.provisional = g.release >= 4 && r.text() == "sqlite"
 	if r.bad {
 		return fail(-13, "%s: the scheduler's welcome message is truncated", j.path)
 	}

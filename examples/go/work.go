@@ -224,7 +224,11 @@ func (w *worker) run(a, before *Attempt) {
 		}
 		w.j.mu.Lock()
 		defer w.j.mu.Unlock()
-		w.end(a, f)
+		if a.errno == errProvisional {
+			w.amend(a, f)
+		} else {
+			w.end(a, f)
+		}
 	})
 }
 
@@ -320,10 +324,34 @@ func (w *worker) handled() {
 	}
 }
 
-// leaveResult stores it, before the end is told. An attempt that somebody else has now leaves none, and its end is refused.
+// resultKey marks the context of the request that stores an attempt's result.
+type resultKey struct{}
+
+// succeed sends a provisional success behind the result, so that both share a commit. The caller holds the lock.
+func (w *worker) succeed(a *Attempt) {
+	if w.j.greeting.provisional && a.state == running && a.stop == 0 {
+		w.end(a, nil)
+		a.errno = errProvisional
+		w.accompany()
+	}
+}
+
+// amend replaces a provisional success that the scheduler has not acknowledged. The caller holds the lock.
+func (w *worker) amend(a *Attempt, f *failure) {
+	if w.held[a.Fence] != a {
+		return
+	}
+	a.errno, a.endTold = 0, time.Time{}
+	if f != nil {
+		a.exitCode, a.detail = f.exitCode, cut(f.text)
+	}
+	w.change()
+}
+
+// leaveResult stores it, before the end is final. An attempt that somebody else has now leaves none, and its end is refused.
 func (w *worker) leaveResult(a *Attempt, result []byte) error {
 	for {
-		err := a.store(w.storing, streamResult, 0, result)
+		err := a.store(context.WithValue(w.storing, resultKey{}, a), streamResult, 0, result)
 		if errors.Is(err, ErrFenced) {
 			return nil
 		}
