@@ -11,7 +11,7 @@
 
 Suite *suite_unit_sqlite_wal(void);
 
-#define STEP 524288
+#define STEP ((off_t)524288)
 #define SMALL 30000 /* bytes of payload */
 
 static struct store_kit k;
