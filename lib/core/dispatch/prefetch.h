@@ -11,10 +11,11 @@ static inline int prefetch_unstarted(const struct attempt *a)
 	return a->err == OUTCOME_PREFETCHED && !a->started_ns;
 }
 
-/* Returns 1 if the task's only attempt was returned unstarted. The next attempt overwrites it. */
+/* Returns 1 if the task's only attempt was returned unstarted. The next attempt overwrites it, unless release 0.3 has counted it. */
 static inline int prefetch_returned(const struct task *t)
 {
-	return t->attempt_count == 1 && prefetch_unstarted(t->tries->at) && t->tries->at->cause == DTSS_CAUSE_RELEASED;
+	return t->attempt_count == 1 && !t->free_count && prefetch_unstarted(t->tries->at) &&
+	       t->tries->at->cause == DTSS_CAUSE_RELEASED;
 }
 
 /* Returns 1 if the next tick must review the worker's prefetched attempts, or may add some. */

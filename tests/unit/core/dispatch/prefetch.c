@@ -2,6 +2,7 @@
 #include <check.h>
 #include <string.h>
 #include "codec/prefetch.h"
+#include "core/engine.h"
 #include "support/engine.h"
 
 /* S53, in the scheduler. */
@@ -182,6 +183,35 @@ START_TEST(a_retry_is_not_prefetched)
 }
 END_TEST
 
+/* Release 0.3 counts a return like any other release, and a task must have a record for each attempt that it counts. */
+START_TEST(a_return_that_an_older_leader_counted_is_not_overwritten)
+{
+	const dtss_task_id id = plain();
+
+	ck_assert_int_eq(dtss_sched_cordon(e.s, e.now, "w"), 0);
+	give_back(id);
+	task_find(e.s, id.v)->free_count = task_find(e.standby, id.v)->free_count = 1;
+	e.tasks[ENGINE_AT(&e, id.v)].snoozed = 0;
+	(void)engine_join(&e, "idle", 1, NULL);
+	engine_restart(&e);
+	ck_assert_uint_eq(engine_view(&e, id).attempt_count, 2);
+}
+END_TEST
+
+START_TEST(a_worker_with_placements_does_not_prefetch)
+{
+	struct dtss_placement placement;
+
+	agent->address = "w:1";
+	agent->max_tasks = 4;
+	ck_assert_int_eq(engine_beat(&e, agent), 0);
+	for (int i = 0; i < 3; i++)
+		ck_assert_int_eq(dtss_sched_place(e.s, e.now, NULL, 0, &placement), 0);
+	agent->max_tasks = 1;
+	ck_assert_uint_eq(engine_state(&e, plain()), DTSS_TASK_READY);
+}
+END_TEST
+
 START_TEST(a_snapshot_keeps_the_pace)
 {
 	struct dtss_snapshot cursor = { .size = sizeof cursor };
@@ -213,6 +243,8 @@ Suite *suite_unit_prefetch(void)
 	tcase_add_loop_test(tcase, a_pause_a_cordon_or_a_hold_applies_to_prefetched_tasks, 0, 3);
 	tcase_add_loop_test(tcase, a_crash_counts_only_against_the_started_task, 0, 2);
 	tcase_add_test(tcase, a_retry_is_not_prefetched);
+	tcase_add_test(tcase, a_return_that_an_older_leader_counted_is_not_overwritten);
+	tcase_add_test(tcase, a_worker_with_placements_does_not_prefetch);
 	tcase_add_test(tcase, a_snapshot_keeps_the_pace);
 	suite_add_tcase(suite, tcase);
 	return suite;
