@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/prefetch.h"
 #include "codec/progress.h"
 #include "core/driver.h"
 #include "node/ops/ops.h"
@@ -172,6 +173,13 @@ static const struct dtss_attempt_view *node_log_attempt(const struct dtss_task_v
 	return NULL;
 }
 
+/* S53: the next attempt takes the number of a returned one, so a client that follows this number must keep waiting. */
+static int node_log_is_returned(const struct dtss_task_view *view)
+{
+	return view->attempt_count == 1 && view->attempts->outcome.cause == DTSS_CAUSE_RELEASED &&
+	       view->attempts->outcome.err == OUTCOME_PREFETCHED && !dtss_task_state_terminal(view->state);
+}
+
 /* Whether it has ended is looked at before its bytes are: what came last is then in them. */
 void node_log_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view, uint64_t seq)
 {
@@ -207,7 +215,7 @@ void node_log_task(struct dtss_node *n, struct node_request *r, const struct dts
 	}
 	r->chunk.fence = attempt->fence;
 	r->answer.u.log.attempt = attempt->attempt;
-	r->answer.u.log.ended = attempt->state == DTSS_ATTEMPT_ENDED;
+	r->answer.u.log.ended = attempt->state == DTSS_ATTEMPT_ENDED && !node_log_is_returned(view);
 	node_log_ask(n, r, DTSS_STORE_LOG_READ, &r->chunk, seq);
 }
 
