@@ -122,6 +122,13 @@ static struct dtss_time forecast_now(const struct forecast *f)
 	return (struct dtss_time){ .mono_ns = (uint64_t)(f->now_ns - f->begin_ns) + NS_PER_MS, .wall_ns = f->now_ns };
 }
 
+/* A task that asks for a certain worker cannot run on its copy. An assignment is a start here, so nothing is prefetched. */
+static int forecast_keeps_tag(const char *tag, int is_copy)
+{
+	return strncmp(tag, DTSS_TAG_PREFETCH, strlen(DTSS_TAG_PREFETCH)) != 0 &&
+	       (!is_copy || strncmp(tag, DTSS_TAG_ON, strlen(DTSS_TAG_ON)) != 0);
+}
+
 static int forecast_register(struct forecast *f, const struct dtss_worker_view *w, const char *name)
 {
 	const char *tags[DTSS_WORKER_TAGS_MAX];
@@ -135,8 +142,8 @@ static int forecast_register(struct forecast *f, const struct dtss_worker_view *
 					    .resources = w->resources,
 					    .resource_count = w->resource_count };
 
-	for (size_t i = 0; i < w->tag_count; i++) /* A task that asks for a certain worker cannot run on its copy. */
-		if (name == w->name || strncmp(w->tags[i], DTSS_TAG_ON, strlen(DTSS_TAG_ON)) != 0)
+	for (size_t i = 0; i < w->tag_count; i++)
+		if (forecast_keeps_tag(w->tags[i], name != w->name))
 			tags[heartbeat.tag_count++] = w->tags[i];
 	if (f->eta != NULL && heartbeat.tag_count < DTSS_WORKER_TAGS_MAX) {
 		forecast_pin_tag(pin, w->number);

@@ -66,6 +66,22 @@ START_TEST(added_workers_shorten_the_waits)
 }
 END_TEST
 
+START_TEST(prefetching_adds_no_slots)
+{
+	const struct dtss_what_if_result *r;
+
+	submit_many(SPEC(0), 0, 40);
+	for (int i = 0; i < 20; i++) { /* Each task takes 10 ms. */
+		farm.now.mono_ns -= FARM_SECOND_NS / 100 * 99;
+		farm.now.wall_ns -= FARM_SECOND_NS / 100 * 99;
+		farm_pass(1);
+	}
+	farm_worker("w", 2, DTSS_TAG_PREFETCH "32");
+	r = replay(CHANGE(0));
+	expect_same(&r->recorded, &r->before);
+}
+END_TEST
+
 /* Uses everything that the model has to reproduce. */
 static void mixed_workload(void)
 {
@@ -274,6 +290,7 @@ Suite *suite_unit_node_what_if(void)
 	tcase_set_timeout(c, 120);
 	tcase_add_checked_fixture(c, setup, farm_close);
 	tcase_add_test(c, added_workers_shorten_the_waits);
+	tcase_add_test(c, prefetching_adds_no_slots);
 	tcase_add_test(c, a_replay_matches_a_real_run_of_the_same_tasks);
 	tcase_add_test(c, weights_move_the_wait_between_queues);
 	tcase_add_test(c, the_policy_and_the_workers_can_change);
