@@ -352,7 +352,7 @@ static int task_prepare_capped(struct dtss_sched *s, const struct dtss_task_spec
 	struct dtss_task_spec filled = *spec;
 	int error = key_of(s, spec) ? 0 : caps_check(s, spec, 0);
 
-	if (!error && caps_fill(s, &filled, room))
+	if (!error && caps_fill(s, &filled, room) && !(spec->flags & DTSS_SPEC_UNIQUE))
 		error = prepare_asked_hash(s, spec, &how->hash);
 	return error ? error : task_prepare(s, &filled, how, ret_task, ret_known);
 }

@@ -98,6 +98,7 @@ static void engine_record(struct dtss_node *n, struct dtss_time now, const struc
 			  const dtss_task_id *ids, const uint8_t *known, int hashed)
 {
 	struct engine_new one, *all = &one, *first = NULL;
+	struct record_links links;
 	size_t i;
 
 	if (count > 1)
@@ -111,6 +112,8 @@ static void engine_record(struct dtss_node *n, struct dtss_time now, const struc
 		all[i].id = ids[i];
 		all[i].spec = engine_spec(specs, i);
 		first = known[i] ? first : &all[i];
+		/* A key does not cover the queue's defaults, which the recorded specification contains. */
+		hashed = hashed || (retry_links(n->sched, ids[i], &links) && links.key_hash != 0);
 	}
 	if (count > 1)
 		first = sort_list(first, offsetof(struct engine_new, next), engine_before);

@@ -367,6 +367,29 @@ START_TEST(a_snapshot_that_fits_nowhere_is_told)
 }
 END_TEST
 
+/* The rig replays its trace, and compares the engines after each step. */
+START_TEST(a_keyed_task_with_a_default_of_its_queue_is_replayed)
+{
+	struct rig r = { 0 };
+	struct dtss_queue_settings settings = { sizeof settings, "default", .fields = DTSS_SHARE_POLICY };
+	struct dtss_request set = rig_request(DTSS_REQUEST_QUEUE_SET);
+	struct dtss_task_spec spec = rig_spec("a");
+	struct dtss_answer answer;
+	dtss_task_id id;
+
+	settings.policy.set = 1U << DTSS_QUEUE_DEFAULT_TIMEOUT;
+	settings.policy.values[DTSS_QUEUE_DEFAULT_TIMEOUT] = 5000;
+	set.u.queue_settings = &settings;
+	spec.key = "k";
+	spec.flags = _i ? DTSS_SPEC_UNIQUE : 0;
+	rig_open(&r);
+	ck_assert_int_eq(rig_ask(&r, &set, &answer), 0);
+	ck_assert_int_eq(dtss_node_submit(r.node, rig_now(&r), &spec, &id), 0);
+	rig_step(&r);
+	rig_close(&r);
+}
+END_TEST
+
 Suite *suite_unit_trace(void)
 {
 	Suite *s = suite_create("unit_trace");
@@ -381,6 +404,7 @@ Suite *suite_unit_trace(void)
 	tcase_add_test(t, what_was_made_while_nothing_was_recorded_is_said_so);
 	tcase_add_test(t, too_small_a_trace_is_refused);
 	tcase_add_test(t, a_snapshot_that_fits_nowhere_is_told);
+	tcase_add_loop_test(t, a_keyed_task_with_a_default_of_its_queue_is_replayed, 0, 2);
 	suite_add_tcase(s, t);
 	return s;
 }
