@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
-#include "store/postgres/client.h"
+#include "store/postgres/changes.h"
 
 /*
  * Brings the tables up to date with the log. Many batches share one transaction, so a task that is submitted and finishes
  * within a moment is written once, to the history. Any process may do this at any time: apply() only accepts the batches
  * that follow the checkpoint.
  */
+
+#define BULK_BYTES 262144 /* A smaller step does not repay the additional round trips of bulk.c. */
+
+static const char apply_sql[] =
+	"SELECT @.apply($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18,"
+	" $19, $20, $21, $22, $23, $24, $25, $26, $27)";
 
 int pg_batches_read(struct pg_conn *conn, int events, const uint64_t *after, size_t bytes, struct pg_batches *ret)
 {
@@ -55,50 +61,78 @@ void pg_batches_free(struct pg_batches *batches)
 	*batches = (struct pg_batches){ 0 };
 }
 
-static void add_events(struct pg_params *params, const struct pg_batches *batches)
+static void add_events(struct pg_params *params, struct dtss_batch *const *batches, size_t count)
 {
 	struct pg_param *seqs = pg_array(params, PG_INT8), *events = pg_array(params, PG_BYTEA);
-	struct buffer encoded = { 0 };
 
-	for (size_t i = 0; i < batches->count; i++) {
-		struct dtss_batch batch = *batches->list[i];
-
-		batch.record_count = 0;
-		encoded.len = 0;
-		buffer_add_batch(&encoded, &batch);
-		pg_array_int(seqs, batch.last_seq);
-		pg_array_bytes(events, encoded.data, encoded.len);
+	for (size_t i = 0; i < count; i++) {
+		pg_array_int(seqs, batches[i]->last_seq);
+		(void)pg_array_events(events, batches[i]);
 	}
-	events->buf.failed |= encoded.failed;
-	buffer_free(&encoded);
 }
 
-static int apply(struct pg_conn *conn, const struct pg_batches *batches, struct pg_applied *applied)
+static uint64_t end_of(const struct pg_batches *batches)
 {
-	const struct dtss_batch *last = batches->count > 0 ? batches->list[batches->count - 1] : NULL;
-	uint64_t to = last != NULL ? last->last_seq : batches->applied;
-	struct pg_params params = { 0 };
-	PGresult *result;
+	return batches->count > 0 ? batches->list[batches->count - 1]->last_seq : batches->applied;
+}
+
+/* Builds the parameters of apply(). With a connection, it first copies as much as it can in a new transaction. */
+static int prepare(struct pg_params *params, const struct pg_batches *batches, struct pg_conn *bulk)
+{
+	struct changes changes;
 	int error;
 
-	(void)pg_int(&params, batches->applied);
-	(void)pg_int(&params, to);
-	(void)pg_int(&params, last != NULL ? last->hash : 0);
-	error = pg_changes(&params, batches->list, batches->count);
-	if (error < 0) {
-		pg_params_free(&params);
-		return pg_fail(conn, error, "cannot apply the store's log: %s", dtss_strerror(error));
-	}
-	add_events(&params, batches);
-	error = pg_call(
-		conn,
-		"SELECT @.apply($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18,"
-		" $19, $20, $21, $22, $23, $24, $25, $26, $27)",
-		&params, &result);
+	(void)pg_int(params, batches->applied);
+	(void)pg_int(params, end_of(batches));
+	(void)pg_int(params, batches->count > 0 ? batches->list[batches->count - 1]->hash : 0);
+	error = pg_changes_merge(&changes, params, batches);
+	if (error == DTSS_OK && bulk != NULL)
+		error = pg_bulk_begin(bulk, &changes, batches);
+	if (error == DTSS_OK)
+		error = pg_changes_add(&changes, params);
+	add_events(params, batches->list, bulk != NULL ? 0 : batches->count);
+	free(changes.list);
+	return error;
+}
+
+/* Returns the result of apply(), or NULL after any error. */
+static PGresult *apply_in_bulk(struct pg_conn *conn, const struct pg_batches *batches)
+{
+	struct pg_params params = { 0 };
+	PGresult *result = NULL;
+	int error = prepare(&params, batches, conn);
+
+	if (error == DTSS_OK)
+		error = pg_exec(conn, apply_sql, &params, &result);
+	pg_params_free(&params);
+	if (error == DTSS_OK && pg_exec(conn, PQgetisnull(result, 0, 0) ? "ROLLBACK" : "COMMIT", NULL, NULL) == DTSS_OK)
+		return result;
+	PQclear(result);
+	pg_disconnect(conn);
+	return NULL;
+}
+
+static int apply_in_one_statement(struct pg_conn *conn, const struct pg_batches *batches, PGresult **ret_result)
+{
+	struct pg_params params = { 0 };
+	int error = prepare(&params, batches, NULL);
+
+	if (error == DTSS_OK)
+		return pg_call(conn, apply_sql, &params, ret_result);
+	pg_params_free(&params);
+	return pg_fail(conn, error, "cannot apply the store's log: %s", dtss_strerror(error));
+}
+
+/* The bulk transaction is tried only once. The single statement then waits for locks, retries and reports errors. */
+static int apply(struct pg_conn *conn, const struct pg_batches *batches, struct pg_applied *applied)
+{
+	PGresult *result = batches->bytes >= BULK_BYTES ? apply_in_bulk(conn, batches) : NULL;
+	int error = result == NULL ? apply_in_one_statement(conn, batches, &result) : DTSS_OK;
+
 	if (error < 0)
 		return error;
 	if (!PQgetisnull(result, 0, 0)) { /* Otherwise another process was faster. */
-		applied->seq = to;
+		applied->seq = end_of(batches);
 		applied->sweeping = (int)pg_get_int(result, 0, 0);
 	}
 	PQclear(result);

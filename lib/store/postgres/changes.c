@@ -4,29 +4,9 @@
 #include <stdlib.h>
 #include "codec/record.h"
 #include "codec/words.h"
-#include "store/postgres/client.h"
+#include "store/postgres/changes.h"
 
 /* Reduces a run of batches to the newest record of each key, and turns those into the arrays that apply() takes. */
-
-/* Tasks are sent in groups, for each of which put_alike() has a statement. A task with a SPEC is nearly always new. */
-enum group { GROUP_FINISHED = 1, GROUP_NEW_FINISHED, GROUP_CHANGED, GROUP_NEW, GROUP_OTHER };
-
-/* A row of task, history, attempt or named. */
-struct change {
-	const struct dtss_record *key;     /* any record of the row */
-	const struct dtss_record *record;  /* of a task: its TASK */
-	const struct dtss_record *spec;    /* of a task */
-	const struct dtss_record *attempt; /* of a task: its first */
-	enum group group;
-};
-
-struct changes {
-	struct change *list; /* in order of first appearance, which is nearly the order of ids */
-	uint32_t count;
-	uint32_t *slots; /* a hash table of indexes into list, plus one */
-	size_t mask;
-	const struct dtss_record *meta;
-};
 
 struct columns {
 	struct pg_param *dropped, *removed, *groups;
@@ -50,18 +30,25 @@ static int same_row(const struct dtss_record *a, const struct dtss_record *b)
 	       a->key_len == b->key_len && (a->key_len == 0 || memcmp(a->key, b->key, a->key_len) == 0);
 }
 
-static struct change *change_of(struct changes *c, const struct dtss_record *r)
+static uint32_t *slot_of(const struct changes *c, const struct dtss_record *r)
 {
 	uint64_t hash = r->key_len > 0 ? word_add(r->kind, r->key, r->key_len) : r->id;
 	size_t at = (size_t)word_end(hash + (r->sub > 1 ? (uint64_t)r->sub << 48 : 0)) & c->mask;
 
 	while (c->slots[at] != 0 && !same_row(c->list[c->slots[at] - 1].key, r))
 		at = (at + 1) & c->mask;
-	if (c->slots[at] == 0) {
+	return &c->slots[at];
+}
+
+static struct change *change_of(struct changes *c, const struct dtss_record *r)
+{
+	uint32_t *slot = slot_of(c, r);
+
+	if (*slot == 0) {
 		c->list[c->count] = (struct change){ .key = r };
-		c->slots[at] = ++c->count;
+		*slot = ++c->count;
 	}
-	return &c->list[c->slots[at] - 1];
+	return &c->list[*slot - 1];
 }
 
 /* apply() drops tasks before it writes the other changes, and removes finished tasks after them. */
@@ -80,7 +67,7 @@ static void merge(struct changes *c, const struct columns *columns, const struct
 	change = change_of(c, r);
 	if (r->kind == DTSS_RECORD_TASK && r->flags == DTSS_RECORD_DELETE) {
 		pg_array_int(columns->dropped, r->id);
-		*change = (struct change){ .key = r };
+		*change = (struct change){ .key = r, .needs_apply = 1 };
 	} else if (r->kind == DTSS_RECORD_SPEC) {
 		change->spec = r;
 	} else if (r->kind == DTSS_RECORD_ATTEMPT && r->sub == 1) {
@@ -110,33 +97,40 @@ static void add_optional(struct pg_param *array, int present, uint64_t value)
 		pg_array_null(array);
 }
 
-static void add_hash(struct buffer *text, uint64_t hash)
+static void add_hash(struct pg_param *hashes, uint64_t hash)
 {
+	struct buffer *text = &hashes->buf;
 	char number[24];
-	int len = snprintf(number, sizeof number, "%c%" PRId64, text->len == 0 ? '{' : ',', (int64_t)hash);
 
-	buffer_add(text, number, (size_t)len);
+	if (hashes->is_array)
+		pg_array_int(hashes, hash);
+	else
+		buffer_add(text, number,
+			   (size_t)snprintf(number, sizeof number, "%c%" PRId64, text->len == 0 ? '{' : ',',
+					    (int64_t)hash));
 }
 
-/* The hashes of labels and dependencies, as the text of an array, because arrays cannot be nested. */
-static int add_labels(struct pg_param *array, const struct words_spec *spec)
+/* The hashes of labels and dependencies. Arrays cannot be nested, so an array gets them as text, and a row as an array. */
+static int add_labels(struct pg_param *to, const struct words_spec *spec)
 {
 	uint64_t words[WORDS_MAX];
-	struct buffer text = { 0 };
+	struct pg_param hashes = { 0 };
 	const uint8_t *ids;
-	size_t count = spec->labels > 0 ? words_labels(spec, words) : 0;
+	size_t count = spec->labels > 0 ? words_labels(spec, words) : 0, dependencies = words_dependencies(spec, &ids);
 	int error;
 
+	if (!to->is_array && count + dependencies > 0)
+		pg_array_init(&hashes, PG_INT8);
 	for (size_t i = 1; i < count; i += 2)
-		add_hash(&text, words[i]);
-	count = words_dependencies(spec, &ids);
-	for (size_t i = 0; i < count; i++)
-		add_hash(&text, word_of_dependency(wire_load64(ids + 8 * i)));
-	if (text.len > 0)
-		buffer_add(&text, "}", 1);
-	pg_array_bytes(array, text.data, text.len);
-	error = text.failed ? DTSS_E_NOMEM : DTSS_OK;
-	buffer_free(&text);
+		add_hash(&hashes, words[i]);
+	for (size_t i = 0; i < dependencies; i++)
+		add_hash(&hashes, word_of_dependency(wire_load64(ids + 8 * i)));
+	if (to->is_array && count + dependencies > 0)
+		buffer_add(&hashes.buf, "}", 1);
+	pg_param_seal(&hashes);
+	pg_array_bytes(to, hashes.data, hashes.len);
+	error = hashes.buf.failed ? DTSS_E_NOMEM : DTSS_OK;
+	buffer_free(&hashes.buf);
 	return error;
 }
 
@@ -170,21 +164,37 @@ static int add_spec(const struct columns *columns, const struct dtss_record *r)
 	return add_labels(columns->labels, &words);
 }
 
+/* The order is that of PG_TASK_FIELDS. */
+static int add_fields(const struct columns *columns, const struct change *change)
+{
+	const struct dtss_record *attempt = change->attempt;
+
+	pg_array_int(columns->id, change->key->id);
+	add_record(columns->record, change->record);
+	add_record(columns->attempt, attempt);
+	add_optional(columns->fence, attempt != NULL, attempt != NULL ? record_fence(attempt->data, attempt->len) : 0);
+	return add_spec(columns, change->spec);
+}
+
+int pg_change_fields(struct pg_param *row, const struct change *change)
+{
+	struct columns c = { 0 };
+
+	c.id = c.record = c.attempt = c.fence = c.spec = c.queue = c.name = c.input = c.labels = row;
+	return add_fields(&c, change);
+}
+
 static int add_task(const struct columns *columns, const struct change *change)
 {
-	const struct dtss_record *task = change->record, *attempt = change->attempt;
+	const struct dtss_record *task = change->record;
 	int done = task != NULL && (task->flags & DTSS_RECORD_DONE) != 0;
 	struct record_end end = { 0 };
 
 	if (done && !record_end(task->data, task->len, &end))
 		return DTSS_E_CORRUPT;
-	pg_array_int(columns->id, change->key->id);
-	add_record(columns->record, task);
 	add_optional(columns->finished_ns, done, (uint64_t)end.finished_ns);
 	add_optional(columns->retried, done, done && record_links(task->data, task->len).successor != 0);
-	add_record(columns->attempt, attempt);
-	add_optional(columns->fence, attempt != NULL, attempt != NULL ? record_fence(attempt->data, attempt->len) : 0);
-	return add_spec(columns, change->spec);
+	return add_fields(columns, change);
 }
 
 static int add_change(const struct columns *columns, const struct change *change)
@@ -220,25 +230,21 @@ static enum group group_of(const struct change *change)
 	return task->flags & DTSS_RECORD_DONE ? GROUP_NEW_FINISHED : GROUP_NEW;
 }
 
-static int add_groups(const struct columns *columns, struct changes *c)
+static void classify(struct changes *c)
 {
-	int error = DTSS_OK;
+	for (size_t i = 0; i < c->count; i++) {
+		struct change *change = &c->list[i];
+		const struct dtss_record task = { .kind = DTSS_RECORD_TASK, .id = change->key->id };
+		uint32_t slot = row_kind(change->key) == DTSS_RECORD_ATTEMPT ? *slot_of(c, &task) : 0;
 
-	for (size_t i = 0; i < c->count; i++)
-		c->list[i].group = group_of(&c->list[i]);
-	for (enum group group = GROUP_FINISHED; group <= GROUP_OTHER; group++) {
-		for (size_t i = 0; i < c->count && error == DTSS_OK; i++)
-			if (c->list[i].group == group)
-				error = add_change(columns, &c->list[i]);
-		pg_array_int(columns->groups, columns->id->count); /* where the group ends */
+		change->group = group_of(change);
+		if (slot != 0)
+			c->list[slot - 1].needs_apply = 1;
 	}
-	return error;
 }
 
 static void columns_init(struct columns *c, struct pg_params *params)
 {
-	c->dropped = pg_array(params, PG_INT8);
-	c->removed = pg_array(params, PG_INT8);
 	c->groups = pg_array(params, PG_INT8);
 	c->id = pg_array(params, PG_INT8);
 	c->record = pg_array(params, PG_BYTEA);
@@ -260,33 +266,50 @@ static void columns_init(struct columns *c, struct pg_params *params)
 	c->named_record = pg_array(params, PG_BYTEA);
 }
 
-int pg_changes(struct pg_params *params, struct dtss_batch *const *batches, size_t count)
+int pg_changes_add(const struct changes *c, struct pg_params *params)
+{
+	struct columns columns;
+	int error = DTSS_OK;
+
+	columns_init(&columns, params);
+	for (enum group group = GROUP_FINISHED; group <= GROUP_OTHER; group++) {
+		for (size_t i = 0; i < c->count && error == DTSS_OK; i++)
+			if (c->list[i].group == group)
+				error = add_change(&columns, &c->list[i]);
+		pg_array_int(columns.groups, columns.id->count); /* where the group ends */
+	}
+	return error;
+}
+
+int pg_changes_merge(struct changes *c, struct pg_params *params, const struct pg_batches *batches)
 {
 	struct pg_param *meta = &params->list[params->count];
-	struct changes c = { .mask = 1 };
 	struct columns columns;
 	size_t records = 1;
 	int error;
 
 	pg_null(params, PG_BYTEA);
-	columns_init(&columns, params);
-	for (size_t i = 0; i < count; i++)
-		records += batches[i]->record_count;
-	while (c.mask < 2 * records)
-		c.mask = 2 * c.mask + 1;
-	c.list = calloc(records, sizeof *c.list);
-	c.slots = calloc(c.mask + 1, sizeof *c.slots);
-	error = c.list != NULL && c.slots != NULL ? DTSS_OK : DTSS_E_NOMEM;
-	for (size_t i = 0; i < count && error == DTSS_OK; i++)
-		for (size_t r = 0; r < batches[i]->record_count; r++)
-			merge(&c, &columns, &batches[i]->records[r]);
+	columns.dropped = pg_array(params, PG_INT8);
+	columns.removed = pg_array(params, PG_INT8);
+	for (size_t i = 0; i < batches->count; i++)
+		records += batches->list[i]->record_count;
+	c->count = 0;
+	c->meta = NULL;
+	c->mask = 1;
+	while (c->mask < 2 * records)
+		c->mask = 2 * c->mask + 1;
+	c->list = calloc(records, sizeof *c->list);
+	c->slots = calloc(c->mask + 1, sizeof *c->slots);
+	error = c->list != NULL && c->slots != NULL ? DTSS_OK : DTSS_E_NOMEM;
+	for (size_t i = 0; i < batches->count && error == DTSS_OK; i++)
+		for (size_t r = 0; r < batches->list[i]->record_count; r++)
+			merge(c, &columns, &batches->list[i]->records[r]);
 	if (error == DTSS_OK)
-		error = add_groups(&columns, &c);
-	if (c.meta != NULL) {
-		meta->data = c.meta->data;
-		meta->len = is_deleted(c.meta) ? 0 : c.meta->len;
+		classify(c);
+	if (c->meta != NULL) {
+		meta->data = c->meta->data;
+		meta->len = is_deleted(c->meta) ? 0 : c->meta->len;
 	}
-	free(c.list);
-	free(c.slots);
+	free(c->slots);
 	return error;
 }

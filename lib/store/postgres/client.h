@@ -20,6 +20,7 @@
 enum pg_type { PG_BYTEA = 17, PG_INT8 = 20, PG_TEXT = 25 };
 
 #define PG_PARAMS_MAX 27
+#define PG_COPY_HEADER 19 /* signature, flags, and the length of an extension */
 
 struct pg_param {
 	Oid type;
@@ -43,9 +44,11 @@ void pg_null(struct pg_params *params, enum pg_type type);
 void pg_bytes(struct pg_params *params, const void *data, size_t len); /* borrows the bytes */
 void pg_text(struct pg_params *params, const char *text);
 struct pg_param *pg_array(struct pg_params *params, enum pg_type element);
+void pg_array_init(struct pg_param *array, enum pg_type element); /* makes an array of a zeroed value */
 void pg_array_int(struct pg_param *array, uint64_t value);
 void pg_array_bytes(struct pg_param *array, const void *data, size_t len);
 void pg_array_text(struct pg_param *array, const char *text);
+size_t pg_array_events(struct pg_param *array, const struct dtss_batch *batch); /* one element; returns its length */
 void pg_array_null(struct pg_param *array);
 void pg_param_seal(struct pg_param *param); /* sets data and len */
 void pg_params_free(struct pg_params *params);
@@ -107,10 +110,12 @@ int pg_call(struct pg_conn *conn, const char *sql, struct pg_params *params, PGr
 int pg_exec(struct pg_conn *conn, const char *sql, struct pg_params *params, PGresult **ret_result);
 int pg_receive(struct pg_conn *conn, PGresult **ret_result); /* the rest of pg_exec(), for the end of a COPY */
 int pg_await(struct pg_conn *conn, int64_t silence_ms);      /* sends pending bytes and waits for more input */
+/* Sends data of a COPY and empties the buffer. With last 1, it also ends the COPY and waits for the result. */
+int pg_copy_send(struct pg_conn *conn, struct buffer *data, int last);
 /* Records the problem and returns the error, which becomes conn->fatal unless a retry may help. */
 int pg_fail(struct pg_conn *conn, int error, const char *format, ...) __attribute__((format(printf, 3, 4)));
 
-/* ---- apply.c, changes.c: from the log to the tables ---- */
+/* ---- apply.c: from the log to the tables ---- */
 
 #define PG_APPLY_BYTES 16777216 /* of batches in one transaction, but for the last batch */
 
@@ -124,8 +129,6 @@ struct pg_applied {
 /* Applies the next batches, if there are any. With prunes 1, it deletes old batches even if there are none to apply. */
 int pg_apply_step(struct pg_conn *conn, int prunes, struct pg_applied *ret_applied);
 int pg_apply_all(struct pg_conn *conn); /* up to the current head */
-/* Adds parameters 4 to 25 of apply(): the net effect of the batches' records. DTSS_E_NOMEM, DTSS_E_CORRUPT. */
-int pg_changes(struct pg_params *params, struct dtss_batch *const *batches, size_t count);
 
 /* Batches from the result of read_log(), decoded. They point into the result. */
 struct pg_batches {

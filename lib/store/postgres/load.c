@@ -7,8 +7,7 @@
  * It skips the named records of kind 10, DTSS_RECORD_ARCHIVE.
  */
 #define SLICE_BYTES 1048576
-#define COPY_HEADER 19 /* signature, flags, and the length of an extension */
-#define ROW_HEADER 6   /* the number of columns, and the length of the only one */
+#define ROW_HEADER 6 /* the number of columns, and the length of the only one */
 
 static const char snapshot_sql[] =
 	"SET LOCAL statement_timeout = 0; SET LOCAL jit = off; SET LOCAL max_parallel_workers_per_gather = 0;"
@@ -41,7 +40,7 @@ static int begin(struct pg_lane *lane)
 
 static int add_row(struct pg_snapshot *snapshot, struct lane_op *o, const char *row, size_t len)
 {
-	size_t skip = snapshot->began ? ROW_HEADER : COPY_HEADER + ROW_HEADER + 8;
+	size_t skip = snapshot->began ? ROW_HEADER : PG_COPY_HEADER + ROW_HEADER + 8;
 
 	if (len < skip)
 		return snapshot->began ? DTSS_OK : DTSS_E_CORRUPT; /* The trailer is two bytes. */

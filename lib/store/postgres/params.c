@@ -111,14 +111,20 @@ void pg_text(struct pg_params *params, const char *text)
 		add_escaped(&param->buf, text);
 }
 
-struct pg_param *pg_array(struct pg_params *params, enum pg_type element)
+void pg_array_init(struct pg_param *array, enum pg_type element)
 {
-	struct pg_param *array = add_param(params, element == PG_BYTEA ? 1001 : element == PG_INT8 ? 1016 : 1009);
 	const uint32_t header[ARRAY_HEADER / 4] = { 1, 1, element, 0, 1 };
 
 	array->is_array = 1;
 	for (size_t i = 0; i < ARRAY_HEADER / 4; i++)
 		add_number(&array->buf, header[i], 4);
+}
+
+struct pg_param *pg_array(struct pg_params *params, enum pg_type element)
+{
+	struct pg_param *array = add_param(params, element == PG_BYTEA ? 1001 : element == PG_INT8 ? 1016 : 1009);
+
+	pg_array_init(array, element);
 	return array;
 }
 
@@ -153,6 +159,20 @@ void pg_array_text(struct pg_param *array, const char *text)
 	add_escaped(&array->buf, text);
 	if (!array->buf.failed)
 		store_number(array->buf.data + start, array->buf.len - start - 4, 4);
+}
+
+size_t pg_array_events(struct pg_param *array, const struct dtss_batch *batch)
+{
+	struct dtss_batch events = *batch;
+	size_t start = array->buf.len;
+
+	events.record_count = 0;
+	pg_array_null(array);
+	buffer_add_batch(&array->buf, &events);
+	if (array->buf.failed)
+		return 0;
+	store_number(array->buf.data + start, array->buf.len - start - 4, 4);
+	return array->buf.len - start - 4;
 }
 
 void pg_param_seal(struct pg_param *param)

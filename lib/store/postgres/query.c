@@ -83,9 +83,10 @@ static int statement_failed(struct pg_conn *conn, const PGresult *result)
 
 /* ---- one statement ---- */
 
-int pg_await(struct pg_conn *conn, int64_t silence_ms)
+/* unsent is the result of PQflush(). */
+static int await_socket(struct pg_conn *conn, int unsent, int64_t silence_ms)
 {
-	int unsent = PQflush(conn->db), ready;
+	int ready;
 	struct pollfd fds[2] = { { PQsocket(conn->db), (short)(unsent > 0 ? POLLIN | POLLOUT : POLLIN), 0 },
 				 { conn->stop_fd, POLLIN, 0 } };
 
@@ -101,6 +102,11 @@ int pg_await(struct pg_conn *conn, int64_t silence_ms)
 		return pg_fail(conn, DTSS_E_CLOSED, "the store is closed");
 	conn->suspect = 1;
 	return pg_fail(conn, DTSS_E_AGAIN, "PostgreSQL did not respond within %lld ms", (long long)silence_ms);
+}
+
+int pg_await(struct pg_conn *conn, int64_t silence_ms)
+{
+	return await_socket(conn, PQflush(conn->db), silence_ms);
 }
 
 /* Keeps the last result, or the first error. */
@@ -139,6 +145,21 @@ static int receive(struct pg_conn *conn, int64_t silence_ms, PGresult **ret_resu
 int pg_receive(struct pg_conn *conn, PGresult **ret_result)
 {
 	return receive(conn, conn->silence_ms, ret_result);
+}
+
+int pg_copy_send(struct pg_conn *conn, struct buffer *data, int last)
+{
+	int error = DTSS_OK, unsent;
+
+	if (data->failed || data->len > INT32_MAX)
+		return pg_fail(conn, DTSS_E_NOMEM, "out of memory");
+	if (PQputCopyData(conn->db, (const char *)data->data, (int)data->len) != 1 ||
+	    (last && PQputCopyEnd(conn->db, NULL) != 1))
+		return connection_lost(conn);
+	data->len = 0;
+	while (error == DTSS_OK && (unsent = PQflush(conn->db)) != 0)
+		error = await_socket(conn, unsent, conn->silence_ms);
+	return error == DTSS_OK && last ? pg_receive(conn, NULL) : error;
 }
 
 static void expand(struct buffer *text, const char *sql, const char *schema)

@@ -21,6 +21,13 @@
 	"LANGUAGE plpgsql SET search_path = @, pg_temp SET lock_timeout = '1s' SET jit = off\n"                        \
 	"SET enable_seqscan = off SET enable_bitmapscan = off SET plan_cache_mode = force_generic_plan AS $fn$"
 
+/* The parts of a WITH that index the labels of the history rows in done, and add the rows of counted to the tallies. */
+#define PG_INDEX_AND_TALLY                                                                                             \
+	"labels AS (INSERT INTO label SELECT unnest(labels), id FROM done WHERE labels IS NOT NULL\n"                  \
+	"  ON CONFLICT DO NOTHING),\n"                                                                                 \
+	"tallies AS (INSERT INTO tally AS t SELECT queue, state, sum(n), sum(size) FROM counted GROUP BY 1, 2\n"       \
+	"  ON CONFLICT (queue, state) DO UPDATE SET count = t.count + excluded.count, size = t.size + excluded.size)"
+
 /* The statements that create the store, each list followed by NULL. Each @ stands for the quoted name of the schema. */
 extern const char *const pg_schema_tables[], *const pg_schema_write[], *const pg_schema_cluster[];
 extern const char *const pg_schema_apply[], *const pg_schema_read[], *const pg_schema_views[];

@@ -29,11 +29,6 @@
 	"    + (SELECT coalesce(sum(length(data)), 0) FROM output WHERE fence = a.fence)), 0)::bigint\n"               \
 	"    FROM attempt a WHERE a.id = m.id) ELSE 0 END,\n"                                                          \
 	"  get_byte(record, 28), retried, queue, name, labels, record, spec, attempt"
-#define INDEX_AND_TALLY                                                                                                \
-	"labels AS (INSERT INTO label SELECT unnest(labels), id FROM done WHERE labels IS NOT NULL\n"                  \
-	"  ON CONFLICT DO NOTHING),\n"                                                                                 \
-	"tallies AS (INSERT INTO tally AS t SELECT queue, state, sum(n), sum(size) FROM counted GROUP BY 1, 2\n"       \
-	"  ON CONFLICT (queue, state) DO UPDATE SET count = t.count + excluded.count, size = t.size + excluded.size)"
 
 #define BYTES_KEPT PG_NUMBER(PG_BATCH_BYTES_KEPT)
 
@@ -77,10 +72,10 @@ const char *const pg_schema_apply[] = {
 	"  done AS (" INTO_HISTORY " FROM merged m WHERE finished_ns IS NOT NULL AND spec IS NOT NULL\n"
 	"    RETURNING id, queue, state, size, labels),\n"
 	"  counted AS (SELECT queue, state, 1 n, size FROM done UNION ALL SELECT queue, state, -1, -size FROM former),\n"
-	"  " INDEX_AND_TALLY " SELECT count(*) INTO written FROM done;\n"
+	"  " PG_INDEX_AND_TALLY " SELECT count(*) INTO written FROM done;\n"
 	"END $fn$;\n",
 
-	/* Applies changes of one kind of enum group in changes.c, and returns to how many tasks. This is faster than
+	/* Applies changes of one kind of enum group in changes.h, and returns to how many tasks. This is faster than
 	 * put_tasks(), which may be run on the same changes afterwards. The joins use ctid to leave the planner no choice. */
 	"CREATE OR REPLACE FUNCTION @.put_alike(p_group int, last_id bigint,\n"
 	"  " TASK_PARAMETERS ") RETURNS bigint LANGUAGE plpgsql AS $fn$ DECLARE\n" VARIABLES "\n"
@@ -94,12 +89,12 @@ const char *const pg_schema_apply[] = {
 	"        t.name, t.labels, u.record, t.spec, coalesce(u.attempt, t.attempt) attempt),\n"
 	"    done AS (" INTO_HISTORY " FROM moved m RETURNING id, queue, state, size, labels),\n"
 	"    counted AS (SELECT queue, state, 1 n, size FROM done),\n"
-	"    " INDEX_AND_TALLY " SELECT count(*) INTO written FROM done;\n"
+	"    " PG_INDEX_AND_TALLY " SELECT count(*) INTO written FROM done;\n"
 	"  ELSIF p_group = 2 THEN\n"
 	"    WITH done AS (" INTO_HISTORY " FROM " NEW_ROWS " m WHERE id > last_id\n"
 	"      RETURNING id, queue, state, size, labels),\n"
 	"    counted AS (SELECT queue, state, 1 n, size FROM done),\n"
-	"    " INDEX_AND_TALLY " SELECT count(*) INTO written FROM done;\n"
+	"    " PG_INDEX_AND_TALLY " SELECT count(*) INTO written FROM done;\n"
 	"  ELSIF p_group = 3 THEN\n"
 	"    UPDATE task t SET record = u.record, attempt = coalesce(u.attempt, t.attempt),\n"
 	"      fence = coalesce(u.fence, t.fence) FROM (SELECT unnest(p_id) id, unnest(p_record) record,\n"
