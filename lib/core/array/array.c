@@ -228,6 +228,22 @@ int array_lead(struct dtss_sched *s, const struct dtss_task_spec *spec, struct t
 	return 0;
 }
 
+/* S20: moves the last kept index to its place by ID, which is the order that a restored engine has. */
+static void array_sort_kept(struct array *a, struct task *t)
+{
+	struct kin *k = t->kin;
+
+	DTSS_ASSERT(a->kept_last == t);
+	if (!k->before || k->before->ready.id < t->ready.id)
+		return;
+	a->kept_last = k->before;
+	a->kept_last->kin->behind = NULL;
+	for (; k->before && k->before->ready.id > t->ready.id; k->before = k->before->kin->before)
+		k->behind = k->before;
+	k->behind->kin->before = t;
+	*(k->before ? &k->before->kin->behind : &a->kept) = t;
+}
+
 /* ---- how far it is ---- */
 
 static uint64_t *array_ended(struct record_array *far, uint32_t state)
@@ -306,6 +322,8 @@ void array_moved(struct dtss_sched *s, struct task *t, uint32_t from)
 			reopen_index_ended(s, a, t);
 		else if (t->state != DTSS_TASK_SUCCEEDED)
 			array_keep(a, t);
+		if (t->kin->keeper && sched_since(s, RULES_0_4))
+			array_sort_kept(t->kin->keeper, t);
 		if (a->followers)
 			follow_tell(s, a);
 	}

@@ -247,6 +247,8 @@ static int restore_improved(struct dtss_sched *s, const uint8_t *slots, size_t c
 {
 	DTSS_ASSERT(s->epoch == 0);
 	DTSS_ASSERT(count == 0 || slots != NULL);
+	for (; s->improved; s->improved = s->improved->next_improved)
+		s->improved->improved = 0; /* Restoring a worker may have listed it. */
 	while (count-- > 0) {
 		struct wire_in in = wire_part(slots + count * 8, 8);
 		uint64_t slot = wire_get64(&in);
