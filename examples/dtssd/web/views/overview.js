@@ -49,8 +49,8 @@ function tiles(queues, workers) {
       href.tasks({ state: states.join() }),
     );
   const online = workers.filter((worker) => worker.status === "online");
-  const busy = online.reduce((sum, worker) => sum + worker.leased, 0);
-  const slots = online.reduce((sum, worker) => sum + (isAvailable(worker) ? worker.max_tasks : worker.leased), 0);
+  const busy = online.reduce((sum, worker) => sum + worker.used, 0);
+  const slots = online.reduce((sum, worker) => sum + (isAvailable(worker) ? worker.max_tasks : worker.used), 0);
   return h(
     "section.tiles",
     { "aria-label": "Counts" },

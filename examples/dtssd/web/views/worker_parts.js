@@ -13,7 +13,8 @@ import { groupBy, toggleButton } from "./parts.js";
 
 /**
  * @typedef {{name: string, kind: string, status: string, draining: boolean, cordoned: boolean, stopping?: boolean,
- *   max_tasks: number, leased: number, address?: string, tags?: string[], users?: string[], queues?: string[],
+ *   max_tasks: number, used: number, leased: number,
+ *   address?: string, tags?: string[], users?: string[], queues?: string[],
  *   containers?: string[], resources?: Record<string, number>, last_seen_at?: string, skew_ms?: number,
  *   enforce?: boolean, cell?: number, reason?: string, pauses?: number, failed_task?: number}} Worker
  * @typedef {{id: number, state: string, worker?: string, queue: string, resources?: Record<string, number>,
@@ -96,8 +97,8 @@ export function meter(used, capacity, text) {
 }
 
 /** @param {Worker} worker */
-export function slotMeter({ leased, max_tasks: slots }) {
-  return meter(leased, slots, `${number(leased)} of ${number(slots)}`);
+export function slotMeter({ used, max_tasks: slots }) {
+  return meter(used, slots, `${number(used)} of ${number(slots)}`);
 }
 
 /**
@@ -129,7 +130,7 @@ async function close(worker, action) {
     h(
       "p",
       null,
-      `The worker gets no new tasks until you undo this. It is running ${plural(worker.leased, "task")}${worker.leased > 0 ? ", which will continue" : ""}.`,
+      `The worker gets no new tasks until you undo this. It is running ${plural(worker.used, "task")}${worker.used > 0 ? ", which will continue" : ""}.`,
     ),
     h(
       "p.muted",
