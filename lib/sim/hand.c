@@ -2,6 +2,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "agent/tune.h"
+#include "base/provisional.h"
 #include "sim/checker/judge_impl.h"
 
 /*
@@ -12,6 +14,7 @@
  *                       ▲ │               whose name is its fence         │
  *                       └─┴── no answer: again, in a while                └── fenced: it gives the task back
  *
+ * If the disk chains results, a provisional success follows the result at once, and the last stage only replaces that report.
  * A large result is also read back, by a client of this release or of an older one.
  *
  * S31: a step that was recorded is known to every attempt that asks later, and a success has its whole result.
@@ -79,6 +82,19 @@ uint64_t hand_next_ns(const struct sim_worker *w)
 	return next;
 }
 
+/* From here on the attempt may succeed at any moment, and hand_end() then requires its result. */
+static void hand_succeed(struct sim *s, uint32_t worker, struct sim_hand *l)
+{
+	const struct dtss_time now = clock_now(s, SIM_PLACE_WORKERS + worker);
+	struct judge_fence *f = judge_fence(s, l->fence);
+
+	if (!(s->disk.features & STORE_CHAINS_RESULTS) || client_flows(s) || l->outcome.err || !f || f->stop_cause)
+		return;
+	l->outcome.err = OUTCOME_PROVISIONAL;
+	f->left_ns = s->true_ns;
+	DTSS_ASSERT(dtss_agent_ended(s->workers[worker].agent, now, l->fence, &l->outcome) == 0);
+}
+
 static void hand_ask(struct sim *s, uint32_t worker, uint32_t slot)
 {
 	struct sim_hand *l = &s->workers[worker].hands[slot];
@@ -98,6 +114,8 @@ static void hand_ask(struct sim *s, uint32_t worker, uint32_t slot)
 	l->asked_ns = s->true_ns;
 	l->power_cuts = s->disk.power_cuts;
 	net_call(s, 0, s->workers[worker].scheduler, &call);
+	if (l->stage == HAND_RESULT)
+		hand_succeed(s, worker, l);
 }
 
 static void hand_tell(struct sim *s, uint32_t worker, struct sim_hand *l)
@@ -105,6 +123,11 @@ static void hand_tell(struct sim *s, uint32_t worker, struct sim_hand *l)
 	struct dtss_time now = clock_now(s, SIM_PLACE_WORKERS + worker);
 
 	l->stage = 0;
+	if (l->outcome.err == OUTCOME_PROVISIONAL) {
+		l->outcome.err = 0;
+		agent_amend(s->workers[worker].agent, now, l->fence, &l->outcome);
+		return;
+	}
 	DTSS_ASSERT(dtss_agent_ended(s->workers[worker].agent, now, l->fence, &l->outcome) == 0);
 }
 
@@ -265,14 +288,14 @@ static void hand_done(struct sim *s, struct sim_hand *l, const struct sim_reply 
 /* Nobody takes what it has: somebody else has the task, or will. */
 static void hand_refused(struct sim *s, struct sim_hand *l)
 {
+	const int32_t err = l->outcome.err == OUTCOME_PROVISIONAL ? OUTCOME_PROVISIONAL : 0;
 	struct sim_proc p;
 
 	memset(&p, 0, sizeof p);
 	p.task = l->task;
 	p.fence = l->fence;
 	SOMETIMES(s, SIM_PROBE_RESULT_REFUSED);
-	memset(&l->outcome, 0, sizeof l->outcome);
-	l->outcome.cause = DTSS_CAUSE_RELEASED;
+	l->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .err = err };
 	judge_exited(s, &p, &l->outcome);
 	l->stage = HAND_TELL;
 }

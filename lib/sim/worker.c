@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "base/provisional.h"
 #include "sim/sim.h"
 
 /*
@@ -290,6 +291,9 @@ static void worker_drained(struct sim *s, uint32_t index)
 {
 	struct sim_worker *w = &s->workers[index];
 
+	for (struct sim_hand *l = w->hands; l < w->hands + SIM_PROCS_MAX; l++)
+		if (l->outcome.err == OUTCOME_PROVISIONAL)
+			l->stage = 0; /* Its report was acknowledged before its result. */
 	DTSS_ASSERT(proc_next_ns(w) == DTSS_NEVER);
 	sim_say(s, SIM_PLACE_WORKERS + index, "has shut down");
 	dtss_agent_destroy(w->agent);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <limits.h>
 #include <string.h>
+#include "base/provisional.h"
 #include "codec/scan.h"
 #include "sim/sim.h"
 
@@ -159,6 +160,12 @@ static void disk_answered(struct sim *s, struct sim_handle *h, struct sim_disk_o
 	h->last_done_ns = o->done_ns;
 }
 
+static int disk_is_chained(const struct sim *s, const struct sim_disk_op *o)
+{
+	return s->disk.features & STORE_CHAINS_RESULTS && o->type == DTSS_STORE_LOG_APPEND &&
+	       o->op.u.log.stream == DTSS_LOG_RESULT;
+}
+
 static int disk_op_submit(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)
 {
 	struct sim_handle *h = (struct sim_handle *)store;
@@ -171,6 +178,8 @@ static int disk_op_submit(struct dtss_store *store, const struct dtss_store_op *
 		return 0; /* the process is dead already */
 	o = disk_op_new(s, op, h->index, token);
 	o->due_ns = op->type == DTSS_STORE_COMMIT ? disk_commit_due(s, h) : s->true_ns;
+	for (const struct sim_disk_op *at = h->head; at; at = at->next)
+		o->lost |= disk_is_chained(s, at) && at->result == DTSS_E_NOSPC;
 	if (h->tail)
 		h->tail->next = o;
 	else
@@ -301,10 +310,13 @@ static void disk_op_close(struct dtss_store *store)
 	struct sim_handle *h = (struct sim_handle *)store;
 	struct sim *s = h->sim;
 	struct sim_disk_op *o, *next;
+	int lacks_result = 0;
 
 	for (o = h->head; o; o = next) {
 		next = o->next;
-		if (o->carried_out || o->type != DTSS_STORE_COMMIT || o->due_ns == DTSS_NEVER || !sim_choose(s, 2)) {
+		lacks_result |= o->lost || (disk_is_chained(s, o) && (!o->carried_out || o->result < 0));
+		if (lacks_result || o->carried_out || o->type != DTSS_STORE_COMMIT || o->due_ns == DTSS_NEVER ||
+		    !sim_choose(s, 2)) {
 			disk_op_free(s, o);
 		} else {
 			struct sim_item *item =

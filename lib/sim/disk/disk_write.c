@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "base/provisional.h"
 #include "codec/scan.h"
 #include "sim/sim.h"
 
@@ -159,7 +160,7 @@ static int disk_commit_faulty(struct sim *s, struct sim_disk_op *o, const struct
 		disk_power(s, o->scheduler, batch);
 		return DTSS_E_UNKNOWN;
 	}
-	if (s->disk.full_until_ns > s->true_ns || sim_fault(s, DTSS_SIM_FAULT_COMMIT_NOSPC)) {
+	if (o->lost || s->disk.full_until_ns > s->true_ns || sim_fault(s, DTSS_SIM_FAULT_COMMIT_NOSPC)) {
 		s->counts.commits_nospc++;
 		return DTSS_E_NOSPC;
 	}
@@ -211,9 +212,20 @@ void disk_carry_out_late(struct sim *s, const struct sim_disk_op *o)
 	dtss_batch_free(batch, &s->arena.mem);
 }
 
+/* A result that fails takes with it the commits that are submitted until its failure is polled. */
+static int disk_result_fails(struct sim *s, struct sim_disk_op *o)
+{
+	if (!(s->disk.features & STORE_CHAINS_RESULTS) || o->op.u.log.stream != DTSS_LOG_RESULT ||
+	    (s->disk.full_until_ns <= s->true_ns && !sim_fault(s, DTSS_SIM_FAULT_COMMIT_NOSPC)))
+		return 0;
+	for (o = o->next; o; o = o->next)
+		o->lost = 1;
+	return 1;
+}
+
 void disk_carry_out(struct sim *s, struct sim_disk_op *o, const struct dtss_batch *batch)
 {
-	struct dtss_store_done done;
+	struct dtss_store_done done = { 0 };
 
 	if (s->schedulers[o->scheduler].disk.failed) {
 		o->result = DTSS_E_IO;
@@ -231,7 +243,7 @@ void disk_carry_out(struct sim *s, struct sim_disk_op *o, const struct dtss_batc
 		disk_carry_out_commit(s, o, batch);
 		break;
 	case DTSS_STORE_LOG_APPEND:
-		o->result = disk_inner(s, &o->op, &done);
+		o->result = disk_result_fails(s, o) ? DTSS_E_NOSPC : disk_inner(s, &o->op, &done);
 		o->op.u.log.offset = done.u.log.offset;
 		o->op.u.log.data = NULL;
 		break;
@@ -269,6 +281,8 @@ void disk_inner_open(struct sim *s, int fresh)
 		sim_violate(s, "P10", "the store does not open", (uint64_t)-error, (uint64_t)fresh);
 	else
 		s->disk.features = disk_inner_features(inner);
+	if (!s->shared.on && !s->cfg.sched && s->sched_cfg.seed % 3 == 1)
+		s->disk.features |= STORE_CHAINS_RESULTS;
 }
 
 void disk_init(struct sim *s)
