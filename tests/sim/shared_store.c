@@ -2,11 +2,12 @@
 #include <check.h>
 #include <string.h>
 #include <dtss.h>
+#include "support/store/store_kit.h"
 
 Suite *suite_sim_shared_store(void);
 
 #define BIT(fault) (UINT64_C(1) << DTSS_SIM_FAULT_##fault)
-#define SEEDS 40
+#define SEEDS (kit_is_thorough() ? 40 : 10)
 #define SEEDS_MAX 1000
 
 /* Each scenario enables only its own faults. It must come to the situation that the probe describes. */
