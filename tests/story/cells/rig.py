@@ -21,9 +21,11 @@ Response = namedtuple("Response", "status headers text")
 
 def eventually(condition):
     deadline = time.monotonic() + WAIT_S
+    pause = 0.02
     while not (value := condition()):
         assert time.monotonic() < deadline, "timed out"
-        time.sleep(0.02)
+        time.sleep(pause)
+        pause = min(pause * 1.2, 0.1)  # Many conditions start a program.
     return value
 
 

@@ -29,9 +29,11 @@ def require(condition: object, message: object) -> None:
 
 def eventually(condition: Callable[[], object], what: Callable[[], str]) -> None:
     deadline = time.monotonic() + WAIT_S
+    pause = 0.02
     while not condition():
         require(time.monotonic() < deadline, f"timed out waiting for {what()}")
-        time.sleep(0.02)
+        time.sleep(pause)
+        pause = min(pause * 1.2, 0.1)  # Many conditions start a program.
 
 
 def pem(name: str) -> list[str]:

@@ -25,9 +25,11 @@ def require(condition: object, message: object) -> None:
 
 def eventually(condition: Callable[[], object], what: str) -> None:
     deadline = time.monotonic() + TIMEOUT_SECONDS / 2
+    pause = 0.02
     while not condition():
         require(time.monotonic() < deadline, f"timed out waiting for {what}")
-        time.sleep(0.02)
+        time.sleep(pause)
+        pause = min(pause * 1.2, 0.1)  # Many conditions start a program.
 
 
 def need_program(name: str) -> None:

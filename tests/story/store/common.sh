@@ -38,8 +38,8 @@ refused() {
 eventually() {
 	tries=0
 	until "$@" >/dev/null 2>&1; do
-		[ $((tries += 1)) -lt 1500 ] || fail "timed out waiting for: $*"
-		sleep 0.02
+		[ $((tries += 1)) -lt 600 ] || fail "timed out waiting for: $*"
+		if [ $tries -lt 5 ]; then sleep 0.02; else sleep 0.1; fi # Each try starts programs.
 	done
 }
 

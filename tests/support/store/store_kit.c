@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 #include "base/hash.h"
 #include "store/sqlite/sqlite.h"
@@ -171,8 +172,9 @@ void kit_init(struct store_kit *k, enum store_kind kind)
 	memset(k, 0, sizeof *k);
 	k->kind = kind;
 	k->cap = KIT_BYTES;
-	k->bytes = malloc(k->cap);
-	ck_assert_ptr_nonnull(k->bytes);
+	/* Most tests use little of it, but with MALLOC_PERTURB_, malloc() and free() would each fill all of it. */
+	k->bytes = mmap(NULL, KIT_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	ck_assert_ptr_ne(k->bytes, MAP_FAILED);
 	if (kit_has_files(k))
 		kit_make_path(k);
 }
@@ -215,7 +217,8 @@ void kit_close(struct store_kit *k)
 		postgres_proxy_close(k->proxy);
 		free(k->proxy);
 	}
-	free(k->bytes);
+	if (k->bytes != NULL)
+		munmap(k->bytes, KIT_BYTES);
 }
 
 /* ---- operations ---- */

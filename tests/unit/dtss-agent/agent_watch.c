@@ -196,6 +196,9 @@ START_TEST(what_was_told_stays_told_after_a_restart)
 		snprintf(name, sizeof name, "%d.csv", i);
 		put(name, "1");
 		event(IN_CLOSE_WRITE, name);
+	}
+	for (int i = 0; i < 1000; i++) { /* One scan of /proc serves all files that are already queued. */
+		snprintf(name, sizeof name, "%d.csv", i);
 		ck_assert_str_eq(next(), name);
 	}
 	end();
