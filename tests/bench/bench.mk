@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Benchmarks. The file tests/bench/NAME.c defines bench_NAME.
 
-.PHONY: bench bench-peers bench-ha bench-python bench-go bench-launch bench-plot
+.PHONY: bench bench-peers bench-ha bench-python bench-go bench-launch bench-cost bench-plot
 
 bench_names := $(patsubst tests/bench/%.c,%,$(sort $(wildcard tests/bench/*.c)))
 
@@ -84,6 +84,17 @@ bench-python: python
 bench-launch: $(addprefix $(BUILD)/,dtss dtssd dtss-agent)
 	@$(if $(filter parallel slurm,$(or $(NAME),slurm)),$(MAKE) --no-print-directory deps-launch)
 	@python3 tests/bench/programs/launch.py --build $(BUILD) --tools $(TOOLS) $(NAME)
+
+# The last release is built from its pinned commit, unless BASELINE names a built source tree.
+last_release := $(lastword $(sort $(wildcard tests/release/*/commit)))
+$(BUILD)/cost/release/built: $(last_release)
+	rm -rf $(@D) && mkdir -p $(@D) && git archive $$(cat $<) | tar x -C $(@D)
+	$(MAKE) -s --no-print-directory -C $(@D) BUILD=build build/private/libdtss.a python
+	@touch $@
+
+bench-cost: $(addprefix $(BUILD)/,dtss dtssd dtss-agent private/libdtss.a) python $(if $(BASELINE),,$(BUILD)/cost/release/built)
+	@CC='$(CC)' python3 -B tests/bench/programs/cost.py --build $(BUILD) \
+		--baseline $(or $(BASELINE),$(BUILD)/cost/release) $(NAME)
 
 # FIGURES names the saved output of "dtss-bench --plain place" and "bench-peers --plain". Without it, both run first.
 bench-plot:

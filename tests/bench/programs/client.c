@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The C side of make bench-go: client STORE BATCH MILLISECONDS prints how many empty tasks it completes per second. */
+/*
+ * The client of make bench-go and make bench-cost. client STORE BATCH MILLISECONDS [TASKS] runs for at least that time and that
+ * many empty tasks, and prints how many it completed per second.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <dtss.h>
@@ -57,15 +60,16 @@ static void confirm(size_t count)
 
 int main(int argc, char **argv)
 {
-	const size_t batch = argc == 4 ? strtoul(argv[2], NULL, 10) : 0;
+	const size_t batch = argc == 4 || argc == 5 ? strtoul(argv[2], NULL, 10) : 0;
+	const uint64_t tasks = argc == 5 ? strtoull(argv[4], NULL, 10) : 0;
 	struct dtss_node_config config = { .size = sizeof config, .slots = (uint32_t)batch };
 	uint64_t begin_ns, done = 0;
 
 	check(batch < 1 || batch > BATCH_MAX ? DTSS_E_INVALID : 0);
 	config.path = argv[1];
 	check(dtss_node_open(&node, &config, dtss_now()));
-	for (begin_ns = dtss_now().mono_ns; dtss_now().mono_ns - begin_ns < strtoull(argv[3], NULL, 10) * 1000000;
-	     done += batch) {
+	for (begin_ns = dtss_now().mono_ns;
+	     done < tasks || dtss_now().mono_ns - begin_ns < strtoull(argv[3], NULL, 10) * 1000000; done += batch) {
 		submit(batch);
 		confirm(done > 0 ? batch : 0);
 		work(batch);
