@@ -22,7 +22,7 @@ void agent_delay_starts(struct dtss_agent *a, uint32_t ms)
 		a->changed_ns = a->now.mono_ns;
 }
 
-void agent_amend(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome)
+void dtss_private_amend(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome)
 {
 	struct agent_attempt *t;
 

@@ -10,8 +10,10 @@
 void agent_retag(struct dtss_agent *a, struct dtss_time now, const char **tags, size_t count);
 /* Lets the report of a start wait this long, so that a brief attempt reports its start and its end together. */
 void agent_delay_starts(struct dtss_agent *a, uint32_t ms);
-/* Replaces the outcome of an attempt whose report the scheduler has not applied, and reports it again. */
-void agent_amend(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome);
+/* Replaces the outcome of an attempt whose report the scheduler has not applied, and reports it again.
+ * libdtss exports this for libdtss-sim of the same version. */
+DTSS_API void dtss_private_amend(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
+				 const struct dtss_outcome *outcome);
 uint32_t agent_prefetched(const struct dtss_agent *a); /* the number of attempts that wait for a slot */
 /* Starts the first of them, for a driver that has a free slot but has not yet reported the last end. Returns 1, or 0. */
 int agent_prefetch_pull(struct dtss_agent *a, struct dtss_time now);

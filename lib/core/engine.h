@@ -355,6 +355,7 @@ void worker_extract(struct dtss_sched *s, struct worker *w);
 void worker_refresh(struct dtss_sched *s, struct worker *w);
 void worker_event(struct dtss_sched *s, struct dtss_time now, struct worker *w, uint32_t from);
 void worker_due(struct dtss_sched *s, struct dtss_time now, struct worker *w); /* its timer fired */
+void worker_lease_lost(struct dtss_sched *s, struct dtss_time now, struct worker *w);
 void worker_arm(struct dtss_sched *s, struct worker *w);
 uint32_t worker_used(const struct worker *w);
 

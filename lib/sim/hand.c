@@ -125,7 +125,7 @@ static void hand_tell(struct sim *s, uint32_t worker, struct sim_hand *l)
 	l->stage = 0;
 	if (l->outcome.err == OUTCOME_PROVISIONAL) {
 		l->outcome.err = 0;
-		agent_amend(s->workers[worker].agent, now, l->fence, &l->outcome);
+		dtss_private_amend(s->workers[worker].agent, now, l->fence, &l->outcome);
 		return;
 	}
 	DTSS_ASSERT(dtss_agent_ended(s->workers[worker].agent, now, l->fence, &l->outcome) == 0);

@@ -109,8 +109,8 @@ def _check(queue: Queue, threads: int, processes: int, prefetch: int) -> None:
             raise Error(f"{name}={count!r}: expected an integer from {least} to {COUNT_MAX}")
     if processes and queue.path is None:
         raise Error("processes= does not work with an in-memory queue; use threads= or give dtss.open() a file")
-    if processes and (threads > 1 or prefetch):
-        raise Error("processes= cannot be combined with threads= or prefetch=: each process runs one job at a time")
+    if processes and threads > 1:
+        raise Error("processes= cannot be combined with threads=: each process runs one job at a time")
     monkey = sys.modules.get("gevent.monkey")
     for module in ("threading", "os") if processes else ("threading",):
         if monkey and monkey.is_module_patched(module):

@@ -46,3 +46,11 @@ def test_a_cancelled_job_does_not_begin(place, on_file):
 def test_a_job_can_wait_for_a_prefetched_one(any_store):
     _, ran, _ = act_on_a_prefetched_job(any_store, lambda job: job.result(30))
     assert sorted(ran) == list(range(JOBS))
+
+
+def test_processes_that_are_recycled_run_each_job_once(place):
+    assert place.run("""
+        jobs = add.submit_many([(number,) for number in range(200)])
+        q.work(processes=2, prefetch=8, max_jobs=40, until_idle=True)
+        print(jobs.results(0) == list(range(1, 201)))
+    """) == "True\n"

@@ -101,8 +101,11 @@ static int prefetch_next(const struct dtss_sched *s, const struct worker *w, str
 	return 1;
 }
 
-/* Returns a prefetched task that should not be the next to start on this worker, or NULL. */
-static const struct task *prefetch_misplaced(struct dtss_sched *s, const struct worker *w)
+/*
+ * Returns a prefetched task that should not wait on this worker, or NULL. A ready task of lower priority could overtake it on
+ * another worker. In that case the pace starts anew, or the worker would get the same task again at once.
+ */
+static const struct task *prefetch_misplaced(struct dtss_sched *s, struct worker *w)
 {
 	const struct requirement *busy = NULL;
 	struct task *next = NULL;
@@ -113,7 +116,9 @@ static const struct task *prefetch_misplaced(struct dtss_sched *s, const struct 
 
 		if (t->state != DTSS_TASK_LEASED || !prefetch_unstarted(task_live(t)) || t->tries->listed != w->listing)
 			continue;
-		if (!is_open || !prefetch_unconstrained(s, t) || (next && next->ready.priority > t->ready.priority) ||
+		if (is_open && next && next->ready.priority < t->ready.priority)
+			w->prefetch.pace = 0;
+		if (!is_open || !prefetch_unconstrained(s, t) || (next && next->ready.priority != t->ready.priority) ||
 		    (n != busy && pool_best(s->pool, &n->pool)))
 			return t;
 		busy = n;
@@ -130,13 +135,14 @@ static int prefetch_has_room(const struct worker *w)
 
 static int prefetch_review(struct dtss_sched *s, struct dtss_time now, struct worker *w, size_t *budget)
 {
-	const struct task *misplaced = w->leased > w->max_tasks ? prefetch_misplaced(s, w) : NULL;
+	const struct task *misplaced;
 	struct task *t;
 	int error = 0;
 
+	if (ring_reserve(s, 1) != 0)
+		return DTSS_E_NOMEM;
+	misplaced = w->leased > w->max_tasks ? prefetch_misplaced(s, w) : NULL;
 	if (misplaced) {
-		if (ring_reserve(s, 1) != 0)
-			return DTSS_E_NOMEM;
 		action_stop(s, w, misplaced->ready.id, task_live(misplaced)->fence, DTSS_CAUSE_RELEASED);
 		*budget -= 1;
 		return 0;

@@ -12,6 +12,7 @@
  * longer counts against lost_max.
  */
 #define REPORT_SELF_STOPPED "the worker stopped the attempt, because it could not renew its lease with the scheduler"
+#define REPORT_GATHER_MS 20 /* A busy worker may report a start this much later than an end. */
 #define REPORT_LATE_MS 1000 /* A shorter delay is the ordinary cost of assigning and reporting. */
 
 static int report_check(struct dtss_sched *s, const struct dtss_report *r)
@@ -166,6 +167,22 @@ static int report_check_ended(struct dtss_sched *s, struct dtss_time now, struct
 	return error;
 }
 
+/* S53: a prefetched attempt can start during an outage. It then has run for longer than the scheduler has seen. */
+static void report_backdate(struct task *t, struct meter *m, uint64_t wall_ms)
+{
+	struct attempt *a = t->tries->at;
+	const uint64_t seen_ms = ((uint64_t)a->ended_ns - (uint64_t)a->granted_ns) / NS_PER_MS;
+
+	if (t->attempt_count > 1 || a->started_ns != a->granted_ns || wall_ms <= seen_ms + REPORT_GATHER_MS ||
+	    a->ended_ns < t->created_ns || wall_ms > ((uint64_t)a->ended_ns - (uint64_t)t->created_ns) / NS_PER_MS)
+		return;
+	a->started_ns = a->granted_ns = a->ended_ns - (int64_t)(wall_ms * NS_PER_MS);
+	if (t->started_ns > a->started_ns)
+		t->started_ns = a->started_ns;
+	if (m)
+		m->granted_ns = a->granted_ns;
+}
+
 /* The time that a report has waited, as during an outage, is not usage. wall_ms is the agent's measurement, or 0. */
 static int report_metered(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o,
 			  uint64_t wall_ms)
@@ -178,6 +195,8 @@ static int report_metered(struct dtss_sched *s, struct dtss_time now, struct tas
 	if (m && m->ended_ns > m->granted_ns &&
 	    ((uint64_t)m->ended_ns - (uint64_t)m->granted_ns) / NS_PER_MS > wall_ms + REPORT_LATE_MS)
 		m->ended_ns = m->granted_ns + (int64_t)(wall_ms * NS_PER_MS);
+	if (!error && wall_ms)
+		report_backdate(t, m, wall_ms);
 	return error;
 }
 

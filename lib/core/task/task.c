@@ -245,6 +245,7 @@ static void task_attempt_fired(struct dtss_sched *s, struct dtss_time now, struc
 	DTSS_ASSERT(a == task_live(t));
 	if (worker_outlived(s, w, a->incarnation) || (a->sent && now.mono_ns >= task_silence_ns(s, t))) {
 		o.cause = DTSS_CAUSE_LOST;
+		worker_lease_lost(s, now, w);
 	} else if (a->rejected) {
 		o.cause = DTSS_CAUSE_REJECTED;
 	} else if (a->state == DTSS_ATTEMPT_STOPPING || now.mono_ns < task_attempt_due(s, t)) {

@@ -222,6 +222,14 @@ void worker_seen(struct dtss_sched *s, struct dtss_time now, struct worker *w)
 	worker_arm(s, w);
 }
 
+/* With lease_ms below suspicious_ms, a dead worker would get the task again and again, until that is quarantined. */
+void worker_lease_lost(struct dtss_sched *s, struct dtss_time now, struct worker *w)
+{
+	if (w->status == DTSS_WORKER_ONLINE && now.mono_ns - w->last_seen_ns >= s->cfg.lease_ms * NS_PER_MS &&
+	    sched_since(s, RULES_0_4))
+		worker_status(s, w, DTSS_WORKER_SUSPICIOUS);
+}
+
 /* A heartbeat writes last_seen only; the timer looks when it fires. */
 void worker_arm(struct dtss_sched *s, struct worker *w)
 {

@@ -123,7 +123,7 @@ static int node_finish_begin(struct dtss_node *n, struct dtss_time now, uint64_t
 		return DTSS_E_NOT_FOUND;
 	*ret_taken = taken;
 	if (taken->provisional && taken->state == NODE_TAKEN_ENDED) {
-		agent_amend(n->agent, now, fence, outcome);
+		dtss_private_amend(n->agent, now, fence, outcome);
 		taken->exit_code = outcome->exit_code;
 		taken->provisional = 0;
 	}

@@ -287,6 +287,21 @@ START_TEST(bad_tasks_pause_no_worker)
 }
 END_TEST
 
+START_TEST(a_dead_worker_loses_a_task_only_once_with_a_short_lease)
+{
+	dtss_task_id id;
+
+	engine_close(&e);
+	engine_open(&e, &(struct dtss_config){ .size = sizeof(struct dtss_config), .lease_ms = 4000 });
+	bad = engine_join(&e, "bad", 1, NULL);
+	id = submit(1, NULL);
+	bad->silent = 1;
+	engine_pass(&e, 60000);
+	ck_assert_uint_eq(engine_view(&e, id).lost_count, 1);
+	ck_assert_uint_eq(engine_status(&e, "bad"), DTSS_WORKER_OFFLINE);
+}
+END_TEST
+
 Suite *suite_unit_health(void)
 {
 	Suite *suite = suite_create("unit/health");
@@ -304,6 +319,7 @@ Suite *suite_unit_health(void)
 	tcase_add_test(tcase, a_success_or_a_long_run_speaks_for_the_worker);
 	tcase_add_loop_test(tcase, one_bad_worker_in_ten_fails_no_task, 0, 3);
 	tcase_add_loop_test(tcase, bad_tasks_pause_no_worker, 0, 3);
+	tcase_add_test(tcase, a_dead_worker_loses_a_task_only_once_with_a_short_lease);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
