@@ -116,7 +116,7 @@ static int tenant_is_ahead(struct sim *s, const struct judge_task *u, const stru
 	/* Capacities and recent usage leave no event. An owner that this leader has not served is ranked by its share alone. */
 	if (is_by_owner(&s->judge, t))
 		return own == 0 && other > 0 && !u->keys.owned && *tenant_served(s, u) == 0;
-	if (own != other || s->judge.limits.had_owners) /* A switch starts the turns anew. */
+	if (own != other || s->judge.limits.owners_asked) /* A switch starts the turns anew. */
 		return own < other;
 	return *tenant_served(s, t) > *tenant_served(s, u) && *tenant_served(s, t) > u->fair.ready_gift;
 }

@@ -43,9 +43,10 @@ struct judge_limiter {
 struct judge_limits {
 	struct judge_settings queues[SIM_QUEUES], keys[SIM_LIMIT_KEYS];
 	struct judge_limiter limiters[JUDGE_LIMITERS];
-	uint64_t now_ns; /* of the latest event or check; 0: not known */
-	int changing;    /* The current batch changes settings, and its events do not say when. */
-	int had_owners;  /* A queue has been shared by owner, so tasks may reserve workers without waiting. */
+	uint64_t now_ns;  /* of the latest event or check; 0: not known */
+	int changing;     /* The current batch changes settings, and its events do not say when. */
+	int owners_asked; /* A queue may have been shared by owner, perhaps only between two commits. */
+	int had_owners;   /* A queue has been shared by owner, so tasks may reserve workers without waiting. */
 };
 
 #endif

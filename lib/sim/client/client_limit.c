@@ -93,6 +93,7 @@ int client_limit_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 	if (call->kind == DTSS_SHARE_WEIGHT && client_fair_by_owner(s)) {
 		q.fields |= DTSS_SHARE_POLICY;
 		q.policy.values[DTSS_QUEUE_FAIR_BY_OWNER] = call->arg != 0;
+		s->judge.limits.owners_asked |= call->arg != 0;
 		*(call->arg ? &q.policy.set : &q.policy.remove) = 1U << DTSS_QUEUE_FAIR_BY_OWNER;
 	}
 	if (!(call->kind & DTSS_SHARE_SHARED) && client_uses(s, USE_AGAIN))
