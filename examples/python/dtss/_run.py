@@ -72,7 +72,7 @@ def declare(queue: Queue, hub: Hub) -> None:
 def _await_admission(hub: Hub, queues: List[str]) -> None:
     """A token that may create schedules but not run jobs must fail before it has created any."""
     hub.restrict(queues)
-    hub.slots(0, 0, [], 0)
+    hub.slots(0, [], 0)
     until = time.monotonic() + c.DTSS_LINK_PATIENCE_MS / 1000
     while not hub.admitted():
         if time.monotonic() >= until:

@@ -73,7 +73,6 @@ void judge_prefetch_recalled(struct sim *s, uint32_t worker, const struct dtss_m
 
 void judge_prefetch_launched(struct sim *s, uint32_t worker, uint64_t fence)
 {
-	const uint64_t now_ns = clock_now(s, SIM_PLACE_WORKERS + worker).mono_ns;
 	struct judge_fence *f = judge_fence(s, fence);
 
 	if (!f)
@@ -83,6 +82,6 @@ void judge_prefetch_launched(struct sim *s, uint32_t worker, uint64_t fence)
 		return;
 	if (f->recalled)
 		sim_violate(s, "S53", "a prefetched task started after its recall", f->task, fence);
-	if (now_ns > f->received_ns + DTSS_PREFETCH_WAIT_MS * NS_PER_MS)
+	if (clock_now(s, SIM_PLACE_WORKERS + worker).mono_ns > f->received_ns + DTSS_PREFETCH_WAIT_MS * NS_PER_MS)
 		sim_violate(s, "S53", "a prefetched task waited too long on its worker", f->task, fence);
 }
