@@ -201,12 +201,14 @@ def compare(medians: Dict[Tuple[str, str], float], megabytes: float) -> None:
     def target(text: str, met: bool) -> None:
         print(f"target {'met' if met else 'MISSED'}: {text}")
 
-    for name, least in ("Celery", 3), ("huey", 1), ("dramatiq", 1):
+    for name, least in ("Celery", 3), ("huey", 2), ("dramatiq", 1):
         if ("by 1", name) in medians:
             ratio = medians["by 1", "dtss"] / medians["by 1", name]
             target(f"{ratio:.2f} times the jobs/s of {name}, submitted one by one (at least {least})", ratio >= least)
-    ratio = medians["idle", "dtss"] / medians["idle", "Celery"]
-    target(f"{ratio:.2f} times the median latency of Celery (under 0.5)", ratio < 0.5)
+    for name, most in ("Celery", 0.5), ("huey", 0.8):
+        if ("idle", name) in medians:
+            ratio = medians["idle", "dtss"] / medians["idle", name]
+            target(f"{ratio:.2f} times the median latency of {name} (under {most})", ratio < most)
     target(f"{megabytes:.0f} MB for 1,000 concurrent async jobs (under 150)", megabytes < 150)
 
 

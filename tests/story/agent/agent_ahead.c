@@ -26,7 +26,7 @@ static void expect(const char *script, const char *out)
 START_TEST(tasks_behind_a_long_one_run_once_on_another_agent)
 {
 	cluster_open(&c, NULL);
-	(void)cluster_agent(&c, CLUSTER_SAME, "first", "--slots", "1", _i ? "--poll-only" : NULL, NULL);
+	(void)cluster_agent(&c, CLUSTER_SAME, "first", "--slots", "1", _i ? "--poll" : NULL, NULL);
 	cluster_agent_online(&c, "first");
 	expect("dtss submit --array 1-80 -- sh -c '" TASK "' $PWD; until grep -qs ^40 ran; do sleep 0.05; done", "1\n");
 	(void)cluster_agent(&c, CLUSTER_SAME, "second", "--slots", "1", "--prefetch", "0", NULL);
