@@ -78,7 +78,7 @@ void judge_prefetch_launched(struct sim *s, uint32_t worker, uint64_t fence)
 	if (!f)
 		return;
 	f->launched = 1;
-	if (f->attempt > 1 || s->judge.fork.on || !judge_task(s, f->task)->prefetched)
+	if (f->attempt != 1 || s->judge.fork.on || !judge_task(s, f->task)->prefetched)
 		return;
 	if (f->recalled)
 		sim_violate(s, "S53", "a prefetched task started after its recall", f->task, fence);
