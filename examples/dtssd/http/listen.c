@@ -35,7 +35,7 @@ int listen_is_loopback(int fd)
 }
 
 /* The socket, and the port that it got. -1 with errno. Its connections inherit how long a peer may take nothing. */
-static int bind_to(const struct addrinfo *found, unsigned write_ms, unsigned *ret_port)
+static int bind_to(const struct addrinfo *found, int backlog, unsigned write_ms, unsigned *ret_port)
 {
 	struct sockaddr_storage bound;
 	socklen_t len = sizeof bound;
@@ -45,7 +45,7 @@ static int bind_to(const struct addrinfo *found, unsigned write_ms, unsigned *re
 		return -1;
 	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 ||
 	    setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &write_ms, sizeof write_ms) != 0 ||
-	    bind(fd, found->ai_addr, found->ai_addrlen) != 0 || listen(fd, HTTP_BACKLOG) != 0 ||
+	    bind(fd, found->ai_addr, found->ai_addrlen) != 0 || listen(fd, backlog) != 0 ||
 	    getsockname(fd, (struct sockaddr *)&bound, &len) != 0) {
 		error = errno;
 		close(fd);
@@ -68,7 +68,7 @@ int listen_open(const char *host_port, int tls, unsigned write_ms, char *where, 
 	rc = getaddrinfo(host[0] ? host : NULL, colon + 1, &hints, &found);
 	if (rc != 0)
 		return -options_refuse("dtssd", "--listen %s: %s", host_port, gai_strerror(rc));
-	fd = bind_to(found, write_ms, &port);
+	fd = bind_to(found, tls ? HTTP_BACKLOG : LISTEN_PLAIN_BACKLOG, write_ms, &port);
 	freeaddrinfo(found);
 	if (fd < 0) {
 		fprintf(stderr, "dtssd: cannot listen on %s: %s%s\n", host_port, strerror(errno),

@@ -4,6 +4,9 @@
 
 #include <stddef.h>
 
+/* A round can accept this many connections. With TLS, clients would give up in so long a queue. */
+#define LISTEN_PLAIN_BACKLOG 4096
+
 /* 1: HOST:PORT, as far as the text tells. */
 int listen_is_address(const char *text);
 

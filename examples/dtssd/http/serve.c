@@ -10,6 +10,7 @@
 #include "dtssd/api/recent.h"
 #include "dtssd/files/files.h"
 #include "dtssd/grpc/grpc.h"
+#include "dtssd/http/listen.h"
 #include "dtssd/http/preface.h"
 #include "dtssd/tls/tls.h"
 #include "dtssd/relay/host.h"
@@ -18,10 +19,11 @@
 /*
  * libmicrohttpd accepts about ten connections in one look. A busy scheduler has only a few dozen rounds per second, so a fleet
  * would need minutes to reconnect, and its leases would expire. A round therefore looks again while connections keep arriving.
+ * It must be able to empty the backlog: otherwise long rounds accept only connections whose clients have given up.
  * With TLS the handshakes set the pace, and connections that were accepted early would only time out.
  */
 #define ACCEPTS_OF_A_LOOK 10
-#define ACCEPTING_LOOKS_MAX 32
+#define ACCEPTING_LOOKS_MAX (LISTEN_PLAIN_BACKLOG / ACCEPTS_OF_A_LOOK)
 /* One look moves only a few kilobytes of a file, so a round looks again for this long while data is flowing. */
 #define TRANSFER_SLICE_NS 250000
 

@@ -17,6 +17,7 @@
 #define LINKS_EVENTS 256
 #define LINKS_LOOKS 8           /* of a round: who asks while others are read shares their commit */
 #define LINKS_ROUND_BYTES 32768 /* Then they are answered, while their tasks are still in the cache. */
+#define LINKS_BEHIND_MS 5       /* of HTTP in one round, after which the links get equal time */
 #define LINKS_READ 65536
 /* A process that dies closes its files some time before it can be seen that it has ended. */
 #define LINKS_END_MS 1000
@@ -332,10 +333,27 @@ static void look(struct links *l, const struct epoll_event *event, struct dtss_t
 	}
 }
 
+/*
+ * A round serves every HTTP request that has arrived. After a failover that is the polls of the whole fleet, and the usual share
+ * would leave the links unread until they time out. Their agents would go back to polling, and leases would expire.
+ */
+static void catch_up(struct links *l, struct dtss_time now, uint64_t until_ns)
+{
+	struct epoll_event events[LINKS_EVENTS];
+	int count = LINKS_EVENTS;
+
+	while (count == LINKS_EVENTS && dtss_now().mono_ns < until_ns) {
+		count = epoll_wait(l->epoll, events, LINKS_EVENTS, 0);
+		for (int i = 0; i < count; i++)
+			look(l, &events[i], now);
+	}
+}
+
 /* It takes few events at first, so that it can stop early: epoll puts the others first in the next round. */
 int links_read(struct links *l, struct dtss_time now)
 {
 	struct epoll_event events[LINKS_EVENTS];
+	const uint64_t behind_ns = dtss_now().mono_ns - now.mono_ns;
 	int most = 2, count = 1;
 
 	l->round_bytes = 0;
@@ -347,6 +365,8 @@ int links_read(struct links *l, struct dtss_time now)
 		if (l->round_bytes < LINKS_ROUND_BYTES / 8)
 			most = LINKS_EVENTS;
 	}
+	if (behind_ns > LINKS_BEHIND_MS * NS_PER_MS)
+		catch_up(l, now, now.mono_ns + 2 * behind_ns);
 	sweep(l, now);
 	return l->accepted;
 }

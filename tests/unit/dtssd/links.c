@@ -37,6 +37,7 @@ static void submit_large(int fd)
 	ck_assert_int_eq(write(fd, frame, len), (ssize_t)len);
 }
 
+/* In the second case, HTTP has already taken a long time, so that one round must serve all links. */
 START_TEST(busy_links_do_not_starve_the_others)
 {
 	const struct dtss_node_config cfg = { .size = sizeof cfg };
@@ -46,13 +47,15 @@ START_TEST(busy_links_do_not_starve_the_others)
 	int fds[BUSY + QUIET];
 	char byte;
 
+	now.mono_ns -= _i ? now.mono_ns / 2 : 0;
 	ck_assert_int_eq(dtss_node_open(&node, &cfg, now), 0);
 	ck_assert_int_eq(links_open(&links, node, NULL, NULL, NULL), 0);
 	for (int i = 0; i < BUSY + QUIET; i++)
 		fds[i] = greet(links);
-	for (int round = 0; round < BUSY; round++) {
+	for (int round = 0; round < (_i ? 1 : BUSY); round++) {
 		for (int i = 0; i < BUSY; i++)
 			submit_large(fds[i]);
+		now = _i ? now : dtss_now();
 		links_read(links, now);
 		ck_assert_int_eq(dtss_node_step(node, now), 0);
 		links_write(links, now);
@@ -71,7 +74,7 @@ Suite *suite_unit_links(void)
 	Suite *suite = suite_create("unit_links");
 	TCase *tc = tcase_create("links");
 
-	tcase_add_test(tc, busy_links_do_not_starve_the_others);
+	tcase_add_loop_test(tc, busy_links_do_not_starve_the_others, 0, 2);
 	suite_add_tcase(suite, tc);
 	return suite;
 }
