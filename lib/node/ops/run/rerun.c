@@ -267,6 +267,15 @@ static struct dtss_after *rerun_next_outside(struct rerun *all)
 	return NULL;
 }
 
+/* L1: a condition on a failure moves to the retry only if this try has neither met it nor succeeded. */
+static int rerun_follows_retry(const struct dtss_node *n, const struct node_found *found, uint32_t when)
+{
+	const struct dtss_task_view *view = found->view;
+	const uint32_t outcome = retry_outcome(view->state, view->cause, view->started_ns, &found->links);
+
+	return !spec_when_is_failure(when) || retry_hopes(n->sched, &(struct dtss_after){ view->id, outcome, 0 }, when);
+}
+
 /* A task that has run had what it depended on, even if that has been removed since. Returns 0 or an error. */
 static int rerun_take_outside(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
 {
@@ -281,7 +290,7 @@ static int rerun_take_outside(struct dtss_node *n, struct node_request *r, const
 		after->outcome = after_held(when);
 	else if (rc < 0)
 		return rc;
-	else if (found.links.successor > after->task.v && !spec_when_is_failure(when) &&
+	else if (found.links.successor > after->task.v && rerun_follows_retry(n, &found, when) &&
 		 !spec_pins_source(&task->spec, all->after_at))
 		after->task.v = found.links.successor;
 	else if (dtss_task_state_terminal(found.view->state))

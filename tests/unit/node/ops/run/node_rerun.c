@@ -40,6 +40,33 @@ START_TEST(a_whole_rerun_evaluates_every_condition_again)
 }
 END_TEST
 
+/* Of the three tries of extract, the first is cancelled before it starts, the second fails and the third succeeds. */
+START_TEST(a_failure_condition_outside_the_run_uses_the_retry_that_failed)
+{
+	const struct dtss_workflow workflow = { .size = sizeof workflow, .name = "undo" };
+	const struct dtss_pair group = { DTSS_LABEL_GROUP, "undo" };
+	const struct dtss_after outside = { .task = { 1 } };
+	struct dtss_task_spec spec = etl_tasks[ETL_ROLLBACK];
+	uint64_t failed;
+
+	spec.after = &outside;
+	spec.labels = &group;
+	spec.label_count = 1;
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_SUBMIT, .u.submit = { etl_tasks, 1 } }, NULL, 0);
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_CANCEL, .u.task = { 1 } }, NULL, 0);
+	etl_request(
+		(struct dtss_request){ .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 }, .workflow = &workflow },
+		NULL, 0);
+	ck_assert_str_eq(etl_work(""), "");
+	failed = etl_retry(1, NULL, 0);
+	ck_assert_str_eq(etl_work("extract"), "extract undo: rollback");
+	etl_retry(failed, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "extract");
+	etl_rerun("undo", 0, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "undo: rollback");
+}
+END_TEST
+
 START_TEST(a_part_runs_with_everything_downstream)
 {
 	const struct dtss_run *run;
@@ -499,6 +526,7 @@ Suite *suite_unit_node_rerun(void)
 	tcase_set_timeout(tcase, 60);
 	tcase_add_checked_fixture(tcase, etl_setup, slots_teardown);
 	tcase_add_test(tcase, a_whole_rerun_evaluates_every_condition_again);
+	tcase_add_test(tcase, a_failure_condition_outside_the_run_uses_the_retry_that_failed);
 	tcase_add_loop_test(tcase, a_part_runs_with_everything_downstream, 0, 2);
 	tcase_add_test(tcase, a_task_that_would_not_run_is_refused);
 	tcase_add_test(tcase, the_latest_definition_adds_and_drops_tasks);
