@@ -43,24 +43,22 @@ START_TEST(the_program_of_the_page_does_what_it_says)
 }
 END_TEST
 
-/* make lint runs go vet, which would analyze the standard library again in the following tests. */
 START_TEST(it_has_a_scheduler_of_its_own)
 {
 	if (enter_module())
-		outside_ok(
-			"GOCACHE=$DTSS_BUILD/go/cache DTSSD=/nothing go test -vet=off -tags dtss_embed -run InMemory dtss",
-			NULL);
+		outside_ok("GOCACHE=$DTSS_BUILD/go/cache DTSSD=/nothing go test -tags dtss_embed -run InMemory dtss",
+			   NULL);
 }
 END_TEST
 
 START_TEST(its_own_tests_pass)
 {
 	if (enter_module())
-		outside_ok("GOCACHE=$DTSS_BUILD/go/cache DTSSD=$DTSS_BUILD/dtssd go test -vet=off dtss dtss/shop",
-			   NULL);
+		outside_ok("GOCACHE=$DTSS_BUILD/go/cache DTSSD=$DTSS_BUILD/dtssd go test dtss dtss/shop", NULL);
 }
 END_TEST
 
+/* make lint runs go vet, which would analyze the standard library again here. */
 START_TEST(dtsstest_needs_neither_a_scheduler_nor_cgo)
 {
 	if (enter_module())
