@@ -20,6 +20,8 @@ static void node_answer_ready(struct dtss_node *n, struct node_request *r)
 void node_answer(struct dtss_node *n, struct node_request *r, int result, uint64_t seq)
 {
 	DTSS_ASSERT(r->queue == NULL);
+	if (result < 0 && r->once != NULL)
+		node_once_refused(n, r, result);
 	r->resume = NULL;
 	r->seq = seq;
 	r->answer.result = result < 0     ? result :

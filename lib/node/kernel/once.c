@@ -72,8 +72,13 @@ int node_once_begin(struct dtss_node *n, struct dtss_time now, struct node_reque
 	flags = keep_array(&r->keep, count, sizeof *flags);
 	r->begun = now;
 	rc = r->keep.failed ? DTSS_E_NOMEM : node_engine_once(n, now, r->once, ids, flags, count);
-	if (rc == 0)
+	if (rc == 0 && r->refusal == 0)
 		return 0;
+	if (rc == 0) {
+		r->once = NULL;
+		node_answer(n, r, r->refusal, node_engine_seq(n));
+		return 1;
+	}
 	if (rc > 0)
 		once_known(r, ids, flags, count);
 	r->once = NULL;
@@ -108,4 +113,32 @@ void node_once_end(struct dtss_node *n, struct node_request *r)
 		break;
 	}
 	node_engine_once_done(n, r->begun, r->once, &id, &flag, 1);
+}
+
+static void once_refuse_duplicates(const struct node_queue *queue, const struct node_request *r, int error)
+{
+	for (struct node_request *other = queue->head; other != NULL; other = other->next) {
+		const struct dtss_once *once = other->resume != NULL ? other->once : NULL;
+
+		if (once == NULL || once->hash != r->once->hash || once->part != r->once->part || once->key == NULL ||
+		    strcmp(once->key, r->once->key) != 0)
+			continue;
+		other->refusal = error;
+		node_answer_words(other, &r->answer.problem);
+	}
+}
+
+/*
+ * A client that reconnects sends its request again while the first copy may still wait for the store. The engine does not
+ * remember refusals, so that copy could take effect after the client has been told that nothing was done.
+ */
+void node_once_refused(struct dtss_node *n, const struct node_request *r, int error)
+{
+	if (r->begun.wall_ns == 0 || r->once->key == NULL || error == DTSS_E_UNKNOWN || error == DTSS_E_IO ||
+	    error == DTSS_E_NOT_LEADER || error == DTSS_E_NOSPC || error == DTSS_E_DENIED)
+		return;
+	once_refuse_duplicates(&n->asked, r, error);
+	once_refuse_duplicates(&n->later, r, error);
+	if (r->resume != NULL) /* This queue holds all unsent responses, too many to search for every full queue. */
+		once_refuse_duplicates(&n->held, r, error);
 }

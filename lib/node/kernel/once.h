@@ -11,6 +11,8 @@ const struct dtss_once *node_once_keep(struct keep *k, const struct dtss_once *o
 /* Before the engine does anything for r, of count parts. 1: it was answered, for it was done before, or is refused. */
 int node_once_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t count);
 void node_once_end(struct dtss_node *n, struct node_request *r); /* it was done, and r->answer says how */
+/* Is called for an error response. Duplicates of r that are still in progress will fail in the same way. */
+void node_once_refused(struct dtss_node *n, const struct node_request *r, int error);
 
 /* --- receipt.c: the same two for a request whose part is ONCE_RECEIPT --- */
 #define ONCE_RECEIPT UINT64_MAX

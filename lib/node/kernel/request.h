@@ -65,7 +65,8 @@ struct node_request {
 	struct node_admission *admission;       /* while its tasks are looked up: access/admit.c */
 	struct node_event_filter *filter;       /* EVENTS: ops/events/filter.c */
 	const struct dtss_audit_entry *audit;   /* to record if the request changes something; NULL: nothing */
-	struct dtss_time begun;                 /* with it: when the engine was asked for it */
+	int refusal;                            /* The error that a duplicate of it has got, or 0; see once.c. */
+	struct dtss_time begun;                 /* when the engine was asked for once */
 	struct keep keep;
 	struct dtss_answer answer;
 	char field[64]; /* behind answer.problem */

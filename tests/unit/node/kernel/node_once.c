@@ -216,6 +216,29 @@ START_TEST(a_question_is_asked_anew)
 }
 END_TEST
 
+/* The client has reconnected, and sees only the response to the second copy. */
+START_TEST(a_refusal_also_applies_to_a_duplicate_in_progress)
+{
+	const dtss_task_id failed = rig_history(&r, "a", 1);
+	uint64_t first;
+
+	request = rig_request(DTSS_REQUEST_RETRY);
+	request.u.task = failed;
+	request.once = &once;
+	r.gate->shut = 1;
+	first = rig_begin(&r, &request);
+	r.gate->refuse = DTSS_E_NOMEM;
+	ck_assert_int_eq(ask(DTSS_REQUEST_RETRY, failed.v), DTSS_E_NOMEM);
+	r.gate->refuse = r.gate->shut = 0;
+	rig_pass(&r, 10);
+	ck_assert(rig_answered(&r, first, &answer));
+	ck_assert_int_eq(answer.result, DTSS_E_NOMEM);
+	ck_assert_uint_eq(stat_submitted(), 1);
+	ck_assert_int_eq(ask(DTSS_REQUEST_RETRY, failed.v), 0);
+	ck_assert_uint_eq(stat_submitted(), 2);
+}
+END_TEST
+
 Suite *suite_unit_node_once(void)
 {
 	Suite *s = suite_create("unit_node_once");
@@ -231,6 +254,7 @@ Suite *suite_unit_node_once(void)
 	tcase_add_loop_test(c, a_drain_and_a_cordon, 0, 2);
 	tcase_add_test(c, a_repetition_waits_for_the_commit_of_the_first);
 	tcase_add_test(c, a_question_is_asked_anew);
+	tcase_add_test(c, a_refusal_also_applies_to_a_duplicate_in_progress);
 	suite_add_tcase(s, c);
 	return s;
 }
