@@ -25,6 +25,7 @@ struct guest_assigns {
 	size_t count;
 	uint64_t highest_fence;   /* of all for this link */
 	uint64_t first_heartbeat; /* the number of the first that came over it */
+	uint64_t held_seq;        /* Nothing is sent until this event is stored; 0: no longer. */
 };
 
 enum guest_news {
@@ -71,7 +72,8 @@ struct node_guests {
 	struct dtss_guest *routed;  /* the program that got the last message, and mostly gets the next; or NULL */
 	uint8_t hash_key[DTSS_IDENTITY_LEN]; /* for both maps: the identity of the store when they were last empty */
 	size_t count;
-	uint64_t number; /* of the last that was told who it is */
+	uint64_t held_seq; /* the lowest of all their assigns; 0: none */
+	uint64_t number;   /* of the last that was told who it is */
 };
 
 /* Something was put into its out. */
@@ -94,6 +96,8 @@ int node_guest_send(struct dtss_guest *guest, const struct dtss_message *message
 int node_guest_assign(struct dtss_guest *guest, const struct dtss_message *message); /* likewise, for an ASSIGN */
 int node_guest_stop(struct dtss_guest *guest, const struct dtss_message *message);   /* likewise, for a STOP */
 /* Queued assignments go into its out while that is short. */
+void node_guest_assigns_hold(struct dtss_guest *guest); /* after its first heartbeat */
+void node_guest_assigns_release(struct dtss_node *n);   /* after the actions of a round */
 void node_guest_assigns_flush(struct dtss_guest *guest);
 void node_guest_assigns_fini(struct dtss_guest *guest);
 void node_guest_denied(const struct dtss_guest *guest, const struct dtss_problem *problem); /* for the audit log */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/driver.h"
 #include "node/server/guest.h"
 
 /*
@@ -86,9 +87,46 @@ int node_guest_stop(struct dtss_guest *guest, const struct dtss_message *message
 			       message); /* Without room in the queue it overtakes, so that its task does not start. */
 }
 
+/* The engine's repeats wait behind all its uncommitted actions, and those may include a newer assignment for this worker. */
+void node_guest_assigns_hold(struct dtss_guest *guest)
+{
+	struct dtss_node *n = guest->node;
+
+	if (n->quiet || snapshot_seq(n->sched) <= n->stored)
+		return;
+	guest->assigns.held_seq = snapshot_seq(n->sched);
+	if (n->guests->held_seq == 0)
+		n->guests->held_seq = guest->assigns.held_seq;
+}
+
+void node_guest_assigns_release(struct dtss_node *n)
+{
+	struct node_guests *g = n->guests;
+	uint64_t stored;
+
+	if (g->held_seq == 0)
+		return;
+	/* After a failed commit, the engine is reloaded and may never reach the awaited event. */
+	stored = n->sched != NULL && snapshot_seq(n->sched) > n->stored ? n->stored : UINT64_MAX;
+	if (stored < g->held_seq)
+		return;
+	g->held_seq = 0;
+	for (struct dtss_guest *guest = g->list; guest != NULL; guest = guest->next) {
+		const uint64_t seq = guest->assigns.held_seq;
+
+		if (seq <= stored) {
+			guest->assigns.held_seq = 0;
+			node_guest_assigns_flush(guest);
+		} else if (g->held_seq == 0 || seq < g->held_seq) {
+			g->held_seq = seq;
+		}
+	}
+}
+
 void node_guest_assigns_flush(struct dtss_guest *guest)
 {
-	while (guest->assigns.first != NULL && !guest->broken && !guest_is_behind(guest)) {
+	while (guest->assigns.first != NULL && guest->assigns.held_seq == 0 && !guest->broken &&
+	       !guest_is_behind(guest)) {
 		guest->broken = link_stream_add(&guest->out, guest->assigns.first->frame, guest->assigns.first->len) !=
 				0;
 		guest_assign_remove(guest, &guest->assigns.first);

@@ -83,9 +83,11 @@ static int guest_heartbeat(struct dtss_guest *guest, struct dtss_time now, struc
 	if (!guest->agent)
 		node_guest_program_heard(guest, hb);
 	guest->incarnation = hb->incarnation;
-	if (guest->assigns.first_heartbeat == 0)
-		guest->assigns.first_heartbeat = hb->number;
 	node_message(n, now, message, guest->worker, 0);
+	if (guest->assigns.first_heartbeat == 0) {
+		guest->assigns.first_heartbeat = hb->number;
+		node_guest_assigns_hold(guest);
+	}
 	return 0;
 }
 

@@ -21,6 +21,7 @@ static int server_send(struct dtss_node *n, const char *worker, const struct dts
 /* Queued assignments are sorted by now, because the engine has no further action. */
 static int server_round(struct dtss_node *n, int had_actions)
 {
+	node_guest_assigns_release(n);
 	for (struct dtss_guest *guest = n->guests->ready; had_actions && guest != NULL; guest = guest->next_ready)
 		node_guest_assigns_flush(guest);
 	return node_guests_tell(n);

@@ -6,12 +6,14 @@
 #include <dtss.h>
 #include "codec/wire.h"
 #include "link/hello.h"
+#include "support/store/gate_store.h"
 
 Suite *suite_unit_node_guest_agent(void);
 
 #define SLOTS 128
 
 static struct dtss_node *node;
+static struct gate_store *gate;
 static struct dtss_transport *polls; /* the other way of the agent "a" */
 static uint64_t fence_seen;          /* by that agent */
 static const struct dtss_time now = { 1000000000, INT64_C(1790000000000000000) };
@@ -21,6 +23,8 @@ static void setup(void)
 	struct dtss_node_config config = { .size = sizeof config };
 
 	fence_seen = 0;
+	gate = gate_store_open();
+	config.store = &gate->base;
 	ck_assert_int_eq(dtss_loop_open(&config.transport, &polls, "a", dtss_mem_libc()), 0);
 	ck_assert_int_eq(dtss_node_open(&node, &config, now), 0);
 }
@@ -35,7 +39,7 @@ static void settle(void)
 {
 	do
 		ck_assert_int_eq(dtss_node_step(node, now), 0);
-	while (dtss_node_next_ns(node) <= now.mono_ns);
+	while (!gate->shut && dtss_node_next_ns(node) <= now.mono_ns);
 }
 
 static struct dtss_guest *dial(void)
@@ -184,6 +188,38 @@ START_TEST(what_a_broken_link_has_lost_comes_again_in_order)
 }
 END_TEST
 
+static void shut_after_one(struct dtss_store_done *done)
+{
+	gate->shut = done->type == DTSS_STORE_COMMIT;
+}
+
+/* The first assignment is lost. The second is being committed, and the repeat of the first waits for the commit after it. */
+START_TEST(an_uncommitted_assignment_does_not_overtake_a_lost_one)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .argv = (const char *[]){ "true" }, .argc = 1 };
+	const struct dtss_request request = { .size = sizeof request,
+					      .type = DTSS_REQUEST_SUBMIT,
+					      .u.submit = { .specs = &spec, .count = 1 } };
+	struct dtss_guest *guest = join(5, 1);
+
+	(void)submit("true");
+	dtss_guest_close(guest, now, DTSS_GUEST_AWAY);
+	gate->shut = 1;
+	for (int i = 0; i < 2; i++) {
+		ck_assert_int_eq(dtss_node_request(node, now, &request), 0);
+		settle();
+	}
+	guest = join(5, 2);
+	gate->mix = shut_after_one;
+	for (int i = 0; i < 2; i++) {
+		gate->shut = 0;
+		settle();
+	}
+	for (uint64_t fence = 1; fence <= 3; fence++)
+		ck_assert_uint_eq(hear(guest, DTSS_MESSAGE_ASSIGN).u.assign.fence, fence);
+}
+END_TEST
+
 START_TEST(the_newer_incarnation_wins_and_the_older_is_told)
 {
 	struct dtss_guest *older = join(5, 9), *newer = join(6, 1);
@@ -278,6 +314,7 @@ Suite *suite_unit_node_guest_agent(void)
 	tcase_add_test(tcase, work_is_pushed_and_outlasts_the_link);
 	tcase_add_test(tcase, a_slow_reader_gets_large_assignments_once_and_in_order);
 	tcase_add_test(tcase, what_a_broken_link_has_lost_comes_again_in_order);
+	tcase_add_test(tcase, an_uncommitted_assignment_does_not_overtake_a_lost_one);
 	tcase_add_test(tcase, the_newer_incarnation_wins_and_the_older_is_told);
 	tcase_add_test(tcase, a_half_open_link_gives_way);
 	tcase_add_test(tcase, a_late_heartbeat_does_not_take_the_way);
