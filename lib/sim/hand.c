@@ -123,6 +123,8 @@ static void hand_tell(struct sim *s, uint32_t worker, struct sim_hand *l)
 	struct dtss_time now = clock_now(s, SIM_PLACE_WORKERS + worker);
 
 	l->stage = 0;
+	if (l->outcome.cause == DTSS_CAUSE_RELEASED) /* Until now, the agent could repeat its provisional success. */
+		judge_exited(s, &(struct sim_proc){ .task = l->task, .fence = l->fence }, &l->outcome);
 	if (l->outcome.err == OUTCOME_PROVISIONAL) {
 		l->outcome.err = 0;
 		dtss_private_amend(s->workers[worker].agent, now, l->fence, &l->outcome);
@@ -289,14 +291,9 @@ static void hand_done(struct sim *s, struct sim_hand *l, const struct sim_reply 
 static void hand_refused(struct sim *s, struct sim_hand *l)
 {
 	const int32_t err = l->outcome.err == OUTCOME_PROVISIONAL ? OUTCOME_PROVISIONAL : 0;
-	struct sim_proc p;
 
-	memset(&p, 0, sizeof p);
-	p.task = l->task;
-	p.fence = l->fence;
 	SOMETIMES(s, SIM_PROBE_RESULT_REFUSED);
 	l->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .err = err };
-	judge_exited(s, &p, &l->outcome);
 	l->stage = HAND_TELL;
 }
 

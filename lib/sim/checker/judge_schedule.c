@@ -133,7 +133,7 @@ static void schedule_read(struct sim *s, struct judge_schedule *sch, const struc
 	schedule_read_spans(&in, sch);
 	if (in.failed)
 		sim_violate(s, "S20", "a schedule's run history cannot be decoded", 0, 0);
-	if (skipped_for == DTSS_SLOT_REFUSED && sch->now.signals > sch->was.signals &&
+	if (skipped_for == DTSS_SLOT_REFUSED && !sch->was_too_big && sch->now.signals > sch->was.signals &&
 	    sch->now.signals - sch->was.signals == sch->now.skips - sch->was.skips)
 		sim_violate(s, "S17", "a full queue made a schedule miss a signal", sch->now.signal, 0);
 	sch->now.overlapped = sch->now.skips > sch->was.skips && skipped_for == DTSS_SLOT_RUNNING;

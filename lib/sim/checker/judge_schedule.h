@@ -47,6 +47,7 @@ struct judge_schedule {
 	uint64_t idle_ns;                     /* since when none of its tasks lives; 0: one does */
 	uint64_t newest;                      /* task */
 	uint64_t inherited;                   /* tasks up to this one may be of a removed schedule of that name */
+	int was_too_big;                      /* Some definition had more tasks than its queue can hold. */
 	int runs_alone;                       /* Its definition allows no overlap. */
 	uint64_t twice;                       /* a task whose slot had one before; 0: none */
 	int64_t reached_ns;                   /* the highest decided_ns so far */
