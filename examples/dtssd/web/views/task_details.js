@@ -57,6 +57,7 @@ function moment(key, state, title, time, ...details) {
 function attemptState(attempt) {
   if (attempt.state !== "ended") return "running";
   if (attempt.control === "snooze") return "delayed";
+  if (attempt.cause === "released" && !attempt.started_at) return "info";
   return hasFailed(attempt) ? "failed" : attempt.cause === "cancel" ? "cancelled" : "succeeded";
 }
 
