@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
+#include "agent/tune.h"
 #include "codec/control.h"
 #include "codec/image.h"
 #include "codec/usage.h"
@@ -16,14 +17,19 @@ static uint32_t agent_ended_cause(const struct agent_attempt *t, const struct dt
 	return t->stop_given ? t->cause : outcome->cause;
 }
 
-void dtss_agent_work_done(struct dtss_agent *a, uint64_t fence)
+void agent_work_done_at(struct dtss_agent *a, uint64_t fence, uint64_t mono_ns)
 {
 	struct agent_attempt *t = agent_attempt_find(a, fence);
 
 	if (t == NULL)
 		return;
 	t->timeout_ns = DTSS_NEVER;
-	t->done_ns = a->now.mono_ns;
+	t->done_ns = mono_ns >= t->assigned_ns ? mono_ns : 0;
+}
+
+void dtss_agent_work_done(struct dtss_agent *a, uint64_t fence)
+{
+	agent_work_done_at(a, fence, a->now.mono_ns);
 }
 
 void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence)
@@ -78,7 +84,10 @@ int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 	t->outcome.detail = NULL;
 	if (t->has_usage)
 		usage_detail(measured, t->peak_kib, t->cpu_ms, agent_wall_ms(a, t), outcome->detail);
-	if (outcome->detail != NULL || t->has_image || t->has_usage) {
+	if (t->was_prefetched && !t->has_usage && !t->has_image && agent_wall_ms(a, t) > PREFETCH_LATE_MS) {
+		usage_wall_detail(t->detail, agent_wall_ms(a, t), outcome->detail);
+		t->outcome.detail = t->detail;
+	} else if (outcome->detail != NULL || t->has_image || t->has_usage) {
 		image_detail(t->detail, digest, t->has_usage ? measured : outcome->detail);
 		t->outcome.detail = t->detail;
 	}

@@ -25,16 +25,17 @@ void agent_delay_starts(struct dtss_agent *a, uint32_t ms)
 void dtss_private_amend(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome)
 {
 	struct agent_attempt *t;
+	int has_detail;
 
 	agent_enter(a, now);
 	t = agent_attempt_find(a, fence);
 	if (t == NULL || t->state != AGENT_ENDED)
 		return;
-	t->outcome = *outcome;
-	if (outcome->detail != NULL) {
+	has_detail = t->outcome.detail != NULL || outcome->detail != NULL; /* The old one is a measured duration. */
+	if (outcome->detail != NULL)
 		cut_text(t->detail, sizeof t->detail, outcome->detail);
-		t->outcome.detail = t->detail;
-	}
+	t->outcome = *outcome;
+	t->outcome.detail = has_detail ? t->detail : NULL;
 	t->ended_told_ns = 0;
 	agent_changed(a);
 }

@@ -5,6 +5,7 @@
 #include "codec/usage.h"
 
 #define USAGE_MARK "usage="
+#define USAGE_WALL_MARK USAGE_MARK ",,"
 #define USAGE_MEMORY_UNIT "KiB,"
 #define USAGE_CPU_UNIT "ms"
 #define USAGE_DIGITS_MAX 12
@@ -24,6 +25,15 @@ static size_t usage_put(char *at, uint64_t number, const char *unit)
 	return len + strlen(unit);
 }
 
+static void usage_put_message(char *detail, size_t len, const char *message)
+{
+	if (message == NULL || message[0] == '\0')
+		return;
+	detail[len++] = ';';
+	detail[len++] = ' ';
+	cut_text(detail + len, DTSS_DETAIL_LEN_MAX + 1 - len, message);
+}
+
 void usage_detail(char ret_detail[DTSS_DETAIL_LEN_MAX + 1], uint64_t peak_kib, uint64_t cpu_ms, uint64_t wall_ms,
 		  const char *message)
 {
@@ -36,11 +46,15 @@ void usage_detail(char ret_detail[DTSS_DETAIL_LEN_MAX + 1], uint64_t peak_kib, u
 		ret_detail[len++] = ',';
 		len += usage_put(ret_detail + len, wall_ms, USAGE_CPU_UNIT);
 	}
-	if (message == NULL || message[0] == '\0')
-		return;
-	ret_detail[len++] = ';';
-	ret_detail[len++] = ' ';
-	cut_text(ret_detail + len, DTSS_DETAIL_LEN_MAX + 1 - len, message);
+	usage_put_message(ret_detail, len, message);
+}
+
+void usage_wall_detail(char ret_detail[DTSS_DETAIL_LEN_MAX + 1], uint64_t wall_ms, const char *message)
+{
+	const size_t len = sizeof USAGE_WALL_MARK - 1;
+
+	memcpy(ret_detail, USAGE_WALL_MARK, sizeof USAGE_WALL_MARK);
+	usage_put_message(ret_detail, len + usage_put(ret_detail + len, wall_ms, USAGE_CPU_UNIT), message);
 }
 
 /* Returns the text after the number and its unit, or NULL if they are not there. */
@@ -77,6 +91,20 @@ const char *usage_skip(const char *text)
 	return *end != '\0' ? end + 2 : NULL;
 }
 
+static uint64_t usage_take_lone_wall(struct dtss_outcome *o)
+{
+	uint64_t wall_ms;
+	const char *end;
+
+	if (o->detail == NULL || strncmp(o->detail, USAGE_WALL_MARK, sizeof USAGE_WALL_MARK - 1) != 0)
+		return 0;
+	end = usage_get(o->detail + sizeof USAGE_WALL_MARK - 1, USAGE_CPU_UNIT, &wall_ms);
+	if (end == NULL || (*end != '\0' && strncmp(end, "; ", 2) != 0))
+		return 0;
+	o->detail = *end != '\0' ? end + 2 : NULL;
+	return wall_ms;
+}
+
 uint64_t usage_take_wall(struct dtss_outcome *o, char text[DTSS_DETAIL_LEN_MAX + 1])
 {
 	uint64_t peak_kib, cpu_ms, wall_ms = 0;
@@ -84,7 +112,7 @@ uint64_t usage_take_wall(struct dtss_outcome *o, char text[DTSS_DETAIL_LEN_MAX +
 	size_t len;
 
 	if (end == NULL || wall_ms == 0)
-		return 0;
+		return usage_take_lone_wall(o);
 	for (len = (size_t)(end - o->detail); o->detail[len] != ',';)
 		len--;
 	memcpy(text, o->detail, len);

@@ -58,9 +58,9 @@ class Place:
         assert program.returncode == 0, err
         return out
 
-    def dtss(self, *arguments):
-        """Run the dtss command on the store jobs.db and return its output."""
-        command = [os.path.join(os.environ["DTSS_BUILD"], "dtss"), *arguments, "--path", "jobs.db"]
+    def dtss(self, *arguments, store="jobs.db"):
+        """Run the dtss command on the store and return its output."""
+        command = [os.path.join(os.environ["DTSS_BUILD"], "dtss"), *arguments, "--path", store]
         return subprocess.run(command, cwd=self.path, stdout=subprocess.PIPE, text=True, check=True, timeout=30).stdout
 
     def until(self, condition):
@@ -106,9 +106,10 @@ def any_store(request):
 
 
 @pytest.fixture
-def server(tmp_path):
-    """A dtssd with short leases: the process, with its address."""
-    (tmp_path / "dtssd.conf").write_text("lease_ms = 1000\nheartbeat_ms = 100\nkill_grace_ms = 100\n")
+def server(tmp_path, request):
+    """A dtssd process, with its address. Its leases are short, unless a parameter gives their length."""
+    lease_ms = getattr(request, "param", 1000)
+    (tmp_path / "dtssd.conf").write_text(f"lease_ms = {lease_ms}\nheartbeat_ms = 100\nkill_grace_ms = 100\n")
     import dtss  # noqa: F401  says where the program is
     program = subprocess.Popen([os.environ["DTSSD"], "--listen", "127.0.0.1:0", "--store", f"sqlite:{tmp_path}/s.db",
                                 "--open-loopback", "--config", str(tmp_path / "dtssd.conf")],

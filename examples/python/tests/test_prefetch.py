@@ -1,19 +1,28 @@
 # SPDX-License-Identifier: MIT
 """A worker with prefetch=. Prefetching begins only after some jobs have finished quickly."""
 import json
+import signal
+import threading
+import time
+from contextlib import closing
+from datetime import datetime
 
 import pytest
+
+import dtss
 
 JOBS = 400
 
 
-def act_on_a_prefetched_job(q, action):
+def act_on_a_prefetched_job(q, action, seconds=0):
     """Call action(job) from a running job, for a job that waits on the worker. Return jobs, runs and its number."""
     ran, acted = [], []
 
     @q.task
     def note(number):
         ran.append(number)
+        if number in acted:
+            time.sleep(seconds)
         if not acted and 20 < number < len(jobs) - 1 and "prefetched" in jobs[number + 1].why():
             acted.append(number + 1)
             action(jobs[number + 1])
@@ -46,6 +55,20 @@ def test_a_cancelled_job_does_not_begin(place, on_file):
 def test_a_job_can_wait_for_a_prefetched_one(any_store):
     _, ran, _ = act_on_a_prefetched_job(any_store, lambda job: job.result(30))
     assert sorted(ran) == list(range(JOBS))
+
+
+@pytest.mark.parametrize("server", [30000], indirect=True)
+def test_a_job_that_runs_during_an_outage_keeps_its_duration(place, server):
+    def stall(job):
+        server.send_signal(signal.SIGSTOP)
+        threading.Timer(0.7, server.send_signal, [signal.SIGCONT]).start()
+
+    with closing(dtss.open(server.address)) as q:
+        jobs, _, slow = act_on_a_prefetched_job(q, stall, seconds=0.3)
+    attempt = json.loads(place.dtss("show", "--json", str(jobs[slow].id), store=server.address))["attempts"][0]
+    began, ended = (datetime.fromisoformat(attempt[name][:23]) for name in ("granted_at", "ended_at"))
+    assert (ended - began).total_seconds() > 0.25
+    assert not attempt.get("detail")
 
 
 def test_processes_that_are_recycled_run_each_job_once(place):

@@ -12,7 +12,6 @@
  * longer counts against lost_max.
  */
 #define REPORT_SELF_STOPPED "the worker stopped the attempt, because it could not renew its lease with the scheduler"
-#define REPORT_GATHER_MS 20 /* A busy worker may report a start this much later than an end. */
 #define REPORT_LATE_MS 1000 /* A shorter delay is the ordinary cost of assigning and reporting. */
 
 static int report_check(struct dtss_sched *s, const struct dtss_report *r)
@@ -173,7 +172,7 @@ static void report_backdate(struct task *t, struct meter *m, uint64_t wall_ms)
 	struct attempt *a = t->tries->at;
 	const uint64_t seen_ms = ((uint64_t)a->ended_ns - (uint64_t)a->granted_ns) / NS_PER_MS;
 
-	if (t->attempt_count > 1 || a->started_ns != a->granted_ns || wall_ms <= seen_ms + REPORT_GATHER_MS ||
+	if (t->attempt_count > 1 || a->started_ns != a->granted_ns || wall_ms <= seen_ms + PREFETCH_LATE_MS ||
 	    a->ended_ns < t->created_ns || wall_ms > ((uint64_t)a->ended_ns - (uint64_t)t->created_ns) / NS_PER_MS)
 		return;
 	a->started_ns = a->granted_ns = a->ended_ns - (int64_t)(wall_ms * NS_PER_MS);

@@ -23,14 +23,19 @@ static void node_finish_control(const struct dtss_node *n, const struct node_tak
 	*outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = 1, .detail = detail };
 }
 
-void dtss_node_work_done(struct dtss_node *node, uint64_t fence)
+void dtss_private_work_done(struct dtss_node *node, uint64_t fence, uint64_t mono_ns)
 {
 	struct node_taken *taken = node_is_own(node) && !node->forked ? node_taken_find(node, fence) : NULL;
 
 	if (taken == NULL || taken->state != NODE_TAKEN_GIVEN || taken->stop != NODE_STOP_NONE)
 		return;
 	taken->returned = 1;
-	dtss_agent_work_done(node->agent, fence);
+	agent_work_done_at(node->agent, fence, mono_ns);
+}
+
+void dtss_node_work_done(struct dtss_node *node, uint64_t fence)
+{
+	dtss_private_work_done(node, fence, 0);
 }
 
 /* Before any tick: what comes late is not too late while nobody else has the task. */

@@ -151,13 +151,15 @@ END_TEST
 START_TEST(a_start_that_is_reported_late_keeps_the_duration)
 {
 	const dtss_task_id id = submit((struct dtss_task_spec){ .retry.attempts_max = 2 });
-	const struct dtss_outcome failed = { DTSS_CAUSE_EXIT, 1, .detail = "usage=1KiB,1ms,700ms" };
+	const struct dtss_outcome failed = { DTSS_CAUSE_EXIT, 1,
+					     .detail = _i ? "usage=,,700ms; why" : "usage=1KiB,1ms,700ms" };
 
 	engine_sleep(&e, 900);
 	ck_assert_int_eq(engine_started(&e, id), 0);
 	ck_assert_int_eq(engine_ended(&e, id, &failed), 0);
 	ck_assert_int_eq(engine_view(&e, id).started_ns, e.now.wall_ns - 700000000);
 	ck_assert_int_eq(engine_view(&e, id).attempts[0].granted_ns, e.now.wall_ns - 700000000);
+	ck_assert_str_eq(engine_view(&e, id).attempts[0].outcome.detail, _i ? "why" : "usage=1KiB,1ms");
 }
 END_TEST
 
@@ -267,7 +269,7 @@ Suite *suite_unit_prefetch(void)
 	tcase_add_loop_test(tcase, a_pause_a_cordon_or_a_hold_applies_to_prefetched_tasks, 0, 3);
 	tcase_add_loop_test(tcase, a_crash_counts_only_against_the_started_task, 0, 2);
 	tcase_add_test(tcase, an_urgent_task_is_not_overtaken_on_another_worker);
-	tcase_add_test(tcase, a_start_that_is_reported_late_keeps_the_duration);
+	tcase_add_loop_test(tcase, a_start_that_is_reported_late_keeps_the_duration, 0, 2);
 	tcase_add_test(tcase, a_retry_is_not_prefetched);
 	tcase_add_test(tcase, a_return_that_an_older_leader_counted_is_not_overwritten);
 	tcase_add_test(tcase, a_worker_with_placements_does_not_prefetch);
