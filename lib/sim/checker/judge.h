@@ -181,6 +181,7 @@ struct judge_task {
 	uint64_t on_hash;    /* of the tag that binds it to one worker; 0: none */
 	uint8_t on_hold;     /* as submitted, or as requested last */
 	int64_t created_wall, started_wall, perhaps_wall, finished_wall, since_wall;
+	uint64_t measured_ms;                        /* as in judge_fence, of the last attempt that has one */
 	uint64_t wait_ns, wait_low_ns, wait_high_ns; /* a backoff, and between what it must be; wait_ns 0: none */
 	uint8_t wait_fresh;                          /* only the bounds are known yet */
 	/* on the leader's monotonic clock; 0: not known, DTSS_NEVER: not set */
@@ -212,6 +213,7 @@ struct judge_fence {
 	uint8_t has_digest; /* Its last record has the digest of an image. */
 	uint64_t fence;
 	int64_t granted_wall;
+	uint64_t measured_ms; /* The duration that its worker has reported, or 0. */
 	uint64_t incarnation;
 	uint64_t ended_seq;       /* it was live until then; 0: it still is, or never was */
 	uint64_t renewed_ns;      /* on the clock of the leader: the last heartbeat that it took, or the beginning */

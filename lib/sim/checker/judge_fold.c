@@ -69,6 +69,10 @@ static int fold_moved(const struct sim *s, int64_t from, int64_t to)
 
 static void fold_instants(struct sim *s, struct judge_task *t, const struct dtss_task_record *r)
 {
+	/* S53: a start that was reported late moves back, by at most the duration that the worker has measured. */
+	if (r->started_ns < t->started_wall &&
+	    (uint64_t)(t->started_wall - r->started_ns) <= t->measured_ms * NS_PER_MS)
+		t->started_wall = r->started_ns;
 	if (fold_moved(s, t->created_wall, r->created_ns) || (!r->started_ns) != (!t->started_wall) ||
 	    (t->started_wall && fold_moved(s, t->started_wall, r->started_ns)))
 		sim_violate(s, "S20", "a task's timestamp does not match its event", r->id, 0);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
 #include "sim/checker/judge_impl.h"
 
 /* What the workers said and heard, and what they ran: S5, S11, S13, X2, X3, X6. */
@@ -25,6 +26,8 @@ static void heard_report(struct sim *s, const struct dtss_report *r)
 				     SIM_PROBE_STALE_REPORT);
 	if (f->reported_count)
 		SOMETIMES(s, SIM_PROBE_REPORTED_TWICE);
+	if (r->outcome.detail && strncmp(r->outcome.detail, "usage=,,", 8) == 0)
+		judge_task(s, f->task)->measured_ms = f->measured_ms = strtoull(r->outcome.detail + 8, NULL, 10);
 	if (f->reported_count < JUDGE_ENDS_MAX) {
 		f->reported[f->reported_count] = r->outcome;
 		f->reported[f->reported_count++].detail = NULL;

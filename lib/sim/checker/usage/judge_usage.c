@@ -19,10 +19,22 @@ static void owed_add(struct sim *s, const struct judge_amounts *a, uint64_t weig
 	owed->gpu_ms += a->gpu_ms * weight;
 }
 
+/* If a report arrives more than a second late, the duration that the worker has measured counts. */
+static uint64_t owed_ms(struct sim *s, const struct judge_fence *f, const struct dtss_event *e)
+{
+	const int is_late = f->measured_ms &&
+			    e->wall_ns - f->granted_wall >= (int64_t)((f->measured_ms + 1001) * NS_PER_MS);
+
+	/* Only an exit is known to have come from the report, and an overwritten record lacks the corrected start. */
+	s->judge.usage.is_vague |= (is_late && f->record.cause != DTSS_CAUSE_EXIT) ||
+				   (f->measured_ms && f->record_state != DTSS_ATTEMPT_ENDED);
+	return is_late ? f->measured_ms : (uint64_t)e->wall_ns / NS_PER_MS - (uint64_t)f->granted_wall / NS_PER_MS;
+}
+
 void judge_usage_ended(struct sim *s, struct judge_task *t, const struct dtss_event *e)
 {
 	const struct judge_fence *f = judge_fence(s, t->fence);
-	const uint64_t ms = f ? (uint64_t)e->wall_ns / NS_PER_MS - (uint64_t)f->granted_wall / NS_PER_MS : 0;
+	const uint64_t ms = f ? owed_ms(s, f, e) : 0;
 	const uint64_t gpus = s->judge.requirements[t->requirement].amounts[judge_resource(s, "gpu")];
 
 	/* The last record of an overwritten attempt does not show whether the wall clock has moved its start. */
