@@ -67,8 +67,10 @@ static void absence_heard_early(struct sim *s, uint32_t worker, uint64_t at_ns)
 		const struct judge_task *t = &j->tasks[JUDGE_AT(j->live[i])];
 		struct judge_fence *f = judge_fence(s, t->fence);
 
-		if (t->worker == worker + 1 && f)
+		if (t->worker == worker + 1 && f) {
 			f->told_ns = at_ns;
+			f->heard_early = 1;
+		}
 	}
 }
 

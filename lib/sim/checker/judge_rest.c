@@ -119,7 +119,9 @@ static void rest_live(struct sim *s, uint64_t id, uint64_t now)
 	if (s->judge.quiet && t->live_seq > s->judge.reign.seq && t->live == DTSS_ATTEMPT_LEASED && !f->told_ns)
 		sim_violate(s, "L4", "a lease was granted, but no assignment was sent", id, f->fence);
 	if (s->judge.quiet && t->live == DTSS_ATTEMPT_LEASED && f->assign_owed == s->judge.reign.count &&
-	    now + NS_PER_MS <= f->told_ns + c->lease_ms * NS_PER_MS) /* what is left is told in whole milliseconds */
+	    /* The remaining lease is sent in whole milliseconds. */
+	    now + NS_PER_MS <= (f->heard_early && f->renewed_ns < f->told_ns ? f->renewed_ns : f->told_ns) +
+				       c->lease_ms * NS_PER_MS)
 		sim_violate(s, "L4", "a lost assignment was not resent", id, f->fence);
 	if (f->forgotten)
 		sim_violate(s, "L2", "an attempt is still active although its worker dropped it", id, f->fence);

@@ -81,6 +81,8 @@ void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec
 		return;
 	}
 	sch->made++;
+	if (sch->made_ns < judge_slot_ns(slot))
+		sch->made_ns = judge_slot_ns(slot);
 	judge_task(s, id)->slot_ns = judge_slot_ns(slot);
 	judge_task(s, id)->slot_worker = worker;
 	if (judge_slot_twin(s, id, sch->inherited) != 0)
@@ -294,6 +296,9 @@ void judge_schedule_settle(struct sim *s)
 			sch->inherited = sch->newest;
 		if (!same || sch->reached_ns < sch->now.decided_ns)
 			sch->reached_ns = sch->now.decided_ns;
+		if (same && sch->reached_ns < sch->made_ns) /* It ran, and then went back with the clock. */
+			sch->reached_ns = sch->made_ns;
+		sch->made_ns = 0;
 		sch->now.overlapped = 0;
 		sch->was = sch->now;
 		sch->made = sch->by_hand = 0;

@@ -51,6 +51,7 @@ struct judge_schedule {
 	int runs_alone;                       /* Its definition allows no overlap. */
 	uint64_t twice;                       /* a task whose slot had one before; 0: none */
 	int64_t reached_ns;                   /* the highest decided_ns so far */
+	int64_t made_ns;                      /* the latest scheduled time that has got a task in this batch */
 	uint64_t again;                       /* a task whose slot is not after that of the one before; 0: none */
 	char slot[32];                        /* of its last task, and the worker that this is for; "": none */
 	int left_over;                        /* the clock was set back by hours while a slot waited in the queue */
