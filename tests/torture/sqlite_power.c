@@ -67,19 +67,10 @@ static int closed(void)
 	return error;
 }
 
-static int syncs_since(size_t operation)
-{
-	int count = 0;
-
-	while (operation < power_count())
-		count += strcmp(power_name(operation++), "sync") == 0;
-	return count;
-}
-
 /* So many that the WAL is copied into the file between two commits, and used again from its beginning. */
 static int checkpoint(void)
 {
-	size_t before;
+	size_t before, most = 0;
 	int i, error = desk_open(&d);
 
 	if (error == 0)
@@ -87,8 +78,9 @@ static int checkpoint(void)
 	for (i = 0; error == 0 && i < DESK_STATES - 20; i++) {
 		before = power_count();
 		error = desk_flip(&d, 1);
-		if (i > 10 && syncs_since(before) >= 3) /* The commit has one, and a checkpoint two. */
+		if (i > 10 && power_count() - before > most + 10)
 			break;
+		most = power_count() - before > most ? power_count() - before : most;
 	}
 	ck_assert_int_lt(i, DESK_STATES - 20);
 	for (i = 0; error == 0 && i < 3; i++)

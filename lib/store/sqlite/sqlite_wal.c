@@ -10,18 +10,13 @@
  */
 #define WAL_HELD_MAX 126976 /* The unix VFS takes less than 128 KiB in one write. */
 #define WAL_HEADER 32
-#define WAL_ZEROS 65536         /* bytes in one write */
-#define WAL_EXTEND_STEP 524288  /* A shorter WAL is not extended, so a program with few commits pays nothing. */
-#define WAL_EXTEND_MAX 16777216 /* After a checkpoint at about this size, SQLite reuses the WAL. */
 
 struct wal_file {
 	sqlite3_file base;
 	sqlite3_file *real; /* behind this struct */
 	const struct sqlite_vfs *vfs;
 	unsigned char *held;
-	sqlite3_int64 offset;   /* of what is held */
-	sqlite3_int64 synced;   /* the end of the previous commit */
-	sqlite3_int64 extended; /* how far wal_extend() has covered the file */
+	sqlite3_int64 offset; /* of what is held */
 	int len;
 };
 
@@ -69,36 +64,12 @@ static int wal_truncate(sqlite3_file *file, sqlite3_int64 size)
 	return rc == SQLITE_OK ? wal_real(file)->pMethods->xTruncate(wal_real(file), size) : rc;
 }
 
-/*
- * Syncing a file that has grown also writes its metadata, which takes half as long again or more. So a small commit, one that is
- * held whole, appends zeros for the next ones to overwrite. Zeros are no valid frame. The caller holds the write lock.
- * A failure is harmless: if the disk is full or broken, the commit's own write or sync reports that.
- */
-static void wal_extend(struct wal_file *w)
-{
-	static unsigned char zeros[WAL_ZEROS]; /* As a constant, it would take space in the library. */
-	sqlite3_int64 end = w->offset + w->len, size = 0;
-	int rc, len;
-
-	if (w->len <= WAL_HEADER || w->offset != w->synced || end <= w->extended || end >= WAL_EXTEND_MAX)
-		return;
-	w->extended = end - end % WAL_EXTEND_STEP + WAL_EXTEND_STEP;
-	for (rc = w->real->pMethods->xFileSize(w->real, &size); rc == SQLITE_OK && size < w->extended; size += len) {
-		len = WAL_ZEROS - (int)(size % WAL_ZEROS);
-		rc = w->real->pMethods->xWrite(w->real, zeros, len, size);
-	}
-}
-
 /* Only a commit has pages held. The syncs before a checkpoint and after a new header keep the file consistent. */
 static int wal_sync(sqlite3_file *file, int flags)
 {
-	struct wal_file *w = (struct wal_file *)file;
-	int rc, skips = w->vfs->lazy && w->len > WAL_HEADER;
+	const struct wal_file *w = (struct wal_file *)file;
+	int skips = w->vfs->lazy && w->len > WAL_HEADER, rc = wal_flush(file);
 
-	if (!skips)
-		wal_extend(w);
-	w->synced = w->offset + w->len;
-	rc = wal_flush(file);
 	return rc == SQLITE_OK && !skips ? wal_real(file)->pMethods->xSync(wal_real(file), flags) : rc;
 }
 
@@ -207,7 +178,6 @@ static int wal_open(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int 
 	memset(w, 0, (size_t)vfs->szOsFile);
 	w->real = (sqlite3_file *)(w + 1);
 	w->vfs = (struct sqlite_vfs *)vfs;
-	w->extended = WAL_EXTEND_STEP;
 	w->held = sqlite3_malloc(WAL_HELD_MAX);
 	rc = w->held != NULL ? real->xOpen(real, name, w->real, flags, ret_flags) : SQLITE_NOMEM;
 	if (w->real->pMethods != NULL)
