@@ -83,9 +83,16 @@ static uint64_t agent_assign_from_ns(const struct dtss_agent *a, const struct dt
 	return m->heartbeat > 0 ? a->sent[m->heartbeat % DTSS_AGENT_SENT_MAX] : a->now.mono_ns;
 }
 
+/*
+ * X6: the last tenth of a lease is the time for a killed process to exit. A late assignment has only the rest of its
+ * lease, but needs the same margin. Nine tenths of the result are that rest minus a tenth of the full lease.
+ */
 static uint64_t agent_assign_lease_ms(const struct dtss_agent *a, const struct dtss_message_assign *m)
 {
-	return m->lease_ms > 0 ? m->lease_ms : a->lease_ms;
+	const uint64_t left_ms = m->lease_ms > 0 ? m->lease_ms : a->lease_ms;
+	const uint64_t cut_ms = a->answered_ns >= 0 && left_ms < a->lease_ms ? (a->lease_ms - left_ms) / 9 : 0;
+
+	return left_ms > cut_ms ? left_ms - cut_ms : 0;
 }
 
 static void agent_assign_fill(const struct dtss_agent *a, struct agent_attempt *t, const struct dtss_message_assign *m)

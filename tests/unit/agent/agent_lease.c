@@ -201,6 +201,40 @@ START_TEST(a_lease_shorter_than_the_grace)
 }
 END_TEST
 
+/* The scheduler grants leases of 20 s, and the assignment arrives with only left_ms remaining. */
+static void assign_late(struct agent_story *s, uint64_t left_ms)
+{
+	story_open(s, 1);
+	story_answer(s, 1, DTSS_OK);
+	story_skip(s);
+	s->lease_ms = left_ms;
+	ck_assert_int_eq(story_assign(s, 7, 1, 0), 0);
+}
+
+START_TEST(a_late_assignment_is_killed_a_tenth_of_the_full_lease_early)
+{
+	struct agent_story s;
+
+	assign_late(&s, 3800);
+	story_says(&s, "[   0] start 7@1\n");
+	story_until(&s, 3800);
+	story_says(&s, "[1000] term 7@1 lost\n"
+		       "[1800] kill 7@1 lost\n");
+	story_close(&s);
+}
+END_TEST
+
+START_TEST(an_assignment_in_the_last_tenth_of_its_lease_is_not_started)
+{
+	struct agent_story s;
+
+	assign_late(&s, _i ? 2000 : 9);
+	story_until(&s, 2000);
+	story_says(&s, "");
+	story_close(&s);
+}
+END_TEST
+
 /* A cancelled attempt has its grace, but no more than its lease. */
 START_TEST(the_grace_of_a_stop_ends_with_the_lease)
 {
@@ -251,6 +285,8 @@ Suite *suite_unit_agent_lease(void)
 	tcase_add_test(tc, an_assignment_after_a_heartbeat_that_nobody_remembers_is_dropped);
 	tcase_add_test(tc, finished_work_is_not_thrown_away);
 	tcase_add_test(tc, a_lease_shorter_than_the_grace);
+	tcase_add_test(tc, a_late_assignment_is_killed_a_tenth_of_the_full_lease_early);
+	tcase_add_loop_test(tc, an_assignment_in_the_last_tenth_of_its_lease_is_not_started, 0, 2);
 	tcase_add_test(tc, the_grace_of_a_stop_ends_with_the_lease);
 	tcase_add_test(tc, the_next_tick_is_asked_for_exactly);
 	suite_add_tcase(suite, tc);
