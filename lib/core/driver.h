@@ -175,6 +175,7 @@ size_t absence_untold(const struct dtss_sched *s);
 /* Right after dtss_sched_lead(): waits for busy workers as if the previous leader had left with this away_ms. DTSS_E_NOMEM,
  * DTSS_E_STATE, DTSS_E_TOO_BIG. */
 int absence_await(struct dtss_sched *s, struct dtss_time now, uint64_t wait_ms);
+uint64_t absence_wait_ms(const struct dtss_sched *s); /* the current length of that wait; 0: none */
 /* Returns 1 if no worker can still rely on a member list that is older than this version. */
 int absence_acknowledged(const struct dtss_sched *s, struct dtss_time now, uint32_t version);
 

@@ -105,6 +105,11 @@ int absence_await(struct dtss_sched *s, struct dtss_time now, uint64_t wait_ms)
 	return 0;
 }
 
+uint64_t absence_wait_ms(const struct dtss_sched *s)
+{
+	return s->absence.wait_ms;
+}
+
 static int absence_gets_members(const struct worker *w)
 {
 	uint32_t i;

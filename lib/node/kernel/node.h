@@ -283,6 +283,9 @@ void node_fail(struct dtss_node *n, int error);
 /* Makes a loaded engine the leader's, with the node's epoch. The engine is destroyed on failure. */
 int node_promote(struct dtss_node *n, struct dtss_time now, struct dtss_sched *sched);
 
+/* --- lease_change.c: a new leader honors the longer leases of its predecessor --- */
+int node_lease_change(struct dtss_node *n, struct dtss_time now);
+
 /* renew.c: leadership that ends by itself */
 int node_renew(struct dtss_node *n, struct dtss_time now); /* 1: asked for more, or stepped down */
 void node_renewed(struct dtss_node *n, uint64_t sent_ns);  /* the epoch is held, as asked for at sent_ns */

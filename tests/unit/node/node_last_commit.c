@@ -156,6 +156,42 @@ START_TEST(an_old_list_of_unreached_workers_is_void)
 }
 END_TEST
 
+static void reopen_with_lease(uint64_t lease_ms)
+{
+	rig_close(&r);
+	r.sched.lease_ms = lease_ms;
+	open_node();
+}
+
+/* A silent worker keeps its task for at least kept_ms after the last of three restarts. A lease of 0 is the default. */
+static const struct {
+	uint64_t earlier_ms, granted_ms, away_ms, next_ms, kept_ms;
+} lease_changes[] = {
+	{ 0, 0, 0, 2000, 30000 },      { 0, 600000, 0, 0, 600000 }, { 0, 600000, 300000, 2000, 900000 },
+	{ 600000, 0, 0, 2000, 30000 }, { 0, 2000, 0, 2000, 2000 },  { 0, 2000, 0, 0, 30000 },
+};
+
+START_TEST(a_worker_keeps_the_lease_that_it_was_granted)
+{
+	const dtss_task_id id = submit();
+	const uint64_t kept_ms = lease_changes[_i].kept_ms;
+
+	reopen_with_lease(lease_changes[_i].earlier_ms);
+	reopen_with_lease(lease_changes[_i].granted_ms);
+	beat(1);
+	if (lease_changes[_i].away_ms > 0) {
+		ck_assert_int_eq(dtss_node_leave(r.node, rig_now(&r), lease_changes[_i].away_ms), 1);
+		beat(2);
+	}
+	for (int restart = 0; restart < 3; restart++)
+		reopen_with_lease(lease_changes[_i].next_ms);
+	pass(kept_ms - 400);
+	ck_assert_uint_eq(view_of(id).state, DTSS_TASK_LEASED);
+	pass(kept_ms / 5 + 1000);
+	ck_assert_uint_ne(view_of(id).state, DTSS_TASK_LEASED);
+}
+END_TEST
+
 Suite *suite_unit_node_last_commit(void)
 {
 	Suite *suite = suite_create("unit/node_last_commit");
@@ -166,6 +202,8 @@ Suite *suite_unit_node_last_commit(void)
 	tcase_add_test(tcase, an_attempt_that_was_taken_is_still_lost);
 	tcase_add_loop_test(tcase, only_a_worker_that_was_told_gets_the_grace_period, 0, CASES);
 	tcase_add_test(tcase, an_old_list_of_unreached_workers_is_void);
+	tcase_add_loop_test(tcase, a_worker_keeps_the_lease_that_it_was_granted, 0,
+			    sizeof lease_changes / sizeof *lease_changes);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
