@@ -117,7 +117,13 @@ enum group_news {
 	GROUP_NEWS_ALLOWED = 8 /* one number */
 };
 /* These have no fields; see RECORD_VALUE_TOKENS. */
-enum value_news { VALUE_NEWS_TOKENS = 1, VALUE_NEWS_SHARE = 2, VALUE_NEWS_CELLS = 4, VALUE_NEWS_RELEASE_4 = 8 };
+enum value_news {
+	VALUE_NEWS_TOKENS = 1,
+	VALUE_NEWS_SHARE = 2,
+	VALUE_NEWS_CELLS = 4,
+	VALUE_NEWS_RELEASE_4 = 8,
+	VALUE_NEWS_RELEASE_5 = 16
+};
 enum links_news {
 	LINKS_NEWS_INDICES = 1,  /* of an answer: how many arrays it has links of, and of each which, and how far */
 	LINKS_NEWS_PROGRESS = 2, /* likewise, the tasks that have snoozed or have progress */

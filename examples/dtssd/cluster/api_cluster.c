@@ -24,7 +24,7 @@ static const struct json_field member_fields[] = {
 	{ MEMBER(seq), .kind = &kind_number, .about = "Last event that the member has stored or applied" },
 	{ MEMBER(lag_ms), .kind = &kind_number, .about = "How long the member has been behind the store" },
 	{ MEMBER(age_ms), .kind = &kind_number, .about = "Time since the member last registered in the store" },
-	{ MEMBER(release), .kind = &kind_number, .about = "Protocol release of the member; 4 is version 0.4" },
+	{ MEMBER(release), .kind = &kind_number, .about = "Protocol release of the member; 5 is version 0.5" },
 	{ .name = "clock_skew_ms",
 	  .kind = &kind_number,
 	  .min = INT64_MIN,

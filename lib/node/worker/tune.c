@@ -5,7 +5,7 @@
 
 void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count)
 {
-	const size_t all = count + n->cfg.release - 1;
+	const size_t all = count + (n->cfg.release >= 4 ? 3 : 2);
 
 	tags[count] = DTSS_TAG_RELEASE_2;
 	tags[count + 1] = DTSS_TAG_RELEASE_3;

@@ -61,13 +61,14 @@ struct node_cluster {
 	uint64_t due_ns;             /* when to register again */
 	uint64_t seen_epoch;         /* the newest batch that this node has stored or applied */
 	uint64_t seen_seq;
-	uint64_t behind_seq;  /* a head that it has read and not reached; 0: none */
-	uint64_t behind_ns;   /* when it read that head */
-	uint64_t read_ns;     /* when it read the view */
-	uint64_t upgraded_ns; /* when the release gate opens, unless an older member shows up; 0: no view yet */
-	uint8_t answered;     /* 1: a MEMBER has completed, with or without an error */
-	uint8_t shown;        /* 1: the program has had a chance to read the view */
-	uint8_t loss;         /* 1: a heartbeat proved a loss that the store does not know of */
+	uint64_t behind_seq;     /* a head that it has read and not reached; 0: none */
+	uint64_t behind_ns;      /* when it read that head */
+	uint64_t read_ns;        /* when it read the view */
+	uint64_t upgraded_ns;    /* when the gate opens for lowest_release, unless that changes */
+	uint32_t lowest_release; /* of the members in the last view; 0: no view yet */
+	uint8_t answered;        /* 1: a MEMBER has completed, with or without an error */
+	uint8_t shown;           /* 1: the program has had a chance to read the view */
+	uint8_t loss;            /* 1: a heartbeat proved a loss that the store does not know of */
 	struct node_setting pending[DTSS_SETTINGS_MAX];
 	size_t pending_count;
 	struct node_grace grace;

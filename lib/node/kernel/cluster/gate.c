@@ -4,10 +4,30 @@
 #include "core/driver.h"
 #include "node/kernel/node.h"
 
-/* Each release that adds stored data needs a marker with an extension bit of its own. */
-#if DTSS_RELEASE != 4
-#error "add a marker for the new release beside RECORD_VALUE_RELEASE_4"
+#define GATE(marker, version)                                                                                          \
+	{                                                                                                              \
+		marker,                                                                                                \
+			"release " version                                                                             \
+			" on every scheduler; finish upgrading the cluster (see dtss cluster status)",                 \
+			"a completed upgrade to " version "; try again in 10 seconds"                                  \
+	}
+
+/* One row for each release from GATE_FIRST_RELEASE on. Each marker has an extension bit of its own. */
+static const struct gate {
+	const char *marker;
+	const char *if_mixed;    /* what a refused request needs while an older member is registered */
+	const char *if_settling; /* and after the last one has left */
+} gates[] = { GATE(RECORD_VALUE_RELEASE_4, "0.4"), GATE(RECORD_VALUE_RELEASE_5, "0.5") };
+
+#if DTSS_RELEASE != 5
+#error "add a row for the new release to gates"
 #endif
+
+static const struct gate *gate_of(uint32_t release)
+{
+	DTSS_ASSERT(release >= GATE_FIRST_RELEASE && release <= DTSS_RELEASE);
+	return &gates[release - GATE_FIRST_RELEASE];
+}
 
 static uint32_t gate_lowest_member(const struct node_cluster *c)
 {
@@ -20,50 +40,59 @@ static uint32_t gate_lowest_member(const struct node_cluster *c)
 	return lowest;
 }
 
-int node_gate_pass(const struct dtss_node *n)
+int node_gate_pass(const struct dtss_node *n, uint32_t release)
 {
 	const void *data;
 	size_t len;
 
-	return n->cluster == NULL || value_get(n->sched, RECORD_VALUE_RELEASE_4, &data, &len) == 0;
+	return n->cluster == NULL || value_get(n->sched, gate_of(release)->marker, &data, &len) == 0;
 }
 
 uint32_t node_gate_release(const struct dtss_node *n)
 {
-	uint32_t lowest;
+	uint32_t release, lowest;
 
-	if (node_gate_pass(n))
-		return DTSS_RELEASE;
+	for (release = DTSS_RELEASE; release >= GATE_FIRST_RELEASE; release--)
+		if (node_gate_pass(n, release))
+			return release;
 	lowest = gate_lowest_member(n->cluster);
-	return lowest < DTSS_RELEASE ? lowest : DTSS_RELEASE - 1;
+	return lowest < release ? lowest : release;
 }
 
-int node_gate_refuse(struct dtss_node *n, struct node_request *r, const char *feature)
+int node_gate_refuse(struct dtss_node *n, struct node_request *r, uint32_t release, const char *feature)
 {
-	if (node_gate_pass(n))
+	const struct gate *gate = gate_of(release);
+
+	if (node_gate_pass(n, release))
 		return 0;
-	node_answer_error(
-		n, r, DTSS_E_UNSUPPORTED, feature,
-		gate_lowest_member(n->cluster) < DTSS_RELEASE ?
-			"release 0.4 on every scheduler; finish upgrading the cluster (see dtss cluster status)" :
-			"a completed upgrade to 0.4; try again in 10 seconds");
+	node_answer_error(n, r, DTSS_E_UNSUPPORTED, feature,
+			  gate_lowest_member(n->cluster) < release ? gate->if_mixed : gate->if_settling);
 	return 1;
 }
 
 int node_gate_new_store(struct dtss_node *n, struct dtss_time now)
 {
-	if (n->cluster == NULL || gate_lowest_member(n->cluster) < DTSS_RELEASE)
-		return 0;
-	return node_engine_attach(n, now, RECORD_VALUE_RELEASE_4, "", 0);
+	const uint32_t lowest = n->cluster != NULL ? gate_lowest_member(n->cluster) : 0;
+	uint32_t release;
+	int rc = 0;
+
+	for (release = GATE_FIRST_RELEASE; rc == 0 && release <= lowest; release++)
+		rc = node_engine_attach(n, now, gate_of(release)->marker, "", 0);
+	return rc;
 }
 
 void node_gate_view(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_cluster *c = n->cluster;
+	const uint32_t lowest = gate_lowest_member(c);
+	uint32_t release;
 
-	if (c->upgraded_ns == 0 || gate_lowest_member(c) < DTSS_RELEASE || now.mono_ns > c->read_ns + CLUSTER_STALE_NS)
+	if (lowest != c->lowest_release || now.mono_ns > c->read_ns + CLUSTER_STALE_NS)
 		c->upgraded_ns = node_ns_after(now, GATE_SETTLE_MS);
-	if (n->sched == NULL || n->quiet || n->leaving || now.mono_ns < c->upgraded_ns || node_gate_pass(n))
+	c->lowest_release = lowest;
+	if (n->sched == NULL || n->quiet || n->leaving || now.mono_ns < c->upgraded_ns)
 		return;
-	(void)node_engine_put(n, now, RECORD_VALUE_RELEASE_4, "", 0); /* The next view tries again after an error. */
+	for (release = GATE_FIRST_RELEASE; release <= lowest; release++)
+		if (!node_gate_pass(n, release) && node_engine_put(n, now, gate_of(release)->marker, "", 0) != 0)
+			return; /* The next view tries again. */
 }

@@ -6,8 +6,8 @@
 
 /*
  * The release gate. During a rolling upgrade, members of two releases share one store, so the leader must not store anything
- * that the older members cannot read. Once every member runs this release, the leader stores a marker that older releases
- * reject as newer data. The marker opens the gate for good: no older member can load the store or follow its log any more.
+ * that the older members cannot read. Once every member runs a release, the leader stores its marker, which older releases
+ * reject as newer data. The marker opens that release's gate for good: no older member can load the store or follow its log.
  *
  * A store that is not shared has no marker, and its gate is always open. There, each new kind of record must have its own
  * extension bit, so that an older release rejects the store only if the feature was used.
@@ -18,13 +18,20 @@
 
 struct node_request;
 
-/* The next three functions need an engine that leads. */
-#define GATE_UNTIL_UPGRADED "until every scheduler has run release 0.4 for 10 seconds; see dtss cluster status"
+#define GATE_FIRST_RELEASE 4 /* Earlier releases have no marker. */
 
-int node_gate_pass(const struct dtss_node *n);         /* 1: data of this release may be stored */
-uint32_t node_gate_release(const struct dtss_node *n); /* the newest release whose data may be stored */
-/* If the gate is closed, responds to the request with the reason and returns 1. feature must be a string constant. */
-int node_gate_refuse(struct dtss_node *n, struct node_request *r, const char *feature);
+/* The end of an error message. version is a string literal, such as "0.5". */
+#define GATE_UNTIL_UPGRADED(version)                                                                                   \
+	"until every scheduler has run release " version " for 10 seconds; see dtss cluster status"
+
+/* The next three functions need an engine that leads. A release is a value of DTSS_RELEASE, at least GATE_FIRST_RELEASE. */
+
+/* Returns the newest release whose data may be stored. */
+uint32_t node_gate_release(const struct dtss_node *n);
+/* Returns 1 if data of that release may be stored, else 0. */
+int node_gate_pass(const struct dtss_node *n, uint32_t release);
+/* If that release's gate is closed, responds to the request with the reason and returns 1. feature must be a string constant. */
+int node_gate_refuse(struct dtss_node *n, struct node_request *r, uint32_t release, const char *feature);
 
 /* Call right after the engine of an empty store has begun to lead. */
 int node_gate_new_store(struct dtss_node *n, struct dtss_time now);

@@ -25,8 +25,8 @@ int node_result_check(struct dtss_node *n, struct node_request *r, const struct 
 		return 1;
 	if (chunk->len > DTSS_RESULT_LEN_MAX)
 		node_answer_error(n, r, DTSS_E_TOO_BIG, "len", "a result of at most 2097152 bytes");
-	else if (!node_gate_pass(n))
-		node_answer_error(n, r, DTSS_E_UNSUPPORTED, "result", "at most 64 KiB " GATE_UNTIL_UPGRADED);
+	else if (!node_gate_pass(n, 4))
+		node_answer_error(n, r, DTSS_E_UNSUPPORTED, "result", "at most 64 KiB " GATE_UNTIL_UPGRADED("0.4"));
 	else
 		return 1;
 	return 0;

@@ -341,14 +341,14 @@ int node_runs_ready(struct dtss_node *n)
 {
 	struct node_runs *all = &n->ops->runs;
 
-	if (all->state == RUNS_OFF && n->store_info.reserved & DTSS_STORE_HAS_ARCHIVE && node_gate_pass(n))
+	if (all->state == RUNS_OFF && n->store_info.reserved & DTSS_STORE_HAS_ARCHIVE && node_gate_pass(n, 4))
 		all->state = group_total(n->sched) == 0 ? RUNS_READY : RUNS_UPGRADING;
 	return all->state == RUNS_READY;
 }
 
 int node_runs_refuse(struct dtss_node *n, struct node_request *r)
 {
-	if (node_runs_ready(n) || node_gate_refuse(n, r, "runs"))
+	if (node_runs_ready(n) || node_gate_refuse(n, r, 4, "runs"))
 		return n->ops->runs.state != RUNS_READY;
 	node_answer_error(
 		n, r, DTSS_E_UNSUPPORTED, "runs",

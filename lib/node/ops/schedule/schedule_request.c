@@ -359,7 +359,7 @@ static int schedule_refuse_workflow(struct dtss_node *n, struct node_request *r,
 
 	if (defines && request->schedule != NULL && size_import(&def, sizeof def, request->schedule) == 0 &&
 	    def.task_count > 0)
-		return node_gate_refuse(n, r, "source");
+		return node_gate_refuse(n, r, 4, "source");
 	if (request->what == DTSS_SCHEDULE_FIRE && r->workflow->source == NULL)
 		return 0;
 	node_answer_invalid(n, r, "parameters", "a source and parameters only in a schedule that runs a workflow");

@@ -28,22 +28,44 @@ static void teardown(void)
 	peers_fini(&p);
 }
 
-/* Returns the reason for refusing a new feature, or NULL if the feature is accepted. */
-static const char *refusal(struct peer *peer)
+/* Returns the reason for refusing a feature of that release, or NULL if the feature is accepted. */
+static const char *refusal_of(struct peer *peer, uint32_t release)
 {
 	static char reason[sizeof((struct node_request *)0)->expected];
 	struct node_request *r = node_await_new(peer->node, DTSS_REQUEST_SUBMIT);
-	int refused = node_gate_refuse(peer->node, r, "feature");
+	int refused = node_gate_refuse(peer->node, r, release, "feature");
 
 	ck_assert_int_eq(r->answer.result, refused ? DTSS_E_UNSUPPORTED : 0);
-	ck_assert_int_eq(node_gate_pass(peer->node), !refused);
-	ck_assert_uint_eq(node_gate_release(peer->node), refused ? 3 : 4);
+	ck_assert_int_eq(node_gate_pass(peer->node, release), !refused);
+	ck_assert_int_eq(node_gate_release(peer->node) < release, refused);
 	memcpy(reason, r->expected, sizeof reason);
 	if (refused)
 		node_queue_remove(r);
 	node_request_free(peer->node, r);
 	return refused ? reason : NULL;
 }
+
+static const char *refusal(struct peer *peer)
+{
+	return refusal_of(peer, 4);
+}
+
+START_TEST(each_release_has_its_own_gate)
+{
+	ck_assert_uint_eq(node_gate_release(a->node), 3);
+	p.server.members[0].release = 4;
+	peers_pass(&p, 3 * (uint64_t)GATE_SETTLE_MS);
+	ck_assert_uint_eq(node_gate_release(a->node), 4);
+	ck_assert_ptr_null(refusal_of(a, 4));
+	ck_assert_ptr_nonnull(strstr(refusal_of(a, 5), "release 0.5 on every scheduler"));
+	peers_close(b);
+	peers_pass(&p, GATE_SETTLE_MS - 2000);
+	ck_assert_ptr_nonnull(strstr(refusal_of(a, 5), "upgrade to 0.5; try again"));
+	peers_pass(&p, 4000);
+	ck_assert_ptr_null(refusal_of(a, 5));
+	ck_assert_uint_eq(node_gate_release(a->node), 5);
+}
+END_TEST
 
 START_TEST(the_gate_opens_after_the_last_old_member_has_left)
 {
@@ -198,7 +220,9 @@ END_TEST
 START_TEST(a_new_cluster_does_not_wait)
 {
 	peers_init(&p);
-	ck_assert_ptr_null(refusal(peers_start(&p, 0)));
+	a = peers_start(&p, 0);
+	ck_assert_ptr_null(refusal_of(a, 4));
+	ck_assert_ptr_null(refusal_of(a, 5));
 	peers_fini(&p);
 }
 END_TEST
@@ -213,6 +237,9 @@ START_TEST(the_marker_has_an_extension_bit)
 	body.u.value = (struct dtss_value_record){ .name = RECORD_VALUE_RELEASE_4, .data = "" };
 	len = dtss_record_encode(&body, bytes, sizeof bytes);
 	ck_assert_uint_eq(wire_load32(bytes + len - 4), WIRE_NEWS_KIND | 8);
+	body.u.value.name = RECORD_VALUE_RELEASE_5;
+	len = dtss_record_encode(&body, bytes, sizeof bytes);
+	ck_assert_uint_eq(wire_load32(bytes + len - 4), WIRE_NEWS_KIND | 16);
 }
 END_TEST
 
@@ -222,6 +249,7 @@ Suite *suite_unit_node_gate(void)
 	TCase *upgrade = tcase_create("upgrade"), *other = tcase_create("other");
 
 	tcase_add_checked_fixture(upgrade, setup, teardown);
+	tcase_add_test(upgrade, each_release_has_its_own_gate);
 	tcase_add_test(upgrade, the_gate_opens_after_the_last_old_member_has_left);
 	tcase_add_test(upgrade, the_gate_stays_open_after_a_failover_and_if_an_old_member_registers);
 	tcase_add_test(upgrade, an_outage_of_the_store_restarts_the_wait);
