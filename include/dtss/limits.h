@@ -62,7 +62,8 @@
 #define DTSS_SNOOZES_MAX 1000000          /* of one task; a snooze does not count toward DTSS_ATTEMPTS_MAX */
 #define DTSS_BACKOFF_MS_MIN_DEFAULT 1000
 #define DTSS_BACKOFF_MS_MAX_DEFAULT 300000
-#define DTSS_BACKOFF_FREE_MS 100 /* after ends that count nowhere, so that they cannot spin */
+#define DTSS_BACKOFF_FREE_MS 100    /* after ends that count nowhere, so that they cannot spin */
+#define DTSS_OUTAGE_MS_MAX 86400000 /* how long a task waits for the scheduler, the store or the file storage */
 #define DTSS_MULTIPLIER_MILLI_DEFAULT 2000
 #define DTSS_MULTIPLIER_MILLI_MAX 1000000
 #define DTSS_JITTER_PERCENT 25 /* jitter adds 0 to 25 % to a backoff */
