@@ -61,7 +61,7 @@
 #: make chaos         kill, suspend and partition real processes for two minutes; takes SECONDS=N and SEED=N
 #: make fuzz T=60     run each libFuzzer target for T seconds; TARGET="record batch" selects targets
 #: make planted       insert each known bug from tests/planted and check that the simulator finds it;
-#:                    PLANTED=NAME selects one, and JOBS=N sets the number of processes
+#:                    PLANTED=NAME selects one, SAMPLE=10 SEED=N a sample, and JOBS=N sets the number of processes
 #: make proof         list the long-running test suites; PART=NAME runs or resumes one
 #: make deps-proof    like deps, plus the linters and compilers that lint, fuzz and proof need
 #: make deps-portability  like deps, plus Zig from conda-forge (needs micromamba), for make proof PART=portability

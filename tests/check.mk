@@ -143,9 +143,10 @@ proof:
 		[ ! -e $(BUILD)/proof/$$p.failed ] || exit 1; \
 	done
 
-planted:
-	@[ "$(PLANTED)" = cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/planted/run.sh
-	@[ "$(or $(PLANTED),cells)" != cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/planted/cells/run.sh
+# The scripts copy the objects of these programs.
+planted: $(BUILD)/dtss-sim $(BUILD)/dtss-sim-strained
+	@[ "$(SAMPLE)$(PLANTED)" = cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/planted/run.sh
+	@[ "$(or $(SAMPLE),$(PLANTED),cells)" != cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/planted/cells/run.sh
 
 # ---- the OpenTelemetry and Sentry recipes, whose SDKs come from conda-forge -----------------------------------------
 
