@@ -42,7 +42,7 @@ def test_bad_blocks_and_manifests_are_not_stored(site, storage):
         assert reason in api.post("/files/uploads", text, 400)
     assert "not sent" in api.post("/files/uploads", manifest_of(b"x"), 410)
     assert not storage.find()
-    api.post("/files/uploads", manifest(*[f"f 0 {i:06}" for i in range(99999)], "f 0 " + "a" * 1024))
+    api.post("/files/uploads", manifest(*[f"f 0 {i:06}" for i in range(99999)], "f 0 " + "aaa/" * 255 + "aaaa"))
     api.submit("true", artifacts=[f"a{i}" for i in range(64)])
     for fields in ({"artifacts": [f"a{i}" for i in range(65)]}, {"artifacts": ["../a"]}, {"artifacts": ["/a"]},
                    {"uploads": "abc"}, {"artifacts": ["a"], "cwd": "/"}):

@@ -5,7 +5,7 @@ bundles := $(if $(filter no,$(WITH_FILES))$(strip $(call missing,libarchive)),,$
 s3 := $(if $(filter no,$(WITH_FILES))$(strip $(call missing,libcurl)),,libcurl)
 left_out_common := $(addprefix examples/common/bundle/,$(if $(bundles),absent.c,libarchive.c receive.c scan.c send.c))
 ifneq ($(strip $(call missing,libcurl)),)
-left_out_common := $(filter-out %/digest.c %/manifest.c,$(wildcard examples/common/bundle/*.c))
+left_out_common := $(filter-out %/digest.c %/manifest.c %/pattern.c,$(wildcard examples/common/bundle/*.c))
 endif
 
 files_stamp := $(BUILD)/files.$(if $(bundles),yes,no)-$(if $(s3),yes,no)

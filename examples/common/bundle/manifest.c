@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "common/bundle/manifest.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/bundle/pattern.h"
 #include "common/memory.h"
 
 void manifest_add(struct text *t, const struct manifest_record *record)
@@ -117,6 +119,30 @@ int manifest_parse(struct manifest *m, char *text, size_t len, struct problem *p
 	if (rc != 0)
 		manifest_fini(m);
 	return rc;
+}
+
+int manifest_check(const struct manifest *m, const char *const *patterns, size_t count, struct problem *p)
+{
+	for (size_t i = 0; i < m->entry_count; i++) {
+		const char *path = m->entries[i].name;
+		size_t k = 0;
+
+		for (const char *name = path; *name; name += *name == '/') {
+			if (strcspn(name, "/") > NAME_MAX)
+				return problem_set(
+					p, DTSS_E_INVALID,
+					"record %zu of the manifest: expected file names of at most %d bytes", i + 1,
+					NAME_MAX);
+			name += strcspn(name, "/");
+		}
+		while (k < count && !pattern_covers(patterns[k], path))
+			k++;
+		if (count > 0 && k == count)
+			return problem_set(
+				p, DTSS_E_INVALID,
+				"the worker sent \"%.200s\", which matches none of the task's artifact patterns", path);
+	}
+	return 0;
 }
 
 void manifest_fini(struct manifest *m)

@@ -219,7 +219,8 @@ int bundle_receive(struct courier *c, const char *path, const struct manifest *m
 	if (subdir && !manifest_path_is_valid(subdir))
 		return problem_set(&c->problem, DTSS_E_INVALID,
 				   "cannot write to \"%.200s\": expected a relative path without \"..\"", subdir);
-	rc = courier_enter(c, dir);
+	rc = manifest_check(m, NULL, 0, &c->problem);
+	rc = rc != 0 ? rc : courier_enter(c, dir);
 	if (rc != 0)
 		return rc;
 	c->state->total_bytes = m->bytes;

@@ -24,7 +24,8 @@ struct collection {
 	struct cli *cli;
 	struct call call;
 	struct transfer transfer;
-	json_t *names; /* the subdirectories that the tasks of a run have taken */
+	json_t *names;          /* the subdirectories that the tasks of a run have taken */
+	const json_t *patterns; /* of the current task */
 	size_t files, conflicts;
 	int failed;
 };
@@ -57,7 +58,7 @@ static int download(struct collection *c, long long id, const char *subdir)
 		return -1;
 	snprintf(path, sizeof path, "/tasks/%lld/files?attempt=%lld", id,
 		 (long long)task_number(c->call.json, "attempt"));
-	rc = transfer_receive(&c->transfer, path, c->cli->to, subdir[0] ? subdir : NULL);
+	rc = transfer_receive(&c->transfer, path, c->patterns, c->cli->to, subdir[0] ? subdir : NULL);
 	if (rc != 0)
 		say("task %lld: %s", id, c->transfer.courier.problem.sentence);
 	c->conflicts += rc == DTSS_E_CONFLICT;
@@ -182,6 +183,7 @@ static void collect(struct collection *c, const json_t *task, const char *subdir
 	const long long id = task_number(task, "id"), retry = task_number(task, "retried_by");
 	const size_t before = c->files;
 
+	c->patterns = json_object_get(task, "artifacts");
 	(task_is_array(task) ? collect_indices : collect_one)(c, id, subdir);
 	if (retry > 0)
 		say("task %lld was retried as task %lld; see dtss artifacts %lld", id, retry, retry);

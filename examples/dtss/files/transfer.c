@@ -123,15 +123,23 @@ int transfer_send(struct transfer *t, const struct bundle_source *source, const 
 	return end(bundle_send(&t->courier, source, path, ret_id));
 }
 
-int transfer_receive(struct transfer *t, const char *path, const char *dir, const char *subdir)
+int transfer_receive(struct transfer *t, const char *path, const json_t *patterns, const char *dir, const char *subdir)
 {
+	const char *allowed[DTSS_ARTIFACTS_MAX];
 	struct manifest m;
+	size_t count = 0;
 	int rc;
 
+	while (count < LENGTH(allowed) && (allowed[count] = json_string_value(json_array_get(patterns, count))))
+		count++;
+	if (count == 0)
+		return problem_set(&t->courier.problem, DTSS_E_INVALID, "the task has no artifact patterns");
 	begin(t, "downloading");
 	rc = bundle_manifest(&t->courier, path, &m);
 	if (rc == 0 && !m.text)
 		rc = problem_set(&t->courier.problem, DTSS_E_STATE, "the artifacts have been removed");
+	if (rc == 0) /* A scheduler of release 0.4 has stored any files that the worker sent. */
+		rc = manifest_check(&m, allowed, count, &t->courier.problem);
 	if (rc == 0)
 		rc = bundle_receive(&t->courier, path, &m, dir, subdir, t->cli->force ? BUNDLE_FORCE : 0);
 	manifest_fini(&m);

@@ -18,8 +18,9 @@ struct transfer {
 void transfer_init(struct transfer *t, const struct cli *cli);
 /* Returns 0 if the scheduler can store files, or -1 after printing the reason. */
 int transfer_check(const struct cli *cli);
-/* These return as bundle_send() and bundle_receive() do. */
+/* Returns as bundle_send() does. */
 int transfer_send(struct transfer *t, const struct bundle_source *source, const char *path, char ret_id[BUNDLE_ID_CAP]);
-int transfer_receive(struct transfer *t, const char *path, const char *dir, const char *subdir);
+/* Returns as bundle_receive() does. Nothing is written if an artifact matches none of the patterns, which are a JSON array. */
+int transfer_receive(struct transfer *t, const char *path, const json_t *patterns, const char *dir, const char *subdir);
 
 #endif

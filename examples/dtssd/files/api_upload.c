@@ -13,7 +13,9 @@ struct incoming {
 	size_t held;
 	uint64_t epoch;
 	char sender[DTSS_OWNER_LEN_MAX + 1];
-	char ref[REF_CAP]; /* "": an upload */
+	char ref[REF_CAP];                  /* "": an upload */
+	char *patterns[DTSS_ARTIFACTS_MAX]; /* copies of the task's artifact patterns, for the thread */
+	size_t pattern_count;
 	char id[DIGEST_LEN + 1 + DTSS_OWNER_LEN_MAX + 1];
 };
 
@@ -60,6 +62,8 @@ static void incoming_free(void *state)
 	struct incoming *in = state;
 
 	in->exchange->server->files->held[TRANSFER_IN] -= in->held;
+	while (in->pattern_count > 0)
+		free(in->patterns[--in->pattern_count]);
 	free(in);
 }
 
@@ -141,7 +145,9 @@ static int run_commit(struct file_job *job, struct file_session *session)
 	snprintf(in->id, sizeof in->id, "%s%s%s", digest_of(hash, m.text, m.len), in->sender[0] ? ":" : "", in->sender);
 	if (!in->ref[0])
 		ref_of_upload(in->ref, in->id);
-	rc = repository_commit(session, in->ref, in->sender, &m);
+	rc = manifest_check(&m, (const char *const *)in->patterns, in->pattern_count, &session->storage.problem);
+	if (rc == 0)
+		rc = repository_commit(session, in->ref, in->sender, &m);
 	manifest_fini(&m);
 	return rc;
 }
@@ -163,6 +169,14 @@ static int may_store(const struct exchange *x, const struct dtss_task_view *task
 		(last->outcome.cause == DTSS_CAUSE_LOST && !dtss_task_state_terminal(task->state)));
 }
 
+static int copy_patterns(struct incoming *in, const struct dtss_task_spec *spec)
+{
+	for (; in->pattern_count < spec->artifact_count; in->pattern_count++)
+		if (!(in->patterns[in->pattern_count] = strdup(spec->artifacts[in->pattern_count])))
+			return -1;
+	return 0;
+}
+
 void api_worker_artifacts(struct exchange *x)
 {
 	struct dtss_sched *sched = dtss_node_sched(x->server->node);
@@ -175,6 +189,8 @@ void api_worker_artifacts(struct exchange *x)
 		reply_error(x, DTSS_E_AGAIN, "the store is not loaded; try again later");
 	} else if (dtss_sched_task_get(sched, attempt.task, &task) != 0 || !may_store(x, &task, attempt.fence)) {
 		reply_error(x, DTSS_E_FENCED, "the attempt has ended, or does not belong to worker %s", x->segment);
+	} else if (copy_patterns(x->state, task.spec) != 0) {
+		reply_nomem(x);
 	} else {
 		ref_of_attempt(((struct incoming *)x->state)->ref, &task, attempt.fence);
 		start(x, run_commit);
