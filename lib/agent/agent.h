@@ -62,12 +62,11 @@ struct agent_attempt {
 	uint32_t cause; /* why it is being stopped; NONE: it is not */
 	uint8_t state;  /* enum agent_state */
 	uint8_t on_agenda;
-	uint8_t waits;          /* X6: an older attempt of the task has not ended yet */
-	uint8_t prefetched;     /* It is QUEUED, and waits for a slot. */
-	uint8_t was_prefetched; /* The scheduler may hear of its start much later. */
-	uint8_t awaited;        /* a newer one was made to wait for it */
-	uint8_t given;          /* the driver knows it */
-	uint8_t stop_given;     /* the driver was told to stop it */
+	uint8_t waits;      /* X6: an older attempt of the task has not ended yet */
+	uint8_t prefetched; /* It is QUEUED, and waits for a slot. */
+	uint8_t awaited;    /* a newer one was made to wait for it */
+	uint8_t given;      /* the driver knows it */
+	uint8_t stop_given; /* the driver was told to stop it */
 	uint8_t started;
 	uint8_t started_acked;
 	uint8_t has_image; /* detail starts with the digest of its image */

@@ -84,7 +84,7 @@ int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 	t->outcome.detail = NULL;
 	if (t->has_usage)
 		usage_detail(measured, t->peak_kib, t->cpu_ms, agent_wall_ms(a, t), outcome->detail);
-	if (t->was_prefetched && !t->has_usage && !t->has_image && agent_wall_ms(a, t) > PREFETCH_LATE_MS) {
+	if (!t->has_usage && !t->has_image && agent_wall_ms(a, t) > 0) {
 		usage_wall_detail(t->detail, agent_wall_ms(a, t), outcome->detail);
 		t->outcome.detail = t->detail;
 	} else if (outcome->detail != NULL || t->has_image || t->has_usage) {

@@ -34,7 +34,7 @@ uint64_t agent_report_ns(const struct dtss_agent *a, uint32_t delay_ms)
 void agent_prefetch_hold(struct dtss_agent *a, struct agent_attempt *t)
 {
 	DTSS_ASSERT(t->state == AGENT_QUEUED && !t->on_agenda && !t->waits);
-	t->prefetched = t->was_prefetched = 1;
+	t->prefetched = 1;
 	if (a->prefetched++ == 0)
 		a->prefetch_from = t->fence;
 	agent_prefetch_poll(a);

@@ -11,8 +11,8 @@
  *      usage=1536KiB,12ms; last words: no such table
  *
  * A report to a scheduler of release 0.4 or later adds the attempt's duration: usage=1536KiB,12ms,3000ms. The scheduler removes
- * it, so that stores and clients see only the first form. A worker that measures nothing else sends usage=,,3000ms for a
- * prefetched attempt, and the scheduler removes all of that.
+ * it, so that stores and clients see only the first form. A worker that measures nothing else sends usage=,,3000ms, and
+ * the scheduler removes all of that.
  */
 
 #define USAGE_NUMBER_MAX UINT64_C(999999999999) /* 900 TiB, or 31 years */

@@ -266,6 +266,7 @@
 	X(SIM_PROBE_RETRY_AFTER, "a handler chose its retry delay")                                                    \
 	X(SIM_PROBE_SNOOZE_REPLACED, "a handler snoozed without storing anything")                                     \
 	X(SIM_PROBE_SNOOZE_KEPT, "a handler snoozed after storing something")                                          \
+	X(SIM_PROBE_OUTAGE, "a task waited for an outage to end")                                                      \
 	X(SIM_PROBE_GIVEN_BACK, "an agent returned an attempt it stopped for lack of responses")                       \
 	X(SIM_PROBE_NEWS_GRANTED, "a task that needs a newer agent bypassed an older agent")
 

@@ -102,6 +102,9 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 			failed.err = JUDGE_DECLINED;
 		} else if (start->fence % 8 == 1) {
 			failed.err = JUDGE_PERMANENT;
+		} else if (start->fence % 8 == 3) {
+			failed.cause = DTSS_CAUSE_RELEASED;
+			failed.err = DTSS_ERR_TRANSIENT;
 		}
 		DTSS_ASSERT(dtss_agent_ended(w->agent, now, start->fence, &failed) == 0);
 		return;

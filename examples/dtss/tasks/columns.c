@@ -65,8 +65,13 @@ static void show_time(const struct column *column, const json_t *task, int peopl
 
 static void show_span(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
 {
+	const int64_t span_ns = task_runtime_ns(task);
+
+	(void)column;
 	(void)people;
-	task_span(task, column->member, column->until, buf, cap);
+	buf[0] = '\0';
+	if (span_ns >= 0)
+		span_text(span_ns, buf, cap);
 }
 
 static void show_command(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
@@ -289,8 +294,9 @@ static void key_text(const struct column *column, const json_t *task, char *buf,
 
 static void key_span(const struct column *column, const json_t *task, char *buf, size_t cap)
 {
-	int64_t span_ns = task_span_ns(task, column->member, column->until);
+	int64_t span_ns = task_runtime_ns(task);
 
+	(void)column;
 	buf[0] = '\0';
 	if (span_ns >= 0)
 		sortable(span_ns, buf, cap);
@@ -304,7 +310,7 @@ static const struct column columns[] = {
 	{ "worker", "WORKER", show_text, .member = "worker" },
 	{ "tries", "TRIES", show_tries, key_number, .member = "attempts" },
 	{ "age", "AGE", show_span, key_span, .member = "created_at" },
-	{ "runtime", "RUNTIME", show_span, key_span, .member = "started_at", .until = "finished_at" },
+	{ "runtime", "RUNTIME", show_span, key_span, .member = "started_at" },
 	{ "end", "END", show_plain, .text = end_text },
 	{ "waits", "WAITS FOR", show_waits, .member = "after" },
 	{ "created", "CREATED", show_time, key_text, .member = "created_at" },

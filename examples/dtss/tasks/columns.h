@@ -13,7 +13,6 @@ struct column {
 	/* A text that sorts byte by byte as the column does; NULL: show's own. */
 	void (*key)(const struct column *column, const json_t *task, char *buf, size_t cap);
 	const char *member;                                      /* of the task in the API, for the two */
-	const char *until;                                       /* of a span: its end */
 	void (*text)(const json_t *task, char *buf, size_t cap); /* of a column that needs only the task */
 };
 

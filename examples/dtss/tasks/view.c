@@ -283,6 +283,18 @@ int64_t task_span_ns(const json_t *object, const char *from, const char *to)
 	return end > begin ? end - begin : 0;
 }
 
+/* The report of an attempt's end may arrive much later, and finished_at is the time of its arrival. */
+int64_t task_runtime_ns(const json_t *task)
+{
+	const json_t *attempts = json_object_get(task, "attempts");
+	const int64_t ended_ns = task_time(json_array_get(attempts, json_array_size(attempts) - 1), "ended_at"),
+		      started_ns = task_time(task, "started_at");
+
+	if (started_ns && ended_ns >= started_ns && ended_ns < task_time(task, "finished_at"))
+		return ended_ns - started_ns;
+	return task_span_ns(task, "started_at", "finished_at");
+}
+
 void span_text(int64_t ns, char *buf, size_t cap)
 {
 	int64_t s = ns / 1000000000;

@@ -33,6 +33,8 @@ void span_text(int64_t ns, char *buf, size_t cap);
 int64_t task_span_ns(const json_t *object, const char *from, const char *to);
 /* The same as a text; "" when there is no first. */
 void task_span(const json_t *object, const char *from, const char *to, char *buf, size_t cap);
+/* Returns the time from a task's first start to the end of its last attempt, or to now. -1: it has not started. */
+int64_t task_runtime_ns(const json_t *task);
 /* A time as people here say it: "14:05:33", "Thu 23:10", "Dec  9 23:10" or "2025-12-09"; "" when there is none. */
 void task_when(const json_t *object, const char *member, char *buf, size_t cap);
 

@@ -202,10 +202,12 @@ static int add(void *ctx, json_t *task)
 static void add_words(struct graph_node *n, const json_t *task)
 {
 	const int failed = strncmp(n->state, "failed", strlen("failed")) == 0;
-	char end[32], span[24];
+	const int64_t span_ns = task_runtime_ns(task);
+	char end[32], span[24] = "";
 
 	task_end(task, end, sizeof end);
-	task_span(task, "started_at", "finished_at", span, sizeof span);
+	if (span_ns >= 0)
+		span_text(span_ns, span, sizeof span);
 	snprintf(n->words, sizeof n->words, "%s%s%s", span, span[0] && failed ? ", " : "", failed ? end : "");
 	if (task_is_left_out(task))
 		n->words[0] = '\0';

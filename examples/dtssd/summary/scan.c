@@ -99,7 +99,11 @@ static void copy_task(struct scan *scan, const struct json_shown *shown)
 	};
 	scan->latest_count += !task->retried_by && !(task->on_failure && task->state == DTSS_TASK_SKIPPED);
 	if (view->attempt_count > 0) {
-		task->outcome = view->attempts[view->attempt_count - 1].outcome;
+		const struct dtss_attempt_view *last = &view->attempts[view->attempt_count - 1];
+
+		if (last->ended_ns && last->ended_ns < task->finished_ns) /* Its report may have been delayed. */
+			task->finished_ns = last->ended_ns;
+		task->outcome = last->outcome;
 		task->outcome.detail = scan_copy(scan, dtss_outcome_image(&task->outcome, NULL));
 	}
 	if (scan->edges)

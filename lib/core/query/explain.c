@@ -4,6 +4,7 @@
 #include "core/flow/flow.h"
 #include "core/task/delay.h"
 #include "core/query/explain_owner.h"
+#include "core/task/outage.h"
 #include "core/task/snooze.h"
 #include "base/sentence.h"
 #include "core/dispatch/takes.h"
@@ -289,6 +290,16 @@ void explain_outcome(struct sentence *out, uint32_t state, uint32_t cause)
 				  "fix the cause, then retry it");
 }
 
+static void explain_outage(const struct task *t, struct sentence *out)
+{
+	const struct dtss_outcome last = { .detail = t->tries->at[t->attempt_count - 1].detail };
+	const char *cause = dtss_outcome_image(&last, NULL);
+
+	sentence_add(out, "waits for an outage to end, and uses no retry: ");
+	sentence_add(out, cause ? cause : "its worker gave no cause");
+	sentence_add(out, "; the next attempt is in ");
+}
+
 static void explain_delayed(const struct dtss_sched *s, const struct task *t, struct dtss_time now,
 			    struct dtss_explanation *e, struct sentence *out)
 {
@@ -303,6 +314,8 @@ static void explain_delayed(const struct dtss_sched *s, const struct task *t, st
 	e->count = left / NS_PER_MS;
 	if (snooze_was_last(t))
 		explain_snooze(now, t, out);
+	else if (outage_was_last(t))
+		explain_outage(t, out);
 	else
 		sentence_add(out, t->attempt_count ? "retry backoff ends in " : "the earliest start time is in ");
 	sentence_span(out, e->count);

@@ -5,6 +5,7 @@
 #include "core/engine.h"
 #include "core/flow/flow.h"
 #include "core/owner/owner.h"
+#include "core/task/outage.h"
 #include "core/task/snooze.h"
 #include "core/dispatch/avoid.h"
 #include "core/worker/health.h"
@@ -203,7 +204,12 @@ static void attempt_free_end(struct dtss_sched *s, struct dtss_time now, struct 
 	DTSS_ASSERT(t->state == DTSS_TASK_LEASED || t->state == DTSS_TASK_RUNNING);
 	DTSS_ASSERT(t->attempt_count < DTSS_ATTEMPTS_MAX);
 	t->free_count++;
-	attempt_backoff(s, now, t, decline_was_last(t) ? decline_backoff_ns(t) : backoff_free_ns(t->free_count), cause);
+	if (outage_was_last(t) && sched_since(s, RULES_0_5))
+		attempt_backoff(s, now, t, outage_backoff_ns(s, t), cause);
+	else if (decline_was_last(t))
+		attempt_backoff(s, now, t, decline_backoff_ns(t), cause);
+	else
+		attempt_backoff(s, now, t, backoff_free_ns(t->free_count), cause);
 }
 
 static void attempt_lost(struct dtss_sched *s, struct dtss_time now, struct task *t)

@@ -5,6 +5,7 @@
 #include "core/engine.h"
 #include "core/flow/flow.h"
 #include "core/dispatch/prefetch.h"
+#include "core/task/outage.h"
 
 /*
  * Only the live attempt's fencing token is accepted (S5), with two exceptions for lost attempts. A success counts until the
@@ -182,11 +183,33 @@ static void report_backdate(struct task *t, struct meter *m, uint64_t wall_ms)
 		m->granted_ns = a->granted_ns;
 }
 
+/*
+ * The time that a report has waited is not part of the attempt's duration. The task's own end time stays that of the report,
+ * because clients page through finished tasks by it. If the start was reported with the end, only the duration is known.
+ */
+static void report_duration(struct task *t, int had_started, uint64_t wall_ms)
+{
+	struct attempt *a = &t->tries->at[t->attempt_count - 1];
+	const int64_t from_ns = had_started ? a->started_ns : a->granted_ns;
+
+	if (!a->started_ns || a->ended_ns < from_ns ||
+	    ((uint64_t)a->ended_ns - (uint64_t)from_ns) / NS_PER_MS <= wall_ms + REPORT_LATE_MS)
+		return;
+	if (had_started) {
+		a->ended_ns = from_ns + (int64_t)(wall_ms * NS_PER_MS);
+		return;
+	}
+	a->started_ns = a->ended_ns - (int64_t)(wall_ms * NS_PER_MS);
+	if (t->started_ns > a->started_ns)
+		t->started_ns = a->started_ns;
+}
+
 /* The time that a report has waited, as during an outage, is not usage. wall_ms is the agent's measurement, or 0. */
 static int report_metered(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o,
 			  uint64_t wall_ms)
 {
 	const size_t at = s->open.meter_count;
+	const int had_started = task_live(t)->started_ns != 0;
 	const int error = flow_of(t) & (FLOW_CONDITION | FLOW_SENSOR) ? report_check_ended(s, now, t, *o) :
 									report_ended(s, now, t, task_live(t), o);
 	struct meter *m = wall_ms && at < s->open.meter_count ? &s->open.meters[at] : NULL;
@@ -196,6 +219,8 @@ static int report_metered(struct dtss_sched *s, struct dtss_time now, struct tas
 		m->ended_ns = m->granted_ns + (int64_t)(wall_ms * NS_PER_MS);
 	if (!error && wall_ms)
 		report_backdate(t, m, wall_ms);
+	if (!error && wall_ms && sched_since(s, RULES_0_5))
+		report_duration(t, had_started, wall_ms);
 	return error;
 }
 
@@ -295,9 +320,12 @@ int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct d
 		report_explain(&r.outcome, REPORT_SELF_STOPPED, text);
 	t = task_find(s, r.task.v);
 	a = t ? task_live(t) : NULL;
-	if (a && a->fence == r.fence)
-		return r.kind == DTSS_REPORT_STARTED ? report_started(s, now, t, a, &r.outcome) :
-						       report_metered(s, now, t, &r.outcome, wall_ms);
+	if (a && a->fence == r.fence) {
+		if (r.kind == DTSS_REPORT_STARTED)
+			return report_started(s, now, t, a, &r.outcome);
+		outage_limit(s, t, &r.outcome);
+		return report_metered(s, now, t, &r.outcome, wall_ms);
+	}
 	if (report_is_late_success(t, &r))
 		return report_late_success(s, now, t);
 	if (t && sched_since(s, RULES_0_4) && report_refund(s, now, t, &r) != 0)

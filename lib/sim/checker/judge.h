@@ -181,6 +181,7 @@ struct judge_task {
 	uint64_t on_hash;    /* of the tag that binds it to one worker; 0: none */
 	uint8_t on_hold;     /* as submitted, or as requested last */
 	int64_t created_wall, started_wall, perhaps_wall, finished_wall, since_wall;
+	uint32_t outage_attempt, outage_streak;      /* its last transient attempt, and how many came in a row */
 	uint64_t measured_ms;                        /* as in judge_fence, of the last attempt that has one */
 	uint64_t wait_ns, wait_low_ns, wait_high_ns; /* a backoff, and between what it must be; wait_ns 0: none */
 	uint8_t wait_fresh;                          /* only the bounds are known yet */

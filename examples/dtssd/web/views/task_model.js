@@ -33,6 +33,15 @@ export function lastAttempt({ attempts = [] }) {
 }
 
 /**
+ * When a finished task's work ended. The report of that may have arrived much later, at finished_at.
+ * @param {Task} task
+ */
+export function endOf(task) {
+  const { ended_at: ended = "" } = lastAttempt(task) || {};
+  return Date.parse(ended) < Date.parse(task.finished_at || "") ? ended : task.finished_at;
+}
+
+/**
  * Splits an attempt's detail into the agent's message and the last line of stderr.
  * @param {Attempt | undefined} attempt
  */

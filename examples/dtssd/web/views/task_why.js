@@ -27,7 +27,7 @@ import { Painter, coloursReady } from "./task_ansi.js";
 import { hasNoItems } from "./task_flow.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
 import { fromLineStart, readTail } from "./task_log.js";
-import { hasFailed, isSnoozed, lastAttempt, progress, splitDetail } from "./task_model.js";
+import { endOf, hasFailed, isSnoozed, lastAttempt, progress, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
@@ -144,7 +144,7 @@ function headline({ task, explanation }) {
   if (isDropped(task)) return "Not run, because the latest definition of the workflow lacks it";
   if (flow) return flow;
   if (task.indices && isFinished(task.state)) return capitalize(progress(task.indices));
-  if (task.state === "succeeded") return ["Succeeded in ", elapsed(task.started_at, task.finished_at)];
+  if (task.state === "succeeded") return ["Succeeded in ", elapsed(task.started_at, endOf(task))];
   if (task.state === "cancelled" && task.cause === "dependency") return outcome(task);
   if (task.state === "cancelled")
     return task.stopping

@@ -13,7 +13,7 @@ import { OPERATIONS, allows, applyToMany } from "./task_actions.js";
 import { describeFilter, filterBar } from "./task_filters.js";
 import { checksOf, hasNoItems, itemOf } from "./task_flow.js";
 import { TaskList } from "./task_list.js";
-import { isSnoozed, lastAttempt, progress, progressText, slotOf, splitDetail } from "./task_model.js";
+import { endOf, isSnoozed, lastAttempt, progress, progressText, slotOf, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
@@ -71,7 +71,7 @@ const COLUMNS = [
   { title: "Run", class: "wide short run", cell: runCell },
   { title: "Queue", class: "wide short", cell: (task) => task.queue },
   { title: "Worker", class: "widest short", cell: (task) => task.worker || none() },
-  { title: "Duration", class: "wide num", cell: (task) => elapsed(task.started_at, task.finished_at) },
+  { title: "Duration", class: "wide num", cell: (task) => elapsed(task.started_at, endOf(task)) },
   { title: "Submitted", class: "wide num muted", cell: (task) => ago(task.created_at) },
 ];
 

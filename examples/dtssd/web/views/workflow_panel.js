@@ -8,7 +8,7 @@ import { FAILURES, isLeftOut, outcome, stateBadge } from "../core/states.js";
 import { button } from "../core/widgets.js";
 import { markButton, taskButton } from "./task_actions.js";
 import { flowFacts } from "./task_flow.js";
-import { lastAttempt } from "./task_model.js";
+import { endOf, lastAttempt } from "./task_model.js";
 import { outputCard } from "./task_output.js";
 import { diagnoser, whyPanel } from "./task_why.js";
 import { nodeName } from "./workflow_node.js";
@@ -25,7 +25,7 @@ function summary(task) {
   return [
     FAILURES.includes(task.state) && lastAttempt(task) && `${outcome(task)}. `,
     task.started_at && ["Started ", at(task.started_at), task.worker && ` on ${task.worker}`, ", ran "],
-    task.started_at && [elapsed(task.started_at, task.finished_at), ". "],
+    task.started_at && [elapsed(task.started_at, endOf(task)), ". "],
   ];
 }
 
