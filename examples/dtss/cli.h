@@ -80,6 +80,7 @@ struct cli {
 	const char *at;     /* of why: the position of an event; NULL: now */
 	const char *source; /* of schedule import: the name of the crontab; NULL: its path */
 	int json;
+	int take_over; /* of store gc */
 	int json_lines;
 	int retried; /* of ls: what was retried, too */
 	int indices; /* likewise, the indices of arrays */

@@ -310,7 +310,7 @@ static int open_membership(struct dtssd *d)
 			 d->settings.tls.cert, d->membership.advertise.url);
 	if (raft_founder_check(&d->settings, d->server.tls, d->listen_fd, d->membership.advertise.url) != 0)
 		return EXIT_FAILURE;
-	membership_init(&d->membership);
+	membership_init(&d->membership, &d->settings);
 	settings_init(&d->cluster_settings.current);
 	d->cluster_settings.current.sched.cell = d->settings.sched.cell;
 	d->server.membership = &d->membership;
@@ -352,7 +352,7 @@ static int start(struct dtssd *d)
 	status = open_node(d) == 0 ? open_auth(d) : EXIT_FAILURE;
 	if (status != 0)
 		return status;
-	if (file_service_open(&d->server, d->settings.files, d->settings.files_bytes_max, d->file, &p) != 0)
+	if (file_service_open(&d->server, &d->settings, d->file, &p) != 0)
 		return options_refuse("dtssd", "--files: %s", p.sentence);
 	if (open_links(d) != 0 || open_server(d) != 0)
 		return EXIT_FAILURE;

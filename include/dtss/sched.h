@@ -299,6 +299,8 @@ DTSS_API int dtss_sched_worker_health(const struct dtss_sched *s, const char *na
 				      struct dtss_worker_health *ret_health);
 /* 1 when the attempt with this fence is live or stopping, else 0. */
 DTSS_API int dtss_sched_fence_live(const struct dtss_sched *s, dtss_task_id id, uint64_t fence);
+/* Returns the highest fencing token that has been granted. Since 0.5. */
+DTSS_API uint64_t dtss_sched_fence_last(const struct dtss_sched *s);
 /* Why it does not run. DTSS_E_NOT_FOUND, DTSS_E_NOT_LEADER. */
 DTSS_API int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id id,
 				struct dtss_explanation *ret_explanation);

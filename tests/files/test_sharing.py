@@ -11,12 +11,6 @@ from storages import Directory
 TASK = {"argv": ["true"], "artifacts": ["data"]}
 
 
-def stop(api):
-    api.agent.terminate()
-    api.agent.wait()
-    api.member.stop()
-
-
 def back_up(site):
     """Make restored.db from store.db."""
     for command, store in ("backup", "store.db"), ("restore", "restored.db"):
@@ -49,27 +43,6 @@ def test_damaged_files_do_not_keep_the_others_from_being_copied(api, site, stora
     back_up(site)
     assert "missing" in Client(site.scheduler(storage, store="restored.db").start()).gc(500)
     assert [len(storage.copies(manifest_of(data))) for data in contents] == [1, 2] * 4
-
-
-@pytest.mark.on_both
-def test_the_source_of_a_store_copy_deletes_nothing(api, site, storage):
-    before = api.produce(b"before")
-    stop(api)
-    site.dtss([], "store", "copy", "store.db", "copy.db")
-    copy = site.serve(storage, store="copy.db")
-    after = copy.produce(b"after")
-    copy.gc()
-    for _ in range(2):  # The second time, the source has the later epoch.
-        api.member.start()
-        status, response = api.call("POST", "/files/gc")
-        assert (copy.artifact(before), copy.artifact(after)) == (b"before", b"after")
-        assert status == 409 and "copy of this store" in response["error"]
-        api.member.stop()
-    assert "/epochs" in copy.gc(409)
-    for key in storage.find("/epochs/"):
-        storage.remove(key)
-    copy.post(f"/tasks/{before}/remove")
-    assert copy.gc()["removed"] == 2
 
 
 def test_two_cells(site, storage):

@@ -272,6 +272,7 @@ int command_store_copy(struct cli *cli)
 	if (c.target.backend == &copy_redis)
 		puts(REMOVE_REPLICAS);
 	store_print_files_note("copied", NULL);
+	puts("if the new store uses the same file storage, start it and run dtss store gc --take-over");
 	return CLI_OK;
 }
 

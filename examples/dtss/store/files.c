@@ -32,6 +32,8 @@ int command_store_gc(struct cli *cli)
 				      "--older-than: expected a duration such as 0, 90s or 2h, not \"%.64s\"", age);
 	if (age)
 		snprintf(path, sizeof path, "/files/gc?age_ms=%lld", (long long)ms);
+	if (cli->take_over)
+		snprintf(path + strlen(path), sizeof path - strlen(path), "%ctake_over=1", age ? '&' : '?');
 	rc = call_ask(cli, &call, "POST", path, NULL);
 	if (cells_is_plain_404(&call))
 		say("files need a scheduler of release 0.4 or later");

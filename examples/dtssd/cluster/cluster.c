@@ -14,6 +14,7 @@
 #include "dtssd/leave.h"
 #include "dtssd/link/links.h"
 #include "dtssd/server.h"
+#include "dtssd/store/site.h"
 
 #define TWIN_FRESH_MS 2000   /* a running member registers every second */
 #define TWIN_SIGNS 6         /* the entry of a predecessor that has just exited is fresh in fewer readings */
@@ -23,12 +24,13 @@
 #define TAKEOVER_MS                                                                                                    \
 	3000 /* for a standby to take a free lease, and for agents to find it; they probe at least every 2 s */
 
-void membership_init(struct membership *m)
+void membership_init(struct membership *m, const struct settings *settings)
 {
-	char host[33] = "";
+	char host[33] = "", site[SITE_LEN + 1];
 
-	(void)gethostname(host, sizeof host - 1); /* The name is only for people. */
-	snprintf(m->holder, sizeof m->holder, "%s-%d", host[0] ? host : "dtssd", (int)getpid());
+	(void)gethostname(host, sizeof host - 1); /* The host is only for people. */
+	snprintf(m->holder, sizeof m->holder, "%s-%d%c%s", host[0] ? host : "dtssd", (int)getpid(), SITE_MARK,
+		 site_of_store(site, settings, ""));
 }
 
 /*

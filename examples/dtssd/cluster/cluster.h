@@ -10,11 +10,12 @@
 struct exchange;
 struct raft_port;
 struct server;
+struct settings;
 
 /* The state of a dtssd whose store is shared with other schedulers; see dtss_cluster(7). */
 struct membership {
 	struct advertise advertise;
-	char holder[DTSS_NAME_LEN_MAX + 1]; /* host and process ID; the node appends a random number */
+	char holder[DTSS_NAME_LEN_MAX + 1]; /* host, process ID and site; the node appends a random number */
 	struct dtss_store *store;           /* owned by the node */
 	struct raft_port *raft;             /* NULL unless the store is a Raft store */
 	int exit_status;                    /* not 0: the member cannot continue, and has logged why */
@@ -52,7 +53,7 @@ struct membership {
 };
 
 /* Chooses the holder name. */
-void membership_init(struct membership *m);
+void membership_init(struct membership *m, const struct settings *settings);
 /* Call after each step of the node. Logs what has changed, and interrupts the clients if the leadership has ended. */
 void membership_update(struct server *s);
 

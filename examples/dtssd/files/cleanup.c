@@ -27,14 +27,16 @@ static const struct json_field cleaned_fields[] = {
 };
 const struct json_shape api_files_cleaned = { JSON_SHAPE("FileCleanup", cleaned_fields, struct cleaned) };
 
-static const struct json_field age_fields[] = {
-	{ .name = "age_ms",
-	  .kind = &kind_number,
-	  .size = sizeof(uint64_t),
-	  .max = DTSS_DURATION_MS_MAX,
-	  .about = "Keep unused uploads and unfinished transfers for this long (default: one day)" },
+struct gc_query {
+	uint64_t age_ms, take_over;
 };
-const struct json_shape api_files_gc_query = { JSON_SHAPE("FileCleanupQuery", age_fields, uint64_t) };
+static const struct json_field gc_fields[] = {
+	{ JSON_MEMBER(struct gc_query, age_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX,
+	  .about = "Keep unused uploads and unfinished transfers for this long (default: one day)" },
+	{ JSON_MEMBER(struct gc_query, take_over), .kind = &kind_number, .max = 1,
+	  .about = "1: first make this store the owner of the files of the store that it was copied from" },
+};
+const struct json_shape api_files_gc_query = { JSON_SHAPE("FileCleanupQuery", gc_fields, struct gc_query) };
 
 static void finished(struct file_job *job)
 {
@@ -118,6 +120,8 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 			ref_of_attempt(ref, task, task->attempts[a].fence);
 			if (task->state == DTSS_TASK_SUCCEEDED && a + 1 == task->attempt_count)
 				sweep_require(&c->sweep, ref);
+			if (!dtss_task_state_terminal(task->state))
+				name_set_add(&c->sweep.running, ref);
 			name_set_add(&c->sweep.live, ref);
 		}
 	}
@@ -173,6 +177,11 @@ static void begun(struct file_job *job)
 	struct file_cleanup *c = (struct file_cleanup *)job;
 
 	c->state = CLEANUP_PAGE_DUE;
+	if (job->result >= 0 && !c->files->ownership.is_owner)
+		job->result = problem_set(
+			&job->problem, DTSS_E_CONFLICT,
+			"this store is not the owner of its files, because it is a copy, was restored or has moved; "
+			"if the original store is no longer in use, run dtss store gc --take-over");
 	if (job->result > 0 && c->client) /* An empty storage needs no cleanup, but may have lost every file. */
 		return;
 	c->sweep.live.is_incomplete = job->result != 0;
@@ -187,13 +196,10 @@ static void begin(struct file_cleanup *c, uint64_t age_ms, struct exchange *clie
 	*c = (struct file_cleanup){ .job = { .run = run_begin, .done = begun },
 				    .files = c->files,
 				    .state = CLEANUP_WAITING,
-				    .sweep = { .age_ms = age_ms,
-					       .epoch = c->files->is_default ? 0 : c->epoch,
-					       .process = c->files->process,
-					       .valid_ms = clock_ms() + VALID_MS },
+				    .sweep = { .age_ms = age_ms, .valid_ms = clock_ms() + VALID_MS },
 				    .epoch = c->epoch,
 				    .client = client };
-	file_service_run(c->files, &c->job);
+	ownership_run(&c->files->ownership, &c->job, 1);
 }
 
 void file_cleanup_step(struct file_cleanup *c)
@@ -216,18 +222,21 @@ void file_cleanup_step(struct file_cleanup *c)
 void api_files_gc(struct exchange *x)
 {
 	struct file_service *f = x->server->files;
-	uint64_t age_ms = UNUSED_MS;
+	struct gc_query query = { .age_ms = UNUSED_MS };
 
-	if (file_service_refuses(x, 0) || exchange_query(x, &age_ms) != 0)
+	if (file_service_refuses(x, 0) || exchange_query(x, &query) != 0)
 		return;
 	if (x->server->leaving || exchange_left(x)) {
 		reply_error(x, DTSS_E_AGAIN, "the scheduler is stopping");
 	} else if (!file_service_epoch(f)) {
 		reply_error(x, DTSS_E_AGAIN, "the store is not loaded; try again later");
-	} else if (f->cleanup.state != CLEANUP_IDLE || f->cleanup.epoch != file_service_epoch(f)) {
+	} else if (f->cleanup.state != CLEANUP_IDLE || f->cleanup.epoch != file_service_epoch(f) ||
+		   f->ownership.is_running) {
 		exchange_wait(x, HTTP_WAIT_GRID_MS, api_files_gc);
 	} else {
 		x->asked++;
-		begin(&f->cleanup, age_ms, x);
+		if (query.take_over)
+			ownership_take_over(&f->ownership);
+		begin(&f->cleanup, query.age_ms, x);
 	}
 }

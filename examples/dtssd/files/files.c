@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/config/settings.h"
 
 static int choose_storage(struct file_service *f, const char *setting, const char *store_file, struct problem *p)
 {
@@ -36,21 +37,24 @@ static int choose_storage(struct file_service *f, const char *setting, const cha
 	return f->pool.prototype.storage.ops ? 0 : p->code;
 }
 
-int file_service_open(struct server *s, const char *setting, uint64_t bytes_max, const char *store_file,
-		      struct problem *p)
+int file_service_open(struct server *s, const struct settings *settings, const char *store_file, struct problem *p)
 {
 	struct file_service *f = s->files = calloc(1, sizeof *f);
+	char site[SITE_LEN + 1];
+	int rc;
 
 	if (!f)
 		return problem_set(p, DTSS_E_NOMEM, "out of memory");
 	f->server = s;
 	f->cleanup.files = f->check.files = f;
-	f->repository.bytes_max = bytes_max ? bytes_max : FILES_BYTES_DEFAULT;
+	f->repository.bytes_max = settings->files_bytes_max ? settings->files_bytes_max : FILES_BYTES_DEFAULT;
 	pthread_mutex_init(&f->repository.lock, NULL);
 	pthread_cond_init(&f->repository.has_removed, NULL);
 	f->process = (uint64_t)dtss_now().wall_ns;
 	file_pool_init(&f->pool, &f->repository, f->location);
-	return choose_storage(f, setting, store_file, p);
+	rc = choose_storage(f, settings->files, store_file, p);
+	ownership_init(&f->ownership, f, site_of_store(site, settings, store_file));
+	return rc;
 }
 
 void file_service_step(struct file_service *f)
@@ -58,6 +62,7 @@ void file_service_step(struct file_service *f)
 	if (!f->location[0])
 		return;
 	file_pool_step(&f->pool);
+	ownership_step(&f->ownership);
 	if (!f->is_default)
 		member_check_step(&f->check);
 	file_cleanup_step(&f->cleanup);
@@ -68,8 +73,9 @@ void file_service_close(struct file_service *f)
 	if (!f)
 		return;
 	f->cleanup.sweep.valid_ms = 0;
+	f->ownership.leading_ms = 0;
 	file_pool_fini(&f->pool);
-	name_set_clear(&f->cleanup.sweep.live);
+	sweep_clear(&f->cleanup.sweep);
 	name_set_clear(&f->repository.in_use);
 	free(f->check.members);
 	free(f);
@@ -90,11 +96,7 @@ uint64_t file_service_epoch(const struct file_service *f)
 
 void file_service_run(struct file_service *f, struct file_job *job)
 {
-	struct dtss_node_info info = { .size = sizeof info };
-
-	dtss_node_info(f->server->node, &info);
-	text_hex(job->store, info.identity, sizeof info.identity);
-	file_pool_add(&f->pool, job);
+	ownership_run(&f->ownership, job, 0);
 }
 
 void file_service_expect(struct file_service *f, const char *expected)

@@ -2,7 +2,7 @@
 #ifndef DTSSD_FILES_FILES_H
 #define DTSSD_FILES_FILES_H
 
-#include "dtssd/files/pool.h"
+#include "dtssd/files/ownership.h"
 #include "dtssd/files/sweep.h"
 #include "dtssd/server.h"
 
@@ -45,13 +45,13 @@ struct file_service {
 	struct repository repository;
 	struct file_pool pool;
 	size_t held[TRANSFER_KINDS]; /* bytes */
+	struct ownership ownership;
 	struct file_cleanup cleanup;
 	struct member_check check;
 };
 
-/* setting may be NULL, and store_file "". Returns 0, or the problem. */
-int file_service_open(struct server *s, const char *setting, uint64_t bytes_max, const char *store_file,
-		      struct problem *p);
+/* store_file may be "". Returns 0, or the problem. */
+int file_service_open(struct server *s, const struct settings *settings, const char *store_file, struct problem *p);
 void file_service_step(struct file_service *f);
 void file_service_close(struct file_service *f);
 int file_service_is_transferring(const struct file_service *f);

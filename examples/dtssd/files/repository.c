@@ -3,6 +3,7 @@
 
 #include <search.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- names ---- */
@@ -51,6 +52,13 @@ void ref_of_attempt(char ret_ref[REF_CAP], const struct dtss_task_view *task, ui
 {
 	snprintf(ret_ref, REF_CAP, "task-%llu-%llu-%lld", (unsigned long long)task->id.v, (unsigned long long)fence,
 		 (long long)task->created_ns);
+}
+
+uint64_t ref_fence(const char *ref)
+{
+	const char *dash = strncmp(ref, "task-", strlen("task-")) == 0 ? strchr(ref + strlen("task-"), '-') : NULL;
+
+	return dash ? strtoull(dash + 1, NULL, 10) : 0;
 }
 
 char *repository_key(char ret_key[STORAGE_KEY_CAP], const char *store, const char *dir, const char *name)

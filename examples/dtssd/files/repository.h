@@ -6,13 +6,14 @@
 #include "dtssd/files/storage.h"
 
 /*
- * The objects in the storage. A store writes only below its own identity, and reads what it lacks from the other stores.
+ * The objects in the storage. A store writes only to its own subdirectory, and reads what it lacks from the other stores.
  *
  *	STORE/blocks/HASH                     a block or a manifest
  *	STORE/sent/HASH.SENDER                an empty receipt: the block exists, and this sender knows its content
  *	STORE/refs/upload-HASH-SENDER         the hash of an upload's manifest
  *	STORE/refs/task-ID-FENCE-CREATED      the hash of the manifest of an attempt's artifacts
- *	STORE/epochs/EPOCH.PROCESS            a process that has led the store; see sweep.c
+ *	STORE/owner                           see ownership.h
+ *	STORE/epochs/EPOCH.PROCESS            a process of release 0.4 that has led the store
  *	stores/STORE                          a store that has written here
  *	members/HASH                          see members.c
  *
@@ -61,6 +62,8 @@ struct file_session {
 
 void ref_of_upload(char ret_ref[REF_CAP], const char *id);
 void ref_of_attempt(char ret_ref[REF_CAP], const struct dtss_task_view *task, uint64_t fence);
+/* Returns the fencing token in the name of a ref, or 0 if the ref is an upload. */
+uint64_t ref_fence(const char *ref);
 char *repository_key(char ret_key[STORAGE_KEY_CAP], const char *store, const char *dir, const char *name);
 void repository_protect(struct repository *r, const char *name);
 

@@ -36,40 +36,6 @@ static int count_block(void *ctx, const struct storage_object *block)
 	return check_leading(w);
 }
 
-static int visit_epoch(void *ctx, const struct storage_object *claim)
-{
-	struct sweep *w = ctx;
-
-	if (name_set_has(&w->epochs, claim->name) || strtoull(claim->name, NULL, 10) > w->epoch)
-		return problem_set(
-			&w->session->storage.problem, DTSS_E_CONFLICT,
-			"a copy of this store has used the same file storage; retire one of the two, and then "
-			"delete %s/epochs there",
-			w->session->store);
-	name_set_add(&w->epochs, claim->name);
-	return 0;
-}
-
-/*
- * After dtss store copy, two stores have one identity, and each would remove the new files of the other. A single store grants
- * each epoch once and in ascending order, so the leaders' claims reveal the second one.
- */
-static int claim_epoch(struct sweep *w)
-{
-	struct storage *storage = &w->session->storage;
-	char key[STORAGE_KEY_CAP], name[48];
-	int rc;
-
-	snprintf(name, sizeof name, "%llu.%llu", (unsigned long long)w->epoch, (unsigned long long)w->process);
-	rc = storage->ops->get(storage, repository_key(key, w->session->store, "epochs", name), NULL);
-	if (rc == DTSS_E_NOT_FOUND)
-		rc = storage->ops->put(storage, key, "", 0);
-	if (rc == 0 || rc == DTSS_E_NOSPC) /* A full storage needs its cleanup. */
-		rc = list(w, w->session->store, "epochs", visit_epoch);
-	name_set_clear(&w->epochs);
-	return rc;
-}
-
 int sweep_begin(struct sweep *w, struct file_session *s)
 {
 	struct repository *r = s->repository;
@@ -91,8 +57,7 @@ int sweep_begin(struct sweep *w, struct file_session *s)
 	if (rc != 0)
 		return rc;
 	r->bytes += w->counted - before;
-	rc = w->epoch ? claim_epoch(w) : 0;
-	rc = rc != 0 ? rc : list(w, NULL, "stores/", count_block);
+	rc = list(w, NULL, "stores/", count_block);
 	return rc != 0 ? rc : w->counted == 0;
 }
 
@@ -197,7 +162,9 @@ static int visit_foreign_ref(void *ctx, const struct storage_object *ref)
 	char key[STORAGE_KEY_CAP];
 	int rc = check_leading(w);
 
-	if (rc == 0 && !strchr(ref->name, '.') && name_set_has(&w->live, ref->name))
+	/* A copy of this store has refs with the names of running attempts, and must not replace their files. */
+	if (rc == 0 && !strchr(ref->name, '.') && name_set_has(&w->live, ref->name) &&
+	    !name_set_has(&w->running, ref->name))
 		rc = s->storage.ops->get(&s->storage, repository_key(key, s->store, "refs", ref->name), NULL);
 	if (rc == DTSS_E_NOT_FOUND)
 		rc = repository_adopt(s, ref->name);
@@ -233,8 +200,14 @@ int sweep_finish(struct sweep *w, struct file_session *s)
 	s->repository->is_collecting = 0;
 	name_set_clear(&s->repository->in_use);
 	pthread_mutex_unlock(&s->repository->lock);
+	sweep_clear(w);
+	return rc != 0 ? rc : w->adoption.code;
+}
+
+void sweep_clear(struct sweep *w)
+{
 	name_set_clear(&w->freed);
 	name_set_clear(&w->live);
+	name_set_clear(&w->running);
 	name_set_clear(&w->required);
-	return rc != 0 ? rc : w->adoption.code;
 }

@@ -13,9 +13,9 @@
  * or is kept because of its age.
  */
 struct sweep {
-	uint64_t age_ms;         /* Unused uploads and blocks are kept this long. */
-	uint64_t epoch, process; /* of the leader; epoch 0: no copy of the store uses this location. */
+	uint64_t age_ms; /* Unused uploads and blocks are kept this long. */
 	struct name_set live;
+	struct name_set running; /* the live refs that an attempt may still write */
 	/* The loop renews this time while it leads, so a suspended leader removes nothing when it wakes. 0: cancelled */
 	_Atomic uint64_t valid_ms;
 	uint64_t removed, removed_bytes;
@@ -23,9 +23,8 @@ struct sweep {
 	int64_t missing;          /* how many of them have not been found */
 
 	struct file_session *session;
-	time_t expired;        /* Objects from this time or earlier are old. */
-	struct name_set freed; /* the blocks of the removed refs */
-	struct name_set epochs;
+	time_t expired;          /* Objects from this time or earlier are old. */
+	struct name_set freed;   /* the blocks of the removed refs */
 	struct problem adoption; /* why a bundle could not be copied */
 	int64_t counted;
 };
@@ -35,5 +34,7 @@ int sweep_begin(struct sweep *w, struct file_session *s);
 void sweep_require(struct sweep *w, const char *name);
 /* Must follow in any case. */
 int sweep_finish(struct sweep *w, struct file_session *s);
+/* Frees the sets. sweep_finish() does this too. */
+void sweep_clear(struct sweep *w);
 
 #endif

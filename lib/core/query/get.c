@@ -137,6 +137,11 @@ int dtss_sched_worker_health(const struct dtss_sched *s, const char *name, struc
 	return 0;
 }
 
+uint64_t dtss_sched_fence_last(const struct dtss_sched *s)
+{
+	return s->meta.fence;
+}
+
 void dtss_sched_stats(const struct dtss_sched *s, struct dtss_stats *ret_stats)
 {
 	struct dtss_stats stats = s->stats;

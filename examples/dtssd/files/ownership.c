@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/files/ownership.h"
+
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include "common/log.h"
+#include "dtssd/files/files.h"
+
+#define RETRY_MS 10000
+#define PAUSE_MS 10
+#define SITE_BESIDE "beside-store" /* A default directory is copied or moved together with its store. */
+
+static int has_site(const char *list, const char *site)
+{
+	return memmem(list, strlen(list), site, SITE_LEN) != NULL;
+}
+
+/* Appends those of sites that the list lacks, as far as they fit. */
+static void add_sites(char *list, size_t cap, const char *sites)
+{
+	for (; strnlen(sites, SITE_LEN) == SITE_LEN; sites += SITE_LEN + (sites[SITE_LEN] != '\0'))
+		if (!has_site(list, sites) && strlen(list) + SITE_LEN + 1 < cap)
+			snprintf(list + strlen(list), SITE_LEN + 2, "%.*s\n", SITE_LEN, sites);
+}
+
+static char *directory_of_copy(char ret[STORE_NAME_CAP], const char *identity, const char *site)
+{
+	char text[STORE_NAME_CAP + SITE_LEN], hash[DIGEST_LEN + 1];
+
+	snprintf(text, sizeof text, "%.32s%.*s", identity, SITE_LEN, site);
+	snprintf(ret, STORE_NAME_CAP, "%.32s", digest_of(hash, text, strlen(text)));
+	return ret;
+}
+
+/* ---- on a thread ---- */
+
+/* These two return 1 for an object from another history. Release 0.4 leaves a claim in each epoch instead of the record. */
+static int visit_ref(void *ctx, const struct storage_object *ref)
+{
+	return ref_fence(ref->name) > ((struct ownership *)ctx)->fence;
+}
+
+static int visit_claim(void *ctx, const struct storage_object *claim)
+{
+	return strtoull(claim->name, NULL, 10) >= ((struct ownership *)ctx)->epoch;
+}
+
+/* Returns 1 if the subdirectory shows a history that this store lacks, 0 if not, or an error. */
+static int is_outdated(struct ownership *o, struct file_session *s, const char *leader)
+{
+	struct storage *storage = &s->storage;
+	char key[STORAGE_KEY_CAP];
+	int rc = o->record[0] ?
+			 strtoull(o->record, NULL, 10) >= o->epoch && strncmp(o->record, leader, strlen(leader)) != 0 :
+			 storage->ops->list(storage, repository_key(key, s->store, "epochs", ""), visit_claim, o);
+
+	if (rc == 0)
+		rc = storage->ops->list(storage, repository_key(key, s->store, "refs", ""), visit_ref, o);
+	/* A deposed leader sees the same, so this one must still lead after it has looked. */
+	for (const uint64_t seen_ms = clock_ms(); rc == 1 && o->leading_ms <= seen_ms; (void)poll(NULL, 0, PAUSE_MS))
+		if (o->leading_ms == 0)
+			return problem_set(&storage->problem, DTSS_E_AGAIN, "the leader has changed; try again");
+	return rc;
+}
+
+/* Safe to delete: the operator has chosen this store, and its own ref for the same attempt stays readable. */
+static int remove_superseded(void *ctx, const struct storage_object *own_ref)
+{
+	struct file_session *s = ctx;
+	char key[STORAGE_KEY_CAP];
+
+	if (ref_fence(own_ref->name) == 0 || strchr(own_ref->name, '.'))
+		return 0;
+	return s->storage.ops->remove(&s->storage, repository_key(key, s->store, "refs", own_ref->name));
+}
+
+static int take_over(struct ownership *o, struct file_session *s)
+{
+	char key[STORAGE_KEY_CAP], copy[STORE_NAME_CAP];
+	int rc = 0;
+
+	for (const char *site = o->sites; rc == 0 && *site; site += SITE_LEN + 1)
+		rc = s->storage.ops->list(&s->storage,
+					  repository_key(key, directory_of_copy(copy, s->store, site), "refs", ""),
+					  remove_superseded, s);
+	return rc;
+}
+
+/* Returns 1 if this store is a copy, 0 if it is the owner, or an error. key is that of the record. */
+static int is_copy(struct ownership *o, struct file_session *s, const char *key, const char *leader)
+{
+	struct storage *storage = &s->storage;
+	char mark[STORAGE_KEY_CAP] = "stores/";
+	int rc, is_listed = 0;
+
+	for (const char *site = o->own_sites; *site; site += SITE_LEN + 1)
+		is_listed |= has_site(o->record, site);
+	if (o->record[0] && !is_listed)
+		return 1;
+	/* Without a record, the original runs release 0.4 and has yet to create it. The copy then marks only itself. */
+	directory_of_copy(mark + strlen(mark), s->store, o->own_sites);
+	rc = o->record[0] ? DTSS_E_NOT_FOUND : storage->ops->get(storage, mark, NULL);
+	if (rc != DTSS_E_NOT_FOUND)
+		return rc == 0 ? 1 : rc;
+	rc = is_outdated(o, s, leader);
+	if (rc ==
+	    1) /* Safe to overwrite: a record without sites stops every cleanup. After a failure, the next check repeats it. */
+		(void)storage->ops->put(storage, o->record[0] ? key : mark, leader, strlen(leader));
+	return rc;
+}
+
+static int check_run(struct file_job *job, struct file_session *s)
+{
+	struct ownership *o = (struct ownership *)job;
+	char key[STORAGE_KEY_CAP], record[OWNER_RECORD_CAP];
+	struct text stored = { 0 };
+	int rc;
+
+	snprintf(key, sizeof key, "%s/owner", s->store);
+	rc = s->storage.ops->get(&s->storage, key, &stored);
+	snprintf(o->record, sizeof o->record, "%.*s", (int)stored.len, rc == 0 && stored.len ? stored.bytes : "");
+	text_fini(&stored);
+	if (rc != 0 && rc != DTSS_E_NOT_FOUND)
+		return rc;
+	snprintf(record, sizeof record, "%llu.%llu\n", (unsigned long long)o->epoch,
+		 (unsigned long long)o->files->process);
+	rc = o->is_taking_over ? take_over(o, s) : is_copy(o, s, key, record);
+	o->passed = rc == 0;
+	if (rc != 0)
+		return rc < 0 ? rc : 0;
+	add_sites(record, sizeof record, o->sites);
+	if (!o->is_taking_over && strchr(o->record, '\n'))
+		add_sites(record, sizeof record, strchr(o->record, '\n') + 1);
+	/* Safe to overwrite: this store is the owner. A storage that is full must still be readable and get its cleanup. */
+	rc = strcmp(record, o->record) == 0 ? 0 : s->storage.ops->put(&s->storage, key, record, strlen(record));
+	if (rc == 0) {
+		memcpy(o->record, record, sizeof record);
+		o->is_taking_over = 0;
+	}
+	return rc == DTSS_E_AGAIN ? rc : 0;
+}
+
+/* ---- on the loop ---- */
+
+/* A copy also lists the members of the original, but those are in an earlier epoch. A member that loads is in none. */
+static void list_sites(struct ownership *o)
+{
+	struct dtss_cluster cluster = { .size = sizeof cluster };
+	const struct dtss_member *self;
+	char site[SITE_LEN + 1];
+
+	snprintf(o->sites, sizeof o->sites, "%s", o->own_sites);
+	if (!o->files->server->membership || dtss_node_cluster(o->files->server->node, &cluster, &self) != 0)
+		return;
+	for (size_t i = 0; i < cluster.member_count; i++)
+		if ((cluster.members[i].epoch == o->seen_epoch || cluster.members[i].epoch == 0) &&
+		    site_of_member(site, &cluster.members[i]))
+			add_sites(o->sites, sizeof o->sites, site);
+}
+
+static int is_recorded(const struct ownership *o)
+{
+	for (const char *site = o->sites; *site; site += SITE_LEN + 1)
+		if (!has_site(o->record, site))
+			return 0;
+	return !o->is_taking_over;
+}
+
+static void check_done(struct file_job *job)
+{
+	struct ownership *o = (struct ownership *)job;
+	const int result = job->result;
+	const struct problem problem = job->problem;
+	struct file_job *waiting = o->waiting;
+
+	o->is_running = 0;
+	o->waiting = NULL;
+	o->due_ns = result == 0 && is_recorded(o) ? 0 : o->files->server->now.mono_ns + RETRY_MS * NS_PER_MS;
+	if (result == 0) {
+		o->checked_epoch = o->epoch;
+		o->is_owner = o->passed;
+		memcpy(o->directory, job->store, sizeof o->directory);
+		if (!o->is_owner)
+			directory_of_copy(o->directory, job->store, o->own_sites);
+	}
+	o->is_taking_over &= result == 0; /* The operator gets the error, and decides again. */
+	while ((job = waiting)) {
+		waiting = job->next;
+		job->result = result;
+		job->problem = problem;
+		if (result == 0)
+			ownership_run(o, job, 0);
+		else
+			job->done(job);
+	}
+}
+
+/* Returns the epoch, or 0. Until the first check of an epoch, no ref is written, so the fence of its start applies. */
+static uint64_t observe(struct ownership *o)
+{
+	const struct server *s = o->files->server;
+	const uint64_t epoch = file_service_epoch(o->files);
+
+	if (epoch && (epoch != o->seen_epoch || epoch == o->checked_epoch))
+		o->fence = dtss_sched_fence_last(dtss_node_sched(s->node));
+	o->leading_ms = epoch && epoch == o->epoch ? s->now.mono_ns / NS_PER_MS : 0;
+	return o->seen_epoch = epoch;
+}
+
+static void add_job(struct ownership *o, struct file_job *job, const char *directory)
+{
+	struct dtss_node_info info = { .size = sizeof info };
+
+	dtss_node_info(o->files->server->node, &info);
+	if (directory)
+		memcpy(job->store, directory, sizeof job->store);
+	else
+		text_hex(job->store, info.identity, sizeof info.identity);
+	file_pool_add(&o->files->pool, job);
+}
+
+static void check_start(struct ownership *o)
+{
+	o->is_running = 1;
+	o->is_taking_over &= o->epoch == o->seen_epoch; /* The order was for one epoch. */
+	o->epoch = o->seen_epoch;
+	o->leading_ms = o->files->server->now.mono_ns / NS_PER_MS;
+	list_sites(o);
+	add_job(o, &o->job, NULL);
+}
+
+void ownership_init(struct ownership *o, struct file_service *files, const char *site)
+{
+	struct stat st;
+	const int is_beside = files->is_default && (lstat(files->location, &st) != 0 || !S_ISLNK(st.st_mode));
+
+	o->job = (struct file_job){ .run = check_run, .done = check_done };
+	o->files = files;
+	snprintf(o->own_sites, sizeof o->own_sites, "%s\n%s", site, is_beside ? SITE_BESIDE "\n" : "");
+}
+
+void ownership_step(struct ownership *o)
+{
+	const uint64_t epoch = observe(o);
+
+	if (!epoch || o->is_running || (epoch == o->epoch && o->files->server->now.mono_ns < o->due_ns))
+		return;
+	list_sites(o);
+	/* A default directory is created on demand. */
+	if (epoch == o->checked_epoch ? o->is_owner && !is_recorded(o) : !o->files->is_default)
+		check_start(o);
+}
+
+void ownership_take_over(struct ownership *o)
+{
+	log_line(LOG_WARNING, "taking over the file storage %s", o->files->location);
+	o->epoch = observe(o);
+	o->is_taking_over = 1;
+}
+
+void ownership_run(struct ownership *o, struct file_job *job, int is_fresh)
+{
+	const uint64_t epoch = observe(o);
+
+	if (!epoch || (epoch == o->checked_epoch && !is_fresh)) {
+		add_job(o, job, epoch ? o->directory : NULL);
+		return;
+	}
+	job->next = o->waiting;
+	o->waiting = job;
+	if (!o->is_running)
+		check_start(o);
+}

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_FILES_OWNERSHIP_H
+#define DTSSD_FILES_OWNERSHIP_H
+
+#include "dtssd/files/pool.h"
+#include "dtssd/store/site.h"
+
+/*
+ * Decides whether this store owns the subdirectory of its identity. A copy has the same identity and may have the same bytes,
+ * so nothing in the store can prove that. The owner is the store that passes both tests:
+ *
+ *  - Its site is listed in STORE/owner. The first leader creates that record, and only an owner adds the sites of its members.
+ *  - The subdirectory holds nothing from a history that the store lacks: no later epoch, and no fencing token that it has not
+ *    granted. This exposes a backup that was put in the original's place. The record is then emptied, so the verdict lasts.
+ *
+ * Any other store is a copy. It removes nothing, and writes to a subdirectory of its own, because it grants the same fencing
+ * tokens as the original and would overwrite its refs.
+ */
+#define OWNER_SITES_MAX (4 * DTSS_MEMBERS_MAX) /* The sites that were in use least recently are dropped. */
+#define OWNER_RECORD_CAP (64 + OWNER_SITES_MAX * (SITE_LEN + 1))
+
+struct ownership {
+	struct file_job job;
+	struct file_service *files;
+	char own_sites[2 * (SITE_LEN + 1) + 1]; /* In all lists, each site is followed by a newline. */
+	_Atomic uint64_t fence;                 /* No ref of this store has a higher one. */
+	_Atomic uint64_t leading_ms; /* when the loop last saw that it leads in the check's epoch; 0: it does not */
+	uint64_t seen_epoch, checked_epoch, due_ns;
+	int is_running;
+	int is_owner;                   /* in checked_epoch */
+	char directory[STORE_NAME_CAP]; /* to which the store writes in checked_epoch */
+	struct file_job *waiting;       /* for the running check */
+
+	/* The thread has these while a check runs. */
+	uint64_t epoch;
+	int is_taking_over; /* until the record has been written */
+	int passed;
+	char sites[(DTSS_MEMBERS_MAX + 2) * (SITE_LEN + 1) + 1]; /* of the current members */
+	char record[OWNER_RECORD_CAP];                           /* "EPOCH.PROCESS\n", and the sites */
+};
+
+void ownership_init(struct ownership *o, struct file_service *files, const char *site);
+/* Call once per round. Checks the ownership when the scheduler begins to lead, and when a member has joined. */
+void ownership_step(struct ownership *o);
+/*
+ * Adds the job to the pool, with the subdirectory to which this store may write. The job first waits for a check if there has
+ * been none in this epoch, or if is_fresh is 1. If that check fails, the job is done with its problem, and does not run.
+ */
+void ownership_run(struct ownership *o, struct file_job *job, int is_fresh);
+/* Makes the next check record this store as the only owner. The scheduler must lead, and no check may be running. */
+void ownership_take_over(struct ownership *o);
+
+#endif
