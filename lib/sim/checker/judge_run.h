@@ -19,6 +19,7 @@ struct judge_run {
 	uint8_t is_busy;    /* A task is unfinished or stopping. */
 	uint8_t is_held;    /* The engine still holds a retry. */
 	uint8_t is_started; /* An unfinished task is neither blocked nor held. */
+	uint8_t is_delayed; /* It was created to wait for a backfill or a repair. */
 	uint8_t has_tasks;  /* Some are still stored. */
 	uint8_t lost_index; /* The retry of an index was removed before the run. */
 	uint8_t expired;    /* Retention has removed a task in this batch. */

@@ -51,6 +51,18 @@ static void schedule_past_task(struct sim *s, struct judge_schedule *sch, uint64
 	sch->past_task = id;
 }
 
+/* A run that waits for a backfill or a repair is delayed. Such a run, and the runs that find it unfinished, are not skipped. */
+static void schedule_regular_run(struct sim *s, struct judge_schedule *sch, uint64_t run)
+{
+	const struct sim_judge *j = &s->judge;
+
+	for (uint64_t at = 1; at <= JUDGE_AT(run); at++)
+		if (j->tasks[at].state < DTSS_TASK_SUCCEEDED && j->runs[JUDGE_AT(j->tasks[at].home)].is_delayed)
+			return;
+	if (sch->newest > sch->inherited)
+		sch->predecessor = judge_task(s, sch->newest)->run;
+}
+
 /* A task was submitted that names one as its own. */
 void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
 {
@@ -69,6 +81,9 @@ void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec
 		worker = judge_each_task(s, id, spec);
 	if (judge_task(s, id)->retry_of || judge_task(s, id)->try)
 		return; /* it did not make that one: somebody who retries an array met a task behind it */
+	s->judge.runs[JUDGE_AT(id)].is_delayed = judge_label(spec, "dtss:delayed") != NULL;
+	if (judge_task(s, id)->run && !judge_slot_by_hand(slot))
+		schedule_regular_run(s, sch, id);
 	sch->newest = id;
 	if (judge_slot_ns(slot) < 2 * SIM_PAST_SLOT_NS) {
 		judge_task(s, id)->past_ns = judge_slot_ns(slot);
@@ -157,9 +172,10 @@ static void schedule_defined(struct sim *s, struct judge_schedule *sch, const st
 			     uint32_t flags)
 {
 	struct wire_in in;
+	uint32_t overlap;
 
 	sch->edited = 1;
-	sch->subscribes = sch->runs_alone = 0;
+	sch->subscribes = sch->runs_alone = sch->awaits_runs = 0;
 	if (flags & DTSS_RECORD_DELETE)
 		return;
 	in = wire_part(r->data, r->len);
@@ -170,7 +186,9 @@ static void schedule_defined(struct sim *s, struct judge_schedule *sch, const st
 	(void)judge_skip_text(&in); /* zone */
 	(void)judge_skip_text(&in); /* except */
 	(void)wire_take(&in, 2);    /* rules and missed */
-	sch->runs_alone = wire_get8(&in) != DTSS_OVERLAP_ALLOW;
+	overlap = wire_get8(&in);
+	sch->runs_alone = overlap != DTSS_OVERLAP_ALLOW;
+	sch->awaits_runs = overlap == DTSS_OVERLAP_SKIP || overlap == DTSS_OVERLAP_QUEUE;
 	if (in.failed)
 		sim_violate(s, "S20", "a schedule's definition cannot be decoded", 0, 0);
 }
@@ -235,6 +253,20 @@ static uint64_t schedule_due(const struct judge_schedule *sch, int64_t every, ui
 	return told < least ? least : told;
 }
 
+/* S43. The queue of runs would keep such a run from starting, so the check of starts in judge_run.c cannot see it. */
+static void schedule_check_predecessor(struct sim *s, const struct judge_schedule *sch)
+{
+	if (!sch->predecessor || !sch->awaits_runs || sch->edited)
+		return;
+	for (uint64_t id = sch->predecessor; id <= s->judge.last_id; id = judge_next(&s->judge, id)) {
+		const struct judge_task *t = judge_task(s, id);
+
+		if (t->run == sch->predecessor && !t->retry_of && !t->try && t->state < DTSS_TASK_SUCCEEDED)
+			sim_violate(s, "S43", "a regular run was created before the previous run had finished", t->run,
+				    id);
+	}
+}
+
 static void schedule_settle(struct sim *s, uint32_t which)
 {
 	struct judge_schedule *sch = &s->judge.schedules[which];
@@ -259,6 +291,7 @@ static void schedule_settle(struct sim *s, uint32_t which)
 	if (sch->twice)
 		sim_violate(s, "S17", "a scheduled time got a second task", sch->twice, which);
 	judge_spans_check(s, which);
+	schedule_check_predecessor(s, sch);
 	if (now < was && sch->was.clock_ns - now <= SCHEDULE_BACK_NS)
 		sim_violate(s, "S17", "a schedule moved back in time", which, (uint64_t)(was - now));
 	if (now < was) {
@@ -302,7 +335,7 @@ void judge_schedule_settle(struct sim *s)
 		sch->now.overlapped = 0;
 		sch->was = sch->now;
 		sch->made = sch->by_hand = 0;
-		sch->again = sch->twice = 0;
+		sch->again = sch->twice = sch->predecessor = 0;
 		sch->edited = 0;
 		sch->past_task_before = sch->past_task;
 	}

@@ -49,6 +49,8 @@ struct judge_schedule {
 	uint64_t inherited;                   /* tasks up to this one may be of a removed schedule of that name */
 	int was_too_big;                      /* Some definition had more tasks than its queue can hold. */
 	int runs_alone;                       /* Its definition allows no overlap. */
+	int awaits_runs;                      /* Its overlap policy is skip or queue. */
+	uint64_t predecessor;                 /* The run before this batch's last regular run; 0: none. */
 	uint64_t twice;                       /* a task whose slot had one before; 0: none */
 	int64_t reached_ns;                   /* the highest decided_ns so far */
 	int64_t made_ns;                      /* the latest scheduled time that has got a task in this batch */
