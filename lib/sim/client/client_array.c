@@ -33,6 +33,34 @@ static uint64_t client_array_failed_index(const struct sim *s, uint64_t array)
 	return 0;
 }
 
+/*
+ * Retries the last unsuccessful index of an array that has been retried as a whole, as a user would from an outdated list.
+ * Each such index is tried once. Returns 1 if a request was sent.
+ */
+static int client_array_retry_replaced(struct sim *s, uint32_t which)
+{
+	const uint64_t array = s->clients[0].arrays[which], old = s->judge.tasks[JUDGE_AT(array)].retry_of;
+	uint64_t index = 0;
+
+	for (uint64_t id = old + 1; old && id < array; id = judge_next(&s->judge, id)) {
+		const struct judge_task *t = &s->judge.tasks[JUDGE_AT(id)];
+
+		if (t->array_of == old && t->state > DTSS_TASK_SUCCEEDED && !t->successor && !t->removed)
+			index = id;
+	}
+	if (!index || s->judge.tasks[JUDGE_AT(index)].retry_asked)
+		return 0;
+	client_ask(s, 0, ASK_ARRAY, which, index, DTSS_REQUEST_RETRY, 1);
+	return 1;
+}
+
+/* Random requests alone seldom retry an unsuccessful array as a whole, so a pointless release does that too. */
+static int client_array_is_retryable(const struct sim *s, uint64_t array)
+{
+	return s->judge.tasks[JUDGE_AT(array)].state > DTSS_TASK_SUCCEEDED &&
+	       JUDGE_AT(s->judge.last_id) < SIM_RETRIED_MAX;
+}
+
 /* Returns 1 once there is a job that can list the items. Its client must not remove it. */
 static int client_array_has_source(struct sim_client *c)
 {
@@ -60,6 +88,9 @@ void client_array_turn(struct sim *s)
 	}
 	if (which == SIM_ARRAYS - 1 && !c->array_lead)
 		c->array_lead = c->arrays[0]; /* that stays, for its key stands for it */
+	for (uint32_t i = 0; i < SIM_ARRAYS && JUDGE_AT(s->judge.last_id) < SIM_RETRIED_MAX; i++)
+		if (client_array_retry_replaced(s, i))
+			return;
 	if (c->arrays[which])
 		verb = verbs[sim_choose(s, sizeof verbs / sizeof *verbs)];
 	if (verb == DTSS_REQUEST_RETRY && JUDGE_AT(s->judge.last_id) >= SIM_RETRIED_MAX)
@@ -68,6 +99,8 @@ void client_array_turn(struct sim *s)
 		failed = client_array_failed_index(s, c->arrays[which]);
 	if (failed)
 		client_ask(s, 0, ASK_ARRAY, which, failed, DTSS_REQUEST_RETRY, 1);
+	else if (verb == DTSS_REQUEST_RELEASE && client_array_is_retryable(s, c->arrays[which]))
+		client_ask(s, 0, ASK_ARRAY, which, c->arrays[which], DTSS_REQUEST_RETRY, 0);
 	else if (verb == DTSS_REQUEST_RETRY && sim_choose(s, 2)) /* one index of it, if there is one */
 		client_ask(s, 0, ASK_ARRAY, which, c->arrays[which] + 1 + sim_choose(s, 8), verb, 1);
 	else if (verb == DTSS_REQUEST_RETRY && c->array_turns % 3 == 0)
