@@ -142,4 +142,8 @@
 #define STOP_REPORT_MS 15000 /* after the grace: to tell the scheduler, then the agent ends without */
 #define STOP_NOW_MS 2000     /* likewise after a second signal */
 
+#define DOUBT_SIGNAL_MS 2000  /* after SIGTERM has killed a task, for a shutdown to reach the agent too */
+#define DOUBT_HANDLER_MS 300  /* likewise after any failure of a task that handles SIGTERM, which is usually real */
+#define GRACE_LOOK_MS_MAX 250 /* between two searches for processes that are using their grace period */
+
 #endif

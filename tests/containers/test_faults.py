@@ -182,3 +182,23 @@ def test_an_agent_that_shuts_down_returns_its_tasks_and_removes_their_containers
     stop(cluster.agents.pop("a"))
     wait_removed(engine)
     assert [a["cause"] for a in cluster.api("GET", f"tasks/{task}")["attempts"]] == ["released"]
+
+
+def test_a_task_that_a_shutdown_reaches_before_its_agent_is_returned(cluster, engine):
+    task = start_waiting_task(cluster)
+    init = only_container(engine)["State"]["Pid"]
+    command = int(Path(f"/proc/{init}/task/{init}/children").read_text())
+    os.kill(command, signal.SIGTERM)
+    wait_for(lambda: not Path(f"/proc/{command}").exists(), "the exit of the command")
+    stop(cluster.agents.pop("a"))
+    assert [a["cause"] for a in cluster.api("GET", f"tasks/{task}")["attempts"]] == ["released"]
+
+
+def test_the_grace_period_covers_all_processes_of_a_container(new_cluster, engine):
+    cluster = new_cluster()
+    cluster.start_agent("a", "--container-engine", engine.url, "--grace", "600")
+    task = start_task(cluster, """sh -c 'trap "sleep 1; echo saved; exit" TERM; echo ready; sleep 600 & wait'; true""")
+    wait_output(cluster, task, "ready")
+    cluster.dtss("cancel", task)
+    wait_output(cluster, task, "saved")
+    wait_removed(engine)

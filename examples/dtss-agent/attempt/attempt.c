@@ -196,6 +196,8 @@ void attempt_stop(struct attempts *all, uint64_t fence, int force)
 	a->interrupted |= a->state < ATTEMPT_CLEARING && !attempt_has_exited(a);
 	if (a->state == ATTEMPT_INTENDED)
 		return;
+	a->look_ns = a->grace_look_ms = 0;
+	all->at_once = 1;
 	if (force)
 		(void)attempt_kill(all, a, 0); /* repeated until its first process has ended */
 	else if (kin_signal(&a->kin, attempt_scope(all, a), SIGTERM) == -1)
@@ -215,6 +217,25 @@ static int attempt_out_of_memory(const struct attempt *a)
 	return killed && !a->stop && !a->kin.limited[CGROUP_MEMORY][0] && machine_oom_kills() > a->oom_kills;
 }
 
+/* Returns 1 if processes that outlive the first one may be handling SIGTERM, and so must not be killed yet. */
+static int attempt_has_grace(const struct attempt *a)
+{
+	return a->kin.pid && !a->container && a->stop < 2 && (a->interrupted || a->doubt_ns);
+}
+
+static void attempt_exited(struct attempt *a, const siginfo_t *info, uint64_t now_ns)
+{
+	if (info->si_code == CLD_EXITED)
+		a->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = info->si_status };
+	else
+		a->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)info->si_status };
+	if (attempt_out_of_memory(a))
+		a->outcome.cause = DTSS_CAUSE_OOM;
+	if (info->si_status != 0)
+		attempt_note_handler(a);
+	attempt_doubt_failure(a, now_ns);
+}
+
 int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t *info)
 {
 	struct attempt *a = all->first;
@@ -224,23 +245,18 @@ int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t 
 		a = a->next;
 	if (!a)
 		return 0;
-	(void)kill(-a->kin.pid, SIGKILL);
+	if (a->state == ATTEMPT_STARTING)
+		attempt_exec(all, a, now);
+	if (a->outcome.cause == DTSS_CAUSE_NONE)
+		attempt_exited(a, info, now.mono_ns);
+	if (!attempt_has_grace(a)) /* Safe to kill: the group's number is that of our child, which is not reaped yet. */
+		(void)kill(-a->kin.pid, SIGKILL);
 	if (wait4(a->kin.pid, NULL, WNOHANG, &reaped) > 0)
 		usage_reaped(&a->usage, &reaped);
 	close(a->pidfd);
 	a->pidfd = -1;
-	if (a->state == ATTEMPT_STARTING)
-		attempt_exec(all, a, now);
 	a->state = ATTEMPT_CLEARING;
 	a->look_ns = a->clearing_ns = now.mono_ns;
-	if (a->outcome.cause != DTSS_CAUSE_NONE)
-		return 1;
-	if (info->si_code == CLD_EXITED)
-		a->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = info->si_status };
-	else
-		a->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)info->si_status };
-	if (attempt_out_of_memory(a))
-		a->outcome.cause = DTSS_CAUSE_OOM;
 	return 1;
 }
 
@@ -262,11 +278,27 @@ static void attempt_collect(struct attempts *all, struct attempt *a, struct dtss
 		stream_end(&a->streams[i], now.mono_ns);
 }
 
+/* Returns 1 while a process is using its grace period. The engine ends that period with a forced STOP. */
+static int attempt_lingers(const struct attempts *all, struct attempt *a, uint64_t now_ns)
+{
+	const uint64_t pause_ms = a->grace_look_ms ? 2 * a->grace_look_ms : KILL_AGAIN_MS;
+
+	if (!attempt_has_grace(a) || cgroup_empty(a->kin.cgroup) || kin_signal(&a->kin, attempt_scope(all, a), 0) == 0)
+		return 0;
+	a->grace_look_ms = pause_ms < GRACE_LOOK_MS_MAX ? pause_ms : GRACE_LOOK_MS_MAX;
+	a->look_ns = now_ns + a->grace_look_ms * NS_PER_MS;
+	a->clearing_ns = now_ns;
+	return 1;
+}
+
 static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_time now)
 {
-	int living = a->kin.pid || a->container ? attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS) : 0;
+	int living;
 
 	dtss_agent_work_done(all->engine, a->kin.fence);
+	if (attempt_lingers(all, a, now.mono_ns))
+		return;
+	living = a->kin.pid || a->container ? attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS) : 0;
 	if (living == 0)
 		attempt_measure(a);
 	if (living == 0 && kin_remove_groups(&a->kin) < 0)
@@ -309,10 +341,11 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 	for (int i = 0; i < 2; i++)
 		if (a->streams[i].ready)
 			stream_read(&a->streams[i], all->dir, 0);
+	attempt_doubt_step(all, a, now.mono_ns, &again);
 	if (a->state == ATTEMPT_CLEARING &&
 	    (now.mono_ns >= a->look_ns || (a->container && a->container->control.ready)))
 		attempt_clear(all, a, now);
-	if ((a->stop == 2 && attempt_alive(a)) || a->state == ATTEMPT_CLEARING)
+	if (((a->stop == 2 && attempt_alive(a)) || a->state == ATTEMPT_CLEARING) && a->look_ns < again)
 		again = a->look_ns;
 	if (a->state == ATTEMPT_RUNNING && !a->container)
 		attempt_sample(a, now.mono_ns, &again);
@@ -334,7 +367,7 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 			     (!attempt_began(a) && a->streams[i].size == 0);
 	if (a->state == ATTEMPT_DELIVERING)
 		delivered &= result_step(&a->result, all->client, a->log_path, now.mono_ns, &again);
-	if (a->state == ATTEMPT_DELIVERING && delivered)
+	if (a->state == ATTEMPT_DELIVERING && delivered && !a->doubt_ns)
 		attempt_deliver(all, a, now);
 	return again;
 }

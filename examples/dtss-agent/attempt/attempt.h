@@ -75,13 +75,16 @@ struct attempt {
 	struct dtss_outcome outcome;
 	uint64_t oom_kills; /* of the whole machine, when it was started */
 	char detail[DTSS_DETAIL_LEN_MAX + 1];
-	int remarked;         /* it says all that there is to say */
-	uint64_t look_ns;     /* when to look again whether all are gone */
-	uint64_t clearing_ns; /* since when */
-	char *here;           /* the caller's directory; NULL: it has none, or was given another */
-	int here_err;         /* why it does not run there; 0: it does */
-	char *cwd;            /* where it runs else */
-	char *dir;            /* its own directory; NULL: it was given another */
+	int remarked;           /* it says all that there is to say */
+	uint64_t look_ns;       /* when to look again whether all are gone */
+	uint64_t clearing_ns;   /* since when */
+	uint64_t grace_look_ms; /* the current pause between searches for processes in their grace period */
+	uint64_t doubt_ns;      /* until then, a shutdown of the agent excuses the failure; 0: the outcome is final */
+	int handles_sigterm;    /* 1: the first process was seen to catch, block or ignore SIGTERM */
+	char *here;             /* the caller's directory; NULL: it has none, or was given another */
+	int here_err;           /* why it does not run there; 0: it does */
+	char *cwd;              /* where it runs else */
+	char *dir;              /* its own directory; NULL: it was given another */
 	char log_path[512];
 	char input_path[512];
 	char heritage_path[512];
@@ -97,7 +100,8 @@ struct attempts {
 	struct journal *journal;
 	struct capacity *capacity;
 	const struct gpus *gpus;
-	int detects_gpus; /* 1: nvidia-smi is running, and must not be taken for a process of a task. */
+	int detects_gpus;     /* 1: nvidia-smi is running, and must not be taken for a process of a task. */
+	int is_shutting_down; /* 1: the agent has received SIGTERM or SIGINT. */
 	const struct cgroup_home *cgroups;
 	const struct enforcer *enforcer;
 	const struct accounts *accounts;
@@ -138,6 +142,14 @@ void attempt_container_step(struct attempts *all, struct attempt *a, struct dtss
 void attempt_sample(struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns);
 /* Completes the usage and detects an exceeded memory limit. Call it when no process is left, while the groups exist. */
 void attempt_measure(struct attempt *a);
+/* attempt_shutdown.c: updates handles_sigterm. Call it before the first process is reaped. */
+void attempt_note_handler(struct attempt *a);
+/* Sets doubt_ns if the outcome, which has just become known, is a failure that a shutdown could have caused. */
+void attempt_doubt_failure(struct attempt *a, uint64_t now_ns);
+/* Releases such an attempt if the agent is shutting down. Otherwise it clears doubt_ns, or lowers *ret_again_ns to it. */
+void attempt_doubt_step(const struct attempts *all, struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns);
+/* Records that the agent has been told to shut down. */
+void attempts_shut_down(struct attempts *all);
 /* attempt_end.c: tells the engine how it ended. */
 void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time now);
 /* Appends to the outcome's message. */

@@ -26,6 +26,7 @@ struct proc {
 	char has_env; /* it has a nonempty environment, or exec is still setting one up */
 	char agent;   /* 1: an agent, 2: a guard, 3: dtss-init */
 	char member;
+	char handles_sigterm;
 };
 
 struct proc_table {
@@ -51,6 +52,9 @@ enum {
 	STAT_START = 22,
 	STAT_MEMORY = 23,
 	STAT_CODE = 26, /* the address of the program, which exec sets after the environment */
+	STAT_BLOCKED = 32,
+	STAT_IGNORED = 33,
+	STAT_CAUGHT = 34,
 	STAT_ENV_START = 50,
 	STAT_ENV_END = 51
 };
@@ -79,6 +83,8 @@ static int proc_stat(pid_t pid, struct proc *ret_proc)
 		.dead = strchr("ZX", close_paren[2]) && field[STAT_THREADS] <= 1,
 		.has_env = field[STAT_MEMORY] > 0 &&
 			   (field[STAT_CODE] == 0 || field[STAT_ENV_END] > field[STAT_ENV_START]),
+		.handles_sigterm =
+			((field[STAT_BLOCKED] | field[STAT_IGNORED] | field[STAT_CAUGHT]) & 1u << (SIGTERM - 1)) != 0,
 	};
 	if (strcmp(open_paren + 1, KIN_AGENT_NAME) == 0)
 		ret_proc->agent = 1;
@@ -94,6 +100,13 @@ uint64_t kin_start_of(pid_t pid)
 	struct proc proc;
 
 	return proc_stat(pid, &proc) == 0 ? proc.start : 0;
+}
+
+int kin_handles_sigterm(pid_t pid)
+{
+	struct proc proc;
+
+	return proc_stat(pid, &proc) == 0 && proc.handles_sigterm;
 }
 
 uint64_t kin_tick(void)

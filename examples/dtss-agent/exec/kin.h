@@ -51,6 +51,8 @@ int kin_kill(const struct kin *kin, enum kin_scope scope, uint64_t waited_ms);
 int kin_remove_groups(const struct kin *kin);
 /* When the process started; 0: there is none. */
 uint64_t kin_start_of(pid_t pid);
+/* Returns 1 if the process, which may be a zombie, catches, blocks or ignores SIGTERM. */
+int kin_handles_sigterm(pid_t pid);
 /* Returns the current time, in the unit of a start time. */
 uint64_t kin_tick(void);
 /* A faster kin_start_of() for a child that was created after kin_tick() returned tick. */

@@ -253,6 +253,8 @@ static void attempt_transfer(struct attempt *a, const struct attempts *all, stru
 	STATE_NUMBER(s, "is_silent", a->is_silent);
 	STATE_NUMBER(s, "remarked", a->remarked);
 	STATE_NUMBER(s, "clearing_ns", a->clearing_ns);
+	STATE_NUMBER(s, "doubt_ns", a->doubt_ns);
+	STATE_NUMBER(s, "handles_sigterm", a->handles_sigterm);
 	STATE_NUMBER(s, "oom_kills", a->oom_kills);
 	STATE_NUMBER(s, "memory_limit", a->limits[CGROUP_MEMORY]);
 	state_descriptor(s, "pidfd", &a->pidfd);

@@ -199,6 +199,135 @@ START_TEST(a_second_signal_gives_back_what_ignores_sigterm)
 }
 END_TEST
 
+/* The script runs in the cluster's directory. */
+static uint64_t submit_script(const struct cluster *c, const char *script, int timeout_ms)
+{
+	json_t *task = json_pack("{s:[sss] s:s}", "argv", "sh", "-c", script, "cwd", c->dir);
+
+	if (timeout_ms)
+		json_object_set_new(task, "timeout_ms", json_integer(timeout_ms));
+	return cluster_submit(c, task);
+}
+
+static pid_t pid_in(const struct cluster *c, const char *name)
+{
+	char path[128], text[16] = "";
+
+	cluster_file_appears(c, name);
+	cluster_path(c, name, path);
+	ck_assert_int_gt(readlink(path, text, sizeof text - 1), 0);
+	return (pid_t)strtol(text, NULL, 10);
+}
+
+/* A task's first attempt publishes its PID as a link, and waits. Its second attempt succeeds. */
+#define FIRST_ATTEMPT(name) "[ $DTSS_ATTEMPT = 1 ] || exit 0; touch $$; ln -s $$ " name "; "
+
+static const char *const interrupted[] = {
+	FIRST_ATTEMPT("0") "exec sleep 1000",
+	"trap 'exit 3' TERM; " FIRST_ATTEMPT("1") "while :; do sleep 0.1; done",
+	"trap 'sleep 1; exit 4' TERM; " FIRST_ATTEMPT("2") "while :; do sleep 0.1; done",
+};
+#define INTERRUPTED (sizeof interrupted / sizeof interrupted[0])
+
+/* In the first run, the agent gets its signal before the tasks. In the second, it has already reaped two of them. */
+START_TEST(a_shutdown_that_signals_everything_fails_no_task)
+{
+	pid_t agent, tasks[INTERRUPTED];
+	struct cluster c;
+
+	cluster_open(&c, NULL);
+	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--grace", "60", NULL);
+	for (size_t i = 0; i < INTERRUPTED; i++) {
+		ck_assert_uint_eq(submit_script(&c, interrupted[i], 0), i + 1);
+		tasks[i] = pid_in(&c, (char[]){ (char)('0' + i), 0 });
+	}
+	cluster_tasks(&c, "state=running", INTERRUPTED);
+	if (_i == 0) {
+		ck_assert_int_eq(kill(c.scheduler, SIGTERM), 0);
+		ck_assert_int_eq(kill(agent, SIGTERM), 0);
+	}
+	for (size_t i = 0; i < INTERRUPTED; i++) {
+		ck_assert_int_eq(kill(-tasks[i], SIGTERM), 0);
+		while (_i == 1 && i < 2 && kill(tasks[i], 0) == 0)
+			usleep(1000);
+	}
+	if (_i == 1) {
+		ck_assert_int_eq(kill(agent, SIGTERM), 0);
+		ck_assert_int_eq(kill(c.scheduler, SIGTERM), 0);
+	}
+	ck_assert_int_eq(cluster_wait(&c, c.scheduler), 0);
+	ck_assert_int_eq(cluster_wait(&c, agent), 0);
+	cluster_scheduler_start(&c);
+	(void)cluster_agent(&c, CLUSTER_SAME, "one", NULL);
+	for (uint64_t id = 1; id <= INTERRUPTED; id++) {
+		json_t *task = cluster_until(&c, id, "end"),
+		       *first = json_array_get(json_object_get(task, "attempts"), 0);
+
+		ck_assert_str_eq(cluster_text(task, "state"), "succeeded");
+		ck_assert_str_eq(cluster_text(first, "cause"), "released");
+		ck_assert_ptr_nonnull(strstr(cluster_text(first, "detail"), "interrupted by a shutdown"));
+		ck_assert_int_eq(cluster_number(task, "failed_count") + cluster_number(task, "lost_count"), 0);
+		json_decref(task);
+	}
+	cluster_close(&c);
+}
+END_TEST
+
+/* The failure waits for a shutdown that does not come. The timeout does not run meanwhile. */
+START_TEST(a_task_that_terminates_itself_fails)
+{
+	struct cluster c;
+	uint64_t id;
+	json_t *task;
+
+	open_with_agent(&c, CLUSTER_SAME);
+	id = submit_script(&c, "sleep 1000 & kill -TERM $$", 1900);
+	task = cluster_until(&c, id, "failed");
+	ck_assert_str_eq(cluster_text(task, "cause"), "signal");
+	ck_assert_int_eq(cluster_number(task, "signal"), SIGTERM);
+	ck_assert_uint_eq(json_array_size(json_object_get(task, "attempts")), 1);
+	json_decref(task);
+	cluster_close(&c);
+}
+END_TEST
+
+/* The shell dies at once, while its child needs a second to save its state. */
+START_TEST(the_grace_period_covers_all_processes)
+{
+	struct cluster c;
+	char saved[128];
+	pid_t agent;
+
+	cluster_open_for(&c, _i);
+	agent = cluster_agent(&c, (enum cluster_rights)_i, "one", "--grace", "600", NULL);
+	cluster_path(&c, "saved", saved);
+	(void)submit_script(
+		&c, "sh -c 'trap \"sleep 1; touch saved; exit\" TERM; touch ready; while :; do sleep 0.1; done'; true",
+		0);
+	cluster_file_appears(&c, "ready");
+	json_decref(cluster_call(&c, "POST", "/api/v2/tasks/1/cancel", NULL, NULL));
+	cluster_file_appears(&c, "saved");
+	cluster_kill(&c, agent,
+		     SIGTERM); /* The attempt ends with its last process, long before the grace period does. */
+	cluster_close(&c);
+}
+END_TEST
+
+START_TEST(a_child_that_ignores_sigterm_is_killed_after_the_grace_period)
+{
+	struct cluster c;
+	char script[256];
+
+	open_with_agent(&c, _i);
+	snprintf(script, sizeof script, "%s deaf touch ready sleep 1000; true", c.probe);
+	(void)submit_script(&c, script, 0);
+	cluster_file_appears(&c, "ready");
+	json_decref(cluster_call(&c, "POST", "/api/v2/tasks/1/cancel", NULL, NULL));
+	cluster_no_strays(&c);
+	cluster_close(&c);
+}
+END_TEST
+
 Suite *suite_story_agent_stop(void)
 {
 	Suite *suite = suite_create("story/agent_stop");
@@ -212,6 +341,13 @@ Suite *suite_story_agent_stop(void)
 	tcase_add_test(tcase, sigterm_gives_back_what_does_not_finish);
 	tcase_add_test(tcase, a_second_signal_is_at_once);
 	tcase_add_test(tcase, a_second_signal_gives_back_what_ignores_sigterm);
+	suite_add_tcase(suite, tcase);
+	tcase = tcase_create("signals");
+	tcase_add_loop_test(tcase, a_shutdown_that_signals_everything_fails_no_task, 0, 2);
+	tcase_add_test(tcase, a_task_that_terminates_itself_fails);
+	tcase_add_loop_test(tcase, the_grace_period_covers_all_processes, CLUSTER_SAME, CLUSTER_RIGHTS);
+	tcase_add_loop_test(tcase, a_child_that_ignores_sigterm_is_killed_after_the_grace_period, CLUSTER_SAME,
+			    CLUSTER_RIGHTS);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -118,6 +118,23 @@ START_TEST(one_command_starts_and_one_ends_and_nothing_is_held_open)
 }
 END_TEST
 
+START_TEST(a_task_runs_again_after_a_shutdown_has_signalled_all_processes)
+{
+	char script[256];
+
+	shell(UP " && dtss submit -- sh -c '[ $DTSS_ATTEMPT = 1 ] || exit 0; echo $$ >pid; exec sleep 1000' && "
+		 "until [ -s pid ]; do sleep 0.02; done",
+	      0);
+	snprintf(script, sizeof script, "kill $(cat pid) %d %d", (int)service_pid(&home.scheduler),
+		 (int)service_pid(&home.agent));
+	shell(script, 0);
+	while (service_pid(&home.scheduler) + service_pid(&home.agent) != 0)
+		usleep(10000);
+	shell(UP " && dtss wait 1", 0);
+	cli_free(&run);
+}
+END_TEST
+
 START_TEST(a_scheduled_task_finds_the_scheduler_that_runs_it)
 {
 	/* The test keeps a task without the variable from contacting the default address. */
@@ -300,6 +317,7 @@ Suite *suite_story_cli_up(void)
 	Suite *s = suite_create("story/cli_up");
 
 	add(s, "once", one_command_starts_and_one_ends_and_nothing_is_held_open);
+	add(s, "shutdown", a_task_runs_again_after_a_shutdown_has_signalled_all_processes);
 	add(s, "nested", a_scheduled_task_finds_the_scheduler_that_runs_it);
 	add(s, "restore", its_address_stands_for_its_store_after_it_has_stopped);
 	add(s, "again", called_again_or_at_the_same_time_it_starts_one_of_each);

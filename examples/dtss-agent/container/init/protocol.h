@@ -14,7 +14,7 @@
  *	  ◄──────────────── connects ───────────────────
  *	  ── INIT_RUN with INIT_FDS descriptors ───────►
  *	  ◄──────── INIT_STARTED, or a failure ─────────
- *	  ── INIT_TERMINATE ───────────────────────────►  sends SIGTERM to all processes
+ *	  ── INIT_TERMINATE ───────────────────────────►  sends SIGTERM to all processes, and waits for all
  *	  ◄──────────────── INIT_EXITED ────────────────  then exits, and the kernel kills the remaining processes
  *
  * dtss-init also exits when the connection closes, so no task outlives its agent. After SIGUSR2 the agent can be newer than a

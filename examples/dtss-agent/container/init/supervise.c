@@ -259,22 +259,36 @@ static void report_exit(int agent, struct usage usage, int out_of_memory, int st
 	report(agent, INIT_EXITED, status);
 }
 
-/* Returns 1 and the status if the task's first process has exited. Orphans are reaped too. */
-static int take_signal(int agent, int signals, pid_t child, int *ret_status)
+struct task {
+	pid_t child;     /* the first process; 0: it has exited */
+	int status;      /* of that process */
+	int is_stopping; /* SIGTERM came from outside, so the grace period lasts until all processes have exited */
+};
+
+/* Returns 1 if the task has ended. Orphans are reaped too. */
+static int take_signal(int agent, int signals, struct task *task)
 {
 	struct signalfd_siginfo info;
+	int status;
 	pid_t pid;
 
 	if (read(signals, &info, sizeof info) != sizeof info)
 		return 0;
-	while ((pid = waitpid(-1, ret_status, WNOHANG)) > 0)
-		if (pid == child)
-			return 1;
-	if (info.ssi_signo == SIGTERM && info.ssi_pid == 0)
+	if (info.ssi_signo == SIGTERM &&
+	    info.ssi_pid == 0) { /* A shutdown may have killed the first process already. */
 		report(agent, INIT_INTERRUPTED, 0);
-	if (info.ssi_signo != SIGCHLD)
-		(void)kill(info.ssi_signo == SIGTERM ? -1 : child, (int)info.ssi_signo);
-	return 0;
+		task->is_stopping = 1;
+	}
+	/* Safe to kill: this PID namespace has only the task's processes, and the first one is not reaped yet. */
+	if (info.ssi_signo == SIGTERM || (info.ssi_signo != SIGCHLD && task->child))
+		(void)kill(info.ssi_signo == SIGTERM ? -1 : task->child, (int)info.ssi_signo);
+	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+		if (pid == task->child) {
+			task->child = 0;
+			task->status = status;
+		}
+	}
+	return !task->child && (!task->is_stopping || pid < 0);
 }
 
 static int supervise(int agent, int signals, pid_t child, unsigned long long earlier_oom_kills)
@@ -282,8 +296,8 @@ static int supervise(int agent, int signals, pid_t child, unsigned long long ear
 	struct pollfd fds[] = { { .fd = agent, .events = POLLIN }, { .fd = signals, .events = POLLIN } };
 	struct usage usage = { 0 };
 	time_t sampled = time(NULL);
+	struct task task = { .child = child };
 	char request;
-	int status;
 
 	for (;;) {
 		if (poll(fds, 2, USAGE_SAMPLE_MS_MAX) < 0)
@@ -293,16 +307,17 @@ static int supervise(int agent, int signals, pid_t child, unsigned long long ear
 			sample(&usage);
 			report_usage(agent, usage, MSG_DONTWAIT);
 		}
-		if (fds[1].revents && take_signal(agent, signals, child, &status))
+		if (fds[1].revents && take_signal(agent, signals, &task))
 			break;
 		if (!fds[0].revents)
 			continue;
 		if (recv(agent, &request, 1, 0) != 1)
 			return EXIT_SIGNAL + SIGKILL;
-		(void)kill(-1, SIGTERM);
+		task.is_stopping = 1;
+		(void)kill(-1, SIGTERM); /* Safe to kill: this PID namespace has only the task's processes. */
 	}
-	report_exit(agent, usage, oom_kills() > earlier_oom_kills, status);
-	return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_SIGNAL + WTERMSIG(status);
+	report_exit(agent, usage, oom_kills() > earlier_oom_kills, task.status);
+	return WIFEXITED(task.status) ? WEXITSTATUS(task.status) : EXIT_SIGNAL + WTERMSIG(task.status);
 }
 
 int init_supervise(void)
