@@ -103,11 +103,12 @@ enum place_use place_use(const struct dtss_task_spec *spec)
 {
 	const struct place theirs = { spec->here_boot, spec->here_host };
 	struct place ours = { 0, 0 };
+	int rc;
 
 	if (is_scheduled(spec) && spec->here_env == place_machine())
 		return PLACE_REQUIRED;
-	if (place_of(spec->here, &ours) != 0)
-		return PLACE_MISSING;
+	if ((rc = place_of(spec->here, &ours)) != 0) /* In an empty directory, a backup or a sync would destroy data. */
+		return rc != -EACCES && submitted_on_this_machine(spec) ? PLACE_GONE : PLACE_MISSING;
 	if (is_scheduled(spec) && spec->here_env == 0) /* Release 0.2 stored no fingerprint, so the path has to do. */
 		return PLACE_PREFERRED;
 	return place_same(&theirs, &ours) || submitted_on_this_machine(spec) ? PLACE_PREFERRED : PLACE_MISSING;

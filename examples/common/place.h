@@ -18,12 +18,13 @@ struct place {
 int place_of(const char *path, struct place *ret_place);
 int place_same(const struct place *a, const struct place *b);
 
-/* Returns the fingerprint of this machine, which survives reboots. A schedule carries it in here_env. */
+/* Returns the fingerprint of this machine, which survives reboots. A task without a saved environment carries it in here_env. */
 uint64_t place_machine(void);
 
 /* How an agent treats the submitter's directory. */
 enum place_use {
 	PLACE_MISSING,   /* This worker does not have it. */
+	PLACE_GONE,      /* This is the submitter's machine, but the directory is no longer there. */
 	PLACE_PREFERRED, /* The task runs there if it may enter it. */
 	PLACE_REQUIRED   /* The task runs there or fails. */
 };

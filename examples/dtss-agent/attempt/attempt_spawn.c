@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -18,15 +19,24 @@
  *	                                                     the child prepares itself
  */
 
+/* Returns 1 if the path is in the temporary directory of a task, which an agent of this work directory deletes routinely. */
+static int is_temporary(const struct attempts *all, const char *path)
+{
+	const size_t len = (size_t)(strrchr(all->dir, '/') - all->dir) + strlen("/agent-");
+
+	return strncmp(path, all->dir, len) == 0 &&
+	       fnmatch("*/[0-9]*", path + len, FNM_PATHNAME | FNM_LEADING_DIR) == 0;
+}
+
 /* The caller's directory, if it is one of ours: known by more than its name, which others may have too. */
-static int attempt_here(struct attempt *a, const struct dtss_task_spec *spec)
+static int attempt_here(struct attempt *a, const struct attempts *all, const struct dtss_task_spec *spec)
 {
 	enum place_use use;
 
 	if (!spec->here)
 		return 0;
 	use = place_use(spec);
-	if (use == PLACE_REQUIRED)
+	if (use == PLACE_REQUIRED || (use == PLACE_GONE && !is_temporary(all, spec->here)))
 		return (a->cwd = strdup(spec->here)) ? 0 : ENOMEM;
 	a->here = strdup(spec->here);
 	if (use == PLACE_PREFERRED)
@@ -109,7 +119,7 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 	if (!err && spec->cwd && spec->cwd[0])
 		err = (a->cwd = strdup(spec->cwd)) ? 0 : ENOMEM;
 	else if (!err)
-		err = attempt_here(a, spec);
+		err = attempt_here(a, all, spec);
 	attempt_name_groups(a, all, spec);
 	dtss_spec_free(spec, dtss_mem_libc());
 	return err;

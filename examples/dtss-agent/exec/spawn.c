@@ -353,8 +353,9 @@ void spawn_explain(const struct spawn_failure *failure, const struct spawn *spaw
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot switch to the task's user: %s", why);
 		break;
 	case SPAWN_CWD:
+	case SPAWN_HERE_GONE:
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cwd: cannot enter \"%s\": %s",
-			 utf8_cut(name, sizeof name, spawn->cwd), why);
+			 utf8_cut(name, sizeof name, failure->step == SPAWN_CWD ? spawn->cwd : spawn->here), why);
 		break;
 	case SPAWN_MAKE_CWD:
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot create the task's directory: %s", why);

@@ -16,7 +16,7 @@ struct spawn {
 	char **envp;
 	char **paths;           /* what to try, in order: one for a name with a slash */
 	const char *here;       /* the caller's directory; NULL: only cwd will do */
-	const char *cwd;        /* when that cannot be entered */
+	const char *cwd;        /* when the task has no permission to enter that */
 	const char *place;      /* where it finds and leaves results; NULL: it has none */
 	const char *state_home; /* XDG_STATE_HOME if it runs as the agent's user; NULL: unset */
 	const struct account *account;
@@ -54,7 +54,8 @@ enum spawn_step {
 	SPAWN_FILES = 4,
 	SPAWN_EXEC = 5,
 	SPAWN_HERE = 6, /* no failure: it goes on, in cwd */
-	SPAWN_MAKE_CWD = 7
+	SPAWN_MAKE_CWD = 7,
+	SPAWN_HERE_GONE = 8 /* the caller's directory has vanished since the agent found it */
 };
 
 /* From the specification, and the attempt's numbers. 0 or a positive errno, and what is wrong in detail. */

@@ -97,6 +97,8 @@ static void child_directory(const struct spawn *spawn, int fd)
 	if (spawn->here && chdir(spawn->here) == 0)
 		return;
 	missed.err = errno;
+	if (spawn->here && errno != EACCES)
+		child_fail(fd, SPAWN_HERE_GONE);
 	if (spawn->make_cwd) {
 		umask(0); /* The task's umask could lock it out. */
 		if (mkdir(spawn->cwd, 0700) < 0)

@@ -113,19 +113,28 @@ static int caller_owner(const struct cli *cli, char owner[DTSS_OWNER_LEN_MAX + 1
 	return rc;
 }
 
+int caller_machine(struct cli *cli)
+{
+	if (!json_object_get(cli->task, "here"))
+		return 0;
+	return caller_set(cli, "here_env", json_integer((json_int_t)place_machine()));
+}
+
 int caller_env(struct cli *cli)
 {
 	char owner[DTSS_OWNER_LEN_MAX + 1];
 	uint64_t number;
 	int rc;
 
-	if (cli->no_env || json_task_has_image(cli->task))
+	if (json_task_has_image(cli->task))
 		return 0;
+	if (cli->no_env)
+		return caller_machine(cli);
 	if (caller_owner(cli, owner) != 0)
 		return -1;
 	rc = caller_env_keep(owner[0] ? owner : NULL, &number);
 	if (rc == -E2BIG)
 		say("your environment is larger than %d bytes; the command will use the worker's environment instead",
 		    CALLER_ENV_MAX);
-	return rc == 0 ? caller_set(cli, "here_env", json_integer((json_int_t)number)) : 0; /* it can do without */
+	return rc == 0 ? caller_set(cli, "here_env", json_integer((json_int_t)number)) : caller_machine(cli);
 }

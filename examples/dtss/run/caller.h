@@ -11,5 +11,7 @@ int caller_place(struct cli *cli);
 int caller_output(struct cli *cli);
 /* Likewise, in which environment, for a worker that can look it up here. */
 int caller_env(struct cli *cli);
+/* Likewise, on which machine, for a task that has the caller's directory but no saved environment. */
+int caller_machine(struct cli *cli);
 
 #endif

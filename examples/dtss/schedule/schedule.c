@@ -7,7 +7,6 @@
 #include <unistd.h>
 #include "common/json/json_container.h"
 #include "common/json/json_schedule.h"
-#include "common/place.h"
 #include "common/zoneinfo.h"
 #include "common/step.h"
 #include "dtss/client/again.h"
@@ -270,11 +269,7 @@ static int take_zone(struct cli *cli)
 /* A schedule passes no environment, so here_env is free to tell an agent that it runs on the same machine. */
 int schedule_place(struct cli *cli)
 {
-	if (caller_place(cli) != 0)
-		return -1;
-	if (!json_object_get(cli->task, "here"))
-		return 0;
-	return json_object_set_new(cli->task, "here_env", json_integer((json_int_t)place_machine()));
+	return caller_place(cli) != 0 ? -1 : caller_machine(cli);
 }
 
 /* ---- files ---- */

@@ -78,6 +78,35 @@ START_TEST(a_directory_is_known_by_more_than_its_name)
 }
 END_TEST
 
+/* In an empty directory, the command would replace the backup with an empty one. */
+START_TEST(a_directory_that_is_gone_from_this_machine_fails_the_start)
+{
+	prints("mkdir photos; echo old >backup; top=$PWD; cd photos; "
+	       "for option in --env=A=1 --no-env; do dtss submit --hold $option -- sh -c \"ls >$top/backup\"; done; "
+	       "cd ..; mv photos pictures; dtss release 1 2 >/dev/null 2>&1",
+	       "1\n2\n");
+	for (uint64_t id = 1; id <= 2; id++) {
+		json_t *task = cluster_until(&c, id, "end");
+
+		ck_assert_str_eq(cluster_text(task, "cause"), "start_failed");
+		ck_assert_ptr_nonnull(
+			strstr(cluster_text(json_array_get(json_object_get(task, "attempts"), 0), "detail"),
+			       "/photos\": No such file or directory"));
+		json_decref(task);
+	}
+	prints("cat backup", "old\n");
+}
+END_TEST
+
+START_TEST(a_task_outlives_the_temporary_directory_in_which_it_was_submitted)
+{
+	prints("dir=$(dtss run --cwd '' -- sh -c 'dtss submit --hold -- true >/dev/null; pwd'); "
+	       "while [ -e $dir ]; do sleep 0.02; done; dtss release 2 >/dev/null 2>&1",
+	       "");
+	json_decref(cluster_until(&c, 2, "succeeded"));
+}
+END_TEST
+
 START_TEST(who_may_not_enter_it_runs_elsewhere_and_says_so)
 {
 	if (!root_available(__func__))
@@ -170,6 +199,8 @@ Suite *suite_story_cli_here(void)
 	tcase_add_test(tcase, a_command_finds_the_files_that_are_here);
 	tcase_add_test(tcase, a_directory_that_was_asked_for_must_be_there);
 	tcase_add_test(tcase, a_directory_is_known_by_more_than_its_name);
+	tcase_add_test(tcase, a_directory_that_is_gone_from_this_machine_fails_the_start);
+	tcase_add_test(tcase, a_task_outlives_the_temporary_directory_in_which_it_was_submitted);
 	tcase_add_test(tcase, who_may_not_enter_it_runs_elsewhere_and_says_so);
 	tcase_add_test(tcase, a_temporary_directory_is_created_only_when_it_is_needed);
 	tcase_add_test(tcase, a_key_is_the_same_from_everywhere);
