@@ -42,13 +42,12 @@
 #define LAST_LINE_LOOK 4096     /* of stderr: its last line is not longer, when people can read it */
 #define LAST_WORDS_MIN 16       /* bytes of it that say anything */
 #define USAGE_ROOM 32 /* bytes of an attempt's detail that its peak memory and CPU time usually take at most */
-#define STREAM_GIVE_UP_MS 90000  /* a scheduler that is back within a minute has lost no output */
-#define HERITAGE_ASKS 16         /* at a time: ten thousand are there within seconds */
-#define HERITAGE_MS_MAX 30000    /* without an answer about the tasks before it: a start is confirmed within 60 s */
-#define RESULT_GIVE_UP_MS 600000 /* likewise of a result, for the work would be done again: ten minutes */
-#define EXIT_RESULT_REFUSED 73   /* EX_CANTCREAT of sysexits.h: it succeeded, and its result was not taken */
-#define STEP_NAME_LEN_MAX 240    /* of a step, before its number: 255 with it */
-#define STEPS_CLIENTS_MAX 64     /* steps of one attempt at a time; more wait until one is done */
+#define STREAM_GIVE_UP_MS 90000 /* a scheduler that is back within a minute has lost no output */
+#define HERITAGE_ASKS 16        /* at a time: ten thousand are there within seconds */
+#define HERITAGE_MS_MAX 30000   /* without an answer about the tasks before it: a start is confirmed within 60 s */
+#define EXIT_RESULT_REFUSED 73  /* EX_CANTCREAT of sysexits.h: it succeeded, and its result was not taken */
+#define STEP_NAME_LEN_MAX 240   /* of a step, before its number: 255 with it */
+#define STEPS_CLIENTS_MAX 64    /* steps of one attempt at a time; more wait until one is done */
 #define RETRY_MS_MIN 100
 #define RETRY_MS_MAX 2000
 #define RETRY_AFTER_MS_MAX 5000 /* however much later a server wants to be asked: two such pauses leave a lease time */

@@ -163,6 +163,19 @@ def test_progress_is_condensed_and_a_late_error_keeps_its_cause(new_cluster, eng
         assert lines[-2:] == ["ab: Download complete", "Pull failed: " + "context: " * 40 + "no space [2J left"]
 
 
+@pytest.mark.parametrize("error, cause", [("dial tcp 127.0.0.1:1: connect: connection refused", "released"),
+                                          ("received unexpected HTTP status: 503 Service Unavailable", "released"),
+                                          ("write /layer: no space left on device", "rejected")])
+def test_an_outage_of_the_registry_or_a_full_disk_uses_no_retry(new_cluster, engine, registry, error, cause):
+    cluster = new_cluster()
+    registry.push(name := f"outage{len(error)}")
+    with contextlib.closing(Proxy(cluster.dir / "proxy.sock", engine)) as proxy:
+        cluster.start_agent("a", "--container-engine", proxy.url)
+        respond_to_pull(proxy, {"error": error})
+        first, _ = cluster.wait_state(submit(cluster, f"{registry.host}/{name}"), "succeeded")["attempts"]
+        assert first["cause"] == cause and first["detail"].endswith(error)
+
+
 def test_the_error_of_an_engine_that_shuts_down_does_not_fail_the_task(new_cluster, engine, registry):
     cluster = new_cluster()
     registry.push("shutdown")

@@ -41,13 +41,13 @@ static void proxy_drop(struct proxy *p, int i)
 	p->is_link[i] = 0;
 }
 
-/* A request begins on a new connection. 1: it was answered here; what more comes of it is read away. */
-static int proxy_refuse(struct proxy *p, int i)
+/* Returns 1 if the request was answered here. Without bytes, it is about to begin on a new connection. */
+static int proxy_refuse(struct proxy *p, int i, const char *bytes, size_t len)
 {
 	int mine;
 
 	(void)pthread_mutex_lock(&p->lock);
-	mine = p->left > 0;
+	mine = p->left > 0 && (p->only ? bytes && memmem(bytes, len, p->only, strlen(p->only)) : !bytes);
 	if (mine) {
 		p->left--;
 		if (p->answered < 8)
@@ -132,13 +132,17 @@ static void proxy_move(struct proxy *p, int i, int side)
 	ssize_t n;
 
 	if (side == 0 && p->fds[i][1] == -1) {
-		if (proxy_refuse(p, i))
+		if (proxy_refuse(p, i, NULL, 0))
 			p->fds[i][1] = -2;
 		else if ((p->fds[i][1] = proxy_connect(p)) < 0)
 			proxy_drop(p, i);
 		return;
 	}
 	n = read(p->fds[i][side], buf, sizeof buf);
+	if (side == 0 && n > 0 && p->fds[i][1] >= 0 && proxy_refuse(p, i, buf, (size_t)n)) {
+		proxy_forget(p, i, 1);
+		return;
+	}
 	if (proxy_swallows(p, i, buf, n > 0 ? (size_t)n : 0)) {
 		if (n <= 0)
 			proxy_forget(p, i, side);
@@ -174,7 +178,7 @@ static int proxy_look(struct proxy *p)
 
 	(void)pthread_mutex_lock(&p->lock);
 	over = p->over;
-	away = p->left > 0;
+	away = p->left > 0 && !p->only;
 	(void)pthread_mutex_unlock(&p->lock);
 	for (int i = 0; i < PROXY_PAIRS; i++)
 		if (over || (away && p->fds[i][1] >= 0))
@@ -235,7 +239,13 @@ void proxy_point(struct proxy *p, const char *url)
 
 void proxy_answer(struct proxy *p, int count, const char *answer)
 {
+	proxy_answer_to(p, NULL, count, answer);
+}
+
+void proxy_answer_to(struct proxy *p, const char *text, int count, const char *answer)
+{
 	(void)pthread_mutex_lock(&p->lock);
+	p->only = text;
 	snprintf(p->answer, sizeof p->answer, "HTTP/1.1 %s\r\nContent-Length: 5\r\nConnection: close\r\n\r\nAway\n",
 		 answer);
 	p->left = count;

@@ -34,6 +34,7 @@ struct proxy {
 	int cuts;                /* answers that still get lost */
 	const char *cut_after;   /* see proxy_cut_after(); NULL once the request has passed */
 	int doomed;              /* 1 + the index of the pair whose next response is lost; 0: none */
+	const char *only;        /* the answer is only for requests that contain this text; NULL: for all */
 	int first;               /* 1: the scheduler is to be taken for one of the first release */
 	enum proxy_links links;
 	int polls;       /* that have passed */
@@ -49,6 +50,8 @@ void proxy_point(struct proxy *p, const char *url);
 /* The next requests, so many, get this status line and these fields ("503 Away\r\nRetry-After: 1"); connections that there
  * are end. */
 void proxy_answer(struct proxy *p, int count, const char *answer);
+/* Likewise, only for requests that contain this text, which must stay valid. */
+void proxy_answer_to(struct proxy *p, const char *text, int count, const char *answer);
 /* Sooner or later so many were answered. */
 void proxy_answered(struct proxy *p, int count);
 

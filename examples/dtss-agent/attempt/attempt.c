@@ -46,9 +46,9 @@ static enum kin_scope attempt_scope(const struct attempts *all, const struct att
 
 void attempt_fail(struct attempt *a, int err, const char *detail)
 {
-	if (a->outcome.cause != DTSS_CAUSE_START_FAILED)
-		a->outcome.cause = DTSS_CAUSE_REJECTED;
-	a->outcome.err = err;
+	if (a->outcome.cause != DTSS_CAUSE_RELEASED)
+		a->outcome =
+			fault_outcome(a->outcome.cause == DTSS_CAUSE_START_FAILED ? FAULT_TASK : FAULT_WORKER, err);
 	if (detail != a->detail || !detail[0])
 		snprintf(a->detail, sizeof a->detail, "%s", detail[0] ? detail : strerror(err));
 	a->outcome.detail = a->detail;
@@ -112,7 +112,7 @@ void attempt_start(struct attempts *all, struct dtss_time now, const struct dtss
 	int err;
 
 	if (!a) {
-		struct dtss_outcome none = { .cause = DTSS_CAUSE_REJECTED, .err = ENOMEM };
+		struct dtss_outcome none = fault_outcome(FAULT_WORKER, ENOMEM);
 
 		(void)dtss_agent_ended(all->engine, now, start->fence, &none); /* it knows the fence */
 		return;
@@ -147,8 +147,8 @@ static void attempt_exec(struct attempts *all, struct attempt *a, struct dtss_ti
 	a->exec_fd = -1;
 	a->state = ATTEMPT_RUNNING;
 	if (n == sizeof failure) {
-		if (failure.step != SPAWN_CGROUP && failure.step != SPAWN_FILES && failure.step != SPAWN_MAKE_CWD)
-			a->outcome.cause = DTSS_CAUSE_START_FAILED;
+		if (failure.step == SPAWN_EXEC || failure.step == SPAWN_CWD || failure.step == SPAWN_HERE_GONE)
+			a->outcome = fault_outcome(fault_of_errno(failure.err), failure.err);
 		spawn_explain(&failure, &a->spawn, a->detail);
 		attempt_fail(a, failure.err, a->detail);
 		attempt_rejected(all, a, now);

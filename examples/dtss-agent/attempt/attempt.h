@@ -8,6 +8,7 @@
 #include "dtss-agent/capacity.h"
 #include "dtss-agent/exec/cgroup.h"
 #include "dtss-agent/exec/enforce.h"
+#include "dtss-agent/exec/fault.h"
 #include "dtss-agent/exec/usage.h"
 #include "dtss-agent/gpus.h"
 #include "dtss-agent/attempt/attempt_files.h"
@@ -154,7 +155,7 @@ void attempts_shut_down(struct attempts *all);
 void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time now);
 /* Appends to the outcome's message. */
 void attempt_remark(struct attempt *a, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* It does not start. Unless something else is known, that is not the task's fault: another worker may have more luck. */
+/* The attempt does not start. That is the worker's fault, unless the outcome has already been set with fault_outcome(). */
 void attempt_fail(struct attempt *a, int err, const char *detail);
 /* Call this after attempt_fail(). If this machine is the cause, it logs that and may reduce the offered slots. */
 void attempt_rejected(struct attempts *all, const struct attempt *a, struct dtss_time now);

@@ -121,7 +121,7 @@ int attempt_secrets(struct attempt *a, const struct attempts *all, const struct 
 	for (size_t i = 0; !err && i < spec->secret_count; i++)
 		err = add_secret(a, all, spec->queue, spec->secrets[i], &total);
 	if (err == ENOKEY)
-		a->outcome.cause = DTSS_CAUSE_START_FAILED;
+		a->outcome = fault_outcome(FAULT_TASK, err);
 	if (!err && spec->secret_count > 0)
 		err = set_secret_names(&a->spawn, spec);
 	if (!err && token)

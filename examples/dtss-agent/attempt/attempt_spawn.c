@@ -106,8 +106,8 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 		err = spawn_prepare(&a->spawn, start, spec, all->search, a->detail);
 	if (!err)
 		err = gpu_claim_init(&a->gpus, all->gpus, spec, a->detail);
-	if (err)
-		a->outcome.cause = DTSS_CAUSE_START_FAILED;
+	if (err) /* An agent of another release may be able to decode the specification. */
+		a->outcome = fault_outcome(spec ? fault_of_errno(err) : FAULT_WORKER, err);
 	else
 		err = attempt_secrets(a, all, spec, dtss_agent_token(all->engine, start->fence));
 	a->spawn.one_output = spec && spec->one_output;
@@ -268,6 +268,8 @@ static int attempt_heritage(struct attempt *a, const struct attempts *all)
 	if (err || reused >= 0)
 		return err;
 	err = heritage_give(&a->heritage, a->spawn.account, a->detail);
+	if (a->heritage.outage[0])
+		a->outcome = fault_outcome(FAULT_TRANSIENT, err);
 	if (!err)
 		reuse_note(a);
 	return err;

@@ -9,10 +9,10 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "common/away.h"
 #include "common/limits.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/exec/tree.h"
+#include "dtss-agent/net/denied.h"
 
 int heritage_init(struct heritage *h, const char *dir, uint64_t fence, const struct dtss_task_spec *spec)
 {
@@ -223,8 +223,10 @@ static int result_put(struct heritage *h, const struct heritage_ask *ask, const 
 static void ask_failed(struct heritage *h, const struct heritage_ask *ask, uint64_t now_ns)
 {
 	h->retry_ns = post_again_ns(&ask->post, &h->failures, now_ns);
-	if (now_ns - h->moved_ns > HERITAGE_MS_MAX * NS_PER_MS)
-		h->err = ETIMEDOUT;
+	if (!post_rejected(&ask->post) && now_ns - h->moved_ns <= HERITAGE_MS_MAX * NS_PER_MS)
+		return;
+	h->err = ETIMEDOUT;
+	post_explain(&ask->post, h->outage, sizeof h->outage);
 }
 
 static void ask_answered(struct heritage *h, struct heritage_ask *ask, const struct account *account, uint64_t now_ns)
@@ -237,12 +239,12 @@ static void ask_answered(struct heritage *h, struct heritage_ask *ask, const str
 		if (ask->post.artifacts[0] && part.page == 0 && part.skip == 0 && part.task != h->final_task)
 			text_add(&h->sources, (const char *)&part.task, sizeof part.task);
 		h->err = h->sources.failed ? ENOMEM : status == 200 ? result_put(h, ask, account) : 0;
+		if (h->err == EBADMSG)
+			snprintf(h->outage, sizeof h->outage, "the scheduler's response is malformed");
 		h->failures = 0;
 		h->moved_ns = now_ns;
 		h->answered++;
 		ask->open = 0;
-	} else if (status >= 400 && status < 500 && status != 401 && away_of(status) == AWAY_NOT) {
-		h->err = ESTALE; /* somebody else has the task, which we are about to hear */
 	} else {
 		ask_failed(h, ask, now_ns);
 	}
@@ -302,6 +304,6 @@ int heritage_give(struct heritage *h, const struct account *account, char detail
 		err = errno;
 	if (err)
 		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "cannot provide the results of the task's dependencies: %s",
-			 strerror(err));
+			 h->outage[0] ? h->outage : strerror(err));
 	return err;
 }

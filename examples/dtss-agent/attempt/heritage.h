@@ -44,6 +44,7 @@ struct heritage {
 	struct text sources;       /* the IDs of the dependencies that declare artifacts, as uint64_t */
 	int made;                  /* the place is there */
 	int err;                   /* why it cannot be had */
+	char outage[160];          /* why the scheduler did not provide it; "": err is of this machine */
 	int own;                   /* a descriptor of PLACE/results; -1: there is none */
 	struct heritage_ask *asks; /* HERITAGE_ASKS; NULL: it waited for none */
 	size_t parallel;           /* how many of those are used */

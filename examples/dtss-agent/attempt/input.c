@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
-#include "common/away.h"
 #include "common/limits.h"
 #include "dtss-agent/limits.h"
+#include "dtss-agent/net/denied.h"
 
 void input_init(struct input *in)
 {
@@ -73,8 +73,7 @@ void input_step(struct input *in, struct post_client *client, const char *path, 
 		input_close(in, client); /* all of it was passed on */
 		return;
 	}
-	in->over = in->post.state == POST_DONE && status >= 400 && status < 500 && status != 401 &&
-		   away_of(status) == AWAY_NOT;
+	in->over = in->post.state == POST_DONE && post_rejected(&in->post);
 	if (in->over)
 		return;
 	if (in->post.state == POST_DONE && status != 200)

@@ -3,16 +3,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "common/away.h"
 #include "common/limits.h"
 #include "common/utf8.h"
+#include "dtss-agent/exec/fault.h"
 #include "dtss-agent/limits.h"
+#include "dtss-agent/net/denied.h"
 
 void result_fini(struct result *r, struct post_client *client)
 {
@@ -27,14 +27,23 @@ static void result_refuse(struct result *r, const char *why)
 	(void)utf8_cut(r->why, sizeof r->why, why);
 }
 
+static void result_failed(struct result *r, int err)
+{
+	result_refuse(r, err == ELOOP ? "$DTSS_RESULT must be a regular file, not a link" : strerror(err));
+	if (fault_of_errno(err) == FAULT_WORKER)
+		r->state = RESULT_UNREADABLE;
+}
+
 /* Returns 1 and sets r->len if the file is valid. The owner check stops a task from linking to one of the agent's files. */
 static int result_measure(struct result *r, int fd, const struct account *account)
 {
 	struct stat st;
 
-	if (fstat(fd, &st) < 0)
-		result_refuse(r, strerror(errno));
-	else if (!S_ISREG(st.st_mode) || (account->drop && st.st_uid != account->uid))
+	if (fstat(fd, &st) < 0) {
+		result_failed(r, errno);
+		return 0;
+	}
+	if (!S_ISREG(st.st_mode) || (account->drop && st.st_uid != account->uid))
 		result_refuse(r, "$DTSS_RESULT must be a regular file owned by the task's user");
 	else if (st.st_size > DTSS_RESULT_LEN_MAX)
 		snprintf(r->why, sizeof r->why, "%lld bytes exceed the limit of %d", (long long)st.st_size,
@@ -67,7 +76,7 @@ static void result_load(struct result *r, int fd)
 	r->len = 0;
 	r->bytes = malloc(size + 1);
 	if (!r->bytes) {
-		result_refuse(r, strerror(ENOMEM));
+		result_failed(r, ENOMEM);
 		return;
 	}
 	while (r->len < size && n > 0) {
@@ -76,7 +85,7 @@ static void result_load(struct result *r, int fd)
 	}
 	r->state = RESULT_WAITING;
 	if (n < 0)
-		result_refuse(r, strerror(errno));
+		result_failed(r, errno);
 }
 
 void result_find(struct result *r, const char *place, const struct account *account, const struct secrets *secrets)
@@ -89,7 +98,7 @@ void result_find(struct result *r, const char *place, const struct account *acco
 	if (fd < 0 && errno == ENOENT)
 		return;
 	if (fd < 0) {
-		result_refuse(r, errno == ELOOP ? "$DTSS_RESULT must be a regular file, not a link" : strerror(errno));
+		result_failed(r, errno);
 		return;
 	}
 	if (result_measure(r, fd, account))
@@ -103,19 +112,13 @@ void result_find(struct result *r, const char *place, const struct account *acco
 static void result_answered(struct result *r, uint64_t now_ns)
 {
 	long status = r->post.status;
-	json_t *answer;
 
 	r->post.state = POST_IDLE;
+	post_explain(&r->post, r->why, sizeof r->why);
 	if (status >= 200 && status < 300) {
 		r->state = RESULT_TAKEN;
-	} else if (status == 409) {
-		r->state = RESULT_SUPERSEDED;
-	} else if (status >= 400 && status < 500 && status != 401 && away_of(status) == AWAY_NOT) {
-		answer = json_loadb(r->post.response ? r->post.response : "", r->post.len, 0, NULL);
-		result_refuse(r, json_is_string(json_object_get(answer, "error")) ?
-					 json_string_value(json_object_get(answer, "error")) :
-					 "the scheduler refused to store it");
-		json_decref(answer);
+	} else if (post_rejected(&r->post)) {
+		r->state = status == 409 || status == 404 ? RESULT_SUPERSEDED : RESULT_REFUSED;
 	} else {
 		r->retry_ns = post_again_ns(&r->post, &r->failures, now_ns);
 	}
@@ -129,7 +132,7 @@ int result_step(struct result *r, struct post_client *client, const char *path, 
 	if (r->state == RESULT_WAITING && r->post.state == POST_DONE)
 		result_answered(r, now_ns);
 	r->moved_ns = r->moved_ns ? r->moved_ns : now_ns;
-	if (r->state != RESULT_WAITING || now_ns >= r->moved_ns + RESULT_GIVE_UP_MS * NS_PER_MS)
+	if (r->state != RESULT_WAITING || now_ns >= r->moved_ns + DTSS_OUTAGE_MS_MAX * NS_PER_MS)
 		return 1;
 	if (r->post.state == POST_BUSY)
 		return 0;
@@ -149,13 +152,17 @@ void result_judge(struct result *r, struct dtss_outcome *outcome)
 {
 	char why[sizeof r->why];
 
+	memcpy(why, r->why, sizeof why);
 	if (r->state == RESULT_REFUSED) {
-		memcpy(why, r->why, sizeof why);
 		snprintf(r->why, sizeof r->why, "result rejected: %.100s", why);
 		outcome->exit_code = EXIT_RESULT_REFUSED;
+	} else if (r->state == RESULT_UNREADABLE) {
+		snprintf(r->why, sizeof r->why, "the command succeeded, but its result could not be read: %.100s", why);
+		*outcome = fault_outcome(FAULT_WORKER, EIO);
 	} else if (r->state == RESULT_WAITING || r->state == RESULT_SUPERSEDED) {
 		snprintf(r->why, sizeof r->why,
-			 "the command succeeded, but its result could not be delivered to the scheduler");
-		*outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED };
+			 "the command succeeded, but its result could not be delivered to the scheduler%s%s",
+			 why[0] ? ": " : "", utf8_cut((char[80]){ 0 }, 80, why));
+		*outcome = fault_outcome(FAULT_TRANSIENT, 0);
 	}
 }

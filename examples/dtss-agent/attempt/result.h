@@ -16,9 +16,17 @@
  *	                  ▲  │                ├─► refused       it has failed: nobody is to work with a part of it
  *	                  └──┘ no answer      └─► superseded    nobody wants its end any more
  *
- * Whoever does not take it would not hear of the end either, so it is given up late; and then the attempt is given back.
+ * The work is done, so the result waits for up to DTSS_OUTAGE_MS_MAX. After that, or if this machine cannot read the file
+ * (unreadable), the task returns to the scheduler.
  */
-enum result_state { RESULT_NONE = 0, RESULT_WAITING, RESULT_TAKEN, RESULT_REFUSED, RESULT_SUPERSEDED };
+enum result_state {
+	RESULT_NONE = 0,
+	RESULT_WAITING,
+	RESULT_TAKEN,
+	RESULT_REFUSED,
+	RESULT_SUPERSEDED,
+	RESULT_UNREADABLE
+};
 
 struct result {
 	enum result_state state;
@@ -28,7 +36,7 @@ struct result {
 	uint64_t retry_ns; /* not before */
 	uint64_t moved_ns; /* since when somebody should have taken it; 0: not yet */
 	uint32_t failures; /* in a row */
-	char why[128];     /* of a refusal, for people */
+	char why[160];     /* of a refusal, or of the last failure */
 };
 
 void result_fini(struct result *r, struct post_client *client);

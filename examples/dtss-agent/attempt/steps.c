@@ -10,10 +10,10 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "common/away.h"
 #include "common/limits.h"
 #include "common/unix_path.h"
 #include "dtss-agent/limits.h"
+#include "dtss-agent/net/denied.h"
 
 enum client_state {
 	CLIENT_SILENT = 0, /* it has not asked yet */
@@ -342,7 +342,7 @@ static void steps_answered(struct steps *s, uint64_t now_ns)
 				memcpy(s->book, s->post.response, s->len);
 			s->known = 1;
 		}
-	} else if (status >= 400 && status < 500 && status != 401 && away_of(status) == AWAY_NOT) {
+	} else if (post_rejected(&s->post)) {
 		s->over = status == 409 ? "this attempt has ended, so the scheduler no longer records its steps" :
 					  "the scheduler does not record steps";
 	} else {

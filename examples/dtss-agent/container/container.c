@@ -15,6 +15,8 @@
 
 #define SHOWN_MAX 64 /* bytes of a path in a message */
 
+static const struct dtss_outcome released = { .cause = DTSS_CAUSE_RELEASED };
+
 struct container *container_new(struct containers *all, struct dtss_task_spec *spec, const struct kin *kin)
 {
 	struct container *c = malloc(sizeof *c);
@@ -57,7 +59,14 @@ void container_free(struct container *c)
 	free(c);
 }
 
-void container_fail(struct container *c, enum dtss_cause cause, int err, const char *format, ...)
+void container_end_with(struct container *c, struct dtss_outcome outcome, const char *message)
+{
+	(void)utf8_cut(c->detail, sizeof c->detail, message);
+	c->outcome = outcome;
+	container_end(c);
+}
+
+void container_fail(struct container *c, enum fault fault, int err, const char *format, ...)
 {
 	char text[2 * sizeof c->detail];
 	va_list args;
@@ -65,9 +74,7 @@ void container_fail(struct container *c, enum dtss_cause cause, int err, const c
 	va_start(args, format);
 	vsnprintf(text, sizeof text, format, args);
 	va_end(args);
-	(void)utf8_cut(c->detail, sizeof c->detail, text);
-	c->outcome = (struct dtss_outcome){ .cause = cause, .err = err };
-	container_end(c);
+	container_end_with(c, fault_outcome(fault, err), text);
 }
 
 /* ---- asking the engine ---- */
@@ -132,7 +139,7 @@ static void container_explained(struct container *c, int out_of_memory, int know
 	if (out_of_memory)
 		container_ran_out_of_memory(c);
 	if (c->outcome.cause == DTSS_CAUSE_NONE) {
-		container_fail(c, DTSS_CAUSE_RELEASED, 0, "the container was killed by something other than the agent");
+		container_end_with(c, released, "the container was killed by something other than the agent");
 		return;
 	}
 	if (!known)
@@ -181,15 +188,15 @@ static void container_not_started(struct container *c, const struct init_report 
 	if (report->event == INIT_NO_EXEC || report->event == INIT_NO_DIRECTORY) {
 		memcpy(failure.interpreter, report->interpreter, sizeof failure.interpreter - 1);
 		spawn_explain(&failure, &spawn, text);
-		container_fail(c, DTSS_CAUSE_START_FAILED, failure.err, "%s", text);
+		container_fail(c, fault_of_errno(failure.err), failure.err, "%s", text);
 	} else if (report->event == INIT_NO_VOLUME && (size_t)report->value < c->volumes.count) {
 		container_fail(
-			c, DTSS_CAUSE_START_FAILED, EPERM,
+			c, FAULT_TASK, EPERM,
 			"volume \"%s\": the task's user cannot access this path in the container, or the host path has been replaced since the agent checked it",
 			utf8_cut(text, SHOWN_MAX, c->volumes.all[report->value].target));
 	} else {
-		container_fail(c, DTSS_CAUSE_START_FAILED, failure.err, "cannot set up the task in its container: %s",
-			       strerror(failure.err));
+		container_fail(c, fault_of_errno(failure.err), failure.err,
+			       "cannot set up the task in its container: %s", strerror(failure.err));
 	}
 }
 
@@ -201,8 +208,7 @@ static void container_exited(struct container *c, int status)
 		c->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)WTERMSIG(status) };
 	/* X3: a process that handles SIGTERM may exit with code 0 and leave its work unfinished. */
 	if (c->interrupted)
-		container_fail(c, DTSS_CAUSE_RELEASED, 0,
-			       "the container was stopped by something other than the agent");
+		container_end_with(c, released, "the container was stopped by something other than the agent");
 	else if (c->out_of_memory && !c->stopping)
 		container_explained(c, 1, 1);
 	else if (status == 0 || c->stopping)
@@ -253,8 +259,7 @@ void container_step(struct container *c, uint64_t now_ns, uint64_t *ret_again_ns
 int container_stop(struct container *c)
 {
 	if (c->state < CONTAINER_RUNNING) {
-		container_fail(c, DTSS_CAUSE_REJECTED, ECANCELED,
-			       "the task was stopped before its container had started");
+		container_fail(c, FAULT_WORKER, ECANCELED, "the task was stopped before its container had started");
 		c->stopping = 1;
 		return 1;
 	}

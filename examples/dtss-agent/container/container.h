@@ -6,6 +6,7 @@
 #include "dtss-agent/container/control.h"
 #include "dtss-agent/container/image_user.h"
 #include "dtss-agent/container/pull.h"
+#include "dtss-agent/exec/fault.h"
 
 /*
  * The container of one attempt. The engine is needed only to start it, to explain a failure and to remove it:
@@ -87,8 +88,10 @@ int container_kill(struct container *c);
 /* Shared by container.c and container_start.c. */
 
 void container_start_step(struct container *c, uint64_t now_ns, uint64_t *ret_again_ns);
-/* Ends the container with this cause and an error message. */
-void container_fail(struct container *c, enum dtss_cause cause, int err, const char *format, ...)
+/* Ends the container with this outcome and message. */
+void container_end_with(struct container *c, struct dtss_outcome outcome, const char *message);
+/* Likewise, for an error of this class that keeps the command from starting. */
+void container_fail(struct container *c, enum fault fault, int err, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 /* Closes the container's ends of the task's pipes. */
 void container_close_pipes(struct container *c);

@@ -28,19 +28,19 @@ static void start_log(const struct container *c, const char *what, const char *t
 /* This machine is at fault, so the attempt does not count. */
 static void start_reject(struct container *c, int err)
 {
-	container_fail(c, DTSS_CAUSE_REJECTED, err, "cannot start the container: %s", strerror(err));
+	container_fail(c, FAULT_WORKER, err, "cannot start the container: %s", strerror(err));
 }
 
 static void start_without_engine(struct container *c)
 {
-	container_fail(c, DTSS_CAUSE_REJECTED, ENOTCONN, "the container engine is unavailable: %s", c->all->engine.why);
+	container_fail(c, FAULT_WORKER, ENOTCONN, "the container engine is unavailable: %s", c->all->engine.why);
 }
 
-/* An engine that is shutting down or recovering responds with errors too. Only a repeated error is the task's fault. */
+/* An engine that is shutting down or recovering responds with errors too. Only a repeated error can be the task's fault. */
 static void start_retry(struct container *c, const char *what, const char *why, uint64_t now_ns)
 {
 	if (c->retried) {
-		container_fail(c, DTSS_CAUSE_START_FAILED, EIO, "%s: %s", what, why);
+		container_fail(c, fault_of_engine(why), EIO, "%s: %s", what, why);
 		return;
 	}
 	inventory_release(&c->entry);
@@ -82,8 +82,7 @@ static int start_check_volumes(struct container *c)
 		volumes_resolve(&c->volumes, c->spec, &c->all->options->volume_roots, c->task.spawn->account, why);
 
 	if (err)
-		container_fail(c, err == ENOMEM || err == EMFILE ? DTSS_CAUSE_REJECTED : DTSS_CAUSE_START_FAILED, err,
-			       "%s", why);
+		container_fail(c, fault_of_errno(err), err, "%s", why);
 	return !err;
 }
 
@@ -96,9 +95,9 @@ void container_begin(struct container *c, const struct container_task *task)
 {
 	c->task = *task;
 	if (c->spec->network == DTSS_NETWORK_HOST && !c->all->options->host_network)
-		container_fail(c, DTSS_CAUSE_REJECTED, EPERM, "the host network requires --allow-host-network");
+		container_fail(c, FAULT_WORKER, EPERM, "the host network requires --allow-host-network");
 	else if (task->gpu_ids && !c->all->engine.traits.device_requests)
-		container_fail(c, DTSS_CAUSE_START_FAILED, ENOTSUP,
+		container_fail(c, FAULT_TASK, ENOTSUP,
 			       "%s cannot give GPUs to a container through its API; upgrade to Podman 5.4",
 			       c->all->engine.product);
 	else if (!c->lookup)
@@ -132,7 +131,7 @@ static void start_pulling(struct container *c, uint64_t now_ns, uint64_t *ret_ag
 	const enum pull_state state = pull_step(c->pull, now_ns, ret_again_ns, why);
 
 	if (state == PULL_FAILED) {
-		container_fail(c, DTSS_CAUSE_START_FAILED, ENOENT, "%s", why);
+		container_fail(c, fault_of_engine(why), ENOENT, "%s", why);
 	} else if (state == PULL_ENGINE_LOST) {
 		container_engine_lost(&c->all->engine, "the connection broke during a pull", now_ns);
 		start_without_engine(c);
@@ -197,14 +196,13 @@ static void start_with_image(struct container *c, uint64_t now_ns)
 	c->digest = image_digest(c->image, c->spec->image);
 	id = json_string_value(json_object_get(c->image, "Id"));
 	if (why)
-		container_fail(c, DTSS_CAUSE_REJECTED, EIO, "%s", why);
+		container_fail(c, FAULT_WORKER, EIO, "%s", why);
 	else if (!c->argv)
 		start_reject(c, ENOMEM);
 	else if (!id)
 		start_retry(c, "cannot inspect the image", "the engine's response has no image ID", now_ns);
 	else if (!c->argv[0])
-		container_fail(c, DTSS_CAUSE_START_FAILED, EINVAL,
-			       "image \"%s\" has no command of its own; give the task a command",
+		container_fail(c, FAULT_TASK, EINVAL, "image \"%s\" has no command of its own; give the task a command",
 			       utf8_cut(shown, sizeof shown, c->spec->image));
 	else if (c->lookup && !image_user_text(c->image)[0])
 		c->lookup = LOOKUP_DONE;
@@ -223,8 +221,8 @@ static void start_found(struct container *c, uint64_t now_ns)
 	else if (c->request.status != 404 || c->pulled)
 		start_request_failed(c, &c->request, what, now_ns);
 	else if (c->spec->pull == DTSS_PULL_NEVER)
-		container_fail(c, DTSS_CAUSE_START_FAILED, ENOENT,
-			       "image \"%s\" is not on this worker, and pull is \"never\"", shown);
+		container_fail(c, FAULT_TASK, ENOENT, "image \"%s\" is not on this worker, and pull is \"never\"",
+			       shown);
 	else
 		start_pull(c);
 }
@@ -258,7 +256,7 @@ static void start_adopt_user(struct container *c, const char *why)
 	if (!why && c->user.account.uid == 0 && !c->all->allow_root)
 		why = "is root, which needs an agent with --allow-root";
 	if (why) {
-		container_fail(c, DTSS_CAUSE_START_FAILED, EPERM, "the image's USER %s %s; choose a user with --user",
+		container_fail(c, FAULT_TASK, EPERM, "the image's USER %s %s; choose a user with --user",
 			       utf8_cut(shown, sizeof shown, image_user_text(c->image)), why);
 		return;
 	}
@@ -319,7 +317,7 @@ static void start_accept(struct container *c)
 	if (err == EAGAIN)
 		return;
 	if (err == EPERM) {
-		container_fail(c, DTSS_CAUSE_START_FAILED, err,
+		container_fail(c, FAULT_TASK, err,
 			       "the container did not start with the user and group IDs of user %s; check the image's "
 			       "/etc/group and the engine's user namespace settings",
 			       account->name);
@@ -346,8 +344,8 @@ static void start_answered(struct container *c, uint64_t now_ns)
 		engine_request_fini(&c->all->engine.client, request);
 		c->due_ns = now_ns + ENGINE_RETRY_MS * NS_PER_MS;
 	} else if (out_of_memory) {
-		container_fail(c, DTSS_CAUSE_OOM, 0,
-			       "the memory limit is too low to start the container; raise it with --mem");
+		container_end_with(c, (struct dtss_outcome){ .cause = DTSS_CAUSE_OOM },
+				   "the memory limit is too low to start the container; raise it with --mem");
 	} else {
 		snprintf(why, sizeof why, INIT_NAME " exited with status %d before it reached the agent", status);
 		start_retry(c, "cannot start the container", why, now_ns);

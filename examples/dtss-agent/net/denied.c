@@ -2,8 +2,10 @@
 #include "dtss-agent/net/denied.h"
 
 #include <jansson.h>
+#include <stdio.h>
 #include <string.h>
 #include "common/problem.h"
+#include "common/utf8.h"
 
 int post_denied(const struct post *post)
 {
@@ -13,4 +15,26 @@ int post_denied(const struct post *post)
 
 	json_decref(body);
 	return denied;
+}
+
+int post_rejected(const struct post *post)
+{
+	const long status = post->status;
+	json_t *body = status == 404 && post->len ? json_loadb(post->response, post->len, 0, NULL) : NULL;
+	const int is_unknown = json_object_get(body, "error") != NULL;
+
+	json_decref(body);
+	return is_unknown || status == 400 || status == 409 || status == 410 || status == 413 || status == 422;
+}
+
+void post_explain(const struct post *post, char *text, size_t cap)
+{
+	json_t *body = post->status && post->len ? json_loadb(post->response, post->len, 0, NULL) : NULL;
+	const char *error = json_string_value(json_object_get(body, "error"));
+
+	if (error || !post->status)
+		(void)utf8_cut(text, cap, error ? error : post->error);
+	else
+		snprintf(text, cap, "HTTP %ld", post->status);
+	json_decref(body);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "dtss-agent/exec/fault.h"
 
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 #define ENCODED_SIZE (3 * DTSS_NAME_LEN_MAX + 1)
@@ -27,12 +28,12 @@ int secret_refuse(char detail[DTSS_DETAIL_LEN_MAX + 1], const char *name, const 
 	return ENOKEY;
 }
 
-/* A shortage on this machine keeps its errno, so that the attempt is not counted against the task. */
+/* A problem of this machine keeps its errno, so that the attempt is not counted against the task. */
 static int refuse_errno(char detail[DTSS_DETAIL_LEN_MAX + 1], const char *name, const char *what, int err)
 {
 	const int refused = secret_refuse(detail, name, "cannot read %.100s: %s", what, strerror(err));
 
-	return err == EMFILE || err == ENFILE || err == ENOMEM ? err : refused;
+	return fault_of_errno(err) == FAULT_WORKER ? err : refused;
 }
 
 /* A leading dot is encoded too, which rules out ".." and the "..data" of Kubernetes. */
