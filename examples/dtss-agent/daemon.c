@@ -325,6 +325,7 @@ static void daemon_action(struct agent_daemon *d, struct dtss_time now, const st
 					      action->u.message); /* the next heartbeat repairs a loss */
 		break;
 	case DTSS_AGENT_FORGET:
+		/* Safe to delete: the scheduler has acknowledged, or no longer wants, every outcome in the file. */
 		if (!attempt_forget(&d->attempts, action->u.forget.fence) && d->untold > 0 && --d->untold == 0)
 			(void)unlink(d->last);
 		break;
@@ -412,6 +413,7 @@ static void daemon_round(struct agent_daemon *d, uint64_t *ret_until_ns)
 	daemon_messages(d, now);
 	daemon_alone(d, now);
 	containers_receive(&d->containers, now);
+	d->attempts.checks_program = d->reexec.phase == REEXEC_CHECKING;
 	*ret_until_ns = attempts_step(&d->attempts, now);
 	containers_send(&d->containers, now, ret_until_ns);
 	if (d->attempts.detects_gpus)

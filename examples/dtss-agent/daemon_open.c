@@ -21,6 +21,25 @@
 #include "dtss-agent/files/child.h"
 #include "dtss-agent/secret/ca_copy.h"
 
+/* The agent empties this directory, so it must not adopt one that somebody else has filled. Call it before the lock is created. */
+static int daemon_check_dir(const char *base)
+{
+	char journal[PATH_LEN_MAX + DTSS_NAME_LEN_MAX + 32], lock[sizeof journal + 8];
+
+	snprintf(journal, sizeof journal, "%s.journal", base);
+	snprintf(lock, sizeof lock, "%s.lock", journal);
+	/* Safe to delete: rmdir() removes only an empty directory. */
+	if (access(journal, F_OK) == 0 || access(lock, F_OK) == 0 || rmdir(base) == 0 ||
+	    (errno != ENOTEMPTY && errno != EEXIST && errno != ENOTDIR))
+		return 0;
+	log_line(
+		LOG_ERROR,
+		"%s already exists, and no journal shows that it is an agent's; the agent would delete its contents, so "
+		"remove it, or choose another --name or --work-dir",
+		base);
+	return 1;
+}
+
 /* Kills what an agent of this name left running here, before anybody is told that there is a new one. */
 static int daemon_open_journal(struct agent_daemon *d, const char *base, const struct state *saved)
 {
@@ -32,6 +51,8 @@ static int daemon_open_journal(struct agent_daemon *d, const char *base, const s
 	snprintf(path, sizeof path, "%s.journal", base);
 	if (saved)
 		return resume_journal(d, path, *saved);
+	if (daemon_check_dir(base) != 0)
+		return 1;
 	rc = journal_open(&d->journal, path, JOURNAL_LOCK_MS);
 	if (rc == -EBUSY) {
 		log_line(LOG_ERROR, "an agent named %s is already running in %s; choose another --name or --work-dir",
@@ -99,7 +120,9 @@ static int daemon_open_way(const struct agent_daemon *d, const struct account *a
 static int daemon_open_dir(struct agent_daemon *d, const char *base, int in_use)
 {
 	snprintf(d->dir, sizeof d->dir, "%s", base);
-	if (!in_use && tree_remove(d->dir) < 0)
+	/* Safe to delete: daemon_check_dir() has shown that an agent of this name made it. We hold that agent's lock, and its
+	 * tasks are dead. */
+	if (!in_use && tree_empty(d->dir) < 0 && tree_remove(d->dir) < 0)
 		log_line(LOG_WARNING, "cannot remove all of %s: %s", d->dir, strerror(errno));
 	if ((mkdir(d->dir, 0711) < 0 && errno != EEXIST) ||
 	    chmod(d->dir, accounts_drop(&d->accounts) ? 0711 : 0700) < 0) {
@@ -371,6 +394,9 @@ int agent_daemon_check(const struct settings *settings, const char *name)
 		rc = daemon_open_cgroups(&d);
 	if (rc != 0 || !name)
 		return rc;
+	snprintf(path, sizeof path, "%s/agent-%s", settings->work_dir, name);
+	if (daemon_check_dir(path) != 0)
+		return 1;
 	snprintf(path, sizeof path, "%s/agent-%s.journal", settings->work_dir, name);
 	rc = journal_open(&d.journal, path, JOURNAL_LOCK_MS);
 	journal_close(&d.journal);
@@ -445,10 +471,11 @@ void agent_daemon_close(struct agent_daemon *d)
 	post_client_fini(&d->client);
 	dtss_agent_destroy(d->engine);
 	guard_end(&d->guard);
+	/* Safe to delete: we still hold the lock, so no successor uses the directory. The next start removes any remainder. */
+	if (d->dir[0])
+		(void)tree_remove(d->dir);
 	journal_close(&d->journal);
 	accounts_close(&d->accounts);
-	if (d->dir[0])
-		(void)tree_remove(d->dir); /* what is left is removed at the next start */
 	if (d->signal_fd >= 0)
 		close(d->signal_fd);
 	if (d->attempts.steps_fd > 0)

@@ -27,7 +27,7 @@
 #define OOM_COUNT_MS 20    /* tasks that start within this time share one reading of /proc/vmstat */
 #define HERE_SHOWN_MAX 120 /* bytes of a path in a remark on an attempt's end, which has others, too */
 #define CLOSER_FDS_MAX 32  /* removed directories that wait to be freed */
-#define TREE_DEPTH_MAX 256 /* of directories that a task left: each takes a descriptor while it is removed */
+#define TREE_DEPTH_MAX 16  /* directories that are open at once while a tree is removed */
 
 #define ENVIRON_MAX 524288      /* of a process that may be an attempt's: a specification's, twice over */
 #define KILL_AGAIN_MS 10        /* between two looks at what must die */

@@ -41,7 +41,7 @@ static enum kin_scope attempt_scope(const struct attempts *all, const struct att
 	for (const struct attempt *other = all->first; other; other = other->next)
 		if (other != a && (attempt_alive(other) || other->files.child.pid))
 			return KIN_OURS;
-	return all->detects_gpus ? KIN_OURS : KIN_ALONE;
+	return all->detects_gpus || all->checks_program ? KIN_OURS : KIN_ALONE;
 }
 
 void attempt_fail(struct attempt *a, int err, const char *detail)
@@ -160,7 +160,7 @@ static void attempt_exec(struct attempts *all, struct attempt *a, struct dtss_ti
 
 /* ---- ending ---- */
 
-/* While its first process is not reaped, nobody else's group can have that number; and no fork escapes a group's signal. */
+/* Safe to kill: while its first process is not reaped, no other group can have that number. No fork escapes a group's signal. */
 static int attempt_kill(const struct attempts *all, const struct attempt *a, uint64_t waited_ms)
 {
 	if (a->container)
@@ -461,6 +461,7 @@ void attempts_bury(struct attempts *all)
 		struct attempt *a = all->forgotten;
 
 		all->forgotten = a->next;
+		/* Safe to delete: it is the attempt's own directory, no process is left, and the outcome is acknowledged or void. */
 		if (a->dir)
 			tree_remove_aside(a->dir);
 		attempt_free(a, all->client);

@@ -102,6 +102,7 @@ struct attempts {
 	struct capacity *capacity;
 	const struct gpus *gpus;
 	int detects_gpus;     /* 1: nvidia-smi is running, and must not be taken for a process of a task. */
+	int checks_program;   /* 1: likewise for the program that the agent is about to execute. */
 	int is_shutting_down; /* 1: the agent has received SIGTERM or SIGINT. */
 	const struct cgroup_home *cgroups;
 	const struct enforcer *enforcer;

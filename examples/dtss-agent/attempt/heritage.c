@@ -56,7 +56,8 @@ void heritage_fini(struct heritage *h, struct post_client *client)
 	if (h->made) {
 		if (h->own >= 0)
 			close(h->own);
-		tree_remove_aside(h->place);
+		tree_remove_aside(
+			h->place); /* Safe to delete: the attempt made it, and the scheduler has the originals. */
 	}
 	free(h->place);
 	free(h->parts);

@@ -106,7 +106,7 @@ void result_find(struct result *r, const char *place, const struct account *acco
 	if (r->state == RESULT_WAITING)
 		result_check(r, secrets);
 	close(fd);
-	(void)unlink(path); /* so that the place is empty, and quickly removed */
+	(void)unlink(path); /* Safe to delete: the result is in memory or void. An empty place is quickly removed. */
 }
 
 static void result_answered(struct result *r, uint64_t now_ns)

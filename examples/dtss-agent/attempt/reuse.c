@@ -75,7 +75,10 @@ static struct attempt *reuse_find(struct attempt *list, const struct account *ac
 	return found;
 }
 
-/* The check follows the rename, because until then the previous task's paths are valid. */
+/*
+ * The check follows the rename, because until then the previous task's paths are valid.
+ * Safe to overwrite: rename() replaces at most an empty directory.
+ */
 int reuse_take(struct attempt *a, const struct attempts *all)
 {
 	struct attempt *from = reuse_find(all->forgotten, a->spawn.account);
@@ -115,5 +118,5 @@ void reuse_fini(struct attempt *a)
 	close(a->reuse.socket);
 	a->reuse.socket = -1;
 	snprintf(path, sizeof path, "%s/steps", a->heritage.place);
-	(void)unlink(path);
+	(void)unlink(path); /* Safe to delete: it is our socket in the attempt's own directory. */
 }

@@ -108,7 +108,7 @@ void steps_fini(struct steps *s, struct post_client *client)
 	if (s->fd >= 0)
 		close(s->fd);
 	if (s->path)
-		(void)unlink(s->path);
+		(void)unlink(s->path); /* Safe to delete: it is our socket in the attempt's own directory. */
 	free(s->path);
 	free(s->book);
 	steps_init(s);

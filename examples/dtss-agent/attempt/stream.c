@@ -53,7 +53,7 @@ static int spool_open(const char *dir)
 		 dir); /* not every file system can do that */
 	fd = mkostemp(path, O_CLOEXEC);
 	if (fd >= 0)
-		(void)unlink(path);
+		(void)unlink(path); /* Safe to delete: mkostemp() has just created it. */
 	return fd;
 }
 

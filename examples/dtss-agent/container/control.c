@@ -48,7 +48,7 @@ void control_close(struct control *control)
 		close(control->fd);
 	}
 	if (control->path)
-		(void)unlink(control->path);
+		(void)unlink(control->path); /* Safe to delete: it is our socket in the attempt's own directory. */
 	free(control->path);
 	control->path = NULL;
 	control->fd = -1;

@@ -144,6 +144,10 @@ static void sweep_step(struct inventory *inventory, uint64_t now_ns, uint64_t *r
 
 /* ---- removals ---- */
 
+/*
+ * Safe to delete: no attempt uses the entry, and either this agent chose the name or own_name() has accepted it. An incomplete
+ * listing can only hide containers. The engine removes anonymous volumes, but not the host paths that the task mounted.
+ */
 static void removal_begin(struct inventory *inventory, struct inventory_entry *entry)
 {
 	char path[sizeof entry->name + 32];

@@ -23,6 +23,7 @@ static size_t program_size(void)
 /* The file gets its name last, so that a full disk leaves no partial program. Returns 0, or -1 with errno. */
 static int program_write(int dir)
 {
+	/* Safe to overwrite: the directory is the agent's own, and the file's content is part of this program. */
 	const int fd = openat(dir, FRESH, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0700);
 	int ok;
 

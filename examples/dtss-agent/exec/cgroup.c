@@ -108,7 +108,7 @@ static int cgroup_own(int version, const char *controller, char own[CGROUP_PATH_
 	return found ? 0 : -1;
 }
 
-/* Those of agents that were killed in the middle of a trial: no attempt has fence 0. */
+/* Safe to delete: no attempt has fence 0, so these are the trial groups of agents, and their PID shows that they are dead. */
 static void cgroup_remove_trials(const struct cgroup_home *home)
 {
 	DIR *dir = opendir(home->path);
@@ -118,7 +118,8 @@ static void cgroup_remove_trials(const struct cgroup_home *home)
 	int pid;
 
 	while (dir && (entry = readdir(dir))) {
-		if (sscanf(entry->d_name, "dtss-%9d-%u", &pid, &fence) != 2 || fence != 0 || kill(pid, 0) == 0)
+		if (sscanf(entry->d_name, "dtss-%9d-%u", &pid, &fence) != 2 || fence != 0 || kill(pid, 0) == 0 ||
+		    errno != ESRCH)
 			continue;
 		snprintf(path, sizeof path, "%s/%s", home->path, entry->d_name);
 		(void)cgroup_remove(path);
@@ -295,7 +296,10 @@ size_t cgroup_pids(const char *path, pid_t **ret_pids)
 	return count;
 }
 
-/* Returns 0 if the group is gone, EBUSY if a process is still in it, or another errno if waiting will not help. */
+/*
+ * Returns 0 if the group is gone, EBUSY if a process is still in it, or another errno if waiting will not help.
+ * Safe to delete: the kernel removes only groups without processes.
+ */
 static int cgroup_prune(int parent, const char *name, int depth)
 {
 	const char *nested;

@@ -155,7 +155,7 @@ static int enforce_enable(const char *home, const char *controller, struct probl
 				 controller, home,
 				 errno == ENOENT ? "the parent group does not provide it" : strerror(errno));
 	if (rc < 0 && cgroup_write(home, "cgroup.procs", "0") == 0)
-		(void)rmdir(leaf);
+		(void)rmdir(leaf); /* Safe to delete: the kernel removes only a group without processes. */
 	return rc;
 }
 

@@ -50,7 +50,7 @@ static int journal_write(int fd, off_t *end, const char *fmt, ...)
 	}
 	if (n < 0)
 		return -errno;
-	/* the disk is full: without half a line behind it, the next one can be read */
+	/* The disk is full. Safe to delete: only the torn line follows *end, and it would spoil the next one. */
 	return ftruncate(fd, *end) < 0 ? -errno : -ENOSPC;
 }
 
@@ -310,6 +310,7 @@ static int journal_replace(const struct journal *j, const char *from)
 {
 	char dir[PATH_LEN_MAX];
 
+	/* Safe to overwrite: we hold the lock, and the new file is synced and lists every live attempt. */
 	if (rename(from, j->path) < 0)
 		return -errno;
 	snprintf(dir, sizeof dir, "%s", j->path);
@@ -391,6 +392,10 @@ int journal_gone(struct journal *j, uint64_t fence)
 	return journal_write(j->fd, &j->end, "gone %" PRIu64, fence);
 }
 
+/*
+ * Safe to kill: the caller holds the lock, so the agent that wrote the journal has exited, and its leases are no longer renewed.
+ * Entries of an earlier boot and of a copied journal have been dropped.
+ */
 int journal_exterminate(struct journal *j, int wait_ms)
 {
 	const uint64_t begin_ns = dtss_now().mono_ns;

@@ -228,7 +228,9 @@ static int kin_owns(struct proc_table *t, const struct kin *kin, enum kin_scope 
 	agent = proc_agent(t, p);
 	if (agent != (scope == KIN_ORPHANED ? 0 : getpid()))
 		return 0;
-	if (scope == KIN_ALONE || (scope == KIN_OURS && kin->pid && p->session == kin->pid && !leader))
+	if (scope == KIN_ALONE && !kin->cgroup[0] && p->parent == agent)
+		return 1; /* Only an orphan counts: the script that executed the agent may have left it other children. */
+	if (scope != KIN_ORPHANED && kin->pid && p->session == kin->pid && !leader)
 		return 1;
 	if (scope == KIN_ORPHANED && kin->cgroup[0])
 		return 0; /* An orphan outside the cgroup may belong to another scheduler's task with the same numbers. */
@@ -287,7 +289,7 @@ static int kin_has_newcomer(struct proc_table *t, const struct kin *kin, enum ki
 	return found;
 }
 
-/* The pid may be another's by now: hold it first, then look whether it is still the one that was found. */
+/* Safe to kill: kin_mark() has traced the process to the attempt. The pidfd and the start time rule out a reused PID. */
 static void kin_send(const struct proc *proc, int signal_number)
 {
 	int fd = (int)syscall(SYS_pidfd_open, proc->pid, 0);
@@ -342,6 +344,7 @@ int kin_kill(const struct kin *kin, enum kin_scope scope, uint64_t waited_ms)
 		return kin_kill_container(kin);
 	if (cgroup_empty(kin->cgroup))
 		return 0;
+	/* Safe to kill: the group was created for this attempt, and its name includes the agent's incarnation. */
 	if (cgroup_kill(kin->cgroup) == 0 && cgroup_empty(kin->cgroup))
 		return 0;
 	cgroup_freeze(kin->cgroup, 1);

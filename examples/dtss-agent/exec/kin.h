@@ -27,7 +27,7 @@ struct kin {
 
 enum kin_scope {
 	KIN_OURS = 0,    /* below this process */
-	KIN_ALONE = 1,   /* below this process, where no other attempt runs: whatever is found belongs to it */
+	KIN_ALONE = 1,   /* below this process, where no other attempt runs: any newer orphan belongs to it */
 	KIN_ORPHANED = 2 /* of an agent that is dead */
 };
 

@@ -77,7 +77,7 @@ void guard_want_farewell(struct guard *guard, int wanted)
 	(void)!write(guard->life_fd, &guard->wanted, 1); /* A guard that replaces a dead one inherits it. */
 }
 
-/* If the guard saw its pipe close, it would kill the tasks. So it must be dead first. */
+/* If the guard saw its pipe close, it would kill the tasks, so it must be dead first. Safe to kill: it is our unreaped child. */
 void guard_dismiss(struct guard *guard)
 {
 	if (guard->pid > 0 && waitpid(guard->pid, NULL, WNOHANG) == 0 && kill(guard->pid, SIGKILL) == 0)

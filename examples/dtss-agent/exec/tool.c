@@ -82,7 +82,7 @@ static int tool_fork(struct tool *tool, const char *path, const char *const *arg
 	if (tool->pidfd >= 0)
 		return 0;
 	err = errno;
-	(void)kill(tool->pid, SIGKILL);
+	(void)kill(tool->pid, SIGKILL); /* Safe to kill: it is our child, and not reaped yet. */
 	return err;
 }
 
@@ -146,7 +146,7 @@ void tool_fini(struct tool *tool)
 
 	if (tool->pid == 0)
 		return;
-	if (!tool_exited(tool, 0)) { /* It has not been reaped, so the number is still its own. */
+	if (!tool_exited(tool, 0)) { /* Safe to kill: it has not been reaped, so the number is still its own. */
 		(void)kill(tool->pid, SIGKILL);
 		(void)kill(-tool->pid, SIGKILL);
 	}

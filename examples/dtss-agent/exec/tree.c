@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -13,51 +14,95 @@
 #include "dtss-agent/exec/kin.h"
 #include "dtss-agent/limits.h"
 
-static int tree_remove_at(int parent, const char *name, int depth);
+/* Each level takes a descriptor, so a directory below TREE_DEPTH_MAX is moved to the top, where another pass finds it. */
+struct walk {
+	int top;
+	unsigned long moved;
+	int err; /* the first error; the walk removes everything else */
+};
 
-static int tree_empty(int fd, int depth)
+static int tree_open(int parent, const char *name)
 {
-	DIR *dir = fdopendir(fd);
-	const struct dirent *entry;
-	int rc = 0;
+	int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 
-	if (!dir) {
-		close(fd);
-		return -1;
-	}
-	(void)fchmod(fd, 0700); /* a task may have closed it even to itself; if it is not ours, removing says so */
-	while (rc == 0 && (entry = readdir(dir)))
-		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
-			rc = tree_remove_at(dirfd(dir), entry->d_name, depth + 1);
-	closedir(dir);
+	if (fd < 0 && errno == EACCES && fchmodat(parent, name, 0700, AT_SYMLINK_NOFOLLOW) == 0)
+		fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd >= 0)
+		(void)fchmod(fd,
+			     0700); /* a task may have closed it even to itself; if it is not ours, removing says so */
+	return fd;
+}
+
+/* Returns 1 if the entry is gone, 0 if it is a directory with entries, and -1 on failure. A mount point fails with EBUSY. */
+static int tree_unlink(int parent, const char *name)
+{
+	if (unlinkat(parent, name, 0) == 0 || errno == ENOENT)
+		return 1;
+	if ((errno == EISDIR || errno == EPERM) && unlinkat(parent, name, AT_REMOVEDIR) == 0)
+		return 1;
+	return errno == ENOTEMPTY || errno == EEXIST ? 0 : -1;
+}
+
+static int tree_move_up(struct walk *w, int parent, const char *name)
+{
+	char fresh[32];
+	int rc;
+
+	do { /* Safe to overwrite: whatever has that name is being deleted too. */
+		snprintf(fresh, sizeof fresh, "deep-%lu", w->moved++);
+		rc = renameat(parent, name, w->top, fresh);
+	} while (rc < 0 && (errno == ENOTEMPTY || errno == EEXIST || errno == ENOTDIR));
 	return rc;
 }
 
-static int tree_remove_at(int parent, const char *name, int depth)
+/* Removes the entries of a directory. */
+static void tree_pass(struct walk *w, int parent, const char *name, int depth)
 {
-	int fd;
+	const int fd = tree_open(parent, name);
+	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+	const struct dirent *entry;
 
-	if (unlinkat(parent, name, 0) == 0 || errno == ENOENT)
-		return 0;
-	if (errno != EISDIR && errno != EPERM)
-		return -1;
-	if (unlinkat(parent, name, AT_REMOVEDIR) == 0)
-		return 0;
-	if (depth > TREE_DEPTH_MAX) {
-		errno = ELOOP;
-		return -1;
+	if (!dir || (depth > TREE_DEPTH_MAX && tree_move_up(w, parent, name) < 0))
+		w->err = w->err ? w->err : errno;
+	while (dir && depth <= TREE_DEPTH_MAX && (entry = readdir(dir))) {
+		int rc = strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ?
+				 1 :
+				 tree_unlink(fd, entry->d_name);
+
+		if (rc == 0) {
+			tree_pass(w, fd, entry->d_name, depth + 1);
+			rc = tree_unlink(fd, entry->d_name);
+		}
+		if (rc < 0 && !w->err)
+			w->err = errno;
 	}
-	fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	if (fd < 0 && errno == EACCES && fchmodat(parent, name, 0700, AT_SYMLINK_NOFOLLOW) == 0)
-		fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	if (fd < 0 || tree_empty(fd, depth) < 0)
-		return -1;
-	return unlinkat(parent, name, AT_REMOVEDIR);
+	if (fd >= 0)
+		(void)(dir ? closedir(dir) : close(fd));
+}
+
+int tree_empty(const char *path)
+{
+	struct walk w = { .top = tree_open(AT_FDCWD, path) };
+	unsigned long before;
+
+	if (w.top < 0)
+		return errno == ENOENT ? 0 : -1;
+	do {
+		before = w.moved;
+		tree_pass(&w, w.top, ".", 0);
+	} while (w.moved != before && !w.err);
+	close(w.top);
+	errno = w.err;
+	return w.err ? -1 : 0;
 }
 
 int tree_remove(const char *path)
 {
-	return tree_remove_at(AT_FDCWD, path, 0);
+	int rc = tree_unlink(AT_FDCWD, path);
+
+	if (rc == 0 && tree_empty(path) == 0)
+		rc = tree_unlink(AT_FDCWD, path);
+	return rc == 1 ? 0 : -1;
 }
 
 /*

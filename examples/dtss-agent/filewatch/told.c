@@ -140,6 +140,7 @@ static void told_rewrite(struct told *t)
 		failed |= t->lines[i].id && told_write(fd, &t->lines[i]) < 0;
 	if (fd < 0)
 		return; /* the old one is right, too, and only longer */
+	/* Safe to overwrite: the journal's lock covers this file, and the synced replacement has all current entries. */
 	if (failed || fdatasync(fd) < 0 || rename(fresh, t->path) < 0) {
 		close(fd);
 		(void)unlink(fresh);

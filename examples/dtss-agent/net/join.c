@@ -93,6 +93,7 @@ static int join_replace(char *path, const char *bytes, size_t len)
 	if (fd < 0)
 		return errno;
 	errno = ENOSPC; /* A short write sets none. */
+	/* Safe to overwrite: the file has this worker's credentials, and the complete replacement is synced first. */
 	if (write(fd, bytes, len) != (ssize_t)len || fsync(fd) != 0 || rename(fresh, path) != 0) {
 		error = errno;
 		(void)unlink(fresh);
@@ -338,6 +339,6 @@ int join_exchange(struct join *j, const char *line, const char *server, const ch
 	pinned.ca = ca ? trial : tls->ca;
 	join_server(line, own);
 	rc = join_round(j, line, server ? server : own, name, &pinned, p);
-	(void)unlink(trial);
+	(void)unlink(trial); /* Safe to delete: it is the trial file that was just written. */
 	return rc == 0 ? join_save(j, p) : rc;
 }

@@ -38,6 +38,7 @@ int last_write(const char *path, const struct dtss_message *message)
 		return -errno;
 	rc = last_fill(fd, message);
 	close(fd);
+	/* Safe to overwrite: the message repeats the outcomes of the old file that are still unacknowledged. */
 	if (rc == 0 && rename(fresh, path) < 0)
 		rc = -errno;
 	if (rc < 0)

@@ -36,6 +36,7 @@ int ca_copy(const char *from, const char *to, struct problem *p)
 	if (rc != 0)
 		return rc;
 	snprintf(fresh, sizeof fresh, "%s.new", to);
+	/* Safe to overwrite: the target is the agent's own copy, and the original stays. */
 	if (write_certificates(text, fresh) < 0 || rename(fresh, to) < 0)
 		rc = problem_set(p, DTSS_E_IO, "cannot write %s: %s", to, strerror(errno));
 	explicit_bzero(text, len);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Errors that do not come from a task's own code use none of its retries. */
+/* Errors that do not come from a task's own code use none of its retries, and the agent destroys only what is its own. */
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
@@ -93,6 +93,37 @@ START_TEST(a_lack_of_processes_is_the_fault_of_the_worker)
 }
 END_TEST
 
+START_TEST(a_directory_that_no_agent_made_is_not_emptied)
+{
+	cli_shell(&c, &run, "mkdir work/agent-smith && echo mine >work/agent-smith/file");
+	ck_assert_int_eq(run.status, 0);
+	for (int i = 0; i < 2; i++) /* The first refusal must not leave a journal that would count as proof. */
+		ck_assert_int_eq(cluster_wait(&c, cluster_agent(&c, CLUSTER_SAME, "smith", NULL)), 1);
+	cluster_log_has(&c, "smith", "agent-smith already exists, and no journal shows");
+	cli_shell(&c, &run, "cat work/agent-smith/file");
+	ck_assert_str_eq(run.out, "mine\n");
+}
+END_TEST
+
+/* A container's entry point may start a service and then execute the agent, whose child that service becomes. */
+START_TEST(the_children_of_an_inherited_service_are_not_killed)
+{
+	char script[1024];
+
+	snprintf(script, sizeof script,
+		 "(until [ -e begun ]; do sleep 0.02; done; sh -c 'touch go; until [ -e ended ]; do sleep 0.02; done'; "
+		 "echo $? >new; mv new status; kill $$) & "
+		 "exec ./dtss-agent --server %s --name two --tags two --work-dir work --allow-root",
+		 c.url);
+	cli_shell_start(&c, &run, script);
+	cli_shell_aside(
+		&c, "dtss run -n --tag two -- sh -c 'touch begun; until [ -e go ]; do sleep 0.02; done'; touch ended");
+	cli_end(&c, &run);
+	cli_shell(&c, &run, "cat status");
+	ck_assert_str_eq(run.out, "0\n");
+}
+END_TEST
+
 Suite *suite_story_agent_faults(void)
 {
 	Suite *suite = suite_create("story/agent_faults");
@@ -102,6 +133,8 @@ Suite *suite_story_agent_faults(void)
 	tcase_add_loop_test(tcase, a_request_that_a_proxy_refuses_is_repeated, 0, sizeof requests / sizeof requests[0]);
 	tcase_add_test(tcase, a_task_that_cannot_get_its_inputs_is_released_with_the_cause);
 	tcase_add_test(tcase, a_lack_of_processes_is_the_fault_of_the_worker);
+	tcase_add_test(tcase, a_directory_that_no_agent_made_is_not_emptied);
+	tcase_add_test(tcase, the_children_of_an_inherited_service_are_not_killed);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "dtss-agent/exec/tree.h"
+#include "support/root.h"
 
 Suite *suite_unit_agent_tree(void);
 
@@ -72,6 +76,46 @@ START_TEST(closed_directories_are_opened)
 }
 END_TEST
 
+START_TEST(a_tree_of_any_depth_goes_with_few_descriptors)
+{
+	const struct rlimit few = { 64, 64 };
+
+	ck_assert_int_eq(mkdir("tree", 0700), 0);
+	touch("tree/deep-0"); /* These two have names that the removal would choose. */
+	ck_assert_int_eq(mkdir("tree/deep-1", 0700), 0);
+	ck_assert_int_eq(chdir("tree/deep-1"), 0);
+	for (int i = 0; i < 1000; i++) {
+		touch("file");
+		ck_assert_int_eq(mkdir("level", 0700), 0);
+		ck_assert_int_eq(chdir("level"), 0);
+	}
+	ck_assert_int_eq(chdir(dir), 0);
+	ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &few), 0);
+	ck_assert_int_eq(tree_remove("tree"), 0);
+	ck_assert_int_lt(access("tree", F_OK), 0);
+}
+END_TEST
+
+/* A task may leave a bind mount, or a FUSE mount of its user's data. */
+START_TEST(a_mounted_file_system_keeps_its_files)
+{
+	if (!root_available(__func__) || unshare(CLONE_NEWNS) < 0)
+		return;
+	ck_assert_int_eq(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), 0);
+	ck_assert_int_eq(mkdir("keep", 0700), 0);
+	touch("keep/file");
+	ck_assert_int_eq(mkdir("tree", 0700), 0);
+	ck_assert_int_eq(mkdir("tree/mount", 0700), 0);
+	touch("tree/other");
+	ck_assert_int_eq(mount("keep", "tree/mount", NULL, MS_BIND, NULL), 0);
+	ck_assert_int_eq(tree_remove("tree"), -1);
+	ck_assert_int_eq(tree_remove("tree/mount"), -1);
+	ck_assert_int_eq(access("keep/file", F_OK), 0);
+	ck_assert_int_lt(access("tree/other", F_OK), 0);
+	ck_assert_int_eq(umount("tree/mount"), 0);
+}
+END_TEST
+
 START_TEST(nothing_is_fine)
 {
 	ck_assert_int_eq(tree_remove("nothing"), 0);
@@ -111,6 +155,8 @@ Suite *suite_unit_agent_tree(void)
 	tcase_add_test(tcase, a_tree_goes_and_what_its_links_name_stays);
 	tcase_add_test(tcase, a_link_in_its_place_goes_alone);
 	tcase_add_test(tcase, closed_directories_are_opened);
+	tcase_add_test(tcase, a_tree_of_any_depth_goes_with_few_descriptors);
+	tcase_add_test(tcase, a_mounted_file_system_keeps_its_files);
 	tcase_add_test(tcase, nothing_is_fine);
 	tcase_add_test(tcase, an_empty_one_is_gone_at_once_and_leaves_no_descriptor);
 	suite_add_tcase(suite, tcase);
