@@ -82,13 +82,26 @@ static void daemon_told_to_end(struct agent_daemon *d, struct dtss_time now)
 	d->end_ns = now.mono_ns + (d->signals == 1 ? 2 * grace_ms + STOP_REPORT_MS : STOP_NOW_MS) * NS_PER_MS;
 }
 
+/* The users determine the tags, the file watches and the modes of directories. A re-execution sets all of these up again. */
+static void daemon_reload_users(struct agent_daemon *d, struct dtss_time now)
+{
+	struct accounts fresh = { 0 };
+
+	if (agent_daemon_accounts(d->settings, &fresh) != 0)
+		log_line(LOG_ERROR, "SIGHUP: keeping the current users");
+	else if (!accounts_equal(&fresh, &d->accounts))
+		reexec_request(d, now, REEXEC_RELOAD);
+	accounts_close(&fresh);
+}
+
 /* A scheduler may get a new token while tasks run here; all else is said on the command line. */
-static void daemon_reload(struct agent_daemon *d)
+static void daemon_reload(struct agent_daemon *d, struct dtss_time now)
 {
 	struct problem problem = { 0 };
 	struct token token = { 0 };
 	int rc;
 
+	daemon_reload_users(d, now);
 	tool_fini(&d->gpu_tool);
 	d->attempts.detects_gpus = d->machine.detects_gpus;
 	if (d->attempts.detects_gpus)
@@ -131,9 +144,9 @@ static void daemon_signals(struct agent_daemon *d, struct dtss_time now)
 
 	while (read(d->signal_fd, &info, sizeof info) == sizeof info)
 		if (info.ssi_signo == SIGHUP)
-			daemon_reload(d);
+			daemon_reload(d, now);
 		else if (info.ssi_signo == SIGUSR2)
-			reexec_request(d, now);
+			reexec_request(d, now, REEXEC_UPGRADE);
 		else if (info.ssi_signo != SIGCHLD)
 			daemon_told_to_end(d, now);
 	daemon_reap(d, now);

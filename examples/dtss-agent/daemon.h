@@ -34,7 +34,8 @@ struct settings {
 	const char *state_home;
 	const char *secrets_dir; /* NULL: none */
 	const char *user;
-	char *users; /* more, whom tasks may name */
+	char *users;            /* more, whom tasks may name */
+	const char *users_file; /* and more, or NULL */
 	int allow_root;
 	int enforce;
 	struct container_options containers;
@@ -104,6 +105,8 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings, c
 /* Checks, without starting anything, that an agent of this name could start. A NULL name skips the journal. Returns the
  * same. */
 int agent_daemon_check(const struct settings *settings, const char *name);
+/* Looks up the users that the settings name. Returns 0, or 2 after logging an error. Close the accounts in either case. */
+int agent_daemon_accounts(const struct settings *settings, struct accounts *accounts);
 int agent_daemon_run(struct agent_daemon *d); /* the exit status */
 /* For anything that can be waited for, but not after that time; daemon_wait.c. */
 void agent_daemon_wait(struct agent_daemon *d, uint64_t until_ns);

@@ -132,14 +132,25 @@ static int daemon_open_dir(struct agent_daemon *d, const char *base, int in_use)
 	return 0;
 }
 
+int agent_daemon_accounts(const struct settings *s, struct accounts *accounts)
+{
+	char refusal[256];
+
+	if (accounts_open(accounts, s->user, s->users, s->allow_root, refusal) == 0 &&
+	    (!s->users_file || accounts_read(accounts, s->users_file, s->allow_root, refusal) == 0))
+		return 0;
+	log_line(LOG_ERROR, "%s", refusal);
+	return 2;
+}
+
 static int daemon_open_accounts(struct agent_daemon *d)
 {
-	const struct settings *s = d->settings;
-	char refusal[256];
-	int rc = 0;
+	const char *tags[DTSS_WORKER_TAGS_MAX];
+	int rc = agent_daemon_accounts(d->settings, &d->accounts);
 
-	if (accounts_open(&d->accounts, s->user, s->users, s->allow_root, refusal) < 0) {
-		log_line(LOG_ERROR, "%s", refusal);
+	if (rc == 0 && agent_daemon_tags(d, tags) == 0) {
+		log_line(LOG_ERROR, "--users: expected at most %d entries in --users and --tags combined",
+			 DTSS_WORKER_TAGS_MAX - 3);
 		return 2;
 	}
 	for (size_t i = 0; i < d->accounts.count && rc == 0; i++)
@@ -180,7 +191,8 @@ size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WOR
 
 	memcpy(tags, d->settings->tags, count * sizeof *tags);
 	for (size_t i = 0; i < d->accounts.count; i++) {
-		if (count == DTSS_WORKER_TAGS_MAX - 1 && d->settings->users) /* one is for the release */
+		if (count == DTSS_WORKER_TAGS_MAX - 1 &&
+		    (d->settings->users || d->settings->users_file)) /* one is for the release */
 			return 0;
 		if (count < DTSS_WORKER_TAGS_MAX - 1 && d->accounts.all[i].tag[0])
 			tags[count++] = d->accounts.all[i].tag;
@@ -228,11 +240,6 @@ static int daemon_open_engine(struct agent_daemon *d, const struct state *saved)
 	struct last last;
 	int rc;
 
-	if (config.tag_count == 0) {
-		log_line(LOG_ERROR, "--users: expected at most %d entries in --users and --tags combined",
-			 DTSS_WORKER_TAGS_MAX - 3);
-		return 2;
-	}
 	if (saved)
 		return resume_engine(d, &config, *saved);
 	last_read(&last, d->last);

@@ -282,6 +282,8 @@ static const struct option_def defs[] = {
 	{ "users", "NAME,NAME",
 	  "let tasks choose one of these users (a name or UID:GID) with their --user option (repeatable)",
 	  .set = set_users },
+	{ "users-file", "FILE", "like --users, with one user on each line of FILE; SIGHUP rereads it",
+	  FILE_NAME(users_file) },
 	{ "secrets-dir", "DIR",
 	  "read a task's secret NAME from DIR/QUEUE/NAME or DIR/dtss.QUEUE.NAME (default: $CREDENTIALS_DIRECTORY)",
 	  TEXT(secrets_dir) },
@@ -323,7 +325,8 @@ static const struct option_def defs[] = {
 static const struct option_group groups[] = {
 	{ "Connection", "server join token-file ca client-cert client-key name poll address" },
 	{ "Capacity", "slots prefetch queues tags resource enforce" },
-	{ "Task execution", "user users allow-root secrets-dir work-dir cache-size path state-home grace file-quiet" },
+	{ "Task execution",
+	  "user users users-file allow-root secrets-dir work-dir cache-size path state-home grace file-quiet" },
 	{ "Containers", "container-engine allow-volume allow-host-network image-user pull-timeout" },
 	{ "Logging", "log-format log-file" },
 	{ NULL, NULL },
@@ -357,7 +360,7 @@ static int open_work_dir(struct settings *s)
 	struct problem problem = { 0 };
 	char *absolute;
 
-	if (!s->work_dir[0] && (s->user || s->users))
+	if (!s->work_dir[0] && (s->user || s->users || s->users_file))
 		make_passable_parents();
 	if (!s->work_dir[0] && statedir_open(s->work_dir, &problem) < 0) {
 		fprintf(stderr, PROGRAM ": %s\n", problem.sentence);
@@ -501,8 +504,10 @@ static int serve(struct settings *s, const struct state *saved)
 	machine_look(&s->machine);
 	if (s->log_file && log_to(s->log_file) != 0)
 		return options_refuse(PROGRAM, "--log-file %s: %s", s->log_file, strerror(errno));
-	if (saved)
+	if (saved) {
 		gpus_transfer(&s->machine.gpus, *saved);
+		command_line_transfer(&s->command, *saved);
+	}
 	if ((refusal = machine_find_gpus(&s->machine, saved != NULL)) != NULL)
 		return options_refuse(PROGRAM, "%s", refusal);
 	rc = agent_daemon_open(&daemon, s, saved);

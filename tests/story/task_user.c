@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -64,7 +65,7 @@ END_TEST
 static const struct {
 	const char *users, *sentence;
 } wrong[] = {
-	{ "bin,no-such-user", "--users no-such-user: no such user" },
+	{ "bin,7:x", "--users 7:x: no such user" },
 	{ "bin,,daemon", "--users : no such user" },
 };
 
@@ -83,6 +84,53 @@ START_TEST(users_that_cannot_be_are_refused_by_name)
 		ck_assert_int_eq(cluster_wait(&c, cluster_agent(&c, CLUSTER_NOBODY, "not", "--users", "bin", NULL)), 2);
 		cluster_log_has(&c, "not", "--users bin: only root can run tasks as another user");
 	}
+	close_all();
+}
+END_TEST
+
+START_TEST(a_user_that_was_deleted_gives_a_warning)
+{
+	cluster_open(&c, NULL);
+	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--users", "no-such-user", NULL);
+	cluster_log_has(&c, "one", "--users no-such-user: no such user; this agent takes no tasks");
+	cluster_agent_online(&c, "one");
+	close_all();
+}
+END_TEST
+
+static void reload(pid_t agent, const char *script, const char *message)
+{
+	cli_shell(&c, &run, script);
+	ck_assert_msg(run.status == 0, "%s", run.err);
+	ck_assert_int_eq(kill(agent, SIGHUP), 0);
+	cluster_log_has(&c, "one", message);
+}
+
+/* The agent accepts a result only from the task's own user, so it must remember a user that has left the list. */
+START_TEST(sighup_rereads_the_users_while_tasks_run)
+{
+	pid_t agent;
+
+	if (!root_available(__func__))
+		return;
+	cluster_open(&c, NULL);
+	cli_shell(&c, &run, "printf '# staff\\nbin\\n\\n' >users");
+	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--user", "nobody", "--users-file", "users", "--slots", "2",
+			      NULL);
+	cli_shell(&c, &run,
+		  "dtss submit --user bin -- sh -c 'until [ -e go ]; do sleep 0.02; done; id -un >$DTSS_RESULT'");
+	cluster_tasks(&c, "state=running", 1);
+	reload(agent, "echo 7:x >users", "SIGHUP: keeping the current users");
+	/* A reload must not execute a program that was installed meanwhile, but the next upgrade must. */
+	reload(agent,
+	       "echo daemon >users; printf '#!/bin/sh\\necho installed >&2\\n' >new; chmod +x new; mv new dtss-agent",
+	       "re-executed as version");
+	cli_shell(&c, &run,
+		  "dtss run -n --user daemon id -un; touch go; dtss wait 1; dtss result 1; "
+		  "dtss why $(dtss submit --user bin true)");
+	ck_assert_str_eq(run.out, "daemon\nbin\nno agent can run tasks as user \"bin\"\n");
+	ck_assert_int_eq(kill(agent, SIGUSR2), 0);
+	cluster_log_has(&c, "one", "dtss-agent: installed");
 	close_all();
 }
 END_TEST
@@ -113,6 +161,8 @@ Suite *suite_story_task_user(void)
 	tcase_add_test(tcase, an_agent_of_root_runs_tasks_as_those_that_it_accepts);
 	tcase_add_test(tcase, an_agent_of_somebody_else_accepts_its_own_user_alone);
 	tcase_add_test(tcase, users_that_cannot_be_are_refused_by_name);
+	tcase_add_test(tcase, a_user_that_was_deleted_gives_a_warning);
+	tcase_add_test(tcase, sighup_rereads_the_users_while_tasks_run);
 	tcase_add_test(tcase, the_crontab_of_a_system_runs_as_its_users);
 	suite_add_tcase(suite, tcase);
 	return suite;

@@ -427,6 +427,7 @@ static void attempt_free(struct attempt *a, struct post_client *client)
 	for (int i = 0; i < 2; i++)
 		stream_fini(&a->streams[i], client);
 	secrets_fini(&a->secrets);
+	account_fini(&a->former);
 	(void)kin_remove_groups(&a->kin); /* it never began */
 	cgroup_close(a->spawn.cgroup_fds);
 	if (a->exec_fd >= 0)

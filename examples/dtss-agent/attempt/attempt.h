@@ -65,6 +65,8 @@ struct attempt {
 	struct attempt_files files;
 	struct reuse reuse; /* not transferred, so the next program creates new directories */
 
+	struct account former; /* the task's user, if the list of users has changed since it started */
+
 	struct container *container; /* NULL: the task runs on the host */
 	const char *spool_dir;       /* for the messages of the container */
 

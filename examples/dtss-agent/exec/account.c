@@ -10,6 +10,7 @@
 #include <sys/fsuid.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include "common/log.h"
 #include "common/saved.h"
 
 /* Architectures whose IDs once had 16 bits have a second system call. */
@@ -137,18 +138,28 @@ int account_call(const struct account *account, int (*function)(void *ctx), void
 
 /* ---- all of them ---- */
 
-/* option: "--user" or "--users". NULL for name: the agent's own rights, which need no permission. */
+/* option: "--user", "--users" or "--users-file". NULL for name: the agent's own rights, which need no permission. */
 static int accounts_add(struct accounts *accounts, const char *option, const char *name, int allow_root,
 			char refusal[256])
 {
 	struct account *account = &accounts->all[accounts->count];
+	const int is_further = accounts->count > 0;
 	int rc;
 
+	if (is_further && accounts_of(accounts, name))
+		return 0;
 	if (accounts->count == ACCOUNTS_MAX) {
 		snprintf(refusal, 256, "%s: expected at most %d users", option, ACCOUNTS_MAX - 1);
 		return -1;
 	}
 	rc = account_find(account, name);
+	if (rc < 0 && is_further && name && name[0] &&
+	    !strchr(name, ':')) { /* One userdel must not stop everybody's tasks. */
+		log_line(LOG_WARNING,
+			 "%s %.64s: %s; this agent takes no tasks of that user until SIGHUP finds the account", option,
+			 name, rc == -ENOENT ? "no such user" : strerror(-rc));
+		return 0;
+	}
 	if (rc < 0) {
 		snprintf(refusal, 256, "%s %.64s: %s", option, name ? name : "",
 			 rc == -ENOENT ? "no such user" :
@@ -165,8 +176,8 @@ static int accounts_add(struct accounts *accounts, const char *option, const cha
 			 option, name);
 	else if (!account->drop && account->uid != geteuid())
 		snprintf(refusal, 256, "%s %.64s: only root can run tasks as another user", option, name);
-	else if (!account->tag[0] && strcmp(option, "--users") == 0)
-		snprintf(refusal, 256, "--users %.64s: expected names of at most %d bytes", name, DTSS_USER_LEN_MAX);
+	else if (!account->tag[0] && is_further)
+		snprintf(refusal, 256, "%s %.64s: expected names of at most %d bytes", option, name, DTSS_USER_LEN_MAX);
 	else
 		return 0;
 	return -1;
@@ -179,13 +190,44 @@ int accounts_open(struct accounts *accounts, const char *user, const char *users
 
 	if (!list)
 		snprintf(refusal, 256, "--users: %s", strerror(ENOMEM));
-	while (rc == 0 && users && (name = strsep(&rest, ","))) {
-		name = saved_trim(name);
-		if (!accounts_of(accounts, name))
-			rc = accounts_add(accounts, "--users", name, allow_root, refusal);
-	}
+	while (rc == 0 && users && (name = strsep(&rest, ",")))
+		rc = accounts_add(accounts, "--users", saved_trim(name), allow_root, refusal);
 	free(list);
 	return rc;
+}
+
+int accounts_read(struct accounts *accounts, const char *path, int allow_root, char refusal[256])
+{
+	struct problem problem = { 0 };
+	char *text, *rest, *name;
+	size_t len;
+	int rc = 0;
+
+	if (saved_read(path, USERS_FILE_MAX, &text, &len, &problem) != 0) {
+		snprintf(refusal, 256, "--users-file: %.240s", problem.sentence);
+		return -1;
+	}
+	for (rest = text; rc == 0 && (name = saved_line(&rest));) {
+		name = saved_trim(name);
+		if (name[0] && name[0] != '#')
+			rc = accounts_add(accounts, "--users-file", name, allow_root, refusal);
+	}
+	free(text);
+	return rc;
+}
+
+int accounts_equal(const struct accounts *a, const struct accounts *b)
+{
+	for (size_t i = 0; i < a->count && i < b->count; i++) {
+		const struct account *x = &a->all[i], *y = &b->all[i];
+
+		if (x->uid != y->uid || x->gid != y->gid || strcmp(x->name, y->name) != 0 ||
+		    strcmp(x->home, y->home) != 0 || x->group_count != y->group_count ||
+		    (x->group_count > 0 &&
+		     memcmp(x->groups, y->groups, (size_t)x->group_count * sizeof *x->groups) != 0))
+			return 0;
+	}
+	return a->count == b->count;
 }
 
 void accounts_close(struct accounts *accounts)

@@ -33,14 +33,20 @@ int account_call(const struct account *account, int (*function)(void *ctx), void
  *	task without a user ──► the first        task with a user ──► the one of that name, or none
  */
 #define ACCOUNTS_MAX 65 /* --user, and 64 of --users */
+#define USERS_FILE_MAX 65536
 
 struct accounts {
 	struct account all[ACCOUNTS_MAX];
 	size_t count;
 };
 
-/* user NULL: the agent's own; users: more of them, with commas between, or NULL. 0, or what is wrong in a sentence. */
+/* user NULL: the agent's own; users: more of them, with commas between, or NULL. 0, or what is wrong in a sentence. One of
+ * the further users that the system does not know is left out, with a warning. */
 int accounts_open(struct accounts *accounts, const char *user, const char *users, int allow_root, char refusal[256]);
+/* Likewise adds the users in a file, one on each line. */
+int accounts_read(struct accounts *accounts, const char *path, int allow_root, char refusal[256]);
+/* Returns 1 if both have the same users in the same order, with the same IDs, groups and home directories. */
+int accounts_equal(const struct accounts *a, const struct accounts *b);
 void accounts_close(struct accounts *accounts);
 /* user NULL: the first. NULL: tasks do not run here as that user. */
 const struct account *accounts_of(const struct accounts *accounts, const char *user);

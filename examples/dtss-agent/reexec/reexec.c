@@ -35,10 +35,18 @@ void command_line_free(struct command_line *line)
 	free(line->argv);
 }
 
+static const char *reexec_program(const struct agent_daemon *d)
+{
+	return d->reexec.reason == REEXEC_RELOAD ? "/proc/self/exe" : d->settings->command.path;
+}
+
 static void reexec_abandon(struct agent_daemon *d, struct dtss_time now, const char *why)
 {
-	log_line(LOG_ERROR, "SIGUSR2: continuing with the current program instead of %s: %.*s",
-		 d->settings->command.path, (int)strcspn(why, "\n"), why);
+	if (d->reexec.reason == REEXEC_RELOAD)
+		log_line(LOG_ERROR, "SIGHUP: keeping the current users: %.*s", (int)strcspn(why, "\n"), why);
+	else
+		log_line(LOG_ERROR, "SIGUSR2: continuing with the current program instead of %s: %.*s",
+			 d->settings->command.path, (int)strcspn(why, "\n"), why);
 	tool_fini(&d->reexec.check);
 	capacity_hold(&d->capacity, d->engine, now, 0);
 	d->reexec.phase = REEXEC_IDLE;
@@ -58,11 +66,11 @@ static void check_begin(struct agent_daemon *d, struct dtss_time now)
 {
 	const struct command_line *line = &d->settings->command;
 	const char **argv = calloc((size_t)line->argc + 2, sizeof *argv);
-	int err = !argv ? ENOMEM : stat(line->path, &d->reexec.checked) < 0 ? errno : 0;
+	int err = !argv ? ENOMEM : stat(reexec_program(d), &d->reexec.checked) < 0 ? errno : 0;
 
 	d->reexec.checked_artifacts = artifacts_are_due(d);
 	if (argv && !err) {
-		argv[0] = line->path;
+		argv[0] = reexec_program(d);
 		argv[1] = d->reexec.checked_artifacts ? REEXEC_CHECK_ARTIFACTS : REEXEC_CHECK_OPTION;
 		memcpy(argv + 2, line->argv + 1, (size_t)(line->argc - 1) * sizeof *argv);
 		err = tool_start(&d->reexec.check, argv, "", REEXEC_CHECK_MS);
@@ -104,15 +112,14 @@ static int check_is_current(const struct agent_daemon *d)
 	const struct stat *checked = &d->reexec.checked;
 	struct stat st;
 
-	return stat(d->settings->command.path, &st) == 0 && st.st_dev == checked->st_dev &&
-	       st.st_ino == checked->st_ino && st.st_ctim.tv_sec == checked->st_ctim.tv_sec &&
-	       st.st_ctim.tv_nsec == checked->st_ctim.tv_nsec;
+	return stat(reexec_program(d), &st) == 0 && st.st_dev == checked->st_dev && st.st_ino == checked->st_ino &&
+	       st.st_ctim.tv_sec == checked->st_ctim.tv_sec && st.st_ctim.tv_nsec == checked->st_ctim.tv_nsec;
 }
 
 /* ---- exec ---- */
 
 /* Other threads may be reading the environment, so it is copied. Returns a positive errno. */
-static int exec_with_state(const struct command_line *line, const char *value)
+static int exec_with_state(const struct agent_daemon *d, const char *value)
 {
 	char variable[sizeof STATE_VARIABLE + 64], **envp;
 	size_t count = 0;
@@ -126,7 +133,7 @@ static int exec_with_state(const struct command_line *line, const char *value)
 	snprintf(variable, sizeof variable, STATE_VARIABLE "=%s", value);
 	memcpy(envp, environ, count * sizeof *envp);
 	envp[count] = variable;
-	execve(line->path, line->argv, envp);
+	execve(reexec_program(d), d->settings->command.argv, envp);
 	err = errno;
 	free(envp);
 	return err;
@@ -141,7 +148,7 @@ static void reexec_now(struct agent_daemon *d, struct dtss_time now)
 
 	reexec_save(d, state_create(&file));
 	state_seal(&file, value);
-	err = file.err ? file.err : exec_with_state(&d->settings->command, value);
+	err = file.err ? file.err : exec_with_state(d, value);
 	state_close(&file);
 	reexec_abandon(d, now, strerror(err));
 }
@@ -157,7 +164,7 @@ void reexec_afresh(const struct command_line *line)
 static void wait_step(struct agent_daemon *d, struct dtss_time now)
 {
 	const uint64_t waited_ms = (now.mono_ns - d->reexec.since_ns) / NS_PER_MS;
-	const size_t unsettled = attempts_unsettled(&d->attempts);
+	const size_t unsettled = attempts_unsettled(&d->attempts) + (size_t)d->attempts.detects_gpus;
 
 	if (unsettled == 0 && check_is_current(d) && (d->reexec.checked_artifacts || !artifacts_are_due(d))) {
 		reexec_now(d, now);
@@ -166,18 +173,24 @@ static void wait_step(struct agent_daemon *d, struct dtss_time now)
 	} else if (waited_ms >= REEXEC_WAIT_MS) {
 		reexec_abandon(d, now, "a task is still starting after 15 minutes; send the signal again later");
 	} else if (waited_ms >= REEXEC_HOLD_MS && !d->capacity.held) {
-		log_line(LOG_INFO, "SIGUSR2: taking no new tasks until those that are starting have started");
+		log_line(LOG_INFO, "%s: taking no new tasks until those that are starting have started",
+			 d->reexec.reason == REEXEC_RELOAD ? "SIGHUP" : "SIGUSR2");
 		capacity_hold(&d->capacity, d->engine, now, 1);
 	} else if (waited_ms >= REEXEC_HOLD_MS) {
 		attempts_release_receiving(&d->attempts, now.mono_ns);
 	}
 }
 
-void reexec_request(struct agent_daemon *d, struct dtss_time now)
+void reexec_request(struct agent_daemon *d, struct dtss_time now, enum reexec_reason reason)
 {
-	if (d->reexec.phase != REEXEC_IDLE)
-		return;
-	log_line(LOG_INFO, "SIGUSR2: re-executing %s", d->settings->command.path);
+	if (d->reexec.phase != REEXEC_IDLE && (d->reexec.reason == REEXEC_UPGRADE || reason == REEXEC_RELOAD))
+		return; /* The next program reads the users in any case. */
+	if (reason == REEXEC_RELOAD)
+		log_line(LOG_INFO, "SIGHUP: the users have changed; re-executing the running program");
+	else
+		log_line(LOG_INFO, "SIGUSR2: re-executing %s", d->settings->command.path);
+	d->reexec.reason = reason;
+	tool_fini(&d->reexec.check);
 	check_begin(d, now);
 }
 

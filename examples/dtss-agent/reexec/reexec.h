@@ -32,7 +32,13 @@ struct command_line {
 
 enum reexec_phase { REEXEC_IDLE, REEXEC_CHECKING, REEXEC_WAITING };
 
+enum reexec_reason {
+	REEXEC_UPGRADE, /* SIGUSR2 executes the installed program. */
+	REEXEC_RELOAD   /* SIGHUP executes the running one again, even if its file has been replaced. */
+};
+
 struct reexec {
+	enum reexec_reason reason;
 	enum reexec_phase phase;
 	struct tool check;
 	struct stat checked; /* the program's file */
@@ -45,7 +51,7 @@ struct agent_daemon;
 int command_line_copy(struct command_line *line, int argc, char **argv); /* 0, or -1: no memory */
 void command_line_free(struct command_line *line);
 
-void reexec_request(struct agent_daemon *d, struct dtss_time now);
+void reexec_request(struct agent_daemon *d, struct dtss_time now, enum reexec_reason reason);
 /* Call it when the engine has no more actions. It may not return. Lowers *ret_again_ns to the time of its next step. */
 void reexec_step(struct agent_daemon *d, struct dtss_time now, uint64_t *ret_again_ns);
 /* Starts the agent afresh, after the state could not be restored. The guard then kills the tasks. Returns only on failure. */
@@ -53,6 +59,7 @@ void reexec_afresh(const struct command_line *line);
 
 /* These save or restore the parts of the daemon; resume.c. Restoring needs them at different times. */
 void gpus_transfer(struct gpus *gpus, struct state s);
+void command_line_transfer(struct command_line *line, struct state s);
 void reexec_save(struct agent_daemon *d, struct state s);
 /* These return 0, or an exit status after logging an error. */
 int resume_journal(struct agent_daemon *d, const char *path, struct state s);

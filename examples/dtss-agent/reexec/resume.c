@@ -21,6 +21,12 @@ void gpus_transfer(struct gpus *gpus, struct state s)
 		STATE_CHARS(state_item(list, i), "id", gpus->ids[i]);
 }
 
+/* After a reload, the kernel no longer knows the path from which the agent was started. */
+void command_line_transfer(struct command_line *line, struct state s)
+{
+	STATE_CHARS(s, "program", line->path);
+}
+
 static void guard_transfer(struct guard *guard, struct state s)
 {
 	STATE_NUMBER(s, "pid", guard->pid);
@@ -45,6 +51,7 @@ static void daemon_transfer(struct agent_daemon *d, struct state s)
 void reexec_save(struct agent_daemon *d, struct state s)
 {
 	size_t len = dtss_agent_save(d->engine, NULL, 0);
+	struct command_line line = d->settings->command;
 	struct gpus gpus = d->machine.gpus;
 	char *engine = malloc(len);
 
@@ -57,6 +64,7 @@ void reexec_save(struct agent_daemon *d, struct state s)
 	explicit_bzero(engine, len);
 	free(engine);
 	gpus_transfer(&gpus, s);
+	command_line_transfer(&line, s);
 	STATE_NUMBER(s, "incarnation", d->journal.incarnation);
 	state_descriptor(s, "journal_lock", &d->journal.lock_fd);
 	guard_transfer(&d->guard, state_object(s, "guard"));

@@ -2,8 +2,11 @@
 #include "dtss-agent/reexec/transfer.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 #include "common/log.h"
 #include "dtss-agent/container/container.h"
 
@@ -226,19 +229,39 @@ static void container_transfer(struct attempt *a, const struct attempts *all, st
 
 /* ---- attempts ---- */
 
+/* Users can be added and removed meanwhile, so the IDs confirm the index. Release 0.4 saved no IDs, but they own the place. */
+static void account_transfer(struct attempt *a, const struct accounts *accounts, struct state s)
+{
+	const struct account *account = a->spawn.account ? a->spawn.account : accounts->all;
+	struct stat owner = { .st_uid = account->uid, .st_gid = account->gid };
+	size_t index = has_image_user(a) || account == &a->former ? 0 : (size_t)(account - accounts->all);
+	char ids[24];
+
+	if (!state_saving(s) && a->heritage.made)
+		(void)lstat(a->heritage.place, &owner);
+	STATE_NUMBER(s, "account", index);
+	STATE_NUMBER(s, "uid", owner.st_uid);
+	STATE_NUMBER(s, "gid", owner.st_gid);
+	if (state_saving(s))
+		return;
+	account = &accounts->all[index < accounts->count ? index : 0];
+	snprintf(ids, sizeof ids, "%u:%u", (unsigned)owner.st_uid, (unsigned)owner.st_gid);
+	if (account->uid != owner.st_uid && geteuid() == 0) {
+		state_fail(s, -account_find(&a->former, ids));
+		account = &a->former; /* The user owns the result and the artifacts, so it needs no other groups. */
+	}
+	a->spawn.account = account;
+}
+
 static void attempt_place_transfer(struct attempt *a, const struct attempts *all, struct state s)
 {
-	size_t account = a->spawn.account && !has_image_user(a) ? (size_t)(a->spawn.account - all->accounts->all) : 0;
-
-	STATE_NUMBER(s, "account", account); /* The options are the same, so the accounts are in the same order. */
-	if (!state_saving(s)) {
-		a->spawn.account = &all->accounts->all[account < all->accounts->count ? account : 0];
+	if (!state_saving(s))
 		a->spawn.in = a->spawn.out[0] = a->spawn.out[1] = a->heritage.own = -1;
-	}
 	STATE_NUMBER(s, "one_output", a->spawn.one_output);
 	STATE_NUMBER(s, "foreign_env", a->spawn.foreign_env);
 	state_string(s, "place", &a->heritage.place);
 	STATE_NUMBER(s, "place_made", a->heritage.made);
+	account_transfer(a, all->accounts, s);
 	state_string(s, "here", &a->here);
 	STATE_NUMBER(s, "here_err", a->here_err);
 	state_string(s, "dir", &a->dir);
