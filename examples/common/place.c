@@ -90,10 +90,10 @@ static int submitted_on_this_machine(const struct dtss_task_spec *spec)
 	return found || spec->here_env == place_machine();
 }
 
-static int is_scheduled(const struct dtss_task_spec *spec)
+static int has_label(const struct dtss_task_spec *spec, const char *name)
 {
 	for (size_t i = 0; i < spec->label_count; i++)
-		if (strcmp(spec->labels[i].name, "schedule") == 0)
+		if (strcmp(spec->labels[i].name, name) == 0)
 			return 1;
 	return 0;
 }
@@ -102,14 +102,18 @@ static int is_scheduled(const struct dtss_task_spec *spec)
 enum place_use place_use(const struct dtss_task_spec *spec)
 {
 	const struct place theirs = { spec->here_boot, spec->here_host };
+	const int is_scheduled = has_label(spec, "schedule");
 	struct place ours = { 0, 0 };
 	int rc;
 
-	if (is_scheduled(spec) && spec->here_env == place_machine())
+	if (is_scheduled && spec->here_env == place_machine())
 		return PLACE_REQUIRED;
-	if ((rc = place_of(spec->here, &ours)) != 0) /* In an empty directory, a backup or a sync would destroy data. */
-		return rc != -EACCES && submitted_on_this_machine(spec) ? PLACE_GONE : PLACE_MISSING;
-	if (is_scheduled(spec) && spec->here_env == 0) /* Release 0.2 stored no fingerprint, so the path has to do. */
+	/* In an empty directory, a backup or a sync would destroy data. A notification must run, to report that failure. */
+	if ((rc = place_of(spec->here, &ours)) != 0)
+		return rc != -EACCES && !has_label(spec, "notice_of") && submitted_on_this_machine(spec) ?
+			       PLACE_GONE :
+			       PLACE_MISSING;
+	if (is_scheduled && spec->here_env == 0) /* Release 0.2 stored no fingerprint, so the path has to do. */
 		return PLACE_PREFERRED;
 	return place_same(&theirs, &ours) || submitted_on_this_machine(spec) ? PLACE_PREFERRED : PLACE_MISSING;
 }
