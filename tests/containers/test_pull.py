@@ -91,10 +91,16 @@ def test_only_the_named_version_is_pulled(cluster, engine, registry):
 
 
 def test_a_missing_image_is_a_start_failure_that_names_it(cluster, registry):
-    for image, cause in [(f"{registry.host}/absent:1", "manifest unknown"), ("127.0.0.1:1/a", "connection refused"),
+    for image, cause in [(f"{registry.host}/absent:1", "manifest unknown"),
                          ("sha256:" + "0" * 64, "an image ID cannot be pulled")]:
         detail = start_failure(cluster, submit(cluster, image))
         assert detail.startswith(f'cannot pull image "{image}": ') and cause in detail
+
+
+def test_a_task_waits_for_a_registry_that_is_down(cluster):
+    task = submit(cluster, "127.0.0.1:1/a")
+    first = wait_for(lambda: (attempts := cluster.api("GET", f"tasks/{task}")["attempts"])[1:] and attempts)[0]
+    assert first["cause"] == "released" and "connection refused" in first["detail"]
 
 
 def test_a_slow_pull_shows_progress_blocks_nothing_and_can_be_cancelled(cluster, registry):
@@ -163,8 +169,7 @@ def test_progress_is_condensed_and_a_late_error_keeps_its_cause(new_cluster, eng
         assert lines[-2:] == ["ab: Download complete", "Pull failed: " + "context: " * 40 + "no space [2J left"]
 
 
-@pytest.mark.parametrize("error, cause", [("dial tcp 127.0.0.1:1: connect: connection refused", "released"),
-                                          ("received unexpected HTTP status: 503 Service Unavailable", "released"),
+@pytest.mark.parametrize("error, cause", [("received unexpected HTTP status: 503 Service Unavailable", "released"),
                                           ("write /layer: no space left on device", "rejected")])
 def test_an_outage_of_the_registry_or_a_full_disk_uses_no_retry(new_cluster, engine, registry, error, cause):
     cluster = new_cluster()
