@@ -50,6 +50,8 @@
 #: make check-files   test uploads and artifacts in a directory and on S3; FILES_TESTS="-k quota" selects tests,
 #:                    and BOTH=1 repeats all of them on S3
 #: make deps-files    like deps, plus the S3 server SeaweedFS from conda-forge (needs micromamba)
+#: make check-disruptions  run a mixed workload without retries during outages of the scheduler, the database, the file
+#:                    storage and the workers; takes SEED=N and ROUNDS=N
 #: make check-omit    build the library without its optional parts, and run a program on it
 #: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports
 #: make asan          run all tests of make check under AddressSanitizer and UBSan

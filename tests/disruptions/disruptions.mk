@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: MIT
+# A mixed workload without retries, during outages. SEED chooses their order and lengths, and ROUNDS their number.
+
+.PHONY: check-disruptions disruption-programs
+disruption-programs: $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise disruptions-c disruptions-go) python
+
+check-disruptions: disruption-programs
+	@$(test_environment) cd tests/disruptions && tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && chmod 711 $$tmp && \
+	TMPDIR=$$tmp PYTHONPATH=../raft:../files SEED=$(SEED) ROUNDS=$(ROUNDS) \
+	$(supervise) $(test_python) -B -m pytest -q -rP --show-capture=$(if $(V),all,no) -p no:cacheprovider --tb=short
+
+$(BUILD)/disruptions-c: $(BUILD)/tests/disruptions/jobs.o $(app_libraries)
+	$(call link,-pie $^ $(app_link))
+
+$(BUILD)/disruptions-go: tests/disruptions/jobs.go $(wildcard examples/go/*.go examples/go/internal/*/*.go)
+	$(call link_go,go/disruptions)

@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: MIT
+"""The Python part of the workload. Usage: jobs.py work | jobs.py submit ROUND"""
+import os
+import pathlib
+import sys
+import time
+
+import dtss
+
+LEDGER = pathlib.Path(os.environ["LEDGER"])
+FAN_INS = 40
+q = dtss.open(os.environ["LOCATION"], queue="python")
+
+
+@q.task
+def square(number):
+    return number * number
+
+
+@q.task
+def wait_for_gate(round_, value):
+    (LEDGER / f"{round_}.python.started").touch()
+    while not (LEDGER / f"{round_}.gate").exists():
+        time.sleep(0.1)
+    return value + 1
+
+
+@q.task
+def record(name, values):
+    time.sleep(0.01)
+    (LEDGER / name).write_text(str(sum(values)))
+
+
+if sys.argv[1] == "work":
+    q.work(threads=6, prefetch=8)
+else:
+    round_ = int(sys.argv[2])
+    squares = square.submit_many([(round_ + i,) for i in range(3)])
+    record.submit(f"{round_}.python", [wait_for_gate.submit(round_, square.submit(round_))])
+    for i in range(FAN_INS):
+        record.submit(f"{round_}.fan-in.{i}", squares.as_argument())
