@@ -269,7 +269,7 @@ static int attempt_heritage(struct attempt *a, const struct attempts *all)
 		return err;
 	err = heritage_give(&a->heritage, a->spawn.account, a->detail);
 	if (a->heritage.outage[0])
-		a->outcome = fault_outcome(FAULT_TRANSIENT, err);
+		a->outcome = fault_outcome(a->heritage.is_lost ? FAULT_TASK : FAULT_TRANSIENT, err);
 	if (!err)
 		reuse_note(a);
 	return err;

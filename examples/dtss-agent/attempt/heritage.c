@@ -226,7 +226,8 @@ static void ask_failed(struct heritage *h, const struct heritage_ask *ask, uint6
 	h->retry_ns = post_again_ns(&ask->post, &h->failures, now_ns);
 	if (!post_rejected(&ask->post) && now_ns - h->moved_ns <= HERITAGE_MS_MAX * NS_PER_MS)
 		return;
-	h->err = ETIMEDOUT;
+	h->is_lost = post_rejected(&ask->post) && (ask->post.status == 404 || ask->post.status == 410);
+	h->err = h->is_lost ? ENOENT : ETIMEDOUT;
 	post_explain(&ask->post, h->outage, sizeof h->outage);
 }
 

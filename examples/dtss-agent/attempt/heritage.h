@@ -45,6 +45,7 @@ struct heritage {
 	int made;                  /* the place is there */
 	int err;                   /* why it cannot be had */
 	char outage[160];          /* why the scheduler did not provide it; "": err is of this machine */
+	int is_lost;               /* 1: the scheduler no longer has it, so waiting would not help */
 	int own;                   /* a descriptor of PLACE/results; -1: there is none */
 	struct heritage_ask *asks; /* HERITAGE_ASKS; NULL: it waited for none */
 	size_t parallel;           /* how many of those are used */

@@ -72,6 +72,18 @@ START_TEST(a_task_that_cannot_get_its_inputs_is_released_with_the_cause)
 }
 END_TEST
 
+START_TEST(a_task_whose_inputs_are_gone_does_not_wait)
+{
+	json_t *task;
+
+	proxy_answer_to(&proxy, "/result?", 1, "410 Gone");
+	cli_shell(&c, &run, "dtss submit -- true && dtss submit --after 1 -- true");
+	task = cluster_until(&c, 2, "end");
+	ck_assert_str_eq(cluster_text(task, "cause"), "start_failed");
+	json_decref(task);
+}
+END_TEST
+
 /* exec fails with EAGAIN while the task's user has more processes than the limit allows. */
 START_TEST(a_lack_of_processes_is_the_fault_of_the_worker)
 {
@@ -132,6 +144,7 @@ Suite *suite_story_agent_faults(void)
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_loop_test(tcase, a_request_that_a_proxy_refuses_is_repeated, 0, sizeof requests / sizeof requests[0]);
 	tcase_add_test(tcase, a_task_that_cannot_get_its_inputs_is_released_with_the_cause);
+	tcase_add_test(tcase, a_task_whose_inputs_are_gone_does_not_wait);
 	tcase_add_test(tcase, a_lack_of_processes_is_the_fault_of_the_worker);
 	tcase_add_test(tcase, a_directory_that_no_agent_made_is_not_emptied);
 	tcase_add_test(tcase, the_children_of_an_inherited_service_are_not_killed);
