@@ -25,6 +25,7 @@ programs: $(foreach l,$(extra_libraries),$(addprefix $(BUILD)/$(l),.a .so .pc)) 
 		echo 'skipped: $(if $(filter $(n),$(backends) tls),libdtss-)$(n) needs $(missing_$(n)); run make $(or $(deps_of_$(n)),deps)';)):
 	@$(if $(gnutls)$(WITH_GNUTLS),:,echo 'skipped: TLS and stored tokens in dtssd need gnutls; run make deps')
 	@$(if $(bundles)$(WITH_FILES)$(WITH_GNUTLS),:,echo 'skipped: uploads and artifacts need libarchive-dev and gnutls; run make deps')
+	@$(if $(s3)$(WITH_FILES)$(WITH_GNUTLS),:,echo 'skipped: S3 in dtssd needs libcurl, libexpat1-dev and gnutls; run make deps')
 	@$(if $(grpc)$(WITH_GRPC),:,echo 'skipped: gRPC in dtssd needs $(missing_grpc); run make deps')
 	@$(if $(grpc),$(if $(zlib)$(WITH_ZLIB),:,echo 'skipped: compressed gRPC requests need zlib1g-dev; run make deps'),:)
 	@$(if $(static_libc)$(WITH_CONTAINERS),:,echo 'skipped: containers in dtss-agent need a static C library (libc6-dev)')

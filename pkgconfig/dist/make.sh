@@ -3,6 +3,7 @@
 # make.sh PROGRAM...: one archive of these programs, of the libraries that they need but the C library's own, which belong to
 # the machine, and of the manual. Where there is dpkg, the licences of the libraries come along.
 # libarchive is left out, because it needs over 30 MB of ICU. For uploads and artifacts, the programs load the machine's own.
+# For S3, dtssd loads the machine's expat too.
 set -eu
 here=${0%/*} out=${BUILD:=build}/dist
 version=$(sed -n 's/^#define DTSS_VERSION "\(.*\)"/\1/p' include/dtss/version.h)

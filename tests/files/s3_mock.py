@@ -18,6 +18,7 @@ import random
 import re
 import threading
 import time
+from email.utils import formatdate
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, unquote
 from xml.sax.saxutils import escape
@@ -176,7 +177,7 @@ class S3Mock:
             return 204, b"", {}
         if key not in self.objects:
             return error(404, "NoSuchKey", "The specified key does not exist.")
-        return 200, self.objects[key][0], {}
+        return 200, self.objects[key][0], {"Last-Modified": formatdate(self.objects[key][1], usegmt=True)}
 
     def list(self, prefix, query):
         """A token has characters that XML and URLs must escape. An empty page never follows another one."""

@@ -104,6 +104,17 @@ def test_a_damaged_manifest_does_not_free_its_blocks(api, storage):
     assert api.gc()["bytes"] == 0 and not storage.find()
 
 
+@pytest.mark.parametrize("is_upload", [False, True])
+def test_a_missing_directory_of_refs_frees_no_blocks(site, directory, is_upload):
+    api = site.serve(directory)
+    api.run("true", uploads=api.upload(b"data")) if is_upload else api.produce(b"data")
+    refs = (directory.location / directory.find("/refs/").pop()).parent
+    refs.rename(site.path / "unmounted")
+    assert "missing" in api.gc(500)
+    (site.path / "unmounted").rename(refs)
+    assert directory.copies(b"data") and api.gc()["removed"] == 0
+
+
 def test_a_block_that_is_being_removed_can_be_used_again(api):
     def produce():
         for _ in range(8):

@@ -60,6 +60,45 @@ def test_two_cells(site, storage):
     assert far.gc()["bytes"] == 0 and near.artifact(own) == b"near"
 
 
+def test_a_cell_keeps_the_uploads_that_another_cell_uses(site, storage):
+    near, far = [Client(site.scheduler(storage, "", "--cell", cell, store=f"{cell}.db").start()) for cell in (0, 1)]
+    near.dtss("cell", "add", far.member.url)
+    near.dtss("queue", "set", "far", "--cells", "1")
+    task = near.submit("cat data", queue="far", uploads=near.upload(b"task"))
+    near.post("/schedules", {"name": "s", "signal": "s",
+                             "task": {"argv": ["true"], "queue": "far", "uploads": near.upload(b"schedule")}})
+    near.upload(b"unused")
+    assert near.gc()["removed"] == 2 and storage.copies(b"task") and storage.copies(b"schedule")
+    far.member.stop()
+    assert near.gc()["removed"] == 0 and "cell 1 cannot be listed" in near.member.log()
+    far.member.start()
+    site.agent([far.member])
+    far.wait(task)
+    assert far.output(task) == "task"
+
+
+def test_another_cell_can_be_cleaned_up(site, directory):
+    near, far = [Client(site.scheduler(directory, "", "--cell", cell, store=f"{cell}.db").start()) for cell in (0, 1)]
+    near.dtss("cell", "add", far.member.url)
+    near.upload(b"near"), far.upload(b"far")
+    until(lambda: far.call("GET", "/tasks")[0] == 200, "the cells are linked")
+    near.dtss("store", "gc", "--cell", "1", "--older-than", "0")
+    assert directory.copies(b"near") and not directory.copies(b"far")
+
+
+def test_cells_without_shared_storage_refuse_files(site, directory):
+    near = Client(site.scheduler(directory, "", "--cell", 0, store="0.db").start())
+    far = site.scheduler(Directory(site.path / "private"), "", "--cell", 1, store="1.db").start()
+    near.dtss("cell", "add", far.url)
+    until(lambda: near.call("GET", "/files?upload=1")[0] == 400, "uploads are refused")
+    assert "cell 1 does not share it" in near.get("/files?upload=1", 400)
+    near.dtss("queue", "set", "default", "--cells", "0")
+    assert "cell 1 does not share it" in near.post("/tasks", TASK, 400)
+    far.stop()
+    far.start("--files", directory.location)
+    until(lambda: near.call("POST", "/tasks", TASK)[0] == 201, "files are accepted")
+
+
 def test_a_cluster_with_shared_storage(site, storage):
     members = site.raft([storage] * 3, STEADY)
     api = Client(site.leader(members))

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/files/api_files.h"
 #include "dtssd/leave.h"
 #include "dtssd/relay/members.h"
 #include "dtssd/summary/summary.h"
@@ -29,7 +30,7 @@ int cell_route_is_local(const struct route *route)
 {
 	if (route->rule == ROUTE_RULE_ANY)
 		return route->flags & ROUTE_STANDBY || route->handle == api_link;
-	return route->rule != ROUTE_RULE_NODE && route->handle != api_series_get;
+	return route->rule != ROUTE_RULE_NODE && route->handle != api_series_get && route->handle != api_files_gc;
 }
 
 int cell_headers_refuse(struct exchange *x)

@@ -4,10 +4,12 @@
 #include "common/log.h"
 #include "dtssd/files/api_files.h"
 #include "dtssd/files/files.h"
+#include "dtssd/relay/proxy.h"
 
 /*
  * Starts cleanups, and finds the live refs for them; see sweep.h. Schedules are read first, and then tasks by ascending ID.
- * A firing or a retry copies a ref only in that direction, so no ref can escape the scan.
+ * A firing or a retry copies a ref only in that direction, so no ref can escape the scan. The other cells are read too, because
+ * their tasks can use the uploads that this cell has received.
  */
 #define CLEANUP_MS 3600000
 #define CLEANUP_AGAIN_MS 60000
@@ -49,7 +51,7 @@ static void finished(struct file_job *job)
 	c->due_ns = c->files->server->now.mono_ns +
 		    (p && p->code == DTSS_E_AGAIN ? CLEANUP_AGAIN_MS : CLEANUP_MS) * NS_PER_MS;
 	if (p)
-		log_line(LOG_WARNING, "cannot remove unused files: %s", p->sentence);
+		log_line(LOG_WARNING, "cannot remove unused files: %s (files = %s)", p->sentence, c->files->location);
 	else if (cleaned.removed > 0)
 		log_line(LOG_INFO, "removed %llu bytes of unused files", (unsigned long long)cleaned.removed_bytes);
 	if (!p && c->sweep.missing > 0) {
@@ -92,8 +94,24 @@ static void mark_uploads(struct file_cleanup *c, const struct dtss_task_spec *sp
 	if (!spec->uploads)
 		return;
 	ref_of_upload(ref, spec->uploads);
+	if (c->cell > 0) {
+		sweep_lend(&c->sweep, ref, c->cell - 1);
+		return;
+	}
 	sweep_require(&c->sweep, ref);
 	name_set_add(&c->sweep.live, ref);
+}
+
+/* Call when the schedules or the tasks of a cell have been read. */
+static void next_cell(struct file_cleanup *c)
+{
+	c->last_schedule[0] = '\0';
+	c->last_task = 0;
+	c->cell = c->cell < c->sweep.cells.count && !c->sweep.lent.is_incomplete ? c->cell + 1 : 0;
+	if (c->cell == 0 && c->has_schedules)
+		finish(c);
+	else if (c->cell == 0)
+		c->has_schedules = 1;
 }
 
 static void mark_schedules(struct file_cleanup *c, const struct dtss_answer *answer)
@@ -105,7 +123,8 @@ static void mark_schedules(struct file_cleanup *c, const struct dtss_answer *ans
 			mark_uploads(c, &schedule->task[t]);
 		snprintf(c->last_schedule, sizeof c->last_schedule, "%s", schedule->name);
 	}
-	c->has_schedules = !answer->u.schedules.more;
+	if (!answer->u.schedules.more)
+		next_cell(c);
 }
 
 static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
@@ -116,7 +135,7 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 		const struct dtss_task_view *task = answer->u.list.tasks[i];
 
 		mark_uploads(c, task->spec);
-		for (size_t a = 0; task->spec->artifact_count > 0 && a < task->attempt_count; a++) {
+		for (size_t a = 0; c->cell == 0 && task->spec->artifact_count > 0 && a < task->attempt_count; a++) {
 			ref_of_attempt(ref, task, task->attempts[a].fence);
 			if (task->state == DTSS_TASK_SUCCEEDED && a + 1 == task->attempt_count)
 				sweep_require(&c->sweep, ref);
@@ -127,13 +146,18 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 	}
 	c->last_task = answer->u.list.next;
 	if (c->last_task == 0)
-		finish(c);
+		next_cell(c);
 }
 
 void file_cleanup_answered(struct file_cleanup *c, const struct dtss_answer *answer)
 {
 	c->state = CLEANUP_PAGE_DUE;
-	if (answer->result != 0) {
+	if (answer->result != 0 && c->cell > 0) {
+		log_line(LOG_WARNING, "keeping all uploads, because the tasks of cell %u cannot be listed: %s",
+			 c->sweep.cells.numbers[c->cell - 1], dtss_strerror(answer->result));
+		c->sweep.lent.is_incomplete = 1;
+		next_cell(c);
+	} else if (answer->result != 0) {
 		problem_set(&c->failure, DTSS_E_AGAIN, "cannot list the tasks: %s", dtss_strerror(answer->result));
 		finish(c);
 	} else {
@@ -152,7 +176,8 @@ static void ask_page(struct file_cleanup *c)
 					.token = (uintptr_t)&c->ask,
 					.type = DTSS_REQUEST_SCHEDULE,
 					.u.schedule = &schedules,
-					.cell_flags = DTSS_CELLS_HERE };
+					.cell_flags = c->cell > 0 ? DTSS_CELLS_ONE : DTSS_CELLS_HERE,
+					.cell = c->cell > 0 ? c->sweep.cells.numbers[c->cell - 1] : 0 };
 	struct server *s = c->files->server;
 	int rc;
 
@@ -177,6 +202,7 @@ static void begun(struct file_job *job)
 	struct file_cleanup *c = (struct file_cleanup *)job;
 
 	c->state = CLEANUP_PAGE_DUE;
+	(void)other_cells_update(&c->sweep.cells, c->files->server);
 	if (job->result >= 0 && !c->files->ownership.is_owner)
 		job->result = problem_set(
 			&job->problem, DTSS_E_CONFLICT,
@@ -224,6 +250,10 @@ void api_files_gc(struct exchange *x)
 	struct file_service *f = x->server->files;
 	struct gc_query query = { .age_ms = UNUSED_MS };
 
+	if (x->cell_flags & DTSS_CELLS_ONE && x->cell != x->server->sched->cell) {
+		proxy_cell(x, x->cell);
+		return;
+	}
 	if (file_service_refuses(x, 0) || exchange_query(x, &query) != 0)
 		return;
 	if (x->server->leaving || exchange_left(x)) {

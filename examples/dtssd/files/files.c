@@ -46,7 +46,7 @@ int file_service_open(struct server *s, const struct settings *settings, const c
 	if (!f)
 		return problem_set(p, DTSS_E_NOMEM, "out of memory");
 	f->server = s;
-	f->cleanup.files = f->check.files = f;
+	f->cleanup.files = f->check.files = f->cells.files = f;
 	f->repository.bytes_max = settings->files_bytes_max ? settings->files_bytes_max : FILES_BYTES_DEFAULT;
 	pthread_mutex_init(&f->repository.lock, NULL);
 	pthread_cond_init(&f->repository.has_removed, NULL);
@@ -65,6 +65,7 @@ void file_service_step(struct file_service *f)
 	ownership_step(&f->ownership);
 	if (!f->is_default)
 		member_check_step(&f->check);
+	cell_check_step(&f->cells);
 	file_cleanup_step(&f->cleanup);
 }
 
@@ -99,10 +100,23 @@ void file_service_run(struct file_service *f, struct file_job *job)
 	ownership_run(&f->ownership, job, 0);
 }
 
+/* Cells with their default directories can still use files that stay in one cell, so they only get a warning. */
+static int lacks_cell(const struct file_service *f)
+{
+	return f->cells.expected[0] && !f->is_default;
+}
+
+void file_service_publish(struct file_service *f)
+{
+	const char *expected = f->expected[0] ? f->expected : lacks_cell(f) ? f->cells.expected : NULL;
+
+	(void)dtss_node_files(f->server->node, expected); /* This node is no client. */
+}
+
 void file_service_expect(struct file_service *f, const char *expected)
 {
 	snprintf(f->expected, sizeof f->expected, "%s", expected);
-	(void)dtss_node_files(f->server->node, expected[0] ? f->expected : NULL); /* This node is no client. */
+	file_service_publish(f);
 }
 
 int file_service_refuses(struct exchange *x, int is_upload)
@@ -116,6 +130,8 @@ int file_service_refuses(struct exchange *x, int is_upload)
 			    f->check.doubt_ns && x->server->now.mono_ns > f->check.doubt_ns ? DTSS_E_UNSUPPORTED :
 											      DTSS_E_AGAIN,
 			    "uploads", f->expected);
+	else if (is_upload && lacks_cell(f))
+		reply_field(x, DTSS_E_UNSUPPORTED, "uploads", f->cells.expected);
 	return x->status != 0;
 }
 

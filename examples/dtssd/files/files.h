@@ -2,6 +2,7 @@
 #ifndef DTSSD_FILES_FILES_H
 #define DTSSD_FILES_FILES_H
 
+#include "dtssd/files/cells.h"
 #include "dtssd/files/ownership.h"
 #include "dtssd/files/sweep.h"
 #include "dtssd/server.h"
@@ -24,6 +25,7 @@ struct file_cleanup {
 	int has_schedules; /* 1: all schedules have been read. */
 	char last_schedule[DTSS_NAME_LEN_MAX + 1];
 	uint64_t last_task;
+	size_t cell; /* whose schedules or tasks are being read: 0 is this one, and i the other cell i - 1 */
 };
 
 struct member_check {
@@ -46,6 +48,7 @@ struct file_service {
 	struct file_pool pool;
 	size_t held[TRANSFER_KINDS]; /* bytes */
 	struct ownership ownership;
+	struct cell_check cells;
 	struct file_cleanup cleanup;
 	struct member_check check;
 };
@@ -59,6 +62,8 @@ int file_service_is_transferring(const struct file_service *f);
 uint64_t file_service_epoch(const struct file_service *f);
 void file_service_run(struct file_service *f, struct file_job *job);
 void file_service_expect(struct file_service *f, const char *expected);
+/* Tells the node whether to refuse tasks with files. Call it when cells.expected has changed. */
+void file_service_publish(struct file_service *f);
 /* Responds and returns 1 if there is no storage, or if is_upload and the members do not share it. */
 int file_service_refuses(struct exchange *x, int is_upload);
 void reply_storage_problem(struct exchange *x, const struct problem *p);

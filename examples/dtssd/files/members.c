@@ -43,8 +43,9 @@ static int check_marker(const struct member_check *c, struct storage *storage, s
 static int check_run(struct file_job *job, struct file_session *session)
 {
 	const struct member_check *c = (struct member_check *)job;
-	int rc = 0;
+	int rc = session->storage.ops->list(&session->storage, "members/", storage_visit_first, NULL);
 
+	rc = rc < 0 ? rc : 0; /* Reads and cleanups need the permission to list. */
 	for (size_t i = 0; rc == 0 && i < c->count; i++)
 		rc = check_marker(c, &session->storage, i, i == 0 ? 1 : c->count);
 	return rc;

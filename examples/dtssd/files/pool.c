@@ -22,6 +22,7 @@ static void *pool_run(void *ctx)
 		pool->first = job->next;
 		pthread_mutex_unlock(&pool->lock);
 		memcpy(session.store, job->store, sizeof session.store);
+		session.storage.valid_ms = NULL;
 		job->result = job->run(job, &session);
 		job->problem = session.storage.problem;
 		pthread_mutex_lock(&pool->lock);

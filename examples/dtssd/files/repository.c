@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define RECENT_S 5
+
 /* ---- names ---- */
 
 static void *set_key(const char *name)
@@ -172,7 +174,27 @@ static atomic_int *begin_writing(struct repository *r)
 	return writers;
 }
 
-/* An existing block is written again, which repairs a damaged one. */
+/* Returns 1 if the object has this content, 0 if it has another, or an error. */
+static int has_content(struct file_session *s, const char *key, const void *data, size_t len)
+{
+	struct text stored = { 0 };
+	int rc = s->storage.ops->get(&s->storage, key, &stored);
+
+	if (rc == 0)
+		rc = stored.len == len && (len == 0 || memcmp(stored.bytes, data, len) == 0);
+	text_fini(&stored);
+	return rc;
+}
+
+/* Writes an object whose age counts. R2 allows one write per key and second, so one that has just been written is left alone. */
+static int renew(struct file_session *s, const char *key, const char *text, int may_exist)
+{
+	if (may_exist && has_content(s, key, text, strlen(text)) == 1 && s->storage.modified > time(NULL) - RECENT_S)
+		return 0;
+	return s->storage.ops->put(&s->storage, key, text, strlen(text));
+}
+
+/* Returns 1 if the block was already stored, 0 if it is now, or an error. */
 static int store_block(struct file_session *s, const char *hash, const void *data, size_t len)
 {
 	struct repository *r = s->repository;
@@ -182,12 +204,12 @@ static int store_block(struct file_session *s, const char *hash, const void *dat
 
 	snprintf(key, sizeof key, "stores/%s", s->store);
 	if (strcmp(s->registered, s->store) != 0)
-		rc = s->storage.ops->put(&s->storage, key, MANIFEST_HEADER, strlen(MANIFEST_HEADER));
+		rc = renew(s, key, MANIFEST_HEADER, 1);
 	if (rc != 0)
 		return rc;
 	memcpy(s->registered, s->store, sizeof s->store);
 	repository_protect(r, hash);
-	rc = s->storage.ops->get(&s->storage, repository_key(key, s->store, "blocks", hash), NULL);
+	rc = has_content(s, repository_key(key, s->store, "blocks", hash), data, len);
 	if (rc != 0 && rc != DTSS_E_NOT_FOUND)
 		return rc;
 	added = rc == 0 ? 0 : (int64_t)len;
@@ -196,20 +218,24 @@ static int store_block(struct file_session *s, const char *hash, const void *dat
 			&s->storage.problem, DTSS_E_NOSPC,
 			"the file storage is full; remove tasks and run dtss store gc, or raise files_bytes_max (%llu)",
 			(unsigned long long)r->bytes_max);
-	else
+	else /* Safe to overwrite: the key is the hash of this data, so any other content is damage. */
 		rc = s->storage.ops->put(&s->storage, key, data, len);
 	r->bytes -= rc != 0 ? added : 0;
 	return rc;
 }
 
+/*
+ * Safe to overwrite: the name of an upload fixes its content. The name of an attempt's ref has the fencing token, which only
+ * this store grants in this subdirectory (see ownership.h), and only the worker that holds the token may write it.
+ */
 static int store_bundle(struct file_session *s, const char *ref, const struct manifest *m)
 {
 	char key[STORAGE_KEY_CAP], hash[DIGEST_LEN + 1];
 	int rc = store_block(s, digest_of(hash, m->text, m->len), m->text, m->len);
 
 	repository_protect(s->repository, ref);
-	if (rc == 0)
-		rc = s->storage.ops->put(&s->storage, repository_key(key, s->store, "refs", ref), hash, DIGEST_LEN);
+	if (rc >= 0)
+		rc = renew(s, repository_key(key, s->store, "refs", ref), hash, rc);
 	++*version_of(s, ref);
 	return rc;
 }
@@ -239,8 +265,8 @@ int repository_put_block(struct file_session *s, const char *hash, const char *s
 				   "expected a body of 1 byte to 2 MiB with the SHA-256 %s", hash);
 	writers = begin_writing(s->repository);
 	rc = store_block(s, hash, data, len);
-	if (rc == 0)
-		rc = s->storage.ops->put(&s->storage, receipt_key(key, s, hash, sender), "", 0);
+	if (rc >= 0)
+		rc = renew(s, receipt_key(key, s, hash, sender), "", rc);
 	--*writers;
 	return rc;
 }
@@ -273,11 +299,13 @@ int repository_adopt(struct file_session *s, const char *ref)
 	for (size_t i = 0; rc == 0 && i < s->manifest.block_count && !*s->storage.is_stopping; i++) {
 		const char *hash = s->manifest.blocks[i].name;
 
+		repository_protect(s->repository, hash);
 		rc = s->storage.ops->get(&s->storage, repository_key(key, s->store, "blocks", hash), NULL);
 		if (rc != DTSS_E_NOT_FOUND)
 			continue;
 		rc = repository_get_block(s, hash, 1, &t);
 		rc = rc != 0 ? rc : store_block(s, hash, t.bytes, t.len);
+		rc = rc < 0 ? rc : 0;
 	}
 	text_fini(&t);
 	return rc != 0 || *s->storage.is_stopping ? rc : store_bundle(s, ref, &s->manifest);

@@ -26,7 +26,7 @@ static int fail(struct storage *s, const char *verb, int err)
 			 err == EMFILE || err == ENOMEM || err == ESTALE ? DTSS_E_AGAIN :
 									   DTSS_E_IO;
 
-	return problem_set(&s->problem, code, "cannot %s the file storage: %s (%s)", verb, strerror(err), s->location);
+	return problem_set(&s->problem, code, "cannot %s the file storage: %s", verb, strerror(err));
 }
 
 /* This and the next two functions return 0 or an errno. */
@@ -81,7 +81,7 @@ static int directory_put(struct storage *s, const char *key, const void *data, s
 		err = write_durably(fd, data, len);
 	if (fd >= 0 && (close(fd) != 0 || err || rename(temporary, path) != 0)) {
 		err = err ? err : errno;
-		(void)unlink(temporary);
+		(void)unlink(temporary); /* Safe to delete: this call has created it. */
 	}
 	if (!err && len > 0)
 		err = sync_parent(path);
@@ -103,6 +103,7 @@ static int directory_get(struct storage *s, const char *key, struct text *ret)
 	if (ret) {
 		text_fini(ret);
 		n = fstat(fd, &st);
+		s->modified = n == 0 ? st.st_mtime : -1;
 		*ret = (struct text){
 			.cap = (n == 0 && st.st_size < MANIFEST_BYTES_MAX ? (size_t)st.st_size : MANIFEST_BYTES_MAX) + 1
 		};

@@ -5,7 +5,8 @@
 
 const struct storage_ops *storage_s3(const char *location, struct problem *p)
 {
-	problem_set(p, DTSS_E_UNSUPPORTED, "%s needs libcurl; install libcurl4-openssl-dev and build dtssd again",
+	problem_set(p, DTSS_E_UNSUPPORTED,
+		    "%s needs libcurl and expat; install libcurl4-openssl-dev and libexpat1-dev, and build dtssd again",
 		    location);
 	return NULL;
 }
@@ -13,26 +14,167 @@ const struct storage_ops *storage_s3(const char *location, struct problem *p)
 #else
 
 #include <curl/curl.h>
+#include <gnutls/crypto.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/clock.h"
 #include "common/files.h"
+#include "dtssd/files/s3_profile.h"
+#include "dtssd/files/s3_xml.h"
 
-/* Keys have only these characters, so neither a URL nor XML escapes them, apart from a slash in a query. */
+/* Keys have only these characters, so a URL does not escape them, apart from a slash in a query. */
 #define KEY_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./"
 #define LOCATION_LEN_MAX 512
 #define FULL_KEY_CAP (LOCATION_LEN_MAX + STORAGE_KEY_CAP)
+#define S3_KEY_CAP 1025
 #define CONNECT_S 5L
 #define REQUEST_S 40L
+/* The sender of a transfer repeats it, so its thread is soon free again. A cleanup would have to start over. */
+#define TRANSFER_RETRIES 4
+#define RETRY_MS 10000
+#define BACKOFF_MS 25 /* It doubles with each retry. */
 
-static const char *env_or(const char *name, const char *otherwise)
+/* A process has one storage. These do not change after storage_s3(). */
+static struct s3_settings settings;
+static char bucket_url[PATH_LEN_MAX], key_prefix[LOCATION_LEN_MAX + 2];
+
+struct request {
+	const char *method;
+	const char *path; /* after the bucket: "/KEY" or "?QUERY" */
+	const struct text *body;
+	struct text *response;
+	struct page *page; /* of a listing; else NULL */
+	char region[64];   /* of the bucket, if the response names it */
+	char code[64], message[160];
+};
+
+/* ---- listings ---- */
+
+struct page {
+	char prefix[FULL_KEY_CAP];
+	storage_visit_fn *visit; /* NULL: the page is only checked. */
+	void *ctx;
+	int is_truncated; /* -1: the page does not say. */
+	char token[4 * S3_KEY_CAP];
+	char key[S3_KEY_CAP], last_key[S3_KEY_CAP];
+	struct tm modified;
+	uint64_t size;
+};
+
+static int page_entry(struct page *p)
 {
-	return env_value(name) ? env_value(name) : otherwise;
+	const char *name = p->key + strlen(p->prefix);
+	int rc = 0;
+
+	if (strncmp(p->key, p->prefix, strlen(p->prefix)) != 0 || p->modified.tm_mday == 0)
+		return DTSS_E_CORRUPT;
+	if (p->visit && name[0] && !name[strspn(name, KEY_CHARACTERS)] && !strchr(name, '/'))
+		rc = p->visit(p->ctx, &(struct storage_object){ name, p->size, timegm(&p->modified) });
+	memcpy(p->last_key, p->key, strlen(p->key) + 1);
+	p->key[0] = '\0';
+	p->modified.tm_mday = 0;
+	return rc;
 }
 
-static const char *bucket_of(const char *location)
+static int page_element(void *ctx, const char *path, const char *text)
 {
-	return location + strlen("s3://");
+	struct page *p = ctx;
+
+	if (strcmp(path, "/Contents") == 0)
+		return page_entry(p);
+	if (strcmp(path, "/Contents/Key") == 0)
+		snprintf(p->key, sizeof p->key, "%s", text);
+	else if (strcmp(path, "/Contents/Size") == 0)
+		p->size = strtoull(text, NULL, 10);
+	else if (strcmp(path, "/Contents/LastModified") == 0)
+		return strptime(text, "%Y-%m-%dT%H:%M:%S", &p->modified) ? 0 : DTSS_E_CORRUPT;
+	else if (strcmp(path, "/IsTruncated") == 0)
+		p->is_truncated = strcmp(text, "false") != 0;
+	else if (strcmp(path, "/NextContinuationToken") == 0)
+		snprintf(p->token, sizeof p->token, "%s", text);
+	return 0;
 }
+
+/* Status 200 does not prove that a listing is complete, and a cleanup relies on that. */
+static int page_check(struct storage *s, struct page *p, const struct text *xml)
+{
+	p->visit = NULL;
+	p->is_truncated = -1;
+	p->token[0] = p->key[0] = p->last_key[0] = '\0';
+	if (xml_parse(xml, page_element, p) != 0 || p->is_truncated < 0)
+		return problem_set(&s->problem, DTSS_E_AGAIN, "the file storage returned an incomplete listing");
+	return 0;
+}
+
+/* ---- errors ---- */
+
+static int error_element(void *ctx, const char *path, const char *text)
+{
+	struct request *r = ctx;
+
+	if (strcmp(path, "/Code") == 0)
+		snprintf(r->code, sizeof r->code, "%s", text);
+	else if (strcmp(path, "/Message") == 0)
+		snprintf(r->message, sizeof r->message, "%s", text);
+	return 0;
+}
+
+/* Services differ in their statuses, so the error code decides. A code matches if it contains the word. */
+static const struct cause {
+	const char *word;
+	int result, is_about_credentials;
+	const char *advice;
+} causes[] = {
+	{ "Quota", DTSS_E_NOSPC, 0, "the bucket is full" },
+	{ "ExpiredToken", DTSS_E_AGAIN, 1, "the scheduler's AWS credentials have expired" },
+	{ "TokenRefreshRequired", DTSS_E_AGAIN, 1, "the scheduler's AWS credentials have expired" },
+	{ "InvalidAccessKeyId", DTSS_E_IO, 1, "check the scheduler's AWS credentials" },
+	{ "InvalidToken", DTSS_E_IO, 1, "check the scheduler's AWS credentials" },
+	{ "SignatureDoesNotMatch", DTSS_E_IO, 1, "check the scheduler's AWS credentials" },
+	{ "RequestTimeTooSkewed", DTSS_E_AGAIN, 0, "the scheduler's clock differs from that of the service" },
+	{ "RequestTimeout", DTSS_E_AGAIN, 0, "the request has timed out" },
+	{ "NoSuchBucket", DTSS_E_IO, 0, "the bucket does not exist" },
+};
+
+/* Without s3:ListBucket, reading a missing object is denied too. */
+static const char *permission_of(const struct request *r)
+{
+	if (r->page)
+		return "s3:ListBucket";
+	if (r->body)
+		return "s3:PutObject";
+	return strcmp(r->method, "DELETE") == 0 ? "s3:DeleteObject" : "s3:ListBucket and s3:GetObject";
+}
+
+static int classify(struct storage *s, struct request *r, long status)
+{
+	int result = status == 507                                                    ? DTSS_E_NOSPC :
+		     status >= 500 || status == 429 || status == 409 || status == 408 ? DTSS_E_AGAIN :
+		     status == 404 && !r->body && !r->page                            ? DTSS_E_NOT_FOUND :
+											DTSS_E_IO;
+
+	r->code[0] = r->message[0] = '\0';
+	(void)xml_parse(r->response, error_element, r); /* A proxy's error page has no code. */
+	if (strcmp(r->code, "AccessDenied") == 0) {
+		snprintf(r->message, sizeof r->message, "the scheduler needs the permission %s", permission_of(r));
+		s3_credentials_reject();
+	}
+	if (r->region[0] && strcmp(r->region, settings.region) != 0 && (status / 100 == 3 || status == 400))
+		snprintf(r->message, sizeof r->message, "the bucket is in %s; set AWS_REGION", r->region);
+	for (const struct cause *c = causes; c < causes + sizeof causes / sizeof *causes; c++) {
+		if (!strstr(r->code, c->word))
+			continue;
+		result = c->result;
+		snprintf(r->message, sizeof r->message, "%s", c->advice);
+		if (c->is_about_credentials)
+			s3_credentials_reject();
+	}
+	return problem_set(&s->problem, result, "the file storage returned HTTP %ld%s%s%s%s", status,
+			   r->code[0] ? " " : "", r->code, r->message[0] ? ": " : "", r->message);
+}
+
+/* ---- requests ---- */
 
 static size_t receive(char *data, size_t size, size_t count, void *ctx)
 {
@@ -42,42 +184,20 @@ static size_t receive(char *data, size_t size, size_t count, void *ctx)
 	return t->failed || t->len > MANIFEST_BYTES_MAX ? 0 : size * count;
 }
 
+static size_t receive_header(char *data, size_t size, size_t count, void *ctx)
+{
+	char line[128];
+
+	snprintf(line, sizeof line, "%.*s", (int)(size * count), data);
+	if (strncasecmp(line, "x-amz-bucket-region:", strlen("x-amz-bucket-region:")) == 0)
+		(void)sscanf(strchr(line, ':') + 1, "%63s", ((struct request *)ctx)->region);
+	return size * count;
+}
+
 static int check_stopping(void *ctx, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d)
 {
 	(void)a, (void)b, (void)c, (void)d;
 	return *((const struct storage *)ctx)->is_stopping;
-}
-
-/* Returns the text after the start tag, or "". */
-static const char *element(const char *xml, const char *tag)
-{
-	const char *at = xml ? strstr(xml, tag) : NULL;
-
-	return at ? at + strlen(tag) : "";
-}
-
-static int judge(struct storage *s, const char *method, CURLcode result, struct text *response)
-{
-	const char *code;
-	long status = 0;
-
-	if (result != CURLE_OK)
-		return problem_set(&s->problem, DTSS_E_AGAIN, "cannot reach the file storage: %s (%s)",
-				   curl_easy_strerror(result), s->location);
-	curl_easy_getinfo(s->connection, CURLINFO_RESPONSE_CODE, &status);
-	if (status / 100 == 2)
-		return 0;
-	text_add(response, "", 1);
-	code = element(response->bytes, "<Code>");
-	problem_set(&s->problem, DTSS_E_IO, "the file storage returned HTTP %ld%s%.*s (%s)%s", status,
-		    code[0] ? " " : "", (int)strcspn(code, "<"), code, s->location,
-		    status == 403 ? "; check the scheduler's AWS credentials" : "");
-	if (status == 404 && strcmp(method, "PUT") != 0 && strncmp(code, "NoSuchBucket", strlen("NoSuchBucket")) != 0)
-		s->problem.code = DTSS_E_NOT_FOUND;
-	else if (status >= 500 || status == 429 || status == 409 ||
-		 strncmp(code, "RequestTimeout", strlen("RequestTimeout")) == 0)
-		s->problem.code = status == 507 ? DTSS_E_NOSPC : DTSS_E_AGAIN;
-	return s->problem.code;
 }
 
 static void add_header(struct curl_slist **headers, const char *name, const char *value)
@@ -85,71 +205,127 @@ static void add_header(struct curl_slist **headers, const char *name, const char
 	struct curl_slist *longer;
 	char *line;
 
-	if (!value || asprintf(&line, "%s: %s", name, value) < 0)
+	if (!value || !value[0] || asprintf(&line, "%s: %s", name, value) < 0)
 		return; /* The service refuses a request that lacks a header. */
 	longer = curl_slist_append(*headers, line);
 	*headers = longer ? longer : *headers;
 	free(line);
 }
 
-/* target is "BUCKET/KEY" or "BUCKET?QUERY". libcurl 7.88 signs the query as it is, so it must be sorted and escaped. */
-static int request(struct storage *s, const char *method, const char *target, const struct text *body,
-		   struct text *response)
+static struct curl_slist *headers_of(const struct text *body, const struct s3_credentials *keys)
 {
-	const char *region = env_or("AWS_REGION", env_or("AWS_DEFAULT_REGION", "us-east-1"));
-	const char *endpoint = env_or("AWS_ENDPOINT_URL_S3", env_value("AWS_ENDPOINT_URL"));
-	char url[4 * PATH_LEN_MAX], provider[128], hash[DIGEST_LEN + 1];
-	CURL *easy = s->connection = s->connection ? s->connection : curl_easy_init();
 	struct curl_slist *headers = NULL;
+	char hash[DIGEST_LEN + 1];
+	unsigned char md5[16];
+	gnutls_datum_t base64;
+
+	add_header(&headers, "x-amz-content-sha256", digest_of(hash, body ? body->bytes : "", body ? body->len : 0));
+	add_header(&headers, "x-amz-security-token", keys->token);
+	add_header(&headers, "Content-Type", body ? "application/octet-stream" : NULL);
+	if (body && gnutls_hash_fast(GNUTLS_DIG_MD5, body->bytes, body->len, md5) == 0 && /* for Object Lock */
+	    gnutls_base64_encode2(&(gnutls_datum_t){ md5, sizeof md5 }, &base64) == 0) {
+		snprintf(hash, sizeof hash, "%.*s", (int)base64.size, (char *)base64.data);
+		add_header(&headers, "Content-MD5", hash);
+		gnutls_free(base64.data);
+	}
+	return headers;
+}
+
+static CURLcode perform(struct storage *s, struct request *r, const struct s3_credentials *keys)
+{
+	CURL *easy = s->connection;
+	struct curl_slist *headers;
+	char *url, provider[128];
 	CURLcode result;
 
-	if (!easy)
-		return judge(s, method, CURLE_OUT_OF_MEMORY, response);
-	if (endpoint)
-		snprintf(url, sizeof url, "%s%s%s", endpoint, endpoint[strlen(endpoint) - 1] == '/' ? "" : "/", target);
-	else
-		snprintf(url, sizeof url, "https://s3.%s.amazonaws.com/%s", region, target);
-	snprintf(provider, sizeof provider, "aws:amz:%s:s3", region);
-	add_header(&headers, "x-amz-content-sha256", digest_of(hash, body ? body->bytes : "", body ? body->len : 0));
-	add_header(&headers, "x-amz-security-token", env_value("AWS_SESSION_TOKEN"));
-	add_header(&headers, "Content-Type", body ? "application/octet-stream" : NULL);
-	response->len = 0;
+	if (asprintf(&url, "%s%s", bucket_url, r->path) < 0)
+		return CURLE_OUT_OF_MEMORY;
+	headers = headers_of(r->body, keys);
+	snprintf(provider, sizeof provider, "aws:amz:%s:s3", settings.region);
+	r->response->len = 0;
 	curl_easy_reset(easy);
 	curl_easy_setopt(easy, CURLOPT_URL, url);
-	curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, method);
-	curl_easy_setopt(easy, CURLOPT_NOBODY, (long)(strcmp(method, "HEAD") == 0));
+	curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, r->method);
+	curl_easy_setopt(easy, CURLOPT_NOBODY, (long)(strcmp(r->method, "HEAD") == 0));
 	curl_easy_setopt(easy, CURLOPT_HTTPHEADER, headers);
 	curl_easy_setopt(easy, CURLOPT_AWS_SIGV4, provider);
-	curl_easy_setopt(easy, CURLOPT_USERNAME, env_value("AWS_ACCESS_KEY_ID"));
-	curl_easy_setopt(easy, CURLOPT_PASSWORD, env_value("AWS_SECRET_ACCESS_KEY"));
+	curl_easy_setopt(easy, CURLOPT_USERNAME, keys->id);
+	curl_easy_setopt(easy, CURLOPT_PASSWORD, keys->secret);
 	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+	curl_easy_setopt(easy, CURLOPT_FILETIME, 1L);
 	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, CONNECT_S);
 	curl_easy_setopt(easy, CURLOPT_TIMEOUT, REQUEST_S);
 	curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
 	curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, check_stopping);
 	curl_easy_setopt(easy, CURLOPT_XFERINFODATA, s);
+	curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, receive_header);
+	curl_easy_setopt(easy, CURLOPT_HEADERDATA, r);
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive);
-	curl_easy_setopt(easy, CURLOPT_WRITEDATA, response);
+	curl_easy_setopt(easy, CURLOPT_WRITEDATA, r->response);
 	if (env_value("AWS_CA_BUNDLE"))
 		curl_easy_setopt(easy, CURLOPT_CAINFO, env_value("AWS_CA_BUNDLE"));
-	if (body) {
-		curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)body->len);
-		curl_easy_setopt(easy, CURLOPT_POSTFIELDS, body->bytes);
+	if (r->body) {
+		curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)r->body->len);
+		curl_easy_setopt(easy, CURLOPT_POSTFIELDS, r->body->bytes);
 	}
 	result = curl_easy_perform(easy);
 	curl_slist_free_all(headers);
-	return judge(s, method, result, response);
+	free(url);
+	return result;
+}
+
+static int request_once(struct storage *s, struct request *r)
+{
+	struct s3_credentials keys;
+	CURLcode result;
+	long status = 0, modified = -1;
+
+	if (s3_credentials_get(s, &keys) != 0)
+		return s->problem.code;
+	if (s->valid_ms && *s->valid_ms < clock_ms() && strcmp(r->method, "DELETE") == 0) /* after a long wait */
+		return problem_set(&s->problem, DTSS_E_AGAIN, "the cleanup was interrupted; try again");
+	s->connection = s->connection ? s->connection : curl_easy_init();
+	result = s->connection ? perform(s, r, &keys) : CURLE_OUT_OF_MEMORY;
+	if (result != CURLE_OK)
+		return problem_set(&s->problem, DTSS_E_AGAIN, "cannot reach the file storage%s: %s",
+				   strncmp(bucket_url, "https:", strlen("https:")) == 0 ? " over HTTPS" : "",
+				   curl_easy_strerror(result));
+	curl_easy_getinfo(s->connection, CURLINFO_RESPONSE_CODE, &status);
+	curl_easy_getinfo(s->connection, CURLINFO_FILETIME, &modified);
+	s->modified = modified;
+	if (status / 100 == 2)
+		return r->page ? page_check(s, r->page, r->response) : 0;
+	return classify(s, r, status);
+}
+
+static int request(struct storage *s, struct request *r)
+{
+	const uint64_t until_ms = clock_ms() + RETRY_MS;
+	int rc = request_once(s, r);
+
+	if (rc != 0 && rc != DTSS_E_NOT_FOUND && strcmp(r->method, "HEAD") == 0) {
+		r->method = "GET"; /* The response to HEAD has no error code. */
+		rc = request_once(s, r);
+	}
+	for (int i = 0; rc == DTSS_E_AGAIN && (s->valid_ms ? *s->valid_ms != 0 : i < TRANSFER_RETRIES); i++) {
+		if (clock_ms() + ((uint64_t)BACKOFF_MS << i) > until_ms || *s->is_stopping)
+			break;
+		(void)poll(NULL, 0, BACKOFF_MS << i);
+		rc = request_once(s, r);
+	}
+	return rc;
 }
 
 static int request_object(struct storage *s, const char *method, const char *key, const struct text *body,
 			  struct text *ret)
 {
-	char target[FULL_KEY_CAP];
+	char path[FULL_KEY_CAP + 4];
 	struct text unused = { 0 };
 	int rc;
 
-	snprintf(target, sizeof target, "%s/%s", bucket_of(s->location), key);
-	rc = request(s, method, target, body, ret ? ret : &unused);
+	snprintf(path, sizeof path, "/%s%s", key_prefix, key);
+	rc = request(
+		s, &(struct request){ .method = method, .path = path, .body = body, .response = ret ? ret : &unused });
 	text_fini(&unused);
 	return rc;
 }
@@ -171,62 +347,48 @@ static int s3_remove(struct storage *s, const char *key)
 	return rc == DTSS_E_NOT_FOUND ? 0 : rc;
 }
 
-static int list_request(struct storage *s, const char *prefix, const char *after, struct text *page)
+/*
+ * Returns the query for the page after p, which the caller frees, or NULL. libcurl 7.88 signs a query as it is, so it must be
+ * sorted and escaped. A service that gives no token is asked for the keys after the last one.
+ */
+static char *next_query(const struct page *p)
 {
-	char *escaped[] = { curl_easy_escape(NULL, prefix, 0), curl_easy_escape(NULL, after, 0) };
-	const char *bucket = bucket_of(s->location);
-	char target[2 * PATH_LEN_MAX];
-	int rc = judge(s, "GET", CURLE_OUT_OF_MEMORY, page);
+	const char *after = p->token[0] ? "" : p->last_key;
+	char *escaped[] = { curl_easy_escape(NULL, p->token, 0), curl_easy_escape(NULL, p->prefix, 0),
+			    curl_easy_escape(NULL, after, 0) };
+	char *query = NULL;
 
-	if (escaped[0] && escaped[1]) {
-		snprintf(target, sizeof target, "%.*s?list-type=2&prefix=%s%s%s", (int)strcspn(bucket, "/"), bucket,
-			 escaped[0], after[0] ? "&start-after=" : "", escaped[1]);
-		rc = request(s, "GET", target, NULL, page);
-	}
-	curl_free(escaped[0]);
-	curl_free(escaped[1]);
-	text_add(page, "", 1);
-	return rc;
-}
-
-/* A cleanup relies on a complete list, so anything unexpected is an error. Leaves the page's last key in key. */
-static int list_page(struct storage *s, const char *xml, const char *prefix, char key[FULL_KEY_CAP],
-		     storage_visit_fn *visit, void *ctx)
-{
-	int rc = 0, is_valid = element(xml, "<IsTruncated>")[0] == 'f';
-
-	while (rc == 0 && (xml = element(xml, "<Contents>"))[0]) {
-		const char *name = element(xml, "<Key>");
-		struct tm modified = { 0 };
-
-		snprintf(key, FULL_KEY_CAP, "%.*s", (int)strcspn(name, "<"), name);
-		is_valid = strncmp(key, prefix, strlen(prefix)) == 0 &&
-			   strptime(element(xml, "<LastModified>"), "%Y-%m-%dT%H:%M:%S", &modified);
-		if (!is_valid)
-			break;
-		name = key + strlen(prefix);
-		if (name[0] && !name[strspn(name, KEY_CHARACTERS)] && !strchr(name, '/'))
-			rc = visit(ctx, &(struct storage_object){ name, strtoull(element(xml, "<Size>"), NULL, 10),
-								  timegm(&modified) });
-	}
-	return is_valid ? rc :
-			  problem_set(&s->problem, DTSS_E_IO, "the file storage returned an invalid list (%s)",
-				      s->location);
+	if (escaped[0] && escaped[1] && escaped[2] &&
+	    asprintf(&query, "?%s%s%slist-type=2&prefix=%s%s%s", p->token[0] ? "continuation-token=" : "", escaped[0],
+		     p->token[0] ? "&" : "", escaped[1], after[0] ? "&start-after=" : "", escaped[2]) < 0)
+		query = NULL;
+	for (size_t i = 0; i < sizeof escaped / sizeof *escaped; i++)
+		curl_free(escaped[i]);
+	return query;
 }
 
 static int s3_list(struct storage *s, const char *dir, storage_visit_fn *visit, void *ctx)
 {
-	const char *slash = strchr(bucket_of(s->location), '/');
-	char prefix[FULL_KEY_CAP], key[FULL_KEY_CAP] = "";
-	struct text page = { 0 };
+	struct page page = { .ctx = ctx };
+	struct text xml = { 0 };
+	char *query = NULL, *previous;
 	int rc;
 
-	snprintf(prefix, sizeof prefix, "%s%s%s", slash ? slash + 1 : "", slash ? "/" : "", dir);
+	snprintf(page.prefix, sizeof page.prefix, "%s%s", key_prefix, dir);
 	do {
-		rc = list_request(s, prefix, key, &page);
-		rc = rc != 0 ? rc : list_page(s, page.bytes, prefix, key, visit, ctx);
-	} while (rc == 0 && element(page.bytes, "<IsTruncated>")[0] != 'f');
-	text_fini(&page);
+		previous = query;
+		query = next_query(&page);
+		if (!query || (previous && (strcmp(query, previous) == 0 || (!page.token[0] && !page.last_key[0]))))
+			rc = problem_set(&s->problem, DTSS_E_AGAIN, "cannot continue a listing of the file storage");
+		else
+			rc = request(s, &(struct request){
+						.method = "GET", .path = query, .response = &xml, .page = &page });
+		free(previous);
+		page.visit = visit;
+		rc = rc != 0 ? rc : xml_parse(&xml, page_element, &page);
+	} while (rc == 0 && (page.is_truncated || page.token[0]));
+	free(query);
+	text_fini(&xml);
 	return rc;
 }
 
@@ -235,21 +397,52 @@ static void s3_close(struct storage *s)
 	curl_easy_cleanup(s->connection);
 }
 
+/* Sets bucket_url and key_prefix. The bucket is in the path, unless the endpoint's host names it or the profile says so. */
+static int choose_address(const char *bucket, struct problem *p)
+{
+	const int len = (int)strcspn(bucket, "/");
+	const char *style = settings.addressing_style, *scheme = "https://";
+	char *host = settings.endpoint;
+	int is_named, is_virtual = strcmp(style, "virtual") == 0;
+
+	if (!host[0])
+		snprintf(settings.endpoint, sizeof settings.endpoint, "s3.%s.amazonaws.com", settings.region);
+	if (strncasecmp(host, "http://", strlen("http://")) == 0)
+		scheme = "http://";
+	host += strncasecmp(host, scheme, strlen(scheme)) == 0 ? strlen(scheme) : 0;
+	if (!host[0] || strstr(host, "://"))
+		return problem_set(p, DTSS_E_INVALID,
+				   "expected a host or an http:// or https:// URL in AWS_ENDPOINT_URL");
+	if (style[0] && !is_virtual && strcmp(style, "path") != 0 && strcmp(style, "auto") != 0)
+		return problem_set(p, DTSS_E_INVALID, "expected auto, path or virtual as addressing_style, not %s",
+				   style);
+	if (host[strlen(host) - 1] == '/')
+		host[strlen(host) - 1] = '\0';
+	is_named = strcmp(style, "path") != 0 && strncmp(host, bucket, (size_t)len) == 0 && host[len] == '.';
+	if (is_named)
+		snprintf(bucket_url, sizeof bucket_url, "%s%s", scheme, host);
+	else if (is_virtual)
+		snprintf(bucket_url, sizeof bucket_url, "%s%.*s.%s", scheme, len, bucket, host);
+	else
+		snprintf(bucket_url, sizeof bucket_url, "%s%s/%.*s", scheme, host, len, bucket);
+	snprintf(key_prefix, sizeof key_prefix, "%s%s", bucket[len] ? bucket + len + 1 : "", bucket[len] ? "/" : "");
+	return 0;
+}
+
 const struct storage_ops *storage_s3(const char *location, struct problem *p)
 {
 	static const struct storage_ops ops = { s3_put, s3_get, s3_remove, s3_list, s3_close };
-	const char *bucket = bucket_of(location);
+	const char *bucket = location + strlen("s3://");
 
 	if (!bucket[0] || strlen(location) > LOCATION_LEN_MAX || bucket[strspn(bucket, KEY_CHARACTERS)] ||
 	    strstr(bucket - 1, "//") || strstr(bucket - 1, "/."))
 		problem_set(p, DTSS_E_INVALID,
 			    "expected s3://BUCKET/PREFIX with at most 512 letters, digits and \"-_./\"");
-	else if (!env_value("AWS_ACCESS_KEY_ID") || !env_value("AWS_SECRET_ACCESS_KEY"))
-		problem_set(p, DTSS_E_INVALID,
-			    "%s needs the environment variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY", location);
+	else if (!xml_load())
+		problem_set(p, DTSS_E_UNSUPPORTED, "%s needs expat; install the package libexpat1", location);
 	else if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		problem_set(p, DTSS_E_IO, "cannot initialize libcurl");
-	else
+	else if (s3_profile_open(&settings, p) == 0 && choose_address(bucket, p) == 0)
 		return &ops;
 	return NULL;
 }

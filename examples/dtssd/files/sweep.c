@@ -43,6 +43,7 @@ int sweep_begin(struct sweep *w, struct file_session *s)
 	int rc;
 
 	w->session = s;
+	s->storage.valid_ms = &w->valid_ms;
 	w->expired = time(NULL) - (time_t)(w->age_ms / 1000);
 	w->removed = w->removed_bytes = 0;
 	w->counted = 0;
@@ -61,7 +62,12 @@ int sweep_begin(struct sweep *w, struct file_session *s)
 	return rc != 0 ? rc : w->counted == 0;
 }
 
-/* Returns 1 if it has removed the object, and 0 if that is in use. Only the writers of this object wait meanwhile. */
+/*
+ * Returns 1 if it has removed the object, and 0 if that is in use. Only the writers of this object wait meanwhile.
+ *
+ * Safe to delete: this store owns the subdirectory (ownership.h), and this scheduler still leads it. All schedules, all tasks
+ * and all refs have been read to the end, none of those in use needs the object, and no transfer has used it since then.
+ */
 static int remove_unused(struct sweep *w, const char *dir, const char *name)
 {
 	struct file_session *s = w->session;
@@ -85,7 +91,11 @@ static int remove_unused(struct sweep *w, const char *dir, const char *name)
 
 void sweep_require(struct sweep *w, const char *name)
 {
-	w->missing += !name_set_has(&w->required, name);
+	if (name_set_has(&w->required, name))
+		return;
+	w->missing++;
+	if (!digest_is_valid(name))
+		text_add(&w->required_refs, name, strlen(name) + 1);
 	name_set_add(&w->required, name);
 }
 
@@ -94,16 +104,45 @@ static int is_required(const struct sweep *w, const char *name)
 	return !strchr(name, '.') && name_set_has(&w->required, name);
 }
 
+static char *lent_name(char ret[REF_CAP + 8], const char *ref, size_t cell)
+{
+	snprintf(ret, REF_CAP + 8, "%.140s-%u", ref, (unsigned)(uint8_t)cell);
+	return ret;
+}
+
+void sweep_lend(struct sweep *w, const char *ref, size_t cell)
+{
+	char name[REF_CAP + 8];
+
+	name_set_add(&w->lent, lent_name(name, ref, cell));
+}
+
+/* Any error counts as a cell without a copy. */
+static int is_lent(struct sweep *w, const char *ref)
+{
+	struct storage *s = &w->session->storage;
+	char name[REF_CAP + 8], key[STORAGE_KEY_CAP];
+
+	for (size_t i = 0; i < w->cells.count; i++)
+		if (name_set_has(&w->lent, lent_name(name, ref, i)) &&
+		    s->ops->get(s, repository_key(key, w->cells.stores[i], "refs", ref), NULL) != 0)
+			return 1;
+	return 0;
+}
+
 /* If the manifest of a live ref cannot be read, its blocks are unknown, and the cleanup fails. */
 static int visit_ref(void *ctx, const struct storage_object *ref)
 {
 	struct sweep *w = ctx;
 	struct file_session *s = w->session;
 	const int is_live = !strchr(ref->name, '.') &&
-			    (name_set_has(&w->live, ref->name) || (ref->name[0] == 'u' && ref->modified > w->expired));
+			    (name_set_has(&w->live, ref->name) ||
+			     (ref->name[0] == 'u' && (ref->modified > w->expired || is_lent(w, ref->name))));
 	int rc = repository_open(s, ref->name);
 
 	w->missing -= is_required(w, ref->name);
+	if (is_required(w, ref->name))
+		name_set_add(&w->found, ref->name);
 	for (size_t i = 0; rc == 0 && i <= s->manifest.block_count; i++) {
 		const char *hash = i < s->manifest.block_count ? s->manifest.blocks[i].name : s->hash;
 
@@ -119,9 +158,39 @@ static int visit_ref(void *ctx, const struct storage_object *ref)
 			&s->storage.problem, DTSS_E_CORRUPT,
 			"%s is damaged in the file storage; restore it, or remove the task or schedule that uses it",
 			ref->name);
-	if (is_live)
-		return rc != 0 ? rc : check_leading(w);
-	rc = remove_unused(w, "refs", ref->name);
+	if (!is_live)
+		text_add(&w->unused, ref->name, strlen(ref->name) + 1);
+	return is_live && rc != 0 ? rc : check_leading(w);
+}
+
+/*
+ * A missing ref may come back, as when a directory is only partly copied or mounted, and any block could belong to it. Every
+ * submitter can name an upload that does not exist, so that does not stop the cleanup, but keeps the blocks of no known ref.
+ */
+static int check_refs(struct sweep *w)
+{
+	const struct text *refs = &w->required_refs;
+
+	if (refs->failed || w->unused.failed || w->required.is_incomplete || w->found.is_incomplete)
+		return problem_set(&w->session->storage.problem, DTSS_E_AGAIN, "out of memory");
+	for (size_t at = 0; at < refs->len; at += strlen(refs->bytes + at) + 1) {
+		if (name_set_has(&w->found, refs->bytes + at))
+			continue;
+		if (ref_fence(refs->bytes + at))
+			return problem_set(&w->session->storage.problem, DTSS_E_CORRUPT,
+					   "%s is missing from the file storage; restore it, or remove that task",
+					   refs->bytes + at);
+		w->expired = 0;
+	}
+	return 0;
+}
+
+static int remove_refs(struct sweep *w)
+{
+	int rc = check_refs(w);
+
+	for (size_t at = 0; rc >= 0 && at < w->unused.len; at += strlen(w->unused.bytes + at) + 1)
+		rc = remove_unused(w, "refs", w->unused.bytes + at);
 	return rc < 0 ? rc : 0;
 }
 
@@ -187,11 +256,13 @@ int sweep_finish(struct sweep *w, struct file_session *s)
 	int rc;
 
 	w->session = s;
+	s->storage.valid_ms = &w->valid_ms;
 	rc = check_leading(w);
 	/* Neither part waits for the other: the copies may need room, and the originals may expire. */
 	if (rc == 0 && list(w, NULL, "stores/", visit_store) != 0)
 		w->adoption = s->storage.problem;
 	rc = rc != 0 ? rc : list(w, s->store, "refs", visit_ref);
+	rc = rc != 0 ? rc : remove_refs(w);
 	rc = rc != 0 ? rc : list(w, s->store, "sent", visit_receipt);
 	rc = rc != 0 ? rc : list(w, s->store, "blocks", visit_block);
 	if (rc == 0)
@@ -206,6 +277,10 @@ int sweep_finish(struct sweep *w, struct file_session *s)
 
 void sweep_clear(struct sweep *w)
 {
+	text_fini(&w->unused);
+	text_fini(&w->required_refs);
+	name_set_clear(&w->found);
+	name_set_clear(&w->lent);
 	name_set_clear(&w->freed);
 	name_set_clear(&w->live);
 	name_set_clear(&w->running);

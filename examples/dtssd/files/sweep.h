@@ -2,7 +2,7 @@
 #ifndef DTSSD_FILES_SWEEP_H
 #define DTSSD_FILES_SWEEP_H
 
-#include "dtssd/files/repository.h"
+#include "dtssd/files/cells.h"
 
 /*
  * The part of a cleanup that runs on a thread:
@@ -16,14 +16,19 @@ struct sweep {
 	uint64_t age_ms; /* Unused uploads and blocks are kept this long. */
 	struct name_set live;
 	struct name_set running; /* the live refs that an attempt may still write */
+	struct other_cells cells;
+	struct name_set lent; /* the uploads that other cells refer to; see sweep_lend() */
 	/* The loop renews this time while it leads, so a suspended leader removes nothing when it wakes. 0: cancelled */
 	_Atomic uint64_t valid_ms;
 	uint64_t removed, removed_bytes;
-	struct name_set required; /* the refs and blocks that must exist */
-	int64_t missing;          /* how many of them have not been found */
+	struct name_set required;  /* the refs and blocks that must exist */
+	int64_t missing;           /* how many of them have not been found */
+	struct text required_refs; /* the names of the required refs, each with a NUL */
 
 	struct file_session *session;
 	time_t expired;          /* Objects from this time or earlier are old. */
+	struct text unused;      /* the names of the refs to remove, each with a NUL */
+	struct name_set found;   /* the required refs that the listing has shown */
 	struct name_set freed;   /* the blocks of the removed refs */
 	struct problem adoption; /* why a bundle could not be copied */
 	int64_t counted;
@@ -32,6 +37,8 @@ struct sweep {
 /* Also counts the bytes in use. Returns 1 if the storage is empty, so that live is not needed. */
 int sweep_begin(struct sweep *w, struct file_session *s);
 void sweep_require(struct sweep *w, const char *name);
+/* Keeps an upload until the cell with this index in w->cells has its own copy. */
+void sweep_lend(struct sweep *w, const char *ref, size_t cell);
 /* Must follow in any case. */
 int sweep_finish(struct sweep *w, struct file_session *s);
 /* Frees the sets. sweep_finish() does this too. */

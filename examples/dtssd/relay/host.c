@@ -5,13 +5,14 @@
 #include <string.h>
 #include "dtssd/api/api_tail.h"
 #include "dtssd/auth/caller.h"
+#include "dtssd/files/api_files.h"
 #include "dtssd/http/relay.h"
 #include "dtssd/relay/frame.h"
 #include "dtssd/summary/summary.h"
 
 /*
  * Runs routes for the clients of other cells. These routes need this daemon's memory or files: live output, the trace, the
- * series and the event streams. A session holds one response, which the entry cell reads piece by piece.
+ * series, the event streams and the cleanup of files. A session holds one response, which the entry cell reads piece by piece.
  */
 #define QUERY_STRINGS_MAX 32
 
@@ -163,7 +164,8 @@ static const struct route *route_relayed(const char *path)
 	for (const struct route *r = routes; r < routes + route_count; r++)
 		if (strcmp(r->path, path) == 0 &&
 		    (r->handle == api_task_log || r->handle == api_task_tail || r->handle == api_task_result ||
-		     r->handle == api_task_explain || r->handle == api_events || r->handle == api_series_get))
+		     r->handle == api_task_explain || r->handle == api_events || r->handle == api_series_get ||
+		     r->handle == api_files_gc))
 			return r;
 	return NULL;
 }

@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: MIT
+"""The faults, addresses and credentials of S3, against a mock."""
+import collections
+import json
+import time
+
+import pytest
+
+from installation import Client, manifest_of
+from rig import until
+from s3_mock import REGION, S3Mock
+
+
+@pytest.fixture
+def mock(site):
+    with S3Mock(page_size=2) as mock:
+        yield mock
+        for member in site.all:
+            if member.process:
+                member.stop()
+
+
+def start(site, mock):
+    """Start a scheduler, and wait for the end of its first cleanup."""
+    api = Client(site.scheduler(mock).start())
+    api.gc()
+    return api
+
+
+def keep_uploads(api, count):
+    """Submit held tasks with one upload each, and return the contents of the uploads."""
+    contents = [b"%d" % i for i in range(count)]
+    for data in contents:
+        api.submit("true", uploads=api.upload(data), hold=True)
+    return contents
+
+
+def use_profile(site, mock, config="", credentials=""):
+    del mock.env["AWS_ACCESS_KEY_ID"], mock.env["AWS_SECRET_ACCESS_KEY"]
+    (site.path / ".aws").mkdir()
+    (site.path / ".aws/config").write_text(config)
+    (site.path / ".aws/credentials").write_text(credentials)
+
+
+def test_a_truncated_listing_removes_nothing(site, mock):
+    mock.page_size, api = 1000, start(site, mock)
+    keep_uploads(api, 4)
+    api.upload(b"unused")
+    before, mock.only = mock.find(), "/refs/$"
+    with mock.fault("truncated_listing"):
+        status, response = api.call("POST", "/files/gc?age_ms=0")
+    assert mock.find() == before
+    assert status == 503 and "incomplete listing" in response["error"]
+    assert api.gc()["removed"] == 2
+
+
+def test_an_empty_page_is_followed(site, mock):
+    api = start(site, mock)
+    contents = keep_uploads(api, 3)
+    api.upload(b"unused")
+    with mock.fault("empty_page"):
+        assert api.gc()["removed"] == 2
+    assert mock.hits["empty_page"] and all(map(mock.copies, contents))
+
+
+@pytest.mark.parametrize("fault", ["unavailable", "truncated_listing"])
+def test_a_cleanup_retries_each_request(site, mock, fault):
+    api = start(site, mock)
+    contents = keep_uploads(api, 10)
+    for i in range(10):
+        api.upload(b"unused %d" % i)
+    with mock.fault(fault, 0.1):
+        assert api.gc()["removed"] == 20
+    assert mock.hits[fault] and all(map(mock.copies, contents))
+
+
+def test_errors_name_their_cause(site, mock):
+    api = start(site, mock)
+    api.send(b"stored")
+    for fault, status, cause in [
+        ("unavailable", 503, "SlowDown"), ("expired_token", 503, "credentials have expired"),
+        ("clock_skew", 503, "scheduler's clock"), ("full", 507, "StorageFull"),
+        ("quota_ceph", 507, "the bucket is full"), ("quota_minio", 507, "the bucket is full"),
+        ("wrong_region", 500, f"the bucket is in {REGION}"), ("no_list_permission", 500, "s3:ListBucket"),
+    ]:
+        with mock.fault(fault):
+            for error in api.send(b"new", status), api.post("/files/uploads", manifest_of(b"stored"), status):
+                assert cause in error and "check the scheduler's AWS" not in error and mock.location not in error
+    with mock.fault("no_delete_permission"):
+        assert "s3:DeleteObject" in api.gc(500) and "s3:DeleteObject" in api.member.log()
+
+
+def test_the_storage_check_lists(site, mock):
+    start(site, mock).member.stop()
+    mock.faults["no_list_permission"] = 1
+    api = Client(site.scheduler(mock).start())
+    until(lambda: api.call("GET", "/files?upload=1")[0] != 200, "uploads are refused")
+    assert "s3:ListBucket" in api.call("GET", "/files?upload=1")[1]["error"]
+
+
+def test_equal_objects_are_written_once_and_with_md5(site, mock):
+    mock.object_lock, api = True, start(site, mock)
+    api.upload(b"data")
+    for key in mock.keys():  # They stay recent, however slow the machine is.
+        mock.objects[mock.prefix + key] = mock.objects[mock.prefix + key][0], time.time() + 3600
+    api.upload(b"data")
+    writes = collections.Counter(request.key for request in mock.requests if request.method == "PUT")
+    assert [writes[mock.prefix + key] for key in mock.find()] == [1] * 4
+
+
+def test_an_endpoint_without_a_scheme_uses_https(site, mock):
+    mock.env["AWS_ENDPOINT_URL"] = f"127.0.0.1:{mock.port}"
+    assert "HTTPS" in Client(site.scheduler(mock).start()).send(b"x", 503)
+    assert not mock.requests
+
+
+@pytest.mark.parametrize("host, config", [("bucket.localhost", ""),
+                                          ("localhost", "[default]\ns3 =\n  addressing_style = virtual\n")])
+def test_virtual_host_addresses(site, mock, host, config):
+    mock.env["AWS_ENDPOINT_URL"] = f"http://{host}:{mock.port}"
+    use_profile(site, mock, config, "[default]\naws_access_key_id = test\naws_secret_access_key = secret\n")
+    api = start(site, mock)
+    api.upload(b"data")
+    assert mock.copies(b"data") and api.gc()["removed"] == 2
+    assert {request.host for request in mock.requests} == {f"bucket.localhost:{mock.port}"}
+
+
+def test_the_credentials_file_is_read_again(site, mock):
+    text = "[default]\naws_access_key_id=wrong\n[work]\n# note\naws_access_key_id = %s\naws_secret_access_key=s\n"
+    use_profile(site, mock, credentials=text % "test")
+    mock.env["AWS_PROFILE"] = "work"
+    api = start(site, mock)
+    mock.access_keys = {"renewed"}
+    assert "expired" in api.send(b"x", 503)
+    (site.path / ".aws/credentials").write_text(text % "renewed")
+    until(lambda: api.call("POST", "/files/gc")[0] == 200, "the new credentials are used")
+
+
+def test_a_credential_process_is_run_again(site, mock):
+    def issue(key, seconds):
+        expiry = time.strftime("%Y-%m-%dT%H:%M:%S.5+01:00", time.gmtime(time.time() + 3600 + seconds))
+        (site.path / "next.json").write_text(json.dumps({
+            "Version": 1, "AccessKeyId": key, "SecretAccessKey": "s", "SessionToken": "t", "Expiration": expiry}))
+        (site.path / "next.json").rename(site.path / "the keys.json")
+
+    use_profile(site, mock, f'[profile work]\ncredential_process = cat "{site.path}/the keys.json"\n')
+    mock.env["AWS_PROFILE"], mock.access_keys = "work", {"first", "second"}
+    api = Client(site.scheduler(mock).start())
+    assert "credential_process has exited with status 1" in api.send(b"x", 503)
+    issue("first", 2)
+    until(lambda: api.call("POST", "/files/gc")[0] == 200, "the process succeeds")
+    issue("second", 3600)
+    until(lambda: api.gc() and mock.requests[-1].access_key == "second", "the credentials are renewed")
+    assert all(request.status != 400 for request in mock.requests)
+
+
+def test_tasks_wait_for_new_credentials(site, mock):
+    api = site.serve(mock)
+    upload = api.upload(b"data")
+    with mock.fault("expired_token"):
+        task = api.submit("true", uploads=upload, artifacts=["data"])
+        until(lambda: mock.hits["expired_token"] > 5, "a transfer has failed")
+    api.wait(task)
+    assert api.artifact(task) == b"data"
