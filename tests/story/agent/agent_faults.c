@@ -122,10 +122,13 @@ START_TEST(the_children_of_an_inherited_service_are_not_killed)
 {
 	char script[1024];
 
+	if (!root_available(__func__) || system("unshare -m true") != 0)
+		return;
 	snprintf(script, sizeof script,
 		 "(until [ -e begun ]; do sleep 0.02; done; sh -c 'touch go; until [ -e ended ]; do sleep 0.02; done'; "
 		 "echo $? >new; mv new status; kill $$) & "
-		 "exec ./dtss-agent --server %s --name two --tags two --work-dir work --allow-root",
+		 "exec unshare -m sh -c 'mount -t tmpfs none /sys/fs/cgroup && " /* Without groups, it has to guess. */
+		 "exec ./dtss-agent --server %s --name two --tags two --work-dir work --allow-root'",
 		 c.url);
 	cli_shell_start(&c, &run, script);
 	cli_shell_aside(
@@ -147,6 +150,9 @@ Suite *suite_story_agent_faults(void)
 	tcase_add_test(tcase, a_task_whose_inputs_are_gone_does_not_wait);
 	tcase_add_test(tcase, a_lack_of_processes_is_the_fault_of_the_worker);
 	tcase_add_test(tcase, a_directory_that_no_agent_made_is_not_emptied);
+	suite_add_tcase(suite, tcase);
+	tcase = tcase_create("strays");
+	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_test(tcase, the_children_of_an_inherited_service_are_not_killed);
 	suite_add_tcase(suite, tcase);
 	return suite;
