@@ -207,14 +207,44 @@ int command_cell_add(struct cli *cli)
 	return status;
 }
 
+/* Only --force removes an unreachable cell, and the scheduler refuses to remove any other that has queues or work. */
+static void note_losses(const struct cli *cli, const json_t *map, const json_t *cell)
+{
+	const long long number = task_number(cell, "number");
+	const json_t *queue;
+	size_t i;
+
+	if (number == 0 || (is_unreachable(cell) && !cli->force))
+		return;
+	say("note: removing cell %lld loses its %sfinished tasks, workflow runs, usage and audit entries; they remain only in "
+	    "that cell's store",
+	    number, is_unreachable(cell) ? "unfinished tasks, schedules, " : "");
+	json_array_foreach (is_unreachable(cell) ? json_object_get(map, "queues") : NULL, i, queue)
+		if (queue_lives_in(queue, number) && json_array_size(json_object_get(queue, "cells")) == 1)
+			say("note: the queue %s moves to cell 0 and is paused there, because its limits, defaults and caps are "
+			    "lost; restore them with 'dtss queue set', and then run 'dtss queue resume'",
+			    task_text(queue, "name"));
+}
+
 int command_cell_rm(struct cli *cli)
 {
+	struct call before = { .timeout_ms = CHANGE_TIMEOUT_MS };
 	char path[CALL_PATH_MAX];
+	const json_t *entry;
+	size_t i;
+	int rc;
 	int64_t cell;
 
 	if (option_number(cli->operands[0], 0, DTSS_CELLS_MAX - 1, &cell) != 0)
 		return options_refuse("dtss cell rm", "expected a cell number from 0 to 255, not \"%s\"",
 				      cli->operands[0]);
+	rc = call_ask(cli, &before, "GET", "/cells", NULL);
+	json_array_foreach (rc == 0 ? json_object_get(before.json, "cells") : NULL, i, entry)
+		if (task_number(entry, "number") == cell)
+			note_losses(cli, before.json, entry);
+	call_fini(&before);
+	if (rc != 0)
+		return CLI_FAILED;
 	snprintf(path, sizeof path, "/cells/%d/remove", (int)cell);
 	return change(cli, path, json_pack("{s:b}", "force", cli->force), cli->json, NULL, print_removed);
 }

@@ -101,6 +101,11 @@ void map_add(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	      const struct dtss_cell_request *request);
 void map_enter_cell(struct keep *k, struct cell_map *map, const struct cell_entry *entry);
+/*
+ * In cell 0, before map_remove_entry(): pauses the queues that live only in that cell. They move to cell 0, but their settings
+ * are lost, so their tasks must not start before an operator has restored those. Errors are those of dtss_sched_queue_set().
+ */
+int map_pause_orphans(struct dtss_node *n, struct dtss_time now, const struct cell_map *map, uint32_t cell);
 void map_remove_entry(struct cell_map *map, uint32_t cell); /* The cell must be in the map. */
 void map_remove_cell(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 void map_place_queue(struct dtss_node *n, struct dtss_time now, struct node_request *r);

@@ -83,6 +83,19 @@ static int remove_refuses_queues(struct dtss_node *n, struct dtss_time now, stru
 	return 0;
 }
 
+int map_pause_orphans(struct dtss_node *n, struct dtss_time now, const struct cell_map *map, uint32_t cell)
+{
+	struct dtss_queue_settings pause = { .size = sizeof pause, .fields = DTSS_SHARE_PAUSED, .paused = 1 };
+	int rc = node_refusal(n, DTSS_REQUEST_QUEUE_SET);
+
+	for (size_t i = 0; rc >= 0 && i < map->placement_count; i++) {
+		pause.queue = map->placements[i].queue;
+		if (map->placements[i].cells.count == 1 && map->placements[i].cells.numbers[0] == cell)
+			rc = node_engine_queue_set(n, now, &pause);
+	}
+	return rc < 0 ? rc : 0;
+}
+
 /* A queue that loses its only cell goes back to cell 0. The keys in the other cells keep their home. */
 void map_remove_entry(struct cell_map *map, uint32_t cell)
 {
@@ -111,6 +124,7 @@ static void remove_checked(struct dtss_node *n, struct dtss_time now, struct nod
 	const unsigned cell = (unsigned)request->cell;
 	char object[sizeof "255"], secret[CELL_SECRET_CAP];
 	struct cell_map map;
+	int rc;
 
 	if (view == NULL && !(request->flags & DTSS_CELL_FORCE)) {
 		map_refuse(n, r, DTSS_E_STATE,
@@ -129,6 +143,12 @@ static void remove_checked(struct dtss_node *n, struct dtss_time now, struct nod
 		map_refuse(n, r, DTSS_E_BUSY, "the cell map has changed; try again");
 		return;
 	}
+	rc = map_pause_orphans(n, now, &map, cell);
+	if (rc < 0) {
+		map_refuse(n, r, rc, "cannot pause the queues of cell %u: %s", cell, dtss_strerror(rc));
+		return;
+	}
+	/* Safe to delete: the cell has reported that it is drained, or an admin has declared it lost. Its store is not changed. */
 	request->url = view != NULL ? cell_map_find(&map, cell)->url : NULL;
 	cell_secret_text(map.secrets[CELL_SECRET_CURRENT], secret);
 	request->token = keep_string(&r->keep, secret);

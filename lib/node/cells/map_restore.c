@@ -133,14 +133,19 @@ static void restore_add_name(struct keep *k, struct cell_recovery *recovery, con
 	recovery->revoked = list;
 }
 
-static void restore_repeat_edit(struct keep *k, struct cell_map *map, const struct cell_map *from, uint32_t cell)
+static int restore_repeat_edit(struct dtss_node *n, struct dtss_time now, struct keep *k, struct cell_map *map,
+			       const struct cell_map *from, uint32_t cell)
 {
+	int rc = 0;
+
 	if (cell_map_find(from, cell) != NULL && !cell_map_removed(map, cell)) {
 		map_enter_cell(k, map, cell_map_find(from, cell));
 	} else if (cell_map_removed(from, cell) && cell_map_find(map, cell) != NULL) {
 		cell_secret_renew(map, from->secrets[CELL_SECRET_NEXT]);
+		rc = map_pause_orphans(n, now, map, cell);
 		map_remove_entry(map, cell);
 	}
+	return rc;
 }
 
 /* Their copy may be from the recovery after an earlier restore. Then both lists of changes count. */
@@ -160,8 +165,9 @@ int map_merge(struct dtss_node *n, struct dtss_time now, struct keep *k, const s
 	map.recovery.base = is_newer ? base : ours->recovery.base;
 	map.recovery.heard = ours->recovery.heard;
 	CELL_SET_EACH (cell, &other->recovery.edited) {
-		if (is_newer || !cell_set_has(&map.recovery.edited, cell))
-			restore_repeat_edit(k, &map, other, cell);
+		if ((is_newer || !cell_set_has(&map.recovery.edited, cell)) &&
+		    (rc = restore_repeat_edit(n, now, k, &map, other, cell)) < 0)
+			return rc;
 		cell_set_add(&map.recovery.edited, cell);
 	}
 	for (const char *at = other->recovery.revoked; (at = restore_next_name(at, name)) != NULL;)

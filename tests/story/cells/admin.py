@@ -136,6 +136,21 @@ def a_queue_moves_and_its_old_cell_is_removed():
     same(cell_of(first.submit(queue="other")), 0)
 
 
+def the_queue_of_a_lost_cell_stays_paused():
+    first, second = deployment(2, {"far": "1", "both": "0,1"})
+    first.dtss("queue", "set", "far", "--max-priority", "4")
+    first.dtss("queue", "pause", "far")
+    second.kill()
+    notes = first.spawn("cell", "rm", "1", "--force").finish()[1]
+    has(notes, "unfinished tasks, schedules, finished tasks, workflow runs, usage and audit entries",
+        "the queue far moves to cell 0 and is paused")
+    assert "both" not in notes, notes
+    first.kill()
+    first.start()
+    has(first.dtss("why", first.submit(queue="far")), "paused")
+    assert "paused" not in first.dtss("why", first.submit(queue="both"))
+
+
 def a_removal_replaces_the_secret():
     first, second, third = deployment(3, {"far": "1"}, token="a" * 32)
     third.kill()

@@ -11,6 +11,7 @@ static const char *const scenarios[] = {
 	"unsuitable_cells_are_rejected",
 	"mistakes_are_explained",
 	"a_queue_moves_and_its_old_cell_is_removed",
+	"the_queue_of_a_lost_cell_stays_paused",
 	"a_removal_replaces_the_secret",
 	"addresses_can_change",
 	"differing_settings_are_reported",
