@@ -104,6 +104,7 @@ int limit_override_next(const struct dtss_sched *s, const void **at, struct dtss
 
 /* caps.c: DTSS_E_INVALID if the task exceeds a cap of its queue; see dtss_sched_problem(). */
 int caps_check(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t index);
+int caps_in_use(const struct dtss_sched *s); /* 0: no queue has a cap or a default. */
 
 /* limit_rate.c: the debt of a queue's rate is the time until its whole burst is available again. */
 uint64_t queue_rate_debt_ns(const struct dtss_sched *s, struct dtss_time now, const char *queue);

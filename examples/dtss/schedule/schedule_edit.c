@@ -162,6 +162,21 @@ static int hand_over(const struct cli *cli, const json_t *definition, const char
 	return rc;
 }
 
+/* The scheduler replaces the previous owner's default user. */
+static void note_new_user(const json_t *sent, const json_t *stored)
+{
+	for (size_t i = 0; i < json_schedule_task_count(sent); i++) {
+		const char *old = task_text(json_schedule_task(sent, i), "user"),
+			   *user = task_text(json_schedule_task(stored, i), "user");
+
+		if (old[0] && strcmp(old, user) != 0) {
+			say("note: the tasks that ran as the user %s now run as %s, the new owner's default user", old,
+			    user);
+			return;
+		}
+	}
+}
+
 int command_schedule_edit(struct cli *cli)
 {
 	const char *owner = filter_value(cli, "owner");
@@ -193,6 +208,8 @@ int command_schedule_edit(struct cli *cli)
 		rc = schedule_put(cli, &call, definition, 0);
 	if (rc == 0)
 		schedule_told(cli, call.json);
+	if (rc == 0 && owner)
+		note_new_user(definition, call.json);
 	json_decref(definition);
 	json_decref(old);
 	free(path);

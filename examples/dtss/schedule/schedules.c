@@ -125,7 +125,8 @@ static void warn_of_refusal(const json_t *schedule)
 {
 	if (strcmp(task_text(schedule, "skipped_for"), "refused") == 0 &&
 	    task_time(schedule, "skipped") > task_time(schedule, "last"))
-		say("warning: the latest run of schedule %s was refused; check its queue's caps and length with 'dtss queue ls'",
+		say("warning: the latest run of schedule %s was refused; check its queue's caps and length with 'dtss queue ls', "
+		    "and its owner's queues and users with 'dtss token ls'",
 		    task_text(schedule, "name"));
 }
 

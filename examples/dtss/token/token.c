@@ -39,7 +39,8 @@ static void print_created(const struct cli *cli, const json_t *token, int first)
 	print_secret(cli, token);
 	if (json_is_true(json_object_get(token, "takes_over")))
 		say("the new token takes over the tasks and schedules of an earlier token that was also named %s. "
-		    "They keep their Unix user; to change it for a schedule, its owner must run dtss schedule edit SCHEDULE --user USER",
+		    "They keep their Unix user, and a schedule stops running if the new token lacks its queue or user. "
+		    "To change the user of a schedule, its owner must run dtss schedule edit SCHEDULE --user USER",
 		    task_text(token, "name"));
 	if (!first)
 		return;

@@ -102,6 +102,11 @@ int caps_merge(struct dtss_sched *s, struct dtss_queue_policy *policy, const str
 	return 0;
 }
 
+int caps_in_use(const struct dtss_sched *s)
+{
+	return s->limits.policies != 0;
+}
+
 int caps_check(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t index)
 {
 	static const char fields[][20] = { "resources.cpu", "resources.memory", "resources.gpu", "timeout_ms",

@@ -4,7 +4,7 @@
 
 #include "node/access/audit.h"
 #include "node/access/token.h"
-#include "node/ops/ops.h"
+#include "node/ops/task/admission.h"
 
 /*
  * Authorisation. A request without a principal passes none of these steps:
@@ -12,7 +12,7 @@
  *      rules.c      May the role make this type of request?
  *      admit.c      May it use the objects that the request names? Finished tasks are read from the store for that.
  *        specs.c, schedules.c, workers.c
- *      (the request runs; lists ask node_access_lists() about each task)
+ *      (the request runs; new tasks pass node_admit(), and lists ask node_access_lists() about each task)
  *      response.c   The response is filtered and redacted; ops/events/filter.c does so for events.
  *
  * An int result is 1 if the function has answered the request, unless its comment says otherwise.
@@ -34,9 +34,6 @@ void node_access_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 struct dtss_request *node_keep_request(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
 
 /* --- specs.c --- */
-/* Checks the queue and the user of a task that runs with the rights of p. */
-int node_access_runs(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
-		     const struct dtss_task_spec *spec, size_t index);
 /* Gives a task without a queue the default queue of p. */
 int node_access_default_queue(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
 			      struct dtss_task_spec *spec);

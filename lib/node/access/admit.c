@@ -71,13 +71,6 @@ static void admit_missing(struct dtss_node *n, struct node_request *r, const str
 	node_answer_problem(n, r, DTSS_E_NOT_FOUND, &problem);
 }
 
-/* A retry creates a task, so it needs the rights of a submission. */
-static int admit_readable(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *task)
-{
-	return r->answer.type == DTSS_REQUEST_RETRY &&
-	       (node_access_runs(n, r, r->principal, task->spec, 0) || node_access_joins(n, r, task->spec, 0));
-}
-
 /* Copies what r->admission still borrows from the caller. Returns 1 if it has answered the request. */
 static int admit_keep(struct dtss_node *n, struct node_request *r, const struct node_admission *a)
 {
@@ -129,8 +122,6 @@ static int admit_tasks(struct dtss_node *n, struct node_request *r, struct node_
 			admit_look_up(n, r, a, id);
 			return 1;
 		}
-		if (admit_readable(n, r, &task))
-			return 1;
 	}
 	return 0;
 }
@@ -141,7 +132,7 @@ static int admit_found(struct dtss_node *n, struct node_request *r, dtss_task_id
 	int rc = node_found_task(n, id.v, done, &found), answered = 1;
 
 	if (rc == 0 && dtss_principal_may_task(r->principal, DTSS_RIGHT_READ, found.view))
-		answered = admit_readable(n, r, found.view);
+		answered = 0;
 	else if (rc == 0 || rc == DTSS_E_NOT_FOUND)
 		admit_missing(n, r, r->admission, id);
 	else

@@ -37,10 +37,28 @@ static const struct access_rule {
 #undef ACCESS
 };
 
+static int access_owner_rights(const struct dtss_sched *s, const char *owner, struct keep *k,
+			       const struct dtss_principal **ret_rights)
+{
+	static const struct dtss_principal outbox = { .size = sizeof outbox,
+						      .name = DTSS_TOKEN_OUTBOX,
+						      .role = DTSS_ROLE_SUBMITTER };
+	const struct dtss_token *token;
+	const int rc = token_get(s, owner, k, &token);
+
+	if (rc == 0)
+		*ret_rights = token->principal;
+	else if (strcmp(owner, DTSS_TOKEN_OUTBOX) == 0) /* The server gives the outboxes these rights by default. */
+		*ret_rights = &outbox;
+	return rc == DTSS_E_NOT_FOUND ? 0 : rc;
+}
+
 void node_access_attach(struct dtss_node *n)
 {
-	static const struct access_hooks hooks = { node_access_schedule_op,       node_audit_change, node_access_role,
-						   dtss_node_authorize_heartbeat, node_audit_denied, node_access_runs };
+	static const struct access_hooks hooks = {
+		node_access_schedule_op,       node_audit_change, node_access_role,
+		dtss_node_authorize_heartbeat, node_audit_denied, access_owner_rights
+	};
 
 	n->ops->access = &hooks;
 }

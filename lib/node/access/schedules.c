@@ -40,6 +40,13 @@ static int schedules_check_trigger(struct dtss_node *n, struct node_request *r, 
 	return !access_has_user(p, user) && node_deny_unlisted(n, r, p, "signal", ACCESS_USERS, user, 0);
 }
 
+static int schedules_check_rights(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
+				  const struct dtss_schedule *def)
+{
+	return node_admit_refuse_run(n, r, p, def, ADMISSION_RIGHTS_ONLY) ||
+	       schedules_check_trigger(n, r, p, def->signal);
+}
+
 /* Returns 1 if the schedule already runs a task in that queue as that user. */
 static int schedules_uses(const struct dtss_schedule *def, const char *queue, const char *user)
 {
@@ -110,8 +117,24 @@ static int schedules_stamp(struct dtss_node *n, struct node_request *r, struct d
 	if (node_access_default_user(n, r, owner, tasks, plan_task_count(def)))
 		return 1;
 	def->task = tasks;
-	return (def->task_count == 0 && node_access_joins(n, r, tasks, 0)) || schedules_check_groups(n, r, def) ||
-	       schedules_check_trigger(n, r, r->principal, def->signal);
+	return (def->task_count == 0 && node_admit_refuse(n, r, r->principal, tasks, ADMISSION_UNCAPPED, 0)) ||
+	       schedules_check_groups(n, r, def) || schedules_check_trigger(n, r, r->principal, def->signal);
+}
+
+/* A task that has the old owner's default user gets the new owner's, unless the new token lists the old user too. */
+static void schedules_pass_user(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def,
+				const struct dtss_schedule *old, const struct dtss_token *to)
+{
+	struct dtss_task_spec *tasks = (struct dtss_task_spec *)def->task; /* the copy of schedules_stamp() */
+	const struct dtss_token *from;
+
+	if (old->task->owner == NULL || token_get(n->sched, old->task->owner, &r->keep, &from) != 0 ||
+	    !(from->flags & to->flags & DTSS_TOKEN_DEFAULT_USER) ||
+	    access_has_user(to->principal, from->principal->users[0]))
+		return;
+	for (size_t i = 0; i < plan_task_count(def); i++)
+		if (tasks[i].user != NULL && strcmp(tasks[i].user, from->principal->users[0]) == 0)
+			tasks[i].user = to->principal->users[0];
 }
 
 /* The new owner gets the output of every run, so it needs the rights to create this schedule itself. */
@@ -138,10 +161,8 @@ static int schedules_hand_over(struct dtss_node *n, struct dtss_time now, struct
 	}
 	if (schedules_stamp(n, r, def, old, token->principal))
 		return 1;
-	for (size_t i = 0; i < plan_task_count(def); i++)
-		if (node_access_runs(n, r, token->principal, &def->task[i], i))
-			return 1;
-	return schedules_check_trigger(n, r, token->principal, def->signal);
+	schedules_pass_user(n, r, def, old, token);
+	return schedules_check_rights(n, r, token->principal, def);
 }
 
 static int schedules_edit(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct dtss_schedule *def,
@@ -199,12 +220,18 @@ int node_access_schedule_op(struct dtss_node *n, struct node_request *r, uint32_
 	}
 	if (starts && what != DTSS_SCHEDULE_RESUME && schedules_check_groups(n, r, def))
 		return 1;
-	if (access_manages(p) || p->role != DTSS_ROLE_SUBMITTER || !starts)
+	if (!starts)
 		return 0;
-	for (size_t i = 0; i < plan_task_count(def); i++)
-		if (node_access_runs(n, r, p, &def->task[i], i))
+	if (what != DTSS_SCHEDULE_FIRE) { /* The runs that these start have the owner's rights. */
+		const struct dtss_principal *owner;
+		const int rc = node_owner_rights(n, def->task->owner, &r->keep, &owner);
+
+		if (rc < 0)
+			node_answer(n, r, rc, 0);
+		if (rc < 0 || schedules_check_rights(n, r, owner, def))
 			return 1;
-	return schedules_check_trigger(n, r, p, def->signal);
+	}
+	return p != NULL && p->role == DTSS_ROLE_SUBMITTER && schedules_check_rights(n, r, p, def);
 }
 
 static int schedules_is_own_boot(const struct dtss_principal *p, const char *signal)
@@ -235,6 +262,13 @@ static int schedules_signal(struct dtss_node *n, struct node_request *r, struct 
 	}
 	scope_name(scoped, request->name, p->name);
 	request->name = scoped;
+	for (size_t i = 0; i < n->ops->schedules.count; i++) {
+		const struct node_schedule *one = n->ops->schedules.names[i];
+
+		if (!one->slots.paused && schedule_has_signal(one, scoped) &&
+		    schedules_check_rights(n, r, p, &one->plan.def))
+			return 1;
+	}
 	return 0;
 }
 

@@ -10,18 +10,6 @@
 
 /* Checks the task specifications of a submission or a schedule, and stamps them with their owner. */
 
-int node_access_runs(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
-		     const struct dtss_task_spec *spec, size_t index)
-{
-	if (access_manages(p))
-		return 0;
-	if (!dtss_principal_may_queue(p, DTSS_RIGHT_CONTROL, spec->queue))
-		return node_deny_unlisted(n, r, p, "queue", ACCESS_QUEUES, access_queue(spec), index);
-	if (!access_has_user(p, spec->user))
-		return node_deny_unlisted(n, r, p, "user", ACCESS_USERS, spec->user, index);
-	return 0;
-}
-
 /* Links and outboxes send a missing queue as "default". There, that name counts as missing if it would be denied. */
 static int specs_lacks_queue(const struct node_request *r, const struct dtss_principal *p,
 			     const struct dtss_task_spec *spec)
@@ -106,10 +94,10 @@ int node_access_stamp(struct dtss_node *n, struct node_request *r, struct dtss_t
 				 "you cannot specify another token as the owner; only an admin can hand an existing "
 				 "schedule to another token",
 				 index);
-	if (!access_manages(r->principal) &&
-	    (node_access_runs(n, r, r->principal, spec, index) || specs_check_reserved(n, r, spec, index)))
-		return 1;
 	spec->owner = owner;
+	if (node_admit_refuse(n, r, r->principal, spec, ADMISSION_RIGHTS_ONLY, index) ||
+	    (!access_manages(r->principal) && specs_check_reserved(n, r, spec, index)))
+		return 1;
 	if (spec->input != 0)
 		spec->input = specs_input(spec->input, owner);
 	return 0;

@@ -102,6 +102,8 @@ struct node_request {
 	struct node_array *array;       /* RETRY of one: array.c */
 	struct node_reopen *reopen;     /* RETRY of an index or a continuation: array_reopen.c */
 	struct node_removal *removal;   /* REMOVE: deps/remove.c */
+	struct node_followers *followers; /* RETRY, MANY and a rerun: deps/followers.c */
+	dtss_task_id admitted;            /* RETRY: the task whose followers have been admitted, or 0 */
 	/* Runs; see ops/run/run.h. The first two are copies from the request. */
 	const struct dtss_workflow *workflow;
 	const char *mark;

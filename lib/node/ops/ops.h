@@ -36,9 +36,9 @@ struct access_hooks {
 			 struct dtss_heartbeat_room *room, struct dtss_problem *ret_problem);
 	void (*denied)(const struct dtss_node *n, const struct dtss_principal *p, const char *address,
 		       const struct dtss_problem *problem);
-	/* As node_access_runs(). */
-	int (*runs)(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
-		    const struct dtss_task_spec *spec, size_t index);
+	/* As node_owner_rights(), for an owner that is not NULL. */
+	int (*rights)(const struct dtss_sched *s, const char *owner, struct keep *k,
+		      const struct dtss_principal **ret_rights);
 };
 
 /* What cells add to the parts below them. The function of the same name in node/cells describes each. */
@@ -138,8 +138,6 @@ void node_list_ids_begin(struct dtss_node *n, struct node_request *r, const stru
 
 /* group/owner.c */
 int node_access_sees_group(const struct dtss_node *n, const struct dtss_principal *p, const char *name);
-/* Checks the groups that a submitter's task joins and waits for. Returns 1 if it has denied the request. */
-int node_access_joins(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, size_t index);
 /* Returns 1 if a scheduled task would join or wait for a group of another owner. */
 int node_access_intrudes(const struct dtss_node *n, const struct dtss_task_spec *spec);
 

@@ -69,14 +69,15 @@ START_TEST(a_lowered_cap_refuses_the_retry_of_an_array_or_index)
 }
 END_TEST
 
-START_TEST(a_lowered_cap_does_not_strand_the_followers_of_a_retry)
+START_TEST(a_lowered_cap_refuses_a_retry_whose_followers_exceed_it)
 {
 	cluster_agent(&c, CLUSTER_SAME, "one", NULL);
 	expect("dtss submit --hold --group g -- test -e ok;"
 	       "dtss submit --group g --after 1 --priority 9 --array 1-2 -- sh -c 'echo index >>ran';"
 	       "dtss submit --group g --after-group g --priority 9 -- sh -c 'echo final >>ran';"
-	       "dtss release 1; dtss wait --group g; dtss queue set default --max-priority 0; touch ok;"
-	       "dtss retry 1; dtss wait --group g; xargs <ran",
+	       "dtss release 1; dtss wait --group g; dtss queue set default --max-priority 0; touch ok; dtss retry 1",
+	       "(the queue's cap), not 9, in task 6, which would run again too");
+	expect("dtss queue set default --max-priority 9; dtss retry 1; dtss wait --group g; xargs <ran",
 	       "final index index final\n");
 }
 END_TEST
@@ -131,6 +132,19 @@ START_TEST(commands_get_the_default_user_of_their_token)
 }
 END_TEST
 
+START_TEST(a_workflow_passes_to_an_owner_with_another_default_user)
+{
+	expect("dtss token create ann --role submitter --user a1 --run-as lab >ann;"
+	       "dtss token create bob --role submitter --user b1 --run-as lab >bob; dtss token create eve --role submitter --user e1 >eve;"
+	       "echo '{\"tasks\": {\"own\": {\"run\": \"true\"}, \"shared\": {\"run\": \"true\", \"user\": \"lab\"}}}' >flow.json;" AS(
+		       "ann") "schedule add s --every 1d -f flow.json; dtss token revoke ann; dtss schedule edit s --owner eve",
+	       "\"eve\" may not run tasks as the user \"lab\"");
+	expect("dtss schedule edit s --owner bob", "ran as the user a1 now run as b1");
+	expect(AS("bob") "schedule fire s; for id in 1 2; do dtss show $id --json | grep -o '\"user\": *\"[a-z1]*'; done | cut -d'\"' -f4 | xargs",
+	       "b1 lab\n");
+}
+END_TEST
+
 START_TEST(an_owner_does_not_wait_for_the_array_of_another)
 {
 	cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "1", NULL);
@@ -154,11 +168,12 @@ Suite *suite_story_cli_policy(void)
 	tcase_add_checked_fixture(t, setup, teardown);
 	tcase_add_test(t, caps_apply_to_tasks_arrays_retries_and_schedules);
 	tcase_add_test(t, a_lowered_cap_refuses_the_retry_of_an_array_or_index);
-	tcase_add_test(t, a_lowered_cap_does_not_strand_the_followers_of_a_retry);
+	tcase_add_test(t, a_lowered_cap_refuses_a_retry_whose_followers_exceed_it);
 	tcase_add_test(t, a_lowered_cap_skips_timed_runs_but_allows_marks_and_notifications);
 	tcase_add_test(t, a_zero_that_becomes_a_default_is_reported);
 	tcase_add_test(t, a_task_is_told_its_resources);
 	tcase_add_test(t, commands_get_the_default_user_of_their_token);
+	tcase_add_test(t, a_workflow_passes_to_an_owner_with_another_default_user);
 	tcase_add_test(t, an_owner_does_not_wait_for_the_array_of_another);
 	suite_add_tcase(s, t);
 	return s;

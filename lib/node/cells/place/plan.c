@@ -191,6 +191,13 @@ static void place_connect(struct place_plan *plan, uint32_t *table, int is_one_u
 		plan->tasks[i].unit = place_unit(plan->tasks, i);
 }
 
+/* The cell that executes the request sets the owner, and knows the groups and the caps. */
+static int place_refuses_rights(struct dtss_node *n, struct node_request *r, struct dtss_task_spec spec, size_t index)
+{
+	spec.owner = r->principal->name;
+	return node_admit_refuse(n, r, r->principal, &spec, ADMISSION_RIGHTS_ONLY, index);
+}
+
 /* The queue is authorised here, because another cell cannot tell a missing queue from the name "default". */
 int place_begin(struct dtss_node *n, struct node_request *r, struct place_plan *plan,
 		const struct dtss_task_spec *first, size_t count)
@@ -208,8 +215,8 @@ int place_begin(struct dtss_node *n, struct node_request *r, struct place_plan *
 		struct dtss_task_spec *spec = &plan->specs[i];
 
 		(void)size_import(spec, sizeof *spec, (const char *)first + i * first->size);
-		if (r->principal != NULL && (node_access_default_queue(n, r, r->principal, spec) ||
-					     node_access_runs(n, r, r->principal, spec, i)))
+		if (r->principal != NULL &&
+		    (node_access_default_queue(n, r, r->principal, spec) || place_refuses_rights(n, r, *spec, i)))
 			return 1;
 		for (size_t name = 0; name < PLACE_NAMES; name++)
 			plan->tasks[i].found[name] = PLACE_NOWHERE;

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include "codec/scope.h"
 #include "core/driver.h"
 #include "node/ops/ops.h"
@@ -17,35 +16,6 @@ int node_access_sees_group(const struct dtss_node *n, const struct dtss_principa
 	if (p->role == DTSS_ROLE_READER)
 		return access_has_queue_hash(p, origin.queue);
 	return p->role == DTSS_ROLE_SUBMITTER && origin.owner == scope_hash(p->name);
-}
-
-/* The next run of a workflow schedule has a predictable name, which nobody may take first. */
-static int groups_is_run(const char *name)
-{
-	const char *mark = strrchr(name, DTSS_SCHEDULE_RUN_MARK[0]);
-
-	return mark != NULL && mark[1] != '\0' && mark[1 + strspn(mark + 1, "0123456789")] == '\0';
-}
-
-int node_access_joins(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, size_t index)
-{
-	const struct dtss_problem missing = { "after_group", "the name of an existing group", index };
-	const char *name = group_of(spec);
-	const struct dtss_principal *p = r->principal;
-	struct group_origin origin;
-	int exists;
-
-	if (access_manages(p))
-		return 0;
-	exists = group_origin(n->sched, name, &origin) == 0;
-	if (exists && !node_access_sees_group(n, p, name))
-		return node_deny(n, r, "group", "this group belongs to another owner; choose a different name", index);
-	if (!exists && name != NULL && groups_is_run(name) && r->answer.type != DTSS_REQUEST_RETRY)
-		return node_deny(n, r, "group", "group names that end in @NUMBER are reserved for schedules", index);
-	if (group_origin(n->sched, spec->after_group, &origin) != 0 || node_access_sees_group(n, p, spec->after_group))
-		return 0;
-	node_answer_problem(n, r, DTSS_E_NOT_FOUND, &missing);
-	return 1;
 }
 
 static int groups_is_foreign(const struct dtss_node *n, const char *name, const char *owner)

@@ -4,11 +4,12 @@
 #include "codec/array_labels.h"
 #include "codec/spec_flow.h"
 #include "node/ops/deps/array.h"
+#include "node/ops/deps/followers.h"
 
 /*
  * A rerun does all that was asked, or nothing. It reads and plans every run first, and then changes the engine in one step:
  *
- *      the runs ──► each: record ──► tasks ──► plan ──► dependencies outside the run ──► check all ──► create all
+ *      the runs ──► each: record ──► tasks ──► plan ──► dependencies outside the run ──► admit all ──► create all
  *         ▲                                                                                 │
  *         └──────────────────────────── one of them has changed meanwhile ──────────────────┘
  */
@@ -175,8 +176,7 @@ static int rerun_check(struct dtss_node *n, struct dtss_time now, struct node_re
 	int rc = r->keep.failed ? DTSS_E_NOMEM : 0;
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		if ((r->principal != NULL && n->ops->access->runs(n, r, r->principal, &specs[i], 0)) ||
-		    (n->cells != NULL && n->ops->cells->retry_is_refused(n, r, specs[i].queue)))
+		if (n->cells != NULL && n->ops->cells->retry_is_refused(n, r, specs[i].queue))
 			return 1;
 		spec_drop_key(&keyless[i]);
 	}
@@ -221,7 +221,8 @@ static int rerun_is_repeated(struct dtss_node *n, struct dtss_time now, struct n
 	return 1;
 }
 
-static void rerun_apply(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+static void rerun_apply(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			const struct dtss_store_done *done)
 {
 	struct rerun *all = r->rerun;
 	struct dtss_task_spec *specs = keep_array(&r->keep, all->task_count, sizeof *specs);
@@ -230,6 +231,7 @@ static void rerun_apply(struct dtss_node *n, struct dtss_time now, struct node_r
 	size_t base = 0;
 	int rc = 0;
 
+	(void)done;
 	for (size_t i = 0; i < all->count && !r->keep.failed; base += all->plans[i++].selected)
 		for (size_t at = 0; at < all->plans[i].selected; at++)
 			specs[base + at] = rerun_resolve(&r->keep, &all->plans[i], all->plans[i].order[at], base);
@@ -249,6 +251,39 @@ static void rerun_apply(struct dtss_node *n, struct dtss_time now, struct node_r
 	/* After the check, only memory can be lacking. The part that has been done must not be stored then. */
 	n->torn |= rc < 0 && snapshot_seq(n->sched) != before;
 	node_answer_engine(n, r, rc, rc < 0 ? 0 : snapshot_seq(n->sched));
+}
+
+/* The latest definition can replace or drop a task that another owner has added to the run, so the old owner counts too. */
+static int rerun_is_refused(struct dtss_node *n, struct node_request *r, const struct rerun_task *task)
+{
+	struct dtss_task_spec spec = task->spec;
+
+	if (task->latest != NULL && !access_manages(r->principal) &&
+	    !access_owns(r->principal, task->latest->view->spec))
+		spec.owner = task->latest->view->spec->owner;
+	return node_admit_refuse(n, r, r->principal, &spec, ADMISSION_REPLACES, 0);
+}
+
+static void rerun_admit(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct rerun *all = r->rerun;
+
+	if (node_admits_all(n, r->principal)) {
+		rerun_apply(n, now, r, NULL);
+		return;
+	}
+	node_followers_begin(r);
+	for (const struct rerun_plan *plan = all->plans; plan != all->plans + all->count; plan++) {
+		for (size_t i = 0; i < plan->selected; i++) {
+			const struct rerun_task *task = plan->order[i];
+
+			if (rerun_is_refused(n, r, task))
+				return;
+			if (task->latest != NULL)
+				node_followers_add(r, task->latest->view, keep_links(task->latest->view), 0);
+		}
+	}
+	node_followers_admit(n, now, r, rerun_apply);
 }
 
 /* ---- dependencies outside the run ---- */
@@ -418,7 +453,7 @@ static void rerun_read_next(struct dtss_node *n, struct dtss_time now, struct no
 	if (all->at < all->count)
 		run_read_record(n, now, r, all->plans[all->at].run.name, rerun_record_read);
 	else
-		rerun_apply(n, now, r);
+		rerun_admit(n, now, r);
 }
 
 static void rerun_read_all(struct dtss_node *n, struct dtss_time now, struct node_request *r,

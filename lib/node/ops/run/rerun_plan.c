@@ -260,7 +260,9 @@ static void plan_finish_spec(struct keep *k, const struct rerun_plan *plan, stru
 	run_set_label(k, spec, DTSS_LABEL_MARKED, NULL);
 	run_set_label(k, spec, DTSS_LABEL_DROPPED, task->is_dropped ? "" : NULL);
 	run_set_label(k, spec, DTSS_LABEL_TRY, try);
-	run_export(&plan->run, spec);
+	/* The run's owner chooses the values, and must not pass them to a task that has another owner's rights. */
+	if (access_same_owner(spec, &(struct dtss_task_spec){ .owner = plan->run.owner }))
+		run_export(&plan->run, spec);
 }
 
 static void plan_finish_specs(struct keep *k, struct rerun_plan *plan)

@@ -4,7 +4,7 @@
 #include "core/driver.h"
 #include "cron/cron.h"
 #include "node/ops/flow/after_run.h"
-#include "node/ops/ops.h"
+#include "node/ops/task/admission.h"
 
 #define SCHEDULE_STEP_MAX 1024 /* decisions of one round */
 #define SCHEDULE_LOOK_MS 5000  /* so soon a wall clock that was set is noticed */
@@ -126,11 +126,17 @@ int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_sched
 {
 	const int64_t slot_ns = run->slot_ns;
 	struct slots *slots = &one->slots;
+	struct admission_problem problem;
 	dtss_task_id id;
-	int rc;
+	int rc = 0;
 
 	if (node_store_is_full(n))
 		return DTSS_E_FULL;
+	if (slot_ns != one->admitted_ns)
+		rc = node_admit_for_owner(n, one->plan.def.task, plan_task_count(&one->plan.def), ADMISSION_UNGROUPED,
+					  &problem);
+	if (rc < 0)
+		return rc;
 	if (run->in_order && run->worker == NULL)
 		slots_prune(n, one);
 	rc = (one->plan.def.task_count > 0 ? workflow_run_submit : submit_task)(n, now, one, run, &id);

@@ -49,6 +49,7 @@ struct node_schedule {
 	const struct node_zone *zone; /* NULL: UTC */
 	int64_t due_ns;               /* by the wall clock */
 	size_t heap_at;
+	int64_t admitted_ns; /* the scheduled time whose run a request has admitted and is submitting; 0: none */
 };
 
 struct node_schedules {
@@ -197,7 +198,8 @@ void schedule_each_free(struct dtss_node *n, struct node_schedule *one);
 int schedule_signal_put(struct dtss_node *n, struct dtss_time now, const char *name, const char *payload,
 			size_t *ret_count,
 			size_t *ret_tasks); /* 0 and how many schedules have it; DTSS_E_FULL, DTSS_E_NOMEM */
-int schedule_signals_run(struct dtss_node *n, struct dtss_time now); /* one step, if any is due; DTSS_E_NOMEM */
+int schedule_has_signal(const struct node_schedule *one, const char *name); /* 1: the signal starts a run of it. */
+int schedule_signals_run(struct dtss_node *n, struct dtss_time now);        /* one step, if any is due; DTSS_E_NOMEM */
 /* Follows the oldest signal that it owes a run. 1: it did; 0: there is none, or still no room; DTSS_E_NOMEM. */
 int schedule_owed_run(struct dtss_node *n, struct dtss_time now, struct node_schedule *one);
 void schedule_owed_forget(struct node_schedules *all, struct node_schedule *one); /* it subscribes no longer */

@@ -4,7 +4,7 @@
 #include "codec/scope.h"
 #include "cron/cron.h"
 #include "node/ops/flow/after_run.h"
-#include "node/ops/ops.h"
+#include "node/ops/task/admission.h"
 
 /*
  * A schedule is run by hand. S17: a past slot gets a task only if it has none, which the labels of the tasks tell:
@@ -104,9 +104,11 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 	dtss_task_id fired;
 	int rc;
 
-	if (fire_check(n, r, one, &overridden))
+	if (fire_check(n, r, one, &overridden) || node_admit_refuse_run(n, r, r->principal, def, 0))
 		return;
+	one->admitted_ns = slot_ns;
 	rc = def->each == NULL ? schedule_submit(n, now, one, &run) : fire_each(n, now, one, &run);
+	one->admitted_ns = 0;
 	if (is_run && !is_past && def->overlap == DTSS_OVERLAP_CANCEL)
 		schedule_cancel_others(n, now, one, before.runs);
 	fired.v = one->slots.last_task;

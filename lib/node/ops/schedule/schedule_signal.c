@@ -109,7 +109,7 @@ int schedule_signals_load(struct dtss_node *n)
 	return 0;
 }
 
-static int signal_runs(const struct node_schedule *one, const char *name)
+int schedule_has_signal(const struct node_schedule *one, const char *name)
 {
 	return one->plan.def.signal != NULL && scope_reaches(name, one->plan.def.signal, one->plan.def.task->owner);
 }
@@ -143,7 +143,7 @@ int schedule_signal_put(struct dtss_node *n, struct dtss_time now, const char *n
 	if (rc < 0)
 		return rc;
 	for (i = *ret_count = 0; i < all->count; i++) {
-		if (!signal_runs(all->names[i], name))
+		if (!schedule_has_signal(all->names[i], name))
 			continue;
 		++*ret_count;
 		crowded |= all->names[i]->owed.count >= SIGNAL_OWED_MAX;
@@ -159,7 +159,7 @@ int schedule_signal_put(struct dtss_node *n, struct dtss_time now, const char *n
 
 static int signal_is_open(const struct node_signal *s, const struct node_schedule *one)
 {
-	return one->slots.signal < s->number && signal_runs(one, s->signal.name);
+	return one->slots.signal < s->number && schedule_has_signal(one, s->signal.name);
 }
 
 static void owed_add(struct node_schedules *all, struct dtss_time now, struct node_schedule *one, struct node_signal *s)

@@ -3,7 +3,7 @@
 #include <string.h>
 #include "codec/array_labels.h"
 #include "core/driver.h"
-#include "node/ops/ops.h"
+#include "node/ops/deps/followers.h"
 
 /*
  * A verb on all tasks that a query finds. The node asks itself, page by page, as a program would, and each of these parts is
@@ -37,7 +37,8 @@ struct many_item {
 /* The token of a part says how it is counted. */
 enum many_token {
 	MANY_FOLLOWS = 1, /* The scheduler may have retried the task by itself just now, which counts as done. */
-	MANY_AHEAD = 2    /* The task is from a later page, and has not been counted as found. */
+	MANY_AHEAD = 2,   /* The task is from a later page, and has not been counted as found. */
+	MANY_ADMITS = 3   /* The part admits the retries of a page, and is not counted. */
 };
 
 struct many_pending {
@@ -125,6 +126,8 @@ static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	part->principal = r->principal;
 	part->orders = r->many->orders && request->type == DTSS_REQUEST_RETRY;
 	part->all_indices = r->all_indices;
+	if (request->type == DTSS_REQUEST_RETRY && request->token != MANY_AHEAD)
+		part->admitted = request->u.task;
 	request->size = sizeof *request;
 	node_request_begin(n, now, part, request);
 	node_actor_did(n, r->actor, before);
@@ -313,6 +316,43 @@ static void many_page(const struct dtss_node *n, struct node_many *m, const stru
 	m->query.after_ns = page->u.list.next_ns;
 }
 
+static void many_admitted(struct dtss_node *n, struct dtss_time now, struct node_request *part,
+			  const struct dtss_store_done *done)
+{
+	(void)now, (void)done;
+	node_answer(n, part, 0, 0);
+}
+
+/* The retries of a page are admitted together, so that one search finds their followers, and a refusal changes no task. */
+static void many_admit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		       const struct dtss_answer *page)
+{
+	struct node_request *part;
+
+	r->many->error = node_refusal(n, DTSS_REQUEST_RETRY);
+	if (r->many->error != 0 || node_admits_all(n, r->principal))
+		return;
+	part = node_request_new(n, MANY_ADMITS, DTSS_REQUEST_RETRY);
+	if (part == NULL) {
+		r->many->error = DTSS_E_NOMEM;
+		return;
+	}
+	r->many->parts++;
+	part->whole = r;
+	part->principal = r->principal;
+	node_followers_begin(part);
+	for (size_t i = 0; i < page->u.list.count; i++) {
+		const struct dtss_task_view *view = page->u.list.tasks[i];
+
+		if (view->id.v >= r->many->done.below || many_spares(n, r->many, view) || node_retry_is_left_out(view))
+			continue;
+		if (node_admit_refuse(n, part, r->principal, view->spec, ADMISSION_REPLACES, 0))
+			return;
+		node_followers_add(part, view, keep_links(view), 1);
+	}
+	node_followers_admit(n, now, part, many_admitted);
+}
+
 /* What changed meanwhile is no error: it is left as it is. */
 static void many_answered(const struct dtss_node *n, struct node_request *r, const struct node_request *part)
 {
@@ -323,6 +363,9 @@ static void many_answered(const struct dtss_node *n, struct node_request *r, con
 	m->parts--;
 	if (result == 0 && part->answer.type == DTSS_REQUEST_FIND) {
 		many_page(n, m, &part->answer);
+	} else if (part->answer.token == MANY_ADMITS) {
+		m->error = result;
+		node_answer_words(r, &part->answer.problem);
 	} else if (part->postponed && result == DTSS_E_STATE) {
 		many_push(r, &m->postponed, (struct many_pending){ .id = part->task.v, .token = part->answer.token });
 	} else if (part->answer.token == MANY_AHEAD &&
@@ -396,6 +439,9 @@ static int many_part_done(struct dtss_node *n, struct dtss_time now, struct node
 	struct node_request *r = part->whole;
 
 	many_answered(n, r, part);
+	if (part->answer.type == DTSS_REQUEST_FIND && r->many->error == 0 && r->many->verb == DTSS_REQUEST_RETRY &&
+	    r->many->item_count > 0)
+		many_admit(n, now, r, &part->answer);
 	node_request_free(n, part);
 	if (r->many->parts > 0)
 		return 0;

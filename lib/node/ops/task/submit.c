@@ -4,7 +4,7 @@
 #include "codec/spec.h"
 #include "core/driver.h"
 #include "node/ops/flow/after_run.h"
-#include "node/ops/ops.h"
+#include "node/ops/task/admission.h"
 
 /*
  * A copy that can be written to: what became of its dependencies is filled in. It has passed the check first, so that
@@ -83,9 +83,11 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
 	}
-	/* Another owner may have created one of the groups while the request waited for the store. */
+	/* Another owner may have created one of the groups while the request waited for the store. A repeated submission finds
+	 * its task even if a cap has been lowered since. */
 	for (size_t i = 0; r->principal != NULL && i < count; i++)
-		if (node_access_joins(n, r, &specs[i], i))
+		if (node_admit_refuse(n, r, r->principal, &specs[i],
+				      submit_has_key(n->sched, &specs[i]) ? ADMISSION_UNCAPPED : 0, i))
 			return;
 	if (n->cells != NULL && (r->specs != NULL || r->admission != NULL) &&
 	    n->ops->cells->submit_is_stale(n, r, specs, count))

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/ops/task/admission.h"
+
+#include <string.h>
+#include "codec/cut.h"
+
+static int admission_refuse(struct admission_problem *problem, int error, const char *field, const char *expected)
+{
+	problem->field = field;
+	cut_text(problem->expected, sizeof problem->expected, expected);
+	return error;
+}
+
+static int admission_check_rights(const struct dtss_principal *p, const struct dtss_task_spec *spec,
+				  struct admission_problem *problem)
+{
+	if (p->role != DTSS_ROLE_SUBMITTER) {
+		problem->field = "role";
+		access_wrong_role(problem->expected, sizeof problem->expected, p,
+				  "admin, operator or submitter to start tasks");
+	} else if (!access_owns(p, spec)) {
+		return admission_refuse(
+			problem, DTSS_E_DENIED, "owner",
+			"this would also run a task of another owner; ask an admin or operator to do it");
+	} else if (!dtss_principal_may_queue(p, DTSS_RIGHT_CONTROL, spec->queue)) {
+		problem->field = "queue";
+		access_not_listed(problem->expected, sizeof problem->expected, p, ACCESS_QUEUES, access_queue(spec));
+	} else if (!access_has_user(p, spec->user)) {
+		problem->field = "user";
+		access_not_listed(problem->expected, sizeof problem->expected, p, ACCESS_USERS, spec->user);
+	} else {
+		return 0;
+	}
+	return DTSS_E_DENIED;
+}
+
+/* The next run of a workflow schedule has a predictable name, which nobody may take first. */
+static int admission_names_run(const char *group)
+{
+	const char *mark = strrchr(group, DTSS_SCHEDULE_RUN_MARK[0]);
+
+	return mark != NULL && mark[1] != '\0' && mark[1 + strspn(mark + 1, "0123456789")] == '\0';
+}
+
+static int admission_check_groups(const struct dtss_node *n, const struct dtss_principal *p,
+				  const struct dtss_task_spec *spec, unsigned flags, struct admission_problem *problem)
+{
+	const char *name = group_of(spec);
+	struct group_origin origin;
+	const int exists = group_origin(n->sched, name, &origin) == 0;
+
+	if (exists && !node_access_sees_group(n, p, name))
+		return admission_refuse(problem, DTSS_E_DENIED, "group",
+					"this group belongs to another owner; choose a different name");
+	if (!exists && name != NULL && admission_names_run(name) && !(flags & ADMISSION_REPLACES))
+		return admission_refuse(problem, DTSS_E_DENIED, "group",
+					"group names that end in @NUMBER are reserved for schedules");
+	if (group_origin(n->sched, spec->after_group, &origin) == 0 && !node_access_sees_group(n, p, spec->after_group))
+		return admission_refuse(problem, DTSS_E_NOT_FOUND, "after_group", "the name of an existing group");
+	return 0;
+}
+
+int node_admit(struct dtss_node *n, const struct dtss_principal *p, const struct dtss_task_spec *spec, unsigned flags,
+	       struct admission_problem *ret_problem)
+{
+	const int is_restricted = p != NULL && !access_manages(p);
+	int rc = is_restricted ? admission_check_rights(p, spec, ret_problem) : 0;
+	struct dtss_problem cap;
+
+	if (rc == 0 && is_restricted && !(flags & ADMISSION_UNGROUPED))
+		rc = admission_check_groups(n, p, spec, flags, ret_problem);
+	if (rc < 0 || flags & ADMISSION_UNCAPPED || caps_check(n->sched, spec, 0) == 0)
+		return rc;
+	dtss_sched_problem(n->sched, &cap);
+	return admission_refuse(ret_problem, DTSS_E_INVALID, cap.field, cap.expected);
+}
+
+int node_admits_all(const struct dtss_node *n, const struct dtss_principal *p)
+{
+	return access_manages(p) && !caps_in_use(n->sched);
+}
+
+int node_admit_refuse(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
+		      const struct dtss_task_spec *spec, unsigned flags, size_t index)
+{
+	struct admission_problem problem;
+	const int rc = node_admit(n, p, spec, flags, &problem);
+
+	if (rc < 0)
+		node_answer_problem(n, r, rc, &(struct dtss_problem){ problem.field, problem.expected, index });
+	return rc < 0;
+}
+
+int node_admit_refuse_run(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
+			  const struct dtss_schedule *def, unsigned flags)
+{
+	for (size_t i = 0; i < plan_task_count(def); i++)
+		if (node_admit_refuse(n, r, p, &def->task[i], flags | ADMISSION_UNGROUPED, i))
+			return 1;
+	return 0;
+}
+
+int node_owner_rights(const struct dtss_node *n, const char *owner, struct keep *k,
+		      const struct dtss_principal **ret_rights)
+{
+	*ret_rights = NULL;
+	return owner != NULL && n->ops->access != NULL ? n->ops->access->rights(n->sched, owner, k, ret_rights) : 0;
+}
+
+int node_admit_for_owner(struct dtss_node *n, const struct dtss_task_spec *specs, size_t count, unsigned flags,
+			 struct admission_problem *ret_problem)
+{
+	const struct dtss_principal *owner;
+	struct keep keep;
+	int rc;
+
+	keep_init(&keep, &n->mem);
+	rc = node_owner_rights(n, specs->owner, &keep, &owner);
+	if (rc < 0)
+		(void)admission_refuse(ret_problem, rc, "owner", "the owner's token cannot be read");
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = node_admit(n, owner, &specs[i], flags, ret_problem);
+	keep_fini(&keep);
+	return rc;
+}
