@@ -200,6 +200,7 @@ int token_put(struct dtss_node *n, struct dtss_time now, struct keep *k, const c
 	rc = node_engine_put(n, now, RECORD_VALUE_TOKENS, head, sizeof head);
 	if (rc == 0 && n->ops->cells != NULL)
 		rc = n->ops->cells->map_touch(n, now);
+	node_pending_wake(n, PENDING_AT_ONCE); /* An owner may now read the schedule that its task waits for. */
 	if (rc < 0)
 		n->torn = 1; /* Without a new stamp no server would notice the change, so the batch is given up. */
 	return rc;

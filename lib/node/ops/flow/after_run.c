@@ -3,6 +3,7 @@
 #include "codec/scope.h"
 #include "cron/cron.h"
 #include "node/ops/flow/after_run.h"
+#include "node/ops/task/admission.h"
 
 /*
  * All tasks that wait for the same window share a wait, which caches what the store has said about its runs. A change in the
@@ -133,7 +134,15 @@ static int64_t run_wait_deadline(const struct dtss_task_spec *spec, uint64_t pen
 	return (int64_t)(pending_ns + spec_give_up_ms(spec) * NS_PER_MS);
 }
 
-int after_run_look(struct dtss_node *n, struct dtss_time now, const struct dtss_task_view *task, uint64_t pending_ns)
+/* The name may have passed to a schedule of another owner since the task was submitted. */
+static int run_wait_is_hidden(const struct dtss_node *n, const struct dtss_principal *owner,
+			      const struct dtss_task_spec *spec)
+{
+	return after_run_target(n, NULL, spec->after_run) != after_run_target(n, owner, spec->after_run);
+}
+
+static int run_wait_look(struct dtss_node *n, struct dtss_time now, const struct dtss_principal *owner,
+			 const struct dtss_task_view *task, uint64_t pending_ns)
 {
 	const int64_t deadline = run_wait_deadline(task->spec, pending_ns);
 	struct run_wait key = { .state = RUN_WAIT_UNKNOWN }, *wait;
@@ -141,7 +150,7 @@ int after_run_look(struct dtss_node *n, struct dtss_time now, const struct dtss_
 	uint8_t verdict = VERDICT_GAVE_UP;
 	char name[PENDING_NAME_MAX];
 
-	if (after_run_window(n, task, &key.window)) {
+	if (after_run_window(n, owner, task, &key.window)) {
 		sentence_add(&(struct sentence){ key.schedule, DTSS_NAME_LEN_MAX }, task->spec->after_run);
 		wait = run_wait_get(n, &key);
 		if (wait == NULL)
@@ -149,7 +158,7 @@ int after_run_look(struct dtss_node *n, struct dtss_time now, const struct dtss_
 		wait->is_needed = 1;
 		if (wait->state == RUN_WAIT_UNKNOWN)
 			return run_wait_read(n, wait);
-		if (wait->state == RUN_WAIT_MET)
+		if (wait->state == RUN_WAIT_MET && !run_wait_is_hidden(n, owner, task->spec))
 			verdict = VERDICT_RUN_SUCCEEDED;
 	}
 	if (verdict == VERDICT_RUN_SUCCEEDED || now.wall_ns >= deadline)
@@ -159,6 +168,20 @@ int after_run_look(struct dtss_node *n, struct dtss_time now, const struct dtss_
 	return 0;
 }
 
+int after_run_look(struct dtss_node *n, struct dtss_time now, const struct dtss_task_view *task, uint64_t pending_ns)
+{
+	const struct dtss_principal *owner;
+	struct keep keep;
+	int rc;
+
+	keep_init(&keep, &n->mem);
+	rc = node_owner_rights(n, task->spec->owner, &keep, &owner);
+	if (rc == 0)
+		rc = run_wait_look(n, now, owner, task, pending_ns);
+	keep_fini(&keep);
+	return rc;
+}
+
 /* It reads the runs itself, because the cache ignores what the principal may see. */
 int after_run_explain(struct dtss_node *n, struct dtss_time now, struct node_request *r, node_resume *resume)
 {
@@ -166,16 +189,20 @@ int after_run_explain(struct dtss_node *n, struct dtss_time now, struct node_req
 	char text[WAIT_TEXT_MAX], when[SLOT_TEXT_MAX];
 	struct sentence out = { text, sizeof text - 1 };
 	struct dtss_task_view task = { 0 };
+	const struct dtss_principal *owner;
 	struct run_window window;
 	int64_t deadline;
 
 	if (r->keep.failed || e->why != DTSS_WHY_GROUP || !(r->links.flow & FLOW_NEEDS_RUN) ||
 	    r->links.pending_ns == 0 || dtss_sched_task_get(n->sched, r->task, &task) != 0 ||
-	    task.spec->after_run == NULL)
+	    task.spec->after_run == NULL || node_owner_rights(n, task.spec->owner, &r->keep, &owner) != 0)
 		return 0;
 	sentence_add(&out, e->text);
-	if (!after_run_window(n, &task, &window)) {
+	if (!after_run_window(n, owner, &task, &window)) {
 		sentence_add(&out, ", but " AFTER_RUN_LOCAL " is not a valid time");
+	} else if (run_wait_is_hidden(n, owner, task.spec) &&
+		   after_run_target(n, r->principal, task.spec->after_run) != NULL) {
+		sentence_add(&out, ", but the task's owner may not read that schedule");
 	} else if (r->run_list == NULL) {
 		after_run_list(n, r, task.spec->after_run, &window, resume);
 		return 1;

@@ -31,8 +31,9 @@ int after_run_explain(struct dtss_node *n, struct dtss_time now, struct node_req
 /* after_run_window.c */
 const struct node_schedule *after_run_target(const struct dtss_node *n, const struct dtss_principal *p,
 					     const char *name);
-/* Returns 0 if the task's DTSS_SLOT_LOCAL is invalid. */
-int after_run_window(const struct dtss_node *n, const struct dtss_task_view *task, struct run_window *ret_window);
+/* owner has the rights of the task's owner, or is NULL. Returns 0 if the task's DTSS_SLOT_LOCAL is invalid. */
+int after_run_window(const struct dtss_node *n, const struct dtss_principal *owner, const struct dtss_task_view *task,
+		     struct run_window *ret_window);
 /* Makes the specification of a retry remember when the first try was submitted. */
 void after_run_keep_day(struct keep *k, struct dtss_task_spec *spec, int64_t created_ns);
 

@@ -70,7 +70,7 @@ static int awaited_check(struct dtss_node *n, struct node_request *r, const stru
 				      "a scheduled time to match, which only a cron expression or " AFTER_RUN_LOCAL
 				      " provides; otherwise match the day",
 				      index);
-	if (!after_run_window(n, &(struct dtss_task_view){ .spec = spec }, &window))
+	if (!after_run_window(n, r->principal, &(struct dtss_task_view){ .spec = spec }, &window))
 		return awaited_reject(n, r, "a " AFTER_RUN_LOCAL " such as 2027-01-05 or 2027-01-05T03:00:00+01:00",
 				      index);
 	if (spec->label_count > AWAITED_LABELS_MAX)

@@ -98,12 +98,14 @@ static void window_select(struct window_clock clock, const struct dtss_task_spec
 	}
 }
 
-int after_run_window(const struct dtss_node *n, const struct dtss_task_view *task, struct run_window *ret_window)
+int after_run_window(const struct dtss_node *n, const struct dtss_principal *owner, const struct dtss_task_view *task,
+		     struct run_window *ret_window)
 {
 	const struct dtss_task_spec *spec = task->spec;
 	const char *own = slot_label(spec, SLOT_LABEL_SCHEDULE), *local = run_variable(spec, AFTER_RUN_LOCAL);
 	const char *first = slot_label(spec, own != NULL ? SLOT_LABEL : WINDOW_LABEL), *group = run_of_spec(n, spec);
-	const struct node_schedule *one = after_run_target(n, NULL, own != NULL ? own : spec->after_run);
+	const struct node_schedule *one = own != NULL ? after_run_target(n, NULL, own) :
+							after_run_target(n, owner, spec->after_run);
 	const struct node_run *entry = group != NULL ? run_find(n, group) : NULL;
 	struct window_clock clock = { 0, one != NULL ? schedule_timetable(one).zone : NULL, 0 };
 

@@ -448,6 +448,60 @@ START_TEST(the_schedules_and_runs_of_another_owner_are_unknown)
 }
 END_TEST
 
+static void create_token(const struct dtss_principal *p)
+{
+	const struct dtss_token token = { .size = sizeof token, .principal = p, .hash = { 1 } };
+	const struct dtss_token_request create = {
+		.size = sizeof create, .op = DTSS_TOKEN_CREATE, .token = &token, .key = token.hash
+	};
+	const struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_TOKEN, .u.tokens = &create };
+
+	ck_assert_int_eq(dtss_node_request(slots.node, slots.now, &request), 0);
+	slots_pass(0.002);
+	ck_assert_int_eq(dtss_node_answer(slots.node, &slots.answer), 1);
+	ck_assert_int_eq(slots.answer.result, 0);
+}
+
+/* The schedule fx of that owner replaces the previous one, and its run of today succeeds. */
+static void take_over_fx(const struct dtss_principal *p)
+{
+	slots_ask(&(struct dtss_schedule_request){ .what = DTSS_SCHEDULE_REMOVE, .name = "fx" }, 0);
+	slots_pass(1);
+	principal = p;
+	PUT(0, &job, "fx");
+	fire("fx", 0);
+	etl_work("");
+	principal = NULL;
+}
+
+START_TEST(only_a_schedule_that_the_owner_may_read_ends_a_wait)
+{
+	static const struct dtss_principal ann = { .size = sizeof ann, .name = "ann", .role = DTSS_ROLE_SUBMITTER };
+	static const struct dtss_principal bob = { .size = sizeof bob, .name = "bob", .role = DTSS_ROLE_SUBMITTER };
+	static const struct dtss_principal ops = { .size = sizeof ops, .name = "ops", .role = DTSS_ROLE_OPERATOR };
+	uint64_t anns, operators;
+
+	create_token(&ann);
+	create_token(&ops);
+	slots_ask(&(struct dtss_schedule_request){ .what = DTSS_SCHEDULE_REMOVE, .name = "fx" }, 0);
+	principal = &ann;
+	PUT(0, &job, "fx");
+	anns = submit(NULL, 0);
+	principal = &ops;
+	operators = submit(NULL, 0);
+	take_over_fx(&bob);
+	slots_pass(1);
+	ck_assert_uint_ne(etl_task(operators)->state, DTSS_TASK_BLOCKED);
+	ck_assert_uint_eq(etl_task(anns)->state, DTSS_TASK_BLOCKED);
+	WAITS(anns, "the task's owner may not read that schedule");
+	principal = &ann;
+	WAITS(anns, "the schedule was removed, or you may not read it");
+	take_over_fx(&ann);
+	slots_pass(1);
+	ck_assert_uint_ne(etl_task(anns)->state, DTSS_TASK_BLOCKED);
+}
+END_TEST
+
 Suite *suite_unit_node_after_run(void)
 {
 	Suite *suite = suite_create("unit/node_after_run");
@@ -469,6 +523,7 @@ Suite *suite_unit_node_after_run(void)
 	tcase_add_test(tcase, a_run_with_an_allowed_failure_and_a_left_out_task_has_succeeded);
 	tcase_add_test(tcase, a_wait_that_cannot_end_is_rejected);
 	tcase_add_test(tcase, the_schedules_and_runs_of_another_owner_are_unknown);
+	tcase_add_test(tcase, only_a_schedule_that_the_owner_may_read_ends_a_wait);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
