@@ -80,6 +80,7 @@ static void daemon_told_to_end(struct agent_daemon *d, struct dtss_time now)
 			attempt_stop(&d->attempts, a->kin.fence, 1);
 	/* SIGTERM after the grace, SIGKILL after it once more, and then it must be reported */
 	d->end_ns = now.mono_ns + (d->signals == 1 ? 2 * grace_ms + STOP_REPORT_MS : STOP_NOW_MS) * NS_PER_MS;
+	attempts_limit_transfers(&d->attempts, d->end_ns);
 }
 
 /* The users determine the tags, the file watches and the modes of directories. A re-execution sets all of these up again. */

@@ -103,6 +103,13 @@ class Client:
         view = self.wait(self.submit(script, **fields), "failed")
         return json.dumps(view["attempts"]) + self.output(view["id"], "stderr")
 
+    def waits(self, script, reason, **fields):
+        """Submit a task, and wait until dtss why reports that an outage with this reason holds it up."""
+        task = self.submit(script, **fields)
+        until(lambda: reason in self.dtss("why", task), f"dtss why reports {reason}")
+        assert not self.get(f"/tasks/{task}").get("finished_at")
+        return task
+
     def produce(self, data, **fields):
         """Run a task that has the artifact "data"."""
         (self.site.path / "source").write_bytes(data)

@@ -36,7 +36,8 @@ def test_a_hash_gives_no_access(admin, storage):
         assert "own uploads" in bob.post("/tasks", {"argv": ["true"], "uploads": name}, 403)
         bob.post("/schedules", {"name": "s", "signal": "go", "task": {"argv": ["true"], "uploads": name}}, 403)
     assert alice.output(alice.run("cat data", uploads=upload)) == "private"  # The agent has now cached it.
-    assert "not in the scheduler's file storage" in bob.failure("cat data", uploads=upload[:64] + ":bob")
+    task = bob.waits("cat data", "not in the scheduler's file storage", uploads=upload[:64] + ":bob")
+    assert bob.output(task) == ""
     assert bob.upload(b"private") == upload[:64] + ":bob"
     assert len(storage.copies(b"private")) == 1
 

@@ -61,7 +61,7 @@ def test_the_quota_survives_a_restart_and_a_cleanup_frees_it(site, storage):
     api.upload(data)
     api.upload(data)
     used = len(data) + len(manifest_of(data))
-    assert "files_bytes_max" in api.failure("head -c 700000 /dev/zero >data", artifacts=["data"])
+    api.dtss("cancel", api.waits("head -c 700000 /dev/zero >data", "files_bytes_max", artifacts=["data"]))
     assert api.get("/files")["bytes"] == used
     api.member.stop()
     api.member.start()
@@ -71,7 +71,7 @@ def test_the_quota_survives_a_restart_and_a_cleanup_frees_it(site, storage):
     api.send(data[1:])
 
 
-def test_a_full_disk_fails_the_attempt(site, directory):
+def test_a_full_disk_is_reported(site, directory):
     directory.location.mkdir()
     member = site.scheduler(directory)
     member.prefix = ["unshare", "-rm", "sh", "-c", 'mount -t tmpfs -o size=3m none "$0" && exec "$@"',
@@ -81,7 +81,7 @@ def test_a_full_disk_fails_the_attempt(site, directory):
     api = Client(member.start())
     site.agent([member])
     api.send(bytes(BLOCK))
-    assert "No space left" in api.failure("head -c 2000000 /dev/zero >data", artifacts=["data"])
+    assert "No space left" in api.send(bytes(2000000), 507)
     api.send(bytes(MIB - 100000))  # The partial block has been removed.
     assert "No space left" in api.send(b"less than 5% is free", 507)
     assert api.gc()["bytes"] == 0
@@ -97,16 +97,17 @@ def test_a_damaged_block_is_never_delivered_and_can_be_sent_again(api, storage, 
     reason = "damaged" if damage else "missing"
     assert reason in api.artifact(task, 500)
     api.site.agent([api.member], "uncached", "--tags", "uncached")
-    assert reason in api.failure("true", uploads=upload, tags=["uncached"])
+    waiting = api.waits("true", reason, uploads=upload, tags=["uncached"])
     assert reason in api.dtss("artifacts", task, "--to", "out", status=1)
     assert not list(api.site.path.glob("out/*"))
     api.get(f"/files/blocks/{sha256(b'data')}", 404)
     api.send(b"data")
     assert api.artifact(task) == b"data"
+    api.wait(waiting)
 
 
 def test_lost_artifacts_are_an_error(api, storage):
     task = api.produce(b"data")
     storage.remove(*storage.find("/refs/"))
     assert "not in the scheduler's file storage" in api.get(f"/tasks/{task}/artifacts", 500)
-    assert "not in the scheduler's file storage" in api.failure("true", after=[task])
+    api.waits("true", "not in the scheduler's file storage", after=[task])

@@ -12,7 +12,7 @@
  *	DTSS_E_INVALID    a pattern matches nothing, or a file cannot be sent
  *	DTSS_E_TOO_BIG    a limit of manifest.h is exceeded
  *	DTSS_E_CONFLICT   a different file exists; all other files have been written
- *	DTSS_E_IO         a local file cannot be written, for example on a full disk
+ *	DTSS_E_IO         a local file cannot be written, for example on a full disk; or this machine fails to read one
  *	DTSS_E_AGAIN      the scheduler or its storage was unavailable for retry_ms, or a hook gave up
  *	DTSS_E_STATE      the scheduler refused; see c->status
  *	DTSS_E_CORRUPT, DTSS_E_NOMEM, DTSS_E_UNSUPPORTED
@@ -33,15 +33,20 @@ struct courier {
 	/* Returns 1 after it has filled in all of data. The courier checks the hash, and fetches a wrong block again. */
 	int (*cache_get)(void *ctx, const char *hash, void *data, size_t len);
 	void (*cache_put)(void *ctx, const char *hash, const void *data, size_t len);
+	/* Decides instead of retry_ms and the default rule whether a failed request is repeated. Return 1 to repeat it. */
+	int (*repeats)(void *ctx, uint64_t failing_ms);
 	uint64_t retry_ms; /* how long requests are repeated while none succeeds */
 
-	struct problem problem;
-	long status; /* of the last HTTP response */
+	struct problem problem; /* A successful request empties its message. */
+	long status;            /* of the last HTTP response */
+	char code[24];          /* of the last failed request, such as "FENCED"; "": the response had none */
 	struct courier_state *state;
 };
 
 /* Returns NULL, or a message that names the missing package. The first call loads libarchive. */
 const char *bundle_unsupported(void);
+/* Returns DTSS_E_IO if the errno of a read is a fault of this machine, and DTSS_E_INVALID if it is about the file. */
+int bundle_read_error(int err);
 void courier_fini(struct courier *c);
 
 /* Makes a GET request. The caller frees *ret_body, which ends with a NUL, and is NULL after status 204. */

@@ -12,12 +12,20 @@
 #include "common/clock.h"
 
 #define TICK_MS 100
-#define BACKOFF_MS_MIN 25U /* It doubles up to 1.6 seconds. */
-#define STALL_S 60L        /* A request without any traffic is repeated after this time. */
+#define BACKOFF_MS_MIN 25U
+#define DOUBLINGS_MAX 6         /* up to 1.6 seconds */
+#define DOUBLINGS_REFUSED_MAX 9 /* Up to 13 seconds, because a full storage receives each block before it refuses it. */
+#define STALL_S 60L             /* A request without any traffic is repeated after this time. */
 
 static int no_memory(struct courier *c)
 {
 	return problem_set(&c->problem, DTSS_E_NOMEM, "out of memory");
+}
+
+int bundle_read_error(int err)
+{
+	return err == EIO || err == ENOMEM || err == EMFILE || err == ENFILE || err == ESTALE ? DTSS_E_IO :
+												DTSS_E_INVALID;
 }
 
 static int courier_open(struct courier *c)
@@ -82,9 +90,9 @@ int courier_enter(struct courier *c, const char *dir)
 	s->home_fd = open(".", O_PATH | O_CLOEXEC);
 	s->dir_fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	if (s->dir_fd < 0 || fchdir(s->dir_fd) != 0) {
-		problem_set(&c->problem, DTSS_E_IO, "cannot enter %s: %s", dir, strerror(errno));
+		problem_set(&c->problem, bundle_read_error(errno), "cannot enter %s: %s", dir, strerror(errno));
 		courier_leave(c);
-		return DTSS_E_IO;
+		return c->problem.code;
 	}
 	courier_switch(c, 1);
 	return 0;
@@ -150,7 +158,9 @@ static void parcel_explain(struct courier *c, const struct parcel *p, int code, 
 {
 	json_t *body = c->status && p->response.len ? json_loadb(p->response.bytes, p->response.len, 0, NULL) : NULL;
 	const char *error = json_string_value(json_object_get(body, "error"));
+	const char *name = json_string_value(json_object_get(body, "code"));
 
+	snprintf(c->code, sizeof c->code, "%s", name ? name : "");
 	if (error)
 		problem_set(&c->problem, code, "%s", error);
 	else if (c->status)
@@ -175,6 +185,7 @@ static int parcel_finish(struct courier *c, struct parcel *p, CURLcode result)
 	if (c->status / 100 == 2 || (p->is_offer && c->status == 404)) {
 		p->state = c->status == 404 ? PARCEL_DUE : PARCEL_DONE;
 		p->is_offer = 0;
+		c->problem.sentence[0] = '\0';
 		s->failing_ms = 0;
 		return 0;
 	}
@@ -185,10 +196,12 @@ static int parcel_finish(struct courier *c, struct parcel *p, CURLcode result)
 	is_temporary = c->status == 0 || c->status == 307 || c->status == 429 || away_of(c->status) != AWAY_NOT;
 	parcel_explain(c, p, is_temporary ? DTSS_E_AGAIN : DTSS_E_STATE, result);
 	s->failing_ms = s->failing_ms ? s->failing_ms : now_ms;
-	if (!is_temporary || now_ms - s->failing_ms > c->retry_ms ||
+	if (!(c->repeats ? c->repeats(c->ctx, now_ms - s->failing_ms) :
+			   is_temporary && now_ms - s->failing_ms <= c->retry_ms) ||
 	    (c->status != 429 && c->recover && c->recover(c->ctx, p->easy, result) != 0))
 		return c->problem.code;
-	p->due_ms = now_ms + (BACKOFF_MS_MIN << (p->failures < 6 ? p->failures++ : 6));
+	p->due_ms = now_ms + (BACKOFF_MS_MIN << p->failures);
+	p->failures += p->failures < (is_temporary || c->status < 500 ? DOUBLINGS_MAX : DOUBLINGS_REFUSED_MAX);
 	return 0;
 }
 
@@ -279,5 +292,7 @@ int bundle_manifest(struct courier *c, const char *path, struct manifest *ret)
 	const int rc = courier_get(c, path, &text, &len);
 
 	*ret = (struct manifest){ 0 };
-	return text ? manifest_parse(ret, text, len, &c->problem) : rc;
+	if (text && manifest_parse(ret, text, len, &c->problem) != 0) /* The scheduler has parsed it before. */
+		return c->problem.code == DTSS_E_NOMEM ? DTSS_E_NOMEM : DTSS_E_CORRUPT;
+	return rc;
 }

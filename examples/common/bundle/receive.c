@@ -147,6 +147,7 @@ static int is_obstructed(struct receiving *r, char *path)
 		struct stat st;
 
 		*slash = '\0';
+		/* Safe to delete: the user has passed --force, and unlink() never removes a directory. */
 		found = lstat(path, &st) == 0 && !S_ISDIR(st.st_mode) &&
 			(!(r->flags & BUNDLE_FORCE) || unlink(path) != 0);
 		if (found)
@@ -181,6 +182,23 @@ static int create(struct receiving *r, const struct manifest_record *e, const ch
 	return rc;
 }
 
+/*
+ * Safe to overwrite: only with --force, and with a complete file whose blocks have been checked. Otherwise link() refuses to
+ * replace a file that has appeared meanwhile; rename() is the fallback for file systems without hard links.
+ */
+static int publish(struct receiving *r, const char *temporary, const char *path, int exists)
+{
+	const int is_forced = (r->flags & BUNDLE_FORCE) != 0;
+
+	if (!is_forced && !exists && linkat(AT_FDCWD, temporary, AT_FDCWD, path, 0) == 0)
+		return 0;
+	if (!is_forced && (exists || errno == EEXIST))
+		note_conflict(r, path);
+	else if (rename(temporary, path) != 0)
+		return cannot_write(r, path, strerror(errno));
+	return 0;
+}
+
 static int receive_entry(struct receiving *r, const struct manifest_record *e, const char *subdir)
 {
 	char path[PATH_LEN_MAX], temporary[PATH_LEN_MAX + sizeof r->temporary];
@@ -199,14 +217,9 @@ static int receive_entry(struct receiving *r, const struct manifest_record *e, c
 	exists = lstat(path, &st) == 0;
 	if (rc == 0 && exists)
 		rc = is_same(r->courier, e, temporary, path, &st);
-	if (rc == 0 && (r->flags & BUNDLE_FORCE || !exists)) {
-		if (rename(temporary, path) == 0)
-			return 0;
-		rc = cannot_write(r, path, strerror(errno));
-	} else if (rc == 0) {
-		note_conflict(r, path);
-	}
-	(void)unlink(temporary);
+	if (rc == 0)
+		rc = publish(r, temporary, path, exists);
+	(void)unlink(temporary); /* Safe to delete: the name has this process's ID and the time of the transfer. */
 	return rc < 0 ? rc : 0;
 }
 

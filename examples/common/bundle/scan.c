@@ -28,11 +28,13 @@ static const char *shown(const char *path)
 	return strncmp(path, "./", 2) == 0 ? path + 2 : path;
 }
 
-static int unreadable(struct walk *w, const char *path, const char *why)
+/* err is an errno or 0. If why is NULL, err is the reason. */
+static int unreadable(struct walk *w, const char *path, int err, const char *why)
 {
-	return w->flags & BUNDLE_PARTIAL ? 0 :
-					   problem_set(&w->courier->problem, DTSS_E_INVALID,
-						       "cannot send \"%.200s\": %s", shown(path), why);
+	if (w->flags & BUNDLE_PARTIAL)
+		return 0;
+	return problem_set(&w->courier->problem, bundle_read_error(err), "cannot send \"%.200s\": %s", shown(path),
+			   why ? why : strerror(err));
 }
 
 static int compare(const void *a, const void *b)
@@ -99,14 +101,14 @@ static int add_entry(struct walk *w, const char *path, const struct stat *st, co
 	if (strcmp(path, ".") == 0)
 		return 0;
 	if (strlen(shown(path)) > BUNDLE_PATH_LEN_MAX)
-		return unreadable(w, path, "the path is longer than 1024 bytes");
+		return unreadable(w, path, 0, "the path is longer than 1024 bytes");
 	if (S_ISREG(st->st_mode)) {
 		if (faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) != 0)
-			return unreadable(w, path, strerror(errno));
+			return unreadable(w, path, errno, NULL);
 		r.type = st->st_mode & S_IXUSR ? RECORD_EXECUTABLE : RECORD_FILE;
 		r.size = (uint64_t)st->st_size;
 	} else if (!target && !S_ISDIR(st->st_mode)) {
-		return unreadable(w, path, "it is not a regular file, directory or link");
+		return unreadable(w, path, 0, "it is not a regular file, directory or link");
 	}
 	r.name = keep(s, shown(path));
 	r.target = target ? keep_target(w, shown(path), target) : NULL;
@@ -127,7 +129,7 @@ static int add_found(struct walk *w, struct archive *disk, struct archive_entry 
 
 	if (fstatat(AT_FDCWD, path, &st, w->flags & BUNDLE_FOLLOW && !target ? 0 : AT_SYMLINK_NOFOLLOW) != 0 ||
 	    (S_ISDIR(st.st_mode) && faccessat(AT_FDCWD, path, R_OK | X_OK, AT_EACCESS) != 0))
-		return unreadable(w, path, strerror(errno));
+		return unreadable(w, path, errno, NULL);
 	libarchive.read_disk_descend(disk);
 	return add_entry(w, path, &st, S_ISLNK(st.st_mode) ? target : NULL);
 }
@@ -151,7 +153,7 @@ static int add_tree(struct walk *w)
 		if (status == ARCHIVE_OK || status == ARCHIVE_WARN) { /* It warns if another file has disappeared. */
 			rc = add_found(w, disk, entry);
 		} else if (status != ARCHIVE_EOF) {
-			rc = unreadable(w, w->path, libarchive.error_string(disk) ? libarchive.error_string(disk) : "");
+			rc = unreadable(w, w->path, libarchive.error_number(disk), libarchive.error_string(disk));
 			status = status == ARCHIVE_FATAL ? ARCHIVE_EOF : status;
 		}
 	}
@@ -169,7 +171,7 @@ static int visit(struct walk *w, const char *rest, int may_follow)
 	int rc;
 
 	if (lstat(w->path, &st) != 0 || (S_ISLNK(st.st_mode) && readlink(w->path, target, sizeof target - 1) < 0))
-		return errno == ENOENT ? 0 : unreadable(w, w->path, strerror(errno));
+		return errno == ENOENT ? 0 : unreadable(w, w->path, errno, NULL);
 	if (target[0] && may_follow && (rest[0] || target[0] == '/' || strstr(target, "..")))
 		(void)stat(w->path, &st); /* A dangling link stays a link. */
 	if (rest[0] && !S_ISDIR(st.st_mode))
@@ -190,7 +192,7 @@ static int visit_child(struct walk *w, const char *name, const char *rest, int m
 	int rc;
 
 	if (len > BUNDLE_PATH_LEN_MAX)
-		return unreadable(w, w->path, "the path is longer than 1024 bytes");
+		return unreadable(w, w->path, 0, "the path is longer than 1024 bytes");
 	snprintf(w->path + len, sizeof w->path - len, "/%s", name);
 	rc = visit(w, rest, may_follow);
 	w->path[len] = '\0';
@@ -215,7 +217,7 @@ static int match(struct walk *w, const char *pattern)
 		return rc;
 	dir = opendir(w->path);
 	if (!dir)
-		return unreadable(w, w->path, strerror(errno));
+		return unreadable(w, w->path, errno, NULL);
 	while (rc == 0 && (child = readdir(dir)))
 		if (strcmp(child->d_name, ".") != 0 && strcmp(child->d_name, "..") != 0 &&
 		    fnmatch(part, child->d_name, FNM_PERIOD) == 0)

@@ -51,8 +51,8 @@ static int flush(struct sending *s)
 
 static int cannot_read(struct sending *s, const struct scanned *file, int err)
 {
-	return problem_set(&s->courier->problem, DTSS_E_INVALID, "cannot send \"%.200s\": %s", file->record.name,
-			   err ? strerror(err) : "it changed while it was being read");
+	return problem_set(&s->courier->problem, bundle_read_error(err), "cannot send \"%.200s\": %s",
+			   file->record.name, err ? strerror(err) : "it changed while it was being read");
 }
 
 static int is_unchanged(int fd, const struct scanned *file)

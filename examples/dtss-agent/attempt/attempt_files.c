@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/log.h"
 #include "common/utf8.h"
 #include "dtss-agent/container/container.h"
 #include "dtss-agent/container/init/protocol.h"
@@ -31,7 +32,7 @@ void attempt_files_fini(struct attempt *a)
 	tool_fini(&a->files.child);
 	text_fini(&a->files.patterns);
 	if (a->files.phase != FILES_NONE && a->dir && asprintf(&path, "%s" CHILD_RECEIVED, a->dir) > 0) {
-		(void)unlink(path);
+		(void)unlink(path); /* Safe to delete: the agent has written it, and only this attempt reads it. */
 		free(path);
 	}
 }
@@ -94,8 +95,7 @@ int attempt_files_send(struct attempts *all, struct attempt *a)
 	const int has_run = (a->container ? a->container->started : a->kin.pid != 0) &&
 			    a->outcome.cause != DTSS_CAUSE_START_FAILED && a->outcome.cause != DTSS_CAUSE_REJECTED;
 
-	if (!has_run || f->is_condition || a->streams[0].held || f->stop_cause == DTSS_CAUSE_LOST ||
-	    f->stop_cause == DTSS_CAUSE_RELEASED)
+	if (!has_run || f->is_condition || a->streams[0].held || f->stop_cause == DTSS_CAUSE_LOST)
 		return 0;
 	if (f->patterns.len > 0 && a->steps.over && a->steps.passed && has_succeeded(a)) {
 		attempt_remark(a, "%s", a->steps.over); /* The script has ignored this error. */
@@ -174,31 +174,51 @@ static int start_child(const struct attempts *all, struct attempt *a)
 	add(&input, f->patterns.bytes, f->patterns.len);
 	add(&input, &target, sizeof target);
 	f->input_len = input.len;
-	err = input.failed ? ENOMEM :
-			     tool_start_bytes(&f->child, argv, input.bytes, input.len,
-					      f->stop_cause ? TRANSFER_STOPPED_MS : TRANSFER_MS_MAX);
+	err = input.failed ? ENOMEM : tool_start_bytes(&f->child, argv, input.bytes, input.len, DTSS_OUTAGE_MS_MAX);
 	text_fini(&input);
 	return err;
 }
 
+/* The command has not started, so the attempt only returns its slot. */
+static void release(struct attempts *all, struct attempt *a, uint64_t now_ns, int err)
+{
+	a->outcome.cause = DTSS_CAUSE_RELEASED;
+	a->outcome.err = err;
+	a->state = ATTEMPT_CLEARING;
+	a->clearing_ns = now_ns;
+	all->at_once = 1;
+}
+
+static const char *masked(const struct attempt *a, const char *why)
+{
+	return secrets_find(&a->secrets, why, strlen(why)) ? "cannot transfer the file " MASK_TEXT : why;
+}
+
+/*
+ * Safe to delete: the attempt ends after this, and its directory is removed. Either the scheduler has confirmed the artifacts,
+ * or the attempt does not count as a success and its message gives the reason.
+ */
 static void finish(struct attempts *all, struct attempt *a, enum child_verdict verdict, const char *why)
 {
 	struct attempt_files *f = &a->files;
 	const int was_sending = f->phase == FILES_SENDING;
 	char cut[DTSS_DETAIL_LEN_MAX + 1 - USAGE_ROOM];
 
-	tool_fini(&f->child);
+	tool_fini(&f->child); /* Safe to kill: it is our own child, and a partial transfer is never used. */
 	f->phase = FILES_READY;
+	f->began_ns = f->why[0] = 0;
 	if (verdict == CHILD_SUCCEEDED && was_sending) {
 		text_fini(&f->patterns);
 	} else if (verdict != CHILD_SUCCEEDED && (!was_sending || f->patterns.len > 0)) {
-		why = secrets_find(&a->secrets, why, strlen(why)) ? "cannot transfer the file " MASK_TEXT : why;
+		why = masked(a, why);
 		attempt_note(all, a, why);
 		attempt_remark(a, "%s", utf8_cut(cut, sizeof cut, why));
 		f->err = EIO;
 		if (!was_sending && verdict == CHILD_FAILED)
 			a->outcome.cause = DTSS_CAUSE_START_FAILED;
-		else if (has_succeeded(a) && verdict != CHILD_UNAVAILABLE)
+		else if (!was_sending && verdict == CHILD_UNAVAILABLE)
+			release(all, a, dtss_now().mono_ns, DTSS_ERR_TRANSIENT);
+		else if (has_succeeded(a) && verdict != CHILD_STOPPED)
 			refuse_success(a);
 	}
 	if (a->steps.progress.text[0])
@@ -216,49 +236,118 @@ static void follow_child(struct attempts *all, struct attempt *a, const char *pr
 	const uint64_t hash = current_target(all->client, &target),
 		       again_ns = now_ns + DTSS_PROGRESS_GAP_MS * NS_PER_MS;
 
-	if (hash != f->target &&
+	if (f->child.pid && hash != f->target &&
 	    pwrite(f->child.files[0], &target, sizeof target, (off_t)f->input_len) == sizeof target) {
 		f->input_len += sizeof target;
 		f->target = hash;
 	}
-	if (now_ns - f->began_ns >= TRANSFER_QUIET_MS * NS_PER_MS && strcmp(progress, a->steps.progress.text) != 0 &&
-	    !secrets_find(&a->secrets, progress, strlen(progress)))
+	if (now_ns - f->began_ns >= TRANSFER_QUIET_MS * NS_PER_MS && progress[0] &&
+	    strcmp(progress, a->steps.progress.text) != 0 && !secrets_find(&a->secrets, progress, strlen(progress)))
 		(void)progress_note(&a->steps.progress, progress, strlen(progress));
 	progress_step(&a->steps.progress, all->client, a->log_path, now_ns, ret_again_ns);
 	*ret_again_ns = again_ns < *ret_again_ns ? again_ns : *ret_again_ns;
+}
+
+static void note_wait(struct attempt *a, const char *why)
+{
+	if (!why[0])
+		return;
+	if (!a->files.why[0])
+		log_line(LOG_WARNING, "task %llu: %s; retrying", (unsigned long long)a->kin.task, masked(a, why));
+	(void)utf8_cut(a->files.why, sizeof a->files.why, masked(a, why));
+}
+
+static void limit(struct attempt_files *f, uint64_t until_ns)
+{
+	if (!f->until_ns || until_ns < f->until_ns)
+		f->until_ns = until_ns;
+}
+
+/* Ends the transfer and returns 1 if its time is up. */
+static int give_up(struct attempts *all, struct attempt *a, uint64_t now_ns)
+{
+	struct attempt_files *f = &a->files;
+	const int is_sending = f->phase == FILES_SENDING;
+	const uint64_t max_ms = is_sending ? DTSS_OUTAGE_MS_MAX : TRANSFER_MS_MAX;
+	char why[PROBLEM_SENTENCE_MAX];
+	int is_stopped;
+
+	if (f->stop_cause)
+		limit(f, now_ns + TRANSFER_STOPPED_MS * NS_PER_MS);
+	is_stopped = is_sending && f->until_ns && now_ns >= f->until_ns;
+	if (!is_stopped && now_ns - f->began_ns < max_ms * NS_PER_MS)
+		return 0;
+	snprintf(why, sizeof why, "the file transfer was stopped after %llu s%s%s",
+		 (unsigned long long)((now_ns - f->began_ns) / NS_PER_S), f->why[0] ? ": " : "", f->why);
+	finish(all, a, is_stopped ? CHILD_STOPPED : CHILD_UNAVAILABLE, why);
+	return 1;
+}
+
+/* The output of a successful command is kept through any failure that is not the task's own. */
+static int may_restart(const struct attempt *a, enum child_verdict verdict)
+{
+	if (a->files.phase == FILES_SENDING && a->files.patterns.len > 0 && has_succeeded(a))
+		return verdict == CHILD_UNABLE || verdict == CHILD_UNAVAILABLE;
+	/* As for a result, time in which no scheduler leads does not count. */
+	return verdict == CHILD_UNAVAILABLE && a->result.moved_ns > a->files.child_ns;
+}
+
+/* Starts the child if that is due. Returns 1 if it has ended, or could not be started. */
+static int poll_child(struct attempts *all, struct attempt *a, uint64_t now_ns, struct child_report *ret)
+{
+	struct attempt_files *f = &a->files;
+	int err = 0, has_ended;
+
+	if (!f->child.pid && now_ns < f->child_ns) {
+		snprintf(ret->progress, sizeof ret->progress, "0 0 %s", f->why);
+		return 0;
+	}
+	if (!f->child.pid) {
+		f->child_ns = now_ns;
+		err = start_child(all, a);
+	}
+	has_ended = err || tool_poll(&f->child, 0) != TOOL_RUNNING;
+	if (!err)
+		(void)!pread(f->child.files[1], ret, sizeof *ret, 0);
+	if (has_ended && ret->verdict == CHILD_UNFINISHED) {
+		ret->verdict = CHILD_UNABLE;
+		snprintf(ret->why, sizeof ret->why, "the process that transfers the files %s%s",
+			 err ? "cannot start: " : "has died", err ? strerror(err) : "");
+	}
+	return has_ended;
 }
 
 void attempt_files_step(struct attempts *all, struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns)
 {
 	struct attempt_files *f = &a->files;
 	struct child_report report = { 0 };
-	enum tool_state state;
-	int err;
+	int has_ended;
 
-	f->began_ns = f->child.pid ? f->began_ns : now_ns;
-	if (!f->child.pid && (err = start_child(all, a)) != 0) {
-		snprintf(report.why, sizeof report.why, "cannot start the file transfer: %s", strerror(err));
-		finish(all, a, CHILD_UNAVAILABLE, report.why);
-		return;
-	}
-	state = tool_poll(&f->child, 0);
-	(void)!pread(f->child.files[1], &report, sizeof report, 0);
-	if (state == TOOL_RUNNING) {
-		follow_child(all, a, report.progress, now_ns, ret_again_ns);
-	} else if (state == TOOL_TIMED_OUT) {
-		finish(all, a, CHILD_FAILED,
-		       f->stop_cause ? "cannot store the artifacts of a stopped task within a minute" :
-				       "cannot transfer the files within 23 hours");
-	} else if (report.verdict == CHILD_UNFINISHED) {
-		finish(all, a, CHILD_UNABLE, "the process that transfers the files has died");
-	} else if (report.verdict == CHILD_UNAVAILABLE && !f->stop_cause && a->result.moved_ns > f->began_ns) {
-		tool_fini(&f->child); /* As for a result, time in which no scheduler leads does not count. */
-		*ret_again_ns = now_ns;
-	} else {
+	f->began_ns = f->began_ns ? f->began_ns : now_ns;
+	has_ended = poll_child(all, a, now_ns, &report);
+	if (has_ended && !may_restart(a, report.verdict)) {
 		if (report.leftover[0])
 			attempt_note_leftover(all, a, report.leftover);
 		finish(all, a, report.verdict, report.why);
+		return;
 	}
+	if (report.verdict != CHILD_FAILED && report.verdict != CHILD_STOPPED)
+		note_wait(a, report.why);
+	if (has_ended) {
+		const uint64_t pause_ns = (now_ns - f->began_ns) / 2;
+
+		tool_fini(&f->child);
+		f->child_ns =
+			now_ns + (pause_ns < TRANSFER_PAUSE_MS * NS_PER_MS ? pause_ns : TRANSFER_PAUSE_MS * NS_PER_MS);
+	}
+	if (!give_up(all, a, now_ns))
+		follow_child(all, a, report.progress, now_ns, ret_again_ns);
+}
+
+void attempts_limit_transfers(struct attempts *all, uint64_t end_ns)
+{
+	for (struct attempt *a = all->first; a; a = a->next)
+		limit(&a->files, end_ns - TRANSFER_REPORT_MS * NS_PER_MS);
 }
 
 void attempts_release_receiving(struct attempts *all, uint64_t now_ns)
@@ -266,10 +355,8 @@ void attempts_release_receiving(struct attempts *all, uint64_t now_ns)
 	for (struct attempt *a = all->first; a; a = a->next) {
 		if (a->files.phase != FILES_RECEIVING)
 			continue;
-		finish(all, a, CHILD_UNAVAILABLE, "the file transfer was stopped for an upgrade of the agent");
-		a->outcome.cause = DTSS_CAUSE_RELEASED;
-		a->state = ATTEMPT_CLEARING;
-		a->clearing_ns = now_ns;
+		finish(all, a, CHILD_STOPPED, "the file transfer was stopped for an upgrade of the agent");
+		release(all, a, now_ns, 0);
 	}
 }
 
@@ -280,8 +367,10 @@ void attempt_files_stop(struct attempts *all, uint64_t fence, uint32_t cause)
 		if (a->kin.fence != fence || a->files.stop_cause)
 			continue;
 		a->files.stop_cause = cause;
-		if (a->files.phase == FILES_RECEIVING || a->files.phase == FILES_SENDING) {
-			finish(all, a, CHILD_UNAVAILABLE, "the file transfer was stopped");
+		/* A released task runs again, and may continue from the artifacts of this attempt. */
+		if (a->files.phase == FILES_RECEIVING ||
+		    (a->files.phase == FILES_SENDING && cause != DTSS_CAUSE_RELEASED)) {
+			finish(all, a, CHILD_STOPPED, "the file transfer was stopped");
 			all->at_once = 1;
 		}
 	}

@@ -16,9 +16,12 @@ struct attempt_files {
 	int err;              /* why the command cannot start */
 	uint32_t stop_cause;
 	struct tool child;
-	size_t input_len; /* of the child */
-	uint64_t target;  /* a hash of the child's current URL and token */
-	uint64_t began_ns;
+	size_t input_len;  /* of the child */
+	uint64_t target;   /* a hash of the child's current URL and token */
+	uint64_t began_ns; /* of the current transfer; 0: there is none */
+	uint64_t child_ns; /* when the child was started, or is started next */
+	uint64_t until_ns; /* when a stopped attempt gives up its artifacts; 0: there is no such limit yet */
+	char why[DTSS_DETAIL_LEN_MAX + 1]; /* the last reason for which the transfer had to wait */
 };
 
 struct attempt;
@@ -31,6 +34,8 @@ int attempt_files_receive(struct attempts *all, struct attempt *a);
 int attempt_files_send(struct attempts *all, struct attempt *a);
 void attempt_files_step(struct attempts *all, struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns);
 void attempt_files_stop(struct attempts *all, uint64_t fence, uint32_t cause);
+/* The agent exits at end_ns at the latest. Ends all transfers early enough to report their attempts. */
+void attempts_limit_transfers(struct attempts *all, uint64_t end_ns);
 /* Returns the attempts that are receiving files to the scheduler. The cache keeps what has arrived. */
 void attempts_release_receiving(struct attempts *all, uint64_t now_ns);
 /* Withdraws a success whose artifacts have not been stored. */

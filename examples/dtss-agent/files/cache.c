@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 #include "common/memory.h"
 #include "dtss-agent/limits.h"
@@ -33,7 +34,10 @@ static int newest_first(const void *a, const void *b)
 	return (x->used_ns < y->used_ns) - (x->used_ns > y->used_ns);
 }
 
-/* Removes the least recently used blocks, and returns the size of the others. */
+/*
+ * Removes the least recently used blocks, and returns the size of the others.
+ * Safe to delete: a block is a copy from the file storage in the agent's own directory, and tasks get copies of it.
+ */
 static uint64_t trim(const struct cache *c, uint64_t bytes_max)
 {
 	DIR *dir = opendir(c->path);
@@ -61,12 +65,31 @@ static uint64_t trim(const struct cache *c, uint64_t bytes_max)
 	return bytes;
 }
 
+/* A task cannot reclaim the space of an idle cache, so the cache takes only a share of the space that is otherwise free. */
+static void fit_disk(struct cache *c)
+{
+	uint64_t bytes = 0, share;
+	struct statvfs disk;
+
+	if (c->bytes_max == 0 || fstatvfs(c->lock_fd, &disk) < 0 || disk.f_blocks == 0 || lock(c, 0, F_WRLCK) < 0)
+		return;
+	(void)!pread(c->lock_fd, &bytes, sizeof bytes, 0);
+	share = ((uint64_t)disk.f_bavail * disk.f_frsize + bytes) / CACHE_DISK_SHARE;
+	c->bytes_max = share < c->bytes_max ? share : c->bytes_max;
+	if (bytes > c->bytes_max) {
+		bytes = trim(c, c->bytes_max);
+		(void)!pwrite(c->lock_fd, &bytes, sizeof bytes, 0);
+	}
+	(void)lock(c, 0, F_UNLCK);
+}
+
 void cache_open(struct cache *c, const char *path, uint64_t bytes_max)
 {
 	(void)mkdir(path, 0700);
 	*c = (struct cache){ .path = path, .dir_fd = open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW) };
 	c->lock_fd = openat(c->dir_fd, ".lock", O_RDWR | O_CREAT | O_NOFOLLOW, 0600);
 	c->bytes_max = c->lock_fd < 0 ? 0 : bytes_max;
+	fit_disk(c);
 }
 
 /* A bundle that does not fit would evict all others, and then its own first blocks. */
@@ -129,6 +152,7 @@ void cache_put(void *ctx, const char *hash, const void *data, size_t len)
 	if (pread(c->lock_fd, &bytes, sizeof bytes, 0) < 0 || bytes + needed > c->bytes_max)
 		bytes = trim(c, c->bytes_max - (needed > c->bytes_max / 10 ? needed : c->bytes_max / 10));
 	bytes += needed;
+	/* Safe to overwrite: the name is the hash of the data, and every reader checks it. */
 	if (pwrite(c->lock_fd, &bytes, sizeof bytes, 0) > 0 &&
 	    (fd = openat(c->dir_fd, hash, O_WRONLY | O_CREAT | O_NOFOLLOW, 0600)) >= 0) {
 		if (write(fd, data, len) == BLOCK_BYTES_MAX) /* Unwritten pages must not pile up. */

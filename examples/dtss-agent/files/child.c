@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "common/away.h"
 #include "common/bundle/bundle.h"
 #include "common/curl_http.h"
 #include "common/log.h"
@@ -32,8 +33,8 @@ static struct {
 	struct cache cache;
 	FILE *received;
 	char dir[32];
-	char what[96]; /* the current bundle, for messages */
-	uint64_t denied_ms;
+	char what[96];        /* the current bundle, for messages */
+	uint64_t patience_ms; /* how long requests are repeated while the scheduler responds with errors */
 } child;
 
 int child_probe(void)
@@ -51,11 +52,18 @@ int child_probe(void)
 	return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
 }
 
+static void explain(const char *why)
+{
+	child.report.why[0] = '\0';
+	if (why[0])
+		snprintf(child.report.why, sizeof child.report.why, "cannot %s %s: %.380s",
+			 child.job->is_sending ? "store" : "receive", child.what, why);
+}
+
 static _Noreturn void finish(enum child_verdict verdict, const char *why)
 {
 	child.report.verdict = verdict;
-	snprintf(child.report.why, sizeof child.report.why, "cannot %s %s: %.380s",
-		 child.job->is_sending ? "store" : "receive", child.what, why);
+	explain(why);
 	_exit(pwrite(STDOUT_FILENO, &child.report, sizeof child.report, 0) < 0);
 }
 
@@ -69,7 +77,40 @@ static void *take(size_t len)
 	return bytes;
 }
 
+/*
+ * Classifies every error of a transfer. A response blames the task only if it rejects the task's own files or dependencies.
+ * All others are outages, including those that this release does not know.
+ */
+static enum child_verdict classify(int rc)
+{
+	const struct courier *c = &child.courier;
+
+	if (rc == DTSS_E_INVALID || rc == DTSS_E_TOO_BIG || rc == DTSS_E_CONFLICT)
+		return CHILD_FAILED;
+	if (rc == DTSS_E_IO || rc == DTSS_E_NOMEM || rc == DTSS_E_UNSUPPORTED)
+		return CHILD_UNABLE;
+	if (rc != DTSS_E_STATE || c->status >= 500 || !c->code[0])
+		return CHILD_UNAVAILABLE;
+	if (strcmp(c->code, "FENCED") == 0)
+		return CHILD_STOPPED;
+	if (c->status == 400) /* This is how release 0.4 reports that it has no file storage. */
+		return strcmp(c->code, "UNSUPPORTED") == 0 ? CHILD_UNAVAILABLE : CHILD_FAILED;
+	return !child.job->is_sending && (c->status == 404 || c->status == 409 || c->status == 410) ? CHILD_FAILED :
+												      CHILD_UNAVAILABLE;
+}
+
 /* ---- the courier's hooks ---- */
+
+/* After status 401, SIGHUP may bring the agent a new token. After 410, the blocks must be sent again. */
+static int repeats(void *ctx, uint64_t failing_ms)
+{
+	const long status = child.courier.status;
+	const int is_unreachable = status < 400 || status == 401 || (status != 503 && away_of(status) != AWAY_NOT);
+
+	(void)ctx;
+	return classify(DTSS_E_STATE) == CHILD_UNAVAILABLE && status != 410 &&
+	       (failing_ms < child.patience_ms || (is_unreachable && failing_ms < TRANSFER_RETRY_MS));
+}
 
 static int prepare(void *ctx, CURL **easy, const char *method, const char *path)
 {
@@ -102,14 +143,14 @@ static int prepare(void *ctx, CURL **easy, const char *method, const char *path)
 
 static int progress(void *ctx, uint64_t done_bytes, uint64_t total_bytes)
 {
-	const char *why =
-		child.courier.status / 100 == 2 || child.courier.status == 404 ? "" : child.courier.problem.sentence;
+	const char *why = child.courier.problem.sentence;
 
 	(void)ctx;
-	snprintf(child.report.progress, sizeof child.report.progress, "%llu %llu %s %s%s%.130s",
+	explain(why);
+	snprintf(child.report.progress, sizeof child.report.progress, "%llu %llu %s %s%s%.150s",
 		 (unsigned long long)done_bytes, (unsigned long long)total_bytes,
 		 child.job->is_sending ? "storing" : "receiving", child.what, why[0] ? "; retrying: " : "", why);
-	return -(pwrite(STDOUT_FILENO, &child.report, offsetof(struct child_report, why), 0) < 0);
+	return -(pwrite(STDOUT_FILENO, &child.report, offsetof(struct child_report, leftover), 0) < 0);
 }
 
 /* The kernel forgets the parent-death signal whenever the IDs change. */
@@ -130,21 +171,9 @@ static void as_user(void *ctx, int is_on)
 /* Returns 0 after a success, and 1 if the call must be repeated. Any other error ends the process. */
 static int must_repeat(int rc)
 {
-	const long status = rc == DTSS_E_STATE ? child.courier.status : 0;
-	const char *why = child.courier.problem.sentence;
-
-	child.denied_ms = status == 401 ? child.denied_ms + TRANSFER_DENIED_MS : 0;
-	if (rc == 0)
-		return 0;
-	if (status == 401 && child.denied_ms < TRANSFER_RETRY_MS) { /* SIGHUP may bring the agent a new token. */
-		usleep(TRANSFER_DENIED_MS * 1000);
-		return 1;
-	}
-	if (rc == DTSS_E_IO && cache_abandon(&child.cache))
-		return 1;
-	if (rc == DTSS_E_AGAIN || status == 401 || status == 409)
-		finish(CHILD_UNAVAILABLE, why);
-	finish(rc == DTSS_E_IO || rc == DTSS_E_NOMEM ? CHILD_UNABLE : CHILD_FAILED, why);
+	if (rc != 0 && !(rc == DTSS_E_IO && cache_abandon(&child.cache)))
+		finish(classify(rc), child.courier.problem.sentence);
+	return rc != 0;
 }
 
 static void receive_bundle(const char *route, const char *subdir)
@@ -212,16 +241,18 @@ static void send_all(const char *list)
 	as_user(NULL, 1);
 	leftover_find(child.received, &source, child.report.leftover);
 	as_user(NULL, 0);
-	while (source.count > 0 &&
-	       (rc = bundle_send(&child.courier, &source, child.job->route, id)) != DTSS_E_INVALID && must_repeat(rc))
-		continue;
-	if (rc != 0) { /* The attempt fails, and a failed attempt keeps the files that exist. */
+	if (source.count > 0)
+		rc = bundle_send(&child.courier, &source, child.job->route, id);
+	if (rc == DTSS_E_INVALID) { /* The attempt fails, and a failed attempt keeps the files that exist. */
 		const struct problem first = child.courier.problem;
 
 		source.flags = BUNDLE_PARTIAL;
+		child.patience_ms = TRANSFER_STOPPED_MS;
 		(void)bundle_send(&child.courier, &source, child.job->route, id);
 		finish(CHILD_FAILED, first.sentence);
 	}
+	if (rc != 0)
+		finish(classify(rc), child.courier.problem.sentence);
 }
 
 void child_main(void)
@@ -236,10 +267,12 @@ void child_main(void)
 	patterns = take(job->patterns_len);
 	for (int i = 0; i < 3; i++)
 		*tls[i] = job->tls[i][0] ? job->tls[i] : NULL;
-	child.courier = (struct courier){
-		&child.cache,           .prepare = prepare,     .progress = progress,         .as_user = as_user,
-		.cache_get = cache_get, .cache_put = cache_put, .retry_ms = TRANSFER_RETRY_MS
-	};
+	child.courier = (struct courier){ &child.cache,       .prepare = prepare,     .progress = progress,
+					  .as_user = as_user, .cache_get = cache_get, .cache_put = cache_put,
+					  .repeats = repeats };
+	child.patience_ms = !job->is_sending ? TRANSFER_RELEASE_MS :
+			    job->is_partial  ? TRANSFER_STOPPED_MS :
+					       DTSS_OUTAGE_MS_MAX;
 	snprintf(child.what, sizeof child.what, job->has_uploads && !job->is_sending ? "the uploads" : "the artifacts");
 	(void)prctl(PR_SET_NAME, "dtss-transfer");
 	(void)signal(SIGPIPE, SIG_IGN);
@@ -251,6 +284,8 @@ void child_main(void)
 		finish(CHILD_UNABLE, bundle_unsupported());
 	/* A task that runs as the agent's own user can rename its directory. */
 	dir_fd = open(job->dir, O_PATH | O_DIRECTORY | O_NOFOLLOW);
+	if (dir_fd < 0 && bundle_read_error(errno) == DTSS_E_IO)
+		finish(CHILD_UNABLE, strerror(errno));
 	if (dir_fd < 0)
 		finish(CHILD_FAILED, "the task's directory was removed or replaced");
 	snprintf(child.dir, sizeof child.dir, "/proc/self/fd/%d/.", dir_fd);

@@ -36,15 +36,16 @@ struct child_target {
 enum child_verdict {
 	CHILD_UNFINISHED,
 	CHILD_SUCCEEDED,
-	CHILD_FAILED,     /* The task is at fault. */
-	CHILD_UNABLE,     /* This worker is at fault. */
-	CHILD_UNAVAILABLE /* The scheduler or its storage is unavailable, or the attempt has lost its lease. */
+	CHILD_FAILED,      /* The task is at fault. */
+	CHILD_UNABLE,      /* This worker is at fault. */
+	CHILD_UNAVAILABLE, /* The scheduler or its storage is at fault. */
+	CHILD_STOPPED      /* The attempt is being stopped, or has lost its lease. */
 };
 
 struct child_report {
 	enum child_verdict verdict;
 	char progress[STEP_PROGRESS_MAX + 1];
-	char why[PROBLEM_SENTENCE_MAX];
+	char why[PROBLEM_SENTENCE_MAX]; /* of the failure, or of the current wait; "": none */
 	char leftover[PATH_LEN_MAX];
 };
 

@@ -102,6 +102,18 @@ static void print_remark(const struct cli *cli, json_int_t id)
 	call_fini(&call);
 }
 
+/* An agent that waits for the file storage reports the cause as the attempt's progress. */
+static void print_progress(const struct cli *cli, json_int_t id)
+{
+	struct call call = { .quiet = 1 };
+	char clean[LOG_LINE_MAX] = "";
+
+	if (call_ask_task(cli, &call, id) == 0)
+		log_escape(clean, sizeof clean, task_text(json_object_get(call.json, "progress"), "message"));
+	printf("%s%s", clean[0] ? "; progress: " : "", clean);
+	call_fini(&call);
+}
+
 static void print_last_check(const struct cli *cli, json_int_t id)
 {
 	struct call call = { .quiet = 1 };
@@ -161,6 +173,9 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 	}
 	if (!cli->at && strstr(clean, "the sensor has checked"))
 		print_last_check(cli, task_number(answer, "id"));
+	if (!cli->at &&
+	    (strcmp(task_text(answer, "why"), "running") == 0 || strcmp(task_text(answer, "why"), "leased") == 0))
+		print_progress(cli, task_number(answer, "id"));
 	print_links(cli, answer);
 	putchar('\n');
 	return CLI_OK;

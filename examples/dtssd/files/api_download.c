@@ -102,7 +102,7 @@ static int load(struct file_job *job, struct file_session *s)
 
 	if (rc == DTSS_E_NOT_FOUND && out->is_required)
 		return problem_set(&s->storage.problem, DTSS_E_CORRUPT,
-				   "the files are not in the scheduler's file storage (%s)", s->storage.location);
+				   "the files are not in the scheduler's file storage");
 	if (rc != 0)
 		return rc;
 	if (out->path)
@@ -207,7 +207,7 @@ static void loaded(struct file_job *job)
 	} else if (job->result == DTSS_E_NOT_FOUND) {
 		reply_nothing(out);
 	} else if (job->result != 0) {
-		reply_storage_problem(x, &job->problem);
+		reply_transfer_problem(x, &job->problem);
 	} else if (out->path) {
 		reply_file(out);
 	} else {

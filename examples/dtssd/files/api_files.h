@@ -18,6 +18,9 @@ void api_worker_artifacts(struct exchange *x);
 /* For a route with ROUTE_FILES, before the body is read: reserves memory for it, or responds. */
 void api_files_admit(struct exchange *x);
 
+/* Responds with the problem of a transfer. Logs a failure of the storage, with its location, at most every ten seconds. */
+void reply_transfer_problem(struct exchange *x, const struct problem *p);
+
 /* These respond with the manifest if block is 0, and otherwise with that block. They replace x->state. */
 void reply_uploads(struct exchange *x, const struct dtss_task_spec *spec, uint64_t block);
 void reply_artifacts(struct exchange *x, const struct dtss_task_view *task, uint64_t block);

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
+#include "common/log.h"
 #include "dtssd/files/api_files.h"
 #include "dtssd/files/files.h"
 
 /* The routes that receive blocks and manifests. */
 #define INCOMING_BYTES_MAX (12 * (size_t)BLOCK_BYTES_MAX)
+#define LOG_GAP_MS 10000 /* Every waiting attempt repeats its requests. */
 
 struct incoming {
 	struct file_job job;
@@ -39,6 +41,17 @@ static const struct json_field id_fields[] = {
 };
 const struct json_shape api_files_id = { JSON_SHAPE("StoredFiles", id_fields, struct incoming) };
 
+void reply_transfer_problem(struct exchange *x, const struct problem *p)
+{
+	static uint64_t quiet_ns;
+
+	reply_storage_problem(x, p);
+	if (x->status < MHD_HTTP_INTERNAL_SERVER_ERROR || x->server->now.mono_ns < quiet_ns)
+		return;
+	quiet_ns = x->server->now.mono_ns + LOG_GAP_MS * NS_PER_MS;
+	log_line(LOG_WARNING, "a file transfer has failed: %s (files = %s)", p->sentence, x->server->files->location);
+}
+
 void api_files_get(struct exchange *x)
 {
 	struct file_usage usage = { 0 };
@@ -50,7 +63,7 @@ void api_files_get(struct exchange *x)
 	if (usage.bytes > usage.bytes_max) {
 		problem_set(&p, DTSS_E_NOSPC, "the files have %llu bytes, but the scheduler's files_bytes_max is %llu",
 			    (unsigned long long)usage.bytes, (unsigned long long)usage.bytes_max);
-		reply_storage_problem(x, &p);
+		reply_transfer_problem(x, &p);
 		return;
 	}
 	usage.bytes = (uint64_t)x->server->files->repository.bytes;
@@ -94,7 +107,7 @@ static void stored(struct file_job *job)
 	struct incoming *in = (struct incoming *)job;
 
 	if (job->result != 0)
-		reply_storage_problem(in->exchange, &job->problem);
+		reply_transfer_problem(in->exchange, &job->problem);
 	else if (!in->epoch || in->epoch != file_service_epoch(in->exchange->server->files))
 		reply_error(in->exchange, DTSS_E_AGAIN, "the leader has changed; repeat the request");
 	else

@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: MIT
+"""A task outlasts the transfer errors that are not its own."""
+import contextlib
+import os
+import pathlib
+import signal
+import subprocess
+
+import pytest
+
+from installation import MIB, Client
+from rig import until
+
+
+@pytest.fixture
+def storage(directory):
+    return directory
+
+
+def transfers(agent):
+    """Return the process IDs of the agent's transfers."""
+    found = []
+    for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):
+            pid, name, state, parent = path.read_bytes().split()[:4]
+            if name == b"(dtss-transfer)" and state != b"Z" and int(parent) == agent.pid:
+                found.append(int(pid))
+    return found
+
+
+def test_artifacts_wait_for_a_full_storage_and_outlast_their_process(site, storage):
+    api = site.serve(storage, f"files_bytes_max = {MIB}\n")
+    api.upload(os.urandom(700000))
+    task = api.waits(f"echo ran >>{site.path}/runs; head -c 700000 /dev/zero >data", "storage is full",
+                     artifacts=["data"])
+    assert "storage is full" in api.member.log()
+    first, = transfers(api.agent)
+    os.kill(first, signal.SIGKILL)
+    until(lambda: set(transfers(api.agent)) - {first}, "another process continues")
+    api.gc()
+    assert len(api.wait(task)["attempts"]) == 1
+    assert api.artifact(task) == bytes(700000) and (site.path / "runs").read_text() == "ran\n"
+
+
+def test_a_task_that_cannot_receive_gives_up_its_slot(site, storage):
+    api = Client(site.scheduler(storage).start())
+    upload = api.upload(b"data")
+    key, = storage.copies(b"data")
+    storage.remove(key)
+    site.agent([api.member], "worker", "--slots", 1)
+    task = api.waits("cat data", "missing in the file storage", uploads=upload)
+    api.run("true")
+    assert api.get(f"/tasks/{task}")["attempts"][0]["cause"] == "released"
+    storage.put(key, b"data")
+    assert api.output(api.wait(task)["id"]) == "data"
+
+
+def test_tasks_wait_while_the_leader_has_no_storage(site, storage):
+    member = site.scheduler(storage, store=None).start()
+    api, config = Client(member), member.config.read_text()
+    until(lambda: api.call("GET", "/files?upload=1")[0] == 200, "the storage is verified")
+    tasks = (api.submit("cat data", uploads=api.upload(b"data"), hold=True),
+             api.submit("printf made >data", artifacts=["data"], hold=True))
+    member.stop()
+    member.config.write_text("")
+    member.start()
+    api.dtss("release", *tasks)
+    site.agent([member])
+    for task in tasks:
+        until(lambda task=task: "file storage" in api.dtss("why", task), "the reason is shown")
+    member.stop()
+    member.config.write_text(config)
+    member.start()
+    api.dtss("wait", *tasks)
+    assert (api.output(tasks[0]), api.artifact(tasks[1])) == ("data", b"made")
+
+
+def test_errors_do_not_show_the_location_of_the_storage(site, api, storage):
+    task = api.produce(b"data")
+    storage.remove(*storage.find("/refs/task-[^.]*$"))
+    assert str(site.path) not in api.get(f"/tasks/{task}/artifacts", 500)
+    assert f"(files = {storage.location})" in api.member.log()
+
+
+def test_a_task_continues_from_the_state_that_it_saved_when_its_agent_stopped(site, api):
+    task = api.submit("trap 'printf saved >data; exit 1' TERM; echo up; sleep 600 & wait", artifacts=["data"])
+    until(lambda: api.output(task), "the task runs")
+    api.agent.terminate()
+    api.agent.wait()
+    assert api.get(f"/tasks/{task}")["attempts"][0]["cause"] == "released"
+    assert api.artifact(task, attempt=1) == b"saved"
+
+
+def test_the_cache_leaves_most_of_a_small_disk_free(site, storage):
+    api, disk = Client(site.scheduler(storage).start()), site.path / "disk"
+    disk.mkdir()
+    prefix = ["unshare", "-rm", "sh", "-c", 'mount -t tmpfs -o size=8m none "$0" && exec "$@"', disk]
+    if subprocess.run([*prefix, "true"]).returncode != 0:
+        pytest.skip("needs user namespaces")
+    site.agents.append(site.spawn("dtss-agent", "--server", api.member.url, "--work-dir", disk / "w", "--allow-root",
+                                  prefix=prefix))
+    (site.path / "agents.log").touch()
+    for _ in range(6):
+        api.run("rm data", uploads=api.upload(os.urandom(800000)))
+    api.run(f"head -c {5 * MIB} /dev/zero >big; test -n \"$(ls ../cache)\"")
