@@ -68,13 +68,15 @@
 	X(TRACE_AWAIT, 33, "await") /* the agents of an earlier leader */                                              \
 	X(TRACE_QUEUE_SET, 34, "queue_set")                                                                            \
 	X(TRACE_LIMIT_SET, 35, "limit_set")                                                                            \
-	X(TRACE_FORGET, 36, "forget")
+	X(TRACE_FORGET, 36, "forget")                                                                                  \
+	X(TRACE_YIELD, 37, "yield")                                                                                    \
+	X(TRACE_WAIVE, 38, "waive")
 
 enum trace_kind {
 #define TRACE_KIND_ENUM(name, value, text) name = value,
 	TRACE_KIND_MAP(TRACE_KIND_ENUM)
 #undef TRACE_KIND_ENUM
-		TRACE_KINDS = 37,
+		TRACE_KINDS = 39,
 	TRACE_NEWS = TRACE_STANDSTILL /* from this one on the first release knew none */
 };
 

@@ -194,6 +194,12 @@ void explain_replaced(struct sentence *out, const struct record_links *links);
 /* array_tell.c: how far one is that is in this state, "array of 9 indices: 3 succeeded, 2 failed". */
 void array_tell(struct sentence *out, const struct record_array *far, uint32_t state);
 
+/* --- isolate.c: both return 0, or DTSS_E_STATE if they have changed nothing --- */
+/* The task's live attempt waits for another task, so its worker is no longer kept free for a suspect. */
+int isolate_yield(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
+/* An attempt waits for this task, so the task no longer waits for an idle worker. */
+int isolate_waive(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
+
 /* --- limit_wait.c --- */
 struct sentence;
 /* Returns 1 if that attempt is live, and has a key or is in a queue with a concurrency limit. */

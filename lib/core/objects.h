@@ -112,6 +112,12 @@ struct dep {
 	uint8_t when;             /* enum dtss_after_when, AFTER_SINGLE or AFTER_STOPPED */
 };
 
+enum attempt_note {
+	ATTEMPT_SHARED = 1,        /* Its worker has had another attempt at the same time. */
+	ATTEMPT_YIELDED = 2,       /* It has waited for another task. */
+	ATTEMPT_STOP_ANNOUNCED = 4 /* Its worker announced a stop before a new incarnation replaced it. */
+};
+
 struct attempt {
 	uint64_t fence;
 	uint64_t incarnation;
@@ -126,6 +132,7 @@ struct attempt {
 	uint8_t sent;       /* its ASSIGN was released, so its lease runs */
 	uint8_t given_back; /* lost, and its agent said so itself */
 	uint8_t waits;      /* volatile: it has waited for a task of its own queue; see limit_wait.c */
+	uint8_t notes;      /* volatile: enum attempt_note */
 	int32_t exit_code;
 	int32_t err;
 	char *detail; /* owned, or NULL */
@@ -146,6 +153,7 @@ struct tries {
 	uint32_t listed;           /* its worker's listing that listed it last */
 	uint16_t from, to;         /* of the attempts those marked */
 	uint32_t cap;
+	uint32_t empties; /* 1: a worker may be isolated for the ready task; see dispatch/isolate.c */
 	struct attempt at[];
 };
 
@@ -350,6 +358,7 @@ struct worker {
 	struct worker *next_improved;
 	struct task *reserved_for; /* NULL: none; see dispatch/reserve.c */
 	struct worker *next_reserved;
+	struct task *isolated; /* The suspect that runs alone on it, or for which it is being emptied; or NULL. */
 	struct worker *next_paused, *next_hidden;
 };
 

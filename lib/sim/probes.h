@@ -128,6 +128,8 @@
 	X(SIM_PROBE_WORKER_DECLARED_DEAD, "an operator declared a worker dead")                                        \
 	X(SIM_PROBE_LOST_BY_DECLARATION, "an attempt of a worker that was declared dead ended")                        \
 	X(SIM_PROBE_WORKER_UNREACHED, "a leader skipped the grace period of an unreached worker")                      \
+	X(SIM_PROBE_LOST_WHILE_STOPPING, "a worker was lost after it had announced its stop")                          \
+	X(SIM_PROBE_SUSPECT_ALONE, "a suspect was assigned to an idle worker")                                         \
 	X(SIM_PROBE_LOSS_REFUNDED, "a late report took a loss off the count")                                          \
 	X(SIM_PROBE_CLOSED_WITH_UNTAKEN, "an embedded node closed with attempts that it had not taken")                \
 	X(SIM_PROBE_DRAINED, "a worker was drained")                                                                   \

@@ -2,6 +2,7 @@
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/decline.h"
 #include "core/dispatch/fair.h"
+#include "core/dispatch/isolate.h"
 #include "core/worker/health.h"
 
 /*
@@ -114,6 +115,8 @@ const struct worker *avoid_awaited(const struct dtss_sched *s, const struct task
 	const struct worker *w = NULL;
 
 	DTSS_ASSERT(avoid_waits(t));
+	if (isolate_waits(s, t))
+		return isolate_awaited(s, t);
 	if (!pool_best(s->pool, &t->lane->requirement->pool))
 		return NULL; /* It waits like any other task. */
 	if (avoid_has_expired(t)) {

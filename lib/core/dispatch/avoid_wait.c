@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/avoid.h"
+#include "core/dispatch/isolate.h"
 
 /*
  * L4: a retry that waits for a better worker must not block the tasks behind it, so it is diverted from its lane. The tasks of
@@ -15,14 +16,15 @@ struct avoiders {
 void avoid_begin(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	const uint64_t wait_ms = t->lane->requirement->pool.sort == TAKES_COMMAND ? AVOID_COMMAND_MS : AVOID_HANDLER_MS;
+	const uint64_t alone_ms = isolate_ms(s, t);
 	uint32_t left = t->attempt_count;
 
 	DTSS_ASSERT(t->state == DTSS_TASK_READY && !avoid_waits(t));
 	while (left > 0 && !avoid_is_failure(&t->tries->at[left - 1]))
 		left--;
-	if (left == 0 || !sched_since(s, RULES_0_4))
+	if ((left == 0 && !alone_ms) || !sched_since(s, RULES_0_4))
 		return;
-	t->tries->avoid_ns = now.mono_ns + wait_ms * NS_PER_MS;
+	t->tries->avoid_ns = now.mono_ns + (alone_ms ? alone_ms : wait_ms) * NS_PER_MS;
 	s->avoiding++;
 }
 
@@ -35,6 +37,7 @@ static void return_to_lane(struct dtss_sched *s, struct task *t)
 void avoid_expire(struct dtss_sched *s, struct task *t)
 {
 	t->tries->avoid_ns = DTSS_NEVER;
+	isolate_cancel(s, t);
 	if (t->tries->avoiders)
 		return_to_lane(s, t);
 }
@@ -44,6 +47,7 @@ void avoid_end(struct dtss_sched *s, struct task *t)
 	DTSS_ASSERT(avoid_waits(t) && s->avoiding > 0);
 	t->tries->avoid_ns = 0;
 	s->avoiding--;
+	isolate_cancel(s, t);
 	if (t->tries->avoiders)
 		return_to_lane(s, t);
 }
@@ -53,7 +57,8 @@ static int avoiders_equal(const void *item, const void *key)
 	const struct task *a = (const struct task *)ready_head(&((const struct avoiders *)item)->ready), *b = key;
 
 	if (a->lane != b->lane || a->ready.aged != b->ready.aged || a->attempt_count != b->attempt_count ||
-	    avoid_has_expired(a) != avoid_has_expired(b))
+	    avoid_has_expired(a) != avoid_has_expired(b) || a->lost_count != b->lost_count ||
+	    (a->lost_count && a->policy != b->policy))
 		return 0;
 	for (uint32_t i = 0; i < a->attempt_count; i++)
 		if (a->tries->at[i].worker_name != b->tries->at[i].worker_name ||

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/fair.h"
+#include "core/dispatch/isolate.h"
 #include "core/dispatch/prefer.h"
 #include "core/dispatch/prefetch.h"
 
@@ -288,7 +289,9 @@ static int dispatch_step(struct dtss_sched *s, struct dtss_time now, size_t *bud
 		return 0;
 	}
 	if (t->attempt_count)
-		w = avoid_choose(s, t, w);
+		w = isolate_waits(s, t) ? isolate_choose(s, t, w) : avoid_choose(s, t, w);
+	if (!w)
+		return 0;
 	again = s->fair.starved || t->queue->fair.by_owner ? reserve_instead(s, now, t, w) : 0;
 	if (again)
 		return again < 0 ? again : 0;

@@ -130,7 +130,7 @@ static int prefetch_has_room(const struct worker *w)
 {
 	return w->entry.for_task && w->max_tasks > 0 && !w->foreign && !w->young_total && !w->old_total &&
 	       !w->health.pauses && w->leased >= w->max_tasks && w->leased < w->max_tasks + w->prefetch.max &&
-	       w->leased < w->prefetch.pace / 2;
+	       w->leased < w->prefetch.pace / 2 && !w->isolated;
 }
 
 static int prefetch_review(struct dtss_sched *s, struct dtss_time now, struct worker *w, size_t *budget)

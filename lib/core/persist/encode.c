@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/record.h"
 #include "core/engine.h"
+#include "core/task/loss.h"
 
 /* The engine's objects as records, without their sums: wire_seal(). */
 
@@ -78,7 +79,7 @@ void attempt_view(const struct task *t, uint32_t index, struct dtss_attempt_view
 	ret_view->outcome.exit_code = a->exit_code;
 	ret_view->outcome.signal = a->signal;
 	ret_view->outcome.err = a->err;
-	ret_view->outcome.detail = a->detail;
+	ret_view->outcome.detail = loss_detail(a);
 }
 
 size_t encode_attempt(const struct task *t, uint32_t index, void *buf, size_t cap)

@@ -156,7 +156,8 @@ static int restore_worker(struct dtss_sched *s, struct wire_in *in)
 	restore_worker_fields(s, w, in);
 	count = wire_get_count(in, UINT32_MAX, 8);
 	ids = wire_get_bytes(in, count * 8);
-	news = wire_get_news(in, SNAPSHOT_WORKER_AWAY | SNAPSHOT_WORKER_HEALTH | SNAPSHOT_WORKER_PACE);
+	news = wire_get_news(in, SNAPSHOT_WORKER_AWAY | SNAPSHOT_WORKER_HEALTH | SNAPSHOT_WORKER_PACE |
+					 SNAPSHOT_WORKER_ISOLATED);
 	if (news & SNAPSHOT_WORKER_HEALTH)
 		health_snapshot_get(in, s, w);
 	if (news & SNAPSHOT_WORKER_PACE) {
@@ -166,6 +167,9 @@ static int restore_worker(struct dtss_sched *s, struct wire_in *in)
 	error = in->failed ? DTSS_E_CORRUPT : absence_restore(s, w, count, (news & SNAPSHOT_WORKER_AWAY) != 0);
 	if (!error)
 		error = restore_live(s, w, ids, count);
+	w->isolated = news & SNAPSHOT_WORKER_ISOLATED ? restore_find(s, wire_get64(in)) : NULL;
+	if (w->isolated && w->isolated->tries && w->isolated != w->live)
+		w->isolated->tries->empties = 1;
 	worker_refresh(s, w);
 	return error;
 }
@@ -198,6 +202,7 @@ static int restore_task(struct dtss_sched *s, struct wire_in *in)
 	if (a) {
 		a->sent = (flags & SNAPSHOT_SENT) != 0;
 		a->rejected = (flags & SNAPSHOT_REJECTED) != 0;
+		a->notes = (uint8_t)(flags >> SNAPSHOT_NOTES_SHIFT);
 	}
 	if (task_kin(t)->links.follows && !(flags & SNAPSHOT_FOLLOWED))
 		kin_follow(s, t->kin);

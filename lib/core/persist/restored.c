@@ -25,6 +25,8 @@ static int restored_worker(const struct dtss_sched *s, const struct worker *w)
 
 	if (w->deaf_fence ? !w->deaf_task || w->kind != DTSS_WORKER_AGENT : w->deaf_task != 0)
 		return 0;
+	if (w->isolated && (w->isolated == w->live ? w->leased > 1 : !w->live || !task_tries(w->isolated)->avoid_ns))
+		return 0;
 	return used <= UINT32_MAX && w->listing <= RESTORED_LISTINGS_MAX && w->entry.stamp <= s->stamp &&
 	       w->event_seq <= s->meta.seq && (!w->young_total || w->young_timer.link);
 }

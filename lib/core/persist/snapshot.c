@@ -160,14 +160,17 @@ static void snapshot_put_worker(struct wire_out *out, const struct worker *w)
 	wire_put32(out, w->leased);
 	for (t = w->live; t; t = t->tries->next_live)
 		wire_put64(out, t->ready.id);
-	wire_put_news(out,
-		      (w->away ? SNAPSHOT_WORKER_AWAY : 0) | health | (w->prefetch.pace ? SNAPSHOT_WORKER_PACE : 0));
+	wire_put_news(out, (w->away ? SNAPSHOT_WORKER_AWAY : 0) | health |
+				   (w->prefetch.pace ? SNAPSHOT_WORKER_PACE : 0) |
+				   (w->isolated ? SNAPSHOT_WORKER_ISOLATED : 0));
 	if (health)
 		health_snapshot_put(out, w);
 	if (w->prefetch.pace) {
 		wire_put32(out, w->prefetch.pace);
 		wire_put64(out, w->prefetch.period);
 	}
+	if (w->isolated)
+		wire_put64(out, w->isolated->ready.id);
 }
 
 static int snapshot_worker_state(struct dtss_sched *s, struct dtss_snapshot *c, const void **ret_piece, size_t *ret_len)
@@ -183,7 +186,7 @@ static int snapshot_worker_state(struct dtss_sched *s, struct dtss_snapshot *c, 
 		return 0;
 	}
 	if (snapshot_begin(s, &out, SNAPSHOT_WORKER,
-			   w->name->len + 204 + HEALTH_SNAPSHOT_BYTES + (size_t)w->leased * 8) != 0)
+			   w->name->len + 212 + HEALTH_SNAPSHOT_BYTES + (size_t)w->leased * 8) != 0)
 		return DTSS_E_NOMEM;
 	snapshot_put_worker(&out, w);
 	c->at--;
@@ -217,6 +220,7 @@ static int snapshot_task_state(struct dtss_sched *s, struct dtss_snapshot *c, co
 	wire_put32(&out, r->listed);
 	wire_put32(&out, t->dep_count);
 	wire_put8(&out, (a && a->sent ? SNAPSHOT_SENT : 0) | (a && a->rejected ? SNAPSHOT_REJECTED : 0) |
+				(a ? a->notes << SNAPSHOT_NOTES_SHIFT : 0) |
 				(task_kin(t)->links.follows && !task_kin(t)->waits ? SNAPSHOT_FOLLOWED : 0));
 	news = (t->tries && r->wall_offset != s->wall_offset ? SNAPSHOT_TASK_WALL : 0) |
 	       (fair_snapshot_needed(s, t) ? SNAPSHOT_TASK_FAIR : 0) | (r->avoid_ns ? SNAPSHOT_TASK_AVOID : 0);

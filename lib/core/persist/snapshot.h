@@ -68,12 +68,14 @@ enum snapshot_engine_news {
 enum snapshot_children_news { SNAPSHOT_CHILDREN_WHEN = 1 }; /* what each of them waits for, a byte each */
 enum snapshot_lists_news { SNAPSHOT_LISTS_STARTING = 1 };   /* tasks whose start is to be told: a count, and ids */
 enum snapshot_worker_news {
-	SNAPSHOT_WORKER_AWAY = 1,   /* it is; that is all */
-	SNAPSHOT_WORKER_HEALTH = 2, /* see worker/health.c */
-	SNAPSHOT_WORKER_PACE = 4    /* see dispatch/prefetch.c */
+	SNAPSHOT_WORKER_AWAY = 1,    /* it is; that is all */
+	SNAPSHOT_WORKER_HEALTH = 2,  /* see worker/health.c */
+	SNAPSHOT_WORKER_PACE = 4,    /* see dispatch/prefetch.c */
+	SNAPSHOT_WORKER_ISOLATED = 8 /* the ID of the suspect; see dispatch/isolate.c */
 };
 
 enum snapshot_task_flag { SNAPSHOT_SENT = 1, SNAPSHOT_REJECTED = 2, /* of the live attempt */ SNAPSHOT_FOLLOWED = 4 };
+#define SNAPSHOT_NOTES_SHIFT 3 /* The higher bits of those flags are the notes of the live attempt. */
 
 #define SNAPSHOT_TIMER_BYTES 17 /* owner, id, due */
 #define SNAPSHOT_CHILD_BYTES 12

@@ -3,6 +3,7 @@
 #include "core/engine.h"
 #include "core/query/explain_owner.h"
 #include "core/dispatch/avoid.h"
+#include "core/dispatch/isolate.h"
 
 /* Explains a ready task for which workers with the right tags exist: they are too small, unavailable or busy. */
 
@@ -129,6 +130,12 @@ static void write_busy(struct sentence *out, const struct dtss_sched *s, const s
 {
 	const struct intern *resource = resource_short(w, n, amount_free);
 
+	if (w->isolated) {
+		sentence_add(out, " is kept free, so that ");
+		(void)explain_name(s, w->isolated, out);
+		sentence_add(out, " can run alone after repeated crashes");
+		return;
+	}
 	if (!resource && w->reserved_for && w->entry.used < w->entry.max) {
 		sentence_add(out, " is reserved for ");
 		(void)explain_name(s, w->reserved_for, out);
@@ -274,10 +281,13 @@ int explain_avoid(const struct dtss_sched *s, struct dtss_time now, const struct
 	if (avoid_has_expired(t)) {
 		sentence_add(out, "the retry avoids paused workers, and waits");
 	} else {
-		sentence_add(out, "the retry avoids the workers on which the task failed, and waits up to ");
+		sentence_add(out, isolate_waits(s, t) ? "the task must run alone after repeated crashes" :
+							"the retry avoids the workers on which the task failed");
+		sentence_add(out, ", and waits up to ");
 		sentence_span(out,
 			      t->tries->avoid_ns > now.mono_ns ? (t->tries->avoid_ns - now.mono_ns) / NS_PER_MS : 0);
 	}
-	sentence_quoted(out, " for another worker, such as ", e->subject, "");
+	sentence_quoted(out, isolate_waits(s, t) ? " for an idle worker, such as " : " for another worker, such as ",
+			e->subject, "");
 	return 1;
 }

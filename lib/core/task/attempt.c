@@ -2,9 +2,11 @@
 #include "codec/control.h"
 #include "core/dispatch/decline.h"
 #include "core/dispatch/fair.h"
+#include "core/dispatch/isolate.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
 #include "core/owner/owner.h"
+#include "core/task/loss.h"
 #include "core/task/outage.h"
 #include "core/task/snooze.h"
 #include "core/dispatch/avoid.h"
@@ -82,6 +84,7 @@ void attempt_link(struct dtss_sched *s, struct task *t, struct worker *w)
 	DTSS_ASSERT(t->attempt_count > 0 && r->link_live == NULL);
 	DTSS_ASSERT((w->live != NULL) == (w->leased > 0));
 	r->at[t->attempt_count - 1].worker = w;
+	isolate_link(s, t, w);
 	r->next_live = w->live;
 	r->link_live = &w->live;
 	if (w->live)
@@ -102,6 +105,7 @@ void attempt_unlink(struct dtss_sched *s, struct task *t, struct worker *w)
 	DTSS_ASSERT(t->tries->link_live != NULL && *t->tries->link_live == t);
 	DTSS_ASSERT(w->leased > 0);
 	task_unlink_live(t);
+	isolate_unlink(s, t, w);
 	w->leased--;
 	w->prefetch.count -= (uint32_t)prefetch_unstarted(task_live(t));
 	fair_count_running(s, t, -1);
@@ -216,7 +220,7 @@ static void attempt_lost(struct dtss_sched *s, struct dtss_time now, struct task
 {
 	DTSS_ASSERT(t->lost_count <= t->policy->retry.lost_max);
 	DTSS_ASSERT(task_live(t) == NULL);
-	t->lost_count++;
+	t->lost_count += !loss_is_excused(t->tries->at[t->attempt_count - 1].err);
 	s->meta.losses++;
 	if (t->lost_count >= t->policy->retry.lost_max)
 		task_move(s, now, t, DTSS_TASK_QUARANTINED, DTSS_CAUSE_LOST_MAX);
@@ -341,6 +345,8 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	if (t->tries->progress)
 		progress_free(s, t);
 	attempt_record_end(s, now, t, o);
+	if (o->cause == DTSS_CAUSE_LOST)
+		loss_classify(s, t);
 	health_ended(s, now, t, a->worker);
 	a->worker = NULL;
 	if (detail && a->detail)

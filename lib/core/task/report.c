@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/image.h"
+#include "codec/loss.h"
 #include "codec/usage.h"
 #include "core/dispatch/decline.h"
 #include "core/engine.h"
@@ -261,7 +262,7 @@ static struct attempt *report_charged(const struct task *t, uint64_t fence)
 	while (a && a->fence > fence && a != t->tries->at)
 		a--;
 	if (!a || a->fence != fence || a->cause != DTSS_CAUSE_LOST || a->signal || a->exit_code ||
-	    prefetch_unstarted(a))
+	    prefetch_unstarted(a) || loss_is_excused(a->err))
 		return NULL;
 	return image_skip(a->detail, NULL) ? NULL : a;
 }

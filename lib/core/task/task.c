@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/spec_files.h"
 #include "core/dispatch/fair.h"
+#include "core/dispatch/isolate.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
 #include "core/task/delay.h"
@@ -190,6 +191,8 @@ void task_arm(struct dtss_sched *s, struct dtss_time now, struct task *t)
 
 		due = until < due ? until : due;
 	}
+	if (task_live(t) && isolate_due_ns(t) < due)
+		due = isolate_due_ns(t);
 	if (avoid_waits(t) && t->tries->avoid_ns < due)
 		due = t->tries->avoid_ns;
 	wheel_set(&s->wheel, &t->timer, due);
@@ -271,6 +274,8 @@ void task_due(struct dtss_sched *s, struct dtss_time now, struct task *t)
 
 	DTSS_ASSERT(t->timer.link == NULL);
 	if (a) {
+		if (now.mono_ns >= isolate_due_ns(t))
+			isolate_end(s, a->worker);
 		task_attempt_fired(s, now, t, a);
 		return;
 	}

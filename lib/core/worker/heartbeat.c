@@ -3,6 +3,8 @@
 #include "codec/heartbeat.h"
 #include "core/worker/health.h"
 #include "core/dispatch/prefetch.h"
+#include "core/dispatch/isolate.h"
+#include "core/task/loss.h"
 
 /*
  * A worker announces itself and lists the attempts that it has.
@@ -119,6 +121,8 @@ static void heartbeat_succeed(struct dtss_sched *s, struct dtss_time now, struct
 
 	DTSS_ASSERT(hb->incarnation > w->incarnation || hb->kind != w->kind);
 	DTSS_ASSERT((w->live != NULL) == (w->leased > 0));
+	loss_note_stop(s, w);
+	isolate_end(s, w);
 	health_clear(s, w);
 	w->incarnation = hb->incarnation;
 	w->kind = (uint8_t)hb->kind;

@@ -161,7 +161,7 @@ void worker_refresh(struct dtss_sched *s, struct worker *w)
 
 	DTSS_ASSERT(!w->gone);
 	DTSS_ASSERT(w->leased == 0 || w->live != NULL);
-	w->entry.used = used < w->max_tasks ? used : w->max_tasks;
+	w->entry.used = used < w->max_tasks && !w->isolated ? used : w->max_tasks;
 	w->entry.max = w->max_tasks;
 	if (w->most_tasks < w->max_tasks)
 		w->most_tasks = w->max_tasks;

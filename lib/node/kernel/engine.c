@@ -79,6 +79,12 @@ int node_engine_hold(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
 	return engine_number(n, TRACE_HOLD, now, dtss_sched_hold(n->sched, now, id), id.v);
 }
 
+void node_engine_waits(struct dtss_node *n, struct dtss_time now, dtss_task_id waiter, dtss_task_id awaited)
+{
+	(void)engine_number(n, TRACE_YIELD, now, isolate_yield(n->sched, now, waiter), waiter.v);
+	(void)engine_number(n, TRACE_WAIVE, now, isolate_waive(n->sched, now, awaited), awaited.v);
+}
+
 int node_engine_release(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
 {
 	return engine_number(n, TRACE_RELEASE, now, dtss_sched_release(n->sched, now, id), id.v);

@@ -221,6 +221,8 @@ static const struct replay_method {
 	[TRACE_HOLD] = { .by_task = dtss_sched_hold },
 	[TRACE_RELEASE] = { .by_task = dtss_sched_release },
 	[TRACE_FOLLOWED] = { .by_task = retry_followed },
+	[TRACE_YIELD] = { .by_task = isolate_yield },
+	[TRACE_WAIVE] = { .by_task = isolate_waive },
 	[TRACE_CANCEL] = { .decode = replay_cancel },
 	[TRACE_RETRY] = { .decode = replay_retry },
 	[TRACE_HEARTBEAT] = { .decode = replay_heartbeat },

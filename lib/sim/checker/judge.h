@@ -94,6 +94,24 @@ struct judge_fair {
 	uint64_t served[SIM_QUEUES + 1][SIM_TENANTS]; /* the last assignment under this leader; 0: none */
 };
 
+/* See worker/judge_loss.c. */
+struct judge_loss_task {
+	uint8_t is_command;
+	uint8_t was_lost; /* The last attempt that a worker could start was lost. */
+	uint8_t may_wait; /* It was a suspect then, so it may wait for an idle worker. */
+	uint32_t excuses; /* Its losses that did not count because it did not run alone. */
+	uint64_t
+		shared_reign; /* The last reign in which another attempt joined its attempt, or the reverse; 0: none. */
+};
+
+struct judge_loss_worker {
+	uint64_t suspect; /* The suspect that was assigned last, while it is live. */
+	uint64_t alone_until_ns, alone_reign, alone_incarnation;
+	uint64_t stopped[JUDGE_PROVEN_MAX]; /* A ring of the incarnations that have announced a stop. */
+	uint32_t stop_count;
+	uint64_t stop_incarnation, stop_reign, stop_true_ns; /* The last announcement that the leader took. */
+};
+
 /* See dtss_flow(7). */
 struct judge_flow {
 	uint64_t every_ms, give_up_ms;
@@ -169,6 +187,7 @@ struct judge_task {
 	struct judge_fair_task fair;
 	struct judge_keys keys;
 	struct judge_flow flow;
+	struct judge_loss_task loss;
 	uint64_t timeout_ms, deadline_ms;
 	int64_t not_before_ns;
 	uint32_t after_count;
@@ -319,6 +338,7 @@ struct judge_worker {
 	struct judge_shape now, next; /* next: by its record in the batch under way */
 	uint32_t changes;             /* in the batch under way; more than one: what it was in between is not known */
 	uint32_t leased, most_tasks;
+	struct judge_loss_worker loss;
 	uint32_t strikes; /* no fewer than the leader has counted; see judge_health.c */
 	uint8_t drain_asked, cordon_asked;
 	uint8_t away; /* it had work when the leader began, and has not heard from it */
@@ -423,6 +443,7 @@ struct sim_judge {
 	struct judge_clock clocks[JUDGE_SCHEDULERS_MAX];
 	struct judge_stood stood[JUDGE_SCHEDULERS_MAX][JUDGE_STOOD_MAX]; /* the last one first */
 	uint32_t ever_paused;                                            /* a bit set of indexes into sim.workers */
+	int has_suspects;
 	struct judge_reign reign;
 	struct judge_fair fair;
 	struct dtss_absence_record absence;

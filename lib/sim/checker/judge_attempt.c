@@ -242,6 +242,8 @@ static uint32_t attempt_decide(struct sim *s, struct judge_task *t, const struct
 			attempt_wait(t, 0);
 			return DTSS_TASK_DELAYED;
 		}
+		if (!judge_loss_counts(s, t))
+			return DTSS_TASK_READY;
 		t->lost++;
 		if (t->lost == 2)
 			SOMETIMES(s, SIM_PROBE_LOST_TWICE);
@@ -335,6 +337,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 	struct judge_fence *f = judge_fence(s, t->fence);
 	struct dtss_outcome lost = { DTSS_CAUSE_LOST, 0, 0, 0, NULL };
 	const struct dtss_outcome *o = f ? &f->record : &lost;
+	const uint32_t lost_before = t->lost;
 	uint32_t to;
 	int is_excused;
 
@@ -371,7 +374,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 		if (!to)
 			to = attempt_decide(s, t, o, f && attempt_was_reported(f, o) && e->to == DTSS_TASK_DELAYED);
 		if (f)
-			f->charged = o->cause == DTSS_CAUSE_LOST && to != DTSS_TASK_DELAYED && !is_excused;
+			f->charged = t->lost > lost_before;
 		if (to != e->to)
 			sim_violate(s, "S11", "a task's state after an attempt contradicts its retry policy", id,
 				    (uint64_t)e->to << 8 | to);
@@ -379,6 +382,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 			attempt_backs_off(s, t, e);
 		attempt_probe(s, t, o, to);
 	}
+	judge_loss_ended(s, t, o);
 	judge_attempt_free(s, t);
 }
 

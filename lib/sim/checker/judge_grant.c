@@ -40,7 +40,7 @@ static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, 
 		if (j->ready[i] == id || !judge_fair_ahead(s, j->ready[i], id) || judge_gated(j, u) ||
 		    judge_limited(j, u))
 			continue;
-		if ((u->requirement == t->requirement && !u->failed_on &&
+		if ((u->requirement == t->requirement && !u->failed_on && !u->loss.may_wait &&
 		     !judge_may_be_reserved(s, w, u, j->event_ns) &&
 		     (w->changes == 0 || (j->cfg.reserve_ms == 0 && !j->limits.had_owners))) ||
 		    grant_somebody_fits(s, u)) {
@@ -68,7 +68,7 @@ static void grant_placement(struct sim *s, const struct judge_task *t, const str
 	const struct judge_requirement *n = &s->judge.requirements[t->requirement];
 	uint32_t i, fit = 0, old = 0;
 
-	if (!grant_open(s, w))
+	if (!grant_open(s, w) || t->loss.may_wait)
 		return;
 	for (i = 0; i < s->judge.worker_count; i++) {
 		const struct judge_worker *v = &s->judge.workers[i];
@@ -233,6 +233,7 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	judge_fair_grant(s, id, w, grant_asked_for(s, id, w));
 	judge_limit_grant(s, t, e);
 	judge_health_grant(s, id, w);
+	judge_loss_grant(s, id, w, grant_asked_for(s, id, w) || judge_may_reserve(s, t, s->judge.event_ns));
 	grant_probe(s, t, w);
 	s->judge.grants++;
 	s->judge.retries += t->attempts != 0 && !t->snoozed && !t->returned;

@@ -62,6 +62,13 @@ uint64_t judge_start_ms(const struct sim *s, const struct judge_task *t); /* how
 uint32_t judge_tag_bit(struct sim *s, const char *tag);                   /* 0: too many tags */
 uint32_t judge_resource(struct sim *s, const char *name);
 
+/* --- worker/judge_loss.c --- */
+int judge_may_isolate(const struct sim_judge *j, const struct judge_worker *w); /* It may be kept free for a suspect. */
+void judge_loss_heard(struct sim *s, struct judge_worker *w, const struct dtss_heartbeat *hb, int is_taken);
+void judge_loss_grant(struct sim *s, uint64_t id, struct judge_worker *w, int is_exempt);
+int judge_loss_counts(struct sim *s, struct judge_task *t); /* Returns 1 if the loss counts against lost_max. */
+void judge_loss_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o); /* after any attempt */
+
 /* --- worker/judge_prefetch.c --- */
 uint32_t judge_prefetch_room(struct sim *s, const struct judge_worker *w); /* leases beyond its slots */
 void judge_prefetch_grant(struct sim *s, uint64_t id, const struct judge_worker *w);

@@ -135,6 +135,7 @@ void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m
 	h = &w->heard[scheduler];
 	taken = heard_taken(s, scheduler, w, hb);
 	judge_proof_heard(w, hb);
+	judge_loss_heard(s, w, hb, taken && scheduler == s->judge.reign.scheduler);
 	for (i = 0; i < hm->report_count; i++)
 		heard_report(s, &hm->reports[i]);
 	h->any_ns = judge_now(s, scheduler).mono_ns;

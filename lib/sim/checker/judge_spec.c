@@ -98,6 +98,7 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 		sim_violate(s, "S3", "a task exists that no client submitted", id, t->job);
 	judge_notice_asked(t, spec);
 	t->container = spec->image != NULL;
+	t->loss.is_command = spec->argc || spec->image;
 	t->requirement = judge_requirement_intern(s, spec);
 	t->priority = spec->priority;
 	judge_fair_spec(s, t, spec);

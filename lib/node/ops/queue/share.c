@@ -113,7 +113,8 @@ void node_op_wait_check(struct dtss_node *n, struct dtss_time now, struct node_r
 	struct sentence out = { text, sizeof text - 1 };
 	int rc = limit_wait_holds(n->sched, waiter, request->u.wait_check.fence);
 
-	(void)now;
+	if (dtss_sched_fence_live(n->sched, waiter, request->u.wait_check.fence))
+		node_engine_waits(n, now, waiter, request->u.wait_check.task);
 	r->answer.u.wait_check.limited = (uint32_t)rc;
 	if (rc == 1)
 		rc = limit_wait_conflict(n->sched, waiter, request->u.wait_check.task, &out);

@@ -88,7 +88,8 @@ void judge_health_grant(struct sim *s, uint64_t id, const struct judge_worker *w
 	const struct sim_judge *j = &s->judge;
 	const struct judge_task *t = judge_task(s, id);
 
-	if (!judge_may_avoid(j, t, w) || t->fair.ready_reign != j->reign.count || !t->fair.ready_ns || !j->event_ns)
+	if (t->loss.may_wait || !judge_may_avoid(j, t, w) || t->fair.ready_reign != j->reign.count ||
+	    !t->fair.ready_ns || !j->event_ns)
 		return;
 	if (j->event_ns < t->fair.ready_ns + JUDGE_AVOID_MS * NS_PER_MS &&
 	    has_other_worker(s, t, t->failed_on | t->unable_on))

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: MIT */
+#include "core/task/loss.h"
+#include "core/dispatch/takes.h"
+
+/* S11: decides whether a lost attempt counts against lost_max. DTSS_ATTEMPTS_MAX bounds the losses that do not. */
+
+int loss_is_suspect(const struct dtss_sched *s, const struct task *t)
+{
+	return t->lost_count > 0 && t->lost_count + 1u >= t->policy->retry.lost_max &&
+	       t->lane->requirement->pool.sort != TAKES_COMMAND && sched_since(s, RULES_0_5);
+}
+
+uint32_t loss_excuses(const struct task *t)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < t->attempt_count && count < LOSS_EXCUSES_MAX; i++)
+		count += t->tries->at[i].err == OUTCOME_LOST_SHARED;
+	return count;
+}
+
+/* A program announces its stop by giving up its slots. Unlike the heartbeat's flag, that is stored, so it outlives a restart. */
+static int loss_has_announced(const struct worker *w, const struct attempt *a)
+{
+	return a->incarnation == w->incarnation && (w->stopping || w->max_tasks == 0);
+}
+
+void loss_note_stop(const struct dtss_sched *s, const struct worker *w)
+{
+	for (const struct task *t = w->live; t && sched_since(s, RULES_0_5); t = t->tries->next_live)
+		if (loss_has_announced(w, task_live(t)))
+			task_live(t)->notes |= ATTEMPT_STOP_ANNOUNCED;
+}
+
+void loss_classify(const struct dtss_sched *s, struct task *t)
+{
+	struct attempt *a = &t->tries->at[t->attempt_count - 1];
+
+	DTSS_ASSERT(a->cause == DTSS_CAUSE_LOST && a->worker != NULL);
+	if (a->given_back || a->err != 0 || dtss_task_state_terminal(t->state) || !sched_since(s, RULES_0_5))
+		return;
+	if (a->notes & ATTEMPT_STOP_ANNOUNCED || loss_has_announced(a->worker, a))
+		a->err = OUTCOME_LOST_STOPPING;
+	else if (loss_is_suspect(s, t) && !(a->notes & ATTEMPT_SHARED))
+		a->err = OUTCOME_LOST_ALONE;
+	else if (loss_is_suspect(s, t) && loss_excuses(t) < LOSS_EXCUSES_MAX)
+		a->err = OUTCOME_LOST_SHARED;
+}
+
+const char *loss_detail(const struct attempt *a)
+{
+	if (a->detail || a->cause != DTSS_CAUSE_LOST)
+		return a->detail;
+	if (a->err == OUTCOME_LOST_STOPPING)
+		return "its worker was shutting down, so this loss does not count";
+	if (a->err == OUTCOME_LOST_SHARED)
+		return "it shared its worker with other tasks, so this loss does not count";
+	return a->err == OUTCOME_LOST_ALONE ? "it was running alone when its worker was lost" : NULL;
+}
