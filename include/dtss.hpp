@@ -343,6 +343,13 @@ inline pairs pairs_of(const dtss_pair *values, std::size_t count)
 	return all;
 }
 
+/* Whether the error is a fault of the scheduler or its store. An attempt that fails because of one uses no retry. */
+inline bool is_outage(int code)
+{
+	return code == DTSS_E_NOT_LEADER || code == DTSS_E_UNKNOWN || code == DTSS_E_NOSPC || code == DTSS_E_IO ||
+	       code == DTSS_E_NOMEM || code == DTSS_E_BUSY || code == DTSS_E_EPOCH || code == DTSS_E_BUG;
+}
+
 /* A task requires this tag if its payload has references to other tasks; see dtss_results(7). */
 inline const char *inputs_tag()
 {
@@ -901,6 +908,8 @@ class core
 		calls_.erase(request.token);
 		if (!c.done)
 			why.set(DTSS_E_UNKNOWN);
+		if (is_outage(why.code) && !for_work)
+			note_outage();
 	}
 
 	/*
@@ -985,11 +994,11 @@ class core
 		std::unique_lock<std::mutex> lock(mutex_);
 
 		give_up_at_ = clock::now() + stop_wait_;
-		for (;;) {
+		for (const clock::time_point until = clock::now() + std::chrono::milliseconds(DTSS_OUTAGE_MS_MAX);;) {
 			int rc = server_is_away() ? DTSS_E_NOT_LEADER : f(node_);
 
 			settle();
-			if ((rc != DTSS_E_UNKNOWN && rc != DTSS_E_NOT_LEADER) || out_of_time())
+			if (!is_outage(rc) || out_of_time() || clock::now() >= until)
 				return rc;
 			(void)stepped_.wait_for(lock, std::chrono::milliseconds(100));
 		}
@@ -1048,6 +1057,7 @@ class core
 
 	bool in_handler() const;
 	void interrupt_handler();
+	void note_outage();
 	std::uint64_t handler_task() const;
 
 	/* With the lock. If all worker threads wait and own is the newest wait, maps each waiting task to the task that it awaits. */
@@ -1569,6 +1579,8 @@ class attempt : public detail::declinable<attempt>
 			value = f();
 			rc = record(scope.name, value);
 		}
+		if (detail::is_outage(rc))
+			outage_ = true;
 		if (rc < 0)
 			why.set(rc, "step " + scope.name);
 		else
@@ -1786,11 +1798,15 @@ class attempt : public detail::declinable<attempt>
 		request.u.log_append.chunk.stream = DTSS_LOG_RESULT;
 		request.u.log_append.chunk.data = result_.data();
 		request.u.log_append.chunk.len = result_.size();
+		const std::uint64_t until_ns = dtss_now().mono_ns + UINT64_C(1000000) * DTSS_OUTAGE_MS_MAX;
+
 		do {
 			why = problem();
 			core_.ask(request, detail::ignore, why, true);
-			unanswered = why.code == DTSS_E_UNKNOWN || why.code == DTSS_E_NOT_LEADER;
-		} while (unanswered && !core_.given_up());           /* each took a while */
+			unanswered =
+				(detail::is_outage(why.code) || why.code == DTSS_E_FULL || why.code == DTSS_E_AGAIN) &&
+				dtss_now().mono_ns < until_ns;
+		} while (unanswered && !core_.given_up() && poll(nullptr, 0, 250) <= 0);
 		if (why && !unanswered && why.code != DTSS_E_FENCED) /* else the end will be refused, too */
 			fail("the result could not be stored: " + why.text);
 		return !unanswered;
@@ -1798,6 +1814,7 @@ class attempt : public detail::declinable<attempt>
 
 	void end()
 	{
+		const bool is_transient = outage_ && exit_code_ != 0 && control_ == DTSS_CONTROL_NONE && !stopping();
 		dtss_outcome outcome = dtss_outcome();
 
 		core_.handler_returned(fence_);
@@ -1807,6 +1824,10 @@ class attempt : public detail::declinable<attempt>
 			failure_ = "no handler for task name \"" + name() + "\"";
 		} else if (exit_code_ != 0 ? interrupted_ && core_.stopped() : has_result_ && !leave_result()) {
 			outcome.cause = DTSS_CAUSE_RELEASED;
+		} else if (is_transient) {
+			outcome.cause = DTSS_CAUSE_RELEASED;
+			outcome.err = DTSS_ERR_TRANSIENT;
+			exit_code_ = 0;
 		} else {
 			outcome.cause = stopping() ? DTSS_CAUSE_CANCEL : DTSS_CAUSE_EXIT;
 		}
@@ -1833,6 +1854,7 @@ class attempt : public detail::declinable<attempt>
 	std::uint64_t delay_ms_ = 0;
 	std::atomic<bool> warned_{ false };   /* about progress */
 	bool interrupted_ = false;            /* stop() has ended one of the handler's waits. */
+	std::atomic<bool> outage_{ false };   /* An outage has made one of the handler's calls fail. */
 	std::atomic<bool> unscoped_{ false }; /* Steps that earlier attempts recorded are those of release 0.2. */
 	std::mutex steps_mutex_;              /* protects the next two */
 	std::map<std::string, unsigned> uses_;
@@ -1856,6 +1878,14 @@ inline void core::interrupt_handler()
 {
 	if (in_handler())
 		current_attempt()->interrupted_ = true;
+}
+
+/* An outage of another store is an ordinary failure of the task. */
+inline void core::note_outage()
+{
+	if (in_handler() ||
+	    (current_attempt() != nullptr && !path_.empty() && path_ == current_attempt()->core_.path()))
+		current_attempt()->outage_ = true;
 }
 
 /* The thread blocks all signals, but a handler gets the mask of work()'s caller, because its subprocesses inherit the mask. */
@@ -1992,7 +2022,8 @@ template <class... E> middleware retry_on()
 			proceed();
 		} catch (const std::exception &e) {
 			if (detail::is_one_of<E..., retry, snooze>(e) ||
-			    (detail::is_one_of<error>(e) && static_cast<const error &>(e).code() == DTSS_E_CLOSED))
+			    (detail::is_one_of<error>(e) && (static_cast<const error &>(e).code() == DTSS_E_CLOSED ||
+							     detail::is_outage(static_cast<const error &>(e).code()))))
 				throw;
 			a.fatal(e.what());
 		} catch (...) {
@@ -2443,6 +2474,7 @@ class node
 		const std::unique_ptr<node, void (*)(node *)> give_back(&borrowed, [](node *n) { n->core_ = nullptr; });
 		const std::size_t size_max = 64 << 20;
 		std::size_t size = a.payload_.size();
+		const bool is_down = why && why.code != DTSS_E_DENIED; /* open() reports that as DTSS_E_NOT_FOUND. */
 
 		borrowed.core_ = token.empty() ? &a.core_ : owner.core_;
 		a.payload_ = detail::replace_references(a.payload_, [&](std::uint64_t id, bool whole) {
@@ -2460,10 +2492,12 @@ class node
 		if (size > size_max)
 			a.fatal("the results that are inputs of this task exceed " + std::to_string(size_max) +
 				" bytes in total");
-		else if (why.code == DTSS_E_NOT_FOUND || why.code == DTSS_E_STATE || why.code == DTSS_E_DENIED)
+		else if (!is_down &&
+			 (why.code == DTSS_E_NOT_FOUND || why.code == DTSS_E_STATE || why.code == DTSS_E_DENIED))
 			a.fatal(a.failure_);
 		else if (why)
 			a.fail(a.failure_);
+		a.outage_ = static_cast<bool>(why);
 		return !a.failed();
 	}
 
@@ -2479,6 +2513,8 @@ class node
 
 			while (earlier > id)
 				earlier = get(earlier, removed).retry_of;
+			if (detail::is_outage(removed.code))
+				why = removed;
 			if (earlier == id && newest != id)
 				return latest(newest, why);
 		}

@@ -97,6 +97,9 @@ func (j *Jobs) acting(ctx context.Context) (*Jobs, error) {
 		o.Token, o.Worker, o.AllowOffline = a.link.token, "", false
 		a.link.jobs, err = o.Open(ctx, j.path)
 	}
+	if err != nil && !errors.Is(err, ErrDenied) { // Open reports a refused connection as ErrNotFound.
+		err = outage{err}
+	}
 	return a.link.jobs, err
 }
 

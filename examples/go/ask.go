@@ -70,7 +70,8 @@ func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint6
 	j.mu.Unlock()
 	select {
 	case r := <-c.answer:
-		return answered(r)
+		r, err := answered(r)
+		return r, j.classify(ctx, err)
 	case err := <-c.failed:
 		return nil, err
 	case <-ctx.Done():

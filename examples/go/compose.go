@@ -165,18 +165,29 @@ func (a *Attempt) readResults(ctx context.Context, ids []uint64) (map[uint64][]b
 	return results, first
 }
 
+// readInput waits for a limited time, so that an outage neither uses up the task's timeout nor holds its slot.
 func (a *Attempt) readInput(ctx context.Context, id uint64) ([]byte, error) {
+	wait := patience
+	if a.timeout > 0 && a.timeout/4 < wait {
+		wait = a.timeout / 4
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
 	result, err := a.jobs.Result(ctx, id)
-	if errors.Is(err, ErrNotFound) {
+	if errors.Is(err, ErrNotFound) && !isOutage(err) {
 		result, err = a.readRetried(ctx, id)
 	}
 	if err == nil {
 		return result, nil
 	}
-	if err = fmt.Errorf("cannot read the result of task %d: %w", id, err); errors.Is(err, ErrNotFound) {
+	var failed *TaskError
+	switch err = fmt.Errorf("cannot read the result of task %d: %w", id, err); {
+	case errors.Is(err, ErrNotFound) && !isOutage(err):
 		return nil, Fatal(err)
+	case errors.As(err, &failed) || errors.Is(err, ErrDenied) || a.offline != nil:
+		return nil, err
 	}
-	return nil, err
+	return nil, outage{err}
 }
 
 // readRetried handles a task that failed, was retried and was then removed. The dependencies name its retry, which leads

@@ -85,14 +85,15 @@ func (a *Attempt) decide(d *Decision) {
 	}
 }
 
-// RetryOn returns middleware that makes every error fatal, unless errors.Is matches it with one of these. A Decision and
-// ErrNoHandler are passed through, and so is any error after the handler's context is done.
+// RetryOn returns middleware that makes every error fatal, unless errors.Is matches it with one of these. A Decision,
+// ErrNoHandler and an outage of the scheduler are passed through, and so is any error after the handler's context is done.
 func RetryOn(retryable ...error) Middleware {
 	return func(next Handler) Handler {
 		return func(ctx context.Context, a *Attempt) ([]byte, error) {
 			result, err := next(ctx, a)
 			var decision *Decision
-			if err == nil || errors.As(err, &decision) || errors.Is(err, ErrNoHandler) || ctx.Err() != nil {
+			if err == nil || errors.As(err, &decision) || errors.Is(err, ErrNoHandler) || isOutage(err) ||
+				ctx.Err() != nil {
 				return result, err
 			}
 			for _, target := range retryable {

@@ -200,6 +200,8 @@ const (
 	causeDependency   = 10                    // DTSS_CAUSE_DEPENDENCY
 	causeLeftOut      = 14                    // DTSS_CAUSE_LEFT_OUT
 	errSilentCheck    = 65538                 // DTSS_ERR_SILENT_CHECK
+	errTransient      = 65541                 // DTSS_ERR_TRANSIENT
+	outageMax         = 86400000              // DTSS_OUTAGE_MS_MAX
 	errDeclined       = 65537                 // OUTCOME_DECLINED
 	errProvisional    = 65539                 // OUTCOME_PROVISIONAL
 	errPermanent      = 65536                 // OUTCOME_PERMANENT

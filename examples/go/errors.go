@@ -16,6 +16,7 @@ type Error struct {
 	index   uint64 // the position of the task that Submit refused
 	subject uint64 // the task that has its key
 	cell    bool   // Another cell has caused the error, and About is a sentence.
+	outage  bool   // See classify.
 }
 
 func (e *Error) Error() string {

@@ -6,10 +6,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"sync"
-	"time"
 )
 
 const (
@@ -166,7 +164,7 @@ func (a *Attempt) recall(ctx context.Context, name string) ([]byte, error) {
 func (a *Attempt) record(ctx context.Context, name string, value []byte) error {
 	a.book.mu.Lock()
 	defer a.book.mu.Unlock()
-	for {
+	return persist(ctx, func() error {
 		if err := a.read(ctx); err != nil {
 			return err
 		}
@@ -188,13 +186,6 @@ func (a *Attempt) record(ctx context.Context, name string, value []byte) error {
 			return nil
 		}
 		a.book.known = false // it may have been stored
-		if !errors.Is(err, ErrUnknown) && !errors.Is(err, ErrNotLeader) {
-			return err
-		}
-		select {
-		case <-time.After(againMax):
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
+		return err
+	})
 }

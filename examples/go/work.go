@@ -261,6 +261,7 @@ type failure struct {
 	text     string
 	exitCode int
 	declined bool
+	outage   bool
 	decision *Decision
 }
 
@@ -275,6 +276,7 @@ func describe(err error) *failure {
 		f.exitCode = coded.ExitCode()
 	}
 	errors.As(err, &f.decision)
+	f.outage = f.decision == nil && isOutage(err)
 	return f
 }
 
@@ -343,26 +345,38 @@ func (w *worker) amend(a *Attempt, f *failure) {
 	}
 	a.errno, a.endTold = 0, time.Time{}
 	if f != nil {
-		a.exitCode, a.detail = f.exitCode, cut(f.text)
+		a.fail(f)
 	}
 	w.change()
 }
 
 // leaveResult stores it, before the end is final. An attempt that somebody else has now leaves none, and its end is refused.
 func (w *worker) leaveResult(a *Attempt, result []byte) error {
-	for {
-		err := a.store(context.WithValue(w.storing, resultKey{}, a), streamResult, 0, result)
-		if errors.Is(err, ErrFenced) {
-			return nil
-		}
-		if !errors.Is(err, ErrUnknown) && !errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrNoSpace) {
-			return err
-		}
-		select {
-		case <-time.After(againMax): // The server says to come again.
-		case <-w.storing.Done():
-			return err
-		}
+	err := persist(w.storing, func() error {
+		return a.store(context.WithValue(w.storing, resultKey{}, a), streamResult, 0, result)
+	})
+	var e *Error
+	switch {
+	case err == nil || errors.Is(err, ErrFenced):
+		return nil
+	case errors.Is(err, ErrTooBig) || errors.Is(err, ErrVersion) || errors.Is(err, ErrUnsupported):
+		return err
+	case errors.As(err, &e) || w.storing.Err() != nil:
+		return outage{err}
+	}
+	return err
+}
+
+// fail sets the outcome by the class of the failure. The caller holds the lock.
+func (a *Attempt) fail(f *failure) {
+	a.exitCode, a.detail = f.exitCode, cut(f.text)
+	switch {
+	case f.declined:
+		a.cause, a.exitCode, a.errno = causeReleased, 0, errDeclined
+	case f.outage:
+		a.cause, a.exitCode, a.errno = causeReleased, 0, errTransient
+	case f.decision != nil:
+		a.decide(f.decision)
 	}
 }
 
@@ -371,12 +385,7 @@ func (w *worker) leaveResult(a *Attempt, result []byte) error {
 func (w *worker) end(a *Attempt, f *failure) {
 	a.cause, a.exitCode, a.detail = causeExit, 0, ""
 	if f != nil {
-		a.exitCode, a.detail = f.exitCode, cut(f.text)
-		if f.declined {
-			a.cause, a.exitCode, a.errno = causeReleased, 0, errDeclined
-		} else if f.decision != nil {
-			a.decide(f.decision)
-		}
+		a.fail(f)
 	}
 	if a.stop != 0 && (f != nil || a.interrupted || a.cancel == nil || (a.stop != causeReleased && a.stop != causeLost)) {
 		if a.cause != a.stop && a.errno != errDeclined {

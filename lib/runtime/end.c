@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "base/units.h"
 #include "node/worker/tune.h"
 #include "runtime/impl.h"
 
@@ -10,11 +11,29 @@
 #define HUB_AGAIN_NS UINT64_C(1000000000) /* what the store refused for now is tried again so much later */
 #define HUB_RESULT_TOO_NEW "a result over 64 KiB needs release 0.4 on every scheduler, and a store that supports it"
 
-/* What may be otherwise in a while. */
+int hub_is_outage(int error)
+{
+	return error == DTSS_E_NOT_LEADER || error == DTSS_E_UNKNOWN || error == DTSS_E_NOSPC || error == DTSS_E_IO ||
+	       error == DTSS_E_NOMEM || error == DTSS_E_BUSY || error == DTSS_E_EPOCH || error == DTSS_E_BUG;
+}
+
+/* Returns 1 if the same request may succeed later. */
 static int end_may_come(int error)
 {
-	return error == DTSS_E_NOT_LEADER || error == DTSS_E_UNKNOWN || error == DTSS_E_NOSPC || error == DTSS_E_FULL ||
-	       error == DTSS_E_NOMEM || error == DTSS_E_AGAIN || error == DTSS_E_IO;
+	return hub_is_outage(error) || error == DTSS_E_FULL || error == DTSS_E_AGAIN;
+}
+
+/* The attempt must not succeed without its result. It fails if the result is at fault or the wait is over, and else runs again. */
+static void end_without_result(struct hub_end *end, int error)
+{
+	const int is_too_new = error == DTSS_E_UNSUPPORTED || error == DTSS_E_VERSION || error == DTSS_E_TOO_BIG;
+
+	snprintf(end->detail, sizeof end->detail, "its result cannot be stored: %s",
+		 is_too_new ? HUB_RESULT_TOO_NEW : dtss_strerror(error));
+	end->outcome = is_too_new || end_may_come(error) ?
+			       (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = 1 } :
+			       (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .err = DTSS_ERR_TRANSIENT };
+	end->outcome.detail = end->detail;
 }
 
 static void end_append(struct hub *h, struct hub_end *end, struct dtss_time now)
@@ -41,22 +60,15 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 		if (!end->append.done)
 			return 0;
 		rc = end->append.result;
-		if (end_may_come(rc)) {
+		if (end_may_come(rc) && now.mono_ns < end->give_up_ns) {
 			end->state = HUB_END_NEW;
 			end->again_ns = now.mono_ns + HUB_AGAIN_NS;
 			return 0;
 		}
 		if (end->is_log) /* The attempt does not fail if its output is rejected. */
 			return 1;
-		/* Whoever waits for the result must not take it for none. */
-		if (rc < 0 && rc != DTSS_E_FENCED && end->append.request.u.log_append.chunk.stream == DTSS_LOG_RESULT) {
-			end->outcome.exit_code = 1;
-			snprintf(end->detail, sizeof end->detail, "its result cannot be stored: %s",
-				 rc == DTSS_E_UNSUPPORTED || rc == DTSS_E_VERSION || rc == DTSS_E_TOO_BIG ?
-					 HUB_RESULT_TOO_NEW :
-					 dtss_strerror(rc));
-			end->outcome.detail = end->detail;
-		}
+		if (rc < 0 && rc != DTSS_E_FENCED && end->append.request.u.log_append.chunk.stream == DTSS_LOG_RESULT)
+			end_without_result(end, rc);
 	}
 	end->state = HUB_END_REPORTED;
 	if (end->retires) {
@@ -113,6 +125,7 @@ static struct hub_end *end_new(uint64_t task, uint64_t fence, const char *result
 	if (end == NULL)
 		return NULL;
 	end->fence = fence;
+	end->give_up_ns = result != NULL ? dtss_now().mono_ns + DTSS_OUTAGE_MS_MAX * NS_PER_MS : 0;
 	end->has_result = result != NULL;
 	if (len > 0)
 		memcpy(end->result, result, len);

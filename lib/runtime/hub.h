@@ -175,6 +175,7 @@ int hub_steps(struct hub *hub, uint64_t task, struct hub_work **ret_list);
 /*
  * Appends steps to the attempt's record at *offset, and advances *offset once they are durable. The first call of an
  * attempt must include the steps that hub_steps() returned. Unlike dtss_node_record(), this does not hold the lock.
+ * During an outage it keeps trying, until the attempt or the worker has to stop or DTSS_OUTAGE_MS_MAX has passed.
  */
 int hub_record(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_step *steps, size_t count,
 	       uint64_t *offset);
@@ -234,6 +235,11 @@ int hub_watched(struct hub *hub, uint64_t *ret_tasks, int max); /* those that ha
 /* 1 and an attempt, which is given back to hub_free(); 0: there was none in that time, or it has no slots. */
 int hub_take(struct hub *hub, int timeout_ms, struct hub_work **ret_work);
 void hub_free(struct hub_work *work);
+/*
+ * Returns 1 if the error reports a fault of the scheduler or its store, and not one of the request. An attempt that fails
+ * because of it is released with DTSS_ERR_TRANSIENT, and uses no retry.
+ */
+int hub_is_outage(int error);
 /* Both functions store the outcome in the background. text is the result, or NULL. */
 int hub_finish(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len);
 /* text, which may be NULL, becomes the attempt's stderr. */

@@ -64,9 +64,10 @@ struct hub_end {
 	struct hub_end *next;
 	uint32_t state;
 	uint32_t has_result;
-	uint32_t is_log;   /* 1: this is only a chunk of output, and the attempt continues */
-	uint32_t retires;  /* 1: it is counted in hub.retiring */
-	uint64_t again_ns; /* not before */
+	uint32_t is_log;     /* 1: this is only a chunk of output, and the attempt continues */
+	uint32_t retires;    /* 1: it is counted in hub.retiring */
+	uint64_t again_ns;   /* not before */
+	uint64_t give_up_ns; /* when it stops trying to store its text */
 	uint64_t fence;
 	struct dtss_outcome outcome;
 	char detail[DTSS_DETAIL_LEN_MAX + 1];

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT */
+#include <poll.h>
 #include <stdlib.h>
+#include "base/units.h"
 #include "runtime/impl.h"
 
 /* These are plain log requests, so any process that knows the attempt's fencing token can make them. */
+
+#define STEPS_AGAIN_MS 250 /* between two attempts to store a step during an outage */
 
 static void keep_steps(struct hub_ask *ask, const struct dtss_answer *answer)
 {
@@ -35,13 +39,34 @@ int hub_steps(struct hub *h, uint64_t task, struct hub_work **ret_list)
 	return hub_found_give(&found, hub_ask(h, &ask, DTSS_REQUEST_LOG_READ), ret_list);
 }
 
+/* A hub that has never had slots belongs to a worker's child process, which is stopped by a signal instead. */
+static int steps_are_wanted(struct hub *h, uint64_t fence)
+{
+	int is_wanted;
+
+	if (hub_enter(h) < 0)
+		return 0;
+	is_wanted = !h->works || (h->slots > 0 && dtss_node_stopping(h->node, fence) == 0);
+	pthread_mutex_unlock(&h->lock);
+	return is_wanted;
+}
+
+/* The step's work is done, so its record waits for an outage to end. Appending the same bytes again is harmless. */
 static int steps_append(struct hub *h, uint64_t task, const struct dtss_log_chunk *chunk)
 {
-	struct hub_ask ask = { 0 };
+	const uint64_t give_up_ns = dtss_now().mono_ns + DTSS_OUTAGE_MS_MAX * NS_PER_MS;
 
-	ask.request.u.log_append.task.v = task;
-	ask.request.u.log_append.chunk = *chunk;
-	return hub_ask(h, &ask, DTSS_REQUEST_LOG_APPEND);
+	for (int is_unknown = 0;;) {
+		struct hub_ask ask = { .request.u.log_append = { { task }, *chunk } };
+		const int rc = hub_ask(h, &ask, DTSS_REQUEST_LOG_APPEND);
+
+		is_unknown |= rc == DTSS_E_UNKNOWN;
+		if (!hub_is_outage(rc))
+			return rc;
+		if (dtss_now().mono_ns >= give_up_ns || !steps_are_wanted(h, chunk->fence))
+			return is_unknown ? DTSS_E_UNKNOWN : rc;
+		(void)poll(NULL, 0, STEPS_AGAIN_MS);
+	}
 }
 
 int hub_record(struct hub *h, uint64_t task, uint64_t fence, const struct dtss_step *steps, size_t count,

@@ -684,6 +684,8 @@ class Queue:
     @property
     def _hub(self) -> Hub:
         attempt = waiter()
+        if attempt is not None and not attempt._task.queue._has_store_of(self):
+            attempt._uses_other_store = True
         if attempt is not None and attempt._acts_on(self):
             return attempt._owners_hub()
         return self._own or self._join()

@@ -20,7 +20,7 @@ from ._control import Fatal, Retry, Snooze
 from ._convert import UnknownField
 from ._interrupt import holding
 from ._middleware import Call
-from ._native import DECLINED, SUCCEEDED, Error, Hub, Outcome, Refused, Stopped, Unstorable, Work, cut
+from ._native import DECLINED, RELEASED, SUCCEEDED, Error, Hub, Outage, Outcome, Refused, Stopped, Unstorable, Work, cut
 from ._spec import CONVERTED_HEADER, EXPIRES_HEADER
 
 if TYPE_CHECKING:
@@ -111,6 +111,7 @@ class Attempt:
         self._warnings: Set[str] = set()
         self._link: Optional[Hub] = None  # the connection with the attempt's token
         self._linking, self._ended = threading.Lock(), False
+        self._uses_other_store = False  # An outage of another store is an ordinary failure of the job.
 
     @property
     def stopping(self) -> bool:
@@ -204,6 +205,10 @@ class Attempt:
         if isinstance(error, _Declined):
             log.warning("dtss: job %d waits for a worker with other code: %s", self.job, error)
             return DECLINED._replace(detail=str(error))
+        if isinstance(error, Outage) or (isinstance(error, Refused) and error._is_outage()
+                                         and not self._uses_other_store):
+            log.warning("dtss: job %d (%s) will run again after an outage: %s", self.job, self._task.name, error)
+            return RELEASED._replace(err=c.DTSS_ERR_TRANSIENT, detail=str(error))
         if isinstance(error, Snooze):  # A traceback in the job's log would make the record grow with each snooze.
             log.info("job %d (%s) %s", self.job, self._task.name, error)
             return Outcome(exit_code=1, detail=str(error), control=c.DTSS_CONTROL_SNOOZE,

@@ -12,16 +12,18 @@ from __future__ import annotations
 import functools
 import json
 import re
+import time
 from collections import Counter
-from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Sequence, Tuple
+from contextlib import contextmanager, suppress
+from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional, Sequence, Tuple
 
 from . import _declared as c
 from ._call import CONVERTED, INEXACT, RawShape, from_json
-from ._control import Fatal, Retry
+from ._control import Fatal
 from ._convert import Reference, Returned
 from ._info import info_of
-from ._native import Error, Refused, Work
+from ._interrupt import deadline
+from ._native import Error, Outage, Refused, Work
 from ._options import Options
 from ._spec import AFTER_WHEN, CONVERTED_HEADER, Packed, dependency_id
 
@@ -104,21 +106,59 @@ def link(name: str, call: Packed, ref_of: Callable[[Any], Optional[str]]) -> Tup
     return Packed(call.tag, payload, options._replace(after=list(jobs.values()))), list(rows)
 
 
-def _result(queue: Queue, job: int, id: int) -> Any:
+@contextmanager
+def _reading(work: Work, id: int) -> Iterator[Optional[float]]:
+    """Classify the errors of reading an input, and yield a deadline, so that an outage cannot use up the timeout."""
+    from . import Failed
+    until = time.monotonic() + work.timeout_ms / 4000 if work.timeout_ms else None
+    problem = f"cannot read the result of job {id}, which is an argument"
+    try:
+        with deadline(until):
+            yield until
+    except TimeoutError:
+        raise Outage(c.DTSS_E_NOT_LEADER, f"{problem}: the scheduler does not respond") from None
+    except (Failed, Refused) as error:
+        if isinstance(error, Refused) and (error._is_down or error.code not in (c.DTSS_E_NOT_FOUND, c.DTSS_E_DENIED)):
+            raise Outage(error.code, f"{problem}: {error}") from None
+        raise Fatal(f"{problem}: {error}") from None
+
+
+def _is_removed(error: Refused) -> bool:
+    return error.code == c.DTSS_E_NOT_FOUND and not error._is_down
+
+
+def _stored(queue: Queue, id: int, until: Optional[float]) -> Optional[bytes]:
+    job = queue.job(id, raw=True)
+    view = job._latest(id, with_result=True, until=until)
+    if not view.ended:
+        raise Refused(c.DTSS_E_AGAIN, f"its retry, job {view.id}, has not finished")
+    return job._stored(view)
+
+
+def _result(queue: Queue, job: int, id: int, until: Optional[float]) -> Any:
     """If the argument failed, was retried and was then removed, only the dependencies of `job` lead to its retry."""
     try:
-        return queue.job(id, raw=True).result(0)
+        return _stored(queue, id, until)
     except Refused as error:
-        if error.code != c.DTSS_E_NOT_FOUND:
+        if not _is_removed(error):
             raise
         for after in queue._hub.describe(job, dependencies):
             earlier = after
-            with suppress(Refused):
-                while earlier > id:
-                    earlier = queue._hub.describe(earlier, lambda entry: int(entry.task.retry_of))
+            while earlier > id:
+                earlier = _describe(queue, earlier, lambda entry: int(entry.task.retry_of)) or 0
             if earlier == id != after:
-                return queue.job(after, raw=True).result(0)
+                return _stored(queue, after, until)
         raise
+
+
+def _describe(queue: Queue, id: int, convert: Callable[[Any], Any]) -> Any:
+    """Return None if the job has been removed."""
+    try:
+        return queue._hub.describe(id, convert)
+    except Refused as error:
+        if not _is_removed(error):
+            raise
+        return None
 
 
 def dependencies(entry: Any) -> List[int]:
@@ -141,35 +181,26 @@ def _when(entry: Any) -> int:
 
 def _read(queue: Queue, work: Work) -> Dict[bytes, Any]:
     """Return the result of each job that the payload refers to: bytes, None or, if the job allows it, Failed."""
-    from . import Failed
     results: Dict[bytes, Any] = {}
     size, when = len(work.payload), None if TYPED_TAG in work.tags else 0
     for id, uses in Counter(REFERENCE.findall(work.payload)).items():
-        try:
+        with _reading(work, int(id)) as until:
             if when is None:
                 when = queue._hub.describe(work.task, _when)
             if when and (failure := _failure(queue, int(id), when)):
                 results[id] = failure
                 continue
-            results[id] = _result(queue, work.task, int(id))
-        except (Failed, TimeoutError, Refused) as error:
-            passing = isinstance(error, Refused) and error.code not in (c.DTSS_E_NOT_FOUND, c.DTSS_E_DENIED)
-            kind = Retry if passing else Fatal
-            raise kind(f"cannot read the result of job {int(id)}, which is an argument: {error}") from None
+            results[id] = _result(queue, work.task, int(id), until)
         size += uses * len(results[id] or b"")
         if size > BYTES_MAX:
             raise Fatal(f"the results that are arguments of this job exceed {BYTES_MAX} bytes in total")
     return results
 
 
-def _producer(queue: Queue, id: bytes) -> str:
+def _producer(queue: Queue, work: Work, id: bytes) -> str:
     """Return the name of a job's task, or "" if only the job's retry still exists."""
-    try:
-        return str(queue._hub.describe(int(id), info_of).name)
-    except Refused as error:
-        if error.code != c.DTSS_E_NOT_FOUND:
-            raise Retry(f"cannot read job {int(id)}, which is an argument: {error}") from None
-        return ""
+    with _reading(work, int(id)):
+        return str(_describe(queue, int(id), lambda entry: info_of(entry).name) or "")
 
 
 def _as_returned(task: Task[Any, Any], name: str, producer: str, result: bytes) -> Returned:
@@ -192,7 +223,7 @@ def unpack(task: Task[Any, Any], work: Work, converted: Sequence[str]) -> Tuple[
         payload = REFERENCE.sub(lambda found: results[found[1]] or missing, work.payload) if results else work.payload
         return task.shape.unpack(payload, work.tag)
     values, names = json.loads(work.payload), set(converted)
-    producer = functools.lru_cache(maxsize=None)(functools.partial(_producer, task.queue))
+    producer = functools.lru_cache(maxsize=None)(functools.partial(_producer, task.queue, work))
 
     def fill(name: str, data: Dict[str, Any]) -> Any:
         id = repr(data.get("$job")).encode()

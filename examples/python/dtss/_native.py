@@ -6,9 +6,9 @@ import itertools
 import os
 import time
 import weakref
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import Any, Callable, Dict, Iterable, List, NamedTuple, Optional, Tuple, Type, TypeVar
+from typing import Any, Callable, Dict, Iterable, Iterator, List, NamedTuple, Optional, Tuple, Type, TypeVar
 
 from . import _declared as c
 from ._access import Files, uses_tls
@@ -54,11 +54,30 @@ class Refused(Error):
     """The library rejected the request. `code` is the error code; see the man page dtss_errname(3)."""
 
     _from_cell = False  # Another cell has caused the error, and not the scheduler that this client is connected to.
+    _is_down = False  # No scheduler has accepted the connection.
 
     def __init__(self, code: int, message: str = "") -> None:
         super().__init__(message or c.ERRORS.get(code, f"error {code}"))
         self.code = code
         self._job = 0  # after a conflict: the job that has the idempotency key
+
+    def _is_outage(self) -> bool:
+        return self._is_down or bool(_lib.hub_is_outage(self.code))
+
+
+class Outage(Refused):
+    """The worker cannot read or store a job's own data for now. The job waits, and uses no retry."""
+
+
+@contextmanager
+def outages(action: str) -> Iterator[None]:
+    """Raise Outage if the scheduler or its store is at fault."""
+    try:
+        yield
+    except Refused as error:
+        if error._is_outage():
+            raise Outage(error.code, f"cannot {action}: {error}") from None
+        raise
 
 
 class Unavailable(Refused):
@@ -121,7 +140,7 @@ class Outcome(NamedTuple):
     signal: int = 0
     detail: str = ""
     trace: str = ""  # the attempt's stderr
-    err: int = 0  # OUTCOME_PERMANENT or OUTCOME_DECLINED
+    err: int = 0  # OUTCOME_PERMANENT, OUTCOME_DECLINED or DTSS_ERR_TRANSIENT
     control: int = 0  # DTSS_CONTROL_RETRY or DTSS_CONTROL_SNOOZE
     delay_ms: int = 0
     trace_offset: int = 0  # The attempt has already stored this many bytes of stderr.
@@ -255,7 +274,10 @@ class Hub:
             if next(finished) and self._hub:
                 self.close()
             raise
-        _ok(code, message)
+        if code < 0:
+            error = _refused(code, message.value, False)
+            error._is_down = code in (c.DTSS_E_NOT_FOUND, c.DTSS_E_CLOSED)
+            raise error
 
     def _ask(self, function: Callable[..., int], *arguments: Any) -> int:
         """Makes a call that may wait for the server. The lambda keeps this hub alive until the call has returned."""

@@ -35,7 +35,7 @@ from . import _step_django, _step_tx
 from ._attempt import Attempt, current, log, running
 from ._call import from_json, name_of, to_result
 from ._interrupt import aside
-from ._native import Error, Refused, Unstorable
+from ._native import Error, Refused, Unstorable, outages
 
 Key = Union[None, bool, str, Callable[..., Any]]
 BLANKS = b" \t\r\n"
@@ -189,7 +189,8 @@ class Steps:
             if name not in self.values:  # Two concurrent calls may have the same key.
                 self.unsent.append((name, value))
                 try:
-                    self.offset = self.hub.record(self.work, self.unsent, self.offset)
+                    with outages(f"record step {name}"):
+                        self.offset = self.hub.record(self.work, self.unsent, self.offset)
                 except Refused as error:
                     if error.code != c.DTSS_E_TOO_BIG:
                         raise
@@ -419,7 +420,8 @@ def is_inside(attempt: Attempt) -> bool:
 def _steps_of(attempt: Attempt) -> Steps:
     with attempt._lock:
         if attempt._steps is None:
-            attempt._steps = Steps(attempt)
+            with outages("read the job's steps"):
+                attempt._steps = Steps(attempt)
         return attempt._steps
 
 

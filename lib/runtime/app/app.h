@@ -34,6 +34,7 @@ struct dtss_job {
 	struct hub_work *work;
 	int is_suspect;         /* 1: it has been lost before, and one more loss would quarantine it */
 	atomic_int interrupted; /* 1: the handler has learned that the app is closing */
+	atomic_int saw_outage;  /* 1: a call of the handler has failed because of an outage */
 	pthread_mutex_t lock;   /* protects the rest */
 	void *result;           /* NULL: none */
 	size_t result_len;
@@ -189,6 +190,8 @@ void app_isolation_turn(struct dtss_app *app, struct dtss_time now); /* with the
 
 /* worker.c */
 struct dtss_job *app_current_job(const struct dtss_app *app); /* whose handler the calling thread runs, or NULL */
+/* Returns error. If it is an outage, a failure of this job, which may be NULL, will use no retry. */
+int app_job_note(struct dtss_job *job, int error);
 const struct app_handler *app_handler_find(struct dtss_app *app, const char *name);
 int app_offer(struct dtss_app *app); /* sends the worker's slots and tags to the scheduler */
 

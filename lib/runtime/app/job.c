@@ -151,7 +151,7 @@ int dtss_job_set_result(struct dtss_job *job, const void *result, size_t result_
 	else if (result == NULL && result_len > 0)
 		rc = app_require(result, "result");
 	else if ((copy = app_copy(result, result_len)) == NULL)
-		rc = app_no_memory();
+		rc = app_job_note(job, app_no_memory());
 	if (copy == NULL) {
 		(void)job_decide(job, rc == DTSS_E_NOMEM ? DTSS_CONTROL_NONE : DTSS_CONTROL_FATAL, 0, dtss_app_error());
 		return rc;

@@ -67,7 +67,7 @@ int app_refused(struct dtss_app *app, int error, uint64_t task, const char *mess
 	pthread_mutex_lock(&app->hub->lock);
 	app_describe_error(app, error, task, message, text);
 	pthread_mutex_unlock(&app->hub->lock);
-	return app_fail(error, "%s", text);
+	return app_fail(app_job_note(app_current_job(app), error), "%s", text);
 }
 
 void app_describe_job(const struct hub_task *task, const char *name, char *ret_text)

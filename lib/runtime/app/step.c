@@ -15,7 +15,7 @@ static int app_step_find(struct dtss_job *job, const char *name, struct hub_work
 	while (*link != NULL && strcmp((*link)->name, name) != 0)
 		link = &(*link)->next;
 	*ret_link = link;
-	return app_refused(job->app, rc, job->work->task, "");
+	return app_refused(job->app, app_job_note(job, rc), job->work->task, "");
 }
 
 int dtss_job_recall(struct dtss_job *job, const char *step, void **ret_value, size_t *ret_len)
@@ -74,7 +74,7 @@ static int app_step_append(struct dtss_job *job, struct hub_work **link, const s
 				DTSS_STEPS_BYTES_MAX);
 	if (rc == DTSS_E_UNKNOWN)
 		job->steps_error = rc;
-	return app_refused(job->app, rc, job->work->task, "");
+	return app_refused(job->app, app_job_note(job, rc), job->work->task, "");
 }
 
 int dtss_job_record(struct dtss_job *job, const char *step, const void *value, size_t value_len)

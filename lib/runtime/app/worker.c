@@ -22,6 +22,13 @@ struct dtss_job *app_current_job(const struct dtss_app *app)
 	return app_thread_job != NULL && app_thread_job->app == app ? app_thread_job : NULL;
 }
 
+int app_job_note(struct dtss_job *job, int error)
+{
+	if (job != NULL && hub_is_outage(error))
+		job->saw_outage = 1;
+	return error;
+}
+
 /* Handlers are only added at the front, and never change. */
 static const struct app_handler *app_handler_in(const struct app_handler *list, const char *name)
 {
@@ -162,6 +169,10 @@ static void app_report_failure(struct dtss_job *job, int status)
 		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .detail = HOST_WAS_CLOSING };
 		if (app_can_snooze(job))
 			job->control = DTSS_CONTROL_SNOOZE;
+	} else if (job->saw_outage && job->control == DTSS_CONTROL_NONE) {
+		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED,
+						 .err = DTSS_ERR_TRANSIENT,
+						 .detail = detail };
 	}
 	if (job->control != DTSS_CONTROL_NONE)
 		(void)dtss_outcome_set_control(&outcome, job->control, job->delay_ms); /* The delay has been checked. */

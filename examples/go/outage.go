@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// An outage is an error that the scheduler or its store has caused. An attempt that fails with it uses no retry.
+type outage struct{ error }
+
+func (o outage) Unwrap() error { return o.error }
+
+// isOutage reports whether err is marked as an outage, or wraps an error that is.
+func isOutage(err error) bool {
+	var e *Error
+	return errors.As(err, &outage{}) || (errors.As(err, &e) && e.outage)
+}
+
+// mayPass reports whether the error of a request is a fault of the scheduler or its store, and not one of the request.
+func mayPass(err error) bool {
+	for _, fault := range []error{ErrNotLeader, ErrUnknown, ErrNoSpace, ErrIO, ErrNoMemory, ErrBusy, ErrEpoch, ErrBug} {
+		if errors.Is(err, fault) {
+			return true
+		}
+	}
+	return false
+}
+
+// classify marks such an error of a handler's request. An outage of another store is an ordinary failure of the task.
+func (j *Jobs) classify(ctx context.Context, err error) error {
+	if e, ok := err.(*Error); ok && mayPass(e) && Current(ctx) != nil {
+		a := Current(ctx)
+		e.outage = a.jobs != nil && a.jobs.path == j.path
+	}
+	return err
+}
+
+// persist repeats store while an outage keeps it from storing finished work. It gives up when ctx ends, or after a day.
+func persist(ctx context.Context, store func() error) error {
+	for until := time.Now().Add(outageMax * time.Millisecond); ; {
+		err := store()
+		if !mayPass(err) && !errors.Is(err, ErrAgain) && !errors.Is(err, ErrFull) {
+			return err
+		}
+		if time.Now().After(until) {
+			return errors.New(err.Error()) // The wait is over, so the attempt fails.
+		}
+		select {
+		case <-time.After(againMax):
+		case <-ctx.Done():
+			return outage{err}
+		}
+	}
+}
