@@ -4,6 +4,7 @@
 #include <string.h>
 #include "base/check.h"
 #include "base/units.h"
+#include "codec/loss.h"
 #include "node/worker/tune.h"
 #include "runtime/impl.h"
 
@@ -226,7 +227,7 @@ void hub_task_of(struct hub *h, const struct dtss_task_view *view, size_t index,
 		const struct dtss_outcome *outcome = &view->attempts[i].outcome;
 		const char *message = dtss_outcome_image(outcome, task->image_digest);
 
-		task->lost += outcome->cause == DTSS_CAUSE_LOST;
+		task->lost += outcome->cause == DTSS_CAUSE_LOST && !loss_is_excused(outcome->err);
 		snprintf(task->detail, sizeof task->detail, "%s", message != NULL ? message : "");
 	}
 	if (dtss_node_answer_links(h->node, index, &links) < 0)

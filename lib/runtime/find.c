@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
+#include "codec/loss.h"
 #include "runtime/impl.h"
 
 /* Queries that return tasks with their whole specifications, for programs that list or inspect their jobs. */
@@ -39,7 +40,8 @@ static void entries_add(struct entries *entries, const struct dtss_task_view *vi
 	hub_task_of(entries->hub, view, index, &entry->task);
 	for (size_t i = 0; i < view->attempt_count; i++)
 		entry->runs += view->attempts[i].outcome.cause != DTSS_CAUSE_RELEASED &&
-			       view->attempts[i].outcome.cause != DTSS_CAUSE_REJECTED;
+			       view->attempts[i].outcome.cause != DTSS_CAUSE_REJECTED &&
+			       view->attempts[i].outcome.err != OUTCOME_LOST_STOPPING;
 	*(entries->first != NULL ? entries->last : &entries->first) = entry;
 	entries->last = &entry->next;
 }

@@ -53,7 +53,7 @@ struct hub_task {
 	uint32_t state; /* enum dtss_task_state */
 	uint32_t cause; /* enum dtss_cause */
 	uint32_t attempts;
-	uint32_t lost;       /* the number of attempts that ended with DTSS_CAUSE_LOST */
+	uint32_t lost;       /* its lost attempts, without those that the scheduler has excused */
 	uint64_t retried_by; /* the task that replaced this one, or 0 */
 	uint64_t retry_of;   /* the task that this one replaced, or 0 */
 	uint64_t culprit;    /* the failed dependency of a skipped task, or 0 */

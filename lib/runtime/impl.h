@@ -102,7 +102,6 @@ struct hub {
 	uint32_t abandoned;      /* slots that are withheld: see hub_abandon() */
 	uint32_t retiring;       /* extra slots: see hub_slots() */
 	uint64_t retiring_fence; /* the attempt that was given one last */
-	int is_serial;           /* 1: it offers one slot at most; see app/isolate.c */
 	int taking;              /* who waits for an attempt */
 	int takes;               /* attempts that wait for them */
 	int take_error;

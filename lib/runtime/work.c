@@ -258,8 +258,6 @@ int hub_resize(struct hub *h, struct dtss_time now)
 {
 	const uint32_t usable = h->slots > h->abandoned ? h->slots - h->abandoned : 0;
 
-	if (h->is_serial && usable > 0)
-		return dtss_node_slots(h->node, now, 1);
 	return dtss_node_slots(h->node, now, usable > 0 ? usable + h->retiring : 0);
 }
 

@@ -243,6 +243,8 @@ static int execute(const char *line, char text[TEXT_MAX])
 		return list();
 	if (strcmp(command, "release") == 0)
 		return sem_post(&gate);
+	if (strcmp(command, "close") == 0)
+		return dtss_app_close(app, (int)a);
 	if (strcmp(command, "die_after") != 0)
 		abort();
 	notes_to_live = a;

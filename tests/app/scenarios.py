@@ -116,6 +116,22 @@ def only_the_crashing_job_is_quarantined():
     member.close()
 
 
+def restarts_on_a_shared_file_charge_nothing():
+    observer = Member("jobs.db", **SHARED).opened()
+    job = observer.call("submit hold done")
+    for _ in range(3):
+        member = Member("jobs.db", **SHARED).opened(1)
+        eventually(lambda: member.noted("held"))
+        member.call("close 0", "DTSS_E_BUSY")
+        member.call("list")  # The response shows that the scheduler has heard of the stop.
+        member.process.kill()
+        member.ended(KILLED)
+    observer.call("release")
+    observer.call("start 1")
+    assert observer.call(f"result {job}") == "done"
+    observer.close()
+
+
 def a_job_that_runs_alone_can_wait_for_a_child():
     lose_twice("parent")
     member = Member("jobs.db").opened(2)

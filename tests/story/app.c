@@ -9,6 +9,7 @@ static const char *const scenarios[] = {
 	"a_file_survives_kills",
 	"a_step_survives_a_crash",
 	"only_the_crashing_job_is_quarantined",
+	"restarts_on_a_shared_file_charge_nothing",
 	"a_job_that_runs_alone_can_wait_for_a_child",
 	"a_file_in_use_is_refused",
 	"a_shared_file_serves_processes_and_the_command",

@@ -116,8 +116,9 @@ class Failed(Error):
         if reason == Retry.REASON and view.state == "failed":
             reason += ", but it has no retries left; increase retries=, or use dtss.Snooze"
         if view.cause == "lost_max":
-            reason = (f"its worker died or lost contact in {view.lost} attempts (lost_max); if the job crashes the "
-                      "interpreter, a worker with --processes reports the signal")
+            reason = (f"its worker died or lost contact in {view.lost} attempts (lost_max); "
+                      + (f"{view.detail}; " if view.detail else "")
+                      + "if the job crashes the interpreter, a worker with --processes reports the signal")
         name = f"{job} (retried as job {view.id})" if view.id not in (0, job.id) else job
         text = f"{name} cancelled" if reason == "cancel" else f"{name} {view.state}: {reason}"
         if job._keyed and current():
@@ -1044,7 +1045,7 @@ class Queue:
 
     def work(self, threads: int = 1, *, processes: int = 0, prefetch: int = 0, until_idle: bool = False,
              queues: Optional[Iterable[str]] = None, tags: Sequence[str] = (), max_jobs: Optional[int] = None,
-             max_memory: Optional[int] = None) -> None:
+             max_memory: Optional[int] = None, stop_timeout: Optional[Duration] = None) -> None:
         """
         Run jobs until SIGINT or SIGTERM arrives, then wait for the running jobs and return.
 
@@ -1056,8 +1057,11 @@ class Queue:
         tags        also run jobs that require these tags
         max_jobs    replace a child process after this many jobs (default: no limit)
         max_memory  replace a child process that uses more than this many bytes after a job (default: no limit)
+        stop_timeout  after a signal, stop the running jobs after this many seconds and hand them back, without using
+                    a retry (default: no limit)
         """
-        work(self, threads, processes, prefetch, until_idle, queues, tags, max_jobs, max_memory)
+        work(self, threads, processes, prefetch, until_idle, queues, tags, max_jobs, max_memory,
+             None if stop_timeout is None else _options.number(float, 0)("stop_timeout", stop_timeout))
 
 
 _queues: weakref.WeakSet[Queue] = weakref.WeakSet()

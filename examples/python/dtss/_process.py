@@ -28,11 +28,10 @@ from ._attempt import Attempt, log
 from ._interrupt import interruptibly
 from ._native import RELEASED, Error, Hub, Outcome, Refused, Stopped, Work
 from ._output import Output
-from ._worker import Worker
+from ._worker import GRACE_S, Worker
 
 POLL_MS = 50  # how often a running job is checked for a timeout, a cancellation or a dead process
 REAP_S = 0.002
-GRACE_S = 5.0  # between SIGTERM and SIGKILL, unless the scheduler's kill_grace_ms is shorter
 START_S = 600.0  # for the start hooks of one child
 FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 STOPPED = Outcome(cause=c.DTSS_CAUSE_CANCEL)
@@ -225,7 +224,12 @@ class Process:
             os._exit(status)
 
     def send_signal(self, number: int) -> bool:
-        """Signal the process group. Return whether it has any members."""
+        """
+        Signal the process group. Return whether it has any members.
+
+        Safe to kill: The group's ID is that of our child. The kernel does not reuse it while the child is unreaped or
+        the group has members, and callers signal a reaped child's group only immediately after reaping it.
+        """
         try:
             os.killpg(self.pid, number)
         except (ProcessLookupError, PermissionError):
@@ -391,6 +395,8 @@ class ProcessRunner:
         grace, timeout = min(GRACE_S, self.worker.hub.grace_ms() / 1000), work.timeout_ms / 1000
         timed_out = self.worker.hub.timed_out(work)
         reason = f"timed out after {timeout:g} s" if timed_out else "was cancelled or lost its lease"
+        if not self.worker.hub.stopping(work):
+            reason = "is handed back, because the worker's stop timeout has passed"
         process.stop[0] = 1
         process.send_signal(signal.SIGTERM)
         self._report(work, f"{reason}; sent SIGTERM to its process group")
@@ -416,7 +422,7 @@ class ProcessRunner:
         if process.unknown:
             detail = "its process ended, and its status is unknown because the program ignores or handles SIGCHLD"
         lost = -status in FROM_OUTSIDE or process.unknown
-        if lost and not self.worker.aborted:
+        if lost and not self.worker.stop.is_set():
             with suppress(Refused):
                 lost = self.worker.hub.task(work.task).lost + 1 < c.DTSS_LOST_MAX_DEFAULT
         self._report(work, f"{'will run again' if lost else 'failed'}: {detail}")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import math
 import os
 import signal
 import sys
@@ -29,7 +30,7 @@ COUNT_MAX = 10000  # of threads, of processes and of prefetched jobs
 
 def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: bool,
          queues: Optional[Iterable[str]], tags: Sequence[str], max_jobs: Optional[int],
-         max_memory: Optional[int]) -> None:
+         max_memory: Optional[int], stop_timeout: Optional[float]) -> None:
     _check(queue, threads, processes, prefetch)
     _check_limits(processes, max_jobs, max_memory)
     names = _queue_names(queues)
@@ -48,13 +49,13 @@ def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: 
             if queue._schedules:
                 _await_admission(hub, names)
                 _declare_if_allowed(queue, hub)
-            _work(Worker(queue, hub, slots, runner, names, tags), until_idle, not processes)
+            _work(Worker(queue, hub, slots, runner, names, tags), until_idle, not processes, stop_timeout)
         finally:
             _signals.start_thread("dtss", hub.close).join(CTRL_C_S)
     elif queue._working.acquire(blocking=False):
         try:
             declare(queue, hub)
-            _work(Worker(queue, hub, slots, runner, names, tags), until_idle, True)
+            _work(Worker(queue, hub, slots, runner, names, tags), until_idle, True, stop_timeout)
         finally:
             queue._working.release()
     else:
@@ -158,7 +159,7 @@ def _stop_signals() -> Iterator[List[int]]:
         _signals.restore()
 
 
-def _work(worker: Worker, until_idle: bool, runs_hooks: bool) -> None:
+def _work(worker: Worker, until_idle: bool, runs_hooks: bool, stop_timeout: Optional[float]) -> None:
     if runs_hooks:
         worker.queue._lifecycle.start()
     try:
@@ -168,7 +169,8 @@ def _work(worker: Worker, until_idle: bool, runs_hooks: bool) -> None:
             while not (worker.stop.wait(LOOK_S) or heard):
                 pass
             worker.stop.set()
-            _finish(worker, heard)
+            if not _await_jobs(worker, heard, stop_timeout):
+                runs_hooks = False  # The jobs may still be using what the hooks would close.
     finally:
         worker.abort()
     if runs_hooks:
@@ -177,17 +179,24 @@ def _work(worker: Worker, until_idle: bool, runs_hooks: bool) -> None:
         raise worker.error
 
 
-def _finish(worker: Worker, heard: List[int]) -> None:
-    """Functions get all the time that they need. The scheduler gets a limited time to store their outcomes."""
+def _await_jobs(worker: Worker, heard: List[int], stop_timeout: Optional[float]) -> bool:
+    """Wait for the running jobs, and for a limited time for the scheduler. Return False if a job is still running."""
     running = worker.slots.started
     if running and heard:
         log.warning("dtss: waiting for %d running job(s); %s again to stop immediately", len(running),
                     "press Ctrl-C" if signal.SIGINT in heard else "send SIGTERM")
     since = time.monotonic()
+    recall_at = since + (math.inf if stop_timeout is None else stop_timeout)
     while not worker.drained.wait(LOOK_S):
+        if running and time.monotonic() >= recall_at + worker.recall_s:
+            log.warning("dtss: %d job(s) did not stop; they run again on another worker", len(running))
+            worker.hub.flush(int(CTRL_C_S * 1000))
+            return False
         if running:
+            worker.recalling = time.monotonic() >= recall_at
             since = time.monotonic()
         elif time.monotonic() - since > (CTRL_C_S if signal.SIGINT in heard else c.DTSS_LINK_PATIENCE_MS / 1000):
             log.warning("dtss: %s is not responding; jobs whose outcome was not recorded may run again",
                         worker.queue.path)
-            return
+            break
+    return True

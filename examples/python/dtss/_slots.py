@@ -104,6 +104,8 @@ class Slots:
             return Offer(0, 0) if self.stopping else Offer(slots, self.prefetch)
         wanted = [job for job in self.ready if job not in self.seen][:min(self.free(), PREFERRED_MAX)]
         slots = len(self.started) + max(self.unreserved(), len(wanted))
+        if self.stopping and not wanted:  # A worker without slots has announced its stop, so its loss charges no job.
+            return Offer(0, 0)
         return Offer(slots, 0, tuple(wanted))  # Prefetched jobs would take the lent slots.
 
     def begin_wait(self, fence: int, job: int) -> None:

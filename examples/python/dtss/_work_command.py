@@ -34,6 +34,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--max-jobs", type=int, metavar="N", help="replace a child process after N jobs; requires --processes")
     add("--max-memory", type=_size, metavar="SIZE",
         help="replace a child process that uses more than SIZE after a job, such as 512M; requires --processes")
+    add("--stop-timeout", type=float, metavar="SECONDS",
+        help="after SIGTERM, stop the running jobs after this time and hand them back (default: no limit)")
     end = parser.add_mutually_exclusive_group()
     end.add_argument("--until-idle", action="store_true", help="exit when no jobs are left")
     end.add_argument("--reload", action="store_true", help="restart when a source file changes (for development)")
@@ -49,4 +51,4 @@ def work(load: Callable[[], Queue], given: Mapping[str, Any], owns_process: bool
         leave_foreground()
     load().work(given["threads"], processes=given["processes"], prefetch=given["prefetch"],
                 until_idle=given["until_idle"], queues=_names(given["queues"]), tags=_names(given["tags"]) or (),
-                max_jobs=given["max_jobs"], max_memory=given["max_memory"])
+                max_jobs=given["max_jobs"], max_memory=given["max_memory"], stop_timeout=given["stop_timeout"])

@@ -28,6 +28,7 @@ IDLE_S = 0.02  # how often until_idle checks whether any job is left
 SURVEY_S = 0.1  # how often awaited jobs are checked
 SPARE_S = 10.0  # A lane that was started for a lent slot ends after this time without a job.
 STUCK_S = 2.0  # A stopping worker reports a wait that has lasted this long.
+GRACE_S = 5.0  # for a job to stop; for a child process, unless the scheduler's kill_grace_ms is shorter
 NOTES_MAX = 100  # lines per attempt
 
 
@@ -65,7 +66,7 @@ class ThreadRunner:
             self.blocked = False
             _signals.set_mask(self.worker.mask)
         outcome = Attempt(self.worker, self.worker.queue.tasks[work.name], work)._run()
-        if outcome.cause == c.DTSS_CAUSE_CANCEL:
+        if outcome.cause == c.DTSS_CAUSE_CANCEL and not self.worker.recalling:
             log.warning("dtss: job %d (%s) was cancelled or lost its lease, and has stopped", work.task, work.name)
         return outcome
 
@@ -85,6 +86,9 @@ class Worker:
         self.drained = threading.Event()  # The worker has stopped, and all outcomes are stored.
         self.heard: List[int] = []  # A signal handler appends to this list, because it must not take locks.
         self.aborted = False
+        self.recalling = False  # The stop timeout has passed, so the running jobs must stop.
+        self.recall_s = GRACE_S if runner is ThreadRunner else 2 * GRACE_S  # A child is killed after the first half.
+        self._recalled: Set[int] = set()  # The fencing tokens of the attempts that have been told so.
         self.error: Optional[BaseException] = None
         self._routes = Routes(queue, hub, hub.restrict(queues), tags, threaded=runner is ThreadRunner)
         self._make_runner = runner
@@ -133,7 +137,11 @@ class Worker:
         return self.hub
 
     def stopping(self, work: Work) -> bool:
-        return self.hub.stopping(work)
+        if self.hub.stopping(work):
+            return True
+        if self.recalling:
+            self._recalled.add(work.fence)
+        return self.recalling
 
     def note(self, fence: int, text: str) -> None:
         with self._changed:
@@ -249,6 +257,9 @@ class Worker:
 
     def _finish(self, work: Work, outcome: Outcome, inbox: SimpleQueue[Optional[Work]], close: bool) -> Optional[Work]:
         """Report the outcome. Return the next job if one is at hand, which saves waking another thread."""
+        if work.fence in self._recalled:  # Even if its function has returned a value, it may have returned early.
+            outcome = RELEASED._replace(detail="its worker was shutting down", trace=outcome.trace,
+                                        trace_offset=outcome.trace_offset)
         if work.fence in self._notes:
             outcome = outcome._replace(trace="".join(self._notes.pop(work.fence)) + outcome.trace)
         if outcome.trace and (outcome.succeeded or outcome.trace_offset):

@@ -32,7 +32,6 @@ struct app_handler {
 struct dtss_job {
 	struct dtss_app *app;
 	struct hub_work *work;
-	int is_suspect;         /* 1: it has been lost before, and one more loss would quarantine it */
 	atomic_int interrupted; /* 1: the handler has learned that the app is closing */
 	atomic_int saw_outage;  /* 1: a call of the handler has failed because of an outage */
 	pthread_mutex_t lock;   /* protects the rest */
@@ -96,14 +95,6 @@ struct app_survey {
 	char tags[APP_PREFERRED_MAX][sizeof "dtss:prefers:" + 20];
 };
 
-/* See isolate.c. The hub's lock protects the fields that are not atomic. */
-struct app_isolation {
-	atomic_int admitted;  /* jobs between app_admit() and app_dismiss() */
-	atomic_int is_active; /* a copy of hub.is_serial */
-	uint64_t fence;       /* of the suspect that runs, or 0 */
-	uint64_t until_ns;    /* when the other slots open again */
-};
-
 struct dtss_app {
 	struct hub *hub;
 	struct dtss_wire *wire; /* belongs to the hub */
@@ -113,7 +104,6 @@ struct dtss_app {
 	size_t tag_count;  /* from the options */
 	int events_pipe[2];
 	char hub_message[HUB_MESSAGE_MAX]; /* about the response to a call; protected by the hub's lock */
-	struct app_isolation isolation;
 	pthread_mutex_t offer_lock;
 	pthread_mutex_t lock;   /* protects the rest, and is never held during I/O that can block */
 	pthread_cond_t changed; /* for the closing thread and the sleeping ones */
@@ -181,12 +171,6 @@ void app_waiters_wake(struct dtss_app *app); /* with the lock */
 /* deadlock.c: both return DTSS_E_STATE if the handler's wait cannot succeed. Call them without the lock. */
 int app_check_cycle(const struct dtss_job *job, uint64_t task);
 int app_check_deadlock(struct dtss_app *app, struct app_waiter *waiter);
-
-/* isolate.c */
-uint64_t app_admit(const struct dtss_job *job); /* Returns 0 if the job may run, or else how many ms it must snooze. */
-void app_dismiss(const struct dtss_job *job);   /* after an admitted job has reported its outcome */
-void app_isolation_yield(const struct dtss_job *job);                /* before its handler waits for another job */
-void app_isolation_turn(struct dtss_app *app, struct dtss_time now); /* with the hub's lock */
 
 /* worker.c */
 struct dtss_job *app_current_job(const struct dtss_app *app); /* whose handler the calling thread runs, or NULL */

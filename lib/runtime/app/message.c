@@ -87,10 +87,9 @@ void app_describe_job(const struct hub_task *task, const char *name, char *ret_t
 	else if (task->state == DTSS_TASK_SKIPPED && task->cause == DTSS_CAUSE_LEFT_OUT)
 		(void)snprintf(rest, cap, "was left out by a condition");
 	else if (task->state == DTSS_TASK_QUARANTINED && task->cause == DTSS_CAUSE_LOST_MAX)
-		(void)snprintf(rest, cap,
-			       "was quarantined because its worker was lost %" PRIu32
-			       " time%s; another job may have caused that",
-			       task->lost, task->lost == 1 ? "" : "s");
+		(void)snprintf(rest, cap, "was quarantined because its worker was lost %" PRIu32 " time%s; %s",
+			       task->lost, task->lost == 1 ? "" : "s",
+			       colon[0] != '\0' ? task->detail : "another job may have caused that");
 	else if (task->state == DTSS_TASK_SUCCEEDED)
 		(void)snprintf(rest, cap, "succeeded");
 	else if (task->state == DTSS_TASK_FAILED)

@@ -302,7 +302,6 @@ uint64_t app_calls_turn(void *ctx, struct dtss_time now)
 	uint64_t due_ns;
 
 	hub_abandon(app->hub, now);
-	app_isolation_turn(app, now);
 	pthread_mutex_lock(&app->lock);
 	pending_recheck(app, now);
 	due_ns = app->recheck_ns != 0 ? app->recheck_ns : DTSS_NEVER;

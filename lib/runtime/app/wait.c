@@ -93,8 +93,6 @@ static int wait_for_call(struct dtss_app *app, struct app_call *call, int timeou
 	int rc, was_stuck = 0;
 
 	waiter.job = app_current_job(app);
-	if (waiter.job != NULL)
-		app_isolation_yield(waiter.job);
 	pthread_cond_init(&waiter.wake, &app->hub->clock);
 	pthread_mutex_lock(&app->lock);
 	waiter.next = app->waiters;

@@ -7,7 +7,6 @@
 #include "base/permanent.h"
 #include "codec/cut.h"
 #include "runtime/app/app.h"
-#include "runtime/app/host/host.h"
 
 /* Handlers, and the threads that run them. */
 
@@ -166,7 +165,7 @@ static void app_report_failure(struct dtss_job *job, int status)
 
 	cut_text(detail, sizeof detail, job->message);
 	if (job->interrupted && job->control == DTSS_CONTROL_NONE) {
-		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .detail = HOST_WAS_CLOSING };
+		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .detail = "its app was closing" };
 		if (app_can_snooze(job))
 			job->control = DTSS_CONTROL_SNOOZE;
 	} else if (job->saw_outage && job->control == DTSS_CONTROL_NONE) {
@@ -202,30 +201,15 @@ static void app_call_handler(struct dtss_job *job, const struct app_handler *han
 		app_report(job, NULL, job->result, job->result_len);
 }
 
-static void app_attempt(struct dtss_job *job, const struct app_handler *handler)
+/* The scheduler also numbers the attempts that do not count. If it cannot be asked, its number stands. */
+static void app_renumber(struct dtss_job *job)
 {
-	struct dtss_outcome snooze = { .cause = DTSS_CAUSE_RELEASED,
-				       .detail = "another job was running alone after crashes" };
 	struct hub_entry *entry;
-	uint64_t snooze_ms;
 
-	/* The scheduler also numbers the attempts that do not count. If it cannot be asked, its number stands. */
 	if (job->work->attempt > 1 && hub_describe(job->app->hub, job->work->task, &entry) == 0) {
-		const uint32_t lost = entry->task.lost, lost_max = entry->spec->retry.lost_max;
-
 		job->work->attempt = entry->runs > 0 ? entry->runs : 1;
-		job->is_suspect = lost > 0 && lost + 1 >= (lost_max != 0 ? lost_max : DTSS_LOST_MAX_DEFAULT);
 		hub_entries_free(entry);
 	}
-	snooze_ms = app_admit(job);
-	if (snooze_ms == 0) {
-		app_call_handler(job, handler);
-		app_dismiss(job);
-		return;
-	}
-	if (app_can_snooze(job))
-		(void)dtss_outcome_set_control(&snooze, DTSS_CONTROL_SNOOZE, snooze_ms);
-	app_report(job, &snooze, NULL, 0);
 }
 
 static void app_count_running(struct dtss_app *app, int change)
@@ -248,7 +232,8 @@ static void app_run_job(struct dtss_app *app, struct hub_work *work)
 	pthread_mutex_init(&job.lock, NULL);
 	if (handler != NULL && !app->closing) {
 		app_count_running(app, 1);
-		app_attempt(&job, handler);
+		app_renumber(&job);
+		app_call_handler(&job, handler);
 		app_count_running(app, -1);
 	} else {
 		(void)snprintf(job.message, sizeof job.message, "no handler for task name \"%.200s\"", work->name);

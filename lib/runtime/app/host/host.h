@@ -26,7 +26,6 @@
 #define HOST_SILENCE_MS 60000 /* The clients of a cluster send something every few seconds. */
 #define HOST_HOLDER "app:"    /* distinguishes a host from a dtssd in the list of members */
 #define HOST_WORKER "app"     /* the default name of an application's worker */
-#define HOST_WAS_CLOSING "its app was closing"
 
 #ifdef MSG_NOSIGNAL
 #define HOST_NOSIGNAL MSG_NOSIGNAL

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "codec/control.h"
 #include "runtime/app/host/host.h"
 #include "runtime/impl.h"
 
@@ -137,29 +136,6 @@ static int host_check_token(struct host *host)
 	return 0;
 }
 
-/* Snoozes the worker's attempts, so that they do not count as crashes. They may have stored steps. */
-static void host_return_attempts(struct dtss_sched *sched, const char *worker)
-{
-	struct dtss_task_filter filter = { .states = 1U << DTSS_TASK_LEASED | 1U << DTSS_TASK_RUNNING };
-	struct dtss_report report = { .size = sizeof report, .kind = DTSS_REPORT_ENDED };
-	struct dtss_task_view task;
-
-	report.outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED,
-						.err = CONTROL_DELAYED | CONTROL_STORED,
-						.detail = HOST_WAS_CLOSING };
-	while (dtss_sched_task_next(sched, &filter, &task) == 0) {
-		const struct dtss_attempt_view *live = task.attempt_count > 0 ? &task.attempts[task.attempt_count - 1] :
-										NULL;
-
-		filter.after = task.id.v;
-		if (live == NULL || strcmp(live->worker, worker) != 0)
-			continue;
-		report.task = task.id;
-		report.fence = live->fence;
-		(void)dtss_sched_report(sched, dtss_now(), &report);
-	}
-}
-
 /*
  * This process is the only user of the store, so an earlier worker of its name has exited. A heartbeat of that worker's next
  * incarnation ends its attempts now instead of when their leases expire. If it fails, they still expire.
@@ -176,8 +152,6 @@ static void host_retire_worker(struct host *host, const char *name)
 	if (dtss_sched_worker_get(dtss_node_sched(host->node), last.name, &view) < 0)
 		return;
 	last.incarnation = view.incarnation + 1;
-	if (view.max_tasks == 0) /* It exited during dtss_app_close(). */
-		host_return_attempts(dtss_node_sched(host->node), last.name);
 	(void)dtss_node_request(host->node, dtss_now(), &request);
 }
 

@@ -1,0 +1,175 @@
+# SPDX-License-Identifier: MIT
+"""An outage of the scheduler, a deploy or the crash of another job must not fail a job."""
+import json
+import os
+import signal
+import socket
+import subprocess
+
+import pytest
+
+FAN_IN = """
+    import os, time
+    import dtss
+    q = dtss.open("{address}")
+
+    @q.task
+    def part(n):
+        return n
+
+    @q.task({options})
+    def total(parts):
+        return sum(parts)
+
+    def pause_once(*arguments, unpack=dtss._inputs.unpack):
+        if not os.path.exists("assigned"):
+            open("assigned", "w").close()
+            while not os.path.exists("gone"):
+                time.sleep(0.01)
+        return unpack(*arguments)
+
+    dtss._inputs.unpack = pause_once
+"""
+
+
+@pytest.mark.parametrize("server", [60000], indirect=True)
+@pytest.mark.parametrize("outage, options, worker", [
+    ("freeze", "", "--threads=1"), ("freeze", "timeout=4", "--processes=1"), ("restart", "", "--processes=1")])
+def test_a_fan_in_waits_for_its_inputs(place, server, outage, options, worker):
+    place.write("app.py", FAN_IN.format(address=server.address, options=options))
+    job = int(place.run("print(total.submit([part.submit(1), part.submit(2)]).id)"))
+    program = place.begin("-m", "dtss", "work", "app:q", worker)
+    place.until(lambda: os.path.exists("assigned"))
+    server.send_signal(signal.SIGSTOP if outage == "freeze" else signal.SIGKILL)
+    os.waitid(os.P_PID, server.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+    place.write("gone", "")
+    if worker == "--threads=1":  # This worker waits silently, so the outage must simply last longer than a second.
+        with pytest.raises(subprocess.TimeoutExpired):
+            program.wait(2)
+    else:
+        assert "will run again after an outage: cannot read the result of job" in program.stderr.readline()
+    server.send_signal(signal.SIGCONT)
+    if outage == "restart":
+        server.wait()
+        arguments = [server.address[len("dtss://"):] if word == "127.0.0.1:0" else word for word in server.args]
+        place.running.append(subprocess.Popen(arguments, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
+        assert place.running[-1].stdout.readline()
+    assert place.run(f"print(q.job({job}).result(50))") == "3\n"
+
+
+@pytest.fixture
+def refusing():
+    with socket.socket() as bound:
+        bound.bind(("127.0.0.1", 0))
+        yield "dtss://%s:%d" % bound.getsockname()
+
+
+def test_only_an_outage_of_the_own_store_is_free(memory, refusing):
+    import dtss
+    runs, other = [], dtss.open(refusing)
+
+    @memory.task
+    def job(where):
+        runs.append(where)
+        if where == "other":
+            other.job(1).why()
+        if runs.count(where) == 1:
+            raise dtss.Unavailable(None)
+
+    own, foreign = job.submit("own"), job.submit("other")
+    memory.work(until_idle=True)
+    assert (own.state, foreign.state, sorted(runs)) == ("succeeded", "failed", ["other", "own", "own"])
+
+
+LONG = """
+    import asyncio, os, signal, time
+    import dtss
+    q = dtss.open("{address}")
+
+    def begin():
+        with open("begun", "a") as file:
+            file.write("x")
+        return not os.path.exists("finish")
+
+    @q.task
+    def deaf():
+        while begin() and not time.sleep(600):
+            pass
+        return "done"
+
+    @q.task
+    def polls():
+        if begin():
+            while not dtss.current().stopping:
+                time.sleep(0.01)
+            return "half done"
+        return "done"
+
+    @q.task
+    async def sleeps():
+        await asyncio.sleep(600 if begin() else 0)
+        return "done"
+
+    @q.task
+    def healthy():
+        while not os.path.exists("finish"):
+            time.sleep(0.01)
+
+    @q.task
+    def crash():
+        begin()
+        os.kill(os.getpid(), signal.SIGKILL)
+"""
+
+
+def finish(place):
+    place.write("finish", "")
+    return place.run("q.work(until_idle=True); print(q.job(1).result(0))")
+
+
+def test_deploys_that_end_with_sigkill_do_not_quarantine_a_job(place, on_file):
+    place.write("app.py", LONG.format(address="jobs.db"))
+    place.run("deaf.submit()")
+    for deploy in range(1, 4):
+        worker = place.begin("-m", "dtss", "work", "app:q")
+        place.until(lambda: len(place.read("begun")) == deploy)
+        worker.terminate()
+        place.until(lambda: not any(found["max_tasks"] for found in workers(place)))
+        worker.kill()
+    assert finish(place) == "done\n"
+    assert "its worker was shutting down" in place.dtss("show", "1")
+
+
+def workers(place):
+    listed = json.loads(place.dtss("workers", "--json"))
+    return listed["workers"] if isinstance(listed, dict) else listed
+
+
+@pytest.mark.parametrize("task, how", [("deaf", "--processes=1"), ("polls", "--threads=1"), ("sleeps", "--threads=1"),
+                                       ("deaf", "--threads=1")])
+def test_the_stop_timeout_hands_jobs_back(place, on_file, task, how):
+    place.write("app.py", LONG.format(address="jobs.db"))
+    place.run(f"{task}.submit()")
+    worker = place.begin("-m", "dtss", "work", "app:q", how, "--stop-timeout=0.1")
+    place.until(lambda: place.read("begun"))
+    worker.terminate()
+    assert worker.wait(30) == 0
+    assert finish(place) == "done\n"
+    shown = json.loads(place.dtss("show", "1", "--json"))
+    assert (shown["failed_count"], shown["lost_count"]) == (0, 0)
+
+
+def test_only_the_job_that_crashes_its_threads_is_quarantined(place, on_file):
+    place.write("app.py", LONG.format(address="jobs.db"))
+    place.run("[healthy.submit() for _ in range(3)], crash.submit()")
+    for crashes in range(3):
+        worker = place.begin("-m", "dtss", "work", "app:q", "--threads=4")
+        if crashes == 2:
+            place.until(lambda: "can run alone" in on_file.job(4).why())
+            assert len(place.read("begun")) == 2
+            place.write("finish", "")
+        assert worker.wait(30) == -signal.SIGKILL
+    place.until(lambda: on_file.job(4).state == "quarantined")
+    assert [on_file.job(id).state for id in (1, 2, 3)] == ["succeeded"] * 3
+    with pytest.raises(Exception, match="in 3 attempts .*it was running alone"):
+        on_file.job(4).result()
