@@ -15,7 +15,8 @@
  * A job is a task that a handler runs. It runs at least once, so a handler must be safe to run again after a crash.
  *
  * Errors    A function that fails returns a negative DTSS_E_* code, and dtss_app_error() describes the failure.
- *           Invalid arguments are errors too. The library prints nothing and installs no signal handler.
+ *           Invalid arguments are errors too. The library installs no signal handler, and prints only a failure of its
+ *           store or its worker, to stderr.
  * Threads   Any thread may call any function, but a signal handler may not. A forked child cannot use its parent's app.
  * Memory    Arguments are copied. Data returned through a ret_ parameter belongs to the caller.
  * Options   Pass NULL for the defaults. Otherwise set the size field to the size of the struct; a zero field selects its
@@ -150,7 +151,8 @@ struct dtss_job_info {
 
 enum dtss_app_event_type {
 	DTSS_APP_SUBMITTED = 1, /* The event of dtss_app_submit_async(): the job is stored, unless error is set. */
-	DTSS_APP_FINISHED = 2   /* The event of dtss_app_watch(): the job has succeeded, unless error is set. */
+	DTSS_APP_FINISHED = 2,  /* The event of dtss_app_watch(): the job has succeeded, unless error is set. */
+	DTSS_APP_FAILED = 3     /* Since 0.5. The app cannot run jobs. error is set, and id and user are zero. */
 };
 
 /* The completion of a non-blocking call. */
@@ -190,6 +192,7 @@ DTSS_API int dtss_app_open(struct dtss_app **ret_app, const char *location, cons
 /*
  * Stops starting jobs, waits up to grace_ms for running handlers, and frees the app. Unstarted jobs stay in the queue.
  * If a handler is still running then, this returns DTSS_E_BUSY and frees nothing; you can call it again or exit.
+ * Any other error reports lost work or a failed store or worker, and the app is freed.
  */
 DTSS_API int dtss_app_close(struct dtss_app *app, int grace_ms);
 

@@ -79,7 +79,7 @@ uint64_t hub_turn_resume(struct hub *h, struct dtss_time *now)
 	} else {
 		dtss_node_close(node);
 		ops->hang_up(wire);
-		h->resume.wire = rc < 0 ? wire : NULL;
+		h->resume.wire = rc < 0 && rc != DTSS_E_FAILED && rc != DTSS_E_REPLACED ? wire : NULL;
 		h->resume.again_ns = now->mono_ns + RESUME_AGAIN_MS * NS_PER_MS;
 	}
 	wire->ops = ops;

@@ -26,12 +26,12 @@ static uint64_t linked_again_ms(const struct node_linked *l)
 	return next < most ? next : most;
 }
 
-/* The program's task IDs, keys and attempts mean nothing in another store, so the node fails for good. */
+/* The node fails for good if it meets another store, in which its IDs mean nothing, or if its only scheduler has failed. */
 static void linked_fail(struct dtss_node *n)
 {
 	n->linked->again_ns = DTSS_NEVER;
 	n->state = DTSS_NODE_FAILED;
-	n->error = DTSS_E_REPLACED;
+	n->error = n->linked->error == DTSS_E_FAILED ? DTSS_E_IO : DTSS_E_REPLACED;
 	n->worker->rejected(n, DTSS_E_REPLACED);
 }
 
@@ -97,6 +97,7 @@ static int linked_dial(struct dtss_node *n, struct dtss_time now)
 	if (rc == 0)
 		rc = linked_hello(n);
 	if (rc < 0) {
+		l->replaced |= rc == DTSS_E_FAILED || rc == DTSS_E_REPLACED;
 		l->refused_ns = rc == DTSS_E_NOT_FOUND ? l->dialed_ns : 0;
 		linked_break(n, now, rc);
 		return 0;

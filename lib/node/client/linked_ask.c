@@ -106,7 +106,7 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	/* its keys say who it is */
 	rc = n->linked->client[0] == '\0' ? node_linked_join(n, now) : 0;
 	if (n->linked->replaced)
-		rc = DTSS_E_REPLACED;
+		rc = n->error;
 	if (rc < 0) {
 		linked_unreachable(n, r, rc);
 		return;
@@ -256,7 +256,7 @@ void node_linked_give_up(struct dtss_node *n, struct dtss_time now)
 		return;
 	while (n->linked->replaced && (r = n->asked.head) != NULL) {
 		linked_done(n, r);
-		node_answer(n, r, DTSS_E_REPLACED, 0);
+		node_answer(n, r, n->error, 0);
 	}
 	if (node_linked_denied(n->linked, now, LINKED_DENIED_MS))
 		linked_deny(n);

@@ -117,6 +117,7 @@ struct dtss_app {
 	int started_threads, live_threads;
 	int running;      /* handlers */
 	int worker_error; /* why the worker cannot take jobs */
+	int failure;      /* the error of the last DTSS_APP_FAILED event, while it lasts */
 	struct app_waiter *waiters;
 	uint64_t waits_serial; /* changes whenever a handler begins or ends a wait */
 	int is_stuck;
@@ -164,6 +165,12 @@ void app_call_free(struct app_call *call);
 void app_call_queue(struct app_call *call);                        /* with the lock */
 void app_call_move(struct app_call *call, struct app_calls *list); /* with the lock; list may be NULL */
 uint64_t app_calls_turn(void *app, struct dtss_time now);
+void app_event_add(struct dtss_app *app, struct app_call *call); /* with the lock */
+
+/* failure.c */
+void app_failure_turn(struct dtss_app *app); /* With the hub's lock: announces that the app cannot run jobs. */
+/* Returns an error, with its message, if the app has failed or has an unread event of a rejected submission; or 0. */
+int app_failure_check(struct dtss_app *app);
 
 /* wait.c */
 void app_waiters_wake(struct dtss_app *app); /* with the lock */

@@ -21,7 +21,7 @@ static int events_begin(struct dtss_app *app, struct app_call *call, void *user)
 	pthread_mutex_lock(&app->lock);
 	if (app->closed)
 		rc = app_fail(DTSS_E_CLOSED, "the app is closed");
-	else if (app->unread == DTSS_APP_PENDING_MAX)
+	else if (app->unread >= DTSS_APP_PENDING_MAX)
 		rc = app_fail(DTSS_E_FULL, "%d non-blocking calls are pending; read events with dtss_app_next_event()",
 			      DTSS_APP_PENDING_MAX);
 	else if (app->unstored_bytes + call->spec_bytes > DTSS_APP_PENDING_BYTES)

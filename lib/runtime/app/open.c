@@ -211,6 +211,7 @@ static int app_flush(struct dtss_app *app, uint64_t deadline_ns)
 	const uint64_t until_ns = deadline_ns < least_ns ? least_ns : deadline_ns < most_ns ? deadline_ns : most_ns;
 	const int outcomes = hub_flush(app->hub, app_remaining_ms(until_ns));
 	size_t submissions;
+	int rc;
 
 	pthread_mutex_lock(&app->lock);
 	while (app->unstored > 0 && app_sleep(app, &app->changed, until_ns))
@@ -225,6 +226,8 @@ static int app_flush(struct dtss_app *app, uint64_t deadline_ns)
 				"the scheduler has not confirmed %zu non-blocking submission%s, which may be lost%s",
 				submissions, submissions == 1 ? "" : "s",
 				outcomes > 0 ? "; some finished jobs may also run again" : "");
+	if ((rc = app_failure_check(app)) < 0)
+		return rc;
 	if (outcomes > 0)
 		return app_fail(DTSS_E_UNKNOWN,
 				"the scheduler has not confirmed the outcome of %d job%s, which may run again",

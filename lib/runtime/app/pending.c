@@ -83,6 +83,13 @@ static void pending_unwatch(struct app_call *call)
 	call->watching = 0;
 }
 
+void app_event_add(struct dtss_app *app, struct app_call *call)
+{
+	if (app->events.first == NULL)
+		(void)!write(app->events_pipe[1], "", 1); /* The pipe holds one byte while there are events. */
+	app_call_move(call, &app->events);
+}
+
 /* Returns 1 if nobody wants the call any more. */
 static int pending_deliver(struct dtss_app *app, struct app_call *call)
 {
@@ -99,9 +106,7 @@ static int pending_deliver(struct dtss_app *app, struct app_call *call)
 		pthread_cond_signal(&call->waiter->wake);
 		return 0;
 	}
-	if (app->events.first == NULL)
-		(void)!write(app->events_pipe[1], "", 1); /* The pipe holds one byte while there are events. */
-	app_call_move(call, &app->events);
+	app_event_add(app, call);
 	return 0;
 }
 
@@ -302,6 +307,7 @@ uint64_t app_calls_turn(void *ctx, struct dtss_time now)
 	uint64_t due_ns;
 
 	hub_abandon(app->hub, now);
+	app_failure_turn(app);
 	pthread_mutex_lock(&app->lock);
 	pending_recheck(app, now);
 	due_ns = app->recheck_ns != 0 ? app->recheck_ns : DTSS_NEVER;

@@ -4,6 +4,7 @@
 
 #include <poll.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <sys/socket.h>
 #include "base/units.h"
 #include "runtime/app/error.h"
@@ -48,7 +49,8 @@ struct host {
 	void (*tcp_close)(struct dtss_wire *wire);
 	pid_t pid;
 	pthread_t thread;
-	int control[2]; /* a pipe of ints: the descriptor of a new client, or -1 to stop */
+	int control[2];     /* a pipe of ints: the descriptor of a new client, or -1 to stop */
+	atomic_int failure; /* why its node has failed for good, or 0 */
 	/* The rest belongs to the thread while it runs. */
 	struct dtss_node *node;
 	struct dtss_store *store;
@@ -58,6 +60,7 @@ struct host {
 	uint64_t epoch;     /* in which it leads a cluster; 0: it does not */
 	int listener;       /* -1: it is not a member of a cluster */
 	uint64_t accept_ns; /* It accepts no connection before this time. */
+	uint64_t warn_ns;   /* It logs no full disk before this time. */
 	char token[HOST_TOKEN_MAX + 1];
 	char url[DTSS_MEMBER_URL_MAX + 1];     /* at which the other members reach it */
 	char own_url[DTSS_MEMBER_URL_MAX + 1]; /* at which this process does */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 #include "runtime/app/host/host.h"
@@ -8,6 +9,7 @@
 
 #define LOOP_TRANSPORT_MS 10 /* between two polls of a transport that has no descriptor */
 #define LOOP_LEAVE_MS 2000   /* for a leader to store that it is leaving */
+#define LOOP_WARN_MS 60000   /* between two log lines about a full disk */
 
 enum { LOOP_CONTROL, LOOP_LISTENER, LOOP_STORE, LOOP_TRANSPORT, LOOP_CLIENTS };
 
@@ -67,6 +69,24 @@ static int host_is_deposed(struct host *host)
 	return before != 0 && host->epoch != before;
 }
 
+/* Logs a problem of the store, because no call may be waiting to report it. Returns 1 once the node has failed for good. */
+static int host_has_failed(struct host *host, struct dtss_time now)
+{
+	struct dtss_node_info info = { .size = sizeof info };
+
+	dtss_node_info(host->node, &info);
+	if (info.state == DTSS_NODE_FAILED && host->failure == 0) {
+		(void)fprintf(stderr, "dtss: the scheduler in this process has stopped because its store failed: %s\n",
+			      dtss_strerror(info.error));
+		host->failure = info.error;
+	} else if (info.error == DTSS_E_NOSPC && now.mono_ns >= host->warn_ns) {
+		(void)fprintf(stderr, "dtss: jobs wait until the store can be written again: %s\n",
+			      dtss_strerror(info.error));
+		host->warn_ns = now.mono_ns + LOOP_WARN_MS * NS_PER_MS;
+	}
+	return host->failure != 0;
+}
+
 static void host_sweep(struct host *host, struct dtss_time now, int drop_all)
 {
 	size_t kept = 0;
@@ -104,7 +124,8 @@ static void host_round(struct host *host, uint64_t until_ns)
 		;
 	for (size_t i = 0; i < host->client_count; i++)
 		host_client_write(host, host->clients[i], now);
-	host_sweep(host, now, host_is_deposed(host));
+	/* The application dials again, and so learns of a failure. In a cluster, it continues with another leader. */
+	host_sweep(host, now, (host_has_failed(host, now) && host->listener < 0) || host_is_deposed(host));
 }
 
 void *host_run(void *arg)

@@ -25,6 +25,8 @@ static int pair_dial(struct dtss_wire *wire, struct dtss_time now)
 	(void)now;
 	if (host->pid != getpid())
 		return DTSS_E_FORKED;
+	if (host->failure != 0)
+		return host->failure == DTSS_E_REPLACED ? DTSS_E_REPLACED : DTSS_E_FAILED;
 	if (socketpair(AF_UNIX, PAIR_STREAM, 0, fds) < 0)
 		return DTSS_E_IO;
 	(void)host_socket(fds[1]);
@@ -81,8 +83,8 @@ static void pair_wait(struct dtss_wire *wire, int to_write, uint64_t until_ns, s
 
 static const char *pair_why(struct dtss_wire *wire)
 {
-	(void)wire;
-	return "";
+	return pair_host(wire)->failure != 0 ? "the scheduler in this process has stopped because its store failed" :
+					       "";
 }
 
 /* A forked child has a copy of the host without its thread. */

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include "runtime/app/app.h"
+
+/* Reports the failures for which no call is waiting. */
+
+/* With the hub's lock. A failed node is not final while the hub may still replace it; see resume.c. */
+static int failure_now(const struct hub *hub)
+{
+	struct dtss_node_info info = { .size = sizeof info };
+
+	dtss_node_info(hub->node, &info);
+	if (info.state == DTSS_NODE_FAILED)
+		return hub->resume.wire == NULL ? info.error : 0;
+	return hub->take_error != DTSS_E_NOMEM ? hub->take_error : 0;
+}
+
+void app_failure_turn(struct dtss_app *app)
+{
+	const int error = failure_now(app->hub);
+	struct app_call *call = NULL;
+
+	if (error == app->failure || (error != 0 && (call = app_call_new(app, DTSS_APP_FAILED, 0)) == NULL))
+		return;
+	if (call != NULL) {
+		call->event.error = error;
+		app_describe_error(app, error, 0, "", call->event.message);
+		(void)fprintf(stderr, "dtss: this app cannot run jobs: %s\n", call->event.message);
+	}
+	pthread_mutex_lock(&app->lock);
+	app->failure = error;
+	if (call != NULL) {
+		app->unread++;
+		app_event_add(app, call);
+	}
+	pthread_mutex_unlock(&app->lock);
+}
+
+int app_failure_check(struct dtss_app *app)
+{
+	const struct dtss_app_event *first = NULL;
+	size_t count = 0;
+	int rc;
+
+	pthread_mutex_lock(&app->lock);
+	for (const struct app_call *call = app->events.first; call != NULL; call = call->next)
+		if (call->event.type == DTSS_APP_SUBMITTED && call->event.error < 0 && count++ == 0)
+			first = &call->event;
+	rc = first == NULL ?
+		     app->failure :
+		     app_fail(first->error, "%zu non-blocking submission%s failed, with unread events; the first: %s",
+			      count, count == 1 ? "" : "s", first->message);
+	pthread_mutex_unlock(&app->lock);
+	return count > 0 ? rc : app_refused(app, rc, 0, "");
+}

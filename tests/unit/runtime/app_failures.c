@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: MIT */
+/* An app whose store is full or has failed, and the stack of its handlers. */
+#include <fcntl.h>
+#include <poll.h>
+#include <unistd.h>
+#include "support/app/app_kit.h"
+
+Suite *suite_unit_app_failures(void);
+
+static struct app_store store;
+static struct dtss_store_ops faulty_ops;
+static int (*healthy_poll)(struct dtss_store *store, struct dtss_store_done *ret_done);
+static atomic_int faulty_type, faults, runs;
+
+/* The next operations of one type fail as on a full disk. */
+static int faulty_poll(struct dtss_store *base, struct dtss_store_done *ret_done)
+{
+	const int rc = healthy_poll(base, ret_done);
+
+	if (rc == 1 && (int)ret_done->type == faulty_type && faults > 0) {
+		faults--;
+		ret_done->result = DTSS_E_NOSPC;
+	}
+	return rc;
+}
+
+static void open_store(void)
+{
+	const int fd = open("stderr", O_WRONLY | O_CREAT, 0600);
+
+	ck_assert(dup2(fd, 2) == 2 && close(fd) == 0);
+	faulty_ops = *app_store_init(&store)->ops;
+	healthy_poll = faulty_ops.poll;
+	faulty_ops.poll = faulty_poll;
+	store.base.ops = &faulty_ops;
+	app_reopen(NULL, APP_OPTIONS(.store = &store.base));
+}
+
+static const char *logged(void)
+{
+	static char text[4096];
+	const int fd = open("stderr", O_RDONLY);
+
+	ck_assert(read(fd, text, sizeof text - 1) >= 0 && close(fd) == 0);
+	return text;
+}
+
+static int do_step(struct dtss_job *job, void *ctx)
+{
+	const int rc = dtss_job_recall(job, "step", NULL, NULL);
+
+	if (rc == 0)
+		app_increment(&runs);
+	if (rc < 0 || (rc == 0 && dtss_job_record(job, "step", NULL, 0) < 0))
+		return dtss_job_fail(job, dtss_app_error());
+	return app_echo(job, ctx);
+}
+
+START_TEST(an_outage_neither_fails_a_job_nor_repeats_its_step)
+{
+	open_store();
+	faulty_type = _i == 0 ? DTSS_STORE_LOG_READ : DTSS_STORE_LOG_APPEND;
+	faults = 2;
+	SUCCEEDS(dtss_app_handle(app, "job", do_step, NULL));
+	SUCCEEDS(dtss_app_start(app, 1));
+	app_result_is(app_add("job", "done", NULL), "done");
+	ck_assert_int_eq(faults, 0);
+	ck_assert_int_eq(runs, 1);
+}
+END_TEST
+
+START_TEST(a_failed_disk_is_reported_at_once_and_by_the_close)
+{
+	struct dtss_app_event event;
+
+	open_store();
+	SUCCEEDS(dtss_app_handle(app, "job", app_echo, NULL));
+	SUCCEEDS(dtss_app_start(app, 1));
+	store.error = DTSS_E_IO;
+	RETURNS(dtss_app_submit(app, "job", NULL, 0, NULL, NULL), DTSS_E_IO, "");
+	store.error = 0;
+	ck_assert_int_eq(poll(&(struct pollfd){ dtss_app_fd(app), POLLIN, 0 }, 1, APP_WAIT_MS), 1);
+	RETURNS(dtss_app_next_event(app, &event), 1, "");
+	ck_assert(event.type == DTSS_APP_FAILED && event.error == DTSS_E_IO && event.user == NULL);
+	CONTAINS(event.message, "store failed");
+	CONTAINS(logged(), "this app cannot run jobs");
+	RETURNS(dtss_app_next_event(app, &event), 0, "");
+	RETURNS(dtss_app_close(app, 0), DTSS_E_IO, "store failed");
+	app = NULL;
+}
+END_TEST
+
+START_TEST(the_close_reports_rejected_submissions_that_nobody_has_seen)
+{
+	open_store();
+	store.error = DTSS_E_NOSPC;
+	SUCCEEDS(dtss_app_submit_async(app, "job", NULL, 0, NULL, NULL));
+	RETURNS(dtss_app_close(app, 0), DTSS_E_NOSPC, "1 non-blocking submission failed");
+	app = NULL;
+	CONTAINS(logged(), "no space");
+}
+END_TEST
+
+static int measure_stack(struct dtss_job *job, void *ret_bytes)
+{
+	pthread_attr_t attributes;
+
+	ck_assert_int_eq(pthread_getattr_np(pthread_self(), &attributes), 0);
+	ck_assert_int_eq(pthread_attr_getstacksize(&attributes, ret_bytes), 0);
+	pthread_attr_destroy(&attributes);
+	return app_echo(job, NULL);
+}
+
+/* The default is first set to that of musl. */
+START_TEST(handlers_have_a_large_stack)
+{
+	const size_t wanted = _i == 0 ? 1 << 20 : 16 << 20;
+	pthread_attr_t small;
+	size_t bytes = 0;
+
+	ck_assert(pthread_attr_init(&small) == 0 && pthread_attr_setstacksize(&small, 128 << 10) == 0);
+	ck_assert(pthread_setattr_default_np(&small) == 0 && pthread_attr_destroy(&small) == 0);
+	INVALID(dtss_app_open(&app, NULL, APP_OPTIONS(.stack_bytes = 4096)), "options.stack_bytes is 4096");
+	app_reopen(NULL, APP_OPTIONS(.stack_bytes = _i == 0 ? 0 : wanted));
+	SUCCEEDS(dtss_app_handle(app, "job", measure_stack, &bytes));
+	SUCCEEDS(dtss_app_start(app, 1));
+	app_result_is(app_add("job", "", NULL), "");
+	ck_assert_uint_ge(bytes, wanted);
+}
+END_TEST
+
+Suite *suite_unit_app_failures(void)
+{
+	Suite *suite = suite_create("unit/app_failures");
+	TCase *tcase = app_case(suite);
+
+	tcase_add_loop_test(tcase, an_outage_neither_fails_a_job_nor_repeats_its_step, 0, 2);
+	tcase_add_test(tcase, a_failed_disk_is_reported_at_once_and_by_the_close);
+	tcase_add_test(tcase, the_close_reports_rejected_submissions_that_nobody_has_seen);
+	tcase_add_loop_test(tcase, handlers_have_a_large_stack, 0, 2);
+	return suite;
+}
