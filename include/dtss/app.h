@@ -78,6 +78,8 @@ struct dtss_app_options {
 	const struct dtss_config *scheduler;
 	/* For PostgreSQL: the term of the leader's lease, and so the time until a failover. The default is 5000. */
 	uint64_t lead_ms;
+	/* Since 0.5. The stack size of each worker thread, from 128 KiB to 1 GiB. The default is libc's, but at least 1 MiB. */
+	uint64_t stack_bytes;
 };
 
 /* Options for submitting a job. */
@@ -336,7 +338,8 @@ DTSS_API int dtss_job_snooze(struct dtss_job *job, uint64_t delay_ms);
 
 /*
  * Opens a location like dtss_app_open(), but returns only the connection, for the wire field of struct dtss_node_config.
- * Closing the connection stops the scheduler in this process, if there is one. The options tags and queues do not apply.
+ * Closing the connection stops the scheduler in this process, if there is one. The options tags, queues and stack_bytes
+ * do not apply.
  */
 DTSS_API int dtss_app_connect(struct dtss_wire **ret_wire, const char *location,
 			      const struct dtss_app_options *options);

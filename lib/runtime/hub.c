@@ -13,7 +13,7 @@
 #include "runtime/impl.h"
 
 #define HUB_POKE 1            /* In the wake pipe, this byte asks for a turn, and 0 only for a new timeout. */
-#define HUB_STACK_MIN 1048576 /* The default of musl, 128 KiB, is too little for a scheduler. */
+#define HUB_STACK_MIN 1048576 /* The default of musl, 128 KiB, is too little for a scheduler or a handler. */
 #define HUB_TURNS_MAX 16      /* of one call; the thread does the rest */
 
 /* Somebody else's turn may have left less time than the thread waits for, or another connection. */
@@ -141,23 +141,32 @@ static void *hub_run(void *ctx)
 	return NULL;
 }
 
-int hub_thread_start(pthread_t *ret_thread, void *(*run)(void *ctx), void *ctx)
+int hub_thread_create(pthread_t *ret_thread, size_t stack, void *(*run)(void *ctx), void *ctx)
 {
 	pthread_attr_t attributes;
-	sigset_t all, before;
-	size_t stack;
-	int rc;
+	int error = pthread_attr_init(&attributes);
 
-	if (pthread_attr_init(&attributes) != 0)
-		return DTSS_E_NOMEM;
-	if (pthread_attr_getstacksize(&attributes, &stack) == 0 && stack < HUB_STACK_MIN)
-		(void)pthread_attr_setstacksize(&attributes, HUB_STACK_MIN);
+	if (error != 0)
+		return error;
+	if (stack == 0 && (pthread_attr_getstacksize(&attributes, &stack) != 0 || stack < HUB_STACK_MIN))
+		stack = HUB_STACK_MIN;
+	error = pthread_attr_setstacksize(&attributes, stack);
+	if (error == 0)
+		error = pthread_create(ret_thread, &attributes, run, ctx);
+	pthread_attr_destroy(&attributes);
+	return error;
+}
+
+int hub_thread_start(pthread_t *ret_thread, void *(*run)(void *ctx), void *ctx)
+{
+	sigset_t all, before;
+	int error;
+
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	rc = pthread_create(ret_thread, &attributes, run, ctx);
+	error = hub_thread_create(ret_thread, 0, run, ctx);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	pthread_attr_destroy(&attributes);
-	return rc == 0 ? 0 : DTSS_E_NOMEM;
+	return error == 0 ? 0 : DTSS_E_NOMEM;
 }
 
 /* The lock keeps the thread from running before h->thread is set. */

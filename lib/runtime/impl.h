@@ -155,6 +155,8 @@ void hub_waiters_drop(struct hub *hub);
 struct timespec hub_until(int ms);
 int hub_pipe(int fds[2]); /* DTSS_E_IO */
 void hub_unpipe(int fds[2]);
+/* Like pthread_create(), with this stack size. For 0, the size is libc's default, but at least 1 MiB. */
+int hub_thread_create(pthread_t *ret_thread, size_t stack, void *(*run)(void *ctx), void *ctx);
 /* Starts a thread that blocks all signals, which are for the program's own threads. DTSS_E_NOMEM. */
 int hub_thread_start(pthread_t *ret_thread, void *(*run)(void *ctx), void *ctx);
 /* From now on, each turn calls this function with the lock. It may begin requests, and returns when it needs the next turn. */

@@ -103,6 +103,7 @@ struct dtss_app {
 	const char **tags; /* from the options, then DTSS_TAG_TAKES_PAYLOADS */
 	size_t tag_count;  /* from the options */
 	int events_pipe[2];
+	size_t stack_bytes;                /* of a worker thread; 0: the default */
 	char hub_message[HUB_MESSAGE_MAX]; /* about the response to a call; protected by the hub's lock */
 	pthread_mutex_t offer_lock;
 	pthread_mutex_t lock;   /* protects the rest, and is never held during I/O that can block */

@@ -9,6 +9,8 @@
 /* The life of an app. */
 
 #define APP_FLUSH_MS 5000 /* Closing waits at least this long for the last outcomes to be stored. */
+#define APP_STACK_MIN 131072
+#define APP_STACK_MAX 1073741824
 
 int app_enter(struct dtss_app *app)
 {
@@ -134,8 +136,13 @@ static int app_prepare(struct dtss_app *app, const struct dtss_app_options *opti
 	if (rc == 0)
 		rc = app_check_names(options->queues, options->queue_count, DTSS_WORKER_QUEUES_MAX, DTSS_NAME_LEN_MAX,
 				     "queue");
+	if (rc == 0 && options->stack_bytes != 0 &&
+	    (options->stack_bytes < APP_STACK_MIN || options->stack_bytes > APP_STACK_MAX))
+		rc = app_fail(DTSS_E_INVALID, "options.stack_bytes is %" PRIu64 "; expected %d to %d",
+			      options->stack_bytes, APP_STACK_MIN, APP_STACK_MAX);
 	if (rc < 0)
 		return rc;
+	app->stack_bytes = (size_t)options->stack_bytes;
 	app->pid = getpid();
 	app->tag_count = options->tag_count;
 	app->tags = app_copy_tags(options->tags, options->tag_count);

@@ -307,7 +307,7 @@ static int app_start_threads(struct dtss_app *app, int count)
 	rc = app_refused(app, app_offer(app), 0, "");
 	pthread_mutex_lock(&app->lock);
 	while (rc == 0 && !app->closing && app->started_threads < count &&
-	       (error = pthread_create(&app->threads[app->started_threads], NULL, app_work, app)) == 0)
+	       (error = hub_thread_create(&app->threads[app->started_threads], app->stack_bytes, app_work, app)) == 0)
 		app->live_threads = ++app->started_threads;
 	app->thread_count = app->started_threads;
 	if (rc == 0 && app->closing)
