@@ -123,7 +123,7 @@ def restarts_on_a_shared_file_charge_nothing():
         member = Member("jobs.db", **SHARED).opened(1)
         eventually(lambda: member.noted("held"))
         member.call("close 0", "DTSS_E_BUSY")
-        member.call("list")  # The response shows that the scheduler has heard of the stop.
+        member.call("list", "1")  # The response shows that the scheduler has heard of the stop.
         member.process.kill()
         member.ended(KILLED)
     observer.call("release")

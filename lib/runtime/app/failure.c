@@ -4,14 +4,17 @@
 
 /* Reports the failures for which no call is waiting. */
 
-/* With the hub's lock. A failed node is not final while the hub may still replace it; see resume.c. */
+/*
+ * With the hub's lock. A failed node is not final while the hub may still replace it; see resume.c. An app without a worker
+ * reports only a failure of its own store here, because its calls report the rest.
+ */
 static int failure_now(const struct hub *hub)
 {
 	struct dtss_node_info info = { .size = sizeof info };
 
 	dtss_node_info(hub->node, &info);
 	if (info.state == DTSS_NODE_FAILED)
-		return hub->resume.wire == NULL ? info.error : 0;
+		return hub->resume.wire == NULL && (hub->works || info.error == DTSS_E_IO) ? info.error : 0;
 	return hub->take_error != DTSS_E_NOMEM ? hub->take_error : 0;
 }
 
