@@ -144,6 +144,17 @@ static void fault_close(struct sim *s, uint32_t scheduler, uint64_t down_ns)
 	scheduler_close(s, scheduler, down_ns);
 }
 
+/* A deploy stops one worker, or all that are busy. */
+static void fault_drain(struct sim *s)
+{
+	const int is_all = sim_choose(s, 2) == 1;
+
+	worker_drain(s, fault_worker(s));
+	for (uint32_t i = 0; is_all && i < s->worker_count; i++)
+		if (proc_next_ns(&s->workers[i]) != DTSS_NEVER)
+			worker_drain(s, i);
+}
+
 static void fault_worker_down(struct sim *s)
 {
 	uint32_t worker = fault_worker(s);
@@ -240,7 +251,7 @@ static void fault_do(struct sim *s, uint32_t class)
 		fault_strike(s, fault_close, FAULT_DOWN_MS);
 		break;
 	case DTSS_SIM_FAULT_DRAIN:
-		worker_drain(s, fault_worker(s));
+		fault_drain(s);
 		break;
 	case DTSS_SIM_FAULT_WORKER_DOWN:
 		fault_worker_down(s);

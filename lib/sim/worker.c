@@ -346,7 +346,8 @@ static void worker_act(struct sim *s, uint32_t index)
 	if (w->drains && dtss_agent_idle(w->agent))
 		worker_drained(s, index);
 	else if (w->drains && w->sent_true == s->true_ns && s->faults_on &&
-		 s->faults.rate[DTSS_SIM_FAULT_WORKER_DOWN] && sim_choose(s, 2))
+		 (s->faults.rate[DTSS_SIM_FAULT_WORKER_DOWN] || s->faults.rate[DTSS_SIM_FAULT_WORKER_CRASH]) &&
+		 sim_choose(s, 2))
 		worker_crash(s, index, 1 + sim_choose(s, WORKER_DOWN_MS) * SIM_MS); /* A deploy does not wait for it. */
 }
 
