@@ -90,6 +90,7 @@ struct cli {
 	int all;
 	int mine;
 	int force;
+	int previous;
 	int yes; /* it is meant */
 	int from_stderr;
 	int new_tasks; /* of logs */

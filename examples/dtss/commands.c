@@ -77,10 +77,10 @@ const struct command commands[] = {
 	  0, INT_MAX, .run = command_logs, .flags = COMMAND_SELECTS | COMMAND_LAST_RUN },
 	{ "result", "ID", "Print the result of a task: the data that it wrote to the file $DTSS_RESULT.", 1, 1,
 	  .run = command_result },
-	{ "artifacts", "ID|RUN",
+	{ "artifacts", "[ID|RUN]",
 	  "List or download the files that a task or a workflow run has produced.\n"
 	  "Each task of a run and each index of an array has its own subdirectory. A schedule's name selects its latest run.",
-	  1, 1, .run = command_artifacts, .flags = COMMAND_LAST_RUN },
+	  0, 1, .run = command_artifacts, .flags = COMMAND_LAST_RUN },
 	{ "step", "NAME -- CMD [ARGUMENT]...",
 	  "Mark a step in a task's script, so that a retry does not repeat it.\n"
 	  "Run CMD, or skip it if it succeeded in an earlier attempt of the same task.",

@@ -247,6 +247,8 @@ static const struct option_def options[] = {
 	{ "force", NULL, "let artifacts replace local files that differ", FLAG(force), .commands = "run artifacts" },
 	{ "attempt", "NUMBER", "use the files of this attempt (default: the latest)",
 	  COUNT(attempt, DTSS_TASKS_MAX_DEFAULT), .commands = "artifacts" },
+	{ "previous", NULL, "inside a task, use the files of its last earlier attempt that has any", FLAG(previous),
+	  .commands = "artifacts" },
 	{ "json", NULL, "print the files of each task as one line of JSON", FLAG(json), .commands = "artifacts" },
 	{ "older-than", "DURATION", "remove unused uploads that were sent more than DURATION ago (default: 1d)",
 	  TEXT(older_than), .commands = "store.gc" },

@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: MIT
 """Which files a transfer may contain, and what it preserves."""
+import json
+import os
+import pathlib
+
 import pytest
 
 from installation import manifest
@@ -48,3 +52,46 @@ def test_a_name_that_no_worker_can_create_is_refused(api, storage):
     replace_manifest(storage, "upload-", manifest("f 0 " + "a" * 300))
     assert "at most 255 bytes" in api.failure("true", uploads=upload)
     api.gc()
+
+
+def tree(path):
+    """Map the files below path to their contents, and the links to their targets."""
+    return {str(file.relative_to(path)): "-> " + os.readlink(file) if file.is_symlink() else file.read_text()
+            for parent, directories, files in os.walk(path) for file in map(pathlib.Path(parent).joinpath,
+                                                                            directories + files)
+            if file.is_symlink() or file.is_file()}
+
+
+def test_the_target_of_a_linked_artifact_is_stored(api, site):
+    task = api.run("""mkdir -p ck/old out; printf 9 >ck/9.pt; printf 8 >ck/old/8.pt; printf x >x; printf k >out/kept
+        ln -s ck/9.pt best.pt; ln -s best.pt chain.pt; ln -s $PWD/x via; ln -s via far.pt
+        ln -s 8.pt ck/old/near; ln -s ../9.pt ck/old/up; ln -s .. out/parent; ln -s ../ck/old out/dir
+        ln -s ./kept out/same""", artifacts=["*.pt", "out"])
+    api.dtss("artifacts", task, "--to", "to")
+    assert tree(site.path / "to") == {
+        "best.pt": "9", "chain.pt": "-> best.pt", "far.pt": "x", "out/kept": "k", "out/same": "-> ./kept",
+        "out/parent": "-> ..", "out/dir/8.pt": "8", "out/dir/near": "-> 8.pt", "out/dir/up": "9"}
+
+
+def test_any_other_link_fails_the_task(api, site):
+    for target, reason in (site.path, "outside"), ("..", "outside"), ("none", "No such file"), ("link", "Too many"):
+        assert reason in api.failure(f"ln -s {target} link", artifacts=["link"])
+    task = api.run("printf 1 >data; ln -s / link", "failed", artifacts=["*"])
+    assert api.artifact(task) == b"1"
+
+
+def test_wildcards_do_not_follow_links_out_of_the_tree(api, site):
+    for name in "outside/secret", "p/d/file":
+        (site.path / name).parent.mkdir(parents=True)
+        (site.path / name).write_text("data")
+    for link, target in ("abs", site.path / "outside"), ("d/rel", "../../outside/secret"), ("in", site.path / "p/d"):
+        (site.path / "p" / link).symlink_to(target)
+
+    def sent(*patterns):
+        (site.path / "p/.w.yaml").write_text(json.dumps({"uploads": patterns, "tasks": {"t": "find * -type f"}}))
+        api.dtss("submit", "--wait", "-f", "p/.w.yaml")
+        return sorted(api.dtss("logs", max(task["id"] for task in api.get("/tasks")["tasks"])).split())
+
+    assert sent("*", "[a]bs", "*/rel", "**/rel", "d/*") == ["d/file", "in/file"]
+    assert sent("*/*") == ["d/file", "in/file"]
+    assert sent("abs/*", "d/rel") == ["abs/secret", "d/rel"]

@@ -83,12 +83,20 @@ def test_errors_do_not_show_the_location_of_the_storage(site, api, storage):
 
 
 def test_a_task_continues_from_the_state_that_it_saved_when_its_agent_stopped(site, api):
-    task = api.submit("trap 'printf saved >data; exit 1' TERM; echo up; sleep 600 & wait", artifacts=["data"])
+    task = api.submit(f"""[ $DTSS_ATTEMPT != 2 ] || exit 1
+        {os.environ["DTSS_BUILD"]}/dtss artifacts --previous --to .
+        [ ! -e data ] || exec cat data
+        trap 'printf saved >data; exit 1' TERM; echo up; sleep 600 & wait""",
+                      artifacts=["data"], retry={"attempts_max": 2, "backoff_ms_min": 1})
     until(lambda: api.output(task), "the task runs")
     api.agent.terminate()
     api.agent.wait()
     assert api.get(f"/tasks/{task}")["attempts"][0]["cause"] == "released"
     assert api.artifact(task, attempt=1) == b"saved"
+    site.agent([api.member])
+    assert len(api.wait(task)["attempts"]) == 3 and api.output(task) == "saved"
+    assert "only inside a task" in api.dtss("artifacts", "--previous", status=2)
+    assert "cannot be combined" in api.dtss("artifacts", "--previous", task, status=2)
 
 
 def test_the_cache_leaves_most_of_a_small_disk_free(site, storage):

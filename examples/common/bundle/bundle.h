@@ -53,7 +53,8 @@ void courier_fini(struct courier *c);
 int courier_get(struct courier *c, const char *path, char **ret_body, size_t *ret_len);
 
 enum bundle_flag {
-	BUNDLE_FOLLOW = 1,  /* Follow the links that a pattern leads through, as for uploads. */
+	BUNDLE_FOLLOW =
+		1, /* Follow the links that a pattern leads through, as for uploads. Otherwise no link may dangle. */
 	BUNDLE_PARTIAL = 2, /* Leave out what is missing or unreadable, as for a failed attempt. */
 	BUNDLE_FORCE = 4    /* Replace different files. */
 };

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "common/bundle/courier.h"
 #include "common/bundle/libarchive.h"
+#include "common/bundle/resolve.h"
 
 #define DEEP_WILDCARDS_MAX 3 /* Each "**" multiplies the work by the depth of the tree. */
 
@@ -20,8 +21,12 @@ struct walk {
 	unsigned flags;
 	size_t matches;
 	char path[PATH_LEN_MAX]; /* starts with "." */
-	const char *roots[2];    /* the task's directory as the task sees it, and without links; or NULL */
+	struct tree_roots roots; /* the directory as a task sees it, and without links */
+	const char *alias;       /* the name under which path is added, or NULL */
 };
+
+/* Which links a pattern may lead through. Only a path that the user has spelled out may leave the tree. */
+enum follow { FOLLOW_NONE, FOLLOW_INSIDE, FOLLOW_ANY };
 
 static const char *shown(const char *path)
 {
@@ -77,30 +82,28 @@ static const char *keep(struct tree_scan *s, const char *text)
 /* The task's directory is deleted, so an absolute link into it would dangle. */
 static const char *keep_target(struct walk *w, const char *path, const char *target)
 {
+	const char *below = w->flags & BUNDLE_FOLLOW ? NULL : resolve_below(&w->roots, target);
 	char relative[2 * PATH_LEN_MAX], *end = relative;
 
-	for (size_t i = 0; i < 2 && w->roots[i]; i++) {
-		const size_t len = strlen(w->roots[i]);
-
-		if (strncmp(target, w->roots[i], len) != 0 || (target[len] && target[len] != '/'))
-			continue;
-		for (; (path = strchr(path, '/')); path++)
-			end = stpcpy(end, "../");
-		target += len + strspn(target + len, "/");
-		snprintf(end, PATH_LEN_MAX, "%s", target[0] ? target : ".");
-		return keep(w->scan, relative);
-	}
-	return keep(w->scan, target);
+	if (!below)
+		return keep(w->scan, target);
+	for (; (path = strchr(path, '/')); path++)
+		end = stpcpy(end, "../");
+	snprintf(end, PATH_LEN_MAX, "%s", below[0] ? below : ".");
+	return keep(w->scan, relative);
 }
 
 static int add_entry(struct walk *w, const char *path, const struct stat *st, const char *target)
 {
 	struct manifest_record r = { .type = target ? RECORD_LINK : RECORD_DIRECTORY };
 	struct tree_scan *s = w->scan;
+	char name[BUNDLE_PATH_LEN_MAX + 1];
+	const char *source;
 
 	if (strcmp(path, ".") == 0)
 		return 0;
-	if (strlen(shown(path)) > BUNDLE_PATH_LEN_MAX)
+	if (snprintf(name, sizeof name, "%s%s", w->alias ? w->alias : "",
+		     w->alias ? path + strlen(w->path) : shown(path)) > BUNDLE_PATH_LEN_MAX)
 		return unreadable(w, path, 0, "the path is longer than 1024 bytes");
 	if (S_ISREG(st->st_mode)) {
 		if (faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) != 0)
@@ -110,11 +113,13 @@ static int add_entry(struct walk *w, const char *path, const struct stat *st, co
 	} else if (!target && !S_ISDIR(st->st_mode)) {
 		return unreadable(w, path, 0, "it is not a regular file, directory or link");
 	}
-	r.name = keep(s, shown(path));
-	r.target = target ? keep_target(w, shown(path), target) : NULL;
-	if (!r.name || (target && !r.target) || grow_array(&s->entries, &s->cap, s->count + 1, sizeof *s->entries) != 0)
+	r.name = keep(s, name);
+	r.target = target ? keep_target(w, name, target) : NULL;
+	source = w->alias ? keep(s, path) : r.name;
+	if (!r.name || !source || (target && !r.target) ||
+	    grow_array(&s->entries, &s->cap, s->count + 1, sizeof *s->entries) != 0)
 		return problem_set(&w->courier->problem, DTSS_E_NOMEM, "out of memory");
-	s->entries[s->count++] = (struct scanned){ r, st->st_dev, st->st_ino, st->st_mtim };
+	s->entries[s->count++] = (struct scanned){ r, source, 0, st->st_dev, st->st_ino, st->st_mtim };
 	return s->count > BUNDLE_ENTRIES_MAX * 3 / 2 ? deduplicate(w) : courier_tick(w->courier);
 }
 
@@ -161,32 +166,33 @@ static int add_tree(struct walk *w)
 	return rc;
 }
 
-static int match(struct walk *w, const char *pattern);
+static int match(struct walk *w, const char *pattern, enum follow follow);
 
 /* Continues at w->path. rest is "" at the end of the pattern, and otherwise starts with a slash. */
-static int visit(struct walk *w, const char *rest, int may_follow)
+static int visit(struct walk *w, const char *rest, enum follow follow)
 {
-	char target[PATH_LEN_MAX] = "";
+	char target[PATH_LEN_MAX] = "", real[PATH_LEN_MAX];
 	struct stat st;
 	int rc;
 
 	if (lstat(w->path, &st) != 0 || (S_ISLNK(st.st_mode) && readlink(w->path, target, sizeof target - 1) < 0))
 		return errno == ENOENT ? 0 : unreadable(w, w->path, errno, NULL);
-	if (target[0] && may_follow && (rest[0] || target[0] == '/' || strstr(target, "..")))
+	if (target[0] && follow != FOLLOW_NONE && (rest[0] || target[0] == '/' || strstr(target, "..")) &&
+	    (follow == FOLLOW_ANY || resolve_path(&w->roots, w->path, real) == 0))
 		(void)stat(w->path, &st); /* A dangling link stays a link. */
 	if (rest[0] && !S_ISDIR(st.st_mode))
 		return 0;
 	if (rest[strspn(rest, "/")]) {
 		const size_t before = w->matches;
 
-		rc = match(w, rest + strspn(rest, "/"));
+		rc = match(w, rest + strspn(rest, "/"), follow);
 		return rc == 0 && target[0] && w->matches > before ? add_entry(w, w->path, &st, NULL) : rc;
 	}
 	w->matches++;
 	return S_ISDIR(st.st_mode) ? add_tree(w) : add_entry(w, w->path, &st, S_ISLNK(st.st_mode) ? target : NULL);
 }
 
-static int visit_child(struct walk *w, const char *name, const char *rest, int may_follow)
+static int visit_child(struct walk *w, const char *name, const char *rest, enum follow follow)
 {
 	const size_t len = strlen(w->path);
 	int rc;
@@ -194,16 +200,17 @@ static int visit_child(struct walk *w, const char *name, const char *rest, int m
 	if (len > BUNDLE_PATH_LEN_MAX)
 		return unreadable(w, w->path, 0, "the path is longer than 1024 bytes");
 	snprintf(w->path + len, sizeof w->path - len, "/%s", name);
-	rc = visit(w, rest, may_follow);
+	rc = visit(w, rest, follow);
 	w->path[len] = '\0';
 	return rc != 0 ? rc : courier_tick(w->courier);
 }
 
 /* Matches a pattern below the directory w->path. A slash precedes the pattern in memory. */
-static int match(struct walk *w, const char *pattern)
+static int match(struct walk *w, const char *pattern, enum follow follow)
 {
 	const char *rest = pattern + strcspn(pattern, "/");
-	const int may_follow = (w->flags & BUNDLE_FOLLOW) != 0, is_deep = strncmp(pattern, "**/", 3) == 0;
+	const enum follow wild = w->flags & BUNDLE_FOLLOW ? FOLLOW_INSIDE : FOLLOW_NONE;
+	const int is_deep = strncmp(pattern, "**/", 3) == 0;
 	const size_t before = w->matches;
 	char part[BUNDLE_PATH_LEN_MAX + 1];
 	struct dirent *child;
@@ -211,8 +218,9 @@ static int match(struct walk *w, const char *pattern)
 	int rc;
 
 	snprintf(part, sizeof part, "%.*s", (int)(rest - pattern), pattern);
+	follow = follow == FOLLOW_ANY && !strpbrk(part, "*?") ? FOLLOW_ANY : wild;
 	/* The name of an existing file stands for itself, even if it has brackets. */
-	rc = is_deep || strcmp(part, ".") == 0 ? visit(w, rest, may_follow) : visit_child(w, part, rest, may_follow);
+	rc = is_deep || strcmp(part, ".") == 0 ? visit(w, rest, follow) : visit_child(w, part, rest, follow);
 	if (rc != 0 || !strpbrk(part, w->matches > before ? "*?" : "*?[\\"))
 		return rc;
 	dir = opendir(w->path);
@@ -221,7 +229,7 @@ static int match(struct walk *w, const char *pattern)
 	while (rc == 0 && (child = readdir(dir)))
 		if (strcmp(child->d_name, ".") != 0 && strcmp(child->d_name, "..") != 0 &&
 		    fnmatch(part, child->d_name, FNM_PERIOD) == 0)
-			rc = visit_child(w, child->d_name, is_deep ? pattern - 1 : rest, may_follow && !is_deep);
+			rc = visit_child(w, child->d_name, is_deep ? pattern - 1 : rest, is_deep ? FOLLOW_NONE : wild);
 	closedir(dir);
 	return rc;
 }
@@ -244,22 +252,86 @@ static int scan_pattern(struct walk *w, const char *pattern)
 					   DEEP_WILDCARDS_MAX);
 	slashed[len - 1] = '\0';
 	w->matches = 0;
-	rc = match(w, slashed + 1);
+	rc = match(w, slashed + 1, w->flags & BUNDLE_FOLLOW ? FOLLOW_ANY : FOLLOW_NONE);
 	if (rc == 0 && w->matches == 0 && !(w->flags & BUNDLE_PARTIAL))
 		return problem_set(&w->courier->problem, DTSS_E_INVALID, "no file matches \"%s\"", pattern);
+	return rc;
+}
+
+/* Returns 1 if the link still leads to real after a download: its target is a parent directory of it, or another entry. */
+static int is_intact(const struct walk *w, const struct scanned *link, const char *real, size_t sorted)
+{
+	char path[2 * PATH_LEN_MAX], found[PATH_LEN_MAX];
+	const char *target = link->record.target;
+	const struct scanned *entry;
+	size_t len = (size_t)(basename(link->record.name) - link->record.name);
+
+	for (size_t dots; (dots = strspn(target, ".")) > 0 && dots == strcspn(target, "/");
+	     target += dots + strspn(target + dots, "/")) {
+		if (dots > 2)
+			break;
+		if (dots == 2 && len == 0)
+			return 0;
+		for (len -= dots == 2; len > 0 && link->record.name[len - 1] != '/';)
+			len--;
+	}
+	len = (size_t)snprintf(path, sizeof path, "%.*s%s", (int)len, link->record.name, target);
+	while (len > 0 && path[len - 1] == '/')
+		path[--len] = '\0';
+	entry = bsearch(&(struct scanned){ .record.name = path }, w->scan->entries, sorted, sizeof *entry, compare);
+	return (entry || !target[0]) && resolve_path(&w->roots, entry ? entry->source : path, found) == 0 &&
+	       strcmp(found, real) == 0;
+}
+
+static int settle_link(struct walk *w, struct scanned link, size_t sorted)
+{
+	const int err = resolve_path(&w->roots, link.source, w->path);
+	char why[PROBLEM_SENTENCE_MAX];
+
+	if (err) {
+		snprintf(why, sizeof why, "it links to \"%.100s\": %s", link.record.target,
+			 err == EXDEV ? "the target is outside the task's directory; copy it instead" : strerror(err));
+		return unreadable(w, link.record.name, err, why);
+	}
+	w->alias = link.record.name;
+	return is_intact(w, &link, w->path, sorted) ? 0 : visit(w, "", FOLLOW_NONE);
+}
+
+/*
+ * The task's directory is deleted, so a link whose target is not an artifact is replaced by a copy of that target. The copy has
+ * the link's name, and therefore matches the task's patterns. A copied directory may bring further links.
+ */
+static int settle_links(struct walk *w)
+{
+	struct tree_scan *s = w->scan;
+	int rc = 0;
+
+	for (int has_links = 1; rc == 0 && has_links;) {
+		const size_t sorted = s->count;
+
+		has_links = 0;
+		for (size_t i = 0; rc == 0 && i < sorted; i++) {
+			if (s->entries[i].record.type != RECORD_LINK || s->entries[i].is_checked)
+				continue;
+			has_links = s->entries[i].is_checked = 1;
+			rc = settle_link(w, s->entries[i], sorted);
+		}
+		rc = rc != 0 || !has_links ? rc : deduplicate(w);
+	}
 	return rc;
 }
 
 int tree_scan(struct tree_scan *scan, struct courier *c, const struct bundle_source *source)
 {
 	char cwd[PATH_LEN_MAX];
-	struct walk w = { scan, c, source->flags, 0, ".", { source->task_dir, getcwd(cwd, sizeof cwd) } };
+	struct walk w = { scan, c, source->flags, 0, ".", { { source->task_dir, getcwd(cwd, sizeof cwd) } }, NULL };
 	int rc = 0;
 
 	*scan = (struct tree_scan){ 0 };
 	for (size_t i = 0; rc == 0 && i < source->count; i++)
 		rc = scan_pattern(&w, source->patterns[i]);
-	return rc != 0 ? rc : deduplicate(&w);
+	rc = rc != 0 ? rc : deduplicate(&w);
+	return rc != 0 || source->flags & BUNDLE_FOLLOW ? rc : settle_links(&w);
 }
 
 void tree_scan_fini(struct tree_scan *scan)

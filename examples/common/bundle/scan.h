@@ -8,7 +8,9 @@
 
 struct scanned {
 	struct manifest_record record;
-	dev_t device; /* These three show whether the file changes before it has been read. */
+	const char *source; /* the path to read, which differs from the name if a link is replaced by its target */
+	int is_checked;     /* 1: settle_links() has seen it. */
+	dev_t device;       /* These three show whether the file changes before it has been read. */
 	ino_t inode;
 	struct timespec modified;
 };

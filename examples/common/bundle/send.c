@@ -91,7 +91,7 @@ static int send_file(struct sending *s, const struct scanned *file)
 
 	if (rc != 0 || file->record.size == 0)
 		return rc;
-	fd = open(file->record.name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	fd = open(file->source, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0)
 		return cannot_read(s, file, errno);
 	rc = read_file(s, file, fd);

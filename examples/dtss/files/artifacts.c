@@ -242,6 +242,37 @@ static int collect_task(struct collection *c, const char *operand)
 	return rc;
 }
 
+/* The courier makes the first requests, because it also waits for the file storage. */
+static int collect_previous(struct collection *c, uint64_t id, uint64_t attempt)
+{
+	struct call call = { 0 };
+	size_t count = 0;
+	char path[96];
+
+	transfer_outlast_outages(&c->transfer);
+	while (count == 0 && --attempt > 0) {
+		struct manifest m;
+
+		snprintf(path, sizeof path, "/tasks/%llu/files?attempt=%llu", (unsigned long long)id,
+			 (unsigned long long)attempt);
+		if (bundle_manifest(&c->transfer.courier, path, &m) != 0) {
+			say("task %llu: %s", (unsigned long long)id, c->transfer.courier.problem.sentence);
+			return -1;
+		}
+		count = m.entry_count;
+		manifest_fini(&m);
+	}
+	c->cli->attempt = attempt;
+	if (count == 0) {
+		say("no earlier attempt of task %llu has artifacts", (unsigned long long)id);
+	} else if (call_persist_task(c->cli, &call, (json_int_t)id) == 0) {
+		c->patterns = json_object_get(call.json, "artifacts");
+		collect_one(c, (long long)id, "");
+	}
+	call_fini(&call);
+	return count > 0 && c->files == 0 ? -1 : 0;
+}
+
 /* ---- the commands ---- */
 
 static int finish(struct collection *c)
@@ -255,19 +286,30 @@ static int finish(struct collection *c)
 int command_artifacts(struct cli *cli)
 {
 	struct collection c = { .cli = cli };
-	const char *operand = cli->operands[0];
+	const char *operand = cli->operand_count > 0 ? cli->operands[0] : NULL;
+	const char *own_task = getenv("DTSS_TASK"), *own_attempt = getenv("DTSS_ATTEMPT");
+	uint64_t id = 0, attempt = 0;
 	int is_run;
 
+	if (!cli->previous && !operand)
+		return options_refuse(cli->program, "missing argument: expected ID|RUN");
+	if (cli->previous && (operand || cli->attempt))
+		return options_refuse(cli->program, "--previous cannot be combined with an ID or --attempt");
+	if (cli->previous && (!own_task || option_number(own_task, 1, DTSS_TASK_ID_MAX, &id) != 0 || !own_attempt ||
+			      option_number(own_attempt, 1, UINT32_MAX, &attempt) != 0))
+		return options_refuse(cli->program,
+				      "--previous works only inside a task; use dtss artifacts ID --attempt NUMBER");
 	if (cli->to && !cli->to[0])
 		return options_refuse(cli->program, "--to: expected the name of a directory");
 	if (cli->force && !cli->to)
 		return options_refuse(cli->program, "--force applies only to a download; add --to DIR");
 	transfer_init(&c.transfer, cli);
 	c.names = json_object();
-	is_run = group_is_operand(cli, operand);
-	if (is_run < 0 || (is_run ? collect_run : collect_task)(&c, operand) != 0)
+	is_run = operand ? group_is_operand(cli, operand) : 0;
+	if (is_run < 0 ||
+	    (operand ? (is_run ? collect_run : collect_task)(&c, operand) : collect_previous(&c, id, attempt)) != 0)
 		c.failed = 1;
-	if (!c.failed && c.files == 0) {
+	if (operand && !c.failed && c.files == 0) {
 		say("%s %s has no artifacts", is_run ? "run" : "task", operand);
 		c.failed = cli->to != NULL;
 	}

@@ -3,6 +3,7 @@
 
 #include <signal.h>
 #include <string.h>
+#include "common/away.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
@@ -74,6 +75,18 @@ static int show_progress(void *ctx, uint64_t done_bytes, uint64_t total_bytes)
 void transfer_init(struct transfer *t, const struct cli *cli)
 {
 	*t = (struct transfer){ .courier = { t, prepare, recover, show_progress, .retry_ms = ASK_MS_MAX }, .cli = cli };
+}
+
+static int repeats(void *ctx, uint64_t failing_ms)
+{
+	const long status = ((const struct transfer *)ctx)->courier.status;
+
+	return (status < 400 || status >= 500 || away_of(status) != AWAY_NOT) && failing_ms < DTSS_OUTAGE_MS_MAX;
+}
+
+void transfer_outlast_outages(struct transfer *t)
+{
+	t->courier.repeats = repeats;
 }
 
 int transfer_check(const struct cli *cli)
