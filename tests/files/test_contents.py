@@ -95,3 +95,27 @@ def test_wildcards_do_not_follow_links_out_of_the_tree(api, site):
     assert sent("*", "[a]bs", "*/rel", "**/rel", "d/*") == ["d/file", "in/file"]
     assert sent("*/*") == ["d/file", "in/file"]
     assert sent("abs/*", "d/rel") == ["abs/secret", "d/rel"]
+
+
+def test_modification_times_are_preserved_but_identify_nothing(api, site, storage):
+    source, flow = site.path / "source", site.path / "w.yaml"
+    source.write_text("same")
+    flow.write_text("schedule: {on_signal: s}\nuploads: [source]\ntasks: {a: cat source}\n")
+    tasks = set()
+    for seconds, outcome in (1600000000, "added"), (1500000000, "unchanged"):
+        os.utime(source, ns=(0, seconds * 10 ** 9 + 5))
+        assert api.dtss("run", "-n", "--upload", "source", "--", "stat", "-c%.9Y", "source") == f"{seconds}.000000005\n"
+        assert outcome in api.dtss("apply", flow)
+        tasks.add(api.dtss("submit", "--key", "k", "--upload", "source", "--", "true").split()[0])
+    assert len(tasks) == 1
+    task = api.run("touch -d @1400000000 out", artifacts=["out"])
+    api.gc()
+    assert api.output(api.run("stat -c%Y out", after=[task])) == "1400000000\n"
+    api.dtss("artifacts", task, "--to", "to")
+    assert (site.path / "to/out").stat().st_mtime == 1400000000
+    assert api.get(f"/tasks/{task}/files") == manifest("f 0 out")  # as release 0.4 expects it
+    api.dtss("rm", task)
+    api.gc()
+    assert not storage.find("/times/task-")
+    for times in "t 0", "t 0 1", "t 0" + " 0000000000000001" * 2:
+        assert "a time for each entry" in api.post("/files/uploads", manifest("f 0 a", times), 400)

@@ -124,7 +124,7 @@ static size_t parcel_receive(char *data, size_t size, size_t count, void *ctx)
 	struct text *response = ctx;
 
 	text_add(response, data, size * count);
-	return response->failed || response->len > MANIFEST_BYTES_MAX ? 0 : size * count;
+	return response->failed || response->len > MANIFEST_BYTES_MAX + TIMES_BYTES_MAX ? 0 : size * count;
 }
 
 static int parcel_start(struct courier *c, struct parcel *p)
@@ -189,8 +189,8 @@ static int parcel_finish(struct courier *c, struct parcel *p, CURLcode result)
 		s->failing_ms = 0;
 		return 0;
 	}
-	if (p->response.len > MANIFEST_BYTES_MAX)
-		return problem_set(&c->problem, DTSS_E_TOO_BIG, "the scheduler's response exceeds the limit of 6 MiB");
+	if (p->response.len > MANIFEST_BYTES_MAX + TIMES_BYTES_MAX)
+		return problem_set(&c->problem, DTSS_E_TOO_BIG, "the scheduler's response is too large");
 	/* On a slow line, blocks that share it would all miss the scheduler's time limit again. */
 	s->is_serial |= p->body_len > 0 && !p->is_offer && (c->status == 0 || c->status == 408);
 	is_temporary = c->status == 0 || c->status == 307 || c->status == 429 || away_of(c->status) != AWAY_NOT;
@@ -287,10 +287,17 @@ int courier_get(struct courier *c, const char *path, char **ret_body, size_t *re
 
 int bundle_manifest(struct courier *c, const char *path, struct manifest *ret)
 {
-	char *text;
+	const int asks_times = !c->state || !c->state->lacks_times;
+	char timed[HTTP_TARGET_MAX], *text;
 	size_t len;
-	const int rc = courier_get(c, path, &text, &len);
+	int rc;
 
+	snprintf(timed, sizeof timed, "%s&times=1", path);
+	rc = courier_get(c, asks_times ? timed : path, &text, &len);
+	if (asks_times && rc == DTSS_E_STATE && c->status == 400) {
+		rc = courier_get(c, path, &text, &len);
+		c->state->lacks_times = rc == 0;
+	}
 	*ret = (struct manifest){ 0 };
 	if (text && manifest_parse(ret, text, len, &c->problem) != 0) /* The scheduler has parsed it before. */
 		return c->problem.code == DTSS_E_NOMEM ? DTSS_E_NOMEM : DTSS_E_CORRUPT;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/bundle/pattern.h"
+#include "common/clock.h"
 #include "common/memory.h"
 
 void manifest_add(struct text *t, const struct manifest_record *record)
@@ -21,6 +22,37 @@ void manifest_add(struct text *t, const struct manifest_record *record)
 	text_add(t, record->name, strlen(record->name) + 1);
 	if (record->target)
 		text_add(t, record->target, strlen(record->target) + 1);
+}
+
+void manifest_add_time(struct text *t, size_t i, struct timespec modified)
+{
+	const uint64_t ns = modified.tv_sec < 0 ? 0 : (uint64_t)modified.tv_sec * NS_PER_S + (uint64_t)modified.tv_nsec;
+	char text[32];
+
+	text_add(t, text, (size_t)snprintf(text, sizeof text, "%s %016llx", i ? "" : "t 0", (unsigned long long)ns));
+}
+
+struct timespec manifest_time(const struct manifest *m, size_t i)
+{
+	char digits[TIME_LEN + 1] = "";
+	const uint64_t ns = strtoull(memcpy(digits, m->times + strlen("t 0") + i * TIME_LEN, TIME_LEN), NULL, 16);
+
+	return (struct timespec){ (time_t)(ns / NS_PER_S), (long)(ns % NS_PER_S) };
+}
+
+/* Returns 1 if the rest of the text is a record with a time for each entry. */
+static int times_read(struct manifest *m, const char *record)
+{
+	const char *at = record + strlen("t 0");
+	size_t count = 0;
+
+	for (; at[0] == ' ' && strspn(at + 1, "0123456789abcdef") == TIME_LEN - 1; at += TIME_LEN)
+		count++;
+	if (count != m->entry_count || at + 1 != m->text + m->len)
+		return 0;
+	m->times = record;
+	m->len = (size_t)(record - m->text);
+	return 1;
 }
 
 int manifest_path_is_valid(const char *path)
@@ -86,6 +118,12 @@ static int records_read(struct manifest *m, struct problem *p)
 	for (size_t i = 0; at < end; i++) {
 		const char *expected = "\"TYPE SIZE NAME\", and a target after a link";
 
+		if (strncmp(at, "t 0", strlen("t 0")) == 0 && times_read(m, at))
+			break;
+		if (at[0] == 't')
+			return problem_set(
+				p, DTSS_E_INVALID,
+				"record %zu of the manifest: expected a last record with a time for each entry", i + 1);
 		if (grow_array(&m->entries, &cap, i + 1, sizeof *m->entries) != 0)
 			return problem_set(p, DTSS_E_NOMEM, "out of memory");
 		at = record_read(&m->entries[i], at, end);
@@ -108,14 +146,14 @@ int manifest_parse(struct manifest *m, char *text, size_t len, struct problem *p
 
 	*m = (struct manifest){ .len = len };
 	m->text = text;
-	if (len > MANIFEST_BYTES_MAX)
-		rc = problem_set(p, DTSS_E_TOO_BIG, "the manifest exceeds the limit of 6 MiB");
-	else if (len == 0 || text[len - 1] || strcmp(text, MANIFEST_HEADER) != 0)
+	if (len == 0 || text[len - 1] || strcmp(text, MANIFEST_HEADER) != 0)
 		rc = problem_set(p, DTSS_E_INVALID,
 				 "expected a manifest that starts with \"" MANIFEST_HEADER
 				 "\" and ends with a NUL; see dtss_files(7)");
 	else
 		rc = records_read(m, p);
+	if (m->len > MANIFEST_BYTES_MAX)
+		rc = problem_set(p, DTSS_E_TOO_BIG, "the manifest exceeds the limit of 6 MiB");
 	if (rc != 0)
 		manifest_fini(m);
 	return rc;

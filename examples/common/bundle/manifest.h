@@ -2,6 +2,7 @@
 #ifndef COMMON_BUNDLE_MANIFEST_H
 #define COMMON_BUNDLE_MANIFEST_H
 
+#include <time.h>
 #include "common/problem.h"
 #include "common/text.h"
 
@@ -9,12 +10,16 @@
  * A bundle is a directory tree: an upload, or the artifacts of an attempt. The contents of its files, one after the other, are
  * cut into blocks, which are stored and transferred under their SHA-256. The manifest lists the entries and the blocks. It is
  * stored like a block, and its hash identifies the bundle. dtss_files(7) specifies the format.
+ *
+ * A record with the modification times may follow a manifest. It is not part of it, so it does not change the hash.
  */
 #define MANIFEST_HEADER "dtss-files 1"
 #define DIGEST_LEN 64
 #define BLOCK_BYTES_MAX 2097152    /* A block is one HTTP request, which must arrive within 30 seconds. */
 #define MANIFEST_BYTES_MAX 6291456 /* A manifest must fit into HTTP_BODY_MAX. */
 #define BUNDLE_ENTRIES_MAX 100000
+#define TIME_LEN 17 /* a space and 16 hexadecimal digits */
+#define TIMES_BYTES_MAX (sizeof "t 0" + TIME_LEN * (size_t)BUNDLE_ENTRIES_MAX)
 #define BUNDLE_BYTES_MAX (UINT64_C(64) << 30)
 #define BUNDLE_PATH_LEN_MAX 1024
 
@@ -38,7 +43,8 @@ struct manifest_record {
 
 struct manifest {
 	char *text;
-	size_t len;
+	size_t len;                      /* without the times */
+	const char *times;               /* their record, or NULL */
 	struct manifest_record *entries; /* sorted by path */
 	size_t entry_count;
 	const struct manifest_record *blocks;
@@ -48,6 +54,10 @@ struct manifest {
 
 /* Appends a record. An empty text gets the header first; a NULL record adds nothing else. */
 void manifest_add(struct text *t, const struct manifest_record *record);
+/* Appends the time of entry i to the record of the times. A NUL must follow the last one. */
+void manifest_add_time(struct text *t, size_t i, struct timespec modified);
+/* Returns the modification time of entry i. m->times must not be NULL. */
+struct timespec manifest_time(const struct manifest *m, size_t i);
 /* Checks and indexes a manifest. Takes over text, even on failure. Returns 0, or the problem. */
 int manifest_parse(struct manifest *m, char *text, size_t len, struct problem *p);
 /*

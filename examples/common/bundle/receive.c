@@ -214,6 +214,11 @@ static int receive_entry(struct receiving *r, const struct manifest_record *e, c
 		return lstat(path, &st) == 0 ? 0 : create(r, e, path, path);
 	snprintf(temporary, sizeof temporary, "%.*s%s", (int)(basename(path) - path), path, r->temporary);
 	rc = create(r, e, temporary, path);
+	if (rc == 0 && r->manifest->times) /* A file system that cannot set the time must not prevent the transfer. */
+		(void)utimensat(AT_FDCWD, temporary,
+				(struct timespec[]){ { .tv_nsec = UTIME_OMIT },
+						     manifest_time(r->manifest, (size_t)(e - r->manifest->entries)) },
+				AT_SYMLINK_NOFOLLOW);
 	exists = lstat(path, &st) == 0;
 	if (rc == 0 && exists)
 		rc = is_same(r->courier, e, temporary, path, &st);

@@ -139,13 +139,19 @@ static int commit(struct sending *s, char ret_id[BUNDLE_ID_CAP])
 	struct parcel *p = current(s);
 	json_t *response;
 	const char *id;
+	size_t plain_len;
 	int rc = 0;
 
 	for (int i = 0; rc == 0 && i < COURIER_WINDOW; i++)
 		rc = courier_wait(s->courier, &s->courier->state->parcels[i]);
+	plain_len = s->manifest.len;
+	for (size_t i = 0; i < s->scan.count; i++)
+		manifest_add_time(&s->manifest, i, s->scan.entries[i].modified);
+	if (s->scan.count > 0)
+		text_add(&s->manifest, "", 1);
 	if (rc != 0 || s->manifest.failed)
 		return rc != 0 ? rc : problem_set(&s->courier->problem, DTSS_E_NOMEM, "out of memory");
-	digest_of(ret_id, s->manifest.bytes, s->manifest.len);
+	digest_of(ret_id, s->manifest.bytes, plain_len);
 	if (!s->path)
 		return 0;
 	free(p->body);
@@ -155,6 +161,11 @@ static int commit(struct sending *s, char ret_id[BUNDLE_ID_CAP])
 	s->manifest = (struct text){ 0 };
 	courier_queue(p, "POST", "%s", s->path);
 	rc = courier_wait(s->courier, p);
+	if (rc == DTSS_E_STATE && s->courier->status == 400) { /* A scheduler of release 0.4 refuses the times. */
+		p->body_len = plain_len;
+		courier_queue(p, "POST", "%s", s->path);
+		rc = courier_wait(s->courier, p);
+	}
 	response = rc == 0 ? json_loadb(p->response.bytes, p->response.len, 0, NULL) : NULL;
 	id = json_string_value(json_object_get(response, "id"));
 	if (id && strncmp(id, ret_id, DIGEST_LEN) == 0)

@@ -471,6 +471,7 @@ struct parent {
 	int64_t index; /* This and the following members are for files. */
 	uint64_t indices;
 	uint64_t block;
+	uint64_t times;
 };
 static const struct json_field parent_fields[] = {
 	ATTEMPT_FIELDS(struct parent, task, fence),
@@ -497,6 +498,8 @@ static const struct json_field files_fields[] = {
 	  .about = "1: list the indices to fetch, as JSON" },
 	{ JSON_MEMBER(struct parent, block), .kind = &kind_number, .max = UINT32_MAX,
 	  .about = "Number of a block, from 1 (default: the manifest)" },
+	{ JSON_MEMBER(struct parent, times), .kind = &kind_number, .max = 1,
+	  .about = "1: add the modification times to the manifest" },
 };
 const struct json_shape api_worker_files_query = { JSON_SHAPE("WorkerFilesQuery", files_fields, struct parent) };
 

@@ -13,7 +13,7 @@
 struct outgoing {
 	struct file_job job;
 	struct exchange *exchange;
-	uint64_t attempt, block;
+	uint64_t attempt, block, times;
 	const char *path; /* owned; NULL unless one file is streamed */
 	int is_list;
 	int is_required; /* 1: a missing ref is an error. */
@@ -32,6 +32,8 @@ static const struct json_field query_fields[] = {
 	{ JSON_MEMBER(struct outgoing, block), .kind = &kind_number, .max = UINT32_MAX,
 	  .about = "Number of a block, from 1 (default: the manifest)" },
 	{ JSON_MEMBER(struct outgoing, path), .kind = &kind_text, .about = "Download this file instead" },
+	{ JSON_MEMBER(struct outgoing, times), .kind = &kind_number, .max = 1,
+	  .about = "1: add the modification times to the manifest" },
 };
 const struct json_shape api_task_files_query = { JSON_SHAPE("TaskFilesQuery", query_fields, struct outgoing) };
 const struct json_shape api_artifacts_query = {
@@ -116,7 +118,7 @@ static int load(struct file_job *job, struct file_session *s)
 			   &(struct artifact_list){ out->attempt, m->entries, m->entry_count });
 	else
 		text_add(&out->body, m->text, m->len);
-	return 0;
+	return out->times ? repository_add_times(s, &out->body) : 0;
 }
 
 /* ---- on the loop ---- */
@@ -239,6 +241,7 @@ static void await_budget(struct exchange *x)
 
 static struct outgoing *outgoing_create(struct exchange *x, uint64_t block)
 {
+	const char *times = exchange_parameter(x, "times"); /* The route has checked it. */
 	struct outgoing *out;
 
 	if (x->release)
@@ -249,6 +252,7 @@ static struct outgoing *outgoing_create(struct exchange *x, uint64_t block)
 		*out = (struct outgoing){ .job = { .run = load, .done = loaded },
 					  .exchange = x,
 					  .block = block,
+					  .times = times && strchr(times, '1'),
 					  .until_ns = x->server->now.mono_ns + BUDGET_WAIT_MS * NS_PER_MS };
 	return out;
 }

@@ -150,6 +150,20 @@ int repository_open(struct file_session *s, const char *ref)
 	return rc;
 }
 
+int repository_add_times(struct file_session *s, struct text *ret)
+{
+	struct text t = { 0 };
+	const int rc = find(s, "times", s->ref, &t);
+
+	if (rc == 0 && t.len == DIGEST_LEN + strlen("t 0") + s->manifest.entry_count * TIME_LEN &&
+	    memcmp(t.bytes, s->hash, DIGEST_LEN) == 0) {
+		text_add(ret, t.bytes + DIGEST_LEN, t.len - DIGEST_LEN);
+		text_add(ret, "", 1);
+	}
+	text_fini(&t);
+	return rc == DTSS_E_NOT_FOUND ? 0 : rc;
+}
+
 /* ---- writing ---- */
 
 void repository_protect(struct repository *r, const char *name)
@@ -240,6 +254,25 @@ static int store_bundle(struct file_session *s, const char *ref, const struct ma
 	return rc;
 }
 
+/*
+ * The times are apart from the manifest, so that the ID of an upload does not depend on them, and release 0.4 can still read it.
+ * Safe to overwrite: only the same sender can replace them, and only for the same files.
+ */
+static int store_times(struct file_session *s, const char *ref, const struct manifest *m, const char *times)
+{
+	char key[STORAGE_KEY_CAP], hash[DIGEST_LEN + 1], *text;
+	int rc;
+
+	if (!times)
+		return 0;
+	if (asprintf(&text, "%s%s", digest_of(hash, m->text, m->len), times) < 0)
+		return problem_set(&s->storage.problem, DTSS_E_AGAIN, "out of memory");
+	repository_protect(s->repository, ref);
+	rc = renew(s, repository_key(key, s->store, "times", ref), text, 1);
+	free(text);
+	return rc;
+}
+
 int repository_has_block(struct file_session *s, const char *hash, const char *sender)
 {
 	char key[STORAGE_KEY_CAP];
@@ -285,6 +318,8 @@ int repository_commit(struct file_session *s, const char *ref, const char *sende
 					 "you have not sent block %s, or it has expired", m->blocks[i].name);
 	}
 	if (rc == 0)
+		rc = store_times(s, ref, m, m->times);
+	if (rc == 0)
 		rc = store_bundle(s, ref, m);
 	--*writers;
 	return rc;
@@ -307,6 +342,9 @@ int repository_adopt(struct file_session *s, const char *ref)
 		rc = rc != 0 ? rc : store_block(s, hash, t.bytes, t.len);
 		rc = rc < 0 ? rc : 0;
 	}
+	t.len = 0;
+	rc = rc != 0 ? rc : repository_add_times(s, &t);
+	rc = rc != 0 ? rc : store_times(s, ref, &s->manifest, t.len > 0 && !t.failed ? t.bytes : NULL);
 	text_fini(&t);
 	return rc != 0 || *s->storage.is_stopping ? rc : store_bundle(s, ref, &s->manifest);
 }

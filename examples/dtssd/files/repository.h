@@ -11,6 +11,7 @@
  *	STORE/blocks/HASH                     a block or a manifest
  *	STORE/sent/HASH.SENDER                an empty receipt: the block exists, and this sender knows its content
  *	STORE/refs/upload-HASH-SENDER         the hash of an upload's manifest
+ *	STORE/times/REF                       the hash of a ref's manifest, and the latest modification times of its entries
  *	STORE/refs/task-ID-FENCE-CREATED      the hash of the manifest of an attempt's artifacts
  *	STORE/owner                           see ownership.h
  *	STORE/epochs/EPOCH.PROCESS            a process of release 0.4 that has led the store
@@ -74,6 +75,8 @@ int repository_put_block(struct file_session *s, const char *hash, const char *s
 int repository_commit(struct file_session *s, const char *ref, const char *sender, const struct manifest *m);
 /* Loads s->manifest and s->hash. DTSS_E_NOT_FOUND means only that there is no such ref. */
 int repository_open(struct file_session *s, const char *ref);
+/* Appends the record of the open ref's modification times, if it has one. */
+int repository_add_times(struct file_session *s, struct text *ret);
 int repository_is_open(const struct file_session *s, const char *ref);
 int repository_get_block(struct file_session *s, const char *hash, int verify, struct text *ret);
 /* Copies a bundle from another store. */

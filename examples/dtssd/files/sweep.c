@@ -140,6 +140,8 @@ static int visit_ref(void *ctx, const struct storage_object *ref)
 			     (ref->name[0] == 'u' && (ref->modified > w->expired || is_lent(w, ref->name))));
 	int rc = repository_open(s, ref->name);
 
+	if (is_live) /* This keeps its modification times. */
+		name_set_add(&w->live, ref->name);
 	w->missing -= is_required(w, ref->name);
 	if (is_required(w, ref->name))
 		name_set_add(&w->found, ref->name);
@@ -210,6 +212,15 @@ static int visit_receipt(void *ctx, const struct storage_object *receipt)
 	return rc < 0 ? rc : 0;
 }
 
+static int visit_times(void *ctx, const struct storage_object *times)
+{
+	struct sweep *w = ctx;
+	const int is_live = !strchr(times->name, '.') && name_set_has(&w->live, times->name);
+	const int rc = is_live ? 0 : remove_unused(w, "times", times->name);
+
+	return rc < 0 ? rc : 0;
+}
+
 static int visit_block(void *ctx, const struct storage_object *block)
 {
 	struct sweep *w = ctx;
@@ -265,6 +276,7 @@ int sweep_finish(struct sweep *w, struct file_session *s)
 	rc = rc != 0 ? rc : remove_refs(w);
 	rc = rc != 0 ? rc : list(w, s->store, "sent", visit_receipt);
 	rc = rc != 0 ? rc : list(w, s->store, "blocks", visit_block);
+	rc = rc != 0 ? rc : list(w, s->store, "times", visit_times);
 	if (rc == 0)
 		s->storage.problem = w->adoption;
 	pthread_mutex_lock(&s->repository->lock);
