@@ -81,7 +81,7 @@ def test_a_cleanup_counts_missing_files_and_still_removes_others(api, storage):
     api.run("touch data", artifacts=["data"], run_if="true")
     api.run("touch data", artifacts=["data"], array="0-1")
     api.upload(b"unused")
-    storage.remove(*storage.find(f"/task-{tasks[0]}-"))
+    storage.remove(*storage.find(f"/refs/task-{tasks[0]}-"))
     storage.remove(*storage.copies(b"no block"))
     assert "missing from the file storage: 2;" in api.dtss("store", "gc", "--older-than", 0, status=1)
     assert not storage.copies(b"unused")

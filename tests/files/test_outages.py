@@ -84,6 +84,7 @@ def test_errors_do_not_show_the_location_of_the_storage(site, api, storage):
 
 def test_a_task_continues_from_the_state_that_it_saved_when_its_agent_stopped(site, api):
     task = api.submit(f"""[ $DTSS_ATTEMPT != 2 ] || exit 1
+        [ "$DTSS_URL" = {api.member.url} ]
         {os.environ["DTSS_BUILD"]}/dtss artifacts --previous --to .
         [ ! -e data ] || exec cat data
         trap 'printf saved >data; exit 1' TERM; echo up; sleep 600 & wait""",

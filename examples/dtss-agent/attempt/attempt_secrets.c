@@ -113,6 +113,18 @@ static int add_token(struct attempt *a, const struct attempts *all, const struct
 	return err ? err : spawn_set_variable(&a->spawn, "DTSS_TOKEN", token);
 }
 
+/* dtss artifacts --previous needs the scheduler's address, even if the attempt has no token. */
+static int add_address(struct attempt *a, const struct attempts *all, const struct dtss_task_spec *spec)
+{
+	for (char **at = a->spawn.envp; *at; at++)
+		if (strncmp(*at, "DTSS_URL=", strlen("DTSS_URL=")) == 0 ||
+		    strncmp(*at, "DTSS_PATH=", strlen("DTSS_PATH=")) == 0)
+			return 0;
+	if (!all->store_file)
+		return set_urls(&a->spawn, all);
+	return spec->image ? 0 : spawn_set_variable(&a->spawn, "DTSS_PATH", all->store_file);
+}
+
 int attempt_secrets(struct attempt *a, const struct attempts *all, const struct dtss_task_spec *spec, const char *token)
 {
 	size_t total = 0;
@@ -126,6 +138,8 @@ int attempt_secrets(struct attempt *a, const struct attempts *all, const struct 
 		err = set_secret_names(&a->spawn, spec);
 	if (!err && token)
 		err = add_token(a, all, spec, token);
+	else if (!err && spec->artifact_count > 0)
+		err = add_address(a, all, spec);
 	for (int i = 0; !err && i < 2; i++)
 		err = mask_init(&a->streams[i].mask, &a->secrets);
 	return err;

@@ -288,7 +288,7 @@ int command_artifacts(struct cli *cli)
 	struct collection c = { .cli = cli };
 	const char *operand = cli->operand_count > 0 ? cli->operands[0] : NULL;
 	const char *own_task = getenv("DTSS_TASK"), *own_attempt = getenv("DTSS_ATTEMPT");
-	uint64_t id = 0, attempt = 0;
+	int64_t id = 0, attempt = 0;
 	int is_run;
 
 	if (!cli->previous && !operand)
@@ -299,6 +299,8 @@ int command_artifacts(struct cli *cli)
 			      option_number(own_attempt, 1, UINT32_MAX, &attempt) != 0))
 		return options_refuse(cli->program,
 				      "--previous works only inside a task; use dtss artifacts ID --attempt NUMBER");
+	if (cli->previous && !cli->named) /* The default scheduler may have another task with this ID. */
+		return options_refuse(cli->program, "--previous needs the task's scheduler; set DTSS_URL or DTSS_PATH");
 	if (cli->to && !cli->to[0])
 		return options_refuse(cli->program, "--to: expected the name of a directory");
 	if (cli->force && !cli->to)
@@ -306,8 +308,8 @@ int command_artifacts(struct cli *cli)
 	transfer_init(&c.transfer, cli);
 	c.names = json_object();
 	is_run = operand ? group_is_operand(cli, operand) : 0;
-	if (is_run < 0 ||
-	    (operand ? (is_run ? collect_run : collect_task)(&c, operand) : collect_previous(&c, id, attempt)) != 0)
+	if (is_run < 0 || (operand ? (is_run ? collect_run : collect_task)(&c, operand) :
+				     collect_previous(&c, (uint64_t)id, (uint64_t)attempt)) != 0)
 		c.failed = 1;
 	if (operand && !c.failed && c.files == 0) {
 		say("%s %s has no artifacts", is_run ? "run" : "task", operand);
