@@ -482,7 +482,7 @@ static void call_file_routes(struct described *d, struct http_reply *reply, cons
 		ck_assert_msg(reply->status == c->status, "%s: %ld %s", text, reply->status, reply->body);
 	}
 	ck_assert_str_eq(reply->body, "text");
-	described_call(d, reply, run, "POST", "/api/v2/files/gc?age_ms=60000", "");
+	described_call(d, reply, run, "POST", "/api/v2/files/gc?age_ms=60000&take_over=1", "");
 }
 
 /* These come last, because the first token gives all later tasks an owner. */
