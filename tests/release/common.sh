@@ -24,7 +24,13 @@ stop_scheduler() {
 # linked COMMAND...: runs the command in $tmp, with the address of a new scheduler as its last argument.
 linked() {
 	rm -rf "$tmp"/*.db*
-	start_scheduler --store sqlite:store.db || { cat "$tmp/dtssd.log" >&2; return 1; }
+	linked_to_store "$@"
+}
+
+# linked_to_store COMMAND...: like linked, but the scheduler opens the existing $tmp/store.db.
+linked_to_store() {
+	echo 'keep = forever' >"$tmp/keep.conf"
+	start_scheduler --store sqlite:store.db --config keep.conf || { cat "$tmp/dtssd.log" >&2; return 1; }
 	(cd "$tmp" && timeout 30 "$@" "dtss://$address")
 	set -- $?
 	stop_scheduler
@@ -35,11 +41,17 @@ linked() {
 # with the headers of their release unless INCLUDE_DIR is given.
 output_of() {
 	case $1 in
+	*_app.c)
+		${CC:-cc} -std=c99 -I"${2:-${1%/*}/include}" "$1" -L"$stage/lib" -ldtss-app -o "$tmp/program" &&
+			linked "$tmp/program"
+		;;
 	*.c)
 		${CC:-cc} -std=c99 -I"${2:-${1%/*}/include}" "$1" -L"$stage/lib" -ldtss -o "$tmp/program" && timeout 30 "$tmp/program"
 		;;
 	*.cpp)
-		${CXX:-c++} -std=c++11 -I"${2:-${1%/*}/include}" "$1" -L"$stage/lib" -ldtss -pthread -o "$tmp/program" &&
+		case $1 in *_app.cpp) app=-ldtss-app ;; *) app='' ;; esac
+		${CXX:-c++} -std=c++11 -I"${2:-${1%/*}/include}" "$1" -L"$stage/lib" ${app:+"$app"} -ldtss -pthread \
+			-o "$tmp/program" &&
 			linked "$tmp/program"
 		;;
 	*.go)
@@ -49,6 +61,10 @@ output_of() {
 			linked "$tmp/program"
 		;;
 	*_grpc.py) linked sh "$source/tests/story/grpc/python.sh" "$1" ;;
+	*/queued.py)
+		rm -rf "$tmp"/*.db* && xz -dc "${1%.py}.db.xz" >"$tmp/store.db" &&
+			linked_to_store env PYTHONPATH="$python" python3 -B "$1" work
+		;;
 	*.py) linked env PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="$python" python3 "$1" ;;
 	*.trace) "$build/dtss-sim" replay --plain "$1" ;;
 	esac

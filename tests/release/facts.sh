@@ -13,7 +13,7 @@ here=$(cd "${0%/*}" && pwd)
 
 constants() { # NAME = 1 and X(NAME, 1, ...), wherever the lines are broken; then the macros that are strings
 	cat "$source"/include/dtss/*.h | tr -s '\n\t\\ ' ' ' |
-		grep -oE '(X\(DTSS_[A-Z0-9_]+, |DTSS_[A-Z0-9_]+ = )-?[0-9]+' | sed 's/^X(//; s/ =//; s/,//'
+		grep -oE '(X\(DTSS_[A-Z0-9_]+, |DTSS_[A-Z0-9_]+ = )-?[0-9]+' | sed 's/^X(//; s/ =//; s/,//; /^DTSS_AFTER_WHENS /d'
 	sed -n '/^#define DTSS_VERSION /d; s/^#define \(DTSS_[A-Z0-9_]*\)  *\("[^"]*"\).*/\1 \2/p' "$source"/include/dtss/*.h
 }
 
@@ -29,7 +29,7 @@ layouts_and_limits() { # a limit may be raised, so its fact is a lower bound
 }
 
 functions() {
-	for lib in libdtss libdtss-sqlite libdtss-sim libdtss-tls libdtss-postgres libdtss-redis libdtss-raft; do
+	for lib in libdtss libdtss-app libdtss-sqlite libdtss-sim libdtss-tls libdtss-postgres libdtss-redis libdtss-raft; do
 		[ ! -e "$stage/lib/$lib.so" ] || nm -D --defined-only "$stage/lib/$lib.so" | awk -v lib=$lib '{ print lib, $3 }'
 	done
 }

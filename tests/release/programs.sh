@@ -22,7 +22,7 @@ check_output() { # FILE [INCLUDE_DIR]
 for file in "$source"/tests/release/[0-9]*/"$name"; do
 	case $name in
 	facts.txt) check_facts "$file" ;;
-	program.c | program.cpp) # a binary from the release must still run, and its source must still compile
+	*.c | *.cpp) # a binary from the release must still run, and its source must still compile
 		check_output "$file"
 		check_output "$file" "$stage/include"
 		;;

@@ -29,7 +29,8 @@ import scenario
 ANY = "<*>"  # Stands for a value that is not pinned. See recorded.h.
 PROSE = {"error", "expected", "text"}
 VOLATILE = {"identity", "lease_ms", "skew_ms", "watched", "version", "release", "here", "here_boot", "here_env",
-            "now", "created_ms", "started_ms", "finished_ms"}
+            "now", "created_ms", "started_ms", "finished_ms",
+            "wall_ms", "cpu_reserved_ms", "cpu_used_ms", "memory_gib_ms", "gpu_ms"}
 AHEAD = datetime.timedelta(days=60 * 365)
 
 
@@ -87,7 +88,8 @@ def pinned(value, stored):
         volatile = is_clock_reading(value, datetime.timedelta()) or not stored and is_clock_reading(value, AHEAD)
         return ANY if volatile and isinstance(value, str) else value
     # A scheduler moves the timestamps of an unfinished attempt back if they lie in its future.
-    stored = stored and all(attempt["state"] == "ended" for attempt in value.get("attempts", ()))
+    if isinstance(value.get("attempts"), list):
+        stored = stored and all(attempt["state"] == "ended" for attempt in value["attempts"])
     has_head = value.keys() & {"live", "members", "holder"}
     loose = PROSE | VOLATILE | ({"count"} if value.get("why") == "delayed" else {"seq"} if has_head else set())
     # here_host exists only on a machine that has /etc/machine-id.
@@ -187,7 +189,7 @@ def write_lines(path, lines):
 def record_http(build, to):
     with scheduler(build, to, env=future_clock()) as (url, dtssd):
         lines = play(url, "make", scenario.GIVEN + scenario.WAITING + scenario.added_in_0_2(step_encoder(build)) +
-                     scenario.ADDED_IN_0_3)
+                     scenario.ADDED_IN_0_3 + scenario.ADDED_IN_0_4)
         lines += play(url, "look", scenario.LOOKS) + play(url, "numbers", scenario.NUMBERS)
         dtssd.terminate()
         dtssd.wait()

@@ -2,13 +2,14 @@
 # SPDX-License-Identifier: MIT
 # record.sh SOURCE: pins a release, so that `make check` verifies from then on that its programs and data keep working.
 # SOURCE is a git checkout of the release in which `make all stage python` has run. The results go to tests/release/VERSION
-# next to this script. It needs clang, faketime, go, Python 3.11, PostgreSQL, Redis and libraft.
+# next to this script. It needs clang, faketime, go, Python 3.11, PostgreSQL, Redis, libraft and SeaweedFS.
 #
 # Before you run it:
 #   1. Add the release's new routes and commands to scenario.py and stores.py, and its new settings to settings.txt.
 #   2. Create tests/release/VERSION. Copy dtssd.conf, program.sql and workflow.yaml from the previous release, and extend them.
-#   3. Write program.c, program.cpp, program.go, program.py and program_grpc.py there for the new APIs. Each is
-#      optional. They must not print error messages, because the wording of messages is not stable.
+#   3. Write program.c, program.cpp, program.go, program.py, program_grpc.py, program_app.c, program_app.cpp and
+#      queued.py there for the new APIs. Each is optional.
+#      They must not print error messages, because the wording of messages is not stable.
 #
 # Do not change the recorded files afterwards.
 set -u
@@ -37,6 +38,7 @@ members() {
 
 limits() {
 	sed -n 's/^#define \(DTSS_[A-Z0-9_]*_MAX\)  *\([0-9][0-9]*\).*/\1 >= \2/p' "$source"/include/dtss/*.h
+	sed -n 's/.*DTSS_AFTER_WHENS = \([0-9]*\).*/DTSS_AFTER_WHENS >= \1/p' "$source/include/dtss/task.h"
 }
 
 [ -e "$to/dtssd.conf" ] || fail "$to/dtssd.conf does not exist; see the steps at the top of this script"
@@ -51,7 +53,14 @@ rm -rf "$to/proto" && mkdir "$to/proto" && cp -R "$source"/examples/dtssd/proto/
 for kind in sqlite postgres redis raft; do
 	python3 -B "$here/stores.py" record "$build" "$to" $kind || fail "stores.py failed on $kind"
 done
+for kind in directory s3; do
+	python3 -B "$here/files.py" record "$build" "$to" $kind || fail "files.py failed on $kind"
+done
+if [ -e "$to/queued.py" ]; then
+	linked env PYTHONPATH="$python" python3 -B "$to/queued.py" submit || fail 'queued.py failed'
+	xz -c "$tmp/store.db" >"$to/queued.db.xz" || exit 1
+fi
 python3 -B "$here/record.py" "$build" "$to" 2>"$tmp/log" || { cat "$tmp/log" >&2; fail 'record.py failed'; }
-for file in "$to"/program.c "$to"/program.cpp "$to"/program.go "$to"/program*.py "$to"/scheduler.trace; do
+for file in "$to"/program*.c "$to"/program*.cpp "$to"/program.go "$to"/*.py "$to"/scheduler.trace; do
 	[ ! -e "$file" ] || output_of "$file" >"$(expected_of "$file")" || fail "$file failed"
 done

@@ -4,6 +4,8 @@
 A request is (METHOD, PATH, BODY) or (METHOD, PATH, BODY, IDEMPOTENCY_KEY). ("UNTIL", PATH, STATE) repeats a GET until
 the task is in that state.
 """
+import hashlib
+
 TASKS = "/api/v2/tasks"
 FULL = {
     "name": "full", "key": "order-1", "queue": "nightly", "argv": ["sh", "-c", "echo \u00e9; exit 7"],
@@ -177,6 +179,49 @@ ADDED_IN_0_3 = [
     *get("cluster/peer", "outboxes/rows/00", "stats/series?range=nonsense", "failures?since=nonsense", "session"),
 ]
 
+
+def beat_d(number, *ended):
+    """A heartbeat of agent d, which supports the features of 0.4. Attempts are (task, fence, exit code)."""
+    body = beat_c(number, ended=ended)[2]
+    return beat("d", number, body["held"], body["reports"], tags=["d", "dtss:2", "dtss:3", "dtss:4"])
+
+
+def in_run(name, **task):
+    return {"name": name, "argv": ["true"], "queue": "lab", "tags": ["d"], "env": {"REGION": "eu"},
+            "labels": {"group": "sales-1"}, **task}
+
+
+# The list of groups is sorted only after a restart, so this group's name follows those of the earlier groups.
+RUN = {"workflow": "sales", "parameters": [{"name": "REGION", "value": "eu"}], "tasks": [
+    in_run("optional", allow_failure=True), in_run("branch", run_if="false"),
+    in_run("fallback", after=["else:optional"], tags=["nobody"]),
+    in_run("publish", after=["join:branch", "join:fallback"], tags=["nobody"])]}
+YEAR = {"from": "2026-01-01T00:00:00Z", "to": "2027-01-01T00:00:00Z"}
+# Queue policies, runs, control flow and unique keys. NEXT is the first ID that these requests do not use.
+ADDED_IN_0_4 = [
+    post("queues/lab/set", {"fair_by": "owner", "default_timeout_ms": 60000, "max_priority": 0, "max_gpu": 0}),
+    submit(queue="lab", priority=1), post("runs", RUN), post("runs", RUN),  # 39 to 42
+    beat_d(1), ("UNTIL", TASKS + "/40", "leased"), beat_d(2), beat_d(3, (39, 14, 1), (40, 15, 1)),
+    ("UNTIL", TASKS + "/41", "ready"), post("tasks/42/cancel"),
+    post("tasks/41/mark", {"state": "succeeded", "reason": "by hand"}),  # 43
+    ("UNTIL", "/api/v2/runs/sales-1", "cancelled"), post("runs/sales-1/rerun", {"failed": True, "dry_run": True}),
+    submit(name="unique", key="u", unique=True, hold=True, check_every_ms=1000, give_up_ms=5000),  # 44
+    submit(name="unique", key="u", unique=True),
+    submit(name="waiter", after_run="flow", after_run_offset_ms=-86400000, hold=True),  # 45
+    post("schedules?dry_run=1", {**FLOW, "name": "dry"}), post("schedules/flow/backfill/cancel"),
+    post("schedules/flow/rerun", {**YEAR, "dry_run": True}),
+    post("workers/d/drain", {"reason": "fan"}), post("workers/d/forget"),
+]
+NEXT = 46
+BLOCK = hashlib.sha256(b"data").hexdigest()
+# files.py covers the stored files, which are not part of store.db.
+FILES = [
+    *get(f"files/blocks/{BLOCK}"), post(f"files/blocks/{BLOCK}", b"data"), *get(f"files/blocks/{BLOCK}"),
+    post("files/uploads", f"dtss-files 1\0f 4 a.txt\0b 4 {BLOCK}\0".encode()), post("files/uploads", b"nonsense"),
+    *get("files?bytes=999999999999999", "tasks/3/artifacts", "tasks/3/files"), post("files/gc?age_ms=nonsense"),
+    *get("workers/c/files?task=26&fence=13&of=21"), agent_c("files", 26, 13, b"dtss-files 1\0"),
+]
+
 # These responses depend on the store alone, so they must be the same, timestamps included, after a restart.
 LOOKS = [
     *get("tasks?limit=1000", "tasks/3", "tasks/23", "tasks/35", "tasks?state=skipped,expired",
@@ -190,18 +235,19 @@ LOOKS = [
          "schedules/nightly/runs", "schedules/deploy/zone", "groups/open/graph", "queues", "limits", "tokens",
          "schedules/flow/times?from=2100-01-01T00:00:00Z&to=2100-01-03T00:00:00Z", "queues/mail/cells",
          "audit?action=queue.set", "tasks?search=CONT", "tasks?key=order-3", "tasks?depends_on=21", "tasks?ids=3,37"),
+    *get("runs?tasks=1", "runs/sales-1", "runs/none", "schedules/flow/workflow", "tasks?label=team=x&label=empty="),
     ("POST", TASKS, FULL), KEYED, ONCE, DEPLOYED, post("tasks", FULL_0_3),
 ]
 # These describe the running process.
 NUMBERS = [*get("workers", "stats", "openapi.json", "link", "none", "/metrics", "/healthz", "/readyz"),
-           *get("whoami", "outboxes", "cells", "cluster"), post("outboxes", "$DIR/empty.db")]
+           *get("whoami", "outboxes", "cells", "cluster", "usage?by=queue"), post("outboxes", "$DIR/empty.db"), *FILES]
 # After a restart on the recorded store, the work continues.
 RESUME = [
     beat_c(9, [(26, 13)]), beat_c(10, ended=[(26, 13, 0)]), ("UNTIL", TASKS + "/27", "leased"), beat_c(11),
-    beat_c(12, ended=[(27, 14, 0)]), ("UNTIL", TASKS + "/23", "succeeded"), ("UNTIL", TASKS + "/28", "ready"),
-    post("tasks/22/retry"), ("UNTIL", TASKS + "/39", "leased"), beat_c(13), agent_c("steps", 39, 15),
+    beat_c(12, ended=[(27, 16, 0)]), ("UNTIL", TASKS + "/23", "succeeded"), ("UNTIL", TASKS + "/28", "ready"),
+    post("tasks/22/retry"), ("UNTIL", f"{TASKS}/{NEXT}", "leased"), beat_c(13), agent_c("steps", NEXT, 17),
     post("signals/later"), ("UNTIL", TASKS + "/29", "ready"), post("signals/deployed", "v3"),
-    ("UNTIL", TASKS + "/40", "ready"), post("schedules/nightly/fire?slot=2026-01-01T02:30:00Z"),
+    ("UNTIL", f"{TASKS}/{NEXT + 1}", "ready"), post("schedules/nightly/fire?slot=2026-01-01T02:30:00Z"),
     post("schedules/nightly/resume"), *get("groups"),
 ]
 
@@ -218,15 +264,17 @@ COMMANDS = [
     "dtss wait --json 21", "dtss show 4711", "dtss ls --no-such-option", "dtss no-such-command",
     "dtss group ls", "dtss group ls --json", "dtss schedule ls", "dtss schedule show --json deploy",
     "dtss cron next -n 2 --tz UTC --from 2027-01-01T00:00:00Z '30 2 * * Mon-Fri'", "dtss cron next '?'",
-    "dtss states", "dtss retry 22", "dtss wait 22 && dtss logs 39",
+    "dtss states", "dtss retry 22", f"dtss wait 22 && dtss logs {NEXT}",
     "dtss run --tag x --after 21 -- sh -c 'cat \"$DTSS_RESULTS/producer\"; exit 7'",
-    ("dtss workers | grep '^w'", r"[^\t]+(?=\n)"), "dtss cordon w", "dtss drain w", "dtss uncordon w",
+    ("dtss workers | grep '^w'", r"[\d.]+m?s(?=\t)|\d+ cpu[^\t]*"),
+    "dtss cordon w", "dtss drain w", "dtss uncordon w",
     "echo in | dtss run --tag x -- cat", "dtss run --tag x -- no-such-program", "dtss run --no-such-option",
     "dtss run --tag x -- sh -c 'kill -9 $$'",
     "dtss run --tag x --env A=b -- sh -c 'echo $A $DTSS_TASK $DTSS_ATTEMPT $DTSS_FENCE'",
     "dtss submit --hold --key k --tag x -- true", "dtss submit --json --hold --key k --tag x -- true",
-    "dtss submit --key k -- false", "dtss release 45", "dtss wait 45", "dtss rm 45",
-    "dtss submit --wait --tag x --array 1-2 -- sh -c 'echo $DTSS_ARRAY_INDEX'", "dtss logs --array 46",
+    "dtss submit --key k -- false", *[f"dtss {command} {NEXT + 6}" for command in ("release", "wait", "rm")],
+    "dtss submit --wait --tag x --array 1-2 -- sh -c 'echo $DTSS_ARRAY_INDEX'",
+    f"dtss logs --array {NEXT + 7}",
     "printf 'true\\nfalse\\n' | dtss submit --queue lines --tag nobody --lines -",
     ("dtss hold --queue lines", AFTER_COUNT), ("dtss cancel --dry-run --queue lines", AFTER_COUNT),
     "dtss cancel --json --queue lines", ("dtss retry --queue lines --state cancelled", AFTER_COUNT),
@@ -237,7 +285,8 @@ COMMANDS = [
     "dtss signal --json nobody-waits", "dtss group close open",
     'dtss submit --key k -f "$RELEASE/workflow.yaml" --set day=monday', "dtss wait --group etl-k",
     "dtss ls --group etl-k --columns id,name,state,tags,labels,command", "dtss logs --group etl-k",
-    'dtss submit -f "$RELEASE/workflow.yaml"', "dtss stats | grep -E '^(totals|grants|epoch) '",
+    'dtss submit -f "$RELEASE/workflow.yaml"',
+    ("dtss stats | grep -E '^(totals|grants|epoch) '", r"(?<=grants {12})\d+"),  # Prefetching can add grants.
     "python3 -c 'import sqlite3, sys; sqlite3.connect(\"app.db\").executescript(sys.stdin.read())' "
     '<"$RELEASE/outbox.sql" && dtss outbox app.db',
     'while found=$(dtss ls --name mail) && [ -z "$found" ]; do :; done; dtss wait --name mail && dtss logs --name mail',
@@ -245,4 +294,11 @@ COMMANDS = [
     "dtss limit set crm --rate 5/s", "dtss limit ls", 'run=$(dtss schedule fire flow) && dtss wait --group "$run"',
     "dtss ls --name load --columns name,state", "dtss token ls", "dtss eta --json 3",
     "dtss submit --dry-run --image busybox --volume /in:/data --secret A --concurrency db=1 --fair-key t -- true >&2",
+    'dtss apply --project shop --set day=sunday "$RELEASE/workflow.yaml" >&2',
+    'run=$(dtss schedule fire etl) && dtss wait --group "$run" && dtss logs --group "$run" --name full',
+    'run=$(dtss runs etl | cut -f1) && dtss rerun --set day=monday "$run" && dtss wait --group "$run"',
+    "dtss runs etl | cut -f1,3-5", "dtss runs --json sales-1", "dtss rerun --dry-run --failed sales-1 >&2",
+    "dtss mark --reason late 45 succeeded", "dtss mark 3 succeeded", "dtss usage --by queue --queue default | cut -f1",
+    "dtss queue set lab --max-mem 1G --fair-by none", "dtss queue ls | grep ^lab",
+    "dtss submit --queue lab --mem 2G true", "dtss cordon --reason fan w && dtss uncordon w",
 ]
