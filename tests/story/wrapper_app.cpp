@@ -169,12 +169,57 @@ static void deadlock(const std::string &)
 	}
 }
 
+static int (*healthy_poll)(dtss_store *, dtss_store_done *);
+static std::atomic<std::uint32_t> faulty_type(0);
+
+/* The next operation of faulty_type fails. */
+static int faulty_poll(dtss_store *store, dtss_store_done *ret_done)
+{
+	const int rc = healthy_poll(store, ret_done);
+
+	if (rc == 1 && ret_done->type == faulty_type) {
+		faulty_type = 0;
+		ret_done->result = ret_done->type == DTSS_STORE_COMMIT ? DTSS_E_IO : DTSS_E_NOSPC;
+	}
+	return rc;
+}
+
+/* An input that cannot be read for now uses no retry. A store that has failed for good ends join(). */
+static void outage(const std::string &)
+{
+	dtss::options options = dtss::in_process();
+	dtss::task shout("shout");
+	dtss::problem why;
+
+	if (dtss_sqlite_open(&options.store, "outage.db", nullptr, 0) < 0)
+		std::exit(1);
+	static dtss_store_ops ops = *options.store->ops;
+
+	healthy_poll = ops.poll;
+	ops.poll = faulty_poll;
+	options.store->ops = &ops;
+	dtss::node jobs = dtss::open(nullptr, options);
+
+	jobs.work(1, [](dtss::attempt &a) { return a.payload() + "!"; });
+	const std::uint64_t input = jobs.submit({ "shout", "hello" });
+
+	jobs.result(input);
+	shout.payload = shout.input(input);
+	faulty_type = DTSS_STORE_LOG_READ;
+	std::cout << jobs.result(jobs.submit(shout)) << " " << faulty_type << std::endl;
+	faulty_type = DTSS_STORE_COMMIT;
+	jobs.submit({ "shout" }, why);
+	why = dtss::problem();
+	jobs.join(why);
+	std::cout << dtss_errname(why.code) << "\n";
+}
+
 int main(int argc, char **argv)
 {
 	const std::map<std::string, void (*)(const std::string &)> all = {
-		{ "crash", crash },   { "resume", resume },   { "settings", settings },
-		{ "errors", errors }, { "cluster", cluster }, { "declining", declining },
-		{ "hold", hold },     { "held", held },       { "deadlock", deadlock },
+		{ "crash", crash },       { "resume", resume },       { "settings", settings }, { "errors", errors },
+		{ "cluster", cluster },   { "declining", declining }, { "hold", hold },         { "held", held },
+		{ "deadlock", deadlock }, { "outage", outage },
 	};
 
 	all.at(argv[1])(argc > 2 ? argv[2] : "");
