@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # release.sh: the programs of each release beside today's, as real processes: scheduler, agent and client of either, in every
 # mixture; and the scheduler upgraded while an old agent works. A release is built from the repository's history; where that
-# is not there, it is left out by name. Exit status 1: something was not as it must be.
+# is not there, it is left out by name. RELEASE=0.4.0 selects one. Exit status 1: something was not as it must be.
 set -u
 BUILD=${BUILD:-build} MAKE=${MAKE:-make} CC=${CC:-cc}
 today=$(cd "$BUILD" && pwd) dir=$(mktemp -d) || exit 1
@@ -98,12 +98,12 @@ upgrade() { # PROGRAMS of the release
 	upgrades=$((upgrades + 1))
 }
 
-# The C++, Go and Python programs of a release, built with the wrappers of one version, use the scheduler of the other.
+# The C, C++, Go and Python programs of a release, built with the wrappers of one version, use the scheduler of the other.
 wrappers() ( # RELEASE_DIR, then SOURCE and BUILD of the wrappers, then PROGRAMS of the scheduler
 	source=$2 stage=$3/stage python=$3/python build=$4 code=0
 	# shellcheck source=tests/release/common.sh
 	. tests/release/common.sh
-	for file in "$1"/program.cpp "$1"/program.go "$1"/program.py; do
+	for file in "$1"/program.cpp "$1"/program.go "$1"/program.py "$1"/program_app.c "$1"/queued.py; do
 		[ ! -e "$file" ] || output_of "$file" "$stage/include" | diff "$(expected_of "$file")" - || code=1
 	done
 	exit $code
@@ -117,7 +117,7 @@ cells() ( # BUILD of the release, SCRIPT, SCENARIO
 )
 
 $MAKE -s --no-print-directory BUILD="$BUILD" CC="$CC" all stage python || exit 1
-for release in tests/release/[0-9]*; do
+for release in tests/release/${RELEASE:-[0-9]*}; do
 	version=${release##*/}
 	mkdir "$dir/$version"
 	git archive "$(cat "$release/commit")" 2>/dev/null | tar x -C "$dir/$version" 2>/dev/null
@@ -132,7 +132,7 @@ for release in tests/release/[0-9]*; do
 	what="upgrade from $version"
 	upgrade "$old"
 	what="rollback to $version"
-	[ "$version" != 0.3.0 ] || python3 -B tests/release/rollback.py "$old" "$today" || wrong 'it fails'
+	case $version in 0.[34].*) python3 -B tests/release/rollback.py "$old" "$today" || wrong 'it fails' ;; esac
 	for kind in postgres redis raft; do
 		[ -e "$release/$kind.tar.xz" ] || continue # Clusters appeared in 0.3.
 		what="rolling upgrade from $version on $kind"
@@ -143,7 +143,7 @@ for release in tests/release/[0-9]*; do
 	case $version in 0.[12].*) # These releases do not know cells.
 		cells "$old" earlier.py old_programs_work_or_report_an_error || wrong 'the scenario fails' ;;
 	esac
-	[ -e "$release/program.py" ] || continue # 0.1.0 has no wrappers
+	[ -e "$release/program.go" ] || continue # 0.1.0 has no wrappers
 	$MAKE -s --no-print-directory -C "$dir/$version" BUILD=build CC="$CC" stage python || exit 1
 	what="large values and programs of $version"
 	case $version in 0.3.*) python3 -B tests/release/large.py "$old" "$today" || wrong 'the scenario fails' ;; esac

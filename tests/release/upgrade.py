@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""upgrade.py OLD_BUILD NEW_BUILD KIND: upgrade a cluster one member at a time, while an old agent runs a task."""
+"""upgrade.py OLD_BUILD NEW_BUILD KIND: upgrade a cluster one member at a time, while an old agent runs a task.
+
+From 0.4 on, the features of the old release must work at every step, while the gate of the new release is still closed.
+"""
 import contextlib
 import pathlib
 import subprocess
@@ -10,11 +13,27 @@ import time
 from deployment import WAIT_S, Deployment, until
 
 SETTLE_S = 10  # GATE_SETTLE_MS
+# Each line stores data that only the gate of 0.4 allows.
+FEATURES_0_4 = """
+    dtss queue set lab --fair-by owner --max-priority 0 --default-timeout 1h
+    dtss submit -f flow.yaml --key {step} && dtss wait --group flow-{step}
+    test "$(dtss runs --state succeeded | wc -l)" = {step}
+    dtss cordon --reason step{step} agent1 && dtss workers --json | grep -q step{step} && dtss uncordon agent1
+    test "$(dtss usage --by queue --queue lab | cut -f2)" -ge {step}
+"""
+FLOW = """name: flow
+queue: lab
+tasks:
+  large: {run: head -c 100000 /dev/zero >$DTSS_RESULT}
+  never: {run: "false", if: "false"}
+  last: {run: "true", join: [large, never]}
+"""
 
 
 class Cluster:
     def __init__(self, site):
         self.site, self.members, self.names = site, {}, []
+        self.has_0_4 = False  # True if the oldest member has the features of 0.4.
         self.urls = ["http://" + site.address(number) for number in range(3)]
         site.env["DTSS_URL"] = ",".join(self.urls)
 
@@ -41,7 +60,9 @@ class Cluster:
         """Run a new task, and check that all earlier ones are still there."""
         self.names.append(f"task{len(self.names)}")
         self.site.shell(build, f"dtss run --name {self.names[-1]} --key {self.names[-1]} -- true")
-        assert self.site.shell(build, "dtss ls --state succeeded --columns name").split() == self.names
+        assert self.site.shell(build, "dtss ls --queue default --state succeeded --columns name").split() == self.names
+        if self.has_0_4:
+            self.site.shell(build, FEATURES_0_4.format(step=len(self.names)))
 
     def close(self):
         for member in self.members.values():
@@ -49,6 +70,8 @@ class Cluster:
 
 
 def upgrade(site, cluster, old, new):
+    cluster.has_0_4 = " 0.3." not in site.shell(old, "dtssd --version")
+    pathlib.Path("flow.yaml").write_text(FLOW)
     for number in range(3):
         cluster.restart(number, old)
     with site.agent(old, site.env["DTSS_URL"]):
