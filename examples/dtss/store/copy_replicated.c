@@ -50,6 +50,7 @@ static struct scratch *scratch_new(struct copy_store *s)
 	return scratch;
 }
 
+/* Safe to delete: scratch_new() has made this directory with mkdtemp(), and it holds only a copy. */
 static void clean_up(struct copy_store *s)
 {
 	struct scratch *scratch = s->state;

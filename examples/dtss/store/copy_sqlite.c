@@ -153,14 +153,19 @@ static int publish(struct copy_store *target)
 		return fail(target, "change the owner of the file");
 	/* Unlike rename(), link() never replaces a file, but not every file system has it. */
 	if (link(draft->path, target->address) != 0) {
-		if (exists(target->address, ""))
-			return refuse_existing(target, "");
+		const int fd = open(target->address, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+		if (fd < 0)
+			return errno == EEXIST ? refuse_existing(target, "") : fail(target, "create the store");
+		(void)close(fd);
+		/* Safe to overwrite: the target is the empty file that was just created exclusively. */
 		if (rename(draft->path, target->address) != 0)
 			return fail(target, "create the store");
 	}
 	return file_sync(draft->parent) != 0 ? fail(target, "sync the directory") : 0;
 }
 
+/* Safe to delete: open_target() has made this directory with mkdtemp(). A finished copy has its own name by now. */
 static void clean_up(struct copy_store *s)
 {
 	static const char *const suffixes[] = { "", "-wal", "-shm", ".lock", ".new" };

@@ -14,7 +14,8 @@ const char *const pg_schema_import[] = {
 	"  END IF;\n"
 	"END $fn$;\n",
 
-	/* The lock timeout outlasts deadlock_timeout, after which autovacuum gives way. */
+	/* Safe to delete: no scheduler can lead an unfinished copy, so it has nothing that its source lacks.
+	 * The lock timeout outlasts deadlock_timeout, after which autovacuum gives way. */
 	"CREATE FUNCTION @.import_begin() RETURNS bigint\n" PG_FUNCTION " DECLARE\n"
 	"  h @.head := lock_head();\n"
 	"BEGIN\n"
@@ -31,7 +32,8 @@ const char *const pg_schema_import[] = {
 	"  RETURN h.epoch + 1;\n"
 	"END $fn$;\n",
 
-	/* TRUNCATE would show empty tables to a reader with an older snapshot. */
+	/* Safe to delete: the store is the unfinished copy of this epoch, so these are its own placeholders.
+	 * TRUNCATE would show empty tables to a reader with an older snapshot. */
 	"CREATE FUNCTION @.import_head(p_epoch bigint, p_seq bigint, p_hash bigint) RETURNS bigint\n" PG_FUNCTION
 	" DECLARE\n"
 	"  h @.head := lock_head();\n"

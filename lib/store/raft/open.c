@@ -72,7 +72,7 @@ void rs_destroy(struct rs *s)
 
 /* ---- a new member ---- */
 
-/* Creates the directory, or empties what an interrupted attempt has left. */
+/* Creates the directory, or empties it. Safe to delete: log.new is renamed to log before it gets any of the store's data. */
 static int make_empty(const char *path)
 {
 	const struct dirent *file;

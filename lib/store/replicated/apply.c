@@ -108,6 +108,7 @@ static int apply_import_begin(struct repl_change *c)
 		c->done->result = DTSS_E_CONFLICT;
 		return SQLITE_OK;
 	}
+	/* Safe to delete: no scheduler can lead an unfinished copy, so it has nothing that its source lacks. */
 	if (rc == SQLITE_OK && r->head.importing)
 		rc = replica_erase(r);
 	if (rc == SQLITE_OK) /* This keeps the file from passing as a backup. */

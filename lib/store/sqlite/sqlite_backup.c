@@ -27,8 +27,9 @@ static int backup_create(struct sqlite_copy *copy)
 {
 	int fd;
 
+	/* Safe to delete: this call made the file with mkostemp(). The source has changed and is read again. */
 	if (copy->path[0] != '\0')
-		(void)unlink(copy->path); /* The source has changed and is read again. */
+		(void)unlink(copy->path);
 	fd = sqlite_copy_create(copy->target, copy->path);
 	if (fd < 0)
 		return fd;
@@ -67,8 +68,9 @@ int sqlite_copy_make(const struct sqlite_message *source, struct sqlite_copy *co
 	struct sqlite_message from = *source;
 	int error = sqlite_snapshot_read(source, backup_copy, copy);
 
+	/* Safe to delete: the journal belongs to this call's temporary file. SQLite leaves it after a write error. */
 	if (error < 0 && copy->path[0] != '\0' && snprintf(journal, sizeof journal, "%s-journal", copy->path) > 0)
-		(void)unlink(journal); /* SQLite leaves it after a write error. */
+		(void)unlink(journal);
 	return error < 0 ? error : sqlite_snapshot_change(copy->target, copy->path, backup_embed, &from);
 }
 
@@ -116,17 +118,30 @@ static int backup_check_target(const char *store, const struct sqlite_message *t
 	return DTSS_OK;
 }
 
-/* Unlike rename(), link() never replaces a file. File systems without hard links get the best approximation. */
+/* Safe to overwrite: rename() replaces only the empty file that this function has created exclusively. */
+static int backup_rename(const char *path, const char *target)
+{
+	const int fd = open(target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	int error;
+
+	if (fd < 0)
+		return -1;
+	(void)close(fd);
+	if (rename(path, target) == 0)
+		return 0;
+	error = errno;
+	(void)unlink(target);
+	errno = error;
+	return -1;
+}
+
+/* Unlike rename(), link() never replaces a file, but not every file system has it. */
 static int backup_place(const struct sqlite_message *target, const char *path)
 {
-	struct stat st;
-
 	if (link(path, target->path) == 0)
-		(void)unlink(path);
-	else if (lstat(target->path, &st) == 0)
-		return backup_exists(target);
-	else if (rename(path, target->path) < 0)
-		return sqlite_file_say(target, "cannot create the backup");
+		(void)unlink(path); /* Safe to delete: the backup now has its final name too. */
+	else if (backup_rename(path, target->path) < 0)
+		return errno == EEXIST ? backup_exists(target) : sqlite_file_say(target, "cannot create the backup");
 	return sqlite_file_sync_directory(target->path) < 0 ? sqlite_file_say(target, "cannot sync the directory") :
 							      DTSS_OK;
 }
@@ -153,6 +168,6 @@ int dtss_sqlite_backup(const char *path, const char *backup, struct dtss_sqlite_
 	if (error == DTSS_OK)
 		error = backup_place(&target, copy.path);
 	if (error < 0 && copy.path[0] != '\0')
-		(void)unlink(copy.path);
+		(void)unlink(copy.path); /* Safe to delete: it is this call's temporary file. */
 	return error;
 }

@@ -47,6 +47,7 @@ static int import_begin(struct sqlite_store *s, struct sqlite_op *o)
 	return sqlite_epoch_put(s, 0);
 }
 
+/* Safe to delete: import_begin() accepts only an unused store, so these are the placeholders of the copy itself. */
 static int import_head(struct sqlite_store *s, const struct dtss_import *import)
 {
 	int rc = sqlite3_exec(s->writer, "DELETE FROM event; DELETE FROM batch", NULL, NULL, NULL);

@@ -228,6 +228,7 @@ static int outbox_rename(const char *from, const char *store, const char *suffix
 	return from[0] == '\0' ? 0 : rename(from, to);
 }
 
+/* Safe to overwrite: the restore has kept the old ledger under another name, and the new list includes the old one. */
 int sqlite_outbox_place(const char *store, const struct sqlite_outbox_files *files)
 {
 	if (files->ledger_fd >= 0)

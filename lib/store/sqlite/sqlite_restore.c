@@ -165,6 +165,7 @@ static int restore_choose_name(const char *path, char *ret_kept, size_t cap)
 	return -1;
 }
 
+/* Safe to overwrite: restore_choose_name() has found all of these names unused, and the store's lock is held. */
 static int restore_keep(const char *path, const char *kept)
 {
 	char from[SQLITE_NAME_MAX], to[SQLITE_NAME_MAX];
@@ -184,6 +185,9 @@ static int restore_keep(const char *path, const char *kept)
  * After a crash at any point, the path names either the whole old store or the new one. The old WAL is removed last: the new
  * file is not in WAL mode yet, by which sqlite_file_settle() recognizes a WAL that does not belong to it. The outbox
  * ledger is replaced first, because one that is older than its store loses no task.
+ *
+ * Safe to overwrite: the lock proves that no scheduler uses the store, and restore_keep() has made its files durable under
+ * another name, including the WAL that is deleted here.
  */
 static int restore_place(const struct sqlite_message *store, struct restore *r)
 {
@@ -261,6 +265,7 @@ static int restore_locked(const struct sqlite_message *store, const struct sqlit
 	return error < 0 ? error : restore_place(store, r);
 }
 
+/* Safe to delete: these are the temporary names that this restore got from mkostemp(). */
 static void restore_clean_up(const struct restore *r, int error)
 {
 	const char *const temporary[] = { r->copy.path, r->outboxes.list, r->outboxes.ledger };
