@@ -181,6 +181,10 @@ const struct command commands[] = {
 	  "List the schedulers that share the store, and show the leader.\n"
 	  "Any member can respond. The exit status is 1 if there is no leader.",
 	  0, 0, .run = command_cluster_status },
+	{ "cluster resume", "",
+	  "Resume a scheduler that was started with --paused.\n"
+	  "It then starts tasks, runs schedules, and removes old tasks and unused files.",
+	  0, 0, .run = command_cluster_resume },
 	{ "cluster remove", "MEMBER",
 	  "Remove a member from a Raft cluster.\n"
 	  "MEMBER is an ID or a URL from dtss cluster status. The remaining members must have a majority; see dtss_raft(7).",

@@ -12,7 +12,7 @@ _dtss_commands='run submit ls show logs result artifacts step progress wait why 
 _dtss_seconds() {
 	case $1 in
 	cell) echo add ls rm ;;
-	cluster) echo status init invite remove recover ;;
+	cluster) echo status init invite remove recover resume ;;
 	cron) echo next ;;
 	group) echo ls close ;;
 	limit) echo ls set ;;

@@ -126,6 +126,7 @@ static const struct {
 	    { "Continue with this member alone", "dtss cluster recover --yes /var/lib/dtss/raft" } } },
 	{ "cluster remove",
 	  { { "Remove a member whose machine is gone", "dtss cluster remove http://sched3.example.org:8080" } } },
+	{ "cluster resume", { { "Continue after you have inspected a restored store", "dtss cluster resume" } } },
 	{ "cluster status", { { "Show which scheduler is the leader", "dtss cluster status" } } },
 	{ "usage",
 	  { { "Report the usage of each owner in January", "dtss usage --since 2027-01-01 --until 2027-02-01" },

@@ -16,6 +16,7 @@
 #include "dtssd/cells/wires.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/cluster/cluster_settings.h"
+#include "dtssd/cluster/pause.h"
 #include "dtssd/store/committer.h"
 #include "dtssd/store/select.h"
 #include "dtssd/store/sql_outbox.h"
@@ -59,6 +60,7 @@ struct dtssd {
 	int listen_fd;
 	int signal_fd;
 	struct told told;
+	uint32_t pause_logged;
 	struct file_watch watch;
 	struct shared shared; /* with --for */
 	uint64_t used_ns;     /* likewise: when somebody was there last */
@@ -164,6 +166,7 @@ static int open_node(struct dtssd *d)
 	int rc = open_store(d, &config.store);
 
 	config.accounting = 1;
+	config.paused = (uint64_t)d->settings.paused;
 	config.zone = zoneinfo_give;
 	config.message = message;
 	config.message_cap = sizeof message;
@@ -533,6 +536,7 @@ static void one_round(struct dtssd *d)
 	grpc_write(s);
 	connections_sweep(&s->connections);
 	tell_news(s, &d->told);
+	pause_log(s, &d->pause_logged);
 	metrics_round(s->metrics, s->now.mono_ns, dtss_now().mono_ns);
 }
 

@@ -69,7 +69,16 @@ struct dtss_node_config {
 	const char *advertise; /* the URL at which clients and agents reach this scheduler; NULL: none */
 	uint32_t release;      /* 3: the program gets no task that is too large for release 0.3; 0: DTSS_RELEASE */
 	uint32_t accounting;   /* 1: keep usage totals; 0: only if the store already has some */
+	uint64_t paused;       /* since 0.5. 1: set DTSS_PAUSE_OPERATOR when the node begins to lead */
 };
+
+/* Since 0.5. Why a leader assigns no task. The reasons are stored, so they outlast a restart or a failover. */
+enum dtss_pause {
+	DTSS_PAUSE_OPERATOR = 1, /* Schedules and retention are also paused, until dtss_node_resume(). */
+	DTSS_PAUSE_RESTORE = 2   /* The store was restored, and the leader waits for its agents. */
+};
+
+#define DTSS_RESTORE_WAIT_MS_MAX 600000 /* the longest duration of DTSS_PAUSE_RESTORE under one leader */
 
 /* An attempt taken: work on spec, then finish it. Valid until the next call on the node; keep task and fence. */
 struct dtss_work {
@@ -509,6 +518,14 @@ DTSS_API int dtss_node_retention(struct dtss_node *node, const struct dtss_reten
 /* For a server that stores files. NULL lets the node accept tasks with uploads or artifacts. Any other text, which is copied,
  * says what is expected first. DTSS_E_UNSUPPORTED: the node is a client of another. Since 0.4. */
 DTSS_API int dtss_node_files(struct dtss_node *node, const char *expected);
+/* Since 0.5. Returns 1 if the member has no file storage although another one of its cluster has, else 0. member is one from
+ * the last dtss_node_cluster(), or NULL for this node. Such a member leads only while no other can. */
+DTSS_API int dtss_node_lacks_files(const struct dtss_node *node, const struct dtss_member *member);
+/* Since 0.5. Returns a set of enum dtss_pause. It is 0 for a client, and while the store is not loaded. */
+DTSS_API uint32_t dtss_node_paused(const struct dtss_node *node);
+/* Since 0.5. Ends DTSS_PAUSE_OPERATOR. Returns 0 if that is durable, and 1 if you must step and call it again.
+ * DTSS_E_NOT_LEADER, DTSS_E_NOSPC, DTSS_E_NOMEM; DTSS_E_UNSUPPORTED: the node is a client of another. */
+DTSS_API int dtss_node_resume(struct dtss_node *node, struct dtss_time now);
 /* Since 0.4. Iterates over the usage, by owner and queue, of the attempts that have ended under this leader. Pass NULL for the
  * first row. Returns NULL after the last. A row is valid until any other call on the node. */
 DTSS_API const struct dtss_usage *dtss_node_usage(const struct dtss_node *node, const struct dtss_usage *previous);

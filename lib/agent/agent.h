@@ -216,7 +216,7 @@ void agent_agenda_remove(struct dtss_agent *a, struct agent_attempt *t);
 void agent_stop(struct dtss_agent *a, struct agent_attempt *t, uint32_t cause, int force);
 void agent_end(struct dtss_agent *a, struct agent_attempt *t, uint32_t input); /* t may be gone afterwards */
 void agent_acked(struct dtss_agent *a, struct agent_attempt *t);               /* likewise */
-void agent_disown(struct dtss_agent *a, int force); /* every attempt: stopped, and its end is nobody's business */
+void agent_disown(struct dtss_agent *a); /* every attempt: stopped, and its end is nobody's business */
 
 /* deadline.c */
 uint64_t agent_ns_after(uint64_t from_ns, uint64_t ms); /* saturates below DTSS_NEVER */

@@ -18,7 +18,7 @@ static void agent_answer_stale(struct dtss_agent *a)
 	a->stale = 1;
 	a->notice_stale = 1;
 	a->send = 0;
-	agent_disown(a, 0);
+	agent_disown(a);
 	DTSS_ASSERT(a->stale && !a->send);
 }
 
@@ -38,7 +38,9 @@ static void agent_answer_reset(struct dtss_agent *a, const uint8_t *identity)
 	agent_members_void(a);
 	a->cluster.count = 0;
 	a->notice_reset = 1;
-	agent_disown(a, 1);
+	/* Safe to kill: the store has no record under which these attempts could report. They get their grace period, and
+	 * the heartbeats count them as used slots, so the leader starts nothing until they are gone. */
+	agent_disown(a);
 	agent_changed(a);
 	DTSS_ASSERT(a->closed && a->answered == a->number);
 }

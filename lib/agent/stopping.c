@@ -78,7 +78,7 @@ void agent_stop(struct dtss_agent *a, struct agent_attempt *t, uint32_t cause, i
 	DTSS_ASSERT(t->on_agenda);
 }
 
-static void agent_disown_one(struct dtss_agent *a, struct agent_attempt *t, int force)
+static void agent_disown_one(struct dtss_agent *a, struct agent_attempt *t)
 {
 	DTSS_ASSERT(a->orphans <= a->count);
 	DTSS_ASSERT(t->orphan || a->orphans < a->count);
@@ -89,10 +89,10 @@ static void agent_disown_one(struct dtss_agent *a, struct agent_attempt *t, int 
 	if (t->state == AGENT_ENDED)
 		agent_acked(a, t);
 	else
-		agent_stop(a, t, DTSS_CAUSE_LOST, force);
+		agent_stop(a, t, DTSS_CAUSE_LOST, 0);
 }
 
-void agent_disown(struct dtss_agent *a, int force)
+void agent_disown(struct dtss_agent *a)
 {
 	size_t i = 0;
 
@@ -100,7 +100,7 @@ void agent_disown(struct dtss_agent *a, int force)
 	while (i < a->count) {
 		uint64_t fence = a->attempts[i]->fence;
 
-		agent_disown_one(a, a->attempts[i], force);
+		agent_disown_one(a, a->attempts[i]);
 		if (i < a->count && a->attempts[i]->fence == fence)
 			i++; /* else it is gone, and the next one has taken its place */
 	}

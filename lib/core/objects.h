@@ -143,6 +143,7 @@ struct tries {
 	struct task *next_live, **link_live; /* in its worker's list */
 	uint64_t renewed_ns;                 /* mono: of the live attempt's lease */
 	uint64_t phase_ns;                   /* mono: since when it is leased or running */
+	uint64_t report_ns;                  /* mono: see contact_awaits_report(); no snapshot has it */
 	uint64_t due_ns;                     /* mono: end of the backoff */
 	int64_t due_since_ns;
 	uint64_t due_wait_ns;
@@ -339,6 +340,7 @@ struct worker {
 	uint64_t fence_seen;   /* by its own word */
 	uint64_t event_seq;    /* its last durable change */
 	uint64_t last_seen_ns; /* mono */
+	uint64_t follows_ns;   /* mono: its last heartbeat if that named this epoch, or 0; no snapshot has it */
 	int64_t last_seen_wall_ns, skew_ns;
 	char said[WORKER_SAID]; /* as in its shape; empty: too long for here */
 	struct prefetch prefetch;

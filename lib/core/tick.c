@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/pause.h"
 #include "core/engine.h"
 
 /* Timers are embedded in their owners; the callback-free way back is by who can own one. */
@@ -37,7 +38,7 @@ int dtss_sched_tick(struct dtss_sched *s, struct dtss_time now)
 {
 	size_t budget = DTSS_STEP_MAX;
 	struct timer *t;
-	int error = 0;
+	int error = 0, is_paused;
 
 	DTSS_ASSERT(s->task_count <= s->meta.next_task);
 	DTSS_ASSERT(s->ring.released <= s->ring.count);
@@ -60,10 +61,11 @@ int dtss_sched_tick(struct dtss_sched *s, struct dtss_time now)
 		error = depend_resolve(s, now, &budget);
 	if (!error)
 		error = groups_tell(s, now, &budget);
-	if (!error)
+	is_paused = pause_reasons(s) != 0;
+	if (!error && !is_paused)
 		error = dispatch_run(s, now, &budget);
 	/* what was done before memory ran out stands; the rest is due at once */
-	if (error || !budget || s->starting || depend_pending(s) || dispatch_pending(s))
+	if (error || !budget || s->starting || depend_pending(s) || (!is_paused && dispatch_pending(s)))
 		s->due_at_once = 1;
 	s->broken_ticks += error != 0;
 	DTSS_ASSERT(budget <= DTSS_STEP_MAX);

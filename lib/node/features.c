@@ -183,8 +183,10 @@ static int features_work(struct dtss_node *n, struct dtss_time now)
 {
 	int more;
 
-	node_retention(n, now);
-	node_prune(n, now);
+	if (!node_pause_by_operator(&n->pause)) {
+		node_retention(n, now);
+		node_prune(n, now);
+	}
 	more = node_follow(n, now);
 	more |= node_runs_work(n, now);
 	more |= node_pending_work(n, now);
@@ -233,7 +235,9 @@ static int features_await_store(const struct dtss_node *n)
 
 static uint64_t features_due_ns(const struct dtss_node *n)
 {
-	uint64_t next = node_earlier(node_retention_next_ns(n), node_prune_next_ns(n));
+	uint64_t next = node_pause_by_operator(&n->pause) ?
+				DTSS_NEVER :
+				node_earlier(node_retention_next_ns(n), node_prune_next_ns(n));
 
 	for (const struct node_request *r = n->guests->watchers.head; r != NULL; r = r->next)
 		if (r->answer.type == DTSS_REQUEST_LOG_READ) /* See node_guest_await(). */

@@ -32,13 +32,14 @@ static int node_open_config(struct dtss_node *n)
 		return DTSS_E_INVALID;
 	if (c->lead_ms != 0 && c->lead_ms < DTSS_LEAD_MS_MIN)
 		return DTSS_E_INVALID;
-	if (c->release < 3 || c->release > DTSS_RELEASE)
+	if (c->release < 3 || c->release > DTSS_RELEASE || c->paused > 1)
 		return DTSS_E_INVALID;
 	if (c->lead_ms > DTSS_DURATION_MS_MAX || (c->advertise != NULL && strlen(c->advertise) > DTSS_MEMBER_URL_MAX))
 		return DTSS_E_TOO_BIG;
 	c->advertise = c->advertise != NULL ? keep_string(&n->keep, c->advertise) : "";
 	c->sched = &n->sched_cfg;
-	if (n->cfg.wire != NULL && (c->store != NULL || c->transport != NULL || c->trace != NULL || c->accounting))
+	if (n->cfg.wire != NULL &&
+	    (c->store != NULL || c->transport != NULL || c->trace != NULL || c->accounting || c->paused))
 		return DTSS_E_INVALID; /* who leads has those */
 	c->holder = keep_string(&n->keep, c->holder != NULL ? c->holder : "node");
 	if (c->worker == NULL)

@@ -126,3 +126,37 @@ def test_a_cluster_without_shared_storage_refuses_files(site, directory):
 def test_a_cluster_has_no_default_storage(site):
     api = Client(*site.raft([None], STEADY))
     assert "--files" in api.post("/tasks", TASK, 400) and "--files" in api.send(b"x", 400)
+
+
+def test_a_member_without_storage_lets_the_others_lead(site, directory):
+    members = site.raft([None, directory, directory])
+    lacking, *others = members
+    leader = site.leader(others)  # The founder has handed over.
+    for member in members:
+        until(lambda: f"{lacking.url} has no file storage" in str(member.view().get("warnings")), "the status warns")
+    assert "--files" in Client(leader).dtss("cluster", "status")
+    for _ in range(3):
+        leader.stop()
+        successor = site.leader([member for member in members if member is not leader])
+        assert successor is not lacking
+        leader.start()
+        leader = site.settle(members)
+
+
+def test_tasks_wait_for_a_leader_with_storage(site, directory):
+    api = Client(*site.raft([directory], STEADY))
+    until(lambda: api.call("GET", "/files?upload=1")[0] == 200, "the storage is verified")
+    task = api.submit(f"touch {site.path}/ran; printf data >data", artifacts=["data"], hold=True)
+    api.member.stop()
+    config = api.member.config.read_text()
+    api.member.config.write_text(STEADY)
+    site.leader([api.member.start()])
+    site.agent([api.member])
+    api.post(f"/tasks/{task}/release")
+    until((site.path / "ran").exists, "the task has run")
+    assert "--files" in api.get("/files", 503)
+    api.member.stop()
+    api.member.config.write_text(config)
+    site.leader([api.member.start()])
+    api.wait(task)
+    assert api.artifact(task) == b"data"

@@ -9,6 +9,7 @@ Suite *suite_sim_shared_store(void);
 #define BIT(fault) (UINT64_C(1) << DTSS_SIM_FAULT_##fault)
 #define SEEDS (kit_is_thorough() ? 40 : 10)
 #define SEEDS_MAX 1000
+#define LOSS_SEEDS 100
 
 /* Each scenario enables only its own faults. It must come to the situation that the probe describes. */
 static const struct {
@@ -64,6 +65,24 @@ START_TEST(a_cluster_keeps_its_guarantees)
 }
 END_TEST
 
+/* S60: other faults rarely leave an attempt of the lost history running until the next leader could assign a task. */
+START_TEST(a_leader_waits_for_its_agents_after_a_loss)
+{
+	struct dtss_sim_config cfg = { .size = sizeof cfg, .flags = DTSS_SIM_SHARED, .faults_off = ~BIT(PROMOTE) };
+	struct dtss_sim_result result = { .size = sizeof result };
+
+	for (cfg.seed = 1; cfg.seed <= LOSS_SEEDS; cfg.seed++) {
+		struct dtss_sim *sim;
+
+		ck_assert_int_eq(dtss_sim_create(&sim, &cfg, NULL), 0);
+		ck_assert_int_ge(dtss_sim_run(sim), 0);
+		dtss_sim_result(sim, &result);
+		ck_assert_msg(!result.violation, "seed %d: %s: %s", (int)cfg.seed, result.violation, result.text);
+		dtss_sim_destroy(sim);
+	}
+}
+END_TEST
+
 static int open_memory(void *ctx, int fresh, struct dtss_store **ret_store)
 {
 	(void)ctx;
@@ -87,6 +106,7 @@ Suite *suite_sim_shared_store(void)
 
 	tcase_set_timeout(seeds, 120);
 	tcase_add_loop_test(seeds, a_cluster_keeps_its_guarantees, 0, (int)(sizeof scenarios / sizeof *scenarios));
+	tcase_add_test(seeds, a_leader_waits_for_its_agents_after_a_loss);
 	tcase_add_test(seeds, a_store_under_test_cannot_be_shared);
 	suite_add_tcase(suite, seeds);
 	return suite;

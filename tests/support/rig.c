@@ -55,7 +55,7 @@ void rig_step(struct rig *r)
 
 		ck_assert_int_eq(rc, rig_state(r) == DTSS_NODE_FAILED ? rig_error(r) : 0);
 		mirror_same(r->mirror, r->node);
-		if (dtss_node_next_ns(r->node) > rig_now(r).mono_ns || r->gate->shut)
+		if (dtss_node_next_ns(r->node) > rig_now(r).mono_ns || (r->gate != NULL && r->gate->shut))
 			return;
 	}
 	ck_abort_msg("the node never comes to rest");

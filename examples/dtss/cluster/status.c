@@ -3,6 +3,7 @@
 #include <string.h>
 #include "dtss/cli.h"
 #include "dtss/client/again.h"
+#include "dtss/cluster/setup.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/view.h"
 
@@ -136,4 +137,17 @@ int command_cluster_status(struct cli *cli)
 	}
 	call_fini(&call);
 	return status;
+}
+
+int command_cluster_resume(struct cli *cli)
+{
+	struct call call = { 0 };
+	const int rc = call_ask(cli, &call, "POST", "/cluster/resume", "");
+
+	if (rc == 0)
+		puts(json_is_true(json_object_get(call.json, "awaits_workers")) ?
+			     "resumed; tasks start once the workers have reported after the restore" :
+			     "resumed");
+	call_fini(&call);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
 }

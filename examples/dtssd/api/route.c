@@ -15,6 +15,7 @@
 #include "dtssd/api/api_token.h"
 #include "dtssd/api/metrics.h"
 #include "dtssd/auth/api_session.h"
+#include "dtssd/cluster/pause.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/runs/api_run.h"
 #include "dtssd/summary/summary.h"
@@ -245,6 +246,8 @@ const struct route routes[] = {
 	      "List recent failures, grouped by task name and cause", NULL, &api_failures),
 	ROUTE("GET", V2 "/cluster", ANY, api_cluster_get, ROUTE_STANDBY, NULL,
 	      "List the schedulers that share the store", NULL, &api_cluster),
+	ROUTE("POST", V2 "/cluster/resume", ADMIN, api_cluster_resume, 0, NULL,
+	      "Resume a scheduler that was started with --paused", NULL, &api_cluster),
 	ROUTE("POST", V2 "/cluster/members", ADMIN, api_raft_add, 0, NULL,
 	      "Add a member to a Raft cluster (for dtssd --join); the response contains the cluster secret",
 	      &api_raft_newcomer, &api_raft_ticket),

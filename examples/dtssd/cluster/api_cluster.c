@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <string.h>
 #include "dtssd/cluster/cluster.h"
+#include "dtssd/cluster/pause.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/server.h"
 
@@ -38,6 +40,7 @@ static const struct json_shape member_shape = { JSON_SHAPE("Member", member_fiel
 
 struct shown_cluster {
 	uint32_t shared;
+	uint32_t paused, awaits_workers;
 	const char *leader_url;
 	const char *problem;
 	uint64_t epoch;
@@ -56,6 +59,10 @@ struct shown_cluster {
 #define CLUSTER(field) .name = #field, JSON_AT(struct shown_cluster, field), .flags = JSON_THERE
 static const struct json_field cluster_fields[] = {
 	{ CLUSTER(shared), .kind = &kind_truth, .about = "Whether several schedulers can share the store" },
+	{ CLUSTER(paused), .kind = &kind_truth,
+	  .about = "Whether dispatch, schedules and cleanup are paused until POST /cluster/resume" },
+	{ CLUSTER(awaits_workers), .kind = &kind_truth,
+	  .about = "Whether dispatch waits for the workers, because the store was restored" },
 	{ CLUSTER(leader_url), .kind = &kind_text, .about = "Advertised URL of the leader; empty if none is known" },
 	{ CLUSTER(epoch), .kind = &kind_number, .about = "Increases each time a scheduler becomes the leader" },
 	{ CLUSTER(seq), .kind = &kind_number, .about = "Last stored event" },
@@ -67,7 +74,7 @@ static const struct json_field cluster_fields[] = {
 	  .kind = &kind_texts,
 	  JSON_MANY(struct shown_cluster, warnings, warning_count),
 	  .flags = JSON_THERE,
-	  .about = "Mistakes in the configuration that this member has found" },
+	  .about = "Pauses, and mistakes in the configuration that this member has found" },
 	{ .name = "members",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct shown_cluster, members, member_count),
@@ -124,6 +131,30 @@ static int is_replaced(const struct dtss_cluster *cluster, const struct dtss_mem
 	return strcmp(member->url, own_url) == 0;
 }
 
+/* Returns NULL unless a member lacks the file storage that others have. It names the first one. */
+static const char *files_warning(const struct server *s, const struct dtss_cluster *cluster, char *text, size_t cap)
+{
+	const char *url = dtss_node_lacks_files(s->node, NULL) ? s->membership->advertise.url : NULL;
+
+	for (size_t i = 0; !url && i < cluster->member_count; i++)
+		if (dtss_node_lacks_files(s->node, &cluster->members[i]))
+			url = cluster->members[i].url;
+	if (!url)
+		return NULL;
+	snprintf(
+		text, cap,
+		"the member %s has no file storage, so it leads only if no other member can, and tasks with files then "
+		"wait; start it with the same --files as the others",
+		url);
+	return text;
+}
+
+static void add_warning(struct shown_cluster *shown, const char **warnings, const char *text)
+{
+	if (text && text[0])
+		warnings[shown->warning_count++] = text;
+}
+
 void api_cluster_get(struct exchange *x)
 {
 	const struct membership *m = x->server->membership;
@@ -132,7 +163,8 @@ void api_cluster_get(struct exchange *x)
 	struct dtss_member own = { .holder = m ? m->holder : "dtssd", .url = m ? m->advertise.url : "" };
 	struct shown_member members[DTSS_MEMBERS_MAX + 1];
 	struct dtss_pair settings[DTSS_SETTINGS_MAX];
-	const char *warnings[5];
+	const char *warnings[8];
+	char files[DTSS_MEMBER_URL_MAX + 200];
 	struct raft_list raft;
 	struct shown_cluster shown = {
 		.shared = m != NULL, .warnings = warnings, .members = members, .settings = settings
@@ -150,17 +182,17 @@ void api_cluster_get(struct exchange *x)
 		own.lag_ms = m->lag_ms;
 		shown.leader_url = m->leader_url;
 		shown.problem = m->problem;
-		if (m->timing_warning[0])
-			warnings[shown.warning_count++] = m->timing_warning;
-		if (m->token_warning[0])
-			warnings[shown.warning_count++] = m->token_warning;
-		if (m->watch.size_warning[0])
-			warnings[shown.warning_count++] = m->watch.size_warning;
-		if (m->watch.durability_warning)
-			warnings[shown.warning_count++] = m->watch.durability_warning;
-		if (m->clocks.warning[0])
-			warnings[shown.warning_count++] = m->clocks.warning;
+		add_warning(&shown, warnings, m->timing_warning);
+		add_warning(&shown, warnings, m->token_warning);
+		add_warning(&shown, warnings, m->watch.size_warning);
+		add_warning(&shown, warnings, m->watch.durability_warning);
+		add_warning(&shown, warnings, m->clocks.warning);
+		add_warning(&shown, warnings, files_warning(x->server, &cluster, files, sizeof files));
 	}
+	shown.paused = (dtss_node_paused(x->server->node) & DTSS_PAUSE_OPERATOR) != 0;
+	shown.awaits_workers = (dtss_node_paused(x->server->node) & DTSS_PAUSE_RESTORE) != 0;
+	add_warning(&shown, warnings, shown.paused ? PAUSE_OPERATOR_TEXT : NULL);
+	add_warning(&shown, warnings, shown.awaits_workers ? PAUSE_RESTORE_TEXT : NULL);
 	own.state = info.state;
 	own.leader = info.state == DTSS_NODE_LEADING;
 	own.release = DTSS_RELEASE;

@@ -209,6 +209,9 @@ static const struct option_def keys[] = {
 	  "serve the SQLite store FILE to your local programs, without HTTP, and exit when idle; "
 	  "libdtss normally starts dtssd with this option for you",
 	  TEXT(file, set_for, KEY_START), .expected = FILE_NAME },
+	{ "paused", NULL,
+	  "start no tasks, run no schedules and remove nothing until dtss cluster resume; use it to inspect a restored store",
+	  .set = set_yes, AT(paused), .flags = KEY_START },
 	{ "config", "FILE", "read more settings from FILE, see dtssd.conf(5)", TEXT(config, set_config, KEY_START) },
 	{ "trace", "DIR",
 	  "record the scheduler's inputs in DIR for a later replay; \"off\" records nothing (default: "
@@ -283,7 +286,7 @@ static const struct option_def keys[] = {
 static const struct option_group groups[] = {
 	{ "Network and access", "listen token-file open-loopback" },
 	{ "TLS, see dtss_security(7)", "tls-cert tls-key tls-client-ca tls-ca" },
-	{ "Storage", "store store-schema state-dir files trace for" },
+	{ "Storage", "store store-schema state-dir files trace for paused" },
 	{ "High availability, see dtss_cluster(7) and dtss_raft(7)", "advertise join join-token-file" },
 	{ "Scaling out, see dtss_cells(7)", "cell" },
 	{ "Configuration and logging", "config log-format log-file" },

@@ -29,6 +29,7 @@ struct settings {
 	char *token_file;
 	struct credential_files tls; /* cert is NULL: the port is plain */
 	int open_loopback;
+	int paused;
 	enum log_format log_format;
 	int log_format_set;       /* on the command line */
 	char *log_file;           /* NULL: stderr */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/config/settings.h"
+#include "dtssd/files/api_files.h"
 
 static int choose_storage(struct file_service *f, const char *setting, const char *store_file, struct problem *p)
 {
@@ -119,12 +120,20 @@ void file_service_expect(struct file_service *f, const char *expected)
 	file_service_publish(f);
 }
 
+/* An attempt's transfer can wait for a leader that has storage. It begins with one of these routes. */
+static int should_wait(const struct exchange *x)
+{
+	return x->route->rule == ROUTE_RULE_WORKER || x->route->handle == api_files_get ||
+	       dtss_node_lacks_files(x->server->node, NULL);
+}
+
 int file_service_refuses(struct exchange *x, int is_upload)
 {
 	const struct file_service *f = x->server->files;
 
 	if (!f || !f->location[0])
-		reply_field(x, DTSS_E_UNSUPPORTED, "files", f ? f->expected : "file storage");
+		reply_field(x, !is_upload && should_wait(x) ? DTSS_E_AGAIN : DTSS_E_UNSUPPORTED, "files",
+			    f ? f->expected : "file storage");
 	else if (is_upload && f->expected[0])
 		reply_field(x,
 			    f->check.doubt_ns && x->server->now.mono_ns > f->check.doubt_ns ? DTSS_E_UNSUPPORTED :

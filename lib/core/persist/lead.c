@@ -263,6 +263,7 @@ static void lead_attempt(struct task *t, struct dtss_time now)
 	a->sent = 1;
 	t->tries->renewed_ns = now.mono_ns;
 	t->tries->phase_ns = now.mono_ns;
+	t->tries->report_ns = DTSS_NEVER;
 	if (w->most_tasks < w->leased)
 		w->most_tasks = w->leased; /* it shrank before */
 	DTSS_ASSERT(t->tries->link_live != NULL && *t->tries->link_live == t);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/persist/snapshot.h"
+#include "core/dispatch/pause.h"
 #include "core/flow/flow.h"
 
 /*
@@ -141,6 +142,7 @@ static int put_remove(struct dtss_sched *s, const struct dtss_time *now, struct 
 	DTSS_ASSERT(!v->gone);
 	if (v->group)
 		group_free(s, v->group);
+	s->due_at_once |= strcmp(v->name, PAUSE_VALUE) == 0;
 	value_unlink(s, v);
 	v->gone = 1;
 	put_event(s, now, v);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/pause.h"
 #include "core/driver.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
@@ -407,8 +408,8 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 	} else if (t->state == DTSS_TASK_DELAYED) {
 		explain_delayed(s, t, now, &e, &out);
 	} else if (t->state == DTSS_TASK_READY) {
-		if (!explain_limit(s, now, t, &e, &out) && !explain_gate(s, t, &e, &out) &&
-		    !explain_avoid(s, now, t, &e, &out))
+		if (!explain_pause(s, &e, &out) && !explain_limit(s, now, t, &e, &out) &&
+		    !explain_gate(s, t, &e, &out) && !explain_avoid(s, now, t, &e, &out))
 			explain_waits_for_worker(s, t, &e, &out);
 		explain_array_ahead(s, t, &e, &out);
 		if (e.why == DTSS_WHY_BUSY)

@@ -166,6 +166,7 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	s->meta.grants++;
 	r->phase_ns = now.mono_ns;
 	r->renewed_ns = now.mono_ns;
+	r->report_ns = 0;
 	r->listed = 0; /* what the worker before listed last says nothing about this one's listings, which begin at 1 */
 	r->due_wait_ns = 0;
 	w->entry.stamp = ++s->stamp;

@@ -195,6 +195,10 @@ static uint32_t heartbeat_listed(struct dtss_sched *s, struct dtss_time now, str
 		if (a && a->fence == h->fence && a->worker == w && a->incarnation == w->incarnation) { /* S5 */
 			t->tries->renewed_ns = now.mono_ns;
 			t->tries->listed = w->listing;
+			/* A worker delivers an attempt's output first, so the report may come only with its next heartbeat. */
+			if (t->tries->report_ns == DTSS_NEVER ||
+			    (t->tries->report_ns && h->state == DTSS_ATTEMPT_ENDED))
+				t->tries->report_ns = now.mono_ns + s->cfg.heartbeat_ms * NS_PER_MS / 2 * 3;
 			if (a->state == DTSS_ATTEMPT_STOPPING && h->state < DTSS_ATTEMPT_STOPPING)
 				action_stop(s, w, h->task.v, h->fence, DTSS_CAUSE_CANCEL);
 		} else if (h->state != DTSS_ATTEMPT_ENDED) {
@@ -266,6 +270,7 @@ static void heartbeat_load(struct dtss_sched *s, struct dtss_time now, struct wo
 		return;
 	}
 	w->members_version = heartbeat_members_version(s, hb);
+	w->follows_ns = hb->epoch == s->epoch ? now.mono_ns : 0;
 	absence_heard(s, now, w, hb->epoch);
 	heartbeat_hears(s, w, hb->fence_seen);
 	unknown = heartbeat_listed(s, now, w, hb);
@@ -356,6 +361,7 @@ static int heartbeat_take(struct dtss_sched *s, struct dtss_time now, const stru
 	}
 	if (known && w->status == DTSS_WORKER_ONLINE && heartbeat_idle(w, hb)) {
 		heartbeat_note(now, w, hb);
+		w->follows_ns = hb->epoch == s->epoch ? now.mono_ns : 0;
 		w->fence_seen = hb->fence_seen;
 		w->members_version = heartbeat_members_version(s, hb);
 		s->answer_seq = w->event_seq;

@@ -28,6 +28,7 @@ int dtss_sched_standstill(struct dtss_sched *s, struct dtss_time now, uint64_t n
 		for (t = w->live; t; t = t->tries->next_live) {
 			t->tries->renewed_ns = standstill_later(t->tries->renewed_ns, ns, now.mono_ns);
 			t->tries->phase_ns = standstill_later(t->tries->phase_ns, ns, now.mono_ns);
+			t->tries->report_ns = DTSS_NEVER;
 		}
 	}
 	return 0;

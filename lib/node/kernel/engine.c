@@ -65,6 +65,7 @@ void node_engine_destroy(struct dtss_node *n)
 		n->trace.hooks->end(n);
 	dtss_sched_destroy(n->sched);
 	n->sched = NULL;
+	n->pause.reasons = 0;
 	n->hooks->unload(n);
 	node_actors_forget(n);
 }

@@ -87,6 +87,7 @@ static void node_message_heartbeat(struct dtss_node *n, struct dtss_time now, co
 	DTSS_ASSERT(n->sched != NULL);
 	if (!node_message_identity_ok(n, m->identity)) {
 		answer->result = DTSS_E_STATE; /* another store's fences mean nothing here: it begins anew */
+		node_pause_stranger(n, now);
 		return;
 	}
 	if (!renew_only)

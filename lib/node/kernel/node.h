@@ -12,6 +12,7 @@
 #include "node/kernel/cluster/cluster.h"
 #include "node/kernel/hooks.h"
 #include "node/kernel/once.h"
+#include "node/kernel/pause.h"
 #include "node/kernel/principal.h"
 
 /*
@@ -101,6 +102,7 @@ struct dtss_node {
 	struct node_cluster *cluster;     /* NULL: the store is not shared */
 	struct node_trace trace;
 	struct node_actors actors;
+	struct node_pause pause;
 	const uint64_t *watched_files; /* a hash of the file triggers, for agents */
 
 	const struct node_hooks *hooks;

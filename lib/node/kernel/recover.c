@@ -97,6 +97,8 @@ static int recover_start(struct dtss_node *n, struct dtss_time now, struct dtss_
 	}
 	if (rc == 0)
 		rc = node_lease_change(n, now);
+	if (rc == 0)
+		rc = node_pause_lead(n, now);
 	if (rc < 0) {
 		node_engine_destroy(n);
 		return rc;

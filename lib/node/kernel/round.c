@@ -95,6 +95,7 @@ int node_round(struct dtss_node *n, struct dtss_time now)
 		more |= n->worker->pump(n, now);
 	more |= node_messages(n, now);
 	node_grace_round(n, now);
+	node_pause_round(n, now);
 	more |= node_tick(n, now);
 	more |= n->hooks->work(n, now);
 	more |= node_commit(n, now);

@@ -68,7 +68,7 @@ uint64_t node_due_ns(const struct dtss_node *node)
 	if (node->client != NULL)
 		next = node_earlier(next, node->client->due_ns(node));
 	if (node->sched != NULL && !node->quiet && !node->leaving)
-		next = node_earlier(next, dtss_sched_next_ns(node->sched));
+		next = node_earlier(next, node_earlier(dtss_sched_next_ns(node->sched), node_pause_next_ns(node)));
 	if (node->agent != NULL)
 		next = node_earlier(next, node->worker->due_ns(node));
 	return next;

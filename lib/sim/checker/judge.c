@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "sim/checker/judge_impl.h"
+#include "sim/checker/judge_recovery.h"
 
 /* The judge's doors: what the simulator calls, and the chain of batches. */
 #define CHECK_EVERY 64 /* rests: the engine's own view of itself is slow */
@@ -255,6 +256,7 @@ void judge_batch(struct sim *s, uint32_t scheduler, const struct dtss_batch *b)
 	judge_key_settle(s);
 	judge_once_settle(s);
 	judge_run_settle(s);
+	judge_overlap_evidence(s);
 	judge_schedule_settle(s);
 	judge_file_settle(s);
 	judge_usage_settle(s);

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "sim/checker/judge_impl.h"
+#include "sim/checker/judge_recovery.h"
 
 /*
  * The checks that remain after a replica was promoted. The main model cannot forget batches or skip IDs, so it stops there. This
- * smaller one continues from the batches that survived: S1, S4, S19, S20, S37, S38, X6 and L1.
+ * smaller one continues from the batches that survived: S1, S4, S19, S20, S37, S38, S60, X6 and L1.
  */
 
 static struct judge_fork_task *fork_task(struct sim *s, uint64_t id)
@@ -42,6 +43,7 @@ static void fork_fold(struct sim *s, const struct dtss_batch *b)
 {
 	for (size_t i = 0; i < b->event_count; i++) {
 		fork_excuse(s, &b->events[i]);
+		judge_restore_event(s, &b->events[i]);
 		if (b->events[i].type == DTSS_EVENT_TASK)
 			fork_transition(s, &b->events[i]);
 	}
@@ -87,6 +89,7 @@ static void fork_check_new(struct sim *s, const struct dtss_event *e)
 	if (e->fence <= j->last_fence)
 		sim_violate(s, "S37", "a fencing token was used again after a promotion", e->task, e->fence);
 	j->last_fence = e->fence;
+	judge_restore_grant(s, e);
 }
 
 void judge_fork_batch(struct sim *s, const struct dtss_batch *b)

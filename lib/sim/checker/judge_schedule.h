@@ -45,18 +45,19 @@ struct judge_schedule {
 	int subscribes;         /* to the signal */
 	uint64_t past_task, past_task_before; /* of backfills: the newest, and the newest of earlier batches */
 	uint64_t idle_ns;                     /* since when none of its tasks lives; 0: one does */
-	uint64_t newest;                      /* task */
-	uint64_t inherited;                   /* tasks up to this one may be of a removed schedule of that name */
-	int was_too_big;                      /* Some definition had more tasks than its queue can hold. */
-	int runs_alone;                       /* Its definition allows no overlap. */
-	int awaits_runs;                      /* Its overlap policy is skip or queue. */
-	uint64_t predecessor;                 /* The run before this batch's last regular run; 0: none. */
-	uint64_t twice;                       /* a task whose slot had one before; 0: none */
-	int64_t reached_ns;                   /* the highest decided_ns so far */
-	int64_t made_ns;                      /* the latest scheduled time that has got a task in this batch */
-	uint64_t again;                       /* a task whose slot is not after that of the one before; 0: none */
-	char slot[32];                        /* of its last task, and the worker that this is for; "": none */
-	int left_over;                        /* the clock was set back by hours while a slot waited in the queue */
+	uint64_t awaits_report_ns; /* true: until when it may wait for a report; see judge_may_await_report() */
+	uint64_t newest;           /* task */
+	uint64_t inherited;        /* tasks up to this one may be of a removed schedule of that name */
+	int was_too_big;           /* Some definition had more tasks than its queue can hold. */
+	int runs_alone;            /* Its definition allows no overlap. */
+	int awaits_runs;           /* Its overlap policy is skip or queue. */
+	uint64_t predecessor;      /* The run before this batch's last regular run; 0: none. */
+	uint64_t twice;            /* a task whose slot had one before; 0: none */
+	int64_t reached_ns;        /* the highest decided_ns so far */
+	int64_t made_ns;           /* the latest scheduled time that has got a task in this batch */
+	uint64_t again;            /* a task whose slot is not after that of the one before; 0: none */
+	char slot[32];             /* of its last task, and the worker that this is for; "": none */
+	int left_over;             /* the clock was set back by hours while a slot waited in the queue */
 };
 
 /* The schedule that runs on each worker with a tag. Bit sets are of workers, by their index. */

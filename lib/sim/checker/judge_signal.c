@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include "codec/wire.h"
-#include "sim/checker/judge_impl.h"
+#include "sim/checker/judge_recovery.h"
 
 /* S14: who awaits a signal goes on when one came after him, and not before. */
 
@@ -48,15 +48,16 @@ void judge_signal_record(struct sim *s, const struct dtss_value_record *r, uint3
 	}
 }
 
-/* S17: at rest a signal is stored only while a subscriber owes it a run, and only a queue with a limit makes it owe. */
+/* S17: at rest a signal is stored only while a subscriber owes it a run, because its queue is full or because of S61. */
 void judge_signals_rest(struct sim *s)
 {
 	const struct judge_signals *all = &s->judge.signals;
 	uint64_t followed = UINT64_MAX;
 	uint32_t i;
 
-	for (i = 0; i < SIM_SCHEDULES && (s->sched_cfg.tasks_max || s->sched_cfg.queue_tasks_max); i++)
-		if (s->judge.schedules[i].subscribes && s->judge.schedules[i].was.signal < followed)
+	for (i = 0; i < SIM_SCHEDULES; i++)
+		if ((judge_may_await_report(s, i) || s->sched_cfg.tasks_max || s->sched_cfg.queue_tasks_max) &&
+		    s->judge.schedules[i].subscribes && s->judge.schedules[i].was.signal < followed)
 			followed = s->judge.schedules[i].was.signal;
 	for (i = 0; i < all->count; i++) {
 		SOMETIMES(s, SIM_PROBE_SIGNAL_OWED);

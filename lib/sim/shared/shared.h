@@ -92,6 +92,8 @@ struct sim_shared {
 	enum shared_promotion promotion;
 	struct dtss_cluster fork; /* Only its fork_* fields and lost are used. */
 	uint64_t task_floor, fence_floor;
+	uint64_t restored_ns; /* true time of the fork if its first leader knew of a loss, or else 0 */
+	uint32_t awaited;     /* a bit set of the workers for which that leader must wait; see judge_recovery.c */
 	struct shared_connection connections[DTSS_SIM_SCHEDULERS_MAX];
 };
 

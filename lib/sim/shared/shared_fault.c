@@ -199,6 +199,17 @@ static void shared_replace(struct sim *s)
 		scheduler_close(s, index, for_ns);
 }
 
+/* Attempts that the replica lacks should still be running when it has a leader. */
+static void shared_lose_primary(struct sim *s)
+{
+	const enum shared_promotion before = s->shared.promotion;
+
+	shared_promote(s);
+	if (s->shared.promotion != before)
+		shared_prolong(s,
+			       s->shared.down_ns - s->true_ns + (s->shared.lead_ms + s->sched_cfg.lease_ms) * SIM_MS);
+}
+
 void shared_fault(struct sim *s, uint32_t class, uint64_t until_ns)
 {
 	if (s->shared.gentle && !shared_is_whole(s))
@@ -210,5 +221,5 @@ void shared_fault(struct sim *s, uint32_t class, uint64_t until_ns)
 	else if (class == DTSS_SIM_FAULT_REPLACE)
 		shared_replace(s);
 	else
-		shared_promote(s);
+		shared_lose_primary(s);
 }

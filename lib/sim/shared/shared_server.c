@@ -51,6 +51,8 @@ static int server_lead(struct sim *s, struct sim_disk_op *o)
 	if (s->shared.promotion == SHARED_PROMOTED)
 		shared_fork(s);
 	shared_witness(s, o->op.seen_epoch, o->op.seen_seq);
+	if (d->epoch == s->shared.fork.fork_epoch && s->shared.fork.lost)
+		s->shared.restored_ns = s->true_ns;
 	disk_grant(s, o, d->epoch);
 	return 0;
 }

@@ -197,6 +197,7 @@ static const struct access_case {
 	{ "POST", V2 "/what-if", NULL, "{}", MANAGERS },
 	{ "GET", V2 "/failures", NULL, NULL, "YY YY YY YY YY DD" }, /* See also story/http_summary. */
 	{ "GET", V2 "/cluster", NULL, NULL, EVERYBODY },
+	{ "POST", V2 "/cluster/resume", NULL, "", "YY DD DD DD DD DD" },
 	{ "POST", V2 "/cluster/members", NULL, "{}", "CC DD DD DD DD DD" }, /* The store is not a Raft store. */
 	{ "POST", V2 "/cluster/members/{name}/remove", V2 "/cluster/members/0123456789abcdef/remove", "",
 	  "CC DD DD DD DD DD" },

@@ -212,6 +212,7 @@ static const struct step {
 	{ "GET", "/api/v2/stats/series?range=day", NULL, 200 },
 	{ "GET", "/api/v2/queues?after=a&limit=1", NULL, 200 },
 	{ "GET", "/api/v2/cluster", NULL, 200 },
+	{ "POST", "/api/v2/cluster/resume", "", 200 },
 	{ "GET", "/api/v2/events?after=0&limit=1000", NULL, 200 },
 	{ "GET", "/api/v2/events?names=1", NULL, 200 },
 	{ "GET", "/api/v2/events?cursor=0:0", NULL, 200 },

@@ -51,7 +51,7 @@ START_TEST(the_scheduler_has_another_store)
 	s.epoch = 1;
 	story_answer(&s, 4, DTSS_OK);
 	story_says(&s, "[  10] reset\n"
-		       "[  10] kill 7@5 lost\n"
+		       "[  10] term 7@5 lost\n"
 		       "[  10] forget 8@6\n"
 		       "[  10] send 5: seen 0, used 1/0 epoch 1\n");
 	story_answer(&s, 5, DTSS_OK);
@@ -107,7 +107,7 @@ START_TEST(another_store_knows_a_newer_incarnation)
 	story_answer(&s, 4, DTSS_E_STALE);
 	story_says(&s, "[   0] reset\n"
 		       "[   0] stale\n"
-		       "[   0] kill 7@5 lost\n"
+		       "[   0] term 7@5 lost\n"
 		       "[   0] forget 8@6\n");
 	story_close(&s);
 }

@@ -41,6 +41,14 @@ struct node_skew {
 	uint8_t wrong; /* 1: this node's wall clock disagrees with the majority, or did when there last was one */
 };
 
+/* Which members have file storage; see storage.c. */
+struct node_storage {
+	uint8_t is_here;                   /* 1: this node has it */
+	uint8_t is_in_use;                 /* 1: this node has seen a running member that has it */
+	uint8_t is_gate_open;              /* 1: this node may register that it has it */
+	uint8_t members[DTSS_MEMBERS_MAX]; /* in the order of the view */
+};
+
 /* A change that the store has not confirmed. The value, if there is one, follows the name in the same block. */
 struct node_setting {
 	char *name;
@@ -61,6 +69,7 @@ struct node_cluster {
 	uint64_t due_ns;             /* when to register again */
 	uint64_t seen_epoch;         /* the newest batch that this node has stored or applied */
 	uint64_t seen_seq;
+	uint64_t live_epoch;     /* the last epoch in which this node has seen a leader at work; 0: none */
 	uint64_t behind_seq;     /* a head that it has read and not reached; 0: none */
 	uint64_t behind_ns;      /* when it read that head */
 	uint64_t read_ns;        /* when it read the view */
@@ -73,6 +82,7 @@ struct node_cluster {
 	size_t pending_count;
 	struct node_grace grace;
 	struct node_skew skew;
+	struct node_storage storage;
 };
 
 /* cluster.c */
@@ -98,6 +108,12 @@ void node_settings_drop(struct dtss_node *n, int only_sent);
 /* skew.c */
 void node_skew_check(struct dtss_node *n, struct dtss_time now); /* MEMBER has returned a new view. It may resign. */
 int node_skew_defers(const struct dtss_node *n); /* 1: the node should not ask for the leader lease yet */
+
+/* storage.c */
+uint32_t node_storage_release(struct dtss_node *n); /* Returns the field release of this node's next registration. */
+void node_storage_view(struct node_cluster *c);     /* Call for each new view, before anything reads its releases. */
+/* Returns 1 if this node has no file storage, but a running member has. With is_ready, that must be a current standby. */
+int node_storage_elsewhere(const struct node_cluster *c, int is_ready);
 
 /* standby.c */
 int node_standby_round(struct dtss_node *n, struct dtss_time now);

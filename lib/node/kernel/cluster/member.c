@@ -78,6 +78,7 @@ int node_member_round(struct dtss_node *n, struct dtss_time now)
 	if (c->serial != 0 || now.mono_ns < c->due_ns)
 		return 0;
 	member_describe(n, &self);
+	self.release = node_storage_release(n);
 	self.reserved = (uint32_t)(now.wall_ns / 1000 / (int64_t)NS_PER_MS); /* See skew.c. */
 	if (c->loss) {
 		/* The lost event that granted the fencing token came after fork_seq, in an epoch before the fork. */
@@ -164,12 +165,15 @@ static int member_view_copy(struct dtss_node *n, struct dtss_time now, const str
 	}
 	if (k->failed)
 		return DTSS_E_NOMEM;
+	if (c->read_serial != 0 && view->fork_epoch == c->view.fork_epoch && view->seq > c->view.seq)
+		c->live_epoch = view->epoch;
 	c->keep_at = !c->keep_at;
 	c->view = *view;
 	c->view.size = sizeof c->view;
 	c->view.members = c->members = members;
 	c->view.settings = settings;
 	c->self = self;
+	node_storage_view(c);
 	return 0;
 }
 

@@ -7,6 +7,8 @@
  * Each registration carries the member's wall clock in the field reserved. Adding the entry's age gives that clock at the
  * moment when the store was read, so the clocks of one view can be compared whatever the store's own clock shows.
  *
+ * A member without file storage gives way in the same manner; see storage.c.
+ *
  * This is a preference, and no guarantee depends on it: if nobody else takes the lease, the member does.
  */
 #define SKEW_FRESH_MS 5000 /* Older entries may be those of dead processes, and do not count. */
@@ -74,8 +76,8 @@ void node_skew_check(struct dtss_node *n, struct dtss_time now)
 	if (has_majority)
 		k->wrong = !skew_in_majority(&c->view, c->self);
 	k->vacant = has_leader ? 0 : k->vacant + 1;
-	if (has_majority && k->wrong && n->state == DTSS_NODE_LEADING && !n->leaving && node_grace_has_standby(n) &&
-	    node_grace_settled(n))
+	if (((has_majority && k->wrong) || node_storage_elsewhere(c, 1)) && n->state == DTSS_NODE_LEADING &&
+	    !n->leaving && node_grace_has_standby(n) && node_grace_settled(n))
 		k->outvoted++;
 	else
 		k->outvoted = 0;
@@ -92,5 +94,6 @@ int node_skew_defers(const struct dtss_node *n)
 	const struct node_skew *k = &n->cluster->skew;
 	const uint64_t term_views = node_renew_term_ms(n) / CLUSTER_MEMBER_MS + 1;
 
-	return k->wrong && k->vacant <= SKEW_WAIT_VIEWS + (node_grace_has_standby(n) ? term_views : 0);
+	return (k->wrong || node_storage_elsewhere(n->cluster, 0)) &&
+	       k->vacant <= SKEW_WAIT_VIEWS + (node_grace_has_standby(n) ? term_views : 0);
 }

@@ -23,7 +23,10 @@ uint64_t node_runs_next_ns(const struct dtss_node *n)
 
 	if (all->worker != NULL || n->state != DTSS_NODE_LEADING || n->quiet || n->leaving || n->starved)
 		return DTSS_NEVER;
-	return all->state == RUNS_UPGRADING || (all->count > 0 && n->ops->retention != NULL) ? all->due_ns : DTSS_NEVER;
+	return all->state == RUNS_UPGRADING ||
+			       (all->count > 0 && n->ops->retention != NULL && !node_pause_by_operator(&n->pause)) ?
+		       all->due_ns :
+		       DTSS_NEVER;
 }
 
 int node_runs_work(struct dtss_node *n, struct dtss_time now)

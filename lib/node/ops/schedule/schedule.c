@@ -2,12 +2,14 @@
 #include <string.h>
 #include "codec/turn.h"
 #include "core/driver.h"
+#include "core/worker/contact.h"
 #include "cron/cron.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/task/admission.h"
 
-#define SCHEDULE_STEP_MAX 1024 /* decisions of one round */
-#define SCHEDULE_LOOK_MS 5000  /* so soon a wall clock that was set is noticed */
+#define SCHEDULE_STEP_MAX 1024            /* decisions of one round */
+#define SCHEDULE_LOOK_MS 5000             /* so soon a wall clock that was set is noticed */
+#define SCHEDULE_PAUSED_NS CRON_SECOND_NS /* between two checks whether the scheduler was resumed */
 
 /* ---- what happens when it is time ---- */
 
@@ -181,6 +183,30 @@ static int schedule_backlog(const struct dtss_node *n, const struct node_schedul
 	return BACKLOG_NONE;
 }
 
+/*
+ * S61: a run that ended while there was no leader still looks unfinished. Returns 1 if the overlap policy would now drop or
+ * cancel a run on such evidence. An offline worker must not hold up the others of a schedule that runs on each of them.
+ */
+static int schedule_awaits_report(const struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
+{
+	struct dtss_task_filter filter = schedule_unfinished(SLOT_LABEL_SCHEDULE, one->plan.def.name);
+	struct dtss_task_view view;
+	int rc;
+
+	if (one->plan.def.overlap == DTSS_OVERLAP_ALLOW || one->is_ending)
+		return 0;
+	if (one->plan.def.each == NULL)
+		slots_prune(n, one);
+	if (one->slots.live_count == 0)
+		return 0;
+	filter.states = 1U << DTSS_TASK_LEASED | 1U << DTSS_TASK_RUNNING;
+	for (; (rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0; filter.after = view.id.v)
+		if (access_same_owner(view.spec, one->plan.def.task) &&
+		    contact_awaits_report(n->sched, now, view.id, one->plan.def.each != NULL))
+			return 1;
+	return rc == DTSS_E_NOMEM;
+}
+
 /* Submits a regular run, which waits if it has found a backlog or replaces other runs. */
 static int submit_regular(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, struct schedule_run run,
 			  int backlog)
@@ -291,6 +317,9 @@ int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_sched
 		rc = backlog;
 	else if (slots->paused)
 		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_PAUSED);
+	else if (node_pause_by_operator(&n->pause) ||
+		 (one->plan.def.overlap != DTSS_OVERLAP_QUEUE && schedule_awaits_report(n, now, one)))
+		rc = DTSS_E_FULL; /* The schedule owes the run, as if its queue were full. */
 	else if (slots->live_count > 0 && one->plan.def.overlap == DTSS_OVERLAP_SKIP && backlog == BACKLOG_NONE)
 		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_RUNNING);
 	else
@@ -370,10 +399,21 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 	rc = schedule_rewind(n, one, now.wall_ns);
 	if (rc == 0)
 		rc = schedule_each(n, now, one);
+	if (rc == 0 && node_pause_by_operator(&n->pause) && !one->is_ending) {
+		one->due_ns = now.wall_ns + SCHEDULE_PAUSED_NS;
+		return 0;
+	}
 	if (rc == 0)
 		rc = schedule_queued(n, now, one);
 	if (rc == 0) {
-		timetable_decide(&t, now.wall_ns, &d);
+		/* A time that was due when it began to wait for a report has not been missed. */
+		const int64_t wall_ns = one->waits_since_ns != 0 && one->waits_since_ns < now.wall_ns &&
+							!one->is_ending ?
+						one->waits_since_ns :
+						now.wall_ns;
+
+		one->waits_since_ns = 0;
+		timetable_decide(&t, wall_ns, &d);
 		one->due_ns = d.slot_ns;
 		if (d.what == DECIDE_WAIT) {
 			if ((one->slots.queued_ns != 0 || one->owed.count > 0) &&
@@ -382,6 +422,11 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 			return 0;
 		}
 		if (d.what == DECIDE_RUN_NEXT && slot_behind(n, one, d.came_ns) != 0) {
+			one->due_ns = now.wall_ns + SCHEDULE_QUEUED_NS;
+			return 0;
+		}
+		if (d.what != DECIDE_SKIP && schedule_awaits_report(n, now, one)) {
+			one->waits_since_ns = wall_ns;
 			one->due_ns = now.wall_ns + SCHEDULE_QUEUED_NS;
 			return 0;
 		}

@@ -48,6 +48,8 @@ struct node_schedule {
 	int each_has_backlog;         /* 1: a worker may have unfinished tasks that are older than its entry in each */
 	const struct node_zone *zone; /* NULL: UTC */
 	int64_t due_ns;               /* by the wall clock */
+	int64_t waits_since_ns;       /* since when its next time has waited for a worker's report; 0: it does not */
+	int is_ending;                /* 1: its timetable is being replaced, so no time can wait any longer */
 	size_t heap_at;
 	int64_t admitted_ns; /* the scheduled time whose run a request has admitted and is submitting; 0: none */
 };

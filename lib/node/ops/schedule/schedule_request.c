@@ -66,10 +66,12 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 		const struct dtss_schedule def = old->plan.def;
 
 		old->plan.def.splay_ms = 0; /* what has come is the old one's, though its splay is not over */
-		if (!same_times(&made->plan.def, &def))
+		old->is_ending = !same_times(&made->plan.def, &def);
+		if (old->is_ending)
 			old->plan.def.missed = DTSS_MISSED_SKIP; /* what still waits for its turn has none any more */
 		rc = schedule_settle(n, now, old);
 		old->plan.def = def;
+		old->is_ending = 0;
 		made->slots = old->slots;
 		if ((def.task_count > 0) != (made->plan.def.task_count > 0))
 			made->slots.last_task = 0; /* Clients derive the last run's group from it. */

@@ -12,6 +12,8 @@ int dtss_node_files(struct dtss_node *node, const char *expected)
 	if (node->cfg.wire != NULL)
 		return DTSS_E_UNSUPPORTED;
 	node->ops->has_files = expected == NULL;
+	if (node->cluster != NULL && expected == NULL)
+		node->cluster->storage.is_here = 1;
 	(void)snprintf(node->ops->files_expected, sizeof node->ops->files_expected, "%s",
 		       expected != NULL ? expected : "");
 	return 0;

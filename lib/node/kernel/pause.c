@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: MIT */
+#include <string.h>
+#include "codec/wire.h"
+#include "core/dispatch/pause.h"
+#include "core/driver.h"
+#include "core/worker/contact.h"
+#include "node/kernel/node.h"
+
+/*
+ * S60: a restored store does not know the attempts that were granted after its backup, so it cannot count them against their
+ * limits. The leader therefore assigns nothing until all of the following are true:
+ *
+ *      a heartbeat interval and PAUSE_RECONNECT_MS have passed     Agents that the backup lacks have called by then.
+ *      every agent in the store has acknowledged this leader       This takes at most lease_ms.
+ *      no agent runs an unknown attempt                            This takes at most DTSS_RESTORE_WAIT_MS_MAX.
+ *
+ * Every kind of restore makes the fencing tokens skip ahead, and a proven loss changes the identity. The value PAUSE_LINEAGE
+ * has both as of the last restore that a leader has noticed. A store that was never restored lacks that value.
+ */
+#define PAUSE_LINEAGE "lineage"
+#define PAUSE_RECONNECT_MS 3000 /* An agent without a scheduler tries again at least every 2 seconds. */
+#define PAUSE_CHECK_MS 100
+
+/* The types of node_engine_put() and node_engine_attach(). */
+typedef int pause_writer(struct dtss_node *n, struct dtss_time now, const char *name, const void *data, size_t len);
+
+static int pause_store(struct dtss_node *n, struct dtss_time now, uint32_t reasons, pause_writer *write)
+{
+	const uint8_t byte = (reasons & DTSS_PAUSE_OPERATOR ? PAUSE_OPERATOR : 0) |
+			     (reasons & DTSS_PAUSE_RESTORE ? PAUSE_RESTORE : 0);
+	int rc;
+
+	if (reasons == n->pause.reasons)
+		return 0;
+	rc = write(n, now, PAUSE_VALUE, reasons != 0 ? &byte : NULL, sizeof byte);
+	if (rc < 0)
+		return rc;
+	n->pause.reasons = reasons;
+	n->pause.seq = node_engine_seq(n);
+	n->dirty = 1;
+	return 0;
+}
+
+static uint32_t pause_read(const struct dtss_sched *s)
+{
+	const uint32_t stored = pause_reasons(s);
+
+	return (stored & PAUSE_OPERATOR ? DTSS_PAUSE_OPERATOR : 0) | (stored & PAUSE_RESTORE ? DTSS_PAUSE_RESTORE : 0);
+}
+
+void node_pause_stranger(struct dtss_node *n, struct dtss_time now)
+{
+	n->pause.listen_ns = node_ns_after(now, config_heartbeat_ms(&n->sched_cfg) + PAUSE_RECONNECT_MS);
+}
+
+/* A member that was running when the store's server failed over would have noticed a loss. Without one, nothing is unknown. */
+static int pause_was_failover(const struct dtss_node *n)
+{
+	const struct node_cluster *c = n->cluster;
+
+	return c != NULL && c->live_epoch != 0 && c->live_epoch < c->view.fork_epoch && c->view.lost == 0;
+}
+
+/* Starts the wait if the store was restored. A node that no agent can reach has nobody to wait for. */
+static int pause_notice_restore(struct dtss_node *n, struct dtss_time now, pause_writer *write)
+{
+	const uint64_t skipped = contact_skipped_fences(n->sched);
+	uint8_t lineage[8 + DTSS_IDENTITY_LEN];
+	const void *old;
+	size_t len;
+	int rc = 0;
+
+	memcpy(wire_add64(lineage, skipped), n->store_info.identity, DTSS_IDENTITY_LEN);
+	if (skipped != 0 && (value_get(n->sched, PAUSE_LINEAGE, &old, &len) != 0 || len != sizeof lineage ||
+			     memcmp(old, lineage, len) != 0)) {
+		if ((n->transport != NULL || n->cluster != NULL) && !pause_was_failover(n))
+			rc = pause_store(n, now, n->pause.reasons | DTSS_PAUSE_RESTORE, write);
+		if (rc == 0)
+			rc = write(n, now, PAUSE_LINEAGE, lineage, sizeof lineage);
+	}
+	n->pause.since_ns = now.mono_ns;
+	node_pause_stranger(n, now);
+	if (rc == 0)
+		memcpy(n->pause.identity, n->store_info.identity, DTSS_IDENTITY_LEN);
+	return rc;
+}
+
+int node_pause_lead(struct dtss_node *n, struct dtss_time now)
+{
+	int rc;
+
+	n->pause = (struct node_pause){ .reasons = pause_read(n->sched) };
+	rc = pause_store(n, now, n->pause.reasons | (n->cfg.paused ? DTSS_PAUSE_OPERATOR : 0), node_engine_attach);
+	if (rc == 0)
+		rc = pause_notice_restore(n, now, node_engine_attach);
+	if (rc == 0 && n->cluster != NULL)
+		n->cluster->live_epoch = n->epoch;
+	return rc;
+}
+
+static int pause_wait_is_over(const struct dtss_node *n, struct dtss_time now)
+{
+	const struct node_pause *p = &n->pause;
+	const uint64_t waited_ms = (now.mono_ns - p->since_ns) / NS_PER_MS;
+
+	if (waited_ms >= DTSS_RESTORE_WAIT_MS_MAX)
+		return 1;
+	if (now.mono_ns < p->listen_ns || contact_has_strangers(n->sched))
+		return 0;
+	return waited_ms >= config_lease_ms(&n->sched_cfg) || !contact_is_missing(n->sched, p->since_ns);
+}
+
+void node_pause_round(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_pause *p = &n->pause;
+	int rc = 0;
+
+	/* Once the pause is in the store, the request for it is met. It must not return with a later failover. */
+	if (n->cfg.paused && (n->sched == NULL || n->stored >= p->seq) && (dtss_node_paused(n) & DTSS_PAUSE_OPERATOR))
+		n->cfg.paused = 0;
+	if (n->sched == NULL || n->quiet || n->leaving)
+		return;
+	if (memcmp(p->identity, n->store_info.identity, DTSS_IDENTITY_LEN) != 0)
+		rc = pause_notice_restore(n, now, node_engine_put);
+	if (rc == 0 && now.mono_ns >= node_pause_next_ns(n)) {
+		p->check_ns = node_ns_after(now, PAUSE_CHECK_MS);
+		if (pause_wait_is_over(n, now))
+			rc = pause_store(n, now, p->reasons & DTSS_PAUSE_OPERATOR, node_engine_put);
+	}
+	if (rc < 0)
+		node_starve(n, now);
+}
+
+uint64_t node_pause_next_ns(const struct dtss_node *n)
+{
+	return n->pause.reasons & DTSS_PAUSE_RESTORE ? n->pause.check_ns : DTSS_NEVER;
+}
+
+uint32_t dtss_node_paused(const struct dtss_node *node)
+{
+	DTSS_ASSERT(node != NULL);
+	if (node->sched != NULL)
+		return node->pause.reasons;
+	return node->cluster != NULL && node->cluster->standby.loaded ? pause_read(node->cluster->standby.sched) : 0;
+}
+
+int dtss_node_resume(struct dtss_node *node, struct dtss_time now)
+{
+	int rc;
+
+	DTSS_ASSERT(node != NULL);
+	if (!node_is_own(node))
+		return DTSS_E_FORKED;
+	if (node->cfg.wire != NULL)
+		return DTSS_E_UNSUPPORTED;
+	node_enter(node);
+	if (node->sched == NULL || node->leaving)
+		return DTSS_E_NOT_LEADER;
+	if (node->quiet)
+		return DTSS_E_NOSPC;
+	rc = pause_store(node, now, node->pause.reasons & DTSS_PAUSE_RESTORE, node_engine_put);
+	if (rc < 0)
+		return rc;
+	node->cfg.paused = 0;
+	return node->stored < node->pause.seq;
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: MIT */
+#include "sim/checker/judge_recovery.h"
+
+/* Follows which workers the surviving history has as registered and not offline. */
+void judge_restore_event(struct sim *s, const struct dtss_event *e)
+{
+	struct judge_worker *w = e->type == DTSS_EVENT_WORKER ? judge_worker_number(s, e->worker) : NULL;
+
+	for (uint32_t i = 0; w && i < s->worker_count; i++) {
+		if (strcmp(s->workers[i].name, w->name) != 0)
+			continue;
+		if (!e->to || e->to == DTSS_WORKER_OFFLINE)
+			s->shared.awaited &= ~(1U << i);
+		else if (s->shared.promotion != SHARED_FORKED)
+			s->shared.awaited |= 1U << i;
+	}
+}
+
+/* S60. Half a lease is well within the leader's wait for a silent agent, however much the clocks drift. */
+void judge_restore_grant(struct sim *s, const struct dtss_event *e)
+{
+	const struct sim_shared *sh = &s->shared;
+
+	if (!sh->restored_ns || s->wild || s->true_ns > sh->restored_ns + s->judge.cfg.lease_ms / 2 * SIM_MS)
+		return;
+	for (uint32_t i = 0; i < s->worker_count; i++)
+		for (const struct sim_proc *p = s->workers[i].procs; p < s->workers[i].procs + SIM_PROCS_MAX; p++)
+			if (sh->awaited >> i & 1 && p->end_ns && p->fence > sh->fork.fork_fence &&
+			    p->fence < sh->fence_floor)
+				sim_violate(s, "S60",
+					    "a task was assigned while an attempt of the lost history was running",
+					    e->task, p->fence);
+}
+
+/* S61 */
+void judge_overlap_evidence(struct sim *s)
+{
+	const struct sim_judge *j = &s->judge;
+
+	for (uint32_t n = 0; j->reign.lead_ns && n < j->list_count[JUDGE_LIVE]; n++) {
+		const struct judge_task *t = &j->tasks[JUDGE_AT(j->live[n])];
+		const struct judge_schedule *sch = t->schedule ? &j->schedules[t->schedule - 1] : NULL;
+
+		if (!sch || !sch->now.overlapped || sch->edited || j->live[n] <= sch->inherited ||
+		    client_schedule_on_each(s, t->schedule - 1) || dtss_task_state_terminal(t->state))
+			continue;
+		if (t->live_seq < j->reign.seq &&
+		    j->workers[t->worker - 1].heard[j->reign.scheduler].any_ns < j->reign.lead_ns)
+			sim_violate(s, "S61", "a time was skipped for an overlap before the run's worker had reported",
+				    j->live[n], t->schedule - 1);
+	}
+}
+
+/* Only an attempt that is older than the leader, or than a stall of it, is in doubt. Its end is noticed within a second. */
+int judge_may_await_report(struct sim *s, uint32_t which)
+{
+	struct sim_judge *j = &s->judge;
+	uint64_t *until_ns = &j->schedules[which].awaits_report_ns;
+
+	if (*until_ns == DTSS_NEVER)
+		*until_ns = s->true_ns + SIM_S;
+	for (uint32_t n = 0; n < j->list_count[JUDGE_LIVE]; n++) {
+		const struct judge_task *t = &j->tasks[JUDGE_AT(j->live[n])];
+
+		if (t->schedule == which + 1 &&
+		    (t->live_seq < j->reign.seq || j->fences[t->fence % JUDGE_FENCES_MAX].stood))
+			*until_ns = DTSS_NEVER;
+	}
+	return s->true_ns < *until_ns;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_SIM_JUDGE_RECOVERY_H
+#define DTSS_SIM_JUDGE_RECOVERY_H
+
+#include "sim/checker/judge_impl.h"
+
+/* What a new leader must not decide before it has heard from its agents: S60 and S61. */
+
+/* Call for each event that survives a promotion, and for each later one. */
+void judge_restore_event(struct sim *s, const struct dtss_event *e);
+/* Call for each assignment after a promotion. */
+void judge_restore_grant(struct sim *s, const struct dtss_event *e);
+/* Call after the events of a batch, and before judge_schedule_settle(). */
+void judge_overlap_evidence(struct sim *s);
+/* Call whenever the leader is at rest. Returns 1 if that schedule may be waiting for the report of an earlier run. */
+int judge_may_await_report(struct sim *s, uint32_t which);
+
+#endif

@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "support/rig.h"
+
+Suite *suite_unit_node_pause(void);
+
+/* A node on a SQLite file, which can be restarted and restored. Its agent "w" has the state in r. */
+static struct rig r;
+static char dir[256], path[300], backup[300];
+
+static void start(uint64_t paused)
+{
+	struct dtss_node_config cfg = { .size = sizeof cfg, .paused = paused };
+
+	ck_assert_int_eq(dtss_sqlite_open(&cfg.store, path, NULL, 0), 0);
+	r.mirror = mirror_trace_open();
+	cfg.trace = &r.mirror->base;
+	ck_assert_int_eq(dtss_loop_open(&cfg.transport, &r.far, "w", NULL), 0);
+	ck_assert_int_eq(dtss_node_open(&r.node, &cfg, rig_now(&r)), 0);
+	rig_step(&r);
+}
+
+static void stop(void)
+{
+	rig_close(&r);
+}
+
+static void setup(void)
+{
+	snprintf(dir, sizeof dir, "%s/pause-XXXXXX", getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp");
+	ck_assert_ptr_nonnull(mkdtemp(dir));
+	snprintf(path, sizeof path, "%s/store.db", dir);
+	snprintf(backup, sizeof backup, "%s/backup.db", dir);
+	r = (struct rig){ .slots = 4 };
+	start(0);
+}
+
+static void teardown(void)
+{
+	char command[300];
+
+	stop();
+	snprintf(command, sizeof command, "rm -r '%s'", dir);
+	ck_assert_int_eq(system(command), 0);
+}
+
+static void restore(void)
+{
+	struct dtss_sqlite_summary summary;
+
+	stop();
+	ck_assert_int_eq(dtss_sqlite_backup(path, backup, &summary, NULL, 0), 0);
+	ck_assert_int_eq(dtss_sqlite_restore(path, backup, &summary, NULL, 0), 0);
+	start(0);
+}
+
+/* The agent sends a heartbeat each second. It names the leader's epoch, and has so many attempts of another store. */
+static void beat(uint64_t seconds, uint32_t orphans)
+{
+	struct dtss_message m = { .size = sizeof m, .type = DTSS_MESSAGE_HEARTBEAT };
+	struct dtss_node_info info;
+
+	dtss_node_info(r.node, &info);
+	while (seconds-- > 0) {
+		rig_pass(&r, 1000);
+		m.u.heartbeat.heartbeat = (struct dtss_heartbeat){ .size = sizeof m.u.heartbeat.heartbeat,
+								   .name = "w",
+								   .kind = DTSS_WORKER_AGENT,
+								   .incarnation = 7,
+								   .number = ++r.number,
+								   .epoch = info.epoch,
+								   .max_tasks = r.slots,
+								   .used = orphans };
+		ck_assert_int_eq(r.far->ops->send(r.far, NULL, &m), 0);
+		rig_step(&r);
+		rig_listen(&r);
+	}
+}
+
+static const char *why(dtss_task_id id)
+{
+	struct dtss_explanation e;
+
+	ck_assert_int_eq(dtss_sched_explain(dtss_node_sched(r.node), rig_now(&r), id, &e), 0);
+	return e.why == DTSS_WHY_PAUSED ? e.text : "";
+}
+
+START_TEST(an_ordinary_restart_does_not_wait)
+{
+	beat(1, 0);
+	stop();
+	start(0);
+	beat(1, 0);
+	ck_assert_uint_eq(rig_task_state(&r, rig_submit(&r, "a")), DTSS_TASK_LEASED);
+}
+END_TEST
+
+/* S60: the backup lacks the agent, which calls after five seconds. */
+START_TEST(a_restored_leader_waits_for_unknown_attempts)
+{
+	const dtss_task_id id = rig_submit(&r, "a");
+
+	restore();
+	rig_pass(&r, 4000);
+	beat(60, 1);
+	ck_assert_ptr_nonnull(strstr(why(id), "restored"));
+	stop();
+	start(0);
+	beat(10, 1);
+	ck_assert_int_eq(r.assigns, 0);
+	beat(2, 0);
+	ck_assert_int_eq(r.assigns > 0, 1);
+	stop();
+	start(0);
+	ck_assert_uint_eq(dtss_node_paused(r.node), 0);
+}
+END_TEST
+
+START_TEST(a_silent_agent_is_awaited_for_one_lease)
+{
+	beat(1, 0);
+	restore();
+	rig_pass(&r, DTSS_LEASE_MS_DEFAULT - 1);
+	ck_assert_uint_eq(dtss_node_paused(r.node), DTSS_PAUSE_RESTORE);
+	rig_pass(&r, 200);
+	ck_assert_uint_eq(dtss_node_paused(r.node), 0);
+}
+END_TEST
+
+START_TEST(the_wait_for_unknown_attempts_is_bounded)
+{
+	restore();
+	beat(DTSS_RESTORE_WAIT_MS_MAX / 1000 - 1, 1);
+	ck_assert_uint_eq(dtss_node_paused(r.node), DTSS_PAUSE_RESTORE);
+	beat(2, 1);
+	ck_assert_uint_eq(dtss_node_paused(r.node), 0);
+}
+END_TEST
+
+static const struct dtss_schedule_view *schedule(uint32_t what, uint32_t overlap)
+{
+	const struct dtss_task_spec task = rig_spec("s");
+	const struct dtss_schedule def = { .size = sizeof def,
+					   .name = "s",
+					   .when = "@every 5m",
+					   .task = &task,
+					   .overlap = overlap,
+					   .missed = DTSS_MISSED_SKIP };
+	const struct dtss_schedule_request body = {
+		.size = sizeof body, .what = what, .name = "s", .schedule = what == DTSS_SCHEDULE_PUT ? &def : NULL
+	};
+	struct dtss_request request = rig_request(DTSS_REQUEST_SCHEDULE);
+	struct dtss_answer answer;
+
+	request.u.schedule = &body;
+	ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+	return answer.u.schedules.views;
+}
+
+START_TEST(a_pause_lasts_until_it_is_resumed)
+{
+	const dtss_task_id id = rig_submit(&r, "a");
+
+	schedule(DTSS_SCHEDULE_PUT, DTSS_OVERLAP_SKIP);
+	stop();
+	start(1);
+	restore();
+	beat(310, 0);
+	ck_assert_ptr_nonnull(strstr(why(id), "--paused"));
+	ck_assert_int_eq(r.assigns, 0);
+	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_GET, 0)->runs, 0);
+	ck_assert_int_eq(dtss_node_resume(r.node, rig_now(&r)), 1);
+	rig_step(&r);
+	ck_assert_int_eq(dtss_node_resume(r.node, rig_now(&r)), 0);
+	ck_assert_uint_eq(rig_task_state(&r, id), DTSS_TASK_LEASED);
+	beat(2, 0);
+	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_GET, 0)->runs, 1);
+}
+END_TEST
+
+static void holds(dtss_task_id id, uint64_t fence, uint64_t seconds)
+{
+	while (seconds-- > 0) {
+		rig_holds(&r, id, fence, DTSS_ATTEMPT_RUNNING);
+		rig_heartbeat(&r);
+		rig_pass(&r, 1000);
+	}
+}
+
+/* The first run is under way when the scheduler stops, and the second time comes before it is back. */
+static dtss_task_id miss_the_leader(uint32_t overlap)
+{
+	dtss_task_id id;
+
+	schedule(DTSS_SCHEDULE_PUT, overlap);
+	beat(301, 0);
+	id = schedule(DTSS_SCHEDULE_GET, 0)->last_task;
+	rig_reports(&r, id, r.assign.fence, DTSS_REPORT_STARTED, 0);
+	holds(id, r.assign.fence, 1);
+	ck_assert_int_ge(dtss_node_leave(r.node, rig_now(&r), 600000), 0);
+	holds(id, r.assign.fence, 1);
+	stop();
+	r.ms += 300000;
+	start(0);
+	return id;
+}
+
+/* S61: the agent is late, and delivers the output before it reports the end. */
+START_TEST(a_run_that_ended_without_a_leader_is_no_overlap)
+{
+	static const uint32_t overlaps[] = { DTSS_OVERLAP_SKIP, DTSS_OVERLAP_CANCEL };
+	const dtss_task_id id = miss_the_leader(overlaps[_i]);
+	const uint64_t fence = r.assign.fence;
+
+	rig_pass(&r, UINT64_C(2) * DTSS_SLOT_LATE_MS);
+	holds(id, fence, 2);
+	rig_reports(&r, id, fence, DTSS_REPORT_ENDED, 0);
+	rig_heartbeat(&r);
+	rig_pass(&r, 1000);
+	ck_assert_uint_eq(rig_task_state(&r, id), DTSS_TASK_SUCCEEDED);
+	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_GET, 0)->skips, 0);
+	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_GET, 0)->runs, 2);
+}
+END_TEST
+
+START_TEST(a_run_that_goes_on_is_an_overlap)
+{
+	const dtss_task_id id = miss_the_leader(DTSS_OVERLAP_SKIP);
+
+	holds(id, r.assign.fence, 6);
+	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_GET, 0)->skips, 1);
+	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_GET, 0)->skipped_for, DTSS_SLOT_RUNNING);
+}
+END_TEST
+
+START_TEST(the_wait_for_a_report_ends_with_the_lease)
+{
+	miss_the_leader(DTSS_OVERLAP_SKIP);
+	rig_pass(&r, 680000);
+	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_GET, 0)->skips, 0);
+	rig_pass(&r, 20000);
+	ck_assert_uint_gt(schedule(DTSS_SCHEDULE_GET, 0)->skips, 0);
+}
+END_TEST
+
+Suite *suite_unit_node_pause(void)
+{
+	Suite *suite = suite_create("unit/node_pause");
+	TCase *tc = tcase_create("all");
+
+	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_test(tc, an_ordinary_restart_does_not_wait);
+	tcase_add_test(tc, a_restored_leader_waits_for_unknown_attempts);
+	tcase_add_test(tc, a_silent_agent_is_awaited_for_one_lease);
+	tcase_add_test(tc, the_wait_for_unknown_attempts_is_bounded);
+	tcase_add_test(tc, a_pause_lasts_until_it_is_resumed);
+	tcase_add_loop_test(tc, a_run_that_ended_without_a_leader_is_no_overlap, 0, 2);
+	tcase_add_test(tc, a_run_that_goes_on_is_an_overlap);
+	tcase_add_test(tc, the_wait_for_a_report_ends_with_the_lease);
+	suite_add_tcase(suite, tc);
+	return suite;
+}
