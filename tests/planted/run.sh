@@ -19,8 +19,9 @@ found=0 total=0
 
 # Patches are ranked by a hash of the seed and their name, so a new patch changes at most one member of a sample. Patches that
 # need a suite are left out: the simulator reads no clock, so its results do not depend on the machine's load.
+# Patches to a header are left out too, because they can take minutes to compile.
 choose_sample() {
-	grep -L '^Suite: ' $here/*.patch | sed 's|.*/||; s|\.patch$||' | while read -r candidate; do
+	grep -L -e '^Suite: ' -e '^--- a/.*\.h$' $here/*.patch | sed 's|.*/||; s|\.patch$||' | while read -r candidate; do
 		echo "$(echo "${SEED:-1} $candidate" | sha256sum) $candidate"
 	done | LC_ALL=C sort | head -n "$SAMPLE" | sed 's/.* //'
 }
