@@ -75,7 +75,7 @@ def test_apply_sends_lost_uploads_again(api, storage, flows):
     assert api.gc()["removed"] == 0 and storage.find() == before
 
 
-def test_a_cleanup_counts_missing_files_and_still_removes_others(api, storage):
+def test_a_cleanup_stops_at_missing_artifacts_and_counts_missing_blocks(api, storage):
     tasks = [api.produce(data) for data in (b"no ref", b"no block", b"no block")]
     api.wait(api.submit("true", artifacts=["data"], run_if="false"), "skipped")
     api.run("touch data", artifacts=["data"], run_if="true")
@@ -83,7 +83,11 @@ def test_a_cleanup_counts_missing_files_and_still_removes_others(api, storage):
     api.upload(b"unused")
     storage.remove(*storage.find(f"/refs/task-{tasks[0]}-"))
     storage.remove(*storage.copies(b"no block"))
-    assert "missing from the file storage: 2;" in api.dtss("store", "gc", "--older-than", 0, status=1)
-    assert not storage.copies(b"unused")
-    api.dtss("rm", *tasks)
+    # Without the list of a task's blocks, no block is proven to be unused.
+    assert f"task-{tasks[0]}-" in api.dtss("store", "gc", "--older-than", 0, status=1)
+    assert storage.copies(b"unused") and storage.copies(b"no ref")
+    api.dtss("rm", tasks[0])
+    assert "missing from the file storage: 1;" in api.dtss("store", "gc", "--older-than", 0, status=1)
+    assert not storage.copies(b"unused") and not storage.copies(b"no ref")
+    api.dtss("rm", *tasks[1:])
     api.gc()
