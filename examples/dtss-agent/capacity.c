@@ -20,6 +20,9 @@ void capacity_init(struct capacity *c, uint32_t wanted)
 	spare = files.rlim_cur > needed ? (files.rlim_cur - needed) / wanted : 0;
 	if (spare < HERITAGE_ASKS - CONNECTIONS_PER_SLOT)
 		c->downloads = CONNECTIONS_PER_SLOT + (uint32_t)spare;
+	/* The limit of one for each slot keeps an outage from filling the disk with outputs. */
+	spare = (spare - (c->downloads - CONNECTIONS_PER_SLOT)) * wanted / FILES_PER_SLOT;
+	c->waiting_max = spare < wanted ? (uint32_t)spare : wanted;
 	if (files.rlim_cur >= needed)
 		return;
 	c->slots = 1;
@@ -32,11 +35,25 @@ void capacity_init(struct capacity *c, uint32_t wanted)
 		 c->slots, wanted, (unsigned long long)files.rlim_cur, (unsigned long long)needed);
 }
 
+static void capacity_resize(const struct capacity *c, struct dtss_agent *engine, struct dtss_time now)
+{
+	uint32_t slots = c->offered + (c->waiting < c->waiting_max ? c->waiting : c->waiting_max);
+
+	slots = slots < DTSS_WORKER_TASKS_MAX ? slots : DTSS_WORKER_TASKS_MAX;
+	(void)dtss_agent_resize(engine, now, c->held || c->provisional ? 0 : slots); /* It is within the limit. */
+}
+
+void capacity_count_waiting(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, int change)
+{
+	c->waiting += (uint32_t)change;
+	capacity_resize(c, engine, now);
+}
+
 static void capacity_offer(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, uint32_t slots)
 {
 	c->offered = slots;
 	c->grow_ns = now.mono_ns + CAPACITY_GROW_MS * NS_PER_MS;
-	(void)dtss_agent_resize(engine, now, c->held || c->provisional ? 0 : slots); /* It is within the limit. */
+	capacity_resize(c, engine, now);
 }
 
 void capacity_hold(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, int held)

@@ -10,6 +10,8 @@
 struct capacity {
 	uint32_t slots;          /* the most that it offers */
 	uint32_t offered;        /* fewer than slots after a shortage */
+	uint32_t waiting;        /* attempts that only wait to store their artifacts */
+	uint32_t waiting_max;    /* so many of them do not occupy a slot */
 	int held;                /* 1: it offers none for now */
 	int provisional;         /* 1: it offers none before capacity_confirm() */
 	uint32_t downloads;      /* how many results of dependencies one attempt may fetch at a time */
@@ -26,6 +28,11 @@ void capacity_rejected(struct capacity *c, struct dtss_agent *engine, struct dts
 /* Offers no slots while held is 1, or while the agent is provisional. */
 void capacity_hold(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, int held);
 void capacity_confirm(struct capacity *c, struct dtss_agent *engine, struct dtss_time now);
+/*
+ * Counts an attempt whose processes have exited and whose artifacts cannot be stored yet (change 1), or stops counting it (-1).
+ * The agent offers one more slot for each, up to waiting_max. Stop counting an attempt before the engine learns of its end.
+ */
+void capacity_count_waiting(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, int change);
 /* Gradually offers withdrawn slots again. Lowers *ret_again_ns to the time of the next increase. */
 void capacity_step(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, uint64_t *ret_again_ns);
 

@@ -42,6 +42,30 @@ def test_artifacts_wait_for_a_full_storage_and_outlast_their_process(site, stora
     assert api.artifact(task) == bytes(700000) and (site.path / "runs").read_text() == "ran\n"
 
 
+def test_a_task_that_waits_to_store_its_artifacts_lends_its_slot(site, storage):
+    def worker():
+        return api.get("/workers")["workers"][0]
+
+    def waits():
+        return api.waits("head -c 700000 /dev/zero >data", "storage is full", artifacts=["data"])
+
+    api = Client(site.scheduler(storage, f"files_bytes_max = {MIB}\n").start())
+    api.upload(os.urandom(700000))
+    site.agent([api.member], "worker", "--slots", 1)
+    stored = [waits()]
+    api.run("true")
+    # The agent lends each slot only once, so this attempt keeps the one that it has got.
+    stored.append(waits())
+    lock = site.path / "lock"
+    others = [api.submit(f"mkdir {lock}; sleep 0.1; rmdir {lock}") for _ in range(4)]
+    until(lambda: "no free slot" in api.dtss("why", others[0]), "the next task waits")
+    assert worker()["max_tasks"] == 2
+    api.gc()
+    for task in stored + others:
+        assert len(api.wait(task)["attempts"]) == 1
+    assert worker()["max_tasks"] == 1 and api.artifact(stored[0]) == bytes(700000)
+
+
 def test_a_task_that_cannot_receive_gives_up_its_slot(site, storage):
     api = Client(site.scheduler(storage).start())
     upload = api.upload(b"data")

@@ -61,7 +61,8 @@ void attempt_rejected(struct attempts *all, const struct attempt *a, struct dtss
 	if (a->outcome.cause != DTSS_CAUSE_REJECTED)
 		return;
 	for (const struct attempt *other = all->first; other; other = other->next)
-		running += attempt_began(other) && other->state != ATTEMPT_ENDED && other != a;
+		running += attempt_began(other) && other->state != ATTEMPT_ENDED && !other->files.is_waiting &&
+			   other != a;
 	capacity_rejected(all->capacity, all->engine, now, &a->outcome, running);
 }
 
@@ -353,6 +354,7 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 		heritage_step(&a->heritage, a->spawn.account, all->client, a->heritage_path, now.mono_ns, &again);
 	if (a->files.phase == FILES_RECEIVING || a->files.phase == FILES_SENDING)
 		attempt_files_step(all, a, now.mono_ns, &again);
+	attempt_files_lend_slot(all, a, now);
 	if (a->state == ATTEMPT_INTENDED || a->state == ATTEMPT_ENDED)
 		return again;
 	input_step(&a->input, all->client, a->input_path, now.mono_ns, &again);

@@ -87,6 +87,9 @@ void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time n
 	if (a->is_silent && a->result.state == RESULT_NONE && a->outcome.err == 0)
 		a->outcome.err = DTSS_ERR_SILENT_CHECK;
 	a->state = ATTEMPT_ENDED;
+	if (a->files.is_waiting)
+		capacity_count_waiting(all->capacity, all->engine, now, -1);
+	a->files.is_waiting = 0;
 	if (a->usage.peak_bytes > 0)
 		(void)dtss_agent_usage(all->engine, a->kin.fence, a->usage.peak_bytes, a->usage.cpu_us / 1000);
 	if (!a->interrupted)

@@ -344,6 +344,14 @@ void attempt_files_step(struct attempts *all, struct attempt *a, uint64_t now_ns
 		follow_child(all, a, report.progress, now_ns, ret_again_ns);
 }
 
+void attempt_files_lend_slot(struct attempts *all, struct attempt *a, struct dtss_time now)
+{
+	if (a->files.phase != FILES_SENDING || !a->files.why[0] || a->files.is_waiting)
+		return;
+	a->files.is_waiting = 1;
+	capacity_count_waiting(all->capacity, all->engine, now, 1);
+}
+
 void attempts_limit_transfers(struct attempts *all, uint64_t end_ns)
 {
 	for (struct attempt *a = all->first; a; a = a->next)

@@ -14,6 +14,7 @@ struct attempt_files {
 	int has_uploads, has_artifacts, has_cwd, is_condition;
 	struct text patterns; /* of the artifacts that are still to be stored; each ends with a NUL */
 	int err;              /* why the command cannot start */
+	int is_waiting;       /* 1: capacity_count_waiting() has counted it. The next program counts it anew. */
 	uint32_t stop_cause;
 	struct tool child;
 	size_t input_len;  /* of the child */
@@ -33,6 +34,8 @@ int attempt_files_receive(struct attempts *all, struct attempt *a);
 /* Call it once all output has been read. Returns 1 if a transfer follows, which then ends the output streams. */
 int attempt_files_send(struct attempts *all, struct attempt *a);
 void attempt_files_step(struct attempts *all, struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns);
+/* Lets another task use the attempt's slot once storing its artifacts has to wait. attempt_deliver() takes the slot back. */
+void attempt_files_lend_slot(struct attempts *all, struct attempt *a, struct dtss_time now);
 void attempt_files_stop(struct attempts *all, uint64_t fence, uint32_t cause);
 /* The agent exits at end_ns at the latest. Ends all transfers early enough to report their attempts. */
 void attempts_limit_transfers(struct attempts *all, uint64_t end_ns);

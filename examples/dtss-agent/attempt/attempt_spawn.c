@@ -340,10 +340,17 @@ static int attempt_gpus(struct attempt *a, const struct attempts *all)
 
 void attempts_spawn(struct attempts *all, struct dtss_time now)
 {
+	uint32_t commands = 0;
+
+	for (const struct attempt *a = all->first; a; a = a->next)
+		commands += a->state > ATTEMPT_INTENDED && a->state < ATTEMPT_DELIVERING;
 	for (struct attempt *a = all->first; a; a = a->next) {
 		int err;
 
 		if (!attempt_due(a) || (!a->stop && !attempt_files_receive(all, a)))
+			continue;
+		/* The engine gives an attempt the slot of its lost predecessor, even if another task has borrowed that slot. */
+		if (!a->stop && commands >= all->capacity->slots)
 			continue;
 		err = a->stop ? ECANCELED : attempt_gpus(a, all);
 		if (err == EBUSY)
@@ -352,6 +359,7 @@ void attempts_spawn(struct attempts *all, struct dtss_time now)
 			err = attempt_place(a, all);
 		if (!err)
 			err = attempt_fork(all, a);
+		commands += !err;
 		if (err)
 			attempt_failed(all, a, now, err);
 		if (err && !a->stop)
