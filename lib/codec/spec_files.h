@@ -6,6 +6,9 @@
 
 /* The uploads and artifacts of a specification. See dtss_files(7). */
 
+/* A private flag in dtss_after.outcome, beside SPEC_OUTCOME_SAME_GROUP: the dependency declares artifacts. */
+#define SPEC_OUTCOME_ARTIFACTS UINT32_C(256)
+
 static inline int spec_has_files(const struct dtss_task_spec *spec)
 {
 	return spec_has_text(spec->uploads) || spec->artifact_count > 0;

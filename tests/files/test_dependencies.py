@@ -196,3 +196,45 @@ tasks:
     assert rerun("--task", "use") == ["0/data:v1a", "1/data:v1a", "code:v1"]
     assert rerun() == ["0/data:v1b", "1/data:v1b", "code:v1"]
     assert rerun("--latest") == ["0/data:v2b", "1/data:v2b", "code:v2"]
+
+
+def test_a_dependent_waits_for_an_agent_that_can_receive_artifacts(site, directory):
+    (site.path / "flow.yaml").write_text("""name: flow
+schedule: {on_signal: go}
+tasks:
+  make: {run: echo 1 >data, artifacts: [data]}
+  use: {run: cat $DTSS_FILES/data, after: make}
+""")
+    api = site.serve(directory)
+    retired, held = api.produce(b"1\n"), api.submit("echo 1 >data", artifacts=["data"], hold=True)
+    plain = api.run("true")
+    api.dtss("apply", "flow.yaml")
+    api.post("/schedules/flow/fire")
+    first = api.wait(latest(api, "use"))
+    until(lambda: api.get("/runs")["runs"][0]["state"] == "succeeded", "the run ends")
+    api.agent.terminate()
+    api.agent.wait()
+    api.post("/workers/worker1/forget")
+    (site.path / "libarchive.so.13").touch()
+    site.env["LD_LIBRARY_PATH"] = str(site.path)
+    site.agent([api.member], "bare")
+    del site.env["LD_LIBRARY_PATH"]
+    api.run("true", after=[plain])
+    keyed = api.submit("cat data", after=[retired], key="k")
+    api.dtss("rerun", "--latest", "--task", "use", first["labels"]["group"])
+    ready = [keyed, api.submit("cat data", after=[retired], array="0") + 1, latest(api, "use", first["id"])]
+    later = api.submit("cat data", after=[held])
+    api.member.stop()
+    api.member.start()
+    assert api.submit("cat data", after=[retired], key="k") == keyed
+    assert "tags" not in api.post("/tasks", {"argv": ["sh", "-ec", "cat data"], "retry": {"attempts_max": 2},
+                                             "after": [retired], "key": "k"}, 409)
+    api.run("true")
+    for task in ready:
+        until(lambda task=task: "no agent can transfer files" in api.dtss("why", task), "the reason is shown")
+        assert not api.get(f"/tasks/{task}").get("attempts")
+    assert first["tags"] == api.get(f"/tasks/{later}")["tags"] == ["dtss:files"]
+    site.agent([api.member], "complete")
+    api.post(f"/tasks/{held}/release")
+    for task in *ready, later:
+        assert received(api, task) == ["1"] and len(api.wait(task)["attempts"]) == 1

@@ -18,6 +18,10 @@ static int differs_beyond_defaults(struct dtss_task_spec asked, const struct dts
 		asked.resources = stored->resources;
 		asked.resource_count = stored->resource_count;
 	}
+	if (asked.after_count > 0 && asked.tag_count < stored->tag_count) { /* It may have got DTSS_TAG_FILES. */
+		asked.tags = stored->tags;
+		asked.tag_count = stored->tag_count;
+	}
 	return dtss_spec_diff(&asked, stored, DTSS_DIFF_KEY, ret, 1) > 0;
 }
 

@@ -242,8 +242,10 @@ static int spec_check_labels(const struct dtss_task_spec *spec, struct dtss_prob
 
 static int spec_is_outcome(uint32_t outcome)
 {
-	return outcome == 0 || ((outcome & ~(SPEC_OUTCOME_SAME_GROUP | DTSS_OUTCOME_HARMLESS)) <= DTSS_OUTCOME_BITS &&
-				dtss_task_state_terminal(outcome & DTSS_OUTCOME_STATE));
+	const uint32_t flags = SPEC_OUTCOME_SAME_GROUP | SPEC_OUTCOME_ARTIFACTS | DTSS_OUTCOME_HARMLESS;
+
+	return outcome == 0 ||
+	       ((outcome & ~flags) <= DTSS_OUTCOME_BITS && dtss_task_state_terminal(outcome & DTSS_OUTCOME_STATE));
 }
 
 static int spec_check_after(const struct dtss_task_spec *spec, struct dtss_problem *ret)

@@ -240,7 +240,7 @@ static int explain_tag(const struct dtss_sched *s, const struct requirement *n, 
 	if (strcmp(e->subject, DTSS_TAG_FILES) == 0) {
 		sentence_add(
 			out,
-			"the task has uploads or artifacts, but no agent can transfer files; install libarchive13 on a worker and restart its dtss-agent");
+			"the task has uploads or artifacts, or a dependency with artifacts, but no agent can transfer files; install libarchive13 on a worker and restart its dtss-agent (0.4 or later)");
 		return 1;
 	}
 	if (strcmp(e->subject, DTSS_TAG_RELEASE_4) == 0) {

@@ -3,6 +3,7 @@
 #include "codec/indices.h"
 #include "codec/record.h"
 #include "codec/spec.h"
+#include "core/deps/inputs.h"
 #include "core/driver.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
@@ -332,7 +333,7 @@ static void delay_resolve(struct dtss_time now, struct dtss_task_spec *spec)
 	spec->delay_ms = 0;
 }
 
-/* S2: the stored task gets a start time for its delay, and its queue's defaults. Its key stands for what was submitted. */
+/* S2: the stored task gets a start time, its queue's defaults and a tag for files. Its key stands for what was submitted. */
 static int prepare_asked_hash(struct dtss_sched *s, const struct dtss_task_spec *spec, uint64_t *hash)
 {
 	size_t len = 0;
@@ -345,14 +346,16 @@ static int prepare_asked_hash(struct dtss_sched *s, const struct dtss_task_spec 
 }
 
 /* A repeated submission finds its task even if the cap has been lowered since. */
-static int task_prepare_capped(struct dtss_sched *s, const struct dtss_task_spec *spec, struct prepare *how,
+static int task_prepare_filled(struct dtss_sched *s, const struct dtss_task_spec *spec, struct prepare *how,
 			       struct task **ret_task, uint64_t *ret_known)
 {
 	struct dtss_resource room[DTSS_RESOURCES_MAX];
+	const char *tags[DTSS_TASK_TAGS_MAX];
 	struct dtss_task_spec filled = *spec;
 	int error = key_of(s, spec) ? 0 : caps_check(s, spec, 0);
 
-	if (!error && caps_fill(s, &filled, room) && !(spec->flags & DTSS_SPEC_UNIQUE))
+	if (!error && caps_fill(s, &filled, room) + inputs_require_files(s, &filled, tags) > 0 &&
+	    !(spec->flags & DTSS_SPEC_UNIQUE))
 		error = prepare_asked_hash(s, spec, &how->hash);
 	return error ? error : task_prepare(s, &filled, how, ret_task, ret_known);
 }
@@ -381,8 +384,9 @@ static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct sub
 	how->replaces = !error && in->specs[i].debounce && debounce_replaces(s, now, &in->specs[i]);
 	how->waits = (delay_ms || in->specs[i].debounce) && sched_since(s, RULES_0_4);
 	if (!error)
-		error = s->limits.policies ? task_prepare_capped(s, &in->specs[i], how, ret_task, ret_known) :
-					     task_prepare(s, &in->specs[i], how, ret_task, ret_known);
+		error = s->limits.policies || in->specs[i].after_count ?
+				task_prepare_filled(s, &in->specs[i], how, ret_task, ret_known) :
+				task_prepare(s, &in->specs[i], how, ret_task, ret_known);
 	if (!error && how->waits)
 		delay_extend(*ret_task, now, delay_ms * NS_PER_MS);
 	return error;
@@ -469,11 +473,13 @@ int submit_again(struct dtss_sched *s, struct dtss_time now, const struct dtss_t
 	struct task *t = NULL;
 	struct dtss_task_spec timed = *spec;
 	struct dtss_resource room[DTSS_RESOURCES_MAX];
+	const char *tags[DTSS_TASK_TAGS_MAX];
 	int error = spec_check_fields(spec, &s->problem);
 
 	if (!error) {
 		delay_resolve(now, &timed);
 		(void)caps_fill(s, &timed, room);
+		(void)inputs_require_files(s, &timed, tags);
 		error = task_prepare(s, &timed, &how, &t, NULL);
 	}
 	if (error) {

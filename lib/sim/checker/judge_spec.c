@@ -37,6 +37,30 @@ static void spec_after(struct sim *s, uint64_t id, struct judge_task *t, const s
 	}
 }
 
+/* A command must require an agent with files if a dependency has artifacts. No other task may require one without cause. */
+static void spec_inputs(struct sim *s, uint64_t id, const struct judge_task *t, const struct dtss_task_spec *spec)
+{
+	const int may_need_tag = t->loss.is_command && !spec->uploads && !spec->artifact_count;
+	int has_inputs = 0, has_tag = 0;
+	struct client_spec made;
+
+	for (size_t i = 0; i < t->after_count; i++) {
+		const struct judge_task *parent = judge_task(s, t->after[i]);
+		const struct sim_job *job = parent->name[0] == 'j' ? client_job(s, parent->job) : NULL;
+
+		if (!parent->spec_seen)
+			return;
+		if (job != NULL)
+			client_spec(job, CLIENT_PLAIN, &made);
+		has_inputs |= job != NULL && made.spec.artifact_count > 0;
+	}
+	for (size_t i = 0; i < spec->tag_count; i++)
+		has_tag |= strcmp(spec->tags[i], "dtss:files") == 0;
+	if (has_tag != (may_need_tag && has_inputs))
+		sim_violate(s, "S21", "a task's tag for files contradicts the artifacts of its dependencies", id,
+			    (uint64_t)has_tag);
+}
+
 static void spec_text(char *to, size_t cap, const char *text)
 {
 	DTSS_ASSERT(strlen(text) < cap);
@@ -114,6 +138,7 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	t->deadline_ns = DTSS_NEVER;
 	spec_policy(&t->policy, &spec->retry);
 	spec_after(s, id, t, spec);
+	spec_inputs(s, id, t, spec);
 	t->flow.allows_failure = spec->allow_failure != 0;
 	judge_check_spec(t, spec);
 	judge_after_run_spec(t, spec);

@@ -194,6 +194,7 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 	const struct sim_job *job = spec->name[0] == 'j' ? client_job(s, (uint32_t)atoi(spec->name + 1)) : NULL;
 	struct dtss_task_spec asked = *spec;
 	struct dtss_pair labels[DTSS_LABELS_MAX];
+	const char *tags[DTSS_TASK_TAGS_MAX];
 	struct client_spec made;
 
 	if (!job || job->parent_count + (job->sibling != 0) != spec->after_count)
@@ -211,6 +212,11 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 	for (size_t i = 0; i < spec->label_count; i++)
 		if (!retry || strncmp(spec->labels[i].name, "dtss:", 5) != 0)
 			labels[asked.label_count++] = spec->labels[i];
+	asked.tags = tags;
+	asked.tag_count = 0;
+	for (size_t i = 0; i < spec->tag_count; i++) /* S21 checks the tag that the scheduler adds. */
+		if (strcmp(spec->tags[i], DTSS_TAG_FILES) != 0)
+			tags[asked.tag_count++] = spec->tags[i];
 	asked.after = made.after;
 	if (job->delay_ms) { /* S18 checks the start time that it has become. */
 		asked.not_before_ns = 0;

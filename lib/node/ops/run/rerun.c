@@ -2,7 +2,7 @@
 #include "node/ops/run/rerun.h"
 #include <string.h>
 #include "codec/array_labels.h"
-#include "codec/spec_flow.h"
+#include "codec/spec_files.h"
 #include "node/ops/deps/array.h"
 #include "node/ops/deps/followers.h"
 
@@ -48,7 +48,8 @@ static struct dtss_task_spec rerun_resolve(struct keep *k, const struct rerun_pl
 			after[i] = (struct dtss_after){
 				view->id,
 				retry_outcome(view->state, view->cause, view->started_ns, keep_links(view)) |
-					(view->state != DTSS_TASK_SUCCEEDED ? SPEC_OUTCOME_SAME_GROUP : 0),
+					(view->state != DTSS_TASK_SUCCEEDED ? SPEC_OUTCOME_SAME_GROUP : 0) |
+					(view->spec->artifact_count > 0 ? SPEC_OUTCOME_ARTIFACTS : 0),
 				0
 			};
 		else if (dependency != NULL)

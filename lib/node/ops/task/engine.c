@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/sort.h"
 #include "node/ops/ops.h"
+#include "codec/spec_files.h"
 #include "codec/trace.h"
 #include "core/driver.h"
 
@@ -30,7 +31,8 @@ static void engine_put_spec(const struct dtss_node *n, struct wire_out *out, dts
 
 	wire_put32(out, (uint32_t)spec->after_count | (is_delayed ? TRACE_SPEC_DELAYED : 0));
 	for (i = 0; i < spec->after_count; i++)
-		wire_put8(out, spec->after[i].outcome);
+		wire_put8(out,
+			  spec->after[i].outcome & ~SPEC_OUTCOME_ARTIFACTS); /* The bytes have the resulting tag. */
 	wire_put32(out, (uint32_t)len);
 	wire_put_bytes(out, bytes, len);
 }
