@@ -24,7 +24,8 @@ void judge_restore_grant(struct sim *s, const struct dtss_event *e)
 	if (!sh->restored_ns || s->wild || s->true_ns > sh->restored_ns + s->judge.cfg.lease_ms / 2 * SIM_MS)
 		return;
 	for (uint32_t i = 0; i < s->worker_count; i++)
-		for (const struct sim_proc *p = s->workers[i].procs; p < s->workers[i].procs + SIM_PROCS_MAX; p++)
+		for (const struct sim_proc *p = s->workers[i].procs; p < s->workers[i].procs + (size_t)SIM_PROCS_MAX;
+		     p++)
 			if (sh->awaited >> i & 1 && p->end_ns && p->fence > sh->fork.fork_fence &&
 			    p->fence < sh->fence_floor)
 				sim_violate(s, "S60",
