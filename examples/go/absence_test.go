@@ -5,9 +5,12 @@ package dtss
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -119,6 +122,19 @@ func TestWaitingForTheSchedulerDoesNotCountAgainstTheTimeout(t *testing.T) {
 	must(t, err)
 	if o.State != Succeeded {
 		t.Error("its state is", o.State)
+	}
+	response, err := http.Get(fmt.Sprint("http://", address, "/api/v2/tasks/", id))
+	must(t, err)
+	defer response.Body.Close()
+	var task struct {
+		Attempts []struct {
+			Started time.Time `json:"started_at"`
+			Ended   time.Time `json:"ended_at"`
+		}
+	}
+	must(t, json.NewDecoder(response.Body).Decode(&task))
+	if took := task.Attempts[0].Ended.Sub(task.Attempts[0].Started); took >= 2*time.Second {
+		t.Error("its duration includes the wait:", took)
 	}
 }
 

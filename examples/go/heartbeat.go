@@ -4,6 +4,7 @@ package dtss
 
 import (
 	"sort"
+	"strconv"
 	"time"
 )
 
@@ -128,7 +129,7 @@ func (w *worker) report(o *writer, a *Attempt, now time.Time, count uint32) uint
 		o.i32(a.exitCode)
 		o.u32(0) // signal
 		o.i32(a.errno)
-		o.given(a.detail)
+		o.given(w.timedDetail(a))
 	}
 	n := uint32(0)
 	if count+2 > reportsMax {
@@ -146,4 +147,16 @@ func (w *worker) report(o *writer, a *Attempt, now time.Time, count uint32) uint
 		n++
 	}
 	return n
+}
+
+// timedDetail adds the attempt's duration to its detail, so that a delay of the report does not count; see lib/codec/usage.h.
+func (w *worker) timedDetail(a *Attempt) string {
+	if a.took == 0 || w.j.greeting.release < 4 {
+		return a.detail
+	}
+	timed := "usage=,," + strconv.FormatInt(a.took.Milliseconds()+1, 10) + "ms"
+	if a.detail == "" {
+		return timed
+	}
+	return cut(timed + "; " + a.detail)
 }

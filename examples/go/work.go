@@ -67,6 +67,7 @@ type Attempt struct {
 	exitCode   int
 	errno      int
 	detail     string
+	took       time.Duration // how long its handler ran; 0: it has not returned
 
 	listed  uint64    // the first heartbeat that has it
 	from    time.Time // when its lease began
@@ -208,8 +209,9 @@ func (w *worker) run(a, before *Attempt) {
 	w.handling++
 	w.advance()
 	w.j.mu.Unlock()
-	watched := &watchedContext{Context: ctx}
+	watched, began := &watchedContext{Context: ctx}, time.Now()
 	a.call(watched, handle, func(result []byte, f *failure) {
+		took := time.Since(began)
 		if timer != nil {
 			timer.Stop()                      // The time that it takes to store the result does not count.
 			if !time.Now().Before(deadline) { // The handler can notice the deadline before the timer fires.
@@ -224,6 +226,7 @@ func (w *worker) run(a, before *Attempt) {
 		}
 		w.j.mu.Lock()
 		defer w.j.mu.Unlock()
+		a.took = took
 		if a.errno == errProvisional {
 			w.amend(a, f)
 		} else {
