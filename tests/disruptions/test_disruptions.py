@@ -32,22 +32,18 @@ PROGRAMS = {"python": [sys.executable, "-B", HERE / "jobs.py"], "go": [f"{BUILD}
 GATED = "python", "go", "c", "sweep", "plain", "trapping"
 FAN_INS, PERIOD_S = 40, 3
 
+# Retention by count applies at once; by age, it would wait for a minute after each start. The jobs of a program that
+# is killed while the scheduler is down wait for its lease and for away_ms.
+CONFIG = """
+keep = forever, succeeded 1, queue=kept forever
+lease_ms = 12000
+away_ms = 12000
+"""
 WORKFLOW = """
 name: round
 set: {round: , ledger: }
 uploads: [input, gate.sh]
 tasks:
-  sweep:
-    array: 1-4
-    run: |
-      set -e
-      [ $DTSS_ARRAY_INDEX != 4 ] || sh gate.sh sweep
-      echo $(($(cat input) * DTSS_ARRAY_INDEX)) >part
-      echo $DTSS_ARRAY_INDEX | tee "$ledger/$round.index" >"$DTSS_RESULT"
-    artifacts: [part]
-  reduce:
-    run: echo $(cat */part "$DTSS_RESULTS"/sweep/*) >"$ledger/$round.reduce"
-    after: sweep
   plain:
     run: sh gate.sh plain && seq $(cat input) 20000 >numbers
     artifacts: [numbers]
@@ -57,6 +53,12 @@ tasks:
     run: echo $(wc -l <numbers) $(cat "$DTSS_RESULTS/trapping") >"$ledger/$round.join"
     after: [plain, trapping]
 """
+SWEEP = """
+[ $DTSS_ARRAY_INDEX != 4 ] || sh gate.sh sweep
+echo $(($(cat input) * DTSS_ARRAY_INDEX)) >part
+echo $DTSS_ARRAY_INDEX | tee "$ledger/$round.index" >"$DTSS_RESULT"
+"""
+REDUCE = 'echo $(cat */part "$DTSS_RESULTS"/sweep/*) >"$ledger/$round.reduce"'
 GATE = 'touch "$ledger/$round.$1.started"; until [ -e "$ledger/$round.gate" ]; do sleep 0.1; done'
 SCHEDULED = f"""
 name: tick
@@ -90,8 +92,7 @@ class Production:
         self.site, self.s3, self.database, self.random = site, s3, database, random.Random(SEED)
         self.ledger, self.round, self.kept = site.path / "ledger", 0, {}
         self.ledger.mkdir()
-        # A limit by count applies at once. One by age would wait for a minute after each start.
-        self.scheduler = site.scheduler(s3, "keep = forever, succeeded 1, queue=kept forever\n")
+        self.scheduler = site.scheduler(s3, CONFIG)
         self.scheduler.store = "postgres:" + database("start")
         self.api = Client(self.scheduler.start())
         self.agents, self.workers = {}, {}
@@ -149,6 +150,10 @@ class Production:
         self.dtss("apply", "--set", f"ledger={self.ledger}", "tick.yaml")
         self.cleaner.start()
 
+    def command(self, script, *options):
+        return int(self.dtss("submit", "--no-env", f"--env=round={self.round}", f"--env=ledger={self.ledger}", *options,
+                             "--", "sh", "-ec", script))
+
     def submit(self):
         """While a queue is paused, retention cannot remove a job before its dependent is submitted."""
         self.round += 1
@@ -156,9 +161,10 @@ class Production:
         with self.may_clean:
             self.dtss("submit", "--no-env", "-f", "round.yaml", "--set", f"round={self.round}",
                       "--set", f"ledger={self.ledger}")
-            task = self.dtss("submit", "--no-env", "--queue", "kept", "--upload", "input", "--artifact", "data", "--",
-                             "sh", "-c", "seq $(cat input) 1000 >data")
-        self.kept[int(task)] = "".join(f"{number}\n" for number in range(self.round, 1001)).encode()
+            sweep = self.command(SWEEP, "--name=sweep", "--array=1-4", "--upload=input", "--upload=gate.sh",
+                                 "--artifact=part")
+            task = self.command("seq $round 1000 >data", "--queue=kept", "--artifact=data")
+        self.kept[task] = "".join(f"{number}\n" for number in range(self.round, 1001)).encode()
         for language in PROGRAMS:
             self.dtss("queue", "pause", language)
         for process in [self.spawn(language, "submit", str(self.round)) for language in PROGRAMS]:
@@ -168,6 +174,7 @@ class Production:
         self.wait(lambda: all(self.entry(f"{name}.started").exists() for name in GATED[1:]), "the tasks start")
         if self.round % 4 == 1:
             self.await_retention()
+        self.command(REDUCE, f"--after={sweep}")
         self.dtss("queue", "resume", "python")
         until(lambda: self.entry("python.started").exists() and self.entry("fan-in.3").exists(), "the fan-ins begin")
 
