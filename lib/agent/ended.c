@@ -84,7 +84,8 @@ int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 	t->outcome.detail = NULL;
 	if (t->has_usage)
 		usage_detail(measured, t->peak_kib, t->cpu_ms, agent_wall_ms(a, t), outcome->detail);
-	if (!t->has_usage && !t->has_image && agent_wall_ms(a, t) > 0) {
+	if (!t->has_usage && !t->has_image && agent_wall_ms(a, t) > 0 &&
+	    dtss_outcome_image(outcome, NULL) == outcome->detail /* The driver may have written its own usage. */) {
 		usage_wall_detail(t->detail, agent_wall_ms(a, t), outcome->detail);
 		t->outcome.detail = t->detail;
 	} else if (outcome->detail != NULL || t->has_image || t->has_usage) {
