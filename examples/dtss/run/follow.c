@@ -9,6 +9,7 @@
 #include "common/away.h"
 #include "dtss/client/again.h"
 #include "dtss/output/records.h"
+#include "dtss/tasks/view.h"
 
 /* The response to a live request starts after the bytes that were left out. Returns 1 the first time. */
 static int follow_count_gap(struct follow *f)
@@ -20,6 +21,17 @@ static int follow_count_gap(struct follow *f)
 	return 1;
 }
 
+/* Damaged output stays damaged, so the request is not repeated. */
+static void follow_note_damage(struct follow *f, const char *body, size_t len)
+{
+	json_t *problem = json_loadb(body, len, 0, NULL);
+
+	f->refused = strcmp(task_text(problem, "code"), dtss_errname(DTSS_E_CORRUPT)) == 0;
+	if (f->refused)
+		say("%s", task_text(problem, "error"));
+	json_decref(problem);
+}
+
 static size_t follow_receive(char *data, size_t one, size_t count, void *ctx)
 {
 	struct follow *f = ctx;
@@ -27,6 +39,8 @@ static size_t follow_receive(char *data, size_t one, size_t count, void *ctx)
 	long status = 0;
 
 	(void)curl_easy_getinfo(f->easy, CURLINFO_RESPONSE_CODE, &status);
+	if (status == 500 && !f->refused)
+		follow_note_damage(f, data, len);
 	if (status != 200)
 		return len; /* an error's text */
 	if (f->len > 0) {
@@ -88,7 +102,7 @@ const char *follow_done(struct follow *f, CURLM *multi, CURLcode result)
 	/* A proxy cuts off a silent task's response. The look at the task then shows whether the scheduler is there. */
 	if (f->live && elapsed_us / 1000 >= FOLLOW_IDLE_MS && (result != CURLE_OK || status >= 500))
 		f->ended = 1;
-	if (again_redials(status))
+	if (f->refused || again_redials(status))
 		return NULL;
 	if (status == 400 && f->unknown < 2) {
 		f->unknown++;

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/log.h"
+#include "dtssd/api/damage.h"
 #include "dtssd/api/pass.h"
 #include "dtssd/http/relay.h"
 #include "dtssd/relay/proxy.h"
@@ -42,6 +44,8 @@ struct follow {
 	int streaming;    /* the head has been sent */
 	int over;         /* nothing more comes */
 	int cut;          /* because the store could not be read: the client must see that it is not whole */
+	uint64_t checked; /* the offset up to which the stream, or else its rest, was read before the response */
+	int checks_rest;
 	struct rest rest;
 	struct server *server;
 	char *data; /* read and not yet copied out */
@@ -188,12 +192,12 @@ static void follow_deliver(struct exchange *x, const struct dtss_answer *answer)
 }
 
 /* The store has its troubles: what is there is not lost, so try again. */
-static void follow_troubled(struct exchange *x)
+static void follow_troubled(struct exchange *x, int error)
 {
 	struct follow *f = x->state;
 
-	f->cut = !f->follow;
-	if (f->follow && !x->server->stopping)
+	f->cut = !f->follow || error == DTSS_E_CORRUPT; /* The client's next request gets the reason. */
+	if (!f->cut && !x->server->stopping)
 		exchange_wait(x, FOLLOW_WAIT_MS, follow_due);
 	else
 		follow_end(x);
@@ -204,7 +208,7 @@ static void rest_answered(struct exchange *x, const struct dtss_answer *answer)
 	struct follow *f = x->state;
 
 	if (answer->result != 0) {
-		follow_troubled(x);
+		follow_troubled(x, answer->result);
 	} else if (f->rest.at) {
 		f->rest.at += answer->u.log.len;
 		if (answer->u.log.len > 0)
@@ -229,7 +233,7 @@ static void read_answered(struct exchange *x, const struct dtss_answer *answer)
 	struct follow *f = x->state;
 
 	if (answer->result != 0) {
-		follow_troubled(x);
+		follow_troubled(x, answer->result);
 	} else if (answer->u.log.len > 0) {
 		f->me.offset += answer->u.log.len;
 		follow_deliver(x, answer);
@@ -271,6 +275,42 @@ static void probe_answered(struct exchange *x, const struct dtss_answer *answer)
 	}
 }
 
+/* Unlike an outage, damage does not pass, so the status must not be one that clients wait out. */
+void reply_damage(struct exchange *x, const char *what)
+{
+	struct problem p = { 0 };
+
+	problem_set(&p, DTSS_E_CORRUPT,
+		    "the stored %s of task %llu is damaged: it fails its checksum; see dtss store check", what,
+		    (unsigned long long)x->task);
+	log_line(LOG_ERROR, "%s", p.sentence);
+	reply_status(x, MHD_HTTP_INTERNAL_SERVER_ERROR, &p);
+}
+
+/* A response that has begun cannot report an error, so the stored output is read once before it. */
+static void check_answered(struct exchange *x, const struct dtss_answer *answer)
+{
+	struct follow *f = x->state;
+	const int has_more = answer->result == 0 && answer->u.log.len == FOLLOW_CHUNK_MAX;
+
+	if (answer->result == DTSS_E_CORRUPT) {
+		reply_damage(x, "output");
+	} else if (has_more && !f->checks_rest) {
+		f->checked += FOLLOW_CHUNK_MAX;
+		ask_log(x, f->me.stream, f->checked, check_answered);
+	} else if (has_more || (answer->result == 0 && answer->u.log.ended && !f->checks_rest)) {
+		f->checked = has_more ? f->checked + FOLLOW_CHUNK_MAX : 0;
+		f->checks_rest = 1;
+		ask_rest(x, f->checked, check_answered);
+	} else if (f->recent) {
+		ask_log(x, f->me.stream, f->me.offset, probe_answered);
+	} else if (f->whole && !f->follow) {
+		ask_rest(x, 0, missing_answered);
+	} else {
+		follow_stream(x);
+	}
+}
+
 static void task_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	const struct dtss_task_view *view = answer->u.task;
@@ -293,12 +333,8 @@ static void task_answered(struct exchange *x, const struct dtss_answer *answer)
 		if (!f->me.attempt)
 			f->me.attempt = view->attempts[view->attempt_count - 1].attempt;
 		f->finished = dtss_task_state_terminal(view->state) && !view->stopping;
-		if (f->recent)
-			ask_log(x, f->me.stream, f->me.offset, probe_answered);
-		else if (f->whole && !f->follow)
-			ask_rest(x, 0, missing_answered);
-		else
-			follow_stream(x);
+		f->checked = f->me.offset;
+		ask_log(x, f->me.stream, f->checked, check_answered);
 	} else if (f->follow && !dtss_task_state_terminal(view->state)) {
 		exchange_wait(x, FOLLOW_WAIT_MS, follow_due);
 	} else if (f->me.attempt) {

@@ -60,6 +60,24 @@ a_check_changes_nothing() {
 	same "$(ls -A && cksum jobs.db)" "$before"
 }
 
+damaged_output_is_named() {
+	serve
+	agent jobs.db
+	ok dtss run -- sh -c 'seq 30000; echo the-$((1 + 1))-output; echo the-$((1 + 1))-result >"$DTSS_RESULT"'
+	ok dtss store backup good
+	kill -9 "$!"
+	crash
+	overwrite good the-2-output
+	overwrite good the-2-result
+	rm jobs.db*
+	mv good jobs.db
+	serve
+	refused 1 'output of task 1 is damaged' dtss logs 1
+	refused 1 'output of task 1 is damaged' dtss logs -f 1
+	refused 1 'result of task 1 is damaged' dtss result 1
+	has dtssd.log 'output of task 1 is damaged'
+}
+
 a_damaged_backup_is_refused() {
 	serve
 	agent jobs.db

@@ -13,6 +13,7 @@ static const char *const scenarios[] = {
 	"a_backup_overwrites_nothing_and_leaves_nothing_partial",
 	"a_check_changes_nothing",
 	"a_damaged_backup_is_refused",
+	"damaged_output_is_named",
 	"a_restore_refuses_a_store_in_use_and_other_files",
 	"a_restore_keeps_the_previous_store_with_its_log",
 	"numbers_move_forward_whatever_became_of_the_store",
