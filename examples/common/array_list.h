@@ -8,5 +8,7 @@
 
 /* Lists the indices of an accepted array, such as "1,5-9:2". Returns their number, or 0 if there are too many. */
 size_t array_list(const char *text, uint32_t ret_indices[ARRAY_RESULTS_MAX]);
+/* Returns 1 if the index is among the first count indices of such an array. */
+int array_starts_with(const char *text, uint64_t count, uint64_t index);
 
 #endif

@@ -134,6 +134,7 @@
 	X(SIM_PROBE_CLOSED_WITH_UNTAKEN, "an embedded node closed with attempts that it had not taken")                \
 	X(SIM_PROBE_DRAINED, "a worker was drained")                                                                   \
 	X(SIM_PROBE_DRAINED_BUSY, "a worker was drained while it had work")                                            \
+	X(SIM_PROBE_PAUSED_BY_ARRAY, "a worker was paused for the failed indices of an array")                         \
 	X(SIM_PROBE_PAUSED_WORKER, "a worker failed enough tasks to be paused")                                        \
 	X(SIM_PROBE_FAULT_EXCUSED, "a missing secret did not use up an attempt")                                       \
 	X(SIM_PROBE_CORDONED, "a worker was cordoned")                                                                 \
@@ -340,6 +341,7 @@
 
 #define SIM_PROBE_RUN_MAP(X)                                                                                           \
 	X(SIM_PROBE_RUN_TURN, "a queued workflow run started")                                                         \
+	X(SIM_PROBE_INDEX_EXPIRED, "retention removed an index after its array had ended")                             \
 	X(SIM_PROBE_RUN_REMOVED, "retention removed the tasks of a workflow run")                                      \
 	X(SIM_PROBE_RUN_FORGOTTEN, "retention removed the record of a workflow run")                                   \
 	X(SIM_PROBE_RERUN, "a workflow run was rerun")                                                                 \

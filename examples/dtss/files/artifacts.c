@@ -13,6 +13,7 @@
 #include "dtss/run/parting.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/flow.h"
+#include "dtss/tasks/indices.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/group.h"
 
@@ -28,6 +29,7 @@ struct collection {
 	const json_t *patterns; /* of the current task */
 	size_t files, conflicts;
 	int failed;
+	int is_incomplete; /* 1: an array has lost indices. The remaining files are collected all the same. */
 };
 
 /* ---- one task ---- */
@@ -167,6 +169,7 @@ static void collect_indices(struct collection *c, long long array, const char *s
 		c->failed = filter_set(&selection, "array", text) ||
 			    pages_each(&selection, PAGES_OLDEST, note_index, &t) != 0 ||
 			    (call_ask_task(c->cli, &c->call, array) != 0 && !cells_is_plain_404(&c->call));
+		c->is_incomplete |= !c->failed && indices_check_stored(c->cli, array) != 0;
 	}
 	if (t.count > 1)
 		qsort(t.all, t.count, sizeof *t.all, compare_indices);
@@ -280,7 +283,7 @@ static int finish(struct collection *c)
 	courier_fini(&c->transfer.courier);
 	call_fini(&c->call);
 	json_decref(c->names);
-	return c->failed || c->conflicts > 0 ? -1 : 0;
+	return c->failed || c->is_incomplete || c->conflicts > 0 ? -1 : 0;
 }
 
 int command_artifacts(struct cli *cli)
@@ -311,7 +314,7 @@ int command_artifacts(struct cli *cli)
 	if (is_run < 0 || (operand ? (is_run ? collect_run : collect_task)(&c, operand) :
 				     collect_previous(&c, (uint64_t)id, (uint64_t)attempt)) != 0)
 		c.failed = 1;
-	if (operand && !c.failed && c.files == 0) {
+	if (operand && !c.failed && !c.is_incomplete && c.files == 0) {
 		say("%s %s has no artifacts", is_run ? "run" : "task", operand);
 		c.failed = cli->to != NULL;
 	}

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/client/cells.h"
+#include "dtss/client/pages.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
@@ -44,6 +46,40 @@ int indices_check(const struct cli *cli)
 	}
 	call_fini(&call);
 	return rc;
+}
+
+static int count_index(void *count, json_t *task)
+{
+	*(json_int_t *)count += task_number(task, "array_of") > 0 && task_number(task, "retry_of") <= 0;
+	return 0;
+}
+
+int indices_check_stored(const struct cli *cli, json_int_t array)
+{
+	struct cli selection = *cli;
+	struct call call = { .quiet = 1 };
+	int rc = call_ask_task(cli, &call, array);
+	const json_t *labels = json_object_get(call.json, "labels");
+	const json_int_t begun = task_number(json_object_get(call.json, "indices"), "begun");
+	json_int_t count = 0;
+	char text[24];
+
+	snprintf(text, sizeof text, "%lld", (long long)array);
+	selection.filter_count = 0;
+	if (rc != 0 && cells_is_plain_404(&call)) {
+		say("the output may be incomplete, because array %s does not exist or was removed", text);
+	} else if (rc != 0) {
+		call_tell(cli, &call);
+	} else if (!json_object_get(labels, DTSS_LABEL_CONTINUES) && json_object_get(call.json, "started_at")) {
+		rc = filter_set(&selection, "array", text) ||
+		     pages_each(&selection, PAGES_OLDEST, count_index, &count) != 0;
+		if (rc == 0 && count < begun)
+			say("the output is incomplete, because %lld of the %lld indices of array %s were removed",
+			    (long long)(begun - count), (long long)begun, text);
+		rc |= count < begun;
+	}
+	call_fini(&call);
+	return rc != 0 ? -1 : 0;
 }
 
 int indices_filter(struct cli *cli)

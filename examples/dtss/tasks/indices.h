@@ -19,5 +19,7 @@ int indices_seen(const json_t *task, struct task_set *ret_counts);
 int indices_filter(struct cli *cli);
 /* Returns 0 if the filter --array names an array, or -1: told. */
 int indices_check(const struct cli *cli);
+/* Returns 0 if the array and all index tasks that it has created still exist. Otherwise prints an error and returns -1. */
+int indices_check_stored(const struct cli *cli, json_int_t array);
 
 #endif

@@ -117,6 +117,14 @@ static void tell_nothing(const struct cli *cli, struct call *call, json_int_t id
 
 static int logs_of(struct cli *cli, json_int_t id);
 
+/* Returns the exit status, which is a failure if the selected array has lost indices. */
+static int check_array(const struct cli *cli, int status)
+{
+	const char *array = filter_value(cli, "array");
+
+	return status == CLI_OK && array && indices_check_stored(cli, atoll(array)) != 0 ? CLI_FAILED : status;
+}
+
 /* An array has no output of its own, so following it means following its indices. */
 static int follow_array(const struct cli *cli, json_int_t id)
 {
@@ -129,7 +137,7 @@ static int follow_array(const struct cli *cli, json_int_t id)
 	indices.filter_count = 0;
 	if (!filter_set(&indices, "array", text) && indices_filter(&indices) == 0)
 		(void)logs_follow_arrays(&indices, logs_of, &status);
-	return status;
+	return check_array(&indices, status);
 }
 
 /* Prints the stored lines of one stream. *ret_end is the offset at which to continue. */
@@ -280,6 +288,6 @@ int command_logs(struct cli *cli)
 	if (status != CLI_OK)
 		return status;
 	if (cli->follow && cli->operand_count == 0 && logs_follow_arrays(cli, logs_of, &status))
-		return status;
-	return filter_select(cli, logs_each);
+		return check_array(cli, status);
+	return check_array(cli, filter_select(cli, logs_each));
 }

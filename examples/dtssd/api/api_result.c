@@ -8,6 +8,7 @@
 #include "common/bundle/manifest.h"
 #include "common/group_outcome.h"
 #include "dtssd/api/api_outcome.h"
+#include "dtssd/api/damage.h"
 #include "dtssd/relay/proxy.h"
 #include "dtssd/summary/scan.h"
 #include "dtssd/files/api_files.h"
@@ -53,8 +54,10 @@ struct look {
 	uint64_t item;              /* item_hash() of the agent's task */
 	uint64_t array;             /* whose index is being looked at; else 0 */
 	uint64_t array_before;      /* whose place that array took */
+	uint64_t must_exist;        /* a task of that array which was created, so that its absence is a loss; or 0 */
 	int has_followed;           /* 1: it has followed a retry of this index, so going back would be a loop. */
 	char name[DTSS_NAME_LEN_MAX + 1];
+	char loss[160];
 	struct page page;
 };
 
@@ -203,6 +206,10 @@ static void result_read(struct exchange *x, const struct dtss_answer *answer)
 		none(x, DTSS_E_NOT_FOUND, "did not produce a result");
 		return;
 	}
+	if (answer->result == DTSS_E_CORRUPT) {
+		reply_damage(x, "result");
+		return;
+	}
 	if (answer->result != 0) {
 		reply_refusal(x, answer, NULL);
 		return;
@@ -261,6 +268,16 @@ static uint64_t earlier_array(const struct dtss_task_view *array)
 	return is_whole ? 0 : array->retry_of.v;
 }
 
+/* A continuation, and an array that was marked before it started, count indices that they have not created. */
+static int has_created(struct exchange *x, const struct dtss_task_view *array, int64_t index)
+{
+	struct dtss_task_links links = { .size = sizeof links };
+
+	(void)dtss_node_answer_links(x->server->node, 0, &links);
+	return !scan_label(array->spec, DTSS_LABEL_CONTINUES) && array->started_ns != 0 &&
+	       array_starts_with(array->spec->array, links.indices.begun, (uint64_t)index);
+}
+
 /* Leads from an array to the index of the agent's task. The retry of an array lacks the indices that had succeeded, so those
  * are looked for in the array before it. Returns 1 if it has dealt with the answer; task is NULL if there is no such task. */
 static int look_for_index(struct exchange *x, const struct dtss_task_view *task)
@@ -270,11 +287,12 @@ static int look_for_index(struct exchange *x, const struct dtss_task_view *task)
 
 	look->array = 0;
 	if (array && (!task || task->spec->array_of != array || task->retry_of.v)) {
-		x->task = look->array_before;
+		x->task = look->must_exist = look->array_before;
 	} else if (task && task->spec->array && !task->spec->array_of) {
 		look->array = task->id.v;
 		look->array_before = look->has_followed ? 0 : earlier_array(task);
 		x->task = DTSS_ARRAY_TASK(task->id.v, (uint64_t)look->index);
+		look->must_exist = has_created(x, task, look->index) ? x->task : 0;
 	} else {
 		return 0;
 	}
@@ -296,7 +314,7 @@ static size_t array_indices(struct exchange *x, const struct dtss_task_view *arr
 		       total;
 }
 
-/* Lists the indices whose artifacts the agent's task receives. As for results, the oldest array that is still kept decides. */
+/* Lists the indices whose artifacts the agent's task receives. As for results, the oldest array decides. */
 static void look_for_indices(struct exchange *x, const struct dtss_task_view *task)
 {
 	struct look *look = x->state;
@@ -318,7 +336,7 @@ static void look_for_indices(struct exchange *x, const struct dtss_task_view *ta
 			text_number(t, all[i]);
 		text_close(t, ']');
 		text_close(t, '}');
-		x->task = task->spec->array_of ? 0 : earlier_array(task);
+		x->task = look->must_exist = task->spec->array_of ? 0 : earlier_array(task);
 		if (x->task) {
 			look_again(x);
 			return;
@@ -330,7 +348,7 @@ static void look_for_indices(struct exchange *x, const struct dtss_task_view *ta
 		none(x, DTSS_E_NOT_FOUND, "is no array");
 }
 
-/* Chooses the indices of the page. A retry has only some of them, so the oldest array that is still kept decides. Returns as
+/* Chooses the indices of the page. A retry has only some of them, so the oldest array decides. Returns as
  * look_for_index() does. */
 static int look_for_page(struct exchange *x, const struct dtss_task_view *task)
 {
@@ -349,7 +367,7 @@ static int look_for_page(struct exchange *x, const struct dtss_task_view *task)
 	if (!page->pages) {
 		none(x, DTSS_E_NOT_FOUND, "has too many indices");
 	} else if (earlier_array(task)) {
-		x->task = task->retry_of.v;
+		x->task = look->must_exist = task->retry_of.v;
 		look_again(x);
 	} else {
 		page_next(x);
@@ -363,6 +381,24 @@ static void refuse_older_agent(struct exchange *x, const struct dtss_answer *ans
 	reply_error(x, DTSS_E_UNSUPPORTED, "the dependency has artifacts, which need an agent of release 0.4");
 }
 
+static void refuse_incomplete(struct exchange *x, const struct dtss_answer *answer)
+{
+	(void)answer;
+	reply_error(x, DTSS_E_NOT_FOUND, "%s", ((const struct look *)x->state)->loss);
+}
+
+/* The task must not run on a part of its input. Agents do not show the response, so the attempt's stderr gets the reason too. */
+static void report_loss(struct exchange *x)
+{
+	struct look *look = x->state;
+
+	snprintf(
+		look->loss, sizeof look->loss,
+		"dtss: the results of array %llu are incomplete, because task %llu was removed; submit the array again\n",
+		(unsigned long long)look->of, (unsigned long long)x->task);
+	notify(x, look->loss, refuse_incomplete);
+}
+
 /* Returns as look_for_index() does. */
 static int look_for_agent(struct exchange *x, const struct dtss_task_view *task)
 {
@@ -373,6 +409,8 @@ static int look_for_agent(struct exchange *x, const struct dtss_task_view *task)
 		notify(x,
 		       "dtss: this agent cannot receive the artifacts of the task's dependencies; upgrade it to release 0.4\n",
 		       refuse_older_agent);
+	else if (!task && x->task == look->must_exist)
+		report_loss(x);
 	else if (look->wanted == WANT_NOTHING)
 		none(x, DTSS_E_NOT_FOUND, "lists the items");
 	else if (look->wanted == WANT_INDICES)
@@ -425,6 +463,7 @@ static void task_looked_at(struct exchange *x, const struct dtss_answer *answer)
 	} else if (links.retried_by.v > x->task) { /* so this comes to an end */
 		look->has_followed = task->spec->array_of != 0;
 		x->task = links.retried_by.v;
+		look->must_exist = look->has_followed ? x->task : 0;
 		look_again(x);
 	} else {
 		none(x, DTSS_E_STATE, "did not succeed, so it has no result");

@@ -111,7 +111,7 @@ struct node_request {
 	struct run_list *run_list;
 	struct rerun *rerun;
 	struct run_upgrade *run_upgrade;
-	uint8_t is_forced;          /* REMOVE by retention: 1 if a count or size limit has selected the task */
+	struct node_expiry *expiry; /* REMOVE by retention: see ops/deps/needed.h */
 	uint8_t is_index;           /* likewise, and in a mark: 1 if it is an index of an array */
 	uint8_t passes_run;         /* likewise: 1 if no run keeps it */
 	struct node_request *whole; /* it is a part of that one; NULL: it is nobody's */

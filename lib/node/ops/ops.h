@@ -124,6 +124,8 @@ void node_retention_done(struct dtss_node *n, struct dtss_time now, const struct
 int node_retention_asked(const struct dtss_node *n, uint64_t serial); /* 1: that completion is for it; 0: any */
 uint64_t node_retention_next_ns(const struct dtss_node *n);
 void node_retention_again(struct dtss_node *n); /* the engine was loaded anew: what it removed may be there again */
+/* Notes that a task which a rule has selected stays, so that it no longer counts towards the rule's limits. */
+void node_retention_kept(struct dtss_node *n, const struct node_expiry *expiry);
 void node_retention_close(struct dtss_node *n);
 /* A task, or the record of a run, is too old if it finished before this time. 0: none is. */
 int64_t node_retention_until(const struct dtss_node *n, struct dtss_time now, const char *queue, uint32_t state);

@@ -108,19 +108,41 @@ int judge_queued(const struct sim *s, const struct judge_task *t)
 	return s->judge.runs[JUDGE_AT(t->run)].now.state == DTSS_RUN_QUEUED;
 }
 
+/* S33: returns the latest try of the task's array if the store still has it, and otherwise the task itself. */
+static const struct judge_task *run_latest_array(struct sim *s, const struct judge_task *t)
+{
+	const struct judge_task *array = t->array_of ? judge_task(s, t->array_of) : t;
+
+	if (!array->array)
+		return t;
+	while (array->successor && !array->removed)
+		array = judge_task(s, array->successor);
+	if (t->array_of && !array->removed && array->retry_of && judge_task(s, array->retry_of)->removed)
+		return t; /* A reader can no longer get from the index to that try. */
+	return array->removed ? t : array;
+}
+
 /* S45: no request has asked for this removal. The ages mean nothing under a count limit, or once the clock was set. */
 void judge_run_expired(struct sim *s, const struct judge_task *t, const struct dtss_event *e)
 {
 	const int64_t ms = t->state == DTSS_TASK_SUCCEEDED ? SIM_KEEP_SUCCEEDED_MS : SIM_KEEP_MS;
 	struct judge_run *run = &s->judge.runs[JUDGE_AT(t->run)];
+	const struct judge_task *array = run_latest_array(s, t);
 
 	if (!client_retains(s) || strcmp(t->queue, "default") != 0)
 		sim_violate(s, "S3", "a task was removed without a request", e->task, 0);
+	if (array->state < DTSS_TASK_SUCCEEDED)
+		sim_violate(s, "S33", "retention removed a part of an unfinished array", e->task, t->array_of);
+	if (t->array_of)
+		SOMETIMES(s, SIM_PROBE_INDEX_EXPIRED);
 	run->expired = 1;
 	if (client_limits_history(s) || s->judge.clocks[s->judge.reign.scheduler].count > 1)
 		return;
 	if (e->wall_ns - t->finished_wall < ms * (int64_t)NS_PER_MS)
 		sim_violate(s, "S45", "a task was removed before its age limit", e->task, t->state);
+	if (!t->home && e->wall_ns - array->finished_wall < ms * (int64_t)NS_PER_MS)
+		sim_violate(s, "S33", "a part of an array was removed too soon after the array's end", e->task,
+			    t->array_of);
 	if (run->now.state > DTSS_RUN_SUCCEEDED && e->wall_ns - run->now.finished_ns < SIM_KEEP_MS * (int64_t)NS_PER_MS)
 		sim_violate(s, "S45", "an unsuccessful run was removed before its age limit", e->task, t->run);
 }

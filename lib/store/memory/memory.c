@@ -229,6 +229,7 @@ static void memory_close(struct dtss_store *store)
 	memory_ring_fini(&m->events, mem);
 	memory_ring_fini(&m->followed, mem);
 	memory_log_fini(&m->log, mem);
+	memory_log_fini(&m->inputs, mem);
 	memory_log_fini(&m->results, mem);
 	mem->release(mem->ctx, m, sizeof *m);
 }
@@ -285,6 +286,7 @@ int dtss_memory_open(struct dtss_store **ret_store, const struct dtss_mem *mem)
 	memory_identity(m);
 	memory_rows_init(&m->rows);
 	memory_log_init(&m->log, DTSS_MEMORY_LOG_BYTES_MAX);
+	memory_log_init(&m->inputs, DTSS_MEMORY_LOG_BYTES_MAX);
 	memory_log_init(&m->results, SIZE_MAX);
 	*ret_store = &m->base;
 	return DTSS_OK;

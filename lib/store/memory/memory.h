@@ -45,6 +45,7 @@ struct memory_task {
 	size_t bytes; /* that the history has counted for it */
 	struct memory_task *next_spared;
 	struct memory_task **spared_link; /* points to this task if it is past its turn for eviction; otherwise NULL */
+	struct memory_task *indices;      /* of an array: its spared indices and earlier tries */
 	size_t spared_results;            /* the size of its results at that turn */
 	uint8_t done;
 	uint8_t succeeded; /* 1: it no longer pins its dependencies */
@@ -228,6 +229,7 @@ struct memory_store {
 	struct memory_ring events;
 	struct memory_ring followed;
 	struct memory_log log;
+	struct memory_log inputs; /* Apart from the log, so that output cannot displace the input of a waiting task. */
 	struct memory_log results;
 	struct memory_cursor cursor;
 	struct memory_op *head; /* submitted and not yet polled */

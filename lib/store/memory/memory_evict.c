@@ -10,6 +10,7 @@
  * Eviction of finished tasks, oldest first. A task pins the IDs of its dependencies until it succeeds or is dropped, because it
  * or its retry needs their results (S33). A pinned task is spared when its turn comes, and is evicted when its last pin goes.
  * Spared tasks do not count towards the limits; otherwise they would displace new results before anyone could read those.
+ * An index is likewise spared until the latest try of its array is evicted, unless the spared tasks have reached the limits too.
  */
 struct memory_pin {
 	uint64_t id;
@@ -116,20 +117,47 @@ static struct memory_pin *evict_lineage_pin(const struct memory_rows *m, uint64_
 	return pin;
 }
 
-/* Finds a pin on the task or on its array. Decoding can fail with DTSS_E_NOMEM. */
-static int evict_find_pin(const struct memory_store *m, const struct memory_task *t, struct memory_pin **ret_pin)
+/* Returns the latest try of the array if that is another task, and the store has room to spare one more. */
+static struct memory_task *evict_keeper(const struct memory_rows *m, const struct memory_task *t, uint64_t array)
 {
-	struct dtss_task_spec *spec;
-	int error;
+	for (uint64_t next = array; next != 0; next = evict_neighbour(m, next, 1))
+		array = next;
+	if (array == 0 || array == t->id || m->history.spared_count >= DTSS_MEMORY_HISTORY_MAX ||
+	    m->history.spared_results >= DTSS_MEMORY_RESULT_BYTES_MAX)
+		return NULL;
+	return memory_table_find(&m->tasks, array);
+}
 
-	*ret_pin = evict_lineage_pin(&m->rows, t->id);
-	if (*ret_pin != NULL || t->spec == NULL || t->spec->len < RECORD_SPEC_AT)
-		return DTSS_OK;
-	error = spec_decode(t->spec->data + RECORD_SPEC_AT, t->spec->len - RECORD_SPEC_AT, m->mem, &spec);
-	if (error < 0)
-		return error;
-	*ret_pin = evict_lineage_pin(&m->rows, spec_array_origin(spec));
-	dtss_spec_free(spec, m->mem);
+/* Decoding is skipped for most tasks: an index has a label, and the earlier try of an array has a retry. */
+static int evict_may_be_in_array(const struct memory_rows *m, const struct memory_task *t)
+{
+	struct words_spec spec;
+
+	if (t->spec == NULL || t->spec->len < RECORD_SPEC_AT ||
+	    !words_open(&spec, t->spec->data + RECORD_SPEC_AT, t->spec->len - RECORD_SPEC_AT))
+		return 0;
+	return m->pins.count > 0 || spec.labels > 0 || evict_neighbour(m, t->id, 1) != 0;
+}
+
+/* Finds the list in which the task is spared, or NULL. Decoding can fail with DTSS_E_NOMEM. */
+static int evict_find_list(const struct memory_store *m, const struct memory_task *t, struct memory_task ***ret_list)
+{
+	struct memory_pin *pin = m->rows.pins.count > 0 ? evict_lineage_pin(&m->rows, t->id) : NULL;
+	struct memory_task *keeper = NULL;
+	struct dtss_task_spec *spec;
+
+	if (pin == NULL && evict_may_be_in_array(&m->rows, t)) {
+		const int error =
+			spec_decode(t->spec->data + RECORD_SPEC_AT, t->spec->len - RECORD_SPEC_AT, m->mem, &spec);
+
+		if (error < 0)
+			return error;
+		pin = evict_lineage_pin(&m->rows, spec_array_origin(spec));
+		if (spec->array != NULL)
+			keeper = evict_keeper(&m->rows, t, spec->array_of != 0 ? spec_array_origin(spec) : t->id);
+		dtss_spec_free(spec, m->mem);
+	}
+	*ret_list = pin != NULL ? &pin->spared : keeper != NULL ? &keeper->indices : NULL;
 	return DTSS_OK;
 }
 
@@ -144,19 +172,20 @@ static int evict_is_due(const struct memory_store *m)
 int memory_evict(struct memory_store *m)
 {
 	struct memory_task *t = m->rows.unpinned;
-	struct memory_pin *pin = NULL;
+	struct memory_task **list = NULL;
 
 	if (t == NULL && evict_is_due(m))
 		t = m->rows.history.next;
 	/* Without memory, the next commit tries again. */
-	if (t == NULL || (m->rows.pins.count > 0 && evict_find_pin(m, t, &pin) == DTSS_E_NOMEM))
+	if (t == NULL || evict_find_list(m, t, &list) == DTSS_E_NOMEM)
 		return 0;
-	if (pin == NULL) {
+	/* Safe to delete: the task has finished and is past the store's limits, and no dependent or array keeps it. */
+	if (list == NULL) {
 		memory_rows_task_drop(&m->rows, m->mem, t);
 		return 1;
 	}
 	for (const struct memory_row *row = t->attempts; t->spared_link == NULL && row != NULL; row = row->before)
 		t->spared_results += memory_log_bytes(&m->results, record_fence(row->data, row->len));
-	memory_history_spare(&m->rows.history, t, &pin->spared);
+	memory_history_spare(&m->rows.history, t, list);
 	return 1;
 }

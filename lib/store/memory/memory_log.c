@@ -111,7 +111,10 @@ static int memory_log_make(struct memory_log *l, const struct dtss_mem *mem, con
 	return DTSS_OK;
 }
 
-/* Not the newest: that is the one that was just appended to. */
+/*
+ * Safe to delete: no task reads output, and an input goes only after the whole limit has been filled by newer inputs. The
+ * stream that was just appended to stays.
+ */
 static void memory_log_trim(struct memory_log *l, const struct dtss_mem *mem)
 {
 	while (l->bytes > l->bytes_max && l->oldest != l->newest)
@@ -190,6 +193,8 @@ void memory_log_forget(struct memory_log *l, const struct dtss_mem *mem, uint64_
 
 struct memory_log *memory_log_of(struct memory_store *m, uint32_t stream)
 {
+	if (stream == DTSS_LOG_INPUT || stream == DTSS_LOG_INPUT_END)
+		return &m->inputs;
 	return stream >= DTSS_LOG_RESULT ? &m->results : &m->log;
 }
 

@@ -115,6 +115,7 @@ const struct dtss_batch *memory_ring_at(const struct memory_ring *r, size_t i)
 	return r->batches[(r->first + i) % r->cap].batch;
 }
 
+/* Safe to delete: the rows hold the batch's changes, and a reader that needs the batch gets DTSS_E_COMPACTED. */
 static void memory_ring_drop(struct memory_ring *r, const struct dtss_mem *mem)
 {
 	struct memory_batch *b = &r->batches[r->first];

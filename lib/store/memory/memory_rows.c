@@ -39,6 +39,8 @@ static struct memory_task *memory_rows_task_make(struct memory_rows *m, const st
 
 void memory_rows_task_drop(struct memory_rows *m, const struct dtss_mem *mem, struct memory_task *t)
 {
+	while (t->indices != NULL)
+		memory_history_spare(&m->history, t->indices, &m->unpinned);
 	if (t->done)
 		memory_history_remove(&m->history, t);
 	if (!t->succeeded)

@@ -45,6 +45,16 @@ relay() {
 	eventually test -s address
 }
 
+an_array_that_has_lost_an_index_is_an_error() {
+	start
+	ok dtss submit --array 0-2 --artifact part -- touch part
+	ok dtss wait 1
+	ok dtss artifacts 1 --to whole
+	ok dtss rm 3
+	refused 1 '1 of the 3 indices of array 1 were removed' dtss artifacts 1 --to rest
+	same "$(echo rest/*/part)" 'rest/0/part rest/2/part'
+}
+
 bad_input_is_rejected_and_previews_need_no_scheduler() {
 	workflow '  own: {run: x, uploads: w.yaml}' '  gate: {after_run: other}' 'finally: x'
 	ok dtss submit --dry-run -f f/w.yaml

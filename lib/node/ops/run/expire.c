@@ -12,11 +12,10 @@
  *
  * A count or size limit forces the removal of a finished run, whatever its age.
  */
-#define EXPIRE_PAGE 100                       /* records at a time */
-#define EXPIRE_REST_MS 60000                  /* between two searches for old records */
-#define EXPIRE_SOON_NS INT64_C(3600000000000) /* Retention looks at a task that it has passed only this often. */
+#define EXPIRE_PAGE 100      /* records at a time */
+#define EXPIRE_REST_MS 60000 /* between two searches for old records */
 
-int node_runs_guard_removals(struct dtss_node *n)
+static int node_runs_guard_removals(struct dtss_node *n)
 {
 	return node_runs_ready(n) ? n->ops->runs.count > 0 : n->ops->runs.state == RUNS_UPGRADING;
 }
@@ -39,14 +38,15 @@ int node_run_removal(struct dtss_node *n, struct node_request *r, const struct d
 	return 1;
 }
 
-/* The indices of an active run are not bounded by the size of its workflow, so limits apply to them. */
+/* The indices of an active run are not bounded by the size of its workflow, so an overflowing store drops them. */
 static void expire_apply(struct dtss_node *n, struct node_request *r, const struct dtss_run *kept)
 {
-	r->passes_run = kept == NULL || r->task.v < kept->id || (r->is_forced && r->is_index && run_is_active(kept));
+	r->passes_run = kept == NULL || r->task.v < kept->id ||
+			(r->expiry->reason == EXPIRY_OVERFLOW && r->is_index && run_is_active(kept));
 	if (r->passes_run)
 		node_lookup(n, r);
 	else
-		node_answer(n, r, 0, 0);
+		node_remove_decline(n, r, 0);
 }
 
 /* kept is the run if it keeps its tasks, and otherwise NULL. The same holds for its other tasks that wait. */
@@ -57,7 +57,7 @@ static void expire_decide(struct dtss_node *n, struct node_request *r, const str
 	for (struct node_request *other = all->removals.head, *next; other != NULL; other = next) {
 		next = other->next;
 		if (strcmp(other->run_read->name, r->run_read->name) != 0 ||
-		    (kept != NULL && other->is_forced > r->is_forced))
+		    (kept != NULL && other->expiry->reason > r->expiry->reason))
 			continue;
 		node_queue_remove(other);
 		expire_apply(n, other, kept);
@@ -78,7 +78,10 @@ static int expire_is_member(const void *ctx, uint64_t id)
 	return 0;
 }
 
-/* A task that one outside the run may need takes the ordinary way, which checks that. */
+/*
+ * Safe to delete: the run has finished and has not changed since all its tasks were read, and all dependents are known. A task
+ * that one outside the run may need takes the ordinary way, which checks that.
+ */
 static int expire_task(struct dtss_node *n, struct dtss_time now, const struct run_read *read,
 		       const struct dtss_task_view *view)
 {
@@ -86,7 +89,7 @@ static int expire_task(struct dtss_node *n, struct dtss_time now, const struct r
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
 		if (node_needed_outside(n, names[i], expire_is_member, read->tries))
-			return node_remove_expired(n, now, view->id, view->state, 1);
+			return node_remove_expired(n, view->id, (struct node_expiry){ .reason = EXPIRY_LIMIT });
 	return node_remove_now(n, now, view->id, view->state);
 }
 
@@ -101,7 +104,7 @@ static void expire_tries_read(struct dtss_node *n, struct dtss_time now, struct 
 		node_queue_push(&n->ops->needed.waiting, r); /* It starts again once the dependents are known. */
 		return;
 	}
-	for (try = read->tries; try != NULL && !r->is_forced; try = try->next) {
+	for (try = read->tries; try != NULL && r->expiry->reason == EXPIRY_AGE; try = try->next) {
 		if (try->view->finished_ns >=
 		    node_retention_until(n, now, access_queue(try->view->spec), try->view->state)) {
 			expire_decide(n, r, read->run); /* Retention comes back when that task is old enough. */
@@ -133,8 +136,8 @@ static void expire_run_read(struct dtss_node *n, struct dtss_time now, struct no
 	}
 	until_ns = node_retention_until(n, now, run->queue, run_task_state(run));
 	if (run_is_active(run) || run_has_task_in_engine(n, run->name) != 0 ||
-	    (!r->is_forced && run->finished_ns >= until_ns)) {
-		n->ops->needed.kept |= run->finished_ns < until_ns + EXPIRE_SOON_NS;
+	    (r->expiry->reason == EXPIRY_AGE && run->finished_ns >= until_ns)) {
+		n->ops->needed.kept |= run->finished_ns < until_ns + EXPIRY_SOON_NS;
 		expire_decide(n, r, run);
 		return;
 	}
@@ -186,6 +189,7 @@ static void expire_record_read(struct dtss_node *n, struct dtss_time now, struct
 		node_answer(n, r, 0, 0);
 		return;
 	}
+	/* Safe to delete: the run has finished, a complete search has found none of its tasks, and it has not changed since. */
 	entry = run_new(n, read->run);
 	if (entry != NULL) {
 		entry->is_deleted = 1;

@@ -205,7 +205,6 @@ void run_rerun(struct dtss_node *n, struct dtss_time now, struct node_request *r
 
 /* ---- expire.c, upgrade.c, worker.c ---- */
 
-int node_runs_guard_removals(struct dtss_node *n); /* 1: retention must look at each task before it removes it. */
 /* Returns 1 if it has taken over a removal by retention. It looks the task up again if the task may go. */
 int node_run_removal(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view);
 void run_expire_next(struct dtss_node *n, struct dtss_time now);

@@ -92,6 +92,8 @@ void node_prune(struct dtss_node *n, struct dtss_time now)
 		memset(p, 0, sizeof *p);
 		return;
 	}
+	/* A full store accepts no tasks, but an array goes on creating indices. */
+	p->overflows |= p->exhausted && n->store_info.bytes > prune_mark(n, PRUNE_LATE_PERCENT);
 	if (prune_keys(n, now))
 		return;
 	memset(&query, 0, sizeof query);
@@ -129,12 +131,14 @@ int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss
 			p->exhausted = 0;
 			return 1;
 		}
-		rc = node_remove_expired(n, now, (dtss_task_id){ task->id }, task->state, 1);
+		rc = node_remove_expired(n, (dtss_task_id){ task->id },
+					 (struct node_expiry){ .reason = p->overflows ? EXPIRY_OVERFLOW :
+											EXPIRY_LIMIT });
 		if (rc == DTSS_E_NOMEM) {
 			node_starve(n, now);
 			return 1;
 		}
-		p->freed += rc == 0 ? task->bytes : 0;
+		p->freed += task->bytes;
 		p->after = task->id;
 		p->after_ns = task->finished_ns;
 	}

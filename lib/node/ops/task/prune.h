@@ -17,6 +17,7 @@ struct node_prune {
 	int64_t after_ns;
 	uint8_t active;    /* 1: the store is not yet back at the lower mark */
 	uint8_t exhausted; /* 1: removing the whole history was not enough for that */
+	uint8_t overflows; /* 1: the store has then grown far beyond its limit; see EXPIRY_OVERFLOW. */
 	uint8_t removing;  /* 1: seq is not known yet */
 };
 

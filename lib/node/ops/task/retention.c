@@ -37,6 +37,9 @@ struct retention_rule {
 	int64_t after_ns;
 	uint64_t over_count; /* so many are to go */
 	uint64_t over_bytes;
+	uint64_t
+		kept_count; /* Tasks before the cursor that had to stay. If they counted, they would displace newer ones. */
+	uint64_t kept_bytes;
 };
 
 struct node_retention {
@@ -188,7 +191,18 @@ void node_retention_again(struct dtss_node *n)
 	for (i = 0; i < t->rule_count; i++) {
 		t->rules[i].after = 0;
 		t->rules[i].after_ns = 0;
+		t->rules[i].kept_count = t->rules[i].kept_bytes = 0;
 	}
+}
+
+void node_retention_kept(struct dtss_node *n, const struct node_expiry *expiry)
+{
+	struct node_retention *t = n->ops->retention;
+
+	if (t == NULL || expiry->rule == 0 || expiry->rule > t->rule_count)
+		return;
+	t->rules[expiry->rule - 1].kept_count++;
+	t->rules[expiry->rule - 1].kept_bytes += expiry->bytes;
 }
 
 /* ---- asking ---- */
@@ -351,6 +365,8 @@ static void retention_sums(struct node_retention *t, const struct dtss_store_don
 		struct retention_rule *rule = &t->rules[i];
 		uint64_t count = rule->said.count_max, bytes = rule->said.bytes_max;
 
+		rule->over_count -= rule->over_count < rule->kept_count ? rule->over_count : rule->kept_count;
+		rule->over_bytes -= rule->over_bytes < rule->kept_bytes ? rule->over_bytes : rule->kept_bytes;
 		rule->over_count = count != 0 && rule->over_count > count ? rule->over_count - count : 0;
 		rule->over_bytes = bytes != 0 && rule->over_bytes > bytes ? rule->over_bytes - bytes : 0;
 	}
@@ -362,15 +378,15 @@ static int retention_task(struct dtss_node *n, struct dtss_time now, const struc
 {
 	struct node_retention *t = n->ops->retention;
 	struct retention_rule *rule = &t->rules[t->at];
+	const enum expiry_reason reason = rule->over_count > 0 || rule->over_bytes > 0 ? EXPIRY_LIMIT : EXPIRY_AGE;
 	int rc;
 
 	if (retention_decides(t, task->queue, task->state) == t->at) {
-		if (task->finished_ns >= retention_until(t, rule->said.age_ms, now) && rule->over_count == 0 &&
-		    rule->over_bytes == 0)
+		if (task->finished_ns >= retention_until(t, rule->said.age_ms, now) && reason == EXPIRY_AGE)
 			return 0;
-		rc = node_remove_expired(n, now, (dtss_task_id){ task->id }, task->state,
-					 rule->over_count > 0 || rule->over_bytes > 0);
-		if (rc < 0 && rc != DTSS_E_STATE && rc != DTSS_E_NOT_FOUND) /* the engine has it yet, or not any more */
+		rc = node_remove_expired(n, (dtss_task_id){ task->id },
+					 (struct node_expiry){ reason, t->at + 1, task->bytes, 0 });
+		if (rc < 0)
 			return rc;
 		rule->over_count -= rule->over_count > 0;
 		rule->over_bytes -= rule->over_bytes < task->bytes ? rule->over_bytes : task->bytes;

@@ -276,6 +276,117 @@ START_TEST(a_dependency_is_kept_until_its_dependent_is_gone)
 }
 END_TEST
 
+static dtss_task_id submit(const struct dtss_task_spec *spec)
+{
+	const dtss_task_id id = rig_local_submit(&r, spec);
+
+	rig_pass(&r, 1000);
+	return id;
+}
+
+static void ask(uint32_t type, dtss_task_id id)
+{
+	struct dtss_answer answer;
+
+	ck_assert_int_eq(rig_ask_task(&r, type, id, &answer), 0);
+	rig_pass(&r, 1000);
+}
+
+/* No worker runs the array, so its indices end only when they are cancelled. All but the last one are. */
+static dtss_task_id slow_array(void)
+{
+	struct dtss_task_spec spec = rig_spec("sweep");
+	dtss_task_id array;
+
+	spec.array = "0-3";
+	array = submit(&spec);
+	for (uint64_t i = 0; i < 3; i++)
+		ask(DTSS_REQUEST_CANCEL, (dtss_task_id){ DTSS_ARRAY_TASK(array.v, i) });
+	return array;
+}
+
+static int stored(dtss_task_id array)
+{
+	int count = 0;
+
+	for (uint64_t id = array.v; id <= DTSS_ARRAY_TASK(array.v, 3); id++)
+		count += there((dtss_task_id){ id });
+	return count;
+}
+
+START_TEST(indices_age_from_the_end_of_their_array)
+{
+	const struct dtss_retention_rule rule = { .age_ms = DAY };
+	dtss_task_id array, last;
+
+	rig_open(&r);
+	keep(&rule, 1);
+	array = slow_array();
+	last.v = DTSS_ARRAY_TASK(array.v, 3);
+	if (_i == 1) { /* The array ends, and the retry of an index continues it. */
+		struct dtss_answer answer;
+
+		ask(DTSS_REQUEST_CANCEL, last);
+		ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_RETRY, last, &answer), 0);
+		last = answer.u.retry;
+	}
+	rig_pass(&r, 3 * DAY);
+	ck_assert_int_eq(stored(array), 5);
+	ask(DTSS_REQUEST_CANCEL, last);
+	rig_pass(&r, DAY - MINUTE);
+	ck_assert_int_eq(stored(array), 5);
+	rig_pass(&r, 5 * MINUTE);
+	ck_assert_int_eq(stored(array), 0);
+	rig_close(&r);
+}
+END_TEST
+
+START_TEST(an_unfinished_array_is_exempt_from_limits_and_displaces_no_task)
+{
+	const struct dtss_retention_rule rule = { .count_max = 1 };
+	dtss_task_id array, older, newer;
+
+	rig_open(&r);
+	array = slow_array();
+	older = cancelled("default");
+	rig_pass(&r, 1000);
+	newer = cancelled("default");
+	keep(&rule, 1);
+	rig_pass(&r, 2 * HOUR);
+	ck_assert_int_eq(stored(array), 5);
+	ck_assert(!there(older) && there(newer));
+	ask(DTSS_REQUEST_CANCEL, array);
+	rig_pass(&r, 5 * MINUTE);
+	ck_assert_int_eq(stored(array), 1);
+	rig_close(&r);
+}
+END_TEST
+
+START_TEST(a_group_keeps_its_tasks_while_a_task_waits_for_it)
+{
+	const struct dtss_retention_rule rule = { .age_ms = HOUR };
+	const struct dtss_pair label = { DTSS_LABEL_GROUP, "g" };
+	struct dtss_task_spec spec = rig_spec("member"), reducer = rig_spec("reducer");
+	dtss_task_id member, waiter;
+
+	rig_open(&r);
+	keep(&rule, 1);
+	spec.labels = &label;
+	spec.label_count = 1;
+	member = submit(&spec);
+	(void)submit(&spec);
+	reducer.after_group = "g";
+	waiter = submit(&reducer);
+	ask(DTSS_REQUEST_CANCEL, member);
+	rig_pass(&r, 3 * HOUR);
+	ck_assert(there(member));
+	ask(DTSS_REQUEST_CANCEL, waiter);
+	rig_pass(&r, 5 * MINUTE);
+	ck_assert(!there(member));
+	rig_close(&r);
+}
+END_TEST
+
 Suite *suite_unit_node_retention(void)
 {
 	Suite *s = suite_create("unit_node_retention");
@@ -284,6 +395,9 @@ Suite *suite_unit_node_retention(void)
 	tcase_set_timeout(t, 60);
 	tcase_add_test(t, everything_is_kept_until_somebody_says_so);
 	tcase_add_test(t, old_tasks_go);
+	tcase_add_loop_test(t, indices_age_from_the_end_of_their_array, 0, 2);
+	tcase_add_test(t, an_unfinished_array_is_exempt_from_limits_and_displaces_no_task);
+	tcase_add_test(t, a_group_keeps_its_tasks_while_a_task_waits_for_it);
 	tcase_add_test(t, a_dependency_is_kept_until_its_dependent_is_gone);
 	tcase_add_test(t, a_clock_that_was_set_is_not_believed_at_once);
 	tcase_add_test(t, the_oldest_go_when_there_are_too_many);

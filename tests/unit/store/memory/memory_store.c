@@ -289,17 +289,24 @@ END_TEST
 START_TEST(logs_are_bounded_together)
 {
 	struct dtss_store_op read = { .size = sizeof read, .type = DTSS_STORE_LOG_READ };
+	struct dtss_store_op input = { .size = sizeof input, .type = DTSS_STORE_LOG_APPEND };
 	uint64_t streams = DTSS_MEMORY_LOG_BYTES_MAX / DTSS_LOG_CHUNK_MAX + 8, fence, end;
 	struct dtss_store_done done;
 	void *data = calloc(1, DTSS_LOG_CHUNK_MAX);
 
 	kit_open(&k, STORE_MEMORY);
+	input.u.log = (struct dtss_log_chunk){ DTSS_INPUT_FENCE(1), DTSS_LOG_INPUT, 0, 0, "in", 2 };
+	kit_do(&k, &input, &done);
 	ck_assert_int_eq(kit_append(&k, 1, 0, "x", 1, &end), DTSS_OK);
 	for (fence = 2; fence <= streams; fence++) {
 		ck_assert_int_eq(kit_append(&k, fence, 0, data, DTSS_LOG_CHUNK_MAX, &end), DTSS_OK);
 		if (fence == 100)
 			ck_assert_int_eq(kit_append(&k, 1, 1, "y", 1, &end), DTSS_OK);
 	}
+	input.type = DTSS_STORE_LOG_READ;
+	input.u.log.data = NULL;
+	kit_do(&k, &input, &done);
+	ck_assert_uint_eq(done.u.log.len, 2); /* Output displaces no input. */
 	read.u.log.stream = 1;
 	read.u.log.len = 10;
 	read.u.log.fence = 2; /* silent longest */
@@ -462,6 +469,29 @@ START_TEST(a_dependent_keeps_retries_and_indices)
 }
 END_TEST
 
+START_TEST(an_index_stays_until_its_array_is_evicted)
+{
+	const struct dtss_pair label = { DTSS_LABEL_ARRAY, "1" };
+	const struct dtss_task_spec index = {
+		.size = sizeof index, .array = "0", .array_of = 1, .labels = &label, .label_count = 1
+	};
+
+	kit_open(&k, STORE_MEMORY);
+	kit_task(&k, 1, DTSS_TASK_RUNNING, 0);
+	kit_spec(&k, 1, "q", "array", NULL);
+	kit_task(&k, 2, DTSS_TASK_SUCCEEDED, DTSS_RECORD_DONE);
+	kit_add_spec(&k, 2, &index);
+	finish_with_results(10, FITTING + 1);
+	ck_assert(have(2) && !have(10));
+	kit_task(&k, 1, DTSS_TASK_SUCCEEDED, DTSS_RECORD_DONE);
+	finish_with_results(1000, 2);
+	ck_assert(have(2));
+	finish_with_results(2000, FITTING + 1);
+	ck_assert(!have(1) && !have(2));
+	kit_close(&k);
+}
+END_TEST
+
 Suite *suite_unit_memory_store(void)
 {
 	Suite *s = suite_create("unit/memory_store");
@@ -478,6 +508,7 @@ Suite *suite_unit_memory_store(void)
 	tcase_add_test(tc, a_result_stays_as_long_as_its_task);
 	tcase_add_test(tc, needed_results_stay_beyond_the_limit);
 	tcase_add_loop_test(tc, a_dependent_keeps_retries_and_indices, 1, 4);
+	tcase_add_test(tc, an_index_stays_until_its_array_is_evicted);
 	suite_add_tcase(s, tc);
 	return s;
 }
