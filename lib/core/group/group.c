@@ -252,6 +252,7 @@ void group_unprepare(struct dtss_sched *s, struct task *t)
 		group_discard(s, g);
 }
 
+/* Safe to delete: an idle group has no unfinished, stopping or waiting task, and no active run. Its tasks stay. */
 static void group_evict(struct dtss_sched *s)
 {
 	struct group *g = s->group_oldest;

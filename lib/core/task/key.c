@@ -228,6 +228,10 @@ void key_move(struct dtss_sched *s, struct key *k, struct task *t)
 	key_arm(s);
 }
 
+/*
+ * Safe to delete: the key's task has finished, and the key is the oldest one. Its time has passed on the monotonic clock, or
+ * keys_max or the store's size limit is exceeded.
+ */
 void key_forget(struct dtss_sched *s, struct dtss_time now, struct key *k)
 {
 	struct dtss_event e = { 0 };

@@ -190,6 +190,7 @@ int dtss_sched_once(struct dtss_sched *s, struct dtss_time now, const struct dts
 
 /* ---- after it ---- */
 
+/* Safe to delete: the request is complete, and its key has expired or is the oldest beyond a limit on the keys. */
 static void once_forget(struct dtss_sched *s, struct once *o)
 {
 	DTSS_ASSERT(!o->gone);

@@ -91,7 +91,10 @@ int audit_add_tasks(struct dtss_node *n, const struct dtss_audit_entry *entry, u
 
 /* ---- chunks ---- */
 
-/* A failure is harmless, because the next write tries again. */
+/*
+ * Safe to delete: the log exceeds its size limit, and the chunk is its oldest one but not its last.
+ * A failure is harmless, because the next write tries again.
+ */
 static void audit_evict(struct dtss_node *n, struct dtss_time now, uint32_t index)
 {
 	struct audit_log *log = &n->audit->logs[index];

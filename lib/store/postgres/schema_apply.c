@@ -33,7 +33,8 @@
 #define BYTES_KEPT PG_NUMBER(PG_BATCH_BYTES_KEPT)
 
 const char *const pg_schema_apply[] = {
-	/* Deletes tasks whole. Their output is only listed in the table removed, from which sweep() deletes it in slices. */
+	/* Deletes tasks whole. Their output is only listed in the table removed, from which sweep() deletes it in slices.
+	 * Safe to delete: a committed batch of the leader names these tasks, and fencing tokens are never reused. */
 	"CREATE OR REPLACE FUNCTION @.drop_tasks(p_id bigint[], p_output boolean) RETURNS void LANGUAGE plpgsql AS $fn$ BEGIN\n"
 	"  IF cardinality(p_id) = 0 THEN RETURN; END IF;\n"
 	"  WITH live AS (DELETE FROM task WHERE id = ANY (p_id)),\n"
@@ -123,7 +124,8 @@ const char *const pg_schema_apply[] = {
 	"END $fn$;\n",
 
 	/* The floors keep these scans from passing over dead rows. The checkpoint's batch always stays: it may be the head.
-	 * Batches that are too old go in slices of 4 MiB. A time far in the future means that the clock was set back. */
+	 * Batches that are too old go in slices of 4 MiB. A time far in the future means that the clock was set back.
+	 * Safe to delete: the tables hold every change up to the checkpoint, and a reader that is behind gets DTSS_E_COMPACTED. */
 	"CREATE OR REPLACE FUNCTION @.prune() RETURNS void LANGUAGE plpgsql AS $fn$ DECLARE\n"
 	"  c @.checkpoint := (SELECT checkpoint FROM checkpoint);\n"
 	"  kept bigint := (SELECT total FROM batch WHERE seq = c.seq) - " BYTES_KEPT ";\n"

@@ -67,6 +67,7 @@ static int sqlite_kept_prune(struct sqlite_store *s, const struct sqlite_table *
 		rc = sqlite3_step(st);
 	}
 	(void)sqlite3_reset(st); /* says the same again */
+	/* Safe to delete: the tables hold the changes, and a reader that needs these rows gets DTSS_E_COMPACTED. */
 	return rc == SQLITE_ROW || rc == SQLITE_DONE ? sqlite_run_with(s, table->drop, seq) : rc;
 }
 

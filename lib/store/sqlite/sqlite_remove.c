@@ -106,6 +106,7 @@ static int sqlite_remove_input(struct sqlite_store *s, uint64_t id)
 	return rc == SQLITE_OK && input != 0 ? sqlite_remove_output(s, DTSS_INPUT_FENCE(input)) : rc;
 }
 
+/* Safe to delete: the leader's batch removes this task, and only the task's own intact records name the output. */
 int sqlite_remove(struct sqlite_store *s, uint64_t id)
 {
 	int rc = sqlite_remove_input(s, id);

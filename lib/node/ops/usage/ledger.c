@@ -178,7 +178,11 @@ static int ledger_put(struct dtss_node *n, struct dtss_time now, const struct dt
 	return node_engine_attach(n, now, name, data, len);
 }
 
-/* Deletes at most one day with each batch. The age of a day is no criterion, because a wrong clock would delete them all. */
+/*
+ * Deletes at most one day with each batch.
+ * Safe to delete: the rows exceed their limit, and the day is the oldest one but not the only one. Its age is no criterion,
+ * because a wrong clock would delete them all.
+ */
 static int ledger_evict(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_ledger *l = n->ops->ledger;
