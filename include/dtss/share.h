@@ -35,7 +35,8 @@ enum dtss_queue_rule {
 	DTSS_QUEUE_MAX_TIMEOUT = 7,
 	DTSS_QUEUE_DEFAULT_PRIORITY = 8,
 	DTSS_QUEUE_MAX_PRIORITY = 9,
-	DTSS_QUEUE_FAIR_BY_OWNER = 10 /* Its only value is 1; see dtss_fairness(7). */
+	DTSS_QUEUE_FAIR_BY_OWNER = 10,  /* Its only value is 1; see dtss_fairness(7). */
+	DTSS_QUEUE_DEFAULT_RETRIES = 11 /* for a task whose retry.attempts_max is 0 or 1; since 0.5 */
 };
 
 /* Both masks have a bit 1 << enum dtss_queue_rule for each rule. A change keeps the rules that are in neither. */

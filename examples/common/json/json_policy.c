@@ -12,7 +12,7 @@
 /* A cap follows its default, and has the same unit. */
 static uint32_t rule_quantity(const struct json_field *field)
 {
-	return field->bit & ~1U;
+	return field->bit < DTSS_QUEUE_FAIR_BY_OWNER ? field->bit & ~1U : field->bit;
 }
 
 static int rule_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
@@ -65,6 +65,8 @@ static const char *rule_parse(const struct json_field *field, const char *text, 
 		return units_duration_ms(text, field->max, ret) ? "a duration such as 90s or 2h" : NULL;
 	case DTSS_QUEUE_FAIR_BY_OWNER:
 		return strcmp(text, BY_OWNER) != 0 ? BY_OWNER : NULL;
+	case DTSS_QUEUE_DEFAULT_RETRIES:
+		return option_number(text, field->min, field->max, ret) ? "an integer from 1 to 999" : NULL;
 	default:
 		if (option_number(text, field->min, field->max, ret) == 0)
 			return NULL;

@@ -30,6 +30,8 @@ extern const struct json_kind kind_queue_rule;
 	  "priority of a task without --priority", "Priority of a task whose priority is 0")                           \
 	X("max_priority", DTSS_QUEUE_MAX_PRIORITY, INT32_MIN, INT32_MAX, "max-priority", "N",                          \
 	  "refuse tasks with a higher priority", "Cap on the priority of a task")                                      \
+	X("default_retries", DTSS_QUEUE_DEFAULT_RETRIES, 1, DTSS_ATTEMPTS_MAX - 1, "default-retries", "N",             \
+	  "retries of a task without --retries", "Retries of a task that has none")                                    \
 	X("fair_by", DTSS_QUEUE_FAIR_BY_OWNER, 1, 1, "fair-by", "owner",                                               \
 	  "share the queue equally between owners (tokens); see dtss_fairness(7)",                                     \
 	  "With the value owner, the queue is shared by owner and dominant resource")

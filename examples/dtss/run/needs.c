@@ -179,7 +179,8 @@ void needs_check_zeros(const struct cli *cli)
 {
 	const int priority = is_zero(cli->task, "priority"), timeout = is_zero(cli->task, "timeout_ms");
 	const char *name = task_text(cli->task, "queue");
-	json_t *queues = priority || timeout ? queues_fetch(cli) : NULL;
+	const int retries = task_number(json_object_get(cli->task, "retry"), "attempts_max") == 1;
+	json_t *queues = priority || timeout || retries ? queues_fetch(cli) : NULL;
 	const json_t *q = json_object_get(queues, name[0] ? name : "default");
 
 	if (!name[0] && json_object_size(queues) == 1) /* The token may be limited to this queue. */
@@ -191,6 +192,9 @@ void needs_check_zeros(const struct cli *cli)
 	if (timeout && (json_integer_value(json_object_get(q, "default_timeout_ms")) ||
 			json_integer_value(json_object_get(q, "max_timeout_ms"))))
 		say("warning: --timeout 0 selects the default timeout of queue \"%s\", so the task has a time limit; see dtss queue ls",
+		    task_text(q, "name"));
+	if (retries && json_object_get(q, "default_retries"))
+		say("warning: --retries 0 selects the default retries of queue \"%s\", so the task may be retried; see dtss-queue(1)",
 		    task_text(q, "name"));
 	json_decref(queues);
 }

@@ -19,6 +19,7 @@ static const struct {
 	{ "default_priority", INT32_MIN, INT32_MAX, "a signed 32-bit integer" },
 	{ "max_priority", INT32_MIN, INT32_MAX, "a signed 32-bit integer" },
 	{ "fair_by", 1, 1, "the value 1" },
+	{ "default_retries", 1, DTSS_ATTEMPTS_MAX - 1, "1 to 999" },
 };
 
 const char *queue_rule_name(int rule)

@@ -5,10 +5,12 @@
 #include <dtss/share.h>
 #include "codec/wire.h"
 
-#define QUEUE_RULES (DTSS_QUEUE_FAIR_BY_OWNER + 1)
+#define QUEUE_RULES (DTSS_QUEUE_DEFAULT_RETRIES + 1)
 #define QUEUE_RULES_ALL ((UINT64_C(1) << QUEUE_RULES) - 1)
+#define QUEUE_RULES_0_4 ((UINT64_C(1) << DTSS_QUEUE_DEFAULT_RETRIES) - 1) /* Release 0.4 can decode only these. */
 #define QUEUE_POLICY_BYTES (16 + 8 * QUEUE_RULES)
-#define QUEUE_POLICY_NEWS 1 /* in the stored settings of a queue */
+#define QUEUE_POLICY_NEWS 1  /* in the stored settings of a queue */
+#define QUEUE_RETRIES_NEWS 2 /* likewise: the policy has default retries */
 
 static inline int queue_policy_has(const struct dtss_queue_policy *policy, int rule)
 {

@@ -150,5 +150,9 @@ int caps_fill(const struct dtss_sched *s, struct dtss_task_spec *spec, struct dt
 			spec->resources = room;
 		}
 	}
+	if (q && queue_policy_has(&q->policy, DTSS_QUEUE_DEFAULT_RETRIES) && spec->retry.attempts_max <= 1) {
+		spec->retry.attempts_max = (uint32_t)q->policy.values[DTSS_QUEUE_DEFAULT_RETRIES] + 1;
+		filled = 1;
+	}
 	return filled;
 }

@@ -172,7 +172,9 @@ static size_t settings_encode(const struct limit *l, const struct limit_settings
 	wire_put8(&out, to->shared);
 	if (!to->policy.set)
 		return limit_record_end(&out);
-	wire_put_news(&out, WIRE_NEWS_KIND | QUEUE_POLICY_NEWS);
+	wire_put_news(&out,
+		      WIRE_NEWS_KIND | QUEUE_POLICY_NEWS |
+			      (queue_policy_has(&to->policy, DTSS_QUEUE_DEFAULT_RETRIES) ? QUEUE_RETRIES_NEWS : 0));
 	queue_policy_put(&out, &to->policy);
 	return wire_end(&out);
 }
@@ -221,7 +223,7 @@ static int settings_load(struct dtss_sched *s, struct limit *l, struct wire_in *
 	to.shared = (uint8_t)wire_in_range(in, wire_get8(in), 0, !is_queue && !l->root);
 	if (in->failed || !limit_rate_valid(&to.overrides[LIMITER_RATE]))
 		return DTSS_E_CORRUPT;
-	if (wire_get_news(in, is_queue ? QUEUE_POLICY_NEWS : 0) & QUEUE_POLICY_NEWS)
+	if (wire_get_news(in, is_queue ? QUEUE_POLICY_NEWS | QUEUE_RETRIES_NEWS : 0) & QUEUE_POLICY_NEWS)
 		queue_policy_get(in, &to.policy);
 	if (in->failed)
 		return wire_error(in);

@@ -77,8 +77,8 @@ static void place_clear_settings(struct dtss_node *n, struct dtss_time now, cons
 {
 	const struct dtss_queue_settings none = { .size = sizeof none,
 						  .queue = c->request.queue,
-						  .fields = MAP_QUEUE_FIELDS | (c->has_policy ? DTSS_SHARE_POLICY : 0),
-						  .policy.remove = c->has_policy ? QUEUE_RULES_ALL : 0 };
+						  .fields = MAP_QUEUE_FIELDS | (c->rules != 0 ? DTSS_SHARE_POLICY : 0),
+						  .policy.remove = c->rules != 0 ? QUEUE_RULES_0_4 | c->rules : 0 };
 	const struct dtss_request set = { .size = sizeof set,
 					  .type = DTSS_REQUEST_QUEUE_SET,
 					  .u.queue_settings = &none };
@@ -341,7 +341,7 @@ static void place_checked(struct dtss_node *n, struct dtss_time now, struct node
 		if (view->key_ttl_ms > c->key_ttl_ms)
 			c->key_ttl_ms = view->key_ttl_ms;
 	}
-	c->has_policy = set.u.queue_settings != NULL && set.u.queue_settings->policy.set != 0;
+	c->rules = set.u.queue_settings != NULL ? set.u.queue_settings->policy.set : 0;
 	if (cell_set_next(&added, 0) < DTSS_CELLS_MAX)
 		cell_fan_out(n, now, r, &added, &set, CELL_ASK_SYSTEM, place_store);
 	else

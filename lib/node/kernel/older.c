@@ -2,6 +2,7 @@
 #include "node/kernel/older.h"
 #include <stdio.h>
 #include <string.h>
+#include "codec/body/queue_policy.h"
 #include "codec/spec_files.h"
 #include "core/driver.h"
 
@@ -79,10 +80,23 @@ static void older_strip_3(const struct dtss_principal *p, struct dtss_task_spec 
 			when[i] = when[i] == DTSS_AFTER_ELSE ? DTSS_AFTER_NOTOK : DTSS_AFTER_OK;
 }
 
-static void older_strip_policy(const struct dtss_queue_view *view)
+/* A rule that is not in the set is not encoded. */
+static void older_keep_rules(const struct dtss_answer *a, uint64_t rules)
 {
-	if (view != NULL)
-		memset(&((struct dtss_queue_view *)view)->policy, 0, sizeof view->policy);
+	const size_t count = a->type == DTSS_REQUEST_QUEUES ? a->u.queues.count : a->type == DTSS_REQUEST_QUEUE_SET;
+
+	for (size_t i = 0; i < count; i++) {
+		const struct dtss_queue_view *view = a->type == DTSS_REQUEST_QUEUES ? a->u.queues.queues[i].view :
+										      a->u.queue;
+
+		if (view != NULL)
+			((struct dtss_queue_view *)view)->policy.set &= rules;
+	}
+}
+
+void node_older_response_4(struct node_request *r)
+{
+	older_keep_rules(&r->answer, QUEUE_RULES_0_4);
 }
 
 void node_older_response_3(struct node_request *r)
@@ -93,10 +107,7 @@ void node_older_response_3(struct node_request *r)
 	char field[32];
 
 	node_answer_each_spec(r, older_strip_3);
-	if (a->type == DTSS_REQUEST_QUEUE_SET)
-		older_strip_policy(a->u.queue);
-	for (size_t i = 0; a->type == DTSS_REQUEST_QUEUES && i < a->u.queues.count; i++)
-		older_strip_policy(a->u.queues.queues[i].view);
+	older_keep_rules(a, 0);
 	for (size_t i = 0; i < count; i++) {
 		const struct dtss_task_view *task = is_list ? a->u.list.tasks[i] : a->u.task;
 

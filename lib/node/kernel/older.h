@@ -14,6 +14,8 @@ int node_older_assign(struct dtss_node *n, const char *peer, int local, const st
 void node_older_response(struct node_request *r);
 /* The same for every client before release 0.4. The response becomes an error if a task is too large for that client. */
 void node_older_response_3(struct node_request *r);
+/* The same for every client before release 0.5. */
+void node_older_response_4(struct node_request *r);
 /* Returns 1 if the request is from such a client, which would drop fields that it does not know by replacing this schedule. */
 int node_older_drops(const struct node_request *r, const struct dtss_schedule *old);
 

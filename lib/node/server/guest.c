@@ -262,6 +262,8 @@ static void guest_deliver(struct dtss_node *n, struct node_request *r)
 			n->ops->cells->waiters_note(n, r);
 		if (guest->release < 4 && r->answer.result == 0)
 			node_older_response_3(r);
+		if (guest->release < 5 && r->answer.result == 0)
+			node_older_response_4(r);
 		guest->broken = guest_put(n, guest, r) != 0;
 		node_guest_ready(guest);
 	}

@@ -576,6 +576,8 @@ def queues_and_limits_are_set_and_listed():
     queue = api.SetQueue(queue="a/b", settings={"max_gpu": 0, "max_priority": -1, "fair_by": "owner"})
     same((queue.HasField("max_gpu"), queue.max_priority, queue.fair_by), (True, -1, "owner"))
     fails("INVALID_ARGUMENT", "at most -1 (the queue's cap)", lambda: submit(api, queue="a/b", priority=1))
+    same(api.SetQueue(queue="a/b", settings={"default_retries": 2}).default_retries, 2)
+    same(api.SetQueue(queue="a/b", settings={"remove_default_retries": True}).default_retries, 0)
     queue = api.SetQueue(queue="a/b", settings={"remove_max_gpu": True, "fair_by": "none"})
     same((queue.HasField("max_gpu"), queue.max_priority, queue.fair_by), (False, -1, ""))
     submit(api, concurrency={"db": 3, "api": 1})

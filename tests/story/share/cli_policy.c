@@ -106,6 +106,22 @@ START_TEST(a_zero_that_becomes_a_default_is_reported)
 }
 END_TEST
 
+START_TEST(a_queue_has_default_retries)
+{
+	expect("dtss queue set default --default-retries 1000", "from 1 to 999");
+	expect("dtss submit true; dtss cancel 1; dtss queue set default --default-retries 2 --json", "default_retries");
+	restart();
+	expect("dtss queue ls", "--default-retries 2\n");
+	expect("dtss show --json $(dtss submit --array 1-2 true) | tr -d ' '", "\"attempts_max\":3");
+	expect("dtss show --json $(dtss retry 1) | tr -d ' '", "\"attempts_max\":3");
+	expect("dtss show --json $(dtss submit --retries 1 true) | tr -d ' '", "\"attempts_max\":2");
+	expect("dtss submit --retries 0 true", "--retries 0 selects the default retries of queue \"default\"");
+	expect("k=$(dtss submit --key k true); dtss queue set default --default-retries none;"
+	       "test $k = $(dtss submit --key k true) && echo same task",
+	       "same task");
+}
+END_TEST
+
 START_TEST(a_task_is_told_its_resources)
 {
 	cluster_agent(&c, CLUSTER_SAME, "one", NULL);
@@ -171,6 +187,7 @@ Suite *suite_story_cli_policy(void)
 	tcase_add_test(t, a_lowered_cap_refuses_a_retry_whose_followers_exceed_it);
 	tcase_add_test(t, a_lowered_cap_skips_timed_runs_but_allows_marks_and_notifications);
 	tcase_add_test(t, a_zero_that_becomes_a_default_is_reported);
+	tcase_add_test(t, a_queue_has_default_retries);
 	tcase_add_test(t, a_task_is_told_its_resources);
 	tcase_add_test(t, commands_get_the_default_user_of_their_token);
 	tcase_add_test(t, a_workflow_passes_to_an_owner_with_another_default_user);

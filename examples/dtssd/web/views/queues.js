@@ -31,13 +31,15 @@ const QUANTITIES = [
 
 /** @param {Queue} queue @returns {import("./share_parts.js").Setting[]} */
 function defaultsAndCaps(queue) {
-  return QUANTITIES.flatMap(({ member, noun, unit }) =>
+  const settings = QUANTITIES.flatMap(({ member, noun, unit }) =>
     Object.entries({ default: "Default", max: "Maximum" }).map(([prefix, word]) => {
       const name = `${prefix}_${member}`;
       const value = name in queue ? Number((Number(queue[name]) / unit).toFixed(5)) : undefined;
       return { name, label: `${word} ${noun}`, hint: "", value, unit };
     }),
   );
+  const retries = "default_retries" in queue ? Number(queue.default_retries) : undefined;
+  return [...settings, { name: "default_retries", label: "Default retries", hint: "", value: retries, unit: 1 }];
 }
 
 /** @param {Queue} queue @param {Worker[]} workers */

@@ -124,6 +124,9 @@ START_TEST(an_older_program_sees_a_queue_without_its_policy)
 	const struct dtss_queue_counts counts = { .view = &view };
 	struct node_request response = { .answer = { .type = DTSS_REQUEST_QUEUES, .u.queues = { &counts, 1, 0 } } };
 
+	view.policy.set |= 1U << DTSS_QUEUE_DEFAULT_RETRIES;
+	node_older_response_4(&response);
+	ck_assert_uint_eq(view.policy.set, 1U << DTSS_QUEUE_MAX_GPU);
 	node_older_response_3(&response);
 	ck_assert_uint_eq(view.policy.set, 0);
 }
