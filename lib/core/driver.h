@@ -189,6 +189,9 @@ int explain_for(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, con
 		struct dtss_explanation *ret_explanation);
 /* explain.c: describes a terminal state, with its cause and remedy where the state alone does not tell them. */
 void explain_outcome(struct sentence *out, uint32_t state, uint32_t cause);
+/* explain_workers.c: extends that description if the task, or an index of it, has failed on a worker that is paused. worker is
+ * the name of the task's last worker, or NULL. */
+void explain_paused(const struct dtss_sched *s, struct sentence *out, const char *worker, dtss_task_id id);
 /* limit_explain.c: extends that description if debouncing has replaced the task. */
 void explain_replaced(struct sentence *out, const struct record_links *links);
 /* array_tell.c: how far one is that is in this state, "array of 9 indices: 3 succeeded, 2 failed". */

@@ -287,11 +287,17 @@ struct worker_shape {
 
 /* Volatile; see worker/health.c. */
 struct health {
-	uint64_t since;   /* the newest fencing token at the worker's last success */
-	uint32_t strikes; /* tasks that have failed on it since, and succeeded elsewhere */
-	uint32_t pauses;  /* 0: it is not paused, and the following fields are 0 too */
-	uint64_t due_ns;  /* mono: the end of the pause or of the trial; 0: the worker takes tasks */
-	uint64_t trial;   /* the fencing token of its trial attempt, or 0 */
+	uint64_t since;        /* the newest fencing token at the worker's last success */
+	uint32_t strikes;      /* tasks that have failed on it since, and succeeded elsewhere */
+	uint32_t failures;     /* attempts that have failed on it since */
+	uint32_t indices;      /* of them, those that were indices of one array, and had no retries */
+	uint32_t last_index;   /* the value of failures after the last of those */
+	uint32_t is_confirmed; /* 1: an index of that array has succeeded elsewhere since the first of those failed. */
+	uint64_t array;        /* the ID of that array, or 0 */
+	uint64_t failed_ns;    /* how long the last of those indices ran */
+	uint32_t pauses;       /* 0: it is not paused, and the following fields are 0 too */
+	uint64_t due_ns;       /* mono: the end of the pause or of the trial; 0: the worker takes tasks */
+	uint64_t trial;        /* the fencing token of its trial attempt, or 0 */
 	uint64_t task;
 	int64_t trial_wall_ns;
 };

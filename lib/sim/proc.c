@@ -128,7 +128,7 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 	if (spec->payload_len > DTSS_SPEC_SMALL_MAX)
 		SOMETIMES(s, SIM_PROBE_LARGE_PAYLOAD);
 	proc_draw(s, p, spec->run_if || spec->run_unless ? 1 : spec->payload_len % DTSS_SPEC_SMALL_MAX);
-	if (client_array_fails(s, spec, p->fence))
+	if (client_array_fails(s, spec, p->fence, (uint32_t)(w - s->workers)))
 		p->exit_code = 1;
 	if (!p->exit_code)
 		p->exit_code = client_flow_status(s, spec, p->fence);

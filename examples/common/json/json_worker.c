@@ -185,7 +185,7 @@ static const struct json_field worker_fields[] = {
 	  .kind = &kind_number,
 	  HEALTH(task),
 	  .since = "0.4",
-	  .about = "A task that failed on the paused worker and succeeded on another" },
+	  .about = "A task or array that failed on the paused worker and succeeded on another" },
 	{ .name = "trial_at",
 	  .kind = &kind_time_ms,
 	  HEALTH(trial_ns),

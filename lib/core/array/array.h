@@ -46,6 +46,7 @@ struct array {
 	struct array_lead *leads;   /* whom it follows */
 	uint32_t lead_count;
 	uint32_t kept_count;
+	int is_checked; /* 1: no index has failed since the last success. It only saves work; see health.c. */
 	struct array_lead *followers;
 	struct task *kept,
 		*kept_last; /* indices that did not succeed, while somebody follows; likewise by before and behind */

@@ -8,6 +8,7 @@
 /*
  * S21: a worker that fails at once is always the least loaded one, so the placement policy would give it the retries too. A
  * retry therefore goes to a worker of the best rank. Ranks follow from the stored attempts, so they survive a failover.
+ * A manual retry has no attempts, so it ranks the workers by whether their latest attempt has failed.
  */
 
 /* Agents report the errno values of Linux, wherever the scheduler runs. */
@@ -48,8 +49,10 @@ const struct attempt *avoid_last(const struct task *t, const struct intern *work
 static enum avoid_rank worker_rank(const struct task *t, const struct worker *w)
 {
 	const struct attempt *a = avoid_last(t, w->name);
-	const enum avoid_rank rank = a ? avoid_rank_of(a) : AVOID_UNTRIED;
+	enum avoid_rank rank = a ? avoid_rank_of(a) : AVOID_UNTRIED;
 
+	if (w->health.failures && avoid_is_manual_retry(t))
+		rank = AVOID_FAILED;
 	return w->health.pauses && rank < AVOID_PAUSED ? AVOID_PAUSED : rank;
 }
 
@@ -114,7 +117,7 @@ const struct worker *avoid_awaited(const struct dtss_sched *s, const struct task
 {
 	const struct worker *w = NULL;
 
-	DTSS_ASSERT(avoid_waits(t));
+	DTSS_ASSERT(avoid_applies(s, t) && t->state == DTSS_TASK_READY);
 	if (isolate_waits(s, t))
 		return isolate_awaited(s, t);
 	if (!pool_best(s->pool, &t->lane->requirement->pool))

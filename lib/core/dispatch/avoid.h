@@ -17,10 +17,23 @@ static inline int avoid_waits(const struct task *t)
 	return t->tries && t->tries->avoid_ns;
 }
 
-/* Once its wait has expired, a retry avoids only paused workers. Requires avoid_waits(). */
+/* Returns 1 if the task has had no attempt, and it or its array was created by a manual retry. */
+static inline int avoid_is_manual_retry(const struct task *t)
+{
+	return t->kin && !t->attempt_count &&
+	       (t->kin->retry_of || (t->kin->array && t->kin->array->task->kin->retry_of));
+}
+
+/* Returns 1 if the task may have to wait for a better worker. */
+static inline int avoid_applies(const struct dtss_sched *s, const struct task *t)
+{
+	return avoid_waits(t) || (s->paused && avoid_is_manual_retry(t) && sched_since(s, RULES_0_5));
+}
+
+/* Once its wait has expired, a retry avoids only paused workers. A manual retry starts that way. */
 static inline int avoid_has_expired(const struct task *t)
 {
-	return t->tries->avoid_ns == DTSS_NEVER;
+	return !avoid_waits(t) || t->tries->avoid_ns == DTSS_NEVER;
 }
 
 int avoid_is_failure(const struct attempt *a);
@@ -28,9 +41,9 @@ int avoid_is_failure(const struct attempt *a);
 const struct attempt *avoid_last(const struct task *t, const struct intern *worker);
 /* Returns 1 if the last attempt failed through its worker's fault, and another worker could run the task. */
 int avoid_excuses(const struct dtss_sched *s, const struct task *t);
-/* Returns the worker for a task with attempts, given the best one by the placement policy. */
+/* Returns the worker for a task with attempts or a manual retry, given the best one by the placement policy. */
 struct worker *avoid_choose(const struct dtss_sched *s, const struct task *t, struct worker *best);
-/* Returns a busy worker that the task prefers to all workers with room, or NULL. Requires avoid_waits(). */
+/* Returns a busy worker that the task prefers to all workers with room, or NULL. Requires avoid_applies(). */
 const struct worker *avoid_awaited(const struct dtss_sched *s, const struct task *t);
 /* Is 0 for an attempt that says nothing about its worker. */
 enum avoid_rank avoid_rank_of(const struct attempt *a);

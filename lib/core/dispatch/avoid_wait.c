@@ -72,6 +72,13 @@ int avoid_divert(struct dtss_sched *s, struct task *t)
 	uint64_t hash = (uintptr_t)t->lane;
 	struct avoiders *a;
 
+	if (!avoid_waits(t)) { /* It is a manual retry. */
+		if (attempt_reserve(s, t, 1) != 0)
+			return DTSS_E_NOMEM;
+		t->tries->wall_offset = s->wall_offset;
+		t->tries->avoid_ns = DTSS_NEVER;
+		s->avoiding++;
+	}
 	for (uint32_t i = 0; i < t->attempt_count; i++)
 		hash = hash_word(hash ^ t->tries->at[i].worker_name->hash);
 	a = map_find(&s->avoiders, hash, avoiders_equal, t);

@@ -154,7 +154,7 @@ void dispatch_unqueue(struct dtss_sched *s, struct task *t)
 		t->kin->gated = NULL;
 		return;
 	}
-	if (t->attempt_count && t->tries->avoiders)
+	if (t->tries && t->tries->avoiders)
 		avoid_unqueue(s, t);
 	else
 		line_remove(s, t);
@@ -288,7 +288,7 @@ static int dispatch_step(struct dtss_sched *s, struct dtss_time now, size_t *bud
 		dispatch_park(s, s->heap[0]);
 		return 0;
 	}
-	if (t->attempt_count)
+	if (t->attempt_count || (avoid_is_manual_retry(t) && sched_since(s, RULES_0_5)))
 		w = isolate_waits(s, t) ? isolate_choose(s, t, w) : avoid_choose(s, t, w);
 	if (!w)
 		return 0;

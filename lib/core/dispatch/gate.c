@@ -7,7 +7,7 @@
 int gate_closed(const struct dtss_sched *s, struct dtss_time now, const struct task *t)
 {
 	(void)now;
-	if (avoid_waits(t) && avoid_awaited(s, t))
+	if (avoid_applies(s, t) && avoid_awaited(s, t))
 		return 1;
 	return t->queue->fair.closed || (t->kin != NULL && array_gate(s, t) != GATE_OPEN) /* S35 */ ||
 	       (t->limits != NULL && (limit_closed(t) || (s->fair.starved && limit_kept(s, t)))) /* S16, L4 */;
@@ -17,7 +17,7 @@ int gate_divert(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	(void)now;
 	DTSS_ASSERT(!t->queue->fair.closed); /* Dispatch does not see the tasks of a closed queue. */
-	if (avoid_waits(t) && avoid_awaited(s, t))
+	if (avoid_applies(s, t) && avoid_awaited(s, t))
 		return avoid_divert(s, t);
 	if (array_gate(s, t) == GATE_OPEN)
 		return limit_divert(s, t);

@@ -157,13 +157,15 @@ static int restore_worker(struct dtss_sched *s, struct wire_in *in)
 	count = wire_get_count(in, UINT32_MAX, 8);
 	ids = wire_get_bytes(in, count * 8);
 	news = wire_get_news(in, SNAPSHOT_WORKER_AWAY | SNAPSHOT_WORKER_HEALTH | SNAPSHOT_WORKER_PACE |
-					 SNAPSHOT_WORKER_ISOLATED);
+					 SNAPSHOT_WORKER_ISOLATED | SNAPSHOT_WORKER_FAILURES);
 	if (news & SNAPSHOT_WORKER_HEALTH)
 		health_snapshot_get(in, s, w);
 	if (news & SNAPSHOT_WORKER_PACE) {
 		w->prefetch.pace = wire_get32(in);
 		w->prefetch.period = wire_get64(in);
 	}
+	if (news & SNAPSHOT_WORKER_FAILURES)
+		health_failures_get(in, w);
 	error = in->failed ? DTSS_E_CORRUPT : absence_restore(s, w, count, (news & SNAPSHOT_WORKER_AWAY) != 0);
 	if (!error)
 		error = restore_live(s, w, ids, count);
@@ -210,9 +212,14 @@ static int restore_task(struct dtss_sched *s, struct wire_in *in)
 	if (news & SNAPSHOT_TASK_FAIR && fair_snapshot_get(in, s, t) != 0)
 		return DTSS_E_CORRUPT;
 	if (news & SNAPSHOT_TASK_AVOID) {
-		r->avoid_ns = wire_get64(in);
-		if (!r->avoid_ns || !t->attempt_count || t->state != DTSS_TASK_READY)
+		const uint64_t avoid_ns = wire_get64(in), wall_offset = r->wall_offset;
+
+		if (!avoid_ns || (!t->attempt_count && avoid_ns != DTSS_NEVER) || t->state != DTSS_TASK_READY)
 			return DTSS_E_CORRUPT;
+		if (attempt_reserve(s, t, 1) != 0)
+			return DTSS_E_NOMEM;
+		t->tries->avoid_ns = avoid_ns;
+		t->tries->wall_offset = wall_offset;
 		s->avoiding++;
 		if (wire_in_range(in, wire_get8(in), 0, 1) && avoid_divert(s, t) != 0)
 			return DTSS_E_NOMEM;

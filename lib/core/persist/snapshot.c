@@ -133,7 +133,7 @@ static int snapshot_engine(struct dtss_sched *s, struct dtss_snapshot *c, const 
 
 static void snapshot_put_worker(struct wire_out *out, const struct worker *w)
 {
-	const uint32_t health = w->health.since || w->health.strikes ? SNAPSHOT_WORKER_HEALTH : 0;
+	const uint32_t health = w->health.since || w->health.strikes || w->health.pauses ? SNAPSHOT_WORKER_HEALTH : 0;
 	const struct task *t;
 	int i;
 
@@ -161,6 +161,7 @@ static void snapshot_put_worker(struct wire_out *out, const struct worker *w)
 	for (t = w->live; t; t = t->tries->next_live)
 		wire_put64(out, t->ready.id);
 	wire_put_news(out, (w->away ? SNAPSHOT_WORKER_AWAY : 0) | health |
+				   (w->health.failures ? SNAPSHOT_WORKER_FAILURES : 0) |
 				   (w->prefetch.pace ? SNAPSHOT_WORKER_PACE : 0) |
 				   (w->isolated ? SNAPSHOT_WORKER_ISOLATED : 0));
 	if (health)
@@ -169,6 +170,8 @@ static void snapshot_put_worker(struct wire_out *out, const struct worker *w)
 		wire_put32(out, w->prefetch.pace);
 		wire_put64(out, w->prefetch.period);
 	}
+	if (w->health.failures)
+		health_failures_put(out, w);
 	if (w->isolated)
 		wire_put64(out, w->isolated->ready.id);
 }

@@ -386,6 +386,10 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 			sentence_add(&out, "; ");
 			array_tell(&out, &t->kin->links.array, t->state);
 		}
+		if (t->state == DTSS_TASK_FAILED)
+			explain_paused(s, &out,
+				       t->attempt_count ? t->tries->at[t->attempt_count - 1].worker_name->text : NULL,
+				       (dtss_task_id){ t->ready.id });
 	} else if (t->state == DTSS_TASK_HELD) {
 		e.why = DTSS_WHY_HELD;
 		sentence_add(&out, "the task is on hold until it is released");

@@ -91,6 +91,7 @@ void explain_array(const struct dtss_sched *s, const struct array *a, struct dts
 	} else if (a->max_active && a->live >= a->max_active && far->begun < far->count) {
 		sentence_add(out, "; max_active is reached, so the next starts when one ends");
 	}
+	explain_paused(s, out, NULL, (dtss_task_id){ a->task->ready.id });
 	if (a->first && a->first->state == DTSS_TASK_READY && !a->first->kin->gated)
 		explain_overtaking(s, a->first, out);
 }

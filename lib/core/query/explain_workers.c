@@ -4,6 +4,7 @@
 #include "core/query/explain_owner.h"
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/isolate.h"
+#include "core/worker/health.h"
 
 /* Explains a ready task for which workers with the right tags exist: they are too small, unavailable or busy. */
 
@@ -270,7 +271,7 @@ int explain_workers(const struct dtss_sched *s, const struct requirement *n, str
 int explain_avoid(const struct dtss_sched *s, struct dtss_time now, const struct task *t, struct dtss_explanation *e,
 		  struct sentence *out)
 {
-	const struct worker *w = avoid_waits(t) ? avoid_awaited(s, t) : NULL;
+	const struct worker *w = t->state == DTSS_TASK_READY && avoid_applies(s, t) ? avoid_awaited(s, t) : NULL;
 
 	if (!w)
 		return 0;
@@ -279,7 +280,11 @@ int explain_avoid(const struct dtss_sched *s, struct dtss_time now, const struct
 	for (const struct worker *each = s->first_worker; each; each = each->next)
 		e->candidates += worker_fit(each, t->lane->requirement) != FIT_OTHER_TAGS;
 	if (avoid_has_expired(t)) {
-		sentence_add(out, "the retry avoids paused workers, and waits");
+		const struct worker *paused = s->paused;
+
+		while (paused->next_paused && !health_could_run(paused, t))
+			paused = paused->next_paused;
+		sentence_quoted(out, "the retry avoids paused workers, such as ", paused->name->text, ", and waits");
 	} else {
 		sentence_add(out, isolate_waits(s, t) ? "the task must run alone after repeated crashes" :
 							"the retry avoids the workers on which the task failed");
@@ -290,4 +295,16 @@ int explain_avoid(const struct dtss_sched *s, struct dtss_time now, const struct
 	sentence_quoted(out, isolate_waits(s, t) ? " for an idle worker, such as " : " for another worker, such as ",
 			e->subject, "");
 	return 1;
+}
+
+void explain_paused(const struct dtss_sched *s, struct sentence *out, const char *worker, dtss_task_id id)
+{
+	const struct worker *w = s->paused;
+
+	while (w && w->health.array != id.v && !(worker && strcmp(w->name->text, worker) == 0))
+		w = w->next_paused;
+	if (!w)
+		return;
+	sentence_quoted(out, w->health.array == id.v ? "; its indices failed on worker " : "; it failed on worker ",
+			w->name->text, ", which is paused after repeated failures");
 }

@@ -4,8 +4,8 @@
 #include "core/dispatch/avoid.h"
 
 /*
- * A circuit breaker for each worker. A failure counts against a worker only when the same task has succeeded on another one,
- * so tasks that fail everywhere pause nobody.
+ * A circuit breaker for each worker. A failure counts against a worker only when the same task, or another index of
+ * the same array, has succeeded on another one, so tasks that fail everywhere pause nobody.
  *
  *      in service ── HEALTH_STRIKES ──► paused ── due_ns ──► takes one task ──► trial
  *          ▲                              ▲                                      │ │
@@ -70,14 +70,12 @@ void health_forget(struct dtss_sched *s, struct worker *w)
 {
 	struct worker **link = &s->paused;
 
-	w->health.since = sched_since(s, RULES_0_4) ? s->meta.fence : 0;
-	w->health.strikes = 0;
-	if (!w->health.pauses)
-		return;
-	while (*link != w)
-		link = &(*link)->next_paused;
-	*link = w->next_paused;
-	w->health = (struct health){ .since = w->health.since };
+	if (w->health.pauses) {
+		while (*link != w)
+			link = &(*link)->next_paused;
+		*link = w->next_paused;
+	}
+	w->health = (struct health){ .since = sched_since(s, RULES_0_4) ? s->meta.fence : 0 };
 }
 
 void health_clear(struct dtss_sched *s, struct worker *w)
@@ -95,11 +93,8 @@ void health_clear(struct dtss_sched *s, struct worker *w)
  * Failures are often quicker than successes, so a healthy worker can report many of them before its first success. Returns 1
  * if it still runs a similar task that is a retry, or that has long outlasted the failed attempt.
  */
-static int may_yet_succeed(struct dtss_time now, const struct worker *w, const struct task *t,
-			   const struct attempt *failed)
+static int may_yet_succeed(struct dtss_time now, const struct worker *w, const struct task *t, uint64_t failed_ns)
 {
-	const uint64_t failed_ns = (uint64_t)failed->ended_ns - (uint64_t)failed->granted_ns;
-
 	for (const struct task *u = w->live; u; u = u->tries->next_live)
 		if (requirement_same_needs(&u->lane->requirement->pool, &t->lane->requirement->pool) &&
 		    (u->failed_count > 0 ||
@@ -114,22 +109,110 @@ static int is_evidence(const struct attempt *a)
 	return avoid_is_failure(a) && a->err < CONTROL_DELAYED;
 }
 
+static uint64_t duration_ns(const struct attempt *a)
+{
+	return (uint64_t)a->ended_ns - (uint64_t)a->granted_ns;
+}
+
+/* If most workers fail, the tasks lack a tag. At least half of the matching workers therefore stay in service. */
+static int can_spare_one(const struct dtss_sched *s, const struct task *t)
+{
+	uint32_t paused = 1;
+
+	for (const struct worker *other = s->paused; other; other = other->next_paused)
+		paused += other->status == DTSS_WORKER_ONLINE && health_could_run(other, t);
+	return has_in_service(s, t, paused + 1);
+}
+
 static void strike(struct dtss_sched *s, struct dtss_time now, const struct task *t, const struct attempt *failed)
 {
 	struct worker *w = worker_find(s, failed->worker_name->text);
-	uint32_t paused = 1;
 
 	if (!w || w->incarnation != failed->incarnation || failed->fence <= w->health.since || w->health.pauses)
 		return;
-	if (++w->health.strikes < HEALTH_STRIKES || may_yet_succeed(now, w, t, failed))
-		return;
-	/* If most workers fail, the tasks lack a tag. At least half of the matching workers therefore stay in service. */
-	for (const struct worker *other = s->paused; other; other = other->next_paused)
-		paused += other->status == DTSS_WORKER_ONLINE && health_could_run(other, t);
-	if (!has_in_service(s, t, paused + 1))
+	if (++w->health.strikes < HEALTH_STRIKES || may_yet_succeed(now, w, t, duration_ns(failed)) ||
+	    !can_spare_one(s, t))
 		return;
 	w->health.task = t->ready.id;
 	pause_worker(s, now, w);
+}
+
+/*
+ * Pauses the worker if chance hardly explains its series of failed indices. The array's ordinary failures are those that are in
+ * no worker's current series. t is the index that is ending, and the array has not counted it yet.
+ */
+static void judge_series(struct dtss_sched *s, struct dtss_time now, const struct task *t, struct worker *w,
+			 int has_succeeded)
+{
+	const struct record_array *far = &t->kin->array->task->kin->links.array;
+	const struct health *h = &w->health;
+	uint64_t ordinary = far->failed + !has_succeeded;
+
+	if (h->pauses || !h->is_confirmed || h->indices < HEALTH_STRIKES)
+		return;
+	for (const struct worker *each = s->first_worker; each; each = each->next)
+		if (each->health.array == h->array)
+			ordinary -= ordinary < each->health.indices ? ordinary : each->health.indices;
+	if ((h->indices - HEALTH_STRIKES) * (far->succeeded + (uint64_t)has_succeeded) < HEALTH_ODDS * ordinary ||
+	    may_yet_succeed(now, w, t, h->failed_ns) || !can_spare_one(s, t))
+		return;
+	w->health.task = h->array;
+	pause_worker(s, now, w);
+}
+
+static void index_succeeded(struct dtss_sched *s, struct dtss_time now, const struct task *t)
+{
+	struct array *a = t->kin->array;
+
+	for (struct worker *w = s->first_worker; w && !a->is_checked; w = w->next) {
+		if (w->health.array != a->task->ready.id || w->health.is_confirmed)
+			continue;
+		w->health.is_confirmed = 1;
+		judge_series(s, now, t, w, 1);
+	}
+	a->is_checked = 1;
+}
+
+/*
+ * An index with retries needs no series, because its own retry gives the evidence. A worker has one series at a time, which it
+ * gives up for another array once its own has ended or no longer supplies the failures.
+ */
+static void note_failure(struct dtss_sched *s, struct dtss_time now, const struct task *t, struct worker *w)
+{
+	const struct attempt *last = &t->tries->at[t->attempt_count - 1];
+	struct array *a = task_kin(t)->array;
+	struct health *h = &w->health;
+
+	h->failures += h->failures < UINT32_MAX;
+	if (!a || t->policy->retry.attempts_max > 1 || last->fence <= h->since)
+		return;
+	if (h->array != a->task->ready.id) {
+		if (h->pauses || (array_of(s, h->array) && h->failures - h->last_index < HEALTH_STRIKES))
+			return;
+		h->array = a->task->ready.id;
+		h->indices = h->is_confirmed = 0;
+	}
+	h->indices += h->indices < UINT32_MAX;
+	h->last_index = h->failures;
+	h->failed_ns = duration_ns(last);
+	a->is_checked = 0;
+	judge_series(s, now, t, w, 0);
+}
+
+/* Returns 1 if the indices of the task's array now fail on every worker in service, so that a failed trial proves nothing. */
+static int fails_everywhere(const struct dtss_sched *s, const struct task *t)
+{
+	const struct array *a = task_kin(t)->array;
+	int found = 0;
+
+	for (const struct worker *w = s->first_worker; a && w; w = w->next) {
+		if (!w->entry.for_task || w->health.pauses || !health_could_run(w, t))
+			continue;
+		if (w->health.array != a->task->ready.id || w->health.indices < HEALTH_STRIKES)
+			return 0;
+		found = 1;
+	}
+	return found;
 }
 
 void health_granted(struct dtss_sched *s, struct dtss_time now, struct worker *w, uint64_t fence)
@@ -149,13 +232,21 @@ void health_ended(struct dtss_sched *s, struct dtss_time now, const struct task 
 		for (const struct attempt *a = t->tries->at; a != last && sched_since(s, RULES_0_4); a++)
 			if (is_evidence(a) && avoid_last(t, a->worker_name) == a)
 				strike(s, now, t, a);
-	} else if (last->fence == w->health.trial) {
-		w->health.trial = 0;
-		if (is_evidence(last))
-			pause_worker(s, now, w);
-		else
-			set_due(s, w, 0);
+		if (task_kin(t)->array)
+			index_succeeded(s, now, t);
+		return;
 	}
+	if (is_evidence(last) && !dtss_task_state_terminal(t->state) && sched_since(s, RULES_0_5))
+		note_failure(s, now, t, w);
+	if (last->fence != w->health.trial)
+		return;
+	w->health.trial = 0;
+	if (!is_evidence(last))
+		set_due(s, w, 0);
+	else if (fails_everywhere(s, t))
+		health_clear(s, w);
+	else
+		pause_worker(s, now, w);
 }
 
 void health_due(struct dtss_sched *s, struct worker *w)
@@ -212,4 +303,24 @@ void health_snapshot_get(struct wire_in *in, struct dtss_sched *s, struct worker
 	w->health.task = wire_get64(in);
 	w->health.trial_wall_ns = (int64_t)wire_get64(in);
 	list_paused(s, w);
+}
+
+void health_failures_put(struct wire_out *out, const struct worker *w)
+{
+	wire_put32(out, w->health.failures);
+	wire_put32(out, w->health.indices);
+	wire_put32(out, w->health.last_index);
+	wire_put32(out, w->health.is_confirmed);
+	wire_put64(out, w->health.array);
+	wire_put64(out, w->health.failed_ns);
+}
+
+void health_failures_get(struct wire_in *in, struct worker *w)
+{
+	w->health.failures = wire_get32(in);
+	w->health.indices = wire_get32(in);
+	w->health.last_index = wire_get32(in);
+	w->health.is_confirmed = wire_in_range(in, wire_get32(in), 0, 1);
+	w->health.array = wire_get64(in);
+	w->health.failed_ns = wire_get64(in);
 }

@@ -6,10 +6,11 @@
 #include "core/engine.h"
 
 #define HEALTH_STRIKES 5       /* Fewer failures in a row are common among flaky tasks. */
+#define HEALTH_ODDS 10         /* An array needs this many more for each ordinary failure per success. */
 #define HEALTH_PAUSE_MS 30000  /* It doubles with each failed trial ... */
 #define HEALTH_DOUBLINGS_MAX 5 /* ... up to 16 minutes, so that a repaired worker soon returns. */
 #define HEALTH_TRIAL_MS 600000 /* A long trial task must not keep the other slots idle. */
-#define HEALTH_SNAPSHOT_BYTES 48
+#define HEALTH_SNAPSHOT_BYTES 80
 
 /* Returns 1 if the worker could run the task once it is idle, online and not paused. */
 int health_could_run(const struct worker *w, const struct task *t);
@@ -25,5 +26,7 @@ struct worker *health_last_resort(const struct dtss_sched *s, const struct task 
 
 void health_snapshot_put(struct wire_out *out, const struct worker *w);
 void health_snapshot_get(struct wire_in *in, struct dtss_sched *s, struct worker *w);
+void health_failures_put(struct wire_out *out, const struct worker *w);
+void health_failures_get(struct wire_in *in, struct worker *w);
 
 #endif

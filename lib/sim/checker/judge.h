@@ -339,7 +339,12 @@ struct judge_worker {
 	uint32_t changes;             /* in the batch under way; more than one: what it was in between is not known */
 	uint32_t leased, most_tasks;
 	struct judge_loss_worker loss;
-	uint32_t strikes; /* no fewer than the leader has counted; see judge_health.c */
+	uint32_t strikes;        /* no fewer than the leader has counted; see judge_health.c */
+	uint32_t failed_indices; /* since its last success */
+	uint8_t is_outdone;      /* An index has succeeded elsewhere since the first of those failed. */
+	uint8_t may_be_failing;  /* An attempt has not succeeded since its last success. */
+	uint64_t failed_reign;   /* in which an index last exited with an error there; 0: it has succeeded since */
+	uint64_t failed_incarnation;
 	uint8_t drain_asked, cordon_asked;
 	uint8_t away; /* it had work when the leader began, and has not heard from it */
 	uint8_t twinned; /* A second process has been heard meanwhile, so only the first one's attempts are sure of the wait. */

@@ -77,6 +77,9 @@ static void grant_placement(struct sim *s, const struct judge_task *t, const str
 		if (v == w || !grant_could_take(s, v, t))
 			continue;
 		fit++;
+		if (!t->failed_on && judge_may_avoid(&s->judge, t, w) &&
+		    (t->attempts || t->snoozed || t->returned || !judge_is_failing(s, w)))
+			continue; /* The leader may have forgotten the failure that a manual retry would avoid. */
 		if (judge_may_avoid(&s->judge, t, w))
 			sim_violate(s, "S21", "a retry returned to a failed worker, although another had room",
 				    s->judge.last_fence, v->now.number);

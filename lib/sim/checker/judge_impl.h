@@ -46,6 +46,8 @@ int judge_matches(const struct judge_worker *w, const struct judge_requirement *
 /* By the worker's record, and what it runs: has it all tags, a free slot, and enough of each resource? */
 int judge_serves(const struct judge_worker *w, const struct judge_requirement *n);
 /* judge_health.c */
+int judge_is_manual_retry(const struct sim_judge *j, const struct judge_task *t);
+int judge_is_failing(const struct sim *s, const struct judge_worker *w); /* 1: the leader surely remembers a failure. */
 int judge_may_be_paused(const struct judge_worker *w);
 int judge_may_avoid(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w);
 void judge_health_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o);

@@ -355,7 +355,7 @@ void client_fork_answer(struct sim *s, const struct sim_call *call, const struct
 
 /* --- client_array.c --- */
 int client_arrays(const struct sim *s); /* 1: this run has some */
-int client_array_fails(const struct sim *s, const struct dtss_task_spec *spec, uint64_t fence);
+int client_array_fails(const struct sim *s, const struct dtss_task_spec *spec, uint64_t fence, uint32_t worker);
 void client_array_turn(struct sim *s);
 void client_array_answer(struct sim *s, const struct sim_call *call, const struct sim_reply *reply);
 int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r);

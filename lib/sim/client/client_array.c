@@ -12,9 +12,17 @@ int client_arrays(const struct sim *s)
 	return client_uses(s, USE_FAN) && client_uses(s, USE_PRIORITY);
 }
 
-/* Faults alone fail too few indices and workflows to exercise retries and followers, so in half of the runs every third attempt fails. */
-int client_array_fails(const struct sim *s, const struct dtss_task_spec *spec, uint64_t fence)
+/* In these runs the first array is larger, and the first worker fails every task. With USE_RULES, indices fail everywhere. */
+static int client_array_has_bad_sweep(const struct sim *s)
 {
+	return client_arrays(s) && !client_uses(s, USE_RETRY) && !client_flows(s) && s->worker_count > 1;
+}
+
+/* Faults alone fail too few indices and workflows to exercise retries and followers, so in half of the runs every third attempt fails. */
+int client_array_fails(const struct sim *s, const struct dtss_task_spec *spec, uint64_t fence, uint32_t worker)
+{
+	if ((s->faults_on || spec->array_of) && client_array_has_bad_sweep(s))
+		return worker == 0 || (spec->array_of && client_uses(s, USE_RULES));
 	return (spec->array_of || (client_runs(s) && spec->name[0] == 'w')) && s->faults_on &&
 	       client_uses(s, USE_RETRY) && fence % 3 == 0;
 }
@@ -139,11 +147,11 @@ int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 	snprintf(name, sizeof name, "a%u", (unsigned)call->index);
 	snprintf(queue, sizeof queue, "q%u", (unsigned)call->index % SIM_QUEUES);
 	spec.name = spec.key = name;
-	spec.queue = queue;
+	spec.queue = call->index == 2 && client_retains(s) ? "default" : queue; /* Retention covers only that queue. */
 	spec.payload = "works";
 	spec.payload_len = 1 + call->index;
 	spec.retry.lost_max = 1000;
-	spec.array = indices[call->index];
+	spec.array = call->index == 0 && client_array_has_bad_sweep(s) ? "0-27" : indices[call->index];
 	spec.max_active = call->index % 3;
 	spec.max_failed = call->index % 2 * 2;
 	if (call->index == SIM_ARRAYS - 1 && lead.task.v) {

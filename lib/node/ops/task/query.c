@@ -70,7 +70,7 @@ void node_op_explain(struct dtss_node *n, struct dtss_time now, struct node_requ
 	query_explain(n, now, r, NULL);
 }
 
-#define QUERY_TEXT_MAX 512
+#define QUERY_TEXT_MAX 1024
 
 /* The one thing that there is to say about history. */
 void node_explain_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view)
@@ -92,6 +92,10 @@ void node_explain_task(struct dtss_node *n, struct node_request *r, const struct
 			sentence_add(&out, "; ");
 			array_tell(&out, &r->links.array, view->state);
 		}
+		if (view->state == DTSS_TASK_FAILED && n->sched != NULL)
+			explain_paused(n->sched, &out,
+				       view->attempt_count > 0 ? view->attempts[view->attempt_count - 1].worker : NULL,
+				       view->id);
 		e->size = sizeof *e;
 		e->why = DTSS_WHY_FINISHED;
 		e->text = text;

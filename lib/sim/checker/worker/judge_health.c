@@ -10,11 +10,24 @@
 
 int judge_may_be_paused(const struct judge_worker *w)
 {
-	return w->strikes >= JUDGE_STRIKES;
+	return w->strikes >= JUDGE_STRIKES || (w->failed_indices >= JUDGE_STRIKES && w->is_outdone);
+}
+
+int judge_is_manual_retry(const struct sim_judge *j, const struct judge_task *t)
+{
+	return t->retry_of || (t->array_of && j->tasks[JUDGE_AT(t->array_of)].retry_of);
+}
+
+int judge_is_failing(const struct sim *s, const struct judge_worker *w)
+{
+	return w->failed_reign == s->judge.reign.count && w->failed_incarnation == w->now.incarnation &&
+	       !w->cordon_asked && !w->drain_asked && !(s->judge.ever_paused >> (w - s->judge.workers) & 1);
 }
 
 int judge_may_avoid(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w)
 {
+	if (w->may_be_failing && judge_is_manual_retry(j, t) && !t->failed_on)
+		return 1;
 	return t->failed_on != 0 && ((t->failed_on | t->unable_on) >> (w - j->workers) & 1);
 }
 
@@ -27,8 +40,19 @@ void judge_health_ended(struct sim *s, struct judge_task *t, const struct dtss_o
 		for (uint32_t i = 0; i < s->judge.worker_count; i++)
 			if (t->failed_on >> i & 1 && ++s->judge.workers[i].strikes == JUDGE_STRIKES)
 				SOMETIMES(s, SIM_PROBE_PAUSED_WORKER);
-		w->strikes = 0;
+		for (uint32_t i = 0; t->array_of && i < s->judge.worker_count; i++)
+			s->judge.workers[i].is_outdone |= s->judge.workers[i].failed_indices > 0;
+		w->strikes = w->failed_indices = 0;
+		w->is_outdone = w->may_be_failing = 0;
+		w->failed_reign = 0;
 		return;
+	}
+	w->may_be_failing |= o->cause <= DTSS_CAUSE_OOM || o->cause == DTSS_CAUSE_REJECTED;
+	w->failed_indices += t->array_of && (o->cause <= DTSS_CAUSE_OOM || o->cause == DTSS_CAUSE_REJECTED);
+	if (o->cause == DTSS_CAUSE_EXIT && o->err == 0 && t->live != DTSS_ATTEMPT_STOPPING && t->array_of &&
+	    w->changes == 0) {
+		w->failed_reign = s->judge.reign.count;
+		w->failed_incarnation = w->now.incarnation;
 	}
 	if (o->cause <= DTSS_CAUSE_OOM)
 		t->failed_on |= bit;
@@ -46,6 +70,8 @@ void judge_health_pauses(struct sim *s, const struct dtss_sched *leader)
 			continue;
 		s->judge.ever_paused |= 1U << i;
 		w = judge_worker_named(s, s->workers[i].name);
+		if (w->strikes < JUDGE_STRIKES)
+			SOMETIMES(s, SIM_PROBE_PAUSED_BY_ARRAY);
 		if (!judge_may_be_paused(w))
 			sim_violate(s, "L4", "a worker was paused without enough evidence", w->now.number, w->strikes);
 	}
@@ -88,7 +114,7 @@ void judge_health_grant(struct sim *s, uint64_t id, const struct judge_worker *w
 	const struct sim_judge *j = &s->judge;
 	const struct judge_task *t = judge_task(s, id);
 
-	if (t->loss.may_wait || !judge_may_avoid(j, t, w) || t->fair.ready_reign != j->reign.count ||
+	if (!t->failed_on || t->loss.may_wait || !judge_may_avoid(j, t, w) || t->fair.ready_reign != j->reign.count ||
 	    !t->fair.ready_ns || !j->event_ns)
 		return;
 	if (j->event_ns < t->fair.ready_ns + JUDGE_AVOID_MS * NS_PER_MS &&

@@ -302,6 +302,114 @@ START_TEST(a_dead_worker_loses_a_task_only_once_with_a_short_lease)
 }
 END_TEST
 
+static struct dtss_task_spec sweep_spec(const char *indices)
+{
+	static const char *const argv[] = { "work" };
+	struct dtss_task_spec spec = engine_spec("sweep");
+
+	spec.argv = argv;
+	spec.argc = 1;
+	spec.array = indices;
+	return spec;
+}
+
+static dtss_task_id submit_array(const char *indices)
+{
+	const struct dtss_task_spec spec = sweep_spec(indices);
+	const dtss_task_id array = engine_submit(&e, &spec);
+
+	engine_pump(&e);
+	return array;
+}
+
+/* Ends the first attempt that the worker holds. */
+static void ends(struct engine_agent *a, int32_t code)
+{
+	ck_assert_uint_gt(a->held_count, 0);
+	exits(a->held[0].task, a, code);
+}
+
+/* The bad worker fails five indices, before or after the good one's first success. */
+static dtss_task_id ruined_sweep(int before)
+{
+	const dtss_task_id array = submit_array("0-39");
+
+	for (int i = 0; i <= 5; i++) {
+		ck_assert_uint_eq(pauses(bad), 0);
+		restore();
+		ends(i == before ? good : bad, i != before);
+	}
+	ck_assert_uint_eq(pauses(bad), 1);
+	while (bad->held_count > 0)
+		ends(bad, 1);
+	return array;
+}
+
+START_TEST(a_worker_is_paused_once_its_array_succeeds_elsewhere)
+{
+	const dtss_task_id array = ruined_sweep(_i);
+
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, array), "its indices failed on worker \"bad\", which is paused"));
+}
+END_TEST
+
+START_TEST(a_manual_retry_is_no_trial)
+{
+	const struct dtss_task_spec spec = sweep_spec(_i ? "0-2" : NULL);
+	const dtss_task_id array = ruined_sweep(5);
+	dtss_task_id id;
+
+	while (good->held_count > 0)
+		ends(good, 0);
+	(void)submit(1, "good");
+	engine_pass(&e, 40000);
+	ck_assert_int_eq(dtss_sched_retry(e.s, e.now, array, &spec, &id), 0);
+	id.v += (uint64_t)_i;
+	engine_pass(&e, 400000);
+	restore();
+	ck_assert_uint_eq(bad->held_count, 0);
+	ck_assert_msg(strstr(engine_text(&e, id), "avoids paused workers, such as \"bad\""), "%s", engine_text(&e, id));
+	ends(good, 0);
+	exits(id, good, 0);
+}
+END_TEST
+
+START_TEST(a_manual_retry_prefers_another_worker)
+{
+	const struct dtss_task_spec spec = sweep_spec(NULL);
+	dtss_task_id id = submit(1, "bad");
+
+	exits(id, bad, 1);
+	exits(submit(1, "good"), good, 0); /* The placement policy would now choose the bad worker. */
+	ck_assert_int_eq(dtss_sched_retry(e.s, e.now, id, &spec, &id), 0);
+	engine_pump(&e);
+	exits(id, good, 0);
+}
+END_TEST
+
+/* All indices fail, or seven in eight do on both workers alike. */
+START_TEST(indices_that_fail_on_their_own_pause_no_worker)
+{
+	(void)submit_array("0-119");
+	for (int i = 0; i < 50; i++) {
+		ends(good, !_i || i % 8 != 3);
+		ends(bad, !_i || i % 8 != 7);
+		ck_assert_uint_eq(pauses(good) + pauses(bad), 0);
+	}
+}
+END_TEST
+
+START_TEST(a_trial_that_would_fail_everywhere_ends_the_pause)
+{
+	(void)ruined_sweep(5);
+	for (int i = 0; i < 5; i++)
+		ends(good, 1);
+	engine_pass(&e, 31000);
+	ends(bad, 1);
+	ck_assert_uint_eq(pauses(bad), 0);
+}
+END_TEST
+
 Suite *suite_unit_health(void)
 {
 	Suite *suite = suite_create("unit/health");
@@ -320,6 +428,11 @@ Suite *suite_unit_health(void)
 	tcase_add_loop_test(tcase, one_bad_worker_in_ten_fails_no_task, 0, 3);
 	tcase_add_loop_test(tcase, bad_tasks_pause_no_worker, 0, 3);
 	tcase_add_test(tcase, a_dead_worker_loses_a_task_only_once_with_a_short_lease);
+	tcase_add_loop_test(tcase, a_worker_is_paused_once_its_array_succeeds_elsewhere, 1, 6);
+	tcase_add_loop_test(tcase, a_manual_retry_is_no_trial, 0, 2);
+	tcase_add_test(tcase, a_manual_retry_prefers_another_worker);
+	tcase_add_loop_test(tcase, indices_that_fail_on_their_own_pause_no_worker, 0, 2);
+	tcase_add_test(tcase, a_trial_that_would_fail_everywhere_ends_the_pause);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
