@@ -12,7 +12,7 @@ int client_arrays(const struct sim *s)
 	return client_uses(s, USE_FAN) && client_uses(s, USE_PRIORITY);
 }
 
-/* In these runs the first array is larger, and the first worker fails every task. With USE_RULES, indices fail everywhere. */
+/* In these runs two arrays are larger, and the first worker fails every task. In some, indices fail everywhere. */
 static int client_array_has_bad_sweep(const struct sim *s)
 {
 	return client_arrays(s) && !client_uses(s, USE_RETRY) && !client_flows(s) && s->worker_count > 1;
@@ -22,7 +22,7 @@ static int client_array_has_bad_sweep(const struct sim *s)
 int client_array_fails(const struct sim *s, const struct dtss_task_spec *spec, uint64_t fence, uint32_t worker)
 {
 	if ((s->faults_on || spec->array_of) && client_array_has_bad_sweep(s))
-		return worker == 0 || (spec->array_of && client_uses(s, USE_RULES));
+		return worker == 0 || (spec->array_of && client_uses(s, USE_RULES) && client_uses(s, USE_CHAINS));
 	return (spec->array_of || (client_runs(s) && spec->name[0] == 'w')) && s->faults_on &&
 	       client_uses(s, USE_RETRY) && fence % 3 == 0;
 }
@@ -132,6 +132,7 @@ void client_array_answer(struct sim *s, const struct sim_call *call, const struc
 int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r)
 {
 	static const char *const indices[SIM_ARRAYS] = { "0-5", "1-9:2", "0,3,4,7", "2-6" };
+	static const char slow[250] = "works"; /* The length of the payload decides how long a task runs. */
 	static const uint8_t each = DTSS_AFTER_EACH, items = DTSS_AFTER_ITEMS;
 	const struct dtss_after source = { { s->clients[0].array_source }, 0, 0 };
 	struct dtss_task_spec spec = { .size = sizeof spec };
@@ -147,13 +148,24 @@ int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 	snprintf(name, sizeof name, "a%u", (unsigned)call->index);
 	snprintf(queue, sizeof queue, "q%u", (unsigned)call->index % SIM_QUEUES);
 	spec.name = spec.key = name;
-	spec.queue = call->index == 2 && client_retains(s) ? "default" : queue; /* Retention covers only that queue. */
+	spec.queue = queue;
 	spec.payload = "works";
 	spec.payload_len = 1 + call->index;
 	spec.retry.lost_max = 1000;
-	spec.array = call->index == 0 && client_array_has_bad_sweep(s) ? "0-27" : indices[call->index];
+	spec.array = indices[call->index];
 	spec.max_active = call->index % 3;
 	spec.max_failed = call->index % 2 * 2;
+	if (call->index == 2 && client_retains(s)) { /* It outlasts the age limit in the queue that retention covers. */
+		spec.queue = "default";
+		spec.payload = slow;
+		spec.payload_len = sizeof slow;
+		spec.max_active = 1;
+	}
+	if (call->index < 2 && client_array_has_bad_sweep(s)) {
+		spec.array = "0-29";
+		spec.max_active = 3;
+		spec.max_failed = 0;
+	}
 	if (call->index == SIM_ARRAYS - 1 && lead.task.v) {
 		spec.after = &lead;
 		spec.after_when = &each;
