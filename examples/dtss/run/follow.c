@@ -26,7 +26,7 @@ static void follow_note_damage(struct follow *f, const char *body, size_t len)
 {
 	json_t *problem = json_loadb(body, len, 0, NULL);
 
-	f->refused = strcmp(task_text(problem, "code"), dtss_errname(DTSS_E_CORRUPT)) == 0;
+	f->refused = strcmp(task_text(problem, "code"), "CORRUPT") == 0;
 	if (f->refused)
 		say("%s", task_text(problem, "error"));
 	json_decref(problem);

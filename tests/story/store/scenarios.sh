@@ -69,7 +69,7 @@ damaged_output_is_named() {
 	crash
 	overwrite good the-2-output
 	overwrite good the-2-result
-	rm jobs.db*
+	rm -r jobs.db*
 	mv good jobs.db
 	serve
 	refused 1 'output of task 1 is damaged' dtss logs 1
@@ -380,7 +380,7 @@ a_trial_restore_takes_no_outbox_from_the_original() {
 	has out 'warning: .*jobs.db still uses, such as .*app.db'
 	same "$(cat trial.db.outboxes)" ""
 	crash
-	rm jobs.db*
+	rm -r jobs.db*
 	ok dtss store restore --path moved.db copy
 	DTSS_PATH=$PWD/moved.db
 	ok add first
