@@ -23,7 +23,7 @@ static const struct gate {
 #error "add a row for the new release to gates"
 #endif
 
-static const struct gate *gate_of(uint32_t release)
+static const struct gate *gate_row(uint32_t release)
 {
 	DTSS_ASSERT(release >= GATE_FIRST_RELEASE && release <= DTSS_RELEASE);
 	return &gates[release - GATE_FIRST_RELEASE];
@@ -45,7 +45,7 @@ int node_gate_pass(const struct dtss_node *n, uint32_t release)
 	const void *data;
 	size_t len;
 
-	return n->cluster == NULL || value_get(n->sched, gate_of(release)->marker, &data, &len) == 0;
+	return n->cluster == NULL || value_get(n->sched, gate_row(release)->marker, &data, &len) == 0;
 }
 
 uint32_t node_gate_release(const struct dtss_node *n)
@@ -61,7 +61,7 @@ uint32_t node_gate_release(const struct dtss_node *n)
 
 int node_gate_refuse(struct dtss_node *n, struct node_request *r, uint32_t release, const char *feature)
 {
-	const struct gate *gate = gate_of(release);
+	const struct gate *gate = gate_row(release);
 
 	if (node_gate_pass(n, release))
 		return 0;
@@ -77,7 +77,7 @@ int node_gate_new_store(struct dtss_node *n, struct dtss_time now)
 	int rc = 0;
 
 	for (release = GATE_FIRST_RELEASE; rc == 0 && release <= lowest; release++)
-		rc = node_engine_attach(n, now, gate_of(release)->marker, "", 0);
+		rc = node_engine_attach(n, now, gate_row(release)->marker, "", 0);
 	return rc;
 }
 
@@ -93,6 +93,6 @@ void node_gate_view(struct dtss_node *n, struct dtss_time now)
 	if (n->sched == NULL || n->quiet || n->leaving || now.mono_ns < c->upgraded_ns)
 		return;
 	for (release = GATE_FIRST_RELEASE; release <= lowest; release++)
-		if (!node_gate_pass(n, release) && node_engine_put(n, now, gate_of(release)->marker, "", 0) != 0)
+		if (!node_gate_pass(n, release) && node_engine_put(n, now, gate_row(release)->marker, "", 0) != 0)
 			return; /* The next view tries again. */
 }
