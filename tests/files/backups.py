@@ -162,7 +162,10 @@ class RedisRdb(RedisBackup):
         directory = self.site.path / f"{name or 'production'}.redis"
         directory.mkdir(exist_ok=True)
         shutil.copy(self.backup, directory / "dump.rdb")
-        return self.options(self.start(name or "production", 0 if name else self.port)[1], name or "production")
+        if name:
+            return self.options(self.start(name)[1], name)
+        self.process, _ = self.start("production", self.port)
+        return self.options(self.port, "production")
 
 
 class RaftBackup(Method):

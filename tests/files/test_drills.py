@@ -3,15 +3,18 @@
 import concurrent.futures
 import contextlib
 import json
+import shutil
 
 import pytest
 
-from backups import METHODS, SqliteBackup
+from backups import METHODS, POSTGRES, PostgresDump, RedisRdb, SqliteBackup, run
 from installation import Client, Installation
 from rig import until
 from storages import Directory
 
 CONFIG = "heartbeat_ms = 200\n"
+ADVICE = "dtss store gc --take-over"
+BRIEF = CONFIG + "lease_ms = 3000\n"  # A restored store waits this long for a missing agent.
 LIMIT = {"db": 1}
 
 
@@ -29,7 +32,7 @@ def drill(site, storage, method, api, before):
     garbage = api.produce(b"garbage")
     files = storage.find()
 
-    copy = start(site, site.scheduler(storage, CONFIG), method.restore("drill"))
+    copy = start(site, site.scheduler(storage, BRIEF), method.restore("drill"))
     assert copy.artifact(before) == b"before"
     copy.get(f"/tasks/{after}", 404)
     assert copy.call("POST", "/files/gc?age_ms=0")[0] in (200, 409)
@@ -133,3 +136,91 @@ def test_a_failover_keeps_a_pause_and_does_not_repeat_it(site, directory):
         site.dtss([successor], "cluster", "resume")
         leader.start()
         leader = site.settle(members)
+
+
+def test_postgres_restores_remove_nothing_and_a_failover_keeps_the_owner(site, directory):
+    """The storage has no later artifact, so only the restore itself shows that the upload may be in use."""
+    with PostgresDump(site) as method:
+        api = start(site, site.scheduler(directory, CONFIG + "lead_ms = 2000\n"), method.create())
+        method.back_up(api.member)
+        api.submit("cat data", uploads=api.upload(b"upload"), hold=True)
+        api.member.stop()
+        options = method.restore(None)
+        for _ in range(2):
+            start(site, api.member, options)
+            assert ADVICE in api.gc(409) and directory.copies(b"upload")
+            api.member.stop()
+        start(site, api.member, options).post("/files/gc?age_ms=0&take_over=1")
+        assert not directory.copies(b"upload")
+
+        epoch = api.get("/cluster")["epoch"]
+        run(POSTGRES, "psql", method.server, "-c", "UPDATE dtss.head SET lineage = 'the former primary'")
+        until(lambda: api.member.view().get("epoch", 0) > epoch + 1000, "the database has failed over")
+        site.leader([api.member])
+        api.gc()
+        api.member.stop()
+        start(site, api.member, options).gc()
+        api.member.stop()
+
+
+def test_a_redis_restart_keeps_the_owner_and_an_older_snapshot_does_not(site, directory):
+    state, old_state = site.path / "production.state", site.path / "old.state"
+    with RedisRdb(site) as method:
+        api = start(site, site.scheduler(directory, CONFIG), method.create())
+        api.member.stop()
+        method.back_up(api.member)
+        shutil.copytree(state, old_state)
+        start(site, api.member, method.restore(None)).gc()
+        agent = site.agent([api.member])
+        api.produce(b"after")
+        agent.terminate()
+        agent.wait()
+        api.member.stop()
+        shutil.rmtree(state)  # The replica would prove the loss.
+        old_state.rename(state)
+        start(site, api.member, method.restore(None))
+        assert ADVICE in api.gc(409) and directory.copies(b"after")
+        api.member.stop()
+
+
+def test_a_drill_at_the_address_of_production_leaves_it_alone(site, directory):
+    """One service file leads to each database in turn, as a host name or a proxy can."""
+    def connect(options):
+        service.write_text("[dtss]\n" + options[0].split(":", 1)[1].replace(" ", "\n") + "\n")
+        return ["postgres:service=dtss"]
+
+    service = site.path / "service"
+    production, copy = site.scheduler(directory, CONFIG), site.scheduler(directory, CONFIG)
+    production.env["PGSERVICEFILE"] = copy.env["PGSERVICEFILE"] = str(service)
+    with PostgresDump(site) as method:
+        original = method.create()
+        api = start(site, production, connect(original))
+        method.back_up(production)
+        api.submit("cat data", uploads=api.upload(b"upload"), hold=True)
+        drill_store = method.restore("drill")
+        # However long the load has taken, the dump's leader lease has not expired.
+        run(POSTGRES, "psql", method.server, "-d", "drill", "-c", "UPDATE dtss.lease SET expires = now() + '1 h'")
+        copy.store, = connect(drill_store)
+        copy.start()
+        until(lambda: copy.view().get("members"), "the drill has read the members")
+        assert copy.call("GET", "/api/v2/tasks")[0] == 503, "the drill redirects to production"
+        run(POSTGRES, "psql", method.server, "-d", "drill", "-c", "UPDATE dtss.lease SET expires = now()")
+        site.leader([copy])
+        assert ADVICE in Client(copy).gc(409) and directory.copies(b"upload")
+        copy.stop()
+
+        connect(original)
+        assert api.gc()["removed"] == 0
+        copy.start()
+        until(lambda: copy.call("GET", "/api/v2/tasks")[0] == 307, "a real standby redirects")
+        copy.stop()
+        production.stop()
+
+
+def test_no_cleanup_begins_while_a_restored_store_waits_for_its_agents(site, directory):
+    method = SqliteBackup(site)
+    api = start(site, site.scheduler(directory, CONFIG), method.create())
+    method.back_up(api.member)
+    api.member.stop()
+    start(site, api.member, method.restore(None)).gc()
+    assert "finished waiting for the workers" in api.member.log()

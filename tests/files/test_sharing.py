@@ -10,6 +10,8 @@ from storages import Directory
 
 TASK = {"argv": ["true"], "artifacts": ["data"]}
 
+BRIEF = "heartbeat_ms = 200\nlease_ms = 5000\n"  # A restored store waits this long for a missing agent.
+
 
 def back_up(site):
     """Make restored.db from store.db."""
@@ -23,7 +25,7 @@ def test_a_restored_copy_deletes_nothing_and_copies_its_files(api, site, storage
     back_up(site)
     api.produce(b"after")
     original = storage.find()
-    restored = site.serve(storage, store="restored.db")
+    restored = site.serve(storage, BRIEF, store="restored.db")
     assert restored.artifact(task) == b"before"
     restored.gc()
     assert original <= storage.find() and len(storage.copies(b"after")) == 1
@@ -41,7 +43,7 @@ def test_damaged_files_do_not_keep_the_others_from_being_copied(api, site, stora
     for data in contents[::2]:
         storage.remove(*storage.copies(data))
     back_up(site)
-    assert "missing" in Client(site.scheduler(storage, store="restored.db").start()).gc(500)
+    assert "missing" in Client(site.scheduler(storage, BRIEF, store="restored.db").start()).gc(500)
     assert [len(storage.copies(manifest_of(data))) for data in contents] == [1, 2] * 4
 
 

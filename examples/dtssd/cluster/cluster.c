@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "common/log.h"
+#include "common/text.h"
 #include "dtssd/api/recent.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/cluster/token_check.h"
@@ -205,10 +206,28 @@ static void update_token(struct server *s, const struct dtss_cluster *cluster)
 	}
 }
 
+/*
+ * A fresh copy of a store has the original's leader and its unexpired lease. The leader of the first reading is therefore named
+ * only after it has registered again, as it does every second. Any later leader has taken its lease in this store. A Raft member
+ * reads from a live quorum, and the entry of a release before 0.4 has no time.
+ */
+static void update_unproven(struct membership *m, const struct dtss_cluster *cluster)
+{
+	uint64_t hash = 0;
+
+	for (size_t i = 0; !m->raft && !m->leading && (m->unproven || !m->joined) && i < cluster->member_count; i++) {
+		const struct dtss_member *member = &cluster->members[i];
+
+		if (member->leader && member->reserved && strcmp(member->url, m->advertise.url) != 0)
+			hash = text_hash(TEXT_HASH, member->holder, strlen(member->holder)) + member->reserved;
+	}
+	m->unproven = !m->joined || hash == m->unproven ? hash : 0;
+}
+
 /* A leader at this member's own URL is its killed predecessor. Redirecting to it would be a loop. */
 static const char *other_leader(const struct membership *m, const struct dtss_cluster *cluster)
 {
-	for (size_t i = 0; !m->problem[0] && i < cluster->member_count; i++)
+	for (size_t i = 0; !m->problem[0] && !m->unproven && i < cluster->member_count; i++)
 		if (cluster->members[i].leader && strcmp(cluster->members[i].url, m->advertise.url) != 0)
 			return cluster->members[i].url;
 	return "";
@@ -288,6 +307,7 @@ void membership_update(struct server *s)
 	s->standby = !leading;
 	if (dtss_node_cluster(s->node, &cluster, &self) != 0)
 		return;
+	update_unproven(m, &cluster);
 	update_leader(m, leading ? m->advertise.url : other_leader(m, &cluster), leading ? info.epoch : cluster.epoch);
 	if (!m->joined && cluster.epoch == 0)
 		log_line(LOG_INFO, "the store is new and empty");

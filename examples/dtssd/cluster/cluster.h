@@ -34,6 +34,8 @@ struct membership {
 	char timing_warning[PROBLEM_SENTENCE_MAX];   /* "": a failover ends before task leases do */
 	char token_warning[3 * DTSS_MEMBER_URL_MAX]; /* "": no member is known to reject this member's token */
 
+	uint64_t unproven; /* a hash of the leader's entry in the first reading; 0: that entry has changed since */
+
 	int token_checking;      /* a check is running */
 	int token_checked;       /* the check at the start has ended */
 	uint64_t token_check_ns; /* when to begin the next one */

@@ -19,7 +19,8 @@ void standby_report(struct exchange *x)
 {
 	const struct membership *m = x->server->membership;
 
-	if (x->server->standby && !dtss_node_sched(x->server->node))
+	/* An unproven leader may be real, so "none" would let an agent that is cut off from it keep its tasks. */
+	if (x->server->standby && !dtss_node_sched(x->server->node) && !m->unproven)
 		MHD_add_response_header(x->response, LEADER_HEADER, m->leader_url[0] ? m->leader_url : "none");
 }
 

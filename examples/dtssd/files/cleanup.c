@@ -229,21 +229,17 @@ static void begin(struct file_cleanup *c, uint64_t age_ms, struct exchange *clie
 	ownership_run(&c->files->ownership, &c->job, 1);
 }
 
-static int is_paused(const struct server *s)
-{
-	return (dtss_node_paused(s->node) & DTSS_PAUSE_OPERATOR) != 0;
-}
-
 void file_cleanup_step(struct file_cleanup *c)
 {
 	const struct server *s = c->files->server;
-	const uint64_t epoch = s->leaving ? 0 : file_service_epoch(c->files);
+	/* After a restore, an agent may yet prove a loss, which gives the store another subdirectory. */
+	const uint64_t epoch = s->leaving || dtss_node_paused(s->node) ? 0 : file_service_epoch(c->files);
 
 	if (c->state != CLEANUP_IDLE) {
 		c->sweep.valid_ms = c->sweep.valid_ms && epoch == c->epoch ? s->now.mono_ns / NS_PER_MS + VALID_MS : 0;
 		if (c->state == CLEANUP_PAGE_DUE)
 			ask_page(c);
-	} else if (epoch && !is_paused(s) && (epoch != c->epoch || s->now.mono_ns >= c->due_ns)) {
+	} else if (epoch && (epoch != c->epoch || s->now.mono_ns >= c->due_ns)) {
 		c->epoch = epoch; /* A new leader has to count the bytes in use. */
 		c->due_ns = s->now.mono_ns + CLEANUP_MS * NS_PER_MS;
 		if (!c->files->is_default || access(c->files->location, F_OK) == 0)
@@ -266,10 +262,10 @@ void api_files_gc(struct exchange *x)
 		reply_error(x, DTSS_E_AGAIN, "the scheduler is stopping");
 	} else if (!file_service_epoch(f)) {
 		reply_error(x, DTSS_E_AGAIN, "the store is not loaded; try again later");
-	} else if (is_paused(x->server)) {
+	} else if (dtss_node_paused(x->server->node) & DTSS_PAUSE_OPERATOR) {
 		reply_error(x, DTSS_E_STATE, PAUSE_OPERATOR_TEXT);
 	} else if (f->cleanup.state != CLEANUP_IDLE || f->cleanup.epoch != file_service_epoch(f) ||
-		   f->ownership.is_running) {
+		   f->ownership.is_running || dtss_node_paused(x->server->node)) {
 		exchange_wait(x, HTTP_WAIT_GRID_MS, api_files_gc);
 	} else {
 		x->asked++;

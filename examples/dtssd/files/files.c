@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "common/store_address.h"
 #include "dtssd/config/settings.h"
 #include "dtssd/files/api_files.h"
 
@@ -54,7 +55,8 @@ int file_service_open(struct server *s, const struct settings *settings, const c
 	f->process = (uint64_t)dtss_now().wall_ns;
 	file_pool_init(&f->pool, &f->repository, f->location);
 	rc = choose_storage(f, settings->files, store_file, p);
-	ownership_init(&f->ownership, f, site_of_store(site, settings, store_file));
+	ownership_init(&f->ownership, f, site_of_store(site, settings, store_file),
+		       postgres_conninfo(settings->store) != NULL);
 	return rc;
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include "common/log.h"
+#include "dtssd/cluster/cluster.h"
 #include "dtssd/files/files.h"
 
 #define RETRY_MS 10000
@@ -39,12 +40,19 @@ static char *directory_of_copy(char ret[STORE_NAME_CAP], const char *identity, c
 /* These two return 1 for an object from another history. Release 0.4 leaves a claim in each epoch instead of the record. */
 static int visit_ref(void *ctx, const struct storage_object *ref)
 {
-	return ref_fence(ref->name) > ((struct ownership *)ctx)->fence;
+	const struct ownership *o = ctx;
+	const uint64_t fence = ref_fence(ref->name);
+
+	return fence > o->fence || (fence > o->fork_fence && fence < o->fork_epoch);
 }
 
 static int visit_claim(void *ctx, const struct storage_object *claim)
 {
-	return strtoull(claim->name, NULL, 10) >= ((struct ownership *)ctx)->epoch;
+	struct ownership *o = ctx;
+	const uint64_t epoch = strtoull(claim->name, NULL, 10);
+
+	o->recorded_epoch = epoch > o->recorded_epoch ? epoch : o->recorded_epoch;
+	return epoch >= o->epoch;
 }
 
 /* Returns 1 if the subdirectory shows a history that this store lacks, 0 if not, or an error. */
@@ -53,7 +61,7 @@ static int is_outdated(struct ownership *o, struct file_session *s, const char *
 	struct storage *storage = &s->storage;
 	char key[STORAGE_KEY_CAP];
 	int rc = o->record[0] ?
-			 strtoull(o->record, NULL, 10) >= o->epoch && strncmp(o->record, leader, strlen(leader)) != 0 :
+			 o->recorded_epoch >= o->epoch && strncmp(o->record, leader, strlen(leader)) != 0 :
 			 storage->ops->list(storage, repository_key(key, s->store, "epochs", ""), visit_claim, o);
 
 	if (rc == 0)
@@ -104,7 +112,11 @@ static int is_copy(struct ownership *o, struct file_session *s, const char *key,
 	rc = o->record[0] ? DTSS_E_NOT_FOUND : storage->ops->get(storage, mark, NULL);
 	if (rc != DTSS_E_NOT_FOUND)
 		return rc == 0 ? 1 : rc;
+	o->recorded_epoch = strtoull(o->record, NULL, 10);
 	rc = is_outdated(o, s, leader);
+	if (rc >= 0 && o->fork_may_be_restore && o->recorded_epoch && o->recorded_epoch < o->fork_epoch &&
+	    o->recorded_epoch < o->joined_fork)
+		return 1;
 	if (rc ==
 	    1) /* Safe to overwrite: a record without sites stops every cleanup. After a failure, the next check repeats it. */
 		(void)storage->ops->put(storage, o->record[0] ? key : mark, leader, strlen(leader));
@@ -197,12 +209,23 @@ static void check_done(struct file_job *job)
 	}
 }
 
+/* Returns zeros if the store is not shared. */
+static struct dtss_cluster view_of(const struct server *s)
+{
+	struct dtss_cluster cluster = { .size = sizeof cluster };
+
+	(void)dtss_node_cluster(s->node, &cluster, NULL);
+	return cluster;
+}
+
 /* Returns the epoch, or 0. Until the first check of an epoch, no ref is written, so the fence of its start applies. */
 static uint64_t observe(struct ownership *o)
 {
 	const struct server *s = o->files->server;
 	const uint64_t epoch = file_service_epoch(o->files);
 
+	if (o->joined_fork == UINT64_MAX && s->membership && (epoch || s->membership->leader_url[0]))
+		o->joined_fork = view_of(s).fork_epoch;
 	if (epoch && (epoch != o->seen_epoch || epoch == o->checked_epoch))
 		o->fence = dtss_sched_fence_last(dtss_node_sched(s->node));
 	o->leading_ms = epoch && epoch == o->epoch ? s->now.mono_ns / NS_PER_MS : 0;
@@ -223,6 +246,10 @@ static void add_job(struct ownership *o, struct file_job *job, const char *direc
 
 static void check_start(struct ownership *o)
 {
+	const struct dtss_cluster cluster = view_of(o->files->server);
+
+	o->fork_fence = cluster.fork_fence;
+	o->fork_epoch = cluster.fork_epoch;
 	o->is_running = 1;
 	o->is_taking_over &= o->epoch == o->seen_epoch; /* The order was for one epoch. */
 	o->epoch = o->seen_epoch;
@@ -231,13 +258,15 @@ static void check_start(struct ownership *o)
 	add_job(o, &o->job, NULL);
 }
 
-void ownership_init(struct ownership *o, struct file_service *files, const char *site)
+void ownership_init(struct ownership *o, struct file_service *files, const char *site, int is_postgres)
 {
 	struct stat st;
 	const int is_beside = files->is_default && (lstat(files->location, &st) != 0 || !S_ISLNK(st.st_mode));
 
 	o->job = (struct file_job){ .run = check_run, .done = check_done };
 	o->files = files;
+	o->joined_fork = UINT64_MAX;
+	o->fork_may_be_restore = is_postgres;
 	snprintf(o->own_sites, sizeof o->own_sites, "%s\n%s", site, is_beside ? SITE_BESIDE "\n" : "");
 }
 

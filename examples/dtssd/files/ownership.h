@@ -7,11 +7,13 @@
 
 /*
  * Decides whether this store owns the subdirectory of its identity. A copy has the same identity and may have the same bytes,
- * so nothing in the store can prove that. The owner is the store that passes both tests:
+ * so nothing in the store can prove that. The owner is the store that passes all tests:
  *
  *  - Its site is listed in STORE/owner. The first leader creates that record, and only an owner adds the sites of its members.
  *  - The subdirectory holds nothing from a history that the store lacks: no later epoch, and no fencing token that it has not
  *    granted. This exposes a backup that was put in the original's place. The record is then emptied, so the verdict lasts.
+ *  - If a PostgreSQL store has forked since the epoch of the record, this scheduler was a member before that fork. A restore looks
+ *    like a failover, but a member that lives through it would have proven any loss. The record is left to the original.
  *
  * Any other store is a copy. It removes nothing, and writes to a subdirectory of its own, because it grants the same fencing
  * tokens as the original and would overwrite its refs.
@@ -26,6 +28,9 @@ struct ownership {
 	_Atomic uint64_t fence;                 /* No ref of this store has a higher one. */
 	_Atomic uint64_t leading_ms; /* when the loop last saw that it leads in the check's epoch; 0: it does not */
 	uint64_t seen_epoch, checked_epoch, due_ns;
+	uint64_t
+		joined_fork; /* the store's fork_epoch when this scheduler first knew a leader; UINT64_MAX: it has not */
+	int fork_may_be_restore; /* Redis also forks at an ordinary restart, so only the other tests apply to it. */
 	int is_running;
 	int is_owner;                   /* in checked_epoch */
 	char directory[STORE_NAME_CAP]; /* to which the store writes in checked_epoch */
@@ -33,13 +38,15 @@ struct ownership {
 
 	/* The thread has these while a check runs. */
 	uint64_t epoch;
-	int is_taking_over; /* until the record has been written */
+	uint64_t fork_fence, fork_epoch; /* The store has skipped the fencing tokens between these. */
+	uint64_t recorded_epoch;         /* the last that the subdirectory has seen; 0: none */
+	int is_taking_over;              /* until the record has been written */
 	int passed;
 	char sites[(DTSS_MEMBERS_MAX + 2) * (SITE_LEN + 1) + 1]; /* of the current members */
 	char record[OWNER_RECORD_CAP];                           /* "EPOCH.PROCESS\n", and the sites */
 };
 
-void ownership_init(struct ownership *o, struct file_service *files, const char *site);
+void ownership_init(struct ownership *o, struct file_service *files, const char *site, int is_postgres);
 /* Call once per round. Checks the ownership when the scheduler begins to lead, and when a member has joined. */
 void ownership_step(struct ownership *o);
 /*

@@ -33,7 +33,8 @@ static uint64_t hash_address(uint64_t hash, const char *address)
 
 char *site_of_store(char ret_site[SITE_LEN + 1], const struct settings *settings, const char *file)
 {
-	static const char *const libpq[] = { "PGHOST", "PGHOSTADDR", "PGPORT", "PGDATABASE", "PGSERVICE" };
+	static const char *const libpq[] = { "PGHOST",    "PGHOSTADDR",    "PGPORT",      "PGDATABASE",
+					     "PGSERVICE", "PGSERVICEFILE", "PGSYSCONFDIR" };
 	const char *raft = store_raft_dir(settings->store);
 	char machine[65], cwd[PATH_LEN_MAX];
 	uint64_t hash = hash_text(TEXT_HASH, file_head("/etc/machine-id", machine, sizeof machine) > 0 ? machine : "");
