@@ -124,6 +124,27 @@ def test_a_task_continues_from_the_state_that_it_saved_when_its_agent_stopped(si
     assert "cannot be combined" in api.dtss("artifacts", "--previous", task, status=2)
 
 
+@pytest.mark.parametrize("pattern", ["c*", "."])
+@pytest.mark.parametrize("reaction", ["exit 1", "exit 0"])
+def test_a_partial_download_does_not_hide_the_last_checkpoint(api, pattern, reaction):
+    task = api.run(f"""[ $DTSS_ATTEMPT != 2 ] || ulimit -f 8
+        {os.environ["DTSS_BUILD"]}/dtss artifacts --previous --to . || {{ cat c1; {reaction}; }}
+        [ $DTSS_ATTEMPT != 3 ] || exec wc -c <c2
+        echo step >c1; head -c 100000 /dev/zero >c2; exit 1""",
+                   artifacts=[pattern], retry={"attempts_max": 3, "backoff_ms_min": 1})
+    assert api.output(task) == "100000\n"
+    assert api.dtss("logs", "--attempt", 2, task) == "step\n"
+    assert "did not finish" in api.dtss("logs", "--stderr", "--attempt", 2, task)
+    assert [file["path"] for file in api.get(f"/tasks/{task}/artifacts")["files"]] == ["c1", "c2"]
+
+
+def test_the_last_checkpoint_replaces_an_uploaded_one(api):
+    task = api.run(f"""{os.environ["DTSS_BUILD"]}/dtss artifacts --previous --to .
+        printf +$DTSS_ATTEMPT >>data; [ $DTSS_ATTEMPT = 2 ]""",
+                   uploads=api.upload(b"seed"), artifacts=["data"], retry={"attempts_max": 2, "backoff_ms_min": 1})
+    assert api.artifact(task) == b"seed+1+2"
+
+
 def test_the_cache_leaves_most_of_a_small_disk_free(site, storage):
     api, disk = Client(site.scheduler(storage).start()), site.path / "disk"
     disk.mkdir()

@@ -147,7 +147,7 @@ static int is_obstructed(struct receiving *r, char *path)
 		struct stat st;
 
 		*slash = '\0';
-		/* Safe to delete: the user has passed --force, and unlink() never removes a directory. */
+		/* Safe to delete: the user has passed --force or --previous, and unlink() never removes a directory. */
 		found = lstat(path, &st) == 0 && !S_ISDIR(st.st_mode) &&
 			(!(r->flags & BUNDLE_FORCE) || unlink(path) != 0);
 		if (found)
@@ -183,8 +183,8 @@ static int create(struct receiving *r, const struct manifest_record *e, const ch
 }
 
 /*
- * Safe to overwrite: only with --force, and with a complete file whose blocks have been checked. Otherwise link() refuses to
- * replace a file that has appeared meanwhile; rename() is the fallback for file systems without hard links.
+ * Safe to overwrite: only with --force or --previous, and with a complete file whose blocks have been checked. Otherwise link()
+ * refuses to replace a file that has appeared meanwhile; rename() is the fallback for file systems without hard links.
  */
 static int publish(struct receiving *r, const char *temporary, const char *path, int exists)
 {

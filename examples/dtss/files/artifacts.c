@@ -2,10 +2,13 @@
 #include "dtss/files/files.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
+#include "common/bundle/previous.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/pages.h"
@@ -29,7 +32,7 @@ struct collection {
 	const json_t *patterns; /* of the current task */
 	size_t files, conflicts;
 	int failed;
-	int is_incomplete; /* 1: an array has lost indices. The remaining files are collected all the same. */
+	int is_incomplete; /* 1: an array or a group has lost tasks. The remaining files are collected all the same. */
 };
 
 /* ---- one task ---- */
@@ -228,7 +231,10 @@ static int collect_run(struct collection *c, const char *run)
 	members = group_members(c->cli);
 	if (pages_each(&members, PAGES_OLDEST, collect_member, c) != 0)
 		return -1;
-	return c->files > 0 || c->failed ? 0 : group_check(c->cli, run);
+	if (c->files == 0 && !c->failed && group_check(c->cli, run) != 0)
+		return -1;
+	c->is_incomplete |= !c->failed && group_check_stored(c->cli, 0) != 0;
+	return 0;
 }
 
 static int collect_task(struct collection *c, const char *operand)
@@ -276,6 +282,27 @@ static int collect_previous(struct collection *c, uint64_t id, uint64_t attempt)
 	return count > 0 && c->files == 0 ? -1 : 0;
 }
 
+static int restore_previous(struct collection *c, uint64_t id, uint64_t attempt)
+{
+	const char *dir = getenv("DTSS_FILES");
+	char mark[PATH_LEN_MAX];
+	int fd;
+
+	c->cli->force = c->cli->to != NULL; /* The task's own checkpoint is newer than a file that it has received. */
+	if (!c->cli->to || !dir || !dir[0])
+		return collect_previous(c, id, attempt);
+	snprintf(mark, sizeof mark, "%s/" PREVIOUS_UNFINISHED, dir);
+	fd = open(mark, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666);
+	if (fd >= 0 && close(fd) == 0) {
+		if (collect_previous(c, id, attempt) != 0 || c->failed || c->conflicts > 0)
+			return -1;
+		if (unlink(mark) == 0) /* Safe to delete: it is only the mark, and the download is complete. */
+			return 0;
+	}
+	say("cannot write %s: %s", mark, strerror(errno));
+	return -1;
+}
+
 /* ---- the commands ---- */
 
 static int finish(struct collection *c)
@@ -312,7 +339,7 @@ int command_artifacts(struct cli *cli)
 	c.names = json_object();
 	is_run = operand ? group_is_operand(cli, operand) : 0;
 	if (is_run < 0 || (operand ? (is_run ? collect_run : collect_task)(&c, operand) :
-				     collect_previous(&c, (uint64_t)id, (uint64_t)attempt)) != 0)
+				     restore_previous(&c, (uint64_t)id, (uint64_t)attempt)) != 0)
 		c.failed = 1;
 	if (operand && !c.failed && !c.is_incomplete && c.files == 0) {
 		say("%s %s has no artifacts", is_run ? "run" : "task", operand);

@@ -16,6 +16,7 @@
 #include "dtss/tasks/logs_array.h"
 #include "dtss/tasks/logs_new.h"
 #include "dtss/output/records.h"
+#include "dtss/workflow/group.h"
 
 #define OFFSET_BEYOND_END (UINT64_C(1) << 52)
 
@@ -117,11 +118,13 @@ static void tell_nothing(const struct cli *cli, struct call *call, json_int_t id
 
 static int logs_of(struct cli *cli, json_int_t id);
 
-/* Returns the exit status, which is a failure if the selected array has lost indices. */
-static int check_array(const struct cli *cli, int status)
+/* Returns the exit status, which is a failure if the selected array or group has lost tasks. */
+static int check_stored(const struct cli *cli, int status)
 {
 	const char *array = filter_value(cli, "array");
 
+	if (status == CLI_OK && !array && filter_value(cli, "group") && !filter_value(cli, "since"))
+		return group_check_stored(cli, 1) != 0 ? CLI_FAILED : status;
 	return status == CLI_OK && array && indices_check_stored(cli, atoll(array)) != 0 ? CLI_FAILED : status;
 }
 
@@ -137,7 +140,7 @@ static int follow_array(const struct cli *cli, json_int_t id)
 	indices.filter_count = 0;
 	if (!filter_set(&indices, "array", text) && indices_filter(&indices) == 0)
 		(void)logs_follow_arrays(&indices, logs_of, &status);
-	return check_array(&indices, status);
+	return check_stored(&indices, status);
 }
 
 /* Prints the stored lines of one stream. *ret_end is the offset at which to continue. */
@@ -288,6 +291,6 @@ int command_logs(struct cli *cli)
 	if (status != CLI_OK)
 		return status;
 	if (cli->follow && cli->operand_count == 0 && logs_follow_arrays(cli, logs_of, &status))
-		return check_array(cli, status);
-	return check_array(cli, filter_select(cli, logs_each));
+		return check_stored(cli, status);
+	return check_stored(cli, filter_select(cli, logs_each));
 }

@@ -55,6 +55,22 @@ an_array_that_has_lost_an_index_is_an_error() {
 	same "$(echo rest/*/part)" 'rest/0/part rest/2/part'
 }
 
+a_group_that_has_lost_a_task_is_an_error() {
+	start
+	for _ in 1 2 3; do ok dtss submit --group g --artifact part -- touch part; done
+	ok dtss submit --group g --array 0-1 -- true
+	ok dtss wait --group g
+	ok dtss artifacts g --to whole
+	ok dtss logs g
+	ok dtss rm 5
+	refused 1 '1 of the 2 indices of array 4 were removed' dtss logs g
+	ok dtss rm 2
+	refused 1 '1 of the 4 tasks of group g were removed' dtss artifacts g --to rest
+	same "$(echo rest/*/part)" 'rest/1/part rest/3/part'
+	refused 1 '1 of the 4 tasks of group g were removed' dtss logs --group g
+	ok dtss logs --group g --since 1h
+}
+
 bad_input_is_rejected_and_previews_need_no_scheduler() {
 	workflow '  own: {run: x, uploads: w.yaml}' '  gate: {after_run: other}' 'finally: x'
 	ok dtss submit --dry-run -f f/w.yaml

@@ -362,6 +362,30 @@ START_TEST(an_unfinished_array_is_exempt_from_limits_and_displaces_no_task)
 }
 END_TEST
 
+START_TEST(a_busy_open_group_keeps_its_tasks_for_a_limited_time)
+{
+	const struct dtss_retention_rule rule = { .age_ms = HOUR };
+	const struct dtss_pair label = { DTSS_LABEL_GROUP, "g" };
+	struct dtss_task_spec spec = rig_spec("member");
+	dtss_task_id member, unfinished;
+
+	rig_open(&r);
+	keep(&rule, 1);
+	spec.labels = &label;
+	spec.label_count = 1;
+	member = submit(&spec);
+	unfinished = submit(&spec);
+	ask(DTSS_REQUEST_CANCEL, member);
+	rig_pass(&r, _i == 0 ? 3 * HOUR : HOUR + 7 * DAY - MINUTE);
+	ck_assert(there(member));
+	if (_i == 0)
+		ask(DTSS_REQUEST_CANCEL, unfinished);
+	rig_pass(&r, 5 * MINUTE);
+	ck_assert(!there(member));
+	rig_close(&r);
+}
+END_TEST
+
 START_TEST(a_group_keeps_its_tasks_while_a_task_waits_for_it)
 {
 	const struct dtss_retention_rule rule = { .age_ms = HOUR };
@@ -374,7 +398,6 @@ START_TEST(a_group_keeps_its_tasks_while_a_task_waits_for_it)
 	spec.labels = &label;
 	spec.label_count = 1;
 	member = submit(&spec);
-	(void)submit(&spec);
 	reducer.after_group = "g";
 	waiter = submit(&reducer);
 	ask(DTSS_REQUEST_CANCEL, member);
@@ -398,6 +421,7 @@ Suite *suite_unit_node_retention(void)
 	tcase_add_loop_test(t, indices_age_from_the_end_of_their_array, 0, 2);
 	tcase_add_test(t, an_unfinished_array_is_exempt_from_limits_and_displaces_no_task);
 	tcase_add_test(t, a_group_keeps_its_tasks_while_a_task_waits_for_it);
+	tcase_add_loop_test(t, a_busy_open_group_keeps_its_tasks_for_a_limited_time, 0, 2);
 	tcase_add_test(t, a_dependency_is_kept_until_its_dependent_is_gone);
 	tcase_add_test(t, a_clock_that_was_set_is_not_believed_at_once);
 	tcase_add_test(t, the_oldest_go_when_there_are_too_many);
