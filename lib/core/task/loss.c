@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/task/loss.h"
+#include "codec/image.h"
 #include "core/dispatch/takes.h"
 
 /* S11: decides whether a lost attempt counts against lost_max. DTSS_ATTEMPTS_MAX bounds the losses that do not. */
@@ -45,6 +46,18 @@ void loss_classify(const struct dtss_sched *s, struct task *t)
 		a->err = OUTCOME_LOST_ALONE;
 	else if (loss_is_suspect(s, t) && loss_excuses(t) < LOSS_EXCUSES_MAX)
 		a->err = OUTCOME_LOST_SHARED;
+}
+
+/* A loaded attempt has the text of loss_detail() as its own detail. Any other detail is the digest of an image, which stays. */
+void loss_withdraw(struct dtss_sched *s, struct attempt *a)
+{
+	if (!loss_is_excused(a->err) && a->err != OUTCOME_LOST_ALONE)
+		return;
+	a->err = 0;
+	if (a->detail && image_skip(a->detail, NULL) == a->detail) {
+		sched_free(s, a->detail, strlen(a->detail) + 1);
+		a->detail = NULL;
+	}
 }
 
 const char *loss_detail(const struct attempt *a)

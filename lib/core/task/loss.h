@@ -11,6 +11,8 @@
 int loss_is_suspect(const struct dtss_sched *s, const struct task *t);
 /* Returns how many losses of the task were excused because it did not run alone. */
 uint32_t loss_excuses(const struct task *t);
+/* Removes what loss_classify() has recorded, because a late success replaces the loss. */
+void loss_withdraw(struct dtss_sched *s, struct attempt *a);
 /* Call this before a new incarnation replaces the worker's state, so that an announced stop is remembered. */
 void loss_note_stop(const struct dtss_sched *s, const struct worker *w);
 /* Sets the err of the task's last attempt, which the scheduler has just ended as lost and which still has its worker. */

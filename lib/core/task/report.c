@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/image.h"
-#include "codec/loss.h"
 #include "codec/usage.h"
 #include "core/dispatch/decline.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
 #include "core/dispatch/prefetch.h"
+#include "core/task/loss.h"
 #include "core/task/outage.h"
 
 /*
@@ -242,6 +242,7 @@ static int report_late_success(struct dtss_sched *s, struct dtss_time now, struc
 	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0)
 		return DTSS_E_NOMEM;
 	a->cause = DTSS_CAUSE_EXIT;
+	loss_withdraw(s, a);
 	if (prefetch_unstarted(a))
 		a->err = 0;
 	report_began(s, now, t, a);
