@@ -21,12 +21,13 @@ static void memory_forget(struct memory_store *m)
 	struct memory_task *t;
 
 	while ((t = memory_rows_gone(&m->rows)) != NULL) {
-		int any_output = m->log.streams.count + m->results.streams.count > 0;
+		int any_output = m->log.streams.count + m->inputs.streams.count + m->results.streams.count > 0;
 
 		for (row = t->attempts; any_output && row != NULL; row = row->before) {
 			uint64_t fence = record_fence(row->data, row->len);
 
 			memory_log_forget(&m->log, m->mem, fence);
+			memory_log_forget(&m->inputs, m->mem, fence);
 			memory_log_forget(&m->results, m->mem, fence);
 		}
 		memory_task_free(m->mem, t);
