@@ -345,7 +345,7 @@ struct judge_worker {
 	uint8_t may_be_failing;  /* An attempt has not succeeded since its last success. */
 	uint64_t failed_reign;   /* in which an index last exited with an error there; 0: it has succeeded since */
 	uint64_t failed_incarnation;
-	uint8_t drain_asked, cordon_asked;
+	uint8_t drain_asked, cordon_asked, uncordon_asked;
 	uint8_t away; /* it had work when the leader began, and has not heard from it */
 	uint8_t twinned; /* A second process has been heard meanwhile, so only the first one's attempts are sure of the wait. */
 	uint8_t unreached; /* It is on the stored list of workers that were granted no grace period. */

@@ -61,9 +61,10 @@ static void asked_note(struct sim *s, uint32_t scheduler, const struct sim_call 
 	}
 	if (call->ask == ASK_FORGET && !s->workers[call->index].agent)
 		judge_worker_named(s, s->workers[call->index].name)->declared = s->workers[call->index].incarnation;
-	if (call->ask != ASK_DRAIN && call->ask != ASK_CORDON)
+	if (call->ask != ASK_DRAIN && call->ask != ASK_CORDON && call->ask != ASK_UNCORDON)
 		return;
 	w = judge_worker_named(s, s->workers[call->index].name);
+	w->uncordon_asked |= call->ask == ASK_UNCORDON;
 	w->drain_asked |= call->ask == ASK_DRAIN;
 	w->cordon_asked |= call->ask == ASK_CORDON;
 }

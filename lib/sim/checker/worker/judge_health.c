@@ -18,10 +18,11 @@ int judge_is_manual_retry(const struct sim_judge *j, const struct judge_task *t)
 	return t->retry_of || (t->array_of && j->tasks[JUDGE_AT(t->array_of)].retry_of);
 }
 
+/* An uncordon makes the leader forget the failures, whether or not the worker was cordoned. */
 int judge_is_failing(const struct sim *s, const struct judge_worker *w)
 {
 	return w->failed_reign == s->judge.reign.count && w->failed_incarnation == w->now.incarnation &&
-	       !w->cordon_asked && !w->drain_asked && !(s->judge.ever_paused >> (w - s->judge.workers) & 1);
+	       !w->uncordon_asked && !(s->judge.ever_paused >> (w - s->judge.workers) & 1);
 }
 
 int judge_may_avoid(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w)
