@@ -265,9 +265,9 @@ def a_worker_that_cannot_receive_rejects_the_task():
     os.environ["LD_LIBRARY_PATH"] = str(Path.cwd())
     s.start()
     has(s.worker.err.read_text(), "not accepting tasks with files")
-    unable = s.first(s.sh("true", after=[source]))
-    has(unable["detail"], "libarchive")
-    same((full["cause"], unable["cause"]), ("rejected", "rejected"))
+    unable = s.sh("true", after=[source])
+    eventually(lambda: "no agent can transfer files" in str(s.call(f"/tasks/{unable}/why")))
+    same((full["cause"], s.call(f"/tasks/{unable}").get("attempts", [])), ("rejected", []))
 
 
 def missing_and_deleted_files_are_explained():

@@ -181,7 +181,7 @@ START_TEST(another_store_knows_of_no_leave)
 	s.identity++;
 	story_answer(&s, s.sent, DTSS_E_STATE);
 	ck_assert_uint_eq(story_alone(&s), 0);
-	ck_assert_ptr_nonnull(strstr(s.trace, "kill 7@1 lost\n"));
+	ck_assert_ptr_nonnull(strstr(s.trace, "term 7@1 lost\n"));
 	story_close(&s);
 }
 END_TEST
