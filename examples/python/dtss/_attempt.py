@@ -7,6 +7,8 @@ import contextvars
 import inspect
 import logging
 import os
+import signal
+import subprocess
 import threading
 import time
 import traceback
@@ -28,6 +30,9 @@ if TYPE_CHECKING:
     from ._steps import Steps
 
 RESUME_S = 0.02  # how often a job whose wait is over asks for a slot
+CHAIN_MAX = 20  # exceptions that are searched for the cause of a failure
+# A shell adds 128 to the signal that killed its command.
+SHUTDOWN_CODES = [code for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT) for code in (-number, 128 + number)]
 
 log = logging.getLogger("dtss")
 running: Set[Attempt] = set()  # all attempts of this process, or of the process that it was forked from
@@ -63,6 +68,16 @@ def waiter() -> Optional[Attempt]:
     if attempt is None and child_pid == os.getpid():
         return next(iter(list(running)), None)
     return attempt
+
+
+def _is_signalled(error: Optional[BaseException]) -> bool:
+    """Whether the error, or one that led to it, reports a subprocess that a shutdown may have killed."""
+    for _ in range(CHAIN_MAX):
+        if isinstance(error, subprocess.CalledProcessError):
+            return error.returncode in SHUTDOWN_CODES
+        if error is not None:
+            error = error.__context__ if error.__cause__ is None else error.__cause__
+    return False
 
 
 class Host(Protocol):
@@ -217,14 +232,14 @@ class Attempt:
             log.warning("job %d (%s) failed in attempt %d: %s", self.job, self._task.name, self.number, error)
             return Outcome(exit_code=1, detail=str(error), trace=traceback.format_exc(),
                            control=0 if error.after is None else c.DTSS_CONTROL_RETRY,
-                           delay_ms=round((error.after or 0) * 1000))
+                           delay_ms=round((error.after or 0) * 1000), signalled=_is_signalled(error))
         log.exception("job %d (%s) failed in attempt %d", self.job, self._task.name, self.number)
         detail = "".join(traceback.format_exception_only(type(error), error)).strip()
         if isinstance(error, Fatal):
             detail = str(error) or "the job raised dtss.Fatal"
         final = isinstance(error, (Fatal, Unstorable)) or not isinstance(error, self._task._retry_on)
         return Outcome(exit_code=1, detail=detail, trace=traceback.format_exc(),
-                       err=c.OUTCOME_PERMANENT if final else 0)
+                       err=c.OUTCOME_PERMANENT if final else 0, signalled=_is_signalled(error))
 
     def _check_wait(self, queue: Queue, job: int) -> None:
         """Raise Error if the awaited job or one of its dependencies needs a limit that this attempt holds."""

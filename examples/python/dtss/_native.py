@@ -144,6 +144,7 @@ class Outcome(NamedTuple):
     control: int = 0  # DTSS_CONTROL_RETRY or DTSS_CONTROL_SNOOZE
     delay_ms: int = 0
     trace_offset: int = 0  # The attempt has already stored this many bytes of stderr.
+    signalled: bool = False  # The job failed because a signal that a shutdown sends killed its subprocess.
 
     @property
     def succeeded(self) -> bool:

@@ -29,6 +29,7 @@ SURVEY_S = 0.1  # how often awaited jobs are checked
 SPARE_S = 10.0  # A lane that was started for a lent slot ends after this time without a job.
 STUCK_S = 2.0  # A stopping worker reports a wait that has lasted this long.
 GRACE_S = 5.0  # for a job to stop; for a child process, unless the scheduler's kill_grace_ms is shorter
+DOUBT_S = 2.0  # after a signal has killed a job's subprocess, for a shutdown to reach the worker too
 NOTES_MAX = 100  # lines per attempt
 
 
@@ -257,6 +258,8 @@ class Worker:
 
     def _finish(self, work: Work, outcome: Outcome, inbox: SimpleQueue[Optional[Work]], close: bool) -> Optional[Work]:
         """Report the outcome. Return the next job if one is at hand, which saves waking another thread."""
+        if outcome.signalled and self.stop.wait(DOUBT_S):  # A shutdown signals processes in no particular order.
+            self._recalled.add(work.fence)
         if work.fence in self._recalled:  # Even if its function has returned a value, it may have returned early.
             outcome = RELEASED._replace(detail="its worker was shutting down", trace=outcome.trace,
                                         trace_offset=outcome.trace_offset)

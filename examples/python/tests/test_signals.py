@@ -80,3 +80,47 @@ def test_children_end_with_a_parent_that_was_killed(place):
     place.run("add.submit(1).result()")
     worker.kill()
     assert worker.communicate(timeout=15) == ("", "")  # The children hold the pipes open while they live.
+
+
+SUBPROCESSES = """
+    import os, subprocess, time
+    import dtss
+    q = dtss.open("jobs.db")
+
+    @q.task
+    def convert(script, wrap=False):
+        if dtss.current().number > 1:
+            return "again"
+        try:
+            subprocess.run(["sh", "-c", script], check=True)
+        except subprocess.CalledProcessError as error:
+            if wrap:
+                raise RuntimeError("cannot convert") from error
+            raise
+"""
+AWAIT_GO = "echo >>begun; until [ -e go ]; do sleep 0.05; done; "
+
+
+@pytest.mark.parametrize("worker_first", [True, False])
+@pytest.mark.parametrize("how", ["--threads=3", "--processes=3"])
+def test_a_shutdown_that_kills_subprocesses_hands_their_jobs_back(place, how, worker_first):
+    place.write("app.py", SUBPROCESSES)
+    calls = [(AWAIT_GO + "kill $$",), (AWAIT_GO + "exit 143", True), (AWAIT_GO + "exit 3",)]
+    place.run(f"convert.submit_many({calls})")
+    worker = place.begin("-m", "dtss", "work", "app:q", how, start_new_session=True)
+    place.until(lambda: len(place.read("begun")) == 3)
+    if worker_first:
+        worker.terminate()
+        assert "waiting for 3 running" in worker.stderr.readline()
+    place.write("go", "")
+    if not worker_first:
+        next(line for line in worker.stderr if "SIGTERM" in line)
+        worker.terminate()
+    worker.communicate(timeout=30)
+    assert place.run("q.work(until_idle=True); print(*(q.job(id).state for id in (1, 2, 3)))") == \
+        "succeeded succeeded failed\n"
+
+
+def test_a_killed_subprocess_fails_its_job_without_a_shutdown(place):
+    place.write("app.py", SUBPROCESSES)
+    assert place.run("job = convert.submit('kill $$'); q.work(until_idle=True); print(job.state)") == "failed\n"
