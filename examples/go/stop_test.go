@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -65,6 +66,36 @@ func TestASoftStopHasALimit(t *testing.T) {
 	})
 	if info, err := j.Info(ctx, id); err != nil || info.State >= Running || info.Failures != 0 {
 		t.Error(info, err)
+	}
+}
+
+func TestAShutdownThatKillsASubprocessReturnsItsTask(t *testing.T) {
+	for _, c := range []struct {
+		script   string
+		stop     time.Duration // from the subprocess's exit until the shutdown
+		failures int
+	}{{"kill $$", 0, 0}, {"exit 143", 100 * time.Millisecond, 0}, {"exit 3", 0, 1}} {
+		ctx, j := working(t, Options{SoftStop: time.Hour}, nil)
+		id := submit(ctx, t, j, Task{})
+		some, stop := context.WithCancel(ctx)
+		j.Work(some, 1, func(context.Context, *Attempt) ([]byte, error) {
+			err := exec.Command("sh", "-c", c.script).Run()
+			time.AfterFunc(c.stop, stop)
+			return nil, fmt.Errorf("convert: %w", err)
+		})
+		stop()
+		if info, err := j.Info(ctx, id); err != nil || info.Failures != c.failures || (info.State == Failed) != (c.failures > 0) {
+			t.Error(c, info, err)
+		}
+	}
+}
+
+func TestAKilledSubprocessFailsItsTaskWithoutAShutdown(t *testing.T) {
+	ctx, j := working(t, Options{}, func(context.Context, *Attempt) ([]byte, error) {
+		return nil, exec.Command("sh", "-c", "kill $$").Run()
+	})
+	if o, err := j.Wait(ctx, submit(ctx, t, j, Task{})); o.State != Failed || o.Attempts != 1 {
+		t.Error(o, err)
 	}
 }
 

@@ -220,6 +220,9 @@ func (w *worker) run(a, before *Attempt) {
 		}
 		a.interrupted = ctx.Err() != nil && atomic.LoadInt32(&watched.used) != 0
 		a.link.close()
+		if f != nil && f.signalled {
+			w.awaitShutdown(ctx, a)
+		}
 		w.handled()
 		if f == nil && result != nil {
 			f = describe(w.leaveResult(a, result))
@@ -260,12 +263,13 @@ var exited = describe(errors.New("the handler called runtime.Goexit or panic(nil
 // A failure holds what the worker needs to know about an error. The methods of a handler's error can panic, for example on a
 // nil pointer, so only describe calls them.
 type failure struct {
-	err      error
-	text     string
-	exitCode int
-	declined bool
-	outage   bool
-	decision *Decision
+	err       error
+	text      string
+	exitCode  int
+	declined  bool
+	outage    bool
+	signalled bool
+	decision  *Decision
 }
 
 // describe returns nil for nil.
@@ -280,6 +284,7 @@ func describe(err error) *failure {
 	}
 	errors.As(err, &f.decision)
 	f.outage = f.decision == nil && isOutage(err)
+	f.signalled = isSignalled(err)
 	return f
 }
 
