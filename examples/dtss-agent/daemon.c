@@ -65,6 +65,9 @@ static void daemon_told_to_end(struct agent_daemon *d, struct dtss_time now)
 		return;
 	}
 	dtss_agent_stats(d->engine, &stats);
+	if (d->signals == 1 && last_write_stop(d->last, d->attempts.first, d->watches.identity) < 0)
+		log_line(LOG_WARNING,
+			 "cannot record the shutdown; if the agent is killed, its tasks may count as lost");
 	if (d->signals == 1)
 		log_line(LOG_INFO,
 			 "shutting down: waiting for %s for up to %llu s; unfinished tasks then return to the "
@@ -179,6 +182,8 @@ static void daemon_last(struct agent_daemon *d)
 	char tasks[24];
 	int rc = last ? last_write(d->last, last) : 0;
 
+	if (rc == 0)
+		last_settle_stop(d->last, 0);
 	if (rc < 0) {
 		log_line(LOG_ERROR, "cannot save the unreported task outcomes, so they are lost: %s: %s", d->last,
 			 strerror(-rc));

@@ -242,6 +242,8 @@ static int daemon_open_engine(struct agent_daemon *d, const struct state *saved)
 
 	if (saved)
 		return resume_engine(d, &config, *saved);
+	/* Only an intact journal of our own proves that the previous agent and its tasks are dead. */
+	last_settle_stop(d->last, d->journal.is_own && d->journal.damaged == 0);
 	last_read(&last, d->last);
 	config.last = last.message;
 	rc = dtss_agent_create(&d->engine, &config, dtss_mem_libc());

@@ -5,9 +5,11 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 #include "common/files.h"
 #include "common/log.h"
+#include "dtss-agent/attempt/attempt.h"
 
 static int last_fill(int fd, const struct dtss_message *message)
 {
@@ -29,7 +31,7 @@ static int last_fill(int fd, const struct dtss_message *message)
 /* Under another name until it is whole. Should the power go before the new name is durable, the tasks count as lost. */
 int last_write(const char *path, const struct dtss_message *message)
 {
-	char fresh[PATH_LEN_MAX + 16];
+	char fresh[PATH_LEN_MAX + 32];
 	int fd, rc;
 
 	snprintf(fresh, sizeof fresh, "%s.new", path);
@@ -67,4 +69,50 @@ void last_fini(struct last *last)
 {
 	dtss_message_free(last->message, dtss_mem_libc());
 	free(last->bytes);
+}
+
+int last_write_stop(const char *path, const struct attempt *first, const uint8_t identity[DTSS_IDENTITY_LEN])
+{
+	struct dtss_message message = { .size = sizeof message, .type = DTSS_MESSAGE_HEARTBEAT };
+	struct dtss_message_heartbeat *m = &message.u.heartbeat;
+	struct dtss_report *reports;
+	char stop[PATH_LEN_MAX + 16];
+	size_t count = 0;
+	int rc;
+
+	for (const struct attempt *a = first; a; a = a->next)
+		count++;
+	if (count == 0)
+		return 0;
+	if (!(reports = calloc(count, sizeof *reports)))
+		return -ENOMEM;
+	m->heartbeat =
+		(struct dtss_heartbeat){ .size = sizeof m->heartbeat, .name = "stop", .kind = DTSS_WORKER_AGENT };
+	m->reports = reports;
+	memcpy(m->identity, identity, DTSS_IDENTITY_LEN);
+	for (const struct attempt *a = first; a; a = a->next) {
+		const struct dtss_outcome released = { .cause = DTSS_CAUSE_RELEASED,
+						       .detail = "its worker was killed while shutting down" };
+
+		reports[m->report_count++] = (struct dtss_report){ .size = sizeof *reports,
+								   .task = { a->kin.task },
+								   .fence = a->kin.fence,
+								   .attempt = a->kin.attempt,
+								   .kind = DTSS_REPORT_ENDED,
+								   .outcome = released };
+	}
+	snprintf(stop, sizeof stop, "%s.stop", path);
+	rc = last_write(stop, &message);
+	free(reports);
+	return rc;
+}
+
+void last_settle_stop(const char *path, int adopt)
+{
+	char stop[PATH_LEN_MAX + 16];
+
+	snprintf(stop, sizeof stop, "%s.stop", path);
+	if (adopt && access(path, F_OK) < 0)
+		(void)rename(stop, path);
+	(void)unlink(stop); /* Safe to delete: it holds no real outcome, and without it the attempts count as lost. */
 }
