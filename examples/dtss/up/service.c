@@ -111,6 +111,20 @@ static _Noreturn void service_become(const struct service *s, char **args)
 	_exit(127);
 }
 
+/* A scheduler that cannot print its address keeps running, but no command can find it. Other errors are left to the child. */
+static int service_reserve_output(const struct service *s)
+{
+	int fd = open(s->run, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	int is_full = (fd < 0 || fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, SENTENCE_MAX) < 0) &&
+		      (errno == ENOSPC || errno == EDQUOT);
+
+	if (is_full)
+		say("cannot start %s: %s: %s", s->program, s->run, strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return is_full ? -1 : 0;
+}
+
 int service_start(struct service *s, char **args)
 {
 	char path[PATH_LEN_MAX];
@@ -120,6 +134,8 @@ int service_start(struct service *s, char **args)
 	args[0] = path;
 	s->log_from = stat(s->log, &st) == 0 ? st.st_size : 0;
 	(void)unlink(s->run); /* what the last one said is not to be taken for this one's */
+	if (service_reserve_output(s) != 0)
+		return -1;
 	s->child = fork();
 	if (s->child == 0)
 		service_become(s, args);

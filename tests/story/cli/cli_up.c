@@ -135,6 +135,42 @@ START_TEST(a_task_runs_again_after_a_shutdown_has_signalled_all_processes)
 }
 END_TEST
 
+/* The scheduler is gone before the agent's signal, so it cannot hear of the stop. */
+START_TEST(an_agent_that_is_killed_while_it_stops_loses_no_task)
+{
+	char script[256];
+
+	shell(UP " && dtss submit -- sh -c '[ $DTSS_ATTEMPT = 1 ] || exit 0; echo $$ >pid; exec sleep 1000' && "
+		 "until [ -s pid ]; do sleep 0.02; done",
+	      0);
+	crash(&home.scheduler);
+	snprintf(script, sizeof script,
+		 "kill %d; until grep -q 'shutting down' state/dtss/dtss-agent.log; do sleep 0.02; done",
+		 (int)service_pid(&home.agent));
+	shell(script, 0);
+	crash(&home.agent);
+	shell(UP " >/dev/null && dtss wait 1 && dtss show --json 1", 0);
+	ck_assert_msg(strstr(run.out, "\"released\"") && !strstr(run.out, "\"lost\""), "%s", run.out);
+	shell("dtss down >/dev/null && find state -name '*.last*'", 0);
+	ck_assert_str_eq(run.out, "");
+	cli_free(&run);
+}
+END_TEST
+
+/* After a crash, the scheduler can start on a full disk, because its store has space in reserve. */
+START_TEST(a_start_on_a_full_disk_does_not_block_the_next_one)
+{
+	shell("mkdir state && exec unshare -rm sh -c 'mount -t tmpfs -o size=12m none state || exit; "
+	      "trap \"dtss down\" EXIT; " UP " && dtss submit --in 1h -- true || exit; "
+	      "for p in /proc/[0-9]*; do [ $p/fd/1 -ef state/dtss/dtssd.run ] && kill -9 ${p#/proc/} && "
+	      "while [ -e $p/fd/1 ]; do sleep 0.02; done; done; "
+	      "cat /dev/zero >state/fill; "
+	      "timeout 20 " UP "; rm state/fill; timeout 20 " UP " && dtss run -- true'",
+	      0);
+	cli_free(&run);
+}
+END_TEST
+
 START_TEST(a_scheduled_task_finds_the_scheduler_that_runs_it)
 {
 	/* The test keeps a task without the variable from contacting the default address. */
@@ -318,6 +354,8 @@ Suite *suite_story_cli_up(void)
 
 	add(s, "once", one_command_starts_and_one_ends_and_nothing_is_held_open);
 	add(s, "shutdown", a_task_runs_again_after_a_shutdown_has_signalled_all_processes);
+	add(s, "deploy", an_agent_that_is_killed_while_it_stops_loses_no_task);
+	add(s, "full", a_start_on_a_full_disk_does_not_block_the_next_one);
 	add(s, "nested", a_scheduled_task_finds_the_scheduler_that_runs_it);
 	add(s, "restore", its_address_stands_for_its_store_after_it_has_stopped);
 	add(s, "again", called_again_or_at_the_same_time_it_starts_one_of_each);
