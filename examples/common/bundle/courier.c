@@ -190,7 +190,7 @@ static int parcel_finish(struct courier *c, struct parcel *p, CURLcode result)
 		return 0;
 	}
 	if (p->response.len > MANIFEST_BYTES_MAX + TIMES_BYTES_MAX)
-		return problem_set(&c->problem, DTSS_E_TOO_BIG, "the scheduler's response is too large");
+		return problem_set(&c->problem, DTSS_E_TOO_BIG, "the scheduler's response exceeds the limit of 6 MiB");
 	/* On a slow line, blocks that share it would all miss the scheduler's time limit again. */
 	s->is_serial |= p->body_len > 0 && !p->is_offer && (c->status == 0 || c->status == 408);
 	is_temporary = c->status == 0 || c->status == 307 || c->status == 429 || away_of(c->status) != AWAY_NOT;
@@ -300,6 +300,6 @@ int bundle_manifest(struct courier *c, const char *path, struct manifest *ret)
 	}
 	*ret = (struct manifest){ 0 };
 	if (text && manifest_parse(ret, text, len, &c->problem) != 0) /* The scheduler has parsed it before. */
-		return c->problem.code == DTSS_E_NOMEM ? DTSS_E_NOMEM : DTSS_E_CORRUPT;
+		return c->problem.code == DTSS_E_INVALID ? DTSS_E_CORRUPT : c->problem.code;
 	return rc;
 }

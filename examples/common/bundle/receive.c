@@ -238,7 +238,11 @@ int bundle_receive(struct courier *c, const char *path, const struct manifest *m
 		return problem_set(&c->problem, DTSS_E_INVALID,
 				   "cannot write to \"%.200s\": expected a relative path without \"..\"", subdir);
 	rc = manifest_check(m, NULL, 0, &c->problem);
-	rc = rc != 0 ? rc : courier_enter(c, dir);
+	if (rc != 0)
+		return rc;
+	rc = courier_enter(c, dir);
+	if (rc == DTSS_E_INVALID) /* The receiver has made the directory, so this is not the fault of the files. */
+		rc = c->problem.code = DTSS_E_IO;
 	if (rc != 0)
 		return rc;
 	c->state->total_bytes = m->bytes;

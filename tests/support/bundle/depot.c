@@ -71,7 +71,10 @@ static enum MHD_Result post(struct MHD_Connection *c, const char *url, struct te
 		depot.blocks_in++;
 	} else {
 		manifest_fini(&depot.manifest);
-		is_bad = manifest_parse(&depot.manifest, body->bytes, body->len, &p);
+		is_bad = manifest_parse(&depot.manifest, body->bytes, body->len, &p) ||
+			 (depot.is_old && depot.manifest.times);
+		if (!is_bad) /* The ID does not cover the times. */
+			digest_of(hash, depot.manifest.text, depot.manifest.len);
 	}
 	*body = (struct text){ 0 };
 	return respond(c, is_bad ? 400 : 200, json, (size_t)sprintf(json, "{\"id\":\"%s\"}", hash));

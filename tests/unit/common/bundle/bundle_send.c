@@ -63,15 +63,19 @@ START_TEST(only_uploads_follow_links)
 	depot_shell(
 		"mkdir far in/d && echo x >far/s && ln -s $PWD/far/s in/abs && cd in && ln -s ../far up && ln -s d near && "
 		"ln -s ../../far d/l && ln -s ../none gone && ln -s loop loop");
-	assert_sends("*", 0, "abs@ d/ d/l@ gone@ loop@ near@ up@");
+	depot_assert_error(depot_send("abs", 0), DTSS_E_INVALID, "outside the task's directory");
+	depot_assert_error(depot_send("up", 0), DTSS_E_INVALID, "outside the task's directory");
+	depot_assert_error(depot_send("loop", 0), DTSS_E_INVALID, "links to \"loop\"");
+	assert_sends("*", BUNDLE_PARTIAL, "abs@ d/ d/l@ gone@ loop@ near@ up@");
 	assert_sends("up/ up/. up/s */s **/s d/l/* .*/far \\.\\./far", BUNDLE_PARTIAL, "");
 	depot_assert_error(depot_send("d/../../far", BUNDLE_PARTIAL), DTSS_E_INVALID, "relative");
 	depot_assert_error(depot_send("/no-such-upload", 0), DTSS_E_INVALID, "relative");
 	depot_assert_error(depot_send("", 0), DTSS_E_INVALID, "relative");
 	assert_sends(".", BUNDLE_FOLLOW, "abs@ d/ d/l@ gone@ loop@ near@ up@");
 	assert_sends("**/s", BUNDLE_FOLLOW, NULL);
+	assert_sends("*", BUNDLE_FOLLOW, "abs@ d/ d/l@ gone@ loop@ near@ up@");
 	ck_assert_int_eq(depot.blocks_in, 0);
-	assert_sends("*", BUNDLE_FOLLOW, "abs d/ d/l@ gone@ loop@ near@ up/ up/s");
+	assert_sends("* abs up", BUNDLE_FOLLOW, "abs d/ d/l@ gone@ loop@ near@ up/ up/s");
 	assert_sends("near near/", BUNDLE_FOLLOW, "near/ near/l@");
 	assert_sends("d d/l/s", BUNDLE_FOLLOW, "d/ d/l/ d/l/s");
 }
@@ -147,6 +151,17 @@ START_TEST(a_large_file_is_sent_once_under_any_name)
 }
 END_TEST
 
+START_TEST(times_are_sent_unless_the_scheduler_refuses_them)
+{
+	depot_shell("echo x >in/a && touch -d @1000 in/a");
+	assert_sends("a", 0, "a");
+	ck_assert(depot.manifest.times && manifest_time(&depot.manifest, 0).tv_sec == 1000);
+	depot.is_old = 1;
+	assert_sends("a", 0, "a");
+	ck_assert_ptr_null(depot.manifest.times);
+}
+END_TEST
+
 START_TEST(only_temporary_failures_are_repeated)
 {
 	static const unsigned statuses[] = { 408, 410, 429, 503 };
@@ -202,6 +217,7 @@ Suite *suite_unit_bundle_send(void)
 	tcase_add_test(tc, limits_are_checked_before_anything_is_sent);
 	tcase_add_loop_test(tc, a_file_that_changes_is_not_sent, 0, 4);
 	tcase_add_test(tc, a_large_file_is_sent_once_under_any_name);
+	tcase_add_test(tc, times_are_sent_unless_the_scheduler_refuses_them);
 	tcase_add_test(tc, only_temporary_failures_are_repeated);
 	tcase_add_test(tc, blocks_stop_sharing_the_line_after_one_was_cut_off);
 	return suite;
