@@ -266,7 +266,7 @@ def a_worker_that_cannot_receive_rejects_the_task():
     s.start()
     has(s.worker.err.read_text(), "not accepting tasks with files")
     unable = s.sh("true", after=[source])
-    eventually(lambda: "no agent can transfer files" in str(s.call(f"/tasks/{unable}/why")))
+    eventually(lambda: "no agent can transfer files" in str(s.call(f"/tasks/{unable}/explain")))
     same((full["cause"], s.call(f"/tasks/{unable}").get("attempts", [])), ("rejected", []))
 
 

@@ -263,7 +263,8 @@ static const struct step {
 	  "{\"paused\":false,\"concurrency\":1,\"rate\":\"1/s\",\"max_waiting\":9,\"weight\":2}", 200 },
 	{ "POST", "/api/v2/queues/capped/set",
 	  "{\"default_cpu\":1,\"max_cpu\":2,\"default_memory\":3,\"max_memory\":4,\"default_gpu\":5,\"max_gpu\":6,"
-	  "\"default_timeout_ms\":7,\"max_timeout_ms\":8,\"default_priority\":-1,\"max_priority\":0,\"fair_by\":\"owner\"}",
+	  "\"default_timeout_ms\":7,\"max_timeout_ms\":8,\"default_priority\":-1,\"max_priority\":0,\"fair_by\":\"owner\","
+	  "\"default_retries\":2}",
 	  200 },
 	{ "GET", "/api/v2/queues", NULL, 200 },
 	{ "POST", "/api/v2/queues/s/set", "{}", 400 },
