@@ -30,6 +30,8 @@ void client_init(struct sim *s, uint32_t index)
 		c->access_ns = s->true_ns + SIM_S;
 	if (index == 0 && client_runs(s))
 		c->run_ns = s->true_ns + 3 * SIM_S;
+	if (index == 0 && client_retains(s)) /* Retention by age begins after a minute, and reruns must meet it. */
+		s->faults_end_ns += 90 * SIM_S;
 }
 
 void client_ask(struct sim *s, uint32_t index, uint32_t ask, uint32_t about, uint64_t arg, uint32_t more, uint32_t kind)
