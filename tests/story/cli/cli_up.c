@@ -160,6 +160,11 @@ END_TEST
 /* After a crash, the scheduler can start on a full disk, because its store has space in reserve. */
 START_TEST(a_start_on_a_full_disk_does_not_block_the_next_one)
 {
+	if (system("unshare -rm true 2>/dev/null") != 0) {
+		ck_assert_msg(getenv("CI") == NULL, "cannot create a mount namespace");
+		printf("skipped: a full disk needs a mount namespace\n");
+		return;
+	}
 	shell("mkdir state && exec unshare -rm sh -c 'mount -t tmpfs -o size=12m none state || exit; "
 	      "trap \"dtss down\" EXIT; " UP " && dtss submit --in 1h -- true || exit; "
 	      "for p in /proc/[0-9]*; do [ $p/fd/1 -ef state/dtss/dtssd.run ] && kill -9 ${p#/proc/} && "
