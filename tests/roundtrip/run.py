@@ -190,6 +190,9 @@ class Run:
                 # The scheduler reads its clock once per turn, and may have done so before the request arrived.
                 assert before_ns - 10 ** 10 <= start_ns <= after_ns, f"the delay is off by {start_ns - before_ns} ns"
                 task["not_before"] = stored["not_before"]
+            if (task.keys() & {"argv", "image"} and not task.keys() & {"uploads", "artifacts"} and
+                    any("artifacts" in self.tasks[other] for other in task.get("after", ()))):
+                task["tags"] = sorted([*task.get("tags", ()), "dtss:files"])  # Its worker must receive files.
             self.tasks[id] = task
             return id
 
