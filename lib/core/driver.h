@@ -12,6 +12,8 @@
 #include "codec/record.h"
 #include "core/config.h"
 #include "core/deps/retry.h"
+#include "core/dispatch/pause.h"
+#include "core/worker/contact.h"
 #include "core/dispatch/takes.h"
 #include "core/flow/pending.h"
 #include "core/query/find.h"

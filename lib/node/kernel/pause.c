@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/wire.h"
-#include "core/dispatch/pause.h"
 #include "core/driver.h"
-#include "core/worker/contact.h"
 #include "node/kernel/node.h"
 
 /*

@@ -2,7 +2,6 @@
 #include <string.h>
 #include "codec/turn.h"
 #include "core/driver.h"
-#include "core/worker/contact.h"
 #include "cron/cron.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/task/admission.h"
