@@ -2,7 +2,7 @@
 """A task fails only for its own reasons, and nothing that is still needed is deleted.
 
 Each round submits the same mixed workload, none of it with retries, and applies one disruption while it runs. Retention
-and the file cleanup run all the time, so succeeded tasks disappear within seconds. The last task of each chain therefore
+and the file cleanup run all the time, so succeeded tasks disappear within seconds. So the last task of each chain
 writes what it has received to a ledger, and unsuccessful tasks are kept.
 
 Each part of the workload has a task that waits for the round's gate, a file. A disruption thus cannot miss it.
