@@ -206,7 +206,8 @@ static void finish(struct attempts *all, struct attempt *a, enum child_verdict v
 
 	tool_fini(&f->child); /* Safe to kill: it is our own child, and a partial transfer is never used. */
 	f->phase = FILES_READY;
-	f->began_ns = f->why[0] = 0;
+	f->began_ns = 0;
+	f->why[0] = '\0';
 	if (verdict == CHILD_SUCCEEDED && was_sending) {
 		text_fini(&f->patterns);
 	} else if (verdict != CHILD_SUCCEEDED && (!was_sending || f->patterns.len > 0)) {

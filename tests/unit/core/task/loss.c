@@ -175,7 +175,7 @@ START_TEST(a_long_suspect_is_alone_for_longer_after_each_excuse)
 {
 	const dtss_task_id id = add_suspect();
 
-	for (uint64_t alone_ms = MINUTE_MS; alone_ms <= 10 * MINUTE_MS; alone_ms *= 10) {
+	for (uint64_t alone_ms = MINUTE_MS; alone_ms <= UINT64_C(10) * MINUTE_MS; alone_ms *= 10) {
 		const dtss_task_id other = add_job("other");
 
 		ck_assert_int_eq(engine_started(&e, id), 0);
