@@ -158,5 +158,8 @@ func (w *worker) timedDetail(a *Attempt) string {
 	if a.detail == "" {
 		return timed
 	}
-	return cut(timed + "; " + a.detail)
+	if timed += "; " + a.detail; cut(timed) == timed {
+		return timed
+	}
+	return a.detail // The end of a long message matters more.
 }

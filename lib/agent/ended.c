@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <string.h>
 #include "agent/agent.h"
 #include "agent/tune.h"
 #include "codec/control.h"
@@ -6,6 +7,8 @@
 #include "codec/usage.h"
 #include "base/check.h"
 #include "base/units.h"
+
+#define USAGE_WALL_LEN_MAX (sizeof "usage=,,999999999999ms; " - 1)
 
 /*
  * X3: a process that handles the stop signal may exit with code 0 and leave its work unfinished. Once the driver has been
@@ -62,6 +65,13 @@ static uint64_t agent_wall_ms(const struct dtss_agent *a, const struct agent_att
 	return a->scheduler_release >= 4 && t->assigned_ns ? (end_ns - t->assigned_ns) / NS_PER_MS + 1 : 0;
 }
 
+/* The duration must not cut off the end of a long message, or hide a usage that the driver has written itself. */
+static int agent_has_room_for_wall(const struct dtss_outcome *o)
+{
+	return o->detail == NULL || (dtss_outcome_image(o, NULL) == o->detail &&
+				     strlen(o->detail) + USAGE_WALL_LEN_MAX <= DTSS_DETAIL_LEN_MAX);
+}
+
 int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome)
 {
 	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1], measured[DTSS_DETAIL_LEN_MAX + 1];
@@ -84,8 +94,7 @@ int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 	t->outcome.detail = NULL;
 	if (t->has_usage)
 		usage_detail(measured, t->peak_kib, t->cpu_ms, agent_wall_ms(a, t), outcome->detail);
-	if (!t->has_usage && !t->has_image && agent_wall_ms(a, t) > 0 &&
-	    dtss_outcome_image(outcome, NULL) == outcome->detail /* The driver may have written its own usage. */) {
+	if (!t->has_usage && !t->has_image && agent_wall_ms(a, t) > 0 && agent_has_room_for_wall(outcome)) {
 		usage_wall_detail(t->detail, agent_wall_ms(a, t), outcome->detail);
 		t->outcome.detail = t->detail;
 	} else if (outcome->detail != NULL || t->has_image || t->has_usage) {
