@@ -5,7 +5,7 @@
 #include "node/ops/ops.h"
 
 /*
- * Every task passes node_admit() before it is created, with the current rights of whoever has caused it:
+ * Every task passes node_admit() before it is created, with the current rights of the token that caused it:
  *
  *      submission, outbox row, retry, mark, rerun, manual run, backfill    the caller
  *      the dependents and final tasks of a retry, mark or rerun            the caller, beforehand (deps/followers.h)
