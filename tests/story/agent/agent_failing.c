@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* One of two real agents lacks a secret. */
+/* One of two real agents lacks a secret, or fails every command. */
 #include <check.h>
 #include <string.h>
 #include "support/cli.h"
@@ -48,6 +48,20 @@ START_TEST(a_sweep_survives_and_the_worker_is_paused)
 }
 END_TEST
 
+/* No index has a retry, so only the successes of other indices show that the worker is at fault. */
+START_TEST(a_worker_that_ruins_an_array_is_paused_and_a_manual_retry_avoids_it)
+{
+	expect("dtss submit --array 1-12 --cwd '' --env GO=$PWD/go -- "
+	       "sh -ec 'pwd | grep -q /agent-good/; until [ -e $GO ]; do sleep 0.02; done'",
+	       "1\n");
+	cluster_tasks(&c, "state=failed", 11);
+	expect("touch go; ! dtss wait 1", "");
+	expect(":" BAD " | cut -f1", "online,paused\n");
+	expect("dtss why 1 | grep -c 'failed on worker \"bad\"'", "1\n");
+	expect("dtss wait $(dtss retry 1)", "");
+}
+END_TEST
+
 START_TEST(a_reason_lasts_until_the_worker_is_uncordoned)
 {
 	expect("dtss drain bad --reason $(printf %0256d 0) 2>&1 | grep -c 'at most 255 bytes'" BAD, "1\nonline\n");
@@ -68,6 +82,7 @@ Suite *suite_story_agent_failing(void)
 
 	tcase_add_checked_fixture(tcase, set_up, tear_down);
 	tcase_add_test(tcase, a_sweep_survives_and_the_worker_is_paused);
+	tcase_add_test(tcase, a_worker_that_ruins_an_array_is_paused_and_a_manual_retry_avoids_it);
 	tcase_add_test(tcase, a_reason_lasts_until_the_worker_is_uncordoned);
 	suite_add_tcase(suite, tcase);
 	return suite;
