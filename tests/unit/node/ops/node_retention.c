@@ -292,7 +292,7 @@ static void ask(uint32_t type, dtss_task_id id)
 	rig_pass(&r, 1000);
 }
 
-/* No worker runs the array, so its indices end only when they are cancelled. All but the last one are. */
+/* All indices but the last one succeed. Unsuccessful ones would stay in the engine, where retention cannot remove them. */
 static dtss_task_id slow_array(void)
 {
 	struct dtss_task_spec spec = rig_spec("sweep");
@@ -300,8 +300,16 @@ static dtss_task_id slow_array(void)
 
 	spec.array = "0-3";
 	array = submit(&spec);
-	for (uint64_t i = 0; i < 3; i++)
-		ask(DTSS_REQUEST_CANCEL, (dtss_task_id){ DTSS_ARRAY_TASK(array.v, i) });
+	r.knows = 1;
+	for (uint64_t i = 0; i < 3; i++) {
+		r.slots = 1;
+		rig_heartbeat(&r);
+		ck_assert_uint_eq(r.assign.task.v, DTSS_ARRAY_TASK(array.v, i));
+		r.slots = 0;
+		rig_reports(&r, r.assign.task, r.assign.fence, DTSS_REPORT_ENDED, 0);
+		rig_heartbeat(&r);
+		rig_pass(&r, 1000);
+	}
 	return array;
 }
 
