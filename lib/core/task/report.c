@@ -201,7 +201,8 @@ static void report_duration(struct task *t, int had_started, uint64_t wall_ms)
 		return;
 	}
 	a->started_ns = a->ended_ns - (int64_t)(wall_ms * NS_PER_MS);
-	if (t->started_ns > a->started_ns)
+	/* The instants of a cancelled task do not follow the wall clock, but those of its attempt do. */
+	if (t->started_ns > a->started_ns && a->started_ns >= t->created_ns)
 		t->started_ns = a->started_ns;
 }
 
@@ -234,9 +235,10 @@ static int report_is_late_success(const struct task *t, const struct dtss_report
 	       dtss_task_edge(t->state, DTSS_TASK_SUCCEEDED) && !(flow_of(t) & FLOW_CONDITION);
 }
 
-static int report_late_success(struct dtss_sched *s, struct dtss_time now, struct task *t)
+static int report_late_success(struct dtss_sched *s, struct dtss_time now, struct task *t, uint64_t wall_ms)
 {
 	struct attempt *a = &t->tries->at[t->attempt_count - 1];
+	const int had_started = a->started_ns != 0;
 
 	DTSS_ASSERT(task_live(t) == NULL);
 	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0)
@@ -247,6 +249,8 @@ static int report_late_success(struct dtss_sched *s, struct dtss_time now, struc
 		a->err = 0;
 	report_began(s, now, t, a);
 	a->ended_ns = now.wall_ns;
+	if (wall_ms && sched_since(s, RULES_0_5))
+		report_duration(t, had_started, wall_ms);
 	batch_mark_task(s, t, MARK_ATTEMPT);
 	task_move(s, now, t, DTSS_TASK_SUCCEEDED, DTSS_CAUSE_EXIT);
 	return 0;
@@ -329,7 +333,7 @@ int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct d
 		return report_metered(s, now, t, &r.outcome, wall_ms);
 	}
 	if (report_is_late_success(t, &r))
-		return report_late_success(s, now, t);
+		return report_late_success(s, now, t, wall_ms);
 	if (t && sched_since(s, RULES_0_4) && report_refund(s, now, t, &r) != 0)
 		return DTSS_E_NOMEM;
 	s->stats.fenced++;

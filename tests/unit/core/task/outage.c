@@ -82,24 +82,49 @@ START_TEST(after_a_day_the_task_fails_with_the_true_cause)
 }
 END_TEST
 
-/* The report of a 3 s attempt arrives after 40 s. In the second round, so does the news of its start. */
+/*
+ * The report of a 3 s attempt arrives after 40 s. In the odd rounds, so does the news of its start. In the last two rounds, the
+ * report comes after the attempt was lost.
+ */
 START_TEST(a_late_report_keeps_the_workers_duration)
 {
 	struct dtss_report report = { .size = sizeof report, .task = id, .kind = DTSS_REPORT_ENDED };
 	const int64_t began_ns = e.now.wall_ns;
 	struct dtss_task_view view;
 
-	if (_i == 0)
+	if (_i % 2 == 0)
 		ck_assert_int_eq(engine_started(&e, id), 0);
-	engine_sleep(&e, 40000);
 	report.fence = engine_fence(&e, id);
+	engine_sleep(&e, _i < 2 ? 40000 : 700000);
+	if (_i >= 2) {
+		engine_pump(&e);
+		ck_assert_uint_eq(engine_view(&e, id).attempts->outcome.cause, DTSS_CAUSE_LOST);
+	}
 	report.outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .detail = "usage=,,3000ms" };
 	ck_assert_int_eq(dtss_sched_report(e.s, e.now, &report), 0);
 	view = engine_view(&e, id);
 	ck_assert_int_eq(view.attempts->ended_ns - view.attempts->started_ns, 3000 * MS);
-	ck_assert_int_eq(view.attempts->started_ns, began_ns + (_i == 0 ? 0 : 37000 * MS));
+	ck_assert_int_eq(view.attempts->started_ns, _i % 2 == 0 ? began_ns : e.now.wall_ns - 3000 * MS);
 	ck_assert_int_eq(view.started_ns, view.attempts->started_ns);
 	ck_assert_int_eq(view.finished_ns, e.now.wall_ns); /* Lists by end time use it as a cursor. */
+}
+END_TEST
+
+START_TEST(a_late_report_does_not_start_a_task_before_its_submission)
+{
+	struct dtss_report report = { .size = sizeof report, .task = id, .kind = DTSS_REPORT_ENDED };
+	struct dtss_task_view view;
+
+	report.fence = engine_fence(&e, id);
+	report.outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .detail = "usage=,,3000ms" };
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, id, NULL), 0);
+	engine_pump(&e);
+	engine_sleep(&e, 40000);
+	e.now.wall_ns -= 3600000 * MS;
+	ck_assert_int_eq(dtss_sched_report(e.s, e.now, &report), 0);
+	view = engine_view(&e, id);
+	ck_assert_int_ge(view.started_ns, view.created_ns);
+	ck_assert_int_le(view.started_ns, view.finished_ns);
 }
 END_TEST
 
@@ -112,7 +137,8 @@ Suite *suite_unit_outage(void)
 	tcase_set_timeout(t, 60);
 	tcase_add_test(t, an_outage_uses_no_retry_and_why_names_it);
 	tcase_add_test(t, after_a_day_the_task_fails_with_the_true_cause);
-	tcase_add_loop_test(t, a_late_report_keeps_the_workers_duration, 0, 2);
+	tcase_add_loop_test(t, a_late_report_keeps_the_workers_duration, 0, 4);
+	tcase_add_test(t, a_late_report_does_not_start_a_task_before_its_submission);
 	suite_add_tcase(s, t);
 	return s;
 }
