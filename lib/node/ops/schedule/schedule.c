@@ -348,6 +348,8 @@ static int schedule_queued(struct dtss_node *n, struct dtss_time now, struct nod
 	if (slots->live_count > 0 && one->plan.def.overlap == DTSS_OVERLAP_QUEUE &&
 	    (rc = schedule_backlog(n, one)) <= BACKLOG_NONE)
 		return rc;
+	if (schedule_awaits_report(n, now, one)) /* The overlap policy may have been edited since. */
+		return 0;
 	slots->queued_ns = 0;
 	rc = schedule_run(n, now, one, slot);
 	if (rc != 0)
