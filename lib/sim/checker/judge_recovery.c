@@ -52,6 +52,14 @@ void judge_overlap_evidence(struct sim *s)
 	}
 }
 
+/* Returns the number, from 1, of the schedule that has created the task or its workflow run; 0: none. */
+static uint32_t recovery_schedule_of(const struct sim_judge *j, const struct judge_task *t)
+{
+	const char *run = j->runs[JUDGE_AT(t->home)].name;
+
+	return t->home && run[0] == 's' ? (uint32_t)(run[1] - '0') + 1 : t->schedule;
+}
+
 /* Only an attempt that is older than the leader, or than a stall of it, is in doubt. Its end is noticed within a second. */
 int judge_may_await_report(struct sim *s, uint32_t which)
 {
@@ -63,7 +71,7 @@ int judge_may_await_report(struct sim *s, uint32_t which)
 	for (uint32_t n = 0; n < j->list_count[JUDGE_LIVE]; n++) {
 		const struct judge_task *t = &j->tasks[JUDGE_AT(j->live[n])];
 
-		if (t->schedule == which + 1 &&
+		if (recovery_schedule_of(j, t) == which + 1 &&
 		    (t->live_seq < j->reign.seq || j->fences[t->fence % JUDGE_FENCES_MAX].stood))
 			*until_ns = DTSS_NEVER;
 	}

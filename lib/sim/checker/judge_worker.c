@@ -132,6 +132,8 @@ static void worker_forgotten(struct sim *s, struct judge_worker *w, const struct
 	w->given = 0; /* when it comes back it is new: nobody there remembers its turns */
 	if (!s->judge.event_true || h->last_true_ns <= s->judge.event_true)
 		h->last_ns = 0;
+	if (!s->judge.event_true || w->loss.stop_true_ns <= s->judge.event_true)
+		w->loss.stop_incarnation = 0;
 }
 
 static void worker_probe(struct sim *s, const struct judge_worker *w)

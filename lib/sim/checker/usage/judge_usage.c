@@ -19,10 +19,13 @@ static void owed_add(struct sim *s, const struct judge_amounts *a, uint64_t weig
 	owed->gpu_ms += a->gpu_ms * weight;
 }
 
-/* If a report arrives more than a second late, the duration that the worker has measured counts. */
+/*
+ * If a report arrives more than a second late, the duration that the worker has measured counts. A lost attempt has been counted
+ * before a late success rewrites its record.
+ */
 static uint64_t owed_ms(struct sim *s, const struct judge_fence *f, const struct dtss_event *e)
 {
-	const int is_late = f->measured_ms &&
+	const int is_late = f->measured_ms && (e->cause != DTSS_CAUSE_LOST || f->record.cause != DTSS_CAUSE_EXIT) &&
 			    e->wall_ns - f->granted_wall >= (int64_t)((f->measured_ms + 1001) * NS_PER_MS);
 
 	/* Only an exit is known to have come from the report, and an overwritten record lacks the corrected start. */

@@ -29,7 +29,7 @@ int judge_may_avoid(const struct sim_judge *j, const struct judge_task *t, const
 {
 	if (w->may_be_failing && judge_is_manual_retry(j, t) && !t->failed_on)
 		return 1;
-	return t->failed_on != 0 && ((t->failed_on | t->unable_on) >> (w - j->workers) & 1);
+	return (t->failed_on || t->loss.may_wait) && ((t->failed_on | t->unable_on) >> (w - j->workers) & 1);
 }
 
 void judge_health_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o)
