@@ -246,7 +246,7 @@ static void array_again(struct sim *s, struct judge_task *t)
 	const struct judge_task *head = judge_task(s, t->array_of), *old = judge_task(s, t->retry_of);
 	struct judge_array *a = array_of(s, t->array_of);
 
-	if (judge_array_replaced(&s->judge, old))
+	if (!head->removed && judge_array_replaced(&s->judge, old)) /* Only the array records its replacement. */
 		sim_violate(s, "S35", "an index was retried after the retry of its array had replaced it", t->retry_of,
 			    t->array_of);
 	if (head->retired || (head->state >= DTSS_TASK_SUCCEEDED && (head->state != DTSS_TASK_CANCELLED || !a->live))) {
