@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""rollback.py OLD_BUILD NEW_BUILD: an old scheduler keeps the usage totals and drain reasons in its store."""
+"""rollback.py OLD_BUILD NEW_BUILD: an old scheduler keeps usage totals and drain reasons, and cannot hide a pause."""
+import contextlib
 import pathlib
+import subprocess
 import sys
 
-from deployment import Deployment
+from deployment import WAIT_S, Deployment, until
 
 
 def main(old, new):
@@ -22,7 +24,36 @@ def main(old, new):
                 assert "fan" in site.shell(new, "dtss workers --json")
 
 
+def paused_store_is_refused(old, new):
+    with Deployment("sqlite", "/dev/null") as site, site.server():
+        site.env["DTSS_URL"] = "http://" + site.address(0)
+        with site.scheduler(new, 0, None, "--paused"):
+            site.shell(new, "dtss submit true")
+        refused = subprocess.run(site.command(old, 0), capture_output=True, text=True, timeout=WAIT_S, env=site.env)
+        assert refused.returncode == 1 and "newer" in refused.stderr, refused.stderr
+        with site.scheduler(new, 0):
+            site.shell(new, "dtss cluster resume")
+        with site.scheduler(old, 0):
+            site.shell(old, "dtss show 1")
+
+
+def old_member_of_a_paused_cluster_is_reported(old, new):
+    def warns(url):
+        return any(f"{site.address(0)} runs a release before 0.5" in w for w in site.get(url, "cluster")["warnings"])
+
+    with Deployment("redis", "/dev/null") as site, site.server(), contextlib.ExitStack() as first:
+        url = first.enter_context(site.scheduler(old, 0, None, "--state-dir", "old"))
+        until(lambda: site.get(url, "cluster")["leader_url"], "the old member leads")
+        with site.scheduler(new, 1, None, "--state-dir", "new", "--paused") as url:
+            until(lambda: warns(url), "the old leader is reported")
+            assert "ignores --paused" in pathlib.Path("dtssd1.log").read_text()
+            first.close()
+            until(lambda: site.get(url, "cluster")["paused"] and not warns(url), "the pause is in effect")
+
+
 if __name__ == "__main__":
     if len(sys.argv) != 3:
         sys.exit(__doc__)
-    main(*(pathlib.Path(build).resolve() for build in sys.argv[1:]))
+    builds = [pathlib.Path(build).resolve() for build in sys.argv[1:]]
+    for check in main, paused_store_is_refused, old_member_of_a_paused_cluster_is_reported:
+        check(*builds)

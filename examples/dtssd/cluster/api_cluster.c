@@ -3,6 +3,7 @@
 #include <string.h>
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/cluster/pause.h"
+#include "dtssd/files/files.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/server.h"
 
@@ -74,7 +75,7 @@ static const struct json_field cluster_fields[] = {
 	  .kind = &kind_texts,
 	  JSON_MANY(struct shown_cluster, warnings, warning_count),
 	  .flags = JSON_THERE,
-	  .about = "Pauses, and mistakes in the configuration that this member has found" },
+	  .about = "Pauses, outages of the file storage, and configuration errors that this member has found" },
 	{ .name = "members",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct shown_cluster, members, member_count),
@@ -163,7 +164,7 @@ void api_cluster_get(struct exchange *x)
 	struct dtss_member own = { .holder = m ? m->holder : "dtssd", .url = m ? m->advertise.url : "" };
 	struct shown_member members[DTSS_MEMBERS_MAX + 1];
 	struct dtss_pair settings[DTSS_SETTINGS_MAX];
-	const char *warnings[8];
+	const char *warnings[10];
 	char files[DTSS_MEMBER_URL_MAX + 200];
 	struct raft_list raft;
 	struct shown_cluster shown = {
@@ -184,11 +185,13 @@ void api_cluster_get(struct exchange *x)
 		shown.problem = m->problem;
 		add_warning(&shown, warnings, m->timing_warning);
 		add_warning(&shown, warnings, m->token_warning);
+		add_warning(&shown, warnings, m->pause_warning);
 		add_warning(&shown, warnings, m->watch.size_warning);
 		add_warning(&shown, warnings, m->watch.durability_warning);
 		add_warning(&shown, warnings, m->clocks.warning);
 		add_warning(&shown, warnings, files_warning(x->server, &cluster, files, sizeof files));
 	}
+	add_warning(&shown, warnings, x->server->files ? x->server->files->check.warning : NULL);
 	shown.paused = (dtss_node_paused(x->server->node) & DTSS_PAUSE_OPERATOR) != 0;
 	shown.awaits_workers = (dtss_node_paused(x->server->node) & DTSS_PAUSE_RESTORE) != 0;
 	add_warning(&shown, warnings, shown.paused ? PAUSE_OPERATOR_TEXT : NULL);

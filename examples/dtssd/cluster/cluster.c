@@ -11,6 +11,7 @@
 #include "dtssd/api/recent.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/cluster/token_check.h"
+#include "dtssd/config/settings.h"
 #include "dtssd/http/mail.h"
 #include "dtssd/leave.h"
 #include "dtssd/link/links.h"
@@ -22,6 +23,7 @@
 #define TWIN_SIGN_MS 700     /* between two of them, because readings come in a burst during a takeover */
 #define RECOVERY_MS 2500     /* without a problem, after which the end of an outage is logged */
 #define TOKEN_CHECK_MS 10000 /* between two checks of the other members' tokens */
+#define PAUSE_RELEASE 5      /* the first that obeys --paused */
 #define TAKEOVER_MS                                                                                                    \
 	3000 /* for a standby to take a free lease, and for agents to find it; they probe at least every 2 s */
 
@@ -32,6 +34,7 @@ void membership_init(struct membership *m, const struct settings *settings)
 	(void)gethostname(host, sizeof host - 1); /* The host is only for people. */
 	snprintf(m->holder, sizeof m->holder, "%s-%d%c%s", host[0] ? host : "dtssd", (int)getpid(), SITE_MARK,
 		 site_of_store(site, settings, ""));
+	m->wants_pause = settings->paused;
 }
 
 /*
@@ -224,6 +227,26 @@ static void update_unproven(struct membership *m, const struct dtss_cluster *clu
 	m->unproven = !m->joined || hash == m->unproven ? hash : 0;
 }
 
+/* A member of an older release can read a pause, but does not obey it. It can join at any time, so no refusal could prevent that. */
+static void update_pause(struct server *s, const struct dtss_cluster *cluster)
+{
+	struct membership *m = s->membership;
+	const int is_paused = (dtss_node_paused(s->node) & DTSS_PAUSE_OPERATOR) != 0;
+	const int was_logged = m->pause_warning[0] != '\0';
+
+	m->wants_pause &= !is_paused;
+	m->pause_warning[0] = '\0';
+	for (size_t i = 0; (is_paused || m->wants_pause) && i < cluster->member_count; i++)
+		if (cluster->members[i].release < PAUSE_RELEASE && cluster->members[i].age_ms < MEMBER_SILENT_MS)
+			snprintf(
+				m->pause_warning, sizeof m->pause_warning,
+				"the member %s runs a release before 0.5 and ignores --paused: whenever it leads, tasks, "
+				"schedules and cleanup run; stop or upgrade it",
+				cluster->members[i].url);
+	if (m->pause_warning[0] && !was_logged)
+		log_line(LOG_ERROR, "%s", m->pause_warning);
+}
+
 /* A leader at this member's own URL is its killed predecessor. Redirecting to it would be a loop. */
 static const char *other_leader(const struct membership *m, const struct dtss_cluster *cluster)
 {
@@ -314,6 +337,7 @@ void membership_update(struct server *s)
 	update_fork(m, &cluster);
 	update_twin(m, &cluster, self, s->now.mono_ns);
 	update_token(s, &cluster);
+	update_pause(s, &cluster);
 	if (has_read)
 		clock_watch_update(&m->clocks, &cluster, self);
 	m->lag_ms = self->lag_ms;

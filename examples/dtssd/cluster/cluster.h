@@ -25,14 +25,16 @@ struct membership {
 	/* As of the last round. */
 	int joined; /* the members have been read */
 	int leading;
-	size_t successors;                           /* members that are standing by */
-	uint64_t epoch;                              /* the last that the store granted */
-	uint64_t lag_ms;                             /* of this member */
-	uint64_t lost;                               /* events proven lost in the last database failover or restore */
-	char leader_url[DTSS_MEMBER_URL_MAX + 1];    /* "": no leader is known */
-	char problem[DTSS_STORE_PROBLEM_MAX];        /* why the store is unavailable; "": it works */
-	char timing_warning[PROBLEM_SENTENCE_MAX];   /* "": a failover ends before task leases do */
-	char token_warning[3 * DTSS_MEMBER_URL_MAX]; /* "": no member is known to reject this member's token */
+	size_t successors;                             /* members that are standing by */
+	uint64_t epoch;                                /* the last that the store granted */
+	uint64_t lag_ms;                               /* of this member */
+	uint64_t lost;                                 /* events proven lost in the last database failover or restore */
+	char leader_url[DTSS_MEMBER_URL_MAX + 1];      /* "": no leader is known */
+	char problem[DTSS_STORE_PROBLEM_MAX];          /* why the store is unavailable; "": it works */
+	char timing_warning[PROBLEM_SENTENCE_MAX];     /* "": a failover ends before task leases do */
+	char token_warning[3 * DTSS_MEMBER_URL_MAX];   /* "": no member is known to reject this member's token */
+	char pause_warning[DTSS_MEMBER_URL_MAX + 160]; /* "": no running member would ignore a pause */
+	int wants_pause; /* 1: --paused was given, and the pause is not in the store yet */
 
 	uint64_t unproven; /* a hash of the leader's entry in the first reading; 0: that entry has changed since */
 

@@ -36,6 +36,7 @@ struct member_check {
 	uint64_t doubt_ns;           /* until when a failure may be only temporary; 0: the last check passed */
 	struct member_name *members; /* this scheduler, and then all members */
 	size_t count;
+	char warning[PROBLEM_SENTENCE_MAX + 64]; /* why the last check could not use the storage; "": it could */
 };
 
 struct file_service {

@@ -60,6 +60,10 @@ static void check_done(struct file_job *job)
 
 	c->is_running = 0;
 	c->due_ns = now_ns + (job->result == 0 ? CHECK_MS : RECHECK_MS) * NS_PER_MS;
+	c->warning[0] = '\0';
+	if (job->result != 0 && job->result != DTSS_E_CONFLICT)
+		snprintf(c->warning, sizeof c->warning, "this scheduler cannot use its file storage: %s",
+			 job->problem.sentence);
 	if (job->result == 0) {
 		if (!c->is_verified)
 			log_line(LOG_INFO, "verified the file storage %s", f->location);

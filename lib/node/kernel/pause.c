@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/record.h"
 #include "codec/wire.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
@@ -14,6 +15,8 @@
  *
  * Every kind of restore makes the fencing tokens skip ahead, and a proven loss changes the identity. The value PAUSE_LINEAGE
  * has both as of the last restore that a leader has noticed. A store that was never restored lacks that value.
+ *
+ * Neither value needs the release gate: release 0.4 keeps values that it does not know, and never waits after a restore.
  */
 #define PAUSE_LINEAGE "lineage"
 #define PAUSE_RECONNECT_MS 3000 /* An agent without a scheduler tries again at least every 2 seconds. */
@@ -26,11 +29,15 @@ static int pause_store(struct dtss_node *n, struct dtss_time now, uint32_t reaso
 {
 	const uint8_t byte = (reasons & DTSS_PAUSE_OPERATOR ? PAUSE_OPERATOR : 0) |
 			     (reasons & DTSS_PAUSE_RESTORE ? PAUSE_RESTORE : 0);
-	int rc;
+	int rc = 0;
 
 	if (reasons == n->pause.reasons)
 		return 0;
-	rc = write(n, now, PAUSE_VALUE, reasons != 0 ? &byte : NULL, sizeof byte);
+	/* Release 0.4 would ignore the pause, so it must refuse the store. In a shared store, only the gate writes the marker. */
+	if (n->cluster == NULL && (reasons ^ n->pause.reasons) & DTSS_PAUSE_OPERATOR)
+		rc = write(n, now, RECORD_VALUE_RELEASE_5, reasons & DTSS_PAUSE_OPERATOR ? "" : NULL, 0);
+	if (rc >= 0 || rc == DTSS_E_NOT_FOUND)
+		rc = write(n, now, PAUSE_VALUE, reasons != 0 ? &byte : NULL, sizeof byte);
 	if (rc < 0)
 		return rc;
 	n->pause.reasons = reasons;
