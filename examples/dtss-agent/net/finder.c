@@ -85,8 +85,10 @@ static void finder_asked(struct finder *f)
 	f->ask.state = POST_IDLE;
 	for (size_t i = 0; i < json_array_size(members); i++) {
 		const char *url = json_string_value(json_object_get(json_array_get(members, i), "url"));
+		const char *state = json_string_value(json_object_get(json_array_get(members, i), "state"));
 
-		if (url)
+		/* In a copy of a store, the silent members are those of the original. */
+		if (url && !(state && strcmp(state, "silent") == 0))
 			(void)addresses_add(&f->addresses, url);
 	}
 	json_decref(body);

@@ -214,7 +214,9 @@ static void members_learn(const struct cli *cli)
 		json_array_foreach (json_object_get(call.json, "members"), i, member) {
 			const char *url = task_text(member, "url");
 
-			if (i >= DTSS_MEMBERS_MAX || !is_trustworthy(url) || member_find(url) < members.count)
+			/* In a copy of a store, the silent members are those of the original. */
+			if (i >= DTSS_MEMBERS_MAX || strcmp(task_text(member, "state"), "silent") == 0 ||
+			    !is_trustworthy(url) || member_find(url) < members.count)
 				continue;
 			members.all[members.count] = (struct member){ 0 };
 			snprintf(members.all[members.count++].url, URL_MEMBER_MAX, "%s", url);

@@ -93,12 +93,12 @@ static int recover_start(struct dtss_node *n, struct dtss_time now, struct dtss_
 		rc = n->hooks->lead(n, now);
 	if (rc == 0) {
 		n->stored = node_engine_seq(n); /* that it leads is an event too, but no answer rests on it */
-		rc = node_grace_lead(n, now);
+		rc = node_pause_lead(n, now);
 	}
 	if (rc == 0)
-		rc = node_lease_change(n, now);
+		rc = node_grace_lead(n, now);
 	if (rc == 0)
-		rc = node_pause_lead(n, now);
+		rc = node_lease_change(n, now);
 	if (rc < 0) {
 		node_engine_destroy(n);
 		return rc;

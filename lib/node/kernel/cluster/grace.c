@@ -15,6 +15,8 @@
  * A member is known by its URL, because that is what agents ask. tests/model/failover.pml is a model of this protocol.
  */
 
+#define GRACE_UNSEEN 0 /* in seen_ns */
+
 static struct grace_member *grace_find(struct node_grace *g, const char *url)
 {
 	size_t i;
@@ -111,6 +113,37 @@ static int grace_has_twin(const struct dtss_node *n)
 	return 0;
 }
 
+/*
+ * A copy of a store lists the members of the original, and agents that learned their URLs would join the original. So a member
+ * counts only once it has registered while this node was watching. Leaving out a real member is safe: it waits if it takes over.
+ */
+static int grace_is_proven(const struct dtss_node *n, const struct dtss_member *m)
+{
+	const struct node_cluster *c = n->cluster;
+	const uint64_t joined_ns = c->grace.joined_ns != 0 ? c->grace.joined_ns : c->read_ns;
+
+	return grace_registered_ns(c, m) > (n->pause.reasons & DTSS_PAUSE_RESTORE ? n->pause.since_ns : joined_ns);
+}
+
+/* Marks the members of the loaded record that may be those of an original. grace_update() removes them unless it sees them. */
+static void grace_doubt(struct dtss_node *n)
+{
+	struct node_cluster *c = n->cluster;
+	size_t i;
+
+	for (i = 0; i < c->grace.count; i++) {
+		struct grace_member *member = &c->grace.members[i];
+		int is_doubtful = (n->pause.reasons & DTSS_PAUSE_RESTORE) != 0;
+		size_t j;
+
+		for (j = 0; j < c->view.member_count; j++)
+			is_doubtful |= strcmp(c->members[j].url, member->url) == 0 &&
+				       !grace_is_proven(n, &c->members[j]);
+		if (is_doubtful && strcmp(member->url, n->cfg.advertise) != 0)
+			member->seen_ns = GRACE_UNSEEN;
+	}
+}
+
 /* Returns 1 if the list has grown. */
 static int grace_see(struct node_grace *g, const char *url, uint64_t seen_ns)
 {
@@ -134,15 +167,16 @@ static int grace_update(struct dtss_node *n)
 {
 	const struct node_cluster *c = n->cluster;
 	struct node_grace *g = &n->cluster->grace;
-	int changed = grace_see(g, n->cfg.advertise, c->read_ns);
+	int changed = grace_see(g, n->cfg.advertise, c->read_ns + 1);
 	uint64_t grace_ms;
 	size_t i, kept = 0;
 
 	for (i = 0; i < c->view.member_count; i++)
-		if (c->view.members[i].age_ms < GRACE_GONE_MS)
+		if (c->view.members[i].age_ms < GRACE_GONE_MS && grace_is_proven(n, &c->view.members[i]))
 			changed |= grace_see(g, c->view.members[i].url, grace_registered_ns(c, &c->view.members[i]));
 	for (i = 0; i < g->count; i++)
-		if (c->read_ns < g->members[i].seen_ns + GRACE_GONE_MS * NS_PER_MS)
+		if (g->members[i].seen_ns != GRACE_UNSEEN &&
+		    c->read_ns < g->members[i].seen_ns + GRACE_GONE_MS * NS_PER_MS)
 			memmove(&g->members[kept++], &g->members[i], sizeof g->members[i]);
 	changed |= kept != g->count;
 	g->count = kept;
@@ -170,6 +204,7 @@ int node_grace_lead(struct dtss_node *n, struct dtss_time now)
 	g->seq = 0;
 	if (g->orphan_ms < n->sched_cfg.orphan_ms)
 		g->orphan_ms = n->sched_cfg.orphan_ms;
+	grace_doubt(n);
 	(void)grace_update(n);
 	return grace_save(n, now);
 }

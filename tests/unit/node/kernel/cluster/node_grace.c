@@ -212,6 +212,23 @@ START_TEST(a_member_that_is_gone_leaves_the_list_and_waits_if_it_returns)
 }
 END_TEST
 
+/* The store looks like an unchanged copy: it lists members that never register in it. */
+START_TEST(a_member_that_has_not_registered_since_the_leader_joined_is_not_listed)
+{
+	begin(2);
+	add_standby(1);
+	b->frozen = 1;
+	peers_close(a);
+	a = peers_start(&p, 0);
+	ck_assert(heartbeat(a));
+	ck_assert_str_eq(w.members, "http://a");
+	b->frozen = 0;
+	work(a, 4, 1);
+	ck_assert_str_eq(w.members, "http://a,http://b");
+	peers_fini(&p);
+}
+END_TEST
+
 /* S1 */
 START_TEST(a_shorter_list_is_not_sent_before_it_is_stored)
 {
@@ -282,6 +299,7 @@ Suite *suite_unit_node_grace(void)
 	tcase_add_test(tc, an_agent_of_release_2_gets_no_grace_period_and_delays_nothing);
 	tcase_add_test(tc, a_scheduler_that_restarts_at_its_url_is_still_acknowledged);
 	tcase_add_test(tc, a_member_that_is_gone_leaves_the_list_and_waits_if_it_returns);
+	tcase_add_test(tc, a_member_that_has_not_registered_since_the_leader_joined_is_not_listed);
 	tcase_add_test(tc, a_shorter_list_is_not_sent_before_it_is_stored);
 	tcase_add_test(tc, schedulers_that_share_a_url_grant_no_grace_period);
 	tcase_add_test(tc, a_leader_with_a_standby_leaves_without_a_grace_period);
