@@ -7,7 +7,7 @@ import shutil
 
 import pytest
 
-from backups import METHODS, POSTGRES, PostgresDump, RedisRdb, SqliteBackup, run
+from backups import METHODS, POSTGRES, PostgresDump, RedisBackup, RedisRdb, SqliteBackup, run
 from installation import Client, Installation
 from rig import until
 from storages import Directory
@@ -181,6 +181,39 @@ def test_a_redis_restart_keeps_the_owner_and_an_older_snapshot_does_not(site, di
         start(site, api.member, method.restore(None))
         assert ADVICE in api.gc(409) and directory.copies(b"after")
         api.member.stop()
+
+
+def test_a_redis_snapshot_at_the_address_of_production_removes_nothing(site, directory):
+    """The storage has no later artifact and no later epoch. A killed scheduler leaves it as a running one does."""
+    state = site.path / "production.state"
+    with RedisRdb(site) as method:
+        api = start(site, site.scheduler(directory, CONFIG + "lead_ms = 2000\n"), method.create())
+        for end in api.member.kill, api.member.stop:
+            method.back_up(api.member)
+            api.submit("cat data", uploads=api.upload(b"upload"), hold=True)
+            end()
+            shutil.rmtree(state)  # The replica would prove the loss.
+            start(site, api.member, method.restore(None))
+            assert ADVICE in api.gc(409) and directory.copies(b"upload")
+            api.post("/files/gc?age_ms=0&take_over=1")
+        api.member.stop()
+
+
+@pytest.mark.parametrize("method_type", [PostgresDump, RedisBackup])
+def test_the_agents_of_a_drill_do_not_learn_the_addresses_of_production(site, directory, method_type):
+    config = CONFIG + "lead_ms = 2000\n"
+    production, copy = site.scheduler(directory, config), site.scheduler(directory, config)
+    with method_type(site) as method:
+        start(site, production, method.create())
+        method.back_up(production)
+        copy.store, *copy.options = method.restore("drill")
+        site.agent([copy.start()])
+        log = site.path / "agents.log"
+        until(lambda: f"cluster member {copy.url} is reachable" in log.read_text(), "the agent has the member list")
+        Client(copy).run("true")
+        assert production.url not in log.read_text()
+        copy.stop()
+        production.stop()
 
 
 def test_a_drill_at_the_address_of_production_leaves_it_alone(site, directory):

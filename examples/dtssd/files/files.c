@@ -55,8 +55,7 @@ int file_service_open(struct server *s, const struct settings *settings, const c
 	f->process = (uint64_t)dtss_now().wall_ns;
 	file_pool_init(&f->pool, &f->repository, f->location);
 	rc = choose_storage(f, settings->files, store_file, p);
-	ownership_init(&f->ownership, f, site_of_store(site, settings, store_file),
-		       postgres_conninfo(settings->store) != NULL);
+	ownership_init(&f->ownership, f, site_of_store(site, settings, store_file), store_type_of(settings->store));
 	return rc;
 }
 
@@ -78,6 +77,7 @@ void file_service_close(struct file_service *f)
 		return;
 	f->cleanup.sweep.valid_ms = 0;
 	f->ownership.leading_ms = 0;
+	ownership_stop(&f->ownership);
 	file_pool_fini(&f->pool);
 	sweep_clear(&f->cleanup.sweep);
 	name_set_clear(&f->repository.in_use);

@@ -2,6 +2,7 @@
 #include "dtssd/files/ownership.h"
 
 #include <poll.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -10,7 +11,9 @@
 #include "dtssd/files/files.h"
 
 #define RETRY_MS 10000
+#define STOP_RECORD_MS 2000
 #define PAUSE_MS 10
+#define STOP_RECORD_CAP 80         /* "EPOCH.PROCESS\nSEQ\n" */
 #define SITE_BESIDE "beside-store" /* A default directory is copied or moved together with its store. */
 
 static int has_site(const char *list, const char *site)
@@ -96,6 +99,55 @@ static int take_over(struct ownership *o, struct file_session *s)
 	return rc;
 }
 
+/* Reads STORE/name as a string. Returns 0 or an error; a missing object is empty. */
+static int read_text(struct file_session *s, const char *name, char *ret, size_t cap)
+{
+	char key[STORAGE_KEY_CAP];
+	struct text stored = { 0 };
+	int rc;
+
+	snprintf(key, sizeof key, "%s/%s", s->store, name);
+	rc = s->storage.ops->get(&s->storage, key, &stored);
+	snprintf(ret, cap, "%.*s", (int)stored.len, rc == 0 && stored.len ? stored.bytes : "");
+	text_fini(&stored);
+	return rc == DTSS_E_NOT_FOUND ? 0 : rc;
+}
+
+/* For a fork that this scheduler has not witnessed. Returns 0 if it was a restart, 1 if it may be a restore, or an error. */
+static int may_be_restore(const struct ownership *o, struct file_session *s)
+{
+	const size_t len = strcspn(o->record, "\n") + 1;
+	char stopped[STOP_RECORD_CAP];
+	int rc;
+
+	if (o->type != STORE_TYPE_REDIS)
+		return o->type == STORE_TYPE_POSTGRES;
+	rc = read_text(s, "stopped", stopped, sizeof stopped);
+	if (rc != 0)
+		return rc;
+	return !o->record[0] || strncmp(stopped, o->record, len) != 0 ||
+	       o->fork_seq < strtoull(stopped + len, NULL, 10);
+}
+
+/* Safe to overwrite: the owner's record names this process, so the stop of any earlier leader no longer counts. */
+static int stop_run(struct file_job *job, struct file_session *s)
+{
+	struct ownership *o = (struct ownership *)((char *)job - offsetof(struct ownership, stop));
+	char key[STORAGE_KEY_CAP], text[STOP_RECORD_CAP];
+	int rc = read_text(s, "owner", text, sizeof text);
+	const char *process = strchr(text, '.');
+
+	if (rc == 0 && process && strtoull(process + 1, NULL, 10) == o->files->process) {
+		const size_t len = strcspn(text, "\n");
+
+		snprintf(text + len, sizeof text - len, "\n%llu\n", (unsigned long long)o->seq);
+		snprintf(key, sizeof key, "%s/stopped", s->store);
+		rc = s->storage.ops->put(&s->storage, key, text, strlen(text));
+	}
+	o->has_stopped = 1;
+	return rc;
+}
+
 /* Returns 1 if this store is a copy, 0 if it is the owner, or an error. key is that of the record. */
 static int is_copy(struct ownership *o, struct file_session *s, const char *key, const char *leader)
 {
@@ -114,9 +166,12 @@ static int is_copy(struct ownership *o, struct file_session *s, const char *key,
 		return rc == 0 ? 1 : rc;
 	o->recorded_epoch = strtoull(o->record, NULL, 10);
 	rc = is_outdated(o, s, leader);
-	if (rc >= 0 && o->fork_may_be_restore && o->recorded_epoch && o->recorded_epoch < o->fork_epoch &&
-	    o->recorded_epoch < o->joined_fork)
-		return 1;
+	if (rc >= 0 && o->recorded_epoch && o->recorded_epoch < o->fork_epoch && o->recorded_epoch < o->joined_fork) {
+		const int verdict = may_be_restore(o, s);
+
+		if (verdict != 0)
+			return verdict;
+	}
 	if (rc ==
 	    1) /* Safe to overwrite: a record without sites stops every cleanup. After a failure, the next check repeats it. */
 		(void)storage->ops->put(storage, o->record[0] ? key : mark, leader, strlen(leader));
@@ -127,15 +182,11 @@ static int check_run(struct file_job *job, struct file_session *s)
 {
 	struct ownership *o = (struct ownership *)job;
 	char key[STORAGE_KEY_CAP], record[OWNER_RECORD_CAP];
-	struct text stored = { 0 };
-	int rc;
+	int rc = read_text(s, "owner", o->record, sizeof o->record);
 
-	snprintf(key, sizeof key, "%s/owner", s->store);
-	rc = s->storage.ops->get(&s->storage, key, &stored);
-	snprintf(o->record, sizeof o->record, "%.*s", (int)stored.len, rc == 0 && stored.len ? stored.bytes : "");
-	text_fini(&stored);
-	if (rc != 0 && rc != DTSS_E_NOT_FOUND)
+	if (rc != 0)
 		return rc;
+	snprintf(key, sizeof key, "%s/owner", s->store);
 	snprintf(record, sizeof record, "%llu.%llu\n", (unsigned long long)o->epoch,
 		 (unsigned long long)o->files->process);
 	rc = o->is_taking_over ? take_over(o, s) : is_copy(o, s, key, record);
@@ -228,6 +279,8 @@ static uint64_t observe(struct ownership *o)
 		o->joined_fork = view_of(s).fork_epoch;
 	if (epoch && (epoch != o->seen_epoch || epoch == o->checked_epoch))
 		o->fence = dtss_sched_fence_last(dtss_node_sched(s->node));
+	if (epoch)
+		o->seq = dtss_node_stored(s->node);
 	o->leading_ms = epoch && epoch == o->epoch ? s->now.mono_ns / NS_PER_MS : 0;
 	return o->seen_epoch = epoch;
 }
@@ -249,6 +302,7 @@ static void check_start(struct ownership *o)
 	const struct dtss_cluster cluster = view_of(o->files->server);
 
 	o->fork_fence = cluster.fork_fence;
+	o->fork_seq = cluster.fork_seq;
 	o->fork_epoch = cluster.fork_epoch;
 	o->is_running = 1;
 	o->is_taking_over &= o->epoch == o->seen_epoch; /* The order was for one epoch. */
@@ -258,7 +312,7 @@ static void check_start(struct ownership *o)
 	add_job(o, &o->job, NULL);
 }
 
-void ownership_init(struct ownership *o, struct file_service *files, const char *site, int is_postgres)
+void ownership_init(struct ownership *o, struct file_service *files, const char *site, enum store_type type)
 {
 	struct stat st;
 	const int is_beside = files->is_default && (lstat(files->location, &st) != 0 || !S_ISLNK(st.st_mode));
@@ -266,8 +320,26 @@ void ownership_init(struct ownership *o, struct file_service *files, const char 
 	o->job = (struct file_job){ .run = check_run, .done = check_done };
 	o->files = files;
 	o->joined_fork = UINT64_MAX;
-	o->fork_may_be_restore = is_postgres;
+	o->type = type;
 	snprintf(o->own_sites, sizeof o->own_sites, "%s\n%s", site, is_beside ? SITE_BESIDE "\n" : "");
+}
+
+static void stop_done(struct file_job *job)
+{
+	(void)job;
+}
+
+void ownership_stop(struct ownership *o)
+{
+	const uint64_t until_ms = clock_ms() + STOP_RECORD_MS;
+
+	if (o->type != STORE_TYPE_REDIS || !o->job.store[0])
+		return;
+	o->stop = (struct file_job){ .run = stop_run, .done = stop_done };
+	memcpy(o->stop.store, o->job.store, sizeof o->stop.store);
+	file_pool_add(&o->files->pool, &o->stop);
+	while (!o->has_stopped && clock_ms() < until_ms)
+		(void)poll(NULL, 0, PAUSE_MS);
 }
 
 void ownership_step(struct ownership *o)
