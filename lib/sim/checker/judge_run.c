@@ -128,6 +128,7 @@ void judge_run_expired(struct sim *s, const struct judge_task *t, const struct d
 	const int64_t ms = t->state == DTSS_TASK_SUCCEEDED ? SIM_KEEP_SUCCEEDED_MS : SIM_KEEP_MS;
 	struct judge_run *run = &s->judge.runs[JUDGE_AT(t->run)];
 	const struct judge_task *array = run_latest_array(s, t);
+	const int64_t array_ms = array->state == DTSS_TASK_SUCCEEDED ? ms : SIM_KEEP_MS;
 
 	if (!client_retains(s) || strcmp(t->queue, "default") != 0)
 		sim_violate(s, "S3", "a task was removed without a request", e->task, 0);
@@ -140,7 +141,7 @@ void judge_run_expired(struct sim *s, const struct judge_task *t, const struct d
 		return;
 	if (e->wall_ns - t->finished_wall < ms * (int64_t)NS_PER_MS)
 		sim_violate(s, "S45", "a task was removed before its age limit", e->task, t->state);
-	if (!t->home && e->wall_ns - array->finished_wall < ms * (int64_t)NS_PER_MS)
+	if (!t->home && e->wall_ns - array->finished_wall < array_ms * (int64_t)NS_PER_MS)
 		sim_violate(s, "S33", "a part of an array was removed too soon after the array's end", e->task,
 			    t->array_of);
 	if (run->now.state > DTSS_RUN_SUCCEEDED && e->wall_ns - run->now.finished_ns < SIM_KEEP_MS * (int64_t)NS_PER_MS)

@@ -370,6 +370,38 @@ START_TEST(an_unfinished_array_is_exempt_from_limits_and_displaces_no_task)
 }
 END_TEST
 
+/* A retry would not repeat index 0, so that must outlast the age limit, and the count limit, of succeeded tasks. */
+START_TEST(an_unsuccessful_array_keeps_its_succeeded_indices)
+{
+	const struct dtss_retention_rule rules[] = {
+		{ .age_ms = DAY }, { .states = SUCCEEDED, .age_ms = _i == 0 ? HOUR : 0, .count_max = (uint64_t)_i }
+	};
+	struct dtss_task_spec spec = rig_spec("sweep");
+	dtss_task_id array, other;
+
+	rig_open(&r);
+	spec.array = "0-3";
+	array = submit(&spec);
+	r.slots = 1;
+	rig_heartbeat(&r);
+	ck_assert_uint_eq(r.assign.task.v, DTSS_ARRAY_TASK(array.v, 0));
+	r.slots = 0;
+	rig_reports(&r, r.assign.task, r.assign.fence, DTSS_REPORT_ENDED, 0);
+	rig_heartbeat(&r);
+	ask(DTSS_REQUEST_CANCEL, array);
+	other = rig_history(&r, "a", 0);
+	rig_pass(&r, 1000);
+	(void)rig_history(&r, "b", 0);
+	keep(rules, 2);
+	rig_pass(&r, DAY - HOUR);
+	ck_assert(there(array) && there((dtss_task_id){ DTSS_ARRAY_TASK(array.v, 0) }));
+	ck_assert(!there(other));
+	rig_pass(&r, 3 * HOUR);
+	ck_assert_int_eq(stored(array), 0);
+	rig_close(&r);
+}
+END_TEST
+
 START_TEST(a_busy_open_group_keeps_its_tasks_for_a_limited_time)
 {
 	const struct dtss_retention_rule rule = { .age_ms = HOUR };
@@ -428,6 +460,7 @@ Suite *suite_unit_node_retention(void)
 	tcase_add_test(t, old_tasks_go);
 	tcase_add_loop_test(t, indices_age_from_the_end_of_their_array, 0, 2);
 	tcase_add_test(t, an_unfinished_array_is_exempt_from_limits_and_displaces_no_task);
+	tcase_add_loop_test(t, an_unsuccessful_array_keeps_its_succeeded_indices, 0, 2);
 	tcase_add_test(t, a_group_keeps_its_tasks_while_a_task_waits_for_it);
 	tcase_add_loop_test(t, a_busy_open_group_keeps_its_tasks_for_a_limited_time, 0, 2);
 	tcase_add_test(t, a_dependency_is_kept_until_its_dependent_is_gone);
