@@ -132,7 +132,9 @@ def test_the_credentials_file_is_read_again(site, mock):
     api = start(site, mock)
     mock.access_keys = {"renewed"}
     assert "expired" in api.send(b"x", 503)
+    until(lambda: "credentials have expired" in api.dtss("cluster", "status"), "the status reports the outage")
     (site.path / ".aws/credentials").write_text(text % "renewed")
+    until(lambda: "expired" not in api.dtss("cluster", "status"), "the status reports no outage")
     until(lambda: api.call("POST", "/files/gc")[0] == 200, "the new credentials are used")
 
 
@@ -146,7 +148,9 @@ def test_a_credential_process_is_run_again(site, mock):
     use_profile(site, mock, f'[profile work]\ncredential_process = cat "{site.path}/the keys.json"\n')
     mock.env["AWS_PROFILE"], mock.access_keys = "work", {"first", "second"}
     api = Client(site.scheduler(mock).start())
-    assert "credential_process has exited with status 1" in api.send(b"x", 503)
+    error = api.send(b"x", 503)
+    assert "credential_process has exited with status 1" in error and "the keys.json" not in error
+    assert "credential_process has failed: cat: " in api.member.log()
     issue("first", 2)
     until(lambda: api.call("POST", "/files/gc")[0] == 200, "the process succeeds")
     issue("second", 3600)

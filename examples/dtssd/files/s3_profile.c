@@ -14,9 +14,12 @@
 #include <unistd.h>
 #include "common/clock.h"
 #include "common/files.h"
+#include "common/log.h"
 
 #define FILE_BYTES_MAX (1 << 20)
 #define OUTPUT_BYTES_MAX 16384
+#define ERRORS_BYTES_MAX 400
+#define LOG_GAP_MS 60000
 #define PROCESS_MS 30000
 #define POLL_MS 20
 #define RELOAD_GAP_MS 1000 /* An outage must not start a process for each request. */
@@ -34,6 +37,7 @@ static struct {
 	struct s3_credentials keys;
 	time_t renew_at, expires_at; /* 0: never */
 	uint64_t reload_ms;          /* the earliest time of the next reload */
+	uint64_t log_ms;             /* and of the next log line with the stderr of a command */
 	struct problem problem;      /* of the last reload */
 } cache = { .lock = PTHREAD_MUTEX_INITIALIZER, .is_rejected = 1 };
 
@@ -114,8 +118,8 @@ static int profile_load(struct profile *p, struct problem *problem)
 		env_or("AWS_PROFILE", "default"));
 }
 
-/* Returns the process ID, or -1. Its stderr is discarded, because it may contain secrets. */
-static pid_t process_start(char *command, int output)
+/* Returns the process ID, or -1. */
+static pid_t process_start(char *command, int output, int errors)
 {
 	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attributes;
@@ -125,7 +129,7 @@ static pid_t process_start(char *command, int output)
 	posix_spawn_file_actions_init(&files);
 	posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
 	posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-	posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
+	posix_spawn_file_actions_adddup2(&files, errors, STDERR_FILENO);
 	posix_spawnattr_init(&attributes);
 	sigemptyset(&signals);
 	posix_spawnattr_setsigmask(&attributes, &signals);
@@ -138,12 +142,28 @@ static pid_t process_start(char *command, int output)
 	return pid;
 }
 
+/* Logs the end of a failed command's stderr. Submitters read the problem, so that must not contain it. */
+static void process_log(int errors)
+{
+	const off_t size = lseek(errors, 0, SEEK_END);
+	char text[ERRORS_BYTES_MAX + 1];
+	ssize_t len = pread(errors, text, ERRORS_BYTES_MAX, size > ERRORS_BYTES_MAX ? size - ERRORS_BYTES_MAX : 0);
+
+	while (len > 0 && text[len - 1] == '\n')
+		len--;
+	if (len <= 0 || clock_ms() < cache.log_ms)
+		return;
+	cache.log_ms = clock_ms() + LOG_GAP_MS;
+	log_line(LOG_WARNING, "credential_process has failed: %.*s", (int)len, text);
+}
+
 /* Returns the JSON that the command has printed, or NULL with the problem. */
 static json_t *process_run(const struct storage *s, char *command, struct problem *p)
 {
 	const uint64_t until_ms = clock_ms() + PROCESS_MS;
 	const int output = memfd_create("credentials", MFD_CLOEXEC);
-	const pid_t pid = output < 0 ? -1 : process_start(command, output);
+	const int errors = memfd_create("credential errors", MFD_CLOEXEC);
+	const pid_t pid = output < 0 || errors < 0 ? -1 : process_start(command, output, errors);
 	char text[OUTPUT_BYTES_MAX];
 	int status = -1;
 	ssize_t len;
@@ -157,6 +177,10 @@ static json_t *process_run(const struct storage *s, char *command, struct proble
 	len = status == 0 ? pread(output, text, sizeof text, 0) : -1;
 	if (output >= 0)
 		close(output);
+	if (errors >= 0 && status != 0)
+		process_log(errors);
+	if (errors >= 0)
+		close(errors);
 	if (status != 0 && WIFEXITED(status))
 		problem_set(p, DTSS_E_AGAIN, "credential_process has exited with status %d", WEXITSTATUS(status));
 	else if (status != 0)
