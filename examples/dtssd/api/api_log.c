@@ -23,6 +23,8 @@
  * A header can report a gap only before the body, so with recent=1 a response ends at a gap and the next one skips it.
  */
 
+#define CHECK_KEEP_MAX (1 << 20) /* bytes of checked output that one request holds in memory */
+
 /* The line before the end of a stream, as its agent wrote it. */
 struct rest {
 	int looked; /* for it */
@@ -287,12 +289,27 @@ void reply_damage(struct exchange *x, const char *what)
 	reply_status(x, MHD_HTTP_INTERNAL_SERVER_ERROR, &p);
 }
 
-/* A response that has begun cannot report an error, so the stored output is read once before it. */
+/* Keeps a checked chunk for the response, so that it is not read again. After a chunk that was not kept, no later one is. */
+static void check_keep(struct follow *f, const struct dtss_answer *answer)
+{
+	char *data;
+
+	if (answer->result != 0 || answer->u.log.len == 0 || f->checks_rest || f->checked != f->me.offset ||
+	    f->len >= CHECK_KEEP_MAX || !(data = realloc(f->data, f->len + FOLLOW_CHUNK_MAX)))
+		return;
+	f->data = data;
+	memcpy(data + f->len, answer->u.log.data, answer->u.log.len);
+	f->len += answer->u.log.len;
+	f->me.offset += answer->u.log.len;
+}
+
+/* A response that has begun cannot report an error, so the stored output is read before it. */
 static void check_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct follow *f = x->state;
 	const int has_more = answer->result == 0 && answer->u.log.len == FOLLOW_CHUNK_MAX;
 
+	check_keep(f, answer);
 	if (answer->result == DTSS_E_CORRUPT) {
 		reply_damage(x, "output");
 	} else if (has_more && !f->checks_rest) {
@@ -302,7 +319,7 @@ static void check_answered(struct exchange *x, const struct dtss_answer *answer)
 		f->checked = has_more ? f->checked + FOLLOW_CHUNK_MAX : 0;
 		f->checks_rest = 1;
 		ask_rest(x, f->checked, check_answered);
-	} else if (f->recent) {
+	} else if (f->recent && f->len == 0) {
 		ask_log(x, f->me.stream, f->me.offset, probe_answered);
 	} else if (f->whole && !f->follow) {
 		ask_rest(x, 0, missing_answered);
