@@ -280,9 +280,11 @@ int zoneinfo_give(void *ctx, const char *name, const void **ret_bytes, size_t *r
 	(void)ctx;
 	zoneinfo_close(&zone);
 	rc = zoneinfo_open(&zone, name, &p);
+	if (rc == 0 && !zone.bytes && load_rule(&zone, "UTC0", "") != 0) /* The node needs a zone file even for UTC. */
+		rc = DTSS_E_NOMEM;
 	*ret_bytes = zone.bytes;
 	*ret_len = zone.len;
-	return rc == 0 && !zone.bytes ? DTSS_E_NOT_FOUND : rc;
+	return rc;
 }
 
 int zoneinfo_time(const char *text, const struct dtss_zone *zone, int64_t *ret_ns)

@@ -65,6 +65,8 @@ START_TEST(errors_name_the_package_or_the_ambiguity)
 	ck_assert_ptr_nonnull(strstr(p.sentence, "install the tzdata package"));
 	ck_assert_int_eq(zoneinfo_give(NULL, "Etc/UTC", &bytes, &len), 0);
 	ck_assert_int_eq(dtss_zone_open(&zone.zone, bytes, len), 0);
+	ck_assert_int_eq(zoneinfo_give(NULL, "UTC", &bytes, &len), 0);
+	ck_assert_int_eq(dtss_zone_open(&zone.zone, bytes, len), 0);
 }
 END_TEST
 
