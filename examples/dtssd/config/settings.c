@@ -489,6 +489,9 @@ static int check_store(struct settings *s, struct problem *p)
 		return problem_set(p, DTSS_E_INVALID, "--join-token-file needs --join");
 	if (type == STORE_TYPE_RAFT && !s->lead_ms)
 		s->lead_ms = RAFT_LEAD_MS;
+	/* Live workers restart this scheduler at once, so a grace period would only delay the jobs of dead ones. */
+	if (s->file && !settings_given(s, "away_ms"))
+		s->away_ms = 0;
 	return 0;
 }
 
