@@ -7,11 +7,12 @@ original process stays in the foreground and forwards each signal to the worker 
 """
 from __future__ import annotations
 
+import glob
 import os
 import signal
 from contextlib import suppress
 from multiprocessing.connection import Pipe
-from typing import Any, NoReturn
+from typing import Any, Dict, List, NoReturn
 
 from . import _process, _signals
 
@@ -42,6 +43,26 @@ def leave_foreground() -> None:
         signal.signal(number, lambda number, frame: _forward(worker, number))
     _signals.set_mask(mask)
     _exit_like(worker)
+
+
+def kill_subprocesses() -> None:
+    """
+    Kill this process's descendants, except those that have left its process group. Without /proc, do nothing.
+
+    Safe to kill: The command owns this process and is about to exit, and /proc has just shown each PID as a descendant.
+    """
+    children: Dict[int, List[int]] = {}
+    for path in glob.glob("/proc/[0-9]*/stat"):
+        with suppress(OSError, ValueError), open(path, "rb") as file:
+            parent, group = map(int, file.read().rpartition(b")")[2].split()[1:3])
+            if group == os.getpgrp():
+                children.setdefault(parent, []).append(int(path.split("/")[2]))
+    found = children.pop(os.getpid(), [])
+    for pid in found:
+        found += children.pop(pid, [])
+        with suppress(ProcessLookupError, PermissionError):
+            if os.getpgid(pid) == os.getpgrp():  # /proc may belong to another PID namespace.
+                os.kill(pid, signal.SIGKILL)
 
 
 def _forward(worker: int, number: Any) -> None:

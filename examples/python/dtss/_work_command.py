@@ -6,8 +6,8 @@ import argparse
 import re
 from typing import Any, Callable, List, Mapping, Optional
 
-from . import Error, Queue, _reload
-from ._terminal import leave_foreground
+from . import Error, Queue, _attempt, _reload
+from ._terminal import kill_subprocesses, leave_foreground
 
 
 def _size(text: str) -> int:
@@ -49,6 +49,10 @@ def work(load: Callable[[], Queue], given: Mapping[str, Any], owns_process: bool
         _reload.supervise()
     if owns_process and not given["processes"]:
         leave_foreground()
-    load().work(given["threads"], processes=given["processes"], prefetch=given["prefetch"],
-                until_idle=given["until_idle"], queues=_names(given["queues"]), tags=_names(given["tags"]) or (),
-                max_jobs=given["max_jobs"], max_memory=given["max_memory"], stop_timeout=given["stop_timeout"])
+    try:
+        load().work(given["threads"], processes=given["processes"], prefetch=given["prefetch"],
+                    until_idle=given["until_idle"], queues=_names(given["queues"]), tags=_names(given["tags"]) or (),
+                    max_jobs=given["max_jobs"], max_memory=given["max_memory"], stop_timeout=given["stop_timeout"])
+    finally:
+        if owns_process and _attempt.running:  # These jobs did not stop, and will run again elsewhere.
+            kill_subprocesses()
