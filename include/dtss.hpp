@@ -1688,8 +1688,30 @@ class attempt : public detail::declinable<attempt>
 #endif
 	}
 
+	/* Spans one request for a step or an input. If it takes a second, an outage has used up part of the timeout. */
+	class stall_watch
+	{
+	      public:
+		explicit stall_watch(attempt &a)
+		    : a_(a),
+		      stall_ns_(a.spec_->timeout_ms == 0 || a.stopping() ? DTSS_NEVER : dtss_now().mono_ns + 1000000000)
+		{
+		}
+		~stall_watch()
+		{
+			if (dtss_now().mono_ns >= stall_ns_)
+				a_.stalled_ = true;
+		}
+
+	      private:
+		attempt &a_;
+		const std::uint64_t stall_ns_;
+	};
+
 	int recall(const std::string &name, std::string &value)
 	{
+		const stall_watch watch(*this);
+
 		return core_.surely([&](dtss_node *node) {
 			const void *bytes;
 			size_t len;
@@ -1709,6 +1731,7 @@ class attempt : public detail::declinable<attempt>
 
 	int record(const std::string &name, const std::string &value)
 	{
+		const stall_watch watch(*this);
 		std::string ignored;
 		int rc = name == scoped_mark() ? 1 : recall(scoped_mark(), ignored);
 
@@ -1814,7 +1837,7 @@ class attempt : public detail::declinable<attempt>
 
 	void end()
 	{
-		const bool is_transient = outage_ && exit_code_ != 0 && control_ == DTSS_CONTROL_NONE && !stopping();
+		const bool is_transient = outage_ && exit_code_ != 0 && control_ == DTSS_CONTROL_NONE;
 		dtss_outcome outcome = dtss_outcome();
 
 		core_.handler_returned(fence_);
@@ -1822,6 +1845,11 @@ class attempt : public detail::declinable<attempt>
 			outcome.cause = DTSS_CAUSE_RELEASED;
 			outcome.err = 65537; /* The scheduler recognizes a declined attempt by this value. */
 			failure_ = "no handler for task name \"" + name() + "\"";
+		} else if (stalled_ && stopping()) { /* The library applies this only to a timeout. */
+			outcome.cause = DTSS_CAUSE_RELEASED;
+			outcome.err = DTSS_ERR_TRANSIENT;
+			failure_ = "it timed out after waiting for the scheduler or its store";
+			exit_code_ = 0;
 		} else if (exit_code_ != 0 ? interrupted_ && core_.stopped() : has_result_ && !leave_result()) {
 			outcome.cause = DTSS_CAUSE_RELEASED;
 		} else if (is_transient) {
@@ -1855,6 +1883,7 @@ class attempt : public detail::declinable<attempt>
 	std::atomic<bool> warned_{ false };   /* about progress */
 	bool interrupted_ = false;            /* stop() has ended one of the handler's waits. */
 	std::atomic<bool> outage_{ false };   /* An outage has made one of the handler's calls fail. */
+	std::atomic<bool> stalled_{ false };  /* An outage has delayed a step or an input. */
 	std::atomic<bool> unscoped_{ false }; /* Steps that earlier attempts recorded are those of release 0.2. */
 	std::mutex steps_mutex_;              /* protects the next two */
 	std::map<std::string, unsigned> uses_;
@@ -2469,7 +2498,11 @@ class node
 		if (std::find(tags, end, std::string(detail::inputs_tag())) == end)
 			return true;
 		const std::string token = a.core_.path().empty() ? std::string() : a.token();
-		node owner = token.empty() ? node() : open(a.core_.path().c_str(), a.core_.options_with(token), why);
+		node owner = [&] {
+			const attempt::stall_watch watch(a);
+
+			return token.empty() ? node() : open(a.core_.path().c_str(), a.core_.options_with(token), why);
+		}();
 		node borrowed;
 		const std::unique_ptr<node, void (*)(node *)> give_back(&borrowed, [](node *n) { n->core_ = nullptr; });
 		const std::size_t size_max = 64 << 20;
@@ -2480,6 +2513,7 @@ class node
 		a.payload_ = detail::replace_references(a.payload_, [&](std::uint64_t id, bool whole) {
 			if (size > size_max)
 				return std::string();
+			const attempt::stall_watch watch(a);
 			const task_info input = why ? task_info() : borrowed.input_of(a.spec(), id, why);
 
 			a.inputs_.push_back(why ? std::string() : borrowed.result_of(input, why));
@@ -2498,7 +2532,7 @@ class node
 		else if (why)
 			a.fail(a.failure_);
 		a.outage_ = static_cast<bool>(why);
-		return !a.failed();
+		return !a.failed() && !(a.stalled_ && a.stopping());
 	}
 
 	/* If an input failed, was retried and was then removed, only the dependencies of spec lead to its retry. */

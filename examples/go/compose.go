@@ -173,7 +173,11 @@ func (a *Attempt) readInput(ctx context.Context, id uint64) ([]byte, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	result, err := a.jobs.Result(ctx, id)
+	var result []byte
+	err := a.watch(ctx, func() (err error) {
+		result, err = a.jobs.Result(ctx, id)
+		return err
+	})
 	if errors.Is(err, ErrNotFound) && !isOutage(err) {
 		result, err = a.readRetried(ctx, id)
 	}

@@ -5,6 +5,7 @@ package dtss
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 )
 
@@ -54,4 +55,20 @@ func persist(ctx context.Context, store func() error) error {
 			return outage{err}
 		}
 	}
+}
+
+// stall is the duration from which a request for a step or an input has waited for an outage.
+const stall = time.Second
+
+// watch runs such a request, and notes whether an outage has used up part of the task's timeout. The deadline may end the
+// request before it has taken that long, so its error counts too.
+func (a *Attempt) watch(ctx context.Context, request func() error) error {
+	began := time.Now()
+	err := request()
+	var absent *absence
+	if deadline, ok := ctx.Deadline(); ok && began.Before(deadline) &&
+		(time.Since(began) >= stall || isOutage(err) || (errors.As(err, &absent) && absent.away)) {
+		atomic.StoreInt32(&a.stalled, 1)
+	}
+	return err
 }

@@ -53,3 +53,24 @@ func TestAnOutageUsesNoAttempt(t *testing.T) {
 		t.Errorf("the result is %q, with the error %v", result, err)
 	}
 }
+
+func TestATimeoutAfterAStalledStepUsesNoAttempt(t *testing.T) {
+	t.Parallel()
+	server, address := startServer(t, "")
+	ctx, j := join(t, "dtss://"+address)
+	id := submit(ctx, t, j, Task{Timeout: 2 * time.Second})
+	go j.Work(ctx, 1, func(ctx context.Context, a *Attempt) ([]byte, error) {
+		defer server.Process.Signal(syscall.SIGCONT)
+		_, err := Step(ctx, "step", func() (int, error) {
+			if a.Number == 1 {
+				server.Process.Signal(syscall.SIGSTOP)
+				time.Sleep(100 * time.Millisecond) // The outage begins before the step is recorded.
+			}
+			return 7, nil
+		})
+		return []byte("7"), err
+	})
+	if result, err := j.Result(ctx, id); err != nil || string(result) != "7" {
+		t.Errorf("the result is %q, with the error %v", result, err)
+	}
+}

@@ -154,7 +154,7 @@ func (a *Attempt) read(ctx context.Context) error {
 func (a *Attempt) recall(ctx context.Context, name string) ([]byte, error) {
 	a.book.mu.Lock()
 	defer a.book.mu.Unlock()
-	if err := a.read(ctx); err != nil {
+	if err := a.watch(ctx, func() error { return a.read(ctx) }); err != nil {
 		return nil, err
 	}
 	return a.book.find(name)
@@ -164,7 +164,7 @@ func (a *Attempt) recall(ctx context.Context, name string) ([]byte, error) {
 func (a *Attempt) record(ctx context.Context, name string, value []byte) error {
 	a.book.mu.Lock()
 	defer a.book.mu.Unlock()
-	return persist(ctx, func() error {
+	store := func() error {
 		if err := a.read(ctx); err != nil {
 			return err
 		}
@@ -187,5 +187,6 @@ func (a *Attempt) record(ctx context.Context, name string, value []byte) error {
 		}
 		a.book.known = false // it may have been stored
 		return err
-	})
+	}
+	return a.watch(ctx, func() error { return persist(ctx, store) })
 }

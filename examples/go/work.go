@@ -78,6 +78,8 @@ type Attempt struct {
 	progressSent  time.Time
 	progressEvery time.Duration // from progressSent until it is sent again; 0: there is no progress
 
+	stalled int32 // 1: An outage has delayed a step or an input.
+
 	interrupted bool // The handler used its context, which was cancelled before it returned.
 }
 
@@ -395,7 +397,9 @@ func (w *worker) end(a *Attempt, f *failure) {
 	if f != nil {
 		a.fail(f)
 	}
-	if a.stop != 0 && (f != nil || a.interrupted || a.cancel == nil || (a.stop != causeReleased && a.stop != causeLost)) {
+	if a.stop == causeTimeout && (atomic.LoadInt32(&a.stalled) != 0 || (f != nil && f.outage)) {
+		a.fail(describe(outage{errors.New("it timed out after waiting for the scheduler or its store")}))
+	} else if a.stop != 0 && (f != nil || a.interrupted || a.cancel == nil || (a.stop != causeReleased && a.stop != causeLost)) {
 		if a.cause != a.stop && a.errno != errDeclined {
 			a.errno = 0 // The stop overrides the handler's decision.
 			if f != nil && f.decision != nil && f.decision.Err == nil {

@@ -43,6 +43,14 @@ void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence)
 		t->stop_given = 0;
 }
 
+void agent_excuse_timeout(struct dtss_agent *a, uint64_t fence)
+{
+	struct agent_attempt *t = agent_attempt_find(a, fence);
+
+	if (t != NULL && t->cause == DTSS_CAUSE_TIMEOUT)
+		t->stop_given = 0;
+}
+
 int dtss_agent_usage(struct dtss_agent *a, uint64_t fence, uint64_t peak_bytes, uint64_t cpu_ms)
 {
 	struct agent_attempt *t = agent_attempt_find(a, fence);

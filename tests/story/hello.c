@@ -175,7 +175,8 @@ START_TEST(cpp_runs_the_scheduler_in_its_process)
 	outside_ok("PATH= ./a.out hold ./a.out",
 		   "to use a file from several processes, open it without dtss::in_process() in all of them\n");
 	outside_ok("PATH= ./a.out settings", "DTSS_E_FULL\n2\n");
-	outside_ok("PATH= ./a.out outage 2>log; grep -c 'store failed' log", "hello!! 0\nDTSS_E_IO\n1\n");
+	outside_ok("PATH= ./a.out outage 2>log; grep -c 'store failed' log",
+		   "hello!! 0\nhello!! 0\nstep 0\nDTSS_E_IO\n1\n");
 	outside_ok("PATH= ./a.out errors",
 		   "a postgres: location needs options from dtss::in_process() and the library libdtss-app\n"
 		   "options.store needs options from dtss::in_process() and the library libdtss-app\n"

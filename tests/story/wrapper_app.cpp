@@ -171,20 +171,23 @@ static void deadlock(const std::string &)
 
 static int (*healthy_poll)(dtss_store *, dtss_store_done *);
 static std::atomic<std::uint32_t> faulty_type(0);
+static std::atomic<int> stall_ms(0);
 
-/* The next operation of faulty_type fails. */
+/* The next operation of faulty_type fails, or takes stall_ms. */
 static int faulty_poll(dtss_store *store, dtss_store_done *ret_done)
 {
 	const int rc = healthy_poll(store, ret_done);
 
 	if (rc == 1 && ret_done->type == faulty_type) {
 		faulty_type = 0;
+		if (stall_ms > 0)
+			return poll(nullptr, 0, stall_ms) + 1;
 		ret_done->result = ret_done->type == DTSS_STORE_COMMIT ? DTSS_E_IO : DTSS_E_NOSPC;
 	}
 	return rc;
 }
 
-/* An input that cannot be read for now uses no retry. A store that has failed for good ends join(). */
+/* An input or a step that cannot be read for now uses no retry, even after a timeout. A store that has failed for good ends join(). */
 static void outage(const std::string &)
 {
 	dtss::options options = dtss::in_process();
@@ -200,13 +203,22 @@ static void outage(const std::string &)
 	options.store->ops = &ops;
 	dtss::node jobs = dtss::open(nullptr, options);
 
-	jobs.work(1, [](dtss::attempt &a) { return a.payload() + "!"; });
+	jobs.work(1, [](dtss::attempt &a) {
+		return a.name() == "step" ? a.step("step", [] { return "step"; }) : a.payload() + "!";
+	});
 	const std::uint64_t input = jobs.submit({ "shout", "hello" });
 
 	jobs.result(input);
 	shout.payload = shout.input(input);
 	faulty_type = DTSS_STORE_LOG_READ;
 	std::cout << jobs.result(jobs.submit(shout)) << " " << faulty_type << std::endl;
+	stall_ms = 1200;
+	for (dtss::task slow : { shout, dtss::task("step") }) {
+		slow.timeout_ms = 1000;
+		faulty_type = DTSS_STORE_LOG_READ;
+		std::cout << jobs.result(jobs.submit(slow)) << " " << faulty_type << std::endl;
+	}
+	stall_ms = 0;
 	faulty_type = DTSS_STORE_COMMIT;
 	jobs.submit({ "shout" }, why);
 	why = dtss::problem();

@@ -26,6 +26,7 @@ from ._interrupt import deadline
 from ._native import Error, Outage, Refused, Work
 from ._options import Options
 from ._spec import AFTER_WHEN, CONVERTED_HEADER, Packed, dependency_id
+from ._stall import watching
 
 if TYPE_CHECKING:
     from . import Job, Queue, Task
@@ -113,7 +114,7 @@ def _reading(work: Work, id: int) -> Iterator[Optional[float]]:
     until = time.monotonic() + work.timeout_ms / 4000 if work.timeout_ms else None
     problem = f"cannot read the result of job {id}, which is an argument"
     try:
-        with deadline(until):
+        with deadline(until), watching():
             yield until
     except TimeoutError:
         raise Outage(c.DTSS_E_NOT_LEADER, f"{problem}: the scheduler does not respond") from None

@@ -13,6 +13,7 @@ from typing import Any, Callable, Dict, Iterable, Iterator, List, NamedTuple, Op
 from . import _declared as c
 from ._access import Files, uses_tls
 from ._interrupt import deadline, interruptibly, time_left, under_gevent
+from ._stall import watching
 
 _here = Path(__file__).parent
 if "DTSSD" not in os.environ and (_here / "dtssd").exists():
@@ -73,7 +74,8 @@ class Outage(Refused):
 def outages(action: str) -> Iterator[None]:
     """Raise Outage if the scheduler or its store is at fault."""
     try:
-        yield
+        with watching():
+            yield
     except Refused as error:
         if error._is_outage():
             raise Outage(error.code, f"cannot {action}: {error}") from None

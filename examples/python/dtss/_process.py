@@ -22,7 +22,7 @@ from contextlib import suppress
 from multiprocessing.connection import Connection, Pipe
 from typing import Any, List, Optional, Set, Tuple
 
-from . import _attempt, _loop, _signals
+from . import _attempt, _loop, _signals, _stall
 from . import _declared as c
 from ._attempt import Attempt, log
 from ._interrupt import interruptibly
@@ -35,6 +35,8 @@ REAP_S = 0.002
 START_S = 600.0  # for the start hooks of one child
 FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 STOPPED = Outcome(cause=c.DTSS_CAUSE_CANCEL)
+STALLED = RELEASED._replace(err=c.DTSS_ERR_TRANSIENT,
+                            detail="it timed out after waiting for the scheduler or its store")
 
 # Held while forking, and while logging: a child must not inherit a stream that another lane has locked.
 _forking = threading.RLock()
@@ -191,6 +193,7 @@ class Process:
         self.status: Optional[int] = None  # the exit status, or minus the signal number
         self.unknown = False  # The child has ended, but its status was not available.
         self.stop = mmap.mmap(-1, 1)  # shared with the child
+        self.stall = _stall.Stall()
         self.output = Output(worker.hub)
         with _forking:
             self.channel, channel = Pipe()
@@ -210,7 +213,7 @@ class Process:
             start_session(lifeline)  # The supervisor holds the lease, so the job must not outlive it.
             _private.add(channel)
             _attempt.running.clear()
-            _attempt.child_pid = os.getpid()
+            _attempt.child_pid, _stall.own = os.getpid(), self.stall
             child = Child(worker, channel, self.stop, self.output)
             signal.set_wakeup_fd(-1)
             _signals.handle_stop(child.handle)
@@ -356,6 +359,7 @@ class ProcessRunner:
 
     def _supervise(self, process: Process, work: Work) -> Outcome:
         self.lines = []
+        process.stall.reset()
         with suppress(OSError):  # A dead child is noticed below.
             process.channel.send(work)
         check_at = time.monotonic() + POLL_MS / 1000
@@ -397,6 +401,9 @@ class ProcessRunner:
         reason = f"timed out after {timeout:g} s" if timed_out else "was cancelled or lost its lease"
         if not self.worker.hub.stopping(work):
             reason = "is handed back, because the worker's stop timeout has passed"
+        stopped = STOPPED
+        if timed_out and process.stall.has_happened():
+            stopped, reason = STALLED, reason + " because of an outage, and will run again"
         process.stop[0] = 1
         process.send_signal(signal.SIGTERM)
         self._report(work, f"{reason}; sent SIGTERM to its process group")
@@ -407,7 +414,7 @@ class ProcessRunner:
         if process.end(deadline, whole_group=True):
             self._report(work, f"did not stop within {grace:g} s; killed its process group")
         self.process = None
-        return STOPPED._replace(trace=(outcome.trace if outcome else "") + "\n".join(self.lines) + "\n")
+        return stopped._replace(trace=(outcome.trace if outcome else "") + "\n".join(self.lines) + "\n")
 
     def _died(self, process: Process, work: Work) -> Outcome:
         """

@@ -4,6 +4,7 @@ import json
 import os
 import signal
 import socket
+import struct
 import subprocess
 
 import pytest
@@ -55,6 +56,84 @@ def test_a_fan_in_waits_for_its_inputs(place, server, outage, options, worker):
         place.running.append(subprocess.Popen(arguments, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
         assert place.running[-1].stdout.readline()
     assert place.run(f"print(q.job({job}).result(50))") == "3\n"
+
+
+STEP = """
+    import os, signal, time
+    import dtss
+    q = dtss.open("{address}")
+
+    def freeze(where):
+        if where == "{where}" and dtss.current().number == 1:
+            os.kill({pid}, signal.SIGSTOP)
+            while open("/proc/{pid}/stat").read().split()[2] != "T":
+                time.sleep(0.01)
+
+    @q.step
+    def charge():
+        freeze("write")
+        return 7
+
+    @q.task(timeout=2)
+    def order():
+        freeze("read")
+        return charge()
+"""
+
+
+@pytest.mark.parametrize("server", [60000], indirect=True)
+@pytest.mark.parametrize("where", ["read", "write"])
+def test_a_timeout_after_a_stalled_step_uses_no_retry(place, server, where):
+    place.write("app.py", STEP.format(address=server.address, pid=server.pid, where=where))
+    job = int(place.run("print(order.submit().id)"))
+    program = place.begin("-m", "dtss", "work", "app:q", "--processes=1")
+    assert "timed out after 2 s" in program.stderr.readline()
+    server.send_signal(signal.SIGCONT)
+    assert place.run(f"print(q.job({job}).result(50))") == "7\n"
+
+
+SLEEPER = """
+    import subprocess
+    import dtss, dtss._worker
+    q = dtss.open("jobs.db")
+    dtss._worker.GRACE_S = 0.1
+
+    @q.task
+    def convert():
+        subprocess.run(["sh", "-c", "test -e pid || (sh -c 'echo $$ >pid; exec sleep 60'; :)"], check=True)
+"""
+
+
+def test_a_subprocess_ends_with_the_worker_that_gives_up_on_its_job(place):
+    place.write("app.py", SLEEPER)
+    place.run("convert.submit()")
+    program = place.begin("-m", "dtss", "work", "app:q", "--stop-timeout=0")
+    place.until(lambda: place.read("pid"))
+    program.terminate()
+    assert "did not stop" in program.communicate(timeout=30)[1]  # The subprocess would keep the pipes open.
+
+
+def test_a_job_runs_again_within_a_lease_after_a_reboot(place):
+    place.write("app.py", SLEEPER)
+    place.write("short.conf", "lease_ms = 1000\nheartbeat_ms = 100\nkill_grace_ms = 100\n")
+    place.write("dtssd", f"""#!/bin/sh
+        test ! -e {place.path}/down && exec {os.environ["DTSS_BUILD"]}/dtssd --config {place.path}/short.conf "$@"
+    """)
+    os.chmod("dtssd", 0o700)
+    env = {**os.environ, "DTSSD": str(place.path / "dtssd")}
+    worker = place.begin("-c", "from app import *; convert.submit(); q.work()", env=env, start_new_session=True)
+    place.until(lambda: place.read("pid"))
+    with socket.socket(socket.AF_UNIX) as link:
+        link.connect("jobs.db.sock")
+        scheduler = struct.unpack("3i", link.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0]
+    place.write("down", "")
+    os.kill(scheduler, signal.SIGTERM)
+    place.until(lambda: "stopped" in place.read("jobs.db.log"))
+    os.killpg(worker.pid, signal.SIGKILL)
+    worker.wait()
+    os.remove("down")
+    again = place.begin("-c", "from app import *; q.work(until_idle=True); print(q.job(1).state)", env=env)
+    assert again.communicate(timeout=30)[0] == "succeeded\n"
 
 
 @pytest.fixture

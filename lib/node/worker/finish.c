@@ -23,6 +23,17 @@ static void node_finish_control(const struct dtss_node *n, const struct node_tak
 	*outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = 1, .detail = detail };
 }
 
+/* An outage may have used up the timeout, so a transient outcome replaces a timeout. Any other stop replaces the outcome. */
+static void node_finish_transient(struct dtss_node *n, const struct node_taken *taken, struct dtss_outcome *outcome)
+{
+	if (outcome->cause != DTSS_CAUSE_RELEASED || outcome->err != DTSS_ERR_TRANSIENT)
+		return;
+	if (taken->timed_out && !taken->cancelled)
+		agent_excuse_timeout(n->agent, taken->fence);
+	else if (taken->stop != NODE_STOP_NONE)
+		*outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED };
+}
+
 void dtss_private_work_done(struct dtss_node *node, uint64_t fence, uint64_t mono_ns)
 {
 	struct node_taken *taken = node_is_own(node) && !node->forked ? node_taken_find(node, fence) : NULL;
@@ -49,6 +60,7 @@ static int node_finish_report(struct dtss_node *n, struct dtss_time now, struct 
 	if (outcome != NULL)
 		reported = *outcome;
 	node_finish_control(n, taken, &reported, detail, sizeof detail);
+	node_finish_transient(n, taken, &reported);
 	if (reported.err == 0 && !taken->stored &&
 	    (spec_has_condition(&taken->spec) || taken->spec.check_every_ms != 0))
 		reported.err = DTSS_ERR_SILENT_CHECK;

@@ -34,6 +34,7 @@ struct dtss_job {
 	struct hub_work *work;
 	atomic_int interrupted; /* 1: the handler has learned that the app is closing */
 	atomic_int saw_outage;  /* 1: a call of the handler has failed because of an outage */
+	atomic_int stalled;     /* 1: an outage has delayed one of its steps */
 	pthread_mutex_t lock;   /* protects the rest */
 	void *result;           /* NULL: none */
 	size_t result_len;

@@ -175,13 +175,19 @@ static void app_report_failure(struct dtss_job *job, int status)
 	}
 	if (job->control != DTSS_CONTROL_NONE)
 		(void)dtss_outcome_set_control(&outcome, job->control, job->delay_ms); /* The delay has been checked. */
-	if (outcome.cause == DTSS_CAUSE_RELEASED && hub_stopping(job->app->hub, job->work->fence) > 0)
+	if (outcome.cause == DTSS_CAUSE_RELEASED && outcome.err != DTSS_ERR_TRANSIENT &&
+	    hub_stopping(job->app->hub, job->work->fence) > 0)
 		outcome.detail = NULL; /* The timeout or the cancellation decides the outcome. */
 	app_report(job, &outcome, len >= sizeof detail ? job->message : NULL, len >= sizeof detail ? len : 0);
 }
 
 static void app_call_handler(struct dtss_job *job, const struct app_handler *handler)
 {
+	static const struct dtss_outcome stalled = {
+		.cause = DTSS_CAUSE_RELEASED,
+		.err = DTSS_ERR_TRANSIENT,
+		.detail = "it timed out after waiting for the scheduler or its store"
+	};
 	const unsigned errors = app_error_count();
 	int status;
 
@@ -195,7 +201,9 @@ static void app_call_handler(struct dtss_job *job, const struct app_handler *han
 		(void)snprintf(job->message, sizeof job->message, "the handler returned %d%s%.900s", status,
 			       errors != app_error_count() ? " after this error: " : "",
 			       errors != app_error_count() ? dtss_app_error() : "");
-	if (status != 0 || job->failed)
+	if (job->stalled && hub_stopping(job->app->hub, job->work->fence) == 2)
+		app_report(job, &stalled, NULL, 0);
+	else if (status != 0 || job->failed)
 		app_report_failure(job, status);
 	else
 		app_report(job, NULL, job->result, job->result_len);
