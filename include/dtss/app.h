@@ -80,6 +80,8 @@ struct dtss_app_options {
 	uint64_t lead_ms;
 	/* Since 0.5. The stack size of each worker thread, from 128 KiB to 1 GiB. The default is libc's, but at least 1 MiB. */
 	uint64_t stack_bytes;
+	/* Since 0.5. If it is not NULL, the app produces DTSS_APP_FAILED events, with this pointer as their user. */
+	void *failure_user;
 };
 
 /* Options for submitting a job. */
@@ -154,7 +156,7 @@ struct dtss_job_info {
 enum dtss_app_event_type {
 	DTSS_APP_SUBMITTED = 1, /* The event of dtss_app_submit_async(): the job is stored, unless error is set. */
 	DTSS_APP_FINISHED = 2,  /* The event of dtss_app_watch(): the job has succeeded, unless error is set. */
-	DTSS_APP_FAILED = 3     /* Since 0.5. The app cannot run jobs. error is set, and id and user are zero. */
+	DTSS_APP_FAILED = 3     /* Since 0.5. The app cannot run jobs; error is set. Needs options.failure_user. */
 };
 
 /* The completion of a non-blocking call. */
@@ -338,8 +340,8 @@ DTSS_API int dtss_job_snooze(struct dtss_job *job, uint64_t delay_ms);
 
 /*
  * Opens a location like dtss_app_open(), but returns only the connection, for the wire field of struct dtss_node_config.
- * Closing the connection stops the scheduler in this process, if there is one. The options tags, queues and stack_bytes
- * do not apply.
+ * Closing the connection stops the scheduler in this process, if there is one. The options tags, queues, stack_bytes
+ * and failure_user do not apply.
  */
 DTSS_API int dtss_app_connect(struct dtss_wire **ret_wire, const char *location,
 			      const struct dtss_app_options *options);

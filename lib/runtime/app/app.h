@@ -105,6 +105,7 @@ struct dtss_app {
 	size_t tag_count;  /* from the options */
 	int events_pipe[2];
 	size_t stack_bytes;                /* of a worker thread; 0: the default */
+	void *failure_user;                /* NULL: no DTSS_APP_FAILED events */
 	char hub_message[HUB_MESSAGE_MAX]; /* about the response to a call; protected by the hub's lock */
 	pthread_mutex_t offer_lock;
 	pthread_mutex_t lock;   /* protects the rest, and is never held during I/O that can block */
@@ -119,7 +120,7 @@ struct dtss_app {
 	int started_threads, live_threads;
 	int running;      /* handlers */
 	int worker_error; /* why the worker cannot take jobs */
-	int failure;      /* the error of the last DTSS_APP_FAILED event, while it lasts */
+	int failure;      /* why the app cannot run jobs, while that lasts */
 	struct app_waiter *waiters;
 	uint64_t waits_serial; /* changes whenever a handler begins or ends a wait */
 	int is_stuck;

@@ -200,9 +200,11 @@ int dtss_app_connect(struct dtss_wire **ret_wire, const char *location, const st
 
 	if (rc == 0)
 		rc = app_require(ret_wire, "ret_wire");
-	if (rc == 0 && (copy.tag_count > 0 || copy.queue_count > 0 || copy.stack_bytes != 0))
+	if (rc == 0 &&
+	    (copy.tag_count > 0 || copy.queue_count > 0 || copy.stack_bytes != 0 || copy.failure_user != NULL))
 		rc = app_fail(DTSS_E_INVALID,
-			      "options.tags, options.queues and options.stack_bytes apply only to dtss_app_open()");
+			      "options.tags, options.queues, options.stack_bytes and options.failure_user apply only "
+			      "to dtss_app_open()");
 	if (rc < 0) {
 		app_options_drop(&copy);
 		return rc;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include <stdlib.h>
 #include "runtime/app/app.h"
 
 /* Reports the failures for which no call is waiting. */
@@ -27,14 +28,17 @@ void app_failure_turn(struct dtss_app *app)
 		return;
 	if (call != NULL) {
 		call->event.error = error;
+		call->event.user = app->failure_user;
 		app_describe_error(app, error, 0, "", call->event.message);
 		(void)fprintf(stderr, "dtss: this app cannot run jobs: %s\n", call->event.message);
 	}
 	pthread_mutex_lock(&app->lock);
 	app->failure = error;
-	if (call != NULL) {
+	if (call != NULL && app->failure_user != NULL) {
 		app->unread++;
 		app_event_add(app, call);
+	} else { /* An event loop that was written for release 0.4 expects only the events of its own calls. */
+		free(call);
 	}
 	pthread_mutex_unlock(&app->lock);
 }

@@ -143,6 +143,7 @@ static int app_prepare(struct dtss_app *app, const struct dtss_app_options *opti
 	if (rc < 0)
 		return rc;
 	app->stack_bytes = (size_t)options->stack_bytes;
+	app->failure_user = options->failure_user;
 	app->pid = getpid();
 	app->tag_count = options->tag_count;
 	app->tags = app_copy_tags(options->tags, options->tag_count);

@@ -11,6 +11,7 @@ static struct app_store store;
 static struct dtss_store_ops faulty_ops;
 static int (*healthy_poll)(struct dtss_store *store, struct dtss_store_done *ret_done);
 static atomic_int faulty_type, faults, runs;
+static void *failure_user;
 
 /* The next operations of one type fail as on a full disk. */
 static int faulty_poll(struct dtss_store *base, struct dtss_store_done *ret_done)
@@ -33,7 +34,7 @@ static void open_store(void)
 	healthy_poll = faulty_ops.poll;
 	faulty_ops.poll = faulty_poll;
 	store.base.ops = &faulty_ops;
-	app_reopen(NULL, APP_OPTIONS(.store = &store.base));
+	app_reopen(NULL, APP_OPTIONS(.store = &store.base, .failure_user = failure_user));
 }
 
 static const char *logged(void)
@@ -69,21 +70,56 @@ START_TEST(an_outage_neither_fails_a_job_nor_repeats_its_step)
 }
 END_TEST
 
+/* The store recovers only once the timeout has passed. In the second case, the job then times out by its own fault. */
+static int step_until_timeout(struct dtss_job *job, void *hangs)
+{
+	const int is_first = dtss_job_recall(job, "step", NULL, NULL) == 0;
+
+	app_increment(&runs);
+	faults = is_first ? 5 : 0; /* The write is repeated four times a second. */
+	if (is_first)
+		(void)dtss_job_record(job, "step", NULL, 0);
+	if (is_first || *(int *)hangs)
+		EVENTUALLY(dtss_job_stopping(job) == DTSS_JOB_TIMED_OUT);
+	return app_echo(job, NULL);
+}
+
+START_TEST(a_timeout_after_a_stalled_step_uses_no_retry)
+{
+	dtss_task_id id;
+
+	open_store();
+	faulty_type = DTSS_STORE_LOG_APPEND;
+	SUCCEEDS(dtss_app_handle(app, "job", step_until_timeout, &_i));
+	SUCCEEDS(dtss_app_start(app, 1));
+	id = app_add("job", "done", JOB_OPTIONS(.timeout_ms = 2000));
+	if (_i == 0)
+		app_result_is(id, "done");
+	else
+		RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED, "timeout");
+	ck_assert_int_ge(runs, 2);
+}
+END_TEST
+
 START_TEST(a_failed_disk_is_reported_at_once_and_by_the_close)
 {
 	struct dtss_app_event event;
 
+	failure_user = _i == 0 ? &store : NULL;
 	open_store();
 	SUCCEEDS(dtss_app_handle(app, "job", app_echo, NULL));
 	SUCCEEDS(dtss_app_start(app, 1));
 	store.error = DTSS_E_IO;
 	RETURNS(dtss_app_submit(app, "job", NULL, 0, NULL, NULL), DTSS_E_IO, "");
 	store.error = 0;
-	ck_assert_int_eq(poll(&(struct pollfd){ dtss_app_fd(app), POLLIN, 0 }, 1, APP_WAIT_MS), 1);
-	RETURNS(dtss_app_next_event(app, &event), 1, "");
-	ck_assert(event.type == DTSS_APP_FAILED && event.error == DTSS_E_IO && event.user == NULL);
-	CONTAINS(event.message, "store failed");
-	CONTAINS(logged(), "this app cannot run jobs");
+	if (failure_user != NULL) {
+		ck_assert_int_eq(poll(&(struct pollfd){ dtss_app_fd(app), POLLIN, 0 }, 1, APP_WAIT_MS), 1);
+		RETURNS(dtss_app_next_event(app, &event), 1, "");
+		ck_assert(event.type == DTSS_APP_FAILED && event.error == DTSS_E_IO && event.user == &store);
+		CONTAINS(event.message, "store failed");
+	}
+	EVENTUALLY(strstr(logged(), "this app cannot run jobs") != NULL);
+	RETURNS(dtss_app_submit(app, "job", NULL, 0, NULL, NULL), DTSS_E_IO, ""); /* It waits for the reporting turn. */
 	RETURNS(dtss_app_next_event(app, &event), 0, "");
 	RETURNS(dtss_app_close(app, 0), DTSS_E_IO, "store failed");
 	app = NULL;
@@ -135,7 +171,8 @@ Suite *suite_unit_app_failures(void)
 	TCase *tcase = app_case(suite);
 
 	tcase_add_loop_test(tcase, an_outage_neither_fails_a_job_nor_repeats_its_step, 0, 2);
-	tcase_add_test(tcase, a_failed_disk_is_reported_at_once_and_by_the_close);
+	tcase_add_loop_test(tcase, a_timeout_after_a_stalled_step_uses_no_retry, 0, 2);
+	tcase_add_loop_test(tcase, a_failed_disk_is_reported_at_once_and_by_the_close, 0, 2);
 	tcase_add_test(tcase, the_close_reports_rejected_submissions_that_nobody_has_seen);
 	tcase_add_loop_test(tcase, handlers_have_a_large_stack, 0, 2);
 	return suite;
