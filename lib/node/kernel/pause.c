@@ -53,9 +53,11 @@ static uint32_t pause_read(const struct dtss_sched *s)
 	return (stored & PAUSE_OPERATOR ? DTSS_PAUSE_OPERATOR : 0) | (stored & PAUSE_RESTORE ? DTSS_PAUSE_RESTORE : 0);
 }
 
+/* An agent that never receives the response goes on calling, but it stops its attempts after a lease, as a silent one does. */
 void node_pause_stranger(struct dtss_node *n, struct dtss_time now)
 {
-	n->pause.listen_ns = node_ns_after(now, config_heartbeat_ms(&n->sched_cfg) + PAUSE_RECONNECT_MS);
+	if ((now.mono_ns - n->pause.since_ns) / NS_PER_MS < config_lease_ms(&n->sched_cfg))
+		n->pause.listen_ns = node_ns_after(now, config_heartbeat_ms(&n->sched_cfg) + PAUSE_RECONNECT_MS);
 }
 
 /* A member that was running when the store's server failed over would have noticed a loss. Without one, nothing is unknown. */

@@ -131,6 +131,27 @@ START_TEST(a_silent_agent_is_awaited_for_one_lease)
 }
 END_TEST
 
+/* The agent's heartbeats arrive, but the responses do not, so it keeps naming the store as it was before the restore. */
+START_TEST(an_agent_that_cannot_hear_is_awaited_for_one_lease)
+{
+	struct dtss_message m = { .size = sizeof m, .type = DTSS_MESSAGE_HEARTBEAT };
+
+	m.u.heartbeat.heartbeat = (struct dtss_heartbeat){
+		.size = sizeof m.u.heartbeat.heartbeat, .name = "w", .kind = DTSS_WORKER_AGENT, .incarnation = 7
+	};
+	memset(m.u.heartbeat.identity, 1, DTSS_IDENTITY_LEN);
+	restore();
+	for (uint64_t ms = 0; ms < DTSS_LEASE_MS_DEFAULT * 3 / 2; ms += 1000) {
+		ck_assert(ms >= DTSS_LEASE_MS_DEFAULT || dtss_node_paused(r.node) == DTSS_PAUSE_RESTORE);
+		m.u.heartbeat.heartbeat.number++;
+		ck_assert_int_eq(r.far->ops->send(r.far, NULL, &m), 0);
+		rig_step(&r);
+		rig_pass(&r, 1000);
+	}
+	ck_assert_uint_eq(dtss_node_paused(r.node), 0);
+}
+END_TEST
+
 START_TEST(the_wait_for_unknown_attempts_is_bounded)
 {
 	restore();
@@ -256,6 +277,7 @@ Suite *suite_unit_node_pause(void)
 	tcase_add_test(tc, an_ordinary_restart_does_not_wait);
 	tcase_add_test(tc, a_restored_leader_waits_for_unknown_attempts);
 	tcase_add_test(tc, a_silent_agent_is_awaited_for_one_lease);
+	tcase_add_test(tc, an_agent_that_cannot_hear_is_awaited_for_one_lease);
 	tcase_add_test(tc, the_wait_for_unknown_attempts_is_bounded);
 	tcase_add_test(tc, a_pause_lasts_until_it_is_resumed);
 	tcase_add_loop_test(tc, a_run_that_ended_without_a_leader_is_no_overlap, 0, 2);
