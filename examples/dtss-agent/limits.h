@@ -146,6 +146,7 @@
 
 #define DOUBT_SIGNAL_MS 2000  /* after SIGTERM has killed a task, for a shutdown to reach the agent too */
 #define DOUBT_HANDLER_MS 300  /* likewise after any failure of a task that handles SIGTERM, which is usually real */
+#define DOUBT_SUCCESS_SHARE 4 /* After a success, that wait is at most this part of the time that the task ran. */
 #define GRACE_LOOK_MS_MAX 250 /* between two searches for processes that are using their grace period */
 
 #endif

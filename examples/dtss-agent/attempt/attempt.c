@@ -232,9 +232,8 @@ static void attempt_exited(struct attempt *a, const siginfo_t *info, uint64_t no
 		a->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)info->si_status };
 	if (attempt_out_of_memory(a))
 		a->outcome.cause = DTSS_CAUSE_OOM;
-	if (info->si_status != 0)
-		attempt_note_handler(a);
-	attempt_doubt_failure(a, now_ns);
+	attempt_note_handler(a, 1);
+	attempt_doubt_outcome(a, now_ns);
 }
 
 int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t *info)
@@ -297,6 +296,10 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 	int living;
 
 	dtss_agent_work_done(all->engine, a->kin.fence);
+	if (attempt_doubts_success(a)) { /* The verdict decides how its result and artifacts are stored. */
+		a->look_ns = a->doubt_ns;
+		return;
+	}
 	if (attempt_lingers(all, a, now.mono_ns))
 		return;
 	living = a->kin.pid || a->container ? attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS) : 0;

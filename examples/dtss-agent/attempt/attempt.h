@@ -82,8 +82,8 @@ struct attempt {
 	uint64_t look_ns;       /* when to look again whether all are gone */
 	uint64_t clearing_ns;   /* since when */
 	uint64_t grace_look_ms; /* the current pause between searches for processes in their grace period */
-	uint64_t doubt_ns;      /* until then, a shutdown of the agent excuses the failure; 0: the outcome is final */
-	int handles_sigterm;    /* 1: the first process was seen to catch, block or ignore SIGTERM */
+	uint64_t doubt_ns;      /* until then, a shutdown of the agent releases the attempt; 0: the outcome is final */
+	int handles_sigterm;    /* the kin_handling flags that the first process was seen to have */
 	char *here;             /* the caller's directory; NULL: it has none, or was given another */
 	int here_err;           /* why it does not run there; 0: it does */
 	char *cwd;              /* where it runs else */
@@ -147,9 +147,11 @@ void attempt_sample(struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns);
 /* Completes the usage and detects an exceeded memory limit. Call it when no process is left, while the groups exist. */
 void attempt_measure(struct attempt *a);
 /* attempt_shutdown.c: updates handles_sigterm. Call it before the first process is reaped. */
-void attempt_note_handler(struct attempt *a);
-/* Sets doubt_ns if the outcome, which has just become known, is a failure that a shutdown could have caused. */
-void attempt_doubt_failure(struct attempt *a, uint64_t now_ns);
+void attempt_note_handler(struct attempt *a, int has_exited);
+/* Sets doubt_ns if the outcome, which has just become known, is one that a shutdown could have caused. */
+void attempt_doubt_outcome(struct attempt *a, uint64_t now_ns);
+/* Returns 1 while an exit status of 0 may still turn out to be the response to a shutdown. */
+int attempt_doubts_success(const struct attempt *a);
 /* Releases such an attempt if the agent is shutting down. Otherwise it clears doubt_ns, or lowers *ret_again_ns to it. */
 void attempt_doubt_step(const struct attempts *all, struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns);
 /* Records that the agent has been told to shut down. */

@@ -15,7 +15,7 @@ void attempt_sample(struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns)
 
 		usage_sample(&a->usage, pids ? pids : &a->kin.pid, count);
 		free(pids);
-		attempt_note_handler(a); /* Python removes its handlers before it exits. */
+		attempt_note_handler(a, 0);
 	}
 	if (now_ns >= a->sample_ns) {
 		a->sample_ms = a->sample_ms ? 2 * a->sample_ms : USAGE_SAMPLE_MS_MIN;

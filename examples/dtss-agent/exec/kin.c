@@ -62,6 +62,7 @@ enum {
 /* The name in parentheses may hold anything, parentheses too: the last one counts. */
 static int proc_stat(pid_t pid, struct proc *ret_proc)
 {
+	const unsigned sigterm = 1u << (SIGTERM - 1);
 	char buf[2048], *open_paren, *close_paren, *at;
 	unsigned long long field[STAT_ENV_END + 1];
 
@@ -83,8 +84,9 @@ static int proc_stat(pid_t pid, struct proc *ret_proc)
 		.dead = strchr("ZX", close_paren[2]) && field[STAT_THREADS] <= 1,
 		.has_env = field[STAT_MEMORY] > 0 &&
 			   (field[STAT_CODE] == 0 || field[STAT_ENV_END] > field[STAT_ENV_START]),
-		.handles_sigterm =
-			((field[STAT_BLOCKED] | field[STAT_IGNORED] | field[STAT_CAUGHT]) & 1u << (SIGTERM - 1)) != 0,
+		.handles_sigterm = (field[STAT_IGNORED] & sigterm ? KIN_IGNORES : 0) |
+				   (field[STAT_BLOCKED] & sigterm ? KIN_BLOCKS : 0) |
+				   (field[STAT_CAUGHT] & sigterm ? KIN_CATCHES : 0),
 	};
 	if (strcmp(open_paren + 1, KIN_AGENT_NAME) == 0)
 		ret_proc->agent = 1;
@@ -106,7 +108,7 @@ int kin_handles_sigterm(pid_t pid)
 {
 	struct proc proc;
 
-	return proc_stat(pid, &proc) == 0 && proc.handles_sigterm;
+	return proc_stat(pid, &proc) == 0 ? proc.handles_sigterm : 0;
 }
 
 uint64_t kin_tick(void)

@@ -51,7 +51,8 @@ int kin_kill(const struct kin *kin, enum kin_scope scope, uint64_t waited_ms);
 int kin_remove_groups(const struct kin *kin);
 /* When the process started; 0: there is none. */
 uint64_t kin_start_of(pid_t pid);
-/* Returns 1 if the process, which may be a zombie, catches, blocks or ignores SIGTERM. */
+enum kin_handling { KIN_IGNORES = 1, KIN_BLOCKS = 2, KIN_CATCHES = 4 };
+/* Returns the kin_handling flags for SIGTERM of a process, which may be a zombie. Returns 0 if the process is gone. */
 int kin_handles_sigterm(pid_t pid);
 /* Returns the current time, in the unit of a start time. */
 uint64_t kin_tick(void);

@@ -273,6 +273,50 @@ START_TEST(a_shutdown_that_signals_everything_fails_no_task)
 }
 END_TEST
 
+/* Python removes its handler before it exits. The tasks run long enough to get the whole delay. */
+static const char *const checkpointing[] = {
+	"trap 'exit 0' TERM; sleep 1.3; " FIRST_ATTEMPT("0") "sleep 1000 & wait",
+	"[ $DTSS_ATTEMPT = 1 ] || exit 0; exec python3 -Sc 'import os, signal, sys, time; "
+	"signal.signal(15, lambda *_: sys.exit(0)); time.sleep(2.2); os.symlink(str(os.getpid()), \"0\"); time.sleep(1000)'",
+};
+
+/* Odd runs signal the agent only after it has reaped the task. The second task has no handler, and really finishes. */
+START_TEST(a_handler_that_exits_with_zero_at_a_shutdown_is_no_success)
+{
+	struct cluster c;
+	pid_t agent, pid;
+	char go[128];
+	json_t *task;
+
+	cluster_open(&c, NULL);
+	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "2", "--grace", "60", NULL);
+	(void)submit_script(&c, checkpointing[_i / 2], 0);
+	(void)submit_script(&c, "until [ -e go ]; do sleep 0.1; done", 0);
+	pid = pid_in(&c, "0");
+	cluster_tasks(&c, "state=running", 2);
+	if (_i % 2 == 0)
+		ck_assert_int_eq(kill(agent, SIGTERM), 0);
+	ck_assert_int_eq(kill(-pid, SIGTERM), 0);
+	while (kill(pid, 0) == 0)
+		usleep(1000);
+	if (_i % 2 == 1)
+		ck_assert_int_eq(kill(agent, SIGTERM), 0);
+	cluster_log_has(&c, "one", "shutting down: waiting for");
+	cluster_path(&c, "go", go);
+	close(open(go, O_WRONLY | O_CREAT, 0666));
+	ck_assert_int_eq(cluster_wait(&c, agent), 0);
+	json_decref(cluster_until(&c, 2, "succeeded"));
+	(void)cluster_agent(&c, CLUSTER_SAME, "one", NULL);
+	task = cluster_until(&c, 1, "succeeded");
+	ck_assert_str_eq(cluster_text(json_array_get(json_object_get(task, "attempts"), 0), "cause"), "released");
+	json_decref(task);
+	task = cluster_until(&c, submit_script(&c, "trap 'exit 0' TERM; sleep 0.1", 0), "succeeded");
+	ck_assert_uint_eq(json_array_size(json_object_get(task, "attempts")), 1);
+	json_decref(task);
+	cluster_close(&c);
+}
+END_TEST
+
 /* The failure waits for a shutdown that does not come. The timeout does not run meanwhile. */
 START_TEST(a_task_that_terminates_itself_fails)
 {
@@ -344,6 +388,7 @@ Suite *suite_story_agent_stop(void)
 	suite_add_tcase(suite, tcase);
 	tcase = tcase_create("signals");
 	tcase_add_loop_test(tcase, a_shutdown_that_signals_everything_fails_no_task, 0, 2);
+	tcase_add_loop_test(tcase, a_handler_that_exits_with_zero_at_a_shutdown_is_no_success, 0, 4);
 	tcase_add_test(tcase, a_task_that_terminates_itself_fails);
 	tcase_add_loop_test(tcase, the_grace_period_covers_all_processes, CLUSTER_SAME, CLUSTER_RIGHTS);
 	tcase_add_loop_test(tcase, a_child_that_ignores_sigterm_is_killed_after_the_grace_period, CLUSTER_SAME,
