@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "common/clock.h"
 #include "common/log.h"
+#include "dtss-agent/files/unsent.h"
 #include "dtss-agent/net/credentials.h"
 #include "dtss-agent/net/last.h"
 #include "dtss-agent/limits.h"
@@ -469,9 +470,16 @@ static void daemon_round(struct agent_daemon *d, uint64_t *ret_until_ns)
 
 int agent_daemon_run(struct agent_daemon *d)
 {
+	uint64_t expire_ns = 0;
+
 	while (!d->over) {
+		const uint64_t now_ns = dtss_now().mono_ns;
 		uint64_t until_ns;
 
+		if (now_ns >= expire_ns) { /* Heartbeats wake the loop often enough. */
+			unsent_expire(d->settings->work_dir);
+			expire_ns = now_ns + UNSENT_LOOK_MS * NS_PER_MS;
+		}
 		daemon_round(d, &until_ns);
 		if (d->reexec.phase != REEXEC_IDLE)
 			reexec_step(d, dtss_now(), &until_ns);

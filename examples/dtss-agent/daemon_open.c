@@ -19,6 +19,7 @@
 #include "dtss-agent/exec/kernel.h"
 #include "dtss-agent/exec/tree.h"
 #include "dtss-agent/files/child.h"
+#include "dtss-agent/files/unsent.h"
 #include "dtss-agent/secret/ca_copy.h"
 
 /* The agent empties this directory, so it must not adopt one that somebody else has filled. Call it before the lock is created. */
@@ -120,6 +121,8 @@ static int daemon_open_way(const struct agent_daemon *d, const struct account *a
 static int daemon_open_dir(struct agent_daemon *d, const char *base, int in_use)
 {
 	snprintf(d->dir, sizeof d->dir, "%s", base);
+	if (!in_use)
+		unsent_recover(d->dir);
 	/* Safe to delete: daemon_check_dir() has shown that an agent of this name made it. We hold that agent's lock, and its
 	 * tasks are dead. */
 	if (!in_use && tree_empty(d->dir) < 0 && tree_remove(d->dir) < 0)
@@ -481,8 +484,10 @@ void agent_daemon_close(struct agent_daemon *d)
 	dtss_agent_destroy(d->engine);
 	guard_end(&d->guard);
 	/* Safe to delete: we still hold the lock, so no successor uses the directory. The next start removes any remainder. */
-	if (d->dir[0])
+	if (d->dir[0]) {
+		unsent_recover(d->dir);
 		(void)tree_remove(d->dir);
+	}
 	journal_close(&d->journal);
 	accounts_close(&d->accounts);
 	if (d->signal_fd >= 0)

@@ -59,12 +59,14 @@
 #define GPUS_DETECT_MS 20000 /* nvidia-smi may need seconds for each GPU while the driver starts */
 
 #define TRANSFER_MS_MAX 82800000  /* 23 hours for receiving, because the scheduler allows a day */
-#define TRANSFER_STOPPED_MS 60000 /* for the artifacts of a stopped or failed attempt, which should end soon */
+#define TRANSFER_STOPPED_MS 60000 /* for the artifacts of a cancelled attempt, which should end soon */
 #define TRANSFER_RETRY_MS 600000  /* while the scheduler is unreachable, and could not use a free slot */
 #define TRANSFER_RELEASE_MS 3000  /* of storage errors before a command; then the task gives up its slot */
 #define TRANSFER_PAUSE_MS 30000   /* at most, before a transfer process that has failed is started again */
 #define TRANSFER_REPORT_MS 3000   /* A stopping agent ends its transfers this early, to report their attempts. */
 #define TRANSFER_QUIET_MS 500     /* A shorter transfer reports no progress. */
+#define UNSENT_DAYS 7             /* for a person to recover artifacts that could not be stored */
+#define UNSENT_LOOK_MS 3600000    /* between two searches for those that have expired */
 #define CACHE_BYTES_DEFAULT (INT64_C(10) << 30)
 #define CACHE_BYTES_MAX (INT64_C(1) << 40) /* An eviction lists all blocks in memory. */
 #define CACHE_DISK_SHARE 4          /* The cache takes at most this part of the space that would be free without it. */

@@ -42,6 +42,19 @@ def test_artifacts_wait_for_a_full_storage_and_outlast_their_process(site, stora
     assert api.artifact(task) == bytes(700000) and (site.path / "runs").read_text() == "ran\n"
 
 
+def test_the_checkpoint_of_an_attempt_that_timed_out_waits_like_any_artifact(site, storage):
+    api = site.serve(storage, f"files_bytes_max = {MIB}\n")
+    api.upload(os.urandom(700000))
+    task = api.waits("head -c 700000 /dev/zero >data; exec sleep 600", "storage is full",
+                     artifacts=["data"], timeout_ms=1000)
+    first, = transfers(api.agent)
+    os.kill(first, signal.SIGKILL)
+    until(lambda: set(transfers(api.agent)) - {first}, "another process continues")
+    api.gc()
+    assert api.wait(task, "failed")["cause"] == "timeout"
+    assert api.artifact(task) == bytes(700000)
+
+
 def test_a_task_that_waits_to_store_its_artifacts_lends_its_slot(site, storage):
     def worker():
         return api.get("/workers")["workers"][0]

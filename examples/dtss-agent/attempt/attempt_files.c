@@ -11,6 +11,7 @@
 #include "dtss-agent/container/container.h"
 #include "dtss-agent/container/init/protocol.h"
 #include "dtss-agent/files/child.h"
+#include "dtss-agent/files/unsent.h"
 
 int attempt_files_prepare(struct attempt *a, const struct dtss_task_spec *spec)
 {
@@ -89,14 +90,21 @@ int attempt_files_receive(struct attempts *all, struct attempt *a)
 	return f->phase != FILES_RECEIVING;
 }
 
+static int has_output(const struct attempt *a)
+{
+	return (a->container ? a->container->started : a->kin.pid != 0) &&
+	       a->outcome.cause != DTSS_CAUSE_START_FAILED && a->outcome.cause != DTSS_CAUSE_REJECTED &&
+	       !a->files.is_condition && !a->streams[0].held;
+}
+
 int attempt_files_send(struct attempts *all, struct attempt *a)
 {
 	struct attempt_files *f = &a->files;
-	const int has_run = (a->container ? a->container->started : a->kin.pid != 0) &&
-			    a->outcome.cause != DTSS_CAUSE_START_FAILED && a->outcome.cause != DTSS_CAUSE_REJECTED;
 
-	if (!has_run || f->is_condition || a->streams[0].held || f->stop_cause == DTSS_CAUSE_LOST)
+	if (!has_output(a) || f->stop_cause == DTSS_CAUSE_LOST)
 		return 0;
+	if (f->patterns.len > 0)
+		unsent_mark(a->dir, a->kin.task, a->kin.attempt);
 	if (f->patterns.len > 0 && a->steps.over && a->steps.passed && has_succeeded(a)) {
 		attempt_remark(a, "%s", a->steps.over); /* The script has ignored this error. */
 		refuse_success(a);
@@ -110,10 +118,16 @@ int attempt_files_send(struct attempts *all, struct attempt *a)
 
 void attempt_files_judge(struct attempt *a)
 {
-	if (a->files.patterns.len == 0 || !has_succeeded(a))
+	if (a->files.phase != FILES_NONE && a->dir)
+		unsent_unmark(a->dir);
+	if (a->files.patterns.len == 0 || !has_output(a))
 		return;
-	a->outcome.cause = DTSS_CAUSE_RELEASED;
-	attempt_remark(a, "the command succeeded, but its artifacts were not stored");
+	if (has_succeeded(a)) {
+		a->outcome.cause = DTSS_CAUSE_RELEASED;
+		attempt_remark(a, "the command succeeded, but its artifacts were not stored");
+	}
+	if (unsent_keep(a->dir, a->kin.task, a->kin.attempt))
+		attempt_remark(a, "the worker keeps the files; see its log");
 }
 
 /* ---- the child ---- */
@@ -196,7 +210,7 @@ static const char *masked(const struct attempt *a, const char *why)
 
 /*
  * Safe to delete: the attempt ends after this, and its directory is removed. Either the scheduler has confirmed the artifacts,
- * or the attempt does not count as a success and its message gives the reason.
+ * or the task's own files are at fault and it fails, or the patterns remain and attempt_files_judge() keeps the directory.
  */
 static void finish(struct attempts *all, struct attempt *a, enum child_verdict verdict, const char *why)
 {
@@ -221,6 +235,8 @@ static void finish(struct attempts *all, struct attempt *a, enum child_verdict v
 			release(all, a, dtss_now().mono_ns, DTSS_ERR_TRANSIENT);
 		else if (has_succeeded(a) && verdict != CHILD_STOPPED)
 			refuse_success(a);
+		if (was_sending && verdict == CHILD_FAILED)
+			text_fini(&f->patterns);
 	}
 	if (a->steps.progress.text[0])
 		(void)progress_note(&a->steps.progress, "0 0 ", 4);
@@ -273,7 +289,7 @@ static int give_up(struct attempts *all, struct attempt *a, uint64_t now_ns)
 	char why[PROBLEM_SENTENCE_MAX];
 	int is_stopped;
 
-	if (f->stop_cause)
+	if (f->stop_cause == DTSS_CAUSE_CANCEL)
 		limit(f, now_ns + TRANSFER_STOPPED_MS * NS_PER_MS);
 	is_stopped = is_sending && f->until_ns && now_ns >= f->until_ns;
 	if (!is_stopped && now_ns - f->began_ns < max_ms * NS_PER_MS)
@@ -284,10 +300,10 @@ static int give_up(struct attempts *all, struct attempt *a, uint64_t now_ns)
 	return 1;
 }
 
-/* The output of a successful command is kept through any failure that is not the task's own. */
+/* Artifacts, which may be a checkpoint for the next attempt, wait through any failure that is not the task's own. */
 static int may_restart(const struct attempt *a, enum child_verdict verdict)
 {
-	if (a->files.phase == FILES_SENDING && a->files.patterns.len > 0 && has_succeeded(a))
+	if (a->files.phase == FILES_SENDING && a->files.patterns.len > 0)
 		return verdict == CHILD_UNABLE || verdict == CHILD_UNAVAILABLE;
 	/* As for a result, time in which no scheduler leads does not count. */
 	return verdict == CHILD_UNAVAILABLE && a->result.moved_ns > a->files.child_ns;

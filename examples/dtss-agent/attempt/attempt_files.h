@@ -41,7 +41,7 @@ void attempt_files_stop(struct attempts *all, uint64_t fence, uint32_t cause);
 void attempts_limit_transfers(struct attempts *all, uint64_t end_ns);
 /* Returns the attempts that are receiving files to the scheduler. The cache keeps what has arrived. */
 void attempts_release_receiving(struct attempts *all, uint64_t now_ns);
-/* Withdraws a success whose artifacts have not been stored. */
+/* If the artifacts have not been stored, this withdraws a success and keeps the files; see files/unsent.h. */
 void attempt_files_judge(struct attempt *a);
 void attempt_files_fini(struct attempt *a);
 

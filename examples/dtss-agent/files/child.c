@@ -252,7 +252,6 @@ static void send_all(const char *list)
 		const struct problem first = child.courier.problem;
 
 		source.flags = BUNDLE_PARTIAL;
-		child.patience_ms = TRANSFER_STOPPED_MS;
 		(void)bundle_send(&child.courier, &source, child.job->route, id);
 		finish(CHILD_FAILED, first.sentence);
 	}
@@ -275,9 +274,7 @@ void child_main(void)
 	child.courier = (struct courier){ &child.cache,       .prepare = prepare,     .progress = progress,
 					  .as_user = as_user, .cache_get = cache_get, .cache_put = cache_put,
 					  .repeats = repeats };
-	child.patience_ms = !job->is_sending ? TRANSFER_RELEASE_MS :
-			    job->is_partial  ? TRANSFER_STOPPED_MS :
-					       DTSS_OUTAGE_MS_MAX;
+	child.patience_ms = job->is_sending ? DTSS_OUTAGE_MS_MAX : TRANSFER_RELEASE_MS;
 	snprintf(child.what, sizeof child.what, job->has_uploads && !job->is_sending ? "the uploads" : "the artifacts");
 	(void)prctl(PR_SET_NAME, "dtss-transfer");
 	(void)signal(SIGPIPE, SIG_IGN);

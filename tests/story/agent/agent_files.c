@@ -15,6 +15,7 @@ static const char *const scenarios[] = {
 	"a_transfer_shows_progress_and_can_be_stopped",
 	"a_transfer_follows_the_leader_the_token_and_an_upgrade",
 	"success_needs_stored_artifacts_when_the_agent_ends",
+	"unsent_artifacts_outlast_the_agent_for_a_week",
 	"a_worker_that_cannot_receive_rejects_the_task",
 	"missing_and_deleted_files_are_explained",
 };

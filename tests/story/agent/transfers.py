@@ -10,6 +10,7 @@ import signal
 import socket
 import sys
 import threading
+import time
 from contextlib import suppress
 from pathlib import Path
 
@@ -243,6 +244,32 @@ def success_needs_stored_artifacts_when_the_agent_ends():
     s.gate.held = None
     s.ends(task)
     same(s.kept(task), ["out"])
+
+
+def unsent_artifacts_outlast_the_agent_for_a_week():
+    def unsent():
+        return {path.name.rsplit("-", 1)[0]: path for path in Path("w").glob("unsent-*")}
+
+    s = Site()
+    s.ends(s.sh("touch a", artifacts=["a"]))
+    s.ends(s.sh("touch a", artifacts=["b"]), "failed")
+    task = s.hold(SEND, "echo $DTSS_ATTEMPT >out")
+    s.worker.popen.terminate()
+    eventually(lambda: "shutting down" in s.worker.err.read_text())
+    s.worker.stop()
+    first, second = (f"unsent-task-{task}-attempt-{attempt}" for attempt in (1, 2))
+    has(s.worker.err.read_text(), f"keeping its files in {Path.cwd() / unsent()[first]} for 7 days")
+    has(s.first(task)["detail"], "the worker keeps the files")
+    s.start()
+    eventually(lambda: s.gate.count(SEND) == 3)
+    s.worker.kill()
+    for name in f"unsent-task-9-attempt-1-{int(time.time()) - 7 * 86400 - 1}", "unsent-task-8-attempt-1-1-mine":
+        Path("w", name, "data").mkdir(parents=True)
+    s.start()
+    s.gate.held = None
+    s.ends(task)
+    eventually(lambda: set(unsent()) == {first, second, "unsent-task-8-attempt-1-1"})
+    same([(unsent()[name] / "out").read_text() for name in (first, second)], ["1\n", "2\n"])
 
 
 def files_belong_to_the_tasks_user():
