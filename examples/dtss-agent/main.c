@@ -297,7 +297,7 @@ static const struct option_def defs[] = {
 	{ "allow-host-network", NULL, "let container tasks use this machine's network", FLAG(containers.host_network) },
 	{ "image-user", NULL, "run container tasks that name no user as their image's USER",
 	  FLAG(containers.image_user) },
-	{ "pull-timeout", "SECONDS", "fail a task whose image takes longer than this to pull (default: 600)",
+	{ "pull-timeout", "SECONDS", "abandon a pull after this time and try again later (default: 600)",
 	  SECONDS(containers.pull_ms, DTSS_PULL_MS_MAX) },
 	{ "token-file", "FILE", "read the bearer token from FILE (default: the token in $DTSS_TOKEN)",
 	  TEXT(token_file) },

@@ -112,6 +112,17 @@ def test_only_a_repeated_error_of_the_engine_fails_the_task(new_cluster, engine,
     wait_removed(engine)
 
 
+@pytest.mark.parametrize("status, message, count", [(503, "starting", 1), (500, "transport is closing", 2)])
+def test_an_engine_that_is_restarting_fails_no_task(new_cluster, engine, proxy, status, message, count):
+    cluster = new_cluster()
+    cluster.start_agent("a", "--container-engine", proxy.url)
+    for _ in range(count):
+        proxy.respond("/containers/create", status, {"message": message})
+    first, _ = attempts_when(cluster, start_task(cluster), "succeeded")
+    assert first["cause"] == "rejected" and message in first["detail"]
+    wait_removed(engine)
+
+
 def test_the_engine_is_asked_whether_a_failed_task_ran_out_of_memory(new_cluster, proxy):
     cluster = new_cluster()
     cluster.start_agent("a", "--container-engine", proxy.url)

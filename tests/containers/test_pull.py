@@ -125,8 +125,10 @@ def test_a_pull_has_its_own_timeout(new_cluster, engine, registry):
     registry.push("stalled")
     registry.stall()
     task = cluster.api("POST", "tasks", {"image": f"{registry.host}/stalled", "timeout_ms": 100})["id"]
-    assert "took longer than 1 s; check the registry, or raise the agent's --pull-timeout" in \
-        start_failure(cluster, task)
+    first = wait_for(lambda: [a for a in cluster.api("GET", f"tasks/{task}")["attempts"] if a["state"] == "ended"])[0]
+    assert first["cause"] == "released"
+    assert "took longer than 1 s; check the registry, or raise the agent's --pull-timeout" in first["detail"]
+    cluster.dtss("cancel", task)
 
 
 def test_a_task_survives_an_engine_that_dies_during_its_pull(cluster, engine, registry):
@@ -170,6 +172,7 @@ def test_progress_is_condensed_and_a_late_error_keeps_its_cause(new_cluster, eng
 
 
 @pytest.mark.parametrize("error, cause", [("received unexpected HTTP status: 503 Service Unavailable", "released"),
+                                          ('Get "https://registry.test/v2/": EOF', "released"),
                                           ("write /layer: no space left on device", "rejected")])
 def test_an_outage_of_the_registry_or_a_full_disk_uses_no_retry(new_cluster, engine, registry, error, cause):
     cluster = new_cluster()

@@ -66,7 +66,7 @@ static void start_request_failed(struct container *c, const struct engine_reques
 		snprintf(why, sizeof why, "...%s", strchr(end, ' ') ? strchr(end, ' ') : "");
 	}
 	json_decref(response);
-	if (request->status != 0) {
+	if (request->status != 0 && request->status <= 500) { /* An engine's own errors end at 500; 503 is an outage. */
 		start_retry(c, what, why, now_ns);
 		return;
 	}
@@ -130,8 +130,8 @@ static void start_pulling(struct container *c, uint64_t now_ns, uint64_t *ret_ag
 	char why[sizeof c->detail] = "";
 	const enum pull_state state = pull_step(c->pull, now_ns, ret_again_ns, why);
 
-	if (state == PULL_FAILED) {
-		container_fail(c, fault_of_engine(why), ENOENT, "%s", why);
+	if (state == PULL_FAILED || state == PULL_TIMED_OUT) {
+		container_fail(c, state == PULL_TIMED_OUT ? FAULT_TRANSIENT : fault_of_engine(why), ENOENT, "%s", why);
 	} else if (state == PULL_ENGINE_LOST) {
 		container_engine_lost(&c->all->engine, "the connection broke during a pull", now_ns);
 		start_without_engine(c);

@@ -30,6 +30,7 @@ struct pull {
 	struct engine_request request;
 	struct registry_auth auth;
 	uint64_t timeout_ms, deadline_ns;
+	int timed_out;
 	uint64_t progress_ns; /* when the next byte count may be logged */
 	void (*log)(void *ctx, const char *text, size_t len);
 	void *ctx;
@@ -178,7 +179,7 @@ static void pull_authenticating(struct pull *pull)
 		pull_download(pull);
 	} else if (pull->auth.state == REGISTRY_AUTH_FAILED) {
 		pull_set_reason(pull, pull->auth.error);
-		pull_end(pull, PULL_FAILED);
+		pull_end(pull, pull->auth.timed_out ? PULL_TIMED_OUT : PULL_FAILED);
 	}
 }
 
@@ -197,6 +198,7 @@ static void pull_downloading(struct pull *pull, uint64_t now_ns)
 	if (pull->request.state != ENGINE_DONE) {
 		if (now_ns < pull->deadline_ns)
 			return;
+		pull->timed_out = 1;
 		snprintf(pull->reason, sizeof pull->reason,
 			 "the pull took longer than %g s; check the registry, or raise the agent's --pull-timeout",
 			 (double)pull->timeout_ms / 1000);
@@ -221,7 +223,7 @@ static void pull_pinging(struct pull *pull)
 		return;
 	if (pull->request.status != 200)
 		pull_set_reason(pull, "the container engine does not respond");
-	pull_end(pull, pull->request.status == 200 ? PULL_FAILED : PULL_ENGINE_LOST);
+	pull_end(pull, pull->request.status != 200 ? PULL_ENGINE_LOST : pull->timed_out ? PULL_TIMED_OUT : PULL_FAILED);
 }
 
 /* Docker would look for sha256:ID on Docker Hub. */
@@ -269,7 +271,7 @@ enum pull_state pull_step(struct pull *pull, uint64_t now_ns, uint64_t *ret_agai
 		again_ns = pull->deadline_ns;
 	if (again_ns < *ret_again_ns)
 		*ret_again_ns = again_ns;
-	if (pull->state == PULL_FAILED || pull->state == PULL_ENGINE_LOST)
+	if (pull->state != PULL_BUSY && pull->state != PULL_DONE)
 		pull_describe(pull, detail);
 	return pull->state;
 }

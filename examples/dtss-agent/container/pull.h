@@ -11,7 +11,8 @@ struct pull;
 enum pull_state {
 	PULL_BUSY,
 	PULL_DONE,
-	PULL_FAILED,     /* The engine works, but did not get the image in time. */
+	PULL_FAILED,     /* The engine works, but has reported an error. */
+	PULL_TIMED_OUT,  /* The engine works, but the registry or the credential helper was too slow. */
 	PULL_ENGINE_LOST /* The engine has stopped or hangs, so the task is not at fault. */
 };
 

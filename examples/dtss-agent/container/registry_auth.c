@@ -344,6 +344,7 @@ void registry_auth_step(struct registry_auth *auth)
 		auth_helper_exited(auth);
 		break;
 	case TOOL_TIMED_OUT:
+		auth->timed_out = 1;
 		auth_fail(auth, "%s did not finish in time; it may be waiting for a passphrase", auth->helper);
 		break;
 	case TOOL_TOO_MUCH_OUTPUT:

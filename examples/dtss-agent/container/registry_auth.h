@@ -20,6 +20,7 @@ struct registry_auth {
 	char path[AUTH_PATH_CAP];            /* of the image in the registry */
 	char *header;                        /* when done: the X-Registry-Auth line; NULL: there are no credentials */
 	char error[PROBLEM_SENTENCE_MAX];    /* when failed; it never contains credentials */
+	int timed_out;                       /* when failed: the helper did not finish in time */
 	char helper[96];                     /* the name of the credential helper */
 	struct tool tool;
 };

@@ -15,22 +15,36 @@ enum fault fault_of_errno(int err)
 	return FAULT_TASK;
 }
 
-/* Docker and Podman pass on the texts of Go's network library and of HTTP. "no such host" is usually a misspelled image. */
+static int mentions(const char *message, const char *const *texts)
+{
+	while (*texts && !strcasestr(message, *texts))
+		texts++;
+	return *texts != NULL;
+}
+
+/*
+ * Docker and Podman pass on the texts of Go's libraries, of HTTP and of containerd. The texts must not occur in the name of an
+ * image, which the message may include. "no such host" is usually a misspelled image.
+ */
 enum fault fault_of_engine(const char *message)
 {
-	static const char *const outages[] = {
-		"connection refused",     "connection reset", "i/o timeout",
-		"handshake timeout",      "Timeout exceeded", "unexpected EOF",
-		"network is unreachable", "no route to host", "in name resolution",
-		"server misbehaving",     "toomanyrequests",  "Too Many Requests",
-		"Service Unavailable",    "Bad Gateway",      "Gateway Time",
-		"Internal Server Error",
+	/* clang-format off */
+	static const char *const of_worker[] = {
+		"no space left on device", "disk quota exceeded", "too many open files", "input/output error",
+		"is shutting down", "transport is closing", "code = Unavailable", "ttrpc: closed", "database is locked",
+		"dial unix", NULL
 	};
+	static const char *const outages[] = {
+		"connection refused", "connection reset", "broken pipe", "closed network connection", "unexpected EOF",
+		": EOF", "stream error", "sent GOAWAY", "i/o timeout", "handshake timeout", "Timeout exceeded", "timed out",
+		"timeout awaiting", "deadline exceeded", "context canceled", "network is unreachable", "no route to host",
+		"in name resolution", "server misbehaving", "toomanyrequests", "Too Many Requests", "Request Timeout",
+		"Service Unavailable", "Bad Gateway", "Gateway Time", "Internal Server Error", "status: 5", "status code 5",
+		"from registry 5", NULL
+	};
+	/* clang-format on */
 
-	for (size_t i = 0; i < sizeof outages / sizeof outages[0]; i++)
-		if (strcasestr(message, outages[i]))
-			return FAULT_TRANSIENT;
-	return strcasestr(message, "no space left on device") ? FAULT_WORKER : FAULT_TASK;
+	return mentions(message, of_worker) ? FAULT_WORKER : mentions(message, outages) ? FAULT_TRANSIENT : FAULT_TASK;
 }
 
 struct dtss_outcome fault_outcome(enum fault fault, int err)
