@@ -21,7 +21,10 @@
  *	                                         a file system from another, though all have the same inode
  *
  * machine-id(5) is for this machine alone, so nothing leaves it but half of a sum.
+ *
+ * Only the lower bits of host are compared. place_sign() puts the machine's fingerprint into the upper ones.
  */
+#define HOST_BITS ((UINT64_C(1) << 26) - 1)
 
 /* Of the identity in a file; 0: there is none. */
 static uint64_t place_identity(const char *path)
@@ -63,7 +66,7 @@ int place_of(const char *path, struct place *ret_place)
 
 int place_same(const struct place *a, const struct place *b)
 {
-	return (a->boot && a->boot == b->boot) || (a->host && a->host == b->host);
+	return (a->boot && a->boot == b->boot) || (a->host && b->host && ((a->host ^ b->host) & HOST_BITS) == 0);
 }
 
 /* Machines that were cloned from one image can share a machine ID, and containers often have none. */
@@ -76,7 +79,12 @@ uint64_t place_machine(void)
 	return place_number(text_hash(TEXT_HASH, name, strlen(name)), &id, sizeof id);
 }
 
-/* here_env is the machine's fingerprint, or names a file that exists only on the submitter's machine. */
+uint64_t place_sign(uint64_t host)
+{
+	return (place_machine() & ~HOST_BITS) | (host & HOST_BITS);
+}
+
+/* The fingerprint is in here_env or here_host. Before 0.5, there may be only a file that this user alone can find. */
 static int submitted_on_this_machine(const struct dtss_task_spec *spec)
 {
 	char *env;
@@ -87,7 +95,7 @@ static int submitted_on_this_machine(const struct dtss_task_spec *spec)
 	env = caller_env_find(spec->here_env, spec->owner, &(mode_t){ 0 }, &(int){ 0 });
 	found = env != NULL;
 	free(env);
-	return found || spec->here_env == place_machine();
+	return found || spec->here_env == place_machine() || spec->here_host == place_sign(spec->here_host);
 }
 
 static int has_label(const struct dtss_task_spec *spec, const char *name)

@@ -120,6 +120,17 @@ int caller_machine(struct cli *cli)
 	return caller_set(cli, "here_env", json_integer((json_int_t)place_machine()));
 }
 
+/* An agent of another user cannot read the saved environment, so it needs the fingerprint too. */
+static int caller_saved_env(struct cli *cli, uint64_t number)
+{
+	const uint64_t host = (uint64_t)json_integer_value(json_object_get(cli->task, "here_host"));
+
+	if (json_object_get(cli->task, "here") &&
+	    caller_set(cli, "here_host", json_integer((json_int_t)place_sign(host))) != 0)
+		return -1;
+	return caller_set(cli, "here_env", json_integer((json_int_t)number));
+}
+
 int caller_env(struct cli *cli)
 {
 	char owner[DTSS_OWNER_LEN_MAX + 1];
@@ -136,5 +147,5 @@ int caller_env(struct cli *cli)
 	if (rc == -E2BIG)
 		say("your environment is larger than %d bytes; the command will use the worker's environment instead",
 		    CALLER_ENV_MAX);
-	return rc == 0 ? caller_set(cli, "here_env", json_integer((json_int_t)number)) : caller_machine(cli);
+	return rc == 0 ? caller_saved_env(cli, number) : caller_machine(cli);
 }

@@ -98,6 +98,17 @@ START_TEST(a_directory_that_is_gone_from_this_machine_fails_the_start)
 }
 END_TEST
 
+/* The agent has another state directory, as an agent of another user has, so it cannot find the saved environment. */
+START_TEST(an_agent_without_the_submitters_environment_knows_the_machine)
+{
+	prints("export XDG_STATE_HOME=$PWD/other; mkdir photos other; cd photos; dtss run -- touch here; ls; "
+	       "dtss submit --hold -- true; cd ..; mv photos pictures; dtss release 2 >/dev/null 2>&1",
+	       "here\n2\n");
+	json_decref(cluster_until(&c, 2, "failed"));
+	prints("dtss show 2 | grep -q 'photos\": No such file' && ls other/dtss", "env\n");
+}
+END_TEST
+
 START_TEST(a_task_outlives_the_temporary_directory_in_which_it_was_submitted)
 {
 	prints("dir=$(dtss run --cwd '' -- sh -c 'dtss submit --hold -- true >/dev/null; pwd'); "
@@ -200,6 +211,7 @@ Suite *suite_story_cli_here(void)
 	tcase_add_test(tcase, a_directory_that_was_asked_for_must_be_there);
 	tcase_add_test(tcase, a_directory_is_known_by_more_than_its_name);
 	tcase_add_test(tcase, a_directory_that_is_gone_from_this_machine_fails_the_start);
+	tcase_add_test(tcase, an_agent_without_the_submitters_environment_knows_the_machine);
 	tcase_add_test(tcase, a_task_outlives_the_temporary_directory_in_which_it_was_submitted);
 	tcase_add_test(tcase, who_may_not_enter_it_runs_elsewhere_and_says_so);
 	tcase_add_test(tcase, a_temporary_directory_is_created_only_when_it_is_needed);
