@@ -276,7 +276,7 @@ END_TEST
 /* Python removes its handler before it exits. The tasks run long enough to get the whole delay. */
 static const char *const checkpointing[] = {
 	"trap 'exit 0' TERM; sleep 1.3; " FIRST_ATTEMPT("0") "sleep 1000 & wait",
-	"[ $DTSS_ATTEMPT = 1 ] || exit 0; exec python3 -Sc 'import os, signal, sys, time; "
+	"[ $DTSS_ATTEMPT = 1 ] || exit 0; touch $$; exec python3 -Sc 'import os, signal, sys, time; "
 	"signal.signal(15, lambda *_: sys.exit(0)); time.sleep(2.2); os.symlink(str(os.getpid()), \"0\"); time.sleep(1000)'",
 };
 
