@@ -3,8 +3,10 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -23,7 +25,7 @@ void unsent_mark(const char *dir, uint64_t task, uint32_t attempt)
 	char path[UNSENT_PATH_CAP], text[48];
 
 	snprintf(path, sizeof path, "%s" MARK, dir);
-	snprintf(text, sizeof text, "%" PRIu64 "-%" PRIu32, task, attempt);
+	snprintf(text, sizeof text, "%" PRIu64 " %" PRIu32, task, attempt);
 	(void)!symlink(text, path);
 }
 
@@ -60,15 +62,15 @@ void unsent_recover(const char *agent_dir)
 
 	for (const struct dirent *e; all && (e = readdir(all));) {
 		const int len = (int)strspn(e->d_name, "0123456789");
-		char dir[UNSENT_PATH_CAP], text[48] = "";
+		char dir[UNSENT_PATH_CAP], text[48] = "", *attempt;
 		uint64_t task;
-		uint32_t attempt;
 
+		if (len == 0 || strcmp(e->d_name + len, MARK) != 0 ||
+		    readlinkat(dirfd(all), e->d_name, text, sizeof text - 1) < 0)
+			continue;
 		snprintf(dir, sizeof dir, "%s/%.*s", agent_dir, len, e->d_name);
-		if (len > 0 && strcmp(e->d_name + len, MARK) == 0 &&
-		    readlinkat(dirfd(all), e->d_name, text, sizeof text - 1) > 0 &&
-		    sscanf(text, "%" SCNu64 "-%" SCNu32, &task, &attempt) == 2)
-			(void)unsent_keep(dir, task, attempt);
+		task = strtoull(text, &attempt, 10);
+		(void)unsent_keep(dir, task, (uint32_t)strtoul(attempt, NULL, 10));
 	}
 	if (all)
 		closedir(all);
@@ -79,12 +81,11 @@ void unsent_expire(const char *work_dir)
 	DIR *all = opendir(work_dir);
 
 	for (const struct dirent *e; all && (e = readdir(all));) {
-		char path[UNSENT_PATH_CAP];
-		long long kept_s;
-		int len = 0;
+		char path[UNSENT_PATH_CAP], *end;
 
-		if (sscanf(e->d_name, "unsent-task-%*[0-9]-attempt-%*[0-9]-%lld%n", &kept_s, &len) != 1 ||
-		    e->d_name[len] || kept_s > (long long)time(NULL) - UNSENT_DAYS * (long long)DAY_S)
+		if (fnmatch("unsent-task-[0-9]*-attempt-[0-9]*-[0-9]?????????", e->d_name, 0) != 0 ||
+		    strtoll(strrchr(e->d_name, '-') + 1, &end, 10) > time(NULL) - UNSENT_DAYS * (long long)DAY_S ||
+		    *end)
 			continue;
 		snprintf(path, sizeof path, "%s/%s", work_dir, e->d_name);
 		log_line(LOG_INFO, "deleting %s, which has been kept for %d days", path, UNSENT_DAYS);

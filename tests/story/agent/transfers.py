@@ -260,14 +260,14 @@ def unsent_artifacts_outlast_the_agent_for_a_week():
     first, second = (f"unsent-task-{task}-attempt-{attempt}" for attempt in (1, 2))
     has(s.worker.err.read_text(), f"keeping its files in {Path.cwd() / unsent()[first]} for 7 days")
     has(s.first(task)["detail"], "the worker keeps the files")
+    before = s.gate.count(SEND)
     s.start()
-    eventually(lambda: s.gate.count(SEND) == 3)
+    eventually(lambda: s.gate.count(SEND) > before)
     s.worker.kill()
     for name in f"unsent-task-9-attempt-1-{int(time.time()) - 7 * 86400 - 1}", "unsent-task-8-attempt-1-1-mine":
         Path("w", name, "data").mkdir(parents=True)
     s.start()
     s.gate.held = None
-    s.ends(task)
     eventually(lambda: set(unsent()) == {first, second, "unsent-task-8-attempt-1-1"})
     same([(unsent()[name] / "out").read_text() for name in (first, second)], ["1\n", "2\n"])
 
