@@ -89,7 +89,7 @@ static void print_failure(const struct cli *cli, json_int_t id)
 	call_fini(&call);
 }
 
-/* A task can succeed although something went wrong, such as an out-of-memory kill of a child process. */
+/* Prints the last attempt's detail, such as an out-of-memory kill of a child process, or that it was running alone. */
 static void print_remark(const struct cli *cli, json_int_t id)
 {
 	char remark[SENTENCE_MAX] = "", clean[LOG_LINE_MAX];
@@ -168,7 +168,7 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 	if (!cli->at && !json_object_get(answer, "indices") && strcmp(task_text(answer, "why"), "finished") == 0) {
 		if (strstr(clean, "failed"))
 			print_failure(cli, task_number(answer, "id"));
-		else if (strstr(clean, "succeeded"))
+		else if (strstr(clean, "succeeded") || strstr(clean, "quarantined"))
 			print_remark(cli, task_number(answer, "id"));
 	}
 	if (!cli->at && strstr(clean, "the sensor has checked"))
