@@ -44,6 +44,8 @@
 #include "dtssd/tls/tls.h"
 #include "dtssd/summary/summary.h"
 
+#define FAILED_STAY_MS 3000 /* With --for, this limits how often a disk that keeps failing causes a restart. */
+
 /* Everything that is open. */
 struct dtssd {
 	int argc;
@@ -64,6 +66,8 @@ struct dtssd {
 	struct file_watch watch;
 	struct shared shared; /* with --for */
 	uint64_t used_ns;     /* likewise: when somebody was there last */
+	uint64_t failed_ns;   /* likewise: when the store failed with an I/O error; 0: it has not */
+	int gave_up;          /* likewise: it exits because of that */
 	struct keeper *keeper;
 	enum keeper_mark mark;                    /* with which the retention rules were last applied */
 	struct membership membership;             /* with a shared store */
@@ -510,6 +514,21 @@ static void follow_cluster(struct dtssd *d)
 		announce(d);
 }
 
+/*
+ * Nobody supervises a scheduler that a program has started, so it makes way for the one that the next client starts. A corrupt
+ * store needs an operator instead.
+ */
+static void give_up_failed_store(struct dtssd *d, int error)
+{
+	if (!d->settings.file || error != DTSS_E_IO || d->gave_up)
+		return;
+	if (!d->failed_ns)
+		d->failed_ns = d->server.now.mono_ns;
+	d->gave_up = d->server.now.mono_ns - d->failed_ns >= FAILED_STAY_MS * NS_PER_MS;
+	if (d->gave_up)
+		log_line(LOG_ERROR, "exiting because the store has failed; the next client starts a new scheduler");
+}
+
 static void one_round(struct dtssd *d)
 {
 	struct server *s = &d->server;
@@ -523,7 +542,7 @@ static void one_round(struct dtssd *d)
 	if (!s->membership && file_watch_check(&d->watch, accepted))
 		return;
 	sql_outbox_step(s->sql_outbox, s);
-	dtss_node_step(s->node, s->now); /* a node that has failed says so in every answer */
+	give_up_failed_store(d, dtss_node_step(s->node, s->now)); /* A failed node reports it in every response. */
 	auth_sweep(&d->auth);
 	links_write(s->links, s->now);
 	mail_flush(s->mail, s->now);
@@ -551,7 +570,9 @@ static int is_found_late(struct dtssd *d)
 /* Returns 0, or the exit status with which it must stop at once. */
 static int failure(const struct dtssd *d)
 {
-	return d->watch.replaced ? EXIT_FAILURE : d->auth.exit_status ? d->auth.exit_status : d->membership.exit_status;
+	if (d->watch.replaced || d->gave_up)
+		return EXIT_FAILURE;
+	return d->auth.exit_status ? d->auth.exit_status : d->membership.exit_status;
 }
 
 /* Serves until a signal; then finishes what has begun. */

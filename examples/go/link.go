@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"log"
 	"net"
 	"os"
 	"sort"
@@ -42,6 +43,7 @@ type Jobs struct {
 	mu       sync.Mutex
 	conn     net.Conn // nil: nobody is there
 	why      error    // of that
+	failed   bool     // The failure of the scheduler's store has been logged.
 	out      []byte   // to be written
 	more     chan struct{}
 	token    uint64
@@ -291,6 +293,9 @@ func (j *Jobs) greet(c *wire, moving bool) error {
 	if result != ErrClosed.Code && !r.bad && !moving && j.identity != nil && !bytes.Equal(identity, j.identity) {
 		return ErrReplaced
 	}
+	if result == ErrIO.Code || result == ErrCorrupt.Code {
+		j.reportFailedStore()
+	}
 	if result < 0 {
 		return fail(result, "%s", j.path)
 	}
@@ -303,12 +308,23 @@ func (j *Jobs) greet(c *wire, moving bool) error {
 	if moving && j.worker != nil { // It has started a worker meanwhile, which has the old cell's name.
 		return fail(ErrNotLeader.Code, "%s", j.path)
 	}
-	j.client, j.name, j.greeting = client, name, g
+	j.client, j.name, j.greeting, j.failed = client, name, g, false
 	j.shared = j.cluster != nil && j.cluster.shared
 	if durable { // An in-memory store is new after every restart, and programs outlive that.
 		j.identity = identity
 	}
 	return nil
+}
+
+// reportFailedStore logs once per failure, because a worker has no call that would return the error.
+func (j *Jobs) reportFailedStore() {
+	j.mu.Lock()
+	isNew := j.worker != nil && !j.failed
+	j.failed = j.failed || isNew
+	j.mu.Unlock()
+	if isNew {
+		log.Printf("dtss: cannot connect: the scheduler's store has failed (see the scheduler's log); retrying")
+	}
 }
 
 // keep serves one connection after the other.

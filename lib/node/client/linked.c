@@ -97,6 +97,7 @@ static int linked_dial(struct dtss_node *n, struct dtss_time now)
 	if (rc == 0)
 		rc = linked_hello(n);
 	if (rc < 0) {
+		n->error = 0;
 		l->replaced |= rc == DTSS_E_FAILED || rc == DTSS_E_REPLACED;
 		l->refused_ns = rc == DTSS_E_NOT_FOUND ? l->dialed_ns : 0;
 		linked_break(n, now, rc);
@@ -176,6 +177,7 @@ static int linked_welcome(struct dtss_node *n, struct dtss_time now, const uint8
 
 	if (rc < 0)
 		return rc;
+	n->error = w.result == DTSS_E_IO || w.result == DTSS_E_CORRUPT ? w.result : 0; /* Its store has failed. */
 	if (w.result == DTSS_E_REPLACED)
 		return DTSS_E_CLOSED; /* That scheduler is about to exit. */
 	if (w.result == DTSS_E_NOT_LEADER && strcmp(w.store, LINK_OTHER_CELL) == 0)

@@ -77,6 +77,8 @@ static int guest_heartbeat(struct dtss_guest *guest, struct dtss_time now, struc
 
 	if (n->map != NULL && n->ops->cells->is_other(n, message->u.heartbeat.identity))
 		return DTSS_E_NOT_LEADER; /* A response would make the worker give up its attempts and join this cell. */
+	if (n->state == DTSS_NODE_FAILED && guest->client[0] != '\0')
+		return n->error; /* The worker reconnects, and learns of the failure from the welcome. */
 	rc = guest->client[0] == '\0' ? node_guest_agent_heard(guest, hb) : 0;
 	if (rc != 0 || n->sched == NULL)
 		return rc;

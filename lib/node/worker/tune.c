@@ -54,6 +54,8 @@ const char *dtss_private_link_problem(const struct dtss_node *n)
 {
 	const struct node_linked *l = n->linked;
 
+	if (n->state == DTSS_NODE_RECOVERING && (n->error == DTSS_E_IO || n->error == DTSS_E_CORRUPT))
+		return "the scheduler's store has failed (see the scheduler's log)";
 	return l->error == DTSS_E_IO || l->error == DTSS_E_DENIED || (l->elsewhere && !l->moving) ? node_linked_why(l) :
 												    "";
 }

@@ -9,19 +9,24 @@
  * With the hub's lock. A failed node is not final while the hub may still replace it; see resume.c. An app without a worker
  * reports only a failure of its own store here, because its calls report the rest.
  */
-static int failure_now(const struct hub *hub)
+static int failure_now(const struct hub *hub, int reported)
 {
 	struct dtss_node_info info = { .size = sizeof info };
 
 	dtss_node_info(hub->node, &info);
+	if (info.state == DTSS_NODE_FAILED && hub->resume.wire != NULL)
+		return reported;
 	if (info.state == DTSS_NODE_FAILED)
-		return hub->resume.wire == NULL && (hub->works || info.error == DTSS_E_IO) ? info.error : 0;
+		return hub->works || info.error == DTSS_E_IO ? info.error : 0;
+	if (hub->works && (info.error == DTSS_E_IO || info.error == DTSS_E_CORRUPT))
+		return info
+			.error; /* The store of another process has failed. This ends when that scheduler restarts. */
 	return hub->take_error != DTSS_E_NOMEM ? hub->take_error : 0;
 }
 
 void app_failure_turn(struct dtss_app *app)
 {
-	const int error = failure_now(app->hub);
+	const int error = failure_now(app->hub, app->failure);
 	struct app_call *call = NULL;
 
 	if (error == app->failure || (error != 0 && (call = app_call_new(app, DTSS_APP_FAILED, 0)) == NULL))
