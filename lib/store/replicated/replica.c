@@ -96,6 +96,7 @@ int replica_set_epoch(struct replica *r, uint64_t epoch)
 	return sqlite_epoch_put(r->db, previous);
 }
 
+/* Safe to delete: the only caller erases an unfinished copy, which has nothing that its source lacks. */
 int replica_erase(struct replica *r)
 {
 	struct sqlite_store *db = r->db;
@@ -289,6 +290,9 @@ static int set_aside(struct replica *r)
 	replica_name(r, REPLICA_AHEAD, kept);
 	replica_name(r, REPLICA_AHEAD "-wal", kept_wal);
 	replica_name(r, REPLICA_AHEAD "-shm", name);
+	if (sqlite_beside_vacate(kept) < 0)
+		return fail_errno(r, "rename", kept);
+	/* Safe to delete, and to overwrite: the name is free now, so an index or a log beside it belongs to no database. */
 	(void)unlink(name);
 	(void)unlink(kept_wal);
 	if (rename(r->path, kept) < 0)
@@ -311,6 +315,10 @@ int replica_replace(struct replica *r, const char *path)
 	if (r->is_ahead && (error = set_aside(r)) < 0)
 		return error;
 	r->is_ahead = 0;
+	/*
+	 * Safe to delete: the replica is derived from the log, which the caller has just found intact, and a replica
+	 * that is known to have more than the log has been set aside.
+	 */
 	for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
 		replica_name(r, suffixes[i], name);
 		if (unlink(name) < 0 && errno != ENOENT)

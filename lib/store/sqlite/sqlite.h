@@ -256,6 +256,10 @@ void sqlite_beside_protect(const struct sqlite_message *message); /* the files a
 
 /* The size of the file with that suffix; -1 if there is none. */
 off_t sqlite_beside_size(const char *path, const char *suffix);
+/* Frees a name by renaming the file, if it exists, and its WAL to NAME.N with the lowest unused N. 0, or -1 with errno. */
+int sqlite_beside_vacate(const char *name);
+/* Makes the next process read the WAL from the disk, where the system supports that. */
+void sqlite_beside_uncache(const char *path);
 /* Renames the WAL, which belongs to another database, to PATH-wal.stale. 0, or -1 with errno. */
 int sqlite_beside_set_aside(const char *path);
 /* If this process is root, gives the file to the owner of the store, or optionally of its directory if there is no store. */

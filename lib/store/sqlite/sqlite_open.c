@@ -373,6 +373,8 @@ void sqlite_disconnect(struct sqlite_store *s)
 	DTSS_ASSERT(rc == SQLITE_OK);
 	rc = sqlite3_close(s->writer);
 	DTSS_ASSERT(rc == SQLITE_OK);
+	if (s->failed == DTSS_E_IO && s->writer != NULL)
+		sqlite_beside_uncache(s->path);
 	s->reader = NULL;
 	s->writer = NULL;
 	s->rows = NULL;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 /* Where a store is, by all its links, and the files that stand beside it. */
 
 #define SQLITE_LINKS_MAX 40 /* as many as Linux follows */
+#define SQLITE_VACATED_MAX 1000
 
 /* Where PATH is to be made: its directory must be there. */
 static int sqlite_file_place_of(const char *path, char *ret_path)
@@ -96,13 +98,49 @@ off_t sqlite_beside_size(const char *path, const char *suffix)
 	return snprintf(name, sizeof name, "%s%s", path, suffix) < 0 || lstat(name, &st) < 0 ? -1 : st.st_size;
 }
 
+/* Safe to overwrite: both new names are unused, and the caller holds the lock that covers them. */
+int sqlite_beside_vacate(const char *name)
+{
+	char to[SQLITE_NAME_MAX], wal[SQLITE_NAME_MAX], to_wal[SQLITE_NAME_MAX];
+	int number;
+
+	if (sqlite_beside_size(name, "") < 0)
+		return 0;
+	for (number = 1; number <= SQLITE_VACATED_MAX; number++) {
+		if (snprintf(to, sizeof to, "%s.%d", name, number) < 0 ||
+		    snprintf(wal, sizeof wal, "%s-wal", name) < 0 ||
+		    snprintf(to_wal, sizeof to_wal, "%s.%d-wal", name, number) < 0)
+			return -1;
+		if (sqlite_beside_size(to, "") < 0 && sqlite_beside_size(to_wal, "") < 0)
+			return rename(name, to) < 0 || (rename(wal, to_wal) < 0 && errno != ENOENT) ? -1 : 0;
+	}
+	errno = EEXIST;
+	return -1;
+}
+
+/* After a failed fsync, Linux marks the unwritten pages as clean and keeps them. SQLite holds no lock on the WAL itself. */
+void sqlite_beside_uncache(const char *path)
+{
+	char wal[SQLITE_NAME_MAX];
+	const int fd = snprintf(wal, sizeof wal, "%s-wal", path) < 0 ? -1 :
+								       open(wal, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	if (fd < 0)
+		return;
+#ifdef POSIX_FADV_DONTNEED
+	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+#endif
+	(void)close(fd);
+}
+
 int sqlite_beside_set_aside(const char *path)
 {
 	char wal[SQLITE_NAME_MAX], stale[SQLITE_NAME_MAX];
 
 	if (snprintf(wal, sizeof wal, "%s-wal", path) < 0 || snprintf(stale, sizeof stale, "%s-wal.stale", path) < 0)
 		return -1;
-	return rename(wal, stale) < 0 ? -1 : sqlite_file_sync_directory(path);
+	/* Safe to overwrite: an earlier log of that name has just been renamed. */
+	return sqlite_beside_vacate(stale) < 0 || rename(wal, stale) < 0 ? -1 : sqlite_file_sync_directory(path);
 }
 
 void sqlite_beside_give(int fd, const char *path, int or_directory)

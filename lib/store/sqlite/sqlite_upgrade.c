@@ -202,12 +202,13 @@ static int sqlite_upgrade_own(const char *old, const char *path)
 static int sqlite_upgrade_keep(const char *old)
 {
 	char kept[SQLITE_FILE_PATH_MAX + 16];
+	struct stat own, st;
 
 	if (snprintf(kept, sizeof kept, "%s.format-%d", old, SQLITE_OLDEST_FORMAT) < 0)
 		return -1;
-	if (unlink(kept) < 0 && errno != ENOENT) /* of an earlier upgrade, from which somebody went back */
-		return -1;
-	return link(old, kept) < 0 ? -1 : sqlite_file_sync_directory(old);
+	if (stat(old, &own) == 0 && lstat(kept, &st) == 0 && st.st_dev == own.st_dev && st.st_ino == own.st_ino)
+		return sqlite_file_sync_directory(old); /* An interrupted upgrade has made this link. */
+	return sqlite_beside_vacate(kept) < 0 || link(old, kept) < 0 ? -1 : sqlite_file_sync_directory(old);
 }
 
 int sqlite_upgrade(const struct sqlite_message *message)
@@ -228,6 +229,6 @@ int sqlite_upgrade(const struct sqlite_message *message)
 		error = sqlite_file_say(message, "cannot back up the store before upgrading it");
 	if (error == DTSS_OK)
 		return sqlite_file_place(message, path);
-	(void)unlink(path);
+	(void)unlink(path); /* Safe to delete: it is this call's copy, and the original is in its place. */
 	return error;
 }

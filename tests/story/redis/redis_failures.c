@@ -189,6 +189,8 @@ START_TEST(a_replica_that_is_ahead_is_set_aside_and_can_be_restored)
 	ha_start(&h, 0);
 	(void)ha_leader(&h);
 	ck_assert_str_eq(names(), "saved\n");
+	snprintf(text, sizeof text, "dtss store restore --path first.db %s/replica.db.ahead.1", state);
+	ck_assert_ptr_nonnull(strstr(shell(text), "2 unfinished"));
 
 	redis_say(&server, "SAVE"); /* The loss of mere registrations must leave the file alone. */
 	snprintf(text, sizeof text, "XRANGE dtss:log %lld + COUNT 1",

@@ -121,6 +121,25 @@ START_TEST(a_store_of_the_first_release_is_brought_up_to_date)
 }
 END_TEST
 
+/* Another store of release 0.1 takes the place of one that has been upgraded. */
+START_TEST(an_upgrade_keeps_the_original_of_an_earlier_upgrade)
+{
+	char message[256] = "", kept[128];
+	struct stat first, st;
+
+	for (int i = 0; i < 3; i++) {
+		kit_use_golden(&k, "store_v2.db");
+		ck_assert(i > 0 || stat(k.path, &first) == 0);
+		ck_assert_msg(dtss_sqlite_open(&k.store, k.path, message, sizeof message) == DTSS_OK, "%s", message);
+		close_store();
+	}
+	snprintf(kept, sizeof kept, "%s.format-2.1", k.path);
+	ck_assert(stat(kept, &st) == 0 && st.st_ino == first.st_ino);
+	snprintf(kept, sizeof kept, "%s.format-2.2", k.path);
+	ck_assert_int_eq(stat(kept, &st), 0);
+}
+END_TEST
+
 /* A newer release that was killed: its number stands in the WAL, and not yet in the file. */
 START_TEST(a_newer_format_is_refused_wherever_it_stands)
 {
@@ -349,6 +368,7 @@ Suite *suite_unit_sqlite_format(void)
 
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, a_store_of_the_first_release_is_brought_up_to_date);
+	tcase_add_test(tc, an_upgrade_keeps_the_original_of_an_earlier_upgrade);
 	tcase_add_loop_test(tc, a_damaged_chunk_fails_only_its_own_reads, 0,
 			    sizeof chunk_damages / sizeof *chunk_damages);
 	tcase_add_test(tc, older_releases_can_add_and_remove_chunks);
