@@ -124,7 +124,10 @@ static int env_gather(const char *owner, char **ret_text, size_t *ret_len)
 	return 0;
 }
 
-/* Tasks wait for a year at most, but few do, and whoever uses a file keeps it young. */
+/*
+ * Safe to delete: every submission and every start renews the file's time, and CALLER_ENV_KEEP_S exceeds the period of a yearly
+ * schedule. Only a task that waits even longer loses its environment, as dtss-up(1) states.
+ */
 static void env_clear(const char *dir)
 {
 	DIR *all = opendir(dir);
@@ -139,7 +142,10 @@ static void env_clear(const char *dir)
 		closedir(all);
 }
 
-/* Whole or not at all, also when the power fails. */
+/*
+ * Writes the file atomically and durably. Safe to overwrite: its name is derived from its content, and the temporary name has
+ * this process's ID.
+ */
 static int env_write(const char *dir, const char *path, const char *text, size_t len)
 {
 	char fresh[PATH_LEN_MAX + 48];

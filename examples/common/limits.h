@@ -17,8 +17,8 @@
 #define TOKEN_LEN_MAX 1024 /* fits a header line */
 #define CONFIG_BYTES_MAX 65536
 #define PATH_LEN_MAX 4096
-#define CALLER_ENV_MAX 131072     /* of a caller's environment: a hundred times what shells have */
-#define CALLER_ENV_KEEP_S 7776000 /* so long after it was last used: a season */
+#define CALLER_ENV_MAX 131072      /* of a caller's environment: a hundred times what shells have */
+#define CALLER_ENV_KEEP_S 34560000 /* 400 days after its last use */
 
 /* JSON that strangers send */
 #define JSON_DEPTH_MAX 32 /* five times what a task needs; each level costs stack and memory */
