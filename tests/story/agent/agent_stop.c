@@ -357,6 +357,25 @@ START_TEST(the_grace_period_covers_all_processes)
 }
 END_TEST
 
+START_TEST(the_grace_period_of_a_timeout_covers_all_processes)
+{
+	struct cluster c;
+	char saved[128];
+	json_t *task;
+
+	cluster_open(&c, NULL);
+	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--grace", "600", NULL);
+	(void)submit_script(&c, "sh -c 'trap \"sleep 1; touch saved; exit\" TERM; while :; do sleep 0.1; done'; true",
+			    2000);
+	task = cluster_until(&c, 1, "failed");
+	ck_assert_str_eq(cluster_text(task, "cause"), "timeout");
+	json_decref(task);
+	cluster_path(&c, "saved", saved);
+	ck_assert_int_eq(access(saved, F_OK), 0);
+	cluster_close(&c);
+}
+END_TEST
+
 START_TEST(a_child_that_ignores_sigterm_is_killed_after_the_grace_period)
 {
 	struct cluster c;
@@ -393,6 +412,7 @@ Suite *suite_story_agent_stop(void)
 	tcase_add_loop_test(tcase, the_grace_period_covers_all_processes, CLUSTER_SAME, CLUSTER_RIGHTS);
 	tcase_add_loop_test(tcase, a_child_that_ignores_sigterm_is_killed_after_the_grace_period, CLUSTER_SAME,
 			    CLUSTER_RIGHTS);
+	tcase_add_test(tcase, the_grace_period_of_a_timeout_covers_all_processes);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
