@@ -71,6 +71,7 @@ static void bound_file(void)
 	if (!log_settings.path || fstat(STDERR_FILENO, &st) != 0 || st.st_size < LOG_FILE_MAX)
 		return;
 	snprintf(old, sizeof old, "%s.old", log_settings.path);
+	/* Safe to overwrite: both files hold only this log, whose documented limit is two files of LOG_FILE_MAX. */
 	if (rename(log_settings.path, old) != 0 || log_to(log_settings.path) != 0)
 		(void)!ftruncate(STDERR_FILENO, 0);
 }

@@ -41,7 +41,8 @@ int unix_bind(int fd, const char *path)
 	if (dir < 0)
 		return -1;
 	snprintf(alias, sizeof alias, "/proc/self/fd/%d/.dtss-%d.sock", dir, (int)getpid());
-	(void)unlink(alias); /* A process with this ID may have been killed here. */
+	(void)unlink(alias); /* Safe to delete: the name has our ID, so an earlier process has left it. */
+	/* Safe to overwrite: the caller owns the path, and has removed any earlier socket. */
 	return close_and_return(dir, unix_call(bind, fd, alias) == 0 ? rename(alias, path) : -1);
 }
 

@@ -255,7 +255,7 @@ static void jobs_end(struct jobs *j)
 	for (uint32_t i = 0; i < j->tool->jobs; i++)
 		if (j->job[i].pid > 0) {
 			job_close(&j->job[i]);
-			kill(j->job[i].pid, SIGTERM);
+			kill(j->job[i].pid, SIGTERM); /* Safe to kill: it is our child, and not reaped yet. */
 			waitpid(j->job[i].pid, NULL, 0);
 		}
 }

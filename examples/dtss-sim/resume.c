@@ -33,6 +33,7 @@ static void save(const struct tool *t, FILE *file)
 		fprintf(file, "violation %" PRIu64 " %s %s\n", sum->told[i].seed, sum->told[i].id, sum->told[i].text);
 }
 
+/* Safe to overwrite: the user has named this file for the progress, and a complete newer state replaces it. */
 int resume_save(const struct tool *t)
 {
 	char fresh[4096];

@@ -72,7 +72,7 @@ static void read_status(const char *directory, const char *name, char text[OUTPU
 	if (got < 0)
 		snprintf(text, OUTPUT_SIZE, "fatal: no response within %d seconds", GIT_SILENCE_MS / 1000);
 	close(ends[0]);
-	if (pid > 0 && kill(pid, SIGKILL) == 0)
+	if (pid > 0 && kill(pid, SIGKILL) == 0) /* Safe to kill: it is our child, and not reaped yet. */
 		(void)waitpid(pid, NULL, 0);
 }
 

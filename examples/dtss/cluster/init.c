@@ -245,7 +245,7 @@ static int create(const struct plan *plan, enum profile_file file)
 	if (fd >= 0)
 		close(fd);
 	if (fd >= 0 && !good)
-		(void)unlink(path);
+		(void)unlink(path); /* Safe to delete: this call has created it with O_EXCL. */
 	return good ? 0 : -1;
 }
 
@@ -281,6 +281,7 @@ static int create_all(const struct plan *plan)
 		file++;
 	if (file == PROFILE_FILES)
 		return 0;
+	/* Safe to delete: the loop above has created each of these files with O_EXCL. */
 	while (file-- > 0)
 		if (is_new(plan, file))
 			(void)unlink(plan->profile.paths[file]);

@@ -149,7 +149,7 @@ int merge_from(struct cli *cli, int (*print)(struct cli *cli, json_int_t id), js
 		}
 	}
 	while (m.count > 0) {
-		if (m.sources[0]->pid > 0)
+		if (m.sources[0]->pid > 0) /* Safe to kill: it is our child, and not reaped yet. */
 			(void)kill(m.sources[0]->pid, SIGTERM);
 		merge_remove(&m, 0);
 	}

@@ -102,6 +102,7 @@ void chosen_write(const struct cli *cli, const struct home *h)
 
 	chosen_file(h, "", path);
 	chosen_file(h, ".new", fresh);
+	/* Safe to overwrite: the caller holds the directory's lock, and the complete new options replace the old. */
 	(void)unlink(fresh);
 	file = fopen(fresh, "wxe");
 	for (size_t i = 0; file && i < cli->up_count; i++)

@@ -76,6 +76,7 @@ static int home_token(const struct home *h)
 	if (access(h->token_file, F_OK) == 0)
 		return 0;
 	snprintf(fresh, sizeof fresh, "%s.new", h->token_file);
+	/* Safe to overwrite: the directory's lock is held, and there is no token yet. */
 	fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
 	ok = fd >= 0 && getrandom(secret, sizeof secret, 0) == sizeof secret;
 	for (size_t i = 0; i < sizeof secret; i++)

@@ -133,7 +133,8 @@ int service_start(struct service *s, char **args)
 	program_beside(s->program, path);
 	args[0] = path;
 	s->log_from = stat(s->log, &st) == 0 ? st.st_size : 0;
-	(void)unlink(s->run); /* what the last one said is not to be taken for this one's */
+	/* Safe to delete: the caller holds the directory's lock and has found that the service is not running. */
+	(void)unlink(s->run);
 	if (service_reserve_output(s) != 0)
 		return -1;
 	s->child = fork();
@@ -183,6 +184,7 @@ int service_failed(struct service *s)
 
 /* ---- end ---- */
 
+/* Safe to kill: the process holds the lock on the run file, which is checked again once the pidfd is open. */
 int service_end(const struct service *s, const char *meanwhile)
 {
 	pid_t pid = service_pid(s);
@@ -205,7 +207,7 @@ int service_end(const struct service *s, const char *meanwhile)
 	}
 	if (process.fd >= 0)
 		close(process.fd);
-	if (over)
+	if (over) /* Safe to delete: the file describes only the process that has exited. */
 		(void)unlink(s->run);
 	return over ? 0 : -1;
 }

@@ -45,12 +45,17 @@ static int kill_members(pid_t session)
 	return count;
 }
 
+/* Safe to kill: the process is our child and has not been reaped, so its ID is still its own. */
 void process_kill(const struct process *p)
 {
 	if (kill(-p->pid, SIGKILL) != 0)
 		(void)kill(p->pid, SIGKILL); /* It has not made its session yet. */
 }
 
+/*
+ * Safe to kill: the task created this session, and the kernel does not reuse its ID while it has a member. The
+ * leader has only just been reaped, so an empty session's ID has not come round again.
+ */
 void process_end_session(const struct stage *s, const struct process *p)
 {
 	const uint64_t until_ns = stage_now() + STAGE_KILL_MS * NS_PER_MS;

@@ -94,6 +94,10 @@ void stage_result(struct stage *s, const struct process *p)
 
 	snprintf(from, sizeof from, "%s/result", p->place);
 	snprintf(to, sizeof to, "%s/results/%" PRIu64, s->root, p->id);
+	/*
+	 * Safe to overwrite: the directory is this run's own, and only an earlier attempt of the task has used that
+	 * name.
+	 */
 	(void)rename(from, to); /* it need not have left one */
 }
 

@@ -18,6 +18,7 @@ int file_socket_listen(struct file_socket *s, const char *file)
 	file_owner_adopt(file);
 	snprintf(s->path, sizeof s->path, "%s.sock", file);
 	s->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	/* Safe to delete: the name is reserved for the store's socket, and this process holds the store's lock. */
 	if (s->fd >= 0 && (unlink(s->path) == 0 || errno == ENOENT)) {
 		file_owner_enter();
 		rc = unix_bind(s->fd, s->path);
@@ -33,7 +34,7 @@ void file_socket_unlink(const struct file_socket *s)
 	struct stat there;
 
 	if (lstat(s->path, &there) == 0 && there.st_ino == s->made.st_ino && there.st_dev == s->made.st_dev)
-		unlink(s->path);
+		unlink(s->path); /* Safe to delete: the inode is that of our own socket. */
 }
 
 void file_socket_close(struct file_socket *s)

@@ -139,7 +139,7 @@ static void unmark_file(const struct shared *s)
 
 	snprintf(path, sizeof path, "%s.lock", s->path);
 	if (s->marked)
-		unlink(path);
+		unlink(path); /* Safe to delete: mark_file() has created it with O_EXCL, and it holds no data. */
 }
 
 /* 1: somebody else serves it; 0: it is ours; or an error. */

@@ -135,6 +135,7 @@ static int add_entry(struct outbox_ledger *ledger, const struct outbox_account *
 	return rc == SQLITE_DONE ? 0 : -1;
 }
 
+/* Safe to delete: keep_from is at most the table's oldest row, so these rows are gone and cannot be submitted again. */
 static int forget(struct outbox_ledger *ledger, int64_t number, int64_t keep_from)
 {
 	return run(ledger,

@@ -66,6 +66,10 @@ static int list_write(const struct outbox_list *list, size_t omit, const char *f
 	int ok;
 
 	(void)snprintf(temporary, sizeof temporary, "%s.new", file);
+	/*
+	 * Safe to overwrite: the store's lock covers both names, and the new list is synced before it replaces the
+	 * old.
+	 */
 	(void)unlink(temporary); /* It may be left from a crash, and a link there must not be followed. */
 	file_owner_enter();
 	out = fopen(temporary, "wxe");

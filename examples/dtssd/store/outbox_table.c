@@ -269,7 +269,10 @@ static int accept_rows(struct outbox_table *table, int64_t first, const dtss_tas
 	return rc;
 }
 
-/* The next submit replaces the store's receipt, so this transaction must survive a power cut in every journal mode. */
+/*
+ * The next submit replaces the store's receipt, so this transaction must survive a power cut in every journal mode.
+ * Safe to delete: a row that has a task ID has been stored as a task.
+ */
 static int write_back(struct outbox_table *table, int64_t first, const dtss_task_id *ids, size_t count)
 {
 	int rc =

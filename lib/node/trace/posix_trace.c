@@ -55,7 +55,7 @@ static int files_look(struct trace_files *t, struct posix_segments *ret)
 	return 0;
 }
 
-/* The oldest go until there is room for more bytes. */
+/* Makes room for more bytes. Safe to delete: these are the oldest segments of a trace that exceeds its limit. */
 static int files_prune(struct trace_files *t, uint64_t more)
 {
 	struct posix_segments have;

@@ -162,6 +162,7 @@ const char *const pg_outbox_schema[] = {
 	"  deleted bigint;\n"
 	"BEGIN\n"
 	"  PERFORM @.outbox_fence(leader);\n"
+	/* Safe to delete: the rows are marked as processed, and the caller is still the leader. */
 	"  DELETE FROM @.outbox WHERE id = ANY (ARRAY(\n"
 	"    SELECT id FROM (\n"
 	"      SELECT id, processed_at FROM @.outbox WHERE processed_at IS NOT NULL\n"

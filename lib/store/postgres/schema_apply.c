@@ -56,6 +56,7 @@ const char *const pg_schema_apply[] = {
 	"CREATE OR REPLACE FUNCTION @.put_tasks(" TASK_PARAMETERS
 	") RETURNS void LANGUAGE plpgsql AS $fn$ DECLARE\n" VARIABLES "\n"
 	"BEGIN\n"
+	/* Safe to overwrite: the leader's batch names these tasks, and this statement inserts their new rows. */
 	"  WITH live AS (DELETE FROM task WHERE id = ANY (p_id) RETURNING *),\n"
 	"  former AS (DELETE FROM history WHERE id = ANY (p_id) RETURNING *),\n"
 	"  merged AS (SELECT u.id, coalesce(u.fence, o.fence) fence, coalesce(u.input, o.input) AS input,\n"
@@ -82,6 +83,7 @@ const char *const pg_schema_apply[] = {
 	"  " TASK_PARAMETERS ") RETURNS bigint LANGUAGE plpgsql AS $fn$ DECLARE\n" VARIABLES "\n"
 	"BEGIN\n"
 	"  IF p_group = 1 THEN\n"
+	/* Safe to delete: this statement moves the rows to the history. */
 	"    WITH moved AS (DELETE FROM task t USING (SELECT unnest(p_id) id, unnest(p_record) record,\n"
 	"        unnest(p_finished_ns) finished_ns, unnest(p_retried) retried, unnest(p_attempt) attempt,\n"
 	"        unnest(p_fence) fence) u\n"
@@ -114,6 +116,7 @@ const char *const pg_schema_apply[] = {
 	"CREATE OR REPLACE FUNCTION @.sweep() RETURNS void LANGUAGE plpgsql AS $fn$ DECLARE\n"
 	"  fences bigint[] := ARRAY(SELECT fence FROM removed ORDER BY fence LIMIT 2000);\n"
 	"BEGIN\n"
+	/* Safe to delete: only the attempts of removed tasks are listed in the table removed. */
 	"  DELETE FROM output WHERE ctid = ANY (ARRAY(SELECT place FROM (\n"
 	"    SELECT place, sum(size) OVER (ROWS UNBOUNDED PRECEDING) total FROM (\n"
 	"      SELECT ctid place, length(data) size FROM output WHERE fence = ANY (fences) LIMIT 2000) c) s\n"
@@ -170,6 +173,7 @@ const char *const pg_schema_apply[] = {
 	"    FROM (SELECT unnest(e_seq) seq, unnest(e_data) AS data) u;\n"
 	"  PERFORM drop_tasks(p_dropped, false);\n"
 	"  IF cardinality(a_id) > 0 THEN\n"
+	/* Safe to overwrite: the leader's batch replaces or deletes exactly these attempts and named records. */
 	"    DELETE FROM attempt t USING unnest(a_id, a_n) u (id, n)\n"
 	"      WHERE t.ctid = (SELECT ctid FROM attempt WHERE id = u.id AND n = u.n);\n"
 	"    INSERT INTO attempt SELECT * FROM unnest(a_id, a_fence, a_n, a_record) u (id, fence, n, record)\n"

@@ -78,6 +78,7 @@ const char *const pg_schema_cluster[] = {
 	"BEGIN\n"
 	"  PERFORM refuse_import();\n"
 	"  PERFORM witness(p[1], p[2]);\n"
+	/* Safe to delete: a member that is still alive registers again, and witness() keeps its position. */
 	"  DELETE FROM member WHERE seen < clock_timestamp() - interval '10 min' OR (holder = p_holder AND p[5] = 0);\n"
 	"  IF p[5] = 0 THEN RETURN true; END IF;\n"
 	"  UPDATE member SET (url, epoch, seq, lag_ms, release, state, seen)\n"
@@ -95,6 +96,7 @@ const char *const pg_schema_cluster[] = {
 				  "END $fn$;\n",
 
 	/* Returns false, and changes nothing, if there would be too many. A NULL value removes a setting. */
+	/* Safe to overwrite: the request names each setting that it replaces or removes. */
 	"CREATE OR REPLACE FUNCTION @.put_settings(p_name text[], p_value text[]) RETURNS boolean LANGUAGE plpgsql AS $fn$ BEGIN\n"
 	"  PERFORM lock_head();\n"
 	"  IF (SELECT count(*) FROM setting WHERE name <> ALL (p_name)) + cardinality(array_remove(p_value, NULL))\n"

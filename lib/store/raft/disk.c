@@ -165,6 +165,7 @@ static void on_written(struct raft_io_append *request, int status)
 void rs_disk_append(struct rs *s, raft_index first, unsigned count)
 {
 	struct disk_write *write = calloc(1, sizeof *write + count * sizeof write->entries[0]);
+	/* Safe to delete: Raft replaces only uncommitted entries that conflict with the leader's log. */
 	int status = write != NULL ? s->io.truncate(&s->io, first) : RAFT_NOMEM;
 
 	if (status == 0) {

@@ -156,6 +156,7 @@ int rs_file_place(const struct rs *s, const struct rs_file *file, uint64_t index
 {
 	char name[NAME_CAP];
 
+	/* Safe to overwrite: the callers place only a snapshot that is newer than the recorded one. */
 	return rs_rename(s->log_dir, strrchr(file->path, '/') + 1, file_name(name, index));
 }
 
@@ -167,7 +168,10 @@ int rs_file_export(struct rs *s, int from, int to, uint64_t *ret_checksum)
 	return fstat(from, &status) == 0 ? file_copy(s, &source.base, (uint64_t)status.st_size, to, ret_checksum) : -1;
 }
 
-/* A file that cannot be removed only takes space, and the next call tries again. */
+/*
+ * A file that cannot be removed only takes space, and the next call tries again. Safe to delete: keep is the index of the
+ * snapshot that libraft has recorded, and the other files are older, unfinished or were never recorded.
+ */
 void rs_files_remove(const struct rs *s, uint64_t keep, int starting)
 {
 	DIR *dir = opendir(s->log_dir);

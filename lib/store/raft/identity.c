@@ -142,6 +142,7 @@ int rs_identity_write(const struct rs_identity *identity, const char *dir, char 
 	rs_ticket_format(identity, ticket);
 	snprintf(line, sizeof line, FORMAT "%016llx %s\n", identity->id, ticket);
 	checksum_format(line + LINE_LEN, line);
+	/* Safe to overwrite: the directory is this member's own, and the new file is synced before it is renamed. */
 	if (rs_path(path, dir, RS_IDENTITY_FILE ".new") != 0 ||
 	    (fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)) < 0 ||
 	    rs_write_all(fd, line, FILE_LEN) != 0 || fsync(fd) != 0 ||

@@ -71,6 +71,10 @@ void rs_segments_trim(const struct rs *s)
 
 		if (fd < 0)
 			continue;
+		/*
+		 * Safe to delete: an incomplete batch was never synced, so it was never acknowledged; otherwise the
+		 * witness detects the loss.
+		 */
 		if (fstat(fd, &status) == 0 && (size = whole_batches(fd, (uint64_t)status.st_size)) >= 0 &&
 		    size < status.st_size)
 			(void)!ftruncate(fd, size);

@@ -232,7 +232,7 @@ int rs_snapshot_put(struct replicated_log *log, struct replicated_call *call,
 		rc = rs_run_call(log, call, &j.job);
 	else
 		rc = rs_file_problem(call->problem, "store a snapshot in", s->dir);
-	unlink(j.file.path);
+	unlink(j.file.path); /* Safe to delete: it is this call's temporary name, which a stored snapshot has left. */
 	if (rc == 0)
 		rs_files_remove(s, j.index, 0);
 	return rc;
@@ -371,5 +371,5 @@ void rs_snapshot_receive(struct rs *s, struct rs_channel *channel, const struct 
 	if (rs_file_create(s, &j.file, frame->values[3], &source.base) == 0 &&
 	    mark_admits(frame->entries[0], j.file.checksum) && rs_run(s, &j.job) == 0)
 		rs_files_remove(s, j.index, 0);
-	unlink(j.file.path);
+	unlink(j.file.path); /* Safe to delete: it is this call's temporary name, which a stored snapshot has left. */
 }

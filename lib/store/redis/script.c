@@ -72,6 +72,7 @@ const char rd_script[] =
 	 * The previous server may have granted or renewed the lock in writes that were lost, so a whole term must pass.
 	 * If the clock was set back, the lock still ends one term from now, because no holder relies on it for longer.
 	 */
+	/* Safe to delete: a new term fences the previous holder, so nobody can finish its upload. */
 	"function op.acquire(holder, ttl)\n"
 	"  begin_small_write()\n"
 	"  ttl = ttl * 1000\n"
@@ -149,6 +150,7 @@ const char rd_script[] =
 	/* The token keeps a delayed chunk of an abandoned upload out of the next one. */
 	"local function uploads(term, token) return holds(term) and call('HMGET', UPLOAD, 'token')[1] == token end\n"
 
+	/* Safe to delete: UPLOAD is only the lock holder's unfinished snapshot, here and in the operations below. */
 	"function op.begin_upload(term, token, size)\n"
 	"  if not holds(term) then return {'fenced'} end\n"
 	"  call('UNLINK', UPLOAD)\n"
@@ -156,6 +158,7 @@ const char rd_script[] =
 	"  return {'ok'}\n"
 	"end\n"
 
+	/* Safe to delete: every caller passes an index that the stored snapshot covers. */
 	"local function trim(index)\n"
 	"  set{trimmed = max(get('trimmed'), index)}\n"
 	"  call('XTRIM', LOG, 'MINID', text(get('trimmed') + 1))\n"
@@ -184,6 +187,7 @@ const char rd_script[] =
 	"    call('UNLINK', UPLOAD)\n"
 	"    return {'fenced'}\n"
 	"  end\n"
+	/* Safe to overwrite: the upload is complete, and the log still has every entry after it. */
 	"  call('UNLINK', SNAPSHOT)\n"
 	"  call('RENAME', UPLOAD, SNAPSHOT)\n"
 	"  set{snapshot = index}\n"

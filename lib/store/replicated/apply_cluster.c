@@ -129,6 +129,7 @@ static int make_room(struct repl_change *c, const char *holder)
 	return rc;
 }
 
+/* Safe to delete: a member that is still alive registers again, and the witness keeps its position. */
 static int put_member(struct repl_change *c, const struct dtss_member *m)
 {
 	struct replica *r = c->replica;
@@ -146,7 +147,7 @@ static int put_member(struct repl_change *c, const struct dtss_member *m)
 			    (long long)contract_member_state(m), (long long)c->stamp_us);
 }
 
-/* Changes nothing if there would be too many. */
+/* Changes nothing if there would be too many. Safe to overwrite: the request names each setting that it changes. */
 static int put_settings(struct repl_change *c, uint32_t count)
 {
 	struct replica *r = c->replica;

@@ -109,7 +109,8 @@ static int open_replica(struct repl_store *s, const struct replicated_config *co
 		memcpy(problem, s->replica.problem, DTSS_STORE_PROBLEM_MAX);
 	if (error < 0)
 		return error;
-	for (int i = 0; i < 2; i++) { /* A crash may have left them. */
+	/* Safe to delete: we hold the lock, so a crash has left these temporary copies. */
+	for (int i = 0; i < 2; i++) {
 		replica_name(&s->replica, i == 0 ? REPL_UPLOAD : REPL_DOWNLOAD, name);
 		(void)unlink(name);
 	}

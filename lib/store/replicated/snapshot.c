@@ -137,6 +137,7 @@ static int copy_file(struct sqlite_snapshot *from, void *ctx)
 
 	if (error < 0)
 		return error;
+	/* Safe to overwrite: it is the temporary file that create_file() has made for this snapshot. */
 	if (truncate(snapshot->path, 0) < 0) /* This function may be called twice. */
 		return sqlite_file_say(from->message, "cannot copy the replica for a snapshot");
 	sql = sqlite3_mprintf("COMMIT; PRAGMA synchronous=OFF; VACUUM INTO %Q", snapshot->path);
@@ -147,6 +148,10 @@ static int copy_file(struct sqlite_snapshot *from, void *ctx)
 					    "cannot copy the replica for a snapshot: %s", sqlite3_errstr(rc));
 }
 
+/*
+ * Safe to delete: the state directory is locked, and both temporary names hold only copies of the replica or the
+ * log.
+ */
 static int create_file(const char *path)
 {
 	(void)unlink(path);
@@ -216,7 +221,7 @@ int repl_snapshot(struct repl_lane *lane)
 	error = make_copy(lane, &snapshot);
 	if (error == DTSS_OK && fstat(put.fd, &st) < 0)
 		error = fail_errno(lane, "read", snapshot.path);
-	(void)unlink(snapshot.path);
+	(void)unlink(snapshot.path); /* Safe to delete: it is our temporary file, and put.fd keeps it readable. */
 	put.index = snapshot.head.index;
 	put.size = (uint64_t)st.st_size;
 	if (error == DTSS_OK) /* The replica may have been replaced by an older one meanwhile. */
@@ -306,6 +311,6 @@ int repl_snapshot_install(struct repl_lane *lane)
 		(void)pthread_mutex_unlock(&s->replica_lock);
 		(void)pthread_mutex_unlock(&s->file_lock);
 	}
-	(void)unlink(snapshot.path);
+	(void)unlink(snapshot.path); /* Safe to delete: it is our download, and the log still has the snapshot. */
 	return error;
 }

@@ -208,17 +208,22 @@ int sqlite_file_new(const struct sqlite_message *message, char *ret_path)
 
 	if (snprintf(ret_path, SQLITE_FILE_PATH_MAX + 8, "%s.new", message->path) < 0)
 		return DTSS_E_IO;
-	if (unlink(ret_path) < 0 && errno != ENOENT) /* of somebody who was killed at this */
+	/* Safe to delete: the name is reserved for this purpose and we hold the lock, so a crash has left the file. */
+	if (unlink(ret_path) < 0 && errno != ENOENT)
 		return sqlite_file_say(message, "cannot create the store");
 	fd = open(ret_path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0 || close(fd) < 0)
 		return sqlite_file_say(message, "cannot create the store");
 	error = sqlite_file_fill(message, ret_path);
 	if (error < 0)
-		(void)unlink(ret_path);
+		(void)unlink(ret_path); /* Safe to delete: this call has created it. */
 	return error;
 }
 
+/*
+ * Safe to overwrite: under the lock, the caller has found the store missing or empty, or has given it a second name.
+ * Safe to delete: path is the temporary file of sqlite_file_new().
+ */
 int sqlite_file_place(const struct sqlite_message *message, const char *path)
 {
 	int error = DTSS_OK;

@@ -139,6 +139,10 @@ void sqlite_moved_close(struct sqlite_store *s)
 	if (w->file != NULL && sqlite_moved_check(s) < 0) {
 		int is_copied = moved_checkpoint(s);
 
+		/*
+		 * Safe to delete: both are the files that this store has opened. The WAL goes only if all its
+		 * commits are in the database, and the index has no data of its own.
+		 */
 		moved_stat(s, "-wal", path, &st);
 		if (st.st_nlink > 0 && moved_same_file(&st, &w->wal))
 			(void)(is_copied ? unlink(path) : sqlite_beside_set_aside(s->path));

@@ -71,6 +71,7 @@ static int outbox_list_embed(const struct sqlite_snapshot *copy, const struct sq
 
 	if (list == NULL)
 		return errno == ENOENT ? DTSS_OK : sqlite_file_say(store, "cannot read the list of outboxes");
+	/* Safe to overwrite: this changes only the temporary copy, and the list file is the original. */
 	error = outbox_run(copy, sqlite3_mprintf("CREATE TABLE IF NOT EXISTS outbox_list(path TEXT UNIQUE, store TEXT);"
 						 "DELETE FROM outbox_list WHERE %d",
 						 replace));
@@ -139,6 +140,7 @@ static int outbox_ledger_attach(const struct sqlite_snapshot *copy, const char *
 /* The ledger is read after the store. It may name newer tasks, whose rows have to be submitted again. */
 static int outbox_ledger_embed(const struct sqlite_snapshot *copy)
 {
+	/* Safe to overwrite: this changes only the temporary copy, and the ledger is the original. */
 	return outbox_run(copy, sqlite3_mprintf("DROP TABLE IF EXISTS main.outbox_accounts;"
 						"DROP TABLE IF EXISTS main.outbox_entries;"
 						"CREATE TABLE main.outbox_accounts AS SELECT * FROM ledger.outboxes;"
@@ -197,6 +199,7 @@ static int outbox_list_extract(const struct sqlite_snapshot *copy, struct sqlite
 	if (error == DTSS_OK && sqlite_file_sync(fd) < 0)
 		error = sqlite_file_say(copy->message, "cannot write the list of outboxes");
 	(void)close(fd);
+	/* Safe to delete: this changes only the temporary copy, and the backup keeps its list. */
 	return error < 0 ? error : outbox_run(copy, sqlite3_mprintf("DROP TABLE main.outbox_list"));
 }
 

@@ -2,7 +2,7 @@
 #include "codec/record.h"
 #include "store/sqlite/sqlite.h"
 
-/* The records of a batch, into the tables of their shapes. */
+/* Writes a batch's records. Safe to delete: a row goes only if the batch deletes it or moves it to the history. */
 
 /* How the records of a shape are written and dropped; tasks and their specifications go through sqlite_rows.c. */
 static const struct {

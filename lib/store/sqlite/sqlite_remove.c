@@ -11,7 +11,10 @@
  */
 #define SQLITE_SWEEP_ROW 4096 /* bytes that a row of output costs beside its own */
 
-/* Of one attempt. *ret_left: 1 when there is more than the transaction may take away. */
+/*
+ * Deletes one attempt's output. *ret_left is 1 if there is more than the transaction may delete. Safe to delete: the attempt's
+ * task is being removed, or has been removed and is listed in the table gone.
+ */
 static int sqlite_output_drop(struct sqlite_store *s, uint64_t fence, int *ret_left)
 {
 	sqlite3_stmt *sizes = s->statements[STATEMENT_LOG_SIZES], *drop = s->statements[STATEMENT_LOG_DROP];
