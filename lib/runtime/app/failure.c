@@ -18,9 +18,9 @@ static int failure_now(const struct hub *hub, int reported)
 		return reported;
 	if (info.state == DTSS_NODE_FAILED)
 		return hub->works || info.error == DTSS_E_IO ? info.error : 0;
+	/* The store of another process has failed. This ends when that scheduler restarts. */
 	if (hub->works && (info.error == DTSS_E_IO || info.error == DTSS_E_CORRUPT))
-		return info
-			.error; /* The store of another process has failed. This ends when that scheduler restarts. */
+		return info.error;
 	return hub->take_error != DTSS_E_NOMEM ? hub->take_error : 0;
 }
 
