@@ -12,11 +12,15 @@
 
 /*
  * X3: a process that handles the stop signal may exit with code 0 and leave its work unfinished. Once the driver has been
- * told to stop an attempt, the reason for stopping therefore replaces the cause that the driver reports.
+ * told to stop an attempt, the reason for stopping therefore replaces the cause that the driver reports. An outage may have
+ * used up the timeout, so a transient outcome is the exception.
  */
 static uint32_t agent_ended_cause(const struct agent_attempt *t, const struct dtss_outcome *outcome)
 {
 	DTSS_ASSERT(!t->stop_given || t->cause != DTSS_CAUSE_NONE);
+	if (t->cause == DTSS_CAUSE_TIMEOUT && outcome->cause == DTSS_CAUSE_RELEASED &&
+	    outcome->err == DTSS_ERR_TRANSIENT)
+		return outcome->cause;
 	return t->stop_given ? t->cause : outcome->cause;
 }
 
@@ -40,14 +44,6 @@ void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence)
 	struct agent_attempt *t = agent_attempt_find(a, fence);
 
 	if (t != NULL && (t->cause == DTSS_CAUSE_RELEASED || t->cause == DTSS_CAUSE_LOST))
-		t->stop_given = 0;
-}
-
-void agent_excuse_timeout(struct dtss_agent *a, uint64_t fence)
-{
-	struct agent_attempt *t = agent_attempt_find(a, fence);
-
-	if (t != NULL && t->cause == DTSS_CAUSE_TIMEOUT)
 		t->stop_given = 0;
 }
 

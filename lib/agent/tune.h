@@ -16,8 +16,6 @@ DTSS_API void dtss_private_amend(struct dtss_agent *a, struct dtss_time now, uin
 				 const struct dtss_outcome *outcome);
 /* Like dtss_agent_work_done(), for a driver whose last call may be long ago. mono_ns 0: the time is unknown. */
 void agent_work_done_at(struct dtss_agent *a, uint64_t fence, uint64_t mono_ns);
-/* Lets the outcome that the driver reports next stand, even though the attempt was stopped because of its timeout. */
-void agent_excuse_timeout(struct dtss_agent *a, uint64_t fence);
 uint32_t agent_prefetched(const struct dtss_agent *a); /* the number of attempts that wait for a slot */
 /* Starts the first of them, for a driver that has a free slot but has not yet reported the last end. Returns 1, or 0. */
 int agent_prefetch_pull(struct dtss_agent *a, struct dtss_time now);

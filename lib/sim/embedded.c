@@ -124,6 +124,35 @@ static void embedded_run(struct sim *s, struct embedded *e)
 	dtss_node_close(node);
 }
 
+/* S11: a handler that reports an outage uses no retry, even after its timeout. Any other late outcome is a timeout. */
+static void embedded_stall(struct sim *s, struct dtss_time now)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .name = "stalled", .timeout_ms = 500 };
+	const struct dtss_outcome outage = { .cause = DTSS_CAUSE_RELEASED, .err = DTSS_ERR_TRANSIENT };
+	const struct dtss_outcome release = { .cause = DTSS_CAUSE_RELEASED };
+	const uint64_t seconds = 3 * sim_choose(s, 2), is_outage = sim_choose(s, 2);
+	struct dtss_node_config cfg = { .size = sizeof cfg, .slots = 1, .mem = &s->arena.mem };
+	struct dtss_task_view view;
+	struct dtss_node *node;
+	struct dtss_work work;
+	dtss_task_id id;
+
+	DTSS_ASSERT(dtss_node_open(&node, &cfg, now) == 0);
+	DTSS_ASSERT(dtss_node_submit(node, now, &spec, &id) == 0);
+	DTSS_ASSERT(dtss_node_take(node, now, &work) == 1);
+	for (uint64_t i = 0; i < seconds; i++) {
+		now.mono_ns += SIM_S;
+		now.wall_ns += (int64_t)SIM_S;
+		(void)dtss_node_step(node, now);
+	}
+	(void)dtss_node_finish(node, now, work.fence, is_outage ? &outage : &release);
+	if ((dtss_sched_task_get(dtss_node_sched(node), id, &view) == 0 && view.state == DTSS_TASK_DELAYED) !=
+	    (is_outage || seconds == 0))
+		sim_violate(s, "S11", "an outage was charged as a timeout, or a timeout was excused", seconds,
+			    is_outage);
+	dtss_node_close(node);
+}
+
 void embedded_program(struct sim *s)
 {
 	struct embedded e = { .base.ops = &embedded_ops, .now.wall_ns = INT64_C(1700000000) * 1000000000 };
@@ -135,4 +164,6 @@ void embedded_program(struct sim *s)
 	for (int run = 0; run < EMBEDDED_RUNS && arena_ready(&s->arena); run++)
 		embedded_run(s, &e);
 	e.inner->ops->close(e.inner);
+	if (arena_ready(&s->arena))
+		embedded_stall(s, e.now);
 }

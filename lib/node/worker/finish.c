@@ -23,14 +23,11 @@ static void node_finish_control(const struct dtss_node *n, const struct node_tak
 	*outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = 1, .detail = detail };
 }
 
-/* An outage may have used up the timeout, so a transient outcome replaces a timeout. Any other stop replaces the outcome. */
-static void node_finish_transient(struct dtss_node *n, const struct node_taken *taken, struct dtss_outcome *outcome)
+/* A transient outcome replaces a timeout; see agent/ended.c. Any other stop replaces the outcome, and its err too. */
+static void node_finish_transient(const struct node_taken *taken, struct dtss_outcome *outcome)
 {
-	if (outcome->cause != DTSS_CAUSE_RELEASED || outcome->err != DTSS_ERR_TRANSIENT)
-		return;
-	if (taken->timed_out && !taken->cancelled)
-		agent_excuse_timeout(n->agent, taken->fence);
-	else if (taken->stop != NODE_STOP_NONE)
+	if (outcome->cause == DTSS_CAUSE_RELEASED && outcome->err == DTSS_ERR_TRANSIENT &&
+	    taken->stop != NODE_STOP_NONE && (!taken->timed_out || taken->cancelled))
 		*outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED };
 }
 
@@ -60,7 +57,7 @@ static int node_finish_report(struct dtss_node *n, struct dtss_time now, struct 
 	if (outcome != NULL)
 		reported = *outcome;
 	node_finish_control(n, taken, &reported, detail, sizeof detail);
-	node_finish_transient(n, taken, &reported);
+	node_finish_transient(taken, &reported);
 	if (reported.err == 0 && !taken->stored &&
 	    (spec_has_condition(&taken->spec) || taken->spec.check_every_ms != 0))
 		reported.err = DTSS_ERR_SILENT_CHECK;
