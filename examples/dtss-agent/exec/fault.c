@@ -40,7 +40,7 @@ enum fault fault_of_engine(const char *message)
 		"timeout awaiting", "deadline exceeded", "context canceled", "network is unreachable", "no route to host",
 		"in name resolution", "server misbehaving", "toomanyrequests", "Too Many Requests", "Request Timeout",
 		"Service Unavailable", "Bad Gateway", "Gateway Time", "Internal Server Error", "status: 5", "status code 5",
-		"from registry 5", NULL
+		"from registry 5", "HTTP 429", "HTTP 5", NULL
 	};
 	/* clang-format on */
 
