@@ -77,7 +77,7 @@ static void daemon_told_to_end(struct agent_daemon *d, struct dtss_time now)
 	else
 		log_line(LOG_INFO, "shutting down immediately and returning %s to the scheduler",
 			 daemon_tasks(stats.running, tasks));
-	attempts_shut_down(&d->attempts);
+	attempts_shut_down(&d->attempts, now.mono_ns);
 	(void)dtss_agent_drain(d->engine, now, grace_ms); /* it cannot fail */
 	for (struct attempt *a = d->attempts.first; a && d->signals > 1; a = a->next)
 		if (a->stop == 1) /* one that had SIGTERM already; the others get their STOP now */

@@ -371,6 +371,7 @@ static int daemon_open_attempts(struct agent_daemon *d)
 		.engine = d->engine,
 		.client = &d->client,
 		.journal = &d->journal,
+		.guard = &d->guard,
 		.capacity = &d->capacity,
 		.gpus = &d->machine.gpus,
 		.cgroups = &d->cgroups,

@@ -47,6 +47,7 @@
 #define HERITAGE_MS_MAX 30000   /* without an answer about the tasks before it: a start is confirmed within 60 s */
 #define EXIT_RESULT_REFUSED 73  /* EX_CANTCREAT of sysexits.h: it succeeded, and its result was not taken */
 #define STEP_NAME_LEN_MAX 240   /* of a step, before its number: 255 with it */
+#define STEPS_STALL_MS 1000     /* A step that waits this long for the scheduler has met an outage. */
 #define STEPS_CLIENTS_MAX 64    /* steps of one attempt at a time; more wait until one is done */
 #define RETRY_MS_MIN 100
 #define RETRY_MS_MAX 2000
@@ -146,9 +147,9 @@
 #define STOP_REPORT_MS 15000 /* after the grace: to tell the scheduler, then the agent ends without */
 #define STOP_NOW_MS 2000     /* likewise after a second signal */
 
-#define DOUBT_SIGNAL_MS 2000  /* after SIGTERM has killed a task, for a shutdown to reach the agent too */
-#define DOUBT_HANDLER_MS 300  /* likewise after any failure of a task that handles SIGTERM, which is usually real */
-#define DOUBT_SUCCESS_SHARE 4 /* After a success, that wait is at most this part of the time that the task ran. */
-#define GRACE_LOOK_MS_MAX 250 /* between two searches for processes that are using their grace period */
+#define DOUBT_SIGNAL_MS 2000   /* after SIGTERM has killed a task, for a shutdown to reach the agent too */
+#define DOUBT_HANDLER_MS 300   /* likewise after any failure of a task that handles SIGTERM, which is usually real */
+#define DOUBT_SUCCESS_SHARE 10 /* After a success, that wait is at most this part of the time that the task ran. */
+#define GRACE_LOOK_MS_MAX 250  /* between two searches for processes that are using their grace period */
 
 #endif

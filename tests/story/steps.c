@@ -121,6 +121,26 @@ START_TEST(it_waits_for_a_scheduler_that_is_away)
 }
 END_TEST
 
+/* The second attempt finds the scheduler, and its own timeout is real. */
+START_TEST(a_timeout_that_an_outage_has_caused_uses_no_retry)
+{
+	json_t *task;
+
+	cli_shell(&c, &run,
+		  "dtss submit --timeout 3s --env PATH=\"$PATH\" -- sh -c 'trap \": >stopped; exit 1\" TERM; "
+		  "until [ -e go ]; do sleep 0.01; done; dtss step a -- true & sleep 600 & wait'");
+	json_decref(cluster_until(&c, 1, "running"));
+	cluster_scheduler_kill(&c);
+	cli_shell_aside(&c, ": >go");
+	cluster_file_appears(&c, "stopped");
+	cluster_scheduler_start(&c);
+	task = cluster_until(&c, 1, "failed");
+	ck_assert_str_eq(cluster_text(json_array_get(json_object_get(task, "attempts"), 0), "cause"), "released");
+	ck_assert_str_eq(cluster_text(json_array_get(json_object_get(task, "attempts"), 1), "cause"), "timeout");
+	json_decref(task);
+}
+END_TEST
+
 /* Scripts are tried by hand first. */
 START_TEST(outside_of_a_task_it_only_runs)
 {
@@ -155,6 +175,7 @@ Suite *suite_story_steps(void)
 	tcase_add_test(tcase, what_fails_is_done_again);
 	tcase_add_test(tcase, a_retry_goes_on_where_it_ended);
 	tcase_add_test(tcase, it_waits_for_a_scheduler_that_is_away);
+	tcase_add_test(tcase, a_timeout_that_an_outage_has_caused_uses_no_retry);
 	tcase_add_test(tcase, outside_of_a_task_it_only_runs);
 	tcase_add_test(tcase, steps_may_run_side_by_side);
 	suite_add_tcase(suite, tcase);

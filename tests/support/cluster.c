@@ -408,3 +408,27 @@ void cluster_log_has(struct cluster *c, const char *name, const char *wanted)
 		cluster_pause();
 	}
 }
+
+pid_t cluster_guard_of(pid_t agent)
+{
+	DIR *proc = opendir("/proc");
+	struct dirent *entry;
+	pid_t found = 0;
+
+	while ((entry = readdir(proc))) {
+		char path[300], line[256] = "";
+		int pid, parent;
+		FILE *f;
+
+		snprintf(path, sizeof path, "/proc/%s/stat", entry->d_name);
+		f = atoi(entry->d_name) > 0 ? fopen(path, "re") : NULL;
+		if (!f)
+			continue;
+		if (fgets(line, sizeof line, f) && sscanf(line, "%d (dtss-guard) %*c %d", &pid, &parent) == 2 &&
+		    parent == agent)
+			found = pid;
+		fclose(f);
+	}
+	closedir(proc);
+	return found;
+}

@@ -77,5 +77,7 @@ void cluster_file_appears(const struct cluster *c, const char *name);
 
 int cluster_strays(const struct cluster *c);     /* living probes */
 void cluster_no_strays(const struct cluster *c); /* sooner or later */
+/* Returns the dtss-guard process that an agent has started, or 0. */
+pid_t cluster_guard_of(pid_t agent);
 
 #endif

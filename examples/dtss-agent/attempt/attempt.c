@@ -186,6 +186,8 @@ void attempt_stop(struct attempts *all, uint64_t fence, int force)
 
 	if (!a || a->state > ATTEMPT_CLEARING)
 		return;
+	if (!a->stop && a->steps.stall_ns)
+		a->has_stalled = a->steps.failures > 0 || dtss_now().mono_ns >= a->steps.stall_ns;
 	a->stop = force ? 2 : 1;
 	if (a->container && attempt_alive(a)) {
 		a->interrupted |= container_stop(a->container);

@@ -9,6 +9,7 @@
 #include "dtss-agent/exec/cgroup.h"
 #include "dtss-agent/exec/enforce.h"
 #include "dtss-agent/exec/fault.h"
+#include "dtss-agent/exec/orphan_guard.h"
 #include "dtss-agent/exec/usage.h"
 #include "dtss-agent/gpus.h"
 #include "dtss-agent/attempt/attempt_files.h"
@@ -83,6 +84,7 @@ struct attempt {
 	uint64_t clearing_ns;   /* since when */
 	uint64_t grace_look_ms; /* the current pause between searches for processes in their grace period */
 	uint64_t doubt_ns;      /* until then, a shutdown of the agent releases the attempt; 0: the outcome is final */
+	int has_stalled;        /* 1: an outage had delayed one of its steps when it was told to stop. */
 	int handles_sigterm;    /* the kin_handling flags that the first process was seen to have */
 	char *here;             /* the caller's directory; NULL: it has none, or was given another */
 	int here_err;           /* why it does not run there; 0: it does */
@@ -105,7 +107,8 @@ struct attempts {
 	const struct gpus *gpus;
 	int detects_gpus;     /* 1: nvidia-smi is running, and must not be taken for a process of a task. */
 	int checks_program;   /* 1: likewise for the program that the agent is about to execute. */
-	int is_shutting_down; /* 1: the agent has received SIGTERM or SIGINT. */
+	uint64_t shutdown_ns; /* when the agent received SIGTERM or SIGINT; 0: it has not */
+	const struct guard *guard;
 	const struct cgroup_home *cgroups;
 	const struct enforcer *enforcer;
 	const struct accounts *accounts;
@@ -155,7 +158,7 @@ int attempt_doubts_success(const struct attempt *a);
 /* Releases such an attempt if the agent is shutting down. Otherwise it clears doubt_ns, or lowers *ret_again_ns to it. */
 void attempt_doubt_step(const struct attempts *all, struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns);
 /* Records that the agent has been told to shut down. */
-void attempts_shut_down(struct attempts *all);
+void attempts_shut_down(struct attempts *all, uint64_t now_ns);
 /* attempt_end.c: tells the engine how it ended. */
 void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time now);
 /* Appends to the outcome's message. */

@@ -52,6 +52,10 @@ static void attempt_remarks(struct attempt *a)
 
 	if (a->outcome.cause == DTSS_CAUSE_OOM && !a->container && !a->detail[0])
 		attempt_remark(a, "a process was killed for lack of memory on the worker; reserve memory with --mem");
+	if (a->has_stalled && a->files.stop_cause == DTSS_CAUSE_TIMEOUT) {
+		a->outcome = fault_outcome(FAULT_TRANSIENT, 0);
+		attempt_remark(a, "it timed out after a step had waited for the scheduler or its store");
+	}
 	attempt_files_judge(a);
 	if (attempt_lacks_upload(a))
 		attempt_remark(a, "to send a file with the task, use --upload");

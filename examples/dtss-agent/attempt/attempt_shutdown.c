@@ -10,7 +10,8 @@
  * come already, the attempt is released. Otherwise the failure stands, so a task that kills itself does not run again.
  *
  * A handler can also save a checkpoint and exit with status 0. The kernel keeps no record of delivered signals, so such a
- * success is doubted likewise: a repeated task is safer than an unfinished one. In a container, dtss-init sees the signal.
+ * success is doubted if it coincides with the agent's signal, or if the guard process shows that everything was signalled.
+ * In a container, dtss-init sees the signal.
  */
 
 #define EXIT_SIGNAL 128 /* A shell adds this to the signal that killed its command. */
@@ -63,22 +64,24 @@ int attempt_doubts_success(const struct attempt *a)
 
 void attempt_doubt_step(const struct attempts *all, struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns)
 {
-	if (a->doubt_ns && all->is_shutting_down && a->outcome.cause != DTSS_CAUSE_OOM) {
+	if (a->doubt_ns && all->shutdown_ns && a->outcome.cause != DTSS_CAUSE_OOM &&
+	    (!has_exited_zero(a) || a->clearing_ns < all->shutdown_ns + DOUBT_HANDLER_MS * NS_PER_MS ||
+	     guard_was_signalled(all->guard))) {
 		attempt_remark(a, "%sinterrupted by a shutdown of the worker",
 			       has_exited_zero(a) ? "exited with status 0, but handles SIGTERM and may have been " :
 						    "");
 		a->outcome.cause = DTSS_CAUSE_RELEASED;
 		a->interrupted = 1;
 	}
-	if (all->is_shutting_down || now_ns >= a->doubt_ns)
+	if (all->shutdown_ns || now_ns >= a->doubt_ns)
 		a->doubt_ns = 0;
 	else if (a->doubt_ns < *ret_again_ns)
 		*ret_again_ns = a->doubt_ns;
 }
 
-void attempts_shut_down(struct attempts *all)
+void attempts_shut_down(struct attempts *all, uint64_t now_ns)
 {
-	all->is_shutting_down = 1;
+	all->shutdown_ns = now_ns;
 	for (struct attempt *a = all->first; a; a = a->next)
 		if (a->state == ATTEMPT_RUNNING)
 			attempt_note_handler(a, 0);

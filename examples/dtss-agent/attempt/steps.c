@@ -331,6 +331,8 @@ static void steps_answered(struct steps *s, uint64_t now_ns)
 	long status = s->post.status;
 
 	s->post.state = POST_IDLE;
+	if (now_ns < s->stall_ns && (status / 100 == 2 || post_rejected(&s->post)))
+		s->stall_ns = 0;
 	if (status >= 200 && status < 300) {
 		s->failures = 0;
 		if (!s->loading) {
@@ -371,6 +373,7 @@ static void steps_send(struct steps *s, struct post_client *client, const char *
 {
 	char full[PATH_LEN_MAX], *body;
 
+	s->stall_ns = s->stall_ns ? s->stall_ns : now_ns + STEPS_STALL_MS * NS_PER_MS;
 	s->loading = !s->known;
 	s->sending = s->loading ? 0 : s->len - s->own;
 	body = malloc(s->sending + 1);
@@ -447,6 +450,7 @@ void steps_transfer(struct steps *s, int epoll_fd, struct state state)
 	STATE_NUMBER(state, "stored", s->stored);
 	STATE_NUMBER(state, "own", s->own);
 	STATE_NUMBER(state, "known", s->known);
+	STATE_NUMBER(state, "stall_ns", s->stall_ns);
 	STATE_NUMBER(state, "stdout", s->outputs[0]);
 	STATE_NUMBER(state, "stderr", s->outputs[1]);
 	STATE_CHARS(state, "progress", s->progress.text);

@@ -46,6 +46,7 @@ struct steps {
 	struct post post;
 	uint64_t retry_ns; /* not before */
 	uint32_t failures; /* in a row */
+	uint64_t stall_ns; /* from when a step counts as delayed by an outage; 0: none waits, and none was delayed */
 	struct progress_feed progress;
 	struct steps_client *clients;
 	struct steps_client *passed; /* what was done, or found to be, in this attempt */

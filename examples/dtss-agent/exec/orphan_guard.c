@@ -4,10 +4,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "common/descriptors.h"
+#include "common/files.h"
 #include "dtss-agent/limits.h"
 
 /* It keeps nothing open but the pipe and the lock: a new agent waits for the lock until all is cleared up. */
@@ -26,8 +30,12 @@ static void guard_close_others(int life_fd, int lock_fd)
 static void guard_run(struct guard *guard, int life_fd, struct journal *journal)
 {
 	static const int deaf[] = { SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGPIPE };
+	sigset_t term;
 	ssize_t len;
 
+	sigemptyset(&term);
+	sigaddset(&term, SIGTERM);
+	(void)sigprocmask(SIG_BLOCK, &term, NULL); /* A blocked signal stays pending, even if it is ignored. */
 	(void)setsid();
 	(void)prctl(PR_SET_NAME, KIN_GUARD_NAME);
 	for (size_t i = 0; i < sizeof deaf / sizeof deaf[0]; i++)
@@ -75,6 +83,16 @@ void guard_want_farewell(struct guard *guard, int wanted)
 		return;
 	guard->wanted = (char)wanted;
 	(void)!write(guard->life_fd, &guard->wanted, 1); /* A guard that replaces a dead one inherits it. */
+}
+
+int guard_was_signalled(const struct guard *guard)
+{
+	char path[32], status[4096];
+	const char *pending;
+
+	snprintf(path, sizeof path, "/proc/%d/status", (int)guard->pid);
+	pending = file_head(path, status, sizeof status) > 0 ? strstr(status, "\nShdPnd:") : NULL;
+	return !pending || (strtoull(pending + strlen("\nShdPnd:"), NULL, 16) >> (SIGTERM - 1) & 1);
 }
 
 /* If the guard saw its pipe close, it would kill the tasks, so it must be dead first. Safe to kill: it is our unreaped child. */

@@ -19,6 +19,8 @@ struct guard {
 
 int guard_start(struct guard *guard, struct journal *journal); /* 0 or -errno */
 void guard_want_farewell(struct guard *guard, int wanted);
+/* Returns 1 if the guard has received SIGTERM, which shows that not only the agent was signalled, or if that is unknown. */
+int guard_was_signalled(const struct guard *guard);
 /* Kills a guard that another one has replaced. */
 void guard_dismiss(struct guard *guard);
 /* The agent ends in good order, and has spoken for itself. */

@@ -278,6 +278,7 @@ static void attempt_transfer(struct attempt *a, const struct attempts *all, stru
 	STATE_NUMBER(s, "remarked", a->remarked);
 	STATE_NUMBER(s, "clearing_ns", a->clearing_ns);
 	STATE_NUMBER(s, "doubt_ns", a->doubt_ns);
+	STATE_NUMBER(s, "has_stalled", a->has_stalled);
 	STATE_NUMBER(s, "handles_sigterm", a->handles_sigterm);
 	STATE_NUMBER(s, "oom_kills", a->oom_kills);
 	STATE_NUMBER(s, "memory_limit", a->limits[CGROUP_MEMORY]);

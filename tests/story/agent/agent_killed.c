@@ -19,31 +19,6 @@ Suite *suite_story_agent_killed(void);
 /* Leases that end while a test waits for it. */
 #define SHORT_LEASE "lease_ms = 3000\nheartbeat_ms = 500\nsuspicious_ms = 1000\noffline_ms = 2000\n"
 
-/* The guard of an agent: the process called dtss-guard that it started. */
-static pid_t guard_of(pid_t agent)
-{
-	DIR *proc = opendir("/proc");
-	struct dirent *entry;
-	pid_t found = 0;
-
-	while ((entry = readdir(proc))) {
-		char path[300], line[256] = "";
-		int pid, parent;
-		FILE *f;
-
-		snprintf(path, sizeof path, "/proc/%s/stat", entry->d_name);
-		f = atoi(entry->d_name) > 0 ? fopen(path, "re") : NULL;
-		if (!f)
-			continue;
-		if (fgets(line, sizeof line, f) && sscanf(line, "%d (dtss-guard) %*c %d", &pid, &parent) == 2 &&
-		    parent == agent)
-			found = pid;
-		fclose(f);
-	}
-	closedir(proc);
-	return found;
-}
-
 static long long incarnation_of(const struct cluster *c)
 {
 	json_t *answer = cluster_call(c, "GET", "/api/v2/workers", NULL, NULL);
@@ -104,7 +79,7 @@ START_TEST(the_next_start_kills_what_the_journal_lists)
 	agent = cluster_agent(&c, (enum cluster_rights)_i, "one", "--slots", "2", NULL);
 	run_families(&c);
 	incarnation = incarnation_of(&c);
-	guard = guard_of(agent);
+	guard = cluster_guard_of(agent);
 	ck_assert_int_gt(guard, 0);
 	ck_assert_int_eq(kill(agent, SIGSTOP), 0); /* else it would start another guard */
 	ck_assert_int_eq(kill(guard, SIGKILL), 0);
@@ -129,7 +104,7 @@ START_TEST(its_tasks_are_not_free_while_their_processes_live)
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "2", NULL);
 	cluster_log_has(&c, "one", "link to the scheduler established");
 	run_families(&c);
-	guard = guard_of(agent);
+	guard = cluster_guard_of(agent);
 	ck_assert_int_gt(guard, 0);
 	ck_assert_int_eq(kill(guard, SIGSTOP), 0);
 	cluster_kill(&c, agent, SIGKILL);
@@ -152,9 +127,9 @@ START_TEST(a_guard_that_dies_is_replaced)
 	cluster_open(&c, "lease_ms = 300000\n");
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "2", NULL);
 	run_families(&c);
-	guard = guard_of(agent);
+	guard = cluster_guard_of(agent);
 	ck_assert_int_eq(kill(guard, SIGKILL), 0);
-	while ((next = guard_of(agent)) == 0 || next == guard)
+	while ((next = cluster_guard_of(agent)) == 0 || next == guard)
 		usleep(1000);
 	cluster_kill(&c, agent, SIGKILL);
 	cluster_no_strays(&c);

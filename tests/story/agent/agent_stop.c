@@ -273,14 +273,19 @@ START_TEST(a_shutdown_that_signals_everything_fails_no_task)
 }
 END_TEST
 
+#define OUTLASTS_THE_SIGNAL "until [ -e go ]; do sleep 0.1; done; sleep 0.4"
+
 /* Python removes its handler before it exits. The tasks run long enough to get the whole delay. */
 static const char *const checkpointing[] = {
-	"trap 'exit 0' TERM; sleep 1.3; " FIRST_ATTEMPT("0") "sleep 1000 & wait",
+	"trap 'exit 0' TERM; sleep 3.3; " FIRST_ATTEMPT("0") "sleep 1000 & wait",
 	"[ $DTSS_ATTEMPT = 1 ] || exit 0; touch $$; exec python3 -Sc 'import os, signal, sys, time; "
-	"signal.signal(15, lambda *_: sys.exit(0)); time.sleep(2.2); os.symlink(str(os.getpid()), \"0\"); time.sleep(1000)'",
+	"signal.signal(15, lambda *_: sys.exit(0)); time.sleep(3.3); os.symlink(str(os.getpid()), \"0\"); time.sleep(1000)'",
 };
 
-/* Odd runs signal the agent only after it has reaped the task. The second task has no handler, and really finishes. */
+/*
+ * Even runs signal the guard too, and signal the task well after the agent. Odd runs signal only the agent, after it has reaped the
+ * task. The second task really finishes, and has a handler in the odd runs.
+ */
 START_TEST(a_handler_that_exits_with_zero_at_a_shutdown_is_no_success)
 {
 	struct cluster c;
@@ -291,11 +296,15 @@ START_TEST(a_handler_that_exits_with_zero_at_a_shutdown_is_no_success)
 	cluster_open(&c, NULL);
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "2", "--grace", "60", NULL);
 	(void)submit_script(&c, checkpointing[_i / 2], 0);
-	(void)submit_script(&c, "until [ -e go ]; do sleep 0.1; done", 0);
+	(void)submit_script(&c, _i % 2 == 0 ? OUTLASTS_THE_SIGNAL : "trap 'exit 0' TERM; " OUTLASTS_THE_SIGNAL, 0);
 	pid = pid_in(&c, "0");
 	cluster_tasks(&c, "state=running", 2);
-	if (_i % 2 == 0)
+	if (_i % 2 == 0) {
 		ck_assert_int_eq(kill(agent, SIGTERM), 0);
+		ck_assert_int_eq(kill(cluster_guard_of(agent), SIGTERM), 0);
+		cluster_log_has(&c, "one", "shutting down: waiting for");
+		usleep(400000); /* The exit must not coincide with the agent's signal. */
+	}
 	ck_assert_int_eq(kill(-pid, SIGTERM), 0);
 	while (kill(pid, 0) == 0)
 		usleep(1000);
