@@ -118,7 +118,7 @@ def test_an_endpoint_without_a_scheme_uses_https(site, mock):
                                           ("localhost", "[default]\ns3 =\n  addressing_style = virtual\n")])
 def test_virtual_host_addresses(site, mock, host, config):
     mock.env["AWS_ENDPOINT_URL"] = f"http://{host}:{mock.port}"
-    use_profile(site, mock, config, "[default]\naws_access_key_id = test\naws_secret_access_key = secret\n")
+    use_profile(site, mock, config, "\ufeff[default]\r\naws_access_key_id = test\r\naws_secret_access_key = secret\r\n")
     api = start(site, mock)
     api.upload(b"data")
     assert mock.copies(b"data") and api.gc()["removed"] == 2

@@ -15,6 +15,7 @@
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/log.h"
+#include "common/saved.h"
 
 #define FILE_BYTES_MAX (1 << 20)
 #define OUTPUT_BYTES_MAX 16384
@@ -77,7 +78,7 @@ static void profile_read(struct profile *p, const char *variable, const char *fi
 	int is_selected = 0;
 
 	snprintf(path, sizeof path, "%s/.aws/%s", env_or("HOME", ""), file);
-	if (file_read(env_or(variable, path), FILE_BYTES_MAX, &text, &len, &unreadable) != 0)
+	if (saved_read(env_or(variable, path), FILE_BYTES_MAX, &text, &len, &unreadable) != 0)
 		return;
 	for (char *line = strtok_r(text, "\r\n", &rest); line; line = strtok_r(NULL, "\r\n", &rest)) {
 		line = trim(line);
