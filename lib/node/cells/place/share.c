@@ -6,6 +6,27 @@
 
 /* Queue settings and key overrides. Each cell enforces them for its own tasks. */
 
+/* Repeating the request would not help, so only the unreachable cells count as missing. */
+static void place_fail_denied(struct dtss_node *n, struct node_request *r, const char *what, const char *in,
+			      const struct node_request *denied)
+{
+	const char *why = denied->answer.problem.expected != NULL ? denied->answer.problem.expected : "";
+	const size_t cap = 2 * sizeof r->expected;
+	char *text = keep_take(&r->keep, cap);
+	struct cell_set missing = { { 0 } };
+
+	CELL_PARTS_EACH (part, r)
+		if (cell_is_missing(part))
+			cell_set_add(&missing, part->part->cell);
+	cell_result_missing(r, &missing);
+	if (text != NULL) {
+		(void)snprintf(text, cap, "%s in %s, but cell %u refused: %s", what, in, (unsigned)denied->part->cell,
+			       why);
+		r->answer.problem = (struct dtss_problem){ DTSS_CELL_FIELD, text, 0 };
+	}
+	node_answer(n, r, DTSS_E_DENIED, 0);
+}
+
 int place_fail_unless_all(struct dtss_node *n, struct node_request *r, const char *what, const char *repeat)
 {
 	struct cell_set reached = { { 0 } }, missing = { { 0 } };
@@ -24,6 +45,10 @@ int place_fail_unless_all(struct dtss_node *n, struct node_request *r, const cha
 		return 1;
 	}
 	place_cells_text(in, sizeof in, &reached);
+	if (failed->answer.result == DTSS_E_DENIED) {
+		place_fail_denied(n, r, what, in, failed);
+		return 1;
+	}
 	place_cells_text(not_in, sizeof not_in, &missing);
 	(void)snprintf(text, sizeof text, "%s in %s, but not confirmed by %s (%s); %s", what, in, not_in,
 		       cell_is_missing(failed) ? "unreachable" : dtss_errname(failed->answer.result), repeat);
