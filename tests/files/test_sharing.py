@@ -79,6 +79,21 @@ def test_a_cell_keeps_the_uploads_that_another_cell_uses(site, storage):
     assert far.output(task) == "task"
 
 
+def test_the_uploads_of_a_removed_cell_are_kept_until_a_take_over(site, storage):
+    near, far = [Client(site.scheduler(storage, "", "--cell", cell, store=f"{cell}.db").start()) for cell in (0, 1)]
+    for data in b"first", b"second":
+        near.dtss("cell", "add", far.member.url)
+        until(lambda: not storage.find("removed-1"), "cell 0 has seen the cell return")
+        near.upload(data)
+        near.dtss("cell", "rm", "1")
+        assert near.gc()["removed"] == 0
+        near.upload(b"later")
+        near.gc()
+        assert storage.copies(data) and not storage.copies(b"later")
+    near.post("/files/gc?age_ms=0&take_over=1")
+    assert not storage.copies(b"second")
+
+
 def test_another_cell_can_be_cleaned_up(site, directory):
     near, far = [Client(site.scheduler(directory, "", "--cell", cell, store=f"{cell}.db").start()) for cell in (0, 1)]
     near.dtss("cell", "add", far.member.url)

@@ -29,6 +29,12 @@ int other_cells_update(struct other_cells *cells, const struct server *s)
 	return has_changed || cells->count != before;
 }
 
+char *removed_cell_key(char ret_key[STORAGE_KEY_CAP], const char *store, unsigned cell)
+{
+	snprintf(ret_key, STORAGE_KEY_CAP, "%s/removed-%u", store, cell);
+	return ret_key;
+}
+
 /* The leader of a cell writes the record of its ownership or, in release 0.4, a claim of its epoch. */
 static int check_run(struct file_job *job, struct file_session *session)
 {
@@ -37,8 +43,11 @@ static int check_run(struct file_job *job, struct file_session *session)
 	char key[STORAGE_KEY_CAP];
 
 	for (size_t i = 0; i < cells->count; i++) {
-		int rc;
+		int rc = s->ops->get(s, removed_cell_key(key, session->store, cells->numbers[i]), NULL);
 
+		/* Safe to delete: the cell is back, so each cleanup lists its tasks. Another removal needs a new list. */
+		if (rc == 0 && (rc = s->ops->remove(s, key)) != 0)
+			return rc;
 		snprintf(key, sizeof key, "%s/owner", cells->stores[i]);
 		rc = s->ops->get(s, key, NULL);
 		if (rc == DTSS_E_NOT_FOUND && (rc = s->ops->list(s, repository_key(key, cells->stores[i], "epochs", ""),

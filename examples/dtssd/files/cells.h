@@ -26,6 +26,8 @@ struct cell_check {
 
 /* Call on the loop of a leader. Returns 1 if *cells has changed. */
 int other_cells_update(struct other_cells *cells, const struct server *s);
+/* Returns ret_key: that of the object which lists the uploads that are kept for a removed cell. */
+char *removed_cell_key(char ret_key[STORAGE_KEY_CAP], const char *store, unsigned cell);
 /* Call once per round. */
 void cell_check_step(struct cell_check *c);
 

@@ -204,6 +204,8 @@ static void begun(struct file_job *job)
 
 	c->state = CLEANUP_PAGE_DUE;
 	(void)other_cells_update(&c->sweep.cells, c->files->server);
+	for (unsigned cell = 0; cell < DTSS_CELLS_MAX; cell++)
+		c->sweep.is_removed[cell] = dtss_node_cell_reachable(c->files->server->node, cell) == DTSS_E_STATE;
 	if (job->result >= 0 && !c->files->ownership.is_owner)
 		job->result = problem_set(
 			&job->problem, DTSS_E_CONFLICT,
@@ -272,5 +274,6 @@ void api_files_gc(struct exchange *x)
 		if (query.take_over)
 			ownership_take_over(&f->ownership);
 		begin(&f->cleanup, query.age_ms, x);
+		f->cleanup.sweep.takes_over = (int)query.take_over;
 	}
 }

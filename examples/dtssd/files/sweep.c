@@ -130,6 +130,46 @@ static int is_lent(struct sweep *w, const char *ref)
 	return 0;
 }
 
+static int note_upload(void *ctx, const struct storage_object *ref)
+{
+	if (ref->name[0] == 'u')
+		text_add(ctx, ref->name, strlen(ref->name) + 1);
+	return 0;
+}
+
+/*
+ * The tasks of a removed cell cannot be listed, but it may come back. It can use only uploads that it knew before, so the first
+ * cleanup after the removal writes down all uploads, each with a NUL, and every cleanup keeps those.
+ */
+static int keep_for_removed_cell(struct sweep *w, unsigned cell)
+{
+	struct storage *s = &w->session->storage;
+	char key[STORAGE_KEY_CAP], refs[STORAGE_KEY_CAP];
+	struct text names = { 0 };
+	int rc;
+
+	removed_cell_key(key, w->session->store, cell);
+	/* Safe to overwrite: the operator has declared that no other store needs these files. */
+	rc = w->takes_over ? s->ops->put(s, key, "", 1) : s->ops->get(s, key, &names);
+	if (rc == DTSS_E_NOT_FOUND) {
+		text_fini(&names);
+		names = (struct text){ 0 };
+		text_add(&names, "", 1); /* An empty object is not durable. */
+		rc = s->ops->list(s, repository_key(refs, w->session->store, "refs", ""), note_upload, &names);
+		if (rc == 0 && !names.failed &&
+		    names.len <= MANIFEST_BYTES_MAX) /* Otherwise the next cleanup lists again. */
+			(void)s->ops->put(s, key, names.bytes, names.len);
+	}
+	text_add(&names, "", 1);
+	if (rc == 0 && names.failed)
+		rc = problem_set(&s->problem, DTSS_E_AGAIN, "out of memory");
+	for (size_t at = 0; rc == 0 && at < names.len; at += strlen(names.bytes + at) + 1)
+		if (names.bytes[at])
+			name_set_add(&w->live, names.bytes + at);
+	text_fini(&names);
+	return rc;
+}
+
 /* If the manifest of a live ref cannot be read, its blocks are unknown, and the cleanup fails. */
 static int visit_ref(void *ctx, const struct storage_object *ref)
 {
@@ -272,6 +312,8 @@ int sweep_finish(struct sweep *w, struct file_session *s)
 	/* Neither part waits for the other: the copies may need room, and the originals may expire. */
 	if (rc == 0 && list(w, NULL, "stores/", visit_store) != 0)
 		w->adoption = s->storage.problem;
+	for (unsigned cell = 0; rc == 0 && cell < DTSS_CELLS_MAX; cell++)
+		rc = w->is_removed[cell] ? keep_for_removed_cell(w, cell) : 0;
 	rc = rc != 0 ? rc : list(w, s->store, "refs", visit_ref);
 	rc = rc != 0 ? rc : remove_refs(w);
 	rc = rc != 0 ? rc : list(w, s->store, "sent", visit_receipt);

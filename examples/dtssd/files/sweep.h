@@ -17,7 +17,9 @@ struct sweep {
 	struct name_set live;
 	struct name_set running; /* the live refs that an attempt may still write */
 	struct other_cells cells;
-	struct name_set lent; /* the uploads that other cells refer to; see sweep_lend() */
+	uint8_t is_removed[DTSS_CELLS_MAX]; /* by cell number */
+	int takes_over;                     /* 1: Nothing is kept for the removed cells any longer. */
+	struct name_set lent;               /* the uploads that other cells refer to; see sweep_lend() */
 	/* The loop renews this time while it leads, so a suspended leader removes nothing when it wakes. 0: cancelled */
 	_Atomic uint64_t valid_ms;
 	uint64_t removed, removed_bytes;
