@@ -217,12 +217,12 @@ static void note_losses(const struct cli *cli, const json_t *map, const json_t *
 	if (number == 0 || (is_unreachable(cell) && !cli->force))
 		return;
 	say("note: removing cell %lld loses its %sfinished tasks, workflow runs, usage and audit entries; they remain only in "
-	    "that cell's store",
+	    "that cell's store; uploads that it may use are kept until you run 'dtss store gc --take-over'",
 	    number, is_unreachable(cell) ? "unfinished tasks, schedules, " : "");
 	json_array_foreach (is_unreachable(cell) ? json_object_get(map, "queues") : NULL, i, queue)
 		if (queue_lives_in(queue, number) && json_array_size(json_object_get(queue, "cells")) == 1)
 			say("note: the queue %s moves to cell 0 and is paused there, because its limits, defaults and caps are "
-			    "lost; restore them with 'dtss queue set', and then run 'dtss queue resume'",
+			    "lost; it refuses tasks until you restore them with 'dtss queue set' and run 'dtss queue resume'",
 			    task_text(queue, "name"));
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 #include "codec/body/queue_policy.h"
 #include "node/cells/map_change.h"
+#include "node/ops/task/admission.h"
 
 /*
  * Changes the cells of a queue:
@@ -394,6 +395,10 @@ void map_place_queue(struct dtss_node *n, struct dtss_time now, struct node_requ
 	set_add_list(&cells, old);
 	if (place_lists_equal(old, place_wanted(c)))
 		map_push(n, now, r, place_pushed);
+	else if (node_caps_are_lost(n, c->request.queue))
+		map_refuse(
+			n, r, DTSS_E_STATE,
+			"the queue has lost its caps with its cell; restore them, and run dtss queue resume before you move it");
 	else
 		place_ask_status(n, now, r, &cells, place_checked);
 }

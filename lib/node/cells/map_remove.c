@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "node/cells/map_change.h"
+#include "node/ops/task/admission.h"
 
 /*
  * Removes a cell:
@@ -90,8 +91,9 @@ int map_pause_orphans(struct dtss_node *n, struct dtss_time now, const struct ce
 
 	for (size_t i = 0; rc >= 0 && i < map->placement_count; i++) {
 		pause.queue = map->placements[i].queue;
-		if (map->placements[i].cells.count == 1 && map->placements[i].cells.numbers[0] == cell)
-			rc = node_engine_queue_set(n, now, &pause);
+		if (map->placements[i].cells.count == 1 && map->placements[i].cells.numbers[0] == cell &&
+		    (rc = node_engine_queue_set(n, now, &pause)) >= 0)
+			rc = node_caps_mark_lost(n, now, pause.queue, 1);
 	}
 	return rc < 0 ? rc : 0;
 }

@@ -147,8 +147,29 @@ def the_queue_of_a_lost_cell_stays_paused():
     assert "both" not in notes, notes
     first.kill()
     first.start()
-    has(first.dtss("why", first.submit(queue="far")), "paused")
     assert "paused" not in first.dtss("why", first.submit(queue="both"))
+    submit = "submit", "--queue", "far", "--priority", "9", "true"
+    has(first.dtss(*submit, status=1), "lost its caps", "dtss queue resume")
+    first.add(Cell(2))
+    has(first.dtss("queue", "set", "far", "--cells", "2", status=1), "lost its caps")
+    first.dtss("queue", "set", "far", "--max-priority", "4")
+    has(first.dtss(*submit, status=1), "lost its caps")
+    first.dtss("queue", "resume", "far")
+    has(first.dtss(*submit, status=1), "at most 4")
+    first.dtss("queue", "pause", "far")
+    has(first.dtss("why", first.submit(queue="far")), "paused")
+
+
+def a_denied_signal_names_the_reason():
+    first, second = deployment(2, {"far": "1"}, token="a" * 32)
+    token = first.dtss("token", "create", "t", "--role", "submitter", "--queue", "far").strip()
+    first.dtss("schedule", "add", "s", "--on-signal", "go", "--", "true", token=token)
+    first.dtss("token", "revoke", "t")
+    token = first.dtss("token", "create", "t", "--role", "submitter", "--queue", "near").strip()
+    for cell in first, second:
+        error = cell.dtss("signal", "go", token=token, status=1)
+        has(error, "permission denied", "delivered in cell 0, but cell 1 refused", 'queue "far"')
+        assert "again" not in error and "repeat" not in error, error
 
 
 def a_removal_replaces_the_secret():

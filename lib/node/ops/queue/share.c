@@ -3,7 +3,7 @@
 #include "base/sentence.h"
 #include "codec/share.h"
 #include "core/driver.h"
-#include "node/ops/ops.h"
+#include "node/ops/task/admission.h"
 
 /* The requests that change queue settings and key overrides, that list keys, and that check a wait. */
 
@@ -98,6 +98,8 @@ void node_op_queue_set(struct dtss_node *n, struct dtss_time now, struct node_re
 		return;
 	name = keep_string(&r->keep, settings.queue);
 	rc = r->keep.failed ? DTSS_E_NOMEM : node_engine_queue_set(n, now, &settings);
+	if (rc >= 0 && settings.fields & DTSS_SHARE_PAUSED && !settings.paused)
+		rc = node_caps_mark_lost(n, now, name, 0);
 	if (rc >= 0) {
 		*view = (struct dtss_queue_view){ .size = sizeof *view };
 		(void)dtss_sched_queue_get(n->sched, name, view); /* A queue without tasks and settings stays zero. */

@@ -1,8 +1,40 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/ops/task/admission.h"
 
+#include <stdio.h>
 #include <string.h>
 #include "codec/cut.h"
+
+#define ADMISSION_LOST "lost-caps/" /* An empty value for each marked queue. Earlier releases ignore it. */
+
+static const char *admission_lost_name(char ret_name[DTSS_VALUE_NAME_LEN_MAX + 1], const char *queue)
+{
+	(void)snprintf(ret_name, DTSS_VALUE_NAME_LEN_MAX + 1, ADMISSION_LOST "%s",
+		       queue != NULL && queue[0] != '\0' ? queue : "default");
+	return ret_name;
+}
+
+int node_caps_mark_lost(struct dtss_node *n, struct dtss_time now, const char *queue, int is_lost)
+{
+	char name[DTSS_VALUE_NAME_LEN_MAX + 1];
+	const void *data;
+	size_t len;
+
+	if ((value_get(n->sched, admission_lost_name(name, queue), &data, &len) == 0) == is_lost)
+		return 0;
+	return node_engine_put(n, now, name, is_lost ? "" : NULL, 0);
+}
+
+int node_caps_are_lost(const struct dtss_node *n, const char *queue)
+{
+	struct dtss_queue_view view = { .size = sizeof view };
+	char name[DTSS_VALUE_NAME_LEN_MAX + 1];
+	const void *data;
+	size_t len;
+
+	return n->cells != NULL && value_get(n->sched, admission_lost_name(name, queue), &data, &len) == 0 &&
+	       dtss_sched_queue_get(n->sched, name + strlen(ADMISSION_LOST), &view) == 0 && view.paused;
+}
 
 static int admission_refuse(struct admission_problem *problem, int error, const char *field, const char *expected)
 {
@@ -69,6 +101,10 @@ int node_admit(struct dtss_node *n, const struct dtss_principal *p, const struct
 
 	if (rc == 0 && is_restricted && !(flags & ADMISSION_UNGROUPED))
 		rc = admission_check_groups(n, p, spec, flags, ret_problem);
+	if (rc == 0 && !(flags & ADMISSION_UNCAPPED) && node_caps_are_lost(n, spec->queue))
+		return admission_refuse(ret_problem, DTSS_E_INVALID, "queue",
+					"a queue that accepts tasks, but this one has lost its caps with its cell; "
+					"ask an operator to restore them and to run dtss queue resume");
 	if (rc < 0 || flags & ADMISSION_UNCAPPED || caps_check(n->sched, spec, 0) == 0)
 		return rc;
 	dtss_sched_problem(n->sched, &cap);

@@ -42,7 +42,13 @@ int node_admit_refuse_run(struct dtss_node *n, struct node_request *r, const str
 /* As node_admit(), for count tasks of one owner that no request has caused. It may also fail as node_owner_rights() does. */
 int node_admit_for_owner(struct dtss_node *n, const struct dtss_task_spec *specs, size_t count, unsigned flags,
 			 struct admission_problem *ret_problem);
-/* Returns 1 if node_admit() accepts every task for p at the moment. */
+/*
+ * A queue whose caps were lost with its cell admits no task until it is resumed. The first function sets or clears that mark, and
+ * fails as node_engine_put() does. The second returns 1 if the queue is marked and paused. queue may be NULL or empty.
+ */
+int node_caps_mark_lost(struct dtss_node *n, struct dtss_time now, const char *queue, int is_lost);
+int node_caps_are_lost(const struct dtss_node *n, const char *queue);
+/* Returns 1 if node_admit() accepts every task for p at the moment, except in a queue whose caps are lost. */
 int node_admits_all(const struct dtss_node *n, const struct dtss_principal *p);
 
 /*

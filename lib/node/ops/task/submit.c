@@ -85,8 +85,9 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 	}
 	/* Another owner may have created one of the groups while the request waited for the store. A repeated submission finds
 	 * its task even if a cap has been lowered since. */
-	for (size_t i = 0; r->principal != NULL && i < count; i++)
-		if (node_admit_refuse(n, r, r->principal, &specs[i],
+	for (size_t i = 0; i < count; i++)
+		if ((r->principal != NULL || node_caps_are_lost(n, specs[i].queue)) &&
+		    node_admit_refuse(n, r, r->principal, &specs[i],
 				      submit_has_key(n->sched, &specs[i]) ? ADMISSION_UNCAPPED : 0, i))
 			return;
 	if (n->cells != NULL && (r->specs != NULL || r->admission != NULL) &&
