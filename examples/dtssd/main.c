@@ -19,6 +19,7 @@
 #include "dtssd/cluster/pause.h"
 #include "dtssd/store/committer.h"
 #include "dtssd/store/select.h"
+#include "dtssd/store/site.h"
 #include "dtssd/store/sql_outbox.h"
 #include "dtssd/leave.h"
 #include "dtssd/link/file_watch.h"
@@ -75,6 +76,7 @@ struct dtssd {
 	uint64_t stop_ns;                         /* when open requests are abandoned; 0: it is not shutting down */
 	uint64_t announce_ns;                     /* when "listening on" is printed at the latest; 0: it has been */
 	char where[PATH_LEN_MAX];                 /* the URL of the listening socket */
+	char holder[sizeof "dtssd@" + SITE_LEN];  /* without one */
 	char file[PATH_LEN_MAX];                  /* of the store; "": it is in memory */
 	char trace[PATH_LEN_MAX + 32];            /* where it records; "": nowhere */
 };
@@ -165,10 +167,11 @@ static int open_trace(struct dtssd *d, struct dtss_trace **ret_trace)
 /* The node owns store and transport from here on. */
 static int open_node(struct dtssd *d)
 {
-	struct dtss_node_config config = { .size = sizeof config, .sched = &d->sched, .holder = "dtssd" };
-	char message[PROBLEM_SENTENCE_MAX] = "";
+	struct dtss_node_config config = { .size = sizeof config, .sched = &d->sched, .holder = d->holder };
+	char message[PROBLEM_SENTENCE_MAX] = "", site[SITE_LEN + 1];
 	int rc = open_store(d, &config.store);
 
+	snprintf(d->holder, sizeof d->holder, "dtssd%c%s", SITE_MARK, site_of_store(site, &d->settings, d->file));
 	config.accounting = 1;
 	config.paused = (uint64_t)d->settings.paused;
 	config.zone = zoneinfo_give;

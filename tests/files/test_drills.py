@@ -7,7 +7,7 @@ import shutil
 
 import pytest
 
-from backups import METHODS, POSTGRES, PostgresDump, RedisBackup, RedisRdb, SqliteBackup, run
+from backups import METHODS, POSTGRES, PostgresDump, RedisBackup, RedisRdb, SqliteBackup, SqliteFile, run
 from installation import Client, Installation
 from rig import until
 from storages import Directory
@@ -87,6 +87,64 @@ def rehearsals(request, tmp_path_factory):
 @pytest.mark.parametrize("method", METHODS, ids=lambda method: method.__name__)
 def test_drill_and_restore(rehearsals, method):
     rehearsals[method].result()
+
+
+def states(api):
+    """The state of each cell, as this scheduler sees it."""
+    status, body = api.call("GET", "/cells")
+    return [cell["state"] for cell in body["cells"]] if status == 200 else []
+
+
+def rehearse_cell(path, method_type, number):
+    site, storage = Installation(path), Directory(path / "files")
+    config = CONFIG + f"cell = {number}\n" + "lead_ms = 2000\n" * (not issubclass(method_type, SqliteBackup))
+    with method_type(site) as method, contextlib.closing(site):
+        api = start(site, site.scheduler(storage, config), method.create())
+        other = Client(site.scheduler(storage, "", "--cell", 1 - number, store="other.db").start())
+        near, far = (other, api) if number else (api, other)
+        near.dtss("cell", "add", far.member.url)
+        near.dtss("queue", "set", "far", "--cells", "1")
+        near.dtss("token", "create", "t", "--role", "reader")
+        task = other.submit("true", queue="default" if number else "far", hold=True)
+        if method_type is RedisRdb:  # A reboot forks the store too, but needs no confirmation.
+            api.member.stop()
+            method.back_up(api.member)
+            start(site, api.member, method.restore(None))
+        method.back_up(api.member)
+        until(lambda: states(api) == states(other) == ["up", "up"], "the cells are linked")
+        near.dtss("token", "create", "u", "--role", "reader")  # This waits for the end of a recovery.
+        version = other.get("/cells")["version"]
+
+        copy = Client(site.scheduler(storage, config))
+        copy.member.store, *copy.member.options = method.restore("drill")
+        site.leader([copy.member.start()])
+        until(lambda: "has a restored or replaced store" in copy.member.log(), "the copy warns")
+        assert "restored" in copy.post(f"/tasks/{task}/cancel", {}, 409)
+        assert copy.call("POST", "/tokens/t/revoke")[0] == 409
+        assert other.get("/cells")["version"] == version and other.get(f"/tasks/{task}")["state"] == "held"
+        if number:
+            assert "still running" in near.post("/cells", {"url": copy.member.url, "force": True}, 409)
+
+        # The copy gets the address of production, so the other cell dials it.
+        api.member.stop()
+        copy.member.stop()
+        api.member.store, api.member.options = copy.member.store, copy.member.options
+        site.leader([api.member.start()])
+        until(lambda: "another store responds" in json.dumps(other.get("/cells")), "the other cell rejects the copy")
+        assert "--force" in near.post("/cells", {"url": api.member.url}, 409)
+        near.dtss("cell", "add", "--force", api.member.url)
+        api.member.stop()
+        site.leader([api.member.start()])
+        until(lambda: states(api) == states(other) == ["up", "up"], "the copy has replaced the original")
+        api.post(f"/tasks/{task}/cancel")
+        api.member.stop()
+
+
+def test_a_copy_of_a_cell_joins_the_others_only_on_request(tmp_path_factory):
+    cases = [(SqliteFile, 0), (SqliteBackup, 0), (PostgresDump, 1), (RedisRdb, 1), (RedisRdb, 0)]
+    with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
+        for future in [pool.submit(rehearse_cell, tmp_path_factory.mktemp("cell"), *case) for case in cases]:
+            future.result()
 
 
 def test_a_paused_scheduler_changes_nothing_until_it_is_resumed(site, directory):

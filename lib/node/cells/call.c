@@ -3,7 +3,7 @@
 #include <string.h>
 #include "codec/request.h"
 #include "core/driver.h"
-#include "node/cells/map.h"
+#include "node/cells/map_store.h"
 #include "node/cells/peer.h"
 
 /*
@@ -346,7 +346,10 @@ static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_r
 		    request->u.schedule->what == DTSS_SCHEDULE_PUT && !cell_peer_is_older(n->cells->peers[p->cell]))
 			origin.flags |= FORWARD_RELEASE_3;
 		origin.version = n->cells->version;
-		memcpy(origin.identity, n->store_info.identity, sizeof origin.identity);
+		if (cell_is_restored(n) &&
+		    cell_map(n)->recovery.base != 0) /* It asks for the versions that it has lost. */
+			origin.version = cell_map(n)->recovery.base;
+		cell_site_identity(n, origin.identity);
 		part->serial = request->token = ++n->serial;
 		if (!call_encode(n, part, request, &origin))
 			cell_peer_send(n->cells->peers[p->cell], now, part);

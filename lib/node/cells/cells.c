@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/cells/map.h"
+#include "node/cells/map_store.h"
 #include "node/cells/peer.h"
 #include "node/cells/place/place.h"
 #include "node/cells/relay.h"
@@ -146,15 +146,17 @@ int dtss_node_cell_reachable(const struct dtss_node *node, uint32_t cell)
 
 /*
  * A load balancer may lead a program to any cell, but its attempts and its idempotency keys are in the one that named it.
- * Returns 1 and puts the identity of that cell into the welcome, if it is not this one.
+ * Returns 1 and puts the identity of that cell into the welcome, if it is not this one. hello is NULL if the guest is another cell.
  */
 static int cell_turns_away(const struct dtss_node *n, const struct link_hello *hello, struct link_welcome *welcome)
 {
 	const struct cell_map *map = cell_map(n);
-	const uint32_t cell = link_client_cell(hello->client);
+	const uint32_t cell = hello != NULL ? link_client_cell(hello->client) : cell_self(n);
 	const struct cell_entry *own = map != NULL ? cell_map_find(map, cell) : NULL;
 
-	if (map == NULL || hello->client[0] == '\0' || cell == cell_self(n) ||
+	if (hello == NULL)
+		cell_site_identity(n, welcome->identity);
+	if (map == NULL || cell == cell_self(n) || hello->client[0] == '\0' ||
 	    (own == NULL && !cell_map_removed(map, cell)))
 		return 0;
 	welcome->store = LINK_OTHER_CELL;

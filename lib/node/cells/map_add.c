@@ -39,6 +39,8 @@ static const char *join_problem(const struct dtss_node *n, const struct cell_map
 	const struct cell_entry *entry = cell_map_find(theirs, cell_self(n));
 	const int returns = ours != NULL && cell_secret_is_related(ours, theirs);
 
+	if (returns && n->map->is_copy && !(flags & DTSS_CELL_FORCE))
+		return "its store was copied, restored or moved; if this store replaces the original, add --force";
 	if (entry != NULL && memcmp(entry->identity, n->store_info.identity, DTSS_IDENTITY_LEN) == 0)
 		return returns ? NULL : "it is the scheduler that received this command; give the URL of the new cell";
 	if (entry != NULL && !returns)
@@ -79,6 +81,8 @@ void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	is_ahead = rc == 0 && joined && map_is_ahead(&ours, &theirs, self);
 	if (rc == 0 && problem == NULL && !joined)
 		rc = cell_map_put(n, now, &theirs);
+	if (rc == 0 && problem == NULL && n->map->is_copy)
+		rc = cell_site_accept(n, now);
 	/* A cell that was removed or restored may have missed a new secret. */
 	if (rc == 0 && problem == NULL && joined && self != 0 && !is_ahead &&
 	    memcmp(ours.secrets, theirs.secrets, sizeof ours.secrets) != 0) {
@@ -95,7 +99,7 @@ void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 
 /* ---- addresses ---- */
 
-static int urls_have(const char *list, const char *url, size_t len)
+int map_urls_have(const char *list, const char *url, size_t len)
 {
 	for (const char *at = list; *at != '\0'; at += strcspn(at, ","), at += *at == ',')
 		if (strcspn(at, ",") == len && memcmp(at, url, len) == 0)
@@ -113,7 +117,7 @@ static int urls_append(char list[DTSS_CELL_URL_MAX + 1], const char *more)
 	for (const char *at = more; *at != '\0'; at += strcspn(at, ","), at += *at == ',') {
 		const size_t len = strcspn(at, ","), used = strlen(list);
 
-		if (urls_have(list, at, len) || (used > 0 && strncmp(list, at, sizeof "https" - 1) != 0))
+		if (map_urls_have(list, at, len) || (used > 0 && strncmp(list, at, sizeof "https" - 1) != 0))
 			continue;
 		if (count >= DTSS_MEMBERS_MAX || used + 1 + len > DTSS_CELL_URL_MAX)
 			return 0;
@@ -280,6 +284,13 @@ static int add_is_twin(const struct dtss_node *n, const struct cell_map *map, co
 	       cell_peer_problem(n, view->number) == NULL;
 }
 
+static void add_refuse_twin(struct dtss_node *n, struct node_request *r, const struct cell_map *map, uint32_t cell)
+{
+	map_refuse(n, r, DTSS_E_CONFLICT,
+		   "cannot add %.128s: it is cell %u, which is still running at %.128s; stop that one first",
+		   ((struct map_change *)r->route)->request.url, (unsigned)cell, cell_map_find(map, cell)->url);
+}
+
 static const char *add_problem(const struct node_request *part)
 {
 	if (part->answer.result == DTSS_E_DENIED)
@@ -335,9 +346,7 @@ static void add_joined(struct dtss_node *n, struct dtss_time now, struct node_re
 	if (!add_recover(n, now, r, part, &map))
 		return;
 	if (add_is_twin(n, &map, view)) {
-		map_refuse(n, r, DTSS_E_CONFLICT,
-			   "cannot add %.128s: it is cell %u, which is still running at %.128s; stop that one first",
-			   c->request.url, (unsigned)view->number, cell_map_find(&map, view->number)->url);
+		add_refuse_twin(n, r, &map, view->number);
 		return;
 	}
 	entry.number = view->number;
@@ -369,7 +378,10 @@ static void add_join(struct dtss_node *n, struct dtss_time now, struct node_requ
 		map_refuse(n, r, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
 }
 
-/* A scheduler that is down cannot be checked. The others must all have one store, and accept the same token. */
+/*
+ * A scheduler that is down cannot be checked. The others must all have one store, and accept the same token. No link to a copy
+ * is ever up, so a link that is up leads to its original. That check cannot wait, because the JOIN accepts the copy.
+ */
 static void add_checked(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct dtss_cell_view *first = NULL;
@@ -386,6 +398,9 @@ static void add_checked(struct dtss_node *n, struct dtss_time now, struct node_r
 		map_refuse(n, r, DTSS_E_CONFLICT,
 			   "cannot add %.300s: the URLs lead to different cells; add each cell with its own command",
 			   ((struct map_change *)r->route)->request.url);
+	else if (first != NULL && first->state == DTSS_CELL_RESTORED && first->number != 0 &&
+		 cell_peer_problem(n, first->number) == NULL)
+		add_refuse_twin(n, r, cell_map(n), first->number);
 	else
 		add_join(n, now, r);
 }
@@ -398,7 +413,7 @@ static void add_check(struct dtss_node *n, struct dtss_time now, struct node_req
 
 	if (r->call != NULL)
 		cell_forget(n, r);
-	if (strchr(request->url, ',') == NULL) {
+	if (strchr(request->url, ',') == NULL && !(request->flags & DTSS_CELL_FORCE)) {
 		add_join(n, now, r);
 		return;
 	}
@@ -420,7 +435,8 @@ void map_add(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 	if (request->url == NULL || request->url[0] == '\0')
 		map_refuse(n, r, DTSS_E_INVALID, "expected the URL of the cell");
 	else if ((request->flags & DTSS_CELL_OWN_URL) && request->own_url != NULL && map != NULL &&
-		 map->cell_count > 1 && !urls_have(map->cells[0].url, request->own_url, strcspn(request->own_url, ",")))
+		 map->cell_count > 1 &&
+		 !map_urls_have(map->cells[0].url, request->own_url, strcspn(request->own_url, ",")))
 		map_refuse(
 			n, r, DTSS_E_STATE,
 			"the URL of cell 0 is already %.255s; to change it, run dtss cell add NEW_URL without --own-url",

@@ -15,16 +15,10 @@ static int change_is_running(const struct dtss_node *n)
 	return 0;
 }
 
-/* 1: cell 0 has another store than its map says */
-static int map_is_restored(const struct dtss_node *n)
-{
-	return cell_map_rejects(cell_map(n), 0, n->store_info.identity);
-}
-
 /* The original of the store may still be running. */
 int map_refuses_restored(struct dtss_node *n, struct node_request *r)
 {
-	if (!map_is_restored(n))
+	if (!cell_is_restored(n))
 		return 0;
 	map_refuse(n, r, DTSS_E_STATE,
 		   "the store of cell 0 was restored, so the map and the tokens cannot be changed; "
@@ -125,7 +119,7 @@ int map_edit(struct dtss_node *n, struct node_request *r, struct cell_map *ret_m
 int map_amend(struct dtss_node *n, struct keep *k, struct cell_map *ret_map)
 {
 	return node_refusal(n, DTSS_REQUEST_QUEUE_SET) == 0 && cell_self(n) == 0 && cell_map(n) != NULL &&
-	       n->map->is_checked && !map_is_restored(n) && cell_map_newest(n, k, ret_map) == 0 &&
+	       n->map->is_checked && !cell_is_restored(n) && cell_map_newest(n, k, ret_map) == 0 &&
 	       ret_map->version++ == cell_map(n)->version;
 }
 

@@ -97,6 +97,7 @@ void map_learn_urls(struct dtss_node *n, struct dtss_time now, struct keep *k, u
 
 /* map_add.c, map_remove.c, map_place.c */
 const char *map_member_urls(struct dtss_node *n, struct keep *k); /* of this cell; "" unless it is replicated */
+int map_urls_have(const char *list, const char *url, size_t len);
 const char *map_merge_urls(struct keep *k, const char *known, const char *members); /* NULL: no memory */
 void map_add(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -104,7 +105,7 @@ void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 void map_enter_cell(struct keep *k, struct cell_map *map, const struct cell_entry *entry);
 /*
  * In cell 0, before map_remove_entry(): pauses the queues that live only in that cell. They move to cell 0, but their settings
- * are lost, so their tasks must not start before an operator has restored those. Errors are those of dtss_sched_queue_set().
+ * are lost, so they must not accept tasks before an operator has restored those. Errors are those of dtss_sched_queue_set().
  */
 int map_pause_orphans(struct dtss_node *n, struct dtss_time now, const struct cell_map *map, uint32_t cell);
 void map_remove_entry(struct cell_map *map, uint32_t cell); /* The cell must be in the map. */

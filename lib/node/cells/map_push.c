@@ -100,15 +100,32 @@ static void push_done(struct dtss_node *n, struct dtss_time now, struct node_req
 		n->map->push_ns = node_ns_after(now, PUSH_AGAIN_MS);
 }
 
-/* Returns 1 if it has sent the copy. */
+static void pull_done(struct dtss_node *n, struct dtss_time now, struct node_request *whole, struct node_request *part)
+{
+	const struct dtss_cell_report *report = part->answer.result == 0 ? part->answer.u.cells : NULL;
+	uint64_t theirs;
+
+	(void)whole;
+	if (!push_is_ours(n))
+		return;
+	n->map->sent[part->part->cell] = 0;
+	n->map->push_ns = node_ns_after(now, PUSH_AGAIN_MS);
+	if (report != NULL && report->copy != NULL && report->version != n->map->confirmed[part->part->cell] &&
+	    map_accept(n, now, &part->keep, report->copy, report->copy_len, &theirs) > 0)
+		n->map->confirmed[part->part->cell] = report->version;
+}
+
+/* Returns 1 if it has sent a request. A restored cell 0 only fetches newer versions, because its original may be running. */
 static int push_to(struct dtss_node *n, struct dtss_time now, uint32_t cell)
 {
 	const struct cell_copy *copy = n->map->installed;
-	const struct dtss_request sync = map_ask(
-		&(struct dtss_cell_request){ .op = DTSS_CELL_SYNC, .copy = copy->bytes, .copy_len = copy->len });
+	const int pulls = cell_is_restored(n);
+	const struct dtss_request sync = map_ask(&(struct dtss_cell_request){
+		.op = DTSS_CELL_SYNC, .copy = pulls ? NULL : copy->bytes, .copy_len = pulls ? 0 : copy->len });
 
 	if (n->map->sent[cell] >= copy->map.version || map_is_forked(n, &copy->map) ||
-	    cell_ask(n, now, NULL, cell, &sync, CELL_ASK_LOCAL | CELL_ASK_SYSTEM, push_done) == NULL)
+	    cell_ask(n, now, NULL, cell, &sync, CELL_ASK_LOCAL | CELL_ASK_SYSTEM, pulls ? pull_done : push_done) ==
+		    NULL)
 		return 0;
 	n->map->sent[cell] = copy->map.version;
 	return 1;

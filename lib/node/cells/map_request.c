@@ -97,7 +97,7 @@ static void status_view(struct dtss_node *n, const char *queue, struct dtss_cell
 	dtss_sched_stats(n->sched, &stats);
 	*view = (struct dtss_cell_view){ .size = sizeof *view,
 					 .number = cell_self(n),
-					 .state = DTSS_CELL_UP,
+					 .state = n->map != NULL && n->map->is_copy ? DTSS_CELL_RESTORED : DTSS_CELL_UP,
 					 .url = "",
 					 .problem = "",
 					 .version = cell_map(n) != NULL ? cell_map(n)->version : 0,

@@ -15,7 +15,8 @@ const struct cell_map *cell_map(const struct dtss_node *n)
 
 int cell_is_restored(const struct dtss_node *n)
 {
-	return cell_map_rejects(cell_map(n), cell_self(n), n->store_info.identity);
+	return n->map != NULL &&
+	       (n->map->is_copy || cell_map_rejects(cell_map(n), cell_self(n), n->store_info.identity));
 }
 
 int cell_map_newest(const struct dtss_node *n, struct keep *k, struct cell_map *ret_map)
@@ -134,9 +135,10 @@ int cell_map_load(struct dtss_node *n, struct dtss_time now)
 	cell_map_close(n);
 	if (value_get(n->sched, RECORD_VALUE_CELLS, &data, &len) != 0)
 		return 0;
-	if ((rc = map_open(n)) < 0 || (rc = map_take_copy(n)) < 0)
+	if ((rc = map_open(n)) < 0 || (rc = map_take_copy(n)) < 0 || (rc = map_install(n, now)) < 0)
 		return rc;
-	return map_install(n, now);
+	n->map->is_copy = cell_site_is_copy(n);
+	return 0;
 }
 
 /* A copy is not replaced while it is pending, so that a stream of changes cannot delay all of them. */
@@ -154,6 +156,7 @@ int cell_map_round(struct dtss_node *n, struct dtss_time now)
 			return 0;
 		}
 	}
+	installed |= cell_site_round(n, now);
 	installed |= cell_push_round(n, now);
 	return installed | cell_watch_round(n, now);
 }

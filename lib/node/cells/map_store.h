@@ -30,6 +30,8 @@ struct node_map {
 	uint64_t watch_ns;                  /* when to report this cell's schedulers */
 	uint64_t recheck_ns; /* in cell 0: when to ask the earlier cells of the next queue for its keys */
 	size_t rechecked;    /* counts those queues */
+	uint64_t site_ns;    /* when to record this cell's schedulers */
+	int is_copy;         /* 1: The store may be a copy; see map_site.c. */
 	int is_checked;      /* in cell 0. 1: map_check_store() has succeeded. */
 	int is_recovering;   /* in cell 0. 1: The newest map has a recovery. */
 };
@@ -50,6 +52,14 @@ void cell_secret_advance(struct dtss_node *n, struct dtss_time now); /* in cell 
 
 /* map_restore.c: in cell 0, begins a recovery if its store was restored. It must succeed before any other change. */
 int map_check_store(struct dtss_node *n, struct dtss_time now);
+
+/* map_site.c */
+int cell_site_is_copy(const struct dtss_node *n); /* Call when the node has begun to lead, and has a map. */
+/* Records this scheduler as the only one of the original. Errors are those of node_engine_put(). */
+int cell_site_accept(struct dtss_node *n, struct dtss_time now);
+int cell_site_round(struct dtss_node *n, struct dtss_time now); /* 1: It has changed the record. */
+/* The identity to show to other cells. A copy shows a wrong one, so that cells of every release treat it as restored. */
+void cell_site_identity(const struct dtss_node *n, uint8_t ret_identity[DTSS_IDENTITY_LEN]);
 
 /* map_push.c: returns 1 if it has sent the installed version to a cell. */
 int cell_push_round(struct dtss_node *n, struct dtss_time now);

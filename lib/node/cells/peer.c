@@ -173,9 +173,10 @@ static int peer_update(struct cell_peer *peer, const char **member, const char *
 int cell_peer_move(struct cell_peer *peer, const char *urls, const char *token)
 {
 	const int is_idle = peer->link == NULL || peer->link->asked.head == NULL;
+	const int is_replaced = peer->link != NULL && peer->link->linked->error == DTSS_E_REPLACED;
 
 	if (peer->down_ns != DTSS_NEVER &&
-	    (strcmp(peer->urls, urls) != 0 || (is_idle && strcmp(peer->token, token) != 0)))
+	    (is_replaced || strcmp(peer->urls, urls) != 0 || (is_idle && strcmp(peer->token, token) != 0)))
 		return 0;
 	return peer_update(peer, &peer->urls, urls) && peer_update(peer, &peer->token, token);
 }

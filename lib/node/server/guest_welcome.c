@@ -189,7 +189,7 @@ static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello,
 		return guest_deny(guest, "principal", "the client has no valid token");
 	if (n->sched == NULL)
 		return n->state == DTSS_NODE_FAILED ? n->error : DTSS_E_NOT_LEADER;
-	if (n->map != NULL && !guest->peer && n->ops->cells->turns_away(n, hello, welcome))
+	if (n->map != NULL && n->ops->cells->turns_away(n, guest->peer ? NULL : hello, welcome))
 		return DTSS_E_NOT_LEADER;
 	if (map_reserve(&n->guests->workers, &n->mem, 1) < 0)
 		return DTSS_E_NOMEM;
