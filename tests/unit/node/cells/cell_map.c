@@ -511,6 +511,10 @@ END_TEST
 START_TEST(a_lost_cell_is_removed_by_force)
 {
 	const struct dtss_task_spec spec = { .size = sizeof spec };
+	const struct dtss_task_spec orphan = { .size = sizeof orphan, .name = "job", .queue = "only" };
+	const struct dtss_queue_settings resume = { .size = sizeof resume,
+						    .queue = "only",
+						    .fields = DTSS_SHARE_PAUSED };
 
 	ck_assert_int_eq(place("both", "12"), 0);
 	ck_assert_int_eq(place("only", "2"), 0);
@@ -518,6 +522,10 @@ START_TEST(a_lost_cell_is_removed_by_force)
 	assert_refused(drop(2, 0), DTSS_E_STATE, "add --force");
 	ck_assert_int_eq(drop(2, DTSS_CELL_FORCE), 0);
 	ck_assert_uint_eq(DTSS_TASK_CELL(submit("both", "k").v), 1);
+	ck_assert_int_eq(try_request((struct dtss_request){ .type = DTSS_REQUEST_SUBMIT, .u.submit = { &orphan, 1 } }),
+			 DTSS_E_INVALID);
+	ck_assert_int_eq(
+		try_request((struct dtss_request){ .type = DTSS_REQUEST_QUEUE_SET, .u.queue_settings = &resume }), 0);
 	ck_assert_uint_eq(DTSS_TASK_CELL(submit("only", "k").v), 0);
 	net_start(&net, 2);
 	entry = 2;
