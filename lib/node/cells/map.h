@@ -93,8 +93,8 @@ int cell_map_decode(const void *data, size_t len, struct keep *k, struct cell_ma
  * call again in each callback. A cell that is being added, or was removed, is not in its own map.
  */
 const struct cell_map *cell_map(const struct dtss_node *n);
-int cell_is_restored(
-	const struct dtss_node *n); /* 1: The map has another store for this cell, or this one is a copy. */
+/* Returns 1 if the map has another store for this cell, or if this store is a copy. */
+int cell_is_restored(const struct dtss_node *n);
 /* Stores a map in the open batch. DTSS_E_NOMEM, DTSS_E_TOO_BIG. */
 int cell_map_put(struct dtss_node *n, struct dtss_time now, const struct cell_map *map);
 int cell_map_load(struct dtss_node *n, struct dtss_time now);  /* The node has begun to lead. */
