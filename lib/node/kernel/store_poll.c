@@ -56,6 +56,13 @@ static struct node_request *node_store_find(struct dtss_node *n, uint64_t serial
 	return r;
 }
 
+/* The next commit would show it too, but none comes while all workers wait for this store. A cluster learns it by renewing. */
+static int node_store_has_failed(const struct dtss_node *n, const struct dtss_store_done *done)
+{
+	return n->cluster == NULL &&
+	       (done->result == DTSS_E_IO || (done->result == DTSS_E_CORRUPT && done->type == DTSS_STORE_LOG_APPEND));
+}
+
 static void node_store_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done)
 {
 	struct node_request *r;
@@ -83,9 +90,10 @@ static void node_store_done(struct dtss_node *n, struct dtss_time now, const str
 		n->hooks->completion(n, now, done);
 		return;
 	}
-	if (done->type == DTSS_STORE_LOG_APPEND && done->result < 0 && r->seq > n->stored) {
-		node_recover(n, now,
-			     done->result); /* The engine holds a success whose result is lost. This answers r. */
+	/* In the first case, the engine holds a success whose result is lost. */
+	if ((done->type == DTSS_STORE_LOG_APPEND && done->result < 0 && r->seq > n->stored) ||
+	    node_store_has_failed(n, done)) {
+		node_recover(n, now, done->result); /* This answers r. */
 		return;
 	}
 	node_queue_remove(r);

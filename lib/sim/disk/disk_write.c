@@ -227,6 +227,8 @@ void disk_carry_out(struct sim *s, struct sim_disk_op *o, const struct dtss_batc
 {
 	struct dtss_store_done done = { 0 };
 
+	if (o->type == DTSS_STORE_LOG_APPEND && sim_fault(s, DTSS_SIM_FAULT_COMMIT_IO))
+		s->schedulers[o->scheduler].disk.failed = 1;
 	if (s->schedulers[o->scheduler].disk.failed) {
 		o->result = DTSS_E_IO;
 		return;

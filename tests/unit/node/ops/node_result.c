@@ -111,6 +111,20 @@ START_TEST(the_first_one_counts)
 }
 END_TEST
 
+START_TEST(a_write_that_breaks_the_store_fails_the_node)
+{
+	const int32_t error = _i == 0 ? DTSS_E_IO : DTSS_E_CORRUPT;
+	struct dtss_answer answer;
+	struct rig r = { 0 };
+	dtss_task_id id = running(&r);
+
+	r.gate->append = error;
+	ck_assert_int_eq(leave(&r, id, r.assign.fence, "x", 1, &answer), error);
+	ck_assert_uint_eq(rig_state(&r), DTSS_NODE_FAILED);
+	rig_close(&r);
+}
+END_TEST
+
 START_TEST(what_is_wrong_is_refused_and_leaves_nothing)
 {
 	struct dtss_request request = rig_request(DTSS_REQUEST_LOG_APPEND);
@@ -190,6 +204,7 @@ Suite *suite_unit_node_result(void)
 	tcase_add_test(tcase, it_is_there_as_it_was_left);
 	tcase_add_loop_test(tcase, an_older_client_gets_a_small_result_or_an_error, 0, 4);
 	tcase_add_test(tcase, the_first_one_counts);
+	tcase_add_loop_test(tcase, a_write_that_breaks_the_store_fails_the_node, 0, 2);
 	tcase_add_test(tcase, what_is_wrong_is_refused_and_leaves_nothing);
 	tcase_add_test(tcase, a_late_success_has_its_result_too);
 	tcase_add_test(tcase, a_program_leaves_one_itself);
