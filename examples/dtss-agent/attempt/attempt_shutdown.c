@@ -73,6 +73,8 @@ void attempt_doubt_step(const struct attempts *all, struct attempt *a, uint64_t 
 		a->outcome.cause = DTSS_CAUSE_RELEASED;
 		a->interrupted = 1;
 	}
+	if (attempt_doubts_success(a) && now_ns >= a->doubt_ns && guard_was_signalled(all->guard))
+		a->doubt_ns = a->clearing_ns + DOUBT_SIGNAL_MS * NS_PER_MS; /* The agent's signal is on its way. */
 	if (all->shutdown_ns || now_ns >= a->doubt_ns)
 		a->doubt_ns = 0;
 	else if (a->doubt_ns < *ret_again_ns)

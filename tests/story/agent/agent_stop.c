@@ -282,12 +282,12 @@ static const char *const checkpointing[] = {
 	"signal.signal(15, lambda *_: sys.exit(0)); time.sleep(3.3); os.symlink(str(os.getpid()), \"0\"); time.sleep(1000)'",
 };
 
-/*
- * Even runs signal the guard too, and signal the task well after the agent. Odd runs signal only the agent, after it has reaped the
- * task. The second task really finishes, and has a handler in the odd runs.
- */
+enum shutdown_order { AGENT_WELL_BEFORE_TASK, AGENT_JUST_AFTER_TASK, AGENT_WELL_AFTER_TASK, SHUTDOWN_ORDERS };
+
+/* The second task really finishes. It has a handler only if the guard gets no signal, because its success must stand. */
 START_TEST(a_handler_that_exits_with_zero_at_a_shutdown_is_no_success)
 {
+	const int order = _i % SHUTDOWN_ORDERS, signals_guard = order != AGENT_JUST_AFTER_TASK;
 	struct cluster c;
 	pid_t agent, pid;
 	char go[128];
@@ -295,20 +295,23 @@ START_TEST(a_handler_that_exits_with_zero_at_a_shutdown_is_no_success)
 
 	cluster_open(&c, NULL);
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "2", "--grace", "60", NULL);
-	(void)submit_script(&c, checkpointing[_i / 2], 0);
-	(void)submit_script(&c, _i % 2 == 0 ? OUTLASTS_THE_SIGNAL : "trap 'exit 0' TERM; " OUTLASTS_THE_SIGNAL, 0);
+	(void)submit_script(&c, checkpointing[_i / SHUTDOWN_ORDERS], 0);
+	(void)submit_script(&c, signals_guard ? OUTLASTS_THE_SIGNAL : "trap 'exit 0' TERM; " OUTLASTS_THE_SIGNAL, 0);
 	pid = pid_in(&c, "0");
 	cluster_tasks(&c, "state=running", 2);
-	if (_i % 2 == 0) {
-		ck_assert_int_eq(kill(agent, SIGTERM), 0);
+	if (signals_guard)
 		ck_assert_int_eq(kill(cluster_guard_of(agent), SIGTERM), 0);
+	if (order == AGENT_WELL_BEFORE_TASK) {
+		ck_assert_int_eq(kill(agent, SIGTERM), 0);
 		cluster_log_has(&c, "one", "shutting down: waiting for");
 		usleep(400000); /* The exit must not coincide with the agent's signal. */
 	}
 	ck_assert_int_eq(kill(-pid, SIGTERM), 0);
 	while (kill(pid, 0) == 0)
 		usleep(1000);
-	if (_i % 2 == 1)
+	if (order == AGENT_WELL_AFTER_TASK)
+		usleep(400000);
+	if (order != AGENT_WELL_BEFORE_TASK)
 		ck_assert_int_eq(kill(agent, SIGTERM), 0);
 	cluster_log_has(&c, "one", "shutting down: waiting for");
 	cluster_path(&c, "go", go);
@@ -416,7 +419,7 @@ Suite *suite_story_agent_stop(void)
 	suite_add_tcase(suite, tcase);
 	tcase = tcase_create("signals");
 	tcase_add_loop_test(tcase, a_shutdown_that_signals_everything_fails_no_task, 0, 2);
-	tcase_add_loop_test(tcase, a_handler_that_exits_with_zero_at_a_shutdown_is_no_success, 0, 4);
+	tcase_add_loop_test(tcase, a_handler_that_exits_with_zero_at_a_shutdown_is_no_success, 0, 2 * SHUTDOWN_ORDERS);
 	tcase_add_test(tcase, a_task_that_terminates_itself_fails);
 	tcase_add_loop_test(tcase, the_grace_period_covers_all_processes, CLUSTER_SAME, CLUSTER_RIGHTS);
 	tcase_add_loop_test(tcase, a_child_that_ignores_sigterm_is_killed_after_the_grace_period, CLUSTER_SAME,
