@@ -119,7 +119,7 @@ int map_edit(struct dtss_node *n, struct node_request *r, struct cell_map *ret_m
 int map_amend(struct dtss_node *n, struct keep *k, struct cell_map *ret_map)
 {
 	return node_refusal(n, DTSS_REQUEST_QUEUE_SET) == 0 && cell_self(n) == 0 && cell_map(n) != NULL &&
-	       n->map->is_checked && !cell_is_restored(n) && cell_map_newest(n, k, ret_map) == 0 &&
+	       map_is_checked(n) && !cell_is_restored(n) && cell_map_newest(n, k, ret_map) == 0 &&
 	       ret_map->version++ == cell_map(n)->version;
 }
 

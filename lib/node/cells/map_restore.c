@@ -30,6 +30,11 @@ int map_is_forked(const struct dtss_node *n, const struct cell_map *map)
 	return map->lineage != 0 && map->lineage != map_lineage(n);
 }
 
+int map_is_checked(const struct dtss_node *n)
+{
+	return n->map->checked_lineage == map_lineage(n);
+}
+
 int map_awaits(const struct cell_map *map, uint32_t cell)
 {
 	return map->recovery.base != 0 && cell != 0 && !cell_set_has(&map->recovery.heard, cell) &&
@@ -74,7 +79,7 @@ int map_check_store(struct dtss_node *n, struct dtss_time now)
 	struct keep k;
 	int rc;
 
-	if (n->map == NULL || n->map->is_checked || cell_self(n) != 0)
+	if (n->map == NULL || cell_self(n) != 0 || map_is_checked(n))
 		return 0;
 	keep_init(&k, &n->mem);
 	rc = cell_map_newest(n, &k, &map);
@@ -86,7 +91,7 @@ int map_check_store(struct dtss_node *n, struct dtss_time now)
 		rc = restore_put(n, now, &map);
 	}
 	keep_fini(&k);
-	n->map->is_checked = rc == 0;
+	n->map->checked_lineage = rc == 0 ? map_lineage(n) : 0;
 	n->map->is_recovering = rc == 0 && map.recovery.base != 0;
 	return rc == DTSS_E_NOT_FOUND ? 0 : rc;
 }

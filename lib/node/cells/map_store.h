@@ -28,12 +28,12 @@ struct node_map {
 	uint64_t sent[DTSS_CELLS_MAX];      /* in cell 0: the version that each cell has, or that is on its way there */
 	uint64_t push_ns;                   /* when to look for cells that are behind */
 	uint64_t watch_ns;                  /* when to report this cell's schedulers */
-	uint64_t recheck_ns; /* in cell 0: when to ask the earlier cells of the next queue for its keys */
-	size_t rechecked;    /* counts those queues */
-	uint64_t site_ns;    /* when to record this cell's schedulers */
-	int is_copy;         /* 1: The store may be a copy; see map_site.c. */
-	int is_checked;      /* in cell 0. 1: map_check_store() has succeeded. */
-	int is_recovering;   /* in cell 0. 1: The newest map has a recovery. */
+	uint64_t recheck_ns;      /* in cell 0: when to ask the earlier cells of the next queue for its keys */
+	size_t rechecked;         /* counts those queues */
+	uint64_t site_ns;         /* when to record this cell's schedulers */
+	uint64_t checked_lineage; /* see map_is_checked(); 0: none */
+	int is_copy;              /* 1: The store may be a copy; see map_site.c. */
+	int is_recovering;        /* in cell 0. 1: The newest map has a recovery. */
 };
 
 /* map_store.c: decodes the newest map, which may not be durable yet. DTSS_E_NOT_FOUND, or as cell_map_decode(). */
@@ -52,6 +52,8 @@ void cell_secret_advance(struct dtss_node *n, struct dtss_time now); /* in cell 
 
 /* map_restore.c: in cell 0, begins a recovery if its store was restored. It must succeed before any other change. */
 int map_check_store(struct dtss_node *n, struct dtss_time now);
+/* Returns 1 if that has succeeded for the present lineage, which a proven loss changes even while the node leads. */
+int map_is_checked(const struct dtss_node *n);
 
 /* map_site.c */
 int cell_site_is_copy(const struct dtss_node *n); /* Call when the node has begun to lead, and has a map. */

@@ -413,24 +413,27 @@ def the_map_survives_a_failover():
     same(third.call(f"/tasks/{task}")["id"], task)
 
 
-def a_revocation_after_a_postgres_restore_lasts():
+def postgres(command, *arguments):
     database = os.environ["URL"].rsplit("/", 1)[1]
+    subprocess.run(["bash", f"{os.environ['DTSS_SOURCE']}/examples/demo/postgres.sh", command,
+                    os.environ["SERVER"], "-d", database, *arguments], check=True, stdout=subprocess.DEVNULL)
 
-    def postgres(command, *arguments):
-        subprocess.run(["bash", f"{os.environ['DTSS_SOURCE']}/examples/demo/postgres.sh", command,
-                        os.environ["SERVER"], "-d", database, *arguments], check=True, stdout=subprocess.DEVNULL)
 
+def restore_dump():
+    postgres("psql", "-1", "-c", "SET client_min_messages = error", "-c", "DROP SCHEMA dtss CASCADE", "-f", "dump.sql")
+
+
+def a_revocation_after_a_postgres_restore_lasts():
     first, second = Cell(0, store=os.environ["URL"], config="lead_ms = 2000\n"), Cell(1)
     eventually(first.leads)
     first.add(second)
     tokens = {name: first.dtss("token", "create", name, "--role", "reader").strip() for name in ("bob", "carol")}
-    postgres("dump", "-n", "dtss", "-f", f"{database}.sql")
+    postgres("dump", "-n", "dtss", "-f", "dump.sql")
     first.dtss("token", "revoke", "bob")
     tokens["dave"] = first.dtss("token", "create", "dave", "--role", "reader").strip()
     second.kill()
     first.kill()
-    postgres("psql", "-1", "-c", "SET client_min_messages = error", "-c", "DROP SCHEMA dtss CASCADE",
-             "-f", f"{database}.sql")
+    restore_dump()
     first.start()
     eventually(first.leads)
     has(first.dtss("token", "revoke", "carol", status=1), "is revoked, but")
@@ -439,6 +442,24 @@ def a_revocation_after_a_postgres_restore_lasts():
     for cell in first, second:
         eventually(lambda: [cell.request("/whoami", token=t).status for t in tokens.values()] == [401, 401, 200])
     first.dtss("token", "create", "erin", "--role", "reader")
+
+
+def cell_0_is_accepted_after_an_agent_has_proven_a_loss():
+    """The proof changes the identity of the store while its scheduler leads."""
+    first, second = Cell(0, store=os.environ["URL"], config="lead_ms = 2000\n"), Cell(1)
+    eventually(first.leads)
+    first.add(second)
+    first.agent("worker")
+    first.dtss("run", "--", "true")
+    postgres("dump", "-n", "dtss", "-f", "dump.sql")
+    first.dtss("run", "--", "true")
+    first.kill()
+    restore_dump()
+    first.start()
+    eventually(lambda: "has a restored or replaced store" in first.process.err.read_text())
+    first.spawn("cell", "add", "--force", first.url).popen.wait()
+    eventually(lambda: first.sees(0, 1) and second.sees(0, 1))
+    eventually(lambda: first.spawn("token", "create", "erin", "--role", "reader").popen.wait() == 0)
 
 
 def later_standbys_are_learned():

@@ -54,6 +54,16 @@ START_TEST(a_revocation_after_a_postgres_restore_lasts)
 END_TEST
 #endif
 
+START_TEST(cell_0_is_accepted_after_an_agent_has_proven_a_loss)
+{
+	struct postgres pg;
+
+	postgres_database(&pg);
+	ck_assert_int_eq(setenv("URL", pg.url, 1) + setenv("SERVER", pg.dir, 1), 0);
+	cell_story("admin.py", "cell_0_is_accepted_after_an_agent_has_proven_a_loss");
+}
+END_TEST
+
 START_TEST(later_standbys_are_learned)
 {
 	struct postgres pg;
@@ -75,6 +85,7 @@ Suite *suite_story_cell_admin(void)
 #ifdef WITH_GNUTLS
 		tcase_add_test(tc, a_revocation_after_a_postgres_restore_lasts);
 #endif
+		tcase_add_test(tc, cell_0_is_accepted_after_an_agent_has_proven_a_loss);
 		tcase_add_loop_test(tc, later_standbys_are_learned, 0, 2);
 	}
 	return s;
