@@ -191,6 +191,25 @@ size_t ha_settled(struct ha *h)
 	}
 }
 
+void ha_await_registration(struct ha *h, size_t i)
+{
+	const size_t leader = ha_leader(h);
+
+	for (uint64_t began_ns = dtss_now().mono_ns;; pause_or_fail(h, began_ns, "a member does not register")) {
+		const long long waited_ms = (long long)((dtss_now().mono_ns - began_ns) / 1000000);
+		json_t *cluster = member_get(h, leader, "/api/v2/cluster", NULL), *member;
+		int is_fresh = 0;
+		size_t at;
+
+		json_array_foreach (json_object_get(cluster, "members"), at, member)
+			is_fresh |= strcmp(cluster_text(member, "url"), h->members[i].url) == 0 &&
+				    cluster_number(member, "age_ms") < waited_ms;
+		json_decref(cluster);
+		if (is_fresh)
+			return;
+	}
+}
+
 int ha_available(void)
 {
 	return shared_store_available(shared_store_selected());

@@ -63,5 +63,7 @@ void ha_freeze(struct ha *h, size_t i);
 size_t ha_leader(struct ha *h);
 /* Also waits until the leader lists every other running member as a current standby, and each of them knows the leader. */
 size_t ha_settled(struct ha *h);
+/* Waits until the leader has seen the member register after this call. A restarted leader tells agents about it only then. */
+void ha_await_registration(struct ha *h, size_t i);
 
 #endif

@@ -89,7 +89,7 @@ START_TEST(tasks_outlast_a_database_outage_until_a_member_is_silent)
 	shell("n=$(wc -l <count); until [ $(wc -l <count) -ge $((n + 90)) ] || [ -e stopped ]; do sleep 0.05; done; "
 	      "[ ! -e stopped ]");
 	ha_start_server(&h);
-	(void)ha_leader(&h);
+	ha_await_registration(&h, (leader + 2) % 3);
 	ends_in_its_first_attempt();
 
 	shell("dtss submit -- sh -c \"cd $PWD; trap 'touch stopped; exit 1' TERM; touch began; sleep 100 & wait\"");
