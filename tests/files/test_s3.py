@@ -77,17 +77,18 @@ def test_a_cleanup_retries_each_request(site, mock, fault):
 def test_errors_name_their_cause(site, mock):
     api = start(site, mock)
     api.send(b"stored")
+    with mock.fault("no_delete_permission"):
+        assert "s3:DeleteObject" in api.gc(500) and "s3:DeleteObject" in api.member.log()
+    # An outage starts a check of the storage. If that met a permanent error, uploads would be refused, so those come first.
     for fault, status, cause in [
+        ("wrong_region", 500, f"the bucket is in {REGION}"), ("no_list_permission", 500, "s3:ListBucket"),
         ("unavailable", 503, "SlowDown"), ("expired_token", 503, "credentials have expired"),
         ("clock_skew", 503, "scheduler's clock"), ("full", 507, "StorageFull"),
         ("quota_ceph", 507, "the bucket is full"), ("quota_minio", 507, "the bucket is full"),
-        ("wrong_region", 500, f"the bucket is in {REGION}"), ("no_list_permission", 500, "s3:ListBucket"),
     ]:
         with mock.fault(fault):
             for error in api.send(b"new", status), api.post("/files/uploads", manifest_of(b"stored"), status):
                 assert cause in error and "check the scheduler's AWS" not in error and mock.location not in error
-    with mock.fault("no_delete_permission"):
-        assert "s3:DeleteObject" in api.gc(500) and "s3:DeleteObject" in api.member.log()
 
 
 def test_the_storage_check_lists(site, mock):

@@ -48,7 +48,8 @@ void reply_transfer_problem(struct exchange *x, const struct problem *p)
 	reply_storage_problem(x, p);
 	if (x->status < MHD_HTTP_INTERNAL_SERVER_ERROR || x->server->now.mono_ns < quiet_ns)
 		return;
-	x->server->files->check.due_ns = 0; /* The check reports an outage in the cluster's status until it ends. */
+	if (x->status == MHD_HTTP_SERVICE_UNAVAILABLE) /* The check reports the outage in the cluster's status. */
+		x->server->files->check.due_ns = 0;
 	quiet_ns = x->server->now.mono_ns + LOG_GAP_MS * NS_PER_MS;
 	log_line(LOG_WARNING, "a file transfer has failed: %s (files = %s)", p->sentence, x->server->files->location);
 }
