@@ -108,15 +108,19 @@ static ssize_t follow_read(void *cls, uint64_t pos, char *buf, size_t max)
 
 /* ---- the end, behind what is left out ---- */
 
-static void ask_log(struct exchange *x, uint32_t stream, uint64_t offset, answered_fn *answered)
+static void ask_bytes(struct exchange *x, uint32_t stream, uint64_t offset, size_t len, answered_fn *answered)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_LOG_READ, .u.log_read.task = { x->task } };
 	const struct follow *f = x->state;
 
 	request.u.log_read.attempt = f->me.attempt;
-	request.u.log_read.chunk =
-		(struct dtss_log_chunk){ .stream = stream, .offset = offset, .len = FOLLOW_CHUNK_MAX };
+	request.u.log_read.chunk = (struct dtss_log_chunk){ .stream = stream, .offset = offset, .len = len };
 	exchange_ask(x, &request, answered);
+}
+
+static void ask_log(struct exchange *x, uint32_t stream, uint64_t offset, answered_fn *answered)
+{
+	ask_bytes(x, stream, offset, FOLLOW_CHUNK_MAX, answered);
 }
 
 static void ask_rest(struct exchange *x, uint64_t offset, answered_fn *answered)
@@ -295,7 +299,8 @@ static void check_keep(struct follow *f, const struct dtss_answer *answer)
 	char *data;
 
 	if (answer->result != 0 || answer->u.log.len == 0 || f->checks_rest || f->checked != f->me.offset ||
-	    f->len >= CHECK_KEEP_MAX || !(data = realloc(f->data, f->len + FOLLOW_CHUNK_MAX)))
+	    f->len + answer->u.log.len > CHECK_KEEP_MAX ||
+	    !(data = realloc(f->data, f->len + answer->u.log.len + FOLLOW_CHUNK_MAX)))
 		return;
 	f->data = data;
 	memcpy(data + f->len, answer->u.log.data, answer->u.log.len);
@@ -307,14 +312,15 @@ static void check_keep(struct follow *f, const struct dtss_answer *answer)
 static void check_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct follow *f = x->state;
-	const int has_more = answer->result == 0 && answer->u.log.len == FOLLOW_CHUNK_MAX;
+	const int has_more = answer->result == 0 && answer->u.log.len >= FOLLOW_CHUNK_MAX;
 
 	check_keep(f, answer);
 	if (answer->result == DTSS_E_CORRUPT) {
 		reply_damage(x, "output");
 	} else if (has_more && !f->checks_rest) {
-		f->checked += FOLLOW_CHUNK_MAX;
-		ask_log(x, f->me.stream, f->checked, check_answered);
+		f->checked += answer->u.log.len;
+		/* The store verifies a whole stored chunk for each read, so large reads are much cheaper. */
+		ask_bytes(x, f->me.stream, f->checked, DTSS_LOG_CHUNK_MAX, check_answered);
 	} else if (has_more || (answer->result == 0 && answer->u.log.ended && !f->checks_rest)) {
 		f->checked = has_more ? f->checked + FOLLOW_CHUNK_MAX : 0;
 		f->checks_rest = 1;
