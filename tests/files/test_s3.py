@@ -79,7 +79,7 @@ def test_errors_name_their_cause(site, mock):
     api.send(b"stored")
     with mock.fault("no_delete_permission"):
         assert "s3:DeleteObject" in api.gc(500) and "s3:DeleteObject" in api.member.log()
-    # An outage starts a check of the storage. If that met a permanent error, uploads would be refused, so those come first.
+    # Permanent errors come first: an outage starts a storage check, which refuses uploads if it meets one.
     for fault, status, cause in [
         ("wrong_region", 500, f"the bucket is in {REGION}"), ("no_list_permission", 500, "s3:ListBucket"),
         ("unavailable", 503, "SlowDown"), ("expired_token", 503, "credentials have expired"),
