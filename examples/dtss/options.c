@@ -252,7 +252,7 @@ static const struct option_def options[] = {
 	{ "json", NULL, "print the files of each task as one line of JSON", FLAG(json), .commands = "artifacts" },
 	{ "older-than", "DURATION", "remove unused uploads that were sent more than DURATION ago (default: 1d)",
 	  TEXT(older_than), .commands = "store.gc" },
-	{ "take-over", NULL, "first make this store the owner of the files; the original store must be out of use",
+	{ "take-over", NULL, "first claim the files, also from removed cells; the original store must be out of use",
 	  FLAG(take_over), .commands = "store.gc" },
 	{ "cell", "NUMBER", "clean up the files of this cell (default: the cell that you connect to)", .set = set_cell,
 	  .commands = "store.gc" },

@@ -37,7 +37,7 @@ static const struct json_field gc_fields[] = {
 	{ JSON_MEMBER(struct gc_query, age_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX,
 	  .about = "Keep unused uploads and unfinished transfers for this long (default: one day)" },
 	{ JSON_MEMBER(struct gc_query, take_over), .kind = &kind_number, .max = 1,
-	  .about = "1: first make this store the owner of the files of the store that it was copied from" },
+	  .about = "1: first claim the files of the store that this one was copied from, and of removed cells" },
 };
 const struct json_shape api_files_gc_query = { JSON_SHAPE("FileCleanupQuery", gc_fields, struct gc_query) };
 
