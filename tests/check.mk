@@ -90,10 +90,11 @@ fast-python: python
 	@$(BUILD)/bin/python3 -m compileall -q $(PACKAGE)
 
 runner := $(BUILD)/check $(BUILD)/supervise
+harness := $(CURDIR)/tests/support/python
 # glibc overwrites freed memory, so that a use after free gives wrong results even without a sanitizer. It does not do that
 # for blocks in its thread cache.
 test_environment := export MALLOC_PERTURB_=165 GLIBC_TUNABLES=glibc.malloc.tcache_count=0 DTSS_BUILD=$(abspath $(BUILD)) \
-	DTSS_STAGE=$(abspath $(STAGE)) DTSS_SOURCE=$(CURDIR) DTSS_PYTHON=$(abspath $(PACKAGE)) \
+	DTSS_STAGE=$(abspath $(STAGE)) DTSS_SOURCE=$(CURDIR) DTSS_PYTHON=$(abspath $(PACKAGE)) PYTHONPATH=$(harness) \
 	PATH="$(abspath $(BUILD))/bin:$$PATH:$(TOOLS)" CHECK_JOBS=$(JOBS);
 supervise := $(abspath $(BUILD))/supervise
 # run_suites LIST: a command that runs the suites in SUITES, or else those in LIST, or else all.

@@ -83,7 +83,7 @@ bench-python: python
 
 bench-launch: $(addprefix $(BUILD)/,dtss dtssd dtss-agent)
 	@$(if $(filter parallel slurm,$(or $(NAME),slurm)),$(MAKE) --no-print-directory deps-launch)
-	@python3 tests/bench/programs/launch.py --build $(BUILD) --tools $(TOOLS) $(NAME)
+	@PYTHONPATH=$(harness) python3 -B tests/bench/programs/launch.py --build $(BUILD) --tools $(TOOLS) $(NAME)
 
 # The last release is built from its pinned commit, unless BASELINE names a built source tree.
 last_release := $(lastword $(sort $(wildcard tests/release/*/commit)))
@@ -93,7 +93,7 @@ $(BUILD)/cost/release/built: $(last_release)
 	@touch $@
 
 bench-cost: $(addprefix $(BUILD)/,dtss dtssd dtss-agent private/libdtss.a) python $(if $(BASELINE),,$(BUILD)/cost/release/built)
-	@CC='$(CC)' python3 -B tests/bench/programs/cost.py --build $(BUILD) \
+	@CC='$(CC)' PYTHONPATH=$(harness) python3 -B tests/bench/programs/cost.py --build $(BUILD) \
 		--baseline $(or $(BASELINE),$(BUILD)/cost/release) $(NAME)
 
 # FIGURES names the saved output of "dtss-bench --plain place" and "bench-peers --plain". Without it, both run first.

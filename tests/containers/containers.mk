@@ -8,7 +8,7 @@ container_programs := $(addprefix $(BUILD)/,dtssd dtss-agent dtss)
 container_python = $(or $(firstword $(foreach p,python3 /usr/bin/python3,$(shell $(p) -c 'import pytest' 2>/dev/null && command -v $(p)))),\
 	$(error the container tests need python3-pytest; run make deps-containers))
 in_container_tests = cd tests/containers && export PATH="$$PATH:$(TOOLS)" DTSS_BUILD=$(abspath $(BUILD)) DTSS_SOURCE=$(CURDIR) \
-	PYTHONPATH=$(CURDIR)/tests/web:$(CURDIR)/tests/story/guides PYTHONDONTWRITEBYTECODE=1 && \
+	PYTHONPATH=$(CURDIR)/tests/web:$(CURDIR)/tests/story/guides:$(harness) PYTHONDONTWRITEBYTECODE=1 && \
 	$(if $(SANITIZE),sh ../asan/run.sh) bash isolate.sh bash -c 'bash engine.sh check && exec "$$@"' - $(container_python)
 
 check-containers: $(container_programs)

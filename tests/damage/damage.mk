@@ -8,6 +8,6 @@
 check-damage: raft-needs $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise)
 	@$(test_environment) cd tests/damage && python=python3 && { $$python -c 'import pytest' 2>/dev/null || python=/usr/bin/python3; } && \
 		tmp=$$(mktemp -d -p /dev/shm 2>/dev/null || mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && \
-		export TMPDIR=$$tmp PYTHONPATH=../raft SEED=$(SEED) ROUNDS=$(ROUNDS) && \
+		export TMPDIR=$$tmp PYTHONPATH=../raft:$(harness) SEED=$(SEED) ROUNDS=$(ROUNDS) && \
 		$(supervise) sh -c '$(if $(DAMAGE_TESTS),,ls test_*.py | xargs -n 1 -P 6) "$$@"' - \
 		$$python -B -m pytest -q -p no:cacheprovider --tb=short $(DAMAGE_TESTS)

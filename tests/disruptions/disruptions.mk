@@ -6,7 +6,7 @@ disruption-programs: $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise disru
 
 check-disruptions: disruption-programs
 	@$(test_environment) cd tests/disruptions && tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && chmod 711 $$tmp && \
-	TMPDIR=$$tmp PYTHONPATH=../raft:../files SEED=$(SEED) ROUNDS=$(ROUNDS) \
+	TMPDIR=$$tmp PYTHONPATH=../raft:../files:$(harness) SEED=$(SEED) ROUNDS=$(ROUNDS) \
 	$(supervise) $(test_python) -B -m pytest -q -rP --show-capture=$(if $(V),all,no) -p no:cacheprovider --tb=short
 
 $(BUILD)/disruptions-c: $(BUILD)/tests/disruptions/jobs.o $(app_libraries)

@@ -9,7 +9,7 @@ check-django: python $(BUILD)/supervise
 		[ -x $$python ] || { echo "make check-django needs Django $$version; run make deps-django" >&2; exit 1; }; \
 		echo "Django $$version"; \
 		$$python -m compileall -q $(PACKAGE) || exit 1; \
-		PYTHONPATH=$(abspath $(PACKAGE)) PYTHONDONTWRITEBYTECODE=1 \
+		PYTHONPATH=$(abspath $(PACKAGE)):$(harness) PYTHONDONTWRITEBYTECODE=1 \
 			$(supervise) $$python -m pytest -q -p no:cacheprovider tests/django examples/python/tests/test_sqlalchemy.py \
 			$(if $(DJANGO_TESTS),-k '$(DJANGO_TESTS)') || exit 1; \
 	done

@@ -8,8 +8,8 @@ check-files: raft-needs $(files_programs) $(BUILD)/supervise
 	@$(test_environment) \
 	command -v weed >/dev/null || { echo 'make check-files needs SeaweedFS; run make deps-files' >&2; exit 1; }; \
 	cd tests/files && tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && \
-	export TMPDIR=$$tmp PYTHONPATH=../raft SEED=$(SEED) KILLS=$(KILLS) && \
+	export TMPDIR=$$tmp PYTHONPATH=../raft:$(harness) SEED=$(SEED) KILLS=$(KILLS) && \
 	$(if $(SANITIZE),sh ../asan/run.sh) $(supervise) $(test_python) -B -m pytest -q -p no:cacheprovider --tb=short $(FILES_TESTS)
 
 bench-files: $(files_programs) $(BUILD)/supervise
-	@DTSS_BUILD=$(abspath $(BUILD)) PATH="$$PATH:$(TOOLS)" PYTHONPATH=tests/raft $(supervise) python3 -B tests/files/bench.py $(FILES_BENCH)
+	@DTSS_BUILD=$(abspath $(BUILD)) PATH="$$PATH:$(TOOLS)" PYTHONPATH=tests/raft:$(harness) $(supervise) python3 -B tests/files/bench.py $(FILES_BENCH)

@@ -7,6 +7,7 @@ set -u
 BUILD=${BUILD:-build} MAKE=${MAKE:-make} CC=${CC:-cc}
 today=$(cd "$BUILD" && pwd) dir=$(mktemp -d) || exit 1
 releases=0 mixtures=0 upgrades=0 bad=0 scheduler='' agent='' what=''
+export PYTHONPATH="$PWD/tests/support/python"
 trap 'stop; rm -rf "$dir"' EXIT
 trap 'exit 130' INT TERM HUP
 rights=$([ "$(id -u)" != 0 ] || echo --allow-root)

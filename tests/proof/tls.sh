@@ -8,4 +8,5 @@ $MAKE -s --no-print-directory BUILD="$BUILD" all "$BUILD/dtss-bench" || exit 1
 figures=$("$BUILD/dtss-bench" --plain reconnect:1000) || exit 1
 echo "$figures"
 echo "$figures" | grep -q 'leases_kept=1000' || exit 1
-PATH="$(cd "$BUILD" && pwd):$PATH" python3 tests/proof/tls_agents.py "${AGENTS:-1000}"
+DTSS_BUILD=$BUILD PATH="$(cd "$BUILD" && pwd):$PATH" PYTHONPATH=tests/support/python \
+	python3 -B tests/proof/tls_agents.py "${AGENTS:-1000}"

@@ -5,7 +5,7 @@
 roundtrip_clients := $(addprefix $(BUILD)/roundtrip/client-,c cpp go)
 check-roundtrip: $(roundtrip_clients) $(addprefix $(BUILD)/,dtssd dtss supervise) python
 	$(call require,make check-roundtrip,$(missing_grpc))
-	@$(test_environment) PYTHONPATH=$$DTSS_PYTHON \
+	@$(test_environment) PYTHONPATH=$$DTSS_PYTHON:$(harness) \
 		$(supervise) sh tests/story/grpc/python.sh tests/roundtrip/run.py $(ROUNDTRIP)
 
 $(BUILD)/roundtrip/client-c: $(BUILD)/tests/roundtrip/client.o $(BUILD)/private/libdtss.a
