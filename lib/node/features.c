@@ -164,6 +164,7 @@ static void features_unload(struct dtss_node *n)
 	node_retention_again(n);
 	n->ops->prune = (struct node_prune){ 0 };
 	node_follow_forget(n);
+	node_needed_forget(n);
 	node_pending_forget(n);
 	(void)WITH_ACCESS(node_audit_forget(n));
 }

@@ -9,6 +9,8 @@ build=${BUILD:-build}
 order='base cron codec core,agent,schedule,link,store,transport node,tls runtime,sim,conform'
 # The same for the directories of lib/node. The dot stands for its own files, which assemble the node.
 node_order='kernel ops,client,trace access,forecast,server,worker cells .'
+# The same for some directories of lib/node/ops. The others may use each other.
+ops_order='run deps rerun,remove'
 
 # Both functions print lines of the form "SOURCE_FILE USED_PATH".
 includes() {
@@ -25,11 +27,11 @@ calls() {
 }
 
 check_order() {
-	awk -v order="$order" -v node_order="$node_order" '
+	awk -v order="$order" -v node_order="$node_order" -v ops_order="$ops_order" '
 		function read_order(text, prefix) {
 			for (i = split(text, group); i; i--) for (j = split(group[i], name, ","); j; j--) rank[prefix name[j]] = i
 		}
-		BEGIN { read_order(order, ""); read_order(node_order, "node/") }
+		BEGIN { read_order(order, ""); read_order(node_order, "node/"); read_order(ops_order, "node/ops/") }
 		function reject(reason) { print $1 " uses " $2 ": " reason }
 		{ split($1, from, "/"); split($2, to, "/"); user = from[2]; used = to[1] }
 		$2 ~ /[.][.]\// { reject("write the path from lib/ or examples/"); next }
@@ -38,6 +40,9 @@ check_order() {
 			next
 		}
 		user == "node" && used == "node" { user = "node/" (4 in from ? from[3] : "."); used = "node/" (3 in to ? to[2] : ".") }
+		user == "node/ops" && used == user && (user "/" from[4]) in rank && (used "/" to[3]) in rank {
+			user = user "/" from[4]; used = used "/" to[3]
+		}
 		!(user in rank) || !(used in rank) { reject("unknown module; add it to the order in tests/lint/layers.sh"); next }
 		used != user && rank[used] >= rank[user] { reject(user " may not depend on " used); next }
 		used == "core" && user != "core" && $2 ~ /[.]h$/ && $2 != "core/driver.h" { reject("include core/driver.h instead") }'

@@ -111,7 +111,7 @@ struct node_request {
 	struct run_list *run_list;
 	struct rerun *rerun;
 	struct run_upgrade *run_upgrade;
-	struct node_expiry *expiry; /* REMOVE by retention: see ops/deps/needed.h */
+	struct node_expiry *expiry; /* REMOVE by retention: see ops/remove/needed.h */
 	uint8_t is_index;           /* likewise, and in a mark: 1 if it is an index of an array */
 	uint8_t passes_run;         /* likewise: 1 if no run keeps it */
 	struct node_request *whole; /* it is a part of that one; NULL: it is nobody's */

@@ -4,7 +4,7 @@
 
 #include "node/kernel/node.h"
 #include "node/ops/deps/follow.h"
-#include "node/ops/deps/needed.h"
+#include "node/ops/remove/needed.h"
 #include "node/ops/log/log.h"
 #include "node/ops/log/steps.h"
 #include "node/ops/flow/pending.h"

@@ -46,12 +46,6 @@ const char *run_of_spec(const struct dtss_node *n, const struct dtss_task_spec *
 	return name != NULL && name[0] != '\0' ? name : NULL;
 }
 
-static void repair_run_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
-{
-	(void)read;
-	node_after_begin(n, now, r); /* It checks what has changed meanwhile, and comes back to node_run_retry(). */
-}
-
 /* An index outlives an array that was replaced or removed. Its retry would then count for nothing in the run. */
 static int repair_refuse_index(struct dtss_node *n, struct node_request *r)
 {
@@ -62,7 +56,8 @@ static int repair_refuse_index(struct dtss_node *n, struct node_request *r)
 	return 1;
 }
 
-int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_run **ret_entry)
+int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_request *r, run_read_done *again,
+		   struct node_run **ret_entry)
 {
 	const char *name = run_of_spec(n, r->specs);
 	const struct node_run *active = name != NULL ? run_find(n, name) : NULL;
@@ -79,7 +74,7 @@ int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_reques
 	}
 	if (name != NULL && (read == NULL || run_has_changed(n, name, read->since) ||
 			     (read->run != NULL && run_is_active(read->run)))) {
-		run_read_record(n, now, r, name, repair_run_read);
+		run_read_record(n, now, r, name, again);
 		return 1;
 	}
 	if (name != NULL && read->run == NULL && slot_label(r->specs, SLOT_LABEL_SCHEDULE) != NULL &&

@@ -192,26 +192,19 @@ int node_run_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 /* ---- repair.c: a RETRY of a task in a finished run ---- */
 
 const char *run_of_spec(const struct dtss_node *n, const struct dtss_task_spec *spec); /* the run that it may be in */
-/* Returns 1 if the request goes on later or has been answered. Otherwise call node_run_retried() after the retry. */
-int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_run **ret_entry);
+/*
+ * Returns 1 if the request has been answered, or if it goes on with again() once the run has been read. Otherwise call
+ * node_run_retried() after the retry.
+ */
+int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_request *r, run_read_done *again,
+		   struct node_run **ret_entry);
 void node_run_retried(struct dtss_node *n, struct dtss_time now, struct node_run *entry, int has_retried);
 /* Removes the label, and adds it again unless value is NULL. */
 void run_set_label(struct keep *k, struct dtss_task_spec *spec, const char *name, const char *value);
 void run_unchain(struct keep *k, struct dtss_task_spec *spec); /* Drops the links by which release 0.3 ordered runs. */
 
-/* ---- rerun.c ---- */
+/* ---- upgrade.c ---- */
 
-void run_rerun(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_run_request *query);
-
-/* ---- expire.c, upgrade.c, worker.c ---- */
-
-/* Returns 1 if it has taken over a removal by retention. It looks the task up again if the task may go. */
-int node_run_removal(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view);
-void run_expire_next(struct dtss_node *n, struct dtss_time now);
-void run_expire_records(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 void run_upgrade(struct dtss_node *n, struct node_request *r);
-int node_runs_work(struct dtss_node *n, struct dtss_time now);
-uint64_t node_runs_next_ns(const struct dtss_node *n);
-void node_runs_answered(struct dtss_node *n, struct node_request *r); /* An internal request is about to be freed. */
 
 #endif

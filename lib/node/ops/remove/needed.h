@@ -70,4 +70,13 @@ int node_remove_expired(struct dtss_node *n, dtss_task_id id, struct node_expiry
 void node_remove_decline(struct dtss_node *n, struct node_request *r, int is_soon);
 int node_remove_now(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint32_t state); /* without any check */
 
+/* run_expire.c, run_worker.c */
+/* Returns 1 if it has taken over a removal by retention. It looks the task up again if the task may go. */
+int node_run_removal(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view);
+void run_expire_next(struct dtss_node *n, struct dtss_time now);
+void run_expire_records(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+int node_runs_work(struct dtss_node *n, struct dtss_time now);
+uint64_t node_runs_next_ns(const struct dtss_node *n);
+void node_runs_answered(struct dtss_node *n, struct node_request *r); /* An internal request is about to be freed. */
+
 #endif

@@ -53,4 +53,7 @@ int rerun_check_named(struct dtss_node *n, struct node_request *r, const struct 
 		      const struct rerun_task *named);
 int rerun_order(struct rerun_plan *plan);
 
+/* rerun.c */
+void run_rerun(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_run_request *query);
+
 #endif

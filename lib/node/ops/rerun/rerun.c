@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "node/ops/run/rerun.h"
+#include "node/ops/rerun/rerun.h"
 #include <string.h>
 #include "codec/array_labels.h"
 #include "codec/spec_files.h"

@@ -4,7 +4,7 @@
 #include "codec/array_labels.h"
 #include "codec/cut.h"
 #include "codec/spec_flow.h"
-#include "node/ops/run/rerun.h"
+#include "node/ops/rerun/rerun.h"
 
 /* Finds the tasks of a run, and the definitions with which a rerun creates them. It changes nothing. */
 

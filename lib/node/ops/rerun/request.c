@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/size.h"
-#include "node/ops/ops.h"
+#include "node/ops/rerun/rerun.h"
 
 /* The RUNS request. */
 

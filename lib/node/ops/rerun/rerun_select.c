@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/spec_flow.h"
-#include "node/ops/run/rerun.h"
+#include "node/ops/rerun/rerun.h"
 
 /* Decides which tasks of a plan run again, and in which order. */
 
