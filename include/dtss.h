@@ -52,6 +52,7 @@
 #include <dtss/mem.h>
 #include <dtss/message.h>
 #include <dtss/policy.h>
+#include <dtss/reason.h>
 #include <dtss/record.h>
 #include <dtss/share.h>
 #include <dtss/task.h>

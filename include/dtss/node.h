@@ -386,6 +386,8 @@ struct dtss_task_links {
 	/* since 0.3 */
 	uint64_t snoozes;              /* how often the task has snoozed */
 	struct dtss_progress progress; /* of its live attempt; message is NULL if there is no progress */
+	/* since 0.5 */
+	uint64_t reason; /* GET, LIST and FIND: an enum dtss_reason, or 0; see dtss_task_reason() */
 };
 
 /* Memory for dtss_node_authorize_heartbeat(). It needs no initialisation, and must not be moved while it is in use. */

@@ -2,6 +2,7 @@
 #include <string.h>
 #include <dtss/error.h>
 #include <dtss/policy.h>
+#include <dtss/reason.h>
 #include <dtss/task.h>
 #include <dtss/version.h>
 #include <dtss/worker.h>
@@ -50,6 +51,37 @@ int dtss_cause_parse(const char *name)
 {
 	DTSS_CAUSE_MAP(NAMES_PARSE)
 	return -1;
+}
+
+#define NAMES_REASON(name, value, code, text) { value, code, text },
+static const struct names_reason {
+	uint32_t value;
+	const char *code, *text;
+} names_reasons[] = { DTSS_REASON_MAP(NAMES_REASON){ DTSS_REASON_NONE, "", "" } };
+
+/* Finds a reason by its value or by its code. The last row stands for an unknown one. */
+static const struct names_reason *names_find_reason(uint32_t value, const char *code)
+{
+	const struct names_reason *row = names_reasons;
+
+	while (row->value != DTSS_REASON_NONE && (code != NULL ? strcmp(row->code, code) != 0 : row->value != value))
+		row++;
+	return row;
+}
+
+const char *dtss_reason_code(uint32_t reason)
+{
+	return names_find_reason(reason, NULL)->code;
+}
+
+const char *dtss_reason_text(uint32_t reason)
+{
+	return names_find_reason(reason, NULL)->text;
+}
+
+uint32_t dtss_reason_parse(const char *code)
+{
+	return names_find_reason(DTSS_REASON_NONE, code)->value;
 }
 
 const char *dtss_task_state_name(uint32_t state)

@@ -76,6 +76,21 @@ static void answer_get_progress(struct pass *p, struct answer_held *held)
 	}
 }
 
+static void answer_get_reasons(struct pass *p, struct answer_held *held)
+{
+	uint32_t any = 0;
+
+	p->in.failed |= wire_get32(&p->in) != held->link_count;
+	for (size_t i = 0; i < held->link_count && !p->in.failed; i++) {
+		const uint32_t reason = wire_get32(&p->in);
+
+		any |= reason;
+		if (held->links != NULL)
+			((struct dtss_task_links *)held->links)[i].reason = reason; /* The decoder still owns them. */
+	}
+	p->in.failed |= any == 0;
+}
+
 /* What a later release says beyond it is left out. */
 static void answer_get_news(struct pass *p, struct answer_held *held)
 {
@@ -88,6 +103,8 @@ static void answer_get_news(struct pass *p, struct answer_held *held)
 	forward_get_answer_news(p, news, held);
 	if (news & LINKS_NEWS_HEALTH)
 		answer_get_health(p, &held->answer);
+	if (news & LINKS_NEWS_REASONS)
+		answer_get_reasons(p, held);
 	if ((news & ~(WIRE_NEWS_KIND | WIRE_NEWS_VALUE | LINKS_NEWS_KNOWN)) != 0)
 		p->in.left = 0;
 }

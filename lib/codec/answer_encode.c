@@ -29,10 +29,11 @@ static int answer_has_progress(const struct dtss_task_links *links)
 static int answer_links_none(const struct dtss_task_links *links)
 {
 	return links->retried_by.v == 0 && links->culprit.v == 0 && links->known == 0 && links->indices.count == 0 &&
-	       !answer_has_progress(links);
+	       !answer_has_progress(links) && links->reason == 0;
 }
 
-static void answer_put_links(struct wire_out *out, const struct dtss_task_links *links, size_t count)
+/* Returns the number of links that it has written. */
+static size_t answer_put_links(struct wire_out *out, const struct dtss_task_links *links, size_t count)
 {
 	size_t i;
 
@@ -44,6 +45,7 @@ static void answer_put_links(struct wire_out *out, const struct dtss_task_links 
 
 		FIELDS_LINKS(FIELDS_PUT)
 	}
+	return count;
 }
 
 static uint32_t answer_arrays(const struct dtss_task_links *links, size_t count)
@@ -120,7 +122,7 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 	struct answer_out page = { .budget = budget > 0 ? budget : SIZE_MAX, .task_count = answer_task_count(answer) };
 	struct wire_out *out = &page.wire;
 	size_t tasks = 0;
-	uint32_t arrays, progress;
+	uint32_t arrays, progress, reasons = 0;
 
 	wire_begin(out, buf, cap, WIRE_ANSWER, 0);
 	wire_put64(out, answer->token);
@@ -132,11 +134,13 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 		if (encoding != NULL)
 			encoding->put_answer(out, answer);
 		tasks = page.task_count < held->link_count ? page.task_count : held->link_count;
-		answer_put_links(out, links, tasks);
+		tasks = answer_put_links(out, links, tasks);
 	}
 	arrays = answer_arrays(links, tasks);
 	progress = answer_progress_count(links, tasks) > 0 ? LINKS_NEWS_PROGRESS : 0;
-	wire_put_news(out, WIRE_NEWS_KIND | (arrays > 0 ? LINKS_NEWS_INDICES : 0) | progress |
+	for (size_t i = 0; i < tasks; i++)
+		reasons |= links[i].reason != 0 ? LINKS_NEWS_REASONS : 0;
+	wire_put_news(out, WIRE_NEWS_KIND | (arrays > 0 ? LINKS_NEWS_INDICES : 0) | progress | reasons |
 				   forward_answer_news(held) | answer_health_news(answer));
 	if (arrays > 0) {
 		wire_put32(out, arrays);
@@ -147,6 +151,10 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 	forward_put_answer_news(out, held);
 	if (answer_health_news(answer))
 		answer_put_health(out, answer);
+	if (reasons)
+		wire_put32(out, (uint32_t)tasks);
+	for (size_t i = 0; reasons && i < tasks; i++)
+		wire_put32(out, (uint32_t)links[i].reason);
 	if (out->len > DTSS_LINK_FRAME_MAX)
 		return answer_put_refusal(answer, buf, cap);
 	return wire_end(out);

@@ -90,6 +90,19 @@ enum record_flow {
 	FLOW_VERDICT = 65536  /* This is multiplied by the enum flow_verdict that has ended the task. */
 };
 
+enum flow_verdict {
+	VERDICT_RUN_SUCCEEDED = 1,
+	VERDICT_ITEMS = 2,
+	VERDICT_NO_RESULT = 3, /* There are no items. The verdicts after this one fail the task. */
+	VERDICT_GAVE_UP = 4,
+	VERDICT_TOO_MANY_ITEMS = 5,
+	VERDICT_ITEMS_TOO_LONG = 6,
+	VERDICT_ITEM_HAS_NUL = 7,
+	VERDICT_BAD_JSON = 8,
+	VERDICT_NO_SOURCE = 9,
+	VERDICT_END = 10
+};
+
 #define RECORD_LINKS 4 /* numbers, in the order of enum task_news */
 #define RECORD_ARRAY 7 /* numbers of an array, behind all others */
 #define RECORD_TOLERATED (RECORD_LINKS + RECORD_ARRAY)

@@ -10,9 +10,9 @@
 #define ANSWER_ATTEMPT_BYTES ((size_t)(0 FIELDS_ATTEMPT(FIELDS_MIN) + PARTS_OUTCOME_MIN))
 #define ANSWER_TASK_BYTES ((size_t)(0 FIELDS_TASK(FIELDS_MIN) + SPEC_STRINGS_AT + 4))
 
-/* The most that the links, the array counts and the progress of one task take. */
+/* The most that the links, the array counts, the progress and the reason of one task take. */
 #define ANSWER_LINKED_BYTES                                                                                            \
-	((size_t)(0 FIELDS_LINKS(FIELDS_MIN) + 4 FIELDS_PROGRESS(FIELDS_MIN) + DTSS_PROGRESS_MESSAGE_LEN_MAX + 1))
+	((size_t)(0 FIELDS_LINKS(FIELDS_MIN) + 4 FIELDS_PROGRESS(FIELDS_MIN) + DTSS_PROGRESS_MESSAGE_LEN_MAX + 1 + 4))
 
 void request_put_list(struct wire_out *out, const struct dtss_request *r)
 {

@@ -14,19 +14,6 @@
 #define PENDING_KIND "pending/"
 #define PENDING_NAME_MAX 32
 
-enum flow_verdict {
-	VERDICT_RUN_SUCCEEDED = 1,
-	VERDICT_ITEMS = 2,
-	VERDICT_NO_RESULT = 3, /* There are no items. The verdicts after this one fail the task. */
-	VERDICT_GAVE_UP = 4,
-	VERDICT_TOO_MANY_ITEMS = 5,
-	VERDICT_ITEMS_TOO_LONG = 6,
-	VERDICT_ITEM_HAS_NUL = 7,
-	VERDICT_BAD_JSON = 8,
-	VERDICT_NO_SOURCE = 9,
-	VERDICT_END = 10
-};
-
 const char *pending_name(char name[PENDING_NAME_MAX], uint64_t id);
 /* This number grows whenever a task may have become pending. */
 uint64_t pending_changes(const struct dtss_sched *s);

@@ -3,6 +3,7 @@
 #include "codec/answer.h"
 #include "codec/progress.h"
 #include "codec/schedule_record.h"
+#include "codec/task/reason.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
 
@@ -48,15 +49,11 @@ static int answer_links(struct dtss_node *n, const struct node_request *r, size_
 }
 
 /* Progress is not durable, so it is looked up when the response is handed out. */
-static void answer_progress(const struct dtss_node *n, const struct dtss_answer *a, size_t i, struct dtss_progress *ret)
+static void answer_progress(const struct dtss_node *n, const struct dtss_task_view *task, struct dtss_progress *ret)
 {
-	const int is_list = a->type == DTSS_REQUEST_LIST || a->type == DTSS_REQUEST_FIND;
-	const struct dtss_task_view *task = is_list                     ? a->u.list.tasks[i] :
-					    a->type == DTSS_REQUEST_GET ? a->u.task :
-									  NULL;
 	const struct progress *found = NULL;
 
-	if (task != NULL && task->attempt_count > 0 && n->sched != NULL)
+	if (task->attempt_count > 0 && n->sched != NULL)
 		found = progress_get(n->sched, task->id, task->attempts[task->attempt_count - 1].fence);
 	if (found != NULL)
 		*ret = (struct dtss_progress){ found->done, found->total, found->message };
@@ -64,6 +61,8 @@ static void answer_progress(const struct dtss_node *n, const struct dtss_answer 
 
 int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t i, struct dtss_task_links *ret_links)
 {
+	const struct dtss_answer *a = &r->answer;
+	const struct dtss_task_view *task = NULL;
 	struct dtss_task_links links;
 	struct record_links found;
 	size_t size = ret_links->size;
@@ -95,7 +94,12 @@ int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t 
 	links.indices.cancelled = found.array.cancelled;
 	links.indices.skipped = found.array.skipped;
 	links.snoozes = found.snoozes;
-	answer_progress(n, &r->answer, i, &links.progress);
+	if (a->type == DTSS_REQUEST_LIST || a->type == DTSS_REQUEST_FIND || a->type == DTSS_REQUEST_GET)
+		task = a->type == DTSS_REQUEST_GET ? a->u.task : a->u.list.tasks[i];
+	if (task != NULL) {
+		answer_progress(n, task, &links.progress);
+		links.reason = reason_of_task(task, &found);
+	}
 	memcpy(ret_links, &links, size < sizeof links ? size : sizeof links);
 	return 0;
 }

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_REASON_H
+#define DTSS_REASON_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <dtss/task.h>
+
+/*
+ * The reasons for a task's state, for an attempt's end and for an error; see dtss_reasons(7). Since 0.5.
+ * X(enumerator, value, code, wording). A published value and its code never change, but the wording may.
+ */
+#define DTSS_REASON_MAP(X) DTSS_TASK_REASON_MAP(X) DTSS_ERROR_REASON_MAP(X)
+
+/* The values from 1 to 14 and their codes are those of enum dtss_cause. The other reasons are more specific than a cause. */
+#define DTSS_TASK_REASON_MAP(X)                                                                                        \
+	X(DTSS_REASON_EXIT, 1, "exit", "exited with an error")                                                         \
+	X(DTSS_REASON_SIGNAL, 2, "signal", "killed by a signal")                                                       \
+	X(DTSS_REASON_TIMEOUT, 3, "timeout", "timed out")                                                              \
+	X(DTSS_REASON_START_FAILED, 4, "start_failed", "could not start")                                              \
+	X(DTSS_REASON_OOM, 5, "out_of_memory", "ran out of memory")                                                    \
+	X(DTSS_REASON_REJECTED, 6, "rejected", "rejected by the worker")                                               \
+	X(DTSS_REASON_RELEASED, 7, "released", "released by the worker")                                               \
+	X(DTSS_REASON_LOST, 8, "lost", "lost with its worker")                                                         \
+	X(DTSS_REASON_CANCEL, 9, "cancel", "cancelled")                                                                \
+	X(DTSS_REASON_DEPENDENCY, 10, "dependency", "dependency not met")                                              \
+	X(DTSS_REASON_DEADLINE, 11, "start_deadline", "missed its start deadline")                                     \
+	X(DTSS_REASON_LOST_MAX, 12, "lost_max", "lost too many workers")                                               \
+	X(DTSS_REASON_ATTEMPTS, 13, "attempts", "reached the attempt limit")                                           \
+	X(DTSS_REASON_RULE, 14, "rule", "matched a quarantine rule")                                                   \
+	X(DTSS_REASON_SUCCEEDED, 64, "succeeded", "succeeded")                                                         \
+	X(DTSS_REASON_MARKED, 65, "marked", "marked as succeeded")                                                     \
+	X(DTSS_REASON_NO_ITEMS, 66, "no_items", "no items, so there was nothing to run")                               \
+	X(DTSS_REASON_RUN_SUCCEEDED, 67, "run_succeeded", "the awaited run has succeeded")                             \
+	X(DTSS_REASON_NO_PROGRAM, 68, "no_program", "program not found")                                               \
+	X(DTSS_REASON_GAVE_UP, 69, "gave_up", "gave up waiting")                                                       \
+	X(DTSS_REASON_INVALID_ITEMS, 70, "invalid_items", "invalid items")                                             \
+	X(DTSS_REASON_INDICES_FAILED, 71, "indices_failed", "not all indices succeeded")                               \
+	X(DTSS_REASON_MAX_FAILED, 72, "max_failed", "array reached max_failed")                                        \
+	X(DTSS_REASON_REPLACED, 73, "replaced", "replaced by a task with the same debounce key")                       \
+	X(DTSS_REASON_LEFT_OUT, 74, "left_out", "left out by a condition")                                             \
+	X(DTSS_REASON_NOT_NEEDED, 75, "not_needed", "not needed, because its group had no failure")                    \
+	X(DTSS_REASON_DROPPED, 76, "dropped", "dropped from the workflow's latest definition")                         \
+	X(DTSS_REASON_SNOOZED, 77, "snoozed", "snoozed")                                                               \
+	X(DTSS_REASON_NOT_YET, 78, "not_yet", "the check has not succeeded yet")                                       \
+	X(DTSS_REASON_CONDITION_PASSED, 79, "condition_passed", "the condition let the task run")                      \
+	X(DTSS_REASON_WAITING_FOR_STORAGE, 80, "waiting_for_storage", "waiting for the file storage")                  \
+	X(DTSS_REASON_WAITING_FOR_SERVICE, 81, "waiting_for_service", "waiting for an outage to end")                  \
+	X(DTSS_REASON_WAITING_FOR_DEPENDENCY, 82, "waiting_for_dependency", "waiting for a dependency")                \
+	X(DTSS_REASON_WAITING_FOR_TIME, 83, "waiting_for_time", "waiting for its start time")                          \
+	X(DTSS_REASON_WAITING_FOR_RETRY, 84, "waiting_for_retry", "waiting for its next attempt")                      \
+	X(DTSS_REASON_WAITING_FOR_SLOT, 85, "waiting_for_slot", "waiting for a worker or a limit")                     \
+	X(DTSS_REASON_HELD, 86, "held", "on hold")                                                                     \
+	X(DTSS_REASON_STARTING, 87, "starting", "starting")                                                            \
+	X(DTSS_REASON_RUNNING, 88, "running", "running")
+
+/* The reasons for errors have values from 200. */
+#define DTSS_ERROR_REASON_MAP(X)
+
+enum dtss_reason {
+	DTSS_REASON_NONE = 0,
+#define DTSS_REASON_ENUM(name, value, code, text) name = value,
+	DTSS_REASON_MAP(DTSS_REASON_ENUM)
+#undef DTSS_REASON_ENUM
+		DTSS_REASON_ENUM_END = 65536
+};
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* Returns the stable code, such as "left_out", or "" if the number is not a reason. The string is static. */
+DTSS_API const char *dtss_reason_code(uint32_t reason);
+/* Returns the standard wording, such as "left out by a condition", or "" if the number is not a reason. The string is static. */
+DTSS_API const char *dtss_reason_text(uint32_t reason);
+/* Returns the reason that has this code, or DTSS_REASON_NONE. */
+DTSS_API uint32_t dtss_reason_parse(const char *code);
+/*
+ * Returns the reason for a task's state, which is never DTSS_REASON_NONE. links comes from dtss_node_answer_links(). If it is NULL,
+ * or holds no reason that this library knows, the reason is inferred and may be less specific.
+ */
+struct dtss_task_links;
+DTSS_API uint32_t dtss_task_reason(const struct dtss_task_view *task, const struct dtss_task_links *links);
+/* Returns why task->attempts[index] ended, or DTSS_REASON_NONE if it has not ended. */
+DTSS_API uint32_t dtss_attempt_reason(const struct dtss_task_view *task, size_t index);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

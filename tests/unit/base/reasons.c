@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: MIT */
+#include <check.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <dtss.h>
+
+Suite *suite_unit_reasons(void);
+
+#define ROW(name, value, code, text) value,
+static const uint32_t reasons[] = { DTSS_REASON_MAP(ROW) };
+#define COUNT (sizeof reasons / sizeof reasons[0])
+
+START_TEST(codes_and_values_are_unique)
+{
+	for (size_t i = 0; i < COUNT; i++) {
+		ck_assert_uint_eq(dtss_reason_parse(dtss_reason_code(reasons[i])), reasons[i]);
+		ck_assert_str_ne(dtss_reason_text(reasons[i]), "");
+		for (size_t k = 0; k < i; k++)
+			ck_assert_uint_ne(reasons[k], reasons[i]);
+	}
+	for (uint32_t cause = DTSS_CAUSE_EXIT; cause <= DTSS_CAUSE_RULE; cause++)
+		ck_assert_str_eq(dtss_reason_code(cause), dtss_cause_name(cause));
+	ck_assert_str_eq(dtss_reason_code(DTSS_REASON_NONE), "");
+	ck_assert_str_eq(dtss_reason_text(UINT32_MAX), "");
+	ck_assert_uint_eq(dtss_reason_parse("Exit"), DTSS_REASON_NONE);
+}
+END_TEST
+
+START_TEST(the_manual_lists_every_reason_once)
+{
+	char path[4096], line[256], code[64];
+	unsigned listed[COUNT] = { 0 };
+	FILE *page;
+
+	snprintf(path, sizeof path, "%s/man/dtss_reasons.7", getenv("DTSS_SOURCE"));
+	page = fopen(path, "r");
+	ck_assert_ptr_nonnull(page);
+	while (fgets(line, sizeof line, page) != NULL) {
+		if (sscanf(line, ".It Li %63s", code) != 1)
+			continue;
+		ck_assert_msg(dtss_reason_parse(code) != DTSS_REASON_NONE, "%s is not in the table", code);
+		for (size_t i = 0; i < COUNT; i++)
+			listed[i] += reasons[i] == dtss_reason_parse(code);
+	}
+	ck_assert_int_eq(fclose(page), 0);
+	for (size_t i = 0; i < COUNT; i++)
+		ck_assert_msg(listed[i] == 1, "%s is listed %u times", dtss_reason_code(reasons[i]), listed[i]);
+}
+END_TEST
+
+Suite *suite_unit_reasons(void)
+{
+	Suite *suite = suite_create("unit/reasons");
+	TCase *all = tcase_create("all");
+
+	tcase_add_test(all, codes_and_values_are_unique);
+	tcase_add_test(all, the_manual_lists_every_reason_once);
+	suite_add_tcase(suite, all);
+	return suite;
+}
