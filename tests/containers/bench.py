@@ -9,8 +9,8 @@ import subprocess
 import sys
 import time
 
-from cluster import BUILD, DEADLINE_S
 from engine import IMAGE, ContainerCluster, Engine, new_directory
+from harness import BUILD, WAIT_S
 
 TARGET = 1.2
 
@@ -22,7 +22,7 @@ def measure(command, cluster, engine):
     exited = time.monotonic()
     assert (done.returncode, done.stdout) == (0, b"hello\n"), done
     while engine.containers():
-        assert time.monotonic() < exited + DEADLINE_S, "the container was not removed"
+        assert time.monotonic() < exited + WAIT_S, "the container was not removed"
         time.sleep(0.005)
     return (exited - start) * 1000, (time.monotonic() - start) * 1000
 

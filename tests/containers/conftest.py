@@ -3,6 +3,7 @@
 import pytest
 
 from engine import ContainerCluster, Engine, new_directory
+from harness import Site
 
 
 @pytest.fixture(scope="session")
@@ -21,20 +22,14 @@ def engine(shared_engine):
 
 
 @pytest.fixture
-def new_cluster(engine, request):
+def new_cluster(engine):
     """A function that starts a scheduler without agents. It takes the arguments of Cluster.start()."""
-    clusters = []
-
     def start(agents=(), **options):
-        clusters.append(ContainerCluster(new_directory() / "c"))
-        return clusters[-1].start(agents=agents, **options)
+        return site.enter_context(ContainerCluster(new_directory() / "c")).start(agents=agents, **options)
 
-    yield start
-    engine.resume()
-    for started in clusters:
-        started.close()
-        for log in sorted(started.dir.glob("*.log")):
-            request.node.add_report_section("teardown", log.name, log.read_text()[-4000:])  # shown after a failure
+    with Site() as site:
+        yield start
+        engine.resume()
 
 
 @pytest.fixture

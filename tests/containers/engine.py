@@ -10,7 +10,8 @@ import tempfile
 import urllib.parse
 from pathlib import Path
 
-from cluster import BUILD, DEADLINE_S, Cluster, stop, wait_for
+from cluster import Cluster
+from harness import WAIT_S, Site, until
 
 IMAGE = "localhost/busybox:test"
 SCRIPT = ["bash", Path(__file__).with_name("engine.sh")]
@@ -31,7 +32,7 @@ class Engine:
         self.dir = directory
         self.socket = directory / "api.sock"
         self.url = f"unix://{self.socket}"
-        self.process = None
+        self.site = Site(directory)
         self.rootfs = subprocess.run([*SCRIPT, "rootfs"], stdout=subprocess.PIPE, check=True).stdout
         directory.mkdir(exist_ok=True)
         self.start()
@@ -39,20 +40,17 @@ class Engine:
 
     def start(self):
         """Starts the engine on the same socket and storage as before, and waits until it responds."""
-        with open(self.dir / "log", "a") as log:
-            self.process = subprocess.Popen([*SCRIPT, "serve", self.dir], stdin=subprocess.DEVNULL, stdout=log,
-                                            stderr=log, start_new_session=True)
+        self.process = self.site.spawn(*SCRIPT, "serve", self.dir, merge=True, start_new_session=True)
 
         def responds():
-            assert self.process.poll() is None, (self.dir / "log").read_text()[-2000:]
+            assert self.process.poll() is None, self.process.log()[-2000:]
             return self.request("GET", "/_ping")[0] == 200
 
-        wait_for(responds, "the engine", ignore=OSError)
+        until(responds, "the engine", ignore=OSError)
 
     def kill(self):
         """Kills the process that serves the API. Its containers keep running."""
         self.process.kill()
-        self.process.wait()
 
     def suspend(self):
         self.process.send_signal(signal.SIGSTOP)
@@ -66,7 +64,7 @@ class Engine:
             body, headers = json.dumps(body).encode(), {"Content-Type": "application/json", **(headers or {})}
         connection = http.client.HTTPConnection("localhost")
         with socket.socket(socket.AF_UNIX) as connection.sock:
-            connection.sock.settimeout(DEADLINE_S)
+            connection.sock.settimeout(WAIT_S)
             connection.sock.connect(str(self.socket))
             connection.request(method, "/v1.41" + path, body, headers or {})
             response = connection.getresponse()
@@ -111,24 +109,22 @@ class Engine:
                 self.request("DELETE", f"/containers/{container['Id']}?force=1&v=1")
             return not containers
 
-        wait_for(is_empty, "the removal of all containers")
+        until(is_empty, "the removal of all containers")
 
     def close(self):
         self.reset()
-        stop(self.process)
+        with self.site:
+            self.process.stop(None)
 
 
 class ContainerCluster(Cluster):
     def run(self, *arguments, input=""):
         """Runs "dtss run", and returns the completed process whatever its status."""
-        return subprocess.run([BUILD / "dtss", "run", *map(str, arguments)], env=self.env, cwd=self.dir, input=input,
-                              capture_output=True, text=True, timeout=DEADLINE_S)
+        return self.run_dtss("run", *arguments, input=input)
 
     def kill_agent(self, name):
         """Kills the agent, as a crash would. start_agent() with the same name then uses the same work directory."""
-        agent = self.agents.pop(name)
-        agent.kill()
-        agent.wait()
+        self.agents.pop(name).kill()
 
     def log(self, name):
         """Returns the log of an agent, or of "dtssd"."""

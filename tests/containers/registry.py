@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: MIT
 """A real image registry on loopback, behind a relay that can stall downloads."""
 import base64
+import collections
 import gzip
 import hashlib
 import io
 import json
-import socket
-import socketserver
 import subprocess
 import tarfile
 import threading
+import types
 
-from cluster import DEADLINE_S, http, stop, wait_for
+from harness import WAIT_S, Proxy, Site, request, until
 
 USER, PASSWORD = "me", "p:w?>~"
 AUTH = base64.b64encode(f"{USER}:{PASSWORD}".encode()).decode()
@@ -24,31 +24,25 @@ def digest_of(data):
     return "sha256:" + hashlib.sha256(data).hexdigest()
 
 
-class Relay(socketserver.BaseRequestHandler):
-    def handle(self):
-        with socket.create_connection(("127.0.0.1", self.server.registry.port)) as upstream:
-            threading.Thread(target=self.copy, args=(self.request, upstream), daemon=True).start()
-            self.copy(upstream, self.request)
+class Relay(Proxy):
+    def __init__(self, registry):
+        self.totals = collections.Counter()
+        super().__init__(types.SimpleNamespace(host="127.0.0.1", port=registry.port), registry.site)
+        self.flowing, self.stalled = registry.flowing, registry.stalled
 
-    def copy(self, source, sink):
-        registry, total = self.server.registry, 0
-        try:
-            while data := source.recv(65536):
-                total += len(data)
-                if total > STALL_AFTER_BYTES and not registry.flowing.is_set():
-                    registry.stalled.set()
-                    registry.flowing.wait()
-                sink.sendall(data)
-            sink.shutdown(socket.SHUT_WR)
-        except OSError:
-            pass  # The engine has cancelled the download.
+    def allows(self, data, client, is_request):
+        self.totals[client, is_request] += len(data)
+        if self.totals[client, is_request] > STALL_AFTER_BYTES and not self.flowing.is_set():
+            self.stalled.set()
+            self.flowing.wait()
+        return True
 
 
 class Registry:
     """Debian's docker-registry. A private one accepts only USER and PASSWORD."""
 
     def __init__(self, directory, rootfs, private=False):
-        self.rootfs = rootfs
+        self.rootfs, self.site = rootfs, Site(directory)
         self.headers = {"Authorization": "Basic " + AUTH}
         self.flowing, self.stalled = threading.Event(), threading.Event()
         self.flowing.set()
@@ -60,17 +54,13 @@ class Registry:
             (directory / "htpasswd").write_text(f"{USER}:{BCRYPT}\n")
             config["auth"] = {"htpasswd": {"realm": "test", "path": str(directory / "htpasswd")}}
         (directory / "config.yml").write_text(json.dumps(config))
-        with open(directory / "log", "w") as log:
-            self.process = subprocess.Popen(["docker-registry", "serve", directory / "config.yml"], stderr=log)
-        wait_for(lambda: self.call("GET", "/v2/"), "the registry", ignore=OSError)
-        self.relay = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay)
-        self.relay.daemon_threads, self.relay.registry = True, self
-        self.host = f"127.0.0.1:{self.relay.server_address[1]}"
-        threading.Thread(target=self.relay.serve_forever, args=(0.05,), daemon=True).start()
+        self.site.spawn("docker-registry", "serve", directory / "config.yml")
+        until(lambda: self.call("GET", "/v2/"), "the registry", ignore=OSError)
+        self.host = f"127.0.0.1:{Relay(self).port}"
 
     def call(self, method, path, body=None, content_type="application/octet-stream"):
-        response = http(method, f"http://127.0.0.1:{self.port}{path}", body,
-                        {**self.headers, "Content-Type": content_type})
+        response = request(method, f"http://127.0.0.1:{self.port}{path}", body,
+                           {**self.headers, "Content-Type": content_type})
         assert response.status < 300, response.data
         return response
 
@@ -102,12 +92,11 @@ class Registry:
         self.flowing.clear()
 
     def wait_until_stalled(self):
-        assert self.stalled.wait(DEADLINE_S), "no download has begun"
+        assert self.stalled.wait(WAIT_S), "no download has begun"
 
     def resume(self):
         self.flowing.set()
 
     def close(self):
         self.resume()
-        self.relay.shutdown()
-        stop(self.process)
+        self.site.close()

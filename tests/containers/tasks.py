@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Shorthands for container tasks. Without a network, a container starts faster."""
-from cluster import wait_for
 from engine import IMAGE
+from harness import until
 
 
 def run_script(cluster, script, **options):
@@ -26,15 +26,15 @@ def attempts_when(cluster, task, state):
 
 def wait_output(cluster, task, text):
     """Returns the task's stdout once it contains the text."""
-    return wait_for(lambda: text in (output := cluster.dtss("logs", task, check=False)) and output, repr(text))
+    return until(lambda: text in (output := cluster.dtss("logs", task, check=False)) and output, repr(text))
 
 
 def only_container(engine):
     """Inspects the engine's only container, once the engine knows that it runs."""
     container, = engine.containers()
     path = f"/containers/{container['Id']}/json"
-    return wait_for(lambda: (found := engine.api("GET", path))["State"]["Running"] and found)
+    return until(lambda: (found := engine.api("GET", path))["State"]["Running"] and found)
 
 
 def wait_removed(engine):
-    wait_for(lambda: engine.containers() == [], "the removal of all containers")
+    until(lambda: engine.containers() == [], "the removal of all containers")

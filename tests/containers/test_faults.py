@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster import stop, wait_for
 from engine import IMAGE
+from harness import until
 from proxy import Proxy
 from tasks import attempts_when, only_container, start_task, start_waiting_task, wait_output, wait_removed
 
@@ -33,7 +33,7 @@ def test_a_task_waits_until_an_agent_has_a_working_engine(new_cluster, engine):
     cluster = new_cluster(agents=["plain"])
     socket = cluster.dir / "late.sock"
     cluster.start_agent("a", "--container-engine", f"unix://{socket}")
-    wait_for(lambda: f"{NO_ENGINE} at unix://{socket}: No such file" in cluster.log("a"), "the warning")
+    until(lambda: f"{NO_ENGINE} at unix://{socket}: No such file" in cluster.log("a"), "the warning")
     task = start_task(cluster)
     assert cluster.run("--on", "a", "--", "echo", "host").stdout == "host\n"
     assert "container engine" in cluster.dtss("why", task, check=False)
@@ -62,7 +62,7 @@ def test_a_restart_of_the_engine_loses_no_task(cluster, engine):
     task = start_task(cluster, "trap 'exit 0' USR1; " + WAITS_ONCE)
     wait_output(cluster, task, "ready")
     pid = only_container(engine)["State"]["Pid"]
-    stop(engine.process)  # Docker stops its containers, and Podman does not.
+    engine.process.stop(None)  # Docker stops its containers, and Podman does not.
     queued = start_task(cluster)
     engine.start()
     if engine.kind == "podman":
@@ -140,7 +140,7 @@ def test_a_task_that_is_cancelled_while_the_engine_hangs_never_runs(new_cluster,
     cluster.start_agent("a", "--container-engine", proxy.url, "--allow-volume", cluster.dir, "--slots", "1")
     arrived, release = proxy.hold("/start")
     task = start_task(cluster, "touch /v/ran", volumes=[f"{cluster.dir}:/v"])
-    wait_for(arrived.is_set, "the start request")
+    until(arrived.is_set, "the start request")
     cluster.dtss("cancel", task)
     assert cluster.run("--", "echo", "the slot is free").returncode == 0
     release.set()
@@ -179,18 +179,18 @@ def test_the_containers_of_a_crashed_agent_stop_and_only_they_are_removed(new_cl
 
     engine.suspend()
     cluster.kill_agent("a")
-    wait_for(lambda: is_dead(own["State"]["Pid"]), "the end of the container")
+    until(lambda: is_dead(own["State"]["Pid"]), "the end of the container")
     engine.resume()
     cluster.start_agent("a", "--container-engine", engine.url)
     assert len(attempts_when(cluster, task, "succeeded")) == 2
-    wait_for(lambda: len(engine.containers()) == len(others) + 1, "the removal of the leftover")
+    until(lambda: len(engine.containers()) == len(others) + 1, "the removal of the leftover")
     assert set(others) < {c["Id"] for c in engine.containers()}
     assert len(attempts_when(twin, twin_task, "running")) == 1
 
 
 def test_an_agent_that_shuts_down_returns_its_tasks_and_removes_their_containers(cluster, engine):
     task = start_waiting_task(cluster)
-    stop(cluster.agents.pop("a"))
+    cluster.agents.pop("a").stop(None)
     wait_removed(engine)
     assert [a["cause"] for a in cluster.api("GET", f"tasks/{task}")["attempts"]] == ["released"]
 
@@ -200,8 +200,8 @@ def test_a_task_that_a_shutdown_reaches_before_its_agent_is_returned(cluster, en
     init = only_container(engine)["State"]["Pid"]
     command = int(Path(f"/proc/{init}/task/{init}/children").read_text())
     os.kill(command, signal.SIGTERM)
-    wait_for(lambda: not Path(f"/proc/{command}").exists(), "the exit of the command")
-    stop(cluster.agents.pop("a"))
+    until(lambda: not Path(f"/proc/{command}").exists(), "the exit of the command")
+    cluster.agents.pop("a").stop(None)
     assert [a["cause"] for a in cluster.api("GET", f"tasks/{task}")["attempts"]] == ["released"]
 
 

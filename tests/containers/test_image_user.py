@@ -27,12 +27,11 @@ def image_of(engine, user, files=FILES):
 
 
 @pytest.fixture
-def cluster(new_cluster, engine, monkeypatch):
+def cluster(new_cluster, engine):
     started = new_cluster(tokens=True)
     started.dir.chmod(0o755)
-    spawn = started.spawn
-    monkeypatch.setattr(started, "spawn", lambda name, words: spawn(name, [w for w in words if w != "--allow-root"]))
-    started.start_agent("a", "--container-engine", engine.url, "--image-user", "--user", "nobody", "--users", "7:8")
+    started.start_agent("a", "--container-engine", engine.url, "--image-user", "--user", "nobody", "--users", "7:8",
+                        allow_root=False)
     return started
 
 

@@ -8,8 +8,8 @@ import os
 import random
 import time
 
-from cluster import wait_for
 from engine import IMAGE
+from harness import until
 from tasks import only_container, start_waiting_task, wait_removed
 
 TASKS = int(os.environ.get("TASKS") or 10)
@@ -65,16 +65,16 @@ def test_every_task_ends_correctly_and_no_container_is_left(cluster, engine):
         for _ in range(min(rng.randint(3, 4), TASKS - len(tasks))):
             script, fields, expected = KINDS[len(tasks) % len(KINDS)]
             tasks[cluster.submit(script, image=IMAGE, network="none", retry={"lost_max": 1000}, **fields)] = expected
-        wait_for(lambda: engine.containers()[1:] or not unfinished(cluster), "a container")
+        until(lambda: engine.containers()[1:] or not unfinished(cluster), "a container")
         time.sleep(rng.uniform(0, 1))  # This chooses the moment of the fault, and waits for nothing.
         fault = FAULTS[faults.total() % len(FAULTS)]
         faults[fault] += 1
         inject(fault, cluster, engine)
-        wait_for(lambda: unfinished(cluster) <= 3, "progress after the fault")
+        until(lambda: unfinished(cluster) <= 3, "progress after the fault")
 
-    wait_for(lambda: not unfinished(cluster), "the last tasks")
+    until(lambda: not unfinished(cluster), "the last tasks")
     attempts = sum(check_outcome(cluster, number, expected) for number, expected in tasks.items())
-    wait_for(lambda: [c["Id"] for c in engine.containers()] == [foreign], "the removal of the agent's containers")
+    until(lambda: [c["Id"] for c in engine.containers()] == [foreign], "the removal of the agent's containers")
     print(f"\ncontainers: {TASKS} tasks in {attempts} attempts on {engine.kind}, seed {SEED}; killed the agent "
           f"{faults['agent']} times, the engine {faults['engine']} and both {faults['both']}; "
           "every outcome is right, and no container is left")

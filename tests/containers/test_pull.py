@@ -5,8 +5,8 @@ import json
 
 import pytest
 
-from cluster import wait_for
 from engine import IMAGE, new_directory
+from harness import until
 from proxy import Proxy
 from registry import AUTH, PASSWORD, USER, Registry
 
@@ -99,7 +99,7 @@ def test_a_missing_image_is_a_start_failure_that_names_it(cluster, registry):
 
 def test_a_task_waits_for_a_registry_that_is_down(cluster):
     task = submit(cluster, "127.0.0.1:1/a")
-    first = wait_for(lambda: (attempts := cluster.api("GET", f"tasks/{task}")["attempts"])[1:] and attempts)[0]
+    first = until(lambda: (attempts := cluster.api("GET", f"tasks/{task}")["attempts"])[1:] and attempts)[0]
     assert first["cause"] == "released" and "connection refused" in first["detail"]
 
 
@@ -108,12 +108,12 @@ def test_a_slow_pull_shows_progress_blocks_nothing_and_can_be_cancelled(cluster,
     registry.stall()
     cancelled, patient = (submit(cluster, f"{registry.host}/slow") for _ in range(2))
     registry.wait_until_stalled()
-    wait_for(lambda: any("Pulling fs layer" in output(cluster, task, "stderr") for task in (cancelled, patient)))
+    until(lambda: any("Pulling fs layer" in output(cluster, task, "stderr") for task in (cancelled, patient)))
     assert cluster.run("echo", "host").stdout == "host\n"
     assert run(cluster, IMAGE).stdout == "default command\n"
 
     cluster.dtss("cancel", cancelled)
-    wait_for(lambda: cluster.api("GET", f"tasks/{cancelled}")["attempts"][0]["state"] == "ended")
+    until(lambda: cluster.api("GET", f"tasks/{cancelled}")["attempts"][0]["state"] == "ended")
     registry.resume()
     cluster.wait_state(patient, "succeeded")
     assert (output(cluster, cancelled), output(cluster, patient)) == ("", "hello\n")
@@ -125,7 +125,7 @@ def test_a_pull_has_its_own_timeout(new_cluster, engine, registry):
     registry.push("stalled")
     registry.stall()
     task = cluster.api("POST", "tasks", {"image": f"{registry.host}/stalled", "timeout_ms": 100})["id"]
-    first = wait_for(lambda: [a for a in cluster.api("GET", f"tasks/{task}")["attempts"] if a["state"] == "ended"])[0]
+    first = until(lambda: [a for a in cluster.api("GET", f"tasks/{task}")["attempts"] if a["state"] == "ended"])[0]
     assert first["cause"] == "released"
     assert "took longer than 1 s; check the registry, or raise the agent's --pull-timeout" in first["detail"]
     cluster.dtss("cancel", task)

@@ -3,7 +3,7 @@
 import signal
 import sys
 
-from cluster import BUILD, wait_for
+from harness import BUILD, until
 from tasks import attempts_when, start_task, wait_output, wait_removed
 
 MIB = 1 << 20
@@ -22,7 +22,7 @@ def reexecute(cluster, running):
     text = f"running tasks: {running}"
     before = cluster.log("a").count(text)
     cluster.agents["a"].send_signal(signal.SIGUSR2)
-    wait_for(lambda: (log := cluster.log("a")).count(text) > before or "cannot restore" in log, "the re-execution")
+    until(lambda: (log := cluster.log("a")).count(text) > before or "cannot restore" in log, "the re-execution")
     assert "cannot restore" not in cluster.log("a")
 
 

@@ -9,8 +9,8 @@ import tarfile
 
 import pytest
 
-from cluster import BUILD, DEADLINE_S, wait_for
 from engine import IMAGE
+from harness import BUILD, WAIT_S, until
 from tasks import attempts_when, only_container, run_script, start_task, wait_output, wait_removed
 
 
@@ -123,7 +123,7 @@ def test_the_warning_about_the_agents_own_user_names_the_option(new_cluster):
     cluster = new_cluster()
     cluster.start_agent("a", "--user", "nobody", "--users", "root", "--allow-root", "--secrets-dir",
                         open_directory(cluster.dir / "secrets"))
-    wait_for(lambda: "remove root from --users" in cluster.log("a"), "the warning")
+    until(lambda: "remove root from --users" in cluster.log("a"), "the warning")
 
 
 def test_secrets_reach_the_task_but_neither_the_engine_nor_a_file(new_cluster, engine):
@@ -135,7 +135,7 @@ def test_secrets_reach_the_task_but_neither_the_engine_nor_a_file(new_cluster, e
     (cluster.dir / "ca.pem").write_text(certificate + "a private key\n")
     cluster.env["DTSS_CA"] = str(cluster.dir / "ca.pem")
     cluster.start_agent("a", "--container-engine", engine.url, "--secrets-dir", cluster.dir / "secrets")
-    cluster.admin = cluster.token("alice", "admin")  # Only a task with an owner gets a token.
+    cluster.scheduler.token = cluster.token("alice", "admin")  # Only a task with an owner gets a token.
     task = start_task(cluster, "echo $KEY ${#KEY} $DTSS_TOKEN; cat $DTSS_CA; echo end; sleep 600", secrets=["KEY"])
     first, rest = wait_output(cluster, task, "\nend").split("\n", 1)
     words = first.split()
@@ -175,7 +175,7 @@ def test_dtss_up_uses_the_engine_in_docker_host_and_remembers_what_it_allows(new
 def test_options_that_cannot_work_are_rejected(new_cluster, options, status, message):
     cluster = new_cluster()
     done = subprocess.run([BUILD / "dtss-agent", "--allow-root", "--work-dir", cluster.dir / "work", *options],
-                          env=cluster.env, capture_output=True, text=True, timeout=DEADLINE_S)
+                          env=cluster.env, capture_output=True, text=True, timeout=WAIT_S)
     assert done.returncode == status and message in done.stderr
 
 
@@ -183,5 +183,5 @@ def test_auto_with_a_remote_docker_host_leaves_containers_off(new_cluster):
     cluster = new_cluster()
     cluster.env["DOCKER_HOST"] = "ssh://engine.invalid"
     cluster.start_agent("a", "--container-engine", "auto")
-    wait_for(lambda: "DOCKER_HOST=ssh://engine.invalid: expected a socket" in cluster.log("a"), "the warning")
+    until(lambda: "DOCKER_HOST=ssh://engine.invalid: expected a socket" in cluster.log("a"), "the warning")
     assert "containers" not in cluster.api("GET", "workers")["workers"][0]

@@ -4,8 +4,8 @@ import hashlib
 import signal
 import subprocess
 
-from cluster import BUILD, DEADLINE_S
 from engine import IMAGE
+from harness import BUILD, WAIT_S
 from tasks import attempts_when, only_container, run_script, start_task, start_waiting_task, wait_output, wait_removed
 
 
@@ -15,7 +15,7 @@ def test_output_is_live_and_separate_and_the_status_is_passed_on(cluster, engine
                           env=cluster.env, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                           stderr=subprocess.PIPE) as run:
         assert run.stdout.readline() == "out\n"
-        out, err = run.communicate("input\n", timeout=DEADLINE_S)
+        out, err = run.communicate("input\n", timeout=WAIT_S)
     assert (run.returncode, out) == (3, "got input\n")
     assert "err" in err.splitlines()
     wait_removed(engine)

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: MIT
 """A workflow that mixes host and container tasks."""
-import subprocess
 
-from cluster import BUILD
 from engine import IMAGE
 
 # Only the host has dpkg, and only the image has /bin/busybox as its shell.
@@ -64,7 +62,7 @@ tasks:
 def test_the_log_of_a_group_has_no_hint_about_its_arrays(new_cluster):
     cluster = new_cluster(agents=["plain"])
     cluster.dtss("submit", "--wait", "--group", "g", "--array", "1-1", "--", "echo", "index")
-    logs = subprocess.run([BUILD / "dtss", "logs", "--group", "g"], env=cluster.env, capture_output=True, text=True)
+    logs = cluster.run_dtss("logs", "--group", "g")
     assert "index" in logs.stdout and "is an array" not in logs.stderr
 
 

@@ -12,8 +12,7 @@ SCRIPT = "a=$(date +%s.%N); sleep 0.$((DTSS_ARRAY_INDEX * 7 % 5 + 3)); echo $DTS
 
 
 def is_fair(directory: Path, agents: int, cpus: int, seconds: float) -> bool:
-    cluster = Cluster(directory)
-    try:
+    with Cluster(directory) as cluster:
         cluster.start(agents=(), tokens=True)
         for index in range(agents):
             cluster.start_agent(f"w{index}", "--slots", str(cpus), "--resource", f"cpu={cpus * 1000}")
@@ -22,8 +21,6 @@ def is_fair(directory: Path, agents: int, cpus: int, seconds: float) -> bool:
             cluster.env["DTSS_TOKEN"] = cluster.token(owner, "submitter")
             cluster.dtss("submit", "--array", "1-9999", "--cpus", size, "sh", "-c", f"{SCRIPT}{directory}/times")
         time.sleep(seconds)
-    finally:
-        cluster.close()
     rows = [[float(word) for word in line.split()] for line in (directory / "times").read_text().splitlines()]
     small, large = (sum(size * (end - start) for each, start, end in rows if each == size) for size in (1, 4))
     print(f"owners: {agents} x {cpus} CPUs: {small:.1f} and {large:.1f} CPU seconds, "

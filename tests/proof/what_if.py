@@ -11,7 +11,8 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any, Dict, List, NamedTuple, Optional
 
-from cluster import Cluster, wait_for
+from cluster import Cluster
+from harness import cleanup, until
 
 TOLERANCE = 0.2
 SLOTS = 4  # of each agent
@@ -44,8 +45,8 @@ def play(cluster: Cluster, day: List[Arrival]) -> None:
     for arrival in day:
         time.sleep(max(0.0, begin + arrival.at - time.monotonic()))
         cluster.api("POST", "tasks", {"argv": ["sleep", f"{arrival.seconds:.3f}"], "queue": arrival.queue})
-    wait_for(lambda: cluster.api("GET", "stats")["totals"]["succeeded"] == len(day), "the end of the day",
-             deadline_s=60 + 10 * day[-1].at)
+    until(lambda: cluster.api("GET", "stats")["totals"]["succeeded"] == len(day), "the end of the day",
+          seconds=60 + 10 * day[-1].at)
 
 
 def median_wait_ms(cluster: Cluster, queue: Optional[str] = None) -> float:
@@ -58,9 +59,8 @@ def median_wait_ms(cluster: Cluster, queue: Optional[str] = None) -> float:
         seconds(task["attempts"][0]["granted_at"]) - seconds(task["created_at"]) for task in map(json.loads, lines))
 
 
-def run(directory: Path, day: List[Arrival], agents: int, weights: Dict[str, int], clusters: List[Cluster]) -> Cluster:
-    cluster = Cluster(directory)
-    clusters.append(cluster)
+def run(directory: Path, day: List[Arrival], agents: int, weights: Dict[str, int]) -> Cluster:
+    cluster = cleanup.enter_context(Cluster(directory))
     cluster.start(agents=())
     for number in range(agents):
         cluster.start_agent(f"w{number}", "--slots", str(SLOTS))
@@ -76,9 +76,9 @@ def compare(what: str, predicted: float, real: float) -> bool:
     return error <= TOLERANCE
 
 
-def main(root: Path, clusters: List[Cluster]) -> bool:
+def main(root: Path) -> bool:
     day = make_day(float(sys.argv[1]))
-    recorded = run(root / "recorded", day, 2, {}, clusters)
+    recorded = run(root / "recorded", day, 2, {})
 
     def what_if(*options: str) -> Any:
         return json.loads(recorded.dtss("what-if", "--json", "--since", "1d", *options))
@@ -88,20 +88,14 @@ def main(root: Path, clusters: List[Cluster]) -> bool:
     results = [compare("no change", grown["before"]["waits"]["median_ms"], median_wait_ms(recorded))]
     recorded.close()
     results.append(compare("one more worker", grown["after"]["waits"]["median_ms"],
-                           median_wait_ms(run(root / "grown", day, 3, {}, clusters))))
+                           median_wait_ms(run(root / "grown", day, 3, {}))))
     batch, = (entry for entry in weighted["queues"] if entry["queue"] == "batch")
     results.append(compare("weights, queue batch", batch["after"]["median_ms"],
-                           median_wait_ms(run(root / "weighted", day, 2, WEIGHTS, clusters), "batch")))
+                           median_wait_ms(run(root / "weighted", day, 2, WEIGHTS), "batch")))
     print(f"what_if tasks={len(day)} predictions={len(results)} within_20_percent={sum(results)}")
     return all(results)
 
 
 if __name__ == "__main__":
-    started: List[Cluster] = []
-    with tempfile.TemporaryDirectory() as temporary:
-        try:
-            passed = main(Path(temporary), started)
-        finally:
-            for each in started:
-                each.close()
-    sys.exit(0 if passed else 1)
+    with tempfile.TemporaryDirectory() as temporary, cleanup:
+        sys.exit(0 if main(Path(temporary)) else 1)

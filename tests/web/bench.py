@@ -48,11 +48,8 @@ def measure(cluster, page, tasks):
 
 def main():
     with tempfile.TemporaryDirectory() as directory, start_browser() as driver:
-        cluster = Cluster(Path(directory) / "cluster")
-        try:
+        with Cluster(Path(directory) / "cluster") as cluster:
             measure(cluster, Page(driver), int(sys.argv[1]))
-        finally:
-            cluster.close()
 
 
 if __name__ == "__main__":

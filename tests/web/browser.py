@@ -11,7 +11,7 @@ from selenium.common import exceptions
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 
-from cluster import BUILD, DEADLINE_S, http, wait_for
+from harness import BUILD, WAIT_S, request, until
 
 AXE = Path(os.environ.get("DTSS_AXE", BUILD / "tools/node/node_modules/axe-core/axe.min.js"))
 # A live update can replace or cover an element between two commands.
@@ -40,8 +40,8 @@ def start_browser():
     options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
     service = Service(require(shutil.which("chromedriver"), "chromium-driver"))
     driver = webdriver.Chrome(service=service, options=options)
-    driver.set_script_timeout(DEADLINE_S)
-    driver.set_page_load_timeout(DEADLINE_S)
+    driver.set_script_timeout(WAIT_S)
+    driver.set_page_load_timeout(WAIT_S)
     return driver
 
 
@@ -80,7 +80,8 @@ class Page:
 
     def sign_in(self, cluster, token=None):
         """Sets the session cookie without the form. The default token is the admin's."""
-        cookie = http("POST", f"{cluster.url}/api/v2/session", {"token": token or cluster.admin}).headers["Set-Cookie"]
+        response = request("POST", f"{cluster.url}/api/v2/session", {"token": token or cluster.admin})
+        cookie = response.headers["Set-Cookie"]
         name, value = cookie.split(";")[0].split("=")
         self.driver.execute_cdp_cmd("Network.setCookie", {"name": name, "value": value, "url": cluster.url,
                                                           "path": "/api/v2", "httpOnly": True, "sameSite": "Strict"})
@@ -90,7 +91,7 @@ class Page:
         return self.driver.execute_script(script, *arguments)
 
     def wait(self, condition, what=""):
-        return wait_for(condition, what, TRANSIENT)
+        return until(condition, what, ignore=TRANSIENT)
 
     def all(self, selector, text=""):
         """The visible elements that contain the text. It does not wait."""

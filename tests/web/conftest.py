@@ -4,6 +4,7 @@ import pytest
 
 from browser import Page, start_browser
 from cluster import Cluster
+from harness import Site
 
 
 @pytest.fixture(scope="session")
@@ -17,15 +18,8 @@ def driver():
 @pytest.fixture
 def new_cluster(tmp_path):
     """A function that starts a Cluster. It takes the arguments of Cluster.start()."""
-    clusters = []
-
-    def start(**options):
-        clusters.append(Cluster(tmp_path / f"cluster{len(clusters)}"))
-        return clusters[-1].start(**options)
-
-    yield start
-    for started in clusters:
-        started.close()
+    with Site(tmp_path) as site:
+        yield lambda **options: site.enter_context(Cluster(tmp_path / site.new_name("cluster"))).start(**options)
 
 
 @pytest.fixture

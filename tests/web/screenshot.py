@@ -6,14 +6,15 @@ import tempfile
 from pathlib import Path
 
 from browser import Page, start_browser
-from cluster import BUILD, SOURCE, Cluster, wait_for
+from cluster import Cluster
+from harness import BUILD, SOURCE, until
 
 
 def take_picture(cluster: Cluster, page: Page) -> bytes:
     cluster.start(agents=("a", "b", "c"))
     subprocess.run(["sh", SOURCE / "examples/demo/samples.sh", BUILD / "dtss"], env=cluster.env, check=True)
     cluster.dtss("wait", "nightly", check=False)
-    failed = wait_for(lambda: cluster.api("GET", "tasks?state=failed")["tasks"], "a failed task")[0]
+    failed = until(lambda: cluster.api("GET", "tasks?state=failed")["tasks"], "a failed task")[0]
     page.resize(1280, 630)
     page.open(cluster, f"#/workflows/{failed['labels']['group']}")
     page.find("a.graph-node", "publish")
@@ -24,11 +25,8 @@ def take_picture(cluster: Cluster, page: Page) -> bytes:
 
 def main() -> None:
     with tempfile.TemporaryDirectory() as directory, start_browser() as driver:
-        cluster = Cluster(Path(directory) / "cluster")
-        try:
+        with Cluster(Path(directory) / "cluster") as cluster:
             Path(sys.argv[1]).write_bytes(take_picture(cluster, Page(driver)))
-        finally:
-            cluster.close()
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@ import urllib.error
 
 import pytest
 
-from cluster import BUILD, DEADLINE_S, http, stop, wait_for
+from harness import BUILD, WAIT_S, request, until
 
 ROWS = "table[aria-label=Tasks] tbody tr"
 
@@ -120,10 +120,10 @@ def test_dtss_ui_starts_the_browser_or_says_why_not(new_cluster):
     browser.chmod(0o700)
     for program, message in (("", "open this address"), ("/no/such", "cannot start /no/such"), (str(browser), "")):
         done = subprocess.run([BUILD / "dtss", "ui"], env={**cluster.env, "BROWSER": program}, capture_output=True,
-                              text=True, check=True, timeout=DEADLINE_S)
+                              text=True, check=True, timeout=WAIT_S)
         assert done.stdout == f"{cluster.url}/\n"
         assert message in done.stderr if message else not done.stderr
-    wait_for(lambda: opened.read_text() == f"{cluster.url}/\n", ignore=FileNotFoundError)
+    until(lambda: opened.read_text() == f"{cluster.url}/\n", ignore=FileNotFoundError)
 
 
 @pytest.fixture
@@ -131,9 +131,9 @@ def relay(new_cluster):
     """A scheduler that needs a token on its port, and the address at which "dtss ui --path" serves its file."""
     cluster = new_cluster(agents=(), tokens=True)
     del cluster.env["DTSS_TOKEN"]
-    process = cluster.spawn("ui", [BUILD / "dtss", "ui", "--path", cluster.dir / "store.db"], stdout=subprocess.PIPE)
+    process = cluster.spawn("dtss", "ui", "--path", cluster.dir / "store.db", stdout=subprocess.PIPE)
     yield cluster, process.stdout.readline().strip()
-    stop(process)
+    process.stop(None)
 
 
 def test_dtss_ui_serves_a_store_file(relay, page):
@@ -142,9 +142,9 @@ def test_dtss_ui_serves_a_store_file(relay, page):
     page.find(".connection", "Live")
     cluster.submit(name="in-the-file")
     page.find(ROWS, "in-the-file")
-    assert http("GET", url + "ui/lib/chart.js").data == http("GET", cluster.url + "/ui/lib/chart.js").data
-    assert http("POST", url + "api/v2/tasks", {"argv": ["a"]}, {"Origin": "http://page.test"}).status == 403
-    assert http("GET", url + "api/v2/tasks", headers={"Host": "page.test"}).status == 421
+    assert request("GET", url + "ui/lib/chart.js").data == request("GET", cluster.url + "/ui/lib/chart.js").data
+    assert request("POST", url + "api/v2/tasks", {"argv": ["a"]}, {"Origin": "http://page.test"}).status == 403
+    assert request("GET", url + "api/v2/tasks", headers={"Host": "page.test"}).status == 421
 
 
 def as_user(uid, function):
@@ -161,14 +161,14 @@ def as_user(uid, function):
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can act as other users")
 def test_other_local_users_can_use_neither_the_relay_nor_a_code(relay):
     cluster, url = relay
-    assert as_user(0, lambda: http("GET", url)) == 200
-    assert as_user(1001, lambda: http("GET", url)) == 0
+    assert as_user(0, lambda: request("GET", url)) == 200
+    assert as_user(1001, lambda: request("GET", url)) == 0
     session, responses = f"{cluster.url}/api/v2/session", []
 
     def ask_for_code():
-        responses.append(http("POST", session + "/code", b"", {"Authorization": f"Bearer {cluster.admin}"}))
+        responses.append(request("POST", session + "/code", b"", {"Authorization": f"Bearer {cluster.admin}"}))
         return responses[0]
 
     assert as_user(1001, ask_for_code) == 200
-    assert as_user(1002, lambda: http("POST", session, responses[0].data)) == 401
-    assert as_user(1001, lambda: http("POST", session, responses[0].data)) == 200
+    assert as_user(1002, lambda: request("POST", session, responses[0].data)) == 401
+    assert as_user(1001, lambda: request("POST", session, responses[0].data)) == 200

@@ -83,10 +83,10 @@ def test_the_charts_add_up_all_cells_and_name_a_missing_one(page, cells):
     page.open(cells[0])
     page.find("h2", "Activity in all cells")
     page.find(".legend", "3 succeeded")
-    cells[1].stop_scheduler()
+    cells[1].scheduler.kill()
     page.find("h2", "Activity without cell 1")
     page.find(".legend", "1 succeeded")
-    cells[1].start_scheduler()
+    cells[1].scheduler.start()
     page.find("h2", "Activity in all cells")
 
 
@@ -95,7 +95,7 @@ def test_a_missing_cell_is_named_until_it_is_back(page, cells):
     page.allow("status of 503")
     page.open(cells[0], "#/tasks")
     page.wait(lambda: listed(page) == [far, near])
-    cells[1].stop_scheduler()
+    cells[1].scheduler.kill()
     page.find("#banner", "Cannot reach cell 1.")
     page.wait(lambda: listed(page) == [near])
     page.click("thead input")
@@ -111,6 +111,6 @@ def test_a_missing_cell_is_named_until_it_is_back(page, cells):
     assert page.text("#banner").startswith("Cannot reach cell 1.")
     page.check_accessibility()
     page.open(cells[0], "#/tasks")
-    cells[1].start_scheduler()
+    cells[1].scheduler.start()
     page.gone("#banner", "Cannot reach")
     assert listed(page) == [far, near]

@@ -3,14 +3,12 @@
 import os
 import re
 import shutil
-import socket
 import subprocess
-import tempfile
 
 import pytest
 
 from browser import require
-from cluster import BUILD, SOURCE, http, stop, wait_for
+from harness import BUILD, SOURCE, Postgres, Site, nginx, request, until
 from test_access import ROWS, cookies, fill_in
 
 DISCONNECTED = "net::ERR_"  # The error depends on the moment at which a request loses its scheduler.
@@ -45,10 +43,10 @@ def test_a_restart_is_visible_and_keeps_the_session(page, new_cluster):
     page.sign_in(cluster, cluster.token("ann", "reader"))
     page.open(cluster, "#/tasks")
     page.find(ROWS, "before")
-    cluster.stop_scheduler()
+    cluster.scheduler.kill()
     page.find("#banner", "Connection lost")
     assert page.all(ROWS, "before")
-    cluster.start_scheduler()
+    cluster.scheduler.start()
     page.gone("#banner", "Connection lost")
     cluster.submit(name="after")
     page.find(ROWS, "after")
@@ -56,26 +54,25 @@ def test_a_restart_is_visible_and_keeps_the_session(page, new_cluster):
 
 @pytest.fixture
 def postgres():
-    """The conninfo of a private server. Its user may be unable to reach pytest's directories."""
-    script = ["bash", SOURCE / "examples/demo/postgres.sh"]
-    require(subprocess.run([*script, "check"], capture_output=True).returncode == 0, "PostgreSQL")
-    with tempfile.TemporaryDirectory() as directory:
-        yield subprocess.check_output([*script, "start", directory], text=True).strip()
-        subprocess.run([*script, "kill", directory], check=True)
+    """The store of a private server."""
+    script = SOURCE / "examples/demo/postgres.sh"
+    require(subprocess.run(["bash", script, "check"], capture_output=True).returncode == 0, "PostgreSQL")
+    with Site() as site:
+        yield Postgres(site).start()
 
 
 def test_a_standby_redirects_and_takes_over_the_session(postgres, page, new_cluster):
-    options = ("--store", f"postgres:{postgres}")
+    options = ("--store", postgres)
     leader = new_cluster(agents=(), tokens=True, options=options)
-    wait_for(lambda: http("GET", leader.url + "/readyz").status == 200)
+    until(leader.scheduler.leads)
     standby = new_cluster(agents=(), tokens=leader.admin, options=options)
     page.allow(DISCONNECTED)
     page.sign_in(leader, leader.token("ann", "reader"))
     page.open(standby, "#/tasks")
     page.find(".principal", "ann")
     assert page.driver.current_url == leader.url + "/#/tasks"
-    leader.stop_scheduler()
-    wait_for(lambda: http("GET", standby.url + "/readyz").status == 200)
+    leader.scheduler.kill()
+    until(standby.scheduler.leads)
     page.open(standby, "#/tasks")
     page.find(".principal", "ann")
 
@@ -83,23 +80,12 @@ def test_a_standby_redirects_and_takes_over_the_session(postgres, page, new_clus
 @pytest.fixture
 def proxied(new_cluster):
     """A scheduler, and the port of an nginx that has the location from dtss_web(7)."""
-    nginx = require(shutil.which("nginx", path=os.environ["PATH"] + ":/usr/sbin"), "nginx")
+    require(shutil.which("nginx", path=os.environ["PATH"] + ":/usr/sbin"), "nginx")
     cluster = new_cluster(tokens=True, settings="hosts = proxy.test\n")
     location = re.search(r"^location .*?^}", (SOURCE / "man/dtss_web.7").read_text(), re.M | re.S)[0]
-    temporary = "".join(f"{kind}_temp_path tmp;" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-    with socket.socket() as reservation:  # It keeps the port from others, but lets nginx listen on it.
-        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        reservation.bind(("127.0.0.1", 0))
-        port = reservation.getsockname()[1]
-        (cluster.dir / "nginx.conf").write_text(
-            f"daemon off; master_process off; pid nginx.pid; events {{}} http {{ access_log off; {temporary}"
-            f"server {{ listen 127.0.0.1:{port}; {location.replace('http://127.0.0.1:8080', cluster.url)} }} }}")
-        process = cluster.spawn("nginx", [nginx, "-p", cluster.dir, "-c", "nginx.conf", "-e", "stderr"])
-        try:
-            wait_for(lambda: http("GET", f"http://127.0.0.1:{port}/dtss/healthz").status == 200, "nginx", OSError)
-            yield cluster, port
-        finally:
-            stop(process)
+    port, location = cluster.reserve_port(), location.replace("http://127.0.0.1:8080", cluster.url)
+    nginx(cluster, f"server {{ listen 127.0.0.1:{port}; {location} }}", port)
+    return cluster, port
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "proxy.test"])  # The browser has fewer features on the second.
@@ -123,7 +109,7 @@ def test_nginx_with_a_sub_path(proxied, page, host):
 
 def test_a_build_without_the_libraries(page, new_cluster):
     cluster = new_cluster(dtssd=BUILD / "dtssd-without-libraries")
-    assert http("GET", cluster.url + "/ui/lib/chart.js").data == b"export default null;\n"
+    assert request("GET", cluster.url + "/ui/lib/chart.js").data == b"export default null;\n"
     workflow = "tasks:\n  first: printf '\\033[31m%s\\033[0m-text' plain\n  second: {run: 'true', after: first}\n"
     group = cluster.dtss("submit", "--file", "-", input=workflow)
     cluster.dtss("wait", group)

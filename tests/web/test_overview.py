@@ -27,9 +27,7 @@ def test_problems_come_first_and_leave_when_solved(page, new_cluster):
     cluster.start_agent("b", "--tags", "gpu")
     cluster.wait_state(stuck, "succeeded")
     page.gone(".problem", "train")
-    agent = cluster.agents.pop("b")
-    agent.kill()
-    agent.wait()
+    cluster.agents["b"].kill()
     page.find(".problem", "Worker b is offline")
     page.click(".problem a", "2 times")
     page.wait(lambda: len(page.all("tbody .task-link", "load")) == 2, "the two failures")
@@ -119,7 +117,8 @@ def test_every_view_shows_names_as_text_and_is_accessible(page, new_cluster):
 @pytest.mark.parametrize("queues", [[], ["team"]])
 def test_a_reader_sees_every_view_and_no_action(page, new_cluster, queues):
     cluster = new_cluster(agents=(), tokens=True)
-    cluster.admin = cluster.token("owner", "admin")  # A reader of some queues sees only workflows that have an owner.
+    # A reader of some queues sees only workflows that have an owner.
+    cluster.scheduler.token = cluster.token("owner", "admin")
     views = fill(cluster, "team")
     page.sign_in(cluster, cluster.token("rita", "reader", **({"queues": queues} if queues else {})))
     for route in visit(page, cluster, views, "team"):

@@ -2,7 +2,8 @@
 """Workflow runs: their grid, parameters, reruns, marks and records."""
 import signal
 
-from cluster import SETTINGS, wait_for
+from cluster import SETTINGS
+from harness import until
 from test_schedules import FUTURE, add, count_runs, open_in_zone
 
 MARKUP = "<img src=x onerror=alert(1)>"
@@ -26,7 +27,7 @@ def ran(cluster):
 
 def wait_runs(cluster, *states):
     """Waits until the runs have these states, the latest first."""
-    wait_for(lambda: [run["state"] for run in cluster.api("GET", "runs")["runs"]] == list(states), f"the runs {states}")
+    until(lambda: [run["state"] for run in cluster.api("GET", "runs")["runs"]] == list(states), f"the runs {states}")
 
 
 def set_value(page, selector, value):
@@ -222,7 +223,7 @@ def test_a_stopped_backfill_can_be_started_again(page, new_cluster):
 def test_a_removed_run_shows_its_record_and_can_be_rerun(page, cluster):
     def keep(rule):
         (cluster.dir / "dtssd.conf").write_text(f"{SETTINGS}keep = {rule}\n")
-        cluster.scheduler.send_signal(signal.SIGHUP)
+        cluster.scheduler.process.send_signal(signal.SIGHUP)
 
     define(cluster)
     broken = cluster.dir / "broken-2026-01-01T02:30:00Z"
@@ -231,7 +232,7 @@ def test_a_removed_run_shows_its_record_and_can_be_rerun(page, cluster):
     wait_runs(cluster, "failed")
     broken.unlink()
     keep("1")  # An age limit would not apply in the scheduler's first minute.
-    wait_for(lambda: cluster.api("GET", "runs/etl%401").get("removed"), "retention")
+    until(lambda: cluster.api("GET", "runs/etl%401").get("removed"), "retention")
     keep("forever")
     page.open(cluster, "#/schedules/etl")
     page.find(".notice", "The latest run failed.")

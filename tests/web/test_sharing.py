@@ -2,7 +2,7 @@
 """Queue settings, limits, estimates and replays; and the progress, usage and headers of a task."""
 from selenium.webdriver.common.keys import Keys
 
-from cluster import BUILD, wait_for
+from harness import BUILD, until
 
 CLEAR = Keys.CONTROL + "a" + Keys.NULL + Keys.DELETE
 
@@ -53,7 +53,7 @@ def test_queue_settings_are_changed_and_removed(page, cluster):
     page.type("dialog [name=rate]", CLEAR)
     page.type("dialog [name=concurrency]", CLEAR)
     page.click("dialog button", "Save")
-    wait_for(lambda: not {"rate", "concurrency"} & set(queue(cluster, "mail")), "the removal of the settings")
+    until(lambda: not {"rate", "concurrency"} & set(queue(cluster, "mail")), "the removal of the settings")
 
 
 def test_the_policy_of_a_queue_is_shown_and_changed(page, cluster):

@@ -4,7 +4,7 @@ import subprocess
 
 from selenium.webdriver import Keys
 
-from cluster import BUILD
+from harness import BUILD
 
 MARKUP = "<img src=x onerror=alert(1)>"
 
@@ -325,10 +325,10 @@ def test_a_connection_error_goes_away_with_the_next_connection(cluster, page):
     page.allow("ERR_")
     page.open(cluster, f"#/tasks/{cluster.submit(hold=True)}")
     page.find(".page-header button", "Release")
-    cluster.stop_scheduler()
+    cluster.scheduler.kill()
     page.click(".page-header button", "Release")
     page.find(".toast", "did not respond")
-    cluster.start_scheduler()
+    cluster.scheduler.start()
     page.find(".connection", "Live")
     page.gone(".toast")
 

@@ -4,12 +4,11 @@ import fcntl
 import os
 import pty
 import signal
-import subprocess
 import termios
 
 import pytest
 
-from cluster import BUILD, DEADLINE_S, stop, wait_for
+from harness import until
 
 
 @pytest.mark.parametrize("key, status", [(b"q", 0), (b"\x03", -signal.SIGINT)])
@@ -22,29 +21,22 @@ def test_a_key_quits_dtss_top_and_leaves_the_terminal_as_it_was(new_cluster, key
         signal.signal(signal.SIGINT, signal.SIG_DFL)  # A background job inherits SIG_IGN.
         fcntl.ioctl(0, termios.TIOCSCTTY, 0)
 
-    top = subprocess.Popen([BUILD / "dtss", "top", "--interval", "1h"], env=cluster.env, stdin=terminal,
-                           stdout=terminal, start_new_session=True, preexec_fn=take_terminal)
-    try:
-        wait_for(lambda: termios.tcgetattr(terminal) != usual, "dtss top to wait for a key")
-        os.write(keyboard, key)
-        assert top.wait(DEADLINE_S) == status
-        assert termios.tcgetattr(terminal) == usual
-    finally:
-        stop(top)
-        os.close(keyboard)
-        os.close(terminal)
+    for end in keyboard, terminal:
+        cluster.callback(os.close, end)
+    top = cluster.spawn("dtss", "top", "--interval", "1h", stdin=terminal, stdout=terminal, start_new_session=True,
+                        preexec_fn=take_terminal)
+    until(lambda: termios.tcgetattr(terminal) != usual, "dtss top waits for a key")
+    os.write(keyboard, key)
+    assert top.wait() == status
+    assert termios.tcgetattr(terminal) == usual
 
 
 def test_dtss_events_explains_a_replaced_store(new_cluster):
     cluster = new_cluster(agents=())
     cluster.submit()
-    events = cluster.spawn("events", [BUILD / "dtss", "events", "-f"], stdout=subprocess.PIPE)
-    try:
-        assert events.stdout.readline()
-        cluster.stop_scheduler()
-        cluster.command[-1] = f"sqlite:{cluster.dir}/other.db"
-        cluster.start_scheduler()
-        assert events.wait(DEADLINE_S) == 1
-    finally:
-        stop(events)
-    assert "event numbers are no longer valid" in (cluster.dir / "events.log").read_text()
+    events = cluster.spawn("dtss", "events", "-f")
+    until(events.out.read_text, "the first event")
+    cluster.scheduler.kill()
+    cluster.scheduler.store = f"sqlite:{cluster.dir}/other.db"
+    cluster.scheduler.start()
+    assert "event numbers are no longer valid" in events.finish(1)[1]

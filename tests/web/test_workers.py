@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The list of workers, and the page of one."""
-from cluster import wait_for
+from harness import until
 
 
 def worker(cluster):
@@ -53,7 +53,7 @@ def test_a_cordon_can_be_undone_on_a_phone(page, cluster):
     page.find(".badge", "Cordoned")
     assert worker(cluster)["cordoned"] and not worker(cluster)["draining"]
     page.click("button", "Undo cordon")
-    wait_for(lambda: not worker(cluster)["cordoned"], "the end of the cordon")
+    until(lambda: not worker(cluster)["cordoned"], "the end of the cordon")
 
 
 def test_a_paused_worker_is_shown_resumed_and_cordoned_with_a_reason(page, new_cluster):
@@ -62,8 +62,8 @@ def test_a_paused_worker_is_shown_resumed_and_cordoned_with_a_reason(page, new_c
     (cluster.dir / "secrets/default/KEY").write_text("hunter2")
     cluster.start_agent("bad")
     cluster.start_agent("good", "--secrets-dir", str(cluster.dir / "secrets"))
-    wait_for(lambda: len(cluster.api("GET", "workers")["workers"]) == 2, "both workers")
-    wait_for(lambda: cluster.submit(secrets=["KEY"]) and worker(cluster).get("pauses"), "the pause")
+    until(lambda: len(cluster.api("GET", "workers")["workers"]) == 2, "both workers")
+    until(lambda: cluster.submit(secrets=["KEY"]) and worker(cluster).get("pauses"), "the pause")
     page.open(cluster, "#/")
     page.find("main", "Worker bad is paused")
     page.open(cluster, "#/workers/bad")
