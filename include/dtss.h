@@ -51,6 +51,7 @@
 #include <dtss/limits.h>
 #include <dtss/mem.h>
 #include <dtss/message.h>
+#include <dtss/outcome.h>
 #include <dtss/policy.h>
 #include <dtss/reason.h>
 #include <dtss/record.h>

@@ -1838,33 +1838,37 @@ class attempt : public detail::declinable<attempt>
 	void end()
 	{
 		const bool is_transient = outage_ && exit_code_ != 0 && control_ == DTSS_CONTROL_NONE;
-		dtss_outcome outcome = dtss_outcome();
+		dtss_typed_outcome outcome = dtss_typed_outcome();
+		dtss_outcome packed = dtss_outcome();
+		char text[DTSS_DETAIL_LEN_MAX + 1];
 
 		core_.handler_returned(fence_);
 		if (declined_) {
 			outcome.cause = DTSS_CAUSE_RELEASED;
-			outcome.err = 65537; /* The scheduler recognizes a declined attempt by this value. */
+			outcome.circumstance = DTSS_CIRCUMSTANCE_DECLINED;
 			failure_ = "no handler for task name \"" + name() + "\"";
 		} else if (stalled_ && stopping()) { /* The library applies this only to a timeout. */
 			outcome.cause = DTSS_CAUSE_RELEASED;
-			outcome.err = DTSS_ERR_TRANSIENT;
+			outcome.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
 			failure_ = "it timed out after waiting for the scheduler or its store";
 			exit_code_ = 0;
 		} else if (exit_code_ != 0 ? interrupted_ && core_.stopped() : has_result_ && !leave_result()) {
 			outcome.cause = DTSS_CAUSE_RELEASED;
 		} else if (is_transient) {
 			outcome.cause = DTSS_CAUSE_RELEASED;
-			outcome.err = DTSS_ERR_TRANSIENT;
+			outcome.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
 			exit_code_ = 0;
 		} else {
 			outcome.cause = stopping() ? DTSS_CAUSE_CANCEL : DTSS_CAUSE_EXIT;
 		}
-		outcome.exit_code = exit_code_;
-		if (outcome.cause == DTSS_CAUSE_EXIT && control_ != DTSS_CONTROL_NONE)
-			(void)dtss_outcome_set_control(&outcome, control_, delay_ms_);
 		failure_.resize(std::min<std::size_t>(failure_.size(), DTSS_DETAIL_LEN_MAX));
-		outcome.detail = detail::text(failure_);
-		core_.finish(fence_, outcome);
+		outcome.size = sizeof outcome;
+		outcome.exit_code = exit_code_;
+		outcome.message = detail::text(failure_);
+		(void)dtss_outcome_pack(&outcome, &packed, text);
+		if (packed.cause == DTSS_CAUSE_EXIT && control_ != DTSS_CONTROL_NONE)
+			(void)dtss_outcome_set_control(&packed, control_, delay_ms_);
+		core_.finish(fence_, packed);
 	}
 
 	detail::core &core_;

@@ -71,7 +71,7 @@ void capacity_confirm(struct capacity *c, struct dtss_agent *engine, struct dtss
 }
 
 void capacity_rejected(struct capacity *c, struct dtss_agent *engine, struct dtss_time now,
-		       const struct dtss_outcome *outcome, uint32_t running)
+		       const struct dtss_typed_outcome *outcome, uint32_t running)
 {
 	const int err = outcome->err;
 
@@ -84,7 +84,7 @@ void capacity_rejected(struct capacity *c, struct dtss_agent *engine, struct dts
 		return;
 	c->quiet_ns = now.mono_ns + CAPACITY_LOG_MS * NS_PER_MS;
 	log_line(LOG_WARNING, "cannot start a task: %s; returning it to the scheduler and offering %u of %u slots",
-		 outcome->detail, c->offered, c->slots);
+		 outcome->message, c->offered, c->slots);
 }
 
 void capacity_step(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, uint64_t *ret_again_ns)

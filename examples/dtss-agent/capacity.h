@@ -24,7 +24,7 @@ struct capacity {
 void capacity_init(struct capacity *c, uint32_t wanted);
 /* Logs a task that this machine could not start. After a shortage, offers only as many slots as there are running tasks. */
 void capacity_rejected(struct capacity *c, struct dtss_agent *engine, struct dtss_time now,
-		       const struct dtss_outcome *outcome, uint32_t running);
+		       const struct dtss_typed_outcome *outcome, uint32_t running);
 /* Offers no slots while held is 1, or while the agent is provisional. */
 void capacity_hold(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, int held);
 void capacity_confirm(struct capacity *c, struct dtss_agent *engine, struct dtss_time now);

@@ -41,6 +41,7 @@
 #define STREAM_PASS_MS 10000    /* so long the process waits for a scheduler that is away, or who follows to be back */
 #define LAST_LINE_LOOK 4096     /* of stderr: its last line is not longer, when people can read it */
 #define LAST_WORDS_MIN 16       /* bytes of it that say anything */
+#define LAST_WORDS_ROOM 15      /* bytes of an attempt's detail that introduce and terminate that line */
 #define USAGE_ROOM 32 /* bytes of an attempt's detail that its peak memory and CPU time usually take at most */
 #define STREAM_GIVE_UP_MS 90000 /* a scheduler that is back within a minute has lost no output */
 #define HERITAGE_ASKS 16        /* at a time: ten thousand are there within seconds */

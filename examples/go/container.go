@@ -2,11 +2,6 @@
 
 package dtss
 
-import (
-	"regexp"
-	"strings"
-)
-
 // The values of Task.Pull and Task.Network. The position of each is its number in an encoded task specification.
 var (
 	pulls    = []string{"missing", "always", "never"}
@@ -43,12 +38,4 @@ func (t *Task) checkContainer() error {
 		return fail(ErrInvalid.Code, "Entrypoint applies only to containers; set Image")
 	}
 	return nil
-}
-
-var detailPrefix = regexp.MustCompile(`^(?:image_digest=([a-z0-9]+:[a-f0-9]{32,})(?:; |$))?(?:usage=\d+KiB,\d+ms(?:; |$))?`)
-
-// splitDetail separates the image's digest from the message about an attempt, and drops the usage; see dtss_outcome_image(3).
-func splitDetail(detail string) (digest, message string) {
-	found := detailPrefix.FindStringSubmatch(detail)
-	return found[1], strings.TrimPrefix(detail, found[0])
 }

@@ -62,26 +62,19 @@ func (d *Decision) Error() string {
 
 func (d *Decision) Unwrap() error { return d.Err }
 
-// decide encodes a Decision in the outcome; see "Progress and retry control" in dtss_link(7). The caller holds the lock.
+// decide applies a Decision to the outcome. The caller holds the lock.
 func (a *Attempt) decide(d *Decision) {
 	if a.jobs.greeting.release < 3 {
-		a.detail = cut("retry control needs a scheduler of release 0.3 or later; " + a.detail)
+		a.message = cut("retry control needs a scheduler of release 0.3 or later; " + a.message)
 		return
-	}
-	delay := ms(d.Delay)
-	if delay >= controlSeconds {
-		delay = controlSeconds | (delay+999)/1000
 	}
 	switch d.Kind {
 	case DecideFatal:
-		a.errno = errPermanent
+		a.circumstance = circumstancePermanent
 	case DecideRetry:
-		a.errno = controlDelayed | int(delay)
+		a.circumstance, a.delay = circumstanceDelay, d.Delay
 	case DecideSnooze:
-		a.cause, a.exitCode, a.errno = causeReleased, 0, controlDelayed|int(delay)
-		if a.stored {
-			a.errno |= controlStored
-		}
+		a.cause, a.exitCode, a.circumstance, a.delay, a.hasStored = causeReleased, 0, circumstanceDelay, d.Delay, a.stored
 	}
 }
 

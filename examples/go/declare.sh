@@ -4,17 +4,16 @@
 set -eu
 root=$(dirname "$0")/../..
 dir=$(mktemp -d) && trap 'rm -rf "$dir"' EXIT
+grep '^#define PACKED_' "$root/lib/codec/outcome.c" >"$dir/packed.h"
 cat >"$dir/declare.c" <<'END'
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <dtss.h>
-#include "base/permanent.h"
-#include "base/provisional.h"
-#include "codec/control.h"
 #include "codec/spec.h"
 #include "codec/wire.h"
 #include "core/dispatch/decline.h"
+#include "packed.h"
 
 /* NOT_FOUND is NotFound in Go, and three abbreviations have a spelling of their own. */
 static void name(const char *c)
@@ -99,15 +98,15 @@ int main(void)
 	NUMBER(causeCancel, DTSS_CAUSE_CANCEL);
 	NUMBER(causeDependency, DTSS_CAUSE_DEPENDENCY);
 	NUMBER(causeLeftOut, DTSS_CAUSE_LEFT_OUT);
-	NUMBER(errSilentCheck, DTSS_ERR_SILENT_CHECK);
-	NUMBER(errTransient, DTSS_ERR_TRANSIENT);
 	NUMBER(outageMax, DTSS_OUTAGE_MS_MAX);
-	NUMBER(errDeclined, OUTCOME_DECLINED);
-	NUMBER(errProvisional, OUTCOME_PROVISIONAL);
-	NUMBER(errPermanent, OUTCOME_PERMANENT);
-	NUMBER(controlDelayed, CONTROL_DELAYED);
-	NUMBER(controlStored, CONTROL_STORED);
-	NUMBER(controlSeconds, CONTROL_SECONDS);
+	NUMBER(packedPermanent, PACKED_PERMANENT);
+	NUMBER(packedDeclined, PACKED_DECLINED);
+	NUMBER(packedSilentCheck, PACKED_SILENT_CHECK);
+	NUMBER(packedProvisional, PACKED_PROVISIONAL);
+	NUMBER(packedTransient, PACKED_TRANSIENT);
+	NUMBER(packedDelay, PACKED_DELAY);
+	NUMBER(packedStored, PACKED_STORED);
+	NUMBER(packedSeconds, PACKED_SECONDS);
 	NUMBER(durationMax, DTSS_DURATION_MS_MAX);
 	NUMBER(streamProgress, DTSS_LOG_PROGRESS);
 	NUMBER(progressMax, DTSS_PROGRESS_MAX);

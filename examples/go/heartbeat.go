@@ -4,7 +4,6 @@ package dtss
 
 import (
 	"sort"
-	"strconv"
 	"time"
 )
 
@@ -125,11 +124,12 @@ func (w *worker) report(o *writer, a *Attempt, now time.Time, count uint32) uint
 			o.u32(noText)
 			return
 		}
+		err, detail := a.pack(int(w.j.greeting.release))
 		o.u8(a.cause)
 		o.i32(a.exitCode)
 		o.u32(0) // signal
-		o.i32(a.errno)
-		o.given(w.timedDetail(a))
+		o.i32(err)
+		o.given(detail)
 	}
 	n := uint32(0)
 	if count+2 > reportsMax {
@@ -141,25 +141,10 @@ func (w *worker) report(o *writer, a *Attempt, now time.Time, count uint32) uint
 		a.startTold = now
 		n++
 	}
-	if a.state == ended && now.Sub(a.endTold) >= tellAgain && (a.errno != errProvisional || w.j.greeting.provisional) {
+	if a.state == ended && now.Sub(a.endTold) >= tellAgain && (a.circumstance != circumstanceProvisional || w.j.greeting.provisional) {
 		one(2)
 		a.endTold = now
 		n++
 	}
 	return n
-}
-
-// timedDetail adds the attempt's duration to its detail, so that a delay of the report does not count; see lib/codec/usage.h.
-func (w *worker) timedDetail(a *Attempt) string {
-	if a.took == 0 || w.j.greeting.release < 4 {
-		return a.detail
-	}
-	timed := "usage=,," + strconv.FormatInt(a.took.Milliseconds()+1, 10) + "ms"
-	if a.detail == "" {
-		return timed
-	}
-	if timed += "; " + a.detail; cut(timed) == timed {
-		return timed
-	}
-	return a.detail // The end of a long message matters more.
 }

@@ -63,11 +63,7 @@ type Attempt struct {
 	startAcked bool
 	startTold  time.Time
 	endTold    time.Time
-	cause      uint8
-	exitCode   int
-	errno      int
-	detail     string
-	took       time.Duration // how long its handler ran; 0: it has not returned
+	outcome
 
 	listed  uint64    // the first heartbeat that has it
 	from    time.Time // when its lease began
@@ -232,7 +228,7 @@ func (w *worker) run(a, before *Attempt) {
 		w.j.mu.Lock()
 		defer w.j.mu.Unlock()
 		a.took = took
-		if a.errno == errProvisional {
+		if a.circumstance == circumstanceProvisional {
 			w.amend(a, f)
 		} else {
 			w.end(a, f)
@@ -343,7 +339,7 @@ type resultKey struct{}
 func (w *worker) succeed(a *Attempt) {
 	if w.j.greeting.provisional && a.state == running && a.stop == 0 {
 		w.end(a, nil)
-		a.errno = errProvisional
+		a.circumstance = circumstanceProvisional
 		w.accompany()
 	}
 }
@@ -353,7 +349,7 @@ func (w *worker) amend(a *Attempt, f *failure) {
 	if w.held[a.Fence] != a {
 		return
 	}
-	a.errno, a.endTold = 0, time.Time{}
+	a.circumstance, a.endTold = circumstanceNone, time.Time{}
 	if f != nil {
 		a.fail(f)
 	}
@@ -379,12 +375,12 @@ func (w *worker) leaveResult(a *Attempt, result []byte) error {
 
 // fail sets the outcome by the class of the failure. The caller holds the lock.
 func (a *Attempt) fail(f *failure) {
-	a.exitCode, a.detail = f.exitCode, cut(f.text)
+	a.exitCode, a.message = f.exitCode, cut(f.text)
 	switch {
 	case f.declined:
-		a.cause, a.exitCode, a.errno = causeReleased, 0, errDeclined
+		a.cause, a.exitCode, a.circumstance = causeReleased, 0, circumstanceDeclined
 	case f.outage:
-		a.cause, a.exitCode, a.errno = causeReleased, 0, errTransient
+		a.cause, a.exitCode, a.circumstance = causeReleased, 0, circumstanceTransient
 	case f.decision != nil:
 		a.decide(f.decision)
 	}
@@ -393,23 +389,23 @@ func (a *Attempt) fail(f *failure) {
 // end notes how it ended. A handler whose context was cancelled may have returned early, so its task runs again; one that had
 // already returned nil has succeeded, unless it was cancelled or timed out. The caller holds the lock.
 func (w *worker) end(a *Attempt, f *failure) {
-	a.cause, a.exitCode, a.detail = causeExit, 0, ""
+	a.cause, a.exitCode, a.message = causeExit, 0, ""
 	if f != nil {
 		a.fail(f)
 	}
 	if a.stop == causeTimeout && (atomic.LoadInt32(&a.stalled) != 0 || (f != nil && f.outage)) {
 		a.fail(describe(outage{errors.New("it timed out after waiting for the scheduler or its store")}))
 	} else if a.stop != 0 && (f != nil || a.interrupted || a.cancel == nil || (a.stop != causeReleased && a.stop != causeLost)) {
-		if a.cause != a.stop && a.errno != errDeclined {
-			a.errno = 0 // The stop overrides the handler's decision.
+		if a.cause != a.stop && a.circumstance != circumstanceDeclined {
+			a.circumstance = circumstanceNone // The stop overrides the handler's decision.
 			if f != nil && f.decision != nil && f.decision.Err == nil {
-				a.detail = "" // It would describe a snooze or a retry that does not happen.
+				a.message = "" // It would describe a snooze or a retry that does not happen.
 			}
 		}
 		a.cause = a.stop
 	}
-	if a.isCheck && !a.stored && a.errno == 0 {
-		a.errno = errSilentCheck
+	if a.isCheck && !a.stored && a.circumstance == circumstanceNone {
+		a.circumstance = circumstanceSilentCheck
 	}
 	a.state = ended
 	close(a.ended)

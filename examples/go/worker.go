@@ -398,9 +398,9 @@ func (w *worker) assigned(r *reader, from time.Time) {
 	case w.leaving:
 		a.state, a.cause = ended, causeReleased
 	case !w.serves(queue): // The scheduler was replaced by an older one.
-		a.state, a.cause, a.detail = ended, causeRejected, "the worker does not serve this queue"
+		a.state, a.cause, a.message = ended, causeRejected, "the worker does not serve this queue"
 	case before == nil && len(w.active) >= w.slots:
-		a.state, a.cause, a.detail = ended, causeRejected, "the worker has no free slot"
+		a.state, a.cause, a.message = ended, causeRejected, "the worker has no free slot"
 	default:
 		if before != nil {
 			w.halt(before, causeLost)

@@ -125,7 +125,7 @@ DTSS_API const char *dtss_agent_token(const struct dtss_agent *a, uint64_t fence
 DTSS_API int dtss_agent_started(struct dtss_agent *a, struct dtss_time now, uint64_t fence);
 /* Call this when an attempt has ended or could not be started, and you have delivered or abandoned its output. If you have
  * received a STOP action for the attempt, the reason for that stop replaces the cause in outcome, even if the exit code is 0.
- * Only DTSS_ERR_TRANSIENT outranks a timeout. Errors: DTSS_E_NOT_FOUND, DTSS_E_STATE (it has already ended), DTSS_E_INVALID. */
+ * Only an outage outranks a timeout. Errors: DTSS_E_NOT_FOUND, DTSS_E_STATE (it has already ended), DTSS_E_INVALID. */
 DTSS_API int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 			      const struct dtss_outcome *outcome);
 /* Cancels the run timeout of an attempt whose work has finished, but whose output is still being delivered. Since 0.3. */

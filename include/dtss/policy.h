@@ -32,7 +32,7 @@ enum dtss_cause {
 		DTSS_CAUSE_ENUM_END = 64
 };
 
-/* Strings may be NULL where a text is optional. */
+/* The packed form of an outcome; see <dtss/outcome.h>. Strings may be NULL where a text is optional. */
 struct dtss_outcome {
 	uint32_t cause;     /* enum dtss_cause, EXIT to LOST, or CANCEL when it was stopped because of one */
 	int32_t exit_code;  /* for EXIT */
@@ -43,10 +43,6 @@ struct dtss_outcome {
 
 /* Since 0.4. The err of a condition or a sensor's check that has stored no output, steps or result; see dtss_flow(7). */
 #define DTSS_ERR_SILENT_CHECK 65538
-
-/* Since 0.5. The err of a released attempt that an outage kept from running; the detail names the outage. The task waits and
- * uses no retry. After DTSS_OUTAGE_MS_MAX of such attempts in a row, it fails with that detail. */
-#define DTSS_ERR_TRANSIENT 65541
 
 /* A handler's own decision about the next attempt; see dtss_outcome_control(3). Since 0.3. */
 enum dtss_control {

@@ -3,6 +3,7 @@
 #include "agent/agent.h"
 #include "codec/container.h"
 #include "codec/image.h"
+#include "codec/outcome.h"
 
 #define CONTAINERS_ALL (DTSS_CONTAINERS_RUN | DTSS_CONTAINERS_HOST_NETWORK | DTSS_CONTAINERS_VOLUMES)
 
@@ -37,8 +38,7 @@ int dtss_agent_image(struct dtss_agent *a, uint64_t fence, const char *digest)
 		return DTSS_E_NOT_FOUND;
 	if (t->started || !agent_attempt_alive(t))
 		return DTSS_E_STATE;
-	image_detail(t->detail, digest, NULL);
-	t->outcome.detail = t->detail;
+	t->outcome.detail = outcome_pack(&(struct dtss_typed_outcome){ .image_digest = digest }, t->detail).detail;
 	t->has_image = 1;
 	return 0;
 }

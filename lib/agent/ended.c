@@ -1,25 +1,20 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include "agent/agent.h"
 #include "agent/tune.h"
-#include "codec/control.h"
-#include "codec/image.h"
-#include "codec/usage.h"
+#include "codec/outcome.h"
 #include "base/check.h"
 #include "base/units.h"
-
-#define USAGE_WALL_LEN_MAX (sizeof "usage=,,999999999999ms; " - 1)
 
 /*
  * X3: a process that handles the stop signal may exit with code 0 and leave its work unfinished. Once the driver has been
  * told to stop an attempt, the reason for stopping therefore replaces the cause that the driver reports. An outage may have
  * used up the timeout, so a transient outcome is the exception.
  */
-static uint32_t agent_ended_cause(const struct agent_attempt *t, const struct dtss_outcome *outcome)
+static uint32_t agent_ended_cause(const struct agent_attempt *t, const struct dtss_typed_outcome *outcome)
 {
 	DTSS_ASSERT(!t->stop_given || t->cause != DTSS_CAUSE_NONE);
 	if (t->cause == DTSS_CAUSE_TIMEOUT && outcome->cause == DTSS_CAUSE_RELEASED &&
-	    outcome->err == DTSS_ERR_TRANSIENT)
+	    outcome->circumstance == DTSS_CIRCUMSTANCE_TRANSIENT)
 		return outcome->cause;
 	return t->stop_given ? t->cause : outcome->cause;
 }
@@ -69,20 +64,13 @@ static uint64_t agent_wall_ms(const struct dtss_agent *a, const struct agent_att
 	return a->scheduler_release >= 4 && t->assigned_ns ? (end_ns - t->assigned_ns) / NS_PER_MS + 1 : 0;
 }
 
-/* The duration must not cut off the end of a long message, or hide a usage that the driver has written itself. */
-static int agent_has_room_for_wall(const struct dtss_outcome *o)
+int agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, struct dtss_typed_outcome o)
 {
-	return o->detail == NULL || (dtss_outcome_image(o, NULL) == o->detail &&
-				     strlen(o->detail) + USAGE_WALL_LEN_MAX <= DTSS_DETAIL_LEN_MAX);
-}
-
-int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome)
-{
-	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1], measured[DTSS_DETAIL_LEN_MAX + 1];
+	char text[OUTCOME_TEXT_SIZE];
+	struct dtss_typed_outcome started;
 	struct agent_attempt *t;
 
-	DTSS_ASSERT(outcome != NULL);
-	if (outcome->cause == DTSS_CAUSE_NONE || outcome->cause > DTSS_CAUSE_CANCEL || outcome->signal > 255)
+	if (o.cause == DTSS_CAUSE_NONE || o.cause > DTSS_CAUSE_CANCEL || o.signal > 255)
 		return DTSS_E_INVALID; /* the scheduler would refuse it for ever */
 	agent_enter(a, now);
 	t = agent_attempt_find(a, fence);
@@ -90,23 +78,31 @@ int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 		return DTSS_E_NOT_FOUND;
 	if (!agent_attempt_alive(t))
 		return DTSS_E_STATE;
-	(void)dtss_outcome_image(&t->outcome, digest);
-	t->outcome = *outcome;
-	t->outcome.cause = agent_ended_cause(t, outcome);
-	if (t->outcome.cause != outcome->cause && outcome->err >= CONTROL_DELAYED)
-		t->outcome.err = 0; /* Otherwise a released retry would read as a snooze. */
-	t->outcome.detail = NULL;
-	if (t->has_usage)
-		usage_detail(measured, t->peak_kib, t->cpu_ms, agent_wall_ms(a, t), outcome->detail);
-	if (!t->has_usage && !t->has_image && agent_wall_ms(a, t) > 0 && agent_has_room_for_wall(outcome)) {
-		usage_wall_detail(t->detail, agent_wall_ms(a, t), outcome->detail);
-		t->outcome.detail = t->detail;
-	} else if (outcome->detail != NULL || t->has_image || t->has_usage) {
-		image_detail(t->detail, digest, t->has_usage ? measured : outcome->detail);
-		t->outcome.detail = t->detail;
-	}
+	if (o.circumstance == DTSS_CIRCUMSTANCE_DELAY && agent_ended_cause(t, &o) != o.cause)
+		o.circumstance = DTSS_CIRCUMSTANCE_NONE; /* Otherwise a released retry would read as a snooze. */
+	o.cause = agent_ended_cause(t, &o);
+	(void)outcome_unpack(&t->outcome, &started, text);
+	o.image_digest = started.image_digest;
+	o.has_usage = t->has_usage;
+	o.peak_kib = t->peak_kib;
+	o.cpu_ms = t->cpu_ms;
+	o.duration_ms = agent_wall_ms(a, t);
+	o.has_duration = o.duration_ms > 0 &&
+			 (t->has_usage || (!t->has_image && outcome_has_room_for_duration(o.message)));
+	if (o.message != NULL && o.message[0] == '\0' && (t->has_image || o.has_usage || o.has_duration))
+		o.message = NULL;
+	t->outcome = outcome_pack(&o, t->detail);
 	a->ended_total++;
 	agent_end(a, t, AGENT_IN_ENDED);
 	DTSS_ASSERT(a->ended_total > 0 && a->count <= a->cap);
 	return 0;
+}
+
+int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome)
+{
+	struct dtss_typed_outcome o;
+
+	DTSS_ASSERT(outcome != NULL);
+	(void)outcome_unpack(outcome, &o, NULL); /* The driver's detail passes through unchanged. */
+	return agent_ended(a, now, fence, o);
 }

@@ -2,6 +2,7 @@
 #include "agent/agent.h"
 #include "agent/tune.h"
 #include "base/check.h"
+#include "codec/outcome.h"
 
 /*
  * S53: an assignment that finds no free slot stays QUEUED, off the agenda, and the driver does not hear of it. These attempts get
@@ -42,10 +43,14 @@ void agent_prefetch_hold(struct dtss_agent *a, struct agent_attempt *t)
 
 void agent_prefetch_outcome(struct agent_attempt *t)
 {
+	static const struct dtss_typed_outcome returned = {
+		.cause = DTSS_CAUSE_RELEASED,
+		.circumstance = DTSS_CIRCUMSTANCE_PREFETCHED,
+		.message = "the worker returned the task without starting it"
+	};
+
 	DTSS_ASSERT(!t->given);
-	t->outcome.cause = DTSS_CAUSE_RELEASED;
-	t->outcome.err = OUTCOME_PREFETCHED;
-	t->outcome.detail = "the worker returned the task without starting it";
+	t->outcome = outcome_pack(&returned, t->detail);
 }
 
 void agent_prefetch_return(struct dtss_agent *a, uint64_t task)

@@ -3,6 +3,7 @@
 #define DTSS_AGENT_TUNE_H
 
 #include <dtss/agent.h>
+#include <dtss/outcome.h>
 
 /* Settings that only the in-process worker needs. */
 
@@ -14,6 +15,8 @@ void agent_delay_starts(struct dtss_agent *a, uint32_t ms);
  * libdtss exports this for libdtss-sim of the same version. */
 DTSS_API void dtss_private_amend(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 				 const struct dtss_outcome *outcome);
+/* Like dtss_agent_ended(). The agent sets the digest, the usage and the duration itself. */
+int agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, struct dtss_typed_outcome o);
 /* Like dtss_agent_work_done(), for a driver whose last call may be long ago. mono_ns 0: the time is unknown. */
 void agent_work_done_at(struct dtss_agent *a, uint64_t fence, uint64_t mono_ns);
 uint32_t agent_prefetched(const struct dtss_agent *a); /* the number of attempts that wait for a slot */

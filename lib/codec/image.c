@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "codec/cut.h"
 #include "codec/image.h"
-#include "codec/usage.h"
 
 #define DIGITS "0123456789"
 #define LOWER DIGITS "abcdefghijklmnopqrstuvwxyz"
 #define ALNUM LOWER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGEST_HEX_MIN 32
 #define TAG_LEN_MAX 128
-#define DETAIL_MARK "image_digest="
-#define DETAIL_MARK_LEN (sizeof DETAIL_MARK - 1)
 
 /* This is strspn(), which the pure modules do not link. */
 static size_t span(const char *text, const char *letters)
@@ -22,8 +18,7 @@ static size_t span(const char *text, const char *letters)
 	return len;
 }
 
-/* Returns the length of the digest at the start of the text, or 0. */
-static size_t digest_length(const char *text)
+size_t image_digest_length(const char *text)
 {
 	size_t algorithm = span(text, LOWER), hex;
 
@@ -35,7 +30,7 @@ static size_t digest_length(const char *text)
 
 int image_is_digest(const char *text)
 {
-	return text[0] != '\0' && text[digest_length(text)] == '\0';
+	return text[0] != '\0' && text[image_digest_length(text)] == '\0';
 }
 
 /* Skips words of these letters that are joined by ".", "_", "__", "/" or dashes, as far as joints allows. NULL: no word. */
@@ -80,49 +75,4 @@ int image_is_reference(const char *text)
 		at += len;
 	}
 	return at != NULL && (*at == '\0' || (*at == '@' && image_is_digest(at + 1)));
-}
-
-void image_detail(char ret_detail[DTSS_DETAIL_LEN_MAX + 1], const char *digest, const char *message)
-{
-	size_t len = strlen(digest);
-
-	ret_detail[0] = '\0';
-	if (len > 0) {
-		memcpy(ret_detail, DETAIL_MARK, DETAIL_MARK_LEN);
-		memcpy(ret_detail + DETAIL_MARK_LEN, digest, len + 1);
-		len += DETAIL_MARK_LEN;
-	}
-	if (message == NULL || message[0] == '\0')
-		return;
-	if (len > 0) {
-		ret_detail[len++] = ';';
-		ret_detail[len++] = ' ';
-	}
-	cut_text(ret_detail + len, DTSS_DETAIL_LEN_MAX + 1 - len, message);
-}
-
-const char *image_skip(const char *detail, char *ret_digest)
-{
-	const char *digest, *rest;
-	size_t len;
-
-	if (ret_digest != NULL)
-		ret_digest[0] = '\0';
-	if (detail == NULL || strncmp(detail, DETAIL_MARK, DETAIL_MARK_LEN) != 0)
-		return detail;
-	digest = detail + DETAIL_MARK_LEN;
-	len = digest_length(digest);
-	rest = digest + len;
-	if (len == 0 || (*rest != '\0' && strncmp(rest, "; ", 2) != 0))
-		return detail;
-	if (ret_digest != NULL) {
-		memcpy(ret_digest, digest, len);
-		ret_digest[len] = '\0';
-	}
-	return *rest != '\0' ? rest + 2 : NULL;
-}
-
-const char *dtss_outcome_image(const struct dtss_outcome *outcome, char *ret_digest)
-{
-	return usage_skip(image_skip(outcome->detail, ret_digest));
 }

@@ -9,8 +9,6 @@
  * schedulers ignore it. See core/dispatch/prefetch.c and agent/prefetch.c.
  */
 
-/* The err field of a prefetched attempt whose start was not reported. It follows OUTCOME_PROVISIONAL. */
-#define OUTCOME_PREFETCHED 65540
 #define PREFETCH_LATE_MS 20 /* A busy worker may report a start this much later than an end. */
 
 /* Returns the number of assignments that the tags offer, at most DTSS_PREFETCH_MAX. */

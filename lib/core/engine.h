@@ -95,12 +95,14 @@ void attempt_unlink(struct dtss_sched *s, struct task *t, struct worker *w);
 void attempt_capacity(struct worker *w); /* its resources changed: what is taken of them, added up anew */
 uint64_t attempt_lease_left_ms(const struct dtss_sched *s, struct dtss_time now, const struct task *t);
 void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, struct worker *w);
+/* Returns the attempt's outcome. text is as for dtss_outcome_unpack(). */
+struct dtss_typed_outcome attempt_outcome(const struct attempt *a, char *text);
 /* detail is a copy that the task takes over, or NULL. */
-void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o,
+void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_typed_outcome *o,
 		 char *detail);
 uint64_t backoff_ns(uint64_t seed, uint64_t task, uint32_t attempt, const struct dtss_retry *r, uint32_t failures);
 uint64_t backoff_free_ns(uint32_t ends);
-uint32_t retry_decide(const struct dtss_retry *r, const struct dtss_outcome *o); /* enum dtss_retry_action */
+uint32_t retry_decide(const struct dtss_retry *r, const struct dtss_typed_outcome *o); /* enum dtss_retry_action */
 
 /* --- queue_stats.c --- */
 /* Room for the numbers of a queue of that name: those of the one before it, if there was one. NULL: no memory. */

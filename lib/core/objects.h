@@ -7,6 +7,7 @@
 #include "base/units.h"
 #include "core/persist/batch.h"
 #include "base/check.h"
+#include "codec/outcome.h"
 #include "core/group/group.h"
 #include "base/hash.h"
 #include "core/task/ids.h"
@@ -134,9 +135,21 @@ struct attempt {
 	uint8_t waits;      /* volatile: it has waited for a task of its own queue; see limit_wait.c */
 	uint8_t notes;      /* volatile: enum attempt_note */
 	int32_t exit_code;
-	int32_t err;
-	char *detail; /* owned, or NULL */
+	int32_t packed_err; /* It and the detail are kept as they are stored; only codec/outcome.c interprets them. */
+	char *detail;       /* owned, or NULL */
 };
+
+/* Returns the attempt's enum dtss_circumstance. */
+static inline uint32_t attempt_circumstance(const struct attempt *a)
+{
+	return a->packed_err != 0 ? outcome_circumstance(a->packed_err) : DTSS_CIRCUMSTANCE_NONE;
+}
+
+/* Replaces the attempt's errno or circumstance. */
+static inline void attempt_set_circumstance(struct attempt *a, uint32_t circumstance)
+{
+	a->packed_err = outcome_pack_err(&(struct dtss_typed_outcome){ .circumstance = circumstance });
+}
 
 /* What is known of a task once it was tried, in one block: those that wait for the first time have none. */
 struct tries {

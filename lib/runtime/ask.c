@@ -4,7 +4,7 @@
 #include <string.h>
 #include "base/check.h"
 #include "base/units.h"
-#include "codec/loss.h"
+#include "codec/outcome.h"
 #include "node/worker/tune.h"
 #include "runtime/impl.h"
 
@@ -226,8 +226,10 @@ void hub_task_of(struct hub *h, const struct dtss_task_view *view, size_t index,
 	for (size_t i = 0; i < view->attempt_count; i++) {
 		const struct dtss_outcome *outcome = &view->attempts[i].outcome;
 		const char *message = dtss_outcome_image(outcome, task->image_digest);
+		struct dtss_typed_outcome o = { .size = sizeof o };
 
-		task->lost += outcome->cause == DTSS_CAUSE_LOST && !loss_is_excused(outcome->err);
+		dtss_outcome_unpack(outcome, &o, NULL);
+		task->lost += o.cause == DTSS_CAUSE_LOST && !outcome_excuses_loss(o.circumstance);
 		snprintf(task->detail, sizeof task->detail, "%s", message != NULL ? message : "");
 	}
 	if (dtss_node_answer_links(h->node, index, &links) < 0)

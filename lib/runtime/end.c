@@ -27,13 +27,19 @@ static int end_may_come(int error)
 static void end_without_result(struct hub_end *end, int error)
 {
 	const int is_too_new = error == DTSS_E_UNSUPPORTED || error == DTSS_E_VERSION || error == DTSS_E_TOO_BIG;
+	char message[sizeof end->detail];
+	struct dtss_typed_outcome o = {
+		.size = sizeof o, .cause = DTSS_CAUSE_EXIT, .exit_code = 1, .message = message
+	};
 
-	snprintf(end->detail, sizeof end->detail, "its result cannot be stored: %s",
+	snprintf(message, sizeof message, "its result cannot be stored: %s",
 		 is_too_new ? HUB_RESULT_TOO_NEW : dtss_strerror(error));
-	end->outcome = is_too_new || end_may_come(error) ?
-			       (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = 1 } :
-			       (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .err = DTSS_ERR_TRANSIENT };
-	end->outcome.detail = end->detail;
+	if (!is_too_new && !end_may_come(error)) {
+		o.cause = DTSS_CAUSE_RELEASED;
+		o.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
+		o.exit_code = 0;
+	}
+	(void)dtss_outcome_pack(&o, &end->outcome, end->detail);
 }
 
 static void end_append(struct hub *h, struct hub_end *end, struct dtss_time now)
@@ -187,17 +193,15 @@ int hub_finish(struct hub *h, uint64_t task, uint64_t fence, const char *text, s
 	return end_report(h, end_new(task, fence, text, len));
 }
 
-int hub_fail(struct hub *h, uint64_t task, uint64_t fence, const struct dtss_outcome *outcome, const char *text,
+int hub_fail(struct hub *h, uint64_t task, uint64_t fence, const struct dtss_typed_outcome *outcome, const char *text,
 	     size_t len)
 {
 	struct hub_end *end = end_new(task, fence, text, len);
+	const int rc = end != NULL ? dtss_outcome_pack(outcome, &end->outcome, end->detail) : DTSS_E_NOMEM;
 
-	if (end == NULL)
-		return DTSS_E_NOMEM;
-	end->outcome = *outcome;
-	if (outcome->detail != NULL) {
-		snprintf(end->detail, sizeof end->detail, "%s", outcome->detail);
-		end->outcome.detail = end->detail;
+	if (rc < 0) {
+		free(end);
+		return rc;
 	}
 	end->append.request.u.log_append.chunk.stream = DTSS_LOG_STDERR;
 	return end_report(h, end);
@@ -216,9 +220,14 @@ int hub_log(struct hub *h, uint64_t task, uint64_t fence, uint32_t stream, uint6
 	return end_report(h, end);
 }
 
-int hub_control(struct dtss_outcome *outcome, uint32_t control, uint64_t delay_ms)
+int hub_control(struct dtss_typed_outcome *outcome, uint32_t control, uint64_t delay_ms)
 {
-	return dtss_outcome_set_control(outcome, control, delay_ms);
+	struct dtss_outcome packed = { .exit_code = outcome->exit_code, .detail = outcome->message };
+	const int rc = dtss_outcome_set_control(&packed, control, delay_ms);
+
+	if (rc == 0)
+		dtss_outcome_unpack(&packed, outcome, NULL);
+	return rc;
 }
 
 int hub_flush(struct hub *h, int timeout_ms)

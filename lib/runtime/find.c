@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
-#include "codec/loss.h"
 #include "runtime/impl.h"
 
 /* Queries that return tasks with their whole specifications, for programs that list or inspect their jobs. */
@@ -38,10 +37,13 @@ static void entries_add(struct entries *entries, const struct dtss_task_view *vi
 		return;
 	}
 	hub_task_of(entries->hub, view, index, &entry->task);
-	for (size_t i = 0; i < view->attempt_count; i++)
-		entry->runs += view->attempts[i].outcome.cause != DTSS_CAUSE_RELEASED &&
-			       view->attempts[i].outcome.cause != DTSS_CAUSE_REJECTED &&
-			       view->attempts[i].outcome.err != OUTCOME_LOST_STOPPING;
+	for (size_t i = 0; i < view->attempt_count; i++) {
+		struct dtss_typed_outcome o = { .size = sizeof o };
+
+		dtss_outcome_unpack(&view->attempts[i].outcome, &o, NULL);
+		entry->runs += o.cause != DTSS_CAUSE_RELEASED && o.cause != DTSS_CAUSE_REJECTED &&
+			       o.circumstance != DTSS_CIRCUMSTANCE_LOST_STOPPING;
+	}
 	*(entries->first != NULL ? entries->last : &entries->first) = entry;
 	entries->last = &entry->next;
 }

@@ -237,19 +237,19 @@ int hub_take(struct hub *hub, int timeout_ms, struct hub_work **ret_work);
 void hub_free(struct hub_work *work);
 /*
  * Returns 1 if the error reports a fault of the scheduler or its store, and not one of the request. An attempt that fails
- * because of it is released with DTSS_ERR_TRANSIENT, and uses no retry.
+ * because of it is released as transient, and uses no retry.
  */
 int hub_is_outage(int error);
 /* Both functions store the outcome in the background. text is the result, or NULL. */
 int hub_finish(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len);
-/* text, which may be NULL, becomes the attempt's stderr. */
-int hub_fail(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_outcome *outcome, const char *text,
+/* text, which may be NULL, becomes the attempt's stderr. Errors: as dtss_outcome_pack(). */
+int hub_fail(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_typed_outcome *outcome, const char *text,
 	     size_t len);
 /* Appends to a running attempt's stdout or stderr in the background. Its outcome is stored after this text. */
 int hub_log(struct hub *hub, uint64_t task, uint64_t fence, uint32_t stream, uint64_t offset, const char *text,
 	    size_t len);
 /* As dtss_outcome_set_control(). Pass the outcome to hub_fail(); the text of a snooze should be NULL. */
-int hub_control(struct dtss_outcome *outcome, uint32_t control, uint64_t delay_ms);
+int hub_control(struct dtss_typed_outcome *outcome, uint32_t control, uint64_t delay_ms);
 /* As dtss_node_progress(). */
 int hub_progress(struct hub *hub, uint64_t fence, uint64_t done, uint64_t total, const char *text);
 int hub_grace_ms(struct hub *hub);                 /* how long an attempt may take to stop */

@@ -128,7 +128,8 @@ static void embedded_run(struct sim *s, struct embedded *e)
 static void embedded_stall(struct sim *s, struct dtss_time now)
 {
 	const struct dtss_task_spec spec = { .size = sizeof spec, .name = "stalled", .timeout_ms = 500 };
-	const struct dtss_outcome outage = { .cause = DTSS_CAUSE_RELEASED, .err = DTSS_ERR_TRANSIENT };
+	const struct dtss_outcome outage = proc_pack((struct dtss_typed_outcome){
+		.cause = DTSS_CAUSE_RELEASED, .circumstance = DTSS_CIRCUMSTANCE_TRANSIENT });
 	const struct dtss_outcome release = { .cause = DTSS_CAUSE_RELEASED };
 	const uint64_t seconds = 3 * sim_choose(s, 2), is_outage = sim_choose(s, 2);
 	struct dtss_node_config cfg = { .size = sizeof cfg, .slots = 1, .mem = &s->arena.mem };

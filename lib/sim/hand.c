@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "agent/tune.h"
-#include "base/provisional.h"
 #include "sim/checker/judge_impl.h"
+#include "store/contract.h"
 
 /*
  * What an agent does for a process that has ended, before it tells the end. In three of eight runs, so that the others keep
@@ -50,7 +50,7 @@ static int hand_is_used(const struct sim *s, uint32_t worker)
 	       client_uses(s, USE_VIEWS);
 }
 
-int hand_begin(struct sim *s, uint32_t worker, uint64_t task, uint64_t fence, const struct dtss_outcome *o)
+int hand_begin(struct sim *s, uint32_t worker, uint64_t task, uint64_t fence, const struct dtss_typed_outcome *o)
 {
 	struct sim_hand *l = s->workers[worker].hands;
 	uint32_t i;
@@ -85,14 +85,14 @@ uint64_t hand_next_ns(const struct sim_worker *w)
 /* From here on the attempt may succeed at any moment, and hand_end() then requires its result. */
 static void hand_succeed(struct sim *s, uint32_t worker, struct sim_hand *l)
 {
-	const struct dtss_time now = clock_now(s, SIM_PLACE_WORKERS + worker);
 	struct judge_fence *f = judge_fence(s, l->fence);
 
-	if (!(s->disk.features & STORE_CHAINS_RESULTS) || client_flows(s) || l->outcome.err || !f || f->stop_cause)
+	if (!(s->disk.features & STORE_CHAINS_RESULTS) || client_flows(s) || l->outcome.circumstance || !f ||
+	    f->stop_cause)
 		return;
-	l->outcome.err = OUTCOME_PROVISIONAL;
+	l->outcome.circumstance = DTSS_CIRCUMSTANCE_PROVISIONAL;
 	f->left_ns = s->true_ns;
-	DTSS_ASSERT(dtss_agent_ended(s->workers[worker].agent, now, l->fence, &l->outcome) == 0);
+	proc_report(s, worker, l->fence, l->outcome);
 }
 
 static void hand_ask(struct sim *s, uint32_t worker, uint32_t slot)
@@ -121,16 +121,18 @@ static void hand_ask(struct sim *s, uint32_t worker, uint32_t slot)
 static void hand_tell(struct sim *s, uint32_t worker, struct sim_hand *l)
 {
 	struct dtss_time now = clock_now(s, SIM_PLACE_WORKERS + worker);
+	const int amends = l->outcome.circumstance == DTSS_CIRCUMSTANCE_PROVISIONAL;
+	struct dtss_outcome packed;
 
 	l->stage = 0;
-	if (l->outcome.cause == DTSS_CAUSE_RELEASED) /* Until now, the agent could repeat its provisional success. */
-		judge_exited(s, &(struct sim_proc){ .task = l->task, .fence = l->fence }, &l->outcome);
-	if (l->outcome.err == OUTCOME_PROVISIONAL) {
-		l->outcome.err = 0;
-		dtss_private_amend(s->workers[worker].agent, now, l->fence, &l->outcome);
-		return;
-	}
-	DTSS_ASSERT(dtss_agent_ended(s->workers[worker].agent, now, l->fence, &l->outcome) == 0);
+	l->outcome.circumstance = amends ? DTSS_CIRCUMSTANCE_NONE : l->outcome.circumstance;
+	packed = proc_pack(l->outcome);
+	if (packed.cause == DTSS_CAUSE_RELEASED) /* Until now, the agent could repeat its provisional success. */
+		judge_exited(s, &(struct sim_proc){ .task = l->task, .fence = l->fence }, &packed);
+	if (amends)
+		dtss_private_amend(s->workers[worker].agent, now, l->fence, &packed);
+	else
+		proc_report(s, worker, l->fence, l->outcome);
 }
 
 void hand_turn(struct sim *s, uint32_t worker)
@@ -290,10 +292,12 @@ static void hand_done(struct sim *s, struct sim_hand *l, const struct sim_reply 
 /* Nobody takes what it has: somebody else has the task, or will. */
 static void hand_refused(struct sim *s, struct sim_hand *l)
 {
-	const int32_t err = l->outcome.err == OUTCOME_PROVISIONAL ? OUTCOME_PROVISIONAL : 0;
+	const int is_provisional = l->outcome.circumstance == DTSS_CIRCUMSTANCE_PROVISIONAL;
 
 	SOMETIMES(s, SIM_PROBE_RESULT_REFUSED);
-	l->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .err = err };
+	l->outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_RELEASED };
+	if (is_provisional)
+		l->outcome.circumstance = DTSS_CIRCUMSTANCE_PROVISIONAL;
 	l->stage = HAND_TELL;
 }
 

@@ -85,10 +85,28 @@ static int proc_fails_in_sweep(const struct sim *s, uint32_t worker, uint64_t ta
 	return task % 10 < s->sweep.bad_tasks || (worker == SIM_WORKERS_MAX - 1 && s->sweep.bad_worker);
 }
 
+struct dtss_outcome proc_pack(struct dtss_typed_outcome o)
+{
+	char text[DTSS_DETAIL_LEN_MAX + 1];
+	struct dtss_outcome packed;
+
+	o.size = sizeof o;
+	DTSS_ASSERT(dtss_outcome_pack(&o, &packed, text) == 0);
+	packed.detail = o.message;
+	return packed;
+}
+
+void proc_report(struct sim *s, uint32_t worker, uint64_t fence, struct dtss_typed_outcome o)
+{
+	const struct dtss_outcome packed = proc_pack(o);
+
+	DTSS_ASSERT(dtss_agent_ended(s->workers[worker].agent, clock_now(s, SIM_PLACE_WORKERS + worker), fence,
+				     &packed) == 0);
+}
+
 void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *start)
 {
-	struct dtss_outcome failed = { DTSS_CAUSE_START_FAILED, 0, 0, 2, "no such file" };
-	struct dtss_time now = clock_now(s, SIM_PLACE_WORKERS + worker);
+	struct dtss_typed_outcome failed = { .cause = DTSS_CAUSE_START_FAILED, .err = 2, .message = "no such file" };
 	struct sim_worker *w = &s->workers[worker];
 	struct dtss_task_spec *spec;
 	struct sim_proc *p;
@@ -99,14 +117,15 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 	if (sim_fault(s, DTSS_SIM_FAULT_START_FAILS)) {
 		if (start->fence % 2 == 0) { /* Half of these workers lack the task's handler, and decline it. */
 			failed.cause = DTSS_CAUSE_RELEASED;
-			failed.err = JUDGE_DECLINED;
+			failed.circumstance = DTSS_CIRCUMSTANCE_DECLINED;
 		} else if (start->fence % 8 == 1) {
-			failed.err = JUDGE_PERMANENT;
+			failed.circumstance = DTSS_CIRCUMSTANCE_PERMANENT;
 		} else if (start->fence % 8 == 3) {
 			failed.cause = DTSS_CAUSE_RELEASED;
-			failed.err = DTSS_ERR_TRANSIENT;
+			failed.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
 		}
-		DTSS_ASSERT(dtss_agent_ended(w->agent, now, start->fence, &failed) == 0);
+		failed.err = failed.circumstance ? 0 : failed.err;
+		proc_report(s, worker, start->fence, failed);
 		return;
 	}
 	for (p = w->procs; p->end_ns; p++)
@@ -116,7 +135,7 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 		if (spec->retry.attempts_max == 1 && spec->retry.rule_count == 0)
 			failed.err = JUDGE_NO_SECRET;
 		dtss_spec_free(spec, &s->arena.mem);
-		DTSS_ASSERT(dtss_agent_ended(w->agent, now, start->fence, &failed) == 0);
+		proc_report(s, worker, start->fence, failed);
 		return;
 	}
 	memset(p, 0, sizeof *p);
@@ -176,39 +195,36 @@ void proc_stop(struct sim *s, uint32_t worker, const struct dtss_agent_action *s
 }
 
 /* Processes with exit code 3 stand for handlers that choose their next attempt. Returns 1 if it must store nothing. */
-static int proc_control(const struct sim_proc *p, struct dtss_outcome *o)
+static int proc_control(const struct sim_proc *p, struct dtss_typed_outcome *o)
 {
-	const uint32_t control = p->fence % 3 == 0 ? DTSS_CONTROL_RETRY : DTSS_CONTROL_SNOOZE;
-
 	if (p->is_check) {
-		o->err = p->fence % 4 ? DTSS_ERR_SILENT_CHECK : 0;
-		return o->err != 0;
+		o->circumstance = p->fence % 4 ? DTSS_CIRCUMSTANCE_SILENT_CHECK : DTSS_CIRCUMSTANCE_NONE;
+		return p->fence % 4 != 0;
 	}
 	if (o->exit_code != 3)
 		return 0;
-	DTSS_ASSERT(dtss_outcome_set_control(o, control, p->fence * 37 % 8 * 300) == 0);
-	if (p->fence % 3 == 1)
-		o->err |= JUDGE_STORED;
+	if (p->fence % 3 != 0) /* a snooze instead of a retry */
+		*o = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_RELEASED, .has_stored = p->fence % 3 == 1 };
+	o->circumstance = DTSS_CIRCUMSTANCE_DELAY;
+	o->delay_ms = p->fence * 37 % 8 * 300;
 	return p->fence % 3 == 2;
 }
 
 static void proc_end(struct sim *s, uint32_t worker, struct sim_proc *p)
 {
-	struct dtss_outcome o = { 0, 0, 0, 0, NULL };
-	int bare;
+	struct dtss_typed_outcome o = { .cause = p->cause,
+					.signal = p->cause == DTSS_CAUSE_EXIT ? 0 : p->signal,
+					.exit_code = p->cause == DTSS_CAUSE_EXIT ? p->exit_code : 0 };
+	const int bare = proc_control(p, &o);
+	const struct dtss_outcome packed = proc_pack(o);
 
-	o.cause = p->cause;
-	o.signal = p->cause == DTSS_CAUSE_EXIT ? 0 : p->signal;
-	o.exit_code = p->cause == DTSS_CAUSE_EXIT ? p->exit_code : 0;
-	bare = proc_control(p, &o);
 	p->end_ns = 0;
 	judge_outlived(s, worker, p);
-	judge_ended(s, p, &o);
+	judge_ended(s, p, &packed);
 	sim_say(s, SIM_PLACE_WORKERS + worker, "task %llu ends: %s", (unsigned long long)p->task,
 		dtss_cause_name(p->cause));
 	if (bare || !hand_begin(s, worker, p->task, p->fence, &o))
-		DTSS_ASSERT(dtss_agent_ended(s->workers[worker].agent, clock_now(s, SIM_PLACE_WORKERS + worker),
-					     p->fence, &o) == 0);
+		proc_report(s, worker, p->fence, o);
 }
 
 void proc_turn(struct sim *s, uint32_t worker)

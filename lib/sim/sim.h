@@ -286,7 +286,7 @@ struct sim_hand {
 	uint32_t stage;      /* 0: this slot is free */
 	uint32_t step_count;
 	uint32_t steps[SIM_PAGE_MAX]; /* fences of the attempts that recorded one */
-	struct dtss_outcome outcome;
+	struct dtss_typed_outcome outcome;
 };
 
 struct sim_worker {
@@ -321,12 +321,15 @@ struct sim_worker {
 uint64_t proc_next_ns(const struct sim_worker *w); /* true */
 void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *start);
 void proc_stop(struct sim *s, uint32_t worker, const struct dtss_agent_action *stop);
-void proc_turn(struct sim *s, uint32_t worker); /* what has started or ended */
+void proc_turn(struct sim *s, uint32_t worker);             /* what has started or ended */
+struct dtss_outcome proc_pack(struct dtss_typed_outcome o); /* The message must be static. */
+void proc_report(struct sim *s, uint32_t worker, uint64_t fence,
+		 struct dtss_typed_outcome o); /* to the worker's agent */
 
 /* hand.c: steps and results */
 int hand_begin(struct sim *s, uint32_t worker, uint64_t task, uint64_t fence,
-	       const struct dtss_outcome *o);      /* 1: its end is told later */
-uint64_t hand_next_ns(const struct sim_worker *w); /* true */
+	       const struct dtss_typed_outcome *o); /* 1: its end is told later */
+uint64_t hand_next_ns(const struct sim_worker *w);  /* true */
 void hand_turn(struct sim *s, uint32_t worker);
 int hand_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, uint64_t token);
 void hand_pack(const struct sim_call *call, const struct dtss_answer *a, struct sim_reply *ret);

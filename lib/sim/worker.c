@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
-#include "base/provisional.h"
 #include "sim/sim.h"
 
 /*
@@ -292,7 +291,7 @@ static void worker_drained(struct sim *s, uint32_t index)
 	struct sim_worker *w = &s->workers[index];
 
 	for (struct sim_hand *l = w->hands; l < w->hands + SIM_PROCS_MAX; l++)
-		if (l->outcome.err == OUTCOME_PROVISIONAL)
+		if (l->outcome.circumstance == DTSS_CIRCUMSTANCE_PROVISIONAL)
 			l->stage = 0; /* Its report was acknowledged before its result. */
 	DTSS_ASSERT(proc_next_ns(w) == DTSS_NEVER);
 	sim_say(s, SIM_PLACE_WORKERS + index, "has shut down");

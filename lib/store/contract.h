@@ -14,6 +14,9 @@
 #define CONTRACT_INFO_SIZE_FIRST offsetof(struct dtss_store_info, shared)
 #define CONTRACT_OP_SIZE_FIRST offsetof(struct dtss_store_op, epoch)
 
+/* A private feature, which provisional successes need: a COMMIT fails while the failure of a result has not been polled. */
+#define STORE_CHAINS_RESULTS 0x80000000u
+
 /* Resets the caller's structure. Programs for release 0.2 did not have to set its size, so it may hold any number. */
 static inline void contract_info_reset(struct dtss_store_info *info)
 {

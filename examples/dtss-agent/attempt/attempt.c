@@ -51,7 +51,7 @@ void attempt_fail(struct attempt *a, int err, const char *detail)
 			fault_outcome(a->outcome.cause == DTSS_CAUSE_START_FAILED ? FAULT_TASK : FAULT_WORKER, err);
 	if (detail != a->detail || !detail[0])
 		snprintf(a->detail, sizeof a->detail, "%s", detail[0] ? detail : strerror(err));
-	a->outcome.detail = a->detail;
+	a->outcome.message = a->detail;
 }
 
 void attempt_rejected(struct attempts *all, const struct attempt *a, struct dtss_time now)
@@ -113,7 +113,8 @@ void attempt_start(struct attempts *all, struct dtss_time now, const struct dtss
 	int err;
 
 	if (!a) {
-		struct dtss_outcome none = fault_outcome(FAULT_WORKER, ENOMEM);
+		char text[DTSS_DETAIL_LEN_MAX + 1];
+		const struct dtss_outcome none = fault_pack(fault_outcome(FAULT_WORKER, ENOMEM), text);
 
 		(void)dtss_agent_ended(all->engine, now, start->fence, &none); /* it knows the fence */
 		return;
@@ -229,9 +230,10 @@ static int attempt_has_grace(const struct attempt *a)
 static void attempt_exited(struct attempt *a, const siginfo_t *info, uint64_t now_ns)
 {
 	if (info->si_code == CLD_EXITED)
-		a->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = info->si_status };
+		a->outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = info->si_status };
 	else
-		a->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)info->si_status };
+		a->outcome =
+			(struct dtss_typed_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)info->si_status };
 	if (attempt_out_of_memory(a))
 		a->outcome.cause = DTSS_CAUSE_OOM;
 	attempt_note_handler(a, 1);

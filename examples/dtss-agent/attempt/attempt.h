@@ -76,10 +76,9 @@ struct attempt {
 	uint64_t sample_ns; /* when to sample the memory next */
 	uint64_t sample_ms; /* the current pause between samples; 0: sampling has not begun */
 
-	struct dtss_outcome outcome;
+	struct dtss_typed_outcome outcome;
 	uint64_t oom_kills; /* of the whole machine, when it was started */
 	char detail[DTSS_DETAIL_LEN_MAX + 1];
-	int remarked;           /* it says all that there is to say */
 	uint64_t look_ns;       /* when to look again whether all are gone */
 	uint64_t clearing_ns;   /* since when */
 	uint64_t grace_look_ms; /* the current pause between searches for processes in their grace period */

@@ -7,7 +7,6 @@
 #include <string.h>
 #include "common/log.h"
 #include "common/utf8.h"
-#include "common/words.h"
 #include "dtss-agent/container/container.h"
 #include "dtss-agent/limits.h"
 
@@ -23,14 +22,13 @@ void attempt_remark(struct attempt *a, const char *fmt, ...)
 	va_start(args, fmt);
 	vsnprintf(a->detail + len, sizeof a->detail - len, fmt, args);
 	va_end(args);
-	a->outcome.detail = a->detail;
+	a->outcome.message = a->detail;
 }
 
 /* Most programs name there what went wrong. */
-static void attempt_words(struct attempt *a)
+static void attempt_words(struct attempt *a, char line[DTSS_DETAIL_LEN_MAX + 1])
 {
-	size_t taken = strlen(a->detail) + sizeof "; " LAST_WORDS + USAGE_ROOM;
-	char line[DTSS_DETAIL_LEN_MAX + 1];
+	size_t taken = strlen(a->detail) + LAST_WORDS_ROOM + USAGE_ROOM;
 
 	if (taken + LAST_WORDS_MIN > sizeof a->detail)
 		return;
@@ -42,10 +40,10 @@ static void attempt_words(struct attempt *a)
 	if (!line[0] && a->streams[0].held)
 		stream_last_line(&a->streams[0], line, sizeof a->detail - taken);
 	if (line[0])
-		attempt_remark(a, LAST_WORDS "%s", line);
+		a->outcome.message = a->detail[0] ? a->detail : NULL;
 }
 
-static void attempt_remarks(struct attempt *a)
+static void attempt_remarks(struct attempt *a, char ret_last_line[DTSS_DETAIL_LEN_MAX + 1])
 {
 	uint64_t lost = stream_lost(&a->streams[0]) + stream_lost(&a->streams[1]);
 	char name[HERE_SHOWN_MAX];
@@ -77,19 +75,21 @@ static void attempt_remarks(struct attempt *a)
 		result_judge(&a->result, &a->outcome);
 		attempt_remark(a, "%s", a->result.why);
 	} else if (a->outcome.cause != DTSS_CAUSE_EXIT || a->outcome.exit_code != 0 || a->streams[0].held) {
-		attempt_words(a);
+		attempt_words(a, ret_last_line);
 	}
 }
 
 void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time now)
 {
-	if (!a->remarked)
-		attempt_remarks(a);
-	a->remarked = 1;
+	char line[DTSS_DETAIL_LEN_MAX + 1] = "", text[DTSS_DETAIL_LEN_MAX + 1];
+	struct dtss_typed_outcome outcome;
+	struct dtss_outcome packed;
+
+	attempt_remarks(a, line);
 	for (int i = 0; i < 2; i++)
 		a->is_silent &= a->streams[i].held || a->streams[i].size + a->streams[i].beyond == 0;
-	if (a->is_silent && a->result.state == RESULT_NONE && a->outcome.err == 0)
-		a->outcome.err = DTSS_ERR_SILENT_CHECK;
+	if (a->is_silent && a->result.state == RESULT_NONE && !a->outcome.err && !a->outcome.circumstance)
+		a->outcome.circumstance = DTSS_CIRCUMSTANCE_SILENT_CHECK;
 	a->state = ATTEMPT_ENDED;
 	if (a->files.is_waiting)
 		capacity_count_waiting(all->capacity, all->engine, now, -1);
@@ -98,6 +98,8 @@ void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time n
 		(void)dtss_agent_usage(all->engine, a->kin.fence, a->usage.peak_bytes, a->usage.cpu_us / 1000);
 	if (!a->interrupted)
 		dtss_agent_not_interrupted(all->engine, a->kin.fence);
-	if (dtss_agent_ended(all->engine, now, a->kin.fence, &a->outcome) == DTSS_E_NOMEM)
-		a->state = ATTEMPT_DELIVERING; /* tried again with the next step */
+	outcome = a->outcome;
+	outcome.last_line = line[0] ? line : NULL;
+	packed = fault_pack(outcome, text);
+	(void)dtss_agent_ended(all->engine, now, a->kin.fence, &packed); /* It allocates nothing. */
 }

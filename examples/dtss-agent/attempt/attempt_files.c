@@ -47,8 +47,8 @@ static int has_succeeded(const struct attempt *a)
 static void refuse_success(struct attempt *a)
 {
 	a->files.err = EIO;
-	a->outcome = (struct dtss_outcome){
-		.cause = DTSS_CAUSE_EXIT, .exit_code = EXIT_RESULT_REFUSED, .err = EIO, .detail = a->detail
+	a->outcome = (struct dtss_typed_outcome){
+		.cause = DTSS_CAUSE_EXIT, .exit_code = EXIT_RESULT_REFUSED, .err = EIO, .message = a->detail
 	};
 }
 
@@ -194,10 +194,11 @@ static int start_child(const struct attempts *all, struct attempt *a)
 }
 
 /* The command has not started, so the attempt only returns its slot. */
-static void release(struct attempts *all, struct attempt *a, uint64_t now_ns, int err)
+static void release(struct attempts *all, struct attempt *a, uint64_t now_ns, uint32_t circumstance)
 {
-	a->outcome.cause = DTSS_CAUSE_RELEASED;
-	a->outcome.err = err;
+	a->outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_RELEASED,
+						  .circumstance = circumstance,
+						  .message = a->outcome.message };
 	a->state = ATTEMPT_CLEARING;
 	a->clearing_ns = now_ns;
 	all->at_once = 1;
@@ -232,7 +233,7 @@ static void finish(struct attempts *all, struct attempt *a, enum child_verdict v
 		if (!was_sending && verdict == CHILD_FAILED)
 			a->outcome.cause = DTSS_CAUSE_START_FAILED;
 		else if (!was_sending && verdict == CHILD_UNAVAILABLE)
-			release(all, a, dtss_now().mono_ns, DTSS_ERR_TRANSIENT);
+			release(all, a, dtss_now().mono_ns, DTSS_CIRCUMSTANCE_TRANSIENT);
 		else if (has_succeeded(a) && verdict != CHILD_STOPPED)
 			refuse_success(a);
 		if (was_sending && verdict == CHILD_FAILED)
@@ -381,7 +382,7 @@ void attempts_release_receiving(struct attempts *all, uint64_t now_ns)
 		if (a->files.phase != FILES_RECEIVING)
 			continue;
 		finish(all, a, CHILD_STOPPED, "the file transfer was stopped for an upgrade of the agent");
-		release(all, a, now_ns, 0);
+		release(all, a, now_ns, DTSS_CIRCUMSTANCE_NONE);
 	}
 }
 

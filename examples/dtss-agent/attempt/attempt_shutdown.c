@@ -43,7 +43,7 @@ static uint64_t success_doubt_ms(const struct attempt *a)
 
 void attempt_doubt_outcome(struct attempt *a, uint64_t now_ns)
 {
-	const struct dtss_outcome *o = &a->outcome;
+	const struct dtss_typed_outcome *o = &a->outcome;
 	const int is_signal = o->cause == DTSS_CAUSE_SIGNAL;
 
 	if (a->interrupted || !(is_signal || o->cause == DTSS_CAUSE_EXIT))

@@ -34,11 +34,11 @@ void attempt_sample(struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns)
 static void attempt_memory_exceeded(struct attempt *a)
 {
 	if (a->outcome.cause == DTSS_CAUSE_REJECTED || a->outcome.cause == DTSS_CAUSE_START_FAILED)
-		a->outcome = (struct dtss_outcome){ .signal = SIGKILL }; /* It was killed before exec. */
+		a->outcome = (struct dtss_typed_outcome){ .signal = SIGKILL }; /* It was killed before exec. */
 	if (a->outcome.cause != DTSS_CAUSE_EXIT || a->outcome.exit_code != 0)
 		a->outcome.cause = DTSS_CAUSE_OOM;
 	usage_explain_limit(a->detail, sizeof a->detail, a->limits[CGROUP_MEMORY], a->usage.peak_bytes);
-	a->outcome.detail = a->detail;
+	a->outcome.message = a->detail;
 }
 
 void attempt_measure(struct attempt *a)

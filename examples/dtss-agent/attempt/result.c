@@ -148,7 +148,7 @@ int result_step(struct result *r, struct post_client *client, const char *path, 
 	return 0;
 }
 
-void result_judge(struct result *r, struct dtss_outcome *outcome)
+void result_judge(struct result *r, struct dtss_typed_outcome *outcome)
 {
 	char why[sizeof r->why];
 

@@ -46,6 +46,6 @@ void result_find(struct result *r, const char *place, const struct account *acco
 int result_step(struct result *r, struct post_client *client, const char *path, uint64_t now_ns,
 		uint64_t *ret_again_ns);
 /* What the attempt that succeeded comes to with it: the outcome, and a remark in r->why; "": none. */
-void result_judge(struct result *r, struct dtss_outcome *outcome);
+void result_judge(struct result *r, struct dtss_typed_outcome *outcome);
 
 #endif

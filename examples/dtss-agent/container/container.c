@@ -15,7 +15,7 @@
 
 #define SHOWN_MAX 64 /* bytes of a path in a message */
 
-static const struct dtss_outcome released = { .cause = DTSS_CAUSE_RELEASED };
+static const struct dtss_typed_outcome released = { .cause = DTSS_CAUSE_RELEASED };
 
 struct container *container_new(struct containers *all, struct dtss_task_spec *spec, const struct kin *kin)
 {
@@ -59,7 +59,7 @@ void container_free(struct container *c)
 	free(c);
 }
 
-void container_end_with(struct container *c, struct dtss_outcome outcome, const char *message)
+void container_end_with(struct container *c, struct dtss_typed_outcome outcome, const char *message)
 {
 	(void)utf8_cut(c->detail, sizeof c->detail, message);
 	c->outcome = outcome;
@@ -203,9 +203,10 @@ static void container_not_started(struct container *c, const struct init_report 
 static void container_exited(struct container *c, int status)
 {
 	if (WIFEXITED(status))
-		c->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = WEXITSTATUS(status) };
+		c->outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = WEXITSTATUS(status) };
 	else
-		c->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)WTERMSIG(status) };
+		c->outcome =
+			(struct dtss_typed_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)WTERMSIG(status) };
 	/* X3: a process that handles SIGTERM may exit with code 0 and leave its work unfinished. */
 	if (c->interrupted)
 		container_end_with(c, released, "the container was stopped by something other than the agent");
@@ -276,7 +277,7 @@ int container_stop(struct container *c)
 int container_kill(struct container *c)
 {
 	if (container_stop(c) && c->state == CONTAINER_RUNNING) {
-		c->outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = SIGKILL };
+		c->outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = SIGKILL };
 		container_end(c);
 	} else if (c->state == CONTAINER_EXPLAINING) {
 		container_explained(c, 0, 0);

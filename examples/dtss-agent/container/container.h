@@ -66,7 +66,7 @@ struct container {
 	int out_of_memory;  /* according to dtss-init */
 	struct usage usage; /* likewise */
 	const char *digest;
-	struct dtss_outcome outcome; /* its detail is not set */
+	struct dtss_typed_outcome outcome; /* its message is in detail */
 	char detail[DTSS_DETAIL_LEN_MAX + 1];
 };
 
@@ -89,7 +89,7 @@ int container_kill(struct container *c);
 
 void container_start_step(struct container *c, uint64_t now_ns, uint64_t *ret_again_ns);
 /* Ends the container with this outcome and message. */
-void container_end_with(struct container *c, struct dtss_outcome outcome, const char *message);
+void container_end_with(struct container *c, struct dtss_typed_outcome outcome, const char *message);
 /* Likewise, for an error of this class that keeps the command from starting. */
 void container_fail(struct container *c, enum fault fault, int err, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));

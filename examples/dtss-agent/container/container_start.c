@@ -344,7 +344,7 @@ static void start_answered(struct container *c, uint64_t now_ns)
 		engine_request_fini(&c->all->engine.client, request);
 		c->due_ns = now_ns + ENGINE_RETRY_MS * NS_PER_MS;
 	} else if (out_of_memory) {
-		container_end_with(c, (struct dtss_outcome){ .cause = DTSS_CAUSE_OOM },
+		container_end_with(c, (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_OOM },
 				   "the memory limit is too low to start the container; raise it with --mem");
 	} else {
 		snprintf(why, sizeof why, INIT_NAME " exited with status %d before it reached the agent", status);

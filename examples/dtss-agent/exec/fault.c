@@ -47,10 +47,21 @@ enum fault fault_of_engine(const char *message)
 	return mentions(message, of_worker) ? FAULT_WORKER : mentions(message, outages) ? FAULT_TRANSIENT : FAULT_TASK;
 }
 
-struct dtss_outcome fault_outcome(enum fault fault, int err)
+struct dtss_typed_outcome fault_outcome(enum fault fault, int err)
 {
 	if (fault == FAULT_TRANSIENT)
-		return (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .err = DTSS_ERR_TRANSIENT };
-	return (struct dtss_outcome){ .cause = fault == FAULT_TASK ? DTSS_CAUSE_START_FAILED : DTSS_CAUSE_REJECTED,
-				      .err = err };
+		return (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_RELEASED,
+						    .circumstance = DTSS_CIRCUMSTANCE_TRANSIENT };
+	return (struct dtss_typed_outcome){ .cause = fault == FAULT_TASK ? DTSS_CAUSE_START_FAILED :
+									   DTSS_CAUSE_REJECTED,
+					    .err = err };
+}
+
+struct dtss_outcome fault_pack(struct dtss_typed_outcome outcome, char text[DTSS_DETAIL_LEN_MAX + 1])
+{
+	struct dtss_outcome packed = { .cause = DTSS_CAUSE_REJECTED };
+
+	outcome.size = sizeof outcome;
+	(void)dtss_outcome_pack(&outcome, &packed, text); /* The agent sets an errno or a circumstance, never both. */
+	return packed;
 }

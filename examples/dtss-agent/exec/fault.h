@@ -15,7 +15,9 @@ enum fault {
 enum fault fault_of_errno(int err);
 /* Classifies an error message of a container engine. The engines have no error codes. */
 enum fault fault_of_engine(const char *message);
-/* Returns the outcome, without a detail, with which the scheduler handles this class. err is a positive errno. */
-struct dtss_outcome fault_outcome(enum fault fault, int err);
+/* Returns the outcome, without a message, with which the scheduler handles this class. err is a positive errno. */
+struct dtss_typed_outcome fault_outcome(enum fault fault, int err);
+/* Packs any of the agent's outcomes. The detail of the returned outcome is NULL or text. */
+struct dtss_outcome fault_pack(struct dtss_typed_outcome outcome, char text[DTSS_DETAIL_LEN_MAX + 1]);
 
 #endif

@@ -25,15 +25,19 @@ static void kin_transfer(struct kin *kin, struct state s)
 	STATE_CHARS(s, "cpu_cgroup", kin->limited[CGROUP_CPU]);
 }
 
-static void outcome_transfer(struct dtss_outcome *outcome, char detail[DTSS_DETAIL_LEN_MAX + 1], struct state s)
+static void outcome_transfer(struct dtss_typed_outcome *outcome, char detail[DTSS_DETAIL_LEN_MAX + 1], struct state s)
 {
-	STATE_NUMBER(s, "cause", outcome->cause);
-	STATE_NUMBER(s, "exit_code", outcome->exit_code);
-	STATE_NUMBER(s, "signal", outcome->signal);
-	STATE_NUMBER(s, "err", outcome->err);
+	char text[DTSS_DETAIL_LEN_MAX + 1];
+	struct dtss_outcome packed = fault_pack(*outcome, text); /* Older agents save the packed form. */
+
+	STATE_NUMBER(s, "cause", packed.cause);
+	STATE_NUMBER(s, "exit_code", packed.exit_code);
+	STATE_NUMBER(s, "signal", packed.signal);
+	STATE_NUMBER(s, "err", packed.err);
 	state_chars(s, "detail", detail, DTSS_DETAIL_LEN_MAX + 1);
-	if (state_flag(s, "has_detail", outcome->detail != NULL))
-		outcome->detail = detail;
+	packed.detail = state_flag(s, "has_detail", packed.detail != NULL) ? detail : NULL;
+	outcome->size = sizeof *outcome;
+	dtss_outcome_unpack(&packed, outcome, NULL);
 }
 
 static void usage_transfer(struct usage *usage, struct state s)
@@ -275,7 +279,6 @@ static void attempt_transfer(struct attempt *a, const struct attempts *all, stru
 	STATE_NUMBER(s, "stop", a->stop);
 	STATE_NUMBER(s, "interrupted", a->interrupted);
 	STATE_NUMBER(s, "is_silent", a->is_silent);
-	STATE_NUMBER(s, "remarked", a->remarked);
 	STATE_NUMBER(s, "clearing_ns", a->clearing_ns);
 	STATE_NUMBER(s, "doubt_ns", a->doubt_ns);
 	STATE_NUMBER(s, "has_stalled", a->has_stalled);

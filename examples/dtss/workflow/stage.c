@@ -254,7 +254,9 @@ static int store_result(struct stage *s, const struct process *p)
 /* How it ended, or that nobody knows. */
 static void finish(struct stage *s, struct process *p, int status)
 {
-	struct dtss_outcome outcome = { .cause = DTSS_CAUSE_EXIT, .exit_code = WEXITSTATUS(status) };
+	struct dtss_typed_outcome outcome = { .cause = DTSS_CAUSE_EXIT, .exit_code = WEXITSTATUS(status) };
+	char text[DTSS_DETAIL_LEN_MAX + 1];
+	struct dtss_outcome packed;
 	int done = WIFEXITED(status) && WEXITSTATUS(status) == 0 && !p->is_condition;
 
 	if (!p->killed && done && is_moment(s, p->task)) {
@@ -262,18 +264,21 @@ static void finish(struct stage *s, struct process *p, int status)
 		p->killed = 1;
 	}
 	if (WIFSIGNALED(status))
-		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)WTERMSIG(status) };
+		outcome =
+			(struct dtss_typed_outcome){ .cause = DTSS_CAUSE_SIGNAL, .signal = (uint32_t)WTERMSIG(status) };
 	if (p->is_condition || (s->specs[p->task].check_every_ms && !done))
-		outcome.err = DTSS_ERR_SILENT_CHECK;
+		outcome.circumstance = DTSS_CIRCUMSTANCE_SILENT_CHECK;
 	if (p->killed)
-		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED };
+		outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_RELEASED };
 	else if (!p->is_condition)
 		stage_saw(s, p->task, NULL, stage_now() - p->begin_ns);
 	if (done && !p->killed && is_source(s, p->task) && store_result(s, p) != 0)
 		outcome.exit_code = 1;
 	else if (done && !p->killed)
 		stage_result(s, p);
-	(void)dtss_node_finish(s->node, clock_of(s), p->fence, &outcome); /* it may have been stopped */
+	outcome.size = sizeof outcome;
+	if (dtss_outcome_pack(&outcome, &packed, text) == 0)
+		(void)dtss_node_finish(s->node, clock_of(s), p->fence, &packed); /* it may have been stopped */
 }
 
 /* A step has moments of its own, so a task is killed between its steps and is not blamed for them. */

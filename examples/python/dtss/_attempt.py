@@ -223,7 +223,7 @@ class Attempt:
         if isinstance(error, Outage) or (isinstance(error, Refused) and error._is_outage()
                                          and not self._uses_other_store):
             log.warning("dtss: job %d (%s) will run again after an outage: %s", self.job, self._task.name, error)
-            return RELEASED._replace(err=c.DTSS_ERR_TRANSIENT, detail=str(error))
+            return RELEASED._replace(circumstance=c.DTSS_CIRCUMSTANCE_TRANSIENT, detail=str(error))
         if isinstance(error, Snooze):  # A traceback in the job's log would make the record grow with each snooze.
             log.info("job %d (%s) %s", self.job, self._task.name, error)
             return Outcome(exit_code=1, detail=str(error), control=c.DTSS_CONTROL_SNOOZE,
@@ -239,7 +239,7 @@ class Attempt:
             detail = str(error) or "the job raised dtss.Fatal"
         final = isinstance(error, (Fatal, Unstorable)) or not isinstance(error, self._task._retry_on)
         return Outcome(exit_code=1, detail=detail, trace=traceback.format_exc(),
-                       err=c.OUTCOME_PERMANENT if final else 0, signalled=_is_signalled(error))
+                       circumstance=c.DTSS_CIRCUMSTANCE_PERMANENT if final else 0, signalled=_is_signalled(error))
 
     def _check_wait(self, queue: Queue, job: int) -> None:
         """Raise Error if the awaited job or one of its dependencies needs a limit that this attempt holds."""

@@ -142,7 +142,7 @@ class Outcome(NamedTuple):
     signal: int = 0
     detail: str = ""
     trace: str = ""  # the attempt's stderr
-    err: int = 0  # OUTCOME_PERMANENT, OUTCOME_DECLINED or DTSS_ERR_TRANSIENT
+    circumstance: int = 0  # enum dtss_circumstance
     control: int = 0  # DTSS_CONTROL_RETRY or DTSS_CONTROL_SNOOZE
     delay_ms: int = 0
     trace_offset: int = 0  # The attempt has already stored this many bytes of stderr.
@@ -155,7 +155,7 @@ class Outcome(NamedTuple):
 
 SUCCEEDED = Outcome()
 RELEASED = Outcome(cause=c.DTSS_CAUSE_RELEASED)  # The job is for another worker, and has not failed.
-DECLINED = RELEASED._replace(err=c.OUTCOME_DECLINED)  # The scheduler tries the other workers first.
+DECLINED = RELEASED._replace(circumstance=c.DTSS_CIRCUMSTANCE_DECLINED)  # The scheduler tries the other workers first.
 
 
 class View(NamedTuple):
@@ -549,7 +549,8 @@ class Hub:
             return
         detail = cut(outcome.detail, c.DTSS_DETAIL_LEN_MAX)
         text = outcome.trace.encode(errors="replace")[:c.DTSS_LOG_CHUNK_MAX]
-        how = c.dtss_outcome(outcome.cause, outcome.exit_code, outcome.signal, outcome.err, detail or None)
+        how = c.dtss_typed_outcome(c.sizeof(c.dtss_typed_outcome), outcome.cause, outcome.exit_code, outcome.signal,
+                                   circumstance=outcome.circumstance, message=detail or None)
         if outcome.control:
             _ok(_lib.hub_control(how, outcome.control, outcome.delay_ms))
         _ok(_lib.hub_fail(self._hub, work.task, work.fence, how, text or None, len(text)))

@@ -35,7 +35,7 @@ REAP_S = 0.002
 START_S = 600.0  # for the start hooks of one child
 FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 STOPPED = Outcome(cause=c.DTSS_CAUSE_CANCEL)
-STALLED = RELEASED._replace(err=c.DTSS_ERR_TRANSIENT,
+STALLED = RELEASED._replace(circumstance=c.DTSS_CIRCUMSTANCE_TRANSIENT,
                             detail="it timed out after waiting for the scheduler or its store")
 
 # Held while forking, and while logging: a child must not inherit a stream that another lane has locked.

@@ -4,6 +4,7 @@
 #include <dtss/node.h>
 #include <dtss/run.h>
 #include "base/check.h"
+#include "codec/outcome.h"
 #include "codec/schedule_record.h"
 #include "codec/spec_flow.h"
 
@@ -32,7 +33,7 @@ uint32_t dtss_attempt_reason(const struct dtss_task_view *task, size_t index)
 			return DTSS_REASON_CONDITION_PASSED;
 		return task->spec->check_every_ms != 0 ? DTSS_REASON_NOT_YET : DTSS_REASON_SNOOZED;
 	}
-	if (o->cause == DTSS_CAUSE_RELEASED && o->err == DTSS_ERR_TRANSIENT)
+	if (o->cause == DTSS_CAUSE_RELEASED && outcome_circumstance(o->err) == DTSS_CIRCUMSTANCE_TRANSIENT)
 		return DTSS_REASON_WAITING_FOR_SERVICE;
 	if (o->cause == DTSS_CAUSE_START_FAILED && o->err == REASON_ENOENT &&
 	    reason_is_about_program(dtss_outcome_image(o, NULL)))

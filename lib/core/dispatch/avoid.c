@@ -16,8 +16,9 @@ enum { LINUX_ENOSPC = 28, LINUX_EDQUOT = 122, LINUX_ENOKEY = 126 };
 
 static int is_worker_fault(const struct attempt *a)
 {
-	return a->cause == DTSS_CAUSE_START_FAILED &&
-	       (a->err == LINUX_ENOKEY || a->err == LINUX_ENOSPC || a->err == LINUX_EDQUOT);
+	const int32_t err = a->cause == DTSS_CAUSE_START_FAILED ? attempt_outcome(a, NULL).err : 0;
+
+	return err == LINUX_ENOKEY || err == LINUX_ENOSPC || err == LINUX_EDQUOT;
 }
 
 /* A rejection without an error is only an assignment that did not arrive. */
@@ -26,7 +27,7 @@ int avoid_is_failure(const struct attempt *a)
 	if (a->cause == DTSS_CAUSE_EXIT)
 		return a->exit_code != 0;
 	if (a->cause == DTSS_CAUSE_REJECTED)
-		return a->err != 0;
+		return a->packed_err != 0;
 	return a->cause >= DTSS_CAUSE_SIGNAL && a->cause <= DTSS_CAUSE_OOM;
 }
 
@@ -34,7 +35,8 @@ enum avoid_rank avoid_rank_of(const struct attempt *a)
 {
 	if (avoid_is_failure(a))
 		return a->cause == DTSS_CAUSE_REJECTED || is_worker_fault(a) ? AVOID_UNABLE : AVOID_FAILED;
-	return a->cause == DTSS_CAUSE_RELEASED && a->err == OUTCOME_DECLINED ? AVOID_UNABLE : AVOID_UNTRIED;
+	return a->cause == DTSS_CAUSE_RELEASED && attempt_circumstance(a) == DTSS_CIRCUMSTANCE_DECLINED ? AVOID_UNABLE :
+													  AVOID_UNTRIED;
 }
 
 const struct attempt *avoid_last(const struct task *t, const struct intern *worker)

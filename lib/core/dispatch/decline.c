@@ -10,7 +10,8 @@
  */
 static int is_declined(const struct attempt *a)
 {
-	return a->state == DTSS_ATTEMPT_ENDED && a->cause == DTSS_CAUSE_RELEASED && a->err == OUTCOME_DECLINED;
+	return a->state == DTSS_ATTEMPT_ENDED && a->cause == DTSS_CAUSE_RELEASED &&
+	       attempt_circumstance(a) == DTSS_CIRCUMSTANCE_DECLINED;
 }
 
 int decline_was_last(const struct task *t)

@@ -2,7 +2,6 @@
 #ifndef DTSS_CORE_DECLINE_H
 #define DTSS_CORE_DECLINE_H
 
-#include "base/permanent.h"
 #include "core/engine.h"
 
 /* Returns 1 if the task's last attempt was declined. */

@@ -48,7 +48,7 @@ void prefetch_started(struct dtss_sched *s, struct dtss_time now, struct attempt
 {
 	DTSS_ASSERT(prefetch_unstarted(a));
 	DTSS_ASSERT(a->worker->prefetch.count > 0);
-	a->err = 0;
+	attempt_set_circumstance(a, DTSS_CIRCUMSTANCE_NONE);
 	a->granted_ns = now.wall_ns;
 	a->worker->prefetch.count--;
 	worker_refresh(s, a->worker);

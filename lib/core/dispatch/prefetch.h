@@ -8,7 +8,7 @@
 /* Returns 1 if the attempt was granted without a free slot, and its worker has not reported a start. */
 static inline int prefetch_unstarted(const struct attempt *a)
 {
-	return a->err == OUTCOME_PREFETCHED && !a->started_ns;
+	return !a->started_ns && attempt_circumstance(a) == DTSS_CIRCUMSTANCE_PREFETCHED;
 }
 
 /* Returns 1 if the task's only attempt was returned unstarted. The next attempt overwrites it, unless release 0.3 has counted it. */

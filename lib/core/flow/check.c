@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include "codec/control.h"
 #include "core/flow/flow.h"
 
 /*
@@ -49,9 +48,9 @@ int check_assign(struct dtss_sched *s, const struct task *t, struct dtss_message
 }
 
 /* Returns 1 if this is the check of a sensor that has to wait. A command that cannot run at all is an ordinary failure. */
-static int check_is_not_yet(const struct task *t, const struct dtss_outcome *o)
+static int check_is_not_yet(const struct task *t, const struct dtss_typed_outcome *o)
 {
-	if ((flow_of(t) & (FLOW_SENSOR | FLOW_CONDITION)) != FLOW_SENSOR || o->err != 0)
+	if ((flow_of(t) & (FLOW_SENSOR | FLOW_CONDITION)) != FLOW_SENSOR || !outcome_is_plain(o))
 		return 0;
 	if (o->cause == DTSS_CAUSE_EXIT)
 		return o->exit_code != 0 && o->exit_code != CHECK_NOT_EXECUTABLE && o->exit_code != CHECK_NOT_FOUND;
@@ -69,22 +68,24 @@ uint64_t check_left_ms(struct dtss_time now, const struct task *t)
 	return waited_ms < spec_give_up_ms(&spec) ? spec_give_up_ms(&spec) - waited_ms : 0;
 }
 
-static void check_snooze(struct dtss_outcome *o, uint64_t delay_ms, int is_silent)
+static void check_snooze(struct dtss_typed_outcome *o, uint64_t delay_ms, int is_silent)
 {
-	const int error = dtss_outcome_set_control(o, DTSS_CONTROL_SNOOZE, delay_ms);
-
-	DTSS_ASSERT(error == 0);
-	o->err |= is_silent ? 0 : CONTROL_STORED;
+	o->cause = DTSS_CAUSE_RELEASED;
+	o->circumstance = DTSS_CIRCUMSTANCE_DELAY;
+	o->exit_code = o->err = 0;
+	o->signal = o->delay_in_seconds = 0;
+	o->delay_ms = delay_ms;
+	o->has_stored = !is_silent;
 }
 
-int check_interpret(struct dtss_time now, const struct task *t, struct dtss_outcome *o)
+int check_interpret(struct dtss_time now, const struct task *t, struct dtss_typed_outcome *o)
 {
-	const int is_silent = o->err == DTSS_ERR_SILENT_CHECK;
+	const int is_silent = o->circumstance == DTSS_CIRCUMSTANCE_SILENT_CHECK;
 	struct dtss_task_spec spec;
 
 	DTSS_ASSERT(flow_of(t) & (FLOW_CONDITION | FLOW_SENSOR));
 	DTSS_ASSERT(task_live(t) != NULL);
-	o->err = is_silent ? 0 : o->err;
+	o->circumstance = is_silent ? DTSS_CIRCUMSTANCE_NONE : o->circumstance;
 	if (dtss_task_state_terminal(t->state))
 		return 0;
 	flow_peek(t, &spec);
@@ -94,7 +95,7 @@ int check_interpret(struct dtss_time now, const struct task *t, struct dtss_outc
 		if (left_ms > 0) /* The last check runs when the time is over. */
 			check_snooze(o, left_ms < spec.check_every_ms ? left_ms : spec.check_every_ms, is_silent);
 	} else if (flow_of(t) & FLOW_CONDITION && o->cause == DTSS_CAUSE_EXIT &&
-		   (o->exit_code == 0 || (o->exit_code == 1 && o->err == 0))) {
+		   (o->exit_code == 0 || (o->exit_code == 1 && outcome_is_plain(o)))) {
 		if ((o->exit_code == 0) == (spec.run_if != NULL)) {
 			check_snooze(o, 0, is_silent);
 			return 1;
@@ -104,7 +105,7 @@ int check_interpret(struct dtss_time now, const struct task *t, struct dtss_outc
 	return 0;
 }
 
-int check_finish(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o)
+int check_finish(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_typed_outcome *o)
 {
 	DTSS_ASSERT(task_live(t) == NULL);
 	DTSS_ASSERT(!dtss_task_state_terminal(t->state));

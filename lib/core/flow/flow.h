@@ -66,9 +66,9 @@ const char *pending_item(const struct dtss_sched *s, const struct task *t, struc
 int check_assign(struct dtss_sched *s, const struct task *t, struct dtss_message_assign *assign);
 uint64_t check_left_ms(struct dtss_time now, const struct task *t); /* until a sensor gives up */
 /* Turns an outcome into a snooze if the task goes on. Returns 1 if that is because its condition lets it run. */
-int check_interpret(struct dtss_time now, const struct task *t, struct dtss_outcome *o);
+int check_interpret(struct dtss_time now, const struct task *t, struct dtss_typed_outcome *o);
 /* Finishes the task and returns 1 if that interpreted outcome leaves it out, or if a sensor gives up. */
-int check_finish(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o);
+int check_finish(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_typed_outcome *o);
 
 /* --- explain_flow.c --- */
 void explain_pending(const struct task *t, struct dtss_explanation *e, struct sentence *out);

@@ -78,7 +78,7 @@ void attempt_view(const struct task *t, uint32_t index, struct dtss_attempt_view
 	ret_view->outcome.cause = a->cause;
 	ret_view->outcome.exit_code = a->exit_code;
 	ret_view->outcome.signal = a->signal;
-	ret_view->outcome.err = a->err;
+	ret_view->outcome.err = a->packed_err;
 	ret_view->outcome.detail = loss_detail(a);
 }
 

@@ -74,7 +74,7 @@ static int load_attempt(struct dtss_sched *s, const struct dtss_attempt_record *
 	a->cause = (uint8_t)v->outcome.cause;
 	a->exit_code = v->outcome.exit_code;
 	a->signal = (uint8_t)v->outcome.signal;
-	a->err = v->outcome.err;
+	a->packed_err = v->outcome.err;
 	return 0;
 }
 

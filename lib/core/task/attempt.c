@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include "codec/control.h"
 #include "core/dispatch/decline.h"
 #include "core/dispatch/fair.h"
 #include "core/dispatch/isolate.h"
@@ -119,12 +118,21 @@ void attempt_unlink(struct dtss_sched *s, struct task *t, struct worker *w)
 		dispatch_improved(s, w);
 }
 
+struct dtss_typed_outcome attempt_outcome(const struct attempt *a, char *text)
+{
+	struct dtss_typed_outcome o;
+
+	(void)outcome_unpack(&(struct dtss_outcome){ a->cause, a->exit_code, a->signal, a->packed_err, a->detail }, &o,
+			     text);
+	return o;
+}
+
 /* Stores find an attempt's output and steps by the fencing token in its record, so an attempt that has any must stay. */
 static void attempt_overwrite(struct dtss_sched *s, struct task *t)
 {
 	const struct attempt *a = &t->tries->at[t->attempt_count - 1];
 
-	if (!prefetch_returned(t) && !(snooze_was_last(t) && control_is_replaceable(a->cause, a->err)))
+	if (!prefetch_returned(t) && !(snooze_was_last(t) && !attempt_outcome(a, NULL).has_stored))
 		return;
 	if (prefetch_returned(t) && task_kin(t)->array)
 		t->kin->array->started--;
@@ -158,7 +166,7 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	a->granted_ns = now.wall_ns;
 	a->state = DTSS_ATTEMPT_LEASED;
 	if (w->leased >= w->max_tasks) {
-		a->err = OUTCOME_PREFETCHED;
+		attempt_set_circumstance(a, DTSS_CIRCUMSTANCE_PREFETCHED);
 		w->most_tasks = w->most_tasks > w->leased ? w->most_tasks : w->leased + 1;
 	}
 	if (t->attempt_count++ && !snoozed)
@@ -221,7 +229,7 @@ static void attempt_lost(struct dtss_sched *s, struct dtss_time now, struct task
 {
 	DTSS_ASSERT(t->lost_count <= t->policy->retry.lost_max);
 	DTSS_ASSERT(task_live(t) == NULL);
-	t->lost_count += !loss_is_excused(t->tries->at[t->attempt_count - 1].err);
+	t->lost_count += !outcome_excuses_loss(attempt_circumstance(&t->tries->at[t->attempt_count - 1]));
 	s->meta.losses++;
 	if (t->lost_count >= t->policy->retry.lost_max)
 		task_move(s, now, t, DTSS_TASK_QUARANTINED, DTSS_CAUSE_LOST_MAX);
@@ -232,7 +240,8 @@ static void attempt_lost(struct dtss_sched *s, struct dtss_time now, struct task
 	DTSS_ASSERT(!task_live(t) && t->state != DTSS_TASK_RUNNING);
 }
 
-static void attempt_failed(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o)
+static void attempt_failed(struct dtss_sched *s, struct dtss_time now, struct task *t,
+			   const struct dtss_typed_outcome *o)
 {
 	const struct dtss_retry *r = &t->policy->retry;
 	uint32_t action = retry_decide(r, o);
@@ -272,13 +281,14 @@ static void attempt_snoozed(struct dtss_sched *s, struct dtss_time now, struct t
 }
 
 /* Its agent ended it, because nobody answered, and is there to say so: the task took no worker down. */
-static int attempt_given_back(const struct task *t, const struct dtss_outcome *o)
+static int attempt_given_back(const struct task *t, const struct dtss_typed_outcome *o)
 {
 	return o->cause == DTSS_CAUSE_LOST && t->tries->at[t->attempt_count - 1].given_back;
 }
 
 /* What the task does after its attempt ended. */
-static void attempt_decide(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o)
+static void attempt_decide(struct dtss_sched *s, struct dtss_time now, struct task *t,
+			   const struct dtss_typed_outcome *o)
 {
 	int given_back = attempt_given_back(t, o);
 	uint64_t wait_ns;
@@ -309,10 +319,11 @@ static void attempt_decide(struct dtss_sched *s, struct dtss_time now, struct ta
 }
 
 /* A prefetched attempt keeps its mark if it was returned or lost. No report can put that mark on another attempt. */
-static void attempt_record_end(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o)
+static void attempt_record_end(struct dtss_sched *s, struct dtss_time now, struct task *t,
+			       const struct dtss_typed_outcome *o)
 {
 	struct attempt *a = task_live(t);
-	const int is_unstarted = prefetch_unstarted(a);
+	const int is_unstarted = prefetch_unstarted(a), is_marked = o->circumstance == DTSS_CIRCUMSTANCE_PREFETCHED;
 
 	a->state = DTSS_ATTEMPT_ENDED;
 	a->ended_ns = now.wall_ns;
@@ -321,18 +332,19 @@ static void attempt_record_end(struct dtss_sched *s, struct dtss_time now, struc
 	a->signal = (uint8_t)o->signal;
 	if (is_unstarted)
 		a->granted_ns = now.wall_ns;
-	if (!is_unstarted || (o->cause != DTSS_CAUSE_LOST && (o->cause != DTSS_CAUSE_RELEASED || o->err != a->err)))
-		a->err = o->err != OUTCOME_PREFETCHED ? o->err : 0;
+	if (!is_unstarted || (o->cause != DTSS_CAUSE_LOST && (o->cause != DTSS_CAUSE_RELEASED || !is_marked)))
+		a->packed_err = is_marked ? 0 : outcome_pack_err(o);
 	if (a->worker->prefetch.max && sched_since(s, RULES_0_4))
 		prefetch_ended(now, a->worker, t);
 	if (prefetch_returned(t))
 		return;
 	if (s->open.is_metered)
 		meter_note(s, t, o);
-	tally_attempt(s, o);
+	tally_attempt(s, &(struct dtss_outcome){ .cause = o->cause, .exit_code = o->exit_code });
 }
 
-void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o, char *detail)
+void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_typed_outcome *o,
+		 char *detail)
 {
 	struct attempt *a = task_live(t);
 	int stopping = a->state == DTSS_ATTEMPT_STOPPING;

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include "base/permanent.h"
 #include "core/engine.h"
 
 /* value * milli / 1000, saturating: value stays below 2^55 (a year in ms is 2^35, in ns 2^55). */
@@ -41,7 +40,7 @@ uint64_t backoff_free_ns(uint32_t ends)
 	return ((uint64_t)DTSS_BACKOFF_FREE_MS << shift) * NS_PER_MS;
 }
 
-static int retry_matches(const struct dtss_retry_rule *rule, const struct dtss_outcome *o)
+static int retry_matches(const struct dtss_retry_rule *rule, const struct dtss_typed_outcome *o)
 {
 	if (rule->causes && !(rule->causes & 1u << o->cause))
 		return 0;
@@ -50,12 +49,12 @@ static int retry_matches(const struct dtss_retry_rule *rule, const struct dtss_o
 	return o->cause == DTSS_CAUSE_EXIT && o->exit_code >= rule->exit_min && o->exit_code <= rule->exit_max;
 }
 
-uint32_t retry_decide(const struct dtss_retry *r, const struct dtss_outcome *o)
+uint32_t retry_decide(const struct dtss_retry *r, const struct dtss_typed_outcome *o)
 {
 	size_t i;
 
 	for (i = 0; i < r->rule_count; i++)
 		if (retry_matches(&r->rules[i], o))
 			return r->rules[i].action;
-	return o->err == OUTCOME_PERMANENT ? DTSS_RETRY_FAIL : DTSS_RETRY_RETRY;
+	return o->circumstance == DTSS_CIRCUMSTANCE_PERMANENT ? DTSS_RETRY_FAIL : DTSS_RETRY_RETRY;
 }

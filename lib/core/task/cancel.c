@@ -29,7 +29,7 @@ int dtss_sched_cancel(struct dtss_sched *s, struct dtss_time now, dtss_task_id i
 		action_stop(s, a->worker, t->ready.id, a->fence, DTSS_CAUSE_CANCEL); /* rests on that move */
 	} else if (a) {
 		/* the worker was never told about it */
-		struct dtss_outcome o = { DTSS_CAUSE_CANCEL, 0, 0, 0, NULL };
+		struct dtss_typed_outcome o = { .cause = DTSS_CAUSE_CANCEL };
 
 		attempt_end(s, now, t, &o, NULL);
 	}

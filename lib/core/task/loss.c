@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/task/loss.h"
-#include "codec/image.h"
 #include "core/dispatch/takes.h"
 
 /* S11: decides whether a lost attempt counts against lost_max. DTSS_ATTEMPTS_MAX bounds the losses that do not. */
@@ -16,7 +15,7 @@ uint32_t loss_excuses(const struct task *t)
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < t->attempt_count && count < LOSS_EXCUSES_MAX; i++)
-		count += t->tries->at[i].err == OUTCOME_LOST_SHARED;
+		count += attempt_circumstance(&t->tries->at[i]) == DTSS_CIRCUMSTANCE_LOST_SHARED;
 	return count;
 }
 
@@ -38,23 +37,26 @@ void loss_classify(const struct dtss_sched *s, struct task *t)
 	struct attempt *a = &t->tries->at[t->attempt_count - 1];
 
 	DTSS_ASSERT(a->cause == DTSS_CAUSE_LOST && a->worker != NULL);
-	if (a->given_back || a->err != 0 || dtss_task_state_terminal(t->state) || !sched_since(s, RULES_0_5))
+	if (a->given_back || a->packed_err != 0 || dtss_task_state_terminal(t->state) || !sched_since(s, RULES_0_5))
 		return;
 	if (a->notes & ATTEMPT_STOP_ANNOUNCED || loss_has_announced(a->worker, a))
-		a->err = OUTCOME_LOST_STOPPING;
+		attempt_set_circumstance(a, DTSS_CIRCUMSTANCE_LOST_STOPPING);
 	else if (loss_is_suspect(s, t) && !(a->notes & ATTEMPT_SHARED))
-		a->err = OUTCOME_LOST_ALONE;
+		attempt_set_circumstance(a, DTSS_CIRCUMSTANCE_LOST_ALONE);
 	else if (loss_is_suspect(s, t) && loss_excuses(t) < LOSS_EXCUSES_MAX)
-		a->err = OUTCOME_LOST_SHARED;
+		attempt_set_circumstance(a, DTSS_CIRCUMSTANCE_LOST_SHARED);
 }
 
 /* A loaded attempt has the text of loss_detail() as its own detail. Any other detail is the digest of an image, which stays. */
 void loss_withdraw(struct dtss_sched *s, struct attempt *a)
 {
-	if (!loss_is_excused(a->err) && a->err != OUTCOME_LOST_ALONE)
+	char text[OUTCOME_TEXT_SIZE];
+	const struct dtss_typed_outcome o = attempt_outcome(a, text);
+
+	if (!outcome_excuses_loss(o.circumstance) && o.circumstance != DTSS_CIRCUMSTANCE_LOST_ALONE)
 		return;
-	a->err = 0;
-	if (a->detail && image_skip(a->detail, NULL) == a->detail) {
+	attempt_set_circumstance(a, DTSS_CIRCUMSTANCE_NONE);
+	if (a->detail && !o.image_digest) {
 		sched_free(s, a->detail, strlen(a->detail) + 1);
 		a->detail = NULL;
 	}
@@ -64,9 +66,11 @@ const char *loss_detail(const struct attempt *a)
 {
 	if (a->detail || a->cause != DTSS_CAUSE_LOST)
 		return a->detail;
-	if (a->err == OUTCOME_LOST_STOPPING)
+	if (attempt_circumstance(a) == DTSS_CIRCUMSTANCE_LOST_STOPPING)
 		return "its worker was shutting down, so this loss does not count";
-	if (a->err == OUTCOME_LOST_SHARED)
+	if (attempt_circumstance(a) == DTSS_CIRCUMSTANCE_LOST_SHARED)
 		return "it shared its worker with other tasks, so this loss does not count";
-	return a->err == OUTCOME_LOST_ALONE ? "it was running alone when its worker was lost" : NULL;
+	return attempt_circumstance(a) == DTSS_CIRCUMSTANCE_LOST_ALONE ?
+		       "it was running alone when its worker was lost" :
+		       NULL;
 }

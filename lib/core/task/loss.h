@@ -2,7 +2,6 @@
 #ifndef DTSS_CORE_LOSS_H
 #define DTSS_CORE_LOSS_H
 
-#include "codec/loss.h"
 #include "core/engine.h"
 
 #define LOSS_EXCUSES_MAX 3 /* Further losses of a suspect count even if it did not run alone. */
@@ -15,7 +14,7 @@ uint32_t loss_excuses(const struct task *t);
 void loss_withdraw(struct dtss_sched *s, struct attempt *a);
 /* Call this before a new incarnation replaces the worker's state, so that an announced stop is remembered. */
 void loss_note_stop(const struct dtss_sched *s, const struct worker *w);
-/* Sets the err of the task's last attempt, which the scheduler has just ended as lost and which still has its worker. */
+/* Sets the circumstance of the task's last attempt, which the scheduler has just ended as lost and which still has its worker. */
 void loss_classify(const struct dtss_sched *s, struct task *t);
 /* Returns the attempt's own detail, or else a description of its loss, or NULL. */
 const char *loss_detail(const struct attempt *a);

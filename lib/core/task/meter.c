@@ -29,13 +29,12 @@ void meter_start(struct dtss_sched *s)
 	s->open.is_metered = 1;
 }
 
-void meter_note(struct dtss_sched *s, const struct task *t, const struct dtss_outcome *o)
+void meter_note(struct dtss_sched *s, const struct task *t, const struct dtss_typed_outcome *o)
 {
 	struct meter m = meter_read(s, t);
-	uint64_t peak_bytes;
 
 	DTSS_ASSERT(s->open.meter_count < s->open.meter_cap);
-	(void)dtss_outcome_usage(o, &peak_bytes, &m.cpu_ms);
+	m.cpu_ms = o->cpu_ms;
 	s->open.meters[s->open.meter_count++] = m;
 }
 

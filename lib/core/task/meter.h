@@ -2,6 +2,7 @@
 #ifndef DTSS_CORE_METER_H
 #define DTSS_CORE_METER_H
 
+#include <dtss/outcome.h>
 #include <dtss/sched.h>
 
 /*
@@ -22,7 +23,8 @@ struct meter {
 struct task;
 
 void meter_start(struct dtss_sched *s);
-void meter_note(struct dtss_sched *s, const struct task *t, const struct dtss_outcome *o); /* Its attempt is ending. */
+void meter_note(struct dtss_sched *s, const struct task *t,
+		const struct dtss_typed_outcome *o);        /* Its attempt is ending. */
 const struct meter *meter_peek(const struct dtss_sched *s); /* NULL: The list is empty. */
 void meter_pop(struct dtss_sched *s);
 /* Visits each live attempt as if it ended now. Stops at the first nonzero result, and returns it. */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/task/outage.h"
-#include "base/permanent.h"
 
 /* Counts the consecutive transient attempts at the end of the first count attempts. */
 static uint32_t outage_streak(const struct task *t, uint32_t count)
@@ -8,7 +7,7 @@ static uint32_t outage_streak(const struct task *t, uint32_t count)
 	uint32_t first = count;
 
 	while (first > 0 && t->tries->at[first - 1].cause == DTSS_CAUSE_RELEASED &&
-	       t->tries->at[first - 1].err == DTSS_ERR_TRANSIENT)
+	       attempt_circumstance(&t->tries->at[first - 1]) == DTSS_CIRCUMSTANCE_TRANSIENT)
 		first--;
 	return count - first;
 }
@@ -36,16 +35,19 @@ uint64_t outage_backoff_ns(const struct dtss_sched *s, const struct task *t)
 }
 
 /* The bound adds up the delays instead of reading a clock, so neither downtime nor a wrong clock shortens the wait. */
-void outage_limit(const struct dtss_sched *s, const struct task *t, struct dtss_outcome *o)
+void outage_limit(const struct dtss_sched *s, const struct task *t, struct dtss_typed_outcome *o)
 {
 	uint64_t waited_ms = 0;
 
-	if (o->cause != DTSS_CAUSE_RELEASED || o->err != DTSS_ERR_TRANSIENT || !sched_since(s, RULES_0_5))
+	if (o->cause != DTSS_CAUSE_RELEASED || o->circumstance != DTSS_CIRCUMSTANCE_TRANSIENT ||
+	    !sched_since(s, RULES_0_5))
 		return;
 	for (uint32_t n = outage_streak(t, t->attempt_count - 1); n > 0; n--)
 		waited_ms += outage_delay_ms(n);
-	if (waited_ms >= DTSS_OUTAGE_MS_MAX || t->attempt_count >= DTSS_ATTEMPTS_MAX)
-		*o = (struct dtss_outcome){ .cause = DTSS_CAUSE_START_FAILED,
-					    .err = OUTCOME_PERMANENT,
-					    .detail = o->detail };
+	if (waited_ms < DTSS_OUTAGE_MS_MAX && t->attempt_count < DTSS_ATTEMPTS_MAX)
+		return;
+	o->cause = DTSS_CAUSE_START_FAILED;
+	o->circumstance = DTSS_CIRCUMSTANCE_PERMANENT;
+	o->exit_code = 0;
+	o->signal = 0;
 }

@@ -1,6 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include "codec/image.h"
-#include "codec/usage.h"
 #include "core/dispatch/decline.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
@@ -49,8 +47,11 @@ static void report_began(struct dtss_sched *s, struct dtss_time now, struct task
 	depend_started(s, t);
 }
 
-static int report_detail(struct dtss_sched *s, const char *detail, char **ret_detail)
+static int report_detail(struct dtss_sched *s, const struct dtss_typed_outcome *o, char **ret_detail)
 {
+	char text[OUTCOME_TEXT_SIZE];
+	const char *detail = outcome_pack(o, text).detail;
+
 	*ret_detail = NULL;
 	if (!detail || !*detail)
 		return 0;
@@ -62,48 +63,36 @@ static int report_detail(struct dtss_sched *s, const char *detail, char **ret_de
 }
 
 /* The start of a container brings its image's digest, so that an attempt that is lost later has it too. */
-static int report_image(struct dtss_sched *s, const struct task *t, struct attempt *a, const struct dtss_outcome *o)
+static int report_image(struct dtss_sched *s, const struct task *t, struct attempt *a,
+			const struct dtss_typed_outcome *o)
 {
-	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1], detail[DTSS_DETAIL_LEN_MAX + 1];
-
 	if (!t->lane->requirement->container || a->detail)
 		return 0;
-	(void)dtss_outcome_image(o, digest);
-	image_detail(detail, digest, NULL);
-	return report_detail(s, detail, &a->detail);
+	return report_detail(s, &(struct dtss_typed_outcome){ .image_digest = o->image_digest }, &a->detail);
 }
 
 /* Makes the detail of an ended attempt. It keeps the digest from the start, even if the report lacks it. */
-static int report_end_detail(struct dtss_sched *s, const struct attempt *a, const struct dtss_outcome *o,
+static int report_end_detail(struct dtss_sched *s, const struct attempt *a, struct dtss_typed_outcome o,
 			     char **ret_detail)
 {
-	const struct dtss_outcome started = { .detail = a->detail };
-	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1], detail[DTSS_DETAIL_LEN_MAX + 1];
+	char text[OUTCOME_TEXT_SIZE];
 
-	if (!a->detail)
-		return report_detail(s, o->detail, ret_detail);
-	(void)dtss_outcome_image(&started, digest);
-	image_detail(detail, digest, image_skip(o->detail, NULL));
-	return report_detail(s, detail, ret_detail);
+	if (a->detail && o.message && !*o.message && !o.has_usage && !o.last_line)
+		o.message = NULL;
+	if (a->detail)
+		o.image_digest = attempt_outcome(a, text).image_digest;
+	return report_detail(s, &o, ret_detail);
 }
 
-/* Gives an attempt the reason, unless its worker has named one. The new detail is written to text. */
-static void report_explain(struct dtss_outcome *o, const char *reason, char text[DTSS_DETAIL_LEN_MAX + 1])
+/* Gives an attempt the reason, unless its worker has named one. */
+static void report_explain(struct dtss_typed_outcome *o, const char *reason)
 {
-	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1], measured[DTSS_DETAIL_LEN_MAX + 1];
-	uint64_t peak_bytes, cpu_ms;
-	const int has_usage = dtss_outcome_usage(o, &peak_bytes, &cpu_ms);
-	const char *message = dtss_outcome_image(o, digest);
-
-	if (message && *message)
-		return;
-	usage_detail(measured, peak_bytes / 1024, cpu_ms, 0, reason);
-	image_detail(text, digest, has_usage ? measured : reason);
-	o->detail = text;
+	if ((!o->message || !*o->message) && !o->last_line)
+		o->message = reason;
 }
 
 static int report_started(struct dtss_sched *s, struct dtss_time now, struct task *t, struct attempt *a,
-			  const struct dtss_outcome *o)
+			  const struct dtss_typed_outcome *o)
 {
 	DTSS_ASSERT(a == task_live(t));
 	DTSS_ASSERT(t->state == DTSS_TASK_LEASED || dtss_task_state_terminal(t->state) ||
@@ -122,17 +111,18 @@ static int report_started(struct dtss_sched *s, struct dtss_time now, struct tas
 }
 
 static int report_ended(struct dtss_sched *s, struct dtss_time now, struct task *t, struct attempt *a,
-			const struct dtss_outcome *o)
+			const struct dtss_typed_outcome *o)
 {
-	const int snoozes = o->err != 0 && dtss_outcome_control(o, NULL) == DTSS_CONTROL_SNOOZE;
+	const int snoozes = outcome_control(o, NULL) == DTSS_CONTROL_SNOOZE;
 	char *detail;
 
 	DTSS_ASSERT(a == task_live(t));
 	if (snoozes && !kin_get(s, t))
 		return DTSS_E_NOMEM;
-	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0 || report_end_detail(s, a, o, &detail) != 0)
+	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0 || report_end_detail(s, a, *o, &detail) != 0)
 		return DTSS_E_NOMEM;
-	if (o->cause == DTSS_CAUSE_RELEASED && o->err == OUTCOME_DECLINED && limit_refund(s, t) != 0) {
+	if (o->cause == DTSS_CAUSE_RELEASED && o->circumstance == DTSS_CIRCUMSTANCE_DECLINED &&
+	    limit_refund(s, t) != 0) {
 		if (detail)
 			sched_free(s, detail, strlen(detail) + 1);
 		return DTSS_E_NOMEM;
@@ -145,21 +135,18 @@ static int report_ended(struct dtss_sched *s, struct dtss_time now, struct task 
 	return 0;
 }
 
-static int report_check_ended(struct dtss_sched *s, struct dtss_time now, struct task *t, struct dtss_outcome o)
+static int report_check_ended(struct dtss_sched *s, struct dtss_time now, struct task *t, struct dtss_typed_outcome o)
 {
-	char text[DTSS_DETAIL_LEN_MAX + 1];
 	int has_passed, error;
 
 	DTSS_ASSERT(t->kin != NULL);
 	wall_note(s, now, t); /* A step of the wall clock is not time that a sensor has waited. */
 	has_passed = check_interpret(now, t, &o);
 	if (has_passed)
-		report_explain(&o, "the condition lets the task run", text);
+		report_explain(&o, "the condition lets the task run");
 	else if (flow_of(t) & FLOW_CONDITION && o.cause == DTSS_CAUSE_EXIT && !dtss_task_state_terminal(t->state))
-		report_explain(&o,
-			       o.exit_code ? "the condition must exit with status 0 or 1" :
-					     "the condition leaves the task out",
-			       text);
+		report_explain(&o, o.exit_code ? "the condition must exit with status 0 or 1" :
+						 "the condition leaves the task out");
 	error = report_ended(s, now, t, task_live(t), &o);
 	if (!error && has_passed) {
 		t->kin->links.flow ^= FLOW_CONDITION | FLOW_PASSED;
@@ -207,8 +194,8 @@ static void report_duration(struct task *t, int had_started, uint64_t wall_ms)
 }
 
 /* The time that a report has waited, as during an outage, is not usage. wall_ms is the agent's measurement, or 0. */
-static int report_metered(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_outcome *o,
-			  uint64_t wall_ms)
+static int report_metered(struct dtss_sched *s, struct dtss_time now, struct task *t,
+			  const struct dtss_typed_outcome *o, uint64_t wall_ms)
 {
 	const size_t at = s->open.meter_count;
 	const int had_started = task_live(t)->started_ns != 0;
@@ -246,7 +233,7 @@ static int report_late_success(struct dtss_sched *s, struct dtss_time now, struc
 	a->cause = DTSS_CAUSE_EXIT;
 	loss_withdraw(s, a);
 	if (prefetch_unstarted(a))
-		a->err = 0;
+		attempt_set_circumstance(a, DTSS_CIRCUMSTANCE_NONE);
 	report_began(s, now, t, a);
 	a->ended_ns = now.wall_ns;
 	if (wall_ms && sched_since(s, RULES_0_5))
@@ -263,30 +250,32 @@ static int report_late_success(struct dtss_sched *s, struct dtss_time now, struc
 static struct attempt *report_charged(const struct task *t, uint64_t fence)
 {
 	struct attempt *a = t->lost_count ? &t->tries->at[t->attempt_count - 1] : NULL;
+	char text[OUTCOME_TEXT_SIZE];
+	struct dtss_typed_outcome o;
 
 	while (a && a->fence > fence && a != t->tries->at)
 		a--;
 	if (!a || a->fence != fence || a->cause != DTSS_CAUSE_LOST || a->signal || a->exit_code ||
-	    prefetch_unstarted(a) || loss_is_excused(a->err))
+	    prefetch_unstarted(a) || outcome_excuses_loss(attempt_circumstance(a)))
 		return NULL;
-	return image_skip(a->detail, NULL) ? NULL : a;
+	o = attempt_outcome(a, text);
+	return o.has_usage || o.message || o.last_line ? NULL : a;
 }
 
-static int report_refund(struct dtss_sched *s, struct dtss_time now, struct task *t, const struct dtss_report *r)
+static int report_refund(struct dtss_sched *s, struct dtss_time now, struct task *t, uint64_t fence,
+			 struct dtss_typed_outcome o)
 {
-	struct attempt *a = report_charged(t, r->fence);
-	struct dtss_outcome o = r->outcome;
+	struct attempt *a = report_charged(t, fence);
 	struct dtss_event e = { .type = DTSS_EVENT_ATTEMPT, .cause = DTSS_CAUSE_LOST };
-	char text[DTSS_DETAIL_LEN_MAX + 1], *detail;
+	char *detail;
 	size_t records;
 
-	if (!a || dtss_task_state_terminal(t->state) || r->kind != DTSS_REPORT_ENDED ||
-	    (o.cause != DTSS_CAUSE_LOST && o.cause != DTSS_CAUSE_RELEASED))
+	if (!a || dtss_task_state_terminal(t->state) || (o.cause != DTSS_CAUSE_LOST && o.cause != DTSS_CAUSE_RELEASED))
 		return 0;
 	e.attempt = (uint32_t)(a - t->tries->at) + 1;
 	records = t->attempt_count - e.attempt + 1;
-	report_explain(&o, REPORT_SELF_STOPPED, text);
-	if (batch_reserve(s, records, records * BATCH_BYTES) != 0 || report_end_detail(s, a, &o, &detail) != 0)
+	report_explain(&o, REPORT_SELF_STOPPED);
+	if (batch_reserve(s, records, records * BATCH_BYTES) != 0 || report_end_detail(s, a, o, &detail) != 0)
 		return DTSS_E_NOMEM;
 	if (a->detail)
 		sched_free(s, a->detail, strlen(a->detail) + 1);
@@ -304,8 +293,8 @@ static int report_refund(struct dtss_sched *s, struct dtss_time now, struct task
 
 int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct dtss_report *report)
 {
-	char text[DTSS_DETAIL_LEN_MAX + 1], stored[DTSS_DETAIL_LEN_MAX + 1];
-	uint64_t wall_ms;
+	char text[OUTCOME_TEXT_SIZE];
+	struct dtss_typed_outcome o;
 	struct dtss_report r;
 	struct attempt *a;
 	struct task *t;
@@ -321,20 +310,21 @@ int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct d
 	error = report_check(s, &r);
 	if (error)
 		return error;
-	wall_ms = r.kind == DTSS_REPORT_ENDED ? usage_take_wall(&r.outcome, stored) : 0;
-	if (r.kind == DTSS_REPORT_ENDED && r.outcome.cause == DTSS_CAUSE_LOST && sched_since(s, RULES_0_4))
-		report_explain(&r.outcome, REPORT_SELF_STOPPED, text);
+	(void)outcome_unpack(&r.outcome, &o, text);
+	o.has_duration = 0; /* The duration corrects the attempt's times, and is not stored. */
+	if (r.kind == DTSS_REPORT_ENDED && o.cause == DTSS_CAUSE_LOST && sched_since(s, RULES_0_4))
+		report_explain(&o, REPORT_SELF_STOPPED);
 	t = task_find(s, r.task.v);
 	a = t ? task_live(t) : NULL;
 	if (a && a->fence == r.fence) {
 		if (r.kind == DTSS_REPORT_STARTED)
-			return report_started(s, now, t, a, &r.outcome);
-		outage_limit(s, t, &r.outcome);
-		return report_metered(s, now, t, &r.outcome, wall_ms);
+			return report_started(s, now, t, a, &o);
+		outage_limit(s, t, &o);
+		return report_metered(s, now, t, &o, o.duration_ms);
 	}
 	if (report_is_late_success(t, &r))
-		return report_late_success(s, now, t, wall_ms);
-	if (t && sched_since(s, RULES_0_4) && report_refund(s, now, t, &r) != 0)
+		return report_late_success(s, now, t, o.duration_ms);
+	if (t && r.kind == DTSS_REPORT_ENDED && sched_since(s, RULES_0_4) && report_refund(s, now, t, r.fence, o) != 0)
 		return DTSS_E_NOMEM;
 	s->stats.fenced++;
 	return DTSS_E_FENCED;

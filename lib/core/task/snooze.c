@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/task/snooze.h"
-#include "codec/control.h"
 
-uint32_t snooze_control(const struct dtss_sched *s, const struct dtss_outcome *o, uint64_t *ret_wait_ns)
+uint32_t snooze_control(const struct dtss_sched *s, const struct dtss_typed_outcome *o, uint64_t *ret_wait_ns)
 {
 	uint64_t delay_ms;
-	const uint32_t control = dtss_outcome_control(o, &delay_ms);
+	const uint32_t control = outcome_control(o, &delay_ms);
 
 	*ret_wait_ns = (delay_ms > 0 ? delay_ms : 1) * NS_PER_MS; /* A record's wait of 0 means that there is none. */
 	return sched_since(s, RULES_0_3) ? control : DTSS_CONTROL_NONE;
@@ -16,5 +15,5 @@ int snooze_was_last(const struct task *t)
 	const struct attempt *a = t->attempt_count && task_kin(t)->links.snoozes ? &t->tries->at[t->attempt_count - 1] :
 										   NULL;
 
-	return a && a->cause == DTSS_CAUSE_RELEASED && a->err >= CONTROL_DELAYED;
+	return a && a->cause == DTSS_CAUSE_RELEASED && attempt_circumstance(a) == DTSS_CIRCUMSTANCE_DELAY;
 }

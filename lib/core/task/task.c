@@ -242,7 +242,7 @@ static void task_attempt_fired(struct dtss_sched *s, struct dtss_time now, struc
 {
 	struct worker *w = a->worker;
 	uint64_t fence = a->fence;
-	struct dtss_outcome o = { 0 };
+	struct dtss_typed_outcome o = { 0 };
 	int stop = 0;
 
 	DTSS_ASSERT(a == task_live(t));

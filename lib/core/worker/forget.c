@@ -4,7 +4,7 @@
 /* An operator declares a worker dead, which ends its leases and any grace period. Heartbeats are evidence to the contrary. */
 int worker_declare_dead(struct dtss_sched *s, struct dtss_time now, const char *name)
 {
-	const struct dtss_outcome lost = { .cause = DTSS_CAUSE_LOST };
+	const struct dtss_typed_outcome lost = { .cause = DTSS_CAUSE_LOST };
 	struct task *t, *next;
 	struct worker *w;
 	size_t transitions;

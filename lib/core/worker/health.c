@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/worker/health.h"
-#include "codec/control.h"
 #include "core/dispatch/avoid.h"
 
 /*
@@ -106,7 +105,7 @@ static int may_yet_succeed(struct dtss_time now, const struct worker *w, const s
 /* A handler that asks for a retry has not failed because of its worker. */
 static int is_evidence(const struct attempt *a)
 {
-	return avoid_is_failure(a) && a->err < CONTROL_DELAYED;
+	return avoid_is_failure(a) && attempt_circumstance(a) != DTSS_CIRCUMSTANCE_DELAY;
 }
 
 static uint64_t duration_ns(const struct attempt *a)

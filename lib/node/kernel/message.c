@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "base/provisional.h"
+#include "codec/outcome.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
 #include "node/kernel/older.h"
+#include "store/contract.h"
 
 static struct dtss_transport *message_transport(struct dtss_node *n, int local)
 {
@@ -22,14 +23,18 @@ void node_send(struct dtss_node *n, const char *peer, int local, const struct dt
 		(void)transport->ops->send(transport, peer, message);
 }
 
-/* A provisional success is tied to the write of its result: if either fails, so does the other. */
+/*
+ * A provisional success is tied to the write of its result: if either fails, so does the other. Once the worker has the response
+ * to the result, it replaces an unacknowledged report by an ordinary one.
+ */
 static int node_message_report(struct dtss_node *n, struct dtss_time now, const struct dtss_report *report)
 {
 	struct node_request *r = n->asked.head;
 	struct dtss_report success;
 	int rc;
 
-	if (report->kind != DTSS_REPORT_ENDED || report->outcome.err != OUTCOME_PROVISIONAL)
+	if (report->kind != DTSS_REPORT_ENDED ||
+	    outcome_circumstance(report->outcome.err) != DTSS_CIRCUMSTANCE_PROVISIONAL)
 		return node_engine_report(n, now, report);
 	while (r != NULL && (r->answer.type != DTSS_REQUEST_LOG_APPEND || r->chunk.stream != DTSS_LOG_RESULT ||
 			     r->chunk.fence != report->fence))

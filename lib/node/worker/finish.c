@@ -2,33 +2,32 @@
 #include <stdio.h>
 #include <string.h>
 #include "agent/tune.h"
-#include "base/provisional.h"
-#include "codec/control.h"
+#include "codec/outcome.h"
 #include "codec/spec_flow.h"
 #include "node/worker/local.h"
 #include "node/worker/tune.h"
 
 /* A scheduler before 0.3 would ignore retry control, so the attempt fails with an explanation instead. */
-static void node_finish_control(const struct dtss_node *n, const struct node_taken *taken, struct dtss_outcome *outcome,
-				char *detail, size_t cap)
+static void node_finish_control(const struct dtss_node *n, const struct node_taken *taken,
+				struct dtss_typed_outcome *outcome, char *detail, size_t cap)
 {
-	const uint32_t control = dtss_outcome_control(outcome, NULL);
+	const uint32_t control = outcome_control(outcome, NULL);
 
 	if (control == DTSS_CONTROL_SNOOZE && taken->stored)
-		outcome->err |= CONTROL_STORED;
+		outcome->has_stored = 1;
 	if (control == DTSS_CONTROL_NONE || n->linked->wire == NULL || n->linked->release >= 3)
 		return;
 	(void)snprintf(detail, cap, "retry control needs a scheduler of release 0.3 or later%s%s",
-		       outcome->detail != NULL ? "; " : "", outcome->detail != NULL ? outcome->detail : "");
-	*outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = 1, .detail = detail };
+		       outcome->message != NULL ? "; " : "", outcome->message != NULL ? outcome->message : "");
+	*outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = 1, .message = detail };
 }
 
-/* A transient outcome replaces a timeout; see agent/ended.c. Any other stop replaces the outcome, and its err too. */
-static void node_finish_transient(const struct node_taken *taken, struct dtss_outcome *outcome)
+/* A transient outcome replaces a timeout; see agent/ended.c. Any other stop replaces the outcome, and its circumstance too. */
+static void node_finish_transient(const struct node_taken *taken, struct dtss_typed_outcome *outcome)
 {
-	if (outcome->cause == DTSS_CAUSE_RELEASED && outcome->err == DTSS_ERR_TRANSIENT &&
+	if (outcome->cause == DTSS_CAUSE_RELEASED && outcome->circumstance == DTSS_CIRCUMSTANCE_TRANSIENT &&
 	    taken->stop != NODE_STOP_NONE && (!taken->timed_out || taken->cancelled))
-		*outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED };
+		*outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_RELEASED };
 }
 
 void dtss_private_work_done(struct dtss_node *node, uint64_t fence, uint64_t mono_ns)
@@ -48,24 +47,20 @@ void dtss_node_work_done(struct dtss_node *node, uint64_t fence)
 
 /* Before any tick: what comes late is not too late while nobody else has the task. */
 static int node_finish_report(struct dtss_node *n, struct dtss_time now, struct node_taken *taken,
-			      const struct dtss_outcome *outcome)
+			      struct dtss_typed_outcome o)
 {
-	struct dtss_outcome reported = { .cause = DTSS_CAUSE_EXIT };
 	char detail[2 * DTSS_DETAIL_LEN_MAX]; /* The agent cuts it at a character boundary. */
 	int rc;
 
-	if (outcome != NULL)
-		reported = *outcome;
-	node_finish_control(n, taken, &reported, detail, sizeof detail);
-	node_finish_transient(taken, &reported);
-	if (reported.err == 0 && !taken->stored &&
+	node_finish_control(n, taken, &o, detail, sizeof detail);
+	node_finish_transient(taken, &o);
+	if (outcome_is_plain(&o) && !taken->stored &&
 	    (spec_has_condition(&taken->spec) || taken->spec.check_every_ms != 0))
-		reported.err = DTSS_ERR_SILENT_CHECK;
-	outcome = &reported;
+		o.circumstance = DTSS_CIRCUMSTANCE_SILENT_CHECK;
 	if ((taken->returned || (taken->stop == NODE_STOP_UNTOLD && !taken->stop_polled)) &&
-	    outcome->cause == DTSS_CAUSE_EXIT && outcome->exit_code == 0)
+	    o.cause == DTSS_CAUSE_EXIT && o.exit_code == 0)
 		dtss_agent_not_interrupted(n->agent, taken->fence);
-	rc = dtss_agent_ended(n->agent, now, taken->fence, outcome);
+	rc = agent_ended(n->agent, now, taken->fence, o);
 	if (rc == DTSS_E_NOT_FOUND || rc == DTSS_E_STATE) {
 		taken->state = NODE_TAKEN_ACKED; /* the agent gave it up meanwhile */
 		taken->result = DTSS_E_FENCED;
@@ -74,22 +69,23 @@ static int node_finish_report(struct dtss_node *n, struct dtss_time now, struct 
 	if (rc < 0)
 		return rc;
 	taken->state = NODE_TAKEN_ENDED;
-	taken->cause = outcome->cause;
-	taken->exit_code = outcome->exit_code;
+	taken->cause = o.cause;
+	taken->exit_code = o.exit_code;
 	return 0;
 }
 
 /* With another store, the scheduler would ignore the report. */
 void dtss_private_succeed(struct dtss_node *n, struct dtss_time now, uint64_t fence)
 {
-	static const struct dtss_outcome success = { .cause = DTSS_CAUSE_EXIT, .err = OUTCOME_PROVISIONAL };
+	static const struct dtss_typed_outcome success = { .cause = DTSS_CAUSE_EXIT,
+							   .circumstance = DTSS_CIRCUMSTANCE_PROVISIONAL };
 	struct node_taken *taken = node_taken_find(n, fence);
 
 	if (n->linked->state != LINKED_HERE || n->linked->release < 4 || strcmp(n->linked->store, "sqlite") != 0 ||
 	    taken == NULL || taken->state != NODE_TAKEN_GIVEN || taken->stop != NODE_STOP_NONE)
 		return;
 	(void)node_linked_put(n); /* The result must arrive first. */
-	taken->provisional = node_finish_report(n, now, taken, &success) == 0;
+	taken->provisional = node_finish_report(n, now, taken, success) == 0;
 }
 
 /* Did the attempt end as it was reported here? */
@@ -128,6 +124,7 @@ static int node_finish_refused(struct dtss_node *n, struct dtss_time now, const 
 static int node_finish_begin(struct dtss_node *n, struct dtss_time now, uint64_t fence,
 			     const struct dtss_outcome *outcome, struct node_taken **ret_taken)
 {
+	struct dtss_typed_outcome o = { .cause = DTSS_CAUSE_EXIT };
 	struct node_taken *taken;
 
 	node_enter(n);
@@ -141,7 +138,9 @@ static int node_finish_begin(struct dtss_node *n, struct dtss_time now, uint64_t
 		taken->exit_code = outcome->exit_code;
 		taken->provisional = 0;
 	}
-	return taken->state == NODE_TAKEN_GIVEN ? node_finish_report(n, now, taken, outcome) : 0;
+	if (outcome != NULL)
+		(void)outcome_unpack(outcome, &o, NULL);
+	return taken->state == NODE_TAKEN_GIVEN ? node_finish_report(n, now, taken, o) : 0;
 }
 
 static int node_finish_done(struct dtss_node *n, struct dtss_time now, struct node_taken *taken)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/tune.h"
-#include "base/provisional.h"
+#include "codec/outcome.h"
 #include "core/driver.h"
 #include "node/worker/local.h"
 
@@ -85,10 +85,7 @@ void node_local_close(struct dtss_node *n)
 /* Ends an attempt that the program never saw. Without memory the scheduler finds out by itself. */
 static void node_local_end(struct dtss_node *n, struct dtss_time now, uint64_t fence, uint32_t cause)
 {
-	struct dtss_outcome outcome = { 0 };
-
-	outcome.cause = cause;
-	(void)dtss_agent_ended(n->agent, now, fence, &outcome);
+	(void)dtss_agent_ended(n->agent, now, fence, &(struct dtss_outcome){ .cause = cause });
 }
 
 static void node_local_start(struct dtss_node *n, struct dtss_time now, const struct dtss_agent_start *start)
@@ -133,7 +130,7 @@ static void node_local_send(struct dtss_node *n, struct dtss_time now, const str
 	/* After a reconnection, an older scheduler would take the report for final. Its replacement brings another heartbeat. */
 	for (size_t i = 0; n->linked->wire != NULL && n->linked->release < 4 && i < message->u.heartbeat.report_count;
 	     i++)
-		if (message->u.heartbeat.reports[i].outcome.err == OUTCOME_PROVISIONAL)
+		if (outcome_circumstance(message->u.heartbeat.reports[i].outcome.err) == DTSS_CIRCUMSTANCE_PROVISIONAL)
 			return;
 	if (n->linked->wire != NULL)
 		node_linked_send(n, message);

@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "base/permanent.h"
-#include "codec/cut.h"
 #include "runtime/app/app.h"
 
 /* Handlers, and the threads that run them. */
@@ -139,7 +137,7 @@ static void app_count_decline(struct dtss_app *app)
 /* ---- one attempt ---- */
 
 /* Without memory for a report, the attempt would keep its lease for ever. */
-static void app_report(struct dtss_job *job, const struct dtss_outcome *outcome, const char *text, size_t len)
+static void app_report(struct dtss_job *job, const struct dtss_typed_outcome *outcome, const char *text, size_t len)
 {
 	const struct hub_work *work = job->work;
 	struct hub *hub = job->app->hub;
@@ -157,36 +155,37 @@ static int app_can_snooze(const struct dtss_job *job)
 
 static void app_report_failure(struct dtss_job *job, int status)
 {
-	char detail[DTSS_DETAIL_LEN_MAX + 1];
-	struct dtss_outcome outcome = { .cause = DTSS_CAUSE_EXIT,
-					.exit_code = status > 0 ? status : 1,
-					.detail = detail };
-	const size_t len = strlen(job->message);
+	struct dtss_typed_outcome outcome = { .size = sizeof outcome,
+					      .cause = DTSS_CAUSE_RELEASED,
+					      .message = job->message };
+	const size_t len = strlen(job->message) > DTSS_DETAIL_LEN_MAX ? strlen(job->message) : 0;
 
-	cut_text(detail, sizeof detail, job->message);
 	if (job->interrupted && job->control == DTSS_CONTROL_NONE) {
-		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .detail = "its app was closing" };
+		outcome.message = "its app was closing";
 		if (app_can_snooze(job))
 			job->control = DTSS_CONTROL_SNOOZE;
 	} else if (job->saw_outage && job->control == DTSS_CONTROL_NONE) {
-		outcome = (struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED,
-						 .err = DTSS_ERR_TRANSIENT,
-						 .detail = detail };
+		outcome.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
+	} else {
+		outcome.cause = DTSS_CAUSE_EXIT;
+		outcome.exit_code = status > 0 ? status : 1;
 	}
 	if (job->control != DTSS_CONTROL_NONE)
-		(void)dtss_outcome_set_control(&outcome, job->control, job->delay_ms); /* The delay has been checked. */
-	if (outcome.cause == DTSS_CAUSE_RELEASED && outcome.err != DTSS_ERR_TRANSIENT &&
+		(void)hub_control(&outcome, job->control, job->delay_ms); /* The delay has been checked. */
+	if (outcome.cause == DTSS_CAUSE_RELEASED && outcome.circumstance != DTSS_CIRCUMSTANCE_TRANSIENT &&
 	    hub_stopping(job->app->hub, job->work->fence) > 0)
-		outcome.detail = NULL; /* The timeout or the cancellation decides the outcome. */
-	app_report(job, &outcome, len >= sizeof detail ? job->message : NULL, len >= sizeof detail ? len : 0);
+		outcome.message = NULL; /* The timeout or the cancellation decides the outcome. */
+	app_report(job, &outcome, len > 0 ? job->message : NULL,
+		   len); /* A message that was cut is also stored whole. */
 }
 
 static void app_call_handler(struct dtss_job *job, const struct app_handler *handler)
 {
-	static const struct dtss_outcome stalled = {
+	static const struct dtss_typed_outcome stalled = {
+		.size = sizeof stalled,
 		.cause = DTSS_CAUSE_RELEASED,
-		.err = DTSS_ERR_TRANSIENT,
-		.detail = "it timed out after waiting for the scheduler or its store"
+		.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT,
+		.message = "it timed out after waiting for the scheduler or its store"
 	};
 	const unsigned errors = app_error_count();
 	int status;
@@ -234,7 +233,7 @@ static void app_count_running(struct dtss_app *app, int change)
 static void app_run_job(struct dtss_app *app, struct hub_work *work)
 {
 	const struct app_handler *handler = app_handler_find(app, work->name);
-	struct dtss_outcome released = { .cause = DTSS_CAUSE_RELEASED };
+	struct dtss_typed_outcome released = { .size = sizeof released, .cause = DTSS_CAUSE_RELEASED };
 	struct dtss_job job = { .app = app, .work = work };
 
 	pthread_mutex_init(&job.lock, NULL);
@@ -245,8 +244,8 @@ static void app_run_job(struct dtss_app *app, struct hub_work *work)
 		app_count_running(app, -1);
 	} else {
 		(void)snprintf(job.message, sizeof job.message, "no handler for task name \"%.200s\"", work->name);
-		released.err = handler == NULL ? OUTCOME_DECLINED : 0;
-		released.detail = handler == NULL ? job.message : NULL;
+		released.circumstance = handler == NULL ? DTSS_CIRCUMSTANCE_DECLINED : DTSS_CIRCUMSTANCE_NONE;
+		released.message = handler == NULL ? job.message : NULL;
 		app_report(&job, &released, NULL, 0);
 		if (!app->closing)
 			app_count_decline(app);

@@ -29,6 +29,7 @@
 #define JUDGE_PREFETCH_TAG "dtss:prefetch:4"
 #define JUDGE_UNSTARTED 65540 /* the err of an attempt that its worker returned without starting it */
 #define JUDGE_DECLINED 65537  /* the err of an attempt that its worker released for lack of a handler */
+#define JUDGE_TRANSIENT 65541 /* the err of an attempt that its worker released because of an outage */
 #define JUDGE_TASKS_MAX 1024  /* ids; a run makes fewer */
 #define JUDGE_FENCES_MAX 1024 /* the newest attempts; a power of two */
 /* The model keeps only a few of the IDs that an array of items reserves. The gap is larger than the whole model. */

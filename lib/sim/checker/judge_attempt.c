@@ -265,7 +265,7 @@ static uint32_t attempt_decide(struct sim *s, struct judge_task *t, const struct
 		t->wait_low_ns = (uint64_t)t->attempts * 50 * NS_PER_MS;
 		t->wait_high_ns = 2 * t->wait_low_ns;
 	}
-	if (o->cause == DTSS_CAUSE_RELEASED && o->err == DTSS_ERR_TRANSIENT) { /* S12: 100 ms times the square */
+	if (o->cause == DTSS_CAUSE_RELEASED && o->err == JUDGE_TRANSIENT) { /* S12: 100 ms times the square */
 		SOMETIMES(s, SIM_PROBE_OUTAGE);
 		t->outage_streak = t->outage_attempt + 1 == t->attempts ? t->outage_streak + 1 : 1;
 		t->outage_attempt = t->attempts;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <limits.h>
 #include <string.h>
-#include "base/provisional.h"
 #include "codec/scan.h"
 #include "sim/sim.h"
+#include "store/contract.h"
 
 /*
  * The store that all schedulers share, through a handle each. What is asked waits in the order of its submission: first

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "base/provisional.h"
 #include "codec/scan.h"
 #include "sim/sim.h"
+#include "store/contract.h"
 
 /*
  * What becomes of an operation that has reached the store. Who leads is decided here, by the store's own clock, so that any

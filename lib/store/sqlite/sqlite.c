@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
-#include "base/provisional.h"
 #include "codec/scan.h"
 #include "store/contract.h"
 #include "store/sqlite/sqlite.h"

@@ -123,22 +123,6 @@ START_TEST(the_duration_is_reported_only_to_a_scheduler_that_knows_it)
 }
 END_TEST
 
-START_TEST(a_message_that_only_resembles_a_usage_stays_a_message)
-{
-	static const char *const details[] = {
-		NULL, "usage=", "usage=KiB,1ms", "usage=1KiB,1msec", "usage=1234567890123KiB,1ms", "x; usage=1KiB,1ms"
-	};
-	uint64_t peak, cpu_ms;
-
-	for (size_t i = 0; i < sizeof details / sizeof details[0]; i++) {
-		const struct dtss_outcome outcome = { .detail = details[i] };
-
-		ck_assert_int_eq(dtss_outcome_usage(&outcome, &peak, &cpu_ms), 0);
-		ck_assert_ptr_eq(dtss_outcome_image(&outcome, NULL), details[i]);
-	}
-}
-END_TEST
-
 Suite *suite_unit_agent_save(void)
 {
 	Suite *suite = suite_create("unit/agent_save");
@@ -148,7 +132,6 @@ Suite *suite_unit_agent_save(void)
 	tcase_add_test(tcase, a_failed_restore_leaves_nothing);
 	tcase_add_loop_test(tcase, the_usage_is_reported_only_to_a_scheduler_that_knows_it, 2, 4);
 	tcase_add_loop_test(tcase, the_duration_is_reported_only_to_a_scheduler_that_knows_it, 3, 5);
-	tcase_add_test(tcase, a_message_that_only_resembles_a_usage_stays_a_message);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -160,34 +160,6 @@ START_TEST(the_other_fields_need_an_image_and_known_values)
 }
 END_TEST
 
-START_TEST(a_detail_splits_into_the_digest_and_the_message)
-{
-	static const char *const plain[] = { "",
-					     "no luck",
-					     "image_digest=",
-					     "image_digest=sha256:12",
-					     "image_digest=" DIGEST "x",
-					     "last words: image_digest=" DIGEST };
-	char detail[DTSS_DETAIL_LEN_MAX + 1], digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1], message[400] = "";
-	struct dtss_outcome outcome = { .detail = detail };
-
-	image_detail(detail, DIGEST, NULL);
-	ck_assert_ptr_null(dtss_outcome_image(&outcome, digest));
-	ck_assert_str_eq(digest, DIGEST);
-	image_detail(detail, DIGEST, "no luck");
-	ck_assert_str_eq(dtss_outcome_image(&outcome, NULL), "no luck");
-	image_detail(detail, "sha512:" HEX HEX, memset(message, 'm', sizeof message - 1));
-	ck_assert_uint_eq(strlen(detail), DTSS_DETAIL_LEN_MAX);
-	ck_assert_mem_eq(dtss_outcome_image(&outcome, digest), "mmm", 3);
-	ck_assert_str_eq(digest, "sha512:" HEX HEX);
-	for (size_t i = 0; i <= LENGTH(plain); i++) {
-		outcome.detail = i < LENGTH(plain) ? plain[i] : NULL;
-		ck_assert_ptr_eq(dtss_outcome_image(&outcome, digest), outcome.detail);
-		ck_assert_str_eq(digest, "");
-	}
-}
-END_TEST
-
 Suite *suite_unit_spec_container(void)
 {
 	Suite *s = suite_create("unit/spec_container");
@@ -199,7 +171,6 @@ Suite *suite_unit_spec_container(void)
 	tcase_add_test(tc, a_volume_is_two_absolute_paths);
 	tcase_add_test(tc, volumes_are_limited);
 	tcase_add_test(tc, the_other_fields_need_an_image_and_known_values);
-	tcase_add_test(tc, a_detail_splits_into_the_digest_and_the_message);
 	suite_add_tcase(s, tc);
 	return s;
 }

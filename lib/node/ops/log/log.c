@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "codec/prefetch.h"
+#include "codec/outcome.h"
 #include "codec/progress.h"
 #include "core/driver.h"
 #include "node/ops/ops.h"
@@ -177,7 +177,8 @@ static const struct dtss_attempt_view *node_log_attempt(const struct dtss_task_v
 static int node_log_is_returned(const struct dtss_task_view *view)
 {
 	return view->attempt_count == 1 && view->attempts->outcome.cause == DTSS_CAUSE_RELEASED &&
-	       view->attempts->outcome.err == OUTCOME_PREFETCHED && !dtss_task_state_terminal(view->state);
+	       outcome_circumstance(view->attempts->outcome.err) == DTSS_CIRCUMSTANCE_PREFETCHED &&
+	       !dtss_task_state_terminal(view->state);
 }
 
 /* Whether it has ended is looked at before its bytes are: what came last is then in them. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "codec/prefetch.h"
 #include "core/engine.h"
 #include "support/engine.h"
 
@@ -47,11 +46,9 @@ static void tear_down(void)
 
 static void give_back(dtss_task_id id)
 {
-	const struct dtss_report report = {
-		sizeof report,        id,
-		engine_fence(&e, id), 1,
-		DTSS_REPORT_ENDED,    { .cause = DTSS_CAUSE_RELEASED, .err = OUTCOME_PREFETCHED }
-	};
+	const struct dtss_report report = { sizeof report,        id,
+					    engine_fence(&e, id), 1,
+					    DTSS_REPORT_ENDED,    { .cause = DTSS_CAUSE_RELEASED, .err = 65540 } };
 
 	ck_assert_int_eq(engine_beat(&e, agent), 0);
 	ck_assert_uint_eq(engine_last(&e, DTSS_MESSAGE_STOP)->cause, DTSS_CAUSE_RELEASED);

@@ -8,7 +8,7 @@ Suite *suite_unit_outage(void);
 #define MS INT64_C(1000000)
 
 static const struct dtss_outcome transient = { .cause = DTSS_CAUSE_RELEASED,
-					       .err = DTSS_ERR_TRANSIENT,
+					       .err = 65541,
 					       .detail = "the file storage is full" };
 static struct engine e;
 static dtss_task_id id;

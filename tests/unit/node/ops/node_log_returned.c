@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* A client that follows a task's output must stay with an attempt number that will be used again. */
 #include <check.h>
-#include "codec/prefetch.h"
 #include "support/share/forecast_rig.h"
 
 Suite *suite_unit_node_log_returned(void);
@@ -44,7 +43,7 @@ START_TEST(the_log_of_a_returned_attempt_ends_only_with_its_task)
 	for (int i = 0; i < 8; i++)
 		(void)run(s, &(struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT });
 	ck_assert_int_eq(dtss_sched_submit(s, farm.now, &spec, &id), 0);
-	id = run(s, &(struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .err = OUTCOME_PREFETCHED });
+	id = run(s, &(struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .err = 65540 });
 	ck_assert_int_eq(dtss_sched_cordon(s, farm.now, "w"), 0);
 	ck_assert(!log_has_ended(id));
 	ck_assert_int_eq(dtss_sched_cancel(s, farm.now, id, &(int){ 0 }), 0);

@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: MIT */
+#include "codec/outcome.h"
+#include <dtss/error.h>
+#include "base/size.h"
+#include "codec/cut.h"
+#include "codec/image.h"
+
+/*
+ * struct dtss_outcome cannot grow, so its err and detail carry what later releases have added. Only this file knows how.
+ * Unpacking and packing again changes no byte: an unknown number stays in err, and unknown text stays in the message.
+ *
+ * A circumstance is a number above every errno value. Schedulers that are older than a circumstance ignore it, but those
+ * before 0.4 must never receive a provisional success. examples/go/declare.sh reads these definitions.
+ */
+#define PACKED_PERMANENT 65536
+#define PACKED_DECLINED 65537
+#define PACKED_SILENT_CHECK DTSS_ERR_SILENT_CHECK
+#define PACKED_PROVISIONAL 65539
+#define PACKED_PREFETCHED 65540
+#define PACKED_TRANSIENT 65541
+#define PACKED_LOST_STOPPING 65550
+#define PACKED_LOST_SHARED 65551
+#define PACKED_LOST_ALONE 65552
+#define PACKED_DELAY 0x40000000   /* The lower bits apply. */
+#define PACKED_STORED 0x20000000  /* has_stored */
+#define PACKED_SECONDS 0x10000000 /* The bits below this one count seconds, not milliseconds. */
+
+/*
+ * The detail has up to four parts, in this order:
+ *
+ *      image_digest=sha256:0123...cdef; usage=1536KiB,12ms,3000ms; the message; last words: no such table
+ *
+ * The third number is the duration. Without a digest and a usage, the duration is written as usage=,,3000ms.
+ */
+#define PACKED_JOINT "; "
+#define PACKED_DIGEST "image_digest="
+#define PACKED_USAGE "usage="
+#define PACKED_LAST_LINE "last words: "
+#define PACKED_NUMBER_MAX UINT64_C(999999999999) /* 900 TiB, or 31 years */
+#define PACKED_DIGITS_MAX 12
+
+static const int32_t packed_errs[] = {
+	[DTSS_CIRCUMSTANCE_PERMANENT] = PACKED_PERMANENT,
+	[DTSS_CIRCUMSTANCE_DELAY] = PACKED_DELAY,
+	[DTSS_CIRCUMSTANCE_DECLINED] = PACKED_DECLINED,
+	[DTSS_CIRCUMSTANCE_TRANSIENT] = PACKED_TRANSIENT,
+	[DTSS_CIRCUMSTANCE_SILENT_CHECK] = PACKED_SILENT_CHECK,
+	[DTSS_CIRCUMSTANCE_PROVISIONAL] = PACKED_PROVISIONAL,
+	[DTSS_CIRCUMSTANCE_PREFETCHED] = PACKED_PREFETCHED,
+	[DTSS_CIRCUMSTANCE_LOST_STOPPING] = PACKED_LOST_STOPPING,
+	[DTSS_CIRCUMSTANCE_LOST_SHARED] = PACKED_LOST_SHARED,
+	[DTSS_CIRCUMSTANCE_LOST_ALONE] = PACKED_LOST_ALONE,
+};
+#define PACKED_ERR_COUNT (sizeof packed_errs / sizeof packed_errs[0])
+
+/* ---- packing ---- */
+
+struct packer {
+	size_t len, parts;
+	char text[OUTCOME_TEXT_SIZE + 1]; /* The extra byte shows cut_text() that the detail is too long. */
+};
+
+static void packer_add(struct packer *p, const char *text)
+{
+	while (*text != '\0' && p->len < OUTCOME_TEXT_SIZE)
+		p->text[p->len++] = *text++;
+}
+
+static void packer_part(struct packer *p, const char *mark, const char *text)
+{
+	if (text == NULL)
+		return;
+	packer_add(p, p->parts++ > 0 ? PACKED_JOINT : "");
+	packer_add(p, mark);
+	packer_add(p, text);
+}
+
+static void packer_number(struct packer *p, uint64_t number, const char *unit)
+{
+	char digits[PACKED_DIGITS_MAX + 1] = "", *at = digits + PACKED_DIGITS_MAX;
+
+	number = number < PACKED_NUMBER_MAX ? number : PACKED_NUMBER_MAX;
+	do
+		*--at = (char)('0' + number % 10);
+	while ((number /= 10) > 0);
+	packer_add(p, at);
+	packer_add(p, unit);
+}
+
+int32_t outcome_pack_err(const struct dtss_typed_outcome *o)
+{
+	const int in_seconds = o->delay_in_seconds || o->delay_ms >= PACKED_SECONDS;
+
+	if (o->circumstance != DTSS_CIRCUMSTANCE_DELAY)
+		return o->circumstance != DTSS_CIRCUMSTANCE_NONE ? packed_errs[o->circumstance] : o->err;
+	return PACKED_DELAY | (o->has_stored ? PACKED_STORED : 0) |
+	       (int32_t)(in_seconds ? PACKED_SECONDS | (o->delay_ms + 999) / 1000 : o->delay_ms);
+}
+
+struct dtss_outcome outcome_pack(const struct dtss_typed_outcome *o, char text[OUTCOME_TEXT_SIZE])
+{
+	struct packer p;
+
+	p.len = p.parts = 0;
+	packer_part(&p, PACKED_DIGEST, o->image_digest);
+	if (o->has_usage || o->has_duration)
+		packer_part(&p, PACKED_USAGE, o->has_usage ? "" : ",");
+	if (o->has_usage) {
+		packer_number(&p, o->peak_kib, "KiB,");
+		packer_number(&p, o->cpu_ms, "ms");
+	}
+	if (o->has_duration) {
+		packer_add(&p, ",");
+		packer_number(&p, o->duration_ms, "ms");
+	}
+	packer_part(&p, "", o->message);
+	packer_part(&p, PACKED_LAST_LINE, o->last_line);
+	p.text[p.len] = '\0';
+	if (p.parts > 0)
+		cut_text(text, OUTCOME_TEXT_SIZE, p.text);
+	return (struct dtss_outcome){ o->cause, o->exit_code, o->signal, outcome_pack_err(o), p.parts ? text : NULL };
+}
+
+int dtss_outcome_pack(const struct dtss_typed_outcome *typed, struct dtss_outcome *ret_outcome, char *text)
+{
+	struct dtss_typed_outcome o;
+
+	if (size_import(&o, sizeof o, typed) != 0 || o.circumstance >= PACKED_ERR_COUNT || (o.circumstance && o.err) ||
+	    (o.circumstance != DTSS_CIRCUMSTANCE_DELAY && (o.delay_ms || o.has_stored || o.delay_in_seconds)) ||
+	    (!o.has_usage && (o.peak_kib || o.cpu_ms)) || (!o.has_duration && o.duration_ms) ||
+	    (o.image_digest && (!image_is_digest(o.image_digest) || (o.has_duration && !o.has_usage))))
+		return DTSS_E_INVALID;
+	if (o.delay_ms > (PACKED_SECONDS - 1) * UINT64_C(1000))
+		return DTSS_E_TOO_BIG;
+	*ret_outcome = outcome_pack(&o, text);
+	return 0;
+}
+
+/* ---- unpacking: each packed_ function returns the text after what it expects, or NULL, and accepts NULL ---- */
+
+static const char *packed_skip(const char *at, const char *expected)
+{
+	while (at != NULL && *expected != '\0')
+		at = *at == *expected++ ? at + 1 : NULL;
+	return at;
+}
+
+/* A number with a leading zero would not be packed in the same way again, so it is not recognized. */
+static const char *packed_number(const char *at, const char *unit, uint64_t *ret_number)
+{
+	size_t len = 0;
+
+	for (*ret_number = 0; at != NULL && len < PACKED_DIGITS_MAX && at[len] >= '0' && at[len] <= '9'; len++)
+		*ret_number = *ret_number * 10 + (uint64_t)(at[len] - '0');
+	return len == 1 || (len > 1 && at[0] != '0') ? packed_skip(at + len, unit) : NULL;
+}
+
+/* Returns 1 if a part ends here, and then sets *rest to the next part, or to NULL after the last one. */
+static int unpack_part_ends(const char *at, const char **rest)
+{
+	const char *next = packed_skip(at, PACKED_JOINT);
+
+	if (next == NULL && (at == NULL || *at != '\0'))
+		return 0;
+	*rest = next;
+	return 1;
+}
+
+static const char *unpack_copy(char *to, const char *from, size_t len)
+{
+	to[len] = '\0';
+	return memcpy(to, from, len);
+}
+
+static void unpack_usage(const char **rest, struct dtss_typed_outcome *o)
+{
+	const char *at = packed_skip(*rest, PACKED_USAGE);
+	const int has_usage = at == NULL || *at != ',' || o->image_digest != NULL;
+	uint64_t peak_kib = 0, cpu_ms = 0, duration_ms = 0;
+	int has_duration;
+
+	at = has_usage ? packed_number(packed_number(at, "KiB,", &peak_kib), "ms", &cpu_ms) : at + 1;
+	has_duration = !has_usage || (at != NULL && *at == ',');
+	if (!unpack_part_ends(has_duration ? packed_number(packed_skip(at, ","), "ms", &duration_ms) : at, rest))
+		return;
+	o->has_usage = (uint8_t)has_usage;
+	o->has_duration = (uint8_t)has_duration;
+	o->peak_kib = peak_kib;
+	o->cpu_ms = cpu_ms;
+	o->duration_ms = duration_ms;
+}
+
+/* A part that does not end the detail is copied to the same offset in text. */
+static const char *unpack_detail(const char *detail, struct dtss_typed_outcome *o, char *text)
+{
+	const char *rest = detail, *at = packed_skip(detail, PACKED_DIGEST);
+	const size_t len = at != NULL ? image_digest_length(at) : 0;
+
+	if (len > 0 && unpack_part_ends(at + len, &rest))
+		o->image_digest = unpack_copy(text + (at - detail), at, len);
+	unpack_usage(&rest, o);
+	o->last_line = packed_skip(rest, PACKED_LAST_LINE);
+	o->message = o->last_line == NULL ? rest : NULL;
+	at = o->message != NULL ? strchr(rest, ';') : NULL;
+	for (; at != NULL && o->last_line == NULL && at - detail < OUTCOME_TEXT_SIZE; at = strchr(at + 1, ';'))
+		if ((o->last_line = packed_skip(at, PACKED_JOINT PACKED_LAST_LINE)) != NULL)
+			o->message = unpack_copy(text + (rest - detail), rest, (size_t)(at - rest));
+	return rest;
+}
+
+uint32_t outcome_circumstance(int32_t packed_err)
+{
+	for (uint32_t i = 1; packed_err >= PACKED_PERMANENT && i < PACKED_ERR_COUNT; i++)
+		if (packed_errs[i] == (packed_err < PACKED_DELAY ? packed_err : PACKED_DELAY))
+			return i;
+	return DTSS_CIRCUMSTANCE_NONE;
+}
+
+const char *outcome_unpack(const struct dtss_outcome *packed, struct dtss_typed_outcome *ret, char *text)
+{
+	*ret = (struct dtss_typed_outcome){ .size = sizeof *ret,
+					    .cause = packed->cause,
+					    .exit_code = packed->exit_code,
+					    .signal = packed->signal,
+					    .circumstance = outcome_circumstance(packed->err),
+					    .message = packed->detail };
+	if (ret->circumstance == DTSS_CIRCUMSTANCE_NONE) {
+		ret->err = packed->err;
+	} else if (ret->circumstance == DTSS_CIRCUMSTANCE_DELAY) {
+		ret->has_stored = (packed->err & PACKED_STORED) != 0;
+		ret->delay_in_seconds = (packed->err & PACKED_SECONDS) != 0;
+		ret->delay_ms = (uint64_t)(packed->err & (PACKED_SECONDS - 1)) * (ret->delay_in_seconds ? 1000 : 1);
+	}
+	return packed->detail != NULL && text != NULL ? unpack_detail(packed->detail, ret, text) : packed->detail;
+}
+
+void dtss_outcome_unpack(const struct dtss_outcome *outcome, struct dtss_typed_outcome *ret_typed, char *text)
+{
+	struct dtss_typed_outcome o;
+
+	(void)outcome_unpack(outcome, &o, text);
+	o.size = ret_typed->size;
+	memset(ret_typed, 0, o.size);
+	memcpy(ret_typed, &o, o.size < sizeof o ? o.size : sizeof o);
+}
+
+/* ---- questions about an outcome, and the functions of release 0.3 ---- */
+
+int outcome_has_room_for_duration(const char *detail)
+{
+	const size_t room = sizeof PACKED_USAGE ",,ms" PACKED_JOINT + PACKED_DIGITS_MAX;
+
+	return detail == NULL || (strlen(detail) + room <= OUTCOME_TEXT_SIZE &&
+				  dtss_outcome_image(&(struct dtss_outcome){ .detail = detail }, NULL) == detail);
+}
+
+uint32_t outcome_control(const struct dtss_typed_outcome *o, uint64_t *ret_delay_ms)
+{
+	const int failed = o->cause == DTSS_CAUSE_EXIT && o->exit_code != 0;
+	const int waits = o->circumstance == DTSS_CIRCUMSTANCE_DELAY && (failed || o->cause == DTSS_CAUSE_RELEASED);
+
+	if (ret_delay_ms != NULL)
+		*ret_delay_ms = !waits ? 0 : o->delay_ms < DTSS_DURATION_MS_MAX ? o->delay_ms : DTSS_DURATION_MS_MAX;
+	if (waits)
+		return failed ? DTSS_CONTROL_RETRY : DTSS_CONTROL_SNOOZE;
+	return failed && o->circumstance == DTSS_CIRCUMSTANCE_PERMANENT ? DTSS_CONTROL_FATAL : DTSS_CONTROL_NONE;
+}
+
+uint32_t dtss_outcome_control(const struct dtss_outcome *outcome, uint64_t *ret_delay_ms)
+{
+	struct dtss_typed_outcome o;
+
+	(void)outcome_unpack(outcome, &o, NULL);
+	return outcome_control(&o, ret_delay_ms);
+}
+
+int dtss_outcome_set_control(struct dtss_outcome *outcome, uint32_t control, uint64_t delay_ms)
+{
+	const int is_fatal = control == DTSS_CONTROL_FATAL, snoozes = control == DTSS_CONTROL_SNOOZE;
+	const struct dtss_typed_outcome o = { .circumstance = is_fatal ? DTSS_CIRCUMSTANCE_PERMANENT :
+									 DTSS_CIRCUMSTANCE_DELAY,
+					      .delay_ms = delay_ms };
+
+	if (control < DTSS_CONTROL_FATAL || control > DTSS_CONTROL_SNOOZE || (is_fatal && delay_ms != 0))
+		return DTSS_E_INVALID;
+	if (delay_ms > DTSS_DURATION_MS_MAX)
+		return DTSS_E_TOO_BIG;
+	outcome->cause = snoozes ? DTSS_CAUSE_RELEASED : DTSS_CAUSE_EXIT;
+	outcome->exit_code = snoozes ? 0 : outcome->exit_code != 0 ? outcome->exit_code : 1;
+	outcome->signal = 0;
+	outcome->err = outcome_pack_err(&o);
+	return 0;
+}
+
+const char *dtss_outcome_image(const struct dtss_outcome *outcome, char *ret_digest)
+{
+	char text[OUTCOME_TEXT_SIZE];
+	struct dtss_typed_outcome o;
+	const char *rest = outcome_unpack(outcome, &o, text), *digest = o.image_digest ? o.image_digest : "";
+
+	if (ret_digest != NULL)
+		memcpy(ret_digest, digest, strlen(digest) + 1);
+	return rest;
+}
+
+int dtss_outcome_usage(const struct dtss_outcome *outcome, uint64_t *ret_peak_bytes, uint64_t *ret_cpu_ms)
+{
+	char text[OUTCOME_TEXT_SIZE];
+	struct dtss_typed_outcome o;
+
+	(void)outcome_unpack(outcome, &o, text);
+	*ret_peak_bytes = o.peak_kib * 1024;
+	*ret_cpu_ms = o.cpu_ms;
+	return o.has_usage;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CODEC_OUTCOME_H
+#define DTSS_CODEC_OUTCOME_H
+
+#include <dtss/outcome.h>
+
+#define OUTCOME_TEXT_SIZE (DTSS_DETAIL_LEN_MAX + 1)
+
+/* Like dtss_outcome_pack(), for an outcome that is known to be valid. Its size is ignored, and its strings may be in text. */
+struct dtss_outcome outcome_pack(const struct dtss_typed_outcome *o, char text[OUTCOME_TEXT_SIZE]);
+/* Like dtss_outcome_unpack(), but it sets the size. Returns the end of the detail from the message on, or NULL if there is none. */
+const char *outcome_unpack(const struct dtss_outcome *packed, struct dtss_typed_outcome *ret, char *text);
+/* These two convert only the err field, for callers that keep an outcome in its packed form. */
+int32_t outcome_pack_err(const struct dtss_typed_outcome *o);
+uint32_t outcome_circumstance(int32_t packed_err);
+/* Returns the enum dtss_control of an outcome, and its delay unless ret_delay_ms is NULL. */
+uint32_t outcome_control(const struct dtss_typed_outcome *o, uint64_t *ret_delay_ms);
+/* Returns 1 if a duration before this unparsed detail would neither cut off its end nor hide a digest or a usage in it. */
+int outcome_has_room_for_duration(const char *detail);
+
+/* Returns 1 if the outcome has neither an errno nor a circumstance. */
+static inline int outcome_is_plain(const struct dtss_typed_outcome *o)
+{
+	return o->err == 0 && o->circumstance == DTSS_CIRCUMSTANCE_NONE;
+}
+
+/* Returns 1 if a lost attempt with this circumstance does not count against lost_max. */
+static inline int outcome_excuses_loss(uint32_t circumstance)
+{
+	return circumstance == DTSS_CIRCUMSTANCE_LOST_STOPPING || circumstance == DTSS_CIRCUMSTANCE_LOST_SHARED;
+}
+
+#endif
