@@ -58,10 +58,13 @@ C99 := -std=c99 -pedantic $(WARN)
 C11 := -std=c11 -D_GNU_SOURCE $(WARN)
 depend = -MMD -MP -MT $@ -MF $(@:.o=.d)
 
+# once KEY,COMMAND: the output of the command, which runs only the first time that KEY is asked for.
+once = $(if $(filter undefined,$(origin once_$(1))),$(eval once_$(1) := $$(shell $$(2))))$(once_$(1))
+
 # These take a list of pkg-config names.
-missing = $(foreach p,$(1),$(shell $(PKG_CONFIG) --exists $(p) 2>/dev/null || echo $(p)))
-package_cflags = $(foreach p,$(1),$(shell $(PKG_CONFIG) --cflags $(p) 2>/dev/null))
-package_libs = $(foreach p,$(1),$(shell $(PKG_CONFIG) --libs $(p) 2>/dev/null))
+missing = $(foreach p,$(1),$(call once,missing_$(p),$(PKG_CONFIG) --exists $(p) 2>/dev/null || echo $(p)))
+package_cflags = $(foreach p,$(1),$(call once,cflags_$(p),$(PKG_CONFIG) --cflags $(p) 2>/dev/null))
+package_libs = $(foreach p,$(1),$(call once,libs_$(p),$(PKG_CONFIG) --libs $(p) 2>/dev/null))
 
 # under DIRS,PATTERN: the matching files in DIRS and in all their subdirectories.
 under = $(sort $(foreach d,$(1),$(wildcard $(d)/$(2) $(d)/*/$(2) $(d)/*/*/$(2) $(d)/*/*/*/$(2) $(d)/*/*/*/*/$(2))))

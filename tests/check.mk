@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: MIT
-# make check: one runner for all suites. The file tests/KIND/.../NAME.c defines suite_KIND_NAME().
+# The suites that are written in C. The file tests/KIND/.../NAME.c defines suite_KIND_NAME().
 
 SUITES ?=
 .PHONY: check check-needs without-go proof planted
 
 all_suites := $(call under,tests/unit tests/story,*.c) $(sort $(wildcard $(patsubst %,tests/%/*.c,conform torture sim release)))
-# An entry of SUITES is a directory (unit/core), a file without .c (unit/base/map), or a kind and a name (unit/map).
+# An entry of SUITES is a directory (unit/core), a file without .c (unit/base/map), a kind and a name (unit/map), or "all".
 suite_kind = $(word 2,$(subst /, ,$(1)))
-suites_of = $(or $(filter tests/$(1).c tests/$(1)/% tests/$(dir $(1))%/$(notdir $(1)).c,$(all_suites)),$(error unknown suite "$(1)" in SUITES; see the files and directories in tests/))
+suite_patterns = $(if $(filter all,$(1)),%,tests/$(1).c tests/$(1)/% tests/$(dir $(1))%/$(notdir $(1)).c)
+suites_of = $(or $(filter $(call suite_patterns,$(1)),$(all_suites)),$(error unknown suite "$(1)" in SUITES; see the files and directories in tests/))
 suite_files = $(sort $(foreach s,$(1),$(call suites_of,$(s))))
 names_of = $(patsubst sim_sim_%,sim_%,$(subst -,_,$(foreach s,$(1),$(call suite_kind,$(s))_$(basename $(notdir $(s))))))
 suites := $(if $(SUITES),$(call suite_files,$(SUITES)),$(all_suites))
-suite_names := $(call names_of,$(suites))
 
 # Tests link the archives, so they can call private functions.
 archives := $(BUILD)/support.a $(built:%=$(BUILD)/%.a) $(BUILD)/common.a $(BUILD)/private/libdtss-app.a $(BUILD)/private/libdtss-sim.a $(backend_archives) \
@@ -31,15 +31,6 @@ test_inputs = $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-grou
 new := new$(shell echo $$PPID)
 replace_if_changed = @cmp -s $@.$(new) $@ && rm $@.$(new) || mv $@.$(new) $@
 
-$(BUILD)/suites.c: FORCE
-	@mkdir -p $(@D)
-	@{ echo '#include "suites.h"'; \
-	for s in $(suite_names); do echo "Suite *suite_$$s(void);"; done; \
-	echo 'const struct suite suites[] = {'; \
-	for s in $(suite_names); do echo "{ \"$$s\", suite_$$s },"; done; \
-	echo '{ NULL, NULL } };'; } >$@.$(new)
-	$(replace_if_changed)
-
 # Optimization triples the compile time of a suite, whose code mostly runs once. The torture suites and the support code have
 # hot loops, so they stay optimized. Without its range analysis, gcc warns of truncation that cannot happen.
 SUITE_CFLAGS := -O0 -U_FORTIFY_SOURCE $(call taken,-Wno-format-truncation -Wno-format-overflow)
@@ -49,8 +40,6 @@ compile_test = $(quiet)$(CC) $(C11) $(fuzz_name) $(CFLAGS) $(HARDEN) $(suite_cfl
 $(BUILD)/tests/%.o: tests/%.c | check-needs
 	@mkdir -p $(@D)
 	$(call say,CC $<)
-	$(compile_test)
-$(BUILD)/suites.o: $(BUILD)/suites.c
 	$(compile_test)
 
 $(BUILD)/support.a: $(call objects,$(filter-out %/probe.c %/supervise.c,$(call under,tests/support tests/torture/rows,*.c)))
@@ -64,32 +53,62 @@ $(BUILD)/probe: $(BUILD)/tests/support/probe.o
 $(BUILD)/supervise: $(BUILD)/tests/support/runner/supervise.o
 	$(call link,-pie $<)
 
-# If SUITES names only unit tests of the library, the programs are not built.
-plain_suites := $(if $(filter-out unit/%,$(or $(SUITES),all)),,$(if $(shell grep -lE \
-	'DTSS_(BUILD|STAGE)|#include "(common|dtss[a-z-]*|support/(agent_story|cli|cluster|described|dtssd|outside|raw|tls|tokens))[./]' $(suites)),,yes))
-plain_archives := %/support.a %/libdtss.a %/libdtss-app.a %/libdtss-replicated.a $(backend_archives) $(if $(filter tests/unit/sim/% tests/unit/conform/%,$(suites)),%/libdtss-sim.a)
+# ---- runners, and the programs that their suites need ---------------------------------------------------------------
 
+# For each word that needs.sh prints, for-WORD builds the things that a suite runs, and link_WORD names the archives that it
+# links. The makefiles in the subdirectories add their own words.
+suite_needs = $(shell sh tests/support/runner/needs.sh $(1))
+link_always := %/support.a %/libdtss.a %/libdtss-app.a %/libdtss-replicated.a $(backend_archives)
+link_programs := $(filter-out %-sim.a,$(archives))
+link_simulator := %-sim.a
+
+.PHONY: check-programs for-programs for-simulator for-strained for-stage for-amalgamation for-python for-wrappers
+check-programs: all for-programs for-strained for-stage for-amalgamation for-python for-wrappers
+for-programs: $(addprefix $(BUILD)/,$(filter-out dtss-sim,$(built)) probe) python-launcher
+for-simulator: $(BUILD)/dtss-sim
+for-strained: $(BUILD)/dtss-sim-strained
+for-stage: stage
+for-amalgamation: amalgamation
+
+define list_suites
+@mkdir -p $(@D)
+@{ echo '#include "suites.h"'; \
+for s in $(names); do echo "Suite *suite_$$s(void);"; done; \
+echo 'const struct suite suites[] = {'; \
+for s in $(names); do echo "{ \"$$s\", suite_$$s },"; done; \
+echo '{ NULL, NULL } };'; } >$@.$(new)
+$(replace_if_changed)
+endef
+
+# runner_rules SUFFIX,FILES,WORDS: $(BUILD)/checkSUFFIX runs the suites in FILES. runnerSUFFIX also builds what they need.
 wrap_marks := -Wl,--wrap=_mark_point
-$(BUILD)/check: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(suites)) \
-		$(if $(plain_suites),$(filter $(plain_archives),$(archives)),$(archives))
-	$(call link,-pie $(wrap_marks) $(call test_inputs,$(check_needs)))
-
-# The makefiles in the subdirectories add the programs that their tests run to check-programs.
-.PHONY: check-programs
-check-programs: $(BUILD)/dtss-sim-strained $(BUILD)/probe all stage amalgamation fast-python
+define runner_rules
+.PHONY: runner$(1)
+runner$(1): $(BUILD)/check$(1) $(BUILD)/supervise $(addprefix for-,$(3))
+$(BUILD)/check$(1): $(BUILD)/tests/main.o $(BUILD)/suites$(1).o $(call objects,$(2)) \
+		$(filter $(link_always) $(foreach w,$(3),$(link_$(w))),$(archives))
+	$$(call link,-pie $$(wrap_marks) $$(runner_exports) $$(call test_inputs,$$(check_needs)))
+$(BUILD)/suites$(1).o: $(BUILD)/suites$(1).c
+	$$(compile_test)
+$(BUILD)/suites$(1).c: names = $$(call names_of,$(2))
+$(BUILD)/suites$(1).c: FORCE
+	$$(list_suites)
+endef
+$(eval $(call runner_rules,,$(suites),$(if $(SUITES),$(call suite_needs,$(suites)),programs simulator)))
 
 # Tests start Python thousands of times. They bypass a version manager's launcher, and find the package compiled. If only the
 # system's interpreter has the packages of make deps, all tests use it, instead of trying both.
-test_python = $(shell for p in python3 /usr/bin/python3; do $$p -c 'import pytest, sys; print(sys.executable)' 2>/dev/null && exit; done; \
+test_python = $(shell for p in python3 /usr/bin/python3; do \
+	$$p -c 'import importlib.util, sys; assert importlib.util.find_spec("pytest"); print(sys.executable)' 2>/dev/null && exit; done; \
 	python3 -c 'import sys; print(sys.executable)')
-.PHONY: fast-python
-fast-python: python
+.PHONY: python-launcher
+python-launcher:
 	@mkdir -p $(BUILD)/bin
 	@printf '#!/bin/sh\nexec "%s" "$$@"\n' "$(test_python)" >$(BUILD)/bin/python3.$(new)
 	@chmod +x $(BUILD)/bin/python3.$(new) && mv $(BUILD)/bin/python3.$(new) $(BUILD)/bin/python3
+for-python: python python-launcher
 	@$(BUILD)/bin/python3 -m compileall -q $(PACKAGE)
 
-runner := $(BUILD)/check $(BUILD)/supervise
 harness := $(CURDIR)/tests/support/python
 # glibc overwrites freed memory, so that a use after free gives wrong results even without a sanitizer. It does not do that
 # for blocks in its thread cache.
@@ -97,26 +116,29 @@ test_environment := export MALLOC_PERTURB_=165 GLIBC_TUNABLES=glibc.malloc.tcach
 	DTSS_STAGE=$(abspath $(STAGE)) DTSS_SOURCE=$(CURDIR) DTSS_PYTHON=$(abspath $(PACKAGE)) PYTHONPATH=$(harness) \
 	PATH="$(abspath $(BUILD))/bin:$$PATH:$(TOOLS)" CHECK_JOBS=$(JOBS);
 supervise := $(abspath $(BUILD))/supervise
-# run_suites LIST: a command that runs the suites in SUITES, or else those in LIST, or else all.
-run_suites = $(supervise) $(BUILD)/check $(if $(SUITES),,$(call names_of,$(call suite_files,$(1))))
+# runner_of SET and run_suites SET: the target that builds, and the command that runs, the suites in SUITES, or else those in SET.
+runner_of = runner$(if $(SUITES),,-$(1))
+run_suites = $(supervise) $(BUILD)/check$(if $(SUITES),,-$(1))
 
-check: $(runner) $(if $(plain_suites),,check-programs)
-	@$(test_environment) $(call run_suites)
+check: runner $(if $(SUITES),,check-programs)
+	@$(test_environment) $(supervise) $(BUILD)/check
 
-# make check runs the cluster suites on PostgreSQL. This target repeats them on Redis.
+# These suites run on PostgreSQL by default. check-redis and check-raft repeat them on the other shared stores.
+cluster_suites := $(call suite_files,story/cluster story/tokens_cluster)
+$(eval $(call runner_rules,-cluster,$(cluster_suites),$(call suite_needs,$(cluster_suites))))
 .PHONY: check-redis
-check-redis: $(runner) check-programs
-	@$(test_environment) DTSS_TEST_STORE=redis $(call run_suites,story/cluster story/tokens_cluster)
+check-redis: $(call runner_of,cluster)
+	@$(test_environment) DTSS_TEST_STORE=redis $(call run_suites,cluster)
 
 # ---- test programs for the wrappers, built as users build them ----------------------------------------------------
 
 go := $(shell command -v go)
-check-programs: $(BUILD)/wrapper-cpp $(BUILD)/wrapper-python $(if $(go),$(BUILD)/wrapper-go,without-go)
+for-wrappers: for-python $(BUILD)/wrapper-cpp $(BUILD)/wrapper-python $(if $(go),$(BUILD)/wrapper-go,without-go)
 without-go:
 	@echo 'skipped: the tests of examples/go need go; run make deps-proof'
 
 $(BUILD)/wrapper-cpp: tests/story/wrapper.cpp $(wildcard tests/story/wrapper_*.hpp) $(STAGE)/include/dtss.hpp \
-		$(BUILD)/libdtss-tls.a $(BUILD)/libdtss.a | $(if $(SANITIZE),,stage)
+		$(BUILD)/libdtss-tls.a $(BUILD)/libdtss.a | $(if $(SANITIZE),,$(staged_headers))
 	$(call say,CXX $<)
 	$(quiet)$(CXX) -std=c++11 -Wall -Wextra $(WERROR) $(if $(SANITIZE),-g1 $(HARDEN)) -I$(STAGE)/include $< $(filter %.a,$^) \
 		$(call package_libs,libcurl) -pthread -o $@

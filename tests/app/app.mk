@@ -7,7 +7,9 @@ app_loaded := $(if $(app_has_postgres),$(BUILD)/libdtss-postgres.so)
 # Unlike a runpath, this takes precedence over LD_LIBRARY_PATH, which tests point at the stage.
 app_link := -pthread -Wl,--disable-new-dtags,-rpath,'$$ORIGIN'
 
-check-programs: $(BUILD)/app-member
+.PHONY: for-app
+check-programs: for-app
+for-app: $(BUILD)/app-member
 
 $(BUILD)/app-member: $(BUILD)/tests/app/member.o $(app_libraries) | $(app_loaded)
 	$(call link,-pie $^ $(app_link))
@@ -21,7 +23,7 @@ $(BUILD)/check-app: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(sui
 		$(app_libraries) | $(app_loaded)
 	$(call link,-pie $(wrap_marks) $^ $(call package_libs,check) $(app_link))
 
-# The ordinary runner links the archives, so it exports the function that libdtss-app would otherwise load.
+# The ordinary runners link the archives, so they export the function that libdtss-app would otherwise load.
 ifneq ($(app_has_postgres),)
-$(BUILD)/check: private override LDFLAGS += -Wl,-u,dtss_postgres_open,--export-dynamic-symbol=dtss_postgres_open
+runner_exports := -Wl,-u,dtss_postgres_open,--export-dynamic-symbol=dtss_postgres_open
 endif

@@ -15,7 +15,9 @@ asan: stage python
 
 # The edges, where our code meets processes, files and other languages. These suites run only programs, so the ordinary
 # test runner serves, and the Python package and the C++ program use the instrumented library.
-asan_suites := story/agent story/cli story/cli_flow story/cli_apply story/share story/wrappers story/python story/app story/app_cluster
+asan_suites := $(call suite_files,story/agent story/cli story/cli_flow story/cli_apply story/share story/wrappers story/python \
+	story/app story/app_cluster)
+$(eval $(call runner_rules,-asan,$(asan_suites),programs))
 asan-programs: stage
 	@+$(in_asan_build) $(addprefix $(BUILD)/asan/,dtssd dtss dtss-agent probe wrapper-cpp wrapper-python app-member) python
 
@@ -24,9 +26,9 @@ asan-app: asan-programs
 	@+$(in_asan_build) SUITES=unit/runtime $(BUILD)/asan/check-app
 	@sh tests/asan/run.sh $(asan_build)/check-app
 
-check-asan: asan-programs $(runner) $(if $(SUITES),,asan-app)
+check-asan: asan-programs $(BUILD)/supervise $(if $(SUITES),$(BUILD)/check,$(BUILD)/check-asan asan-app)
 	@$(test_environment) DTSS_BUILD=$(asan_build) DTSS_PYTHON=$(asan_build)/python CC='$(CC)' \
-		sh tests/asan/run.sh $(call run_suites,$(asan_suites))
+		sh tests/asan/run.sh $(call run_suites,asan)
 
 check-containers-asan check-files-asan: asan-programs
 	@+$(in_asan_build) $(@:-asan=)

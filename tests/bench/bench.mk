@@ -25,8 +25,10 @@ bench_parts := $(addprefix $(BUILD)/,bench-constant bench-job)
 $(bench_parts): $(BUILD)/bench-%: $(BUILD)/tests/bench/programs/%.o
 	$(call link,-pie $< $(as_needed) $(call package_libs,libmicrohttpd))
 
-# make check verifies that the benchmarks run, not how fast they are.
-check-programs: $(BUILD)/dtss-bench $(bench_parts)
+# The suite story/bench verifies that the benchmarks run, not how fast they are.
+.PHONY: for-bench
+check-programs: for-bench
+for-bench: $(BUILD)/dtss-bench $(bench_parts)
 
 bench: $(BUILD)/dtss-bench $(bench_parts) all
 	@DTSS_BUILD=$(abspath $(BUILD)) PATH="$$PATH:$(TOOLS)" $(BUILD)/dtss-bench $(NAME)

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: MIT
 # make chaos: kill, suspend and partition real processes.
 
-.PHONY: chaos
+.PHONY: chaos for-chaos
 chaos_parts := $(addprefix $(BUILD)/,chaos chaos-job nth_fsync.so)
 chaos_sources := $(filter-out %/job.c %/nth_fsync.c,$(wildcard tests/chaos/*.c))
-check-programs: $(chaos_parts)
+check-programs: for-chaos
+for-chaos: $(chaos_parts)
 
 $(BUILD)/chaos: $(call objects,$(chaos_sources)) $(BUILD)/common.a $(built_backends:%=$(BUILD)/libdtss-%.a) $(BUILD)/libdtss.a
 	$(call link,-pie $(call test_inputs,libcurl jansson yaml-0.1 $(backend_needs) $(gnutls)))

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: MIT
-# Fuzzing. Each tests/fuzz/NAME.c is a libFuzzer target with a corpus. make check replays all corpora in one program.
+# Fuzzing. Each tests/fuzz/NAME.c is a libFuzzer target with a corpus. The suite torture/corpora replays all corpora in one program.
 
-.PHONY: fuzz fuzzers
+.PHONY: fuzz fuzzers for-corpora
 
 fuzz_sources := $(sort $(wildcard tests/fuzz/*.c))
 fuzz_targets := $(fuzz_sources:tests/fuzz/%.c=%)
 fuzz_support := $(call objects,$(filter-out %/corpora.c,$(wildcard tests/fuzz/support/*.c)))
 fuzz_inputs = $(call test_inputs,jansson yaml-0.1 $(backend_needs) $(gnutls) $(s3))
-check-programs: $(BUILD)/corpora
+check-programs: for-corpora
+for-corpora: $(BUILD)/corpora
 
 ifdef FUZZER
 # Tracing comparisons helps to find the values that decoders expect. In the engines it only adds noise.

@@ -9,8 +9,19 @@ lint: $(lint_checks)
 lint-all: export LINT_ALL := 1
 lint-all: lint
 
-lint-programs: all stage amalgamation python html $(BUILD)/core.o
-$(lint_checks): lint-%: lint-programs
+# A check that reads the build lists what it reads here.
+lint-abi lint-names: stage
+lint-amalgamation: amalgamation
+lint-core: $(BUILD)/core.o
+lint-glibc lint-go: $(addprefix $(BUILD)/,$(filter-out dtss-sim,$(built)))
+lint-html: html
+lint-install: all $(workflow_schema)
+lint-layers: $(patsubst %,$(BUILD)/private/%.a,libdtss $(extra_libraries))
+lint-musl lint-tidy: $(if $(grpc),$(proto_build)/all.desc)
+lint-python: $(filter %.py %.typed,$(python_files))
+lint-programs: all stage amalgamation python html $(BUILD)/core.o $(workflow_schema)
+
+$(lint_checks): lint-%:
 	@PATH="$$PATH:$(TOOLS)" BUILD=$(BUILD) TOOLS=$(TOOLS) CC='$(CC)' MAKE='$(MAKE)' \
 		PACKAGE_CFLAGS='$(examples_cflags) $(grpc_cflags)' sh tests/lint/$*.sh
 
