@@ -13,35 +13,41 @@ static const char *next_part(const char *path)
 	return path + strspn(path, "/");
 }
 
-static int part_matches(const char *pattern, const char *path)
+const char *pattern_skip(const char *pattern)
+{
+	return strncmp(pattern, "**/", 3) == 0 || (pattern[0] == '.' && strcspn(pattern, "/") == 1) ?
+		       next_part(pattern) :
+		       NULL;
+}
+
+const char *pattern_step(const char *pattern, const char *path)
 {
 	char part[BUNDLE_PATH_LEN_MAX + 1], name[NAME_MAX + 1];
 
 	snprintf(part, sizeof part, "%.*s", (int)strcspn(pattern, "/"), pattern);
 	snprintf(name, sizeof name, "%.*s", (int)strcspn(path, "/"), path);
-	return strcmp(part, name) == 0 || fnmatch(part, name, FNM_PERIOD) == 0;
+	if (!name[0] || (strcmp(part, name) != 0 && fnmatch(part, name, FNM_PERIOD) != 0))
+		return NULL;
+	return pattern_skip(pattern) ? pattern : next_part(pattern);
 }
 
 /* A mismatch returns only to the last "**", so the time does not grow exponentially with their number. */
 int pattern_covers(const char *pattern, const char *path)
 {
-	const char *deep_pattern = NULL, *deep_path = NULL;
+	const char *deep_pattern = NULL, *deep_path = NULL, *rest;
 
 	while (pattern[0] && pattern[0] != '/') {
-		if (strncmp(pattern, "**/", 3) == 0) {
-			deep_pattern = pattern = next_part(pattern);
-			deep_path = path;
-		} else if (pattern[0] == '.' && strcspn(pattern, "/") == 1) {
-			pattern = next_part(pattern);
-		} else if (path[0] && part_matches(pattern, path)) {
-			pattern = next_part(pattern);
+		if ((rest = pattern_skip(pattern))) {
+			deep_path = pattern[0] == '*' ? path : deep_path;
+			deep_pattern = pattern[0] == '*' ? pattern : deep_pattern;
+		} else if ((rest = pattern_step(pattern, path))) {
 			path = next_part(path);
-		} else if (deep_path && deep_path[0] && deep_path[0] != '.') {
-			pattern = deep_pattern;
-			deep_path = path = next_part(deep_path);
+		} else if (deep_pattern && (rest = pattern_step(deep_pattern, deep_path))) {
+			path = next_part(deep_path);
 		} else {
 			return 0;
 		}
+		pattern = rest;
 	}
 	return 1;
 }

@@ -4,12 +4,12 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "common/bundle/courier.h"
 #include "common/bundle/libarchive.h"
+#include "common/bundle/pattern.h"
 #include "common/bundle/resolve.h"
 
 #define DEEP_WILDCARDS_MAX 3 /* Each "**" multiplies the work by the depth of the tree. */
@@ -210,26 +210,29 @@ static int match(struct walk *w, const char *pattern, enum follow follow)
 {
 	const char *rest = pattern + strcspn(pattern, "/");
 	const enum follow wild = w->flags & BUNDLE_FOLLOW ? FOLLOW_INSIDE : FOLLOW_NONE;
-	const int is_deep = strncmp(pattern, "**/", 3) == 0;
 	const size_t before = w->matches;
 	char part[BUNDLE_PATH_LEN_MAX + 1];
-	struct dirent *child;
+	const struct dirent *child;
 	DIR *dir;
 	int rc;
 
 	snprintf(part, sizeof part, "%.*s", (int)(rest - pattern), pattern);
 	follow = follow == FOLLOW_ANY && !strpbrk(part, "*?") ? FOLLOW_ANY : wild;
 	/* The name of an existing file stands for itself, even if it has brackets. */
-	rc = is_deep || strcmp(part, ".") == 0 ? visit(w, rest, follow) : visit_child(w, part, rest, follow);
+	rc = pattern_skip(pattern) ? visit(w, rest, follow) : visit_child(w, part, rest, follow);
 	if (rc != 0 || !strpbrk(part, w->matches > before ? "*?" : "*?[\\"))
 		return rc;
 	dir = opendir(w->path);
 	if (!dir)
 		return unreadable(w, w->path, errno, NULL);
-	while (rc == 0 && (child = readdir(dir)))
-		if (strcmp(child->d_name, ".") != 0 && strcmp(child->d_name, "..") != 0 &&
-		    fnmatch(part, child->d_name, FNM_PERIOD) == 0)
-			rc = visit_child(w, child->d_name, is_deep ? pattern - 1 : rest, is_deep ? FOLLOW_NONE : wild);
+	while (rc == 0 && (child = readdir(dir))) {
+		const char *name = child->d_name, *below = pattern_step(pattern, name);
+
+		if (below == pattern)
+			rc = visit_child(w, name, pattern - 1, FOLLOW_NONE);
+		else if (below && strcmp(name, part) != 0 && strcmp(name, ".") != 0 && strcmp(name, "..") != 0)
+			rc = visit_child(w, name, rest, wild);
+	}
 	closedir(dir);
 	return rc;
 }
