@@ -6,7 +6,6 @@
 #include <string.h>
 
 #define NO_ID UINT32_MAX
-enum { TAR_SIZE = 124, TAR_TYPE = 156, TAR_BLOCK = 512 };
 
 static uint32_t parse_id(const char *text)
 {
@@ -15,16 +14,18 @@ static uint32_t parse_id(const char *text)
 	return text[0] && !text[strspn(text, "0123456789")] && id <= INT32_MAX ? (uint32_t)id : NO_ID;
 }
 
-/* Returns the first regular file, or NULL. Padding ends its text, or else the NUL after the engine's response. */
-static char *tar_text(char *tar, size_t len)
+/*
+ * The engine wraps the file in an archive, whose format need not be known: NULs end the headers before the file, and only NULs
+ * follow it. For a link or an empty file, this returns a field of a header, which has no entries.
+ */
+static char *last_string(char *data, size_t len)
 {
-	for (size_t at = 0, size = 0; size < len && at + TAR_BLOCK < len;) {
-		if (tar[at + TAR_TYPE] == '0')
-			return tar + at + TAR_BLOCK;
-		size = strtoul(tar + at + TAR_SIZE, NULL, 8);
-		at += TAR_BLOCK + (size + TAR_BLOCK - 1) / TAR_BLOCK * TAR_BLOCK;
-	}
-	return NULL;
+	char *end;
+
+	while (len > 0 && data[len - 1] == '\0')
+		len--;
+	end = len > 0 ? memrchr(data, '\0', len) : NULL;
+	return end ? end + 1 : NULL;
 }
 
 /* Splits the next line that has at least four fields. Returns 0 at the end of the text. */
@@ -48,7 +49,7 @@ void image_user_init(struct image_user *u, const char *text)
 
 void image_user_read_passwd(struct image_user *u, char *tar, size_t len)
 {
-	for (char *text = tar_text(tar, len), *fields[4]; next_entry(&text, fields);) {
+	for (char *text = last_string(tar, len), *fields[4]; next_entry(&text, fields);) {
 		if (u->account.uid == NO_ID ? strcmp(fields[0], u->name) != 0 : parse_id(fields[2]) != u->account.uid)
 			continue;
 		snprintf(u->name, sizeof u->name, "%s", fields[0]);
@@ -62,7 +63,7 @@ const char *image_user_read_group(struct image_user *u, char *tar, size_t len)
 {
 	if (u->group[0])
 		u->account.gid = parse_id(u->group);
-	for (char *text = tar_text(tar, len), *fields[4]; next_entry(&text, fields);) {
+	for (char *text = last_string(tar, len), *fields[4]; next_entry(&text, fields);) {
 		if (u->account.gid == NO_ID && strcmp(fields[0], u->group) == 0)
 			u->account.gid = parse_id(fields[2]);
 		while (!u->group[0] && fields[3]) {

@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "dtss-agent/container/config.h"
 #include "dtss-agent/container/image.h"
+#include "dtss-agent/container/image_user.h"
 
 Suite *suite_unit_agent_container(void);
 
@@ -199,6 +200,37 @@ START_TEST(the_digest_is_that_of_the_named_repository)
 }
 END_TEST
 
+/* Each command creates the file passwd, which tar then archives in this format. */
+static const struct {
+	const char *command, *format;
+	uint32_t uid;
+} archives[] = {
+	{ "echo app:x:7:8: >passwd", "ustar", 7 },
+	{ "printf 'root:x:0:0\\napp:x:7:8' >passwd", "gnu", 7 },
+	{ "printf 'app:x:7:8:%0502d' 0 >passwd", "ustar", 7 }, /* It fills a block. */
+	{ "echo app:x:7:8: >passwd", "pax --pax-option=comment:=app:x:1:1:", 7 },
+	{ "touch passwd", "pax", UINT32_MAX },
+	{ "ln -s app:x:1:1: passwd", "ustar", UINT32_MAX },
+};
+
+START_TEST(the_images_user_is_found_in_any_archive)
+{
+	char command[256], data[16384] = "";
+	struct image_user u;
+	FILE *tar;
+
+	(void)snprintf(command, sizeof command,
+		       "d=$(mktemp -d) && cd $d && %s && tar -cf - --format=%s passwd && rm -r $d",
+		       archives[_i].command, archives[_i].format);
+	tar = popen(command, "r"); /* NOLINT(cert-env33-c): The command consists of constants. */
+	ck_assert_ptr_nonnull(tar);
+	image_user_init(&u, "app");
+	image_user_read_passwd(&u, data, fread(data, 1, sizeof data - 1, tar));
+	ck_assert_int_eq(pclose(tar), 0);
+	ck_assert_uint_eq(u.account.uid, archives[_i].uid);
+}
+END_TEST
+
 Suite *suite_unit_agent_container(void)
 {
 	Suite *suite = suite_create("unit/agent_container");
@@ -208,6 +240,7 @@ Suite *suite_unit_agent_container(void)
 	tcase_add_loop_test(tcase, engines_are_told_apart, 0, sizeof engines / sizeof engines[0]);
 	tcase_add_test(tcase, each_engine_gets_its_own_form_of_users_and_devices);
 	tcase_add_test(tcase, the_digest_is_that_of_the_named_repository);
+	tcase_add_loop_test(tcase, the_images_user_is_found_in_any_archive, 0, sizeof archives / sizeof archives[0]);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
