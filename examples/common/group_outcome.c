@@ -4,26 +4,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/task_spec.h"
 #include "common/utf8.h"
 
 #define NAME GROUP_OUTCOME_PREFIX "NAME"
 #define FAILED GROUP_OUTCOME_PREFIX "FAILED"
 #define OUTCOME GROUP_OUTCOME_PREFIX "OUTCOME"
 
-static const char *label_value(const struct dtss_task_spec *spec, const char *name)
-{
-	for (size_t i = 0; i < spec->label_count; i++)
-		if (strcmp(spec->labels[i].name, name) == 0)
-			return spec->labels[i].value;
-	return NULL;
-}
-
 const char *group_outcome_wanted(const struct dtss_task_spec *spec)
 {
-	const char *group = label_value(spec, DTSS_LABEL_GROUP);
+	const char *group = task_spec_label(spec, DTSS_LABEL_GROUP);
 
 	if (spec->array_of)
-		return label_value(spec, DTSS_LABEL_FINAL) ? group : NULL;
+		return task_spec_label(spec, DTSS_LABEL_FINAL) ? group : NULL;
 	return group && spec->after_group && strcmp(group, spec->after_group) == 0 ? group : NULL;
 }
 

@@ -13,6 +13,7 @@
 #include "common/files.h"
 #include "common/limits.h"
 #include "common/statx.h"
+#include "common/task_spec.h"
 #include "common/text.h"
 
 /*
@@ -98,19 +99,11 @@ static int submitted_on_this_machine(const struct dtss_task_spec *spec)
 	return found || spec->here_env == place_machine() || spec->here_host == place_sign(spec->here_host);
 }
 
-static int has_label(const struct dtss_task_spec *spec, const char *name)
-{
-	for (size_t i = 0; i < spec->label_count; i++)
-		if (strcmp(spec->labels[i].name, name) == 0)
-			return 1;
-	return 0;
-}
-
 /* A deployment replaces a directory and keeps its path. Nobody watches a scheduled task, so it must not fall back. */
 enum place_use place_use(const struct dtss_task_spec *spec)
 {
 	const struct place theirs = { spec->here_boot, spec->here_host };
-	const int is_scheduled = has_label(spec, "schedule");
+	const int is_scheduled = task_spec_label(spec, "schedule") != NULL;
 	struct place ours = { 0, 0 };
 	int rc;
 
@@ -118,7 +111,7 @@ enum place_use place_use(const struct dtss_task_spec *spec)
 		return PLACE_REQUIRED;
 	/* In an empty directory, a backup or a sync would destroy data. A notification must run, to report that failure. */
 	if ((rc = place_of(spec->here, &ours)) != 0)
-		return rc != -EACCES && !has_label(spec, "notice_of") && submitted_on_this_machine(spec) ?
+		return rc != -EACCES && !task_spec_label(spec, "notice_of") && submitted_on_this_machine(spec) ?
 			       PLACE_GONE :
 			       PLACE_MISSING;
 	if (is_scheduled && spec->here_env == 0) /* Release 0.2 stored no fingerprint, so the path has to do. */

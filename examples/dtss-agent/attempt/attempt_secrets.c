@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/caller_env.h"
+#include "common/task_spec.h"
 #include "common/token_secret.h"
 #include "dtss-agent/secret/secret_file.h"
 
@@ -63,14 +64,6 @@ static int set_secret_names(struct spawn *spawn, const struct dtss_task_spec *sp
 
 /* ---- the attempt's token ---- */
 
-static int spec_sets(const struct dtss_task_spec *spec, const char *name)
-{
-	for (size_t i = 0; i < spec->env_count; i++)
-		if (strcmp(spec->env[i].name, name) == 0)
-			return 1;
-	return 0;
-}
-
 /* The current scheduler comes first. The others are those that may have the agent's own token, for a failover. */
 static int set_urls(struct spawn *spawn, const struct attempts *all)
 {
@@ -97,17 +90,17 @@ static int add_token(struct attempt *a, const struct attempts *all, const struct
 						 "DTSS_CLIENT_KEY" };
 	int err;
 
-	if (spec_sets(spec, "DTSS_URL") || spec_sets(spec, "DTSS_PATH"))
+	if (task_spec_variable(spec, "DTSS_URL") || task_spec_variable(spec, "DTSS_PATH"))
 		return 0;
 	if (spec->image && all->store_file)
 		return 0; /* The store's file is outside the container. */
 	for (size_t i = 0; i < sizeof inherited / sizeof inherited[0]; i++)
-		if (!spec_sets(spec, inherited[i]))
+		if (!task_spec_variable(spec, inherited[i]))
 			spawn_unset_variable(&a->spawn, inherited[i]);
 	err = all->store_file ? spawn_set_variable(&a->spawn, "DTSS_PATH", all->store_file) : set_urls(&a->spawn, all);
-	if (!err && all->ca_file && !spec_sets(spec, "DTSS_CA"))
+	if (!err && all->ca_file && !task_spec_variable(spec, "DTSS_CA"))
 		err = spawn_set_variable(&a->spawn, "DTSS_CA", all->ca_file);
-	if (err || spec_sets(spec, "DTSS_TOKEN"))
+	if (err || task_spec_variable(spec, "DTSS_TOKEN"))
 		return err;
 	err = secrets_add(&a->secrets, "DTSS_TOKEN", token, strlen(TOKEN_ATTEMPT_PREFIX));
 	return err ? err : spawn_set_variable(&a->spawn, "DTSS_TOKEN", token);

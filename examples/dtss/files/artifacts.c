@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/bundle/previous.h"
+#include "common/task_spec.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/pages.h"
@@ -148,16 +149,29 @@ static int compare_indices(const void *first, const void *second)
 	return a->index != b->index ? (int)(a->index - b->index) : (a->id < b->id) - (a->id > b->id);
 }
 
-/* A retry lacks the indices that had succeeded, but a rerun starts anew. dtssd applies the same rule for dependents. */
-static long long earlier_array(const json_t *array)
+static size_t copy_pairs(json_t *object, struct dtss_pair *pairs, size_t cap)
 {
-	const json_t *labels = json_object_get(array, "labels");
-	const int is_whole = (json_object_get(labels, DTSS_LABEL_TRY) || task_has_items(array)) &&
-			     !json_object_get(labels, DTSS_LABEL_MARKED) &&
-			     !json_object_get(labels, DTSS_LABEL_CONTINUES) &&
-			     !json_object_get(json_object_get(array, "env"), "DTSS_ARRAY_COUNT");
+	size_t count = 0;
 
-	return is_whole ? 0 : task_number(array, "retry_of");
+	for (void *at = json_object_iter(object); at && count < cap; at = json_object_iter_next(object, at))
+		pairs[count++] =
+			(struct dtss_pair){ json_object_iter_key(at), json_string_value(json_object_iter_value(at)) };
+	return count;
+}
+
+/* Gives task_spec_earlier_array() the members that it reads. */
+static long long next_array(const json_t *array)
+{
+	struct dtss_pair labels[DTSS_LABELS_MAX], env[DTSS_ENV_MAX];
+	const struct dtss_task_spec spec = { .labels = labels,
+					     .label_count = copy_pairs(json_object_get(array, "labels"), labels,
+								       LENGTH(labels)),
+					     .env = env,
+					     .env_count = copy_pairs(json_object_get(array, "env"), env, LENGTH(env)),
+					     .after_when = &(const uint8_t){ DTSS_AFTER_ITEMS },
+					     .after_count = (size_t)task_has_items(array) };
+
+	return (long long)task_spec_earlier_array(&spec, (uint64_t)task_number(array, "retry_of"));
 }
 
 static void collect_indices(struct collection *c, long long array, const char *subdir)
@@ -166,7 +180,7 @@ static void collect_indices(struct collection *c, long long array, const char *s
 	struct index_tasks t = { 0 };
 	char text[SUBDIR_SIZE];
 
-	for (; array > 0 && !c->failed; array = earlier_array(c->call.json)) {
+	for (; array > 0 && !c->failed; array = next_array(c->call.json)) {
 		snprintf(text, sizeof text, "%lld", array);
 		selection.filter_count = 0;
 		c->failed = filter_set(&selection, "array", text) ||

@@ -7,10 +7,10 @@
 #include "common/array_list.h"
 #include "common/bundle/manifest.h"
 #include "common/group_outcome.h"
+#include "common/task_spec.h"
 #include "dtssd/api/api_outcome.h"
 #include "dtssd/api/damage.h"
 #include "dtssd/relay/proxy.h"
-#include "dtssd/summary/scan.h"
 #include "dtssd/files/api_files.h"
 
 /*
@@ -238,34 +238,12 @@ static void not_ended(struct exchange *x, const struct dtss_task_view *task)
 	none(x, DTSS_E_AGAIN, why);
 }
 
-static int has_items(const struct dtss_task_spec *spec)
-{
-	return spec->after_when && memchr(spec->after_when, DTSS_AFTER_ITEMS, spec->after_count);
-}
-
 /* Returns 0 if the task is not an index with an item. */
 static uint64_t item_hash(const struct dtss_task_spec *spec)
 {
-	for (size_t i = 0; spec->array_of && has_items(spec) && i < spec->env_count; i++)
-		if (strcmp(spec->env[i].name, "DTSS_ITEM") == 0)
-			return text_hash(TEXT_HASH, spec->env[i].value, strlen(spec->env[i].value)) | 1;
-	return 0;
-}
+	const char *item = spec->array_of && task_spec_has_items(spec) ? task_spec_variable(spec, "DTSS_ITEM") : NULL;
 
-/*
- * Returns the earlier array whose results still count, or 0. A rerun runs all indices of its own definition, so it has none, and
- * neither has an array that reads its items anew. A later retry of some indices keeps the rerun's label and the source of the
- * items, and is recognized by the size of the whole array in its environment.
- */
-static uint64_t earlier_array(const struct dtss_task_view *array)
-{
-	const struct dtss_task_spec *spec = array->spec;
-	int is_whole = (scan_label(spec, DTSS_LABEL_TRY) || has_items(spec)) && !scan_label(spec, DTSS_LABEL_MARKED) &&
-		       !scan_label(spec, DTSS_LABEL_CONTINUES);
-
-	for (size_t i = 0; i < spec->env_count; i++)
-		is_whole &= strcmp(spec->env[i].name, "DTSS_ARRAY_COUNT") != 0;
-	return is_whole ? 0 : array->retry_of.v;
+	return item ? text_hash(TEXT_HASH, item, strlen(item)) | 1 : 0;
 }
 
 /* A continuation, and an array that was marked before it started, count indices that they have not created. */
@@ -274,7 +252,7 @@ static int has_created(struct exchange *x, const struct dtss_task_view *array, i
 	struct dtss_task_links links = { .size = sizeof links };
 
 	(void)dtss_node_answer_links(x->server->node, 0, &links);
-	return !scan_label(array->spec, DTSS_LABEL_CONTINUES) && array->started_ns != 0 &&
+	return !task_spec_label(array->spec, DTSS_LABEL_CONTINUES) && array->started_ns != 0 &&
 	       array_starts_with(array->spec->array, links.indices.begun, (uint64_t)index);
 }
 
@@ -290,7 +268,7 @@ static int look_for_index(struct exchange *x, const struct dtss_task_view *task)
 		x->task = look->must_exist = look->array_before;
 	} else if (task && task->spec->array && !task->spec->array_of) {
 		look->array = task->id.v;
-		look->array_before = look->has_followed ? 0 : earlier_array(task);
+		look->array_before = look->has_followed ? 0 : task_spec_earlier_array(task->spec, task->retry_of.v);
 		x->task = DTSS_ARRAY_TASK(task->id.v, (uint64_t)look->index);
 		look->must_exist = has_created(x, task, look->index) ? x->task : 0;
 	} else {
@@ -309,7 +287,7 @@ static size_t array_indices(struct exchange *x, const struct dtss_task_view *arr
 	const size_t total = array_list(array->spec->array, all);
 
 	(void)dtss_node_answer_links(x->server->node, 0, &links);
-	return has_items(array->spec) && !array->spec->array_of && links.indices.count < total ?
+	return task_spec_has_items(array->spec) && !array->spec->array_of && links.indices.count < total ?
 		       (size_t)links.indices.count :
 		       total;
 }
@@ -324,7 +302,7 @@ static void look_for_indices(struct exchange *x, const struct dtss_task_view *ta
 	if (task && task->spec->array) {
 		const size_t total = look->index >= 0 && !task->spec->array_of ? 1 : array_indices(x, task, all);
 
-		if (total == 0 && !has_items(task->spec)) {
+		if (total == 0 && !task_spec_has_items(task->spec)) {
 			reply_error(x, DTSS_E_TOO_BIG, "a task can receive the artifacts of at most %d indices",
 				    ARRAY_RESULTS_MAX);
 			return;
@@ -336,7 +314,8 @@ static void look_for_indices(struct exchange *x, const struct dtss_task_view *ta
 			text_number(t, all[i]);
 		text_close(t, ']');
 		text_close(t, '}');
-		x->task = look->must_exist = task->spec->array_of ? 0 : earlier_array(task);
+		x->task = look->must_exist =
+			task->spec->array_of ? 0 : task_spec_earlier_array(task->spec, task->retry_of.v);
 		if (x->task) {
 			look_again(x);
 			return;
@@ -361,12 +340,13 @@ static int look_for_page(struct exchange *x, const struct dtss_task_view *task)
 		return 0;
 	snprintf(look->name, sizeof look->name, "%s", task->spec->name ? task->spec->name : "");
 	total = array_indices(x, task, all);
-	page->pages = total ? (total + ARRAY_RESULTS_PAGE - 1) / ARRAY_RESULTS_PAGE : (size_t)has_items(task->spec);
+	page->pages = total ? (total + ARRAY_RESULTS_PAGE - 1) / ARRAY_RESULTS_PAGE :
+			      (size_t)task_spec_has_items(task->spec);
 	for (page->count = 0; page->count < ARRAY_RESULTS_PAGE && first + page->count < total; page->count++)
 		page->indices[page->count] = all[first + page->count];
 	if (!page->pages) {
 		none(x, DTSS_E_NOT_FOUND, "has too many indices");
-	} else if (earlier_array(task)) {
+	} else if (task_spec_earlier_array(task->spec, task->retry_of.v)) {
 		x->task = look->must_exist = task->retry_of.v;
 		look_again(x);
 	} else {
@@ -590,7 +570,7 @@ static void own_array_found(struct exchange *x, const struct dtss_answer *answer
 		reply_refusal(x, answer, "record of this index's array");
 		return;
 	}
-	if (scan_label(array, DTSS_LABEL_CONTINUES) && array->after_count == 0) {
+	if (task_spec_label(array, DTSS_LABEL_CONTINUES) && array->after_count == 0) {
 		earlier.u.task = answer->u.task->retry_of;
 		exchange_ask(x, &earlier, own_array_found);
 		return;

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT */
+#include "common/task_spec.h"
+
+#include <dtss/run.h>
+#include <string.h>
+
+static const char *value_of(const struct dtss_pair *pairs, size_t count, const char *name)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(pairs[i].name, name) == 0)
+			return pairs[i].value;
+	return NULL;
+}
+
+const char *task_spec_label(const struct dtss_task_spec *spec, const char *name)
+{
+	return value_of(spec->labels, spec->label_count, name);
+}
+
+const char *task_spec_variable(const struct dtss_task_spec *spec, const char *name)
+{
+	return value_of(spec->env, spec->env_count, name);
+}
+
+int task_spec_has_items(const struct dtss_task_spec *spec)
+{
+	return spec->after_when && memchr(spec->after_when, DTSS_AFTER_ITEMS, spec->after_count);
+}
+
+/*
+ * A rerun runs all indices of its own definition, so it has no earlier array, and neither has an array that reads its items anew.
+ * A later retry of some indices keeps the rerun's label and the source of the items, and is recognized by the size of the whole
+ * array in its environment.
+ */
+uint64_t task_spec_earlier_array(const struct dtss_task_spec *array, uint64_t retry_of)
+{
+	const int is_whole = (task_spec_label(array, DTSS_LABEL_TRY) || task_spec_has_items(array)) &&
+			     !task_spec_label(array, DTSS_LABEL_MARKED) &&
+			     !task_spec_label(array, DTSS_LABEL_CONTINUES) &&
+			     !task_spec_variable(array, "DTSS_ARRAY_COUNT");
+
+	return is_whole ? 0 : retry_of;
+}
