@@ -48,6 +48,7 @@
 #include <dtss/agent.h>
 #include <dtss/cron.h>
 #include <dtss/error.h>
+#include <dtss/graph.h>
 #include <dtss/limits.h>
 #include <dtss/mem.h>
 #include <dtss/message.h>

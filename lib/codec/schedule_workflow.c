@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <dtss/graph.h>
 #include <string.h>
 #include "codec/pass.h"
 #include "codec/problem.h"
@@ -11,15 +12,6 @@
  */
 #define WORKFLOW_NAME_LEN_MAX (DTSS_LABEL_VALUE_LEN_MAX - 16) /* A group name adds "@" and a task ID. */
 #define WORKFLOW_LABELS_MAX (DTSS_LABELS_MAX - 5)             /* schedule, slot, group, turn, and one for an array */
-
-enum visit { VISIT_NEW, VISIT_OPEN, VISIT_DONE };
-
-struct workflow_node {
-	uint16_t edge;   /* the next dependency to follow */
-	uint16_t parent; /* the task from which the search came */
-	uint8_t visit;
-	uint8_t is_final; /* It waits for the rest of the run. */
-};
 
 const struct dtss_task_spec *plan_task(const struct dtss_schedule *def, size_t index)
 {
@@ -67,37 +59,10 @@ static int check_task(const struct dtss_schedule *def, size_t index, const struc
 	return check_name(def, index, task->name, problem);
 }
 
-/* A depth-first search from one task. A final task waits for all ordinary ones, so none of those may depend on it. */
-static int check_order(const struct dtss_schedule *def, struct workflow_node *nodes, size_t root,
-		       struct dtss_problem *problem)
-{
-	size_t at = root;
-
-	nodes[root].parent = (uint16_t)root;
-	while (nodes[root].visit != VISIT_DONE) {
-		const struct dtss_task_spec *task = plan_task(def, at);
-		size_t next;
-
-		if (nodes[at].edge == task->after_count) {
-			nodes[at].visit = VISIT_DONE;
-			at = nodes[at].parent;
-			continue;
-		}
-		nodes[at].visit = VISIT_OPEN;
-		next = (size_t)(task->after[nodes[at].edge++].task.v - DTSS_TASK_SIBLING);
-		if (nodes[next].visit == VISIT_OPEN || nodes[next].is_final > nodes[at].is_final)
-			return problem_say(problem, DTSS_E_INVALID, "task.after", "dependencies without a cycle", at);
-		if (nodes[next].visit == VISIT_NEW) {
-			nodes[next].parent = (uint16_t)at;
-			at = next;
-		}
-	}
-	return 0;
-}
-
 int plan_check_workflow(const struct dtss_schedule *def, struct dtss_problem *problem)
 {
-	struct workflow_node nodes[DTSS_SCHEDULE_TASKS_MAX];
+	struct dtss_graph_node nodes[DTSS_SCHEDULE_TASKS_MAX];
+	struct dtss_graph_problem found;
 	struct dtss_task_spec task;
 	int error = 0;
 	size_t i;
@@ -109,7 +74,6 @@ int plan_check_workflow(const struct dtss_schedule *def, struct dtss_problem *pr
 	if (strlen(def->name) > WORKFLOW_NAME_LEN_MAX)
 		return problem_say(problem, DTSS_E_INVALID, "name", "at most 239 bytes in a schedule for a workflow",
 				   0);
-	memset(nodes, 0, def->task_count * sizeof *nodes);
 	for (i = 0; i < def->task_count; i++) {
 		if (plan_task(def, i)->size != def->task->size || spec_resolve(&task, plan_task(def, i)) != 0)
 			return problem_say(problem, DTSS_E_INVALID, "size", "the same valid size in every task", i);
@@ -118,11 +82,10 @@ int plan_check_workflow(const struct dtss_schedule *def, struct dtss_problem *pr
 			error = check_task(def, i, &task, problem);
 		if (error != 0)
 			return problem_say(problem, error, problem->field, problem->expected, i);
-		nodes[i].is_final = task.after_group != NULL;
 	}
-	for (i = 0; i < def->task_count && error == 0; i++)
-		error = check_order(def, nodes, i, problem);
-	if (error == 0 && plan_encode(def, NULL, 0) > DTSS_SCHEDULE_BYTES_MAX)
+	if (dtss_graph_check(def->task, def->task_count, DTSS_GRAPH_ONE_GROUP, nodes, &found) != 0)
+		return problem_say(problem, DTSS_E_INVALID, "task.after", found.expected, found.task);
+	if (plan_encode(def, NULL, 0) > DTSS_SCHEDULE_BYTES_MAX)
 		return problem_say(problem, DTSS_E_TOO_BIG, "tasks", "at most 1 MiB in total in a scheduled workflow",
 				   0);
 	return error;

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "common/json/json_container.h"
 
-/* Checks the keys of dtss_flow(7) in one task, and turns them into members. flow_graph.c looks at several tasks together. */
+/* Checks the keys of dtss_flow(7) in one task, and turns them into members. The library checks how those combine. */
 
 #define EVERY_MS_DEFAULT 60000
 #define BLANKS " \t\r\n"
@@ -16,6 +16,13 @@ static const struct node *given(const struct node *definition, const char *name)
 		if (workflow_key_equal(definition->items[i]->text, name) && !node_is_absent(definition->items[i + 1]))
 			return definition->items[i + 1];
 	return NULL;
+}
+
+const struct node *workflow_place(const struct workflow *w, size_t task, const char *key)
+{
+	const struct node *value = given(w->said[task], key);
+
+	return value ? value : w->said[task];
 }
 
 /* A task whose "if:" was left blank must not run unconditionally. */
@@ -83,10 +90,8 @@ static int resolve_condition(struct workflow *w, const struct node *definition, 
 static int check_final(const struct workflow *w, const struct node *definition, const char *name)
 {
 	static const char *const waits[] = { "join", "for_each", "after_run" };
-	const struct node *at = given(definition, given(definition, "if") ? "if" : "unless");
+	const struct node *at;
 
-	if (at && strcmp(name, "on_failure") == 0)
-		return workflow_wrong(w, at, "on_failure cannot have if or unless; test the condition in its script");
 	for (size_t i = 0; i < LENGTH(waits); i++)
 		if ((at = given(definition, waits[i])))
 			return workflow_wrong(w, at,
@@ -96,33 +101,23 @@ static int check_final(const struct workflow *w, const struct node *definition, 
 	return 0;
 }
 
+/* The library cannot see these mistakes, because it gets members instead of keys, and allows tasks without a command. */
 static int check_keys(const struct workflow *w, const struct node *definition, int is_sensor, int has_command)
 {
-	const struct node *condition = given(definition, given(definition, "if") ? "if" : "unless");
-	const struct node *array = given(definition, given(definition, "array") ? "array" : "for_each");
-	const struct {
-		const struct node *at;
-		int is_wrong;
-		const char *message;
-	} rules[] = {
-		{ given(definition, "every"), !is_sensor,
-		  "every is the pause between the checks of a sensor; write \"until:\" in place of \"run:\"" },
-		{ given(definition, "give_up"), !is_sensor && !given(definition, "after_run"),
-		  "give_up needs \"until:\" or \"after_run:\"; use \"timeout:\" to limit a command" },
-		{ given(definition, "unless"), given(definition, "if") != NULL,
-		  "a task cannot have both if and unless; combine them, as in if: a && ! b" },
-		{ given(definition, "for_each"), given(definition, "array") != NULL,
-		  "for_each cannot be combined with array, because the items decide the indices; remove one of them" },
-		{ condition, array != NULL,
-		  "a task with for_each or array cannot have a condition; put it on a task that this one depends on, "
-		  "or test each item in the script" },
-		{ condition ? condition : array, !has_command,
-		  "if, unless, for_each and array need a command; add \"run:\"" },
-	};
+	static const char *const commanding[] = { "if", "unless", "array", "for_each" };
+	const struct node *at;
 
-	for (size_t i = 0; i < LENGTH(rules); i++)
-		if (rules[i].at && rules[i].is_wrong)
-			return workflow_wrong(w, rules[i].at, "%s", rules[i].message);
+	if ((at = given(definition, "every")) && !is_sensor)
+		return workflow_wrong(
+			w, at,
+			"every is the pause between the checks of a sensor; write \"until:\" in place of \"run:\"");
+	if ((at = given(definition, "for_each")) && given(definition, "array"))
+		return workflow_wrong(
+			w, at,
+			"for_each cannot be combined with array, because the items decide the indices; remove one of them");
+	for (size_t i = 0; !has_command && i < LENGTH(commanding); i++)
+		if ((at = given(definition, commanding[i])))
+			return workflow_wrong(w, at, "if, unless, for_each and array need a command; add \"run:\"");
 	return 0;
 }
 

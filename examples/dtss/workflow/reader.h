@@ -15,7 +15,7 @@
  *	parameters.c     declares, substitutes and exports parameters
  *	habits.c         warns about the syntax of other workflow tools
  *	script.c         chooses the interpreter of a script
- *	flow_*.c         conditions, joins, items and sensors
+ *	flow_task.c      conditions, joins, items and sensors
  *	workflow_task.c  combines the keys of one mapping, and a task's settings with the file's defaults
  *
  * The settings of a mapping are a JSON object with the members of a task. These members exist only in settings:
@@ -74,9 +74,7 @@ int flow_check_value(const struct workflow *w, const struct workflow_key *key, c
 /* Resolves these keys in a task's settings. command is the value of run or until, or else the definition. */
 int flow_resolve(struct workflow *w, const struct node *definition, const struct node *command, int is_final,
 		 json_t *task);
-/* flow_graph.c: needs w->ordered. names maps the name of each task under "tasks" to its index. */
-int flow_link(const struct workflow *w, const json_t *names);
-/* workflow_after.c: returns the value of a task's key, or else its definition. */
+/* Returns the value of a task's key, or else its definition. */
 const struct node *workflow_place(const struct workflow *w, size_t task, const char *key);
 
 /* workflow_task.c: reads the task settings of a mapping, which is the file or a task. */

@@ -49,7 +49,7 @@ int workflow_wrong(const struct workflow *w, const struct node *at, const char *
 /* parameters.c: returns the parameters as the HTTP API takes them, or NULL after a warning if they exceed its limits. */
 json_t *workflow_parameters(const struct workflow *w);
 
-/* workflow_after.c: resolves the names of dependencies and rejects cycles. */
+/* workflow_after.c: resolves the names of dependencies, has the library check the graph, and sets w->ordered. */
 int workflow_after(struct workflow *w);
 /* Returns the name in an element of after, without its condition. */
 const char *workflow_awaited(const json_t *element);

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/workflow/reader.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/nearest.h"
+#include "dtss/files/files.h"
+#include "dtss/tasks/view.h"
 
-/* Whom the tasks of a workflow wait for: each is there, and none waits for itself, whichever way round. */
+/* Turns the dependencies in a file into those of a request, and finds the line of a problem that the library reports. */
 #define WHEN(name, value, text) text,
 static const char *const whens[] = { DTSS_AFTER_WHEN_MAP(WHEN) };
 
@@ -17,13 +18,6 @@ const char *workflow_awaited(const json_t *element)
 	return json_is_object(element) ? json_string_value(json_object_get(element, "task")) :
 	       json_is_string(element) ? json_after_split(json_string_value(element), &when) :
 					 "";
-}
-
-const struct node *workflow_place(const struct workflow *w, size_t task, const char *key)
-{
-	const struct node *value = tree_get(w->said[task], key);
-
-	return value ? value : w->said[task];
 }
 
 static int is_id(const char *name)
@@ -39,10 +33,6 @@ static int unknown(const struct workflow *w, size_t task, const char *key, const
 	struct problem p;
 	json_t *index;
 
-	for (size_t i = json_array_size(w->tasks) - (size_t)w->has_last; i < json_array_size(w->tasks); i++)
-		if (strcmp(name, json_string_value(json_object_get(json_array_get(w->tasks, i), "name"))) == 0)
-			return workflow_wrong(w, at, "a task cannot depend on \"%s\", which runs after all other tasks",
-					      name);
 	if (colon && (is_id(colon + 1) || json_object_get(names, colon + 1)) && json_after_kind(&p, name) != 0)
 		return workflow_wrong(w, at, "%s", p.sentence);
 	json_object_foreach ((json_t *)names, known, index)
@@ -86,91 +76,75 @@ static int name_all(struct workflow *w, size_t task, const json_t *names)
 	return 0;
 }
 
-/* ---- cycles ---- */
+/* ---- the graph ---- */
 
-struct walk {
-	const struct workflow *w;
-	const json_t *names;
-	size_t *from; /* by task: who led there, + 1; 0: it was not seen */
-	size_t *next; /* by task: how many of its after were looked at */
-	char *over;
-};
-
-/* "dependency cycle: load -> report -> load", as they would run. */
-static int refuse_cycle(const struct walk *walk, size_t from, size_t to)
+/* An unmet notok: would skip the join, whereas else: only leaves its branch out. */
+static void make_else(json_t *task, size_t i)
 {
-	char text[SENTENCE_MAX] = "";
-	size_t i = from, len = 0;
+	json_t *after = json_object_get(task, "after"), *element = json_array_get(after, i);
 
-	/* each was led to by who waits for it */
-	len += (size_t)snprintf(text, sizeof text, "%s",
-				json_string_value(json_object_get(json_array_get(walk->w->tasks, to), "name")));
-	for (;; i = walk->from[i] - 1) {
-		if (len < sizeof text)
-			len += (size_t)snprintf(
-				text + len, sizeof text - len, " -> %s",
-				json_string_value(json_object_get(json_array_get(walk->w->tasks, i), "name")));
-		if (i == to)
-			break;
-	}
-	return workflow_wrong(walk->w, workflow_place(walk->w, from, "after"), "dependency cycle: %s", text);
+	if (json_object_get(task, "after_when"))
+		(void)json_array_set_new(json_object_get(task, "after_when"), i, json_string("else"));
+	else if (json_is_object(element))
+		json_object_set_new(element, "when", json_string("else"));
+	else
+		json_array_set_new(after, i, json_sprintf("else:%s", workflow_awaited(element)));
 }
 
-/* Without recursion, since a chain may be long. */
-static int look_from(struct walk *walk, size_t begin)
+static uint8_t when_of(const struct dtss_task_spec *spec, size_t i)
 {
-	size_t at = begin;
+	return spec->after_when ? spec->after_when[i] : DTSS_AFTER_OK;
+}
 
-	walk->from[begin] = begin + 1;
-	for (;;) {
-		const json_t *after = json_object_get(json_array_get(walk->w->tasks, at), "after");
-		size_t next = SIZE_MAX;
+static int check_graph(struct workflow *w, struct dtss_task_spec *specs, size_t count, struct dtss_graph_node *nodes)
+{
+	struct dtss_graph_problem problem;
+	char text[SENTENCE_MAX * 3 / 4];
 
-		while (next == SIZE_MAX && walk->next[at] < json_array_size(after)) {
-			const json_t *element = json_array_get(after, walk->next[at]++);
-			const json_t *index = json_object_get(walk->names, workflow_awaited(element));
+	for (size_t i = 0; i < count; i++)
+		specs[i].after_group = i < count - (size_t)w->has_last ? NULL : "own";
+	if (dtss_graph_check(specs, count, DTSS_GRAPH_ONE_GROUP | DTSS_GRAPH_STRICT, nodes, &problem) != 0) {
+		const uint8_t when = when_of(&specs[problem.task], problem.dependency);
+		const char *key = when == DTSS_AFTER_ITEMS ? "for_each" : when == DTSS_AFTER_JOIN ? "join" : "";
 
-			if (index && !walk->over[json_integer_value(index)])
-				next = (size_t)json_integer_value(index);
-		}
-		if (next != SIZE_MAX && walk->from[next])
-			return refuse_cycle(walk, at, next);
-		if (next != SIZE_MAX) {
-			walk->from[next] = at + 1;
-			at = next;
-			continue;
-		}
-		walk->over[at] = 1;
-		json_array_append(walk->w->ordered, json_array_get(walk->w->tasks, at));
-		if (at == begin)
-			return 0;
-		at = walk->from[at] - 1;
+		key = workflow_place(w, problem.task, key) != w->said[problem.task] ? key : problem.field;
+		dtss_graph_describe(specs, nodes, &problem, text, sizeof text);
+		return workflow_wrong(w, workflow_place(w, problem.task, key), "%s: %s: expected %s",
+				      specs[problem.task].name, key, text);
 	}
+	for (size_t i = 0; i < count; i++) {
+		json_array_append(w->ordered, json_array_get(w->tasks, nodes[i].order));
+		for (size_t k = 0; nodes[i].leads_to_join && k < specs[i].after_count; k++)
+			if (when_of(&specs[i], k) == DTSS_AFTER_NOTOK)
+				make_else(json_array_get(w->tasks, i), k);
+	}
+	return 0;
 }
 
 int workflow_after(struct workflow *w)
 {
-	size_t count = json_array_size(w->tasks), i;
-	struct walk walk = { w, NULL, calloc(count, sizeof *walk.from), calloc(count, sizeof *walk.next),
-			     calloc(count, 1) };
-	json_t *names = json_object();
+	const size_t count = json_array_size(w->tasks);
+	struct json_reader r = { 0 };
+	struct dtss_task_spec *specs = json_reader_alloc(&r, count, sizeof *specs);
+	struct dtss_graph_node *nodes = json_reader_alloc(&r, count, sizeof *nodes);
+	json_t *names = json_object(), *tasks = json_array(), *task;
 	int rc = 0;
+	size_t i;
 
-	if (!walk.from || !walk.next || !walk.over)
-		abort();
-	for (i = 0; i < count - (size_t)w->has_last; i++)
-		json_object_set_new(names, json_string_value(json_object_get(json_array_get(w->tasks, i), "name")),
-				    json_integer((json_int_t)i));
-	walk.names = names;
+	if (!specs || !nodes)
+		tree_out_of_memory();
+	json_array_foreach (w->tasks, i, task) {
+		json_object_set_new(names, task_text(task, "name"), json_true());
+		json_array_append_new(tasks, files_checkable(task));
+	}
 	for (i = 0; i < count && rc == 0; i++)
 		rc = name_all(w, i, names);
-	for (i = 0; i < count && rc == 0; i++)
-		rc = walk.over[i] ? 0 : look_from(&walk, i);
+	if (rc == 0 && json_read_tasks(&r, tasks, specs) != 0)
+		rc = workflow_check(w) != 0 ? -1 : workflow_wrong(w, w->tree.top, "%s", r.problem.sentence);
 	if (rc == 0)
-		rc = flow_link(w, names);
-	free(walk.from);
-	free(walk.next);
-	free(walk.over);
+		rc = check_graph(w, specs, count, nodes);
+	json_reader_fini(&r);
+	json_decref(tasks);
 	json_decref(names);
 	return rc;
 }

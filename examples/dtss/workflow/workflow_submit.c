@@ -37,19 +37,38 @@ static void explain_array_limit(const json_t *task, struct problem *p)
 				  limit);
 }
 
+/* Reports a problem with a member under the key that sets it, if the two have different names. */
+static void tell_problem(const struct workflow *w, size_t task, const struct problem *p)
+{
+	static const char *const keys[][2] = {
+		{ "run_if", "if" }, { "run_unless", "unless" }, { "give_up_ms", "give_up" }, { "after_when", "after" }
+	};
+	const char *name = task_text(json_array_get(w->tasks, task), "name");
+	size_t i = 0;
+
+	while (i < LENGTH(keys) && strcmp(p->field, keys[i][0]) != 0)
+		i++;
+	if (i < LENGTH(keys))
+		(void)workflow_wrong(w, workflow_place(w, task, keys[i][1]), "%s: %s: expected %s", name, keys[i][1],
+				     p->expected);
+	else if (strcmp(p->field, "on_failure") == 0)
+		(void)workflow_wrong(w, w->said[task], "%s", p->sentence);
+	else
+		(void)workflow_wrong(w, w->said[task], "%s: %s", name, p->sentence);
+}
+
 int workflow_check(const struct workflow *w)
 {
 	size_t count = json_array_size(w->tasks), wrong = 0;
 
 	for (size_t i = 0; i < count && wrong < JOBS_TOLD_MAX; i++) {
-		const char *name = json_string_value(json_object_get(json_array_get(w->tasks, i), "name"));
 		struct problem p;
 
 		if (jobs_check(json_array_get(w->tasks, i), &p) == 0)
 			continue;
 		wrong++;
 		explain_array_limit(json_array_get(w->tasks, i), &p);
-		(void)workflow_wrong(w, w->said[i], "%s: %s", name, p.sentence);
+		tell_problem(w, i, &p);
 	}
 	return wrong > 0 ? -1 : 0;
 }

@@ -316,7 +316,7 @@ static int make_final(struct workflow *w, const struct node *definition, const j
 			(void)json_object_del(task, obstacles[i]);
 	json_array_foreach (json_object_get(own, "after"), i, dependency)
 		conditional |= strncmp(json_string_value(dependency), "any:", strlen("any:")) != 0;
-	if (conditional)
+	if (conditional && strcmp(json_string_value(json_object_get(task, "name")), "on_failure") != 0)
 		workflow_warn(
 			w, definition,
 			"%s may not run, because it has its own start_deadline or a dependency without the prefix \"any:\"",
@@ -324,23 +324,14 @@ static int make_final(struct workflow *w, const struct node *definition, const j
 	return 0;
 }
 
-/* The outcome of the group alone decides whether a failure handler runs. */
-static int make_handler(const struct workflow *w, const struct node *definition, const json_t *own, json_t *task)
+/* The outcome of the group alone decides whether a failure handler runs, so it inherits no other condition. */
+static int make_handler(const json_t *own, json_t *task)
 {
-	static const char *const conditions[][2] = {
-		{ "after", "after" },         { "awaits", "await" },      { "array", "array" },
-		{ "singleton", "singleton" }, { "debounce", "debounce" }, { "start_deadline_ms", "start_deadline" }
-	};
+	static const char *const conditions[] = { "after", "array", "singleton", "debounce" };
 
-	for (size_t i = 0; i < sizeof conditions / sizeof conditions[0]; i++) {
-		if (json_object_get(own, conditions[i][0]))
-			return workflow_wrong(
-				w, definition,
-				"on_failure cannot have %s, because it already waits for the workflow's other tasks; "
-				"remove that key",
-				conditions[i][1]);
-		(void)json_object_del(task, conditions[i][0]);
-	}
+	for (size_t i = 0; i < LENGTH(conditions); i++)
+		if (!json_object_get(own, conditions[i]))
+			(void)json_object_del(task, conditions[i]);
 	json_object_set_new(task, "after_group", json_string("own")); /* Valid until workflow_group() knows the name. */
 	return json_object_set_new(task, "on_failure", json_true());
 }
@@ -407,7 +398,7 @@ int workflow_add_task(struct workflow *w, const char *name, const struct node *d
 	if (rc == 0 && is_final)
 		rc = make_final(w, definition, own, task);
 	if (rc == 0 && is_final && strcmp(name, "on_failure") == 0)
-		rc = make_handler(w, definition, own, task);
+		rc = make_handler(own, task);
 	else if (rc == 0 && is_final)
 		require_outcome(w, task);
 	json_decref(own);

@@ -8,6 +8,7 @@
 #include "codec/schedule_record.h"
 #include "codec/spec.h"
 #include "codec/spec_files.h"
+#include "codec/spec_flow.h"
 #include "base/check.h"
 
 #define SPEC_TEXT_OF(x) #x
@@ -267,8 +268,11 @@ static int spec_check_after(const struct dtss_task_spec *spec, struct dtss_probl
 					    "ok, any, notok, except, started, each, join, else or items", i);
 		else if (spec_when(spec, i) == DTSS_AFTER_EACH &&
 			 (spec->array == NULL || spec->array[0] == '\0' || spec->array_of != 0))
-			error = problem_say(ret, DTSS_E_INVALID, "after_when",
-					    "a condition other than each:ID, which needs --array", i);
+			error = problem_say(
+				ret, DTSS_E_INVALID, "after_when",
+				"each: only in an array; give the task the same array or for_each as its dependency, "
+				"or remove each: to wait for all indices",
+				i);
 	}
 	return error;
 }
@@ -281,7 +285,19 @@ static int spec_check_delay(const struct dtss_task_spec *spec, struct dtss_probl
 				"0.." SPEC_TEXT(DTSS_DURATION_MS_MAX));
 }
 
+#define SPEC_NOT_IN_HANDLER(what) "no " what " in a failure handler, which already waits for its group's other tasks"
+
 /* Only the group's outcome may decide whether a failure handler runs. */
+static const char *spec_handler_obstacle(const struct dtss_task_spec *spec)
+{
+	return spec->after_count > 0        ? SPEC_NOT_IN_HANDLER("after") :
+	       spec->singleton != 0         ? SPEC_NOT_IN_HANDLER("singleton") :
+	       spec->start_deadline_ms != 0 ? SPEC_NOT_IN_HANDLER("start deadline") :
+	       spec_has_text(spec->awaits)  ? SPEC_NOT_IN_HANDLER("awaited signal") :
+	       spec_has_text(spec->array)   ? SPEC_NOT_IN_HANDLER("array") :
+					      NULL;
+}
+
 static int spec_check_handler(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
 	if (spec->on_failure == 0)
@@ -289,10 +305,8 @@ static int spec_check_handler(const struct dtss_task_spec *spec, struct dtss_pro
 	if (spec->after_group == NULL || spec->after_group[0] == '\0')
 		return problem_say(ret, DTSS_E_INVALID, "after_group",
 				   "the task's own group, because on_failure is set", 0);
-	if (spec->after_count > 0 || spec->singleton != 0 || spec->start_deadline_ms != 0 ||
-	    (spec->awaits != NULL && spec->awaits[0] != '\0') || (spec->array != NULL && spec->array[0] != '\0'))
-		return problem_say(ret, DTSS_E_INVALID, "on_failure",
-				   "a task without after, awaits, singleton, array or a start deadline", 0);
+	if (spec_handler_obstacle(spec) != NULL)
+		return problem_say(ret, DTSS_E_INVALID, "on_failure", spec_handler_obstacle(spec), 0);
 	return spec_check_range(ret, "on_failure", spec->on_failure, 1, "0 or 1");
 }
 

@@ -46,15 +46,20 @@ static int flow_check_condition(const struct dtss_task_spec *spec, struct dtss_p
 
 	if (is_if && spec_has_text(spec->run_unless))
 		return problem_say(ret, DTSS_E_INVALID, "run_unless",
-				   "either if or unless; combine the two in one command", 0);
+				   "either if or unless; combine them, as in if: a && ! b", 0);
 	if (strlen(is_if ? spec->run_if : spec->run_unless) > DTSS_CONDITION_LEN_MAX)
 		return problem_say(ret, DTSS_E_TOO_BIG, field, "at most 32768 bytes", 0);
-	if (!spec_is_command(spec) || spec->on_failure != 0 || spec->debounce != NULL)
+	if (spec->on_failure != 0)
 		return problem_say(ret, DTSS_E_INVALID, field,
-				   "a task that has a command, and is neither a failure handler nor debounced", 0);
+				   "no condition on a failure handler; test it in the command", 0);
+	if (!spec_is_command(spec) || spec->debounce != NULL)
+		return problem_say(ret, DTSS_E_INVALID, field, "a task that has a command, and is not debounced", 0);
 	if (spec_has_text(spec->array))
-		return problem_say(ret, DTSS_E_INVALID, field,
-				   "a single task; put the condition on a task that the array depends on", 0);
+		return problem_say(
+			ret, DTSS_E_INVALID, field,
+			"no condition on an array or a task with for_each; put it on a task that this one depends on, "
+			"or test each item in the command",
+			0);
 	return DTSS_OK;
 }
 
@@ -101,7 +106,8 @@ static int flow_check_numbers(const struct dtss_task_spec *spec, struct dtss_pro
 	if (spec->give_up_ms > DTSS_DURATION_MS_MAX)
 		return problem_say(ret, DTSS_E_INVALID, "give_up_ms", "at most one year", 0);
 	if (spec->give_up_ms != 0 && spec->check_every_ms == 0 && !spec_has_text(spec->after_run))
-		return problem_say(ret, DTSS_E_INVALID, "give_up_ms", "a sensor, or a task with after_run", 0);
+		return problem_say(ret, DTSS_E_INVALID, "give_up_ms",
+				   "a sensor (until) or a task with after_run; use a timeout to limit a command", 0);
 	return DTSS_OK;
 }
 

@@ -150,7 +150,7 @@ START_TEST(a_misplaced_or_conditional_handler_is_rejected)
 	save("tasks: {a: x, on_failure: y}\n");
 	expect_error("dtss submit -f w", "\"on_failure\" must be at the same level as \"tasks\"");
 	save("tasks: {a: x}\non_failure: {run: y, after: a}\n");
-	expect_error("dtss submit -f w", "w:2: on_failure cannot have after");
+	expect_error("dtss submit -f w", "w:2: on_failure: expected no after in a failure handler");
 	save("tasks: {a: {run: x, on_failure: true}}\n");
 	expect_error("dtss submit -f w", "w:1: ");
 }

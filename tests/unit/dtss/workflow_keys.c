@@ -78,9 +78,10 @@ static json_t *with(const struct workflow_key *key, const char *in_file, const c
 
 	return resolve("%s%s: %s\ntasks:\n  t:\n    %s\n    %s%s %s\n%s", needs_image ? "image: i\n" : "",
 		       in_file ? key->name : "x-unused", in_file ? in_file : "",
-		       key->type == KEY_COMMAND && in_task ? "" :
-		       needs_sensor                        ? "until: x" :
-							     "run: x",
+		       key->type == KEY_COMMAND && in_task  ? "" :
+		       needs_sensor                         ? "until: x" :
+		       strcmp(key->name, "after_when") == 0 ? "run: x\n    after: 1" :
+							      "run: x",
 		       in_task ? key->name : "", in_task ? ":" : "", in_task ? in_task : "",
 		       needs_tasks ? "  2: x\n  4: x\n" : "");
 }

@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: MIT */
+#include <dtss/graph.h>
+#include <string.h>
+#include "base/check.h"
+#include "base/sentence.h"
+#include "codec/cut.h"
+#include "codec/spec_flow.h"
+
+/*
+ * The rules for tasks that are submitted together. The engine, the definition of a schedule and the reader of workflow files all
+ * apply them here. A depth-first search follows each edge once, and places each task after its dependencies:
+ *
+ *      as submitted         0 after 2      1      2 after 1
+ *      order                1, 2, 0                             otherwise as submitted
+ *
+ * IDs are given in that order, so a task waits only for older ones, and no cycle can arise later (S15).
+ */
+enum graph_trait {
+	GRAPH_OPEN = 1, /* It is on the path of the search. */
+	GRAPH_PLACED = 2,
+	GRAPH_ARRAY = 4,
+	GRAPH_COMMAND = 8,
+	GRAPH_CONDITION = 16,
+	GRAPH_AWAITS_GROUP = 32
+};
+
+#define GRAPH_SHORT_NAME_MAX 22
+#define GRAPH_SHORT_CYCLE_MAX 5 /* A short description only counts the other tasks of a cycle. */
+
+/* In the advice, "@" stands for the name of the dependency. */
+static const struct graph_wording {
+	const char *expected, *advice;
+} graph_wordings[] = {
+	{ "at most 10000 tasks of the same valid size, and known flags", NULL },
+	[DTSS_GRAPH_UNKNOWN] = { "an existing task or another task in the same submission", NULL },
+	[DTSS_GRAPH_CYCLE] = { "no cycle", "" },
+	[DTSS_GRAPH_AFTER_FINAL] = { "no dependency on a final task", ", which runs after all other tasks" },
+	[DTSS_GRAPH_EACH_OF_SINGLE] = { "an array as the dependency of each:",
+					", which is not an array; write after: @ to wait for that task" },
+	[DTSS_GRAPH_ITEMS_OF_ARRAY] = { "no array as the source of items",
+					"; give both the same for_each and write after: each:@, "
+					"or collect the results in a task between them" },
+	[DTSS_GRAPH_ITEMS_WITHOUT_COMMAND] = { "a source of items that has a command", ", which lists no items" },
+	[DTSS_GRAPH_STARTED_CONDITION] = { "started: only on a task without a condition",
+					   "; it would be met before the command starts, "
+					   "so move the condition to a task that @ depends on" },
+	[DTSS_GRAPH_EXCEPT_JOINED] = { "no except: in a branch that leads to a join",
+				       "; the join would be skipped whenever @ succeeds, so write else:@" },
+};
+
+/* The elements have the caller's size. Only name and after, which every release has, may be read without spec_resolve(). */
+static const struct dtss_task_spec *graph_task(const struct dtss_task_spec *specs, size_t i)
+{
+	return (const void *)((const char *)specs + i * specs->size);
+}
+
+static size_t graph_edges(const struct dtss_task_spec *spec)
+{
+	return spec->after == NULL ? 0 : spec->after_count < DTSS_AFTER_MAX ? spec->after_count : DTSS_AFTER_MAX;
+}
+
+static int graph_refuse(struct dtss_graph_problem *ret, uint32_t rule, size_t task, size_t dependency)
+{
+	*ret = (struct dtss_graph_problem){ rule, task, dependency, rule ? "after" : "",
+					    graph_wordings[rule].expected };
+	return DTSS_E_INVALID;
+}
+
+static int graph_order(const struct dtss_task_spec *specs, size_t count, struct dtss_graph_node *nodes,
+		       struct dtss_graph_problem *ret)
+{
+	size_t placed = 0;
+
+	for (size_t root = 0; root < count; root++) {
+		for (size_t at = root; !(nodes[at].traits & GRAPH_PLACED);) {
+			const struct dtss_task_spec *spec = graph_task(specs, at);
+			uint64_t id;
+			size_t next;
+
+			nodes[at].traits |= GRAPH_OPEN;
+			if (nodes[at].edge == graph_edges(spec)) {
+				nodes[at].traits ^= GRAPH_OPEN | GRAPH_PLACED;
+				nodes[placed++].order = (uint16_t)at;
+				at = at == root ? at : nodes[at].from;
+				continue;
+			}
+			id = spec->after[nodes[at].edge++].task.v;
+			next = (size_t)(id - DTSS_TASK_SIBLING);
+			if (id >= DTSS_TASK_SIBLING && !spec_is_sibling(id, count))
+				return graph_refuse(ret, DTSS_GRAPH_UNKNOWN, at, nodes[at].edge - 1U);
+			if (id < DTSS_TASK_SIBLING || nodes[next].traits & GRAPH_PLACED)
+				continue;
+			nodes[next].from = (uint16_t)at; /* In a cycle, these links now form a ring. */
+			if (nodes[next].traits & GRAPH_OPEN)
+				return graph_refuse(ret, DTSS_GRAPH_CYCLE, next, nodes[next].edge - 1U);
+			at = next;
+		}
+	}
+	DTSS_ASSERT(placed == count);
+	return 0;
+}
+
+/* The labels have not been checked yet. */
+static int graph_is_member(const struct dtss_task_spec *spec, const char *group)
+{
+	for (size_t i = 0; spec->labels != NULL && i < spec->label_count && i < DTSS_LABELS_MAX; i++)
+		if (spec->labels[i].name != NULL && strcmp(spec->labels[i].name, DTSS_LABEL_GROUP) == 0)
+			return spec->labels[i].value != NULL && strcmp(spec->labels[i].value, group) == 0;
+	return 0;
+}
+
+/* The dependency has after_group. Returns 1 if it is a final task of the task's group, and the task may not wait for it. */
+static int graph_awaits_final(const struct dtss_task_spec *task, const struct dtss_task_spec *theirs, uint32_t flags)
+{
+	struct dtss_task_spec dependency;
+
+	(void)spec_resolve(&dependency, theirs);
+	if (!(flags & DTSS_GRAPH_ONE_GROUP) &&
+	    !(graph_is_member(&dependency, dependency.after_group) && graph_is_member(task, dependency.after_group)))
+		return 0;
+	return flags & DTSS_GRAPH_STRICT || task->after_group == NULL ||
+	       strcmp(task->after_group, dependency.after_group) != 0;
+}
+
+/* Returns the rule that a dependency with this condition and these traits breaks, or 0. */
+static uint32_t graph_broken_rule(uint32_t when, uint32_t traits, uint32_t flags)
+{
+	if (when == DTSS_AFTER_EACH && !(traits & GRAPH_ARRAY))
+		return DTSS_GRAPH_EACH_OF_SINGLE;
+	if (when == DTSS_AFTER_ITEMS && traits & GRAPH_ARRAY)
+		return DTSS_GRAPH_ITEMS_OF_ARRAY;
+	if (flags & DTSS_GRAPH_STRICT && when == DTSS_AFTER_ITEMS && !(traits & GRAPH_COMMAND))
+		return DTSS_GRAPH_ITEMS_WITHOUT_COMMAND;
+	if (flags & DTSS_GRAPH_STRICT && when == DTSS_AFTER_STARTED && traits & GRAPH_CONDITION)
+		return DTSS_GRAPH_STARTED_CONDITION;
+	return 0;
+}
+
+/* All dependents of the task have been checked, so its leads_to_join is final. A skip does not pass an any: dependency. */
+static int graph_check_edges(const struct dtss_task_spec *specs, size_t at, uint32_t flags,
+			     struct dtss_graph_node *nodes, struct dtss_graph_problem *ret)
+{
+	struct dtss_task_spec task;
+
+	(void)spec_resolve(&task, graph_task(specs, at));
+	for (size_t i = 0; i < graph_edges(&task); i++) {
+		const size_t next = (size_t)(task.after[i].task.v - DTSS_TASK_SIBLING);
+		const uint32_t when = spec_when(&task, i);
+		uint32_t rule;
+
+		if (flags & DTSS_GRAPH_STRICT && when == DTSS_AFTER_EXCEPT && nodes[at].leads_to_join)
+			return graph_refuse(ret, DTSS_GRAPH_EXCEPT_JOINED, at, i);
+		if (task.after[i].task.v < DTSS_TASK_SIBLING)
+			continue;
+		rule = graph_broken_rule(when, nodes[next].traits, flags);
+		if (nodes[next].traits & GRAPH_AWAITS_GROUP &&
+		    graph_awaits_final(&task, graph_task(specs, next), flags))
+			rule = DTSS_GRAPH_AFTER_FINAL;
+		if (rule != 0)
+			return graph_refuse(ret, rule, at, i);
+		nodes[next].leads_to_join |= when == DTSS_AFTER_JOIN ||
+					     (nodes[at].leads_to_join && when != DTSS_AFTER_ANY);
+	}
+	return 0;
+}
+
+int dtss_graph_check(const struct dtss_task_spec *specs, size_t count, uint32_t flags, struct dtss_graph_node *nodes,
+		     struct dtss_graph_problem *ret_problem)
+{
+	struct dtss_task_spec spec;
+	int error;
+
+	if (count > DTSS_SUBMIT_MANY_MAX || flags > (DTSS_GRAPH_ONE_GROUP | DTSS_GRAPH_STRICT))
+		return graph_refuse(ret_problem, 0, 0, 0);
+	for (size_t i = 0; i < count; i++) {
+		if (graph_task(specs, i)->size != specs->size || spec_resolve(&spec, graph_task(specs, i)) != 0 ||
+		    specs->size < offsetof(struct dtss_task_spec, labels))
+			return graph_refuse(ret_problem, 0, i, 0);
+		memset(&nodes[i], 0, sizeof *nodes);
+		nodes[i].traits = (uint8_t)((spec_has_text(spec.array) ? GRAPH_ARRAY : 0) |
+					    (spec_is_command(&spec) ? GRAPH_COMMAND : 0) |
+					    (spec_has_condition(&spec) ? GRAPH_CONDITION : 0) |
+					    (spec_has_text(spec.after_group) ? GRAPH_AWAITS_GROUP : 0));
+	}
+	error = graph_order(specs, count, nodes, ret_problem);
+	for (size_t n = count; error == 0 && n-- > 0;)
+		error = graph_check_edges(specs, nodes[n].order, flags, nodes, ret_problem);
+	return error;
+}
+
+/* ---- the description ---- */
+
+static void graph_name(struct sentence *out, const struct dtss_task_spec *specs, uint64_t id, int is_short)
+{
+	const char *name = id >= DTSS_TASK_SIBLING ? graph_task(specs, (size_t)(id - DTSS_TASK_SIBLING))->name : NULL;
+	char cut[GRAPH_SHORT_NAME_MAX];
+
+	if (spec_has_text(name)) {
+		cut_text(cut, sizeof cut, name);
+		sentence_add(out, is_short ? cut : name);
+		return;
+	}
+	sentence_add(out, id >= DTSS_TASK_SIBLING ? "[" : "");
+	sentence_number(out, id % DTSS_TASK_SIBLING);
+	sentence_add(out, id >= DTSS_TASK_SIBLING ? "]" : "");
+}
+
+/* Lists the tasks in the order in which they would run. */
+static void graph_cycle(struct sentence *out, const struct dtss_task_spec *specs, const struct dtss_graph_node *nodes,
+			size_t first, int is_short)
+{
+	size_t count = 1, listed, at;
+
+	for (at = nodes[first].from; at != first; at = nodes[at].from)
+		count++;
+	listed = is_short && count > GRAPH_SHORT_CYCLE_MAX + 1 ? GRAPH_SHORT_CYCLE_MAX : count;
+	for (size_t i = 0; i < listed; i++, at = nodes[at].from) {
+		graph_name(out, specs, DTSS_TASK_SIBLING + at, is_short);
+		sentence_add(out, " -> ");
+	}
+	if (listed < count) {
+		sentence_number(out, count - listed);
+		sentence_add(out, " more -> ");
+	}
+	graph_name(out, specs, DTSS_TASK_SIBLING + first, is_short);
+}
+
+void dtss_graph_describe(const struct dtss_task_spec *specs, const struct dtss_graph_node *nodes,
+			 const struct dtss_graph_problem *problem, char *buf, size_t cap)
+{
+	struct sentence out = { buf, 0 };
+
+	DTSS_ASSERT(cap > 0 && problem->rule < sizeof graph_wordings / sizeof graph_wordings[0]);
+	for (int is_short = 0; is_short <= 1 && out.left == 0; is_short++) {
+		const char *advice = graph_wordings[problem->rule].advice;
+		uint64_t id;
+
+		out = (struct sentence){ buf, cap - 1 };
+		sentence_add(&out, problem->expected);
+		if (advice == NULL)
+			return;
+		sentence_add(&out, ", found ");
+		id = graph_task(specs, problem->task)->after[problem->dependency].task.v;
+		if (problem->rule == DTSS_GRAPH_CYCLE)
+			graph_cycle(&out, specs, nodes, problem->task, is_short);
+		else
+			graph_name(&out, specs, id, is_short);
+		for (char one[2] = ""; (one[0] = *advice) != '\0'; advice++)
+			if (one[0] == '@')
+				graph_name(&out, specs, id, is_short);
+			else
+				sentence_add(&out, one);
+	}
+}
