@@ -11,27 +11,14 @@
 #include <time.h>
 #include <unistd.h>
 #include <dtss/version.h>
-#include "support/dtssd.h"
+#include "support/fixture/http.h"
 
 /* How the daemon starts, refuses to start, stops, and what becomes of its store. */
 
 #define TASKS "/api/v2/tasks"
 #define TOKEN "0123456789abcdef0123456789abcdef"
 
-static struct dtssd_run run;
-static struct http_reply reply;
 static char err[8192];
-
-static void setup(void)
-{
-	dtssd_start(&run, NULL);
-}
-
-static void teardown(void)
-{
-	http_free(&reply);
-	dtssd_clean(&run);
-}
 
 static const char *in_dir(const char *name)
 {
@@ -373,7 +360,7 @@ Suite *suite_story_dtssd(void)
 	Suite *suite = suite_create("story/dtssd");
 	TCase *tc = tcase_create("daemon");
 
-	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_checked_fixture(tc, http_setup, http_teardown);
 	tcase_add_test(tc, health_and_readiness);
 	tcase_add_test(tc, what_was_acknowledged_survives_kill_9);
 	tcase_add_test(tc, sigterm_answers_those_who_wait_and_ends_with_0);

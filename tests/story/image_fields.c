@@ -4,27 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_image_fields(void);
 
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 #define V2 "/api/v2"
 #define DIGEST "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
-
-static struct cli_run run;
-static struct cluster c;
-
-static void set_up(void)
-{
-	cluster_open(&c, NULL);
-}
-
-static void tear_down(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 static void succeeds(const char *script)
 {
@@ -347,7 +333,7 @@ Suite *suite_story_image_fields(void)
 	Suite *s = suite_create("story/image_fields");
 	TCase *tc = tcase_create("image_fields");
 
-	tcase_add_checked_fixture(tc, set_up, tear_down);
+	tcase_add_checked_fixture(tc, cli_setup_without_agent, cli_teardown);
 	tcase_set_timeout(tc, 120);
 	tcase_add_test(tc, the_options_become_fields_without_the_callers_directory);
 	tcase_add_test(tc, mistakes_in_options_are_named);

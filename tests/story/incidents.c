@@ -2,18 +2,9 @@
 #include <check.h>
 #include <signal.h>
 #include "dtssd/incidents.h"
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_incidents(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 START_TEST(a_dead_worker_and_its_task_are_logged)
 {
@@ -53,7 +44,7 @@ Suite *suite_story_incidents(void)
 	Suite *s = suite_create("story/incidents");
 	TCase *t = tcase_create("incidents");
 
-	tcase_add_checked_fixture(t, NULL, teardown);
+	tcase_add_checked_fixture(t, NULL, cli_teardown);
 	tcase_add_test(t, a_dead_worker_and_its_task_are_logged);
 	tcase_add_test(t, rejected_tokens_are_logged_up_to_a_limit);
 	suite_add_tcase(s, t);

@@ -5,18 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_leases(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 static pid_t run_a_task(const char *config)
 {
@@ -141,7 +132,7 @@ Suite *suite_story_leases(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 120);
-	tcase_add_checked_fixture(tcase, NULL, teardown);
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_test(tcase, a_clone_waits_for_the_tasks_of_the_original);
 	tcase_add_loop_test(tcase, a_restart_in_the_same_directory_frees_the_tasks_at_once, 0,
 			    sizeof restarts / sizeof *restarts);

@@ -4,38 +4,14 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 #include "support/root.h"
 
 Suite *suite_story_results(void);
 
-static struct cli_run run;
-static struct cluster c;
-
-static void setup(void)
-{
-	cluster_open(&c, NULL);
-	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--grace", "1", NULL);
-	cluster_agent_online(&c, "one");
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
 static void cleanup(void)
 {
 	cli_free(&run);
-}
-
-static void prints(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_str_eq(run.err, "");
-	ck_assert_str_eq(run.out, out);
-	ck_assert_int_eq(run.status, 0);
 }
 
 static void refuses(const char *script, const char *why)
@@ -166,7 +142,7 @@ Suite *suite_story_results(void)
 	Suite *suite = suite_create("story/results");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup_short_grace, cli_teardown);
 	tcase_add_test(tcase, it_is_printed_as_it_was_written);
 	tcase_add_test(tcase, who_asks_for_none_is_told_why);
 	tcase_add_test(tcase, a_task_whose_result_is_not_taken_has_failed);

@@ -4,26 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/cli.h"
 #include "support/dtssd.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_steps(void);
-
-static struct cli_run run;
-static struct cluster c;
-
-static void setup(void)
-{
-	cluster_open(&c, NULL);
-	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--grace", "1", NULL);
-	cluster_agent_online(&c, "one");
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 /* As sh -c of a task, with dtss on its path; DIR is the cluster's directory, in which everything is written. */
 static void task(const char *options, const char *script)
@@ -169,7 +153,7 @@ Suite *suite_story_steps(void)
 	Suite *suite = suite_create("story/steps");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup_short_grace, cli_teardown);
 	tcase_add_test(tcase, no_step_is_done_twice);
 	tcase_add_test(tcase, a_value_comes_again);
 	tcase_add_test(tcase, what_fails_is_done_again);

@@ -4,20 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 #include "support/root.h"
 
 Suite *suite_story_task_user(void);
 
 /* Whose rights a task has, when it says that. */
-static struct cluster c;
-static struct cli_run run;
-
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 static const char who[] =
 	"-- sh -c 'id -un; id -gn; id -Gn; echo $HOME $USER $LOGNAME $SHELL; touch mine; stat -c %U .'";
@@ -41,7 +33,7 @@ START_TEST(an_agent_of_root_runs_tasks_as_those_that_it_accepts)
 			 "no agent can run tasks as user \"games\"\nno agent can run tasks as user \"root\"\n");
 	cli_shell(&c, &run, "dtss workers --json | grep -o '\"users\": *\\[[^]]*\\]' | tr -d ' '");
 	ck_assert_str_eq(run.out, "\"users\":[\"bin\",\"daemon\",\"nobody\"]\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -58,7 +50,7 @@ START_TEST(an_agent_of_somebody_else_accepts_its_own_user_alone)
 	(void)cluster_agent(&c, CLUSTER_SAME, "two", NULL);
 	cli_shell(&c, &run, "dtss wait 2 && dtss logs 2");
 	ck_assert_str_eq(run.out, "root\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -84,7 +76,7 @@ START_TEST(users_that_cannot_be_are_refused_by_name)
 		ck_assert_int_eq(cluster_wait(&c, cluster_agent(&c, CLUSTER_NOBODY, "not", "--users", "bin", NULL)), 2);
 		cluster_log_has(&c, "not", "--users bin: only root can run tasks as another user");
 	}
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -94,7 +86,7 @@ START_TEST(a_user_that_was_deleted_gives_a_warning)
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--users", "no-such-user", NULL);
 	cluster_log_has(&c, "one", "--users no-such-user: no such user; this agent takes no tasks");
 	cluster_agent_online(&c, "one");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -131,7 +123,7 @@ START_TEST(sighup_rereads_the_users_while_tasks_run)
 	ck_assert_str_eq(run.out, "daemon\nbin\nno agent can run tasks as user \"bin\"\n");
 	ck_assert_int_eq(kill(agent, SIGUSR2), 0);
 	cluster_log_has(&c, "one", "dtss-agent: installed");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -148,7 +140,7 @@ START_TEST(the_crontab_of_a_system_runs_as_its_users)
 		  "dtss schedule import --system tab >/dev/null && "
 		  "dtss wait $(dtss schedule fire $(dtss schedule ls | cut -f 1)) && dtss logs 1");
 	ck_assert_str_eq(run.out, "daemon\n/usr/sbin\n/usr/sbin daemon\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "support/cluster.h"
-#include "support/dtssd.h"
+#include "support/fixture/http.h"
 #include "support/root.h"
 
 /* Who else is on this machine cannot hand commands to a scheduler without a token. Another user can be had as root alone. */
@@ -16,15 +16,6 @@
 #define UNKNOWN 64321 /* without a name */
 #define STATS "/api/v2/stats"
 #define GROUP 64242
-
-static struct dtssd_run run;
-static struct http_reply reply;
-
-static void teardown(void)
-{
-	http_free(&reply);
-	dtssd_clean(&run);
-}
 
 /* The socket is that of the effective user. */
 static void get_as(uid_t uid, const char *path, long status)
@@ -109,7 +100,7 @@ Suite *suite_story_users(void)
 	Suite *suite = suite_create("story/users");
 	TCase *tc = tcase_create("all");
 
-	tcase_add_checked_fixture(tc, NULL, teardown);
+	tcase_add_checked_fixture(tc, NULL, http_teardown);
 	tcase_add_test(tc, others_are_refused_and_hear_the_ways_on);
 	tcase_add_test(tc, as_a_service_it_serves_the_members_of_its_group);
 	tcase_add_test(tc, an_agent_of_another_user_ends_and_says_why);

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <dtss.h>
-#include "support/cli.h"
 #include "support/dtssd.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_workflow(void);
 
@@ -13,20 +13,11 @@ Suite *suite_story_workflow(void);
 
 /* ---- dtss ---- */
 
-static struct cluster c;
-static struct cli_run run;
-
 static void open_cluster(void)
 {
 	cluster_open(&c, NULL);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", NULL);
 	cluster_agent_online(&c, "one");
-}
-
-static void close_cluster(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
 }
 
 START_TEST(a_failure_is_cleaned_up_and_a_start_is_enough)
@@ -188,7 +179,7 @@ Suite *suite_story_workflow(void)
 
 	tcase_set_timeout(cluster, 120);
 	tcase_set_timeout(http, 60);
-	tcase_add_checked_fixture(cluster, open_cluster, close_cluster);
+	tcase_add_checked_fixture(cluster, open_cluster, cli_teardown);
 	tcase_add_checked_fixture(http, open_server, close_server);
 	tcase_add_test(cluster, a_failure_is_cleaned_up_and_a_start_is_enough);
 	tcase_add_test(cluster, why_says_what_each_waits_for);

@@ -6,26 +6,12 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_agent_delayed(void);
 
 #define GATED "sh -c 'until [ -e go ]; do sleep 0.02; done; echo output; touch ended'"
 #define OUTAGE_S 4
-
-static struct cluster c;
-static struct cli_run run;
-
-static void setup(void)
-{
-	cluster_open_with_agent(&c);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 static const char *shell(const char *script)
 {
@@ -106,7 +92,7 @@ Suite *suite_story_agent_delayed(void)
 	Suite *suite = suite_create("story/agent_delayed");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_test(tcase, a_run_that_ended_during_an_outage_is_no_overlap);
 	tcase_add_test(tcase, the_runtime_does_not_include_the_outage);
 	suite_add_tcase(suite, tcase);

@@ -11,22 +11,13 @@
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_agent_limits(void);
-
-static struct cluster c;
-static struct cli_run run;
 
 static void setup(void)
 {
 	cluster_open(&c, "heartbeat_ms = 500\n");
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
 }
 
 /* Makes a system call fail in this process and in everything that it starts from here on. */
@@ -195,7 +186,7 @@ Suite *suite_story_agent_limits(void)
 	Suite *suite = suite_create("story/agent_limits");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, setup, cli_teardown);
 	tcase_add_test(tcase, few_open_files_mean_fewer_slots_and_no_wasted_attempts);
 	tcase_add_test(tcase, repeated_tag_lists_are_combined);
 	tcase_add_test(tcase, a_soft_limit_is_raised_for_the_agent_but_not_for_its_tasks);

@@ -6,33 +6,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_agent_secrets(void);
 
 #define CANARY "canary-7f3a91c2"
 
-static struct cli_run run;
-static struct cluster c;
-
-static void prints(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(run.status == 0 && strcmp(run.out, out) == 0, "%s: status %d\n%s%s", script, run.status, run.out,
-		      run.err);
-}
-
-static void fails(const char *script, int status, const char *error)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(run.status == status && strstr(run.err, error), "%s: status %d\n%s%s", script, run.status,
-		      run.out, run.err);
-}
-
 static void setup_scheduler(void)
 {
 	cluster_open(&c, NULL);
-	prints("mkdir -m 700 s s/default s/team%2Fetl; echo " CANARY " >s/default/KEY; "
+	yields("mkdir -m 700 s s/default s/team%2Fetl; echo " CANARY " >s/default/KEY; "
 	       "printf 'first line\\nsecond line\\r\\n' >s/default/PEM; echo etl-value >s/team%2Fetl/KEY",
 	       "");
 }
@@ -44,35 +27,29 @@ static void setup(void)
 	cluster_agent_online(&c, "one");
 }
 
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
 /* ---- with an agent that has secrets ---- */
 
 START_TEST(a_task_gets_the_secrets_of_its_queue)
 {
-	prints("KEY=mine dtss run --secret KEY --secret PEM -- sh -c 'echo \"$KEY/$PEM/$DTSS_SECRETS\" >got'; cat got",
+	yields("KEY=mine dtss run --secret KEY --secret PEM -- sh -c 'echo \"$KEY/$PEM/$DTSS_SECRETS\" >got'; cat got",
 	       CANARY "/first line\nsecond line/KEY,PEM\n");
-	prints("dtss run --queue team/etl --secret KEY -- sh -c 'echo $KEY >got'; cat got", "etl-value\n");
-	prints("dtss run -- sh -c 'echo ${KEY-none}'", "none\n");
-	prints("echo new >s/default/KEY; dtss run --secret KEY -- sh -c 'echo $KEY >got'; cat got", "new\n");
-	fails("dtss run --queue team/etl --secret PEM -- touch ran", 126,
+	yields("dtss run --queue team/etl --secret KEY -- sh -c 'echo $KEY >got'; cat got", "etl-value\n");
+	yields("dtss run -- sh -c 'echo ${KEY-none}'", "none\n");
+	yields("echo new >s/default/KEY; dtss run --secret KEY -- sh -c 'echo $KEY >got'; cat got", "new\n");
+	exits("dtss run --queue team/etl --secret PEM -- touch ran", 126,
 	      "secret PEM: not found; create team%2Fetl/PEM");
-	fails("dtss run --queue team/etl/../../default --secret KEY -- touch ran", 126, "secret KEY: not found");
-	prints("test ! -e ran", "");
+	exits("dtss run --queue team/etl/../../default --secret KEY -- touch ran", 126, "secret KEY: not found");
+	yields("test ! -e ran", "");
 	cluster_log_has(&c, "one", "so they can read the secrets of all queues");
 }
 END_TEST
 
 START_TEST(the_secrets_of_a_task_have_a_total_limit)
 {
-	prints("for n in A B C D; do head -c 65536 /dev/zero | tr '\\0' $n >s/default/$n; done; "
+	yields("for n in A B C D; do head -c 65536 /dev/zero | tr '\\0' $n >s/default/$n; done; "
 	       "dtss run --secret A --secret B --secret C --secret D -- sh -c 'echo ${#D} $A $B'",
 	       "65536 *** ***\n");
-	fails("dtss run --secret A --secret B --secret C --secret D --secret KEY -- true", 126,
+	exits("dtss run --secret A --secret B --secret C --secret D --secret KEY -- true", 126,
 	      "secret KEY: the secrets of a task are limited to 262144 bytes in total");
 }
 END_TEST
@@ -92,11 +69,11 @@ END_TEST
 
 START_TEST(output_is_masked_before_it_is_limited)
 {
-	prints("dtss run --secret PEM -- sh -c 'echo \"<$PEM>\" >&2' 2>&1", "<***>\n");
-	prints("dtss submit --wait --output-max 16 --secret KEY -- sh -c 'for i in 1 2 3 4 5 6; do echo $KEY; done' "
+	yields("dtss run --secret PEM -- sh -c 'echo \"<$PEM>\" >&2' 2>&1", "<***>\n");
+	yields("dtss submit --wait --output-max 16 --secret KEY -- sh -c 'for i in 1 2 3 4 5 6; do echo $KEY; done' "
 	       ">/dev/null; dtss logs 2 2>/dev/null | grep -v 'left out' | grep .",
 	       "***\n***\n***\n***\n");
-	prints("echo x >s/default/X; dtss run --output-max 1K --secret X -- sh -c 'yes x | head -n 300000' | uniq -c",
+	yields("echo x >s/default/X; dtss run --output-max 1K --secret X -- sh -c 'yes x | head -n 300000' | uniq -c",
 	       " 300000 ***\n");
 }
 END_TEST
@@ -104,15 +81,15 @@ END_TEST
 /* The second command interrupts the value with a color code, which the agent removes from the last line of stderr. */
 static void leak_everywhere(void)
 {
-	fails("dtss run --secret KEY -- sh -c 'echo $KEY; echo \"bad $KEY\" >&2; exit 3'", 3, "bad ***");
-	fails("dtss run --secret KEY -- sh -c 'printf \"${KEY%-*}\\033[0m-${KEY#*-}\" >&2; exit 3'", 3, "canary");
-	fails("dtss run --secret KEY -- sh -c 'echo \"x$KEY\" >$DTSS_RESULT'", 73,
+	exits("dtss run --secret KEY -- sh -c 'echo $KEY; echo \"bad $KEY\" >&2; exit 3'", 3, "bad ***");
+	exits("dtss run --secret KEY -- sh -c 'printf \"${KEY%-*}\\033[0m-${KEY#*-}\" >&2; exit 3'", 3, "canary");
+	exits("dtss run --secret KEY -- sh -c 'echo \"x$KEY\" >$DTSS_RESULT'", 73,
 	      "result rejected: it contains the value of KEY");
-	fails("dtss run --secret KEY -- dtss step login --keep -- printenv KEY", 125,
+	exits("dtss run --secret KEY -- dtss step login --keep -- printenv KEY", 125,
 	      "the step cannot be recorded, because its output contains the value of KEY");
-	fails("dtss run --secret KEY -- sh -c 'dtss step $KEY -- true'", 125, "its name contains the value of KEY");
-	prints("dtss run --secret KEY -- sh -c 'dtss step s --keep -- echo fine; echo fine >$DTSS_RESULT'", "fine\n");
-	prints("dtss run --secret KEY -- dtss run -- sh -c 'echo ${KEY-none}'", "none\n");
+	exits("dtss run --secret KEY -- sh -c 'dtss step $KEY -- true'", 125, "its name contains the value of KEY");
+	yields("dtss run --secret KEY -- sh -c 'dtss step s --keep -- echo fine; echo fine >$DTSS_RESULT'", "fine\n");
+	yields("dtss run --secret KEY -- dtss run -- sh -c 'echo ${KEY-none}'", "none\n");
 }
 
 START_TEST(the_value_appears_in_no_file_and_no_response)
@@ -121,20 +98,20 @@ START_TEST(the_value_appears_in_no_file_and_no_response)
 	char script[512];
 
 	leak_everywhere();
-	prints("for id in 1 2 3 4 5 6 7 8; do dtss show --json $id; dtss logs $id; dtss logs --stderr $id; "
+	yields("for id in 1 2 3 4 5 6 7 8; do dtss show --json $id; dtss logs $id; dtss logs --stderr $id; "
 	       "dtss why $id; dtss result $id; done >responses 2>&1; grep -c '^bad [*][*][*]' responses",
 	       "1\n");
 	for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
 		snprintf(script, sizeof script, "curl -fsS %s%s >>responses", c.url, paths[i]);
-		prints(script, "");
+		yields(script, "");
 	}
 	cluster_stop_agents(&c);
 	cluster_kill(&c, c.scheduler, SIGTERM);
 	snprintf(script, sizeof script, "grep -rlaF " CANARY " . %s", c.store);
-	prints(script, "./s/default/KEY\n");
+	yields(script, "./s/default/KEY\n");
 	snprintf(script, sizeof script, "grep -rlaF DTSS_RESULT . %s | grep -q trace", c.store);
 	if (!c.address[0])
-		prints(script, ""); /* The search above did cover a trace. */
+		yields(script, ""); /* The search above did cover a trace. */
 }
 END_TEST
 
@@ -144,15 +121,15 @@ END_TEST
 
 START_TEST(workflows_and_schedules_have_secrets)
 {
-	prints(WORKFLOW "dtss submit --dry-run -f w.yaml | grep secrets:",
+	yields(WORKFLOW "dtss submit --dry-run -f w.yaml | grep secrets:",
 	       "  secrets: KEY\n  secrets: KEY\n  secrets: PEM\n");
-	prints("dtss submit --wait -f w.yaml >/dev/null; cat a b", CANARY ",\nKEY,PEM\n");
-	prints("dtss workflow schema | grep -c '\"secrets\": {'", "2\n");
-	fails("echo '{tasks: {a: {run: \"true\", secrets: [a-b]}}}' >bad.yaml; dtss submit -f bad.yaml", 1,
+	yields("dtss submit --wait -f w.yaml >/dev/null; cat a b", CANARY ",\nKEY,PEM\n");
+	yields("dtss workflow schema | grep -c '\"secrets\": {'", "2\n");
+	exits("echo '{tasks: {a: {run: \"true\", secrets: [a-b]}}}' >bad.yaml; dtss submit -f bad.yaml", 1,
 	      "bad.yaml:1");
-	fails("echo '{secrets: {A: b}, tasks: {a: \"true\"}}' >bad.yaml; dtss submit -f bad.yaml", 1,
+	exits("echo '{secrets: {A: b}, tasks: {a: \"true\"}}' >bad.yaml; dtss submit -f bad.yaml", 1,
 	      "secrets: expected a list of names");
-	prints("dtss schedule add s --every 1h --secret KEY -- sh -c 'echo $DTSS_SECRETS' >/dev/null 2>&1; "
+	yields("dtss schedule add s --every 1h --secret KEY -- sh -c 'echo $DTSS_SECRETS' >/dev/null 2>&1; "
 	       "fire() { id=$(dtss schedule fire s) && dtss wait $id && dtss logs $id; }; fire; "
 	       "dtss schedule edit s --secret PEM >/dev/null; fire; dtss schedule edit s --secret '' >/dev/null; fire",
 	       "KEY\nPEM\n\n");
@@ -163,18 +140,18 @@ END_TEST
 
 START_TEST(a_rehearsal_takes_secrets_from_the_environment)
 {
-	fails("mkdir r; cd r; " WORKFLOW "KEY=test dtss rehearse -f w.yaml", 1, "task b needs the secret PEM");
-	prints("cd r; KEY=k PEM=p dtss rehearse -f w.yaml --check 'grep -q ^k, a'", "5 runs, 0 problems found\n");
+	exits("mkdir r; cd r; " WORKFLOW "KEY=test dtss rehearse -f w.yaml", 1, "task b needs the secret PEM");
+	yields("cd r; KEY=k PEM=p dtss rehearse -f w.yaml --check 'grep -q ^k, a'", "5 runs, 0 problems found\n");
 }
 END_TEST
 
 START_TEST(an_agent_without_secrets_fails_the_attempt)
 {
 	(void)cluster_agent(&c, CLUSTER_SAME, "bare", NULL);
-	fails("dtss run --secret KEY -- true", 126, "secret KEY: this agent has no secrets directory");
+	exits("dtss run --secret KEY -- true", 126, "secret KEY: this agent has no secrets directory");
 	ck_assert_int_eq(cluster_log_count(&c, "bare", "the agent's own user"), 0);
-	fails("dtss-agent --allow-root --secrets-dir nowhere", 2, "--secrets-dir nowhere: No such file or directory");
-	fails("dtss-agent --allow-root --secrets-dir s/default/KEY", 2, "expected a directory");
+	exits("dtss-agent --allow-root --secrets-dir nowhere", 2, "--secrets-dir nowhere: No such file or directory");
+	exits("dtss-agent --allow-root --secrets-dir s/default/KEY", 2, "expected a directory");
 }
 END_TEST
 
@@ -185,12 +162,12 @@ START_TEST(a_worker_that_cannot_resolve_secrets_does_not_get_the_task)
 				"\"tags\": [\"dtss:2\", \"dtss:3\"]}";
 	json_t *response;
 
-	prints("dtss submit --secret KEY -- true; dtss submit -- true", "1\n2\n");
+	yields("dtss submit --secret KEY -- true; dtss submit -- true", "1\n2\n");
 	response = cluster_call(&c, "POST", "/api/v2/workers/app/poll", heartbeat, NULL);
 	ck_assert_ptr_nonnull(json_object_get(response, "answer"));
 	json_decref(response);
 	json_decref(cluster_until(&c, 2, "leased"));
-	prints("dtss ls --state ready --columns id; dtss why 1 | grep -c secrets", "1\n1\n");
+	yields("dtss ls --state ready --columns id; dtss why 1 | grep -c secrets", "1\n1\n");
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--secrets-dir", "s", NULL);
 	json_decref(cluster_until(&c, 1, "succeeded"));
 }
@@ -198,15 +175,15 @@ END_TEST
 
 START_TEST(systemd_credentials_are_found_without_an_option)
 {
-	prints("mkdir -m 700 creds; echo flat-value >creds/dtss.default.KEY; umask 077; "
+	yields("mkdir -m 700 creds; echo flat-value >creds/dtss.default.KEY; umask 077; "
 	       "echo 0123456789abcdef0123456789abcdef | tee creds/dtss.default.OWN >creds/default.token",
 	       "");
 	ck_assert_int_eq(setenv("CREDENTIALS_DIRECTORY", "creds", 1), 0);
 	(void)cluster_agent(&c, CLUSTER_SAME, "unit", "--token-file", "creds/default.token", NULL);
 	ck_assert_int_eq(unsetenv("CREDENTIALS_DIRECTORY"), 0);
-	prints("dtss run --secret KEY -- sh -c 'echo $KEY >got'; cat got", "flat-value\n");
-	fails("dtss run --secret token -- true", 126, "secret token: not found");
-	fails("dtss run --secret OWN -- true", 126, "secret OWN: the secret's value contains the agent's own token");
+	yields("dtss run --secret KEY -- sh -c 'echo $KEY >got'; cat got", "flat-value\n");
+	exits("dtss run --secret token -- true", 126, "secret token: not found");
+	exits("dtss run --secret OWN -- true", 126, "secret OWN: the secret's value contains the agent's own token");
 	cluster_log_has(&c, "unit", "the agent's credentials and the secrets of all queues");
 }
 END_TEST
@@ -214,9 +191,9 @@ END_TEST
 START_TEST(a_task_of_another_user_gets_the_value_but_not_the_file)
 {
 	(void)cluster_agent(&c, CLUSTER_SAME, "apart", "--user", "nobody", "--secrets-dir", "s", NULL);
-	prints("dtss run --secret KEY -- sh -c 'echo ${#KEY}; test ! -r s/default/KEY'", "15\n");
+	yields("dtss run --secret KEY -- sh -c 'echo ${#KEY}; test ! -r s/default/KEY'", "15\n");
 	ck_assert_int_eq(cluster_log_count(&c, "apart", "secrets"), 0);
-	prints("chmod 755 s", "");
+	yields("chmod 755 s", "");
 	(void)cluster_agent(&c, CLUSTER_SAME, "open", "--user", "nobody", "--secrets-dir", "s", NULL);
 	cluster_log_has(&c, "open", "tasks of user nobody can enter the secrets directory s");
 }
@@ -226,15 +203,15 @@ START_TEST(an_unreadable_secret_fails_the_attempt)
 {
 	cluster_close(&c);
 	cluster_open_for(&c, CLUSTER_NOBODY);
-	prints("mkdir -m 755 s s/default; echo x >s/default/KEY; chmod 0 s/default/KEY", "");
+	yields("mkdir -m 755 s s/default; echo x >s/default/KEY; chmod 0 s/default/KEY", "");
 	(void)cluster_agent(&c, CLUSTER_NOBODY, "weak", "--secrets-dir", "s", NULL);
-	fails("dtss run --secret KEY -- true", 126, "secret KEY: cannot read default/KEY: Permission denied");
+	exits("dtss run --secret KEY -- true", 126, "secret KEY: cannot read default/KEY: Permission denied");
 }
 END_TEST
 
 START_TEST(dtss_up_has_a_secrets_directory)
 {
-	prints("set -e; unset DTSS_URL; trap 'dtss down >/dev/null' EXIT; dtss up --listen 127.0.0.1:0 >/dev/null; "
+	yields("set -e; unset DTSS_URL; trap 'dtss down >/dev/null' EXIT; dtss up --listen 127.0.0.1:0 >/dev/null; "
 	       "mkdir state/dtss/secrets/default; echo own >state/dtss/secrets/default/KEY; "
 	       "try() { dtss run --secret KEY -- sh -c 'echo ${#KEY}'; }; try; dtss down >/dev/null; "
 	       "dtss up --secrets-dir s >/dev/null; try; dtss down >/dev/null; cd /; dtss up >/dev/null; try",
@@ -247,7 +224,7 @@ Suite *suite_story_agent_secrets(void)
 	Suite *suite = suite_create("story/agent_secrets");
 	TCase *with = tcase_create("with"), *other = tcase_create("other");
 
-	tcase_add_checked_fixture(with, setup, teardown);
+	tcase_add_checked_fixture(with, setup, cli_teardown);
 	tcase_set_timeout(with, 120);
 	tcase_add_test(with, a_task_gets_the_secrets_of_its_queue);
 	tcase_add_test(with, the_secrets_of_a_task_have_a_total_limit);
@@ -256,7 +233,7 @@ Suite *suite_story_agent_secrets(void)
 	tcase_add_test(with, the_value_appears_in_no_file_and_no_response);
 	tcase_add_test(with, workflows_and_schedules_have_secrets);
 	suite_add_tcase(suite, with);
-	tcase_add_checked_fixture(other, setup_scheduler, teardown);
+	tcase_add_checked_fixture(other, setup_scheduler, cli_teardown);
 	tcase_set_timeout(other, 120);
 	tcase_add_test(other, a_rehearsal_takes_secrets_from_the_environment);
 	tcase_add_test(other, an_agent_without_secrets_fails_the_attempt);

@@ -4,25 +4,16 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 #include "support/root.h"
 
 Suite *suite_story_agent_shell(void);
-
-static struct cluster c;
-static struct cli_run run;
 
 static void setup(void)
 {
 	cluster_open(&c, "heartbeat_ms = 500\n");
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--grace", "1", NULL);
 	cluster_agent_online(&c, "one");
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
 }
 
 START_TEST(another_user_can_open_the_standard_streams_by_name)
@@ -115,7 +106,7 @@ Suite *suite_story_agent_shell(void)
 	Suite *suite = suite_create("story/agent_shell");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, setup, cli_teardown);
 	tcase_add_test(tcase, another_user_can_open_the_standard_streams_by_name);
 	tcase_add_test(tcase, a_task_gets_the_umask_along_with_the_environment);
 	tcase_add_test(tcase, consecutive_tasks_share_no_steps_results_or_files);

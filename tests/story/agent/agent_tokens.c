@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 #include <dtss.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 #include "support/nobody.h"
 #include "support/tls.h"
 #include "support/tokens.h"
@@ -16,23 +16,6 @@ Suite *suite_story_agent_tokens(void);
 
 #define ALICE "export DTSS_TOKEN=$(cat alice.token); "
 #define BOB "export DTSS_TOKEN=$(cat bob.token); "
-
-static struct cli_run run;
-static struct cluster c;
-
-static void prints(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(run.status == 0 && strcmp(run.out, out) == 0, "%s: status %d\n%s%s", script, run.status, run.out,
-		      run.err);
-}
-
-static void fails(const char *script, int status, const char *error)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(run.status == status && strstr(run.err, error), "%s: status %d\n%s%s", script, run.status,
-		      run.out, run.err);
-}
 
 static void add_token(const char *name, const char *role, const char *more)
 {
@@ -43,11 +26,6 @@ static void add_token(const char *name, const char *role, const char *more)
 	snprintf(file, sizeof file, "%s.token", name);
 	cluster_path(&c, file, path);
 	tokens_save(&token, path);
-}
-
-static void setup_plain(void)
-{
-	cluster_open(&c, NULL);
 }
 
 static void add_tokens(void)
@@ -69,12 +47,6 @@ static void start_agent(const char *option)
 			    option, NULL);
 }
 
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
 /* ---- without tokens ---- */
 
 START_TEST(an_agent_runs_only_its_queues)
@@ -87,17 +59,17 @@ START_TEST(an_agent_runs_only_its_queues)
 		 "dtss submit -- true; dtss submit --queue teams -- true; for q in team a/b %s; do "
 		 "dtss run --queue $q -- echo ran; done; dtss ls --state ready --columns id",
 		 queue);
-	prints(script, "1\n2\nran\nran\nran\n1\n2\n");
-	fails("dtss-agent --queues a,,b", 2, "expected a comma-separated list of queue names");
-	fails("dtss-agent --queues $(seq -s, 33)", 2, "expected at most 32 queues");
-	fails("dtss-agent --allow-root --queues a,b --tags $(seq -s, 253)", 2, "give fewer --tags");
+	yields(script, "1\n2\nran\nran\nran\n1\n2\n");
+	exits("dtss-agent --queues a,,b", 2, "expected a comma-separated list of queue names");
+	exits("dtss-agent --queues $(seq -s, 33)", 2, "expected at most 32 queues");
+	exits("dtss-agent --allow-root --queues a,b --tags $(seq -s, 253)", 2, "give fewer --tags");
 }
 END_TEST
 
 START_TEST(without_tokens_a_task_gets_no_address)
 {
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", NULL);
-	prints("dtss run --no-env -- sh -c 'echo ${DTSS_URL-none} ${DTSS_TOKEN-none}'", "none none\n");
+	yields("dtss run --no-env -- sh -c 'echo ${DTSS_URL-none} ${DTSS_TOKEN-none}'", "none none\n");
 }
 END_TEST
 
@@ -107,13 +79,13 @@ END_TEST
 START_TEST(a_task_acts_for_its_owner_until_the_attempt_ends)
 {
 	start_agent(_i ? "--poll" : NULL);
-	prints(ALICE "A=inherited dtss run -- sh -c 'echo $DTSS_TOKEN | tee attempt.token; dtss run -- printenv A'",
+	yields(ALICE "A=inherited dtss run -- sh -c 'echo $DTSS_TOKEN | tee attempt.token; dtss run -- printenv A'",
 	       "dtssa_***\ninherited\n");
-	prints("dtss show --json 2 | grep -c '\"owner\": *\"alice\"'", "1\n");
-	fails(ALICE "dtss run -- dtss submit --queue other -- true", 1, "queue");
-	fails("DTSS_TOKEN=$(cat attempt.token) dtss ls", 1, "token");
-	fails(ALICE "dtss run -- sh -c 'echo $DTSS_TOKEN >$DTSS_RESULT'", 73, "it contains the value of DTSS_TOKEN");
-	prints(ALICE "dtss run --env DTSS_URL=elsewhere -- sh -c 'echo $DTSS_URL ${DTSS_TOKEN-none}'",
+	yields("dtss show --json 2 | grep -c '\"owner\": *\"alice\"'", "1\n");
+	exits(ALICE "dtss run -- dtss submit --queue other -- true", 1, "queue");
+	exits("DTSS_TOKEN=$(cat attempt.token) dtss ls", 1, "token");
+	exits(ALICE "dtss run -- sh -c 'echo $DTSS_TOKEN >$DTSS_RESULT'", 73, "it contains the value of DTSS_TOKEN");
+	yields(ALICE "dtss run --env DTSS_URL=elsewhere -- sh -c 'echo $DTSS_URL ${DTSS_TOKEN-none}'",
 	       "elsewhere none\n");
 }
 END_TEST
@@ -127,14 +99,14 @@ START_TEST(a_task_gets_all_addresses_with_the_current_one_first)
 	start_agent(NULL);
 	c.servers[0] = '\0';
 	snprintf(want, sizeof want, "%s,%s none\n", c.url, down);
-	prints(ALICE "DTSS_CLIENT_KEY=inherited dtss run -- sh -c 'echo $DTSS_URL ${DTSS_CLIENT_KEY-none}'", want);
+	yields(ALICE "DTSS_CLIENT_KEY=inherited dtss run -- sh -c 'echo $DTSS_URL ${DTSS_CLIENT_KEY-none}'", want);
 	close(refusing);
 }
 END_TEST
 
 START_TEST(a_task_of_a_shared_store_gets_its_path)
 {
-	prints("export DTSS_PATH=./jobs.db; dtss-agent --server ./jobs.db --name file --allow-root 2>file.log & "
+	yields("export DTSS_PATH=./jobs.db; dtss-agent --server ./jobs.db --name file --allow-root 2>file.log & "
 	       "trap \"kill $!; wait\" EXIT; dtss run -- true; "
 	       "umask 077; dtss token create carol --role submitter >carol.token; "
 	       "dtss run --token-file carol.token --cwd / -- dtss submit --hold -- true; "
@@ -152,7 +124,7 @@ START_TEST(the_queues_of_a_worker_token_limit_the_agent)
 	ck_assert_int_eq(cluster_wait(&c, agent), 1);
 	cluster_log_has(&c, "team", "rejected this agent");
 	(void)cluster_agent(&c, CLUSTER_SAME, "team", "--token-file", "team.token", NULL);
-	prints("dtss submit --queue b -- true; dtss run --queue a -- true; dtss ls --state ready --columns id",
+	yields("dtss submit --queue b -- true; dtss run --queue a -- true; dtss ls --state ready --columns id",
 	       "1\n1\n");
 }
 END_TEST
@@ -162,7 +134,7 @@ START_TEST(no_token_is_stored_or_passed_on)
 	char script[512];
 
 	start_agent(NULL);
-	prints(ALICE "dtss run -- sh -c 'echo $DTSS_TOKEN >attempt.token; env; env | tee seen | grep -c DTSS_URL >&2; "
+	yields(ALICE "dtss run -- sh -c 'echo $DTSS_TOKEN >attempt.token; env; env | tee seen | grep -c DTSS_URL >&2; "
 		     "dtss run -- true; ls /proc/$$/fd' | tail -n 3; grep -cFf one.token -f alice.token seen; :",
 	       "0\n1\n2\n0\n");
 	cluster_log_has(&c, "one", "so they can read the agent's credentials;");
@@ -170,7 +142,7 @@ START_TEST(no_token_is_stored_or_passed_on)
 	cluster_kill(&c, c.scheduler, SIGTERM);
 	snprintf(script, sizeof script, "rm seen; grep -rlaF -f attempt.token -f alice.token -f one.token . %s | sort",
 		 c.store);
-	prints(script, "./alice.token\n./attempt.token\n./one.token\n");
+	yields(script, "./alice.token\n./attempt.token\n./one.token\n");
 }
 END_TEST
 
@@ -182,11 +154,11 @@ END_TEST
 START_TEST(a_saved_environment_serves_only_its_owner)
 {
 	start_agent(NULL);
-	prints(ALICE "A=alices dtss run -- printenv A; ls state/dtss/env >number", "alices\n");
-	prints(BOB COPY_HERE_ENV("2"), "1\n");
-	prints(ALICE COPY_HERE_ENV("3"), "alices\n0\n");
-	prints("rm state/dtss/env/*; A=admins dtss run -- printenv A; ls state/dtss/env >number", "admins\n");
-	prints(BOB COPY_HERE_ENV("5"), "1\n");
+	yields(ALICE "A=alices dtss run -- printenv A; ls state/dtss/env >number", "alices\n");
+	yields(BOB COPY_HERE_ENV("2"), "1\n");
+	yields(ALICE COPY_HERE_ENV("3"), "alices\n0\n");
+	yields("rm state/dtss/env/*; A=admins dtss run -- printenv A; ls state/dtss/env >number", "admins\n");
+	yields(BOB COPY_HERE_ENV("5"), "1\n");
 }
 END_TEST
 
@@ -194,7 +166,7 @@ START_TEST(a_file_trigger_works_under_a_worker_token)
 {
 	start_agent(NULL);
 	cluster_agent_online(&c, "one");
-	prints(ALICE "mkdir in; dtss schedule add s --on one --on-file \"$PWD/in/*\" -- touch fired >/dev/null 2>&1; "
+	yields(ALICE "mkdir in; dtss schedule add s --on one --on-file \"$PWD/in/*\" -- touch fired >/dev/null 2>&1; "
 		     "echo x >in/.new; mv in/.new in/a",
 	       "");
 	cluster_file_appears(&c, "fired");
@@ -218,12 +190,12 @@ START_TEST(a_task_of_another_user_can_verify_the_scheduler)
 		 "printf 'tls-cert = %s\\ntls-key = %s\\n' >>dtssd.conf; "
 		 "install -m 600 %s ca.pem; install \"$(command -v dtss)\" dtss",
 		 files.good.cert, files.good.key, files.ca.cert);
-	prints(script, "");
+	yields(script, "");
 	c.url[0] = '\0';
 	cluster_scheduler_start(&c);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--token-file", "one.token", "--ca", "ca.pem", "--user", "nobody",
 			    NULL);
-	prints(ALICE "dtss run --ca ca.pem -- sh -c './dtss ls --url ${DTSS_URL:?} --columns id'", "1\n");
+	yields(ALICE "dtss run --ca ca.pem -- sh -c './dtss ls --url ${DTSS_URL:?} --columns id'", "1\n");
 	ck_assert_int_eq(cluster_log_count(&c, "one", "the agent's own user"), 0);
 	tls_files_clean(&files);
 }
@@ -234,7 +206,7 @@ Suite *suite_story_agent_tokens(void)
 	Suite *suite = suite_create("story/agent_tokens");
 	TCase *plain = tcase_create("plain"), *tokens;
 
-	tcase_add_checked_fixture(plain, setup_plain, teardown);
+	tcase_add_checked_fixture(plain, cli_setup_without_agent, cli_teardown);
 	tcase_set_timeout(plain, 120);
 	tcase_add_test(plain, an_agent_runs_only_its_queues);
 	tcase_add_test(plain, without_tokens_a_task_gets_no_address);
@@ -242,7 +214,7 @@ Suite *suite_story_agent_tokens(void)
 	if (!tls_available())
 		return suite;
 	tokens = tcase_create("tokens");
-	tcase_add_checked_fixture(tokens, setup, teardown);
+	tcase_add_checked_fixture(tokens, setup, cli_teardown);
 	tcase_set_timeout(tokens, 120);
 	tcase_add_loop_test(tokens, a_task_acts_for_its_owner_until_the_attempt_ends, 0, 2);
 	tcase_add_test(tokens, a_task_gets_all_addresses_with_the_current_one_first);

@@ -2,18 +2,9 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_array(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 START_TEST(an_array_is_one_task_whose_indices_have_a_second_name)
 {
@@ -36,7 +27,7 @@ START_TEST(an_array_is_one_task_whose_indices_have_a_second_name)
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss run: unknown option --array"));
 	cli_shell(&c, &run, "dtss rm 1; dtss ls --indices --columns id");
 	ck_assert_str_eq(run.out, "8\n12\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -70,7 +61,7 @@ START_TEST(the_retry_of_a_repaired_array_runs_all_indices)
 	/* The second rerun shows that an array which has all indices no longer needs the original. */
 	repair_and(repairs[_i], "rerun; dtss rm 1 >rm.out && rerun");
 	ck_assert_str_eq(run.out, "0 1/3 2/3 3/3\n0 1/3 2/3 3/3\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -81,7 +72,7 @@ START_TEST(a_repaired_array_is_not_retried_without_its_original)
 		   "dtss rm 1 >rm.out && rerun; dtss retry --state succeeded >bulk.out; echo $? $(cat ran)");
 	ck_assert_str_eq(run.out, "1\n1\n");
 	ck_assert_msg(strstr(run.err, "it has been removed; submit the array again"), "%s", run.err);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -100,7 +91,7 @@ START_TEST(a_group_waits_for_the_array_that_took_the_place_of_another)
 		"dtss wait $(cat id) && dtss logs \"$(cat id)[2]\" && "
 		"dtss ls --indices --group h --columns state | sort | uniq -c | tr -s ' '; dtss graph h | grep -c 'sh -c'");
 	ck_assert_str_eq(run.out, " 2 failed\n 3 succeeded\n1\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -126,7 +117,7 @@ START_TEST(each_index_of_one_follows_that_of_another_whoever_dies)
 	ck_assert_str_eq(run.out, "both\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss: array index 6[4] does not exist"));
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss submit: --after: expected a task ID"));
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -145,7 +136,7 @@ START_TEST(indices_find_the_results_of_what_their_array_waited_for)
 	ck_assert_str_eq(run.out, "w-1\n3 tasks submitted again\na1 a2 a3 a1 a2 a3\n9 runs, 0 problems found\n");
 	cli_shell(&c, &run, "dtss graph w-1 | sed -n '2,$s/ *succeeded.*//p'");
 	ck_assert_str_eq(run.out, "a\n  b\n    c\n    d\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -165,7 +156,7 @@ START_TEST(a_plain_task_finds_the_result_of_each_index_however_they_were_retried
 		  "for n in 3 10001; do a=$(dtss submit --name a --hold --array 1-$n true); dtss cancel $a; "
 		  "dtss run --after any:$a -- sh -c 'test -d $DTSS_RESULTS/a; echo $?'; done");
 	ck_assert_str_eq(run.out, "0\n1\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -184,7 +175,7 @@ START_TEST(commands_that_read_tasks_take_filters)
 	cli_shell(&c, &run,
 		  "dtss logs -f $(dtss submit --array 1-3%1 -- printenv DTSS_ARRAY_INDEX) | grep -c '[123]$'");
 	ck_assert_str_eq(run.out, "3\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -195,7 +186,7 @@ START_TEST(a_pipe_gets_the_index_behind_the_other_columns)
 		  "dtss submit --wait --array 0,9,10 true; dtss ls --array 1 | cut -f 1,15; "
 		  "dtss ls --array 1 --sort -index --columns index; dtss ls | awk -F '\t' '{ print NF }'");
 	ck_assert_str_eq(run.out, "1\n2\t0\n11\t9\n12\t10\n10\n9\n0\n14\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -215,7 +206,7 @@ START_TEST(a_failed_array_is_not_blamed_on_a_dependency)
 		  "\"$program\" \"dtss${DTSS_URL#http}\" result 1 >text 2>&1; "
 		  "grep -q 'failed: not all indices succeeded' text || { echo $program; cat text; }; done");
 	ck_assert_str_eq(run.out, "");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 

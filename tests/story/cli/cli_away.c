@@ -8,26 +8,10 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 #include "support/nobody.h"
 
 Suite *suite_story_cli_away(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void setup(void)
-{
-	cluster_open(&c, NULL);
-	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--grace", "1", NULL);
-	cluster_agent_online(&c, "one");
-}
 
 static void touch(const char *name)
 {
@@ -197,7 +181,7 @@ Suite *suite_story_cli_away(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 120);
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup_short_grace, cli_teardown);
 	tcase_add_test(tcase, the_second_signal_leaves_a_task_that_cannot_be_cancelled);
 	tcase_add_test(tcase, the_first_signal_cancels_when_the_scheduler_is_back);
 	tcase_add_test(tcase, who_leaves_before_an_answer_is_told_what_may_be);

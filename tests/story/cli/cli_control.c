@@ -2,38 +2,12 @@
 #include <check.h>
 #include <signal.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_cli_control(void);
 
 /* Creates the file overlap if another task runs at the same time, and appends its index to the file runs. */
 #define ALONE "sh -c 'mkdir lock || touch overlap; echo $DTSS_ARRAY_INDEX >>runs; rmdir lock; test -e ok'"
-
-static struct cluster c;
-static struct cli_run run;
-
-static void setup(void)
-{
-	cluster_open_with_agent(&c);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void expect(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nprinted:\n%s\nstderr:\n%s", script, run.out, run.err);
-}
-
-static void restart(void)
-{
-	cluster_scheduler_kill(&c);
-	cluster_scheduler_start(&c);
-}
 
 /* X3 */
 START_TEST(a_task_that_exits_with_0_when_its_agent_stops_it_runs_again)
@@ -58,7 +32,7 @@ START_TEST(a_task_is_removed_only_after_the_dependents_that_need_it)
 	       "1\n2\n3\n4\nrefused\n");
 	ck_assert_ptr_nonnull(
 		strstr(run.err, "cannot remove the task: task 4 (held) needs task 1; wait until task 4 succeeds"));
-	restart();
+	crash_and_restart();
 	expect("dtss release 4; dtss wait 4; dtss rm --state succeeded || echo refused", "1 task removed\nrefused\n");
 	ck_assert_ptr_nonnull(
 		strstr(run.err,
@@ -83,7 +57,7 @@ START_TEST(the_hold_state_of_a_retry_survives_a_restart)
 	expect("dtss submit --hold -- test -e ok; dtss submit --after 1 -- true; dtss submit --hold --after 1 -- true; "
 	       "dtss hold 2; dtss release 3 1; dtss wait 2 3; touch ok",
 	       "1\n2\n3\n");
-	restart();
+	crash_and_restart();
 	expect("dtss retry 1; dtss wait 3; dtss ls --columns retry_of,state | tail -3",
 	       "4\n1\tsucceeded\n2\theld\n3\tsucceeded\n");
 }
@@ -103,7 +77,7 @@ START_TEST(an_index_leads_to_its_place_in_the_retry_of_its_array)
 	expect("dtss submit --array 1-3 -- sh -c 'echo $DTSS_ARRAY_INDEX >>runs; test $DTSS_ARRAY_INDEX != 2 -o -e ok'; "
 	       "dtss wait 1; touch ok; dtss retry 1; dtss wait 1",
 	       "1\n6\n");
-	restart();
+	crash_and_restart();
 	expect("dtss wait '1[2]' 4 && dtss ls --array 1 --state failed; dtss retry --array 1; "
 	       "dtss retry 4; grep -c 2 runs",
 	       "0 tasks submitted again\n9\n2\n");
@@ -129,7 +103,7 @@ Suite *suite_story_cli_control(void)
 	Suite *suite = suite_create("story/cli_control");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_test(tcase, a_task_that_exits_with_0_when_its_agent_stops_it_runs_again);
 	tcase_add_test(tcase, a_task_is_removed_only_after_the_dependents_that_need_it);
 	tcase_add_test(tcase, the_indices_of_an_array_stay_for_its_dependent);

@@ -2,25 +2,11 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 /* A task that waits for a child which needs one of its own concurrency keys or its queue slot gets an error. */
 
 Suite *suite_story_cli_deadlock(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void setup(void)
-{
-	cluster_open_with_agent(&c);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 static void run_in_parent(const char *child)
 {
@@ -72,7 +58,7 @@ Suite *suite_story_cli_deadlock(void)
 	Suite *s = suite_create("story/cli_deadlock");
 	TCase *t = tcase_create("cli_deadlock");
 
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, cli_setup, cli_teardown);
 	tcase_set_timeout(t, 120);
 	tcase_add_loop_test(t, a_wait_for_the_own_key_is_an_error, 0, sizeof waits / sizeof *waits);
 	tcase_add_test(t, a_wait_for_the_own_queue_slot_is_an_error);

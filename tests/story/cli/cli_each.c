@@ -3,13 +3,11 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_each(void);
 
 /* What runs on every machine that has a tag. */
-static struct cluster c;
-static struct cli_run run;
 
 static pid_t agent(const char *name, const char *tags)
 {
@@ -27,12 +25,6 @@ static void open_three(void)
 	(void)agent("c", "db");
 }
 
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
 START_TEST(a_command_is_submitted_once_for_each)
 {
 	open_three();
@@ -44,7 +36,7 @@ START_TEST(a_command_is_submitted_once_for_each)
 	cli_shell(&c, &run, "dtss submit --on-each mail true");
 	ck_assert_str_eq(run.err, "dtss: no online worker has the tag \"mail\" and serves the queue \"default\"\n");
 	ck_assert_int_eq(run.status, 1);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -77,7 +69,7 @@ START_TEST(a_schedule_runs_on_each_that_is_there)
 	ck_assert_str_eq(run.err, "dtss: schedule m created no task for any worker with tag \"mail\": away\n");
 	cli_shell(&c, &run, "dtss schedule add --on-signal go --on-each web -- true");
 	ck_assert_ptr_nonnull(strstr(run.err, "signal: expected no signal when \"each\" is set"));
-	close_all();
+	cli_teardown();
 }
 END_TEST
 

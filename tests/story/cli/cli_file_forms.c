@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_file_forms(void);
 
@@ -15,8 +15,6 @@ Suite *suite_story_cli_file_forms(void);
 #define CLOSE "\342\200\235"
 #define DASH "\342\200\223"
 
-static struct cluster c;
-static struct cli_run run;
 static char path[128];
 
 enum { CRONTAB, LINES, JSONL };
@@ -60,12 +58,6 @@ static void open_all(void)
 {
 	cluster_open(&c, NULL);
 	cluster_path(&c, "file", path);
-}
-
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
 }
 
 static void save(const char *bytes, size_t len)
@@ -163,7 +155,7 @@ Suite *suite_story_cli_file_forms(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 120);
-	tcase_add_checked_fixture(tcase, open_all, close_all);
+	tcase_add_checked_fixture(tcase, open_all, cli_teardown);
 	tcase_add_test(tcase, a_file_gives_the_clean_result_or_names_the_cause);
 	tcase_add_test(tcase, quoted_typography_and_continued_lines_are_kept);
 	tcase_add_test(tcase, a_configuration_names_the_character);

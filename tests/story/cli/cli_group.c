@@ -1,18 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_group(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 START_TEST(a_group_is_counted_waited_for_and_has_a_last_task)
 {
@@ -37,7 +28,7 @@ START_TEST(a_group_is_counted_waited_for_and_has_a_last_task)
 	cli_shell(&c, &run, "dtss retry --group night; dtss wait --group night; dtss group ls");
 	ck_assert_str_eq(run.out, "2 tasks submitted again\nnight\tended\t3\t2 succeeded, 1 failed\n"
 				  "day\tended\t2\t1 succeeded, 1 cancelled\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -48,7 +39,7 @@ START_TEST(who_waits_for_a_group_sees_what_its_tasks_add_to_it)
 		  "dtss submit --group more -- sh -c 'dtss submit --group more -- sh -c \"dtss submit --group more -- "
 		  "echo third\"' && dtss wait --group more && dtss ls --group more --columns id,state");
 	ck_assert_str_eq(run.out, "1\n1\tsucceeded\n2\tsucceeded\n3\tsucceeded\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -63,7 +54,7 @@ START_TEST(a_group_ends_when_it_is_closed)
 		run.out,
 		"1\n2\nwaits until group \"g\" is closed (see dtss group close)\n1\tsucceeded\n2\tsucceeded\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "there is no group none"));
-	close_all();
+	cli_teardown();
 }
 END_TEST
 

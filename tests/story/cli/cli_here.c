@@ -6,35 +6,10 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 #include "support/root.h"
 
 Suite *suite_story_cli_here(void);
-
-static struct cli_run run;
-static struct cluster c;
-
-static void setup(void)
-{
-	cluster_open(&c, NULL);
-	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--grace", "1", NULL);
-	cluster_agent_online(&c, "one");
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-/* Nothing on stderr, and this on stdout. */
-static void prints(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_str_eq(run.err, "");
-	ck_assert_str_eq(run.out, out);
-	ck_assert_int_eq(run.status, 0);
-}
 
 /* ---- where ---- */
 
@@ -206,7 +181,7 @@ Suite *suite_story_cli_here(void)
 	Suite *suite = suite_create("story/cli_here");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup_short_grace, cli_teardown);
 	tcase_add_test(tcase, a_command_finds_the_files_that_are_here);
 	tcase_add_test(tcase, a_directory_that_was_asked_for_must_be_there);
 	tcase_add_test(tcase, a_directory_is_known_by_more_than_its_name);

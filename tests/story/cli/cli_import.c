@@ -4,23 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_import(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void open_all(void)
-{
-	cluster_open(&c, NULL);
-}
-
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 static void import(const char *crontab, const char *options)
 {
@@ -181,7 +167,7 @@ START_TEST(a_percent_sign_that_cuts_a_command_is_reported)
 	       "--dry-run");
 	ck_assert_int_eq(cli_count(run.err, "an unescaped % ends the command"), 7);
 	assert_has(run.err, "line 7: an unescaped");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -197,7 +183,7 @@ START_TEST(a_crontab_stays_the_same_when_its_link_is_switched)
 	ck_assert_str_eq(run.out, "as it was\nadded\nremoved\nas it was\nas it was\nid\ntrue\n");
 	cli_shell(&c, &run, "dtss schedule import r1/tab; dtss schedule import --prune current/tab");
 	assert_has(run.err, "/r1/tab are kept, because this import has a different path");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -221,7 +207,7 @@ START_TEST(a_job_keeps_its_pause_and_settings_when_its_command_is_edited)
 	ck_assert_str_eq(run.out, "echo purge v2\necho purge v3\n");
 	import("@yearly id", "--prune");
 	assert_has(run.err, "was paused, but the added schedules are not");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -268,7 +254,7 @@ Suite *suite_story_cli_import(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 120);
-	tcase_add_checked_fixture(tcase, open_all, close_all);
+	tcase_add_checked_fixture(tcase, cli_setup_without_agent, cli_teardown);
 	tcase_add_test(tcase, a_line_that_would_change_its_meaning_is_reported);
 	tcase_add_test(tcase, flags_and_a_final_ampersand_keep_their_meaning);
 	tcase_add_test(tcase, extensions_are_imported_and_stay_the_same);

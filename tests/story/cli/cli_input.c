@@ -5,33 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_cli_input(void);
-
-static struct cli_run run;
-static struct cluster c;
-
-static void setup(void)
-{
-	cluster_open(&c, NULL);
-	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--grace", "1", NULL);
-	cluster_agent_online(&c, "one");
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void prints(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_str_eq(run.err, "");
-	ck_assert_str_eq(run.out, out);
-	ck_assert_int_eq(run.status, 0);
-}
 
 START_TEST(what_is_piped_in_is_read)
 {
@@ -180,7 +156,7 @@ Suite *suite_story_cli_input(void)
 	Suite *suite = suite_create("story/cli_input");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup_short_grace, cli_teardown);
 	tcase_add_test(tcase, what_is_piped_in_is_read);
 	tcase_add_test(tcase, a_loop_keeps_its_list);
 	tcase_add_test(tcase, a_command_does_not_wait_for_the_end_of_its_input);

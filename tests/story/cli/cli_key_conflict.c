@@ -2,25 +2,11 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 /* Idempotency keys of delayed tasks, and what a conflict reports. */
 
 Suite *suite_story_cli_key_conflict(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void setup(void)
-{
-	cluster_open_with_agent(&c);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 static void save(const char *text)
 {
@@ -30,19 +16,6 @@ static void save(const char *text)
 	(void)snprintf(path, sizeof path, "%s/w", c.dir);
 	file = fopen(path, "w");
 	ck_assert(file && fputs(text, file) >= 0 && fclose(file) == 0);
-}
-
-static void expect(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nexpected:\n%s\nstdout:\n%s\nstderr:\n%s", script, out, run.out,
-		      run.err);
-}
-
-static void expect_error(const char *script, const char *part)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(run.status != 0 && strstr(run.err, part), "%s\nexpected \"%s\" in: %s", script, part, run.err);
 }
 
 START_TEST(a_delayed_task_is_returned_when_it_is_submitted_again)
@@ -87,7 +60,7 @@ Suite *suite_story_cli_key_conflict(void)
 	TCase *tcase = tcase_create("cli_key_conflict");
 
 	tcase_set_timeout(tcase, 60);
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_test(tcase, a_delayed_task_is_returned_when_it_is_submitted_again);
 	tcase_add_test(tcase, a_conflict_names_the_task_and_the_field);
 	tcase_add_test(tcase, a_conflict_in_a_workflow_names_the_field);

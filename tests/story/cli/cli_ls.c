@@ -6,19 +6,11 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_ls(void);
 
-static struct cluster c;
-static struct cli_run run;
 static char seen[65536];
-
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 static void submit_many(int count)
 {
@@ -79,7 +71,7 @@ START_TEST(a_pipe_gets_all_and_a_terminal_a_page_that_says_so)
 	ck_assert_int_eq(cli_count(seen, "\n"), 101);
 	ck_assert_ptr_nonnull(strstr(seen, "\r\n1051  "));
 	ck_assert_msg(strncmp(run.err, "showing the newest 100 of 1150 tasks; ", 38) == 0, "%s", run.err);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -112,7 +104,7 @@ START_TEST(columns_answer_what_the_filters_ask)
 	cli(&c, &run, "ls", "--state", "failed", "--columns", "end,finished,id", NULL);
 	ck_assert_msg(strncmp(run.out, "exit 3\t20", 9) == 0 && strstr(run.out, "Z\t1\n"), "%s", run.out);
 	close(creat(go, 0600));
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -137,7 +129,7 @@ START_TEST(a_list_is_sorted_by_any_column)
 	ck_assert_int_eq(run.status, 2);
 	cli(&c, &run, "ls", "--columns", "id,", NULL);
 	ck_assert_int_eq(run.status, 2);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -155,7 +147,7 @@ START_TEST(show_explains_a_lost_attempt_that_does_not_count)
 	cli(&c, &run, "show", "1", NULL);
 	ck_assert_ptr_null(strstr(run.out, "lost_max;"));
 	cli(&c, &run, "cancel", "1", NULL);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 

@@ -6,18 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_many(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 /* So many lines that a shell runs. */
 static void submit(int count, const char *queue, const char *line)
@@ -166,7 +157,7 @@ Suite *suite_story_cli_many(void)
 	Suite *suite = suite_create("story/cli_many");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, NULL, teardown);
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_test(tcase, thousands_take_one_command);
 	tcase_add_test(tcase, what_failed_is_retried);
 	tcase_add_test(tcase, who_sits_there_is_asked_before_anything_is_lost);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_mistakes(void);
 
@@ -31,20 +31,6 @@ static const struct {
 	  "; see dtssd.conf(5)\n" },
 };
 
-static struct cluster c;
-static struct cli_run run;
-
-static void setup(void)
-{
-	cluster_open(&c, NULL);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
 START_TEST(the_error_names_the_fix)
 {
 	cli_shell(&c, &run, mistakes[_i].script);
@@ -65,7 +51,7 @@ Suite *suite_story_cli_mistakes(void)
 	Suite *s = suite_create("story/cli_mistakes");
 	TCase *t = tcase_create("mistakes");
 
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, cli_setup_without_agent, cli_teardown);
 	tcase_add_loop_test(t, the_error_names_the_fix, 0, sizeof mistakes / sizeof mistakes[0]);
 	tcase_add_test(t, an_interval_can_be_written_as_a_clock_time);
 	suite_add_tcase(s, t);

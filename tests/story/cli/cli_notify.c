@@ -3,25 +3,17 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_notify(void);
 
 /* Who wants to know when a task has ended is told by another. */
-static struct cluster c;
-static struct cli_run run;
 
 static void open_with_agent(const char *config)
 {
 	cluster_open(&c, config);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--grace", "1", NULL);
 	cluster_agent_online(&c, "one");
-}
-
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
 }
 
 #define TELL                                                                                                           \
@@ -50,7 +42,7 @@ START_TEST(an_end_is_told_with_what_happened)
 		  "dtss submit --notify-run true --notify-on running -- true; dtss submit --notify-on failed -- true");
 	ck_assert_ptr_nonnull(strstr(run.err, "--notify-on: expected a comma-separated list of succeeded, failed"));
 	ck_assert_ptr_nonnull(strstr(run.err, "--notify-on needs a command to run; add --notify-run"));
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -72,7 +64,7 @@ START_TEST(each_end_is_told_once)
 		"until [ $(wc -l <told) -ge 60 ]; do sleep 0.01; done; dtss wait --name notice; sort -n told | uniq | wc -l; "
 		"wc -l <told; dtss ls --name notice | wc -l");
 	ck_assert_str_eq(run.out, "60\n60\n60\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 

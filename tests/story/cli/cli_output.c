@@ -4,38 +4,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/cli.h"
 #include "support/dtssd.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_cli_output(void);
 
 /* Of a stream 64 KiB are kept, so that little is much: 32 of its beginning, and 32 of its end. */
 #define MUCH "--output-max 64K -- seq 100000" /* 588,895 bytes */
 #define LEFT "output truncated: 523359 bytes are missing from the middle"
-
-static struct cli_run run;
-static struct cluster c;
-
-static void setup(void)
-{
-	cluster_open(&c, NULL);
-	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--grace", "1", NULL);
-	cluster_agent_online(&c, "one");
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void prints(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_str_eq(run.err, "");
-	ck_assert_str_eq(run.out, out);
-	ck_assert_int_eq(run.status, 0);
-}
 
 START_TEST(who_follows_gets_all_of_it)
 {
@@ -126,7 +102,7 @@ Suite *suite_story_cli_output(void)
 	Suite *suite = suite_create("story/cli_output");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup_short_grace, cli_teardown);
 	tcase_add_test(tcase, who_follows_gets_all_of_it);
 	tcase_add_test(tcase, output_waits_for_a_submitter_that_will_follow);
 	tcase_add_test(tcase, a_slow_reader_makes_the_task_wait_and_misses_nothing);

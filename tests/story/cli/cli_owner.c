@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <dtss.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 #include "support/tls.h"
 #include "support/tokens.h"
 
@@ -11,26 +11,6 @@ Suite *suite_story_cli_owner(void);
 
 #define ALICE "dtss --token-file alice "
 #define BOB "dtss --token-file bob "
-
-static struct cluster c;
-static struct cli_run run;
-
-static void set_up(void)
-{
-	cluster_open_with_agent(&c);
-}
-
-static void tear_down(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void expect(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nprinted:\n%s\nstderr:\n%s", script, run.out, run.err);
-}
 
 static void create_token(const char *name, const char *role)
 {
@@ -101,7 +81,7 @@ Suite *suite_story_cli_owner(void)
 	Suite *s = suite_create("story/cli_owner");
 	TCase *tc = tcase_create("cli_owner");
 
-	tcase_add_checked_fixture(tc, set_up, tear_down);
+	tcase_add_checked_fixture(tc, cli_setup, cli_teardown);
 	tcase_set_timeout(tc, 120);
 	if (tls_available()) {
 		tcase_add_test(tc, tasks_are_selected_by_owner);

@@ -2,29 +2,9 @@
 /* dtss eta and dtss what-if. The model is tested in unit/node/forecast. */
 #include <check.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_cli_planning(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void setup(void)
-{
-	cluster_open(&c, NULL);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void expect_output(const char *script, const char *part)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(strstr(run.out, part) != NULL, "%s: %s%s", script, run.out, run.err);
-}
 
 START_TEST(eta_prints_times_or_the_reason_for_having_none)
 {
@@ -64,7 +44,7 @@ Suite *suite_story_cli_planning(void)
 	TCase *tc = tcase_create("cli_planning");
 
 	tcase_set_timeout(tc, 120);
-	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_checked_fixture(tc, cli_setup_without_agent, cli_teardown);
 	tcase_add_test(tc, eta_prints_times_or_the_reason_for_having_none);
 	tcase_add_test(tc, what_if_compares_three_runs);
 	suite_add_tcase(s, tc);

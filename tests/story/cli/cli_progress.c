@@ -1,23 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_progress(void);
-
-static struct cli_run run;
-static struct cluster c;
-
-static void setup(void)
-{
-	cluster_open_with_agent(&c);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 START_TEST(a_script_reports_its_progress)
 {
@@ -48,7 +34,7 @@ Suite *suite_story_cli_progress(void)
 	Suite *s = suite_create("story_cli_progress");
 	TCase *t = tcase_create("all");
 
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, cli_setup, cli_teardown);
 	tcase_add_test(t, a_script_reports_its_progress);
 	tcase_add_test(t, mistakes_are_reported);
 	suite_add_tcase(s, t);

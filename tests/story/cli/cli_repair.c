@@ -2,7 +2,7 @@
 #include <check.h>
 #include <signal.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 /* Repairing failed work: what a retry runs besides the task itself, also across a restart on a SQLite store. */
 
@@ -12,32 +12,6 @@ Suite *suite_story_cli_repair(void);
 #define LINES(count) UNTIL("test $(cat log 2>/dev/null | wc -l) -ge " #count)
 #define REPORT(task) "'" task ": echo " task " $DTSS_GROUP_OUTCOME $DTSS_GROUP_FAILED_COUNT $DTSS_GROUP_FAILED >>log' "
 #define FINALS REPORT("finally") REPORT("on_failure")
-
-static struct cluster c;
-static struct cli_run run;
-
-static void setup(void)
-{
-	cluster_open_with_agent(&c);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void expect(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nprinted:\n%s\nstderr:\n%s", script, run.out, run.err);
-}
-
-static void restart(void)
-{
-	cluster_scheduler_kill(&c);
-	cluster_scheduler_start(&c);
-}
 
 /* S14 */
 START_TEST(every_kind_of_retry_runs_the_final_tasks_again)
@@ -58,7 +32,7 @@ START_TEST(a_final_task_that_is_running_at_the_retry_runs_again_after_a_restart)
 	       "'finally: echo $DTSS_GROUP_OUTCOME >>log; " UNTIL(
 		       "test -e go") "' >w; dtss submit -f w --key k; " LINES(1) "touch ok; dtss wait $(dtss retry 1)",
 	       "w-k\n");
-	restart();
+	crash_and_restart();
 	expect("touch go; " LINES(2) "dtss wait --group w-k; cat log", "failed\nsucceeded\n");
 }
 END_TEST
@@ -70,7 +44,7 @@ START_TEST(a_failure_outside_a_group_is_a_failure_of_the_group)
 	       "dtss submit --group g --name b --after 2 -- true; dtss submit --group g --after 4 -- true; "
 	       "dtss release 1; dtss wait --group g",
 	       "1\n2\n3\n4\n5\n");
-	restart();
+	crash_and_restart();
 	expect("dtss submit --group g --after-group g --on-failure -- sh -c "
 	       "'echo $DTSS_GROUP_OUTCOME $DTSS_GROUP_FAILED_COUNT $DTSS_GROUP_FAILED >>log'; dtss wait 6; cat log",
 	       "6\nfailed 1 b\n");
@@ -112,9 +86,9 @@ START_TEST(hold_states_of_unfinished_tasks_survive_a_restart)
 {
 	expect("dtss submit --hold --await never -- true; dtss submit --await never -- true; dtss release 1; dtss hold 2",
 	       "1\n2\n");
-	restart();
+	crash_and_restart();
 	expect("dtss cancel 1 2", "");
-	restart();
+	crash_and_restart();
 	expect("dtss retry 1 2; dtss ls --columns state | tail -2", "3\n4\nblocked\nheld\n");
 }
 END_TEST
@@ -129,7 +103,7 @@ START_TEST(the_tolerated_failures_of_an_array_survive_a_restart)
 	       "1\n");
 	cluster_kill(&c, agent, SIGTERM);
 	expect("dtss retry '1[1]'", "7\n");
-	restart();
+	crash_and_restart();
 	(void)cluster_agent(&c, CLUSTER_SAME, "three", "--tags", "two", NULL);
 	expect("dtss wait 7 && tail -n +3 log", "1\n");
 }
@@ -141,7 +115,7 @@ Suite *suite_story_cli_repair(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 60);
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_loop_test(tcase, every_kind_of_retry_runs_the_final_tasks_again, 0, 4);
 	tcase_add_test(tcase, a_final_task_that_is_running_at_the_retry_runs_again_after_a_restart);
 	tcase_add_test(tcase, a_failure_outside_a_group_is_a_failure_of_the_group);

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_retry(void);
 
@@ -16,8 +16,6 @@ Suite *suite_story_cli_retry(void);
 #define FAILED 3
 #define EACH 2 /* wait for each of them */
 
-static struct cluster c;
-static struct cli_run run;
 static char runs[128], mended[128];
 
 static void setup(void)
@@ -27,12 +25,6 @@ static void setup(void)
 	cluster_agent_online(&c, "one");
 	cluster_path(&c, "runs", runs);
 	cluster_path(&c, "mended", mended);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
 }
 
 /* Ids 1, 2, 3 fail; 4 and 5 wait for 1, 6 and 7 for 2, 8 and 9 for 3. */
@@ -176,7 +168,7 @@ Suite *suite_story_cli_retry(void)
 	Suite *s = suite_create("story_cli_retry");
 	TCase *t = tcase_create("cli_retry");
 
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, setup, cli_teardown);
 	tcase_set_timeout(t, 120);
 	tcase_add_test(t, what_failed_is_done_once_more_with_all_that_waited_for_it);
 	tcase_add_test(t, what_was_retried_says_so);

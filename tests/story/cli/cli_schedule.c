@@ -5,18 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_schedule(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 /* The slots of the tasks that there are, in seconds since 1970. */
 static int slots(long *ret, int max)
@@ -52,7 +43,7 @@ START_TEST(each_second_has_its_task_though_the_scheduler_is_killed)
 		;
 	for (int i = 1; i < count; i++)
 		ck_assert_int_eq(at[i], at[i - 1] + 1);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -67,7 +58,7 @@ START_TEST(a_name_may_stand_before_the_options)
 	cli_shell(&c, &run, "dtss schedule add cp --every 5h from to");
 	ck_assert_int_eq(run.status, 2);
 	ck_assert_ptr_nonnull(strstr(run.err, "before the command \"cp\""));
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -79,7 +70,7 @@ START_TEST(a_second_trigger_of_a_kind_is_refused)
 		  "dtss schedule add --on-signal go --on-file /in/ true; dtss schedule ls");
 	ck_assert_str_eq(run.out, "");
 	ck_assert_int_eq(cli_count(run.err, "a schedule can have only one"), 2);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -108,7 +99,7 @@ START_TEST(a_task_awaits_a_signal)
 	cli_end(&c, &run);
 	ck_assert_str_eq(run.out, "fifth\n");
 	cli_free(&other);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -121,7 +112,7 @@ START_TEST(its_last_result_is_that_of_what_was_retried)
 	ck_assert_ptr_nonnull(strstr(run.out, "\tfailed, exit 1\n"));
 	cli_shell(&c, &run, ": >mended; dtss wait $(dtss retry 1) && dtss schedule ls");
 	ck_assert_ptr_nonnull(strstr(run.out, "\tsucceeded\n"));
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -152,7 +143,7 @@ START_TEST(a_schedule_can_be_looked_at_changed_and_run_by_hand)
 	ck_assert_str_eq(run.out, "echo\ntimeout_ms        300000\necho\n");
 	cli_shell(&c, &run, "dtss schedule rm echo && dtss schedule ls");
 	ck_assert_str_eq(run.out, "");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -171,7 +162,7 @@ START_TEST(when_the_machine_has_started_an_agent_says_so_once)
 		ck_assert_str_eq(run.out, "1\n");
 		cluster_kill(&c, agent, SIGTERM);
 	}
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -187,7 +178,7 @@ START_TEST(the_last_run_is_at_hand)
 		run.err,
 		"dtss: schedule sad has not run yet\ndtss: task 1: exit 3\n"
 		"dtss: \"gone\" is not a task ID or the name of a schedule; select tasks with --name or --group\ndtss: invalid task ID \"sad\": expected a positive integer\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -205,7 +196,7 @@ START_TEST(a_signal_runs_what_waits_for_it_once)
 		  "dtss signal deployed 'version 7' && dtss wait --label schedule=a && "
 		  "dtss wait --label schedule=b && dtss ls | wc -l && dtss logs 1 && dtss logs 2");
 	ck_assert_str_eq(run.out, "2\na version 7\nb\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -253,7 +244,7 @@ START_TEST(what_is_wrong_is_said_and_changes_nothing)
 	}
 	cli_shell(&c, &run, "dtss schedule ls");
 	ck_assert_int_eq(cli_count(run.out, "\n"), 1);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -301,7 +292,7 @@ START_TEST(a_crontab_moves_in)
 	ck_assert_ptr_nonnull(strstr(run.out, " Cron keeps running the jobs until you remove "));
 	cli_shell(&c, &run, "dtss schedule ls");
 	ck_assert_int_eq(cli_count(run.out, "\n"), 1);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -319,7 +310,7 @@ START_TEST(an_edit_changes_what_it_names_and_an_empty_value_takes_away)
 	cli_shell(&c, &run, "dtss schedule edit e --cron @reboot --tag '' --json");
 	ck_assert_msg(strstr(run.out, "\"e\",\"signal\":\"boot:box\"") && strstr(run.out, "[\"dtss:on:box\"]"), "%s",
 		      run.out);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -330,7 +321,7 @@ START_TEST(a_signal_with_a_key_counts_once)
 		&c, &run,
 		"dtss schedule add --on-signal go true && for k in a a b; do dtss signal --key $k go; done && dtss ls | wc -l");
 	ck_assert_str_eq(run.out, "true\n2\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -348,7 +339,7 @@ START_TEST(a_second_import_doubles_nothing_and_keeps_edits)
 	ck_assert_str_eq(run.out, "@daily\n0 3 * * *\n2\n");
 	cli_shell(&c, &run, "echo '@hourly boot' | dtss schedule import --dry-run -");
 	ck_assert_ptr_nonnull(strstr(run.err, "/tab) runs the same command"));
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -361,7 +352,7 @@ START_TEST(a_line_beyond_a_limit_stops_the_whole_import)
 	ck_assert_str_eq(run.out, "");
 	ck_assert_msg(strstr(run.err, "-:2: ") && strstr(run.err, "-:3: the cron expression is longer than 256"), "%s",
 		      run.err);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -371,7 +362,7 @@ START_TEST(an_imported_job_of_a_user_without_a_home_has_a_directory)
 	import("@daily nobody true\n", "--system");
 	cli_shell(&c, &run, "test -d \"$(dtss schedule show $(dtss schedule ls | cut -f 1) | sed -n 's/^cwd *//p')\"");
 	ck_assert_int_eq(run.status, 0);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 

@@ -3,47 +3,27 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 #include "support/schedule/slots.h"
 
 Suite *suite_story_cli_schedule_lifetime(void);
 
 #define RUN(name) "dtss wait $(dtss schedule fire " name "); "
 
-static struct cli_run run;
-static struct cluster c;
-
-static void setup(void)
-{
-	cluster_open_with_agent(&c);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void prints(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nprinted \"%s\" and \"%s\"", script, run.out, run.err);
-}
-
 START_TEST(a_schedule_uses_a_replaced_directory_or_fails)
 {
-	prints("mkdir app; (cd app; dtss schedule add r --on-signal s --notify-run 'touch note' -- touch report); "
+	expect("mkdir app; (cd app; dtss schedule add r --on-signal s --notify-run 'touch note' -- touch report); "
 	       "mv app old; mkdir app; " RUN("r") "dtss wait --name notice; ls app old",
 	       "r\napp:\nnote\nreport\n\nold:\n");
-	prints("rm -r app; " RUN("r") "echo $?; dtss wait --name notice; echo $?", "1\n0\n");
+	expect("rm -r app; " RUN("r") "echo $?; dtss wait --name notice; echo $?", "1\n0\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "/app\": No such file or directory"));
-	prints("dtss schedule edit r --cwd ''; " RUN("r") "echo $?", "r\n0\n");
+	expect("dtss schedule edit r --cwd ''; " RUN("r") "echo $?", "r\n0\n");
 }
 END_TEST
 
 START_TEST(a_schedule_follows_a_switched_link)
 {
-	prints("mkdir v1 v2; ln -s v1 current; cd current; dtss schedule add r --on-signal s -- touch report; "
+	expect("mkdir v1 v2; ln -s v1 current; cd current; dtss schedule add r --on-signal s -- touch report; "
 	       "echo 'tasks: {a: touch flow}' | dtss schedule add w --on-signal s -f -; "
 	       "dtss schedule add f --on-file '*.csv' -- true; cd ..; "
 	       "ln -sfn v2 current; " RUN("r") "dtss wait --group $(dtss schedule fire w); ls v1 v2; "
@@ -54,7 +34,7 @@ END_TEST
 
 START_TEST(a_waiting_task_uses_a_replaced_directory)
 {
-	prints("mkdir app; (cd app; dtss submit --hold -- touch report); mv app old; mkdir app; "
+	expect("mkdir app; (cd app; dtss submit --hold -- touch report); mv app old; mkdir app; "
 	       "dtss release 1 >/dev/null; dtss wait 1; ls app",
 	       "1\nreport\n");
 }
@@ -66,13 +46,13 @@ START_TEST(another_machine_does_not_use_a_directory_of_the_same_name)
 				 "{\"name\":\"r\",\"signal\":\"s\",\"task\":{\"argv\":[\"pwd\"],\"here\":\"/tmp\","
 				 "\"here_boot\":1,\"here_host\":1,\"here_env\":1}}",
 				 NULL));
-	prints(RUN("r") "dtss logs 1 | grep -c /agent-one/", "1\n");
+	expect(RUN("r") "dtss logs 1 | grep -c /agent-one/", "1\n");
 }
 END_TEST
 
 START_TEST(names_of_dots_are_ordinary_names)
 {
-	prints("for n in . ..; do dtss schedule add --name $n --on-signal $n -- true; dtss schedule edit $n --retries 1; "
+	expect("for n in . ..; do dtss schedule add --name $n --on-signal $n -- true; dtss schedule edit $n --retries 1; "
 	       "dtss signal $n; dtss schedule pause $n; dtss schedule rm $n; done; dtss schedule ls; dtss ls | wc -l",
 	       ".\n.\n..\n..\n2\n");
 }
@@ -115,7 +95,7 @@ START_TEST(an_edit_keeps_a_payload_and_a_zone_that_only_the_store_has)
 	slots_put("p", "0 0 1 1 *", (struct dtss_schedule){ .zone = "Old/Zone" });
 	dtss_node_close(slots.node);
 	cluster_scheduler_start(&c);
-	prints("dtss schedule edit p --retries 2; dtss schedule show p | grep -c Old/Zone; "
+	expect("dtss schedule edit p --retries 2; dtss schedule show p | grep -c Old/Zone; "
 	       "dtss schedule edit p --tz Europe/Berlin; dtss schedule edit p --tz No/Zone; echo $?",
 	       "p\n2\np\n1\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "No/Zone"));
@@ -140,7 +120,7 @@ START_TEST(a_schedule_of_release_0_2_uses_a_replaced_directory)
 		       "\"here_boot\":1,\"here_host\":1}}",
 		       c.dir);
 	json_decref(cluster_call(&c, "POST", "/api/v2/schedules", body, NULL));
-	prints("mkdir app; " RUN("r") "ls app", "report\n");
+	expect("mkdir app; " RUN("r") "ls app", "report\n");
 }
 END_TEST
 
@@ -150,7 +130,7 @@ START_TEST(a_backfill_uses_a_zone_that_only_the_store_has)
 	slots_put("p", "0 0 1 1 *", (struct dtss_schedule){ .zone = "Old/Zone" });
 	dtss_node_close(slots.node);
 	cluster_scheduler_start(&c);
-	prints("dtss schedule backfill p --from 2020-01-01 --to 2021-01-01", "2019-12-31T15:00:00Z\t1\n");
+	expect("dtss schedule backfill p --from 2020-01-01 --to 2021-01-01", "2019-12-31T15:00:00Z\t1\n");
 }
 END_TEST
 
@@ -162,10 +142,10 @@ START_TEST(a_last_run_in_the_future_is_reported)
 	slots_pass(6);
 	dtss_node_close(slots.node);
 	cluster_scheduler_start(&c);
-	prints("dtss schedule pause p; for verb in ls 'show p'; do dtss schedule $verb 2>&1 >/dev/null | "
+	expect("dtss schedule pause p; for verb in ls 'show p'; do dtss schedule $verb 2>&1 >/dev/null | "
 	       "grep -c 'schedule p is dated .* in the future.*remove it and add it again'; done",
 	       "1\n1\n");
-	prints("dtss schedule rm p; dtss schedule add p --every 1h -- true; dtss schedule fire p >/dev/null; "
+	expect("dtss schedule rm p; dtss schedule add p --every 1h -- true; dtss schedule fire p >/dev/null; "
 	       "dtss schedule ls 2>&1 >/dev/null",
 	       "p\n");
 }
@@ -177,7 +157,7 @@ Suite *suite_story_cli_schedule_lifetime(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 60);
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_test(tcase, a_schedule_uses_a_replaced_directory_or_fails);
 	tcase_add_test(tcase, a_schedule_follows_a_switched_link);
 	tcase_add_test(tcase, a_waiting_task_uses_a_replaced_directory);

@@ -3,19 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/cli.h"
 #include "support/dtssd.h"
+#include "support/fixture/cli.h"
 
 /* Files with tasks, as people write and save them. */
-
-static struct cluster c;
-static struct cli_run run;
-
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 /* Writes a file for --file or --lines; gives its path. */
 static const char *file_with(const char *text)
@@ -61,7 +52,7 @@ START_TEST(files_bring_one_task_an_array_or_several)
 	ck_assert_int_eq(run.status, 2);
 	cli(&c, &run, "submit", NULL);
 	ck_assert_int_eq(run.status, 2);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -95,7 +86,7 @@ START_TEST(a_mark_in_front_does_not_count_over_http_either)
 	cluster_open(&c, NULL);
 	json_decref(cluster_call(&c, "POST", "/api/v2/tasks", "\xEF\xBB\xBF{\"argv\":[\"a\"]}", &status));
 	ck_assert_int_eq(status, 201);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -109,7 +100,7 @@ START_TEST(a_mistake_anywhere_in_a_file_submits_nothing)
 	}
 	cli(&c, &run, "ls", NULL);
 	ck_assert_str_eq(run.out, "");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -132,7 +123,7 @@ START_TEST(each_line_is_a_command_for_the_shell)
 	ck_assert_int_eq(run.status, 0);
 	cli(&c, &run, "logs", "1", NULL);
 	ck_assert_int_eq(atoi(run.out), 1);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -153,7 +144,7 @@ START_TEST(the_same_file_is_new_work_and_with_its_key_it_goes_on)
 	cli(&c, &run, "submit", "--key", "k", "--lines", file_with("echo 1\necho 2\necho 3\n"), NULL);
 	ck_assert_str_eq(run.out, "5\n6\n7\n");
 	ck_assert_int_eq(run.status, 0);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -166,7 +157,7 @@ START_TEST(a_backslash_in_a_comment_continues_nothing)
 		  "echo \"4 #\\\n5\" >>k\nEND\n"
 		  "dtss submit --wait --lines list | wc -l; sort k >ours; rm k; sh list; sort k | cmp - ours && cat k");
 	ck_assert_str_eq(run.out, "3\n1\n2 # a#b 3\n4 #5\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -181,7 +172,7 @@ START_TEST(a_key_resumes_a_longer_file_but_not_a_shifted_one)
 	ck_assert_ptr_null(strstr(run.err, "to resume"));
 	cli(&c, &run, "submit", "--key", "k", "--lines", file_with("echo a\necho b\necho new\n"), NULL);
 	ck_assert_str_eq(run.out, "1\n2\n3\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -202,7 +193,7 @@ START_TEST(a_unique_key_matches_only_an_unfinished_task)
 	ck_assert_msg(run.status != 0 && strstr(run.err, "unique: expected a task with a key"), "%s", run.err);
 	cli(&c, &run, "submit", "-f", file_with("tasks:\n  a: {run: date, unique: true}\n"), NULL);
 	ck_assert_msg(run.status != 0 && strstr(run.err, "unique"), "%s", run.err);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 

@@ -8,25 +8,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <dtss.h>
-#include "support/cli.h"
 #include "support/dtssd.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_tasks(void);
-
-static struct cluster c;
-static struct cli_run run;
 
 static void open_with_agent(void)
 {
 	cluster_open(&c, NULL);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--tags", "x", "--grace", "1", NULL);
 	cluster_agent_online(&c, "one");
-}
-
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
 }
 
 static int begins(const char *text, const char *with)
@@ -54,7 +45,7 @@ START_TEST(submit_prints_ids_and_wait_tells_of_failures)
 	ck_assert_int_eq(run.status, 2);
 	cli(&c, &run, "submit", "--json", "true", NULL);
 	ck_assert_ptr_nonnull(strstr(run.out, "{\"id\":3,\"state\":\""));
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -76,7 +67,7 @@ START_TEST(wait_goes_on_when_the_scheduler_is_back)
 	cli_end(&c, &run);
 	ck_assert_int_eq(run.status, 1);
 	ck_assert_int_eq(cli_count(run.err, "task "), 1);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -110,7 +101,7 @@ START_TEST(ls_has_the_newest_and_what_the_filters_let_through)
 	ck_assert(begins(run.err, "dtss ls: --limit: expected a positive integer, not \"none\""));
 	cli(&c, &run, "ls", "--json", "--limit", "1", NULL);
 	ck_assert(begins(run.out, "{\"tasks\":[{\"id\":3,"));
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -126,7 +117,7 @@ START_TEST(what_strangers_wrote_is_harmless_on_a_terminal)
 	cli(&c, &run, "submit", "--name", "\xff", "true", NULL);
 	ck_assert_ptr_nonnull(strstr(run.err, "--name: expected UTF-8 text"));
 	ck_assert_int_eq(run.status, 2);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -151,7 +142,7 @@ START_TEST(what_failed_says_how)
 	ck_assert(begins(run.out, "2: the task has ended: failed, signal 9\n3: the task has ended: failed, "));
 	ck_assert_ptr_nonnull(strstr(run.out, "no-such-program"));
 	ck_assert_ptr_nonnull(strstr(run.out, "\n4: the task has ended: succeeded\n"));
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -165,7 +156,7 @@ START_TEST(a_command_that_is_shown_can_be_pasted_back)
 	ck_assert_msg(strstr(run.out, command) != NULL, "%s", run.out);
 	cli(&c, &run, "show", "1", NULL);
 	ck_assert_msg(strstr(run.out, command) != NULL, "%s", run.out);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -201,7 +192,7 @@ START_TEST(logs_are_those_of_an_attempt_or_of_all_that_follow)
 	cli_end(&c, &run);
 	ck_assert_str_eq(run.out, "now\nthen\n");
 	ck_assert_int_eq(run.status, 0);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -233,7 +224,7 @@ START_TEST(tasks_are_shown_explained_and_steered)
 	ck_assert_int_eq(run.status, 125);
 	cli(&c, &run, "retry", "1", NULL);
 	ck_assert_str_eq(run.out, "3\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -256,7 +247,7 @@ START_TEST(what_has_ended_can_be_removed)
 	cli(&c, &run, "submit", "--key", "k", "echo", "hi", NULL);
 	ck_assert_str_eq(run.out, "1\n"); /* it was done */
 	close(creat(go, 0600));
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -280,7 +271,7 @@ START_TEST(workers_are_listed_and_drained)
 	ck_assert_str_eq(run.err, "dtss: there is no worker two\n");
 	ck_assert_int_eq(run.status, 1);
 	cli_free(&other);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -312,7 +303,7 @@ START_TEST(a_token_is_asked_for_and_taken)
 	unsetenv("DTSS_TOKEN");
 	ck_assert_int_eq(dtssd_stop(&d, SIGTERM), 0);
 	dtssd_clean(&d);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -331,7 +322,7 @@ START_TEST(states_are_those_of_the_library)
 	}
 	cli(&c, &run, "states", NULL);
 	ck_assert_ptr_nonnull(strstr(run.out, "running -> delayed ready succeeded failed cancelled quarantined\n"));
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -361,7 +352,7 @@ START_TEST(mistakes_are_told_with_what_was_meant)
 	cli_start_to(&c, &run, open("/dev/full", O_WRONLY), (char *const[]){ (char *)"dtss", (char *)"stats", NULL });
 	cli_end(&c, &run);
 	ck_assert_int_eq(run.status, 1);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 

@@ -5,18 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_wait(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 /* A file with so many tasks: the n-th is this line, with its number in $n. */
 static void submit_lines(int count, const char *queue, const char *line)
@@ -50,7 +41,7 @@ START_TEST(filters_say_what_is_waited_for)
 	cli(&c, &run, "wait", "--json", "--queue", "bad", "--state", "succeeded", NULL);
 	ck_assert_int_eq(cli_count(run.out, "{\"id\":"), 5);
 	ck_assert_int_eq(run.status, 0);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -80,7 +71,7 @@ START_TEST(it_names_a_list_of_what_did_not_succeed)
 	names("\ndtss: 25 of 25 tasks did not succeed; list them with: ", 25);
 	cli(&c, &run, "wait", "--state", "failed", NULL);
 	names("\ndtss: 51 of 51 tasks did not succeed; list them with: ", 51);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -98,7 +89,7 @@ START_TEST(nothing_to_wait_for_is_no_success)
 	cli(&c, &run, "wait", "--state", "runing", NULL);
 	ck_assert_ptr_nonnull(strstr(run.err, "did you mean running?"));
 	ck_assert_int_eq(run.status, 1);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -123,7 +114,7 @@ START_TEST(what_is_submitted_can_be_waited_for)
 	ck_assert_int_eq(cli_count(run.out, "\n"), 60);
 	ck_assert_str_eq(run.err, "dtss: task 53: exit 4\n");
 	ck_assert_int_eq(run.status, 1);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -160,7 +151,7 @@ START_TEST(logs_of_several_say_whose_line_it_is)
 	ck_assert_str_eq(run.out, "1: a\n1: b\n1: c\n");
 	ck_assert_str_eq(run.err, "dtss: there is no task 4711\n");
 	ck_assert_int_eq(run.status, 1);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 

@@ -1,24 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_cli_why(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void expect_output(const char *script, const char *part)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(strstr(run.out, part) != NULL, "%s%s", run.out, run.err);
-}
 
 START_TEST(a_wait_for_a_group_has_a_name_in_json)
 {
@@ -44,7 +29,7 @@ Suite *suite_story_cli_why(void)
 	Suite *s = suite_create("story/cli_why");
 	TCase *t = tcase_create("why");
 
-	tcase_add_checked_fixture(t, NULL, teardown);
+	tcase_add_checked_fixture(t, NULL, cli_teardown);
 	tcase_add_test(t, a_wait_for_a_group_has_a_name_in_json);
 	tcase_add_test(t, a_quarantine_is_explained);
 	suite_add_tcase(s, t);

@@ -2,22 +2,13 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 /* What the keys of a workflow file do to real tasks, and the commands around a workflow. */
 
 Suite *suite_story_cli_workflow_file(void);
 
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
-
-static struct cluster c;
-static struct cli_run run;
-
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 /* Saves the text as the file "w", and runs the script. */
 static void with_file(const char *text, const char *script)
@@ -56,7 +47,7 @@ START_TEST(parameters_reach_scripts_and_values_unsplit)
 	expect("day it's $(x) ${{ own }}\n/data/it's $(x) ${{ own }}.csv env\n"
 	       "out/it's $(x) ${{ own }}\n<--day=it's $(x) ${{ own }}>\n</nowhere>\nit's $(x) ${{ own }}\n");
 	ck_assert_str_eq(run.err, "");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -73,7 +64,7 @@ START_TEST(a_script_runs_with_its_interpreter)
 		"dtss submit -f w --wait >/dev/null; dtss ls --state failed --columns name; cat a b c; test ! -e continued");
 	expect("pipe\nlenient\nbash\nawk $HOME `x` \\\n");
 	ck_assert_int_eq(run.status, 0);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -92,7 +83,7 @@ START_TEST(finally_runs_although_the_defaults_keep_the_others_from_starting)
 		with_file(files[i][0], script);
 		expect("ran\n");
 	}
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -115,7 +106,7 @@ START_TEST(keys_of_a_workflow_from_the_previous_release_still_match)
 	with_file(file,
 		  "dtss submit -f w --key k; dtss submit -f w --key k --set day=tue; echo $?; dtss ls --columns name");
 	expect("w-k\n1\na\nb\nc\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -176,7 +167,7 @@ START_TEST(errors_and_warnings_name_the_cause)
 		if (messages[i].message)
 			expect_error(messages[i].message);
 	}
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -201,7 +192,7 @@ START_TEST(input_over_a_limit_is_rejected_with_the_limit)
 		ck_assert_int_eq(run.status, 1);
 		expect_error(cases[i][1]);
 	}
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -220,7 +211,7 @@ START_TEST(a_dry_run_prints_the_tasks_and_submits_nothing)
 			      "dtss submit --set a=b x || dtss submit --set a=b --lines w || dtss ls");
 	expect("  command: echo b\n  command: /bin/sh -c 'echo a'\n  command: c\n2\n2\n");
 	ck_assert_int_eq(cli_count(run.err, "--set only applies to a workflow file"), 2);
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -251,7 +242,7 @@ START_TEST(an_option_does_not_silently_replace_an_earlier_one)
 	cli_shell(&c, &run,
 		  "dtss submit --hold --queue q --queue q --tag a --tag b --env A=1 --env B=2 --cpus 1 --mem 1G x");
 	expect("1\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -263,7 +254,7 @@ START_TEST(the_name_of_a_group_works_in_place_of_an_id)
 		"a=$(dtss submit -f w); b=$(dtss submit -f w); dtss wait $a $b; echo $?; touch ok; dtss retry $a; "
 		"dtss wait $a $(dtss submit true); echo $?; dtss logs $a | grep -c fine; dtss rm $b; dtss ls --group $b");
 	expect("1\n1 task submitted again\n0\n1\n1 task removed\n");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 
@@ -281,7 +272,7 @@ START_TEST(a_rehearsal_reaches_no_real_scheduler_and_fails_with_its_baseline)
 	with_file("tasks: {a: exit 3}\n", script);
 	expect("1\n");
 	expect_error("task a fails even when nothing is killed");
-	close_all();
+	cli_teardown();
 }
 END_TEST
 

@@ -2,7 +2,7 @@
 /* Workflows of users who come from other tools, and workflows that move between direct and scheduled runs. */
 #include <check.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_cli_workflow_habits(void);
 
@@ -10,26 +10,6 @@ Suite *suite_story_cli_workflow_habits(void);
 #define PREVIEW(task)                                                                                                  \
 	"cat >w.yaml <<'END'\nset: {day: mon}\ntasks:\n  a: " task "\nEND\ndtss submit --dry-run -f w.yaml"
 #define RUN "dtss wait --group $(dtss schedule fire w); "
-
-static struct cli_run run;
-static struct cluster c;
-
-static void setup(void)
-{
-	cluster_open_with_agent(&c);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void prints(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nprinted \"%s\" and \"%s\"", script, run.out, run.err);
-}
 
 /* An empty message means that stderr must be empty. */
 static void reports(const char *script, int status, const char *message)
@@ -47,13 +27,13 @@ START_TEST(an_array_without_indices_is_rejected)
 	reports(PREVIEW("{run: x, array: ''}"), 1, "w.yaml:3: expected at least one array index");
 	reports(PREVIEW("{run: x, array: ['']}"), 1, "at least one array index");
 	reports(PREVIEW("{run: x, array: '${{ day }}'}") " --set day=", 1, "at least one array index");
-	prints("dtss ls", "");
+	expect("dtss ls", "");
 }
 END_TEST
 
 START_TEST(an_empty_array_member_in_json_means_no_array)
 {
-	prints("echo '{\"argv\":[\"echo\",\"ran\"],\"array\":\"\"}' | dtss submit --wait -f -; dtss logs 1",
+	expect("echo '{\"argv\":[\"echo\",\"ran\"],\"array\":\"\"}' | dtss submit --wait -f -; dtss logs 1",
 	       "1\nran\n");
 }
 END_TEST
@@ -90,7 +70,7 @@ START_TEST(a_direct_run_can_be_given_a_scheduled_time)
 	reports("dtss graph w.yaml && dtss schedule add " NEVER " -f w.yaml", 0, "");
 	reports("dtss submit --dry-run -f w.yaml --env DTSS_SLOT=x | grep -q DTSS_SLOT=x", 0, "");
 	reports("dtss submit --wait -f w.yaml --env DTSS_SLOT=2027-01-05T03:00:00Z --env A=given", 0, "");
-	prints("cat out", "2027-01-05 given file\n");
+	expect("cat out", "2027-01-05 given file\n");
 	reports("mkdir r; cd r; dtss rehearse -f ../w.yaml --env DTSS_SLOT=dayT --check 'grep -q ^day out'", 0, "");
 	reports("echo '{\"argv\":[\"true\"]}' | dtss submit -f - --env A=b", 1, "--env does not apply");
 }
@@ -98,7 +78,7 @@ END_TEST
 
 START_TEST(a_new_file_keeps_the_parameters_of_a_schedule)
 {
-	prints("echo '{set: {db: dev, n: 1, TZ: a}, tasks: {a: {run: echo $db $n $z >>log, env: {z: $TZ}}}}' >w.yaml; "
+	expect("echo '{set: {db: dev, n: 1, TZ: a}, tasks: {a: {run: echo $db $n $z >>log, env: {z: $TZ}}}}' >w.yaml; "
 	       "dtss schedule add " NEVER " -f w.yaml --set db=prod --set TZ=b; sed -i 's/n: 1/n: 2/' w.yaml; "
 	       "dtss schedule edit w --tz Asia/Tokyo; dtss schedule edit w -f w.yaml; " RUN
 	       "dtss schedule edit w -f w.yaml --set TZ=c; dtss schedule edit w -f w.yaml; " RUN "cat log",
@@ -106,7 +86,7 @@ START_TEST(a_new_file_keeps_the_parameters_of_a_schedule)
 	ck_assert_ptr_nonnull(strstr(run.err, "keeping the earlier --set value of db"));
 	reports("sed s/db/base/g w.yaml | dtss schedule edit w -f -", 1, "stdin does not declare the parameter db");
 	reports("dtss schedule edit w --set ''", 2, "--set requires --file");
-	prints("rm log; dtss schedule edit w -f w.yaml --set '' --set n=3; " RUN "cat log", "w\ndev 3 a\n");
+	expect("rm log; dtss schedule edit w -f w.yaml --set '' --set n=3; " RUN "cat log", "w\ndev 3 a\n");
 }
 END_TEST
 
@@ -116,7 +96,7 @@ Suite *suite_story_cli_workflow_habits(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 60);
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_test(tcase, an_array_without_indices_is_rejected);
 	tcase_add_test(tcase, an_empty_array_member_in_json_means_no_array);
 	tcase_add_test(tcase, syntax_of_other_tools_causes_a_warning);

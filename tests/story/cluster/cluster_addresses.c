@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/cli.h"
 #include "support/dtssd.h"
+#include "support/fixture/script.h"
 #include "support/proxy.h"
 
 Suite *suite_story_cluster_addresses(void);
@@ -21,32 +21,11 @@ Suite *suite_story_cluster_addresses(void);
 	"rm -f in; mkfifo in; wrapper-$l dtss://$1 work 1 <in & exec 3>in; "                                           \
 	"test \"$(wrapper-$l dtss://$1 do greet 1 1)\" = 'hello, 0' || exit; exec 3>&-; wait; done; }; "
 
-static struct cluster c;
-static struct cli_run run;
-
-static void setup(void)
-{
-	cluster_open(&c, NULL);
-}
-
 /* On a shared store, even a single scheduler is a member of a cluster. Each test runs in its own process. */
 static void setup_unshared(void)
 {
 	ck_assert_int_eq(unsetenv("DTSS_TEST_STORE"), 0);
-	setup();
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void prints(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(run.status == 0, "%s\nstatus %d: %.1000s%.1000s", script, run.status, run.out, run.err);
-	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nprinted: %.1000s%.1000s", script, run.out, run.err);
+	cli_setup_without_agent();
 }
 
 /* Sets the variable to the HOST:PORT of a URL. */
@@ -104,7 +83,7 @@ END_TEST
 
 START_TEST(a_bad_list_of_urls_is_rejected)
 {
-	prints("dtss ls --server $DTSS_URL,localhost:1 2>&1; echo $?; dtss ls --url $DTSS_URL,$DTSS_URL/ 2>&1 | grep -c twice",
+	yields("dtss ls --server $DTSS_URL,localhost:1 2>&1; echo $?; dtss ls --url $DTSS_URL,$DTSS_URL/ 2>&1 | grep -c twice",
 	       "dtss: invalid URL \"localhost:1\" in --url or DTSS_URL: expected http://HOST:PORT, or a list such as "
 	       "http://a:8080,http://b:8080\n2\n1\n");
 }
@@ -114,7 +93,7 @@ START_TEST(a_list_without_a_listener_fails_at_once)
 {
 	int fds[] = { reserve("A"), reserve("B") };
 
-	prints("export DTSS_URL=http://$A,http://$B; for command in ls 'submit true' 'run true'; do "
+	yields("export DTSS_URL=http://$A,http://$B; for command in ls 'submit true' 'run true'; do "
 	       "dtss $command 2>&1 | grep -c \"cannot reach the scheduler at $DTSS_URL\"; done; "
 	       "wrapper-cpp dtss://$A,$B work 1 2>&1 | grep -c \"$A: Connection refused; dtss://$B: Connection refused\"",
 	       "1\n1\n1\n1\n");
@@ -137,7 +116,7 @@ START_TEST(a_redirect_to_an_unknown_address_is_not_followed)
 	proxy_answer(&standby, INT_MAX, response);
 	set_address("A", standby.url);
 	set_address("S", c.url);
-	prints(EACH "B=localhost:${S#*:}; dtss submit --server http://$A,http://$B --hold true; each $A,$B", "1\n");
+	yields(EACH "B=localhost:${S#*:}; dtss submit --server http://$A,http://$B --hold true; each $A,$B", "1\n");
 	ck_assert_str_eq(run.err, "");
 	ck_assert_int_eq(poll(&stranger, 1, 0), 0);
 	proxy_close(&standby);
@@ -151,7 +130,7 @@ START_TEST(ipv6_addresses_work)
 	int fd = socket(AF_INET6, SOCK_STREAM, 0), down = reserve("A");
 
 	if (fd >= 0 && bind(fd, (struct sockaddr *)&loopback, sizeof loopback) == 0)
-		prints(EACH "mkfifo up; dtssd --listen '[::1]:0' --open-loopback --store memory >up 2>log & pid=$!; "
+		yields(EACH "mkfifo up; dtssd --listen '[::1]:0' --open-loopback --store memory >up 2>log & pid=$!; "
 			    "trap 'kill $pid' EXIT; read -r line <up; B=${line##*http://}; "
 			    "dtss submit --url \"http://$A,http://$B\" --hold true; (each \"$A,$B\")",
 		       "1\n");
@@ -172,7 +151,7 @@ START_TEST(a_write_whose_response_is_lost_takes_effect_once)
 	proxy_open(&lossy, c.url);
 	proxy_cut(&lossy, INT_MAX);
 	set_address("A", lossy.url);
-	prints("set -e; d() { DTSS_URL=http://$A,$DTSS_URL dtss \"$@\"; }; q() { d \"$@\" >/dev/null; }; "
+	yields("set -e; d() { DTSS_URL=http://$A,$DTSS_URL dtss \"$@\"; }; q() { d \"$@\" >/dev/null; }; "
 	       "d submit --in 1h true; q hold 1; q release 1; q cancel 1; d retry 1; q cancel 2; q rm 2; "
 	       "d run -- sh -c 'echo once >>ran; cat ran'; printf 'true\\ntrue\\n' | d submit --lines - --group g; "
 	       "q group close g; q cordon one; q drain one; q uncordon one; "
@@ -205,7 +184,7 @@ Suite *suite_story_cluster_addresses(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 120);
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup_without_agent, cli_teardown);
 	tcase_add_loop_test(tcase, a_bad_list_is_rejected, 0, sizeof bad_lists / sizeof bad_lists[0]);
 	tcase_add_test(tcase, a_bad_list_of_urls_is_rejected);
 	tcase_add_test(tcase, a_list_without_a_listener_fails_at_once);
@@ -216,7 +195,7 @@ Suite *suite_story_cluster_addresses(void)
 
 	tcase = tcase_create("unshared");
 	tcase_set_timeout(tcase, 120);
-	tcase_add_checked_fixture(tcase, setup_unshared, teardown);
+	tcase_add_checked_fixture(tcase, setup_unshared, cli_teardown);
 	tcase_add_test(tcase, a_single_slow_scheduler_is_not_abandoned);
 	suite_add_tcase(suite, tcase);
 	return suite;

@@ -5,22 +5,12 @@
 #include <stdio.h>
 #include <string.h>
 #include <dtss.h>
-#include "support/cli.h"
-#include "support/ha.h"
+#include "support/fixture/ha.h"
 
 Suite *suite_story_cluster_agent(void);
 
 /* Without a renewal, an agent with --grace 1 stops a task after 2.6 s. */
 #define SHORT_LEASES "lease_ms = 4000\nlead_ms = 1000\n"
-
-static struct ha h;
-static struct cli_run run;
-
-static void shell(const char *script)
-{
-	cli_shell(&h.c, &run, script);
-	ck_assert_msg(run.status == 0, "%s\nstatus %d: %.1000s%.1000s", script, run.status, run.out, run.err);
-}
 
 /* The agent is given one member's address. Task 1 counts on stdout and in a file, until the file "stop" appears. */
 static void begin(size_t member, const char *option)
@@ -46,12 +36,6 @@ static void ends_in_its_first_attempt(void)
 	ck_assert_str_eq(run.out, "1\n");
 }
 
-static void close_all(void)
-{
-	cli_free(&run);
-	ha_close(&h);
-}
-
 START_TEST(an_agent_leaves_a_frozen_leader_with_its_output)
 {
 	char name[32];
@@ -70,7 +54,7 @@ START_TEST(an_agent_leaves_a_frozen_leader_with_its_output)
 	/* A request to the frozen leader would time out after 20 s. */
 	ck_assert_uint_lt(dtss_now().mono_ns - frozen_ns, UINT64_C(18000000000));
 	ck_assert_int_eq(ha_stop(&h, old, SIGKILL), 128 + SIGKILL);
-	close_all();
+	ha_teardown();
 }
 END_TEST
 
@@ -104,7 +88,7 @@ START_TEST(tasks_outlast_a_database_outage_until_a_member_is_silent)
 	ck_assert_str_eq(run.out, "1\n");
 	ck_assert_int_eq(ha_stop(&h, (leader + 2) % 3, SIGKILL), 128 + SIGKILL);
 	cluster_kill(&h.c, h.c.agents[0], SIGKILL);
-	close_all();
+	ha_teardown();
 }
 END_TEST
 
@@ -121,7 +105,7 @@ START_TEST(a_refusal_proves_nothing_while_a_standby_names_the_leader)
 	cluster_log_has(&h.c, "one", "check whether a firewall blocks it");
 	ck_assert_int_eq(cluster_log_count(&h.c, "one", "can keep running without a scheduler"), 0);
 	cluster_kill(&h.c, h.c.agents[0], SIGKILL);
-	close_all();
+	ha_teardown();
 }
 END_TEST
 
@@ -141,7 +125,7 @@ START_TEST(a_rejected_token_is_not_blamed_on_a_firewall)
 	cluster_log_has(&h.c, "one", "stopping 1 task, because the scheduler at ");
 	cluster_kill(&h.c, h.c.agents[0], SIGKILL);
 	ck_assert_int_eq(cluster_log_count(&h.c, "one", "firewall"), 0);
-	close_all();
+	ha_teardown();
 }
 END_TEST
 

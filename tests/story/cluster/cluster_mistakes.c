@@ -5,19 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/cli.h"
-#include "support/ha.h"
+#include "support/fixture/ha.h"
 
 Suite *suite_story_cluster_mistakes(void);
-
-static struct ha h;
-static struct cli_run run;
-
-static void close_all(void)
-{
-	cli_free(&run);
-	ha_close(&h);
-}
 
 static void assert_has(const char *text, const char *wanted)
 {
@@ -44,7 +34,7 @@ START_TEST(a_lease_that_is_too_short_for_a_failover_is_reported)
 	} else {
 		ck_assert_str_eq(run.err, "");
 	}
-	close_all();
+	ha_teardown();
 }
 END_TEST
 
@@ -109,7 +99,7 @@ START_TEST(different_tokens_are_reported_and_a_rotation_works)
 	cluster_log_has(&h.c, "member0", "the token has changed");
 	ck_assert_int_eq(kill(h.members[1].pid, SIGHUP), 0);
 	cluster_log_has(&h.c, "member1", "no member rejects this scheduler's token any more");
-	close_all();
+	ha_teardown();
 }
 END_TEST
 
@@ -124,7 +114,7 @@ START_TEST(a_new_standby_is_listed_with_its_position_and_a_plausible_lag)
 	cluster_file_appears(&h.c, "done");
 	cli_shell(&h.c, &run, "awk '($2 == \"standby\" && $3 == 0) || $4 + 0 > 60' seen");
 	ck_assert_str_eq(run.out, "");
-	close_all();
+	ha_teardown();
 }
 END_TEST
 
@@ -158,7 +148,7 @@ START_TEST(a_wrong_clock_is_reported_and_its_member_stops_leading)
 	snprintf(warning, sizeof warning, "member%zu", fast);
 	cluster_log_has(&h.c, warning, "lost the leadership");
 	ck_assert_uint_ne(ha_leader(&h), fast);
-	close_all();
+	ha_teardown();
 }
 END_TEST
 
@@ -207,7 +197,7 @@ START_TEST(an_outage_is_logged_once_and_makes_the_other_members_unknown)
 		ha_start_server(&h);
 	(void)ha_settled(&h);
 	cluster_log_has(&h.c, name, "available again");
-	close_all();
+	ha_teardown();
 }
 END_TEST
 

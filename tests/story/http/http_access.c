@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "dtssd/server.h"
+#include "support/fixture/http.h"
 #include "support/tls.h"
 #include "support/tokens.h"
 
@@ -215,8 +216,6 @@ struct team {
 	enum caller_index owner;
 };
 
-static struct dtssd_run run;
-static struct http_reply reply;
 static struct test_token tokens[TOKENS];
 static struct team teams[2];
 static int generation;
@@ -426,12 +425,6 @@ static void setup(void)
 	post(ADMIN, &teams[0], "/api/v1/heartbeat", "{\"worker_id\":\"placed\",\"address\":\"a:1\",\"max_tasks\":99}");
 }
 
-static void teardown(void)
-{
-	http_free(&reply);
-	dtssd_clean(&run);
-}
-
 START_TEST(every_route_has_a_case)
 {
 	for (size_t i = 0; i < route_count; i++) {
@@ -472,7 +465,7 @@ Suite *suite_story_http_access(void)
 
 	tcase_add_test(table, every_route_has_a_case);
 	suite_add_tcase(s, table);
-	tcase_add_checked_fixture(roles, setup, teardown);
+	tcase_add_checked_fixture(roles, setup, http_teardown);
 	tcase_set_timeout(roles, 120);
 	if (tls_available())
 		tcase_add_loop_test(roles, each_role_has_exactly_its_rights, 0, (int)CASES);

@@ -4,21 +4,12 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/dtssd.h"
+#include "support/fixture/http.h"
 
 /* A store that a C program wrote, with names that are no UTF-8: each answer is JSON all the same. */
 
 #define BAD "x\xFFy\xC0\xAF"
 #define GOOD "x\xEF\xBF\xBDy\xEF\xBF\xBD\xEF\xBF\xBD"
-
-static struct dtssd_run run;
-static struct http_reply reply;
-
-static void teardown(void)
-{
-	http_free(&reply);
-	dtssd_clean(&run);
-}
 
 /* A task of which everything that is text is bad. */
 static void write_task(void)
@@ -88,7 +79,7 @@ Suite *suite_story_http_bytes(void)
 	Suite *suite = suite_create("story/http_bytes");
 	TCase *tc = tcase_create("bytes");
 
-	tcase_add_checked_fixture(tc, NULL, teardown);
+	tcase_add_checked_fixture(tc, NULL, http_teardown);
 	tcase_add_test(tc, a_store_with_bytes_that_are_no_text);
 	suite_add_tcase(suite, tc);
 	return suite;

@@ -5,25 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/dtssd.h"
+#include "support/fixture/http.h"
 
 /* What an agent says and hears, and what it writes; here it is a few requests. */
 
 #define TASKS "/api/v2/tasks"
-
-static struct dtssd_run run;
-static struct http_reply reply;
-
-static void setup(void)
-{
-	dtssd_start(&run, NULL);
-}
-
-static void teardown(void)
-{
-	http_free(&reply);
-	dtssd_clean(&run);
-}
 
 static void submit(const char *body)
 {
@@ -328,7 +314,7 @@ Suite *suite_story_http_poll(void)
 	Suite *suite = suite_create("story/http_poll");
 	TCase *tc = tcase_create("poll");
 
-	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_checked_fixture(tc, http_setup, http_teardown);
 	tcase_add_test(tc, a_task_runs_through_an_agent);
 	tcase_add_test(tc, a_cancelled_task_is_stopping);
 	tcase_add_test(tc, a_poll_waits_as_long_as_it_asks);

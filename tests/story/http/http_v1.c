@@ -3,23 +3,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/dtssd.h"
+#include "support/fixture/http.h"
 
 /* What the clients of the older Go scheduler rely on. */
-
-static struct dtssd_run run;
-static struct http_reply reply;
-
-static void setup(void)
-{
-	dtssd_start(&run, NULL);
-}
-
-static void teardown(void)
-{
-	http_free(&reply);
-	dtssd_clean(&run);
-}
 
 static void beat(const char *id, int max, int current)
 {
@@ -213,7 +199,7 @@ Suite *suite_story_http_v1(void)
 	TCase *tc = tcase_create("v1");
 
 	tcase_set_timeout(tc, 120); /* One test sends 96 MiB of JSON, which is slow on a busy machine. */
-	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_checked_fixture(tc, http_setup, http_teardown);
 	tcase_add_test(tc, no_workers_is_an_empty_array);
 	tcase_add_test(tc, a_worker_is_shown_with_capitalised_members);
 	tcase_add_test(tc, the_lowest_load_wins_and_a_placement_counts_at_once);

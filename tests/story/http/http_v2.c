@@ -5,25 +5,11 @@
 #include <string.h>
 #include <unistd.h>
 #include <dtss.h>
-#include "support/dtssd.h"
+#include "support/fixture/http.h"
 
 /* The API as people use it, each test with a dtssd of its own. */
 
 #define TASKS "/api/v2/tasks"
-
-static struct dtssd_run run;
-static struct http_reply reply;
-
-static void setup(void)
-{
-	dtssd_start(&run, NULL);
-}
-
-static void teardown(void)
-{
-	http_free(&reply);
-	dtssd_clean(&run);
-}
 
 static void submit(const char *body, long status)
 {
@@ -271,7 +257,7 @@ Suite *suite_story_http_v2(void)
 	Suite *suite = suite_create("story/http_v2");
 	TCase *tc = tcase_create("v2");
 
-	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_checked_fixture(tc, http_setup, http_teardown);
 	tcase_add_test(tc, a_task_keeps_all_that_it_was_given);
 	tcase_add_test(tc, an_array_is_taken_whole_or_not_at_all);
 	tcase_add_test(tc, ten_thousand_at_once);

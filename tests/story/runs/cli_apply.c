@@ -3,7 +3,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 #include "support/tls.h"
 #include "support/tokens.h"
 
@@ -16,20 +16,6 @@ static const char functions[] =
 	"timed() { printf '%s\\n' \"schedule: $1\" 'tasks: {t: x}' >f/z.yaml; }\n"
 	"apply() { dtss apply --project p \"$@\" | awk '/^[a-z]/ { print $1, $2 }'; }\n"
 	"show() { dtss schedule show $1 | sed -En \"s/^($2)  +//p\"; }\n";
-
-static struct cli_run run;
-static struct cluster c;
-
-static void setup(void)
-{
-	cluster_open(&c, NULL);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 static void shell(const char *script)
 {
@@ -353,7 +339,7 @@ Suite *suite_story_cli_apply(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 60);
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup_without_agent, cli_teardown);
 	tcase_add_test(tcase, another_checkout_changes_nothing);
 	tcase_add_test(tcase, an_update_keeps_the_pause_the_next_time_and_the_runs);
 	tcase_add_test(tcase, manual_edits_are_differences_and_keep_the_project);

@@ -3,7 +3,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 #include "support/tokens.h"
 
 Suite *suite_story_cli_runs(void);
@@ -21,20 +21,6 @@ Suite *suite_story_cli_runs(void);
 #define AWAIT_GO UNTIL("test -e go")
 #define STATES "dtss runs w | cut -f3; "
 
-static struct cli_run run;
-static struct cluster c;
-
-static void setup(void)
-{
-	cluster_open_with_agent(&c);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
 static void write_file(const char *name, const char *text)
 {
 	char path[128];
@@ -45,18 +31,6 @@ static void write_file(const char *name, const char *text)
 	ck_assert_ptr_nonnull(f);
 	ck_assert_int_ge(fputs(text, f), 0);
 	ck_assert_int_eq(fclose(f), 0);
-}
-
-static void prints(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nprinted \"%s\" and \"%s\"", script, run.out, run.err);
-}
-
-static void refuses(const char *script, int status, const char *message)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(run.status == status && strstr(run.err, message), "%s: %d, %s", script, run.status, run.err);
 }
 
 /* Age limits apply only a minute after a start, so these tests use count limits. unit/node_runs covers the ages. */
@@ -74,20 +48,20 @@ START_TEST(repairs_and_new_runs_take_turns)
 	write_file("w.yaml", "tasks:\n"
 			     "  a: test -e ok && echo " DAY " >shared && echo begin >>log && " AWAIT_GO "\n"
 			     "  b: {after: a, run: 'test $(cat shared) = " DAY " && echo end >>log'}\n");
-	prints(ADD BACKFILL(01, 04) IDLE STATES "touch ok", "failed\nfailed\nfailed\n");
+	expect(ADD BACKFILL(01, 04) IDLE STATES "touch ok", "failed\nfailed\nfailed\n");
 	cli_shell(&c, &run, repairs[_i]);
 	ck_assert_msg(run.status == 0, "%s", run.err);
-	refuses("dtss schedule fire w", 0, "is queued");
-	prints(UNTIL("test -e log") STATES, "running\nqueued\nqueued\nqueued\n");
-	prints("touch go; " IDLE "xargs <log", "begin end begin end begin end begin end\n");
+	exits("dtss schedule fire w", 0, "is queued");
+	expect(UNTIL("test -e log") STATES, "running\nqueued\nqueued\nqueued\n");
+	expect("touch go; " IDLE "xargs <log", "begin end begin end begin end begin end\n");
 }
 END_TEST
 
 START_TEST(wait_reports_a_run_whose_failed_task_was_removed)
 {
 	write_file("w.yaml", "tasks:\n  a: 'false'\n  b: 'true'\n");
-	prints(ADD BACKFILL(01, 02) IDLE "dtss rm 1 >/dev/null; dtss runs w | grep -o incomplete", "incomplete\n");
-	refuses("dtss wait w@1", 1, "its recorded state is failed");
+	expect(ADD BACKFILL(01, 02) IDLE "dtss rm 1 >/dev/null; dtss runs w | grep -o incomplete", "incomplete\n");
+	exits("dtss wait w@1", 1, "its recorded state is failed");
 }
 END_TEST
 
@@ -95,7 +69,7 @@ END_TEST
 START_TEST(wait_expects_no_retry_of_a_branch_that_was_not_taken)
 {
 	write_file("w.yaml", "tasks:\n  a: 'true'\n  b: {after: 'notok:a', run: 'true'}\n");
-	prints(ADD BACKFILL(01, 02) IDLE "dtss retry 1 >/dev/null; timeout 50 dtss wait w@1; echo $?", "0\n");
+	expect(ADD BACKFILL(01, 02) IDLE "dtss retry 1 >/dev/null; timeout 50 dtss wait w@1; echo $?", "0\n");
 }
 END_TEST
 
@@ -105,11 +79,11 @@ START_TEST(a_regular_run_waits_for_a_repair)
 
 	write_file("rule", rules[_i]);
 	write_file("w.yaml", "tasks:\n  a: test -e ok || exit 1; echo begin >>log; " AWAIT_GO "echo end >>log\n");
-	prints(ADD BACKFILL(01, 02) IDLE "touch ok; dtss rerun w@1; " UNTIL("test -e log"), "w@1\n");
-	prints(". ./rule; dtss schedule edit w --every 1s --begin '' --overlap $rule", "w\n");
-	prints(UNTIL("dtss runs w --state queued | grep -q schedule") "dtss schedule pause w >/dev/null; cat log",
+	expect(ADD BACKFILL(01, 02) IDLE "touch ok; dtss rerun w@1; " UNTIL("test -e log"), "w@1\n");
+	expect(". ./rule; dtss schedule edit w --every 1s --begin '' --overlap $rule", "w\n");
+	expect(UNTIL("dtss runs w --state queued | grep -q schedule") "dtss schedule pause w >/dev/null; cat log",
 	       "begin\n");
-	prints("touch go; " IDLE "head -n 4 log | xargs; dtss runs w | head -n 1 | cut -f3,5",
+	expect("touch go; " IDLE "head -n 4 log | xargs; dtss runs w | head -n 1 | cut -f3,5",
 	       "begin end begin end\nsucceeded\t2\n");
 }
 END_TEST
@@ -121,21 +95,21 @@ START_TEST(a_repair_waits_for_a_run_instead_of_cancelling_it)
 	write_file("w.yaml", "tasks:\n"
 			     "  a: test -e ok || exit 1; touch started; " AWAIT_GO "\n"
 			     "  b: {after: a, run: echo " DAY " >>log}\n");
-	prints(ADD "dtss schedule edit w --overlap cancel_old; " BACKFILL(01, 02) IDLE "touch ok", "w\n");
-	prints(BACKFILL(02, 03) UNTIL("test -e started"), "");
+	expect(ADD "dtss schedule edit w --overlap cancel_old; " BACKFILL(01, 02) IDLE "touch ok", "w\n");
+	expect(BACKFILL(02, 03) UNTIL("test -e started"), "");
 	cli_shell(&c, &run, repairs[_i]);
 	ck_assert_msg(run.status == 0, "%s", run.err);
-	prints(STATES "touch go; " IDLE STATES "xargs <log", "queued\nrunning\nsucceeded\nsucceeded\n02 01\n");
+	expect(STATES "touch go; " IDLE STATES "xargs <log", "queued\nrunning\nsucceeded\nsucceeded\n02 01\n");
 }
 END_TEST
 
 START_TEST(a_manual_run_cancels_an_older_one_if_the_rule_says_so)
 {
 	write_file("w.yaml", "set: {v: old}\ntasks:\n  a: touch started; " AWAIT_GO "echo $v >>log\n");
-	prints(ADD "dtss schedule edit w --overlap cancel_old; dtss schedule fire w; " UNTIL("test -e started"),
+	expect(ADD "dtss schedule edit w --overlap cancel_old; dtss schedule fire w; " UNTIL("test -e started"),
 	       "w\nw@1\n");
-	prints("dtss schedule fire w --set v=new; " UNTIL("dtss runs w | grep -q '^w@1.*cancelled.manual'"), "w@2\n");
-	prints("touch go; " IDLE STATES "cat log", "cancelled\nsucceeded\nnew\n");
+	expect("dtss schedule fire w --set v=new; " UNTIL("dtss runs w | grep -q '^w@1.*cancelled.manual'"), "w@2\n");
+	expect("touch go; " IDLE STATES "cat log", "cancelled\nsucceeded\nnew\n");
 }
 END_TEST
 
@@ -144,22 +118,22 @@ START_TEST(retention_removes_whole_runs_and_their_records_outlive_them)
 	write_file("w.yaml", "tasks:\n"
 			     "  a: echo a" DAY " >>log\n"
 			     "  b: {after: a, run: 'test " DAY " = 02 -o -e ok && echo b" DAY " >>log'}\n");
-	prints(ADD BACKFILL(02, 03) BACKFILL(01, 02) IDLE "xargs <log; rm log", "a02 b02 a01\n");
+	expect(ADD BACKFILL(02, 03) BACKFILL(01, 02) IDLE "xargs <log; rm log", "a02 b02 a01\n");
 	restart_with("keep = 3\n");
-	prints(UNTIL("dtss runs w | grep -q 'tasks removed'") "dtss runs w | cut -f1,3,8; dtss ls --columns id",
+	expect(UNTIL("dtss runs w | grep -q 'tasks removed'") "dtss runs w | cut -f1,3,8; dtss ls --columns id",
 	       "w@3\tfailed\t-\nw@1\tsucceeded\ttasks removed\n3\n4\n");
-	refuses("dtss rerun w@1", 1, "no longer has all its tasks");
-	refuses("dtss rerun w@1 --latest --failed", 1, "only be rerun as a whole, with --latest");
-	refuses("dtss rerun --schedule w" PERIOD(01, 03), 1, "w@1 no longer has all its tasks");
-	refuses("dtss schedule backfill w" PERIOD(01, 03), 0, "skipped 2 of 2");
-	refuses("dtss wait --group w@1", 1, "recorded state is succeeded");
-	refuses("dtss graph w", 1, "dtss rerun w@1 --latest");
-	refuses("dtss logs w@1", 1, "were removed");
-	refuses("dtss ls --group w@1", 0, "were removed");
+	exits("dtss rerun w@1", 1, "no longer has all its tasks");
+	exits("dtss rerun w@1 --latest --failed", 1, "only be rerun as a whole, with --latest");
+	exits("dtss rerun --schedule w" PERIOD(01, 03), 1, "w@1 no longer has all its tasks");
+	exits("dtss schedule backfill w" PERIOD(01, 03), 0, "skipped 2 of 2");
+	exits("dtss wait --group w@1", 1, "recorded state is succeeded");
+	exits("dtss graph w", 1, "dtss rerun w@1 --latest");
+	exits("dtss logs w@1", 1, "were removed");
+	exits("dtss ls --group w@1", 0, "were removed");
 	restart_with("");
-	prints("touch ok; dtss rerun w@3 --wait; xargs <log; dtss runs w | cut -f5", "w@3\na01 b01\n2\n1\n");
+	expect("touch ok; dtss rerun w@3 --wait; xargs <log; dtss runs w | cut -f5", "w@3\na01 b01\n2\n1\n");
 	restart_with("keep = 1\n");
-	prints(UNTIL("test -z \"$(dtss ls)\"") STATES "dtss schedule ls | cut -f8",
+	expect(UNTIL("test -z \"$(dtss ls)\"") STATES "dtss schedule ls | cut -f8",
 	       "succeeded\nsucceeded\nsucceeded\n");
 }
 END_TEST
@@ -167,9 +141,9 @@ END_TEST
 START_TEST(a_run_that_has_lost_a_task_is_not_rerun_in_part)
 {
 	write_file("w.yaml", "tasks: {a: echo a >>log, b: {after: a, run: echo b >>log}}\n");
-	prints(ADD BACKFILL(01, 02) IDLE "rm log; dtss rm 2 >/dev/null", "");
-	refuses("dtss rerun w@1", 1, "no longer has all its tasks");
-	prints("dtss rerun w@1 --latest --wait; xargs <log; dtss runs w | cut -f3,7",
+	expect(ADD BACKFILL(01, 02) IDLE "rm log; dtss rm 2 >/dev/null", "");
+	exits("dtss rerun w@1", 1, "no longer has all its tasks");
+	expect("dtss rerun w@1 --latest --wait; xargs <log; dtss runs w | cut -f3,7",
 	       "w@1\na b\nsucceeded\t2 succeeded\n");
 }
 END_TEST
@@ -177,14 +151,14 @@ END_TEST
 START_TEST(the_record_and_the_logs_show_the_earlier_try)
 {
 	write_file("w.yaml", "set: {v: x}\ntasks: {a: echo old; exit 1}\n");
-	prints(ADD BACKFILL(01, 02) IDLE "dtss runs w@1 >before; grep -c '^finished\\|^version' before", "2\n");
+	expect(ADD BACKFILL(01, 02) IDLE "dtss runs w@1 >before; grep -c '^finished\\|^version' before", "2\n");
 	write_file("w.yaml", "set: {v: x}\ntasks: {a: echo new}\n");
-	prints(EDIT "dtss rerun w@1 --latest --wait; dtss runs w@1 | diff before - | sed -n 's/^> //p' | "
+	expect(EDIT "dtss rerun w@1 --latest --wait; dtss runs w@1 | diff before - | sed -n 's/^> //p' | "
 		    "cut -d' ' -f1 | sort | xargs",
 	       "w@1\nfinished started state tasks tries version\n");
-	prints("dtss runs w@1 | tr -s ' ' | grep -cx 'name w@1\\|schedule w\\|trigger backfill\\|parameter v=x\\|first_.*'",
+	expect("dtss runs w@1 | tr -s ' ' | grep -cx 'name w@1\\|schedule w\\|trigger backfill\\|parameter v=x\\|first_.*'",
 	       "6\n");
-	prints("dtss ls --group w@1 --columns id,state; dtss logs 1; dtss logs 2",
+	expect("dtss ls --group w@1 --columns id,state; dtss logs 1; dtss logs 2",
 	       "1\tfailed\n2\tsucceeded\nold\nnew\n");
 }
 END_TEST
@@ -192,13 +166,13 @@ END_TEST
 START_TEST(the_latest_definition_adds_changes_and_drops_tasks)
 {
 	write_file("w.yaml", "tasks: {old: echo old >>log, load: {after: old, run: exit 1}}\n");
-	prints(ADD BACKFILL(05, 06) IDLE, "");
+	expect(ADD BACKFILL(05, 06) IDLE, "");
 	write_file("w.yaml", "tasks: {new: echo new >>log, load: {after: new, run: 'echo load" DAY " >>log'}}\n");
-	prints(EDIT "dtss rerun w@1 --wait; echo $?; xargs <log", "w@1\n1\nold old\n");
-	prints("rm log; dtss rerun w@1 --latest --wait; echo $?; xargs <log; dtss runs w | cut -f1-5",
+	expect(EDIT "dtss rerun w@1 --wait; echo $?; xargs <log", "w@1\n1\nold old\n");
+	expect("rm log; dtss rerun w@1 --latest --wait; echo $?; xargs <log; dtss runs w | cut -f1-5",
 	       "w@1\n0\nnew load05\nw@1\t2020-03-05T00:30:00+01:00\tsucceeded\tbackfill\t3\n");
-	prints("dtss graph w@1 | sed '1d; s/succeeded.*/ok/' | tr -s ' '", "old dropped\nnew ok\n load ok\n");
-	prints("id=$(dtss ls --name old --columns id | tail -n 1); dtss ls --name old --columns end | tail -n 1; "
+	expect("dtss graph w@1 | sed '1d; s/succeeded.*/ok/' | tr -s ' '", "old dropped\nnew ok\n load ok\n");
+	expect("id=$(dtss ls --name old --columns id | tail -n 1); dtss ls --name old --columns end | tail -n 1; "
 	       "{ dtss show $id; dtss why $id; } | grep -c 'dropped from'",
 	       "dropped\n2\n");
 }
@@ -207,27 +181,27 @@ END_TEST
 START_TEST(a_retry_of_a_run_leaves_out_its_dropped_tasks)
 {
 	write_file("w.yaml", "tasks: {a: test -e ok && echo a >>log}\non_failure: echo alarm >>log\n");
-	prints(ADD BACKFILL(05, 06) IDLE, "");
+	expect(ADD BACKFILL(05, 06) IDLE, "");
 	write_file("w.yaml", "tasks: {a: test -e ok && echo a >>log}\n");
-	prints(EDIT
+	expect(EDIT
 	       "dtss rerun w@1 --failed --latest --wait; touch ok; dtss retry --group w@1 >/dev/null; echo $?; " IDLE
 	       "xargs <log",
 	       "w@1\n0\nalarm a\n");
-	refuses("dtss retry 2", 1, "has dropped it");
+	exits("dtss retry 2", 1, "has dropped it");
 }
 END_TEST
 
 START_TEST(a_backfill_of_older_days_does_not_hide_the_latest_failure)
 {
 	write_file("w.yaml", "tasks: {a: 'test " DAY " != 20 && echo " DAY " >>log'}\n");
-	prints(ADD BACKFILL(20, 21) IDLE "dtss schedule backfill w" PERIOD(01, 03) " | cut -f2; " IDLE "xargs <log",
+	expect(ADD BACKFILL(20, 21) IDLE "dtss schedule backfill w" PERIOD(01, 03) " | cut -f2; " IDLE "xargs <log",
 	       "w@2\nw@3\n01 02\n");
-	prints("dtss schedule ls | cut -f4,8 | sed 's/:00.*\t/ /'; dtss schedule show w | grep '^last[_ ][gr]' | tr -s ' '",
+	expect("dtss schedule ls | cut -f4,8 | sed 's/:00.*\t/ /'; dtss schedule show w | grep '^last[_ ][gr]' | tr -s ' '",
 	       "2020-03-19T23:30 failed\nlast_group w@1\nlast result failed\n");
-	prints("dtss runs w | cut -f1 | xargs; dtss runs w --from 2020-03-02 --to '2020-03-20 00:30' | cut -f1; "
+	expect("dtss runs w | cut -f1 | xargs; dtss runs w --from 2020-03-02 --to '2020-03-20 00:30' | cut -f1; "
 	       "dtss runs --state failed | cut -f1; dtss runs w --limit 1 --json | grep -c '\"name\":\"w@1\"'",
 	       "w@2 w@3 w@1\nw@3\nw@1\n1\n");
-	prints("TZ=Asia/Tokyo dtss runs --limit 1 | cut -f2; "
+	expect("TZ=Asia/Tokyo dtss runs --limit 1 | cut -f2; "
 	       "python3 -c 'import pty; pty.spawn([\"dtss\", \"runs\", \"w\"])' | grep -c Europe/Berlin",
 	       "2020-03-20T08:30:00+09:00\n1\n");
 }
@@ -239,9 +213,9 @@ START_TEST(a_rerun_evaluates_every_condition_again)
 			     "  deploy: echo deploy >>log; test ! -e broken\n"
 			     "  rollback: {after: 'notok:deploy', run: echo rollback >>log}\n"
 			     "finally: echo $DTSS_GROUP_OUTCOME >>log\n");
-	prints("dtss submit -f w.yaml --key k --wait; touch broken; dtss rerun w-k --wait; echo $?; xargs <log",
+	expect("dtss submit -f w.yaml --key k --wait; touch broken; dtss rerun w-k --wait; echo $?; xargs <log",
 	       "w-k\nw-k\n1\ndeploy succeeded deploy rollback failed\n");
-	prints("dtss submit -f w.yaml --key k; dtss runs | cut -f1,3-5", "w-k\nw-k\tfailed\tsubmit\t2\n");
+	expect("dtss submit -f w.yaml --key k; dtss runs | cut -f1,3-5", "w-k\nw-k\tfailed\tsubmit\t2\n");
 }
 END_TEST
 
@@ -253,22 +227,22 @@ START_TEST(a_rerun_selects_a_task_or_the_failed_ones_with_their_dependents)
 			     "  b: {after: a, run: echo b$v >>log}\n"
 			     "  c: {after: b, run: test -e ok && echo c$v >>log}\n"
 			     "  d: {after: c, run: echo d$v >>log}\n");
-	prints("dtss submit -f w.yaml --key k --wait; : >log; touch ok; dtss rerun w-k --task b --dry-run | cut -f1,3; "
+	expect("dtss submit -f w.yaml --key k --wait; : >log; touch ok; dtss rerun w-k --task b --dry-run | cut -f1,3; "
 	       "dtss rerun w-k --failed --dry-run --json | grep -o '\"selected\":[^]]*.'; dtss ls | wc -l",
 	       "w-k\nw-k\tb\nw-k\tc\nw-k\td\n\"selected\":[\"c\",\"d\"]\n4\n");
-	prints("dtss rerun w-k --failed --wait && dtss rerun w-k --task b --set v=y --wait && xargs <log; "
+	expect("dtss rerun w-k --failed --wait && dtss rerun w-k --task b --set v=y --wait && xargs <log; "
 	       "dtss runs w-k | grep ^parameter | tr -s ' '",
 	       "w-k\nw-k\ncx dx by cy dy\nparameter v=y (overridden)\n");
-	refuses("dtss rerun w-k --task nope", 1, "has no task nope");
-	refuses("dtss rerun nope", 1, "run nope does not exist");
-	refuses("dtss rerun w-k --failed", 1, "has no failed or cancelled task");
-	refuses("dtss rerun w-k --latest", 1, "has no schedule");
-	refuses("dtss runs nope", 1, "there is no schedule or run nope");
-	refuses("dtss runs --state nope", 1, "nope");
-	refuses("dtss rerun", 2, "specify either");
-	refuses("dtss rerun w-k --from 2020-01-01", 2, "require --schedule");
-	refuses("dtss rerun w-k --failed --task a", 2, "cannot be combined");
-	refuses("dtss rerun --schedule w", 2, "requires --from");
+	exits("dtss rerun w-k --task nope", 1, "has no task nope");
+	exits("dtss rerun nope", 1, "run nope does not exist");
+	exits("dtss rerun w-k --failed", 1, "has no failed or cancelled task");
+	exits("dtss rerun w-k --latest", 1, "has no schedule");
+	exits("dtss runs nope", 1, "there is no schedule or run nope");
+	exits("dtss runs --state nope", 1, "nope");
+	exits("dtss rerun", 2, "specify either");
+	exits("dtss rerun w-k --from 2020-01-01", 2, "require --schedule");
+	exits("dtss rerun w-k --failed --task a", 2, "cannot be combined");
+	exits("dtss rerun --schedule w", 2, "requires --from");
 }
 END_TEST
 
@@ -280,16 +254,16 @@ START_TEST(a_marked_task_does_not_run_and_its_dependents_do)
 	};
 
 	write_file("w.yaml", workflows[_i]);
-	prints(_i == 0 ? "dtss submit -f w.yaml --key k --wait" : "dtss submit -f w.yaml --key k", "w-k\n");
+	expect(_i == 0 ? "dtss submit -f w.yaml --key k --wait" : "dtss submit -f w.yaml --key k", "w-k\n");
 	if (_i == 1)
-		refuses("dtss rerun w-k", 1, "is still active");
-	refuses("dtss mark 1 failed", 2, "the only state is succeeded");
-	prints("dtss mark 1 succeeded --reason 'by hand'; " IDLE "cat log; dtss runs | cut -f3", "3\nb\nsucceeded\n");
-	prints("dtss ls --name a --columns end,reason | tail -n 1; dtss graph w-k | grep -c 'a .*succeeded (marked)'; "
+		exits("dtss rerun w-k", 1, "is still active");
+	exits("dtss mark 1 failed", 2, "the only state is succeeded");
+	expect("dtss mark 1 succeeded --reason 'by hand'; " IDLE "cat log; dtss runs | cut -f3", "3\nb\nsucceeded\n");
+	expect("dtss ls --name a --columns end,reason | tail -n 1; dtss graph w-k | grep -c 'a .*succeeded (marked)'; "
 	       "{ dtss show 3; dtss why 3; } | grep -c 'marked as succeeded: by hand'",
 	       "marked\tmarked as succeeded: by hand\n1\n2\n");
-	refuses("dtss mark $(dtss ls --name b --columns id | tail -n 1) succeeded", 1, "succeeded");
-	prints("dtss audit --action task.mark | cut -f4,5; dtss logs 3; dtss result 3", "task.mark\t1\n");
+	exits("dtss mark $(dtss ls --name b --columns id | tail -n 1) succeeded", 1, "succeeded");
+	expect("dtss audit --action task.mark | cut -f4,5; dtss logs 3; dtss result 3", "task.mark\t1\n");
 }
 END_TEST
 
@@ -297,7 +271,7 @@ START_TEST(a_skipped_task_can_be_marked)
 {
 	write_file("w.yaml",
 		   "tasks: {a: exit 1, b: {after: a, run: echo b >>log}, c: {after: b, run: echo c >>log}}\n");
-	prints("dtss submit -f w.yaml --key k --wait; dtss mark 2 succeeded; " IDLE "cat log; dtss runs | cut -f3,7",
+	expect("dtss submit -f w.yaml --key k --wait; dtss mark 2 succeeded; " IDLE "cat log; dtss runs | cut -f3,7",
 	       "w-k\n4\nc\nfailed\t2 succeeded, 1 failed\n");
 }
 END_TEST
@@ -307,12 +281,12 @@ START_TEST(a_mark_that_is_refused_changes_nothing)
 	write_file("w.yaml", "tasks:\n"
 			     "  a: {array: 1-2, run: 'touch started; " AWAIT_GO "'}\n"
 			     "  b: {after: a, run: echo b >>log}\n");
-	prints("dtss submit -f w.yaml --key k; " UNTIL("test -e started"), "w-k\n");
-	refuses("dtss mark 1 succeeded", 1, "task 1 is not waiting or finished; cancel it first");
-	prints("touch go; dtss wait w-k; cat log", "b\n");
-	prints("dtss submit --hold $(seq -f '--label l%g=x' 32) -- touch ran >id", "");
-	refuses("dtss mark $(cat id) succeeded", 1, "labels");
-	prints("dtss release $(cat id) >/dev/null; dtss wait $(cat id); ls ran", "ran\n");
+	expect("dtss submit -f w.yaml --key k; " UNTIL("test -e started"), "w-k\n");
+	exits("dtss mark 1 succeeded", 1, "task 1 is not waiting or finished; cancel it first");
+	expect("touch go; dtss wait w-k; cat log", "b\n");
+	expect("dtss submit --hold $(seq -f '--label l%g=x' 32) -- touch ran >id", "");
+	exits("dtss mark $(cat id) succeeded", 1, "labels");
+	expect("dtss release $(cat id) >/dev/null; dtss wait $(cat id); ls ran", "ran\n");
 }
 END_TEST
 
@@ -322,10 +296,10 @@ START_TEST(the_dependent_of_a_marked_array_gets_the_results_that_exist)
 {
 	write_file("w.yaml", "tasks:\n  a: {array: 1-3, run: 'test $DTSS_ARRAY_INDEX != 2 && "
 			     "echo $DTSS_ARRAY_INDEX >$DTSS_RESULT'}\n" RESULTS);
-	prints("dtss submit -f w.yaml --key k --wait", "w-k\n");
+	expect("dtss submit -f w.yaml --key k --wait", "w-k\n");
 	cli_shell(&c, &run, _i == 0 ? "dtss mark 1 succeeded" : "dtss mark '1[2]' succeeded");
 	ck_assert_msg(run.status == 0, "%s", run.err);
-	prints(IDLE "xargs <log; dtss runs | cut -f3", "1 3\nsucceeded\n");
+	expect(IDLE "xargs <log; dtss runs | cut -f3", "1 3\nsucceeded\n");
 }
 END_TEST
 
@@ -333,10 +307,10 @@ START_TEST(the_dependent_of_a_rerun_array_gets_the_results_of_the_new_indices)
 {
 	write_file("w.yaml",
 		   "tasks:\n  a: {array: 1-3, run: 'test $DTSS_ARRAY_INDEX != 2 && echo old >$DTSS_RESULT'}\n" RESULTS);
-	prints(ADD BACKFILL(01, 02) IDLE, "");
+	expect(ADD BACKFILL(01, 02) IDLE, "");
 	write_file("w.yaml", "tasks:\n  a: {array: 3-5, run: 'test $DTSS_ARRAY_INDEX != 4 -o -e ok && "
 			     "echo $DTSS_ARRAY_INDEX >$DTSS_RESULT'}\n" RESULTS);
-	prints(EDIT "dtss rerun w@1 --latest --wait; touch ok; dtss retry --group w@1 >/dev/null; " IDLE "xargs <log",
+	expect(EDIT "dtss rerun w@1 --latest --wait; touch ok; dtss retry --group w@1 >/dev/null; " IDLE "xargs <log",
 	       "w@1\n3 4 5\n");
 }
 END_TEST
@@ -344,9 +318,9 @@ END_TEST
 START_TEST(an_index_of_a_rerun_array_does_not_stand_for_the_new_array)
 {
 	write_file("w.yaml", "tasks:\n  a: {array: 1-2, run: 'false'}\n  b: {after: a, run: echo b >>log}\n");
-	prints("dtss submit -f w.yaml --key k --wait; dtss rerun w-k --failed --wait", "w-k\nw-k\n");
-	refuses("dtss mark '1[2]' succeeded", 1, "mark an index of the new array");
-	prints(IDLE "ls log; dtss runs | cut -f3", "failed\n");
+	expect("dtss submit -f w.yaml --key k --wait; dtss rerun w-k --failed --wait", "w-k\nw-k\n");
+	exits("dtss mark '1[2]' succeeded", 1, "mark an index of the new array");
+	expect(IDLE "ls log; dtss runs | cut -f3", "failed\n");
 }
 END_TEST
 
@@ -354,7 +328,7 @@ START_TEST(the_dependent_of_a_repaired_array_gets_the_old_and_the_new_results)
 {
 	write_file("w.yaml", "tasks:\n  a: {array: 1-3, run: 'test $DTSS_ARRAY_INDEX != 2 -o -e ok && "
 			     "echo $DTSS_ARRAY_INDEX/$DTSS_ARRAY_COUNT$(cat ok) >$DTSS_RESULT'}\n" RESULTS);
-	prints(ADD BACKFILL(01, 02) IDLE "echo new >ok; dtss rerun w@1 --failed --wait; xargs <log",
+	expect(ADD BACKFILL(01, 02) IDLE "echo new >ok; dtss rerun w@1 --failed --wait; xargs <log",
 	       "w@1\n1/3 2/3new 3/3\n");
 }
 END_TEST
@@ -362,25 +336,25 @@ END_TEST
 START_TEST(a_period_selects_the_runs_own_days_after_a_change_of_zone)
 {
 	write_file("w.yaml", "tasks: {a: echo " DAY " >>log}\n");
-	prints(ADD BACKFILL(01, 05) IDLE "rm log; dtss schedule edit w --tz America/Los_Angeles >/dev/null", "");
-	prints("dtss rerun --schedule w --wait" PERIOD(02, 03) "; cat log", "w@2\n02\n");
-	prints("dtss runs w" PERIOD(02, 03) " | cut -f2", "2020-03-02T00:30:00+01:00\n");
-	prints("dtss runs w --from 2020-03-02T00:00:00-08:00 --to 2020-03-03T00:00:00-08:00 | cut -f1", "w@3\n");
-	prints("dtss schedule edit w --tz Asia/Tokyo >/dev/null; "
+	expect(ADD BACKFILL(01, 05) IDLE "rm log; dtss schedule edit w --tz America/Los_Angeles >/dev/null", "");
+	expect("dtss rerun --schedule w --wait" PERIOD(02, 03) "; cat log", "w@2\n02\n");
+	expect("dtss runs w" PERIOD(02, 03) " | cut -f2", "2020-03-02T00:30:00+01:00\n");
+	expect("dtss runs w --from 2020-03-02T00:00:00-08:00 --to 2020-03-03T00:00:00-08:00 | cut -f1", "w@3\n");
+	expect("dtss schedule edit w --tz Asia/Tokyo >/dev/null; "
 	       "dtss runs w --from '2020-03-02 01:00' --to '2020-03-03 01:00' | cut -f1",
 	       "w@3\n");
-	prints("dtss runs w --from '2020-03-02 01:00' --to '2020-03-02 02:00'; echo $?", "0\n");
+	expect("dtss runs w --from '2020-03-02 01:00' --to '2020-03-02 02:00'; echo $?", "0\n");
 }
 END_TEST
 
 START_TEST(a_period_needs_a_schedule_that_has_or_had_runs)
 {
 	write_file("w.yaml", "tasks: {a: echo " DAY " >>log}\n");
-	prints(ADD BACKFILL(02, 03) IDLE "dtss schedule rm w; dtss schedule add one " DAILY " -- true", "one\n");
-	prints("dtss rerun --schedule w --from 2020-01-01 --wait; xargs <log", "w@1\n02 02\n");
-	refuses("dtss rerun w@1 --latest", 1, "its schedule was removed");
-	refuses("dtss rerun --schedule nope --from 2020-01-01", 1, "there is no schedule nope");
-	refuses("dtss rerun --schedule one --from 2020-01-01", 1, "runs a single task");
+	expect(ADD BACKFILL(02, 03) IDLE "dtss schedule rm w; dtss schedule add one " DAILY " -- true", "one\n");
+	expect("dtss rerun --schedule w --from 2020-01-01 --wait; xargs <log", "w@1\n02 02\n");
+	exits("dtss rerun w@1 --latest", 1, "its schedule was removed");
+	exits("dtss rerun --schedule nope --from 2020-01-01", 1, "there is no schedule nope");
+	exits("dtss rerun --schedule one --from 2020-01-01", 1, "runs a single task");
 }
 END_TEST
 
@@ -400,12 +374,12 @@ START_TEST(only_those_who_may_retry_a_task_may_repair_its_run)
 	create_token("alice", "submitter");
 	create_token("bob", "submitter");
 	create_token("reader", "reader");
-	prints("dtss --token-file alice schedule add w " DAILY " -f w.yaml; " BACKFILL(01, 02) IDLE, "w\n");
-	prints("for who in bob reader; do for command in 'rerun w@1' 'rerun --schedule w --from 2020-01-01' "
+	expect("dtss --token-file alice schedule add w " DAILY " -f w.yaml; " BACKFILL(01, 02) IDLE, "w\n");
+	expect("for who in bob reader; do for command in 'rerun w@1' 'rerun --schedule w --from 2020-01-01' "
 	       "'mark 1 succeeded' 'schedule backfill w --cancel'; do dtss --token-file $who $command; echo $?; done; "
 	       "dtss --token-file $who runs | wc -l; done | xargs",
 	       "1 1 1 1 0 1 1 1 1 1\n");
-	prints("dtss --token-file alice rerun w@1 --wait; xargs <log", "w@1\na a\n");
+	expect("dtss --token-file alice rerun w@1 --wait; xargs <log", "w@1\na a\n");
 }
 END_TEST
 
@@ -419,18 +393,18 @@ START_TEST(only_a_parameter_that_is_nothing_but_a_variable_can_be_overridden)
 		   "tasks:\n"
 		   "  a: echo $v >>log\n"
 		   "  b: {run: [echo, '-${{ text }}', $word], env: {shadowed: o}, notify_run: echo $notice}\n");
-	prints(ADD "dtss schedule fire w --set v=y", "w@1\n");
-	prints("dtss schedule backfill w --set v=z" PERIOD(01, 03) " | wc -l", "2\n");
-	prints("dtss schedule edit w --splay 1s; dtss schedule fire w >/dev/null; " IDLE "xargs <log", "w\ny z z x\n");
+	expect(ADD "dtss schedule fire w --set v=y", "w@1\n");
+	expect("dtss schedule backfill w --set v=z" PERIOD(01, 03) " | wc -l", "2\n");
+	expect("dtss schedule edit w --splay 1s; dtss schedule fire w >/dev/null; " IDLE "xargs <log", "w\ny z z x\n");
 	for (size_t i = 0; i < sizeof fixed / sizeof fixed[0]; i++) {
 		snprintf(script, sizeof script,
 			 "dtss schedule fire w --set %s=1 || dtss rerun w@1 --set %s=1 || "
 			 "dtss schedule backfill w --dry-run --set %s=1" PERIOD(05, 06),
 			 fixed[i], fixed[i], fixed[i]);
-		refuses(script, 1, fixed[i]);
+		exits(script, 1, fixed[i]);
 	}
-	refuses("dtss schedule backfill w --set text=1" PERIOD(05, 06), 1, "substituted");
-	prints("dtss runs w | wc -l; xargs <log", "4\ny z z x\n");
+	exits("dtss schedule backfill w --set text=1" PERIOD(05, 06), 1, "substituted");
+	expect("dtss runs w | wc -l; xargs <log", "4\ny z z x\n");
 }
 END_TEST
 
@@ -438,21 +412,21 @@ START_TEST(a_definition_from_release_0_3_has_no_parameters_to_override)
 {
 	write_file("w.yaml", "set: {v: x}\ntasks: {a: echo $v >>log}\n");
 	write_file("script", ADD);
-	prints(WITHOUT_RUNS "old 'sh script'; dtss wait $(dtss schedule fire w)", "");
-	refuses("dtss schedule fire w --set v=y", 1, "0.3");
-	refuses("dtss rerun w@1 --set v=y", 1, "0.3");
-	prints(EDIT "dtss rerun w@1 --latest --set v=y --wait; xargs <log", "w@1\nx y\n");
+	expect(WITHOUT_RUNS "old 'sh script'; dtss wait $(dtss schedule fire w)", "");
+	exits("dtss schedule fire w --set v=y", 1, "0.3");
+	exits("dtss rerun w@1 --set v=y", 1, "0.3");
+	expect(EDIT "dtss rerun w@1 --latest --set v=y --wait; xargs <log", "w@1\nx y\n");
 }
 END_TEST
 
 START_TEST(the_times_of_a_cancelled_backfill_can_be_backfilled_again)
 {
 	write_file("w.yaml", "tasks: {a: echo " DAY " >>log}\n");
-	prints(_i == 0 ? ADD : "dtss schedule add w " DAILY " -- sh -c 'echo " DAY " >>log' >/dev/null", "");
-	prints(BACKFILL(01, 02) "dtss wait w; dtss cordon one; " BACKFILL(01, 04) "dtss schedule backfill w --cancel",
+	expect(_i == 0 ? ADD : "dtss schedule add w " DAILY " -- sh -c 'echo " DAY " >>log' >/dev/null", "");
+	expect(BACKFILL(01, 02) "dtss wait w; dtss cordon one; " BACKFILL(01, 04) "dtss schedule backfill w --cancel",
 	       "cancelled 2 runs\n");
-	prints("dtss uncordon one; " BACKFILL(01, 04) "dtss wait 4 5; xargs <log", "01 02 03\n");
-	refuses("dtss schedule backfill w --cancel --from 2020-01-01", 2, "cannot be combined");
+	expect("dtss uncordon one; " BACKFILL(01, 04) "dtss wait 4 5; xargs <log", "01 02 03\n");
+	exits("dtss schedule backfill w --cancel --from 2020-01-01", 2, "cannot be combined");
 }
 END_TEST
 
@@ -461,12 +435,12 @@ START_TEST(a_schedule_keeps_its_source_unless_that_is_too_large)
 	json_t *workflow;
 
 	write_file("w.yaml", "set: {v: x} # a comment\ntasks: {a: echo $v >>log}\n");
-	prints(ADD "dtss schedule edit w --on-file 'in/*' --overlap allow", "w\n");
+	expect(ADD "dtss schedule edit w --on-file 'in/*' --overlap allow", "w\n");
 	workflow = cluster_call(&c, "GET", "/api/v2/schedules/w/workflow", NULL, NULL);
 	ck_assert_ptr_nonnull(strstr(cluster_text(workflow, "source"), "# a comment"));
 	json_decref(workflow);
-	refuses("seq 100000 | sed 's/^/# /' >>w.yaml; dtss schedule add big " DAILY " -f w.yaml", 0, "exceeds 512 KiB");
-	prints("dtss wait $(dtss schedule fire big --set v=y); cat log", "y\n");
+	exits("seq 100000 | sed 's/^/# /' >>w.yaml; dtss schedule add big " DAILY " -f w.yaml", 0, "exceeds 512 KiB");
+	expect("dtss wait $(dtss schedule fire big --set v=y); cat log", "y\n");
 }
 END_TEST
 
@@ -477,11 +451,11 @@ START_TEST(workflows_and_schedules_work_with_a_scheduler_that_has_no_runs)
 			     "for i in 1 2; do dtss schedule backfill w --from 2020-03-01 --to 2020-03-02 >&2; done; "
 			     "dtss wait w; dtss schedule ls | cut -f8; "
 			     "dtss schedule fire w --set v=y || dtss runs || dtss rerun w-k || dtss mark 1 succeeded");
-	prints(_i == 0 ? WITHOUT_RUNS "old 'sh script'" : WITHOUT_RUNS "upgrading 'sh script'",
+	expect(_i == 0 ? WITHOUT_RUNS "old 'sh script'" : WITHOUT_RUNS "upgrading 'sh script'",
 	       "w-k\nended\nsucceeded\n");
 	ck_assert_int_eq(cli_count(run.err, _i == 0 ? "older than this dtss" : "not available yet"), 4);
 	ck_assert_ptr_nonnull(strstr(run.err, "skipped 1 of 1"));
-	prints("xargs <log", "x x\n");
+	expect("xargs <log", "x x\n");
 }
 END_TEST
 
@@ -491,18 +465,18 @@ START_TEST(one_command_repairs_the_broken_days_of_a_month_after_retention)
 		   "tasks:\n"
 		   "  extract: d=" DAY "; echo $d >raw/$d\n"
 		   "  load: {after: extract, run: 'd=" DAY "; test $((1$d % 10)) != 9 && cat raw/$d >>out/$d'}\n");
-	prints("mkdir raw out; " ADD "dtss schedule backfill w --from 2020-03-01 --to 2020-04-01 | wc -l; " IDLE
+	expect("mkdir raw out; " ADD "dtss schedule backfill w --from 2020-03-01 --to 2020-04-01 | wc -l; " IDLE
 	       "ls out | wc -l",
 	       "31\n28\n");
 	write_file("w.yaml", "tasks:\n"
 			     "  extract: d=" DAY "; echo $d >raw/$d\n"
 			     "  load: {after: extract, run: 'd=" DAY "; cat raw/$d >>out/$d'}\n");
-	prints(EDIT "rm raw/*", "");
+	expect(EDIT "rm raw/*", "");
 	restart_with("keep = 1\n");
-	prints(UNTIL("test -z \"$(dtss ls)\"") "dtss runs w --state failed | cut -f2",
+	expect(UNTIL("test -z \"$(dtss ls)\"") "dtss runs w --state failed | cut -f2",
 	       "2020-03-09T00:30:00+01:00\n2020-03-19T00:30:00+01:00\n2020-03-29T00:30:00+01:00\n");
 	restart_with("");
-	prints("dtss rerun --schedule w --from 2020-03-01 --to 2020-04-01 --state failed --latest --wait >names; echo $?; "
+	expect("dtss rerun --schedule w --from 2020-03-01 --to 2020-04-01 --state failed --latest --wait >names; echo $?; "
 	       "ls raw | xargs; cat out/* >all; seq -w 31 | cmp - all; dtss runs w --state succeeded | wc -l",
 	       "0\n09 19 29\n31\n");
 }
@@ -514,7 +488,7 @@ Suite *suite_story_cli_runs(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 60);
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_loop_test(tcase, repairs_and_new_runs_take_turns, 0, 2);
 	tcase_add_loop_test(tcase, a_regular_run_waits_for_a_repair, 0, 3);
 	tcase_add_loop_test(tcase, a_repair_waits_for_a_run_instead_of_cancelling_it, 0, 3);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 /* S21, L4: fair share, ageing, reservations and preferences, as people use them: see dtss_fairness(7). */
 
@@ -11,37 +11,16 @@ Suite *suite_story_cli_fairness(void);
 #define STAYS(file) " -- $PWD/probe wait $PWD/" file "; " /* The task runs until that file exists. */
 #define NOTES(word) " -- sh -c \"echo " word " >>$PWD/order\"; "
 
-static struct cluster c;
-static struct cli_run run;
-
-static void expect(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nprinted:\n%s\nstderr:\n%s", script, run.out, run.err);
-}
-
-static void finish(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void restart(void)
-{
-	cluster_scheduler_kill(&c);
-	cluster_scheduler_start(&c);
-}
-
 START_TEST(weights_and_fair_keys_order_a_backlog_after_a_restart)
 {
 	cluster_open(&c, NULL);
 	expect("dtss submit --fair-key a --array 1-3" NOTES("a"), "1\n");
 	expect("dtss submit --fair-key b" NOTES("b"), "6\n");
 	expect("dtss submit --queue ml --array 1-2" NOTES("ml") "dtss queue set ml --weight 1", "7\n");
-	restart();
+	crash_and_restart();
 	cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "1", NULL);
 	expect("dtss wait 1 6 7; xargs <order", "ml b ml a a a\n");
-	finish();
+	cli_teardown();
 }
 END_TEST
 
@@ -52,7 +31,7 @@ START_TEST(an_aged_task_starts_before_a_higher_priority)
 	expect("dtss submit" STAYS("go") WHY(1, "running"), "1\n");
 	expect("dtss submit" NOTES("low") WHY(2, "has aged"), "2\n");
 	expect("dtss submit --priority 9" NOTES("high") "touch go; dtss wait 2 3; xargs <order", "3\nlow high\n");
-	finish();
+	cli_teardown();
 }
 END_TEST
 
@@ -64,9 +43,9 @@ START_TEST(a_large_task_reserves_a_worker_again_after_a_restart)
 	expect("dtss submit --resource disk=2" NOTES("large"), "2\n");
 	expect("while dtss why 2 | grep -q 'may reserve'; do sleep 0.02; done", "");
 	expect("dtss submit --resource disk=1" NOTES("small") WHY(3, "reserved for task 2"), "3\n");
-	restart();
+	crash_and_restart();
 	expect(WHY(2, "reserved for this task") "touch go; dtss wait 2 3; xargs <order", "large small\n");
-	finish();
+	cli_teardown();
 }
 END_TEST
 
@@ -81,7 +60,7 @@ START_TEST(preferences_choose_among_the_workers_that_have_room)
 	expect("dtss submit --avoid-tag spot" STAYS("go") WHY(2, "running on worker .fast"), "2\n");
 	expect("dtss submit --avoid-tag spot" STAYS("go") WHY(3, "running on worker .cheap.*avoided tag"), "3\n");
 	expect("touch go; dtss wait 1 2 3", "");
-	finish();
+	cli_teardown();
 }
 END_TEST
 

@@ -1,26 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 /* Defaults, caps, default users and fair share by owner, as an administrator uses them. */
 Suite *suite_story_cli_policy(void);
 
 #define AS(name) "DTSS_TOKEN=$(cat " name ") dtss "
-
-static struct cluster c;
-static struct cli_run run;
-
-static void setup(void)
-{
-	cluster_open(&c, NULL);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
 
 static void expect(const char *script, const char *text)
 {
@@ -29,18 +15,12 @@ static void expect(const char *script, const char *text)
 		      run.err);
 }
 
-static void restart(void)
-{
-	cluster_scheduler_kill(&c);
-	cluster_scheduler_start(&c);
-}
-
 START_TEST(caps_apply_to_tasks_arrays_retries_and_schedules)
 {
 	expect("dtss schedule add old --every 1d --gpus 1 -- true; dtss submit --priority 9 true; dtss cancel 1",
 	       "1\n");
 	expect("dtss queue set default --max-mem 1G --max-gpus 0 --max-priority 0 --max-timeout 2h --json", "max_gpu");
-	restart();
+	crash_and_restart();
 	expect("dtss queue ls", "\t--max-mem 1G --max-gpus 0 --max-timeout 2h --max-priority 0\n");
 	expect("dtss submit --mem 1025M true", "--mem: expected at most 1G (the queue's cap), not 1025M");
 	expect("dtss submit --array 1-3 --timeout 3h true", "at most 2h (the queue's cap)");
@@ -110,7 +90,7 @@ START_TEST(a_queue_has_default_retries)
 {
 	expect("dtss queue set default --default-retries 1000", "from 1 to 999");
 	expect("dtss submit true; dtss cancel 1; dtss queue set default --default-retries 2 --json", "default_retries");
-	restart();
+	crash_and_restart();
 	expect("dtss queue ls", "--default-retries 2\n");
 	expect("dtss show --json $(dtss submit --array 1-2 true) | tr -d ' '", "\"attempts_max\":3");
 	expect("dtss show --json $(dtss retry 1) | tr -d ' '", "\"attempts_max\":3");
@@ -138,7 +118,7 @@ START_TEST(commands_get_the_default_user_of_their_token)
 	       "dtss token create op --role operator --user o1 >op; dtss token rotate ann >ann; dtss token ls",
 	       "default:a1,lab");
 	expect("dtss token create r --role reader --user r1", "only for an admin, operator or submitter");
-	restart();
+	crash_and_restart();
 	expect(AS("ann") "submit true; dtss show 1 --json", "\"a1\"");
 	expect(AS("ann") "submit --user lab true; dtss show 2 --json", "\"lab\"");
 	expect(AS("op") "submit true; dtss show 3 --json", "\"o1\"");
@@ -181,7 +161,7 @@ Suite *suite_story_cli_policy(void)
 	TCase *t = tcase_create("cli_policy");
 
 	tcase_set_timeout(t, 60);
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, cli_setup_without_agent, cli_teardown);
 	tcase_add_test(t, caps_apply_to_tasks_arrays_retries_and_schedules);
 	tcase_add_test(t, a_lowered_cap_refuses_the_retry_of_an_array_or_index);
 	tcase_add_test(t, a_lowered_cap_refuses_a_retry_whose_followers_exceed_it);

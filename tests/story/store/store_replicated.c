@@ -5,8 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include "support/cli.h"
-#include "support/ha.h"
+#include "support/fixture/ha.h"
 #include "support/outside.h"
 
 Suite *suite_story_store_replicated(void);
@@ -47,21 +46,6 @@ START_TEST(the_replicated_scenario_passes)
 }
 END_TEST
 
-static struct ha h;
-static struct cli_run run;
-
-static void shell(const char *script)
-{
-	cli_shell(&h.c, &run, script);
-	ck_assert_msg(run.status == 0, "%s\nstatus %d: %.1000s%.1000s", script, run.status, run.out, run.err);
-}
-
-static void close_all(void)
-{
-	cli_free(&run);
-	ha_close(&h);
-}
-
 static const char *const mishaps[] = {
 	"rm -r $STATE", "dd if=/dev/urandom of=$STATE/replica.db bs=4096 count=3 conv=notrunc 2>/dev/null",
 	":", /* The replica is only too old. */
@@ -94,7 +78,7 @@ START_TEST(a_replica_that_is_lost_damaged_or_too_old_is_rebuilt_with_its_history
 		       state);
 	shell(script);
 	ck_assert_str_eq(run.out, "early history\n");
-	close_all();
+	ha_teardown();
 }
 END_TEST
 
@@ -116,7 +100,7 @@ START_TEST(a_leader_whose_disk_is_full_resigns_and_loses_nothing)
 	cluster_log_has(&h.c, name, "no space is left");
 	ck_assert_int_eq(prlimit(h.members[old].pid, RLIMIT_FSIZE, &none, NULL), 0);
 	ck_assert_uint_eq(ha_settled(&h), 1 - old);
-	close_all();
+	ha_teardown();
 }
 END_TEST
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "common/unix_path.h"
+#include "support/fixture/http.h"
 #include "support/raw.h"
 #include "support/root.h"
 #include "support/tls.h"
@@ -24,15 +25,7 @@ Suite *suite_story_tokens(void);
 #define REVOCATION_MS 5000
 #define NOBODY 65534
 
-static struct dtssd_run run;
-static struct http_reply reply;
 static struct test_token alice, other;
-
-static void teardown(void)
-{
-	http_free(&reply);
-	dtssd_clean(&run);
-}
 
 static void call(const char *method, const char *path, const char *header, const char *body, long status)
 {
@@ -373,7 +366,7 @@ Suite *suite_story_tokens(void)
 	if (!tls_available())
 		return suite;
 	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, NULL, teardown);
+	tcase_add_checked_fixture(tc, NULL, http_teardown);
 	tcase_add_test(tc, missing_wrong_expired_and_revoked_tokens_get_the_same_response);
 	tcase_add_test(tc, a_token_file_alone_creates_no_principal);
 	tcase_add_test(tc, revocation_ends_links_streams_long_polls_and_uploads);

@@ -6,8 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/cli.h"
-#include "support/ha.h"
+#include "support/fixture/ha.h"
 #include "support/nobody.h"
 #include "support/raw.h"
 #include "support/tls.h"
@@ -18,8 +17,6 @@ Suite *suite_story_tokens_cluster(void);
 #define REVOCATION_MS 5000
 #define NOBODY 65534
 
-static struct ha h;
-static struct cli_run run;
 static struct http_reply reply;
 static struct test_token alice, bob;
 
@@ -41,12 +38,6 @@ static void await_status(const struct dtssd_run *member, const struct test_token
 		ck_assert_msg(raw_now_ms() < until_ms, "%ld, not %ld: %s", reply.status, status, reply.body);
 		poll(NULL, 0, 20);
 	}
-}
-
-static void shell(const char *script)
-{
-	cli_shell(&h.c, &run, script);
-	ck_assert_msg(run.status == 0, "%s\nstatus %d: %.1000s%.1000s", script, run.status, run.out, run.err);
 }
 
 START_TEST(tokens_and_attempt_tokens_survive_a_failover)

@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include <dtss.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 #include "support/tls.h"
 #include "support/tokens.h"
 
@@ -24,9 +24,7 @@ Suite *suite_story_tokens_use(void);
 	"settle() { while sql 'SELECT 1 FROM dtss_outbox WHERE task_id IS NULL AND error IS NULL' | grep -q 1; "       \
 	"do sleep 0.02; done; }; "
 
-static struct cluster c;
 static struct dtssd_run server;
-static struct cli_run run;
 
 static void setup(void)
 {
@@ -43,28 +41,21 @@ static void teardown(void)
 	dtssd_clean(&server);
 }
 
-static void shell(const char *script, const char *expected)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(run.status == 0 && strcmp(run.out, expected) == 0, "%.900s\nstatus %d: %.1000s%.1000s", script,
-		      run.status, run.out, run.err);
-}
-
 START_TEST(the_cli_creates_lists_and_rotates_tokens)
 {
-	shell("dtss token create ci --role submitter --queue a --queue b --run-as bob --expires 90d | wc -c", "70\n");
+	yields("dtss token create ci --role submitter --queue a --queue b --run-as bob --expires 90d | wc -c", "70\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "this is the first token"));
 	ck_assert_ptr_nonnull(strstr(run.err, "repeats it, so that task runs again"));
 	ck_assert_ptr_nonnull(strstr(run.err, "are exempt unless dtssd has --token-file"));
-	shell("umask 077; dtss token create alice --role submitter >old && dtss --token-file old submit --hold -- true",
-	      "1\n");
+	yields("umask 077; dtss token create alice --role submitter >old && dtss --token-file old submit --hold -- true",
+	       "1\n");
 	ck_assert_str_eq(run.err, "");
-	shell("dtss token revoke alice && dtss token ls | cut -f 1-5",
-	      "alice\tsubmitter\trevoked\t-\t-\nci\tsubmitter\tactive\ta,b\tbob\n");
-	shell("umask 077; dtss token create alice --role submitter >new", "");
+	yields("dtss token revoke alice && dtss token ls | cut -f 1-5",
+	       "alice\tsubmitter\trevoked\t-\t-\nci\tsubmitter\tactive\ta,b\tbob\n");
+	yields("umask 077; dtss token create alice --role submitter >new", "");
 	ck_assert_ptr_nonnull(strstr(run.err, "the new token takes over the tasks"));
-	shell("! dtss --token-file old ls && dtss --token-file new ls --columns id && ! dtss --token-file new token ls",
-	      "1\n");
+	yields("! dtss --token-file old ls && dtss --token-file new ls --columns id && ! dtss --token-file new token ls",
+	       "1\n");
 }
 END_TEST
 
@@ -86,10 +77,10 @@ START_TEST(mistakes_are_explained_and_leave_the_store_without_tokens)
 		char script[128];
 
 		snprintf(script, sizeof script, "! dtss token %s", mistakes[i][0]);
-		shell(script, "");
+		yields(script, "");
 		ck_assert_msg(strstr(run.err, mistakes[i][1]), "%s: %s", script, run.err);
 	}
-	shell("curl -s $DTSS_URL/api/v2/whoami", "{}\n");
+	yields("curl -s $DTSS_URL/api/v2/whoami", "{}\n");
 }
 END_TEST
 
@@ -122,7 +113,7 @@ START_TEST(the_first_token_loses_and_repeats_no_submission)
 	ck_assert_int_eq(answer.result, 0);
 	dtss_node_close(node);
 	close(fd);
-	shell("dtss ls --columns id", "1\n2\n");
+	yields("dtss ls --columns id", "1\n2\n");
 }
 END_TEST
 
@@ -131,29 +122,29 @@ static void start_attempt(void)
 {
 	char path[128];
 
-	shell("umask 077; dtss token create alice --role admin >alice && dtss token create w --role worker >w", "");
+	yields("umask 077; dtss token create alice --role admin >alice && dtss token create w --role worker >w", "");
 	cluster_path(&c, "w", path);
 	(void)cluster_agent(&c, CLUSTER_SAME, "w", "--token-file", path, "--slots", "2", NULL);
-	shell("dtss --token-file alice submit --cwd $PWD -- sh -c 'echo $DTSS_TOKEN >attempt; '$(command -v dtss)' submit --hold -- "
-	      "true && touch began; until [ -e stop ]; do sleep 0.02; done'",
-	      "1\n");
+	yields("dtss --token-file alice submit --cwd $PWD -- sh -c 'echo $DTSS_TOKEN >attempt; '$(command -v dtss)' submit --hold -- "
+	       "true && touch began; until [ -e stop ]; do sleep 0.02; done'",
+	       "1\n");
 	cluster_file_appears(&c, "began");
 }
 
 START_TEST(an_attempt_acts_for_its_owner_until_it_ends)
 {
 	start_attempt();
-	shell("dtss show --json 2 | grep -o '\"owner\": *\"[a-z]*\"' | tr -d ' '", "\"owner\":\"alice\"\n");
-	shell(STATUS "status attempt /api/v2/tasks/2; status attempt /api/v2/tokens", "200\n403\n");
-	shell(STATUS "sed 's/.$/x/' attempt >changed; status changed /api/v2/tasks/2", "401\n");
-	shell(STATUS "dtss token revoke alice && status attempt /api/v2/tasks/2", "401\n");
-	shell(STATUS "dtss token create alice --role reader >/dev/null && status attempt /api/v2/tasks/2", "200\n");
+	yields("dtss show --json 2 | grep -o '\"owner\": *\"[a-z]*\"' | tr -d ' '", "\"owner\":\"alice\"\n");
+	yields(STATUS "status attempt /api/v2/tasks/2; status attempt /api/v2/tokens", "200\n403\n");
+	yields(STATUS "sed 's/.$/x/' attempt >changed; status changed /api/v2/tasks/2", "401\n");
+	yields(STATUS "dtss token revoke alice && status attempt /api/v2/tasks/2", "401\n");
+	yields(STATUS "dtss token create alice --role reader >/dev/null && status attempt /api/v2/tasks/2", "200\n");
 	ck_assert_int_eq(dtssd_stop(&server, SIGKILL), 128 + SIGKILL);
 	dtssd_again(&server, NULL);
-	shell(STATUS "status attempt /api/v2/tasks/2", "200\n");
-	shell(STATUS "touch stop && dtss wait 1 && status attempt /api/v2/tasks/2", "401\n");
-	shell("dtss why --at $(dtss stats | awk '$1 ~ /^seq/ { print $2 }') 2 >&2",
-	      ""); /* The trace can be replayed. */
+	yields(STATUS "status attempt /api/v2/tasks/2", "200\n");
+	yields(STATUS "touch stop && dtss wait 1 && status attempt /api/v2/tasks/2", "401\n");
+	yields("dtss why --at $(dtss stats | awk '$1 ~ /^seq/ { print $2 }') 2 >&2",
+	       ""); /* The trace can be replayed. */
 }
 END_TEST
 
@@ -161,27 +152,27 @@ END_TEST
 START_TEST(no_token_appears_in_a_file_log_metric_or_response)
 {
 	start_attempt();
-	shell("curl -s -d '{}' $DTSS_URL/api/v2/invitations | sed 's/.*\"token\":\"//; s/\".*//' >invitation && "
-	      "curl -s -H \"Authorization: Bearer $(cat invitation)\" -d '{\"name\": \"v\"}' $DTSS_URL/api/v2/join | "
-	      "sed 's/.*\"token\":\"//; s/\".*//' >joined && cat alice w attempt invitation joined | grep -c '^dtss'",
-	      "5\n");
-	shell("touch stop && dtss wait 1 && ! dtss token revoke $(cat alice) 2>$SERVER/revoke && dtss token revoke v && "
-	      "urls=$(printf \"$DTSS_URL%s \" /metrics /api/v2/tasks /api/v2/tasks/1 /api/v2/tasks/1/log /api/v2/tasks/1/explain?at=9 "
-	      "/api/v2/tokens /api/v2/events /api/v2/audit /api/v2/workers /api/v2/stats /api/v2/whoami /nowhere) && "
-	      "for token in alice w attempt invitation joined; do "
-	      "curl -si -H \"Authorization: Bearer $(cat $token)\" $urls; done >$SERVER/responses && "
-	      "test $(grep -o 'HTTP/1.1 [0-9]' $SERVER/responses | wc -l) = 60 && "
-	      "cp w.log $SERVER && cp $SERVER/s.db-wal $SERVER/wal",
-	      "");
+	yields("curl -s -d '{}' $DTSS_URL/api/v2/invitations | sed 's/.*\"token\":\"//; s/\".*//' >invitation && "
+	       "curl -s -H \"Authorization: Bearer $(cat invitation)\" -d '{\"name\": \"v\"}' $DTSS_URL/api/v2/join | "
+	       "sed 's/.*\"token\":\"//; s/\".*//' >joined && cat alice w attempt invitation joined | grep -c '^dtss'",
+	       "5\n");
+	yields("touch stop && dtss wait 1 && ! dtss token revoke $(cat alice) 2>$SERVER/revoke && dtss token revoke v && "
+	       "urls=$(printf \"$DTSS_URL%s \" /metrics /api/v2/tasks /api/v2/tasks/1 /api/v2/tasks/1/log /api/v2/tasks/1/explain?at=9 "
+	       "/api/v2/tokens /api/v2/events /api/v2/audit /api/v2/workers /api/v2/stats /api/v2/whoami /nowhere) && "
+	       "for token in alice w attempt invitation joined; do "
+	       "curl -si -H \"Authorization: Bearer $(cat $token)\" $urls; done >$SERVER/responses && "
+	       "test $(grep -o 'HTTP/1.1 [0-9]' $SERVER/responses | wc -l) = 60 && "
+	       "cp w.log $SERVER && cp $SERVER/s.db-wal $SERVER/wal",
+	       "");
 	cluster_stop_agents(&c);
 	ck_assert_int_eq(dtssd_stop(&server, SIGTERM), 0);
-	shell("python3 -c 'import os, pathlib\n"
-	      "files = {p: p.read_bytes() for p in pathlib.Path(os.environ[\"SERVER\"]).rglob(\"*\") if p.is_file()}\n"
-	      "for name in \"alice w attempt invitation joined\".split():\n"
-	      "    digits = open(name).read().strip()[-64:]\n"
-	      "    [print(name, p) for p, data in files.items() if digits.encode() in data or bytes.fromhex(digits) in data]\n"
-	      "print(*sorted({p.parent.name if \"trace\" in str(p) else p.name for p, data in files.items() if b\"token/alice\" in data} - {\"wal\"}))'",
-	      "s.db s.db.trace\n");
+	yields("python3 -c 'import os, pathlib\n"
+	       "files = {p: p.read_bytes() for p in pathlib.Path(os.environ[\"SERVER\"]).rglob(\"*\") if p.is_file()}\n"
+	       "for name in \"alice w attempt invitation joined\".split():\n"
+	       "    digits = open(name).read().strip()[-64:]\n"
+	       "    [print(name, p) for p, data in files.items() if digits.encode() in data or bytes.fromhex(digits) in data]\n"
+	       "print(*sorted({p.parent.name if \"trace\" in str(p) else p.name for p, data in files.items() if b\"token/alice\" in data} - {\"wal\"}))'",
+	       "s.db s.db.trace\n");
 }
 END_TEST
 
@@ -201,36 +192,36 @@ START_TEST(a_certificate_stands_in_for_the_token_of_its_name)
 #define AS_ALICE "curl -s --cert $CERT --key $KEY $URL/api/v2/whoami "
 #define ONLY_STATUS "-o /dev/null -w '%{http_code}'"
 	tokens_create(&(struct test_token){ 0 }, server.url, "bob", "admin", NULL);
-	shell(AS_ALICE ONLY_STATUS, "401");
+	yields(AS_ALICE ONLY_STATUS, "401");
 	tokens_create(&(struct test_token){ 0 }, server.url, "alice", "reader", NULL);
-	shell(AS_ALICE, "{\"name\":\"alice\",\"role\":\"reader\"}\n");
-	shell(AS_ALICE "-H 'Origin: https://page.example' " ONLY_STATUS, "403");
-	shell("curl -s --cert $ROOT_CERT --key $ROOT_KEY $URL/api/v2/whoami " ONLY_STATUS, "401");
+	yields(AS_ALICE, "{\"name\":\"alice\",\"role\":\"reader\"}\n");
+	yields(AS_ALICE "-H 'Origin: https://page.example' " ONLY_STATUS, "403");
+	yields("curl -s --cert $ROOT_CERT --key $ROOT_KEY $URL/api/v2/whoami " ONLY_STATUS, "401");
 	tokens_revoke(server.url, "alice");
-	shell(AS_ALICE ONLY_STATUS, "401");
+	yields(AS_ALICE ONLY_STATUS, "401");
 	tls_files_clean(&files);
 }
 END_TEST
 
 START_TEST(outbox_rows_have_the_rights_of_a_submitter)
 {
-	shell(SQL
-	      ": >app.db && sql 'PRAGMA journal_mode=WAL' && dtss outbox app.db | python3 -c "
-	      "'import sqlite3, sys; sqlite3.connect(\"app.db\", 30).executescript(sys.stdin.read())' && row && settle",
-	      "wal\n");
-	shell(SQL "dtss token create alice --role admin >/dev/null && row && row ', \"user\": \"root\"' && "
-		  "row ', \"owner\": \"alice\"' && settle",
-	      "");
-	shell(SQL "umask 077; dtss token create dtss:outbox --role submitter --queue app >app && "
-		  "dtss --token-file app ls --columns id && dtss token revoke dtss:outbox",
-	      "2\n");
+	yields(SQL
+	       ": >app.db && sql 'PRAGMA journal_mode=WAL' && dtss outbox app.db | python3 -c "
+	       "'import sqlite3, sys; sqlite3.connect(\"app.db\", 30).executescript(sys.stdin.read())' && row && settle",
+	       "wal\n");
+	yields(SQL "dtss token create alice --role admin >/dev/null && row && row ', \"user\": \"root\"' && "
+		   "row ', \"owner\": \"alice\"' && settle",
+	       "");
+	yields(SQL "umask 077; dtss token create dtss:outbox --role submitter --queue app >app && "
+		   "dtss --token-file app ls --columns id && dtss token revoke dtss:outbox",
+	       "2\n");
 	ck_assert_int_eq(dtssd_stop(&server, SIGTERM), 0);
-	shell(SQL "row ', \"queue\": \"other\"' && row", ""); /* These are read during the start. */
+	yields(SQL "row ', \"queue\": \"other\"' && row", ""); /* These are read during the start. */
 	dtssd_again(&server, NULL);
-	shell(SQL "settle; sql 'SELECT task_id, substr(error, 1, 47) FROM dtss_outbox ORDER BY id'",
-	      "1 None\n2 None\nNone permission denied: \"dtss:outbox\" may not run ta\nNone owner: expected none, because a row cannot choo\n"
-	      "None permission denied: \"dtss:outbox\" may not use th\n3 None\n");
-	shell("dtss ls --jsonl | grep -c '\"owner\": *\"dtss:outbox\"'", "2\n");
+	yields(SQL "settle; sql 'SELECT task_id, substr(error, 1, 47) FROM dtss_outbox ORDER BY id'",
+	       "1 None\n2 None\nNone permission denied: \"dtss:outbox\" may not run ta\nNone owner: expected none, because a row cannot choo\n"
+	       "None permission denied: \"dtss:outbox\" may not use th\n3 None\n");
+	yields("dtss ls --jsonl | grep -c '\"owner\": *\"dtss:outbox\"'", "2\n");
 }
 END_TEST
 
@@ -241,15 +232,15 @@ START_TEST(stored_tokens_allow_a_public_address)
 	if (run.status != 0)
 		return;
 #define LISTEN "unshare -rn dtssd --listen 0.0.0.0:0 --store sqlite:"
-	shell(LISTEN "new.db; echo $?; ls new.db* 2>/dev/null | wc -l", "2\n0\n");
+	yields(LISTEN "new.db; echo $?; ls new.db* 2>/dev/null | wc -l", "2\n0\n");
 	ck_assert_int_eq(dtssd_stop(&server, SIGTERM), 0);
-	shell(LISTEN "$SERVER/s.db; echo $?", "2\n");
+	yields(LISTEN "$SERVER/s.db; echo $?", "2\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "is not a loopback address"));
 	dtssd_again(&server, NULL);
-	shell("dtss token create alice --role admin >/dev/null && dtss store backup --path $SERVER/s.db backup.db >&2 && "
-	      "dtss store restore --path restored.db backup.db >&2 && mkfifo out && "
-	      "{ " LISTEN "restored.db >out & read -r first rest <out; kill $!; wait $!; echo $first $?; }",
-	      "listening 0\n");
+	yields("dtss token create alice --role admin >/dev/null && dtss store backup --path $SERVER/s.db backup.db >&2 && "
+	       "dtss store restore --path restored.db backup.db >&2 && mkfifo out && "
+	       "{ " LISTEN "restored.db >out & read -r first rest <out; kill $!; wait $!; echo $first $?; }",
+	       "listening 0\n");
 }
 END_TEST
 

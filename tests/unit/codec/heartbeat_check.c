@@ -2,22 +2,16 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_heartbeat_check(void);
 
-static struct engine e;
 static struct engine_agent *w;
 
 static void setup(void)
 {
 	engine_open(&e, NULL);
 	w = engine_join(&e, "w", 2, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static void expect_refused(const struct dtss_heartbeat *hb, int error, const char *field)
@@ -255,7 +249,7 @@ Suite *suite_unit_heartbeat_check(void)
 	Suite *s = suite_create("unit_heartbeat_check");
 	TCase *c = tcase_create("heartbeat_check");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_test(c, a_worker_that_saw_a_newer_leader_does_not_obey);
 	tcase_add_test(c, what_is_wrong_with_a_heartbeat_is_named);
 	tcase_add_test(c, what_differs_in_one_place_is_news_or_refused);

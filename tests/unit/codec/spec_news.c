@@ -4,12 +4,11 @@
 #include "codec/wire.h"
 #include "core/engine.h"
 #include "support/codec/codec_samples.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_spec_news(void);
 
 /* What specifications learned to say after the first release, and who may be given them. */
-static struct engine e;
 static struct dtss_task_spec spec;
 static uint8_t bytes[CODEC_SAMPLE_BYTES];
 
@@ -18,11 +17,6 @@ static void setup(void)
 	engine_open(&e, NULL);
 	spec = engine_spec("job");
 	spec.output_max = 4096;
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 START_TEST(an_agent_that_would_ignore_it_is_not_given_the_task)
@@ -203,7 +197,7 @@ Suite *suite_unit_spec_news(void)
 	Suite *s = suite_create("unit/spec_news");
 	TCase *tc = tcase_create("spec_news");
 
-	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_checked_fixture(tc, setup, engine_teardown);
 	tcase_add_test(tc, an_agent_that_would_ignore_it_is_not_given_the_task);
 	tcase_add_test(tc, a_task_that_does_without_goes_to_any_agent);
 	tcase_add_test(tc, how_it_was_called_keeps_no_agent_away);

@@ -1,21 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_action(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 START_TEST(an_assignment_carries_what_the_agent_needs)
 {
@@ -135,7 +123,7 @@ Suite *suite_unit_action(void)
 	Suite *s = suite_create("unit_action");
 	TCase *c = tcase_create("action");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, an_assignment_carries_what_the_agent_needs);
 	tcase_add_test(c, actions_are_released_by_what_was_stored);
 	tcase_add_test(c, an_assignment_that_was_overtaken_is_not_sent);

@@ -1,23 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_tick(void);
 
 #define SECOND INT64_C(1000000000)
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static dtss_task_id not_before(int64_t wall_ns)
 {
@@ -242,7 +230,7 @@ Suite *suite_unit_tick(void)
 	Suite *s = suite_create("unit_tick");
 	TCase *c = tcase_create("tick");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, an_idle_engine_wants_no_tick);
 	tcase_add_test(c, a_tick_too_early_or_once_more_does_nothing);
 	tcase_add_test(c, a_task_waits_for_its_time);

@@ -2,21 +2,9 @@
 #include <check.h>
 #include <string.h>
 #include "core/engine.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_verify(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 /* Exactly that identifier is among what does not hold. */
 static void expect(const char *id)
@@ -192,7 +180,7 @@ Suite *suite_unit_verify(void)
 	Suite *s = suite_create("unit_verify");
 	TCase *c = tcase_create("verify");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, a_broken_invariant_is_named);
 	tcase_add_test(c, each_count_and_each_link_is_compared);
 	tcase_add_test(c, keys_that_do_not_leave_oldest_first_are_noticed);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_wall(void);
 
@@ -8,17 +8,10 @@ Suite *suite_unit_wall(void);
 #define MS INT64_C(1000000)
 #define DAY_MS INT64_C(86400000)
 
-static struct engine e;
-
 static void setup(void)
 {
 	engine_open(&e, NULL);
 	engine_join(&e, "w", 1, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static dtss_task_id run(void)
@@ -135,7 +128,7 @@ Suite *suite_unit_wall(void)
 	Suite *s = suite_create("unit/wall");
 	TCase *tc = tcase_create("all");
 
-	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_checked_fixture(tc, setup, engine_teardown);
 	tcase_add_loop_test(tc, the_clock_goes_back_while_it_runs, 0, 4);
 	tcase_add_test(tc, nobody_looked_between_the_jump_and_the_end);
 	tcase_add_test(tc, what_runs_is_shown_by_the_clock_of_today);

@@ -3,21 +3,9 @@
 #include <string.h>
 #include "codec/indices.h"
 #include "core/deps/retry.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_array(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static dtss_task_id array(const char *indices, uint64_t max_active, uint64_t max_failed)
 {
@@ -398,7 +386,7 @@ Suite *suite_unit_array(void)
 	Suite *s = suite_create("unit/array");
 	TCase *t = tcase_create("array");
 
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, engine_setup, engine_teardown);
 	tcase_add_test(t, indices_are_read_as_people_write_them);
 	tcase_add_test(t, what_is_none_is_refused_and_leaves_no_trace);
 	tcase_add_test(t, each_index_is_a_task_of_its_own_and_the_array_ends_with_the_last);

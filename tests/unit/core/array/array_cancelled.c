@@ -1,20 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_array_cancelled(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 /* It is kept for who follows it. */
 START_TEST(an_index_of_what_was_cancelled_is_retried_by_itself)
@@ -53,7 +41,7 @@ Suite *suite_unit_array_cancelled(void)
 	Suite *s = suite_create("unit/array_cancelled");
 	TCase *t = tcase_create("array_cancelled");
 
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, engine_setup, engine_teardown);
 	tcase_add_test(t, an_index_of_what_was_cancelled_is_retried_by_itself);
 	suite_add_tcase(s, t);
 	return s;

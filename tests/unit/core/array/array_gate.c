@@ -1,23 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <stdio.h>
+#include "support/fixture/engine.h"
 #include "support/share/engine_job.h"
 
 Suite *suite_unit_array_gate(void);
 
 #define AGEING_MS 10000
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 /* Runs of a test with restart set show that the rule also follows from the stored records. */
 static void maybe_restart(int restart)
@@ -203,7 +192,7 @@ Suite *suite_unit_array_gate(void)
 	Suite *s = suite_create("unit/array_gate");
 	TCase *t = tcase_create("all");
 
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, engine_setup, engine_teardown);
 	tcase_add_loop_test(t, max_failed_stops_indices_that_are_already_queued, 0, 2);
 	tcase_add_loop_test(t, a_retry_of_the_failed_index_lets_the_array_continue, 0, 2);
 	tcase_add_loop_test(t, only_later_failures_stop_a_retried_index, 0, 2);

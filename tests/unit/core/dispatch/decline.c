@@ -1,20 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_decline(void);
-
-static struct engine e;
-
-static void set_up(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void tear_down(void)
-{
-	engine_close(&e);
-}
 
 /* Returns the next worker that gets the task. */
 static struct engine_agent *decline(dtss_task_id id)
@@ -69,7 +57,7 @@ Suite *suite_unit_decline(void)
 	Suite *s = suite_create("unit_decline");
 	TCase *t = tcase_create("decline");
 
-	tcase_add_checked_fixture(t, set_up, tear_down);
+	tcase_add_checked_fixture(t, engine_setup, engine_teardown);
 	tcase_add_test(t, a_declined_task_visits_every_worker_before_it_returns);
 	tcase_add_test(t, a_later_attempt_avoids_the_worker_that_declined);
 	suite_add_tcase(s, t);

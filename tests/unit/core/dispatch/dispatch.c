@@ -2,21 +2,9 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_dispatch(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static dtss_task_id with_tag(const char *tag, int32_t priority)
 {
@@ -38,12 +26,6 @@ static dtss_task_id with_resource(const char *name, uint64_t amount)
 	return engine_submit(&e, &spec);
 }
 
-static void expect(dtss_task_id id, uint32_t state)
-{
-	engine_pump(&e);
-	ck_assert_str_eq(dtss_task_state_name(engine_state(&e, id)), dtss_task_state_name(state));
-}
-
 /* S21 */
 START_TEST(the_higher_priority_goes_first_and_then_the_lower_id)
 {
@@ -53,7 +35,7 @@ START_TEST(the_higher_priority_goes_first_and_then_the_lower_id)
 
 	engine_join(&e, "w", 1, NULL);
 	for (i = 0; i < 4; i++) {
-		expect(order[i], DTSS_TASK_LEASED);
+		settles_in(order[i], DTSS_TASK_LEASED);
 		engine_exit(&e, order[i], 0);
 	}
 }
@@ -65,11 +47,11 @@ START_TEST(the_best_of_all_requirements_goes_first)
 	dtss_task_id plain = with_tag(NULL, 1), tagged = with_tag("x", 2), late = with_tag("x", 0);
 
 	engine_join(&e, "w", 2, "x");
-	expect(tagged, DTSS_TASK_LEASED);
-	expect(plain, DTSS_TASK_LEASED);
-	expect(late, DTSS_TASK_READY);
+	settles_in(tagged, DTSS_TASK_LEASED);
+	settles_in(plain, DTSS_TASK_LEASED);
+	settles_in(late, DTSS_TASK_READY);
 	engine_exit(&e, plain, 0);
-	expect(late, DTSS_TASK_LEASED);
+	settles_in(late, DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -85,13 +67,13 @@ START_TEST(a_retry_keeps_its_place)
 	second = engine_task(&e, "second");
 	third = engine_task(&e, "third");
 	engine_join(&e, "w", 1, NULL);
-	expect(first, DTSS_TASK_LEASED);
+	settles_in(first, DTSS_TASK_LEASED);
 	engine_exit(&e, first, 1);
-	expect(second, DTSS_TASK_LEASED);
+	settles_in(second, DTSS_TASK_LEASED);
 	engine_pass(&e, 10);
 	engine_exit(&e, second, 0);
-	expect(first, DTSS_TASK_LEASED);
-	expect(third, DTSS_TASK_READY);
+	settles_in(first, DTSS_TASK_LEASED);
+	settles_in(third, DTSS_TASK_READY);
 }
 END_TEST
 
@@ -103,12 +85,12 @@ START_TEST(a_task_that_fits_nowhere_blocks_nobody)
 	engine_join(&e, "w", 2, NULL);
 	a = engine_task(&e, "a");
 	b = engine_task(&e, "b");
-	expect(a, DTSS_TASK_LEASED);
-	expect(b, DTSS_TASK_LEASED);
-	expect(never, DTSS_TASK_READY);
-	expect(huge, DTSS_TASK_READY);
+	settles_in(a, DTSS_TASK_LEASED);
+	settles_in(b, DTSS_TASK_LEASED);
+	settles_in(never, DTSS_TASK_READY);
+	settles_in(huge, DTSS_TASK_READY);
 	engine_join(&e, "new", 1, "nobody");
-	expect(never, DTSS_TASK_LEASED);
+	settles_in(never, DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -119,7 +101,7 @@ START_TEST(what_waits_in_vain_costs_no_tick)
 	struct engine_agent *w = engine_join(&e, "w", 2, NULL);
 	struct dtss_heartbeat hb;
 
-	expect(never, DTSS_TASK_READY);
+	settles_in(never, DTSS_TASK_READY);
 	hb = engine_heartbeat(&e, w);
 	ck_assert_int_eq(dtss_sched_heartbeat(e.s, e.now, &hb), 0);
 	ck_assert_uint_gt(dtss_sched_next_ns(e.s), e.now.mono_ns);
@@ -161,14 +143,14 @@ START_TEST(named_resources_gate_the_fit)
 	b = with_resource("mem", 5);
 	c = with_resource("mem", 4);
 	other = engine_task(&e, "needs nothing");
-	expect(a, DTSS_TASK_LEASED);
-	expect(b, DTSS_TASK_READY);
-	expect(c, DTSS_TASK_LEASED);
-	expect(other, DTSS_TASK_LEASED);
+	settles_in(a, DTSS_TASK_LEASED);
+	settles_in(b, DTSS_TASK_READY);
+	settles_in(c, DTSS_TASK_LEASED);
+	settles_in(other, DTSS_TASK_LEASED);
 	engine_exit(&e, c, 0);
-	expect(b, DTSS_TASK_READY);
+	settles_in(b, DTSS_TASK_READY);
 	engine_exit(&e, a, 0);
-	expect(b, DTSS_TASK_LEASED);
+	settles_in(b, DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -180,21 +162,21 @@ START_TEST(a_resource_may_shrink_and_grow_under_what_runs)
 	w->resources[w->resource_count++] = (struct dtss_resource){ "gpu", 4 };
 	engine_beat(&e, w);
 	a = with_resource("gpu", 3);
-	expect(a, DTSS_TASK_LEASED);
+	settles_in(a, DTSS_TASK_LEASED);
 	w->resources[0].amount = 2;
 	engine_beat(&e, w);
 	b = with_resource("gpu", 1);
-	expect(b, DTSS_TASK_READY);
+	settles_in(b, DTSS_TASK_READY);
 	engine_restart(&e);
 	engine_beat(&e, w);
-	expect(b, DTSS_TASK_READY);
+	settles_in(b, DTSS_TASK_READY);
 	w->resources[w->resource_count++] = (struct dtss_resource){ "disk", 1 };
 	w->resources[0].amount = 4;
 	engine_beat(&e, w);
-	expect(b, DTSS_TASK_LEASED);
+	settles_in(b, DTSS_TASK_LEASED);
 	engine_exit(&e, a, 0);
 	engine_exit(&e, b, 0);
-	expect(with_resource("gpu", 4), DTSS_TASK_LEASED);
+	settles_in(with_resource("gpu", 4), DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -288,11 +270,11 @@ START_TEST(all_required_tags_must_be_there)
 	engine_join(&e, "a", 1, "gpu");
 	engine_join(&e, "b", 1, "eu");
 	id = engine_submit(&e, &spec);
-	expect(id, DTSS_TASK_READY);
+	settles_in(id, DTSS_TASK_READY);
 	c = engine_agent(&e, "c", 1, "gpu");
 	c->tags[c->tag_count++] = "eu";
 	engine_beat(&e, c);
-	expect(id, DTSS_TASK_LEASED);
+	settles_in(id, DTSS_TASK_LEASED);
 	ck_assert_ptr_eq(engine_holder(&e, id), c);
 }
 END_TEST
@@ -302,10 +284,10 @@ START_TEST(a_worker_that_gets_a_tag_gets_the_work_that_wanted_it)
 	struct engine_agent *w = engine_join(&e, "w", 1, NULL);
 	dtss_task_id id = with_tag("new", 0);
 
-	expect(id, DTSS_TASK_READY);
+	settles_in(id, DTSS_TASK_READY);
 	w->tags[w->tag_count++] = "new";
 	engine_beat(&e, w);
-	expect(id, DTSS_TASK_LEASED);
+	settles_in(id, DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -376,7 +358,7 @@ Suite *suite_unit_dispatch(void)
 	Suite *s = suite_create("unit_dispatch");
 	TCase *c = tcase_create("dispatch");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, the_higher_priority_goes_first_and_then_the_lower_id);
 	tcase_add_test(c, the_best_of_all_requirements_goes_first);
 	tcase_add_test(c, a_retry_keeps_its_place);

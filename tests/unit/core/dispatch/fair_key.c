@@ -2,22 +2,11 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
+#include "support/fixture/engine.h"
 #include "support/share/engine_job.h"
 
 /* S21: fair share between the tenants of a queue. */
 Suite *suite_unit_fair_key(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 /* Ends the task that was assigned last, and returns the one that gets its slot. */
 static uint64_t next(void)
@@ -258,7 +247,7 @@ Suite *suite_unit_fair_key(void)
 	Suite *s = suite_create("unit_fair_key");
 	TCase *c = tcase_create("fair_key");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_loop_test(c, the_tenant_with_the_fewest_running_tasks_is_next, 0, ENGINE_CHANGES);
 	tcase_add_loop_test(c, ties_rotate_and_tasks_without_a_key_are_one_tenant, ENGINE_SAME, ENGINE_RESTORED + 1);
 	tcase_add_test(c, a_stream_of_new_tenants_does_not_starve_a_backlog);

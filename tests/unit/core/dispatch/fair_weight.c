@@ -2,22 +2,11 @@
 #include <check.h>
 #include <string.h>
 #include "base/hash.h"
+#include "support/fixture/engine.h"
 #include "support/share/engine_job.h"
 
 /* S21: fair share between queues. */
 Suite *suite_unit_fair_weight(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static void set(struct dtss_queue_settings settings)
 {
@@ -218,7 +207,7 @@ Suite *suite_unit_fair_weight(void)
 	Suite *s = suite_create("unit_fair_weight");
 	TCase *c = tcase_create("fair_weight");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_loop_test(c, slots_follow_the_weights_and_unweighted_queues_are_one_share, 0, ENGINE_CHANGES);
 	tcase_add_test(c, a_share_without_work_leaves_its_slots_to_the_others);
 	tcase_add_test(c, priority_comes_before_weight);

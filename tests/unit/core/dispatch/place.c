@@ -1,21 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_place(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 /* A worker of the old API: it has an address, no incarnation, and numbers nothing. */
 static struct engine_agent *old_worker(const char *name, uint32_t max_tasks)
@@ -245,7 +233,7 @@ Suite *suite_unit_place(void)
 	Suite *s = suite_create("unit_place");
 	TCase *c = tcase_create("place");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, it_counts_at_once);
 	tcase_add_test(c, the_worker_s_own_count_replaces_what_is_older_than_the_grace);
 	tcase_add_test(c, nothing_about_it_is_stored);

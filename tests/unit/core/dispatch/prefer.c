@@ -1,20 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_prefer(void);
-
-static struct engine e;
-
-static void set_up(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void tear_down(void)
-{
-	engine_close(&e);
-}
 
 static dtss_task_id submit(const char *tag)
 {
@@ -55,7 +43,7 @@ Suite *suite_unit_prefer(void)
 	Suite *s = suite_create("unit_prefer");
 	TCase *t = tcase_create("prefer");
 
-	tcase_add_checked_fixture(t, set_up, tear_down);
+	tcase_add_checked_fixture(t, engine_setup, engine_teardown);
 	tcase_add_test(t, a_preferred_task_overtakes_older_tasks);
 	tcase_add_loop_test(t, a_preference_for_an_unfit_or_unknown_task_changes_nothing, 0,
 			    sizeof ineffective / sizeof ineffective[0]);

@@ -2,22 +2,11 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
+#include "support/fixture/engine.h"
 #include "support/share/engine_job.h"
 
 /* S21: preferred and avoided tags. */
 Suite *suite_unit_preference(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static const char *worker_of(dtss_task_id id)
 {
@@ -101,7 +90,7 @@ Suite *suite_unit_preference(void)
 	Suite *s = suite_create("unit_preference");
 	TCase *c = tcase_create("preference");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, a_preferred_tag_beats_the_load_but_never_makes_a_task_wait);
 	tcase_add_test(c, an_avoided_tag_is_the_last_resort_and_outweighs_a_preferred_one);
 	tcase_add_test(c, more_preferred_tags_win_and_then_the_policy);

@@ -4,21 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 #include "core/engine.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_queues(void);
-
-static struct engine e;
-
-static void set_up(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void tear_down(void)
-{
-	engine_close(&e);
-}
 
 static dtss_task_id submit(const char *queue, const char *tag)
 {
@@ -226,7 +214,7 @@ Suite *suite_unit_queues(void)
 	Suite *s = suite_create("unit/queues");
 	TCase *tc = tcase_create("queues");
 
-	tcase_add_checked_fixture(tc, set_up, tear_down);
+	tcase_add_checked_fixture(tc, engine_setup, engine_teardown);
 	tcase_add_test(tc, a_worker_skips_older_tasks_of_other_queues);
 	tcase_add_test(tc, an_unrestricted_worker_keeps_the_order_across_queues);
 	tcase_add_test(tc, the_longest_names_are_told_apart);

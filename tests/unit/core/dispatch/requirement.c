@@ -2,21 +2,9 @@
 #include <check.h>
 #include <string.h>
 #include "core/engine.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_requirement(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static dtss_task_id requirements(const struct dtss_resource *resources, size_t count, const char *const *tags,
 				 size_t tag_count)
@@ -104,7 +92,7 @@ Suite *suite_unit_requirement(void)
 	TCase *tc = tcase_create("requirement");
 
 	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_checked_fixture(tc, engine_setup, engine_teardown);
 	tcase_add_test(tc, resources_and_tags_in_any_order_fit_the_same_worker);
 	tcase_add_test(tc, when_stamps_are_used_up_equals_still_rotate);
 	tcase_add_test(tc, a_task_that_is_always_given_back_fails_in_the_end);

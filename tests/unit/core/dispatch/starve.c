@@ -2,6 +2,7 @@
 #include <check.h>
 #include <string.h>
 #include "core/driver.h"
+#include "support/fixture/engine.h"
 #include "support/share/engine_job.h"
 
 /* L4: ageing and reservations. */
@@ -9,18 +10,11 @@ Suite *suite_unit_starve(void);
 
 #define WAIT_MS 60000
 
-static struct engine e;
-
 static void setup(void)
 {
 	const struct dtss_config cfg = { .size = sizeof cfg, .start_confirm_ms = UINT64_C(100) * WAIT_MS };
 
 	engine_open(&e, &cfg);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static void configure(uint64_t ageing_ms, uint64_t reserve_ms)
@@ -31,12 +25,6 @@ static void configure(uint64_t ageing_ms, uint64_t reserve_ms)
 	cfg.reserve_ms = reserve_ms;
 	engine_close(&e);
 	engine_open(&e, &cfg);
-}
-
-static void assert_state(dtss_task_id id, uint32_t state)
-{
-	engine_pump(&e);
-	ck_assert_str_eq(dtss_task_state_name(engine_state(&e, id)), dtss_task_state_name(state));
 }
 
 static void assert_why(dtss_task_id id, const char *part)
@@ -119,7 +107,7 @@ START_TEST(an_aged_backlog_does_not_override_fair_share)
 	engine_pass(&e, WAIT_MS);
 	other = JOB(&e, .fair_key = "b");
 	engine_exit(&e, engine_newest(&e), 0);
-	assert_state(other, DTSS_TASK_LEASED);
+	settles_in(other, DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -135,7 +123,7 @@ START_TEST(aged_tasks_start_in_id_order_and_a_retry_ages_again)
 	engine_pass(&e, WAIT_MS);
 	ck_assert_uint_eq(overtake().v, low.v);
 	engine_exit(&e, low, 1);
-	assert_state(higher, DTSS_TASK_LEASED);
+	settles_in(higher, DTSS_TASK_LEASED);
 	engine_wait(&e, low, DTSS_TASK_READY, WAIT_MS);
 	ck_assert_uint_ne(overtake().v, low.v);
 }
@@ -160,7 +148,7 @@ START_TEST(without_reservations_small_tasks_overtake)
 
 	starve(small);
 	engine_exit(&e, small[0], 0);
-	assert_state(JOB(&e, .gpus = 1), DTSS_TASK_LEASED);
+	settles_in(JOB(&e, .gpus = 1), DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -172,7 +160,7 @@ START_TEST(small_tasks_overtake_until_the_set_time)
 	large = starve(small);
 	assert_why(large, "the task may reserve a worker in 1");
 	engine_exit(&e, small[0], 0);
-	assert_state(JOB(&e, .gpus = 1), DTSS_TASK_LEASED);
+	settles_in(JOB(&e, .gpus = 1), DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -185,14 +173,14 @@ START_TEST(a_starved_task_reserves_a_worker)
 	later = JOB(&e, .gpus = 1);
 	engine_exit(&e, small[0], 0);
 	engine_change(&e, _i);
-	assert_state(later, DTSS_TASK_READY);
+	settles_in(later, DTSS_TASK_READY);
 	assert_why(later, "\"w\" is reserved for task 3");
 	assert_reserved_for_a_hidden_task(later);
 	assert_why(large, "; worker \"w\" is reserved for this task");
 	engine_exit(&e, small[1], 0);
-	assert_state(large, DTSS_TASK_LEASED);
+	settles_in(large, DTSS_TASK_LEASED);
 	engine_exit(&e, large, 0);
-	assert_state(later, DTSS_TASK_LEASED);
+	settles_in(later, DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -214,7 +202,7 @@ START_TEST(tasks_of_one_size_reserve_only_one_worker)
 	engine_exit(&e, small[0], 0);
 	engine_exit(&e, small[1], 0);
 	ck_assert_str_eq(engine_holder(&e, later[0])->name, "b");
-	assert_state(later[1], DTSS_TASK_READY);
+	settles_in(later[1], DTSS_TASK_READY);
 }
 END_TEST
 
@@ -226,9 +214,9 @@ START_TEST(a_reserved_worker_takes_higher_priorities_and_tasks_without_the_resou
 	starve(small);
 	later = JOB(&e, .gpus = 1);
 	engine_exit(&e, small[0], 0);
-	assert_state(JOB(&e, .gpus = 0), DTSS_TASK_LEASED);
-	assert_state(JOB(&e, .gpus = 1, .priority = 1), DTSS_TASK_LEASED);
-	assert_state(later, DTSS_TASK_READY);
+	settles_in(JOB(&e, .gpus = 0), DTSS_TASK_LEASED);
+	settles_in(JOB(&e, .gpus = 1, .priority = 1), DTSS_TASK_LEASED);
+	settles_in(later, DTSS_TASK_READY);
 }
 END_TEST
 
@@ -240,9 +228,9 @@ START_TEST(an_aged_task_reserves_against_higher_priorities)
 	large = starve(small);
 	urgent = JOB(&e, .gpus = 1, .priority = 9);
 	engine_exit(&e, small[0], 0);
-	assert_state(urgent, DTSS_TASK_READY);
+	settles_in(urgent, DTSS_TASK_READY);
 	engine_exit(&e, small[1], 0);
-	assert_state(large, DTSS_TASK_LEASED);
+	settles_in(large, DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -253,7 +241,7 @@ START_TEST(a_task_that_no_worker_can_hold_reserves_nothing)
 	JOB(&e, .gpus = 3);
 	JOB(&e, .gpus = 2, .tag = "missing");
 	engine_pass(&e, WAIT_MS);
-	assert_state(JOB(&e, .gpus = 1), DTSS_TASK_LEASED);
+	settles_in(JOB(&e, .gpus = 1), DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -268,7 +256,7 @@ START_TEST(a_reservation_ends_when_it_is_useless)
 	large = starve(small);
 	later = JOB(&e, .gpus = 1);
 	engine_exit(&e, small[0], 0);
-	assert_state(later, DTSS_TASK_READY);
+	settles_in(later, DTSS_TASK_READY);
 	if (_i == CANCELLED) {
 		ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, large, &stopping), 0);
 	} else if (_i == HELD) {
@@ -280,7 +268,7 @@ START_TEST(a_reservation_ends_when_it_is_useless)
 		ck_assert_int_eq(engine_beat(&e, &e.agents[0]), 0);
 		engine_exit(&e, small[1], 0);
 	}
-	assert_state(later, DTSS_TASK_LEASED);
+	settles_in(later, DTSS_TASK_LEASED);
 	ck_assert_str_eq(engine_holder(&e, later)->name, "w");
 }
 END_TEST
@@ -300,7 +288,7 @@ START_TEST(the_reservation_moves_when_its_worker_is_drained)
 	e.agents[1].resources[0].amount = 2;
 	ck_assert_int_eq(engine_beat(&e, &e.agents[1]), 0);
 	assert_why(large, "worker \"other\" is reserved");
-	assert_state(later, DTSS_TASK_READY);
+	settles_in(later, DTSS_TASK_READY);
 }
 END_TEST
 
@@ -321,11 +309,11 @@ START_TEST(a_blocked_reservation_gets_a_second_worker)
 	engine_pass(&e, WAIT_MS);
 	engine_exit(&e, small[1], 0);
 	engine_change(&e, _i);
-	assert_state(later[0], DTSS_TASK_READY);
+	settles_in(later[0], DTSS_TASK_READY);
 	assert_why(large, " is reserved too");
 	engine_exit(&e, small[3], 0);
-	assert_state(large, DTSS_TASK_LEASED);
-	assert_state(later[0], DTSS_TASK_LEASED);
+	settles_in(large, DTSS_TASK_LEASED);
+	settles_in(later[0], DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -360,7 +348,7 @@ static dtss_task_id starve_of_keys(dtss_task_id *ret_b, dtss_task_id *ret_later)
 	assert_why(both, "later tasks can overtake it for another ");
 	engine_pass(&e, WAIT_MS);
 	engine_exit(&e, a, 0);
-	assert_state(*ret_later, DTSS_TASK_READY);
+	settles_in(*ret_later, DTSS_TASK_READY);
 	return both;
 }
 
@@ -372,14 +360,14 @@ START_TEST(a_starved_task_reserves_a_place_in_its_keys)
 	assert_why(later, "key \"a\" has one free place, which is reserved for task 3");
 	assert_reserved_for_a_hidden_task(later);
 	assert_why(both, "; a place in key \"a\" is reserved for this task");
-	assert_state(keyed("c", 1, 0, NULL), DTSS_TASK_LEASED);
+	settles_in(keyed("c", 1, 0, NULL), DTSS_TASK_LEASED);
 	urgent = keyed("a", 1, 1, NULL);
-	assert_state(urgent, DTSS_TASK_LEASED);
+	settles_in(urgent, DTSS_TASK_LEASED);
 	engine_exit(&e, urgent, 0);
 	engine_exit(&e, b, 0);
-	assert_state(both, DTSS_TASK_LEASED);
+	settles_in(both, DTSS_TASK_LEASED);
 	engine_exit(&e, both, 0);
-	assert_state(later, DTSS_TASK_LEASED);
+	settles_in(later, DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -391,7 +379,7 @@ START_TEST(a_task_that_cannot_start_reserves_no_place)
 	dtss_task_id b, later, both = starve_of_keys(&b, &later);
 
 	ck_assert_int_eq(_i ? dtss_sched_hold(e.s, e.now, both) : dtss_sched_queue_set(e.s, e.now, &pause), 0);
-	assert_state(later, DTSS_TASK_LEASED);
+	settles_in(later, DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -406,12 +394,12 @@ START_TEST(a_reserved_place_is_released_when_the_limit_rises)
 	engine_pass(&e, WAIT_MS);
 	strict = keyed("a", 1, 0, NULL);
 	later = keyed("a", 2, 0, NULL);
-	assert_state(later, DTSS_TASK_READY);
+	settles_in(later, DTSS_TASK_READY);
 	ck_assert_int_eq(dtss_sched_hold(e.s, e.now, strict), 0);
-	assert_state(later, DTSS_TASK_READY);
+	settles_in(later, DTSS_TASK_READY);
 	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, strict, NULL), 0);
 	ck_assert_uint_le(dtss_sched_next_ns(e.s), e.now.mono_ns);
-	assert_state(later, DTSS_TASK_LEASED);
+	settles_in(later, DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -423,7 +411,7 @@ START_TEST(a_backlog_behind_its_own_kind_reserves_no_place)
 	keyed("da", 2, 0, NULL);
 	engine_pass(&e, WAIT_MS);
 	engine_change(&e, _i);
-	assert_state(keyed("db", 2, 0, NULL), DTSS_TASK_LEASED);
+	settles_in(keyed("db", 2, 0, NULL), DTSS_TASK_LEASED);
 }
 END_TEST
 
@@ -444,7 +432,7 @@ Suite *suite_unit_starve(void)
 	Suite *s = suite_create("unit_starve");
 	TCase *c = tcase_create("starve");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_test(c, without_ageing_priorities_are_strict);
 	tcase_add_loop_test(c, ageing_bounds_the_wait_of_a_low_priority, 0, ENGINE_CHANGES);
 	tcase_add_test(c, an_aged_backlog_does_not_override_fair_share);

@@ -2,21 +2,9 @@
 /* S21: commands go to agents and payloads to programs. */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_takes(void);
-
-static struct engine e;
-
-static void set_up(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void tear_down(void)
-{
-	engine_close(&e);
-}
 
 static dtss_task_id submit(const char *command, const char *tag)
 {
@@ -83,7 +71,7 @@ Suite *suite_unit_takes(void)
 	Suite *suite = suite_create("unit/takes");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, set_up, tear_down);
+	tcase_add_checked_fixture(tcase, engine_setup, engine_teardown);
 	tcase_add_test(tcase, a_command_waits_for_an_agent_and_blocks_nobody);
 	tcase_add_test(tcase, a_payload_waits_for_a_program_that_takes_it);
 	tcase_add_test(tcase, a_worker_may_take_both);

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Conditions, fallbacks and sensors in the engine. */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_flow_check(void);
 
-static struct engine e;
 static struct dtss_task_spec spec;
 
 static void setup(void)
@@ -15,11 +14,6 @@ static void setup(void)
 	spec = (struct dtss_task_spec){ .size = sizeof spec, .name = "job", .argv = argv, .argc = 1 };
 	engine_open(&e, NULL);
 	(void)engine_join(&e, "w", 2, "dtss:4");
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static dtss_task_id start(void)
@@ -104,7 +98,7 @@ Suite *suite_unit_flow_check(void)
 	Suite *s = suite_create("unit_flow_check");
 	TCase *t = tcase_create("all");
 
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, setup, engine_teardown);
 	tcase_add_loop_test(t, a_task_has_not_started_while_its_condition_runs, 0, 3);
 	tcase_add_test(t, a_sensor_survives_a_step_of_the_wall_clock);
 	tcase_add_test(t, a_check_that_cannot_be_killed_uses_no_retry);

@@ -3,21 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 #include "core/persist/snapshot.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_group(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static const struct dtss_pair in_night = { "group", "night" };
 
@@ -340,7 +328,7 @@ Suite *suite_unit_group(void)
 	Suite *s = suite_create("unit/group");
 	TCase *tcase = tcase_create("group");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, engine_setup, engine_teardown);
 	tcase_add_test(tcase, nobody_waits_for_the_last_of_his_own_group);
 	tcase_add_test(tcase, tasks_are_counted_by_state);
 	tcase_add_test(tcase, counts_survive_every_crash);

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include "core/persist/snapshot.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 /* Failure handlers: tasks with on_failure. */
 
 Suite *suite_unit_handler(void);
 
-static struct engine e;
 static dtss_task_id work, cleanup, handler;
 
 static struct dtss_task_spec member(const char *name, int is_final, int on_failure)
@@ -35,11 +34,6 @@ static void setup(void)
 	cleanup = ids[1];
 	handler = ids[2];
 	engine_pump(&e);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static void expect(dtss_task_id id, uint32_t state)
@@ -158,7 +152,7 @@ Suite *suite_unit_handler(void)
 	Suite *s = suite_create("unit/handler");
 	TCase *tcase = tcase_create("handler");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, setup, engine_teardown);
 	tcase_add_test(tcase, a_failure_runs_the_handler_before_other_final_tasks);
 	tcase_add_test(tcase, success_skips_the_handler_and_does_not_count_it);
 	tcase_add_test(tcase, a_cancellation_is_not_a_failure);

@@ -1,21 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <stdio.h>
+#include "support/fixture/engine.h"
 #include "support/share/limited.h"
 
 Suite *suite_unit_limit_debounce(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static struct dtss_task_spec debounced_spec(uint64_t max_ms)
 {
@@ -256,7 +245,7 @@ Suite *suite_unit_limit_debounce(void)
 	Suite *s = suite_create("unit/limit_debounce");
 	TCase *c = tcase_create("limit_debounce");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_loop_test(c, a_new_task_replaces_the_waiting_one, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, no_later_task_extends_the_maximum_wait, 0, LIMITED_EVENTS);
 	tcase_add_test(c, the_default_maximum_wait_is_ten_times_the_duration);

@@ -1,22 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <stdio.h>
+#include "support/fixture/engine.h"
 #include "support/share/limited.h"
 
 Suite *suite_unit_limit_keys(void);
 
 /* S16: concurrency keys. */
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static dtss_task_id with_keys(const char *first, const char *second, const char *tag)
 {
@@ -338,7 +328,7 @@ Suite *suite_unit_limit_keys(void)
 	Suite *s = suite_create("unit/limit_keys");
 	TCase *c = tcase_create("limit_keys");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_loop_test(c, a_full_key_blocks_only_its_own_tasks, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, a_task_takes_all_its_keys_or_none, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, tasks_with_the_same_keys_keep_their_order, 0, LIMITED_EVENTS);

@@ -1,21 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <stdio.h>
+#include "support/fixture/engine.h"
 #include "support/share/limited.h"
 
 Suite *suite_unit_limit_rate(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static dtss_task_id rated(const char *key, uint64_t count, uint64_t period_ms, uint64_t burst)
 {
@@ -249,7 +238,7 @@ Suite *suite_unit_limit_rate(void)
 	Suite *s = suite_create("unit/limit_rate");
 	TCase *c = tcase_create("limit_rate");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_loop_test(c, starts_are_spaced_evenly, 0, LIMITED_EVENTS);
 	tcase_add_test(c, a_throttled_key_does_not_block_other_keys);
 	tcase_add_loop_test(c, a_burst_starts_at_once_and_refills, 0, LIMITED_EVENTS);

@@ -1,21 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <stdio.h>
+#include "support/fixture/engine.h"
 #include "support/share/limited.h"
 
 Suite *suite_unit_limit_set(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 #define QUEUE_SET(...) limited_queue_set(&e, (struct dtss_queue_settings){ .queue = "default", __VA_ARGS__ })
 
@@ -349,7 +338,7 @@ Suite *suite_unit_limit_set(void)
 	Suite *s = suite_create("unit/limit_set");
 	TCase *c = tcase_create("limit_set");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_loop_test(c, a_paused_queue_starts_nothing, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, a_queue_limit_counts_the_attempts_that_already_run, 0, LIMITED_EVENTS);
 	tcase_add_loop_test(c, a_queue_has_a_rate, 0, LIMITED_EVENTS);

@@ -3,22 +3,17 @@
 #include <string.h>
 #include "base/sentence.h"
 #include "core/driver.h"
+#include "support/fixture/engine.h"
 #include "support/share/limited.h"
 
 Suite *suite_unit_limit_wait(void);
 
 /* A running task may not wait for a task that needs a limit which it holds. */
-static struct engine e;
 
 static void setup(void)
 {
 	engine_open(&e, NULL);
 	engine_join(&e, "w", 8, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static dtss_task_id submit(const struct dtss_task_spec *spec)
@@ -109,7 +104,7 @@ Suite *suite_unit_limit_wait(void)
 	Suite *s = suite_create("unit/limit_wait");
 	TCase *c = tcase_create("limit_wait");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_test(c, a_key_of_another_owner_conflicts_only_if_it_is_shared);
 	tcase_add_test(c, dependencies_are_followed);
 	tcase_add_test(c, only_the_last_waiter_of_a_queue_conflicts);

@@ -2,22 +2,11 @@
 #include <check.h>
 #include <string.h>
 #include <dtss/share.h>
+#include "support/fixture/engine.h"
 #include "support/share/engine_job.h"
 
 /* The defaults and caps of a queue, and S21: fair share by owner. */
 Suite *suite_unit_queue_policy(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static int change(struct dtss_queue_policy policy)
 {
@@ -197,7 +186,7 @@ Suite *suite_unit_queue_policy(void)
 	Suite *s = suite_create("unit_queue_policy");
 	TCase *t = tcase_create("queue_policy");
 
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, engine_setup, engine_teardown);
 	tcase_add_loop_test(t, a_cap_refuses_more_and_implies_a_default, 0, ENGINE_CHANGES);
 	tcase_add_loop_test(t, a_repeated_key_finds_its_task_after_the_policy_has_changed, 0, ENGINE_CHANGES);
 	tcase_add_loop_test(t, the_dominant_resource_decides_for_tasks_that_already_wait, 0, ENGINE_CHANGES);

@@ -2,21 +2,9 @@
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_apply(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 /* S19: only the batch that follows */
 START_TEST(a_gap_or_a_repetition_is_refused)
@@ -200,7 +188,7 @@ Suite *suite_unit_apply(void)
 	Suite *s = suite_create("unit_apply");
 	TCase *c = tcase_create("apply");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, a_gap_or_a_repetition_is_refused);
 	tcase_add_test(c, a_batch_that_was_changed_on_the_way_is_refused);
 	tcase_add_test(c, a_batch_with_the_meta_record_of_another_is_refused);

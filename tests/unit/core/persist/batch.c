@@ -1,21 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_batch(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 START_TEST(without_a_change_there_is_none)
 {
@@ -124,7 +112,7 @@ Suite *suite_unit_batch(void)
 	Suite *s = suite_create("unit_batch");
 	TCase *c = tcase_create("batch");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, without_a_change_there_is_none);
 	tcase_add_test(c, a_batch_has_every_event_and_each_record_once);
 	tcase_add_test(c, verbs_go_on_while_a_batch_is_stored);

@@ -1,20 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_digest(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 /* Some minutes of everybody's life; the seed makes hash tables and jitter different, and nothing else. */
 static uint64_t story(uint64_t seed, uint64_t *ret_all)
@@ -107,7 +95,7 @@ Suite *suite_unit_digest(void)
 	Suite *s = suite_create("unit_digest");
 	TCase *c = tcase_create("digest");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, the_same_verbs_give_the_same_digests);
 	tcase_add_test(c, the_layout_of_hash_tables_changes_nothing);
 	tcase_add_test(c, what_is_durable_shows_in_it_and_what_is_volatile_does_not);

@@ -1,21 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_lead(void);
 
-static struct engine e;
 static struct engine_agent *w;
 
 static void setup(void)
 {
 	engine_open(&e, NULL);
 	w = engine_join(&e, "w", 3, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static dtss_task_id running(void)
@@ -253,7 +247,7 @@ Suite *suite_unit_lead(void)
 	Suite *s = suite_create("unit_lead");
 	TCase *c = tcase_create("lead");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_loop_test(c, a_lease_starts_again_in_full, 0, 2);
 	tcase_add_loop_test(c, what_runs_is_found_again_by_heartbeats, 0, 2);
 	tcase_add_loop_test(c, what_ran_on_a_worker_that_never_comes_back_runs_elsewhere, 0, 2);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_explain(void);
 
@@ -9,18 +9,12 @@ Suite *suite_unit_explain(void);
 #define UNAVAILABLE "all matching workers are unavailable: \"a\" is "
 #define BUSY(workers) "all matching workers are busy: " workers "; wait, or add a worker"
 
-static struct engine e;
 static struct dtss_task_spec spec;
 
 static void setup(void)
 {
 	engine_open(&e, NULL);
 	spec = engine_spec("job");
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static dtss_task_id submit_tags(const char *one, const char *two)
@@ -276,7 +270,7 @@ Suite *suite_unit_explain(void)
 	Suite *s = suite_create("unit_explain");
 	TCase *c = tcase_create("explain");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_test(c, nobody_is_there);
 	tcase_add_test(c, a_slip_of_the_finger_is_noticed);
 	tcase_add_test(c, a_tag_that_left_with_its_worker_is_not_proposed);

@@ -1,21 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_get(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 /* S26: reads see what was written before, stored or not */
 START_TEST(a_task_is_seen_at_once_and_its_answer_waits_for_its_commit)
@@ -164,7 +152,7 @@ Suite *suite_unit_get(void)
 	Suite *s = suite_create("unit_get");
 	TCase *c = tcase_create("get");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, a_standby_can_be_looked_at);
 	tcase_add_test(c, a_task_is_seen_at_once_and_its_answer_waits_for_its_commit);
 	tcase_add_test(c, a_walk_gives_each_task_once);

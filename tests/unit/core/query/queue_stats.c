@@ -1,21 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <stdio.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_queue_stats(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static dtss_task_id submit(const char *queue)
 {
@@ -128,7 +116,7 @@ Suite *suite_unit_queue_stats(void)
 	Suite *s = suite_create("unit_queue_stats");
 	TCase *c = tcase_create("queue_stats");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, tasks_are_counted_by_queue);
 	tcase_add_test(c, numbers_outlive_the_queue);
 	tcase_add_test(c, what_waits_is_there_at_once_after_a_restart);

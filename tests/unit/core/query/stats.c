@@ -1,20 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_stats(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static struct dtss_stats stats(void)
 {
@@ -97,7 +85,7 @@ Suite *suite_unit_stats(void)
 	Suite *s = suite_create("unit_stats");
 	TCase *c = tcase_create("stats");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, tasks_are_counted_by_state);
 	tcase_add_test(c, workers_and_slots_are_counted);
 	tcase_add_test(c, where_the_log_stands_is_told);

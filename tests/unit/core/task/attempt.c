@@ -2,11 +2,10 @@
 #include <check.h>
 #include <string.h>
 #include "core/engine.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_attempt(void);
 
-static struct engine e;
 static struct engine_agent *w;
 static struct dtss_task_spec spec;
 
@@ -15,11 +14,6 @@ static void setup(void)
 	engine_open(&e, NULL);
 	w = engine_join(&e, "w", 1, NULL);
 	spec = engine_spec("job");
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static dtss_task_id submit(void)
@@ -337,7 +331,7 @@ Suite *suite_unit_attempt(void)
 	Suite *s = suite_create("unit_attempt");
 	TCase *c = tcase_create("attempt");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_test(c, without_a_policy_a_failure_is_the_end);
 	tcase_add_test(c, failures_are_bounded_by_attempts_max);
 	tcase_add_test(c, the_third_attempt_may_succeed);

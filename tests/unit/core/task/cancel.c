@@ -1,21 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_cancel(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static int cancel(dtss_task_id id)
 {
@@ -234,7 +222,7 @@ Suite *suite_unit_cancel(void)
 	Suite *s = suite_create("unit_cancel");
 	TCase *c = tcase_create("cancel");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, what_waits_is_gone_at_once);
 	tcase_add_test(c, a_running_task_is_cancelled_at_once_and_its_attempt_keeps_the_slot);
 	tcase_add_test(c, a_success_that_comes_after_the_cancel_changes_nothing);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
+#include "support/fixture/engine.h"
 #include "support/share/limited.h"
 
 /* Tasks with delay_ms, and their idempotency keys. */
@@ -8,18 +9,6 @@
 Suite *suite_unit_delay(void);
 
 #define HOUR_NS (3600 * INT64_C(1000000000))
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static void is_ready_after(dtss_task_id id, uint64_t ms)
 {
@@ -104,7 +93,7 @@ Suite *suite_unit_delay(void)
 	Suite *s = suite_create("unit/delay");
 	TCase *tcase = tcase_create("delay");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, engine_setup, engine_teardown);
 	tcase_add_loop_test(tcase, a_delay_is_a_duration, 0, 4 * LIMITED_EVENTS);
 	tcase_add_test(tcase, a_restart_after_the_clock_went_back_repeats_at_most_the_delay);
 	tcase_add_loop_test(tcase, the_start_time_does_not_prolong_a_backoff, 0, LIMITED_EVENTS);

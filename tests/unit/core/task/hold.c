@@ -1,20 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_hold(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static void hold(dtss_task_id id)
 {
@@ -156,7 +144,7 @@ Suite *suite_unit_hold(void)
 	Suite *s = suite_create("unit_hold");
 	TCase *c = tcase_create("hold");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, a_held_task_is_not_given_away_until_it_is_released);
 	tcase_add_test(c, a_task_may_begin_as_held);
 	tcase_add_test(c, a_release_goes_where_it_would_be_without_the_hold);

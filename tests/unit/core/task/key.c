@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_key(void);
 
 #define DAY_MS UINT64_C(86400000)
 
-static struct engine e;
 static struct dtss_task_spec spec;
 
 static void setup(void)
@@ -15,11 +14,6 @@ static void setup(void)
 	engine_open(&e, NULL);
 	spec = engine_spec("job");
 	spec.key = "k";
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static void open_with(uint32_t keys_max, uint64_t key_ttl_ms)
@@ -261,7 +255,7 @@ Suite *suite_unit_key(void)
 	Suite *s = suite_create("unit_key");
 	TCase *c = tcase_create("key");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_test(c, a_key_is_remembered_a_day_after_the_end_and_then_free);
 	tcase_add_test(c, a_key_of_a_task_that_has_not_ended_is_never_forgotten);
 	tcase_add_test(c, the_oldest_keys_leave_first_when_there_are_too_many);

@@ -3,24 +3,18 @@
 #include <check.h>
 #include <string.h>
 #include "core/driver.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_loss(void);
 
 #define MINUTE_MS 60000
 
-static struct engine e;
 static struct engine_agent *w;
 
 static void setup(void)
 {
 	engine_open(&e, NULL);
 	w = engine_join(&e, "w", 4, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static dtss_task_id add_job(const char *name)
@@ -238,7 +232,7 @@ Suite *suite_unit_loss(void)
 	Suite *suite = suite_create("unit/loss");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, setup, engine_teardown);
 	tcase_set_timeout(tcase, 120);
 	tcase_add_loop_test(tcase, an_announced_stop_charges_nothing, 0, 3);
 	tcase_add_test(tcase, a_late_report_of_an_excused_loss_refunds_nothing);

@@ -3,24 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 #include "core/driver.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_once(void);
 
 /* S30: a request is done once, however often it arrives. */
 #define DAY_MS UINT64_C(86400000)
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 static struct dtss_once request(const char *client, const char *key, uint64_t hash)
 {
@@ -326,7 +314,7 @@ Suite *suite_unit_once(void)
 	Suite *s = suite_create("unit_once");
 	TCase *c = tcase_create("once");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, keys_of_requests_and_tasks_make_room_oldest_first);
 	tcase_add_test(c, the_second_time_it_has_the_answer_of_the_first);
 	tcase_add_test(c, a_restart_and_a_standby_know_it_too);

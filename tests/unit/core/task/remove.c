@@ -1,20 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_remove(void);
-
-static struct engine e;
 
 static void setup(void)
 {
 	engine_open(&e, NULL);
 	engine_join(&e, "w", 4, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static dtss_task_id finished(void)
@@ -125,7 +118,7 @@ Suite *suite_unit_remove(void)
 	Suite *s = suite_create("unit_remove");
 	TCase *c = tcase_create("remove");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_test(c, the_store_is_told_and_so_is_who_watches);
 	tcase_add_test(c, what_lives_stays);
 	tcase_add_test(c, what_goes_already_or_never_was_is_not_found);

@@ -1,22 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_report(void);
 
-static struct engine e;
 static struct engine_agent *w;
 
 static void setup(void)
 {
 	engine_open(&e, NULL);
 	w = engine_join(&e, "w", 1, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static dtss_task_id leased(void)
@@ -270,7 +264,7 @@ Suite *suite_unit_report(void)
 	Suite *s = suite_create("unit_report");
 	TCase *c = tcase_create("report");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_test(c, a_run_is_told_with_its_times);
 	tcase_add_test(c, an_end_implies_the_start);
 	tcase_add_test(c, what_could_not_start_has_not_started);

@@ -2,11 +2,10 @@
 /* S11, S12: a handler chooses what follows its attempt. */
 #include <check.h>
 #include "core/engine.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_snooze(void);
 
-static struct engine e;
 static dtss_task_id id;
 
 static void setup(void)
@@ -18,11 +17,6 @@ static void setup(void)
 	(void)engine_join(&e, "w", 1, NULL);
 	id = engine_submit(&e, &spec);
 	engine_pump(&e);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static void end_with(uint32_t control, uint64_t delay_ms)
@@ -121,7 +115,7 @@ Suite *suite_unit_snooze(void)
 	Suite *s = suite_create("unit_snooze");
 	TCase *t = tcase_create("all");
 
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, setup, engine_teardown);
 	tcase_add_test(t, a_fatal_failure_is_not_retried);
 	tcase_add_test(t, a_retry_delay_replaces_the_backoff_and_counts);
 	tcase_add_test(t, a_snooze_leaves_the_backoff_alone_and_survives_failover);

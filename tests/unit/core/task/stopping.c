@@ -1,20 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_stopping(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 /* Runs of a test with restart set show that the rule also follows from the stored records. */
 static void maybe_restart(int restart)
@@ -154,7 +142,7 @@ Suite *suite_unit_stopping(void)
 	Suite *s = suite_create("unit/stopping");
 	TCase *t = tcase_create("all");
 
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, engine_setup, engine_teardown);
 	tcase_add_loop_test(t, nothing_that_follows_a_cancelled_task_starts_before_its_attempt_ends, 0, 2);
 	tcase_add_loop_test(t, a_retry_waits_for_the_lease_even_through_a_cancelled_retry, 0, 2);
 	tcase_add_loop_test(t, a_cancelled_array_has_stopped_when_all_its_indices_have, 0, 2);

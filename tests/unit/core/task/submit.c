@@ -1,21 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_submit(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 /* It is refused with that error about that field, and leaves no trace (S24, S25). */
 static void expect_refused(const struct dtss_task_spec *spec, int error, const char *field)
@@ -262,7 +250,7 @@ Suite *suite_unit_submit(void)
 	Suite *s = suite_create("unit_submit");
 	TCase *c = tcase_create("submit");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, ids_grow_from_one_and_the_task_is_as_it_was_asked_for);
 	tcase_add_test(c, the_same_key_and_specification_give_the_first_id);
 	tcase_add_test(c, the_same_key_for_another_specification_is_a_conflict);

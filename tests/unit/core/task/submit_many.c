@@ -2,11 +2,10 @@
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_submit_many(void);
 
-static struct engine e;
 static struct dtss_task_spec specs[DTSS_SUBMIT_MANY_MAX + 1];
 static dtss_task_id ids[DTSS_SUBMIT_MANY_MAX + 1];
 static uint8_t known[DTSS_SUBMIT_MANY_MAX + 1];
@@ -18,11 +17,6 @@ static void setup(void)
 	engine_open(&e, NULL);
 	for (i = 0; i < sizeof specs / sizeof *specs; i++)
 		specs[i] = engine_spec("one");
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static int submit(size_t count)
@@ -206,7 +200,7 @@ Suite *suite_unit_submit_many(void)
 	Suite *s = suite_create("unit_submit_many");
 	TCase *c = tcase_create("submit_many");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_test(c, all_get_ids_in_their_order);
 	tcase_add_test(c, more_at_once_than_a_queue_ever_holds_is_too_big);
 	tcase_add_test(c, one_bad_one_refuses_all);

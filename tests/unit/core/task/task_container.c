@@ -2,24 +2,13 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_task_container(void);
 
 #define DIGEST "sha256:0123456789abcdef0123456789abcdef"
 
 static const struct dtss_task_spec container = { .size = sizeof container, .image = "debian:12" };
-static struct engine e;
-
-static void set_up(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void tear_down(void)
-{
-	engine_close(&e);
-}
 
 static void add_tag(struct engine_agent *a, const char *tag)
 {
@@ -263,7 +252,7 @@ Suite *suite_unit_task_container(void)
 	Suite *s = suite_create("unit/task_container");
 	TCase *tc = tcase_create("task_container");
 
-	tcase_add_checked_fixture(tc, set_up, tear_down);
+	tcase_add_checked_fixture(tc, engine_setup, engine_teardown);
 	tcase_set_timeout(tc, 120);
 	tcase_add_test(tc, only_an_agent_whose_engine_works_now_gets_the_task);
 	tcase_add_test(tc, an_agent_of_0_2_does_not_get_it_even_with_the_tag);

@@ -1,21 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_task_owner(void);
-
-static struct engine e;
-
-static void set_up(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void tear_down(void)
-{
-	engine_close(&e);
-}
 
 static dtss_task_id assert_known(const struct dtss_task_spec *spec)
 {
@@ -130,7 +118,7 @@ Suite *suite_unit_task_owner(void)
 	Suite *s = suite_create("unit/task_owner");
 	TCase *tc = tcase_create("task_owner");
 
-	tcase_add_checked_fixture(tc, set_up, tear_down);
+	tcase_add_checked_fixture(tc, engine_setup, engine_teardown);
 	tcase_add_loop_test(tc, each_owner_has_its_own_keys, 0, 3);
 	tcase_add_test(tc, a_retry_takes_over_only_its_owners_key);
 	tcase_add_test(tc, a_singleton_waits_only_for_its_owners_tasks);

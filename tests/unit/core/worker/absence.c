@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_absence(void);
 
@@ -8,7 +8,6 @@ Suite *suite_unit_absence(void);
 #define AWAY_MS 600000
 #define WHOLE_MS (AWAY_MS / 10 * 11 + DTSS_LEASE_MS_DEFAULT) /* a tenth for clocks, and the last lease of the worker */
 
-static struct engine e;
 static dtss_task_id id;
 
 static void setup(void)
@@ -18,11 +17,6 @@ static void setup(void)
 	id = engine_task(&e, "job");
 	engine_pump(&e);
 	ck_assert_int_eq(engine_started(&e, id), 0);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static void leave(uint64_t away_ms)
@@ -199,7 +193,7 @@ Suite *suite_unit_absence(void)
 	Suite *s = suite_create("unit/absence");
 	TCase *tc = tcase_create("all");
 
-	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_checked_fixture(tc, setup, engine_teardown);
 	tcase_add_test(tc, who_goes_gives_nothing_away_and_nothing_out);
 	tcase_add_test(tc, the_next_one_waits_for_who_has_work);
 	tcase_add_test(tc, it_says_so);

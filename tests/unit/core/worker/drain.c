@@ -1,21 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_drain(void);
 
-static struct engine e;
 static struct engine_agent *w;
 
 static void setup(void)
 {
 	engine_open(&e, NULL);
 	w = engine_join(&e, "w", 2, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static struct dtss_worker_view view(void)
@@ -99,7 +93,7 @@ Suite *suite_unit_drain(void)
 	Suite *s = suite_create("unit_drain");
 	TCase *c = tcase_create("drain");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_test(c, a_drained_worker_finishes_what_it_runs_and_gets_no_more);
 	tcase_add_test(c, an_operator_s_word_lasts_over_incarnations_and_restarts);
 	tcase_add_test(c, saying_it_again_changes_nothing);

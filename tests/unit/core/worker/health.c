@@ -3,14 +3,13 @@
 #include <errno.h>
 #include <string.h>
 #include "base/hash.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_health(void);
 
 #define SWEEP_TASKS 150
 
 static const struct dtss_outcome no_secret = { .cause = DTSS_CAUSE_START_FAILED, .err = ENOKEY };
-static struct engine e;
 static struct engine_agent *good, *bad;
 
 static void set_up(void)
@@ -18,11 +17,6 @@ static void set_up(void)
 	engine_open(&e, NULL);
 	good = engine_join(&e, "good", 1, "good");
 	bad = engine_join(&e, "bad", 4, "bad");
-}
-
-static void tear_down(void)
-{
-	engine_close(&e);
 }
 
 static dtss_task_id submit(uint32_t attempts, const char *tag)
@@ -415,7 +409,7 @@ Suite *suite_unit_health(void)
 	Suite *suite = suite_create("unit/health");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, set_up, tear_down);
+	tcase_add_checked_fixture(tcase, set_up, engine_teardown);
 	tcase_add_loop_test(tcase, a_retry_waits_five_minutes_and_blocks_nobody, 0, 3);
 	tcase_add_test(tcase, a_retry_stops_waiting_when_the_other_worker_leaves);
 	tcase_add_test(tcase, a_missing_secret_counts_only_on_the_last_worker);

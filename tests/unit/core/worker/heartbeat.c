@@ -1,22 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_heartbeat(void);
 
-static struct engine e;
 static struct engine_agent *w;
 
 static void setup(void)
 {
 	engine_open(&e, NULL);
 	w = engine_join(&e, "w", 2, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 /* A task that runs, or is leased, on "w". */
@@ -366,7 +360,7 @@ Suite *suite_unit_heartbeat(void)
 	Suite *s = suite_create("unit_heartbeat");
 	TCase *c = tcase_create("heartbeat");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_test(c, an_agent_is_seen_as_it_says);
 	tcase_add_test(c, a_heartbeat_without_news_writes_nothing);
 	tcase_add_test(c, listed_attempts_keep_their_lease_for_any_time);

@@ -1,20 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_heartbeat_listed(void);
-
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 /* Each worker numbers its listings: by chance the one that does not list a task has the number of the one that did. */
 START_TEST(what_another_worker_listed_does_not_count)
@@ -73,7 +61,7 @@ Suite *suite_unit_heartbeat_listed(void)
 	Suite *suite = suite_create("heartbeat_listed");
 	TCase *tc = tcase_create("heartbeat_listed");
 
-	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_checked_fixture(tc, engine_setup, engine_teardown);
 	tcase_add_test(tc, what_another_worker_listed_does_not_count);
 	tcase_add_test(tc, what_an_idle_worker_does_beside_us_counts);
 	suite_add_tcase(suite, tc);

@@ -3,13 +3,12 @@
 #include <check.h>
 #include <string.h>
 #include "core/driver.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_replaced(void);
 
 #define AWAY_MS 600000
 
-static struct engine e;
 static struct engine_agent *w;
 static dtss_task_id id;
 
@@ -22,11 +21,6 @@ static void setup(void)
 	id = engine_task(&e, "job");
 	engine_pump(&e);
 	ck_assert_int_eq(engine_started(&e, id), 0);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static void succeed(const char *tag)
@@ -194,7 +188,7 @@ Suite *suite_unit_replaced(void)
 	Suite *suite = suite_create("unit/replaced");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, setup, engine_teardown);
 	tcase_add_loop_test(tcase, a_second_machine_waits_for_the_lease, 0, sizeof no_proofs / sizeof *no_proofs);
 	tcase_add_test(tcase, a_second_machine_does_not_end_the_grace_period);
 	tcase_add_test(tcase, the_same_work_directory_frees_the_task_at_once);

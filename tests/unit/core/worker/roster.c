@@ -2,25 +2,19 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 #include "support/rand.h"
 
 #define WORKERS 200
 
 Suite *suite_unit_roster(void);
 
-static struct engine e;
 static int there[WORKERS];
 
 static void setup(void)
 {
 	engine_open(&e, NULL);
 	memset(there, 0, sizeof there);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
 }
 
 static const char *name_of(size_t i)
@@ -112,7 +106,7 @@ Suite *suite_unit_roster(void)
 	Suite *s = suite_create("unit_roster");
 	TCase *c = tcase_create("roster");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_test(c, workers_that_come_in_any_order_are_walked_by_name);
 	tcase_add_test(c, workers_that_were_forgotten_are_not_walked_and_may_come_back);
 	suite_add_tcase(s, c);

@@ -1,21 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_standstill(void);
 
 /* S29: a scheduler that stood still does not take that for the silence of others. */
-static struct engine e;
-
-static void setup(void)
-{
-	engine_open(&e, NULL);
-}
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 /* A task runs; then nobody is called for so long. */
 static dtss_task_id run_and_stop(uint64_t ms)
@@ -81,7 +70,7 @@ Suite *suite_unit_standstill(void)
 	Suite *s = suite_create("unit/standstill");
 	TCase *tc = tcase_create("standstill");
 
-	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_checked_fixture(tc, engine_setup, engine_teardown);
 	tcase_add_test(tc, work_goes_on_when_its_scheduler_was_stopped);
 	tcase_add_test(tc, who_stays_silent_afterwards_is_lost_after_a_whole_lease);
 	tcase_add_test(tc, what_was_silent_before_stays_counted);

@@ -1,15 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_worker(void);
-
-static struct engine e;
-
-static void teardown(void)
-{
-	engine_close(&e);
-}
 
 /* L4, L7: it is to be forgotten, and its leases are longer than that */
 START_TEST(a_silent_worker_that_holds_attempts_keeps_nobody_busy)
@@ -189,7 +182,7 @@ Suite *suite_unit_worker(void)
 	Suite *s = suite_create("unit_worker");
 	TCase *c = tcase_create("worker");
 
-	tcase_add_checked_fixture(c, NULL, teardown);
+	tcase_add_checked_fixture(c, NULL, engine_teardown);
 	tcase_add_test(c, a_silent_worker_that_holds_attempts_keeps_nobody_busy);
 	tcase_add_test(c, a_worker_that_claims_any_load_is_full);
 	tcase_add_test(c, a_repeated_heartbeat_renews_nothing);

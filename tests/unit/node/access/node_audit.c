@@ -5,13 +5,13 @@
 #include <string.h>
 #include "support/callers.h"
 #include "support/fail_mem.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_audit(void);
 
 static const struct dtss_principal alice = { sizeof alice, "alice", .role = DTSS_ROLE_SUBMITTER };
 static const struct dtss_principal olga = { sizeof olga, "olga", .role = DTSS_ROLE_OPERATOR };
 
-static struct rig r;
 static struct dtss_answer answer;
 
 static void configure(uint64_t bytes_max)
@@ -25,11 +25,6 @@ static void setup(void)
 {
 	rig_open(&r);
 	configure(DTSS_AUDIT_BYTES_MIN);
-}
-
-static void teardown(void)
-{
-	rig_close(&r);
 }
 
 /* Sends the request from the address 10.0.0.1. With a key, it sends it twice. */
@@ -436,7 +431,7 @@ Suite *suite_unit_node_audit(void)
 	TCase *t = tcase_create("audit");
 
 	tcase_set_timeout(t, 120);
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, setup, node_teardown);
 	tcase_add_test(t, a_repeated_task_operation_is_recorded_once);
 	tcase_add_test(t, schedules_signals_workers_and_groups_are_recorded_once);
 	tcase_add_test(t, a_change_of_retry_rules_is_named);

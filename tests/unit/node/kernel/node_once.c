@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/rig.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_once(void);
 
 /* S30, of each verb; the rig's mirror is told the same, and must end the same. */
-static struct rig r;
 static struct dtss_once once;
 static struct dtss_request request;
 static struct dtss_answer answer;
@@ -16,11 +15,6 @@ static void setup(void)
 	memset(&r, 0, sizeof r);
 	rig_open(&r);
 	once = (struct dtss_once){ .size = sizeof once, .key = "c/1", .client = "c", .hash = 1 };
-}
-
-static void teardown(void)
-{
-	rig_close(&r);
 }
 
 /* As if it were the first time, or the second: that is the question. */
@@ -244,7 +238,7 @@ Suite *suite_unit_node_once(void)
 	Suite *s = suite_create("unit_node_once");
 	TCase *c = tcase_create("node_once");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, setup, node_teardown);
 	tcase_add_test(c, a_submit);
 	tcase_add_test(c, a_retry);
 	tcase_add_test(c, two_retries_at_once_of_what_is_history);

@@ -4,12 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/rig.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_pause(void);
 
 /* A node on a SQLite file, which can be restarted and restored. Its agent "w" has the state in r. */
-static struct rig r;
 static char dir[256], path[300], backup[300];
 
 static void start(uint64_t paused)
@@ -22,11 +21,6 @@ static void start(uint64_t paused)
 	ck_assert_int_eq(dtss_loop_open(&cfg.transport, &r.far, "w", NULL), 0);
 	ck_assert_int_eq(dtss_node_open(&r.node, &cfg, rig_now(&r)), 0);
 	rig_step(&r);
-}
-
-static void stop(void)
-{
-	rig_close(&r);
 }
 
 static void setup(void)
@@ -43,7 +37,7 @@ static void teardown(void)
 {
 	char command[300];
 
-	stop();
+	node_teardown();
 	snprintf(command, sizeof command, "rm -r '%s'", dir);
 	ck_assert_int_eq(system(command), 0);
 }
@@ -52,7 +46,7 @@ static void restore(void)
 {
 	struct dtss_sqlite_summary summary;
 
-	stop();
+	node_teardown();
 	ck_assert_int_eq(dtss_sqlite_backup(path, backup, &summary, NULL, 0), 0);
 	ck_assert_int_eq(dtss_sqlite_restore(path, backup, &summary, NULL, 0), 0);
 	start(0);
@@ -92,7 +86,7 @@ static const char *why(dtss_task_id id)
 START_TEST(an_ordinary_restart_does_not_wait)
 {
 	beat(1, 0);
-	stop();
+	node_teardown();
 	start(0);
 	beat(1, 0);
 	ck_assert_uint_eq(rig_task_state(&r, rig_submit(&r, "a")), DTSS_TASK_LEASED);
@@ -108,13 +102,13 @@ START_TEST(a_restored_leader_waits_for_unknown_attempts)
 	rig_pass(&r, 4000);
 	beat(60, 1);
 	ck_assert_ptr_nonnull(strstr(why(id), "restored"));
-	stop();
+	node_teardown();
 	start(0);
 	beat(10, 1);
 	ck_assert_int_eq(r.assigns, 0);
 	beat(2, 0);
 	ck_assert_int_eq(r.assigns > 0, 1);
-	stop();
+	node_teardown();
 	start(0);
 	ck_assert_uint_eq(dtss_node_paused(r.node), 0);
 }
@@ -187,7 +181,7 @@ START_TEST(a_pause_lasts_until_it_is_resumed)
 	const dtss_task_id id = rig_submit(&r, "a");
 
 	schedule(DTSS_SCHEDULE_PUT, DTSS_OVERLAP_SKIP);
-	stop();
+	node_teardown();
 	start(1);
 	restore();
 	beat(310, 0);
@@ -224,7 +218,7 @@ static dtss_task_id miss_the_leader(uint32_t overlap)
 	holds(id, r.assign.fence, 1);
 	ck_assert_int_ge(dtss_node_leave(r.node, rig_now(&r), 600000), 0);
 	holds(id, r.assign.fence, 1);
-	stop();
+	node_teardown();
 	r.ms += 300000;
 	start(0);
 	return id;

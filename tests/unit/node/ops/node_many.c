@@ -1,23 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/rig.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_many(void);
 
-static struct rig r;
 static struct dtss_many_done done;
-
-static void setup(void)
-{
-	memset(&r, 0, sizeof r);
-	rig_open(&r);
-}
-
-static void teardown(void)
-{
-	rig_close(&r);
-}
 
 static int ask(uint32_t verb, const struct dtss_task_query *query, uint32_t flags)
 {
@@ -183,7 +171,7 @@ Suite *suite_unit_node_many(void)
 	Suite *s = suite_create("unit_node_many");
 	TCase *c = tcase_create("many");
 
-	tcase_add_checked_fixture(c, setup, teardown);
+	tcase_add_checked_fixture(c, node_setup, node_teardown);
 	tcase_add_test(c, a_verb_goes_through_all_that_fit);
 	tcase_add_test(c, counting_changes_nothing);
 	tcase_add_test(c, what_comes_meanwhile_is_not_concerned);

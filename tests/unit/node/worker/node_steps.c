@@ -3,23 +3,11 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/rig.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_steps(void);
 
-static struct rig r;
 static struct dtss_work work;
-
-static void setup(void)
-{
-	memset(&r, 0, sizeof r);
-	rig_open(&r);
-}
-
-static void teardown(void)
-{
-	rig_close(&r);
-}
 
 static dtss_task_id begin(uint32_t attempts_max)
 {
@@ -187,7 +175,7 @@ Suite *suite_unit_node_steps(void)
 	Suite *suite = suite_create("unit/node_steps");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, node_setup, node_teardown);
 	tcase_add_test(tcase, a_later_attempt_knows_what_is_done);
 	tcase_add_test(tcase, so_does_the_task_that_takes_its_place);
 	tcase_add_test(tcase, they_go_with_the_task_that_has_them);

@@ -5,7 +5,7 @@
 #include <string.h>
 #include "node/ops/usage/ledger.h"
 #include "support/fail_mem.h"
-#include "support/rig.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_usage(void);
 
@@ -13,7 +13,6 @@ Suite *suite_unit_node_usage(void);
 #define BY_ALL (DTSS_USAGE_BY_DAY | DTSS_USAGE_BY_OWNER | DTSS_USAGE_BY_QUEUE)
 
 static const struct dtss_outcome success = { .cause = DTSS_CAUSE_EXIT, .detail = "usage=1KiB,900ms" };
-static struct rig r;
 static struct dtss_answer answer;
 
 /* It is one second before midnight. */
@@ -22,11 +21,6 @@ static void setup(void)
 	r = (struct rig){ .accounting = 1 };
 	rig_open(&r);
 	r.wall_ns = DAY_NS - rig_now(&r).wall_ns % DAY_NS - 1000000000;
-}
-
-static void teardown(void)
-{
-	rig_close(&r);
 }
 
 static int ask_as(const struct dtss_principal *p, struct dtss_usage_query query)
@@ -268,7 +262,7 @@ Suite *suite_unit_node_usage(void)
 	TCase *t = tcase_create("usage");
 
 	tcase_set_timeout(t, 60);
-	tcase_add_checked_fixture(t, setup, teardown);
+	tcase_add_checked_fixture(t, setup, node_teardown);
 	tcase_add_test(t, an_attempt_is_split_at_midnight_and_outlives_its_task);
 	tcase_add_test(t, the_delay_of_a_report_is_not_usage);
 	tcase_add_loop_test(t, a_step_of_the_clock_is_not_usage, 0, 2);
