@@ -2,7 +2,6 @@
 """scenarios.py NAME [NUMBER]...: runs one scenario with processes that use <dtss/app.h>, in the current directory."""
 import ctypes
 import fcntl
-import glob
 import os
 import random
 import shutil
@@ -11,20 +10,20 @@ import socket
 import struct
 import subprocess
 import sys
-import tempfile
 import time
 
-from rig import BUILD, TOKEN, WAIT_S, Cluster, Member, eventually, kill_all, postgres, reserve_address, spawn
+from harness import BUILD, Postgres, Process, Scheduler, cleanup, until
+from members import TOKEN, WAIT_S, Cluster, Member, reserve_address
 
 KILLED = -signal.SIGKILL
-SHARED = {"shared": 1, "env": {"DTSSD": BUILD + "/dtssd"}}
+SHARED = {"shared": 1, "env": {"DTSSD": str(BUILD / "dtssd")}}
 PASSWORD = "hunter2-secret"
 
 
 def run_job(submitter, worker, payload):
     job = submitter.call(f"submit work {payload}")
     assert submitter.call(f"result {job}") == payload
-    eventually(lambda: [payload] in worker.noted("ran"))
+    until(lambda: [payload] in worker.noted("ran"))
 
 
 def close(*members):
@@ -32,11 +31,8 @@ def close(*members):
         member.close()
 
 
-def start_dtssd(address, *arguments):
-    process = spawn([BUILD + "/dtssd", "--listen", address, "--store", "sqlite:dtssd.db", "--trace", "off", *arguments],
-                    stderr=subprocess.DEVNULL)
-    assert process.stdout.readline().startswith("listening on")
-    return process
+def start_dtssd(config="", token=None):
+    return Scheduler("sqlite:dtssd.db", config, "--trace", "off", token=token)
 
 
 def check_nothing_lost(witness, members, jobs):
@@ -93,7 +89,7 @@ def lose_twice(*names):
         member = Member("jobs.db").opened(4)
         for name in submitted:
             member.call(f"submit {name} x")
-        eventually(lambda: len(member.noted("held")) == len(names))
+        until(lambda: len(member.noted("held")) == len(names))
         member.process.kill()
         member.ended(KILLED)
 
@@ -112,7 +108,7 @@ def only_the_crashing_job_is_quarantined():
     held = len(member.noted("held"))
     for _ in range(4):
         member.call("submit obey x")
-    eventually(lambda: len(member.noted("held")) == held + 4)
+    until(lambda: len(member.noted("held")) == held + 4)
     member.close()
 
 
@@ -121,7 +117,7 @@ def restarts_on_a_shared_file_charge_nothing():
     job = observer.call("submit hold done")
     for _ in range(3):
         member = Member("jobs.db", **SHARED).opened(1)
-        eventually(lambda: member.noted("held"))
+        until(lambda: member.noted("held"))
         member.call("close 0", "DTSS_E_BUSY")
         member.call("list", "1")  # The response shows that the scheduler has heard of the stop.
         member.process.kill()
@@ -152,8 +148,7 @@ def a_file_in_use_is_refused():
 def a_shared_file_serves_processes_and_the_command():
     worker, submitter = Member("jobs.db", **SHARED).opened(1), Member("jobs.db", **SHARED).opened()
     run_job(submitter, worker, "shared")
-    listed = subprocess.check_output([BUILD + "/dtss", "ls", "--path", "jobs.db"], text=True,
-                                     env={**os.environ, **SHARED["env"]})
+    listed = Process("dtss", "ls", "--path", "jobs.db", env=SHARED["env"]).finish()[0]
     assert "succeeded" in listed and "work" in listed, listed
     assert "shared" in Member("jobs.db").refused("DTSS_E_BUSY")
     close(worker, submitter)
@@ -162,26 +157,22 @@ def a_shared_file_serves_processes_and_the_command():
 # ---- a client of dtssd ----
 
 def a_client_needs_the_token_and_outlives_a_restart():
-    address = reserve_address()
-    with open("token", "w", opener=lambda path, flags: os.open(path, flags, 0o600)) as file:
-        file.write(TOKEN + "\n")
-    dtssd = start_dtssd(address, "--token-file", "token")
+    dtssd = start_dtssd(token=TOKEN)
     for token in None, "a-wrong-token-of-the-test":
-        message = Member("dtss://" + address, token=token).refused("DTSS_E_DENIED")
+        message = Member(dtssd.link, token=token).refused("DTSS_E_DENIED")
         assert "token" in message and "a-wrong" not in message, message
-    worker = Member(f"dtss://{reserve_address()},{address}", token=TOKEN).opened(1)
-    submitter = Member("dtss://" + address, env={"DTSS_TOKEN": TOKEN}).opened()
+    worker = Member(f"dtss://{reserve_address()},{dtssd.host}:{dtssd.port}", token=TOKEN).opened(1)
+    submitter = Member(dtssd.link, env={"DTSS_TOKEN": TOKEN}).opened()
     held = submitter.call("submit hold before")
     submitter.call(f"watch {held}")
-    eventually(lambda: worker.noted("held"))
+    until(lambda: worker.noted("held"))
     dtssd.kill()
-    dtssd.wait()
     worker.call("release")
     submitter.call("submit_async work during")
     worker.send("wait_all 100")
     submitter.call(f"result {held} 100", "DTSS_E_AGAIN")
     worker.expect("DTSS_E_AGAIN")
-    start_dtssd(address, "--token-file", "token")
+    dtssd.start()
     submitter.call("next_event", "1")
     submitter.call("next_event", "1")
     assert sorted(submitter.noted("event")) == [["DTSS_OK", held, "before"], ["DTSS_OK", "2", "-"]]
@@ -191,16 +182,13 @@ def a_client_needs_the_token_and_outlives_a_restart():
 
 
 def a_client_rejects_a_store_that_reissues_ids():
-    address = reserve_address()
-    dtssd = start_dtssd(address)
-    old = Member("dtss://" + address).opened()
+    dtssd = start_dtssd()
+    old = Member(dtssd.link).opened()
     job = old.call("submit work old")
     dtssd.kill()
-    dtssd.wait()
-    os.mkdir("new")
-    os.chdir("new")
-    start_dtssd(address)
-    new = Member("dtss://" + address).opened(1)
+    dtssd.store = "sqlite:new.db"
+    dtssd.start()
+    new = Member(dtssd.link).opened(1)
     assert new.call("submit work new") == job
     for _ in range(2):
         old.call(f"result {job}", "DTSS_E_REPLACED")
@@ -208,32 +196,27 @@ def a_client_rejects_a_store_that_reissues_ids():
 
 
 def a_handler_learns_that_its_lease_is_lost():
-    address = reserve_address()
-    with open("dtssd.conf", "w") as file:
-        file.write("lease_ms = 2000\n")
-    dtssd = start_dtssd(address, "--config", "dtssd.conf")
-    worker = Member("dtss://" + address).opened(1)
+    dtssd = start_dtssd("lease_ms = 2000\n")
+    worker = Member(dtssd.link).opened(1)
     worker.call("submit obey")
-    eventually(lambda: worker.noted("held"))
-    dtssd.send_signal(signal.SIGSTOP)
-    assert eventually(lambda: worker.noted("stopped"))[0] == ["cancelled"]
-    dtssd.send_signal(signal.SIGCONT)
+    until(lambda: worker.noted("held"))
+    dtssd.freeze()
+    assert until(lambda: worker.noted("stopped"))[0] == ["cancelled"]
+    dtssd.thaw()
     worker.close()
 
 
 def calls_give_up_on_an_unreachable_scheduler():
     """This takes a minute, so only the long run includes it."""
-    address = reserve_address()
-    dtssd = start_dtssd(address)
-    submitter, closer = Member("dtss://" + address).opened(), Member("dtss://" + address).opened()
+    dtssd = start_dtssd()
+    submitter, closer = Member(dtssd.link).opened(), Member(dtssd.link).opened()
     dtssd.kill()
-    dtssd.wait()
     closer.call("submit_async work")
     closer.process.stdin.close()
     start = time.monotonic()
     submitter.send("submit work")
     result, message = submitter.responses.get(timeout=WAIT_S)
-    assert result in ("DTSS_E_NOT_LEADER", "DTSS_E_UNKNOWN") and address in message, (result, message)
+    assert result in ("DTSS_E_NOT_LEADER", "DTSS_E_UNKNOWN") and f"{dtssd.host}:{dtssd.port}" in message, message
     assert time.monotonic() - start >= 59
     submitter.close()
     assert "submission" in closer.expect("DTSS_E_UNKNOWN")
@@ -242,13 +225,12 @@ def calls_give_up_on_an_unreachable_scheduler():
 
 def start_two_workers(first_job, second_job):
     """Returns two clients with one thread each, which run these jobs and wait for "release"."""
-    address = reserve_address()
-    start_dtssd(address)
+    dtssd = start_dtssd()
     members = []
     for name in first_job, second_job:
-        members.append(Member("dtss://" + address).opened(1))
+        members.append(Member(dtssd.link).opened(1))
         members[-1].call(f"submit {name} done")
-        eventually(lambda: members[-1].noted("held"))
+        until(lambda: members[-1].noted("held"))
     return members
 
 
@@ -265,7 +247,7 @@ def a_deadlock_across_processes_is_an_error():
 def a_busy_process_is_no_deadlock():
     waiting, busy = start_two_workers("parent", "hold")
     waiting.call("release")
-    eventually(lambda: waiting.noted("waiting"))
+    until(lambda: waiting.noted("waiting"))
     busy.call("result 1 1500", "DTSS_E_AGAIN")
     busy.call("release")
     assert busy.call("result 1") == "done"
@@ -300,28 +282,24 @@ def a_cluster_survives_its_leader(jobs=90, kills=1):
 
 
 def a_cluster_survives_a_failover_that_loses_commits():
-    primary, replica = tempfile.mkdtemp(dir="/tmp"), tempfile.mkdtemp(dir="/tmp")
-    for directory in primary, replica:
-        postgres("watch", directory, str(os.getpid()))
-    conninfo = postgres("start", primary)
-    port, = (word for word in conninfo.split() if word.startswith("port="))
+    primary, replica = Postgres(), Postgres()
+    store = primary.start()
     options = {"token": TOKEN, "lead_ms": 1000, "lease_ms": 3000}
-    busy, obedient = (Member("postgres:" + conninfo, listen=reserve_address(), **options).opened() for _ in range(2))
+    busy, obedient = (Member(store, listen=reserve_address(), **options).opened() for _ in range(2))
     client = Member("dtss://" + busy.options["listen"], token=TOKEN).opened()
     kept = client.call("submit hold kept")
-    postgres("replica", replica, primary)
+    replica.control("replica", primary.dir)
     busy.call("start 1")
-    eventually(lambda: busy.noted("held"))
+    until(lambda: busy.noted("held"))
     lost = client.call("submit obey")
     obedient.call("start 1")
-    eventually(lambda: obedient.noted("held"))
+    until(lambda: obedient.noted("held"))
     client.call(f"watch {lost}")
     client.send(f"result {kept}")
-    postgres("kill", primary)
-    with open(replica + "/port", "w") as file:
-        file.write(port[len("port="):])
-    postgres("start", replica)
-    postgres("promote", replica)
+    primary.control("kill")
+    shutil.copy(primary.dir / "port", replica.dir)
+    replica.start()
+    replica.control("promote")
     obedient.call("release")
     assert client.expect() == "kept"
     client.call("next_event", "1")
@@ -366,14 +344,14 @@ def enter_private_network():
 def a_member_advertises_its_address():
     cluster, address = Cluster(), reserve_address()
     member = cluster.member(listen=address, advertise=address.replace("127.0.0.1", "localhost")).opened()
-    eventually(lambda: cluster.sql("SELECT url FROM @.member") == ["http://" + member.options["advertise"]])
+    until(lambda: cluster.sql("SELECT url FROM @.member") == ["http://" + member.options["advertise"]])
     member.close()
     local = cluster.location.replace("127.0.0.1", os.environ["POSTGRES_DIR"])
     try:
         member = cluster.member(local, listen="0.0.0.0:7000", prepare=enter_private_network).opened(1)
     except subprocess.SubprocessError:
         return  # Only root can make the network namespace in which it is safe to listen on every address.
-    eventually(lambda: f"http://{socket.gethostname()}:7000" in cluster.sql("SELECT url FROM @.member"))
+    until(lambda: f"http://{socket.gethostname()}:7000" in cluster.sql("SELECT url FROM @.member"))
     run_job(member, member, "everywhere")
     member.close()
 
@@ -396,8 +374,8 @@ def no_message_shows_the_password():
 
 
 def only_postgres_needs_its_library():
-    for path in [BUILD + "/app-member"] + glob.glob(BUILD + "/libdtss*.so.?"):
-        if "postgres" not in path:
+    for path in BUILD / "app-member", *BUILD.glob("libdtss*.so.?"):
+        if "postgres" not in path.name:
             shutil.copy(path, ".")
     alone = {"program": "./app-member", "env": {"LD_LIBRARY_PATH": ""}}
     member = Member("jobs.db", **alone).opened(1)
@@ -416,9 +394,7 @@ if __name__ == "__main__":
     # make check-asan preloads the sanitizer and turns off its leak check only for the sake of the interpreter.
     os.environ.pop("LD_PRELOAD", None)
     os.environ["ASAN_OPTIONS"] = os.environ.get("ASAN_OPTIONS", "").replace(":detect_leaks=0", "")
-    try:
+    with cleanup:
         figures = globals()[sys.argv[1]](*map(int, sys.argv[2:]))
         if sys.argv[2:]:
             print(figures)
-    finally:
-        kill_all()

@@ -3,7 +3,8 @@
 import re
 
 from engine import IMAGE
-from guide import Shell, blocks, session
+from guide import Shell
+from harness import blocks, session
 from migrating import FUNCTIONS, PAGE, table_rows
 
 SECTION = PAGE.split("\n.Sh CONTAINER JOB RUNNER\n")[1].split("\n.Sh ")[0] + "\n"

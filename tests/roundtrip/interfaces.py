@@ -10,7 +10,6 @@ The interfaces, each with the operations that it has:
 """
 import inspect
 import json
-import os
 import re
 import sqlite3
 import subprocess
@@ -21,10 +20,10 @@ import dtss
 import psycopg
 
 import forms
-from deployments import BUILD, SOURCE, WAIT_S, cleanup, eventually, load
+from deployments import stubs
 from fields import CALLED, SCHEDULE, SET_BY_SCHEDULER, TASK, WORKFLOW, canonical
+from harness import BUILD, SOURCE, WAIT_S, Process, cleanup, until
 
-grpc_rig = load("grpc")
 Record = namedtuple("Record", "id state task")
 PAGES_MAX = 1000
 HTTP_FILTERS = {"queue", "name", "label", "labels", "state", "owner", "group", "key", "search", "depends_on", "ids"}
@@ -81,7 +80,7 @@ class Interface:
 
     def __init__(self, deployment, cell):
         self.deployment, self.cell = deployment, cell
-        self.address = cell.url.replace("http", "dtss")
+        self.address = cell.link
 
     def __str__(self):
         return type(self).__name__
@@ -171,11 +170,10 @@ class Grpc(Http):
 
     def __init__(self, deployment, cell):
         super().__init__(deployment, cell)
-        channel = grpc_rig.grpc.insecure_channel(f"127.0.0.1:{cell.port}", [("grpc.enable_http_proxy", 0)])
-        self.stub = grpc_rig.stub(cleanup.enter_context(channel), "dtss.v1.Scheduler", cell.token)
+        self.stub = stubs.stub(stubs.channel(cell), "dtss.v1.Scheduler", cell.token)
 
     def unknown(self):
-        spec, retry, rule = (grpc_rig.message(f"dtss.v1.{name}").DESCRIPTOR.fields_by_name.keys()
+        spec, retry, rule = (stubs.message(f"dtss.v1.{name}").DESCRIPTOR.fields_by_name.keys()
                              for name in ("TaskSpec", "RetryPolicy", "RetryPolicy.Rule"))
         return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry"} - forms.GRPC.names())
                 | (set(rule) - {*forms.json_rule({}), "action"}))
@@ -297,7 +295,7 @@ class Sql(Interface):
     def submit(self, task):
         (ref,), = self.query("SELECT dtss.submit(%s::jsonb, %s::bytea)",
                              json.dumps(forms.JSON.write(without(task, {"payload"}))), task.get("payload"))
-        (id, error), = eventually(lambda: self.query(
+        (id, error), = until(lambda: self.query(
             "SELECT task_id, error FROM dtss.submissions WHERE ref = %s AND state <> 'waiting'", ref))
         assert error is None, error
         return id
@@ -321,10 +319,8 @@ class Program(Interface):
 
     def __init__(self, deployment, cell):
         super().__init__(deployment, cell)
-        self.process = cleanup.enter_context(subprocess.Popen(
-            [BUILD / "roundtrip" / f"client-{str(self).lower()}", self.address], stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE, env={**os.environ, "DTSS_TOKEN": cell.token}, encoding="utf-8"))
-        cleanup.callback(self.process.kill)
+        self.process = Process(BUILD / "roundtrip" / f"client-{str(self).lower()}", self.address, stdin=subprocess.PIPE,
+                               stdout=subprocess.PIPE, env={"DTSS_TOKEN": cell.token}, encoding="utf-8")
 
     def ask(self, **request):
         print(json.dumps(request), file=self.process.stdin, flush=True)

@@ -15,8 +15,9 @@ from urllib.parse import quote
 import fields
 import forms
 import interfaces
-from deployments import KINDS, Deployment, cell_of, cleanup, eventually
+from deployments import KINDS, Deployment, cell_of
 from fields import SCHEDULE, TASK, WORKFLOW, canonical
+from harness import cleanup, until
 from interfaces import Http, Sql, without
 
 UNFINISHED = ["blocked", "held", "delayed", "ready", "running"]  # An array is running while its indices wait.
@@ -297,8 +298,8 @@ class Run:
     def read_tasks(self, reader):
         ids = sorted(id for id in self.tasks if not isinstance(reader, Sql) or cell_of(id) == 0)
         if isinstance(reader, Sql):  # The view follows the scheduler with a short delay.
-            eventually(lambda: [(each.id, each.state == "cancelled") for each in reader.get(ids)]
-                       == [(id, id in self.cancelled) for id in ids])
+            until(lambda: [(each.id, each.state == "cancelled") for each in reader.get(ids)]
+                  == [(id, id in self.cancelled) for id in ids])
         records = reader.get(ids)
         assert [record.id for record in records] == ids
         for record in records:

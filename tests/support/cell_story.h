@@ -4,7 +4,7 @@
 
 #include "support/outside.h"
 
-/* Stories of several cells are Python functions that use tests/story/cells/rig.py. */
+/* Stories of several cells are Python functions that use tests/story/cells/cells.py. */
 
 /* Adds a test case whose tests each run in an empty directory. */
 TCase *cell_story_case(Suite *suite);

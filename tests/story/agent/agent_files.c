@@ -24,9 +24,7 @@ static void run(const char *scenario)
 {
 	char command[256];
 
-	(void)snprintf(command, sizeof command,
-		       "PYTHONPATH=\"$DTSS_SOURCE\"/tests/story/events "
-		       "python3 -B \"$DTSS_SOURCE\"/tests/story/agent/transfers.py %s",
+	(void)snprintf(command, sizeof command, "python3 -B \"$DTSS_SOURCE\"/tests/story/agent/transfers.py %s",
 		       scenario);
 	if (!bundle_unsupported())
 		outside_ok(command, "");

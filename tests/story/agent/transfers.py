@@ -2,83 +2,57 @@
 """The agent's side of uploads and artifacts. Usage: transfers.py SCENARIO"""
 
 import hashlib
-import http.client
-import json
 import os
 import resource
 import signal
-import socket
 import sys
-import threading
 import time
 from contextlib import suppress
 from pathlib import Path
 
-from rig import Process, Server, cleanup, eventually, same
+from harness import Client, Proxy, Scheduler, cleanup, has, main, same, until
 
 FETCH, SEND = b"&block=", b"POST /api/v2/files/"
 ADVICE = "use --upload"
 
 
-class Gate:
-    """A proxy that records requests, holds those that contain `held`, and rejects those that contain `denied`."""
+class Gate(Proxy):
+    """Records requests, holds those that contain `held`, and rejects those that contain `denied`."""
 
-    def __init__(self, port):
-        self.port, self.held, self.denied, self.seen = port, None, None, []
-        self.sockets = [socket.create_server(("127.0.0.1", 0))]
-        self.url = f"http://127.0.0.1:{self.sockets[0].getsockname()[1]}"
-        threading.Thread(target=self.accept, daemon=True).start()
+    def __init__(self, server):
+        self.held, self.denied, self.seen = None, None, []
+        super().__init__(server)
 
-    def accept(self):
-        with suppress(OSError):
-            while True:
-                pair = self.sockets[0].accept()[0], socket.create_connection(("127.0.0.1", self.port))
-                self.sockets += pair
-                for ends in pair, pair[::-1]:
-                    threading.Thread(target=self.copy, args=ends, daemon=True).start()
-
-    def copy(self, source, target):
-        with suppress(OSError):
-            while data := source.recv(65536):
-                self.seen.append(data[:200])
-                eventually(lambda: not self.held or self.held not in data)
-                if self.denied and self.denied in data:
-                    source.sendall(b"HTTP/1.1 401 No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
-                    break
-                target.sendall(data)
-            target.shutdown(socket.SHUT_WR)
+    def allows(self, data, client, is_request):
+        self.seen.append(data[:200])
+        until(lambda: not self.held or self.held not in data)
+        if self.denied and self.denied in data:
+            client.sendall(b"HTTP/1.1 401 No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
+            return False
+        return True
 
     def count(self, text):
         return sum(text in data for data in self.seen)
 
-    def close(self):
-        for end in self.sockets:
-            with suppress(OSError):
-                end.shutdown(socket.SHUT_RDWR)
 
-
-class Site(Server):
+class Site(Scheduler):
     def __init__(self, *options, gates=1):
         super().__init__()
         os.chmod(".", 0o755)
-        self.gates = [Gate(self.port) for _ in range(gates)]
+        self.gates = [Gate(self) for _ in range(gates)]
         self.gate = self.gates[0]
-        self.options = ["--server", ",".join(gate.url for gate in self.gates), "--name", "w", "--work-dir", "w",
-                        "--slots", 4, "--grace", 1, *(options or ["--allow-root"])]
-        self.start()
+        self.agent_options = ["--slots", 4, "--grace", 1, *options]
+        self.start_worker()
 
-    def start(self):
-        self.worker = Process("dtss-agent", *self.options)
-        eventually(lambda: "registered" in self.worker.err.read_text())
+    def start_worker(self):
+        front = Client(",".join(gate.url for gate in self.gates))
+        self.worker = front.agent("w", *self.agent_options, allow_root="--user" not in self.agent_options)
+        self.worker.prints("registered")
 
     def upload(self, name, text):
         digest = hashlib.sha256(text.encode()).hexdigest()
-        connection = http.client.HTTPConnection("127.0.0.1", self.port)
-        connection.request("POST", f"/api/v2/files/blocks/{digest}", text)
-        connection.getresponse().read()
-        connection.request("POST", "/api/v2/files/uploads",
-                           f"dtss-files 1\0x {len(text)} {name}\0b {len(text)} {digest}\0")
-        return json.load(connection.getresponse())["id"]
+        self.call(f"/files/blocks/{digest}", text)
+        return self.call("/files/uploads", f"dtss-files 1\0x {len(text)} {name}\0b {len(text)} {digest}\0")["id"]
 
     def sh(self, script, **task):
         return self.submit(**{"argv": ["sh", "-c", script], "retry": {"attempts_max": 1}, **task})
@@ -87,29 +61,29 @@ class Site(Server):
         """Submits a task, and waits until its transfer hangs."""
         self.gate.held, before = request, self.gate.count(request)
         task = self.sh(script, **{"artifacts": ["out"], **task})
-        eventually(lambda: self.gate.count(request) > before)
+        until(lambda: self.gate.count(request) > before)
         return task
 
     def ends(self, task, state="succeeded"):
         """Returns the last attempt."""
-        eventually(lambda: self.call(f"/tasks/{task}")["state"] in ("succeeded", "failed", "cancelled", "skipped"))
+        until(lambda: self.call(f"/tasks/{task}")["state"] in ("succeeded", "failed", "cancelled", "skipped"))
         found = self.call(f"/tasks/{task}")
         assert found["state"] == state, found
         return (found.get("attempts") or [None])[-1]
 
     def first(self, task):
         """Returns the first attempt once it has ended."""
-        return eventually(lambda: [attempt for attempt in self.call(f"/tasks/{task}").get("attempts", [])
-                                   if attempt["state"] == "ended"])[0]
+        return until(lambda: [attempt for attempt in self.call(f"/tasks/{task}").get("attempts", [])
+                              if attempt["state"] == "ended"])[0]
 
-    def log(self, task, stream="stderr"):
-        return self.request(f"/tasks/{task}/log?stream={stream}").read().decode()
+    def output(self, task, stream="stderr"):
+        return self.request(f"/tasks/{task}/log?stream={stream}").text
 
     def kept(self, task):
         return [file["path"] for file in self.call(f"/tasks/{task}/artifacts")["files"]]
 
     def children(self):
-        return [pid for pid, parent in transfers().items() if parent == self.worker.popen.pid]
+        return [pid for pid, parent in transfers().items() if parent == self.worker.pid]
 
 
 def transfers():
@@ -123,10 +97,6 @@ def transfers():
     return found
 
 
-def has(text, part):
-    assert part in text, text
-
-
 def files_pass_through_a_fresh_directory():
     s = Site()
     job = s.upload("job", '#!/bin/sh -e\n[ "$PWD" = "$DTSS_FILES" ]; mkdir -p a/b; echo 1 >a/b/c.csv\n')
@@ -136,30 +106,30 @@ def files_pass_through_a_fresh_directory():
     both = s.sh("cat a/b/c.csv 3/n 4/n", after=[first, array])
     elsewhere = s.sh("pwd; ls $DTSS_FILES", after=[first], cwd="/")
     for task, out in (first, ""), (both, "1\n2\n2\n"), (elsewhere, "/\na\n"):
-        same((s.ends(task).get("detail", ""), s.log(task, "stdout"), s.log(task)), ("", out, ""))
+        same((s.ends(task).get("detail", ""), s.output(task, "stdout"), s.output(task)), ("", out, ""))
     s.ends(s.sh("test -e list", after=[f"items:{items}"]))
-    assert "libarchive" not in Path(f"/proc/{s.worker.popen.pid}/maps").read_text()
-    eventually(lambda: os.listdir("w/agent-w") == ["cache"])
+    assert "libarchive" not in Path(f"/proc/{s.worker.pid}/maps").read_text()
+    until(lambda: os.listdir("w/agent-w") == ["cache"])
 
 
 def failures_have_a_reason_and_keep_what_exists():
     s = Site()
     missing = s.sh("touch a; printf unfinished >&2", artifacts=["a", "b*"])
     has(s.ends(missing, "failed")["detail"], 'no file matches "b*"')
-    same(s.log(missing), 'unfinished\ndtss-agent: cannot store the artifacts: no file matches "b*"\n')
+    same(s.output(missing), 'unfinished\ndtss-agent: cannot store the artifacts: no file matches "b*"\n')
     failed = s.sh("touch a; exit 3", artifacts=["a", "b"])
     same(s.ends(failed, "failed")["exit_code"], 3)
     late = s.sh("sleep 600", uploads=s.upload("a", "1"), artifacts=["a", "b"], timeout_ms=50)
     same(s.ends(late, "failed")["cause"], "timeout")
     cancelled = s.sh("touch a; echo up; sleep 600", artifacts=["a", "b"])
-    eventually(lambda: s.log(cancelled, "stdout") == "up\n")
+    until(lambda: s.output(cancelled, "stdout") == "up\n")
     s.dtss("cancel", cancelled)
     s.first(cancelled)
     same([s.kept(task) for task in (missing, failed, late, cancelled)], [["a"]] * 4)
 
     clash = s.sh("true", uploads=s.upload("a", "1"), after=[s.sh("echo 2 >a", artifacts=["a"])])
     same(s.ends(clash, "failed")["cause"], "start_failed")
-    has(s.log(clash), 'a different file exists at "a"')
+    has(s.output(clash), 'a different file exists at "a"')
     swapped = s.sh(f"touch a; mv $PWD {Path.cwd()}/moved; ln -s {Path.cwd()}/moved $PWD", artifacts=["a"])
     has(s.ends(swapped, "failed")["detail"], "removed or replaced")
     same(s.kept(swapped), [])
@@ -177,10 +147,10 @@ def checks_receive_but_do_not_send():
 
 
 def the_cache_fetches_once_and_evicts_the_oldest():
-    s = Site("--allow-root", "--cache-size", "250K")
+    s = Site("--cache-size", "250K")
     a, b, c = (s.upload("in", letter * 100000) for letter in "abc")
     array = s.hold(FETCH, "! grep -q x in && echo x >in", uploads=a, array="1-5", artifacts=[])
-    eventually(lambda: len(s.children()) == 4)
+    until(lambda: len(s.children()) == 4)
     s.gate.held = None
     s.ends(array)
     for upload, fetched in (b, 2), (a, 2), (c, 3), (s.upload("in", "d" * 300000), 4), (a, 4), (b, 5):
@@ -195,33 +165,31 @@ def a_transfer_shows_progress_and_can_be_stopped():
     for request, message in (FETCH, "receiving the uploads"), (SEND, "storing the artifacts"):
         task = s.hold(request, uploads=s.upload("in", "1"))
         s.ends(s.sh("true"))
-        eventually(lambda task=task, message=message: message in str(s.call(f"/tasks/{task}").get("progress")))
+        until(lambda task=task, message=message: message in str(s.call(f"/tasks/{task}").get("progress")))
         same(len(s.children()), 1)
         s.dtss("cancel", task)
         s.first(task)
-        eventually(lambda: not s.children())
+        until(lambda: not s.children())
 
 
 def a_transfer_follows_the_leader_the_token_and_an_upgrade():
-    token = Path("token")
-    token.touch(0o600)
-    token.write_text("old" * 8)
-    s = Site("--allow-root", "--token-file", token, gates=2)
+    token = cleanup.secret_file("token", "old" * 8)
+    s = Site("--token-file", token, gates=2)
     s.gates[1].held = FETCH
     task = s.hold(FETCH, uploads=s.upload("in", "1"))
     s.gate.close()
     s.gate = s.gates[1]
-    eventually(lambda: s.gate.count(FETCH))
+    until(lambda: s.gate.count(FETCH))
     token.write_text("new" * 8)
-    s.worker.popen.send_signal(signal.SIGHUP)
-    eventually(lambda: "reloaded the token" in s.worker.err.read_text())
+    s.worker.send_signal(signal.SIGHUP)
+    s.worker.prints("reloaded the token")
     s.gate.denied, s.gate.held = b"old" * 8, SEND
-    eventually(lambda: s.gate.count(SEND))
+    until(lambda: s.gate.count(SEND))
     receiving = s.hold(b"/files", uploads=s.upload("in", "2"))
-    s.worker.popen.send_signal(signal.SIGUSR2)
-    eventually(lambda: "re-executed" in s.worker.err.read_text())
+    s.worker.send_signal(signal.SIGUSR2)
+    s.worker.prints("re-executed")
     s.gate.held = None
-    same((s.ends(task), s.kept(task), s.log(task)), (s.first(task), ["out"], ""))
+    same((s.ends(task), s.kept(task), s.output(task)), (s.first(task), ["out"], ""))
     s.ends(receiving)
     same(s.first(receiving)["cause"], "released")
 
@@ -231,16 +199,16 @@ def success_needs_stored_artifacts_when_the_agent_ends():
     task = s.hold(SEND)
     s.worker.stop()
     same(s.first(task)["cause"], "released")
-    s.start()
-    eventually(lambda: s.gate.count(SEND) == 2)
+    s.start_worker()
+    until(lambda: s.gate.count(SEND) == 2)
     child, = s.children()
     s.worker.kill()
-    eventually(lambda: child not in transfers())
-    s.options += ["--grace", 60]
-    s.start()
-    eventually(lambda: s.gate.count(SEND) == 3)
-    s.worker.popen.terminate()
-    eventually(lambda: "shutting down" in s.worker.err.read_text())
+    until(lambda: child not in transfers())
+    s.agent_options += ["--grace", 60]
+    s.start_worker()
+    until(lambda: s.gate.count(SEND) == 3)
+    s.worker.terminate()
+    s.worker.prints("shutting down")
     s.gate.held = None
     s.ends(task)
     same(s.kept(task), ["out"])
@@ -254,21 +222,21 @@ def unsent_artifacts_outlast_the_agent_for_a_week():
     s.ends(s.sh("touch a", artifacts=["a"]))
     s.ends(s.sh("touch a", artifacts=["b"]), "failed")
     task = s.hold(SEND, "echo $DTSS_ATTEMPT >out")
-    s.worker.popen.terminate()
-    eventually(lambda: "shutting down" in s.worker.err.read_text())
+    s.worker.terminate()
+    s.worker.prints("shutting down")
     s.worker.stop()
     first, second = (f"unsent-task-{task}-attempt-{attempt}" for attempt in (1, 2))
-    has(s.worker.err.read_text(), f"keeping its files in {Path.cwd() / unsent()[first]} for 7 days")
+    has(s.worker.log(), f"keeping its files in {Path.cwd() / unsent()[first]} for 7 days")
     has(s.first(task)["detail"], "the worker keeps the files")
     before = s.gate.count(SEND)
-    s.start()
-    eventually(lambda: s.gate.count(SEND) > before)
+    s.start_worker()
+    until(lambda: s.gate.count(SEND) > before)
     s.worker.kill()
     for name in f"unsent-task-9-attempt-1-{int(time.time()) - 7 * 86400 - 1}", "unsent-task-8-attempt-1-1-mine":
         Path("w", name, "data").mkdir(parents=True)
-    s.start()
+    s.start_worker()
     s.gate.held = None
-    eventually(lambda: set(unsent()) == {first, second, "unsent-task-8-attempt-1-1"})
+    until(lambda: set(unsent()) == {first, second, "unsent-task-8-attempt-1-1"})
     same([(unsent()[name] / "out").read_text() for name in (first, second)], ["1\n", "2\n"])
 
 
@@ -277,23 +245,23 @@ def files_belong_to_the_tasks_user():
     script = "stat -c %U . in; ls ../cache || mv $PWD $PWD.x || echo denied; echo 1 >out; chmod 0 out"
     task = s.sh(script, uploads=s.upload("in", "1"), artifacts=["out"])
     has(s.ends(task, "failed")["detail"], 'cannot send "out": Permission denied')
-    same((s.log(task, "stdout"), s.kept(task)), ("nobody\nnobody\ndenied\n", []))
+    same((s.output(task, "stdout"), s.kept(task)), ("nobody\nnobody\ndenied\n", []))
 
 
 def a_worker_that_cannot_receive_rejects_the_task():
     s = Site()
     source = s.sh("head -c 600000 /dev/zero >out", artifacts=["out"])
     s.ends(source)
-    resource.prlimit(s.worker.popen.pid, resource.RLIMIT_FSIZE, (500000, 500000))
+    resource.prlimit(s.worker.pid, resource.RLIMIT_FSIZE, (500000, 500000))
     full = s.first(s.sh("true", after=[source]))
     has(full["detail"], 'cannot write "out": File too large')
     s.worker.stop()
     Path("libarchive.so.13").touch()
     os.environ["LD_LIBRARY_PATH"] = str(Path.cwd())
-    s.start()
-    has(s.worker.err.read_text(), "not accepting tasks with files")
+    s.start_worker()
+    has(s.worker.log(), "not accepting tasks with files")
     unable = s.sh("true", after=[source])
-    eventually(lambda: "no agent can transfer files" in str(s.call(f"/tasks/{unable}/explain")))
+    until(lambda: "no agent can transfer files" in str(s.call(f"/tasks/{unable}/explain")))
     same((full["cause"], s.call(f"/tasks/{unable}").get("attempts", [])), ("rejected", []))
 
 
@@ -305,10 +273,9 @@ def missing_and_deleted_files_are_explained():
         assert ADVICE not in s.ends(task, "failed")["detail"]
     for files in {}, {"uploads": s.upload("in", "1"), "artifacts": ["*.csv"]}:
         task = s.sh("touch .lost.csv; echo why >&2; false", **files)
-        same((s.ends(task, "failed")["detail"], s.log(task, "stdout")), ("last words: why", ""))
-        has(s.log(task), 'why\ndtss-agent: deleting the task\'s temporary directory, including ".lost.csv"')
+        same((s.ends(task, "failed")["detail"], s.output(task, "stdout")), ("last words: why", ""))
+        has(s.output(task), 'why\ndtss-agent: deleting the task\'s temporary directory, including ".lost.csv"')
 
 
-with cleanup:
-    globals()[sys.argv[1]]()
+main(globals())
 os._exit(0)  # Python 3.11 can crash if a thread of a gate wakes while the interpreter shuts down.

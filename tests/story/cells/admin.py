@@ -4,13 +4,12 @@
 import json
 import os
 import shutil
-import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from threading import Event
 
-from rig import (BUILD, Cell, Process, cell_of, cleanup, deployment, eventually, has, main, reserve_port, same,
-                 secret_file)
+from cells import Cell, cell_of, deployment
+from harness import BUILD, Process, cleanup, has, main, postgres, same, until
 
 
 def rows(cell, status=0):
@@ -33,8 +32,8 @@ def a_cell_is_added_under_load():
 
     def progress():
         counts = {name: len(mine) for name, mine in ids.items()}
-        eventually(lambda: any(client.done() and client.result() for client in clients) or
-                   (len(ids) == len(clients) and all(len(ids[name]) > counts.get(name, 0) + 10 for name in ids)))
+        until(lambda: any(client.done() and client.result() for client in clients) or
+              (len(ids) == len(clients) and all(len(ids[name]) > counts.get(name, 0) + 10 for name in ids)))
 
     with ThreadPoolExecutor(4) as pool:
         try:
@@ -76,15 +75,15 @@ def unsuitable_cells_are_rejected():
     first.add(busy)
     guarded = Cell(4, token="secret-of-cell-4")
     has(first.dtss("cell", "add", guarded.url, status=1), "--cell-token-file")
-    wrong = secret_file("wrong", "not-the-secret-of-cell-4")
+    wrong = cleanup.secret_file("wrong", "not-the-secret-of-cell-4")
     has(first.dtss("cell", "add", guarded.url, "--cell-token-file", wrong, status=1), "--cell-token-file")
     first.add(guarded)
     same(first.dtss("cell", "add", guarded.url), "cell 4 is already in the map\n")
     new = Cell(5)
     for known in second, guarded:
         has(first.dtss("cell", "add", f"{new.url},{known.url}", status=1), "the URLs lead to different cells")
-    first.dtss("cell", "add", f"{new.url},http://127.0.0.1:{reserve_port()}")
-    has(first.dtss("cell", "add", f"http://127.0.0.1:{reserve_port()}", status=1), "cannot add", "refused")
+    first.dtss("cell", "add", f"{new.url},http://127.0.0.1:{cleanup.reserve_port()}")
+    has(first.dtss("cell", "add", f"http://127.0.0.1:{cleanup.reserve_port()}", status=1), "cannot add", "refused")
     same([row[:2] for row in rows(guarded)], [[number, "up"] for number in "01345"])
 
 
@@ -119,7 +118,7 @@ def a_queue_moves_and_its_old_cell_is_removed():
     has(first.spawn("queue", "set", "mail", "--cells", "1").finish()[1], "cell 2 still has task keys", "for up to ")
     same([(queue["concurrency"], queue.get("weight")) for queue in first.call("/queues")["queues"]], [(3, None)])
     has(first.dtss("submit", "--queue", "mail", "--priority", "5", "true", status=1), "at most 4 (the queue's cap)")
-    eventually(lambda: first.request("/tokens", {"name": "ann", "role": "submitter", "user": "a1"}).status == 201)
+    until(lambda: first.request("/tokens", {"name": "ann", "role": "submitter", "user": "a1"}).status == 201)
     same(second.submit(queue="mail", key="k"), task)
     has(first.dtss("cell", "rm", "2", status=1), "may hold task keys", "--force")
     same(third.dtss("cell", "rm", "2", "--force"), "removed cell 2\n")
@@ -181,10 +180,10 @@ def a_removal_replaces_the_secret():
     same(cell_of(first.dtss("submit", "--queue", "far", "true")), 1)
     same(cell_of(second.dtss("submit", "true")), 0)
     third.start()  # Cell 0 rejects its secret, and so tells it that it was removed.
-    eventually(lambda: "cell 2 was removed" in third.request("/tasks").text)
+    until(lambda: "cell 2 was removed" in third.request("/tasks").text)
     has(first.dtss("cell", "add", third.url, status=1), "--cell-token-file")
     first.add(third)
-    eventually(lambda: third.sees(0, 1, 2))
+    until(lambda: third.sees(0, 1, 2))
 
 
 def addresses_can_change():
@@ -214,7 +213,7 @@ def differing_settings_are_reported():
         assert "retrying" not in process.err.read_text()
     second.start()
     for cell in first, second:
-        eventually(lambda: cell.sees(0, 1))
+        until(lambda: cell.sees(0, 1))
         has(cell.dtss("queue", "ls", status=1), 'the queue "mail" has different settings in cell 1')
         has(cell.dtss("limit", "ls", status=1), 'the key "db" has different', 'the key "api" has different')
     has(first.dtss("queue", "ls", "--cell", "0"), "paused")
@@ -251,7 +250,7 @@ def tokens_are_valid_in_all_cells():
     has(err, "cell 1")
     same(rows(first, 1)[1][:2], ["1", "unreachable"])
     second.start()
-    eventually(lambda: second.request("/whoami", token=out.strip()).status == 200)
+    until(lambda: second.request("/whoami", token=out.strip()).status == 200)
     same(second.request("/whoami", token=late).status, 401)
 
 
@@ -272,7 +271,7 @@ def restored_cells_are_accepted_on_request():
     first.kill()
     store("restore", "--path", files[0], f"{files[0]}.backup")
     first.start()
-    eventually(lambda: first.request("/whoami", token=token).status == 401)
+    until(lambda: first.request("/whoami", token=token).status == 401)
     has(first.dtss("token", "create", "x", "--role", "reader", status=1), "cell 0 was restored")
     has(first.add(Cell(2), status=1), "cell 0 was restored")
     has(first.dtss("cancel", task, status=1), "cell 0 was restored or replaced")
@@ -289,11 +288,11 @@ def restored_cells_are_accepted_on_request():
         has(twin.dtss(*command, status=1), "cell 1 was restored or replaced", "add --force")
     same(twin.dtss("cell", "ls", status=1).count("add --force"), 1)
     has(twin.add(twin, "--force", status=1), "cell 1 was restored or replaced")
-    eventually(lambda: "cell 1 has a restored or replaced store" in twin.process.err.read_text())
+    until(lambda: "cell 1 has a restored or replaced store" in twin.process.err.read_text())
     has(first.add(twin, status=1), "add --force")
     has(first.add(twin, "--force", status=1), f"still running at {second.url}")
     second.kill()
-    eventually(lambda: first.request("/cells", {"url": twin.url, "force": True}).status == 200)
+    until(lambda: first.request("/cells", {"url": twin.url, "force": True}).status == 200)
     same(first.call(f"/tasks/{task}")["queue"], "far")
     same(twin.request("/whoami", token=token).status, 401)
     same(cell_of(twin.submit()), 0)
@@ -316,7 +315,7 @@ def a_backup_with_an_old_secret_is_accepted():
         cell.start()
 
     restore(second)
-    eventually(lambda: "cell 1 was removed" in second.request("/tasks").text)
+    until(lambda: "cell 1 was removed" in second.request("/tasks").text)
     has(second.dtss("cell", "ls", status=1), "or restored from a backup", "--cell-token-file", "--force")
     first.add(second, "--force")
     same(cell_of(second.dtss("submit", "true")), 0)
@@ -324,7 +323,7 @@ def a_backup_with_an_old_secret_is_accepted():
     restore(first)
     has(first.add(first, "--force", status=1), "cells 1,2")
     first.add(second, "--force")
-    eventually(lambda: first.sees(0, 1) and second.sees(0, 1))
+    until(lambda: first.sees(0, 1) and second.sees(0, 1))
     same([row[0] for row in rows(first)], ["0", "1"])
     same(first.request("/whoami", token=bob).status, 200)
     first.dtss("token", "revoke", "bob")
@@ -342,7 +341,7 @@ def a_restored_cell_fetches_the_revocations():
     second.start()
     has(second.dtss("token", "create", "x", "--role", "reader", token=token, status=1), "cell 1 was restored")
     first.thaw()
-    eventually(lambda: second.request("/whoami", token=token).status == 401)
+    until(lambda: second.request("/whoami", token=token).status == 401)
 
 
 def dtss_up_honours_dtss_token():
@@ -365,7 +364,7 @@ def dtss_up_honours_dtss_token():
 
 def the_manual_grows_one_cell_to_two():
     """The machines are two home directories, and their names are two ports."""
-    ports = {"east": reserve_port(), "west": reserve_port()}
+    ports = {"east": cleanup.reserve_port(), "west": cleanup.reserve_port()}
 
     def dtss(machine, *arguments):
         home = Path(machine).resolve()
@@ -401,65 +400,64 @@ def the_manual_grows_one_cell_to_two():
 def the_map_survives_a_failover():
     options = {"store": os.environ["URL"], "config": "lead_ms = 2000\n"}
     leader = Cell(0, **options)
-    eventually(leader.leads)
+    until(leader.leads)
     standby, second, third = Cell(0, **options), Cell(1), Cell(2)
-    eventually(lambda: len(leader.call("/cluster")["members"]) == 2)
+    until(lambda: len(leader.call("/cluster")["members"]) == 2)
     leader.add(second)
     task = second.submit()
     leader.kill()
-    eventually(standby.leads)
-    eventually(lambda: second.sees(0, 1))
+    until(standby.leads)
+    until(lambda: second.sees(0, 1))
     second.add(third)
     same(third.call(f"/tasks/{task}")["id"], task)
 
 
-def postgres(command, *arguments):
-    database = os.environ["URL"].rsplit("/", 1)[1]
-    subprocess.run(["bash", f"{os.environ['DTSS_SOURCE']}/examples/demo/postgres.sh", command,
-                    os.environ["SERVER"], "-d", database, *arguments], check=True, stdout=subprocess.DEVNULL)
+def in_database(command, *arguments):
+    postgres(command, os.environ["SERVER"], "-d", os.environ["URL"].rsplit("/", 1)[1], *arguments)
 
 
 def restore_dump():
-    postgres("psql", "-1", "-c", "SET client_min_messages = error", "-c", "DROP SCHEMA dtss CASCADE", "-f", "dump.sql")
+    in_database("psql", "-1", "-c", "SET client_min_messages = error", "-c", "DROP SCHEMA dtss CASCADE",
+                "-f", "dump.sql")
 
 
 def a_revocation_after_a_postgres_restore_lasts():
     first, second = Cell(0, store=os.environ["URL"], config="lead_ms = 2000\n"), Cell(1)
-    eventually(first.leads)
+    until(first.leads)
     first.add(second)
     tokens = {name: first.dtss("token", "create", name, "--role", "reader").strip() for name in ("bob", "carol")}
-    postgres("dump", "-n", "dtss", "-f", "dump.sql")
+    in_database("dump", "-n", "dtss", "-f", "dump.sql")
     first.dtss("token", "revoke", "bob")
     tokens["dave"] = first.dtss("token", "create", "dave", "--role", "reader").strip()
     second.kill()
     first.kill()
     restore_dump()
     first.start()
-    eventually(first.leads)
+    until(first.leads)
     has(first.dtss("token", "revoke", "carol", status=1), "is revoked, but")
     has(first.dtss("token", "create", "erin", "--role", "reader", status=1), "cell 1 may have changes")
     second.start()
     for cell in first, second:
-        eventually(lambda: [cell.request("/whoami", token=t).status for t in tokens.values()] == [401, 401, 200])
+        until(lambda: [cell.request("/whoami", token=t).status for t in tokens.values()] == [401, 401, 200])
     first.dtss("token", "create", "erin", "--role", "reader")
 
 
 def cell_0_is_accepted_after_an_agent_has_proven_a_loss():
     """The proof changes the identity of the store while its scheduler leads."""
     first, second = Cell(0, store=os.environ["URL"], config="lead_ms = 2000\n"), Cell(1)
-    eventually(first.leads)
+    until(first.leads)
     first.add(second)
     first.agent("worker")
     first.dtss("run", "--", "true")
-    postgres("dump", "-n", "dtss", "-f", "dump.sql")
+    in_database("dump", "-n", "dtss", "-f", "dump.sql")
     first.dtss("run", "--", "true")
     first.kill()
     restore_dump()
     first.start()
-    eventually(lambda: "has a restored or replaced store" in first.process.err.read_text())
-    first.spawn("cell", "add", "--force", first.url).popen.wait()
-    eventually(lambda: first.sees(0, 1) and second.sees(0, 1))
-    eventually(lambda: first.spawn("token", "create", "erin", "--role", "reader").popen.wait() == 0)
+    until(lambda: "has a restored or replaced store" in first.process.err.read_text())
+    first.spawn("cell", "add", "--force", first.url).wait()
+    until(lambda: first.sees(0, 1) and second.sees(0, 1))
+    until(lambda: first.spawn("token", "create", "erin", "--role", "reader").wait() == 0)
 
 
 def later_standbys_are_learned():
@@ -467,19 +465,19 @@ def later_standbys_are_learned():
     number = int(os.environ["CELL"])
     options = {"store": os.environ["URL"], "config": "lead_ms = 2000\n"}
     leader, other = Cell(number, **options), Cell(1 - number)
-    eventually(leader.leads)
+    until(leader.leads)
     (other if number else leader).add(leader if number else other)
     standby = Cell(number, **options)
 
     def knows(scheduler):
         return other.sees(0, 1) and scheduler.url in other.call("/cells")["cells"][number]["url"].split(",")
 
-    eventually(lambda: knows(standby))
+    until(lambda: knows(standby))
     leader.kill()
-    eventually(lambda: other.sees(0, 1))
+    until(lambda: other.sees(0, 1))
     standby.kill()
     unknown = Cell(number, **options)
-    eventually(lambda: knows(unknown))
+    until(lambda: knows(unknown))
 
 
 main(globals())

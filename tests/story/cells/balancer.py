@@ -1,77 +1,40 @@
 # SPDX-License-Identifier: MIT
 """Clients and workers behind a load balancer that covers several cells."""
 
-import contextlib
 import itertools
 import os
-import socket
-import subprocess
 import sys
-import threading
 from pathlib import Path
 
-from rig import BUILD, WAIT_S, Cell, Process, cell_of, cleanup, deployment, eventually, has, main, same
+from cells import LANGUAGES, cell_of, converse, deployment, wrapper
+from harness import BUILD, WAIT_S, Client, Process, Proxy, has, main, same, until
 
-LANGUAGES = [language for language in ("cpp", "go", "python") if (BUILD / f"wrapper-{language}").exists()]
 
-
-class Balancer:
+class Balancer(Proxy, Client):
     """Gives each connection to the next cell. It loses the response to the next request that contains self.lose."""
 
-    spawn, dtss, agent, token = Cell.spawn, Cell.dtss, Cell.agent, None
-
     def __init__(self, *cells):
-        self.listener = cleanup.enter_context(socket.create_server(("127.0.0.1", 0)))
-        self.url = f"http://127.0.0.1:{self.listener.getsockname()[1]}"
-        self.lose, self.sockets, self.count = None, [], 0
-        self.use(*cells)
-        threading.Thread(target=self.accept, daemon=True).start()
+        self.lose, self.lost, self.cells = None, set(), itertools.cycle(cells)
+        Proxy.__init__(self, None)
+        Client.__init__(self, self.url)
 
     def use(self, *cells):
         """Also breaks all connections."""
-        self.cells, broken, self.sockets = itertools.cycle(cells), self.sockets, []
-        self.cut(broken)
+        self.cells = itertools.cycle(cells)
+        self.cut()
 
-    @staticmethod
-    def cut(sockets):
-        for each in sockets:
-            with contextlib.suppress(OSError):
-                each.shutdown(socket.SHUT_RDWR)
+    def choose_target(self):
+        return next(self.cells)
 
-    def accept(self):
-        with contextlib.suppress(OSError):
-            while True:
-                client = self.listener.accept()[0]
-                server, lost = socket.create_connection(("127.0.0.1", next(self.cells).port)), []
-                self.sockets += [client, server]
-                self.count += 1
-                for ends in (client, server, lost, True), (server, client, lost, False):
-                    threading.Thread(target=self.copy, args=ends, daemon=True).start()
-
-    def copy(self, source, target, lost, is_request):
-        with contextlib.suppress(OSError):
-            while (data := source.recv(65536)) and (is_request or not lost):
-                if is_request and self.lose and self.lose in data:
-                    self.lose = None
-                    lost.append(True)
-                target.sendall(data)
-        self.cut([source, target])
+    def allows(self, data, client, is_request):
+        if is_request and self.lose and self.lose in data:
+            self.lose = None
+            self.lost.add(client)
+        return is_request or client not in self.lost
 
 
 def tasks(cell):
     return cell.call("/tasks")["tasks"]
-
-
-def start(*command):
-    process = cleanup.enter_context(subprocess.Popen(
-        list(map(str, command)), env={**os.environ, "PYTHONPATH": os.environ["DTSS_PYTHON"]}, stdin=subprocess.PIPE,
-        stdout=subprocess.PIPE, text=True))
-    cleanup.callback(process.kill)
-    return process
-
-
-def wrapper(language, front, *arguments):
-    return start(BUILD / f"wrapper-{language}", front.url.replace("http", "dtss"), *arguments)
 
 
 def a_repeated_command_takes_effect_once():
@@ -136,7 +99,7 @@ def a_store_of_any_cell_is_accepted():
     Process("dtss", "store", "restore", "--path", file, "backup").finish()
     b.start()
     same(b.request("/tasks", headers=store).status, 412)
-    eventually(lambda: a.request("/cells", {"url": b.url, "force": True}).status == 200)
+    until(lambda: a.request("/cells", {"url": b.url, "force": True}).status == 200)
     same(a.request("/tasks", headers=store).status, 412)
 
 
@@ -146,14 +109,14 @@ def clients_continue_in_another_cell():
     a.call("/tasks", [{"argv": ["true"], "hold": True}] * 50)  # Its event numbers are ahead of the other cell's.
     task, front = a.submit(), Balancer(a)
     clients = [wrapper(language, front, "result", task) for language in LANGUAGES]
-    forks = start(sys.executable, "-uc", """import dtss, os, sys
+    forks = converse(sys.executable, "-uc", """import dtss, os, sys
 jobs = dtss.open(sys.argv[1])
 print("waiting")
 sys.stdin.readline()
 if os.fork() == 0:
     print("done" if jobs.jobs() else "")
     os._exit(0)
-os.wait()""", front.url.replace("http", "dtss"))
+os.wait()""", front.link)
     for client in *clients, forks:
         same(client.stdout.readline(), "waiting\n")
     front.use(b)
@@ -180,24 +143,24 @@ def workers_return_to_their_cell():
     front = Balancer(a)
     agent = front.agent("w")
     task = a.submit(argv=["sh", "-c", f"until [ -e {Path.cwd()}/go ]; do sleep 0.05; done"])
-    eventually(lambda: a.call(f"/tasks/{task}")["state"] == "running")
+    until(lambda: a.call(f"/tasks/{task}")["state"] == "running")
     front.use(b)
-    eventually(lambda: "led to cell 1, but this agent works for cell 0" in agent.err.read_text())
+    until(lambda: "led to cell 1, but this agent works for cell 0" in agent.err.read_text())
     front.use(b, a)
     Path("go").touch()
     a.dtss("wait", task)
     same(len(a.call(f"/tasks/{task}")["attempts"]), 1)
     front.use(a)
     agent.kill()
-    eventually(lambda: a.call("/workers")["workers"][0]["status"] == "offline")
+    until(lambda: a.call("/workers")["workers"][0]["status"] == "offline")
 
     for language in LANGUAGES:
         front.use(a)
         worker = wrapper(language, front, "work", "1")
         same(wrapper(language, a, "do", "greet", 1, 1).communicate(timeout=WAIT_S)[0], "hello, 0\n")
-        before = front.count
+        before = front.connections
         front.use(b)
-        eventually(lambda: front.count >= before + 3)
+        until(lambda: front.connections >= before + 3)
         front.use(b, a)
         same(wrapper(language, a, "do", "greet", 1, 1).communicate(timeout=WAIT_S)[0], "hello, 0\n")
         worker.kill()
@@ -237,7 +200,7 @@ def a_new_worker_finds_the_cell_without_workers():
             os.environ["DTSS_TOKEN"] = token
             wrapper(kind, front, "work", "1")
             del os.environ["DTSS_TOKEN"]
-        eventually(lambda: sum(workers()) > before)
+        until(lambda: sum(workers()) > before)
 
     join("agent", "first", a)
     for cell, kind in zip(cells[1:], ["agent", *LANGUAGES]):
@@ -272,7 +235,7 @@ def dtss_in_a_task_finds_the_cell_that_accepts_its_token():
     alice = a.dtss("token", "create", "alice", "--role", "submitter").strip()
     front = Balancer(a)
     front.agent("w", "--slots", "3", token=a.token)
-    eventually(lambda: a.call("/workers")["workers"])
+    until(lambda: a.call("/workers")["workers"])
     front.cells = itertools.cycle((b, b, a))
     script = '"$0" submit --wait -- true >/dev/null && echo hi | "$0" run -- cat && "$0" ls | wc -l'
     same(a.spawn("run", "--", "sh", "-c", script, BUILD / "dtss", token=alice).finish()[0], "hi\n3\n")

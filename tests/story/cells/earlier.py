@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: MIT
 """The CLI and the agent of an earlier release with today's cells. tests/proof/release.sh builds them in DTSS_CLIENTS."""
 
-import os
 import signal
 from pathlib import Path
 
-from rig import Process, cell_of, deployment, eventually, has, main, same
-
-CLIENTS = Path(os.environ["DTSS_CLIENTS"])
+from cells import CLIENTS, cell_of, deployment
+from harness import Process, has, main, same, until
 
 
 def spawn(cell, *arguments):
@@ -16,7 +14,7 @@ def spawn(cell, *arguments):
 
 def agent(cell, name):
     Path(name).mkdir()
-    return Process(CLIENTS / "dtss-agent", "--server", cell.url, "--name", name, "--allow-root", "--work-dir", name)
+    return cell.agent(name, program=CLIENTS / "dtss-agent")
 
 
 def old_programs_work_or_report_an_error():
@@ -39,15 +37,15 @@ def old_programs_work_or_report_an_error():
                 has(spawn(entry, "wait", task).finish(2)[1], "expected the id of a task")
 
     run = spawn(a, "run", "--queue", "far", "--", "sh", "-c", "echo started; exec sleep 600")
-    eventually(run.out.read_text)
-    run.popen.send_signal(signal.SIGINT)
+    until(run.out.read_text)
+    run.send_signal(signal.SIGINT)
     run.finish(125)
     same(len(a.call("/tasks?state=cancelled")["tasks"]), 1)
 
     b.kill()
     same(spawn(a, "run", "--", "echo", "near").finish()[0], "near\n")
     listing = spawn(a, "ls")
-    eventually(listing.err.read_text)
+    until(listing.err.read_text)
     same(listing.out.read_text(), "")
 
 

@@ -1,20 +1,17 @@
 # SPDX-License-Identifier: MIT
 """Events, waiting and output across cells. The queue "far" lives in cell 1, and clients use cell 0."""
 
-import http.client
-import importlib.util
 import json
 import os
 import re
 import subprocess
 import sys
-from collections import namedtuple
 from pathlib import Path
 
-from rig import BUILD, WAIT_S, Cell, Process, cell_of, cleanup, deployment, eventually, has, main, same
+import harness
+from cells import CLIENTS, LANGUAGES, Cell, cell_of, converse, deployment, wrapper
+from harness import BUILD, SOURCE, WAIT_S, Process, has, main, same, until
 
-Message = namedtuple("Message", "event id data")
-CLIENTS = Path(os.environ.get("DTSS_CLIENTS", BUILD))  # tests/proof/release.sh selects the build of a release.
 PARTIAL = {"Dtss-Partial": "1"}
 
 
@@ -36,40 +33,18 @@ def submitted(events):
     return [event["task"] for event in events if event["type"] == "task" and "from" not in event]
 
 
-class Stream:
-    def __init__(self, cell, query="", last_id=None, token=None, headers=None):
-        self.connection = http.client.HTTPConnection("127.0.0.1", cell.port, timeout=WAIT_S)
-        cleanup.callback(self.connection.close)
-        token = token or cell.token
-        self.connection.request("GET", f"/api/v2/events?{query}", headers={
-            "Accept": "text/event-stream", **({"Last-Event-ID": last_id} if last_id else {}),
-            **({"Authorization": f"Bearer {token}"} if token else {}), **(headers or {})})
-        self.response, self.id = self.connection.getresponse(), last_id
+class Stream(harness.Stream):
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
         same(self.response.status, 200)
-        same(self.next().event, "ready")
-
-    def next(self):
-        lines = {}
-        while (line := self.response.readline().decode()) != "\n" or "data" not in lines:
-            assert line, "the stream has ended"
-            name, _, value = line.rstrip("\n").partition(": ")
-            lines[name] = value
-        self.id = lines.get("id", self.id)
-        return Message(lines.get("event", ""), self.id, json.loads(lines["data"]))
-
-    def until(self, event):
-        while (message := self.next()).event != event:
-            same(message.event, "")
-        return message.data
 
     def submitted(self, count):
         """The next new tasks, sorted, because the cells send independently."""
         tasks = []
         while len(tasks) < count:
-            message = self.next()
-            same(message.event, "")
-            for task in submitted([message.data]):
-                same(message.data["cell"], cell_of(task))
+            event = self.expect()
+            for task in submitted([event]):
+                same(event["cell"], cell_of(task))
                 tasks.append(task)
         return sorted(tasks)
 
@@ -81,14 +56,14 @@ def no_reader_skips_the_events_of_a_restored_cell():
     lost = [a.submit(queue="far") for _ in range(3)]
     cursor, after = cursor_after(page(a, "cursor=latest")), a.call("/stats")["seq"]
     followers = [a.spawn("events", "-f"), a.spawn("events", "-f", "--task", lost[-1])]
-    eventually(lambda: all(f"task {lost[-1]}" in follower.out.read_text() for follower in followers))
+    until(lambda: all(f"task {lost[-1]}" in follower.out.read_text() for follower in followers))
     both, one = (follower.out.read_text().splitlines()[-1].split()[1] for follower in followers)
     b.kill()
     Process("dtss", "store", "restore", "--path", file, "backup").finish()
     b.start()
     b.call("/tasks", [{"argv": ["true"], "queue": "far"}] * 20)
-    eventually(lambda: a.request("/cells", {"url": b.url, "force": True}).status == 200)
-    eventually(lambda: a.sees(0, 1))
+    until(lambda: a.request("/cells", {"url": b.url, "force": True}).status == 200)
+    until(lambda: a.sees(0, 1))
     same(Stream(a, f"after={after}").until("reset")["cell"], 1)
     same(a.request(f"/events?after={after}").status, 410)
     for entry in a, b:
@@ -104,7 +79,7 @@ def no_reader_skips_the_events_of_a_restored_cell():
 def only_cells_that_have_existed_can_be_named():
     alone, (a, b, _) = Cell(0), deployment(3)
     tasks = [a.submit(), a.submit()]
-    cursor, last_id = cursor_after(page(a, "cursor=latest")), Stream(a).id
+    cursor, last_id = cursor_after(page(a, "cursor=latest")), Stream(a).last_id
     a.dtss("cell", "rm", 2)
     task = a.submit()
     for entry in a, b:
@@ -201,12 +176,12 @@ def one_number_follows_all_cells():
     same(a.request(f"/events?after={starts[0]}").status, 503)
     same(a.request(f"/events?after={starts[0]}", headers=PARTIAL).status, 503)  # It must not skip events.
     b.start()
-    eventually(lambda: a.sees(0, 1) and b.sees(0, 1))
+    until(lambda: a.sees(0, 1) and b.sees(0, 1))
     same(submitted(follow(a, starts[0])), tasks)
 
     a.kill()
     a.start()
-    eventually(lambda: a.sees(0, 1) and b.sees(0, 1))
+    until(lambda: a.sees(0, 1) and b.sees(0, 1))
     for entry, number in (a, starts[2]), (b, starts[2]), (b, 1):
         same(entry.request(f"/events?after={number}").status, 410)
         same(Stream(entry, f"after={number}").until("reset")["reason"], "replaced")
@@ -227,7 +202,7 @@ def streams_merge_all_cells_and_resume():
     same(only_one.submitted(1), [far])
 
     later = [a.submit(), a.submit(queue="far")]
-    same(Stream(b, last_id=stream.id).submitted(2), later)
+    same(Stream(b, last_id=stream.last_id).submitted(2), later)
     same(Stream(b, "after=0").submitted(4), sorted([near, far, *later]))
     same(stream.submitted(2), later)
 
@@ -237,7 +212,7 @@ def streams_merge_all_cells_and_resume():
     while not (message := stream.next()).data.get("task"):
         assert message.event in ("", "missing", "resumed"), message
     same(message.data["task"], after_restart)
-    a.process.popen.terminate()
+    a.process.terminate()
     same(stream.until("end")["reason"], "shutdown")
     a.process.finish()
 
@@ -249,7 +224,7 @@ def a_stream_follows_changes_of_the_map():
     same(stream.until("end")["reason"], "cells")
     a.dtss("queue", "set", "far", "--cells", "1")
     tasks = [a.submit(), a.submit(queue="far")]
-    stream = Stream(a, last_id=stream.id)
+    stream = Stream(a, last_id=stream.last_id)
     same(stream.submitted(2), tasks)
     a.add(Cell(2))
     same(stream.until("end")["reason"], "cells")
@@ -297,7 +272,7 @@ def output_results_and_the_past_come_from_the_cell_of_the_task():
     task = a.submit(queue="far", argv=["sh", "-c", f"echo one; until [ -e '{here}/go' ]; do sleep 0.02; done; "
                                        f"echo two; '{BUILD}/dtss' step first -- true; printf 42 >\"$DTSS_RESULT\""])
     follower, result = a.spawn("logs", "-f", task), a.spawn("result", "--wait", task)
-    eventually(lambda: follower.out.read_text() == "one\n")
+    until(lambda: follower.out.read_text() == "one\n")
     same(a.request(f"/tasks/{task}/result?wait_ms=1").status, 409)
     Path("go").touch()
     same(follower.finish()[0], "one\ntwo\n")
@@ -319,8 +294,8 @@ def a_dead_cell_is_named_and_holds_up_nothing_else():
     tasks = [a.submit(queue=queue, hold=True) for queue in ["default", "far"] * 6]
     lost = a.submit(queue="dead", hold=True)
     stream, follower, patient = Stream(a), a.spawn("events", "-f"), a.spawn("wait", "--json", done, lost)
-    eventually(lambda: f"task {lost}" in follower.out.read_text())
-    eventually(patient.out.read_text)  # It has seen both tasks. A cell that is down from the start is not waited for.
+    until(lambda: f"task {lost}" in follower.out.read_text())
+    until(patient.out.read_text)  # It has seen both tasks. A cell that is down from the start is not waited for.
     c.kill()
     missing = stream.until("missing")
     same(missing["cell"], 2)
@@ -337,11 +312,11 @@ def a_dead_cell_is_named_and_holds_up_nothing_else():
     has(err, "cell 2 is unreachable")
     healthy, mixed = a.spawn("wait", *tasks), a.spawn("wait", lost, *tasks)
     for task in tasks:
-        assert healthy.popen.poll() is None and mixed.popen.poll() is None
+        assert healthy.poll() is None and mixed.poll() is None
         a.call(f"/tasks/{task}/release", method="POST")
     same(healthy.finish(), ("", ""))
     has(mixed.finish(1)[1], "cell 2 is unreachable")
-    eventually(lambda: "cell 2 is unreachable" in follower.err.read_text() and "cell 2" in patient.err.read_text())
+    until(lambda: "cell 2 is unreachable" in follower.err.read_text() and "cell 2" in patient.err.read_text())
 
     c.start()
     c.agent("c")
@@ -353,7 +328,7 @@ def a_dead_cell_is_named_and_holds_up_nothing_else():
     same(late.until("resumed")["cell"], 2)
     same(late.until("reset")["reason"], "unreachable")
     patient.finish()
-    eventually(lambda: f"task {lost}: held -> ready" in follower.out.read_text())
+    until(lambda: f"task {lost}: held -> ready" in follower.out.read_text())
 
 
 def the_api_description_has_the_headers():
@@ -390,17 +365,16 @@ def the_placement_api_works_in_each_cell():
 
 def streams_and_waits_survive_a_failover():
     a, members = Cell(0), [Cell(1, store=os.environ["URL"]) for _ in range(2)]
-    leader = eventually(lambda: next((member for member in members if member.leads()), None))
+    leader = until(lambda: next((member for member in members if member.leads()), None))
     a.dtss("cell", "add", ",".join(member.url for member in members))
     a.dtss("queue", "set", "far", "--cells", "1")
     stream = Stream(a, "queue=far")
     task = a.submit(queue="far", hold=True, argv=["echo", "done"])
     waiter, follower = a.spawn("wait", task), a.spawn("logs", "-f", task)
     same(stream.submitted(1), [task])
-    leader.process.popen.terminate()
-    leader.process.finish()
+    leader.stop()
     members.remove(leader)
-    eventually(members[0].leads)
+    until(members[0].leads)
     members[0].agent("w")
     members[0].call(f"/tasks/{task}/release", method="POST")
     states = []
@@ -411,19 +385,8 @@ def streams_and_waits_survive_a_failover():
     same(follower.finish()[0], "done\n")
 
 
-def wrapper(language, cell, *arguments):
-    command = [CLIENTS / f"wrapper-{language}", cell.url.replace("http", "dtss"), *arguments]
-    process = cleanup.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
-    cleanup.callback(process.kill)
-    return process
-
-
-def languages():
-    return [language for language in ("cpp", "go", "python") if (CLIENTS / f"wrapper-{language}").exists()]
-
-
 def each_wrapper(cell, *arguments):
-    return [wrapper(language, cell, *map(str, arguments)) for language in languages()]
+    return [wrapper(language, cell, *arguments) for language in LANGUAGES]
 
 
 def outputs(clients):
@@ -462,10 +425,9 @@ for method in q.queues, q.limits:
     except dtss.Incomplete as error:
         print(error.missing_cells, error.jobs, [each[0] for each in error.queues], [each[0] for each in error.limits])
 """
-    if "python" in languages():
-        same(subprocess.run([sys.executable, "-c", script, a.url.replace("http", "dtss")], stdout=subprocess.PIPE,
-                            env={**os.environ, "PYTHONPATH": os.environ["DTSS_PYTHON"]}, text=True, timeout=WAIT_S,
-                            check=True).stdout, "[1] [] ['near'] []\n[1] [] [] ['db']\n")
+    if "python" in LANGUAGES:
+        client = converse(sys.executable, "-c", script, a.link)
+        same((outputs([client]), client.returncode), (["[1] [] ['near'] []\n[1] [] [] ['db']\n"], 0))
 
 
 def wrappers_name_an_unreachable_cell_and_wait_for_it():
@@ -474,18 +436,14 @@ def wrappers_name_an_unreachable_cell_and_wait_for_it():
     script = "import asyncio, dtss, sys; job = dtss.open(sys.argv[1]).job(int(sys.argv[2]), raw=True)\n"
 
     def python(code):
-        command = [sys.executable, "-uc", script + code, a.url.replace("http", "dtss"), str(far)]
-        process = cleanup.enter_context(subprocess.Popen(
-            command, env={**os.environ, "PYTHONPATH": os.environ["DTSS_PYTHON"]}, stdout=subprocess.PIPE, text=True))
-        cleanup.callback(process.kill)
-        return process
+        return converse(sys.executable, "-uc", script + code, a.link, far)
 
     b.freeze()
     # The reason starts with the cell's address once an attempt to reconnect has failed.
     unreachable = rf"cell 1 is unreachable: (dtss://127\.0\.0\.1:{b.port}: )?[^:;]*"
     submits, states = each_wrapper(a, "submit", "far"), each_wrapper(a, "get", far)
     timed = "try: job.result(0.1)\nexcept TimeoutError as error: print(error)"
-    early = [python(timed)] if "python" in languages() else []
+    early = [python(timed)] if "python" in LANGUAGES else []
     for output in outputs(submits):  # A client that starts slowly finds the link broken already.
         assert re.fullmatch(rf"{unreachable}(; the outcome is unknown; .*)?\n", output), output
     for output in outputs(states):
@@ -515,14 +473,14 @@ def wrappers_wait_for_tasks_of_another_cell():
     a, b, c = deployment(3, {"default": "1"})
     c.kill()
     clients = each_wrapper(a, "do", "greet", 1, 1)
-    eventually(lambda: len(b.call("/tasks", headers={"Dtss-Cell": "1"})["tasks"]) == len(clients))
+    until(lambda: len(b.call("/tasks", headers={"Dtss-Cell": "1"})["tasks"]) == len(clients))
     for cell in a, b:
         cell.kill()
         cell.start()
-        eventually(lambda: a.sees(0, 1))
+        until(lambda: a.sees(0, 1))
     wrapper("cpp", b, "work", "2")
     clients += each_wrapper(a, "do", "greet", 20, 1)
-    for client, count in zip(clients, [1] * len(languages()) + [20] * len(languages())):
+    for client, count in zip(clients, [1] * len(LANGUAGES) + [20] * len(LANGUAGES)):
         same(client.communicate(timeout=WAIT_S)[0], "".join(f"hello, {i}\n" for i in range(count)))
 
 
@@ -532,22 +490,18 @@ def the_cli_waits_for_many_tasks_of_several_cells():
     a.agent("a"), b.agent("b")
     tasks = [a.submit(queue=queue, hold=True, labels={"set": "1"}) for queue in ["default", *["far"] * 12]]
     client = [CLIENTS / "dtss", "--url", a.url]
-    waiter = cleanup.enter_context(subprocess.Popen([*client, "wait", "--label", "set=1"]))
-    cleanup.callback(waiter.kill)
-    same(subprocess.run([*client, "run", "--queue", "far", "--", "echo", "far away"], stdin=subprocess.DEVNULL,
-                        capture_output=True, text=True, timeout=WAIT_S, check=True).stdout, "far away\n")
+    waiter = Process(*client, "wait", "--label", "set=1", stdout=None, stderr=None)
+    same(Process(*client, "run", "--queue", "far", "--", "echo", "far away").finish()[0], "far away\n")
     for task in tasks:
         a.call(f"/tasks/{task}/release", method="POST")
     same(waiter.wait(WAIT_S / 2), 0)
 
 
 def grpc_waits_and_watches_across_cells():
-    spec = importlib.util.spec_from_file_location("grpc_rig", Path(__file__).parent.parent / "grpc" / "rig.py")
-    rig = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(rig)
+    sys.path.append(str(SOURCE / "tests/story/grpc"))
+    import stubs  # Only this scenario needs grpcio.
     a, b = two_cells()
-    channel = rig.grpc.insecure_channel(f"127.0.0.1:{a.port}", [("grpc.enable_http_proxy", 0)])
-    api = rig.stub(cleanup.enter_context(channel), "dtss.v1.Scheduler")
+    api = stubs.stub(stubs.channel(a), "dtss.v1.Scheduler")
     watch = api.Watch(queue="far")
     cursor = next(watch).cursor
     task = a.submit(queue="far", argv=["echo", "far away"])
@@ -556,7 +510,7 @@ def grpc_waits_and_watches_across_cells():
     same(next(message for message in api.Watch(cursor=cursor) if message.event.task).event.task, task)
     wait, logs = api.Wait.future(id=task), api.Logs(id=task, follow=True)
     b.agent("w")
-    same(wait.result().state, rig.enum("dtss.v1.TaskState").TASK_STATE_SUCCEEDED)
+    same(wait.result().state, stubs.enum("dtss.v1.TaskState").TASK_STATE_SUCCEEDED)
     same(b"".join(chunk.data for chunk in logs), b"far away\n")
     watch_from = api.Watch(after=a.call("/stats")["seq"])
     later = a.submit(queue="far", hold=True)

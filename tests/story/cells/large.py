@@ -6,7 +6,8 @@ import os
 import sys
 from typing import Any
 
-from rig import WAIT_S, Cell, cell_of, cleanup, deployment, eventually, main, same
+from cells import Cell, cell_of, deployment
+from harness import WAIT_S, cleanup, main, same, until
 
 sys.path.insert(0, os.environ["DTSS_PYTHON"])
 import dtss  # noqa: E402
@@ -16,7 +17,7 @@ RESULT = (ARGUMENT * 3)[:2**21 - 2]  # JSON adds two quotes.
 
 
 def connect(cell: Cell) -> Any:
-    q = dtss.open(f"dtss://127.0.0.1:{cell.port}")
+    q = dtss.open(cell.link)
     cleanup.callback(q.close)
     q.task(name="grow")(lambda text: (text * 3)[:len(RESULT)])
     q.task(name="check")(lambda text: text == RESULT)
@@ -29,12 +30,11 @@ def large_values_survive_a_restart() -> None:
 
     def restart() -> None:
         if store != "memory":
-            cell.process.popen.terminate()
-            cell.process.finish()
+            cell.stop()
             cell.start()
-        eventually(cell.leads)
+        until(cell.leads)
 
-    eventually(cell.leads)
+    until(cell.leads)
     q = connect(cell)
     grown = q.tasks["grow"].submit(ARGUMENT)
     checked = q.tasks["check"].submit(grown)

@@ -4,7 +4,8 @@
 import json
 from pathlib import Path
 
-from rig import Cell, cell_of, deployment, eventually, has, main, same
+from cells import Cell, cell_of, deployment
+from harness import has, main, same, until
 
 PARTIAL = {"Dtss-Partial": "1"}
 
@@ -77,7 +78,7 @@ def workers_and_failures_cover_all_cells():
     (a, b), ids = spread(2, 4, argv=["false"], retry={"attempts_max": 1})
     a.agent("wa")
     b.agent("wb")
-    eventually(lambda: a.call("/failures")["count"] == 4)
+    until(lambda: a.call("/failures")["count"] == 4)
     rows = [line.split("\t") for line in b.dtss("workers").splitlines()]
     same([(row[0], row[-1]) for row in rows], [("wa", "0"), ("wb", "1")])
     a.dtss("drain", "--wait", "wb")
@@ -94,7 +95,7 @@ def a_missing_cell_is_named():
     rest = [one for one in ids if cell_of(one) != 1]
     has(a.request("metrics").text, 'dtss_cell_reachable{cell="1"} 1')
     b.kill()
-    eventually(lambda: 'dtss_cell_reachable{cell="1"} 0' in a.request("metrics").text)
+    until(lambda: 'dtss_cell_reachable{cell="1"} 0' in a.request("metrics").text)
 
     def partial(*arguments):
         out, err = a.spawn(*arguments).finish(1)
@@ -116,7 +117,7 @@ def a_missing_cell_is_named():
     same(len(a.call(f"/tasks?ids={ids[0]},{ids[2]}")["tasks"]), 2)
     a.dtss("submit", "--cpus", 1, "true")
     b.start()
-    eventually(lambda: a.sees(0, 1, 2))
+    until(lambda: a.sees(0, 1, 2))
     same(a.dtss("hold", "--all"), "4 tasks held\n")
 
 
@@ -126,7 +127,7 @@ def workflows_and_schedules_need_only_their_cell():
     a.dtss("schedule", "add", "--name", "daily", "--cron", "0 3 * * *", "true")
     a.submit(labels={"group": "old"})
     c.kill()
-    eventually(lambda: 'dtss_cell_reachable{cell="2"} 0' in a.request("metrics").text)
+    until(lambda: 'dtss_cell_reachable{cell="2"} 0' in a.request("metrics").text)
     Path("flow.yaml").write_text("tasks:\n  first: 'true'\n  second: {run: 'true', after: first}\n")
     a.dtss("submit", "-f", "flow.yaml", "--wait")
     flow = a.call("/groups", headers=PARTIAL)["groups"][-1]["name"]

@@ -3,10 +3,9 @@
 
 import json
 import os
-import ssl
-from urllib.request import HTTPSHandler, ProxyHandler, build_opener
 
-from rig import BUILD, WAIT_S, Cell, cell_of, deployment, eventually, has, main, same
+from cells import Cell, cell_of, deployment
+from harness import BUILD, cleanup, has, main, same, until
 
 LINK = {"Connection": "Upgrade", "Upgrade": "dtss"}
 
@@ -29,14 +28,14 @@ def a_task_is_reached_through_another_cell():
     unreachable(a.request(f"/tasks/{task}"), "NOT_LEADER")
     unreachable(a.request(f"/tasks/{task}/cancel", {}), "NOT_LEADER")
     same(cell_of(a.submit()), 0)
-    eventually(lambda: "cell 1 is unreachable" in a.process.err.read_text())
+    until(lambda: "cell 1 is unreachable" in a.process.err.read_text())
     show = a.spawn("show", task)
-    eventually(lambda: "retrying" in show.err.read_text())
+    until(lambda: "retrying" in show.err.read_text())
     has(show.err.read_text(), "dtss: cell 1 is unreachable: ")
     b.start()
     show.finish()
-    eventually(lambda: "cell 1 is reachable again" in a.process.err.read_text())
-    eventually(lambda: a.request(f"/tasks/{task}").status == 200)
+    until(lambda: "cell 1 is reachable again" in a.process.err.read_text())
+    until(lambda: a.request(f"/tasks/{task}").status == 200)
     same(a.call(f"/tasks/{task}")["state"], "held")
 
 
@@ -106,12 +105,10 @@ def cells_use_tls():
     certs = {name: os.environ[name.upper()] for name in ("ca", "cert", "key")}
     options = "--tls-cert", certs["cert"], "--tls-key", certs["key"], "--tls-ca", certs["ca"]
     a, b = Cell(0, *options), Cell(1, *options)
-    os.environ["DTSS_CA"] = certs["ca"]
-    for cell in a, b:
-        cell.url = cell.url.replace("http:", "https:")
+    os.environ["DTSS_CA"] = cleanup.ca = certs["ca"]
     wrong_use = f"{os.environ['CERTS']}/wrong-use"
     impostor = Cell(2, "--tls-cert", f"{wrong_use}.pem", "--tls-key", f"{wrong_use}.key")
-    has(a.dtss("cell", "add", impostor.url.replace("http:", "https:"), status=1), "not a server certificate")
+    has(a.dtss("cell", "add", impostor.url, status=1), "not a server certificate")
     a.dtss("cell", "add", b.url)
     a.dtss("queue", "set", "far", "--cells", "1")
     argument = "x" * 100000  # It takes several TLS records.
@@ -119,27 +116,18 @@ def cells_use_tls():
     same(cell_of(task), 1)
     b.kill()
     b.start()
-    opener = build_opener(ProxyHandler({}), HTTPSHandler(context=ssl.create_default_context(cafile=certs["ca"])))
-
-    def get():
-        try:
-            return json.load(opener.open(f"{a.url}/api/v2/tasks/{task}", timeout=WAIT_S))
-        except OSError:
-            return None
-
-    same(eventually(get)["argv"], ["echo", argument])
+    same(until(lambda: a.probe(f"/tasks/{task}")[1].get("argv")), ["echo", argument])
 
 
 def a_link_follows_the_leader():
     a = Cell(0)
     members = [Cell(1, store=os.environ["URL"]) for _ in range(2)]
-    leader = eventually(lambda: next((member for member in members if member.leads()), None))
+    leader = until(lambda: next((member for member in members if member.leads()), None))
     a.dtss("cell", "add", ",".join(member.url for member in members))
     a.dtss("queue", "set", "far", "--cells", "1")
     task = a.submit(queue="far")
-    leader.process.popen.terminate()
-    leader.process.finish()
-    eventually(lambda: a.request(f"/tasks/{task}").status == 200)
+    leader.stop()
+    until(lambda: a.request(f"/tasks/{task}").status == 200)
 
 
 main(globals())

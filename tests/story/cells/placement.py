@@ -9,7 +9,8 @@ import sqlite3
 import sys
 from pathlib import Path
 
-from rig import cell_of, cleanup, deployment, eventually, has, main, same
+from cells import cell_of, deployment
+from harness import cleanup, has, main, same, until
 
 WORKFLOW = """\
 name: build
@@ -31,7 +32,7 @@ def tasks_and_workflows_run_where_they_belong():
 
     a.agent("east")
     b.agent("west")
-    eventually(lambda: len(a.call("/workers")["workers"]) == 2)
+    until(lambda: len(a.call("/workers")["workers"]) == 2)
     same(cell_of(a.dtss("submit", "--queue", "both", "--on", "west", "--", "true")), 1)
     Path("build.yaml").write_text(WORKFLOW)
     homes = set()
@@ -39,7 +40,7 @@ def tasks_and_workflows_run_where_they_belong():
         group, again = (cell.dtss("submit", "--file", "build.yaml", "--key", key).strip() for cell in (a, b))
         same(again, group)
         for cell in a, b:
-            eventually(lambda: cell.call(f"/groups/{group}")["ended"])
+            until(lambda: cell.call(f"/groups/{group}")["ended"])
         tasks = a.call(f"/tasks?group={group}")["tasks"]
         same([task["state"] for task in tasks], ["succeeded"] * 2)
         homes |= {cell_of(task["id"]) for task in tasks}
@@ -109,16 +110,16 @@ def a_partial_signal_or_batch_says_so_and_can_be_repeated():
     has(json.loads(response.text)["error"], "only part of the batch was accepted, by cell 0; cell 1 is unreachable")
 
     b.start()
-    eventually(lambda: a.sees(0, 1))
+    until(lambda: a.sees(0, 1))
     a.dtss("signal", "go", "--key", re.findall(r"--key (\S+)", error)[0])
     same([cell_of(task["id"]) for task in a.call("/tasks", batch)["tasks"]], [0, 1])
-    eventually(lambda: len(a.call("/tasks")["tasks"]) == 4)
+    until(lambda: len(a.call("/tasks")["tasks"]) == 4)
     same([schedule["runs"] for schedule in a.call("/schedules")["schedules"]], [1, 1])
 
 
 def python_task(cell, queue):
     sys.path.insert(0, os.environ["DTSS_PYTHON"])
-    jobs = importlib.import_module("dtss").open(cell.url.replace("http", "dtss"))
+    jobs = importlib.import_module("dtss").open(cell.link)
     cleanup.callback(jobs.close)
     return jobs.task(name="echo", queue=queue)(lambda value: value)
 

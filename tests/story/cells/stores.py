@@ -5,15 +5,11 @@ import json
 import os
 from pathlib import Path
 
-from rig import Cell, Process, cell_of, cleanup, eventually, has, main, reserve_port, same
+from cells import Cell, cell_of
+from harness import SOURCE, Process, cleanup, has, main, same, until
 
 LAST = 255
 FIRST_ID = (LAST << 40) + 1
-
-
-def stop(cell):
-    cell.process.popen.terminate()
-    cell.process.finish()
 
 
 def work(cell):
@@ -27,8 +23,7 @@ def work(cell):
     same(cell.dtss("logs", array + 2), f"{array}\n")
     same(cell.dtss("retry", parent).split()[0], str(array + 3))
     cell.dtss("wait", array + 3)
-    agent.popen.terminate()
-    agent.finish()
+    agent.stop()
     return parent
 
 
@@ -60,8 +55,8 @@ def a_backup_keeps_its_cell():
     task = cell.submit()
     other.submit()
     Process("dtss", "store", "backup", "--path", "jobs.db", "backup.db").finish()
-    stop(cell)
-    stop(other)
+    cell.stop()
+    other.stop()
     _, err = Process("dtss", "store", "restore", "--path", "other.db", "backup.db").finish(1)
     has(err, f"the store belongs to cell 0, but the backup is from cell {LAST}")
     other.start()
@@ -81,7 +76,7 @@ def a_bad_cell_number_is_rejected():
 
 
 def an_older_agent_is_rejected():
-    heartbeat = json.loads((Path(os.environ["DTSS_SOURCE"]) / "tests/release/0.1.0/heartbeat.json").read_text())
+    heartbeat = json.loads((SOURCE / "tests/release/0.1.0/heartbeat.json").read_text())
     path = f"/workers/{heartbeat['name']}/poll"
     Cell(0, store="memory").call(path, heartbeat)
     response = Cell(1, store="memory").request(path, heartbeat)
@@ -94,16 +89,16 @@ def a_cell_moves_to_a_shared_store():
     options = ("--state-dir", "replica") if store.startswith("redis") else ()
     cell = Cell(LAST, store="sqlite:jobs.db")
     work(cell)
-    stop(cell)
+    cell.stop()
     Process("dtss", "store", "copy", "jobs.db", store).finish()
     cell = Cell(LAST, *options, store=store)
-    eventually(cell.leads)
+    until(cell.leads)
     has_history(cell, FIRST_ID)
     has_history(cell, work(cell))
-    stop(cell)
+    cell.stop()
     is_refused(store, *options, "--listen", f"127.0.0.1:{cell.port}")
     cell.start()
-    eventually(cell.leads)
+    until(cell.leads)
     same(cell.submit(), FIRST_ID + 12)
 
 
@@ -113,7 +108,7 @@ def dtss_up_grows():
         return Process("dtss", *arguments, env={"XDG_STATE_HOME": str(Path("state").absolute())}).finish()[0].strip()
 
     cleanup.callback(dtss, "down")
-    dtss("up", "--listen", f"127.0.0.1:{reserve_port()}", "--container-engine", "none")
+    dtss("up", "--listen", f"127.0.0.1:{cleanup.reserve_port()}", "--container-engine", "none")
     same(dtss("run", "echo", "on SQLite"), "on SQLite")
     held = dtss("submit", "--hold", "echo", "moved")
     dtss("down")

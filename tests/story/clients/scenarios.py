@@ -13,8 +13,8 @@ import threading
 from pathlib import Path
 from typing import Any
 
-from rig import (BUILD, CLIENTS, LIBRARIES, WAIT_S, Env, Process, Server, agent, cleanup, cli, connect, eventually,
-                 library, pem, require)
+from clients import ADMIN, CLIENTS, LIBRARIES, Env, Process, Server, agent, cli, connect, library, pem
+from harness import WAIT_S, Scheduler, main, request, require, until
 
 UNKNOWN_CA = "the server's certificate is signed by an unknown CA; specify the right CA file, for example in DTSS_CA"
 EXPIRED = "the server's certificate has expired or is not valid yet; renew it, or check this machine's clock"
@@ -46,7 +46,7 @@ def server_failures_have_the_same_words() -> None:
 
 
 def credential_failures_have_the_same_words() -> None:
-    server = Server("good", "--tls-client-ca", pem("ca")[0])
+    server = Server("good", "memory", "", "--tls-client-ca", pem("ca")[0])
     all_fail(server.link, "requires a token", DTSS_TOKEN="")
     all_fail(server.link, "rejected the token", DTSS_TOKEN="not-the-token-of-this-server")
     all_fail(server.link, "cannot read the CA file /nowhere.pem: ", DTSS_CA="/nowhere.pem")
@@ -57,7 +57,7 @@ def credential_failures_have_the_same_words() -> None:
              DTSS_CLIENT_CERT=pem("client")[0], DTSS_CLIENT_KEY=pem("good")[1])
     cli(server.url.replace("https", "http"), "ls", "--ca", pem("ca")[0]).fails("need an https:// or dtsss:// address")
 
-    server.token("alice", "submitter")
+    server.create_token("alice", "submitter")
     Path("saved.pem").write_bytes(b"\xef\xbb\xbf" + Path(pem("ca")[0]).read_bytes().replace(b"\n", b"\r\n"))
     library("cpp", server.link, "work", "2")
     env = {**certificate("client"), "DTSS_CA": "saved.pem"}
@@ -70,12 +70,13 @@ def credential_failures_have_the_same_words() -> None:
 
 def jobs_submit_for_their_owner() -> None:
     server = Server("good")
-    alice, reader = {"DTSS_TOKEN": server.token("alice", "submitter") + "\n"}, server.token("reader", "reader")
+    alice = {"DTSS_TOKEN": server.create_token("alice", "submitter") + "\n"}
+    reader = server.create_token("reader", "reader")
     for name in LIBRARIES:
-        worker = library(name, server.link, "work", "4", env={"DTSS_TOKEN": server.token(name, "worker")})
+        worker = library(name, server.link, "work", "4", env={"DTSS_TOKEN": server.create_token(name, "worker")})
         result = library(name, server.url, "do", "parent", "2", "1", env=alice).succeeds()
-        require(result == "hello, alice\n" * 2, f"{name}: {result}{worker.text}")
-        worker.stop()
+        require(result == "hello, alice\n" * 2, f"{name}: {result}{worker.log()}")
+        worker.stop(None)
         connect(name, server.link, {"DTSS_TOKEN": reader}).fails('"reader" has the role reader')
     tasks = server.dtss("ls", "--json", token=alice["DTSS_TOKEN"])
     require(tasks.count('"alice"') == 4 * len(LIBRARIES), tasks)
@@ -84,37 +85,37 @@ def jobs_submit_for_their_owner() -> None:
 
 
 def tasks_from_transactions_need_the_outbox_token() -> None:
-    server = Server("good", "--store", "sqlite:s.db")
-    alice = {"DTSS_TOKEN": server.token("alice", "submitter")}
+    server = Server("good", "sqlite:s.db")
+    alice = {"DTSS_TOKEN": server.create_token("alice", "submitter")}
     submit = ("import dtss, sqlite3, sys; q, tx = dtss.open(sys.argv[1]), sqlite3.connect('app.db'); "
               "job = q.task(name='parent', raw=True)(lambda payload: payload).submit(b'', tx=tx); tx.commit(); "
               "print(job.result())")
     command, workers = [sys.executable, "-c", submit, server.link], {}
     for name in LIBRARIES:
-        workers[name] = {"DTSS_TOKEN": server.token(name, "worker")}
+        workers[name] = {"DTSS_TOKEN": server.create_token(name, "worker")}
         worker = library(name, server.link, "work", "2", env=workers[name])
         Process(command).fails("dtss token create dtss:outbox --role submitter")
-        worker.popen.communicate(timeout=WAIT_S)  # The end of stdin makes the worker sign off.
+        worker.communicate(timeout=WAIT_S)  # The end of stdin makes the worker sign off.
     read = [sys.executable, "-c", "import dtss, sys; print(dtss.open(sys.argv[1]).job(1).state)", server.link]
     Process(read, alice).fails("belongs to the token dtss:outbox")
-    application = {"DTSS_TOKEN": server.token("dtss:outbox", "submitter")}
+    application = {"DTSS_TOKEN": server.create_token("dtss:outbox", "submitter")}
     require(Process(read, application).succeeds() == "failed\n", "the holder of the token cannot read the task")
     for name in LIBRARIES:
         worker = library(name, server.link, "work", "2", env=workers[name])
         require(Process(command).succeeds() == "b'hello, dtss:outbox'\n", name)
-        worker.popen.communicate(timeout=WAIT_S)
+        worker.communicate(timeout=WAIT_S)
 
 
 def every_worker_reads_the_results_of_its_owner() -> None:
     server = Server("good")
-    alice = {"DTSS_TOKEN": server.token("alice", "submitter")}
+    alice = {"DTSS_TOKEN": server.create_token("alice", "submitter")}
     submit = ("import dtss, sys; greet = dtss.open(sys.argv[1]).task(name='greet', raw=True)(lambda payload: payload); "
               "print(greet.submit(greet.submit(b'x')).result())")
     for name in LIBRARIES:
-        worker = library(name, server.link, "work", "1", env={"DTSS_TOKEN": server.token(name, "worker")})
+        worker = library(name, server.link, "work", "1", env={"DTSS_TOKEN": server.create_token(name, "worker")})
         result = Process([sys.executable, "-c", submit, server.link], alice).succeeds()
-        require(result == "b'hello, hello, x'\n", f"{name}: {result}{worker.text}")
-        worker.stop()
+        require(result == "b'hello, hello, x'\n", f"{name}: {result}{worker.log()}")
+        worker.stop(None)
 
 
 def workers_keep_to_their_queues() -> None:
@@ -127,7 +128,7 @@ def workers_keep_to_their_queues() -> None:
         worker = library(name, server.link, "work", "2", env={"WRAPPER_QUEUE": long_name})
         result = Process([sys.executable, "-c", submit, server.link, long_name, "wait"]).succeeds()
         require(result == "b'hello, x'\n", f"{name}: {result}")
-        worker.stop()
+        worker.stop(None)
     require(json.loads(server.dtss("show", other, "--json"))["state"] == "ready", "another queue's task has run")
     idle = "import dtss, sys; q = dtss.open(sys.argv[1]); q.task(name='greet', raw=True)(lambda text: text); "
     Process([sys.executable, "-c", idle + "q.work(until_idle=True, queues=['a'])", server.link]).succeeds()
@@ -167,18 +168,18 @@ def main():
 
 
 def python_works_in_processes_and_coroutines() -> None:
-    server = Server("good", "--store", "sqlite:s.db")
+    server = Server("good", "sqlite:s.db")
     Path("app.py").write_text(APP)
-    alice = {"DTSS_URL": server.url, "DTSS_TOKEN": server.token("alice", "submitter")}
-    env = {**alice, "DTSS_TOKEN": server.token("w", "worker", "--queue", "default")}
+    alice = {"DTSS_URL": server.url, "DTSS_TOKEN": server.create_token("alice", "submitter")}
+    env = {**alice, "DTSS_TOKEN": server.create_token("w", "worker", "--queue", "default")}
     for mode, until_revoked in ("--processes", ""), ("--threads", "1"):
         worker = Process([sys.executable, "-m", "dtss", "work", "app:q", mode, "2", "--queues", "default"], env)
         client = Process([sys.executable, "-c", "import app; app.main()"], {**alice, "UNTIL_REVOKED": until_revoked})
         client.prints("[200000, 4000000, 'alice'] 3 alice")
-        worker.stop()
-        require(worker.text == "", worker.text)
+        worker.stop(None)
+        require(worker.log() == "", worker.log())
     server.dtss("token", "revoke", "alice")
-    client.fails("-29 permission denied: dtsss://127.0.0.1:" + server.port + ": the scheduler rejected the token")
+    client.fails(f"-29 permission denied: dtsss://127.0.0.1:{server.port}: the scheduler rejected the token")
     outbox = ("import app, sqlite3; tx = sqlite3.connect('app.db'); job = app.size.submit('x', tx=tx); tx.commit(); "
               "print(job.state)")
     require(Process([sys.executable, "-c", outbox], {"DTSS_URL": server.link}).succeeds() == "ready\n", "tx=")
@@ -200,7 +201,8 @@ def a_submitter_declares_what_a_worker_runs() -> None:
 
     server = Server("good")
     Path("app.py").write_text(PERIODIC)
-    alice, py = server.token("alice", "submitter", "--queue", "etl"), server.token("py", "worker", "--queue", "etl")
+    alice = server.create_token("alice", "submitter", "--queue", "etl")
+    py = server.create_token("py", "worker", "--queue", "etl")
     python("work", alice).fails("create a worker token")
     python("declare", py).fails('"py" has the role worker')
     worker = python("work", py)
@@ -209,7 +211,7 @@ def a_submitter_declares_what_a_worker_runs() -> None:
     require(python("declare", alice).succeeds() == "app.tick\t0 0 1 1 *\n", "the output of declare")
     server.dtss("schedule", "fire", "app.tick", token=alice)
     server.dtss("wait", "1")
-    require("alice" in server.dtss("result", "1") and worker.text.count("\n") == 1, worker.text)
+    require("alice" in server.dtss("result", "1") and worker.log().count("\n") == 1, worker.log())
 
 
 def a_replaced_certificate_loses_no_work() -> None:
@@ -219,23 +221,23 @@ def a_replaced_certificate_loses_no_work() -> None:
 
     os.environ["PEM_live"] = "live.pem live.key"
     install("good")
-    server = Server("live", "--store", "sqlite:s.db")
+    server = Server("live", "sqlite:s.db")
     runner = agent("--server", server.link, "--work-dir", "work")
     workers = {name: library(name, server.link, "work", "1") for name in LIBRARIES}
-    eventually(lambda: server.dtss("workers").count("\n") == 1 + len(workers), lambda: server.dtss("workers"))
+    until(lambda: server.dtss("workers").count("\n") == 1 + len(workers), lambda: server.dtss("workers"))
     script = f"touch {os.getcwd()}/begun; until [ -e {os.getcwd()}/go ]; do sleep 0.02; done"
     run = cli(server.url, "run", "--", "sh", "-c", script + "; echo $DTSS_ATTEMPT done")
-    eventually(Path("begun").exists, lambda: runner.text)
+    until(Path("begun").exists, lambda: runner.log())
     server.kill()
     install("expired")
-    server = Server("live", "--store", "sqlite:s.db", port=server.port)
+    server = Server("live", "sqlite:s.db", port=server.port)
     runner.prints(EXPIRED)
     Path("go").touch()
     install("good")
-    server.popen.send_signal(signal.SIGHUP)
-    require("1 done" in run.succeeds(), run.text)
+    server.process.send_signal(signal.SIGHUP)
+    require("1 done" in run.succeeds(), run.log())
     for name, worker in workers.items():
-        require(worker.popen.poll() is None, f"{name}: {worker.text}")
+        require(worker.poll() is None, f"{name}: {worker.log()}")
     require(connect("cpp", server.link, {}).succeeds() == "hello, 0\n", "no worker has reconnected")
 
 
@@ -276,17 +278,15 @@ def no_client_follows_a_plain_leader() -> None:
         process = connect(client, f"dtsss://127.0.0.1:{standby.server_port}", {})
         if client == "agent":
             process.prints("because --server requires TLS")
-        eventually(lambda: len(seen[True]) >= 3, lambda: f"the retries of {client}: {process.text}")
+        until(lambda: len(seen[True]) >= 3, lambda: f"the retries of {client}: {process.log()}")
         process.kill()
         require(set(seen[False]) <= {("/readyz", False)}, f"{client} sent {seen[False]} without TLS")
 
 
 def invite(server: Server, name: str) -> str:
     """Return a line for --join without its CA."""
-    response = Process(["curl", "-sS", "--cacert", pem("ca")[0], "--oauth2-bearer", Path("admin.token").read_text(),
-                        "-H", "Content-Type: application/json", "-d", json.dumps({"name": name}),
-                        server.url + "/api/v2/invitations"]).succeeds()
-    return f"{server.url}#{json.loads(response)['token']}"
+    invitation = request("POST", f"{server.url}/api/v2/invitations", {"name": name}, token=ADMIN, ca=pem("ca")[0])
+    return f"{server.url}#{invitation.value['token']}"
 
 
 def pinned(line: str, ca: str = "ca") -> str:
@@ -300,7 +300,7 @@ def joined(*options: str, directory: str = "work") -> Process:
 
 def works_as_w1(server: Server, process: Process) -> Process:
     process.prints("link to the scheduler established")
-    require(server.dtss("run", "--on", "w1", "--", "echo", "joined").endswith("joined\n"), process.text)
+    require(server.dtss("run", "--on", "w1", "--", "echo", "joined").endswith("joined\n"), process.log())
     return process
 
 
@@ -328,7 +328,7 @@ def an_agent_joins_once() -> None:
     old.prints("run dtss cluster invite and restart the agent with the new invitation")
     line = pinned(invite(server, "w1"))
     joined("--join", line).fails("the invitation is still valid")
-    old.stop()
+    old.stop(None)
     joined().fails("run dtss cluster invite")
     works_as_w1(server, joined("--join", line))
 
@@ -340,7 +340,7 @@ def the_admin_token_goes_only_to_the_saved_url() -> None:
     shutil.copy(pem("ca")[0], "dtss/ca.pem")
     Path("dtss/url").write_text(f"{server.url}\n")
     for url in server.url + "/", server.link:
-        Process([str(BUILD / "dtss"), "ls"], {"DTSS_URL": url, "DTSS_TOKEN": "", "DTSS_CA": ""}).succeeds()
+        Process(["dtss", "ls"], {"DTSS_URL": url, "DTSS_TOKEN": "", "DTSS_CA": ""}).succeeds()
     for url in other.url, f"{other.url},{server.url}":
         cli(url, "ls", env={"DTSS_TOKEN": ""}).fails("requires a token")
 
@@ -354,10 +354,9 @@ def another_user_can_enter_a_new_state_directory() -> None:
 
 def a_store_file_accepts_a_token() -> None:
     def dtss(*arguments: str, token: str = "") -> str:
-        return Process([str(BUILD / "dtss"), "--path", "jobs.db", *arguments], {"DTSS_TOKEN": token}).succeeds()
+        return Process(["dtss", "--path", "jobs.db", *arguments], {"DTSS_TOKEN": token}).succeeds()
 
-    daemon = Process([str(BUILD / "dtssd"), "--listen", "127.0.0.1:0", "--store", "sqlite:jobs.db"])
-    daemon.prints("listening on")
+    Scheduler("sqlite:jobs.db")
     library("cpp", "jobs.db", "work", "2", env={"DTSS_TOKEN": ""})
     for name in LIBRARIES:  # Without stored tokens, another scheduler's DTSS_TOKEN does no harm.
         connect(name, "jobs.db", {}).succeeds()
@@ -370,25 +369,24 @@ def a_store_file_accepts_a_token() -> None:
 
 
 def every_client_follows_the_leader() -> None:
-    Path("dtssd.conf").write_text("lead_ms = 2000\n")
-    options = ["--store", "postgres:" + os.environ["CONNINFO"], "--config", "dtssd.conf"]
+    options = "postgres:" + os.environ["CONNINFO"], "lead_ms = 2000\n"
     first = Server("good", *options)
-    first.prints("leading")
+    first.process.prints("leading")
     runner = works_as_w1(first, joined("--join", pinned(invite(first, "w1"))))
     second = Server("good", *options)
-    eventually(lambda: second.url in Path("work/join.json").read_text(), lambda: runner.text)
-    eventually(lambda: second.url in first.dtss("cluster", "status"), lambda: second.text)
+    until(lambda: second.url in Path("work/join.json").read_text(), lambda: runner.log())
+    until(lambda: second.url in first.dtss("cluster", "status"), lambda: second.log())
     both = f"{first.link},127.0.0.1:{second.port}"
     workers = [library(name, both, "work", "1") for name in LIBRARIES]
     for name in LIBRARIES:  # Only the standby is listed, so the client has to learn the leader's address.
         require(connect(name, second.link, {}).succeeds() == "hello, 0\n", name)
-    require(second.dtss("run", "--", "echo", "first").endswith("first\n"), runner.text)
+    require(second.dtss("run", "--", "echo", "first").endswith("first\n"), runner.log())
     first.stop()
-    require(cli(both, "run", "--", "echo", "second").succeeds().endswith("second\n"), runner.text)
+    require(cli(both, "run", "--", "echo", "second").succeeds().endswith("second\n"), runner.log())
     for name in LIBRARIES:
         require(connect(name, both, {}).succeeds() == "hello, 0\n", name)
-    require(all(worker.popen.poll() is None for worker in workers), [worker.text for worker in workers])
-    runner.stop()
+    require(all(worker.poll() is None for worker in workers), [worker.log() for worker in workers])
+    runner.stop(None)
     works_as_w1(second, joined())  # The only address in its line is down.
 
 
@@ -398,5 +396,4 @@ def a_c_program_connects() -> None:
     Process(["./without", server.link]).fails("TLS needs the library libdtss-tls")
 
 
-with cleanup:
-    globals()[sys.argv[1]]()
+main(globals())

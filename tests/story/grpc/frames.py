@@ -10,7 +10,7 @@ from urllib.parse import unquote
 import grpc
 import hpack
 
-from rig import WAIT_S, cleanup
+from harness import WAIT_S, cleanup
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8

@@ -6,9 +6,9 @@ import os
 import re
 import subprocess
 import tempfile
-from pathlib import Path
 
-from rig import WAIT_S, Server, cleanup, eventually, same
+from harness import SOURCE, WAIT_S, cleanup, same, until
+from stubs import Server
 
 
 def grpcurl(server, *options, call=(), status=0):
@@ -26,7 +26,7 @@ def the_commands_of_titan_work():
         return json.loads(grpcurl(server, "-plaintext", *options, call=[f"titan.ManagerService/{method}"]))
 
     job = titan("SubmitJob", "-d", '{"command":"echo Hello from Titan"}')["jobId"]
-    eventually(lambda: titan("GetJobStatus", "-d", f'{{"job_id":"{job}"}}')["status"] == "COMPLETED")
+    until(lambda: titan("GetJobStatus", "-d", f'{{"job_id":"{job}"}}')["status"] == "COMPLETED")
     same([(each["jobId"], each["output"]) for each in titan("ListJobs")["jobs"]], [(job, "Hello from Titan\n")])
 
 
@@ -52,7 +52,7 @@ def reflection_and_streams_work():
 def the_examples_of_the_manual_work():
     server = Server()
     server.agent("w")
-    page = (Path(__file__).resolve().parents[3] / "man/dtss_grpc.7").read_text().replace("\\e\n", "")
+    page = (SOURCE / "man/dtss_grpc.7").read_text().replace("\\e\n", "")
     examples = re.findall(r"^\$ (grpcurl -plaintext .*)\n((?:[^$.].*\n)*)", page, re.M)
     same(len(examples), 5)
     for command, shown in examples:
@@ -64,8 +64,7 @@ def the_examples_of_the_manual_work():
 
 def tls_and_tokens_work():
     token = "a-token-for-the-tests-of-grpc"
-    Path("token").write_text(token)
-    Path("token").chmod(0o600)
+    cleanup.secret_file("token", token)
     subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out cert.pem "
                    "-subj /CN=localhost -addext subjectAltName=IP:127.0.0.1".split(), check=True, capture_output=True)
     server = Server(config="token-file = token\ntls-cert = cert.pem\ntls-key = key.pem\n")

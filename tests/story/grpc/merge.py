@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Lists that cover several cells."""
 
-from rig import Server, eventually, main, same
+from harness import main, same, until
+from stubs import Server
 
 
 def lists_cover_all_cells():
@@ -18,7 +19,7 @@ def lists_cover_all_cells():
     first = api.List()
     same([task.id for task in [*first.tasks, *api.List(after=first.next).tasks]], sorted(ids))
     b.agent("w")
-    same([(worker.name, worker.cell) for worker in eventually(lambda: api.ListWorkers().workers)], [("w", 1)])
+    same([(worker.name, worker.cell) for worker in until(lambda: api.ListWorkers().workers)], [("w", 1)])
 
 
 main(globals())

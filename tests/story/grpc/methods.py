@@ -7,7 +7,8 @@ import time
 import grpc
 from google.protobuf.descriptor import FieldDescriptor
 
-from rig import fails, same
+from harness import same
+from stubs import fails
 
 EVENT_MEMBERS = {"old_state": "from", "new_state": "to"}
 

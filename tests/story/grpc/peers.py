@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
 """The metadata that concerns cells."""
 
-from rig import Server, fails, main, same
+from harness import main, same
+from stubs import Server, fails
 
 
 def calls_reach_other_cells():

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The methods of dtss.v1.Scheduler, called with grpcio and compared with the HTTP API."""
 
-import http.client
-import json
 import os
 import re
 import subprocess
@@ -13,8 +11,9 @@ from itertools import islice
 from pathlib import Path
 
 from frames import Connection, framed
+from harness import WAIT_S, main, same, until
 from methods import EVENT_MEMBERS, invalid, is_map, plain, plain_json, rest, state, until_exists, word
-from rig import WAIT_S, Server, eventually, fails, main, message, pool, same
+from stubs import Server, fails, message, pool
 
 SOURCE = Path(os.environ["DTSS_SOURCE"])
 AWKWARD = 'quote " backslash \\ newline \n tab \t control \x01\x1f brackets ]},: ü € 😀'
@@ -223,9 +222,7 @@ def a_task_key_compares_dependencies_by_their_keys():
 def the_key_of_a_removed_task_has_a_state():
     server, api = start("sqlite:s.db")
     task = api.Cancel(id=submit(api, key="k")).id
-    connection = http.client.HTTPConnection("127.0.0.1", server.port, timeout=WAIT_S)
-    connection.request("POST", f"/api/v2/tasks/{task}/remove")
-    same(connection.getresponse().status, 200)
+    same(server.request(f"/tasks/{task}/remove", method="POST").status, 200)
     again, = api.Submit(tasks=[{"argv": ["true"], "key": "k"}]).tasks
     same((again.id, state(again)), (task, "removed"))
 
@@ -333,7 +330,7 @@ def a_shutdown_makes_a_waiting_result_unavailable():
     waiting = connection.start("/dtss.v1.Scheduler/GetResult", framed(request.SerializeToString()))
     connection.ping()
     api.Get(id=task)
-    server.popen.terminate()
+    server.process.terminate()
     same(connection.status(waiting), ("UNAVAILABLE", "the scheduler is shutting down; repeat the call"))
 
 
@@ -345,7 +342,7 @@ def calls_wait_for_an_index_of_an_array():
     last, held = array + 1 + 8, submit(api, array="0-1", hold=True)
     wait, result = api.Wait.future(id=last), api.GetResult.future(id=last, wait_ms=20000)
     logs, never = api.Logs(id=last, follow=True), api.Wait.future(id=held + 2)
-    eventually(lambda: api.Get(id=array).indices.begun)
+    until(lambda: api.Get(id=array).indices.begun)
     for method, options in (api.Wait, {"wait_ms": 1}), (api.GetResult, {}), (api.Logs, {}):
         fails("FAILED_PRECONDITION", f"task {last} has not started (index 8 of array {array})", method, id=last,
               **options)
@@ -367,7 +364,7 @@ def calls_wait_for_an_index_of_an_array():
 def a_running_task_shows_its_progress():
     server, api = start(agent=True)
     task = shell(api, os.environ["DTSS_BUILD"] + "/dtss progress 3 4 rows && exec sleep 600")
-    eventually(lambda: api.Get(id=task).HasField("progress"))
+    until(lambda: api.Get(id=task).HasField("progress"))
     same(plain(api.Get(id=task))["progress"], {"done": 3, "total": 4, "message": "rows"})
     same_task(server, api.Get(id=task))
     api.Cancel(id=task)
@@ -392,7 +389,7 @@ def tasks_are_filtered_and_paged():
         ({"search": "LY & c", "ids": [5, 121]}, [5]), ({"name": "17"}, []), ({"until": "1h"}, []),
     ]:
         same((filters, ids(api, **filters)), (filters, expected))
-    eventually(lambda: sorted(ids(api, since="1h", limit=1)) == [1, 2])
+    until(lambda: sorted(ids(api, since="1h", limit=1)) == [1, 2])
 
 
 def a_page_of_large_tasks_fits_the_limit_of_clients():
@@ -407,16 +404,14 @@ def workers_are_paged():
     server, api = start()
     same(api.ListWorkers(), message("dtss.v1.ListWorkersResponse")())
     server.agent("a")
-    worker, = eventually(lambda: api.ListWorkers().workers)
+    worker, = until(lambda: api.ListWorkers().workers)
     ours, theirs = plain(worker), plain_json(server.call("/workers")["workers"][0])
     for changing in "last_seen_at", "skew_ms":
         ours[changing] = theirs[changing] = None
     same(ours, theirs)
     names, tags = [f"b{i:03}" for i in range(330)], [f"{i:064}" for i in range(200)]
-    connection = http.client.HTTPConnection("127.0.0.1", server.port, timeout=WAIT_S)
     for name in names:
-        connection.request("POST", "/api/v1/heartbeat", json.dumps({"worker_id": name, "resource_tags": tags}))
-        same(json.load(connection.getresponse()), {"status": "ok"})
+        same(server.call("api/v1/heartbeat", {"worker_id": name, "resource_tags": tags}), {"status": "ok"})
     for limit, count in (0, 2), (200, 2), (110, 4):
         result = pages(api.ListWorkers, limit=limit)
         same((len(result), [worker.name for page in result for worker in page.workers]), (count, ["a", *names]))
@@ -455,7 +450,7 @@ def logs_are_live_separate_and_exact():
     fails("NOT_FOUND", f"there is no attempt 3 of task {twice}", api.Logs, id=twice, attempt=3)
     cut = shell(api, "seq 100000", output_max=1000)
     followed = output(api.Logs(id=cut, follow=True))
-    same((followed[:4], followed[-7:], followed), (b"1\n2\n", b"100000\n", server.request(f"/tasks/{cut}/log").read()))
+    same((followed[:4], followed[-7:], followed), (b"1\n2\n", b"100000\n", server.request(f"/tasks/{cut}/log").data))
 
 
 def events(stream, count):
@@ -465,7 +460,7 @@ def events(stream, count):
 
 
 def stored(server, query="names=1"):
-    return [plain_json(event) for event in server.poll(query) if query == "names=1" or event["type"] != "value"]
+    return [plain_json(event) for event in server.events(query) if query == "names=1" or event["type"] != "value"]
 
 
 def watch_filters_and_resumes():
@@ -517,7 +512,7 @@ def watch_reports_a_gap():
     same(next(api.Watch(cursor="0" * 16 + old[16:])).gap.reason, "replaced")
     invalid("after", "(the latest event), not 99999", api.Watch, after=99999)
     seq = server.call("/stats")["seq"]
-    eventually(lambda: submit(api, 1000) and server.request(f"/events?after={seq}&limit=1").status == 410)
+    until(lambda: submit(api, 1000) and server.request(f"/events?after={seq}&limit=1").status == 410)
     stream = api.Watch(cursor=old)
     same(next(each for each in stream if each.WhichOneof("content")).gap.reason, "evicted")
     task = submit(api)
@@ -544,7 +539,7 @@ def tasks_are_estimated_and_replayed():
 
 def the_methods_work_on_postgresql():
     server = Server(os.environ["URL"])
-    eventually(server.leads)
+    until(server.leads)
     server.agent("w")
     api, titan = server.stub(), server.stub("titan.ManagerService")
     watch = api.Watch(after=0, task=1)

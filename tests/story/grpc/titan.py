@@ -4,8 +4,9 @@
 import signal
 from pathlib import Path
 
+from harness import WAIT_S, main, same, until
 from methods import invalid, until_exists
-from rig import WAIT_S, Server, eventually, fails, main, message, pool, same
+from stubs import Server, fails, message, pool
 
 MIB = 1 << 20
 
@@ -19,7 +20,7 @@ def reaches(titan, job, status, output=None):
     def check():
         response = titan.GetJobStatus(job_id=job)
         return response.status == status and output in (None, response.output) and response
-    return eventually(check)
+    return until(check)
 
 
 def run(server, titan, command, **request):
@@ -68,7 +69,7 @@ def a_job_passes_through_every_status():
     gate.touch()
     job = reaches(titan, "1", "COMPLETED")
     same((job.output, job.exit_code, list(titan.ListJobs().jobs)), ('a "b"\\\nerror\nend\n', 0, [job]))
-    agent.popen.send_signal(signal.SIGSTOP)
+    agent.send_signal(signal.SIGSTOP)
     same(reaches(titan, titan.SubmitJob(command="true").job_id, "SCHEDULED").worker_id, "w")
 
 
@@ -107,9 +108,9 @@ def any_output_fits_a_response():
 def the_list_has_the_newest_jobs_that_fit():
     server, titan, _ = start()
     same(list(titan.ListJobs().jobs), [])
-    server.submit(1050, hold=True)
+    server.submit_many(1050, hold=True)
     same([int(job.job_id) for job in titan.ListJobs().jobs], list(range(1050, 50, -1)))
-    first = server.submit(70, argv=["sh", "-c", printing(b"\xff" * 20000)])
+    first = server.submit_many(70, argv=["sh", "-c", printing(b"\xff" * 20000)])
     server.dtss("wait", *range(first, first + 70))
     response = titan.ListJobs()
     same([int(job.job_id) for job in response.jobs], list(range(1120, 1120 - 63, -1)))

@@ -7,7 +7,6 @@ import os
 import random
 import re
 import shutil
-import signal
 import socket
 import ssl
 import struct
@@ -19,7 +18,8 @@ from google.protobuf import descriptor_pb2
 
 import frames
 from frames import Connection, dial, frame, framed, unframed
-from rig import BUILD, WAIT_S, Server, cleanup, eventually, fails, main, message, same, stub
+from harness import BUILD, WAIT_S, cleanup, main, same, until
+from stubs import Server, fails, message, stub
 
 HEALTH, SCHEDULER = "grpc.health.v1.Health", "dtss.v1.Scheduler"
 CHECK = f"/{HEALTH}/Check"
@@ -52,7 +52,7 @@ def counted(server, method, code):
 
 
 def await_calls(server, count):
-    eventually(lambda: metric(server, "grpc_calls") == count)
+    until(lambda: metric(server, "grpc_calls") == count)
 
 
 def sockets(server):
@@ -61,7 +61,7 @@ def sockets(server):
             return os.readlink(link)
         except FileNotFoundError:
             return ""
-    return sum(target(link).startswith("socket:") for link in Path(f"/proc/{server.popen.pid}/fd").iterdir())
+    return sum(target(link).startswith("socket:") for link in Path(f"/proc/{server.process.pid}/fd").iterdir())
 
 
 def trailers(error):
@@ -95,7 +95,7 @@ def one_port_serves_both_protocols():
     silent.sendall(b"PRI")
     for peer in silent, slow, post:
         peer.shutdown(socket.SHUT_WR)
-    eventually(lambda: sockets(server) == before + 1)
+    until(lambda: sockets(server) == before + 1)
     dial(server)
     assert server.leads()
     server.stop()
@@ -121,11 +121,11 @@ def bytes_after_a_protocol_error_are_not_a_request():
     connection = Connection(server)
     connection.ping()
     hidden = b'POST /api/v2/tasks HTTP/1.0\r\nContent-Length: 17\r\n\r\n{"argv":["true"]}'
-    server.popen.send_signal(signal.SIGSTOP)
+    server.freeze()
     connection.socket.sendall(frame(frames.DATA, 0, 0).ljust(65536, b"\0") + hidden)  # One read takes 64 KiB.
-    server.popen.send_signal(signal.SIGCONT)
+    server.thaw()
     connection.until(lambda: connection.closed)
-    eventually(lambda: sockets(server) == before)
+    until(lambda: sockets(server) == before)
     same(server.call("/tasks")["tasks"], [])
 
 
@@ -138,7 +138,7 @@ def health_reports_each_service():
     same([next(watcher).status for watcher in watchers], [SERVING, SERVICE_UNKNOWN])
     crowd = [Connection(server) for _ in range(4)]
     streams = [(each, each.start(f"/{HEALTH}/Watch", framed(b""))) for each in crowd for _ in range(250)]
-    eventually(lambda: counted(server, f"/{HEALTH}/Watch", "RESOURCE_EXHAUSTED") == 2)
+    until(lambda: counted(server, f"/{HEALTH}/Watch", "RESOURCE_EXHAUSTED") == 2)
     await_calls(server, len(streams))
     server.stop()
     for watcher in watchers:
@@ -304,7 +304,7 @@ def cancelled_calls_are_released():
     await_calls(server, 0)
     same([counted(server, WAIT, "CANCELLED"), server.call("/tasks/1")["state"]], [2, "ready"])
     server.stop()
-    assert server.err.read_text().endswith("stopped\n"), server.err.read_text()
+    assert server.log().endswith("stopped\n"), server.log()
 
 
 def flow_control_holds_back_one_stream():
@@ -390,15 +390,15 @@ def a_shutdown_ends_streams_and_completes_requests():
     body = request("Submit", tasks=TRUE)
     submit = connection.start(SUBMIT, body[:3], end=False)
     await_calls(server, 5)
-    server.popen.terminate()
+    server.process.terminate()
     connection.until(lambda: connection.goaway)
     same(connection.goaway, (submit, frames.NO_ERROR))
     for ended in wait.result, lambda: logs, lambda: watch:
         fails("UNAVAILABLE", "the scheduler is shutting down", ended)
     connection.send(frames.DATA, frames.END_STREAM, submit, body[3:])
     same(connection.status(submit), ("OK", ""))
-    same(server.popen.wait(WAIT_S), 0)
-    assert server.err.read_text().endswith("stopped\n"), server.err.read_text()
+    same(server.process.wait(WAIT_S), 0)
+    assert server.log().endswith("stopped\n"), server.log()
     same(Server().stub().Get(id=2).id, 2)
 
 
@@ -413,7 +413,7 @@ def a_token_file_protects_everything_but_health():
         fails("UNAUTHENTICATED", "token", server.stub("titan.ManagerService", token).ListJobs)
         reflection = server.stub("grpc.reflection.v1.ServerReflection", token)
         fails("UNAUTHENTICATED", "token", reflection.ServerReflectionInfo, iter([]))
-    assert f"denied a request from 127.0.0.1 for {SUBMIT}: " in server.err.read_text(), server.err.read_text()
+    assert f"denied a request from 127.0.0.1 for {SUBMIT}: " in server.log(), server.log()
     same(server.stub(HEALTH).Check().status, SERVING)
     same(server.stub(token=TOKEN).Submit(tasks=TRUE).tasks[0].id, 1)
 
@@ -427,7 +427,7 @@ def roles_revocation_and_audit_apply():
     fails("PERMISSION_DENIED", "", reader.Submit, tasks=TRUE)
     fails("PERMISSION_DENIED", "", reader.Cancel, id=1)
     same(list(bob.List().tasks), [])
-    assert f"denied a request from reader at 127.0.0.1 for /{SCHEDULER}/Cancel: " in server.err.read_text()
+    assert f"denied a request from reader at 127.0.0.1 for /{SCHEDULER}/Cancel: " in server.log()
     alice.Cancel(id=2)
     entries = json.dumps([entry for entry in server.call("/audit")["entries"] if "cancel" in json.dumps(entry)])
     assert "alice" in entries and "127.0.0.1" in entries, entries
@@ -481,7 +481,7 @@ def tls_chooses_the_protocol_by_alpn():
         connection.ping()
         connection.send(frames.GOAWAY, 0, 0, bytes(8))
         connection.until(lambda: connection.closed)  # This raises SSLEOFError unless the server sends close_notify.
-    eventually(lambda: sockets(server) == before)
+    until(lambda: sockets(server) == before)
     fills_the_socket(lambda: Connection(server, window=2 ** 30, peer=secure(["h2"])), task, size)
     reader = stub(server.channel(grpc.ssl_channel_credentials(ca)), SCHEDULER, token)
     same(sum(len(part.data) for part in reader.Logs(id=task)), size)
@@ -489,16 +489,16 @@ def tls_chooses_the_protocol_by_alpn():
     mutual = grpc.ssl_channel_credentials(ca, (certs / "client.key").read_bytes(), (certs / "client.pem").read_bytes())
     fails("PERMISSION_DENIED", "alice", stub(server.channel(mutual), SCHEDULER).Submit, tasks=TRUE)
     fails("UNAVAILABLE", "", server.stub(HEALTH).Check)
-    assert "it sent plain HTTP" in server.err.read_text()
+    assert "it sent plain HTTP" in server.log()
     server.stop()
 
 
 def a_standby_is_unavailable_until_it_leads():
     leader = start("lead_ms = 3000\n", os.environ["URL"])
-    eventually(leader.leads)
+    until(leader.leads)
     standby = start("lead_ms = 3000\n", os.environ["URL"])
     leader.stub().Submit(tasks=TRUE)
-    eventually(lambda: standby.request("/tasks").status == 307)
+    until(lambda: standby.request("/tasks").status == 307)
     for call in lambda: standby.stub().Get(id=1), standby.stub().Watch, standby.stub("titan.ManagerService").ListJobs:
         error = fails("UNAVAILABLE", f"this scheduler is a standby; the leader is {leader.url}", call)
         same(trailers(error), {"dtss-code": "NOT_LEADER", "dtss-leader": leader.url})
@@ -508,11 +508,11 @@ def a_standby_is_unavailable_until_it_leads():
     same([next(old).status, next(new).status], [SERVING, NOT_SERVING])
     wait, logs, watch = scheduler.Wait.future(id=1), scheduler.Logs(id=1, follow=True), scheduler.Watch()
     await_calls(leader, 4)
-    leader.popen.send_signal(signal.SIGSTOP)
+    leader.freeze()
     same(next(new).status, SERVING)
-    eventually(lambda: standby.request("/tasks").status == 200)
+    until(lambda: standby.request("/tasks").status == 200)
     same(standby.stub().Get(id=1).id, 1)
-    leader.popen.send_signal(signal.SIGCONT)
+    leader.thaw()
     same(next(old).status, NOT_SERVING)
     for ended in wait.result, lambda: logs, lambda: watch:
         fails("UNAVAILABLE", "", ended)

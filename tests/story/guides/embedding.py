@@ -3,7 +3,8 @@
 
 import re
 
-from guide import Shell, blocks, require, session, source, write
+from guide import Shell, write
+from harness import blocks, require, session, source
 
 
 def any_violation(text):

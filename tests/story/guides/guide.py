@@ -1,46 +1,21 @@
 # SPDX-License-Identifier: MIT
-"""Extract listings, shell sessions and tables from a man page, and run commands in one persistent shell."""
+"""Run the commands of a man page in one persistent shell."""
 
 import os
-import re
 import signal
 import subprocess
 import tempfile
 from collections import namedtuple
 
+from harness import require
+
 Result = namedtuple("Result", "status out err")
 COMMAND_TIMEOUT_SECONDS = 60
-
-
-def source(page):
-    with open(os.path.join(os.environ["DTSS_SOURCE"], "man", page), encoding="utf-8") as file:
-        return file.read().replace("\\\n", "")
-
-
-def unescape(text):
-    escapes = {"\\e": "\\", "\\&": "", "\\-": "-", "\\ ": " ", "\\(dq": '"', "\\(aq": "'"}
-    return re.sub(r"\\(\(..|.)", lambda match: escapes[match[0]], text)
-
-
-def blocks(text):
-    """Return the literal blocks of mdoc source."""
-    return [unescape(block) for block in re.findall(r"^\.Bd -literal.*?\n(.*?)^\.Ed$", text, re.M | re.S)]
-
-
-def session(block):
-    """Return (command, shown output) for each "$ " line. A command includes its continuation lines or here-document."""
-    pattern = r"^\$ (.*<<'EOF'\n(?:.*\n)*?EOF|(?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)"
-    return re.findall(pattern, block, re.M)
 
 
 def write(name, text):
     with open(name, "w", encoding="utf-8") as file:
         file.write(text)
-
-
-def require(condition, message):
-    if not condition:
-        raise SystemExit(message)
 
 
 class Shell:

@@ -11,7 +11,8 @@ import os
 import re
 import sys
 
-from guide import Shell, blocks, require, session, source, unescape, write
+from guide import Shell, write
+from harness import blocks, require, session, source, unescape
 
 DIFFERENCES = "differences"
 PAGE = source("dtss_migrating.7")

@@ -9,7 +9,8 @@ import os
 import re
 import time
 
-from guide import Shell, blocks, require, session, source
+from guide import Shell
+from harness import blocks, require, session, source
 
 # For commands that print messages: a pattern that standard output must contain.
 MESSAGES = {

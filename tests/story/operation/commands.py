@@ -10,7 +10,8 @@ import sys
 from contextlib import suppress
 from pathlib import Path
 
-from installation import AWAIT_GO, Installation, cluster, eventually, read, require
+from harness import require
+from installation import AWAIT_GO, Installation, read, until
 
 CHATTY = f"--output-max 1K -- sh -c 'seq 100000; {AWAIT_GO}; echo next; " \
          "until [ -e end ]; do sleep 0.02; done; echo last'"
@@ -22,9 +23,9 @@ def check_current_lines(site: Installation) -> None:
     require("bytes are missing from the middle" in result.stderr, result)
     tail = site.start("dtss logs -f --tail 1 1 >tail 2>/dev/null")
     whole = site.start("dtss logs -f 1 >whole 2>/dev/null")
-    eventually(lambda: read("tail") == "100000\n" and read("whole").endswith("\n100000\n"), "the current line")
+    until(lambda: read("tail") == "100000\n" and read("whole").endswith("\n100000\n"), "the current line")
     Path("go").touch()
-    eventually(lambda: read("tail") == "100000\nnext\n" and read("whole").endswith("\nnext\n"), "the next line")
+    until(lambda: read("tail") == "100000\nnext\n" and read("whole").endswith("\nnext\n"), "the next line")
     Path("end").touch()
     require(tail.wait() == 0 and read("tail") == "100000\nnext\nlast\n", read("tail"))
     require(whole.wait() == 0 and read("whole").startswith("1\n2\n"), read("whole")[:100])
@@ -53,7 +54,7 @@ def bursts(site: Installation) -> None:
              "until [ -e go$i ]; do sleep 0.02; done; done'")
     follower = site.start("dtss logs -f 1 >out 2>err")
     for burst in "123":
-        eventually(lambda: read("out").endswith(f"\n{burst}0000\n"), f"the end of burst {burst}")
+        until(lambda: read("out").endswith(f"\n{burst}0000\n"), f"the end of burst {burst}")
         Path("go" + burst).touch()
     require(follower.wait() == 0, read("err"))
     written = site.run("seq 10000; seq 20000; seq 30000").stdout
@@ -77,7 +78,7 @@ def drain(site: Installation) -> None:
     site.run("dtss drain --wait nobody", "", 1)
     require("requires --wait" in site.run("dtss drain --timeout 1s one", "", 2).stderr, "--timeout was ignored")
     site.run(f"dtss submit -- sh -c 'touch started; {AWAIT_GO}'")
-    eventually(Path("started").exists, "the task")
+    until(Path("started").exists, "the task")
     error = site.run("dtss drain --wait --timeout 200ms one", "", 1).stderr
     require('"one" still runs 1 task and stays drained' in error, error)
     site.run("dtss uncordon one")
@@ -89,7 +90,7 @@ def drain(site: Installation) -> None:
 
 def drain_with_retry(site: Installation) -> None:
     site.run(f"dtss submit --retries 1 -- sh -c 'mkdir once || exec sleep 60; {AWAIT_GO}; exit 1'")
-    eventually(Path("once").exists, "the task")
+    until(Path("once").exists, "the task")
     site.agent("two")
     waiting = site.start("dtss drain --wait one")
     site.until("dtss workers | grep -q draining")
@@ -168,5 +169,7 @@ def escaping(site: Installation) -> None:
     require(json.loads(on_terminal(site, "dtss show --json 1"))["argv"][1] == name, "the JSON value has changed")
 
 
-with cluster() as installation:
+with Installation() as installation:
+    installation.scheduler()
+    installation.agent()
     globals()[sys.argv[1]](installation)

@@ -5,19 +5,20 @@ import json
 import sys
 from pathlib import Path
 
-from installation import AWAIT_GO, Installation, blocks, eventually, free_port, need_program, read, require
+from harness import blocks, nginx, require, source
+from installation import AWAIT_GO, Installation, need_program, read, until
 
 
 def plain_proxy(site: Installation, settings: str = "") -> None:
-    port = free_port()
-    site.nginx(f"server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass {site.url}; {settings} }} }}", port)
+    port = site.reserve_port()
+    nginx(site, f"server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass {site.url}; {settings} }} }}", port)
     site.env["DTSS_URL"] = f"http://127.0.0.1:{port}"
     site.agent()
 
 
 def check_streaming(site: Installation) -> None:
     run = site.start(f"dtss run -- sh -c 'echo first; {AWAIT_GO}; echo last' >out")
-    eventually(lambda: read("out") == "first\n", "the first line")
+    until(lambda: read("out") == "first\n", "the first line")
     Path("go").touch()
     require(run.wait() == 0 and read("out") == "first\nlast\n", read("out"))
 
@@ -33,7 +34,7 @@ def defaults(site: Installation) -> None:
     stream = site.start('curl -sN -H "Accept: text/event-stream" -H "Authorization: Bearer $DTSS_TOKEN" '
                         '"$DTSS_URL/api/v2/events?after=0&task=1" >events')
     check_streaming(site)
-    eventually(lambda: '"to":"succeeded"' in read("events"), "the last event of the task in the open stream")
+    until(lambda: '"to":"succeeded"' in read("events"), "the last event of the task in the open stream")
     require(stream.poll() is None, "the event stream has ended")
     write_large_files()
     site.run("dtss submit --hold --lines lines >ids; wc -l <ids", "1500\n")
@@ -53,9 +54,9 @@ def idle_timeout(site: Installation) -> None:
     def timeouts(task: int) -> int:
         return sum("timed out" in line and f"/tasks/{task}/log" in line for line in read("nginx.log").splitlines())
 
-    eventually(lambda: all(timeouts(task) >= 2 for task in (1, 2, 3)), "nginx to cut off each client")
+    until(lambda: all(timeouts(task) >= 2 for task in (1, 2, 3)), "nginx to cut off each client")
     site.run("touch go; dtss release 1")
-    eventually(lambda: "news" in read("half"), "stderr of the task that kept writing to stdout")
+    until(lambda: "news" in read("half"), "stderr of the task that kept writing to stdout")
     Path("seen").touch()
     require([process.wait() for process in (waiting, silent, half)] == [0, 0, 0], "a client failed")
     require((read("late"), read("out")) == ("late\n", "a\nb\n"), read("late") + read("out"))
@@ -65,15 +66,15 @@ def idle_timeout(site: Installation) -> None:
 
 def manual_block(site: Installation) -> None:
     need_program("openssl")
-    port = free_port()
-    (server,) = [block for block in blocks("dtssd.8") if "proxy_pass" in block]
+    port = site.reserve_port()
+    (server,) = [block for block in blocks(source("dtssd.8")) if "proxy_pass" in block]
     for old, new in ("listen 443", f"listen 127.0.0.1:{port}"), ("http://127.0.0.1:8080", site.url), ("/etc/dtss/", ""):
         require(old in server, f"the nginx block lacks {old}")
         server = server.replace(old, new)
     site.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out cert.pem "
              "-subj /CN=test -addext subjectAltName=IP:127.0.0.1; "
              "mkdir certs; cp cert.pem certs/$(openssl x509 -noout -hash -in cert.pem).0")
-    site.nginx(server, port)
+    nginx(site, server, port)
     site.env["DTSS_URL"] = f"https://127.0.0.1:{port}"
     error = site.run("dtss workers", "", 1).stderr
     require("signed by an unknown CA" in error, error)
@@ -84,7 +85,7 @@ def manual_block(site: Installation) -> None:
     write_large_files()
     site.run("dtss submit --file array.json >ids; wc -l <ids", "1500\n")
     agent.terminate()
-    eventually(lambda: '/api/v2/link HTTP/1.1" 101' in read("access.log"), "the agent's link in the access log")
+    until(lambda: '/api/v2/link HTTP/1.1" 101' in read("access.log"), "the agent's link in the access log")
 
 
 need_program("nginx")

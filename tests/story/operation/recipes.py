@@ -5,11 +5,11 @@ Addresses and paths are replaced with the test's own. Shell functions stand in f
 """
 
 import re
-import socket
 import sys
 from pathlib import Path
 
-from installation import AWAIT_GO, Installation, blocks, eventually, manual, need_program, read, require, stop
+from harness import blocks, require, source
+from installation import AWAIT_GO, Installation, need_program, read, until
 
 # The start of each literal block, and where it is tested. A new block fails the test until it is listed here.
 BLOCKS = {
@@ -29,7 +29,7 @@ APT = 'apt() { echo "$*" >apt; }\n'
 
 
 def recipes(page: str, start: str) -> list[str]:
-    found = [block for block in blocks(page) if block.startswith(start)]
+    found = [block for block in blocks(source(page)) if block.startswith(start)]
     require(found, f"{page} has no block that starts with {start!r}")
     return found
 
@@ -41,7 +41,7 @@ def replace(text: str, old: str, new: str) -> str:
 
 def completeness(_: Installation) -> None:
     for page, known in BLOCKS.items():
-        for block in blocks(page):
+        for block in blocks(source(page)):
             require(block.startswith(tuple(known)), f"{page}: no test runs this block:\n{block}")
 
 
@@ -56,9 +56,9 @@ def upgrade_agent(site: Installation) -> None:
         upgrade = site.start(recipe)
         site.until("dtss workers | grep -q draining")
         Path("go").touch()
-        eventually(lambda: read("request") == "restart dtss-agent\n", "the restart")
+        until(lambda: read("request") == "restart dtss-agent\n", "the restart")
         require(Path("finished").exists(), "the agent was restarted before its task had finished")
-        stop(agent)
+        agent.stop(None)
         agent = site.agent()
         Path("done").touch()
         require(upgrade.wait() == 0, "the recipe failed")
@@ -67,7 +67,7 @@ def upgrade_agent(site: Installation) -> None:
 
 
 def upgrade_local(site: Installation) -> None:
-    recipe = re.findall(r"^\.Ql (dtss down.*) \.$", manual("dtss_versions.7"), re.M)[0]
+    recipe = re.findall(r"^\.Ql (dtss down.*) \.$", source("dtss_versions.7"), re.M)[0]
     del site.env["DTSS_TOKEN"]
     site.callback(site.run, "dtss down")
     site.run(f"dtss up --listen 127.0.0.1:{site.port}")
@@ -81,9 +81,9 @@ def downgrade(site: Installation) -> None:
     scheduler, agent = site.scheduler(), site.agent()
     site.run("dtss submit --hold -- echo kept")
     recipe = site.start(SYSTEMCTL + APT + recipes("dtss_versions.7", "systemctl stop")[0])
-    eventually(lambda: read("request") == "stop dtss-agent dtssd\n", "the stop")
-    stop(agent)
-    stop(scheduler)
+    until(lambda: read("request") == "stop dtss-agent dtssd\n", "the stop")
+    agent.stop(None)
+    scheduler.stop(None)
     Path("done").touch()
     require(recipe.wait() == 0 and "--allow-downgrades" in read("apt"), read("apt"))
     site.scheduler()
@@ -95,21 +95,14 @@ def first_steps(site: Installation) -> None:
     scheduler, banner, agent, run, out = recipes("dtssd.8", "$ dtssd &")[0].replace("$ ", "").splitlines()
     del site.env["DTSS_TOKEN"]
     process = site.start(replace(scheduler, " &", f" --listen 127.0.0.1:{site.port} >banner 2>log"))
-    eventually(lambda: read("banner") == replace(banner, "8080", str(site.port)) + "\n", banner)
+    until(lambda: read("banner") == replace(banner, "8080", str(site.port)) + "\n", banner)
     worker = site.start(replace(agent, " &", f" --server {site.url} --allow-root 2>agent.log"))
     site.run(run, out + "\n")
-    stop(worker)
-    stop(process)
+    worker.stop(None)
+    process.stop(None)
     site.start("{ " + recipes("dtssd.8", "dtssd --listen 127.0.0.1:0")[0] + "} >trial 2>log")
-    eventually(lambda: read("trial").endswith("\n"), "the address")
+    until(lambda: read("trial").endswith("\n"), "the address")
     site.run(f"dtss --url {read('trial').split()[-1]} ls", "")
-
-
-def refusing_port(site: Installation) -> int:
-    """The socket is bound but does not listen, so no other program can take the port."""
-    reserved = site.enter_context(socket.socket())
-    reserved.bind(("127.0.0.1", 0))
-    return int(reserved.getsockname()[1])
 
 
 def remote_access(site: Installation) -> None:
@@ -119,7 +112,7 @@ def remote_access(site: Installation) -> None:
     site.start(start + " 2>log")
     site.until(f"curl -sfo /dev/null {site.url}/readyz")
     site.env["DTSS_TOKEN"] = read("token").strip()
-    down = [refusing_port(site), refusing_port(site)]
+    down = [site.reserve_port(), site.reserve_port()]
     for task, agent in enumerate(recipes("dtss-agent.8", "dtss-agent --server"), 1):
         if "a:8080" in agent:  # A list of members. Only the last one is running.
             agent = replace(replace(agent, "a:8080", f"127.0.0.1:{down[0]}"), "b:8080", f"127.0.0.1:{down[1]}")
@@ -129,7 +122,7 @@ def remote_access(site: Installation) -> None:
         process = site.start("exec 2>agent.log " + agent.replace("--user build", "").rstrip() + " --allow-root")
         site.run(f"{submit}dtss wait {task}")
         site.run(f"dtss logs {task}", site.run("uname -a").stdout)
-        stop(process)
+        process.stop(None)
 
 
 def tokens(site: Installation) -> None:
@@ -154,7 +147,7 @@ def settings(site: Installation) -> None:
         Path("dtssd.conf").write_text(recipe.replace(":9000", f":{site.port}").replace("/srv/dtss/", ""))
         process = site.start(f"exec dtssd --config dtssd.conf --listen 127.0.0.1:{site.port} --token-file token 2>log")
         site.until("dtss stats")
-        stop(process)
+        process.stop(None)
 
 
 def prometheus(site: Installation) -> None:

@@ -18,7 +18,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from installation import TIMEOUT_SECONDS, TOKEN, Installation, blocks, eventually, read, require
+from harness import SOURCE, Process, blocks, require, same, source
+from installation import TIMEOUT_SECONDS, TOKEN, Installation, read, until
 
 SO_TIMESTAMPNS = 35
 LINK = "Connection: Upgrade\r\nUpgrade: dtss\r\n"
@@ -50,17 +51,15 @@ def install(name: str) -> None:
     shutil.copy(f"{name}.key", "server.key")
 
 
-def serve(site: Installation, name: str = "good", options: str = "") -> "subprocess.Popen[bytes]":
+def serve(site: Installation, name: str = "good", options: str = "") -> Process:
     install(name)
-    process = site.start(f"exec dtssd --listen 127.0.0.1:{site.port} --token-file token --store sqlite:tasks.db "
-                         f"--trace off --tls-cert server.pem --tls-key server.key {options} 2>dtssd.log")
-    assert process.stdout
-    require(process.stdout.readline() == f"listening on https://127.0.0.1:{site.port}\n".encode(), read("dtssd.log"))
+    process = site.scheduler("--tls-cert", "server.pem", "--tls-key", "server.key", *options.split())
+    same(process.out.read_text(), f"listening on https://127.0.0.1:{site.port}\n")
     return process
 
 
 def logged(text: str) -> None:
-    eventually(lambda: text in read("dtssd.log"), f"{text!r} in the log")
+    until(lambda: text in read("dtssd.log"), f"{text!r} in the log")
 
 
 def context(client: str = "", ca: str = "ca") -> ssl.SSLContext:
@@ -136,30 +135,27 @@ def server_certificates(site: Installation) -> None:
         process = serve(site, name)
         fails(lambda: connect(site), reason)
         require(("server.pem expired at 2" in read("dtssd.log")) == (name == "expired"), read("dtssd.log"))
-        process.terminate()
-        require(process.wait() == 0, read("dtssd.log"))
+        process.stop()
 
 
 def key_purpose(site: Installation) -> None:
     """Both flavours of libcurl reject a server whose certificate is valid for clients only."""
-    source = Path(os.environ["DTSS_SOURCE"])
     Path("get.c").write_text(CURL_CLIENT)
     flavours = ["libcurl.so.4", "libcurl-gnutls.so.4"]
     for flavour in flavours:
-        subprocess.run(["cc", f"-I{source}/lib", f"-I{source}/include", "get.c", source / "lib/tls/config.c",
-                        source / "lib/tls/cause.c", f"-l:{flavour}", "-o", f"with-{flavour}"], check=True)
+        subprocess.run(["cc", f"-I{SOURCE}/lib", f"-I{SOURCE}/include", "get.c", SOURCE / "lib/tls/config.c",
+                        SOURCE / "lib/tls/cause.c", f"-l:{flavour}", "-o", f"with-{flavour}"], check=True)
     for name, expected in ("good", "connected"), ("wrong-use", "not a server certificate"):
         process = serve(site, name)
         for flavour in flavours:
             output = subprocess.check_output([f"./with-{flavour}", f"https://localhost:{site.port}"], text=True)
             require(expected in output, f"{name} with {flavour}: {output}")
-        process.terminate()
-        require(process.wait() == 0, read("dtssd.log"))
+        process.stop()
 
 
 def idle_connections_end_with_close_notify(site: Installation) -> None:
-    Path("dtssd.conf").write_text("http_idle_ms = 1000\n")
-    serve(site, options="--config dtssd.conf")
+    Path("idle.conf").write_text("http_idle_ms = 1000\n")
+    serve(site, options="--config idle.conf")
     settings = context()
     settings.options &= ~getattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", 0)
     with settings.wrap_socket(dial(site), server_hostname="localhost", suppress_ragged_eofs=False) as peer:
@@ -222,8 +218,7 @@ def stalled_handshakes(site: Installation) -> None:
     require(call(healthy, "/api/v2/tasks")[0] == 200, "the deadline hit a completed handshake")
     dial(site).sendall(hello)
     connect(site)
-    process.terminate()
-    require(process.wait() == 0, read("dtssd.log"))
+    process.stop()
 
 
 def arrival(peer: socket.socket) -> tuple[int, ...]:
@@ -240,7 +235,7 @@ def burst(site: Installation) -> None:
     call(established, "/healthz")
     process.send_signal(signal.SIGSTOP)
     site.callback(process.send_signal, signal.SIGCONT)
-    eventually(lambda: ") T " in read(f"/proc/{process.pid}/stat"), "dtssd to stop")
+    until(lambda: ") T " in read(f"/proc/{process.pid}/stat"), "dtssd to stop")
     for peer in peers:
         peer.sendall(hello)
     established.sendall(b"GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n")
@@ -273,14 +268,14 @@ def closed_links(site: Installation) -> None:
             with contextlib.suppress(ssl.SSLWantReadError):  # The response may not have arrived yet.
                 link.unwrap()  # This sends close_notify.
         link.close()
-    eventually(lambda: len(os.listdir(f"/proc/{process.pid}/fd")) <= before, "the links to be closed")
+    until(lambda: len(os.listdir(f"/proc/{process.pid}/fd")) <= before, "the links to be closed")
 
 
 def link_streams(site: Installation) -> None:
     """Frames cross record boundaries in both directions, and the server has to wait for a slow reader."""
     process = serve(site)
     link: dict[str, Any] = {}
-    exec(next(block for block in blocks("dtss_link.7") if block.startswith("import socket")), link)
+    exec(next(block for block in blocks(source("dtss_link.7")) if block.startswith("import socket")), link)
     peer = connect(site)
     stream = peer.makefile("rb")
     # This one record is longer than the buffer for a request's head.
@@ -293,15 +288,14 @@ def link_streams(site: Installation) -> None:
     peer.sendall(link["submit"](2, link["spec"]("echo", *words)))
     require(struct.unpack_from("<iIQ", link["receive"](stream), 24) == (0, 1, 2), "the second task was not stored")
     peer.sendall(b"".join(link["request"](token, 6, struct.pack("<Q", 2)) for token in range(3, 203)))
-    eventually(lambda: unsent(site, peer) > 100000, "the server's socket to fill")
+    until(lambda: unsent(site, peer) > 100000, "the server's socket to fill")
     for _ in range(200):
         response = link["receive"](stream)
         require(all(word.encode() in response for word in words), "a response is damaged")
     os.write(peer.fileno(), b"\x17\x03\x03\x00\x20" + bytes(32))
     require(is_closed(peer), "a damaged record did not end the link")
     require(call(connect(site), "/api/v2/link", BEARER + LINK)[0] == 101, "no second link")
-    process.terminate()
-    require(process.wait() == 0, read("dtssd.log"))
+    process.stop()
 
 
 def reload(site: Installation) -> None:

@@ -9,7 +9,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from installation import Installation, blocks, eventually, free_port, read, require
+from harness import BUILD, Process, Scheduler, blocks, require, source
+from installation import Installation, read, until
 
 PROFILE = "config/dtss"
 SECRETS = "ca.key", "server.key", "admin.token"
@@ -20,13 +21,10 @@ def contents() -> dict[str, str]:
     return {path.name: path.read_text() for path in Path(PROFILE).iterdir()}
 
 
-def start(site: Installation, hosts: str = "--host 127.0.0.1") -> "subprocess.Popen[bytes]":
+def start(site: Installation, hosts: str = "--host 127.0.0.1") -> Process:
     """Run the scheduler on loopback, because the configuration listens on all addresses."""
     site.run(f"dtss cluster init {hosts} --port {site.port}")
-    process = site.start(f"exec dtssd --config {PROFILE}/dtssd.conf --listen 127.0.0.1:{site.port} 2>dtssd.log")
-    assert process.stdout
-    require(process.stdout.readline(), read("dtssd.log"))
-    return process
+    return Scheduler(None, Path(PROFILE, "dtssd.conf"), site=site, name="dtssd", port=site.port).process
 
 
 def init_and_renew(site: Installation) -> None:
@@ -46,7 +44,7 @@ def init_and_renew(site: Installation) -> None:
     changed = sorted(name for name, text in contents().items() if text != first[name])
     require(changed == ["server.key", "server.pem"], changed)
     site.run(f"kill -HUP {process.pid}")
-    eventually(lambda: "SIGHUP: reloaded" in read("dtssd.log"), "the reload")
+    until(lambda: "SIGHUP: reloaded" in read("dtssd.log"), "the reload")
     site.run("dtss submit -- true", "2\n")
     stale = site.run(f"dtss --url https://localhost:{site.port} --ca {PROFILE}/ca.pem ls", status=1)
     require("localhost" in stale.stderr and "token" not in stale.stderr, stale)
@@ -58,7 +56,7 @@ def second_scheduler(site: Installation) -> None:
     start(site)
     site.run(f"rm {PROFILE}/ca.key; dtss cluster init --host 127.0.0.1; test ! -e {PROFILE}/ca.key")
     site.run(f"dtss --url https://127.0.0.1:{site.port} --ca first/ca.pem --token-file first/admin.token ls")
-    Path(PROFILE, "url").write_text(f"https://127.0.0.1:{free_port()},https://127.0.0.1:{site.port}\r\n\r\n")
+    Path(PROFILE, "url").write_text(f"https://127.0.0.1:{site.reserve_port()},https://127.0.0.1:{site.port}\r\n\r\n")
     site.run("dtss ls")
     Path(PROFILE, "url").write_text(f"https://127.0.0.1:{site.port}\n" * 2)
     require("expected one line" in site.run("dtss ls", "", 2).stderr, "the second line was ignored")
@@ -82,7 +80,7 @@ def mistakes(site: Installation) -> None:
         require(message in result.stderr and sorted(os.listdir(PROFILE)) == before, result)
     Path("tls.conf").write_text(f"tls-cert = {os.getcwd()}/good.pem\ntls-key = {os.getcwd()}/good.key\n")
     site.callback(site.run, "dtss down")
-    result = site.run(f"dtss up --config tls.conf --listen 127.0.0.1:{free_port()}", "", 1)
+    result = site.run(f"dtss up --config tls.conf --listen 127.0.0.1:{site.reserve_port()}", "", 1)
     require("does not support a scheduler with TLS" in result.stderr, result)
 
 
@@ -110,13 +108,13 @@ def rotate_joined(site: Installation) -> None:
     saved = read("work/join.json")
     Path("work/join.json").write_text("{")
     site.run(f"kill -HUP {agent.pid}")
-    eventually(lambda: "reload failed, keeping the current token" in read("agent.log"), "the error")
+    until(lambda: "reload failed, keeping the current token" in read("agent.log"), "the error")
     token = site.run("dtss token rotate gpu1 --overlap 1h").stdout.strip()
     Path("work/join.json").write_text(json.dumps({**json.loads(saved), "token": token}))
     site.run(f"kill -HUP {agent.pid}")
-    eventually(lambda: "reloaded the token" in read("agent.log"), "the reload")
+    until(lambda: "reloaded the token" in read("agent.log"), "the reload")
     token = site.run("dtss token rotate gpu1 --overlap 0").stdout.strip()
-    eventually(lambda: "rejected this agent" in read("agent.log"), "the rejection")
+    until(lambda: "rejected this agent" in read("agent.log"), "the rejection")
     Path("work/join.json").write_text(json.dumps({**json.loads(saved), "token": token}))
     site.run(f"kill -HUP {agent.pid}; touch end; dtss wait 1")
     site.run("dtss ls --columns tries", "1\n")
@@ -147,7 +145,7 @@ def two_machines(site: Installation) -> None:
     os.chmod(".", 0o755)
     os.mkdir("bin")
     for program in "dtss", "dtssd", "dtss-agent":
-        shutil.copy(Path(os.environ["DTSS_BUILD"], program), "bin")
+        shutil.copy(BUILD / program, "bin")
     Path("hosts").write_text("127.0.0.1 localhost\n10.0.0.1 sched.example.org\n")
     machines = {name: Machine(site, name) for name in ("sched", "worker")}
     sched, worker = machines.values()
@@ -155,9 +153,9 @@ def two_machines(site: Installation) -> None:
     for number, machine in enumerate(machines.values(), 1):
         site.run(f"{machine.root} sh -ec 'ip address add 10.0.0.{number}/24 dev eth0; ip link set eth0 up'")
     site.callback(site.run, f"{sched.user} dtss down")
-    (block,) = [block for block in blocks("dtss_security.7") if block.startswith("sched$ dtss cluster init")]
+    (block,) = [block for block in blocks(source("dtss_security.7")) if block.startswith("sched$ dtss cluster init")]
     output, pasted = "", {}
-    for line in block.replace("\\(aq", "'").splitlines():
+    for line in block.splitlines():
         name, prompt, command = line.partition("$ ")
         if not prompt:  # It is the output of the last command, with "..." for what varies.
             first, _, last = line.partition("...")
@@ -170,8 +168,8 @@ def two_machines(site: Installation) -> None:
     require(output == "worker" != socket.gethostname(), output)
     require("clear text" not in read("sched/.local/state/dtss/dtssd.log"), "a warning despite TLS")
     site.start(f"exec {worker.root} dtssd --listen 0.0.0.0:8080 --token-file $PWD/token --store memory 2>plain.log")
-    eventually(lambda: "TLS is off, so tokens and tasks cross the network in clear text" in read("plain.log"),
-               "the warning")
+    until(lambda: "TLS is off, so tokens and tasks cross the network in clear text" in read("plain.log"),
+          "the warning")
 
 
 if __name__ == "__main__":

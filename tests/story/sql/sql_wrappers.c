@@ -62,7 +62,7 @@ static int is_installed(const char *probe, const char *package)
 START_TEST(python_takes_a_psycopg_connection)
 {
 	if (is_installed(PYTHON "$p -c 'import pytest, psycopg'", "python3-psycopg"))
-		outside_ok(PYTHON "PYTHONPATH=$DTSS_PYTHON PYTHONDONTWRITEBYTECODE=1 $p -m pytest -q --tb=short "
+		outside_ok(PYTHON "PYTHONPATH=$DTSS_PYTHON:$PYTHONPATH $p -B -m pytest -q --tb=short "
 				  "-p no:cacheprovider --basetemp=$PWD/tmp $DTSS_SOURCE/tests/story/sql/test_tx.py "
 				  ">log 2>&1 || tail -c 2000 log",
 			   "");

@@ -3,7 +3,6 @@
 import importlib
 import os
 import sqlite3
-import subprocess
 from contextlib import closing
 from pathlib import Path
 from typing import Any, Iterator
@@ -14,6 +13,8 @@ import psycopg
 import pytest
 from dtss import _outbox
 from dtss.testing import dtss_inline  # noqa: F401
+
+from harness import Scheduler, Site
 
 SCHEDULER, SCHEMA, DATABASE = (os.environ[f"TX_{name}"] for name in ("SCHEDULER", "SCHEMA", "DATABASE"))
 
@@ -184,16 +185,11 @@ def test_another_store_or_database(echo: Any, db: Any) -> None:
 def test_sqlite_and_postgresql_do_not_mix(echo: Any, tmp_path: Any) -> None:
     with closing(sqlite3.connect(tmp_path / "app.db")) as lite, pytest.raises(dtss.Error, match="SQLite store"):
         echo.submit(1, tx=lite)
-    command = [os.environ["DTSSD"], "--listen", "127.0.0.1:0", "--store", f"sqlite:{tmp_path}/s.db"]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server, psycopg.connect(DATABASE) as db:
-        try:
-            assert server.stdout
-            url = "dtss://" + server.stdout.readline().split("http://")[1].strip()
-            for store, message in (url, "does not use one"), (tmp_path / "s.db", "is a SQLite store"):
-                with closing(dtss.open(store, schema=SCHEMA)) as queue, pytest.raises(dtss.Error, match=message):
-                    echo_on(queue).submit(1, tx=db)
-        finally:
-            server.kill()
+    with Site(tmp_path) as site, psycopg.connect(DATABASE) as db:
+        server = Scheduler(site=site, program=os.environ["DTSSD"])
+        for store, message in (server.link, "does not use one"), (tmp_path / "s.db", "is a SQLite store"):
+            with closing(dtss.open(store, schema=SCHEMA)) as queue, pytest.raises(dtss.Error, match=message):
+                echo_on(queue).submit(1, tx=db)
 
 
 def test_a_cursor_is_not_a_connection(echo: Any, db: Any) -> None:

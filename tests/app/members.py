@@ -1,65 +1,30 @@
 # SPDX-License-Identifier: MIT
-"""Starts and controls the processes of scenarios.py; see member.c for their commands."""
+"""Controls the app-member processes of scenarios.py; see member.c for their commands."""
 import os
 import queue
-import socket
 import subprocess
-import tempfile
 import threading
-import time
 
-BUILD = os.environ["DTSS_BUILD"]
-SOURCE = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
+from harness import BUILD, cleanup, postgres, set_wait_limit, until
+
 WAIT_S = 150
 TOKEN = "a-token-of-the-test"
-processes = []
-ports = []
-
-
-def eventually(test):
-    deadline = time.monotonic() + WAIT_S
-    while not (value := test()):
-        assert time.monotonic() < deadline, "the condition never became true"
-        time.sleep(0.02)
-    return value
-
-
-def spawn(arguments, **options):
-    process = subprocess.Popen(arguments, stdout=subprocess.PIPE, text=True, **options)
-    processes.append(process)
-    return process
-
-
-def kill_all():
-    for process in processes:
-        process.kill()
-        process.wait()
+set_wait_limit(WAIT_S)
 
 
 def reserve_address():
-    """Returns a HOST:PORT that refuses connections until a process of this test listens on it."""
-    reservation = socket.socket()
-    reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    reservation.bind(("127.0.0.1", 0))
-    ports.append(reservation)
-    return "%s:%d" % reservation.getsockname()
-
-
-def postgres(*arguments):
-    return subprocess.check_output(["bash", SOURCE + "/examples/demo/postgres.sh", *arguments], text=True).strip()
+    return f"127.0.0.1:{cleanup.reserve_port()}"
 
 
 class Member:
     """One app-member process. Its first response is that of dtss_app_open()."""
 
-    def __init__(self, location, program=BUILD + "/app-member", env=None, prepare=None, **options):
+    def __init__(self, location, program=BUILD / "app-member", env=(), prepare=None, **options):
         self.options = options
         self.notes = []
         self.responses = queue.Queue()
-        self.stderr = tempfile.TemporaryFile("w+")
-        self.process = spawn([program, location] + [f"{k}={v}" for k, v in options.items() if v is not None],
-                             stdin=subprocess.PIPE, stderr=self.stderr, env={**os.environ, **(env or {})},
-                             preexec_fn=prepare)
+        self.process = cleanup.spawn(program, location, *(f"{k}={v}" for k, v in options.items() if v is not None),
+                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=env, preexec_fn=prepare)
         self.reader = threading.Thread(target=self._read, daemon=True)
         self.reader.start()
 
@@ -71,17 +36,13 @@ class Member:
                 self.notes.append(line.split())
         self.responses.put(("exit", ""))
 
-    def errors(self):
-        self.stderr.seek(0)
-        return self.stderr.read()
-
     def send(self, *commands):
         self.process.stdin.write("".join(command + "\n" for command in commands))
         self.process.stdin.flush()
 
     def expect(self, wanted="0"):
         result, text = self.responses.get(timeout=WAIT_S)
-        assert result == wanted, f"{result} instead of {wanted}: {text} {self.errors()}"
+        assert result == wanted, f"{result} instead of {wanted}: {text} {self.process.log()}"
         return text
 
     def call(self, command, wanted="0"):
@@ -100,8 +61,7 @@ class Member:
 
     def ended(self, status=0):
         self.reader.join(WAIT_S)
-        assert self.process.wait(WAIT_S) == status, f"exit status {self.process.returncode}: {self.errors()}"
-        assert self.errors() == "", self.errors()
+        assert self.process.finish(status)[1] == "", self.process.log()
 
     def refused(self, error):
         """Returns the message of a failed dtss_app_open()."""
@@ -135,4 +95,4 @@ class Cluster:
         def find():
             urls = self.sql("SELECT url FROM @.member JOIN @.lease USING (holder) WHERE expires > now()")
             return [m for m in members if ["http://" + m.options["listen"]] == urls]
-        return eventually(find)[0]
+        return until(find)[0]

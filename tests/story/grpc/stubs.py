@@ -1,19 +1,12 @@
 # SPDX-License-Identifier: MIT
-"""Schedulers on loopback ports of their own, and grpcio clients for them. The messages come from the build."""
+"""grpcio clients for a scheduler. The messages come from the build."""
 
-import importlib.util
-import sys
-from pathlib import Path
 from types import SimpleNamespace
 
 import grpc
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
-spec = importlib.util.spec_from_file_location("events_rig", Path(__file__).parent.parent / "events" / "rig.py")
-events_rig = importlib.util.module_from_spec(spec)
-spec.loader.exec_module(events_rig)
-BUILD, WAIT_S, Process = events_rig.BUILD, events_rig.WAIT_S, events_rig.Process
-cleanup, eventually, same = events_rig.cleanup, events_rig.eventually, events_rig.same
+from harness import BUILD, WAIT_S, Scheduler, cleanup
 
 FILES = descriptor_pb2.FileDescriptorSet.FromString((BUILD / "proto" / "all.desc").read_bytes()).file
 pool = descriptor_pool.DescriptorPool()
@@ -71,20 +64,17 @@ def fails(code, text, function, *arguments, **options):
     raise AssertionError(f"expected {code}, got {str(result)[:500]}")
 
 
-class Server(events_rig.Server):
-    def channel(self, credentials=None, **options):
-        """A connection of its own, which ignores the proxies in the environment."""
-        options = [("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1),
-                   *((f"grpc.{name}", value) for name, value in options.items())]
-        target = f"127.0.0.1:{self.port}"
-        return cleanup.enter_context(grpc.secure_channel(target, credentials, options) if credentials else
-                                     grpc.insecure_channel(target, options))
+def channel(server, credentials=None, **options):
+    """A connection of its own, which ignores the proxies in the environment."""
+    options = [("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1),
+               *((f"grpc.{name}", value) for name, value in options.items())]
+    target = f"127.0.0.1:{server.port}"
+    return cleanup.enter_context(grpc.secure_channel(target, credentials, options) if credentials else
+                                 grpc.insecure_channel(target, options))
+
+
+class Server(Scheduler):
+    channel = channel
 
     def stub(self, service="dtss.v1.Scheduler", token=None):
         return stub(self.channel(), service, token)
-
-
-def main(scenarios):
-    """Runs the function that the first argument names: main(globals())."""
-    with cleanup:
-        scenarios[sys.argv[1]]()
