@@ -8,6 +8,5 @@ pytest.register_assert_rewrite("damage", "raft_files")
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
-    site = Site(tmp_path_factory.mktemp("site"))
-    yield site
-    site.close()
+    with Site(tmp_path_factory.mktemp("site")) as site:
+        yield site

@@ -5,9 +5,10 @@ import os
 import random
 import re
 import sqlite3
-import subprocess
 
-from rig import flip, overwrite, until
+import harness
+from harness import until
+from rig import flip, overwrite
 
 SEED, ROUNDS = os.environ.get("SEED") or "1", int(os.environ.get("ROUNDS") or 1)
 HARMS = "flip", "zero", "truncate", "delete"
@@ -73,10 +74,8 @@ def cases(kinds):
 
 
 def start_agent(site, members, *options):
-    with open(site.path / "agent.log", "a") as log:
-        return site.spawn("dtss-agent", "--server", ",".join(m.url for m in members), "--name", "worker", "--work-dir",
-                          site.path / "agent", "--queues", "default", *["--allow-root"] * (os.geteuid() == 0), *options,
-                          stdout=subprocess.DEVNULL, stderr=log)
+    return harness.start_agent("--server", ",".join(m.url for m in members), "--name", "worker", "--work-dir",
+                               site.path / "agent", "--queues", "default", *options, site=site, log="agent")
 
 
 def ask(site, members, path, body=None, method="POST"):
@@ -84,7 +83,7 @@ def ask(site, members, path, body=None, method="POST"):
     key = {"Idempotency-Key": os.urandom(8).hex()} if body else {}
 
     def attempt():
-        status, response = site.leader(members).call(method, "/api/v2/" + path, body, headers=key)
+        status, response = site.leader(members).probe("/" + path, body, method=method, headers=key)
         assert status in (0, 200, 201, 307, 503), response
         return status in (200, 201) and [response]
 
@@ -102,8 +101,7 @@ def add_finished_tasks(site, members, count):
     ids, agent = add_tasks(site, members, count, "default"), start_agent(site, members)
     for task in ids:
         until(lambda: ask(site, members, f"tasks/{task}", method="GET")["state"] == "succeeded", "it succeeds")
-    agent.terminate()
-    agent.wait()
+    agent.stop(None)
     return ids
 
 
@@ -112,8 +110,7 @@ def add_result(site, members):
     spec = {"argv": ["sh", "-c", 'echo $((271828182845 + 1)) >"$DTSS_RESULT"']}
     task, agent = ask(site, members, "tasks", spec)["id"], start_agent(site, members)
     until(lambda: ask(site, members, f"tasks/{task}", method="GET")["state"] == "succeeded", "it succeeds")
-    agent.terminate()
-    agent.wait()
+    agent.stop(None)
     return task
 
 
@@ -125,7 +122,7 @@ def damage_result(path):
 
 
 def get_result(member, task):
-    return member.call("GET", f"/api/v2/tasks/{task}/result", decode=bytes)
+    return member.probe(f"/tasks/{task}/result", decode=bytes)
 
 
 def add_snapshot(site, members):
@@ -141,10 +138,10 @@ def read(member, ids):
     Return each task (None: it is missing), the list, which has no checksum in an SQLite file, and the output.
     Return None if the member does not respond to all of that.
     """
-    tasks = {task: member.call("GET", f"/api/v2/tasks/{task}") for task in ids}
-    output = [member.call("GET", f"/api/v2/tasks/{task}/log", decode=bytes) for task in ids
+    tasks = {task: member.probe(f"/tasks/{task}") for task in ids}
+    output = [member.probe(f"/tasks/{task}/log", decode=bytes) for task in ids
               if tasks[task][1].get("attempts")]
-    status, page = member.call("GET", "/api/v2/tasks?limit=100")
+    status, page = member.probe("/tasks?limit=100")
     if {status for status, _ in [*tasks.values(), *output]} - {200, 404} or status != 200:
         return None
     return ({task: body if status == 200 else None for task, (status, body) in tasks.items()},
@@ -166,4 +163,4 @@ def kill_all(members):
         if member.process:
             member.kill()
         print(member.log())
-        member.log_file.write_text("")
+        member.site.write(f"{member.name}.log", "")

@@ -2,7 +2,7 @@
 """A Raft cluster whose last member is out of date, and whose first member then suffers damage."""
 from damage import (Image, add_finished_tasks, add_snapshot, add_tasks, ask, assert_reported, kill_all, read,
                     read_cluster)
-from rig import until
+from harness import until
 
 KINDS = {
     "open_segment": r"log/open-\d+", "closed_segment": r"log/\d+-\d+", "metadata": r"log/metadata[12]",
@@ -45,12 +45,12 @@ class Cluster:
             image.restore()
         self.images[0].damage(kind, harm, number)
         for member in running:
-            member.spawn()
+            member.launch()
 
         def outcome():
             if victim.process.poll() is not None:
                 return "exit"
-            return next((read(m, self.ids) for m in running if m.call("GET", "/readyz")[0] == 200), None)
+            return next((read(m, self.ids) for m in running if m.leads()), None)
 
         found = until(outcome, "the damaged member exits, or the tasks can be read")
         if found == "exit":
@@ -59,7 +59,7 @@ class Cluster:
             running = self.members[1:]
             if not running:
                 return
-            running[0].spawn()
+            running[0].launch()
             found = read_cluster(self.site, running, self.ids)
         assert ("witness is damaged" in victim.log()) == (kind == "witness" and harm != "delete")
         assert found[0] == self.expected[0]

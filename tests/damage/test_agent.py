@@ -10,7 +10,7 @@ import signal
 import pytest
 
 from damage import SEED, Image, ask, cases, damage, start_agent
-from rig import until
+from harness import until
 
 KINDS = {"journal": r"agent-worker\.journal", "outcomes": r"agent-worker\.last", "watched": r"agent-worker\.files",
          "lock": r"agent-worker\.journal\.lock", "boot": r"agent-worker\.boot-.*"}
@@ -58,8 +58,7 @@ def finish(site, one, ids):
     agent = start_agent(site, [one], "--slots", "4")
     for task in ids:
         until(lambda: task_of(site, one, task)["state"] == "succeeded", "the task succeeds")
-    agent.terminate()
-    assert agent.wait() == 0
+    agent.stop()
 
 
 @pytest.mark.parametrize("kind, harm, number", cases(["journal", "lock", "boot"]))
@@ -74,7 +73,6 @@ def test_the_files_of_a_killed_agent(site, one, log, kind, harm, number):
         has_hole = path.exists() and b"\0" in path.read_bytes().rstrip(b"\0")
         is_undetectable = kind == "journal" and (not path.exists() or (is_cut_between_lines and not has_hole))
         agent.kill()
-        agent.wait()
         finish(site, one, ids)
         assert not any(map(is_alive, pidfds)) or "damaged lines" in log.read_text() or is_undetectable
     finally:
@@ -93,8 +91,7 @@ def unreported(site, one):
     for pidfd in pidfds[::2]:
         signal.pidfd_send_signal(pidfd, signal.SIGUSR1)
     until(lambda: not any(map(is_alive, pidfds)), "the tasks end")
-    agent.terminate()
-    agent.wait()
+    agent.stop(None)
     images = Image(site.path / "agent", KINDS), Image(one.dir, {"any": ".*"})
     one.start()
     return ids, *images
@@ -121,8 +118,7 @@ def test_the_list_of_watched_files(site, one, kind, harm, number):
         for file in files:
             (inbox / file).write_text(file)
         until(lambda: all((inbox / f"{file}.done").exists() for file in files), "each file starts a task")
-        agent.terminate()
-        assert agent.wait() == 0
+        agent.stop()
 
     site.dtss([one], "schedule", "add", "--name", name, "--on", "worker", "--on-file", f"{inbox}/*.csv",
               "--", "sh", "-c", 'touch "$DTSS_FILE.done"')

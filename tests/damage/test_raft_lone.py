@@ -3,8 +3,8 @@
 import pytest
 
 from damage import RESULT, add_result, cases, damage_result, get_result, kill_all
+from harness import until
 from raft_files import KINDS, Cluster
-from rig import until
 
 
 @pytest.fixture(scope="module")

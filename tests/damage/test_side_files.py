@@ -3,12 +3,12 @@
 import contextlib
 import re
 import sqlite3
-import subprocess
 
 import pytest
 
 from damage import Image, add_tasks, ask, cases, kill_all, start_agent
-from rig import Site, until
+from harness import until
+from rig import Site
 
 JOIN_KINDS = {"credentials": r"join.*\.json", "authority": r"join.*\.ca\.pem"}
 OUTBOX_KINDS = {"list": r"jobs\.db\.outboxes", "ledger": r"jobs\.db\.outboxes\.db(-wal)?"}
@@ -16,23 +16,15 @@ OUTBOX_KINDS = {"list": r"jobs\.db\.outboxes", "ledger": r"jobs\.db\.outboxes\.d
 
 @pytest.fixture(scope="module")
 def joined(tmp_path_factory):
-    site = Site(tmp_path_factory.mktemp("joined"))
-    try:
-        site.dtss([], "cluster", "init", f"--host={site.host(0)}")
-        files = site.path / "config/dtss"
-        site.ca, site.token = files / "ca.pem", (files / "admin.token").read_text().strip()
-        one = site.member("", "--tls-cert", files / "server.pem", "--tls-key", files / "server.key",
-                          "--token-file", files / "admin.token")
+    with Site(tmp_path_factory.mktemp("joined")) as site:
+        one = site.member("", *site.secure())
         one.store = f"sqlite:{site.path}/jobs.db"
         one.start()
         line = re.search(r"--join (\S+)", site.dtss([one], "cluster", "invite", "worker")[0])[1].strip("'")
         agent = start_agent(site, [one], "--join", line)
         assert runs(site, one, add_tasks(site, [one], 1, "default")[0], agent)
-        agent.terminate()
-        assert agent.wait() == 0
+        agent.stop()
         yield site, one, Image(site.path / "agent", {**JOIN_KINDS, "others": "agent-.*"})
-    finally:
-        site.close()
 
 
 def runs(site, one, task, agent):
@@ -57,8 +49,7 @@ def test_an_agent_works_or_reports_a_problem(joined, kind, harm, number):
             assert kind == "credentials", "the certificate is written again from the credentials"
             assert agent.poll() in (None, 1, 2) and (site.path / "agent.log").read_text()
     finally:
-        agent.terminate()
-        agent.wait()
+        agent.stop(None)
         print((site.path / "agent.log").read_text())
 
 
@@ -72,12 +63,11 @@ def insert(path, name):
 
 
 def names(one):
-    return {task["name"] for task in one.call("GET", "/api/v2/tasks")[1].get("tasks", [])}
+    return {task["name"] for task in one.probe("/tasks")[1].get("tasks", [])}
 
 
 def register(site, one, path):
-    process = site.spawn("dtss", "outbox", "--read-only", path, env={"DTSS_URL": one.url}, stdout=subprocess.PIPE)
-    return process.communicate()[0]
+    return site.spawn("dtss", "outbox", "--read-only", path, env={"DTSS_URL": one.url}).finish(None)[0]
 
 
 @pytest.fixture(scope="module")

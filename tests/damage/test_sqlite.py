@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: MIT
 """An SQLite store recovers or reports the damage, except in the cases that dtss_persistence(7) lists."""
 import re
-import subprocess
 
 import pytest
 
 from damage import (Image, add_finished_tasks, add_result, add_tasks, assert_reported, cases, damage_result, get_result,
                     kill_all, read)
-from rig import until
+from harness import until
 
 KINDS = {"database": r"jobs\.db", "wal": r"jobs\.db-wal", "shm": r"jobs\.db-shm", "lock": r"jobs\.db\.lock",
          "trace": r"jobs\.db\.trace/.*"}
@@ -40,15 +39,15 @@ def one(store):
 
 
 def fails_the_check(site, path):
-    process = site.spawn("dtss", "store", "check", path, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    return re.search("corrupt|cannot read", process.communicate()[0]) and process.returncode == 1
+    process = site.spawn("dtss", "store", "check", path)
+    return re.search("corrupt|cannot read", "".join(process.finish(None))) and process.returncode == 1
 
 
 @pytest.mark.parametrize("kind, harm, number", cases(KINDS))
 def test_damage(site, store, one, kind, harm, number):
     store.image.damage(kind, harm, number)
-    one.spawn()
-    until(lambda: one.process.poll() is not None or one.call("GET", "/readyz")[0] == 200, "it exits or serves")
+    one.launch()
+    until(lambda: one.process.poll() is not None or one.leads(), "it exits or serves")
     found = read(one, store.ids)
     if found is None:
         assert kind == "database", one.log()
@@ -74,8 +73,7 @@ def test_a_damaged_result_is_an_error(site, store, one):
     one.stop()
     damage_result(store.path)
     assert get_result(one.start(), task)[0] >= 500
-    check = site.spawn("dtss", "store", "check", store.path, stderr=subprocess.PIPE)
-    assert f"result or steps of task {task}" in check.communicate()[1]
+    assert f"result or steps of task {task}" in site.spawn("dtss", "store", "check", store.path).finish(None)[1]
     assert read(one, store.ids) == store.expected
     site.dtss([one], "rm", str(task))
     assert not fails_the_check(site, store.path)

@@ -15,14 +15,13 @@ import random
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 
 import pytest
 
+from harness import BUILD, Postgres, until
 from installation import Client, Installation
-from rig import BUILD, WAIT_S, until
 from s3_mock import S3Mock
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -93,7 +92,7 @@ class Production:
         self.ledger, self.round, self.kept = site.path / "ledger", 0, {}
         self.ledger.mkdir()
         self.scheduler = site.scheduler(s3, CONFIG)
-        self.scheduler.store = "postgres:" + database("start")
+        self.scheduler.store = database.start()
         self.api = Client(self.scheduler.start())
         self.agents, self.workers = {}, {}
         self.start_workers()
@@ -109,15 +108,14 @@ class Production:
 
     def spawn(self, language, *arguments):
         env = {**os.environ, "PYTHONPATH": os.environ["DTSS_PYTHON"], "LEDGER": str(self.ledger),
-               "LOCATION": self.scheduler.url.replace("http", "dtss")}
-        self.site.processes.append(subprocess.Popen([*PROGRAMS[language], *arguments], env=env, cwd=self.site.path))
-        return self.site.processes[-1]
+               "LOCATION": self.scheduler.link}
+        return self.site.spawn(*PROGRAMS[language], *arguments, env=env, log=language, merge=True)
 
     def clean(self):
         """A cleanup without a minimum age would take a client's uploads before their task is submitted."""
         while not self.is_over.wait(0.5):
             with self.may_clean:
-                self.cleanups += self.scheduler.call("POST", "/api/v2/files/gc?age_ms=0")[0] == 200
+                self.cleanups += self.scheduler.probe("/files/gc?age_ms=0", method="POST")[0] == 200
 
     def dtss(self, *arguments):
         self.site.leader([self.scheduler])
@@ -127,7 +125,7 @@ class Production:
         return self.ledger / f"{self.round}.{name}"
 
     def unsuccessful(self):
-        status, body = self.scheduler.call("GET", "/api/v2/tasks?state=failed,quarantined,skipped,cancelled,expired")
+        status, body = self.scheduler.probe("/tasks?state=failed,quarantined,skipped,cancelled,expired")
         return body["tasks"] if status == 200 else []
 
     def wait(self, condition, what):
@@ -168,7 +166,7 @@ class Production:
         for language in PROGRAMS:
             self.dtss("queue", "pause", language)
         for process in [self.spawn(language, "submit", str(self.round)) for language in PROGRAMS]:
-            assert process.wait(WAIT_S) == 0
+            assert process.wait() == 0
         self.dtss("queue", "resume", "go")
         self.dtss("queue", "resume", "c")
         self.wait(lambda: all(self.entry(f"{name}.started").exists() for name in GATED[1:]), "the tasks start")
@@ -236,9 +234,9 @@ class Production:
         self.scheduler.start()
 
     def stop_database(self):
-        self.database(self.random.choice(["stop", "kill"]))
+        self.database.control(self.random.choice(["stop", "kill"]))
         self.outage()
-        self.database("start")
+        self.database.start()
 
     def s3_fault(self, name):
         before = self.s3.hits[name]
@@ -284,7 +282,6 @@ class Production:
             with contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait(max(0, deadline - time.monotonic()))
             process.kill()
-            process.wait()
 
     DISRUPTIONS = (stop_scheduler, kill_scheduler, stop_database, fill_storage, s3_unavailable, s3_token_expires,
                    s3_truncates_listings, restart_agents, shut_down)
@@ -292,17 +289,9 @@ class Production:
 
 @pytest.fixture
 def production(tmp_path):
-    def database(command):
-        script = HERE.parents[1] / "examples/demo/postgres.sh"
-        return subprocess.check_output(["bash", script, command, directory], text=True).strip()
-
     with contextlib.ExitStack() as stack:
-        directory = stack.enter_context(tempfile.TemporaryDirectory())
-        s3 = stack.enter_context(S3Mock(SEED))
-        stack.callback(database, "kill")
-        site = Installation(tmp_path)
-        stack.callback(site.close)
-        production = Production(site, s3, database)
+        s3, database = stack.enter_context(S3Mock(SEED)), Postgres(stack)
+        production = Production(stack.enter_context(Installation(tmp_path)), s3, database)
         production.deploy()
         stack.callback(production.cleaner.join)
         stack.callback(production.is_over.set)

@@ -5,22 +5,9 @@ A method creates the store of production. restore() makes a store from the backu
 with None in its place. Both return the options that select the store.
 """
 import contextlib
-import os
-import pathlib
 import shutil
-import socket
-import subprocess
-import tempfile
 
-from rig import WAIT_S, until
-
-POSTGRES = pathlib.Path(__file__).resolve().parents[2] / "examples/demo/postgres.sh"
-
-
-def run(*command):
-    done = subprocess.run([*map(str, command)], capture_output=True, text=True, timeout=WAIT_S)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout.strip()
+from harness import Postgres, redis
 
 
 class Method(contextlib.ExitStack):
@@ -29,10 +16,7 @@ class Method(contextlib.ExitStack):
         self.site, self.backup = site, site.path / "backup"
 
     def store_command(self, *arguments):
-        process = self.site.spawn("dtss", "store", *arguments, env={"TMPDIR": str(self.site.path)},
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        output = process.communicate(timeout=WAIT_S)[0]
-        assert process.returncode == 0, output
+        self.site.spawn("dtss", "store", *arguments, env={"TMPDIR": str(self.site.path)}).finish()
 
 
 class SqliteBackup(Method):
@@ -68,66 +52,42 @@ class SqliteFile(SqliteBackup):
 
 
 class PostgresDump(Method):
-    def directory(self):
-        """The server may run as nobody, who cannot reach the test's directory."""
-        path = pathlib.Path(tempfile.mkdtemp(prefix="dtss-drill-", dir="/tmp"))
-        self.callback(shutil.rmtree, path)
-        self.callback(run, POSTGRES, "kill", path)
-        return path
-
-    def start(self, server):
-        conninfo = run(POSTGRES, "start", server, "fsync=off")
-        run(POSTGRES, "watch", server, os.getpid())
-        return "postgres:" + conninfo
-
     def create(self):
-        self.server = self.directory()
-        self.store = self.start(self.server)
+        self.server = Postgres(self)
+        self.store = self.server.start("fsync=off")
         return [self.store]
 
     def back_up(self, member):
-        run(POSTGRES, "dump", self.server, "--schema", "dtss", "--file", self.backup)
+        self.server.control("dump", "--schema", "dtss", "--file", self.backup)
 
     def restore(self, name):
-        run(POSTGRES, "psql", self.server, "-c",
-            f"CREATE DATABASE {name} OWNER dtss" if name else "DROP SCHEMA dtss CASCADE")
-        run(POSTGRES, "psql", self.server, "-d", name or "dtss", "--single-transaction", "-f", self.backup)
+        self.server.control("psql", "-c", f"CREATE DATABASE {name} OWNER dtss" if name else "DROP SCHEMA dtss CASCADE")
+        self.server.control("psql", "-d", name or "dtss", "--single-transaction", "-f", self.backup)
         return [self.store.replace("dbname=dtss", f"dbname={name or 'dtss'}")]
 
 
 class PostgresPhysical(PostgresDump):
     def back_up(self, member):
-        self.copies = [self.directory(), self.directory()]
+        self.copies = [Postgres(self), Postgres(self)]
         for copy in self.copies:
-            run(POSTGRES, "replica", copy, self.server)
-            (copy / "data/postgresql.auto.conf").write_text("")  # It must not catch up with production.
+            copy.control("replica", self.server.dir)
+            (copy.dir / "data/postgresql.auto.conf").write_text("")  # It must not catch up with production.
 
     def restore(self, name):
         copy = self.copies.pop()
         if not name:
-            run(POSTGRES, "kill", self.server)
-            shutil.copy(self.server / "port", copy)
-        store = self.start(copy)
-        run(POSTGRES, "promote", copy)
+            self.server.control("kill")
+            shutil.copy(self.server.dir / "port", copy.dir)
+        store = copy.start("fsync=off")
+        copy.control("promote")
         return [store]
 
 
 class RedisBackup(Method):
     def start(self, name, port=0):
-        directory, host = self.site.path / f"{name}.redis", self.site.host(100)
-        directory.mkdir(exist_ok=True)
-        with socket.socket() as probe:
-            probe.bind((host, 0))
-            port = port or probe.getsockname()[1]
-        log = directory / "log"
-        log.write_text("")
-        process = subprocess.Popen(["redis-server", "--bind", host, "--port", str(port), "--dir", directory,
-                                    "--save", "", "--logfile", log])
-        self.callback(process.wait)
-        self.callback(process.kill)
-        until(lambda: "Ready to accept" in log.read_text() or process.poll() is not None, "Redis serves")
-        assert process.poll() is None, log.read_text()
-        return process, port
+        host = self.site.host(100)
+        port = port or self.site.reserve_port(host)
+        return redis(self.site, self.site.path / f"{name}.redis", host, port), port
 
     def options(self, port, name, query=""):
         return [f"redis://{self.site.host(100)}:{port}{query}", "--state-dir", self.site.path / f"{name}.state"]
@@ -152,13 +112,12 @@ class RedisReplica(RedisBackup):
 
 class RedisRdb(RedisBackup):
     def back_up(self, member):
-        assert run("redis-cli", "-h", self.site.host(100), "-p", self.port, "save") == "OK"
+        self.site.shell(f"redis-cli -h {self.site.host(100)} -p {self.port} save", "OK\n")
         shutil.copy(self.site.path / "production.redis/dump.rdb", self.backup)
 
     def restore(self, name):
         if not name:
             self.process.kill()
-            self.process.wait()
         directory = self.site.path / f"{name or 'production'}.redis"
         directory.mkdir(exist_ok=True)
         shutil.copy(self.backup, directory / "dump.rdb")

@@ -2,7 +2,6 @@
 """Measure file transfers, and their effect on other tasks. It needs six times the file's size in TMPDIR."""
 import argparse
 import contextlib
-import io
 import os
 import pathlib
 import re
@@ -13,7 +12,7 @@ import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import rig
+from harness import BUILD, nginx
 from installation import MIB, Installation
 from storages import Bucket, Directory, SeaweedFS
 
@@ -40,14 +39,10 @@ def peak_mb(pid):
 
 def from_nginx(site):
     """Return the seconds of the baseline."""
-    address = f"{site.host(100)}:18080"
-    paths = " ".join(f"{kind}_temp_path nginx;" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-    (site.path / "nginx.conf").write_text(
-        "daemon off; master_process off; pid nginx.pid; events {}\n"
-        f"http {{ access_log off; sendfile on; {paths} server {{ listen {address}; root {site.path}/in; }} }}\n")
-    site.processes.append(subprocess.Popen(["nginx", "-e", "stderr", "-p", site.path, "-c", "nginx.conf"]))
-    curl = f"curl -sf --noproxy '*' http://{address}/data"
-    rig.until(lambda: subprocess.run(curl + " -I", shell=True, capture_output=True).returncode == 0, "nginx serves")
+    host = site.host(100)
+    port = site.reserve_port(host)
+    nginx(site, f"server {{ listen {host}:{port}; access_log off; sendfile on; root {site.path}/in; }}", port, host)
+    curl = f"curl -sf --noproxy '*' http://{host}:{port}/data"
     return timed(subprocess.check_output, curl + " | sha256sum", shell=True)[0]
 
 
@@ -68,7 +63,7 @@ class Bench:
         """Return the seconds and the output. Memory and latency are sampled meanwhile."""
         process = self.site.spawn("dtss", *arguments, env={"DTSS_URL": self.api.member.url}, stdout=subprocess.PIPE)
         with ThreadPoolExecutor() as pool:
-            result = pool.submit(timed, lambda: process.communicate()[0].strip())
+            result = pool.submit(timed, lambda: process.communicate(timeout=3600)[0].strip())
             while not result.done():
                 for name, pid in {"dtss": process.pid, **self.pids}.items():
                     self.peak[name] = max(self.peak[name], peak_mb(pid))
@@ -118,19 +113,14 @@ class Bench:
 
 
 @contextlib.contextmanager
-def installation():
-    with tempfile.TemporaryDirectory() as path:
-        site = Installation(pathlib.Path(path))
-        try:
-            yield site
-        finally:
-            with contextlib.redirect_stdout(io.StringIO()):
-                site.close()
+def installation(build=BUILD):
+    with tempfile.TemporaryDirectory() as path, Installation(pathlib.Path(path)) as site:
+        site.build = pathlib.Path(build).resolve()
+        yield site
 
 
 def without_files(build):
-    rig.BUILD = os.path.abspath(build)
-    with installation() as site:
+    with installation(build) as site:
         api = site.serve(None)
         api.run("true")
         seconds = min(timed(api.run, "true", array="1-500")[0] for _ in range(3))
@@ -150,7 +140,7 @@ def main():
         bench = Bench(site, Bucket(weed) if weed else Directory(site.path / "files"))
         bench.large(options.mib)
         bench.small()
-    for build in filter(None, [rig.BUILD, options.before]):
+    for build in filter(None, [BUILD, options.before]):
         without_files(build)
 
 

@@ -25,9 +25,8 @@ def weed(tmp_path_factory):
 
 @pytest.fixture
 def site(tmp_path):
-    site = Installation(tmp_path)
-    yield site
-    site.close()
+    with Installation(tmp_path) as site:
+        yield site
 
 
 @pytest.fixture

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: MIT
 """Schedulers with file storage, their agents, and an HTTP client for files."""
-import http.client
 import json
 import os
-import ssl
 
-from rig import WAIT_S, Site, until
+import harness
+from harness import receive, send, until
+from rig import Site
 from storages import sha256
 
 MIB = 1 << 20
@@ -31,26 +31,12 @@ class Client:
 
     def begin(self, method, path, body=None, headers=()):
         """Send a request, and return its connection."""
-        address = self.member.host, self.member.port
-        if self.site.ca:
-            connection = http.client.HTTPSConnection(*address, timeout=WAIT_S,
-                                                     context=ssl.create_default_context(cafile=self.site.ca))
-        else:
-            connection = http.client.HTTPConnection(*address, timeout=WAIT_S)
-        headers = {**({"Authorization": "Bearer " + self.token} if self.token else {}), **dict(headers)}
-        if isinstance(body, (dict, list)):
-            body, headers["Content-Type"] = json.dumps(body), "application/json"
-        connection.request(method, "/api/v2" + path, body, headers)
-        return connection
+        return send(method, f"{self.member.url}/api/v2{path}", body, headers, self.token, self.site.ca)
 
     def call(self, method, path, body=None):
-        connection = self.begin(method, path, body)
-        try:
-            response = connection.getresponse()
-            self.headers, data = response.headers, response.read()
-        finally:
-            connection.close()
-        return response.status, json.loads(data) if "json" in response.headers.get("Content-Type", "") else data
+        response = receive(self.begin(method, path, body))
+        self.headers = response.headers
+        return response.status, response.value
 
     def expect(self, method, path, body, status):
         """Return the body, or the error message if an error status is expected."""
@@ -125,21 +111,18 @@ class Client:
 class Installation(Site):
     def __init__(self, path):
         super().__init__(path)
-        self.env = {name: value for name, value in os.environ.items() if name.endswith(("SAN_OPTIONS", "_PERTURB_"))}
+        self.env.update(item for item in os.environ.items() if item[0].endswith(("SAN_OPTIONS", "_PERTURB_")))
         self.options, self.agents = [], []
 
     def secure(self):
-        """Use TLS and tokens."""
-        self.dtss([], "cluster", "init", *[f"--host={self.host(i)}" for i in range(3)])
-        files = self.path / "config/dtss"
-        self.ca, self.token = files / "ca.pem", (files / "admin.token").read_text().strip()
-        self.options = ["--tls-cert", files / "server.pem", "--tls-key", files / "server.key",
-                        "--token-file", files / "admin.token"]
+        self.options = super().secure()
 
     def scheduler(self, storage, config="", *options, store="store.db"):
         """Only schedulers get the credentials of the storage. If store is None, the store is a Raft member."""
         member = self.member((f"files = {storage.location}\n" if storage else "") + config, *self.options, *options)
-        member.env, member.store = dict(storage.env) if storage else {}, store and f"sqlite:{self.path / store}"
+        member.env = dict(storage.env) if storage else {}
+        if store:
+            member.store = f"sqlite:{self.path / store}"
         return member
 
     def raft(self, storages, config=""):
@@ -150,16 +133,9 @@ class Installation(Site):
         self.settle(members)
         return members
 
-    def agent(self, members, name="worker", *options, token=None):
-        options = [*options, *["--allow-root"] * (os.geteuid() == 0)]
-        if self.ca:
-            (self.path / f"{name}.token").touch(0o600)
-            (self.path / f"{name}.token").write_text(token or self.token)
-            options += ["--ca", self.ca, "--token-file", f"{name}.token"]
-        with open(self.path / "agents.log", "a") as log:
-            self.agents.append(self.spawn("dtss-agent", "--server", ",".join(m.url for m in members), "--name", name,
-                                          "--work-dir", self.path / name, "--slots", 4, "--grace", 1, *options,
-                                          stdout=log, stderr=log))
+    def agent(self, members, name="worker", *options, token=None, **how):
+        client = harness.Client(",".join(m.url for m in members), self, self.ca and (token or self.token))
+        self.agents.append(client.agent(name, "--slots", 4, "--grace", 1, *options, log="agents", **how))
         return self.agents[-1]
 
     def serve(self, storage, config="", *options, store="store.db"):
@@ -168,17 +144,14 @@ class Installation(Site):
         client.agent = self.agent([client.member], f"worker{len(self.all)}")
         return client
 
-    def close(self):
+    def __exit__(self, *error):
         """An orderly stop lets the sanitizer look for leaks, and shows that no scheduler has crashed."""
         try:
             for agent in self.agents:
-                agent.terminate()
-                agent.wait(WAIT_S)
+                agent.stop(None)
             for member in self.all:
-                if member.process and member.store:
+                if member.process and member.store != f"raft:{member.dir}":
                     member.stop()
                 assert not member.process or member.process.poll() is None
         finally:
-            super().close()
-            if self.agents:
-                print((self.path / "agents.log").read_text())
+            super().__exit__(*error)

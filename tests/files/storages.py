@@ -2,18 +2,16 @@
 """The two kinds of file storage, as a test inspects and damages them."""
 import hashlib
 import hmac
-import http.client
 import json
 import os
 import pathlib
 import random
 import re
 import secrets
-import subprocess
 import time
 from urllib.parse import urlencode
 
-from rig import WAIT_S, until
+from harness import NO_RESPONSE, Site, request, until
 
 PARTS = "s3", "master", "volume", "filer"  # Each has an HTTP port and a gRPC port.
 
@@ -22,11 +20,12 @@ def sha256(data):
     return hashlib.sha256(data).hexdigest()
 
 
-class SeaweedFS:
+class SeaweedFS(Site):
     """An S3 server on loopback. Its ports are below the ephemeral range, so they stay free while it is down."""
 
     def __init__(self, path):
-        self.path, self.secret, self.process = path, secrets.token_hex(16), None
+        super().__init__(path, {"PATH": os.environ["PATH"], "HOME": str(path), "GOGC": "400"})
+        self.secret = secrets.token_hex(16)
         self.host = f"127.{random.randint(1, 254)}.{random.randint(0, 255)}.200"
         self.port = random.randrange(20000, 30000, 8)  # It names sockets in /tmp after its ports.
         (path / "s3.json").write_text(json.dumps({"identities": [{
@@ -34,29 +33,23 @@ class SeaweedFS:
             "actions": ["Admin", "Read", "Write", "List"]}]}))
 
     def __enter__(self):
-        self.spawn()
+        self.launch()
+        self.callback(self.kill)
         return self
 
-    def __exit__(self, *_):
-        self.kill()
-
-    def spawn(self):
+    def launch(self):
         ports = [f"-{part}.port{kind}" for part in PARTS for kind in ("", ".grpc")]
-        env = {"PATH": os.environ["PATH"], "HOME": str(self.path), "GOGC": "400"}
-        with open(self.path / "weed.log", "a") as log:
-            self.process = subprocess.Popen(
-                ["weed", "-logtostderr", "server", "-dir=.", f"-ip={self.host}", f"-ip.bind={self.host}", "-s3",
-                 "-s3.config=s3.json", "-s3.port.iceberg=0", "-s3.iam=false", "-master.telemetry=false",
-                 "-master.peers=none", "-volume.max=100", "-volume.minFreeSpace=0", "-filer.localSocket=filer.sock",
-                 "-s3.localSocket=s3.sock", *[f"{name}={self.port + i}" for i, name in enumerate(ports)]],
-                cwd=self.path, env=env, stdout=log, stderr=log)
+        self.process = self.spawn(
+            "weed", "-logtostderr", "server", "-dir=.", f"-ip={self.host}", f"-ip.bind={self.host}", "-s3",
+            "-s3.config=s3.json", "-s3.port.iceberg=0", "-s3.iam=false", "-master.telemetry=false",
+            "-master.peers=none", "-volume.max=100", "-volume.minFreeSpace=0", "-filer.localSocket=filer.sock",
+            "-s3.localSocket=s3.sock", *[f"{name}={self.port + i}" for i, name in enumerate(ports)], merge=True)
 
     def wait(self):
         until(lambda: self.call("PUT", "")[0] in (200, 409) and self.call("PUT", "/ready", b"x")[0] == 200, "S3 serves")
 
     def kill(self):
         self.process.kill()
-        self.process.wait()
         for i, part in enumerate(PARTS):
             pathlib.Path(f"/tmp/seaweedfs-{part}-grpc-{self.port + 2 * i + 1}.sock").unlink(missing_ok=True)
 
@@ -64,21 +57,17 @@ class SeaweedFS:
         now, query = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()), urlencode(query)
         headers = {"host": f"{self.host}:{self.port}", "x-amz-content-sha256": sha256(body), "x-amz-date": now}
         names, scope = ";".join(headers), f"{now[:8]}/us-east-1/s3/aws4_request"
-        request = "\n".join([method, "/bucket" + key, query, *map(":".join, headers.items()), "", names, sha256(body)])
+        signed = "\n".join([method, "/bucket" + key, query, *map(":".join, headers.items()), "", names, sha256(body)])
         mac = b"AWS4" + self.secret.encode()
-        for part in *scope.split("/"), f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{sha256(request.encode())}":
+        for part in *scope.split("/"), f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{sha256(signed.encode())}":
             mac = hmac.digest(mac, part.encode(), "sha256")
         headers["Authorization"] = (f"AWS4-HMAC-SHA256 Credential=test/{scope}, SignedHeaders={names}, "
                                     f"Signature={mac.hex()}")
-        connection = http.client.HTTPConnection(self.host, self.port, timeout=WAIT_S)
         try:
-            connection.request(method, f"/bucket{key}?{query}", body, headers if is_signed else {})
-            response = connection.getresponse()
-            return response.status, response.read()
-        except (OSError, http.client.HTTPException):
+            return request(method, f"http://{self.host}:{self.port}/bucket{key}?{query}", body,
+                           headers if is_signed else {})[::2]
+        except NO_RESPONSE:
             return 0, b""
-        finally:
-            connection.close()
 
 
 class Storage:

@@ -2,8 +2,8 @@
 """Who may read and write which files."""
 import pytest
 
+from harness import until
 from installation import Client, manifest, manifest_of
-from rig import until
 from storages import sha256
 
 

@@ -6,8 +6,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from harness import until
 from installation import Client, manifest_of
-from rig import until
 
 
 @pytest.mark.on_both

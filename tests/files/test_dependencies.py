@@ -4,8 +4,8 @@ import json
 
 import pytest
 
+from harness import until
 from installation import Client, Installation
-from rig import until
 from storages import Bucket, Directory
 
 SHOW = "grep -r . | sort"  # prints PATH:CONTENT for each file
@@ -212,8 +212,7 @@ tasks:
     api.post("/schedules/flow/fire")
     first = api.wait(latest(api, "use"))
     until(lambda: api.get("/runs")["runs"][0]["state"] == "succeeded", "the run ends")
-    api.agent.terminate()
-    api.agent.wait()
+    api.agent.stop(None)
     api.post("/workers/worker1/forget")
     (site.path / "libarchive.so.13").touch()
     site.env["LD_LIBRARY_PATH"] = str(site.path)

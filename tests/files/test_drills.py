@@ -1,15 +1,14 @@
 # SPDX-License-Identifier: MIT
 """Restore drills: a copy beside production does no harm, and a real restore breaks no concurrency limit."""
 import concurrent.futures
-import contextlib
 import json
 import shutil
 
 import pytest
 
-from backups import METHODS, POSTGRES, PostgresDump, RedisBackup, RedisRdb, SqliteBackup, SqliteFile, run
+from backups import METHODS, PostgresDump, RedisBackup, RedisRdb, SqliteBackup, SqliteFile
+from harness import until
 from installation import Client, Installation
-from rig import until
 from storages import Directory
 
 CONFIG = "heartbeat_ms = 200\n"
@@ -65,7 +64,7 @@ def restore(site, method, api, before, second):
 
 def rehearse(path, method_type):
     site, storage = Installation(path), Directory(path / "files")
-    with method_type(site) as method, contextlib.closing(site):
+    with method_type(site) as method, site:
         api = start(site, site.scheduler(storage, CONFIG), method.create())
         site.agent([api.member], "worker", "--grace", 25)
         before = api.produce(b"before")
@@ -98,7 +97,7 @@ def states(api):
 def rehearse_cell(path, method_type, number):
     site, storage = Installation(path), Directory(path / "files")
     config = CONFIG + f"cell = {number}\n" + "lead_ms = 2000\n" * (not issubclass(method_type, SqliteBackup))
-    with method_type(site) as method, contextlib.closing(site):
+    with method_type(site) as method, site:
         api = start(site, site.scheduler(storage, config), method.create())
         other = Client(site.scheduler(storage, "", "--cell", 1 - number, store="other.db").start())
         near, far = (other, api) if number else (api, other)
@@ -184,7 +183,7 @@ def test_a_failover_keeps_a_pause_and_does_not_repeat_it(site, directory):
     for member in members:
         member.stop()
     for member in members:
-        member.spawn("--paused")
+        member.launch("--paused")
     leader = site.settle(members)
     until(lambda: all(member.view().get("paused") for member in members), "every member has seen the pause")
     for is_paused in True, False:
@@ -212,7 +211,7 @@ def test_postgres_restores_remove_nothing_and_a_failover_keeps_the_owner(site, d
         assert not directory.copies(b"upload")
 
         epoch = api.get("/cluster")["epoch"]
-        run(POSTGRES, "psql", method.server, "-c", "UPDATE dtss.head SET lineage = 'the former primary'")
+        method.server.control("psql", "-c", "UPDATE dtss.head SET lineage = 'the former primary'")
         until(lambda: api.member.view().get("epoch", 0) > epoch + 1000, "the database has failed over")
         site.leader([api.member])
         api.gc()
@@ -231,8 +230,7 @@ def test_a_redis_restart_keeps_the_owner_and_an_older_snapshot_does_not(site, di
         start(site, api.member, method.restore(None)).gc()
         agent = site.agent([api.member])
         api.produce(b"after")
-        agent.terminate()
-        agent.wait()
+        agent.stop(None)
         api.member.stop()
         shutil.rmtree(state)  # The replica would prove the loss.
         old_state.rename(state)
@@ -290,12 +288,12 @@ def test_a_drill_at_the_address_of_production_leaves_it_alone(site, directory):
         api.submit("cat data", uploads=api.upload(b"upload"), hold=True)
         drill_store = method.restore("drill")
         # However long the load has taken, the dump's leader lease has not expired.
-        run(POSTGRES, "psql", method.server, "-d", "drill", "-c", "UPDATE dtss.lease SET expires = now() + '1 h'")
+        method.server.control("psql", "-d", "drill", "-c", "UPDATE dtss.lease SET expires = now() + '1 h'")
         copy.store, = connect(drill_store)
         copy.start()
         until(lambda: copy.view().get("members"), "the drill has read the members")
-        assert copy.call("GET", "/api/v2/tasks")[0] == 503, "the drill redirects to production"
-        run(POSTGRES, "psql", method.server, "-d", "drill", "-c", "UPDATE dtss.lease SET expires = now()")
+        assert copy.probe("/tasks")[0] == 503, "the drill redirects to production"
+        method.server.control("psql", "-d", "drill", "-c", "UPDATE dtss.lease SET expires = now()")
         site.leader([copy])
         assert ADVICE in Client(copy).gc(409) and directory.copies(b"upload")
         copy.stop()
@@ -303,7 +301,7 @@ def test_a_drill_at_the_address_of_production_leaves_it_alone(site, directory):
         connect(original)
         assert api.gc()["removed"] == 0
         copy.start()
-        until(lambda: copy.call("GET", "/api/v2/tasks")[0] == 307, "a real standby redirects")
+        until(lambda: copy.probe("/tasks")[0] == 307, "a real standby redirects")
         copy.stop()
         production.stop()
 

@@ -1,16 +1,14 @@
 # SPDX-License-Identifier: MIT
 """Kills the leader, the agent and the S3 server in turn, each during a transfer. SEED chooses the moments."""
-import contextlib
 import os
 import random
 import shutil
-import socket
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
+from harness import Proxy, until
 from installation import Client
-from rig import until
 from storages import sha256
 
 SEED, KILLS = int(os.environ.get("SEED") or 1), int(os.environ.get("KILLS") or 3)
@@ -19,49 +17,33 @@ FILES, FILE_BYTES = 6, 270000  # Each file is a block, and there are more than a
 PHASES = {"upload": ("in", 0), "fetch": ("out", 0), "store": ("in", 1), "download": ("out", 1)}
 
 
-class Valve:
+class Valve(Proxy):
     """A proxy for the S3 server that stops a transfer in the middle, so that a kill cannot miss it."""
 
-    def __init__(self, server):
-        self.server, self.left, self.lock, self.is_open = server, {}, threading.Lock(), threading.Event()
-        self.listener = socket.create_server(("127.0.0.1", 0))
+    def __init__(self, server, site):
+        self.left, self.lock, self.is_open = {}, threading.Lock(), threading.Event()
         self.is_open.set()
-        threading.Thread(target=self.accept, daemon=True).start()
+        super().__init__(server, site)
 
     def close_after(self, direction, size):
         self.left[direction] = size
 
-    def accept(self):
-        while True:
-            client = self.listener.accept()[0]
-            try:
-                server = socket.create_connection((self.server.host, self.server.port))
-            except OSError:
-                client.close()
-                continue
-            for arguments in (client, server, "in"), (server, client, "out"):
-                threading.Thread(target=self.forward, args=arguments, daemon=True).start()
-
-    def forward(self, source, target, direction):
-        with contextlib.suppress(OSError):
-            target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            while data := source.recv(65536):
-                with self.lock:
-                    if direction in self.left:
-                        self.left[direction] -= len(data)
-                        if self.left[direction] < 0:
-                            self.left.clear()
-                            self.is_open.clear()
-                self.is_open.wait()
-                target.sendall(data)
-        with contextlib.suppress(OSError):
-            target.shutdown(socket.SHUT_RDWR)
+    def allows(self, data, client, is_request):
+        direction = "in" if is_request else "out"
+        with self.lock:
+            if direction in self.left:
+                self.left[direction] -= len(data)
+                if self.left[direction] < 0:
+                    self.left.clear()
+                    self.is_open.clear()
+        return self.is_open.wait()
 
 
 class Run:
     def __init__(self, site, storage):
-        self.site, self.s3, self.valve, self.random = site, storage.server, Valve(storage.server), random.Random(SEED)
-        storage.env["AWS_ENDPOINT_URL"] = "http://%s:%d" % self.valve.listener.getsockname()
+        self.site, self.s3, self.random = site, storage.server, random.Random(SEED)
+        self.valve = Valve(storage.server, site)
+        storage.env["AWS_ENDPOINT_URL"] = self.valve.url
         self.members = site.raft([storage] * 3, "lead_ms = 3000\n")
         self.agent, self.kills, self.expected = site.agent(self.members), Counter(), {}
         self.on_leader("GET", "/files?upload=1")
@@ -78,10 +60,9 @@ class Run:
             target.start()
             self.site.settle(self.members)
         elif victim == "agent":
-            target.wait()
             self.agent = self.site.agent(self.members)
         else:
-            target.spawn()
+            target.launch()
             target.wait()
 
     def round(self, number):

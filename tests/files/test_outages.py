@@ -8,8 +8,8 @@ import subprocess
 
 import pytest
 
+from harness import until
 from installation import MIB, Client
-from rig import until
 
 
 @pytest.fixture
@@ -127,8 +127,7 @@ def test_a_task_continues_from_the_state_that_it_saved_when_its_agent_stopped(si
         trap 'printf saved >data; exit 1' TERM; echo up; sleep 600 & wait""",
                       artifacts=["data"], retry={"attempts_max": 2, "backoff_ms_min": 1})
     until(lambda: api.output(task), "the task runs")
-    api.agent.terminate()
-    api.agent.wait()
+    api.agent.stop(None)
     assert api.get(f"/tasks/{task}")["attempts"][0]["cause"] == "released"
     assert api.artifact(task, attempt=1) == b"saved"
     site.agent([api.member])
@@ -164,9 +163,7 @@ def test_the_cache_leaves_most_of_a_small_disk_free(site, storage):
     prefix = ["unshare", "-rm", "sh", "-c", 'mount -t tmpfs -o size=8m none "$0" && exec "$@"', disk]
     if subprocess.run([*prefix, "true"]).returncode != 0:
         pytest.skip("needs user namespaces")
-    site.agents.append(site.spawn("dtss-agent", "--server", api.member.url, "--work-dir", disk / "w", "--allow-root",
-                                  prefix=prefix))
-    (site.path / "agents.log").touch()
+    site.agent([api.member], "w", "--work-dir", disk / "w", prefix=prefix)
     for _ in range(6):
         api.run("rm data", uploads=api.upload(os.urandom(800000)))
     api.run(f"head -c {5 * MIB} /dev/zero >big; test -n \"$(ls ../cache)\"")

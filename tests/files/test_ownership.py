@@ -6,8 +6,9 @@ import sqlite3
 
 import pytest
 
+from harness import until
 from installation import Client
-from rig import STEADY, until
+from rig import STEADY
 from storages import Directory
 
 ADVICE = "dtss store gc --take-over"
@@ -21,8 +22,7 @@ def copy_store(site, source="store.db", target="copy.db"):
 
 
 def stop(api):
-    api.agent.terminate()
-    api.agent.wait()
+    api.agent.stop(None)
     api.member.stop()
 
 

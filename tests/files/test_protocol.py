@@ -9,8 +9,8 @@ from urllib.parse import quote
 
 import pytest
 
+from harness import until
 from installation import BLOCK, MIB, Client, manifest, manifest_of
-from rig import until
 from storages import sha256
 
 

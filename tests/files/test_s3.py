@@ -6,8 +6,8 @@ import time
 
 import pytest
 
+from harness import until
 from installation import Client, manifest_of
-from rig import until
 from s3_mock import REGION, S3Mock
 
 

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: MIT
 """Clusters, cells and copies of a store that use one location."""
-import subprocess
 
 import pytest
 
+from harness import until
 from installation import Client, manifest_of
-from rig import STEADY, until
+from rig import STEADY
 from storages import Directory
 
 TASK = {"argv": ["true"], "artifacts": ["data"]}
@@ -16,7 +16,7 @@ BRIEF = "heartbeat_ms = 200\nlease_ms = 5000\n"  # A restored store waits this l
 def back_up(site):
     """Make restored.db from store.db."""
     for command, store in ("backup", "store.db"), ("restore", "restored.db"):
-        assert site.spawn("dtss", "store", command, "--path", store, "backup", stdout=subprocess.DEVNULL).wait() == 0
+        site.spawn("dtss", "store", command, "--path", store, "backup").finish()
 
 
 @pytest.mark.on_both

@@ -5,8 +5,8 @@ import subprocess
 
 import pytest
 
+from harness import until
 from installation import BLOCK, MIB, Client, manifest_of
-from rig import until
 from storages import Directory, sha256
 
 

@@ -1,27 +1,16 @@
 # SPDX-License-Identifier: MIT
 """Real members of a Raft cluster. Each has its own loopback address, so its port stays free while it is down."""
 import base64
-import http.client
 import json
 import os
 import random
-import signal
-import ssl
 import struct
-import subprocess
-import time
 
-BUILD = os.environ["DTSS_BUILD"]
-WAIT_S = 90  # for anything that must happen, also on a busy machine
+import harness
+from harness import Scheduler, set_wait_limit, until
+
+set_wait_limit(90)
 STEADY = "lead_ms = 30000\n"  # The leader changes only if a test stops it with SIGTERM.
-
-
-def until(condition, what):
-    deadline = time.monotonic() + WAIT_S
-    while not (value := condition()):
-        assert time.monotonic() < deadline, f"not within {WAIT_S} s: {what}"
-        time.sleep(0.02)
-    return value
 
 
 def overwrite(path, offset, data):
@@ -34,79 +23,35 @@ def flip(path, offset, bit=0):
     overwrite(path, offset, bytes([path.read_bytes()[offset] ^ 1 << bit]))
 
 
-class Member:
+class Member(Scheduler):
+    """Its process is None while the test expects it to be down. It uses the token of its site."""
+
     def __init__(self, site, number, config, options):
-        self.site, self.options, self.prefix, self.env = site, list(options), [], {}
-        self.host, self.port, self.process, self.store = site.host(number), 0, None, None
         self.dir = site.path / f"data/member{number}"
-        self.log_file = site.path / f"member{number}.log"
-        self.config = site.path / f"member{number}.conf"
-        self.config.write_text(config)
+        super().__init__(f"raft:{self.dir}", config, *options, site=site, name=f"member{number}",
+                         host=site.host(number), port=0, start=False)
 
-    @property
-    def url(self):
-        return f"{'https' if self.site.ca else 'http'}://{self.host}:{self.port}"
-
-    def spawn(self, *options):
-        with open(self.log_file, "a") as log:
-            self.process = self.site.spawn(
-                "dtssd", "--listen", f"{self.host}:{self.port}", "--store", self.store or f"raft:{self.dir}",
-                "--config", self.config, *self.options, *options, prefix=self.prefix, env=self.env,
-                stdout=subprocess.PIPE, stderr=log)
-        return self
-
-    def start(self, *options):
-        """Wait until it serves."""
-        line = self.spawn(*options).process.stdout.readline()
-        assert line.startswith("listening on "), self.log()
-        self.port = int(line.rsplit(":", 1)[1])
-        return self
-
-    def fails(self, *options, status=1):
-        """Start it, wait for it to exit by itself, and return what it has logged."""
-        before = len(self.log())
-        assert self.spawn(*options).wait() == status, self.log()
-        return self.log()[before:]
+    def choose_token(self, token):
+        return self.site.token if token is None else token
 
     def wait(self):
-        status = self.process.wait(WAIT_S)
-        self.process.stdout.close()
-        self.process = None
+        status, self.process = self.process.wait(), None
         return status
 
+    def fails(self, *options, status=1):
+        log, self.process = super().fails(*options, status=status), None
+        return log
+
     def stop(self):
-        self.process.send_signal(signal.SIGTERM)
-        assert self.wait() == 0, self.log()
+        super().stop()
+        self.process = None
 
     def kill(self):
-        self.process.kill()
-        self.wait()
-
-    def log(self):
-        return self.log_file.read_text() if self.log_file.exists() else ""
-
-    def call(self, method, path, body=None, token=None, headers=(), decode=json.loads):
-        """Return the status and the JSON. The status is 0 without a response."""
-        if self.site.ca:
-            connection = http.client.HTTPSConnection(self.host, self.port, timeout=WAIT_S,
-                                                     context=ssl.create_default_context(cafile=self.site.ca))
-        else:
-            connection = http.client.HTTPConnection(self.host, self.port, timeout=WAIT_S)
-        token = self.site.token if token is None else token
-        headers = {"Content-Type": "application/json", **dict(headers)}
-        try:
-            connection.request(method, path, None if body is None else json.dumps(body),
-                               {**headers, "Authorization": "Bearer " + token} if token else headers)
-            response = connection.getresponse()
-            self.headers = response.headers
-            return response.status, decode(response.read() or b"{}")
-        except (OSError, http.client.HTTPException):
-            return 0, {}
-        finally:
-            connection.close()
+        super().kill()
+        self.process = None
 
     def view(self):
-        return self.call("GET", "/api/v2/cluster")[1]
+        return self.probe("/cluster")[1]
 
     def members(self):
         return {m["url"]: m for m in self.view().get("raft_members", [])}
@@ -134,37 +79,31 @@ class Member:
         """Add 2 MB to the log, and nothing to the store. Return False if the member does not accept that."""
         tasks = [{"name": "filler", "argv": ["true"], "queue": "filler",
                   "env": {name: base64.b64encode(os.urandom(75000)).decode() for name in "AB"}} for _ in range(10)]
-        return (self.call("POST", "/api/v2/tasks", tasks)[0] == 201 and
-                self.call("POST", "/api/v2/tasks/cancel?queue=filler")[0] == 200 and
-                self.call("POST", "/api/v2/tasks/remove?queue=filler")[0] == 200)
+        return (self.probe("/tasks", tasks)[0] == 201 and
+                self.probe("/tasks/cancel?queue=filler", method="POST")[0] == 200 and
+                self.probe("/tasks/remove?queue=filler", method="POST")[0] == 200)
 
     def snapshots(self):
         return sorted(int(p.name[5:]) for p in (self.dir / "log").glob("data-[0-9]*"))
 
 
-class Site:
+class Site(harness.Site):
     def __init__(self, path):
-        self.path, self.all, self.processes = path, [], []
+        super().__init__(path, {"PATH": os.environ["PATH"], "HOME": str(path), "XDG_CONFIG_HOME": str(path / "config"),
+                                "XDG_STATE_HOME": str(path / "state")})
         self.network = f"127.{random.randint(1, 254)}.{random.randint(0, 255)}"
-        self.token, self.ca, self.env = "", None, {}
+        self.all, self.token = [], ""
 
     def host(self, number):
         return f"{self.network}.{number + 1}"
 
-    def spawn(self, program, *arguments, env=(), prefix=(), **streams):
-        env = {"PATH": os.environ["PATH"], "HOME": str(self.path), "XDG_CONFIG_HOME": str(self.path / "config"),
-               "XDG_STATE_HOME": str(self.path / "state"), **self.env, **dict(env)}
-        process = subprocess.Popen([*prefix, f"{BUILD}/{program}", *map(str, arguments)], cwd=self.path, env=env,
-                                   text=True, stdin=subprocess.DEVNULL, **streams)
-        self.processes.append(process)
-        return process
-
-    def close(self):
-        for process in self.processes:
-            process.kill()
-            process.wait()
-        for member in self.all:
-            print(f"---- {member.dir.name} at {member.url}\n{member.log()}")
+    def secure(self):
+        """Use TLS and tokens. Return the options of a member whose certificate covers the first three addresses."""
+        self.dtss([], "cluster", "init", *[f"--host={self.host(i)}" for i in range(3)])
+        files = self.path / "config/dtss"
+        self.ca, self.token = files / "ca.pem", (files / "admin.token").read_text().strip()
+        return ("--tls-cert", files / "server.pem", "--tls-key", files / "server.key",
+                "--token-file", files / "admin.token")
 
     def member(self, config="", *options):
         self.all.append(Member(self, len(self.all), config, options))
@@ -179,7 +118,7 @@ class Site:
         return members
 
     def leader(self, members):
-        return until(lambda: next((m for m in members if m.call("GET", "/readyz")[0] == 200), None), "a leader")
+        return until(lambda: next((m for m in members if m.leads()), None), "a leader")
 
     def settle(self, members):
         """Wait until every one of them sees all of them as voters. Return the leader."""
@@ -194,11 +133,7 @@ class Site:
         """Return stdout and stderr. Without members, the command must be one that needs no scheduler."""
         env = {"DTSS_URL": ",".join(m.url for m in members) or "http://invalid.invalid", "DTSS_TOKEN": self.token,
                "DTSS_CA": str(self.ca or "")}
-        process = self.spawn("dtss", *arguments, env={k: v for k, v in env.items() if v},
-                             stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        out, err = process.communicate(timeout=WAIT_S)
-        assert process.returncode == status, out + err
-        return out, err
+        return self.spawn("dtss", *arguments, env={name: value or None for name, value in env.items()}).finish(status)
 
     def submit(self, members, name):
         self.leader(members)

@@ -2,31 +2,25 @@
 """Who may join and replicate, and TLS between the members."""
 import subprocess
 
-from rig import STEADY, until
-
-
-def token_file(site, name, token):
-    path = site.path / name
-    path.write_text(token + "\n")
-    path.chmod(0o600)
-    return path
+from harness import until
+from rig import STEADY
 
 
 def test_joining_needs_an_admin_and_replication_needs_the_secret(site):
     site.token = "file-token-0123456789abcdef"
-    first, = site.cluster(1, "", "--token-file", token_file(site, "shared", site.token))
+    first, = site.cluster(1, "", "--token-file", site.secret_file("shared", site.token))
     tokens = {role: site.dtss([first], "token", "create", "a-" + role, "--role", role)[0].strip()
               for role in ("admin", "operator", "worker")}
     second = site.member("", "--token-file", site.path / "shared")
     for token in "wrong-token-0123456789abcdef", tokens["operator"], tokens["worker"]:
-        log = second.fails("--join", first.url, "--join-token-file", token_file(site, "join", token))
+        log = second.fails("--join", first.url, "--join-token-file", site.secret_file("join", token))
         assert "joining needs an admin's token" in log and token not in log
     assert list(first.members()) == [first.url]
-    second.start("--join", first.url, "--join-token-file", token_file(site, "join", tokens["admin"]))
+    second.start("--join", first.url, "--join-token-file", site.secret_file("join", tokens["admin"]))
     site.settle([first, second])
 
     def peer(token):
-        status, body = second.call("GET", "/api/v2/cluster/peer", token=token)
+        status, body = second.probe("/cluster/peer", token=token)
         return status, body.get("error", "")
 
     for token in "", site.token, *tokens.values():
@@ -39,14 +33,14 @@ def test_joining_needs_an_admin_and_replication_needs_the_secret(site):
     stranger = site.member().start()
     assert "different Raft clusters" in peer(second.credential(stranger.identity()[1]))[1]
     assert peer(good)[0] == 101
-    assert second.call("GET", "/api/v2/cluster", token=good)[0] == 401
+    assert second.probe("/cluster", token=good)[0] == 401
 
     site.dtss([first, second], "token", "revoke", "a-admin")
     (site.path / "join").unlink()
     first.kill()
     second.kill()
-    first.spawn()
-    second.spawn("--join", first.url, "--join-token-file", site.path / "join")
+    first.launch()
+    second.launch("--join", first.url, "--join-token-file", site.path / "join")
     site.submit([first, second], "after a restart without a majority")
     assert good[32:] not in first.log() + second.log()
 
@@ -54,7 +48,7 @@ def test_joining_needs_an_admin_and_replication_needs_the_secret(site):
 def test_members_use_the_tls_of_the_port(site, secure):
     members = site.cluster(3, STEADY, *secure, "--tls-ca", site.ca)
     big = [{"name": "big", "argv": ["true", "x" * 30000]}] * 20  # many TLS records in one frame
-    assert members[0].call("POST", "/api/v2/tasks", big)[0] in (200, 201)
+    assert members[0].probe("/tasks", big)[0] in (200, 201)
     members[0].stop()
     assert site.names(members[1:]) == ["big"] * 20
     leader = site.leader(members[1:])

@@ -2,7 +2,7 @@
 """A Raft cluster as a cell of a map."""
 import pytest
 
-from rig import until
+from harness import until
 
 
 @pytest.mark.parametrize("number", [0, 1])
@@ -22,7 +22,7 @@ def test_a_raft_cell_joins_and_survives_the_loss_of_its_leader(site, number):
     leader = site.leader(members)
     leader.kill()
     members.remove(leader)
-    until(lambda: other.call("GET", f"/api/v2/tasks/{before}")[0] == 200, "the other cell finds the new leader")
+    until(lambda: other.probe(f"/tasks/{before}")[0] == 200, "the other cell finds the new leader")
     assert submit([other], number, "before") == before
     assert submit([other], number, "after") > before
     submit(members, 1 - number, "back")

@@ -10,7 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from rig import STEADY, until
+from harness import until
+from rig import STEADY
 
 
 def test_no_task_is_lost_when_the_leader_or_every_member_is_killed(site):
@@ -22,10 +23,10 @@ def test_no_task_is_lost_when_the_leader_or_every_member_is_killed(site):
     old.start()
     site.submit(members, "c")
     for member in members:
-        member.process.kill()
+        member.process.send_signal(signal.SIGKILL)
     for member in members:
         member.wait()
-        member.spawn()
+        member.launch()
     assert site.names(members) == ["a", "b", "c"]
 
 
@@ -35,13 +36,12 @@ def test_a_write_without_a_majority_is_not_acknowledged_and_happens_once(site):
     leader = site.leader(members)
     others = [m for m in members if m is not leader]
     for member in others:
-        member.process.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, member.process.pid, os.WSTOPPED)
-    assert leader.call("POST", "/api/v2/tasks", task, headers=key)[0] in (307, 503)
+        member.freeze()
+    assert leader.probe("/tasks", task, headers=key)[0] in (307, 503)
     until(lambda: "no Raft majority: 1 of 3" in leader.view().get("problem", ""), "the outage is explained")
     for member in others:
-        member.process.send_signal(signal.SIGCONT)
-    until(lambda: site.leader(members).call("POST", "/api/v2/tasks", task, headers=key)[0] in (200, 201), "a write")
+        member.thaw()
+    until(lambda: site.leader(members).probe("/tasks", task, headers=key)[0] in (200, 201), "a write")
     assert site.names(members) == ["once"]
 
 
@@ -72,15 +72,15 @@ def small_disk(site):
 def test_a_leader_with_a_full_disk_lets_another_member_lead(site, small_disk):
     first = site.member(STEADY)
     disk, first.prefix = small_disk
-    first.dir = site.path / "disk/member"
+    first.store = f"raft:{site.path}/disk/member"
     members = [first.start(), *[site.member(STEADY).start("--join", first.url) for _ in range(2)]]
     assert site.settle(members) is first
     space = os.statvfs(disk)
     (disk / "filler").write_bytes(bytes(space.f_bavail * space.f_frsize - (16 << 20)))
 
     def has_handed_over():
-        assert first.call("POST", "/api/v2/tasks", {"name": "probe", "argv": ["true"]})[0] in (201, 307, 503)
-        return any(m.call("GET", "/readyz")[0] == 200 for m in members[1:])
+        assert first.probe("/tasks", {"name": "probe", "argv": ["true"]})[0] in (201, 307, 503)
+        return any(m.leads() for m in members[1:])
 
     until(has_handed_over, "another member leads")
     site.submit(members, "after")
@@ -120,15 +120,14 @@ def test_a_leader_that_cannot_take_a_snapshot_rejects_changes_until_it_can(site)
                 break
             assert log_bytes(one) < 48 << 20
         obstacle.rmdir()
-    until(lambda: one.call("POST", "/api/v2/tasks", {"argv": ["true"]})[0] == 201, "it accepts changes again")
+    until(lambda: one.probe("/tasks", {"argv": ["true"]})[0] == 201, "it accepts changes again")
     assert one.snapshots()
 
 
 def store_identity(site, members):
     def ask():
-        leader = site.leader(members)
-        status, _ = leader.call("GET", "/api/v2/tasks", headers={"Dtss-Store": "*"})
-        return status == 200 and leader.headers["Dtss-Store"]
+        response = site.leader(members).request("/tasks", headers={"Dtss-Store": "*"})
+        return response.status == 200 and response.headers["Dtss-Store"]
     return until(ask, "the leader names its store")
 
 

@@ -4,7 +4,8 @@ import shutil
 
 import pytest
 
-from rig import STEADY, until
+from harness import until
+from rig import STEADY
 
 
 @pytest.mark.parametrize("tls", [False, True])
@@ -16,11 +17,11 @@ def test_a_first_member_that_has_lost_its_disk_starts_no_second_cluster(site, re
     shutil.rmtree(first.dir)
 
     def has_exited():
-        assert first.call("POST", "/api/v2/tasks", {"name": "lost", "argv": ["true"]})[0] in (0, 503)
+        assert first.probe("/tasks", {"name": "lost", "argv": ["true"]})[0] in (0, 503)
         return first.process.poll() is not None
 
     for attempt in 1, 2:  # A service manager starts it again.
-        first.spawn()
+        first.launch()
         until(has_exited, "it exits")
         assert first.wait() == 1 and not first.dir.exists()
         assert first.log().count(f"has a member at {first.url}; to replace that member, add --join") == attempt
@@ -35,15 +36,15 @@ def test_a_new_cluster_starts_at_a_fixed_port_and_then_ignores_other_clusters(si
     foreign = one.credential()
     one.stop()
     shutil.rmtree(one.dir)
-    one.spawn()
-    until(lambda: one.call("GET", "/healthz")[0], "it responds")
+    one.launch()
+    until(lambda: one.probe("healthz")[0], "it responds")
     two = site.member(STEADY).start("--join", one.url)
     assert "no existing Raft cluster has a member" in one.log()
     site.settle([one, two])
     site.dtss([one], "cluster", "remove", two.url)
     for name in "ab":
         for token in "", foreign:
-            assert one.call("GET", "/api/v2/cluster/peer", token=token, headers={"Upgrade": "dtss-raft"})[0] == 401
+            assert one.probe("/cluster/peer", token=token, headers={"Upgrade": "dtss-raft"})[0] == 401
         site.submit([one], name)
         one.stop()
         one.start()

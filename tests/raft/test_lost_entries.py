@@ -7,14 +7,15 @@ import sqlite3
 
 import pytest
 
-from rig import STEADY, flip, overwrite, until
+from harness import until
+from rig import STEADY, flip, overwrite
 
 NAMES = [f"task{i:02}" for i in range(20)]
 
 
 def submit_all(leader):
     for name in NAMES:
-        assert leader.call("POST", "/api/v2/tasks", {"name": name, "argv": ["true"]})[0] == 201
+        assert leader.probe("/tasks", {"name": name, "argv": ["true"]})[0] == 201
 
 
 def damage_the_middle(member):
@@ -23,7 +24,7 @@ def damage_the_middle(member):
 
 
 def refusal(member):
-    assert member.spawn().process.stdout.readline() == "", "it has started"
+    assert member.launch().process.finish(1)[0] == "", "it has started"
     assert member.wait() == 1
     return member.log().splitlines()[-1]
 

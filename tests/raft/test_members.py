@@ -3,7 +3,8 @@
 import json
 import shutil
 
-from rig import STEADY, until
+from harness import until
+from rig import STEADY
 
 
 def test_a_cluster_of_one_keeps_its_tasks_and_can_move(site):
@@ -23,7 +24,7 @@ def test_a_cluster_of_one_keeps_its_tasks_and_can_move(site):
 
 def test_the_durability_class_follows_the_number_of_voters(site):
     def durability():
-        return one.call("GET", "/healthz")[1]["durability"]
+        return one.probe("healthz")[1]["durability"]
 
     one, = site.cluster(1, STEADY)
     assert durability() == "D2"
@@ -75,7 +76,7 @@ def test_removal(site):
     first, second, third, fourth = members = site.cluster(4, STEADY)
     assert "is the leader; stop it" in site.dtss(members, "cluster", "remove", first.url, status=1)[1]
     assert "there is no member nobody" in site.dtss(members, "cluster", "remove", "nobody", status=1)[1]
-    assert first.call("POST", "/api/v2/cluster/members/0123456789abcdef/remove")[0] == 404
+    assert first.probe("/cluster/members/0123456789abcdef/remove", method="POST")[0] == 404
     site.dtss(members, "cluster", "remove", second.identity()[0])
     assert second.wait() == 1 and "was removed from its Raft cluster" in second.log()
     first.stop()
@@ -143,8 +144,8 @@ def test_mistakes(site):
     assert "does not use a Raft store" in other.fails("--join", plain.url)
     assert "only a Raft cluster" in site.dtss([plain], "cluster", "remove", one.url, status=1)[1]
     for body in {"id": "1", "url": "http://a:1"}, {"id": "0" * 16, "url": "http://a:1"}, {"id": "1" * 16, "url": "a"}:
-        assert one.call("POST", "/api/v2/cluster/members", body)[0] == 400
-    assert one.call("POST", "/api/v2/cluster/members", {"id": "1" * 16, "url": one.url})[0] == 409
-    results = [one.call("POST", "/api/v2/cluster/members", {"id": str(i) * 16, "url": f"http://{one.host}:{i}"})
+        assert one.probe("/cluster/members", body)[0] == 400
+    assert one.probe("/cluster/members", {"id": "1" * 16, "url": one.url})[0] == 409
+    results = [one.probe("/cluster/members", {"id": str(i) * 16, "url": f"http://{one.host}:{i}"})
                for i in range(1, 10)]
     assert [status for status, _ in results] == [200] * 8 + [429] and "9 members" in results[-1][1]["error"]

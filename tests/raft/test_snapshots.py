@@ -4,7 +4,8 @@ import secrets
 import shutil
 import threading
 
-from rig import STEADY, until
+from harness import until
+from rig import STEADY
 
 CONFIG = STEADY + "store_bytes_max = 16777216\n"  # A snapshot is due after 8 MiB of log.
 
@@ -12,9 +13,9 @@ CONFIG = STEADY + "store_bytes_max = 16777216\n"  # A snapshot is due after 8 Mi
 def churn(leader):
     """Add about 1 MiB to the log, and next to nothing to the store."""
     tasks = [{"name": "filler", "argv": ["true", secrets.token_hex(16000)]} for _ in range(25)]
-    assert leader.call("POST", "/api/v2/tasks", tasks)[0] in (200, 201)
+    assert leader.probe("/tasks", tasks)[0] in (200, 201)
     for verb in "cancel", "remove":
-        assert leader.call("POST", f"/api/v2/tasks/{verb}?name=filler")[0] == 200
+        assert leader.probe(f"/tasks/{verb}?name=filler", method="POST")[0] == 200
 
 
 def compact(leader):

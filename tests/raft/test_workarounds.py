@@ -13,7 +13,8 @@ from pathlib import Path
 
 import pytest
 
-from rig import STEADY, WAIT_S, until
+from harness import WAIT_S, until
+from rig import STEADY
 
 OWN_ID, TERM = 7, 5
 STATUS, APPEND, APPENDED, VOTE, VOTED = 1, 2, 3, 4, 5
@@ -110,7 +111,7 @@ def test_votes_without_which_an_election_would_deadlock(site, peer):
 
 def test_a_change_of_members_begins_its_frame(site, peer):
     peer.member, = site.cluster(1, STEADY)
-    assert peer.member.call("POST", "/api/v2/cluster/members", {"id": f"{OWN_ID:016x}", "url": peer.url})[0] == 200
+    assert peer.member.probe("/cluster/members", {"id": f"{OWN_ID:016x}", "url": peer.url})[0] == 200
     changes = set()
 
     def has_both_changes():
@@ -132,14 +133,14 @@ def test_an_election_works_if_libraft_copies_its_entries(site):
     flags = subprocess.check_output(["pkg-config", "--cflags", "raft"], text=True).split()
     subprocess.run([os.environ.get("CC", "cc"), "-shared", "-fPIC", *flags, "-o", shim,
                     Path(__file__).with_name("copying_libraft.c"), "-ldl"], check=True)
-    site.env = {"LD_PRELOAD": str(shim), "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    site.env.update(LD_PRELOAD=str(shim), ASAN_OPTIONS="verify_asan_link_order=0")
     members = site.cluster(2)
     site.submit(members, "before")
     for member in members:
         member.kill()
     for member in members:
         member.start()
-    until(lambda: any(m.process.poll() is not None or m.call("GET", "/readyz")[0] == 200 for m in members), "a leader")
+    until(lambda: any(m.process.poll() is not None or m.leads() for m in members), "a leader")
     assert [m.process.poll() for m in members] == [None, None]
     assert site.names(members) == ["before"]
 
@@ -147,7 +148,7 @@ def test_an_election_works_if_libraft_copies_its_entries(site):
 def test_a_member_that_has_the_log_is_promoted_only_once_it_has_verified_it(site, peer):
     member, = site.cluster(1, STEADY)
     peer.member, peer.traits, last = member, KNOWN, 0
-    assert member.call("POST", "/api/v2/cluster/members", {"id": f"{OWN_ID:016x}", "url": peer.url})[0] == 200
+    assert member.probe("/cluster/members", {"id": f"{OWN_ID:016x}", "url": peer.url})[0] == 200
 
     def role_after_an_acknowledgment():
         nonlocal last
