@@ -2,18 +2,15 @@
 """A real Django project in a directory of its own, on SQLite or on a private PostgreSQL server."""
 import json
 import os
-import subprocess
 import sys
-import tempfile
 import textwrap
-import time
-from pathlib import Path
 
 import dtss  # noqa: F401  The import sets DTSSD.
 import pytest
 
-ROOT = Path(__file__).resolve().parents[2]
-WAIT_S = 90
+from harness import Postgres, Scheduler, Site, set_wait_limit, until
+
+set_wait_limit(90)
 MANAGE = """
     import os, sys
     from django.core.management import execute_from_command_line
@@ -52,63 +49,36 @@ def work(*options):
 """
 
 
-class Project:
+class Project(Site):
     def __init__(self, path):
-        self.path, self.running = path, []
+        super().__init__(path)
         self.write("manage.py", MANAGE)
         self.write("settings.py", SETTINGS)
         self.write("shop/__init__.py", "")
         self.write("shop/models.py", MODELS)
         self.write("shop/tasks.py", "")
 
-    def write(self, name, text):
-        (self.path / name).parent.mkdir(exist_ok=True)
-        (self.path / name).write_text(textwrap.dedent(text))
-
-    def read(self, name):
-        return (self.path / name).read_text() if (self.path / name).exists() else ""
-
     def configure(self, text):
         self.write("settings.py", self.read("settings.py") + textwrap.dedent(text) + "\n")
 
-    def start(self, *command, **options):
-        options = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, **options}
-        self.running.append(subprocess.Popen(command, cwd=self.path, text=True, **options))
-        return self.running[-1]
-
     def python(self, *arguments, status=0):
         """Return the output of a Python program, or its stderr if it is expected to fail."""
-        program = self.start(sys.executable, *arguments)
-        output, errors = program.communicate(timeout=WAIT_S)
-        assert program.returncode == status, errors
-        return errors if status else output
+        return self.spawn(sys.executable, *arguments).finish(status)[status != 0]
 
     def run(self, text):
         return self.python("-c", PRELUDE + textwrap.dedent(text))
 
     def worker(self, *options):
-        with open(self.path / "worker.log", "a") as log:
-            return self.start(sys.executable, "manage.py", "dtss_work", *options, stdout=log, stderr=log)
+        return self.spawn(sys.executable, "manage.py", "dtss_work", *options, log="worker", merge=True)
 
     def until(self, condition):
-        deadline = time.monotonic() + WAIT_S
-        while not condition():
-            assert time.monotonic() < deadline, self.read("worker.log")
-            time.sleep(0.02)
+        until(condition, lambda: self.read("worker.log"))
 
 
-class Postgres:
-    def __init__(self, directory):
-        self.directory = directory
-        self.conninfo = self.control("start")
-
-    def control(self, *arguments):
-        command = ["bash", ROOT / "examples/demo/postgres.sh", arguments[0], self.directory, *arguments[1:]]
-        return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, timeout=WAIT_S).stdout.strip()
-
+class Database(Postgres):
     def restart(self):
         self.control("kill")
-        self.control("start")
+        self.start()
 
     def hold_application(self, project):
         """Make this server, emptied, the project's database."""
@@ -121,29 +91,24 @@ class Postgres:
 
     def hold_store(self, project):
         """Start a scheduler on this server, and make it the project's."""
-        with open(project.path / "dtssd.log", "w") as log:
-            server = project.start(os.environ["DTSSD"], "--listen", "127.0.0.1:0", "--open-loopback", "--store",
-                                   f"postgres:{self.conninfo}", stderr=log)
-        address = server.stdout.readline().split("http://")[1].strip()
-        project.configure(f"DTSS['path'] = 'dtss://{address}'")
+        server = Scheduler(f"postgres:{self.conninfo}", "", "--open-loopback", site=project, name="dtssd",
+                           program=os.environ["DTSSD"])
+        project.configure(f"DTSS['path'] = '{server.link}'")
+        return server
 
 
 @pytest.fixture(scope="session")
 def postgres():
-    with tempfile.TemporaryDirectory() as directory:
-        server = Postgres(directory)
+    with Site() as site:
+        server = Database(site)
+        server.start()
         yield server
-        server.control("kill")
 
 
 @pytest.fixture
 def project(tmp_path):
-    made = Project(tmp_path)
-    yield made
-    for program in reversed(made.running):
-        if program.poll() is None:
-            program.kill()
-            program.communicate()
+    with Project(tmp_path) as made:
+        yield made
 
 
 @pytest.fixture(params=["sqlite", "postgres"])

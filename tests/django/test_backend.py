@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """The interface of django.tasks."""
-import socket
 
 import django
 import pytest
@@ -82,14 +81,12 @@ def test_dicts_keep_keys_that_are_not_strings(project, store):
 
 def test_enqueue_gives_up_when_no_scheduler_runs(project):
     project.run("assert q.submit_timeout == 10")
-    with socket.socket() as unused:
-        unused.bind(("127.0.0.1", 0))
-        project.configure(f"DTSS = {{'path': 'dtss://127.0.0.1:{unused.getsockname()[1]}', 'submit_timeout': 0.2}}")
-        project.run("""
-            with pytest.raises(dtss.Unavailable, match="cannot connect.*not submitted"):
-                echo.enqueue()
-            assert q.submit_timeout == 0.2
-        """)
+    project.configure(f"DTSS = {{'path': 'dtss://127.0.0.1:{project.reserve_port()}', 'submit_timeout': 0.2}}")
+    project.run("""
+        with pytest.raises(dtss.Unavailable, match="cannot connect.*not submitted"):
+            echo.enqueue()
+        assert q.submit_timeout == 0.2
+    """)
 
 
 def test_errors(project):

@@ -132,10 +132,9 @@ def test_dtss_inline_runs_a_job_when_its_transaction_commits(project):
 def test_a_new_process_submits_to_postgres_while_no_scheduler_runs(project, postgres):
     project.write("shop/tasks.py", TASKS)
     postgres.hold_application(project)
-    postgres.hold_store(project)
+    scheduler = postgres.hold_store(project)
     project.run("q.jobs()")
-    project.running[0].terminate()
-    project.running[0].communicate()
+    scheduler.stop()
     project.run("with transaction.atomic(): note.submit('waited')")
     postgres.hold_store(project)
     project.worker()

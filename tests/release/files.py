@@ -9,13 +9,13 @@ files-KIND.tar.xz holds a SQLite store, and the objects of its file storage unde
 because S3 would reject the requests. The tasks stay anyway, because dtssd.conf keeps them forever.
 """
 import contextlib
-import os
 import pathlib
 import sys
 import tarfile
 from typing import Any, Iterator, Optional
 
 from deployment import Deployment
+from harness import SOURCE
 from stores import without_owner
 
 WORKFLOW = """name: report
@@ -68,14 +68,14 @@ def serving(site: Deployment, build: pathlib.Path, bucket: Optional[Any]) -> Ite
     with site.server(), site.scheduler(build, 0, None, "--files", location, env={**site.env, **env}) as url:
         site.env["DTSS_URL"] = url
         with site.agent(build, url):
-            site.shell(build, INPUTS)
+            site.run(build, INPUTS)
             yield
 
 
 def record_files(site: Deployment, build: pathlib.Path, archive: pathlib.Path, bucket: Optional[Any]) -> None:
     pathlib.Path("report.yaml").write_text(WORKFLOW)
     with serving(site, build, bucket):
-        site.shell(build, CREATE + READ.lstrip("\n"))
+        site.run(build, CREATE + READ.lstrip("\n"))
     for key in bucket.keys() if bucket else ():
         status, data = bucket.server.call("GET", f"/{bucket.prefix}{key}")
         assert status == 200, key
@@ -94,13 +94,11 @@ def check_files(site: Deployment, build: pathlib.Path, archive: pathlib.Path, bu
             bucket.put(str(path.relative_to("files")), path.read_bytes())
     with serving(site, build, bucket):
         for script in READ, RESUME, READ:
-            site.shell(build, script)
+            site.run(build, script)
 
 
 def main(command: str, build: pathlib.Path, release: pathlib.Path, kind: str) -> None:
-    tests = pathlib.Path(__file__).resolve().parents[1]
-    sys.path += [str(tests / "files"), str(tests / "raft")]  # The S3 server of make check-files, and its helpers.
-    os.environ["DTSS_BUILD"] = str(build)
+    sys.path.append(str(SOURCE / "tests/files"))  # It has the S3 server.
     with Deployment("sqlite", release / "dtssd.conf") as site, bucket_of(site, kind) as bucket:
         {"record": record_files, "check": check_files}[command](site, build, release / f"files-{kind}.tar.xz", bucket)
 

@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: MIT
 """flow.py OLD_BUILD NEW_BUILD: the programs of release 0.3 read tasks with control flow, but never run them."""
 import pathlib
-import subprocess
 import sys
 
-from deployment import WAIT_S, Deployment, until
-from large import has, python
+from deployment import Deployment
+from harness import has, until
+from large import python
 
 TASKS = """dtss submit --hold --allow-failure -- sh -c 'seq 2 >$DTSS_RESULT'
 dtss submit --after 1 --if false -- true
@@ -25,22 +25,21 @@ print(*concurrent.futures.ThreadPoolExecutor(4).map(state, map(q.job, range(2, 6
 def clients(old: pathlib.Path, new: pathlib.Path) -> None:
     with Deployment("sqlite", "/dev/null") as site, site.server(), site.scheduler(new, 0) as url:
         site.env["DTSS_URL"] = url
-        site.shell(new, TASKS)
+        site.run(new, TASKS)
         with site.agent(old, url):
-            until(lambda: "release 0.4" in site.shell(old, "dtss why 1"), "why names the release")
+            until(lambda: "release 0.4" in site.run(old, "dtss why 1"), "why names the release")
         has(python(site, old, "print(*(q.job(id).info().state for id in range(1, 6)))"), "ready" + 4 * " blocked")
         with site.agent(new, url):
             has(python(site, old, WAIT), "skipped skipped succeeded succeeded True")
-        site.shell(old, "dtss ls\ndtss show 1 2 3 4 5")
+        site.run(old, "dtss ls\ndtss show 1 2 3 4 5")
 
 
 def store(old: pathlib.Path, new: pathlib.Path, options: str) -> None:
     with Deployment("sqlite", "/dev/null") as site, site.server():
         with site.scheduler(new, 0) as url:
             site.env["DTSS_URL"] = url
-            site.shell(new, f"dtss submit -- true\ndtss submit {options} -- true")
-        has(subprocess.run(site.command(old, 0), env=site.env, capture_output=True, text=True, timeout=WAIT_S).stderr,
-            "newer")
+            site.run(new, f"dtss submit -- true\ndtss submit {options} -- true")
+        has(site.member(old, 0).fails(status=None), "newer")
 
 
 def main(old: pathlib.Path, new: pathlib.Path) -> None:

@@ -21,10 +21,9 @@ import subprocess
 import sys
 import tempfile
 import time
-import urllib.error
-import urllib.request
 
 import scenario
+from harness import Scheduler, Site, request, start_agent, until
 
 ANY = "<*>"  # Stands for a value that is not pinned. See recorded.h.
 PROSE = {"error", "expected", "text"}
@@ -35,24 +34,16 @@ AHEAD = datetime.timedelta(days=60 * 365)
 
 
 @contextlib.contextmanager
-def running(*argv, **options):
-    with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True, **options) as process:
-        try:
-            yield process
-        finally:
-            process.terminate()
-
-
-@contextlib.contextmanager
 def scheduler(build, to, store=None, env=None):
-    """Run dtssd in a temporary directory, on a copy of the store if one is given. Yields its URL and the process."""
-    with tempfile.TemporaryDirectory() as tmp, contextlib.chdir(tmp):
+    """Run dtssd in a temporary directory, on a copy of the store if one is given. Yields the Scheduler."""
+    with tempfile.TemporaryDirectory() as tmp, contextlib.chdir(tmp), Site(build=build) as site:
         pathlib.Path("empty.db").touch()
         if store:
             shutil.copy(store, "store.db")
-        with running(build / "dtssd", "--listen", "127.0.0.1:0", "--store", "sqlite:store.db",
-                     "--config", to / "dtssd.conf", env=env) as dtssd:
-            yield dtssd.stdout.readline().split()[-1], dtssd
+        dtssd = Scheduler("sqlite:store.db", to / "dtssd.conf", site=site, start=False)
+        dtssd.env = env or {}
+        with dtssd.start().process:
+            yield dtssd
 
 
 def future_clock():
@@ -131,23 +122,14 @@ def ask(url, method, path, body, key=None):
         body = body.replace("$DIR", os.getcwd()).encode()
     elif isinstance(body, (dict, list)):  # The same bytes as http.c sends, because an idempotency key hashes them.
         body = json.dumps(body, separators=(",", ":"), ensure_ascii=False).encode()
-    request = urllib.request.Request(url + path, (body or b"") if method == "POST" else None, headers, method=method)
-    try:
-        reply = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request)
-    except urllib.error.HTTPError as error:
-        reply = error
-    with reply:
-        kind = reply.headers.get("Content-Type", "")
-        return {**line, "status": reply.status, "type": kind, **response(path, kind, reply.read())}
+    reply = request(method, url + path, (body or b"") if method == "POST" else None, headers)
+    kind = reply.headers.get("Content-Type", "")
+    return {**line, "status": reply.status, "type": kind, **response(path, kind, reply.data)}
 
 
-def until(url, path, state):
-    for _ in range(1000):
-        line = ask(url, "GET", path, None)
-        if line["answer"].get("state") == state:
-            return {**line, "answer": {"id": line["answer"]["id"], "state": state}}
-        time.sleep(0.01)
-    sys.exit(f"{path} did not become {state}: {line}")
+def reach(url, path, state):
+    line = until(lambda: (line := ask(url, "GET", path, None))["answer"].get("state") == state and line, path)
+    return {**line, "answer": {"id": line["answer"]["id"], "state": state}}
 
 
 def without_races(line):
@@ -162,8 +144,8 @@ def without_races(line):
 
 def play(url, part, requests):
     lines = []
-    for request in requests:
-        line = until(url, *request[1:]) if request[0] == "UNTIL" else without_races(ask(url, *request))
+    for step in requests:
+        line = reach(url, *step[1:]) if step[0] == "UNTIL" else without_races(ask(url, *step))
         if line["path"].startswith("/api/v1/") and line["status"] >= 400:
             # The messages of /api/v1 are stable, except for the part that comes from the JSON parser.
             line["answer"]["error"] = re.sub(r"line \d+, column .*", ANY, line["answer"]["error"])
@@ -187,17 +169,17 @@ def write_lines(path, lines):
 
 
 def record_http(build, to):
-    with scheduler(build, to, env=future_clock()) as (url, dtssd):
+    with scheduler(build, to, env=future_clock()) as dtssd:
+        url = dtssd.url
         lines = play(url, "make", scenario.GIVEN + scenario.WAITING + scenario.added_in_0_2(step_encoder(build)) +
                      scenario.ADDED_IN_0_3 + scenario.ADDED_IN_0_4)
         lines += play(url, "look", scenario.LOOKS) + play(url, "numbers", scenario.NUMBERS)
-        dtssd.terminate()
-        dtssd.wait()
+        dtssd.stop()
         shutil.copyfile("store.db", to / "store.db")
         [trace] = pathlib.Path("store.db.trace").iterdir()
         shutil.copyfile(trace, to / "scheduler.trace")
-    with scheduler(build, to, to / "store.db") as (url, _):
-        lines += play(url, "resume", scenario.RESUME)
+    with scheduler(build, to, to / "store.db") as dtssd:
+        lines += play(dtssd.url, "resume", scenario.RESUME)
     check_routes(lines)
     write_lines(to / "http.jsonl", lines)
     return next(line for line in lines if line["path"].endswith("/outboxes") and line["body"])["answer"]["sql"]
@@ -224,12 +206,12 @@ def run_command(env, command, volatile=None):
 
 
 def record_cli(build, to):
-    with scheduler(build, to, to / "store.db") as (url, _):
-        env = {"PATH": f"{build}:{os.environ['PATH']}", "DTSS_URL": url, "RELEASE": str(to), "TZ": "UTC",
+    with scheduler(build, to, to / "store.db") as dtssd:
+        env = {"PATH": f"{build}:{os.environ['PATH']}", "DTSS_URL": dtssd.url, "RELEASE": str(to), "TZ": "UTC",
                "XDG_STATE_HOME": os.path.abspath("state")}
-        with running(build / "dtss-agent", "--server", url, "--name", "w", "--tags", "x,steps", "--slots", "2",
-                     "--work-dir", os.path.abspath("work"), "--path", f"{build}:/usr/bin:/bin",
-                     *(["--allow-root"] if os.getuid() == 0 else []), env=env):
+        with start_agent("--server", dtssd.url, "--name", "w", "--tags", "x,steps", "--slots", "2", "--work-dir",
+                         os.path.abspath("work"), "--path", f"{build}:/usr/bin:/bin", site=dtssd.site,
+                         env={**dict.fromkeys(os.environ), **env}):
             write_lines(to / "cli.jsonl", [run_command(env, *([command] if isinstance(command, str) else command))
                                            for command in scenario.COMMANDS])
 

@@ -3,10 +3,10 @@
 """rollback.py OLD_BUILD NEW_BUILD: an old scheduler keeps usage totals and drain reasons, and cannot hide a pause."""
 import contextlib
 import pathlib
-import subprocess
 import sys
 
-from deployment import WAIT_S, Deployment, until
+from deployment import Deployment
+from harness import has, until
 
 
 def main(old, new):
@@ -14,27 +14,26 @@ def main(old, new):
         url = site.env["DTSS_URL"] = "http://" + site.address(0)
         with site.agent(old, url):
             with site.scheduler(new, 0):
-                site.shell(new, "dtss run true && dtss drain --reason fan agent1")
-                usage = site.shell(new, "dtss usage --by queue")
+                site.run(new, "dtss run true && dtss drain --reason fan agent1")
+                usage = site.run(new, "dtss usage --by queue")
                 assert "default" in usage
             with site.scheduler(old, 0):
-                site.shell(old, "dtss wait 1 && dtss submit true")
+                site.run(old, "dtss wait 1 && dtss submit true")
             with site.scheduler(new, 0):
-                assert site.shell(new, "dtss usage --by queue") == usage
-                assert "fan" in site.shell(new, "dtss workers --json")
+                assert site.run(new, "dtss usage --by queue") == usage
+                assert "fan" in site.run(new, "dtss workers --json")
 
 
 def paused_store_is_refused(old, new):
     with Deployment("sqlite", "/dev/null") as site, site.server():
         site.env["DTSS_URL"] = "http://" + site.address(0)
         with site.scheduler(new, 0, None, "--paused"):
-            site.shell(new, "dtss submit true")
-        refused = subprocess.run(site.command(old, 0), capture_output=True, text=True, timeout=WAIT_S, env=site.env)
-        assert refused.returncode == 1 and "newer" in refused.stderr, refused.stderr
+            site.run(new, "dtss submit true")
+        has(site.member(old, 0).fails(), "newer")
         with site.scheduler(new, 0):
-            site.shell(new, "dtss cluster resume")
+            site.run(new, "dtss cluster resume")
         with site.scheduler(old, 0):
-            site.shell(old, "dtss show 1")
+            site.run(old, "dtss show 1")
 
 
 def old_member_of_a_paused_cluster_is_reported(old, new):

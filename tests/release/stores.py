@@ -17,7 +17,8 @@ import sys
 import tarfile
 
 import record
-from deployment import Deployment, until
+from deployment import Deployment
+from harness import until
 
 LOOKS = ["tasks?limit=1000", "tasks/1/log", "tasks/1/result", "schedules", "groups", "queues", "limits", "tokens",
          "queues/west/cells", "audit?action=token.create", "audit?action=queue.set"]
@@ -131,15 +132,15 @@ def record_store(site, build, release):
     pathlib.Path("workflow.yaml").write_text(WORKFLOW)
     pathlib.Path("flow.yaml").write_text(FLOW)
     with site.server(), both_cells(site, build, clock) as (url, _), site.agent(build, url):
-        site.shell(build, CREATE)
-        site.shell(build, CREATE_0_4)
+        site.run(build, CREATE)
+        site.run(build, CREATE_0_4)
     with site.server():
         with both_cells(site, build, clock) as (url, _):
             responses = record.pinned(looks(site, url, LOOKS + LOOKS_0_4), True)
             responses[USAGE] = site.get(url, USAGE)  # These amounts come from the store.
         if site.kind == "postgres":  # No scheduler is running, so the row is still waiting in the dump.
             site.psql("-c", """SELECT dtss.submit('{"name": "sql", "queue": "sql", "argv": ["true"]}')""")
-            dump = site.postgres("dump", "--no-owner", "--schema", "dtss")
+            dump = site.postgres.control("dump", "--no-owner", "--schema", "dtss")
             # Older versions of psql do not know \restrict.
             (release / "postgres.sql").write_text(re.sub(r"(?m)^\\(un)?restrict .*\n", "", dump))
     (release / f"{site.kind}.json").write_text(json.dumps(responses, indent=1) + "\n")
@@ -188,9 +189,9 @@ def check_store(site, build, release):
             if is_0_3:
                 check_runs(site, far, recorded)
             with site.agent(build, url), site.agent(build, far):
-                site.shell(build, RESUME)
+                site.run(build, RESUME)
                 if not is_0_3:
-                    site.shell(build, RESUME_0_4)
+                    site.run(build, RESUME_0_4)
             states = [run["state"] for run in site.get(url, "runs")["runs"]]
             assert states == ["succeeded"] * (2 if is_0_3 else 5), states
             if site.kind == "postgres":

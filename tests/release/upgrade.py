@@ -6,11 +6,11 @@ From 0.4 on, the features of the old release must work at every step, while the 
 """
 import contextlib
 import pathlib
-import subprocess
 import sys
 import time
 
-from deployment import WAIT_S, Deployment, until
+from deployment import Deployment
+from harness import has, until
 
 SETTLE_S = 10  # GATE_SETTLE_MS
 # Each line stores data that only the gate of 0.4 allows.
@@ -59,10 +59,10 @@ class Cluster:
     def work(self, build):
         """Run a new task, and check that all earlier ones are still there."""
         self.names.append(f"task{len(self.names)}")
-        self.site.shell(build, f"dtss run --name {self.names[-1]} --key {self.names[-1]} -- true")
-        assert self.site.shell(build, "dtss ls --queue default --state succeeded --columns name").split() == self.names
+        self.site.run(build, f"dtss run --name {self.names[-1]} --key {self.names[-1]} -- true")
+        assert self.site.run(build, "dtss ls --queue default --state succeeded --columns name").split() == self.names
         if self.has_0_4:
-            self.site.shell(build, FEATURES_0_4.format(step=len(self.names)))
+            self.site.run(build, FEATURES_0_4.format(step=len(self.names)))
 
     def close(self):
         for member in self.members.values():
@@ -70,12 +70,12 @@ class Cluster:
 
 
 def upgrade(site, cluster, old, new):
-    cluster.has_0_4 = " 0.3." not in site.shell(old, "dtssd --version")
+    cluster.has_0_4 = " 0.3." not in site.run(old, "dtssd --version")
     pathlib.Path("flow.yaml").write_text(FLOW)
     for number in range(3):
         cluster.restart(number, old)
     with site.agent(old, site.env["DTSS_URL"]):
-        site.shell(old, "dtss submit --name long -- sh -c 'echo start >>runs; until [ -e go ]; do sleep 0.1; done'")
+        site.run(old, "dtss submit --name long -- sh -c 'echo start >>runs; until [ -e go ]; do sleep 0.1; done'")
         # The first upgrade is taken back after the wait that would complete it. Each member leads at some point.
         for number, build in ((0, new), (1, new), (2, old), (None, None), (0, old), (1, old),
                               (0, new), (1, new), (2, new)):
@@ -87,12 +87,10 @@ def upgrade(site, cluster, old, new):
             cluster.work(new)
         time.sleep(SETTLE_S + 3)
         cluster.members.pop(2).close()
-        refused = subprocess.run(site.command(old, 2, None, *cluster.options(2)), capture_output=True, text=True,
-                                 timeout=WAIT_S, env=site.env)
-        assert refused.returncode == 1 and "newer" in refused.stderr, refused.stderr
+        has(site.member(old, 2, None, *cluster.options(2)).fails(), "newer")
         cluster.work(new)
         cluster.restart(2, new)
-        site.shell(new, "touch go && dtss wait --name long && test \"$(cat runs)\" = start")
+        site.run(new, "touch go && dtss wait --name long && test \"$(cat runs)\" = start")
 
 
 def main(old, new, kind):

@@ -6,9 +6,12 @@ import re
 import subprocess
 import sys
 import textwrap
-import time
+from pathlib import Path
 
 import pytest
+
+sys.path.append(str(Path(__file__).resolve().parents[3] / "tests/support/python"))
+from harness import Scheduler, Site, until  # noqa: E402
 
 APP = """
     import os, sys, time
@@ -34,22 +37,10 @@ def pytest_runtest_setup(item):
             pytest.skip("forks, which is not safe under AddressSanitizer")
 
 
-class Place:
-    def __init__(self, path):
-        self.path, self.running = path, []
-
-    def write(self, name, text):
-        (self.path / name).write_text(textwrap.dedent(text))
-
-    def read(self, name):
-        return (self.path / name).read_text() if (self.path / name).exists() else ""
-
+class Place(Site):
     def begin(self, *arguments, **options):
         """python3 ARGUMENTS"""
-        program = subprocess.Popen([sys.executable, *arguments], cwd=self.path, stdout=subprocess.PIPE,
-                                   stderr=subprocess.PIPE, text=True, **options)
-        self.running.append(program)
-        return program
+        return self.spawn(sys.executable, *arguments, stdout=subprocess.PIPE, stderr=subprocess.PIPE, **options)
 
     def run(self, text):
         """What a program prints that begins with `from app import *`."""
@@ -60,26 +51,18 @@ class Place:
 
     def dtss(self, *arguments, store="jobs.db"):
         """Run the dtss command on the store and return its output."""
-        command = [os.path.join(os.environ["DTSS_BUILD"], "dtss"), *arguments, "--path", store]
-        return subprocess.run(command, cwd=self.path, stdout=subprocess.PIPE, text=True, check=True, timeout=30).stdout
+        return self.spawn("dtss", *arguments, "--path", store).finish()[0]
 
     def until(self, condition):
-        end = time.monotonic() + 30
-        while not condition():
-            assert time.monotonic() < end, "it does not come"
-            time.sleep(0.01)
+        until(condition, seconds=30)
 
 
 @pytest.fixture
 def place(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    made = Place(tmp_path)
-    made.write("app.py", APP)
-    yield made
-    for program in made.running:
-        if program.poll() is None:
-            program.kill()
-            program.communicate()
+    with Place(tmp_path) as made:
+        made.write("app.py", APP)
+        yield made
 
 
 @pytest.fixture
@@ -107,17 +90,14 @@ def any_store(request):
 
 @pytest.fixture
 def server(tmp_path, request):
-    """A dtssd process, with its address. Its leases are short, unless a parameter gives their length."""
+    """A scheduler, with its address. Its leases are short, unless a parameter gives their length."""
     lease_ms = getattr(request, "param", 1000)
-    (tmp_path / "dtssd.conf").write_text(f"lease_ms = {lease_ms}\nheartbeat_ms = 100\nkill_grace_ms = 100\n")
     import dtss  # noqa: F401  says where the program is
-    program = subprocess.Popen([os.environ["DTSSD"], "--listen", "127.0.0.1:0", "--store", f"sqlite:{tmp_path}/s.db",
-                                "--open-loopback", "--config", str(tmp_path / "dtssd.conf")],
-                               stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-    program.address = "dtss://" + program.stdout.readline().split("http://")[1].strip()
-    yield program
-    program.kill()
-    program.communicate()
+    with Site(tmp_path) as site:
+        scheduler = Scheduler("sqlite:s.db", f"lease_ms = {lease_ms}\nheartbeat_ms = 100\nkill_grace_ms = 100\n",
+                              "--open-loopback", site=site, program=os.environ["DTSSD"])
+        scheduler.address = scheduler.link
+        yield scheduler
 
 
 @pytest.fixture

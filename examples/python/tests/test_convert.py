@@ -135,7 +135,7 @@ def test_random_values_pass_through_typed_go_handlers(place, on_file):
         values = [make(r) for _ in range(5)]
         jobs = echo_of(on_file, annotation, name=f"go{number}", remote=True).submit_many((value,) for value in values)
         sent += [(job, annotation, value) for job, value in zip(jobs, values)]
-    place.running.append(subprocess.Popen(["./echo"], env=environment))
+    place.spawn("./echo", env={"LD_PRELOAD": None})
     for job, annotation, value in sent:
         assert exact(job.result_as(annotation, 60)) == exact(value)
 

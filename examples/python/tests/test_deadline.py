@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: MIT
 """submit() gives up after submit_timeout, and waits do not block gevent."""
-import os
 import pickle
-import signal
 import socket
 import sqlite3
 import subprocess
@@ -30,32 +28,26 @@ def test_a_job_that_was_not_sent_is_never_submitted(server):
     task = task_of(server.address, 30)
     task.submit(1)
     server.kill()
-    server.wait()
     task.queue.submit_timeout = 0.3
     unavailable(task.submit)  # This request may be sent before the client has noticed the closed connection.
     for call in lambda: task.submit(2), lambda: task.submit_many([(2,), (2,)]), task_of(server.address).submit:
         error = unavailable(call)
         assert not error.maybe_accepted
         assert str(error).startswith(f"cannot connect to {server.address}") and str(error).endswith("not submitted")
-    with subprocess.Popen([word.replace("127.0.0.1:0", server.address[7:]) for word in server.args],
-                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as again:
-        try:
-            task.queue.submit_timeout = 30
-            task.submit(3)
-            assert [job.payload for job in task.queue.jobs()] == [b'{"n":3}', b'{"n":1}']
-        finally:
-            again.kill()
+    server.launch()
+    task.queue.submit_timeout = 30
+    task.submit(3)
+    assert [job.payload for job in task.queue.jobs()] == [b'{"n":3}', b'{"n":1}']
 
 
 def test_a_job_that_was_sent_may_have_been_accepted(server):
     task = task_of(server.address, 30).options(key="once")
     task.queue.jobs()
-    server.send_signal(signal.SIGSTOP)
-    os.waitpid(server.pid, os.WUNTRACED)
+    server.freeze()
     task.queue.submit_timeout = 0.3
     error = unavailable(task.submit)
     assert error.maybe_accepted and "may have been accepted" in str(error)
-    server.send_signal(signal.SIGCONT)
+    server.thaw()
     task.queue.submit_timeout = 30
     assert [task.submit().id] == [job.id for job in task.queue.jobs()]
 

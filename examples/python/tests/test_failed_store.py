@@ -28,9 +28,7 @@ def bad_disk(place, monkeypatch):
 
 
 def break_under_worker(place):
-    with open("worker.log", "w") as log:
-        worker = subprocess.Popen([sys.executable, "-m", "dtss", "work", "app:q", "--threads=1"], stderr=log)
-    place.running.append(worker)
+    place.spawn(sys.executable, "-m", "dtss", "work", "app:q", "--threads=1", log="worker")
     assert place.run("print(add.submit(1).result(50))") == "2\n"
     place.write("broken", "")
     place.begin("-c", "from app import *; add.submit(2)")
@@ -50,5 +48,5 @@ def test_a_worker_logs_a_failed_scheduler_once(place, bad_disk, server):
     break_under_worker(place)
     place.until(lambda: "the scheduler's store has failed" in place.read("worker.log"))
     with pytest.raises(subprocess.TimeoutExpired):  # A scheduler with a port stays, and the worker keeps reconnecting.
-        server.wait(3.5)
+        server.process.wait(3.5)
     assert place.read("worker.log").count("store has failed") == 1

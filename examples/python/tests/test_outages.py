@@ -41,20 +41,14 @@ def test_a_fan_in_waits_for_its_inputs(place, server, outage, options, worker):
     job = int(place.run("print(total.submit([part.submit(1), part.submit(2)]).id)"))
     program = place.begin("-m", "dtss", "work", "app:q", worker)
     place.until(lambda: os.path.exists("assigned"))
-    server.send_signal(signal.SIGSTOP if outage == "freeze" else signal.SIGKILL)
-    os.waitid(os.P_PID, server.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+    (server.freeze if outage == "freeze" else server.kill)()
     place.write("gone", "")
     if worker == "--threads=1":  # This worker waits silently, so the outage must simply last longer than a second.
         with pytest.raises(subprocess.TimeoutExpired):
             program.wait(2)
     else:
         assert "will run again after an outage: cannot read the result of job" in program.stderr.readline()
-    server.send_signal(signal.SIGCONT)
-    if outage == "restart":
-        server.wait()
-        arguments = [server.address[len("dtss://"):] if word == "127.0.0.1:0" else word for word in server.args]
-        place.running.append(subprocess.Popen(arguments, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
-        assert place.running[-1].stdout.readline()
+    (server.thaw if outage == "freeze" else server.start)()
     assert place.run(f"print(q.job({job}).result(50))") == "3\n"
 
 
@@ -84,11 +78,11 @@ STEP = """
 @pytest.mark.parametrize("server", [60000], indirect=True)
 @pytest.mark.parametrize("where", ["read", "write"])
 def test_a_timeout_after_a_stalled_step_uses_no_retry(place, server, where):
-    place.write("app.py", STEP.format(address=server.address, pid=server.pid, where=where))
+    place.write("app.py", STEP.format(address=server.address, pid=server.process.pid, where=where))
     job = int(place.run("print(order.submit().id)"))
     program = place.begin("-m", "dtss", "work", "app:q", "--processes=1")
     assert "timed out after 2 s" in program.stderr.readline()
-    server.send_signal(signal.SIGCONT)
+    server.thaw()
     assert place.run(f"print(q.job({job}).result(50))") == "7\n"
 
 

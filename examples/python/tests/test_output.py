@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 """What jobs in child processes print."""
 import os
-import signal
 import subprocess
 
 TASKS = """
@@ -100,9 +99,9 @@ def test_an_unresponsive_scheduler_does_not_keep_a_printing_job_running(place, s
     place.run("chatter.submit()")
     worker = place.begin("-m", "dtss", "work", "app:q", "--processes=1", "--until-idle")
     place.until((place.path / "started").exists)
-    server.send_signal(signal.SIGSTOP)
+    server.freeze()
     place.until((place.path / "stopped").exists)
-    server.send_signal(signal.SIGCONT)
+    server.thaw()
     worker.communicate(timeout=30)
     command = [os.path.join(os.environ["DTSS_BUILD"], "dtss"), "logs", "1", "--url", "http" + server.address[4:]]
     assert subprocess.check_output(command, text=True, timeout=30) == "again\n"

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 """A worker with prefetch=. Prefetching begins only after some jobs have finished quickly."""
 import json
-import signal
 import threading
 import time
 from contextlib import closing
@@ -60,8 +59,8 @@ def test_a_job_can_wait_for_a_prefetched_one(any_store):
 @pytest.mark.parametrize("server", [30000], indirect=True)
 def test_a_job_that_runs_during_an_outage_keeps_its_duration(place, server):
     def stall(job):
-        server.send_signal(signal.SIGSTOP)
-        threading.Timer(0.7, server.send_signal, [signal.SIGCONT]).start()
+        server.freeze()
+        threading.Timer(0.7, server.thaw).start()
 
     with closing(dtss.open(server.address)) as q:
         jobs, _, slow = act_on_a_prefetched_job(q, stall, seconds=0.3)

@@ -50,7 +50,7 @@ def test_a_job_that_finishes_while_the_scheduler_is_frozen_does_not_run_again(pl
             runs.append(dtss.current().number)
             if len(runs) == 1:
                 started.wait()
-                os.kill({server.pid}, signal.SIGSTOP)
+                os.kill({server.process.pid}, signal.SIGSTOP)
             return 7
 
         @remote.task(name="thaw")
@@ -60,7 +60,7 @@ def test_a_job_that_finishes_while_the_scheduler_is_frozen_does_not_run_again(pl
                 while not dtss.current().stopping:  # The worker has now given up both leases.
                     time.sleep(0.01)
                 time.sleep(1.2)  # The scheduler recognizes a stall only if it lasts over a second.
-                os.kill({server.pid}, signal.SIGCONT)
+                os.kill({server.process.pid}, signal.SIGCONT)
 
         job = brief.submit()
         thaw.submit()
@@ -76,8 +76,8 @@ def test_waiting_for_the_scheduler_does_not_count_against_the_timeout(place, ser
 
         @remote.task(name="brief", timeout=4)
         def brief():
-            os.kill({server.pid}, signal.SIGSTOP)
-            subprocess.run("setsid -f sh -c 'sleep 5; kill -CONT {server.pid}' >/dev/null 2>&1", shell=True)
+            os.kill({server.process.pid}, signal.SIGSTOP)
+            subprocess.run("setsid -f sh -c 'sleep 5; kill -CONT {server.process.pid}' >/dev/null 2>&1", shell=True)
             return 7
 
         job = brief.submit()

@@ -34,7 +34,7 @@ def test_ctrl_c_ends_each_wait_for_the_server(place, server, fault):
     programs = [begin(place, "import threading; job = gate.submit(); meet()\n"
                              f"threading.Timer(0.2, os.killpg, (0, signal.SIGINT)).start(); {call}") for call in calls]
     place.until(lambda: len(place.read("begun")) == len(calls))
-    server.send_signal(fault)
+    server.process.send_signal(fault)
     place.write("go", "")
     for program in programs:
         assert program.communicate(timeout=15)[1].endswith("KeyboardInterrupt\n")
@@ -44,7 +44,7 @@ def test_a_worker_without_its_server_neither_spins_nor_outlasts_ctrl_c(place, se
     place.write("app.py", APP.format(store=server.address))
     worker = begin(place, "gate.submit(); t = time.process_time(); q.work(); print(time.process_time() - t)")
     place.until(lambda: place.read("begun"))
-    server.send_signal(signal.SIGSTOP)
+    server.freeze()
     place.write("go", "")
     os.killpg(worker.pid, signal.SIGINT)
     out, err = worker.communicate(timeout=15)

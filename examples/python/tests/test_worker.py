@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """The life of a worker's processes: limits, hooks and --reload."""
-import os
 import signal
 import urllib.request
 
@@ -153,11 +152,10 @@ def test_reload_restarts_after_a_change_and_survives_a_syntax_error(place):
 
 
 def test_ui_serves_the_only_store_of_the_directory(place):
-    plain = {name: value for name, value in os.environ.items() if name not in ("BROWSER", "DISPLAY", "WAYLAND_DISPLAY")}
     assert "this directory has no store" in place.begin("-m", "dtss", "ui").communicate(timeout=30)[1]
     assert "typo.db: no such file" in place.begin("-m", "dtss", "ui", "typo.db").communicate(timeout=30)[1]
     place.run("add.submit(1)")
-    ui = place.begin("-m", "dtss", "ui", env=plain)
+    ui = place.begin("-m", "dtss", "ui", env=dict.fromkeys(["BROWSER", "DISPLAY", "WAYLAND_DISPLAY"]))
     address = ui.stdout.readline().strip().partition("#")[0]
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(address, timeout=30) as page:
         assert b"<html" in page.read()

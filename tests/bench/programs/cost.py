@@ -19,6 +19,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Callable, Dict, NamedTuple, Tuple
 
+from harness import Scheduler, start_agent
 from launch import Bench, quote
 
 TESTS = Path(__file__).resolve().parents[2]
@@ -43,7 +44,6 @@ class Run(Bench):
 
     def __init__(self, stack: ExitStack, build: Path, drivers: Path, tool: str) -> None:
         super().__init__(stack, build, drivers)
-        self.stack = stack.enter_context(ExitStack())  # The daemons stop before their files are read.
         self.tool = tool
         self.pids: Dict[str, int] = {}
         self.env.update(PATH=os.environ["PATH"], PYTHONPATH=str(build / "python"))
@@ -51,22 +51,15 @@ class Run(Bench):
     def prefix(self, process: str) -> str:
         return "" if (self.tool, process) in SKIPPED else TOOLS[self.tool].format(process)
 
-    def daemon(self, process: str, command: str) -> None:
-        self.pids[process] = self.start(f"{self.prefix(process)} {command}")
-
     def program(self, process: str, command: str) -> None:
         self.require(f"echo $$ >pid && exec {self.prefix(process)} {command}")
         self.pids[process] = int((self.dir / "pid").read_text())
 
-    def require(self, command: str) -> None:
-        if not self.succeeds(command):
-            self.fail(f"failed: {command}")
-
     def scheduler(self) -> str:
-        self.daemon("dtssd", f"{quote(self.build)}/dtssd --listen 127.0.0.1:0 --store sqlite:dtssd.db >address")
-        self.wait_until("grep -qs listening address")
-        self.env["DTSS_URL"] = (self.dir / "address").read_text().split()[-1]
-        store = self.env["DTSS_URL"].replace("http:", "dtss:")
+        server = Scheduler("sqlite:dtssd.db", site=self.site, start=False)
+        server.prefix = self.prefix("dtssd").split()
+        self.pids["dtssd"] = self.keep(server.start().process)
+        self.env["DTSS_URL"], store = server.url, server.link
         if self.tool == "strace":
             self.require(f"{quote(self.tools)}/client {store} 1 0 {WARM_UP_TASKS}")
         return store
@@ -75,7 +68,7 @@ class Run(Bench):
         counts: Counts = {}
         if self.tool == "strace" and "dtssd" in self.pids:
             counts["dtssd", "bytes written"] = total(r"wchar: (\d+)", Path(f"/proc/{self.pids['dtssd']}/io"))
-        self.stack.close()
+        self.site.close()  # The daemons stop before their files are read.
         for process, pid in self.pids.items():
             if not self.prefix(process):
                 continue
@@ -105,8 +98,9 @@ def linked(batch: int) -> Callable[[Run, int], None]:
 
 def command(run: Run, tasks: int) -> None:
     run.scheduler()
-    run.daemon("agent", f"{quote(run.build)}/dtss-agent --name cost --slots 1 --work-dir agent --allow-root")
-    run.wait_until("grep -q 'link to the scheduler established' log")
+    agent = start_agent("--name", "cost", "--slots", 1, "--work-dir", "agent", site=run.site,
+                        prefix=run.prefix("agent").split())
+    run.pids["agent"] = run.keep(agent.prints("link to the scheduler established"))
     run.require(f"{quote(run.build)}/dtss submit --wait --array 1-{tasks} -- /bin/true")
 
 

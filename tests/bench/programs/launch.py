@@ -12,16 +12,16 @@ import shlex
 import socket
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Callable, Dict, List, NamedTuple, Tuple
 
+from harness import Process, Scheduler, Site, until
+
 SLOTS = 4
 TARGET = 1.3
-READY_SECONDS = 60
 RUN_SECONDS = 600
 
 # The scheduling parameters remove the delays with which Slurm batches its decisions by default.
@@ -57,37 +57,33 @@ class System(NamedTuple):
 
 class Bench:
     def __init__(self, stack: ExitStack, build: Path, tools: Path) -> None:
-        self.stack, self.build, self.tools = stack, build, tools
+        self.build, self.tools = build, tools
         self.dir = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="dtss-launch-")))
-        self.log = stack.enter_context(open(self.dir / "log", "w"))
         self.env = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": str(self.dir)}
+        self.site = stack.enter_context(Site(self.dir, self.env, build))
+
+    def keep(self, daemon: Process) -> int:
+        """Returns its PID. It is stopped in an orderly way at the end."""
+        return self.site.enter_context(daemon).pid
 
     def start(self, command: str) -> int:
-        daemon = subprocess.Popen("exec " + command, shell=True, cwd=self.dir, env=self.env, stdin=subprocess.DEVNULL,
-                                  stdout=self.log, stderr=self.log)
-        self.stack.callback(daemon.wait, READY_SECONDS)
-        self.stack.callback(daemon.terminate)
-        return daemon.pid
+        return self.keep(self.site.spawn("sh", "-c", "exec " + command, log="daemons", merge=True))
 
     def succeeds(self, command: str) -> bool:
-        return subprocess.run(command, shell=True, cwd=self.dir, env=self.env, stdin=subprocess.DEVNULL,
-                              stdout=subprocess.DEVNULL, stderr=self.log, timeout=RUN_SECONDS).returncode == 0
+        with open(self.dir / "commands.log", "a") as log:
+            return subprocess.run(command, shell=True, cwd=self.dir, env=self.env, stdin=subprocess.DEVNULL,
+                                  stdout=subprocess.DEVNULL, stderr=log, timeout=RUN_SECONDS).returncode == 0
 
-    def fail(self, what: str) -> None:
-        sys.exit(f"{(self.dir / 'log').read_text()[-4000:]}launch: {what}")
+    def require(self, command: str) -> None:
+        assert self.succeeds(command), f"failed: {command}\n{self.site.read('commands.log')[-4000:]}"
 
     def wait_until(self, command: str) -> None:
-        deadline = time.monotonic() + READY_SECONDS
-        while not self.succeeds(command):
-            if time.monotonic() > deadline:
-                self.fail(f"not ready after {READY_SECONDS} s: {command}")
-            time.sleep(0.05)
+        until(lambda: self.succeeds(command), command)
 
     def measure(self, system: System) -> Tuple[float, float]:
         """Returns the elapsed time and the CPU time, in milliseconds per task."""
         began, busy = time.monotonic(), busy_seconds()
-        if not self.succeeds(system.command):
-            self.fail(f"failed: {system.command}")
+        self.require(system.command)
         return (time.monotonic() - began) * 1000 / system.tasks, (busy_seconds() - busy) * 1000 / system.tasks
 
 
@@ -116,16 +112,10 @@ def xargs(bench: Bench, tasks: int) -> System:
 
 
 def dtss(bench: Bench, tasks: int) -> System:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        address = f"127.0.0.1:{probe.getsockname()[1]}"
-    bench.env["DTSS_URL"] = f"http://{address}"
-    programs = quote(bench.build)
-    bench.start(f"{programs}/dtssd --listen {address} --store sqlite:dtssd.db")
-    bench.wait_until(f"{programs}/dtss workers")
-    bench.start(f"{programs}/dtss-agent --name launcher --slots {SLOTS} --work-dir agent --allow-root")
-    bench.wait_until(f"{programs}/dtss workers | grep -q launcher")
-    return System(tasks, f"{programs}/dtss submit --wait --array 1-{tasks} -- true")
+    scheduler = Scheduler("sqlite:dtssd.db", site=bench.site)
+    bench.env["DTSS_URL"] = scheduler.url
+    bench.keep(scheduler.agent("launcher", "--slots", SLOTS).prints("link to the scheduler established"))
+    return System(tasks, f"{quote(bench.build)}/dtss submit --wait --array 1-{tasks} -- true")
 
 
 def parallel(bench: Bench, tasks: int) -> System:

@@ -12,6 +12,7 @@ import sys
 import tempfile
 
 from clients import Clients
+from harness import cleanup
 from hosts import Violation
 from outages import OUTAGES
 from sites import Deployment
@@ -63,4 +64,5 @@ def main():
     return 1 if violations else 0
 
 
-sys.exit(main())
+with cleanup:
+    sys.exit(main())

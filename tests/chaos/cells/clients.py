@@ -6,7 +6,8 @@ import json
 import random
 import threading
 
-from hosts import Violation, until
+from harness import until
+from hosts import Violation
 from outages import named_cells
 from sites import SPREAD, cell_of
 

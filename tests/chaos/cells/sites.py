@@ -3,14 +3,13 @@
 
 This process reaches every host, so it acts as a client at each site.
 """
-import http.client
-import json
 import os
 import secrets
 import signal
 import subprocess
 
-from hosts import PORT, WAIT_S, Host, Violation, open_bridge, until
+from harness import until
+from hosts import PORT, WAIT_S, Host, Violation, open_bridge
 from stores import Postgres
 
 REPLICATED = 1
@@ -79,16 +78,7 @@ class Deployment:
     # ---- requests ----
 
     def get(self, scheduler, path, seconds=2):
-        """Return the JSON of a 200 response, or None. Like an older client, it does not accept partial results."""
-        connection = http.client.HTTPConnection(scheduler.address, PORT, timeout=seconds)
-        try:
-            connection.request("GET", path, headers={"Authorization": "Bearer " + self.token})
-            response = connection.getresponse()
-            return json.loads(response.read()) if response.status == 200 else None
-        except (OSError, http.client.HTTPException):
-            return None
-        finally:
-            connection.close()
+        return scheduler.get(path, self.token, seconds=seconds)
 
     def attempt(self, site, *arguments, seconds=15):
         """Run the CLI with this site as its entry point. Return None if it had to be killed."""

@@ -5,7 +5,7 @@ import datetime
 import json
 
 from clients import STAGES, TICK_S
-from hosts import until
+from harness import until
 from sites import SPREAD, cell_of
 from workload import FINAL
 

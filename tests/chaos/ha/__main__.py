@@ -13,6 +13,7 @@ import tempfile
 
 from cluster import Cluster
 from faults import LEADER_FAULTS, RAFT_FAULTS, database_outage, lagging_replica
+from harness import cleanup
 from hosts import Violation
 from stores import STORES
 from workload import Workload
@@ -73,4 +74,5 @@ def main():
     return 1 if violations else 0
 
 
-sys.exit(main())
+with cleanup:
+    sys.exit(main())

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: MIT
 """Three schedulers, five agents and their store, each on a host of its own."""
-import http.client
 import json
 import os
 import secrets
 import signal
 
-from hosts import PORT, Host, Violation, open_bridge, run, until
+from harness import until
+from hosts import PORT, Host, Violation, open_bridge, run
 
 
 class Cluster:
@@ -54,18 +54,9 @@ class Cluster:
 
     def get(self, scheduler, path):
         """Return the JSON of a 200 response, or None."""
-        connection = http.client.HTTPConnection(scheduler.address, PORT, timeout=2)
-        try:
-            connection.request("GET", path, headers={"Authorization": "Bearer " + self.token})
-            response = connection.getresponse()
-            if response.status != 200:
-                return None
-            text = response.read().decode()
-            return [json.loads(line) for line in text.splitlines()] if "/events" in path else json.loads(text)
-        except (OSError, http.client.HTTPException):
-            return None
-        finally:
-            connection.close()
+        if "/events" in path:
+            return scheduler.get(path, self.token, lambda data: [json.loads(line) for line in data.splitlines()])
+        return scheduler.get(path, self.token)
 
     def leader(self, without=None):
         def find():

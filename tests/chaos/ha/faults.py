@@ -5,7 +5,8 @@ import math
 import signal
 import time
 
-from hosts import Violation, until
+from harness import until
+from hosts import Violation
 
 
 def kill(cluster, leader, rng):
@@ -88,7 +89,7 @@ def kill_all(cluster, leader, rng):
     period = [time.monotonic(), math.inf]
     cluster.all_down.append(period)
     for scheduler in cluster.schedulers:
-        scheduler.process.kill()
+        scheduler.process.send_signal(signal.SIGKILL)
     for scheduler in rng.sample(cluster.schedulers, len(cluster.schedulers)):
         scheduler.stop(signal.SIGKILL)
         scheduler.start()

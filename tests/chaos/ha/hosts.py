@@ -3,28 +3,16 @@
 
 The namespaces have no names, so each one disappears with its last process.
 """
-import os
+import json
 import subprocess
-import time
 
-WAIT_S = 120  # for anything that must happen, also on a busy machine
+from harness import NO_RESPONSE, Site, cleanup, request, set_wait_limit
+
+WAIT_S = 120
 PORT = 8080  # of each scheduler
 NOWHERE = "02:00:00:00:00:ff"  # a hardware address that no host has
-
-
-class Violation(Exception):
-    pass
-
-
-def until(condition, what, seconds=WAIT_S):
-    deadline = time.monotonic() + seconds
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > deadline:
-            raise Violation(f"not within {seconds} s: {what}")
-        time.sleep(0.05)
+Violation = AssertionError  # The harness raises it too.
+set_wait_limit(WAIT_S)
 
 
 def run(argv, **options):
@@ -42,7 +30,7 @@ class Host:
     def __init__(self, name, number, directory):
         self.name = name
         self.address = f"10.78.0.{number}"
-        self.log = os.path.join(directory, name + ".log")
+        self.site = cleanup.enter_context(Site(directory))
         self.process = None
         self.keeper = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec cat"],
                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -60,16 +48,23 @@ class Host:
     def start(self, argv=None):
         """Start the host's program, by default with the same arguments as before."""
         self.argv = argv or self.argv
-        with open(self.log, "a") as log:
-            self.process = subprocess.Popen([*self.enter, "setpriv", "--pdeathsig", "KILL", *self.argv],
-                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.process = self.site.spawn(*self.argv, prefix=[*self.enter, "setpriv", "--pdeathsig", "KILL"],
+                                       log=self.name, merge=True)
+
+    def get(self, path, token, decode=json.loads, seconds=2):
+        """Return the body of its scheduler's 200 response, or None. It does not accept partial results."""
+        try:
+            response = request("GET", f"http://{self.address}:{PORT}{path}", token=token, seconds=seconds)
+        except NO_RESPONSE:
+            return None
+        return decode(response.data) if response.status == 200 else None
 
     def stop(self, signal):
         process, self.process = self.process, None
         if process is None:
             return 0
         process.send_signal(signal)
-        return process.wait(WAIT_S)
+        return process.wait()
 
     def cut(self, other):
         """Drop every packet from this host to the other one, without an error."""

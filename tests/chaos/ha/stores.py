@@ -7,9 +7,8 @@ import signal
 import sqlite3
 import subprocess
 
-from hosts import PORT, Host, Violation, run, until
-
-POSTGRES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../examples/demo/postgres.sh")
+from harness import postgres, until
+from hosts import PORT, Host, Violation
 
 # The database itself notes, for each batch, which epoch held the leader lease when the batch was written.
 AUDIT = """
@@ -28,12 +27,12 @@ class Postgres:
         self.server = cluster.path("postgres")
 
     def start(self):
-        conninfo = run([*self.host.enter, POSTGRES, "start", self.server, "listen_addresses=" + self.host.address])
-        run([POSTGRES, "watch", self.server, str(os.getpid())])
+        conninfo = postgres("start", self.server, "listen_addresses=" + self.host.address, prefix=self.host.enter)
+        postgres("watch", self.server, os.getpid())
         self.conninfo = conninfo.strip().replace("127.0.0.1", self.host.address)
 
     def stop(self):
-        run([POSTGRES, "kill", self.server])
+        postgres("kill", self.server)
 
     def options(self, scheduler):
         """The scheduler's options that select the store."""
@@ -54,17 +53,17 @@ class Postgres:
 
     def copy(self):
         """The replica is not started, so it receives nothing from now on."""
-        run([POSTGRES, "replica", self.cluster.path("replica"), self.server])
+        postgres("replica", self.cluster.path("replica"), self.server)
         shutil.copy(os.path.join(self.server, "port"), self.cluster.path("replica"))
 
     def promote_copy(self):
         self.stop()
         self.server = self.cluster.path("replica")
         self.start()
-        run([POSTGRES, "promote", self.server])
+        postgres("promote", self.server)
 
     def sql(self, statements):
-        return run([POSTGRES, "psql", self.server, "-At", "-c", statements])
+        return postgres("psql", self.server, "-At", "-c", statements)
 
 
 class Replicated:

@@ -11,7 +11,7 @@ import random
 import threading
 import time
 
-from hosts import until
+from harness import until
 
 FINAL = ("succeeded", "failed", "cancelled", "skipped", "expired", "quarantined")
 
