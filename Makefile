@@ -5,32 +5,48 @@
 
 .DEFAULT_GOAL := all
 
+# make help prints the lines that start with "#>". make help-all adds those that start with "#:".
+
+#> Build and install
+#> make            build everything that the installed packages allow
+#> make deps       install the Debian packages for building and testing
+#> make install    install under PREFIX (default: /usr/local)
+#> make html       render the manual to build/html/index.html
+#> make clean      remove build/
+#>
+#> Try it
+#> make demo       run a workload while a worker and the scheduler are killed
+#> make demo-ha    run three schedulers on PostgreSQL, and kill the leader
+#> make cluster    run a scheduler and three agents until Ctrl-C
+#>
+#> Develop
+#> make check      run the unit tests and a few end-to-end tests (some minutes);
+#>                 SUITES="unit/map story/cli" selects any suites or directories
+#> make check-all  run every test suite (most of an hour)
+#> make lint       run the static checks; make lint-NAME runs tests/lint/NAME.sh
+#> make format     format the C sources with clang-format
+#> make bench      run the benchmarks; NAME="place timers" selects some
+#>
+#> Targets can be combined: make deps check
+#> make help-all   list the other targets, and the variables
+#:
 #: Build
-#: make               build everything that the installed packages allow, and list what was skipped
-#: make deps          install the Debian packages for building and testing; combine it with targets: make deps check
 #: make lib           build only the library (needs only a C compiler and make)
 #: make python        build the Python package in build/python
-#: make html          render the manual to build/html/index.html
 #: make amalgamation  combine the library into two files, build/dtss.c and build/dtss.h
 #: make build/core.o  build the scheduling logic as one object file, which needs only libc's string functions
-#: make clean         remove build/
-#:
-#: Try it
-#: make demo          run a workload on three workers while a worker and the scheduler are killed
-#: make demo-ha       run three schedulers on a private PostgreSQL server, and kill the leader under load
-#: make cluster       run a scheduler and three agents with sample work until Ctrl-C, and show how to connect
 #:
 #: Install
-#: make install       install under PREFIX (default: /usr/local); also takes DESTDIR, BINDIR, LIBDIR, INCLUDEDIR,
-#:                    DATADIR and MANDIR
-#: make uninstall     remove the installed files; pass the same variables as to make install
+#: make uninstall     remove the installed files; like make install, it takes PREFIX, DESTDIR, BINDIR, LIBDIR,
+#:                    INCLUDEDIR, DATADIR and MANDIR
 #: make deb           build the Debian packages dtss, libdtss0, libdtss-postgres0, libdtss-redis0, libdtss-tls0 and
 #:                    libdtss-dev in build/deb, and libdtss-raft0 if libraft is installed
 #: make dist          build a relocatable archive for other Linux systems in build/dist
 #:
 #: Test
-#: make check         run all tests; SUITES="unit/map story/cli" selects suites or directories, and JOBS=N sets the
-#:                    number of processes (default: three per CPU, at most 8)
+#: make check SUITES=all  run all suites that are written in C; JOBS=N sets the number of processes (default: three per
+#:                    CPU, at most 8)
+#: make check-rest    run the C suites that neither make check nor make check-asan covers
 #: make check-roundtrip  compare random tasks and schedules across all interfaces; ROUNDTRIP="--seed 7 cells" selects a run
 #: make check-redis   run the cluster suites on Redis instead of PostgreSQL
 #: make check-web     test the web UI in Chromium; WEB_TESTS="test_tasks.py -k retry" selects tests
@@ -54,12 +70,10 @@
 #:                    storage and the workers; takes SEED=N and ROUNDS=N
 #: make check-omit    build the library without its optional parts, and run a program on it
 #: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports
-#: make asan          run all tests of make check under AddressSanitizer and UBSan
+#: make asan          run all C suites, or those in SUITES, under AddressSanitizer and UBSan
 #: make check-asan    run only the app, agent, CLI, C++ and Python suites that way; also make check-containers-asan
 #:                    and make check-files-asan
-#: make lint          run the static checks; prints nothing on success. make lint-NAME runs tests/lint/NAME.sh
 #: make lint-all      like lint, but run clang-tidy with a deeper analysis, and on unchanged files too
-#: make format        format the C sources with clang-format
 #: make chaos         kill, suspend and partition real processes for two minutes; takes SECONDS=N and SEED=N
 #: make fuzz T=60     run each libFuzzer target for T seconds; TARGET="record batch" selects targets
 #: make planted       insert each known bug from tests/planted and check that the simulator finds it;
@@ -71,7 +85,6 @@
 #: make screenshot    regenerate examples/demo/screenshot.png, the web UI in the README
 #:
 #: Measure
-#: make bench         run the benchmarks; NAME="place timers" selects some
 #: make bench-peers   compare dtssd with Redis, PostgreSQL, Gearman and beanstalkd, after unpacking their Debian
 #:                    packages; NAME="peers:redis,dtssd" selects some
 #: make bench-ha      measure failover and throughput on PostgreSQL, Redis and Raft; NAME="failover:10000" selects one
@@ -107,10 +120,12 @@ include pkgconfig/config.mk lib/lib.mk examples/programs.mk examples/python/pyth
 # A copy of the sources without tests or man pages still builds.
 include $(wildcard man/man.mk tests/check.mk tests/*/*.mk)
 
-.PHONY: all help clean
+.PHONY: all help help-all clean
 all: lib programs
 
 help:
+	@sed -n 's/^#> \{0,1\}//p' Makefile
+help-all: help
 	@sed -n 's/^#: \{0,1\}//p' Makefile
 
 clean:

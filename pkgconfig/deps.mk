@@ -6,7 +6,8 @@ PACKAGES_deps += gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev l
 	libgnutls28-dev mandoc python3 python3-pytest python3-flask gunicorn tzdata dpkg-dev iproute2 curl spin \
 	python3-psycopg python3-sqlalchemy python3-gevent python3-pydantic \
 	libjs-chart.js libjs-ansi-up libnghttp2-dev libprotobuf-c-dev protobuf-c-compiler libprotobuf-dev \
-	libarchive-dev libexpat1-dev zlib1g-dev libuv1-dev python3-grpcio python3-grpc-tools python3-protobuf python3-hpack
+	libarchive-dev libexpat1-dev zlib1g-dev libuv1-dev python3-grpcio python3-grpc-tools python3-protobuf python3-hpack \
+	$(if $(shell command -v go),,golang-go)
 PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu \
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go \
 	clang-tidy-14 shellcheck patch musl-tools openssl golang-github-lib-pq-dev golang-github-jackc-pgx-v4-dev python3-psycopg2

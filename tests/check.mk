@@ -2,7 +2,7 @@
 # The suites that are written in C. The file tests/KIND/.../NAME.c defines suite_KIND_NAME().
 
 SUITES ?=
-.PHONY: check check-needs without-go proof planted
+.PHONY: check-needs without-go proof planted
 
 all_suites := $(call under,tests/unit tests/story,*.c) $(sort $(wildcard $(patsubst %,tests/%/*.c,conform torture sim release)))
 # An entry of SUITES is a directory (unit/core), a file without .c (unit/base/map), a kind and a name (unit/map), or "all".
@@ -120,9 +120,6 @@ supervise := $(abspath $(BUILD))/supervise
 runner_of = runner$(if $(SUITES),,-$(1))
 run_suites = $(supervise) $(BUILD)/check$(if $(SUITES),,-$(1))
 
-check: runner $(if $(SUITES),,check-programs)
-	@$(test_environment) $(supervise) $(BUILD)/check
-
 # These suites run on PostgreSQL by default. check-redis and check-raft repeat them on the other shared stores.
 cluster_suites := $(call suite_files,story/cluster story/tokens_cluster)
 $(eval $(call runner_rules,-cluster,$(cluster_suites),$(call suite_needs,$(cluster_suites))))
@@ -135,7 +132,7 @@ check-redis: $(call runner_of,cluster)
 go := $(shell command -v go)
 for-wrappers: for-python $(BUILD)/wrapper-cpp $(BUILD)/wrapper-python $(if $(go),$(BUILD)/wrapper-go,without-go)
 without-go:
-	@echo 'skipped: the tests of examples/go need go; run make deps-proof'
+	@echo 'skipped: the tests of examples/go need go; run make deps'
 
 $(BUILD)/wrapper-cpp: tests/story/wrapper.cpp $(wildcard tests/story/wrapper_*.hpp) $(STAGE)/include/dtss.hpp \
 		$(BUILD)/libdtss-tls.a $(BUILD)/libdtss.a | $(if $(SANITIZE),,$(staged_headers))

@@ -17,6 +17,7 @@ jobs:
           fetch-depth: 0 # make lint compares the files with the last release.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make -j"$(nproc)" deps deps-proof deps-web deps-raft check
+      - run: make -j"$(nproc)" check-rest
       - run: make -j"$(nproc)" -k lint
       - run: make check-redis check-raft check-web
       - run: make -j"$(nproc)" check-asan

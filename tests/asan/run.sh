@@ -5,7 +5,8 @@
 set -u
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
 chmod 1777 "$tmp" # Some tests run programs as other users.
-export ASAN_OPTIONS="log_path=$tmp/report" UBSAN_OPTIONS="log_path=$tmp/report:print_stacktrace=1"
+# Undefined behaviour traps with SIGILL; see asan.mk.
+export ASAN_OPTIONS="log_path=$tmp/report:handle_sigill=1" UBSAN_OPTIONS="log_path=$tmp/report:print_stacktrace=1"
 # UBSan writes to standard error, which pytest must leave alone, or the report is lost with the process.
 export PYTEST_ADDOPTS=--capture=sys
 

@@ -314,7 +314,7 @@ static void check_sums(void)
 	ck_assert_uint_eq(left, 0);
 }
 
-/* A database server takes much longer for each, so make check asks it a part of them. */
+/* A database server takes much longer for each, so the suite asks it a part of them. */
 static int queries(int count)
 {
 	return kit_is_shared(&k) && !kit_is_thorough() ? count / 6 : count;

@@ -3,8 +3,9 @@
 # The tests start many interpreters, so the package is compiled once.
 
 .PHONY: check-django
+django_versions = $(or $(DJANGO),4.2 5.2 6.0)
 check-django: python $(BUILD)/supervise
-	@$(test_environment) for version in $(or $(DJANGO),4.2 5.2 6.0); do \
+	@$(test_environment) for version in $(django_versions); do \
 		python=$(TOOLS)/django-$$version/bin/python; \
 		[ -x $$python ] || { echo "make check-django needs Django $$version; run make deps-django" >&2; exit 1; }; \
 		echo "Django $$version"; \

@@ -18,7 +18,7 @@ try() { # COMPILER DEFINE: what it is with the define, and, but for what only an
 	"$1" -std=c99 -pedantic -Wall -Wextra -Werror -Wno-misleading-indentation -fsyntax-only "$build/dtss.c" || code=1
 }
 
-try gcc -DDTSS_FULL ${LINT_ALL:+-O2} # Optimization finds more warnings, but takes over a minute.
+try gcc -DDTSS_FULL -O2 # Inlining across source files finds warnings that the ordinary build cannot.
 try clang-14 -DDTSS_FULL
 try x86_64-w64-mingw32-gcc
 exit $code

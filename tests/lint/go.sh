@@ -1,7 +1,7 @@
 #!/bin/sh
 # go.sh: gofmt and vet find nothing in examples/go, and no two goroutines race while it submits and works.
 set -u
-command -v go >/dev/null || { echo "go: nothing is looked at without go; make deps-proof installs it"; [ -z "${CI:-}" ]; exit; }
+command -v go >/dev/null || { echo "go: nothing is looked at without go; make deps installs it"; [ -z "${CI:-}" ]; exit; }
 build=$(cd "${BUILD:-build}" && pwd)
 export GOFLAGS= GOPROXY=off GOCACHE="$build/go/cache" PATH="$build:$PATH"
 code=0

@@ -4,12 +4,16 @@
 set -u
 cd "${BUILD:-build}/html" || exit 1
 {
-	grep -Ho 'href="[^":]*"' ./*.html | sort -u | sed 's/:href="/ /; s/"$//' | while read -r page link; do
-		case $link in
-		'#'*) grep -qF "id=\"${link#?}\"" "$page" ;;
-		*) [ -e "$link" ] ;;
-		esac || echo "${page#./}: broken link to $link"
-	done
+	grep -HoE '\b(href="[^":]*|id="[^"]*)"' -- *.html | awk -F '"' -v files="$(printf ' %s' *) " '
+		{ page = $1; sub(/:.*/, "", page) }
+		$1 ~ /:id=$/ { anchors[page, "#" $2]; next }
+		{ links[page, $2] }
+		END {
+			for (link in links) {
+				split(link, part, SUBSEP)
+				if (!(link in anchors) && !index(files, " " part[2] " ")) print part[1] ": broken link to " part[2]
+			}
+		}' | sort
 	for page in *.[1-8].html; do
 		grep -qF "href=\"$page\"" index.html || echo "$page is not in the index"
 	done

@@ -1,6 +1,6 @@
 #!/bin/sh
 # readme.sh: the README's first program is examples/embed/hello.c, of at most 30 lines; it has under 200 lines,
-# its links lead somewhere, and `make help` has the goals that it names.
+# its links lead somewhere, and `make help` has the goals that it names and fits on one screen.
 set -u
 code=0
 program=$(sed -n '/^```c$/,/^```$/p' README.md | sed '1d;/^```$/,$d')
@@ -12,6 +12,8 @@ for link in $(grep -o '](\([^)#:]*\))' README.md | sed 's/^](//; s/)$//'); do
 	[ -e "$link" ] || { echo "readme: $link does not exist"; code=1; }
 done
 for goal in $(sed -n 's/^    make \([a-z -]*\).*/\1/p' README.md); do
-	grep -q "^#: make $goal " Makefile || [ "$goal" = all ] || { echo "readme: make help does not have $goal"; code=1; }
+	grep -q "^#> make $goal " Makefile || [ "$goal" = all ] || { echo "readme: make help does not have $goal"; code=1; }
 done
+sed -n 's/^#> \{0,1\}//p' Makefile | awk 'length > 80 || NR > 23 { exit 1 }' ||
+	{ echo "readme: make help and the next prompt do not fit in 24 lines of 80 columns"; code=1; }
 exit $code

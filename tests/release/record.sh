@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# record.sh SOURCE: pins a release, so that `make check` verifies from then on that its programs and data keep working.
+# record.sh SOURCE: pins a release, so that `make check-all` verifies from then on that its programs and data keep working.
 # SOURCE is a git checkout of the release in which `make all stage python` has run. The results go to tests/release/VERSION
 # next to this script. It needs clang, faketime, go, Python 3.11, PostgreSQL, Redis, libraft and SeaweedFS.
 #

@@ -19,7 +19,7 @@ $(BUILD)/roundtrip/client-cpp: tests/roundtrip/client.cpp include/dtss.hpp $(BUI
 		$(filter %.a,$^) $(call package_libs,jansson) -pthread -o $@
 
 $(BUILD)/roundtrip/client-go: tests/roundtrip/client.go $(wildcard examples/go/*.go examples/go/internal/*/*.go)
-	@command -v go >/dev/null || { echo 'make check-roundtrip needs go; run make deps-proof' >&2; exit 1; }
+	@command -v go >/dev/null || { echo 'make check-roundtrip needs go; run make deps' >&2; exit 1; }
 	$(call say,GO $<)
 	@mkdir -p $(@D)/go && cp $< $(@D)/go/main.go
 	@printf 'module client\ngo 1.18\nrequire dtss v0.0.0\nreplace dtss => %s\n' $(CURDIR)/examples/go >$(@D)/go/go.mod

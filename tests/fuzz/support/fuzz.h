@@ -12,7 +12,7 @@
  * tests/fuzz/corpus/NAME/, its dictionary, if it has one, tests/fuzz/NAME.dict.
  *
  *	make fuzz       NAME.c + libFuzzer, with clang, ASan and UBSan     $(BUILD)/fuzz/fuzzers/NAME
- *	make check      all targets + corpora.c, with the compiler that there is    $(BUILD)/corpora NAME FILE...
+ *	make check-all  all targets + corpora.c, with the compiler that there is    $(BUILD)/corpora NAME FILE...
  *
  * A target asserts with ck_assert*(), as tests do; here they abort.
  */
