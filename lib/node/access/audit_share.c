@@ -13,7 +13,7 @@ static void share_note(char detail[SHARE_DETAIL_CAP], const char *name, const ch
 {
 	const size_t len = strlen(detail);
 
-	(void)snprintf(detail + len, SHARE_DETAIL_CAP - len, "%s%s %.255s", len > 0 ? ", " : "", name, value);
+	(void)snprintf(detail + len, SHARE_DETAIL_CAP - len, "%s%.64s %.255s", len > 0 ? ", " : "", name, value);
 }
 
 static void share_note_number(char detail[SHARE_DETAIL_CAP], const char *name, uint64_t number)
