@@ -15,7 +15,7 @@ $(eval $(call runner_rules,-quick,$(quick_suites),$(sort programs simulator $(ca
 
 # Compiling takes half of the time, so it uses all CPUs even without -j.
 quick-in-parallel:
-	@+$(if $(is_parallel),:,$(submake) $(on_all_cpus) $(BUILD)/check-quick $(BUILD)/dtss-sim-strained for-programs stage)
+	@+$(if $(is_parallel),:,$(submake) $(on_all_cpus) runner-quick)
 
 left_out = $(words $(filter-out $(quick_suites),$(filter tests/story/%,$(all_suites)))) story suites, \
 	$(foreach s,$(sort $(foreach f,$(filter-out $(quick_suites) tests/story/%,$(all_suites)),$(call suite_kind,$(f))) \
@@ -65,7 +65,7 @@ endif
 check-all: check
 	$(eval skipped := $(skipped_checks))
 	@$(if $(and $(CI),$(skipped)),{ $(call report_skipped,check-all: cannot run) } >&2; exit 1,:)
-	@+$(submake) $(on_all_cpus) runner-rest runner-cluster $(BUILD)/check-asan check-programs asan-programs
+	@+$(submake) $(on_all_cpus) runner-rest runner-cluster runner-asan check-programs asan-programs
 	@+status=0; $(submake) check-rest || status=1; \
 	$(submake) -k -j3 -Orecurse $(addprefix start-check-,$(filter-out $(skipped),$(other_checks))) || status=1; \
 	$(call report_skipped,skipped:) exit $$status
