@@ -66,8 +66,7 @@ static uint64_t agent_wall_ms(const struct dtss_agent *a, const struct agent_att
 
 int agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, struct dtss_typed_outcome o)
 {
-	char text[OUTCOME_TEXT_SIZE];
-	struct dtss_typed_outcome started;
+	char digest[DTSS_IMAGE_DIGEST_LEN_MAX + 1];
 	struct agent_attempt *t;
 
 	if (o.cause == DTSS_CAUSE_NONE || o.cause > DTSS_CAUSE_CANCEL || o.signal > 255)
@@ -81,8 +80,10 @@ int agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, stru
 	if (o.circumstance == DTSS_CIRCUMSTANCE_DELAY && agent_ended_cause(t, &o) != o.cause)
 		o.circumstance = DTSS_CIRCUMSTANCE_NONE; /* Otherwise a released retry would read as a snooze. */
 	o.cause = agent_ended_cause(t, &o);
-	(void)outcome_unpack(&t->outcome, &started, text);
-	o.image_digest = started.image_digest;
+	if (t->has_image) {
+		(void)dtss_outcome_image(&t->outcome, digest);
+		o.image_digest = digest;
+	}
 	o.has_usage = t->has_usage;
 	o.peak_kib = t->peak_kib;
 	o.cpu_ms = t->cpu_ms;

@@ -66,7 +66,7 @@ static void packer_add(struct packer *p, const char *text)
 		p->text[p->len++] = *text++;
 }
 
-static void packer_part(struct packer *p, const char *mark, const char *text)
+static inline void packer_part(struct packer *p, const char *mark, const char *text)
 {
 	if (text == NULL)
 		return;
@@ -97,7 +97,7 @@ int32_t outcome_pack_err(const struct dtss_typed_outcome *o)
 	       (int32_t)(in_seconds ? PACKED_SECONDS | (o->delay_ms + 999) / 1000 : o->delay_ms);
 }
 
-struct dtss_outcome outcome_pack(const struct dtss_typed_outcome *o, char text[OUTCOME_TEXT_SIZE])
+static const char *pack_detail(const struct dtss_typed_outcome *o, char text[OUTCOME_TEXT_SIZE])
 {
 	struct packer p;
 
@@ -116,9 +116,16 @@ struct dtss_outcome outcome_pack(const struct dtss_typed_outcome *o, char text[O
 	packer_part(&p, "", o->message);
 	packer_part(&p, PACKED_LAST_LINE, o->last_line);
 	p.text[p.len] = '\0';
-	if (p.parts > 0)
-		cut_text(text, OUTCOME_TEXT_SIZE, p.text);
-	return (struct dtss_outcome){ o->cause, o->exit_code, o->signal, outcome_pack_err(o), p.parts ? text : NULL };
+	cut_text(text, OUTCOME_TEXT_SIZE, p.text);
+	return text;
+}
+
+struct dtss_outcome outcome_pack(const struct dtss_typed_outcome *o, char text[OUTCOME_TEXT_SIZE])
+{
+	const int has_detail = o->image_digest || o->has_usage || o->has_duration || o->message || o->last_line;
+
+	return (struct dtss_outcome){ o->cause, o->exit_code, o->signal, outcome_pack_err(o),
+				      has_detail ? pack_detail(o, text) : NULL };
 }
 
 int dtss_outcome_pack(const struct dtss_typed_outcome *typed, struct dtss_outcome *ret_outcome, char *text)
