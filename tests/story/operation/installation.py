@@ -62,8 +62,9 @@ class Installation(Site):
     def scheduler(self, *options: str) -> Process:
         Path("dtssd.log").write_text("")
         server = Scheduler("sqlite:tasks.db", "", "--token-file", "token", "--trace", "off", *options, site=self,
-                           name="dtssd", port=self.port)
-        self.callback(server.process.stop, None)
+                           name="dtssd", port=self.port, start=False)
+        server.prefix = ["setsid"]  # Linux shares the CPU by session, and some tests race with a handshake deadline.
+        self.callback(server.start().process.stop, None)
         server.process.prints("leading")
         return server.process
 
