@@ -41,6 +41,13 @@ START_TEST(the_scenario_passes)
 }
 END_TEST
 
+/* It imports the package in DTSS_PYTHON. */
+START_TEST(every_interface_applies_the_same_rules_to_a_graph)
+{
+	grpc_story_run("graphs.py", "every_interface_applies_the_same_rules");
+}
+END_TEST
+
 START_TEST(the_methods_work_on_postgresql)
 {
 	struct postgres pg;
@@ -62,6 +69,7 @@ Suite *suite_story_grpc_scheduler(void)
 	tcase_set_timeout(tc, 180);
 	tcase_add_checked_fixture(tc, outside_enter, outside_leave);
 	tcase_add_loop_test(tc, the_scenario_passes, 0, sizeof scenarios / sizeof scenarios[0]);
+	tcase_add_test(tc, every_interface_applies_the_same_rules_to_a_graph);
 	if (postgres_available())
 		tcase_add_test(tc, the_methods_work_on_postgresql);
 	suite_add_tcase(s, tc);
