@@ -56,6 +56,7 @@ struct problem {
 	std::string text;
 	std::uint64_t conflict;         /* with DTSS_E_CONFLICT from submit(), the task that has the key */
 	std::vector<int> missing_cells; /* from list(): the returned tasks are valid, but lack these cells */
+	std::string reason;             /* the stable code, such as "queue_full"; see dtss_reasons(7) */
 
 	problem() : code(0), conflict(0)
 	{
@@ -67,6 +68,7 @@ struct problem {
 	void set(int error, const std::string &about = std::string())
 	{
 		code = error;
+		reason = error < 0 ? dtss_reason_code(DTSS_REASON_OF_ERROR(error)) : "";
 		missing_cells.clear();
 		text = about.empty() ? dtss_strerror(error) : about + ": " + dtss_strerror(error);
 	}
@@ -76,16 +78,22 @@ struct problem {
 class error : public std::runtime_error
 {
       public:
-	explicit error(const problem &why) : std::runtime_error(why.text), code_(why.code)
+	explicit error(const problem &why)
+	    : std::runtime_error(why.text), code_(why.code), reason_(dtss_reason_parse(why.reason.c_str()))
 	{
 	}
 	int code() const noexcept /* DTSS_E_* */
 	{
 		return code_;
 	}
+	const char *reason() const noexcept /* as in dtss::problem */
+	{
+		return dtss_reason_code(reason_);
+	}
 
       private:
 	int code_;
+	std::uint32_t reason_;
 };
 #endif
 
@@ -277,9 +285,10 @@ struct options {
 	decltype(&dtss_tls_open) tls = nullptr;
 	/* PEM files; "": those of DTSS_CA, DTSS_CLIENT_CERT and DTSS_CLIENT_KEY. */
 	std::string ca, client_cert, client_key;
-	/* dtss::in_process() sets these two. They are pointers so that other programs link without libdtss-app. */
+	/* dtss::in_process() sets these three. They are pointers so that other programs link without libdtss-app. */
 	decltype(&dtss_app_connect) app_connect = nullptr;
 	decltype(&dtss_app_error) app_error = nullptr;
+	decltype(&dtss_app_reason) app_reason = nullptr;
 	/* The rest needs dtss::in_process(). These are the fields of struct dtss_app_options; see <dtss/app.h>. */
 	std::string listen, advertise, schema; /* for a postgres: location, which needs listen and a token */
 	std::uint64_t lead_ms = 0;
@@ -297,6 +306,7 @@ template <class = void> options in_process(options o = options())
 {
 	o.app_connect = dtss_app_connect;
 	o.app_error = dtss_app_error;
+	o.app_reason = dtss_app_reason;
 	return o;
 }
 
@@ -498,6 +508,11 @@ class spec_of
 inline std::string string_of(const char *s)
 {
 	return s != nullptr ? s : "";
+}
+
+inline bool lacks_cell(const problem &why)
+{
+	return why.reason == dtss_reason_code(DTSS_REASON_CELL_UNAVAILABLE);
 }
 
 /* Returns the first field in which a specification differs from a stored task, under its name in struct task, or "". */
@@ -934,7 +949,7 @@ class core
 			if (ended())
 				break;
 			if (give_up) {
-				why.code = DTSS_E_CLOSED;
+				why.set(DTSS_E_CLOSED);
 				why.text = "stopped waiting for task " + std::to_string(task) +
 					   " because the node was stopped";
 				interrupt_handler();
@@ -942,7 +957,7 @@ class core
 			}
 			/* The check takes several requests, so it runs after one second and then normally every ten. */
 			if (ms == 1000 && (seconds++ % 10 == 0 || was_stuck) && is_deadlocked(v, strikes)) {
-				why.code = DTSS_E_STATE;
+				why.set(DTSS_E_STATE);
 				why.text =
 					"waiting for task " + std::to_string(task) +
 					" would deadlock, because every worker thread is waiting; start more threads, "
@@ -1260,18 +1275,17 @@ class core
 		cfg.path = nullptr;
 		if (rc >= 0)
 			return true;
-		why.code = rc;
+		why.set(rc);
 		why.text = o.app_error != nullptr ? o.app_error() : dtss_strerror(rc);
-		const std::size_t advice = why.text.find("set options.shared"); /* C++ has the opposite default. */
-
-		if (advice != std::string::npos)
-			why.text.replace(advice, std::string::npos,
-					 "open it without dtss::in_process() in all of them");
-		const std::size_t closing = why.text.find("close it first, and call dtss_app_close()");
-
-		if (closing != std::string::npos)
-			why.text.replace(closing, std::string::npos,
-					 "use the dtss::node that has it open, or destroy that node first");
+		if (o.app_reason != nullptr)
+			why.reason = dtss_reason_code(o.app_reason());
+		if (why.reason == dtss_reason_code(DTSS_REASON_STORE_OPEN))
+			why.text += "; use the dtss::node that has it open, or destroy that node first";
+		else if (rc == DTSS_E_BUSY)
+			why.text +=
+				"; if the file was shared until now, its dtssd exits 10 seconds after the last client and "
+				"job; to use a file from several processes, open it without dtss::in_process() in all "
+				"of them";
 		return false;
 	}
 
@@ -1332,16 +1346,6 @@ class core
 		changed_.notify_all();
 	}
 
-	/* The text about another cell is a sentence. Unless it only names that cell, it also describes the outcome. */
-	static std::string cell_text(const dtss_answer &answer)
-	{
-		const std::string sentence = answer.problem.expected;
-
-		return answer.result == DTSS_E_UNKNOWN && starts_with(sentence, "cell ") ?
-			       sentence + "; " + dtss_strerror(answer.result) :
-			       sentence;
-	}
-
 	void hand_out(const dtss_answer &answer)
 	{
 		auto found = calls_.find(answer.token);
@@ -1357,8 +1361,13 @@ class core
 				    answer.problem.field != nullptr && !is_sentence ? answer.problem.field : "");
 			if (answer.result == DTSS_E_CONFLICT && answer.type == DTSS_REQUEST_SUBMIT)
 				c->why->conflict = answer.u.submit.conflict.v;
-			if (has_text && !is_sentence && string_of(answer.problem.field) == DTSS_CELL_FIELD)
-				c->why->text = cell_text(answer);
+			c->why->reason = dtss_reason_code(dtss_node_answer_reason(node_, &answer));
+			/* The text about another cell is a sentence, which may lack the outcome. */
+			if (has_text && answer.result == DTSS_E_UNKNOWN && lacks_cell(*c->why))
+				c->why->text =
+					answer.problem.expected + ("; " + string_of(dtss_strerror(answer.result)));
+			else if (has_text && !is_sentence && string_of(answer.problem.field) == DTSS_CELL_FIELD)
+				c->why->text = answer.problem.expected;
 			else if (has_text)
 				c->why->text += ": " + std::string(answer.problem.expected);
 		} else {
@@ -1782,7 +1791,7 @@ class attempt : public detail::declinable<attempt>
 				   "give each call its own name, for example by including its arguments";
 
 		if (uses > 0 && core_.strict_steps()) {
-			why.code = DTSS_E_STATE;
+			why.set(DTSS_E_STATE);
 			why.text = text;
 		} else if (uses == 1) {
 			log("dtss: warning: " + text + "\n");
@@ -2206,7 +2215,7 @@ class node
 			request.cell = static_cast<std::uint32_t>(f.cell);
 		}
 		read_all(); /* A scheduler of release 0.2 would reject DTSS_CELLS_PARTIAL. */
-		if (why && f.cell == -1 && why.text.compare(0, 5, "cell ") == 0) {
+		if (why && f.cell == -1 && detail::lacks_cell(why)) {
 			const problem cause = why;
 
 			why = problem();
@@ -2568,7 +2577,7 @@ class node
 		};
 
 		if (!end.ok()) {
-			why.code = DTSS_E_STATE;
+			why.set(DTSS_E_STATE);
 			why.text = "task " + std::to_string(end.id) + ": " + dtss_task_state_name(end.state) +
 				   (end.dependency != 0 ? ": " + failed_dependency(end.dependency) : reason_of(end));
 			return bytes;
@@ -2619,7 +2628,7 @@ class node
 		problem ignored; /* An older scheduler has no limits, and the wait itself reports other errors. */
 		auto take = [&why](const dtss_answer &answer) {
 			if (answer.u.wait_check.conflict != nullptr) {
-				why.code = DTSS_E_STATE;
+				why.set(DTSS_E_STATE);
 				why.text = answer.u.wait_check.conflict;
 			}
 		};
@@ -2780,7 +2789,7 @@ class node
 		const task_info end = latest(id, why);
 		const std::uint64_t now_ns = dtss_now().mono_ns;
 
-		if (why.code != DTSS_E_NOT_LEADER || why.text.compare(0, 5, "cell ") != 0) {
+		if (why.code != DTSS_E_NOT_LEADER || !detail::lacks_cell(why)) {
 			heard_ns = now_ns;
 		} else if ((now_ns - heard_ns) / 1000000 < DTSS_LINK_PATIENCE_MS) {
 			why = problem();

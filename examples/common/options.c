@@ -256,10 +256,15 @@ static void short_options(const struct options *o, char *text)
 			text += sprintf(text, "%c%s", letter_of(&o->defs[i]), o->defs[i].value ? ":" : "");
 }
 
+int options_is_expectation(const char *refusal)
+{
+	return strncmp(refusal, "expected", strlen("expected")) == 0; /* text-match: it decides only the grammar */
+}
+
 /* Whoever reads "expected a number" in a log wants to know what there was instead. */
 static int refuse_value(const struct options *o, const struct option_def *def, const char *refusal)
 {
-	if (optarg && strlen(optarg) <= SHOWN_MAX && strncmp(refusal, "expected", strlen("expected")) == 0)
+	if (optarg && strlen(optarg) <= SHOWN_MAX && options_is_expectation(refusal))
 		return options_refuse(o->program, "--%s: %s, not \"%s\"", def->name, refusal, optarg);
 	return options_refuse(o->program, "--%s: %s", def->name, refusal);
 }

@@ -97,5 +97,7 @@ int option_number(const char *text, int64_t min, int64_t max, int64_t *ret);
 int option_index(const char *text, int64_t *ret_array, int64_t *ret_index);
 /* "dtssd: sentence" on stderr with a hint at --help; gives OPTIONS_EXIT_USAGE. */
 int options_refuse(const char *program, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Returns 1 if a setter's refusal has the form "expected ...", so that ", not VALUE" can follow it. */
+int options_is_expectation(const char *refusal);
 
 #endif

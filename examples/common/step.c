@@ -175,7 +175,8 @@ static int stdout_is_piped(struct step *step)
 /* Prints the recorded output of a completed step, or warns if the script expects output that was not recorded. */
 static void step_skip(struct step *step, const char *name, int keep)
 {
-	const int wrote_file = step->len == sizeof STEP_WROTE_FILE && strcmp(step->message + 1, STEP_WROTE_FILE) == 0;
+	const char *output = step->message + 1;
+	const int wrote_file = step->len == sizeof STEP_WROTE_FILE && strcmp(output, STEP_WROTE_FILE) == 0;
 
 	if (wrote_file)
 		say("warning: step %s was skipped, so the file that its output is redirected to lacks that output; "

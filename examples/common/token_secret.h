@@ -6,7 +6,6 @@
 #include "common/problem.h"
 
 /* The text of tokens. Hashes and signatures come from GnuTLS; without it, they fail with DTSS_E_UNSUPPORTED. */
-#define TOKEN_REJECTED "no valid token: send \"Authorization: Bearer TOKEN\"" /* the usual error of HTTP 401 */
 #define TOKEN_PREFIX "dtss_"          /* followed by 256 random bits in hexadecimal */
 #define TOKEN_ATTEMPT_PREFIX "dtssa_" /* followed by TASK_FENCE_SIGNATURE */
 #define TOKEN_SECRET_BYTES 32

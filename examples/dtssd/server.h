@@ -290,7 +290,9 @@ void reply_response(struct exchange *x, unsigned status, struct MHD_Response *re
 int reply_stream(struct exchange *x, size_t block_bytes, MHD_ContentReaderCallback read, void *cls);
 void reply_problem(struct exchange *x, const struct problem *p);
 /* These reply as problem_set() and problem_field() describe an error, and return code. */
-int reply_error(struct exchange *x, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+#define reply_error(x, code, ...) reply_because(x, code, DTSS_REASON_NONE, __VA_ARGS__)
+int reply_because(struct exchange *x, int code, uint32_t reason, const char *fmt, ...)
+	__attribute__((format(printf, 4, 5)));
 int reply_field(struct exchange *x, int code, const char *field, const char *expected);
 void reply_nomem(struct exchange *x);
 void reply_status(struct exchange *x, unsigned status, const struct problem *p);

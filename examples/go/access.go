@@ -18,7 +18,6 @@ import (
 const (
 	tokenRejected = "the scheduler rejected the token; it is wrong, expired or revoked"
 	tokenRequired = "the scheduler requires a token; specify one, for example in DTSS_TOKEN"
-	ownerRejected = "this task cannot use the scheduler" // dtssd goes on to name the cause.
 
 	deniedWait    = 2 * time.Second // A shorter rejection may come from a member that has not seen a new token yet.
 	errorBytesMax = 4096
@@ -27,22 +26,25 @@ const (
 // refused turns a response other than 101 into an error. where names the scheduler.
 func refused(where, token string, response *http.Response) *Error {
 	reason := response.Proto + " " + response.Status
-	var body struct{ Error string }
+	var body struct{ Error, Reason string }
 	if json.NewDecoder(io.LimitReader(response.Body, errorBytesMax)).Decode(&body) == nil && body.Error != "" {
 		reason = body.Error
+	}
+	if body.Reason == "" {
+		body.Reason = legacyDialReason(body.Error)
 	}
 	code := ErrIO.Code
 	switch status := response.StatusCode; {
 	case status == 401 && token == "":
-		code, reason = ErrDenied.Code, tokenRequired
-	case status == 401 && !strings.HasPrefix(reason, ownerRejected):
-		code, reason = ErrDenied.Code, tokenRejected
+		code, reason, body.Reason = ErrDenied.Code, tokenRequired, "invalid_token"
+	case status == 401 && body.Reason != "invalid_owner":
+		code, reason, body.Reason = ErrDenied.Code, tokenRejected, "invalid_token"
 	case status == 401 || status == 403:
 		code = ErrDenied.Code
 	case status >= 502 && status <= 504:
 		code = ErrNotLeader.Code
 	}
-	return fail(code, "%s: %s", where, reason)
+	return fail(code, "%s: %s", where, reason).because(body.Reason)
 }
 
 // deny handles a rejected token while the link has been down for so long. Calls fail soon. A worker and its results wait

@@ -139,5 +139,14 @@ func answered(r *reader) (*reader, error) {
 	}
 	err := fail(result, "%s", field+expected)
 	err.index, err.subject, err.cell = r.u64(), r.u64(), cell
-	return nil, err
+	mask := r.u32()
+	if mask&linksError == 0 {
+		return nil, err.because(legacyErrorReason(err))
+	}
+	if mask&linksCells != 0 { // the missing cells, the cursor and the cell of each item
+		r.take(uint64(r.u32()))
+		r.text()
+		r.take(uint64(r.u32()))
+	}
+	return nil, err.because(errorReasons[r.u32()])
 }

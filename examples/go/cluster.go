@@ -188,7 +188,13 @@ func (c *cluster) verdict(failures []*Error) error {
 	case seen[ErrNotFound.Code] && !seen[ErrIO.Code]:
 		code = ErrNotFound.Code
 	}
-	return fail(code, "%s", strings.Join(reasons, "; "))
+	err := fail(code, "%s", strings.Join(reasons, "; "))
+	for _, failure := range failures {
+		if failure.Code == code {
+			err.because(failure.Reason)
+		}
+	}
+	return err
 }
 
 // dialHost tries the IP addresses of a member one by one, so that the time limit does not include the lookup.

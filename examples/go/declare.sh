@@ -28,7 +28,9 @@ static void name(const char *c)
 }
 
 #define ERROR(c, value, text) \
-	if (value < 0) printf("Err"), name(&#c[strlen("DTSS_E_")]), printf(" = known(%d, \"%s\")\n", value, text);
+	if (value < 0) printf("Err"), name(&#c[strlen("DTSS_E_")]), \
+		printf(" = known(%d, \"%s\", \"%s\")\n", value, &#c[strlen("DTSS_E_")], text);
+#define ERROR_REASON(c, value, code, text) printf("%d: \"%s\",\n", value, code);
 #define STATE(c, value, text) if (value > 0) name(&#c[strlen("DTSS_TASK_")]), printf(" State = %d\n", value);
 #define TEXT(c, value, text) printf("%d: \"%s\",\n", value, text);
 #define FIELD(bit, kind, member, use) printf("%d: '%c', // %s\n", bit, strcmp(#kind, "SIGNED") ? #kind[0] : 'N', #member);
@@ -48,6 +50,8 @@ int main(void)
 	DTSS_CAUSE_MAP(TEXT)
 	puts("}\n\nvar etaStatusNames = map[uint8]string{");
 	DTSS_ETA_STATUS_MAP(TEXT)
+	puts("}\n\nvar errorReasons = map[uint32]string{");
+	DTSS_ERROR_REASON_MAP(ERROR_REASON)
 	puts("}\n\n// The extension fields of a task specification, by bit: a Number, a Text, Whens, a Set, Amounts, Rates or Pairs.");
 	puts("var specFields = [...]byte{");
 	SPEC_NEWS_MAP(FIELD)
@@ -119,6 +123,7 @@ int main(void)
 	NUMBER(askFind, DTSS_REQUEST_FIND);
 	NUMBER(requestCells, REQUEST_NEWS_CELLS);
 	NUMBER(linksCells, LINKS_NEWS_CELLS);
+	NUMBER(linksError, LINKS_NEWS_ERROR);
 	NUMBER(cellsPartial, DTSS_CELLS_PARTIAL);
 	NUMBER(cellsOne, DTSS_CELLS_ONE);
 	NUMBER(askWaitCheck, DTSS_REQUEST_WAIT_CHECK);

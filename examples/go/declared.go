@@ -6,37 +6,37 @@ package dtss
 
 // The errors of libdtss; see the man page dtss_errname(3). Test for them with errors.Is.
 var (
-	ErrNoMemory    = known(-1, "out of memory; nothing was changed")
-	ErrInvalid     = known(-2, "invalid argument")
-	ErrTooBig      = known(-3, "an argument exceeds its limit")
-	ErrFull        = known(-4, "a table or queue is full; it may work later")
-	ErrNotFound    = known(-5, "not found")
-	ErrConflict    = known(-6, "the idempotency key is already used by a different task")
-	ErrFenced      = known(-7, "stale fencing token: the attempt was superseded or has ended")
-	ErrState       = known(-8, "the operation is not allowed in the current state")
-	ErrNoWorker    = known(-9, "no available worker matching requirements")
-	ErrStale       = known(-10, "a newer process has registered under this worker's name")
-	ErrEpoch       = known(-11, "another scheduler leads with a newer epoch")
-	ErrNotLeader   = known(-12, "this scheduler does not lead")
-	ErrCorrupt     = known(-13, "the data is corrupt")
-	ErrVersion     = known(-14, "the data was written by a newer version")
-	ErrIO          = known(-15, "input or output failed")
-	ErrBusy        = known(-16, "the store is in use by another process")
-	ErrNoSpace     = known(-17, "no space is left on the device")
-	ErrUnknown     = known(-18, "the outcome is unknown; repeating it with the same key is safe")
-	ErrCompacted   = known(-19, "the requested history has been compacted")
-	ErrAgain       = known(-20, "not now; try again")
-	ErrClosed      = known(-21, "the object is closed")
-	ErrBug         = known(-22, "internal error in libdtss; please report it as a bug")
-	ErrUnsupported = known(-23, "operation not supported")
-	ErrNotOurs     = known(-24, "the file is not a libdtss store")
-	ErrOffset      = known(-25, "the offset is past the end of the stored data")
-	ErrForked      = known(-26, "a handle opened before a fork cannot be used in the child process")
-	ErrReused      = known(-27, "the idempotency key was already used for a different request")
-	ErrReplaced    = known(-28, "the store was removed, replaced or restored from a backup; open it again")
-	ErrDenied      = known(-29, "permission denied")
-	ErrCell        = known(-30, "the store belongs to another cell")
-	ErrFailed      = known(-31, "the task did not succeed")
+	ErrNoMemory    = known(-1, "NOMEM", "out of memory; nothing was changed")
+	ErrInvalid     = known(-2, "INVALID", "invalid argument")
+	ErrTooBig      = known(-3, "TOO_BIG", "an argument exceeds its limit")
+	ErrFull        = known(-4, "FULL", "a table or queue is full; it may work later")
+	ErrNotFound    = known(-5, "NOT_FOUND", "not found")
+	ErrConflict    = known(-6, "CONFLICT", "the idempotency key is already used by a different task")
+	ErrFenced      = known(-7, "FENCED", "stale fencing token: the attempt was superseded or has ended")
+	ErrState       = known(-8, "STATE", "the operation is not allowed in the current state")
+	ErrNoWorker    = known(-9, "NO_WORKER", "no available worker matching requirements")
+	ErrStale       = known(-10, "STALE", "a newer process has registered under this worker's name")
+	ErrEpoch       = known(-11, "EPOCH", "another scheduler leads with a newer epoch")
+	ErrNotLeader   = known(-12, "NOT_LEADER", "this scheduler does not lead")
+	ErrCorrupt     = known(-13, "CORRUPT", "the data is corrupt")
+	ErrVersion     = known(-14, "VERSION", "the data was written by a newer version")
+	ErrIO          = known(-15, "IO", "input or output failed")
+	ErrBusy        = known(-16, "BUSY", "the store is in use by another process")
+	ErrNoSpace     = known(-17, "NOSPC", "no space is left on the device")
+	ErrUnknown     = known(-18, "UNKNOWN", "the outcome is unknown; repeating it with the same key is safe")
+	ErrCompacted   = known(-19, "COMPACTED", "the requested history has been compacted")
+	ErrAgain       = known(-20, "AGAIN", "not now; try again")
+	ErrClosed      = known(-21, "CLOSED", "the object is closed")
+	ErrBug         = known(-22, "BUG", "internal error in libdtss; please report it as a bug")
+	ErrUnsupported = known(-23, "UNSUPPORTED", "operation not supported")
+	ErrNotOurs     = known(-24, "NOT_OURS", "the file is not a libdtss store")
+	ErrOffset      = known(-25, "OFFSET", "the offset is past the end of the stored data")
+	ErrForked      = known(-26, "FORKED", "a handle opened before a fork cannot be used in the child process")
+	ErrReused      = known(-27, "REUSED", "the idempotency key was already used for a different request")
+	ErrReplaced    = known(-28, "REPLACED", "the store was removed, replaced or restored from a backup; open it again")
+	ErrDenied      = known(-29, "DENIED", "permission denied")
+	ErrCell        = known(-30, "CELL", "the store belongs to another cell")
+	ErrFailed      = known(-31, "FAILED", "the task did not succeed")
 )
 
 // The task states; see the man page dtss_task_states(7).
@@ -96,6 +96,30 @@ var etaStatusNames = map[uint8]string{
 	4: "overdue",
 	5: "stuck",
 	6: "backlog",
+}
+
+var errorReasons = map[uint32]string{
+	200: "unknown_path",
+	201: "unknown_parameter",
+	202: "unknown_field",
+	203: "invalid_token",
+	204: "invalid_owner",
+	205: "task_unfinished",
+	206: "task_finished",
+	207: "task_succeeded",
+	208: "queue_full",
+	209: "too_many_tasks",
+	210: "too_many_waiting",
+	211: "too_many_queues",
+	212: "too_many_workers",
+	213: "store_full",
+	214: "store_unavailable",
+	215: "store_open",
+	216: "events_evicted",
+	217: "queue_moved",
+	218: "cell_unavailable",
+	219: "cell_outdated",
+	220: "cell_secret_replaced",
 }
 
 // The extension fields of a task specification, by bit: a Number, a Text, Whens, a Set, Amounts, Rates or Pairs.
@@ -220,6 +244,7 @@ const (
 	askFind           = 19                    // DTSS_REQUEST_FIND
 	requestCells      = 2                     // REQUEST_NEWS_CELLS
 	linksCells        = 4                     // LINKS_NEWS_CELLS
+	linksError        = 128                   // LINKS_NEWS_ERROR
 	cellsPartial      = 1                     // DTSS_CELLS_PARTIAL
 	cellsOne          = 2                     // DTSS_CELLS_ONE
 	askWaitCheck      = 34                    // DTSS_REQUEST_WAIT_CHECK

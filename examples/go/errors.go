@@ -9,9 +9,10 @@ import (
 
 // An Error is a libdtss error code with context. Test for a code with errors.Is, as in errors.Is(err, dtss.ErrConflict).
 type Error struct {
-	Code  int    // error code; see the man page dtss_errname(3)
-	About string // context, such as the invalid field and the expected value; may be empty
-	text  string
+	Code   int    // error code; see the man page dtss_errname(3)
+	Reason string // stable code of the reason, such as "queue_full"; see the man page dtss_reasons(7)
+	About  string // context, such as the invalid field and the expected value; may be empty
+	text   string
 
 	index   uint64 // the position of the task that Submit refused
 	subject uint64 // the task that has its key
@@ -26,7 +27,7 @@ func (e *Error) Error() string {
 	if !e.cell {
 		return e.About + ": " + e.text
 	}
-	if e.Code == ErrUnknown.Code && strings.HasPrefix(e.About, "cell ") { // The other sentences describe the outcome.
+	if e.Code == ErrUnknown.Code && e.Reason == "cell_unavailable" { // The other sentences describe the outcome.
 		return e.About + "; " + e.text
 	}
 	return e.About
@@ -40,15 +41,23 @@ func (e *Error) Is(target error) bool {
 
 var all = map[int]*Error{}
 
-func known(code int, text string) *Error {
-	all[code] = &Error{Code: code, text: text}
+func known(code int, reason, text string) *Error {
+	all[code] = &Error{Code: code, Reason: reason, text: text}
 	return all[code]
 }
 
 func fail(code int, format string, args ...interface{}) *Error {
 	e := &Error{Code: code, About: fmt.Sprintf(format, args...), text: "unknown error"}
 	if k := all[code]; k != nil {
-		e.text = k.text
+		e.Reason, e.text = k.Reason, k.text
+	}
+	return e
+}
+
+// because replaces the general reason, unless the given one is empty.
+func (e *Error) because(reason string) *Error {
+	if reason != "" {
+		e.Reason = reason
 	}
 	return e
 }

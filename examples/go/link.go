@@ -285,7 +285,7 @@ func (j *Jobs) greet(c *wire, moving bool) error {
 	g.grace = time.Duration(r.u64()) * time.Millisecond
 	client, name := r.text(), r.text()
 	if result == ErrNotLeader.Code { // A standby may not know the identity of its store yet.
-		if !moving && r.text() == "other cell" {
+		if !moving && r.text() == "other cell" { // text-match: a constant of the protocol
 			return j.otherCell(c, identity)
 		}
 		return fail(result, "%s", j.path)

@@ -44,6 +44,9 @@ func TestQueuesAndLimitsCanBeSetAndListed(t *testing.T) {
 	must(t, j.SetLimit(ctx, "db", "", WithConcurrency(4), WithShared(true)))
 	id := submit(ctx, t, j, Task{Name: "send", Queue: "mail", Concurrency: map[string]int{"db": 1}})
 
+	if _, err := j.Retry(ctx, id); !errors.Is(err, ErrState) || err.(*Error).Reason != "task_unfinished" {
+		t.Errorf("%#v", err)
+	}
 	queues, err := j.Queues(ctx)
 	if must(t, err); !reflect.DeepEqual(queues, []QueueInfo{{"mail", true, 3, rate, 7, 5, 1, 0}}) {
 		t.Errorf("%+v", queues)

@@ -152,10 +152,10 @@ func tlsCause(err error) string {
 		return unknownCA
 	case errors.As(err, &tls.RecordHeaderError{}):
 		return noTLS
-	case strings.Contains(text, "tls: ") && strings.Contains(text, "protocol version"):
+	case strings.Contains(text, "tls: ") && strings.Contains(text, "protocol version"): // text-match: crypto/tls
 		return oldTLS
 	case errors.As(err, &remote) && remote.Op == "remote error" &&
-		(strings.Contains(text, "certificate") || strings.Contains(text, "access denied")):
+		(strings.Contains(text, "certificate") || strings.Contains(text, "access denied")): // text-match: crypto/tls
 		return certRejected
 	}
 	return ""

@@ -29,6 +29,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <dtss/error.h>
+#include <dtss/reason.h>
 #include <dtss/schedule.h>
 #include <dtss/task.h>
 
@@ -202,6 +203,8 @@ DTSS_API int dtss_app_close(struct dtss_app *app, int grace_ms);
 
 /* Describes the calling thread's last error. The text is valid until another call fails in that thread. */
 DTSS_API const char *dtss_app_error(void);
+/* Since 0.5. Returns the enum dtss_reason for that error, or for the failed event that this thread has read since. */
+DTSS_API uint32_t dtss_app_reason(void);
 
 /* ---- Running jobs ---- */
 

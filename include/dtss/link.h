@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <dtss/access.h>
 #include <dtss/mem.h>
+#include <dtss/reason.h>
 #include <dtss/time.h>
 
 /*
@@ -51,6 +52,8 @@ struct dtss_wire_ops {
 	/* Since 0.3; may be NULL. Called between dials with the URLs of the cluster's schedulers, which dial may then try. Sets
 	 * ret_denied_ns[i] to the start of the last request to which urls[i] denied being the leader, or to 0. */
 	void (*members)(struct dtss_wire *wire, const char *const *urls, size_t count, uint64_t *ret_denied_ns);
+	/* Since 0.5; may be NULL. Returns the enum dtss_reason with which a scheduler rejected the last dial, or 0. */
+	uint32_t (*reason)(struct dtss_wire *wire);
 };
 
 /* A program at the other end of a connection to this node. */

@@ -55,7 +55,31 @@
 	X(DTSS_REASON_RUNNING, 88, "running", "running")
 
 /* The reasons for errors have values from 200. */
-#define DTSS_ERROR_REASON_MAP(X)
+#define DTSS_ERROR_REASON_MAP(X)                                                                                       \
+	X(DTSS_REASON_UNKNOWN_PATH, 200, "unknown_path", "the API has no such path")                                   \
+	X(DTSS_REASON_UNKNOWN_PARAMETER, 201, "unknown_parameter", "unknown query parameter")                          \
+	X(DTSS_REASON_UNKNOWN_FIELD, 202, "unknown_field", "unknown field")                                            \
+	X(DTSS_REASON_INVALID_TOKEN, 203, "invalid_token", "no valid token")                                           \
+	X(DTSS_REASON_INVALID_OWNER, 204, "invalid_owner", "the task's owner has no valid token")                      \
+	X(DTSS_REASON_TASK_UNFINISHED, 205, "task_unfinished", "the task has not finished")                            \
+	X(DTSS_REASON_TASK_FINISHED, 206, "task_finished", "the task has already finished")                            \
+	X(DTSS_REASON_TASK_SUCCEEDED, 207, "task_succeeded", "the task has already succeeded")                         \
+	X(DTSS_REASON_QUEUE_FULL, 208, "queue_full", "the queue is full")                                              \
+	X(DTSS_REASON_TOO_MANY_TASKS, 209, "too_many_tasks", "too many unfinished tasks")                              \
+	X(DTSS_REASON_TOO_MANY_WAITING, 210, "too_many_waiting", "too many waiting tasks in the queue")                \
+	X(DTSS_REASON_TOO_MANY_QUEUES, 211, "too_many_queues", "too many queues")                                      \
+	X(DTSS_REASON_TOO_MANY_WORKERS, 212, "too_many_workers", "too many workers")                                   \
+	X(DTSS_REASON_STORE_FULL, 213, "store_full", "the store has reached its size limit")                           \
+	X(DTSS_REASON_STORE_UNAVAILABLE, 214, "store_unavailable", "the store is unavailable")                         \
+	X(DTSS_REASON_STORE_OPEN, 215, "store_open", "the store is already open in this process")                      \
+	X(DTSS_REASON_EVENTS_EVICTED, 216, "events_evicted", "a cell no longer stores the events")                     \
+	X(DTSS_REASON_QUEUE_MOVED, 217, "queue_moved", "the task's queue has moved to another cell")                   \
+	X(DTSS_REASON_CELL_UNAVAILABLE, 218, "cell_unavailable", "a cell is unavailable")                              \
+	X(DTSS_REASON_CELL_OUTDATED, 219, "cell_outdated", "a cell runs an older release")                             \
+	X(DTSS_REASON_CELL_SECRET_REPLACED, 220, "cell_secret_replaced", "the cell secret was replaced")
+
+/* An error without a specific reason has a general one. For DTSS_E_BUSY, the code is "BUSY" and the wording dtss_strerror(). */
+#define DTSS_REASON_OF_ERROR(error) ((uint32_t)(1000 - (error)))
 
 enum dtss_reason {
 	DTSS_REASON_NONE = 0,
@@ -83,6 +107,13 @@ struct dtss_task_links;
 DTSS_API uint32_t dtss_task_reason(const struct dtss_task_view *task, const struct dtss_task_links *links);
 /* Returns why task->attempts[index] ended, or DTSS_REASON_NONE if it has not ended. */
 DTSS_API uint32_t dtss_attempt_reason(const struct dtss_task_view *task, size_t index);
+/*
+ * Returns the reason for a failed response, or DTSS_REASON_NONE for a successful one. The reason can be specific only while
+ * the response is the last one that dtss_node_answer() has returned.
+ */
+struct dtss_node;
+struct dtss_answer;
+DTSS_API uint32_t dtss_node_answer_reason(struct dtss_node *node, const struct dtss_answer *answer);
 
 #ifdef __cplusplus
 }

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <dtss/message.h>
+#include <dtss/reason.h>
 #include <dtss/store.h>
 #include <dtss/time.h>
 

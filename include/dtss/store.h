@@ -441,6 +441,8 @@ DTSS_API int dtss_memory_open(struct dtss_store **ret_store, const struct dtss_m
  * DTSS_E_BUSY, DTSS_E_NOT_OURS, DTSS_E_VERSION, DTSS_E_CORRUPT, DTSS_E_IO, DTSS_E_NOSPC, DTSS_E_NOMEM.
  */
 DTSS_API int dtss_sqlite_open(struct dtss_store **ret_store, const char *path, char *message, size_t message_cap);
+/* Since 0.5. Returns 1 if this process has the store at path open, which explains DTSS_E_BUSY; otherwise 0. */
+DTSS_API int dtss_sqlite_is_open(const char *path);
 
 struct dtss_postgres_config {
 	size_t size;

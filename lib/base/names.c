@@ -54,10 +54,12 @@ int dtss_cause_parse(const char *name)
 }
 
 #define NAMES_REASON(name, value, code, text) { value, code, text },
+#define NAMES_GENERAL(name, value, text)                                                                               \
+	{ DTSS_REASON_OF_ERROR(value), &#name[(value) < 0 ? 7 : 5], text }, /* no prefix */
 static const struct names_reason {
 	uint32_t value;
 	const char *code, *text;
-} names_reasons[] = { DTSS_REASON_MAP(NAMES_REASON){ DTSS_REASON_NONE, "", "" } };
+} names_reasons[] = { DTSS_REASON_MAP(NAMES_REASON) DTSS_ERROR_MAP(NAMES_GENERAL){ DTSS_REASON_NONE, "", "" } };
 
 /* Finds a reason by its value or by its code. The last row stands for an unknown one. */
 static const struct names_reason *names_find_reason(uint32_t value, const char *code)

@@ -23,6 +23,7 @@ struct answer_held {
 	struct dtss_answer_cells cells;
 	const struct dtss_event_info *infos; /* of each event; NULL: none */
 	int has_zone;                        /* 1: The zone_data of the first schedule is encoded too. */
+	uint32_t reason;                     /* the specific reason for an error; 0: there is none */
 };
 
 /*

@@ -105,6 +105,9 @@ static void answer_get_news(struct pass *p, struct answer_held *held)
 		answer_get_health(p, &held->answer);
 	if (news & LINKS_NEWS_REASONS)
 		answer_get_reasons(p, held);
+	if (news & LINKS_NEWS_ERROR)
+		held->reason = wire_get32(&p->in);
+	p->in.failed |= (news & LINKS_NEWS_ERROR) && (held->reason == 0 || held->answer.result >= 0);
 	if ((news & ~(WIRE_NEWS_KIND | WIRE_NEWS_VALUE | LINKS_NEWS_KNOWN)) != 0)
 		p->in.left = 0;
 }

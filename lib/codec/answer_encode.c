@@ -120,6 +120,7 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 	const struct dtss_task_links *links = held->links;
 	const struct request_encoding *encoding = request_encoding(answer->type);
 	struct answer_out page = { .budget = budget > 0 ? budget : SIZE_MAX, .task_count = answer_task_count(answer) };
+	const uint32_t error = answer->result < 0 && held->reason != 0 ? LINKS_NEWS_ERROR : 0;
 	struct wire_out *out = &page.wire;
 	size_t tasks = 0;
 	uint32_t arrays, progress, reasons = 0;
@@ -140,7 +141,7 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 	progress = answer_progress_count(links, tasks) > 0 ? LINKS_NEWS_PROGRESS : 0;
 	for (size_t i = 0; i < tasks; i++)
 		reasons |= links[i].reason != 0 ? LINKS_NEWS_REASONS : 0;
-	wire_put_news(out, WIRE_NEWS_KIND | (arrays > 0 ? LINKS_NEWS_INDICES : 0) | progress | reasons |
+	wire_put_news(out, WIRE_NEWS_KIND | (arrays > 0 ? LINKS_NEWS_INDICES : 0) | progress | reasons | error |
 				   forward_answer_news(held) | answer_health_news(answer));
 	if (arrays > 0) {
 		wire_put32(out, arrays);
@@ -155,6 +156,8 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 		wire_put32(out, (uint32_t)tasks);
 	for (size_t i = 0; reasons && i < tasks; i++)
 		wire_put32(out, (uint32_t)links[i].reason);
+	if (error)
+		wire_put32(out, held->reason);
 	if (out->len > DTSS_LINK_FRAME_MAX)
 		return answer_put_refusal(answer, buf, cap);
 	return wire_end(out);

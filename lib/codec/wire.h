@@ -132,7 +132,8 @@ enum links_news {
 	LINKS_NEWS_ZONE = 16,    /* the time zone file of the first schedule; only between cells */
 	LINKS_NEWS_HEALTH = 32,  /* the health of each worker */
 	LINKS_NEWS_REASONS = 64, /* the reason for the state of each task that has links */
-	LINKS_NEWS_KNOWN = 127
+	LINKS_NEWS_ERROR = 128,  /* the specific reason for an error */
+	LINKS_NEWS_KNOWN = 255
 };
 enum batch_news { BATCH_NEWS_ACTORS = 1 }; /* their names, and for each event which of them */
 

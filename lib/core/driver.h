@@ -104,6 +104,8 @@ int queue_has_keys(const struct dtss_sched *s, const char *name); /* 0: the engi
  * after the last override. */
 int limit_override_next(const struct dtss_sched *s, const void **at, struct dtss_limit_settings *ret_settings);
 
+/* sched.c: returns the specific reason that goes with dtss_sched_problem(), or DTSS_REASON_NONE. */
+uint32_t sched_problem_reason(const struct dtss_sched *s);
 /* caps.c: DTSS_E_INVALID if the task exceeds a cap of its queue; see dtss_sched_problem(). */
 int caps_check(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t index);
 int caps_in_use(const struct dtss_sched *s); /* 0: no queue has a cap or a default. */

@@ -23,6 +23,8 @@ static inline int sched_grow(struct dtss_sched *s, void **array, size_t *cap, si
 	return want <= *cap ? 0 : sched_grow_more(s, array, cap, want, element);
 }
 int sched_problem(struct dtss_sched *s, int error, const char *field, const char *expected, size_t index);
+/* Like sched_problem() with the index 0, for an error that has a specific reason. */
+int sched_refuse(struct dtss_sched *s, int error, uint32_t reason, const char *field, const char *expected);
 void *sched_view_room(struct dtss_sched *s, size_t size); /* NULL: no memory */
 
 /* --- batch.c: the open batch --- */

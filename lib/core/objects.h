@@ -423,6 +423,8 @@ struct dtss_sched {
 	uint64_t left_ns;       /* ... since then */
 	uint64_t stored_seq, closed_seq;
 	struct dtss_problem problem;
+	const char *reason_of; /* The reason applies while problem.expected is this very pointer. */
+	uint32_t reason;
 	struct ids tasks;
 	uint64_t task_count; /* not done */
 	uint64_t awaiting;   /* of them, those that wait for a signal */

@@ -49,6 +49,18 @@ int sched_problem(struct dtss_sched *s, int error, const char *field, const char
 	return error;
 }
 
+int sched_refuse(struct dtss_sched *s, int error, uint32_t reason, const char *field, const char *expected)
+{
+	s->reason = reason;
+	s->reason_of = expected;
+	return sched_problem(s, error, field, expected, 0);
+}
+
+uint32_t sched_problem_reason(const struct dtss_sched *s)
+{
+	return s->reason_of == s->problem.expected ? s->reason : DTSS_REASON_NONE;
+}
+
 void dtss_sched_problem(const struct dtss_sched *s, struct dtss_problem *ret_problem)
 {
 	*ret_problem = s->problem;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include "link/legacy.h"
 #include "link/posix_wire.h"
 #include <dtss/error.h>
 
@@ -13,7 +14,6 @@
 #define UPGRADE_ADDRESS_LINE "\r\nDtss-Address: %s %s\r\n"
 #define UPGRADE_REASON_MAX 512
 #define UPGRADE_JOINS_MAX 6 /* The pauses between them add up to a third of a second. */
-#define UPGRADE_OWNER_REJECTED "this task cannot use the scheduler" /* dtssd goes on to name the cause */
 
 /* Behind a load balancer, the next connection of a new worker may reach a cell that has no workers. */
 static const char *upgrade_joining(struct posix_wire *wire)
@@ -87,10 +87,9 @@ static int upgrade_read_body(struct posix_wire *wire)
 	return rc;
 }
 
-/* Copies the message of a JSON error, or else the status line. Only printable ASCII is kept. */
-static void upgrade_reason(const char *response, char reason[UPGRADE_REASON_MAX])
+/* Copies the string that follows member in a JSON error, or else the status line. Only printable ASCII is kept. */
+static void upgrade_member(const char *response, const char *member, char reason[UPGRADE_REASON_MAX])
 {
-	static const char member[] = "\"error\":\"";
 	const char *at = strstr(response, member);
 	size_t len = 0;
 
@@ -104,13 +103,22 @@ static void upgrade_reason(const char *response, char reason[UPGRADE_REASON_MAX]
 
 static int upgrade_refused(struct posix_wire *wire, int status)
 {
-	char reason[UPGRADE_REASON_MAX];
+	char message[UPGRADE_REASON_MAX], code[UPGRADE_REASON_MAX];
+	uint32_t reason;
 
 	(void)upgrade_read_body(wire); /* dtssd sends the body together with the head. */
-	upgrade_reason(wire->head, reason);
+	upgrade_member(wire->head, "\"error\":\"", message);
+	upgrade_member(wire->head, "\"reason\":\"", code);
+	reason = dtss_reason_parse(code) != DTSS_REASON_NONE ? dtss_reason_parse(code) :
+							       link_legacy_dial_reason(message);
+	if (status == 401 && reason != DTSS_REASON_INVALID_OWNER)
+		reason = DTSS_REASON_INVALID_TOKEN;
 	wire->rejected |= status == 401 || status == 403;
-	if (status == 401 && strncmp(reason, UPGRADE_OWNER_REJECTED, strlen(UPGRADE_OWNER_REJECTED)) == 0)
-		return posix_wire_fail(wire, DTSS_E_DENIED, reason);
+	/* A member with an older map may reject the same secret as unknown. */
+	if ((status == 401 || status == 403) && wire->rejection != DTSS_REASON_CELL_SECRET_REPLACED)
+		wire->rejection = reason;
+	if (reason == DTSS_REASON_INVALID_OWNER)
+		return posix_wire_fail(wire, DTSS_E_DENIED, message);
 	if (status == 401)
 		return posix_wire_fail(
 			wire, DTSS_E_DENIED,
@@ -118,8 +126,8 @@ static int upgrade_refused(struct posix_wire *wire, int status)
 				"the scheduler rejected the token; it is wrong, expired or revoked" :
 				"the scheduler requires a token; specify one, for example in DTSS_TOKEN");
 	if (status >= 502 && status <= 504)
-		return posix_wire_fail(wire, DTSS_E_NOT_LEADER, reason);
-	return posix_wire_fail(wire, status == 403 ? DTSS_E_DENIED : DTSS_E_IO, reason);
+		return posix_wire_fail(wire, DTSS_E_NOT_LEADER, message);
+	return posix_wire_fail(wire, status == 403 ? DTSS_E_DENIED : DTSS_E_IO, message);
 }
 
 /* This is the rule of dtss_agent_standby(3): a leader that a standby names must deny by a response, not by a refusal. */

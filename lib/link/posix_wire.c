@@ -140,9 +140,12 @@ static int socket_dial(struct dtss_wire *base, struct dtss_time now)
 		rc = posix_wire_say(wire, DTSS_E_INVALID, "DTSS_TOKEN: expected one line of at most 2047 bytes");
 	else
 		rc = wire->is_file ? socket_dial_file(wire, now) : posix_round_dial(wire, now);
-	if (rc != DTSS_E_AGAIN)
-		(void)snprintf(wire->verdict, sizeof wire->verdict, "%s", rc < 0 ? wire->why : "");
-	if (rc < 0 && rc != DTSS_E_AGAIN)
+	if (rc == DTSS_E_AGAIN)
+		return rc;
+	(void)snprintf(wire->verdict, sizeof wire->verdict, "%s", rc < 0 ? wire->why : "");
+	wire->last_rejection = rc < 0 ? wire->rejection : 0;
+	wire->rejection = 0;
+	if (rc < 0)
 		socket_hang_up(base);
 	return rc;
 }
@@ -208,6 +211,11 @@ static void socket_members(struct dtss_wire *base, const char *const *urls, size
 	posix_list_members(&((struct posix_wire *)base)->list, urls, count, ret_denied_ns);
 }
 
+static uint32_t socket_reason(struct dtss_wire *base)
+{
+	return ((const struct posix_wire *)base)->last_rejection;
+}
+
 static const struct dtss_wire_ops socket_ops = { sizeof(struct dtss_wire_ops),
 						 "socket",
 						 socket_dial,
@@ -219,7 +227,8 @@ static const struct dtss_wire_ops socket_ops = { sizeof(struct dtss_wire_ops),
 						 socket_why,
 						 socket_close,
 						 socket_can_fail_over,
-						 socket_members };
+						 socket_members,
+						 socket_reason };
 
 /* A program that changes its directory must find the same store when it dials again. */
 static void socket_keep_path(struct posix_wire *wire, const char *path)

@@ -79,12 +79,14 @@ struct posix_wire {
 	int fd;                   /* -1: there is no connection */
 	int state;
 	int is_file;
-	int bad_token;  /* 1: DTSS_TOKEN cannot be sent */
-	int is_cluster; /* 1: a response has come from a scheduler with a shared store */
-	int proxied;    /* 1: the last link did not end at the address that was dialled */
-	int listing;    /* 1: the connection asks for the members instead of a link */
-	int rejected;   /* 1: a scheduler has rejected the token in this round */
-	int joins;      /* requests for the first link that a cell with workers was allowed to refuse */
+	int bad_token;           /* 1: DTSS_TOKEN cannot be sent */
+	int is_cluster;          /* 1: a response has come from a scheduler with a shared store */
+	int proxied;             /* 1: the last link did not end at the address that was dialled */
+	int listing;             /* 1: the connection asks for the members instead of a link */
+	int rejected;            /* 1: a scheduler has rejected the token in this round */
+	int joins;               /* requests for the first link that a cell with workers was allowed to refuse */
+	uint32_t rejection;      /* the reason for a rejection in the dial in progress, or 0 */
+	uint32_t last_rejection; /* likewise in the last complete dial */
 	struct posix_list list;
 	struct posix_found found;             /* for the current address */
 	size_t found_at;                      /* the IP address that is being tried */

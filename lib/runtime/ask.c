@@ -10,7 +10,12 @@
 
 /* Requests, whose answers any thread may find: it hands them to who waits. */
 
-/* Each thread keeps the cell's problem of its last request. A __thread variable would make the library need ld.so. */
+/* Each thread keeps the failure of its last request. A __thread variable would make the library need ld.so. */
+struct ask_failure {
+	int error;
+	uint32_t reason;
+	char cell_problem[]; /* "" unless another cell has caused the error */
+};
 static pthread_once_t ask_key_once = PTHREAD_ONCE_INIT;
 static pthread_key_t ask_key;
 static int ask_has_key;
@@ -20,32 +25,51 @@ static void ask_key_create(void)
 	ask_has_key = pthread_key_create(&ask_key, free) == 0;
 }
 
-/* Returns the previous text, which the caller frees. Without memory, the new one is lost and the error names no cell. */
-static char *ask_swap_cell_problem(const char *text)
+/* Returns the previous failure, which the caller frees. */
+static struct ask_failure *ask_swap_failure(struct ask_failure *failure)
 {
-	char *previous, *copy;
+	const int has_key = pthread_once(&ask_key_once, ask_key_create) == 0 && ask_has_key;
+	struct ask_failure *previous = has_key ? pthread_getspecific(ask_key) : NULL;
 
-	if (pthread_once(&ask_key_once, ask_key_create) != 0 || !ask_has_key)
-		return NULL;
-	previous = pthread_getspecific(ask_key);
-	(void)pthread_setspecific(ask_key, NULL);
-	copy = text[0] != '\0' ? malloc(strlen(text) + 1) : NULL;
-	if (copy != NULL && pthread_setspecific(ask_key, memcpy(copy, text, strlen(text) + 1)) != 0)
-		free(copy);
+	if (!has_key || pthread_setspecific(ask_key, failure) != 0)
+		free(failure); /* Setting a key can fail only the first time, when there is no previous value. */
 	return previous;
 }
 
-int hub_cell_problem(char *message)
+/* Without memory, the error has its general reason and names no cell. */
+static void ask_note_failure(int error, uint32_t reason, const char *cell_problem)
 {
-	char *text = ask_swap_cell_problem("");
-	const int len = snprintf(message, HUB_MESSAGE_MAX, "%s", text != NULL ? text : "");
+	const size_t size = strlen(cell_problem) + 1;
+	const int is_specific = size > 1 || (reason != 0 && reason != DTSS_REASON_OF_ERROR(error));
+	struct ask_failure *failure = is_specific ? malloc(sizeof *failure + size) : NULL;
 
-	free(text);
-	return len > 0;
+	if (failure != NULL) {
+		failure->error = error;
+		failure->reason = reason;
+		memcpy(failure->cell_problem, cell_problem, size);
+	}
+	free(ask_swap_failure(failure));
 }
 
-/* The text about another cell is a sentence. Unless it only names that cell, it also describes the outcome. */
-static void ask_explain(const struct dtss_answer *answer, char *message)
+int hub_failure(int error, char *cell_problem)
+{
+	struct ask_failure *failure = ask_swap_failure(NULL);
+	const int applies = failure != NULL && failure->error == error;
+	const uint32_t reason = applies && failure->reason != 0 ? failure->reason : DTSS_REASON_OF_ERROR(error);
+
+	if (cell_problem != NULL)
+		snprintf(cell_problem, HUB_MESSAGE_MAX, "%s", applies ? failure->cell_problem : "");
+	free(failure);
+	return (int)reason;
+}
+
+void hub_reason_code(int error, uint32_t reason, char *message)
+{
+	snprintf(message, HUB_MESSAGE_MAX, "%s", dtss_reason_code(reason != 0 ? reason : DTSS_REASON_OF_ERROR(error)));
+}
+
+/* The text about another cell is a sentence. Unless that cell is merely unavailable, it also describes the outcome. */
+static void ask_explain(const struct dtss_answer *answer, uint32_t reason, char *message)
 {
 	const struct dtss_problem *problem = &answer->problem;
 
@@ -53,7 +77,7 @@ static void ask_explain(const struct dtss_answer *answer, char *message)
 		snprintf(message, HUB_MESSAGE_MAX, "permission denied: %s", problem->expected);
 	else if (strcmp(problem->field, DTSS_CELL_FIELD) != 0)
 		snprintf(message, HUB_MESSAGE_MAX, "%s: expected %s", problem->field, problem->expected);
-	else if (answer->result == DTSS_E_UNKNOWN && strncmp(problem->expected, "cell ", strlen("cell ")) == 0)
+	else if (answer->result == DTSS_E_UNKNOWN && reason == DTSS_REASON_CELL_UNAVAILABLE)
 		snprintf(message, HUB_MESSAGE_MAX, "%.400s; %s", problem->expected, dtss_strerror(answer->result));
 	else
 		snprintf(message, HUB_MESSAGE_MAX, "%s", problem->expected);
@@ -88,6 +112,7 @@ void hub_answered(struct hub *h, const struct dtss_answer *answer)
 	struct hub_ask *ask = (struct hub_ask *)(uintptr_t)answer->token;
 	const struct dtss_problem *problem = &answer->problem;
 
+	ask->reason = dtss_node_answer_reason(h->node, answer);
 	if (answer->result == 0 && ask->missing != NULL)
 		ask_note_missing(h, ask->missing);
 	if (answer->result == 0 && ask->keep != NULL)
@@ -95,11 +120,15 @@ void hub_answered(struct hub *h, const struct dtss_answer *answer)
 	if (answer->result == DTSS_E_CONFLICT && ask->request.type == DTSS_REQUEST_SUBMIT)
 		*(uint64_t *)ask->out = answer->u.submit.conflict.v;
 	if (answer->result < 0 && ask->message != NULL && problem->field != NULL && problem->field[0] != '\0')
-		ask_explain(answer, ask->message);
+		ask_explain(answer, ask->reason, ask->message);
+	ask->is_renamed = answer->result < 0 && ask->renamed_field != NULL && problem->field != NULL &&
+			  strcmp(problem->field, ask->renamed_field) == 0;
+	if (ask->is_renamed)
+		snprintf(ask->message, HUB_MESSAGE_MAX, "%s", problem->expected);
 	ask->is_cell_problem = answer->result < 0 && problem->field != NULL &&
 			       strcmp(problem->field, DTSS_CELL_FIELD) == 0;
 	if (ask->is_cell_problem && ask->cell_problem != NULL)
-		ask_explain(answer, ask->cell_problem);
+		ask_explain(answer, ask->reason, ask->cell_problem);
 	ask_done(h, ask, answer->result);
 }
 
@@ -131,6 +160,7 @@ int hub_begin(struct hub *h, struct hub_ask *ask)
 	if (ask->missing != NULL)
 		ask->request.cell_flags |= DTSS_CELLS_PARTIAL;
 	ask->done = 0;
+	ask->reason = DTSS_REASON_NONE;
 	rc = h->closing ? DTSS_E_CLOSED : dtss_node_request(h->node, dtss_now(), &ask->request);
 	if (rc < 0)
 		return rc;
@@ -162,9 +192,7 @@ int hub_ask(struct hub *h, struct hub_ask *ask, uint32_t type)
 	pthread_mutex_unlock(&h->lock);
 	pthread_cond_destroy(&came);
 	ask->cell_problem = NULL;
-	free(ask_swap_cell_problem(cell_problem));
-	if (rc < 0 && ask->message != NULL && ask->message[0] == '\0')
-		snprintf(ask->message, HUB_MESSAGE_MAX, "%s", dtss_strerror(rc));
+	ask_note_failure(rc, ask->reason, cell_problem);
 	return rc;
 }
 

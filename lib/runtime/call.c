@@ -158,6 +158,7 @@ int hub_call_wait(struct hub_call *call, int timeout_ms, struct hub_reply *ret_r
 		return 0;
 	*ret_reply = call->reply;
 	ret_reply->error = call->asks[0].result;
+	ret_reply->reason = call->asks[0].reason;
 	ret_reply->is_cell_problem = (uint32_t)call->asks[0].is_cell_problem;
 	pthread_cond_destroy(&call->answered);
 	pthread_mutex_destroy(&call->lock);

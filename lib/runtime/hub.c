@@ -272,8 +272,6 @@ int hub_open_node(struct hub *h, const struct hub_config *cfg, struct dtss_node 
 		*ret_node = NULL;
 	else
 		dtss_private_delay_starts(*ret_node, HUB_BRIEF_MS);
-	if (rc < 0 && message != NULL && message[0] == '\0')
-		snprintf(message, HUB_MESSAGE_MAX, "%s", dtss_strerror(rc));
 	return rc;
 }
 

@@ -102,8 +102,13 @@ void hub_close(struct hub *hub);
 void hub_destroy(struct hub *hub);
 /* Returns why the link is down, if waiting is unlikely to fix it; or an empty text. */
 int hub_link_problem(struct hub *hub, char *message);
-/* Returns 1 and the message, once, if another cell has made this thread's last request fail. */
-int hub_cell_problem(char *message);
+/*
+ * Returns the enum dtss_reason for the error that this thread's last request has returned; a second call returns only the
+ * general reason. cell_problem, which may be NULL, receives the message if another cell has caused the error, or else "".
+ */
+int hub_failure(int error, char *cell_problem);
+/* Copies the code of a reason, or of the error's general reason if reason is 0. */
+void hub_reason_code(int error, uint32_t reason, char *message);
 /* After fork(), in the child: its copy is the parent's, and is left alone but for the descriptors. */
 void hub_forked(struct hub *hub);
 
@@ -188,6 +193,7 @@ struct hub_reply {
 	int32_t error;            /* 0, or the error of the submission or of reading the task */
 	uint32_t result_attempt;  /* the attempt whose result is included; 0: none, so use hub_result() */
 	uint32_t is_cell_problem; /* 1: Another cell has caused the error. */
+	uint32_t reason;          /* of the error; 0: the general one */
 	size_t result_len;
 	struct hub_task task; /* after a submission, only its ID */
 	char message[HUB_MESSAGE_MAX];

@@ -36,10 +36,13 @@ struct hub_ask {
 	void (*keep)(struct hub_ask *ask, const struct dtss_answer *answer);
 	void *out;
 	char *message;
-	char *cell_problem; /* gets the message only if another cell has caused the error */
-	char *missing;      /* NULL, or DTSS_CELLS_MAX flags for the cells that the response may lack */
-	uint64_t due_ns;    /* when a submit is withdrawn, on the monotonic clock; 0: never */
+	char *cell_problem;        /* gets the message only if another cell has caused the error */
+	char *missing;             /* NULL, or DTSS_CELLS_MAX flags for the cells that the response may lack */
+	uint64_t due_ns;           /* when a submit is withdrawn, on the monotonic clock; 0: never */
+	const char *renamed_field; /* NULL, or a field that the caller names itself */
+	int is_renamed;            /* 1: The problem is about that field, and message has only what was expected. */
 	int is_cell_problem;
+	uint32_t reason; /* of the error in the response; 0: there was no such response */
 	int result;
 	int done;
 	struct hub_ask *next; /* of those that wait */

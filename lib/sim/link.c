@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "node/server/tune.h"
 #include "sim/sim.h"
 
 /*
@@ -28,12 +29,16 @@ static int link_dial(struct dtss_wire *wire, struct dtss_time now)
 {
 	struct sim_link *l = (struct sim_link *)wire;
 	struct dtss_guest_config cfg;
+	int error;
 
 	(void)now;
 	memset(&cfg, 0, sizeof cfg);
 	cfg.size = sizeof cfg;
 	cfg.ctx = l;
-	return dtss_guest_open(&l->guest, l->sim->schedulers[l->scheduler].node, &cfg);
+	error = dtss_guest_open(&l->guest, l->sim->schedulers[l->scheduler].node, &cfg);
+	if (error == 0)
+		dtss_private_omit_reasons(l->guest);
+	return error;
 }
 
 /* How many of so many bytes pass; 0: it breaks. */
@@ -94,6 +99,7 @@ static const struct dtss_wire_ops link_ops = { sizeof(struct dtss_wire_ops),
 					       NULL,
 					       NULL,
 					       link_hang_up,
+					       NULL,
 					       NULL,
 					       NULL };
 

@@ -49,7 +49,7 @@ static int tls_is_rejection(int curl_code, const char *text)
 	if (curl_code != CURLE_SSL_CONNECT_ERROR && curl_code != CURLE_RECV_ERROR && curl_code != CURLE_SEND_ERROR)
 		return 0;
 	return alert != NULL && (strstr(alert, "certificate") != NULL || strstr(alert, "unknown ca") != NULL ||
-				 strstr(alert, "access denied") != NULL);
+				 strstr(alert, "access denied") != NULL); /* text-match: from the TLS library */
 }
 
 const char *dtss_tls_cause(int curl_code, const char *curl_error)

@@ -169,9 +169,10 @@ START_TEST(cpp_runs_the_scheduler_in_its_process)
 		   "");
 	unsetenv("DTSSD");
 	outside_ok("{ PATH= ./a.out crash; echo $?; } 2>killed", "137\n");
-	outside_ok("PATH= ./a.out resume", "hello, world!\n"
-					   "use the dtss::node that has it open, or destroy that node first\n"
-					   "DTSS_E_FORKED\n");
+	outside_ok("PATH= ./a.out resume",
+		   "hello, world!\n"
+		   "store_open: use the dtss::node that has it open, or destroy that node first\n"
+		   "DTSS_E_FORKED\n");
 	outside_ok("PATH= ./a.out hold ./a.out",
 		   "to use a file from several processes, open it without dtss::in_process() in all of them\n");
 	outside_ok("PATH= ./a.out settings", "DTSS_E_FULL\n2\n");

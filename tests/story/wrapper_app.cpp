@@ -35,7 +35,7 @@ static void resume(const std::string &)
 		  [](dtss::attempt &a) { return a.name() == "greet" ? "hello, " + a.payload() : a.payload() + "!"; });
 	std::cout << jobs.result(2) << std::endl;
 	dtss::open("jobs.db", dtss::in_process(), why);
-	std::cout << why.text.substr(why.text.rfind("; ") + 2) << std::endl;
+	std::cout << why.reason << ": " << why.text.substr(why.text.rfind("; ") + 2) << std::endl;
 	if (fork() == 0) {
 		jobs.submit({ "greet" }, why);
 		std::cout << dtss_errname(why.code) << std::endl;

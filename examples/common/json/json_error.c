@@ -11,6 +11,7 @@ int problem_set(struct problem *p, int code, const char *fmt, ...)
 	va_list args;
 
 	p->code = code;
+	p->reason = DTSS_REASON_NONE;
 	p->field[0] = p->expected[0] = '\0';
 	va_start(args, fmt);
 	vsnprintf(p->sentence, sizeof p->sentence, fmt, args);
@@ -21,6 +22,7 @@ int problem_set(struct problem *p, int code, const char *fmt, ...)
 int problem_field(struct problem *p, int code, const char *field, const char *expected)
 {
 	p->code = code;
+	p->reason = DTSS_REASON_NONE;
 	snprintf(p->field, sizeof p->field, "%s", field);
 	snprintf(p->expected, sizeof p->expected, "%s", expected);
 	snprintf(p->sentence, sizeof p->sentence, "%s: expected %s", p->field, p->expected);
@@ -66,6 +68,24 @@ const char *problem_code_name(int code)
 	return name + (strncmp(name, "DTSS_E_", 7) == 0 ? 7 : strlen("DTSS_"));
 }
 
+const char *problem_reason_code(const struct problem *p)
+{
+	return dtss_reason_code(p->reason ? p->reason : DTSS_REASON_OF_ERROR(p->code));
+}
+
+static void reason_write(struct text *t, const struct json_field *field, const void *base)
+{
+	text_put_string(t, field->name, problem_reason_code(base));
+}
+
+static void cell_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct problem *p = base;
+
+	if (p->reason == DTSS_REASON_EVENTS_EVICTED)
+		text_put_number(t, field->name, p->cell);
+}
+
 static const struct json_field error_fields[] = {
 	{ .name = "error",
 	  .kind = &kind_text,
@@ -77,16 +97,24 @@ static const struct json_field error_fields[] = {
 	  JSON_AT(struct problem, code),
 	  .flags = JSON_REQUIRED,
 	  .about = "Error code: the name of the library error without the DTSS_E_ prefix" },
+	{ .name = "reason",
+	  .kind = &kind_text,
+	  .write = reason_write,
+	  .since = "0.5",
+	  .about =
+		  "Stable code of the reason, listed in dtss_reasons(7); the same as code if no specific reason applies" },
 	{ .name = "field",
 	  .kind = &kind_text,
 	  JSON_AT(struct problem, field),
 	  .flags = JSON_WITHIN,
 	  .about = "Path of the invalid field, if the error concerns a single field" },
 	{ .name = "expected", .kind = &kind_text, JSON_AT(struct problem, expected), .flags = JSON_WITHIN },
+	{ JSON_MEMBER(struct problem, cell), .kind = &kind_number, .write = cell_write, .since = "0.5",
+	  .about = "With the reason events_evicted: the cell whose events are no longer stored" },
 };
 const struct json_shape json_error = { JSON_SHAPE("Error", error_fields, struct problem), .tolerant = 1 };
 const struct json_shape json_error_brief = {
-	.name = "BriefError", .fields = error_fields, .count = 2, .size = sizeof(struct problem), .tolerant = 1
+	.name = "BriefError", .fields = error_fields, .count = 3, .size = sizeof(struct problem), .tolerant = 1
 };
 const struct json_shape json_error_v1 = {
 	.name = "V1Error", .fields = error_fields, .count = 1, .size = sizeof(struct problem), .tolerant = 1

@@ -375,7 +375,7 @@ const struct json_shape json_stop = { JSON_SHAPE("Stop", stop_fields, struct dts
 /* What a poll brings, as it is read. */
 struct poll {
 	const char *error;
-	const char *code;
+	const char *code, *reason;
 	struct dtss_message_answer answer;
 	const struct dtss_message_assign *assigns;
 	size_t assign_count;
@@ -389,6 +389,7 @@ static const struct json_field poll_fields[] = {
 	  JSON_AT(struct poll, error),
 	  .about = "With status 409: why this incarnation of the agent must exit" },
 	{ .name = "code", .kind = &kind_text, JSON_AT(struct poll, code), .about = "With status 409: STALE" },
+	{ JSON_MEMBER(struct poll, reason), .kind = &kind_text, .since = "0.5", .about = "With status 409: STALE" },
 	{ .name = "answer", .kind = &kind_object, JSON_AT(struct poll, answer), .of = &json_answer },
 	{ .name = "assign", .kind = &kind_objects, JSON_MANY(struct poll, assigns, assign_count), .of = &assignment },
 	{ .name = "stop", .kind = &kind_objects, JSON_MANY(struct poll, stops, stop_count), .of = &json_stop },

@@ -184,6 +184,7 @@ static int unknown_field(struct json_reader *r, const char *name, const struct j
 			    near.best);
 	else
 		problem_set(&r->problem, DTSS_E_INVALID, "unknown field \"%s\"", r->path);
+	r->problem.reason = DTSS_REASON_UNKNOWN_FIELD;
 	snprintf(r->problem.field, sizeof r->problem.field, "%s", r->path);
 	snprintf(r->problem.expected, sizeof r->problem.expected, "%s", near.best ? near.best : "a known field");
 	json_path_pop(r, mark);

@@ -326,7 +326,7 @@ static void auth_helper_exited(struct registry_auth *auth)
 		auth_finish(auth, NULL, NULL, secret, NULL);
 	else if (json_is_string(json_object_get(response, "Secret")))
 		auth_finish(auth, user, secret, NULL, NULL);
-	else if (strstr(auth->tool.out, HELPER_NOT_FOUND))
+	else if (strstr(auth->tool.out, HELPER_NOT_FOUND)) /* text-match: from the credential helper */
 		auth->state = REGISTRY_AUTH_DONE;
 	else
 		auth_helper_failed(auth);

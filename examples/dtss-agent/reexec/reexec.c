@@ -10,6 +10,7 @@
 #include "common/descriptors.h"
 #include "common/log.h"
 #include "dtss-agent/daemon.h"
+#include "dtss-agent/reexec/legacy.h"
 #include "dtss-agent/reexec/transfer.h"
 
 int command_line_copy(struct command_line *line, int argc, char **argv)
@@ -96,7 +97,7 @@ static void check_step(struct agent_daemon *d, struct dtss_time now)
 		r->since_ns = now.mono_ns;
 	} else if (!r->check.err[0]) {
 		reexec_abandon(d, now, "it ended without a message and may be damaged; install it again");
-	} else if (strstr(r->check.err, "--can-resume")) {
+	} else if (legacy_lacks_check_option(r->check.err)) {
 		reexec_abandon(
 			d, now,
 			r->checked_artifacts ?

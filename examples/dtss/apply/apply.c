@@ -113,7 +113,7 @@ static int check_project(const struct deployment *d, const char *name)
 static int check_request(struct deployment *d, const char *name, const json_t *wanted)
 {
 	if (post(d, "/schedules?dry_run=1", wanted) != 0) {
-		if (d->call.status != 409 || strncmp(task_text(d->call.json, "error"), "name:", strlen("name:")) != 0)
+		if (d->call.status != 409 || strcmp(task_text(d->call.json, "field"), "name") != 0)
 			return report(d, name);
 		say("%s: the name %s belongs to a schedule of another owner; choose another \"name:\", or ask an admin to remove that schedule",
 		    task_text(d->paths, name), name);

@@ -180,7 +180,7 @@ static int again_loop(const struct cli *cli, struct call *call, const char *meth
 			return again_refused(cli, call);
 		if (first)
 			again_announce(cli, call, call->error);
-		if (!told_store && strstr(task_text(call->json, "error"), "store is unavailable: ")) {
+		if (!told_store && call_reason(call) == DTSS_REASON_STORE_UNAVAILABLE) {
 			say("%s", task_text(call->json, "error"));
 			told_store = 1;
 		}

@@ -12,6 +12,7 @@
 #include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
 #include "common/token_secret.h"
+#include "dtss/client/legacy.h"
 #include "dtss/client/members.h"
 #include "dtss/client/probe.h"
 #include "dtss/client/queues.h"
@@ -200,6 +201,8 @@ void call_end(struct call *call, CURLcode result)
 	if (call->len > 0)
 		call->json = call->unread && call->status == 201 ? json_null() :
 								   json_loadb(call->text, call->len, 0, NULL);
+	if (call->status >= 400)
+		legacy_complete_error(call->json);
 }
 
 static uint64_t call_progress(const struct call *call)
@@ -280,7 +283,34 @@ int call_succeeded(const struct call *call)
 	return call->status >= 200 && call->status < 300;
 }
 
-#define QUEUE_FULL "queue: the queue is full"
+uint32_t call_reason(const struct call *call)
+{
+	return call->status >= 400 ? dtss_reason_parse(task_text(call->json, "reason")) : DTSS_REASON_NONE;
+}
+
+const char *call_field_message(const struct call *call)
+{
+	const char *error = task_text(call->json, "error"), *field = task_text(call->json, "field");
+	const size_t len = strlen(field);
+
+	return len > 0 && strncmp(error, field, len) == 0 && error[len] == ':' ?
+		       error + len + 1 + (error[len + 1] == ' ') :
+		       NULL;
+}
+
+size_t call_rejected_task(const struct call *call, const char **ret_member)
+{
+	const char *field = task_text(call->json, "field");
+	char *end = NULL;
+	size_t i;
+
+	field += strncmp(field, "tasks[", strlen("tasks[")) == 0 ? strlen("tasks") : 0;
+	i = field[0] == '[' ? strtoul(field + 1, &end, 10) : SIZE_MAX;
+	if (!end || strncmp(end, "].", 2) != 0 || !call_field_message(call))
+		return SIZE_MAX;
+	*ret_member = end + 2;
+	return i;
+}
 
 /* The scheduler's message has neither the name nor the limit of the queue. It is printed if they are not available. */
 static void tell_queue_full(const struct cli *cli, const char *message)
@@ -300,19 +330,20 @@ static void tell_queue_full(const struct cli *cli, const char *message)
 }
 
 /* The scheduler names the JSON field, but without a file the user has typed an option. */
-static void tell_rejection(const struct cli *cli, const char *error)
+static void tell_rejection(const struct cli *cli, const struct call *call)
 {
 	static const char *const resources[][2] = { { "resources.cpu", "cpus" },
 						    { "resources.memory", "mem" },
 						    { "resources.gpu", "gpus" } };
-	const size_t len = strcspn(error, ":");
+	const char *field = task_text(call->json, "field"), *message = call_field_message(call);
 	char option[PROBLEM_FIELD_MAX];
 
-	if (!cli->file && strncmp(error, QUEUE_FULL, strlen(QUEUE_FULL)) == 0) {
-		tell_queue_full(cli, error + len + 2);
+	if (!cli->file && message && call_reason(call) == DTSS_REASON_QUEUE_FULL && strcmp(field, "queue") == 0 &&
+	    strcmp(task_text(call->json, "code"), "FULL") == 0) {
+		tell_queue_full(cli, message);
 		return;
 	}
-	(void)snprintf(option, sizeof option, "%.*s", (int)len, error);
+	(void)snprintf(option, sizeof option, "%s", field);
 	for (size_t i = 0; i < LENGTH(resources); i++)
 		if (strcmp(option, resources[i][0]) == 0)
 			(void)snprintf(option, sizeof option, "%s", resources[i][1]);
@@ -320,23 +351,23 @@ static void tell_rejection(const struct cli *cli, const char *error)
 		option[strlen("after")] = '\0';
 	if (strcmp(option, "secrets") == 0 || strcmp(option, "tags") == 0 || strcmp(option, "labels") == 0 ||
 	    strcmp(option, "uploads") == 0 || strcmp(option, "artifacts") == 0)
-		option[len - 1] = '\0';
+		option[strlen(option) - 1] = '\0';
 	if (strlen(option) > 3 && strcmp(option + strlen(option) - 3, "_ms") == 0)
 		option[strlen(option) - 3] = '\0';
 	for (char *c = strchr(option, '_'); c; c = strchr(c, '_'))
 		*c = '-';
-	if (!cli->file && error[len] && json_object_get(cli->given, option))
-		say("--%s%s", option, error + len);
+	if (!cli->file && message && json_object_get(cli->given, option))
+		say("--%s: %s", option, message);
 	else
-		say("%s", error);
+		say("%s", task_text(call->json, "error"));
 }
 
-static void tell_unauthorized(const struct cli *cli, const char *error)
+static void tell_unauthorized(const struct cli *cli, const struct call *call, const char *error)
 {
 	const char *url = members_can_fail_over() ? members_url() : cli->url;
 	const int is_attempt = strncmp(cli->token.text, TOKEN_ATTEMPT_PREFIX, strlen(TOKEN_ATTEMPT_PREFIX)) == 0;
 
-	if (is_attempt && error[0] && strcmp(error, TOKEN_REJECTED) != 0)
+	if (is_attempt && error[0] && call_reason(call) != DTSS_REASON_INVALID_TOKEN)
 		say("%s", error);
 	else if (is_attempt)
 		say("scheduler at %s rejected the token; it is the token of a task, and works only while that attempt runs",
@@ -367,9 +398,9 @@ void call_tell(const struct cli *cli, const struct call *call)
 		say("cannot reach the scheduler at %s (%s); start dtssd there, or change --url or DTSS_URL", cli->url,
 		    call->error);
 	else if (call->status == 401)
-		tell_unauthorized(cli, error);
+		tell_unauthorized(cli, call, error);
 	else if (error[0])
-		tell_rejection(cli, error);
+		tell_rejection(cli, call);
 	else if (call->status == 413)
 		say("the request exceeds the body size limit of the proxy at %s (HTTP 413); raise that limit to 8 MiB "
 		    "(in nginx: client_max_body_size 8m)",

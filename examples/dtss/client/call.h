@@ -69,6 +69,12 @@ const char *call_header_value(const char *line, size_t len, const char *name);
 uint64_t call_retry_after(CURL *easy);
 
 int call_succeeded(const struct call *call);
+/* Returns the enum dtss_reason of an error response, or DTSS_REASON_NONE. */
+uint32_t call_reason(const struct call *call);
+/* Returns the error message without the name of its field in front, or NULL if it does not start with that name. */
+const char *call_field_message(const struct call *call);
+/* Returns the position of the task that the error's field names, as in "[3].after", and the member; or SIZE_MAX. */
+size_t call_rejected_task(const struct call *call, const char **ret_member);
 /* On stderr: what went wrong and what to do, in a sentence. */
 void call_tell(const struct cli *cli, const struct call *call);
 

@@ -11,20 +11,20 @@
  * told. */
 static int refused(struct cli *cli, const struct call *call, char *cursor)
 {
-	const char *error = task_text(call->json, "error");
+	const char *parameter = task_text(call->json, "field");
 
-	if (call->status == 400 && strncmp(error, "unknown parameter ", 18) == 0) {
-		if (strncmp(error + 18, "\"cursor\"", 8) == 0 && cursor[0]) {
+	if (call_reason(call) == DTSS_REASON_UNKNOWN_PARAMETER) {
+		if (strcmp(parameter, "cursor") == 0 && cursor[0]) {
 			cursor[0] = '\0';
 			return 0;
 		}
-		if (strncmp(error + 18, "\"order\"", 7) == 0)
+		if (strcmp(parameter, "order") == 0)
 			return PAGES_UNKNOWN;
-		if (strncmp(error + 18, "\"retried\"", 9) == 0 && filter_drop(cli, "retried"))
+		if ((strcmp(parameter, "retried") == 0 || strcmp(parameter, "indices") == 0) &&
+		    filter_drop(cli, parameter))
 			return 0;
-		if (strncmp(error + 18, "\"indices\"", 9) == 0 && filter_drop(cli, "indices"))
-			return 0; /* it has no arrays */
-		say("scheduler at %s is older than this dtss and does not support the filter %s", cli->url, error + 18);
+		say("scheduler at %s is older than this dtss and does not support the filter \"%s\"", cli->url,
+		    parameter);
 	} else if (call->status) {
 		call_tell(cli, call);
 	}

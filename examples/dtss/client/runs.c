@@ -10,18 +10,16 @@
 
 static int lacks_route(const struct call *call)
 {
-	static const char no_path[] = "there is no path ";
-	const char *error = task_text(call->json, "error");
-
-	return call->status == 404 && (!error[0] || strncmp(error, no_path, strlen(no_path)) == 0);
+	return call->status == 404 &&
+	       (!task_text(call->json, "error")[0] || call_reason(call) == DTSS_REASON_UNKNOWN_PATH);
 }
 
 int runs_are_unavailable(const struct call *call)
 {
-	const char *error = task_text(call->json, "error");
+	const char *field = call_reason(call) == DTSS_REASON_UNKNOWN_FIELD ? task_text(call->json, "field") : "";
 
 	return lacks_route(call) || strcmp(task_text(call->json, "code"), "UNSUPPORTED") == 0 ||
-	       strstr(error, "unknown field \"source\"") || strstr(error, "unknown field \"parameters\"");
+	       strcmp(field, "source") == 0 || strcmp(field, "parameters") == 0;
 }
 
 int runs_tell(const struct cli *cli, const struct call *call)

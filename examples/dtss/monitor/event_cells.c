@@ -251,9 +251,8 @@ static int is_behind(const struct event_cells *cells)
 /* Returns the cell whose events the error reports as evicted, or DTSS_CELLS_MAX or more. */
 static unsigned long evicted_cell(const struct reader *r)
 {
-	const char *const words = "for cell ", *at = strstr(task_text(r->call.json, "error"), words);
-
-	return at ? strtoul(at + strlen(words), NULL, 10) : DTSS_CELLS_MAX;
+	return call_reason(&r->call) == DTSS_REASON_EVENTS_EVICTED ? (unsigned long)task_number(r->call.json, "cell") :
+								     DTSS_CELLS_MAX;
 }
 
 /* The warning comes after the new position is known, so that every event after the warning is printed. */

@@ -108,17 +108,16 @@ static int submit_slice(struct cli *cli, struct call *call, const struct jobs *j
 	return rc;
 }
 
-/* Returns 1 if the error, such as "[2].key: ...", is about a key that was derived from a task's position. */
-static int report_changed_file(const struct jobs *jobs, size_t first, const json_t *refusal)
+/* Returns 1 if the error is about a key that was derived from a task's position. */
+static int report_changed_file(const struct jobs *jobs, size_t first, const struct call *call)
 {
-	const char *error = task_text(refusal, "error"), *index = strchr(error, '['),
-		   *reason = strstr(error, "].key: ");
-	const size_t i = index ? first + strtoul(index + 1, NULL, 10) : SIZE_MAX;
+	const char *member = "";
+	const size_t i = first + call_rejected_task(call, &member);
 	char key[DTSS_NAME_LEN_MAX + 32];
 	json_t *task;
 	int derived;
 
-	if (strcmp(task_text(refusal, "code"), "CONFLICT") != 0 || !reason || i >= jobs->count)
+	if (strcmp(task_text(call->json, "code"), "CONFLICT") != 0 || strcmp(member, "key") != 0 || i >= jobs->count)
 		return 0;
 	task = jobs_task(jobs, i);
 	snprintf(key, sizeof key, "%s-%zu", jobs->key, i + 1);
@@ -126,7 +125,7 @@ static int report_changed_file(const struct jobs *jobs, size_t first, const json
 	json_decref(task);
 	if (!derived)
 		return 0;
-	say("line %zu: %s", jobs_line(jobs, i), reason + 2);
+	say("line %zu: key: %s", jobs_line(jobs, i), call_field_message(call));
 	say("the file or the options have changed since --key %s was first used, so this line and "
 	    "the later ones were not submitted; add new tasks only at the end of the file, or use "
 	    "another --key",
@@ -152,7 +151,7 @@ static int resume_slice(struct cli *cli, struct call *call, const struct jobs *j
 	call->quiet = 0;
 	free(body);
 	if (rc < 0 && call->status != 0) {
-		progress->changed = report_changed_file(jobs, *next, call->json);
+		progress->changed = report_changed_file(jobs, *next, call);
 		return progress->changed ? -1 : 1;
 	}
 	if (rc != 0)

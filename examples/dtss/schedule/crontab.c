@@ -229,9 +229,22 @@ static int is_time_field(const char *when, const char *word, int system)
 	return strcspn(word, "-,#") < len && dtss_cron_parse(&(struct dtss_cron){ 0 }, expression, NULL) == 0;
 }
 
+/* The parser reports a date such as February 30 at the day of the month, although that field is valid by itself. */
+static int never_occurs(const char *when, size_t error_at)
+{
+	char day[CRONTAB_WHEN_MAX + 16];
+	int at = 0;
+
+	(void)sscanf(when, "%*s %*s %n", &at);
+	snprintf(day, sizeof day, "* * %.*s * *", (int)strcspn(when + at, " "), when + at);
+	return when[0] != '@' && at > 0 && (size_t)at == error_at &&
+	       dtss_cron_parse(&(struct dtss_cron){ 0 }, day, NULL) == 0;
+}
+
 static int read_time(struct crontab *tab, char *text, const char *rest, struct crontab_line *line)
 {
 	struct dtss_cron_problem problem;
+	const char *last;
 
 	if (is_time_field(text, rest, tab->system))
 		return problem_set(
@@ -244,12 +257,12 @@ static int read_time(struct crontab *tab, char *text, const char *rest, struct c
 	line->when = tab->when;
 	if (dtss_cron_parse(&(struct dtss_cron){ 0 }, line->when, &problem) == 0)
 		return 0;
-	if (strncmp(problem.reason, "the weekday must", strlen("the weekday must")) == 0)
+	last = line->when[0] != '@' ? strrchr(line->when, ' ') : NULL;
+	if (last && line->when + problem.at > last && line->when[problem.at])
 		return problem_set(&tab->problem, -1,
 				   "%s, not \"%.32s\"; if this word is part of the command, a time field is missing",
-				   problem.reason,
-				   strrchr(line->when, ' ') ? strrchr(line->when, ' ') + 1 : line->when);
-	if (strcmp(problem.reason, "this date never occurs") != 0)
+				   problem.reason, last + 1);
+	if (!never_occurs(line->when, problem.at))
 		return problem_set(&tab->problem, -1, "%s", problem.reason);
 	line->kind = CRONTAB_DISABLED;
 	return 0;

@@ -408,11 +408,9 @@ int tell_again(json_int_t id, const json_t *attempt)
 
 char *task_plain(struct cli *cli, const struct call *call)
 {
-	const char unknown[] = "unknown field \"";
 	int fewer = 0;
 
-	if (call->status != 400 || task_has_files(cli->task) ||
-	    strncmp(task_text(call->json, "error"), unknown, sizeof unknown - 1) != 0)
+	if (call_reason(call) != DTSS_REASON_UNKNOWN_FIELD || task_has_files(cli->task))
 		return NULL;
 	for (size_t i = 0; i < json_task.count; i++)
 		fewer |= (json_task.fields[i].flags & JSON_CALLED) &&

@@ -156,6 +156,7 @@ static const struct {
 	const char *words; /* with a space on both sides of each */
 	const char *hint;
 } foreign[] = {
+	/* workflow_key_hint() relies on the first row being about "tasks". */
 	{ " steps jobs services stages ", "; define tasks under a top-level \"tasks:\", each with one \"run:\"" },
 	{ " command commands cmd cmds script exec bashcommand ", " (did you mean run?)" },
 	{ " args arguments ", "; write the program and its arguments as a list, such as run: [prog, arg]" },
@@ -224,7 +225,7 @@ static const char *foreign_hint(const char *name)
 	return NULL;
 }
 
-void workflow_key_hint(const char *name, unsigned scope, char *buf, size_t cap)
+const char *workflow_key_hint(const char *name, unsigned scope, char *buf, size_t cap)
 {
 	const char *hint = strchr(name, ' ') ? NULL : foreign_hint(name);
 	struct nearest near = { name, NULL, 0 };
@@ -240,4 +241,5 @@ void workflow_key_hint(const char *name, unsigned scope, char *buf, size_t cap)
 		snprintf(buf, cap, " (did you mean %s?)", near.best);
 	else
 		snprintf(buf, cap, "%s", workflow_key_is_extension(name) ? "; x- keys belong at the top level" : "");
+	return hint == foreign[0].hint ? "tasks" : !hint && near.best ? near.best : "";
 }

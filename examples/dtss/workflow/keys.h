@@ -46,8 +46,8 @@ const struct workflow_key *workflow_keys(void);
 int workflow_key_equal(const char *a, const char *b);
 /* Returns NULL if there is no such key. */
 const struct workflow_key *workflow_key_find(const char *name);
-/* Writes advice to follow 'unknown key "NAME"', or an empty string. */
-void workflow_key_hint(const char *name, unsigned scope, char *buf, size_t cap);
+/* Writes advice to follow 'unknown key "NAME"', or an empty string. Returns the key that was probably meant, or "". */
+const char *workflow_key_hint(const char *name, unsigned scope, char *buf, size_t cap);
 /* Returns 1 for a top-level key that is there for anchors or for other tools. */
 int workflow_key_is_extension(const char *name);
 /* schema.c: returns the JSON Schema of a workflow file. */

@@ -261,7 +261,7 @@ static int take(const struct workflow *w, const struct node *at, const struct js
 				      text);
 	if ((option->take ? option->take : option->kind->take)(&p, settings, option, text) == 0)
 		return 0;
-	if (strncmp(p.sentence, "expected", strlen("expected")) == 0 && strlen(text) < SHOWN_MAX)
+	if (options_is_expectation(p.sentence) && strlen(text) < SHOWN_MAX)
 		return workflow_wrong(w, at, "%s, not \"%s\"", p.sentence, text);
 	return workflow_wrong(w, at, "%s", p.sentence);
 }

@@ -16,8 +16,10 @@
 static int report(const struct workflow *w, size_t line, const char *message)
 {
 	const char *start = typography_line(w->text, line);
-	const char *found = strstr(message, "(U+") ? NULL : typography_in_text(start, strcspn(start, "\r\n"));
+	const char *found = typography_in_text(start, strcspn(start, "\r\n"));
 
+	if (found && strstr(message, strchr(found, '('))) /* The message already has the code point. */
+		found = NULL;
 	say("%s:%zu: %s%s%s", w->path, line, message, found ? "; note that this line contains a " : "",
 	    found ? found : "");
 	return -1;
@@ -133,8 +135,7 @@ static int check_shape(const struct workflow *w)
 	for (size_t i = 0; !tasks && i < top->count; i += 2) {
 		char hint[SENTENCE_MAX];
 
-		workflow_key_hint(top->items[i]->text, KEY_IN_FILE, hint, sizeof hint);
-		if (strstr(hint, "tasks:") || strstr(hint, "tasks?"))
+		if (strcmp(workflow_key_hint(top->items[i]->text, KEY_IN_FILE, hint, sizeof hint), "tasks") == 0)
 			return workflow_wrong(w, top->items[i], "unknown key \"%s\"%s; " EXAMPLE, top->items[i]->text,
 					      hint);
 	}

@@ -129,33 +129,14 @@ static void print_tasks(struct cli *cli, const json_t *tasks, const char *group)
 		output_printf(stdout, "%s\n", group);
 }
 
-/* The scheduler names a task that it rejects by its position in the request, as in "[3].after: ..." or "tasks[3].after: ...". */
-static const char *position_of(const struct call *call)
-{
-	const char *error = task_text(call->json, "error");
-
-	return error + (strncmp(error, "tasks[", strlen("tasks[")) == 0 ? strlen("tasks") : 0);
-}
-
-static size_t refused_task(const struct call *call, const char **ret_reason)
-{
-	const char *error = position_of(call);
-	char *end = NULL;
-	size_t i = error[0] == '[' ? strtoul(error + 1, &end, 10) : SIZE_MAX;
-
-	if (!end || strncmp(end, "].", 2) != 0)
-		return SIZE_MAX;
-	*ret_reason = end + 2;
-	return i;
-}
-
 static void tell_refusal(const struct cli *cli, const struct call *call, const struct workflow *w)
 {
-	const char *reason = "";
-	size_t i = refused_task(call, &reason);
+	const char *member = "";
+	const size_t i = call_rejected_task(call, &member);
 
 	if (i < json_array_size(w->tasks))
-		(void)workflow_wrong(w, w->said[i], "%s: %s", task_text(json_array_get(w->tasks, i), "name"), reason);
+		(void)workflow_wrong(w, w->said[i], "%s: %s: %s", task_text(json_array_get(w->tasks, i), "name"),
+				     member, call_field_message(call));
 	else
 		call_tell(cli, call);
 }
@@ -207,11 +188,11 @@ static int use_old_form(const struct workflow *w, json_t *tasks, size_t i)
 
 static size_t conflicting_task(const struct call *call)
 {
-	const char *reason;
+	const char *member;
 
 	if (strcmp(task_text(call->json, "code"), "CONFLICT") != 0)
 		return SIZE_MAX;
-	return position_of(call)[0] == '[' ? refused_task(call, &reason) : 0;
+	return strchr(task_text(call->json, "field"), '[') ? call_rejected_task(call, &member) : 0;
 }
 
 /*

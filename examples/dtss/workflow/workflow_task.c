@@ -27,7 +27,7 @@ static int refuse_key(const struct workflow *w, const struct node *name, const s
 				      name->text);
 	if (key)
 		return workflow_wrong(w, name, "%s cannot be set on a task; move it to the top level", name->text);
-	workflow_key_hint(name->text, scope, hint, sizeof hint);
+	(void)workflow_key_hint(name->text, scope, hint, sizeof hint);
 	if (node_is_empty(value) && !hint[0]) /* In {run: cp a, b c}, YAML ends the command at the comma. */
 		snprintf(hint, sizeof hint, "; inside {}, put a string that contains a comma in quotes");
 	return workflow_wrong(w, name, "unknown key \"%s\"%s", name->text, hint);

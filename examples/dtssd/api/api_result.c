@@ -194,6 +194,7 @@ static void none(struct exchange *x, int code, const char *why)
 		return;
 	}
 	problem_set(&p, code, "task %llu %s", (unsigned long long)x->task, why);
+	p.reason = code == DTSS_E_AGAIN ? DTSS_REASON_TASK_UNFINISHED : DTSS_REASON_NONE;
 	reply_status(x, code == DTSS_E_NOT_FOUND ? MHD_HTTP_NOT_FOUND : MHD_HTTP_CONFLICT, &p);
 }
 

@@ -84,6 +84,10 @@ const struct json_shape api_schedule_name = { JSON_SHAPE("ScheduleName", name_fi
 
 static void schedule_refused(struct exchange *x, const struct dtss_answer *answer)
 {
+	static const struct problem taken = { .code = DTSS_E_CONFLICT,
+					      .field = "name",
+					      .sentence = "name: a schedule with this name already exists" };
+
 	if (problem_is_about_run(answer))
 		reply_refusal(x, answer, NULL);
 	else if (answer->result == DTSS_E_NOT_FOUND && x->segment)
@@ -93,7 +97,7 @@ static void schedule_refused(struct exchange *x, const struct dtss_answer *answe
 	else if (answer->problem.field && strcmp(answer->problem.field, "slot") == 0)
 		reply_field(x, answer->result, "slot", answer->problem.expected);
 	else if (answer->result == DTSS_E_CONFLICT)
-		reply_error(x, DTSS_E_CONFLICT, "name: a schedule with this name already exists");
+		reply_problem(x, &taken);
 	else
 		reply_refusal(x, answer, NULL);
 }

@@ -21,14 +21,16 @@ static void refuse_task(struct exchange *x, const struct dtss_answer *answer)
 		return;
 	}
 	problem_of_answer(&p, x->server, answer, -1);
-	if (strcmp(p.expected, "a task that has ended") == 0)
+	if (p.reason == DTSS_REASON_TASK_UNFINISHED)
 		snprintf(p.sentence, sizeof p.sentence, "%s has not finished", what);
-	else if (strcmp(p.expected, "a task that has not ended") == 0)
+	else if (p.reason == DTSS_REASON_TASK_FINISHED)
 		snprintf(p.sentence, sizeof p.sentence, "%s has already finished", what);
-	else if (strcmp(p.expected, "a task that has not succeeded") == 0)
+	else if (p.reason == DTSS_REASON_TASK_SUCCEEDED)
 		snprintf(p.sentence, sizeof p.sentence, "%s or its latest retry has already succeeded", what);
-	else
+	else if (strcmp(p.field, "state") == 0)
 		snprintf(p.sentence, sizeof p.sentence, "%s is not %s", what, p.expected);
+	else if (p.expected[0] && strcmp(p.field, DTSS_CELL_FIELD) != 0)
+		snprintf(p.sentence, sizeof p.sentence, "%s: expected %s", what, p.expected);
 	reply_problem(x, &p);
 }
 
@@ -110,8 +112,8 @@ static void ended_answered(struct exchange *x, const struct dtss_answer *answer)
 	if (answer->result != 0)
 		refuse_task(x, answer);
 	else
-		reply_error(x, DTSS_E_STATE, "task %s has already finished (state: %s)", x->segment,
-			    dtss_task_state_name(answer->u.task->state));
+		reply_because(x, DTSS_E_STATE, DTSS_REASON_TASK_FINISHED, "task %s has already finished (state: %s)",
+			      x->segment, dtss_task_state_name(answer->u.task->state));
 }
 
 /* After cancel, hold and release comes the task as it is now. */
@@ -206,8 +208,8 @@ static void live_answered(struct exchange *x, const struct dtss_answer *answer)
 		reply_error(x, DTSS_E_STATE, "task %s is %s, but one of its processes may still be running", x->segment,
 			    dtss_task_state_name(answer->u.task->state));
 	else
-		reply_error(x, DTSS_E_STATE, "task %s has not finished (state: %s)", x->segment,
-			    dtss_task_state_name(answer->u.task->state));
+		reply_because(x, DTSS_E_STATE, DTSS_REASON_TASK_UNFINISHED, "task %s has not finished (state: %s)",
+			      x->segment, dtss_task_state_name(answer->u.task->state));
 }
 
 static void remove_answered(struct exchange *x, const struct dtss_answer *answer)

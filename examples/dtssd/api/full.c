@@ -5,13 +5,6 @@
 #include <string.h>
 #include "dtssd/cluster/cluster.h"
 
-/* The engine knows that there is no room, and dtssd whose setting says so. */
-struct full {
-	const char *expected; /* in the engine's words */
-	const char *setting;
-	uint64_t allowed;
-};
-
 static uint64_t or_default(uint64_t set, uint64_t otherwise)
 {
 	return set ? set : otherwise;
@@ -47,8 +40,19 @@ static void explain_no_space(struct problem *p, struct dtss_store *store)
 {
 	struct dtss_store_info info = { .size = sizeof info };
 
-	if (store->ops->info(store, &info) == 0 && info.problem[0])
-		problem_set(p, DTSS_E_AGAIN, "the store is unavailable: %s", info.problem);
+	if (store->ops->info(store, &info) != 0 || !info.problem[0])
+		return;
+	problem_set(p, DTSS_E_AGAIN, "the store is unavailable: %s", info.problem);
+	p->reason = DTSS_REASON_STORE_UNAVAILABLE;
+}
+
+/* The engine knows that there is no room, and dtssd knows the setting. */
+static void explain_setting(struct problem *p, const char *setting, uint64_t allowed)
+{
+	const size_t len = strlen(p->sentence);
+
+	snprintf(p->sentence + len, sizeof p->sentence - len, ": the setting %s allows %llu, see dtssd.conf(5)",
+		 setting, (unsigned long long)allowed);
 }
 
 static void explain_max_waiting(struct problem *p)
@@ -75,32 +79,25 @@ void problem_of_answer(struct problem *p, const struct server *s, const struct d
 {
 	const struct dtss_config *c = s->sched;
 	const uint64_t tasks = or_default(c->tasks_max, DTSS_TASKS_MAX_DEFAULT);
-	const uint64_t waiting = or_default(c->queue_tasks_max, tasks);
-	const struct full all[] = {
-		{ "fewer unfinished tasks", "tasks_max", tasks },
-		{ "fewer tasks at once than may be unfinished", "tasks_max", tasks },
-		{ "fewer waiting tasks in the queue", "queue_tasks_max", waiting },
-		{ "fewer tasks at once than may wait in the queue", "queue_tasks_max", waiting },
-		{ "fewer queues in use", "queues_max", or_default(c->queues_max, DTSS_QUEUES_MAX_DEFAULT) },
-		{ "fewer registered workers", "workers_max", or_default(c->workers_max, DTSS_WORKERS_MAX_DEFAULT) },
-	};
-	size_t len;
 
 	problem_of(p, answer->result, &answer->problem, element);
+	p->reason = dtss_node_answer_reason(s->node, answer);
 	if (problem_is_about_run(answer))
 		snprintf(p->sentence, sizeof p->sentence, "%s", answer->problem.expected);
 	if (answer->result == DTSS_E_REUSED)
 		problem_field(p, DTSS_E_REUSED, ONCE_HEADER, "a key that has not been used for a different request");
-	if (s->membership && strcmp(p->expected, "a store below its size limit") == 0)
+	if (s->membership && p->reason == DTSS_REASON_STORE_FULL)
 		explain_store_size(p, s);
 	if (s->membership && answer->result == DTSS_E_NOSPC)
 		explain_no_space(p, s->membership->store);
-	len = strlen(p->sentence);
-	if (strstr(p->expected, "the queue's max_waiting"))
+	if (p->reason == DTSS_REASON_QUEUE_FULL)
 		explain_max_waiting(p);
-	for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
-		if (strcmp(p->expected, all[i].expected) == 0)
-			snprintf(p->sentence + len, sizeof p->sentence - len,
-				 ": the setting %s allows %llu, see dtssd.conf(5)", all[i].setting,
-				 (unsigned long long)all[i].allowed);
+	else if (p->reason == DTSS_REASON_TOO_MANY_TASKS)
+		explain_setting(p, "tasks_max", tasks);
+	else if (p->reason == DTSS_REASON_TOO_MANY_WAITING)
+		explain_setting(p, "queue_tasks_max", or_default(c->queue_tasks_max, tasks));
+	else if (p->reason == DTSS_REASON_TOO_MANY_QUEUES)
+		explain_setting(p, "queues_max", or_default(c->queues_max, DTSS_QUEUES_MAX_DEFAULT));
+	else if (p->reason == DTSS_REASON_TOO_MANY_WORKERS)
+		explain_setting(p, "workers_max", or_default(c->workers_max, DTSS_WORKERS_MAX_DEFAULT));
 }

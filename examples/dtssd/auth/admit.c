@@ -78,6 +78,7 @@ static enum MHD_Result admit_parameter(void *cls, enum MHD_ValueKind kind, const
 		problem_set(&p, DTSS_E_INVALID, "unknown parameter \"%s\" (did you mean \"%s\"?)", key, near.best);
 	else
 		problem_set(&p, DTSS_E_INVALID, "unknown parameter \"%s\"", key);
+	p.reason = DTSS_REASON_UNKNOWN_PARAMETER;
 	snprintf(p.field, sizeof p.field, "%s", key);
 	reply_problem(x, &p);
 	return MHD_NO;
@@ -123,7 +124,8 @@ void admit(struct exchange *x, const char *method, const char *version)
 		reply_status(x, MHD_HTTP_METHOD_NOT_ALLOWED, &p);
 		MHD_add_response_header(x->response, MHD_HTTP_HEADER_ALLOW, allow);
 	} else if (!x->route) {
-		reply_error(x, DTSS_E_NOT_FOUND, "there is no path %s; /api/v2/openapi.json lists them", x->path);
+		reply_because(x, DTSS_E_NOT_FOUND, DTSS_REASON_UNKNOWN_PATH,
+			      "there is no path %s; /api/v2/openapi.json lists them", x->path);
 	} else if (length && strtoull(length, NULL, 10) > HTTP_BODY_MAX) {
 		problem_set(&p, DTSS_E_TOO_BIG, "the body is too long: expected at most %d bytes", HTTP_BODY_MAX);
 		reply_status(x, MHD_HTTP_CONTENT_TOO_LARGE, &p);

@@ -65,7 +65,7 @@ static void reply_failure(struct exchange *x, int code)
 
 static void reply_unauthorized(struct exchange *x, const char *reason)
 {
-	auth_reply_unauthorized(x, reason, reason);
+	auth_reply_unauthorized(x, DTSS_REASON_INVALID_TOKEN, reason, reason);
 }
 
 /* ---- single-use codes ---- */

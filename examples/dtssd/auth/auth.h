@@ -63,8 +63,8 @@ void auth_request_end(struct exchange *x);
 const char *auth_bearer(const struct exchange *x); /* NULL: there is no Authorization header. "": another scheme. */
 /* Whether this is a token that a client could send as its bearer token. */
 enum auth_verdict auth_check_token(const struct exchange *x, const char *token);
-/* Responds with status 401 and text. reason is for the log. */
-void auth_reply_unauthorized(struct exchange *x, const char *text, const char *reason);
+/* Responds with status 401, the enum dtss_reason and text. detail is for the log. */
+void auth_reply_unauthorized(struct exchange *x, uint32_t reason, const char *text, const char *detail);
 /* The response to every invalid credential, so that none can be told from another. reason is for the log. */
 void auth_reply_invalid(struct exchange *x, const char *reason);
 /* Responds to a request whose verdict is AUTH_INVALID. Only a running attempt is told the cause. */

@@ -202,20 +202,22 @@ void auth_request_end(struct exchange *x)
 	x->principal = NULL;
 }
 
-void auth_reply_unauthorized(struct exchange *x, const char *text, const char *reason)
+void auth_reply_unauthorized(struct exchange *x, uint32_t reason, const char *text, const char *detail)
 {
 	struct problem p;
 
 	problem_set(&p, DTSS_E_INVALID, "%s", text);
+	p.reason = reason;
 	reply_status(x, MHD_HTTP_UNAUTHORIZED, &p);
 	MHD_add_response_header(x->response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer");
 	if (x->connection)
-		incidents_denied(x, reason);
+		incidents_denied(x, detail);
 }
 
 void auth_reply_invalid(struct exchange *x, const char *reason)
 {
-	auth_reply_unauthorized(x, TOKEN_REJECTED, reason);
+	auth_reply_unauthorized(x, DTSS_REASON_INVALID_TOKEN, "no valid token: send \"Authorization: Bearer TOKEN\"",
+				reason);
 }
 
 /* Returns 1 if the client may learn the reason, which is so unless the attempt has ended. */
@@ -280,14 +282,17 @@ void auth_reject(struct exchange *x)
 		tells_client = explain_attempt(x->server, task, fence, reason);
 	else if (bearer && auth_in_use(a))
 		explain_token(x->server, bearer, reason);
-	if (!tells_client || DTSS_TASK_CELL(task.v) == x->server->sched->cell || x->relay) {
-		auth_reply_unauthorized(x, tells_client ? reason : TOKEN_REJECTED, reason);
-		return;
+	if (!tells_client) {
+		auth_reply_invalid(x, reason);
+	} else if (DTSS_TASK_CELL(task.v) == x->server->sched->cell) {
+		auth_reply_unauthorized(x, DTSS_REASON_INVALID_OWNER, reason, reason);
+	} else if (x->relay) {
+		auth_reply_unauthorized(x, DTSS_REASON_NONE, reason, reason);
+	} else { /* The client dials again, and a load balancer may then lead it to the right cell. */
+		is_link = x->route && x->route->handle == api_link;
+		problem_set(&p, is_link ? DTSS_E_NOT_LEADER : DTSS_E_INVALID, "%s", reason);
+		cell_send_elsewhere(x, is_link ? MHD_HTTP_SERVICE_UNAVAILABLE : MHD_HTTP_MISDIRECTED_REQUEST, &p);
 	}
-	/* The client dials again, and a load balancer may then lead it to the right cell. */
-	is_link = x->route && x->route->handle == api_link;
-	problem_set(&p, is_link ? DTSS_E_NOT_LEADER : DTSS_E_INVALID, "%s", reason);
-	cell_send_elsewhere(x, is_link ? MHD_HTTP_SERVICE_UNAVAILABLE : MHD_HTTP_MISDIRECTED_REQUEST, &p);
 }
 
 struct caller *auth_socket(struct auth *a, int fd)

@@ -84,6 +84,11 @@ static const char *wire_why(struct dtss_wire *base)
 	return wire_of(base)->socket->ops->why(wire_of(base)->socket);
 }
 
+static uint32_t wire_reason(struct dtss_wire *base)
+{
+	return wire_of(base)->socket->ops->reason(wire_of(base)->socket);
+}
+
 static void wire_close(struct dtss_wire *base)
 {
 	struct cell_wire *w = wire_of(base);
@@ -109,7 +114,8 @@ static int wire_open(void *ctx, const char *urls, const char *token, struct dtss
 						  .hang_up = wire_hang_up,
 						  .fd = wire_fd,
 						  .why = wire_why,
-						  .close = wire_close };
+						  .close = wire_close,
+						  .reason = wire_reason };
 	struct cell_wires *wires = ctx;
 	struct dtss_layer *layer;
 	struct cell_wire *w;

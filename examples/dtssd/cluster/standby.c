@@ -37,8 +37,9 @@ static __attribute__((noinline)) void reply_standby(struct exchange *x)
 		write_location(location, m->leader_url, x->target);
 		MHD_add_response_header(x->response, MHD_HTTP_HEADER_LOCATION, location);
 	} else {
-		reply_error(x, DTSS_E_NOT_LEADER, "this scheduler is not the leader, and %s%s",
-			    m->problem[0] ? "its store is unavailable: " : "no leader is known", m->problem);
+		reply_because(x, DTSS_E_NOT_LEADER, m->problem[0] ? DTSS_REASON_STORE_UNAVAILABLE : DTSS_REASON_NONE,
+			      "this scheduler is not the leader, and %s%s",
+			      m->problem[0] ? "its store is unavailable: " : "no leader is known", m->problem);
 	}
 	standby_report(x);
 }

@@ -364,7 +364,7 @@ static int set_key(struct settings *s, const struct place *at, const struct opti
 
 	if (!refusal)
 		return 0;
-	if (key->flags & KEY_OWN_MESSAGE || strncmp(refusal, "expected", strlen("expected")) != 0)
+	if (key->flags & KEY_OWN_MESSAGE || !options_is_expectation(refusal))
 		return bad_value(p, at, key->name, refusal);
 	snprintf(sentence, sizeof sentence, "%s, not \"%.80s\"", refusal, value);
 	return bad_value(p, at, key->name, sentence);
@@ -419,7 +419,7 @@ static int read_line(struct settings *s, struct place *at, char *text, struct pr
 	const char *refusal = conf_line_read(text, &line);
 	const struct option_def *key;
 
-	if (refusal && strcmp(refusal, CONF_LINE_FORM) == 0)
+	if (refusal && strcmp(refusal, CONF_LINE_FORM) == 0) /* text-match: a sentinel */
 		return problem_set(p, DTSS_E_INVALID, "%s:%d: %s, not \"%.64s\"", at->file, at->line, refusal,
 				   line.key);
 	if (refusal || !line.key)

@@ -109,11 +109,15 @@ static void part_fill_latest(struct part *part, uint64_t seq)
 static void reply_gone(struct exchange *x, const struct part *part, uint64_t latest)
 {
 	char expected[PROBLEM_EXPECTED_MAX];
+	struct problem p;
 
 	(void)snprintf(expected, sizeof expected,
 		       "a number for cell %u whose later events are still stored; its latest event is %llu", part->cell,
 		       (unsigned long long)latest);
-	reply_field(x, DTSS_E_COMPACTED, "cursor", expected);
+	problem_field(&p, DTSS_E_COMPACTED, "cursor", expected);
+	p.reason = DTSS_REASON_EVENTS_EVICTED;
+	p.cell = part->cell;
+	reply_problem(x, &p);
 }
 
 /* A restored store uses the numbers after its backup again, for other events. Returns 1 after replying with an error. */

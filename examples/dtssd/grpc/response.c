@@ -10,14 +10,14 @@
 
 /* The response of a call: headers, messages, and trailers with the status. An early error has only the trailers. */
 #define ESCAPED_CAP(bytes) (9 * (bytes)) /* Each byte may become U+FFFD, with its three bytes escaped. */
-#define FIELDS_MAX 9
+#define FIELDS_MAX 10
 
 struct h2_trailers {
 	char message[ESCAPED_CAP(PROBLEM_SENTENCE_MAX)];
 	char field[ESCAPED_CAP(PROBLEM_FIELD_MAX)];
 	char leader[ESCAPED_CAP(DTSS_MEMBER_URL_MAX + 1)];
 	char missing[CELL_LIST_CAP];
-	const char *code;
+	const char *code, *reason;
 };
 
 struct fields {
@@ -51,6 +51,7 @@ static void add_trailers(struct fields *f, const struct h2_stream *stream)
 		return;
 	add_field(f, "grpc-message", stream->trailers->message);
 	add_field(f, "dtss-code", stream->trailers->code);
+	add_field(f, "dtss-reason", stream->trailers->reason);
 	add_field(f, "dtss-field", stream->trailers->field);
 	add_field(f, "dtss-leader", stream->trailers->leader);
 	add_field(f, "dtss-missing-cells", stream->trailers->missing);
@@ -189,6 +190,7 @@ static void add_details(struct h2_stream *stream, const struct problem *p)
 	struct h2_trailers *t = stream->trailers;
 
 	t->code = problem_code_name(p->code);
+	t->reason = problem_reason_code(p);
 	escape(t->field, p->field, PROBLEM_FIELD_MAX);
 	if (p->code == DTSS_E_NOT_LEADER && m && h2_server(stream)->standby)
 		escape(t->leader, m->leader_url, DTSS_MEMBER_URL_MAX + 1);

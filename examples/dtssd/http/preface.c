@@ -14,7 +14,7 @@
 
 #define PREFACE "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 #define TLS_RECORD_HANDSHAKE 0x16
-#define NO_TLS_BODY "{\"error\":\"this port does not use TLS\",\"code\":\"INVALID\"}\n"
+#define NO_TLS_BODY "{\"error\":\"this port does not use TLS\",\"code\":\"INVALID\",\"reason\":\"INVALID\"}\n"
 #define ROUND_CONNECTIONS 256
 
 enum protocol { PROTOCOL_UNKNOWN, PROTOCOL_HTTP1, PROTOCOL_HTTP2 };

@@ -58,7 +58,7 @@ void reply_response(struct exchange *x, unsigned status, struct MHD_Response *re
 
 void reply_text(struct exchange *x, unsigned status, const char *type, char *text, size_t len)
 {
-	static char nothing[] = "{\"error\":\"out of memory\",\"code\":\"NOMEM\"}\n";
+	static char nothing[] = "{\"error\":\"out of memory\",\"code\":\"NOMEM\",\"reason\":\"NOMEM\"}\n";
 	int lost = text == NULL;
 	struct MHD_Response *response =
 		lost ? MHD_create_response_from_buffer(sizeof nothing - 1, nothing, MHD_RESPMEM_PERSISTENT) :
@@ -142,9 +142,9 @@ void reply_problem(struct exchange *x, const struct problem *p)
 	reply_status(x, reply_status_of(p->code), p);
 }
 
-int reply_error(struct exchange *x, int code, const char *fmt, ...)
+int reply_because(struct exchange *x, int code, uint32_t reason, const char *fmt, ...)
 {
-	struct problem p = { .code = code };
+	struct problem p = { .code = code, .reason = reason };
 	va_list args;
 
 	va_start(args, fmt);

@@ -26,7 +26,8 @@
 #define STEP_MS 10
 #define CONNECTIONS_MAX 512
 #define PEER_PATH "/api/v2/cluster/peer"
-#define STARTING "{\"error\":\"this scheduler is starting, and no leader is known\",\"code\":\"NOT_LEADER\"}\n"
+#define STARTING                                                                                                       \
+	"{\"error\":\"this scheduler is starting, and no leader is known\",\"code\":\"NOT_LEADER\",\"reason\":\"NOT_LEADER\"}\n"
 
 struct founder {
 	const struct tls *tls;           /* NULL: the port is plain */

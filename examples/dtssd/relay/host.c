@@ -82,6 +82,8 @@ static void put_head(struct text *t, const struct exchange *x)
 	frame_put(t, p->field);
 	frame_put(t, p->expected);
 	frame_put(t, p->sentence);
+	if (p->reason && p->reason != DTSS_REASON_OF_ERROR(p->code))
+		(void)put_header(t, MHD_HEADER_KIND, FRAME_REASON, problem_reason_code(p));
 	MHD_get_response_headers(x->response, put_header, t);
 	frame_put(t, "");
 }

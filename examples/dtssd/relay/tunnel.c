@@ -40,12 +40,19 @@ int tunnel_notify(struct server *s, const char *operation, uint64_t task)
 static void tunnel_fail(struct tunnel *t, const struct dtss_answer *answer)
 {
 	t->state = FRAME_CUT;
-	if (answer->result == DTSS_E_FULL)
+	if (answer->result == DTSS_E_FULL) {
 		problem_set(&t->problem, DTSS_E_FULL,
 			    "cell %u has too many requests in progress (at most %d streams and waits); try again later",
 			    t->cell, RELAY_SESSIONS_MAX);
-	else
+	} else if (answer->result == DTSS_E_INVALID && !t->session &&
+		   !answer->problem.field) { /* It lacks the route. */
+		problem_set(&t->problem, DTSS_E_UNSUPPORTED,
+			    "cell %u runs an older release that does not support this request; upgrade that cell",
+			    t->cell);
+		t->problem.reason = DTSS_REASON_CELL_OUTDATED;
+	} else {
 		problem_of_answer(&t->problem, t->ask.exchange->server, answer, -1);
+	}
 }
 
 static void tunnel_send(struct tunnel *t, struct text *frame)
@@ -97,8 +104,12 @@ static void read_head(struct tunnel *t, struct frame *f)
 	(void)snprintf(p->sentence, sizeof p->sentence, "%s", frame_get(f));
 	t->headers.len = 0;
 	for (const char *name; (name = frame_get(f))[0];) {
-		frame_put(&t->headers, name);
-		frame_put(&t->headers, frame_get(f));
+		if (strcmp(name, FRAME_REASON) == 0) {
+			p->reason = dtss_reason_parse(frame_get(f));
+		} else {
+			frame_put(&t->headers, name);
+			frame_put(&t->headers, frame_get(f));
+		}
 	}
 }
 

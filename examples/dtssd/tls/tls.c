@@ -22,7 +22,7 @@
  * when its socket is ready. Suspending between runs is safe because they all happen on this thread.
  */
 #define PLAIN_REASON "this port expects TLS; use https:// or dtsss://"
-#define PLAIN_BODY "{\"error\":\"" PLAIN_REASON "\",\"code\":\"INVALID\"}\n"
+#define PLAIN_BODY "{\"error\":\"" PLAIN_REASON "\",\"code\":\"INVALID\",\"reason\":\"INVALID\"}\n"
 #define DISCARD_BYTES 65536 /* per round, of a plain HTTP request */
 #define S_PER_DAY 86400.0
 

@@ -46,8 +46,8 @@ from ._interrupt import aside, deadline, holding, time_left
 from ._lifecycle import Lifecycle
 from ._limits import KEEP, LimitInfo, QueueInfo
 from ._middleware import Call, Hooks, require_async, trace_context
-from ._native import (NOT_FOUND, OVERRUN_S, PATIENCE_S, Error, Hub, Refused, Stopped, Unavailable, View, lacks_cell,
-                      tag_prefix)
+from ._native import (NOT_FOUND, OVERRUN_S, PATIENCE_S, Error, Hub, Refused, Stopped, Unavailable, View, because,
+                      lacks_cell, tag_prefix)
 from ._options import Options
 from ._outbox import CELL_SHIFT, Outboxes
 from ._postgres import Row, Uncommitted, driver_of
@@ -207,7 +207,8 @@ class Job(Generic[R]):
         """Submit a finished job again, like `dtss retry`, and return the new job. Skipped dependents run again too."""
         view = self._view()
         if not view.ended:
-            raise Refused(c.DTSS_E_STATE, f"{self} is {view.state}; only a finished job can be retried")
+            raise Refused(because(c.DTSS_E_STATE, "task_unfinished"),
+                          f"{self} is {view.state}; only a finished job can be retried")
         return Job(self.queue, self.queue._hub.retry(view.id), self._raw, shape=self._shape)
 
     def info(self) -> JobInfo:
@@ -735,7 +736,7 @@ class Queue:
         except Refused as error:
             if error.code not in (c.DTSS_E_NOT_FOUND, c.DTSS_E_NOT_LEADER, c.DTSS_E_CLOSED):
                 raise
-            raise Unavailable(self.path, "" if str(error) == c.ERRORS[error.code] else str(error)) from None
+            raise Unavailable(self.path, error._detail) from None
 
     def _submit(self, made: Any) -> List[int]:
         with self._submit_deadline():

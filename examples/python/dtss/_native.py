@@ -47,19 +47,47 @@ class Unstorable(Error):
     """A function has returned a value that cannot be stored. Its job fails without further retries."""
 
 
+class BadTransaction(Error):
+    """The transaction that was passed as tx cannot hold a job."""
+
+    def __init__(self, problem: str) -> None:
+        super().__init__(f"tx: {problem}")
+        self._problem = problem
+
+
 class Stopped(BaseException):
     """Raised in a job that times out, is cancelled or loses its lease; in a thread, only while it waits for a job."""
 
 
+class Code(int):
+    """An error code with the code of its reason, which thus reaches every exception that is made from it."""
+
+    reason = ""
+
+
+def because(code: int, reason: str) -> Code:
+    failure = Code(code)
+    failure.reason = reason
+    return failure
+
+
+def _with_reason(code: int, reason: int) -> Code:
+    """reason is an enum dtss_reason, or 0 for the general one."""
+    _lib.hub_reason_code(code, reason, text := Hub._message())
+    return because(code, text.value.decode())
+
+
 class Refused(Error):
-    """The library rejected the request. `code` is the error code; see the man page dtss_errname(3)."""
+    """The library rejected the request. For `code`, see the man page dtss_errname(3); for `reason`, dtss_reasons(7)."""
 
     _from_cell = False  # Another cell has caused the error, and not the scheduler that this client is connected to.
     _is_down = False  # No scheduler has accepted the connection.
 
     def __init__(self, code: int, message: str = "") -> None:
         super().__init__(message or c.ERRORS.get(code, f"error {code}"))
-        self.code = code
+        self.code: int = code
+        self.reason = (code if isinstance(code, Code) else _with_reason(code, 0)).reason
+        self._detail = message
         self._job = 0  # after a conflict: the job that has the idempotency key
 
     def _is_outage(self) -> bool:
@@ -285,12 +313,16 @@ class Hub:
     def _ask(self, function: Callable[..., int], *arguments: Any) -> int:
         """Makes a call that may wait for the server. The lambda keeps this hub alive until the call has returned."""
         if not self._linked and not under_gevent():
-            return function(self._hub, *arguments)
+            code = function(self._hub, *arguments)
+            return _with_reason(code, _lib.hub_failure(code, None)) if code < 0 else code
         return self._explained(interruptibly(lambda: self._name_cell(function(self._hub, *arguments))))
 
     def _name_cell(self, code: int) -> int:
         """Call this in the thread that has made the request."""
-        if code in UNREACHABLE and _lib.hub_cell_problem(message := self._message()):
+        if code >= 0:
+            return code
+        code = _with_reason(code, _lib.hub_failure(code, message := self._message()))
+        if code in UNREACHABLE and message.value:
             raise _refused(code, message.value, True)
         return code
 
@@ -357,8 +389,9 @@ class Hub:
     def _submit(self, specs: Any, count: int, timeout_ms: int) -> List[int]:
         reply = self._call(_lib.hub_call_submit, specs, timeout_ms) if count == 1 else None
         if reply is not None and reply.error != c.DTSS_E_CONFLICT:  # hub_submit() explains a conflict.
-            if self._explained(reply.error) < 0:
-                raise _refused(reply.error, reply.message, bool(reply.is_cell_problem))
+            if reply.error < 0:
+                code = self._explained(_with_reason(reply.error, reply.reason))
+                raise _refused(code, reply.message, bool(reply.is_cell_problem))
             return [reply.task.id]
         ids, message = (ctypes.c_uint64 * count)(), self._message()
         code = self._ask(_lib.hub_submit, specs, count, timeout_ms, ids, message)
@@ -395,9 +428,9 @@ class Hub:
             reply = self._call(_lib.hub_call_result, task)
         if reply is None:
             return self.task(task)
-        if self._explained(reply.error) < 0:
-            raise _refused(reply.error, reply.message if reply.error in UNREACHABLE else b"",
-                           bool(reply.is_cell_problem))
+        if reply.error < 0:
+            code = self._explained(_with_reason(reply.error, reply.reason))
+            raise _refused(code, reply.message if code in UNREACHABLE else b"", bool(reply.is_cell_problem))
         view = view_of(reply.task)
         if view.state != "succeeded" or reply.result_attempt != max(1, view.attempts):
             return view

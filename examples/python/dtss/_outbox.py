@@ -19,7 +19,7 @@ from ._access import Files, hosts, is_remote, uses_tls
 from ._attempt import log
 from ._declared import DTSS_E_DENIED
 from ._interrupt import time_left
-from ._native import PATIENCE_S, Error, Refused, Unavailable
+from ._native import PATIENCE_S, BadTransaction, Error, Refused, Unavailable
 from ._postgres import Row, SqlOutbox, Uncommitted, driver_of
 from ._spec import pairs_of
 
@@ -34,6 +34,10 @@ PRUNE_WAIT_S = 0.1  # The application's transaction waits no longer than this to
 CELLS_WAIT_S, CELLS_KEPT_S = 1.0, 10.0  # how long a transaction waits for the cells of a queue, and how long they count
 CELL_SHIFT = 40  # The higher bits of a job's ID are its cell.
 GENERATED_GROUP = re.compile(r".+-dtss-[0-9a-f]{12}")
+
+
+def _is_locked(error: Exception) -> bool:
+    return "locked" in str(error)  # text-match: from SQLite
 
 
 class _Table:
@@ -89,7 +93,7 @@ class Outboxes:
                 own, cells = found["cell"], found["queues"][0]["cells"] if found["version"] else []
             self._cells[spec.queue] = time.monotonic() + CELLS_KEPT_S, own, cells
         if cells and (obstacle := _cell_obstacle(spec, own, cells)):
-            raise Error(f"tx: a transaction can create jobs only in cell {own}, but {obstacle}")
+            raise BadTransaction(f"a transaction can create jobs only in cell {own}, but {obstacle}")
 
     def insert(self, tx: Any, task: str, payload: bytes) -> Callable[[], Optional[int]]:
         """Returns a function that gives the job's id, or None while the row waits for the scheduler."""
@@ -97,7 +101,8 @@ class Outboxes:
             raise Error("tx= does not work with an in-memory queue; pass a file path or a dtss:// URL to dtss.open()")
         if driver_of(tx):
             if not is_remote(self.store):
-                raise Error(f"tx: a PostgreSQL connection needs a PostgreSQL store, but {self.store} is a SQLite store")
+                raise BadTransaction("a PostgreSQL connection needs a PostgreSQL store, "
+                                     f"but {self.store} is a SQLite store")
             return self.sql.insert(tx, task, payload)
         if not isinstance(tx, sqlite3.Connection):
             raise TypeError("tx: expected a synchronous SQLAlchemy session or connection, psycopg connection or "
@@ -106,7 +111,7 @@ class Outboxes:
             cursor.row_factory = None
             file, ref = os.fsdecode(cursor.execute("PRAGMA database_list").fetchall()[0][2]), os.urandom(16)
             if not file:
-                raise Error("tx: the scheduler cannot read an in-memory database; connect to a database file")
+                raise BadTransaction("the scheduler cannot read an in-memory database; connect to a database file")
             prune = self._register(file).get("prune_sql")
             for statement in self._tables[file].schema:  # A rollback may have taken the table with it.
                 cursor.execute(statement)
@@ -135,7 +140,7 @@ class Outboxes:
                 if self._has_waiting_row(file):
                     return True
             except (sqlite3.Error, ValueError) as error:
-                if "locked" in str(error):  # With any other error, the scheduler cannot read the file either.
+                if _is_locked(error):  # With any other error, the scheduler cannot read the file either.
                     return True
             except (OSError, http.client.HTTPException):  # The scheduler is restarting.
                 return True
@@ -169,7 +174,7 @@ class Outboxes:
         try:
             task_id, rejected = self._outcome(file, row, ref)
         except sqlite3.OperationalError as error:
-            if "locked" not in str(error):
+            if not _is_locked(error):
                 raise Error(f"{file}: {error}") from None
             with suppress(sqlite3.ProgrammingError):  # The connection was closed.
                 if tx.in_transaction:
@@ -208,13 +213,13 @@ class Outboxes:
                     renewal = self._request("POST", "/outboxes", os.fsencode(file), PRUNE_WAIT_S)
                     if renewal.get("code") == "UNSUPPORTED":  # The store has moved to PostgreSQL.
                         del self._tables[file]
-                        raise Error(f"tx: {renewal['error']}")
+                        raise BadTransaction(renewal["error"])
                     self._tables[file].links = bool(renewal.get("after_refs"))
                     return renewal
             return {}
         registration = self._retry(lambda: self._request("POST", "/outboxes", os.fsencode(file)))
         if "sql" not in registration:
-            raise Error(f"tx: {registration['error']}")
+            raise BadTransaction(registration["error"])
         self._tables[file] = _Table(registration)
         return registration
 
@@ -238,7 +243,8 @@ class Outboxes:
         try:
             # A copy of the store in a SQLite file would have the same identity.
             if self._request("GET", "/cluster", None, IDENTIFY_S).get("shared") is False:
-                raise Error(f"tx: a PostgreSQL connection needs a PostgreSQL store, but {self.store} does not use one")
+                raise BadTransaction("a PostgreSQL connection needs a PostgreSQL store, "
+                                     f"but {self.store} does not use one")
             response, _ = self._exchange("GET", "/readyz", None, IDENTIFY_S, {"Dtss-Store": "*"})
             identity = response.getheader("Dtss-Store")
             if identity is None and response.status >= 500:
@@ -249,7 +255,7 @@ class Outboxes:
                         "a scheduler reads them", self.store, error)
             return None
         if identity is None:
-            raise Error(f"tx: {self.store} did not identify its store (HTTP {response.status})")
+            raise BadTransaction(f"{self.store} did not identify its store (HTTP {response.status})")
         return identity
 
     def _request(self, method: str, path: str, body: Optional[bytes] = None,

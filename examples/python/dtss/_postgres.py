@@ -11,7 +11,7 @@ import uuid
 from contextlib import closing
 from typing import Any, Callable, Dict, Optional, Set, Tuple
 
-from ._native import Error
+from ._native import BadTransaction, Error
 
 IDLE, ACTIVE, IN_TRANSACTION = 0, 1, 2  # libpq's PGTransactionStatusType
 CONNECT_TIMEOUT_S = 5
@@ -65,7 +65,7 @@ def _first_row(connection: Any, sql: str, *values: Any) -> Tuple[Any, ...]:
 def _require_transaction(tx: Any) -> None:
     """Call this after a statement, because psycopg2 begins the transaction of a with block only then."""
     if tx.autocommit and tx.info.transaction_status != IN_TRANSACTION:
-        raise Error("tx: the connection is in autocommit mode and has no open transaction; begin one first")
+        raise BadTransaction("the connection is in autocommit mode and has no open transaction; begin one first")
 
 
 def commit_probe(tx: Any) -> Callable[[], bool]:
@@ -144,14 +144,14 @@ class SqlOutbox:
             if identity != self._identity:
                 self._identity = self._identify() or self._identity
             if self._identity and identity != self._identity:
-                raise Error(f"tx: schema {self.name} of database {tx.info.dbname} holds store {identity}, "
-                            f"but the scheduler uses store {self._identity}")
+                raise BadTransaction(f"schema {self.name} of database {tx.info.dbname} holds store {identity}, "
+                                     f"but the scheduler uses store {self._identity}")
             ref, = _first_row(tx, f"SELECT {self._schema}.submit(%s::jsonb, %s::bytea)::text", task, payload)
         except driver_of(tx).Error as error:
             if (getattr(error, "sqlstate", None) or getattr(error, "pgcode", None)) not in NO_STORE:
                 raise
-            raise Error(f"tx: database {tx.info.dbname} has no store in schema {self.name}; connect to the "
-                        "scheduler's database, and pass its schema as dtss.open(schema=)") from error
+            raise BadTransaction(f"database {tx.info.dbname} has no store in schema {self.name}; connect to the "
+                                 "scheduler's database, and pass its schema as dtss.open(schema=)") from error
         self._queues.add(json.loads(task)["queue"])
         key = tx.info.dsn if hasattr(tx.info, "dsn") else tx.dsn, role
         reader = self._readers.get(key) or self._readers.setdefault(key, _Reader(tx, role))

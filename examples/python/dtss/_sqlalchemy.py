@@ -3,7 +3,7 @@
 import sys
 from typing import Any
 
-from ._native import Error
+from ._native import BadTransaction
 from ._step_tx import note_write
 
 
@@ -16,7 +16,7 @@ def unwrap_sqlalchemy(tx: Any) -> Any:
         return tx
     if not tx.in_transaction():  # Otherwise commit() and rollback() would not reach the driver.
         if not hasattr(tx, "commit"):
-            raise Error("tx: this SQLAlchemy 1.4 connection has no open transaction; call begin() first")
+            raise BadTransaction("this SQLAlchemy 1.4 connection has no open transaction; call begin() first")
         tx.begin()
     note_write(tx)
     return tx.connection.dbapi_connection

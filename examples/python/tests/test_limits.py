@@ -79,8 +79,9 @@ def test_queues_are_paused_and_configured(any_store):
     q.set_queue("mail", concurrency=2, rate="60/m:5", max_waiting=1, weight=3)
     q.set_queue("mail", weight=None)
     job = send.submit()
-    with pytest.raises(dtss.Refused):
+    with pytest.raises(dtss.Refused) as full:
         send.submit()
+    assert full.value.reason == "queue_full"
     assert q.queues() == [("mail", True, 2, "60/m:5", 1, None, 1, 0)]
     assert "paused" in job.why()
     q.resume("mail")

@@ -21,7 +21,7 @@ int reopen_prepare(struct dtss_sched *s, const struct array *a)
 				     "no label named " DTSS_LABEL_CONTINUES " (reserved for the scheduler)", 0);
 	/* Without room for the index, it would only fail again. */
 	if (s->task_count + 2 > s->cfg.tasks_max && !a->task->kin->exceeds)
-		return sched_problem(s, DTSS_E_FULL, "tasks", "fewer unfinished tasks", 0);
+		return sched_refuse(s, DTSS_E_FULL, DTSS_REASON_TOO_MANY_TASKS, "tasks", "fewer unfinished tasks");
 	return 0;
 }
 

@@ -151,7 +151,7 @@ int dtss_sched_queue_set(struct dtss_sched *s, struct dtss_time now, const struc
 	if (!error)
 		error = queue_policy_check(&in.policy, in.fields, &s->problem);
 	if (!error && s->queues.count >= s->cfg.queues_max && !queue_find(s, in.queue))
-		error = sched_problem(s, DTSS_E_FULL, "queue", "fewer queues in use", 0);
+		error = sched_refuse(s, DTSS_E_FULL, DTSS_REASON_TOO_MANY_QUEUES, "queue", "fewer queues in use");
 	return error ? error : share_set(s, now, &name, in.queue, &c);
 }
 

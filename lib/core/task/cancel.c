@@ -15,7 +15,7 @@ int dtss_sched_cancel(struct dtss_sched *s, struct dtss_time now, dtss_task_id i
 	if (!t)
 		return sched_problem(s, DTSS_E_NOT_FOUND, "id", "the ID of an unfinished task", 0);
 	if (dtss_task_state_terminal(t->state))
-		return sched_problem(s, DTSS_E_STATE, "state", "a task that has not ended", 0);
+		return sched_refuse(s, DTSS_E_STATE, DTSS_REASON_TASK_FINISHED, "state", "a task that has not ended");
 	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0)
 		return DTSS_E_NOMEM;
 	a = task_live(t);

@@ -72,7 +72,7 @@ int dtss_sched_remove(struct dtss_sched *s, struct dtss_time now, dtss_task_id i
 	if (!id.v || id.v >= s->meta.next_task || removal_is_pending(s, id.v))
 		return sched_problem(s, DTSS_E_NOT_FOUND, "id", "the ID of a task", 0);
 	if (task_any(s, id.v))
-		return sched_problem(s, DTSS_E_STATE, "state", "a task that has ended", 0);
+		return sched_refuse(s, DTSS_E_STATE, DTSS_REASON_TASK_UNFINISHED, "state", "a task that has ended");
 	if (!dtss_task_state_terminal(state))
 		return sched_problem(s, DTSS_E_INVALID, "state", "the task's terminal state", 0);
 	if (batch_reserve(s, 1, BATCH_TASK_BYTES) != 0 || map_reserve(&s->removals, &s->mem, 1) != 0)

@@ -90,15 +90,18 @@ static int prepare_full(struct dtss_sched *s, const struct queue *q, const struc
 	DTSS_ASSERT(how->before <= DTSS_SUBMIT_MANY_MAX);
 	/* more at once than there is ever room for: waiting does not help */
 	if (how->before >= s->cfg.tasks_max)
-		return sched_problem(s, DTSS_E_TOO_BIG, "tasks", "fewer tasks at once than may be unfinished", 0);
+		return sched_refuse(s, DTSS_E_TOO_BIG, DTSS_REASON_TOO_MANY_TASKS, "tasks",
+				    "fewer tasks at once than may be unfinished");
 	if (q && q->prepared >= s->cfg.queue_tasks_max)
-		return sched_problem(s, DTSS_E_TOO_BIG, "queue", "fewer tasks at once than may wait in the queue", 0);
+		return sched_refuse(s, DTSS_E_TOO_BIG, DTSS_REASON_TOO_MANY_WAITING, "queue",
+				    "fewer tasks at once than may wait in the queue");
 	if (!how->only_index && s->task_count + how->before >= s->cfg.tasks_max)
-		return sched_problem(s, DTSS_E_FULL, "tasks", "fewer unfinished tasks", 0);
+		return sched_refuse(s, DTSS_E_FULL, DTSS_REASON_TOO_MANY_TASKS, "tasks", "fewer unfinished tasks");
 	if (!how->only_index && q && q->waiting + q->prepared >= s->cfg.queue_tasks_max)
-		return sched_problem(s, DTSS_E_FULL, "queue", "fewer waiting tasks in the queue", 0);
+		return sched_refuse(s, DTSS_E_FULL, DTSS_REASON_TOO_MANY_WAITING, "queue",
+				    "fewer waiting tasks in the queue");
 	if (!q && s->queues.count >= s->cfg.queues_max)
-		return sched_problem(s, DTSS_E_FULL, "queue", "fewer queues in use", 0);
+		return sched_refuse(s, DTSS_E_FULL, DTSS_REASON_TOO_MANY_QUEUES, "queue", "fewer queues in use");
 	return how->id <= DTSS_CELL_LAST_ID(s->cfg.cell) ?
 		       0 :
 		       sched_problem(s, DTSS_E_FULL, "id", "an unused task ID, but none is left", 0);
@@ -117,9 +120,10 @@ static int prepare_max_waiting(struct dtss_sched *s, const struct dtss_task_spec
 		if (s->prepared[i]->queue == q)
 			added += 1 + (array_own(s->prepared[i]) ? array_own(s->prepared[i])->uncreated : 0);
 	if (added > limit_max_waiting(q))
-		return sched_problem(s, DTSS_E_TOO_BIG, "queue",
-				     "at most as many tasks at once as the queue's max_waiting", 0);
-	return sched_problem(s, DTSS_E_FULL, "queue", "fewer waiting tasks than the queue's max_waiting", 0);
+		return sched_refuse(s, DTSS_E_TOO_BIG, DTSS_REASON_QUEUE_FULL, "queue",
+				    "at most as many tasks at once as the queue's max_waiting");
+	return sched_refuse(s, DTSS_E_FULL, DTSS_REASON_QUEUE_FULL, "queue",
+			    "fewer waiting tasks than the queue's max_waiting");
 }
 
 static int prepare_key(struct dtss_sched *s, const struct dtss_task_spec *spec, uint64_t hash, struct task *t)

@@ -59,9 +59,9 @@ static int heartbeat_admit(struct dtss_sched *s, const struct worker *w, const s
 	if (hb->epoch > s->epoch)
 		return DTSS_E_EPOCH;
 	if (!w)
-		return s->worker_count < s->cfg.workers_max ?
-			       0 :
-			       sched_problem(s, DTSS_E_FULL, "workers", "fewer registered workers", s->worker_count);
+		return s->worker_count < s->cfg.workers_max ? 0 :
+							      sched_refuse(s, DTSS_E_FULL, DTSS_REASON_TOO_MANY_WORKERS,
+									   "workers", "fewer registered workers");
 	if (hb->kind == DTSS_WORKER_PLACEMENT && w->kind == DTSS_WORKER_AGENT)
 		return sched_problem(s, DTSS_E_STATE, "worker_id", "a name that no agent is registered under", 0);
 	if (hb->kind != w->kind)

@@ -133,6 +133,7 @@ static void call_explain_version(struct node_request *part)
 		return;
 	(void)snprintf(part->expected, sizeof part->expected, "release 0.4 in cell %u", (unsigned)part->part->cell);
 	part->answer.result = DTSS_E_UNSUPPORTED;
+	part->reason = DTSS_REASON_CELL_OUTDATED;
 	part->answer.problem = (struct dtss_problem){ "runs", part->expected, 0 };
 	if (whole->mark != NULL && whole->answer.type != DTSS_REQUEST_RETRY)
 		part->answer.problem.field = "reason";
@@ -216,6 +217,7 @@ void cell_respond(struct dtss_node *n, struct node_request *whole, struct node_r
 	DTSS_ASSERT(part->part->whole == whole && part->part->finished);
 	whole->adopted = part;
 	whole->answer.problem = part->answer.problem;
+	whole->reason = part->reason;
 	whole->answer.u = part->answer.u;
 	/* The part may have changed something, so a lack of memory must not hide its response. */
 	whole->keep.failed = whole->keep.failed && whole->result != NULL;
@@ -319,7 +321,8 @@ int cell_refuse(struct dtss_node *n, struct node_request *r, int error, uint32_t
 	char text[sizeof r->expected];
 
 	(void)snprintf(text, sizeof text, "cell %u %s", (unsigned)cell, reason);
-	node_answer_error(n, r, error, DTSS_CELL_FIELD, text);
+	node_answer_because(n, r, error, error == DTSS_E_NOT_LEADER ? DTSS_REASON_CELL_UNAVAILABLE : DTSS_REASON_NONE,
+			    DTSS_CELL_FIELD, text);
 	return 1;
 }
 

@@ -55,6 +55,8 @@ int node_cells_set(struct dtss_node *n, struct dtss_time now, uint64_t version, 
 		   const struct cell_address *cells, size_t count);
 /* Returns NULL if the cell is this one or its link is up, or else the reason; valid until the next round. */
 const char *cell_peer_problem(const struct dtss_node *n, uint32_t cell);
+/* Returns 1 if the cell has rejected the last dial because it has replaced the secret that this cell presented. */
+int cell_peer_has_new_secret(const struct dtss_node *n, uint32_t cell);
 
 void node_cells_attach(struct dtss_node *n); /* installs n->ops->cells */
 int node_cells_round(struct dtss_node *n, struct dtss_time now);

@@ -12,7 +12,6 @@
  */
 #define CELL_PREVIOUS_MAX 8 /* earlier placements of one queue */
 #define CELL_ACCEPT_HINT "to accept it, run dtss --url URL_OF_CELL_0 cell add --force ITS_URL"
-#define CELL_SECRET_REPLACED "the cell secret was replaced" /* dtssd rejects a link with these words. */
 #define CELL_REMOVED_TEXT "was removed; use the address of another cell"
 #define CELL_RESTORED_TEXT "was restored or replaced, so the other cells reject its requests; " CELL_ACCEPT_HINT
 

@@ -227,6 +227,7 @@ static void token_pushed(struct dtss_node *n, struct dtss_time now, struct node_
 		return;
 	r->answer.u = c->result->answer.u;
 	r->answer.problem = c->result->answer.problem;
+	r->reason = c->result->reason;
 	node_answer(n, r, c->result->answer.result, 0);
 }
 

@@ -57,7 +57,7 @@ static int watch_locked_out(struct dtss_node *n, struct dtss_time now)
 	struct keep k;
 	int is_stored;
 
-	if (cell_is_removed(n) || n->quiet || strstr(cell_peer_problem(n, 0), CELL_SECRET_REPLACED) == NULL)
+	if (cell_is_removed(n) || n->quiet || !cell_peer_has_new_secret(n, 0))
 		return 0;
 	keep_init(&k, &n->mem);
 	is_stored = cell_map_newest(n, &k, &map) == 0 && cell_map_find(&map, cell_self(n)) != NULL;

@@ -19,6 +19,11 @@ struct peer_link {
 	struct node_linked linked;
 };
 
+static int peer_has_new_secret(const struct cell_peer *peer)
+{
+	return peer->link != NULL && node_linked_reason(peer->link->linked) == DTSS_REASON_CELL_SECRET_REPLACED;
+}
+
 static const char *peer_problem(const struct cell_peer *peer)
 {
 	const int error = peer->link != NULL ? peer->link->linked->error : peer->error;
@@ -26,9 +31,8 @@ static const char *peer_problem(const struct cell_peer *peer)
 
 	if (error == DTSS_E_REPLACED)
 		return "another store responds at its address; run dtss cell add with its URL, plus --force if it was restored";
-	if (strstr(why, CELL_SECRET_REPLACED) != NULL)
-		return CELL_SECRET_REPLACED
-			", so the cell that connects to it was removed or restored; see dtss_cells(7)";
+	if (peer_has_new_secret(peer))
+		return "the cell secret was replaced, so the cell that connects to it was removed or restored; see dtss_cells(7)";
 	if (error == DTSS_E_DENIED && peer->cell < DTSS_CELLS_MAX)
 		return "it rejects the cell secret; if either cell was restored, run dtss cell add with its URL, --force and --cell-token-file";
 	if (why[0] != '\0')
@@ -38,6 +42,13 @@ static const char *peer_problem(const struct cell_peer *peer)
 	return error == 0             ? "no connection yet" :
 	       error == DTSS_E_CLOSED ? "the connection was closed" :
 					dtss_strerror(error);
+}
+
+int cell_peer_has_new_secret(const struct dtss_node *n, uint32_t cell)
+{
+	const struct cell_peer *peer = n->cells != NULL ? n->cells->peers[cell] : NULL;
+
+	return peer != NULL && peer_has_new_secret(peer);
 }
 
 const char *cell_peer_problem(const struct dtss_node *n, uint32_t cell)
@@ -84,6 +95,7 @@ static void peer_fail(struct cell_peer *peer, struct node_request *part, const c
 		cell_result_missing(part, &missing);
 	}
 	part->answer.problem = (struct dtss_problem){ DTSS_CELL_FIELD, text != NULL ? text : "", 0 };
+	part->reason = DTSS_REASON_CELL_UNAVAILABLE;
 	if (peer->cell == DTSS_CELLS_MAX && peer->link != NULL && peer->link->linked->error == DTSS_E_DENIED)
 		node_answer(peer->owner, part, DTSS_E_DENIED, 0);
 	else

@@ -73,6 +73,8 @@ int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len);
 void node_linked_push(struct dtss_node *n, struct node_request *r);
 void node_linked_watch(struct dtss_node *n, struct dtss_time now);
 /* linked_probe.c */
+/* Returns the reason for which a scheduler rejected the last dial, or DTSS_REASON_NONE. */
+uint32_t node_linked_reason(const struct node_linked *l);
 int node_linked_can_fail_over(const struct node_linked *l);
 void node_linked_members(struct dtss_node *n, struct dtss_time now); /* between two dials */
 void node_linked_heard(struct node_linked *l, struct dtss_time now);

@@ -3,6 +3,7 @@
 #include "codec/answer.h"
 #include "codec/request.h"
 #include "codec/wire.h"
+#include "link/legacy.h"
 #include "node/client/linked.h"
 
 /* The requests of a node that is linked to another. */
@@ -72,6 +73,7 @@ static void linked_unreachable(struct dtss_node *n, struct node_request *r, int 
 
 	r->answer.problem.field = "";
 	r->answer.problem.expected = why != NULL ? why : "";
+	r->reason = result == DTSS_E_DENIED ? node_linked_reason(n->linked) : DTSS_REASON_NONE;
 	node_answer(n, r, result, 0);
 }
 
@@ -208,6 +210,7 @@ int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len)
 	token = r->answer.token;
 	r->answer = r->held->answer;
 	r->answer.token = token;
+	r->reason = dtss_reason_code(r->held->reason)[0] != '\0' ? r->held->reason : link_legacy_reason(&r->answer);
 	if (r->sent > 1 && linked_may_have_acted(r))
 		r->answer.result = DTSS_E_UNKNOWN;
 	node_answer(n, r, r->answer.result, 0);

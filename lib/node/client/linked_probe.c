@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/wire.h"
+#include "link/legacy.h"
 #include "node/client/linked.h"
 
 /*
@@ -10,6 +11,14 @@
 /* A wire that was written for 0.2 has a shorter table. */
 #define LINKED_HAS(ops, name)                                                                                          \
 	((ops)->size >= offsetof(struct dtss_wire_ops, name) + sizeof(ops)->name && (ops)->name != NULL)
+
+uint32_t node_linked_reason(const struct node_linked *l)
+{
+	if (l->wire == NULL || l->state == LINKED_HERE)
+		return DTSS_REASON_NONE;
+	return LINKED_HAS(l->wire->ops, reason) ? l->wire->ops->reason(l->wire) :
+						  link_legacy_dial_reason(node_linked_why(l));
+}
 
 int node_linked_can_fail_over(const struct node_linked *l)
 {

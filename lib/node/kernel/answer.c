@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/cut.h"
+#include "core/driver.h"
 #include "node/kernel/node.h"
 
 /* Every request gets exactly one answer, and not before what it rests on is stored. */
@@ -42,6 +43,7 @@ void node_answer_words(struct node_request *r, const struct dtss_problem *proble
 	r->answer.problem.field = r->field;
 	r->answer.problem.expected = r->expected;
 	r->answer.problem.index = problem->index;
+	r->reason = DTSS_REASON_NONE;
 }
 
 void node_answer_problem(struct dtss_node *n, struct node_request *r, int result, const struct dtss_problem *problem)
@@ -53,7 +55,24 @@ void node_answer_problem(struct dtss_node *n, struct node_request *r, int result
 
 void node_answer_error(struct dtss_node *n, struct node_request *r, int result, const char *field, const char *expected)
 {
-	node_answer_problem(n, r, result, &(struct dtss_problem){ field, expected, 0 });
+	node_answer_because(n, r, result, DTSS_REASON_NONE, field, expected);
+}
+
+void node_answer_because(struct dtss_node *n, struct node_request *r, int result, uint32_t reason, const char *field,
+			 const char *expected)
+{
+	DTSS_ASSERT(result < 0);
+	node_answer_words(r, &(struct dtss_problem){ field, expected, 0 });
+	r->reason = reason;
+	node_answer(n, r, result, 0);
+}
+
+void node_answer_like(struct dtss_node *n, struct node_request *r, int result, const struct node_request *failed)
+{
+	DTSS_ASSERT(result < 0);
+	node_answer_words(r, &failed->answer.problem);
+	r->reason = failed->reason;
+	node_answer(n, r, result, 0);
 }
 
 void node_answer_invalid(struct dtss_node *n, struct node_request *r, const char *field, const char *expected)
@@ -77,6 +96,7 @@ void node_answer_engine(struct dtss_node *n, struct node_request *r, int result,
 	case DTSS_E_STATE:
 		dtss_sched_problem(n->sched, &problem);
 		node_answer_words(r, &problem);
+		r->reason = sched_problem_reason(n->sched);
 		break;
 	default:
 		break;
@@ -134,6 +154,7 @@ static void node_answer_fail(struct dtss_node *n, struct node_queue *queue, int 
 			continue;
 		node_queue_remove(r);
 		memset(&r->answer.problem, 0, sizeof r->answer.problem);
+		r->reason = DTSS_REASON_NONE;
 		node_answer(n, r, error, 0);
 	}
 }

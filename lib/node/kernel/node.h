@@ -359,6 +359,11 @@ void node_answer_words(struct node_request *r, const struct dtss_problem *proble
 void node_answer_problem(struct dtss_node *n, struct node_request *r, int result, const struct dtss_problem *problem);
 void node_answer_error(struct dtss_node *n, struct node_request *r, int result, const char *field,
 		       const char *expected);
+/* Like node_answer_error(), for an error that has a specific reason. */
+void node_answer_because(struct dtss_node *n, struct node_request *r, int result, uint32_t reason, const char *field,
+			 const char *expected);
+/* Fails r with the problem and the reason of another request, which it copies. */
+void node_answer_like(struct dtss_node *n, struct node_request *r, int result, const struct node_request *failed);
 void node_answer_invalid(struct dtss_node *n, struct node_request *r, const char *field, const char *expected);
 /* With the engine's words about it. */
 void node_answer_engine(struct dtss_node *n, struct node_request *r, int result, uint64_t seq);

@@ -125,6 +125,7 @@ static void once_refuse_duplicates(const struct node_queue *queue, const struct 
 			continue;
 		other->refusal = error;
 		node_answer_words(other, &r->answer.problem);
+		other->reason = r->reason;
 	}
 }
 

@@ -66,6 +66,7 @@ struct node_request {
 	struct node_event_filter *filter;       /* EVENTS: ops/events/filter.c */
 	const struct dtss_audit_entry *audit;   /* to record if the request changes something; NULL: nothing */
 	int refusal;                            /* The error that a duplicate of it has got, or 0; see once.c. */
+	uint32_t reason;                        /* of answer.problem; 0: the general one of the error */
 	struct dtss_time begun;                 /* when the engine was asked for once */
 	struct keep keep;
 	struct dtss_answer answer;

@@ -112,6 +112,17 @@ int dtss_node_answer_links(struct dtss_node *node, size_t i, struct dtss_task_li
 	return node_answer_links(node, node->given, i, ret_links);
 }
 
+uint32_t dtss_node_answer_reason(struct dtss_node *node, const struct dtss_answer *answer)
+{
+	const struct node_request *r = node_is_own(node) ? node->given : NULL;
+
+	if (answer->result >= 0)
+		return DTSS_REASON_NONE;
+	if (r != NULL && r->reason != 0 && r->answer.token == answer->token && r->answer.result == answer->result)
+		return r->reason;
+	return DTSS_REASON_OF_ERROR(answer->result);
+}
+
 struct dtss_answer_cells node_answer_cells(const struct node_request *r)
 {
 	if (r->result != NULL)

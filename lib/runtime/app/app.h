@@ -62,7 +62,8 @@ struct app_call {
 	int done;
 	/* The next fields belong to whoever holds the hub's lock, until the call is done. */
 	enum app_phase phase;
-	int watching; /* 1: watch was added to the hub */
+	uint32_t reason; /* of event.error; 0: the general one */
+	int watching;    /* 1: watch was added to the hub */
 	int wants_result, has_no_result;
 	int waits_for_all; /* 1: it waits for one unfinished job after another, until it finds none */
 	int rereads;       /* of a skipped job whose failed dependency has been retried */
@@ -147,7 +148,6 @@ int app_sleep(struct dtss_app *app, pthread_cond_t *condition, uint64_t deadline
 /* connect.c. Takes ownership of the store and the transport. Returns 1 if no other worker can connect to the scheduler. */
 int app_connect(struct dtss_wire **ret_wire, const char *location, struct dtss_app_options *options);
 void app_options_drop(const struct dtss_app_options *options);
-int app_fail_to_open(int error, const char *message);
 
 /* message.c. message is the hub's description of the error, or "". task is the job that the request was about, or 0. */
 int app_refused(struct dtss_app *app, int error, uint64_t task, const char *message);

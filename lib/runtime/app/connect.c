@@ -139,18 +139,6 @@ static int connect_client(struct dtss_wire **ret_wire, const char *location, con
 	return rc < 0 ? app_fail(rc, "%s: %s", location, dtss_strerror(rc)) : 0;
 }
 
-int app_fail_to_open(int error, const char *message)
-{
-	const char *hint =
-		"; if the file was shared until now, its dtssd exits 10 seconds after the last client and job"
-		"; to use a file from several processes, set options.shared in all of them";
-
-	if (strstr(message, "open in this process") != NULL)
-		hint = "; close it first, and call dtss_app_close() again if it returned DTSS_E_BUSY";
-	return app_fail(error, "%s%s", message[0] != '\0' ? message : dtss_strerror(error),
-			error == DTSS_E_BUSY ? hint : "");
-}
-
 static int connect_open_store(int kind, const char *location, struct dtss_app_options *options)
 {
 	int (*postgres_open)(struct dtss_store **, const struct dtss_postgres_config *, char *, size_t) = NULL;
@@ -170,7 +158,12 @@ static int connect_open_store(int kind, const char *location, struct dtss_app_op
 	} else if (options->store == NULL) {
 		rc = dtss_memory_open(&options->store, NULL);
 	}
-	return rc < 0 ? app_fail_to_open(rc, message) : 0;
+	if (rc >= 0)
+		return 0;
+	(void)app_fail(rc, "%s", message[0] != '\0' ? message : dtss_strerror(rc));
+	if (rc == DTSS_E_BUSY && kind == CONNECT_FILE && dtss_sqlite_is_open(location))
+		return app_because(DTSS_REASON_STORE_OPEN, rc);
+	return rc;
 }
 
 void app_options_drop(const struct dtss_app_options *options)

@@ -3,11 +3,24 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <dtss/reason.h>
 #include "base/size.h"
 #include "codec/cut.h"
 
 static __thread char app_error_text[DTSS_APP_ERROR_MAX];
 static __thread unsigned app_errors;
+static __thread uint32_t app_reason;
+
+uint32_t dtss_app_reason(void)
+{
+	return app_reason;
+}
+
+int app_because(uint32_t reason, int error)
+{
+	app_reason = reason != DTSS_REASON_NONE ? reason : DTSS_REASON_OF_ERROR(error);
+	return error;
+}
 
 const char *dtss_app_error(void)
 {
@@ -29,7 +42,7 @@ int app_fail(int error, const char *format, ...)
 	va_end(arguments);
 	cut_text(app_error_text, sizeof app_error_text, text);
 	app_errors++;
-	return error;
+	return app_because(DTSS_REASON_NONE, error);
 }
 
 int app_no_memory(void)

@@ -8,6 +8,8 @@
 
 /* Sets the calling thread's error message, and returns error. An argument may be the current message. */
 int app_fail(int error, const char *format, ...) APP_PRINTF(2);
+/* Sets the thread's reason, which app_fail() resets to the general one, and returns the error. */
+int app_because(uint32_t reason, int error);
 int app_no_memory(void);
 /* Returns 0 unless the argument with this name is NULL. */
 int app_require(const void *argument, const char *name);

@@ -101,6 +101,8 @@ int dtss_app_next_event(struct dtss_app *app, struct dtss_app_event *ret_event)
 	if (call == NULL)
 		return app_leave(app, 0);
 	*ret_event = call->event;
+	if (call->event.error < 0)
+		(void)app_because(call->reason, call->event.error);
 	free(call); /* Its result now belongs to the caller. */
 	return app_leave(app, 1);
 }

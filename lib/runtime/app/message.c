@@ -39,7 +39,6 @@ void app_describe_error(struct dtss_app *app, int error, uint64_t task, const ch
 {
 	const size_t cap = DTSS_APP_ERROR_MAX;
 	const char *why = app->hub->closing ? "" : app->wire->ops->why(app->wire);
-	const int is_specific = message[0] != '\0' && strcmp(message, dtss_strerror(error)) != 0;
 	char job[sizeof "job : " + 20] = "";
 
 	if (task != 0)
@@ -47,7 +46,7 @@ void app_describe_error(struct dtss_app *app, int error, uint64_t task, const ch
 	if (error == DTSS_E_NOT_FOUND && task != 0)
 		(void)snprintf(ret_text, cap, "job %" PRIu64 " does not exist, or its retention period has passed",
 			       task);
-	else if (is_specific)
+	else if (message[0] != '\0')
 		(void)snprintf(ret_text, cap, "%s%s", job, message);
 	else if (error == DTSS_E_CLOSED)
 		(void)snprintf(ret_text, cap, "the app is closed");
@@ -67,7 +66,8 @@ int app_refused(struct dtss_app *app, int error, uint64_t task, const char *mess
 	pthread_mutex_lock(&app->hub->lock);
 	app_describe_error(app, error, task, message, text);
 	pthread_mutex_unlock(&app->hub->lock);
-	return app_fail(app_job_note(app_current_job(app), error), "%s", text);
+	return app_because((uint32_t)hub_failure(error, NULL),
+			   app_fail(app_job_note(app_current_job(app), error), "%s", text));
 }
 
 void app_describe_job(const struct hub_task *task, const char *name, char *ret_text)

@@ -106,6 +106,19 @@ static void app_free(struct dtss_app *app)
 	free(app);
 }
 
+/* A wrapper that calls dtss_app_connect() gives its own advice, for the same reason. */
+static int open_add_advice(int error)
+{
+	const uint32_t reason = dtss_app_reason();
+	const char *advice =
+		reason == DTSS_REASON_STORE_OPEN ?
+			"close it first, and call dtss_app_close() again if it returned DTSS_E_BUSY" :
+			"if the file was shared until now, its dtssd exits 10 seconds after the last client and job; "
+			"to use a file from several processes, set options.shared in all of them";
+
+	return error == DTSS_E_BUSY ? app_because(reason, app_fail(error, "%s; %s", dtss_app_error(), advice)) : error;
+}
+
 static int app_open_hub(struct dtss_app *app, const char *location, struct dtss_app_options *options)
 {
 	struct hub_config config = { .worker = options->worker != NULL ? options->worker : HOST_WORKER };
@@ -113,12 +126,12 @@ static int app_open_hub(struct dtss_app *app, const char *location, struct dtss_
 	int rc = app_connect(&config.wire, location, options);
 
 	if (rc < 0)
-		return rc;
+		return open_add_advice(rc);
 	app->is_alone = rc;
 	app->wire = config.wire;
 	rc = hub_open(&app->hub, &config, message);
 	if (rc < 0)
-		return app_fail_to_open(rc, message);
+		return open_add_advice(app_fail(rc, "%s", message[0] != '\0' ? message : dtss_strerror(rc)));
 	pthread_mutex_init(&app->offer_lock, NULL);
 	pthread_mutex_init(&app->lock, NULL);
 	pthread_cond_init(&app->changed, &app->hub->clock);

@@ -235,6 +235,7 @@ static void pending_answered(struct hub_ask *ask)
 	pthread_mutex_lock(&app->lock);
 	app->in_flight--;
 	if (list == NULL) {
+		call->reason = call->event.error == ask->result ? ask->reason : DTSS_REASON_NONE;
 		pending_describe(call);
 		unwanted = pending_deliver(app, call);
 	} else {

@@ -242,8 +242,10 @@ int dtss_app_cancel(struct dtss_app *app, dtss_task_id id)
 	/* The scheduler cancels only jobs that it has in memory, so it does not tell a finished job from an unknown one. */
 	if ((rc == DTSS_E_NOT_FOUND || rc == DTSS_E_STATE) && hub_task(app->hub, id.v, &task) == 0 &&
 	    dtss_task_state_terminal(task.state))
-		return app_leave(app, app_fail(DTSS_E_STATE, "job %" PRIu64 " has already finished in the state %s",
-					       id.v, dtss_task_state_name(task.state)));
+		return app_leave(app, app_because(DTSS_REASON_TASK_FINISHED,
+						  app_fail(DTSS_E_STATE,
+							   "job %" PRIu64 " has already finished in the state %s", id.v,
+							   dtss_task_state_name(task.state))));
 	return app_leave(app, app_refused(app, rc, id.v, message));
 }
 
@@ -257,7 +259,9 @@ int dtss_app_retry(struct dtss_app *app, dtss_task_id id, dtss_task_id *ret_id)
 		return rc;
 	rc = query_follow(app, &id);
 	if (rc >= 0 && !dtss_task_state_terminal((uint32_t)rc))
-		rc = app_fail(DTSS_E_STATE, "job %" PRIu64 " has not finished, so it cannot be retried", id.v);
+		rc = app_because(DTSS_REASON_TASK_UNFINISHED,
+				 app_fail(DTSS_E_STATE, "job %" PRIu64 " has not finished, so it cannot be retried",
+					  id.v));
 	if (rc >= 0)
 		rc = app_refused(app, hub_retry(app->hub, id.v, &retry, message), id.v, message);
 	if (rc == 0 && ret_id != NULL)

@@ -182,15 +182,20 @@ int dtss_app_submit_many(struct dtss_app *app, const struct dtss_job_request *jo
 	return app_leave(app, rc);
 }
 
-/* The scheduler names the fields of struct dtss_schedule, and describes a wrong expression in a whole sentence. */
-static int submit_refuse_schedule(int error, const struct dtss_schedule *schedule)
+/* The scheduler names the fields of struct dtss_schedule, but the caller has passed the expression as cron. */
+static int submit_put_schedule(struct dtss_app *app, const struct dtss_schedule *schedule)
 {
-	static const char when[] = "when: expected ";
-	const char *reason = dtss_app_error();
+	const struct dtss_schedule_request put = { .size = sizeof put,
+						   .what = DTSS_SCHEDULE_PUT,
+						   .schedule = schedule };
+	char message[HUB_MESSAGE_MAX];
+	struct hub_ask ask = { .message = message, .renamed_field = "when", .request.u.schedule = &put };
+	const int rc = app_refused(app, hub_ask(app->hub, &ask, DTSS_REQUEST_SCHEDULE), 0, message);
 
-	if (strncmp(reason, when, strlen(when)) == 0)
-		return app_fail(error, "cron is \"%.100s\": %s", schedule->when, reason + strlen(when));
-	return app_fail(error, "schedule \"%s\": %s", schedule->name, reason);
+	if (rc < 0 && ask.is_renamed)
+		return app_fail(rc, "cron is \"%.100s\": %s", schedule->when, message);
+	return rc < 0 ? app_because(ask.reason, app_fail(rc, "schedule \"%s\": %s", schedule->name, dtss_app_error())) :
+			rc;
 }
 
 static int submit_schedule(struct dtss_app *app, const char *cron, struct dtss_job_request *job,
@@ -199,7 +204,6 @@ static int submit_schedule(struct dtss_app *app, const char *cron, struct dtss_j
 	struct dtss_schedule schedule = { .size = sizeof schedule, .when = cron };
 	struct dtss_schedule_options options;
 	struct app_spec made;
-	char message[HUB_MESSAGE_MAX];
 	int rc;
 
 	if ((rc = app_require(cron, "cron")) < 0 || (rc = app_import(&options, sizeof options, given, "options")) < 0)
@@ -210,9 +214,8 @@ static int submit_schedule(struct dtss_app *app, const char *cron, struct dtss_j
 	schedule.missed = options.missed;
 	schedule.overlap = options.overlap;
 	schedule.task = &made.spec;
-	if ((rc = app_spec_make(&made, job)) == 0 && (rc = app_check_name(schedule.name, "options.name")) == 0 &&
-	    (rc = app_refused(app, hub_schedule(app->hub, &schedule, message), 0, message)) < 0)
-		rc = submit_refuse_schedule(rc, &schedule);
+	if ((rc = app_spec_make(&made, job)) == 0 && (rc = app_check_name(schedule.name, "options.name")) == 0)
+		rc = submit_put_schedule(app, &schedule);
 	free(made.after);
 	return rc;
 }

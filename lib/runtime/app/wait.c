@@ -133,7 +133,8 @@ static int wait_for_job(struct dtss_app *app, dtss_task_id id, int timeout_ms, v
 	if ((rc = wait_for_call(app, call, timeout_ms)) < 0)
 		return rc;
 	if (call->event.error < 0) {
-		rc = app_fail(app_job_note(app_current_job(app), call->event.error), "%s", call->event.message);
+		rc = app_because(call->reason, app_fail(app_job_note(app_current_job(app), call->event.error), "%s",
+							call->event.message));
 	} else if (ret_result != NULL) {
 		*ret_result = call->event.result;
 		call->event.result = NULL;
@@ -172,7 +173,7 @@ static int wait_for_all(struct dtss_app *app, int timeout_ms)
 	if ((rc = wait_for_call(app, call, timeout_ms)) < 0)
 		return rc;
 	if (call->event.error < 0)
-		rc = app_fail(call->event.error, "%s", call->event.message);
+		rc = app_because(call->reason, app_fail(call->event.error, "%s", call->event.message));
 	app_call_free(call);
 	return rc;
 }

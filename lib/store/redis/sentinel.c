@@ -22,7 +22,7 @@ static int read_epoch(struct rd_conn *conn, uint64_t *ret_epoch)
 		error = rd_fail(conn, DTSS_E_INVALID,
 				"%s monitors no primary named \"%s\"; use the name from \"sentinel monitor\"",
 				conn->peer, service);
-	else if (strstr(error_text, "unknown command") != NULL)
+	else if (strstr(error_text, "unknown command") != NULL) /* text-match: from Redis */
 		error = rd_fail(
 			conn, DTSS_E_INVALID,
 			"%s is a Redis server, not a Sentinel; put the Sentinels' addresses in the URL, or use a redis:// URL",

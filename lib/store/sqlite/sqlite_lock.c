@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -125,6 +126,17 @@ static const struct sqlite_store *lock_find(const char *path)
 	while (s != NULL && strcmp(s->path, path) != 0)
 		s = s->next;
 	return s;
+}
+
+int dtss_sqlite_is_open(const char *path)
+{
+	char real[SQLITE_FILE_PATH_MAX];
+	int is_open;
+
+	(void)pthread_mutex_lock(&lock_guard);
+	is_open = realpath(path, real) != NULL && lock_find(real) != NULL;
+	(void)pthread_mutex_unlock(&lock_guard);
+	return is_open;
 }
 
 /* *ret_fd is -1 when there is none and create is not set. */

@@ -126,7 +126,9 @@ def pages_merge_all_cells():
     for query, status, text in [("after=99999", 410, "/stats"), ("cursor=1:0,1:0", 400, "CELL:SEQ:STORE"),
                                 ("cursor=7", 400, "cursor"), ("cursor=0:0&after=1", 400, "not both"),
                                 ("cursor=", 400, "cursor"), ("cursor=1:1", 400, "STORE"),
-                                (f"cursor=1:99999:{latest[1]['store']}", 410, "for cell 1")]:
+                                (f"cursor=1:99999:{latest[1]['store']}", 410, "for cell 1"),
+                                (f"cursor=1:99999:{latest[1]['store']}", 410, '"reason":"events_evicted"'),
+                                (f"cursor=1:99999:{latest[1]['store']}", 410, '"cell":1}')]:
         response = a.request(f"/events?{query}")
         same(response.status, status)
         has(response.text, text)

@@ -207,7 +207,7 @@ def malformed_requests_get_a_clear_status():
          ("OK", ""))
     error = fails("INVALID_ARGUMENT", "tasks[1].argv[2]: expected text without a NUL", server.stub().Submit,
                   tasks=[*TRUE, {"argv": ["rm", "-r", "a\0b"]}])
-    same(trailers(error), {"dtss-code": "INVALID", "dtss-field": "tasks[1].argv[2]"})
+    same(trailers(error), {"dtss-code": "INVALID", "dtss-reason": "INVALID", "dtss-field": "tasks[1].argv[2]"})
     same(server.call("/tasks")["tasks"], [])
 
 
@@ -501,7 +501,7 @@ def a_standby_is_unavailable_until_it_leads():
     until(lambda: standby.request("/tasks").status == 307)
     for call in lambda: standby.stub().Get(id=1), standby.stub().Watch, standby.stub("titan.ManagerService").ListJobs:
         error = fails("UNAVAILABLE", f"this scheduler is a standby; the leader is {leader.url}", call)
-        same(trailers(error), {"dtss-code": "NOT_LEADER", "dtss-leader": leader.url})
+        same(trailers(error), {"dtss-code": "NOT_LEADER", "dtss-reason": "NOT_LEADER", "dtss-leader": leader.url})
     reflection = standby.stub("grpc.reflection.v1.ServerReflection").ServerReflectionInfo
     assert next(reflection(iter([reflection.takes(list_services="")]))).list_services_response.service
     old, new, scheduler = leader.stub(HEALTH).Watch(), standby.stub(HEALTH).Watch(), leader.stub()

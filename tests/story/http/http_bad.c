@@ -38,6 +38,11 @@ static void is_error(long status, const char *code, const char *field, const cha
 	ck_assert(strstr(reply.headers, "Content-Type: application/json") != NULL);
 }
 
+static void has_reason(const char *reason)
+{
+	ck_assert_str_eq(http_text(&reply, "reason"), reason);
+}
+
 static void nothing_changed(void)
 {
 	http_get(&reply, &run, "/api/v2/stats");
@@ -102,6 +107,7 @@ START_TEST(a_task_that_is_wrong)
 {
 	http_post(&reply, &run, TASKS, bad_tasks[_i].body);
 	is_error(400, bad_tasks[_i].code, bad_tasks[_i].field, bad_tasks[_i].sentence);
+	has_reason(strstr(reply.body, "unknown field") ? "unknown_field" : bad_tasks[_i].code);
 	nothing_changed();
 }
 END_TEST
@@ -174,10 +180,12 @@ START_TEST(paths_methods_and_parameters)
 {
 	http_get(&reply, &run, "/api/v2/task");
 	is_error(404, "NOT_FOUND", NULL, "no path");
+	has_reason("unknown_path");
 	http_get(&reply, &run, "/api/v2/tasks/17");
 	is_error(404, "NOT_FOUND", NULL, "no task 17");
 	http_get(&reply, &run, "/api/v2/tasks/1x");
 	is_error(404, "NOT_FOUND", NULL, "no task 1x");
+	has_reason("NOT_FOUND");
 	http_get(&reply, &run, "/api/v2/tasks/99999999999999999999/log");
 	is_error(404, "NOT_FOUND", NULL, "no task");
 	http_get(&reply, &run, "/api/v2/tasks/17/log?follow=1");
@@ -191,6 +199,7 @@ START_TEST(paths_methods_and_parameters)
 	ck_assert(strstr(reply.headers, "Allow: POST, GET, HEAD\r\n") != NULL);
 	http_get(&reply, &run, "/api/v2/tasks?stat=ready");
 	is_error(400, "INVALID", "stat", "did you mean \"state\"?");
+	has_reason("unknown_parameter");
 	http_get(&reply, &run, "/api/v2/tasks?state=redy");
 	is_error(400, "INVALID", "state", "ready");
 	http_get(&reply, &run, "/api/v2/tasks?cause=canceled");
@@ -227,12 +236,15 @@ START_TEST(a_task_that_has_ended)
 	http_post(&reply, &run, TASKS, "{\"argv\":[\"true\"]}");
 	http_post(&reply, &run, "/api/v2/tasks/1/retry", "");
 	is_error(409, "STATE", "state", "task 1 has not finished");
+	has_reason("task_unfinished");
 	http_post(&reply, &run, "/api/v2/tasks/1/cancel", "");
 	ck_assert_int_eq(reply.status, 200);
 	http_post(&reply, &run, "/api/v2/tasks/1/cancel", "");
 	is_error(409, "STATE", NULL, "has already finished");
+	has_reason("task_finished");
 	http_post(&reply, &run, "/api/v2/tasks/1/hold", "");
 	is_error(409, "STATE", NULL, "has already finished");
+	has_reason("task_finished");
 }
 END_TEST
 
@@ -253,6 +265,7 @@ START_TEST(a_full_queue)
 	http_post(&reply, &run, TASKS, "{\"argv\":[\"true\"]}");
 	ck_assert_int_eq(reply.status, 429);
 	is_error(429, "FULL", "queue", "the setting queue_tasks_max allows 2");
+	has_reason("too_many_waiting");
 	ck_assert(strstr(reply.headers, "Retry-After: ") != NULL);
 	http_post(&reply, &run, TASKS, "{\"argv\":[\"true\"],\"queue\":\"other\"}");
 	ck_assert_int_eq(reply.status, 201);

@@ -132,7 +132,7 @@ static int wire_can_fail_over(struct dtss_wire *wire)
 
 static const char *wire_why(struct dtss_wire *wire)
 {
-	return ((struct net_wire *)wire)->is_replaced ? CELL_SECRET_REPLACED : "";
+	return ((struct net_wire *)wire)->is_replaced ? "the cell secret was replaced" : "";
 }
 
 static const struct dtss_wire_ops wire_ops = { .size = sizeof wire_ops,

@@ -21,6 +21,11 @@ START_TEST(codes_and_values_are_unique)
 	}
 	for (uint32_t cause = DTSS_CAUSE_EXIT; cause <= DTSS_CAUSE_RULE; cause++)
 		ck_assert_str_eq(dtss_reason_code(cause), dtss_cause_name(cause));
+	for (int error = DTSS_E_NOMEM; error >= DTSS_E_FAILED; error--) {
+		ck_assert_uint_eq(dtss_reason_parse(dtss_errname(error) + strlen("DTSS_E_")),
+				  DTSS_REASON_OF_ERROR(error));
+		ck_assert_str_eq(dtss_reason_text(DTSS_REASON_OF_ERROR(error)), dtss_strerror(error));
+	}
 	ck_assert_str_eq(dtss_reason_code(DTSS_REASON_NONE), "");
 	ck_assert_str_eq(dtss_reason_text(UINT32_MAX), "");
 	ck_assert_uint_eq(dtss_reason_parse("Exit"), DTSS_REASON_NONE);

@@ -71,6 +71,18 @@ START_TEST(each_refusal_comes_back)
 }
 END_TEST
 
+START_TEST(the_reason_for_an_error_comes_back)
+{
+	struct answer_held sample = link_refusal(DTSS_REQUEST_SUBMIT), *held;
+
+	sample.reason = DTSS_REASON_QUEUE_FULL;
+	held = decode(answer_encode_held(&sample, 0, bytes, sizeof bytes));
+	link_same_answer(&sample, held);
+	ck_assert_uint_eq(held->reason, DTSS_REASON_QUEUE_FULL);
+	discard(held);
+}
+END_TEST
+
 /* What a node has filled in by the time it fails is nobody's business. */
 START_TEST(a_refusal_has_only_a_problem)
 {
@@ -104,7 +116,7 @@ START_TEST(news_that_a_program_does_not_know_are_left_out)
 	size_t len = answer_encode(&sample->answer, sample->links, sample->link_count, 0, bytes, sizeof bytes);
 	struct answer_held *held;
 
-	bytes[len - 4] |= 0x80;
+	bytes[len - 3] |= 1;
 	memcpy(bytes + len, "more", 4);
 	len += 4;
 	wire_store32(bytes + 8, (uint32_t)len);
@@ -112,7 +124,7 @@ START_TEST(news_that_a_program_does_not_know_are_left_out)
 	held = decode(len);
 	link_same_answer(sample, held);
 	discard(held);
-	bytes[len - 8] &= 0x7f; /* but nothing may follow that no bit announces */
+	bytes[len - 7] &= 0xfe; /* but nothing may follow that no bit announces */
 	wire_seal(bytes, len);
 	ck_assert_int_eq(answer_decode(bytes, len, &memory.mem, &held), DTSS_E_VERSION);
 }
@@ -284,6 +296,7 @@ Suite *suite_unit_answer(void)
 	tcase_add_loop_test(tc, each_type_comes_back, 0, LINK_TYPES_END);
 	tcase_add_test(tc, a_queue_policy_comes_back);
 	tcase_add_loop_test(tc, each_refusal_comes_back, 0, LINK_TYPES_END);
+	tcase_add_test(tc, the_reason_for_an_error_comes_back);
 	tcase_add_test(tc, a_refusal_has_only_a_problem);
 	tcase_add_test(tc, a_signal_has_a_count_and_nothing_to_show);
 	tcase_add_test(tc, news_that_a_program_does_not_know_are_left_out);

@@ -126,6 +126,7 @@ START_TEST(events_report_the_errors_of_the_blocking_calls)
 	event = next_event();
 	ck_assert(event.error == 0 && event.id.v == id.v);
 	check_error(DTSS_APP_SUBMITTED, DTSS_E_CONFLICT, "key");
+	ck_assert_uint_eq(dtss_app_reason(), DTSS_REASON_OF_ERROR(DTSS_E_CONFLICT));
 	SUCCEEDS(dtss_app_submit_async(app, "echo", NULL, 0, JOB_OPTIONS(.after = &unknown, .after_count = 1), NULL));
 	check_error(DTSS_APP_SUBMITTED, DTSS_E_NOT_FOUND, "4711");
 	SUCCEEDS(dtss_app_watch(app, unknown, NULL));

@@ -305,10 +305,12 @@ START_TEST(the_id_of_a_succeeded_job_stands_for_its_retry)
 	RETURNS(dtss_app_wait(app, id, 0), DTSS_E_AGAIN, "job 2");
 	RETURNS(dtss_app_result(app, id, 0, &result, NULL), DTSS_E_AGAIN, "job 2");
 	RETURNS(dtss_app_retry(app, id, NULL), DTSS_E_STATE, "job 2 has not finished");
+	ck_assert_uint_eq(dtss_app_reason(), DTSS_REASON_TASK_UNFINISHED);
 	SUCCEEDS(dtss_app_cancel(app, id));
 	ck_assert_uint_eq(app_info(again)->state, DTSS_TASK_CANCELLED);
 	check_why(id, "job 2 (echo) was cancelled");
 	RETURNS(dtss_app_cancel(app, id), DTSS_E_STATE, "job 2 has already finished");
+	ck_assert_uint_eq(dtss_app_reason(), DTSS_REASON_TASK_FINISHED);
 }
 END_TEST
 

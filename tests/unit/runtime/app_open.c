@@ -75,10 +75,13 @@ START_TEST(a_file_in_use_names_the_missing_option)
 		"jobs.db: the store is in use by another process");
 	CONTAINS(dtss_app_error(), "set options.shared");
 	CONTAINS(dtss_app_error(), "exits 10 seconds after");
+	ck_assert_uint_eq(dtss_app_reason(), DTSS_REASON_OF_ERROR(DTSS_E_BUSY));
 	close(foreign_lock);
 	app_reopen("jobs.db", NULL);
 	RETURNS(dtss_app_open(&second, "./jobs.db", NULL), DTSS_E_BUSY,
 		"jobs.db: the store is already open in this process");
+	CONTAINS(dtss_app_error(), "close it first");
+	ck_assert_uint_eq(dtss_app_reason(), DTSS_REASON_STORE_OPEN);
 	run_one_job();
 }
 END_TEST

@@ -13,11 +13,15 @@ const TIMEOUT_MS = 30000;
 export const failures = new EventTarget();
 
 export class ApiError extends Error {
-  /** @param {number} status 0 if there was no response. @param {{error: string, code?: string, field?: string}} body */
+  /**
+   * @param {number} status 0 if there was no response.
+   * @param {{error: string, code?: string, reason?: string, field?: string}} body
+   */
   constructor(status, body) {
     super(body.error);
     this.status = status;
     this.code = body.code || "";
+    this.reason = body.reason || this.code;
     this.field = body.field || "";
     // A 502, 503 or 504 without a code comes from a proxy. The field "cell" means that another cell has failed.
     this.unreachable =

@@ -16,6 +16,7 @@ from django.db import DEFAULT_DB_ALIAS, connections, transaction
 from django.utils.module_loading import autodiscover_modules
 
 from .. import Error, Queue, Uncommitted
+from .._native import BadTransaction
 from .._access import is_remote
 from .._attempt import log
 from .._spec import use_start_times
@@ -116,10 +117,8 @@ class ProjectQueue(Queue):
         try:
             with transaction.mark_for_rollback_on_error(connection.alias), connection.wrap_database_errors:
                 return super()._insert(connection.connection, made, submit)
-        except Error as error:
-            if not str(error).startswith("tx: "):
-                raise
-            raise ImproperlyConfigured(f"cannot submit a job in this transaction: {str(error)[4:]}; or {ADVICE}") \
+        except BadTransaction as error:
+            raise ImproperlyConfigured(f"cannot submit a job in this transaction: {error._problem}; or {ADVICE}") \
                 from error
 
     def _obstacle(self, connection: Any) -> Optional[str]:

@@ -95,7 +95,7 @@ static void merge_name_missing(struct node_request *r)
 void merge_fail(struct dtss_node *n, struct node_request *r, const struct node_request *part)
 {
 	merge_name_missing(r);
-	node_answer_problem(n, r, part->answer.result, &part->answer.problem);
+	node_answer_like(n, r, part->answer.result, part);
 }
 
 void merge_succeed(struct dtss_node *n, struct node_request *r)
@@ -191,7 +191,7 @@ static void merge_worker_done(struct dtss_node *n, struct dtss_time now, struct 
 		merge_fail(n, r, m->absent != NULL ? m->absent : m->collected);
 	} else if (m->absent != NULL && !(r->cell_flags & DTSS_CELLS_PARTIAL)) {
 		merge_name_missing(r);
-		node_answer_problem(n, r, DTSS_E_UNKNOWN, &m->absent->answer.problem); /* It has had an effect. */
+		node_answer_like(n, r, DTSS_E_UNKNOWN, m->absent); /* It has had an effect. */
 	} else {
 		merge_succeed(n, r);
 	}

@@ -130,7 +130,7 @@ static void place_put_looked_up(struct dtss_node *n, struct dtss_time now, struc
 		return;
 	unheard = holder == PLACE_NOWHERE ? place_unheard(r, &put->plan) : NULL;
 	if (unheard != NULL)
-		node_answer_problem(n, r, unheard->answer.result, &unheard->answer.problem);
+		node_answer_like(n, r, unheard->answer.result, unheard);
 	else
 		cell_forward(n, now, r, put->plan.tasks[0].cell, put->request, CELL_ASK_LOCAL);
 }

@@ -110,11 +110,11 @@ static void place_fail_lookup(struct dtss_node *n, struct dtss_time now, struct 
 	char span[64] = "";
 
 	if (moved == NULL) {
-		node_answer_problem(n, r, cell_is_missing(failed) ? DTSS_E_NOT_LEADER : failed->answer.result,
-				    &failed->answer.problem);
+		node_answer_like(n, r, cell_is_missing(failed) ? DTSS_E_NOT_LEADER : failed->answer.result, failed);
 		return;
 	}
 	sentence_span(&(struct sentence){ span, sizeof span - 1 }, map_keys_ms(moved, now, cell));
+	r->reason = failed->reason;
 	map_refuse(n, r, DTSS_E_NOT_LEADER,
 		   "%.190s; cell %u may have this key from before the queue \"%.100s\" moved, so submits with a key "
 		   "need that cell for up to %s more (the setting key_ttl_ms)",

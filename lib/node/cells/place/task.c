@@ -24,7 +24,7 @@ int cell_retry_is_refused(struct dtss_node *n, struct node_request *r, const cha
 	(void)snprintf(text, sizeof text,
 		       "a queue in the task's cell %u, but queue \"%s\" has moved to %s; submit a new task instead",
 		       (unsigned)cell_self(n), name, where);
-	node_answer_error(n, r, DTSS_E_STATE, "queue", text);
+	node_answer_because(n, r, DTSS_E_STATE, DTSS_REASON_QUEUE_MOVED, "queue", text);
 	return 1;
 }
 

@@ -31,7 +31,7 @@ int node_store_is_full(const struct dtss_node *n)
 
 void node_answer_full(struct dtss_node *n, struct node_request *r, int error)
 {
-	node_answer_error(n, r, error, "store", "a store below its size limit");
+	node_answer_because(n, r, error, DTSS_REASON_STORE_FULL, "store", "a store below its size limit");
 }
 
 uint64_t node_prune_next_ns(const struct dtss_node *n)

@@ -24,16 +24,16 @@ static int host_send(const struct host_client *client, const char *status, const
 	return send(client->fd, text, (size_t)len, HOST_NOSIGNAL) == len;
 }
 
-static void host_send_error(const struct host_client *client, const char *status, const char *headers,
+static void host_send_error(const struct host_client *client, const char *status, const char *headers, uint32_t reason,
 			    const char *message, const char *detail)
 {
-	char text[2 * DTSS_STORE_PROBLEM_MAX], body[sizeof text + 32];
+	char text[2 * DTSS_STORE_PROBLEM_MAX], body[sizeof text + 64];
 
 	(void)snprintf(text, sizeof text, "%s%s", message, detail);
 	for (char *at = text; *at != '\0'; at++)
 		if (*at == '"' || *at == '\\' || *at < ' ' || *at > '~')
 			*at = *at == '"' ? '\'' : ' ';
-	(void)snprintf(body, sizeof body, "{\"error\":\"%s\"}\n", text);
+	(void)snprintf(body, sizeof body, "{\"error\":\"%s\",\"reason\":\"%s\"}\n", text, dtss_reason_code(reason));
 	(void)host_send(client, status, headers, body);
 }
 
@@ -99,13 +99,15 @@ static void host_send_standby(struct host *host, const struct host_client *clien
 	(void)host->store->ops->info(host->store, &info);
 	(void)snprintf(header, sizeof header, "Dtss-Leader: %s\r\n", leader != NULL ? leader->url : "none");
 	if (info.problem[0] != '\0')
-		host_send_error(client, status, "", "the store is unavailable: ", info.problem);
+		host_send_error(client, status, "", DTSS_REASON_STORE_UNAVAILABLE,
+				"the store is unavailable: ", info.problem);
 	else if (leader != NULL && strcmp(leader->url, host->url) == 0) /* It may be a predecessor that was killed. */
-		host_send_error(client, status, "",
+		host_send_error(client, status, "", DTSS_REASON_OF_ERROR(DTSS_E_NOT_LEADER),
 				"each process needs its own options.advertise, but the leader also advertises ",
 				host->url);
 	else
-		host_send_error(client, status, header, "this process is not the leader", "");
+		host_send_error(client, status, header, DTSS_REASON_OF_ERROR(DTSS_E_NOT_LEADER),
+				"this process is not the leader", "");
 }
 
 static int host_is_request(const struct host_client *client, const char *line)
@@ -120,12 +122,12 @@ int host_respond(struct host *host, const struct host_client *client)
 	(void)snprintf(headers, sizeof headers, "Connection: Upgrade\r\nUpgrade: dtss\r\nDtss-Epoch: %" PRIu64 "\r\n",
 		       host->epoch);
 	if (!host_is_authorized(host, client->head))
-		host_send_error(client, "401 Unauthorized", "WWW-Authenticate: Bearer\r\n",
+		host_send_error(client, "401 Unauthorized", "WWW-Authenticate: Bearer\r\n", DTSS_REASON_INVALID_TOKEN,
 				"the token is missing or wrong", "");
 	else if (host_is_request(client, "GET /api/v2/cluster "))
 		host_send_members(host, client);
 	else if (!host_is_request(client, "GET /api/v2/link "))
-		host_send_error(client, "501 Not Implemented", "",
+		host_send_error(client, "501 Not Implemented", "", DTSS_REASON_OF_ERROR(DTSS_E_UNSUPPORTED),
 				"this scheduler is embedded in an application, and serves only programs that use a "
 				"libdtss library; the dtss command, agents and the HTTP API need dtssd",
 				"");

@@ -315,9 +315,11 @@ START_TEST(a_key_is_found_after_its_queue_has_moved)
 	}
 	ck_assert_int_eq(net_ask_task(&net, 0, DTSS_REQUEST_RETRY, (dtss_task_id){ id }, &answer), DTSS_E_STATE);
 	assert_says("cell 1, but queue \"one\" has moved to cell 2");
+	ck_assert_uint_eq(dtss_node_answer_reason(net.cells[0].node, &answer), DTSS_REASON_QUEUE_MOVED);
 
 	net_kill(&net, 1);
 	ck_assert_int_eq(submit(2, specs[1]), DTSS_E_NOT_LEADER);
+	ck_assert_uint_eq(dtss_node_answer_reason(net.cells[2].node, &answer), DTSS_REASON_CELL_UNAVAILABLE);
 	assert_says("cell 1 is unreachable");
 	ck_assert_int_eq(submit(2, specs[0]), 0);
 	ck_assert_int_eq(submit(2, SPEC(.queue = "one")), 0);
