@@ -202,8 +202,9 @@ struct outcome {
 	std::uint32_t state; /* enum dtss_task_state */
 	std::uint32_t cause; /* enum dtss_cause */
 	std::int32_t exit_code;
-	std::string detail;       /* a sentence about its last attempt; "": none */
-	std::string image_digest; /* of the container image that its last attempt used; "": none */
+	std::string detail;                      /* a sentence about its last attempt; "": none */
+	std::string image_digest;                /* of the container image that its last attempt used; "": none */
+	std::uint32_t reason = DTSS_REASON_NONE; /* enum dtss_reason; see dtss_reasons(7) */
 
 	outcome() : state(DTSS_TASK_NEW), cause(DTSS_CAUSE_NONE), exit_code(0)
 	{
@@ -554,6 +555,7 @@ inline task_info info_of(const dtss_task_view &view, const dtss_task_links &link
 	}
 	info.state = view.state;
 	info.cause = view.cause;
+	info.reason = dtss_task_reason(&view, &links);
 	info.id = view.id.v;
 	info.name = string_of(spec.name);
 	info.queue = string_of(spec.queue);
@@ -2592,21 +2594,17 @@ class node
 		return bytes;
 	}
 
-	/* The text after the state. An unmet dependency skips a task; in the other states, that cause refers to an array. */
+	/* The text after the state. */
 	static std::string reason_of(const task_info &end)
 	{
 		const std::string detail = end.detail.empty() ? "" : ": " + end.detail;
 
-		if (end.cause == DTSS_CAUSE_EXIT && end.detail.empty() && !end.ok())
+		if (end.reason == DTSS_REASON_EXIT && end.detail.empty())
 			return ": exit " + std::to_string(end.exit_code);
-		if (end.cause == DTSS_CAUSE_NONE || end.cause == DTSS_CAUSE_EXIT || end.cause == DTSS_CAUSE_CANCEL)
+		if (end.reason == DTSS_REASON_EXIT || end.reason == DTSS_REASON_CANCEL ||
+		    end.reason == DTSS_REASON_SUCCEEDED)
 			return detail;
-		if (end.cause == DTSS_CAUSE_DEPENDENCY && end.state != DTSS_TASK_SKIPPED)
-			return end.state == DTSS_TASK_FAILED ? ": not all indices succeeded" :
-							       ": array reached max_failed";
-		if (end.cause == DTSS_CAUSE_LEFT_OUT && end.state == DTSS_TASK_SKIPPED)
-			return ": left out by a condition";
-		return std::string(": ") + dtss_cause_name(end.cause) + detail;
+		return std::string(": ") + dtss_reason_text(end.reason) + detail;
 	}
 
 	std::string failed_dependency(std::uint64_t id)

@@ -32,6 +32,7 @@ static void name(const char *c)
 		printf(" = known(%d, \"%s\", \"%s\")\n", value, &#c[strlen("DTSS_E_")], text);
 #define ERROR_REASON(c, value, code, text) printf("%d: \"%s\",\n", value, code);
 #define STATE(c, value, text) if (value > 0) name(&#c[strlen("DTSS_TASK_")]), printf(" State = %d\n", value);
+#define REASON(c, value, code, text) printf("%d: {\"%s\", \"%s\"},\n", value, code, text);
 #define TEXT(c, value, text) printf("%d: \"%s\",\n", value, text);
 #define FIELD(bit, kind, member, use) printf("%d: '%c', // %s\n", bit, strcmp(#kind, "SIGNED") ? #kind[0] : 'N', #member);
 #define STRING(go, c) puts(#go " = \"" c "\" // " #c)
@@ -48,6 +49,8 @@ int main(void)
 	DTSS_TASK_STATE_MAP(TEXT)
 	puts("}\n\nvar causeNames = map[uint8]string{");
 	DTSS_CAUSE_MAP(TEXT)
+	puts("}\n\nvar taskReasons = map[uint32]struct{ code, text string }{");
+	DTSS_TASK_REASON_MAP(REASON)
 	puts("}\n\nvar etaStatusNames = map[uint8]string{");
 	DTSS_ETA_STATUS_MAP(TEXT)
 	puts("}\n\nvar errorReasons = map[uint32]string{");
@@ -124,6 +127,7 @@ int main(void)
 	NUMBER(requestCells, REQUEST_NEWS_CELLS);
 	NUMBER(linksCells, LINKS_NEWS_CELLS);
 	NUMBER(linksError, LINKS_NEWS_ERROR);
+	NUMBER(linksReasons, LINKS_NEWS_REASONS);
 	NUMBER(cellsPartial, DTSS_CELLS_PARTIAL);
 	NUMBER(cellsOne, DTSS_CELLS_ONE);
 	NUMBER(askWaitCheck, DTSS_REQUEST_WAIT_CHECK);

@@ -89,6 +89,48 @@ var causeNames = map[uint8]string{
 	14: "rule",
 }
 
+var taskReasons = map[uint32]struct{ code, text string }{
+	1:  {"exit", "exited with an error"},
+	2:  {"signal", "killed by a signal"},
+	3:  {"timeout", "timed out"},
+	4:  {"start_failed", "could not start"},
+	5:  {"out_of_memory", "ran out of memory"},
+	6:  {"rejected", "rejected by the worker"},
+	7:  {"released", "released by the worker"},
+	8:  {"lost", "lost with its worker"},
+	9:  {"cancel", "cancelled"},
+	10: {"dependency", "dependency not met"},
+	11: {"start_deadline", "missed its start deadline"},
+	12: {"lost_max", "lost too many workers"},
+	13: {"attempts", "reached the attempt limit"},
+	14: {"rule", "matched a quarantine rule"},
+	64: {"succeeded", "succeeded"},
+	65: {"marked", "marked as succeeded"},
+	66: {"no_items", "no items, so there was nothing to run"},
+	67: {"run_succeeded", "the awaited run has succeeded"},
+	68: {"no_program", "program not found"},
+	69: {"gave_up", "gave up waiting"},
+	70: {"invalid_items", "invalid items"},
+	71: {"indices_failed", "not all indices succeeded"},
+	72: {"max_failed", "array reached max_failed"},
+	73: {"replaced", "replaced by a task with the same debounce key"},
+	74: {"left_out", "left out by a condition"},
+	75: {"not_needed", "not needed, because its group had no failure"},
+	76: {"dropped", "dropped from the workflow's latest definition"},
+	77: {"snoozed", "snoozed"},
+	78: {"not_yet", "the check has not succeeded yet"},
+	79: {"condition_passed", "the condition let the task run"},
+	80: {"waiting_for_storage", "waiting for the file storage"},
+	81: {"waiting_for_service", "waiting for an outage to end"},
+	82: {"waiting_for_dependency", "waiting for a dependency"},
+	83: {"waiting_for_time", "waiting for its start time"},
+	84: {"waiting_for_retry", "waiting for its next attempt"},
+	85: {"waiting_for_slot", "waiting for a worker or a limit"},
+	86: {"held", "on hold"},
+	87: {"starting", "starting"},
+	88: {"running", "running"},
+}
+
 var etaStatusNames = map[uint8]string{
 	1: "estimated",
 	2: "finished",
@@ -245,6 +287,7 @@ const (
 	requestCells      = 2                     // REQUEST_NEWS_CELLS
 	linksCells        = 4                     // LINKS_NEWS_CELLS
 	linksError        = 128                   // LINKS_NEWS_ERROR
+	linksReasons      = 64                    // LINKS_NEWS_REASONS
 	cellsPartial      = 1                     // DTSS_CELLS_PARTIAL
 	cellsOne          = 2                     // DTSS_CELLS_ONE
 	askWaitCheck      = 34                    // DTSS_REQUEST_WAIT_CHECK

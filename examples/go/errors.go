@@ -81,10 +81,13 @@ func (e *TaskError) Error() string {
 	return fmt.Sprintf("task %d: %s: its dependency task %d (%s) %s", e.Task, e.State, c.Task, c.Name, c.summary())
 }
 
-// summary returns the state, the reason and the detail, such as "failed: timeout".
+// summary returns the state, the reason and the detail, such as "failed: timed out".
 func (e *TaskError) summary() string {
-	parts := []string{e.State.String()}
-	for _, part := range []string{e.Reason, e.Detail} {
+	parts, reason := []string{e.State.String()}, wording(e.ReasonCode)
+	if reason == "" || e.ReasonCode == "exit" || e.ReasonCode == "cancel" {
+		reason = e.Reason
+	}
+	for _, part := range []string{reason, e.Detail} {
 		if part != "" {
 			parts = append(parts, part)
 		}

@@ -302,6 +302,10 @@ type Outcome struct {
 	// Reason says why a finished task did not succeed, such as "timeout" or "lost_max". It is empty if State and Detail
 	// say everything, as after a handler's error.
 	Reason string
+
+	// ReasonCode is the scheduler's reason for any state, such as "gave_up". It is stable, and more specific than Reason;
+	// see the man page dtss_reasons(7).
+	ReasonCode string
 }
 
 // Get returns the task's current state without waiting for it to finish.

@@ -56,25 +56,50 @@ func decodeView(r *reader) (v view) {
 		r.take(4 + 4)
 		v.ImageDigest, v.Detail = splitDetail(r.text())
 	}
+	v.ReasonCode = inferReason(v.State, cause)
 	v.Reason = reasonOf(v.Outcome, cause)
 	return v
 }
 
-// reasonOf returns Outcome.Reason. An unmet dependency skips a task; in the other states, that cause refers to an array.
+// inferReason returns the code for a scheduler that sends none, or one that this package does not know.
+func inferReason(state State, cause uint8) string {
+	switch {
+	case state <= Succeeded:
+		return [...]string{"", "waiting_for_dependency", "held", "waiting_for_time", "waiting_for_slot", "starting", "running",
+			"succeeded"}[state]
+	case state == Skipped && cause == causeLeftOut:
+		return "left_out"
+	case state == Skipped && cause == 0:
+		return "not_needed"
+	case state == Failed && cause == causeDependency:
+		return "indices_failed"
+	case state == Cancelled && cause == causeDependency:
+		return "max_failed"
+	}
+	return causeNames[cause]
+}
+
+// wording returns the standard wording of a reason.
+func wording(code string) string {
+	for _, reason := range taskReasons {
+		if reason.code == code {
+			return reason.text
+		}
+	}
+	return ""
+}
+
+// reasonOf returns the released value of Outcome.Reason. o.ReasonCode must come from inferReason.
 func reasonOf(o Outcome, cause uint8) string {
 	switch {
 	case o.State <= Succeeded || cause == 0 || cause == causeCancel || (cause == causeExit && o.Detail != ""):
 		return ""
 	case cause == causeExit:
 		return fmt.Sprintf("exit %d", o.ExitCode)
-	case cause == causeLeftOut && o.State == Skipped:
-		return "left out by a condition"
-	case cause == causeDependency && o.State == Failed:
-		return "not all indices succeeded"
-	case cause == causeDependency && o.State == Cancelled:
-		return "array reached max_failed"
+	case o.ReasonCode != causeNames[cause]:
+		return wording(o.ReasonCode)
 	}
-	return causeNames[cause]
+	return o.ReasonCode
 }
 
 // decodeLinks reads what follows the body of a response.
@@ -106,10 +131,19 @@ func decodeLinks(r *reader, views []view) (missingCells []uint8) {
 		}
 		progress.Message = r.text()
 	}
-	if mask&linksCells == 0 {
-		return nil
+	if mask&linksCells != 0 {
+		missingCells = r.take(uint64(r.u32()))
+		r.text()                // cursor
+		r.take(uint64(r.u32())) // the cell of each item
 	}
-	return r.take(uint64(r.u32()))
+	if mask&linksReasons != 0 {
+		for i, n := uint32(0), r.u32(); i < n && !r.bad; i++ {
+			if reason, ok := taskReasons[r.u32()]; ok {
+				at(i).ReasonCode = reason.code
+			}
+		}
+	}
+	return missingCells
 }
 
 // latest follows a task that did not succeed to the newest retry of it.

@@ -68,6 +68,9 @@ def main(include: Path, *headers: Path) -> None:
         entries = re.findall(r'X\(\s*(\w+),\s*(-?\d+),\s*("[^"]*")\)', body)
         print("\n".join(f"{label} = {value}" for label, value, _ in entries))
         print(f"{name} = {{", *(f"    {label}: {text}," for label, _, text in entries), "}", sep="\n")
+    reasons = re.findall(r'X\(DTSS_REASON_\w+,[\s\\]*(\d+),[\s\\]*("\w+"),[\s\\]*("[^"]*")\)', source)
+    print("REASONS = {", *(f"    {value}: {code}," for value, code, _ in reasons), "}", sep="\n")
+    print("WORDINGS = {", *(f"    {code}: {text}," for _, code, text in reasons), "}", sep="\n")
     print("\n\n" + "\n\n\n".join(struct(name, source) for name in STRUCTS))
     print("\n\ndef declare(lib: CDLL) -> None:")
     for found in re.findall(r"\n(int|void) (hub_\w+)\(([^;{]*)\);", source):

@@ -152,6 +152,7 @@ struct dtss_job_info {
 	int64_t finished_ns;
 	struct dtss_progress progress;     /* The last progress report of the running attempt, or zeros and "". */
 	const struct dtss_task_spec *spec; /* All settings of the job, including its dependencies. */
+	uint32_t reason;                   /* Since 0.5. An enum dtss_reason for the state; see dtss_reasons(7). */
 };
 
 enum dtss_app_event_type {

@@ -49,7 +49,7 @@
 	  ACCESS(EVERYONE, "for this request", TASK, SPECS), NO_AUDIT, \
 	  ROUTE(route_get), node_op_get) \
 	X(EXPLAIN, REQUEST_QUERY, ENCODING(task, any, explanation), \
-	  ACCESS(EVERYONE, "for this request", TASK, EXPLANATION), NO_AUDIT, \
+	  ACCESS(EVERYONE, "for this request", TASK, ALL), NO_AUDIT, \
 	  ROUTE(route_task), node_op_explain) \
 	X(LIST, REQUEST_QUERY | REQUEST_CURSOR, ENCODING(list, any, tasks), \
 	  ACCESS(EVERYONE, "for this request", ROLE, SPECS), NO_AUDIT, \

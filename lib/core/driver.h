@@ -184,9 +184,11 @@ uint64_t absence_wait_ms(const struct dtss_sched *s); /* the current length of t
 /* Returns 1 if no worker can still rely on a member list that is older than this version. */
 int absence_acknowledged(const struct dtss_sched *s, struct dtss_time now, uint32_t version);
 
-/* explain.c: as dtss_sched_explain(), but names a task that holds a limit or a worker only if may_read() returns 1 for it. */
+/* explain.c: as dtss_sched_explain(), but names a task that holds a limit or a worker only if may_read() returns 1 for it,
+ * and suggests a worker's tag only if may_see() does. That view has only the name and the tags. */
 struct explain_reader {
 	int (*may_read)(const void *ctx, const char *owner, const char *queue); /* owner NULL: the task has none */
+	int (*may_see)(const void *ctx, const struct dtss_worker_view *worker);
 	const void *ctx;
 };
 int explain_for(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, const struct explain_reader *reader,

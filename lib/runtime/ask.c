@@ -258,10 +258,11 @@ void hub_task_of(struct hub *h, const struct dtss_task_view *view, size_t index,
 
 		dtss_outcome_unpack(outcome, &o, NULL);
 		task->lost += o.cause == DTSS_CAUSE_LOST && !outcome_excuses_loss(o.circumstance);
+		task->control = dtss_outcome_control(outcome, NULL);
 		snprintf(task->detail, sizeof task->detail, "%s", message != NULL ? message : "");
 	}
-	if (dtss_node_answer_links(h->node, index, &links) < 0)
-		return;
+	(void)dtss_node_answer_links(h->node, index, &links); /* If that fails, the task has none. */
+	task->reason = dtss_task_reason(view, &links);
 	task->retried_by = links.retried_by.v;
 	task->culprit = links.culprit.v;
 	task->snoozes = links.snoozes;

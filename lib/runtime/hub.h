@@ -69,6 +69,8 @@ struct hub_task {
 	char detail[256]; /* of the last attempt */
 	char owner[256];
 	char image_digest[136]; /* of the last attempt, or "" */
+	uint64_t reason;        /* enum dtss_reason */
+	uint64_t control;       /* enum dtss_control, of the last attempt */
 };
 
 /* A task with its specification. Free a list of these with hub_entries_free(). */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json_payload.h"
+#include "common/json/json_reason.h"
 
 #define TASK(member) JSON_AT(struct dtss_task_view, member)
 #define ATTEMPT(member) JSON_AT(struct dtss_attempt_view, member)
@@ -129,6 +130,7 @@ static const struct json_field outcome_fields[] = {
 	  .write = detail_write,
 	  JSON_AT(struct dtss_outcome, detail),
 	  .about = "Explanation of the outcome; after a failure it includes the last line of stderr" },
+	JSON_DETAIL_PARTS(0),
 };
 static const struct json_shape outcome = { JSON_SHAPE(NULL, outcome_fields, struct dtss_outcome), .tolerant = 1 };
 
@@ -143,6 +145,11 @@ static void outcome_write(struct text *t, const struct json_field *field, const 
 
 static const char *const attempt_state_names[] = { NULL, "leased", "running", "stopping", "ended" };
 const struct json_words json_attempt_states = WORDS(attempt_state_names, DTSS_ATTEMPT_LEASED);
+
+struct shown_attempt {
+	struct dtss_attempt_view view; /* It comes first, so that ATTEMPT() applies. */
+	uint32_t reason;
+};
 
 static const struct json_field attempt_fields[] = {
 	{ .name = "attempt",
@@ -163,6 +170,7 @@ static const struct json_field attempt_fields[] = {
 	  .since = "0.3",
 	  .about = "Digest of the container image that the attempt used" },
 	{ .write = outcome_write, .of = &outcome },
+	JSON_REASON(struct shown_attempt, reason),
 	{ .name = "peak_memory",
 	  .kind = &kind_number,
 	  .write = peak_memory_write,
@@ -177,8 +185,19 @@ static const struct json_field attempt_fields[] = {
 	{ .name = "started_at", .kind = &kind_time_ms, ATTEMPT(started_ns) },
 	{ .name = "ended_at", .kind = &kind_time_ms, ATTEMPT(ended_ns) },
 };
-static const struct json_shape attempt = { JSON_SHAPE("Attempt", attempt_fields, struct dtss_attempt_view),
-					   .tolerant = 1 };
+static const struct json_shape attempt = { JSON_SHAPE("Attempt", attempt_fields, struct shown_attempt), .tolerant = 1 };
+
+static void attempts_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_task_view *view = base;
+
+	if (view->attempt_count == 0 && !(field->flags & JSON_ALWAYS))
+		return;
+	text_put_open(t, field->name, '[');
+	for (size_t i = 0; i < view->attempt_count; i++)
+		json_write(t, field->of, &(struct shown_attempt){ view->attempts[i], dtss_attempt_reason(view, i) });
+	text_close(t, ']');
+}
 
 /* ---- a task ---- */
 
@@ -251,7 +270,7 @@ static const struct json_field task_fields[] = {
 	  .kind = &kind_word,
 	  TASK(cause),
 	  .words = &json_causes,
-	  .about = "Reason for the current state" },
+	  .about = "Cause of the current state; reason is more specific" },
 	{ .name = "left_out",
 	  .kind = &kind_truth,
 	  .write = left_out_write,
@@ -286,11 +305,7 @@ static const struct json_field task_fields[] = {
 	  .kind = &kind_truth,
 	  TASK(stopping),
 	  .about = "True if the task is cancelled but one of its processes may still be running" },
-	{ .name = "attempts",
-	  .kind = &kind_objects,
-	  JSON_MANY(struct dtss_task_view, attempts, attempt_count),
-	  .flags = JSON_THERE,
-	  .of = &attempt },
+	{ .name = "attempts", .kind = &kind_objects, .write = attempts_write, .flags = JSON_THERE, .of = &attempt },
 };
 static const struct json_shape task = { JSON_SHAPE(NULL, task_fields, struct dtss_task_view), .tolerant = 1 };
 
@@ -311,6 +326,7 @@ static void progress_write(struct text *t, const struct json_field *field, const
 
 static const struct json_field task_view_fields[] = {
 	{ .kind = &kind_members, JSON_AT(struct json_shown, task), .flags = JSON_REQUIRED, .of = &task },
+	JSON_REASON(struct json_shown, links.reason),
 	LINKS(struct json_shown),
 	{ .name = "snoozes",
 	  .kind = &kind_number,

@@ -125,6 +125,12 @@ static void end_text(const json_t *task, char *buf, size_t cap)
 		snprintf(buf + strlen(buf), cap - strlen(buf), " (allowed)");
 }
 
+static void reason_code_text(const json_t *task, char *buf, size_t cap)
+{
+	snprintf(buf, cap, "%s",
+		 task_text(task, "reason")[0] ? task_text(task, "reason") : dtss_reason_code(task_reason(task)));
+}
+
 static void item_text(const json_t *task, char *buf, size_t cap)
 {
 	snprintf(buf, cap, "%s", task_item(task));
@@ -335,6 +341,7 @@ static const struct column columns[] = {
 	{ "peak_memory", "PEAK MEMORY", show_usage, key_usage, .member = "peak_memory" },
 	{ "cpu_time", "CPU TIME", show_usage, key_usage, .member = "cpu_ms" },
 	{ "item", "ITEM", show_plain, .text = item_text },
+	{ "reason_code", "REASON CODE", show_plain, .text = reason_code_text },
 };
 
 #define PLAIN "id,state,name,queue,worker,tries,age,runtime,end,waits,created,started,finished,reason"

@@ -42,40 +42,32 @@ const char *task_condition(const json_t *task)
 
 /* ---- outcomes ---- */
 
-static int is_in(const json_t *task, const char *state, const char *cause)
-{
-	return strcmp(task_text(task, "state"), state) == 0 && (!cause || strcmp(task_text(task, "cause"), cause) == 0);
-}
-
 int task_is_left_out(const json_t *task)
 {
-	return is_in(task, "skipped", "rule");
+	return task_reason(task) == DTSS_REASON_LEFT_OUT;
 }
 
 int task_is_allowed_failure(const json_t *task)
 {
+	const int state = dtss_task_state_parse(task_text(task, "state"));
+
 	return json_is_true(json_object_get(task, "allow_failure")) &&
-	       (is_in(task, "failed", NULL) || is_in(task, "expired", NULL) || is_in(task, "quarantined", NULL));
+	       (state == DTSS_TASK_FAILED || state == DTSS_TASK_EXPIRED || state == DTSS_TASK_QUARANTINED);
 }
 
-/* The same cause is recorded if a condition, or the command of a task with after_run, times out. */
 int task_gave_up(const json_t *task)
 {
-	if (!is_in(task, "failed", "timeout"))
-		return 0;
-	if (json_array_size(json_object_get(task, "attempts")) == 0)
-		return json_object_get(task, "after_run") != NULL;
-	return json_object_get(task, "check_every_ms") && (!task_condition(task) || task_number(task, "snoozes") > 0);
+	return task_reason(task) == DTSS_REASON_GAVE_UP;
 }
 
 int task_has_bad_items(const json_t *task)
 {
-	return is_in(task, "failed", "rule") && task_has_items(task);
+	return task_reason(task) == DTSS_REASON_INVALID_ITEMS;
 }
 
 int task_is_sensing(const json_t *task)
 {
-	return json_object_get(task, "check_every_ms") && is_in(task, "delayed", "released");
+	return task_reason(task) == DTSS_REASON_NOT_YET;
 }
 
 const char *task_state_text(const json_t *task)

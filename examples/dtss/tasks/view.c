@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/tasks/view.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,57 +22,49 @@ static const json_t *last_attempt(const json_t *task)
 	return json_array_get(attempts, json_array_size(attempts) - 1);
 }
 
-static int is_snooze(const json_t *attempt)
+/* Returns the name of a reason in a table's column, or NULL if the cause is as good. */
+static const char *short_name(uint32_t reason)
 {
-	return strcmp(task_text(attempt, "control"), "snooze") == 0;
+	static const char *const names[] = {
+		[DTSS_REASON_MARKED] = "marked",
+		[DTSS_REASON_DROPPED] = "dropped",
+		[DTSS_REASON_LEFT_OUT] = "left out",
+		[DTSS_REASON_GAVE_UP] = "gave up",
+		[DTSS_REASON_SNOOZED] = "snoozed",
+		[DTSS_REASON_NOT_YET] = "not yet",
+		[DTSS_REASON_CONDITION_PASSED] = "condition passed",
+	};
+
+	if (reason == DTSS_REASON_INVALID_ITEMS || reason == DTSS_REASON_INDICES_FAILED ||
+	    reason == DTSS_REASON_MAX_FAILED || reason == DTSS_REASON_WAITING_FOR_STORAGE ||
+	    reason == DTSS_REASON_WAITING_FOR_SERVICE)
+		return dtss_reason_text(reason);
+	return reason < sizeof names / sizeof names[0] ? names[reason] : NULL;
 }
 
-/* An unmet dependency skips a task. In the other states, the stored cause "dependency" refers to an array. */
 const char *task_cause(const json_t *object)
 {
-	const char *cause = task_text(object, "cause");
-	const char *state = task_text(object, json_object_get(object, "to") ? "to" : "state");
+	const char *cause = task_text(object, "cause"), *name = short_name(task_reason(object));
 
-	if (strcmp(cause, "rule") == 0 && strcmp(state, "skipped") == 0)
-		return "left out";
-	if (task_gave_up(object))
-		return "gave up";
-	if (task_has_bad_items(object))
-		return "invalid items";
-	if (strcmp(cause, "dependency") != 0)
-		return cause;
-	if (strcmp(state, "failed") == 0)
-		return "not all indices succeeded";
-	return strcmp(state, "cancelled") == 0 ? "array reached max_failed" : cause;
+	return name && cause[0] && strcmp(cause, "released") != 0 ? name : cause;
 }
 
-/* A waiting task that is marked succeeds without an attempt, and only its replacement has the label. */
 const char *task_substitute(const json_t *task)
 {
-	const json_t *labels = json_object_get(task, "labels");
-	const char *state = task_text(task, "state");
+	const uint32_t reason = task_reason(task);
 
-	if (strcmp(state, "skipped") == 0 && json_object_get(labels, DTSS_LABEL_DROPPED))
-		return "dropped";
-	if (strcmp(state, "succeeded") != 0 || last_attempt(task))
-		return "";
-	if (json_object_get(labels, DTSS_LABEL_MARKED))
-		return "marked";
-	if (json_object_get(task, "after_run") && json_array_size(json_object_get(task, "argv")) == 0)
-		return "";
-	return task_number(task, "retried_by") > 0 && !task_is_array(task) ? "marked" : "";
+	return reason == DTSS_REASON_MARKED || reason == DTSS_REASON_DROPPED ? short_name(reason) : "";
 }
 
 void task_end(const json_t *object, char *buf, size_t cap)
 {
-	const char *cause = task_cause(object);
+	const char *cause = task_text(object, "cause"), *name = short_name(task_reason(object));
 	json_int_t code = task_number(object, "exit_code"), signal = task_number(object, "signal");
 
-	if (task_substitute(object)[0])
-		snprintf(buf, cap, "%s", task_substitute(object));
-	else if (strcmp(cause, "released") == 0 &&
-		 is_snooze(json_object_get(object, "attempts") ? last_attempt(object) : object))
-		snprintf(buf, cap, "%s", task_is_sensing(object) ? "not yet" : "snoozed");
+	if (!name && strcmp(cause, "released") == 0 && last_attempt(object))
+		name = short_name(task_reason(last_attempt(object)));
+	if (name)
+		snprintf(buf, cap, "%s", name);
 	else if (strcmp(cause, "exit") == 0 && code >= 0)
 		snprintf(buf, cap, "exit %lld", (long long)code);
 	else if (strcmp(cause, "signal") == 0 && signal > 0)
@@ -98,61 +89,42 @@ void task_progress(const json_t *task, char *buf, size_t cap)
 
 const char *task_words(const json_t *task)
 {
-	const char *words = strstr(task_text(last_attempt(task), "detail"), LAST_WORDS);
+	char remark[SENTENCE_MAX];
 
-	return words ? words + strlen(LAST_WORDS) : "";
-}
-
-static void attempt_remark(const json_t *attempt, char *buf, size_t cap)
-{
-	char *words;
-
-	snprintf(buf, cap, "%s", task_text(attempt, "detail"));
-	if ((words = strstr(buf, LAST_WORDS)))
-		words[words - buf < 2 ? 0 : -2] = '\0'; /* and the "; " before them */
+	return words_split(task_text(last_attempt(task), "detail"), remark, sizeof remark);
 }
 
 void task_remark(const json_t *task, char *buf, size_t cap)
 {
-	const char *reason = task_text(json_object_get(task, "labels"), DTSS_LABEL_MARKED);
+	const char *mark = task_text(json_object_get(task, "labels"), DTSS_LABEL_MARKED);
+	const uint32_t reason = task_reason(task);
 
-	if (strcmp(task_substitute(task), "marked") == 0)
-		snprintf(buf, cap, "marked as succeeded%s%s", reason[0] ? ": " : "", reason);
-	else if (strcmp(task_substitute(task), "dropped") == 0)
-		snprintf(buf, cap, "dropped from the workflow's latest definition");
-	else if (task_has_bad_items(task))
+	if (reason == DTSS_REASON_MARKED || reason == DTSS_REASON_DROPPED)
+		snprintf(buf, cap, "%s%s%s", dtss_reason_text(reason), mark[0] ? ": " : "", mark);
+	else if (reason == DTSS_REASON_INVALID_ITEMS)
 		snprintf(buf, cap, "the source's result is not a valid list of at most %d items; see dtss why %lld",
 			 DTSS_ITEMS_MAX, (long long)task_number(task, "id"));
 	else
-		attempt_remark(last_attempt(task), buf, cap);
-}
-
-/* A missing directory, volume or image has the same errno as a missing program. */
-static int is_about_program(const char *detail)
-{
-	return strncmp(detail, "cwd:", 4) != 0 && strncmp(detail, "volume ", 7) != 0 &&
-	       (!strstr(detail, "image ") || strncmp(detail, "cannot run ", 11) == 0);
+		(void)words_split(task_text(last_attempt(task), "detail"), buf, cap);
 }
 
 /* The status of a last attempt that a shell would have had a status for; else 125. */
 static int attempt_status(const json_t *attempt, char *sentence, size_t cap)
 {
-	const char *cause = task_text(attempt, "cause");
+	const uint32_t reason = task_reason(attempt);
 	json_int_t code = task_number(attempt, "exit_code"), signal = task_number(attempt, "signal");
-	int started = strcmp(cause, "start_failed") != 0;
+	int started = reason != DTSS_REASON_START_FAILED && reason != DTSS_REASON_NO_PROGRAM;
 	char detail[SENTENCE_MAX];
 
-	if (strcmp(cause, "exit") == 0 && code > 0 && code < 256)
+	if (reason == DTSS_REASON_EXIT && code > 0 && code < 256)
 		return (int)code;
-	if (strcmp(cause, "signal") == 0 && signal > 0)
+	if (reason == DTSS_REASON_SIGNAL && signal > 0)
 		return CLI_SIGNAL + (int)signal;
-	if (strcmp(cause, "timeout") == 0)
-		cause = "timed out";
-	attempt_remark(attempt, detail, sizeof detail);
-	snprintf(sentence, cap, "%s%s%s", started || !detail[0] ? cause : "", started && detail[0] ? ": " : "", detail);
+	(void)words_split(task_text(attempt, "detail"), detail, sizeof detail);
+	snprintf(sentence, cap, "%s%s%s", started || !detail[0] ? dtss_reason_text(reason) : "",
+		 started && detail[0] ? ": " : "", detail);
 	if (!started)
-		return task_number(attempt, "err") == ENOENT && is_about_program(detail) ? CLI_NOT_FOUND :
-											   CLI_NOT_STARTED;
+		return reason == DTSS_REASON_NO_PROGRAM ? CLI_NOT_FOUND : CLI_NOT_STARTED;
 	if (code > 0 && code < 256) /* after an out-of-memory kill */
 		return (int)code;
 	return signal > 0 ? CLI_SIGNAL + (int)signal : CLI_NOT_RUN;
@@ -175,14 +147,15 @@ static void array_sentence(const char *state, const json_t *indices, char *sente
 int task_status(const json_t *task, char *sentence, size_t cap)
 {
 	const json_t *last = last_attempt(task);
-	const char *state = task_text(task, "state"), *cause = task_cause(task);
+	const char *state = task_text(task, "state");
+	const uint32_t reason = task_reason(task);
 
 	sentence[0] = '\0';
 	if (strcmp(state, "succeeded") == 0)
 		return CLI_OK;
-	if (task_is_left_out(task) || task_gave_up(task)) {
-		snprintf(sentence, cap, "%s", cause);
-		return task_is_left_out(task) ? CLI_OK : CLI_NOT_RUN;
+	if (reason == DTSS_REASON_LEFT_OUT || reason == DTSS_REASON_GAVE_UP) {
+		snprintf(sentence, cap, "%s", dtss_reason_text(reason));
+		return reason == DTSS_REASON_LEFT_OUT ? CLI_OK : CLI_NOT_RUN;
 	}
 	if (strcmp(state, "failed") == 0 && last)
 		return attempt_status(last, sentence, cap);
@@ -195,8 +168,7 @@ int task_status(const json_t *task, char *sentence, size_t cap)
 		array_sentence(state, json_object_get(task, "indices"), sentence, cap);
 		return CLI_NOT_RUN;
 	}
-	snprintf(sentence, cap, "%s%s%s", state, strcmp(cause, "cancel") == 0 || !cause[0] ? "" : ": ",
-		 strcmp(cause, "cancel") == 0 ? "" : cause);
+	snprintf(sentence, cap, reason == DTSS_REASON_CANCEL ? "%s" : "%s: %s", state, dtss_reason_text(reason));
 	return CLI_NOT_RUN;
 }
 

@@ -13,6 +13,8 @@ json_int_t task_number(const json_t *object, const char *name);
 int task_is_final(const json_t *task);
 /* A shell's status for a task that has ended; and a sentence on it when it is not the command's own, else "". */
 int task_status(const json_t *task, char *sentence, size_t cap);
+/* Returns the enum dtss_reason of a task, an attempt or an event. */
+uint32_t task_reason(const json_t *object);
 /* Returns "marked" or "dropped" if the scheduler finished the task that way without running it, and otherwise "". */
 const char *task_substitute(const json_t *task);
 /* "exit 7", "signal 9", "lost", or "" for what has not ended. object is a task or an attempt. */

@@ -42,19 +42,14 @@ static void print_words(const struct cli *cli, struct call *call)
 
 void why_add_reason(const struct cli *cli, const json_t *task, char *sentence, size_t cap)
 {
-	const size_t len = strlen(sentence);
 	struct call call = { .quiet = 1 };
-	const char *reason;
 	char path[64];
 
-	if (!task_has_bad_items(task) &&
-	    (!task_text(task, "debounce")[0] || strcmp(task_text(task, "state"), "cancelled") != 0))
+	if (task_reason(task) != DTSS_REASON_INVALID_ITEMS && task_reason(task) != DTSS_REASON_REPLACED)
 		return;
 	snprintf(path, sizeof path, "/tasks/%lld/explain", (long long)task_number(task, "id"));
-	if (call_ask(cli, &call, "GET", path, NULL) == 0 &&
-	    (reason =
-		     strstr(task_text(call.json, "text"), task_has_bad_items(task) ? ", because " : ", because task ")))
-		snprintf(sentence + len, cap - len, "%s", reason);
+	if (call_ask(cli, &call, "GET", path, NULL) == 0)
+		snprintf(sentence, cap, "%s", task_text(call.json, "text"));
 	call_fini(&call);
 }
 
@@ -70,56 +65,53 @@ static void own_end(const json_t *task, char *buf, size_t cap)
 	snprintf(buf, cap, "%s%s%s", end, remark[0] ? ": " : "", remark);
 }
 
-/* How it failed, behind what the scheduler says; nothing when that is not to be had. */
-static void print_failure(const struct cli *cli, json_int_t id)
+/* Prints how the task failed. The scheduler has explained invalid items and giving up. */
+static void print_failure(const struct cli *cli, struct call *call)
 {
 	char sentence[END_MAX + SENTENCE_MAX], clean[LOG_LINE_MAX];
-	struct call call = { 0 };
 
-	/* The scheduler has explained invalid items and giving up. */
-	if (call_ask_task(cli, &call, id) == 0 && !task_has_bad_items(call.json)) {
-		(void)task_status(call.json, sentence, sizeof sentence);
-		if (!sentence[0])
-			own_end(call.json, sentence, sizeof sentence);
-		log_escape(clean, sizeof clean, sentence);
-		if (!task_gave_up(call.json))
-			printf(", %s", clean);
-		print_words(cli, &call);
-	}
-	call_fini(&call);
+	if (task_has_bad_items(call->json))
+		return;
+	(void)task_status(call->json, sentence, sizeof sentence);
+	if (!sentence[0])
+		own_end(call->json, sentence, sizeof sentence);
+	log_escape(clean, sizeof clean, sentence);
+	if (!task_gave_up(call->json))
+		printf(", %s", clean);
+	print_words(cli, call);
 }
 
-/* Prints the last attempt's detail, such as an out-of-memory kill of a child process, or that it was running alone. */
-static void print_remark(const struct cli *cli, json_int_t id)
+static void print_note(const char *title, const char *text)
 {
-	char remark[SENTENCE_MAX] = "", clean[LOG_LINE_MAX];
-	struct call call = { .quiet = 1 };
+	char clean[LOG_LINE_MAX];
 
-	if (call_ask_task(cli, &call, id) == 0)
+	log_escape(clean, sizeof clean, text);
+	printf("%s%s", clean[0] ? title : "", clean);
+}
+
+/* Adds the details of the task's last attempt to the scheduler's explanation, if they can be had. */
+static void print_attempt(const struct cli *cli, const json_t *answer)
+{
+	const char *why = task_text(answer, "why");
+	const int has_ended = strcmp(why, "finished") == 0 && !json_object_get(answer, "indices"),
+		  is_active = strcmp(why, "running") == 0 || strcmp(why, "leased") == 0;
+	struct call call = { .quiet = 1 };
+	char remark[SENTENCE_MAX];
+
+	if ((has_ended || is_active || strcmp(why, "delayed") == 0) &&
+	    call_ask_task(cli, &call, task_number(answer, "id")) == 0) {
+		const int state = dtss_task_state_parse(task_text(call.json, "state"));
+
 		task_remark(call.json, remark, sizeof remark);
-	log_escape(clean, sizeof clean, remark);
-	printf("%s%s", clean[0] ? "; " : "", clean);
-	call_fini(&call);
-}
-
-/* An agent that waits for the file storage reports the cause as the attempt's progress. */
-static void print_progress(const struct cli *cli, json_int_t id)
-{
-	struct call call = { .quiet = 1 };
-	char clean[LOG_LINE_MAX] = "";
-
-	if (call_ask_task(cli, &call, id) == 0)
-		log_escape(clean, sizeof clean, task_text(json_object_get(call.json, "progress"), "message"));
-	printf("%s%s", clean[0] ? "; progress: " : "", clean);
-	call_fini(&call);
-}
-
-static void print_last_check(const struct cli *cli, json_int_t id)
-{
-	struct call call = { .quiet = 1 };
-
-	if (call_ask_task(cli, &call, id) == 0 && task_words(call.json)[0])
-		print_words(cli, &call);
+		if (is_active) /* An agent that waits for the file storage reports the cause as its progress. */
+			print_note("; progress: ", task_text(json_object_get(call.json, "progress"), "message"));
+		else if (state == DTSS_TASK_FAILED)
+			print_failure(cli, &call);
+		else if (state == DTSS_TASK_SUCCEEDED || state == DTSS_TASK_QUARANTINED)
+			print_note("; ", remark);
+		else if (task_is_sensing(call.json) && task_words(call.json)[0])
+			print_words(cli, &call);
+	}
 	call_fini(&call);
 }
 
@@ -165,17 +157,8 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 	if (cli->at)
 		printf("%s: ", task_text(answer, "time"));
 	fputs(clean, stdout);
-	if (!cli->at && !json_object_get(answer, "indices") && strcmp(task_text(answer, "why"), "finished") == 0) {
-		if (strstr(clean, "failed"))
-			print_failure(cli, task_number(answer, "id"));
-		else if (strstr(clean, "succeeded") || strstr(clean, "quarantined"))
-			print_remark(cli, task_number(answer, "id"));
-	}
-	if (!cli->at && strstr(clean, "the sensor has checked"))
-		print_last_check(cli, task_number(answer, "id"));
-	if (!cli->at &&
-	    (strcmp(task_text(answer, "why"), "running") == 0 || strcmp(task_text(answer, "why"), "leased") == 0))
-		print_progress(cli, task_number(answer, "id"));
+	if (!cli->at)
+		print_attempt(cli, answer);
 	print_links(cli, answer);
 	putchar('\n');
 	return CLI_OK;

@@ -165,12 +165,13 @@ static void item_get_answered(struct exchange *x, const struct dtss_answer *answ
 /* The answer to a SUBMIT has most tasks with it. 1: that was so, and it is the item's outcome. */
 static int item_told(struct exchange *x, struct submit *s, size_t index, size_t of_answer)
 {
-	struct json_shown shown = shown_task(x, NULL, of_answer);
+	const struct dtss_task_view *task = dtss_node_answer_task(x->server->node, of_answer);
+	struct json_shown shown;
 	size_t at;
 
-	shown.task = dtss_node_answer_task(x->server->node, of_answer);
-	if (!shown.task)
+	if (!task)
 		return 0;
+	shown = shown_task(x, task, of_answer);
 	at = text_begin(&s->outcomes);
 	json_write(&s->outcomes, &json_task_view, &shown);
 	item_done(x, s, index, at);

@@ -39,6 +39,7 @@ struct json_shown shown_task(const struct exchange *x, const struct dtss_task_vi
 	struct json_shown shown = { .task = task, .links = { .size = sizeof shown.links } };
 
 	(void)dtss_node_answer_links(x->server->node, of_answer, &shown.links); /* else it has none */
+	shown.links.reason = dtss_task_reason(task, &shown.links);
 	return shown;
 }
 

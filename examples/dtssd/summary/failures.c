@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "common/json/json_reason.h"
 #include "dtssd/api/listing.h"
 #include "dtssd/cells/headers.h"
 #include "dtssd/summary/scan.h"
@@ -21,12 +22,14 @@ static const struct json_field failure_fields[] = {
 	  .about = "Number of tasks with this name and cause; the other members describe the latest of them" },
 	{ LATEST("task", id), .kind = &kind_number, .flags = JSON_THERE },
 	{ LATEST("state", state), .kind = &kind_word, .words = &summary_states, .flags = JSON_THERE },
+	JSON_REASON(struct failure, latest.reason),
 	{ LATEST("finished_at", finished_ns), .kind = &kind_time_ms, .flags = JSON_THERE },
 	{ LATEST("queue", queue), .kind = &kind_text, .flags = JSON_THERE },
 	{ LATEST("group", group), .kind = &kind_text },
 	{ LATEST("exit_code", outcome.exit_code), .kind = &kind_number, .min = INT32_MIN, .max = INT32_MAX },
 	{ LATEST("signal", outcome.signal), .kind = &kind_number },
 	{ LATEST("detail", outcome.detail), .kind = &kind_text, .about = "The agent's message about the last attempt" },
+	JSON_DETAIL_PARTS(offsetof(struct failure, latest.outcome)),
 	{ LATEST("indices", indices), .kind = &kind_indices, .of = &json_indices,
 	  .about = "Progress of a task array, whose cause dependency refers to its own indices" },
 };

@@ -83,6 +83,7 @@ static void copy_task(struct scan *scan, const struct json_shown *shown)
 		.dropped = scan_label(view->spec, DTSS_LABEL_DROPPED) != NULL,
 		.state = view->state,
 		.cause = view->cause,
+		.reason = shown->links.reason,
 		.on_failure = view->spec->on_failure,
 		.allow_failure = view->spec->allow_failure,
 		.check_every_ms = view->spec->check_every_ms,

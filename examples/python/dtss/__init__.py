@@ -91,40 +91,35 @@ class Failed(Error):
     Raised by Job.result() if the job did not succeed.
 
     `state` is the job's terminal state and `detail` is its error. If the job was skipped, `dependency` is the ID of
-    the job that caused this; otherwise it is None. `job_id` is the ID of the job itself.
+    the job that caused this; otherwise it is None. `job_id` is the ID of the job itself. `reason` is a stable code, such
+    as "timeout"; see the man page dtss_reasons(7).
     """
 
     def __init__(self, job: Job[Any], view: View) -> None:
-        self.job_id = view.id
-        reason, self.dependency = view.detail or view.cause, view.culprit or None
-        if view.cause == "dependency" and view.state != "skipped":  # In those states, the cause refers to an array.
-            reason = "not all indices succeeded" if view.state == "failed" else "array reached max_failed"
-        if view.cause == "rule" and view.state == "skipped":
-            reason = "left out by a condition"
+        self.job_id, self.reason, self.dependency = view.id, view.reason, view.culprit or None
+        wording = c.WORDINGS[view.reason]
+        reason = wording if not view.detail else view.detail if view.reason == "exit" else f"{wording}: {view.detail}"
         if view.culprit:
             reason = f"its dependency job {view.culprit} did not succeed"
             with suppress(Refused):  # The dependency may have been removed.
                 cause = job.queue._hub.describe(view.culprit, _info.info_of)
                 reason = f"its dependency job {cause.id} ({cause.name}) {cause.state}"
-                reason += f": {cause.error}" if cause.error else ""
-        if view.state == "cancelled" and not view.attempts:
-            with suppress(Refused):
-                why = job.queue._hub.why(view.id)
-                reason = why.partition(", because ")[2] or reason
-        if view.state == "expired":
+                reason += "" if cause.reason == "cancel" else f": {cause.error or c.WORDINGS[cause.reason]}"
+        if view.reason == "start_deadline":
             reason = "it did not start before the time of expires="
-        if reason == Retry.REASON and view.state == "failed":
+        if view.control == c.DTSS_CONTROL_RETRY and view.state == "failed":
             reason += ", but it has no retries left; increase retries=, or use dtss.Snooze"
-        if view.cause == "lost_max":
+        if view.reason == "lost_max":
             reason = (f"its worker died or lost contact in {view.lost} attempts (lost_max); "
                       + (f"{view.detail}; " if view.detail else "")
                       + "if the job crashes the interpreter, a worker with --processes reports the signal")
         name = f"{job} (retried as job {view.id})" if view.id not in (0, job.id) else job
-        text = f"{name} cancelled" if reason == "cancel" else f"{name} {view.state}: {reason}"
+        text = f"{name} cancelled" if view.reason == "cancel" and not view.detail else f"{name} {view.state}: {reason}"
         if job._keyed and current():
             text += f"; its key returns the same job in every attempt, so run `dtss retry {view.id}` first"
         super().__init__(text)
-        self.state, self.detail = view.state, view.detail or reason
+        is_cause = reason == wording and view.reason not in ("left_out", "indices_failed", "max_failed", "replaced")
+        self.state, self.detail = view.state, view.detail or (view.cause if is_cause else reason)  # as released
 
 
 class Job(Generic[R]):

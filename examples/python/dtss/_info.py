@@ -26,7 +26,10 @@ class JobProgress(NamedTuple):
 
 
 class JobInfo(NamedTuple):
-    """The state of a job at the time of the query. `error` is the error of the last attempt, or None."""
+    """
+    The state of a job at the time of the query. `error` is the error of the last attempt, or None. `reason` is a stable
+    code for the state, such as "timeout"; see the man page dtss_reasons(7).
+    """
 
     id: int
     name: str
@@ -48,6 +51,7 @@ class JobInfo(NamedTuple):
     headers: Dict[str, str]
     owner: Optional[str]
     retried_by: Optional[int]
+    reason: str = ""
 
 
 class TimeRange(NamedTuple):
@@ -85,7 +89,8 @@ def info_of(entry: Any) -> JobInfo:
                    view.detail or None, progress, _time(view.created_ns), not_before, started, finished,
                    ctypes.string_at(spec.payload, spec.payload_len), _text(spec.key) or None,
                    texts_of(spec.tags, spec.tag_count), pairs_of(spec.labels, spec.label_count),
-                   pairs_of(spec.headers, spec.header_count), view.owner or None, view.retried_by or None)
+                   pairs_of(spec.headers, spec.header_count), view.owner or None, view.retried_by or None,
+                   view.reason)
 
 
 def eta_of(eta: Any, text: bytes) -> Eta:

@@ -203,6 +203,8 @@ class View(NamedTuple):
     result: Optional[bytes] = None  # only from task_with_result()
     down_since: float = 0  # If set, the job's cell has been unreachable since this monotonic time; `detail` says why.
     has_no_result: bool = False  # only from task_with_result()
+    reason: str = ""
+    control: int = 0  # of the last attempt
 
 
 def view_of(got: Any) -> View:
@@ -210,7 +212,8 @@ def view_of(got: Any) -> View:
     state, ended = c.STATES[got.state], got.state >= c.DTSS_TASK_SUCCEEDED
     return View(state, ended, c.CAUSES[got.cause], got.attempts, got.detail.decode(errors="replace"), got.id,
                 got.retried_by, got.lost, got.created_ns, got.not_before_ns, got.culprit,
-                got.owner.decode(errors="replace"), got.image_digest.decode())
+                got.owner.decode(errors="replace"), got.image_digest.decode(), reason=c.REASONS[got.reason],
+                control=got.control)
 
 
 def _included(reply: Any) -> bytes:

@@ -114,7 +114,8 @@ class Inline:
         for index, after in enumerate(spec.after[:spec.after_count]):
             dependency, when = queue.job(after.task)._view(), spec.after_when[index] if spec.after_when else 0
             if AFTER_WHEN[when] != "any" and dependency.state != ("failed" if when else "succeeded"):
-                run.view = View("skipped", True, "dependency", 0, "", culprit=dependency.culprit or dependency.id)
+                run.view = View("skipped", True, "dependency", 0, "", culprit=dependency.culprit or dependency.id,
+                                reason="dependency")
                 return run.id
         self._work(run, queue.tasks[spec.name.decode()], spec)
         return run.id
@@ -139,7 +140,8 @@ class Inline:
             failed += not run.killed
             final = outcome.circumstance == c.DTSS_CIRCUMSTANCE_PERMANENT or failed >= spec.retry.attempts_max
             if outcome.succeeded or (final and not run.killed):
-                run.view = View("succeeded" if outcome.succeeded else "failed", True, "exit", attempt, outcome.detail)
+                run.view = View("succeeded" if outcome.succeeded else "failed", True, "exit", attempt, outcome.detail,
+                                reason="succeeded" if outcome.succeeded else "exit", control=outcome.control)
                 run.result = outcome.result
                 return
             run.view = View("running", False, "none", attempt, "")

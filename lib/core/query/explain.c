@@ -50,6 +50,21 @@ static int anybody_has_tag(const struct dtss_sched *s, uint32_t number)
 	return 0;
 }
 
+/* A suggested tag may name another team's host or user, so the reader must be allowed to see a worker that has it. */
+static int reader_sees_tag(const struct dtss_sched *s, uint32_t number)
+{
+	for (const struct worker *w = s->first_worker; w; w = w->next) {
+		const struct dtss_worker_view view = { .name = w->name->text,
+						       .tags = w->shape.tags,
+						       .tag_count = w->shape.tag_count };
+
+		if (w->kind == DTSS_WORKER_AGENT && worker_has_tag(w, number) &&
+		    (!s->reader || s->reader->may_see(s->reader->ctx, &view)))
+			return 1;
+	}
+	return 0;
+}
+
 /* The most alike tag that a worker has, if it is alike enough to be a slip of the finger, of which none is in the prefix; of
  * equals the first by bytes. Each tag is compared once, however many workers have it, and the workers are asked only about
  * those that improve. */
@@ -67,7 +82,7 @@ static const char *nearest_tag(const struct dtss_sched *s, const char *tag, size
 		d = edit_distance(tag, have->text);
 		if (d > best || (d == best && (!near || strcmp(have->text, near) >= 0)))
 			continue;
-		if (!anybody_has_tag(s, have->number))
+		if (!reader_sees_tag(s, have->number))
 			continue;
 		best = d;
 		near = have->text;

@@ -62,32 +62,8 @@ static void response_stats(struct dtss_node *n, const struct dtss_principal *p, 
 	}
 }
 
-static int response_sees_tag(struct dtss_node *n, const struct dtss_principal *p, const char *tag)
-{
-	struct dtss_worker_view worker = { .name = NULL };
-
-	while (dtss_sched_worker_next(n->sched, worker.name, &worker) == 0)
-		for (size_t i = 0; i < worker.tag_count; i++)
-			if (strcmp(worker.tags[i], tag) == 0 && dtss_principal_may_worker(p, DTSS_RIGHT_READ, &worker))
-				return 1;
-	return 0;
-}
-
-/* The engine suggests a similar tag of any worker, at the end of its text. That may name another team's host or user. */
-static void response_explanation(struct dtss_node *n, const struct dtss_principal *p, struct dtss_explanation *e)
-{
-	char *hint;
-
-	if (e->near == NULL || response_sees_tag(n, p, e->near))
-		return;
-	e->near = NULL;
-	hint = strstr(e->text, " (did you mean ");
-	if (hint != NULL)
-		*hint = '\0';
-}
-
 /* The fourth member of ACCESS() in the table of request types. */
-enum response_show { SHOW_ALL, SHOW_SPECS, SHOW_WORKERS, SHOW_STATS, SHOW_EXPLANATION };
+enum response_show { SHOW_ALL, SHOW_SPECS, SHOW_WORKERS, SHOW_STATS };
 
 void node_access_response(struct dtss_node *n, struct node_request *r)
 {
@@ -105,6 +81,4 @@ void node_access_response(struct dtss_node *n, struct node_request *r)
 		response_workers(r);
 	else if (show == SHOW_STATS && !access_manages(p) && p->queue_count > 0)
 		response_stats(n, p, (struct dtss_stats *)r->answer.u.stats);
-	else if (show == SHOW_EXPLANATION && !access_reads_all(p))
-		response_explanation(n, p, (struct dtss_explanation *)r->answer.u.explanation);
 }

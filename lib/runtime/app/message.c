@@ -74,7 +74,10 @@ void app_describe_job(const struct hub_task *task, const char *name, char *ret_t
 {
 	const size_t len = (size_t)snprintf(ret_text, DTSS_APP_ERROR_MAX, "job %" PRIu64 " (%s) ", task->id,
 					    name != NULL ? name : "");
-	const char *cause = task->cause == DTSS_CAUSE_TIMEOUT ? " with a timeout" : "";
+	/* The state says all about these two, and the detail of a handler's error. */
+	const int is_plain = task->reason == DTSS_REASON_EXIT || task->reason == DTSS_REASON_CANCEL ||
+			     task->reason == DTSS_REASON_SUCCEEDED;
+	const int has_failed = task->state == DTSS_TASK_FAILED;
 	const char *colon = task->detail[0] != '\0' ? ": " : "";
 	const size_t cap = DTSS_APP_ERROR_MAX - len;
 	char *rest = ret_text + len;
@@ -84,17 +87,16 @@ void app_describe_job(const struct hub_task *task, const char *name, char *ret_t
 			       colon[0] != '\0' ? "; its last attempt ended with: " : "", task->detail);
 	else if (task->state == DTSS_TASK_SKIPPED && task->culprit != 0)
 		(void)snprintf(rest, cap, "was skipped because job %" PRIu64 " did not succeed", task->culprit);
-	else if (task->state == DTSS_TASK_SKIPPED && task->cause == DTSS_CAUSE_LEFT_OUT)
-		(void)snprintf(rest, cap, "was left out by a condition");
-	else if (task->state == DTSS_TASK_QUARANTINED && task->cause == DTSS_CAUSE_LOST_MAX)
+	else if (task->reason == DTSS_REASON_LOST_MAX)
 		(void)snprintf(rest, cap, "was quarantined because its worker was lost %" PRIu32 " time%s; %s",
 			       task->lost, task->lost == 1 ? "" : "s",
 			       colon[0] != '\0' ? task->detail : "another job may have caused that");
-	else if (task->state == DTSS_TASK_SUCCEEDED)
-		(void)snprintf(rest, cap, "succeeded");
-	else if (task->state == DTSS_TASK_FAILED)
-		(void)snprintf(rest, cap, "failed%s%s%s", cause, colon, task->detail);
 	else
-		(void)snprintf(rest, cap, "%s %s", task->state == DTSS_TASK_EXPIRED ? "has" : "was",
-			       dtss_task_state_name(task->state));
+		(void)snprintf(rest, cap, "%s%s%s%s%s%s",
+			       has_failed || task->state == DTSS_TASK_SUCCEEDED ? "" :
+			       task->state == DTSS_TASK_EXPIRED                 ? "has " :
+										  "was ",
+			       dtss_task_state_name(task->state), is_plain ? "" : ": ",
+			       is_plain ? "" : dtss_reason_text((uint32_t)task->reason), has_failed ? colon : "",
+			       has_failed ? task->detail : "");
 }

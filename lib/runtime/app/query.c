@@ -51,7 +51,8 @@ static struct dtss_job_info *query_info_new(struct hub_entry *entry)
 					      .started_ns = task->started_ns,
 					      .finished_ns = task->finished_ns,
 					      .progress = { task->done, task->total, task->progress },
-					      .spec = spec };
+					      .spec = spec,
+					      .reason = (uint32_t)task->reason };
 	if (task->cause == DTSS_CAUSE_TIMEOUT && task->detail[0] == '\0')
 		whole->info.error = "the attempt timed out";
 	return &whole->info;

@@ -25,24 +25,6 @@ export const WAITING = ["blocked", "held", "delayed", "ready"];
 export const ACTIVE = ["leased", "running"];
 export const FAILURES = ["failed", "expired", "quarantined"];
 
-/** @type {Record<string, string>} */
-export const CAUSES = {
-  exit: "Exited",
-  signal: "Killed by a signal",
-  timeout: "Timed out",
-  start_failed: "Could not start",
-  out_of_memory: "Ran out of memory",
-  rejected: "Rejected by the worker",
-  released: "Released by the worker",
-  lost: "Lost with its worker",
-  cancel: "Cancelled",
-  dependency: "Dependency not met",
-  start_deadline: "Missed its start deadline",
-  lost_max: "Lost too many workers",
-  attempts: "Reached the attempt limit",
-  rule: "Matched a quarantine rule",
-};
-
 /**
  * Only signals whose numbers are the same on all supported systems.
  * @type {Record<number, string>}
@@ -76,13 +58,16 @@ export function badge(tone, iconName, text) {
 }
 
 /**
- * @typedef {{state: string, cause?: string, allow_failure?: boolean, marked?: string, dropped?: boolean,
+ * @typedef {{state: string, reason?: string, cause?: string, allow_failure?: boolean, marked?: string,
  *   labels?: Record<string, string>}} Stateful
  */
 
-/** @param {Stateful} task */
-export function isLeftOut({ state, cause }) {
-  return state === "skipped" && cause === "rule";
+/**
+ * A leader of release 0.4 sends no reason during an upgrade. Its left-out tasks must not look like failures.
+ * @param {Stateful} task
+ */
+export function isLeftOut({ state, reason, cause }) {
+  return reason ? reason === "left_out" : state === "skipped" && cause === "rule";
 }
 
 /**
@@ -98,16 +83,8 @@ export function shownState(task) {
  * Why a task or a graph node was marked as succeeded. The reason can be empty; undefined means that it is not marked.
  * @param {Stateful} task
  */
-export function markOf({ state, marked, labels = {} }) {
-  return state === "succeeded" ? (marked ?? labels["dtss:marked"]) : undefined;
-}
-
-/**
- * Whether a rerun skipped the task, because the latest definition of its workflow lacks it.
- * @param {Stateful} task
- */
-export function isDropped({ state, dropped = false, labels = {} }) {
-  return state === "skipped" && (dropped || "dtss:dropped" in labels);
+export function markOf({ reason, marked, labels = {} }) {
+  return reason === "marked" ? (marked ?? labels["dtss:marked"] ?? "") : undefined;
 }
 
 /**
@@ -119,7 +96,7 @@ export function look(task) {
   if (shownState(task) === "left_out") return { tone: "neutral", icon: "left_out", text: "Left out" };
   if (shownState(task) === "allowed") return { tone: "warn", icon: "allowed", text: "Failed (allowed)" };
   const tone = task.state === "queued" ? "wait" : TONES[task.state] || "neutral";
-  return { tone, icon: task.state, text: isDropped(task) ? "Dropped" : capitalize(task.state) };
+  return { tone, icon: task.state, text: task.reason === "dropped" ? "Dropped" : capitalize(task.state) };
 }
 
 /** @param {Stateful} task */
@@ -129,44 +106,13 @@ export function stateBadge(task) {
 }
 
 /**
- * @typedef {{state?: string, cause?: string, exit_code?: number, signal?: number, control?: string,
- *   check_every_ms?: number, after_run?: string, started_at?: string}} End
+ * The scheduler's reason for a task's state or an attempt's end, such as "Exited with status 3".
+ * @param {{reason?: string, reason_text?: string, cause?: string, exit_code?: number, signal?: number}} end
  */
-
-/**
- * Whether a sensor, or a wait for a run, has reached give_up.
- * @param {End} task
- */
-export function gaveUp({ state, cause, check_every_ms: every, after_run: awaited, started_at: started }) {
-  return state === "failed" && cause === "timeout" && Boolean(every || (awaited && !started));
-}
-
-/**
- * How a task or an attempt ended, such as "Exited with status 3".
- * @param {End} end
- */
-export function outcome(end) {
-  const { state, cause = "", exit_code: status, signal, control } = end;
-  if (gaveUp(end)) return "Gave up waiting";
-  if (cause === "rule" && state === "failed") return "Could not read its items";
-  if (control === "snooze") return "Snoozed";
-  // An unmet dependency skips a task. In the other states, this cause refers to an array.
-  if (cause === "dependency" && state === "failed") return "Not all indices succeeded";
-  if (cause === "dependency" && state === "cancelled") return "Its array reached max_failed";
-  if (cause === "exit" && status !== undefined) return `Exited with status ${status}`;
-  if (cause === "out_of_memory" && status) return `${CAUSES[cause]} and exited with status ${status}`;
-  if (cause === "signal" && signal)
+export function outcome({ cause = "", reason = cause, reason_text: text = cause, exit_code: status, signal }) {
+  if (reason === "exit" && status !== undefined) return `Exited with status ${status}`;
+  if (reason === "out_of_memory" && status) return `${capitalize(text)} and exited with status ${status}`;
+  if (reason === "signal" && signal)
     return `Killed by signal ${signal}${SIGNALS[signal] ? ` (SIG${SIGNALS[signal]})` : ""}`;
-  return CAUSES[cause] || cause;
-}
-
-/**
- * The scheduler's explanation of a task's state. It names a button where the scheduler names a command.
- * @param {{text: string}} explanation
- */
-export function explanationText({ text }) {
-  return text.replace(
-    /(drain|cordon)ed \(undo with dtss uncordon\)/g,
-    "$1ed (“Undo $1” on the Workers page puts it back in service)",
-  );
+  return capitalize(text);
 }

@@ -5,18 +5,18 @@ import { h } from "../core/dom.js";
 import { ago, dated, millis, number, plural } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href, taskName } from "../core/links.js";
-import { FAILURES, capitalize, explanationText, outcome } from "../core/states.js";
+import { FAILURES, capitalize, outcome } from "../core/states.js";
 import { button, card, tabs } from "../core/widgets.js";
-import { detailText, groupBy, rowDetails } from "./parts.js";
+import { groupBy, rowDetails } from "./parts.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
-import { lastAttempt, slotOf } from "./task_model.js";
+import { detailText, lastAttempt, slotOf } from "./task_model.js";
 
 /** @typedef {import("../core/page.js").Page} Page */
 /** @typedef {import("../core/dom.js").Child} Child */
 /** @typedef {import("./worker_parts.js").Worker} Worker */
 /**
  * @typedef {{name: string, cause: string, state: string, count: number, task: number, finished_at: string,
- *   group?: string, exit_code?: number, signal?: number, detail?: string}} Failure
+ *   group?: string, exit_code?: number, signal?: number, detail?: string, reason?: string, reason_text?: string}} Failure
  */
 
 const FAILURES_SHOWN = 5;
@@ -60,13 +60,13 @@ async function loadParticulars(page, id) {
  * @param {Failure} failure @param {import("./task_indices.js").FailedIndices | null} indices
  */
 function causeOf(failure, indices) {
-  if (!indices) return { text: outcome(failure), code: detailText(failure.detail) };
+  if (!indices) return { text: outcome(failure), code: detailText(failure) };
   const [first] = indices.tasks;
   const last = lastAttempt(first);
   const cause = outcome(first).replace(/^./, (letter) => letter.toLowerCase());
   return {
     text: [failedIndicesText(indices), indices.count > 1 ? `. Index ${first.array}: ` : ": ", cause],
-    code: detailText(last && last.detail),
+    code: detailText(last),
   };
 }
 
@@ -167,7 +167,7 @@ function stuckItem({ why, tasks, more }) {
       others,
       why.why === "busy" ? " cannot get a slot" : " cannot start",
     ],
-    text: capitalize(explanationText(why)),
+    text: capitalize(why.text),
     time: ago(first.created_at),
     link: ["Open task", href.task(first.id)],
   });

@@ -276,11 +276,3 @@ export function workflowTimes(page, redraw) {
     },
   };
 }
-
-/**
- * The agent's message about an attempt, which is usually the last line of standard error.
- * @param {string} [detail]
- */
-export function detailText(detail = "") {
-  return detail.replace(/^last words: /, "").replace(/([;,]) last words: /, "$1 ");
-}

@@ -9,7 +9,7 @@ import { icon } from "../core/icons.js";
 import { commandText, href, taskLink } from "../core/links.js";
 import { FAILURES, TONES, capitalize, look, outcome, stateBadge } from "../core/states.js";
 import { card, facts } from "../core/widgets.js";
-import { checkOutcome, sourceOf } from "./task_flow.js";
+import { sourceOf } from "./task_flow.js";
 import { hasFailed, originOf, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
@@ -50,6 +50,9 @@ function moment(key, state, title, time, ...details) {
   );
 }
 
+/** These attempts ran a condition or a check, and not the task's command. */
+const CHECK_REASONS = ["left_out", "condition_passed", "not_yet"];
+
 /**
  * The task state whose icon stands for the attempt.
  * @param {Attempt} attempt
@@ -74,11 +77,9 @@ function controlText({ control, delay_ms: delay = 0 }) {
   return control && `The handler asked to run again after ${duration(delay)}.`;
 }
 
-/**
- * @param {import("../core/page.js").Page} page @param {Task} task @param {Attempt} attempt @param {string} readySince
- */
-function attemptMoment(page, task, attempt, readySince) {
-  const check = checkOutcome(task, attempt);
+/** @param {import("../core/page.js").Page} page @param {Attempt} attempt @param {string} readySince */
+function attemptMoment(page, attempt, readySince) {
+  const check = CHECK_REASONS.includes(attempt.reason || "");
   const { remark, lastLine } = splitDetail(attempt);
   const ended = attempt.state === "ended";
   const state = check ? "info" : attemptState(attempt);
@@ -92,7 +93,7 @@ function attemptMoment(page, task, attempt, readySince) {
     [
       h("a", { href: page.href({ attempt: attempt.attempt }), onclick: showOutput }, `Attempt ${attempt.attempt}`),
       ": ",
-      ended ? check || outcome(attempt) : capitalize(attempt.state),
+      ended ? outcome(attempt) : capitalize(attempt.state),
     ],
     began,
     h(
@@ -134,7 +135,7 @@ export function timelineCard(page, task) {
       hidden > 0 && moment("hidden", "retry", plural(hidden, "earlier attempt"), undefined),
       attempts.map(
         (attempt, i) =>
-          i >= hidden && attemptMoment(page, task, attempt, (i > 0 && attempts[i - 1].ended_at) || task.created_at),
+          i >= hidden && attemptMoment(page, attempt, (i > 0 && attempts[i - 1].ended_at) || task.created_at),
       ),
       task.due_at && task.state === "delayed" && moment("due", "delayed", "Due to start", task.due_at),
       task.finished_at && moment("finished", look(task).icon, look(task).text, task.finished_at),

@@ -3,7 +3,7 @@
 import { h } from "../core/dom.js";
 import { icon } from "../core/icons.js";
 import { href } from "../core/links.js";
-import { ACTIVE, CAUSES, FAILURES, STATES, WAITING, capitalize } from "../core/states.js";
+import { ACTIVE, FAILURES, STATES, WAITING, capitalize } from "../core/states.js";
 import { button, field, tabs } from "../core/widgets.js";
 
 /** @typedef {import("../core/page.js").Page} Page */
@@ -27,7 +27,18 @@ const FIELDS = {
   cause: {
     label: "Cause",
     options: {
-      ...CAUSES,
+      exit: "Exited",
+      signal: "Killed by a signal",
+      timeout: "Timed out",
+      start_failed: "Could not start",
+      out_of_memory: "Ran out of memory",
+      rejected: "Rejected by the worker",
+      released: "Released by the worker",
+      lost: "Lost with its worker",
+      cancel: "Cancelled",
+      start_deadline: "Missed its start deadline",
+      lost_max: "Lost too many workers",
+      attempts: "Reached the attempt limit",
       dependency: "Dependency not met, or array failed",
       rule: "Left out, bad items, or quarantine rule",
     },

@@ -3,7 +3,6 @@
 import { h } from "../core/dom.js";
 import { duration, number } from "../core/format.js";
 import { href } from "../core/links.js";
-import { gaveUp, isLeftOut, markOf } from "../core/states.js";
 import { card, facts } from "../core/widgets.js";
 import { lastAttempt, splitDetail } from "./task_model.js";
 
@@ -19,11 +18,6 @@ export function sourceOf({ after = [], after_when: when = [], array_of: array })
   return (!array && after[when.indexOf("items")]) || 0;
 }
 
-/** @param {Task} task */
-export function hasNoItems(task) {
-  return sourceOf(task) > 0 && task.state === "succeeded" && !task.indices && markOf(task) === undefined;
-}
-
 /**
  * The item of an index. It is empty if the reader's role may not read the environment.
  * @param {Task} task @returns {string | undefined}
@@ -33,22 +27,11 @@ export function itemOf({ array_of: array, env = {} }) {
 }
 
 /**
- * The outcome of an attempt that was a condition or a check, whose exit status the scheduler has replaced; or "".
- * @param {Task} task @param {import("./task_model.js").Attempt} attempt
- */
-export function checkOutcome(task, attempt) {
-  if (isLeftOut(task) && attempt === lastAttempt(task)) return "The condition left the task out";
-  if (attempt.control !== "snooze") return "";
-  if ((task.run_if || task.run_unless) && !attempt.delay_ms) return "The condition let the task run";
-  return task.check_every_ms ? "The check did not succeed" : "";
-}
-
-/**
  * Each check of a sensor but the final one is a snooze.
  * @param {Task} task
  */
 export function checksOf(task) {
-  return (task.snoozes || 0) + (lastAttempt(task) && (task.state === "succeeded" || gaveUp(task)) ? 1 : 0);
+  return (task.snoozes || 0) + (lastAttempt(task) && (task.state === "succeeded" || task.reason === "gave_up") ? 1 : 0);
 }
 
 /** @param {Task} task */
@@ -66,7 +49,7 @@ function awaitedRun({ after_run: schedule, after_run_same_time: sameTime, after_
 function itemsText(task) {
   const source = h("a.underlined", { href: href.task(sourceOf(task)) }, `task ${sourceOf(task)}`);
   const count = task.indices ? `${number(task.indices.count)}${task.retry_of ? " in this try" : ""}, from` : "From";
-  return [hasNoItems(task) ? "None in" : count, " the result of ", source];
+  return [task.reason === "no_items" ? "None in" : count, " the result of ", source];
 }
 
 /** @param {Task} task */

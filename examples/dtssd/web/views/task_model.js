@@ -5,7 +5,8 @@ import { number } from "../core/format.js";
 /**
  * @typedef {{attempt: number, state: string, worker?: string, cause?: string, exit_code?: number, signal?: number,
  *   detail?: string, image_digest?: string, granted_at: string, started_at?: string, ended_at?: string,
- *   control?: string, delay_ms?: number, peak_memory?: number, cpu_ms?: number}} Attempt
+ *   control?: string, delay_ms?: number, peak_memory?: number, cpu_ms?: number, reason?: string,
+ *   reason_text?: string, last_line?: string, remark?: string}} Attempt
  * @typedef {{done?: number, total?: number, message?: string}} Progress
  * @typedef {{count: number, begun: number, succeeded: number, failed: number, cancelled: number,
  *   skipped: number}} Indices
@@ -22,10 +23,8 @@ import { number } from "../core/format.js";
  *   avoid_tags?: string[], headers?: Record<string, string>, progress?: Progress, snoozes?: number,
  *   run_if?: string, run_unless?: string, allow_failure?: boolean, check_every_ms?: number, give_up_ms?: number,
  *   after_run?: string, after_run_same_time?: boolean, after_run_offset_ms?: number, uploads?: string,
- *   artifacts?: string[]}} Task
+ *   artifacts?: string[], reason?: string, reason_text?: string}} Task
  */
-
-const LAST_WORDS = "last words: ";
 
 /** @param {Task} task @returns {Attempt | undefined} */
 export function lastAttempt({ attempts = [] }) {
@@ -43,13 +42,18 @@ export function endOf(task) {
 
 /**
  * Splits an attempt's detail into the agent's message and the last line of stderr.
- * @param {Attempt | undefined} attempt
+ * @param {{detail?: string, remark?: string, last_line?: string}} [attempt]
  */
-export function splitDetail(attempt) {
-  const detail = (attempt && attempt.detail) || "";
-  const start = detail.indexOf(LAST_WORDS);
-  if (start < 0) return { remark: detail, lastLine: "" };
-  return { remark: detail.slice(0, start).replace(/; $/, ""), lastLine: detail.slice(start + LAST_WORDS.length) };
+export function splitDetail({ detail = "", remark = "", last_line: lastLine = "" } = {}) {
+  return { remark: lastLine ? remark : detail, lastLine };
+}
+
+/**
+ * Both parts of an attempt's detail in one line.
+ * @param {Parameters<typeof splitDetail>[0]} attempt
+ */
+export function detailText(attempt) {
+  return Object.values(splitDetail(attempt)).filter(Boolean).join("; ");
 }
 
 /** @param {Attempt} attempt */
@@ -92,10 +96,4 @@ export function progressText({ done = 0, total, message }) {
     ? `${Math.floor((100 * done) / total)}% (${number(done)} of ${number(total)})`
     : (done > 0 || !message) && `${number(done)} done`;
   return [amount, message].filter(Boolean).join(": ");
-}
-
-/** @param {Task} task */
-export function isSnoozed(task) {
-  const last = lastAttempt(task);
-  return task.state === "delayed" && last !== undefined && last.control === "snooze";
 }

@@ -7,27 +7,13 @@ import { ago, duration, elapsed, plural } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href, shellQuote, taskLink, taskName } from "../core/links.js";
 import { can } from "../core/session.js";
-import {
-  ACTIVE,
-  FAILURES,
-  capitalize,
-  explanationText,
-  gaveUp,
-  isDropped,
-  isFinished,
-  isLeftOut,
-  look,
-  markOf,
-  outcome,
-  stateBadge,
-} from "../core/states.js";
+import { ACTIVE, FAILURES, capitalize, isFinished, isLeftOut, look, markOf, outcome, stateBadge } from "../core/states.js";
 import { button } from "../core/widgets.js";
 import { taskButton } from "./task_actions.js";
 import { Painter, coloursReady } from "./task_ansi.js";
-import { hasNoItems } from "./task_flow.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
 import { fromLineStart, readTail } from "./task_log.js";
-import { endOf, hasFailed, isSnoozed, lastAttempt, progress, splitDetail } from "./task_model.js";
+import { endOf, hasFailed, lastAttempt, progress, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
@@ -44,6 +30,7 @@ const CHAIN_MAX = 8;
 /** No worker can take the task until somebody changes the cluster. */
 const STUCK = ["no_workers", "no_tag", "no_tag_set", "not_online", "paused"];
 const LEFT_OUT = "This is not a failure. To decide again, rerun the workflow from the task that chose the branch.";
+const EXPLAINED = ["left_out", "invalid_items", "replaced", "start_deadline", "lost_max", "rule"];
 const QUEUE_LIMITS = ["paused", "queue_concurrency", "queue_rate"];
 
 /**
@@ -115,58 +102,31 @@ export function diagnoser(page) {
   };
 }
 
-/**
- * The scheduler's explanation as a sentence.
- * @param {Explanation} explanation
- */
-function sentence(explanation) {
-  return capitalize(explanationText(explanation).replace(/^the task has ended: /, ""));
-}
-
-/**
- * The headline of a task whose state comes from its control flow, or "".
- * @param {Task} task @param {Explanation} explanation
- */
-function flowHeadline(task, explanation) {
-  if (isLeftOut(task)) return sentence(explanation).replace(/^.*; it was left out/, "Left out");
-  if (hasNoItems(task)) return "No items, so there was nothing to run";
-  if (gaveUp(task)) return outcome(task);
-  if (task.after_run && task.state === "succeeded" && !task.started_at) return "The awaited run has succeeded";
-  return task.check_every_ms && isSnoozed(task) ? sentence(explanation) : "";
-}
-
 /** @param {Finding} finding @returns {Child} */
 function headline({ task, explanation }) {
-  const flow = flowHeadline(task, explanation);
   const last = lastAttempt(task);
   const mark = markOf(task);
-  if (mark !== undefined) return `Marked as succeeded without running${mark && `: ${mark}`}`;
-  if (isDropped(task)) return "Not run, because the latest definition of the workflow lacks it";
-  if (flow) return flow;
-  if (task.indices && isFinished(task.state)) return capitalize(progress(task.indices));
-  if (task.state === "succeeded") return ["Succeeded in ", elapsed(task.started_at, endOf(task))];
-  if (task.state === "cancelled" && task.cause === "dependency") return outcome(task);
-  if (task.state === "cancelled")
+  if (mark !== undefined) return `${outcome(task)} without running${mark && `: ${mark}`}`;
+  if (task.indices && ["succeeded", "indices_failed"].includes(task.reason || ""))
+    return capitalize(progress(task.indices));
+  if (task.reason === "succeeded") return ["Succeeded in ", elapsed(task.started_at, endOf(task))];
+  if (task.reason === "cancel")
     return task.stopping
       ? "Cancelled; its process is still stopping"
       : `Cancelled ${last ? "after" : "before"} it started`;
-  if (isSnoozed(task)) return ["Snoozed; it runs again ", ago(task.due_at)];
-  if (task.state === "delayed" && task.due_at)
-    return [last ? "The next attempt starts " : "Delayed; it starts ", ago(task.due_at)];
+  if (task.reason === "timeout" && task.timeout_ms) return `${outcome(task)} after ${duration(task.timeout_ms)}`;
+  if (task.state === "delayed" && task.due_at && task.reason !== "not_yet")
+    return [outcome(task), last ? "; it runs again " : "; it starts ", ago(task.due_at)];
   if (task.culprit) return "Skipped because of a dependency";
-  if (task.state === "skipped") return sentence(explanation);
-  if (task.cause === "timeout" && task.state === "failed" && task.timeout_ms)
-    return `Timed out after ${duration(task.timeout_ms)}`;
-  return FAILURES.includes(task.state) ? outcome(task) || "Failed" : sentence(explanation);
+  return (isFinished(task.state) && outcome(task)) || capitalize(explanation.text);
 }
 
 /**
- * The part of the explanation that reports a problem with a condition or with the items.
- * @param {Explanation} explanation
+ * Whether the scheduler's explanation of a finished task tells more than its reason.
+ * @param {Task} task
  */
-export function failureReason({ text }) {
-  const found = /, because (.*)/.exec(text);
-  return found && h("p", { key: "reason" }, capitalize(found[1]), ".");
+export function needsExplanation({ state, reason = "", run_if: condition, run_unless: opposite }) {
+  return EXPLAINED.includes(reason) || (state === "failed" && Boolean(condition || opposite));
 }
 
 /**
@@ -180,8 +140,7 @@ function particulars({ task, explanation }) {
   const limit = (task.retry && task.retry.attempts_max) || 1;
   const where = failed && failed.worker && [" on ", h("a", { href: href.worker(failed.worker) }, failed.worker)];
   return [
-    (task.state === "quarantined" || task.state === "expired") && h("p", { key: "rule" }, sentence(explanation), "."),
-    task.state === "failed" && task.cause === "rule" && failureReason(explanation),
+    needsExplanation(task) && h("p", { key: "explanation" }, capitalize(explanation.text), "."),
     isLeftOut(task) ? h("p", { key: "left out" }, LEFT_OUT) : remark && h("p", { key: "remark" }, remark),
     failed &&
       h(
@@ -255,6 +214,7 @@ function advice({ task, explanation: { why, subject = "" } }) {
       "div.actions",
       null,
       link("#/workers", "Show the workers"),
+      why === "not_online" && h("span.hint", null, "You can undo a drain or a cordon there."),
       !STUCK.includes(why) && link(href.tasks({ state: ACTIVE.join() }), "Show the running tasks"),
     )
   );

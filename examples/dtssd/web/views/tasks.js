@@ -7,16 +7,18 @@ import { ago, elapsed, fullTime, none, number, plural } from "../core/format.js"
 import { icon } from "../core/icons.js";
 import { href, taskLink } from "../core/links.js";
 import { can } from "../core/session.js";
-import { FAILURES, isFinished, isLeftOut, markOf, outcome, stateBadge } from "../core/states.js";
+import { FAILURES, isFinished, markOf, outcome, stateBadge } from "../core/states.js";
 import { button, emptyState, pageHeader, table } from "../core/widgets.js";
 import { OPERATIONS, allows, applyToMany } from "./task_actions.js";
 import { describeFilter, filterBar } from "./task_filters.js";
-import { checksOf, hasNoItems, itemOf } from "./task_flow.js";
+import { checksOf, itemOf } from "./task_flow.js";
 import { TaskList } from "./task_list.js";
-import { endOf, isSnoozed, lastAttempt, progress, progressText, slotOf, splitDetail } from "./task_model.js";
+import { endOf, lastAttempt, progress, progressText, slotOf, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
+
+const SAME_AS_STATE = ["", "succeeded", "cancel", "held", "starting", "running"];
 
 /**
  * A short reason for the task's state. The task page has the full explanation.
@@ -27,18 +29,17 @@ function reason(task) {
   if (task.retried_by) return `Retried as #${task.retried_by}`;
   if (markOf(task)) return markOf(task);
   if (task.culprit) return `Skipped because of #${task.culprit}`;
-  if (isLeftOut(task)) return lastAttempt(task) ? "By its condition" : "Its branch was not taken";
-  if (hasNoItems(task)) return "No items";
   if (task.indices && task.indices.begun) return progress(task.indices);
   if (FAILURES.includes(task.state)) return [outcome(task), lastLine || remark].filter(Boolean).join(": ");
   if (task.progress) return progressText(task.progress);
-  if (isSnoozed(task) && task.check_every_ms)
+  if (task.reason === "not_yet")
     return [`Checked ${plural(checksOf(task), "time")}; next check `, ago(task.due_at), lastLine && `: ${lastLine}`];
-  if (isSnoozed(task)) return ["Snoozed; runs again ", ago(task.due_at)];
-  if (task.state === "delayed") return [task.cause ? `${outcome(task)}; next attempt ` : "Starts ", ago(task.due_at)];
-  if (task.state === "ready")
-    return task.concurrency || task.rate ? "Waits for a limit or a worker" : "Waits for a worker";
-  return task.state === "blocked" ? blockedReason(task) : "";
+  if (task.state === "delayed") {
+    const last = lastAttempt(task);
+    return [last ? `${outcome(last)}; next attempt ` : "Starts ", ago(task.due_at)];
+  }
+  if (task.state === "blocked") return blockedReason(task);
+  return SAME_AS_STATE.includes(task.reason || "") ? "" : outcome(task);
 }
 
 /** @param {Task} task */

@@ -7,7 +7,7 @@ import { contains } from "./parts.js";
 /**
  * @typedef {{id: number, name?: string, state: string, cause?: string, after?: number[], after_when?: string[],
  *   after_group?: string, on_failure?: boolean, created_ms: number, started_ms?: number, finished_ms?: number,
- *   attempts?: number, retry_of?: number, marked?: string, dropped?: boolean, command?: string,
+ *   attempts?: number, retry_of?: number, marked?: string, reason?: string, reason_text?: string, command?: string,
  *   allow_failure?: boolean, check_every_ms?: number, after_run?: string, for_each?: boolean,
  *   indices?: {count: number, succeeded?: number, failed?: number}}} GraphNode
  * A task of a schedule's definition has an empty state, and its command.
@@ -55,7 +55,7 @@ export function statusText(node) {
   if (!node.state) return node.command || "";
   if (markOf(node) !== undefined || isLeftOut(node) || look(node).icon === "allowed") return look(node).text;
   if (node.state === "blocked" && node.after_run) return `Waits for ${node.after_run}`;
-  if (node.state === "delayed" && node.check_every_ms && node.started_ms) return "Between checks";
+  if (node.reason === "not_yet") return "Between checks";
   if (node.state === "failed" && node.indices && node.indices.failed) return progressText(node);
   // The retry of an array can have fewer indices than the array, so its count would mislead.
   if (node.state === "succeeded" && node.indices && node.retry_of) return "Succeeded on retry";

@@ -7,14 +7,15 @@ import { ago, plural } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href, taskName } from "../core/links.js";
 import { can } from "../core/session.js";
-import { ACTIVE, FAILURES, WAITING, capitalize, explanationText, outcome } from "../core/states.js";
+import { ACTIVE, FAILURES, WAITING, capitalize, outcome } from "../core/states.js";
 import { button, notice } from "../core/widgets.js";
 import { STUCK } from "./overview_attention.js";
-import { detailText, total } from "./parts.js";
+import { total } from "./parts.js";
 import { hasEnded } from "./run_model.js";
 import { itemOf } from "./task_flow.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
-import { failureReason } from "./task_why.js";
+import { detailText } from "./task_model.js";
+import { needsExplanation } from "./task_why.js";
 import { hasFailed, nodeName } from "./workflow_node.js";
 import { rerunButton } from "./workflow_rerun.js";
 
@@ -57,8 +58,7 @@ async function loadFailure(page, node) {
   const own = await optional(page.get(`/tasks/${node.id}`));
   const indices = await loadFailedIndices(page, own);
   const task = indices ? indices.tasks[0] : own;
-  const unclear = task && task.state === "failed" && (task.cause === "rule" || task.run_if || task.run_unless);
-  const why = unclear && (await optional(page.get(`/tasks/${task.id}/explain`)));
+  const why = task && needsExplanation(task) && (await optional(page.get(`/tasks/${task.id}/explain`)));
   return { node, task, indices, why, output: task && task.attempts.length > 0 ? await lastLines(page, task.id) : "" };
 }
 
@@ -196,7 +196,7 @@ export function workflowActions(page, run, nodes, counts) {
 function failureSection({ node, task, indices, why, output }) {
   const last = (task && task.attempts[task.attempts.length - 1]) || {};
   const state = task ? task.state : node.state;
-  const detail = detailText(last.detail);
+  const detail = detailText(last);
   return h(
     "div.failure",
     { key: node.id },
@@ -219,10 +219,10 @@ function failureSection({ node, task, indices, why, output }) {
         last.attempt > 1 && `, attempt ${last.attempt}`,
       ),
     ),
-    why && (output || !detail) && failureReason(why),
+    why && (output || !detail) && h("p", { key: "reason" }, capitalize(why.text), "."),
     task && itemOf(task) && h("p.truncate", { key: "item" }, "Item: ", h("code", null, itemOf(task))),
     indices && indices.count > 1 && h("p", { key: "indices" }, failedIndicesText(indices), "."),
-    detail && !(output && /last words: /.test(last.detail)) && h("p", null, capitalize(detail)),
+    detail && !(output && last.last_line) && h("p", null, capitalize(detail)),
     output ? h("pre.failure-output", null, output) : last.started_at && h("p.muted", null, "No output was recorded."),
   );
 }
@@ -257,7 +257,7 @@ export function troubleNotices(group, { failures, failedCount, waiting }, counts
       notice(
         STUCK.includes(waiting.why.why) ? "warn" : "wait",
         h("a", { href: href.task(waiting.node.id) }, h("bdi", null, nodeName(waiting.node))),
-        ` ${waiting.node.check_every_ms ? "is waiting" : "has not started"}: ${explanationText(waiting.why)}`,
+        ` ${waiting.node.check_every_ms ? "is waiting" : "has not started"}: ${waiting.why.text}`,
         waiting.node.after_run && [". ", h("a", { href: href.schedule(waiting.node.after_run) }, "Open the schedule")],
       ),
   ];

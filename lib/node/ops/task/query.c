@@ -41,10 +41,15 @@ static int query_may_read(const void *principal, const char *owner, const char *
 	return dtss_principal_may_task(principal, DTSS_RIGHT_READ, &view);
 }
 
+static int query_may_see(const void *principal, const struct dtss_worker_view *worker)
+{
+	return dtss_principal_may_worker(principal, DTSS_RIGHT_READ, worker);
+}
+
 static void query_explain(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			  const struct dtss_store_done *done)
 {
-	const struct explain_reader reader = { query_may_read, r->principal };
+	const struct explain_reader reader = { query_may_read, query_may_see, r->principal };
 	struct dtss_explanation explanation = { .size = sizeof explanation };
 	int rc;
 
