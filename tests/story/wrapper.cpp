@@ -95,6 +95,13 @@ static bool query(dtss::node &jobs, const std::string &what, char **arguments)
 		std::cout << "waiting" << std::endl;
 		jobs.result(std::stoull(arguments[0]));
 		std::cout << "done\n";
+	} else if (what == "reasons") {
+		for (const dtss::task_info &task : jobs.list(dtss::filter())) {
+			why = dtss::problem();
+			if (task.state > DTSS_TASK_SUCCEEDED && task.retried_by == 0)
+				jobs.result(task.id, why);
+			std::cout << task.id << " " << dtss_reason_code(task.reason) << " " << why.text << "\n";
+		}
 	} else if (what == "list") {
 		dtss::filter filter;
 

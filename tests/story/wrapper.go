@@ -169,6 +169,17 @@ func main() {
 		_, err := jobs.Result(ctx, uint64(numbers[0]))
 		check(err)
 		fmt.Println("done")
+	case "reasons":
+		page, err := jobs.List(ctx, dtss.Filter{})
+		check(err)
+		for _, task := range page {
+			fmt.Print(task.ID, " ", task.ReasonCode)
+			if task.State > dtss.Succeeded && task.RetriedBy == 0 {
+				_, err = jobs.Result(ctx, task.ID)
+				fmt.Print(" ", err)
+			}
+			fmt.Println()
+		}
 	case "list":
 		filter := dtss.Filter{Limit: numbers[0], Before: uint64(numbers[1])}
 		if cell := uint8(numbers[2]); numbers[2] >= 0 {
