@@ -14,7 +14,7 @@ static uint32_t agent_ended_cause(const struct agent_attempt *t, const struct dt
 {
 	DTSS_ASSERT(!t->stop_given || t->cause != DTSS_CAUSE_NONE);
 	if (t->cause == DTSS_CAUSE_TIMEOUT && outcome->cause == DTSS_CAUSE_RELEASED &&
-	    outcome->circumstance == DTSS_CIRCUMSTANCE_TRANSIENT)
+	    outcome_is_outage(outcome->circumstance))
 		return outcome->cause;
 	return t->stop_given ? t->cause : outcome->cause;
 }

@@ -18,6 +18,7 @@
 #define PACKED_PROVISIONAL 65539
 #define PACKED_PREFETCHED 65540
 #define PACKED_TRANSIENT 65541
+#define PACKED_STORAGE 65542
 #define PACKED_LOST_STOPPING 65550
 #define PACKED_LOST_SHARED 65551
 #define PACKED_LOST_ALONE 65552
@@ -39,6 +40,13 @@
 #define PACKED_NUMBER_MAX UINT64_C(999999999999) /* 900 TiB, or 31 years */
 #define PACKED_DIGITS_MAX 12
 
+/* A start can fail with ENOENT for several files. Only the message tells which, so these words are a part of the format. */
+#define PACKED_ENOENT 2
+#define PACKED_NO_CWD "cwd:"
+#define PACKED_NO_VOLUME "volume "
+#define PACKED_NO_IMAGE "image "
+#define PACKED_NO_PROGRAM "cannot run "
+
 static const int32_t packed_errs[] = {
 	[DTSS_CIRCUMSTANCE_PERMANENT] = PACKED_PERMANENT,
 	[DTSS_CIRCUMSTANCE_DELAY] = PACKED_DELAY,
@@ -50,6 +58,7 @@ static const int32_t packed_errs[] = {
 	[DTSS_CIRCUMSTANCE_LOST_STOPPING] = PACKED_LOST_STOPPING,
 	[DTSS_CIRCUMSTANCE_LOST_SHARED] = PACKED_LOST_SHARED,
 	[DTSS_CIRCUMSTANCE_LOST_ALONE] = PACKED_LOST_ALONE,
+	[DTSS_CIRCUMSTANCE_STORAGE] = PACKED_STORAGE,
 };
 #define PACKED_ERR_COUNT (sizeof packed_errs / sizeof packed_errs[0])
 
@@ -259,6 +268,14 @@ int outcome_has_room_for_duration(const char *detail)
 
 	return detail == NULL || (strlen(detail) + room <= OUTCOME_TEXT_SIZE &&
 				  dtss_outcome_image(&(struct dtss_outcome){ .detail = detail }, NULL) == detail);
+}
+
+int outcome_lacks_program(const struct dtss_typed_outcome *o)
+{
+	const char *m = o->message != NULL ? o->message : "";
+
+	return o->cause == DTSS_CAUSE_START_FAILED && o->err == PACKED_ENOENT && !packed_skip(m, PACKED_NO_CWD) &&
+	       !packed_skip(m, PACKED_NO_VOLUME) && (packed_skip(m, PACKED_NO_PROGRAM) || !strstr(m, PACKED_NO_IMAGE));
 }
 
 uint32_t outcome_control(const struct dtss_typed_outcome *o, uint64_t *ret_delay_ms)

@@ -18,6 +18,15 @@ uint32_t outcome_control(const struct dtss_typed_outcome *o, uint64_t *ret_delay
 /* Returns 1 if a duration before this unparsed detail would neither cut off its end nor hide a digest or a usage in it. */
 int outcome_has_room_for_duration(const char *detail);
 
+/* Returns 1 if an outcome with a parsed detail is a failure to start a program that does not exist. */
+int outcome_lacks_program(const struct dtss_typed_outcome *o);
+
+/* Returns 1 if a released attempt with this circumstance was kept from running by an outage. */
+static inline int outcome_is_outage(uint32_t circumstance)
+{
+	return circumstance == DTSS_CIRCUMSTANCE_TRANSIENT || circumstance == DTSS_CIRCUMSTANCE_STORAGE;
+}
+
 /* Returns 1 if the outcome has neither an errno nor a circumstance. */
 static inline int outcome_is_plain(const struct dtss_typed_outcome *o)
 {

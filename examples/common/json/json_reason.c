@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "common/json/json_reason.h"
 
-#include "common/words.h"
-
 static void put_unless_empty(struct text *t, const struct json_field *field, const char *text)
 {
-	if (text[0])
+	if (text && text[0])
 		text_put_string(t, field->name, text);
 }
 
@@ -19,22 +17,25 @@ void json_reason_text_write(struct text *t, const struct json_field *field, cons
 	put_unless_empty(t, field, dtss_reason_text((uint32_t)json_number_at(field, base)));
 }
 
-static const char *message_at(const struct json_field *field, const void *base)
+static struct dtss_typed_outcome unpack_at(const struct json_field *field, const void *base, char *text)
 {
-	return dtss_outcome_image((const struct dtss_outcome *)((const char *)base + field->offset), NULL);
+	struct dtss_typed_outcome o = { .size = sizeof o };
+
+	dtss_outcome_unpack((const struct dtss_outcome *)((const char *)base + field->offset), &o, text);
+	return o;
 }
 
 void json_last_line_write(struct text *t, const struct json_field *field, const void *base)
 {
-	char remark[DTSS_DETAIL_LEN_MAX + 1];
+	char text[DTSS_DETAIL_LEN_MAX + 1];
 
-	put_unless_empty(t, field, words_split(message_at(field, base), remark, sizeof remark));
+	put_unless_empty(t, field, unpack_at(field, base, text).last_line);
 }
 
 void json_remark_write(struct text *t, const struct json_field *field, const void *base)
 {
-	char remark[DTSS_DETAIL_LEN_MAX + 1];
+	char text[DTSS_DETAIL_LEN_MAX + 1];
+	const struct dtss_typed_outcome o = unpack_at(field, base, text);
 
-	if (words_split(message_at(field, base), remark, sizeof remark)[0])
-		put_unless_empty(t, field, remark);
+	put_unless_empty(t, field, o.last_line ? o.message : NULL);
 }

@@ -233,7 +233,7 @@ static void finish(struct attempts *all, struct attempt *a, enum child_verdict v
 		if (!was_sending && verdict == CHILD_FAILED)
 			a->outcome.cause = DTSS_CAUSE_START_FAILED;
 		else if (!was_sending && verdict == CHILD_UNAVAILABLE)
-			release(all, a, dtss_now().mono_ns, DTSS_CIRCUMSTANCE_TRANSIENT);
+			release(all, a, dtss_now().mono_ns, DTSS_CIRCUMSTANCE_STORAGE);
 		else if (has_succeeded(a) && verdict != CHILD_STOPPED)
 			refuse_success(a);
 		if (was_sending && verdict == CHILD_FAILED)

@@ -10,7 +10,6 @@
 #include "common/json/json_container.h"
 #include "common/rfc3339.h"
 #include "common/utf8.h"
-#include "common/words.h"
 #include "dtss/files/files.h"
 #include "dtss/run/needs.h"
 #include "dtss/tasks/flow.h"
@@ -87,11 +86,21 @@ void task_progress(const json_t *task, char *buf, size_t cap)
 		snprintf(buf, cap, "%lld%s%s", done, space, message);
 }
 
+/* Copies the agent's message to remark, and returns the last line of stderr, or "". This works with every scheduler. */
+static const char *split_detail(const json_t *attempt, char *remark, size_t cap)
+{
+	const struct dtss_outcome packed = { .detail = task_text(attempt, "detail") };
+	struct dtss_typed_outcome o = { .size = sizeof o };
+	char text[DTSS_DETAIL_LEN_MAX + 1];
+
+	dtss_outcome_unpack(&packed, &o, text);
+	snprintf(remark, cap, "%s", o.message ? o.message : "");
+	return o.last_line ? o.last_line : ""; /* It ends the detail, so it is not a copy. */
+}
+
 const char *task_words(const json_t *task)
 {
-	char remark[SENTENCE_MAX];
-
-	return words_split(task_text(last_attempt(task), "detail"), remark, sizeof remark);
+	return split_detail(last_attempt(task), NULL, 0);
 }
 
 void task_remark(const json_t *task, char *buf, size_t cap)
@@ -105,7 +114,7 @@ void task_remark(const json_t *task, char *buf, size_t cap)
 		snprintf(buf, cap, "the source's result is not a valid list of at most %d items; see dtss why %lld",
 			 DTSS_ITEMS_MAX, (long long)task_number(task, "id"));
 	else
-		(void)words_split(task_text(last_attempt(task), "detail"), buf, cap);
+		(void)split_detail(last_attempt(task), buf, cap);
 }
 
 /* The status of a last attempt that a shell would have had a status for; else 125. */
@@ -120,7 +129,7 @@ static int attempt_status(const json_t *attempt, char *sentence, size_t cap)
 		return (int)code;
 	if (reason == DTSS_REASON_SIGNAL && signal > 0)
 		return CLI_SIGNAL + (int)signal;
-	(void)words_split(task_text(attempt, "detail"), detail, sizeof detail);
+	(void)split_detail(attempt, detail, sizeof detail);
 	snprintf(sentence, cap, "%s%s%s", started || !detail[0] ? dtss_reason_text(reason) : "",
 		 started && detail[0] ? ": " : "", detail);
 	if (!started)

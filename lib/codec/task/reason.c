@@ -10,36 +10,26 @@
 
 /* This is the only place that decides the reason for a task's state or an attempt's end. */
 
-#define REASON_ENOENT 2 /* The value is the same on every supported system. */
-
-/* A missing directory, volume or image has the same errno as a missing program, and only the stored message differs. */
-static int reason_is_about_program(const char *message)
-{
-	return message == NULL || (strncmp(message, "cwd:", 4) != 0 && strncmp(message, "volume ", 7) != 0 &&
-				   (strstr(message, "image ") == NULL || strncmp(message, "cannot run ", 11) == 0));
-}
-
 uint32_t dtss_attempt_reason(const struct dtss_task_view *task, size_t index)
 {
-	const struct dtss_outcome *o;
-	uint64_t delay_ms;
+	char text[OUTCOME_TEXT_SIZE];
+	struct dtss_typed_outcome o;
+	const struct dtss_attempt_view *attempt = &task->attempts[index];
 
 	DTSS_ASSERT(index < task->attempt_count);
-	o = &task->attempts[index].outcome;
-	if (task->attempts[index].state != DTSS_ATTEMPT_ENDED)
+	if (attempt->state != DTSS_ATTEMPT_ENDED)
 		return DTSS_REASON_NONE;
-	if (dtss_outcome_control(o, &delay_ms) == DTSS_CONTROL_SNOOZE) {
-		if (spec_has_condition(task->spec) && delay_ms == 0)
+	(void)outcome_unpack(&attempt->outcome, &o, attempt->outcome.cause == DTSS_CAUSE_START_FAILED ? text : NULL);
+	if (outcome_control(&o, NULL) == DTSS_CONTROL_SNOOZE) {
+		if (spec_has_condition(task->spec) && o.delay_ms == 0)
 			return DTSS_REASON_CONDITION_PASSED;
 		return task->spec->check_every_ms != 0 ? DTSS_REASON_NOT_YET : DTSS_REASON_SNOOZED;
 	}
-	if (o->cause == DTSS_CAUSE_RELEASED && outcome_circumstance(o->err) == DTSS_CIRCUMSTANCE_TRANSIENT)
-		return DTSS_REASON_WAITING_FOR_SERVICE;
-	if (o->cause == DTSS_CAUSE_START_FAILED && o->err == REASON_ENOENT &&
-	    reason_is_about_program(dtss_outcome_image(o, NULL)))
-		return DTSS_REASON_NO_PROGRAM;
-	if (o->cause != DTSS_CAUSE_EXIT || o->exit_code != 0)
-		return o->cause;
+	if (o.cause == DTSS_CAUSE_RELEASED && outcome_is_outage(o.circumstance))
+		return o.circumstance == DTSS_CIRCUMSTANCE_STORAGE ? DTSS_REASON_WAITING_FOR_STORAGE :
+								     DTSS_REASON_WAITING_FOR_SERVICE;
+	if (o.cause != DTSS_CAUSE_EXIT || o.exit_code != 0)
+		return outcome_lacks_program(&o) ? DTSS_REASON_NO_PROGRAM : o.cause;
 	if (index + 1 == task->attempt_count && task->state == DTSS_TASK_SKIPPED && task->cause == DTSS_CAUSE_LEFT_OUT)
 		return DTSS_REASON_LEFT_OUT;
 	return DTSS_REASON_SUCCEEDED;

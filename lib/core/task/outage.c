@@ -7,7 +7,7 @@ static uint32_t outage_streak(const struct task *t, uint32_t count)
 	uint32_t first = count;
 
 	while (first > 0 && t->tries->at[first - 1].cause == DTSS_CAUSE_RELEASED &&
-	       attempt_circumstance(&t->tries->at[first - 1]) == DTSS_CIRCUMSTANCE_TRANSIENT)
+	       outcome_is_outage(attempt_circumstance(&t->tries->at[first - 1])))
 		first--;
 	return count - first;
 }
@@ -39,8 +39,7 @@ void outage_limit(const struct dtss_sched *s, const struct task *t, struct dtss_
 {
 	uint64_t waited_ms = 0;
 
-	if (o->cause != DTSS_CAUSE_RELEASED || o->circumstance != DTSS_CIRCUMSTANCE_TRANSIENT ||
-	    !sched_since(s, RULES_0_5))
+	if (o->cause != DTSS_CAUSE_RELEASED || !outcome_is_outage(o->circumstance) || !sched_since(s, RULES_0_5))
 		return;
 	for (uint32_t n = outage_streak(t, t->attempt_count - 1); n > 0; n--)
 		waited_ms += outage_delay_ms(n);

@@ -25,7 +25,7 @@ static void node_finish_control(const struct dtss_node *n, const struct node_tak
 /* A transient outcome replaces a timeout; see agent/ended.c. Any other stop replaces the outcome, and its circumstance too. */
 static void node_finish_transient(const struct node_taken *taken, struct dtss_typed_outcome *outcome)
 {
-	if (outcome->cause == DTSS_CAUSE_RELEASED && outcome->circumstance == DTSS_CIRCUMSTANCE_TRANSIENT &&
+	if (outcome->cause == DTSS_CAUSE_RELEASED && outcome_is_outage(outcome->circumstance) &&
 	    taken->stop != NODE_STOP_NONE && (!taken->timed_out || taken->cancelled))
 		*outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_RELEASED };
 }

@@ -29,6 +29,7 @@ static const struct {
 	{ 65539, NULL, { .circumstance = DTSS_CIRCUMSTANCE_PROVISIONAL } },
 	{ 65540, NULL, { .circumstance = DTSS_CIRCUMSTANCE_PREFETCHED } },
 	{ 65541, NULL, { .circumstance = DTSS_CIRCUMSTANCE_TRANSIENT } },
+	{ 65542, NULL, { .circumstance = DTSS_CIRCUMSTANCE_STORAGE } },
 	{ 65550, NULL, { .circumstance = DTSS_CIRCUMSTANCE_LOST_STOPPING } },
 	{ 65551, NULL, { .circumstance = DTSS_CIRCUMSTANCE_LOST_SHARED } },
 	{ 65552, NULL, { .circumstance = DTSS_CIRCUMSTANCE_LOST_ALONE } },
