@@ -198,7 +198,7 @@ func TestAnOverrunIsReportedAsATimeout(t *testing.T) {
 		return nil, nil
 	})
 	_, err := j.Result(ctx, submit(ctx, t, j, Task{Name: "a", Timeout: 20 * time.Millisecond}))
-	if err == nil || err.Error() != "task 1: failed: timeout" {
+	if err == nil || err.Error() != "task 1: failed: timed out" {
 		t.Error(err)
 	}
 	if outcome, err := j.Get(ctx, 1); outcome.Reason != "timeout" {

@@ -269,7 +269,7 @@ def test_submit_form_shows_the_schedulers_error_at_the_field(cluster, page):
     page.find("[name=tags]").clear()
     page.type("[name=not_before]", "1h")
     page.click("button", "Submit")
-    page.find(".why h2", "Delayed; it starts in")
+    page.find(".why h2", "Waiting for its start time; it starts in")
     assert [task["state"] for task in cluster.api("GET", "tasks")["tasks"]] == ["delayed"]
 
 
@@ -343,7 +343,7 @@ def test_the_outcome_of_an_array_or_its_indices_names_no_dependency(cluster, pag
     page.open(cluster)
     assert page.js("""return import('./ui/core/states.js').then(
         ({outcome}) => ['failed', 'cancelled', 'skipped'].map(state => outcome({state, cause: 'dependency'})))""") == [
-        "Not all indices succeeded", "Its array reached max_failed", "Dependency not met"]
+        "Not all indices succeeded", "Array reached max_failed", "Dependency not met"]
 
 
 def test_artifacts_are_downloaded_and_never_rendered(new_cluster, page, tmp_path):

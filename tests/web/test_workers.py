@@ -37,7 +37,8 @@ def test_a_drain_lets_the_running_task_finish_and_can_be_undone(page, cluster):
     page.find(".badge", "Drained")
     assert cluster.api("GET", f"tasks/{second}")["state"] == "ready"
     page.open(cluster, f"#/tasks/{second}")
-    assert "uncordon" not in page.find(".why h2", "“Undo drain”").text
+    page.find(".why h2", "drained")
+    page.find(".why .hint", "You can undo a drain")
     page.click("a", "Show the workers")
     page.click("button", "Undo drain")
     cluster.wait_state(second, "succeeded")

@@ -35,7 +35,8 @@ int command_run(struct cli *cli)
 		status = task_status(task, sentence, sizeof sentence);
 		why_add_reason(cli, task, sentence, sizeof sentence);
 		if (task_gave_up(task) && task_words(task)[0])
-			snprintf(sentence, sizeof sentence, "gave up: %s", task_words(task));
+			snprintf(sentence, sizeof sentence, "%s: %s", dtss_reason_text(DTSS_REASON_GAVE_UP),
+				 task_words(task));
 		if (!sentence[0]) /* the status is the command's own; but something may have been otherwise than here */
 			task_remark(task, sentence, sizeof sentence);
 		if (sentence[0])

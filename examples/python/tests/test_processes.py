@@ -59,7 +59,7 @@ def alive(pid):
 def test_the_timeout_of_an_awaited_job_spares_the_waiting_job(place):
     place.write("app.py", APP)
     assert place.run("job = parent.submit(); q.work(processes=1, until_idle=True); print(job.result())") == \
-        "job 2 failed: timeout\n"
+        "job 2 failed: timed out\n"
     assert len(place.read("parents").split()) == 1
 
 

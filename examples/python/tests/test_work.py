@@ -206,7 +206,7 @@ def test_a_timeout_ends_the_process_and_needs_one(place):
     """).splitlines()
     assert said == ["endless.endless has a timeout, and a thread cannot be stopped; "
                     "use work(processes=N) or --processes N, or exclude its queue with queues= or --queues",
-                    "2", "job 1 failed: timeout"]
+                    "2", "job 1 failed: timed out"]
 
 
 def test_a_worker_that_dies_is_followed_by_another(place):

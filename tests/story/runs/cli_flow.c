@@ -199,7 +199,7 @@ END_TEST
 
 START_TEST(run_follows_overwritten_attempts)
 {
-	expect("dtss run --if false echo no 2>&1; echo $?", "dtss: task 1: left out\n"
+	expect("dtss run --if false echo no 2>&1; echo $?", "dtss: task 1: left out by a condition\n"
 							    "0\n");
 	expect("echo input | dtss run --if true cat; dtss run --if 'echo first' echo second", "input\n"
 											      "first\n"
@@ -209,7 +209,7 @@ START_TEST(run_follows_overwritten_attempts)
 	expect("dtss run --allow-failure sh -c 'exit 3'; echo $?", "3\n");
 	expect("dtss run --check-every 1ms --give-up 20ms false 2>err; echo $?; tail -n 1 err",
 	       "125\n"
-	       "dtss: task 6: gave up\n");
+	       "dtss: task 6: gave up waiting\n");
 }
 END_TEST
 
