@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """HTTP, the command line, the web UI and every wrapper agree on the reason of a task, for every reason in the table."""
+import functools
 import json
 import re
 import subprocess
@@ -58,9 +59,9 @@ def scripted(*ends, **members):
 
 def submit_all(cluster):
     """Returns the ID of a task for each reason, and the IDs of the tasks whose attempts have the brief reasons."""
-    new = cluster.submit
+    new = functools.partial(cluster.submit, tags=["real"])
     ids = {
-        "succeeded": new(), "exit": new("exit 3"), "signal": new("kill -9 $$"), "held": new(held=True),
+        "succeeded": new(), "exit": new("exit 3"), "signal": new("kill -9 $$"), "held": new(hold=True),
         "timeout": new(run_if="sleep 30", check_every_ms=HOUR, timeout_ms=100), "running": new("sleep 600"),
         "start_failed": new(cwd="/nonexistent"), "no_program": new(argv=["/nonexistent"]),
         "out_of_memory": new(**scripted({"cause": "out_of_memory"})), "starting": new(**scripted()),
@@ -70,7 +71,7 @@ def submit_all(cluster):
         "rule": new("false", retry={"rules": [{"action": "quarantine"}]}), "left_out": new(run_if="false"),
         "start_deadline": new(tags=["none"], start_deadline_ms=1), "waiting_for_slot": new(tags=["none"]),
         "gave_up": new("false", check_every_ms=1000, give_up_ms=1), "not_yet": new("false", check_every_ms=HOUR),
-        "waiting_for_time": new(not_before="2100-01-01T00:00:00Z"), "cancel": new(held=True),
+        "waiting_for_time": new(not_before="2100-01-01T00:00:00Z"), "cancel": new(hold=True),
         "waiting_for_retry": new("false", retry={"attempts_max": 2, "backoff_ms_min": HOUR, "backoff_ms_max": HOUR}),
         "replaced": new(debounce="d", debounce_ms=HOUR),
         "indices_failed": new("test $DTSS_INDEX = 1 && sleep 600", array="0-1", max_failed=1),
@@ -79,19 +80,19 @@ def submit_all(cluster):
     ids["dependency"], ids["waiting_for_dependency"] = new(after=[ids["exit"]]), new(after=[ids["held"]])
     ids["no_items"] = new(after=[f"items:{ids['succeeded']}"])
     ids["invalid_items"] = new(after=[f"items:{new('echo [1 >$DTSS_RESULT')}"])
-    ids["marked"] = cluster.api("POST", f"tasks/{new(held=True)}/mark", {"reason": ""})["id"]
+    ids["marked"] = cluster.api("POST", f"tasks/{new(hold=True)}/mark", {"state": "succeeded"})["id"]
     cluster.api("POST", f"tasks/{ids['cancel']}/cancel")
 
     def fire(name, *tasks, state="succeeded"):
-        add(cluster, name, tasks=[{"argv": ["true"], **task} for task in tasks])
+        add(cluster, name, tasks=[{"argv": ["true"], "tags": ["real"], **task} for task in tasks])
         run = cluster.api("POST", f"schedules/{name}/fire")["last_group"]
         until(lambda: cluster.api("GET", f"runs/{run}")["state"] == state, f"run {run} has {state}")
         return run
 
     fire("up", {"name": "a"}, {"name": "not_needed", "on_failure": True})
-    fire("down", {"name": "run_succeeded", "argv": [], "after_run": "up"})
+    fire("down", {"name": "run_succeeded", "argv": [], "tags": [], "after_run": "up"})
     run = fire("old", {"name": "a"}, {"name": "dropped", "argv": ["false"]}, state="failed")
-    cluster.api("PATCH", "schedules/old", {"tasks": [{"name": "a", "argv": ["true"]}]})
+    cluster.api("PATCH", "schedules/old", {"tasks": [{"name": "a", "argv": ["true"], "tags": ["real"]}]})
     cluster.dtss("rerun", run, "--failed", "--latest")
     named = {task.get("name"): task["id"] for task in sorted(tasks(cluster), key=lambda task: task["id"])}
     ids.update({name: named[name] for name in ("not_needed", "run_succeeded", "dropped")})
@@ -104,7 +105,8 @@ def tasks(cluster):
 
 
 def test_every_client_shows_the_schedulers_reason(page, new_cluster):
-    cluster, stop = new_cluster(), threading.Event()
+    cluster, stop = new_cluster(agents=()), threading.Event()
+    cluster.start_agent("a", "--tags", "real")
     worker = threading.Thread(target=serve, args=(cluster, stop))
     worker.start()
     cluster.callback(worker.join)

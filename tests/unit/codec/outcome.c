@@ -22,7 +22,7 @@ static const struct {
 	const char *detail;
 	struct dtss_typed_outcome typed;
 } forms[] = {
-	{ 2, NULL, { .err = 2 } }, { -1, NULL, { .err = -1 } }, { 65542, NULL, { .err = 65542 } },
+	{ 2, NULL, { .err = 2 } }, { -1, NULL, { .err = -1 } }, { 65543, NULL, { .err = 65543 } },
 	{ 65536, NULL, { .circumstance = DTSS_CIRCUMSTANCE_PERMANENT } },
 	{ 65537, NULL, { .circumstance = DTSS_CIRCUMSTANCE_DECLINED } },
 	{ 65538, NULL, { .circumstance = DTSS_CIRCUMSTANCE_SILENT_CHECK } },
@@ -80,7 +80,7 @@ END_TEST
 START_TEST(a_long_message_is_cut_and_a_contradiction_is_rejected)
 {
 	static const struct dtss_typed_outcome invalid[] = {
-		{ .circumstance = 11 },
+		{ .circumstance = 12 },
 		{ .circumstance = 1, .err = 2 },
 		{ .delay_ms = 1 },
 		{ .cpu_ms = 1 },
