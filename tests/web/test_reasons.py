@@ -67,7 +67,7 @@ def submit_all(cluster):
         "out_of_memory": new(**scripted({"cause": "out_of_memory"})), "starting": new(**scripted()),
         "snoozed": new(**scripted({"cause": "released", "err": SNOOZE | HOUR})),
         "attempts": new(**scripted({"cause": "released", "err": SNOOZE | STORED})),
-        "lost_max": new(**scripted({"cause": "lost", "signal": 9}, retry={"lost_max": 1})),
+        "lost_max": new(**scripted({"kind": "started"}, retry={"lost_max": 1})),  # The worker then forgets it.
         "rule": new("false", retry={"rules": [{"action": "quarantine"}]}), "left_out": new(run_if="false"),
         "start_deadline": new(tags=["none"], start_deadline_ms=1), "waiting_for_slot": new(tags=["none"]),
         "gave_up": new("false", check_every_ms=1000, give_up_ms=1), "not_yet": new("false", check_every_ms=HOUR),

@@ -39,13 +39,13 @@ struct json_shown shown_task(const struct exchange *x, const struct dtss_task_vi
 	struct json_shown shown = { .task = task, .links = { .size = sizeof shown.links } };
 
 	(void)dtss_node_answer_links(x->server->node, of_answer, &shown.links); /* else it has none */
-	shown.links.reason = dtss_task_reason(task, &shown.links);
+	shown.links.reason = task ? dtss_task_reason(task, &shown.links) : DTSS_REASON_NONE;
 	return shown;
 }
 
 static void reply_task(struct exchange *x, unsigned status, const struct dtss_answer *answer)
 {
-	struct json_shown shown = shown_task(x, answer->u.task, 0);
+	struct json_shown shown = shown_task(x, answer->result == 0 ? answer->u.task : NULL, 0);
 
 	shown.with_payload = 1;
 	if (answer->result != 0)
