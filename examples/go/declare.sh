@@ -34,7 +34,7 @@ static void name(const char *c)
 #define STATE(c, value, text) if (value > 0) name(&#c[strlen("DTSS_TASK_")]), printf(" State = %d\n", value);
 #define REASON(c, value, code, text) printf("%d: {\"%s\", \"%s\"},\n", value, code, text);
 #define TEXT(c, value, text) printf("%d: \"%s\",\n", value, text);
-#define FIELD(bit, kind, member, use) printf("%d: '%c', // %s\n", bit, strcmp(#kind, "SIGNED") ? #kind[0] : 'N', #member);
+#define FIELD(member, kind, count, bit, ...) printf("%d: '%c', // %s\n", bit, strcmp(#kind, "SIGNED") ? #kind[0] : 'N', #member);
 #define STRING(go, c) puts(#go " = \"" c "\" // " #c)
 #define NUMBER(go, c) printf(#go " = %llu // " #c "\n", (unsigned long long)(c))
 

@@ -229,6 +229,9 @@ struct dtss_task_spec {
 	size_t artifact_count;        /* at most DTSS_ARTIFACTS_MAX */
 };
 
+/* The newest release that has added a field to a task. Workers have a tag for each release from 2 to this one. Since 0.5. */
+#define DTSS_SPEC_RELEASE 4
+
 /* A task that was left out by a condition is skipped with this cause. Since 0.4, as are the next two. */
 #define DTSS_CAUSE_LEFT_OUT DTSS_CAUSE_RULE
 #define DTSS_ITEMS_ARRAY "0-9999"     /* The array of a task with DTSS_AFTER_ITEMS: DTSS_ITEMS_MAX possible indices. */

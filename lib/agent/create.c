@@ -2,6 +2,7 @@
 #include <string.h>
 #include "agent/agent.h"
 #include "codec/container.h"
+#include "codec/spec.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/size.h"
@@ -90,11 +91,11 @@ static int agent_check_config(const struct dtss_agent_config *cfg)
 /* What it says of itself beside its own tags, if those leave room for it. */
 static size_t agent_release_tags(const struct dtss_agent_config *cfg)
 {
-	if (cfg->release >= 4 && cfg->tag_count + 3 + CONTAINER_TAGS_MAX <= DTSS_WORKER_TAGS_MAX)
-		return 3;
-	if (cfg->release >= 3 && cfg->tag_count + 1 < DTSS_WORKER_TAGS_MAX)
-		return 2;
-	return cfg->release >= 2 && cfg->tag_count < DTSS_WORKER_TAGS_MAX ? 1 : 0;
+	size_t count = cfg->release < 2 ? 0 : (cfg->release < DTSS_SPEC_RELEASE ? cfg->release : DTSS_SPEC_RELEASE) - 1;
+
+	while (count > 0 && cfg->tag_count + count + (count >= 3 ? CONTAINER_TAGS_MAX : 0) > DTSS_WORKER_TAGS_MAX)
+		count--;
+	return count;
 }
 
 static size_t agent_identity_size(const struct dtss_agent_config *cfg)
@@ -142,12 +143,8 @@ static int agent_identity_copy(struct dtss_agent *a, const struct dtss_agent_con
 		a->address = agent_identity_string(&at, cfg->address);
 	for (i = 0; i < cfg->tag_count; i++)
 		a->tags[i] = agent_identity_string(&at, cfg->tags[i]);
-	if (a->tag_count > i)
-		a->tags[i] = DTSS_TAG_RELEASE_2;
-	if (a->tag_count > i + 1)
-		a->tags[i + 1] = DTSS_TAG_RELEASE_3;
-	if (a->tag_count > i + 2)
-		a->tags[i + 2] = DTSS_TAG_RELEASE_4;
+	for (uint32_t release = 2; i < a->tag_count; release++)
+		a->tags[i++] = spec_worker_tag(release);
 	for (i = 0; i < cfg->resource_count; i++) {
 		a->resources[i].name = agent_identity_string(&at, cfg->resources[i].name);
 		a->resources[i].amount = cfg->resources[i].amount;

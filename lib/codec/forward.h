@@ -9,9 +9,12 @@
 
 struct answer_held;
 
-#define FORWARD_FLAGS 31     /* enum cell_ask_flag */
-#define FORWARD_RELEASE_2 32 /* a further flag: the client is of release 0.2 */
-#define FORWARD_RELEASE_3 64 /* likewise for 0.3; a cell of that release rejects this flag */
+#define FORWARD_FLAGS 31 /* enum cell_ask_flag */
+/* A further flag: the client is of that release, before DTSS_SPEC_RELEASE. Cells of that release reject the flag. */
+#define FORWARD_RELEASE(release) (8U << (release))
+#if DTSS_SPEC_RELEASE > 5
+#error "the flags of a forwarded request have no room for a client of release 5"
+#endif
 #define FORWARD_HOPS_MAX 4
 
 struct request_origin {

@@ -4,6 +4,7 @@
 
 #include <dtss/message.h>
 #include "codec/block.h"
+#include "codec/spec_fields.h"
 #include "codec/wire.h"
 
 /* An encoded one begins with its numbers and its counts; then come its name, its queue, and all the rest. */
@@ -12,75 +13,7 @@
 #define SPEC_STRINGS_AT (WIRE_HEADER + SPEC_NUMBERS_BYTES + SPEC_COUNTS_BYTES)
 #define SPEC_PAYLOAD_AT (SPEC_STRINGS_AT - 4) /* the last count: its length */
 
-/*
- * X(bit, kind, member, use): what came after the first release, in the order in which it is written; a NUMBER or SIGNED has 64 bits,
- * a TEXT may be NULL, WHENS are a byte for each of after, or NULL, and a SET is a count and the sorted strings.
- * AMOUNTS, RATES and PAIRS are a count and the elements, sorted by name.
- * An empty TEXT counts as NULL, but an empty TEXT_OR_EMPTY is a value.
- * A further one is a line at the end with the next bit; no line ever changes.
- * Bits 32 to 63 are in a second u32. It directly follows the first one if that has SPEC_NEWS_MORE.
- */
-#define SPEC_NEWS_MAP(X)                                                                                               \
-	X(0, NUMBER, output_max, SPEC_COMPARED | SPEC_NEEDED)                                                          \
-	X(1, TEXT, here, 0)                                                                                            \
-	X(2, NUMBER, here_boot, 0)                                                                                     \
-	X(3, NUMBER, here_host, 0)                                                                                     \
-	X(4, NUMBER, one_output, 0)                                                                                    \
-	X(5, NUMBER, input, 0)                                                                                         \
-	X(6, NUMBER, input_min, SPEC_NEEDED)                                                                           \
-	X(7, TEXT, user, SPEC_COMPARED | SPEC_NEEDED)                                                                  \
-	X(8, TEXT, awaits, SPEC_COMPARED)                                                                              \
-	X(9, NUMBER, here_env, 0)                                                                                      \
-	X(10, TEXT, notify_run, SPEC_COMPARED)                                                                         \
-	X(11, NUMBER, notify_on, SPEC_COMPARED)                                                                        \
-	X(12, WHENS, after_when, SPEC_COMPARED)                                                                        \
-	X(13, NUMBER, singleton, SPEC_COMPARED)                                                                        \
-	X(14, TEXT, after_group, SPEC_COMPARED)                                                                        \
-	X(16, TEXT, array, SPEC_COMPARED)                                                                              \
-	X(17, NUMBER, array_of, SPEC_COMPARED)                                                                         \
-	X(18, NUMBER, max_active, SPEC_COMPARED)                                                                       \
-	X(19, NUMBER, max_failed, SPEC_COMPARED)                                                                       \
-	X(20, NUMBER, on_failure, SPEC_COMPARED | SPEC_NEEDED)                                                         \
-	X(21, NUMBER, delay_ms, SPEC_COMPARED)                                                                         \
-	X(22, TEXT, owner, SPEC_COMPARED)                                                                              \
-	X(23, SET, secrets, SPEC_COMPARED | SPEC_NEEDED)                                                               \
-	X(24, TEXT, image, SPEC_COMPARED | SPEC_NEEDED)                                                                \
-	X(25, NUMBER, pull, SPEC_COMPARED | SPEC_NEEDED)                                                               \
-	X(26, NUMBER, network, SPEC_COMPARED | SPEC_NEEDED)                                                            \
-	X(27, SET, volumes, SPEC_COMPARED | SPEC_NEEDED)                                                               \
-	X(28, TEXT_OR_EMPTY, entrypoint, SPEC_COMPARED | SPEC_NEEDED)                                                  \
-	X(32, AMOUNTS, concurrency, SPEC_COMPARED)                                                                     \
-	X(33, RATES, rates, SPEC_COMPARED)                                                                             \
-	X(34, TEXT, debounce, SPEC_COMPARED)                                                                           \
-	X(35, NUMBER, debounce_ms, SPEC_COMPARED)                                                                      \
-	X(36, NUMBER, debounce_max_ms, SPEC_COMPARED)                                                                  \
-	X(37, TEXT, fair_key, SPEC_COMPARED)                                                                           \
-	X(38, SET, prefer_tags, SPEC_COMPARED)                                                                         \
-	X(39, SET, avoid_tags, SPEC_COMPARED)                                                                          \
-	X(40, PAIRS, headers, 0)                                                                                       \
-	X(41, TEXT, run_if, SPEC_COMPARED | SPEC_NEEDED)                                                               \
-	X(42, TEXT, run_unless, SPEC_COMPARED | SPEC_NEEDED)                                                           \
-	X(43, NUMBER, allow_failure, SPEC_COMPARED | SPEC_NEEDED)                                                      \
-	X(44, NUMBER, check_every_ms, SPEC_COMPARED | SPEC_NEEDED)                                                     \
-	X(45, NUMBER, give_up_ms, SPEC_COMPARED | SPEC_NEEDED)                                                         \
-	X(46, TEXT, after_run, SPEC_COMPARED | SPEC_NEEDED)                                                            \
-	X(47, NUMBER, after_run_same_time, SPEC_COMPARED | SPEC_NEEDED)                                                \
-	X(48, SIGNED, after_run_offset_ms, SPEC_COMPARED | SPEC_NEEDED)                                                \
-	X(49, TEXT, uploads, SPEC_COMPARED | SPEC_NEEDED)                                                              \
-	X(50, SET, artifacts, SPEC_COMPARED | SPEC_NEEDED)
-
-#define SPEC_NEWS_OF_RELEASE_2 20 /* Release 0.2 knows the bits below this one. */
 #define SPEC_NEWS_MORE (UINT32_C(1) << 29)
-
-/* The member that counts the elements of each array. */
-#define SPEC_COUNT_secrets secret_count
-#define SPEC_COUNT_volumes volume_count
-#define SPEC_COUNT_concurrency concurrency_count
-#define SPEC_COUNT_rates rate_count
-#define SPEC_COUNT_prefer_tags prefer_tag_count
-#define SPEC_COUNT_avoid_tags avoid_tag_count
-#define SPEC_COUNT_headers header_count
-#define SPEC_COUNT_artifacts artifact_count
 #define SPEC_SET_MAX DTSS_ARTIFACTS_MAX /* no SET has more */
 
 /* What the engine adds to the specification of an index: see core/array_spec.c. */
@@ -88,11 +21,6 @@
 #define SPEC_ARRAY_ENVS 5
 #define SPEC_ARRAY_LABELS 1
 #define SPEC_ARRAY_BYTES 512 /* at most */
-
-enum spec_use {
-	SPEC_COMPARED = 1, /* it is part of what a key stands for; else a client adds it by itself */
-	SPEC_NEEDED = 2    /* an agent that does not know it must not run the task */
-};
 
 /* 1: it stands for another specification of the same submit, which has count of them. */
 static inline int spec_is_sibling(uint64_t task, size_t count)
@@ -116,16 +44,26 @@ static inline uint32_t spec_when(const struct dtss_task_spec *spec, size_t i)
 {
 	return spec->after_when != NULL ? spec->after_when[i] : DTSS_AFTER_OK;
 }
-/* Which of them it uses, of those that have all bits of use. */
-uint64_t spec_news(const struct dtss_task_spec *spec, uint32_t use);
-/* Takes out what a key does not compare. 1: there was something. */
+/* Returns the bits of the extension fields that the task uses. */
+uint64_t spec_news(const struct dtss_task_spec *spec);
+/* Removes the fields that an idempotency key does not compare. Returns 1 if there were any. */
 int spec_strip(struct dtss_task_spec *spec);
-/* Removes the fields that an agent of release 2 cannot decode and does not need. */
-void spec_strip_for_release_2(struct dtss_task_spec *spec);
-/* Returns 1 if spec_strip_for_release_2() would change an encoded specification whose checksum was verified. */
-int spec_is_beyond_release_2(const void *spec, size_t len);
-/* Returns 1 if such a specification has DTSS_SPEC_UNIQUE, which releases before 0.4 cannot decode. */
-int spec_is_unique(const void *spec);
+/*
+ * Removes the fields above that level of access. A string, or the whole of argv, becomes a placeholder, and the environment
+ * keeps its names, in env, which has room for env_count pairs. spec may have the size of release 0.3 or later.
+ */
+void spec_redact(struct dtss_task_spec *spec, enum spec_access level, struct dtss_pair *env);
+
+/* Returns the oldest release that can decode a valid task, apart from its size. */
+uint32_t spec_release(const struct dtss_task_spec *spec);
+/* Removes what a client of that release, at least 2, cannot decode. after_when is changed in place. */
+void spec_strip_for_client(struct dtss_task_spec *spec, uint32_t release);
+/* Removes what a worker of that release, at least 2, cannot decode and does not need. */
+void spec_strip_for_worker(struct dtss_task_spec *spec, uint32_t release);
+/* Returns the oldest release for which spec_strip_for_worker() keeps all of an encoded task whose checksum was verified. */
+uint32_t spec_optional_release(const void *spec, size_t len);
+/* Returns the tag of the workers of a release from 2 to DTSS_SPEC_RELEASE. */
+const char *spec_worker_tag(uint32_t release);
 /* Returns 1 if an encoded specification of this length is too large for releases before 0.4. */
 static inline int spec_is_large(size_t len)
 {

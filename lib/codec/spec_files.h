@@ -14,13 +14,6 @@ static inline int spec_has_files(const struct dtss_task_spec *spec)
 	return spec_has_text(spec->uploads) || spec->artifact_count > 0;
 }
 
-static inline void spec_drop_files(struct dtss_task_spec *spec)
-{
-	spec->uploads = NULL;
-	spec->artifacts = NULL;
-	spec->artifact_count = 0;
-}
-
 /* The ID of an upload is "SHA256" or "SHA256:SENDER". Returns the sender, which may be "", or NULL if the ID is malformed. */
 const char *spec_upload_sender(const char *uploads);
 /* The part of spec_check_fields() for files. */

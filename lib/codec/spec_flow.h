@@ -39,8 +39,6 @@ static inline int spec_when_is_failure(uint32_t when)
 	return when == DTSS_AFTER_NOTOK || when == DTSS_AFTER_EXCEPT || when == DTSS_AFTER_ELSE;
 }
 
-/* Returns 1 if the task uses any control flow, which releases before 0.4 cannot decode. */
-int spec_has_flow(const struct dtss_task_spec *spec);
 /* Returns the dependency whose result lists the items, or NULL. */
 const struct dtss_after *spec_items_source(const struct dtss_task_spec *spec);
 /* Returns 1 if the items decide the number of indices. That is not so for an index, or for a retry of only some indices. */

@@ -12,6 +12,7 @@
 /*
  * The fields of a task. A new one is a line in task_fields[], with its place in struct dtss_task_spec, its kind, its
  * bounds, the release that brings it, its sentence in openapi.json, and its option of dtss run and dtss submit.
+ * A test compares these lines with the library's table of task fields; see dtss_hacking(7).
  */
 #define OPTION(...)                                                                                                    \
 	{                                                                                                              \

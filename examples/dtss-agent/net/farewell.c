@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/net/farewell.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <sys/time.h>
 #include "dtss-agent/daemon.h"
@@ -33,13 +34,12 @@ static int farewell_post(struct dtss_transport *polls, const struct agent_daemon
 	const struct settings *s = d->settings;
 	const char *tags[DTSS_WORKER_TAGS_MAX];
 	size_t tag_count = agent_daemon_tags(d, tags);
+	char releases[DTSS_SPEC_RELEASE + 1][DTSS_TAG_LEN_MAX + 1];
 
-	if (tag_count < DTSS_WORKER_TAGS_MAX)
-		tags[tag_count++] = DTSS_TAG_RELEASE_2;
-	if (tag_count < DTSS_WORKER_TAGS_MAX)
-		tags[tag_count++] = DTSS_TAG_RELEASE_3;
-	if (tag_count < DTSS_WORKER_TAGS_MAX)
-		tags[tag_count++] = DTSS_TAG_RELEASE_4;
+	for (int release = 2; release <= DTSS_SPEC_RELEASE && tag_count < DTSS_WORKER_TAGS_MAX; release++) {
+		(void)snprintf(releases[release], sizeof releases[release], DTSS_TAG_RELEASE "%d", release);
+		tags[tag_count++] = releases[release];
+	}
 	message.u.heartbeat.heartbeat = (struct dtss_heartbeat){
 		.size = sizeof(struct dtss_heartbeat),
 		.name = s->name,

@@ -86,33 +86,39 @@ static int spec_check_range(struct dtss_problem *ret, const char *field, uint64_
 	return value > max ? problem_say(ret, DTSS_E_TOO_BIG, field, expected, 0) : DTSS_OK;
 }
 
+/* Checks the limits in the table of task fields. The other checks rely on this for the lengths of arrays. */
+static int spec_check_limits(const struct dtss_task_spec *spec, struct dtss_problem *ret)
+{
+#define SPEC_CHECK(member, kind, count, bit, release, key, worker, access, max, interfaces)                            \
+	if ((max) != 0 &&                                                                                              \
+	    SPEC_AS_##kind((uint64_t)spec->member > (max), spec->member != NULL && strlen(spec->member) > (max),       \
+			   spec->count > 0 && (spec->count > (max) || spec->member == NULL), 0))                       \
+		return SPEC_AS_##kind(                                                                                 \
+			problem_say(ret, DTSS_E_TOO_BIG, #member, (max) == 1 ? "0 or 1" : "0.." SPEC_TEXT(max), 0),    \
+			problem_say(ret, DTSS_E_TOO_BIG, #member, SPEC_AT_MOST_BYTES(max), 0),                         \
+			spec_check_array(ret, #member, spec->member, spec->count, max, SPEC_AT_MOST(max)), DTSS_OK);
+	SPEC_FIELDS(SPEC_CHECK, SPEC_CHECK)
+#undef SPEC_CHECK
+	return DTSS_OK;
+}
+
 static int spec_check_strings(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
-	int error =
-		spec_check_text(ret, "name", 0, spec->name, DTSS_NAME_LEN_MAX, SPEC_AT_MOST_BYTES(DTSS_NAME_LEN_MAX));
+	static const char *const names[] = { "queue", "key", "cwd", "awaits", "after_group" };
+	const char *const values[] = { spec->queue != NULL ? spec->queue : "", spec->key, spec->cwd, spec->awaits,
+				       spec->after_group };
 
-	if (error == DTSS_OK)
-		error = spec_check_name(ret, "queue", 0, spec->queue);
-	if (error == DTSS_OK && spec->key != NULL)
-		error = spec_check_name(ret, "key", 0, spec->key);
-	if (error == DTSS_OK && spec->cwd != NULL)
-		error = spec_check_nonempty(ret, "cwd", 0, spec->cwd, DTSS_SPEC_SMALL_MAX,
-					    SPEC_AT_MOST_BYTES(DTSS_SPEC_SMALL_MAX));
-	if (error == DTSS_OK && spec->here != NULL)
-		error = spec_check_long(ret, "here", 0, spec->here);
-	if (error == DTSS_OK && spec->user != NULL)
-		error = spec_check_text(ret, "user", 0, spec->user, DTSS_USER_LEN_MAX,
-					SPEC_AT_MOST_BYTES(DTSS_USER_LEN_MAX));
-	if (error == DTSS_OK && spec->awaits != NULL)
-		error = spec_check_name(ret, "awaits", 0, spec->awaits);
-	if (error == DTSS_OK && spec->after_group != NULL)
-		error = spec_check_name(ret, "after_group", 0, spec->after_group);
-	return error;
+	if (spec->name == NULL)
+		return problem_say(ret, DTSS_E_INVALID, "name", "a string", 0);
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+		if (values[i] != NULL && values[i][0] == '\0')
+			return problem_say(ret, DTSS_E_INVALID, names[i], "a non-empty string", 0);
+	return DTSS_OK;
 }
 
 static int spec_check_argv(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
-	int error = spec_check_array(ret, "argv", spec->argv, spec->argc, DTSS_ARGC_MAX, SPEC_AT_MOST(DTSS_ARGC_MAX));
+	int error = DTSS_OK;
 	size_t i;
 
 	for (i = 0; i < spec->argc && error == DTSS_OK; i++)
@@ -124,7 +130,7 @@ static int spec_check_argv(const struct dtss_task_spec *spec, struct dtss_proble
 
 static int spec_check_env(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
-	int error = spec_check_array(ret, "env", spec->env, spec->env_count, DTSS_ENV_MAX, SPEC_AT_MOST(DTSS_ENV_MAX));
+	int error = DTSS_OK;
 	size_t i;
 
 	for (i = 0; i < spec->env_count && error == DTSS_OK; i++) {
@@ -140,15 +146,10 @@ static int spec_check_env(const struct dtss_task_spec *spec, struct dtss_problem
 /* The engine separates an owner from its idempotency keys with a control character. */
 static int spec_check_owner(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
-	const char *at;
-
-	if (spec->owner == NULL)
-		return DTSS_OK;
-	for (at = spec->owner; *at != '\0'; at++)
+	for (const char *at = spec->owner; at != NULL && *at != '\0'; at++)
 		if ((unsigned char)*at < ' ' || *at == 0x7f)
 			return problem_say(ret, DTSS_E_INVALID, "owner", "a name without control characters", 0);
-	return spec_check_text(ret, "owner", 0, spec->owner, DTSS_OWNER_LEN_MAX,
-			       SPEC_AT_MOST_BYTES(DTSS_OWNER_LEN_MAX));
+	return DTSS_OK;
 }
 
 static int spec_is_variable(const char *name)
@@ -183,8 +184,7 @@ static int spec_check_secret(const struct dtss_task_spec *spec, size_t index, st
 static int spec_check_secrets(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
 	size_t i, count = spec->secret_count;
-	int error = spec_check_array(ret, "secrets", spec->secrets, count, DTSS_SECRETS_MAX,
-				     SPEC_AT_MOST(DTSS_SECRETS_MAX));
+	int error = DTSS_OK;
 
 	for (i = 0; i < count && error == DTSS_OK; i++)
 		error = spec_check_secret(spec, i, ret);
@@ -196,8 +196,7 @@ static int spec_check_secrets(const struct dtss_task_spec *spec, struct dtss_pro
 
 static int spec_check_tags(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
-	int error = spec_check_array(ret, "tags", spec->tags, spec->tag_count, DTSS_TASK_TAGS_MAX,
-				     SPEC_AT_MOST(DTSS_TASK_TAGS_MAX));
+	int error = DTSS_OK;
 	size_t i;
 
 	for (i = 0; i < spec->tag_count && error == DTSS_OK; i++)
@@ -209,8 +208,7 @@ static int spec_check_tags(const struct dtss_task_spec *spec, struct dtss_proble
 static int spec_check_resources(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
 	const struct dtss_resource *r = spec->resources;
-	int error = spec_check_array(ret, "resources", r, spec->resource_count, DTSS_RESOURCES_MAX,
-				     SPEC_AT_MOST(DTSS_RESOURCES_MAX));
+	int error = DTSS_OK;
 	size_t i;
 
 	for (i = 0; i < spec->resource_count && error == DTSS_OK; i++) {
@@ -227,8 +225,7 @@ static int spec_check_resources(const struct dtss_task_spec *spec, struct dtss_p
 
 static int spec_check_labels(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
-	int error = spec_check_array(ret, "labels", spec->labels, spec->label_count, DTSS_LABELS_MAX,
-				     SPEC_AT_MOST(DTSS_LABELS_MAX));
+	int error = DTSS_OK;
 	size_t i;
 
 	for (i = 0; i < spec->label_count && error == DTSS_OK; i++) {
@@ -252,8 +249,7 @@ static int spec_is_outcome(uint32_t outcome)
 static int spec_check_after(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
 	const struct dtss_after *after = spec->after;
-	int error =
-		spec_check_array(ret, "after", after, spec->after_count, DTSS_AFTER_MAX, SPEC_AT_MOST(DTSS_AFTER_MAX));
+	int error = DTSS_OK;
 	size_t i;
 
 	for (i = 0; i < spec->after_count && error == DTSS_OK; i++) {
@@ -275,14 +271,6 @@ static int spec_check_after(const struct dtss_task_spec *spec, struct dtss_probl
 				i);
 	}
 	return error;
-}
-
-static int spec_check_delay(const struct dtss_task_spec *spec, struct dtss_problem *ret)
-{
-	if (spec->delay_ms != 0 && spec->not_before_ns != 0)
-		return problem_say(ret, DTSS_E_INVALID, "delay_ms", "either a delay or a start time, not both", 0);
-	return spec_check_range(ret, "delay_ms", spec->delay_ms, DTSS_DURATION_MS_MAX,
-				"0.." SPEC_TEXT(DTSS_DURATION_MS_MAX));
 }
 
 #define SPEC_NOT_IN_HANDLER(what) "no " what " in a failure handler, which already waits for its group's other tasks"
@@ -307,28 +295,19 @@ static int spec_check_handler(const struct dtss_task_spec *spec, struct dtss_pro
 				   "the task's own group, because on_failure is set", 0);
 	if (spec_handler_obstacle(spec) != NULL)
 		return problem_say(ret, DTSS_E_INVALID, "on_failure", spec_handler_obstacle(spec), 0);
-	return spec_check_range(ret, "on_failure", spec->on_failure, 1, "0 or 1");
+	return DTSS_OK;
 }
 
 static int spec_check_numbers(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
-	int error = spec_check_range(ret, "timeout_ms", spec->timeout_ms, DTSS_DURATION_MS_MAX,
-				     "0.." SPEC_TEXT(DTSS_DURATION_MS_MAX));
+	int error = spec_check_handler(spec, ret);
 
-	if (error == DTSS_OK)
-		error = spec_check_range(ret, "start_deadline_ms", spec->start_deadline_ms, DTSS_DURATION_MS_MAX,
-					 "0.." SPEC_TEXT(DTSS_DURATION_MS_MAX));
-	if (error == DTSS_OK)
-		error = spec_check_range(ret, "output_max", spec->output_max, DTSS_LOG_STREAM_MAX,
-					 "0.." SPEC_TEXT(DTSS_LOG_STREAM_MAX));
 	if (error == DTSS_OK && spec->not_before_ns < 0)
 		error = problem_say(ret, DTSS_E_INVALID, "not_before", "a time after 1970", 0);
-	if (error == DTSS_OK)
-		error = spec_check_delay(spec, ret);
-	if (error == DTSS_OK)
-		error = spec_check_handler(spec, ret);
-	if (error == DTSS_OK)
-		error = spec_check_range(ret, "singleton", spec->singleton, 1, "0 or 1");
+	if (error == DTSS_OK && spec->delay_ms != 0 && spec->not_before_ns != 0)
+		error = problem_say(ret, DTSS_E_INVALID, "delay_ms", "either a delay or a start time, not both", 0);
+	if (error == DTSS_OK && spec->input_min > 0 && spec->input == 0)
+		error = problem_say(ret, DTSS_E_INVALID, "input_min", "0 when the task has no input", 0);
 	if (error == DTSS_OK && (spec->flags & ~(uint32_t)(DTSS_SPEC_HELD | DTSS_SPEC_UNIQUE)) != 0)
 		error = problem_say(ret, DTSS_E_INVALID, "flags", "only known flags", 0);
 	if (error == DTSS_OK && (spec->flags & DTSS_SPEC_UNIQUE) != 0 && spec->key == NULL)
@@ -348,7 +327,7 @@ static int spec_check_notify(const struct dtss_task_spec *spec, struct dtss_prob
 	if (spec->notify_on != 0 && (spec->notify_run == NULL || spec->notify_run[0] == '\0'))
 		return problem_say(ret, DTSS_E_INVALID, "notify_on",
 				   "a command to run; add --notify-run (in JSON: notify_run)", 0);
-	return spec->notify_run != NULL ? spec_check_long(ret, "notify_run", 0, spec->notify_run) : DTSS_OK;
+	return DTSS_OK;
 }
 
 /* The engine adds a label and some variables to each index, for which there must be room, and no others of that name. */
@@ -378,7 +357,6 @@ static int spec_check_indices(const struct dtss_task_spec *spec, struct dtss_pro
 {
 	const char *array = spec->array != NULL ? spec->array : "";
 	uint64_t count;
-	int error;
 
 	if (array[0] == '\0')
 		return spec->array_of | spec->max_active | spec->max_failed ?
@@ -387,9 +365,6 @@ static int spec_check_indices(const struct dtss_task_spec *spec, struct dtss_pro
 				       "indices such as --array 1-10, because max_active, max_failed and array_of apply only to arrays",
 				       0) :
 			       DTSS_OK;
-	error = spec_check_text(ret, "array", 0, array, DTSS_ARRAY_LEN_MAX, SPEC_AT_MOST_BYTES(DTSS_ARRAY_LEN_MAX));
-	if (error < 0)
-		return error;
 	count = indices_count(array);
 	if (count == 0)
 		return problem_say(
@@ -402,21 +377,6 @@ static int spec_check_indices(const struct dtss_task_spec *spec, struct dtss_pro
 		return problem_say(ret, DTSS_E_INVALID, "array",
 				   "a single index and no max_active or max_failed when array_of is set", 0);
 	return spec_check_range(ret, "array_of", spec->array_of, DTSS_TASK_ID_MAX, "the ID of a task");
-}
-
-/* How it was called. */
-static int spec_check_call(const struct dtss_task_spec *spec, struct dtss_problem *ret)
-{
-	int error = spec_check_range(ret, "one_output", spec->one_output, 1, "0 or 1");
-
-	if (error == DTSS_OK)
-		error = spec_check_range(ret, "input", spec->input, DTSS_INPUT_MAX, "0.." SPEC_TEXT(DTSS_INPUT_MAX));
-	if (error == DTSS_OK && spec->input_min > 0 && spec->input == 0)
-		error = problem_say(ret, DTSS_E_INVALID, "input_min", "0 when the task has no input", 0);
-	if (error == DTSS_OK)
-		error = spec_check_range(ret, "input_min", spec->input_min, DTSS_LOG_STREAM_MAX,
-					 "0.." SPEC_TEXT(DTSS_LOG_STREAM_MAX));
-	return error;
 }
 
 static int spec_check_retry(const struct dtss_retry *retry, struct dtss_problem *ret)
@@ -475,10 +435,10 @@ static int spec_check_payload(const struct dtss_task_spec *spec, struct dtss_pro
 int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem)
 {
 	static int (*const checks[])(const struct dtss_task_spec *, struct dtss_problem *) = {
-		spec_check_strings, spec_check_argv,    spec_check_env,     spec_check_tags,    spec_check_resources,
-		spec_check_labels,  spec_check_after,   spec_check_numbers, spec_check_call,    spec_check_notify,
-		spec_check_indices, spec_check_payload, spec_check_owner,   spec_check_secrets, container_check,
-		spec_check_sharing, spec_check_flow,    spec_check_files
+		spec_check_limits,    spec_check_strings, spec_check_argv,  spec_check_env,     spec_check_tags,
+		spec_check_resources, spec_check_labels,  spec_check_after, spec_check_numbers, spec_check_notify,
+		spec_check_indices,   spec_check_payload, spec_check_owner, spec_check_secrets, container_check,
+		spec_check_sharing,   spec_check_flow,    spec_check_files
 	};
 	size_t i;
 	int error = DTSS_OK;

@@ -8,15 +8,15 @@
 
 #define SPEC_RULE_BYTES 13
 #define SPEC_RATE_NUMBERS_BYTES (3 * sizeof(uint64_t))
-#define SPEC_GET_NUMBER(in, b, spec, member) wire_get64(in)
-#define SPEC_GET_SIGNED(in, b, spec, member) (int64_t) wire_get64(in)
-#define SPEC_GET_TEXT(in, b, spec, member) wire_get_string(in, WIRE_TEXT_MAX)
+#define SPEC_GET_NUMBER(count) wire_get64(in)
+#define SPEC_GET_SIGNED(count) (int64_t) wire_get64(in)
+#define SPEC_GET_TEXT(count) wire_get_string(in, WIRE_TEXT_MAX)
 #define SPEC_GET_TEXT_OR_EMPTY SPEC_GET_TEXT
-#define SPEC_GET_WHENS(in, b, spec, member) wire_get_bytes(in, (spec)->after_count)
-#define SPEC_GET_SET(in, b, spec, member) spec_get_set(in, b, &(spec)->SPEC_COUNT_##member)
-#define SPEC_GET_AMOUNTS(in, b, spec, member) spec_get_amounts(in, b, &(spec)->SPEC_COUNT_##member)
-#define SPEC_GET_RATES(in, b, spec, member) spec_get_rates(in, b, &(spec)->SPEC_COUNT_##member)
-#define SPEC_GET_PAIRS(in, b, spec, member) spec_get_counted_pairs(in, b, &(spec)->SPEC_COUNT_##member)
+#define SPEC_GET_WHENS(count) wire_get_bytes(in, spec->after_count)
+#define SPEC_GET_SET(count) spec_get_set(in, b, &spec->count)
+#define SPEC_GET_AMOUNTS(count) spec_get_amounts(in, b, &spec->count)
+#define SPEC_GET_RATES(count) spec_get_rates(in, b, &spec->count)
+#define SPEC_GET_PAIRS(count) spec_get_counted_pairs(in, b, &spec->count)
 
 static void spec_get_numbers(struct wire_in *in, struct dtss_task_spec *spec)
 {
@@ -183,7 +183,7 @@ static const struct dtss_pair *spec_get_counted_pairs(struct wire_in *in, struct
 /* Returns both words of the bitmap, without SPEC_NEWS_MORE. */
 static uint64_t spec_get_bitmap(struct wire_in *in)
 {
-#define SPEC_NEWS_KNOWN(bit, kind, member, uses) | UINT64_C(1) << (bit)
+#define SPEC_NEWS_KNOWN(member, kind, count, bit, ...) | SPEC_BIT(bit)
 	const uint64_t known = 0 SPEC_NEWS_MAP(SPEC_NEWS_KNOWN);
 #undef SPEC_NEWS_KNOWN
 	uint64_t news = wire_get_news(in, (uint32_t)known | SPEC_NEWS_MORE), more;
@@ -201,13 +201,13 @@ static void spec_get_news(struct wire_in *in, struct block *b, struct dtss_task_
 
 	if (news == 0)
 		return;
-#define SPEC_NEWS_GET(bit, kind, member, uses)                                                                         \
-	if (news & UINT64_C(1) << (bit))                                                                               \
-		spec->member = SPEC_GET_##kind(in, b, spec, member);
+#define SPEC_NEWS_GET(member, kind, count, bit, ...)                                                                   \
+	if (news & SPEC_BIT(bit))                                                                                      \
+		spec->member = SPEC_GET_##kind(count);
 	SPEC_NEWS_MAP(SPEC_NEWS_GET)
 #undef SPEC_NEWS_GET
 	/* The first word is compared by spec_canonical(). An empty field in the second one has no encoding. */
-	in->failed |= news >> 32 != 0 && news >> 32 != spec_news(spec, 0) >> 32;
+	in->failed |= news >> 32 != 0 && news >> 32 != spec_news(spec) >> 32;
 }
 
 /* Skips from the counts to the extension fields, and reads those that need no memory. spec_get() reports any damage. */
@@ -236,14 +236,9 @@ void spec_measure(struct block *b, const struct dtss_task_spec *spec)
 	block_add(b, spec->argc, sizeof spec->argv[0]);
 	block_add(b, spec->after_count, sizeof spec->after[0]);
 	block_add(b, spec->retry.rule_count, sizeof spec->retry.rules[0]);
-	block_add(b, spec->secret_count, sizeof spec->secrets[0]);
-	block_add(b, spec->volume_count, sizeof spec->volumes[0]);
-	block_add(b, spec->concurrency_count, sizeof spec->concurrency[0]);
-	block_add(b, spec->rate_count, sizeof spec->rates[0]);
-	block_add(b, spec->prefer_tag_count, sizeof spec->prefer_tags[0]);
-	block_add(b, spec->avoid_tag_count, sizeof spec->avoid_tags[0]);
-	block_add(b, spec->header_count, sizeof spec->headers[0]);
-	block_add(b, spec->artifact_count, sizeof spec->artifacts[0]);
+#define SPEC_MEASURE(member, kind, count, ...) SPEC_AS_##kind(, , block_add(b, spec->count, sizeof spec->member[0]);, )
+	SPEC_NEWS_MAP(SPEC_MEASURE)
+#undef SPEC_MEASURE
 }
 
 static int spec_sorted(const void *array, size_t count, size_t stride)
@@ -257,17 +252,15 @@ static int spec_sorted(const void *array, size_t count, size_t stride)
 	return 1;
 }
 
-static int spec_sharing_canonical(const struct dtss_task_spec *spec)
+static int spec_news_canonical(const struct dtss_task_spec *spec)
 {
 	for (size_t i = 0; i < spec->rate_count; i++)
 		if (spec->rates[i].burst == 0)
 			return 0;
-	return spec_sorted(spec->concurrency, spec->concurrency_count, sizeof spec->concurrency[0]) &&
-	       spec_sorted(spec->rates, spec->rate_count, sizeof spec->rates[0]) &&
-	       spec_sorted(spec->prefer_tags, spec->prefer_tag_count, sizeof spec->prefer_tags[0]) &&
-	       spec_sorted(spec->avoid_tags, spec->avoid_tag_count, sizeof spec->avoid_tags[0]) &&
-	       spec_sorted(spec->artifacts, spec->artifact_count, sizeof spec->artifacts[0]) &&
-	       spec_sorted(spec->headers, spec->header_count, sizeof spec->headers[0]);
+#define SPEC_SORTED(member, kind, count, ...)                                                                          \
+	SPEC_AS_##kind(1, 1, spec_sorted(spec->member, spec->count, sizeof spec->member[0]), 1) &&
+	return SPEC_NEWS_MAP(SPEC_SORTED) 1;
+#undef SPEC_SORTED
 }
 
 int spec_canonical(const struct wire_in *in, size_t len, const struct dtss_task_spec *spec)
@@ -280,10 +273,8 @@ int spec_canonical(const struct wire_in *in, size_t len, const struct dtss_task_
 	       spec_sorted(spec->resources, spec->resource_count, sizeof spec->resources[0]) &&
 	       spec_sorted(spec->labels, spec->label_count, sizeof spec->labels[0]) &&
 	       spec_sorted(spec->env, spec->env_count, sizeof spec->env[0]) &&
-	       spec_sorted(spec->secrets, spec->secret_count, sizeof spec->secrets[0]) &&
-	       spec_sorted(spec->volumes, spec->volume_count, sizeof spec->volumes[0]) &&
-	       ((in->news & SPEC_NEWS_MORE) == 0 || spec_sharing_canonical(spec)) &&
-	       (in->news & ~SPEC_NEWS_MORE) == (uint32_t)spec_news(spec, 0); /* else a zero was written */
+	       (in->news == 0 || spec_news_canonical(spec)) &&
+	       (in->news & ~SPEC_NEWS_MORE) == (uint32_t)spec_news(spec); /* else a zero was written */
 }
 
 int spec_enter(struct wire_in *in, const void *data, size_t len, struct dtss_task_spec *ret_spec)
@@ -376,21 +367,6 @@ const char *spec_owner(const void *spec, size_t len)
 	if (((const uint8_t *)spec)[4] == WIRE_FORMAT_FIRST)
 		return NULL;
 	return spec_enter(&in, spec, len, &fixed) == DTSS_OK ? fixed.owner : NULL;
-}
-
-int spec_is_beyond_release_2(const void *spec, size_t len)
-{
-	struct dtss_task_spec fixed;
-	struct wire_in in;
-
-	if (((const uint8_t *)spec)[4] == WIRE_FORMAT_FIRST || spec_enter(&in, spec, len, &fixed) != DTSS_OK)
-		return 0;
-	return fixed.owner != NULL || spec_news(&fixed, 0) >> 32 != 0;
-}
-
-int spec_is_unique(const void *spec)
-{
-	return (wire_load32((const uint8_t *)spec + WIRE_HEADER) & DTSS_SPEC_UNIQUE) != 0;
 }
 
 int spec_alike(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len)

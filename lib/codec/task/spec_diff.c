@@ -3,7 +3,7 @@
 #include "codec/spec.h"
 #include "base/check.h"
 
-/* The extension fields come from SPEC_NEWS_MAP, as in the encoder, so a new field is compared without a change here. */
+/* The extension fields come from the table of task fields, so a new field is compared without a change here. */
 
 struct diff {
 	struct dtss_difference *found;
@@ -132,20 +132,21 @@ static const char *diff_retry(const struct dtss_retry *a, const struct dtss_retr
 	diff_sets(d, field, DIFF_SET_OF(a, member, count), DIFF_SET_OF(b, member, count), sizeof a->member[0],         \
 		  value_differs)
 #define DIFF_SIGNED DIFF_NUMBER
-#define DIFF_NUMBER(member) diff_note(d, a->member != b->member, #member, NULL)
-#define DIFF_TEXT(member) diff_note(d, diff_text(a->member, b->member), #member, NULL)
-#define DIFF_TEXT_OR_EMPTY(member) diff_note(d, diff_optional_text(a->member, b->member), #member, NULL)
-#define DIFF_WHENS(member) diff_note(d, 0, #member, NULL) /* The conditions are compared as part of after. */
-#define DIFF_SET(member) DIFF_ARRAY(#member, member, SPEC_COUNT_##member, NULL)
-#define DIFF_AMOUNTS(member) DIFF_ARRAY(#member, member, SPEC_COUNT_##member, diff_amount)
-#define DIFF_RATES(member) DIFF_ARRAY("rate", member, SPEC_COUNT_##member, diff_rate)
-#define DIFF_PAIRS(member) DIFF_ARRAY(#member, member, SPEC_COUNT_##member, diff_pair)
+#define DIFF_NUMBER(member, count) diff_note(d, a->member != b->member, #member, NULL)
+#define DIFF_TEXT(member, count) diff_note(d, diff_text(a->member, b->member), #member, NULL)
+#define DIFF_TEXT_OR_EMPTY(member, count) diff_note(d, diff_optional_text(a->member, b->member), #member, NULL)
+#define DIFF_WHENS(member, count) diff_note(d, 0, #member, NULL) /* The conditions are compared as part of after. */
+#define DIFF_SET(member, count) DIFF_ARRAY(#member, member, count, NULL)
+#define DIFF_AMOUNTS(member, count) DIFF_ARRAY(#member, member, count, diff_amount)
+#define DIFF_RATES(member, count) DIFF_ARRAY("rate", member, count, diff_rate)
+#define DIFF_PAIRS(member, count) DIFF_ARRAY(#member, member, count, diff_pair)
 
-/* Compares the extension fields that have SPEC_NEEDED, or those that lack it. */
+/* Compares the extension fields that a worker needs, or the optional ones. */
 static void diff_extensions(struct diff *d, const struct dtss_task_spec *a, const struct dtss_task_spec *b,
 			    uint32_t needed)
 {
-#define DIFF_EXTENSION(bit, kind, member, uses) ((uses)&SPEC_NEEDED) == needed ? DIFF_##kind(member) : (void)0;
+#define DIFF_EXTENSION(member, kind, count, bit, release, key, worker, ...)                                            \
+	SPEC_WORKER_##worker == needed ? DIFF_##kind(member, count) : (void)0;
 	SPEC_NEWS_MAP(DIFF_EXTENSION)
 #undef DIFF_EXTENSION
 }
@@ -156,21 +157,21 @@ static void diff_fields(struct diff *d, const struct dtss_task_spec *a, const st
 	const char *retry = diff_retry(&a->retry, &b->retry);
 
 	diff_note(d, diff_argv(a, b), "argv", NULL);
-	diff_extensions(d, a, b, SPEC_NEEDED);
-	DIFF_TEXT(name);
+	diff_extensions(d, a, b, SPEC_WORKER_NEEDED);
+	DIFF_TEXT(name, _);
 	diff_note(d, diff_payload(a, b), "payload", NULL);
 	DIFF_ARRAY("env", env, env_count, diff_pair);
 	diff_note(d, diff_optional_text(a->cwd, b->cwd), "cwd", NULL);
-	DIFF_TEXT(queue);
-	diff_extensions(d, a, b, 0);
+	DIFF_TEXT(queue, _);
+	diff_extensions(d, a, b, SPEC_WORKER_OPTIONAL);
 	diff_note(d, diff_optional_text(a->key, b->key), "key", NULL);
 	DIFF_ARRAY("tags", tags, tag_count, NULL);
 	DIFF_ARRAY("labels", labels, label_count, diff_pair);
 	DIFF_ARRAY("resources", resources, resource_count, diff_amount);
 	diff_note(d, retry != NULL, "retry", retry);
-	DIFF_NUMBER(priority);
-	DIFF_NUMBER(timeout_ms);
-	DIFF_NUMBER(start_deadline_ms);
+	DIFF_NUMBER(priority, _);
+	DIFF_NUMBER(timeout_ms, _);
+	DIFF_NUMBER(start_deadline_ms, _);
 	diff_note(d, a->flags != b->flags, "hold", NULL);
 	diff_note(d, diff_after(a, b), "after", NULL);
 	diff_note(d, a->not_before_ns != b->not_before_ns, "not_before", NULL);

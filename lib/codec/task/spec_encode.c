@@ -2,7 +2,6 @@
 #include "codec/order.h"
 #include "codec/parts.h"
 #include "codec/spec.h"
-#include "codec/spec_files.h"
 #include "codec/wire.h"
 #include "base/check.h"
 #include "base/size.h"
@@ -166,37 +165,26 @@ static void spec_put_arrays(struct wire_out *out, const struct dtss_task_spec *s
 	wire_put_bytes(out, spec->payload, spec->payload_len);
 }
 
-#define SPEC_HAS_NUMBER(spec, member) ((spec)->member > 0)
-#define SPEC_HAS_SIGNED(spec, member) ((spec)->member != 0)
-#define SPEC_HAS_TEXT(spec, member) ((spec)->member != NULL && (spec)->member[0] != '\0')
-#define SPEC_HAS_TEXT_OR_EMPTY(spec, member) ((spec)->member != NULL)
-#define SPEC_HAS_WHENS(spec, member) ((spec)->member != NULL && spec_has_whens(spec))
-#define SPEC_HAS_SET(spec, member) ((spec)->SPEC_COUNT_##member > 0)
+#define SPEC_HAS_NUMBER(member, count) (spec->member != 0)
+#define SPEC_HAS_SIGNED SPEC_HAS_NUMBER
+#define SPEC_HAS_TEXT(member, count) (spec->member != NULL && spec->member[0] != '\0')
+#define SPEC_HAS_TEXT_OR_EMPTY(member, count) (spec->member != NULL)
+#define SPEC_HAS_WHENS(member, count) (spec->member != NULL && spec_has_whens(spec))
+#define SPEC_HAS_SET(member, count) (spec->count > 0)
 #define SPEC_HAS_AMOUNTS SPEC_HAS_SET
 #define SPEC_HAS_RATES SPEC_HAS_SET
 #define SPEC_HAS_PAIRS SPEC_HAS_SET
-#define SPEC_CLEAR_NUMBER(spec, member) (spec)->member = 0
-#define SPEC_CLEAR_SIGNED SPEC_CLEAR_NUMBER
-#define SPEC_CLEAR_TEXT(spec, member) (spec)->member = NULL
-#define SPEC_CLEAR_TEXT_OR_EMPTY SPEC_CLEAR_TEXT
-#define SPEC_CLEAR_WHENS SPEC_CLEAR_TEXT
-#define SPEC_CLEAR_SET(spec, member) (spec)->SPEC_COUNT_##member = 0
-#define SPEC_CLEAR_AMOUNTS SPEC_CLEAR_SET
-#define SPEC_CLEAR_RATES SPEC_CLEAR_SET
-#define SPEC_CLEAR_PAIRS SPEC_CLEAR_SET
-#define SPEC_PUT_COUNTED(out, put, array, count) (wire_put32(out, (uint32_t)(count)), put(out, array, count))
-#define SPEC_PUT_AMOUNTS(out, spec, member)                                                                            \
-	SPEC_PUT_COUNTED(out, spec_put_amounts, (spec)->member, (spec)->SPEC_COUNT_##member)
-#define SPEC_PUT_RATES(out, spec, member)                                                                              \
-	SPEC_PUT_COUNTED(out, spec_put_rates, (spec)->member, (spec)->SPEC_COUNT_##member)
-#define SPEC_PUT_PAIRS(out, spec, member)                                                                              \
-	SPEC_PUT_COUNTED(out, spec_put_pairs, (spec)->member, (spec)->SPEC_COUNT_##member)
-#define SPEC_PUT_NUMBER(out, spec, member) wire_put64(out, (spec)->member)
-#define SPEC_PUT_SIGNED(out, spec, member) wire_put64(out, (uint64_t)(spec)->member)
-#define SPEC_PUT_TEXT(out, spec, member) wire_put_string(out, (spec)->member)
+#define SPEC_PUT_COUNTED(put, member, count)                                                                           \
+	(wire_put32(out, (uint32_t)spec->count), put(out, spec->member, spec->count))
+#define SPEC_PUT_AMOUNTS(member, count) SPEC_PUT_COUNTED(spec_put_amounts, member, count)
+#define SPEC_PUT_RATES(member, count) SPEC_PUT_COUNTED(spec_put_rates, member, count)
+#define SPEC_PUT_PAIRS(member, count) SPEC_PUT_COUNTED(spec_put_pairs, member, count)
+#define SPEC_PUT_NUMBER(member, count) wire_put64(out, (uint64_t)spec->member)
+#define SPEC_PUT_SIGNED SPEC_PUT_NUMBER
+#define SPEC_PUT_TEXT(member, count) wire_put_string(out, spec->member)
 #define SPEC_PUT_TEXT_OR_EMPTY SPEC_PUT_TEXT
-#define SPEC_PUT_WHENS(out, spec, member) wire_put_bytes(out, (spec)->member, (spec)->after_count)
-#define SPEC_PUT_SET(out, spec, member) spec_put_set(out, (spec)->member, (spec)->SPEC_COUNT_##member)
+#define SPEC_PUT_WHENS(member, count) wire_put_bytes(out, spec->member, spec->after_count)
+#define SPEC_PUT_SET(member, count) spec_put_set(out, spec->member, spec->count)
 
 int spec_has_whens(const struct dtss_task_spec *spec)
 {
@@ -209,77 +197,30 @@ int spec_has_whens(const struct dtss_task_spec *spec)
 	return 0;
 }
 
-uint64_t spec_news(const struct dtss_task_spec *spec, uint32_t use)
+uint64_t spec_news(const struct dtss_task_spec *spec)
 {
 	uint64_t news = 0;
 
-#define SPEC_NEWS_USED(bit, kind, member, uses)                                                                        \
-	if (((uses)&use) == use && SPEC_HAS_##kind(spec, member))                                                      \
-		news |= UINT64_C(1) << (bit);
+#define SPEC_NEWS_USED(member, kind, count, bit, ...)                                                                  \
+	if (SPEC_HAS_##kind(member, count))                                                                            \
+		news |= SPEC_BIT(bit);
 	SPEC_NEWS_MAP(SPEC_NEWS_USED)
 #undef SPEC_NEWS_USED
 	return news;
 }
 
-int spec_strip(struct dtss_task_spec *spec)
-{
-	if (spec_news(spec, 0) == spec_news(spec, SPEC_COMPARED))
-		return 0;
-#define SPEC_NEWS_STRIP(bit, kind, member, uses)                                                                       \
-	if (((uses)&SPEC_COMPARED) == 0)                                                                               \
-		SPEC_CLEAR_##kind(spec, member);
-	SPEC_NEWS_MAP(SPEC_NEWS_STRIP)
-#undef SPEC_NEWS_STRIP
-	return 1;
-}
-
-/* Earlier releases reject a specification that names a task outside cell 0. */
-static int spec_names_cell(const struct dtss_task_spec *spec)
-{
-	for (size_t i = 0; i < spec->after_count; i++)
-		if (spec->after[i].task.v > DTSS_CELL_LAST_ID(0) && spec->after[i].task.v <= DTSS_TASK_ID_MAX)
-			return 1;
-	return spec->array_of > DTSS_CELL_LAST_ID(0);
-}
-
-void spec_strip_for_release_2(struct dtss_task_spec *spec)
-{
-	if (spec_names_cell(spec)) { /* Only a client sees this, because an older worker never gets such a task. */
-		spec->after = NULL;
-		spec->after_when = NULL;
-		spec->after_count = 0;
-		spec->array = spec->array_of != 0 ? NULL : spec->array; /* An index is not a valid array. */
-		spec->array_of = 0;
-	}
-	spec->owner = NULL;
-#define SPEC_NEWS_STRIP(bit, kind, member, uses)                                                                       \
-	if ((bit) >= 32)                                                                                               \
-		SPEC_CLEAR_##kind(spec, member);
-	SPEC_NEWS_MAP(SPEC_NEWS_STRIP)
-#undef SPEC_NEWS_STRIP
-}
-
-const char *spec_release_tag(const struct dtss_task_spec *spec, size_t len)
-{
-	if (spec_is_large(len) || spec_has_flow(spec) || spec_has_files(spec))
-		return DTSS_TAG_RELEASE_4;
-	if (spec->on_failure != 0 || spec->secret_count > 0 || spec->image != NULL || spec_names_cell(spec))
-		return DTSS_TAG_RELEASE_3;
-	return spec_news(spec, SPEC_NEEDED) != 0 ? DTSS_TAG_RELEASE_2 : NULL;
-}
-
 static void spec_put_news(struct wire_out *out, const struct dtss_task_spec *spec)
 {
-	uint64_t news = spec_news(spec, 0);
+	uint64_t news = spec_news(spec);
 
 	if (news == 0)
 		return;
 	wire_put_news(out, (uint32_t)news | (news >> 32 != 0 ? SPEC_NEWS_MORE : 0));
 	if (news >> 32 != 0)
 		wire_put32(out, (uint32_t)(news >> 32));
-#define SPEC_NEWS_PUT(bit, kind, member, uses)                                                                         \
-	if (news & UINT64_C(1) << (bit))                                                                               \
-		SPEC_PUT_##kind(out, spec, member);
+#define SPEC_NEWS_PUT(member, kind, count, bit, ...)                                                                   \
+	if (news & SPEC_BIT(bit))                                                                                      \
+		SPEC_PUT_##kind(member, count);
 	SPEC_NEWS_MAP(SPEC_NEWS_PUT)
 #undef SPEC_NEWS_PUT
 }

@@ -2,17 +2,6 @@
 #include "codec/spec_flow.h"
 #include "codec/problem.h"
 
-int spec_has_flow(const struct dtss_task_spec *spec)
-{
-	if (spec_has_condition(spec) || spec->allow_failure != 0 || spec->check_every_ms != 0 ||
-	    spec_has_text(spec->after_run))
-		return 1;
-	for (size_t i = 0; spec->after_when != NULL && i < spec->after_count; i++)
-		if (spec->after_when[i] > DTSS_AFTER_EACH)
-			return 1;
-	return 0;
-}
-
 const struct dtss_after *spec_items_source(const struct dtss_task_spec *spec)
 {
 	for (size_t i = 0; spec->after_when != NULL && i < spec->after_count; i++)

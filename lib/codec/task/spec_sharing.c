@@ -106,20 +106,19 @@ static int check_array(const struct named_array *a, struct dtss_problem *ret)
 	return DTSS_OK;
 }
 
-#define NAMED_ARRAY(field, member, max, problem)                                                                       \
+#define NAMED_ARRAY(field, member, count, max, problem)                                                                \
 	{                                                                                                              \
-		field, spec->member, spec->SPEC_COUNT_##member, sizeof spec->member[0], max, "at most " TEXT(max),     \
-			problem                                                                                        \
+		field, spec->member, spec->count, sizeof spec->member[0], max, "at most " TEXT(max), problem           \
 	}
 
 static int check_arrays(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
 	const struct named_array arrays[] = {
-		NAMED_ARRAY("concurrency", concurrency, DTSS_LIMIT_KEYS_MAX, concurrency_problem),
-		NAMED_ARRAY("rate", rates, DTSS_LIMIT_KEYS_MAX, keyed_rate_problem),
-		NAMED_ARRAY("prefer_tags", prefer_tags, DTSS_PREFERENCES_MAX, tag_problem),
-		NAMED_ARRAY("avoid_tags", avoid_tags, DTSS_PREFERENCES_MAX, tag_problem),
-		NAMED_ARRAY("headers", headers, DTSS_HEADERS_MAX, header_problem),
+		NAMED_ARRAY("concurrency", concurrency, concurrency_count, DTSS_LIMIT_KEYS_MAX, concurrency_problem),
+		NAMED_ARRAY("rate", rates, rate_count, DTSS_LIMIT_KEYS_MAX, keyed_rate_problem),
+		NAMED_ARRAY("prefer_tags", prefer_tags, prefer_tag_count, DTSS_PREFERENCES_MAX, tag_problem),
+		NAMED_ARRAY("avoid_tags", avoid_tags, avoid_tag_count, DTSS_PREFERENCES_MAX, tag_problem),
+		NAMED_ARRAY("headers", headers, header_count, DTSS_HEADERS_MAX, header_problem),
 	};
 	int error = DTSS_OK;
 

@@ -5,9 +5,9 @@
 /* Filters and redacts a successful response. Everything that it points to is a copy in the request's arena. */
 
 /* task is NULL for the specification of a schedule. */
-static void response_redact(const struct dtss_principal *p, struct dtss_task_spec *spec,
-			    const struct dtss_task_view *task)
+static void response_redact(const void *principal, struct dtss_task_spec *spec, const struct dtss_task_view *task)
 {
+	const struct dtss_principal *p = principal;
 	const struct dtss_task_spec whole = *spec;
 
 	dtss_principal_redact(p, spec, (struct dtss_pair *)spec->env);
@@ -76,7 +76,7 @@ void node_access_response(struct dtss_node *n, struct node_request *r)
 	const uint8_t show = shows[r->answer.type];
 
 	if (show == SHOW_SPECS)
-		node_answer_each_spec(r, response_redact);
+		node_answer_each_spec(r, response_redact, p);
 	else if (show == SHOW_WORKERS)
 		response_workers(r);
 	else if (show == SHOW_STATS && !access_manages(p) && p->queue_count > 0)

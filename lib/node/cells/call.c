@@ -334,7 +334,7 @@ static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_r
 	struct request_origin origin = { .cell = cell_self(n), .flags = p->flags & FORWARD_FLAGS };
 
 	if (part->older_release == 2)
-		origin.flags |= FORWARD_RELEASE_2;
+		origin.flags |= FORWARD_RELEASE(2);
 	origin.hops = before != NULL && !(p->flags & CELL_ASK_LOCAL) ? before->hops + 1 : 1;
 	if (n->cells == NULL || !cell_set_has(&n->cells->members, p->cell)) {
 		cell_refuse(n, part, DTSS_E_NOT_FOUND, p->cell, "is not in the cell map");
@@ -345,9 +345,10 @@ static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_r
 	} else if (n->cells->peers[p->cell] == NULL) {
 		node_answer(n, part, DTSS_E_NOMEM, 0);
 	} else {
-		if (part->older_release == 3 && request->type == DTSS_REQUEST_SCHEDULE &&
-		    request->u.schedule->what == DTSS_SCHEDULE_PUT && !cell_peer_is_older(n->cells->peers[p->cell]))
-			origin.flags |= FORWARD_RELEASE_3;
+		if (part->older_release >= 3 && request->type == DTSS_REQUEST_SCHEDULE &&
+		    request->u.schedule->what == DTSS_SCHEDULE_PUT &&
+		    !cell_peer_is_older(n->cells->peers[p->cell], part->older_release))
+			origin.flags |= FORWARD_RELEASE(part->older_release);
 		origin.version = n->cells->version;
 		if (cell_is_restored(n) &&
 		    cell_map(n)->recovery.base != 0) /* It asks for the versions that it has lost. */

@@ -228,7 +228,7 @@ static int restore_token_is_too_new(const struct dtss_node *n, const struct dtss
 	for (size_t cell = 0; cell < DTSS_CELLS_MAX; cell++) {
 		const struct cell_peer *peer = n->cells->peers[cell];
 
-		if (peer != NULL && (peer->down_ns != DTSS_NEVER || cell_peer_is_older(peer)))
+		if (peer != NULL && (peer->down_ns != DTSS_NEVER || cell_peer_is_older(peer, 3)))
 			return 1;
 	}
 	return 0;

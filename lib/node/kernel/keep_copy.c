@@ -51,36 +51,26 @@ static const struct dtss_rate *keep_rates(struct keep *k, const struct dtss_rate
 }
 
 /* A number is copied with the structure. */
+#define KEEP_NUMBER(member, count)
 #define KEEP_SIGNED KEEP_NUMBER
-#define KEEP_NUMBER(k, copy, spec, member)
-#define KEEP_TEXT(k, copy, spec, member) (copy)->member = keep_string(k, (spec)->member);
+#define KEEP_TEXT(member, count) ret_copy->member = keep_string(k, spec->member);
 #define KEEP_TEXT_OR_EMPTY KEEP_TEXT
-#define KEEP_WHENS(k, copy, spec, member)                                                                              \
-	(copy)->member = (spec)->member != NULL ? keep_bytes(k, (spec)->member, (spec)->after_count) : NULL;
-#define KEEP_SET(k, copy, spec, member) (copy)->member = keep_strings(k, (spec)->member, (spec)->SPEC_COUNT_##member);
-#define KEEP_AMOUNTS(k, copy, spec, member)                                                                            \
-	(copy)->member = keep_resources(k, (spec)->member, (spec)->SPEC_COUNT_##member);
-#define KEEP_RATES(k, copy, spec, member) (copy)->member = keep_rates(k, (spec)->member, (spec)->SPEC_COUNT_##member);
-#define KEEP_PAIRS(k, copy, spec, member) (copy)->member = keep_pairs(k, (spec)->member, (spec)->SPEC_COUNT_##member);
+#define KEEP_WHENS(member, count)                                                                                      \
+	ret_copy->member = spec->member != NULL ? keep_bytes(k, spec->member, spec->after_count) : NULL;
+#define KEEP_SET(member, count) ret_copy->member = keep_strings(k, spec->member, spec->count);
+#define KEEP_LIST KEEP_SET
+#define KEEP_AMOUNTS(member, count) ret_copy->member = keep_resources(k, spec->member, spec->count);
+#define KEEP_RATES(member, count) ret_copy->member = keep_rates(k, spec->member, spec->count);
+#define KEEP_PAIRS(member, count) ret_copy->member = keep_pairs(k, spec->member, spec->count);
+#define KEEP_BYTES(member, count) ret_copy->member = keep_bytes(k, spec->member, spec->count);
+#define KEEP_AFTER(member, count) ret_copy->member = keep_bytes(k, spec->member, spec->count * sizeof *spec->member);
+#define KEEP_RETRY(member, count) KEEP_AFTER(retry.rules, retry.rule_count)
+#define KEEP_FIELD(member, kind, count, ...) KEEP_##kind(member, count)
 
 void keep_spec(struct keep *k, struct dtss_task_spec *ret_copy, const struct dtss_task_spec *spec)
 {
 	*ret_copy = *spec;
-	ret_copy->name = keep_string(k, spec->name);
-	ret_copy->queue = keep_string(k, spec->queue);
-	ret_copy->key = keep_string(k, spec->key);
-	ret_copy->payload = keep_bytes(k, spec->payload, spec->payload_len);
-	ret_copy->argv = keep_strings(k, spec->argv, spec->argc);
-	ret_copy->env = keep_pairs(k, spec->env, spec->env_count);
-	ret_copy->cwd = keep_string(k, spec->cwd);
-	ret_copy->tags = keep_strings(k, spec->tags, spec->tag_count);
-	ret_copy->resources = keep_resources(k, spec->resources, spec->resource_count);
-	ret_copy->after = keep_bytes(k, spec->after, spec->after_count * sizeof *spec->after);
-	ret_copy->labels = keep_pairs(k, spec->labels, spec->label_count);
-	ret_copy->retry.rules = keep_bytes(k, spec->retry.rules, spec->retry.rule_count * sizeof *spec->retry.rules);
-#define KEEP_NEWS(bit, kind, member, uses) KEEP_##kind(k, ret_copy, spec, member)
-	SPEC_NEWS_MAP(KEEP_NEWS)
-#undef KEEP_NEWS
+	SPEC_FIELDS(KEEP_FIELD, KEEP_FIELD)
 }
 
 static const struct dtss_attempt_view *keep_attempts(struct keep *k, const struct dtss_task_view *view)

@@ -378,9 +378,10 @@ void node_answers_fail(struct dtss_node *n, int error); /* those that rest on wh
 int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t i, struct dtss_task_links *ret_links);
 const struct dtss_event_info *node_answer_infos(const struct node_request *r); /* of its events; NULL: none */
 struct dtss_answer_cells node_answer_cells(const struct node_request *r);
-/* Calls change for each specification of a successful response. task is NULL for that of a schedule. */
+/* Calls change with ctx for each specification of a successful response. task is NULL for that of a schedule. */
 void node_answer_each_spec(struct node_request *r,
-			   void (*change)(const struct dtss_principal *p, struct dtss_task_spec *spec,
-					  const struct dtss_task_view *task));
+			   void (*change)(const void *ctx, struct dtss_task_spec *spec,
+					  const struct dtss_task_view *task),
+			   const void *ctx);
 
 #endif

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "codec/scope.h"
 #include "codec/schedule_record.h"
+#include "codec/spec.h"
 #include "node/kernel/node.h"
 
 /* The rights of a principal on one object. These functions do not depend on the state of a node. */
@@ -183,29 +184,12 @@ int dtss_principal_may_schedule(const struct dtss_principal *p, uint32_t right, 
 
 void dtss_principal_redact(const struct dtss_principal *p, struct dtss_task_spec *spec, struct dtss_pair *env)
 {
-	static const char *const hidden[] = { "(hidden)" };
-
-	if (p == NULL)
+	if (p == NULL || (access_owns(p, spec) && (access_manages(p) || p->role == DTSS_ROLE_SUBMITTER)))
 		return;
-	if (!access_owns(p, spec) || (!access_manages(p) && p->role != DTSS_ROLE_SUBMITTER))
-		spec->here_env = spec->input = spec->input_min = 0;
-	if (access_manages(p) || (p->role == DTSS_ROLE_SUBMITTER && access_owns(p, spec)))
-		return;
-	for (size_t i = 0; i < spec->env_count; i++)
-		env[i] = (struct dtss_pair){ spec->env[i].name, "" };
-	spec->env = env;
-	spec->payload = NULL;
-	spec->payload_len = 0;
-	if (p->role == DTSS_ROLE_READER)
-		return;
-	/* The placeholder keeps the specification valid, and still shows that the task is a command. */
-	spec->argv = spec->argc > 0 ? hidden : NULL;
-	spec->argc = spec->argc > 0;
-	spec->notify_run = spec->notify_run != NULL ? hidden[0] : NULL;
-	if (spec->size >= offsetof(struct dtss_task_spec, allow_failure)) { /* An older program's struct is shorter. */
-		spec->run_if = spec->run_if != NULL ? hidden[0] : NULL;
-		spec->run_unless = spec->run_unless != NULL ? hidden[0] : NULL;
-	}
+	if (access_manages(p))
+		spec_redact(spec, SPEC_ACCESS_PRIVATE, env);
+	else
+		spec_redact(spec, p->role == DTSS_ROLE_READER ? SPEC_ACCESS_COMMAND : SPEC_ACCESS_PUBLIC, env);
 }
 
 int node_access_lists(const struct node_request *r, const struct dtss_task_view *task)

@@ -23,8 +23,8 @@ struct node_sender {
 	size_t *request_count; /* The kernel counts the guest's requests here. */
 	node_callback *deliver;
 	const struct request_origin *origin; /* NULL unless another cell has forwarded the request */
-	uint32_t
-		older_release; /* 2 or 3 if the client, or the one that the other cell speaks for, is that old; else 0 */
+	/* The release of the client, or of the one that the other cell speaks for, if it lacks some task fields; else 0. */
+	uint32_t older_release;
 };
 
 struct node_bytes {

@@ -165,22 +165,23 @@ const struct dtss_event_info *dtss_node_answer_event(struct dtss_node *node, siz
 }
 
 void node_answer_each_spec(struct node_request *r,
-			   void (*change)(const struct dtss_principal *p, struct dtss_task_spec *spec,
-					  const struct dtss_task_view *task))
+			   void (*change)(const void *ctx, struct dtss_task_spec *spec,
+					  const struct dtss_task_view *task),
+			   const void *ctx)
 {
 	const struct dtss_answer *a = &r->answer;
 
 	if (a->type == DTSS_REQUEST_GET) {
-		change(r->principal, (struct dtss_task_spec *)a->u.task->spec, a->u.task);
+		change(ctx, (struct dtss_task_spec *)a->u.task->spec, a->u.task);
 	} else if (a->type == DTSS_REQUEST_LIST || a->type == DTSS_REQUEST_FIND) {
 		for (size_t i = 0; i < a->u.list.count; i++)
-			change(r->principal, (struct dtss_task_spec *)a->u.list.tasks[i]->spec, a->u.list.tasks[i]);
+			change(ctx, (struct dtss_task_spec *)a->u.list.tasks[i]->spec, a->u.list.tasks[i]);
 	} else if (a->type == DTSS_REQUEST_SCHEDULE && a->u.schedules.views != NULL) {
 		for (size_t i = 0; i < a->u.schedules.count; i++) {
 			const struct dtss_schedule *def = a->u.schedules.views[i].schedule;
 
 			for (size_t k = 0; k < plan_task_count(def); k++)
-				change(r->principal, (struct dtss_task_spec *)&def->task[k], NULL);
+				change(ctx, (struct dtss_task_spec *)&def->task[k], NULL);
 		}
 	}
 }

@@ -220,8 +220,6 @@ static int guest_put(struct dtss_node *n, struct dtss_guest *guest, struct node_
 	struct answer_held held = { .links = links };
 	uint8_t *room;
 
-	if (guest->release < 3 && r->answer.result == 0)
-		node_older_response(r);
 	for (i = 0; i < count && links != NULL; i++) {
 		links[i].size = sizeof links[i];
 		if (node_answer_links(n, r, i, &links[i]) < 0)
@@ -264,10 +262,8 @@ static void guest_deliver(struct dtss_node *n, struct node_request *r)
 	if (!guest->closed && !guest->broken) {
 		if (n->cells != NULL && guest->watches && r->answer.type == DTSS_REQUEST_GET)
 			n->ops->cells->waiters_note(n, r);
-		if (guest->release < 4 && r->answer.result == 0)
-			node_older_response_3(r);
-		if (guest->release < 5 && r->answer.result == 0)
-			node_older_response_4(r);
+		if (guest->release < DTSS_RELEASE && r->answer.result == 0)
+			node_older_response(r, guest->release);
 		guest->broken = guest_put(n, guest, r) != 0;
 		node_guest_ready(guest);
 	}
@@ -278,13 +274,13 @@ static void guest_deliver(struct dtss_node *n, struct node_request *r)
 
 struct node_sender node_guest_sender(struct dtss_guest *guest, const struct request_origin *origin)
 {
-	const int is_release_2 = origin != NULL ? (origin->flags & FORWARD_RELEASE_2) != 0 : guest->release < 3;
-	const int is_release_3 = guest->release < 4 || (origin != NULL && origin->flags & FORWARD_RELEASE_3);
+	uint32_t release = 2;
 
+	while (release < DTSS_SPEC_RELEASE && release < guest->release &&
+	       (origin == NULL || (origin->flags & FORWARD_RELEASE(release)) == 0))
+		release++;
 	return (struct node_sender){ guest, &guest->asked, guest_deliver, origin,
-				     is_release_2 ? 2 :
-				     is_release_3 ? 3 :
-						    0 };
+				     release < DTSS_SPEC_RELEASE ? release : 0 };
 }
 
 struct node_request *node_guest_request_new(struct dtss_guest *guest, uint64_t token, uint32_t type)

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/worker/tune.h"
 #include "agent/tune.h"
+#include "codec/spec.h"
 #include "node/worker/local.h"
 
 void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count)
 {
-	const size_t all = count + (n->cfg.release >= 4 ? 3 : 2);
+	size_t all = count;
 
-	tags[count] = DTSS_TAG_RELEASE_2;
-	tags[count + 1] = DTSS_TAG_RELEASE_3;
-	tags[count + 2] = DTSS_TAG_RELEASE_4;
+	for (uint32_t release = 2; release <= DTSS_SPEC_RELEASE && release <= n->cfg.release; release++)
+		tags[all++] = spec_worker_tag(release);
 	n->cfg.tags = tags;
 	n->cfg.tag_count = count;
 	n->dirty = 1;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "store/postgres/outbox.h"
+#include "store/postgres/schema_fields.h"
 
 /*
  * The SQL objects of dtss_sql(7). Applications call submit(), the leading dtssd calls outbox_read(), outbox_reject() and
@@ -178,6 +179,7 @@ const char *const pg_outbox_schema[] = {
 	NULL
 };
 
+/* An entry that matches nothing ends each list from the table of task fields, because SQL allows no trailing comma. */
 const char *const pg_outbox_shape[] = {
 	/* These are the checks that need no scheduler. The reader repeats them, and makes the others. */
 	"CREATE OR REPLACE FUNCTION @.outbox_check_values(task jsonb) RETURNS void\n"
@@ -196,17 +198,21 @@ const char *const pg_outbox_shape[] = {
 	"        || 'or a delay such as \"+90s\", not \"%s\"', left(start, 64));\n"
 	"  END IF;\n"
 	"  SELECT format('%s: expected an integer, %s..%s, not %s', field, low, high, left(number::text, 64))\n"
-	"    INTO problem FROM (VALUES ('priority', -2147483648, 2147483647), ('timeout_ms', 0, 31536000000),\n"
-	"      ('start_deadline_ms', 0, 31536000000), ('output_max', 0, 16777216), ('max_active', 0, 9999999),\n"
-	"      ('max_failed', 0, 9999999), ('retry.attempts_max', 1, 1000), ('retry.lost_max', 1, 1000),\n"
-	"      ('retry.backoff_ms_min', 1, 31536000000), ('retry.backoff_ms_max', 1, 31536000000),\n"
-	"      ('debounce_ms', 1, 31536000000), ('debounce_max_ms', 1, 31536000000), ('give_up_ms', 1, 31536000000),\n"
-	"      ('check_every_ms', 1, 31536000000), ('after_run_offset_ms', -31536000000, 31536000000)\n"
+	"    INTO problem FROM (VALUES\n"
+#define SQL_ENTRY(name, type, range, is_name, elements, rest) range("      ('" name "', " rest "),\n")
+	SQL_LIST
+#undef SQL_ENTRY
+	"      ('retry.attempts_max', 1, 1000), ('retry.lost_max', 1, 1000),\n"
+	"      ('retry.backoff_ms_min', 1, 31536000000), ('retry.backoff_ms_max', 1, 31536000000)\n"
 	"    ) AS fields (field, low, high), CAST(task #>> string_to_array(field, '.') AS numeric) AS number\n"
 	"    WHERE number NOT BETWEEN low AND high OR number <> trunc(number)\n"
 	"  UNION ALL\n"
 	"  SELECT field || ': expected at most 255 bytes'\n"
-	"    FROM unnest('{name,key,queue,debounce,fair_key,after_run}'::text[]) AS field\n"
+	"    FROM unnest(ARRAY["
+#define SQL_ENTRY(name, type, range, is_name, elements, rest) is_name("'" name "', ")
+	SQL_LIST
+#undef SQL_ENTRY
+	"NULL]) AS field\n"
 	"    WHERE octet_length(task ->> field) > 255\n"
 	"  UNION ALL\n"
 	"  SELECT 'tags: expected at most 64 bytes in each tag' FROM jsonb_array_elements_text(task -> 'tags') AS tag\n"
@@ -278,7 +284,6 @@ const char *const pg_outbox_shape[] = {
 	"  END IF;\n"
 	"END $fn$",
 
-	/* A test compares these fields, and the ranges above, with those of the HTTP API. */
 	"CREATE OR REPLACE FUNCTION @.outbox_check_shape(task jsonb, payload bytea) RETURNS void\n"
 	"LANGUAGE plpgsql AS $fn$\n"
 	"DECLARE\n"
@@ -300,24 +305,10 @@ const char *const pg_outbox_shape[] = {
 	"    END IF;\n"
 	"  END IF;\n"
 	"  PERFORM @.outbox_check_object('', task, '{\n"
-	"    \"name\": \"string\", \"key\": \"string\", \"queue\": \"string\",\n"
-	"    \"argv\": \"array\", \"env\": \"object\", \"cwd\": \"string\",\n"
-	"    \"tags\": \"array\", \"resources\": \"object\", \"priority\": \"number\",\n"
-	"    \"not_before\": \"string\", \"timeout_ms\": \"number\", \"start_deadline_ms\": \"number\",\n"
-	"    \"output_max\": \"number\", \"user\": \"string\", \"awaits\": \"string\",\n"
-	"    \"after_group\": \"string\", \"on_failure\": \"boolean\", \"notify_run\": \"string\",\n"
-	"    \"notify_on\": \"array\", \"array\": \"string\", \"max_active\": \"number\",\n"
-	"    \"max_failed\": \"number\", \"one_output\": \"boolean\", \"after\": \"array\",\n"
-	"    \"singleton\": \"boolean\", \"after_when\": \"array\", \"retry\": \"object\",\n"
-	"    \"labels\": \"object\", \"hold\": \"boolean\", \"secrets\": \"array\",\n"
-	"    \"entrypoint\": \"string\", \"headers\": \"object\", \"concurrency\": \"object\",\n"
-	"    \"rate\": \"object\", \"debounce\": \"string\", \"debounce_ms\": \"number\",\n"
-	"    \"debounce_max_ms\": \"number\", \"fair_key\": \"string\", \"unique\": \"boolean\",\n"
-	"    \"prefer_tags\": \"array\", \"avoid_tags\": \"array\", \"run_if\": \"string\",\n"
-	"    \"run_unless\": \"string\", \"allow_failure\": \"boolean\", \"check_every_ms\": \"number\",\n"
-	"    \"give_up_ms\": \"number\", \"after_run\": \"string\", \"after_run_same_time\": \"boolean\",\n"
-	"    \"after_run_offset_ms\": \"number\", \"artifacts\": \"array\",\n"
-	"    \"image\": \"string\", \"pull\": \"string\", \"network\": \"string\", \"volumes\": \"array\"}');\n"
+#define SQL_ENTRY(name, type, range, is_name, elements, rest) "    \"" name "\": \"" type "\",\n"
+	SQL_LIST
+#undef SQL_ENTRY
+	"    \"\": null}');\n"
 	"  IF task ->> 'unique' = 'true' AND NOT task ? 'key' THEN\n"
 	"    RAISE invalid_parameter_value USING MESSAGE = 'unique: expected a task with a key';\n"
 	"  END IF;\n"
@@ -331,11 +322,11 @@ const char *const pg_outbox_shape[] = {
 	"    RAISE invalid_parameter_value USING MESSAGE = 'argv: expected an array of at least one string';\n"
 	"  END IF;\n"
 	"  SELECT field || ': expected only ' || type || 's' INTO problem\n"
-	"    FROM (VALUES ('argv', '[*]', 'string'), ('tags', '[*]', 'string'), ('notify_on', '[*]', 'string'),\n"
-	"      ('after_when', '[*]', 'string'), ('env', '.*', 'string'), ('labels', '.*', 'string'),\n"
-	"      ('resources', '.*', 'number'), ('secrets', '[*]', 'string'), ('volumes', '[*]', 'string'),\n"
-	"      ('headers', '.*', 'string'), ('concurrency', '.*', 'number'), ('rate', '.*', 'string'),\n"
-	"      ('prefer_tags', '[*]', 'string'), ('avoid_tags', '[*]', 'string'), ('artifacts', '[*]', 'string')\n"
+	"    FROM (VALUES\n"
+#define SQL_ENTRY(name, type, range, is_name, elements, rest) elements("      ('" name "', " rest "),\n")
+	SQL_LIST
+#undef SQL_ENTRY
+	"      (NULL, NULL, NULL)\n"
 	"    ) AS fields (field, step, type)\n"
 	"    WHERE task ? field AND EXISTS (\n"
 	"      SELECT FROM jsonb_path_query(task -> field, ('strict $' || step)::jsonpath) AS element\n"

@@ -3,10 +3,10 @@
 #include <string.h>
 #include "store/postgres/client.h"
 #include "store/postgres/outbox.h"
-#include "store/postgres/schema.h"
+#include "store/postgres/schema_fields.h"
 
 #define REVISION "substring(obj_description('@.dtss_format'::regclass, 'pg_class') FROM '^revision ([0-9]{1,9})$')::int"
-#define OUTDATED "(coalesce(" REVISION ", 0) < " PG_NUMBER(PG_REVISION) ")"
+#define OUTDATED "(coalesce(" REVISION ", 0) < " PG_REVISION_SQL ")"
 
 struct survey {
 	int read_only;

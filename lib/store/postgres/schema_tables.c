@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "store/postgres/schema.h"
+#include "store/postgres/schema_fields.h"
 
 /*
  * The tables. A commit only appends its batch to the table batch, whose newest row is the head of the log. No row is updated
@@ -105,7 +105,10 @@ const char *const pg_schema_revision[] = {
 	"ALTER TABLE @.lease REPLICA IDENTITY FULL",
 	"ALTER TABLE @.head REPLICA IDENTITY FULL",
 	/* NOLINTNEXTLINE(bugprone-suspicious-missing-comma): The revision is part of the statement. */
-	"COMMENT ON TABLE @.dtss_format IS 'revision " PG_NUMBER(PG_REVISION) "'",
+	"DO $fn$ BEGIN\n"
+	"  EXECUTE 'COMMENT ON TABLE @.dtss_format IS ' || pg_catalog.quote_literal('revision ' || " PG_REVISION_SQL
+	");\n"
+	"END $fn$",
 	NULL,
 };
 

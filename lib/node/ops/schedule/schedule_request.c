@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <string.h>
-#include "codec/spec_files.h"
 #include "core/driver.h"
 #include "node/kernel/cluster/gate.h"
 #include "node/ops/flow/after_run.h"
@@ -126,33 +126,27 @@ static int schedule_decode(struct dtss_node *n, const struct dtss_schedule *def,
 	return rc;
 }
 
-static int schedule_needs_release_4(const struct dtss_schedule *def)
-{
-	for (size_t i = 0; i < plan_task_count(def); i++)
-		if (spec_has_flow(&def->task[i]) || spec_has_files(&def->task[i]))
-			return 1;
-	return 0;
-}
-
 /* old is the schedule that has the same name, or NULL. Returns 1 if it has refused the request. */
 static int schedule_refuse_put(struct dtss_node *n, struct node_request *r, uint32_t what,
 			       const struct node_schedule *old)
 {
-	if (old != NULL && what == DTSS_SCHEDULE_ADD)
+	const uint32_t release = old != NULL ? node_older_drops(r, &old->plan.def) : 0;
+	char expected[sizeof r->expected];
+
+	if (old != NULL && what == DTSS_SCHEDULE_ADD) {
 		node_answer_error(n, r, DTSS_E_CONFLICT, "name", "a name that no other schedule uses");
-	else if (old != NULL && r->older_release != 0 && schedule_needs_release_4(&old->plan.def))
-		node_answer_error(
-			n, r, DTSS_E_UNSUPPORTED, "schedule",
-			"a client of release 0.4 or later, because the existing schedule has files or control flow that "
-			"older ones would drop; upgrade the program, or remove the schedule first");
-	else if (old != NULL && node_older_drops(r, &old->plan.def))
-		node_answer_error(n, r, DTSS_E_UNSUPPORTED, "schedule",
-				  "a client of release 0.3 or later, because the existing schedule has fields that "
-				  "release 0.2 would drop; upgrade the program, or remove the schedule first");
-	else if (old == NULL && n->ops->schedules.count == DTSS_SCHEDULES_MAX)
+	} else if (release != 0) {
+		(void)snprintf(
+			expected, sizeof expected,
+			"a client of release 0.%u or later, because the existing schedule has fields that older ones "
+			"would drop; upgrade the program, or remove the schedule first",
+			(unsigned)release);
+		node_answer_error(n, r, DTSS_E_UNSUPPORTED, "schedule", expected);
+	} else if (old == NULL && n->ops->schedules.count == DTSS_SCHEDULES_MAX) {
 		node_answer_error(n, r, DTSS_E_FULL, "name", "at most 100000 schedules");
-	else
+	} else {
 		return 0;
+	}
 	return 1;
 }
 

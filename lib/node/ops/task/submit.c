@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <stdlib.h>
 #include <string.h>
 #include "codec/spec.h"
 #include "core/driver.h"
@@ -123,24 +122,18 @@ static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_t
 	struct dtss_task_spec known;
 	size_t i;
 
-	for (i = 0; lowest < 4 && i < count; i++) {
-		const char *tag;
-		size_t len;
-
+	for (i = 0; lowest < DTSS_SPEC_RELEASE && i < count; i++) {
 		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) != 0 ||
 		    dtss_spec_check(&known, NULL) != 0)
 			continue;
-		if ((known.flags & DTSS_SPEC_UNIQUE) != 0) {
+		if (lowest < 4 && (known.flags & DTSS_SPEC_UNIQUE) != 0)
 			*problem = (struct dtss_problem){ "unique", "an ordinary key " GATE_UNTIL_UPGRADED("0.4"), 0 };
-			return i;
-		}
-		len = dtss_spec_encode(&known, NULL, 0);
-		if (spec_is_large(len))
+		else if (lowest < 4 && spec_is_large(dtss_spec_encode(&known, NULL, 0)))
 			*problem = (struct dtss_problem){ "payload",
 							  "a task of at most 256 KiB " GATE_UNTIL_UPGRADED("0.4"), 0 };
-		tag = spec_release_tag(&known, len);
-		if (tag != NULL && strtoul(tag + strlen(DTSS_TAG_RELEASE), NULL, 10) > lowest)
-			return i;
+		else if (spec_release(&known) <= lowest)
+			continue;
+		return i;
 	}
 	return count;
 }

@@ -162,8 +162,8 @@ START_TEST(an_older_client_sees_no_id_that_it_would_reject)
 	struct dtss_task_spec child = { .after = &after, .after_count = 1 }, index = { .array_of = after.task.v };
 
 	index.array = "3";
-	spec_strip_for_release_2(&child);
-	spec_strip_for_release_2(&index);
+	spec_strip_for_client(&child, 2);
+	spec_strip_for_client(&index, 2);
 	ck_assert_uint_eq(child.after_count, cells[_i] == 0);
 	ck_assert_uint_eq(index.array_of, cells[_i] == 0);
 	ck_assert_int_eq(index.array != NULL, cells[_i] == 0);

@@ -112,7 +112,7 @@ START_TEST(a_client_of_release_3_gets_an_error_for_a_large_task)
 	} else {
 		response.answer.u.task = tasks[has_large];
 	}
-	node_older_response_3(&response);
+	node_older_response(&response, 3);
 	ck_assert_int_eq(response.answer.result, has_large ? DTSS_E_VERSION : 0);
 	ck_assert_str_eq(response.field, has_large ? "task 2" : "");
 }
@@ -125,9 +125,9 @@ START_TEST(an_older_program_sees_a_queue_without_its_policy)
 	struct node_request response = { .answer = { .type = DTSS_REQUEST_QUEUES, .u.queues = { &counts, 1, 0 } } };
 
 	view.policy.set |= 1U << DTSS_QUEUE_DEFAULT_RETRIES;
-	node_older_response_4(&response);
+	node_older_response(&response, 4);
 	ck_assert_uint_eq(view.policy.set, 1U << DTSS_QUEUE_MAX_GPU);
-	node_older_response_3(&response);
+	node_older_response(&response, 3);
 	ck_assert_uint_eq(view.policy.set, 0);
 }
 END_TEST
@@ -148,7 +148,7 @@ START_TEST(an_older_program_sees_a_unique_task_with_an_ordinary_key)
 	ck_assert_str_eq(work.spec->key, "k");
 	ck_assert_uint_eq(work.spec->flags, _i == 3 ? 0 : DTSS_SPEC_UNIQUE);
 	dtss_node_close(node);
-	node_older_response_3(&response);
+	node_older_response(&response, 3);
 	ck_assert_uint_eq(spec.flags, 0);
 }
 END_TEST
@@ -172,7 +172,7 @@ START_TEST(an_older_client_sees_a_task_without_its_control_flow)
 	spec.run_if = spec.run_unless = spec.after_run = "x";
 	spec.allow_failure = spec.check_every_ms = spec.give_up_ms = spec.after_run_same_time = 1;
 	spec.after_run_offset_ms = -1;
-	node_older_response_3(&response);
+	node_older_response(&response, 3);
 	ck_assert_uint_eq(dtss_spec_encode(&spec, got, sizeof got), len);
 	ck_assert_mem_eq(got, expected, len);
 }
