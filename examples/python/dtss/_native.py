@@ -317,12 +317,12 @@ class Hub:
         """Makes a call that may wait for the server. The lambda keeps this hub alive until the call has returned."""
         if not self._linked and not under_gevent():
             code = function(self._hub, *arguments)
-            return _with_reason(code, _lib.hub_failure(code, None)) if code < 0 else code
+            return _with_reason(code, _lib.hub_failure(code, None)) if code and code < 0 else code
         return self._explained(interruptibly(lambda: self._name_cell(function(self._hub, *arguments))))
 
     def _name_cell(self, code: int) -> int:
         """Call this in the thread that has made the request."""
-        if code >= 0:
+        if not code or code > 0:  # A void function returns None.
             return code
         code = _with_reason(code, _lib.hub_failure(code, message := self._message()))
         if code in UNREACHABLE and message.value:
