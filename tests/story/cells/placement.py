@@ -29,6 +29,10 @@ def tasks_and_workflows_run_where_they_belong():
     has(a.dtss("why", west), "the task is in cell 1")
     has(b.dtss("submit", "--queue", "west", "--after", "1", "--", "true", status=1),
         'task 1 is in cell 0 and queue "west" is in cell 1')
+    moved = a.submit(queue="moves")
+    a.dtss("cancel", moved)
+    a.dtss("queue", "set", "moves", "--cells", "1")
+    has(a.dtss("retry", moved, status=1), f"task {moved}: expected a queue in the task's cell 0, but")
 
     a.agent("east")
     b.agent("west")

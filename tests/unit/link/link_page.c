@@ -30,9 +30,11 @@ static const struct link_welcome welcome = { -10,  2,     3,      { 1, 2, 3 }, 5
 /* Every sample, of what was encoded ever, and a refusal. */
 static void walk_samples(void)
 {
-	const struct dtss_task_links array = {
-		.size = sizeof array, .indices = { 6, 5, 4, 3, 2, 1 }, .snoozes = 7, .progress = { 8, 9, "rows" }
-	};
+	const struct dtss_task_links array = { .size = sizeof array,
+					       .indices = { 6, 5, 4, 3, 2, 1 },
+					       .snoozes = 7,
+					       .progress = { 8, 9, "rows" },
+					       .reason = DTSS_REASON_SNOOZED };
 	struct answer_held refusal = link_refusal(DTSS_REQUEST_SUBMIT);
 	const struct dtss_request *request;
 	const struct answer_held *held;
@@ -59,7 +61,8 @@ static void walk_samples(void)
 	}
 	len = answer_encode(&linked_answer(DTSS_REQUEST_GET)->answer, &array, 1, 0, bytes, sizeof bytes);
 	page_walk(&page, bytes, len);
-	page_walk(&page, bytes, answer_encode(&refusal.answer, NULL, 0, 0, bytes, sizeof bytes));
+	refusal.reason = DTSS_REASON_QUEUE_FULL;
+	page_walk(&page, bytes, answer_encode_held(&refusal, 0, bytes, sizeof bytes));
 }
 
 START_TEST(the_tables_lead_through_everything_that_is_sent)
