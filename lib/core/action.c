@@ -110,9 +110,11 @@ static int action_fill_message(struct dtss_sched *s, const struct pending *p)
 		if (!a || a->fence != p->u.message.fence || a->state != DTSS_ATTEMPT_LEASED || !p->u.message.lease_ms)
 			return 0;
 		action_fill_assign(s, t, a, p);
-		/* Without memory the assignment is lost, and the next heartbeat repeats it. */
-		return !(flow_of(t) & (FLOW_CONDITION | FLOW_PASSED | FLOW_SENSOR)) ||
-		       check_assign(s, t, &s->message.u.assign) == 0;
+		if (!(flow_of(t) & (FLOW_CONDITION | FLOW_PASSED | FLOW_SENSOR)) ||
+		    check_assign(s, t, &s->message.u.assign) == 0)
+			return 1;
+		s->broken_ticks++; /* Without memory the assignment is lost, and the next heartbeat repeats it. */
+		return 0;
 	}
 	s->message.u.stop.task = (dtss_task_id){ p->u.message.task };
 	s->message.u.stop.fence = p->u.message.fence;

@@ -16,7 +16,7 @@ struct dtss_time rig_now(const struct rig *r)
 
 void rig_open(struct rig *r)
 {
-	struct dtss_node_config cfg = { .size = sizeof cfg, .accounting = r->accounting };
+	struct dtss_node_config cfg = { .size = sizeof cfg, .accounting = r->accounting, .mem = r->mem };
 	struct dtss_config sched = r->sched;
 	int lead_expires = r->lead_expires;
 	FILE *copy = r->copy;
@@ -25,6 +25,7 @@ void rig_open(struct rig *r)
 	r->sched = sched;
 	r->lead_expires = lead_expires;
 	r->copy = copy;
+	r->mem = cfg.mem;
 	r->accounting = cfg.accounting;
 	r->sched.size = sizeof r->sched;
 	r->gate = gate_store_open();

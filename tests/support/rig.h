@@ -17,10 +17,11 @@ struct rig {
 	struct gate_store *gate;
 	struct mirror_trace *mirror; /* whatever the node does is done once more beside it, and must end the same */
 	struct dtss_transport *far;  /* the end of agent "w" */
-	struct dtss_config sched;    /* these four stay as they are when it is opened */
+	struct dtss_config sched;    /* these five stay as they are when it is opened */
 	int lead_expires;
 	uint32_t accounting;
-	FILE *copy; /* where the trace goes, too; NULL: nowhere */
+	const struct dtss_mem *mem; /* of the node; NULL: the default */
+	FILE *copy;                 /* where the trace goes, too; NULL: nowhere */
 	uint64_t ms;
 	int64_t wall_ns; /* by which the wall clock was set since it was opened */
 	uint64_t token;

@@ -137,20 +137,25 @@ static void restore_worker_fields(struct dtss_sched *s, struct worker *w, struct
 	DTSS_ASSERT(w->young_total <= UINT16_MAX * YOUNG_BUCKETS);
 }
 
-static int restore_worker(struct dtss_sched *s, struct wire_in *in)
+/* Moves the named worker to its slot. */
+static int restore_slot(struct dtss_sched *s, struct wire_in *in, struct worker **ret_worker)
 {
 	const char *name = wire_get_string(in, DTSS_NAME_LEN_MAX);
 	uint32_t slots = s->cfg.workers_max < RESTORE_SLOTS_MAX ? s->cfg.workers_max : RESTORE_SLOTS_MAX;
 	uint32_t slot = wire_in_range(in, wire_get32(in), 0, slots - 1);
-	struct worker *w = name ? worker_find(s, name) : NULL;
+
+	*ret_worker = name ? worker_find(s, name) : NULL;
+	return *ret_worker && !in->failed ? pool_move(s->pool, &(*ret_worker)->entry, slot) : DTSS_E_CORRUPT;
+}
+
+static int restore_worker(struct dtss_sched *s, struct wire_in *in)
+{
+	struct worker *w;
 	const uint8_t *ids;
 	size_t count;
 	uint32_t news;
-	int error;
+	int error = restore_slot(s, in, &w);
 
-	if (!w || in->failed)
-		return DTSS_E_CORRUPT;
-	error = pool_move(s->pool, &w->entry, slot);
 	if (error)
 		return error;
 	restore_worker_fields(s, w, in);
@@ -370,14 +375,18 @@ static int restore_last(struct dtss_sched *s, struct wire_in *in)
 static int restore_section(struct dtss_sched *s, struct wire_in *in)
 {
 	uint32_t section = wire_get8(in);
+	struct worker *w;
 
-	if ((section == SNAPSHOT_KEY || section == SNAPSHOT_ONCE || section == SNAPSHOT_ENGINE) == s->restoring)
+	if ((section == SNAPSHOT_KEY || section == SNAPSHOT_ONCE || section == SNAPSHOT_SLOT ||
+	     section == SNAPSHOT_ENGINE) == s->restoring)
 		return DTSS_E_CORRUPT; /* those come before, all others behind */
 	switch (section) {
 	case SNAPSHOT_KEY:
 		return restore_key(s, in);
 	case SNAPSHOT_ONCE:
 		return restore_once(s, in);
+	case SNAPSHOT_SLOT:
+		return restore_slot(s, in, &w);
 	case SNAPSHOT_ENGINE:
 		return restore_engine(s, in);
 	case SNAPSHOT_WORKER:

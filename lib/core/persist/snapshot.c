@@ -52,6 +52,22 @@ static int snapshot_absence(struct dtss_sched *s, struct dtss_snapshot *c, const
 	return snapshot_give(s, encode_absence(s, s->scratch, s->scratch_cap), ret_piece, ret_len);
 }
 
+/* S62: slots break ties between workers, and a standby keeps the gap that a dropped worker has left. */
+static int snapshot_slot(struct dtss_sched *s, struct dtss_snapshot *c, const struct worker *w, const void **ret_piece,
+			 size_t *ret_len)
+{
+	struct wire_out out;
+
+	if (snapshot_begin(s, &out, SNAPSHOT_SLOT, w->name->len + 16) != 0)
+		return DTSS_E_NOMEM;
+	wire_put_string(&out, w->name->text);
+	wire_put32(&out, w->entry.slot);
+	wire_put_news(&out, WIRE_NEWS_KIND);
+	c->sub = 0;
+	c->at++;
+	return snapshot_end(s, &out, ret_piece, ret_len);
+}
+
 static int snapshot_worker(struct dtss_sched *s, struct dtss_snapshot *c, const void **ret_piece, size_t *ret_len)
 {
 	const struct worker *w = NULL;
@@ -64,9 +80,12 @@ static int snapshot_worker(struct dtss_sched *s, struct dtss_snapshot *c, const 
 		c->at = 0;
 		return 0;
 	}
+	if (c->sub)
+		return snapshot_slot(s, c, w, ret_piece, ret_len);
 	if (snapshot_room(s, worker_record_bound(w)) != 0)
 		return DTSS_E_NOMEM;
-	c->at++;
+	c->sub = !s->epoch && pool_slots(s->pool) != s->worker_count;
+	c->at += !c->sub;
 	return snapshot_give(s, encode_worker(w, s->scratch, s->scratch_cap), ret_piece, ret_len);
 }
 

@@ -32,6 +32,7 @@ enum snapshot_section {
 	SNAPSHOT_TIMERS = 7, /* one list of the wheel */
 	SNAPSHOT_END = 8,
 	SNAPSHOT_ONCE = 9,   /* of the record before: when it expires */
+	SNAPSHOT_SLOT = 10,  /* of the WORKER record before, if the engine does not lead and its slots have a gap */
 	SNAPSHOT_BUCKET = 16 /* the latest start of a rate limit */
 };
 
@@ -39,7 +40,7 @@ enum snapshot_section {
 enum snapshot_phase {
 	PHASE_META = 0,
 	PHASE_ABSENCE,
-	PHASE_WORKERS, /* at: the slot */
+	PHASE_WORKERS, /* at: the slot; sub: 1 after its record */
 	PHASE_TASKS,   /* at: the id of the last task; sub: 0 its SPEC, then its ATTEMPTs, then its TASK record */
 	PHASE_KEYS,    /* next: the key; sub: 1 after its record */
 	PHASE_ONCES,   /* likewise */

@@ -4,7 +4,8 @@
 /* What the driver looks at while it records. */
 int snapshot_quiet(const struct dtss_sched *s)
 {
-	return !s->open.event_count && !s->closed.in_flight && !s->ring.count && !s->retiring_head && !s->ending;
+	return !s->open.event_count && !s->open.value_count && !s->closed.in_flight && !s->ring.count &&
+	       !s->retiring_head && !s->ending;
 }
 
 int snapshot_leads(const struct dtss_sched *s)

@@ -117,6 +117,8 @@ int node_engine_heartbeat(struct dtss_node *n, struct dtss_time now, const struc
 	node_member_heard(n, known.fence_seen);
 	if (rc >= 0 && n->trace.on)
 		engine_heartbeat(n, now, &known);
+	else if (rc < 0)
+		engine_plain(n, TRACE_REJECTED, now, 0);
 	return rc;
 }
 

@@ -18,7 +18,7 @@ struct node_recorder {
 	uint64_t again_ms;
 	uint64_t snapshot_bytes; /* of this segment */
 	uint64_t bytes;          /* what came after it */
-	uint64_t broken;         /* the engine's ticks that cannot be repeated */
+	uint64_t broken;         /* the engine's calls that cannot be repeated */
 	uint8_t *buf;
 	size_t cap;
 };

@@ -112,6 +112,16 @@ static int replay_heartbeat(struct dtss_replay *r, struct wire_in *in)
 	return rc;
 }
 
+/* The engine follows the wall clock before it looks at a heartbeat, so any invalid one has the same effect. */
+static int replay_rejected(struct dtss_replay *r, struct wire_in *in)
+{
+	const struct dtss_heartbeat nameless = { .size = sizeof nameless };
+
+	if (replay_whole(in))
+		(void)dtss_sched_heartbeat(r->sched, r->info.now, &nameless);
+	return 0;
+}
+
 static int replay_report(struct dtss_replay *r, struct wire_in *in)
 {
 	struct dtss_report report = { .size = sizeof report };
@@ -226,6 +236,7 @@ static const struct replay_method {
 	[TRACE_CANCEL] = { .decode = replay_cancel },
 	[TRACE_RETRY] = { .decode = replay_retry },
 	[TRACE_HEARTBEAT] = { .decode = replay_heartbeat },
+	[TRACE_REJECTED] = { .decode = replay_rejected },
 	[TRACE_REPORT] = { .decode = replay_report },
 	[TRACE_PLACE] = { .decode = replay_place },
 	[TRACE_TICK] = { .decode = replay_tick },

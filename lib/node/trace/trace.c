@@ -59,8 +59,8 @@ static int recorder_call(struct dtss_node *n, struct wire_out *out, uint32_t kin
 {
 	struct node_recorder *t = n->recorder;
 
-	if (kind == TRACE_TICK && t->broken != snapshot_broken(n->sched))
-		recorder_fail(n, now, DTSS_E_NOMEM); /* The next segment begins with the result of that tick. */
+	if (t->broken != snapshot_broken(n->sched))
+		recorder_fail(n, now, DTSS_E_NOMEM); /* The next segment begins with the result of that call. */
 	if (!n->trace.on)
 		return 0;
 	DTSS_ASSERT(n->sched != NULL);

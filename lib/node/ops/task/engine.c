@@ -169,6 +169,7 @@ static void engine_changed(struct dtss_node *n, dtss_task_id id)
 int node_engine_retry(struct dtss_node *n, struct dtss_time now, dtss_task_id id, const struct retry_from *from,
 		      dtss_task_id *ret_id)
 {
+	const uint64_t before = snapshot_seq(n->sched);
 	int rc = retry_task(n->sched, now, id, from, ret_id);
 	size_t bytes = 8 + 2 + 4 + from->record_len;
 	struct wire_out out;
@@ -177,6 +178,8 @@ int node_engine_retry(struct dtss_node *n, struct dtss_time now, dtss_task_id id
 		engine_changed(n, id);
 		engine_note_needs(n, *ret_id, from->spec, NULL);
 	}
+	if (rc < 0 && n->trace.on && snapshot_seq(n->sched) != before)
+		n->trace.hooks->fail(n, now, rc); /* S62: a mark has finished the task, but has not replaced it. */
 	if (rc != 0 || !n->trace.on)
 		return rc;
 	bytes += from->spec != NULL ? 8 + engine_spec_bytes(n, *ret_id, from->spec) : 0;

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* S20: an engine that was restored from a snapshot makes the same decisions as the original, in the same order. */
 #include <check.h>
+#include "core/driver.h"
 #include "support/engine.h"
 
 Suite *suite_unit_snapshot_order(void);
 
 static struct engine e;
 
-static void restore(void)
+static struct dtss_sched *copy_of(struct dtss_sched *s)
 {
 	struct dtss_snapshot cursor = { .size = sizeof cursor };
 	struct dtss_sched *copy;
@@ -15,8 +16,15 @@ static void restore(void)
 	size_t len;
 
 	ck_assert_int_eq(dtss_sched_create(&copy, &e.cfg, NULL), 0);
-	while (dtss_sched_snapshot(e.s, &cursor, &piece, &len) == 1)
+	while (dtss_sched_snapshot(s, &cursor, &piece, &len) == 1)
 		ck_assert_int_eq(dtss_sched_restore(copy, piece, len), 0);
+	return copy;
+}
+
+static void restore(void)
+{
+	struct dtss_sched *copy = copy_of(e.s);
+
 	dtss_sched_destroy(e.s);
 	e.s = copy;
 }
@@ -56,12 +64,46 @@ START_TEST(a_restore_changes_no_later_event)
 }
 END_TEST
 
+/* S62: the slot of a worker breaks ties, and a standby has a gap where it has dropped a worker. */
+START_TEST(the_copy_of_a_standby_keeps_the_slots_of_its_workers)
+{
+	struct dtss_sched *copy;
+
+	engine_open(&e, &(struct dtss_config){ .size = sizeof(struct dtss_config), .worker_forget_ms = 60000 });
+	engine_join(&e, "gone", 1, NULL)->silent = 1;
+	(void)engine_join(&e, "a", 1, NULL);
+	(void)engine_join(&e, "b", 1, NULL);
+	engine_pass(&e, 300000);
+	copy = copy_of(e.standby);
+	ck_assert_int_eq(dtss_sched_lead(copy, e.now, 2), 0);
+	ck_assert_int_eq(dtss_sched_lead(e.standby, e.now, 2), 0);
+	ck_assert_uint_eq(dtss_sched_digest_all(copy), dtss_sched_digest_all(e.standby));
+	dtss_sched_destroy(copy);
+	engine_close(&e);
+}
+END_TEST
+
+/* S62: the copy would leave the value out of its next batch, whose hash is part of the state. */
+START_TEST(no_snapshot_begins_while_a_value_waits_for_a_batch)
+{
+	engine_open(&e, NULL);
+	ck_assert_int_eq(value_attach(e.s, "note", "x", 1), 0);
+	ck_assert(!snapshot_quiet(e.s));
+	(void)engine_task(&e, "a");
+	engine_pump(&e);
+	ck_assert(snapshot_quiet(e.s));
+	engine_close(&e);
+}
+END_TEST
+
 Suite *suite_unit_snapshot_order(void)
 {
 	Suite *suite = suite_create("unit/snapshot_order");
 	TCase *tcase = tcase_create("all");
 
 	tcase_add_loop_test(tcase, a_restore_changes_no_later_event, 0, 2);
+	tcase_add_test(tcase, the_copy_of_a_standby_keeps_the_slots_of_its_workers);
+	tcase_add_test(tcase, no_snapshot_begins_while_a_value_waits_for_a_batch);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
