@@ -52,14 +52,14 @@ void node_log_ask(struct dtss_node *n, struct node_request *r, uint32_t type, co
 	node_store_ask(n, r, &op, log_resume);
 }
 
-/* The input of a task that may still read it. */
+/* Returns 1 for the input of a task that may still read it, or DTSS_E_NOMEM. */
 static int node_input_live(struct dtss_node *n, dtss_task_id task, struct dtss_log_chunk *chunk)
 {
 	struct dtss_task_view view = { 0 };
+	const int rc = dtss_sched_task_get(n->sched, task, &view);
 
-	if (dtss_sched_task_get(n->sched, task, &view) < 0 || dtss_task_state_terminal(view.state) ||
-	    view.spec->input == 0)
-		return 0;
+	if (rc < 0 || dtss_task_state_terminal(view.state) || view.spec->input == 0)
+		return rc == DTSS_E_NOMEM ? rc : 0;
 	chunk->fence = DTSS_INPUT_FENCE(view.spec->input);
 	return 1;
 }
@@ -98,11 +98,11 @@ void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_r
 	if (node_log_is_input(chunk.stream))
 		live = node_input_live(n, request->u.log_append.task, &chunk);
 	else
-		live = dtss_sched_fence_live(n->sched, request->u.log_append.task, chunk.fence) ||
-		       (chunk.stream == DTSS_LOG_RESULT &&
-			node_result_late(n, request->u.log_append.task, chunk.fence));
-	if (!live) {
-		node_answer(n, r, DTSS_E_FENCED, node_engine_seq(n));
+		live = dtss_sched_fence_live(n->sched, request->u.log_append.task, chunk.fence);
+	if (live == 0 && chunk.stream == DTSS_LOG_RESULT)
+		live = node_result_late(n, request->u.log_append.task, chunk.fence);
+	if (live <= 0) {
+		node_answer(n, r, live < 0 ? live : DTSS_E_FENCED, node_engine_seq(n));
 		return;
 	}
 	if (node_store_is_full(n) && chunk.stream != DTSS_LOG_RESULT && chunk.stream != DTSS_LOG_STEPS &&

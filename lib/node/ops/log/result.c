@@ -37,9 +37,10 @@ int node_result_late(const struct dtss_node *n, dtss_task_id task, uint64_t fenc
 {
 	const struct dtss_attempt_view *last;
 	struct dtss_task_view view = { 0 };
+	const int rc = dtss_sched_task_get(n->sched, task, &view);
 
-	if (dtss_sched_task_get(n->sched, task, &view) < 0 || view.attempt_count == 0)
-		return 0;
+	if (rc < 0 || view.attempt_count == 0)
+		return rc == DTSS_E_NOMEM ? rc : 0;
 	last = &view.attempts[view.attempt_count - 1];
 	return last->fence == fence && last->state == DTSS_ATTEMPT_ENDED && last->outcome.cause == DTSS_CAUSE_LOST &&
 	       dtss_task_edge(view.state, DTSS_TASK_SUCCEEDED);

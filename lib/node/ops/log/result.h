@@ -13,7 +13,7 @@ struct node_request;
 
 /* 0: it cannot be, which was answered. */
 int node_result_check(struct dtss_node *n, struct node_request *r, const struct dtss_log_chunk *chunk);
-/* 1: the attempt was lost, and its success would still be believed. */
+/* 1: the attempt was lost, and its success would still be believed. DTSS_E_NOMEM. */
 int node_result_late(const struct dtss_node *n, dtss_task_id task, uint64_t fence);
 /* Makes of it what is stored. DTSS_E_NOMEM. */
 int node_result_frame(struct node_request *r, struct dtss_log_chunk *chunk);

@@ -12,14 +12,6 @@
 
 /* ---- what happens when it is time ---- */
 
-static int slot_lives(const struct dtss_node *n, uint64_t task)
-{
-	struct dtss_task_view view = { 0 };
-
-	return dtss_sched_task_get(n->sched, (dtss_task_id){ task }, &view) == 0 &&
-	       !dtss_task_state_terminal(view.state);
-}
-
 struct dtss_task_filter schedule_unfinished(const char *label, const char *value)
 {
 	const uint32_t states = (1U << DTSS_TASK_SUCCEEDED) - 1; /* The terminal states come last. */
@@ -36,15 +28,16 @@ int schedule_task_since(const struct dtss_node *n, uint64_t task, int64_t wall_n
 }
 
 /* The list holds only the newest runs. When it is no longer full, it takes back older ones that are still unfinished. */
-static void slots_refill(const struct dtss_node *n, struct node_schedule *one)
+static void slots_refill(struct dtss_node *n, struct node_schedule *one)
 {
 	struct slots *slots = &one->slots;
 	const uint64_t oldest = slots->live_count > 0 ? slots->live[0] : UINT64_MAX;
 	struct dtss_task_filter filter = schedule_unfinished(SLOT_LABEL_SCHEDULE, one->plan.def.name);
 	struct dtss_task_view view;
 	uint32_t at = 0;
+	int rc = 0;
 
-	while (slots->live_count < SLOT_LIVE_MAX && dtss_sched_task_next(n->sched, &filter, &view) == 0 &&
+	while (slots->live_count < SLOT_LIVE_MAX && (rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0 &&
 	       view.id.v < oldest) {
 		const uint64_t run = workflow_run_of(one, &view);
 
@@ -56,22 +49,24 @@ static void slots_refill(const struct dtss_node *n, struct node_schedule *one)
 		memmove(slots->live + at + 1, slots->live + at, (slots->live_count++ - at) * sizeof *slots->live);
 		slots->live[at++] = run;
 	}
+	n->torn |= rc == DTSS_E_NOMEM; /* P12: no decision that rests on an incomplete list may be stored. */
 }
 
 /* Which of its tasks still live; and what took the place of the last one, if somebody retried that. */
-static void slots_prune(const struct dtss_node *n, struct node_schedule *one)
+static void slots_prune(struct dtss_node *n, struct node_schedule *one)
 {
 	struct slots *slots = &one->slots;
 	const int is_workflow = one->plan.def.task_count > 0; /* Its retries stay in the run's group. */
 	uint64_t retry = is_workflow ? slots->last_task : retry_newest(n->sched, (dtss_task_id){ slots->last_task }).v;
 	int retried = is_workflow ? workflow_run_is_active(n, one, retry) :
-				    retry != slots->last_task && slot_lives(n, retry);
+				    retry != slots->last_task && retry_unfinished(n->sched, (dtss_task_id){ retry });
 	const int was_full = slots->live_count == SLOT_LIVE_MAX;
 	uint32_t i, kept = 0;
 
 	for (i = 0; i < slots->live_count; i++) {
 		retried &= slots->live[i] != retry;
-		if (slot_lives(n, slots->live[i]) || workflow_run_is_active(n, one, slots->live[i]))
+		if (retry_unfinished(n->sched, (dtss_task_id){ slots->live[i] }) ||
+		    workflow_run_is_active(n, one, slots->live[i]))
 			slots->live[kept++] = slots->live[i];
 	}
 	if (retried && kept < SLOT_LIVE_MAX)
@@ -186,7 +181,7 @@ static int schedule_backlog(const struct dtss_node *n, const struct node_schedul
  * S61: a run that ended while there was no leader still looks unfinished. Returns 1 if the overlap policy would now drop or
  * cancel a run on such evidence. An offline worker must not hold up the others of a schedule that runs on each of them.
  */
-static int schedule_awaits_report(const struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
+static int schedule_awaits_report(struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
 {
 	struct dtss_task_filter filter = schedule_unfinished(SLOT_LABEL_SCHEDULE, one->plan.def.name);
 	struct dtss_task_view view;
@@ -228,6 +223,12 @@ static int schedule_try(struct dtss_node *n, struct dtss_time now, struct node_s
 	return 0;
 }
 
+void schedule_cancel_task(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one, uint64_t task)
+{
+	n->torn |= schedule_save_prepare_many(n, one, 1, 0) != 0 || /* The progress must still fit. */
+		   node_engine_cancel(n, now, (dtss_task_id){ task }, NULL) == DTSS_E_NOMEM;
+}
+
 /* All but the one that was submitted just now. If that was refused, they go on. */
 void schedule_cancel_others(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, uint64_t runs)
 {
@@ -239,9 +240,8 @@ void schedule_cancel_others(struct dtss_node *n, struct dtss_time now, struct no
 	for (i = 0; i + 1 < slots->live_count; i++) {
 		if (workflow_run_is_active(n, one, slots->live[i]))
 			workflow_run_cancel(n, now, one, slots->live[i]);
-		else if (schedule_save_prepare_many(n, one, 1, 0) == 0) /* The progress must still fit. */
-			(void)node_engine_cancel(n, now, (dtss_task_id){ slots->live[i] },
-						 NULL); /* it may have ended */
+		else
+			schedule_cancel_task(n, now, one, slots->live[i]);
 	}
 	slots->live[0] = slots->last_task;
 	slots->live_count = 1;
@@ -375,7 +375,7 @@ static int schedule_rewind(struct dtss_node *n, struct node_schedule *one, int64
  * A slot that came before the living task was even submitted did not overlap with it: it is behind, and waits for its turn.
  * 1: that is so; DTSS_E_NOMEM.
  */
-static int slot_behind(const struct dtss_node *n, struct node_schedule *one, int64_t came_ns)
+static int slot_behind(struct dtss_node *n, struct node_schedule *one, int64_t came_ns)
 {
 	struct slots *slots = &one->slots;
 

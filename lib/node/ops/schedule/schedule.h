@@ -173,6 +173,8 @@ int schedule_settle(struct dtss_node *n, struct dtss_time now,
 		    struct node_schedule *one); /* decides every slot up to now */
 int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_schedule *one,
 		    const struct schedule_run *run);
+/* Cancels a task that a new run replaces, unless it has finished. Without memory, the batch is discarded with the new run. */
+void schedule_cancel_task(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one, uint64_t task);
 /* Applies the overlap rule cancel_old. runs is slots.runs from before the submit. */
 void schedule_cancel_others(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, uint64_t runs);
 /* Returns the error of the submit, and then nothing was done. */

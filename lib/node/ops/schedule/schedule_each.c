@@ -235,9 +235,8 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 	replaces = live != 0 && one->plan.def.overlap == DTSS_OVERLAP_CANCEL;
 	run.in_order |= replaces;
 	rc = schedule_submit(n, now, one, &run);
-	/* A refused run cancels nothing, and the schedule's progress must still fit in the batch. */
-	if (rc == 0 && replaces && schedule_save_prepare_many(n, one, 1, 0) == 0)
-		(void)node_engine_cancel(n, now, (dtss_task_id){ live }, NULL); /* it may have ended */
+	if (rc == 0 && replaces) /* A refused run cancels nothing. */
+		schedule_cancel_task(n, now, one, live);
 	if (rc == 0)
 		each_put(one, number, slots->last_task, run.backlog);
 	else if (rc != DTSS_E_NOMEM)

@@ -97,24 +97,25 @@ int workflow_run_since(const struct dtss_node *n, const struct node_schedule *on
 	return rc == 0 ? view.created_ns >= wall_ns : rc;
 }
 
-/* Each cancellation takes room in the batch, and some must remain for the schedule's progress. */
 void workflow_run_cancel(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one, uint64_t run)
 {
 	char name[GROUP_NAME_MAX];
 	struct dtss_task_filter filter;
 	struct dtss_task_view view;
+	int rc;
 
 	run_group_name(name, one, run);
 	if (run_find(n, name) != NULL && run_find(n, name)->record.run.tries > 1)
 		return; /* A regular run waits for a repair. */
 	filter = unfinished_tasks(name, run);
-	while (dtss_sched_task_next(n->sched, &filter, &view) == 0) {
+	while ((rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0) {
 		const int is_final = view.spec->after_group != NULL && strcmp(view.spec->after_group, name) == 0;
 
 		filter.after = view.id.v;
-		if (!is_final && view.spec->array_of == 0 && schedule_save_prepare_many(n, one, 1, 0) == 0)
-			(void)node_engine_cancel(n, now, view.id, NULL);
+		if (!is_final && view.spec->array_of == 0)
+			schedule_cancel_task(n, now, one, view.id.v);
 	}
+	n->torn |= rc == DTSS_E_NOMEM;
 }
 
 /* One firing of a workflow schedule. */

@@ -145,7 +145,7 @@ static void many_look(struct dtss_node *n, struct dtss_time now, struct node_req
 }
 
 /* A queued run has nothing to clean up, unless the request leaves one of its tasks to run. */
-static int many_covers_queued_run(const struct dtss_node *n, const struct node_many *m, const char *group)
+static int many_covers_queued_run(const struct dtss_node *n, struct node_many *m, const char *group)
 {
 	const struct node_run *entry = run_find(n, group);
 	struct dtss_task_filter filter = schedule_unfinished(DTSS_LABEL_GROUP, group);
@@ -157,12 +157,14 @@ static int many_covers_queued_run(const struct dtss_node *n, const struct node_m
 	filter.after = entry->record.run.id - 1;
 	while ((rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0 && dtss_task_query_match(&m->query, &view))
 		filter.after = view.id.v;
+	if (rc == DTSS_E_NOMEM)
+		m->error = rc;
 	return rc == DTSS_E_NOT_FOUND;
 }
 
 /* The last task of a group is there for when all others have ended, also because they were cancelled, and that may happen
  * just now. Who names it, or finds it at work, means it. */
-static int many_spares(const struct dtss_node *n, const struct node_many *m, const struct dtss_task_view *view)
+static int many_spares(const struct dtss_node *n, struct node_many *m, const struct dtss_task_view *view)
 {
 	if (m->verb == DTSS_REQUEST_HOLD) /* Of the running tasks, only an array can be held. */
 		return view->state == DTSS_TASK_RUNNING && view->attempt_count > 0;

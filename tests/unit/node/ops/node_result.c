@@ -2,6 +2,7 @@
 /* What an attempt leaves for others. */
 #include <check.h>
 #include <string.h>
+#include "support/fail_mem.h"
 #include "support/rig.h"
 
 Suite *suite_unit_node_result(void);
@@ -173,6 +174,34 @@ START_TEST(a_late_success_has_its_result_too)
 }
 END_TEST
 
+/* P12: after DTSS_E_FENCED, the writer would give up a late result or a task's input. */
+START_TEST(a_lack_of_memory_does_not_fence_a_writer)
+{
+	struct dtss_request request = rig_request(DTSS_REQUEST_LOG_APPEND);
+	struct dtss_task_spec spec = rig_spec("b");
+	struct dtss_answer answer;
+	struct fail_mem memory;
+	struct rig r = { .mem = &memory.mem };
+	int rc = DTSS_E_NOMEM;
+
+	fail_mem_init(&memory, 0);
+	request.u.log_append.task = running(&r);
+	request.u.log_append.chunk = (struct dtss_log_chunk){
+		.fence = r.assign.fence, .stream = _i ? DTSS_LOG_INPUT : DTSS_LOG_RESULT, .data = "x", .len = 1
+	};
+	rig_pass(&r, 60000);
+	spec.input = 1;
+	if (_i)
+		request.u.log_append.task = rig_local_submit(&r, &spec);
+	for (size_t n = 2; rc == DTSS_E_NOMEM; n++) { /* The first allocation is the request itself. */
+		memory.fail_at = memory.count + n;
+		rc = rig_ask(&r, &request, &answer);
+	}
+	ck_assert_int_eq(rc, 0);
+	rig_close(&r);
+}
+END_TEST
+
 START_TEST(a_program_leaves_one_itself)
 {
 	struct dtss_task_spec spec = rig_spec("a");
@@ -207,6 +236,7 @@ Suite *suite_unit_node_result(void)
 	tcase_add_loop_test(tcase, a_write_that_breaks_the_store_fails_the_node, 0, 2);
 	tcase_add_test(tcase, what_is_wrong_is_refused_and_leaves_nothing);
 	tcase_add_test(tcase, a_late_success_has_its_result_too);
+	tcase_add_loop_test(tcase, a_lack_of_memory_does_not_fence_a_writer, 0, 2);
 	tcase_add_test(tcase, a_program_leaves_one_itself);
 	suite_add_tcase(suite, tcase);
 	return suite;

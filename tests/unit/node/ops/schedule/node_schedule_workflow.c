@@ -242,6 +242,58 @@ START_TEST(a_lack_of_memory_neither_repeats_nor_splits_a_run)
 }
 END_TEST
 
+/* P12. The first run is still unfinished at the next scheduled time. */
+START_TEST(a_lack_of_memory_does_not_override_the_overlap_policy)
+{
+	static struct fail_mem memory;
+	const uint32_t overlap = _i % 2 ? DTSS_OVERLAP_CANCEL : DTSS_OVERLAP_SKIP;
+	int has_failed = 1;
+
+	for (size_t n = 1; has_failed; n++) {
+		slots.now.wall_ns = NOON;
+		open_with(&memory);
+		(void)(_i / 2 ? put((struct dtss_schedule){ .overlap = overlap }, 0) :
+				slots_put("etl", MINUTELY, (struct dtss_schedule){ .overlap = overlap }));
+		fire("etl", 0, 0);
+		slots.now.wall_ns += 60 * S;
+		memory.fail_at = memory.count + n;
+		(void)node_schedules_run(slots.node, slots.now);
+		has_failed = memory.count >= memory.fail_at;
+		memory.fail_at = 0;
+		slots_pass(1);
+		ck_assert_uint_eq(slots_get("etl")->runs, overlap == DTSS_OVERLAP_SKIP ? 1 : 2);
+		ck_assert_int_eq(retry_unfinished(slots.node->sched, (dtss_task_id){ 1 }),
+				 overlap == DTSS_OVERLAP_SKIP);
+	}
+}
+END_TEST
+
+/* P12. A queued run that is cancelled as a whole has nothing to clean up, so its final task is cancelled too. */
+START_TEST(a_lack_of_memory_does_not_make_a_bulk_cancel_spare_a_final_task)
+{
+	static struct fail_mem memory;
+	const struct dtss_task_query query = { .size = sizeof query, .after = 3 };
+	const struct dtss_many many = { .size = sizeof many, .verb = DTSS_REQUEST_CANCEL, .query = &query };
+	const struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_MANY, .u.many = &many };
+	int has_failed = 1;
+
+	for (size_t n = 2; has_failed; n++) {
+		open_with(&memory);
+		put((struct dtss_schedule){ 0 }, 0);
+		fire("etl", NOON - 120 * S, 0);
+		fire("etl", NOON - 60 * S, 0);
+		memory.fail_at = memory.count + n;
+		ck_assert_int_eq(dtss_node_request(slots.node, slots.now, &request), 0);
+		while (dtss_node_answer(slots.node, &slots.answer) == 0)
+			(void)dtss_node_step(slots.node, slots.now);
+		has_failed = memory.count >= memory.fail_at;
+		memory.fail_at = 0;
+		if (slots.answer.result == 0 && !slots.answer.u.many->more)
+			ck_assert_uint_eq(slots.answer.u.many->done, 3);
+	}
+}
+END_TEST
+
 /* Makes a change to the second task, checks that it is rejected, and takes it back. */
 static void rejects(struct dtss_task_spec second, const char *field)
 {
@@ -532,6 +584,8 @@ Suite *suite_unit_node_schedule_workflow(void)
 	tcase_add_test(tcase, every_task_gets_the_payload);
 	tcase_add_test(tcase, a_run_that_does_not_fit_leaves_no_task);
 	tcase_add_test(tcase, a_lack_of_memory_neither_repeats_nor_splits_a_run);
+	tcase_add_loop_test(tcase, a_lack_of_memory_does_not_override_the_overlap_policy, 0, 4);
+	tcase_add_test(tcase, a_lack_of_memory_does_not_make_a_bulk_cancel_spare_a_final_task);
 	tcase_add_test(tcase, what_no_run_could_submit_is_rejected_at_once);
 	tcase_add_test(tcase, the_largest_workflow_runs_and_a_larger_one_is_rejected);
 	tcase_add_loop_test(tcase, cancelling_waiting_runs_does_not_release_the_later_ones, 0, 4);
