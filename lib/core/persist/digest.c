@@ -117,7 +117,9 @@ uint64_t dtss_sched_digest_all(const struct dtss_sched *s)
 					   a ? a->sent : 2u, t->done,         a ? a->rejected : 2u };
 
 		sum += digest_words(words, sizeof words / sizeof *words);
-		if (t->tries && r->wall_offset != s->wall_offset)
+		if (t->tries && r->wall_offset != s->wall_offset &&
+		    (t->attempt_count || r->avoid_ns ||
+		     !sched_since(s, RULES_0_5))) /* S62: no snapshot has empty tries. */
 			sum += hash_word(t->ready.id ^ r->wall_offset);
 		sum += task_kin(t)->waits ? hash_word(t->ready.id) : 0;
 		sum += task_kin(t)->starting ? hash_word(~t->ready.id) : 0;

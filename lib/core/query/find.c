@@ -60,23 +60,25 @@ static int find_worker(const struct task *t, const char *name)
 	return 0;
 }
 
-static int find_label(struct dtss_sched *s, const struct task *t, const struct dtss_task_query *q)
+/* P12: this reads the encoded specification, because a match must not depend on memory. value NULL matches any. */
+static int find_label(const struct task *t, const char *name, const char *value)
 {
-	struct dtss_task_query label;
-	struct dtss_task_view view;
+	struct words_spec spec;
+	struct wire_in in;
 
-	memset(&label, 0, sizeof label);
-	label.size = sizeof label;
-	label.label_name = q->label_name;
-	label.label_value = q->label_value;
-	label.group = q->group;
-	memset(&view, 0, sizeof view);
-	/* without memory it passes here, and the answer fails where the task is read again */
-	return dtss_sched_task_get(s, (dtss_task_id){ t->ready.id }, &view) != 0 ||
-	       dtss_task_query_match(&label, &view);
+	if (!words_open(&spec, task_spec(t), t->spec_len))
+		return 0;
+	in = words_at_labels(&spec);
+	for (uint32_t i = 0; i < spec.labels; i++) {
+		const struct words_text found = words_get_text(&in), text = words_get_text(&in);
+
+		if (words_text_is(found, name))
+			return words_text_is(text, value);
+	}
+	return 0;
 }
 
-static int find_match(struct dtss_sched *s, const struct find *f, const struct task *t)
+static int find_match(const struct find *f, const struct task *t)
 {
 	const struct dtss_task_query *q = f->query;
 
@@ -84,7 +86,8 @@ static int find_match(struct dtss_sched *s, const struct find *f, const struct t
 		return 0;
 	if (!words_match(q, task_spec(t), t->spec_len) || (q->worker && !find_worker(t, q->worker)))
 		return 0;
-	return (!q->label_name && !q->group) || find_label(s, t, q);
+	return (!q->label_name || find_label(t, q->label_name, q->label_value)) &&
+	       (!q->group || find_label(t, DTSS_LABEL_GROUP, q->group));
 }
 
 /* ---- all of them ---- */
@@ -116,7 +119,7 @@ static size_t find_by_id(struct dtss_sched *s, struct find *f, struct spot *spot
 			break;
 		}
 		f->at.id = t->ready.id;
-		if (find_match(s, f, t))
+		if (find_match(f, t))
 			spots[count++] = f->at;
 	}
 	return count;
@@ -133,7 +136,7 @@ static size_t find_by_time(struct dtss_sched *s, struct find *f, struct spot *sp
 	DTSS_ASSERT(cap > 0);
 	while ((t = find_seek(s, f, &at)) != NULL) {
 		spot = query_spot(f->query, t->ready.id, t->finished_ns);
-		if (!query_before(f->query, f->at, spot) || !find_match(s, f, t))
+		if (!query_before(f->query, f->at, spot) || !find_match(f, t))
 			continue;
 		count = query_keep(f->query, spots, count, cap, spot);
 		passed++;

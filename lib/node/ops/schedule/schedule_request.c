@@ -49,8 +49,10 @@ static int schedule_write(struct dtss_node *n, struct dtss_time now, const struc
 	int rc = edit ? schedule_save_prepare(n, one) : schedule_save(n, now, one);
 
 	schedule_value_name(name, "schedule/", one->plan.def.name);
-	if (rc == 0)
-		rc = node_engine_put(n, now, name, one->plan.bytes, one->plan.len);
+	if (rc != 0)
+		return rc;
+	rc = node_engine_put(n, now, name, one->plan.bytes, one->plan.len);
+	n->torn |= !edit && rc == DTSS_E_NOMEM; /* The progress must not be stored without the definition. */
 	return rc == 0 && edit ? schedule_save(n, now, one) : rc;
 }
 
@@ -249,8 +251,8 @@ static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct no
 	schedule_value_name(name, "schedule/", one->plan.def.name);
 	rc = node_engine_put(n, now, name, NULL, 0);
 	schedule_value_name(name, "slots/", one->plan.def.name);
-	if (rc == 0)
-		rc = node_engine_put(n, now, name, NULL, 0);
+	if (rc == 0 && (rc = node_engine_put(n, now, name, NULL, 0)) != 0)
+		n->torn = 1; /* The definition is gone, but the schedule would keep running. */
 	if (rc == 0) {
 		(void)workflow_describe(n, now, one, NULL); /* One that stays applies only to the same tasks. */
 		after_run_outdate(n, one->plan.def.name, INT64_MIN, INT64_MAX);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* S20: an engine that was restored from a snapshot makes the same decisions as the original, in the same order. */
 #include <check.h>
-#include "core/driver.h"
+#include "core/engine.h"
 #include "support/engine.h"
 
 Suite *suite_unit_snapshot_order(void);
@@ -96,6 +96,22 @@ START_TEST(no_snapshot_begins_while_a_value_waits_for_a_batch)
 }
 END_TEST
 
+/* S62: an assignment that runs out of memory leaves this room behind, and a snapshot does not have it. */
+START_TEST(the_digest_ignores_the_room_for_a_first_attempt)
+{
+	struct dtss_sched *copy;
+
+	engine_open(&e, NULL);
+	(void)engine_task(&e, "a");
+	engine_pump(&e);
+	ck_assert_int_eq(attempt_reserve(e.s, task_find(e.s, 1), 1), 0);
+	copy = copy_of(e.s);
+	ck_assert_uint_eq(dtss_sched_digest_all(copy), dtss_sched_digest_all(e.s));
+	dtss_sched_destroy(copy);
+	engine_close(&e);
+}
+END_TEST
+
 Suite *suite_unit_snapshot_order(void)
 {
 	Suite *suite = suite_create("unit/snapshot_order");
@@ -104,6 +120,7 @@ Suite *suite_unit_snapshot_order(void)
 	tcase_add_loop_test(tcase, a_restore_changes_no_later_event, 0, 2);
 	tcase_add_test(tcase, the_copy_of_a_standby_keeps_the_slots_of_its_workers);
 	tcase_add_test(tcase, no_snapshot_begins_while_a_value_waits_for_a_batch);
+	tcase_add_test(tcase, the_digest_ignores_the_room_for_a_first_attempt);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -147,6 +147,23 @@ START_TEST(all_attempts_of_a_task_are_told)
 }
 END_TEST
 
+/* P12: the caller may cancel whatever the walk returns. */
+START_TEST(a_lack_of_memory_does_not_make_a_task_match_a_label)
+{
+	const struct dtss_pair label = { "team", "a" };
+	const struct dtss_task_filter filter = { .label_name = "team", .label_value = "a" };
+	struct dtss_task_spec spec = engine_spec("labelled");
+	struct dtss_task_view view;
+
+	spec.labels = &label;
+	spec.label_count = 1;
+	(void)engine_task(&e, "other");
+	(void)engine_submit(&e, &spec);
+	e.mem.fail_at = e.mem.count + 1;
+	ck_assert_int_eq(dtss_sched_task_next(e.s, &filter, &view), DTSS_E_NOMEM);
+}
+END_TEST
+
 Suite *suite_unit_get(void)
 {
 	Suite *s = suite_create("unit_get");
@@ -157,6 +174,7 @@ Suite *suite_unit_get(void)
 	tcase_add_test(c, a_task_is_seen_at_once_and_its_answer_waits_for_its_commit);
 	tcase_add_test(c, a_walk_gives_each_task_once);
 	tcase_add_test(c, a_walk_takes_what_the_filter_wants);
+	tcase_add_test(c, a_lack_of_memory_does_not_make_a_task_match_a_label);
 	tcase_add_test(c, workers_are_walked_by_name);
 	tcase_add_test(c, all_attempts_of_a_task_are_told);
 	suite_add_tcase(s, c);

@@ -294,6 +294,38 @@ START_TEST(a_lack_of_memory_does_not_make_a_bulk_cancel_spare_a_final_task)
 }
 END_TEST
 
+/* S17: the definition and the progress of a schedule are added, and removed, in one batch. */
+START_TEST(a_lack_of_memory_does_not_store_half_a_schedule)
+{
+	static struct fail_mem memory;
+	const struct dtss_schedule def = { .size = sizeof def, .name = "etl", .when = MINUTELY, .task = tasks };
+	const struct dtss_schedule_request what = { .size = sizeof what,
+						    .what = _i ? DTSS_SCHEDULE_REMOVE : DTSS_SCHEDULE_PUT,
+						    .name = "etl",
+						    .schedule = &def };
+	const struct dtss_request request = { .size = sizeof request,
+					      .type = DTSS_REQUEST_SCHEDULE,
+					      .u.schedule = &what };
+	int has_failed = 1;
+
+	for (size_t n = 1; has_failed; n++) {
+		const void *data;
+		size_t len;
+
+		open_with(&memory);
+		if (_i)
+			put((struct dtss_schedule){ 0 }, 0);
+		memory.fail_at = memory.count + n;
+		(void)dtss_node_request(slots.node, slots.now, &request);
+		has_failed = memory.count >= memory.fail_at;
+		memory.fail_at = 0;
+		slots_pass(1);
+		ck_assert_int_eq(value_get(slots.node->sched, "slots/etl", &data, &len),
+				 value_get(slots.node->sched, "schedule/etl", &data, &len));
+	}
+}
+END_TEST
+
 /* Makes a change to the second task, checks that it is rejected, and takes it back. */
 static void rejects(struct dtss_task_spec second, const char *field)
 {
@@ -586,6 +618,7 @@ Suite *suite_unit_node_schedule_workflow(void)
 	tcase_add_test(tcase, a_lack_of_memory_neither_repeats_nor_splits_a_run);
 	tcase_add_loop_test(tcase, a_lack_of_memory_does_not_override_the_overlap_policy, 0, 4);
 	tcase_add_test(tcase, a_lack_of_memory_does_not_make_a_bulk_cancel_spare_a_final_task);
+	tcase_add_loop_test(tcase, a_lack_of_memory_does_not_store_half_a_schedule, 0, 2);
 	tcase_add_test(tcase, what_no_run_could_submit_is_rejected_at_once);
 	tcase_add_test(tcase, the_largest_workflow_runs_and_a_larger_one_is_rejected);
 	tcase_add_loop_test(tcase, cancelling_waiting_runs_does_not_release_the_later_ones, 0, 4);
