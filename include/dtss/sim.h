@@ -74,7 +74,8 @@ struct dtss_sim;
 	X(DTSS_SIM_FAULT_OUTAGE, 45, "outage", "a shared store is down for up to a minute")                            \
 	X(DTSS_SIM_FAULT_FAILOVER, 46, "failover", "the leader dies, freezes, is cut off or hands over")               \
 	X(DTSS_SIM_FAULT_REPLACE, 47, "replace", "a scheduler leaves, and one at a new address joins")                 \
-	X(DTSS_SIM_FAULT_PROMOTE, 48, "promote", "a lagging replica replaces a shared store")
+	X(DTSS_SIM_FAULT_PROMOTE, 48, "promote", "a lagging replica replaces a shared store")                          \
+	X(DTSS_SIM_FAULT_NOMEM, 49, "nomem", "memory allocations of a scheduler fail")
 
 enum dtss_sim_fault {
 #define DTSS_SIM_FAULT_ENUM(name, value, text, what) name = value,

@@ -165,11 +165,7 @@ void arena_free(struct sim_arena *a, void *block, size_t size)
 
 static void *arena_op_alloc(void *ctx, size_t size)
 {
-	struct sim_arena *a = ctx;
-
-	if (a->refuse_in > 0 && --a->refuse_in == 0)
-		return NULL;
-	return arena_get(a, size);
+	return arena_get(ctx, size);
 }
 
 static void arena_op_release(void *ctx, void *block, size_t size)

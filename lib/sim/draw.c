@@ -3,6 +3,8 @@
 #include "sim/sim.h"
 
 /* What is drawn anew for each seed: topology, limits, clocks, and which faults there are. */
+#define DRAW_NOMEM_SHARE 8  /* One run in so many has allocation failures. Half of those replay their traces. */
+#define DRAW_TRACE_SHARE 12 /* One in so many of the other runs replays its traces. */
 
 uint32_t draw_up_to(struct sim *s, uint32_t cap, uint32_t n)
 {
@@ -62,6 +64,7 @@ static const uint32_t draw_most[DTSS_SIM_FAULTS] = {
 	[DTSS_SIM_FAULT_FAILOVER] = 1000,
 	[DTSS_SIM_FAULT_REPLACE] = 500,
 	[DTSS_SIM_FAULT_PROMOTE] = 300,
+	[DTSS_SIM_FAULT_NOMEM] = 500,
 };
 
 /* Each class of faults is absent in half of the seeds. */
@@ -89,7 +92,8 @@ static void draw_enabled_faults(struct sim *s)
 	for (uint32_t i = 0; i < DTSS_SIM_FAULTS; i++) {
 		if (s->cfg.faults_off >> i & 1)
 			f->rate[i] = 0;
-		if (f->rate[i] && i >= (i < SIM_FAULTS_SHARED ? SIM_FAULTS_TIMED : SIM_FAULTS_SHARED_TIMED))
+		if (f->rate[i] && i < SIM_FAULTS_SHARED_END &&
+		    i >= (i < SIM_FAULTS_SHARED ? SIM_FAULTS_TIMED : SIM_FAULTS_SHARED_TIMED))
 			f->timed[f->timed_count++] = i;
 	}
 }
@@ -147,6 +151,26 @@ static void draw_config(struct sim *s)
 		c->lease_ms = DTSS_LEASE_MS_DEFAULT;
 }
 
+/*
+ * Some runs have allocation failures, and some replay their traces. A separate generator decides both, so that the other
+ * runs keep their choices. Its seed is one of those choices, so a recorded list reproduces the decision.
+ */
+static void draw_nomem_and_trace(struct sim *s)
+{
+	uint32_t *rate = &s->faults.rate[DTSS_SIM_FAULT_NOMEM];
+	struct sim_choice side;
+	int is_starved;
+
+	choice_seed(&side, s->sched_cfg.seed);
+	is_starved = choice_next(&side, DRAW_NOMEM_SHARE) == 0 && s->sched_cfg.seed != 0 &&
+		     !(s->cfg.faults_off >> DTSS_SIM_FAULT_NOMEM & 1);
+	if (is_starved)
+		*rate = 1 + (uint32_t)choice_next(&side, draw_most[DTSS_SIM_FAULT_NOMEM]);
+	/* The recorder allocates, so it would move the allocation failure of a submit with a receipt (link.c). */
+	if (choice_next(&side, is_starved ? 2 : DRAW_TRACE_SHARE) == 0 && (is_starved || !client_receipts(s)))
+		s->segment_bytes = UINT64_C(4096) << choice_next(&side, 8);
+}
+
 /* A third of the runs with three schedulers share a store. This is not drawn, so that the other runs keep their choices. */
 static int draw_is_shared(const struct sim *s)
 {
@@ -170,6 +194,7 @@ void draw_all(struct sim *s)
 		s->sched_cfg.orphan_ms = SIM_ORPHAN_MS; /* nobody else can lead */
 	if (cfg->flags & DTSS_SIM_SHARED)
 		s->scheduler_count = cfg->schedulers_max ? cfg->schedulers_max : SIM_SCHEDULERS_MAX;
+	draw_nomem_and_trace(s);
 	if (draw_is_shared(s))
 		shared_draw(s);
 	draw_enabled_faults(s);

@@ -158,7 +158,6 @@ void embedded_program(struct sim *s)
 {
 	struct embedded e = { .base.ops = &embedded_ops, .now.wall_ns = INT64_C(1700000000) * 1000000000 };
 
-	s->arena.refuse_in = 0;
 	if (sim_choose(s, 4) < 3 || !arena_ready(&s->arena))
 		return;
 	DTSS_ASSERT(dtss_memory_open(&e.inner, &s->arena.mem) == 0);

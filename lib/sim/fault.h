@@ -10,6 +10,7 @@
 /* The same for the classes that only runs with a shared store have. */
 #define SIM_FAULTS_SHARED DTSS_SIM_FAULT_STORE_SLOW
 #define SIM_FAULTS_SHARED_TIMED DTSS_SIM_FAULT_OUTAGE
+#define SIM_FAULTS_SHARED_END DTSS_SIM_FAULT_NOMEM /* This class is drawn separately, and is not timed. */
 
 #define SIM_STALL_MS 11000 /* a clock stands still for at most so long */
 

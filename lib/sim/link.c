@@ -123,7 +123,7 @@ void link_open(struct sim *s, uint32_t scheduler)
 	l->breaks = LINK_BREAKS + s->sched_cfg.seed % LINK_MORE;
 	memset(&cfg, 0, sizeof cfg);
 	cfg.size = sizeof cfg;
-	cfg.mem = &s->arena.mem;
+	cfg.mem = &s->schedulers[scheduler].nomem.mem;
 	cfg.wire = &l->wire;
 	error = dtss_node_open(&l->front, &cfg, clock_now(s, SIM_PLACE_SCHEDULERS + scheduler));
 	DTSS_ASSERT(error == 0);
@@ -146,18 +146,18 @@ static int link_is_about_now(uint32_t type)
 
 /* A receipt is written after its tasks are made, so a lack of memory between the two is the fault that could part them. Tasks
  * that wait for others are spared, because they may reach the simulated disk, which counts on its memory. */
-static int link_direct(struct sim *s, struct dtss_node *node, struct dtss_time now, const struct dtss_request *r)
+static int link_direct(struct sim *s, struct sim_scheduler *sc, struct dtss_time now, const struct dtss_request *r)
 {
 	int starves = s->faults_on && !s->shared.gentle && r->once && r->once->part == SIM_RECEIPT, error;
 	size_t i;
 
 	for (i = 0; starves && i < r->u.submit.count; i++)
 		starves = r->u.submit.specs[i].after_count == 0;
-	s->arena.refuse_in = starves ? (uint32_t)(1 + (s->sched_cfg.seed + r->token) % LINK_BLOCKS) : 0;
-	error = dtss_node_request(node, now, r);
-	if (starves && s->arena.refuse_in == 0)
+	sc->nomem.forced = starves ? (uint32_t)(1 + (s->sched_cfg.seed + r->token) % LINK_BLOCKS) : 0;
+	error = dtss_node_request(sc->node, now, r);
+	if (starves && sc->nomem.forced == 0)
 		SOMETIMES(s, SIM_PROBE_RECEIPT_NOMEM);
-	s->arena.refuse_in = 0;
+	sc->nomem.forced = 0;
 	return error;
 }
 
@@ -168,7 +168,7 @@ int link_request(struct sim *s, uint32_t scheduler, const struct dtss_request *r
 	struct dtss_node_info info;
 
 	if (!sc->link.front || link_is_about_now(r->type))
-		return link_direct(s, sc->node, now, r);
+		return link_direct(s, sc, now, r);
 	memset(&info, 0, sizeof info);
 	info.size = sizeof info;
 	dtss_node_info(sc->link.front, &info);

@@ -214,11 +214,30 @@ void inbox_clear(struct sim *s, struct sim_inbox *inbox)
 
 /* ---- a scheduler's transport ---- */
 
+/*
+ * The checker sees a message once the node has processed it: at the response, which is NULL if there is none yet. P12: a
+ * heartbeat counts as lost if an allocation failed meanwhile, and the node did not accept it.
+ */
+static void net_judge(struct sim_transport *t, const struct dtss_message *response)
+{
+	struct sim *s = t->sim;
+	int is_lost;
+
+	if (!t->is_unjudged)
+		return;
+	t->is_unjudged = 0;
+	is_lost = s->schedulers[t->index].nomem.refused != t->refused &&
+		  (response ? response->u.answer.result == DTSS_E_NOMEM :
+			      !nomem_holds_response(s, t->index, &t->message->u.heartbeat.heartbeat));
+	judge_heard(s, t->index, t->message, is_lost);
+}
+
 static int net_op_send(struct dtss_transport *transport, const char *peer, const struct dtss_message *m)
 {
 	struct sim_transport *t = (struct sim_transport *)transport;
 	uint32_t i;
 
+	net_judge(t, m);
 	judge_told(t->sim, t->index, peer, m);
 	if (sim_fault(t->sim, DTSS_SIM_FAULT_SEND_FULL))
 		return DTSS_E_FULL;
@@ -244,6 +263,7 @@ static int net_op_poll(struct dtss_transport *transport, const struct dtss_messa
 	struct sim_transport *t = (struct sim_transport *)transport;
 	struct sim *s = t->sim;
 
+	net_judge(t, NULL);
 	net_forget(t);
 	t->item = inbox_take(&s->schedulers[t->index].inbox);
 	if (!t->item)
@@ -252,7 +272,8 @@ static int net_op_poll(struct dtss_transport *transport, const struct dtss_messa
 		sim_violate(s, "codec", "a message cannot be decoded", t->item->len, 0);
 		return DTSS_E_CORRUPT;
 	}
-	judge_heard(s, t->index, t->message);
+	t->is_unjudged = 1;
+	t->refused = s->schedulers[t->index].nomem.refused;
 	*ret_message = t->message;
 	*ret_peer = s->workers[t->item->from - SIM_PLACE_WORKERS].name;
 	return 1;

@@ -193,6 +193,8 @@
 	X(SIM_PROBE_UNIQUE_RETRIED, "the retry of a unique task took its key again")                                   \
 	X(SIM_PROBE_ONCE_KNOWN, "an already executed request was repeated")                                            \
 	X(SIM_PROBE_RECEIPT, "a submit got a receipt")                                                                 \
+	X(SIM_PROBE_NOMEM, "a scheduler ran out of memory")                                                            \
+	X(SIM_PROBE_SEGMENT_FULL, "a trace segment was replayed to its full size")                                     \
 	X(SIM_PROBE_RECEIPT_NOMEM, "an allocation failed during a submit with a receipt")                              \
 	X(SIM_PROBE_ONCE_FORGOTTEN, "the record of an idempotent request expired")                                     \
 	X(SIM_PROBE_SLOT_RAN, "a schedule ran at its scheduled time")                                                  \

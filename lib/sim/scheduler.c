@@ -13,6 +13,7 @@ void scheduler_init(struct sim *s, uint32_t index)
 	struct sim_scheduler *sc = &s->schedulers[index];
 
 	snprintf(sc->holder, sizeof sc->holder, "s%u", (unsigned)index);
+	nomem_init(s, index);
 	sc->start_ns = s->true_ns + sim_choose(s, 100) * 10 * SIM_MS;
 	s->wake_ns[SIM_PLACE_SCHEDULERS + index] = sc->start_ns;
 }
@@ -159,7 +160,8 @@ static void scheduler_open(struct sim *s, uint32_t index)
 	net_open_transport(s, index);
 	cfg.store = &sc->disk.base;
 	cfg.transport = &sc->net.base;
-	cfg.mem = &s->arena.mem;
+	cfg.trace = mirror_open(s, index);
+	cfg.mem = &sc->nomem.mem;
 	cfg.sched = &s->sched_cfg;
 	cfg.holder = sc->holder;
 	cfg.accounting = 1;
@@ -291,8 +293,9 @@ static void scheduler_step(struct sim *s, uint32_t index)
 	struct sim_scheduler *sc = &s->schedulers[index];
 	struct sim_item *item;
 	struct dtss_time now;
-	int error;
+	int error, dies, is_starved;
 
+	nomem_begin_turn(s, index);
 	while ((item = inbox_take(&sc->calls)) != NULL) {
 		scheduler_deliver(s, index, &item->call);
 		agenda_free(s, item);
@@ -303,19 +306,23 @@ static void scheduler_step(struct sim *s, uint32_t index)
 	sc->asked_ns = dtss_node_next_ns(sc->node);
 	if (sc->asked_ns < now.mono_ns)
 		sc->asked_ns = now.mono_ns;
-	if (sc->crash_now) {
+	dies = sc->crash_now;
+	if (!dies) {
+		link_turn(s, index, now);
+		scheduler_answers(s, index);
+	}
+	is_starved = nomem_end_turn(s, index) && judge_starved(s, index);
+	if (dies) {
 		scheduler_crash(s, index, scheduler_down_ns(s));
 		return;
 	}
-	link_turn(s, index, now);
-	scheduler_answers(s, index);
 	scheduler_note(s, index);
 	if (sc->leaves_ns && (s->true_ns >= sc->leaves_ns || dtss_node_leave(sc->node, now, SIM_AWAY_MS) == 0)) {
 		/* the faults may have stopped meanwhile */
 		scheduler_gone(s, index, s->faults_on || sc->away_ns == DTSS_NEVER ? sc->away_ns : SIM_S);
 		return;
 	}
-	if (!sc->leaves_ns) /* else it leaves undone what is due */
+	if (!sc->leaves_ns && !is_starved) /* else it leaves undone what is due */
 		judge_step(s, index);
 	if (error) /* it says so to everybody, and whoever watches it starts it again */
 		scheduler_crash(s, index, scheduler_down_ns(s));

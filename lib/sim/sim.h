@@ -10,6 +10,8 @@
 #include "sim/disk/disk.h"
 #include "sim/fault.h"
 #include "sim/checker/judge.h"
+#include "sim/mirror.h"
+#include "sim/nomem.h"
 #include "sim/probes.h"
 #include "sim/shared/shared.h"
 #include "sim/timeline.h"
@@ -63,9 +65,8 @@ struct sim_arena {
 	struct sim_chunk *chunks;
 	uint8_t *at;
 	size_t left;
-	size_t live;        /* bytes; 0 at the end, or something leaked */
-	uint32_t refuse_in; /* Engines are refused the n-th block from now on; 0: none. */
-	int failed;         /* a block could not be had; the run ends */
+	size_t live; /* bytes; 0 at the end, or something leaked */
+	int failed;  /* a block could not be had; the run ends */
 };
 
 void arena_init(struct sim_arena *a, const struct dtss_mem *from);
@@ -171,6 +172,8 @@ struct sim_transport {
 	uint32_t index;
 	struct sim_item *item; /* the message that was handed out, and its bytes */
 	struct dtss_message *message;
+	int is_unjudged;  /* The invariant checker has not seen that message yet. */
+	uint64_t refused; /* the count of failed allocations when it was handed out */
 };
 
 void net_init(struct sim *s);
@@ -212,6 +215,8 @@ struct sim_scheduler {
 	struct dtss_node *node;     /* NULL: crashed, or not yet started */
 	struct sim_handle disk;
 	struct sim_transport net;
+	struct sim_nomem nomem;
+	struct sim_mirror mirror;
 	struct sim_inbox inbox; /* messages */
 	struct sim_inbox calls;
 	char holder[SIM_NAME_MAX];
@@ -378,10 +383,11 @@ struct sim {
 	uint64_t longest_job_ns; /* worker.c: the longest that was started */
 	struct sim_faults faults;
 	int faults_on;
-	int replied;   /* a client was told something since finished was looked at */
-	int finished;  /* and there is nothing left to wait for */
-	int wild;      /* clocks run at half or twice the speed, or stand still: X6 cannot hold */
-	int permanent; /* some faults outside the core stay */
+	int replied;            /* a client was told something since finished was looked at */
+	int finished;           /* and there is nothing left to wait for */
+	int wild;               /* clocks run at half or twice the speed, or stand still: X6 cannot hold */
+	int permanent;          /* some faults outside the core stay */
+	uint64_t segment_bytes; /* The schedulers record traces with segments of this size. 0: they record none. */
 	struct dtss_config sched_cfg;
 	struct sim_agenda agenda;
 	struct sim_net net;

@@ -568,7 +568,10 @@ void judge_asked(struct sim *s, uint32_t scheduler, const struct sim_call *call,
 void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *call, const struct dtss_answer *a);
 /* --- judge_machine.c: what the machines and the network did --- */
 void judge_loaded(struct sim *s, uint32_t scheduler); /* its engine begins with what is stored */
-void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m); /* it is handed to the node */
+/* The node was given this message. is_lost: it had no memory for the heartbeat, but may have applied the reports. */
+void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m, int is_lost);
+/* An allocation has failed in this turn. Returns 1 if the node reports that it has postponed work for that reason. */
+int judge_starved(struct sim *s, uint32_t scheduler);
 void judge_told(struct sim *s, uint32_t scheduler, const char *worker, const struct dtss_message *m);
 void judge_sent(struct sim *s, uint32_t worker, const struct dtss_message *m);
 void judge_answered(struct sim *s, uint32_t worker, const struct dtss_message *m);

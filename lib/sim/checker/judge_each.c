@@ -5,7 +5,7 @@
 
 /*
  * S17, for a schedule that runs on each worker with a tag: every such worker that is not offline gets one task for a slot, or
- * a skip is counted for it, and nobody else gets one. A simulated cluster is so small that all of a slot stands in one batch.
+ * a skip is counted for it, and nobody else gets one. A slot takes several batches if memory runs out meanwhile.
  */
 
 /* Returns the index of the worker that the task is bound to, or the number of workers. */
@@ -45,41 +45,46 @@ const char *judge_each_task(struct sim *s, uint64_t id, const struct dtss_task_s
 		each->batch.must_end[worker] = each->last[worker];
 	each->last[worker] = id;
 	each->batch.given |= 1u << worker;
-	if (!judge_slot_by_hand(slot) && strcmp(slot, each->batch.slot) != 0) {
-		each->batch.slots++;
-		snprintf(each->batch.slot, sizeof each->batch.slot, "%s", slot);
+	if (!judge_slot_by_hand(slot) && strcmp(slot, each->round.slot) != 0) {
+		each->round.slots++;
+		snprintf(each->round.slot, sizeof each->round.slot, "%s", slot);
 	}
 	return s->workers[worker].name;
 }
 
 /* A worker that changes within the batch may or may not have been there when the slot came. */
-void judge_each_prepare(struct sim *s)
+void judge_each_prepare(struct sim *s, int is_under_way)
 {
 	struct judge_each *each = &s->judge.each;
 	uint32_t i;
 
-	for (i = 0; each->batch.given && i < s->worker_count; i++) {
+	each->is_under_way = is_under_way;
+	for (i = 0; (each->batch.given || each->is_under_way || each->round.is_split) && i < s->worker_count; i++) {
 		const struct judge_worker *w = judge_worker_named(s, s->workers[i].name);
 
-		if (w->changes > 0)
-			continue;
-		if (w->now.number && w->now.status != DTSS_WORKER_OFFLINE &&
+		if (!w->changes && w->now.number && w->now.status != DTSS_WORKER_OFFLINE &&
 		    w->now.tags & judge_tag_bit(s, SIM_EACH_TAG))
-			each->batch.present++;
-		else if (each->batch.given >> i & 1)
+			continue;
+		each->round.absent |= 1u << i;
+		if (!w->changes && each->batch.given >> i & 1)
 			sim_violate(s, "S17", "a schedule chose a worker that is unavailable or lacks the tag",
 				    each->last[i], i);
 	}
-	if (each->batch.present > 1)
-		SOMETIMES(s, SIM_PROBE_SLOT_ON_EACH);
 }
 
-int judge_each_accounts(const struct sim *s, uint64_t slots, uint64_t told)
+int judge_each_accounts(struct sim *s, uint64_t slots, uint64_t told)
 {
-	const struct judge_each *each = &s->judge.each;
-	uint64_t ran = each->batch.slots;
+	struct judge_each *each = &s->judge.each;
+	const uint64_t ran = each->round.slots;
+	uint32_t present = 0;
 
-	return ran <= slots && told >= ran * each->batch.present + (slots - ran);
+	slots = each->round.due += slots;
+	told = each->round.told += told;
+	for (uint32_t i = 0; i < s->worker_count; i++)
+		present += !(each->round.absent >> i & 1);
+	if (each->batch.given && present > 1)
+		SOMETIMES(s, SIM_PROBE_SLOT_ON_EACH);
+	return ran <= slots && (each->is_under_way || told >= ran * present + (slots - ran));
 }
 
 void judge_each_settle(struct sim *s, int same_schedule)
@@ -94,4 +99,7 @@ void judge_each_settle(struct sim *s, int same_schedule)
 	if (!same_schedule)
 		memset(each->last, 0, sizeof each->last);
 	memset(&each->batch, 0, sizeof each->batch);
+	each->round.is_split = each->is_under_way;
+	if (!each->is_under_way)
+		memset(&each->round, 0, sizeof each->round);
 }

@@ -232,9 +232,9 @@ void judge_once_replied(struct sim *s, const struct sim_call *call, const struct
 
 /* --- judge_each.c --- */
 const char *judge_each_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec); /* its worker's name */
-void judge_each_prepare(struct sim *s);
+void judge_each_prepare(struct sim *s, int is_under_way);
 /* 1: told, the tasks and skips of the batch, are enough for so many slots. */
-int judge_each_accounts(const struct sim *s, uint64_t slots, uint64_t told);
+int judge_each_accounts(struct sim *s, uint64_t slots, uint64_t told);
 void judge_each_settle(struct sim *s, int same_schedule); /* 0: it was added or removed in this batch */
 
 /* --- judge_file.c --- */

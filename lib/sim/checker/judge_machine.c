@@ -120,7 +120,7 @@ static int heard_taken(struct sim *s, uint32_t scheduler, const struct judge_wor
 	return hb->incarnation > h->incarnation || (hb->incarnation == h->incarnation && hb->number > h->number);
 }
 
-void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m)
+void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m, int is_lost)
 {
 	const struct dtss_message_heartbeat *hm = &m->u.heartbeat;
 	const struct dtss_heartbeat *hb = &hm->heartbeat;
@@ -133,7 +133,7 @@ void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m
 		return;
 	w = judge_worker_named(s, hb->name);
 	h = &w->heard[scheduler];
-	taken = heard_taken(s, scheduler, w, hb);
+	taken = !is_lost && heard_taken(s, scheduler, w, hb);
 	judge_proof_heard(w, hb);
 	judge_loss_heard(s, w, hb, taken && scheduler == s->judge.reign.scheduler);
 	for (i = 0; i < hm->report_count; i++)
@@ -177,6 +177,34 @@ void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m
 		SOMETIMES(s, SIM_PROBE_AGENT_STOPPING);
 }
 
+static void told_first(struct sim *s, uint32_t scheduler, struct judge_fence *f)
+{
+	if (f->told_ns || scheduler != s->judge.reign.scheduler)
+		return;
+	f->told_ns = judge_now(s, scheduler).mono_ns;
+	if (f->renewed_max_ns < f->told_ns)
+		f->renewed_max_ns = f->told_ns;
+}
+
+/* P12: an assignment that was due in this turn may count as sent and lost. The next heartbeat makes it due again (L4). */
+int judge_starved(struct sim *s, uint32_t scheduler)
+{
+	const struct dtss_node *node = s->schedulers[scheduler].node;
+	struct dtss_node_info info = { .size = sizeof info };
+
+	for (uint32_t i = 0; scheduler == s->judge.reign.scheduler && i < s->judge.list_count[JUDGE_LIVE]; i++) {
+		const struct judge_task *t = judge_task(s, s->judge.live[i]);
+		struct judge_fence *f = judge_fence(s, t->fence);
+
+		if (!f || t->live_seq > dtss_node_stored(node))
+			continue;
+		told_first(s, scheduler, f);
+		f->assign_owed = 0;
+	}
+	dtss_node_info(node, &info);
+	return info.error == DTSS_E_NOMEM;
+}
+
 static void told_assign(struct sim *s, uint32_t scheduler, const struct dtss_message_assign *a)
 {
 	struct judge_fence *f = judge_fence(s, a->fence);
@@ -188,11 +216,7 @@ static void told_assign(struct sim *s, uint32_t scheduler, const struct dtss_mes
 	if (!f)
 		return;
 	SOMETIMES(s, f->told_ns ? SIM_PROBE_ASSIGNED_AGAIN : SIM_PROBE_ASSIGNED);
-	if (f->told_ns || scheduler != s->judge.reign.scheduler)
-		return;
-	f->told_ns = judge_now(s, scheduler).mono_ns;
-	if (f->renewed_max_ns < f->told_ns)
-		f->renewed_max_ns = f->told_ns;
+	told_first(s, scheduler, f);
 }
 
 /* S1, S5: what a worker is told of its reports is stored, or it would forget what the next leader has to know. */

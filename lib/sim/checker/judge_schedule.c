@@ -119,7 +119,8 @@ static void schedule_read_spans(struct wire_in *in, struct judge_schedule *sch)
 	uint32_t i;
 
 	(void)wire_take(in, wire_get8(in) * sizeof(uint64_t)); /* the tasks that live */
-	if (wire_get32(in) & 1) {                              /* A slot for each worker is under way. */
+	sch->now.is_under_way = wire_get32(in) & 1;
+	if (sch->now.is_under_way) {
 		(void)wire_get64(in);
 		(void)wire_take(in, (size_t)wire_get32(in) + 1);
 	}
@@ -228,10 +229,11 @@ void judge_schedule_prepare(struct sim *s)
 	uint32_t i;
 	uint64_t id;
 
-	judge_each_prepare(s);
 	for (i = 0; i < SIM_SCHEDULES; i++) {
 		struct judge_schedule *sch = &s->judge.schedules[i];
 
+		if (client_schedule_on_each(s, i))
+			judge_each_prepare(s, sch->now.live && sch->now.is_under_way);
 		for (id = s->judge.id_base + 1; sch->made + sch->by_hand > 0 && id < sch->newest;
 		     id = judge_next(&s->judge, id))
 			if (judge_task(s, id)->schedule == i + 1)
@@ -372,6 +374,8 @@ void judge_schedule_rest(struct sim *s, struct dtss_time now)
 
 		if (sch->was.live && sch->was.decided_ns > now.wall_ns + SCHEDULE_BACK_NS)
 			sim_violate(s, "S17", "a schedule waits for a clock that was set back by hours", i, 0);
+		if (sch->was.is_under_way)
+			sim_violate(s, "S17", "a scheduled time has not reached all its workers", i, 0);
 		if (schedule_busy(s, i))
 			sch->idle_ns = 0;
 		else if (!sch->idle_ns)

@@ -37,7 +37,8 @@ struct judge_schedule {
 		uint64_t runs, skips, signals, signal;
 		uint32_t queued;
 		int live;
-		int overlapped; /* The record's last skip is new, and was due to the overlap policy. */
+		int overlapped;        /* The record's last skip is new, and was due to the overlap policy. */
+		uint32_t is_under_way; /* A slot for each worker has not reached all of them yet. */
 	} was, now;
 	int past_in_order;      /* The last backfill was submitted while the schedule allowed no overlap. */
 	uint32_t made, by_hand; /* tasks, in the batch under way */
@@ -63,13 +64,19 @@ struct judge_schedule {
 /* The schedule that runs on each worker with a tag. Bit sets are of workers, by their index. */
 struct judge_each {
 	uint64_t last[DTSS_SIM_WORKERS_MAX]; /* the newest task of each worker; 0: not known */
+	int is_under_way;                    /* The stored progress is in the middle of a slot. */
 	struct {
 		uint64_t must_end[DTSS_SIM_WORKERS_MAX]; /* a task that was followed by one that may not overlap it */
 		uint32_t given;                          /* bit set of those that got a task */
-		uint32_t present; /* so many had the tag and were not offline, all through the batch */
-		uint32_t slots;   /* so many slots made tasks */
-		char slot[32];    /* the last of them */
 	} batch;
+	struct {                    /* of the batches since the last one that left no slot under way */
+		uint64_t due, told; /* the slots that were decided; the tasks and skips */
+		uint32_t
+			absent; /* bit set of those that lacked the tag, were offline or changed in one of the batches */
+		uint32_t slots; /* so many slots made tasks */
+		char slot[32];  /* the last of them */
+		int is_split;   /* An earlier batch has left a slot under way. */
+	} round;
 };
 
 /* A file of which the scheduler is told. */

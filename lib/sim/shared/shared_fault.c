@@ -41,7 +41,7 @@ void shared_draw(struct sim *s)
 	sh->on = 1;
 	s->sched_cfg.seed += s->sched_cfg.seed == 0; /* Without a seed, the names of the nodes are random. */
 	sh->lead_ms = leads_ms[sim_choose(s, sizeof leads_ms / sizeof *leads_ms)];
-	draw_rates(s, SIM_FAULTS_SHARED, DTSS_SIM_FAULTS);
+	draw_rates(s, SIM_FAULTS_SHARED, SIM_FAULTS_SHARED_END);
 	if (!s->cfg.sched) {
 		s->sched_cfg.orphan_ms = orphans_ms[sim_choose(s, sizeof orphans_ms / sizeof *orphans_ms)];
 		if (sim_choose(s, GENTLE_SHARE) == GENTLE_SHARE - 1)
