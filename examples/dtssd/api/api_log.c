@@ -47,6 +47,7 @@ struct follow {
 	int over;         /* nothing more comes */
 	int cut;          /* because the store could not be read: the client must see that it is not whole */
 	uint64_t checked; /* the offset up to which the stream, or else its rest, was read before the response */
+	uint64_t stored;  /* an offset that the stored stream is known to reach */
 	int checks_rest;
 	struct rest rest;
 	struct server *server;
@@ -318,7 +319,7 @@ static void check_answered(struct exchange *x, const struct dtss_answer *answer)
 	if (answer->result == DTSS_E_CORRUPT) {
 		reply_damage(x, "output");
 	} else if (has_more && !f->checks_rest) {
-		f->checked += answer->u.log.len;
+		f->stored = f->checked += answer->u.log.len;
 		/* The store verifies a whole stored chunk for each read, so large reads are much cheaper. */
 		ask_bytes(x, f->me.stream, f->checked, DTSS_LOG_CHUNK_MAX, check_answered);
 	} else if (has_more || (answer->result == 0 && answer->u.log.ended && !f->checks_rest)) {
@@ -367,6 +368,17 @@ static void task_answered(struct exchange *x, const struct dtss_answer *answer)
 	}
 }
 
+/* Returns the size of the next read, for which f->data then has room. Like the check, a long backlog takes large reads. */
+static size_t read_size(struct follow *f)
+{
+	char *data = f->stored > f->me.offset + FOLLOW_CHUNK_MAX ? realloc(f->data, DTSS_LOG_CHUNK_MAX) : NULL;
+
+	if (!data)
+		return FOLLOW_CHUNK_MAX;
+	f->data = data;
+	return DTSS_LOG_CHUNK_MAX;
+}
+
 static void follow_look(struct exchange *x)
 {
 	struct follow *f = x->state;
@@ -386,7 +398,7 @@ static void follow_look(struct exchange *x)
 	if (f->len > 0)
 		exchange_resume(x);
 	else
-		ask_log(x, f->me.stream, f->me.offset, read_answered);
+		ask_bytes(x, f->me.stream, f->me.offset, read_size(f), read_answered);
 }
 
 struct query {
