@@ -279,7 +279,12 @@ static void schedule_settle(struct sim *s, uint32_t which)
 
 	told -= sch->now.signals - sch->was.signals;
 	slots = schedule_due(sch, every, told);
-	accounted = client_schedule_on_each(s, which) ? judge_each_accounts(s, slots, told) : slots == told;
+	accounted = slots == told;
+	if (client_schedule_on_each(s, which)) { /* The limit on counted skips applies to all batches of the slot. */
+		accounted = judge_each_accounts(s, slots, told);
+		slots = s->judge.each.round.due;
+		told = s->judge.each.round.told;
+	}
 	if (sch->now.runs - sch->was.runs != sch->made + sch->by_hand)
 		sim_violate(s, "S17", "a schedule's run count does not match its tasks", which, sch->now.runs);
 	if (sch->subscribes && sch->now.signal < s->judge.signals.removed)
