@@ -16,12 +16,13 @@ static int nomem_refuses(struct sim_nomem *m)
 		return 1;
 	if (!m->is_armed)
 		return 0;
-	if (m->sim->true_ns < m->until_ns)
-		return 1;
-	if (m->countdown == 0 || --m->countdown > 0)
-		return 0;
-	m->until_ns = m->sim->true_ns + m->for_ns;
-	SOMETIMES(m->sim, SIM_PROBE_NOMEM);
+	if (m->sim->true_ns >= m->until_ns) {
+		if (m->countdown == 0 || --m->countdown > 0)
+			return 0;
+		m->until_ns = m->sim->true_ns + m->for_ns;
+		SOMETIMES(m->sim, SIM_PROBE_NOMEM);
+	}
+	m->refused++; /* A forced failure is not counted, so the checker excuses nothing for it. */
 	return 1;
 }
 
@@ -30,10 +31,7 @@ static void *nomem_alloc(void *ctx, size_t size)
 	struct sim_nomem *m = ctx;
 	const struct dtss_mem *arena = &m->sim->arena.mem;
 
-	if (!nomem_refuses(m))
-		return arena->alloc(arena->ctx, size);
-	m->refused++;
-	return NULL;
+	return nomem_refuses(m) ? NULL : arena->alloc(arena->ctx, size);
 }
 
 static void *nomem_realloc(void *ctx, void *block, size_t old_size, size_t new_size)
@@ -41,10 +39,7 @@ static void *nomem_realloc(void *ctx, void *block, size_t old_size, size_t new_s
 	struct sim_nomem *m = ctx;
 	const struct dtss_mem *arena = &m->sim->arena.mem;
 
-	if (!nomem_refuses(m))
-		return arena->realloc(arena->ctx, block, old_size, new_size);
-	m->refused++;
-	return NULL;
+	return nomem_refuses(m) ? NULL : arena->realloc(arena->ctx, block, old_size, new_size);
 }
 
 static void nomem_release(void *ctx, void *block, size_t size)
