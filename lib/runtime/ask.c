@@ -328,7 +328,12 @@ int hub_result(struct hub *h, uint64_t task, struct hub_work **ret_result)
 
 static void keep_why(struct hub_ask *ask, const struct dtss_answer *answer)
 {
-	keep_text(ask->out, answer->u.explanation->text, strlen(answer->u.explanation->text));
+	const struct dtss_explanation *e = answer->u.explanation;
+	struct hub_text *out = ask->out;
+
+	keep_text(out, e->text, strlen(e->text));
+	snprintf(out->missing_tag, sizeof out->missing_tag, "%s",
+		 e->why == DTSS_WHY_NO_TAG && e->subject ? e->subject : "");
 }
 
 int hub_why(struct hub *h, uint64_t task, struct hub_text *ret_text)

@@ -13,6 +13,7 @@ from test_schedules import add
 TABLE = (SOURCE / "include/dtss/reason.h").read_text().partition("#define DTSS_ERROR_REASON_MAP")[0]
 WORDING = dict(re.findall(r'X\(DTSS_REASON_\w+, \d+,[\s\\]*"(\w+)",[\s\\]*"([^"]+)"\)', TABLE))
 HOUR = 3600000
+COMMAND = {"argv": ["true"], "tags": ["real"]}
 SNOOZE, STORED = 1 << 30, 1 << 29  # See "Progress and retry control" in dtss_link(7).
 # A task has these reasons only for a moment, or not at all.
 BRIEF = {"rejected": {"cause": "rejected"}, "released": {"cause": "released"}, "lost": {"cause": "lost"},
@@ -35,7 +36,7 @@ int main(int argc, char **argv)
 
 
 def serve(cluster, stop):
-    """A worker that reports the outcomes in a task's variable ENDS. It never starts a task without them."""
+    """A worker that sends the reports in a task's variable ENDS, one for each attempt. It crashes after "started"."""
     beat = {"name": "scripted", "incarnation": 1, "number": 0, "max_tasks": 8, "tags": ["scripted"], "reports": []}
     unstarted = []
     while not stop.is_set():
@@ -43,6 +44,7 @@ def serve(cluster, stop):
         beat["held"] = unstarted + [{**{key: r[key] for key in ("task", "fence", "attempt")}, "state": "ended"}
                                     for r in beat["reports"] if r["kind"] == "ended"]
         response = cluster.api("POST", "workers/scripted/poll?wait_ms=200", beat)
+        beat["incarnation"] += any(report["kind"] == "started" for report in beat["reports"])
         beat.update({key: response["answer"][key] for key in ("epoch", "identity") if "answer" in response}, reports=[])
         for assigned in response.get("assign", []):
             attempt = {key: assigned[key] for key in ("task", "fence", "attempt")}
@@ -60,21 +62,23 @@ def scripted(*ends, **members):
 def submit_all(cluster):
     """Returns the ID of a task for each reason, and the IDs of the tasks whose attempts have the brief reasons."""
     new = functools.partial(cluster.submit, tags=["real"])
+    crasher = new(**scripted({"kind": "started"}, retry={"lost_max": 1}))
+    cluster.wait_state(crasher, "quarantined")
     ids = {
+        "lost_max": crasher,
         "succeeded": new(), "exit": new("exit 3"), "signal": new("kill -9 $$"), "held": new(hold=True),
         "timeout": new(run_if="sleep 30", check_every_ms=HOUR, timeout_ms=100), "running": new("sleep 600"),
         "start_failed": new(cwd="/nonexistent"), "no_program": new(argv=["/nonexistent"]),
         "out_of_memory": new(**scripted({"cause": "out_of_memory"})), "starting": new(**scripted()),
         "snoozed": new(**scripted({"cause": "released", "err": SNOOZE | HOUR})),
         "attempts": new(**scripted({"cause": "released", "err": SNOOZE | STORED})),
-        "lost_max": new(**scripted({"kind": "started"}, retry={"lost_max": 1})),  # The worker then forgets it.
         "rule": new("false", retry={"rules": [{"action": "quarantine"}]}), "left_out": new(run_if="false"),
         "start_deadline": new(tags=["none"], start_deadline_ms=1), "waiting_for_slot": new(tags=["none"]),
         "gave_up": new("false", check_every_ms=1000, give_up_ms=1), "not_yet": new("false", check_every_ms=HOUR),
         "waiting_for_time": new(not_before="2100-01-01T00:00:00Z"), "cancel": new(hold=True),
         "waiting_for_retry": new("false", retry={"attempts_max": 2, "backoff_ms_min": HOUR, "backoff_ms_max": HOUR}),
         "replaced": new(debounce="d", debounce_ms=HOUR),
-        "indices_failed": new("test $DTSS_INDEX = 1 && sleep 600", array="0-1", max_failed=1),
+        "indices_failed": new("false", array="0-1", max_failed=1, concurrency={"one": 1}),
     }
     new(debounce="d", debounce_ms=HOUR)
     ids["dependency"], ids["waiting_for_dependency"] = new(after=[ids["exit"]]), new(after=[ids["held"]])
@@ -84,15 +88,15 @@ def submit_all(cluster):
     cluster.api("POST", f"tasks/{ids['cancel']}/cancel")
 
     def fire(name, *tasks, state="succeeded"):
-        add(cluster, name, tasks=[{"argv": ["true"], "tags": ["real"], **task} for task in tasks])
+        add(cluster, name, tasks=[task if "after_run" in task else {**COMMAND, **task} for task in tasks])
         run = cluster.api("POST", f"schedules/{name}/fire")["last_group"]
         until(lambda: cluster.api("GET", f"runs/{run}")["state"] == state, f"run {run} has {state}")
         return run
 
-    fire("up", {"name": "a"}, {"name": "not_needed", "on_failure": True})
-    fire("down", {"name": "run_succeeded", "argv": [], "tags": [], "after_run": "up"})
+    fire("up", {"name": "a"}, {"name": "not_needed", "on_failure": True, "after_group": "up"})
+    fire("down", {"name": "run_succeeded", "after_run": "up"})
     run = fire("old", {"name": "a"}, {"name": "dropped", "argv": ["false"]}, state="failed")
-    cluster.api("PATCH", "schedules/old", {"tasks": [{"name": "a", "argv": ["true"], "tags": ["real"]}]})
+    add(cluster, "old", tasks=[{"name": "a", **COMMAND}])
     cluster.dtss("rerun", run, "--failed", "--latest")
     named = {task.get("name"): task["id"] for task in sorted(tasks(cluster), key=lambda task: task["id"])}
     ids.update({name: named[name] for name in ("not_needed", "run_succeeded", "dropped")})

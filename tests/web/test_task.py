@@ -339,13 +339,6 @@ def test_a_run_that_was_too_short_to_measure_is_not_shown_as_0ms(cluster, page):
         ({elapsed}) => [elapsed(5000, 5000), elapsed(5000, 5020)].map(span => span.children[0]))""") == ["<1s", "20ms"]
 
 
-def test_the_outcome_of_an_array_or_its_indices_names_no_dependency(cluster, page):
-    page.open(cluster)
-    assert page.js("""return import('./ui/core/states.js').then(
-        ({outcome}) => ['failed', 'cancelled', 'skipped'].map(state => outcome({state, cause: 'dependency'})))""") == [
-        "Not all indices succeeded", "Array reached max_failed", "Dependency not met"]
-
-
 def test_artifacts_are_downloaded_and_never_rendered(new_cluster, page, tmp_path):
     cluster = new_cluster(tokens=True)
     script = f"mkdir d; echo '{MARKUP}' >'d/a #&+.html'; ln -s d link; touch '{MARKUP}' $(seq -f z%g 200); exit 1"

@@ -176,10 +176,10 @@ class Job(Generic[R]):
 
     def why(self) -> str:
         """Return a sentence that explains the job's state, such as why it is not running yet."""
-        why = self.queue._hub.why(self._view().id)
-        if why.startswith('no worker has tag "'):
+        why, missing_tag = self.queue._hub.why(self._view().id)
+        if missing_tag:
             info = self.info()
-            if why.partition('"')[2].startswith(tag_prefix(info.name + "(")):  # The tag lists the argument names.
+            if missing_tag.startswith(tag_prefix(info.name + "(")):  # The tag lists the argument names.
                 with suppress(ValueError, TypeError):
                     names = ", ".join(from_json(info.payload))
                     return (f"no worker accepts the call {info.name}({names}); start a worker whose function has "

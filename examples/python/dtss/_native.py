@@ -506,10 +506,11 @@ class Hub:
         _ok(code)
         return eta, text
 
-    def why(self, task: int) -> str:
-        code, text = self._text(_lib.hub_why, task)
-        _ok(code)
-        return text.decode(errors="replace")
+    def why(self, task: int) -> Tuple[str, str]:
+        """Return the explanation, and the tag that no worker has, or ""."""
+        why = c.hub_text()
+        _ok(self._ask(_lib.hub_why, task, why))
+        return why.text.decode(errors="replace"), why.missing_tag.decode(errors="replace")
 
     def wait_conflict(self, task: int, waiter: int, fence: int) -> str:
         """Return why the wait could deadlock, or "". After an error, the wait itself reports what is wrong."""

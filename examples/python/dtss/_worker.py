@@ -397,7 +397,7 @@ class Worker:
                     reported.add(work.fence)
                     with suppress(Refused):
                         log.warning("dtss: job %d (%s) is waiting for %s", work.task, work.name,
-                                    f"job {job}: {self.hub.why(job)}" if job else "a job in another store")
+                                    f"job {job}: {self.hub.why(job)[0]}" if job else "a job in another store")
             earlier = waits
 
     def _drain(self) -> None:

@@ -174,8 +174,8 @@ class Inline:
     def result(self, id: int) -> Optional[bytes]:
         return self._run(id).result
 
-    def why(self, id: int) -> str:
-        return f"the task has ended: {self._run(id).view.state}"
+    def why(self, id: int) -> Tuple[str, str]:
+        return f"the task has ended: {self._run(id).view.state}", ""
 
     def eta(self, id: int) -> Any:
         raise Error("dtss_inline makes no estimates; use an in-memory queue, dtss.open(), in this test")

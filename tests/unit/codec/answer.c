@@ -196,7 +196,8 @@ START_TEST(a_task_of_a_node_comes_back)
 	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_GET, id, &answer), 0);
 	held = of_node(&r, &answer, 0);
 	sample.answer = answer;
-	sample.link_count = 0;
+	sample.links = &(struct dtss_task_links){ .size = sizeof *sample.links, .reason = DTSS_REASON_EXIT };
+	sample.link_count = 1;
 	link_same_answer(&sample, held);
 	ck_assert_int_eq(held->answer.u.task->attempts[0].outcome.exit_code, 3);
 	discard(held);
