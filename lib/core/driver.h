@@ -133,7 +133,7 @@ int snapshot_can_store(const struct dtss_sched *s, uint64_t seq); /* so may dtss
 uint64_t snapshot_seq(const struct dtss_sched *s);                /* the last event */
 uint64_t snapshot_next_task(const struct dtss_sched *s);          /* the id of the next task */
 uint64_t snapshot_latest(const struct dtss_sched *s);             /* no time it was restored with is later */
-uint64_t snapshot_broken(const struct dtss_sched *s);             /* how often a tick ended for lack of memory */
+uint64_t snapshot_broken(const struct dtss_sched *s);             /* how often a lack of memory has cut work short */
 size_t snapshot_actions(const struct dtss_sched *s);              /* that can be handed out */
 const void *snapshot_spec(const struct dtss_sched *s, uint64_t id, size_t *ret_len); /* of a task that it holds */
 

@@ -493,7 +493,7 @@ struct dtss_sched {
 	enum sched_rules rules;       /* The release whose decisions this engine makes. */
 	int restoring;                /* 1: the volatile part of a snapshot has begun: no record comes any more */
 	uint64_t restored_ns;         /* the latest time in it */
-	uint64_t broken_ticks;        /* that ended for lack of memory: the same again would not have */
+	uint64_t broken_ticks;        /* ticks cut short and assignments dropped for lack of memory */
 	uint64_t answer_seq;          /* what the last answer rests on; DTSS_NEVER: on everything so far */
 	struct intern *action_worker; /* of the action handed out last */
 };

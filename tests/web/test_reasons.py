@@ -41,10 +41,11 @@ def serve(cluster, stop):
     unstarted = []
     while not stop.is_set():
         beat["number"] += 1
-        beat["held"] = unstarted + [{**{key: r[key] for key in ("task", "fence", "attempt")}, "state": "ended"}
-                                    for r in beat["reports"] if r["kind"] == "ended"]
+        beat["held"] = unstarted + [{**{key: r[key] for key in ("task", "fence", "attempt")},
+                                     "state": r["kind"].replace("started", "running")} for r in beat["reports"]]
         response = cluster.api("POST", "workers/scripted/poll?wait_ms=200", beat)
-        beat["incarnation"] += any(report["kind"] == "started" for report in beat["reports"])
+        if any(report["kind"] == "started" for report in beat["reports"]):
+            beat.update(incarnation=2, tags=["scripted", "dtss:replaces:1"])
         beat.update({key: response["answer"][key] for key in ("epoch", "identity") if "answer" in response}, reports=[])
         for assigned in response.get("assign", []):
             attempt = {key: assigned[key] for key in ("task", "fence", "attempt")}
@@ -83,7 +84,7 @@ def submit_all(cluster):
     new(debounce="d", debounce_ms=HOUR)
     ids["dependency"], ids["waiting_for_dependency"] = new(after=[ids["exit"]]), new(after=[ids["held"]])
     ids["no_items"] = new(after=[f"items:{ids['succeeded']}"])
-    ids["invalid_items"] = new(after=[f"items:{new('echo [1 >$DTSS_RESULT')}"])
+    ids["invalid_items"] = new(after=[f"items:{new('seq 10001 >$DTSS_RESULT')}"])
     ids["marked"] = cluster.api("POST", f"tasks/{new(hold=True)}/mark", {"state": "succeeded"})["id"]
     cluster.api("POST", f"tasks/{ids['cancel']}/cancel")
 
@@ -126,7 +127,7 @@ def test_every_client_shows_the_schedulers_reason(page, new_cluster):
     subprocess.run(["cc", "-xc", "-", "-o", program, f"-I{SOURCE}/include", f"-L{BUILD}", f"-Wl,-rpath,{BUILD}",
                     "-ldtss-app", "-ldtss"], input=C, text=True, check=True)
     messages = {}
-    for client in ([BUILD / "dtss", "ls", "--all", "--columns", "id,reason_code"], [program, link],
+    for client in ([BUILD / "dtss", "ls", "--columns", "id,reason_code"], [program, link],
                    [sys.executable, "-c", PYTHON, link], [BUILD / "wrapper-cpp", link, "reasons"],
                    [BUILD / "wrapper-go", link, "reasons"]):
         output = subprocess.check_output(client, env={**cluster.env, "PYTHONPATH": BUILD / "python"}, text=True)

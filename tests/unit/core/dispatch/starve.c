@@ -44,7 +44,7 @@ static int reads_nothing(const void *ctx, const char *owner, const char *queue)
 
 static void assert_reserved_for_a_hidden_task(dtss_task_id id)
 {
-	const struct explain_reader reader = { reads_nothing, NULL };
+	const struct explain_reader reader = { .may_read = reads_nothing };
 	struct dtss_explanation why = { .size = sizeof why };
 
 	ck_assert_int_eq(explain_for(e.s, e.now, id, &reader, &why), 0);

@@ -164,7 +164,7 @@ START_TEST(a_heartbeat_is_noted_by_the_true_clock_too)
 	m.u.heartbeat.heartbeat.name = "a";
 	m.u.heartbeat.heartbeat.kind = DTSS_WORKER_AGENT;
 	m.u.heartbeat.heartbeat.incarnation = 7;
-	judge_heard(s, 0, &m);
+	judge_heard(s, 0, &m, 0);
 	ck_assert_uint_eq(judge_worker_named(s, "a")->heard[0].any_ns, NOW);
 	ck_assert_uint_eq(judge_worker_named(s, "a")->heard[0].any_true_ns, LATER);
 }

@@ -43,7 +43,7 @@ static void heartbeat(uint64_t epoch, uint64_t incarnation, uint64_t number)
 		.name = "a", .kind = DTSS_WORKER_AGENT, .epoch = epoch, .incarnation = incarnation, .number = number
 	};
 	s->true_ns += SIM_MS;
-	judge_heard(s, 0, &m);
+	judge_heard(s, 0, &m, 0);
 }
 
 /* The leader loads its state again, and keeps its epoch. */

@@ -53,7 +53,7 @@ static void late(void)
 	m.u.heartbeat.heartbeat.kind = DTSS_WORKER_AGENT;
 	m.u.heartbeat.heartbeat.incarnation = 7;
 	m.u.heartbeat.heartbeat.number = 1;
-	judge_heard(s, 0, &m);
+	judge_heard(s, 0, &m, 0);
 }
 
 static void forgotten(uint64_t ns)
