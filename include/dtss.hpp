@@ -2604,7 +2604,8 @@ class node
 		if (end.reason == DTSS_REASON_EXIT || end.reason == DTSS_REASON_CANCEL ||
 		    end.reason == DTSS_REASON_SUCCEEDED)
 			return detail;
-		return std::string(": ") + dtss_reason_text(end.reason) + detail;
+		return std::string(": ") + dtss_reason_text(end.reason) +
+		       (end.state != DTSS_TASK_SKIPPED ? detail : "");
 	}
 
 	std::string failed_dependency(std::uint64_t id)

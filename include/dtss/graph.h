@@ -12,8 +12,8 @@ enum dtss_graph_rule {
 	DTSS_GRAPH_CYCLE = 2,
 	DTSS_GRAPH_AFTER_FINAL = 3,    /* The dependency is a final task of the dependent's group. */
 	DTSS_GRAPH_EACH_OF_SINGLE = 4, /* The dependency of DTSS_AFTER_EACH is not an array. */
-	DTSS_GRAPH_ITEMS_OF_ARRAY = 5, /* The source of items is an array, which has no single result. */
 	/* Only with DTSS_GRAPH_STRICT: */
+	DTSS_GRAPH_ITEMS_OF_ARRAY = 5, /* The source of items is an array, which has no single result. */
 	DTSS_GRAPH_ITEMS_WITHOUT_COMMAND = 6,
 	DTSS_GRAPH_STARTED_CONDITION = 7, /* The start of the dependency's condition would meet DTSS_AFTER_STARTED. */
 	DTSS_GRAPH_EXCEPT_JOINED = 8      /* An unmet DTSS_AFTER_EXCEPT would skip a join. */

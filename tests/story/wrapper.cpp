@@ -97,10 +97,11 @@ static bool query(dtss::node &jobs, const std::string &what, char **arguments)
 		std::cout << "done\n";
 	} else if (what == "reasons") {
 		for (const dtss::task_info &task : jobs.list(dtss::filter())) {
-			why = dtss::problem();
+			dtss::problem failure;
+
 			if (task.state > DTSS_TASK_SUCCEEDED && task.retried_by == 0)
-				jobs.result(task.id, why);
-			std::cout << task.id << " " << dtss_reason_code(task.reason) << " " << why.text << "\n";
+				jobs.result(task.id, failure);
+			std::cout << task.id << " " << dtss_reason_code(task.reason) << " " << failure.text << "\n";
 		}
 	} else if (what == "list") {
 		dtss::filter filter;

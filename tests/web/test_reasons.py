@@ -127,7 +127,7 @@ def test_every_client_shows_the_schedulers_reason(page, new_cluster):
     subprocess.run(["cc", "-xc", "-", "-o", program, f"-I{SOURCE}/include", f"-L{BUILD}", f"-Wl,-rpath,{BUILD}",
                     "-ldtss-app", "-ldtss"], input=C, text=True, check=True)
     messages = {}
-    for client in ([BUILD / "dtss", "ls", "--columns", "id,reason_code"], [program, link],
+    for client in ([BUILD / "dtss", "ls", "--indices", "--columns", "id,reason_code"], [program, link],
                    [sys.executable, "-c", PYTHON, link], [BUILD / "wrapper-cpp", link, "reasons"],
                    [BUILD / "wrapper-go", link, "reasons"]):
         output = subprocess.check_output(client, env={**cluster.env, "PYTHONPATH": BUILD / "python"}, text=True)

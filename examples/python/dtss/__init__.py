@@ -97,8 +97,9 @@ class Failed(Error):
 
     def __init__(self, job: Job[Any], view: View) -> None:
         self.job_id, self.reason, self.dependency = view.id, view.reason, view.culprit or None
-        wording = c.WORDINGS[view.reason]
-        reason = wording if not view.detail else view.detail if view.reason == "exit" else f"{wording}: {view.detail}"
+        reason = wording = c.WORDINGS[view.reason]
+        if view.detail and view.state != "skipped":
+            reason = view.detail if view.reason == "exit" else f"{wording}: {view.detail}"
         if view.culprit:
             reason = f"its dependency job {view.culprit} did not succeed"
             with suppress(Refused):  # The dependency may have been removed.

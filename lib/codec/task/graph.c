@@ -127,11 +127,13 @@ static uint32_t graph_broken_rule(uint32_t when, uint32_t traits, uint32_t flags
 {
 	if (when == DTSS_AFTER_EACH && !(traits & GRAPH_ARRAY))
 		return DTSS_GRAPH_EACH_OF_SINGLE;
+	if (!(flags & DTSS_GRAPH_STRICT))
+		return 0;
 	if (when == DTSS_AFTER_ITEMS && traits & GRAPH_ARRAY)
 		return DTSS_GRAPH_ITEMS_OF_ARRAY;
-	if (flags & DTSS_GRAPH_STRICT && when == DTSS_AFTER_ITEMS && !(traits & GRAPH_COMMAND))
+	if (when == DTSS_AFTER_ITEMS && !(traits & GRAPH_COMMAND))
 		return DTSS_GRAPH_ITEMS_WITHOUT_COMMAND;
-	if (flags & DTSS_GRAPH_STRICT && when == DTSS_AFTER_STARTED && traits & GRAPH_CONDITION)
+	if (when == DTSS_AFTER_STARTED && traits & GRAPH_CONDITION)
 		return DTSS_GRAPH_STARTED_CONDITION;
 	return 0;
 }

@@ -401,7 +401,7 @@ void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 		return;
 	if (call->ask == ASK_GET) {
 		judge_view_task(s, a->u.task, asked->seq, asked->rest);
-		judge_retry_view(s, scheduler, a->u.task->id.v, asked->last_id);
+		judge_retry_view(s, scheduler, a->u.task, asked->last_id);
 	} else if (call->ask == ASK_LIST)
 		replied_list(s, call, a, asked);
 	else if (call->ask == ASK_EXPLAIN)

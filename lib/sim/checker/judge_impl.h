@@ -168,7 +168,7 @@ void judge_signal_record(struct sim *s, const struct dtss_value_record *r, uint3
 void judge_heard_event(struct sim *s, const struct dtss_event *e);
 void judge_hears(struct sim *s, uint64_t id); /* S14: it waits no more for a signal */
 void judge_retry_replied(struct sim *s, uint64_t id, const struct dtss_answer *a, uint64_t last_id, int once);
-void judge_retry_view(struct sim *s, uint32_t scheduler, uint64_t id, uint64_t last_id);
+void judge_retry_view(struct sim *s, uint32_t scheduler, const struct dtss_task_view *view, uint64_t last_id);
 
 /* --- judge_grant.c --- */
 void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e);

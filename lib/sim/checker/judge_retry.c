@@ -288,13 +288,21 @@ void judge_retry_removed(struct sim *s, uint64_t id)
 }
 
 /* S26: what is shown of it. */
-void judge_retry_view(struct sim *s, uint32_t scheduler, uint64_t id, uint64_t last_id)
+void judge_retry_view(struct sim *s, uint32_t scheduler, const struct dtss_task_view *view, uint64_t last_id)
 {
+	const uint64_t id = view->id.v;
 	const struct judge_task *t = judge_task(s, id);
 	struct dtss_task_links links = { .size = sizeof links };
+	uint32_t reason;
 
 	if (dtss_node_answer_links(s->schedulers[scheduler].answered, 0, &links) != 0)
 		sim_violate(s, "S26", "a task is shown without its links", id, 0);
 	if (links.retried_by.v ? links.retried_by.v != t->successor : t->successor && t->successor <= last_id)
 		sim_violate(s, "S26", "a task is shown with the wrong retry", id, links.retried_by.v);
+	reason = dtss_task_reason(view, &links);
+	if ((reason >= DTSS_REASON_SNOOZED) == dtss_task_state_terminal(view->state) ||
+	    (reason >= DTSS_REASON_SUCCEEDED && reason <= DTSS_REASON_RUN_SUCCEEDED) !=
+		    (view->state == DTSS_TASK_SUCCEEDED) ||
+	    (reason == DTSS_REASON_GAVE_UP && !view->spec->check_every_ms && !view->spec->after_run))
+		sim_violate(s, "S26", "a task is shown with a reason that does not fit its state", id, reason);
 }

@@ -25,12 +25,12 @@ INVALID = [
     ({"x": {}, "a": {"after": ["a"]}}, "a", "no cycle, found a -> a"),
     ({"x": {}, "a": {"after": ["finally"]}, "finally": {}}, "a", "no dependency on a final task, found finally"),
     ({"a": {}, "b": {**ARRAY, "after": ["each:a"]}}, "b", "an array as the dependency of each:, found a"),
-    ({"a": ARRAY, "b": {"after": ["items:a"]}}, "b", "no array as the source of items, found a"),
     ({"a": ARRAY, "b": {"after": ["each:a"]}}, "b", "each: only in an array"),
     ({"a": {}, "b": {**ARRAY, "run_if": "x"}}, "b", "no condition on an array"),
 ]
 # Files have always rejected these. A scheduler of release 0.4 runs them, so the other interfaces accept them.
 DOUBTFUL = [
+    ({"a": ARRAY, "b": {"after": ["items:a"]}}, "b", "no array as the source of items, found a"),
     ({"a": {"run_if": "x"}, "b": {"after": ["started:a"]}}, "b", "started: only on a task without a condition"),
     ({"a": {}, "b": {"after": ["except:a"]}, "c": {"after": ["join:b"]}}, "b", "no except: in a branch"),
 ]
