@@ -272,10 +272,14 @@ int outcome_has_room_for_duration(const char *detail)
 
 int outcome_lacks_program(const struct dtss_typed_outcome *o)
 {
-	const char *m = o->message != NULL ? o->message : "";
+	const char *m = o->message != NULL ? o->message : "", *image = m;
 
-	return o->cause == DTSS_CAUSE_START_FAILED && o->err == PACKED_ENOENT && !packed_skip(m, PACKED_NO_CWD) &&
-	       !packed_skip(m, PACKED_NO_VOLUME) && (packed_skip(m, PACKED_NO_PROGRAM) || !strstr(m, PACKED_NO_IMAGE));
+	if (o->cause != DTSS_CAUSE_START_FAILED || o->err != PACKED_ENOENT)
+		return 0;
+	while (*image != '\0' && !packed_skip(image, PACKED_NO_IMAGE))
+		image++;
+	return !packed_skip(m, PACKED_NO_CWD) && !packed_skip(m, PACKED_NO_VOLUME) &&
+	       (packed_skip(m, PACKED_NO_PROGRAM) || *image == '\0');
 }
 
 uint32_t outcome_control(const struct dtss_typed_outcome *o, uint64_t *ret_delay_ms)
