@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#include <stdio.h>
 #include "suites.h"
+#include "support/files.h"
 #include "support/outside.h"
 
 Suite *suite_story_amalgamation(void);
@@ -51,11 +51,7 @@ static const char main_cc[] =
 
 START_TEST(a_program_in_cxx_brings_its_own_clock)
 {
-	FILE *file = fopen("main.cc", "w");
-
-	ck_assert_ptr_nonnull(file);
-	ck_assert_int_ge(fputs(main_cc, file), 0);
-	ck_assert_int_eq(fclose(file), 0);
+	write_text("main.cc", main_cc);
 	outside_ok("cc -std=c99 -c dtss.c && c++ -Wall -Wextra -Werror main.cc dtss.o", "");
 	outside_ok("./a.out", "task 1\n");
 }

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 #include <dtss/version.h>
+#include "support/files.h"
 #include "support/fixture/http.h"
 
 /* How the daemon starts, refuses to start, stops, and what becomes of its store. */
@@ -33,11 +34,8 @@ static const char *in_dir(const char *name)
 static const char *file_with(const char *name, const char *text)
 {
 	const char *path = in_dir(name);
-	FILE *file = fopen(path, "w");
 
-	ck_assert(file != NULL);
-	fputs(text, file);
-	fclose(file);
+	write_text(path, text);
 	ck_assert_int_eq(chmod(path, 0600), 0);
 	return path;
 }

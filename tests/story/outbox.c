@@ -131,28 +131,18 @@ static void run_sql(sqlite3 *db, const char *sql)
 	ck_assert_msg(sqlite3_exec(db, sql, NULL, NULL, NULL) == SQLITE_OK, "%s", sqlite3_errmsg(db));
 }
 
-static void kill_server(void)
-{
-	pid_t server = shared_server();
-
-	if (server > 0)
-		kill(server, SIGKILL);
-	while (shared_server() > 0)
-		shared_nap(1);
-}
-
 /* The trigger keeps the scheduler at the point where the task is stored and its row does not say so yet. */
 START_TEST(a_row_is_taken_once_though_its_task_and_key_are_forgotten)
 {
 	sqlite3 *db = open_app();
 
-	kill_server();
+	shared_kill_server();
 	run_sql(db, "CREATE TRIGGER stuck BEFORE UPDATE ON dtss_outbox BEGIN SELECT raise(ABORT, 'stuck'); END");
 	order(db, 1, "COMMIT");
 	shared_says("echo key_ttl_ms = 1 >conf; dtssd --for $DTSS_PATH --config conf; "
 		    "dtss cancel 1 >said && dtss rm 1 >said && dtss ls | wc -l",
 		    "0\n");
-	kill_server();
+	shared_kill_server();
 	order(db, 2, "DROP TRIGGER stuck; COMMIT");
 	wait_until_taken(db);
 	shared_says("dtss ls --columns name", "order-2\n");
@@ -165,7 +155,7 @@ START_TEST(the_first_who_asks_sees_what_was_committed_while_nobody_served)
 {
 	sqlite3 *db = open_app();
 
-	kill_server();
+	shared_kill_server();
 	order(db, 1, "COMMIT");
 	sqlite3_close(db);
 	shared_says("dtss ls --columns name", "order-1\n");

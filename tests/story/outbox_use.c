@@ -93,20 +93,10 @@ static void insert(const char *names)
 	sqlite3_close(db);
 }
 
-static void kill_server(void)
-{
-	pid_t server = shared_server();
-
-	if (server > 0)
-		kill(server, SIGKILL);
-	while (shared_server() > 0)
-		shared_nap(1);
-}
-
 /* Idempotency keys expire at once, so that they cannot hide a row that is submitted twice. */
 static void restart_server(void)
 {
-	kill_server();
+	shared_kill_server();
 	shared_says("printf 'key_ttl_ms = 1\\nqueue_tasks_max = 1\\n' >conf; dtssd --for $DTSS_PATH --config conf", "");
 }
 
@@ -173,7 +163,7 @@ END_TEST
 START_TEST(rows_that_are_held_up_at_startup_are_logged)
 {
 	register_app(_i);
-	kill_server();
+	shared_kill_server();
 	insert("aA");
 	run_in("app.db", "INSERT INTO dtss_outbox(task) VALUES ('[]')");
 	restart_server();
@@ -196,7 +186,7 @@ START_TEST(a_row_that_overtook_a_full_queue_is_submitted_once_after_a_crash)
 		       "CREATE TRIGGER stuck BEFORE UPDATE ON dtss_outbox BEGIN SELECT raise(ABORT, 'x'); END");
 	insert("b");
 	shared_says(UNTIL_TASK("b") "dtss cancel --all >said && dtss rm --all >said", "");
-	kill_server();
+	shared_kill_server();
 	run_in(records, "DROP TRIGGER stuck");
 	restart_server();
 	shared_says(UNTIL_TASK("A"), "");
@@ -208,7 +198,7 @@ END_TEST
 START_TEST(a_read_only_outbox_is_not_changed_and_its_application_prunes_it)
 {
 	register_app(READ_ONLY);
-	kill_server();
+	shared_kill_server();
 	insert("ab");
 	run_in("app.db", "INSERT INTO dtss_outbox(task) VALUES ('{\"nam\": 1}')");
 	insert("c");
@@ -247,7 +237,7 @@ START_TEST(a_removed_outbox_keeps_its_rows_until_it_is_registered_again)
 	shared_says(UNTIL_TASK("a") "dtss outbox --remove app.db && dtss outbox --list", "");
 	insert("b");
 	shared_says(UNTIL("grep -q 'no longer watching' $DTSS_PATH.log") NAMES, "a\n");
-	kill_server();
+	shared_kill_server();
 	shared_says(NAMES "; dtss outbox --remove app.db 2>&1 | grep -c 'not a registered outbox'", "a\n1\n");
 	register_app(_i);
 	shared_says(UNTIL_TASK("b") NAMES, "a b\n");

@@ -7,21 +7,13 @@
 #include <time.h>
 #include "support/cluster.h"
 #include "support/dtssd.h"
+#include "support/files.h"
 
 Suite *suite_story_reload(void);
 
 static struct dtssd_run run;
 static struct http_reply reply;
 static char path[128];
-
-static void write_file(const char *text)
-{
-	FILE *f = fopen(path, "we");
-
-	ck_assert_ptr_nonnull(f);
-	fputs(text, f);
-	ck_assert_int_eq(fclose(f), 0);
-}
 
 /* Sends SIGHUP, and waits for what it says about it. */
 static void hang_up(const char *wanted)
@@ -50,16 +42,16 @@ START_TEST(a_hangup_reads_the_settings_again)
 	dtssd_start(&run, NULL);
 	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
 	snprintf(path, sizeof path, "%s/conf", run.dir);
-	write_file("hosts = one.example\n");
+	write_text(path, "hosts = one.example\n");
 	dtssd_again(&run, "--config", path, "--store", "memory", NULL);
 	http_post(&reply, &run, "/api/v2/tasks", "{\"argv\":[\"true\"]}");
 	host_gets("Host: one.example", 200);
-	write_file("hosts = two.example\nlease_ms = 60000\n");
+	write_text(path, "hosts = two.example\nlease_ms = 60000\n");
 	hang_up("SIGHUP: reloaded the settings, 2 changed");
 	hang_up("lease_ms has changed; restart dtssd to apply it");
 	host_gets("Host: one.example", 421);
 	host_gets("Host: two.example", 200); /* and the task is still there */
-	write_file("hosts = one.example\nlease = 60000\n");
+	write_text(path, "hosts = one.example\nlease = 60000\n");
 	hang_up("SIGHUP: reload failed, keeping the current settings: ");
 	hang_up("/conf:2: unknown key lease");
 	host_gets("Host: two.example", 200);
@@ -94,15 +86,15 @@ START_TEST(a_token_is_changed_without_an_end)
 	cluster_open(&c, NULL);
 	cluster_scheduler_kill(&c);
 	cluster_path(&c, "token", path);
-	write_file("0123456789abcdef0123456789abcdef\n");
+	write_text(path, "0123456789abcdef0123456789abcdef\n");
 	snprintf(conf, sizeof conf, "token-file = %s\n", path);
 	cluster_path(&c, "dtssd.conf", path);
-	write_file(conf);
+	write_text(path, conf);
 	cluster_scheduler_start(&c);
 	cluster_path(&c, "token", path);
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--token-file", path, NULL);
 	cluster_log_has(&c, "one", "link to the scheduler established");
-	write_file("fedcba9876543210fedcba9876543210\n");
+	write_text(path, "fedcba9876543210fedcba9876543210\n");
 	ck_assert_int_eq(kill(c.scheduler, SIGHUP), 0);
 	cluster_log_has(&c, "one", "rejected this agent");
 	ck_assert_int_eq(kill(agent, SIGHUP), 0);

@@ -8,6 +8,7 @@
 #include <time.h>
 #include "support/cluster.h"
 #include "support/dtssd.h"
+#include "support/files.h"
 
 Suite *suite_story_retention(void);
 
@@ -16,15 +17,6 @@ Suite *suite_story_retention(void);
 static struct dtssd_run run;
 static struct http_reply reply;
 static char conf[128];
-
-static void configure(const char *text)
-{
-	FILE *f = fopen(conf, "we");
-
-	ck_assert_ptr_nonnull(f);
-	fputs(text, f);
-	ck_assert_int_eq(fclose(f), 0);
-}
 
 /* With a store in a directory that is there already. */
 static void begin(void)
@@ -82,12 +74,12 @@ static int says(const char *wanted)
 START_TEST(what_is_too_much_goes_and_a_hangup_says_how_much)
 {
 	begin();
-	configure("keep = 30d, cancelled 5\n");
+	write_text(conf, "keep = 30d, cancelled 5\n");
 	dtssd_again(&run, "--config", conf, NULL);
 	cancelled(12);
 	wait_for_tasks(5);
 	ck_assert_int_eq(http_int(&reply, "tasks.0.id"), 8);
-	configure("keep = 2\n");
+	write_text(conf, "keep = 2\n");
 	ck_assert_int_eq(kill(run.pid, SIGHUP), 0);
 	wait_for_tasks(2);
 	ck_assert(says("keep has changed"));
@@ -115,7 +107,7 @@ START_TEST(a_store_that_kept_everything_goes_on_until_somebody_says_so)
 	ck_assert(says("this store keeps all finished tasks; to remove old ones, set keep"));
 	cancelled(3);
 	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
-	configure("keep = 1\n");
+	write_text(conf, "keep = 1\n");
 	dtssd_again(&run, "--config", conf, NULL);
 	wait_for_tasks(1);
 	end();
@@ -126,7 +118,7 @@ static void refused(const char *line, const char *wanted)
 {
 	char err[1024];
 
-	configure(line);
+	write_text(conf, line);
 	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--store", "memory", "--config", conf, NULL), 2);
 	ck_assert_msg(strstr(err, wanted) != NULL, "%s", err);
 }

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/fixture/cli.h"
+#include "support/fixture/script.h"
 #include "support/root.h"
 
 Suite *suite_story_task_user(void);
@@ -24,15 +24,13 @@ START_TEST(an_agent_of_root_runs_tasks_as_those_that_it_accepts)
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--user", "nobody", "--users", "bin, daemon,bin", NULL);
 	cluster_agent_online(&c, "one");
 	snprintf(script, sizeof script, "dtss run -n --user daemon --cwd '' %s", who);
-	cli_shell(&c, &run, script);
-	ck_assert_str_eq(run.out, "daemon\ndaemon\ndaemon\n/usr/sbin daemon daemon /bin/sh\ndaemon\n");
-	cli_shell(&c, &run, "dtss run -n id -un; dtss run -n --user nobody id -un; dtss run -n --user bin id -un");
-	ck_assert_str_eq(run.out, "nobody\nnobody\nbin\n");
-	cli_shell(&c, &run, "dtss why $(dtss submit --user games true); dtss why $(dtss submit --user root true)");
-	ck_assert_str_eq(run.out,
-			 "no agent can run tasks as user \"games\"\nno agent can run tasks as user \"root\"\n");
-	cli_shell(&c, &run, "dtss workers --json | grep -o '\"users\": *\\[[^]]*\\]' | tr -d ' '");
-	ck_assert_str_eq(run.out, "\"users\":[\"bin\",\"daemon\",\"nobody\"]\n");
+	expect(script, "daemon\ndaemon\ndaemon\n/usr/sbin daemon daemon /bin/sh\ndaemon\n");
+	expect("dtss run -n id -un; dtss run -n --user nobody id -un; dtss run -n --user bin id -un",
+	       "nobody\nnobody\nbin\n");
+	expect("dtss why $(dtss submit --user games true); dtss why $(dtss submit --user root true)",
+	       "no agent can run tasks as user \"games\"\nno agent can run tasks as user \"root\"\n");
+	expect("dtss workers --json | grep -o '\"users\": *\\[[^]]*\\]' | tr -d ' '",
+	       "\"users\":[\"bin\",\"daemon\",\"nobody\"]\n");
 	cli_teardown();
 }
 END_TEST
@@ -45,11 +43,10 @@ START_TEST(an_agent_of_somebody_else_accepts_its_own_user_alone)
 	cluster_open_for(&c, CLUSTER_NOBODY);
 	(void)cluster_agent(&c, CLUSTER_NOBODY, "one", NULL);
 	cluster_agent_online(&c, "one");
-	cli_shell(&c, &run, "dtss run -n --user nobody id -un; id=$(dtss submit --user root id -un); dtss why $id");
-	ck_assert_str_eq(run.out, "nobody\nno agent can run tasks as user \"root\"\n");
+	expect("dtss run -n --user nobody id -un; id=$(dtss submit --user root id -un); dtss why $id",
+	       "nobody\nno agent can run tasks as user \"root\"\n");
 	(void)cluster_agent(&c, CLUSTER_SAME, "two", NULL);
-	cli_shell(&c, &run, "dtss wait 2 && dtss logs 2");
-	ck_assert_str_eq(run.out, "root\n");
+	expect("dtss wait 2 && dtss logs 2", "root\n");
 	cli_teardown();
 }
 END_TEST
@@ -117,10 +114,9 @@ START_TEST(sighup_rereads_the_users_while_tasks_run)
 	reload(agent,
 	       "echo daemon >users; printf '#!/bin/sh\\necho installed >&2\\n' >new; chmod +x new; mv new dtss-agent",
 	       "re-executed as version");
-	cli_shell(&c, &run,
-		  "dtss run -n --user daemon id -un; touch go; dtss wait 1; dtss result 1; "
-		  "dtss why $(dtss submit --user bin true)");
-	ck_assert_str_eq(run.out, "daemon\nbin\nno agent can run tasks as user \"bin\"\n");
+	expect("dtss run -n --user daemon id -un; touch go; dtss wait 1; dtss result 1; "
+	       "dtss why $(dtss submit --user bin true)",
+	       "daemon\nbin\nno agent can run tasks as user \"bin\"\n");
 	ck_assert_int_eq(kill(agent, SIGUSR2), 0);
 	cluster_log_has(&c, "one", "dtss-agent: installed");
 	cli_teardown();
@@ -135,11 +131,10 @@ START_TEST(the_crontab_of_a_system_runs_as_its_users)
 	cluster_open(&c, NULL);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--users", "daemon", NULL);
 	cluster_agent_online(&c, "one");
-	cli_shell(&c, &run,
-		  "echo '0 0 1 1 * daemon id -un; pwd; echo $HOME $LOGNAME' >tab && "
-		  "dtss schedule import --system tab >/dev/null && "
-		  "dtss wait $(dtss schedule fire $(dtss schedule ls | cut -f 1)) && dtss logs 1");
-	ck_assert_str_eq(run.out, "daemon\n/usr/sbin\n/usr/sbin daemon\n");
+	expect("echo '0 0 1 1 * daemon id -un; pwd; echo $HOME $LOGNAME' >tab && "
+	       "dtss schedule import --system tab >/dev/null && "
+	       "dtss wait $(dtss schedule fire $(dtss schedule ls | cut -f 1)) && dtss logs 1",
+	       "daemon\n/usr/sbin\n/usr/sbin daemon\n");
 	cli_teardown();
 }
 END_TEST

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "support/dtssd.h"
+#include "support/files.h"
 
 Suite *suite_story_trace(void);
 
@@ -123,15 +124,11 @@ START_TEST(what_is_older_than_the_ring_was_compacted)
 	struct dtssd_run run;
 	struct http_reply reply = { 0 };
 	char config[128], text[512], body[4200], payload[4000];
-	FILE *file;
 
 	dtssd_start(&run, NULL);
 	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
 	snprintf(config, sizeof config, "%s/conf", run.dir);
-	file = fopen(config, "w");
-	ck_assert_ptr_nonnull(file);
-	fputs("trace_bytes_max = 65536\n", file);
-	ck_assert_int_eq(fclose(file), 0);
+	write_text(config, "trace_bytes_max = 65536\n");
 	dtssd_again(&run, "--config", config, NULL);
 	memset(payload, 'x', sizeof payload - 1);
 	payload[sizeof payload - 1] = '\0';

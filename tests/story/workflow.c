@@ -5,7 +5,7 @@
 #include <string.h>
 #include <dtss.h>
 #include "support/dtssd.h"
-#include "support/fixture/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_workflow(void);
 
@@ -35,13 +35,11 @@ END_TEST
 
 START_TEST(why_says_what_each_waits_for)
 {
-	cli_shell(
-		&c, &run,
-		"a=$(dtss submit --hold -- true); b=$(dtss submit --hold -- true);"
-		"dtss why $(dtss submit --after notok:$a -- true);"
-		"dtss why $(dtss submit --after $a --after started:$b -- true); dtss release $a; dtss wait $a; dtss why 3");
-	ck_assert_str_eq(run.out, "waits for task 1 to fail\nwaits for 2 tasks: 1 to succeed, 2 to start\n"
-				  "the task has ended: skipped, because task 1 succeeded\n");
+	expect("a=$(dtss submit --hold -- true); b=$(dtss submit --hold -- true);"
+	       "dtss why $(dtss submit --after notok:$a -- true);"
+	       "dtss why $(dtss submit --after $a --after started:$b -- true); dtss release $a; dtss wait $a; dtss why 3",
+	       "waits for task 1 to fail\nwaits for 2 tasks: 1 to succeed, 2 to start\n"
+	       "the task has ended: skipped, because task 1 succeeded\n");
 	cli(&c, &run, "submit", "--after", "maybe:1", "--", "true", NULL);
 	ck_assert_ptr_nonnull(strstr(run.err, "--after: unknown condition \"maybe\""));
 }
@@ -49,10 +47,9 @@ END_TEST
 
 START_TEST(one_runs_at_a_time)
 {
-	cli_shell(&c, &run,
-		  "for i in 1 2 3; do dtss submit --name b --singleton --cwd . -- sh -c 'mkdir one && rmdir one'; done;"
-		  "dtss wait --name b; dtss submit --singleton -- true");
-	ck_assert_str_eq(run.out, "1\n2\n3\n");
+	expect("for i in 1 2 3; do dtss submit --name b --singleton --cwd . -- sh -c 'mkdir one && rmdir one'; done;"
+	       "dtss wait --name b; dtss submit --singleton -- true",
+	       "1\n2\n3\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "--singleton needs a task name; add --name NAME"));
 	cli_shell(&c, &run,
 		  "dtss schedule add --cron '0 0 1 1 *' --name yearly --singleton -- true"); /* they have its name */
@@ -65,13 +62,12 @@ END_TEST
 /* With keys of its own, so that it may be sent again. */
 START_TEST(a_file_names_its_tasks)
 {
-	cli_shell(&c, &run,
-		  "echo '[{\"name\":\"load\",\"argv\":[\"false\"],\"after\":[\"extract\"]},"
-		  "{\"name\":\"extract\",\"argv\":[\"true\"]},"
-		  "{\"name\":\"alarm\",\"argv\":[\"echo\",\"wake up\"],\"after\":[\"notok:load\"]}]' >flow.json;"
-		  "dtss submit --key night --file flow.json; dtss wait --name alarm; dtss logs 3;"
-		  "dtss submit --key night --file flow.json");
-	ck_assert_str_eq(run.out, "2\n1\n3\nwake up\n2\n1\n3\n");
+	expect("echo '[{\"name\":\"load\",\"argv\":[\"false\"],\"after\":[\"extract\"]},"
+	       "{\"name\":\"extract\",\"argv\":[\"true\"]},"
+	       "{\"name\":\"alarm\",\"argv\":[\"echo\",\"wake up\"],\"after\":[\"notok:load\"]}]' >flow.json;"
+	       "dtss submit --key night --file flow.json; dtss wait --name alarm; dtss logs 3;"
+	       "dtss submit --key night --file flow.json",
+	       "2\n1\n3\nwake up\n2\n1\n3\n");
 }
 END_TEST
 

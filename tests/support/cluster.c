@@ -20,6 +20,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "dtss-agent/exec/tree.h"
+#include "support/files.h"
 #include "support/nobody.h"
 #include "support/postgres.h"
 #include "support/store/redis_server.h"
@@ -59,11 +60,9 @@ static void file_copy(const char *from, const char *to)
 {
 	size_t len;
 	char *text = file_text(from, &len);
-	FILE *f = fopen(to, "we");
 
-	ck_assert_msg(len > 0 && f != NULL, "cannot copy %s", from);
-	ck_assert_uint_eq(fwrite(text, 1, len, f), len);
-	ck_assert_int_eq(fclose(f), 0);
+	ck_assert_msg(len > 0, "cannot read %s", from);
+	write_bytes(to, text, len);
 	ck_assert_int_eq(chmod(to, 0755), 0);
 	free(text);
 }
@@ -71,6 +70,14 @@ static void file_copy(const char *from, const char *to)
 void cluster_path(const struct cluster *c, const char *name, char path[128])
 {
 	snprintf(path, 128, "%s/%s", c->dir, name);
+}
+
+void cluster_write(const struct cluster *c, const char *name, const char *text)
+{
+	char path[128];
+
+	cluster_path(c, name, path);
+	write_text(path, text);
 }
 
 void cluster_file_appears(const struct cluster *c, const char *name)
@@ -247,18 +254,13 @@ void cluster_scheduler_kill(struct cluster *c)
 void cluster_prepare(struct cluster *c, const char *config)
 {
 	char path[512];
-	FILE *f;
 
 	*c = (struct cluster){ .dir = "/tmp/dtss-check-XXXXXX" };
 	ck_assert_ptr_nonnull(mkdtemp(c->dir));
 	ck_assert_int_eq(chmod(c->dir, 01777), 0);
 	strcpy(c->store, access("/dev/shm", W_OK) == 0 ? "/dev/shm/dtss-check-XXXXXX" : "/tmp/dtss-check-XXXXXX");
 	ck_assert_ptr_nonnull(mkdtemp(c->store));
-	cluster_path(c, "dtssd.conf", path);
-	f = fopen(path, "we");
-	ck_assert_ptr_nonnull(f);
-	fputs(config ? config : "", f);
-	ck_assert_int_eq(fclose(f), 0);
+	cluster_write(c, "dtssd.conf", config ? config : "");
 	snprintf(path, sizeof path, "%s/state", c->dir); /* of whatever is started: nothing is left elsewhere */
 	ck_assert_int_eq(setenv("XDG_STATE_HOME", path, 1), 0);
 	snprintf(path, sizeof path, "%s/probe", getenv("DTSS_BUILD") ? getenv("DTSS_BUILD") : "");

@@ -71,8 +71,9 @@ void cluster_tasks(const struct cluster *c, const char *query, size_t count);
 const char *cluster_text(const json_t *task, const char *member); /* "" when it is not there */
 long long cluster_number(const json_t *task, const char *member); /* -1 likewise */
 char *cluster_output(const struct cluster *c, uint64_t id, const char *stream,
-		     size_t *ret_len);                                        /* malloc'd, with a NUL */
-void cluster_path(const struct cluster *c, const char *name, char path[128]); /* a file in its directory */
+		     size_t *ret_len);                                           /* malloc'd, with a NUL */
+void cluster_path(const struct cluster *c, const char *name, char path[128]);    /* a file in its directory */
+void cluster_write(const struct cluster *c, const char *name, const char *text); /* creates or replaces such a file */
 void cluster_file_appears(const struct cluster *c, const char *name);
 
 int cluster_strays(const struct cluster *c);     /* living probes */

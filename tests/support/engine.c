@@ -314,3 +314,27 @@ void engine_takeover(struct engine *e)
 	ck_assert_int_eq(records_load(&e->records, e->standby), 0);
 	engine_pump(e);
 }
+
+struct dtss_sched *engine_copy(struct engine *e, struct dtss_sched *from)
+{
+	struct dtss_snapshot cursor = { .size = sizeof cursor };
+	struct dtss_sched *copy;
+	const void *piece;
+	size_t len;
+	int rc;
+
+	ck_assert_int_eq(dtss_sched_create(&copy, &e->cfg, &e->mem.mem), 0);
+	while ((rc = dtss_sched_snapshot(from, &cursor, &piece, &len)) == 1)
+		ck_assert_int_eq(dtss_sched_restore(copy, piece, len), 0);
+	ck_assert_int_eq(rc, 0);
+	return copy;
+}
+
+void engine_restore(struct engine *e)
+{
+	struct dtss_sched *copy = engine_copy(e, e->s);
+
+	ck_assert_uint_eq(dtss_sched_digest_all(copy), dtss_sched_digest_all(e->s));
+	dtss_sched_destroy(e->s);
+	e->s = copy;
+}

@@ -96,6 +96,10 @@ void engine_no_trace(const struct engine *e, uint64_t trace);
 void engine_restart(struct engine *e);
 /* It is killed, and the standby leads. */
 void engine_takeover(struct engine *e);
+/* Returns a new engine that is restored from a snapshot of from, which is e->s or e->standby. The caller destroys it. */
+struct dtss_sched *engine_copy(struct engine *e, struct dtss_sched *from);
+/* Replaces the engine with such a copy, which must have the same digest. */
+void engine_restore(struct engine *e);
 
 struct dtss_task_spec engine_spec(const char *name);
 dtss_task_id engine_submit(struct engine *e, const struct dtss_task_spec *spec); /* a new task */

@@ -2,6 +2,7 @@
 #include "support/shared.h"
 
 #include <check.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,6 +63,16 @@ pid_t shared_server(void)
 		getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len);
 	close(fd);
 	return peer.pid;
+}
+
+void shared_kill_server(void)
+{
+	pid_t server = shared_server();
+
+	if (server > 0)
+		kill(server, SIGKILL);
+	while (shared_server() > 0)
+		shared_nap(1);
 }
 
 /* What the shell says of a command, whose files are beside the store. */

@@ -30,8 +30,6 @@ uint64_t fuzz_u64(struct fuzz_in *in);                   /* one byte says how ma
 uint64_t fuzz_below(struct fuzz_in *in, uint64_t limit); /* 0 to limit - 1; limit is not 0 */
 /* Up to len bytes, *ret_len of them. */
 const uint8_t *fuzz_take(struct fuzz_in *in, size_t len, size_t *ret_len);
-/* A short string into buf: a length below cap, and its bytes without NUL. */
-const char *fuzz_string(struct fuzz_in *in, char *buf, size_t cap);
 
 /*
  * Memory that counts, in which no block is larger than FUZZ_BLOCK_MAX: as on a small machine. *ret_refused (which must

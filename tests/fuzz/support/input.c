@@ -48,17 +48,6 @@ const uint8_t *fuzz_take(struct fuzz_in *in, size_t len, size_t *ret_len)
 	return p;
 }
 
-const char *fuzz_string(struct fuzz_in *in, char *buf, size_t cap)
-{
-	size_t want = fuzz_below(in, cap), len, i;
-	const uint8_t *p = fuzz_take(in, want, &len);
-
-	for (i = 0; i < len; i++)
-		buf[i] = p[i] ? (char)p[i] : '0';
-	buf[len] = '\0';
-	return buf;
-}
-
 uint8_t *fuzz_copy(const void *data, size_t size)
 {
 	uint8_t *copy = malloc(size > 0 ? size : 1);

@@ -5,12 +5,11 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 #include "support/proxy.h"
 
 Suite *suite_story_agent_addresses(void);
 
-static struct cluster c;
 static struct proxy first, second;
 
 static void runs_a_task(void)
@@ -38,7 +37,6 @@ START_TEST(it_moves_on_when_an_address_fails)
 	cluster_kill(&c, agent, SIGKILL);
 	json_decref(cluster_until(&c, id, "ready"));
 	proxy_close(&first);
-	cluster_close(&c);
 }
 END_TEST
 
@@ -60,22 +58,17 @@ START_TEST(a_redirect_to_an_unknown_address_is_not_followed)
 	proxy_close(&first);
 	proxy_close(&second);
 	ck_assert_int_eq(second.answered, 0);
-	cluster_close(&c);
 }
 END_TEST
 
 START_TEST(the_environment_gives_the_default)
 {
-	struct cli_run run = { 0 };
-
 	cluster_open(&c, NULL);
 	cli_shell(&c, &run, "DTSS_URL=nowhere dtss-agent --allow-root --work-dir $PWD/w");
 	ck_assert_int_eq(run.status, 2);
 	ck_assert_ptr_nonnull(strstr(run.err, "DTSS_URL=nowhere: expected http://HOST:PORT"));
 	cli_shell(&c, &run, "dtss-agent --allow-root --work-dir $PWD/w & dtss run -- echo hello; kill $!; wait $!");
 	ck_assert_str_eq(run.out, "hello\n");
-	cli_free(&run);
-	cluster_close(&c);
 }
 END_TEST
 
@@ -85,6 +78,7 @@ Suite *suite_story_agent_addresses(void)
 	TCase *tc = tcase_create("all");
 
 	tcase_set_timeout(tc, 120);
+	tcase_add_checked_fixture(tc, NULL, cli_teardown);
 	tcase_add_test(tc, it_moves_on_when_an_address_fails);
 	tcase_add_test(tc, a_redirect_to_an_unknown_address_is_not_followed);
 	tcase_add_test(tc, the_environment_gives_the_default);

@@ -2,7 +2,7 @@
 /* Conditions, sensors and items with a real agent; see dtss_flow(7). */
 #include <check.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_agent_flow(void);
 
@@ -12,29 +12,12 @@ Suite *suite_story_agent_flow(void);
 	"dtss submit --name load --after items:1 -- sh -c 'test ! -e $DTSS_ITEM && echo $DTSS_ITEM >$DTSS_RESULT' >id\n" \
 	"collect() { dtss run --after any:$1 -- sh -c 'cd $DTSS_RESULTS/load && echo $(grep -r . | sort)'; }\n"
 
-static struct cluster c;
-
-static void prints(const char *script, const char *out)
-{
-	struct cli_run run = { 0 };
-
-	cli_shell(&c, &run, script);
-	ck_assert_msg(run.status == 0 && strcmp(run.out, out) == 0, "%s: status %d, output \"%s\", errors \"%s\"",
-		      script, run.status, run.out, run.err);
-	cli_free(&run);
-}
-
 static void setup(void)
 {
 	cluster_open(&c, NULL);
-	prints("mkdir -p secrets/default; echo hunter2 >secrets/default/KEY", "");
+	yields("mkdir -p secrets/default; echo hunter2 >secrets/default/KEY", "");
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--secrets-dir", "secrets", NULL);
 	cluster_agent_online(&c, "one");
-}
-
-static void teardown(void)
-{
-	cluster_close(&c);
 }
 
 static void ends(uint64_t id, const char *state, size_t attempt_count, const char *detail)
@@ -53,30 +36,30 @@ static void ends(uint64_t id, const char *state, size_t attempt_count, const cha
 
 START_TEST(a_condition_stays_in_the_history_only_if_it_stored_something)
 {
-	prints("for condition in true 'echo yes' 'dtss step s -- true' 'echo 1 >$DTSS_RESULT' false; do\n"
+	yields("for condition in true 'echo yes' 'dtss step s -- true' 'echo 1 >$DTSS_RESULT' false; do\n"
 	       "dtss submit --if \"$condition\" -- true >id; done",
 	       "");
 	ends(1, "succeeded", 1, NULL);
 	for (uint64_t id = 2; id <= 4; id++)
 		ends(id, "succeeded", 2, NULL);
 	ends(5, "skipped", 1, NULL);
-	prints("dtss logs --attempt 1 2; ! dtss result 4", "yes\n");
+	yields("dtss logs --attempt 1 2; ! dtss result 4", "yes\n");
 }
 END_TEST
 
 START_TEST(a_sensor_stores_only_the_output_of_its_successful_check)
 {
-	prints("echo 0 >n; dtss submit --check-every 1ms -- sh -c "
+	yields("echo 0 >n; dtss submit --check-every 1ms -- sh -c "
 	       "'read n <n; echo $((n + 1)) >n; echo out $n; echo err $n >&2; test $n = 5'",
 	       "1\n");
 	ends(1, "succeeded", 1, NULL);
-	prints("dtss logs 1; dtss logs --stderr 1", "out 5\nerr 5\n");
+	yields("dtss logs 1; dtss logs --stderr 1", "out 5\nerr 5\n");
 }
 END_TEST
 
 START_TEST(a_failed_check_leaves_its_masked_last_line)
 {
-	prints("dtss submit --check-every 1h --secret KEY --output-max 1000 -- sh -c 'seq 300000; echo no $KEY; false'\n"
+	yields("dtss submit --check-every 1h --secret KEY --output-max 1000 -- sh -c 'seq 300000; echo no $KEY; false'\n"
 	       "until dtss show --json 1 | grep -qF 'last words: no ***\"'; do sleep 0.02; done; dtss logs 1",
 	       "1\n");
 }
@@ -84,22 +67,22 @@ END_TEST
 
 START_TEST(a_check_that_times_out_is_silent_even_if_it_exits_with_0)
 {
-	prints("dtss submit --check-every 1ms --timeout 300ms -- sh -c "
+	yields("dtss submit --check-every 1ms --timeout 300ms -- sh -c "
 	       "'test -e once && exit; trap \"exit 0\" TERM; echo slow | tee $DTSS_RESULT once; sleep 600 & wait'",
 	       "1\n");
 	ends(1, "succeeded", 1, NULL);
-	prints("dtss logs 1", "");
+	yields("dtss logs 1", "");
 }
 END_TEST
 
 START_TEST(an_index_gets_its_item_and_does_not_pass_it_on)
 {
-	prints("dtss run -- sh -c 'echo a b >$DTSS_RESULT'\n"
+	yields("dtss run -- sh -c 'echo a b >$DTSS_RESULT'\n"
 	       "DTSS_ITEM=outer dtss submit --after items:1 -- sh -c "
 	       "'ls $DTSS_RESULTS && echo $DTSS_ITEM && dtss run -- sh -c \"echo \\${DTSS_ITEM-none}\"'\n"
 	       "dtss wait 2; dtss logs '2[0]'",
 	       "2\na b\nnone\n");
-	prints("id=$(dtss submit --after items:1 --after 1 -- sh -c 'cat $DTSS_RESULTS/1'); dtss wait $id; dtss logs \"$id[0]\"",
+	yields("id=$(dtss submit --after items:1 --after 1 -- sh -c 'cat $DTSS_RESULTS/1'); dtss wait $id; dtss logs \"$id[0]\"",
 	       "a b\n");
 }
 END_TEST
@@ -122,13 +105,13 @@ static const struct {
 
 START_TEST(a_dependent_collects_the_results_of_the_current_items)
 {
-	prints(collections[_i].script, collections[_i].out);
+	yields(collections[_i].script, collections[_i].out);
 }
 END_TEST
 
 START_TEST(the_outcome_of_a_group_ignores_what_is_harmless)
 {
-	prints("add() { dtss submit --group \"$@\" >id; }\n"
+	yields("add() { dtss submit --group \"$@\" >id; }\n"
 	       "outcome() { dtss run --group $1 --after-group $1 -- sh -c "
 	       "'echo $DTSS_GROUP_OUTCOME $DTSS_GROUP_FAILED_COUNT $DTSS_GROUP_FAILED'; }\n"
 	       "add a --allow-failure -- false; outcome a\n"
@@ -141,7 +124,7 @@ END_TEST
 
 START_TEST(a_task_that_is_left_out_notifies_of_no_failure)
 {
-	prints("tell='echo $DTSS_ENDED_TASK $DTSS_ENDED_STATE $DTSS_ENDED_CAUSE >>told'\n"
+	yields("tell='echo $DTSS_ENDED_TASK $DTSS_ENDED_STATE $DTSS_ENDED_CAUSE >>told'\n"
 	       "dtss submit --if false --notify-run \"$tell\" --notify-on failed -- true >id; dtss wait 1\n"
 	       "dtss submit --after 1 --notify-run \"$tell\" --notify-on skipped -- true >id; dtss wait 3\n"
 	       "dtss submit --allow-failure --notify-run \"$tell\" --notify-on failed -- false >id; dtss wait 4; dtss wait 5; cat told",
@@ -151,7 +134,7 @@ END_TEST
 
 START_TEST(a_name_in_the_request_takes_precedence_over_a_new_condition)
 {
-	prints("task() { printf '{\"argv\":[\"true\"],\"name\":\"%s\",\"after\":[%s]}' \"$1\" \"$2\"; }\n"
+	yields("task() { printf '{\"argv\":[\"true\"],\"name\":\"%s\",\"after\":[%s]}' \"$1\" \"$2\"; }\n"
 	       "echo \"[$(task last '\"join:x\",\"items:7\",\"else:x\"'),$(task x),$(task join:x),$(task items:7)]\" >tasks.json\n"
 	       "dtss submit -f tasks.json >id; dtss ls --jsonl --name last | grep -o '\"after_when\":[^]]*'",
 	       "\"after_when\":[\"ok\",\"ok\",\"else\"\n");
@@ -164,7 +147,7 @@ Suite *suite_story_agent_flow(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 60);
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, setup, cli_teardown);
 	tcase_add_test(tcase, a_condition_stays_in_the_history_only_if_it_stored_something);
 	tcase_add_test(tcase, a_sensor_stores_only_the_output_of_its_successful_check);
 	tcase_add_test(tcase, a_failed_check_leaves_its_masked_last_line);

@@ -11,7 +11,7 @@
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-#include "support/fixture/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_agent_limits(void);
 
@@ -71,10 +71,9 @@ START_TEST(few_open_files_mean_fewer_slots_and_no_wasted_attempts)
 	ck_assert_int_eq(cluster_log_count(&c, "one", "offering 8 of 100 slots because the limit on open files is 128"),
 			 1);
 	ck_assert_int_eq(offered_slots(), 8);
-	cli_shell(&c, &run,
-		  "yes 'echo $DTSS_ATTEMPT; echo >&2; sleep .05' | head -n 60 | dtss submit --lines - >ids && "
-		  "xargs dtss wait <ids >/dev/null; xargs dtss logs <ids | sort -u | tr -d '\\n'");
-	ck_assert_str_eq(run.out, "1");
+	expect("yes 'echo $DTSS_ATTEMPT; echo >&2; sleep .05' | head -n 60 | dtss submit --lines - >ids && "
+	       "xargs dtss wait <ids >/dev/null; xargs dtss logs <ids | sort -u | tr -d '\\n'",
+	       "1");
 	cli_shell(
 		&c, &run,
 		"yes true | head -n 24 | dtss submit --lines - $(head -n 20 ids | sed 's/^/--after /') | xargs dtss wait");
@@ -86,8 +85,7 @@ END_TEST
 START_TEST(repeated_tag_lists_are_combined)
 {
 	cluster_agent(&c, CLUSTER_SAME, "one", "--tags", "a,b", "--tags", "c", NULL);
-	cli_shell(&c, &run, "dtss run --start-deadline 30s --tag a --tag c -- echo both");
-	ck_assert_str_eq(run.out, "both\n");
+	expect("dtss run --start-deadline 30s --tag a --tag c -- echo both", "both\n");
 }
 END_TEST
 
@@ -96,8 +94,7 @@ START_TEST(a_soft_limit_is_raised_for_the_agent_but_not_for_its_tasks)
 	ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 64, 1024 }), 0);
 	(void)start_agent("50");
 	ck_assert_int_eq(offered_slots(), 50);
-	cli_shell(&c, &run, "dtss run -- sh -c 'ulimit -n'");
-	ck_assert_str_eq(run.out, "64\n");
+	expect("dtss run -- sh -c 'ulimit -n'", "64\n");
 }
 END_TEST
 

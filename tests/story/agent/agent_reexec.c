@@ -4,9 +4,8 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_agent_reexec(void);
 
@@ -15,30 +14,20 @@ Suite *suite_story_agent_reexec(void);
 /* Replaces the agent's file as a package manager does, with the output of a command. */
 #define INSTALL(command) command " >new && chmod +x new && mv new dtss-agent"
 
-static void expect(struct cluster *c, const char *script, const char *out)
+static void reexec(void)
 {
-	struct cli_run run = { 0 };
+	const int before = cluster_log_count(&c, "one", DONE);
 
-	cli_shell(c, &run, script);
-	ck_assert_msg(run.status == 0 && strcmp(run.out, out) == 0, "%s: status %d, output \"%s\", errors \"%s\"",
-		      script, run.status, run.out, run.err);
-	cli_free(&run);
-}
-
-static void reexec(struct cluster *c)
-{
-	const int before = cluster_log_count(c, "one", DONE);
-
-	ck_assert_int_eq(kill(c->agents[0], SIGUSR2), 0);
-	for (int waited = 0; cluster_log_count(c, "one", DONE) == before; waited += 5) {
+	ck_assert_int_eq(kill(c.agents[0], SIGUSR2), 0);
+	for (int waited = 0; cluster_log_count(&c, "one", DONE) == before; waited += 5) {
 		ck_assert_msg(waited < CLUSTER_WAIT_MS, "the agent does not re-execute itself");
 		usleep(5000);
 	}
 }
 
-static void expect_one_attempt(struct cluster *c, uint64_t id, const char *state)
+static void expect_one_attempt(uint64_t id, const char *state)
 {
-	json_t *task = cluster_until(c, id, "end");
+	json_t *task = cluster_until(&c, id, "end");
 
 	ck_assert_str_eq(cluster_text(task, "state"), state);
 	ck_assert_uint_eq(json_array_size(json_object_get(task, "attempts")), 1);
@@ -48,132 +37,112 @@ static void expect_one_attempt(struct cluster *c, uint64_t id, const char *state
 START_TEST(tasks_keep_their_attempts_gpus_and_secrets)
 {
 	char script[256];
-	struct cluster c;
 
 	cluster_open(&c, NULL);
-	expect(&c, "mkdir -p secrets/default; echo hunter2 >secrets/default/KEY", "");
+	yields("mkdir -p secrets/default; echo hunter2 >secrets/default/KEY", "");
 	ck_assert_int_eq(unsetenv("CUDA_VISIBLE_DEVICES"), 0);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--resource", "gpu=2", "--secrets-dir", "secrets",
 			    _i ? "--poll" : NULL, NULL);
-	expect(&c,
-	       "dtss submit --gpus 1 --secret KEY -- sh -c 'printf \"$CUDA_VISIBLE_DEVICES hun\"; touch held; " AWAIT(
+	yields("dtss submit --gpus 1 --secret KEY -- sh -c 'printf \"$CUDA_VISIBLE_DEVICES hun\"; touch held; " AWAIT(
 		       "release") "; echo ter2 $KEY; echo result >$DTSS_RESULT'; dtss submit -- sleep 600",
 	       "1\n2\n");
 	cluster_file_appears(&c, "held");
 	cluster_tasks(&c, "state=running", 2);
-	expect(&c, "rm secrets/default/KEY; " INSTALL("cat dtss-agent"), "");
-	reexec(&c);
+	yields("rm secrets/default/KEY; " INSTALL("cat dtss-agent"), "");
+	reexec();
 	snprintf(script, sizeof script, "[ /proc/%d/exe -ef dtss-agent ] && grep -l DTSS_AGENT_STATE dtss-agent",
 		 (int)c.agents[0]);
-	expect(&c, script, "dtss-agent\n");
-	reexec(&c);
-	expect(&c, "dtss run --gpus 1 -- sh -c 'echo $CUDA_VISIBLE_DEVICES; ls /proc/self/fd'", "1\n0\n1\n2\n3\n");
-	expect(&c, "touch release; dtss wait 1; dtss logs 1; dtss result 1", "0 *** ***\nresult\n");
-	expect_one_attempt(&c, 1, "succeeded");
-	expect(&c, "dtss cancel 2 >/dev/null; dtss drain --wait one >/dev/null", "");
-	expect_one_attempt(&c, 2, "cancelled");
+	yields(script, "dtss-agent\n");
+	reexec();
+	yields("dtss run --gpus 1 -- sh -c 'echo $CUDA_VISIBLE_DEVICES; ls /proc/self/fd'", "1\n0\n1\n2\n3\n");
+	yields("touch release; dtss wait 1; dtss logs 1; dtss result 1", "0 *** ***\nresult\n");
+	expect_one_attempt(1, "succeeded");
+	yields("dtss cancel 2 >/dev/null; dtss drain --wait one >/dev/null", "");
+	expect_one_attempt(2, "cancelled");
 	ck_assert_int_eq(cluster_log_count(&c, "one", "error"), 0);
-	cluster_close(&c);
 }
 END_TEST
 
 START_TEST(the_output_of_a_check_stays_held_back)
 {
-	struct cluster c;
-
 	cluster_open(&c, NULL);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", NULL);
-	expect(&c,
-	       "dtss submit --check-every 1ms -- sh -c 'test -e held && exec echo yes; echo no | tee held; " AWAIT(
+	yields("dtss submit --check-every 1ms -- sh -c 'test -e held && exec echo yes; echo no | tee held; " AWAIT(
 		       "release") "; false'",
 	       "1\n");
 	cluster_file_appears(&c, "held");
 	cluster_tasks(&c, "state=running", 1);
-	reexec(&c);
-	expect(&c, "touch release; dtss wait 1; dtss logs 1", "yes\n");
-	expect_one_attempt(&c, 1, "succeeded");
-	cluster_close(&c);
+	reexec();
+	yields("touch release; dtss wait 1; dtss logs 1", "yes\n");
+	expect_one_attempt(1, "succeeded");
 }
 END_TEST
 
 /* The output is longer than the task's limit, so it also passes through the buffers for a follower and for the tail. */
 START_TEST(no_input_or_output_is_lost_or_repeated)
 {
-	struct cli_run run = { 0 };
-	struct cluster c;
+	struct cli_run client = { 0 };
 
 	cluster_open_with_agent(&c);
 	cli_shell_start(
-		&c, &run,
+		&c, &client,
 		"numbers() { i=0; until [ -e release ]; do seq $i $((i + 19999)); i=$((i + 20000)); done; }; "
 		"numbers | tee in | dtss run --output-max 200K -- sh -c 'touch held; "
 		"while dd bs=64K count=2 iflag=fullblock status=none >part && [ -s part ]; do cat part; sleep 0.01; done' "
 		">out && cmp in out && [ \"$(dtss logs 1 | tail -n 1)\" = \"$(tail -n 1 in)\" ]");
 	cluster_file_appears(&c, "held");
 	for (int i = 0; i < 8; i++)
-		reexec(&c);
-	expect(&c, "touch release", "");
-	cli_end(&c, &run);
-	ck_assert_msg(run.status == 0, "status %d: %s%s", run.status, run.out, run.err);
-	cli_free(&run);
-	expect_one_attempt(&c, 1, "succeeded");
-	cluster_close(&c);
+		reexec();
+	yields("touch release", "");
+	cli_end(&c, &client);
+	ck_assert_msg(client.status == 0, "status %d: %s%s", client.status, client.out, client.err);
+	cli_free(&client);
+	expect_one_attempt(1, "succeeded");
 }
 END_TEST
 
 START_TEST(a_step_and_a_timeout_continue)
 {
-	struct cluster c;
-
 	cluster_open_with_agent(&c);
-	expect(&c,
-	       "dtss submit -- sh -c 'dtss step a -- echo one; dtss step b -- sh -c \"touch held; " AWAIT(
+	yields("dtss submit -- sh -c 'dtss step a -- echo one; dtss step b -- sh -c \"touch held; " AWAIT(
 		       "release") "; echo two\"; dtss step a -- echo three'; dtss submit --timeout 1s -- sleep 600",
 	       "1\n2\n");
 	cluster_file_appears(&c, "held");
-	reexec(&c);
-	expect(&c, "touch release; dtss wait 1; dtss logs 1", "one\ntwo\nthree\n");
-	expect_one_attempt(&c, 2, "failed");
-	cluster_close(&c);
+	reexec();
+	yields("touch release; dtss wait 1; dtss logs 1", "one\ntwo\nthree\n");
+	expect_one_attempt(2, "failed");
 }
 END_TEST
 
 /* A package upgrade restarts the scheduler too. */
 START_TEST(it_works_while_the_scheduler_is_down)
 {
-	struct cluster c;
-
 	cluster_open_with_agent(&c);
-	expect(&c,
-	       "dtss submit -- sh -c '" AWAIT(
+	yields("dtss submit -- sh -c '" AWAIT(
 		       "down") "; echo said; echo result >$DTSS_RESULT; echo $$ >pid; mv pid ended'; "
 			       "dtss submit -- sh -c '" AWAIT("down") "; echo before; " AWAIT(
 				       "release") "; echo after'",
 	       "1\n2\n");
 	cluster_tasks(&c, "state=running", 2);
 	cluster_scheduler_kill(&c);
-	expect(&c, "touch down; " AWAIT("ended") "; while [ -e /proc/$(cat ended) ]; do sleep 0.02; done", "");
-	reexec(&c);
+	yields("touch down; " AWAIT("ended") "; while [ -e /proc/$(cat ended) ]; do sleep 0.02; done", "");
+	reexec();
 	cluster_scheduler_start(&c);
-	expect(&c, "touch release; dtss wait 1 2 >/dev/null; dtss logs 1; dtss result 1; dtss logs 2",
+	yields("touch release; dtss wait 1 2 >/dev/null; dtss logs 1; dtss result 1; dtss logs 2",
 	       "said\nresult\nbefore\nafter\n");
-	expect_one_attempt(&c, 1, "succeeded");
-	expect_one_attempt(&c, 2, "succeeded");
-	cluster_close(&c);
+	expect_one_attempt(1, "succeeded");
+	expect_one_attempt(2, "succeeded");
 }
 END_TEST
 
 START_TEST(a_busy_agent_runs_every_task_once)
 {
-	struct cluster c;
-
 	cluster_open_with_agent(&c);
-	expect(&c, "dtss submit --array 1-300 -- sh -c 'echo $DTSS_TASK >>ran'", "1\n");
+	yields("dtss submit --array 1-300 -- sh -c 'echo $DTSS_TASK >>ran'", "1\n");
 	cluster_file_appears(&c, "ran");
 	for (int i = 0; i < 5; i++)
-		reexec(&c);
-	expect(&c, "dtss wait 1 >/dev/null; wc -l <ran; sort -u ran | wc -l", "300\n300\n");
-	cluster_close(&c);
+		reexec();
+	yields("dtss wait 1 >/dev/null; wc -l <ran; sort -u ran | wc -l", "300\n300\n");
 }
 END_TEST
 
@@ -186,83 +155,70 @@ START_TEST(an_unsuitable_program_is_not_executed)
 		{ "rm dtss-agent", "No such file or directory" },
 		{ "cp \"$DTSS_BUILD/dtss-agent\" .; rmdir secrets", "--secrets-dir secrets: No such file" },
 	};
-	struct cluster c;
 
 	cluster_open(&c, NULL);
-	expect(&c, "mkdir secrets", "");
+	yields("mkdir secrets", "");
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--secrets-dir", "secrets", NULL);
-	expect(&c, "dtss submit -- sh -c '" AWAIT("release") "'", "1\n");
+	yields("dtss submit -- sh -c '" AWAIT("release") "'", "1\n");
 	cluster_tasks(&c, "state=running", 1);
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-		expect(&c, cases[i][0], "");
+		yields(cases[i][0], "");
 		ck_assert_int_eq(kill(c.agents[0], SIGUSR2), 0);
 		cluster_log_has(&c, "one", cases[i][1]);
 	}
 	ck_assert_int_eq(cluster_log_count(&c, "one", DONE), 0);
-	expect(&c, "mkdir secrets", "");
-	reexec(&c);
-	expect(&c, "touch release", "");
-	expect_one_attempt(&c, 1, "succeeded");
-	cluster_close(&c);
+	yields("mkdir secrets", "");
+	reexec();
+	yields("touch release", "");
+	expect_one_attempt(1, "succeeded");
 }
 END_TEST
 
 /* The script responds as release 0.3 does. The task starts while the first check is in progress. */
 START_TEST(a_program_that_would_lose_artifacts_is_not_executed)
 {
-	struct cluster c;
-
 	cluster_open_with_agent(&c);
-	expect(&c,
-	       "mv dtss-agent real; cat >dtss-agent <<END; chmod +x dtss-agent\n#!/bin/sh\ncd $PWD; touch checking\n"
+	yields("mv dtss-agent real; cat >dtss-agent <<END; chmod +x dtss-agent\n#!/bin/sh\ncd $PWD; touch checking\n"
 	       "[ \\$1 = --can-resume=1 ] || { echo unknown option \\$1 >&2; exit 2; }\n"
 	       "until [ -e held ]; do sleep 0.02; done; echo ready\nEND\n",
 	       "");
 	ck_assert_int_eq(kill(c.agents[0], SIGUSR2), 0);
 	cluster_file_appears(&c, "checking");
-	expect(&c, "dtss submit --artifact out -- sh -c \"echo kept >out; cd $PWD; touch held; " AWAIT("go") "\"",
-	       "1\n");
+	yields("dtss submit --artifact out -- sh -c \"echo kept >out; cd $PWD; touch held; " AWAIT("go") "\"", "1\n");
 	cluster_log_has(&c, "one", "cannot store the artifacts of running tasks");
-	expect(&c, "mv real dtss-agent", "");
-	reexec(&c);
-	expect(&c, "touch go; dtss run --after 1 -- cat out", "kept\n");
-	expect_one_attempt(&c, 1, "succeeded");
-	cluster_close(&c);
+	yields("mv real dtss-agent", "");
+	reexec();
+	yields("touch go; dtss run --after 1 -- cat out", "kept\n");
+	expect_one_attempt(1, "succeeded");
 }
 END_TEST
 
 START_TEST(the_new_guard_kills_the_tasks_of_a_killed_agent)
 {
 	const enum cluster_rights rights = _i ? CLUSTER_NOBODY : CLUSTER_SAME;
-	struct cluster c;
 
 	cluster_open_for(&c, (int)rights);
 	(void)cluster_agent(&c, rights, "one", NULL);
 	json_decref(cluster_until(&c, cluster_probe(&c, NULL, "gone", "600", "sleep", "600", NULL), "running"));
-	reexec(&c);
+	reexec();
 	ck_assert_int_gt(cluster_strays(&c), 0);
 	cluster_kill(&c, c.agents[0], SIGKILL);
 	cluster_no_strays(&c);
-	cluster_close(&c);
 }
 END_TEST
 
 /* The script passes the check, and then gives the real program a state that it cannot read. */
 START_TEST(an_agent_that_cannot_restore_its_state_starts_afresh)
 {
-	struct cluster c;
-
 	cluster_open_with_agent(&c);
-	expect(&c, "dtss submit -- sh -c '[ $DTSS_ATTEMPT = 2 ] || exec sleep 600'", "1\n");
+	yields("dtss submit -- sh -c '[ $DTSS_ATTEMPT = 2 ] || exec sleep 600'", "1\n");
 	cluster_tasks(&c, "state=running", 1);
-	expect(&c,
-	       "mkdir bin; cp dtss-agent bin; " INSTALL(
+	yields("mkdir bin; cp dtss-agent bin; " INSTALL(
 		       "printf '#!/bin/sh\\nDTSS_AGENT_STATE=0 exec %s/bin/dtss-agent \"$@\"\\n' \"$PWD\""),
 	       "");
 	ck_assert_int_eq(kill(c.agents[0], SIGUSR2), 0);
 	cluster_log_has(&c, "one", "restarting the agent");
 	json_decref(cluster_until(&c, 1, "succeeded"));
-	cluster_close(&c);
 }
 END_TEST
 
@@ -270,7 +226,6 @@ END_TEST
 START_TEST(a_package_upgrade_signals_only_an_agent_that_supports_it)
 {
 	char script[1024];
-	struct cluster c;
 
 	cluster_open_with_agent(&c);
 	snprintf(script, sizeof script,
@@ -278,9 +233,7 @@ START_TEST(a_package_upgrade_signals_only_an_agent_that_supports_it)
 		 "systemctl() { case $1 in show) echo $main ;; *) echo \"$@\" ;; esac; }; "
 		 "for main in 0 $$ %d; do upgrade_agent | cut -c1-44; done",
 		 (int)c.agents[0]);
-	expect(&c, script,
-	       "dtss: the running agent keeps its old releas\nkill --kill-who=main --signal=USR2 dtss-agen\n");
-	cluster_close(&c);
+	yields(script, "dtss: the running agent keeps its old releas\nkill --kill-who=main --signal=USR2 dtss-agen\n");
 }
 END_TEST
 
@@ -289,6 +242,7 @@ Suite *suite_story_agent_reexec(void)
 	Suite *suite = suite_create("story/agent_reexec");
 	TCase *tcase = tcase_create("all");
 
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_loop_test(tcase, tasks_keep_their_attempts_gpus_and_secrets, 0, 2);
 	tcase_add_test(tcase, the_output_of_a_check_stays_held_back);
 	tcase_add_test(tcase, no_input_or_output_is_lost_or_repeated);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "support/cluster.h"
+#include "support/files.h"
 #include "support/root.h"
 
 Suite *suite_story_agent_run(void);
@@ -213,13 +214,9 @@ static const struct cannot cannots[] = {
 static void script_make(const struct cluster *c)
 {
 	char path[128];
-	FILE *f;
 
 	cluster_path(c, "script", path);
-	f = fopen(path, "we");
-	ck_assert_ptr_nonnull(f);
-	fputs("no program, and no #! either\n", f);
-	ck_assert_int_eq(fclose(f), 0);
+	write_text(path, "no program, and no #! either\n");
 	ck_assert_int_eq(chmod(path, 0755), 0);
 }
 

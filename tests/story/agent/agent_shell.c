@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "support/fixture/cli.h"
+#include "support/fixture/script.h"
 #include "support/root.h"
 
 Suite *suite_story_agent_shell(void);
@@ -21,23 +21,20 @@ START_TEST(another_user_can_open_the_standard_streams_by_name)
 	if (!root_available(__func__))
 		return;
 	(void)cluster_agent(&c, CLUSTER_SAME, "two", "--user", "nobody", NULL);
-	cli_shell(&c, &run,
-		  "echo in | dtss run --user nobody -- sh -ec 'cat /dev/stdin >/dev/stdout; echo err >/dev/stderr'");
-	ck_assert_str_eq(run.out, "in\n");
+	expect("echo in | dtss run --user nobody -- sh -ec 'cat /dev/stdin >/dev/stdout; echo err >/dev/stderr'",
+	       "in\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "err\n"));
 	ck_assert_int_eq(run.status, 0);
-	cli_shell(&c, &run, "dtss run --user nobody -- sh -ec 'echo a >/dev/fd/1; echo b >/dev/stderr' 2>&1");
-	ck_assert_str_eq(run.out, "a\nb\n");
+	expect("dtss run --user nobody -- sh -ec 'echo a >/dev/fd/1; echo b >/dev/stderr' 2>&1", "a\nb\n");
 }
 END_TEST
 
 START_TEST(a_task_gets_the_umask_along_with_the_environment)
 {
-	cli_shell(&c, &run,
-		  "umask 077; dtss run -- touch secret; dtss run --no-env -- touch plain; "
-		  "umask 002; dtss wait $(echo 'touch shared' | dtss submit --lines -) >/dev/null; "
-		  "stat -c %a secret plain shared; dtss run -- env | grep -c ^umask");
-	ck_assert_str_eq(run.out, "600\n644\n664\n0\n");
+	expect("umask 077; dtss run -- touch secret; dtss run --no-env -- touch plain; "
+	       "umask 002; dtss wait $(echo 'touch shared' | dtss submit --lines -) >/dev/null; "
+	       "stat -c %a secret plain shared; dtss run -- env | grep -c ^umask",
+	       "600\n644\n664\n0\n");
 }
 END_TEST
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 #include <dtss.h>
-#include "support/cluster.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_agent_stop(void);
 
@@ -15,21 +15,20 @@ static double now_s(void)
 	return (double)dtss_now().mono_ns / 1e9;
 }
 
-static void open_with_agent(struct cluster *c, int rights)
+static void open_with_agent(int rights)
 {
-	cluster_open_for(c, rights);
-	(void)cluster_agent(c, (enum cluster_rights)rights, "one", "--slots", "4", "--grace", "1", NULL);
-	cluster_agent_online(c, "one");
+	cluster_open_for(&c, rights);
+	(void)cluster_agent(&c, (enum cluster_rights)rights, "one", "--slots", "4", "--grace", "1", NULL);
+	cluster_agent_online(&c, "one");
 }
 
 START_TEST(timeout_is_a_ladder)
 {
-	struct cluster c;
 	double begin;
 	json_t *task;
 	uint64_t id;
 
-	open_with_agent(&c, _i);
+	open_with_agent(_i);
 	id = cluster_probe(&c, "{\"timeout_ms\":200}", "sleep", "1000", NULL);
 	task = cluster_until(&c, id, "failed");
 	ck_assert_str_eq(cluster_text(task, "cause"), "timeout");
@@ -43,18 +42,16 @@ START_TEST(timeout_is_a_ladder)
 	ck_assert(now_s() - begin >= 1.2); /* the grace was given */
 	ck_assert_int_eq(cluster_strays(&c), 0);
 	json_decref(task);
-	cluster_close(&c);
 }
 END_TEST
 
 /* X2, X3: what a task leaves running ends with it, cannot delay its end, and does not change its exit code. */
 START_TEST(nothing_outlives_its_task)
 {
-	struct cluster c;
 	json_t *task;
 	uint64_t id, other;
 
-	open_with_agent(&c, _i);
+	open_with_agent(_i);
 	other = cluster_probe(&c, NULL, "gone", "1000", "touch", "../../../ready", "sleep", "1000", NULL);
 	cluster_file_appears(&c, "ready");
 	id = cluster_probe(&c, NULL, "hold", "1000", "gone", "1000", "print", "x", "exit", "3", NULL);
@@ -67,41 +64,34 @@ START_TEST(nothing_outlives_its_task)
 		usleep(10000);
 	}
 	json_decref(cluster_until(&c, other, "running"));
-	cluster_close(&c);
 }
 END_TEST
 
 /* Not even one that hides: for a lack of control groups it is known by being nobody else's. */
 START_TEST(a_process_without_environment_ends_too)
 {
-	struct cluster c;
-
-	open_with_agent(&c, _i);
+	open_with_agent(_i);
 	json_decref(cluster_until(&c, cluster_probe(&c, NULL, "bare", "1000", "exit", "0", NULL), "succeeded"));
 	ck_assert_int_eq(cluster_strays(&c), 0);
-	cluster_close(&c);
 }
 END_TEST
 
 START_TEST(cancel_ends_the_processes)
 {
-	struct cluster c;
 	uint64_t id;
 
-	open_with_agent(&c, _i);
+	open_with_agent(_i);
 	id = cluster_probe(&c, NULL, "gone", "1000", "touch", "../../../ready", "sleep", "1000", NULL);
 	cluster_file_appears(&c, "ready");
 	json_decref(cluster_until(&c, id, "running"));
 	json_decref(cluster_call(&c, "POST", "/api/v2/tasks/1/cancel", NULL, NULL));
 	json_decref(cluster_until(&c, id, "cancelled"));
 	cluster_no_strays(&c);
-	cluster_close(&c);
 }
 END_TEST
 
 START_TEST(sigterm_lets_tasks_finish)
 {
-	struct cluster c;
 	char go[128];
 	json_t *task;
 	pid_t agent;
@@ -119,14 +109,12 @@ START_TEST(sigterm_lets_tasks_finish)
 	task = cluster_until(&c, id, "failed");
 	ck_assert_int_eq(cluster_number(task, "exit_code"), 5);
 	json_decref(task);
-	cluster_close(&c);
 }
 END_TEST
 
 /* Given back, not charged: with one attempt allowed it runs again, on another agent. */
 START_TEST(sigterm_gives_back_what_does_not_finish)
 {
-	struct cluster c;
 	char go[128];
 	json_t *task, *attempts;
 	pid_t agent;
@@ -149,13 +137,11 @@ START_TEST(sigterm_gives_back_what_does_not_finish)
 	ck_assert_int_eq(cluster_number(task, "failed_count"), 0);
 	ck_assert_int_eq(cluster_number(task, "lost_count"), 0);
 	json_decref(task);
-	cluster_close(&c);
 }
 END_TEST
 
 START_TEST(a_second_signal_is_at_once)
 {
-	struct cluster c;
 	double begin;
 	pid_t agent;
 
@@ -169,14 +155,12 @@ START_TEST(a_second_signal_is_at_once)
 	(void)cluster_wait(&c, agent);
 	ck_assert(now_s() - begin < 15);
 	ck_assert_int_eq(cluster_strays(&c), 0);
-	cluster_close(&c);
 }
 END_TEST
 
 /* Not even a task that ignores SIGTERM is left for the next start to clear up, and then counted as lost. */
 START_TEST(a_second_signal_gives_back_what_ignores_sigterm)
 {
-	struct cluster c;
 	json_t *task;
 	pid_t agent;
 	uint64_t id;
@@ -195,26 +179,25 @@ START_TEST(a_second_signal_gives_back_what_ignores_sigterm)
 	ck_assert_str_eq(cluster_text(json_array_get(json_object_get(task, "attempts"), 0), "cause"), "released");
 	ck_assert_int_eq(cluster_number(task, "lost_count"), 0);
 	json_decref(task);
-	cluster_close(&c);
 }
 END_TEST
 
 /* The script runs in the cluster's directory. */
-static uint64_t submit_script(const struct cluster *c, const char *script, int timeout_ms)
+static uint64_t submit_script(const char *script, int timeout_ms)
 {
-	json_t *task = json_pack("{s:[sss] s:s}", "argv", "sh", "-c", script, "cwd", c->dir);
+	json_t *task = json_pack("{s:[sss] s:s}", "argv", "sh", "-c", script, "cwd", c.dir);
 
 	if (timeout_ms)
 		json_object_set_new(task, "timeout_ms", json_integer(timeout_ms));
-	return cluster_submit(c, task);
+	return cluster_submit(&c, task);
 }
 
-static pid_t pid_in(const struct cluster *c, const char *name)
+static pid_t pid_in(const char *name)
 {
 	char path[128], text[16] = "";
 
-	cluster_file_appears(c, name);
-	cluster_path(c, name, path);
+	cluster_file_appears(&c, name);
+	cluster_path(&c, name, path);
 	ck_assert_int_gt(readlink(path, text, sizeof text - 1), 0);
 	return (pid_t)strtol(text, NULL, 10);
 }
@@ -233,13 +216,12 @@ static const char *const interrupted[] = {
 START_TEST(a_shutdown_that_signals_everything_fails_no_task)
 {
 	pid_t agent, tasks[INTERRUPTED];
-	struct cluster c;
 
 	cluster_open(&c, NULL);
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--grace", "60", NULL);
 	for (size_t i = 0; i < INTERRUPTED; i++) {
-		ck_assert_uint_eq(submit_script(&c, interrupted[i], 0), i + 1);
-		tasks[i] = pid_in(&c, (char[]){ (char)('0' + i), 0 });
+		ck_assert_uint_eq(submit_script(interrupted[i], 0), i + 1);
+		tasks[i] = pid_in((char[]){ (char)('0' + i), 0 });
 	}
 	cluster_tasks(&c, "state=running", INTERRUPTED);
 	if (_i == 0) {
@@ -269,7 +251,6 @@ START_TEST(a_shutdown_that_signals_everything_fails_no_task)
 		ck_assert_int_eq(cluster_number(task, "failed_count") + cluster_number(task, "lost_count"), 0);
 		json_decref(task);
 	}
-	cluster_close(&c);
 }
 END_TEST
 
@@ -288,16 +269,15 @@ enum shutdown_order { AGENT_WELL_BEFORE_TASK, AGENT_JUST_AFTER_TASK, AGENT_WELL_
 START_TEST(a_handler_that_exits_with_zero_at_a_shutdown_is_no_success)
 {
 	const int order = _i % SHUTDOWN_ORDERS, signals_guard = order != AGENT_JUST_AFTER_TASK;
-	struct cluster c;
 	pid_t agent, pid;
 	char go[128];
 	json_t *task;
 
 	cluster_open(&c, NULL);
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "2", "--grace", "60", NULL);
-	(void)submit_script(&c, checkpointing[_i / SHUTDOWN_ORDERS], 0);
-	(void)submit_script(&c, signals_guard ? OUTLASTS_THE_SIGNAL : "trap 'exit 0' TERM; " OUTLASTS_THE_SIGNAL, 0);
-	pid = pid_in(&c, "0");
+	(void)submit_script(checkpointing[_i / SHUTDOWN_ORDERS], 0);
+	(void)submit_script(signals_guard ? OUTLASTS_THE_SIGNAL : "trap 'exit 0' TERM; " OUTLASTS_THE_SIGNAL, 0);
+	pid = pid_in("0");
 	cluster_tasks(&c, "state=running", 2);
 	if (signals_guard)
 		ck_assert_int_eq(kill(cluster_guard_of(agent), SIGTERM), 0);
@@ -322,35 +302,31 @@ START_TEST(a_handler_that_exits_with_zero_at_a_shutdown_is_no_success)
 	task = cluster_until(&c, 1, "succeeded");
 	ck_assert_str_eq(cluster_text(json_array_get(json_object_get(task, "attempts"), 0), "cause"), "released");
 	json_decref(task);
-	task = cluster_until(&c, submit_script(&c, "trap 'exit 0' TERM; sleep 0.1", 0), "succeeded");
+	task = cluster_until(&c, submit_script("trap 'exit 0' TERM; sleep 0.1", 0), "succeeded");
 	ck_assert_uint_eq(json_array_size(json_object_get(task, "attempts")), 1);
 	json_decref(task);
-	cluster_close(&c);
 }
 END_TEST
 
 /* The failure waits for a shutdown that does not come. The timeout does not run meanwhile. */
 START_TEST(a_task_that_terminates_itself_fails)
 {
-	struct cluster c;
 	uint64_t id;
 	json_t *task;
 
-	open_with_agent(&c, CLUSTER_SAME);
-	id = submit_script(&c, "sleep 1000 & kill -TERM $$", 1900);
+	open_with_agent(CLUSTER_SAME);
+	id = submit_script("sleep 1000 & kill -TERM $$", 1900);
 	task = cluster_until(&c, id, "failed");
 	ck_assert_str_eq(cluster_text(task, "cause"), "signal");
 	ck_assert_int_eq(cluster_number(task, "signal"), SIGTERM);
 	ck_assert_uint_eq(json_array_size(json_object_get(task, "attempts")), 1);
 	json_decref(task);
-	cluster_close(&c);
 }
 END_TEST
 
 /* The shell dies at once, while its child needs a second to save its state. */
 START_TEST(the_grace_period_covers_all_processes)
 {
-	struct cluster c;
 	char saved[128];
 	pid_t agent;
 
@@ -358,48 +334,42 @@ START_TEST(the_grace_period_covers_all_processes)
 	agent = cluster_agent(&c, (enum cluster_rights)_i, "one", "--grace", "600", NULL);
 	cluster_path(&c, "saved", saved);
 	(void)submit_script(
-		&c, "sh -c 'trap \"sleep 1; touch saved; exit\" TERM; touch ready; while :; do sleep 0.1; done'; true",
-		0);
+		"sh -c 'trap \"sleep 1; touch saved; exit\" TERM; touch ready; while :; do sleep 0.1; done'; true", 0);
 	cluster_file_appears(&c, "ready");
 	json_decref(cluster_call(&c, "POST", "/api/v2/tasks/1/cancel", NULL, NULL));
 	cluster_file_appears(&c, "saved");
 	cluster_kill(&c, agent,
 		     SIGTERM); /* The attempt ends with its last process, long before the grace period does. */
-	cluster_close(&c);
 }
 END_TEST
 
 START_TEST(the_grace_period_of_a_timeout_covers_all_processes)
 {
-	struct cluster c;
 	char saved[128];
 	json_t *task;
 
 	cluster_open(&c, NULL);
 	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--grace", "600", NULL);
-	(void)submit_script(&c, "sh -c 'trap \"sleep 1; touch saved; exit\" TERM; while :; do sleep 0.1; done'; true",
+	(void)submit_script("sh -c 'trap \"sleep 1; touch saved; exit\" TERM; while :; do sleep 0.1; done'; true",
 			    2000);
 	task = cluster_until(&c, 1, "failed");
 	ck_assert_str_eq(cluster_text(task, "cause"), "timeout");
 	json_decref(task);
 	cluster_path(&c, "saved", saved);
 	ck_assert_int_eq(access(saved, F_OK), 0);
-	cluster_close(&c);
 }
 END_TEST
 
 START_TEST(a_child_that_ignores_sigterm_is_killed_after_the_grace_period)
 {
-	struct cluster c;
 	char script[256];
 
-	open_with_agent(&c, _i);
+	open_with_agent(_i);
 	snprintf(script, sizeof script, "%s deaf touch ready sleep 1000; true", c.probe);
-	(void)submit_script(&c, script, 0);
+	(void)submit_script(script, 0);
 	cluster_file_appears(&c, "ready");
 	json_decref(cluster_call(&c, "POST", "/api/v2/tasks/1/cancel", NULL, NULL));
 	cluster_no_strays(&c);
-	cluster_close(&c);
 }
 END_TEST
 
@@ -408,6 +378,7 @@ Suite *suite_story_agent_stop(void)
 	Suite *suite = suite_create("story/agent_stop");
 	TCase *tcase = tcase_create("all");
 
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_loop_test(tcase, timeout_is_a_ladder, CLUSTER_SAME, CLUSTER_RIGHTS);
 	tcase_add_loop_test(tcase, nothing_outlives_its_task, CLUSTER_SAME, CLUSTER_RIGHTS);
 	tcase_add_loop_test(tcase, a_process_without_environment_ends_too, CLUSTER_SAME, CLUSTER_RIGHTS);
@@ -418,6 +389,7 @@ Suite *suite_story_agent_stop(void)
 	tcase_add_test(tcase, a_second_signal_gives_back_what_ignores_sigterm);
 	suite_add_tcase(suite, tcase);
 	tcase = tcase_create("signals");
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_loop_test(tcase, a_shutdown_that_signals_everything_fails_no_task, 0, 2);
 	tcase_add_loop_test(tcase, a_handler_that_exits_with_zero_at_a_shutdown_is_no_success, 0, 2 * SHUTDOWN_ORDERS);
 	tcase_add_test(tcase, a_task_that_terminates_itself_fails);

@@ -2,19 +2,18 @@
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/fixture/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_cli_backfill(void);
 
 START_TEST(a_backfill_leaves_out_excluded_days_and_what_has_a_task)
 {
 	cluster_open(&c, NULL);
-	cli_shell(&c, &run,
-		  "dtss schedule add --every 24h --begin 2200-01-01T06:00:00+09:00 --tz Asia/Tokyo "
-		  "--except 2026-01-01,2026-01-03..2026-01-04 true && "
-		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-03 && "
-		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-06");
-	ck_assert_str_eq(run.out, "true\n2026-01-01T21:00:00Z\t1\n2026-01-04T21:00:00Z\t2\n");
+	expect("dtss schedule add --every 24h --begin 2200-01-01T06:00:00+09:00 --tz Asia/Tokyo "
+	       "--except 2026-01-01,2026-01-03..2026-01-04 true && "
+	       "dtss schedule backfill true --from 2026-01-01 --to 2026-01-03 && "
+	       "dtss schedule backfill true --from 2026-01-01 --to 2026-01-06",
+	       "true\n2026-01-01T21:00:00Z\t1\n2026-01-04T21:00:00Z\t2\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "skipped 1 of 2 scheduled times"));
 	ck_assert_ptr_nonnull(strstr(run.err, "includes 1 scheduled time before the schedule's --begin"));
 	cli_shell(
@@ -22,7 +21,6 @@ START_TEST(a_backfill_leaves_out_excluded_days_and_what_has_a_task)
 		"dtss schedule add e --cron @yearly --tz UTC --begin 2020-01-01T00:00:00Z -- true; for y in 2020 2018; do "
 		"dtss schedule backfill e --dry-run --from $y-01-01 --to 2022-01-01 2>&1 | grep -o 'includes [0-9]*'; done");
 	ck_assert_msg(strcmp(run.out, "e\nincludes 2\n") == 0, "%s%s", run.out, run.err);
-	cli_teardown();
 }
 END_TEST
 
@@ -53,7 +51,6 @@ START_TEST(the_api_lists_the_times_that_a_backfill_would_run)
 		"{\"description\":\"every day at 02:30\",\"times\":[\"2026-03-28T01:30:00Z\",\"2026-03-30T00:30:00Z\"],"
 		"\"next\":\"2026-03-31T00:30:00.000Z\"}");
 	expect_times("/api/v2/schedules/s/times", "{\"times\":[]}");
-	cli_teardown();
 }
 END_TEST
 
@@ -61,24 +58,20 @@ END_TEST
 START_TEST(backfills_at_once_make_one_task_a_slot)
 {
 	cluster_open(&c, NULL);
-	cli_shell(&c, &run,
-		  "dtss schedule add --cron @yearly true; for i in 1 2 3; do "
-		  "{ dtss schedule backfill true --from 1980-06-01 --to 2020-06-01 || echo failed; } >out$i & done; "
-		  "wait; cat out? | wc -l; cut -f1 out? | sort -u | wc -l; dtss schedule fire true");
-	ck_assert_str_eq(run.out, "true\n40\n40\n41\n");
-	cli_teardown();
+	expect("dtss schedule add --cron @yearly true; for i in 1 2 3; do "
+	       "{ dtss schedule backfill true --from 1980-06-01 --to 2020-06-01 || echo failed; } >out$i & done; "
+	       "wait; cat out? | wc -l; cut -f1 out? | sort -u | wc -l; dtss schedule fire true",
+	       "true\n40\n40\n41\n");
 }
 END_TEST
 
 START_TEST(a_paused_interval_that_was_run_by_hand_stays_in_step)
 {
 	cluster_open(&c, NULL);
-	cli_shell(&c, &run,
-		  "dtss schedule add --every 24h --begin 2200-01-01T06:00:00Z --tz UTC true && "
-		  "dtss schedule pause true && dtss schedule fire true && "
-		  "dtss schedule backfill true --from 2026-01-01 --to 2026-01-02");
-	ck_assert_str_eq(run.out, "true\n1\n2026-01-01T06:00:00Z\t2\n");
-	cli_teardown();
+	expect("dtss schedule add --every 24h --begin 2200-01-01T06:00:00Z --tz UTC true && "
+	       "dtss schedule pause true && dtss schedule fire true && "
+	       "dtss schedule backfill true --from 2026-01-01 --to 2026-01-02",
+	       "true\n1\n2026-01-01T06:00:00Z\t2\n");
 }
 END_TEST
 
@@ -93,7 +86,6 @@ START_TEST(the_advice_for_a_cancelled_run_works)
 	cli_shell(&c, &run,
 		  "{ dtss uncordon one; dtss retry --group n@1 --state failed,cancelled; } >&2; dtss wait n@1; ls a b");
 	ck_assert_msg(strcmp(run.out, "a\nb\n") == 0, "%s%s", run.out, run.err);
-	cli_teardown();
 }
 END_TEST
 
@@ -106,7 +98,6 @@ START_TEST(the_advice_for_a_failed_run_works)
 		"for i in 1 2; do dtss schedule backfill n --from 2019-06-01 --to 2020-06-01 2>advice; dtss wait n@1; done");
 	cli_shell(&c, &run, "touch ok; $(cut -s -d'`' -f2 advice) && dtss wait n@1 && ls a b");
 	ck_assert_msg(strcmp(run.out, "n@1\na\nb\n") == 0, "%s%s", run.out, run.err);
-	cli_teardown();
 }
 END_TEST
 
@@ -116,6 +107,7 @@ Suite *suite_story_cli_backfill(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 60);
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_test(tcase, a_backfill_leaves_out_excluded_days_and_what_has_a_task);
 	tcase_add_test(tcase, the_api_lists_the_times_that_a_backfill_would_run);
 	tcase_add_test(tcase, backfills_at_once_make_one_task_a_slot);

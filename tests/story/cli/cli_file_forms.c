@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include <stdio.h>
 #include <string.h>
-#include "support/fixture/cli.h"
+#include "support/files.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_cli_file_forms(void);
 
@@ -60,15 +60,6 @@ static void open_all(void)
 	cluster_path(&c, "file", path);
 }
 
-static void save(const char *bytes, size_t len)
-{
-	FILE *file = fopen(path, "wb");
-
-	ck_assert_ptr_nonnull(file);
-	ck_assert_uint_eq(fwrite(bytes, 1, len, file), len);
-	ck_assert_int_eq(fclose(file), 0);
-}
-
 static void assert_rejected(const char *script, const char *error)
 {
 	cli_shell(&c, &run, script);
@@ -79,7 +70,7 @@ static void assert_rejected(const char *script, const char *error)
 START_TEST(a_file_gives_the_clean_result_or_names_the_cause)
 {
 	for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
-		save(forms[i].text, strlen(forms[i].text));
+		write_bytes(path, forms[i].text, strlen(forms[i].text));
 		if (forms[i].error) {
 			assert_rejected(commands[forms[i].format], forms[i].error);
 			continue;
@@ -88,11 +79,10 @@ START_TEST(a_file_gives_the_clean_result_or_names_the_cause)
 		ck_assert_msg(strcmp(run.out, "\"argv\":[\"/bin/sh\",\"-c\",\"ls -l\"\n") == 0, "form %zu: %s%s", i,
 			      run.out, run.err);
 	}
-	save("\377\376l\0s\0\r\0\n\0", 10);
+	write_bytes(path, "\377\376l\0s\0\r\0\n\0", 10);
 	for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++)
 		assert_rejected(commands[i], "is encoded in UTF-16");
-	cli_shell(&c, &run, "dtss ls | wc -l");
-	ck_assert_str_eq(run.out, "3\n");
+	expect("dtss ls | wc -l", "3\n");
 }
 END_TEST
 
@@ -100,10 +90,9 @@ START_TEST(quoted_typography_and_continued_lines_are_kept)
 {
 	static const char text[] = "echo '" OPEN "a" NBSP "b" CLOSE "' \\\r\n\\\r\n1" DASH "2 # " OPEN "\r\n";
 
-	save(text, strlen(text));
-	cli_shell(&c, &run, commands[LINES]);
-	ck_assert_str_eq(run.out, "\"argv\":[\"/bin/sh\",\"-c\",\"echo '" OPEN "a" NBSP "b" CLOSE
-				  "' \\\\\\n\\\\\\n1" DASH "2 # " OPEN "\"\n");
+	write_bytes(path, text, strlen(text));
+	expect(commands[LINES], "\"argv\":[\"/bin/sh\",\"-c\",\"echo '" OPEN "a" NBSP "b" CLOSE "' \\\\\\n\\\\\\n1" DASH
+				"2 # " OPEN "\"\n");
 }
 END_TEST
 
@@ -117,7 +106,7 @@ START_TEST(a_configuration_names_the_character)
 	};
 
 	for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
-		save(settings[i][0], strlen(settings[i][0]));
+		write_bytes(path, settings[i][0], strlen(settings[i][0]));
 		assert_rejected(
 			"timeout 20 dtssd --config file --listen 127.0.0.1:0 --store memory --trace off; test $? != 2",
 			settings[i][1]);
@@ -144,8 +133,7 @@ START_TEST(input_beyond_a_limit_is_rejected_with_the_limit)
 
 	for (size_t i = 0; i < sizeof inputs / sizeof inputs[0]; i++)
 		assert_rejected(inputs[i][0], inputs[i][1]);
-	cli_shell(&c, &run, "dtss ls; dtss schedule ls");
-	ck_assert_str_eq(run.out, "");
+	expect("dtss ls; dtss schedule ls", "");
 }
 END_TEST
 

@@ -50,7 +50,6 @@ START_TEST(each_file_that_is_whole_runs_it_once)
 	cli_shell(&c, &run, "(echo d; dtss wait $(dtss run true); echo e) >in/d.csv");
 	ck_assert_int_eq(cli_count(ended(5), "\n"), 5);
 	ck_assert_ptr_nonnull(strstr(run.out, "/in/d.csv d\ne\n"));
-	cli_teardown();
 }
 END_TEST
 
@@ -75,7 +74,6 @@ START_TEST(no_file_is_told_twice_or_forgotten_over_restarts)
 	ck_assert_str_eq(ended(5), "four\none\nthree\ntwo\n");
 	cli_shell(&c, &run, "dtss ls --state failed");
 	ck_assert_str_eq(run.out, "");
-	cli_teardown();
 }
 END_TEST
 
@@ -94,7 +92,6 @@ START_TEST(each_new_schedule_has_the_files_that_are_there)
 	ck_assert_int_eq(cli_count(run.out, "first "), 1);
 	ck_assert_int_eq(cli_count(run.out, "second "), 2);
 	ck_assert_int_eq(cli_count(run.out, "third "), 2);
-	cli_teardown();
 }
 END_TEST
 
@@ -134,7 +131,6 @@ START_TEST(what_cannot_be_watched_is_refused)
 	cli_shell(&c, &run, "dtss schedule add --on-file in/ --name s -- cat {} && dtss schedule fire s");
 	ck_assert_msg(strstr(run.err, "this one uses {} for a file path"), "%s", run.err);
 	ck_assert_int_ne(run.status, 0);
-	cli_teardown();
 }
 END_TEST
 
@@ -147,7 +143,6 @@ START_TEST(a_schedule_that_is_changed_to_files_lets_them_overlap)
 	ck_assert_msg(strstr(run.out, "\"allow\""), "%s%s", run.out, run.err);
 	cli_shell(&c, &run, "dtss schedule edit --overlap skip t");
 	ck_assert_msg(strstr(run.err, "overlap: expected allow, because skip would drop files"), "%s", run.err);
-	cli_teardown();
 }
 END_TEST
 
@@ -159,7 +154,6 @@ START_TEST(a_file_waits_while_the_queue_is_full)
 		  "mkdir in && echo a >in/a && echo b >in/b && "
 		  "dtss schedule add --on-file in/ -- sh -c 'sleep .3; cat \"$DTSS_FILE\"'");
 	ck_assert_str_eq(ended(2), "a\nb\n");
-	cli_teardown();
 }
 END_TEST
 
@@ -174,7 +168,6 @@ START_TEST(braces_name_several_directories_and_endings)
 	(void)ended(2);
 	cli_shell(&c, &run, "echo last >'{x,y}/b/4.csv'");
 	ck_assert_str_eq(ended(3), "a/1.csv\nb/3.txt\nlast\n");
-	cli_teardown();
 }
 END_TEST
 
@@ -202,7 +195,6 @@ START_TEST(files_that_arrived_after_a_backup_run_after_the_restore)
 		(void)agent();
 	ck_assert_str_eq(ended(3), "a\nb\nc\n");
 	cluster_log_has(&c, "one", "restored without the tasks of 1 reported file");
-	cli_teardown();
 }
 END_TEST
 
@@ -219,7 +211,6 @@ START_TEST(an_agent_learns_of_a_pattern_without_waiting_for_its_next_heartbeat)
 	cli_shell(&c, &run, "dtss schedule add --on-file 'missing/*' -- true");
 	cluster_log_has(&c, "one", "cannot watch");
 	ck_assert_uint_lt(dtss_now().mono_ns - begin_ns, UINT64_C(8000000000));
-	cli_teardown();
 }
 END_TEST
 
@@ -229,6 +220,7 @@ Suite *suite_story_cli_files(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 120);
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_test(tcase, each_file_that_is_whole_runs_it_once);
 	tcase_add_test(tcase, no_file_is_told_twice_or_forgotten_over_restarts);
 	tcase_add_test(tcase, each_new_schedule_has_the_files_that_are_there);

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/fixture/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_cli_import(void);
 
@@ -64,10 +64,9 @@ START_TEST(flags_and_a_final_ampersand_keep_their_meaning)
 	cluster_agent(&c, CLUSTER_SAME, "one", NULL);
 	import("0 0 29 2 * -n -s sh -c 'sleep 0.1; echo complete; exit 3' &", "");
 	assert_has(run.err, "the final & is dropped");
-	cli_shell(&c, &run,
-		  "dtss wait $(dtss schedule fire $(dtss schedule ls | cut -f 1)); echo $?; dtss logs 1; "
-		  "dtss schedule ls --json | grep -c '\"overlap\":\"skip\"'");
-	ck_assert_str_eq(run.out, "1\ncomplete\n1\n");
+	expect("dtss wait $(dtss schedule fire $(dtss schedule ls | cut -f 1)); echo $?; dtss logs 1; "
+	       "dtss schedule ls --json | grep -c '\"overlap\":\"skip\"'",
+	       "1\ncomplete\n1\n");
 }
 END_TEST
 
@@ -107,8 +106,8 @@ START_TEST(schedules_of_release_0_2_are_recognized)
 	add_old("cd-1c6233", "cd /srv && ./backup", source);
 	add_old("job-77ab01", "-n ./report &", source);
 	import("@daily cd /srv && ./backup\n@daily -n ./report &", "--on web1");
-	cli_shell(&c, &run, "dtss schedule ls | cut -f 1; dtss schedule ls --json | grep -c '\"./report\"'");
-	ck_assert_str_eq(run.out, "cd-1c6233\njob-77ab01\n1\n");
+	expect("dtss schedule ls | cut -f 1; dtss schedule ls --json | grep -c '\"./report\"'",
+	       "cd-1c6233\njob-77ab01\n1\n");
 }
 END_TEST
 
@@ -133,10 +132,9 @@ END_TEST
 
 START_TEST(identical_lines_get_a_schedule_each)
 {
-	cli_shell(&c, &run,
-		  "yes '@daily true' | head -n 50 >tab; dtss schedule import tab | grep -c added; sed -i 1,10d tab; "
-		  "dtss schedule import --prune tab | grep -c 'as it was'; dtss schedule ls | wc -l");
-	ck_assert_str_eq(run.out, "50\n40\n40\n");
+	expect("yes '@daily true' | head -n 50 >tab; dtss schedule import tab | grep -c added; sed -i 1,10d tab; "
+	       "dtss schedule import --prune tab | grep -c 'as it was'; dtss schedule ls | wc -l",
+	       "50\n40\n40\n");
 }
 END_TEST
 
@@ -153,8 +151,7 @@ START_TEST(the_local_zone_is_identified_or_requested)
 	ck_assert_int_eq(run.status, 1);
 	cli_shell(&c, &run, "TZ=Nowhere dtss schedule import --tz Europe/Berlin tab");
 	assert_has(run.out, "02:30, Europe/Berlin\n");
-	cli_shell(&c, &run, "export TZ=UTC0; dtss schedule add s --every 1h -- true && dtss submit --at 16:30 -- true");
-	ck_assert_str_eq(run.out, "s\n1\n");
+	expect("export TZ=UTC0; dtss schedule add s --every 1h -- true && dtss submit --at 16:30 -- true", "s\n1\n");
 }
 END_TEST
 
@@ -174,13 +171,11 @@ END_TEST
 START_TEST(a_crontab_stays_the_same_when_its_link_is_switched)
 {
 	cluster_open(&c, NULL);
-	cli_shell(
-		&c, &run,
-		"mkdir r1 r2; printf '@yearly true\\n0 1 1 1 * ls\\n' >r1/tab; printf '@yearly true\\n0 2 1 1 * id\\n' >r2/tab; "
-		"ln -s r1 current; dtss schedule import r1/tab >&2; dtss schedule import current/tab >&2; "
-		"ln -sfn r2 current; (cd current; dtss schedule import --prune ./tab | cut -f2); "
-		"dtss schedule import --prune r2/../r2/tab | cut -f2; dtss schedule ls | cut -d- -f1");
-	ck_assert_str_eq(run.out, "as it was\nadded\nremoved\nas it was\nas it was\nid\ntrue\n");
+	expect("mkdir r1 r2; printf '@yearly true\\n0 1 1 1 * ls\\n' >r1/tab; printf '@yearly true\\n0 2 1 1 * id\\n' >r2/tab; "
+	       "ln -s r1 current; dtss schedule import r1/tab >&2; dtss schedule import current/tab >&2; "
+	       "ln -sfn r2 current; (cd current; dtss schedule import --prune ./tab | cut -f2); "
+	       "dtss schedule import --prune r2/../r2/tab | cut -f2; dtss schedule ls | cut -d- -f1",
+	       "as it was\nadded\nremoved\nas it was\nas it was\nid\ntrue\n");
 	cli_shell(&c, &run, "dtss schedule import r1/tab; dtss schedule import --prune current/tab");
 	assert_has(run.err, "/r1/tab are kept, because this import has a different path");
 	cli_teardown();
@@ -200,11 +195,9 @@ START_TEST(a_job_keeps_its_pause_and_settings_when_its_command_is_edited)
 	import("@yearly echo new\n@yearly echo report v2\n@yearly echo purge v2", "--prune");
 	ck_assert_int_eq(cli_count(run.out, "\tchanged\t"), 2);
 	assert_has(run.out, "1\tadded\t");
-	cli_shell(&c, &run, PAUSED_AND_EDITED);
-	ck_assert_str_eq(run.out, "echo purge v2\n");
+	expect(PAUSED_AND_EDITED, "echo purge v2\n");
 	import("0 0 2 1 * echo purge v3", "");
-	cli_shell(&c, &run, PAUSED_AND_EDITED);
-	ck_assert_str_eq(run.out, "echo purge v2\necho purge v3\n");
+	expect(PAUSED_AND_EDITED, "echo purge v2\necho purge v3\n");
 	import("@yearly id", "--prune");
 	assert_has(run.err, "was paused, but the added schedules are not");
 	cli_teardown();

@@ -107,8 +107,7 @@ START_TEST(submit_warns_about_input_that_it_ignores)
 	       "1\n2\n3\n");
 	prints(": >empty; dtss submit --hold -- sh <empty; : | dtss submit --hold -- sh", "4\n5\n");
 	prints("dtss submit --hold --lines - <job.sh", "6\n7\n8\n");
-	cli_shell(&c, &run, "cat job.sh | while read -r n; do dtss submit --hold -- echo $n; done");
-	ck_assert_str_eq(run.out, "9\n10\n11\n");
+	expect("cat job.sh | while read -r n; do dtss submit --hold -- echo $n; done", "9\n10\n11\n");
 	for (size_t i = 0; i < sizeof ignoring / sizeof ignoring[0]; i++) {
 		cli_shell(&c, &run, ignoring[i]);
 		ck_assert_int_eq(run.status, 0);
@@ -138,16 +137,13 @@ END_TEST
 START_TEST(run_warns_that_an_existing_task_keeps_its_input)
 {
 	prints("echo one >one; dtss run --key k -- cat <one", "one\n");
-	cli_shell(&c, &run, "echo two >two; dtss run --key k -- cat <two");
-	ck_assert_str_eq(run.out, "one\n");
+	expect("echo two >two; dtss run --key k -- cat <two", "one\n");
 	ck_assert_int_eq(cli_count(run.err, "the existing task 1, which keeps the input"), 1);
 	prints("dtss run --key none -- echo a; dtss run --key none -- echo a", "a\na\n");
 
-	cli_shell(&c, &run,
-		  "mkfifo pipe; dtss run --key r -- cat <pipe >first & exec 3>pipe; echo one >&3; "
-		  "until [ -s first ]; do sleep 0.02; done; kill -9 $!; cat one two | dtss run --key r -- cat");
-	ck_assert_str_eq(run.out, "one\ntwo\n");
-	ck_assert_int_eq(run.status, 0);
+	yields("mkfifo pipe; dtss run --key r -- cat <pipe >first & exec 3>pipe; echo one >&3; "
+	       "until [ -s first ]; do sleep 0.02; done; kill -9 $!; cat one two | dtss run --key r -- cat",
+	       "one\ntwo\n");
 }
 END_TEST
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include <stdio.h>
 #include <string.h>
 #include "support/fixture/script.h"
 
@@ -8,23 +7,13 @@
 
 Suite *suite_story_cli_key_conflict(void);
 
-static void save(const char *text)
-{
-	char path[256];
-	FILE *file;
-
-	(void)snprintf(path, sizeof path, "%s/w", c.dir);
-	file = fopen(path, "w");
-	ck_assert(file && fputs(text, file) >= 0 && fclose(file) == 0);
-}
-
 START_TEST(a_delayed_task_is_returned_when_it_is_submitted_again)
 {
 	expect("for i in 1h 60m; do dtss submit --key k --in $i -- true; done; dtss ls --columns state",
 	       "1\n1\ndelayed\n");
-	save("in: 1h\ntasks: {a: 'true', b: {run: 'true', after: a, in: 2h}}\n");
+	cluster_write(&c, "w", "in: 1h\ntasks: {a: 'true', b: {run: 'true', after: a, in: 2h}}\n");
 	expect("for i in 1 2; do dtss submit -f w --key k; done; dtss ls --columns id | wc -l", "w-k\nw-k\n3\n");
-	save("{\"key\": \"j\", \"argv\": [\"true\"], \"not_before\": \"+90s\"}\n");
+	cluster_write(&c, "w", "{\"key\": \"j\", \"argv\": [\"true\"], \"not_before\": \"+90s\"}\n");
 	expect("for i in 1 2; do dtss submit -f w; done", "4\n4\n");
 }
 END_TEST
@@ -38,18 +27,18 @@ START_TEST(a_conflict_names_the_task_and_the_field)
 	expect_error("dtss submit --key k --in 1h --env A=2 --tag x --tag y -- true", "(env.A differs)");
 	expect_error("dtss submit --key k --in 1h --env A=1 --tag x --tag y --retries 1 -- true",
 		     "(retry.attempts_max differs)");
-	save("{\"argv\": [\"true\"]}\n{\"key\": \"k\", \"argv\": [\"other\"]}\n");
+	cluster_write(&c, "w", "{\"argv\": [\"true\"]}\n{\"key\": \"k\", \"argv\": [\"other\"]}\n");
 	expect_error("dtss submit -f w", "task 1, which has a different specification (argv differs)");
 }
 END_TEST
 
 START_TEST(a_conflict_in_a_workflow_names_the_field)
 {
-	save("tasks: {a: 'true', b: 'true', c: {run: 'true', after: a}}\n");
+	cluster_write(&c, "w", "tasks: {a: 'true', b: 'true', c: {run: 'true', after: a}}\n");
 	expect("dtss submit -f w --key k --wait", "w-k\n");
-	save("tasks: {a: 'true', b: 'true', c: {run: 'true', after: a, timeout: 1m}}\n");
+	cluster_write(&c, "w", "tasks: {a: 'true', b: 'true', c: {run: 'true', after: a, timeout: 1m}}\n");
 	expect_error("dtss submit -f w --key k", "task 3, which has a different specification (timeout_ms differs)");
-	save("tasks: {a: 'true', b: 'true', c: {run: 'true', after: b}}\n");
+	cluster_write(&c, "w", "tasks: {a: 'true', b: 'true', c: {run: 'true', after: b}}\n");
 	expect_error("dtss submit -f w --key k", "(after differs)");
 }
 END_TEST

@@ -71,7 +71,6 @@ START_TEST(a_pipe_gets_all_and_a_terminal_a_page_that_says_so)
 	ck_assert_int_eq(cli_count(seen, "\n"), 101);
 	ck_assert_ptr_nonnull(strstr(seen, "\r\n1051  "));
 	ck_assert_msg(strncmp(run.err, "showing the newest 100 of 1150 tasks; ", 38) == 0, "%s", run.err);
-	cli_teardown();
 }
 END_TEST
 
@@ -104,7 +103,6 @@ START_TEST(columns_answer_what_the_filters_ask)
 	cli(&c, &run, "ls", "--state", "failed", "--columns", "end,finished,id", NULL);
 	ck_assert_msg(strncmp(run.out, "exit 3\t20", 9) == 0 && strstr(run.out, "Z\t1\n"), "%s", run.out);
 	close(creat(go, 0600));
-	cli_teardown();
 }
 END_TEST
 
@@ -129,7 +127,6 @@ START_TEST(a_list_is_sorted_by_any_column)
 	ck_assert_int_eq(run.status, 2);
 	cli(&c, &run, "ls", "--columns", "id,", NULL);
 	ck_assert_int_eq(run.status, 2);
-	cli_teardown();
 }
 END_TEST
 
@@ -147,7 +144,6 @@ START_TEST(show_explains_a_lost_attempt_that_does_not_count)
 	cli(&c, &run, "show", "1", NULL);
 	ck_assert_ptr_null(strstr(run.out, "lost_max;"));
 	cli(&c, &run, "cancel", "1", NULL);
-	cli_teardown();
 }
 END_TEST
 
@@ -156,6 +152,7 @@ Suite *suite_story_cli_ls(void)
 	Suite *suite = suite_create("story/cli_ls");
 	TCase *tcase = tcase_create("all");
 
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_test(tcase, a_pipe_gets_all_and_a_terminal_a_page_that_says_so);
 	tcase_add_test(tcase, columns_answer_what_the_filters_ask);
 	tcase_add_test(tcase, a_list_is_sorted_by_any_column);

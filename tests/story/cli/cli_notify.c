@@ -3,7 +3,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/fixture/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_cli_notify(void);
 
@@ -36,8 +36,7 @@ START_TEST(an_end_is_told_with_what_happened)
 		  "dtss schedule add --cron '0 0 1 1 *' --name yearly " TELL "-- false; dtss schedule fire yearly; "
 		  "dtss wait 6");
 	json_decref(cluster_until(&c, 7, "end"));
-	cli_shell(&c, &run, "dtss logs 7");
-	ck_assert_str_eq(run.out, "6 yearly failed exit 1 1 yearly one\n");
+	expect("dtss logs 7", "6 yearly failed exit 1 1 yearly one\n");
 	cli_shell(&c, &run,
 		  "dtss submit --notify-run true --notify-on running -- true; dtss submit --notify-on failed -- true");
 	ck_assert_ptr_nonnull(strstr(run.err, "--notify-on: expected a comma-separated list of succeeded, failed"));
@@ -50,20 +49,17 @@ END_TEST
 START_TEST(each_end_is_told_once)
 {
 	open_with_agent("queue_tasks_max = 60\n");
-	cli_shell(&c, &run,
-		  "for i in $(seq 60); do echo \"sleep 0.$i\"; done | "
-		  "dtss submit --notify-run 'echo $DTSS_ENDED_TASK >>told' --cwd . --lines - | wc -l");
-	ck_assert_str_eq(run.out, "60\n");
+	expect("for i in $(seq 60); do echo \"sleep 0.$i\"; done | "
+	       "dtss submit --notify-run 'echo $DTSS_ENDED_TASK >>told' --cwd . --lines - | wc -l",
+	       "60\n");
 	for (int i = 0; i < 4; i++) {
 		cluster_scheduler_kill(&c);
 		cluster_scheduler_start(&c);
 		cli_shell(&c, &run, "have=$(wc -l <told); until [ $(wc -l <told) -gt $have ]; do sleep 0.01; done");
 	}
-	cli_shell(
-		&c, &run,
-		"until [ $(wc -l <told) -ge 60 ]; do sleep 0.01; done; dtss wait --name notice; sort -n told | uniq | wc -l; "
-		"wc -l <told; dtss ls --name notice | wc -l");
-	ck_assert_str_eq(run.out, "60\n60\n60\n");
+	expect("until [ $(wc -l <told) -ge 60 ]; do sleep 0.01; done; dtss wait --name notice; sort -n told | uniq | wc -l; "
+	       "wc -l <told; dtss ls --name notice | wc -l",
+	       "60\n60\n60\n");
 	cli_teardown();
 }
 END_TEST

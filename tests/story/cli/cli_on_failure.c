@@ -1,49 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include <stdio.h>
-#include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 /* The final tasks of a workflow, on_failure and finally, and the outcome that they are given. */
 
 Suite *suite_story_cli_on_failure(void);
-
-static struct cluster c;
-static struct cli_run run;
-
-static void setup(void)
-{
-	cluster_open_with_agent(&c);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void save(const char *text)
-{
-	char path[256];
-	FILE *file;
-
-	(void)snprintf(path, sizeof path, "%s/w", c.dir);
-	file = fopen(path, "w");
-	ck_assert(file && fputs(text, file) >= 0 && fclose(file) == 0);
-}
-
-static void expect(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nexpected:\n%s\nstdout:\n%s\nstderr:\n%s", script, out, run.out,
-		      run.err);
-}
-
-static void expect_error(const char *script, const char *part)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(run.status != 0 && strstr(run.err, part), "%s\nexpected \"%s\" in: %s", script, part, run.err);
-}
 
 #define REPORT(task)                                                                                                   \
 	task ": echo \"" task " $DTSS_GROUP_OUTCOME $DTSS_GROUP_FAILED_COUNT <$DTSS_GROUP_FAILED>\" >>log\n"
@@ -51,7 +12,7 @@ static void expect_error(const char *script, const char *part)
 
 START_TEST(a_workflow_that_needs_no_handler_has_succeeded)
 {
-	save("tasks: {a: 'true'}\n" HANDLERS);
+	cluster_write(&c, "w", "tasks: {a: 'true'}\n" HANDLERS);
 	expect("dtss submit -f w --key k --wait; echo $?; dtss wait --group w-k; echo $?; cat log",
 	       "w-k\n0\n0\nfinally succeeded 0 <>\n");
 	ck_assert_str_eq(run.err, "");
@@ -64,8 +25,9 @@ END_TEST
 
 START_TEST(each_index_of_a_final_array_gets_the_outcome_of_each_try)
 {
-	save("tasks: {a: test -e a}\nfinally:\n  array: 1-2%1\n  run: echo $DTSS_ARRAY_INDEX $DTSS_GROUP_NAME "
-	     "$DTSS_GROUP_OUTCOME >>log; test -e a -o $DTSS_ARRAY_INDEX = 1\n");
+	cluster_write(&c, "w",
+		      "tasks: {a: test -e a}\nfinally:\n  array: 1-2%1\n  run: echo $DTSS_ARRAY_INDEX $DTSS_GROUP_NAME "
+		      "$DTSS_GROUP_OUTCOME >>log; test -e a -o $DTSS_ARRAY_INDEX = 1\n");
 	expect("dtss submit -f w --key k --wait; cat log; rm log", "w-k\n1 w-k failed\n2 w-k failed\n");
 	expect("touch a; dtss retry --group w-k >/dev/null; dtss wait --group w-k; echo $?; cat log",
 	       "0\n1 w-k succeeded\n2 w-k succeeded\n");
@@ -74,7 +36,9 @@ END_TEST
 
 START_TEST(a_retry_runs_the_handler_again_only_after_another_failure)
 {
-	save("tasks:\n  a: test -e a\n  'b $(touch x); c': test -e b\n  d: {run: 'true', after: a}\n" HANDLERS);
+	cluster_write(
+		&c, "w",
+		"tasks:\n  a: test -e a\n  'b $(touch x); c': test -e b\n  d: {run: 'true', after: a}\n" HANDLERS);
 	expect("dtss submit -f w --key k --wait; echo $?; cat log; rm log",
 	       "w-k\n1\non_failure failed 2 <a\nb $(touch x); c>\nfinally failed 2 <a\nb $(touch x); c>\n");
 	expect("touch a; dtss retry --group w-k >/dev/null; dtss wait --group w-k; echo $?; cat log; rm log",
@@ -86,11 +50,11 @@ END_TEST
 
 START_TEST(failures_of_final_tasks_do_not_run_the_handler)
 {
-	save("tasks: {a: test -e a}\non_failure: echo ran >>log; false\n");
+	cluster_write(&c, "w", "tasks: {a: test -e a}\non_failure: echo ran >>log; false\n");
 	expect("dtss submit -f w --key k --wait; touch a; dtss wait $(dtss retry 1); dtss retry --group w-k; "
 	       "dtss wait --group w-k; echo $?; cat log; rm log",
 	       "w-k\n0 tasks submitted again\n0\nran\n");
-	save("tasks: {a: 'true'}\nfinally: 'false'\n" REPORT("on_failure"));
+	cluster_write(&c, "w", "tasks: {a: 'true'}\nfinally: 'false'\n" REPORT("on_failure"));
 	expect("dtss submit -f w --key l --wait; dtss retry --group w-l; dtss wait --group w-l; echo $?; test -e log || echo no",
 	       "w-l\n1 task submitted again\n1\nno\n");
 }
@@ -98,10 +62,10 @@ END_TEST
 
 START_TEST(expiry_is_a_failure_and_cancellation_is_not)
 {
-	save("start_deadline: 1ms\nawait: never\ntasks: {late: x}\n" HANDLERS);
+	cluster_write(&c, "w", "start_deadline: 1ms\nawait: never\ntasks: {late: x}\n" HANDLERS);
 	expect("dtss submit -f w --wait >/dev/null; cat log; rm log",
 	       "on_failure failed 1 <late>\nfinally failed 1 <late>\n");
-	save("tasks: {a: {run: x, await: never}}\n" HANDLERS);
+	cluster_write(&c, "w", "tasks: {a: {run: x, await: never}}\n" HANDLERS);
 	expect("g=$(dtss submit -f w); dtss cancel --group $g >/dev/null; dtss wait --group $g; cat log",
 	       "finally cancelled 0 <>\n");
 }
@@ -118,7 +82,7 @@ END_TEST
 
 START_TEST(each_run_of_a_schedule_has_its_own_outcome)
 {
-	save("tasks: {a: test -e a}\n" REPORT("on_failure"));
+	cluster_write(&c, "w", "tasks: {a: test -e a}\n" REPORT("on_failure"));
 	expect("dtss schedule add n --cron '0 0 1 1 *' -f w >/dev/null; for i in 1 2; do dtss schedule fire n >/dev/null; "
 	       "dtss wait n; echo $?; dtss schedule ls | grep -o 'failed\\|succeeded'; touch a; done; cat log",
 	       "1\nfailed\n0\nsucceeded\non_failure failed 1 <a>\n");
@@ -136,10 +100,12 @@ END_TEST
 
 START_TEST(a_rehearsal_provides_the_outcome)
 {
-	save("tasks: {a: 'false'}\n"
-	     "on_failure: echo $DTSS_GROUP_OUTCOME $DTSS_GROUP_FAILED >$OUT\n");
+	cluster_write(&c, "w",
+		      "tasks: {a: 'false'}\n"
+		      "on_failure: echo $DTSS_GROUP_OUTCOME $DTSS_GROUP_FAILED >$OUT\n");
 	expect("OUT=$PWD/log dtss rehearse -f w >/dev/null; cat log", "failed a\n");
-	save("tasks: {a: 'true'}\non_failure: 'false'\nfinally: test $DTSS_GROUP_OUTCOME = succeeded\n");
+	cluster_write(&c, "w",
+		      "tasks: {a: 'true'}\non_failure: 'false'\nfinally: test $DTSS_GROUP_OUTCOME = succeeded\n");
 	expect("dtss rehearse -f w >/dev/null; echo $?", "0\n");
 	ck_assert_str_eq(run.err, "");
 }
@@ -147,11 +113,11 @@ END_TEST
 
 START_TEST(a_misplaced_or_conditional_handler_is_rejected)
 {
-	save("tasks: {a: x, on_failure: y}\n");
+	cluster_write(&c, "w", "tasks: {a: x, on_failure: y}\n");
 	expect_error("dtss submit -f w", "\"on_failure\" must be at the same level as \"tasks\"");
-	save("tasks: {a: x}\non_failure: {run: y, after: a}\n");
+	cluster_write(&c, "w", "tasks: {a: x}\non_failure: {run: y, after: a}\n");
 	expect_error("dtss submit -f w", "w:2: on_failure: expected no after in a failure handler");
-	save("tasks: {a: {run: x, on_failure: true}}\n");
+	cluster_write(&c, "w", "tasks: {a: {run: x, on_failure: true}}\n");
 	expect_error("dtss submit -f w", "w:1: ");
 }
 END_TEST
@@ -159,11 +125,12 @@ END_TEST
 /* The JSON tasks are what release 0.2 sent for the file. */
 START_TEST(finally_keeps_its_key_from_the_previous_release)
 {
-	save("[{\"name\":\"a\",\"key\":\"w-k/a\",\"argv\":[\"true\"],\"labels\":{\"group\":\"w-k\"}},"
-	     "{\"name\":\"finally\",\"key\":\"w-k/finally\",\"argv\":[\"printenv\",\"DTSS_GROUP_OUTCOME\"],"
-	     "\"labels\":{\"group\":\"w-k\"},\"after_group\":\"w-k\"}]");
+	cluster_write(&c, "w",
+		      "[{\"name\":\"a\",\"key\":\"w-k/a\",\"argv\":[\"true\"],\"labels\":{\"group\":\"w-k\"}},"
+		      "{\"name\":\"finally\",\"key\":\"w-k/finally\",\"argv\":[\"printenv\",\"DTSS_GROUP_OUTCOME\"],"
+		      "\"labels\":{\"group\":\"w-k\"},\"after_group\":\"w-k\"}]");
 	expect("dtss submit -f w --wait; dtss logs 2", "1\n2\nsucceeded\n");
-	save("tasks: {a: ['true']}\nfinally: [printenv, DTSS_GROUP_OUTCOME]\n");
+	cluster_write(&c, "w", "tasks: {a: ['true']}\nfinally: [printenv, DTSS_GROUP_OUTCOME]\n");
 	expect("dtss submit -f w --key k --wait; dtss ls --columns id | wc -l", "w-k\n2\n");
 }
 END_TEST
@@ -174,7 +141,7 @@ Suite *suite_story_cli_on_failure(void)
 	TCase *tcase = tcase_create("cli_on_failure");
 
 	tcase_set_timeout(tcase, 60);
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_test(tcase, a_workflow_that_needs_no_handler_has_succeeded);
 	tcase_add_test(tcase, each_index_of_a_final_array_gets_the_outcome_of_each_try);
 	tcase_add_test(tcase, a_retry_runs_the_handler_again_only_after_another_failure);

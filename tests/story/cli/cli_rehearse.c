@@ -2,12 +2,9 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/cli.h"
 
 Suite *suite_story_cli_rehearse(void);
-
-static struct cluster c;
-static struct cli_run run;
 
 /* In a directory of its own, in which there is nothing else. */
 static void rehearse(const char *workflow, const char *options)
@@ -25,7 +22,6 @@ static void rehearse(const char *workflow, const char *options)
 /* Two hours and some backoffs pass, and nobody waits for them. */
 START_TEST(each_part_is_killed_and_what_it_did_twice_is_named)
 {
-	cluster_open(&c, NULL);
 	rehearse("retries: 2\n"
 		 "tasks:\n"
 		 "  count: seq 3 >$DTSS_RESULT\n"
@@ -50,14 +46,11 @@ START_TEST(each_part_is_killed_and_what_it_did_twice_is_named)
 	ck_assert_ptr_nonnull(strstr(run.out, "13 runs, 1 problem found"));
 	ck_assert_ptr_nonnull(strstr(run.out, " found\nw.yaml\n")); /* and nothing is left behind */
 	ck_assert_int_eq(run.status, 1);
-	cli_free(&run);
-	cluster_close(&c);
 }
 END_TEST
 
 START_TEST(what_does_no_harm_twice_is_fine)
 {
-	cluster_open(&c, NULL);
 	rehearse("tasks:\n  a: echo a >a\n  b: {run: cat a >b, after: a}\n", "--check 'cmp a b'");
 	ck_assert_str_eq(run.out, "5 runs, 0 problems found\nw.yaml\n");
 	ck_assert_int_eq(run.status, 0);
@@ -65,14 +58,11 @@ START_TEST(what_does_no_harm_twice_is_fine)
 	ck_assert_str_eq(run.err,
 			 "dtss: the check exited with status 1 in the first run, in which nothing was killed\noh no\n");
 	ck_assert_int_eq(run.status, 1);
-	cli_free(&run);
-	cluster_close(&c);
 }
 END_TEST
 
 START_TEST(signals_and_resources_keep_their_order)
 {
-	cluster_open(&c, NULL);
 	rehearse("tasks:\n"
 		 "  late: {run: cp b c, await: approved, after: 1, tag: gpu}\n"
 		 "  hears: {run: cp a b, await: ready}\n"
@@ -84,8 +74,6 @@ START_TEST(signals_and_resources_keep_their_order)
 	ck_assert_str_eq(run.err, "");
 	rehearse("tasks:\n  a: exit 1\n", "");
 	ck_assert_ptr_nonnull(strstr(run.err, "task a fails even when nothing is killed"));
-	cli_free(&run);
-	cluster_close(&c);
 }
 END_TEST
 
@@ -95,7 +83,6 @@ START_TEST(children_have_ended_before_the_next_attempt)
 	static const char *const children[] = { "dd if=/dev/zero bs=64M count=1", "timeout 20 yes" };
 	char workflow[512];
 
-	cluster_open(&c, NULL);
 	for (size_t i = 0; i < sizeof children / sizeof children[0]; i++) {
 		snprintf(workflow, sizeof workflow,
 			 "tasks:\n"
@@ -109,19 +96,14 @@ START_TEST(children_have_ended_before_the_next_attempt)
 			      run.out, run.err);
 		ck_assert_str_eq(run.err, "");
 	}
-	cli_free(&run);
-	cluster_close(&c);
 }
 END_TEST
 
 START_TEST(each_index_of_an_array_has_its_own_steps)
 {
-	cluster_open(&c, NULL);
 	rehearse("tasks:\n  a:\n    array: 1-2%1\n    run: dtss step make -- touch $DTSS_ARRAY_INDEX\n",
 		 "--check 'cmp 1 2'");
 	ck_assert_str_eq(run.out, "5 runs, 0 problems found\nw.yaml\n");
-	cli_free(&run);
-	cluster_close(&c);
 }
 END_TEST
 
@@ -131,6 +113,7 @@ Suite *suite_story_cli_rehearse(void)
 	TCase *tcase = tcase_create("rehearse");
 
 	tcase_set_timeout(tcase, 60);
+	tcase_add_checked_fixture(tcase, cli_setup_without_agent, cli_teardown);
 	tcase_add_test(tcase, each_part_is_killed_and_what_it_did_twice_is_named);
 	tcase_add_test(tcase, what_does_no_harm_twice_is_fine);
 	tcase_add_test(tcase, signals_and_resources_keep_their_order);

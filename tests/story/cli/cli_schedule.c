@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include "support/fixture/cli.h"
+#include "support/fixture/script.h"
 
 Suite *suite_story_cli_schedule(void);
 
@@ -43,7 +43,6 @@ START_TEST(each_second_has_its_task_though_the_scheduler_is_killed)
 		;
 	for (int i = 1; i < count; i++)
 		ck_assert_int_eq(at[i], at[i - 1] + 1);
-	cli_teardown();
 }
 END_TEST
 
@@ -52,25 +51,21 @@ START_TEST(a_name_may_stand_before_the_options)
 	cluster_open(&c, NULL);
 	cli_shell(&c, &run, "dtss schedule add tidy --every 5h -- rm -- x && dtss schedule show tidy --json");
 	ck_assert_ptr_nonnull(strstr(run.out, "[\"rm\",\"--\",\"x\"]"));
-	cli_shell(&c, &run, "dtss schedule add --every 5h rm -- x");
-	ck_assert_str_eq(run.out, "rm\n");
+	expect("dtss schedule add --every 5h rm -- x", "rm\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "treating \"rm\" as the command"));
 	cli_shell(&c, &run, "dtss schedule add cp --every 5h from to");
 	ck_assert_int_eq(run.status, 2);
 	ck_assert_ptr_nonnull(strstr(run.err, "before the command \"cp\""));
-	cli_teardown();
 }
 END_TEST
 
 START_TEST(a_second_trigger_of_a_kind_is_refused)
 {
 	cluster_open(&c, NULL);
-	cli_shell(&c, &run,
-		  "dtss schedule add --cron @daily --every 5h true; "
-		  "dtss schedule add --on-signal go --on-file /in/ true; dtss schedule ls");
-	ck_assert_str_eq(run.out, "");
+	expect("dtss schedule add --cron @daily --every 5h true; "
+	       "dtss schedule add --on-signal go --on-file /in/ true; dtss schedule ls",
+	       "");
 	ck_assert_int_eq(cli_count(run.err, "a schedule can have only one"), 2);
-	cli_teardown();
 }
 END_TEST
 
@@ -79,27 +74,23 @@ START_TEST(a_task_awaits_a_signal)
 	struct cli_run other = { 0 };
 
 	cluster_open_with_agent(&c);
-	cli_shell(&c, &run,
-		  "dtss submit --hold -- true && dtss submit --await go -- echo there && "
-		  "dtss submit --await go --after 1 -- echo then && dtss why 2");
-	ck_assert_str_eq(run.out, "1\n2\n3\nwaits for signal \"go\"\n");
+	expect("dtss submit --hold -- true && dtss submit --await go -- echo there && "
+	       "dtss submit --await go --after 1 -- echo then && dtss why 2",
+	       "1\n2\n3\nwaits for signal \"go\"\n");
 	cli_shell(&c, &run, "dtss signal stop");
 	ck_assert_ptr_nonnull(strstr(run.err, "no schedule or task is waiting for signal stop"));
-	cli_shell(&c, &run,
-		  "dtss why 3 && dtss signal go && dtss submit --await go -- true && dtss wait 2 && dtss logs 2");
-	ck_assert_str_eq(run.out, "waits for task 1 to succeed, and for a signal\n4\nthere\n");
+	expect("dtss why 3 && dtss signal go && dtss submit --await go -- true && dtss wait 2 && dtss logs 2",
+	       "waits for task 1 to succeed, and for a signal\n4\nthere\n");
 	/* the third has heard it, though it waits for the first; the fourth came too late */
 	cluster_scheduler_kill(&c);
 	cluster_scheduler_start(&c);
-	cli_shell(&c, &run, "dtss release 1 && dtss wait 3 && dtss logs 3 && dtss why 4");
-	ck_assert_str_eq(run.out, "then\nwaits for signal \"go\"\n");
+	expect("dtss release 1 && dtss wait 3 && dtss logs 3 && dtss why 4", "then\nwaits for signal \"go\"\n");
 	cli_start(&c, &run, "run", "--await", "go", "--", "echo", "fifth", NULL);
 	cli_says(&run, 1, "waiting: for signal \"go\"\n");
 	cli_shell(&c, &other, "dtss signal go");
 	cli_end(&c, &run);
 	ck_assert_str_eq(run.out, "fifth\n");
 	cli_free(&other);
-	cli_teardown();
 }
 END_TEST
 
@@ -112,21 +103,18 @@ START_TEST(its_last_result_is_that_of_what_was_retried)
 	ck_assert_ptr_nonnull(strstr(run.out, "\tfailed, exit 1\n"));
 	cli_shell(&c, &run, ": >mended; dtss wait $(dtss retry 1) && dtss schedule ls");
 	ck_assert_ptr_nonnull(strstr(run.out, "\tsucceeded\n"));
-	cli_teardown();
 }
 END_TEST
 
 START_TEST(a_schedule_can_be_looked_at_changed_and_run_by_hand)
 {
 	cluster_open_with_agent(&c);
-	cli_shell(&c, &run, "dtss schedule add --cron '30 2 * * Mon-Fri' --tz Asia/Tokyo -- /bin/echo hello");
-	ck_assert_str_eq(run.out, "echo\n");
+	expect("dtss schedule add --cron '30 2 * * Mon-Fri' --tz Asia/Tokyo -- /bin/echo hello", "echo\n");
 	cli_shell(&c, &run, "dtss schedule ls");
 	ck_assert_ptr_nonnull(strstr(run.out, "echo\t30 2 * * Mon-Fri\t"));
 	cli_shell(&c, &run, "dtss schedule show echo");
 	ck_assert_ptr_nonnull(strstr(run.out, "every weekday at 02:30, Asia/Tokyo\n"));
-	cli_shell(&c, &run, "dtss wait $(dtss schedule fire echo) && dtss logs 1");
-	ck_assert_str_eq(run.out, "hello\n");
+	expect("dtss wait $(dtss schedule fire echo) && dtss logs 1", "hello\n");
 	cli_shell(&c, &run,
 		  "dtss schedule edit echo --every 1h -- /bin/echo there && dtss schedule pause echo && "
 		  "dtss wait $(dtss schedule fire echo) && dtss logs 2 && dtss schedule ls");
@@ -137,13 +125,10 @@ START_TEST(a_schedule_can_be_looked_at_changed_and_run_by_hand)
 		  "slot=2026-01-05T15:00:00Z --json");
 	ck_assert_ptr_nonnull(strstr(run.out, "2026-01-04T15:00:00Z\t3\n2026-01-05T15:00:00Z\t4\n"));
 	ck_assert_ptr_nonnull(strstr(run.out, "\"id\":4,"));
-	cli_shell(&c, &run,
-		  "dtss schedule edit --timeout 5m echo && dtss schedule show echo | grep timeout_ms;"
-		  "dtss schedule edit --timeout 0 echo && dtss schedule show echo | grep timeout_ms");
-	ck_assert_str_eq(run.out, "echo\ntimeout_ms        300000\necho\n");
-	cli_shell(&c, &run, "dtss schedule rm echo && dtss schedule ls");
-	ck_assert_str_eq(run.out, "");
-	cli_teardown();
+	expect("dtss schedule edit --timeout 5m echo && dtss schedule show echo | grep timeout_ms;"
+	       "dtss schedule edit --timeout 0 echo && dtss schedule show echo | grep timeout_ms",
+	       "echo\ntimeout_ms        300000\necho\n");
+	expect("dtss schedule rm echo && dtss schedule ls", "");
 }
 END_TEST
 
@@ -156,29 +141,25 @@ START_TEST(when_the_machine_has_started_an_agent_says_so_once)
 	ck_assert_int_eq(run.status, 0);
 	for (int i = 0; i < 2; i++) {
 		agent = cluster_agent(&c, CLUSTER_SAME, "one", "--grace", "1", NULL);
-		cli_shell(&c, &run,
-			  "until dtss ls --label crontab --state succeeded | grep -q .; do :; done; "
-			  "dtss run true; dtss ls --label crontab | wc -l");
-		ck_assert_str_eq(run.out, "1\n");
+		expect("until dtss ls --label crontab --state succeeded | grep -q .; do :; done; "
+		       "dtss run true; dtss ls --label crontab | wc -l",
+		       "1\n");
 		cluster_kill(&c, agent, SIGTERM);
 	}
-	cli_teardown();
 }
 END_TEST
 
 START_TEST(the_last_run_is_at_hand)
 {
 	cluster_open_with_agent(&c);
-	cli_shell(&c, &run,
-		  "dtss schedule add --every 1d --name sad -- sh -c 'echo no disk; exit 3' && dtss logs sad; "
-		  "dtss schedule fire sad && dtss wait sad; dtss schedule ls | cut -f8; dtss logs sad; dtss why sad; "
-		  "dtss logs gone; dtss cancel sad");
-	ck_assert_str_eq(run.out, "sad\n1\nfailed, exit 3\nno disk\nthe task has ended: failed, exit 3\n");
+	expect("dtss schedule add --every 1d --name sad -- sh -c 'echo no disk; exit 3' && dtss logs sad; "
+	       "dtss schedule fire sad && dtss wait sad; dtss schedule ls | cut -f8; dtss logs sad; dtss why sad; "
+	       "dtss logs gone; dtss cancel sad",
+	       "sad\n1\nfailed, exit 3\nno disk\nthe task has ended: failed, exit 3\n");
 	ck_assert_str_eq(
 		run.err,
 		"dtss: schedule sad has not run yet\ndtss: task 1: exit 3\n"
 		"dtss: \"gone\" is not a task ID or the name of a schedule; select tasks with --name or --group\ndtss: invalid task ID \"sad\": expected a positive integer\n");
-	cli_teardown();
 }
 END_TEST
 
@@ -192,11 +173,9 @@ START_TEST(a_signal_runs_what_waits_for_it_once)
 	ck_assert_ptr_nonnull(strstr(run.out, "on signal deployed\n"));
 	cli_shell(&c, &run, "dtss signal nothing");
 	ck_assert_str_eq(run.err, "dtss: no schedule or task is waiting for signal nothing\n");
-	cli_shell(&c, &run,
-		  "dtss signal deployed 'version 7' && dtss wait --label schedule=a && "
-		  "dtss wait --label schedule=b && dtss ls | wc -l && dtss logs 1 && dtss logs 2");
-	ck_assert_str_eq(run.out, "2\na version 7\nb\n");
-	cli_teardown();
+	expect("dtss signal deployed 'version 7' && dtss wait --label schedule=a && "
+	       "dtss wait --label schedule=b && dtss ls | wc -l && dtss logs 1 && dtss logs 2",
+	       "2\na version 7\nb\n");
 }
 END_TEST
 
@@ -244,7 +223,6 @@ START_TEST(what_is_wrong_is_said_and_changes_nothing)
 	}
 	cli_shell(&c, &run, "dtss schedule ls");
 	ck_assert_int_eq(cli_count(run.out, "\n"), 1);
-	cli_teardown();
 }
 END_TEST
 
@@ -274,9 +252,8 @@ START_TEST(a_crontab_moves_in)
 				     "4\tadded\tcat-"));
 	ck_assert_ptr_nonnull(strstr(run.out, "every Monday at 02:30, Asia/Tokyo\n5\tadded\ttrue-"));
 	ck_assert_str_eq(run.err, still);
-	cli_shell(&c, &run,
-		  "dtss wait $(dtss schedule fire $(dtss schedule ls | grep ^cat | cut -f 1)) && dtss logs 1");
-	ck_assert_str_eq(run.out, "one\ntwo\nhello 100%\n");
+	expect("dtss wait $(dtss schedule fire $(dtss schedule ls | grep ^cat | cut -f 1)) && dtss logs 1",
+	       "one\ntwo\nhello 100%\n");
 	import("CRON_TZ=Asia/Tokyo\nGREETING=hello\n@daily /bin/true\n30 2 * * 1  cat; echo $GREETING 100\\%%one%two\n",
 	       "--prune");
 	ck_assert_ptr_nonnull(strstr(run.out, "3\tchanged\ttrue-"));
@@ -292,7 +269,6 @@ START_TEST(a_crontab_moves_in)
 	ck_assert_ptr_nonnull(strstr(run.out, " Cron keeps running the jobs until you remove "));
 	cli_shell(&c, &run, "dtss schedule ls");
 	ck_assert_int_eq(cli_count(run.out, "\n"), 1);
-	cli_teardown();
 }
 END_TEST
 
@@ -310,18 +286,14 @@ START_TEST(an_edit_changes_what_it_names_and_an_empty_value_takes_away)
 	cli_shell(&c, &run, "dtss schedule edit e --cron @reboot --tag '' --json");
 	ck_assert_msg(strstr(run.out, "\"e\",\"signal\":\"boot:box\"") && strstr(run.out, "[\"dtss:on:box\"]"), "%s",
 		      run.out);
-	cli_teardown();
 }
 END_TEST
 
 START_TEST(a_signal_with_a_key_counts_once)
 {
 	cluster_open(&c, NULL);
-	cli_shell(
-		&c, &run,
-		"dtss schedule add --on-signal go true && for k in a a b; do dtss signal --key $k go; done && dtss ls | wc -l");
-	ck_assert_str_eq(run.out, "true\n2\n");
-	cli_teardown();
+	expect("dtss schedule add --on-signal go true && for k in a a b; do dtss signal --key $k go; done && dtss ls | wc -l",
+	       "true\n2\n");
 }
 END_TEST
 
@@ -334,25 +306,20 @@ START_TEST(a_second_import_doubles_nothing_and_keeps_edits)
 	ck_assert_int_eq(cli_count(run.out, "\n"), 3);
 	ck_assert_ptr_nonnull(strstr(import("0 2 * * * (twice)\n@daily boot\n", "--prune"), "1\tas it was\ttwice-"));
 	ck_assert_ptr_nonnull(strstr(import("0 3 * * * (twice)\n@daily boot\n", ""), "1\tchanged\ttwice-"));
-	cli_shell(&c, &run,
-		  "dtss schedule ls | cut -f 2; dtss schedule ls --json | grep -c 'overlap.:.skip.*\"a\":\"b\"'");
-	ck_assert_str_eq(run.out, "@daily\n0 3 * * *\n2\n");
+	expect("dtss schedule ls | cut -f 2; dtss schedule ls --json | grep -c 'overlap.:.skip.*\"a\":\"b\"'",
+	       "@daily\n0 3 * * *\n2\n");
 	cli_shell(&c, &run, "echo '@hourly boot' | dtss schedule import --dry-run -");
 	ck_assert_ptr_nonnull(strstr(run.err, "/tab) runs the same command"));
-	cli_teardown();
 }
 END_TEST
 
 START_TEST(a_line_beyond_a_limit_stops_the_whole_import)
 {
 	cluster_open(&c, NULL);
-	cli_shell(
-		&c, &run,
-		"printf '@daily fine\\n@daily %0300000d\\n%0300d * * * * x\\n' 0 0 | dtss schedule import - || dtss schedule ls");
-	ck_assert_str_eq(run.out, "");
+	expect("printf '@daily fine\\n@daily %0300000d\\n%0300d * * * * x\\n' 0 0 | dtss schedule import - || dtss schedule ls",
+	       "");
 	ck_assert_msg(strstr(run.err, "-:2: ") && strstr(run.err, "-:3: the cron expression is longer than 256"), "%s",
 		      run.err);
-	cli_teardown();
 }
 END_TEST
 
@@ -362,7 +329,6 @@ START_TEST(an_imported_job_of_a_user_without_a_home_has_a_directory)
 	import("@daily nobody true\n", "--system");
 	cli_shell(&c, &run, "test -d \"$(dtss schedule show $(dtss schedule ls | cut -f 1) | sed -n 's/^cwd *//p')\"");
 	ck_assert_int_eq(run.status, 0);
-	cli_teardown();
 }
 END_TEST
 
@@ -372,6 +338,7 @@ Suite *suite_story_cli_schedule(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_set_timeout(tcase, 60);
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_test(tcase, each_second_has_its_task_though_the_scheduler_is_killed);
 	tcase_add_test(tcase, a_name_may_stand_before_the_options);
 	tcase_add_test(tcase, a_second_trigger_of_a_kind_is_refused);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "support/dtssd.h"
+#include "support/files.h"
 #include "support/fixture/cli.h"
 
 /* Files with tasks, as people write and save them. */
@@ -12,13 +13,9 @@
 static const char *file_with(const char *text)
 {
 	static char path[128];
-	FILE *f;
 
 	cluster_path(&c, "tasks", path);
-	f = fopen(path, "we");
-	ck_assert_ptr_nonnull(f);
-	ck_assert_int_ge(fputs(text, f), 0);
-	ck_assert_int_eq(fclose(f), 0);
+	write_text(path, text);
 	return path;
 }
 
@@ -52,7 +49,6 @@ START_TEST(files_bring_one_task_an_array_or_several)
 	ck_assert_int_eq(run.status, 2);
 	cli(&c, &run, "submit", NULL);
 	ck_assert_int_eq(run.status, 2);
-	cli_teardown();
 }
 END_TEST
 
@@ -86,7 +82,6 @@ START_TEST(a_mark_in_front_does_not_count_over_http_either)
 	cluster_open(&c, NULL);
 	json_decref(cluster_call(&c, "POST", "/api/v2/tasks", "\xEF\xBB\xBF{\"argv\":[\"a\"]}", &status));
 	ck_assert_int_eq(status, 201);
-	cli_teardown();
 }
 END_TEST
 
@@ -100,7 +95,6 @@ START_TEST(a_mistake_anywhere_in_a_file_submits_nothing)
 	}
 	cli(&c, &run, "ls", NULL);
 	ck_assert_str_eq(run.out, "");
-	cli_teardown();
 }
 END_TEST
 
@@ -123,7 +117,6 @@ START_TEST(each_line_is_a_command_for_the_shell)
 	ck_assert_int_eq(run.status, 0);
 	cli(&c, &run, "logs", "1", NULL);
 	ck_assert_int_eq(atoi(run.out), 1);
-	cli_teardown();
 }
 END_TEST
 
@@ -144,7 +137,6 @@ START_TEST(the_same_file_is_new_work_and_with_its_key_it_goes_on)
 	cli(&c, &run, "submit", "--key", "k", "--lines", file_with("echo 1\necho 2\necho 3\n"), NULL);
 	ck_assert_str_eq(run.out, "5\n6\n7\n");
 	ck_assert_int_eq(run.status, 0);
-	cli_teardown();
 }
 END_TEST
 
@@ -157,7 +149,6 @@ START_TEST(a_backslash_in_a_comment_continues_nothing)
 		  "echo \"4 #\\\n5\" >>k\nEND\n"
 		  "dtss submit --wait --lines list | wc -l; sort k >ours; rm k; sh list; sort k | cmp - ours && cat k");
 	ck_assert_str_eq(run.out, "3\n1\n2 # a#b 3\n4 #5\n");
-	cli_teardown();
 }
 END_TEST
 
@@ -172,7 +163,6 @@ START_TEST(a_key_resumes_a_longer_file_but_not_a_shifted_one)
 	ck_assert_ptr_null(strstr(run.err, "to resume"));
 	cli(&c, &run, "submit", "--key", "k", "--lines", file_with("echo a\necho b\necho new\n"), NULL);
 	ck_assert_str_eq(run.out, "1\n2\n3\n");
-	cli_teardown();
 }
 END_TEST
 
@@ -193,7 +183,6 @@ START_TEST(a_unique_key_matches_only_an_unfinished_task)
 	ck_assert_msg(run.status != 0 && strstr(run.err, "unique: expected a task with a key"), "%s", run.err);
 	cli(&c, &run, "submit", "-f", file_with("tasks:\n  a: {run: date, unique: true}\n"), NULL);
 	ck_assert_msg(run.status != 0 && strstr(run.err, "unique"), "%s", run.err);
-	cli_teardown();
 }
 END_TEST
 
@@ -202,6 +191,7 @@ Suite *suite_story_cli_submit(void)
 	Suite *suite = suite_create("story/cli_submit");
 	TCase *tcase = tcase_create("all");
 
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_test(tcase, files_bring_one_task_an_array_or_several);
 	tcase_add_test(tcase, a_unique_key_matches_only_an_unfinished_task);
 	tcase_add_test(tcase, a_mark_in_front_does_not_count_over_http_either);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "support/dtssd.h"
+#include "support/files.h"
 #include "support/fixture/cli.h"
 
 Suite *suite_story_cli_tasks(void);
@@ -45,7 +46,6 @@ START_TEST(submit_prints_ids_and_wait_tells_of_failures)
 	ck_assert_int_eq(run.status, 2);
 	cli(&c, &run, "submit", "--json", "true", NULL);
 	ck_assert_ptr_nonnull(strstr(run.out, "{\"id\":3,\"state\":\""));
-	cli_teardown();
 }
 END_TEST
 
@@ -67,7 +67,6 @@ START_TEST(wait_goes_on_when_the_scheduler_is_back)
 	cli_end(&c, &run);
 	ck_assert_int_eq(run.status, 1);
 	ck_assert_int_eq(cli_count(run.err, "task "), 1);
-	cli_teardown();
 }
 END_TEST
 
@@ -101,7 +100,6 @@ START_TEST(ls_has_the_newest_and_what_the_filters_let_through)
 	ck_assert(begins(run.err, "dtss ls: --limit: expected a positive integer, not \"none\""));
 	cli(&c, &run, "ls", "--json", "--limit", "1", NULL);
 	ck_assert(begins(run.out, "{\"tasks\":[{\"id\":3,"));
-	cli_teardown();
 }
 END_TEST
 
@@ -117,7 +115,6 @@ START_TEST(what_strangers_wrote_is_harmless_on_a_terminal)
 	cli(&c, &run, "submit", "--name", "\xff", "true", NULL);
 	ck_assert_ptr_nonnull(strstr(run.err, "--name: expected UTF-8 text"));
 	ck_assert_int_eq(run.status, 2);
-	cli_teardown();
 }
 END_TEST
 
@@ -142,7 +139,6 @@ START_TEST(what_failed_says_how)
 	ck_assert(begins(run.out, "2: the task has ended: failed, signal 9\n3: the task has ended: failed, "));
 	ck_assert_ptr_nonnull(strstr(run.out, "no-such-program"));
 	ck_assert_ptr_nonnull(strstr(run.out, "\n4: the task has ended: succeeded\n"));
-	cli_teardown();
 }
 END_TEST
 
@@ -156,7 +152,6 @@ START_TEST(a_command_that_is_shown_can_be_pasted_back)
 	ck_assert_msg(strstr(run.out, command) != NULL, "%s", run.out);
 	cli(&c, &run, "show", "1", NULL);
 	ck_assert_msg(strstr(run.out, command) != NULL, "%s", run.out);
-	cli_teardown();
 }
 END_TEST
 
@@ -192,7 +187,6 @@ START_TEST(logs_are_those_of_an_attempt_or_of_all_that_follow)
 	cli_end(&c, &run);
 	ck_assert_str_eq(run.out, "now\nthen\n");
 	ck_assert_int_eq(run.status, 0);
-	cli_teardown();
 }
 END_TEST
 
@@ -224,7 +218,6 @@ START_TEST(tasks_are_shown_explained_and_steered)
 	ck_assert_int_eq(run.status, 125);
 	cli(&c, &run, "retry", "1", NULL);
 	ck_assert_str_eq(run.out, "3\n");
-	cli_teardown();
 }
 END_TEST
 
@@ -247,7 +240,6 @@ START_TEST(what_has_ended_can_be_removed)
 	cli(&c, &run, "submit", "--key", "k", "echo", "hi", NULL);
 	ck_assert_str_eq(run.out, "1\n"); /* it was done */
 	close(creat(go, 0600));
-	cli_teardown();
 }
 END_TEST
 
@@ -271,7 +263,6 @@ START_TEST(workers_are_listed_and_drained)
 	ck_assert_str_eq(run.err, "dtss: there is no worker two\n");
 	ck_assert_int_eq(run.status, 1);
 	cli_free(&other);
-	cli_teardown();
 }
 END_TEST
 
@@ -279,13 +270,10 @@ START_TEST(a_token_is_asked_for_and_taken)
 {
 	struct dtssd_run d;
 	char path[128];
-	FILE *f;
 
 	cluster_open(&c, NULL); /* for its directory alone */
 	cluster_path(&c, "token", path);
-	f = fopen(path, "we");
-	fputs("0123456789abcdef0123456789abcdef\n", f);
-	fclose(f);
+	write_text(path, "0123456789abcdef0123456789abcdef\n");
 	chmod(path, 0600);
 	dtssd_start(&d, "--token-file", path, NULL);
 	cli(&c, &run, "--url", d.url, "ls", NULL);
@@ -303,7 +291,6 @@ START_TEST(a_token_is_asked_for_and_taken)
 	unsetenv("DTSS_TOKEN");
 	ck_assert_int_eq(dtssd_stop(&d, SIGTERM), 0);
 	dtssd_clean(&d);
-	cli_teardown();
 }
 END_TEST
 
@@ -322,7 +309,6 @@ START_TEST(states_are_those_of_the_library)
 	}
 	cli(&c, &run, "states", NULL);
 	ck_assert_ptr_nonnull(strstr(run.out, "running -> delayed ready succeeded failed cancelled quarantined\n"));
-	cli_teardown();
 }
 END_TEST
 
@@ -352,7 +338,6 @@ START_TEST(mistakes_are_told_with_what_was_meant)
 	cli_start_to(&c, &run, open("/dev/full", O_WRONLY), (char *const[]){ (char *)"dtss", (char *)"stats", NULL });
 	cli_end(&c, &run);
 	ck_assert_int_eq(run.status, 1);
-	cli_teardown();
 }
 END_TEST
 
@@ -361,6 +346,7 @@ Suite *suite_story_cli_tasks(void)
 	Suite *suite = suite_create("story/cli_tasks");
 	TCase *tcase = tcase_create("all");
 
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_test(tcase, submit_prints_ids_and_wait_tells_of_failures);
 	tcase_add_test(tcase, wait_goes_on_when_the_scheduler_is_back);
 	tcase_add_test(tcase, ls_has_the_newest_and_what_the_filters_let_through);

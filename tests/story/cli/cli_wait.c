@@ -41,7 +41,6 @@ START_TEST(filters_say_what_is_waited_for)
 	cli(&c, &run, "wait", "--json", "--queue", "bad", "--state", "succeeded", NULL);
 	ck_assert_int_eq(cli_count(run.out, "{\"id\":"), 5);
 	ck_assert_int_eq(run.status, 0);
-	cli_teardown();
 }
 END_TEST
 
@@ -71,7 +70,6 @@ START_TEST(it_names_a_list_of_what_did_not_succeed)
 	names("\ndtss: 25 of 25 tasks did not succeed; list them with: ", 25);
 	cli(&c, &run, "wait", "--state", "failed", NULL);
 	names("\ndtss: 51 of 51 tasks did not succeed; list them with: ", 51);
-	cli_teardown();
 }
 END_TEST
 
@@ -89,7 +87,6 @@ START_TEST(nothing_to_wait_for_is_no_success)
 	cli(&c, &run, "wait", "--state", "runing", NULL);
 	ck_assert_ptr_nonnull(strstr(run.err, "did you mean running?"));
 	ck_assert_int_eq(run.status, 1);
-	cli_teardown();
 }
 END_TEST
 
@@ -114,7 +111,6 @@ START_TEST(what_is_submitted_can_be_waited_for)
 	ck_assert_int_eq(cli_count(run.out, "\n"), 60);
 	ck_assert_str_eq(run.err, "dtss: task 53: exit 4\n");
 	ck_assert_int_eq(run.status, 1);
-	cli_teardown();
 }
 END_TEST
 
@@ -151,7 +147,6 @@ START_TEST(logs_of_several_say_whose_line_it_is)
 	ck_assert_str_eq(run.out, "1: a\n1: b\n1: c\n");
 	ck_assert_str_eq(run.err, "dtss: there is no task 4711\n");
 	ck_assert_int_eq(run.status, 1);
-	cli_teardown();
 }
 END_TEST
 
@@ -160,6 +155,7 @@ Suite *suite_story_cli_wait(void)
 	Suite *suite = suite_create("story/cli_wait");
 	TCase *tcase = tcase_create("all");
 
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_test(tcase, filters_say_what_is_waited_for);
 	tcase_add_test(tcase, it_names_a_list_of_what_did_not_succeed);
 	tcase_add_test(tcase, nothing_to_wait_for_is_no_success);

@@ -3,75 +3,48 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 #include "support/page.h"
 
 Suite *suite_story_cli_workflow(void);
 
-static struct cluster c;
-static struct cli_run run;
-
-static void close_all(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void save(const char *name, const char *text)
-{
-	char path[256];
-	FILE *file;
-
-	snprintf(path, sizeof path, "%s/%s", c.dir, name);
-	file = fopen(path, "w");
-	ck_assert_ptr_nonnull(file);
-	ck_assert_int_ge(fputs(text, file), 0);
-	ck_assert_int_eq(fclose(file), 0);
-}
-
 START_TEST(a_workflow_runs_in_order_and_cleans_up)
 {
 	cluster_open_with_agent(&c);
-	save("etl.yaml", "set: {day: today, db: }\n"
-			 "tasks:\n"
-			 "  load: {run: echo load \"$DAY\", after: extract, env: {DAY: $day}}\n"
-			 "  extract: [echo, $db, a b]\n"
-			 "  alarm: {run: echo alarm, after: notok:load}\n"
-			 "finally: echo bye\n");
-	cli_shell(&c, &run,
-		  "dtss submit -f etl.yaml --key 1 --set db='x; $(y)' --set 'day=1 May' && "
-		  "dtss wait --group etl-1 && dtss logs $(dtss ls --group etl-1 --columns id | sort -n) && "
-		  "dtss graph etl-1 | sed -E 's/ [0-9.]+m?s( |$)/\\1/'");
-	ck_assert_str_eq(run.out, "etl-1\nx; $(y) a b\nload 1 May\nbye\n"
-				  "etl-1: 3 succeeded, 1 skipped\n"
-				  "extract    succeeded\n  load     succeeded\n    alarm  skipped  after notok:load\n"
-				  "finally    succeeded  after all others\n");
-	ck_assert_int_eq(run.status, 0);
-	cli_shell(&c, &run, "dtss submit -f etl.yaml --key 1 --set db='x; $(y)' --set 'day=1 May'; dtss group ls");
-	ck_assert_str_eq(run.out, "etl-1\netl-1\tended\t4\t3 succeeded, 1 skipped\n");
-	close_all();
+	cluster_write(&c, "etl.yaml",
+		      "set: {day: today, db: }\n"
+		      "tasks:\n"
+		      "  load: {run: echo load \"$DAY\", after: extract, env: {DAY: $day}}\n"
+		      "  extract: [echo, $db, a b]\n"
+		      "  alarm: {run: echo alarm, after: notok:load}\n"
+		      "finally: echo bye\n");
+	yields("dtss submit -f etl.yaml --key 1 --set db='x; $(y)' --set 'day=1 May' && "
+	       "dtss wait --group etl-1 && dtss logs $(dtss ls --group etl-1 --columns id | sort -n) && "
+	       "dtss graph etl-1 | sed -E 's/ [0-9.]+m?s( |$)/\\1/'",
+	       "etl-1\nx; $(y) a b\nload 1 May\nbye\n"
+	       "etl-1: 3 succeeded, 1 skipped\n"
+	       "extract    succeeded\n  load     succeeded\n    alarm  skipped  after notok:load\n"
+	       "finally    succeeded  after all others\n");
+	expect("dtss submit -f etl.yaml --key 1 --set db='x; $(y)' --set 'day=1 May'; dtss group ls",
+	       "etl-1\netl-1\tended\t4\t3 succeeded, 1 skipped\n");
 }
 END_TEST
 
 START_TEST(what_failed_is_done_again_and_finally_behind_it)
 {
 	cluster_open_with_agent(&c);
-	save("w.yaml", "tasks:\n  a: test -e mended\n  b: {run: echo b, after: a}\nfinally: echo bye\n");
-	cli_shell(&c, &run,
-		  "dtss submit -f w.yaml --key 1; dtss wait --group w-1; touch mended; "
-		  "dtss retry --dry-run --group w-1; "
-		  "dtss retry --group w-1; dtss wait --group w-1; dtss group ls; dtss ls --retried --columns name");
-	ck_assert_str_eq(run.out,
-			 "w-1\n3 tasks would be submitted again\n3 tasks submitted again\nw-1\tended\t3\t3 succeeded\n"
-			 "a\nb\nfinally\na\nb\nfinally\n");
+	cluster_write(&c, "w.yaml", "tasks:\n  a: test -e mended\n  b: {run: echo b, after: a}\nfinally: echo bye\n");
+	expect("dtss submit -f w.yaml --key 1; dtss wait --group w-1; touch mended; "
+	       "dtss retry --dry-run --group w-1; "
+	       "dtss retry --group w-1; dtss wait --group w-1; dtss group ls; dtss ls --retried --columns name",
+	       "w-1\n3 tasks would be submitted again\n3 tasks submitted again\nw-1\tended\t3\t3 succeeded\n"
+	       "a\nb\nfinally\na\nb\nfinally\n");
 	cli_shell(&c, &run, "rm mended; dtss submit -f w.yaml --key 2 --wait; echo $?");
 	ck_assert_ptr_nonnull(strstr(run.out, "w-2\n1\n"));
-	save("slow.yaml", "tasks:\n  a: sleep 100\n  b: {run: echo b, after: a}\nfinally: echo bye\n");
-	cli_shell(&c, &run,
-		  "dtss submit -f slow.yaml --key 1; dtss cancel --yes --group slow-1; "
-		  "dtss wait --group slow-1; dtss group ls | tail -1");
-	ck_assert_str_eq(run.out, "slow-1\n2 tasks cancelled\nslow-1\tended\t3\t1 succeeded, 2 cancelled\n");
-	close_all();
+	cluster_write(&c, "slow.yaml", "tasks:\n  a: sleep 100\n  b: {run: echo b, after: a}\nfinally: echo bye\n");
+	expect("dtss submit -f slow.yaml --key 1; dtss cancel --yes --group slow-1; "
+	       "dtss wait --group slow-1; dtss group ls | tail -1",
+	       "slow-1\n2 tasks cancelled\nslow-1\tended\t3\t1 succeeded, 2 cancelled\n");
 }
 END_TEST
 
@@ -145,13 +118,12 @@ START_TEST(a_mistake_is_named_with_its_line)
 
 	cluster_open(&c, NULL);
 	for (size_t i = 0; i < sizeof mistakes / sizeof mistakes[0]; i++) {
-		save("w", mistakes[i][0]);
+		cluster_write(&c, "w", mistakes[i][0]);
 		cli_shell(&c, &run, "dtss graph w");
 		snprintf(expected, sizeof expected, "dtss: %s", mistakes[i][1]);
 		ck_assert_msg(run.status == 1, "%s", mistakes[i][0]);
 		ck_assert_msg(strncmp(run.err, expected, strlen(expected)) == 0, "%s: %s", mistakes[i][0], run.err);
 	}
-	close_all();
 }
 END_TEST
 
@@ -173,22 +145,22 @@ START_TEST(it_is_read_as_it_is_written)
 {
 	cluster_open(&c, NULL);
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-		save("w", texts[i][0]);
+		cluster_write(&c, "w", texts[i][0]);
 		cli_shell(&c, &run, "dtss graph w");
 		if (texts[i][1])
 			ck_assert_msg(strcmp(run.out, texts[i][1]) == 0, "%s: %s%s", texts[i][0], run.out, run.err);
 		else
 			ck_assert_int_eq(run.status, 1);
 	}
-	save("w", "name: 'a\"b\\N&amp;'\ntasks: {'x\"y\\G': x, b: {run: x, after: ['notok:x\"y\\G']}}\nfinally: x\n");
-	cli_shell(&c, &run, "dtss graph --dot w");
-	ck_assert_str_eq(run.out, "digraph \"a\\\"b\\\\N&amp;amp;\" {\n\trankdir=LR;\n"
-				  "\tnode [shape=box, style=\"rounded,filled\"];\n"
-				  "\tn0 [fillcolor=\"white\", label=\"x\\\"y\\\\G\"];\n"
-				  "\tn1 [fillcolor=\"white\", label=\"b\"];\n"
-				  "\tn2 [fillcolor=\"white\", label=\"finally\", peripheries=\"2\"];\n"
-				  "\tn1 -> n2 [style=dotted];\n\tn0 -> n1 [label=\"notok\", style=dashed];\n}\n");
-	close_all();
+	cluster_write(
+		&c, "w",
+		"name: 'a\"b\\N&amp;'\ntasks: {'x\"y\\G': x, b: {run: x, after: ['notok:x\"y\\G']}}\nfinally: x\n");
+	expect("dtss graph --dot w", "digraph \"a\\\"b\\\\N&amp;amp;\" {\n\trankdir=LR;\n"
+				     "\tnode [shape=box, style=\"rounded,filled\"];\n"
+				     "\tn0 [fillcolor=\"white\", label=\"x\\\"y\\\\G\"];\n"
+				     "\tn1 [fillcolor=\"white\", label=\"b\"];\n"
+				     "\tn2 [fillcolor=\"white\", label=\"finally\", peripheries=\"2\"];\n"
+				     "\tn1 -> n2 [style=dotted];\n\tn0 -> n1 [label=\"notok\", style=dashed];\n}\n");
 }
 END_TEST
 
@@ -204,7 +176,7 @@ START_TEST(every_example_of_the_page_is_one)
 		at += strlen(".Bd -literal -offset indent\n");
 		*end = '\0';
 		if (strstr(at, "tasks:")) {
-			save("w", at);
+			cluster_write(&c, "w", at);
 			cli_shell(&c, &run, "dtss graph --set db=x w");
 			if (strstr(run.err, "has no parameter db"))
 				cli_shell(&c, &run, "dtss graph w");
@@ -215,60 +187,50 @@ START_TEST(every_example_of_the_page_is_one)
 	}
 	ck_assert_int_eq(count, 8);
 	free(page);
-	close_all();
 }
 END_TEST
 
 START_TEST(what_does_not_exist_is_named)
 {
 	cluster_open_with_agent(&c);
-	cli_shell(
-		&c, &run,
-		"for verb in cancel retry; do dtss $verb --group nihgt; echo $?; done; dtss submit --after 9999 true");
-	ck_assert_str_eq(run.out, "1\n1\n");
+	expect("for verb in cancel retry; do dtss $verb --group nihgt; echo $?; done; dtss submit --after 9999 true",
+	       "1\n1\n");
 	ck_assert_str_eq(run.err, "dtss: group nihgt does not exist; use dtss group ls to list the groups\n"
 				  "dtss: group nihgt does not exist; use dtss group ls to list the groups\n"
 				  "dtss: --after: expected IDs of existing tasks, but there is no task 9999\n");
 	cli_shell(&c, &run, "dtss cancel --array $(dtss submit true)");
 	ck_assert_str_eq(run.err, "dtss: task 1 is not an array\n");
 	ck_assert_int_eq(run.status, 1);
-	close_all();
 }
 END_TEST
 
 START_TEST(a_long_chain_written_backwards_takes_linear_time)
 {
 	cluster_open(&c, NULL);
-	cli_shell(&c, &run,
-		  "(echo tasks:; seq 9999 | awk '{ print \"  t\" $1 \": {run: x, after: t\" $1 + 1 \"}\" }'; "
-		  "echo '  t10000: x') >w; ulimit -t 4; dtss graph w | sed -n '1p;$='");
-	ck_assert_str_eq(run.out, "t10000\n10000\n");
-	close_all();
+	expect("(echo tasks:; seq 9999 | awk '{ print \"  t\" $1 \": {run: x, after: t\" $1 + 1 \"}\" }'; "
+	       "echo '  t10000: x') >w; ulimit -t 4; dtss graph w | sed -n '1p;$='",
+	       "t10000\n10000\n");
 }
 END_TEST
 
 START_TEST(what_the_scheduler_refuses_is_named_with_file_and_line)
 {
 	cluster_open_with_agent(&c);
-	cli_shell(&c, &run,
-		  "printf 'tasks:\\n  a: x\\n  b: {run: x, after: 999}\\n' >w; dtss submit -f w; echo $?; dtss ls");
-	ck_assert_str_eq(run.out, "1\n");
+	expect("printf 'tasks:\\n  a: x\\n  b: {run: x, after: 999}\\n' >w; dtss submit -f w; echo $?; dtss ls", "1\n");
 	ck_assert_str_eq(run.err, "dtss: w:3: b: after: expected IDs of existing tasks, but there is no task 999\n");
-	close_all();
 }
 END_TEST
 
 START_TEST(a_retry_counts_the_skipped_tasks_that_follow_it)
 {
 	cluster_open_with_agent(&c);
-	save("w.yaml", "tasks:\n  a: test -e ok\n  b: {run: test -e ok, after: any:a}\n  c: {run: echo, after: a}\n"
-		       "  d: {run: echo, after: c}\n  both: {run: echo, after: [a, b]}\n");
-	cli_shell(&c, &run,
-		  "dtss submit -f w.yaml --key 1 --wait; touch ok; dtss retry --group w-1 --name a; "
-		  "dtss retry --group w-1 --json; dtss wait --group w-1; dtss group ls");
-	ck_assert_str_eq(run.out, "w-1\n3 tasks submitted again\n{\"found\":2,\"done\":2,\"left\":0}\n"
-				  "w-1\tended\t5\t5 succeeded\n");
-	close_all();
+	cluster_write(&c, "w.yaml",
+		      "tasks:\n  a: test -e ok\n  b: {run: test -e ok, after: any:a}\n  c: {run: echo, after: a}\n"
+		      "  d: {run: echo, after: c}\n  both: {run: echo, after: [a, b]}\n");
+	expect("dtss submit -f w.yaml --key 1 --wait; touch ok; dtss retry --group w-1 --name a; "
+	       "dtss retry --group w-1 --json; dtss wait --group w-1; dtss group ls",
+	       "w-1\n3 tasks submitted again\n{\"found\":2,\"done\":2,\"left\":0}\n"
+	       "w-1\tended\t5\t5 succeeded\n");
 }
 END_TEST
 
@@ -278,6 +240,7 @@ Suite *suite_story_cli_workflow(void)
 	TCase *tcase = tcase_create("workflow");
 
 	tcase_set_timeout(tcase, 60);
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_test(tcase, a_workflow_runs_in_order_and_cleans_up);
 	tcase_add_test(tcase, what_failed_is_done_again_and_finally_behind_it);
 	tcase_add_test(tcase, a_mistake_is_named_with_its_line);

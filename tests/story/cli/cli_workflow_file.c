@@ -13,12 +13,7 @@ Suite *suite_story_cli_workflow_file(void);
 /* Saves the text as the file "w", and runs the script. */
 static void with_file(const char *text, const char *script)
 {
-	char path[256];
-	FILE *file;
-
-	snprintf(path, sizeof path, "%s/w", c.dir);
-	file = fopen(path, "w");
-	ck_assert(file && fputs(text, file) >= 0 && fclose(file) == 0);
+	cluster_write(&c, "w", text);
 	cli_shell(&c, &run, script);
 }
 
@@ -47,7 +42,6 @@ START_TEST(parameters_reach_scripts_and_values_unsplit)
 	expect("day it's $(x) ${{ own }}\n/data/it's $(x) ${{ own }}.csv env\n"
 	       "out/it's $(x) ${{ own }}\n<--day=it's $(x) ${{ own }}>\n</nowhere>\nit's $(x) ${{ own }}\n");
 	ck_assert_str_eq(run.err, "");
-	cli_teardown();
 }
 END_TEST
 
@@ -64,7 +58,6 @@ START_TEST(a_script_runs_with_its_interpreter)
 		"dtss submit -f w --wait >/dev/null; dtss ls --state failed --columns name; cat a b c; test ! -e continued");
 	expect("pipe\nlenient\nbash\nawk $HOME `x` \\\n");
 	ck_assert_int_eq(run.status, 0);
-	cli_teardown();
 }
 END_TEST
 
@@ -83,7 +76,6 @@ START_TEST(finally_runs_although_the_defaults_keep_the_others_from_starting)
 		with_file(files[i][0], script);
 		expect("ran\n");
 	}
-	cli_teardown();
 }
 END_TEST
 
@@ -106,7 +98,6 @@ START_TEST(keys_of_a_workflow_from_the_previous_release_still_match)
 	with_file(file,
 		  "dtss submit -f w --key k; dtss submit -f w --key k --set day=tue; echo $?; dtss ls --columns name");
 	expect("w-k\n1\na\nb\nc\n");
-	cli_teardown();
 }
 END_TEST
 
@@ -167,7 +158,6 @@ START_TEST(errors_and_warnings_name_the_cause)
 		if (messages[i].message)
 			expect_error(messages[i].message);
 	}
-	cli_teardown();
 }
 END_TEST
 
@@ -192,7 +182,6 @@ START_TEST(input_over_a_limit_is_rejected_with_the_limit)
 		ck_assert_int_eq(run.status, 1);
 		expect_error(cases[i][1]);
 	}
-	cli_teardown();
 }
 END_TEST
 
@@ -211,7 +200,6 @@ START_TEST(a_dry_run_prints_the_tasks_and_submits_nothing)
 			      "dtss submit --set a=b x || dtss submit --set a=b --lines w || dtss ls");
 	expect("  command: echo b\n  command: /bin/sh -c 'echo a'\n  command: c\n2\n2\n");
 	ck_assert_int_eq(cli_count(run.err, "--set only applies to a workflow file"), 2);
-	cli_teardown();
 }
 END_TEST
 
@@ -242,7 +230,6 @@ START_TEST(an_option_does_not_silently_replace_an_earlier_one)
 	cli_shell(&c, &run,
 		  "dtss submit --hold --queue q --queue q --tag a --tag b --env A=1 --env B=2 --cpus 1 --mem 1G x");
 	expect("1\n");
-	cli_teardown();
 }
 END_TEST
 
@@ -254,7 +241,6 @@ START_TEST(the_name_of_a_group_works_in_place_of_an_id)
 		"a=$(dtss submit -f w); b=$(dtss submit -f w); dtss wait $a $b; echo $?; touch ok; dtss retry $a; "
 		"dtss wait $a $(dtss submit true); echo $?; dtss logs $a | grep -c fine; dtss rm $b; dtss ls --group $b");
 	expect("1\n1 task submitted again\n0\n1\n1 task removed\n");
-	cli_teardown();
 }
 END_TEST
 
@@ -272,7 +258,6 @@ START_TEST(a_rehearsal_reaches_no_real_scheduler_and_fails_with_its_baseline)
 	with_file("tasks: {a: exit 3}\n", script);
 	expect("1\n");
 	expect_error("task a fails even when nothing is killed");
-	cli_teardown();
 }
 END_TEST
 
@@ -282,6 +267,7 @@ Suite *suite_story_cli_workflow_file(void)
 	TCase *tcase = tcase_create("workflow_file");
 
 	tcase_set_timeout(tcase, 60);
+	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_test(tcase, parameters_reach_scripts_and_values_unsplit);
 	tcase_add_test(tcase, a_script_runs_with_its_interpreter);
 	tcase_add_test(tcase, finally_runs_although_the_defaults_keep_the_others_from_starting);

@@ -54,7 +54,6 @@ START_TEST(an_agent_leaves_a_frozen_leader_with_its_output)
 	/* A request to the frozen leader would time out after 20 s. */
 	ck_assert_uint_lt(dtss_now().mono_ns - frozen_ns, UINT64_C(18000000000));
 	ck_assert_int_eq(ha_stop(&h, old, SIGKILL), 128 + SIGKILL);
-	ha_teardown();
 }
 END_TEST
 
@@ -88,7 +87,6 @@ START_TEST(tasks_outlast_a_database_outage_until_a_member_is_silent)
 	ck_assert_str_eq(run.out, "1\n");
 	ck_assert_int_eq(ha_stop(&h, (leader + 2) % 3, SIGKILL), 128 + SIGKILL);
 	cluster_kill(&h.c, h.c.agents[0], SIGKILL);
-	ha_teardown();
 }
 END_TEST
 
@@ -105,7 +103,6 @@ START_TEST(a_refusal_proves_nothing_while_a_standby_names_the_leader)
 	cluster_log_has(&h.c, "one", "check whether a firewall blocks it");
 	ck_assert_int_eq(cluster_log_count(&h.c, "one", "can keep running without a scheduler"), 0);
 	cluster_kill(&h.c, h.c.agents[0], SIGKILL);
-	ha_teardown();
 }
 END_TEST
 
@@ -125,7 +122,6 @@ START_TEST(a_rejected_token_is_not_blamed_on_a_firewall)
 	cluster_log_has(&h.c, "one", "stopping 1 task, because the scheduler at ");
 	cluster_kill(&h.c, h.c.agents[0], SIGKILL);
 	ck_assert_int_eq(cluster_log_count(&h.c, "one", "firewall"), 0);
-	ha_teardown();
 }
 END_TEST
 
@@ -138,6 +134,7 @@ Suite *suite_story_cluster_agent(void)
 	suite_add_tcase(s, tc);
 	if (!ha_available())
 		return s;
+	tcase_add_checked_fixture(tc, NULL, ha_teardown);
 	tcase_add_loop_test(tc, an_agent_leaves_a_frozen_leader_with_its_output, 0, 2);
 	tcase_add_test(tc, tasks_outlast_a_database_outage_until_a_member_is_silent);
 	tcase_add_test(tc, a_rejected_token_is_not_blamed_on_a_firewall);

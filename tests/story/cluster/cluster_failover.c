@@ -9,14 +9,12 @@
 #include <string.h>
 #include <unistd.h>
 #include <dtss.h>
-#include "support/cli.h"
-#include "support/ha.h"
+#include "support/fixture/ha.h"
 #include "support/proxy.h"
 
 Suite *suite_story_cluster_failover(void);
 
-static struct ha h;
-static struct cli_run run, load;
+static struct cli_run load;
 static struct http_reply reply;
 
 static void open_with_agent(size_t members, const char *config)
@@ -28,16 +26,9 @@ static void open_with_agent(size_t members, const char *config)
 
 static void close_all(void)
 {
-	cli_free(&run);
 	cli_free(&load);
 	http_free(&reply);
-	ha_close(&h);
-}
-
-static void shell(const char *script)
-{
-	cli_shell(&h.c, &run, script);
-	ck_assert_msg(run.status == 0, "%s\nstatus %d: %.1000s%.1000s", script, run.status, run.out, run.err);
+	ha_teardown();
 }
 
 /* Task 1 runs until load_end(). A client submits tasks that record each of their runs. */

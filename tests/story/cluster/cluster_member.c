@@ -6,9 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/cli.h"
 #include "support/described.h"
-#include "support/ha.h"
+#include "support/fixture/ha.h"
 
 Suite *suite_story_cluster_member(void);
 
@@ -16,15 +15,12 @@ Suite *suite_story_cluster_member(void);
 #define LONG_LEAD "lead_ms = 600000\n" /* A stall of the machine does not change the leader. */
 #define TASK "{\"argv\":[\"true\"],\"hold\":true}"
 
-static struct ha h;
-static struct cli_run run;
 static struct http_reply reply;
 
 static void close_all(void)
 {
-	cli_free(&run);
 	http_free(&reply);
-	ha_close(&h);
+	ha_teardown();
 }
 
 static void assert_has(const char *text, const char *wanted)

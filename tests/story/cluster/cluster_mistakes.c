@@ -34,7 +34,6 @@ START_TEST(a_lease_that_is_too_short_for_a_failover_is_reported)
 	} else {
 		ck_assert_str_eq(run.err, "");
 	}
-	ha_teardown();
 }
 END_TEST
 
@@ -99,7 +98,6 @@ START_TEST(different_tokens_are_reported_and_a_rotation_works)
 	cluster_log_has(&h.c, "member0", "the token has changed");
 	ck_assert_int_eq(kill(h.members[1].pid, SIGHUP), 0);
 	cluster_log_has(&h.c, "member1", "no member rejects this scheduler's token any more");
-	ha_teardown();
 }
 END_TEST
 
@@ -114,7 +112,6 @@ START_TEST(a_new_standby_is_listed_with_its_position_and_a_plausible_lag)
 	cluster_file_appears(&h.c, "done");
 	cli_shell(&h.c, &run, "awk '($2 == \"standby\" && $3 == 0) || $4 + 0 > 60' seen");
 	ck_assert_str_eq(run.out, "");
-	ha_teardown();
 }
 END_TEST
 
@@ -148,7 +145,6 @@ START_TEST(a_wrong_clock_is_reported_and_its_member_stops_leading)
 	snprintf(warning, sizeof warning, "member%zu", fast);
 	cluster_log_has(&h.c, warning, "lost the leadership");
 	ck_assert_uint_ne(ha_leader(&h), fast);
-	ha_teardown();
 }
 END_TEST
 
@@ -197,7 +193,6 @@ START_TEST(an_outage_is_logged_once_and_makes_the_other_members_unknown)
 		ha_start_server(&h);
 	(void)ha_settled(&h);
 	cluster_log_has(&h.c, name, "available again");
-	ha_teardown();
 }
 END_TEST
 
@@ -210,6 +205,7 @@ Suite *suite_story_cluster_mistakes(void)
 	suite_add_tcase(suite, tcase);
 	if (!ha_available())
 		return suite;
+	tcase_add_checked_fixture(tcase, NULL, ha_teardown);
 	tcase_add_loop_test(tcase, a_lease_that_is_too_short_for_a_failover_is_reported, 0,
 			    sizeof timings / sizeof timings[0]);
 	tcase_add_test(tcase, different_tokens_are_reported_and_a_rotation_works);

@@ -8,25 +8,12 @@
 #include <unistd.h>
 #include "common/limits.h"
 #include "dtss/limits.h"
-#include "support/dtssd.h"
+#include "support/files.h"
+#include "support/fixture/http.h"
 
 /* Bad input: a clear error that names the field and what was expected, and nothing has changed. */
 
 #define TASKS "/api/v2/tasks"
-
-static struct dtssd_run run;
-static struct http_reply reply;
-
-static void setup(void)
-{
-	dtssd_start(&run, NULL);
-}
-
-static void teardown(void)
-{
-	http_free(&reply);
-	dtssd_clean(&run);
-}
 
 /* The last reply was that error; field NULL: none. */
 static void is_error(long status, const char *code, const char *field, const char *sentence)
@@ -251,13 +238,9 @@ END_TEST
 START_TEST(a_full_queue)
 {
 	char path[96];
-	FILE *conf;
 
 	snprintf(path, sizeof path, "%s/conf", run.dir);
-	conf = fopen(path, "w");
-	ck_assert(conf != NULL);
-	fputs("# small\nqueue_tasks_max = 2\n", conf);
-	fclose(conf);
+	write_text(path, "# small\nqueue_tasks_max = 2\n");
 	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
 	dtssd_again(&run, "--config", path, NULL);
 	http_post(&reply, &run, TASKS, "[{\"argv\":[\"true\"]},{\"argv\":[\"true\"]}]");
@@ -393,7 +376,7 @@ Suite *suite_story_http_bad(void)
 	Suite *suite = suite_create("story/http_bad");
 	TCase *tc = tcase_create("bad");
 
-	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_checked_fixture(tc, http_setup, http_teardown);
 	tcase_add_loop_test(tc, a_task_that_is_wrong, 0, sizeof bad_tasks / sizeof bad_tasks[0]);
 	tcase_add_test(tc, an_after_that_nobody_knows);
 	tcase_add_test(tc, ten_thousand_tags);

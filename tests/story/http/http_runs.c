@@ -486,15 +486,8 @@ END_TEST
 
 static void reconfigure(const char *config)
 {
-	char path[128];
-	FILE *file;
-
 	cluster_scheduler_kill(&c);
-	cluster_path(&c, "dtssd.conf", path);
-	file = fopen(path, "we");
-	ck_assert_ptr_nonnull(file);
-	(void)fputs(config, file);
-	ck_assert_int_eq(fclose(file), 0);
+	cluster_write(&c, "dtssd.conf", config);
 	cluster_scheduler_start(&c);
 }
 

@@ -7,6 +7,7 @@
 #include "dtssd/api/metrics.h"
 #include "support/cli.h"
 #include "support/dtssd.h"
+#include "support/files.h"
 #include "support/page.h"
 
 Suite *suite_story_metrics(void);
@@ -146,7 +147,6 @@ END_TEST
 START_TEST(prometheus_has_nothing_to_say_against_them)
 {
 	char command[512], path[128];
-	FILE *file;
 
 	cluster_open(&c, NULL);
 	cli_shell(&c, &run, "command -v promtool");
@@ -156,9 +156,7 @@ START_TEST(prometheus_has_nothing_to_say_against_them)
 		cli(&c, &run, "submit", "--", "true", NULL);
 		scrape();
 		cluster_path(&c, "metrics", path);
-		file = fopen(path, "we");
-		ck_assert_int_ge(fputs(reply.body, file), 0);
-		ck_assert_int_eq(fclose(file), 0);
+		write_text(path, reply.body);
 		cli_shell(&c, &run, "promtool check metrics <metrics 2>&1");
 		ck_assert_msg(run.status == 0 && run.out_len == 0, "%s", run.out);
 		snprintf(command, sizeof command, "promtool check rules %s/examples/dtssd/alerts.yml 2>&1",

@@ -5,8 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "support/cli.h"
-#include "support/ha.h"
+#include "support/fixture/ha.h"
 #include "support/proxy.h"
 #include "support/store/redis_server.h"
 
@@ -18,21 +17,11 @@ Suite *suite_story_redis_failures(void);
 #define GAP 100000000
 
 static struct redis_server server, replica;
-static struct ha h;
-static struct cli_run run;
 
 static void close_all(void)
 {
-	cli_free(&run);
-	ha_close(&h);
+	ha_teardown();
 	redis_close(&server);
-}
-
-static const char *shell(const char *script)
-{
-	cli_shell(&h.c, &run, script);
-	ck_assert_msg(run.status == 0, "%s\nstatus %d: %.1000s%.1000s", script, run.status, run.out, run.err);
-	return run.out;
 }
 
 static long long submit(const char *name)

@@ -4,8 +4,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
-#include "support/ha.h"
+#include "support/fixture/ha.h"
 #include "support/store/redis_server.h"
 
 Suite *suite_story_redis_store(void);
@@ -14,23 +13,13 @@ Suite *suite_story_redis_store(void);
 #define LONG_LEAD "lead_ms = 600000\n"
 
 static struct redis_server server;
-static struct ha h;
-static struct cli_run run;
 static struct http_reply reply;
 
 static void close_all(void)
 {
-	cli_free(&run);
 	http_free(&reply);
-	ha_close(&h);
+	ha_teardown();
 	redis_close(&server);
-}
-
-static const char *shell(const char *script)
-{
-	cli_shell(&h.c, &run, script);
-	ck_assert_msg(run.status == 0, "%s\nstatus %d: %.1000s%.1000s", script, run.status, run.out, run.err);
-	return run.out;
 }
 
 /* The output exceeds half the size limit, so the new scheduler needs a snapshot and the entries after it. */

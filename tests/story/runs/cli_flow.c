@@ -2,54 +2,24 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 /* Conditions, joins, items and sensors, from a workflow file to their effects and their display. */
 
 Suite *suite_story_cli_flow(void);
 
-static struct cluster c;
-static struct cli_run run;
-
-static void setup(void)
-{
-	cluster_open_with_agent(&c);
-}
-
-static void teardown(void)
-{
-	cli_free(&run);
-	cluster_close(&c);
-}
-
-static void save(const char *text)
-{
-	char path[256];
-	FILE *file;
-
-	(void)snprintf(path, sizeof path, "%s/w", c.dir);
-	file = fopen(path, "w");
-	ck_assert(file && fputs(text, file) >= 0 && fclose(file) == 0);
-}
-
-static void expect(const char *script, const char *out)
-{
-	cli_shell(&c, &run, script);
-	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nexpected:\n%s\nstdout:\n%s\nstderr:\n%s", script, out, run.out,
-		      run.err);
-}
-
 START_TEST(a_pipeline_takes_one_branch_and_succeeds)
 {
-	save("tasks:\n"
-	     "  arrived: {until: echo >>checks; test $(wc -l <checks) = 3, every: 1ms}\n"
-	     "  list: {run: printf '%s\\n' 'a b' '$(c)' >\"$DTSS_RESULT\", after: arrived}\n"
-	     "  load: {run: echo \"$DTSS_ITEM\" >>log, for_each: list, max_active: 1}\n"
-	     "  full: {run: echo full >>log, after: load, if: test -e sunday}\n"
-	     "  delta: {run: echo delta >>log, after: load, unless: test -e sunday}\n"
-	     "  stats: {run: exit 3, after: load, allow_failure: true}\n"
-	     "  publish: {run: echo publish >>log, join: [full, delta]}\n"
-	     "on_failure: echo alarm >>log\n");
+	cluster_write(&c, "w",
+		      "tasks:\n"
+		      "  arrived: {until: echo >>checks; test $(wc -l <checks) = 3, every: 1ms}\n"
+		      "  list: {run: printf '%s\\n' 'a b' '$(c)' >\"$DTSS_RESULT\", after: arrived}\n"
+		      "  load: {run: echo \"$DTSS_ITEM\" >>log, for_each: list, max_active: 1}\n"
+		      "  full: {run: echo full >>log, after: load, if: test -e sunday}\n"
+		      "  delta: {run: echo delta >>log, after: load, unless: test -e sunday}\n"
+		      "  stats: {run: exit 3, after: load, allow_failure: true}\n"
+		      "  publish: {run: echo publish >>log, join: [full, delta]}\n"
+		      "on_failure: echo alarm >>log\n");
 	expect("dtss submit -f w --key k --wait 2>err >/dev/null; echo $?\n"
 	       "cat log; cut -d: -f3 err",
 	       "0\n"
@@ -85,14 +55,15 @@ END_TEST
 
 START_TEST(conditions_are_scripts)
 {
-	save("set: {v: \"it's; touch pasted\"}\n"
-	     "tasks:\n"
-	     "  a: {run: [touch, ran-a], shell: bash -u, if: \"[[ $v == 'it'* ]]\"}\n"
-	     "  b: {run: touch ran-b, if: \"#!/bin/bash\\n[[ -z $v ]]\"}\n"
-	     "  c: {run: touch ran-c, if: yes}\n"
-	     "  d: {run: touch ran-d, if: false}\n"
-	     "  e: {run: touch ran-e, if: '! false'}\n"
-	     "finally: {run: touch ran-f, if: test $DTSS_GROUP_OUTCOME = succeeded}\n");
+	cluster_write(&c, "w",
+		      "set: {v: \"it's; touch pasted\"}\n"
+		      "tasks:\n"
+		      "  a: {run: [touch, ran-a], shell: bash -u, if: \"[[ $v == 'it'* ]]\"}\n"
+		      "  b: {run: touch ran-b, if: \"#!/bin/bash\\n[[ -z $v ]]\"}\n"
+		      "  c: {run: touch ran-c, if: yes}\n"
+		      "  d: {run: touch ran-d, if: false}\n"
+		      "  e: {run: touch ran-e, if: '! false'}\n"
+		      "finally: {run: touch ran-f, if: test $DTSS_GROUP_OUTCOME = succeeded}\n");
 	expect("dtss submit -f w --key k --wait 2>err >/dev/null; echo $?\n"
 	       "echo ran-* paste*",
 	       "0\n"
@@ -102,12 +73,13 @@ END_TEST
 
 START_TEST(an_unused_fallback_does_not_skip_the_join)
 {
-	save("tasks:\n"
-	     "  a: 'true'\n"
-	     "  b: {run: touch ran-b, after: notok:a}\n"
-	     "  c: {run: touch ran-c, after: b}\n"
-	     "  d: {run: touch ran-d, join: [a, c]}\n"
-	     "  e: {run: touch ran-e, after: notok:a}\n");
+	cluster_write(&c, "w",
+		      "tasks:\n"
+		      "  a: 'true'\n"
+		      "  b: {run: touch ran-b, after: notok:a}\n"
+		      "  c: {run: touch ran-c, after: b}\n"
+		      "  d: {run: touch ran-d, join: [a, c]}\n"
+		      "  e: {run: touch ran-e, after: notok:a}\n");
 	expect("dtss submit -f w --key k --wait 2>err >/dev/null; echo $?\n"
 	       "echo ran-*; dtss graph w | grep -o '[a-z]*:a$'",
 	       "0\n"
@@ -119,10 +91,11 @@ END_TEST
 
 START_TEST(items_are_followed_and_retried)
 {
-	save("tasks:\n"
-	     "  list: {run: printf 'x\\ny\\nz\\n' >\"$DTSS_RESULT\", await: go}\n"
-	     "  a: {run: echo $DTSS_ITEM; test -e $DTSS_ITEM, for_each: list}\n"
-	     "  b: {run: echo $DTSS_ITEM >>log, for_each: list, after: each:a}\n");
+	cluster_write(&c, "w",
+		      "tasks:\n"
+		      "  list: {run: printf 'x\\ny\\nz\\n' >\"$DTSS_RESULT\", await: go}\n"
+		      "  a: {run: echo $DTSS_ITEM; test -e $DTSS_ITEM, for_each: list}\n"
+		      "  b: {run: echo $DTSS_ITEM >>log, for_each: list, after: each:a}\n");
 	expect("touch x; dtss submit -f w --key k; dtss show 2 | grep -c 'items not known yet'\n"
 	       "dtss logs -f 2 >out & dtss signal go >/dev/null; wait\n"
 	       "dtss wait --group w-k; echo $?; grep -c '[xyz]$' out; cat log",
@@ -145,7 +118,9 @@ END_TEST
 
 START_TEST(a_retry_evaluates_the_condition_of_finally_again)
 {
-	save("tasks: {a: test -e fixed}\nfinally: {run: touch ran, if: test $DTSS_GROUP_OUTCOME = succeeded}\n");
+	cluster_write(
+		&c, "w",
+		"tasks: {a: test -e fixed}\nfinally: {run: touch ran, if: test $DTSS_GROUP_OUTCOME = succeeded}\n");
 	expect("dtss submit -f w --key k --wait; echo ra[n]; touch fixed; dtss retry --group w-k; echo $?\n"
 	       "dtss wait --group w-k; echo ra[n]",
 	       "w-k\nra[n]\n2 tasks submitted again\n0\nran\n");
@@ -154,10 +129,11 @@ END_TEST
 
 START_TEST(a_schedule_keeps_the_keys)
 {
-	save("tasks:\n"
-	     "  fx: {after_run: {schedule: fx, give_up: 1ms}, allow_failure: true}\n"
-	     "  list: {until: echo x >\"$DTSS_RESULT\", after: fx, if: test -n \"$DTSS_SLOT\"}\n"
-	     "  a: {run: echo item $DTSS_ITEM, for_each: list}\n");
+	cluster_write(&c, "w",
+		      "tasks:\n"
+		      "  fx: {after_run: {schedule: fx, give_up: 1ms}, allow_failure: true}\n"
+		      "  list: {until: echo x >\"$DTSS_RESULT\", after: fx, if: test -n \"$DTSS_SLOT\"}\n"
+		      "  a: {run: echo item $DTSS_ITEM, for_each: list}\n");
 	expect("echo 'tasks: {a: x}' >fx; for f in fx w; do dtss schedule add --on-signal never -f $f >/dev/null; done\n"
 	       "r=$(dtss schedule fire w); dtss wait --group $r; echo $?; dtss logs --group $r\n"
 	       "dtss ls --name fx --columns end",
@@ -167,10 +143,11 @@ END_TEST
 
 START_TEST(an_index_never_gets_the_result_of_another_item)
 {
-	save("tasks:\n"
-	     "  list: cp items \"$DTSS_RESULT\"\n"
-	     "  a: {for_each: list, run: echo $DTSS_ITEM >$DTSS_RESULT}\n"
-	     "  b: {for_each: list, after: each:a, run: echo $DTSS_ITEM $(cat $DTSS_RESULTS/a) >>pairs}\n");
+	cluster_write(&c, "w",
+		      "tasks:\n"
+		      "  list: cp items \"$DTSS_RESULT\"\n"
+		      "  a: {for_each: list, run: echo $DTSS_ITEM >$DTSS_RESULT}\n"
+		      "  b: {for_each: list, after: each:a, run: echo $DTSS_ITEM $(cat $DTSS_RESULTS/a) >>pairs}\n");
 	expect("{ echo old >items; dtss submit -f w --key k --wait; echo new >items\n"
 	       "for id in 1 10003; do dtss retry $id; dtss wait w-k; done; } >/dev/null 2>&1; cat pairs",
 	       "old old\n"
@@ -180,9 +157,10 @@ END_TEST
 
 START_TEST(no_items_and_too_many_are_explained)
 {
-	save("tasks:\n"
-	     "  list: cp items \"$DTSS_RESULT\"\n"
-	     "  a: {run: touch ran, for_each: list}\n");
+	cluster_write(&c, "w",
+		      "tasks:\n"
+		      "  list: cp items \"$DTSS_RESULT\"\n"
+		      "  a: {run: touch ran, for_each: list}\n");
 	expect("seq 10001 >items; dtss submit -f w --key k --wait 2>err >/dev/null; echo $?\n"
 	       "{ cat err; dtss show 2; dtss why 2; } | grep -c 'more than 10000 items; fix the source.*--task$'",
 	       "1\n"
@@ -215,7 +193,7 @@ END_TEST
 
 START_TEST(a_waiting_sensor_shows_its_last_check)
 {
-	save("tasks: {a: {until: echo no file >&2; false, every: 1h}}\n");
+	cluster_write(&c, "w", "tasks: {a: {until: echo no file >&2; false, every: 1h}}\n");
 	expect("dtss submit -f w --key k; until dtss why 1 | grep -q checked; do sleep 0.02; done\n"
 	       "{ dtss why 1; dtss show 1 | grep ^last_check; dtss graph w-k; dtss ls --columns reason\n"
 	       "dtss logs 1 2>&1; } | grep -c 'no file' ",
@@ -226,11 +204,12 @@ END_TEST
 
 START_TEST(a_retry_says_how_to_repeat_the_dependents)
 {
-	save("tasks:\n"
-	     "  a b: {run: test -e ok, allow_failure: true}\n"
-	     "  c: {run: echo c >>log, after: a b}\n"
-	     "  list: test -e ok && echo x >\"$DTSS_RESULT\"\n"
-	     "  load: {run: echo $DTSS_ITEM, for_each: list}\n");
+	cluster_write(&c, "w",
+		      "tasks:\n"
+		      "  a b: {run: test -e ok, allow_failure: true}\n"
+		      "  c: {run: echo c >>log, after: a b}\n"
+		      "  list: test -e ok && echo x >\"$DTSS_RESULT\"\n"
+		      "  load: {run: echo $DTSS_ITEM, for_each: list}\n");
 	expect("dtss submit -f w --key k --wait; dtss retry 1 2>&1 | grep -o 'dtss rerun.*'",
 	       "w-k\n"
 	       "dtss rerun w-k --task 'a b'\n");
@@ -246,7 +225,8 @@ END_TEST
 
 START_TEST(marking_a_source_warns)
 {
-	save("tasks: {list: 'false', other: 'false', load: {run: x, for_each: list, after: other}}\n");
+	cluster_write(&c, "w",
+		      "tasks: {list: 'false', other: 'false', load: {run: x, for_each: list, after: other}}\n");
 	expect("dtss submit -f w --key k --wait\n"
 	       "for id in 1 2; do dtss mark $id succeeded 2>&1 | grep -c 'load gets no items.*--task list$'; done",
 	       "w-k\n"
@@ -257,7 +237,8 @@ END_TEST
 
 START_TEST(a_mark_waits_for_the_running_check)
 {
-	save("tasks: {a: {until: touch began; until test -s err; do sleep 0.02; done; false, every: 1h}}\n");
+	cluster_write(&c, "w",
+		      "tasks: {a: {until: touch began; until test -s err; do sleep 0.02; done; false, every: 1h}}\n");
 	expect("dtss submit -f w --key k; until test -e began; do sleep 0.02; done\n"
 	       "dtss mark 1 succeeded 2>err; echo $?; grep -c 'waiting up to' err; dtss mark 1 succeeded; echo $?",
 	       "w-k\n"
@@ -270,7 +251,7 @@ END_TEST
 
 START_TEST(a_queued_run_waits_for_another_run)
 {
-	save("tasks: {a: {until: 'false', every: 1h}}\n");
+	cluster_write(&c, "w", "tasks: {a: {until: 'false', every: 1h}}\n");
 	expect("{ dtss schedule add --on-signal never --overlap skip -f w; dtss schedule fire w; } >/dev/null\n"
 	       "dtss ls --group $(dtss schedule fire w) --columns waits",
 	       "another run\n");
@@ -279,18 +260,20 @@ END_TEST
 
 START_TEST(a_rehearsal_follows_the_control_flow)
 {
-	save("tasks:\n"
-	     "  fx: {after_run: fx}\n"
-	     "  list: {until: test -e seen && echo x >\"$DTSS_RESULT\" || ! touch seen, every: 1h, after: fx}\n"
-	     "  a: {run: touch $DTSS_ITEM, for_each: list}\n"
-	     "  b: {run: echo >>log, if: test -e x, after: a}\n"
-	     "  c: {run: echo >>log, if: false}\n"
-	     "  d: {run: exit 1, allow_failure: true, join: [b, c]}\n");
+	cluster_write(
+		&c, "w",
+		"tasks:\n"
+		"  fx: {after_run: fx}\n"
+		"  list: {until: test -e seen && echo x >\"$DTSS_RESULT\" || ! touch seen, every: 1h, after: fx}\n"
+		"  a: {run: touch $DTSS_ITEM, for_each: list}\n"
+		"  b: {run: echo >>log, if: test -e x, after: a}\n"
+		"  c: {run: echo >>log, if: false}\n"
+		"  d: {run: exit 1, allow_failure: true, join: [b, c]}\n");
 	expect("mkdir d; cd d; dtss rehearse -f ../w --check 'test $(wc -l <log) = 1' ",
 	       "b, killed after it finished but before that was recorded: the check exited with status 1\n"
 	       "11 runs, 1 problem found\n");
 	ck_assert(strstr(run.err, "assuming that it has succeeded") && strstr(run.err, "task c is left out"));
-	save("tasks: {a: {until: echo >>\"$CHECKS\"; false}}\n");
+	cluster_write(&c, "w", "tasks: {a: {until: echo >>\"$CHECKS\"; false}}\n");
 	expect("cd d; CHECKS=$PWD/../n dtss rehearse -f ../w; echo $?; test $(wc -l <../n) -le 100; echo $?", "1\n"
 													      "0\n");
 }
@@ -331,28 +314,32 @@ START_TEST(mistakes_are_reported_with_their_line)
 			text, sizeof text,
 			"tasks:\n t: {%s}\n a: {run: x, if: x}\n many: {run: x, array: 1-2}\n j: {run: x, join: t}\n",
 			cases[i][0]);
-		save(text);
+		cluster_write(&c, "w", text);
 		cli_shell(&c, &run, "dtss graph w");
 		ck_assert_msg(run.status == 1 && strstr(run.err, "w:2: ") && strstr(run.err, cases[i][1]), "%s: %s",
 			      cases[i][0], run.err);
 	}
-	save("tasks: {a: x}\n"
-	     "finally: {run: x, join: a}\n");
+	cluster_write(&c, "w",
+		      "tasks: {a: x}\n"
+		      "finally: {run: x, join: a}\n");
 	expect("dtss graph w 2>&1 | cut -d, -f1", "dtss: w:2: finally cannot have join\n");
 }
 END_TEST
 
 START_TEST(keys_become_members_and_names_stay_names)
 {
-	save("image: i\n"
-	     "tasks: {a: {after_run: {schedule: fx, match: time, offset: -1d, give_up: 1s}}}\n");
+	cluster_write(&c, "w",
+		      "image: i\n"
+		      "tasks: {a: {after_run: {schedule: fx, match: time, offset: -1d, give_up: 1s}}}\n");
 	expect("dtss submit -f w --dry-run | grep -v directory", "a\n"
 								 "  command: (none)\n"
 								 "  after_run: fx\n"
 								 "  after_run_same_time: true\n"
 								 "  after_run_offset_ms: -86400000\n"
 								 "  give_up_ms: 1000\n");
-	save("tasks: {x: x, join: x, else: x, \"items:x\": x, t: {run: x, after: [join, notok:else, \"items:x\"]}}\n");
+	cluster_write(
+		&c, "w",
+		"tasks: {x: x, join: x, else: x, \"items:x\": x, t: {run: x, after: [join, notok:else, \"items:x\"]}}\n");
 	expect("dtss submit -f w --dry-run --json | grep -o '\"after\":[^]]*' ",
 	       "\"after\":[\"join\",{\"task\":\"else\",\"when\":\"notok\"},{\"task\":\"items:x\",\"when\":\"ok\"}\n");
 }
@@ -364,7 +351,7 @@ Suite *suite_story_cli_flow(void)
 	TCase *tcase = tcase_create("cli_flow");
 
 	tcase_set_timeout(tcase, 60);
-	tcase_add_checked_fixture(tcase, setup, teardown);
+	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_test(tcase, a_pipeline_takes_one_branch_and_succeeds);
 	tcase_add_test(tcase, conditions_are_scripts);
 	tcase_add_test(tcase, an_unused_fallback_does_not_skip_the_join);

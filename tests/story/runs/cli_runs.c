@@ -21,23 +21,11 @@ Suite *suite_story_cli_runs(void);
 #define AWAIT_GO UNTIL("test -e go")
 #define STATES "dtss runs w | cut -f3; "
 
-static void write_file(const char *name, const char *text)
-{
-	char path[128];
-	FILE *f;
-
-	cluster_path(&c, name, path);
-	f = fopen(path, "we");
-	ck_assert_ptr_nonnull(f);
-	ck_assert_int_ge(fputs(text, f), 0);
-	ck_assert_int_eq(fclose(f), 0);
-}
-
 /* Age limits apply only a minute after a start, so these tests use count limits. unit/node_runs covers the ages. */
 static void restart_with(const char *config)
 {
 	cluster_scheduler_kill(&c);
-	write_file("dtssd.conf", config);
+	cluster_write(&c, "dtssd.conf", config);
 	cluster_scheduler_start(&c);
 }
 
@@ -45,9 +33,10 @@ START_TEST(repairs_and_new_runs_take_turns)
 {
 	static const char *const repairs[] = { "dtss retry --all", "dtss rerun --schedule w" PERIOD(01, 04) };
 
-	write_file("w.yaml", "tasks:\n"
-			     "  a: test -e ok && echo " DAY " >shared && echo begin >>log && " AWAIT_GO "\n"
-			     "  b: {after: a, run: 'test $(cat shared) = " DAY " && echo end >>log'}\n");
+	cluster_write(&c, "w.yaml",
+		      "tasks:\n"
+		      "  a: test -e ok && echo " DAY " >shared && echo begin >>log && " AWAIT_GO "\n"
+		      "  b: {after: a, run: 'test $(cat shared) = " DAY " && echo end >>log'}\n");
 	expect(ADD BACKFILL(01, 04) IDLE STATES "touch ok", "failed\nfailed\nfailed\n");
 	cli_shell(&c, &run, repairs[_i]);
 	ck_assert_msg(run.status == 0, "%s", run.err);
@@ -59,7 +48,7 @@ END_TEST
 
 START_TEST(wait_reports_a_run_whose_failed_task_was_removed)
 {
-	write_file("w.yaml", "tasks:\n  a: 'false'\n  b: 'true'\n");
+	cluster_write(&c, "w.yaml", "tasks:\n  a: 'false'\n  b: 'true'\n");
 	expect(ADD BACKFILL(01, 02) IDLE "dtss rm 1 >/dev/null; dtss runs w | grep -o incomplete", "incomplete\n");
 	exits("dtss wait w@1", 1, "its recorded state is failed");
 }
@@ -68,7 +57,7 @@ END_TEST
 /* dtss wait would expect the skipped task's retry for a minute. */
 START_TEST(wait_expects_no_retry_of_a_branch_that_was_not_taken)
 {
-	write_file("w.yaml", "tasks:\n  a: 'true'\n  b: {after: 'notok:a', run: 'true'}\n");
+	cluster_write(&c, "w.yaml", "tasks:\n  a: 'true'\n  b: {after: 'notok:a', run: 'true'}\n");
 	expect(ADD BACKFILL(01, 02) IDLE "dtss retry 1 >/dev/null; timeout 50 dtss wait w@1; echo $?", "0\n");
 }
 END_TEST
@@ -77,8 +66,9 @@ START_TEST(a_regular_run_waits_for_a_repair)
 {
 	static const char *const rules[] = { "rule=skip", "rule=queue_one", "rule=cancel_old" };
 
-	write_file("rule", rules[_i]);
-	write_file("w.yaml", "tasks:\n  a: test -e ok || exit 1; echo begin >>log; " AWAIT_GO "echo end >>log\n");
+	cluster_write(&c, "rule", rules[_i]);
+	cluster_write(&c, "w.yaml",
+		      "tasks:\n  a: test -e ok || exit 1; echo begin >>log; " AWAIT_GO "echo end >>log\n");
 	expect(ADD BACKFILL(01, 02) IDLE "touch ok; dtss rerun w@1; " UNTIL("test -e log"), "w@1\n");
 	expect(". ./rule; dtss schedule edit w --every 1s --begin '' --overlap $rule", "w\n");
 	expect(UNTIL("dtss runs w --state queued | grep -q schedule") "dtss schedule pause w >/dev/null; cat log",
@@ -92,9 +82,10 @@ START_TEST(a_repair_waits_for_a_run_instead_of_cancelling_it)
 {
 	static const char *const repairs[] = { "dtss retry 1", "dtss rerun w@1", "dtss mark 1 succeeded" };
 
-	write_file("w.yaml", "tasks:\n"
-			     "  a: test -e ok || exit 1; touch started; " AWAIT_GO "\n"
-			     "  b: {after: a, run: echo " DAY " >>log}\n");
+	cluster_write(&c, "w.yaml",
+		      "tasks:\n"
+		      "  a: test -e ok || exit 1; touch started; " AWAIT_GO "\n"
+		      "  b: {after: a, run: echo " DAY " >>log}\n");
 	expect(ADD "dtss schedule edit w --overlap cancel_old; " BACKFILL(01, 02) IDLE "touch ok", "w\n");
 	expect(BACKFILL(02, 03) UNTIL("test -e started"), "");
 	cli_shell(&c, &run, repairs[_i]);
@@ -105,7 +96,7 @@ END_TEST
 
 START_TEST(a_manual_run_cancels_an_older_one_if_the_rule_says_so)
 {
-	write_file("w.yaml", "set: {v: old}\ntasks:\n  a: touch started; " AWAIT_GO "echo $v >>log\n");
+	cluster_write(&c, "w.yaml", "set: {v: old}\ntasks:\n  a: touch started; " AWAIT_GO "echo $v >>log\n");
 	expect(ADD "dtss schedule edit w --overlap cancel_old; dtss schedule fire w; " UNTIL("test -e started"),
 	       "w\nw@1\n");
 	expect("dtss schedule fire w --set v=new; " UNTIL("dtss runs w | grep -q '^w@1.*cancelled.manual'"), "w@2\n");
@@ -115,9 +106,10 @@ END_TEST
 
 START_TEST(retention_removes_whole_runs_and_their_records_outlive_them)
 {
-	write_file("w.yaml", "tasks:\n"
-			     "  a: echo a" DAY " >>log\n"
-			     "  b: {after: a, run: 'test " DAY " = 02 -o -e ok && echo b" DAY " >>log'}\n");
+	cluster_write(&c, "w.yaml",
+		      "tasks:\n"
+		      "  a: echo a" DAY " >>log\n"
+		      "  b: {after: a, run: 'test " DAY " = 02 -o -e ok && echo b" DAY " >>log'}\n");
 	expect(ADD BACKFILL(02, 03) BACKFILL(01, 02) IDLE "xargs <log; rm log", "a02 b02 a01\n");
 	restart_with("keep = 3\n");
 	expect(UNTIL("dtss runs w | grep -q 'tasks removed'") "dtss runs w | cut -f1,3,8; dtss ls --columns id",
@@ -140,7 +132,7 @@ END_TEST
 
 START_TEST(a_run_that_has_lost_a_task_is_not_rerun_in_part)
 {
-	write_file("w.yaml", "tasks: {a: echo a >>log, b: {after: a, run: echo b >>log}}\n");
+	cluster_write(&c, "w.yaml", "tasks: {a: echo a >>log, b: {after: a, run: echo b >>log}}\n");
 	expect(ADD BACKFILL(01, 02) IDLE "rm log; dtss rm 2 >/dev/null", "");
 	exits("dtss rerun w@1", 1, "no longer has all its tasks");
 	expect("dtss rerun w@1 --latest --wait; xargs <log; dtss runs w | cut -f3,7",
@@ -150,9 +142,9 @@ END_TEST
 
 START_TEST(the_record_and_the_logs_show_the_earlier_try)
 {
-	write_file("w.yaml", "set: {v: x}\ntasks: {a: echo old; exit 1}\n");
+	cluster_write(&c, "w.yaml", "set: {v: x}\ntasks: {a: echo old; exit 1}\n");
 	expect(ADD BACKFILL(01, 02) IDLE "dtss runs w@1 >before; grep -c '^finished\\|^version' before", "2\n");
-	write_file("w.yaml", "set: {v: x}\ntasks: {a: echo new}\n");
+	cluster_write(&c, "w.yaml", "set: {v: x}\ntasks: {a: echo new}\n");
 	expect(EDIT "dtss rerun w@1 --latest --wait; dtss runs w@1 | diff before - | sed -n 's/^> //p' | "
 		    "cut -d' ' -f1 | sort | xargs",
 	       "w@1\nfinished started state tasks tries version\n");
@@ -165,9 +157,10 @@ END_TEST
 
 START_TEST(the_latest_definition_adds_changes_and_drops_tasks)
 {
-	write_file("w.yaml", "tasks: {old: echo old >>log, load: {after: old, run: exit 1}}\n");
+	cluster_write(&c, "w.yaml", "tasks: {old: echo old >>log, load: {after: old, run: exit 1}}\n");
 	expect(ADD BACKFILL(05, 06) IDLE, "");
-	write_file("w.yaml", "tasks: {new: echo new >>log, load: {after: new, run: 'echo load" DAY " >>log'}}\n");
+	cluster_write(&c, "w.yaml",
+		      "tasks: {new: echo new >>log, load: {after: new, run: 'echo load" DAY " >>log'}}\n");
 	expect(EDIT "dtss rerun w@1 --wait; echo $?; xargs <log", "w@1\n1\nold old\n");
 	expect("rm log; dtss rerun w@1 --latest --wait; echo $?; xargs <log; dtss runs w | cut -f1-5",
 	       "w@1\n0\nnew load05\nw@1\t2020-03-05T00:30:00+01:00\tsucceeded\tbackfill\t3\n");
@@ -180,9 +173,9 @@ END_TEST
 
 START_TEST(a_retry_of_a_run_leaves_out_its_dropped_tasks)
 {
-	write_file("w.yaml", "tasks: {a: test -e ok && echo a >>log}\non_failure: echo alarm >>log\n");
+	cluster_write(&c, "w.yaml", "tasks: {a: test -e ok && echo a >>log}\non_failure: echo alarm >>log\n");
 	expect(ADD BACKFILL(05, 06) IDLE, "");
-	write_file("w.yaml", "tasks: {a: test -e ok && echo a >>log}\n");
+	cluster_write(&c, "w.yaml", "tasks: {a: test -e ok && echo a >>log}\n");
 	expect(EDIT
 	       "dtss rerun w@1 --failed --latest --wait; touch ok; dtss retry --group w@1 >/dev/null; echo $?; " IDLE
 	       "xargs <log",
@@ -193,7 +186,7 @@ END_TEST
 
 START_TEST(a_backfill_of_older_days_does_not_hide_the_latest_failure)
 {
-	write_file("w.yaml", "tasks: {a: 'test " DAY " != 20 && echo " DAY " >>log'}\n");
+	cluster_write(&c, "w.yaml", "tasks: {a: 'test " DAY " != 20 && echo " DAY " >>log'}\n");
 	expect(ADD BACKFILL(20, 21) IDLE "dtss schedule backfill w" PERIOD(01, 03) " | cut -f2; " IDLE "xargs <log",
 	       "w@2\nw@3\n01 02\n");
 	expect("dtss schedule ls | cut -f4,8 | sed 's/:00.*\t/ /'; dtss schedule show w | grep '^last[_ ][gr]' | tr -s ' '",
@@ -209,10 +202,11 @@ END_TEST
 
 START_TEST(a_rerun_evaluates_every_condition_again)
 {
-	write_file("w.yaml", "tasks:\n"
-			     "  deploy: echo deploy >>log; test ! -e broken\n"
-			     "  rollback: {after: 'notok:deploy', run: echo rollback >>log}\n"
-			     "finally: echo $DTSS_GROUP_OUTCOME >>log\n");
+	cluster_write(&c, "w.yaml",
+		      "tasks:\n"
+		      "  deploy: echo deploy >>log; test ! -e broken\n"
+		      "  rollback: {after: 'notok:deploy', run: echo rollback >>log}\n"
+		      "finally: echo $DTSS_GROUP_OUTCOME >>log\n");
 	expect("dtss submit -f w.yaml --key k --wait; touch broken; dtss rerun w-k --wait; echo $?; xargs <log",
 	       "w-k\nw-k\n1\ndeploy succeeded deploy rollback failed\n");
 	expect("dtss submit -f w.yaml --key k; dtss runs | cut -f1,3-5", "w-k\nw-k\tfailed\tsubmit\t2\n");
@@ -221,12 +215,13 @@ END_TEST
 
 START_TEST(a_rerun_selects_a_task_or_the_failed_ones_with_their_dependents)
 {
-	write_file("w.yaml", "set: {v: x}\n"
-			     "tasks:\n"
-			     "  a: echo a$v >>log\n"
-			     "  b: {after: a, run: echo b$v >>log}\n"
-			     "  c: {after: b, run: test -e ok && echo c$v >>log}\n"
-			     "  d: {after: c, run: echo d$v >>log}\n");
+	cluster_write(&c, "w.yaml",
+		      "set: {v: x}\n"
+		      "tasks:\n"
+		      "  a: echo a$v >>log\n"
+		      "  b: {after: a, run: echo b$v >>log}\n"
+		      "  c: {after: b, run: test -e ok && echo c$v >>log}\n"
+		      "  d: {after: c, run: echo d$v >>log}\n");
 	expect("dtss submit -f w.yaml --key k --wait; : >log; touch ok; dtss rerun w-k --task b --dry-run | cut -f1,3; "
 	       "dtss rerun w-k --failed --dry-run --json | grep -o '\"selected\":[^]]*.'; dtss ls | wc -l",
 	       "w-k\nw-k\tb\nw-k\tc\nw-k\td\n\"selected\":[\"c\",\"d\"]\n4\n");
@@ -253,7 +248,7 @@ START_TEST(a_marked_task_does_not_run_and_its_dependents_do)
 		"tasks: {a: {run: echo a >>log, await: never}, b: {after: a, run: echo b >>log}}\n",
 	};
 
-	write_file("w.yaml", workflows[_i]);
+	cluster_write(&c, "w.yaml", workflows[_i]);
 	expect(_i == 0 ? "dtss submit -f w.yaml --key k --wait" : "dtss submit -f w.yaml --key k", "w-k\n");
 	if (_i == 1)
 		exits("dtss rerun w-k", 1, "is still active");
@@ -269,8 +264,8 @@ END_TEST
 
 START_TEST(a_skipped_task_can_be_marked)
 {
-	write_file("w.yaml",
-		   "tasks: {a: exit 1, b: {after: a, run: echo b >>log}, c: {after: b, run: echo c >>log}}\n");
+	cluster_write(&c, "w.yaml",
+		      "tasks: {a: exit 1, b: {after: a, run: echo b >>log}, c: {after: b, run: echo c >>log}}\n");
 	expect("dtss submit -f w.yaml --key k --wait; dtss mark 2 succeeded; " IDLE "cat log; dtss runs | cut -f3,7",
 	       "w-k\n4\nc\nfailed\t2 succeeded, 1 failed\n");
 }
@@ -278,9 +273,10 @@ END_TEST
 
 START_TEST(a_mark_that_is_refused_changes_nothing)
 {
-	write_file("w.yaml", "tasks:\n"
-			     "  a: {array: 1-2, run: 'touch started; " AWAIT_GO "'}\n"
-			     "  b: {after: a, run: echo b >>log}\n");
+	cluster_write(&c, "w.yaml",
+		      "tasks:\n"
+		      "  a: {array: 1-2, run: 'touch started; " AWAIT_GO "'}\n"
+		      "  b: {after: a, run: echo b >>log}\n");
 	expect("dtss submit -f w.yaml --key k; " UNTIL("test -e started"), "w-k\n");
 	exits("dtss mark 1 succeeded", 1, "task 1 is not waiting or finished; cancel it first");
 	expect("touch go; dtss wait w-k; cat log", "b\n");
@@ -294,8 +290,9 @@ END_TEST
 
 START_TEST(the_dependent_of_a_marked_array_gets_the_results_that_exist)
 {
-	write_file("w.yaml", "tasks:\n  a: {array: 1-3, run: 'test $DTSS_ARRAY_INDEX != 2 && "
-			     "echo $DTSS_ARRAY_INDEX >$DTSS_RESULT'}\n" RESULTS);
+	cluster_write(&c, "w.yaml",
+		      "tasks:\n  a: {array: 1-3, run: 'test $DTSS_ARRAY_INDEX != 2 && "
+		      "echo $DTSS_ARRAY_INDEX >$DTSS_RESULT'}\n" RESULTS);
 	expect("dtss submit -f w.yaml --key k --wait", "w-k\n");
 	cli_shell(&c, &run, _i == 0 ? "dtss mark 1 succeeded" : "dtss mark '1[2]' succeeded");
 	ck_assert_msg(run.status == 0, "%s", run.err);
@@ -305,11 +302,13 @@ END_TEST
 
 START_TEST(the_dependent_of_a_rerun_array_gets_the_results_of_the_new_indices)
 {
-	write_file("w.yaml",
-		   "tasks:\n  a: {array: 1-3, run: 'test $DTSS_ARRAY_INDEX != 2 && echo old >$DTSS_RESULT'}\n" RESULTS);
+	cluster_write(
+		&c, "w.yaml",
+		"tasks:\n  a: {array: 1-3, run: 'test $DTSS_ARRAY_INDEX != 2 && echo old >$DTSS_RESULT'}\n" RESULTS);
 	expect(ADD BACKFILL(01, 02) IDLE, "");
-	write_file("w.yaml", "tasks:\n  a: {array: 3-5, run: 'test $DTSS_ARRAY_INDEX != 4 -o -e ok && "
-			     "echo $DTSS_ARRAY_INDEX >$DTSS_RESULT'}\n" RESULTS);
+	cluster_write(&c, "w.yaml",
+		      "tasks:\n  a: {array: 3-5, run: 'test $DTSS_ARRAY_INDEX != 4 -o -e ok && "
+		      "echo $DTSS_ARRAY_INDEX >$DTSS_RESULT'}\n" RESULTS);
 	expect(EDIT "dtss rerun w@1 --latest --wait; touch ok; dtss retry --group w@1 >/dev/null; " IDLE "xargs <log",
 	       "w@1\n3 4 5\n");
 }
@@ -317,7 +316,7 @@ END_TEST
 
 START_TEST(an_index_of_a_rerun_array_does_not_stand_for_the_new_array)
 {
-	write_file("w.yaml", "tasks:\n  a: {array: 1-2, run: 'false'}\n  b: {after: a, run: echo b >>log}\n");
+	cluster_write(&c, "w.yaml", "tasks:\n  a: {array: 1-2, run: 'false'}\n  b: {after: a, run: echo b >>log}\n");
 	expect("dtss submit -f w.yaml --key k --wait; dtss rerun w-k --failed --wait", "w-k\nw-k\n");
 	exits("dtss mark '1[2]' succeeded", 1, "mark an index of the new array");
 	expect(IDLE "ls log; dtss runs | cut -f3", "failed\n");
@@ -326,8 +325,9 @@ END_TEST
 
 START_TEST(the_dependent_of_a_repaired_array_gets_the_old_and_the_new_results)
 {
-	write_file("w.yaml", "tasks:\n  a: {array: 1-3, run: 'test $DTSS_ARRAY_INDEX != 2 -o -e ok && "
-			     "echo $DTSS_ARRAY_INDEX/$DTSS_ARRAY_COUNT$(cat ok) >$DTSS_RESULT'}\n" RESULTS);
+	cluster_write(&c, "w.yaml",
+		      "tasks:\n  a: {array: 1-3, run: 'test $DTSS_ARRAY_INDEX != 2 -o -e ok && "
+		      "echo $DTSS_ARRAY_INDEX/$DTSS_ARRAY_COUNT$(cat ok) >$DTSS_RESULT'}\n" RESULTS);
 	expect(ADD BACKFILL(01, 02) IDLE "echo new >ok; dtss rerun w@1 --failed --wait; xargs <log",
 	       "w@1\n1/3 2/3new 3/3\n");
 }
@@ -335,7 +335,7 @@ END_TEST
 
 START_TEST(a_period_selects_the_runs_own_days_after_a_change_of_zone)
 {
-	write_file("w.yaml", "tasks: {a: echo " DAY " >>log}\n");
+	cluster_write(&c, "w.yaml", "tasks: {a: echo " DAY " >>log}\n");
 	expect(ADD BACKFILL(01, 05) IDLE "rm log; dtss schedule edit w --tz America/Los_Angeles >/dev/null", "");
 	expect("dtss rerun --schedule w --wait" PERIOD(02, 03) "; cat log", "w@2\n02\n");
 	expect("dtss runs w" PERIOD(02, 03) " | cut -f2", "2020-03-02T00:30:00+01:00\n");
@@ -349,7 +349,7 @@ END_TEST
 
 START_TEST(a_period_needs_a_schedule_that_has_or_had_runs)
 {
-	write_file("w.yaml", "tasks: {a: echo " DAY " >>log}\n");
+	cluster_write(&c, "w.yaml", "tasks: {a: echo " DAY " >>log}\n");
 	expect(ADD BACKFILL(02, 03) IDLE "dtss schedule rm w; dtss schedule add one " DAILY " -- true", "one\n");
 	expect("dtss rerun --schedule w --from 2020-01-01 --wait; xargs <log", "w@1\n02 02\n");
 	exits("dtss rerun w@1 --latest", 1, "its schedule was removed");
@@ -370,7 +370,7 @@ static void create_token(const char *name, const char *role)
 
 START_TEST(only_those_who_may_retry_a_task_may_repair_its_run)
 {
-	write_file("w.yaml", "tasks: {a: echo a >>log; exit 1}\n");
+	cluster_write(&c, "w.yaml", "tasks: {a: echo a >>log; exit 1}\n");
 	create_token("alice", "submitter");
 	create_token("bob", "submitter");
 	create_token("reader", "reader");
@@ -388,11 +388,11 @@ START_TEST(only_a_parameter_that_is_nothing_but_a_variable_can_be_overridden)
 	static const char *const fixed[] = { "text", "word", "notice", "TZ", "shadowed", "unknown" };
 	char script[256];
 
-	write_file("w.yaml",
-		   "set: {v: x, text: t, word: w, notice: n, TZ: z, shadowed: s}\n"
-		   "tasks:\n"
-		   "  a: echo $v >>log\n"
-		   "  b: {run: [echo, '-${{ text }}', $word], env: {shadowed: o}, notify_run: echo $notice}\n");
+	cluster_write(&c, "w.yaml",
+		      "set: {v: x, text: t, word: w, notice: n, TZ: z, shadowed: s}\n"
+		      "tasks:\n"
+		      "  a: echo $v >>log\n"
+		      "  b: {run: [echo, '-${{ text }}', $word], env: {shadowed: o}, notify_run: echo $notice}\n");
 	expect(ADD "dtss schedule fire w --set v=y", "w@1\n");
 	expect("dtss schedule backfill w --set v=z" PERIOD(01, 03) " | wc -l", "2\n");
 	expect("dtss schedule edit w --splay 1s; dtss schedule fire w >/dev/null; " IDLE "xargs <log", "w\ny z z x\n");
@@ -410,8 +410,8 @@ END_TEST
 
 START_TEST(a_definition_from_release_0_3_has_no_parameters_to_override)
 {
-	write_file("w.yaml", "set: {v: x}\ntasks: {a: echo $v >>log}\n");
-	write_file("script", ADD);
+	cluster_write(&c, "w.yaml", "set: {v: x}\ntasks: {a: echo $v >>log}\n");
+	cluster_write(&c, "script", ADD);
 	expect(WITHOUT_RUNS "old 'sh script'; dtss wait $(dtss schedule fire w)", "");
 	exits("dtss schedule fire w --set v=y", 1, "0.3");
 	exits("dtss rerun w@1 --set v=y", 1, "0.3");
@@ -421,7 +421,7 @@ END_TEST
 
 START_TEST(the_times_of_a_cancelled_backfill_can_be_backfilled_again)
 {
-	write_file("w.yaml", "tasks: {a: echo " DAY " >>log}\n");
+	cluster_write(&c, "w.yaml", "tasks: {a: echo " DAY " >>log}\n");
 	expect(_i == 0 ? ADD : "dtss schedule add w " DAILY " -- sh -c 'echo " DAY " >>log' >/dev/null", "");
 	expect(BACKFILL(01, 02) "dtss wait w; dtss cordon one; " BACKFILL(01, 04) "dtss schedule backfill w --cancel",
 	       "cancelled 2 runs\n");
@@ -434,7 +434,7 @@ START_TEST(a_schedule_keeps_its_source_unless_that_is_too_large)
 {
 	json_t *workflow;
 
-	write_file("w.yaml", "set: {v: x} # a comment\ntasks: {a: echo $v >>log}\n");
+	cluster_write(&c, "w.yaml", "set: {v: x} # a comment\ntasks: {a: echo $v >>log}\n");
 	expect(ADD "dtss schedule edit w --on-file 'in/*' --overlap allow", "w\n");
 	workflow = cluster_call(&c, "GET", "/api/v2/schedules/w/workflow", NULL, NULL);
 	ck_assert_ptr_nonnull(strstr(cluster_text(workflow, "source"), "# a comment"));
@@ -446,11 +446,12 @@ END_TEST
 
 START_TEST(workflows_and_schedules_work_with_a_scheduler_that_has_no_runs)
 {
-	write_file("w.yaml", "set: {v: x}\ntasks: {a: echo $v >>log}\n");
-	write_file("script", "dtss submit -f w.yaml --key k --wait; dtss group ls | cut -f2; " ADD
-			     "for i in 1 2; do dtss schedule backfill w --from 2020-03-01 --to 2020-03-02 >&2; done; "
-			     "dtss wait w; dtss schedule ls | cut -f8; "
-			     "dtss schedule fire w --set v=y || dtss runs || dtss rerun w-k || dtss mark 1 succeeded");
+	cluster_write(&c, "w.yaml", "set: {v: x}\ntasks: {a: echo $v >>log}\n");
+	cluster_write(&c, "script",
+		      "dtss submit -f w.yaml --key k --wait; dtss group ls | cut -f2; " ADD
+		      "for i in 1 2; do dtss schedule backfill w --from 2020-03-01 --to 2020-03-02 >&2; done; "
+		      "dtss wait w; dtss schedule ls | cut -f8; "
+		      "dtss schedule fire w --set v=y || dtss runs || dtss rerun w-k || dtss mark 1 succeeded");
 	expect(_i == 0 ? WITHOUT_RUNS "old 'sh script'" : WITHOUT_RUNS "upgrading 'sh script'",
 	       "w-k\nended\nsucceeded\n");
 	ck_assert_int_eq(cli_count(run.err, _i == 0 ? "older than this dtss" : "not available yet"), 4);
@@ -461,16 +462,17 @@ END_TEST
 
 START_TEST(one_command_repairs_the_broken_days_of_a_month_after_retention)
 {
-	write_file("w.yaml",
-		   "tasks:\n"
-		   "  extract: d=" DAY "; echo $d >raw/$d\n"
-		   "  load: {after: extract, run: 'd=" DAY "; test $((1$d % 10)) != 9 && cat raw/$d >>out/$d'}\n");
+	cluster_write(&c, "w.yaml",
+		      "tasks:\n"
+		      "  extract: d=" DAY "; echo $d >raw/$d\n"
+		      "  load: {after: extract, run: 'd=" DAY "; test $((1$d % 10)) != 9 && cat raw/$d >>out/$d'}\n");
 	expect("mkdir raw out; " ADD "dtss schedule backfill w --from 2020-03-01 --to 2020-04-01 | wc -l; " IDLE
 	       "ls out | wc -l",
 	       "31\n28\n");
-	write_file("w.yaml", "tasks:\n"
-			     "  extract: d=" DAY "; echo $d >raw/$d\n"
-			     "  load: {after: extract, run: 'd=" DAY "; cat raw/$d >>out/$d'}\n");
+	cluster_write(&c, "w.yaml",
+		      "tasks:\n"
+		      "  extract: d=" DAY "; echo $d >raw/$d\n"
+		      "  load: {after: extract, run: 'd=" DAY "; cat raw/$d >>out/$d'}\n");
 	expect(EDIT "rm raw/*", "");
 	restart_with("keep = 1\n");
 	expect(UNTIL("test -z \"$(dtss ls)\"") "dtss runs w --state failed | cut -f2",

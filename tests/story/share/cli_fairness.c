@@ -20,7 +20,6 @@ START_TEST(weights_and_fair_keys_order_a_backlog_after_a_restart)
 	crash_and_restart();
 	cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "1", NULL);
 	expect("dtss wait 1 6 7; xargs <order", "ml b ml a a a\n");
-	cli_teardown();
 }
 END_TEST
 
@@ -31,7 +30,6 @@ START_TEST(an_aged_task_starts_before_a_higher_priority)
 	expect("dtss submit" STAYS("go") WHY(1, "running"), "1\n");
 	expect("dtss submit" NOTES("low") WHY(2, "has aged"), "2\n");
 	expect("dtss submit --priority 9" NOTES("high") "touch go; dtss wait 2 3; xargs <order", "3\nlow high\n");
-	cli_teardown();
 }
 END_TEST
 
@@ -45,7 +43,6 @@ START_TEST(a_large_task_reserves_a_worker_again_after_a_restart)
 	expect("dtss submit --resource disk=1" NOTES("small") WHY(3, "reserved for task 2"), "3\n");
 	crash_and_restart();
 	expect(WHY(2, "reserved for this task") "touch go; dtss wait 2 3; xargs <order", "large small\n");
-	cli_teardown();
 }
 END_TEST
 
@@ -60,7 +57,6 @@ START_TEST(preferences_choose_among_the_workers_that_have_room)
 	expect("dtss submit --avoid-tag spot" STAYS("go") WHY(2, "running on worker .fast"), "2\n");
 	expect("dtss submit --avoid-tag spot" STAYS("go") WHY(3, "running on worker .cheap.*avoided tag"), "3\n");
 	expect("touch go; dtss wait 1 2 3", "");
-	cli_teardown();
 }
 END_TEST
 
@@ -70,6 +66,7 @@ Suite *suite_story_cli_fairness(void)
 	TCase *t = tcase_create("cli_fairness");
 
 	tcase_set_timeout(t, 60);
+	tcase_add_checked_fixture(t, NULL, cli_teardown);
 	tcase_add_test(t, weights_and_fair_keys_order_a_backlog_after_a_restart);
 	tcase_add_test(t, an_aged_task_starts_before_a_higher_priority);
 	tcase_add_test(t, a_large_task_reserves_a_worker_again_after_a_restart);

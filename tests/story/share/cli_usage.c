@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <signal.h>
-#include <string.h>
-#include "support/cli.h"
+#include "support/fixture/script.h"
 
 /* Accounting and log records: see dtss-usage(1) and dtss-logs(1). */
 
@@ -13,38 +12,6 @@ Suite *suite_story_cli_usage(void);
 /* Prints the task, attempt, stream and text of each record. */
 #define BRIEF                                                                                                          \
 	" | sed -E 's/^.\"time\":\"[-0-9T:.]{23}Z\",\"task\":([0-9]+),\"attempt\":([0-9]+),\"stream\":\"([a-z]+)\".*\"text\":(.*).$/\\1 \\2 \\3 \\4/'"
-
-static struct cluster single, *c = &single;
-static struct cli_run run;
-
-static void set_up(void)
-{
-	cluster_open_with_agent(c);
-}
-
-static void tear_down(void)
-{
-	cli_free(&run);
-	cluster_close(c);
-}
-
-static void expect(const char *script, const char *out)
-{
-	cli_shell(c, &run, script);
-	ck_assert_msg(strcmp(run.out, out) == 0, "%s\nprinted:\n%s\nstderr:\n%s", script, run.out, run.err);
-}
-
-static void fails(const char *script, const char *part)
-{
-	cli_shell(c, &run, script);
-	ck_assert_msg(run.status != 0 && strstr(run.err, part) != NULL, "%s\nstderr:\n%s", script, run.err);
-}
-
-static void restart(void)
-{
-	cluster_scheduler_kill(c);
-	cluster_scheduler_start(c);
-}
 
 START_TEST(indices_and_retries_count_and_survive_removal_and_a_crash)
 {
@@ -57,7 +24,7 @@ START_TEST(indices_and_retries_count_and_survive_removal_and_a_crash)
 	expect("dtss usage --by day,queue --json >before; dtss rm --all" QUIET
 	       "dtss ls; grep -c '\"day\":\"2...-..-..\"' before",
 	       "1\n");
-	restart();
+	crash_and_restart();
 	expect("dtss usage --by day,queue --json | diff before -", "");
 	/* The fields are the wall time, the reserved CPU time and the memory. Each day is rounded separately. */
 	expect("dtss run -n --queue c --cpus 0.5 --mem 256M sleep 0.05; dtss usage --queue c --json | tr -cs 0-9 ' ' | "
@@ -70,9 +37,9 @@ START_TEST(indices_and_retries_count_and_survive_removal_and_a_crash)
 	       "2\n");
 	ck_assert_int_eq(cli_count(run.err, "was rounded"), 2);
 	expect("dtss usage --since 2020-01-01 --until 2020-01-02T00:00:00Z 2>&1", "");
-	fails("dtss usage --by user", "owner");
-	fails("dtss usage --since January", "a date such as");
-	fails("dtss usage --since 2027-01-05 --until 2027-01-05", "the end is exclusive");
+	expect_error("dtss usage --by user", "owner");
+	expect_error("dtss usage --since January", "a date such as");
+	expect_error("dtss usage --since 2027-01-05 --until 2027-01-05", "the end is exclusive");
 }
 END_TEST
 
@@ -104,22 +71,22 @@ START_TEST(a_shipper_waits_for_the_scheduler_and_reports_another_store_once)
 	struct cli_run shipper = { 0 };
 	char script[256];
 
-	if (c->address[0])
+	if (c.address[0])
 		return; /* The restore needs an SQLite store. */
-	cluster_scheduler_kill(c);
-	cli_shell_start(c, &shipper, "exec dtss logs --json --follow --new");
+	cluster_scheduler_kill(&c);
+	cli_shell_start(&c, &shipper, "exec dtss logs --json --follow --new");
 	cli_says(&shipper, 1, "retrying");
-	cluster_scheduler_start(c);
+	cluster_scheduler_start(&c);
 	expect("dtss submit sh -c \"echo live; $PWD/probe wait $PWD/go\"", "1\n");
 	cli_says(&shipper, 0, "live");
-	cluster_scheduler_kill(c);
+	cluster_scheduler_kill(&c);
 	(void)snprintf(script, sizeof script,
 		       "cd '%s' && dtss store backup --path store.db copy && dtss store restore --path store.db copy",
-		       c->store);
-	cli_shell(c, &run, script);
+		       c.store);
+	cli_shell(&c, &run, script);
 	ck_assert_msg(run.status == 0, "%s", run.err);
-	cluster_scheduler_start(c);
-	cli_end(c, &shipper);
+	cluster_scheduler_start(&c);
+	cli_end(&c, &shipper);
 	ck_assert_int_eq(cli_count(shipper.err, "restored or replaced"), 1);
 	ck_assert_int_eq(cli_count(shipper.err, "cannot reach"), 0);
 	cli_free(&shipper);
@@ -132,12 +99,12 @@ START_TEST(new_tasks_are_followed_through_a_restart)
 	struct cli_run shipper = { 0 };
 
 	expect("dtss run -n --queue q echo old", "old\n");
-	cli_shell_start(c, &shipper, "exec dtss logs --json --follow --new --queue q >shipped");
+	cli_shell_start(&c, &shipper, "exec dtss logs --json --follow --new --queue q >shipped");
 	expect(UNTIL("grep -qs :.old shipped") "dtss run -n echo other" QUIET
 					       "dtss run -n --queue q --retries 1 sh -c 'printf x$DTSS_ATTEMPT; false'" QUIET
 						       UNTIL("grep -q x2 shipped"),
 	       "");
-	restart();
+	crash_and_restart();
 	expect("dtss submit --queue q sh -c \"echo live >&2; $PWD/probe wait $PWD/go >/dev/null; echo last\"" QUIET
 		       UNTIL("grep -q :.live shipped") "touch go; " UNTIL(
 			       "grep -q '\"last' shipped") "cat shipped" BRIEF,
@@ -147,12 +114,12 @@ START_TEST(new_tasks_are_followed_through_a_restart)
 	       "8\n");
 	expect("grep -o 'array.:5,.index.:[0-9]*' shipped | cut -d: -f3 | sort", "1\n2\n3\n");
 	ck_assert_int_eq(kill(shipper.pid, SIGTERM), 0);
-	cli_end(c, &shipper);
+	cli_end(&c, &shipper);
 	cli_free(&shipper);
-	fails("dtss logs --new --queue q", "requires --follow");
-	fails("dtss logs -f --new 1", "task IDs");
-	fails("dtss logs -f --new --tail 1", "--since");
-	fails("dtss logs -f --new --state running", "final states");
+	expect_error("dtss logs --new --queue q", "requires --follow");
+	expect_error("dtss logs -f --new 1", "task IDs");
+	expect_error("dtss logs -f --new --tail 1", "--since");
+	expect_error("dtss logs -f --new --state running", "final states");
 }
 END_TEST
 
@@ -162,7 +129,7 @@ Suite *suite_story_cli_usage(void)
 	TCase *tc = tcase_create("cli_usage");
 
 	tcase_set_timeout(tc, 120);
-	tcase_add_checked_fixture(tc, set_up, tear_down);
+	tcase_add_checked_fixture(tc, cli_setup, cli_teardown);
 	tcase_add_test(tc, indices_and_retries_count_and_survive_removal_and_a_crash);
 	tcase_add_test(tc, a_submitter_sees_only_its_own);
 	tcase_add_test(tc, each_line_becomes_a_record);

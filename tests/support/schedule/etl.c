@@ -78,12 +78,6 @@ void etl_put(uint32_t overlap, size_t task_count)
 		    NULL, 0);
 }
 
-void etl_restart(void)
-{
-	dtss_node_close(slots.node);
-	slots_open();
-}
-
 void etl_backfill(int days_ago, const char *set, int result)
 {
 	const struct dtss_schedule_request fire = {

@@ -20,7 +20,6 @@ extern const char *etl_zone; /* NULL: UTC */
 
 void etl_setup(void);
 void etl_put(uint32_t overlap, size_t task_count);
-void etl_restart(void);
 /* Sends a request and checks its result. set is NULL, or "NAME=VALUE" for an override. */
 void etl_request(struct dtss_request request, const char *set, int result);
 void etl_backfill(int days_ago, const char *set, int result);

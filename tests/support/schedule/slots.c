@@ -39,6 +39,12 @@ void slots_open(void)
 	ck_assert_int_eq(dtss_node_open(&slots.node, &cfg, slots.now), 0);
 }
 
+void slots_restart(void)
+{
+	dtss_node_close(slots.node);
+	slots_open();
+}
+
 void slots_setup(void)
 {
 	int fd;

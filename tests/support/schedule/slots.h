@@ -20,7 +20,8 @@ extern struct slots_node slots;
 
 void slots_setup(void);
 void slots_teardown(void);
-void slots_open(void); /* again, behind dtss_node_close() */
+void slots_open(void);    /* again, behind dtss_node_close() */
+void slots_restart(void); /* closes the node, and opens it again */
 /* Steps as a program does, until so many seconds have passed; its wall clock goes on likewise. */
 void slots_pass(double seconds);
 /* The first of the views that it answers; NULL: none. */

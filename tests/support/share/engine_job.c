@@ -43,26 +43,11 @@ dtss_task_id engine_newest(struct engine *e)
 	return (dtss_task_id){ engine_last(e, DTSS_MESSAGE_ASSIGN)->task };
 }
 
-static void restore_from_snapshot(struct engine *e)
-{
-	struct dtss_snapshot cursor = { .size = sizeof cursor };
-	struct dtss_sched *copy;
-	const void *piece;
-	size_t len;
-
-	ck_assert_int_eq(dtss_sched_create(&copy, &e->cfg, &e->mem.mem), 0);
-	while (dtss_sched_snapshot(e->s, &cursor, &piece, &len) == 1)
-		ck_assert_int_eq(dtss_sched_restore(copy, piece, len), 0);
-	ck_assert_uint_eq(dtss_sched_digest_all(copy), dtss_sched_digest_all(e->s));
-	dtss_sched_destroy(e->s);
-	e->s = copy;
-}
-
 void engine_change(struct engine *e, int how)
 {
 	engine_pump(e);
 	if (how == ENGINE_RESTORED)
-		restore_from_snapshot(e);
+		engine_restore(e);
 	else if (how == ENGINE_RESTARTED)
 		engine_restart(e);
 	else if (how == ENGINE_TAKEN_OVER)

@@ -3,23 +3,6 @@
 
 #include <check.h>
 
-static void limited_restore(struct engine *e)
-{
-	struct dtss_snapshot cursor = { .size = sizeof cursor };
-	struct dtss_sched *twin;
-	const void *piece;
-	size_t len;
-	int rc;
-
-	ck_assert_int_eq(dtss_sched_create(&twin, &e->cfg, &e->mem.mem), 0);
-	while ((rc = dtss_sched_snapshot(e->s, &cursor, &piece, &len)) == 1)
-		ck_assert_int_eq(dtss_sched_restore(twin, piece, len), 0);
-	ck_assert_int_eq(rc, 0);
-	ck_assert_uint_eq(dtss_sched_digest_all(twin), dtss_sched_digest_all(e->s));
-	dtss_sched_destroy(e->s);
-	e->s = twin;
-}
-
 void limited_survive(struct engine *e, int event)
 {
 	engine_pump(e);
@@ -28,7 +11,7 @@ void limited_survive(struct engine *e, int event)
 	else if (event == LIMITED_TAKEOVER)
 		engine_takeover(e);
 	else if (event == LIMITED_SNAPSHOT)
-		limited_restore(e);
+		engine_restore(e);
 	for (size_t i = 0; i < e->agent_count; i++)
 		if (!e->agents[i].silent)
 			engine_beat(e, &e->agents[i]);

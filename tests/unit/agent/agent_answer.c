@@ -1,28 +1,26 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/agent_story.h"
+#include "support/fixture/agent.h"
 
 Suite *suite_unit_agent_answer(void);
 
 /* 7@5 runs, 8@6 has ended and its report is not yet acknowledged. */
-static void answer_open(struct agent_story *s)
+static void answer_open(void)
 {
-	story_open(s, 4);
-	s->epoch = 9;
-	story_answer(s, 1, DTSS_OK);
-	ck_assert_int_eq(story_assign(s, 7, 5, 0), 0);
-	ck_assert_int_eq(story_assign(s, 8, 6, 0), 0);
-	ck_assert_int_eq(story_started(s, 5), 0);
-	ck_assert_int_eq(story_started(s, 6), 0);
-	ck_assert_int_eq(story_exit(s, 6, 0), 0);
-	story_skip(s);
+	story_open(&s, 4);
+	s.epoch = 9;
+	story_answer(&s, 1, DTSS_OK);
+	ck_assert_int_eq(story_assign(&s, 7, 5, 0), 0);
+	ck_assert_int_eq(story_assign(&s, 8, 6, 0), 0);
+	ck_assert_int_eq(story_started(&s, 5), 0);
+	ck_assert_int_eq(story_started(&s, 6), 0);
+	ck_assert_int_eq(story_exit(&s, 6, 0), 0);
+	story_skip(&s);
 }
 
 START_TEST(a_newer_incarnation_is_registered)
 {
-	struct agent_story s;
-
-	answer_open(&s);
+	answer_open();
 	story_answer(&s, 4, DTSS_E_STALE);
 	story_answer(&s, 4, DTSS_E_STALE);
 	ck_assert_int_eq(story_assign(&s, 9, 7, 0), 0);
@@ -36,16 +34,13 @@ START_TEST(a_newer_incarnation_is_registered)
 	ck_assert_int_eq(story_signal(&s, 5, 9), 0);
 	story_says(&s, "[60000] forget 7@5\n"); /* and no report */
 	ck_assert_int_eq(dtss_agent_idle(s.agent), 1);
-	story_close(&s);
 }
 END_TEST
 
 /* The new store counts its fences from 1 again, and may give 5 and 6 to other tasks. */
 START_TEST(the_scheduler_has_another_store)
 {
-	struct agent_story s;
-
-	answer_open(&s);
+	answer_open();
 	story_until(&s, 10);
 	s.identity = 0xbb;
 	s.epoch = 1;
@@ -64,14 +59,11 @@ START_TEST(the_scheduler_has_another_store)
 	ck_assert_int_eq(story_started(&s, 5), 0);
 	story_says(&s, "[  10] start 3@5\n"
 		       "[  10] send 7: seen 5, used 1/4 epoch 1, running 3@5; report started 3@5\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(late_messages_of_the_old_store)
 {
-	struct agent_story s;
-
 	story_open(&s, 1);
 	s.epoch = 9;
 	story_answer(&s, 1, DTSS_OK);
@@ -94,30 +86,24 @@ START_TEST(late_messages_of_the_old_store)
 	story_answer(&s, 3, DTSS_OK);
 	ck_assert_int_eq(story_assign(&s, 8, 1, 0), 0);
 	story_says(&s, "[10000] start 8@1\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(another_store_knows_a_newer_incarnation)
 {
-	struct agent_story s;
-
-	answer_open(&s);
+	answer_open();
 	s.identity = 0xbb;
 	story_answer(&s, 4, DTSS_E_STALE);
 	story_says(&s, "[   0] reset\n"
 		       "[   0] stale\n"
 		       "[   0] term 7@5 lost\n"
 		       "[   0] forget 8@6\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(answers_that_say_nothing)
 {
-	struct agent_story s;
-
-	answer_open(&s);
+	answer_open();
 	story_answer(&s, 99, DTSS_E_STALE); /* never sent */
 	story_answer(&s, 0, DTSS_E_STALE);
 	s.incarnation = 4;
@@ -132,14 +118,11 @@ START_TEST(answers_that_say_nothing)
 	story_until(&s, 10000);
 	story_says(&s, "[10000] send 5: seen 6, used 1/4 epoch 9, running 7@5, ended 8@6; report started 7@5; "
 		       "report started 8@6; report ended 8@6 exit 0\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(the_scheduler_sets_the_pace)
 {
-	struct agent_story s;
-
 	story_open(&s, 1);
 	s.heartbeat_ms = 300;
 	story_answer(&s, 1, DTSS_OK);
@@ -151,7 +134,6 @@ START_TEST(the_scheduler_sets_the_pace)
 		       "[ 300] send 2: seen 0, used 0/1\n"
 		       "[ 600] send 3: seen 0, used 0/1\n"
 		       "[ 900] send 4: seen 0, used 0/1\n");
-	story_close(&s);
 }
 END_TEST
 
@@ -160,6 +142,7 @@ Suite *suite_unit_agent_answer(void)
 	Suite *suite = suite_create("unit_agent_answer");
 	TCase *tc = tcase_create("agent_answer");
 
+	tcase_add_checked_fixture(tc, NULL, story_teardown);
 	tcase_add_test(tc, a_newer_incarnation_is_registered);
 	tcase_add_test(tc, the_scheduler_has_another_store);
 	tcase_add_test(tc, late_messages_of_the_old_store);

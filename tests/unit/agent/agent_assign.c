@@ -2,14 +2,12 @@
 #include <check.h>
 #include <string.h>
 #include <dtss.h>
-#include "support/agent_story.h"
+#include "support/fixture/agent.h"
 
 Suite *suite_unit_agent_assign(void);
 
 START_TEST(a_repeated_assignment_starts_once)
 {
-	struct agent_story s;
-
 	story_open(&s, 4);
 	story_answer(&s, 1, DTSS_OK);
 	story_skip(&s);
@@ -25,15 +23,12 @@ START_TEST(a_repeated_assignment_starts_once)
 		       "[   0] send 2: seen 1, used 1/4, running 7@1; report started 7@1\n"
 		       "[   0] send 3: seen 1, used 0/4, ended 7@1; report started 7@1; report ended 7@1 exit 0\n"
 		       "[   0] forget 7@1\n");
-	story_close(&s);
 }
 END_TEST
 
 /* The heartbeat is honest: it has seen 2, and lists no 1. So the scheduler takes 1 back, and nothing runs unlisted. */
 START_TEST(an_overtaken_assignment_is_dropped)
 {
-	struct agent_story s;
-
 	story_open(&s, 4);
 	story_answer(&s, 1, DTSS_OK);
 	story_skip(&s);
@@ -42,14 +37,11 @@ START_TEST(an_overtaken_assignment_is_dropped)
 	ck_assert_int_eq(story_started(&s, 2), 0);
 	story_says(&s, "[   0] start 8@2\n"
 		       "[   0] send 2: seen 2, used 1/4, running 8@2; report started 8@2\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(assignments_of_others_are_dropped)
 {
-	struct agent_story s;
-
 	story_open(&s, 4);
 	s.epoch = 4;
 	story_answer(&s, 1, DTSS_OK);
@@ -66,14 +58,11 @@ START_TEST(assignments_of_others_are_dropped)
 	story_until(&s, 20000);
 	story_says(&s, "[10000] start 7@3\n"
 		       "[20000] send 3: seen 3, used 1/4 epoch 5, leased 7@3\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(more_than_the_slots_is_rejected)
 {
-	struct agent_story s;
-
 	story_open(&s, 1);
 	story_answer(&s, 1, DTSS_OK);
 	story_skip(&s);
@@ -88,14 +77,12 @@ START_TEST(more_than_the_slots_is_rejected)
 	ck_assert_int_eq(story_assign(&s, 9, 3, 0), 0);
 	story_says(&s, "[   0] send 3: seen 2, used 0/1, ended 7@1; report ended 7@1 exit 0\n"
 		       "[   0] start 9@3\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(what_is_never_acknowledged_does_not_grow_without_bound)
 {
 	struct dtss_agent_stats stats;
-	struct agent_story s;
 	uint64_t i;
 
 	story_open(&s, 1);
@@ -104,15 +91,12 @@ START_TEST(what_is_never_acknowledged_does_not_grow_without_bound)
 		ck_assert_int_eq(story_assign(&s, i, i, 0), 0);
 	dtss_agent_stats(s.agent, &stats);
 	ck_assert_uint_eq(stats.held, DTSS_AGENT_UNACKED_MAX + 1);
-	story_close(&s);
 }
 END_TEST
 
 /* X6: the old attempt's processes are dead before the new attempt of the same task starts. */
 START_TEST(the_old_attempt_dies_before_the_new_one_starts)
 {
-	struct agent_story s;
-
 	story_open(&s, 1);
 	story_answer(&s, 1, DTSS_OK);
 	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
@@ -128,7 +112,6 @@ START_TEST(the_old_attempt_dies_before_the_new_one_starts)
 	story_says(&s, "[  20] start 7@3\n"
 		       "[  20] send 4: seen 3, used 1/1, ended 7@1, ended 7@2, leased 7@3; report started 7@1; "
 		       "report ended 7@1 lost signal 9; report ended 7@2 lost\n");
-	story_close(&s);
 }
 END_TEST
 
@@ -136,7 +119,6 @@ START_TEST(a_specification_that_cannot_be_read_is_rejected)
 {
 	struct dtss_time now = { 0, 0 };
 	struct dtss_message message;
-	struct agent_story s;
 
 	story_open(&s, 1);
 	story_skip(&s);
@@ -151,7 +133,6 @@ START_TEST(a_specification_that_cannot_be_read_is_rejected)
 	ck_assert_int_eq(dtss_agent_message(s.agent, now, &message), 0);
 	story_until(&s, 0);
 	story_says(&s, "[   0] send 2: seen 1, used 0/1, ended 7@1; report ended 7@1 rejected\n");
-	story_close(&s);
 }
 END_TEST
 
@@ -159,7 +140,6 @@ END_TEST
 START_TEST(assignments_in_a_row_keep_their_own_timeouts)
 {
 	static const uint64_t timeouts_ms[] = { 300, 300, 0, 100 };
-	struct agent_story s;
 	uint64_t fence;
 
 	story_open(&s, 4);
@@ -174,7 +154,6 @@ START_TEST(assignments_in_a_row_keep_their_own_timeouts)
 	story_says(&s, "[ 100] term 4@4 timeout\n"
 		       "[ 300] term 1@1 timeout\n"
 		       "[ 300] term 2@2 timeout\n");
-	story_close(&s);
 }
 END_TEST
 
@@ -184,7 +163,6 @@ START_TEST(a_damaged_payload_behind_a_whole_one_is_rejected)
 	struct dtss_message message = { .size = sizeof message, .type = DTSS_MESSAGE_ASSIGN };
 	struct dtss_message_assign *assign = &message.u.assign;
 	struct dtss_time now = { 0, 0 };
-	struct agent_story s;
 	uint8_t bytes[512];
 
 	story_open(&s, 2);
@@ -201,7 +179,6 @@ START_TEST(a_damaged_payload_behind_a_whole_one_is_rejected)
 	story_until(&s, 0);
 	story_says(&s, "[   0] start 1@1\n"
 		       "[   0] send 2: seen 2, used 1/2, leased 1@1, ended 2@2; report ended 2@2 rejected\n");
-	story_close(&s);
 }
 END_TEST
 
@@ -209,7 +186,6 @@ START_TEST(what_is_no_message_for_agents)
 {
 	struct dtss_time now = { 0, 0 };
 	struct dtss_message message;
-	struct agent_story s;
 
 	story_open(&s, 1);
 	memset(&message, 0, sizeof message);
@@ -227,7 +203,6 @@ START_TEST(what_is_no_message_for_agents)
 	message.size = 0;
 	ck_assert_int_eq(dtss_agent_message(s.agent, now, &message), DTSS_E_INVALID);
 	ck_assert_int_eq(dtss_agent_idle(s.agent), 1);
-	story_close(&s);
 }
 END_TEST
 
@@ -236,6 +211,7 @@ Suite *suite_unit_agent_assign(void)
 	Suite *suite = suite_create("unit_agent_assign");
 	TCase *tc = tcase_create("agent_assign");
 
+	tcase_add_checked_fixture(tc, NULL, story_teardown);
 	tcase_add_test(tc, a_repeated_assignment_starts_once);
 	tcase_add_test(tc, an_overtaken_assignment_is_dropped);
 	tcase_add_test(tc, assignments_of_others_are_dropped);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/agent_story.h"
+#include "support/fixture/agent.h"
 
 Suite *suite_unit_agent_lease(void);
 
@@ -8,24 +8,23 @@ Suite *suite_unit_agent_lease(void);
  * Leases of 20 s and a grace of 2 s: SIGTERM 16 s after the last acknowledged heartbeat that listed the attempt was sent,
  * SIGKILL at 18 s, and the scheduler may give the task to another at 20 s.
  */
-static void lease_open(struct agent_story *s)
+static void lease_open(void)
 {
-	story_open(s, 2);
-	story_answer(s, 1, DTSS_OK);
-	story_until(s, 100);
-	ck_assert_int_eq(story_assign(s, 7, 1, 0), 0);
-	ck_assert_int_eq(story_started(s, 1), 0);
-	story_says(s, "[   0] send 1: seen 0, used 0/2\n"
-		      "[ 100] start 7@1\n"
-		      "[ 100] send 2: seen 1, used 1/2, running 7@1; report started 7@1\n");
+	story_open(&s, 2);
+	story_answer(&s, 1, DTSS_OK);
+	story_until(&s, 100);
+	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
+	ck_assert_int_eq(story_started(&s, 1), 0);
+	story_says(&s, "[   0] send 1: seen 0, used 0/2\n"
+		       "[ 100] start 7@1\n"
+		       "[ 100] send 2: seen 1, used 1/2, running 7@1; report started 7@1\n");
 }
 
 START_TEST(the_scheduler_falls_silent)
 {
 	struct dtss_agent_stats stats;
-	struct agent_story s;
 
-	lease_open(&s);
+	lease_open();
 	story_until(&s, 19000);
 	story_says(&s, "[10100] send 3: seen 1, used 1/2, running 7@1; report started 7@1\n"
 		       "[16100] term 7@1 lost\n"
@@ -35,86 +34,68 @@ START_TEST(the_scheduler_falls_silent)
 		       "report ended 7@1 lost signal 9\n");
 	dtss_agent_stats(s.agent, &stats);
 	ck_assert_uint_eq(stats.fenced, 1);
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(an_answer_renews_from_when_the_heartbeat_was_sent)
 {
-	struct agent_story s;
-
-	lease_open(&s);
+	lease_open();
 	story_until(&s, 15000);
 	story_answer(&s, 3, DTSS_OK); /* sent at 10.1 s */
 	story_until(&s, 25000);
 	story_skip(&s);
 	story_until(&s, 26100);
 	story_says(&s, "[26100] term 7@1 lost\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(an_answer_to_a_heartbeat_that_did_not_list_it_renews_nothing)
 {
-	struct agent_story s;
-
-	lease_open(&s);
+	lease_open();
 	story_until(&s, 15000);
 	story_answer(&s, 1, DTSS_OK);
 	story_skip(&s);
 	story_until(&s, 17000);
 	story_says(&s, "[16100] term 7@1 lost\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(a_refusal_renews_nothing)
 {
-	struct agent_story s;
-
-	lease_open(&s);
+	lease_open();
 	story_until(&s, 15000);
 	story_answer(&s, 3, DTSS_E_NOT_LEADER);
 	story_skip(&s);
 	story_until(&s, 17000);
 	story_says(&s, "[16100] term 7@1 lost\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(answers_overtake_each_other)
 {
-	struct agent_story s;
-
-	lease_open(&s);
+	lease_open();
 	story_until(&s, 15000);
 	story_answer(&s, 3, DTSS_OK);
 	story_answer(&s, 2, DTSS_OK); /* the older one changes nothing */
 	story_skip(&s);
 	story_until(&s, 25000);
 	story_says(&s, "[20100] send 4: seen 1, used 1/2, running 7@1; report started 7@1\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(an_assignment_that_slept_through_its_lease_never_starts)
 {
-	struct agent_story s;
-
-	lease_open(&s);
+	lease_open();
 	ck_assert_int_eq(story_assign(&s, 7, 2, 0), 0); /* waits for 7@1 to die */
 	story_skip(&s);
 	story_sleep_until(&s, 60000);
 	story_says(&s, "[60000] send 3: seen 2, used 1/2, stopping 7@1, ended 7@2; report started 7@1; "
 		       "report ended 7@2 lost\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(an_assignment_that_was_long_under_way_counts_from_the_heartbeat_before_it)
 {
-	struct agent_story s;
-
 	story_open(&s, 2);
 	story_answer(&s, 1, DTSS_OK); /* sent at 0 */
 	story_until(&s, 9000);
@@ -126,15 +107,12 @@ START_TEST(an_assignment_that_was_long_under_way_counts_from_the_heartbeat_befor
 		       "[9000] start 7@1\n"
 		       "[9000] send 2: seen 1, used 1/2, running 7@1; report started 7@1\n"
 		       "[16000] term 7@1 lost\n");
-	story_close(&s);
 }
 END_TEST
 
 /* It has not been seen, so the scheduler sends it with the next heartbeat again, if the task is still this agent's. */
 START_TEST(an_assignment_that_would_be_stopped_at_once_is_dropped)
 {
-	struct agent_story s;
-
 	story_open(&s, 2);
 	story_answer(&s, 1, DTSS_OK);
 	story_until(&s, 16000);
@@ -145,14 +123,11 @@ START_TEST(an_assignment_that_would_be_stopped_at_once_is_dropped)
 	story_says(&s, "[   0] send 1: seen 0, used 0/2\n"
 		       "[10000] send 2: seen 0, used 0/2\n"
 		       "[16000] start 7@1\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(an_assignment_after_a_heartbeat_that_nobody_remembers_is_dropped)
 {
-	struct agent_story s;
-
 	story_open(&s, 2);
 	story_answer(&s, 1, DTSS_OK);
 	s.heard = 2; /* it was never sent */
@@ -168,28 +143,22 @@ START_TEST(an_assignment_after_a_heartbeat_that_nobody_remembers_is_dropped)
 	s.heard = s.sent;
 	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
 	story_says(&s, "[640000] start 7@1\n");
-	story_close(&s);
 }
 END_TEST
 
 /* Work that was done while nobody watched is done; whether it still counts is for the scheduler's fence to say. */
 START_TEST(finished_work_is_not_thrown_away)
 {
-	struct agent_story s;
-
-	lease_open(&s);
+	lease_open();
 	story_sleep_until(&s, 60000);
 	story_skip(&s);
 	ck_assert_int_eq(story_exit(&s, 1, 0), 0);
 	story_says(&s, "[60000] send 4: seen 1, used 0/2, ended 7@1; report ended 7@1 exit 0\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(a_lease_shorter_than_the_grace)
 {
-	struct agent_story s;
-
 	story_open(&s, 1);
 	s.lease_ms = 2000;
 	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
@@ -197,49 +166,40 @@ START_TEST(a_lease_shorter_than_the_grace)
 	story_until(&s, 2000);
 	story_says(&s, "[1000] term 7@1 lost\n"
 		       "[1800] kill 7@1 lost\n");
-	story_close(&s);
 }
 END_TEST
 
 /* The scheduler grants leases of 20 s, and the assignment arrives with only left_ms remaining. */
-static void assign_late(struct agent_story *s, uint64_t left_ms)
+static void assign_late(uint64_t left_ms)
 {
-	story_open(s, 1);
-	story_answer(s, 1, DTSS_OK);
-	story_skip(s);
-	s->lease_ms = left_ms;
-	ck_assert_int_eq(story_assign(s, 7, 1, 0), 0);
+	story_open(&s, 1);
+	story_answer(&s, 1, DTSS_OK);
+	story_skip(&s);
+	s.lease_ms = left_ms;
+	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
 }
 
 START_TEST(a_late_assignment_is_killed_a_tenth_of_the_full_lease_early)
 {
-	struct agent_story s;
-
-	assign_late(&s, 3800);
+	assign_late(3800);
 	story_says(&s, "[   0] start 7@1\n");
 	story_until(&s, 3800);
 	story_says(&s, "[1000] term 7@1 lost\n"
 		       "[1800] kill 7@1 lost\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(an_assignment_in_the_last_tenth_of_its_lease_is_not_started)
 {
-	struct agent_story s;
-
-	assign_late(&s, _i ? 2000 : 9);
+	assign_late(_i ? 2000 : 9);
 	story_until(&s, 2000);
 	story_says(&s, "");
-	story_close(&s);
 }
 END_TEST
 
 /* A cancelled attempt has its grace, but no more than its lease. */
 START_TEST(the_grace_of_a_stop_ends_with_the_lease)
 {
-	struct agent_story s;
-
 	story_open(&s, 1);
 	s.lease_ms = 2000;
 	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
@@ -249,15 +209,12 @@ START_TEST(the_grace_of_a_stop_ends_with_the_lease)
 	story_until(&s, 2000);
 	story_says(&s, "[ 900] term 7@1 cancel\n"
 		       "[1800] kill 7@1 cancel\n");
-	story_close(&s);
 }
 END_TEST
 
 START_TEST(the_next_tick_is_asked_for_exactly)
 {
-	struct agent_story s;
-
-	lease_open(&s);
+	lease_open();
 	ck_assert_uint_eq(dtss_agent_next_ns(s.agent), UINT64_C(10100000000));
 	story_until(&s, 10100);
 	ck_assert_uint_eq(dtss_agent_next_ns(s.agent), UINT64_C(16100000000));
@@ -265,7 +222,6 @@ START_TEST(the_next_tick_is_asked_for_exactly)
 	ck_assert_uint_eq(dtss_agent_next_ns(s.agent), UINT64_C(18100000000));
 	story_until(&s, 18100);
 	ck_assert_uint_eq(dtss_agent_next_ns(s.agent), UINT64_C(20100000000)); /* the next heartbeat */
-	story_close(&s);
 }
 END_TEST
 
@@ -274,6 +230,7 @@ Suite *suite_unit_agent_lease(void)
 	Suite *suite = suite_create("unit_agent_lease");
 	TCase *tc = tcase_create("agent_lease");
 
+	tcase_add_checked_fixture(tc, NULL, story_teardown);
 	tcase_add_test(tc, the_scheduler_falls_silent);
 	tcase_add_test(tc, an_answer_renews_from_when_the_heartbeat_was_sent);
 	tcase_add_test(tc, an_answer_to_a_heartbeat_that_did_not_list_it_renews_nothing);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "common/files.h"
 #include "common/saved.h"
 #include "dtssd/config/settings.h"
+#include "support/files.h"
 
 /* Files as editors, spreadsheets and other systems save them. */
 
@@ -23,15 +23,6 @@ static void setup(void)
 static void teardown(void)
 {
 	unlink(path);
-}
-
-static void save(const char *bytes, size_t len)
-{
-	FILE *file = fopen(path, "wb");
-
-	ck_assert_ptr_nonnull(file);
-	ck_assert_uint_eq(fwrite(bytes, 1, len, file), len);
-	ck_assert_int_eq(fclose(file), 0);
 }
 
 /* Each says the same: a port, a store in memory, and a lease of five seconds. */
@@ -53,7 +44,7 @@ START_TEST(a_configuration_says_the_same_however_it_was_saved)
 	char *argv[] = { "dtssd", "--config", path, NULL };
 	struct settings s = { 0 };
 
-	save(configurations[_i], strlen(configurations[_i]));
+	write_bytes(path, configurations[_i], strlen(configurations[_i]));
 	ck_assert_int_eq(settings_read(&s, 3, argv), 3);
 	ck_assert_str_eq(s.listen, "127.0.0.1:7");
 	ck_assert_str_eq(s.store, "memory");
@@ -69,7 +60,7 @@ START_TEST(signs_of_a_comment_are_text_within_a_word_and_within_quotes)
 	char *argv[] = { "dtssd", "--config", path, NULL };
 	struct settings s = { 0 };
 
-	save(text, strlen(text));
+	write_bytes(path, text, strlen(text));
 	ck_assert_int_eq(settings_read(&s, 3, argv), 3);
 	ck_assert_str_eq(s.store, "sqlite:/srv/run#3;a.db");
 	ck_assert_str_eq(s.trace, "/srv/my runs #3");
@@ -100,7 +91,7 @@ START_TEST(another_encoding_is_named)
 	char *text = NULL;
 	size_t len;
 
-	save(texts[_i].bytes, texts[_i].len);
+	write_bytes(path, texts[_i].bytes, texts[_i].len);
 	if (!texts[_i].sentence) {
 		ck_assert_int_eq(saved_read(path, 100, &text, &len, &p), 0);
 		ck_assert_str_eq(text, "");
@@ -122,11 +113,11 @@ START_TEST(a_token_is_the_same_however_it_was_saved)
 	struct token token;
 
 	for (size_t i = 0; i < sizeof saved / sizeof saved[0]; i++) {
-		save(saved[i], strlen(saved[i]));
+		write_bytes(path, saved[i], strlen(saved[i]));
 		ck_assert_msg(token_read(&token, path, &p) == 0, "%s", p.sentence);
 		ck_assert_str_eq(token.text, "0123456789abcdef");
 	}
-	save("0\0001\0002\0003\0", 8);
+	write_bytes(path, "0\0001\0002\0003\0", 8);
 	ck_assert_int_eq(token_read(&token, path, &p), DTSS_E_INVALID);
 	ck_assert_ptr_nonnull(strstr(p.sentence, "UTF-16"));
 }

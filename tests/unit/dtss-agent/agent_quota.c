@@ -8,17 +8,9 @@
 #include <sys/mount.h>
 #include <unistd.h>
 #include "dtss-agent/machine.h"
+#include "support/files.h"
 
 Suite *suite_unit_agent_quota(void);
-
-static void put(const char *path, const char *text)
-{
-	FILE *f = fopen(path, "we");
-
-	ck_assert_ptr_nonnull(f);
-	fputs(text, f);
-	ck_assert_int_eq(fclose(f), 0);
-}
 
 /* Covers the version 2 hierarchy with an empty directory and changes into it. Returns 0 if that is not permitted. */
 static int enter_stand_in(void)
@@ -56,14 +48,14 @@ START_TEST(slots_and_memory_follow_the_lowest_limit)
 		return;
 	}
 	unlimited = machine_slots();
-	put("cpu.max", "50000 100000\n");
+	write_text("cpu.max", "50000 100000\n");
 	ck_assert_uint_eq(machine_slots(), 1);
-	put("cpu.max", "150000 100000\n");
+	write_text("cpu.max", "150000 100000\n");
 	ck_assert_uint_eq(machine_slots(), unlimited < 2 ? unlimited : 2);
-	put("memory.max", "max\n");
-	put("memory.high", "2097152\n");
+	write_text("memory.max", "max\n");
+	write_text("memory.high", "2097152\n");
 	ck_assert_uint_eq(detected_memory(), 2097152);
-	put("memory.max", "1048576\n");
+	write_text("memory.max", "1048576\n");
 	ck_assert_uint_eq(detected_memory(), 1048576);
 }
 END_TEST

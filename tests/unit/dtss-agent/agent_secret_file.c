@@ -10,6 +10,7 @@
 #include "dtss-agent/exec/tree.h"
 #include "dtss-agent/secret/ca_copy.h"
 #include "dtss-agent/secret/secret_file.h"
+#include "support/files.h"
 
 Suite *suite_unit_agent_secret_file(void);
 
@@ -32,20 +33,6 @@ static void teardown(void)
 	ck_assert_int_eq(tree_remove(root), 0);
 }
 
-static void put_bytes(const char *path, const char *bytes, size_t len)
-{
-	FILE *file = fopen(path, "we");
-
-	ck_assert_ptr_nonnull(file);
-	ck_assert_uint_eq(fwrite(bytes, 1, len, file), len);
-	ck_assert_int_eq(fclose(file), 0);
-}
-
-static void put(const char *path, const char *text)
-{
-	put_bytes(path, text, strlen(text));
-}
-
 /* Returns the value, or the error message. */
 static const char *get(const char *queue, const char *name)
 {
@@ -65,7 +52,7 @@ START_TEST(one_line_ending_and_a_byte_order_mark_are_removed)
 	};
 
 	for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-		put("s/q/K", files[i][0]);
+		write_text("s/q/K", files[i][0]);
 		ck_assert_str_eq(get("q", "K"), files[i][1]);
 	}
 }
@@ -84,10 +71,10 @@ START_TEST(each_queue_has_its_own_files)
 		{ "q", "C", "s/q/C" },
 	};
 
-	put("s/dtss.q.C", "the subdirectory comes first");
+	write_text("s/dtss.q.C", "the subdirectory comes first");
 	for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
 		ck_assert_ptr_nonnull(strstr(get(files[i][0], "OTHER"), "not found"));
-		put(files[i][2], files[i][2]);
+		write_text(files[i][2], files[i][2]);
 		ck_assert_str_eq(get(files[i][0], files[i][1]), files[i][2]);
 	}
 	ck_assert_str_eq(get("team/etl", "KEY"), "secret KEY: not found; create team%2Fetl/KEY or dtss.team%2Fetl.KEY "
@@ -101,10 +88,10 @@ START_TEST(a_name_cannot_select_another_file)
 						   { "./q", "K" }, { "agent", "K" },   { root, "K" },
 						   { "", "K" },    { "q", "../../K" }, { "q", "" } };
 
-	put("K", "value");
-	put("s/K", "value");
-	put("s/q/K", "value");
-	put("s/agent.K", "value");
+	write_text("K", "value");
+	write_text("s/K", "value");
+	write_text("s/q/K", "value");
+	write_text("s/agent.K", "value");
 	for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++)
 		ck_assert_mem_eq(get(requests[i][0], requests[i][1]), "secret ", strlen("secret "));
 }
@@ -113,14 +100,14 @@ END_TEST
 START_TEST(links_work_inside_the_directory_only)
 {
 	ck_assert_int_eq(mkdir("s/..2027_01_05", 0700), 0);
-	put("s/..2027_01_05/dtss.q.K", "mounted\n");
+	write_text("s/..2027_01_05/dtss.q.K", "mounted\n");
 	ck_assert_int_eq(symlink("..2027_01_05", "s/..data"), 0);
 	ck_assert_int_eq(symlink("..data/dtss.q.K", "s/dtss.q.K"), 0);
 	ck_assert_str_eq(get("q", "K"), "mounted");
 	ck_assert_int_eq(rename("s", "real"), 0);
 	ck_assert_int_eq(symlink("real", "s"), 0);
 	ck_assert_str_eq(get("q", "K"), "mounted");
-	put("really-outside", "value");
+	write_text("really-outside", "value");
 	ck_assert_int_eq(symlink("../../really-outside", "s/q/K"), 0);
 	ck_assert_str_eq(get("q", "K"), "secret K: q/K links to a file outside the secrets directory");
 }
@@ -131,13 +118,13 @@ START_TEST(an_unusable_file_is_reported_by_name)
 	static char big[SECRET_LEN_MAX + 2];
 
 	memset(big, 'x', sizeof big);
-	put_bytes("s/q/BIG", big, SECRET_LEN_MAX + 1);
+	write_bytes("s/q/BIG", big, SECRET_LEN_MAX + 1);
 	ck_assert_str_eq(get("q", "BIG"), "secret BIG: the value exceeds the limit of 65536 bytes");
 	big[SECRET_LEN_MAX] = '\r';
 	big[SECRET_LEN_MAX + 1] = '\n';
-	put_bytes("s/q/BIG", big, sizeof big);
+	write_bytes("s/q/BIG", big, sizeof big);
 	ck_assert_uint_eq(strlen(get("q", "BIG")), SECRET_LEN_MAX);
-	put_bytes("s/q/NUL", "a\0b", 3);
+	write_bytes("s/q/NUL", "a\0b", 3);
 	ck_assert_ptr_nonnull(strstr(get("q", "NUL"), "secret NUL: the value contains a NUL byte"));
 	ck_assert_int_eq(mkfifo("s/q/FIFO", 0600), 0);
 	ck_assert_str_eq(get("q", "FIFO"), "secret FIFO: q/FIFO is not a regular file");
@@ -157,7 +144,7 @@ START_TEST(the_copy_of_a_ca_file_has_only_certificates)
 	struct stat st;
 	size_t len;
 
-	put("ca", CERTIFICATE "-----BEGIN OTHER-----\nBBBB\n-----END OTHER-----\n" CERTIFICATE);
+	write_text("ca", CERTIFICATE "-----BEGIN OTHER-----\nBBBB\n-----END OTHER-----\n" CERTIFICATE);
 	ck_assert_int_eq(ca_copy("ca", "copy", &p), 0);
 	ck_assert_int_eq(file_read("copy", 1000, &text, &len, &p), 0);
 	ck_assert_str_eq(text, CERTIFICATE CERTIFICATE);

@@ -2,12 +2,11 @@
 #include <check.h>
 #include <string.h>
 #include "core/engine.h"
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 /* S53, in the scheduler. */
 Suite *suite_unit_prefetch(void);
 
-static struct engine e;
 static struct engine_agent *agent;
 static dtss_task_id running;
 
@@ -37,11 +36,6 @@ static void set_up(void)
 		ck_assert_int_eq(engine_exit(&e, plain(), 0), 0);
 	running = plain();
 	ck_assert_int_eq(engine_started(&e, running), 0);
-}
-
-static void tear_down(void)
-{
-	engine_close(&e);
 }
 
 static void give_back(dtss_task_id id)
@@ -237,17 +231,8 @@ END_TEST
 
 START_TEST(a_snapshot_keeps_the_pace)
 {
-	struct dtss_snapshot cursor = { .size = sizeof cursor };
-	struct dtss_sched *copy;
-	const void *piece;
-	size_t len;
-
 	(void)plain();
-	ck_assert_int_eq(dtss_sched_create(&copy, &e.cfg, NULL), 0);
-	while (dtss_sched_snapshot(e.s, &cursor, &piece, &len) == 1)
-		ck_assert_int_eq(dtss_sched_restore(copy, piece, len), 0);
-	dtss_sched_destroy(e.s);
-	e.s = copy;
+	engine_restore(&e);
 	ck_assert_uint_eq(engine_state(&e, plain()), DTSS_TASK_LEASED);
 }
 END_TEST
@@ -257,7 +242,7 @@ Suite *suite_unit_prefetch(void)
 	Suite *suite = suite_create("unit/prefetch");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_checked_fixture(tcase, set_up, tear_down);
+	tcase_add_checked_fixture(tcase, set_up, engine_teardown);
 	tcase_add_test(tcase, a_full_worker_holds_as_many_as_it_offers);
 	tcase_add_test(tcase, long_tasks_are_not_prefetched);
 	tcase_add_loop_test(tcase, an_unsuitable_task_is_neither_prefetched_nor_overtaken, 0, 8);

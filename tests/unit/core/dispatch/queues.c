@@ -115,18 +115,13 @@ END_TEST
 START_TEST(a_snapshot_is_restored_after_the_restriction_has_gone)
 {
 	struct engine_agent *a = engine_join(&e, "a", 0, NULL);
-	struct dtss_snapshot cursor = { .size = sizeof cursor };
 	struct dtss_sched *copy;
-	const void *piece;
-	size_t len;
 
 	announce(a, "blue");
 	(void)submit("blue", NULL);
 	(void)submit("red", NULL);
 	ck_assert_int_eq(engine_beat(&e, a), 0);
-	ck_assert_int_eq(dtss_sched_create(&copy, &e.cfg, dtss_mem_libc()), 0);
-	while (dtss_sched_snapshot(e.s, &cursor, &piece, &len) == 1)
-		ck_assert_int_eq(dtss_sched_restore(copy, piece, len), 0);
+	copy = engine_copy(&e, e.s);
 	ck_assert_uint_eq(dtss_sched_digest_all(copy), dtss_sched_digest_all(e.s));
 	dtss_sched_destroy(copy);
 }

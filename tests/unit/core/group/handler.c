@@ -131,17 +131,12 @@ END_TEST
 
 START_TEST(a_snapshot_with_only_final_tasks_is_restored)
 {
-	struct dtss_snapshot cursor = { .size = sizeof cursor };
 	struct dtss_sched *copy;
-	const void *piece;
-	size_t len;
 
 	ck_assert_int_eq(dtss_sched_hold(e.s, e.now, handler), 0);
 	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, work, &(int){ 0 }), 0);
 	engine_pump(&e);
-	ck_assert_int_eq(dtss_sched_create(&copy, &e.cfg, dtss_mem_libc()), 0);
-	while (dtss_sched_snapshot(e.s, &cursor, &piece, &len) == 1)
-		ck_assert_int_ge(dtss_sched_restore(copy, piece, len), 0);
+	copy = engine_copy(&e, e.s);
 	ck_assert_uint_eq(dtss_sched_digest_all(copy), dtss_sched_digest_all(e.s));
 	dtss_sched_destroy(copy);
 }

@@ -8,32 +8,11 @@ Suite *suite_unit_snapshot_order(void);
 
 static struct engine e;
 
-static struct dtss_sched *copy_of(struct dtss_sched *s)
-{
-	struct dtss_snapshot cursor = { .size = sizeof cursor };
-	struct dtss_sched *copy;
-	const void *piece;
-	size_t len;
-
-	ck_assert_int_eq(dtss_sched_create(&copy, &e.cfg, NULL), 0);
-	while (dtss_sched_snapshot(s, &cursor, &piece, &len) == 1)
-		ck_assert_int_eq(dtss_sched_restore(copy, piece, len), 0);
-	return copy;
-}
-
-static void restore(void)
-{
-	struct dtss_sched *copy = copy_of(e.s);
-
-	dtss_sched_destroy(e.s);
-	e.s = copy;
-}
-
 static void preferred_task(int restores)
 {
 	(void)engine_join(&e, "w", 1, "dtss:prefers:3");
 	if (restores)
-		restore();
+		engine_restore(&e);
 	(void)engine_submit(&e, &(struct dtss_task_spec){ .size = sizeof(struct dtss_task_spec), .array = "0-2" });
 }
 
@@ -44,7 +23,7 @@ static void failed_indices(int restores)
 	engine_pump(&e);
 	for (uint64_t index = 3; index-- > 0;) {
 		if (restores)
-			restore();
+			engine_restore(&e);
 		ck_assert_int_eq(engine_exit(&e, (dtss_task_id){ DTSS_ARRAY_TASK(1, index) }, 1), 0);
 	}
 }
@@ -74,7 +53,7 @@ START_TEST(the_copy_of_a_standby_keeps_the_slots_of_its_workers)
 	(void)engine_join(&e, "a", 1, NULL);
 	(void)engine_join(&e, "b", 1, NULL);
 	engine_pass(&e, 300000);
-	copy = copy_of(e.standby);
+	copy = engine_copy(&e, e.standby);
 	ck_assert_int_eq(dtss_sched_lead(copy, e.now, 2), 0);
 	ck_assert_int_eq(dtss_sched_lead(e.standby, e.now, 2), 0);
 	ck_assert_uint_eq(dtss_sched_digest_all(copy), dtss_sched_digest_all(e.standby));
@@ -105,7 +84,7 @@ START_TEST(the_digest_ignores_the_room_for_a_first_attempt)
 	(void)engine_task(&e, "a");
 	engine_pump(&e);
 	ck_assert_int_eq(attempt_reserve(e.s, task_find(e.s, 1), 1), 0);
-	copy = copy_of(e.s);
+	copy = engine_copy(&e, e.s);
 	ck_assert_uint_eq(dtss_sched_digest_all(copy), dtss_sched_digest_all(e.s));
 	dtss_sched_destroy(copy);
 	engine_close(&e);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/engine.h"
+#include "support/fixture/engine.h"
 
 Suite *suite_unit_outage(void);
 
@@ -10,7 +10,6 @@ Suite *suite_unit_outage(void);
 static const struct dtss_outcome transient = { .cause = DTSS_CAUSE_RELEASED,
 					       .err = 65541,
 					       .detail = "the file storage is full" };
-static struct engine e;
 static dtss_task_id id;
 
 static void set_up(void)
@@ -21,11 +20,6 @@ static void set_up(void)
 	(void)engine_join(&e, "w", 1, NULL);
 	id = engine_task(&e, "job");
 	engine_pump(&e);
-}
-
-static void tear_down(void)
-{
-	engine_close(&e);
 }
 
 /* Waits for the next attempt, and returns the delay in milliseconds. */
@@ -133,7 +127,7 @@ Suite *suite_unit_outage(void)
 	Suite *s = suite_create("unit_outage");
 	TCase *t = tcase_create("outage");
 
-	tcase_add_checked_fixture(t, set_up, tear_down);
+	tcase_add_checked_fixture(t, set_up, engine_teardown);
 	tcase_set_timeout(t, 60);
 	tcase_add_test(t, an_outage_uses_no_retry_and_why_names_it);
 	tcase_add_test(t, after_a_day_the_task_fails_with_the_true_cause);

@@ -162,14 +162,8 @@ END_TEST
 /* The same engine, made from a snapshot. */
 static void twin(void)
 {
-	struct dtss_snapshot c = { .size = sizeof c };
-	struct dtss_sched *s;
-	const void *piece;
-	size_t len;
+	struct dtss_sched *s = engine_copy(&e, e.s);
 
-	ck_assert_int_eq(dtss_sched_create(&s, &e.cfg, &e.standby_mem.mem), 0);
-	while (dtss_sched_snapshot(e.s, &c, &piece, &len) == 1)
-		ck_assert_int_eq(dtss_sched_restore(s, piece, len), 0);
 	ck_assert_uint_eq(dtss_sched_check(s, NULL, 0), 0);
 	ck_assert_uint_eq(dtss_sched_digest_all(s), dtss_sched_digest_all(e.s));
 	ck_assert_uint_eq(dtss_sched_next_ns(s), dtss_sched_next_ns(e.s));

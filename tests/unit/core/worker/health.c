@@ -51,22 +51,6 @@ static uint32_t pauses(const struct engine_agent *a)
 	return health.pauses;
 }
 
-/* Continues with an engine that is restored from a snapshot. */
-static void restore(void)
-{
-	struct dtss_snapshot cursor = { .size = sizeof cursor };
-	struct dtss_sched *copy;
-	const void *piece;
-	size_t len;
-
-	ck_assert_int_eq(dtss_sched_create(&copy, &e.cfg, NULL), 0);
-	while (dtss_sched_snapshot(e.s, &cursor, &piece, &len) == 1)
-		ck_assert_int_eq(dtss_sched_restore(copy, piece, len), 0);
-	ck_assert_uint_eq(dtss_sched_digest_all(copy), dtss_sched_digest_all(e.s));
-	dtss_sched_destroy(e.s);
-	e.s = copy;
-}
-
 static void strike(int count)
 {
 	while (count-- > 0) {
@@ -99,7 +83,7 @@ START_TEST(a_retry_waits_five_minutes_and_blocks_nobody)
 	ck_assert_ptr_nonnull(strstr(engine_text(&e, id), "for another worker, such as \"good\""));
 	exits(submit(1, NULL), bad, 0);
 	if (_i == 1)
-		restore();
+		engine_restore(&e);
 	if (_i == 2) {
 		engine_takeover(&e);
 		ck_assert_int_eq(engine_beat(&e, bad), 0);
@@ -144,13 +128,13 @@ START_TEST(a_paused_worker_gets_single_trials_with_a_growing_backoff)
 	ck_assert_ptr_nonnull(strstr(engine_text(&e, id), "paused after repeated failures: \"bad\""));
 	for (uint32_t n = 0; n < 7; n++, id = next) {
 		next = submit(1, NULL);
-		restore();
+		engine_restore(&e);
 		ck_assert_uint_eq(pauses(bad), n + 1);
 		engine_pass(&e, (30000U << (n < 5 ? n : 5)) - 100);
 		ck_assert_uint_eq(bad->held_count, 0);
 		engine_pass(&e, 200);
 		ck_assert_uint_eq(bad->held_count, 1);
-		restore(); /* This also destroys an engine during a trial. */
+		engine_restore(&e); /* This also destroys an engine during a trial. */
 		exits(id, bad, n < 6);
 	}
 	ck_assert_uint_eq(pauses(bad), 0);
@@ -202,7 +186,7 @@ START_TEST(a_retry_is_no_trial_after_its_wait)
 	ck_assert_uint_eq(pauses(bad), 1);
 	ck_assert_int_eq(engine_started(&e, busy), 0);
 	engine_pass(&e, 310000);
-	restore();
+	engine_restore(&e);
 	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_READY);
 	ck_assert_ptr_nonnull(strstr(engine_text(&e, id), "avoids paused workers"));
 	if (_i == 0)
@@ -330,7 +314,7 @@ static dtss_task_id ruined_sweep(int before)
 
 	for (int i = 0; i <= 5; i++) {
 		ck_assert_uint_eq(pauses(bad), 0);
-		restore();
+		engine_restore(&e);
 		ends(i == before ? good : bad, i != before);
 	}
 	ck_assert_uint_eq(pauses(bad), 1);
@@ -360,7 +344,7 @@ START_TEST(a_manual_retry_is_no_trial)
 	ck_assert_int_eq(dtss_sched_retry(e.s, e.now, array, &spec, &id), 0);
 	id.v += (uint64_t)_i;
 	engine_pass(&e, 400000);
-	restore();
+	engine_restore(&e);
 	ck_assert_uint_eq(bad->held_count, 0);
 	ck_assert_msg(strstr(engine_text(&e, id), "avoids paused workers, such as \"bad\""), "%s", engine_text(&e, id));
 	ends(good, 0);

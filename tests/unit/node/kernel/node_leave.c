@@ -1,31 +1,30 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
-#include "support/rig.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_leave(void);
 
 /* Agent "w" runs a task. */
-static dtss_task_id run(struct rig *r, int knows)
+static dtss_task_id run(int knows)
 {
 	dtss_task_id id;
 
-	r->sched.orphan_ms = 3600000;
-	rig_open(r);
-	r->knows = knows;
-	r->slots = 1;
-	id = rig_submit(r, "a");
-	rig_heartbeat(r);
-	ck_assert_int_eq(r->assigns, 1);
-	rig_holds(r, id, r->assign.fence, DTSS_ATTEMPT_RUNNING);
-	rig_reports(r, id, r->assign.fence, DTSS_REPORT_STARTED, 0);
-	rig_heartbeat(r);
+	r.sched.orphan_ms = 3600000;
+	rig_open(&r);
+	r.knows = knows;
+	r.slots = 1;
+	id = rig_submit(&r, "a");
+	rig_heartbeat(&r);
+	ck_assert_int_eq(r.assigns, 1);
+	rig_holds(&r, id, r.assign.fence, DTSS_ATTEMPT_RUNNING);
+	rig_reports(&r, id, r.assign.fence, DTSS_REPORT_STARTED, 0);
+	rig_heartbeat(&r);
 	return id;
 }
 
 START_TEST(agents_with_work_are_told)
 {
-	struct rig r = { 0 };
-	dtss_task_id id = run(&r, 1);
+	dtss_task_id id = run(1);
 
 	ck_assert_uint_eq(r.answer.away_ms, 0);
 	ck_assert_uint_eq(r.answer.orphan_ms, 3600000);
@@ -37,15 +36,13 @@ START_TEST(agents_with_work_are_told)
 	rig_heartbeat(&r);
 	ck_assert_uint_eq(r.answer.away_ms, 600000);
 	ck_assert_int_eq(dtss_node_leave(r.node, rig_now(&r), 600000), 0);
-	rig_close(&r);
 }
 END_TEST
 
 /* S1: a scheduler that died before it was stored would not be followed by one that knows of it. */
 START_TEST(they_are_told_when_it_is_stored)
 {
-	struct rig r = { 0 };
-	dtss_task_id id = run(&r, 1);
+	dtss_task_id id = run(1);
 	int answers = r.answers;
 
 	r.gate->shut = 1;
@@ -60,15 +57,13 @@ START_TEST(they_are_told_when_it_is_stored)
 	rig_listen(&r);
 	ck_assert_uint_eq(r.answer.away_ms, 600000);
 	ck_assert_int_eq(dtss_node_leave(r.node, rig_now(&r), 600000), 0);
-	rig_close(&r);
 }
 END_TEST
 
 /* It could not read the answer. */
 START_TEST(one_of_the_first_release_is_not)
 {
-	struct rig r = { 0 };
-	dtss_task_id id = run(&r, 0);
+	dtss_task_id id = run(0);
 
 	ck_assert_int_eq(dtss_node_leave(r.node, rig_now(&r), 600000), 1);
 	rig_pass(&r, 1);
@@ -77,16 +72,14 @@ START_TEST(one_of_the_first_release_is_not)
 	ck_assert_int_eq(r.answer.result, 0);
 	ck_assert_uint_eq(r.answer.away_ms, 0);
 	ck_assert_uint_eq(r.answer.orphan_ms, 0);
-	rig_close(&r);
 }
 END_TEST
 
 START_TEST(it_begins_nothing_more)
 {
-	struct rig r = { 0 };
 	int assigns;
 
-	(void)run(&r, 1);
+	(void)run(1);
 	assigns = r.assigns;
 	ck_assert_int_eq(dtss_node_leave(r.node, rig_now(&r), 600000), 1);
 	r.slots = 8;
@@ -102,21 +95,17 @@ START_TEST(it_begins_nothing_more)
 	rig_pass(&r, 100000);
 	ck_assert_uint_eq(rig_state(&r), DTSS_NODE_RECOVERING);
 	ck_assert_int_eq(dtss_node_leave(r.node, rig_now(&r), 600000), 0);
-	rig_close(&r);
 }
 END_TEST
 
 START_TEST(a_year_is_the_most)
 {
-	struct rig r = { 0 };
-
-	(void)run(&r, 1);
+	(void)run(1);
 	ck_assert_int_eq(dtss_node_leave(r.node, rig_now(&r), DTSS_DURATION_MS_MAX + 1), DTSS_E_TOO_BIG);
 	(void)rig_submit(&r, "b");
 	r.slots = 2;
 	rig_heartbeat(&r);
 	ck_assert_int_eq(r.assigns, 2);
-	rig_close(&r);
 }
 END_TEST
 
@@ -125,6 +114,7 @@ Suite *suite_unit_node_leave(void)
 	Suite *s = suite_create("unit/node_leave");
 	TCase *tc = tcase_create("all");
 
+	tcase_add_checked_fixture(tc, NULL, node_teardown);
 	tcase_add_test(tc, agents_with_work_are_told);
 	tcase_add_test(tc, they_are_told_when_it_is_stored);
 	tcase_add_test(tc, one_of_the_first_release_is_not);

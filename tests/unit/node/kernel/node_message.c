@@ -3,14 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 #include "node/kernel/node.h"
-#include "support/rig.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_message(void);
 
 START_TEST(a_heartbeat_is_answered_with_who_we_are)
 {
 	struct dtss_node_info info = { .size = sizeof info };
-	struct rig r = { 0 };
 
 	r.sched.lease_ms = 12345;
 	rig_open(&r);
@@ -24,12 +23,11 @@ START_TEST(a_heartbeat_is_answered_with_who_we_are)
 	ck_assert_mem_eq(r.answer.identity, info.identity, DTSS_IDENTITY_LEN);
 	ck_assert_uint_eq(r.answer.lease_ms, 12345);
 	ck_assert_uint_eq(r.answer.heartbeat_ms, 12345 / 5); /* a short lease asks for more of them */
-	rig_close(&r);
 }
 END_TEST
 
 /* Registers a worker, and returns the heartbeat interval in its next response. */
-static uint64_t interval_of(struct rig *r, int worker)
+static uint64_t interval_of(int worker)
 {
 	char name[16];
 	const struct dtss_message_heartbeat m = {
@@ -39,37 +37,34 @@ static uint64_t interval_of(struct rig *r, int worker)
 	uint64_t ms;
 
 	(void)snprintf(name, sizeof name, "w%d", worker);
-	ck_assert_int_eq(node_engine_heartbeat(r->node, rig_now(r), &m.heartbeat), 0);
-	reply = node_reply_new(r->node, &m, name);
+	ck_assert_int_eq(node_engine_heartbeat(r.node, rig_now(&r), &m.heartbeat), 0);
+	reply = node_reply_new(r.node, &m, name);
 	ms = reply->message.u.answer.heartbeat_ms;
-	node_reply_give(r->node, reply);
+	node_reply_give(r.node, reply);
 	return ms;
 }
 
 START_TEST(the_heartbeats_of_a_large_fleet_are_spread_out)
 {
 	int tenths[10] = { 0 };
-	struct rig r = { 0 };
 
 	rig_open(&r);
 	for (int worker = 1; worker < 256; worker++)
-		ck_assert_uint_eq(interval_of(&r, worker), 3000);
+		ck_assert_uint_eq(interval_of(worker), 3000);
 	for (int worker = 256; worker > 0; worker--) {
-		const uint64_t ms = interval_of(&r, worker);
+		const uint64_t ms = interval_of(worker);
 
 		ck_assert(ms >= 2250 && ms <= 3000);
-		ck_assert_uint_eq(interval_of(&r, worker), ms);
+		ck_assert_uint_eq(interval_of(worker), ms);
 		tenths[(ms - 2250) / 76]++;
 	}
 	for (int i = 0; i < 10; i++)
 		ck_assert_int_le(tenths[i], 256 / 6);
-	rig_close(&r);
 }
 END_TEST
 
 START_TEST(an_answer_waits_for_what_it_acknowledges)
 {
-	struct rig r = { 0 };
 	dtss_task_id id;
 
 	rig_open(&r);
@@ -93,14 +88,12 @@ START_TEST(an_answer_waits_for_what_it_acknowledges)
 	ck_assert_uint_eq(r.acks[0].task.v, id.v);
 	ck_assert_int_eq(r.acks[0].kind, DTSS_REPORT_ENDED);
 	ck_assert_int_eq(r.acks[0].result, 0);
-	rig_close(&r);
 }
 END_TEST
 
 /* S5: what is refused is acknowledged as refused, so that the agent need not say it again. */
 START_TEST(a_stale_report_is_acknowledged_as_fenced)
 {
-	struct rig r = { 0 };
 	dtss_task_id id;
 
 	rig_open(&r);
@@ -115,11 +108,10 @@ START_TEST(a_stale_report_is_acknowledged_as_fenced)
 	ck_assert_int_eq(r.acks[0].result, 0);
 	ck_assert_int_eq(r.acks[1].result, DTSS_E_FENCED);
 	ck_assert_uint_eq(rig_task_state(&r, id), DTSS_TASK_RUNNING);
-	rig_close(&r);
 }
 END_TEST
 
-static void say(struct rig *r, const char *name, const uint8_t *identity, uint64_t incarnation)
+static void say(const char *name, const uint8_t *identity, uint64_t incarnation)
 {
 	struct dtss_message message;
 
@@ -129,57 +121,51 @@ static void say(struct rig *r, const char *name, const uint8_t *identity, uint64
 	message.u.heartbeat.heartbeat.size = sizeof message.u.heartbeat.heartbeat;
 	message.u.heartbeat.heartbeat.name = name;
 	message.u.heartbeat.heartbeat.incarnation = incarnation;
-	message.u.heartbeat.heartbeat.number = ++r->number;
+	message.u.heartbeat.heartbeat.number = ++r.number;
 	message.u.heartbeat.heartbeat.kind = DTSS_WORKER_AGENT;
 	message.u.heartbeat.heartbeat.max_tasks = 1;
 	if (identity != NULL)
 		memcpy(message.u.heartbeat.identity, identity, DTSS_IDENTITY_LEN);
-	ck_assert_int_eq(r->far->ops->send(r->far, NULL, &message), 0);
-	rig_step(r);
-	rig_listen(r);
+	ck_assert_int_eq(r.far->ops->send(r.far, NULL, &message), 0);
+	rig_step(&r);
+	rig_listen(&r);
 }
 
 START_TEST(an_agent_of_another_store_is_told_ours_and_nothing_is_applied)
 {
 	uint8_t other[DTSS_IDENTITY_LEN] = { 1, 2, 3 };
 	struct dtss_node_info info = { .size = sizeof info };
-	struct rig r = { 0 };
 
 	rig_open(&r);
-	say(&r, "w", other, 7);
+	say("w", other, 7);
 	dtss_node_info(r.node, &info);
 	ck_assert_int_eq(r.answers, 1);
 	ck_assert_int_ne(r.answer.result, 0);
 	ck_assert_mem_eq(r.answer.identity, info.identity, DTSS_IDENTITY_LEN);
 	ck_assert_int_eq(dtss_sched_worker_get(dtss_node_sched(r.node), "w", &(struct dtss_worker_view){ 0 }),
 			 DTSS_E_NOT_FOUND);
-	say(&r, "w", info.identity, 7);
+	say("w", info.identity, 7);
 	ck_assert_int_eq(r.answer.result, 0);
-	rig_close(&r);
 }
 END_TEST
 
 START_TEST(an_older_incarnation_is_told_that_it_is_stale)
 {
-	struct rig r = { 0 };
-
 	rig_open(&r);
-	say(&r, "w", NULL, 9);
+	say("w", NULL, 9);
 	ck_assert_int_eq(r.answer.result, 0);
-	say(&r, "w", NULL, 8);
+	say("w", NULL, 8);
 	ck_assert_int_eq(r.answer.result, DTSS_E_STALE);
 	ck_assert_uint_eq(r.answer.incarnation, 8);
-	rig_close(&r);
 }
 END_TEST
 
 START_TEST(nobody_speaks_for_somebody_else)
 {
 	struct dtss_message message;
-	struct rig r = { 0 };
 
 	rig_open(&r);
-	say(&r, "v", NULL, 9);
+	say("v", NULL, 9);
 	ck_assert_int_eq(r.answers, 0);
 	memset(&message, 0, sizeof message);
 	message.size = sizeof message;
@@ -190,15 +176,12 @@ START_TEST(nobody_speaks_for_somebody_else)
 	ck_assert_int_eq(r.answers, 0);
 	ck_assert_int_eq(dtss_sched_worker_get(dtss_node_sched(r.node), "v", &(struct dtss_worker_view){ 0 }),
 			 DTSS_E_NOT_FOUND);
-	rig_close(&r);
 }
 END_TEST
 
 /* S11: the grant is stored before it is sent. */
 START_TEST(an_assignment_leaves_when_it_is_stored)
 {
-	struct rig r = { 0 };
-
 	rig_open(&r);
 	rig_heartbeat(&r);
 	(void)rig_submit(&r, "a");
@@ -215,14 +198,12 @@ START_TEST(an_assignment_leaves_when_it_is_stored)
 	ck_assert_int_eq(r.assigns, 1);
 	ck_assert_uint_gt(r.assign.fence, 0);
 	ck_assert_uint_eq(r.assign.incarnation, 7);
-	rig_close(&r);
 }
 END_TEST
 
 /* What is here already must not lose against its own lease. */
 START_TEST(a_report_comes_before_the_tick)
 {
-	struct rig r = { 0 };
 	dtss_task_id id;
 
 	rig_open(&r);
@@ -234,7 +215,6 @@ START_TEST(a_report_comes_before_the_tick)
 	rig_heartbeat(&r);
 	ck_assert_int_eq(r.acks[0].result, 0);
 	ck_assert_uint_eq(rig_task_state(&r, id), DTSS_TASK_SUCCEEDED);
-	rig_close(&r);
 }
 END_TEST
 
@@ -243,6 +223,7 @@ Suite *suite_unit_node_message(void)
 	Suite *s = suite_create("unit_node_message");
 	TCase *t = tcase_create("message");
 
+	tcase_add_checked_fixture(t, NULL, node_teardown);
 	tcase_add_test(t, a_heartbeat_is_answered_with_who_we_are);
 	tcase_add_test(t, the_heartbeats_of_a_large_fleet_are_spread_out);
 	tcase_add_test(t, an_answer_waits_for_what_it_acknowledges);

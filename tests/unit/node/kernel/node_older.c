@@ -2,20 +2,13 @@
 #include <check.h>
 #include <string.h>
 #include "node/kernel/older.h"
-#include "support/rig.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_older(void);
-
-static struct rig r;
 
 static void set_up(void)
 {
 	rig_open(&r);
-}
-
-static void tear_down(void)
-{
-	rig_close(&r);
 }
 
 static dtss_task_id submit(const struct dtss_task_spec *spec)
@@ -253,7 +246,7 @@ Suite *suite_unit_node_older(void)
 	Suite *s = suite_create("unit/node_older");
 	TCase *tc = tcase_create("node_older");
 
-	tcase_add_checked_fixture(tc, set_up, tear_down);
+	tcase_add_checked_fixture(tc, set_up, node_teardown);
 	tcase_add_loop_test(tc, only_a_current_worker_is_sent_the_owner_and_the_sharing_fields, 0, 6);
 	tcase_add_loop_test(tc, a_program_of_release_3_gets_no_large_task, 0, 3);
 	tcase_add_loop_test(tc, a_client_of_release_3_gets_an_error_for_a_large_task, 0, 4);

@@ -1,26 +1,24 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/rig.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_request(void);
 
-static int ask_submit(struct rig *r, const struct dtss_task_spec *specs, size_t count, struct dtss_answer *ret_answer)
+static int ask_submit(const struct dtss_task_spec *specs, size_t count, struct dtss_answer *ret_answer)
 {
 	struct dtss_request request = rig_request(DTSS_REQUEST_SUBMIT);
 
 	request.u.submit.specs = specs;
 	request.u.submit.count = count;
-	return rig_ask(r, &request, ret_answer);
+	return rig_ask(&r, &request, ret_answer);
 }
 
 START_TEST(each_verb_reaches_the_engine)
 {
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	dtss_task_id id;
 
-	rig_open(&r);
 	id = rig_submit(&r, "a");
 	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_HOLD, id, &answer), 0);
 	ck_assert_uint_eq(rig_task_state(&r, id), DTSS_TASK_HELD);
@@ -34,17 +32,14 @@ START_TEST(each_verb_reaches_the_engine)
 	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_CANCEL, id, &answer), 0);
 	ck_assert_uint_eq(answer.u.cancel.stopping, 0);
 	ck_assert_uint_eq(rig_task_state(&r, id), DTSS_TASK_CANCELLED);
-	rig_close(&r);
 }
 END_TEST
 
 START_TEST(cancelling_what_runs_says_that_it_is_stopping)
 {
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	dtss_task_id id;
 
-	rig_open(&r);
 	id = rig_submit(&r, "a");
 	r.slots = 1;
 	rig_heartbeat(&r);
@@ -55,7 +50,6 @@ START_TEST(cancelling_what_runs_says_that_it_is_stopping)
 	rig_listen(&r);
 	ck_assert_int_eq(r.stops, 1);
 	ck_assert_uint_eq(r.stop.cause, DTSS_CAUSE_CANCEL);
-	rig_close(&r);
 }
 END_TEST
 
@@ -65,10 +59,8 @@ START_TEST(workers_are_drained_by_name)
 	struct dtss_request workers = rig_request(DTSS_REQUEST_WORKERS);
 	struct dtss_request request;
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	size_t i;
 
-	rig_open(&r);
 	rig_heartbeat(&r);
 	for (i = 0; i < 3; i++) {
 		request = rig_request(types[i]);
@@ -84,7 +76,6 @@ START_TEST(workers_are_drained_by_name)
 		ck_assert_uint_eq(answer.u.workers.workers[0].draining, i < 2);
 		ck_assert_uint_eq(answer.u.workers.workers[0].cordoned, i == 1);
 	}
-	rig_close(&r);
 }
 END_TEST
 
@@ -97,16 +88,14 @@ START_TEST(bad_requests_are_answered_with_the_field)
 	};
 	const char *tags[] = { "" };
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 
-	rig_open(&r);
-	ck_assert_int_eq(ask_submit(&r, NULL, 1, &answer), DTSS_E_INVALID);
+	ck_assert_int_eq(ask_submit(NULL, 1, &answer), DTSS_E_INVALID);
 	ck_assert_str_eq(answer.problem.field, "tasks");
-	ck_assert_int_eq(ask_submit(&r, specs, DTSS_SUBMIT_MANY_MAX + 1, &answer), DTSS_E_INVALID);
-	ck_assert_int_eq(ask_submit(&r, specs, 0, &answer), DTSS_E_INVALID);
+	ck_assert_int_eq(ask_submit(specs, DTSS_SUBMIT_MANY_MAX + 1, &answer), DTSS_E_INVALID);
+	ck_assert_int_eq(ask_submit(specs, 0, &answer), DTSS_E_INVALID);
 	specs[1].tags = tags;
 	specs[1].tag_count = 1;
-	ck_assert_int_lt(ask_submit(&r, specs, 2, &answer), 0);
+	ck_assert_int_lt(ask_submit(specs, 2, &answer), 0);
 	ck_assert_ptr_nonnull(strstr(answer.problem.field, "tags"));
 	ck_assert_uint_eq(answer.problem.index, 1);
 	ck_assert_int_eq(rig_ask(&r, &request, &answer), DTSS_E_INVALID);
@@ -119,7 +108,6 @@ START_TEST(bad_requests_are_answered_with_the_field)
 	request.size = 0;
 	ck_assert_int_eq(dtss_node_request(r.node, rig_now(&r), &request), DTSS_E_INVALID);
 	ck_assert_uint_eq(rig_task_state(&r, rig_submit(&r, "first")), DTSS_TASK_READY);
-	rig_close(&r);
 }
 END_TEST
 
@@ -127,22 +115,19 @@ START_TEST(many_are_all_or_nothing)
 {
 	struct dtss_task_spec specs[3] = { rig_spec("a"), rig_spec("b"), rig_spec("c") };
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 
-	rig_open(&r);
 	specs[2].key = "k";
-	ck_assert_int_eq(ask_submit(&r, specs, 3, &answer), 0);
+	ck_assert_int_eq(ask_submit(specs, 3, &answer), 0);
 	ck_assert_uint_eq(answer.u.submit.count, 3);
 	ck_assert_uint_eq(answer.u.submit.ids[2].v, 3);
-	ck_assert_int_eq(ask_submit(&r, specs, 3, &answer), 0);
+	ck_assert_int_eq(ask_submit(specs, 3, &answer), 0);
 	ck_assert_uint_eq(answer.u.submit.known[1], 0);
 	ck_assert_uint_eq(answer.u.submit.known[2], 1);
 	ck_assert_uint_eq(answer.u.submit.ids[2].v, 3);
 	specs[2].name = "d";
-	ck_assert_int_eq(ask_submit(&r, specs, 3, &answer), DTSS_E_CONFLICT);
+	ck_assert_int_eq(ask_submit(specs, 3, &answer), DTSS_E_CONFLICT);
 	ck_assert_uint_eq(answer.u.submit.conflict.v, 3);
 	ck_assert_uint_eq(rig_submit(&r, "next").v, 6);
-	rig_close(&r);
 }
 END_TEST
 
@@ -151,25 +136,20 @@ START_TEST(an_unknown_task_is_not_found_by_any_of_them)
 	static const uint32_t types[] = { DTSS_REQUEST_CANCEL,  DTSS_REQUEST_RETRY, DTSS_REQUEST_HOLD,
 					  DTSS_REQUEST_RELEASE, DTSS_REQUEST_GET,   DTSS_REQUEST_EXPLAIN };
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	size_t i;
 
-	rig_open(&r);
 	for (i = 0; i < sizeof types / sizeof *types; i++) {
 		ck_assert_int_eq(rig_ask_task(&r, types[i], (dtss_task_id){ 77 }, &answer), DTSS_E_NOT_FOUND);
 		ck_assert_str_eq(answer.problem.field, "id");
 	}
-	rig_close(&r);
 }
 END_TEST
 
 START_TEST(history_is_found_in_the_store)
 {
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	dtss_task_id id;
 
-	rig_open(&r);
 	id = rig_history(&r, "old", 3);
 	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_GET, id, &answer), 0);
 	ck_assert_uint_eq(answer.u.task->state, DTSS_TASK_FAILED);
@@ -185,7 +165,6 @@ START_TEST(history_is_found_in_the_store)
 	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_GET, id, &answer), 0);
 	ck_assert_uint_eq(answer.u.task->retry_of.v, 1);
 	ck_assert_str_eq(answer.u.task->spec->name, "old");
-	rig_close(&r);
 }
 END_TEST
 
@@ -194,10 +173,8 @@ START_TEST(a_task_whose_end_is_on_the_way_is_not_seen_running)
 {
 	struct dtss_request get = rig_request(DTSS_REQUEST_GET);
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	uint64_t token;
 
-	rig_open(&r);
 	get.u.task = rig_submit(&r, "a");
 	r.slots = 1;
 	rig_heartbeat(&r);
@@ -215,7 +192,6 @@ START_TEST(a_task_whose_end_is_on_the_way_is_not_seen_running)
 	rig_step(&r);
 	ck_assert_int_eq(rig_answered(&r, token, &answer), 1);
 	ck_assert_uint_eq(answer.u.task->state, DTSS_TASK_SUCCEEDED);
-	rig_close(&r);
 }
 END_TEST
 
@@ -224,6 +200,7 @@ Suite *suite_unit_node_request(void)
 	Suite *s = suite_create("unit_node_request");
 	TCase *t = tcase_create("request");
 
+	tcase_add_checked_fixture(t, node_setup, node_teardown);
 	tcase_add_test(t, each_verb_reaches_the_engine);
 	tcase_add_test(t, cancelling_what_runs_says_that_it_is_stopping);
 	tcase_add_test(t, workers_are_drained_by_name);

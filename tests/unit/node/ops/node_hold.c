@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/rig.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_hold(void);
 
-static uint64_t begin_submit(struct rig *r, const char *name, const char *key)
+static uint64_t begin_submit(const char *name, const char *key)
 {
 	struct dtss_request request = rig_request(DTSS_REQUEST_SUBMIT);
 	struct dtss_task_spec spec = rig_spec(name);
@@ -13,19 +13,17 @@ static uint64_t begin_submit(struct rig *r, const char *name, const char *key)
 	spec.key = key;
 	request.u.submit.specs = &spec;
 	request.u.submit.count = 1;
-	return rig_begin(r, &request);
+	return rig_begin(&r, &request);
 }
 
 /* P1: nothing is acknowledged that a crash would lose. */
 START_TEST(an_answer_waits_until_it_is_stored)
 {
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	uint64_t token;
 
-	rig_open(&r);
 	r.gate->shut = 1;
-	token = begin_submit(&r, "a", NULL);
+	token = begin_submit("a", NULL);
 	rig_step(&r);
 	rig_step(&r);
 	ck_assert_int_eq(rig_answered(&r, token, &answer), 0);
@@ -34,22 +32,19 @@ START_TEST(an_answer_waits_until_it_is_stored)
 	ck_assert_int_eq(rig_answered(&r, token, &answer), 1);
 	ck_assert_int_eq(answer.result, 0);
 	ck_assert_uint_eq(r.gate->last_seq, dtss_sched_seq(dtss_node_sched(r.node)));
-	rig_close(&r);
 }
 END_TEST
 
 START_TEST(refusals_and_repetitions_wait_for_what_they_rest_on)
 {
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	uint64_t first, same, other;
 	dtss_task_id id;
 
-	rig_open(&r);
 	r.gate->shut = 1;
-	first = begin_submit(&r, "a", "k");
-	same = begin_submit(&r, "a", "k");
-	other = begin_submit(&r, "b", "k");
+	first = begin_submit("a", "k");
+	same = begin_submit("a", "k");
+	other = begin_submit("b", "k");
 	rig_step(&r);
 	ck_assert_int_eq(rig_answered(&r, first, &answer), 0);
 	r.gate->shut = 0;
@@ -63,7 +58,6 @@ START_TEST(refusals_and_repetitions_wait_for_what_they_rest_on)
 	ck_assert_int_eq(rig_answered(&r, other, &answer), 1);
 	ck_assert_int_eq(answer.result, DTSS_E_CONFLICT);
 	ck_assert_uint_eq(answer.u.submit.conflict.v, id.v);
-	rig_close(&r);
 }
 END_TEST
 
@@ -72,12 +66,10 @@ START_TEST(a_query_of_what_is_not_stored_waits_too)
 	struct dtss_request get = rig_request(DTSS_REQUEST_GET);
 	struct dtss_request list = rig_request(DTSS_REQUEST_LIST);
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	uint64_t submit, got, listed;
 
-	rig_open(&r);
 	r.gate->shut = 1;
-	submit = begin_submit(&r, "a", NULL);
+	submit = begin_submit("a", NULL);
 	get.u.task.v = 1;
 	list.u.list.limit = 10;
 	got = rig_begin(&r, &get);
@@ -94,7 +86,6 @@ START_TEST(a_query_of_what_is_not_stored_waits_too)
 	ck_assert_str_eq(answer.u.task->spec->name, "a");
 	ck_assert_int_eq(rig_answered(&r, listed, &answer), 1);
 	ck_assert_uint_eq(answer.u.list.count, 1);
-	rig_close(&r);
 }
 END_TEST
 
@@ -105,11 +96,9 @@ START_TEST(a_submit_is_answered_with_its_task_as_it_is_stored)
 	struct dtss_request cancel = rig_request(DTSS_REQUEST_CANCEL);
 	const struct dtss_task_view *task;
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	uint64_t submit;
 
-	rig_open(&r);
-	submit = begin_submit(&r, "a", NULL);
+	submit = begin_submit("a", NULL);
 	rig_step(&r);
 	ck_assert_int_eq(rig_answered(&r, submit, &answer), 1);
 	task = dtss_node_answer_task(r.node, 0);
@@ -117,7 +106,7 @@ START_TEST(a_submit_is_answered_with_its_task_as_it_is_stored)
 	ck_assert_uint_eq(task->id.v, answer.u.submit.ids[0].v);
 	ck_assert_uint_eq(task->state, DTSS_TASK_READY);
 	ck_assert_str_eq(task->spec->name, "a");
-	submit = begin_submit(&r, "b", NULL);
+	submit = begin_submit("b", NULL);
 	rig_step(&r);
 	r.gate->shut = 1;
 	cancel.u.task.v = 2;
@@ -126,7 +115,6 @@ START_TEST(a_submit_is_answered_with_its_task_as_it_is_stored)
 	ck_assert_int_eq(rig_answered(&r, submit, &answer), 1);
 	ck_assert_ptr_null(dtss_node_answer_task(r.node, 0));
 	r.gate->shut = 0;
-	rig_close(&r);
 }
 END_TEST
 
@@ -136,9 +124,7 @@ START_TEST(a_list_of_limits_waits_for_the_change_that_it_shows)
 						   .concurrency = 7 };
 	struct dtss_request set = rig_request(DTSS_REQUEST_LIMIT_SET), list = rig_request(DTSS_REQUEST_LIMITS);
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 
-	rig_open(&r);
 	rig_heartbeat(&r);
 	r.gate->shut = 1;
 	set.u.limit_settings = &limit;
@@ -151,7 +137,6 @@ START_TEST(a_list_of_limits_waits_for_the_change_that_it_shows)
 	ck_assert_int_eq(rig_answered(&r, set.token, &answer), 1);
 	ck_assert_int_eq(rig_answered(&r, list.token, &answer), 1);
 	ck_assert_uint_eq(answer.u.limits.views[0]->concurrency, 7);
-	rig_close(&r);
 }
 END_TEST
 
@@ -165,10 +150,8 @@ START_TEST(answers_about_volatile_things_do_not_wait)
 	struct dtss_request stats = rig_request(DTSS_REQUEST_STATS);
 	struct dtss_request workers = rig_request(DTSS_REQUEST_WORKERS);
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	uint64_t token;
 
-	rig_open(&r);
 	beat.u.heartbeat = &hb;
 	r.gate->shut = 1;
 	token = rig_begin(&r, &beat); /* the first one registers, and that is durable */
@@ -180,7 +163,7 @@ START_TEST(answers_about_volatile_things_do_not_wait)
 	ck_assert_int_eq(answer.result, 0);
 
 	r.gate->shut = 1;
-	(void)begin_submit(&r, "a", NULL);
+	(void)begin_submit("a", NULL);
 	rig_step(&r);
 	token = rig_begin(&r, &beat);
 	ck_assert_int_eq(rig_answered(&r, token, &answer), 1);
@@ -201,25 +184,22 @@ START_TEST(answers_about_volatile_things_do_not_wait)
 	token = rig_begin(&r, &place);
 	ck_assert_int_eq(rig_answered(&r, token, &answer), 1);
 	ck_assert_int_eq(answer.result, DTSS_E_NO_WORKER);
-	rig_close(&r);
 }
 END_TEST
 
 START_TEST(what_comes_while_a_batch_is_in_flight_shares_the_next)
 {
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	uint64_t first;
 	size_t commits;
 	int i;
 
-	rig_open(&r);
 	commits = r.gate->commits;
 	r.gate->shut = 1;
-	first = begin_submit(&r, "a", NULL);
+	first = begin_submit("a", NULL);
 	rig_step(&r);
 	for (i = 0; i < 100; i++)
-		(void)begin_submit(&r, "b", NULL);
+		(void)begin_submit("b", NULL);
 	rig_step(&r);
 	ck_assert_uint_eq(r.gate->commits, commits + 1);
 	r.gate->shut = 0;
@@ -230,21 +210,18 @@ START_TEST(what_comes_while_a_batch_is_in_flight_shares_the_next)
 		ck_assert_uint_eq(answer.u.submit.ids[0].v, (uint64_t)i + 1);
 	}
 	ck_assert_uint_eq(r.gate->commits, commits + 2);
-	rig_close(&r);
 }
 END_TEST
 
 START_TEST(events_come_when_they_are_stored_and_without_gaps)
 {
 	struct dtss_event event;
-	struct rig r = { 0 };
 	uint64_t seq;
 
-	rig_open(&r);
 	seq = r.gate->last_seq;
 	r.gate->shut = 1;
-	(void)begin_submit(&r, "a", NULL);
-	(void)begin_submit(&r, "b", NULL);
+	(void)begin_submit("a", NULL);
+	(void)begin_submit("b", NULL);
 	(void)dtss_node_step(r.node, rig_now(&r));
 	ck_assert_int_eq(dtss_node_event(r.node, &event), 0);
 	r.gate->shut = 0;
@@ -254,7 +231,6 @@ START_TEST(events_come_when_they_are_stored_and_without_gaps)
 	ck_assert_uint_eq(seq, r.gate->last_seq);
 	ck_assert_uint_eq(event.task, 2);
 	ck_assert_uint_eq(event.to, DTSS_TASK_READY);
-	rig_close(&r);
 }
 END_TEST
 
@@ -262,10 +238,8 @@ START_TEST(there_is_a_bound_on_requests)
 {
 	struct dtss_request request = rig_request(DTSS_REQUEST_GET);
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	size_t i;
 
-	rig_open(&r);
 	request.u.task.v = 99;
 	for (i = 0; i < DTSS_NODE_REQUESTS_MAX; i++)
 		ck_assert_int_eq(dtss_node_request(r.node, rig_now(&r), &request), 0);
@@ -278,7 +252,6 @@ START_TEST(there_is_a_bound_on_requests)
 		}
 	}
 	ck_assert_int_eq(dtss_node_request(r.node, rig_now(&r), &request), 0);
-	rig_close(&r);
 }
 END_TEST
 
@@ -287,6 +260,7 @@ Suite *suite_unit_node_hold(void)
 	Suite *s = suite_create("unit_node_hold");
 	TCase *t = tcase_create("hold");
 
+	tcase_add_checked_fixture(t, node_setup, node_teardown);
 	tcase_add_test(t, an_answer_waits_until_it_is_stored);
 	tcase_add_test(t, refusals_and_repetitions_wait_for_what_they_rest_on);
 	tcase_add_test(t, a_query_of_what_is_not_stored_waits_too);

@@ -1,42 +1,41 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/rig.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_list(void);
 
-static int ask_list(struct rig *r, uint64_t from, uint32_t limit, struct dtss_answer *ret_answer)
+static int ask_list(uint64_t from, uint32_t limit, struct dtss_answer *ret_answer)
 {
 	struct dtss_request request = rig_request(DTSS_REQUEST_LIST);
 
 	request.u.list.after = from;
 	request.u.list.limit = limit;
-	return rig_ask(r, &request, ret_answer);
+	return rig_ask(&r, &request, ret_answer);
 }
 
 /* 1 and 3 history, 2 and 4 live, and so on */
-static void fill(struct rig *r, int pairs)
+static void fill(int pairs)
 {
 	int i;
 
-	rig_open(r);
+	rig_open(&r);
 	for (i = 0; i < pairs; i++) {
-		(void)rig_history(r, "odd", 0);
-		dtss_task_id id = rig_submit(r, "even");
+		(void)rig_history(&r, "odd", 0);
+		dtss_task_id id = rig_submit(&r, "even");
 		struct dtss_answer answer;
 
-		ck_assert_int_eq(rig_ask_task(r, DTSS_REQUEST_HOLD, id, &answer), 0);
+		ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_HOLD, id, &answer), 0);
 	}
 }
 
 START_TEST(history_and_what_lives_are_one_list)
 {
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	size_t i;
 
-	fill(&r, 3);
-	ck_assert_int_eq(ask_list(&r, 0, 100, &answer), 0);
+	fill(3);
+	ck_assert_int_eq(ask_list(0, 100, &answer), 0);
 	ck_assert_uint_eq(answer.u.list.count, 6);
 	ck_assert_uint_eq(answer.u.list.next, 0);
 	for (i = 0; i < 6; i++) {
@@ -44,17 +43,15 @@ START_TEST(history_and_what_lives_are_one_list)
 		ck_assert_str_eq(answer.u.list.tasks[i]->spec->name, i % 2 ? "even" : "odd");
 		ck_assert_uint_eq(answer.u.list.tasks[i]->state, i % 2 ? DTSS_TASK_HELD : DTSS_TASK_SUCCEEDED);
 	}
-	rig_close(&r);
 }
 END_TEST
 
 START_TEST(pages_of_every_size_show_each_task_once)
 {
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	uint32_t limit;
 
-	fill(&r, 4);
+	fill(4);
 	for (limit = 1; limit <= 9; limit++) {
 		uint64_t next = 0, seen = 0;
 		int pages = 0;
@@ -62,7 +59,7 @@ START_TEST(pages_of_every_size_show_each_task_once)
 		do {
 			size_t i;
 
-			ck_assert_int_eq(ask_list(&r, next, limit, &answer), 0);
+			ck_assert_int_eq(ask_list(next, limit, &answer), 0);
 			ck_assert_uint_le(answer.u.list.count, limit);
 			for (i = 0; i < answer.u.list.count; i++)
 				ck_assert_uint_eq(answer.u.list.tasks[i]->id.v, ++seen);
@@ -72,7 +69,6 @@ START_TEST(pages_of_every_size_show_each_task_once)
 		ck_assert_uint_eq(seen, 8);
 		ck_assert_int_eq(pages, (int)((8 + limit - 1) / limit));
 	}
-	rig_close(&r);
 }
 END_TEST
 
@@ -83,7 +79,6 @@ START_TEST(a_page_of_long_tasks_ends_early)
 	struct dtss_request request = rig_request(DTSS_REQUEST_SUBMIT);
 	struct dtss_task_spec spec = rig_spec("long");
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	uint64_t next = 0, seen = 0;
 	size_t i;
 
@@ -95,7 +90,7 @@ START_TEST(a_page_of_long_tasks_ends_early)
 	for (i = 0; i < 100; i++)
 		ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
 	do {
-		ck_assert_int_eq(ask_list(&r, next, 1000, &answer), 0);
+		ck_assert_int_eq(ask_list(next, 1000, &answer), 0);
 		ck_assert_uint_gt(answer.u.list.count, 0);
 		ck_assert_uint_le(answer.u.list.count, DTSS_LIST_BYTES_MAX / sizeof payload + 1);
 		for (i = 0; i < answer.u.list.count; i++)
@@ -103,7 +98,6 @@ START_TEST(a_page_of_long_tasks_ends_early)
 		next = answer.u.list.next;
 	} while (next != 0);
 	ck_assert_uint_eq(seen, 100);
-	rig_close(&r);
 }
 END_TEST
 
@@ -111,9 +105,8 @@ START_TEST(a_filter_holds_for_both)
 {
 	struct dtss_request request = rig_request(DTSS_REQUEST_LIST);
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 
-	fill(&r, 3);
+	fill(3);
 	request.u.list.limit = 100;
 	request.u.list.name = "odd";
 	ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
@@ -127,22 +120,19 @@ START_TEST(a_filter_holds_for_both)
 	ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
 	ck_assert_uint_eq(answer.u.list.count, 0);
 	ck_assert_uint_eq(answer.u.list.next, 0);
-	rig_close(&r);
 }
 END_TEST
 
 START_TEST(the_limit_has_limits)
 {
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 
 	rig_open(&r);
-	ck_assert_int_eq(ask_list(&r, 0, 0, &answer), DTSS_E_INVALID);
+	ck_assert_int_eq(ask_list(0, 0, &answer), DTSS_E_INVALID);
 	ck_assert_str_eq(answer.problem.field, "limit");
 	ck_assert_str_eq(answer.problem.expected, "1..1000");
-	ck_assert_int_eq(ask_list(&r, 0, DTSS_LIST_MAX + 1, &answer), DTSS_E_INVALID);
-	ck_assert_int_eq(ask_list(&r, 0, DTSS_LIST_MAX, &answer), 0);
-	rig_close(&r);
+	ck_assert_int_eq(ask_list(0, DTSS_LIST_MAX + 1, &answer), DTSS_E_INVALID);
+	ck_assert_int_eq(ask_list(0, DTSS_LIST_MAX, &answer), 0);
 }
 END_TEST
 
@@ -151,7 +141,6 @@ START_TEST(a_task_that_becomes_history_meanwhile_is_there_once)
 {
 	struct dtss_request request = rig_request(DTSS_REQUEST_LIST);
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	uint64_t before, behind;
 	dtss_task_id id;
 
@@ -179,7 +168,6 @@ START_TEST(a_task_that_becomes_history_meanwhile_is_there_once)
 	ck_assert_uint_eq(answer.u.list.count, 2);
 	ck_assert_uint_eq(answer.u.list.tasks[0]->id.v, id.v);
 	ck_assert_uint_eq(answer.u.list.tasks[0]->state, DTSS_TASK_SUCCEEDED);
-	rig_close(&r);
 }
 END_TEST
 
@@ -189,7 +177,6 @@ START_TEST(a_scan_that_ends_early_skips_nothing_that_lives)
 	struct dtss_request request = rig_request(DTSS_REQUEST_SUBMIT);
 	static struct dtss_task_spec specs[DTSS_SUBMIT_MANY_MAX];
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	uint64_t next = 0;
 	size_t i, found = 0;
 
@@ -221,7 +208,6 @@ START_TEST(a_scan_that_ends_early_skips_nothing_that_lives)
 	}
 	ck_assert_uint_eq(next, 0);
 	ck_assert_uint_eq(found, 1);
-	rig_close(&r);
 }
 END_TEST
 
@@ -233,7 +219,6 @@ START_TEST(a_list_includes_the_tasks_that_a_completion_has_just_unblocked)
 	const uint8_t when = DTSS_AFTER_ANY;
 	struct dtss_after after = { 0 };
 	struct dtss_answer answer;
-	struct rig r = { 0 };
 	uint64_t token;
 	size_t found = 0;
 
@@ -252,7 +237,6 @@ START_TEST(a_list_includes_the_tasks_that_a_completion_has_just_unblocked)
 		if (answer.token == token)
 			found = answer.u.list.count;
 	ck_assert_uint_eq(found, 1);
-	rig_close(&r);
 }
 END_TEST
 
@@ -261,6 +245,7 @@ Suite *suite_unit_node_list(void)
 	Suite *s = suite_create("unit_node_list");
 	TCase *t = tcase_create("list");
 
+	tcase_add_checked_fixture(t, NULL, node_teardown);
 	tcase_add_test(t, history_and_what_lives_are_one_list);
 	tcase_add_test(t, pages_of_every_size_show_each_task_once);
 	tcase_add_test(t, a_page_of_long_tasks_ends_early);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "support/rig.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_retention(void);
 
@@ -9,8 +9,6 @@ Suite *suite_unit_node_retention(void);
 #define HOUR (60 * MINUTE)
 #define DAY (24 * HOUR)
 #define SUCCEEDED (1u << DTSS_TASK_SUCCEEDED)
-
-static struct rig r;
 
 static void keep(const struct dtss_retention_rule *rules, size_t count)
 {
@@ -49,11 +47,9 @@ START_TEST(everything_is_kept_until_somebody_says_so)
 {
 	dtss_task_id id;
 
-	rig_open(&r);
 	id = rig_history(&r, "a", 0);
 	rig_pass(&r, 100 * DAY);
 	ck_assert(there(id));
-	rig_close(&r);
 }
 END_TEST
 
@@ -64,7 +60,6 @@ START_TEST(old_tasks_go)
 	dtss_task_id good, bad, later, live;
 	struct dtss_answer answer;
 
-	rig_open(&r);
 	keep(rules, 2);
 	good = rig_history(&r, "a", 0);
 	bad = rig_history(&r, "b", 1);
@@ -83,7 +78,6 @@ START_TEST(old_tasks_go)
 	rig_pass(&r, DAY);
 	ck_assert(!there(bad));
 	ck_assert(there(live));
-	rig_close(&r);
 }
 END_TEST
 
@@ -93,7 +87,6 @@ START_TEST(a_clock_that_was_set_is_not_believed_at_once)
 	const struct dtss_retention_rule rules[] = { { .age_ms = 30 * DAY } };
 	dtss_task_id id;
 
-	rig_open(&r);
 	keep(rules, 1);
 	id = rig_history(&r, "a", 0);
 	rig_pass(&r, HOUR);
@@ -106,7 +99,6 @@ START_TEST(a_clock_that_was_set_is_not_believed_at_once)
 	r.wall_ns = INT64_C(1000000) * 100 * DAY;
 	rig_pass(&r, HOUR + 3 * MINUTE);
 	ck_assert(!there(id)); /* so it was meant */
-	rig_close(&r);
 }
 END_TEST
 
@@ -116,7 +108,6 @@ START_TEST(the_oldest_go_when_there_are_too_many)
 	dtss_task_id ids[300];
 	int i, left = 0;
 
-	rig_open(&r);
 	for (i = 0; i < 300; i++) {
 		ids[i] = cancelled("default");
 		rig_pass(&r, 1);
@@ -132,7 +123,6 @@ START_TEST(the_oldest_go_when_there_are_too_many)
 	rig_pass(&r, 2 * MINUTE);
 	ck_assert(!there(ids[290]));
 	ck_assert(there(ids[291]));
-	rig_close(&r);
 }
 END_TEST
 
@@ -145,7 +135,6 @@ START_TEST(the_oldest_go_when_they_take_too_much)
 	uint64_t each;
 	int i;
 
-	rig_open(&r);
 	for (i = 0; i < 100; i++)
 		(void)cancelled("default");
 	store = r.gate->inner;
@@ -158,7 +147,6 @@ START_TEST(the_oldest_go_when_they_take_too_much)
 	ck_assert_int_eq(store->ops->poll(store, &done), 1);
 	ck_assert_uint_le(done.u.sums.sums[0].bytes, 4000);
 	ck_assert_uint_gt(done.u.sums.sums[0].bytes + 2 * each, 4000); /* and no more than had to */
-	rig_close(&r);
 }
 END_TEST
 
@@ -170,7 +158,6 @@ START_TEST(the_last_rule_that_fits_decides)
 	dtss_task_id audit[3], night[3], other[3];
 	int i;
 
-	rig_open(&r);
 	keep(rules, 3);
 	for (i = 0; i < 3; i++) {
 		audit[i] = cancelled("audit");
@@ -190,7 +177,6 @@ START_TEST(the_last_rule_that_fits_decides)
 	other[0] = cancelled("other");
 	rig_pass(&r, 2 * DAY);
 	ck_assert(there(other[0]));
-	rig_close(&r);
 }
 END_TEST
 
@@ -203,7 +189,6 @@ START_TEST(keys_stay_as_long_as_promised)
 	struct dtss_answer answer;
 	dtss_task_id id;
 
-	rig_open(&r);
 	keep(rules, 1);
 	spec.key = "key";
 	request.u.submit.specs = &spec;
@@ -218,7 +203,6 @@ START_TEST(keys_stay_as_long_as_promised)
 	ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
 	ck_assert_uint_eq(answer.u.submit.ids[0].v, id.v);
 	ck_assert_uint_eq(answer.u.submit.known[0], 1);
-	rig_close(&r);
 }
 END_TEST
 
@@ -229,7 +213,6 @@ START_TEST(nonsense_changes_nothing)
 	struct dtss_retention retention = { .size = sizeof retention, .rules = bad, .rule_count = 1 };
 	dtss_task_id id;
 
-	rig_open(&r);
 	keep(good, 1);
 	ck_assert_int_eq(dtss_node_retention(r.node, &retention), DTSS_E_INVALID);
 	retention.rule_count = DTSS_RETENTION_RULES_MAX + 1;
@@ -239,7 +222,6 @@ START_TEST(nonsense_changes_nothing)
 	(void)cancelled("default");
 	rig_pass(&r, 2 * MINUTE);
 	ck_assert(!there(id));
-	rig_close(&r);
 }
 END_TEST
 
@@ -254,7 +236,6 @@ START_TEST(a_dependency_is_kept_until_its_dependent_is_gone)
 	struct dtss_answer answer;
 	dtss_task_id unrelated, dependent;
 
-	rig_open(&r);
 	after.task = rig_history(&r, "dependency", 0);
 	unrelated = rig_history(&r, "unrelated", 0);
 	spec.flags = DTSS_SPEC_HELD;
@@ -272,7 +253,6 @@ START_TEST(a_dependency_is_kept_until_its_dependent_is_gone)
 	ck_assert(there(after.task) && there(dependent));
 	rig_pass(&r, 6 * MINUTE);
 	ck_assert(!there(after.task) && !there(dependent));
-	rig_close(&r);
 }
 END_TEST
 
@@ -327,7 +307,6 @@ START_TEST(indices_age_from_the_end_of_their_array)
 	const struct dtss_retention_rule rule = { .age_ms = DAY };
 	dtss_task_id array, last;
 
-	rig_open(&r);
 	keep(&rule, 1);
 	array = slow_array();
 	last.v = DTSS_ARRAY_TASK(array.v, 3);
@@ -345,7 +324,6 @@ START_TEST(indices_age_from_the_end_of_their_array)
 	ck_assert_int_eq(stored(array), 5);
 	rig_pass(&r, 5 * MINUTE);
 	ck_assert_int_eq(stored(array), 0);
-	rig_close(&r);
 }
 END_TEST
 
@@ -354,7 +332,6 @@ START_TEST(an_unfinished_array_is_exempt_from_limits_and_displaces_no_task)
 	const struct dtss_retention_rule rule = { .count_max = 1 };
 	dtss_task_id array, older, newer;
 
-	rig_open(&r);
 	array = slow_array();
 	older = cancelled("default");
 	rig_pass(&r, 1000);
@@ -366,7 +343,6 @@ START_TEST(an_unfinished_array_is_exempt_from_limits_and_displaces_no_task)
 	ask(DTSS_REQUEST_CANCEL, array);
 	rig_pass(&r, 5 * MINUTE);
 	ck_assert_int_eq(stored(array), 1);
-	rig_close(&r);
 }
 END_TEST
 
@@ -379,7 +355,6 @@ START_TEST(an_unsuccessful_array_keeps_its_succeeded_indices)
 	struct dtss_task_spec spec = rig_spec("sweep");
 	dtss_task_id array, other;
 
-	rig_open(&r);
 	spec.array = "0-3";
 	array = submit(&spec);
 	r.slots = 1;
@@ -398,7 +373,6 @@ START_TEST(an_unsuccessful_array_keeps_its_succeeded_indices)
 	ck_assert(!there(other));
 	rig_pass(&r, 3 * HOUR);
 	ck_assert_int_eq(stored(array), 0);
-	rig_close(&r);
 }
 END_TEST
 
@@ -409,7 +383,6 @@ START_TEST(a_busy_open_group_keeps_its_tasks_for_a_limited_time)
 	struct dtss_task_spec spec = rig_spec("member");
 	dtss_task_id member, unfinished;
 
-	rig_open(&r);
 	keep(&rule, 1);
 	spec.labels = &label;
 	spec.label_count = 1;
@@ -422,7 +395,6 @@ START_TEST(a_busy_open_group_keeps_its_tasks_for_a_limited_time)
 		ask(DTSS_REQUEST_CANCEL, unfinished);
 	rig_pass(&r, 5 * MINUTE);
 	ck_assert(!there(member));
-	rig_close(&r);
 }
 END_TEST
 
@@ -433,7 +405,6 @@ START_TEST(a_group_keeps_its_tasks_while_a_task_waits_for_it)
 	struct dtss_task_spec spec = rig_spec("member"), reducer = rig_spec("reducer");
 	dtss_task_id member, waiter;
 
-	rig_open(&r);
 	keep(&rule, 1);
 	spec.labels = &label;
 	spec.label_count = 1;
@@ -446,7 +417,6 @@ START_TEST(a_group_keeps_its_tasks_while_a_task_waits_for_it)
 	ask(DTSS_REQUEST_CANCEL, waiter);
 	rig_pass(&r, 5 * MINUTE);
 	ck_assert(!there(member));
-	rig_close(&r);
 }
 END_TEST
 
@@ -456,6 +426,7 @@ Suite *suite_unit_node_retention(void)
 	TCase *t = tcase_create("retention");
 
 	tcase_set_timeout(t, 60);
+	tcase_add_checked_fixture(t, node_setup, node_teardown);
 	tcase_add_test(t, everything_is_kept_until_somebody_says_so);
 	tcase_add_test(t, old_tasks_go);
 	tcase_add_loop_test(t, indices_age_from_the_end_of_their_array, 0, 2);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "support/files.h"
 #include "support/store/redis_kit.h"
 
 Suite *suite_unit_redis_connect(void);
@@ -37,11 +38,9 @@ static void expect(int result, int expected, const char *text)
 static const char *write_password(const char *text)
 {
 	static char path[96];
-	FILE *file;
 
 	snprintf(path, sizeof path, "%s/password", server.dir);
-	file = fopen(path, "we");
-	ck_assert(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+	write_text(path, text);
 	return path;
 }
 

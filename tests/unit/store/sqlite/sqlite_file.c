@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "support/files.h"
 #include "support/store/store_kit.h"
 
 Suite *suite_unit_sqlite_file(void);
@@ -29,15 +30,6 @@ static void setup(void)
 static void teardown(void)
 {
 	kit_close(&k);
-}
-
-static void put(const char *path, const void *data, size_t len)
-{
-	FILE *f = fopen(path, "wb");
-
-	ck_assert_ptr_nonnull(f);
-	ck_assert_uint_eq(fwrite(data, 1, len, f), len);
-	ck_assert_int_eq(fclose(f), 0);
 }
 
 static size_t get(const char *path, void *data)
@@ -132,8 +124,8 @@ END_TEST
 
 START_TEST(an_empty_file_becomes_a_store)
 {
-	put(k.path, "", 0);
-	put(strcat(strcpy(message, k.path), ".new"), "of one who was killed", 21);
+	write_bytes(k.path, "", 0);
+	write_bytes(strcat(strcpy(message, k.path), ".new"), "of one who was killed", 21);
 	ck_assert_int_eq(open_store(), DTSS_OK);
 	ck_assert(!exists(".new"));
 }
@@ -157,9 +149,9 @@ START_TEST(another_file_is_not_ours_and_stays_untouched)
 
 	memset(big, 'A', sizeof big);
 	if (_i < 3)
-		put(k.path, texts[_i], strlen(texts[_i]) + (_i == 2));
+		write_bytes(k.path, texts[_i], strlen(texts[_i]) + (_i == 2));
 	else
-		put(k.path, big, sizeof big);
+		write_bytes(k.path, big, sizeof big);
 	check_refused(DTSS_E_NOT_OURS);
 	ck_assert(!exists(".lock"));
 }
@@ -211,7 +203,7 @@ START_TEST(damaged_pages_are_found)
 	len = get(k.path, after);
 	memset(rubbish, 0x5a, sizeof rubbish);
 	for (page = 0; page < len / 4096; page++) {
-		put(k.path, after, len);
+		write_bytes(k.path, after, len);
 		change((off_t)page * 4096 + (page == 0 ? 100 : 0), rubbish, page == 0 ? 3996 : 4096);
 		result = open_store();
 		if (result == DTSS_OK) {
@@ -238,7 +230,7 @@ START_TEST(a_flipped_bit_in_a_record_is_found)
 	len = get(k.path, before);
 	while ((at = memmem(before, len, needle, sizeof needle - 1)) != NULL) /* copies in unused places too */
 		*at ^= 1;
-	put(k.path, before, len);
+	write_bytes(k.path, before, len);
 	ck_assert_int_eq(open_store(), DTSS_OK);
 	ck_assert_int_eq(kit_load(&k, &sum), DTSS_E_CORRUPT);
 	ck_assert_int_eq(kit_load(&k, &sum), DTSS_E_CORRUPT); /* and it stays so */

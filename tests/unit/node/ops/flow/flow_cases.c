@@ -53,7 +53,7 @@ START_TEST(a_sensor_checks_until_it_gives_up_without_using_retries)
 	submit((struct dtss_task_spec){ .check_every_ms = 4000, .give_up_ms = 10000, .retry.attempts_max = 2 });
 	for (int i = 0; i < 3; i++) {
 		finish("work", 1, NULL);
-		etl_restart();
+		slots_restart();
 		slots_pass(i < 2 ? 3.5 : 1.5);
 		ck_assert_uint_eq(etl_task(1)->state, DTSS_TASK_DELAYED);
 		explanation_has(1, "gives up in");

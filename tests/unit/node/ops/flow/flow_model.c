@@ -237,7 +237,7 @@ static void work_until_finished(void)
 	for (int turns = 0; etl_get(RUN)->state <= DTSS_RUN_RUNNING; turns++) {
 		ck_assert_msg(turns < 1000, "the run does not finish:%s", story);
 		if (count == 0 && roll(8) == 0)
-			etl_restart();
+			slots_restart();
 		slots_pass(0.1);
 		while (dtss_node_take(slots.node, slots.now, &taken[count]) == 1)
 			count++;

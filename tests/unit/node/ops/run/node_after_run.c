@@ -142,7 +142,7 @@ START_TEST(a_task_continues_when_the_run_is_repaired)
 	if (_i == 0)
 		cancel(2);
 	etl_work("job");
-	etl_restart();
+	slots_restart();
 	WAITS(1, _i == 0 ? "run fx@2 was cancelled" : "run fx@2 has failed");
 	if (_i <= 1)
 		fire("fx", _i == 0 ? NOON + 2 * HOUR : 0);
@@ -291,7 +291,7 @@ START_TEST(the_record_is_enough_and_is_read_before_giving_up)
 	WAITS(submit(NULL, 0), "is due at");
 	ask((struct dtss_schedule_request){ .what = DTSS_SCHEDULE_PAUSE, .name = "fx" }, 0);
 	slots.now.wall_ns += DAY;
-	etl_restart();
+	slots_restart();
 	PASSED(2);
 }
 END_TEST

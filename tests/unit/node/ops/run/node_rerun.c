@@ -150,7 +150,7 @@ START_TEST(a_run_is_incomplete_from_a_removal_until_it_is_rerun)
 {
 	fail_days(1);
 	etl_request((struct dtss_request){ .type = DTSS_REQUEST_REMOVE, .u.task = { 1 + ETL_REPORT } }, NULL, 0);
-	etl_restart();
+	slots_restart();
 	etl_retry(1 + ETL_LOAD, NULL, 0);
 	ck_assert_str_eq(etl_work(""), "etl@1: load finally");
 	ck_assert(etl_get("etl@1")->flags & DTSS_RUN_INCOMPLETE);
@@ -331,7 +331,7 @@ START_TEST(repairs_take_turns_and_a_regular_run_waits_for_them)
 	etl_retry(7, "loaded by hand", 0);
 	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_QUEUED);
 	slots_pass(30);
-	etl_restart();
+	slots_restart();
 	slots_pass(10); /* The restart has lost an attempt, whose task backs off. */
 	ck_assert_str_eq(etl_work(""), "etl@11:" REPAIR " etl@1:" REPAIR " etl@6: report finally etl@26:" GOOD);
 	ck_assert_int_eq(slots_get("etl")->skipped_ns, 0);

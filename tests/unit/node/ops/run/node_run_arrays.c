@@ -58,7 +58,7 @@ START_TEST(an_array_is_skipped_with_the_array_that_it_follows)
 	start_with_each(&notok);
 	slots_pass(1);
 	if (_i)
-		etl_restart();
+		slots_restart();
 	ck_assert_str_eq(etl_work(""), "etl@1: extract finally");
 	ck_assert_uint_eq(etl_task(5)->state, DTSS_TASK_SKIPPED);
 	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_SUCCEEDED);

@@ -51,10 +51,10 @@ START_TEST(a_record_follows_its_tasks_and_survives_restarts)
 	const struct dtss_run *run;
 
 	etl_backfill(1, "MODE=delta", 0);
-	etl_restart();
+	slots_restart();
 	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_RUNNING);
 	ck_assert_str_eq(etl_work("load"), "etl@1: extract=delta load=delta rollback=delta finally=delta");
-	etl_restart();
+	slots_restart();
 	run = etl_get("etl@1");
 	ck_assert_str_eq(run->schedule, "etl");
 	ck_assert_int_eq(run->scheduled_ns, MIDNIGHT - DAY);

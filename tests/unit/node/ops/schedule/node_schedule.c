@@ -273,8 +273,7 @@ START_TEST(days_can_be_left_out_and_clocks_are_those_of_a_zone)
 	slots_ask(&(struct dtss_schedule_request){ .what = DTSS_SCHEDULE_PUT, .schedule = &nowhere }, DTSS_E_INVALID);
 	slots_put("a", "@daily",
 		  (struct dtss_schedule){ .zone = "Asia/Tokyo", .except = "2026-01-02 2026-01-04..2026-01-05" });
-	dtss_node_close(slots.node);
-	slots_open();
+	slots_restart();
 	slots_pass(2 * 86400);
 	slots_works("2026-01-02T15:00:00Z"); /* January 3 */
 	slots_pass(2 * 86400 + 3 * 3600 + 1);
@@ -295,8 +294,7 @@ START_TEST(a_signal_runs_each_schedule_that_has_it_once)
 	slots_put("c", NULL, (struct dtss_schedule){ .signal = "stop" });
 	for (int i = 0; i < 2; i++) {
 		slots_ask_once(&signal, 0, &once);
-		dtss_node_close(slots.node);
-		slots_open();
+		slots_restart();
 	}
 	slots_pass(1);
 	for (int i = 0; i < 2; i++)

@@ -50,8 +50,7 @@ START_TEST(slots_that_ran_are_passed_over_when_the_clock_comes_again)
 	ck_assert_int_eq(slots_get("a")->next_ns, NOON - 4 * 3600 * S);
 	slots_pass(18);
 	slots_works("2026-01-01T08:00:00Z");
-	dtss_node_close(slots.node);
-	slots_open();
+	slots_restart();
 	clock_shows(0);
 	slots_works("2026-01-01T12:00:00Z");
 	ck_assert_int_eq(slots_get("a")->next_ns, NOON + 900 * S);
@@ -154,8 +153,7 @@ START_TEST(progress_that_was_stored_without_spans_doubles_no_slot)
 	slots_put("a", "*/5 * * * *", (struct dtss_schedule){ .missed = DTSS_MISSED_SKIP });
 	ck_assert_int_eq(node_engine_put(slots.node, slots.now, "slots/a", bytes, len), 0);
 	slots_pass(1);
-	dtss_node_close(slots.node);
-	slots_open();
+	slots_restart();
 	clock_shows(-4 * 3600 - 1);
 	slots_works("2026-01-01T08:00:00Z");
 	clock_shows(300);

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include "node/ops/ops.h"
-#include "support/rig.h"
+#include "support/fixture/node.h"
 
 Suite *suite_unit_node_schedule_each(void);
 
 #define HOUR_NS (3600 * INT64_C(1000000000))
-
-static struct rig r;
 
 static struct dtss_schedule_view schedule_with(uint32_t verb, uint32_t overlap)
 {
@@ -79,7 +77,6 @@ START_TEST(an_absent_worker_does_not_stall_the_others_under_run_all)
 		ck_assert_uint_eq(view.runs, 2 + slot);
 		ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_CANCEL, view.last_task, &answer), 0);
 	}
-	rig_close(&r);
 }
 END_TEST
 
@@ -115,7 +112,6 @@ START_TEST(past_runs_stay_in_order_on_each_worker_when_one_is_cancelled)
 	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_FIRE).runs, 8); /* Tasks 1 and 6 are still unfinished. */
 	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 7 }), DTSS_TASK_BLOCKED);
 	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 8 }), DTSS_TASK_BLOCKED);
-	rig_close(&r);
 }
 END_TEST
 
@@ -150,7 +146,6 @@ START_TEST(past_runs_are_assigned_to_an_older_worker_in_any_cell)
 	ck_assert_int_eq(node_engine_report(r.node, rig_now(&r), &ended), 0);
 	rig_step(&r);
 	ck_assert_uint_eq(rig_task_state(&r, second), DTSS_TASK_LEASED);
-	rig_close(&r);
 }
 END_TEST
 
@@ -180,7 +175,6 @@ START_TEST(a_backfill_delays_regular_runs_only_on_its_own_worker)
 	cancel(4);
 	ck_assert_uint_eq(an_hour_later().runs, 7);
 	ck_assert_uint_eq(schedule(DTSS_SCHEDULE_GET).skips, 1);
-	rig_close(&r);
 }
 END_TEST
 
@@ -206,7 +200,6 @@ START_TEST(a_refused_run_does_not_cancel_the_earlier_one)
 	ck_assert_uint_eq(an_hour_later().runs, 2);
 	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 1 }), DTSS_TASK_CANCELLED);
 	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 3 }), DTSS_TASK_READY);
-	rig_close(&r);
 }
 END_TEST
 
@@ -215,6 +208,7 @@ Suite *suite_unit_node_schedule_each(void)
 	Suite *suite = suite_create("unit/node_schedule_each");
 	TCase *tcase = tcase_create("all");
 
+	tcase_add_checked_fixture(tcase, NULL, node_teardown);
 	tcase_add_loop_test(tcase, an_absent_worker_does_not_stall_the_others_under_run_all, 0, 2);
 	tcase_add_test(tcase, past_runs_stay_in_order_on_each_worker_when_one_is_cancelled);
 	tcase_add_test(tcase, a_backfill_delays_regular_runs_only_on_its_own_worker);

@@ -20,8 +20,7 @@ START_TEST(a_slot_that_ran_is_refused_and_a_skipped_one_runs_once)
 	slots_works("2026-01-01T12:01:00Z");
 	fire("a", NOON + 120 * S, 0);
 	slots_works("2026-01-01T12:02:00Z");
-	dtss_node_close(slots.node);
-	slots_open();
+	slots_restart();
 	fire("a", NOON + 60 * S, DTSS_E_CONFLICT);
 	fire("a", NOON + 120 * S, DTSS_E_CONFLICT);
 	ck_assert_str_eq(slots.answer.problem.expected, "a scheduled time that has no task yet, but it has task 2");

@@ -70,18 +70,12 @@ static void run_alone(const char *expected)
 	ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, fence, NULL), 0);
 }
 
-static void restart(void)
-{
-	dtss_node_close(slots.node);
-	slots_open();
-}
-
 START_TEST(a_run_is_one_group_and_survives_a_restart)
 {
 	put((struct dtss_schedule){ 0 }, 0);
-	restart();
+	slots_restart();
 	slots_pass(61);
-	restart();
+	slots_restart();
 	run_alone("extract etl@1");
 	run_alone("load etl@1");
 	run_alone("finally etl@1");
@@ -97,7 +91,7 @@ START_TEST(a_time_is_skipped_while_any_task_of_the_group_is_unfinished)
 	put((struct dtss_schedule){ .task_count = 2 }, 0); /* No final task closes this group. */
 	slots_pass(61);
 	run_alone("extract etl@1");
-	restart();
+	slots_restart();
 	slots_pass(60);
 	ck_assert_uint_eq(slots_get("etl")->skipped_for, DTSS_SLOT_RUNNING);
 	run_alone("load etl@1");
@@ -124,7 +118,7 @@ START_TEST(a_new_run_cancels_the_old_group_but_not_its_final_task)
 {
 	put((struct dtss_schedule){ .overlap = DTSS_OVERLAP_CANCEL }, 0);
 	slots_pass(121);
-	restart();
+	slots_restart();
 	run_alone("finally etl@1");
 	take("extract etl@4");
 	take("");
@@ -191,7 +185,7 @@ END_TEST
 START_TEST(a_run_that_does_not_fit_leaves_no_task)
 {
 	slots.sched.tasks_max = 4;
-	restart();
+	slots_restart();
 	put((struct dtss_schedule){ .overlap = DTSS_OVERLAP_ALLOW }, 0);
 	slots_pass(121);
 	ck_assert_uint_eq(slots_get("etl")->skipped_for, DTSS_SLOT_REFUSED);
@@ -381,7 +375,7 @@ START_TEST(the_largest_workflow_runs_and_a_larger_one_is_rejected)
 	put((struct dtss_schedule){ .task = many, .task_count = 2 }, DTSS_E_TOO_BIG);
 	many[0].payload_len = sizeof payload / 2;
 	put((struct dtss_schedule){ .task = many, .task_count = DTSS_SCHEDULE_TASKS_MAX }, DTSS_E_TOO_BIG);
-	restart();
+	slots_restart();
 	fire("etl", 0, 0);
 	fire("etl", 0, 0);
 	ck_assert_uint_eq(slots_get("etl")->last_task.v, DTSS_SCHEDULE_TASKS_MAX + 1);
@@ -405,7 +399,7 @@ START_TEST(cancelling_waiting_runs_does_not_release_the_later_ones)
 	cancel(7, 33);
 	cancel(4, 4);
 	if (_i % 2)
-		restart();
+		slots_restart();
 	run_alone("extract etl@1");
 	run_alone("load etl@1");
 	run_alone("finally etl@1");
@@ -473,7 +467,7 @@ START_TEST(a_backfill_delays_regular_runs_but_drops_none)
 	put_either(_i % 2, (struct dtss_schedule){ .overlap = _i / 2 ? DTSS_OVERLAP_QUEUE : DTSS_OVERLAP_SKIP });
 	fire("etl", NOON - 60 * S, 0);
 	slots_pass(10 * 60 + 1); /* These are more runs than the progress record lists. */
-	restart();
+	slots_restart();
 	run_slot("11:59", 0);
 	run_slot("12:01", 60); /* 12:11 overlaps only with runs that the backfill has delayed. */
 	for (int minute = 2; minute <= 10; minute++) {

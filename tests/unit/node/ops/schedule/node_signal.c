@@ -45,17 +45,11 @@ static void expect_run(const char *expected)
 	ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, w.fence, NULL), 0);
 }
 
-static void restart(void)
-{
-	dtss_node_close(slots.node);
-	slots_open();
-}
-
 START_TEST(it_brings_its_payload_once_for_a_key)
 {
 	ck_assert_int_eq(emit("go", "v7", "k"), 0);
 	expect_run("v7");
-	restart();
+	slots_restart();
 	ck_assert_int_eq(emit("go", "v7", "k"), 0);
 	ck_assert_int_eq(emit("go", "v8", "k"), DTSS_E_REUSED);
 	ck_assert_int_eq(emit("go", "v8", ""), DTSS_E_INVALID);
@@ -93,7 +87,7 @@ START_TEST(it_releases_the_task_that_fills_the_queue_and_then_runs_each_subscrib
 	ck_assert_int_eq(emit("go", "v7", NULL), 0);
 	expect_run("waiter");
 	expect_run("v7");
-	restart();
+	slots_restart();
 	expect_run("v7");
 	expect_run(NULL);
 	ck_assert_uint_eq(slots_get("a")->runs, 1);
@@ -107,7 +101,7 @@ START_TEST(owed_runs_keep_their_order_over_restarts_and_edits)
 	awaiting(slots.node, slots.now, "open");
 	ck_assert_int_eq(emit("go", "1", NULL), 0);
 	ck_assert_int_eq(emit("go", "2", NULL), 0);
-	restart();
+	slots_restart();
 	expect_run(NULL);
 	ck_assert_uint_gt(dtss_node_next_ns(slots.node), slots.now.mono_ns);
 	subscribe("a", "go");
@@ -132,7 +126,7 @@ START_TEST(who_leaves_owes_nothing_and_who_joins_inherits_nothing)
 	slots_ask(&(struct dtss_schedule_request){ .what = DTSS_SCHEDULE_REMOVE, .name = "removed" }, 0);
 	subscribe("leaves", "other");
 	subscribe("joins", "go");
-	restart();
+	slots_restart();
 	ck_assert_int_eq(emit("open", NULL, NULL), 0);
 	expect_run("waiter");
 	expect_run("a");
