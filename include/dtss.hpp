@@ -881,10 +881,14 @@ class core
 		(void)parts.release(); /* If there are any, dtss_app_connect() takes them. */
 		if (o.app_connect != nullptr && !open_in_process(cfg, o, why))
 			return;
+		std::uint32_t reason = DTSS_REASON_NONE;
+
+		cfg.reason = &reason;
 		rc = dtss_node_open(&node_, &cfg, dtss_now());
 		if (rc < 0) {
 			node_ = nullptr;
 			why.set(rc);
+			why.reason = reason != DTSS_REASON_NONE ? dtss_reason_code(reason) : why.reason;
 			if (message[0] != '\0')
 				why.text = message;
 			return;

@@ -56,14 +56,16 @@ func decodeView(r *reader) (v view) {
 		r.take(4 + 4)
 		v.ImageDigest, v.Detail = splitDetail(r.text())
 	}
-	v.ReasonCode = inferReason(v.State, cause)
+	v.ReasonCode = inferReason(v.Outcome, cause)
 	v.Reason = reasonOf(v.Outcome, cause)
 	return v
 }
 
 // inferReason returns the code for a scheduler that sends none, or one that this package does not know.
-func inferReason(state State, cause uint8) string {
-	switch {
+func inferReason(o Outcome, cause uint8) string {
+	switch state := o.State; {
+	case state == Delayed && o.Attempts > 0:
+		return "waiting_for_retry"
 	case state <= Succeeded:
 		return [...]string{"", "waiting_for_dependency", "held", "waiting_for_time", "waiting_for_slot", "starting", "running",
 			"succeeded"}[state]

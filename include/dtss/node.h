@@ -70,6 +70,8 @@ struct dtss_node_config {
 	uint32_t release;      /* 3: the program gets no task that is too large for release 0.3; 0: DTSS_RELEASE */
 	uint32_t accounting;   /* 1: keep usage totals; 0: only if the store already has some */
 	uint64_t paused;       /* since 0.5. 1: set DTSS_PAUSE_OPERATOR when the node begins to lead */
+	uint32_t *
+		reason; /* since 0.5. Receives the enum dtss_reason with which a scheduler rejects the link; may be NULL */
 };
 
 /* Since 0.5. Why a leader assigns no task. The reasons are stored, so they outlast a restart or a failover. */

@@ -16,6 +16,7 @@ int progress_import(struct progress *ret, const struct dtss_progress *from)
 		return DTSS_E_INVALID;
 	if (strlen(message) > DTSS_PROGRESS_MESSAGE_LEN_MAX)
 		return DTSS_E_TOO_BIG;
+	ret->awaits_storage = 0;
 	ret->done = from->done;
 	ret->total = from->total;
 	memcpy(ret->message, message, strlen(message) + 1);
@@ -44,22 +45,26 @@ size_t progress_encode(const struct progress *p, char ret_text[PROGRESS_TEXT_MAX
 	return len + message_len;
 }
 
-/* Reads a number and the space after it. Returns 0 if they are missing. */
+/* Reads a number and the space after it. Returns 0 if they are missing, 2 if the number has a leading zero, and otherwise 1. */
 static int progress_get_number(const char *text, size_t len, size_t *at, uint64_t *ret)
 {
 	const size_t start = *at;
 
 	for (*ret = 0; *at < len && text[*at] >= '0' && text[*at] <= '9' && *ret <= DTSS_PROGRESS_MAX; ++*at)
 		*ret = *ret * 10 + (uint64_t)(text[*at] - '0');
-	return *at > start && *at < len && text[(*at)++] == ' ';
+	if (*at == start || *at == len || text[(*at)++] != ' ')
+		return 0;
+	return text[start] == '0' && *at > start + 2 ? 2 : 1;
 }
 
 int progress_decode(struct progress *ret, const char *text, size_t len)
 {
 	size_t at = 0;
+	const int first = progress_get_number(text, len, &at, &ret->done);
+	const int second = first ? progress_get_number(text, len, &at, &ret->total) : 0;
 
-	if (!progress_get_number(text, len, &at, &ret->done) || !progress_get_number(text, len, &at, &ret->total) ||
-	    !progress_in_range(ret->done, ret->total) || len - at > DTSS_PROGRESS_MESSAGE_LEN_MAX)
+	ret->awaits_storage = first == 2 && second == 2;
+	if (!second || !progress_in_range(ret->done, ret->total) || len - at > DTSS_PROGRESS_MESSAGE_LEN_MAX)
 		return DTSS_E_INVALID;
 	memcpy(ret->message, text + at, len - at);
 	ret->message[len - at] = '\0';

@@ -4,12 +4,14 @@
 
 #include <dtss/task.h>
 
-/* An append to DTSS_LOG_PROGRESS is the text "DONE TOTAL MESSAGE", with decimal numbers and a possibly empty message. */
+/* An append to DTSS_LOG_PROGRESS is the text "DONE TOTAL MESSAGE", with decimal numbers and a possibly empty message.
+ * A leading zero in both numbers, which older schedulers ignore, means that the attempt waits for the file storage. */
 #define PROGRESS_TEXT_MAX (2 * 17 + DTSS_PROGRESS_MESSAGE_LEN_MAX)
 
 /* A struct dtss_progress that owns its message. */
 struct progress {
 	uint64_t done, total;
+	int awaits_storage; /* Only progress_decode() sets it. */
 	char message[DTSS_PROGRESS_MESSAGE_LEN_MAX + 1];
 };
 

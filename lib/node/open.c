@@ -158,6 +158,8 @@ static void node_open_tell_cell(const struct dtss_node *n, const struct dtss_nod
 
 static void node_open_tell(const struct dtss_node *n, const struct dtss_node_config *c)
 {
+	if (c->reason != NULL && n->problem == NULL && c->wire != NULL)
+		*c->reason = node_linked_reason(n->linked);
 	if (c->message == NULL || c->message_cap == 0)
 		return;
 	if (n->problem != NULL)

@@ -265,6 +265,7 @@ int hub_open_node(struct hub *h, const struct hub_config *cfg, struct dtss_node 
 	node.worker = cfg->worker;
 	node.zone = hub_zone;
 	node.zone_ctx = &h->zone;
+	node.reason = cfg->reason;
 	node.message = message;
 	node.message_cap = message != NULL ? HUB_MESSAGE_MAX : 0;
 	rc = dtss_node_open(ret_node, &node, dtss_now());

@@ -22,6 +22,7 @@ struct hub_config {
 	const char *token;
 	const char *worker;
 	struct dtss_wire *wire; /* replaces path and token; the hub takes ownership */
+	uint32_t *reason;
 };
 
 /* An attempt to work on. hub_list() and hub_steps() return lists of these. Free each with hub_free(). */

@@ -34,6 +34,7 @@ def test_artifacts_wait_for_a_full_storage_and_outlast_their_process(site, stora
     task = api.waits(f"echo ran >>{site.path}/runs; head -c 700000 /dev/zero >data", "storage is full",
                      artifacts=["data"])
     assert "storage is full" in api.member.log()
+    until(lambda: api.get(f"/tasks/{task}")["reason"] == "waiting_for_storage", "the reason names the storage")
     first, = transfers(api.agent)
     os.kill(first, signal.SIGKILL)
     until(lambda: set(transfers(api.agent)) - {first}, "another process continues")
@@ -87,7 +88,8 @@ def test_a_task_that_cannot_receive_gives_up_its_slot(site, storage):
     site.agent([api.member], "worker", "--slots", 1)
     task = api.waits("cat data", "missing in the file storage", uploads=upload)
     api.run("true")
-    assert api.get(f"/tasks/{task}")["attempts"][0]["cause"] == "released"
+    attempt = api.get(f"/tasks/{task}")["attempts"][0]
+    assert (attempt["cause"], attempt["reason"]) == ("released", "waiting_for_storage")
     storage.put(key, b"data")
     assert api.output(api.wait(task)["id"]) == "data"
 
@@ -128,7 +130,8 @@ def test_a_task_continues_from_the_state_that_it_saved_when_its_agent_stopped(si
                       artifacts=["data"], retry={"attempts_max": 2, "backoff_ms_min": 1})
     until(lambda: api.output(task), "the task runs")
     api.agent.stop(None)
-    assert api.get(f"/tasks/{task}")["attempts"][0]["cause"] == "released"
+    attempt = api.get(f"/tasks/{task}")["attempts"][0]
+    assert (attempt["cause"], attempt["reason"]) == ("released", "waiting_for_storage")
     assert api.artifact(task, attempt=1) == b"saved"
     site.agent([api.member])
     assert len(api.wait(task)["attempts"]) == 3 and api.output(task) == "saved"

@@ -109,6 +109,13 @@ def tasks(cluster):
     return cluster.api("GET", "tasks")["tasks"]
 
 
+def test_a_wrong_token_has_its_reason_when_a_queue_is_opened(new_cluster):
+    cluster = new_cluster(agents=(), tokens=True)
+    script = "import dtss, sys\ntry: dtss.open(sys.argv[1]).jobs()\nexcept dtss.Refused as error: print(error.reason)"
+    env = {**cluster.env, "PYTHONPATH": BUILD / "python", "DTSS_TOKEN": "not-the-token-of-this-server"}
+    assert subprocess.check_output([sys.executable, "-c", script, cluster.scheduler.link], env=env) == b"invalid_token\n"
+
+
 def test_every_client_shows_the_schedulers_reason(page, new_cluster):
     cluster, stop = new_cluster(agents=()), threading.Event()
     cluster.start_agent("a", "--tags", "real")

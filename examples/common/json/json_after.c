@@ -324,7 +324,7 @@ static int name_refuse(struct json_reader *r, const struct json_named *named, co
 		snprintf(expected, sizeof expected, "a unique task name, but several tasks are named \"%.64s\"",
 			 named->name);
 	else
-		snprintf(expected, sizeof expected, "the name of a task in this request, not \"%.64s\"%s%.64s%s",
+		snprintf(expected, sizeof expected, "the name of a task in this request, not \"%.48s\"%s%.48s%s",
 			 named->name, near.best ? " (did you mean \"" : "", near.best ? near.best : "",
 			 near.best ? "\"?)" : "");
 	return json_expected(r, DTSS_E_INVALID, expected);

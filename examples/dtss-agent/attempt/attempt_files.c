@@ -317,7 +317,7 @@ static int poll_child(struct attempts *all, struct attempt *a, uint64_t now_ns, 
 	int err = 0, has_ended;
 
 	if (!f->child.pid && now_ns < f->child_ns) {
-		snprintf(ret->progress, sizeof ret->progress, "0 0 %s", f->why);
+		snprintf(ret->progress, sizeof ret->progress, "00 00 %s", f->why); /* see files/child.c */
 		return 0;
 	}
 	if (!f->child.pid) {

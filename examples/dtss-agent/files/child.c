@@ -145,11 +145,12 @@ static int prepare(void *ctx, CURL **easy, const char *method, const char *path)
 static int progress(void *ctx, uint64_t done_bytes, uint64_t total_bytes)
 {
 	const char *why = child.courier.problem.sentence;
+	const char *waits = why[0] ? "0" : ""; /* Leading zeros report a wait for the storage; see dtss_link(7). */
 
 	(void)ctx;
 	explain(why);
-	snprintf(child.report.progress, sizeof child.report.progress, "%llu %llu %s %s%s%.150s",
-		 (unsigned long long)done_bytes, (unsigned long long)total_bytes,
+	snprintf(child.report.progress, sizeof child.report.progress, "%s%llu %s%llu %s %s%s%.150s", waits,
+		 (unsigned long long)done_bytes, waits, (unsigned long long)total_bytes,
 		 child.job->is_sending ? "storing" : "receiving", child.what, why[0] ? "; retrying: " : "", why);
 	return -(pwrite(STDOUT_FILENO, &child.report, offsetof(struct child_report, leftover), 0) < 0);
 }

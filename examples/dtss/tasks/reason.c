@@ -30,7 +30,8 @@ static uint32_t infer(const json_t *object)
 	const struct dtss_task_spec spec = { .labels = &label,
 					     .label_count = json_object_get(labels, label.name) != NULL,
 					     .argc = json_array_size(json_object_get(object, "argv")),
-					     .array = optional_text(object, "array"),
+					     .array = task_has_items(object) ? DTSS_ITEMS_ARRAY :
+									       optional_text(object, "array"),
 					     .array_of = (uint64_t)task_number(object, "array_of"),
 					     .run_if = task_condition(object),
 					     .after_run = optional_text(object, "after_run"),

@@ -293,6 +293,7 @@ class Hub:
         self._readers: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
         self._hub, message = ctypes.c_void_p(), self._message()
         self._path, self._linked, self._closed = path, path is not None, False
+        config.reason = ctypes.pointer(reason := ctypes.c_uint32())
         finished = itertools.count()  # If the caller gives up, whoever finishes second closes the hub.
 
         def connect() -> int:
@@ -309,7 +310,7 @@ class Hub:
                 self.close()
             raise
         if code < 0:
-            error = _refused(code, message.value, False)
+            error = _refused(_with_reason(code, reason.value), message.value, False)
             error._is_down = code in (c.DTSS_E_NOT_FOUND, c.DTSS_E_CLOSED)
             raise error
 

@@ -87,6 +87,9 @@ def test_queues_are_paused_and_configured(any_store):
     q.resume("mail")
     q.work(until_idle=True)
     assert job.result(0) == "sent"
+    with pytest.raises(dtss.Refused) as finished:
+        job.cancel()
+    assert finished.value.reason == "task_finished"
     q.pause()
     assert [(queue.name, queue.paused) for queue in q.queues()] == [("default", True), ("mail", False)]
     with pytest.raises(TypeError, match="at least one of the settings"):

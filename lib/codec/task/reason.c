@@ -8,7 +8,7 @@
 #include "codec/schedule_record.h"
 #include "codec/spec_flow.h"
 
-/* This is the only place that decides the reason for a task's state or an attempt's end. */
+/* Decides the reason for a task's state or an attempt's end. The node adds only a running attempt's wait for the storage. */
 
 uint32_t dtss_attempt_reason(const struct dtss_task_view *task, size_t index)
 {

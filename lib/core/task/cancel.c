@@ -12,8 +12,12 @@ int dtss_sched_cancel(struct dtss_sched *s, struct dtss_time now, dtss_task_id i
 	if (!s->epoch)
 		return DTSS_E_NOT_LEADER;
 	s->answer_seq = DTSS_NEVER;
-	if (!t)
-		return sched_problem(s, DTSS_E_NOT_FOUND, "id", "the ID of an unfinished task", 0);
+	if (!t) {
+		const int has_finished = id.v > 0 && id.v < s->meta.next_task && id.v >> DTSS_CELL_SHIFT == s->cfg.cell;
+
+		return sched_refuse(s, DTSS_E_NOT_FOUND, has_finished ? DTSS_REASON_TASK_FINISHED : DTSS_REASON_NONE,
+				    "id", "the ID of an unfinished task");
+	}
 	if (dtss_task_state_terminal(t->state))
 		return sched_refuse(s, DTSS_E_STATE, DTSS_REASON_TASK_FINISHED, "state", "a task that has not ended");
 	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0)

@@ -95,6 +95,7 @@ void node_linked_send(struct dtss_node *n, const struct dtss_message *message);
 #ifdef DTSS_OMIT_LINK
 #define node_linked_denied(l, now, for_ms) 0
 #define node_linked_why(l) ""
+#define node_linked_reason(l) 0
 #define node_linked_put(n) 0
 #define node_linked_send(n, message) ((void)0)
 #define node_linked_withdraw(n, token) ((void)(n), (void)(token))

@@ -49,14 +49,17 @@ static int answer_links(struct dtss_node *n, const struct node_request *r, size_
 }
 
 /* Progress is not durable, so it is looked up when the response is handed out. */
-static void answer_progress(const struct dtss_node *n, const struct dtss_task_view *task, struct dtss_progress *ret)
+static void answer_progress(const struct dtss_node *n, const struct dtss_task_view *task, struct dtss_task_links *links)
 {
 	const struct progress *found = NULL;
 
 	if (task->attempt_count > 0 && n->sched != NULL)
 		found = progress_get(n->sched, task->id, task->attempts[task->attempt_count - 1].fence);
-	if (found != NULL)
-		*ret = (struct dtss_progress){ found->done, found->total, found->message };
+	if (found == NULL)
+		return;
+	links->progress = (struct dtss_progress){ found->done, found->total, found->message };
+	if (found->awaits_storage && !dtss_task_state_terminal(task->state))
+		links->reason = DTSS_REASON_WAITING_FOR_STORAGE;
 }
 
 int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t i, struct dtss_task_links *ret_links)
@@ -97,8 +100,8 @@ int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t 
 	if (a->type == DTSS_REQUEST_LIST || a->type == DTSS_REQUEST_FIND || a->type == DTSS_REQUEST_GET)
 		task = a->type == DTSS_REQUEST_GET ? a->u.task : a->u.list.tasks[i];
 	if (task != NULL) {
-		answer_progress(n, task, &links.progress);
 		links.reason = reason_of_task(task, &found);
+		answer_progress(n, task, &links);
 	}
 	memcpy(ret_links, &links, size < sizeof links ? size : sizeof links);
 	return 0;

@@ -121,7 +121,9 @@ static int open_add_advice(int error)
 
 static int app_open_hub(struct dtss_app *app, const char *location, struct dtss_app_options *options)
 {
-	struct hub_config config = { .worker = options->worker != NULL ? options->worker : HOST_WORKER };
+	uint32_t reason = DTSS_REASON_NONE;
+	struct hub_config config = { .worker = options->worker != NULL ? options->worker : HOST_WORKER,
+				     .reason = &reason };
 	char message[HUB_MESSAGE_MAX] = "";
 	int rc = app_connect(&config.wire, location, options);
 
@@ -131,7 +133,8 @@ static int app_open_hub(struct dtss_app *app, const char *location, struct dtss_
 	app->wire = config.wire;
 	rc = hub_open(&app->hub, &config, message);
 	if (rc < 0)
-		return open_add_advice(app_fail(rc, "%s", message[0] != '\0' ? message : dtss_strerror(rc)));
+		return open_add_advice(
+			app_because(reason, app_fail(rc, "%s", message[0] != '\0' ? message : dtss_strerror(rc))));
 	pthread_mutex_init(&app->offer_lock, NULL);
 	pthread_mutex_init(&app->lock, NULL);
 	pthread_cond_init(&app->changed, &app->hub->clock);

@@ -33,13 +33,13 @@ static const struct {
 	FIXED(dtss_store_done, 64),     FIXED(dtss_task_view, 96),     FIXED(dtss_time, 16),
 	FIXED(dtss_tls_config, 32),     FIXED(dtss_tokens, 40),        FIXED(dtss_violation, 32),
 	FIXED(dtss_work, 32),           FIXED(dtss_worker_view, 112),  FIXED(dtss_zone, 128),
-	FIXED(dtss_worker_health, 32),
+	FIXED(dtss_worker_health, 32),  FIXED(dtss_graph_problem, 40), FIXED(dtss_outcome, 24),
 };
 
 /* These may grow, because the library writes no more than the caller's size, or BATCH_WRITTEN. */
-static const char *const growing[] = { "dtss_answer_cells", "dtss_attempt_stats", "dtss_batch",
-				       "dtss_queue_stats",  "dtss_queue_view",    "dtss_sim_config",
-				       "dtss_sim_result",   "dtss_store_info",    "dtss_task_links" };
+static const char *const growing[] = { "dtss_answer_cells", "dtss_attempt_stats", "dtss_batch",      "dtss_queue_stats",
+				       "dtss_queue_view",   "dtss_sim_config",    "dtss_sim_result", "dtss_store_info",
+				       "dtss_task_links",   "dtss_typed_outcome" };
 
 START_TEST(fixed_structures_keep_their_released_size)
 {

@@ -96,7 +96,7 @@ START_TEST(a_timeout_after_a_stalled_step_uses_no_retry)
 	if (_i == 0)
 		app_result_is(id, "done");
 	else
-		RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED, "timeout");
+		RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED, "timed out");
 	ck_assert_int_ge(runs, 2);
 }
 END_TEST

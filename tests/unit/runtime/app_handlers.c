@@ -362,7 +362,7 @@ START_TEST(a_snooze_does_not_hide_a_timeout)
 {
 	dtss_task_id id = run(snooze_when_stopped, 1, "", JOB_OPTIONS(.timeout_ms = 50));
 
-	RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED, "timeout");
+	RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED, "timed out");
 	ck_assert_ptr_null(strstr(app_info(id)->error, "snooze"));
 }
 END_TEST
