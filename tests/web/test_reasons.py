@@ -24,13 +24,13 @@ C = r"""#include <dtss.h>
 #include <stdio.h>
 int main(int argc, char **argv)
 {
-	struct dtss_job_info *jobs;
-	struct dtss_app *app;
+    struct dtss_job_info *jobs;
+    struct dtss_app *app;
 
-	if (dtss_app_open(&app, argv[1], NULL) < 0 || dtss_app_list(app, NULL, &jobs) < 0)
-		return 1;
-	for (; jobs != NULL; jobs = jobs->next)
-		printf("%llu %s\n", (unsigned long long)jobs->id.v, dtss_reason_code(jobs->reason));
+    if (dtss_app_open(&app, argv[1], NULL) < 0 || dtss_app_list(app, NULL, &jobs) < 0)
+        return 1;
+    for (; jobs != NULL; jobs = jobs->next)
+        printf("%llu %s\n", (unsigned long long)jobs->id.v, dtss_reason_code(jobs->reason));
 }
 """
 
@@ -102,7 +102,8 @@ def submit_all(cluster):
     named = {task.get("name"): task["id"] for task in sorted(tasks(cluster), key=lambda task: task["id"])}
     ids.update({name: named[name] for name in ("not_needed", "run_succeeded", "dropped")})
     ids["max_failed"] = until(lambda: [task["id"] for task in tasks(cluster) if task["reason"] == "max_failed"])[0]
-    return ids, {new(**scripted(*BRIEF.values(), {"cause": "exit"})): list(BRIEF), new(run_if="echo"): ["condition_passed"]}
+    return ids, {new(**scripted(*BRIEF.values(), {"cause": "exit"})): list(BRIEF),
+                 new(run_if="echo"): ["condition_passed"]}
 
 
 def tasks(cluster):
@@ -113,7 +114,8 @@ def test_a_wrong_token_has_its_reason_when_a_queue_is_opened(new_cluster):
     cluster = new_cluster(agents=(), tokens=True)
     script = "import dtss, sys\ntry: dtss.open(sys.argv[1]).jobs()\nexcept dtss.Refused as error: print(error.reason)"
     env = {**cluster.env, "PYTHONPATH": BUILD / "python", "DTSS_TOKEN": "not-the-token-of-this-server"}
-    assert subprocess.check_output([sys.executable, "-c", script, cluster.scheduler.link], env=env) == b"invalid_token\n"
+    output = subprocess.check_output([sys.executable, "-c", script, cluster.scheduler.link], env=env)
+    assert output == b"invalid_token\n"
 
 
 def test_every_client_shows_the_schedulers_reason(page, new_cluster):
@@ -145,9 +147,10 @@ def test_every_client_shows_the_schedulers_reason(page, new_cluster):
         assert WORDING[code] in message or code in ("exit", "cancel", "dependency"), client
 
     # For these reasons, the page has a headline with more detail than the standard wording.
-    details = {"exit": "exited with status 3", "signal": "killed by signal 9", "indices_failed": "0 of 2 indices succeeded",
-               "dependency": "skipped because", "not_yet": "the sensor has checked", "starting": "assigned to worker",
-               "waiting_for_slot": "no worker has tag", "waiting_for_dependency": "waits for task"}
+    details = {"exit": "exited with status 3", "signal": "killed by signal 9", "starting": "assigned to worker",
+               "indices_failed": "0 of 2 indices succeeded", "dependency": "skipped because",
+               "not_yet": "the sensor has checked", "waiting_for_slot": "no worker has tag",
+               "waiting_for_dependency": "waits for task"}
     for code, id in ids.items():
         assert re.search(rf"^reason +{code}\nreason_text +{re.escape(WORDING[code])}$", cluster.dtss("show", id), re.M)
         page.open(cluster, f"#/tasks/{id}")

@@ -91,8 +91,8 @@ class Failed(Error):
     Raised by Job.result() if the job did not succeed.
 
     `state` is the job's terminal state and `detail` is its error. If the job was skipped, `dependency` is the ID of
-    the job that caused this; otherwise it is None. `job_id` is the ID of the job itself. `reason` is a stable code, such
-    as "timeout"; see the man page dtss_reasons(7).
+    the job that caused this; otherwise it is None. `job_id` is the ID of the job itself. `reason` is a stable code,
+    such as "timeout"; see the man page dtss_reasons(7).
     """
 
     def __init__(self, job: Job[Any], view: View) -> None:
