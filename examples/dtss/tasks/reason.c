@@ -9,6 +9,11 @@ static const char *optional_text(const json_t *object, const char *name)
 	return json_string_value(json_object_get(object, name));
 }
 
+static json_int_t optional_number(const json_t *object, const char *name)
+{
+	return json_integer_value(json_object_get(object, name));
+}
+
 static uint32_t cause_of(const json_t *object)
 {
 	const int cause = dtss_cause_parse(task_text(object, "cause"));
@@ -32,13 +37,13 @@ static uint32_t infer(const json_t *object)
 					     .argc = json_array_size(json_object_get(object, "argv")),
 					     .array = task_has_items(object) ? DTSS_ITEMS_ARRAY :
 									       optional_text(object, "array"),
-					     .array_of = (uint64_t)task_number(object, "array_of"),
+					     .array_of = (uint64_t)optional_number(object, "array_of"),
 					     .run_if = task_condition(object),
 					     .after_run = optional_text(object, "after_run"),
 					     .check_every_ms = json_object_get(object, "check_every_ms") != NULL };
 	struct dtss_attempt_view attempt = { .state = cause_of(last) ? DTSS_ATTEMPT_ENDED : DTSS_ATTEMPT_RUNNING,
-					     .outcome = { cause_of(last), (int32_t)task_number(last, "exit_code"), 0,
-							  (int32_t)task_number(last, "err"),
+					     .outcome = { cause_of(last), (int32_t)optional_number(last, "exit_code"),
+							  0, (int32_t)optional_number(last, "err"),
 							  optional_text(last, "detail") } };
 	const struct dtss_task_view view = { .state = state > 0 ? (uint32_t)state : 0,
 					     .cause = cause_of(object),
@@ -51,7 +56,7 @@ static uint32_t infer(const json_t *object)
 
 	if (strcmp(task_text(last, "control"), "snooze") == 0)
 		(void)dtss_outcome_set_control(&attempt.outcome, DTSS_CONTROL_SNOOZE,
-					       (uint64_t)task_number(last, "delay_ms"));
+					       (uint64_t)optional_number(last, "delay_ms"));
 	if (is_attempt)
 		return dtss_attempt_reason(&view, 0);
 	return state > 0 ? dtss_task_reason(&view, &links) : DTSS_REASON_NONE;
