@@ -152,7 +152,6 @@ struct dtss_job_info {
 	int64_t finished_ns;
 	struct dtss_progress progress;     /* The last progress report of the running attempt, or zeros and "". */
 	const struct dtss_task_spec *spec; /* All settings of the job, including its dependencies. */
-	uint32_t reason;                   /* Since 0.5. An enum dtss_reason for the state; see dtss_reasons(7). */
 };
 
 enum dtss_app_event_type {
@@ -257,6 +256,9 @@ DTSS_API int dtss_app_get(struct dtss_app *app, dtss_task_id id, struct dtss_job
 
 /* Lists jobs, newest first. Returns their number. The list is NULL if no job matches. */
 DTSS_API int dtss_app_list(struct dtss_app *app, const struct dtss_job_filter *filter, struct dtss_job_info **ret_list);
+
+/* Since 0.5. Returns the enum dtss_reason for the state in a job's snapshot; see dtss_reasons(7). */
+DTSS_API uint32_t dtss_job_info_reason(const struct dtss_job_info *info);
 
 /* Frees a job's snapshot and the rest of its list. NULL is allowed. */
 DTSS_API void dtss_job_info_free(struct dtss_job_info *info);

@@ -30,7 +30,7 @@ int main(int argc, char **argv)
     if (dtss_app_open(&app, argv[1], NULL) < 0 || dtss_app_list(app, NULL, &jobs) < 0)
         return 1;
     for (; jobs != NULL; jobs = jobs->next)
-        printf("%llu %s\n", (unsigned long long)jobs->id.v, dtss_reason_code(jobs->reason));
+        printf("%llu %s\n", (unsigned long long)jobs->id.v, dtss_reason_code(dtss_job_info_reason(jobs)));
 }
 """
 
@@ -152,7 +152,9 @@ def test_every_client_shows_the_schedulers_reason(page, new_cluster):
                "not_yet": "the sensor has checked", "waiting_for_slot": "no worker has tag",
                "waiting_for_dependency": "waits for task"}
     for code, id in ids.items():
-        assert re.search(rf"^reason +{code}\nreason_text +{re.escape(WORDING[code])}$", cluster.dtss("show", id), re.M)
+        on_terminal = subprocess.check_output(["script", "-qec", f"dtss show {id}", "/dev/null"], env=cluster.env,
+                                              stdin=subprocess.DEVNULL, text=True)
+        assert f"\nreason            {code} ({WORDING[code]})\n" in on_terminal
         page.open(cluster, f"#/tasks/{id}")
         page.wait(lambda: any(details.get(code, WORDING[code]) in headline.text.lower()
                               for headline in page.all(".why-headline")), f"the headline of task {id} ({code})")

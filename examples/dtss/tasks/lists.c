@@ -238,7 +238,9 @@ void print_members(const json_t *object)
 	json_t *value;
 
 	json_object_foreach ((json_t *)object, name, value) {
-		if (strcmp(name, "attempts") == 0)
+		if (strcmp(name, "attempts") == 0 ||
+		    (json_object_get(object, "attempts") &&
+		     (strcmp(name, "reason") == 0 || strcmp(name, "reason_text") == 0)))
 			continue;
 		output_printf(stdout, "%-17s ", name);
 		task_command(object, command, sizeof command);
@@ -332,6 +334,9 @@ static int show_each(struct cli *cli)
 				label_lost_count(call.json);
 			label_items(call.json);
 			print_members(call.json);
+			if (cli->terminal) /* Programs count on the released lines, and get the reason with --json. */
+				printf("%-18s%s (%s)\n", "reason", dtss_reason_code(task_reason(call.json)),
+				       dtss_reason_text(task_reason(call.json)));
 			print_substitute(call.json);
 			print_flow(cli, call.json);
 			print_download(call.json);

@@ -16,6 +16,11 @@ struct query_info {
 	char payload[] __attribute__((aligned(HUB_ALIGN)));
 };
 
+uint32_t dtss_job_info_reason(const struct dtss_job_info *info)
+{
+	return (uint32_t)((const struct query_info *)info)->entry->task.reason;
+}
+
 void dtss_job_info_free(struct dtss_job_info *info)
 {
 	while (info != NULL) {
@@ -51,8 +56,7 @@ static struct dtss_job_info *query_info_new(struct hub_entry *entry)
 					      .started_ns = task->started_ns,
 					      .finished_ns = task->finished_ns,
 					      .progress = { task->done, task->total, task->progress },
-					      .spec = spec,
-					      .reason = (uint32_t)task->reason };
+					      .spec = spec };
 	if (task->cause == DTSS_CAUSE_TIMEOUT && task->detail[0] == '\0')
 		whole->info.error = "the attempt timed out";
 	return &whole->info;
