@@ -203,7 +203,7 @@ START_TEST(the_digest_and_the_cause_reach_the_history)
 	prints("dtss show 1", "\nimage_digest      " DIGEST "\n");
 	report(3, fence, "\"kind\":\"ended\",\"cause\":\"out_of_memory\",\"detail\":\"image_digest=" DIGEST "; 64M\"");
 	json_decref(cluster_until(&c, 2, "succeeded"));
-	prints("dtss logs 2", "ran out of memory: 64M\n");
+	prints("dtss logs 2", "out_of_memory: 64M\n");
 
 	cluster_scheduler_kill(&c);
 	cluster_scheduler_start(&c);

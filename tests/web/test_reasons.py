@@ -86,6 +86,9 @@ def submit_all(cluster):
     ids["no_items"] = new(after=[f"items:{ids['succeeded']}"])
     ids["invalid_items"] = new(after=[f"items:{new('seq 10001 >$DTSS_RESULT')}"])
     ids["marked"] = cluster.api("POST", f"tasks/{new(hold=True)}/mark", {"state": "succeeded"})["id"]
+    array = new(hold=True, array="1-2")
+    cluster.api("POST", f"tasks/{array}/mark", {"state": "succeeded"})
+    assert cluster.api("GET", f"tasks/{array}")["reason"] == "marked"
     cluster.api("POST", f"tasks/{ids['cancel']}/cancel")
 
     def fire(name, *tasks, state="succeeded"):

@@ -4,14 +4,14 @@
 
 #include "common/json/json.h"
 
-/* The two fields that show an enum dtss_reason. They are absent for DTSS_REASON_NONE. */
+/* The fields that show an enum dtss_reason: its code, or also its wording. They are absent for DTSS_REASON_NONE. */
+#define JSON_REASON_CODE(structure, member)                                                                            \
+	{                                                                                                              \
+		.name = "reason", .kind = &kind_text, .write = json_reason_code_write, JSON_AT(structure, member),     \
+		.since = "0.5", .about = "Stable code for what has happened, such as gave_up; see dtss_reasons(7)"     \
+	}
 #define JSON_REASON(structure, member)                                                                                 \
-	{ .name = "reason",                                                                                            \
-	  .kind = &kind_text,                                                                                          \
-	  .write = json_reason_code_write,                                                                             \
-	  JSON_AT(structure, member),                                                                                  \
-	  .since = "0.5",                                                                                              \
-	  .about = "Stable code for what has happened, such as gave_up; see dtss_reasons(7)" },                        \
+	JSON_REASON_CODE(structure, member),                                                                           \
 	{                                                                                                              \
 		.name = "reason_text", .kind = &kind_text, .write = json_reason_text_write,                            \
 		JSON_AT(structure, member), .since = "0.5", .about = "Standard wording of the reason, for people"      \

@@ -51,6 +51,7 @@ static uint32_t infer(const json_t *object)
 					     .attempts = &attempt,
 					     .attempt_count = last != NULL };
 	const struct dtss_task_links links = { .size = sizeof links,
+					       .retried_by = { (uint64_t)optional_number(object, "retried_by") },
 					       .indices.count = json_object_get(object, "indices") != NULL,
 					       .snoozes = json_object_get(object, "snoozes") != NULL };
 

@@ -32,7 +32,7 @@ static const struct json_field node_fields[] = {
 	{ NODE(name), .kind = &kind_text, .flags = JSON_THERE },
 	{ NODE(state), .kind = &kind_word, .words = &summary_states, .flags = JSON_THERE },
 	{ NODE(cause), .kind = &kind_word, .words = &json_causes },
-	JSON_REASON(struct brief, reason),
+	JSON_REASON_CODE(struct brief, reason),
 	{ .name = "after",
 	  .kind = &kind_numbers,
 	  JSON_MANY(struct brief, after, after_count),

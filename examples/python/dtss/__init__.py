@@ -99,7 +99,7 @@ class Failed(Error):
         self.job_id, self.reason, self.dependency = view.id, view.reason, view.culprit or None
         reason = wording = c.WORDINGS[view.reason]
         if view.detail and view.state != "skipped":
-            reason = view.detail if view.reason == "exit" else f"{wording}: {view.detail}"
+            reason = view.detail if view.reason in ("exit", "signal") else f"{wording}: {view.detail}"
         if view.culprit:
             reason = f"its dependency job {view.culprit} did not succeed"
             with suppress(Refused):  # The dependency may have been removed.

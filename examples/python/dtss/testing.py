@@ -38,6 +38,7 @@ from ._postgres import commit_probe, driver_of
 from ._spec import AFTER_WHEN, Packed, pairs_of, texts_of
 
 SNOOZES_MAX = 10_000
+REASONS = {code: number for number, code in c.REASONS.items()}
 
 
 class Killed(BaseException):
@@ -64,7 +65,7 @@ class Run:
         """Return the job as a struct hub_entry."""
         task = c.hub_task(id=self.id, state=STATES[self.view.state], attempts=self.view.attempts, snoozes=self.snoozes,
                           detail=cut(self.view.detail, c.DTSS_DETAIL_LEN_MAX), retried_by=self.view.retried_by,
-                          created_ns=self.created_ns)
+                          created_ns=self.created_ns, reason=REASONS[self.view.reason or "running"])
         if self.progress and not self.view.ended:
             task.has_progress, (task.done, task.total, task.progress) = 1, self.progress[-1]
         return c.hub_entry(task, ctypes.pointer(self.spec))

@@ -32,7 +32,7 @@ def test_retry_replaces_the_backoff_and_counts_as_an_attempt(any_store):
 
     job = poll.submit()
     any_store.work(until_idle=True)
-    with pytest.raises(dtss.Failed, match="failed: not yet$"):
+    with pytest.raises(dtss.Failed, match="failed: not yet, but it has no retries left"):
         job.result()
     assert [number for number, _ in starts] == [1, 2, 3]
     assert starts[2][1] - starts[0][1] >= 0.1

@@ -32,7 +32,7 @@ def test_debounce_replaces_only_an_equal_call(any_store):
     index = any_store.task(name="index", debounce=3600)(lambda page: None)
     jobs = [index.submit(page) for page in "aba"]
     assert [job.state for job in jobs] == ["cancelled", "delayed", "delayed"]
-    with pytest.raises(dtss.Failed, match="^job 1 cancelled: task 3 with the same debounce key replaced it$"):
+    with pytest.raises(dtss.Failed, match="^job 1 cancelled: replaced by a task with the same debounce key$"):
         jobs[0].result()
 
 

@@ -58,9 +58,11 @@ static uint32_t reason_of_success(const struct dtss_task_view *task, const struc
 		return DTSS_REASON_SUCCEEDED;
 	if (verdict != 0)
 		return verdict == VERDICT_RUN_SUCCEEDED ? DTSS_REASON_RUN_SUCCEEDED : DTSS_REASON_NO_ITEMS;
-	/* Only an array or a marked task succeeds without an attempt of its own. */
-	return links->array.count > 0 && slot_label(task->spec, DTSS_LABEL_MARKED) == NULL ? DTSS_REASON_SUCCEEDED :
-											     DTSS_REASON_MARKED;
+	/* Only an array or a marked task succeeds without an attempt. A mark replaces an array that has not started. */
+	if (links->array.count == 0 || slot_label(task->spec, DTSS_LABEL_MARKED) != NULL ||
+	    (task->started_ns == 0 && links->successor != 0))
+		return DTSS_REASON_MARKED;
+	return DTSS_REASON_SUCCEEDED;
 }
 
 static uint32_t reason_of_failure(const struct dtss_task_view *task, const struct record_links *links)
@@ -121,6 +123,9 @@ static uint32_t reason_infer(const struct dtss_task_view *task, const struct dts
 	const int is_unmarked = slot_label(spec, DTSS_LABEL_MARKED) == NULL;
 	struct record_links likely = { .array.count = links->indices.count };
 
+	if (task->state == DTSS_TASK_SUCCEEDED && is_unmarked && links->retried_by.v != 0 &&
+	    (only_waited || (spec_has_text(spec->array) && spec->array_of == 0)))
+		return DTSS_REASON_SUCCEEDED; /* It may have been marked, or run again later. */
 	if (task->cause == DTSS_CAUSE_TIMEOUT && (only_waited || has_checked))
 		likely.flow = (uint64_t)VERDICT_GAVE_UP * FLOW_VERDICT;
 	else if (is_unmarked && likely.array.count == 0 && spec_has_text(spec->array) && spec->array_of == 0)

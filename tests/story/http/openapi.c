@@ -66,7 +66,8 @@ static const struct step {
 	{ "POST", POLL "3000",
 	  "{\"name\":\"w\",\"incarnation\":2,\"number\":3,\"fence_seen\":4,\"max_tasks\":4,\"tags\":[\"gpu\"],\"held\":["
 	  "{\"task\":3,\"fence\":3,\"attempt\":1,\"state\":\"running\"}],\"reports\":["
-	  "{\"task\":1,\"fence\":1,\"attempt\":1,\"kind\":\"ended\",\"cause\":\"exit\",\"exit_code\":7},"
+	  "{\"task\":1,\"fence\":1,\"attempt\":1,\"kind\":\"ended\",\"cause\":\"exit\",\"exit_code\":7,"
+	  "\"detail\":\"no result; last words: no such table\"},"
 	  "{\"task\":2,\"fence\":2,\"attempt\":1,\"kind\":\"ended\",\"cause\":\"signal\",\"signal\":9},"
 	  "{\"task\":4,\"fence\":4,\"attempt\":1,\"kind\":\"ended\",\"cause\":\"start_failed\",\"err\":2,"
 	  "\"detail\":\"no such file\"}]}",

@@ -7,7 +7,7 @@ import { contains } from "./parts.js";
 /**
  * @typedef {{id: number, name?: string, state: string, cause?: string, after?: number[], after_when?: string[],
  *   after_group?: string, on_failure?: boolean, created_ms: number, started_ms?: number, finished_ms?: number,
- *   attempts?: number, retry_of?: number, marked?: string, reason?: string, reason_text?: string, command?: string,
+ *   attempts?: number, retry_of?: number, marked?: string, reason?: string, command?: string,
  *   allow_failure?: boolean, check_every_ms?: number, after_run?: string, for_each?: boolean,
  *   indices?: {count: number, succeeded?: number, failed?: number}}} GraphNode
  * A task of a schedule's definition has an empty state, and its command.
