@@ -12,7 +12,7 @@ def test_a_cluster_of_one_keeps_its_tasks_and_can_move(site):
     site.submit([one], "kept")
     assert (one.dir / "log/member").stat().st_mode & 0o777 == 0o600
     second = site.member()
-    second.dir = one.dir
+    second.dir, second.store = one.dir, one.store
     assert f"{one.dir} is in use by a running scheduler" in second.fails()
     one.kill()
     second.start()
