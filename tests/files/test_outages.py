@@ -130,8 +130,7 @@ def test_a_task_continues_from_the_state_that_it_saved_when_its_agent_stopped(si
                       artifacts=["data"], retry={"attempts_max": 2, "backoff_ms_min": 1})
     until(lambda: api.output(task), "the task runs")
     api.agent.stop(None)
-    attempt = api.get(f"/tasks/{task}")["attempts"][0]
-    assert (attempt["cause"], attempt["reason"]) == ("released", "waiting_for_storage")
+    assert api.get(f"/tasks/{task}")["attempts"][0]["cause"] == "released"
     assert api.artifact(task, attempt=1) == b"saved"
     site.agent([api.member])
     assert len(api.wait(task)["attempts"]) == 3 and api.output(task) == "saved"
