@@ -83,7 +83,7 @@
 
 enum dtss_reason {
 	DTSS_REASON_NONE = 0,
-#define DTSS_REASON_ENUM(name, value, code, text) name = value,
+#define DTSS_REASON_ENUM(name, value, code, text) name = (value),
 	DTSS_REASON_MAP(DTSS_REASON_ENUM)
 #undef DTSS_REASON_ENUM
 		DTSS_REASON_ENUM_END = 65536

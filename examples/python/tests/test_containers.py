@@ -71,7 +71,7 @@ def test_the_digest_is_separate_from_the_error(place):
         fence = json.loads(place.dtss("show", "--json", "1"))["attempts"][0]["fence"]
         poll(number=2, fence_seen=fence, reports=[{"task": 1, "fence": fence, "attempt": 1, "kind": "ended",
                                                    "cause": "out_of_memory", "detail": f"image_digest={digest}; 64M"}])
-        with pytest.raises(dtss.Failed, match="^job 1 failed: 64M$"):
+        with pytest.raises(dtss.Failed, match="^job 1 failed: ran out of memory: 64M$"):
             job.result(timeout=30)
         assert job.image_digest == digest
     finally:

@@ -12,7 +12,7 @@ Suite *suite_unit_outcome(void);
 	{                                                                                                              \
 		0, text,                                                                                               \
 		{                                                                                                      \
-			.message = text                                                                                \
+			.message = (text)                                                                              \
 		}                                                                                                      \
 	}
 

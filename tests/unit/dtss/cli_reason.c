@@ -28,7 +28,7 @@ START_TEST(a_missing_or_unknown_reason_is_inferred)
 	json_t *object;
 
 	for (size_t i = 0; older[_i][1][i]; i++)
-		text[i] = older[_i][1][i] == '\'' ? '"' : older[_i][1][i];
+		text[i] = (char)(older[_i][1][i] == '\'' ? '"' : older[_i][1][i]);
 	object = json_loads(text, 0, NULL);
 	ck_assert_ptr_nonnull(object);
 	ck_assert_str_eq(dtss_reason_code(task_reason(object)), older[_i][0]);
