@@ -142,7 +142,8 @@ def test_a_signal_reaches_the_thread_that_waits_for_it(place):
         add.submit(1).result()
         signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
         os.kill(os.getpid(), signal.SIGTERM)
-        print(int(signal.sigwait([signal.SIGTERM])))
+        print(int(signal.sigwait([signal.SIGTERM])), flush=True)
+        os._exit(0)  # CPython before 3.11.6 can crash if a daemon thread starts another thread while it exits.
     """) == f"{int(signal.SIGTERM)}\n"
 
 
