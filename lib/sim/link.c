@@ -36,8 +36,8 @@ static int link_dial(struct dtss_wire *wire, struct dtss_time now)
 	cfg.size = sizeof cfg;
 	cfg.ctx = l;
 	error = dtss_guest_open(&l->guest, l->sim->schedulers[l->scheduler].node, &cfg);
-	if (error == 0 &&
-	    !l->sim->faults.rate[DTSS_SIM_FAULT_NOMEM]) /* The other runs have a scheduler of 0.4 on their links. */
+	/* Only runs with allocation failures send reasons. In the others, clients infer them, as with a scheduler of 0.4. */
+	if (error == 0 && !l->sim->faults.rate[DTSS_SIM_FAULT_NOMEM])
 		dtss_private_omit_reasons(l->guest);
 	return error;
 }
