@@ -179,7 +179,8 @@ static int schedule_backlog(const struct dtss_node *n, const struct node_schedul
 
 /*
  * S61: a run that ended while there was no leader still looks unfinished. Returns 1 if the overlap policy would now drop or
- * cancel a run on such evidence. An offline worker must not hold up the others of a schedule that runs on each of them.
+ * cancel a run on such evidence, 0 if not, or DTSS_E_NOMEM. An offline worker must not hold up the others of a schedule that
+ * runs on each of them.
  */
 static int schedule_awaits_report(struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
 {
@@ -198,7 +199,7 @@ static int schedule_awaits_report(struct dtss_node *n, struct dtss_time now, str
 		if (access_same_owner(view.spec, one->plan.def.task) &&
 		    contact_awaits_report(n->sched, now, view.id, one->plan.def.each != NULL))
 			return 1;
-	return rc == DTSS_E_NOMEM;
+	return rc == DTSS_E_NOMEM ? rc : 0;
 }
 
 /* Submits a regular run, which waits if it has found a backlog or replaces other runs. */
@@ -348,8 +349,9 @@ static int schedule_queued(struct dtss_node *n, struct dtss_time now, struct nod
 	if (slots->live_count > 0 && one->plan.def.overlap == DTSS_OVERLAP_QUEUE &&
 	    (rc = schedule_backlog(n, one)) <= BACKLOG_NONE)
 		return rc;
-	if (schedule_awaits_report(n, now, one)) /* The overlap policy may have been edited since. */
-		return 0;
+	rc = schedule_awaits_report(n, now, one); /* The overlap policy may have been edited since. */
+	if (rc != 0)
+		return rc < 0 ? rc : 0; /* After an error, a later time must not be decided first. */
 	slots->queued_ns = 0;
 	rc = schedule_run(n, now, one, slot);
 	if (rc != 0)
