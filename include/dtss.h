@@ -55,6 +55,7 @@
 #include <dtss/outcome.h>
 #include <dtss/policy.h>
 #include <dtss/reason.h>
+#include <dtss/warning.h>
 #include <dtss/record.h>
 #include <dtss/share.h>
 #include <dtss/task.h>

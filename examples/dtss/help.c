@@ -93,6 +93,7 @@ const struct option_group help_task_groups[] = {
 	{ "Retries and time limits", "retries timeout start-deadline" },
 	{ "Arrays", "array max-active max-failed" },
 	{ "Notification", "notify-run notify-on" },
+	{ "Warnings", "strict allow" },
 	{ "Output", "dry-run wait json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },

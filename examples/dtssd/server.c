@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/warnings.h"
 #include "dtssd/api/metrics.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/cells/headers.h"
@@ -221,6 +222,7 @@ static void exchange_free(struct exchange *x)
 		free(x->relay->caller);
 	}
 	free(x->relay);
+	free(x->warnings);
 	mem->release(mem->ctx, x, x->size);
 }
 
@@ -235,6 +237,7 @@ static void take_answer(struct exchange *x, size_t index, const struct dtss_answ
 {
 	x->asked--;
 	cell_headers_note(x);
+	warnings_collect(x, index);
 	if (answer->result == DTSS_E_DENIED)
 		incidents_forbidden(x, answer);
 	x->answer_index = index;

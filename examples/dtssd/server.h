@@ -135,8 +135,10 @@ struct exchange {
 	struct ask ask;
 	size_t asked; /* questions that the node has not answered */
 	answered_fn *answered;
-	answered_fn *succeeded; /* of exchange_fetch() */
-	size_t answer_index;    /* during answered(): the index of the question */
+	answered_fn *succeeded;        /* of exchange_fetch() */
+	size_t answer_index;           /* during answered(): the index of the question */
+	struct dtss_warning *warnings; /* see api/warnings.h */
+	size_t warning_count;
 	/* the deadline, or somebody who knows that there is something new */
 	void (*due)(struct exchange *x);
 	uint64_t deadline_ns;

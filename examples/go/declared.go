@@ -129,6 +129,7 @@ var taskReasons = map[uint32]struct{ code, text string }{
 	86: {"held", "on hold"},
 	87: {"starting", "starting"},
 	88: {"running", "running"},
+	89: {"strict", "failed on a warning, because it is strict"},
 }
 
 var etaStatusNames = map[uint8]string{
@@ -213,6 +214,8 @@ var specFields = [...]byte{
 	48: 'N', // after_run_offset_ms
 	49: 'T', // uploads
 	50: 'S', // artifacts
+	51: 'N', // strict
+	52: 'N', // allow
 }
 
 // The output streams that Jobs.Output can read.

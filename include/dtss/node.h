@@ -390,6 +390,8 @@ struct dtss_task_links {
 	struct dtss_progress progress; /* of its live attempt; message is NULL if there is no progress */
 	/* since 0.5 */
 	uint64_t reason; /* GET, LIST and FIND: an enum dtss_reason, or 0; see dtss_task_reason() */
+	uint64_t
+		warnings; /* likewise: the set of its own warnings and those of its indices; see dtss_task_warnings() */
 };
 
 /* Memory for dtss_node_authorize_heartbeat(). It needs no initialisation, and must not be moved while it is in use. */

@@ -20,6 +20,15 @@ enum dtss_circumstance {
 	DTSS_CIRCUMSTANCE_STORAGE = 11 /* Like TRANSIENT, for an outage that kept its files from being transferred. */
 };
 
+#define DTSS_OUTCOME_WARNINGS_MAX 4
+#define DTSS_OUTCOME_ARGUMENT_LEN_MAX                                                                                  \
+	80 /* A longer argument is cut, and later ones are left out if there is no room. */
+
+struct dtss_outcome_warning {
+	uint32_t reason;      /* of DTSS_WARNING_MAP */
+	const char *argument; /* a detail for its message, such as file names separated by ", "; NULL: none */
+};
+
 /* An outcome with one field for each value. struct dtss_outcome is its packed form, which is sent and stored. */
 struct dtss_typed_outcome {
 	size_t size;
@@ -39,6 +48,8 @@ struct dtss_typed_outcome {
 	const char *image_digest; /* Each string is NULL if there is none. */
 	const char *message;
 	const char *last_line; /* of the attempt's output */
+	size_t warning_count;
+	struct dtss_outcome_warning warnings[DTSS_OUTCOME_WARNINGS_MAX];
 };
 
 #ifdef __cplusplus

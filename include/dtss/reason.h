@@ -7,10 +7,10 @@
 #include <dtss/task.h>
 
 /*
- * The reasons for a task's state, for an attempt's end and for an error; see dtss_reasons(7). Since 0.5.
+ * The reasons for a task's state, for an attempt's end, an error and a warning; see dtss_reasons(7). Since 0.5.
  * X(enumerator, value, code, wording). A published value and its code never change, but the wording may.
  */
-#define DTSS_REASON_MAP(X) DTSS_TASK_REASON_MAP(X) DTSS_ERROR_REASON_MAP(X)
+#define DTSS_REASON_MAP(X) DTSS_TASK_REASON_MAP(X) DTSS_ERROR_REASON_MAP(X) DTSS_WARNING_MAP(X)
 
 /* The values from 1 to 14 and their codes are those of enum dtss_cause. The other reasons are more specific than a cause. */
 #define DTSS_TASK_REASON_MAP(X)                                                                                        \
@@ -52,7 +52,8 @@
 	X(DTSS_REASON_WAITING_FOR_SLOT, 85, "waiting_for_slot", "waiting for a worker or a limit")                     \
 	X(DTSS_REASON_HELD, 86, "held", "on hold")                                                                     \
 	X(DTSS_REASON_STARTING, 87, "starting", "starting")                                                            \
-	X(DTSS_REASON_RUNNING, 88, "running", "running")
+	X(DTSS_REASON_RUNNING, 88, "running", "running")                                                               \
+	X(DTSS_REASON_STRICT, 89, "strict", "failed on a warning, because it is strict")
 
 /* The reasons for errors have values from 200. */
 #define DTSS_ERROR_REASON_MAP(X)                                                                                       \
@@ -77,6 +78,18 @@
 	X(DTSS_REASON_CELL_UNAVAILABLE, 218, "cell_unavailable", "a cell is unavailable")                              \
 	X(DTSS_REASON_CELL_OUTDATED, 219, "cell_outdated", "a cell runs an older release")                             \
 	X(DTSS_REASON_CELL_SECRET_REPLACED, 220, "cell_secret_replaced", "the cell secret was replaced")
+
+/* The reasons for warnings have values from 300 to 363; see <dtss/warning.h>. */
+#define DTSS_WARNING_MAP(X)                                                                                            \
+	X(DTSS_WARNING_LEFT_FILES, 300, "left_files", "left files in a directory that was deleted")                    \
+	X(DTSS_WARNING_KILLED_PROCESSES, 301, "killed_processes", "left processes that were killed")                   \
+	X(DTSS_WARNING_NO_RESULT, 312, "no_result", "the source of its items wrote no result")                         \
+	X(DTSS_WARNING_UNCHECKED_COMMAND, 316, "unchecked_command", "the script ignores the failure of a command")     \
+	X(DTSS_WARNING_SHELL_SYNTAX, 334, "shell_syntax", "the program's name looks like a shell command")             \
+	X(DTSS_WARNING_KEY_FAILED, 335, "key_failed", "the key belongs to a task that did not succeed")                \
+	X(DTSS_WARNING_LOST_OPTIONS, 350, "lost_options", "an option has replaced the keys of a decorator")            \
+	X(DTSS_WARNING_SKIPPING, 357, "skipping", "the schedule is skipping its times")                                \
+	X(DTSS_WARNING_OVERDUE, 360, "overdue", "the schedule has had no success for too long")
 
 /* An error without a specific reason has a general one. For DTSS_E_BUSY, the code is "BUSY" and the wording dtss_strerror(). */
 #define DTSS_REASON_OF_ERROR(error) ((uint32_t)(1000 - (error)))

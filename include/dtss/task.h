@@ -227,10 +227,14 @@ struct dtss_task_spec {
 	const char *uploads;          /* the ID of an upload, as dtssd returned it; NULL: none */
 	const char *const *artifacts; /* patterns of the files to keep, relative to the task's directory */
 	size_t artifact_count;        /* at most DTSS_ARTIFACTS_MAX */
+	/* Since release 5; see dtss_warnings(7). */
+	uint64_t
+		strict; /* 1: a warning refuses the submission or fails the attempt. It requires a worker of release 5. */
+	uint64_t allow; /* the warnings to omit, as a set of DTSS_WARNING_BIT() */
 };
 
 /* The newest release that has added a field to a task. Workers have a tag for each release from 2 to this one. Since 0.5. */
-#define DTSS_SPEC_RELEASE 4
+#define DTSS_SPEC_RELEASE 5
 
 /* A task that was left out by a condition is skipped with this cause. Since 0.4, as are the next two. */
 #define DTSS_CAUSE_LEFT_OUT DTSS_CAUSE_RULE

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/outcome.h"
 #include <dtss/error.h>
+#include <dtss/warning.h>
 #include "base/size.h"
 #include "codec/cut.h"
 #include "codec/image.h"
@@ -27,15 +28,18 @@
 #define PACKED_SECONDS 0x10000000 /* The bits below this one count seconds, not milliseconds. */
 
 /*
- * The detail has up to four parts, in this order:
+ * The detail has these optional parts, in this order:
  *
- *      image_digest=sha256:0123...cdef; usage=1536KiB,12ms,3000ms; the message; last words: no such table
+ *      image_digest=sha256:0123...cdef; usage=1536KiB,12ms,3000ms; warn=left_files(a, b); the message; last words: no such table
  *
  * The third number is the duration. Without a digest and a usage, the duration is written as usage=,,3000ms.
  */
 #define PACKED_JOINT "; "
 #define PACKED_DIGEST "image_digest="
 #define PACKED_USAGE "usage="
+#define PACKED_WARNING "warn="
+#define PACKED_WARNINGS_LEN_MAX 120 /* So much room is left after a SHA-256 digest and a usage. */
+#define PACKED_CODE_LEN_MAX 23      /* Warnings without arguments then always fit. */
 #define PACKED_LAST_LINE "last words: "
 #define PACKED_NUMBER_MAX UINT64_C(999999999999) /* 900 TiB, or 31 years */
 #define PACKED_DIGITS_MAX 12
@@ -106,6 +110,34 @@ int32_t outcome_pack_err(const struct dtss_typed_outcome *o)
 	       (int32_t)(in_seconds ? PACKED_SECONDS | (o->delay_ms + 999) / 1000 : o->delay_ms);
 }
 
+static size_t warning_bare_len(const struct dtss_outcome_warning *w)
+{
+	return sizeof PACKED_WARNING PACKED_JOINT - 1 + strlen(dtss_reason_code(w->reason));
+}
+
+/* An argument cannot contain a semicolon, which would end its part, or a control character. */
+static void pack_warnings(struct packer *p, const struct dtss_typed_outcome *o)
+{
+	char argument[DTSS_OUTCOME_ARGUMENT_LEN_MAX + 1];
+	size_t len = 0;
+
+	for (size_t i = 0; i < o->warning_count; i++)
+		len += warning_bare_len(&o->warnings[i]);
+	for (size_t i = 0; i < o->warning_count; i++) {
+		packer_part(p, PACKED_WARNING, dtss_reason_code(o->warnings[i].reason));
+		cut_text(argument, sizeof argument, o->warnings[i].argument ? o->warnings[i].argument : "");
+		if (argument[0] == '\0' || len + strlen(argument) + 2 > PACKED_WARNINGS_LEN_MAX)
+			continue;
+		len += strlen(argument) + 2;
+		for (char *at = argument; *at != '\0'; at++)
+			if (*at == ';' || (unsigned char)*at < ' ' || *at == 0x7f)
+				*at = '?';
+		packer_add(p, "(");
+		packer_add(p, argument);
+		packer_add(p, ")");
+	}
+}
+
 static const char *pack_detail(const struct dtss_typed_outcome *o, char text[OUTCOME_TEXT_SIZE])
 {
 	struct packer p;
@@ -122,6 +154,7 @@ static const char *pack_detail(const struct dtss_typed_outcome *o, char text[OUT
 		packer_add(&p, ",");
 		packer_number(&p, o->duration_ms, "ms");
 	}
+	pack_warnings(&p, o);
 	packer_part(&p, "", o->message);
 	packer_part(&p, PACKED_LAST_LINE, o->last_line);
 	p.text[p.len] = '\0';
@@ -131,7 +164,8 @@ static const char *pack_detail(const struct dtss_typed_outcome *o, char text[OUT
 
 struct dtss_outcome outcome_pack(const struct dtss_typed_outcome *o, char text[OUTCOME_TEXT_SIZE])
 {
-	const int has_detail = o->image_digest || o->has_usage || o->has_duration || o->message || o->last_line;
+	const int has_detail = o->image_digest || o->has_usage || o->has_duration || o->message || o->last_line ||
+			       o->warning_count;
 
 	return (struct dtss_outcome){ o->cause, o->exit_code, o->signal, outcome_pack_err(o),
 				      has_detail ? pack_detail(o, text) : NULL };
@@ -146,6 +180,9 @@ int dtss_outcome_pack(const struct dtss_typed_outcome *typed, struct dtss_outcom
 	    (!o.has_usage && (o.peak_kib || o.cpu_ms)) || (!o.has_duration && o.duration_ms) ||
 	    (o.image_digest && (!image_is_digest(o.image_digest) || (o.has_duration && !o.has_usage))))
 		return DTSS_E_INVALID;
+	for (size_t i = 0; i < o.warning_count; i++)
+		if (i == DTSS_OUTCOME_WARNINGS_MAX || dtss_warning_bit(o.warnings[i].reason) == 0)
+			return DTSS_E_INVALID;
 	if (o.delay_ms > (PACKED_SECONDS - 1) * UINT64_C(1000))
 		return DTSS_E_TOO_BIG;
 	*ret_outcome = outcome_pack(&o, text);
@@ -206,6 +243,29 @@ static void unpack_usage(const char **rest, struct dtss_typed_outcome *o)
 	o->duration_ms = duration_ms;
 }
 
+/* Returns 1 if it has read a warning. One of a later release stays in the message. */
+static int unpack_warning(const char *detail, const char **rest, struct dtss_typed_outcome *o, char *text)
+{
+	const char *at = packed_skip(*rest, PACKED_WARNING), *end = at, *argument;
+	struct dtss_outcome_warning w = { 0 };
+	char code[PACKED_CODE_LEN_MAX + 1];
+
+	while (end != NULL && *end != '\0' && *end != ';')
+		end++;
+	for (argument = at; argument != end && *argument != '(';)
+		argument++;
+	if (at == NULL || o->warning_count == DTSS_OUTCOME_WARNINGS_MAX || end - detail >= OUTCOME_TEXT_SIZE ||
+	    argument - at > PACKED_CODE_LEN_MAX || (argument != end && (end[-1] != ')' || end - argument < 3)))
+		return 0;
+	w.reason = dtss_reason_parse(unpack_copy(code, at, (size_t)(argument - at)));
+	if (dtss_warning_bit(w.reason) == 0 || !unpack_part_ends(end, rest))
+		return 0;
+	if (argument++ != end)
+		w.argument = unpack_copy(text + (argument - detail), argument, (size_t)(end - 1 - argument));
+	o->warnings[o->warning_count++] = w;
+	return 1;
+}
+
 /* A part that does not end the detail is copied to the same offset in text. */
 static const char *unpack_detail(const char *detail, struct dtss_typed_outcome *o, char *text)
 {
@@ -215,6 +275,8 @@ static const char *unpack_detail(const char *detail, struct dtss_typed_outcome *
 	if (len > 0 && unpack_part_ends(at + len, &rest))
 		o->image_digest = unpack_copy(text + (at - detail), at, len);
 	unpack_usage(&rest, o);
+	while (unpack_warning(detail, &rest, o, text))
+		;
 	o->last_line = packed_skip(rest, PACKED_LAST_LINE);
 	o->message = o->last_line == NULL ? rest : NULL;
 	at = o->message != NULL ? strchr(rest, ';') : NULL;

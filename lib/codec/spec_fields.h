@@ -103,7 +103,9 @@
 	X(after_run_offset_ms, SIGNED, _, 48, 4, COMPARED, NEEDED, PUBLIC, 0, \
 	  SQL(after_run_offset_ms, RANGE(-DTSS_DURATION_MS_MAX, DTSS_DURATION_MS_MAX))) \
 	X(uploads, TEXT, _, 49, 4, COMPARED, NEEDED, PUBLIC, 0, NO_SQL) \
-	X(artifacts, SET, artifact_count, 50, 4, COMPARED, NEEDED, PUBLIC, 0, SQL(artifacts, ARRAY_OF(string)))
+	X(artifacts, SET, artifact_count, 50, 4, COMPARED, NEEDED, PUBLIC, 0, SQL(artifacts, ARRAY_OF(string))) \
+	X(strict, NUMBER, _, 51, 5, IGNORED, NEEDED, PUBLIC, 1, SQL(strict, BOOLEAN)) \
+	X(allow, NUMBER, _, 52, 5, IGNORED, OPTIONAL, PUBLIC, 0, SQL(allow, ARRAY_OF(string)))
 /* clang-format on */
 
 #define SPEC_SKIP(...)

@@ -204,7 +204,9 @@ extern const struct json_shape json_task_view; /* struct json_shown */
 struct json_shown {
 	const struct dtss_task_view *task;
 	struct dtss_task_links links;
-	int with_payload; /* only in a response about a single task */
+	int with_payload;                    /* only in a response about a single task */
+	const struct dtss_warning *warnings; /* about the request that submitted it; at most DTSS_WARNINGS_MAX */
+	size_t warning_count;
 };
 extern const struct json_shape json_worker; /* struct json_shown_worker */
 struct json_shown_worker {

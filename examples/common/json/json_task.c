@@ -8,6 +8,7 @@
 #include "common/json/json_container.h"
 #include "common/json/json_limit.h"
 #include "common/json/json_start.h"
+#include "common/json/json_warning.h"
 
 /*
  * The fields of a task. A new one is a line in task_fields[], with its place in struct dtss_task_spec, its kind, its
@@ -548,6 +549,12 @@ static const struct json_field task_fields[] = {
 	  .since = "0.4",
 	  .about = "Patterns of the files to keep, relative to the task's directory",
 	  .option = { "artifact", "PATTERN", "keep the task's files that match PATTERN (repeatable)" } },
+	{ JSON_MEMBER(struct dtss_task_spec, strict), .kind = &kind_truth, .since = "0.5",
+	  .about = "A warning refuses the submission or fails the task",
+	  .option = { "strict", NULL, "refuse or fail the task if it causes a warning" } },
+	{ JSON_MEMBER(struct dtss_task_spec, allow), .kind = &kind_warning_set, .since = "0.5",
+	  .about = "Codes of the warnings to omit; see dtss_warnings(7)",
+	  .option = { "allow", "CODE", "do not warn about CODE; see dtss_warnings(7) (repeatable)" } },
 	{ .name = "unique",
 	  .kind = &kind_truth,
 	  JSON_AT(struct dtss_task_spec, flags),

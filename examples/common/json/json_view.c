@@ -5,6 +5,7 @@
 #include <string.h>
 #include "common/json/json_payload.h"
 #include "common/json/json_reason.h"
+#include "common/json/json_warning.h"
 
 #define TASK(member) JSON_AT(struct dtss_task_view, member)
 #define ATTEMPT(member) JSON_AT(struct dtss_attempt_view, member)
@@ -327,6 +328,12 @@ static void progress_write(struct text *t, const struct json_field *field, const
 static const struct json_field task_view_fields[] = {
 	{ .kind = &kind_members, JSON_AT(struct json_shown, task), .flags = JSON_REQUIRED, .of = &task },
 	JSON_REASON(struct json_shown, links.reason),
+	{ .name = "warnings",
+	  .kind = &kind_objects,
+	  .write = json_task_warnings_write,
+	  .of = &json_warning,
+	  .since = "0.5",
+	  .about = "Warnings about the task and its attempts; the response to a submission adds its own" },
 	LINKS(struct json_shown),
 	{ .name = "snoozes",
 	  .kind = &kind_number,

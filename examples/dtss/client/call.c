@@ -17,6 +17,7 @@
 #include "dtss/client/probe.h"
 #include "dtss/client/queues.h"
 #include "dtss/tasks/view.h"
+#include "dtss/output/warn.h"
 
 static const long keepalive_s = 10; /* a peer that vanished is noticed, however quiet a task is */
 
@@ -107,6 +108,7 @@ int call_begin(const struct cli *cli, struct call *call, const char *method, con
 		call_doubt(call);
 	call->is_submit = type == CALL_JSON && body && (strcmp(path, "/tasks") == 0 || strcmp(path, "/runs") == 0);
 	call->in_doubt &= call->is_submit;
+	call->may_warn = strcmp(method, "GET") != 0;
 	call->is_open = 1;
 	json_decref(call->json);
 	call->json = NULL;
@@ -203,6 +205,8 @@ void call_end(struct call *call, CURLcode result)
 								   json_loadb(call->text, call->len, 0, NULL);
 	if (call->status >= 400)
 		legacy_complete_error(call->json);
+	else if (call->len > 0 && call->may_warn)
+		warn_response(call->text, call->len);
 }
 
 static uint64_t call_progress(const struct call *call)

@@ -21,6 +21,7 @@ struct call {
 	int is_submit;              /* of JSON, whose task may have a key that only one cell knows */
 	struct curl_slist repeated; /* the header that says so; curl leaves it out while it has no value */
 	char repeated_line[sizeof REPEATED_HEADER ": 1"];
+	int may_warn;              /* 1: the response cannot be the output of a task, so its warnings are printed */
 	int is_open;               /* 1: begun and not ended; the caller may abandon it */
 	int in_doubt;              /* 1: the submit may have been executed */
 	int will_follow;           /* set by the caller of a submit: the task's output must wait for this client */

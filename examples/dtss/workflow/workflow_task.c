@@ -38,7 +38,7 @@ static int is_set(const char *member)
 {
 	return strcmp(member, "tags") == 0 || strcmp(member, "secrets") == 0 || strcmp(member, "volumes") == 0 ||
 	       strcmp(member, "prefer_tags") == 0 || strcmp(member, "avoid_tags") == 0 ||
-	       strcmp(member, "uploads") == 0 || strcmp(member, "artifacts") == 0;
+	       strcmp(member, "uploads") == 0 || strcmp(member, "artifacts") == 0 || strcmp(member, "allow") == 0;
 }
 
 /* A secret or a volume may be named only once. Tags keep their duplicates, which are part of what an idempotency key stands for. */

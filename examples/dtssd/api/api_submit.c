@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/conflict.h"
+#include "dtssd/api/warnings.h"
 #include "dtssd/relay/tunnel.h"
 #include "dtssd/runs/api_run.h"
 #include "dtssd/runs/parameters.h"
@@ -158,6 +159,7 @@ static void item_get_answered(struct exchange *x, const struct dtss_answer *answ
 		return;
 	}
 	shown = shown_task(x, answer->u.task, 0);
+	warnings_attach(x, index, &shown);
 	json_write(&s->outcomes, &json_task_view, &shown);
 	item_done(x, s, index, at);
 }
@@ -172,6 +174,7 @@ static int item_told(struct exchange *x, struct submit *s, size_t index, size_t 
 	if (!task)
 		return 0;
 	shown = shown_task(x, task, of_answer);
+	warnings_attach(x, index, &shown);
 	at = text_begin(&s->outcomes);
 	json_write(&s->outcomes, &json_task_view, &shown);
 	item_done(x, s, index, at);

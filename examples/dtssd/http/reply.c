@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/warnings.h"
 #include "dtssd/cells/headers.h"
 #include "dtssd/http/relay.h"
 
@@ -106,6 +107,8 @@ void reply_bytes(struct exchange *x, unsigned status, const void *data, size_t l
 
 void reply_written(struct exchange *x, unsigned status, struct text *t)
 {
+	if (status < MHD_HTTP_MULTIPLE_CHOICES)
+		warnings_append(x, t);
 	text_add(t, "\n", 1);
 	reply_text(x, status, "application/json", t->bytes, t->len);
 	*t = (struct text){ 0 };

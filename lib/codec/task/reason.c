@@ -3,6 +3,7 @@
 #include <string.h>
 #include <dtss/node.h>
 #include <dtss/run.h>
+#include <dtss/warning.h>
 #include "base/check.h"
 #include "codec/outcome.h"
 #include "codec/schedule_record.h"
@@ -15,11 +16,16 @@ uint32_t dtss_attempt_reason(const struct dtss_task_view *task, size_t index)
 	char text[OUTCOME_TEXT_SIZE];
 	struct dtss_typed_outcome o;
 	const struct dtss_attempt_view *attempt = &task->attempts[index];
+	int needs_text;
 
 	DTSS_ASSERT(index < task->attempt_count);
 	if (attempt->state != DTSS_ATTEMPT_ENDED)
 		return DTSS_REASON_NONE;
-	(void)outcome_unpack(&attempt->outcome, &o, attempt->outcome.cause == DTSS_CAUSE_START_FAILED ? text : NULL);
+	needs_text = attempt->outcome.cause == DTSS_CAUSE_START_FAILED ||
+		     attempt->outcome.exit_code == DTSS_STRICT_EXIT_CODE;
+	(void)outcome_unpack(&attempt->outcome, &o, needs_text ? text : NULL);
+	if (o.warning_count > 0 && o.circumstance == DTSS_CIRCUMSTANCE_PERMANENT && task->spec->strict)
+		return DTSS_REASON_STRICT;
 	if (outcome_control(&o, NULL) == DTSS_CONTROL_SNOOZE) {
 		if (spec_has_condition(task->spec) && o.delay_ms == 0)
 			return DTSS_REASON_CONDITION_PASSED;
@@ -75,6 +81,8 @@ static uint32_t reason_of_failure(const struct dtss_task_view *task, const struc
 		return DTSS_REASON_INDICES_FAILED;
 	if (task->cause == DTSS_CAUSE_START_FAILED && reason_of_last(task) == DTSS_REASON_NO_PROGRAM)
 		return DTSS_REASON_NO_PROGRAM;
+	if (task->cause == DTSS_CAUSE_EXIT && reason_of_last(task) == DTSS_REASON_STRICT)
+		return DTSS_REASON_STRICT;
 	return task->cause != DTSS_CAUSE_NONE ? task->cause : DTSS_REASON_EXIT;
 }
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <dtss/warning.h>
 #include "core/dispatch/decline.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
@@ -213,25 +214,53 @@ static int report_metered(struct dtss_sched *s, struct dtss_time now, struct tas
 	return error;
 }
 
-static int report_is_late_success(const struct task *t, const struct dtss_report *r)
+/* S63: removes the warnings that the task allows. If it is strict, any other one turns a good outcome into a failure. */
+static void report_warnings(const struct task *t, struct dtss_typed_outcome *o)
+{
+	struct dtss_task_spec spec;
+	size_t kept = 0;
+
+	flow_peek(t, &spec);
+	for (size_t i = 0; i < o->warning_count; i++)
+		if (!(spec.allow & DTSS_WARNING_BIT(o->warnings[i].reason)))
+			o->warnings[kept++] = o->warnings[i];
+	o->warning_count = kept;
+	if (kept == 0 || !spec.strict || o->cause != DTSS_CAUSE_EXIT ||
+	    (o->exit_code != 0 && (o->exit_code != 1 || !(flow_of(t) & FLOW_CONDITION))))
+		return;
+	o->exit_code = DTSS_STRICT_EXIT_CODE;
+	o->err = 0;
+	o->circumstance = DTSS_CIRCUMSTANCE_PERMANENT;
+	o->message = dtss_reason_text(DTSS_REASON_STRICT);
+}
+
+static int report_is_late_success(const struct task *t, const struct dtss_report *r, const struct dtss_typed_outcome *o)
 {
 	const struct attempt *a = t && t->attempt_count ? &t->tries->at[t->attempt_count - 1] : NULL;
 
 	return a && a->fence == r->fence && a->state == DTSS_ATTEMPT_ENDED && a->cause == DTSS_CAUSE_LOST &&
-	       r->kind == DTSS_REPORT_ENDED && r->outcome.cause == DTSS_CAUSE_EXIT && r->outcome.exit_code == 0 &&
+	       r->kind == DTSS_REPORT_ENDED && o->cause == DTSS_CAUSE_EXIT && o->exit_code == 0 &&
 	       dtss_task_edge(t->state, DTSS_TASK_SUCCEEDED) && !(flow_of(t) & FLOW_CONDITION);
 }
 
-static int report_late_success(struct dtss_sched *s, struct dtss_time now, struct task *t, uint64_t wall_ms)
+static int report_late_success(struct dtss_sched *s, struct dtss_time now, struct task *t,
+			       const struct dtss_typed_outcome *o)
 {
 	struct attempt *a = &t->tries->at[t->attempt_count - 1];
 	const int had_started = a->started_ns != 0;
+	const uint64_t wall_ms = o->duration_ms;
+	char *detail = NULL;
 
 	DTSS_ASSERT(task_live(t) == NULL);
-	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0)
+	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0 ||
+	    (o->warning_count > 0 && report_end_detail(s, a, *o, &detail) != 0))
 		return DTSS_E_NOMEM;
 	a->cause = DTSS_CAUSE_EXIT;
 	loss_withdraw(s, a);
+	if (detail && a->detail)
+		sched_free(s, a->detail, strlen(a->detail) + 1);
+	if (detail)
+		a->detail = detail;
 	if (prefetch_unstarted(a))
 		attempt_set_circumstance(a, DTSS_CIRCUMSTANCE_NONE);
 	report_began(s, now, t, a);
@@ -316,14 +345,16 @@ int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct d
 		report_explain(&o, REPORT_SELF_STOPPED);
 	t = task_find(s, r.task.v);
 	a = t ? task_live(t) : NULL;
+	if (t && o.warning_count > 0 && sched_since(s, RULES_0_5))
+		report_warnings(t, &o);
 	if (a && a->fence == r.fence) {
 		if (r.kind == DTSS_REPORT_STARTED)
 			return report_started(s, now, t, a, &o);
 		outage_limit(s, t, &o);
 		return report_metered(s, now, t, &o, o.duration_ms);
 	}
-	if (report_is_late_success(t, &r))
-		return report_late_success(s, now, t, o.duration_ms);
+	if (report_is_late_success(t, &r, &o))
+		return report_late_success(s, now, t, &o);
 	if (t && r.kind == DTSS_REPORT_ENDED && sched_since(s, RULES_0_4) && report_refund(s, now, t, r.fence, o) != 0)
 		return DTSS_E_NOMEM;
 	s->stats.fenced++;

@@ -3,6 +3,7 @@
 #define DTSS_NODE_REQUEST_H
 
 #include <dtss/node.h>
+#include <dtss/warning.h>
 #include "codec/record.h"
 #include "node/kernel/keep.h"
 #include "node/kernel/queue.h"
@@ -46,6 +47,11 @@ enum node_waited {
 	NODE_WATCHED = 3   /* over a link: by node_linked_watch() */
 };
 
+struct node_warning {
+	struct node_warning *next;
+	struct dtss_warning warning;
+};
+
 struct node_request {
 	struct node_request *prev;
 	struct node_request *next;
@@ -67,6 +73,7 @@ struct node_request {
 	const struct dtss_audit_entry *audit;   /* to record if the request changes something; NULL: nothing */
 	int refusal;                            /* The error that a duplicate of it has got, or 0; see once.c. */
 	uint32_t reason;                        /* of answer.problem; 0: the general one of the error */
+	struct node_warning *warnings;          /* of the response; see warn.h */
 	struct dtss_time begun;                 /* when the engine was asked for once */
 	struct keep keep;
 	struct dtss_answer answer;

@@ -16,6 +16,8 @@ START_TEST(codes_and_values_are_unique)
 	for (size_t i = 0; i < COUNT; i++) {
 		ck_assert_uint_eq(dtss_reason_parse(dtss_reason_code(reasons[i])), reasons[i]);
 		ck_assert_str_ne(dtss_reason_text(reasons[i]), "");
+		if (dtss_warning_bit(reasons[i]) != 0) /* Four codes must fit into an attempt's detail. */
+			ck_assert_uint_le(strlen(dtss_reason_code(reasons[i])), 23);
 		for (size_t k = 0; k < i; k++)
 			ck_assert_uint_ne(reasons[k], reasons[i]);
 	}
@@ -38,7 +40,7 @@ START_TEST(the_manual_lists_every_reason_once)
 	unsigned listed[COUNT] = { 0 };
 	FILE *page;
 
-	snprintf(path, sizeof path, "%s/man/dtss_reasons.7", getenv("DTSS_SOURCE"));
+	snprintf(path, sizeof path, "%s/man/%s", getenv("DTSS_SOURCE"), _i ? "dtss_warnings.7" : "dtss_reasons.7");
 	page = fopen(path, "r");
 	ck_assert_ptr_nonnull(page);
 	while (fgets(line, sizeof line, page) != NULL) {
@@ -50,7 +52,8 @@ START_TEST(the_manual_lists_every_reason_once)
 	}
 	ck_assert_int_eq(fclose(page), 0);
 	for (size_t i = 0; i < COUNT; i++)
-		ck_assert_msg(listed[i] == 1, "%s is listed %u times", dtss_reason_code(reasons[i]), listed[i]);
+		ck_assert_msg(listed[i] == ((dtss_warning_bit(reasons[i]) != 0) == _i), "%s is listed %u times",
+			      dtss_reason_code(reasons[i]), listed[i]);
 }
 END_TEST
 
@@ -60,7 +63,7 @@ Suite *suite_unit_reasons(void)
 	TCase *all = tcase_create("all");
 
 	tcase_add_test(all, codes_and_values_are_unique);
-	tcase_add_test(all, the_manual_lists_every_reason_once);
+	tcase_add_loop_test(all, the_manual_lists_every_reason_once, 0, 2);
 	suite_add_tcase(suite, all);
 	return suite;
 }

@@ -108,6 +108,36 @@ START_TEST(a_long_message_is_cut_and_a_contradiction_is_rejected)
 }
 END_TEST
 
+START_TEST(warnings_keep_their_codes_when_their_arguments_do_not_fit)
+{
+	char text[DTSS_DETAIL_LEN_MAX + 1], parts[DTSS_DETAIL_LEN_MAX + 1], names[200] = "a;\n";
+	struct dtss_typed_outcome o = { .size = sizeof o, .image_digest = "sha256:" HEX, .has_usage = 1 }, read = o;
+	struct dtss_outcome packed;
+
+	memset(names + 3, 'n', sizeof names - 4);
+	o.warning_count = 3;
+	o.warnings[0] = (struct dtss_outcome_warning){ DTSS_WARNING_LEFT_FILES, "model (1).pt" };
+	o.warnings[1] = (struct dtss_outcome_warning){ DTSS_WARNING_KILLED_PROCESSES, names };
+	o.warnings[2] = (struct dtss_outcome_warning){ DTSS_WARNING_NO_RESULT, "a;\n" };
+	o.last_line = "bad; warn=left_files";
+	ck_assert_int_eq(dtss_outcome_pack(&o, &packed, text), 0);
+	dtss_outcome_unpack(&packed, &read, parts);
+	ck_assert_uint_eq(read.warning_count, 3);
+	ck_assert_str_eq(read.warnings[0].argument, "model (1).pt");
+	ck_assert_uint_eq(read.warnings[1].reason, DTSS_WARNING_KILLED_PROCESSES);
+	ck_assert_ptr_null(read.warnings[1].argument);
+	ck_assert_str_eq(read.warnings[2].argument, "a??");
+	ck_assert_str_eq(read.last_line, o.last_line);
+	ck_assert_ptr_null(read.message);
+
+	dtss_outcome_unpack(&(struct dtss_outcome){ .detail = "warn=of_a_later_release(x)" }, &read, parts);
+	ck_assert_uint_eq(read.warning_count, 0);
+	ck_assert_str_eq(read.message, "warn=of_a_later_release(x)");
+	o.warnings[0].reason = DTSS_REASON_EXIT;
+	ck_assert_int_eq(dtss_outcome_pack(&o, &packed, text), DTSS_E_INVALID);
+}
+END_TEST
+
 Suite *suite_unit_outcome(void)
 {
 	Suite *s = suite_create("unit/outcome");
@@ -115,6 +145,7 @@ Suite *suite_unit_outcome(void)
 
 	tcase_add_loop_test(tc, every_form_unpacks_and_packs_again_unchanged, 0, LENGTH(forms));
 	tcase_add_test(tc, a_long_message_is_cut_and_a_contradiction_is_rejected);
+	tcase_add_test(tc, warnings_keep_their_codes_when_their_arguments_do_not_fit);
 	suite_add_tcase(s, tc);
 	return s;
 }

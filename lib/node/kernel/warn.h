@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_NODE_WARN_H
+#define DTSS_NODE_WARN_H
+
+#include <dtss/warning.h>
+
+struct node_request;
+
+/*
+ * Adds a warning to the response, unless spec allows it. A repeated reason only raises the first one's count. index is the
+ * position of spec in the request; spec is NULL if the request has no task. Call it before the request changes anything.
+ * Returns 1 if it has answered the request with an error instead, because the task is strict or memory has run out.
+ */
+int node_warn(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, size_t index,
+	      uint32_t reason, const char *message);
+
+#endif
