@@ -74,6 +74,7 @@ struct record_links {
 	uint64_t snoozes;     /* how often the task has snoozed */
 	uint64_t flow;        /* enum record_flow */
 	uint64_t pending_ns;  /* wall clock: since when it has waited for nothing but its run or its items */
+	uint64_t warnings;    /* of an array: the set of the warnings that its finished indices have had */
 };
 
 /* The state of a task's control flow; see core/flow/flow.h. */
@@ -140,6 +141,7 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.snoozes = values[RECORD_SNOOZES];
 	links.flow = values[RECORD_FLOW];
 	links.pending_ns = values[RECORD_FLOW + 1];
+	links.warnings = 0;
 	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);
 	links.unmet = (news & TASK_NEWS_UNMET) != 0;
 	return links;

@@ -4,6 +4,7 @@
 #include <dtss/node.h>
 #include "base/sentence.h"
 #include "codec/outcome.h"
+#include "codec/record.h"
 #include "codec/spec.h"
 
 /*
@@ -63,11 +64,11 @@ static struct dtss_warning warning_describe(const struct dtss_task_view *task, u
 	return w;
 }
 
-uint64_t warnings_of_attempts(const struct dtss_task_view *task)
+uint64_t warnings_of_task(const struct dtss_task_view *task, const struct record_links *links)
 {
 	char text[OUTCOME_TEXT_SIZE];
 	struct dtss_typed_outcome o;
-	uint64_t set = 0;
+	uint64_t set = links->warnings;
 
 	for (size_t i = 0; i < task->attempt_count; i++) {
 		(void)outcome_unpack(&task->attempts[i].outcome, &o, text);

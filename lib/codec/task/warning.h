@@ -7,7 +7,12 @@
 #define WARNING_KNOWN_BIT(name, value, code, text) | DTSS_WARNING_BIT(value)
 #define WARNINGS_KNOWN (0 DTSS_WARNING_MAP(WARNING_KNOWN_BIT))
 
-/* Returns the set of the warnings that the attempts of a task have. */
-uint64_t warnings_of_attempts(const struct dtss_task_view *task);
+struct record_links;
+
+/*
+ * Returns the set of a task's warnings: those of its attempts, those of its indices, and those that follow from its record.
+ * The engine calls it too, so it may use only the view's state, cause, attempts and specification.
+ */
+uint64_t warnings_of_task(const struct dtss_task_view *task, const struct record_links *links);
 
 #endif

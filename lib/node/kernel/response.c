@@ -4,6 +4,7 @@
 #include "codec/progress.h"
 #include "codec/schedule_record.h"
 #include "codec/task/reason.h"
+#include "codec/task/warning.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
 
@@ -101,6 +102,7 @@ int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t 
 		task = a->type == DTSS_REQUEST_GET ? a->u.task : a->u.list.tasks[i];
 	if (task != NULL) {
 		links.reason = reason_of_task(task, &found);
+		links.warnings = warnings_of_task(task, &found);
 		answer_progress(n, task, &links);
 	}
 	memcpy(ret_links, &links, size < sizeof links ? size : sizeof links);
