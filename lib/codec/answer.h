@@ -3,6 +3,7 @@
 #define DTSS_CODEC_ANSWER_H
 
 #include <dtss/node.h>
+#include <dtss/warning.h>
 #include "codec/wire.h"
 
 /*
@@ -24,6 +25,9 @@ struct answer_held {
 	const struct dtss_event_info *infos; /* of each event; NULL: none */
 	int has_zone;                        /* 1: The zone_data of the first schedule is encoded too. */
 	uint32_t reason;                     /* the specific reason for an error; 0: there is none */
+	/* First those of the request; then those of its tasks in order, whose index is the task's position in the response. */
+	const struct dtss_warning *warnings;
+	size_t warning_count;
 };
 
 /*
@@ -45,6 +49,10 @@ struct pass;
 uint32_t answer_health_news(const struct dtss_answer *a);
 void answer_put_health(struct wire_out *out, const struct dtss_answer *a);
 void answer_get_health(struct pass *p, struct dtss_answer *a);
+/* body/warning.c: the warnings of a response. answer_warning_count() returns how many remain with task_count tasks. */
+size_t answer_warning_count(const struct answer_held *held, size_t task_count);
+void answer_put_warnings(struct wire_out *out, const struct dtss_warning *warnings, size_t count);
+void answer_get_warnings(struct pass *p, struct answer_held *held);
 /* As dtss_node_answer_links() of the node that gave the answer. */
 int answer_task_links(const struct answer_held *answer, size_t i, struct dtss_task_links *ret_links);
 

@@ -108,6 +108,8 @@ static void answer_get_news(struct pass *p, struct answer_held *held)
 	if (news & LINKS_NEWS_ERROR)
 		held->reason = wire_get32(&p->in);
 	p->in.failed |= (news & LINKS_NEWS_ERROR) && (held->reason == 0 || held->answer.result >= 0);
+	if (news & LINKS_NEWS_WARNINGS)
+		answer_get_warnings(p, held);
 	if ((news & ~(WIRE_NEWS_KIND | WIRE_NEWS_VALUE | LINKS_NEWS_KNOWN)) != 0)
 		p->in.left = 0;
 }

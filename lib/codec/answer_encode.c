@@ -122,7 +122,7 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 	struct answer_out page = { .budget = budget > 0 ? budget : SIZE_MAX, .task_count = answer_task_count(answer) };
 	const uint32_t error = answer->result < 0 && held->reason != 0 ? LINKS_NEWS_ERROR : 0;
 	struct wire_out *out = &page.wire;
-	size_t tasks = 0;
+	size_t tasks = 0, warnings;
 	uint32_t arrays, progress, reasons = 0;
 
 	wire_begin(out, buf, cap, WIRE_ANSWER, 0);
@@ -141,7 +141,9 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 	progress = answer_progress_count(links, tasks) > 0 ? LINKS_NEWS_PROGRESS : 0;
 	for (size_t i = 0; i < tasks; i++)
 		reasons |= links[i].reason != 0 ? LINKS_NEWS_REASONS : 0;
-	wire_put_news(out, WIRE_NEWS_KIND | (arrays > 0 ? LINKS_NEWS_INDICES : 0) | progress | reasons | error |
+	warnings = answer_warning_count(held, page.task_count);
+	wire_put_news(out, WIRE_NEWS_KIND | (warnings > 0 ? LINKS_NEWS_WARNINGS : 0) |
+				   (arrays > 0 ? LINKS_NEWS_INDICES : 0) | progress | reasons | error |
 				   forward_answer_news(held) | answer_health_news(answer));
 	if (arrays > 0) {
 		wire_put32(out, arrays);
@@ -158,6 +160,8 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 		wire_put32(out, (uint32_t)links[i].reason);
 	if (error)
 		wire_put32(out, held->reason);
+	if (warnings > 0)
+		answer_put_warnings(out, held->warnings, warnings);
 	if (out->len > DTSS_LINK_FRAME_MAX)
 		return answer_put_refusal(answer, buf, cap);
 	return wire_end(out);

@@ -125,15 +125,16 @@ enum value_news {
 	VALUE_NEWS_RELEASE_5 = 16
 };
 enum links_news {
-	LINKS_NEWS_INDICES = 1,  /* of an answer: how many arrays it has links of, and of each which, and how far */
-	LINKS_NEWS_PROGRESS = 2, /* likewise, the tasks that have snoozed or have progress */
-	LINKS_NEWS_CELLS = 4,    /* struct dtss_answer_cells */
-	LINKS_NEWS_INFOS = 8,    /* the names for each event */
-	LINKS_NEWS_ZONE = 16,    /* the time zone file of the first schedule; only between cells */
-	LINKS_NEWS_HEALTH = 32,  /* the health of each worker */
-	LINKS_NEWS_REASONS = 64, /* the reason for the state of each task that has links */
-	LINKS_NEWS_ERROR = 128,  /* the specific reason for an error */
-	LINKS_NEWS_KNOWN = 255
+	LINKS_NEWS_INDICES = 1,      /* of an answer: how many arrays it has links of, and of each which, and how far */
+	LINKS_NEWS_PROGRESS = 2,     /* likewise, the tasks that have snoozed or have progress */
+	LINKS_NEWS_CELLS = 4,        /* struct dtss_answer_cells */
+	LINKS_NEWS_INFOS = 8,        /* the names for each event */
+	LINKS_NEWS_ZONE = 16,        /* the time zone file of the first schedule; only between cells */
+	LINKS_NEWS_HEALTH = 32,      /* the health of each worker */
+	LINKS_NEWS_REASONS = 64,     /* the reason for the state of each task that has links */
+	LINKS_NEWS_ERROR = 128,      /* the specific reason for an error */
+	LINKS_NEWS_WARNINGS = 65536, /* those of the request and of each task */
+	LINKS_NEWS_KNOWN = 65536 + 255
 };
 enum batch_news { BATCH_NEWS_ACTORS = 1 }; /* their names, and for each event which of them */
 

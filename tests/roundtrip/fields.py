@@ -16,6 +16,7 @@ WORD = string.ascii_letters + string.digits
 NAME = WORD + " _-.:/+%&?#;'\"\\é中😀"
 TEXT = NAME + "=,{}[]$\t\n\x01\x7f"
 CAUSES = ["exit", "signal", "timeout", "start_failed", "out_of_memory", "rejected", "released", "lost"]
+WARNINGS = ["left_files", "killed_processes"]  # the first ones, in the order of their bits
 FINISHED = ["succeeded", "failed", "cancelled", "skipped", "expired", "quarantined"]
 WORDS = {  # in the order of their numbers in C
     "pull": ["missing", "always", "never"], "network": [None, "none", "bridge", "host"],
@@ -196,6 +197,8 @@ TASK = {
     "after_run_offset_ms": Field(number(-YEAR_MS, YEAR_MS)),
     "uploads": Field(lambda r: r.randbytes(32).hex() + r.choice(["", ":alice"])),
     "artifacts": Field(distinct(text(1024, WORD + " é/*?[]\\,", prefix="a"), 64), is_set=True),
+    "strict": Field(yes),
+    "allow": Field(some_of(WARNINGS), is_set=True),
     "one_output": Field(yes),
     "here": Field(text(1000, prefix="/")),
     "here_boot": Field(number(1, 2 ** 53)),

@@ -4,7 +4,7 @@ import base64
 from collections import namedtuple
 from datetime import datetime, timezone
 
-from fields import CALLED, CAUSES, FINISHED, SCHEDULE, TASK, WORDS, canonical
+from fields import CALLED, CAUSES, FINISHED, SCHEDULE, TASK, WARNINGS, WORDS, canonical
 
 STATES = [None, "blocked", "held", "delayed", "ready", "leased", "running", *FINISHED]
 UNITS_MS = {"ms": 1, "s": 1000, "m": 60000, "h": 3600000, "d": 86400000}
@@ -144,7 +144,7 @@ CLI = Form("name key queue cwd user image entrypoint pull network priority array
     **{name: name.replace("_", "-") for name in ("output_max", "fair_key", "after_group", "on_failure", "max_active",
                                                  "max_failed", "notify_run", "allow_failure", "after_run")},
     "run_if": "if", "run_unless": "unless", "check_every_ms": duration("check-every"),
-    "give_up_ms": duration("give-up"), "artifacts": "artifact",
+    "give_up_ms": duration("give-up"), "artifacts": "artifact", "strict": "strict", "allow": "allow",
     "labels": ("label", pairs()), "headers": ("header", pairs()), "env": ("env", pairs()), "secrets": "secret",
     "volumes": "volume", "tags": "tag", "prefer_tags": "prefer-tag", "avoid_tags": "avoid-tag", "awaits": "await",
     "resources": ("resource", pairs()), "concurrency": ("concurrency", pairs()), "rate": ("rate", pairs(rate_text)),
@@ -176,7 +176,8 @@ C = Form("""name queue key argv cwd tags after priority start_deadline_ms timeou
     debounce debounce_ms debounce_max_ms fair_key prefer_tags avoid_tags run_if run_unless check_every_ms give_up_ms
     after_run after_run_offset_ms uploads artifacts""", {
     **{name: (name, int, bool)
-       for name in ("one_output", "singleton", "on_failure", "allow_failure", "after_run_same_time")},
+       for name in ("one_output", "singleton", "on_failure", "allow_failure", "after_run_same_time", "strict")},
+    "allow": ("allow", *bits(WARNINGS)),
     **{name: rows(name, "name", "value") for name in ("env", "labels", "headers")},
     **{name: rows(name, "name", "amount") for name in ("resources", "concurrency")},
     **{name: word(name, WORDS[name]) for name in ("pull", "network")},

@@ -29,7 +29,7 @@ PAGES_MAX = 1000
 HTTP_FILTERS = {"queue", "name", "label", "labels", "state", "owner", "group", "key", "search", "depends_on", "ids"}
 LIBRARY_FILTERS = {"queue", "name", "label", "state"}
 TASK_STATUS = set("""id state worker exit_code signal cause created_at started_at finished_at due_at failed_count
-    lost_count retry_of stopping attempts retried_by culprit indices snoozes progress payload left_out
+    lost_count retry_of stopping attempts retried_by culprit indices snoozes progress payload left_out warnings
     reason reason_text""".split())
 SCHEDULE_STATUS = set("paused created next last last_task last_group runs skips skipped skipped_for".split())
 

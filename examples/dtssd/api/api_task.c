@@ -7,6 +7,7 @@
 #include "dtssd/api/past.h"
 #include "dtssd/relay/proxy.h"
 #include "dtssd/runs/api_run.h"
+#include "dtssd/api/warnings.h"
 
 /* ---- one task ---- */
 
@@ -48,6 +49,7 @@ static void reply_task(struct exchange *x, unsigned status, const struct dtss_an
 	struct json_shown shown = shown_task(x, answer->result == 0 ? answer->u.task : NULL, 0);
 
 	shown.with_payload = 1;
+	warnings_attach(x, 0, &shown);
 	if (answer->result != 0)
 		refuse_task(x, answer);
 	else

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/kernel/warn.h"
+#include "codec/answer.h"
 #include "codec/cut.h"
 #include "node/kernel/node.h"
 
@@ -37,14 +38,56 @@ int node_warn(struct dtss_node *n, struct node_request *r, const struct dtss_tas
 	return 0;
 }
 
-const struct dtss_warning *dtss_node_answer_warning(struct dtss_node *node, size_t i)
+static const struct dtss_warning *node_answer_warning(const struct node_request *r, size_t i)
 {
-	const struct node_request *r = node_is_own(node) ? node->given : NULL;
 	const struct node_warning *w;
 
-	while (r != NULL && r->adopted != NULL)
+	while (r->adopted != NULL)
 		r = r->adopted;
-	for (w = r != NULL && r->answer.result >= 0 ? r->warnings : NULL; w != NULL && i > 0; i--)
+	if (r->held != NULL && i < r->held->warning_count && r->held->warnings[i].subject == DTSS_SUBJECT_SUBMISSION)
+		return &r->held->warnings[i];
+	for (w = r->answer.result >= 0 ? r->warnings : NULL; w != NULL && i > 0; i--)
 		w = w->next;
 	return w != NULL ? &w->warning : NULL;
+}
+
+const struct dtss_warning *dtss_node_answer_warning(struct dtss_node *node, size_t i)
+{
+	return node_is_own(node) && node->given != NULL ? node_answer_warning(node->given, i) : NULL;
+}
+
+/* Counts the warnings, and copies them unless all is NULL. */
+static size_t warnings_gather(const struct node_request *r, const struct answer_held *held, struct dtss_warning *all)
+{
+	const struct dtss_answer *a = &r->answer;
+	const int is_list = a->type == DTSS_REQUEST_LIST || a->type == DTSS_REQUEST_FIND;
+	struct dtss_warning found[DTSS_WARNINGS_MAX];
+	size_t count = 0;
+
+	for (; node_answer_warning(r, count) != NULL; count++)
+		if (all != NULL)
+			all[count] = *node_answer_warning(r, count);
+	for (size_t i = 0; (is_list || a->type == DTSS_REQUEST_GET) && i < held->link_count; i++) {
+		struct dtss_warning *w = all != NULL ? all + count : found;
+
+		for (size_t left = dtss_task_warnings(is_list ? a->u.list.tasks[i] : a->u.task, &held->links[i], w,
+						      DTSS_WARNINGS_MAX);
+		     left > 0; left--, count++)
+			w++->index = (uint32_t)i;
+	}
+	return count;
+}
+
+int node_warnings_for_link(struct node_request *r, struct answer_held *held)
+{
+	struct dtss_warning *all;
+
+	held->warning_count = warnings_gather(r, held, NULL);
+	if (held->warning_count == 0)
+		return 0;
+	held->warnings = all = keep_array(&r->keep, held->warning_count, sizeof *all);
+	if (all == NULL)
+		return DTSS_E_NOMEM;
+	(void)warnings_gather(r, held, all);
+	return 0;
 }

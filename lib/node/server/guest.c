@@ -3,6 +3,7 @@
 #include "codec/answer.h"
 #include "codec/forward.h"
 #include "core/driver.h"
+#include "node/kernel/warn.h"
 #include "node/kernel/older.h"
 #include "node/server/guest.h"
 #include "node/server/tune.h"
@@ -235,10 +236,10 @@ static int guest_put(struct dtss_node *n, struct dtss_guest *guest, struct node_
 	held.has_zone = r->origin != NULL && r->answer.type == DTSS_REQUEST_SCHEDULE && r->answer.result == 0 &&
 			r->answer.u.schedules.views != NULL && r->answer.u.schedules.count > 0 &&
 			r->answer.u.schedules.views->schedule->zone_len > 0;
+	if ((links == NULL && count > 0) || node_warnings_for_link(r, &held) != 0)
+		return DTSS_E_NOMEM;
 	do { /* A page with a cursor cannot be cut, because the cursor is after its last task. */
-		room = links != NULL || count == 0 ?
-			       link_stream_room(&guest->out, len > 0 ? len : GUEST_ANSWER_MIN, &cap) :
-			       NULL;
+		room = link_stream_room(&guest->out, len > 0 ? len : GUEST_ANSWER_MIN, &cap);
 		if (room == NULL)
 			return DTSS_E_NOMEM;
 		len = answer_encode_held(&held, held.cells.cursor == NULL ? DTSS_LIST_BYTES_MAX : 0, room, cap);

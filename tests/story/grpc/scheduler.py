@@ -348,11 +348,15 @@ def calls_wait_for_an_index_of_an_array():
               **options)
     for absent in array + 1, last - 1, held + 3:
         fails("NOT_FOUND", f"there is no task {absent}", api.Wait, id=absent)
+        fails("NOT_FOUND", f"there is no task {absent}", api.Watch, task=absent)
+    watch = api.Watch(task=last)
+    assert next(watch).cursor
     hint = f"index 0 would be task {array + 1}, index 1 task {array + 2},"
     for follow in False, True:
         fails("FAILED_PRECONDITION", hint, api.Logs, id=array, follow=follow)
     gate.touch()
     same((state(wait.result()), result.result().data, output(logs)), ("succeeded", b"8\n", b"8\n"))
+    same(next(each.event.task for each in watch if each.event.new_state == "succeeded"), last)
     fails("NOT_FOUND", hint, api.GetResult, id=api.Wait(id=array).id)
     assert not never.done()
     api.Cancel(id=held)

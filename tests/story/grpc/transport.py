@@ -493,12 +493,24 @@ def tls_chooses_the_protocol_by_alpn():
     server.stop()
 
 
+def channel_of_the_manual(*servers):
+    with open(os.environ["DTSS_SOURCE"] + "/man/dtss_grpc.7") as page:
+        recipe = re.search(r"^config = .*?(?=^\.Ed)", page.read(), re.M | re.S).group()
+    recipe = recipe.replace("[(", '[("grpc.enable_http_proxy", 0), (')
+    names = {"grpc": grpc, "json": json}
+    exec(re.sub(r'(?<=ipv4:)[^"]+', ",".join(each.url.removeprefix("http://") for each in servers), recipe), names)
+    grpc.channel_ready_future(names["channel"]).result(30)
+    return names["channel"]
+
+
 def a_standby_is_unavailable_until_it_leads():
     leader = start("lead_ms = 3000\n", os.environ["URL"])
     until(leader.leads)
     standby = start("lead_ms = 3000\n", os.environ["URL"])
     leader.stub().Submit(tasks=TRUE)
     until(lambda: standby.request("/tasks").status == 307)
+    either = stub(channel_of_the_manual(standby, leader), "dtss.v1.Scheduler")
+    same([either.Get(id=1).id for _ in range(4)], [1] * 4)
     for call in lambda: standby.stub().Get(id=1), standby.stub().Watch, standby.stub("titan.ManagerService").ListJobs:
         error = fails("UNAVAILABLE", f"this scheduler is a standby; the leader is {leader.url}", call)
         same(trailers(error), {"dtss-code": "NOT_LEADER", "dtss-reason": "NOT_LEADER", "dtss-leader": leader.url})
@@ -514,6 +526,7 @@ def a_standby_is_unavailable_until_it_leads():
     same(standby.stub().Get(id=1).id, 1)
     leader.thaw()
     same(next(old).status, NOT_SERVING)
+    until(lambda: all(either.Get.future(id=1).exception() is None for _ in range(4)))
     for ended in wait.result, lambda: logs, lambda: watch:
         fails("UNAVAILABLE", "", ended)
 

@@ -207,6 +207,15 @@ static size_t encode_spec_files(void *buf, size_t cap)
 	return dtss_spec_encode(&spec, buf, cap);
 }
 
+static size_t encode_spec_strict(void *buf, size_t cap)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec,
+					     .strict = 1,
+					     .allow = DTSS_WARNING_BIT(DTSS_WARNING_LEFT_FILES) };
+
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
 static size_t encode_spec_items(void *buf, size_t cap)
 {
 	static const struct dtss_after after[] = { { .task = { 1 } }, { .task = { 2 } }, { .task = { 3 } } };
@@ -655,6 +664,7 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_flow", encode_spec_flow, again_spec },
 	{ "spec_unless", encode_spec_unless, again_spec },
 	{ "spec_files", encode_spec_files, again_spec },
+	{ "spec_strict", encode_spec_strict, again_spec },
 	{ "spec_items", encode_spec_items, again_spec },
 	{ "record_task_flow", encode_task_flow, again_task_links },
 	{ "message_assign_token", encode_assign_token, again_message },

@@ -83,6 +83,32 @@ START_TEST(the_reason_for_an_error_comes_back)
 }
 END_TEST
 
+START_TEST(warnings_come_back_with_the_tasks_that_fit)
+{
+	static const struct dtss_warning warnings[] = {
+		{ DTSS_WARNING_KEY_FAILED, DTSS_SUBJECT_SUBMISSION, 0, 7, 3, "about the request" },
+		{ DTSS_WARNING_NO_RESULT, DTSS_SUBJECT_TASK, 0, 0, 1, "about the first task" },
+		{ DTSS_WARNING_LEFT_FILES, DTSS_SUBJECT_ATTEMPT, 2, 1, 1, "about the second task" }
+	};
+	struct answer_held sample = *linked_answer(DTSS_REQUEST_LIST), *held;
+
+	sample.links = &(struct dtss_task_links){ .size = sizeof *sample.links, .reason = DTSS_REASON_NO_ITEMS };
+	sample.link_count = 1;
+	sample.warnings = warnings;
+	sample.warning_count = 3;
+	for (size_t budget = 0; budget <= 1; budget++) {
+		held = decode(answer_encode_held(&sample, budget, bytes, sizeof bytes));
+		ck_assert_uint_eq(held->warning_count, 3 - budget);
+		for (size_t i = 0; i < held->warning_count; i++) {
+			ck_assert_mem_eq(&held->warnings[i], &warnings[i], offsetof(struct dtss_warning, message));
+			ck_assert_str_eq(held->warnings[i].message, warnings[i].message);
+		}
+		ck_assert_uint_eq(held->links[0].warnings, DTSS_WARNING_BIT(DTSS_WARNING_NO_RESULT));
+		discard(held);
+	}
+}
+END_TEST
+
 /* What a node has filled in by the time it fails is nobody's business. */
 START_TEST(a_refusal_has_only_a_problem)
 {
@@ -298,6 +324,7 @@ Suite *suite_unit_answer(void)
 	tcase_add_test(tc, a_queue_policy_comes_back);
 	tcase_add_loop_test(tc, each_refusal_comes_back, 0, LINK_TYPES_END);
 	tcase_add_test(tc, the_reason_for_an_error_comes_back);
+	tcase_add_test(tc, warnings_come_back_with_the_tasks_that_fit);
 	tcase_add_test(tc, a_refusal_has_only_a_problem);
 	tcase_add_test(tc, a_signal_has_a_count_and_nothing_to_show);
 	tcase_add_test(tc, news_that_a_program_does_not_know_are_left_out);
