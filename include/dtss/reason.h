@@ -87,7 +87,12 @@
 	X(DTSS_WARNING_UNCHECKED_COMMAND, 316, "unchecked_command", "the script ignores the failure of a command")     \
 	X(DTSS_WARNING_SHELL_SYNTAX, 334, "shell_syntax", "the program's name looks like a shell command")             \
 	X(DTSS_WARNING_KEY_FAILED, 335, "key_failed", "the key belongs to a task that did not succeed")                \
+	X(DTSS_WARNING_LOWER_LIMIT, 348, "lower_limit", "another task's lower limit applies to the key")               \
+	X(DTSS_WARNING_SCHEDULE_UTC, 349, "schedule_utc", "the schedule has no time zone, and so uses UTC")            \
 	X(DTSS_WARNING_LOST_OPTIONS, 350, "lost_options", "an option has replaced the keys of a decorator")            \
+	X(DTSS_WARNING_SCHEDULE_REVERTED, 351, "schedule_reverted", "a program has restored an older definition")      \
+	X(DTSS_WARNING_REJECTED_LATE, 352, "rejected_late", "the job was rejected after its transaction")              \
+	X(DTSS_WARNING_REPEATED_STEP, 353, "repeated_step", "used one step name for several calls")                    \
 	X(DTSS_WARNING_SKIPPING, 357, "skipping", "the schedule is skipping its times")                                \
 	X(DTSS_WARNING_OVERDUE, 360, "overdue", "the schedule has had no success for too long")
 
