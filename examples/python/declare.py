@@ -5,7 +5,7 @@ import sys
 from pathlib import Path
 
 STRUCTS = """dtss_pair dtss_resource dtss_rate dtss_after dtss_retry_rule dtss_retry dtss_task_spec dtss_schedule
-    dtss_typed_outcome dtss_step dtss_tls_config dtss_task_query dtss_time_range dtss_eta
+    dtss_outcome_warning dtss_typed_outcome dtss_step dtss_tls_config dtss_task_query dtss_time_range dtss_eta
     dtss_queue_policy dtss_queue_settings dtss_queue_view dtss_limit_settings dtss_limit_view dtss_limit_query hub_share
     hub_config hub_work hub_task hub_entry hub_text hub_attempt hub_reply""".split()
 NUMBERS = {"int": "c_int", "size_t": "c_size_t", "dtss_task_id": "c_uint64", "char": "c_char"}
@@ -13,7 +13,7 @@ MAPS = {"ERRORS": "DTSS_ERROR_MAP", "STATES": "DTSS_TASK_STATE_MAP", "CAUSES": "
         "ETA_STATUSES": "DTSS_ETA_STATUS_MAP"}
 LIMITS = """DTSS_TAG_LEN_MAX DTSS_DETAIL_LEN_MAX DTSS_RESULT_LEN_MAX DTSS_STEP_VALUE_LEN_MAX DTSS_NAME_LEN_MAX
     DTSS_SUBMIT_MANY_MAX DTSS_WORKER_TAGS_MAX DTSS_LOG_CHUNK_MAX DTSS_LINK_PATIENCE_MS
-    DTSS_DURATION_MS_MAX DTSS_MISSED_RUNS_MAX
+    DTSS_DURATION_MS_MAX DTSS_MISSED_RUNS_MAX DTSS_OUTCOME_WARNINGS_MAX
     DTSS_CIRCUMSTANCE_PERMANENT DTSS_CIRCUMSTANCE_DECLINED DTSS_CIRCUMSTANCE_TRANSIENT
     DTSS_LIST_MAX DTSS_LOST_MAX_DEFAULT DTSS_STEPS_BYTES_MAX DTSS_WORKER_QUEUES_MAX
     DTSS_PROGRESS_MAX DTSS_PROGRESS_MESSAGE_LEN_MAX DTSS_SNOOZES_MAX
