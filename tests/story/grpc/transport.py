@@ -519,7 +519,7 @@ def a_standby_is_unavailable_until_it_leads():
     old, new, scheduler = leader.stub(HEALTH).Watch(), standby.stub(HEALTH).Watch(), leader.stub()
     same([next(old).status, next(new).status], [SERVING, NOT_SERVING])
     wait, logs, watch = scheduler.Wait.future(id=1), scheduler.Logs(id=1, follow=True), scheduler.Watch()
-    await_calls(leader, 4)
+    await_calls(leader, 5)  # One is the health check of the channel to both.
     leader.freeze()
     same(next(new).status, SERVING)
     until(lambda: standby.request("/tasks").status == 200)
