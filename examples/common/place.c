@@ -99,6 +99,13 @@ static int submitted_on_this_machine(const struct dtss_task_spec *spec)
 	return found || spec->here_env == place_machine() || spec->here_host == place_sign(spec->here_host);
 }
 
+/* With --no-env, here_env is the fingerprint with which here_host is signed. */
+int place_wants_env(const struct dtss_task_spec *spec)
+{
+	return spec->here_env != 0 && ((spec->here_env ^ spec->here_host) & ~HOST_BITS) != 0 &&
+	       !task_spec_label(spec, "schedule") && !task_spec_label(spec, "notice_of");
+}
+
 /* A deployment replaces a directory and keeps its path. Nobody watches a scheduled task, so it must not fall back. */
 enum place_use place_use(const struct dtss_task_spec *spec)
 {

@@ -23,6 +23,9 @@ uint64_t place_machine(void);
 /* Returns host with part of that fingerprint in it, for a task whose here_env is taken by a saved environment. */
 uint64_t place_sign(uint64_t host);
 
+/* Returns 1 if the submitter has saved its environment for the task. */
+int place_wants_env(const struct dtss_task_spec *spec);
+
 /* How an agent treats the submitter's directory. */
 enum place_use {
 	PLACE_MISSING,   /* This worker does not have it. */

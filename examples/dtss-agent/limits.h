@@ -67,6 +67,7 @@
 #define TRANSFER_PAUSE_MS 30000   /* at most, before a transfer process that has failed is started again */
 #define TRANSFER_REPORT_MS 3000   /* A stopping agent ends its transfers this early, to report their attempts. */
 #define TRANSFER_QUIET_MS 500     /* A shorter transfer reports no progress. */
+#define LEFTOVER_LOOK_MAX 1000    /* entries of a temporary directory that the main loop examines */
 #define UNSENT_DAYS 7             /* for a person to recover artifacts that could not be stored */
 #define UNSENT_LOOK_MS 3600000    /* between two searches for those that have expired */
 #define CACHE_BYTES_DEFAULT (INT64_C(10) << 30)

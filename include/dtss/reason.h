@@ -83,6 +83,14 @@
 #define DTSS_WARNING_MAP(X)                                                                                            \
 	X(DTSS_WARNING_LEFT_FILES, 300, "left_files", "left files in a directory that was deleted")                    \
 	X(DTSS_WARNING_KILLED_PROCESSES, 301, "killed_processes", "left processes that were killed")                   \
+	X(DTSS_WARNING_UNCHANGED_ARTIFACT, 302, "unchanged_artifact", "an artifact pattern matched only unchanged uploads")\
+	X(DTSS_WARNING_OTHER_ENVIRONMENT, 303, "other_environment", "ran without the submitter's environment and directory")\
+	X(DTSS_WARNING_MASKED_OUTPUT, 304, "masked_output", "a secret was masked in standard output")                  \
+	X(DTSS_WARNING_CONDITION_ERROR, 305, "condition_error", "a false condition wrote to standard error")           \
+	X(DTSS_WARNING_DUPLICATE_RESULTS, 306, "duplicate_results", "a wildcard matched each named result twice")      \
+	X(DTSS_WARNING_STEP_MISMATCH, 307, "step_mismatch", "a step was skipped although its arguments differ")        \
+	X(DTSS_WARNING_STEP_FILES_LOST, 308, "step_files_lost", "a step was skipped although its files are gone")      \
+	X(DTSS_WARNING_ITEM_MISMATCH, 309, "item_mismatch", "the same index of a dependency had another item")         \
 	X(DTSS_WARNING_NO_RESULT, 312, "no_result", "the source of its items wrote no result")                         \
 	X(DTSS_WARNING_UNCHECKED_COMMAND, 316, "unchecked_command", "the script ignores the failure of a command")     \
 	X(DTSS_WARNING_SHELL_SYNTAX, 334, "shell_syntax", "the program's name looks like a shell command")             \

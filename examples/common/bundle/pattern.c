@@ -51,3 +51,14 @@ int pattern_covers(const char *pattern, const char *path)
 	}
 	return 1;
 }
+
+char *pattern_narrow(char *out, size_t cap, const char *path)
+{
+	size_t len = 0;
+
+	for (; *path && len + 1 < cap; path++)
+		if ((*path & 0xc0) != 0x80 || len == 0)
+			out[len++] = *path;
+	out[len] = '\0';
+	return out;
+}

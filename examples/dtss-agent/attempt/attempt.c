@@ -253,7 +253,9 @@ int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t 
 		attempt_exec(all, a, now);
 	if (a->outcome.cause == DTSS_CAUSE_NONE)
 		attempt_exited(a, info, now.mono_ns);
-	if (!attempt_has_grace(a)) /* Safe to kill: the group's number is that of our child, which is not reaped yet. */
+	a->is_settling = attempt_has_succeeded(a);
+	/* Safe to kill: the group's number is that of our child, which is not reaped yet. */
+	if (!attempt_has_grace(a) && !a->is_settling)
 		(void)kill(-a->kin.pid, SIGKILL);
 	if (wait4(a->kin.pid, NULL, WNOHANG, &reaped) > 0)
 		usage_reaped(&a->usage, &reaped);
@@ -295,18 +297,41 @@ static int attempt_lingers(const struct attempts *all, struct attempt *a, uint64
 	return 1;
 }
 
+/*
+ * Returns 1 while background processes may still finish, such as a filter of the command's output or a server that it has just
+ * signalled. Otherwise it returns 0, and sets *ret_living as kin_count() does.
+ */
+static int attempt_settles(const struct attempts *all, struct attempt *a, uint64_t now_ns, int *ret_living)
+{
+	const uint64_t end_ns = a->clearing_ns + INIT_SETTLE_MS * NS_PER_MS;
+	int in_session;
+
+	*ret_living = kin_count(&a->kin, attempt_scope(all, a), &in_session);
+	if (in_session > 0 && now_ns < end_ns && a->stop < 2) {
+		a->look_ns = now_ns + (now_ns - a->clearing_ns) / 4 + KILL_AGAIN_MS * NS_PER_MS;
+		return 1;
+	}
+	a->is_settling = 0;
+	attempt_warn_of_kills(a, in_session);
+	/* Safe to kill: the number is not reused while the attempt's session has a process, nor has another process taken it. */
+	if (*ret_living != 0 && kin_start_of(a->kin.pid) == 0)
+		(void)kill(-a->kin.pid, SIGKILL);
+	return 0;
+}
+
 static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_time now)
 {
-	int living;
+	int living = a->kin.pid || a->container;
 
 	dtss_agent_work_done(all->engine, a->kin.fence);
 	if (attempt_doubts_success(a)) { /* The verdict decides how its result and artifacts are stored. */
 		a->look_ns = a->doubt_ns;
 		return;
 	}
-	if (attempt_lingers(all, a, now.mono_ns))
+	if (attempt_lingers(all, a, now.mono_ns) || (a->is_settling && attempt_settles(all, a, now.mono_ns, &living)))
 		return;
-	living = a->kin.pid || a->container ? attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS) : 0;
+	if (living != 0)
+		living = attempt_kill(all, a, (now.mono_ns - a->clearing_ns) / NS_PER_MS);
 	if (living == 0)
 		attempt_measure(a);
 	if (living == 0 && kin_remove_groups(&a->kin) < 0)

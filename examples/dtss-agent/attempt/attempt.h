@@ -22,6 +22,7 @@
 #include "dtss-agent/exec/spawn.h"
 #include "dtss-agent/attempt/steps.h"
 #include "dtss-agent/attempt/stream.h"
+#include "dtss-agent/attempt/warnings.h"
 #include "dtss-agent/net/addresses.h"
 
 /*
@@ -63,6 +64,7 @@ struct attempt {
 	struct secrets secrets;   /* the task's secrets and the attempt's token */
 	struct gpu_claim gpus;    /* held until the state is past ATTEMPT_CLEARING */
 
+	struct warnings warnings;
 	struct attempt_files files;
 	struct reuse reuse; /* not transferred, so the next program creates new directories */
 
@@ -83,6 +85,7 @@ struct attempt {
 	uint64_t clearing_ns;   /* since when */
 	uint64_t grace_look_ms; /* the current pause between searches for processes in their grace period */
 	uint64_t doubt_ns;      /* until then, a shutdown of the agent releases the attempt; 0: the outcome is final */
+	int is_settling;        /* 1: its command has succeeded, and other processes get a moment to exit. */
 	int has_stalled;        /* 1: an outage had delayed one of its steps when it was told to stop. */
 	int handles_sigterm;    /* the kin_handling flags that the first process was seen to have */
 	char *here;             /* the caller's directory; NULL: it has none, or was given another */
@@ -158,6 +161,17 @@ int attempt_doubts_success(const struct attempt *a);
 void attempt_doubt_step(const struct attempts *all, struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns);
 /* Records that the agent has been told to shut down. */
 void attempts_shut_down(struct attempts *all, uint64_t now_ns);
+/* Returns 1 if the command has exited with status 0 and was not interrupted. */
+int attempt_has_succeeded(const struct attempt *a);
+/* Returns 1 if the command runs in a temporary directory or in a container. */
+int attempt_has_own_directory(const struct attempt *a);
+/* attempt_warn.c: call the first once the directory is chosen, and the second once the dependencies' results are there. */
+void attempt_warn_of_environment(struct attempt *a, const struct dtss_task_spec *spec);
+void attempt_warn_of_results(struct attempt *a);
+/* Notes that so many processes, which may be 0, are killed after the command's success. */
+void attempt_warn_of_kills(struct attempt *a, int count);
+/* Adds the warnings that apply to the final outcome, which then points into the attempt. */
+void attempt_warn_of_end(struct attempt *a, struct dtss_typed_outcome *outcome);
 /* attempt_end.c: tells the engine how it ended. */
 void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time now);
 /* Appends to the outcome's message. */

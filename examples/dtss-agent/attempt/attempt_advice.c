@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/attempt/attempt.h"
 
-#include <dirent.h>
-#include <fcntl.h>
 #include <fnmatch.h>
 #include <string.h>
 #include <unistd.h>
@@ -11,7 +9,7 @@
 
 /* Tells users about files that a task lacked, or that are deleted with its directory. */
 
-static int runs_in_own_directory(const struct attempt *a)
+int attempt_has_own_directory(const struct attempt *a)
 {
 	return !a->files.has_cwd && (a->container || (a->dir && (!a->here || a->here_err)));
 }
@@ -29,25 +27,56 @@ void attempt_note(const struct attempts *all, struct attempt *a, const char *tex
 	stream_put(s, all->dir, line, (size_t)sprintf(line, "%s" STREAM_NOTE "%s\n", last == '\n' ? "" : "\n", clean));
 }
 
-void attempt_note_leftover(const struct attempts *all, struct attempt *a, const char *path)
+static const char *masked_path(const struct attempt *a, const char *path)
 {
-	const int fd = !path && a->dir && runs_in_own_directory(a) ?
-			       open(a->dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) :
-			       -1;
-	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-	char name[HERE_SHOWN_MAX], text[HERE_SHOWN_MAX + 128];
+	return secrets_find(&a->secrets, path, strlen(path)) ? MASK_TEXT : path;
+}
 
-	for (const struct dirent *e; dir && !path && (e = readdir(dir));)
-		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
-			path = e->d_name;
-	if (path) {
+/* Lists as many whole names as fit into the argument of a warning, and counts the other files. */
+static void list_leftovers(const struct attempt *a, const struct leftovers *found, size_t count,
+			   char text[LOG_LINE_MAX])
+{
+	const size_t room = DTSS_OUTCOME_ARGUMENT_LEN_MAX - strlen(", and 199999 more");
+	size_t len = strlen(utf8_cut(text, (count > 1 ? room : DTSS_OUTCOME_ARGUMENT_LEN_MAX) + 1,
+				     masked_path(a, found->named[0].path))),
+	       i = 1;
+
+	for (; i < count && i < LEFTOVERS_NAMED && len + strlen(", ***") + strlen(found->named[i].path) <= room; i++)
+		len += (size_t)sprintf(text + len, ", %s", masked_path(a, found->named[i].path));
+	if (i < count)
+		sprintf(text + len, ", and %zu more", count - i);
+}
+
+/* A task that declares artifacts has said what it wants to keep, so only a near miss of a pattern is probably a mistake. */
+void attempt_report_leftovers(const struct attempts *all, struct attempt *a, const struct leftovers *found)
+{
+	const size_t count = a->files.patterns.len > 0 ? found->near_misses : found->count;
+	const char *pattern = a->files.patterns.bytes;
+	char name[HERE_SHOWN_MAX], text[LOG_LINE_MAX];
+
+	for (int i = 1; i < found->unchanged; i++)
+		pattern += strlen(pattern) + 1;
+	if (found->unchanged)
+		(void)warnings_add(&a->warnings, &a->secrets, DTSS_WARNING_UNCHANGED_ARTIFACT, pattern);
+	if (count > 0 && attempt_has_succeeded(a)) {
+		list_leftovers(a, found, count, text);
+		(void)warnings_add(&a->warnings, &a->secrets, DTSS_WARNING_LEFT_FILES, text);
+	} else if (found->count > 0 && !(a->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_LEFT_FILES))) {
 		snprintf(text, sizeof text,
 			 "deleting the task's temporary directory, including \"%s\"; to keep files, use --artifact",
-			 secrets_find(&a->secrets, path, strlen(path)) ? MASK_TEXT : utf8_cut(name, sizeof name, path));
+			 utf8_cut(name, sizeof name, masked_path(a, found->named[0].path)));
 		attempt_note(all, a, text);
 	}
-	if (fd >= 0)
-		(void)(dir ? closedir(dir) : close(fd));
+}
+
+void attempt_check_directory(const struct attempts *all, struct attempt *a)
+{
+	static struct leftovers found; /* Hardened compilers would clear it on the stack, for every task. */
+
+	if (!a->dir || !attempt_has_own_directory(a))
+		return;
+	leftover_find(NULL, &(struct bundle_source){ .dir = a->dir }, LEFTOVER_LOOK_MAX, &found);
+	attempt_report_leftovers(all, a, &found);
 }
 
 int attempt_lacks_upload(const struct attempt *a)
@@ -58,9 +87,9 @@ int attempt_lacks_upload(const struct attempt *a)
 	char line[LAST_LINE_LOOK];
 
 	if (a->outcome.cause == DTSS_CAUSE_START_FAILED) /* A longer message has better advice already. */
-		return runs_in_own_directory(a) &&
+		return attempt_has_own_directory(a) &&
 		       fnmatch("cannot run *: No such file or directory", a->detail, 0) == 0;
-	if (a->outcome.cause != DTSS_CAUSE_EXIT || a->outcome.exit_code == 0 || !runs_in_own_directory(a))
+	if (a->outcome.cause != DTSS_CAUSE_EXIT || a->outcome.exit_code == 0 || !attempt_has_own_directory(a))
 		return 0;
 	stream_last_line(&a->streams[a->spawn.one_output ? 0 : 1], line, sizeof line);
 	for (size_t i = 0; i < sizeof missing / sizeof missing[0]; i++)

@@ -100,6 +100,7 @@ void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time n
 		dtss_agent_not_interrupted(all->engine, a->kin.fence);
 	outcome = a->outcome;
 	outcome.last_line = line[0] ? line : NULL;
+	attempt_warn_of_end(a, &outcome);
 	packed = fault_pack(outcome, text);
 	(void)dtss_agent_ended(all->engine, now, a->kin.fence, &packed); /* It allocates nothing. */
 }

@@ -38,7 +38,7 @@ void attempt_files_fini(struct attempt *a)
 	}
 }
 
-static int has_succeeded(const struct attempt *a)
+int attempt_has_succeeded(const struct attempt *a)
 {
 	return a->outcome.cause == DTSS_CAUSE_EXIT && a->outcome.exit_code == 0 && !a->interrupted;
 }
@@ -105,12 +105,12 @@ int attempt_files_send(struct attempts *all, struct attempt *a)
 		return 0;
 	if (f->patterns.len > 0)
 		unsent_mark(a->dir, a->kin.task, a->kin.attempt);
-	if (f->patterns.len > 0 && a->steps.over && a->steps.passed && has_succeeded(a)) {
+	if (f->patterns.len > 0 && a->steps.over && a->steps.passed && attempt_has_succeeded(a)) {
 		attempt_remark(a, "%s", a->steps.over); /* The script has ignored this error. */
 		refuse_success(a);
 	}
 	if (f->phase == FILES_NONE)
-		attempt_note_leftover(all, a, NULL);
+		attempt_check_directory(all, a);
 	else
 		f->phase = FILES_SENDING;
 	return f->phase == FILES_SENDING;
@@ -122,7 +122,7 @@ void attempt_files_judge(struct attempt *a)
 		unsent_unmark(a->dir);
 	if (a->files.patterns.len == 0 || !has_output(a))
 		return;
-	if (has_succeeded(a)) {
+	if (attempt_has_succeeded(a)) {
 		a->outcome.cause = DTSS_CAUSE_RELEASED;
 		attempt_remark(a, "the command succeeded, but its artifacts were not stored");
 	}
@@ -159,7 +159,7 @@ static int start_child(const struct attempts *all, struct attempt *a)
 	struct child_job job = {
 		.agent = getpid(),
 		.is_sending = f->phase == FILES_SENDING,
-		.is_partial = !has_succeeded(a),
+		.is_partial = !attempt_has_succeeded(a),
 		.has_uploads = f->has_uploads,
 		.has_container = a->container != NULL,
 		.drops = account->drop,
@@ -234,7 +234,7 @@ static void finish(struct attempts *all, struct attempt *a, enum child_verdict v
 			a->outcome.cause = DTSS_CAUSE_START_FAILED;
 		else if (!was_sending && verdict == CHILD_UNAVAILABLE)
 			release(all, a, dtss_now().mono_ns, DTSS_CIRCUMSTANCE_STORAGE);
-		else if (has_succeeded(a) && verdict != CHILD_STOPPED)
+		else if (attempt_has_succeeded(a) && verdict != CHILD_STOPPED)
 			refuse_success(a);
 		if (was_sending && verdict == CHILD_FAILED)
 			text_fini(&f->patterns);
@@ -344,8 +344,7 @@ void attempt_files_step(struct attempts *all, struct attempt *a, uint64_t now_ns
 	f->began_ns = f->began_ns ? f->began_ns : now_ns;
 	has_ended = poll_child(all, a, now_ns, &report);
 	if (has_ended && !may_restart(a, report.verdict)) {
-		if (report.leftover[0])
-			attempt_note_leftover(all, a, report.leftover);
+		attempt_report_leftovers(all, a, &report.leftovers);
 		finish(all, a, report.verdict, report.why);
 		return;
 	}

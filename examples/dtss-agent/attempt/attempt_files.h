@@ -5,6 +5,7 @@
 #include <dtss.h>
 #include "common/text.h"
 #include "dtss-agent/exec/tool.h"
+#include "dtss-agent/files/leftover.h"
 
 /* Files are received in ATTEMPT_INTENDED and sent in ATTEMPT_DELIVERING, when the task's timeout is not running. */
 enum files_phase { FILES_NONE, FILES_RECEIVING, FILES_READY, FILES_SENDING };
@@ -45,9 +46,12 @@ void attempts_release_receiving(struct attempts *all, uint64_t now_ns);
 void attempt_files_judge(struct attempt *a);
 void attempt_files_fini(struct attempt *a);
 
-/* attempt_advice.c: these two add a line to the task's stderr. */
+/* attempt_advice.c: adds a line to the task's stderr. */
 void attempt_note(const struct attempts *all, struct attempt *a, const char *text);
-void attempt_note_leftover(const struct attempts *all, struct attempt *a, const char *path); /* NULL: any file */
+/* Turns what leftover_find() has found into warnings, or into a note in the task's stderr. */
+void attempt_report_leftovers(const struct attempts *all, struct attempt *a, const struct leftovers *found);
+/* Finds and reports the leftovers of an attempt that transfers no files. */
+void attempt_check_directory(const struct attempts *all, struct attempt *a);
 /* Returns 1 if the attempt has failed for lack of a program or script that --upload could provide. */
 int attempt_lacks_upload(const struct attempt *a);
 

@@ -89,6 +89,7 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 		stream_limit(&a->streams[i], spec->output_max);
 		a->streams[i].held = spec->check_every_ms != 0;
 	}
+	a->warnings = (struct warnings){ .allow = spec ? spec->allow : 0, .is_strict = spec && spec->strict };
 	a->is_silent = spec && (spec->run_if || spec->run_unless || spec->check_every_ms);
 	if (!err && (err = attempt_account(a, all->accounts, spec->user)) != 0) {
 		dtss_spec_free(spec, dtss_mem_libc());
@@ -120,6 +121,8 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 		err = (a->cwd = strdup(spec->cwd)) ? 0 : ENOMEM;
 	else if (!err)
 		err = attempt_here(a, all, spec);
+	if (!err)
+		attempt_warn_of_environment(a, spec);
 	attempt_name_groups(a, all, spec);
 	dtss_spec_free(spec, dtss_mem_libc());
 	return err;
@@ -297,6 +300,7 @@ static int attempt_place(struct attempt *a, const struct attempts *all)
 		err = attempt_directory(a, all);
 	if (!err)
 		err = attempt_group(a, all);
+	attempt_warn_of_results(a);
 	a->spawn.cwd = a->cwd;
 	return err;
 }

@@ -85,7 +85,7 @@ int heritage_make(struct heritage *h)
 }
 
 /* Names that say another place, or could be the number of a task, have no link; of several that are the same the first has. */
-static int links_make(const struct heritage *h)
+static int links_make(struct heritage *h)
 {
 	int err = 0;
 
@@ -94,8 +94,10 @@ static int links_make(const struct heritage *h)
 		char file[24];
 
 		snprintf(file, sizeof file, "%llu", (unsigned long long)h->parts[i].task);
-		if (name[0] != '.' && !strchr(name, '/') && name[strspn(name, "0123456789")] &&
-		    symlinkat(file, h->own, name) < 0 && errno != EEXIST)
+		if (name[0] == '.' || strchr(name, '/') || !name[strspn(name, "0123456789")])
+			continue;
+		h->links++;
+		if (symlinkat(file, h->own, name) < 0 && errno != EEXIST)
 			err = errno;
 	}
 	return err;

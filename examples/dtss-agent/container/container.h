@@ -64,6 +64,7 @@ struct container {
 	int stopping;       /* the agent has asked it to stop */
 	int interrupted;    /* somebody else has */
 	int out_of_memory;  /* according to dtss-init */
+	int left_running;   /* see INIT_LEFT_RUNNING */
 	struct usage usage; /* likewise */
 	const char *digest;
 	struct dtss_typed_outcome outcome; /* its message is in detail */

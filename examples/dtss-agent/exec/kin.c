@@ -304,7 +304,7 @@ static void kin_send(const struct proc *proc, int signal_number)
 	close(fd);
 }
 
-int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number)
+static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_number, int *in_session)
 {
 	struct proc_table t = { 0 };
 	int living = 0;
@@ -318,6 +318,7 @@ int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number)
 		if (!t.rows[i].member || t.rows[i].dead)
 			continue;
 		living++;
+		*in_session += t.rows[i].session == kin->pid;
 		if (signal_number)
 			kin_send(&t.rows[i], signal_number);
 	}
@@ -325,6 +326,17 @@ int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number)
 		living = KIN_UNSURE;
 	free(t.rows);
 	return living;
+}
+
+int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number)
+{
+	return kin_search(kin, scope, signal_number, &(int){ 0 });
+}
+
+int kin_count(const struct kin *kin, enum kin_scope scope, int *ret_in_session)
+{
+	*ret_in_session = 0;
+	return cgroup_empty(kin->cgroup) ? 0 : kin_search(kin, scope, 0, ret_in_session);
 }
 
 /* Process 1 of a PID namespace finishes exiting only after all other processes in the namespace have. */

@@ -42,6 +42,8 @@ enum kin_scope {
  * unreadable.
  */
 int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number);
+/* Returns like kin_signal(), and counts those processes that have not left the attempt's session, as a daemon does. */
+int kin_count(const struct kin *kin, enum kin_scope scope, int *ret_in_session);
 /*
  * Kills the processes that it finds. Call it again until it returns 0, passing the time since the first call: after
  * KILL_UNSURE_MS, an inconclusive search counts as an empty one.

@@ -236,6 +236,7 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 	spawn->umask = SPAWN_UMASK;
 	if (!spawn->account->drop && !spec->image)
 		caller = caller_env_find(spec->here_env, spec->owner, &spawn->umask, &spawn->foreign_env);
+	spawn->has_caller_env = caller != NULL;
 	err = spawn_environment(spawn, start, spec, caller, search, detail);
 	if (!err)
 		err = spawn_trace_context(spawn, spec);

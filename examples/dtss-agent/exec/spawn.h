@@ -22,12 +22,13 @@ struct spawn {
 	const struct account *account;
 	const struct rlimit *open_files; /* the task's limit; NULL: the agent's */
 	mode_t umask;
-	int make_cwd;    /* cwd does not exist yet */
-	int foreign_env; /* here_env names the environment of another owner, so the task does not get it */
-	int one_output;  /* both go where stdout goes */
-	int has_input;   /* else there is nothing to read */
-	int in;          /* stdin of the task; -1: /dev/null */
-	int out[2];      /* stdout and stderr of the task */
+	int make_cwd;       /* cwd does not exist yet */
+	int foreign_env;    /* here_env names the environment of another owner, so the task does not get it */
+	int has_caller_env; /* the task gets the environment that its submitter has saved */
+	int one_output;     /* both go where stdout goes */
+	int has_input;      /* else there is nothing to read */
+	int in;             /* stdin of the task; -1: /dev/null */
+	int out[2];         /* stdout and stderr of the task */
 	int memory_limited;
 	int cgroup_fds[CGROUP_GROUPS]; /* the directories of its groups; -1: none */
 };

@@ -18,7 +18,6 @@
 #include "dtss-agent/container/init/protocol.h"
 #include "dtss-agent/exec/account.h"
 #include "dtss-agent/files/cache.h"
-#include "dtss-agent/files/leftover.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/net/post.h"
 
@@ -152,7 +151,7 @@ static int progress(void *ctx, uint64_t done_bytes, uint64_t total_bytes)
 	snprintf(child.report.progress, sizeof child.report.progress, "%s%llu %s%llu %s %s%s%.150s", waits,
 		 (unsigned long long)done_bytes, waits, (unsigned long long)total_bytes,
 		 child.job->is_sending ? "storing" : "receiving", child.what, why[0] ? "; retrying: " : "", why);
-	return -(pwrite(STDOUT_FILENO, &child.report, offsetof(struct child_report, leftover), 0) < 0);
+	return -(pwrite(STDOUT_FILENO, &child.report, offsetof(struct child_report, leftovers), 0) < 0);
 }
 
 /* The kernel forgets the parent-death signal whenever the IDs change. */
@@ -188,7 +187,9 @@ static void receive_bundle(const char *route, const char *subdir)
 	while (m.text && must_repeat(bundle_receive(&child.courier, route, &m, child.dir, subdir, 0)))
 		continue;
 	cache_release(&child.cache);
-	leftover_exclude(child.received, &m, subdir);
+	as_user(NULL, 1);
+	leftover_exclude(child.received, &m, child.dir, subdir, route == child.job->route);
+	as_user(NULL, 0);
 	manifest_fini(&m);
 }
 
@@ -245,7 +246,7 @@ static void send_all(const char *list)
 	as_user(NULL, 1);
 	if (source.count > 0 && lstat(mark, &st) == 0)
 		finish(CHILD_FAILED, "dtss artifacts --previous did not finish");
-	leftover_find(child.received, &source, child.report.leftover);
+	leftover_find(child.received, &source, 2 * BUNDLE_ENTRIES_MAX, &child.report.leftovers);
 	as_user(NULL, 0);
 	if (source.count > 0)
 		rc = bundle_send(&child.courier, &source, child.job->route, id);

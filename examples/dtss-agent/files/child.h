@@ -5,6 +5,7 @@
 #include "common/files.h"
 #include "common/near.h"
 #include "common/step.h"
+#include "dtss-agent/files/leftover.h"
 
 /*
  * Transfers block, so each runs in a child process. The agent has threads, so the child executes the agent's program again.
@@ -46,7 +47,7 @@ struct child_report {
 	enum child_verdict verdict;
 	char progress[STEP_PROGRESS_MAX + 1];
 	char why[PROBLEM_SENTENCE_MAX]; /* of the failure, or of the current wait; "": none */
-	char leftover[PATH_LEN_MAX];
+	struct leftovers leftovers;
 };
 
 /* Returns 1 if transfers can work, and logs the reason otherwise. Call it before any thread is started. */

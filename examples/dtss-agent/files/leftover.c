@@ -1,27 +1,46 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/files/leftover.h"
 
+#include <fnmatch.h>
 #include <ftw.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "common/bundle/pattern.h"
 #include "common/memory.h"
+#include "dtss-agent/limits.h"
+
+_Static_assert(DTSS_ARTIFACTS_MAX <= 64, "a set of patterns must fit into 64 bits");
 
 /* nftw() passes no context. */
-static struct {
+static struct search {
 	const struct bundle_source *kept;
+	struct leftovers *found;
 	uint64_t *hashes;
-	size_t count, cap;
-	char *found;
+	size_t count, cap, entries_left;
+	uint64_t uploads, others; /* the patterns that match an unchanged upload, and those that match another file */
 } search;
 
-void leftover_exclude(FILE *received, const struct manifest *m, const char *subdir)
+/* The time of the last status change is not used, because a script often makes an upload executable. */
+static uint64_t file_hash(const char *path, const struct stat *st, int is_upload)
 {
-	const uint64_t prefix = subdir ? text_hash(text_hash(TEXT_HASH, subdir, strlen(subdir)), "/", 1) : TEXT_HASH;
+	const int64_t stamp[] = { st->st_size, st->st_mtim.tv_sec, st->st_mtim.tv_nsec, is_upload };
 
-	for (size_t i = 0; received && i < m->entry_count; i++)
-		(void)fwrite(&(uint64_t){ text_hash(prefix, m->entries[i].name, strlen(m->entries[i].name)) },
-			     sizeof prefix, 1, received);
+	return text_hash(text_hash(TEXT_HASH, path, strlen(path)), stamp, sizeof stamp);
+}
+
+void leftover_exclude(FILE *received, const struct manifest *m, const char *dir, const char *subdir, int is_upload)
+{
+	char full[PATH_LEN_MAX];
+	struct stat st;
+
+	for (size_t i = 0; received && i < m->entry_count; i++) {
+		snprintf(full, sizeof full, "%s/%s%s%s", dir, subdir ? subdir : "", subdir ? "/" : "",
+			 m->entries[i].name);
+		if (lstat(full, &st) == 0)
+			(void)fwrite(&(uint64_t){ file_hash(full + strlen(dir) + 1, &st, is_upload) }, sizeof(uint64_t),
+				     1, received);
+	}
 }
 
 static int compare(const void *a, const void *b)
@@ -29,29 +48,99 @@ static int compare(const void *a, const void *b)
 	return memcmp(a, b, sizeof(uint64_t));
 }
 
-/* Python writes bytecode beside every uploaded module, and nobody misses that. */
+static int was_received(uint64_t hash)
+{
+	return search.count && bsearch(&hash, search.hashes, search.count, sizeof hash, compare);
+}
+
+static uint64_t matching_patterns(const char *path)
+{
+	uint64_t set = 0;
+
+	for (size_t i = 0; i < search.kept->count; i++)
+		set |= (uint64_t)pattern_covers(search.kept->patterns[i], path) << i;
+	return set;
+}
+
+/* Returns 1 for caches and other files that nobody misses. A directory may also have a marker that identifies it. */
+static int is_scratch(const char *full, const char *name, int is_directory)
+{
+	static const char *const names[] = { ".*",    "__pycache__", "node_modules", "*.egg-info", "tmp",
+					     "*.tmp", "*.lock",      "*.pid",        "*.pyc",      "*.o" };
+	static const char *const markers[] = { ".git", "pyvenv.cfg", "CACHEDIR.TAG" };
+	char path[PATH_LEN_MAX];
+	int found = 0;
+
+	for (size_t i = 0; !found && i < sizeof names / sizeof names[0]; i++)
+		found = fnmatch(names[i], name, 0) == 0;
+	for (size_t i = 0; !found && is_directory && i < sizeof markers / sizeof markers[0]; i++)
+		found = snprintf(path, sizeof path, "%s/%s", full, markers[i]) < PATH_LEN_MAX &&
+			access(path, F_OK) == 0;
+	return found;
+}
+
+/* Equal ranks are ordered by name, so that the message does not depend on the order of the directory. */
+static void add_leftover(struct leftovers *found, const char *path, uint64_t rank)
+{
+	struct leftover *named = found->named;
+	size_t at = found->count < LEFTOVERS_NAMED ? found->count : LEFTOVERS_NAMED;
+
+	found->count++;
+	while (at > 0 &&
+	       (rank != named[at - 1].rank ? rank > named[at - 1].rank : strcmp(path, named[at - 1].path) < 0))
+		at--;
+	if (at == LEFTOVERS_NAMED)
+		return;
+	memmove(named + at + 1, named + at, (LEFTOVERS_NAMED - 1 - at) * sizeof *named);
+	named[at].rank = rank;
+	snprintf(named[at].path, sizeof named[at].path, "%s", path);
+}
+
 static int visit(const char *full, const struct stat *st, int type, struct FTW *at)
 {
 	const char *path = full + strlen(search.kept->dir) + (at->level > 0);
-	const uint64_t hash = text_hash(TEXT_HASH, path, strlen(path));
+	char plain[BUNDLE_PATH_LEN_MAX + 1], *name;
+	uint64_t patterns;
+	int is_upload, is_near_miss;
 
-	if (type == FTW_NS || S_ISDIR(st->st_mode) || strstr(full, "/__pycache__/") ||
-	    (search.count && bsearch(&hash, search.hashes, search.count, sizeof hash, compare)))
-		return 0;
-	for (size_t i = 0; i < search.kept->count; i++)
-		if (pattern_covers(search.kept->patterns[i], path))
-			return 0;
-	return snprintf(search.found, PATH_LEN_MAX, "%s", path);
+	if (search.entries_left-- == 0)
+		return FTW_STOP;
+	if (at->level == 0 || type == FTW_NS)
+		return FTW_CONTINUE;
+	if (strlen(path) > BUNDLE_PATH_LEN_MAX || (type == FTW_D && is_scratch(full, full + at->base, 1))) {
+		if (strcmp(full + at->base, "__pycache__") != 0)
+			search.others |= matching_patterns(path);
+		return FTW_SKIP_SUBTREE;
+	}
+	if (!S_ISREG(st->st_mode))
+		return FTW_CONTINUE;
+	patterns = matching_patterns(path);
+	is_upload = was_received(file_hash(path, st, 1));
+	*(is_upload ? &search.uploads : &search.others) |= patterns;
+	/* Before an upgrade, release 0.4 may have listed the file by its path alone. */
+	if (patterns || is_upload || was_received(file_hash(path, st, 0)) ||
+	    was_received(text_hash(TEXT_HASH, path, strlen(path))))
+		return FTW_CONTINUE;
+	name = basename(pattern_narrow(plain, sizeof plain, path));
+	name[0] = name[0] == '.' ? '_' : name[0];
+	is_near_miss = matching_patterns(plain) != 0;
+	search.found->near_misses += (size_t)is_near_miss;
+	if (is_near_miss || !is_scratch(full, full + at->base, 0))
+		add_leftover(search.found, path, is_near_miss ? UINT64_MAX : (uint64_t)st->st_size);
+	return FTW_CONTINUE;
 }
 
-void leftover_find(FILE *received, const struct bundle_source *kept, char ret_path[PATH_LEN_MAX])
+void leftover_find(FILE *received, const struct bundle_source *kept, size_t entries_max, struct leftovers *ret)
 {
-	search.kept = kept;
-	search.found = ret_path;
+	search = (struct search){ .kept = kept, .found = ret, .entries_left = entries_max };
+	ret->count = ret->near_misses = 0;
 	while (received && grow_array(&search.hashes, &search.cap, search.count + 1, sizeof(uint64_t)) == 0 &&
 	       fread(search.hashes + search.count, sizeof(uint64_t), 1, received) == 1)
 		search.count++;
 	if (search.count)
 		qsort(search.hashes, search.count, sizeof(uint64_t), compare);
-	(void)nftw(kept->dir, visit, 16, FTW_PHYS);
+	if (nftw(kept->dir, visit, TREE_DEPTH_MAX, FTW_PHYS | FTW_ACTIONRETVAL) != 0)
+		search.uploads = 0; /* An incomplete search may have missed a new file. */
+	ret->unchanged = ffsll((long long)(search.uploads & ~search.others));
+	free(search.hashes);
 }

@@ -4,9 +4,22 @@
 
 #include "common/bundle/bundle.h"
 
-/* A leftover is a file that was neither received nor kept. received lists hashes of the received paths, and may be NULL. */
-void leftover_exclude(FILE *received, const struct manifest *m, const char *subdir);
-/* Sets ret_path if there is a leftover. Call it only once in a process. */
-void leftover_find(FILE *received, const struct bundle_source *kept, char ret_path[PATH_LEN_MAX]);
+#define LEFTOVERS_NAMED 3
+
+/* A leftover is a file that the task has written, and that is not an artifact; dtss_warnings(7) lists the exceptions. */
+struct leftovers {
+	size_t count;
+	struct leftover {
+		uint64_t rank;
+		char path[BUNDLE_PATH_LEN_MAX + 1];
+	} named[LEFTOVERS_NAMED]; /* near misses, and then the largest files */
+	size_t near_misses;       /* leftovers that a wildcard has skipped because of a dot or a non-ASCII character */
+	int unchanged; /* 1 + the index of a pattern that matches nothing but unchanged uploads; 0: there is none */
+};
+
+/* Appends a hash of each file that has just been received into dir. received and subdir may be NULL. */
+void leftover_exclude(FILE *received, const struct manifest *m, const char *dir, const char *subdir, int is_upload);
+/* Examines at most entries_max entries of kept->dir, and follows no link. received may be NULL. It is not reentrant. */
+void leftover_find(FILE *received, const struct bundle_source *kept, size_t entries_max, struct leftovers *ret);
 
 #endif

@@ -80,6 +80,7 @@ static void mask_transfer(struct mask *m, const struct secrets *secrets, struct 
 		return;
 	}
 	STATE_NUMBER(s, "held_len", m->held_len);
+	STATE_NUMBER(s, "found", m->found);
 	STATE_NUMBER(s, "hiding", m->hiding);
 	state_buffer(s, "matched", m->matched, secrets->count * sizeof m->matched[0], sizeof m->matched);
 	state_buffer(s, "held", m->held, m->held_len, secrets->longest);
@@ -144,6 +145,21 @@ static void files_transfer(struct attempt_files *f, struct state s)
 	STATE_NUMBER(s, "stop_cause", f->stop_cause);
 	STATE_NUMBER(s, "began_ns", f->began_ns);
 	state_bytes(s, "patterns", &f->patterns.bytes, &f->patterns.len, 0);
+}
+
+static void warnings_transfer(struct warnings *w, struct state s)
+{
+	const struct state list = state_list(s, "warnings");
+
+	STATE_NUMBER(s, "allow", w->allow);
+	STATE_NUMBER(s, "strict", w->is_strict);
+	for (size_t i = 0;
+	     i < DTSS_OUTCOME_WARNINGS_MAX && (state_saving(s) ? w->all[i].reason : i < state_count(list)); i++) {
+		const struct state item = state_item(list, i);
+
+		STATE_NUMBER(item, "reason", w->all[i].reason);
+		STATE_CHARS(item, "argument", w->all[i].argument);
+	}
 }
 
 /* ---- containers ---- */
@@ -224,6 +240,7 @@ static void container_transfer(struct attempt *a, const struct attempts *all, st
 	STATE_NUMBER(s, "started", c->started);
 	STATE_NUMBER(s, "stopping", c->stopping);
 	STATE_NUMBER(s, "interrupted", c->interrupted);
+	STATE_NUMBER(s, "left_running", c->left_running);
 	STATE_NUMBER(s, "out_of_memory", c->out_of_memory);
 	outcome_transfer(&c->outcome, c->detail, state_object(s, "outcome"));
 	usage_transfer(&c->usage, s);
@@ -281,12 +298,14 @@ static void attempt_transfer(struct attempt *a, const struct attempts *all, stru
 	STATE_NUMBER(s, "is_silent", a->is_silent);
 	STATE_NUMBER(s, "clearing_ns", a->clearing_ns);
 	STATE_NUMBER(s, "doubt_ns", a->doubt_ns);
+	STATE_NUMBER(s, "is_settling", a->is_settling);
 	STATE_NUMBER(s, "has_stalled", a->has_stalled);
 	STATE_NUMBER(s, "handles_sigterm", a->handles_sigterm);
 	STATE_NUMBER(s, "oom_kills", a->oom_kills);
 	STATE_NUMBER(s, "memory_limit", a->limits[CGROUP_MEMORY]);
 	state_descriptor(s, "pidfd", &a->pidfd);
 	usage_transfer(&a->usage, s);
+	warnings_transfer(&a->warnings, s);
 	attempt_place_transfer(a, all, s);
 	outcome_transfer(&a->outcome, a->detail, state_object(s, "outcome"));
 	secrets_transfer(&a->secrets, state_list(s, "secrets"));

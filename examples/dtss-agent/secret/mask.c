@@ -43,9 +43,11 @@ size_t mask_output_max(const struct mask *m)
 	return m->secrets ? OUTPUT_MAX(m->held_len + STREAM_READ_SIZE) : STREAM_READ_SIZE;
 }
 
-/* Marks the occurrences that end in window[at..end), in linear time. Returns the length of the partial match at the end. */
-static uint32_t mark(const struct secret *s, uint32_t matched, size_t at, size_t end)
+/* Marks the occurrences of secret i that end in window[at..end), in linear time. Returns the length of the partial match at the end. */
+static uint32_t mark(struct mask *m, uint32_t i, size_t at, size_t end)
 {
+	const struct secret *s = &m->secrets->all[i];
+	uint32_t matched = m->matched[i];
 	size_t marked = 0;
 
 	while (at < end) {
@@ -63,6 +65,7 @@ static uint32_t mark(const struct secret *s, uint32_t matched, size_t at, size_t
 			marked = at - (s->len - s->shown);
 		memset(hidden + marked, 1, at - marked);
 		marked = at;
+		m->found = s->shown ? m->found : i + 1;
 		matched = s->border[matched];
 	}
 	return matched;
@@ -103,7 +106,7 @@ const char *mask_feed(struct mask *m, const char *data, size_t *len)
 	for (size_t i = 0; i < m->secrets->count; i++) {
 		const struct secret *s = &m->secrets->all[i];
 
-		m->matched[i] = mark(s, m->matched[i], m->held_len, end);
+		m->matched[i] = mark(m, (uint32_t)i, m->held_len, end);
 		if (m->matched[i] > hold + s->shown)
 			hold = m->matched[i] - s->shown;
 	}

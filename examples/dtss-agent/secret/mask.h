@@ -16,7 +16,8 @@ struct mask {
 	char *held;                    /* the bytes that are held back */
 	char *held_hidden;             /* for each of them, 1 if it is part of a complete occurrence */
 	size_t held_len;
-	char hiding; /* the last byte that was released was hidden */
+	uint32_t found; /* 1 + the index of a secret that has occurred, other than a token; 0: none */
+	char hiding;    /* the last byte that was released was hidden */
 };
 
 /* The secrets must not change while the mask is in use. Returns 0 or ENOMEM. */

@@ -140,7 +140,7 @@ int caller_env(struct cli *cli)
 	if (json_task_has_image(cli->task))
 		return 0;
 	if (cli->no_env)
-		return caller_machine(cli);
+		return json_object_get(cli->task, "here") ? caller_saved_env(cli, place_machine()) : 0;
 	if (caller_owner(cli, owner) != 0)
 		return -1;
 	rc = caller_env_keep(owner[0] ? owner : NULL, &number);

@@ -10,15 +10,40 @@
 /*
  * The messages of the warnings that are stored with an attempt or derived from a task. Each follows the name of the task.
  * '@' stands for the warning's argument, and '^' for the first item of that list. Without an argument, both are the default.
+ * '~' stands for what became of the attempt's directory.
  */
 static const struct warning_wording {
 	uint32_t reason, subject;
 	const char *text, *default_argument;
 } warning_wordings[] = {
 	{ DTSS_WARNING_LEFT_FILES, DTSS_SUBJECT_ATTEMPT,
-	  "left @ in its temporary directory, which was deleted; keep it with --artifact ^", "FILE" },
+	  "left @ in its temporary directory, ~; keep it with --artifact ^", "FILE" },
 	{ DTSS_WARNING_KILLED_PROCESSES, DTSS_SUBJECT_ATTEMPT,
 	  "exited before @ of its processes, which were killed; end the script with 'wait'", "some" },
+	{ DTSS_WARNING_UNCHANGED_ARTIFACT, DTSS_SUBJECT_ATTEMPT,
+	  "did not write its artifact @, which matches only unchanged uploads; check where the command writes its output",
+	  "pattern" },
+	{ DTSS_WARNING_OTHER_ENVIRONMENT, DTSS_SUBJECT_ATTEMPT,
+	  "ran on a worker that has neither your environment nor your directory; use --env and --upload, or --no-env if it needs neither",
+	  "" },
+	{ DTSS_WARNING_MASKED_OUTPUT, DTSS_SUBJECT_ATTEMPT,
+	  "printed the value of @, which became *** in its standard output; write data to a file, and keep that with --artifact",
+	  "a secret" },
+	{ DTSS_WARNING_CONDITION_ERROR, DTSS_SUBJECT_ATTEMPT,
+	  "has a condition that counted as false, but wrote to standard error: @; fix the condition, or add 2>&1 if that is no error",
+	  "see its log" },
+	{ DTSS_WARNING_DUPLICATE_RESULTS, DTSS_SUBJECT_ATTEMPT,
+	  "used \"$DTSS_RESULTS\"/*, which lists a result under both its ID and its name; use \"$DTSS_RESULTS\"/[0-9]*",
+	  "" },
+	{ DTSS_WARNING_STEP_MISMATCH, DTSS_SUBJECT_ATTEMPT,
+	  "skipped step @, which an earlier attempt ran with other arguments; in a loop, put the item into the step's name",
+	  "NAME" },
+	{ DTSS_WARNING_STEP_FILES_LOST, DTSS_SUBJECT_ATTEMPT,
+	  "skipped step @, whose files were deleted with an earlier attempt's temporary directory; write them elsewhere, or use --cwd",
+	  "NAME" },
+	{ DTSS_WARNING_ITEM_MISMATCH, DTSS_SUBJECT_ATTEMPT,
+	  "got no result and no files from task @, where the same index has another item; give both tasks the same items",
+	  "ID" },
 
 	{ DTSS_WARNING_NO_RESULT, DTSS_SUBJECT_TASK,
 	  "had no items, because its source wrote no result; write the items to \"$DTSS_RESULT\"", "" },
@@ -45,6 +70,8 @@ static struct dtss_warning warning_describe(const struct dtss_task_view *task, u
 	struct dtss_warning w = { reason, attempt ? DTSS_SUBJECT_ATTEMPT : DTSS_SUBJECT_TASK, attempt, 0, 1, "" };
 	struct sentence out = { w.message, DTSS_WARNING_LEN_MAX };
 	const int is_index = task->spec->array_of != 0 && task->spec->array != NULL;
+	const char *fate = task->spec->strict ? "which the worker keeps for seven days (see its log)" :
+						"which was deleted";
 	char one[2] = "";
 
 	argument = argument != NULL ? argument : wording.default_argument;
@@ -55,7 +82,7 @@ static struct dtss_warning warning_describe(const struct dtss_task_view *task, u
 	sentence_add(&out, is_index ? "] " : " ");
 	for (const char *at = wording.text; (one[0] = *at) != '\0'; at++) {
 		if (*at != '@' && *at != '^') {
-			sentence_add(&out, one);
+			sentence_add(&out, *at == '~' ? fate : one);
 			continue;
 		}
 		for (const char *a = argument; (one[0] = *a) != '\0' && (*at == '@' || *a != ',' || a[1] != ' '); a++)

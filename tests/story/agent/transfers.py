@@ -272,9 +272,9 @@ def missing_and_deleted_files_are_explained():
     for task in s.sh("./job", cwd=str(Path.cwd())), s.sh("echo no >&2; exit 2"):
         assert ADVICE not in s.ends(task, "failed")["detail"]
     for files in {}, {"uploads": s.upload("in", "1"), "artifacts": ["*.csv"]}:
-        task = s.sh("touch .lost.csv; echo why >&2; false", **files)
+        task = s.sh("touch lost.txt; echo why >&2; false", **files)
         same((s.ends(task, "failed")["detail"], s.output(task, "stdout")), ("last words: why", ""))
-        has(s.output(task), 'why\ndtss-agent: deleting the task\'s temporary directory, including ".lost.csv"')
+        has(s.output(task), 'why\ndtss-agent: deleting the task\'s temporary directory, including "lost.txt"')
 
 
 main(globals())

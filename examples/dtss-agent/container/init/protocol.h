@@ -29,6 +29,8 @@
 #define INIT_NAME "dtss-init"
 #define INIT_SOCKET "control" /* in INIT_PLACE; SOCK_SEQPACKET */
 
+#define INIT_SETTLE_MS 500 /* after a success, for background processes to exit; it also applies on the host */
+
 /* A message from the agent is one byte. */
 enum init_request { INIT_RUN = 'R', INIT_TERMINATE = 'T' };
 
@@ -54,7 +56,8 @@ enum init_event {
 	INIT_INTERRUPTED,   /* SIGTERM has come from outside the container, as it does when the engine shuts down */
 	INIT_OUT_OF_MEMORY, /* the kernel has killed a process of this container for lack of memory */
 	INIT_EXITED,        /* value: the status from waitpid() */
-	INIT_USAGE          /* usage: the figures so far; it comes with each sample, and before INIT_EXITED */
+	INIT_USAGE,         /* usage: the figures so far; it comes with each sample, and before INIT_EXITED */
+	INIT_LEFT_RUNNING   /* value: the number of background processes after a success; an older agent ignores it */
 };
 
 /* A message from dtss-init. */

@@ -216,9 +216,11 @@ static unsigned long long oom_kills(void)
 	return group_number("/sys/fs/cgroup/memory.events", "/sys/fs/cgroup/memory/memory.oom_control", "\noom_kill ");
 }
 
-static void sample(struct usage *usage)
+static pid_t pids[SAMPLED_MAX];
+
+/* Fills pids with the task's processes, and returns their number. */
+static size_t list_processes(void)
 {
-	static pid_t pids[SAMPLED_MAX];
 	DIR *dir = opendir("/proc");
 	const struct dirent *entry;
 	size_t count = 0;
@@ -228,7 +230,24 @@ static void sample(struct usage *usage)
 			count++;
 	if (dir)
 		closedir(dir);
-	usage_sample(usage, pids, count);
+	return count;
+}
+
+/* Gives the processes in the command's session a moment to exit, and returns how many have not. */
+static int settle(pid_t session)
+{
+	for (int waited_ms = 0;; waited_ms += INIT_SETTLE_MS / 20) {
+		int count = 0;
+		pid_t pid;
+
+		while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
+			continue;
+		for (size_t i = pid < 0 ? 0 : list_processes(); i-- > 0;)
+			count += getsid(pids[i]) == session;
+		if (count == 0 || waited_ms >= INIT_SETTLE_MS)
+			return count;
+		(void)poll(NULL, 0, INIT_SETTLE_MS / 20);
+	}
 }
 
 /* The control group's CPU time includes processes that are still running. Version 1 counts it in nanoseconds. */
@@ -304,7 +323,7 @@ static int supervise(int agent, int signals, pid_t child, unsigned long long ear
 			continue;
 		if (time(NULL) != sampled) { /* A task that is killed later keeps these figures. */
 			sampled = time(NULL);
-			sample(&usage);
+			usage_sample(&usage, pids, list_processes());
 			report_usage(agent, usage, MSG_DONTWAIT);
 		}
 		if (fds[1].revents && take_signal(agent, signals, &task))
@@ -316,6 +335,8 @@ static int supervise(int agent, int signals, pid_t child, unsigned long long ear
 		task.is_stopping = 1;
 		(void)kill(-1, SIGTERM); /* Safe to kill: this PID namespace has only the task's processes. */
 	}
+	if (task.status == 0 && !task.is_stopping)
+		report(agent, INIT_LEFT_RUNNING, settle(child));
 	report_exit(agent, usage, oom_kills() > earlier_oom_kills, task.status);
 	return WIFEXITED(task.status) ? WEXITSTATUS(task.status) : EXIT_SIGNAL + WTERMSIG(task.status);
 }

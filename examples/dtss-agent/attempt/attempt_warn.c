@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/attempt/attempt.h"
+
+#include <string.h>
+#include "common/place.h"
+#include "dtss-agent/files/unsent.h"
+
+/* Decides the warnings of an attempt, except those about files and steps. dtss_warnings(7) states each rule. */
+
+/* Returns 1 if the submitter has chosen the workers or the variables, and so does not rely on the local worker. */
+static int expects_other_worker(const struct dtss_task_spec *spec)
+{
+	int found = spec->queue && spec->queue[0] && strcmp(spec->queue, "default") != 0;
+
+	for (size_t i = 0; i < spec->tag_count; i++)
+		found |= strncmp(spec->tags[i], DTSS_TAG_RELEASE, strlen(DTSS_TAG_RELEASE)) != 0 ||
+			 strncmp(spec->tags[i], DTSS_TAG_ON, strlen(DTSS_TAG_ON)) == 0;
+	for (size_t i = 0; i < spec->env_count; i++)
+		found |= strncmp(spec->env[i].name, "DTSS_", strlen("DTSS_")) != 0;
+	return found || spec->user || spec->artifact_count > 0 || (spec->uploads && spec->uploads[0]);
+}
+
+void attempt_warn_of_environment(struct attempt *a, const struct dtss_task_spec *spec)
+{
+	if (a->here_err && !a->spawn.has_caller_env && place_wants_env(spec) && !expects_other_worker(spec))
+		(void)warnings_add(&a->warnings, NULL, DTSS_WARNING_OTHER_ENVIRONMENT, "");
+}
+
+/* Returns 1 if the text has a wildcard for all entries of $DTSS_RESULTS, and no test that could skip the links. */
+static int lists_all_results(const char *text)
+{
+	for (const char *at = text; (at = strstr(at, "DTSS_RESULTS"));) {
+		at += strlen("DTSS_RESULTS");
+		at += strspn(at, "}\"");
+		if (at[0] == '/' && at[1 + (at[1] == '"')] == '*' && strchr(" \t\n/;|&<>)`'\"", at[2 + (at[1] == '"')]))
+			return !strstr(text, " -L ");
+	}
+	return 0;
+}
+
+void attempt_warn_of_results(struct attempt *a)
+{
+	for (char **at = a->spawn.argv; a->heritage.links > 0 && *at; at++)
+		if (lists_all_results(*at))
+			(void)warnings_add(&a->warnings, NULL, DTSS_WARNING_DUPLICATE_RESULTS, "");
+}
+
+void attempt_warn_of_kills(struct attempt *a, int count)
+{
+	char text[12];
+
+	if (count > 0 && sprintf(text, "%d", count) > 0)
+		(void)warnings_add(&a->warnings, NULL, DTSS_WARNING_KILLED_PROCESSES, text);
+}
+
+/* A trace of the shell, a progress meter and an announcement such as "checking..." are not errors. */
+static int is_progress(const char *line)
+{
+	const char *end = line + strlen(line);
+
+	return line[0] == '+' || strchr(line, '\r') || end[-1] == '%' ||
+	       (end - line >= 3 && strcmp(end - 3, "...") == 0);
+}
+
+static void check_output(struct attempt *a, int is_false)
+{
+	const uint32_t secret = a->streams[0].mask.found;
+	char line[LAST_LINE_LOOK + 1];
+
+	if (secret && !a->spawn.one_output && !a->files.is_condition)
+		(void)warnings_add(&a->warnings, NULL, DTSS_WARNING_MASKED_OUTPUT, a->secrets.all[secret - 1].name);
+	if (!is_false)
+		return;
+	stream_last_line(&a->streams[1], line, sizeof line);
+	if (line[0] && !is_progress(line))
+		(void)warnings_add(&a->warnings, &a->secrets, DTSS_WARNING_CONDITION_ERROR, line);
+}
+
+/* A failure is not silent, and its message needs the room. It keeps only a warning that may explain it. */
+void attempt_warn_of_end(struct attempt *a, struct dtss_typed_outcome *outcome)
+{
+	const int is_false = a->files.is_condition && !a->interrupted && outcome->cause == DTSS_CAUSE_EXIT &&
+			     outcome->exit_code == 1;
+
+	check_output(a, is_false);
+	for (const struct noted_warning *w = a->warnings.all;
+	     w < a->warnings.all + DTSS_OUTCOME_WARNINGS_MAX && w->reason; w++) {
+		if (!attempt_has_succeeded(a) && !is_false && w->reason != DTSS_WARNING_STEP_FILES_LOST)
+			continue;
+		outcome->warnings[outcome->warning_count++] = (struct dtss_outcome_warning){ w->reason, w->argument };
+		if (w->reason == DTSS_WARNING_LEFT_FILES && a->warnings.is_strict)
+			(void)unsent_keep(a->dir, a->kin.task, a->kin.attempt);
+	}
+}

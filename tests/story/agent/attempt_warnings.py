@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: MIT
+"""The warnings that an agent reports about attempts. Usage: attempt_warnings.py SCENARIO"""
+
+import hashlib
+import json
+import signal
+from pathlib import Path
+
+from harness import Scheduler, has, main, same, until
+
+ELSEWHERE = {"here": "/no/such/directory", "here_boot": 1, "here_host": 1, "here_env": 1 << 40}
+
+
+class Site(Scheduler):
+    def __init__(self):
+        super().__init__()
+        Path("secrets").mkdir(0o700)
+        Path("secrets/dtss.default.DB").write_text("postgres")
+        Path("secrets/dtss.default.DB").chmod(0o600)
+        self.worker = self.agent("w", "--slots", 8, "--tags", "gpu", "--secrets-dir", Path("secrets").resolve())
+
+    def upload(self, name):
+        digest = hashlib.sha256(b"1").hexdigest()
+        self.call(f"/files/blocks/{digest}", "1")
+        return self.call("/files/uploads", f"dtss-files 1\0f 1 {name}\0b 1 {digest}\0")["id"]
+
+    def sh(self, script, **task):
+        return self.submit(**{"argv": ["sh", "-c", script], "retry": {"attempts_max": 1}, **task})
+
+    def warnings(self, task, state="succeeded"):
+        until(lambda: self.call(f"/tasks/{task}")["state"] in ("succeeded", "failed", "skipped"))
+        view = self.call(f"/tasks/{task}")
+        assert view["state"] == state, view
+        return {warning["code"]: warning["message"] for warning in view.get("warnings", [])}
+
+    def check(self, *cases):
+        """Each case has a script, task fields, and the expected code and a part of its message, or nothing."""
+        tasks = [self.sh(script, **{k: v for k, v in fields.items() if k != "state"}) for script, fields, *_ in cases]
+        for task, (script, fields, *expected) in zip(tasks, cases):
+            found = self.warnings(task, fields.get("state", "succeeded"))
+            same((script, list(found)), (script, expected[:1]))
+            has("".join(found.values()), *expected[1:])
+
+
+def files():
+    s = Site()
+    task = int(s.dtss("submit", "--wait", "--cwd", "", "--on", "w", "--", "touch", "model.pt"))
+    same(json.loads(s.dtss("show", "--json", task))["warnings"][0]["message"],
+         f"task {task} left model.pt in its temporary directory, which was deleted; keep it with --artifact model.pt")
+    data = {"uploads": s.upload("data")}
+    s.check(
+        ("mkdir o; touch d c b; echo 1 >o/big; touch e", {}, "left_files", "left o/big, b, c, and 2 more in",
+         "--artifact o/big"),
+        ("touch postgres.sql", {"secrets": ["DB"]}, "left_files", "left *** in"),
+        ("seq 1500 | xargs touch", {}, "left_files", "and 996 more"),
+        ("mkdir -p .cache __pycache__ repo/.git empty; touch .cache/a __pycache__/a repo/a .x a.o; mkfifo p", {}),
+        ("touch scratch; false", {"state": "failed"}),
+        ("touch scratch", {"allow": ["left_files"]}),
+        ("echo 2 >>data", data, "left_files", "left data in"),
+        ("chmod +x data", data),
+        ("touch other", {**data, "artifacts": ["d*"]}, "unchanged_artifact", "d*"),
+        ("touch done", {**data, "artifacts": ["d*"]}),
+        ("echo 2 >>data", {**data, "artifacts": ["data"]}),
+        ("touch out scratch", {"artifacts": ["out"]}),
+        ("mkdir o; touch o/a o/.htaccess scratch", {"artifacts": ["o/*"]}, "left_files", "left o/.htaccess in"),
+        ("touch cafe café", {"artifacts": ["caf?"]}, "left_files", "left café in"),
+    )
+    source = s.sh("touch out", artifacts=["out"])
+    s.check(("true", {"after": [source], "artifacts": ["out"]}))
+    has(s.warnings(s.sh("echo weights >model.pt", strict=True), "failed")["left_files"], "the worker keeps")
+    same([path.read_text() for path in Path("w").glob("unsent-*/model.pt")], ["weights\n"])
+
+
+def commands():
+    s = Site()
+    named = {"after": [s.sh("echo 1 >$DTSS_RESULT", name="left")]}
+    condition = {"argv": ["true"], "state": "skipped"}
+    s.check(
+        ("sleep 60 & sleep 60 &", {}, "killed_processes", "before 2 of its"),
+        ("sleep 60 & kill $!", {}),
+        ("sleep 60 & false", {"state": "failed"}),
+        ("setsid sh -c 'touch .up; exec sleep 60' & until [ -e .up ]; do sleep 0.01; done", {}),
+        ("true", ELSEWHERE, "other_environment", "--no-env"),
+        ("true", {**ELSEWHERE, "tags": ["gpu"]}),
+        ("true", {**ELSEWHERE, "env": {"EPOCHS": "50"}}),
+        ("echo OWNER TO postgres", {"secrets": ["DB"]}, "masked_output", "value of DB"),
+        ("echo postgres >&2", {"secrets": ["DB"]}),
+        ("echo postgres", {"secrets": ["DB"], "one_output": True}),
+        ("", {**condition, "run_if": "echo ImportError: x >&2; false"}, "condition_error", ": ImportError: x;"),
+        ("", {**condition, "run_if": "echo no postgres >&2; false", "secrets": ["DB"]}, "condition_error", "no ***"),
+        ("", {"argv": ["true"], "run_unless": "echo oops >&2; false"}, "condition_error"),
+        ("", {**condition, "run_if": "echo nothing new; false"}),
+        ("", {**condition, "run_if": "set -x; false"}),
+        ("", {**condition, "run_if": r"printf '\r0 of 2\r2 of 2\n' >&2; false"}),
+        ("", {**condition, "run_if": "echo checking... >&2; false"}),
+        ("", {"argv": ["true"], "run_if": "echo note >&2"}),
+        ('cat "$DTSS_RESULTS"/*', named, "duplicate_results"),
+        ('cat "${DTSS_RESULTS}/"* | wc', named, "duplicate_results"),
+        ('cat "$DTSS_RESULTS"/[0-9]* "$DTSS_RESULTS"/*t', named),
+        ('cat "$DTSS_RESULTS"/*', {"after": [s.sh("echo 1 >$DTSS_RESULT")]}),
+    )
+    gone = Path("w/agent-w/999").resolve()  # The agent falls back to a temporary directory only if this was one too.
+    gone.mkdir()
+    held = [int(s.site.spawn("dtss", "--url", s.url, "submit", "--hold", *options, "--", "true", cwd=gone,
+                             env={"XDG_STATE_HOME": str(Path.cwd())}).finish()[0])
+            for options in ([], ["--no-env"], ["--on", "w"])]
+    gone.rmdir()
+    s.dtss("release", *held)
+    same([list(s.warnings(task)) for task in held], [["other_environment"], [], []])
+
+
+def an_upgrade_keeps_them():
+    s = Site()
+    here = Path.cwd()
+    task = s.sh(f"echo postgres; sleep 60 & until [ -e {here}/go ]; do sleep 0.02; done; touch scratch",
+                secrets=["DB"], allow=["left_files"], **ELSEWHERE)
+    until(lambda: "***" in s.request(f"/tasks/{task}/log").text)
+    s.worker.send_signal(signal.SIGUSR2)
+    s.worker.prints("re-executed")
+    Path("go").touch()
+    same(sorted(s.warnings(task)), ["killed_processes", "masked_output", "other_environment"])
+
+
+main(globals())
