@@ -287,6 +287,21 @@ static void daemon_check_name(const struct agent_daemon *d, const struct dtss_me
 				d->settings->name);
 }
 
+static void daemon_check_disk(struct agent_daemon *d, const struct dtss_message_answer *answer)
+{
+	const int is_full = answer->ack_count > 0 && answer->acks[0].result == DTSS_E_NOSPC;
+
+	if (answer->result != DTSS_OK || answer->number == 0 || is_full == d->disk_full)
+		return;
+	if (is_full)
+		log_line(LOG_WARNING,
+			 "the scheduler's disk is full; running tasks continue, but no outcome is stored and "
+			 "no task starts until it has space");
+	else
+		log_line(LOG_INFO, "the scheduler's disk has space again");
+	d->disk_full = is_full;
+}
+
 static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 {
 	const struct dtss_message *message;
@@ -301,6 +316,7 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 				capacity_confirm(&d->capacity, d->engine, now);
 			daemon_check_queues(d, &message->u.answer);
 			daemon_check_name(d, &message->u.answer);
+			daemon_check_disk(d, &message->u.answer);
 			finder_learn(&d->finder, &message->u.answer);
 			if (message->u.answer.members)
 				credentials_remember_members(d->settings, &d->finder.addresses);

@@ -86,6 +86,7 @@ struct agent_daemon {
 	int link;     /* enum agent_link, as it was told last */
 	int link_tls; /* 1: it was told with the cause of a TLS failure */
 	int was_up;
+	int disk_full;     /* 1: the scheduler has reported that, and it was logged */
 	int32_t result;    /* of the last answer */
 	uint64_t stood_ns; /* how long it had stood still, as it was told last */
 	uint64_t alone_ns; /* until when work goes on without a scheduler, likewise; 0: there is one */

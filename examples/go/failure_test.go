@@ -39,6 +39,26 @@ func TestAWorkerLogsAFailedStoreOnce(t *testing.T) {
 	}
 }
 
+func TestAWorkerLogsEachFullDiskOnce(t *testing.T) {
+	var logged bytes.Buffer
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(&logged)
+	worker := &worker{j: &Jobs{}, number: sentMax + 1} // The responses are too old to renew any lease.
+	for _, acks := range []uint32{0, 1, 1, 0, 1} {
+		w := &writer{b: make([]byte, 16)} // the store's identity
+		w.u64(1)                          // the heartbeat's number
+		w.b = append(w.b, make([]byte, 8+8+4+8+8)...)
+		w.u32(acks)
+		w.b = append(w.b, make([]byte, 8+8)...) // no task and no fencing token
+		w.u8(2)
+		w.u32(uint32(ErrNoSpace.Code))
+		worker.acknowledged(&reader{b: w.b})
+	}
+	if strings.Count(logged.String(), "disk is full") != 2 {
+		t.Errorf("the log is %q", &logged)
+	}
+}
+
 // workUntilCrash exits when all three tasks are running. From the third attempt on, only the task "crash" exits.
 func workUntilCrash(t *testing.T, path string) {
 	ctx, j := join(t, path)

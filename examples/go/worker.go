@@ -5,6 +5,7 @@ package dtss
 import (
 	"bytes"
 	"context"
+	"log"
 	"sync"
 	"time"
 )
@@ -57,6 +58,7 @@ type worker struct {
 	every       time.Duration
 	grace       time.Duration
 	lease       time.Duration
+	diskFull    bool // The last response reported that the scheduler's disk is full.
 }
 
 func newWorker(j *Jobs) *worker {
@@ -310,8 +312,13 @@ func (w *worker) acknowledged(r *reader) {
 	if result == 0 {
 		w.lease, w.every = time.Duration(lease)*time.Millisecond, time.Duration(every)*time.Millisecond
 	}
+	wasFull := w.diskFull
+	w.diskFull = false
 	for n := r.u32(); n > 0 && !r.bad; n-- {
 		w.acked(r)
+	}
+	if w.diskFull && !wasFull {
+		log.Printf("dtss: the scheduler's disk is full; no job starts or finishes until it has space")
 	}
 	if result == 0 && w.number-number < sentMax {
 		w.renew(r, number)
@@ -324,6 +331,8 @@ func (w *worker) acked(r *reader) {
 	fence, kind, result := r.u64(), r.u8(), r.i32()
 	a := w.held[fence]
 	switch {
+	case fence == 0 && result == ErrNoSpace.Code:
+		w.diskFull = true
 	case a == nil:
 	case kind == 2 && a.state == ended:
 		delete(w.held, fence)

@@ -50,6 +50,18 @@ int hub_is_connected(struct hub *h)
 	return info.state == DTSS_NODE_LEADING;
 }
 
+/* A full disk fails no call of a worker, which would otherwise stand still without a sign. */
+static void hub_log_disk(struct hub *h)
+{
+	struct dtss_node_info info = { .size = sizeof info };
+
+	dtss_node_info(h->node, &info);
+	if (h->works && info.error == DTSS_E_NOSPC && !h->disk_full)
+		(void)fprintf(stderr,
+			      "dtss: the scheduler's disk is full; no job starts or finishes until it has space\n");
+	h->disk_full = h->works && info.error == DTSS_E_NOSPC;
+}
+
 /* Taking reads from the connection too, so answers and ends are looked at after it. */
 static void hub_turns(struct hub *h, int may_connect)
 {
@@ -62,6 +74,7 @@ static void hub_turns(struct hub *h, int may_connect)
 		now = dtss_now();
 		deadline_ns = hub_turn_deadlines(h, now);
 		(void)dtss_node_step(h->node, now); /* what goes wrong is told to those who ask */
+		hub_log_disk(h);
 		hub_turn_events(h);
 		hub_turn_takes(h, now);
 		resume_ns = hub_turn_resume(h, &now);

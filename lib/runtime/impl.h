@@ -108,6 +108,7 @@ struct hub {
 	int taking;              /* who waits for an attempt */
 	int takes;               /* attempts that wait for them */
 	int take_error;
+	int disk_full; /* 1: the scheduler's disk is full, and that was logged */
 	struct hub_work *work;
 	struct hub_work **work_last;
 	struct hub_ask *asks;

@@ -103,6 +103,9 @@ static void node_message_heartbeat(struct dtss_node *n, struct dtss_time now, co
 	if (conflict && answer->result == 0 && answer->ack_count < DTSS_HEARTBEAT_REPORTS_MAX)
 		reply->acks[answer->ack_count++] =
 			(struct dtss_ack){ .kind = DTSS_REPORT_ENDED, .result = DTSS_E_STALE };
+	else if (renew_only && n->error == DTSS_E_NOSPC && answer->result == 0)
+		reply->acks[answer->ack_count++] =
+			(struct dtss_ack){ .kind = DTSS_REPORT_ENDED, .result = DTSS_E_NOSPC };
 	if (answer->away_ms > 0 && absence_is_unreached(n->sched, m->heartbeat.name))
 		answer->away_ms =
 			0; /* The engine has ignored a repeated heartbeat, and may store that it granted nothing. */

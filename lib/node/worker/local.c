@@ -198,6 +198,17 @@ static void node_local_given_up(struct dtss_node *n, const struct dtss_message_s
 		taken->given_up = 1;
 }
 
+/* A connected worker reports a full disk of its scheduler as its own error, so that the program can log it. */
+static void node_local_disk(struct dtss_node *n, const struct dtss_message_answer *answer)
+{
+	const int error = answer->ack_count > 0 && answer->acks[0].result == DTSS_E_NOSPC ? DTSS_E_NOSPC : 0;
+
+	if (n->linked->wire == NULL || n->state != DTSS_NODE_LEADING || answer->result != DTSS_OK || n->error == error)
+		return;
+	n->error = error;
+	n->local->news = 1;
+}
+
 static void node_local_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message)
 {
 	if (message->type == DTSS_MESSAGE_STOP)
@@ -211,6 +222,7 @@ static void node_local_message(struct dtss_node *n, struct dtss_time now, const 
 		n->local->admitted |= message->u.answer.result == DTSS_OK;
 		n->local->denied = message->u.answer.result == DTSS_E_DENIED;
 		n->local->news |= (uint32_t)n->local->denied;
+		node_local_disk(n, &message->u.answer);
 	}
 	if (dtss_agent_message(n->agent, now, message) == DTSS_E_NOMEM)
 		node_starve(n, now); /* as if it were lost: a heartbeat repairs it */

@@ -210,8 +210,10 @@ START_TEST(a_report_that_cannot_be_stored_does_not_cost_the_others_their_lease)
 		rig_reports(&r, b, 2, DTSS_REPORT_ENDED, 0);
 		rig_heartbeat(&r);
 		answered += r.answers;
-		if (r.answers)
-			ck_assert_uint_eq(r.answer.ack_count, 0);
+		if (r.answers) { /* The only acknowledgement has no task, and reports the full disk. */
+			ck_assert_uint_eq(r.answer.ack_count, 1);
+			ck_assert(r.acks[0].task.v == 0 && r.acks[0].fence == 0 && r.acks[0].result == DTSS_E_NOSPC);
+		}
 		rig_pass(&r, 3000);
 	}
 	ck_assert_int_ge(answered, 19); /* the first one found out */
