@@ -19,7 +19,7 @@ groups:
           summary: Prometheus cannot scrape any dtssd scheduler
           description: Check that dtssd is running and that the scrape job sends the scheduler's bearer token.
       - alert: DtssNotLeading
-        expr: max(dtss_leader) == 0
+        expr: max by (job) (dtss_leader) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -32,6 +32,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} knows no leader, although another scheduler is the leader"
           description: "The scheduler cannot redirect clients. Run `dtss cluster status` against it to see the reason."
+      - alert: DtssMembersMissing
+        expr: max by (job) (dtss_cluster_members_missing) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Schedulers missing from the cluster: {{ $value }}"
+          description: "The cluster may not survive another failure. Run `dtss cluster status` to see which are missing."
       - alert: DtssLeaderChanges
         expr: max by (job) (increase(dtss_leader_changes_total[15m])) > 5
         labels: { severity: warning }
@@ -66,18 +73,38 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach its database"
           description: The scheduler keeps trying, and its log has the error.
+      # A scheduler that has just started can find a loss before its first scrape, which increase() would miss.
       - alert: DtssDataLost
-        expr: dtss_store_lost_events > 0 and changes(dtss_store_lost_events[1h]) > 0
+        expr: >
+          dtss_store_lost_events and (increase(dtss_store_losses_total[1h]) > 0
+          or dtss_store_losses_total > 0 and time() - dtss_start_time_seconds < 3600)
         labels: { severity: critical }
         annotations:
           summary: A database failover has lost at least {{ $value }} events
           description: Acknowledged tasks may be missing. Find them, and submit them again.
+      - alert: DtssDiskFull
+        expr: increase(dtss_store_disk_full_total[5m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: The disk of the store is full on {{ $labels.instance }}
+          description: Running tasks continue, but no task starts or finishes. dtssd recovers once space is free.
+      # A full disk and a database outage have their own alerts.
       - alert: DtssStoreFails
-        expr: increase(dtss_store_commit_failures_total[5m]) > 0
+        expr: >
+          increase(dtss_store_commit_failures_total[5m]) > increase(dtss_store_disk_full_total[5m])
+          unless on (job, instance) last_over_time(ALERTS{alertname="DtssStoreUnavailable",alertstate="firing"}[6m])
+        for: 3m
         labels: { severity: critical }
         annotations:
           summary: Commits to the store are failing on {{ $labels.instance }}
-          description: The usual cause is a full disk. In that case dtssd recovers automatically once space is free.
+          description: The logs of the scheduler and of the database have the error.
+      - alert: DtssStoreNearlyFull
+        expr: max by (job) (dtss_store_bytes / dtss_store_bytes_max) > 0.75
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The store is at {{ $value | humanizePercentage }} of its size limit
+          description: Above 90%, finished tasks are removed regardless of the setting keep. Raise store_bytes_max.
       - alert: DtssStoreSlow
         expr: histogram_quantile(0.95, sum by (instance, le) (rate(dtss_store_commit_seconds_bucket[5m]))) > 0.25
         for: 10m
@@ -85,6 +112,32 @@ groups:
         annotations:
           summary: The 95th percentile of store commit time is {{ $value | humanizeDuration }} on {{ $labels.instance }}
           description: Every task submission waits for a commit. Check for other processes that write to the same disk.
+      - alert: DtssFileStorageNearlyFull
+        expr: dtss_files_bytes / dtss_files_bytes_max > 0.9
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The file storage is at {{ $value | humanizePercentage }} of its size limit
+          description: "Remove tasks and run `dtss store gc`, or raise files_bytes_max."
+      - alert: DtssFileStorageFull
+        expr: increase(dtss_files_errors_total{reason="full"}[5m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: The file storage of {{ $labels.instance }} is full
+          description: "Uploads are refused, and tasks with artifacts wait. Run `dtss cluster status` to see the limit."
+      - alert: DtssFileStorageFails
+        expr: sum without (reason) (increase(dtss_files_errors_total{reason!="full"}[5m])) > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot read or write the file storage"
+          description: Tasks with uploads or artifacts wait. The scheduler's log has the error.
+      - alert: DtssTokenExpires
+        expr: max by (job, role) (dtss_tokens_expiring) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Tokens of the role {{ $labels.role }} that expire within 7 days: {{ $value }}"
+          description: "Run `dtss token ls` to find them, and `dtss token rotate NAME` to renew one."
       - alert: DtssCertificateExpires
         expr: dtss_tls_certificate_daysleft < 30
         labels: { severity: warning }

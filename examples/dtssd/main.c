@@ -433,6 +433,7 @@ static void reload(struct dtssd *d)
 	d->server.hosts = d->settings.hosts;
 	d->cluster_settings.publish = 1;
 	d->membership.token_check_ns = 0;
+	d->membership.expected = 0;
 	apply_retention(d);
 	d->http = d->settings.http;
 	d->http.connections_max = connections_max;

@@ -29,8 +29,12 @@ def test_a_restored_copy_deletes_nothing_and_copies_its_files(api, site, storage
     assert restored.artifact(task) == b"before"
     restored.gc()
     assert original <= storage.find() and len(storage.copies(b"after")) == 1
+    assert "files are stored twice" in restored.dtss("cluster", "status")
+    assert "stored twice" not in api.dtss("cluster", "status")
     for key in original:
         storage.remove(key)
+    restored.gc()
+    assert "stored twice" not in restored.dtss("cluster", "status")
     restored.post(f"/tasks/{held}/release")
     restored.wait(held)
     assert restored.artifact(task) == b"before" and restored.output(held) == "upload"

@@ -22,7 +22,7 @@ tests:
       - eval_time: 3m
         alertname: DtssNotLeading
         exp_alerts:
-          - exp_labels: { severity: critical }
+          - exp_labels: { severity: critical, job: dtss }
             exp_annotations:
               summary: "No scheduler is the leader, so no tasks are accepted or assigned"
               description: "Request /readyz from each scheduler to see the reason."
@@ -107,6 +107,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'dtss_store_lost_events{job="dtss",instance="b:8080"}', values: 0 0 12 }
+      - { series: 'dtss_store_losses_total{job="dtss",instance="b:8080"}', values: 0 0 1 }
     alert_rule_test:
       - eval_time: 2m
         alertname: DtssDataLost
@@ -118,15 +119,16 @@ tests:
   - name: commits fail
     interval: 1m
     input_series:
-      - { series: 'dtss_store_commit_failures_total{job="dtss",instance="a:8080"}', values: 0 0 1 }
+      - { series: 'dtss_store_commit_failures_total{job="dtss",instance="a:8080"}', values: 0 0 1x3 }
+      - { series: 'dtss_store_disk_full_total{job="dtss",instance="a:8080"}', values: 0x5 }
     alert_rule_test:
-      - eval_time: 2m
+      - eval_time: 5m
         alertname: DtssStoreFails
         exp_alerts:
           - exp_labels: { severity: critical, job: dtss, instance: "a:8080" }
             exp_annotations:
               summary: "Commits to the store are failing on a:8080"
-              description: "The usual cause is a full disk. In that case dtssd recovers automatically once space is free."
+              description: "The logs of the scheduler and of the database have the error."
   - name: commits are slow
     interval: 1m
     input_series:
@@ -257,3 +259,89 @@ tests:
             exp_annotations:
               summary: "Task attempts were lost with their worker"
               description: "The scheduler runs the affected tasks again. Run `dtss workers` to see which workers are offline."
+  - name: members are missing
+    interval: 1m
+    input_series:
+      - { series: 'dtss_cluster_members_missing{job="dtss",instance="a:8080"}', values: 2x12 }
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: DtssMembersMissing
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss }
+            exp_annotations:
+              summary: "Schedulers missing from the cluster: 2"
+              description: "The cluster may not survive another failure. Run `dtss cluster status` to see which are missing."
+  - name: the disk is full
+    interval: 1m
+    input_series:
+      - { series: 'dtss_store_disk_full_total{job="dtss",instance="a:8080"}', values: 0+1x12 }
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: DtssDiskFull
+        exp_alerts:
+          - exp_labels: { severity: critical, job: dtss, instance: "a:8080" }
+            exp_annotations:
+              summary: "The disk of the store is full on a:8080"
+              description: "Running tasks continue, but no task starts or finishes. dtssd recovers once space is free."
+  - name: the store nears its limit
+    interval: 1m
+    input_series:
+      - { series: 'dtss_store_bytes{job="dtss",instance="a:8080"}', values: 80x12 }
+      - { series: 'dtss_store_bytes_max{job="dtss",instance="a:8080"}', values: 100x12 }
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: DtssStoreNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss }
+            exp_annotations:
+              summary: "The store is at 80% of its size limit"
+              description: "Above 90%, finished tasks are removed regardless of the setting keep. Raise store_bytes_max."
+  - name: the file storage nears its limit
+    interval: 1m
+    input_series:
+      - { series: 'dtss_files_bytes{job="dtss",instance="a:8080"}', values: 95x12 }
+      - { series: 'dtss_files_bytes_max{job="dtss",instance="a:8080"}', values: 100x12 }
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: DtssFileStorageNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss, instance: "a:8080" }
+            exp_annotations:
+              summary: "The file storage is at 95% of its size limit"
+              description: "Remove tasks and run `dtss store gc`, or raise files_bytes_max."
+  - name: the file storage is full
+    interval: 1m
+    input_series:
+      - { series: 'dtss_files_errors_total{job="dtss",instance="a:8080",reason="full"}', values: 0+1x12 }
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: DtssFileStorageFull
+        exp_alerts:
+          - exp_labels: { severity: critical, job: dtss, instance: "a:8080", reason: full }
+            exp_annotations:
+              summary: "The file storage of a:8080 is full"
+              description: "Uploads are refused, and tasks with artifacts wait. Run `dtss cluster status` to see the limit."
+  - name: the file storage is unavailable
+    interval: 1m
+    input_series:
+      - { series: 'dtss_files_errors_total{job="dtss",instance="a:8080",reason="unavailable"}', values: 0+1x12 }
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: DtssFileStorageFails
+        exp_alerts:
+          - exp_labels: { severity: critical, job: dtss, instance: "a:8080" }
+            exp_annotations:
+              summary: "a:8080 cannot read or write the file storage"
+              description: "Tasks with uploads or artifacts wait. The scheduler's log has the error."
+  - name: a token expires soon
+    interval: 1m
+    input_series:
+      - { series: 'dtss_tokens_expiring{job="dtss",instance="a:8080",role="worker"}', values: 1x12 }
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: DtssTokenExpires
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss, role: worker }
+            exp_annotations:
+              summary: "Tokens of the role worker that expire within 7 days: 1"
+              description: "Run `dtss token ls` to find them, and `dtss token rotate NAME` to renew one."

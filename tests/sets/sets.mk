@@ -48,6 +48,7 @@ lacks_damage = $(lacks_raft)
 lacks_files-asan = $(or $(call unless,command -v weed,run make deps-files deps-raft),$(lacks_raft))
 lacks_redis = $(call unless,command -v "$${DTSS_TEST_REDIS:-redis-server}",run make deps)
 lacks_roundtrip = $(if $(missing_grpc),run make deps,$(lacks_servers))
+lacks_alerts = $(or $(call unless,command -v promtool && command -v faketime,run make deps-proof),$(lacks_raft),$(lacks_servers))
 lacks_disruptions = $(lacks_servers)
 lacks_containers-asan = $(or $(call unless,bash tests/containers/engine.sh check,run make deps-containers),\
 	$(call unless,[ "$$(id -u)" = 0 ],run it as root))

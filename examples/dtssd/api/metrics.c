@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/utf8.h"
+#include "dtssd/auth/auth.h"
 #include "dtssd/cluster/cluster.h"
+#include "dtssd/files/files.h"
 #include "dtssd/server.h"
 #include "dtssd/tls/tls.h"
 
@@ -277,6 +279,36 @@ static void commits(FILE *out, const struct metrics *m)
 	histogram_put(out, &h, "");
 	single(out, "store_commit_failures_total", "counter", "Commits that failed or that the store did not confirm.",
 	       m->commits_failed);
+	single(out, "store_disk_full_total", "counter", "Commits that failed because the store's disk was full.",
+	       m->commits_full);
+}
+
+/* Only the leader counts the bytes. */
+static void file_storage(FILE *out, const struct file_service *f)
+{
+	static const char *const reasons[FILE_ERRORS] = {
+		[FILE_ERROR_FULL] = "full", [FILE_ERROR_UNAVAILABLE] = "unavailable", [FILE_ERROR_OTHER] = "other"
+	};
+
+	if (f && f->location[0] && file_service_epoch(f)) {
+		single(out, "files_bytes", "gauge", "The size of the stored uploads and artifacts.",
+		       (uint64_t)f->repository.bytes);
+		single(out, "files_bytes_max", "gauge", "The size limit of the file storage.", f->repository.bytes_max);
+	}
+	family(out, "files_errors_total", "counter", "Failed operations of the file storage by reason.");
+	for (size_t i = 0; f && i < FILE_ERRORS; i++)
+		fprintf(out, "dtss_files_errors_total{reason=\"%s\"} %llu\n", reasons[i],
+			(unsigned long long)f->pool.errors[i]);
+}
+
+static void expiring_tokens(FILE *out, const struct server *server)
+{
+	family(out, "tokens_expiring", "gauge", "Tokens that expire within 7 days, by role.");
+#define ROLE_SAMPLE(role, value, name)                                                                                 \
+	fprintf(out, "dtss_tokens_expiring{role=\"" name "\"} %zu\n",                                                  \
+		auth_count_expiring(server->auth, role, server->now));
+	DTSS_ROLES(ROLE_SAMPLE)
+#undef ROLE_SAMPLE
 }
 
 static void requests(FILE *out, const struct metrics *m)
@@ -338,6 +370,8 @@ static void membership(FILE *out, const struct server *server, int leading)
 			members += cluster.members[i].age_ms < MEMBER_SILENT_MS;
 	single(out, "cluster_members", "gauge", "Schedulers that have registered in the store in the last 5 seconds.",
 	       members);
+	single(out, "cluster_members_missing", "gauge", "Schedulers that have gone silent without leaving the cluster.",
+	       membership_count_missing(server));
 	single(out, "cluster_has_leader", "gauge", "1 if this scheduler knows a leader, otherwise 0.",
 	       leading || m->leader_url[0]);
 	single(out, "leader_changes_total", "counter", "Leader changes that this scheduler has seen.",
@@ -350,6 +384,7 @@ static void membership(FILE *out, const struct server *server, int leading)
 	       m->joined && !m->problem[0]);
 	single(out, "store_lost_events", "gauge",
 	       "Events that the last database failover or restore is proven to have lost.", m->lost);
+	single(out, "store_losses_total", "counter", "Database failovers and restores that have lost data.", m->losses);
 	if (m->store && m->store->ops->info(m->store, &store) == 0 && store.bytes_max != 0) {
 		single(out, "store_bytes", "gauge", "The size of the Redis or Raft store.", store.bytes);
 		single(out, "store_bytes_max", "gauge", "The size limit of the Redis or Raft store.", store.bytes_max);
@@ -381,6 +416,8 @@ static void all(FILE *out, const struct server *server)
 	dtss_node_info(server->node, &info);
 	family(out, "build_info", "gauge", "Always 1; the label gives the version of dtssd.");
 	fprintf(out, "dtss_build_info{version=\"%s\"} 1\n", dtss_version());
+	single(out, "start_time_seconds", "gauge", "When this process started, in seconds since 1970.",
+	       server->metrics->started_s);
 	single(out, "leader", "gauge", "1 if this scheduler is the leader and its store accepts writes, otherwise 0.",
 	       info.state == DTSS_NODE_LEADING);
 	single(out, "leader_epoch", "gauge", "Leader epoch; increases each time a scheduler becomes the leader.",
@@ -401,6 +438,8 @@ static void all(FILE *out, const struct server *server)
 	family(out, "longest_round_seconds", "gauge", "Longest round of the event loop in the last 1 to 2 minutes.");
 	fprintf(out, "dtss_longest_round_seconds %.9g\n", (double)metrics_round_max_ns(server->metrics) / 1e9);
 	commits(out, server->metrics);
+	file_storage(out, server->files);
+	expiring_tokens(out, server);
 	requests(out, server->metrics);
 	calls(out, server->metrics);
 	rejections(out, &server->incidents);

@@ -25,6 +25,7 @@ static void count_commit(struct metrics *m, int result, uint64_t us)
 
 	if (result != 0) {
 		m->commits_failed++;
+		m->commits_full += result == DTSS_E_NOSPC;
 		return;
 	}
 	while (class + 1 < METRICS_COMMIT_CLASSES && us > (uint64_t)METRICS_COMMIT_US_MIN << class)
@@ -51,6 +52,7 @@ int metrics_open(struct metrics **ret_metrics, struct dtss_store **store)
 		return DTSS_E_NOMEM;
 	c->shim.ops.submit = counted_submit;
 	c->shim.ops.poll = counted_poll;
+	c->metrics.started_s = (uint64_t)dtss_now().wall_ns / 1000000000;
 	*ret_metrics = &c->metrics;
 	return 0;
 }

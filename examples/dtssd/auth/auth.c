@@ -12,6 +12,8 @@
 
 /* The stored tokens as dtssd sees them, and the conditions under which it may serve the store. */
 
+#define EXPIRY_NOTICE_NS (INT64_C(7) * 86400 * 1000000000)
+
 int auth_in_use(const struct auth *a)
 {
 	return a && a->known && a->tokens.version != 0;
@@ -20,6 +22,21 @@ int auth_in_use(const struct auth *a)
 int auth_is_current(const struct dtss_token *token, struct dtss_time now)
 {
 	return !(token->flags & DTSS_TOKEN_REVOKED) && (token->expires_ns == 0 || now.wall_ns < token->expires_ns);
+}
+
+size_t auth_count_expiring(const struct auth *a, uint32_t role, struct dtss_time now)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; auth_in_use(a) && i < a->tokens.count; i++) {
+		const struct dtss_token *t = a->tokens.tokens[i];
+
+		if (t->expires_ns == 0 || !auth_is_current(t, now) || (t->flags & DTSS_TOKEN_INVITATION))
+			continue;
+		count += (role == 0 || t->principal->role == role) && t->expires_ns - now.wall_ns < EXPIRY_NOTICE_NS &&
+			 t->expires_ns - now.wall_ns < now.wall_ns - t->created_ns;
+	}
+	return count;
 }
 
 static int compare_name(const void *name, const void *element)

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "dtssd/auth/auth.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/cluster/pause.h"
 #include "dtssd/files/files.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/server.h"
+
+#define SHORTAGE_CAP (PROBLEM_SENTENCE_MAX + 64)
 
 struct shown_member {
 	struct dtss_member member;
@@ -75,7 +78,7 @@ static const struct json_field cluster_fields[] = {
 	  .kind = &kind_texts,
 	  JSON_MANY(struct shown_cluster, warnings, warning_count),
 	  .flags = JSON_THERE,
-	  .about = "Pauses, outages of the file storage, and configuration errors that this member has found" },
+	  .about = "Problems that this member has found, such as missing members, pauses or a full file storage" },
 	{ .name = "members",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct shown_cluster, members, member_count),
@@ -123,15 +126,6 @@ static struct shown_member show_other(const struct server *s, const struct dtss_
 	return shown;
 }
 
-/* A scheduler that was killed and started again has two entries for a while. Only the newer one is shown. */
-static int is_replaced(const struct dtss_cluster *cluster, const struct dtss_member *member, const char *own_url)
-{
-	for (size_t i = 0; i < cluster->member_count; i++)
-		if (strcmp(cluster->members[i].url, member->url) == 0 && cluster->members[i].age_ms < member->age_ms)
-			return member->url[0] != '\0';
-	return strcmp(member->url, own_url) == 0;
-}
-
 /* Returns NULL unless a member lacks the file storage that others have. It names the first one. */
 static const char *files_warning(const struct server *s, const struct dtss_cluster *cluster, char *text, size_t cap)
 {
@@ -156,6 +150,24 @@ static void add_warning(struct shown_cluster *shown, const char **warnings, cons
 		warnings[shown->warning_count++] = text;
 }
 
+/* Every role may read the status, so it names no token. */
+static void add_shortages(struct shown_cluster *shown, const char **warnings, const struct server *s,
+			  char texts[3][SHORTAGE_CAP])
+{
+	const size_t missing = membership_count_missing(s), expiring = auth_count_expiring(s->auth, 0, s->now);
+
+	snprintf(texts[0], SHORTAGE_CAP,
+		 "%zu %s missing; restart the failed schedulers, or %s to continue without them", missing,
+		 missing == 1 ? "member is" : "members are",
+		 raft_store_of(s) ? "run dtss cluster remove" : "send SIGHUP to the other schedulers");
+	snprintf(texts[1], SHORTAGE_CAP, "%zu %s within 7 days; see dtss token ls, and renew with dtss token rotate",
+		 expiring, expiring == 1 ? "token expires" : "tokens expire");
+	add_warning(shown, warnings, missing ? texts[0] : NULL);
+	add_warning(shown, warnings, expiring ? texts[1] : NULL);
+	add_warning(shown, warnings, s->files ? file_service_full_warning(s->files, texts[2], SHORTAGE_CAP) : NULL);
+	add_warning(shown, warnings, s->files ? s->files->duplicate_warning : NULL);
+}
+
 void api_cluster_get(struct exchange *x)
 {
 	const struct membership *m = x->server->membership;
@@ -164,8 +176,8 @@ void api_cluster_get(struct exchange *x)
 	struct dtss_member own = { .holder = m ? m->holder : "dtssd", .url = m ? m->advertise.url : "" };
 	struct shown_member members[DTSS_MEMBERS_MAX + 1];
 	struct dtss_pair settings[DTSS_SETTINGS_MAX];
-	const char *warnings[10];
-	char files[DTSS_MEMBER_URL_MAX + 200];
+	const char *warnings[14];
+	char files[DTSS_MEMBER_URL_MAX + 200], shortages[3][SHORTAGE_CAP];
 	struct raft_list raft;
 	struct shown_cluster shown = {
 		.shared = m != NULL, .warnings = warnings, .members = members, .settings = settings
@@ -192,6 +204,9 @@ void api_cluster_get(struct exchange *x)
 		add_warning(&shown, warnings, files_warning(x->server, &cluster, files, sizeof files));
 	}
 	add_warning(&shown, warnings, x->server->files ? x->server->files->check.warning : NULL);
+	add_shortages(&shown, warnings, x->server, shortages);
+	if (info.error == DTSS_E_NOSPC || (!m && info.state >= DTSS_NODE_RECOVERING))
+		shown.problem = dtss_strerror(info.error);
 	shown.paused = (dtss_node_paused(x->server->node) & DTSS_PAUSE_OPERATOR) != 0;
 	shown.awaits_workers = (dtss_node_paused(x->server->node) & DTSS_PAUSE_RESTORE) != 0;
 	add_warning(&shown, warnings, shown.paused ? PAUSE_OPERATOR_TEXT : NULL);
@@ -202,7 +217,7 @@ void api_cluster_get(struct exchange *x)
 	members[shown.member_count++] = show(&own, 1, cluster.seq);
 	members[0].clock_skew_ms = m ? m->clocks.own_s * 1000 : 0;
 	for (size_t i = 0; m && i < cluster.member_count && i < DTSS_MEMBERS_MAX; i++)
-		if (!is_replaced(&cluster, &cluster.members[i], own.url))
+		if (!membership_is_replaced(&cluster, &cluster.members[i], own.url))
 			members[shown.member_count++] = show_other(x->server, &cluster, &cluster.members[i]);
 	shown.epoch = m ? m->epoch : info.epoch;
 	shown.seq = cluster.seq > own.seq ? cluster.seq : own.seq;

@@ -15,6 +15,7 @@
 #include "dtssd/http/mail.h"
 #include "dtssd/leave.h"
 #include "dtssd/link/links.h"
+#include "dtssd/raft/raft.h"
 #include "dtssd/server.h"
 #include "dtssd/store/site.h"
 
@@ -130,6 +131,8 @@ static void update_fork(struct membership *m, const struct dtss_cluster *cluster
 			 "data loss: the store has failed over or was restored, and lacks at least %" PRIu64
 			 " %s after event %" PRIu64 ", so acknowledged tasks may be missing; see dtss_cluster(7)",
 			 cluster->lost, cluster->lost == 1 ? "event" : "events", cluster->fork_seq);
+	/* The proven size of one loss can grow. A loss from before this process started is not new. */
+	m->losses += m->joined && cluster->lost && (!m->lost || cluster->fork_epoch != m->fork_epoch);
 	m->fork_epoch = cluster->fork_epoch;
 	m->lost = cluster->lost;
 }
@@ -268,6 +271,39 @@ static size_t count_successors(const struct dtss_cluster *cluster)
 	return count;
 }
 
+int membership_is_replaced(const struct dtss_cluster *cluster, const struct dtss_member *member, const char *own_url)
+{
+	for (size_t i = 0; i < cluster->member_count; i++)
+		if (strcmp(cluster->members[i].url, member->url) == 0 && cluster->members[i].age_ms < member->age_ms)
+			return member->url[0] != '\0';
+	return strcmp(member->url, own_url) == 0;
+}
+
+/* The store drops a silent member after ten minutes, which does not repair the cluster, so the earlier size is remembered. */
+static void update_missing(struct membership *m, const struct dtss_cluster *cluster)
+{
+	size_t running = 1, silent = 0;
+
+	for (size_t i = 0; i < cluster->member_count; i++)
+		if (!membership_is_replaced(cluster, &cluster->members[i], m->advertise.url))
+			++*(cluster->members[i].age_ms < MEMBER_SILENT_MS ? &running : &silent);
+	if (running > m->expected || (silent == 0 && m->missing == 0))
+		m->expected = running;
+	m->missing = silent > m->expected - running ? silent : m->expected - running;
+}
+
+/* Raft lists a member until it is removed, also without a majority. */
+size_t membership_count_missing(const struct server *s)
+{
+	struct raft_list raft;
+	size_t offline = 0;
+
+	raft_list(s, &raft);
+	for (size_t i = 0; i < raft.count; i++)
+		offline += !raft.shown[i].online;
+	return raft.count > 0 || !s->membership ? offline : s->membership->missing;
+}
+
 static void update_leader(struct membership *m, const char *url, uint64_t epoch)
 {
 	int is_new = url[0] && epoch != m->leader_epoch;
@@ -338,8 +374,10 @@ void membership_update(struct server *s)
 	update_twin(m, &cluster, self, s->now.mono_ns);
 	update_token(s, &cluster);
 	update_pause(s, &cluster);
-	if (has_read)
+	if (has_read) {
 		clock_watch_update(&m->clocks, &cluster, self);
+		update_missing(m, &cluster);
+	}
 	m->lag_ms = self->lag_ms;
 	m->successors = count_successors(&cluster);
 	m->joined = 1;

@@ -26,6 +26,8 @@ struct membership {
 	int joined; /* the members have been read */
 	int leading;
 	size_t successors;                             /* members that are standing by */
+	size_t missing;                                /* members that have gone silent without leaving */
+	size_t expected;                               /* running members before that; SIGHUP resets it */
 	uint64_t epoch;                                /* the last that the store granted */
 	uint64_t lag_ms;                               /* of this member */
 	uint64_t lost;                                 /* events proven lost in the last database failover or restore */
@@ -42,6 +44,7 @@ struct membership {
 	int token_checked;       /* the check at the start has ended */
 	uint64_t token_check_ns; /* when to begin the next one */
 	uint64_t leader_changes;
+	uint64_t losses;        /* failovers and restores with a loss that were discovered while this member ran */
 	uint64_t leader_epoch;  /* of the leader that was logged last */
 	uint64_t fork_epoch;    /* of the database failover that was logged last */
 	uint64_t outage_ns;     /* when the store became unavailable; 0: the end of that was logged */
@@ -63,6 +66,10 @@ void membership_update(struct server *s);
 
 /* Returns 1 if the members were read recently, and the store has not failed since. */
 int membership_is_current(const struct membership *m, uint64_t now_ns);
+/* A scheduler that was killed and started again has two entries for a while. Returns 1 for the older one, and for own_url. */
+int membership_is_replaced(const struct dtss_cluster *cluster, const struct dtss_member *member, const char *own_url);
+/* Returns the number of members that have gone silent without leaving the cluster; 0 if the store is not shared. */
+size_t membership_count_missing(const struct server *s);
 
 /* Call when the cluster's settings have changed. Warns if a failover would restart tasks. lead_ms 0 is the default. */
 void membership_check_timing(struct membership *m, const struct dtss_config *sched, uint64_t lead_ms);

@@ -70,6 +70,16 @@ static void log_overrides(const struct dtss_cluster *cluster, const struct setti
 	}
 }
 
+/* A line that was removed from the file while the scheduler was stopped leaves its value in the store. */
+static void log_leftovers(const struct settings *merged, const struct settings *own)
+{
+	for (size_t i = 0; own->config && i < merged->given_count; i++)
+		if (!settings_given(own, merged->given[i].name))
+			log_line(LOG_WARNING,
+				 "%s does not set %s, but the cluster keeps the value %s; to reset it, set it to %s",
+				 own->config, merged->given[i].name, merged->given[i].value, SETTING_DEFAULT);
+}
+
 static int publish(struct dtss_node *node, const struct dtss_cluster *cluster, const struct settings *own,
 		   struct problem *p)
 {
@@ -109,6 +119,8 @@ int cluster_settings_update(struct cluster_settings *c, struct dtss_node *node, 
 	}
 	merged.sched.cell = own->sched.cell; /* The store records its cell in the task IDs, not as a setting. */
 	log_changes(&c->current, &merged);
+	if (!c->loaded)
+		log_leftovers(&merged, own);
 	settings_fini(&c->current);
 	c->current = merged;
 	c->loaded = 1;

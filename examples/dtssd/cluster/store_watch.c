@@ -10,6 +10,7 @@
 #include "common/log.h"
 
 #define PRUNE_PERCENT 90 /* of the size limit; the node starts to prune above it */
+#define WARN_PERCENT 75  /* Pruning ends at 80%, so the warning stays while it recurs. */
 #define AHEAD_CHECK_MS 1000
 
 const char *store_limit_name(struct dtss_node *node, const struct dtss_store_info *info)
@@ -49,6 +50,11 @@ static void watch_full(struct store_watch *w, struct dtss_node *node, const stru
 			log_line(LOG_INFO, "the store is below its size limit again");
 		w->full_logged = 0;
 		w->size_warning[0] = '\0';
+		if (info->bytes > info->bytes_max / 100 * WARN_PERCENT)
+			snprintf(w->size_warning, sizeof w->size_warning,
+				 "the store is above %d%% of its size limit; above %d%%, the oldest finished tasks are "
+				 "removed regardless of the setting keep; to keep them, raise %s",
+				 WARN_PERCENT, PRUNE_PERCENT, store_limit_name(node, info));
 		return;
 	}
 	snprintf(w->size_warning, sizeof w->size_warning,

@@ -12,7 +12,7 @@ struct store_watch {
 	struct timespec ahead_changed;      /* of that file, when it was logged */
 	uint64_t ahead_check_ns;
 
-	char size_warning[PROBLEM_SENTENCE_MAX]; /* "": the store is below its size limit */
+	char size_warning[PROBLEM_SENTENCE_MAX]; /* "": the store is far from its size limit */
 	int full_logged;
 	uint64_t full_log_ns; /* the earliest time of the next such line */
 	int pruning;          /* the store is above the mark, and that was logged */

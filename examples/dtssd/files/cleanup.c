@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 #include "common/log.h"
@@ -41,6 +42,27 @@ static const struct json_field gc_fields[] = {
 };
 const struct json_shape api_files_gc_query = { JSON_SHAPE("FileCleanupQuery", gc_fields, struct gc_query) };
 
+/*
+ * A restored store copies its files, and cannot prove that the original is gone, so the operator has to delete the first copy.
+ * Cells share files by design.
+ */
+static void report_duplicate(struct file_cleanup *c)
+{
+	struct file_service *f = c->files;
+	const int was_logged = f->duplicate_warning[0] != '\0';
+
+	f->duplicate_warning[0] = '\0';
+	if (!c->sweep.duplicate[0] || c->sweep.cells.count > 0 || memchr(c->sweep.is_removed, 1, DTSS_CELLS_MAX))
+		return;
+	snprintf(
+		f->duplicate_warning, sizeof f->duplicate_warning,
+		"files are stored twice: the subdirectory %s of the file storage belongs to another store, such as the "
+		"original of a restore; if that store is no longer in use, delete the subdirectory and run dtss store gc",
+		c->sweep.duplicate);
+	if (!was_logged)
+		log_line(LOG_WARNING, "%s", f->duplicate_warning);
+}
+
 static void finished(struct file_job *job)
 {
 	struct file_cleanup *c = (struct file_cleanup *)job;
@@ -64,6 +86,10 @@ static void finished(struct file_job *job)
 			(long long)c->sweep.missing);
 		log_line(LOG_WARNING, "%s", p->sentence);
 	}
+	if (cleaned.removed > 0)
+		c->files->pool.full_ns = 0;
+	if (!p)
+		report_duplicate(c);
 	if (!c->client)
 		return;
 	if (p)

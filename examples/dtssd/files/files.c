@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/files/files.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/store_address.h"
 #include "dtssd/config/settings.h"
 #include "dtssd/files/api_files.h"
+
+#define NEARLY_FULL_PERCENT 90
+#define REFUSAL_SHOWN_MS 300000 /* A smaller write may succeed meanwhile, so a success does not end the warning. */
 
 static int choose_storage(struct file_service *f, const char *setting, const char *store_file, struct problem *p)
 {
@@ -155,4 +159,21 @@ void reply_storage_problem(struct exchange *x, const struct problem *p)
 		reply_status(x, MHD_HTTP_INTERNAL_SERVER_ERROR, p);
 	else
 		reply_problem(x, p);
+}
+
+const char *file_service_full_warning(const struct file_service *f, char *text, size_t cap)
+{
+	const struct file_pool *pool = &f->pool;
+	const uint64_t bytes = (uint64_t)f->repository.bytes, bytes_max = f->repository.bytes_max;
+
+	if (pool->full_ns && f->server->now.mono_ns < pool->full_ns + REFUSAL_SHOWN_MS * NS_PER_MS)
+		snprintf(text, cap, "a file was refused in the last 5 minutes: %s", pool->full.sentence);
+	else if (file_service_epoch(f) && bytes > bytes_max / 100 * NEARLY_FULL_PERCENT)
+		snprintf(text, cap,
+			 "the file storage uses %llu of %llu bytes; remove tasks and run dtss store gc, or raise "
+			 "files_bytes_max",
+			 (unsigned long long)bytes, (unsigned long long)bytes_max);
+	else
+		return NULL;
+	return text;
 }

@@ -52,6 +52,7 @@ struct file_service {
 	struct cell_check cells;
 	struct file_cleanup cleanup;
 	struct member_check check;
+	char duplicate_warning[STORE_NAME_CAP + 256]; /* "": the last cleanup found no second copy of the files */
 };
 
 /* store_file may be "". Returns 0, or the problem. */
@@ -68,6 +69,8 @@ void file_service_publish(struct file_service *f);
 /* Responds and returns 1 if there is no storage, or if is_upload and the members do not share it. */
 int file_service_refuses(struct exchange *x, int is_upload);
 void reply_storage_problem(struct exchange *x, const struct problem *p);
+/* Writes a warning to text and returns it if the storage is full or nearly full. Otherwise returns NULL. */
+const char *file_service_full_warning(const struct file_service *f, char *text, size_t cap);
 
 void member_check_step(struct member_check *c);
 void file_cleanup_step(struct file_cleanup *c);

@@ -72,6 +72,17 @@ void file_pool_add(struct file_pool *pool, struct file_job *job)
 	pthread_mutex_unlock(&pool->lock);
 }
 
+static void count_error(struct file_pool *pool, const struct file_job *job)
+{
+	pool->errors[FILE_ERROR_UNAVAILABLE] += job->result == DTSS_E_AGAIN;
+	pool->errors[FILE_ERROR_OTHER] += job->result == DTSS_E_IO || job->result == DTSS_E_CORRUPT;
+	if (job->result != DTSS_E_NOSPC)
+		return;
+	pool->errors[FILE_ERROR_FULL]++;
+	pool->full = job->problem;
+	pool->full_ns = dtss_now().mono_ns;
+}
+
 void file_pool_step(struct file_pool *pool)
 {
 	struct file_job *job, *next;
@@ -88,6 +99,7 @@ void file_pool_step(struct file_pool *pool)
 	for (; job; job = next) {
 		next = job->next;
 		pool->job_count--;
+		count_error(pool, job);
 		job->done(job);
 	}
 }

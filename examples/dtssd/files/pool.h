@@ -16,6 +16,8 @@ struct file_job {
 	struct file_job *next;
 };
 
+enum file_error { FILE_ERROR_FULL, FILE_ERROR_UNAVAILABLE, FILE_ERROR_OTHER, FILE_ERRORS };
+
 struct file_pool {
 	struct file_session prototype; /* Each thread has a copy. */
 	int fd;                        /* readable when a job is done; -1 before the first job */
@@ -25,6 +27,9 @@ struct file_pool {
 	pthread_mutex_t lock; /* for the lists */
 	pthread_cond_t has_work;
 	struct file_job *first, *last, *finished;
+	uint64_t errors[FILE_ERRORS]; /* jobs that failed because of the storage */
+	struct problem full;          /* of the last job that found no space */
+	uint64_t full_ns;             /* when that job ended; 0: there was none, or a cleanup has freed space since */
 };
 
 void file_pool_init(struct file_pool *pool, struct repository *repository, const char *location);

@@ -284,8 +284,10 @@ static int visit_foreign_ref(void *ctx, const struct storage_object *ref)
 
 	/* A copy of this store has refs with the names of running attempts, and must not replace their files. */
 	if (rc == 0 && !strchr(ref->name, '.') && name_set_has(&w->live, ref->name) &&
-	    !name_set_has(&w->running, ref->name))
+	    !name_set_has(&w->running, ref->name)) {
+		snprintf(w->duplicate, sizeof w->duplicate, "%s", w->visited);
 		rc = s->storage.ops->get(&s->storage, repository_key(key, s->store, "refs", ref->name), NULL);
+	}
 	if (rc == DTSS_E_NOT_FOUND)
 		rc = repository_adopt(s, ref->name);
 	if (rc == 0 || rc == DTSS_E_AGAIN)
@@ -299,6 +301,7 @@ static int visit_store(void *ctx, const struct storage_object *store)
 {
 	struct sweep *w = ctx;
 
+	w->visited = store->name;
 	return strcmp(store->name, w->session->store) == 0 ? 0 : list(w, store->name, "refs", visit_foreign_ref);
 }
 

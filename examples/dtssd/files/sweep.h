@@ -23,15 +23,17 @@ struct sweep {
 	/* The loop renews this time while it leads, so a suspended leader removes nothing when it wakes. 0: cancelled */
 	_Atomic uint64_t valid_ms;
 	uint64_t removed, removed_bytes;
-	struct name_set required;  /* the refs and blocks that must exist */
-	int64_t missing;           /* how many of them have not been found */
-	struct text required_refs; /* the names of the required refs, each with a NUL */
+	char duplicate[STORE_NAME_CAP]; /* another store that has one of the live refs; "": there is none */
+	struct name_set required;       /* the refs and blocks that must exist */
+	int64_t missing;                /* how many of them have not been found */
+	struct text required_refs;      /* the names of the required refs, each with a NUL */
 
 	struct file_session *session;
 	time_t expired;          /* Objects from this time or earlier are old. */
 	struct text unused;      /* the names of the refs to remove, each with a NUL */
 	struct name_set found;   /* the required refs that the listing has shown */
 	struct name_set freed;   /* the blocks of the removed refs */
+	const char *visited;     /* the other store whose refs are being listed */
 	struct problem adoption; /* why a bundle could not be copied */
 	int64_t counted;
 };

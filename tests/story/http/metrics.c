@@ -117,8 +117,8 @@ START_TEST(each_is_described_and_the_alerts_rest_on_them)
 	ck_assert_uint_gt(count, 20);
 	for (const char *at = alerts; (at = next_name(at, name));) {
 		snprintf(type, sizeof type, "# TYPE %s ", name);
-		if (strcmp(name, "dtss_cell_reachable") == 0)
-			continue; /* It exists only with a cell map. */
+		if (strcmp(name, "dtss_cell_reachable") == 0 || strstr(name, "dtss_store_bytes"))
+			continue; /* They exist only with a cell map, and in a store with a size limit. */
 		ck_assert_msg(strstr(reply.body, type) != NULL, "alerts.yml rests on %s, which there is not", name);
 	}
 	free(page);
