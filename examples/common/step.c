@@ -211,6 +211,16 @@ static int step_do(struct step *step, char **argv, int keep)
 	return EXIT_SUCCESS;
 }
 
+/* The agent remembers a hash of the arguments, and warns if a skipped step has others. Before 0.5, it responds with an error. */
+static void step_describe(struct step *step, char **argv)
+{
+	size_t len = 0;
+
+	for (; *argv && len < sizeof step->value; argv++)
+		len += (size_t)snprintf(step->value + len, sizeof step->value - len, "%s", *argv) + 1;
+	(void)step_request(step, '~', step->value, len < sizeof step->value ? len : sizeof step->value);
+}
+
 int step_signal(const char *name)
 {
 	const char *path = getenv("DTSS_STEPS");
@@ -278,6 +288,7 @@ int step_command(const char *name, char **argv, int keep)
 		step_exec(argv);
 	}
 	if (step_connect(&step, path, "the step was not run") == 0) {
+		step_describe(&step, argv);
 		switch (step_ask(&step, '?', name, strlen(name))) {
 		case '=':
 			step_skip(&step, name, keep);

@@ -6,6 +6,9 @@
 
 #define STEP_PROGRESS_MAX (2 * 21 + DTSS_PROGRESS_MESSAGE_LEN_MAX) /* "DONE TOTAL MESSAGE" */
 
+/* In the stream of steps, a record of this name describes the step before it; see dtss_steps(7). No step can have the name. */
+#define STEP_DETAILS "#"
+
 /* The task's side of steps, for dtss and for the program that the agent mounts into containers. All return an exit status. */
 
 /* dtss step. argv ends with NULL. */

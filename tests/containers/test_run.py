@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """A container task behaves like any other task."""
 import hashlib
+import json
 import signal
 import subprocess
 
@@ -19,6 +20,14 @@ def test_output_is_live_and_separate_and_the_status_is_passed_on(cluster, engine
     assert (run.returncode, out) == (3, "got input\n")
     assert "err" in err.splitlines()
     wait_removed(engine)
+
+
+def test_background_processes_get_a_moment_and_are_then_counted(cluster):
+    for script, expected in ("sleep 60 & sleep 60 &", ["before 2 of its"]), ("sleep 60 & kill $!", []):
+        task = start_task(cluster, script)
+        cluster.dtss("wait", task)
+        warnings = json.loads(cluster.dtss("show", "--json", task)).get("warnings", [])
+        assert len(warnings) == len(expected) and all(part in warnings[0]["message"] for part in expected)
 
 
 def test_large_input_arrives_unchanged(cluster):

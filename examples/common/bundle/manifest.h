@@ -25,6 +25,8 @@
 
 /* The header with which a scheduler tells an agent that a dependency declares artifacts. */
 #define ARTIFACTS_HEADER "Dtss-Artifacts"
+/* This one has the ID of an "each" dependency whose index has another item, and therefore provides no artifacts. */
+#define OTHER_ITEM_HEADER "Dtss-Other-Item"
 
 enum record_type {
 	RECORD_FILE = 'f',

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -227,7 +228,11 @@ static int match(struct walk *w, const char *pattern, enum follow follow)
 		return unreadable(w, w->path, errno, NULL);
 	while (rc == 0 && (child = readdir(dir))) {
 		const char *name = child->d_name, *below = pattern_step(pattern, name);
+		char narrow[NAME_MAX + 1];
 
+		if (!below &&
+		    w->flags & BUNDLE_FOLLOW) /* Older schedulers and clients would reject such an artifact. */
+			below = pattern_step(pattern, pattern_narrow(narrow, sizeof narrow, name));
 		if (below == pattern)
 			rc = visit_child(w, name, pattern - 1, FOLLOW_NONE);
 		else if (below && strcmp(name, part) != 0 && strcmp(name, ".") != 0 && strcmp(name, "..") != 0)

@@ -97,6 +97,7 @@ struct attempt *attempt_new(struct attempts *all, const struct kin *kin)
 	input_init(&a->input);
 	steps_init(&a->steps);
 	a->steps.secrets = &a->secrets;
+	a->steps.warnings = &a->warnings;
 	attempt_path(a->log_path, all, a, "log");
 	attempt_path(a->input_path, all, a, "input");
 	attempt_path(a->heritage_path, all, a, "result");
@@ -394,6 +395,7 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 	if (a->files.patterns.len > 0)
 		a->steps.over =
 			"a task with artifacts cannot use dtss step, because a retry would lack the files of skipped steps; split it into tasks";
+	a->steps.dir = attempt_has_own_directory(a) ? a->dir : NULL;
 	steps_step(&a->steps, all->client, a->steps_path, a->log_path, now.mono_ns, &again);
 	a->is_silent &= a->steps.sending == 0;
 	for (int i = 0; i < 2; i++)

@@ -57,26 +57,16 @@ void attempt_report_leftovers(const struct attempts *all, struct attempt *a, con
 	for (int i = 1; i < found->unchanged; i++)
 		pattern += strlen(pattern) + 1;
 	if (found->unchanged)
-		(void)warnings_add(&a->warnings, &a->secrets, DTSS_WARNING_UNCHANGED_ARTIFACT, pattern);
+		warnings_add(&a->warnings, &a->secrets, DTSS_WARNING_UNCHANGED_ARTIFACT, pattern);
 	if (count > 0 && attempt_has_succeeded(a)) {
 		list_leftovers(a, found, count, text);
-		(void)warnings_add(&a->warnings, &a->secrets, DTSS_WARNING_LEFT_FILES, text);
+		warnings_add(&a->warnings, &a->secrets, DTSS_WARNING_LEFT_FILES, text);
 	} else if (found->count > 0 && !(a->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_LEFT_FILES))) {
 		snprintf(text, sizeof text,
 			 "deleting the task's temporary directory, including \"%s\"; to keep files, use --artifact",
 			 utf8_cut(name, sizeof name, masked_path(a, found->named[0].path)));
 		attempt_note(all, a, text);
 	}
-}
-
-void attempt_check_directory(const struct attempts *all, struct attempt *a)
-{
-	static struct leftovers found; /* Hardened compilers would clear it on the stack, for every task. */
-
-	if (!a->dir || !attempt_has_own_directory(a))
-		return;
-	leftover_find(NULL, &(struct bundle_source){ .dir = a->dir }, LEFTOVER_LOOK_MAX, &found);
-	attempt_report_leftovers(all, a, &found);
 }
 
 int attempt_lacks_upload(const struct attempt *a)

@@ -109,10 +109,10 @@ int attempt_files_send(struct attempts *all, struct attempt *a)
 		attempt_remark(a, "%s", a->steps.over); /* The script has ignored this error. */
 		refuse_success(a);
 	}
-	if (f->phase == FILES_NONE)
-		attempt_check_directory(all, a);
-	else
+	if (f->phase != FILES_NONE)
 		f->phase = FILES_SENDING;
+	else if (a->dir && attempt_has_own_directory(a))
+		attempt_report_leftovers(all, a, leftover_list(a->dir));
 	return f->phase == FILES_SENDING;
 }
 
@@ -344,6 +344,8 @@ void attempt_files_step(struct attempts *all, struct attempt *a, uint64_t now_ns
 	f->began_ns = f->began_ns ? f->began_ns : now_ns;
 	has_ended = poll_child(all, a, now_ns, &report);
 	if (has_ended && !may_restart(a, report.verdict)) {
+		if (report.other_item[0])
+			warnings_add(&a->warnings, NULL, DTSS_WARNING_ITEM_MISMATCH, report.other_item);
 		attempt_report_leftovers(all, a, &report.leftovers);
 		finish(all, a, report.verdict, report.why);
 		return;

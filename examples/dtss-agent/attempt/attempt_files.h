@@ -50,8 +50,6 @@ void attempt_files_fini(struct attempt *a);
 void attempt_note(const struct attempts *all, struct attempt *a, const char *text);
 /* Turns what leftover_find() has found into warnings, or into a note in the task's stderr. */
 void attempt_report_leftovers(const struct attempts *all, struct attempt *a, const struct leftovers *found);
-/* Finds and reports the leftovers of an attempt that transfers no files. */
-void attempt_check_directory(const struct attempts *all, struct attempt *a);
 /* Returns 1 if the attempt has failed for lack of a program or script that --upload could provide. */
 int attempt_lacks_upload(const struct attempt *a);
 

@@ -3,9 +3,23 @@
 
 #include <string.h>
 #include "common/place.h"
+#include "common/utf8.h"
 #include "dtss-agent/files/unsent.h"
 
 /* Decides the warnings of an attempt, except those about files and steps. dtss_warnings(7) states each rule. */
+
+void warnings_add(struct warnings *w, const struct secrets *secrets, uint32_t reason, const char *argument)
+{
+	struct noted_warning *at = w->all, *const end = at + DTSS_OUTCOME_WARNINGS_MAX;
+
+	while (at < end && at->reason && at->reason != reason)
+		at++;
+	if (at == end || at->reason || w->allow & DTSS_WARNING_BIT(reason))
+		return;
+	at->reason = reason;
+	(void)utf8_cut(at->argument, sizeof at->argument,
+		       secrets_find(secrets, argument, strlen(argument)) ? MASK_TEXT : argument);
+}
 
 /* Returns 1 if the submitter has chosen the workers or the variables, and so does not rely on the local worker. */
 static int expects_other_worker(const struct dtss_task_spec *spec)
@@ -23,7 +37,7 @@ static int expects_other_worker(const struct dtss_task_spec *spec)
 void attempt_warn_of_environment(struct attempt *a, const struct dtss_task_spec *spec)
 {
 	if (a->here_err && !a->spawn.has_caller_env && place_wants_env(spec) && !expects_other_worker(spec))
-		(void)warnings_add(&a->warnings, NULL, DTSS_WARNING_OTHER_ENVIRONMENT, "");
+		warnings_add(&a->warnings, NULL, DTSS_WARNING_OTHER_ENVIRONMENT, "");
 }
 
 /* Returns 1 if the text has a wildcard for all entries of $DTSS_RESULTS, and no test that could skip the links. */
@@ -42,7 +56,7 @@ void attempt_warn_of_results(struct attempt *a)
 {
 	for (char **at = a->spawn.argv; a->heritage.links > 0 && *at; at++)
 		if (lists_all_results(*at))
-			(void)warnings_add(&a->warnings, NULL, DTSS_WARNING_DUPLICATE_RESULTS, "");
+			warnings_add(&a->warnings, NULL, DTSS_WARNING_DUPLICATE_RESULTS, "");
 }
 
 void attempt_warn_of_kills(struct attempt *a, int count)
@@ -50,7 +64,7 @@ void attempt_warn_of_kills(struct attempt *a, int count)
 	char text[12];
 
 	if (count > 0 && sprintf(text, "%d", count) > 0)
-		(void)warnings_add(&a->warnings, NULL, DTSS_WARNING_KILLED_PROCESSES, text);
+		warnings_add(&a->warnings, NULL, DTSS_WARNING_KILLED_PROCESSES, text);
 }
 
 /* A trace of the shell, a progress meter and an announcement such as "checking..." are not errors. */
@@ -58,8 +72,7 @@ static int is_progress(const char *line)
 {
 	const char *end = line + strlen(line);
 
-	return line[0] == '+' || strchr(line, '\r') || end[-1] == '%' ||
-	       (end - line >= 3 && strcmp(end - 3, "...") == 0);
+	return line[0] == '+' || end[-1] == '%' || (end - line >= 3 && strcmp(end - 3, "...") == 0);
 }
 
 static void check_output(struct attempt *a, int is_false)
@@ -68,15 +81,12 @@ static void check_output(struct attempt *a, int is_false)
 	char line[LAST_LINE_LOOK + 1];
 
 	if (secret && !a->spawn.one_output && !a->files.is_condition)
-		(void)warnings_add(&a->warnings, NULL, DTSS_WARNING_MASKED_OUTPUT, a->secrets.all[secret - 1].name);
-	if (!is_false)
-		return;
-	stream_last_line(&a->streams[1], line, sizeof line);
-	if (line[0] && !is_progress(line))
-		(void)warnings_add(&a->warnings, &a->secrets, DTSS_WARNING_CONDITION_ERROR, line);
+		warnings_add(&a->warnings, NULL, DTSS_WARNING_MASKED_OUTPUT, a->secrets.all[secret - 1].name);
+	if (is_false && !stream_last_line(&a->streams[1], line, sizeof line) && line[0] && !is_progress(line))
+		warnings_add(&a->warnings, &a->secrets, DTSS_WARNING_CONDITION_ERROR, line);
 }
 
-/* A failure is not silent, and its message needs the room. It keeps only a warning that may explain it. */
+/* A failure is not silent, and its message needs the room. It keeps only the warnings about missing files, which may explain it. */
 void attempt_warn_of_end(struct attempt *a, struct dtss_typed_outcome *outcome)
 {
 	const int is_false = a->files.is_condition && !a->interrupted && outcome->cause == DTSS_CAUSE_EXIT &&
@@ -85,7 +95,8 @@ void attempt_warn_of_end(struct attempt *a, struct dtss_typed_outcome *outcome)
 	check_output(a, is_false);
 	for (const struct noted_warning *w = a->warnings.all;
 	     w < a->warnings.all + DTSS_OUTCOME_WARNINGS_MAX && w->reason; w++) {
-		if (!attempt_has_succeeded(a) && !is_false && w->reason != DTSS_WARNING_STEP_FILES_LOST)
+		if (!attempt_has_succeeded(a) && !is_false && w->reason != DTSS_WARNING_STEP_FILES_LOST &&
+		    w->reason != DTSS_WARNING_ITEM_MISMATCH)
 			continue;
 		outcome->warnings[outcome->warning_count++] = (struct dtss_outcome_warning){ w->reason, w->argument };
 		if (w->reason == DTSS_WARNING_LEFT_FILES && a->warnings.is_strict)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/attempt/steps.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -11,7 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/limits.h"
+#include "common/step.h"
 #include "common/unix_path.h"
+#include "dtss-agent/files/leftover.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/net/denied.h"
 
@@ -27,6 +30,8 @@ struct steps_client {
 	int fd;
 	enum client_state state;
 	size_t end;                       /* of its record in the book */
+	uint32_t hash;                    /* of its command and arguments; 0: they are unknown */
+	size_t files;                     /* in the temporary directory when it began */
 	char name[DTSS_NAME_LEN_MAX + 1]; /* with its number, from CLIENT_WORKS on */
 };
 
@@ -155,6 +160,50 @@ static const char *book_add(struct steps *s, const struct dtss_step *step)
 	return NULL;
 }
 
+/* ---- the details of a step: 32 bits, little-endian, with its hash, plus 1 if it created temporary files ---- */
+
+/* An argument with a secret is left out, because the hash is stored and would confirm a guess. */
+static uint32_t details_hash(const struct steps *s, const char *arguments, size_t len)
+{
+	uint64_t hash = TEXT_HASH;
+
+	for (size_t at = 0, n; at < len; at += n + 1) {
+		n = strnlen(arguments + at, len - at);
+		hash = text_hash(text_hash(hash, arguments + at, secrets_find(s->secrets, arguments + at, n) ? 0 : n),
+				 "", 1);
+	}
+	return (uint32_t)(hash ^ hash >> 32) & ~1U;
+}
+
+static size_t count_files(const struct steps *s)
+{
+	return s->dir ? leftover_list(s->dir)->count : 0;
+}
+
+static void details_add(struct steps *s, const struct steps_client *c)
+{
+	const uint32_t value = htole32(c->hash | (count_files(s) > c->files));
+
+	if (c->hash && s->len < STEPS_DETAILED_MAX) /* If this fails, the step is skipped without a check. */
+		(void)book_add(s, &(struct dtss_step){ STEP_DETAILS, &value, sizeof value });
+}
+
+/* Warns if skipping this step of the book probably loses work. */
+static void details_check(const struct steps *s, const struct steps_client *c, struct dtss_step step)
+{
+	const size_t next = (size_t)((const char *)step.value - s->book) + step.value_len;
+	uint32_t value;
+
+	if (dtss_step_decode(s->book + next, s->len - next, &step, &(size_t){ 0 }) < 0 ||
+	    strcmp(step.name, STEP_DETAILS) != 0 || step.value_len < sizeof value)
+		return;
+	memcpy(&value, step.value, sizeof value);
+	if (c->hash && c->hash != (le32toh(value) & ~1U))
+		warnings_add(s->warnings, s->secrets, DTSS_WARNING_STEP_MISMATCH, c->name);
+	if (le32toh(value) & 1)
+		warnings_add(s->warnings, s->secrets, DTSS_WARNING_STEP_FILES_LOST, c->name);
+}
+
 /* ---- who asks ---- */
 
 static void client_say(struct steps_client *c, char what, const void *data, size_t len)
@@ -209,9 +258,11 @@ static void client_answer(struct steps *s, struct steps_client *c)
 		if ((size_t)((const char *)step.value - s->book) > s->stored)
 			return; /* somebody told of it and went: it is on its way to the scheduler */
 		name_pass(s, c->name);
+		details_check(s, c, step);
 		client_say(c, '=', step.value, step.value_len);
 		c->state = CLIENT_SILENT;
 	} else {
+		c->files = count_files(s);
 		client_say(c, '!', c->name, strlen(c->name));
 		c->state = CLIENT_WORKS;
 	}
@@ -259,8 +310,13 @@ static void client_hears(struct steps *s, struct steps_client *c, const char *me
 		why = why ? why : book_add(s, &step);
 		if (why)
 			client_refuse(c, why);
+		else
+			details_add(s, c);
 		c->state = why ? c->state : CLIENT_TELLS;
 		c->end = s->len;
+	} else if (message[0] == '~' && c->state == CLIENT_SILENT) {
+		c->hash = details_hash(s, message + 1, len - 1);
+		client_say(c, '=', "", 0);
 	} else if (message[0] == '%' && c->state == CLIENT_SILENT) {
 		client_reports(s, c, message + 1, len - 1);
 	} else if (message[0] == '|' && c->state == CLIENT_SILENT && len == 1 + sizeof s->outputs[0]) {
@@ -437,6 +493,8 @@ static void clients_transfer(struct steps *s, struct steps_client **at, struct s
 		steps_descriptor_transfer(s, &(*at)->fd, item);
 		STATE_NUMBER(item, "state", (*at)->state);
 		STATE_NUMBER(item, "end", (*at)->end);
+		STATE_NUMBER(item, "hash", (*at)->hash);
+		STATE_NUMBER(item, "files", (*at)->files);
 		STATE_CHARS(item, "name", (*at)->name);
 	}
 }

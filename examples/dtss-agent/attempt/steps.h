@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <dtss.h>
 #include "dtss-agent/attempt/progress.h"
+#include "dtss-agent/attempt/warnings.h"
 #include "dtss-agent/exec/account.h"
 #include "dtss-agent/net/post.h"
 #include "dtss-agent/reexec/state.h"
@@ -21,6 +22,7 @@
  *	     └─"+VALUE"──► book, longer by one ──► POST .../log ──acknowledged──► "="
  *
  * "|INODE" asks whether a pipe carries the task's own output, and gets "=" or "!". Release 0.2 responds with an error.
+ * "~ARGUMENTS", each with a NUL, may precede "?", and gets "=". Releases before 0.5 respond with an error.
  * "%DONE TOTAL MESSAGE" reports progress, and gets "=" at once.
  *
  * A name that was used before in this attempt gets the next number, however that step came to its end; one whose command
@@ -43,6 +45,8 @@ struct steps {
 	const char *over;              /* why nothing is recorded any more; NULL: it is */
 	uint64_t outputs[2];           /* the inodes of the task's stdout and stderr pipes */
 	const struct secrets *secrets; /* a step whose name or value contains one is refused */
+	struct warnings *warnings;
+	const char *dir; /* the temporary directory in which the task runs; NULL: it runs elsewhere */
 	struct post post;
 	uint64_t retry_ns; /* not before */
 	uint32_t failures; /* in a row */

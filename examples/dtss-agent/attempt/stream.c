@@ -391,10 +391,11 @@ static void leave_out_colours(char *text)
 	*out = '\0';
 }
 
-void stream_last_line(const struct stream *s, char *buf, size_t cap)
+int stream_last_line(const struct stream *s, char *buf, size_t cap)
 {
 	char text[LAST_LINE_LOOK + 1], *rest = text, *line;
-	const char *last = "";
+	const char *last = "", *cr;
+	int is_redrawn = 0;
 	size_t len = s->tail_len < LAST_LINE_LOOK ? s->tail_len : LAST_LINE_LOOK;
 	uint64_t before = s->size < LAST_LINE_LOOK - len ? s->size : LAST_LINE_LOOK - len;
 	ssize_t n = before ? pread(s->spool, text, (size_t)before, (off_t)(s->size - before)) : 0;
@@ -405,13 +406,21 @@ void stream_last_line(const struct stream *s, char *buf, size_t cap)
 	for (size_t i = 0; i < (size_t)n + len; i++) /* a NUL is not the end */
 		text[i] = text[i] ? text[i] : ' ';
 	text[(size_t)n + len] = '\0';
+	cr = strrchr(text, '\r');
+	cr = cr && cr[1] != '\n' && cr[1] ? cr : NULL;
 	while ((line = saved_line(&rest))) {
+		const int follows_cr = cr && line == cr + 1;
+
 		leave_out_colours(line);
 		line = saved_trim(line);
-		last = line[0] && strncmp(line, STREAM_NOTE, strlen(STREAM_NOTE)) != 0 ? line : last;
+		if (!line[0] || strncmp(line, STREAM_NOTE, strlen(STREAM_NOTE)) == 0)
+			continue;
+		last = line;
+		is_redrawn = follows_cr;
 	}
 	/* Removing colors may have joined the pieces of a secret. */
 	(void)utf8_cut(buf, cap, secrets_find(s->mask.secrets, last, strlen(last)) ? MASK_TEXT : last);
+	return is_redrawn;
 }
 
 uint64_t stream_lost(const struct stream *s)

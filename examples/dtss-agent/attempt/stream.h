@@ -83,8 +83,8 @@ void stream_end(struct stream *s, uint64_t now_ns);
 int stream_step(struct stream *s, struct post_client *client, const char *path, uint64_t now_ns,
 		uint64_t *ret_again_ns);
 /* After the end: the last line that says something, as most programs name there what went wrong; "" when there is none.
- * Colours are left out, and what does not fit is cut. */
-void stream_last_line(const struct stream *s, char *buf, size_t cap);
+ * Colours are left out, and what does not fit is cut. Returns 1 if the line overwrites another, as a progress meter does. */
+int stream_last_line(const struct stream *s, char *buf, size_t cap);
 /* Bytes that nobody took. */
 uint64_t stream_lost(const struct stream *s);
 

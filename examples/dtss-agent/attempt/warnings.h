@@ -15,7 +15,7 @@ struct warnings {
 	} all[DTSS_OUTCOME_WARNINGS_MAX];
 };
 
-/* Returns 1 if it has added the warning, and 0 if that is allowed, is there already, or has no room. The argument is masked. */
-int warnings_add(struct warnings *w, const struct secrets *secrets, uint32_t reason, const char *argument);
+/* Adds a warning, unless it is allowed, is there already, or has no room. An argument with a secret is masked. */
+void warnings_add(struct warnings *w, const struct secrets *secrets, uint32_t reason, const char *argument);
 
 #endif

@@ -47,6 +47,7 @@ struct child_report {
 	enum child_verdict verdict;
 	char progress[STEP_PROGRESS_MAX + 1];
 	char why[PROBLEM_SENTENCE_MAX]; /* of the failure, or of the current wait; "": none */
+	char other_item[24];            /* the value of OTHER_ITEM_HEADER; "": no response had it */
 	struct leftovers leftovers;
 };
 

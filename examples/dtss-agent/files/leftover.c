@@ -144,3 +144,11 @@ void leftover_find(FILE *received, const struct bundle_source *kept, size_t entr
 	ret->unchanged = ffsll((long long)(search.uploads & ~search.others));
 	free(search.hashes);
 }
+
+const struct leftovers *leftover_list(const char *dir)
+{
+	static struct leftovers found;
+
+	leftover_find(NULL, &(struct bundle_source){ .dir = dir }, LEFTOVER_LOOK_MAX, &found);
+	return &found;
+}

@@ -21,5 +21,7 @@ struct leftovers {
 void leftover_exclude(FILE *received, const struct manifest *m, const char *dir, const char *subdir, int is_upload);
 /* Examines at most entries_max entries of kept->dir, and follows no link. received may be NULL. It is not reentrant. */
 void leftover_find(FILE *received, const struct bundle_source *kept, size_t entries_max, struct leftovers *ret);
+/* Does that for a whole directory, with the limit that suits the main loop. The result is valid until the next call. */
+const struct leftovers *leftover_list(const char *dir);
 
 #endif

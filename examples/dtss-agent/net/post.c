@@ -116,8 +116,7 @@ static size_t post_receive(char *data, size_t one, size_t len, void *ctx)
 	return len * one;
 }
 
-/* Copies the value of "NAME: VALUE" CR LF if the line begins with that prefix. */
-static void post_field_value(const char *line, size_t end, const char *prefix, char *value, size_t cap)
+void post_field_value(const char *line, size_t end, const char *prefix, char *value, size_t cap)
 {
 	size_t at = strlen(prefix);
 

@@ -78,5 +78,7 @@ uint64_t post_again_ns(const struct post *post, uint32_t *failures, uint64_t now
 int post_direct(const struct post *post);
 void post_cancel(struct post_client *client, struct post *post);
 void post_fini(struct post_client *client, struct post *post);
+/* Copies the value of the header line "NAME: VALUE" CR LF, which has end bytes, if the line begins with that prefix. */
+void post_field_value(const char *line, size_t end, const char *prefix, char *value, size_t cap);
 
 #endif

@@ -130,7 +130,7 @@ static void hear(struct stage *s, struct process *p, struct client *c, const cha
 {
 	if (message[0] == '?') {
 		step_begins(s, p, c, message + 1);
-	} else if (message[0] == '%') { /* A rehearsal shows no progress. */
+	} else if (message[0] == '%' || message[0] == '~') { /* A rehearsal shows no progress and no warnings. */
 		answer(c, '=', "", 0);
 	} else if (message[0] == '^') {
 		answer(c, stage_signal(s, message + 1) == 0 ? '=' : '-', "", 0);

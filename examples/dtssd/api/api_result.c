@@ -434,6 +434,9 @@ static void task_looked_at(struct exchange *x, const struct dtss_answer *answer)
 	} else if (look->item && item_hash(task->spec) && item_hash(task->spec) != look->item) {
 		none(x, DTSS_E_NOT_FOUND,
 		     "has another item"); /* Only one of the arrays has run again with new items. */
+		snprintf(what, sizeof what, "%llu", (unsigned long long)look->of);
+		if (look->wanted == WANT_ARTIFACTS)
+			MHD_add_response_header(x->response, OTHER_ITEM_HEADER, what);
 	} else if (task->state == DTSS_TASK_SUCCEEDED && look->wanted == WANT_ARTIFACTS) {
 		reply_artifacts(x, task, look->block);
 	} else if (task->state == DTSS_TASK_SUCCEEDED) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include "common/step.h"
 #include "dtssd/summary/summary.h"
 
 /* GET /tasks/{id}/steps */
@@ -25,15 +27,17 @@ static const struct json_field steps_fields[] = {
 };
 const struct json_shape api_step_list = { JSON_SHAPE("StepList", steps_fields, struct steps), .tolerant = 1 };
 
-/* Returns the number of steps, and stores them unless steps is NULL. The last step may be only partly uploaded. */
+/* Returns the number of steps, and stores them unless steps is NULL; that needs room for one more. The last step may be only partly uploaded. */
 static size_t decode_steps(const char *data, size_t len, struct dtss_step *steps)
 {
 	struct dtss_step step;
 	size_t count = 0, used;
 
-	for (; len > 0 && dtss_step_decode(data, len, &step, &used) == 0; data += used, len -= used, count++)
+	for (; len > 0 && dtss_step_decode(data, len, &step, &used) == 0; data += used, len -= used) {
 		if (steps)
 			steps[count] = step;
+		count += strcmp(step.name, STEP_DETAILS) != 0;
+	}
 	return count;
 }
 

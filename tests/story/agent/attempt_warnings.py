@@ -6,7 +6,7 @@ import json
 import signal
 from pathlib import Path
 
-from harness import Scheduler, has, main, same, until
+from harness import BUILD, Scheduler, has, main, same, until
 
 ELSEWHERE = {"here": "/no/such/directory", "here_boot": 1, "here_host": 1, "here_env": 1 << 40}
 
@@ -67,6 +67,15 @@ def files():
     )
     source = s.sh("touch out", artifacts=["out"])
     s.check(("true", {"after": [source], "artifacts": ["out"]}))
+    Path("café").touch()
+    same(s.dtss("run", "--upload", "caf?", "--", "ls"), "café\n")
+    lists = [s.sh(f"echo {item} >$DTSS_RESULT") for item in "ab"]
+    first = s.sh("touch out", after=[f"items:{lists[0]}"], artifacts=["out"])
+    for items, expected in zip(lists, ([], ["item_mismatch"])):
+        second = s.sh("true", after=[f"items:{items}", f"each:{first}"])
+        s.wait_state(second, "succeeded")
+        view = json.loads(s.dtss("show", "--json", f"{second}[0]"))
+        same([warning["code"] for warning in view.get("warnings", [])], expected)
     has(s.warnings(s.sh("echo weights >model.pt", strict=True), "failed")["left_files"], "the worker keeps")
     same([path.read_text() for path in Path("w").glob("unsent-*/model.pt")], ["weights\n"])
 
@@ -107,6 +116,29 @@ def commands():
     gone.rmdir()
     s.dtss("release", *held)
     same([list(s.warnings(task)) for task in held], [["other_environment"], [], []])
+
+
+def steps():
+    s = Site()
+    retry = {"retry": {"attempts_max": 2, "backoff_ms_min": 1}}
+    once = "; [ $DTSS_ATTEMPT = 2 ]"
+    step = f"{BUILD}/dtss step"
+    s.check(
+        (f"{step} move -- true a; {step} move -- true $DTSS_ATTEMPT{once}", retry, "step_mismatch", "step move#2,"),
+        (f"{step} fetch -- touch in.csv{once}", retry, "step_files_lost", "step fetch,"),
+        (f"{step} fetch -- touch in.csv{once}", {**retry, "cwd": str(Path.cwd())}),
+        (f"{step} a -- true {'x' * 5000}; {step} b -- true $DB$DTSS_ATTEMPT{once}", {**retry, "secrets": ["DB"]}),
+    )
+    same([step["name"] for step in s.call("/tasks/1/steps")["steps"]], ["move", "move#2"])
+    older = """if True:
+        import os, socket
+        s = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        s.connect(os.environ["DTSS_STEPS"])
+        for request in b"?move", b"+kept":
+            s.send(request)
+            s.recv(99)"""
+    task = s.sh(f"if [ $DTSS_ATTEMPT = 1 ]; then python3 -Sc '{older}'; false; else {step} move -- false; fi", **retry)
+    same((s.warnings(task), s.request(f"/tasks/{task}/log").text), ({}, "kept"))
 
 
 def an_upgrade_keeps_them():
