@@ -56,7 +56,7 @@ struct cli {
 	json_t *task;           /* of run, submit and schedule: what they say of it */
 	json_t *schedule;       /* likewise */
 	json_t *set;            /* of a workflow: its values by name */
-	json_t *given;          /* the names of the options on the command line */
+	json_t *given;          /* the options on the command line, with their last values; also "--" */
 	json_t *unset;          /* of schedule edit: the options that were given empty, as its names; NULL: none */
 	struct problem problem; /* what is wrong with what they say */
 	struct {

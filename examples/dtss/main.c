@@ -30,6 +30,8 @@ static int parse_operands(struct cli *cli, const struct options *o, int argc, ch
 		if (rc < 0)
 			return rc;
 		at += rc;
+		if (strcmp(argv[at - 1], "--") == 0)
+			(void)json_object_set_new(cli->given, "--", json_true());
 		if (strcmp(argv[at - 1], "--") == 0 || at == argc)
 			break;
 		if (cli->command->take_name && cli->command->take_name(cli, argv + at, argc - at))

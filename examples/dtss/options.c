@@ -439,6 +439,7 @@ static const struct described {
 	{ "limit.set", &json_limit_asked, offsetof(struct cli, task), "", NULL },
 	{ "what-if", &json_what_if, offsetof(struct cli, task), "", NULL },
 	{ "rehearse", &json_task, offsetof(struct cli, task), "", "env" },
+	{ "schedule.import", &json_task, offsetof(struct cli, task), "", "strict allow" },
 	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL },
 	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "", NULL },
 	{ SCHEDULED, &json_schedule_asked, offsetof(struct cli, schedule), "", NULL },

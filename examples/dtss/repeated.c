@@ -66,7 +66,7 @@ const char *option_set_once(const struct option_arg *arg)
 	const char *name = arg->def->name, *value = arg->value, *refusal, *earlier, *member;
 	const struct json_field *field = command_field(cli, name, &object);
 
-	(void)json_object_set_new(cli->given, name, json_true());
+	(void)json_object_set_new(cli->given, name, value ? json_string_nocheck(value) : json_true());
 	if (!value)
 		return arg->def->set(arg);
 	before = snapshot(object);

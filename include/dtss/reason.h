@@ -93,8 +93,20 @@
 	X(DTSS_WARNING_ITEM_MISMATCH, 309, "item_mismatch", "the same index of a dependency had another item")         \
 	X(DTSS_WARNING_NO_RESULT, 312, "no_result", "the source of its items wrote no result")                         \
 	X(DTSS_WARNING_UNCHECKED_COMMAND, 316, "unchecked_command", "the script ignores the failure of a command")     \
-	X(DTSS_WARNING_SHELL_SYNTAX, 334, "shell_syntax", "the program's name looks like a shell command")             \
+	X(DTSS_WARNING_SHELL_SYNTAX, 332, "shell_syntax", "the program's name looks like a shell command")             \
+	X(DTSS_WARNING_MISPLACED_ARGUMENT, 333, "misplaced_argument", "an argument is in the wrong place")             \
+	X(DTSS_WARNING_IGNORED_DIRECTIVE, 334, "ignored_directive", "the script's #SBATCH lines are ignored")          \
 	X(DTSS_WARNING_KEY_FAILED, 335, "key_failed", "the key belongs to a task that did not succeed")                \
+	X(DTSS_WARNING_KEY_EXPIRED, 336, "key_expired", "the keys have expired, so finished tasks run again")          \
+	X(DTSS_WARNING_SHARED_INPUT, 337, "shared_input", "the task consumes the input of a loop")                     \
+	X(DTSS_WARNING_IGNORED_INPUT, 338, "ignored_input", "standard input does not reach the task")                  \
+	X(DTSS_WARNING_PRIVATE_LIMIT, 339, "private_limit", "another owner has its own copy of the limit key")         \
+	X(DTSS_WARNING_NO_WORKER, 340, "no_worker", "a worker that it needs is offline or unknown")                    \
+	X(DTSS_WARNING_REPLACED_LIST, 341, "replaced_list", "an option has replaced a list")                           \
+	X(DTSS_WARNING_SMALL_MEMORY, 342, "small_memory", "the memory request is too small")                           \
+	X(DTSS_WARNING_QUEUE_DEFAULT, 343, "queue_default", "a value of 0 selects the queue's default")                \
+	X(DTSS_WARNING_LONG_WAIT, 344, "long_wait", "a wait can make the schedule skip its runs")                      \
+	X(DTSS_WARNING_CRONTAB_LINE, 345, "crontab_line", "the job will not behave as it does under cron")             \
 	X(DTSS_WARNING_LOWER_LIMIT, 348, "lower_limit", "another task's lower limit applies to the key")               \
 	X(DTSS_WARNING_SCHEDULE_UTC, 349, "schedule_utc", "the schedule has no time zone, and so uses UTC")            \
 	X(DTSS_WARNING_LOST_OPTIONS, 350, "lost_options", "an option has replaced the keys of a decorator")            \

@@ -91,6 +91,10 @@ int submit_has_key(const struct dtss_sched *s, const struct dtss_task_spec *spec
 
 /* key.c: about how many bytes the idempotency keys of finished tasks and of requests take in a store. */
 uint64_t key_stored_bytes(const struct dtss_sched *s);
+/* Returns the finished task that has the key of spec, or 0. Its state is DTSS_TASK_NEW if it finished before the engine was
+ * loaded, until the driver reads the state from the store and sets it. */
+uint64_t key_outcome(const struct dtss_sched *s, const struct dtss_task_spec *spec, uint32_t *ret_state);
+void key_set_outcome(struct dtss_sched *s, const struct dtss_task_spec *spec, uint32_t state);
 /* Forgets the oldest of those keys before its time. DTSS_E_NOT_FOUND, DTSS_E_NOMEM. */
 int key_forget_oldest(struct dtss_sched *s, struct dtss_time now);
 
@@ -103,6 +107,8 @@ int queue_has_keys(const struct dtss_sched *s, const char *name); /* 0: the engi
 /* limit_store.c: the key overrides in any order; *at starts as NULL, and no change may come in between. Returns 0
  * after the last override. */
 int limit_override_next(const struct dtss_sched *s, const void **at, struct dtss_limit_settings *ret_settings);
+/* limit_table.c: returns 1 if the key is not shared, and an unfinished task of another owner names it. */
+int limit_has_other_owner(const struct dtss_sched *s, const char *key, const char *owner);
 
 /* sched.c: returns the specific reason that goes with dtss_sched_problem(), or DTSS_REASON_NONE. */
 uint32_t sched_problem_reason(const struct dtss_sched *s);

@@ -101,7 +101,8 @@ struct key {
 	uint8_t gone;            /* deleted; freed when the batch is closed */
 	uint8_t staged;          /* built while loading; until the engine leads, it is in the table staged */
 	uint8_t is_unique;       /* Its task has DTSS_SPEC_UNIQUE, and spec_hash is key_name_hash(). */
-	uint32_t len;
+	uint8_t outcome;         /* See key_outcome(). It is not stored, and no decision of the engine uses it. */
+	uint16_t len;
 	char text[]; /* ends with NUL */
 };
 

@@ -157,6 +157,8 @@ void json_path_pop(struct json_reader *r, size_t mark);
 const char *json_text_of(const json_t *value);
 /* Returns 1 if a member of the object, such as "tags", is an array that contains text. */
 int json_lists(const json_t *object, const char *member, const char *text);
+/* json_number.c: sets a member to a time that a person has typed, in the zone tz (NULL: local). Returns 0 or DTSS_E_*. */
+int json_time_take(struct problem *p, json_t *object, const char *member, const char *text, const char *tz);
 
 /* json_worker.c: the release that a tag of an agent's own accord names; 0: people gave it. */
 uint32_t json_release_of(const char *tag);

@@ -207,12 +207,12 @@ static json_t *time_describe(const struct json_field *field)
 	return json_pack("{s:s, s:s}", "type", "string", "format", "date-time");
 }
 
-static int time_take(struct problem *p, json_t *task, const struct json_field *field, const char *text)
+int json_time_take(struct problem *p, json_t *object, const char *member, const char *text, const char *tz)
 {
 	int64_t wall_ns = dtss_now().wall_ns;
 	struct zoneinfo zone;
 	char instant[RFC3339_LEN];
-	int rc = zoneinfo_open(&zone, NULL, p);
+	int rc = zoneinfo_open(&zone, tz, p);
 
 	if (rc != 0)
 		return rc;
@@ -223,9 +223,14 @@ static int time_take(struct problem *p, json_t *task, const struct json_field *f
 				   "expected a time such as 2025-12-14T16:30:00Z, or a local time such as 16:30 or "
 				   "\"2025-12-14 16:30\"");
 	rfc3339_format(instant, wall_ns, wall_ns % 1000000000 ? 9 : 0);
-	if (json_object_set_new(task, field->name, json_string(instant)) == 0)
+	if (json_object_set_new(object, member, json_string(instant)) == 0)
 		return 0;
 	return problem_set(p, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+}
+
+static int time_take(struct problem *p, json_t *task, const struct json_field *field, const char *text)
+{
+	return json_time_take(p, task, field->name, text, NULL);
 }
 
 const struct json_kind kind_time = { time_read, time_write, time_describe, time_take };

@@ -7,6 +7,13 @@
 
 #define WARN_REMEMBERED_MAX 1000
 
+static int is_accepted;
+
+void warn_accepted(void)
+{
+	is_accepted = 1;
+}
+
 /* Returns 1 if this is the first time that the command meets the text. */
 static int is_new(const char *text)
 {
@@ -34,7 +41,7 @@ int warn_request(const json_t *task, uint32_t reason, const char *fmt, ...)
 	va_start(args, fmt);
 	vsnprintf(message, sizeof message, fmt, args);
 	va_end(args);
-	if (json_is_true(json_object_get(task, "strict"))) {
+	if (json_is_true(json_object_get(task, "strict")) && !is_accepted) {
 		say("%s (refused in strict mode; to proceed, allow %s)", message, dtss_reason_code(reason));
 		return -1;
 	}

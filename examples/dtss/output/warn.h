@@ -10,6 +10,8 @@
  * Returns 0, or -1 if task is strict; the message was then printed as an error, and the command must not go on.
  */
 int warn_request(const json_t *task, uint32_t reason, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+/* Declares that it is too late to refuse the request: from now on, warn_request() only prints. */
+void warn_accepted(void);
 /* Prints the warnings about the submission in a response's text, which is JSON or NDJSON and ends with a NUL. */
 void warn_response(const char *text, size_t len);
 

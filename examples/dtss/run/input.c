@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
+#include "dtss/output/warn.h"
 #include "dtss/tasks/view.h"
 
 /* Nobody types into it, and it is not /dev/null. */
@@ -25,7 +26,7 @@ static int has_input(void)
 	return !(S_ISCHR(st.st_mode) && st.st_rdev == makedev(1, 3));
 }
 
-int input_warn_ignored(void)
+int input_warn_ignored(const json_t *task)
 {
 	int unread = 0;
 
@@ -33,9 +34,9 @@ int input_warn_ignored(void)
 	if (!has_input() || lseek(STDIN_FILENO, 0, SEEK_CUR) > 0 || ioctl(STDIN_FILENO, FIONREAD, &unread) != 0 ||
 	    unread == 0)
 		return 0;
-	say("warning: standard input is not passed to the task; use dtss run to forward it, or add </dev/null "
-	    "to silence this warning");
-	return 1;
+	return warn_request(task, DTSS_WARNING_IGNORED_INPUT,
+			    "standard input is not passed to the task; use dtss run to forward it, or add </dev/null "
+			    "to silence this warning");
 }
 
 /* An open pipe that stays empty deserves no warning. */
@@ -43,9 +44,11 @@ static void warn_existing(struct input *in)
 {
 	if (!in->existing || in->len == 0)
 		return;
-	say("warning: the key belongs to the existing task %lld, which keeps the input that it already has; "
-	    "to run the command with different input, use another key",
-	    (long long)in->existing);
+	warn_accepted();
+	(void)warn_request(in->task, DTSS_WARNING_IGNORED_INPUT,
+			   "the key belongs to the existing task %lld, which keeps the input that it already has; "
+			   "to run the command with different input, use another key",
+			   (long long)in->existing);
 	in->existing = 0;
 }
 
@@ -74,6 +77,7 @@ void input_read(struct input *in)
 
 int input_open(struct cli *cli, struct input *in)
 {
+	const off_t start = lseek(STDIN_FILENO, 0, SEEK_CUR);
 	uint64_t number = 0;
 
 	if (cli->no_input || !has_input())
@@ -83,10 +87,18 @@ int input_open(struct cli *cli, struct input *in)
 		say("%s", strerror(errno));
 		return -1;
 	}
+	in->task = cli->task;
 	input_read(in);
 	in->open = !in->ended;
 	if (!in->open)
 		return 0;
+	if (start > 0 &&
+	    warn_request(cli->task, DTSS_WARNING_SHARED_INPUT,
+			 "the task gets the rest of a partly read file as its input, which ends a surrounding "
+			 "\"while read\" loop; you probably meant: dtss run -n ...") != 0) {
+		input_close(in, NULL);
+		return -1;
+	}
 	/* An agent of the first release gives its tasks nothing to read, which is fine for those that have nothing. */
 	if (json_object_set_new(cli->task, "input", json_integer((json_int_t)(number % DTSS_INPUT_MAX + 1))) == 0 &&
 	    json_object_set_new(cli->task, "input_min", json_integer((json_int_t)in->len)) == 0)

@@ -18,6 +18,7 @@ struct input {
 	uint64_t resume_ms;  /* not before */
 	unsigned pause_ms;   /* the last one; 0: the scheduler is there */
 	json_int_t existing; /* the task to warn about, or 0 */
+	const json_t *task;  /* It may allow that warning. */
 	struct call call;
 };
 
@@ -25,8 +26,8 @@ struct input {
  * file and -n are no input. 0, or -1, which was told. */
 int input_open(struct cli *cli, struct input *in);
 /* For commands that do not forward standard input. It reads nothing, so that a surrounding loop keeps its input.
- * Returns 1 if it has printed the warning. */
-int input_warn_ignored(void);
+ * Returns as warn_request() does. */
+int input_warn_ignored(const json_t *task);
 /* The key named an existing task. Warns once there is input, which is still sent because it may continue the task's. */
 void input_for_existing(struct input *in, json_int_t id);
 void input_close(struct input *in, CURLM *multi);

@@ -7,6 +7,7 @@
 #include "common/json/json_container.h"
 #include "dtss/client/again.h"
 #include "dtss/client/queues.h"
+#include "dtss/output/warn.h"
 #include "dtss/tasks/view.h"
 
 #define DOCKER_MEMORY_MIN (6LL * MEGABYTE)
@@ -16,22 +17,25 @@
 #define WARNINGS_MAX 5
 
 static json_t *needs; /* objects with the members tags, resources and user of a task, and its containers */
+static int is_strict; /* One of the noted tasks is. */
 
-static void check_memory(const json_t *task)
+static int check_memory(const json_t *task)
 {
 	static int warned;
 	long long bytes = task_number(json_object_get(task, "resources"), "memory");
 
-	if (bytes >= MEGABYTE && bytes < DOCKER_MEMORY_MIN && json_object_get(task, "image") && !warned) {
-		warned = 1;
-		say("warning: a container task requests less than 6M of memory, which is Docker's minimum; raise --mem");
-	}
-	if (bytes <= 0 || bytes >= MEMORY_PLAUSIBLE_MIN || bytes % MEGABYTE == 0 || warned)
-		return;
-	warned = 1;
-	say("warning: a task requests only %lld bytes of memory; a size without a unit means bytes, "
-	    "so write %lldM for megabytes",
-	    bytes, bytes);
+	if (bytes >= MEGABYTE && bytes < DOCKER_MEMORY_MIN && json_object_get(task, "image"))
+		return warn_request(
+			task, DTSS_WARNING_SMALL_MEMORY,
+			"a container task requests less than 6M of memory, which is Docker's minimum; raise --mem");
+	if (bytes <= 0 || bytes >= MEMORY_PLAUSIBLE_MIN || bytes % MEGABYTE == 0 ||
+	    (warned && !json_is_true(json_object_get(task, "strict"))))
+		return 0;
+	warned = !json_lists(task, "allow", dtss_reason_code(DTSS_WARNING_SMALL_MEMORY));
+	return warn_request(task, DTSS_WARNING_SMALL_MEMORY,
+			    "a task requests only %lld bytes of memory; a size without a unit means bytes, "
+			    "so write %lldM for megabytes",
+			    bytes, bytes);
 }
 
 /* Returns the words that a worker must list as its "containers", or NULL for a task without an image. */
@@ -45,17 +49,20 @@ static json_t *container_needs(const json_t *task)
 			 strcmp(task_text(task, "network"), "host") == 0 ? "host_network" : NULL, "run");
 }
 
-void needs_note(const json_t *task)
+int needs_note(const json_t *task)
 {
 	json_t *need, *known;
 	size_t i;
 
-	check_memory(task);
-	if (json_array_size(needs) == NEEDS_MAX)
-		return;
+	if (check_memory(task) != 0)
+		return -1;
+	if (json_array_size(needs) == NEEDS_MAX || json_lists(task, "allow", dtss_reason_code(DTSS_WARNING_NO_WORKER)))
+		return 0;
 	need = json_pack("{s:O*, s:O*, s:O*, s:o*}", "tags", json_object_get(task, "tags"), "resources",
 			 json_object_get(task, "resources"), "user", json_object_get(task, "user"), "containers",
 			 container_needs(task));
+	if (json_object_size(need) > 0 && json_is_true(json_object_get(task, "strict")))
+		is_strict = json_object_set_new(need, "strict", json_true()) == 0;
 	json_array_foreach (needs, i, known)
 		if (json_equal(known, need))
 			break;
@@ -64,6 +71,7 @@ void needs_note(const json_t *task)
 		(void)json_array_append_new(needs, json_deep_copy(need));
 	}
 	json_decref(need);
+	return 0;
 }
 
 /* Returns the rest of a tag that starts with prefix, or NULL. */
@@ -146,7 +154,7 @@ static size_t count_unmet(const json_t *worker, const json_t *need, char text[SE
 	return unmet;
 }
 
-/* Returns 1 if it has warned. */
+/* Returns 1 if it has warned, or -1 if it has refused. */
 static int check_need(const json_t *workers, const json_t *need)
 {
 	const json_t *worker, *closest = NULL;
@@ -164,9 +172,12 @@ static int check_need(const json_t *workers, const json_t *need)
 	}
 	if (!closest || count_unmet(closest, need, text) == 0)
 		return 0;
-	say("warning: a task fits no known worker and will wait for one; the best match, worker \"%s\", %s; see dtss workers",
-	    task_text(closest, "name"), text);
-	return 1;
+	return warn_request(need, DTSS_WARNING_NO_WORKER,
+			    "a task fits no known worker and will wait for one; the best match, "
+			    "worker \"%s\", %s; see dtss workers",
+			    task_text(closest, "name"), text) ?
+		       -1 :
+		       1;
 }
 
 /* One request without retries: a warning is not worth waiting for. */
@@ -175,41 +186,54 @@ static int is_zero(const json_t *task, const char *member)
 	return json_is_integer(json_object_get(task, member)) && task_number(task, member) == 0;
 }
 
-void needs_check_zeros(const struct cli *cli)
+int needs_check_zeros(const struct cli *cli)
 {
 	const int priority = is_zero(cli->task, "priority"), timeout = is_zero(cli->task, "timeout_ms");
 	const char *name = task_text(cli->task, "queue");
 	const int retries = task_number(json_object_get(cli->task, "retry"), "attempts_max") == 1;
 	json_t *queues = priority || timeout || retries ? queues_fetch(cli) : NULL;
 	const json_t *q = json_object_get(queues, name[0] ? name : "default");
+	int rc = 0;
 
 	if (!name[0] && json_object_size(queues) == 1) /* The token may be limited to this queue. */
 		q = json_object_iter_value(json_object_iter(queues));
 	if (priority && (json_integer_value(json_object_get(q, "default_priority")) ||
 			 json_integer_value(json_object_get(q, "max_priority")) < 0))
-		say("warning: --priority 0 selects the default priority of queue \"%s\", which is not 0; see dtss queue ls",
-		    task_text(q, "name"));
+		rc |= warn_request(
+			cli->task, DTSS_WARNING_QUEUE_DEFAULT,
+			"--priority 0 selects the default priority of queue \"%s\", which is not 0; see dtss queue ls",
+			task_text(q, "name"));
 	if (timeout && (json_integer_value(json_object_get(q, "default_timeout_ms")) ||
 			json_integer_value(json_object_get(q, "max_timeout_ms"))))
-		say("warning: --timeout 0 selects the default timeout of queue \"%s\", so the task has a time limit; see dtss queue ls",
-		    task_text(q, "name"));
+		rc |= warn_request(
+			cli->task, DTSS_WARNING_QUEUE_DEFAULT,
+			"--timeout 0 selects the default timeout of queue \"%s\", so the task has a time limit; see dtss queue ls",
+			task_text(q, "name"));
 	if (retries && json_object_get(q, "default_retries"))
-		say("warning: --retries 0 selects the default retries of queue \"%s\", so the task may be retried; see dtss-queue(1)",
-		    task_text(q, "name"));
+		rc |= warn_request(
+			cli->task, DTSS_WARNING_QUEUE_DEFAULT,
+			"--retries 0 selects the default retries of queue \"%s\", so the task may be retried; see dtss-queue(1)",
+			task_text(q, "name"));
 	json_decref(queues);
+	return rc;
 }
 
-void needs_check(const struct cli *cli)
+int needs_check(const struct cli *cli)
 {
 	struct call call = { 0 };
-	int warnings = 0;
+	int warnings = 0, rc = needs_check_zeros(cli);
 
-	needs_check_zeros(cli);
 	if (needs)
 		(void)call_round(cli, &call, "GET", "/workers", CALL_JSON, NULL);
-	for (size_t i = 0; i < json_array_size(needs) && warnings < WARNINGS_MAX; i++)
-		warnings += check_need(json_object_get(call.json, "workers"), json_array_get(needs, i));
+	for (size_t i = 0; i < json_array_size(needs) && warnings < WARNINGS_MAX && rc >= 0; i++)
+		warnings += rc = check_need(json_object_get(call.json, "workers"), json_array_get(needs, i));
 	call_fini(&call);
 	json_decref(needs);
 	needs = NULL;
+	return rc < 0 ? -1 : 0;
+}
+
+int needs_refuse(const struct cli *cli)
+{
+	return is_strict || json_is_true(json_object_get(cli->task, "strict")) ? needs_check(cli) : 0;
 }

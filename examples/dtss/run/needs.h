@@ -4,13 +4,15 @@
 
 #include "dtss/cli.h"
 
-/* Warnings about what tasks require of a worker. They never stop a submission, because a worker may join later. */
+/* Warnings about what tasks require of a worker. Each function returns as warn_request() does. */
 
 /* Remembers the requirements of a task that is about to be submitted, and warns if its memory seems to lack a unit. */
-void needs_note(const json_t *task);
+int needs_note(const json_t *task);
 /* Warns about the remembered requirements that no known worker meets. Says nothing if no worker is known. */
-void needs_check(const struct cli *cli);
+int needs_check(const struct cli *cli);
 /* Warns if the queue replaces a priority or timeout of 0 with its default. needs_check() includes this. */
-void needs_check_zeros(const struct cli *cli);
+int needs_check_zeros(const struct cli *cli);
+/* Calls needs_check() if a task is strict. Call it before the submission, which the other tasks need not delay. */
+int needs_refuse(const struct cli *cli);
 
 #endif

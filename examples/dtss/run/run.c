@@ -26,7 +26,7 @@ int command_run(struct cli *cli)
 	}
 	if (indices_after(cli) == 0 && caller_place(cli) == 0 && caller_env(cli) == 0 && caller_output(cli) == 0 &&
 	    input_open(cli, &input) == 0 && task_complete(cli, &body) == 0) {
-		needs_check_zeros(cli);
+		(void)needs_check_zeros(cli); /* A strict task has passed it already. */
 		plan.body = body;
 		plan.input = &input;
 		task = watch_task(cli, &plan);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/files/files.h"
+#include "dtss/output/warn.h"
 #include "dtss/run/caller.h"
 #include "dtss/run/dry_run.h"
 #include "dtss/run/input.h"
@@ -223,6 +224,38 @@ static int submit_workflow(struct cli *cli, struct call *call, char *text, size_
 
 /* ---- a file ---- */
 
+/*
+ * Tasks are kept longer than their keys. The scheduler refuses two different tasks with one key, and names the first of them
+ * only if it remembers that key, so the probe finds that out and never submits anything.
+ */
+static int check_expired_keys(const struct cli *cli, const struct jobs *jobs)
+{
+	json_t *first = jobs_task(jobs, 0), *queue = json_object_get(first, "queue");
+	const char *key = task_text(first, "key"), *member = "";
+	json_t *probe = json_pack("[{s:s, s:O*, s:[s]}, {s:s, s:O*, s:[s]}]", "key", key, "queue", queue, "argv",
+				  "probe 1", "key", key, "queue", queue, "argv", "probe 2");
+	char *escaped = curl_easy_escape(NULL, key, 0), path[CALL_PATH_MAX];
+	struct call call = { .quiet = 1, .advisory = 1 };
+	long long earlier;
+
+	snprintf(path, sizeof path, "/tasks?limit=1&order=newest&key=%s", escaped ? escaped : "");
+	(void)call_round(cli, &call, "GET", path, CALL_JSON, NULL);
+	earlier = task_number(json_array_get(json_object_get(call.json, "tasks"), 0), "id");
+	if (earlier > 0 && (json_object_get(first, "unique") || call_post(cli, &call, "/tasks", probe) == 0 ||
+			    call.status != 409 || call_rejected_task(&call, &member) != 1))
+		earlier = 0;
+	call_fini(&call);
+	curl_free(escaped);
+	json_decref(probe);
+	json_decref(first);
+	if (earlier <= 0)
+		return 0;
+	return warn_request(cli->task, DTSS_WARNING_KEY_EXPIRED,
+			    "the keys from the last use of --key %s have expired, so finished tasks such as "
+			    "%lld run again; remove them from the file, or use a new --key to repeat them",
+			    jobs->key, earlier);
+}
+
 static int submit_jobs(struct cli *cli, struct call *call, char *text, size_t len)
 {
 	const char *given = json_string_value(json_object_get(cli->task, "key"));
@@ -240,10 +273,12 @@ static int submit_jobs(struct cli *cli, struct call *call, char *text, size_t le
 	rc = cli->lines && (caller_place(cli) != 0 || caller_env(cli) != 0) ? -1 : 0;
 	if (rc == 0)
 		rc = jobs_read(cli, &jobs, text, len);
-	if (rc == 0)
+	if (rc == 0 && (rc = needs_refuse(cli)) == 0)
 		rc = uploads_resolve(cli, cli->task, NULL, UPLOADS_SEND);
 	count = jobs.count;
-	if (rc == 0 && (rc = jobs_give_keys(&jobs, key)) == 0) {
+	if (rc == 0 && (rc = jobs_give_keys(&jobs, key)) == 0 && progress.resumes)
+		rc = check_expired_keys(cli, &jobs);
+	if (rc == 0) {
 		parting_words(
 			"to resume, submit the same file with --key %s; tasks that were accepted are not duplicated",
 			key);
@@ -314,7 +349,7 @@ static void print_range(const struct task_set *set)
 static int worker_has(const json_t *worker, const char *tag, const char *queue)
 {
 	return json_lists(worker, "tags", tag) && worker_serves(worker, queue) &&
-	       strcmp(task_text(worker, "kind"), "agent") == 0 && strcmp(task_text(worker, "status"), "online") == 0;
+	       strcmp(task_text(worker, "kind"), "agent") == 0;
 }
 
 /* The workers depend on the queue, so the scheduler's choice of a default queue has to be made here. */
@@ -380,9 +415,19 @@ static int submit_on_each(struct cli *cli, struct call *call)
 	if (rc == 0)
 		rc = choose_queue(cli);
 	queue = task_text(cli->task, "queue")[0] ? task_text(cli->task, "queue") : "default";
-	json_array_foreach (rc == 0 ? json_object_get(call->json, "workers") : NULL, i, worker)
-		if (worker_has(worker, cli->on, queue) && (task = task_for(cli, task_text(worker, "name"))))
+	json_array_foreach (rc == 0 ? json_object_get(call->json, "workers") : NULL, i, worker) {
+		const char *name = task_text(worker, "name"), *status = task_text(worker, "status");
+
+		if (!worker_has(worker, cli->on, queue))
+			continue;
+		if (strcmp(status, "online") != 0)
+			rc |= warn_request(
+				cli->task, DTSS_WARNING_NO_WORKER,
+				"worker %s is %s and gets no task; to run it there later, use dtss submit --on %s",
+				name, status, name);
+		else if ((task = task_for(cli, name)))
 			json_array_append_new(jobs.tasks, task);
+	}
 	if (rc == 0 && json_array_size(jobs.tasks) == 0) {
 		say("no online worker has the tag \"%s\" and serves the queue \"%s\"", cli->on, queue);
 		rc = -1;
@@ -413,7 +458,7 @@ int command_submit(struct cli *cli)
 		return CLI_USAGE;
 	if (cli->dry_run)
 		return submit_dry_run(cli);
-	if (indices_after(cli) != 0)
+	if (indices_after(cli) != 0 || (has_command && input_warn_ignored(cli->task) != 0))
 		return CLI_FAILED;
 	cli->waited = cli->wait ? &set : NULL;
 	status = cli->on     ? submit_on_each(cli, &call) :
@@ -421,16 +466,17 @@ int command_submit(struct cli *cli)
 			       submit_file(cli, &call);
 	call_fini(&call);
 	/* By now, the writer of a pipe has had time to start. A slower one is noticed after the wait. */
+	warn_accepted();
 	ignores_input = status == CLI_OK && has_command;
-	if (ignores_input && input_warn_ignored())
-		ignores_input = 0;
+	if (ignores_input)
+		(void)input_warn_ignored(cli->task);
 	if (status == CLI_OK)
-		needs_check(cli);
+		(void)needs_check(cli);
 	if (set.count > 0 && cli->terminal && !has_command && !cli->json)
 		print_range(&set);
 	if (set.count > 0 && wait_for(cli, &set) != CLI_OK)
 		status = CLI_FAILED;
 	if (ignores_input && cli->wait)
-		(void)input_warn_ignored();
+		(void)input_warn_ignored(cli->task);
 	return status;
 }

@@ -40,7 +40,7 @@ struct scan {
 	int names; /* The current script may provide the name. */
 	/* The state of the current simple command: */
 	const struct wrapper *wrapper;
-	int operands, skip_next, script_next, has_program;
+	int operands, skip_next, script_next, has_program, follows_dtss;
 };
 
 static const char *find(const char *const *list, const char *word, size_t len)
@@ -89,6 +89,8 @@ static void take_program(struct scan *s, const char *word, size_t len)
 		s->facts->privileged = find(privileged, name, strlen(name));
 	if (!s->facts->detaches)
 		s->facts->detaches = find(detaching, name, strlen(name));
+	s->follows_dtss = strcmp(name, "dtss") == 0;
+	s->facts->starts_dtss |= strcmp(name, "dtssd") == 0 || strcmp(name, "dtss-agent") == 0;
 	if (strcmp(name, "wait") == 0)
 		s->facts->background = 0;
 }
@@ -112,6 +114,8 @@ static void take_word(struct scan *s, const struct shell_token *t)
 	const char *dollar = memmem(word, len, "$(", 2), *tick = memchr(word, '`', len);
 	int quoted = word[0] == '"' || word[0] == '\'';
 
+	s->facts->starts_dtss |= s->follows_dtss && len == 2 && strncmp(word, "up", 2) == 0;
+	s->follows_dtss = 0;
 	if (word[0] != '\'' && (dollar || tick) && !(dollar && dollar[2] == '('))
 		add_script(s, SHELL_END, dollar ? dollar + 2 : tick + 1, t->end - 1);
 	if (s->skip_next) {

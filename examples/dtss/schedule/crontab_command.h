@@ -11,6 +11,7 @@ struct crontab_command {
 	char program[CRONTAB_PROGRAM_MAX]; /* "backup.sh" for "cd /srv && nice ./backup.sh"; "job" if unknown */
 	const char *privileged;            /* a program that needs set-user-ID or set-group-ID, or NULL */
 	const char *detaches;              /* a program that leaves a process behind, or NULL */
+	int starts_dtss;                   /* It runs dtss up, dtssd or dtss-agent. */
 	int background;                    /* It has an & without a later wait. */
 	int redirects_both;                /* It has &>. */
 };

@@ -176,14 +176,20 @@ static void take_job(struct import *im, const struct crontab_line *line, const c
 		free(command);
 		return;
 	}
+	crontab_command_inspect(command, &facts);
+	if (facts.starts_dtss) {
+		printf("%zu\tleft out\tthe line starts libdtss itself; keep it in the crontab\n", line->number);
+		json_decref(job.schedule);
+		free(command);
+		return;
+	}
 	if (single)
 		json_object_set_new(job.schedule, "overlap", json_string("skip"));
 	if (strcmp(command, typed) != 0)
 		say("line %zu: the final & is dropped, because a background process would be killed at once; "
 		    "the task lasts as long as the command",
 		    line->number);
-	crontab_command_inspect(command, &facts);
-	import_warn(im, line, command, &facts);
+	im->errors += import_warn(im, line, command, &facts) != 0;
 	name_job(im, line, facts.program, &job);
 	check_job(im, line, job.schedule);
 	im->jobs[im->count++] = job;

@@ -8,9 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "dtss/output/warn.h"
 
 #define USER_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
 #define USER_LEN_MAX 32
+#define WARN_LINE(...) warn_request(im->cli->task, DTSS_WARNING_CRONTAB_LINE, __VA_ARGS__)
 
 static int is_program(const struct import *im, const char *word)
 {
@@ -33,7 +35,7 @@ static int is_program(const struct import *im, const char *word)
 }
 
 /* The user may exist only on another host, so a word that is no program counts too if a command seems to follow it. */
-static void warn_user_column(const struct import *im, const struct crontab_line *line, const char *command)
+static int warn_user_column(const struct import *im, const struct crontab_line *line, const char *command)
 {
 	size_t len = strspn(command, USER_LETTERS), gap = strspn(command + len, " \t");
 	const char *next = command + len + gap;
@@ -41,14 +43,16 @@ static void warn_user_column(const struct import *im, const struct crontab_line 
 	char word[USER_LEN_MAX + 1];
 
 	if (len == 0 || len > USER_LEN_MAX || gap == 0 || strchr("-;&|<>", next[0]))
-		return;
+		return 0;
 	snprintf(word, sizeof word, "%.*s", (int)len, command);
 	is_user = strcmp(word, "root") == 0 || getpwnam(word);
 	if (is_user ? has_tab || strcmp(word, "root") == 0 || !is_program(im, word) :
 		      (has_tab || next[0] == '/' || strncmp(next, "cd ", 3) == 0) && !is_program(im, word))
-		say("line %zu: the command seems to start with a user name (%s)%s; "
-		    "use --system for a crontab with a user column",
-		    line->number, word, is_user ? "" : " or with a program that is not in the crontab's PATH");
+		return WARN_LINE("line %zu: the command seems to start with a user name (%s)%s; "
+				 "use --system for a crontab with a user column",
+				 line->number, word,
+				 is_user ? "" : " or with a program that is not in the crontab's PATH");
+	return 0;
 }
 
 static int shell_redirects_both(const struct import *im)
@@ -96,39 +100,46 @@ static int percent_is_mistake(const char *command, const char *input)
 	       (len == 0 && isalpha((unsigned char)input[0]) && !isalpha((unsigned char)input[1]));
 }
 
-void import_warn(const struct import *im, const struct crontab_line *line, const char *command,
-		 const struct crontab_command *facts)
+int import_warn(const struct import *im, const struct crontab_line *line, const char *command,
+		const struct crontab_command *facts)
 {
 	static const char killed[] = "all processes of a task are killed when its command exits";
 	size_t number = line->number, len = strcspn(command, " \t");
 	char expression[32];
+	int rc = 0;
 
 	snprintf(expression, sizeof expression, "* * * * %.*s", len < 16 ? (int)len : 16, command);
 	if (!line->user && command[len] && dtss_cron_parse(&(struct dtss_cron){ 0 }, expression, NULL) == 0)
-		say("line %zu: \"%s\" looks like a sixth time field, but a crontab has five, so it runs as the command",
-		    number, expression + strlen("* * * * "));
+		rc |= WARN_LINE(
+			"line %zu: \"%s\" looks like a sixth time field, but a crontab has five, so it runs as the command",
+			number, expression + strlen("* * * * "));
 	else if (!line->user)
-		warn_user_column(im, line, command);
+		rc |= warn_user_column(im, line, command);
 	else if (!im->cli->on && !getpwnam(line->user))
-		say("line %zu: this host has no user \"%.64s\"; with --system, a user name precedes each command",
-		    number, line->user);
+		rc |= WARN_LINE(
+			"line %zu: this host has no user \"%.64s\"; with --system, a user name precedes each command",
+			number, line->user);
 	if (line->input && percent_is_mistake(line->command, line->input))
-		say("line %zu: an unescaped %% ends the command, even inside quotes, and the rest becomes its input; "
-		    "write \\%% for a percent sign",
-		    number);
+		rc |= WARN_LINE(
+			"line %zu: an unescaped %% ends the command, even inside quotes, and the rest becomes its input; "
+			"write \\%% for a percent sign",
+			number);
 	if (facts->background)
-		say("line %zu: the command starts a background process with &, but %s; "
-		    "remove the &, or add wait after it",
-		    number, killed);
+		rc |= WARN_LINE("line %zu: the command starts a background process with &, but %s; "
+				"remove the &, or add wait after it",
+				number, killed);
 	if (facts->redirects_both && !shell_redirects_both(im))
-		say("line %zu: in a POSIX shell, &> starts a background process, but %s; "
-		    "write >FILE 2>&1, or set SHELL=/bin/bash",
-		    number, killed);
+		rc |= WARN_LINE("line %zu: in a POSIX shell, &> starts a background process, but %s; "
+				"write >FILE 2>&1, or set SHELL=/bin/bash",
+				number, killed);
 	if (facts->detaches)
-		say("line %zu: %s may start a background process, but %s; run the program in the foreground", number,
-		    facts->detaches, killed);
+		rc |= WARN_LINE(
+			"line %zu: %s may start a background process, but %s; run the program in the foreground",
+			number, facts->detaches, killed);
 	if (facts->privileged)
-		say("line %zu: %s may fail, because tasks run with no-new-privileges (set-user-ID programs gain no "
-		    "rights); to run the job as another user, import it with --system and a user column",
-		    number, facts->privileged);
+		rc |= WARN_LINE(
+			"line %zu: %s may fail, because tasks run with no-new-privileges (set-user-ID programs gain no "
+			"rights); to run the job as another user, import it with --system and a user column",
+			number, facts->privileged);
+	return rc;
 }

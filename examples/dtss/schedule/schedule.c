@@ -7,12 +7,14 @@
 #include <unistd.h>
 #include "common/json/json_container.h"
 #include "common/json/json_schedule.h"
+#include "common/rfc3339.h"
 #include "common/zoneinfo.h"
 #include "common/step.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/runs.h"
 #include "dtss/files/files.h"
+#include "dtss/output/warn.h"
 #include "dtss/run/caller.h"
 #include "dtss/run/input.h"
 #include "dtss/schedule/directory.h"
@@ -115,35 +117,49 @@ int schedule_put(struct cli *cli, struct call *call, json_t *schedule, int is_ne
 	return rc;
 }
 
-void schedule_warn_long_wait(const json_t *schedule)
+int schedule_warn_long_wait(const json_t *schedule)
 {
-	if (!task_text(schedule, "cron")[0] || strcmp(task_text(schedule, "overlap"), "skip") != 0)
-		return;
+	const char *overlap = task_text(schedule, "overlap");
+
+	if (!task_text(schedule, "cron")[0] ||
+	    (overlap[0] ? strcmp(overlap, "skip") : task_text(schedule, "signal")[0]))
+		return 0;
 	for (size_t i = 0; i < json_schedule_task_count(schedule); i++) {
 		const json_t *task = json_schedule_task(schedule, i);
 
 		if (json_object_get(task, "give_up_ms") ||
 		    (!json_object_get(task, "check_every_ms") && !json_object_get(task, "after_run")))
 			continue;
-		say("warning: schedule %s skips its runs for up to 7 days while %s waits; set give_up on that task, or set overlap to allow",
-		    task_text(schedule, "name"), task_text(task, "name")[0] ? task_text(task, "name") : "its task");
-		return;
+		return warn_request(
+			task, DTSS_WARNING_LONG_WAIT,
+			"schedule %s skips its runs for up to 7 days while %s waits; set give_up on that task, or set overlap to allow",
+			task_text(schedule, "name"), task_text(task, "name")[0] ? task_text(task, "name") : "its task");
 	}
+	return 0;
+}
+
+int schedule_warn(const struct cli *cli, const json_t *schedule, int is_stored)
+{
+	int rc = 0, checks = is_stored;
+
+	if (is_stored)
+		warn_accepted();
+	for (size_t i = 0; i < json_schedule_task_count(schedule); i++)
+		checks |= json_is_true(json_object_get(json_schedule_task(schedule, i), "strict"));
+	for (size_t i = 0; checks && rc == 0 && i < json_schedule_task_count(schedule); i++)
+		rc = needs_note(json_schedule_task(schedule, i));
+	if (checks && rc == 0 && (rc = schedule_warn_long_wait(schedule)) == 0 &&
+	    (rc = schedule_warn_unwatched(cli, schedule, 0)) == 0)
+		rc = needs_check(cli);
+	return rc < 0 ? -1 : 0;
 }
 
 /* The name alone, for scripts; people are told how it was understood. */
 void schedule_told(const struct cli *cli, const json_t *schedule)
 {
 	char words[SENTENCE_MAX], next[32];
-	const json_t *task;
-	size_t i;
 
-	needs_note(json_object_get(schedule, "task"));
-	json_array_foreach (json_object_get(schedule, "tasks"), i, task)
-		needs_note(task);
-	schedule_warn_long_wait(schedule);
-	if (!schedule_warn_unwatched(cli, schedule, 0))
-		needs_check(cli);
+	(void)schedule_warn(cli, schedule, 1);
 	if (cli->json) {
 		print_json(schedule);
 		return;
@@ -264,6 +280,24 @@ static int take_zone(struct cli *cli)
 		rc = json_object_set_new(cli->schedule, "tz", json_string(zone.name));
 	zoneinfo_close(&zone);
 	return rc;
+}
+
+int schedule_take_times(const struct cli *cli, json_t *definition)
+{
+	static const char *const bounds[] = { "begin", "end" };
+
+	for (size_t i = 0; i < LENGTH(bounds); i++) {
+		const char *text = task_text(cli->given, bounds[i]);
+		struct problem p = { 0 };
+
+		if (text[0] && rfc3339_parse(text, &(int64_t){ 0 }) != 0 &&
+		    json_time_take(&p, definition, bounds[i], text,
+				   task_text(definition, "tz")[0] ? task_text(definition, "tz") : "UTC") != 0) {
+			say("--%s: %s", bounds[i], p.sentence);
+			return -1;
+		}
+	}
+	return 0;
 }
 
 /* A schedule passes no environment, so here_env is free to tell an agent that it runs on the same machine. */
@@ -437,14 +471,16 @@ int command_schedule_add(struct cli *cli)
 		rc = cli->file ? schedule_take_workflow(cli, cli->schedule) : take_task(cli);
 	if (rc == 0 && !has_trigger(cli))
 		return refuse_without_trigger(cli);
-	if (rc == 0)
-		rc = schedule_bind(cli->schedule);
+	if (rc == 0 &&
+	    (schedule_bind(cli->schedule) != 0 || schedule_take_times(cli, cli->schedule) != 0 ||
+	     (!cli->file && input_warn_ignored(cli->task) != 0) || schedule_warn(cli, cli->schedule, 0) != 0))
+		rc = -1;
 	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409)
 		advise_on_conflict(cli, task_text(cli->schedule, "name"));
-	if (rc == 0 && !cli->file)
-		(void)input_warn_ignored();
 	if (rc == 0)
 		schedule_told(cli, call.json);
+	if (rc == 0 && !cli->file) /* By now, the writer of a pipe has had time to start. */
+		(void)input_warn_ignored(cli->task);
 	call_fini(&call);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }

@@ -7,6 +7,7 @@
 #include "common/json/json_schedule.h"
 #include "dtss/client/again.h"
 #include "dtss/files/files.h"
+#include "dtss/output/warn.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
@@ -72,6 +73,29 @@ static void unset(struct cli *cli, json_t *definition, const char *option)
 		json_task_drop_container_options(object);
 }
 
+/* The user may have meant to add a value. Giving the option empty too has emptied the old list, which states the intent. */
+static int warn_replaced(const struct cli *cli, const json_t *task)
+{
+	static const char *const options[] = { "tag", "prefer-tag", "avoid-tag", "secret", "artifact" };
+	json_t *value;
+	size_t k;
+
+	for (size_t i = 0; i < LENGTH(options); i++) {
+		const char *field = command_field(cli, options[i], &value)->name;
+
+		json_array_foreach (json_object_get(cli->given, options[i]) ? json_object_get(task, field) : NULL, k,
+				    value)
+			if (!tag_is_on(value) && !json_lists(cli->task, field, json_string_value(value)) &&
+			    warn_request(cli->task, DTSS_WARNING_REPLACED_LIST,
+					 "--%s replaces the whole list, so %s is removed; to keep it, add --%s %s, "
+					 "and to remove it, add --%s ''",
+					 options[i], json_string_value(value), options[i], json_string_value(value),
+					 options[i]) != 0)
+				return -1;
+	}
+	return 0;
+}
+
 /* Variables, labels and resources change by name; new tags replace the old ones of their kind. */
 static int merge_task(json_t *task, json_t *said)
 {
@@ -120,7 +144,8 @@ static int merge(struct cli *cli, json_t *definition, const json_t *old)
 		json_object_set_new(definition, "task", json_object());
 	json_object_foreach (cli->unset, option, value)
 		unset(cli, definition, option);
-	if (!cli->file && merge_image(cli, json_object_get(definition, "task")) != 0)
+	if (!cli->file && (merge_image(cli, json_object_get(definition, "task")) != 0 ||
+			   warn_replaced(cli, json_object_get(definition, "task")) != 0))
 		return -1;
 	/* The default for times would drop signals, so the scheduler chooses anew. */
 	if (json_object_get(cli->schedule, "signal") && !task_text(definition, "signal")[0] &&
@@ -140,7 +165,9 @@ static int merge(struct cli *cli, json_t *definition, const json_t *old)
 		return -1;
 	if (follows_on(cli, definition) && json_object_set_new(definition, "cron", json_string("@reboot")) != 0)
 		return -1;
-	return schedule_bind(definition);
+	return schedule_bind(definition) != 0 || schedule_take_times(cli, definition) != 0 ?
+		       -1 :
+		       schedule_warn(cli, definition, 0);
 }
 
 /* Without tokens, the scheduler would store any name unchecked. Returns 0, or -1 after printing an error. */

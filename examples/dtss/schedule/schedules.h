@@ -25,12 +25,17 @@ int schedule_place(struct cli *cli);
 int schedule_lacks_watcher(const json_t *schedule);
 /* Binds a schedule for files, or for @reboot, to the machine of its task. 0, or -1: told. */
 int schedule_bind(json_t *schedule);
-/* Warns if a task that waits for the default give_up would make the schedule skip its runs. */
-void schedule_warn_long_wait(const json_t *schedule);
+/* Warns if a task that waits for the default give_up would make the schedule skip its runs; see warn_request(). */
+int schedule_warn_long_wait(const json_t *schedule);
+/* Gives all warnings about a stored schedule. Before that, it only refuses one with a strict task. Returns 0 or -1. */
+int schedule_warn(const struct cli *cli, const json_t *schedule, int is_stored);
+/* Reads --begin and --end again, in the zone of the complete definition. Returns 0, or -1 after printing an error. */
+int schedule_take_times(const struct cli *cli, json_t *definition);
 /* Prints what the scheduler has answered to a put. */
 void schedule_told(const struct cli *cli, const json_t *schedule);
 
-/* schedule_watcher.c: warns and returns 1 if no known worker can report the file or the reboot that triggers a schedule. */
+/* schedule_watcher.c: warns and returns 1 if no known worker can report the file or the reboot that triggers a schedule.
+ * Returns -1 if it refuses the schedule instead. */
 int schedule_warn_unwatched(const struct cli *cli, const json_t *schedule, int even_without_workers);
 
 /* schedule_workflow.c */

@@ -118,6 +118,16 @@ static int read_newest(struct list *list)
 	return pages_each(list->cli, PAGES_OLDEST, take, list);
 }
 
+/* Elsewhere, as in dtss retry and --notify-on, "failed" covers these states too. */
+static void tell_other_failures(struct cli *cli)
+{
+	if (!filter_states(cli, " failed ") || filter_value(cli, "cause") || fflush(stdout) != 0)
+		return;
+	(void)filter_drop(cli, "state");
+	if (!filter_set(cli, "state", "expired,quarantined") && pages_first_id(cli) > 0)
+		say("expired or quarantined tasks are not listed; use --state failed,expired,quarantined");
+}
+
 int command_ls(struct cli *cli)
 {
 	struct list list = { .cli = cli, .table.cli = cli };
@@ -146,6 +156,8 @@ int command_ls(struct cli *cli)
 	}
 	if (rc == 0 && filter_value(cli, "group"))
 		(void)runs_tell_removed(cli, filter_value(cli, "group"));
+	if (rc == 0)
+		tell_other_failures(cli);
 	rows_fini(&list.rows);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }

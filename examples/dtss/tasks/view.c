@@ -11,6 +11,7 @@
 #include "common/rfc3339.h"
 #include "common/utf8.h"
 #include "dtss/files/files.h"
+#include "dtss/run/mistakes.h"
 #include "dtss/run/needs.h"
 #include "dtss/tasks/flow.h"
 
@@ -410,12 +411,13 @@ int task_take_command(struct cli *cli, char **words, int count)
 			return -1;
 		}
 	}
-	return json_object_set_new(cli->task, "argv", argv) == 0 ? 0 : out_of_memory();
+	return json_object_set_new(cli->task, "argv", argv) == 0 ? mistakes_check(cli, words, count) : out_of_memory();
 }
 
 int task_complete(struct cli *cli, char **ret_body)
 {
-	needs_note(cli->task);
+	if (needs_note(cli->task) != 0 || (!cli->dry_run && needs_refuse(cli) != 0))
+		return -1;
 	if (cli->operand_count > 0 && task_take_command(cli, cli->operands, cli->operand_count) != 0)
 		return -1;
 	if (uploads_resolve(cli, cli->task, NULL, cli->dry_run ? UPLOADS_CHECK : UPLOADS_SEND) != 0)

@@ -3,8 +3,6 @@
 
 #include <string.h>
 #include "common/nearest.h"
-#include "common/rfc3339.h"
-#include "common/zoneinfo.h"
 #include "dtss/workflow/reader.h"
 
 /* A file must mean the same on every machine and every day, so the local zone, directory and time play no part. */
@@ -51,20 +49,11 @@ static const struct json_field *find_option(const struct workflow *w, const stru
 
 static int take_time(struct problem *p, json_t *schedule, const struct json_field *field, const char *text)
 {
-	char instant[RFC3339_LEN];
-	struct zoneinfo zone;
-	int64_t wall_ns = 0;
-	int rc = zoneinfo_open(
-		&zone, json_object_get(schedule, "tz") ? json_string_value(json_object_get(schedule, "tz")) : "UTC", p);
+	const char *tz = json_string_value(json_object_get(schedule, "tz"));
 
-	if (rc != 0)
-		return rc;
-	rc = strchr(text, '-') ? zoneinfo_time(text, zone.bytes ? &zone.zone : NULL, &wall_ns) : -1;
-	zoneinfo_close(&zone);
-	if (rc != 0)
+	if (!strchr(text, '-'))
 		return problem_set(p, DTSS_E_INVALID, "expected a date and a time, such as \"2027-01-05 03:00\"");
-	rfc3339_format(instant, wall_ns, wall_ns % 1000000000 ? 9 : 0);
-	return json_object_set_new(schedule, field->name, json_string(instant));
+	return json_time_take(p, schedule, field->name, text, tz ? tz : "UTC");
 }
 
 static int take_pattern(struct problem *p, json_t *schedule, const struct json_field *field, const char *text)

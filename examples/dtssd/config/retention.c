@@ -104,6 +104,26 @@ int retention_check(const char *text, struct problem *p)
 
 /* ---- telling the node ---- */
 
+/* The last matching rule applies, so a general rule at the end silently overrides the specific ones before it. */
+static void warn_overridden(const struct dtss_retention *r)
+{
+	for (const struct dtss_retention_rule *a = r->rules; a < r->rules + r->rule_count; a++) {
+		for (const struct dtss_retention_rule *b = a + 1; b < r->rules + r->rule_count; b++) {
+			const uint32_t earlier = a->states ? a->states : UINT32_MAX,
+				       later = b->states ? b->states : UINT32_MAX;
+
+			if (b->queue && (!a->queue || strcmp(a->queue, b->queue) != 0))
+				continue;
+			if (a->queue && !b->queue ? (earlier & later) != 0 : (earlier & ~later) == 0)
+				log_line(
+					LOG_WARNING,
+					"keep: rule %td overrides the more specific rule %td, because the last matching "
+					"rule applies; put the specific rule last",
+					b - r->rules + 1, a - r->rules + 1);
+		}
+	}
+}
+
 void retention_apply(struct dtss_node *node, const struct settings *s, enum keeper_mark mark)
 {
 	const char *text = s->keep ? s->keep : mark == KEEPER_UNMARKED ? RETENTION_DEFAULT : "forever";
@@ -118,6 +138,7 @@ void retention_apply(struct dtss_node *node, const struct settings *s, enum keep
 			"this store keeps all finished tasks; to remove old ones, set keep to a value such as \"" RETENTION_DEFAULT
 			"\", see dtssd.conf(5)");
 	if (rc == 0) {
+		warn_overridden(&rules->retention);
 		rules->retention.run_age_ms = s->run_age_ms;
 		rules->retention.run_count_max = s->run_count_max;
 		rc = dtss_node_retention(node, keeps_all ? NULL : &rules->retention);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
+#include "core/driver.h"
 #include "core/limit/limit.h"
 
 /* The table of limits, and which quota is in force for each. */
@@ -23,6 +24,17 @@ static int limit_equal(const void *item, const void *key)
 struct limit *limit_find(const struct dtss_sched *s, const struct limit_name *name)
 {
 	return map_find(&s->limits.table, limit_hash(s, name), limit_equal, name);
+}
+
+int limit_has_other_owner(const struct dtss_sched *s, const char *key, const char *owner)
+{
+	const struct limit *root = limit_find(s, &(struct limit_name){ LIMIT_KEY, key, "", NULL });
+
+	for (const struct limit *l = root; l && !root->shared; l = l == root ? root->members : l->next_member)
+		if ((l->limiters[LIMITER_CONCURRENCY].claims || l->limiters[LIMITER_RATE].claims) &&
+		    strcmp(l->owner, owner ? owner : "") != 0)
+			return 1;
+	return 0;
 }
 
 static size_t limit_size(const char *name, const char *owner)

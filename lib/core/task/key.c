@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/record.h"
 #include "codec/wire.h"
+#include "core/driver.h"
 #include "core/engine.h"
 
 /*
@@ -59,7 +60,7 @@ struct key *key_new(struct dtss_sched *s, struct queue *q, const char *text)
 	size_t len = strlen(text);
 	struct key *k;
 
-	DTSS_ASSERT(q->name != NULL);
+	DTSS_ASSERT(q->name != NULL && len <= UINT16_MAX);
 	DTSS_ASSERT(s->keys.count <= s->keys.cap);
 	if (map_reserve(&s->keys, &s->mem, 1) != 0)
 		return NULL;
@@ -70,7 +71,7 @@ struct key *key_new(struct dtss_sched *s, struct queue *q, const char *text)
 	k->hash = key_hash(s, q->name->text, text);
 	k->queue = q;
 	q->refs++;
-	k->len = (uint32_t)len;
+	k->len = (uint16_t)len;
 	memcpy(k->text, text, len + 1);
 	DTSS_ASSERT(k->text[k->len] == 0 && k->task == NULL);
 	return k;
@@ -113,6 +114,21 @@ struct key *key_of(const struct dtss_sched *s, const struct dtss_task_spec *spec
 int key_is_used(const struct dtss_sched *s, const struct dtss_task_spec *spec)
 {
 	return key_search(s, spec, key_same_text) != NULL;
+}
+
+uint64_t key_outcome(const struct dtss_sched *s, const struct dtss_task_spec *spec, uint32_t *ret_state)
+{
+	const size_t owner_len = spec->owner ? strlen(spec->owner) + 1 : 0;
+	const struct key *k = spec->key && owner_len + strlen(spec->key) <= RECORD_OWNED_KEY_LEN_MAX ? key_of(s, spec) :
+												       NULL;
+
+	*ret_state = k ? k->outcome : DTSS_TASK_NEW;
+	return k && !k->task ? k->id : 0;
+}
+
+void key_set_outcome(struct dtss_sched *s, const struct dtss_task_spec *spec, uint32_t state)
+{
+	key_of(s, spec)->outcome = (uint8_t)state;
 }
 
 struct key *key_new_of(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec)
@@ -176,6 +192,7 @@ void key_finish(struct dtss_sched *s, struct dtss_time now, struct key *k)
 {
 	DTSS_ASSERT(k->task->key == k);
 	DTSS_ASSERT(k->task);
+	k->outcome = k->task->state;
 	k->task->key = NULL; /* either may leave first */
 	k->task = NULL;
 	if (k->is_unique) { /* It has never had a record. */

@@ -4,6 +4,7 @@
 #include "core/driver.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/task/admission.h"
+#include "node/ops/task/submit_warn.h"
 
 /*
  * A copy that can be written to: what became of its dependencies is filled in. It has passed the check first, so that
@@ -26,10 +27,9 @@ static int node_submit_copy(struct node_request *r, const struct dtss_task_spec 
 	return r->keep.failed ? DTSS_E_NOMEM : 0;
 }
 
-/* A task that waits for finished ones, which the engine no longer holds, so that the store knows what became of them; or
- * which were retried. */
-static void node_submit_lookup(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			       const struct dtss_task_spec *specs, size_t count)
+/* Copies the tasks, so that the request can wait for the store. Returns 1 if it has answered r with an error instead. */
+static int node_submit_keep(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs,
+			    size_t count)
 {
 	struct dtss_problem problem = { 0 };
 	size_t i;
@@ -51,8 +51,7 @@ static void node_submit_lookup(struct dtss_node *n, struct dtss_time now, struct
 	}
 	if (rc < 0)
 		node_answer_problem(n, r, rc, &problem);
-	else
-		node_after_begin(n, now, r);
+	return rc < 0;
 }
 
 int node_submit_adds(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count)
@@ -89,17 +88,21 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 		    node_admit_refuse(n, r, r->principal, &specs[i],
 				      submit_has_key(n->sched, &specs[i]) ? ADMISSION_UNCAPPED : 0, i))
 			return;
-	if (n->cells != NULL && (r->specs != NULL || r->admission != NULL) &&
+	if (n->cells != NULL && (r->spec_count > 0 || r->admission != NULL) &&
 	    n->ops->cells->submit_is_stale(n, r, specs, count))
 		return;
 	if (r->workflow != NULL && node_run_check_name(n, r, specs, count))
+		return;
+	rc = r->specs == NULL ? node_submit_warn(n, r, specs, count) : 0;
+	if (rc > 0 || (rc < 0 && (node_submit_keep(n, r, specs, count) || node_submit_ask_outcomes(n, r))))
 		return;
 	rc = DTSS_E_NOT_FOUND;
 	if (r->specs != NULL || !retry_leads(n->sched, specs, count) || node_submit_adds(n, specs, count) == 0)
 		rc = r->workflow != NULL ? node_run_submit(n, now, r, specs, count, ids, known) :
 					   node_engine_submit(n, now, specs, r->hashes, count, ids, known);
-	if (rc == DTSS_E_NOT_FOUND && r->specs == NULL) {
-		node_submit_lookup(n, now, r, specs, count);
+	if (rc == DTSS_E_NOT_FOUND && r->specs == NULL) { /* Only the store has a dependency, or it was retried. */
+		if (!node_submit_keep(n, r, specs, count))
+			node_after_begin(n, now, r);
 		return;
 	}
 	if (rc == DTSS_E_CONFLICT) {

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/run/mistakes.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "common/json/json_container.h"
+#include "dtss/output/warn.h"
+#include "dtss/tasks/view.h"
+
+#define PART_MAX 200
+#define SCRIPT_HEAD_BYTES 8192
+
+/* Options that few other programs have, and the programs that do have them. */
+#define OWN_OPTIONS                                                                                                    \
+	" queue after after-group after-run on on-each array max-active retries priority wait upload artifact mem "    \
+	"notify-run notify-on fair-key singleton start-deadline cron every on-signal on-file "
+#define SIMILAR_PROGRAMS " dtss sbatch srun docker podman kubectl helm pip pip3 celery "
+
+static int is_listed(const char *list, const char *word, size_t len)
+{
+	char padded[64];
+
+	return snprintf(padded, sizeof padded, " %.*s ", (int)len, word) < (int)sizeof padded && strstr(list, padded);
+}
+
+static const char *extension(const char *path)
+{
+	return strrchr(basename(path), '.') ? strrchr(path, '.') : "";
+}
+
+static int is_file(const char *path, int access_mode)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISREG(st.st_mode) && access(path, access_mode) == 0;
+}
+
+/* Warns with the corrected command line, in which "..." stands for the options that were given. */
+static int suggest(const struct cli *cli, uint32_t reason, const char *problem, const char *options, char **words,
+		   int count)
+{
+	const int has_options = json_object_size(cli->given) > (json_object_get(cli->given, "--") != NULL);
+	json_t *command = json_pack("{s:[]}", "argv");
+	char text[PART_MAX];
+
+	for (int i = 0; i < count; i++)
+		(void)json_array_append_new(json_object_get(command, "argv"), json_string(words[i]));
+	task_command(command, text, sizeof text);
+	json_decref(command);
+	return warn_request(cli->task, reason, "%s; you probably meant: %s%s%s %s", problem, cli->program,
+			    has_options || cli->command->flags & COMMAND_EDITS ? " ..." : "", options, text);
+}
+
+/* A path with a space may exist only on the worker, so the space must look like the start of an argument. */
+static int is_shell_command(const char *word)
+{
+	char first[PATH_LEN_MAX];
+
+	snprintf(first, sizeof first, "%.*s", (int)strcspn(word, " "), word);
+	return access(word, F_OK) != 0 && (strpbrk(word, "|&;<>") || strstr(word, " -") || strstr(word, " /") ||
+					   (strchr(word, ' ') && (!strchr(first, '/') || is_file(first, X_OK))));
+}
+
+/* After the shell has expanded --upload *.dat, the second file is the first word of the command. */
+static int check_pattern(const struct cli *cli, char **words, int count, int end)
+{
+	const char *option = json_object_get(cli->task, "uploads") ? "upload" : "artifact";
+	const char *name = basename(words[0]);
+	char problem[PART_MAX], fix[PART_MAX];
+
+	if (!json_object_get(cli->given, option) || end == count || access(words[0], F_OK) != 0 ||
+	    (name != words[0] && is_file(words[0], X_OK)))
+		return 0;
+	snprintf(problem, sizeof problem, "--%s takes one path, so %.64s is run as the program", option, words[0]);
+	snprintf(fix, sizeof fix, " --%s '%.*s*%s' --", option, (int)(name - words[0]), words[0], extension(name));
+	return suggest(cli, DTSS_WARNING_MISPLACED_ARGUMENT, problem, fix, words + end + 1, count - end - 1);
+}
+
+static int check_late_option(const struct cli *cli, char **words, int count, int end)
+{
+	const char *program = basename(words[0]);
+	struct option_def defs[COMMAND_OPTIONS_MAX];
+	const size_t def_count = command_options(cli->command, defs);
+	char problem[PART_MAX], fix[PART_MAX];
+
+	for (int i = 1; i < end && !is_listed(SIMILAR_PROGRAMS, program, strlen(program)); i++) {
+		const size_t len = strncmp(words[i], "--", 2) == 0 ? strcspn(words[i] + 2, "=") : 0;
+
+		for (size_t k = 0; len > 0 && is_listed(OWN_OPTIONS, words[i] + 2, len) && k < def_count; k++) {
+			const int has_value = defs[k].value && !words[i][2 + len] && i + 1 < count;
+
+			if (strlen(defs[k].name) != len || strncmp(defs[k].name, words[i] + 2, len) != 0 ||
+			    json_object_get(cli->given, defs[k].name))
+				continue;
+			snprintf(problem, sizeof problem,
+				 "--%s follows the command, so it goes to %.40s (if that is "
+				 "intended, put -- before the command)",
+				 defs[k].name, program);
+			snprintf(fix, sizeof fix, " %s%s%s%s --", words[i], has_value ? " " : "",
+				 has_value ? words[i + 1] : "", i + has_value + 1 < count ? " ..." : "");
+			return suggest(cli, DTSS_WARNING_MISPLACED_ARGUMENT, problem, fix, words, i);
+		}
+	}
+	return 0;
+}
+
+/* Appends our equivalent of the sbatch option at the start of text, unless the command line has it. */
+static void translate_directive(const struct cli *cli, const char *text, char fix[PART_MAX])
+{
+	static const struct {
+		const char *theirs, *ours, *unit;
+	} table[] = { { " --time -t ", "timeout", "m" }, { " --cpus-per-task -c ", "cpus", "" },
+		      { " --mem ", "mem", "M" },         { " --gpus -G --gres ", "gpus", "" },
+		      { " --array -a ", "array", "" },   { " --partition -p --constraint -C ", "tag", "" },
+		      { " --job-name -J ", "name", "" } };
+	const size_t name_len = text[1] == '-' ? strcspn(text, "= \t\n") : strnlen(text, 2), used = strlen(fix);
+	const char *value = text + name_len + strspn(text + name_len, "= \t");
+	int len = (int)strcspn(value, " \t\r\n");
+	const char *colon = memrchr(value, ':', (size_t)len);
+
+	if (strncmp(value, "gpu:", 4) == 0) { /* as in --gres=gpu:a100:2 */
+		len -= (int)(colon + 1 - value);
+		value = colon + 1;
+	}
+	for (size_t i = 0; i < LENGTH(table); i++)
+		if (is_listed(table[i].theirs, text, name_len) && !json_object_get(cli->given, table[i].ours) &&
+		    command_field(cli, table[i].ours, &(json_t *){ NULL }))
+			snprintf(fix + used, PART_MAX - used, " --%s %s%.*s%s", table[i].ours,
+				 table[i].unit[0] && colon && colon == strchr(value, ':') ? "00:" : "", len, value,
+				 (int)strspn(value, "0123456789") == len ? table[i].unit : "");
+}
+
+static int check_directives(const struct cli *cli, char **words, int count)
+{
+	const char *script = words[count > 1 && is_listed(" sh bash ", basename(words[0]), strlen(basename(words[0])))];
+	FILE *file = is_file(script, R_OK) ? fopen(script, "re") : NULL;
+	char head[SCRIPT_HEAD_BYTES] = "\n", fix[PART_MAX] = "";
+
+	if (!file)
+		return 0;
+	(void)!fread(head + 1, 1, sizeof head - 2, file);
+	(void)fclose(file);
+	for (const char *at = head; (at = strstr(at, "\n#SBATCH ")); at++)
+		translate_directive(cli, at + 1 + strcspn(at + 1, "-\n"), fix);
+	return fix[0] ? suggest(cli, DTSS_WARNING_IGNORED_DIRECTIVE, "the script's #SBATCH lines are ignored", fix,
+				words, count) :
+			0;
+}
+
+int mistakes_check(const struct cli *cli, char **words, int count)
+{
+	/* In a container, the words may be the arguments of an entrypoint. */
+	const int is_program = !json_task_has_image(cli->task), is_run = cli->command->flags & COMMAND_WRAPS;
+	const char *type = extension(words[0]);
+	int end = 0;
+
+	if (is_program && is_shell_command(words[0]))
+		return suggest(cli, DTSS_WARNING_SHELL_SYNTAX,
+			       "no shell reads the command, so all of it is taken as "
+			       "the name of a program",
+			       " -- sh -c", words, 1);
+	if (is_program && is_listed(" .yaml .yml ", type, strlen(type)) && !is_file(words[0], X_OK) && count == 1)
+		return warn_request(cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
+				    "%.64s is run as a program, not as a workflow; you probably meant: %s%s -f %s",
+				    words[0], is_run ? "dtss submit --wait" : cli->program,
+				    strchr(cli->command->name, ' ') ? " ..." : "", words[0]);
+	while (end < count && strcmp(words[end], "--") != 0)
+		end++;
+	if (!json_object_get(cli->given, "--") &&
+	    (check_pattern(cli, words, count, end) != 0 || check_late_option(cli, words, count, end) != 0))
+		return -1;
+	return check_directives(cli, words, count);
+}

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/ops/task/submit_warn.h"
+
+#include <stdio.h>
+#include "codec/spec.h"
+#include "core/driver.h"
+#include "node/kernel/principal.h"
+#include "node/kernel/warn.h"
+
+#define SUBMIT_UNSUCCESSFUL                                                                                            \
+	(1u << DTSS_TASK_FAILED | 1u << DTSS_TASK_CANCELLED | 1u << DTSS_TASK_EXPIRED | 1u << DTSS_TASK_QUARANTINED)
+
+static void submit_outcome_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				  const struct dtss_store_done *done)
+{
+	struct dtss_task_spec *specs = r->specs;
+	struct node_found found;
+	uint32_t state;
+	uint64_t id = key_outcome(n->sched, &specs[r->spec_at], &state);
+
+	if (id != 0 && node_found_task(n, id, done, &found) == 0) {
+		key_set_outcome(n->sched, &specs[r->spec_at], found.view->state);
+		node_found_free(n, &found);
+	}
+	r->spec_at++;
+	if (node_submit_ask_outcomes(n, r) || node_once_begin(n, now, r, r->spec_count))
+		return;
+	r->specs = NULL; /* The dependencies have not been looked up yet. */
+	r->hashes = NULL;
+	r->spec_at = 0;
+	node_submit_run(n, now, r, specs, r->spec_count);
+}
+
+int node_submit_ask_outcomes(struct dtss_node *n, struct node_request *r)
+{
+	for (; r->spec_at < r->spec_count; r->spec_at++) {
+		uint32_t state;
+		const uint64_t id = key_outcome(n->sched, &r->specs[r->spec_at], &state);
+
+		if (id != 0 && state == DTSS_TASK_NEW) {
+			node_ask_task(n, r, id, submit_outcome_resume);
+			return 1;
+		}
+	}
+	return 0;
+}
+
+static int submit_warn_limits(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, size_t i)
+{
+	char text[DTSS_WARNING_LEN_MAX + 1];
+
+	if (spec->concurrency_count + spec->rate_count == 0 || dtss_spec_check(spec, NULL) != 0)
+		return 0;
+	for (size_t k = 0; k < spec->concurrency_count + spec->rate_count; k++) {
+		const char *key = k < spec->concurrency_count ? spec->concurrency[k].name :
+								spec->rates[k - spec->concurrency_count].key;
+
+		if (!limit_has_other_owner(n->sched, key, spec->owner))
+			continue;
+		(void)snprintf(text, sizeof text,
+			       "the limit %.64s does not count the tasks of another token that uses this key too; "
+			       "to count them together, run dtss limit set %.64s --shared",
+			       key, key);
+		return node_warn(n, r, spec, i, DTSS_WARNING_PRIVATE_LIMIT, text);
+	}
+	return 0;
+}
+
+int node_submit_warn(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count)
+{
+	char text[DTSS_WARNING_LEN_MAX + 1];
+	struct dtss_task_spec spec;
+	uint32_t state;
+
+	/* After the wait for the store, the loop continues at r->after_at. */
+	for (size_t i = r->after_at;
+	     i < count && size_import(&spec, sizeof spec, (const char *)specs + i * specs->size) == 0; i++) {
+		const unsigned long long id = key_outcome(n->sched, &spec, &state);
+
+		if (id != 0 && state == DTSS_TASK_NEW && r->spec_count == 0) {
+			r->spec_at = r->after_at = i;
+			return -1;
+		}
+		/* Only a client that may list the keys of all owners learns that another owner uses this one. */
+		if (id == 0 && access_reads_all(r->principal) && submit_warn_limits(n, r, &spec, i))
+			return 1;
+		if (id == 0 || !(SUBMIT_UNSUCCESSFUL >> state & 1) || spec.allow_failure || spec.debounce != NULL)
+			continue;
+		(void)snprintf(text, sizeof text,
+			       "the key belongs to task %llu, which ended as %s and does not run again; "
+			       "you probably meant: dtss retry %llu",
+			       id, dtss_task_state_name(state), id);
+		if (node_warn(n, r, &spec, i, DTSS_WARNING_KEY_FAILED, text))
+			return 1;
+	}
+	r->after_at = 0;
+	return 0;
+}
