@@ -218,3 +218,44 @@ void explain_replaced(struct sentence *out, const struct record_links *links)
 	sentence_number(out, links->replaced_by);
 	sentence_add(out, " with the same debounce key replaced it");
 }
+
+static int explain_lower_claim(const struct dtss_sched *s, const struct dtss_task_spec *spec, const char *key,
+			       struct quota wanted, struct sentence *out)
+{
+	const struct limit_name name = { LIMIT_KEY, key, spec->owner ? spec->owner : "", NULL };
+	const struct limit *l = key ? limit_find(s, &name) : NULL;
+	const struct limiter *g = l ? &l->limiters[wanted.period_ms ? LIMITER_RATE : LIMITER_CONCURRENCY] : NULL;
+	const struct claim *c = g && !limiter_overridden(g) ? g->claims : NULL;
+
+	/* Another burst, or another spelling of the same rate, does not count. */
+	if (!c || !c->first ||
+	    (wanted.period_ms ? c->quota.count * wanted.period_ms >= wanted.count * c->quota.period_ms :
+				c->quota.count >= wanted.count))
+		return 0;
+	sentence_add(out, "the unfinished task ");
+	sentence_number(out, c->first->task->ready.id);
+	sentence_quoted(out, " limits key ", key, wanted.period_ms ? " to a rate of " : " to a concurrency of ");
+	sentence_number(out, c->quota.count);
+	if (wanted.period_ms) {
+		sentence_add(out, " per ");
+		sentence_span(out, c->quota.period_ms);
+	}
+	sentence_add(out, ", which applies to the new task too; cancel it, or use 'dtss limit set'");
+	return 1;
+}
+
+int explain_lower_limit(const struct dtss_sched *s, const struct dtss_task_spec *spec, struct sentence *out)
+{
+	int found = 0;
+
+	if (spec->concurrency_count > DTSS_LIMIT_KEYS_MAX || spec->rate_count > DTSS_LIMIT_KEYS_MAX)
+		return 0;
+	for (size_t i = 0; !found && spec->concurrency && i < spec->concurrency_count; i++)
+		found = explain_lower_claim(s, spec, spec->concurrency[i].name,
+					    (struct quota){ (uint32_t)spec->concurrency[i].amount, 0, 0 }, out);
+	for (size_t i = 0; !found && spec->rates && i < spec->rate_count; i++)
+		found = explain_lower_claim(
+			s, spec, spec->rates[i].key,
+			(struct quota){ (uint32_t)spec->rates[i].count, 0, spec->rates[i].period_ms }, out);
+	return found;
+}

@@ -50,6 +50,7 @@ struct node_schedule {
 	int64_t due_ns;               /* by the wall clock */
 	int64_t waits_since_ns;       /* since when its next time has waited for a worker's report; 0: it does not */
 	int is_ending;                /* 1: its timetable is being replaced, so no time can wait any longer */
+	uint32_t previous_sum;        /* the checksum of the definition before this one; it is not stored */
 	size_t heap_at;
 	int64_t admitted_ns; /* the scheduled time whose run a request has admitted and is submitting; 0: none */
 };

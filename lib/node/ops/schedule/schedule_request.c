@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "base/hash.h"
 #include "core/driver.h"
 #include "node/kernel/cluster/gate.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
 #include "node/kernel/older.h"
+#include "node/kernel/warn.h"
 #include "node/ops/schedule/schedule_preview.h"
 
 /* ---- verbs ---- */
@@ -185,6 +187,29 @@ static int schedule_refuse_caps(struct dtss_node *n, struct node_request *r, con
 	return 0;
 }
 
+/*
+ * A program that defines its schedules whenever it starts restores an old definition if it runs old code. Returns 1 if it has
+ * answered the request instead of warning.
+ */
+static int schedule_warn_reverted(struct dtss_node *n, struct node_request *r, struct node_schedule *made,
+				  const struct node_schedule *old)
+{
+	const uint32_t sum = hash_crc32c(0, made->plan.bytes, made->plan.len);
+	const uint32_t old_sum = hash_crc32c(0, old->plan.bytes, old->plan.len);
+	const struct dtss_task_spec *task = made->plan.def.task;
+	char message[DTSS_WARNING_LEN_MAX + 1];
+
+	made->previous_sum = sum == old_sum ? old->previous_sum : old_sum;
+	if (sum != old->previous_sum || r->guest == NULL || r->workflow != NULL || task->argc > 0 ||
+	    task->image != NULL)
+		return 0;
+	(void)snprintf(message, sizeof message,
+		       "this program reverts schedule %.200s to its previous definition; if it runs old code, "
+		       "upgrade and restart it",
+		       made->plan.def.name);
+	return node_warn(n, r, task, 0, DTSS_WARNING_SCHEDULE_REVERTED, message);
+}
+
 static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t what,
 			 const struct dtss_schedule *theirs)
 {
@@ -224,6 +249,10 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 		}
 		if (what == DTSS_SCHEDULE_CHECK) {
 			schedule_preview(n, now, r, made);
+			return;
+		}
+		if (old != NULL && schedule_warn_reverted(n, r, made, old)) {
+			schedule_free(n, made);
 			return;
 		}
 		schedule_keep_project(n, r, old);
