@@ -129,6 +129,27 @@ const char *const pg_outbox_rows[] = {
 	"  RETURN QUERY SELECT 0::bigint, NULL::bytea, NULL::bytea, horizon, horizon_id;\n"
 	"END $fn$",
 
-	"REVOKE ALL ON FUNCTION @.outbox_check_refs, @.submit, @.outbox_awaits, @.outbox_link, @.outbox_read FROM PUBLIC",
+	/* An accepted row is kept for a day and a rejected one for 30, but neither beyond 1,000,000 further rows. */
+	"CREATE OR REPLACE FUNCTION @.outbox_prune(leader bigint) RETURNS bigint\n"
+	"LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp\n"
+	"SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $fn$\n"
+	"DECLARE\n"
+	"  newest bigint := (SELECT max(id) FROM @.outbox);\n"
+	"  deleted bigint;\n"
+	"BEGIN\n"
+	"  PERFORM @.outbox_fence(leader);\n"
+	/* Safe to delete: the rows are marked as processed, and the caller is still the leader. */
+	"  DELETE FROM @.outbox WHERE id = ANY (ARRAY(\n"
+	"    SELECT id FROM (\n"
+	"      SELECT id, processed_at FROM @.outbox WHERE processed_at IS NOT NULL\n"
+	"        AND (error IS NULL OR processed_at < now() - interval '30 days' OR id <= newest - 1000000)\n"
+	"      ORDER BY processed_at LIMIT 2000) AS oldest\n"
+	"    WHERE processed_at < now() - interval '24 hours' OR id <= newest - 1000000));\n"
+	"  GET DIAGNOSTICS deleted = ROW_COUNT;\n"
+	"  RETURN deleted;\n"
+	"END $fn$",
+
+	"REVOKE ALL ON FUNCTION @.outbox_check_refs, @.submit, @.outbox_awaits, @.outbox_link, @.outbox_read,\n"
+	"  @.outbox_prune FROM PUBLIC",
 	NULL
 };

@@ -146,7 +146,7 @@ const char *const pg_outbox_schema[] = {
 	"  RETURN marked;\n"
 	"END $fn$",
 
-	/* Rejections map row IDs to messages. A processed row is kept for a day, or for 1,000,000 further rows. */
+	/* Rejections map row IDs to messages. */
 	"CREATE FUNCTION @.outbox_reject(leader bigint, rejections jsonb) RETURNS void\n"
 	"LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp\n"
 	"SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $fn$\n"
@@ -155,26 +155,9 @@ const char *const pg_outbox_schema[] = {
 	"  UPDATE @.outbox SET error = value, processed_at = clock_timestamp()\n"
 	"    FROM jsonb_each_text(rejections) WHERE id = key::bigint AND processed_at IS NULL;\n"
 	"END $fn$;\n"
-	"CREATE FUNCTION @.outbox_prune(leader bigint) RETURNS bigint\n"
-	"LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp\n"
-	"SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $fn$\n"
-	"DECLARE\n"
-	"  newest bigint := (SELECT max(id) FROM @.outbox);\n"
-	"  deleted bigint;\n"
-	"BEGIN\n"
-	"  PERFORM @.outbox_fence(leader);\n"
-	/* Safe to delete: the rows are marked as processed, and the caller is still the leader. */
-	"  DELETE FROM @.outbox WHERE id = ANY (ARRAY(\n"
-	"    SELECT id FROM (\n"
-	"      SELECT id, processed_at FROM @.outbox WHERE processed_at IS NOT NULL\n"
-	"      ORDER BY processed_at LIMIT 2000) AS oldest\n"
-	"    WHERE processed_at < now() - interval '24 hours' OR id <= newest - 1000000));\n"
-	"  GET DIAGNOSTICS deleted = ROW_COUNT;\n"
-	"  RETURN deleted;\n"
-	"END $fn$;\n"
 	"REVOKE ALL ON FUNCTION @.store_identity, @.allow_submit, @.outbox_check_object,\n"
 	"  @.outbox_check_shape, @.outbox_check_rights, @.outbox_fence, @.outbox_mark,\n"
-	"  @.outbox_reject, @.outbox_prune, @.outbox_task_is_in, @.outbox_check_values FROM PUBLIC",
+	"  @.outbox_reject, @.outbox_task_is_in, @.outbox_check_values FROM PUBLIC",
 
 	NULL
 };

@@ -390,9 +390,12 @@ START_TEST(processed_rows_are_pruned)
 	postgres_sql(db, "UPDATE outbox SET processed_at = now() - interval '25 hours' WHERE id = 101; "
 			 "UPDATE outbox SET processed_at = now() - interval '23 hours' WHERE id = 102; "
 			 "UPDATE outbox SET submitted_at = now() - interval '1 year' WHERE id = 103; "
+			 "INSERT INTO outbox (submitter, queue, processed_at, error) "
+			 "SELECT current_user::regrole, 'default', now() - days * interval '1 day', 'rejected' "
+			 "FROM unnest('{29,31}'::integer[]) AS days; "
 			 "SELECT setval('outbox_id_seq', 1000000); SELECT submit(" TASK ")");
 	ha_start(&h, 0);
-	postgres_until(db, "SELECT string_agg(id::text, ' ' ORDER BY id) = '102 103 1000001' FROM outbox");
+	postgres_until(db, "SELECT string_agg(id::text, ' ' ORDER BY id) = '102 103 104 1000001' FROM outbox");
 }
 END_TEST
 
