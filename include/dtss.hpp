@@ -173,6 +173,8 @@ struct task {
 	std::vector<std::string> prefer_tags, avoid_tags;
 	std::set<std::uint64_t> inputs; /* the tasks that were passed to input() */
 	bool unique = false;            /* The key matches only an unfinished task, and compares only the name. */
+	bool strict = false;            /* A warning refuses or fails the task; see dtss_warnings(7). */
+	std::uint64_t allow = 0;        /* the warnings to omit, as a set of DTSS_WARNING_BIT() */
 
 	task(std::string its_name = std::string(), std::string its_payload = std::string())
 	    : name(std::move(its_name)), payload(std::move(its_payload)), priority(0), attempts(0), backoff_ms(0),
@@ -205,6 +207,7 @@ struct outcome {
 	std::string detail;                      /* a sentence about its last attempt; "": none */
 	std::string image_digest;                /* of the container image that its last attempt used; "": none */
 	std::uint32_t reason = DTSS_REASON_NONE; /* enum dtss_reason; see dtss_reasons(7) */
+	std::vector<dtss_warning> warnings;      /* the stored ones; see dtss_warnings(7) */
 
 	outcome() : state(DTSS_TASK_NEW), cause(DTSS_CAUSE_NONE), exit_code(0)
 	{
@@ -297,6 +300,8 @@ struct options {
 	dtss_transport *transport = nullptr; /* The node closes it in the same way. */
 	const dtss_retention *retention = nullptr;
 	const dtss_config *scheduler = nullptr;
+	/* The thread that has made a request, such as submit(), calls this for each warning about it. It works on any node. */
+	std::function<void(const dtss_warning &)> on_warning;
 };
 
 /*
@@ -466,6 +471,8 @@ class spec_of
 		spec.network = t.network;
 		spec.volumes = volumes_.data();
 		spec.volume_count = volumes_.size();
+		spec.strict = t.strict;
+		spec.allow = t.allow;
 	}
 	spec_of(const spec_of &) = delete;
 	spec_of &operator=(const spec_of &) = delete;
@@ -543,6 +550,7 @@ inline std::string differing(dtss_task_spec given, const dtss_task_view &known)
 inline task_info info_of(const dtss_task_view &view, const dtss_task_links &links)
 {
 	const dtss_task_spec &spec = *view.spec;
+	dtss_warning warnings[DTSS_WARNINGS_MAX];
 	task_info info;
 
 	if (view.attempt_count > 0) {
@@ -556,6 +564,7 @@ inline task_info info_of(const dtss_task_view &view, const dtss_task_links &link
 	info.state = view.state;
 	info.cause = view.cause;
 	info.reason = dtss_task_reason(&view, &links);
+	info.warnings.assign(warnings, warnings + dtss_task_warnings(&view, &links, warnings, DTSS_WARNINGS_MAX));
 	info.id = view.id.v;
 	info.name = string_of(spec.name);
 	info.queue = string_of(spec.queue);
@@ -659,6 +668,7 @@ struct call {
 	const std::function<void(const dtss_answer &)> *take;
 	problem *why;
 	bool done;
+	std::vector<dtss_warning> warnings;
 };
 
 /* Somebody waits for the end of a task. */
@@ -908,7 +918,7 @@ class core
 		 bool for_work = false)
 	{
 		std::unique_lock<std::mutex> lock(mutex_);
-		call c = { &take, &why, false };
+		call c = { &take, &why, false, {} };
 		int rc;
 
 		request.size = sizeof request;
@@ -931,6 +941,9 @@ class core
 			why.set(DTSS_E_UNKNOWN);
 		if (is_outage(why.code) && !for_work)
 			note_outage();
+		lock.unlock();
+		for (const dtss_warning &warning : c.warnings)
+			options_.on_warning(warning);
 	}
 
 	/*
@@ -1377,6 +1390,9 @@ class core
 			else if (has_text)
 				c->why->text += ": " + std::string(answer.problem.expected);
 		} else {
+			for (std::size_t i = 0; options_.on_warning && dtss_node_answer_warning(node_, i) != nullptr;
+			     i++)
+				c->warnings.push_back(*dtss_node_answer_warning(node_, i));
 			(*c->take)(answer);
 		}
 		c->done = true;
@@ -1801,6 +1817,9 @@ class attempt : public detail::declinable<attempt>
 			why.text = text;
 		} else if (uses == 1) {
 			log("dtss: warning: " + text + "\n");
+			std::lock_guard<std::mutex> lock(steps_mutex_);
+
+			repeated_ = name;
 		}
 		return static_cast<bool>(why);
 	}
@@ -1880,6 +1899,8 @@ class attempt : public detail::declinable<attempt>
 		outcome.size = sizeof outcome;
 		outcome.exit_code = exit_code_;
 		outcome.message = detail::text(failure_);
+		outcome.warnings[0] = { DTSS_WARNING_REPEATED_STEP, repeated_.c_str() };
+		outcome.warning_count = repeated_.empty() ? 0 : 1;
 		(void)dtss_outcome_pack(&outcome, &packed, text);
 		if (packed.cause == DTSS_CAUSE_EXIT && control_ != DTSS_CONTROL_NONE)
 			(void)dtss_outcome_set_control(&packed, control_, delay_ms_);
@@ -1904,7 +1925,8 @@ class attempt : public detail::declinable<attempt>
 	std::atomic<bool> outage_{ false };   /* An outage has made one of the handler's calls fail. */
 	std::atomic<bool> stalled_{ false };  /* An outage has delayed a step or an input. */
 	std::atomic<bool> unscoped_{ false }; /* Steps that earlier attempts recorded are those of release 0.2. */
-	std::mutex steps_mutex_;              /* protects the next two */
+	std::mutex steps_mutex_;              /* protects the next three */
+	std::string repeated_;                /* a step name that was used twice */
 	std::map<std::string, unsigned> uses_;
 	std::uint64_t logged_ = 0;
 };

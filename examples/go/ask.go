@@ -148,5 +148,10 @@ func answered(r *reader) (*reader, error) {
 		r.text()
 		r.take(uint64(r.u32()))
 	}
-	return nil, err.because(errorReasons[r.u32()])
+	reason := r.u32()
+	if code := warningCodes[reason]; code != "" {
+		err.About = "strict: " + expected
+		return nil, err.because(code)
+	}
+	return nil, err.because(errorReasons[reason])
 }

@@ -55,6 +55,10 @@ int main(void)
 	DTSS_ETA_STATUS_MAP(TEXT)
 	puts("}\n\nvar errorReasons = map[uint32]string{");
 	DTSS_ERROR_REASON_MAP(ERROR_REASON)
+	puts("}\n\nvar warningCodes = map[uint32]string{");
+	DTSS_WARNING_MAP(ERROR_REASON)
+	puts("}\n\nvar subjectNames = map[uint32]string{");
+	DTSS_SUBJECT_MAP(TEXT)
 	puts("}\n\n// The extension fields of a task specification, by bit: a Number, a Text, Whens, a Set, Amounts, Rates or Pairs.");
 	puts("var specFields = [...]byte{");
 	SPEC_NEWS_MAP(FIELD)
@@ -128,6 +132,8 @@ int main(void)
 	NUMBER(linksCells, LINKS_NEWS_CELLS);
 	NUMBER(linksError, LINKS_NEWS_ERROR);
 	NUMBER(linksReasons, LINKS_NEWS_REASONS);
+	NUMBER(linksWarnings, LINKS_NEWS_WARNINGS);
+	NUMBER(warningFirst, DTSS_WARNING_FIRST);
 	NUMBER(cellsPartial, DTSS_CELLS_PARTIAL);
 	NUMBER(cellsOne, DTSS_CELLS_ONE);
 	NUMBER(askWaitCheck, DTSS_REQUEST_WAIT_CHECK);

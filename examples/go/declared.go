@@ -165,6 +165,31 @@ var errorReasons = map[uint32]string{
 	220: "cell_secret_replaced",
 }
 
+var warningCodes = map[uint32]string{
+	300: "left_files",
+	301: "killed_processes",
+	312: "no_result",
+	316: "unchecked_command",
+	334: "shell_syntax",
+	335: "key_failed",
+	348: "lower_limit",
+	349: "schedule_utc",
+	350: "lost_options",
+	351: "schedule_reverted",
+	352: "rejected_late",
+	353: "repeated_step",
+	357: "skipping",
+	360: "overdue",
+}
+
+var subjectNames = map[uint32]string{
+	1: "submission",
+	2: "attempt",
+	3: "task",
+	4: "run",
+	5: "schedule",
+}
+
 // The extension fields of a task specification, by bit: a Number, a Text, Whens, a Set, Amounts, Rates or Pairs.
 var specFields = [...]byte{
 	0:  'N', // output_max
@@ -291,6 +316,8 @@ const (
 	linksCells        = 4                     // LINKS_NEWS_CELLS
 	linksError        = 128                   // LINKS_NEWS_ERROR
 	linksReasons      = 64                    // LINKS_NEWS_REASONS
+	linksWarnings     = 65536                 // LINKS_NEWS_WARNINGS
+	warningFirst      = 300                   // DTSS_WARNING_FIRST
 	cellsPartial      = 1                     // DTSS_CELLS_PARTIAL
 	cellsOne          = 2                     // DTSS_CELLS_ONE
 	askWaitCheck      = 34                    // DTSS_REQUEST_WAIT_CHECK

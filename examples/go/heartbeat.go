@@ -65,14 +65,10 @@ func workerTags(own []string) []string {
 	if !chooses && len(tags) < tagsMax {
 		tags = append(tags, takesPayloads)
 	}
-	if len(tags) < tagsMax {
-		tags = append(tags, knowsMembers)
-	}
-	if len(tags) < tagsMax {
-		tags = append(tags, inputsTag)
-	}
-	if len(tags) < tagsMax {
-		tags = append(tags, takesLarge)
+	for _, tag := range [...]string{knowsMembers, inputsTag, takesLarge, takesStrict} {
+		if len(tags) < tagsMax {
+			tags = append(tags, tag)
+		}
 	}
 	return tags
 }

@@ -49,7 +49,7 @@ type Options struct {
 	StopWait time.Duration
 
 	// StrictSteps makes Step return an error when an attempt uses a step name a second time. By default, Step returns the
-	// first call's result and writes a warning to the task's stderr.
+	// first call's result, and the attempt gets the warning repeated_step.
 	StrictSteps bool
 
 	// Middleware wraps the handler of Work. The first element is the outermost.
@@ -57,6 +57,9 @@ type Options struct {
 
 	// OnSubmit runs, in order, for each task of Submit and SubmitTx.
 	OnSubmit []SubmitHook
+
+	// OnWarning receives each warning about a call of Submit or Schedule, before that call returns.
+	OnWarning func(context.Context, Warning)
 }
 
 // Open connects to a scheduler. The path is a store file, "dtss://HOST:PORT", "dtsss://HOST:PORT" for TLS, or empty.
@@ -122,6 +125,10 @@ type Task struct {
 	// Unique makes Key match only while its task is unfinished. Submitting a unique task with the same Name and Key
 	// then returns the existing ID, even if the other fields differ.
 	Unique bool
+
+	// See the man page dtss_warnings(7) for these two.
+	Strict bool     // a warning refuses or fails the task
+	Allow  []string // codes of the warnings to omit
 }
 
 func ms(d time.Duration) uint64 {
@@ -145,6 +152,11 @@ func (t *Task) check() error {
 	}
 	if err := t.eachText(checkNUL); err != nil {
 		return err
+	}
+	for _, code := range t.Allow {
+		if warningBits(code) == 0 {
+			return fail(-2, "Allow: %q is not the code of a warning", code)
+		}
 	}
 	if err := t.checkLimits(); err != nil {
 		return err
@@ -276,6 +288,8 @@ func (j *Jobs) submit(ctx context.Context, tasks []Task) ([]uint64, error) {
 	if r.bad || len(ids) != len(tasks) {
 		return nil, fail(-13, "the scheduler returned %d IDs for %d tasks", len(ids), len(tasks))
 	}
+	r.take(uint64(len(ids))) // known
+	j.reportWarnings(ctx, r)
 	return ids, nil
 }
 

@@ -35,6 +35,8 @@ const (
 	newsAvoidTags    = 1 << 39
 	newsHeaders      = 1 << 40
 	newsChecks       = 1<<41 | 1<<42 | 1<<44 // run_if, run_unless and check_every_ms
+	newsStrict       = 1 << 51
+	newsAllow        = 1 << 52
 )
 
 const (
@@ -113,6 +115,10 @@ func (t *Task) extensions() (mask uint64, encoded []byte) {
 		w.text(name)
 		w.text(value)
 	})
+	if t.Strict {
+		number(newsStrict, 1)
+	}
+	number(newsAllow, warningBits(t.Allow...))
 	return mask, w.b
 }
 
@@ -216,7 +222,7 @@ func withDefaults(t Task) Task {
 	if t.Backoff, t.MaxBackoff = t.backoff(), t.maxBackoff(); t.MaxBackoff == 0 {
 		t.MaxBackoff = backoffMaxDefault * time.Millisecond
 	}
-	t.Headers = nil // A key does not compare them.
+	t.Headers, t.Strict, t.Allow = nil, false, nil // A key does not compare them.
 	tags := map[string]bool{}
 	for _, tag := range t.Tags {
 		tags[tag] = true

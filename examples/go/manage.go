@@ -20,6 +20,7 @@ type Info struct {
 	Snoozes                    int
 	Progress                   *Progress // nil unless the running attempt has reported any
 	RetriedBy                  uint64    // the task that replaced this one after Retry, or 0
+	Warnings                   []Warning // the stored ones
 }
 
 // Info is like Get, but describes the task in full.
@@ -138,7 +139,7 @@ func (j *Jobs) list(ctx context.Context, f *Filter, states uint32, missing map[i
 			page = append(page, decodeView(r))
 		}
 		cursor, cursorTime = r.u64(), r.u64()
-		cells := decodeLinks(r, page)
+		cells, _ := decodeLinks(r, page)
 		if r.bad || (missing == nil && len(cells) > 0) {
 			return nil, fail(ErrCorrupt.Code, "List: the scheduler's response is truncated")
 		}
@@ -245,6 +246,10 @@ func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 	if len(spec) > scheduledMax {
 		return fail(ErrTooBig.Code, "the Task has %d bytes, but a scheduled task can have at most %d", len(spec), scheduledMax)
 	}
+	warnings := s.zoneWarnings(time.Now())
+	if len(warnings) > 0 && s.Task.Strict {
+		return fail(ErrInvalid.Code, "strict: %s", warnings[0].Message).because(warnings[0].Code)
+	}
 	return j.changeSchedule(ctx, schedulePut, s.Name, thing(kindSchedule, 2, func(w *writer) {
 		w.text(s.Name)
 		for _, text := range []string{s.When, "", s.Zone, ""} { // when, signal, zone, except
@@ -253,7 +258,7 @@ func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 		w.b = append(w.b, make([]byte, 3+4+4*8)...) // the defaults of the other options
 		w.u32(uint32(len(spec)))
 		w.b = append(w.b, spec...)
-	}))
+	}), warnings...)
 }
 
 // Unschedule removes a schedule. Tasks that it has submitted are not affected.
@@ -261,7 +266,7 @@ func (j *Jobs) Unschedule(ctx context.Context, name string) error {
 	return j.changeSchedule(ctx, scheduleRemove, name, nil)
 }
 
-func (j *Jobs) changeSchedule(ctx context.Context, what uint32, name string, schedule []byte) error {
+func (j *Jobs) changeSchedule(ctx context.Context, what uint32, name string, schedule []byte, warnings ...Warning) error {
 	if err := checkNUL("the name of a schedule", name); err != nil {
 		return err
 	}
@@ -269,7 +274,7 @@ func (j *Jobs) changeSchedule(ctx context.Context, what uint32, name string, sch
 	if err != nil {
 		return err
 	}
-	_, err = j.ask(ctx, askSchedule, func(w *writer) {
+	r, err := j.ask(ctx, askSchedule, func(w *writer) {
 		w.u32(what)
 		w.u32(0) // limit
 		w.u64(0) // slot_ns
@@ -283,5 +288,11 @@ func (j *Jobs) changeSchedule(ctx context.Context, what uint32, name string, sch
 		w.u8(1)
 		w.b = append(w.b, schedule...)
 	})
+	if err == nil && schedule != nil {
+		r.take(4 + 4 + 2 + 7*8) // the counts, and the state of the one schedule
+		r.inner()               // its definition
+		r.u32()                 // more
+		j.reportWarnings(ctx, r, warnings...)
+	}
 	return err
 }

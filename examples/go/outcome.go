@@ -3,8 +3,10 @@
 package dtss
 
 import (
+	"fmt"
 	"regexp"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -18,6 +20,7 @@ type outcome struct {
 	hasStored    bool          // likewise: the attempt has stored output or steps
 	took         time.Duration // how long its handler ran; 0: it has not returned
 	message      string
+	repeated     string // a step name that the attempt has used twice
 }
 
 type circumstance int
@@ -44,21 +47,29 @@ func (o *outcome) pack(release int) (err int, detail string) {
 			err |= packedStored
 		}
 	}
-	if o.took == 0 || release < 4 {
-		return err, o.message
+	message := o.message
+	if o.repeated != "" && release >= 5 {
+		name := notInArgument.ReplaceAllString(fmt.Sprintf("%.20s", o.repeated), "?") // at most 80 bytes
+		message = cut(strings.TrimSuffix("warn=repeated_step("+name+"); "+message, "; "))
 	}
-	if detail = "usage=,," + strconv.FormatInt(o.took.Milliseconds()+1, 10) + "ms"; o.message != "" {
-		detail += "; " + o.message
+	if o.took == 0 || release < 4 {
+		return err, message
+	}
+	if detail = "usage=,," + strconv.FormatInt(o.took.Milliseconds()+1, 10) + "ms"; message != "" {
+		detail += "; " + message
 	}
 	if cut(detail) != detail {
-		return err, o.message // The end of a long message matters more than the duration.
+		return err, message // The end of a long message matters more than the duration.
 	}
 	return err, detail
 }
 
-var detailPrefix = regexp.MustCompile(`^(?:image_digest=([a-z0-9]+:[a-f0-9]{32,})(?:; |$))?(?:usage=\d+KiB,\d+ms(?:; |$))?`)
+var notInArgument = regexp.MustCompile(`[;[:cntrl:]]`)
 
-// splitDetail separates the image's digest from the message about an attempt, and drops the usage; see dtss_outcome_image(3).
+var detailPrefix = regexp.MustCompile(`^(?:image_digest=([a-z0-9]+:[a-f0-9]{32,})(?:; |$))?(?:usage=\d+KiB,\d+ms(?:; |$))?` +
+	`(?:warn=[a-z_]+(?:\([^;]+\))?(?:; |$))*`)
+
+// splitDetail separates the image's digest from the message about an attempt, and drops the usage and the warnings.
 func splitDetail(detail string) (digest, message string) {
 	found := detailPrefix.FindStringSubmatch(detail)
 	return found[1], detail[len(found[0]):]

@@ -57,6 +57,11 @@ func StepContext[T any](ctx context.Context, name string, f func(context.Context
 		return value, fail(-8, repeatedStep, full)
 	} else if uses == 2 {
 		a.log(ctx, fmt.Sprintf("dtss: warning: "+repeatedStep+"\n", full))
+		if a.jobs != nil {
+			a.jobs.mu.Lock()
+			a.repeated = full
+			a.jobs.mu.Unlock()
+		}
 	}
 	done, err := a.resume(ctx, full, name)
 	if err == nil && done != nil {

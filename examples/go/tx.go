@@ -259,10 +259,12 @@ func (t *Task) json() (string, error) {
 		PreferTags   []string          `json:"prefer_tags,omitempty"`
 		AvoidTags    []string          `json:"avoid_tags,omitempty"`
 		Unique       bool              `json:"unique,omitempty"`
+		Strict       bool              `json:"strict,omitempty"`
+		Allow        []string          `json:"allow,omitempty"`
 	}{t.Name, t.Queue, t.Key, t.Argv, t.Env, t.Dir, t.Tags, t.Needs, t.Labels, t.After, t.Priority,
 		retry{t.Attempts, ms(t.Backoff), ms(t.maxBackoff())}, ms(t.Timeout), start, t.Secrets, t.Image, t.Pull, t.Network, t.Volumes,
 		t.Entrypoint, t.Headers, t.Concurrency, rates, t.Debounce.Key, ms(t.Debounce.Wait), ms(t.Debounce.MaxWait),
-		t.FairKey, t.PreferTags, t.AvoidTags, t.Unique})
+		t.FairKey, t.PreferTags, t.AvoidTags, t.Unique, t.Strict, t.Allow})
 	return string(text), err
 }
 

@@ -104,8 +104,8 @@ func reasonOf(o Outcome, cause uint8) string {
 	return o.ReasonCode
 }
 
-// decodeLinks reads what follows the body of a response.
-func decodeLinks(r *reader, views []view) (missingCells []uint8) {
+// decodeLinks reads what follows the body of a response. It returns the warnings about the request itself.
+func decodeLinks(r *reader, views []view) (missingCells []uint8, warnings []Warning) {
 	at := func(i uint32) *view {
 		if r.bad = r.bad || uint64(i) >= uint64(len(views)); r.bad {
 			return &view{}
@@ -145,7 +145,18 @@ func decodeLinks(r *reader, views []view) (missingCells []uint8) {
 			}
 		}
 	}
-	return missingCells
+	if mask&linksWarnings != 0 {
+		for n := r.u32(); n > 0 && !r.bad; n-- {
+			if w := decodeWarning(r); w.Subject == "submission" {
+				warnings = append(warnings, w)
+			} else {
+				v := at(uint32(w.Index))
+				w.Index = 0
+				v.Warnings = append(v.Warnings, w)
+			}
+		}
+	}
+	return missingCells, warnings
 }
 
 // latest follows a task that did not succeed to the newest retry of it.
@@ -240,6 +251,10 @@ func (t *Task) decodeField(r *reader, field uint64) bool {
 		t.AvoidTags = r.texts(r.u32())
 	case newsHeaders:
 		t.Headers = r.pairs(r.u32())
+	case newsStrict:
+		t.Strict = r.u64() != 0
+	case newsAllow:
+		t.Allow = codesOf(r.u64())
 	default:
 		return false
 	}

@@ -18,6 +18,7 @@ const (
 	knowsRelease = "dtss:2"             // a tag: it is given tasks that use what release 2 has brought
 	knowsMembers = "dtss:3"             // likewise for release 3, which also sends the member list
 	takesLarge   = "dtss:4"             // likewise for release 4, which has larger payloads
+	takesStrict  = "dtss:5"             // likewise for release 5, which has strict tasks
 )
 
 // A worker is this program at work. It speaks as an agent does: man pages dtss_link(7) and dtss_failure_model(7). Its lock is

@@ -7,10 +7,10 @@ from pathlib import Path
 STRUCTS = """dtss_pair dtss_resource dtss_rate dtss_after dtss_retry_rule dtss_retry dtss_task_spec dtss_schedule
     dtss_outcome_warning dtss_typed_outcome dtss_step dtss_tls_config dtss_task_query dtss_time_range dtss_eta
     dtss_queue_policy dtss_queue_settings dtss_queue_view dtss_limit_settings dtss_limit_view dtss_limit_query hub_share
-    hub_config hub_work hub_task hub_entry hub_text hub_attempt hub_reply""".split()
+    dtss_warning hub_warnings hub_config hub_work hub_task hub_entry hub_text hub_attempt hub_reply""".split()
 NUMBERS = {"int": "c_int", "size_t": "c_size_t", "dtss_task_id": "c_uint64", "char": "c_char"}
 MAPS = {"ERRORS": "DTSS_ERROR_MAP", "STATES": "DTSS_TASK_STATE_MAP", "CAUSES": "DTSS_CAUSE_MAP",
-        "ETA_STATUSES": "DTSS_ETA_STATUS_MAP"}
+        "ETA_STATUSES": "DTSS_ETA_STATUS_MAP", "SUBJECTS": "DTSS_SUBJECT_MAP"}
 LIMITS = """DTSS_TAG_LEN_MAX DTSS_DETAIL_LEN_MAX DTSS_RESULT_LEN_MAX DTSS_STEP_VALUE_LEN_MAX DTSS_NAME_LEN_MAX
     DTSS_SUBMIT_MANY_MAX DTSS_WORKER_TAGS_MAX DTSS_LOG_CHUNK_MAX DTSS_LINK_PATIENCE_MS
     DTSS_DURATION_MS_MAX DTSS_MISSED_RUNS_MAX DTSS_OUTCOME_WARNINGS_MAX
@@ -19,7 +19,8 @@ LIMITS = """DTSS_TAG_LEN_MAX DTSS_DETAIL_LEN_MAX DTSS_RESULT_LEN_MAX DTSS_STEP_V
     DTSS_PROGRESS_MAX DTSS_PROGRESS_MESSAGE_LEN_MAX DTSS_SNOOZES_MAX
     DTSS_CONTROL_FATAL DTSS_CONTROL_RETRY DTSS_CONTROL_SNOOZE DTSS_ORDER_NEWEST DTSS_LOG_STDOUT DTSS_LOG_STDERR
     DTSS_SHARE_PAUSED DTSS_SHARE_CONCURRENCY DTSS_SHARE_RATE DTSS_SHARE_MAX_WAITING DTSS_SHARE_WEIGHT DTSS_SHARE_SHARED
-    DTSS_SPEC_UNIQUE DTSS_SPEC_SMALL_MAX HUB_MESSAGE_MAX""".split()
+    DTSS_SPEC_UNIQUE DTSS_SPEC_SMALL_MAX HUB_MESSAGE_MAX DTSS_WARNING_FIRST DTSS_WARNING_LEN_MAX
+    DTSS_WARNINGS_MAX""".split()
 
 
 def ctype(text: str) -> str:
@@ -37,7 +38,7 @@ def ctype(text: str) -> str:
 
 def split(declaration: str):
     """The type, the name and the length of an array, if it is one."""
-    kind, name, length = re.fullmatch(r"\s*(.*?)(\w+)(?:\[(\w+)\])?\s*", declaration, re.S).groups()
+    kind, name, length = re.fullmatch(r"\s*(.*?)(\w+)(?:\[([\w +]+)\])?\s*", declaration, re.S).groups()
     return kind, name, length
 
 
@@ -47,7 +48,7 @@ def struct(name: str, source: str) -> str:
     for declaration in filter(str.strip, body.split(";")):
         kind, field, length = split(declaration)
         own = re.search(r"\b%s\b" % name, kind)  # a list: only C goes through it
-        code = "c_void_p" if own else ctype(kind) + (f" * {length}" if length else "")
+        code = "c_void_p" if own else ctype(kind) + (f" * ({length})" if length else "")
         lines.append(f'        ("{field}", {code}),')
     return "\n".join(lines + ["    ]"])
 
@@ -71,6 +72,8 @@ def main(include: Path, *headers: Path) -> None:
     reasons = re.findall(r'X\(DTSS_REASON_\w+,[\s\\]*(\d+),[\s\\]*("\w+"),[\s\\]*("[^"]*")\)', source)
     print("REASONS = {", *(f"    {value}: {code}," for value, code, _ in reasons), "}", sep="\n")
     print("WORDINGS = {", *(f"    {code}: {text}," for _, code, text in reasons), "}", sep="\n")
+    warnings = re.findall(r'X\(DTSS_WARNING_\w+,[\s\\]*(\d+),[\s\\]*("\w+")', source)
+    print("WARNINGS = {", *(f"    {value}: {code}," for value, code in warnings), "}", sep="\n")
     print("\n\n" + "\n\n\n".join(struct(name, source) for name in STRUCTS))
     print("\n\ndef declare(lib: CDLL) -> None:")
     for found in re.findall(r"\n(int|void) (hub_\w+)\(([^;{]*)\);", source):

@@ -77,7 +77,7 @@ def report(links: List[Link]) -> str:
     return "\n".join([f"{len(broken)} of {len(links)} links are broken", *broken[:100]])
 
 
-@q.every("0 3 * * *")
+@q.every("0 3 * * *", tz="UTC")
 def forget_old_links() -> None:
     with closing(history()) as db, db:
         deleted = db.execute("DELETE FROM links WHERE checked < datetime('now', '-30 days')").rowcount

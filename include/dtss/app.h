@@ -32,6 +32,7 @@
 #include <dtss/reason.h>
 #include <dtss/schedule.h>
 #include <dtss/task.h>
+#include <dtss/warning.h>
 
 struct dtss_app; /* A connection to a job queue, with its handlers and worker threads. */
 struct dtss_job; /* One attempt to run a job. It is valid until its handler returns. */
@@ -103,6 +104,8 @@ struct dtss_job_options {
 	const struct dtss_task_spec *spec;
 	/* 1: the key matches only while its job is unfinished, and then whatever the payload and the other options are. */
 	uint64_t unique;
+	uint64_t strict; /* Since 0.5. 1: a warning refuses or fails the job; see dtss_warnings(7). */
+	uint64_t allow;  /* Since 0.5. The warnings to omit, as a set of DTSS_WARNING_BIT(). */
 };
 
 /* One job of a batch. The fields are the arguments of dtss_app_submit(). */
@@ -205,6 +208,11 @@ DTSS_API int dtss_app_close(struct dtss_app *app, int grace_ms);
 DTSS_API const char *dtss_app_error(void);
 /* Since 0.5. Returns the enum dtss_reason for that error, or for the failed event that this thread has read since. */
 DTSS_API uint32_t dtss_app_reason(void);
+/*
+ * Since 0.5. Returns the i-th warning about this thread's last submission or schedule, or NULL. Call it after a success.
+ * Reading a DTSS_APP_SUBMITTED event counts as a submission. The warning is valid until the thread's next submission.
+ */
+DTSS_API const struct dtss_warning *dtss_app_warning(size_t i);
 
 /* ---- Running jobs ---- */
 
@@ -259,6 +267,8 @@ DTSS_API int dtss_app_list(struct dtss_app *app, const struct dtss_job_filter *f
 
 /* Since 0.5. Returns the enum dtss_reason for the state in a job's snapshot; see dtss_reasons(7). */
 DTSS_API uint32_t dtss_job_info_reason(const struct dtss_job_info *info);
+/* Since 0.5. Returns the i-th stored warning of a job, or NULL. It is valid as long as the snapshot. */
+DTSS_API const struct dtss_warning *dtss_job_info_warning(const struct dtss_job_info *info, size_t i);
 
 /* Frees a job's snapshot and the rest of its list. NULL is allowed. */
 DTSS_API void dtss_job_info_free(struct dtss_job_info *info);

@@ -75,6 +75,8 @@ static void ask_explain(const struct dtss_answer *answer, uint32_t reason, char 
 
 	if (answer->result == DTSS_E_DENIED)
 		snprintf(message, HUB_MESSAGE_MAX, "permission denied: %s", problem->expected);
+	else if (dtss_warning_bit(reason) != 0)
+		snprintf(message, HUB_MESSAGE_MAX, "strict: %s", problem->expected);
 	else if (strcmp(problem->field, DTSS_CELL_FIELD) != 0)
 		snprintf(message, HUB_MESSAGE_MAX, "%s: expected %s", problem->field, problem->expected);
 	else if (answer->result == DTSS_E_UNKNOWN && reason == DTSS_REASON_CELL_UNAVAILABLE)
@@ -111,8 +113,11 @@ void hub_answered(struct hub *h, const struct dtss_answer *answer)
 {
 	struct hub_ask *ask = (struct hub_ask *)(uintptr_t)answer->token;
 	const struct dtss_problem *problem = &answer->problem;
+	const struct dtss_warning *warning;
 
 	ask->reason = dtss_node_answer_reason(h->node, answer);
+	for (size_t i = 0; ask->warnings != NULL && (warning = dtss_node_answer_warning(h->node, i)) != NULL; i++)
+		hub_warning_add(ask->warnings, warning);
 	if (answer->result == 0 && ask->missing != NULL)
 		ask_note_missing(h, ask->missing);
 	if (answer->result == 0 && ask->keep != NULL)
@@ -206,9 +211,9 @@ void hub_keep_ids(struct hub_ask *ask, const struct dtss_answer *answer)
 }
 
 int hub_submit(struct hub *h, const struct dtss_task_spec *specs, size_t count, uint64_t timeout_ms, uint64_t *ret_ids,
-	       char *message)
+	       char *message, struct hub_warnings **ret_warnings)
 {
-	struct hub_ask ask = { .keep = hub_keep_ids, .out = ret_ids, .message = message };
+	struct hub_ask ask = { .keep = hub_keep_ids, .out = ret_ids, .message = message, .warnings = ret_warnings };
 	int rc;
 
 	ask.due_ns = dtss_now().mono_ns + timeout_ms * NS_PER_MS;
@@ -238,6 +243,7 @@ struct viewed {
 void hub_task_of(struct hub *h, const struct dtss_task_view *view, size_t index, struct hub_task *task)
 {
 	struct dtss_task_links links = { .size = sizeof links };
+	struct dtss_warning first;
 
 	DTSS_ASSERT(sizeof task->image_digest > DTSS_IMAGE_DIGEST_LEN_MAX);
 	memset(task, 0, sizeof *task);
@@ -263,6 +269,7 @@ void hub_task_of(struct hub *h, const struct dtss_task_view *view, size_t index,
 	}
 	(void)dtss_node_answer_links(h->node, index, &links); /* If that fails, the task has none. */
 	task->reason = dtss_task_reason(view, &links);
+	task->has_warnings = dtss_task_warnings(view, &links, &first, 1);
 	task->retried_by = links.retried_by.v;
 	task->culprit = links.culprit.v;
 	task->snoozes = links.snoozes;
@@ -404,13 +411,34 @@ int hub_retry(struct hub *h, uint64_t task, uint64_t *ret_id, char *message)
 	return hub_ask(h, &ask, DTSS_REQUEST_RETRY);
 }
 
-int hub_schedule(struct hub *h, const struct dtss_schedule *schedule, char *message)
+int hub_ask_schedule(struct hub *h, struct hub_ask *ask, const struct dtss_schedule *schedule, const char *zone_option)
 {
 	struct dtss_schedule_request put = { .size = sizeof put, .what = DTSS_SCHEDULE_PUT, .schedule = schedule };
-	struct hub_ask ask = { .message = message };
+	struct dtss_warning utc = { DTSS_WARNING_SCHEDULE_UTC, DTSS_SUBJECT_SUBMISSION, 0, 0, 1, "" };
+	const int warns = schedule->zone == NULL && !(schedule->task->allow & DTSS_WARNING_BIT(utc.reason)) &&
+			  hub_cron_depends_on_zone(schedule->when);
+	int rc;
 
-	ask.request.u.schedule = &put;
-	return hub_ask(h, &ask, DTSS_REQUEST_SCHEDULE);
+	snprintf(utc.message, sizeof utc.message,
+		 "schedule %.150s reads \"%.100s\" as UTC, not as local time; set %s to your time zone, or to \"UTC\"",
+		 schedule->name, schedule->when, zone_option);
+	if (warns && schedule->task->strict) {
+		snprintf(ask->message, HUB_MESSAGE_MAX, "strict: %s", utc.message);
+		ask->reason = utc.reason;
+		ask_note_failure(DTSS_E_INVALID, utc.reason, "");
+		return DTSS_E_INVALID;
+	}
+	ask->request.u.schedule = &put;
+	rc = hub_ask(h, ask, DTSS_REQUEST_SCHEDULE);
+	ask->request.u.schedule = NULL;
+	if (rc == 0 && warns)
+		hub_warning_add(ask->warnings, &utc);
+	return rc;
+}
+
+int hub_schedule(struct hub *h, const struct dtss_schedule *schedule, char *message, struct hub_warnings **ret_warnings)
+{
+	return hub_ask_schedule(h, &(struct hub_ask){ .message = message, .warnings = ret_warnings }, schedule, "tz=");
 }
 
 int hub_unschedule(struct hub *h, const char *name, char *message)

@@ -110,6 +110,7 @@ int hub_call_submit(struct hub *h, const struct dtss_task_spec *spec, uint64_t t
 	call->asks[0].due_ns = dtss_now().mono_ns + timeout_ms * NS_PER_MS;
 	call->asks[0].keep = hub_keep_ids;
 	call->asks[0].out = &call->reply.task.id;
+	call->asks[0].warnings = &call->reply.warnings;
 	return call_begin(h, call, 1, ret_call);
 }
 

@@ -29,6 +29,7 @@ int hub_spec_copy(const struct dtss_task_spec *spec, struct dtss_task_spec **ret
 static void entries_add(struct entries *entries, const struct dtss_task_view *view, size_t index)
 {
 	struct hub_entry *entry = calloc(1, sizeof *entry);
+	struct dtss_task_links links = { .size = sizeof links };
 	int rc = entry != NULL ? hub_spec_copy(view->spec, &entry->spec) : DTSS_E_NOMEM;
 
 	if (rc < 0) {
@@ -37,6 +38,12 @@ static void entries_add(struct entries *entries, const struct dtss_task_view *vi
 		return;
 	}
 	hub_task_of(entries->hub, view, index, &entry->task);
+	if (entry->task.has_warnings && (entry->warnings = calloc(1, sizeof *entry->warnings)) == NULL) {
+		entries->error = DTSS_E_NOMEM;
+	} else if (entry->task.has_warnings) {
+		(void)dtss_node_answer_links(entries->hub->node, index, &links);
+		entry->warnings->count = dtss_task_warnings(view, &links, entry->warnings->all, DTSS_WARNINGS_MAX);
+	}
 	for (size_t i = 0; i < view->attempt_count; i++) {
 		struct dtss_typed_outcome o = { .size = sizeof o };
 
@@ -105,6 +112,7 @@ void hub_entries_free(struct hub_entry *list)
 		struct hub_entry *next = list->next;
 
 		dtss_spec_free(list->spec, dtss_mem_libc());
+		hub_warnings_free(list->warnings);
 		free(list);
 		list = next;
 	}

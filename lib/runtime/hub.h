@@ -49,6 +49,12 @@ struct hub_work {
 	struct hub_work *next;
 };
 
+/* It is allocated only for a response or a task that has warnings. Free it with hub_warnings_free(). */
+struct hub_warnings {
+	size_t count;
+	struct dtss_warning all[DTSS_WARNINGS_MAX];
+};
+
 struct hub_task {
 	uint64_t id;
 	uint32_t state; /* enum dtss_task_state */
@@ -72,6 +78,7 @@ struct hub_task {
 	char image_digest[136]; /* of the last attempt, or "" */
 	uint64_t reason;        /* enum dtss_reason */
 	uint64_t control;       /* enum dtss_control, of the last attempt */
+	uint64_t has_warnings;  /* hub_describe() returns them. */
 };
 
 /* A task with its specification. Free a list of these with hub_entries_free(). */
@@ -80,6 +87,7 @@ struct hub_entry {
 	struct dtss_task_spec *spec;
 	struct hub_entry *next;
 	uint32_t runs; /* its attempts, without those that were declined, released or snoozed */
+	struct hub_warnings *warnings;
 };
 
 /* A queue or a key. Free a list of these with hub_shares_free(). */
@@ -121,9 +129,10 @@ void hub_forked(struct hub *hub);
 /*
  * After DTSS_E_CONFLICT, ret_ids[0] is the task that has the idempotency key. If a scheduler has not responded after
  * timeout_ms, the result is DTSS_E_UNKNOWN if the request was sent, and otherwise DTSS_E_NOT_LEADER.
+ * Here and in hub_schedule(), the response's warnings go to *ret_warnings, which starts as NULL.
  */
 int hub_submit(struct hub *hub, const struct dtss_task_spec *specs, size_t count, uint64_t timeout_ms,
-	       uint64_t *ret_ids, char *message);
+	       uint64_t *ret_ids, char *message, struct hub_warnings **ret_warnings);
 int hub_check(const struct dtss_task_spec *spec, char *message); /* as dtss_spec_check() */
 int hub_task(struct hub *hub, uint64_t task, struct hub_task *ret_task);
 /* Reads the task, and waits up to timeout_ms if it has not ended. Returns 1 if it may have ended since; read it again then. */
@@ -137,10 +146,12 @@ int hub_eta(struct hub *hub, uint64_t task, struct dtss_eta *ret_eta, struct hub
 int hub_wait_check(struct hub *hub, uint64_t task, uint64_t waiter, uint64_t fence, struct hub_text *ret_text);
 int hub_cancel(struct hub *hub, uint64_t task, char *message);
 int hub_retry(struct hub *hub, uint64_t task, uint64_t *ret_id, char *message);
-int hub_schedule(struct hub *hub, const struct dtss_schedule *schedule, char *message);
+int hub_schedule(struct hub *hub, const struct dtss_schedule *schedule, char *message,
+		 struct hub_warnings **ret_warnings);
 int hub_unschedule(struct hub *hub, const char *name, char *message);
 /* How many tasks of the group are in each state; [0]: all. ret_tasks has room for DTSS_TASK_STATES. */
 int hub_group(struct hub *hub, const char *name, uint64_t *ret_tasks);
+void hub_warnings_free(struct hub_warnings *warnings);
 
 /* ---- inspecting tasks: find.c ---- */
 
@@ -199,7 +210,8 @@ struct hub_reply {
 	uint32_t is_cell_problem; /* 1: Another cell has caused the error. */
 	uint32_t reason;          /* of the error; 0: the general one */
 	size_t result_len;
-	struct hub_task task; /* after a submission, only its ID */
+	struct hub_task task;          /* after a submission, only its ID */
+	struct hub_warnings *warnings; /* of a submission; the caller frees them */
 	char message[HUB_MESSAGE_MAX];
 	char result[2048];
 };

@@ -36,11 +36,12 @@ struct hub_ask {
 	void (*keep)(struct hub_ask *ask, const struct dtss_answer *answer);
 	void *out;
 	char *message;
-	char *cell_problem;        /* gets the message only if another cell has caused the error */
-	char *missing;             /* NULL, or DTSS_CELLS_MAX flags for the cells that the response may lack */
-	uint64_t due_ns;           /* when a submit is withdrawn, on the monotonic clock; 0: never */
-	const char *renamed_field; /* NULL, or a field that the caller names itself */
-	int is_renamed;            /* 1: The problem is about that field, and message has only what was expected. */
+	struct hub_warnings **warnings; /* NULL, or where the warnings of the response go */
+	char *cell_problem;             /* gets the message only if another cell has caused the error */
+	char *missing;                  /* NULL, or DTSS_CELLS_MAX flags for the cells that the response may lack */
+	uint64_t due_ns;                /* when a submit is withdrawn, on the monotonic clock; 0: never */
+	const char *renamed_field;      /* NULL, or a field that the caller names itself */
+	int is_renamed; /* 1: The problem is about that field, and message has only what was expected. */
 	int is_cell_problem;
 	uint32_t reason; /* of the error in the response; 0: there was no such response */
 	int result;
@@ -182,6 +183,13 @@ struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *tok
 /* zone.c: ctx points to the pointer to its buffer, which the caller frees. */
 int hub_zone(void *ctx, const char *name, const void **ret_bytes, size_t *ret_len);
 void hub_asks_drop(struct hub *hub, int error); /* ask.c */
+/* ask.c: as hub_ask(), to define a schedule. It also warns if the schedule lacks a zone; zone_option names the fix. */
+int hub_ask_schedule(struct hub *hub, struct hub_ask *ask, const struct dtss_schedule *schedule,
+		     const char *zone_option);
+/* warning.c: appends a copy, and allocates *warnings if it is NULL. Without room or memory, it does nothing. */
+void hub_warning_add(struct hub_warnings **warnings, const struct dtss_warning *warning);
+/* warning.c: returns 1 if the cron expression means other times in UTC than in this process's time zone. */
+int hub_cron_depends_on_zone(const char *when);
 
 enum hub_terms { HUB_TERMS_PYTHON = 1, HUB_TERMS_C };
 

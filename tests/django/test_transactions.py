@@ -163,3 +163,18 @@ def test_the_advice_on_tokens(atomic_project, monkeypatch):
             job = fan_out.submit()
         assert q.job(job.result(60)).result(60) == "child"
     """)
+
+
+def test_a_key_conflict_after_the_commit_causes_a_warning(atomic_project):
+    atomic_project.write("shop/tasks.py", TASKS)
+    atomic_project.run("""
+        import time, warnings
+        dtss._rejections.CHECK_S = 0.05
+        note.options(key="k").submit("first")
+        with warnings.catch_warnings(record=True) as found:
+            with transaction.atomic():
+                note.options(key="k").submit("second")
+            while q._rejections._rows:
+                time.sleep(0.01)
+        assert [(each.message.code, each.filename) for each in found] == [("rejected_late", "<string>")]
+    """)

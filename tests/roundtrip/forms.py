@@ -193,7 +193,7 @@ C_SCHEDULE = Form("name signal except missed_max missed_ms splay_ms each task ta
 
 CPP = Form("""name queue key argv tags after priority timeout_ms delay_ms image volumes entrypoint labels headers
     concurrency debounce debounce_ms debounce_max_ms fair_key prefer_tags avoid_tags owner""", {
-    **{name: C[name] for name in ("payload", "pull", "network")}, "unique": ("unique", int),
+    **{name: C[name] for name in ("payload", "pull", "network", "strict", "allow")}, "unique": ("unique", int),
     "retry.attempts_max": "attempts", "retry.backoff_ms_min": "backoff_ms",
     "rate": ("rates", values(lambda rate: dict(zip(("count", "period_ms", "burst"), rate))))})
 
@@ -203,7 +203,7 @@ CPP = Form("""name queue key argv tags after priority timeout_ms delay_ms image 
 GO = Form([], {
     **{name: name.title().replace("_", "") for name in """name queue key unique argv env tags labels after priority
        secrets image pull network volumes entrypoint headers concurrency fair_key prefer_tags avoid_tags
-       owner""".split()},
+       owner strict allow""".split()},
     "payload": ("Payload", lambda data: base64.b64encode(data).decode(), base64.b64decode), "cwd": "Dir",
     "resources": "Needs", "retry.attempts_max": "Attempts", "retry.backoff_ms_min": nanoseconds("Backoff"),
     "retry.backoff_ms_max": nanoseconds("MaxBackoff"), "timeout_ms": nanoseconds("Timeout"),
@@ -221,7 +221,7 @@ def datetime_of(ns):
 
 
 PYTHON_OPTIONS = Form("""name queue key unique priority after tags prefer_tags avoid_tags labels headers concurrency
-    fair_key debounce""", {
+    fair_key debounce strict allow""", {
     "retry.attempts_max": ("retries", lambda count: count - 1), "retry.backoff_ms_min": seconds("backoff"),
     "timeout_ms": seconds("timeout"), "delay_ms": seconds("delay"), "rate": ("rate", values(rate_text)),
     "debounce_ms": seconds("debounce_ms"), "debounce_max_ms": seconds("debounce_max"),

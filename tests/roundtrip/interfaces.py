@@ -446,7 +446,7 @@ class Python(Interface):
     filters, schedule_writes = {"queue", "name", "labels", "state"}, forms.PYTHON_SCHEDULE.keys()
     task_writes = form.keys() - {"payload", "not_before", "start_deadline_ms"}
     schedule_needs = {"name", "task", "cron"}
-    STATUS = set("id state attempts snoozes error progress created started finished retried_by reason".split())
+    STATUS = set("id state attempts snoozes error progress created started finished retried_by reason warnings".split())
 
     def __init__(self, deployment, cell):
         super().__init__(deployment, cell)

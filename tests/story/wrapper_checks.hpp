@@ -85,6 +85,32 @@ inline void repeated_step(dtss::node &jobs, const std::string &)
 	std::cout << dtss_task_state_name(strict.wait(strict.submit(dtss::task())).state) << "\n";
 }
 
+inline void warnings(dtss::node &, const std::string &path)
+{
+	dtss::options options;
+	dtss::problem why;
+	dtss::task task;
+
+	options.on_warning = [](const dtss_warning &w) { std::cout << dtss_reason_code(w.reason) << "\n"; };
+	dtss::node jobs = dtss::open(path, options);
+
+	for (std::uint64_t limit : { 1, 2 }) {
+		task.concurrency["db"] = limit;
+		jobs.submit(task);
+	}
+	task.strict = true;
+	jobs.submit(task, why);
+	std::cout << "refused: " << why.reason << "\n";
+	task.allow = DTSS_WARNING_BIT(DTSS_WARNING_LOWER_LIMIT);
+	jobs.submit(task);
+	jobs.work(1, [](dtss::attempt &a) { return pay(a, "a"), pay(a, "b"); });
+	for (std::uint64_t id : { 1, 3 }) {
+		const dtss::outcome end = jobs.wait(id);
+
+		std::cout << dtss_reason_code(end.reason) << " " << dtss_reason_code(end.warnings.at(0).reason) << "\n";
+	}
+}
+
 inline void different_handlers(dtss::node &jobs, const std::string &path)
 {
 	dtss::node other = dtss::open(path);
@@ -312,6 +338,7 @@ inline int run(const std::string &path, const std::string &name)
 		{ "nested_steps", nested_steps },
 		{ "steps_of_0_2", steps_of_0_2 },
 		{ "repeated_step", repeated_step },
+		{ "warnings", warnings },
 		{ "different_handlers", different_handlers },
 		{ "retried_task", retried_task },
 		{ "key_with_delay", key_with_delay },

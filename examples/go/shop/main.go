@@ -62,7 +62,7 @@ func (s *Shop) run(ctx context.Context, jobs *dtss.Jobs, args []string) (string,
 func (s *Shop) work(ctx context.Context, jobs *dtss.Jobs) error {
 	cleanup, err := s.Cleanup.Task(30 * 24 * time.Hour)
 	if err == nil {
-		err = jobs.Schedule(ctx, dtss.Schedule{When: "0 3 * * *", Task: cleanup})
+		err = jobs.Schedule(ctx, dtss.Schedule{When: "0 3 * * *", Zone: "UTC", Task: cleanup})
 	}
 	if err != nil {
 		return err

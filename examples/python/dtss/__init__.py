@@ -51,12 +51,14 @@ from ._native import (NOT_FOUND, OVERRUN_S, PATIENCE_S, Error, Hub, Refused, Sto
 from ._options import Options
 from ._outbox import CELL_SHIFT, Outboxes
 from ._postgres import Row, Uncommitted, driver_of
+from ._rejections import Rejections
 from ._run import declare, work
 from ._spec import (SUBMIT_MANY_MAX, Packed, as_json, base_spec, drop_inherited_headers, payload_of, spec_from, specs,
                     use_start_times, with_unique_key)
 from ._sqlalchemy import unwrap_sqlalchemy
 from ._typing import (T1, T2, T3, T4, T5, Duration, Given, Keyed, LongCall, Takes0, Takes1, Takes2, Takes3, Takes4,
                       Takes5)
+from ._warnings import BITS, DtssWarning, relayed, warn
 
 if TYPE_CHECKING:
     from ._access import File
@@ -79,7 +81,7 @@ Exceptions = Union[Type[BaseException], Tuple[Type[BaseException], ...]]
 
 __all__ = ["open", "Queue", "Task", "AsyncTask", "Job", "Jobs", "Progress", "Attempt", "current", "Error",
            "Refused", "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
-           "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable", "register_type"]
+           "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable", "register_type", "DtssWarning"]
 WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
 SKEW_NS = 60 * 10 ** 9  # With a scheduler of release 0.2, delays this close count as equal for an idempotency key.
 TOKEN_MAX = 2048
@@ -225,15 +227,21 @@ class Job(Generic[R]):
 
         Raises Failed if the job did not succeed, and TimeoutError if it has not finished after `timeout` seconds.
         """
-        return self._result(self._finished(_options.seconds(timeout)))
+        return self._result(self._warn(self._finished(_options.seconds(timeout))))
 
     def result_as(self, kind: Type[T], timeout: Optional[Duration] = None) -> T:
         """Like result(), but convert the JSON to this type. Use it for a job that another language has run."""
-        data = from_json(self._stored(self._finished(_options.seconds(timeout))))
+        data = from_json(self._stored(self._warn(self._finished(_options.seconds(timeout)))))
         try:
             return cast(T, _convert.decode(data, kind))
         except Exception as error:
             raise Error(f"the result of {self} does not match {kind}: {error}") from None
+
+    def _warn(self, view: View) -> View:
+        """Issue the stored warnings of a finished job."""
+        if view.has_warnings:
+            warn(self.queue._hub.describe(view.id, _info.info_of).warnings)
+        return view
 
     def _finished(self, timeout: Optional[float]) -> View:
         until = None if timeout is None else time.monotonic() + timeout
@@ -305,6 +313,8 @@ class Job(Generic[R]):
                         await asyncio.sleep(WAIT_S)
                     else:
                         await asyncio.wait([ended], timeout=10)  # the news may be lost with a connection
+        if view.has_warnings:
+            await relayed(_aside(self._warn, view))
         return await _aside(self._result, view)
 
     def _view(self) -> View:
@@ -470,6 +480,8 @@ class Task(Generic[P, R]):
         options = self._options
         if options.computed:
             options = options.resolved(self.shape.arguments(args, kwargs))
+        if options.replaced and "lost_options" not in options.allow:
+            self._check_keys(options, self.shape.arguments(args, kwargs))
         if hooks:
             args, kwargs, options = self.queue._before_submit(self.name, args, kwargs, options)
         try:
@@ -477,6 +489,14 @@ class Task(Generic[P, R]):
         except Error:  # Looking for jobs and for values to convert only now keeps ordinary calls fast.
             call = None
         return with_unique_key(self.shape, call or _inputs.pack(self, args, kwargs, options))
+
+    def _check_keys(self, options: Options, arguments: Mapping[str, Any]) -> None:
+        for name, key in list(options.lost_keys(self.name, arguments)):
+            text = (f"{self.name}: options({name}=) drops the task's key {key!r}; include that key, or remove it "
+                    f"first with options({name}=None)")
+            if options.strict:
+                raise Refused(because(c.DTSS_E_INVALID, "lost_options"), f"strict: {text}")
+            warn([DtssWarning(text, "lost_options")])
 
     def _submit(self, made: Any) -> List[int]:
         delay_ms = made[0].delay_ms
@@ -514,7 +534,7 @@ class Task(Generic[P, R]):
         """Like submit(), for use in asyncio code."""
         if cast(Dict[str, Any], kwargs).get("tx", self._options.tx) is not None:
             return self.submit(*args, **kwargs)  # A connection belongs to the thread that opened it.
-        return await self.queue._submit_aside(functools.partial(self.submit, *args, **kwargs))
+        return await relayed(self.queue._submit_aside(functools.partial(self.submit, *args, **kwargs)))
 
     # A ParamSpec cannot describe a tuple, so each number of arguments has its own signature.
     @overload
@@ -582,7 +602,8 @@ class Task(Generic[P, R]):
                 labels: Given[Mapping[str, str]] = ..., headers: Given[Mapping[str, str]] = ...,
                 concurrency: Keyed[int] = ..., rate: Keyed[str] = ..., debounce: Keyed[Duration] = ...,
                 debounce_max: Given[Optional[Duration]] = ..., fair_key: Given[Optional[str]] = ...,
-                group: Given[Optional[str]] = ...) -> Self: ...
+                group: Given[Optional[str]] = ..., strict: Given[bool] = ...,
+                allow: Given[Iterable[str]] = ...) -> Self: ...
 
     def options(self, **changes: Any) -> Any:
         """
@@ -610,6 +631,8 @@ class Task(Generic[P, R]):
             rate          such as "10/s": how often jobs of this task may start; or {KEY: "10/s"}
             debounce      seconds in which an equal call replaces this one; or {KEY: SECONDS}; see also debounce_max
             fair_key      the tenant, for fair sharing within the queue
+            strict        True: a warning refuses or fails the job; see the man page dtss_warnings(7)
+            allow         codes of the warnings to omit
 
         Except for retries, backoff, timeout, after and tx, an option can be a function of the task's arguments:
 
@@ -622,7 +645,7 @@ class Task(Generic[P, R]):
         if changes.get("timeout") is not None and registered and registered._options.timeout is None:
             raise Error(f"{self.name}: options(timeout=) requires a timeout= in @q.task, "
                         "because a task without one may run in a thread, which cannot be stopped")
-        options = self._options.changed(changes, self.shape.names)
+        options = self._options.overridden(changes, self.shape.names)
         return Task(self.queue, self.function, self.shape, options, self._retry_on)
 
 
@@ -661,6 +684,7 @@ class Queue:
         self.path, self.token, self.name = path, token, name
         self._files = Files.of(ca, client_cert, client_key) if uses_tls(path) else Files()
         self._outboxes = Outboxes(path, token, name, schema, self._files)
+        self._rejections = Rejections(self._outboxes.sql.close)
         self.tasks: Dict[str, Task[Any, Any]] = {}
         self._remote: Dict[str, Shape] = {}
         self._schedules: Dict[str, _schedule.Schedule] = {}
@@ -765,7 +789,10 @@ class Queue:
             if getattr(made, "inherited", False) and not self._outboxes_take_delays(tx):
                 drop_inherited_headers(made)
             self._outboxes.check_cell(spec)
-            return self._outboxes.insert(tx, as_json(spec, getattr(made, "refs", ())), payload_of(spec))
+            row = self._outboxes.insert(tx, as_json(spec, getattr(made, "refs", ())), payload_of(spec))
+        if spec.key is not None and not spec.flags & c.DTSS_SPEC_UNIQUE and not spec.allow & BITS["rejected_late"]:
+            self._rejections.watch(row, spec.name.decode())
+        return row
 
     async def _submit_aside(self, submit: Callable[[], R]) -> R:
         return await _aside(submit)
@@ -800,6 +827,7 @@ class Queue:
     def _forked(self) -> None:
         """A child joins as a program of its own; tasks in memory are its parent's."""
         self._lock, self._joining = threading.Lock(), threading.Lock()
+        self._rejections = Rejections(self._outboxes.sql.close)
         if self._own is not None:
             self._own.forked()
             self._own = None

@@ -10,6 +10,7 @@ from . import _declared as c
 from . import _options
 from ._native import Hub, Refused, T, lacks_cell, view_of
 from ._spec import pairs_of, texts_of
+from ._warnings import DtssWarning, listed
 
 if TYPE_CHECKING:
     from ._limits import LimitInfo, QueueInfo
@@ -28,7 +29,7 @@ class JobProgress(NamedTuple):
 class JobInfo(NamedTuple):
     """
     The state of a job at the time of the query. `error` is the error of the last attempt, or None. `reason` is a stable
-    code for the state, such as "timeout"; see the man page dtss_reasons(7).
+    code for the state, such as "timeout"; see the man page dtss_reasons(7). `warnings` has the stored warnings.
     """
 
     id: int
@@ -52,6 +53,7 @@ class JobInfo(NamedTuple):
     owner: Optional[str]
     retried_by: Optional[int]
     reason: str = ""
+    warnings: Sequence[DtssWarning] = ()
 
 
 class TimeRange(NamedTuple):
@@ -90,7 +92,7 @@ def info_of(entry: Any) -> JobInfo:
                    ctypes.string_at(spec.payload, spec.payload_len), _text(spec.key) or None,
                    texts_of(spec.tags, spec.tag_count), pairs_of(spec.labels, spec.label_count),
                    pairs_of(spec.headers, spec.header_count), view.owner or None, view.retried_by or None,
-                   view.reason)
+                   view.reason, tuple(listed(entry.warnings)))
 
 
 def eta_of(eta: Any, text: bytes) -> Eta:

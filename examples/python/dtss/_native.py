@@ -14,6 +14,7 @@ from . import _declared as c
 from ._access import Files, uses_tls
 from ._interrupt import deadline, interruptibly, time_left, under_gevent
 from ._stall import watching
+from ._warnings import listed, warn
 
 _here = Path(__file__).parent
 if "DTSSD" not in os.environ and (_here / "dtssd").exists():
@@ -21,6 +22,7 @@ if "DTSSD" not in os.environ and (_here / "dtssd").exists():
 _lib = ctypes.CDLL(str(_here / "libhub.so"))
 c.declare(_lib)
 T = TypeVar("T")
+WarningsPointer = ctypes.POINTER(c.hub_warnings)
 DIRECT_MS = 20  # A thread waits this long for a response itself, without hearing Ctrl-C. Then a helper thread waits.
 PATIENCE_S = c.DTSS_LINK_PATIENCE_MS / 1000
 OVERRUN_S = 1  # After a timeout, the hub has this long to report the outcome of a request.
@@ -45,6 +47,10 @@ def _rebuild(kind: Type[Error], args: Tuple[Any, ...]) -> Error:
 
 class Unstorable(Error):
     """A function has returned a value that cannot be stored. Its job fails without further retries."""
+
+
+class Rejected(Error):
+    """The scheduler has rejected a job after its transaction had committed."""
 
 
 class BadTransaction(Error):
@@ -205,6 +211,7 @@ class View(NamedTuple):
     has_no_result: bool = False  # only from task_with_result()
     reason: str = ""
     control: int = 0  # of the last attempt
+    has_warnings: bool = False
 
 
 def view_of(got: Any) -> View:
@@ -213,7 +220,7 @@ def view_of(got: Any) -> View:
     return View(state, ended, c.CAUSES[got.cause], got.attempts, got.detail.decode(errors="replace"), got.id,
                 got.retried_by, got.lost, got.created_ns, got.not_before_ns, got.culprit,
                 got.owner.decode(errors="replace"), got.image_digest.decode(), reason=c.REASONS[got.reason],
-                control=got.control)
+                control=got.control, has_warnings=bool(got.has_warnings))
 
 
 def _included(reply: Any) -> bytes:
@@ -268,6 +275,14 @@ def _converted(first: Any, convert: Callable[[Any], T], free: Callable[[Any], No
         return converted
     finally:
         free(first)
+
+
+def _warn(pointer: Any) -> None:
+    """Issue and free a struct hub_warnings, or NULL."""
+    if pointer:
+        found = listed(pointer)
+        _lib.hub_warnings_free(pointer)
+        warn(found)
 
 
 def _tls_wire(path: str, token: Optional[str], files: Files) -> Optional[int]:
@@ -396,14 +411,16 @@ class Hub:
             if reply.error < 0:
                 code = self._explained(_with_reason(reply.error, reply.reason))
                 raise _refused(code, reply.message, bool(reply.is_cell_problem))
+            _warn(reply.warnings)
             return [reply.task.id]
-        ids, message = (ctypes.c_uint64 * count)(), self._message()
-        code = self._ask(_lib.hub_submit, specs, count, timeout_ms, ids, message)
+        ids, message, warnings = (ctypes.c_uint64 * count)(), self._message(), WarningsPointer()
+        code = self._ask(_lib.hub_submit, specs, count, timeout_ms, ids, message, ctypes.byref(warnings))
         if code == c.DTSS_E_CONFLICT and ids[0]:
             conflict = Refused(code, f"{message.value.decode(errors='replace')}; job {ids[0]} has this key")
             conflict._job = ids[0]
             raise conflict
         _ok(code, message)
+        _warn(warnings)
         return list(ids)
 
     @staticmethod
@@ -527,8 +544,8 @@ class Hub:
         return id.value
 
     def schedule(self, schedule: Any) -> None:
-        message = self._message()
-        _ok(self._ask(_lib.hub_schedule, schedule, message), message)
+        self._request(_lib.hub_schedule, schedule, ctypes.byref(warnings := WarningsPointer()))
+        _warn(warnings)
 
     def schedules(self) -> Dict[str, Work]:
         """Return the task of each schedule, by the schedule's name."""

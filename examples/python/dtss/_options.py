@@ -4,8 +4,12 @@ from __future__ import annotations
 
 import inspect
 import re
+from contextlib import suppress
 from datetime import datetime, timedelta
-from typing import Any, Callable, Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Type, Union
+from typing import (Any, Callable, Dict, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Type,
+                    Union)
+
+from ._warnings import BITS
 
 NUMBER_MAX = 2 ** 31 - 1  # ctypes would silently truncate a greater number.
 UNITS_MS = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
@@ -88,6 +92,13 @@ def _when(option: str, value: Any) -> str:
     return value
 
 
+def _codes(option: str, value: Any) -> List[str]:
+    codes = texts(option, value)
+    if unknown := [code for code in codes if code not in BITS]:
+        raise ValueError(f"{option}: {unknown[0]!r} is not the code of a warning; see the man page dtss_warnings(7)")
+    return codes
+
+
 def _optional(check: Check) -> Check:
     return lambda option, value: None if value is None else check(option, value)
 
@@ -137,7 +148,7 @@ CHECKS: Dict[str, Check] = {
     "after": _jobs, "tx": lambda option, value: value, "queue": _optional(text), "tags": texts, "prefer_tags": texts,
     "avoid_tags": texts, "labels": pairs, "headers": pairs, "concurrency": _keyed(number(int, 1)),
     "rate": _keyed(rate), "debounce": _debounce, "debounce_max": _optional(number(float, 0.001)),
-    "fair_key": _optional(text), "group": _optional(text)}
+    "fair_key": _optional(text), "group": _optional(text), "strict": _flag, "allow": _codes}
 CELERY = {"eta": "at", "countdown": "delay", "max_retries": "retries", "time_limit": "timeout"}
 FIXED = ("retries", "backoff", "timeout", "after", "tx")  # These options cannot be computed from the arguments.
 
@@ -187,7 +198,10 @@ class Options(NamedTuple):
     debounce_max: Optional[float] = None
     fair_key: Optional[str] = None
     group: Optional[str] = None
+    strict: bool = False
+    allow: Sequence[str] = ()
     computed: Mapping[str, Computed] = NOTHING
+    replaced: Mapping[str, Any] = NOTHING  # the concurrency or rate, possibly Computed, that options() has replaced
     inherited: bool = False  # The only headers are the submitter's trace context, which the caller has not asked for.
 
     def changed(self, changes: Mapping[str, Any], parameters: Sequence[str] = ()) -> Options:
@@ -211,6 +225,24 @@ class Options(NamedTuple):
                 computed.pop(name, None)
                 values[name] = CHECKS[name](name, value)
         return self._replace(computed=computed, **values)
+
+    def overridden(self, changes: Mapping[str, Any], parameters: Sequence[str]) -> Options:
+        """Like changed(), but remember replaced limits. Removing a limit explicitly forgets them."""
+        options = self.changed(changes, parameters)
+        if "concurrency" not in changes and "rate" not in changes:
+            return options
+        earlier = {name: self.computed.get(name, getattr(self, name)) for name in ("concurrency", "rate")}
+        return options._replace(replaced={name: old for name in earlier if changes.get(name, name in self.replaced)
+                                          if (old := self.replaced.get(name, earlier[name]))})
+
+    def lost_keys(self, task: str, arguments: Mapping[str, Any]) -> Iterator[Tuple[str, str]]:
+        """Yield each option and key that the decorator has and these resolved options lack."""
+        for name, old in self.replaced.items():
+            kept = [task if key is None else key for key in getattr(self, name)]
+            with suppress(Exception):  # The replaced function may not apply to these arguments.
+                for key in CHECKS[name](name, old(arguments)) if isinstance(old, Computed) else old:
+                    if (task if key is None else key) not in kept:
+                        yield name, key or task
 
     def own_group(self) -> Optional[str]:
         """Return the group that the caller has chosen, with the option or with its label."""

@@ -19,7 +19,7 @@ from ._access import Files, hosts, is_remote, uses_tls
 from ._attempt import log
 from ._declared import DTSS_E_DENIED
 from ._interrupt import time_left
-from ._native import PATIENCE_S, BadTransaction, Error, Refused, Unavailable
+from ._native import PATIENCE_S, BadTransaction, Error, Refused, Rejected, Unavailable
 from ._postgres import Row, SqlOutbox, Uncommitted, driver_of
 from ._spec import pairs_of
 
@@ -183,7 +183,7 @@ class Outboxes:
         except (OSError, http.client.HTTPException):  # The scheduler is restarting.
             return None
         if rejected:
-            raise Error(f"the scheduler rejected the job: {rejected}")
+            raise Rejected(f"the scheduler rejected the job: {rejected}")
         return task_id or None
 
     def _outcome(self, file: str, row: int, ref: bytes) -> Tuple[Optional[int], Optional[str]]:

@@ -11,7 +11,7 @@ import uuid
 from contextlib import closing
 from typing import Any, Callable, Dict, Optional, Set, Tuple
 
-from ._native import BadTransaction, Error
+from ._native import BadTransaction, Error, Rejected
 
 IDLE, ACTIVE, IN_TRANSACTION = 0, 1, 2  # libpq's PGTransactionStatusType
 CONNECT_TIMEOUT_S = 5
@@ -170,7 +170,7 @@ class SqlOutbox:
             raise Uncommitted("cannot find the job: its transaction has not been committed yet, or was rolled back. "
                               "If it was committed long ago, the ID is no longer available; see dtss_sql(7)")
         if row[1]:
-            raise Error(f"the scheduler rejected the job: {row[1]}")
+            raise Rejected(f"the scheduler rejected the job: {row[1]}")
         return None if row[0] is None else int(row[0])
 
     def waiting_row(self, tx: Any, text: str) -> Optional[Tuple[str, bytes]]:

@@ -13,6 +13,7 @@ from ._container import json_members
 from ._native import strings
 from ._options import WHEN, Options, Rate
 from ._postgres import Uncommitted
+from ._warnings import BITS
 
 SUBMIT_MANY_MAX = c.DTSS_SUBMIT_MANY_MAX
 AFTER_WHEN = list(WHEN.values())  # by the value of enum dtss_after_when
@@ -118,7 +119,9 @@ def as_json(spec: Any, refs: Sequence[str] = ()) -> str:
                 "rate": {each.key.decode(): str(Rate(each.count, each.period_ms, each.burst))
                          for each in spec.rates[:spec.rate_count]},
                 "debounce": spec.debounce and spec.debounce.decode(), "debounce_ms": spec.debounce_ms,
-                "debounce_max_ms": spec.debounce_max_ms, "fair_key": spec.fair_key and spec.fair_key.decode()}
+                "debounce_max_ms": spec.debounce_max_ms, "fair_key": spec.fair_key and spec.fair_key.decode(),
+                "strict": bool(spec.strict),
+                "allow": spec.allow and [code for code, bit in BITS.items() if spec.allow & bit]}
     task.update((name, value) for name, value in optional.items() if value)
     if spec.image:
         task.update(json_members(spec))
@@ -212,6 +215,8 @@ def base_spec(name: str, queue: str, options: Options, group: Optional[str], tag
     if options.prefer_tags or options.avoid_tags:
         spec.prefer_tags, spec.prefer_tag_count = strings(options.prefer_tags), len(options.prefer_tags)
         spec.avoid_tags, spec.avoid_tag_count = strings(options.avoid_tags), len(options.avoid_tags)
+    if options.strict or options.allow:
+        spec.strict, spec.allow = options.strict, sum({BITS[code] for code in options.allow})
     if options.fair_key is not None:
         spec.fair_key = options.fair_key.encode()
     if options.concurrency or options.rate or options.debounce or options.debounce_max:

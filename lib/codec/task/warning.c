@@ -47,6 +47,9 @@ static const struct warning_wording {
 
 	{ DTSS_WARNING_NO_RESULT, DTSS_SUBJECT_TASK,
 	  "had no items, because its source wrote no result; write the items to \"$DTSS_RESULT\"", "" },
+
+	{ DTSS_WARNING_REPEATED_STEP, DTSS_SUBJECT_ATTEMPT,
+	  "called step \"@\" again and got the first call's result; give each call its own name", "NAME" },
 };
 
 uint64_t dtss_warning_bit(uint32_t reason)

@@ -71,6 +71,7 @@ struct app_call {
 	uint32_t state;
 	struct dtss_task_spec *spec; /* to submit */
 	size_t spec_bytes;
+	struct hub_warnings *warnings; /* about the submission */
 	struct hub_ask ask;
 	struct dtss_app_event event;
 };
@@ -161,6 +162,9 @@ void *app_copy(const void *data, size_t len); /* appends a NUL; returns NULL wit
 
 /* submit.c. Free ret->after, also after an error. */
 int app_spec_make(struct app_spec *ret, const struct dtss_job_request *job);
+
+/* warning.c: replaces the warnings that dtss_app_warning() returns in this thread. It takes ownership of them. */
+void app_warnings_set(struct hub_warnings *warnings);
 
 /* pending.c */
 struct app_call *app_call_new(struct dtss_app *app, uint32_t type, uint64_t task);

@@ -103,6 +103,8 @@ int dtss_app_next_event(struct dtss_app *app, struct dtss_app_event *ret_event)
 	*ret_event = call->event;
 	if (call->event.error < 0)
 		(void)app_because(call->reason, call->event.error);
+	if (call->event.type == DTSS_APP_SUBMITTED)
+		app_warnings_set(call->warnings);
 	free(call); /* Its result now belongs to the caller. */
 	return app_leave(app, 1);
 }

@@ -73,6 +73,7 @@ void app_call_free(struct app_call *call)
 {
 	dtss_spec_free(call->spec, dtss_mem_libc());
 	free(call->event.result);
+	hub_warnings_free(call->warnings);
 	free(call);
 }
 
@@ -268,6 +269,7 @@ static void pending_begin(struct dtss_app *app, struct app_call *call)
 		ask->request.type = DTSS_REQUEST_SUBMIT;
 		ask->request.u.submit.specs = call->spec;
 		ask->request.u.submit.count = 1;
+		ask->warnings = &call->warnings;
 	} else if (call->phase == APP_FIND) {
 		ask->request.type = DTSS_REQUEST_FIND;
 		ask->request.u.find = &unfinished;

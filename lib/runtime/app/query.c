@@ -21,6 +21,13 @@ uint32_t dtss_job_info_reason(const struct dtss_job_info *info)
 	return (uint32_t)((const struct query_info *)info)->entry->task.reason;
 }
 
+const struct dtss_warning *dtss_job_info_warning(const struct dtss_job_info *info, size_t i)
+{
+	const struct hub_warnings *warnings = ((const struct query_info *)info)->entry->warnings;
+
+	return warnings != NULL && i < warnings->count ? &warnings->all[i] : NULL;
+}
+
 void dtss_job_info_free(struct dtss_job_info *info)
 {
 	while (info != NULL) {

@@ -48,6 +48,8 @@ static int submit_apply(struct app_spec *made, const struct dtss_job_request *jo
 	SUBMIT_SET(retry.backoff_ms_max, options->backoff_max_ms, "options.backoff_max_ms");
 	SUBMIT_SET(timeout_ms, options->timeout_ms, "options.timeout_ms");
 	SUBMIT_SET(delay_ms, options->delay_ms, "options.delay_ms");
+	SUBMIT_SET(strict, options->strict, "options.strict");
+	SUBMIT_SET(allow, options->allow, "options.allow");
 	SUBMIT_SET(after, made->after, "options.after");
 	SUBMIT_SET(after_count, options->after_count, "options.after");
 	if (twice != NULL)
@@ -107,12 +109,14 @@ static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs
 {
 	char message[HUB_MESSAGE_MAX];
 	struct submit_result result = { .ids = ret_ids };
-	struct hub_ask ask = { .keep = submit_keep, .out = &result, .message = message };
+	struct hub_warnings *warnings = NULL;
+	struct hub_ask ask = { .keep = submit_keep, .out = &result, .message = message, .warnings = &warnings };
 	int rc;
 
 	ask.request.u.submit.specs = specs;
 	ask.request.u.submit.count = count;
 	rc = hub_ask(app->hub, &ask, DTSS_REQUEST_SUBMIT);
+	app_warnings_set(warnings);
 	if (rc == DTSS_E_CLOSED)
 		return app_fail(rc, "the app was closed during the submission, which may have been stored");
 	if (rc != DTSS_E_CONFLICT || result.conflict == 0)
@@ -185,13 +189,12 @@ int dtss_app_submit_many(struct dtss_app *app, const struct dtss_job_request *jo
 /* The scheduler names the fields of struct dtss_schedule, but the caller has passed the expression as cron. */
 static int submit_put_schedule(struct dtss_app *app, const struct dtss_schedule *schedule)
 {
-	const struct dtss_schedule_request put = { .size = sizeof put,
-						   .what = DTSS_SCHEDULE_PUT,
-						   .schedule = schedule };
 	char message[HUB_MESSAGE_MAX];
-	struct hub_ask ask = { .message = message, .renamed_field = "when", .request.u.schedule = &put };
-	const int rc = app_refused(app, hub_ask(app->hub, &ask, DTSS_REQUEST_SCHEDULE), 0, message);
+	struct hub_warnings *warnings = NULL;
+	struct hub_ask ask = { .message = message, .renamed_field = "when", .warnings = &warnings };
+	const int rc = app_refused(app, hub_ask_schedule(app->hub, &ask, schedule, "options.zone"), 0, message);
 
+	app_warnings_set(warnings);
 	if (rc < 0 && ask.is_renamed)
 		return app_fail(rc, "cron is \"%.100s\": %s", schedule->when, message);
 	return rc < 0 ? app_because(ask.reason, app_fail(rc, "schedule \"%s\": %s", schedule->name, dtss_app_error())) :

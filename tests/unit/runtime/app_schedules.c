@@ -97,6 +97,43 @@ START_TEST(the_policy_for_missed_times_is_stored)
 }
 END_TEST
 
+static void warned(uint32_t reason)
+{
+	ck_assert_uint_eq(dtss_app_warning(0) != NULL ? dtss_app_warning(0)->reason : 0, reason);
+	ck_assert_ptr_null(dtss_app_warning(1));
+}
+
+START_TEST(warnings_about_requests_can_be_read)
+{
+	const struct dtss_task_spec *one =
+		JOB_SPEC(.concurrency = &(struct dtss_resource){ "db", 1 }, .concurrency_count = 1);
+	const struct dtss_task_spec *two =
+		JOB_SPEC(.concurrency = &(struct dtss_resource){ "db", 2 }, .concurrency_count = 1);
+	struct dtss_app_event event;
+
+	SUCCEEDS(setenv("TZ", "JST-9", 1));
+	app_reopen(NULL, NULL);
+	SUCCEEDS(dtss_app_schedule(app, "0 3 * * *", "a", NULL, 0, NULL));
+	warned(DTSS_WARNING_SCHEDULE_UTC);
+	SUCCEEDS(dtss_app_schedule(app, "0 3 * * *", "b", NULL, 0, SCHEDULE_OPTIONS(.zone = "UTC")));
+	warned(0);
+	INVALID(dtss_app_schedule(app, "@daily", "c", NULL, 0, SCHEDULE_OPTIONS(.job = JOB_OPTIONS(.strict = 1))),
+		"set options.zone");
+	ck_assert_uint_eq(dtss_app_reason(), DTSS_WARNING_SCHEDULE_UTC);
+	ck_assert_ptr_null(dtss_job_info_warning(app_info(app_add("a", "", JOB_OPTIONS(.spec = one))), 0));
+	app_add("a", "", JOB_OPTIONS(.spec = two));
+	warned(DTSS_WARNING_LOWER_LIMIT);
+	app_add("a", "", JOB_OPTIONS(.spec = two, .strict = 1, .allow = DTSS_WARNING_BIT(DTSS_WARNING_LOWER_LIMIT)));
+	warned(0);
+	INVALID(dtss_app_submit(app, "a", "", 0, JOB_OPTIONS(.spec = two, .strict = 1), NULL), "limits key \"db\"");
+	SUCCEEDS(dtss_app_submit_async(app, "a", "", 0, JOB_OPTIONS(.spec = two), NULL));
+	EVENTUALLY(dtss_app_next_event(app, &event) == 1);
+	warned(DTSS_WARNING_LOWER_LIMIT);
+	app_add("a", "", NULL);
+	warned(0);
+}
+END_TEST
+
 Suite *suite_unit_app_schedules(void)
 {
 	Suite *suite = suite_create("unit/app_schedules");
@@ -105,5 +142,6 @@ Suite *suite_unit_app_schedules(void)
 	tcase_add_test(tcase, a_schedule_is_replaced_by_name_and_stored);
 	tcase_add_test(tcase, zone_overlap_and_removal_decide_which_times_run);
 	tcase_add_test(tcase, the_policy_for_missed_times_is_stored);
+	tcase_add_test(tcase, warnings_about_requests_can_be_read);
 	return suite;
 }

@@ -27,7 +27,8 @@ from .._options import Options
 from . import _keys, _results
 from ._queue import NO_APP, app_is_installed, project_queue
 
-OPTIONS = ("retries", "backoff", "timeout", "tags", "prefer_tags", "avoid_tags", "concurrency", "rate", "fair_key")
+OPTIONS = ("retries", "backoff", "timeout", "tags", "prefer_tags", "avoid_tags", "concurrency", "rate", "fair_key",
+           "strict", "allow")
 
 
 class Backend(BaseTaskBackend):

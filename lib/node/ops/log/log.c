@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <dtss/warning.h>
 #include "codec/outcome.h"
 #include "codec/progress.h"
 #include "core/driver.h"
@@ -189,6 +190,8 @@ void node_log_task(struct dtss_node *n, struct node_request *r, const struct dts
 	if (node_log_wants_success(r)) {
 		r->answer.u.log.offset = (uint64_t)view->created_ns;
 		attempt = view->state == DTSS_TASK_SUCCEEDED ? node_log_attempt(view, 0) : NULL;
+		if (dtss_task_warnings(view, NULL, &(struct dtss_warning){ 0 }, 1) > 0)
+			attempt = NULL; /* The client then reads the task, and so gets its warnings. */
 	}
 	if (r->chunk.stream == DTSS_LOG_STEPS && r->attempt == 0) {
 		node_steps_task(n, r, view, seq);

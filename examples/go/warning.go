@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"time"
+)
+
+// A Warning reports that a request or a task has probably not done what you meant; see the man page dtss_warnings(7).
+type Warning struct {
+	Code    string // stable, such as "key_failed"
+	Subject string // such as "submission" or "attempt"
+	Message string // names the fix
+	Count   int    // how many tasks of the request, or attempts of the task, have it
+	Index   int    // for a submission, the position of the first task that has it
+}
+
+// namesHourOrDay matches cron expressions that depend on the time zone, as in lib/runtime/warning.c.
+var namesHourOrDay = regexp.MustCompile(`(?i)^ *@(an|da|mid|mo|w|y|at +[0-9-]+[ T]+[0-9:]+ *$)|^[^@]* [^*? ][^ ]*( +[^ ]+){0,3} *$`)
+
+// warningBits returns these codes as a set, without those that are unknown.
+func warningBits(codes ...string) (bits uint64) {
+	for _, code := range codes {
+		for value, known := range warningCodes {
+			if known == code {
+				bits |= 1 << (value - warningFirst)
+			}
+		}
+	}
+	return bits
+}
+
+func codesOf(bits uint64) (codes []string) {
+	for value := uint32(warningFirst); bits != 0; value, bits = value+1, bits>>1 {
+		if bits&1 != 0 && warningCodes[value] != "" {
+			codes = append(codes, warningCodes[value])
+		}
+	}
+	return codes
+}
+
+func decodeWarning(r *reader) Warning {
+	w := Warning{Code: warningCodes[r.u32()], Subject: subjectNames[r.u32()]}
+	r.u32() // attempt
+	w.Index, w.Count, w.Message = int(r.u32()), int(r.u64()), r.text()
+	return w
+}
+
+// reportWarnings passes on the warnings that follow the body of a response.
+func (j *Jobs) reportWarnings(ctx context.Context, r *reader, own ...Warning) {
+	if j.options.OnWarning != nil {
+		_, warnings := decodeLinks(r, nil)
+		for _, w := range append(warnings, own...) {
+			j.options.OnWarning(ctx, w)
+		}
+	}
+}
+
+// zoneWarnings returns a warning if the schedule means other times in UTC than in the time zone of now.
+func (s *Schedule) zoneWarnings(now time.Time) []Warning {
+	const code = "schedule_utc"
+	_, offset := now.Zone()
+	_, later := now.AddDate(0, 6, 0).Zone()
+	if s.Zone != "" || offset|later == 0 || warningBits(s.Task.Allow...)&warningBits(code) != 0 || !namesHourOrDay.MatchString(s.When) {
+		return nil
+	}
+	return []Warning{{code, "submission", fmt.Sprintf(
+		`schedule %s reads %q as UTC, not as local time; set Zone to your time zone, or to "UTC"`, s.Name, s.When), 1, 0}}
+}
