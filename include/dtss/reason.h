@@ -92,6 +92,7 @@
 	X(DTSS_WARNING_STEP_FILES_LOST, 308, "step_files_lost", "a step was skipped although its files are gone")      \
 	X(DTSS_WARNING_ITEM_MISMATCH, 309, "item_mismatch", "the same index of a dependency had another item")         \
 	X(DTSS_WARNING_NO_RESULT, 312, "no_result", "the source of its items wrote no result")                         \
+	X(DTSS_WARNING_TASK_WARNINGS, 313, "task_warnings", "some of its tasks have warnings")                         \
 	X(DTSS_WARNING_UNCHECKED_COMMAND, 316, "unchecked_command", "the script ignores the failure of a command")     \
 	X(DTSS_WARNING_SHELL_SYNTAX, 332, "shell_syntax", "the program's name looks like a shell command")             \
 	X(DTSS_WARNING_MISPLACED_ARGUMENT, 333, "misplaced_argument", "an argument is in the wrong place")             \

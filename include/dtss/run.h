@@ -80,7 +80,8 @@ enum dtss_run_flag {
 	DTSS_RUN_REMOVED = 1,    /* Retention has removed its tasks. */
 	DTSS_RUN_INCOMPLETE = 2, /* A user or release 0.3 has removed tasks from it, so its state may be wrong. */
 	DTSS_RUN_UPGRADED = 4,   /* It got its record after it had been submitted, in the upgrade from release 0.3. */
-	DTSS_RUN_MIXED = 8       /* Only some of its tasks have run with the definition that version names. */
+	DTSS_RUN_MIXED = 8,      /* Only some of its tasks have run with the definition that version names. */
+	DTSS_RUN_WARNINGS = 16   /* Since 0.5: in some try, one of its tasks has finished with a warning. */
 };
 
 /* A try lasts from when a run becomes active until it has finished. Times are 0 if they have not happened yet. */

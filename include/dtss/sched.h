@@ -166,6 +166,7 @@ struct dtss_attempt_stats {
 	uint64_t succeeded;
 	uint64_t others[DTSS_CAUSE_ENUM_END]; /* by enum dtss_cause */
 	struct dtss_spans starts;             /* from being given to a worker to its word that it runs */
+	uint64_t warnings[64]; /* since 0.5: the tasks that have finished with each, by reason - DTSS_WARNING_FIRST */
 };
 
 /* All tasks that have the label "group" with its name as the value. Those that were retried count no more. */

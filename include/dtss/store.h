@@ -220,7 +220,8 @@ enum dtss_find_flag {
 	DTSS_FIND_RETRIED = 1,     /* only tasks whose place another took */
 	DTSS_FIND_NOT_RETRIED = 2, /* none of them */
 	DTSS_FIND_NO_INDICES = 4,  /* an array is one task: none of its indices */
-	DTSS_FIND_UNMET = 8        /* only tasks skipped because a dependency outside their group did not succeed */
+	DTSS_FIND_UNMET = 8,       /* only tasks skipped because a dependency outside their group did not succeed */
+	DTSS_FIND_WARNINGS = 16    /* since 0.5: only tasks that have a warning, or whose indices have one */
 };
 
 /*

@@ -52,6 +52,7 @@ struct record_array {
 	uint64_t failed; /* or expired, or quarantined */
 	uint64_t cancelled;
 	uint64_t skipped;
+	uint64_t warnings; /* the set of those that its finished indices have had */
 };
 
 /* What a TASK record says beyond struct dtss_task_record, which cannot grow: how retries and skips link tasks, and whether it has
@@ -74,7 +75,6 @@ struct record_links {
 	uint64_t snoozes;     /* how often the task has snoozed */
 	uint64_t flow;        /* enum record_flow */
 	uint64_t pending_ns;  /* wall clock: since when it has waited for nothing but its run or its items */
-	uint64_t warnings;    /* of an array: the set of the warnings that its finished indices have had */
 };
 
 /* The state of a task's control flow; see core/flow/flow.h. */
@@ -115,6 +115,15 @@ enum flow_verdict {
 #define RECORD_NUMBERS (RECORD_FLOW + 2)
 #define RECORD_TASK_VALUE 59 /* bytes of a TASK's value, behind its id; then come the links */
 
+/*
+ * The flow selects the meaning of the number that follows it in a record: pending_ns if this returns 1, and otherwise the
+ * warnings of an array, which cannot have indices earlier. Release 0.4 ignores that number then, so it needs no release gate.
+ */
+static inline int record_is_pending(uint64_t flow)
+{
+	return (flow & (FLOW_NEEDS_RUN | FLOW_NEEDS_ITEMS)) != 0;
+}
+
 static inline struct record_links record_links_of(const uint64_t *values, uint32_t news)
 {
 	const uint64_t *array = values + RECORD_LINKS;
@@ -140,8 +149,8 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.replaced_by = values[RECORD_REPLACED];
 	links.snoozes = values[RECORD_SNOOZES];
 	links.flow = values[RECORD_FLOW];
-	links.pending_ns = values[RECORD_FLOW + 1];
-	links.warnings = 0;
+	links.pending_ns = record_is_pending(links.flow) ? values[RECORD_FLOW + 1] : 0;
+	links.array.warnings = record_is_pending(links.flow) ? 0 : values[RECORD_FLOW + 1];
 	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);
 	links.unmet = (news & TASK_NEWS_UNMET) != 0;
 	return links;

@@ -199,7 +199,7 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 			(links->tolerated ? TASK_NEWS_TOLERATED : 0) | (links->unmet ? TASK_NEWS_UNMET : 0) |
 			(links->bypassed ? TASK_NEWS_BYPASSED : 0) | (links->debounce_by ? TASK_NEWS_DEBOUNCE : 0) |
 			(links->replaced_by ? TASK_NEWS_REPLACED : 0) | (links->snoozes ? TASK_NEWS_SNOOZES : 0) |
-			(links->flow ? TASK_NEWS_FLOW : 0);
+			(links->flow || a->warnings ? TASK_NEWS_FLOW : 0);
 	uint32_t i;
 
 	for (i = 0; i < RECORD_LINKS; i++)
@@ -222,9 +222,9 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 		wire_put64(out, links->replaced_by);
 	if (links->snoozes)
 		wire_put64(out, links->snoozes);
-	if (links->flow) {
+	if (news & TASK_NEWS_FLOW) {
 		wire_put64(out, links->flow);
-		wire_put64(out, links->pending_ns);
+		wire_put64(out, record_is_pending(links->flow) ? links->pending_ns : a->warnings);
 	}
 }
 

@@ -73,9 +73,10 @@ struct group_state {
 	uint64_t unmet, allowed;
 	uint64_t owner, queue; /* as in struct group_origin */
 	uint8_t closed;
-	uint8_t run;        /* enum group_run */
-	uint8_t is_busy;    /* 1: a task is unfinished or stopping. It cannot be put. */
-	uint8_t is_awaited; /* 1: a task may wait for the group. It cannot be put. */
+	uint8_t run;          /* enum group_run */
+	uint8_t is_busy;      /* 1: a task is unfinished or stopping. It cannot be put. */
+	uint8_t is_awaited;   /* 1: a task may wait for the group. It cannot be put. */
+	uint8_t has_warnings; /* as in struct group. It cannot be put. */
 };
 
 int group_state_get(const struct dtss_sched *s, const char *name, struct group_state *ret); /* DTSS_E_NOT_FOUND */

@@ -98,7 +98,7 @@ uint64_t warnings_of_task(const struct dtss_task_view *task, const struct record
 {
 	char text[OUTCOME_TEXT_SIZE];
 	struct dtss_typed_outcome o;
-	uint64_t set = links->warnings;
+	uint64_t set = links->array.warnings;
 
 	for (size_t i = 0; i < task->attempt_count; i++) {
 		(void)outcome_unpack(&task->attempts[i].outcome, &o, text);

@@ -11,7 +11,7 @@ struct record_links;
 
 /*
  * Returns the set of a task's warnings: those of its attempts, those of its indices, and those that follow from its record.
- * The engine calls it too, so it may use only the view's state, cause, attempts and specification.
+ * The engine calls it too, with a view that has only the state, the cause, and what flow_peek() reads of the specification.
  */
 uint64_t warnings_of_task(const struct dtss_task_view *task, const struct record_links *links);
 

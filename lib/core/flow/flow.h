@@ -21,7 +21,7 @@ static inline uint64_t flow_of(const struct task *t)
 
 static inline int flow_needs_driver(const struct task *t)
 {
-	return (flow_of(t) & (FLOW_NEEDS_RUN | FLOW_NEEDS_ITEMS)) != 0;
+	return record_is_pending(flow_of(t));
 }
 
 static inline int flow_is_pending(const struct task *t)

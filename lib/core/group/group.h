@@ -44,6 +44,8 @@ struct group {
 	uint8_t fresh;  /* it is made for the submit under way */
 	uint8_t ending; /* who waits is to be told */
 	uint8_t idle;   /* nothing needs it but who asks for its counts */
+	/* A task of its active run has finished with a warning. The driver stores that in the run's record, in the same batch. */
+	uint8_t has_warnings;
 };
 
 #endif

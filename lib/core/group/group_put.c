@@ -22,6 +22,7 @@ int group_state_get(const struct dtss_sched *s, const char *name, struct group_s
 				     .queue = g->queue,
 				     .closed = g->closed,
 				     .run = g->run,
+				     .has_warnings = g->has_warnings,
 				     .is_busy = g->live || g->stopping,
 				     .is_awaited = g->refs > 0 };
 	memcpy(ret->counts, g->counts, sizeof ret->counts);
@@ -110,6 +111,7 @@ static void put_apply(struct dtss_sched *s, struct dtss_time now, struct group *
 	g->queue = from->queue;
 	g->closed = from->closed;
 	g->run = from->run;
+	g->has_warnings &= g->run != GROUP_RUN_NONE;
 	if (g->fresh) {
 		g->seq = s->meta.seq + 1;
 		group_establish(s, g);

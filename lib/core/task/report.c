@@ -225,6 +225,9 @@ static void report_warnings(const struct task *t, struct dtss_typed_outcome *o)
 		if (!(spec.allow & DTSS_WARNING_BIT(o->warnings[i].reason)))
 			o->warnings[kept++] = o->warnings[i];
 	o->warning_count = kept;
+	if (kept > 0 && flow_of(t) & FLOW_CONDITION && o->circumstance == DTSS_CIRCUMSTANCE_SILENT_CHECK)
+		o->circumstance =
+			DTSS_CIRCUMSTANCE_NONE; /* Otherwise the command's attempt would overwrite this one. */
 	if (kept == 0 || !spec.strict || o->cause != DTSS_CAUSE_EXIT ||
 	    (o->exit_code != 0 && (o->exit_code != 1 || !(flow_of(t) & FLOW_CONDITION))))
 		return;

@@ -221,7 +221,7 @@ void task_finish_unrun(struct dtss_sched *s, struct dtss_time now, struct task *
 	if (a && t->kin->links.array.count) {
 		const uint64_t count = t->kin->links.array.count;
 
-		t->kin->links.array = (struct record_array){ count, count, a->span, count, 0, 0, 0 };
+		t->kin->links.array = (struct record_array){ count, count, a->span, count, 0, 0, 0, 0 };
 	}
 	task_move(s, now, t, state, DTSS_CAUSE_NONE);
 }

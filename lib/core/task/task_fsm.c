@@ -2,6 +2,7 @@
 #include "core/dispatch/fair.h"
 #include "core/engine.h"
 #include "core/dispatch/avoid.h"
+#include "core/task/warned.h"
 
 /*
  * The life of a task: one table, written by one function.
@@ -85,8 +86,10 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 	tally_move(now, t, from, to);
 	t->state = (uint8_t)to;
 	t->cause = (uint8_t)cause;
-	if (ends)
+	if (ends) {
 		stopping_begin(s, t);
+		warned_finish(s, t);
+	}
 	if (t->group)
 		group_moved(s, t, from, to);
 	if (t->kin && t->kin->group)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/indices.h"
+#include "codec/task/warning.h"
 #include "core/driver.h"
 #include "node/ops/ops.h"
 
@@ -157,8 +158,8 @@ static int node_list_check(struct dtss_node *n, struct node_request *r, const st
 		node_answer_invalid(n, r, "limit", "1..1000");
 	else if (q->order > DTSS_ORDER_NEWEST)
 		node_answer_invalid(n, r, "order", "oldest or newest");
-	else if ((q->flags &
-		  ~(uint32_t)(DTSS_FIND_RETRIED | DTSS_FIND_NOT_RETRIED | DTSS_FIND_NO_INDICES | DTSS_FIND_UNMET)) != 0)
+	else if ((q->flags & ~(uint32_t)(DTSS_FIND_RETRIED | DTSS_FIND_NOT_RETRIED | DTSS_FIND_NO_INDICES |
+					 DTSS_FIND_UNMET | DTSS_FIND_WARNINGS)) != 0)
 		node_answer_invalid(n, r, "flags", "only known flags");
 	else
 		return node_list_ids_check(n, r, q);
@@ -170,7 +171,8 @@ static void node_list_widen(const struct node_request *r, struct dtss_task_query
 {
 	const struct dtss_principal *p = r->principal;
 
-	if ((q->owner != NULL || q->label_count > 0 || !access_reads_all(p)) && q->limit < NODE_LIST_FILTERED)
+	if ((q->owner != NULL || q->label_count > 0 || q->flags & DTSS_FIND_WARNINGS || !access_reads_all(p)) &&
+	    q->limit < NODE_LIST_FILTERED)
 		q->limit = NODE_LIST_FILTERED;
 	if (p != NULL && p->role == DTSS_ROLE_READER && p->queue_count == 1 && q->queue == NULL)
 		q->queue = p->queues[0];
@@ -327,6 +329,8 @@ static void node_list_add(struct node_request *r, struct node_page *page, const 
 			return;
 	}
 	if (l->flags & DTSS_FIND_UNMET && view != NULL && !keep_links(view)->unmet)
+		return;
+	if (l->flags & DTSS_FIND_WARNINGS && view != NULL && warnings_of_task(view, keep_links(view)) == 0)
 		return;
 	if (page->count == l->limit)
 		page->more = 1;

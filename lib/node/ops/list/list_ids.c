@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
+#include "codec/task/warning.h"
 #include "node/ops/ops.h"
 
 /*
@@ -72,7 +73,8 @@ static void list_ids_take(struct node_request *r, size_t i, const struct dtss_ta
 	struct node_list_ids *l = r->list_ids;
 	const uint32_t unwanted = (links->successor != 0 ? DTSS_FIND_NOT_RETRIED : DTSS_FIND_RETRIED) |
 				  (view->spec->array_of != 0 ? DTSS_FIND_NO_INDICES : 0) |
-				  (links->unmet ? 0 : DTSS_FIND_UNMET);
+				  (links->unmet ? 0 : DTSS_FIND_UNMET) |
+				  (warnings_of_task(view, links) ? 0 : DTSS_FIND_WARNINGS);
 
 	if (l->query.flags & unwanted || !dtss_task_query_match(&l->query, view) ||
 	    (r->principal != NULL && !node_access_lists(r, view)))

@@ -258,6 +258,10 @@ static void table_decide(struct dtss_node *n, struct dtss_time now, struct node_
 		return;
 	if (group_state_get(n->sched, run->name, &group) == 0)
 		run_take_counts(run, &group);
+	if (group.has_warnings && !(run->flags & DTSS_RUN_WARNINGS)) {
+		run->flags |= DTSS_RUN_WARNINGS;
+		entry->is_changed = 1;
+	}
 	if (!group.is_busy && !group_is_followed(n->sched, run->name))
 		table_finish(n, now, entry);
 }
