@@ -352,6 +352,10 @@
 	X(SIM_PROBE_MARKED, "a task was marked as succeeded")
 
 #define SIM_PROBE_FLOW_MAP(X)                                                                                          \
+	X(SIM_PROBE_WARNING_ALLOWED, "a worker reported a warning that the task allows")                               \
+	X(SIM_PROBE_WARNING_STRICT, "a warning failed an attempt of a strict task")                                    \
+	X(SIM_PROBE_WARNING_ARRAY, "an index finished with a warning")                                                 \
+	X(SIM_PROBE_WARNING_RUN, "a task of a run finished with a warning")                                            \
 	X(SIM_PROBE_CONDITION_PASSED, "a condition let its task run")                                                  \
 	X(SIM_PROBE_LEFT_OUT, "a task was left out because of its dependencies")                                       \
 	X(SIM_PROBE_JOINED, "a join ran after one of its branches was left out")                                       \

@@ -214,7 +214,8 @@ static void proc_end(struct sim *s, uint32_t worker, struct sim_proc *p)
 {
 	struct dtss_typed_outcome o = { .cause = p->cause,
 					.signal = p->cause == DTSS_CAUSE_EXIT ? 0 : p->signal,
-					.exit_code = p->cause == DTSS_CAUSE_EXIT ? p->exit_code : 0 };
+					.exit_code = p->cause == DTSS_CAUSE_EXIT ? p->exit_code : 0,
+					.message = client_flow_warnings(s, p->fence) };
 	const int bare = proc_control(p, &o);
 	const struct dtss_outcome packed = proc_pack(o);
 

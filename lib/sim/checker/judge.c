@@ -263,6 +263,7 @@ void judge_batch(struct sim *s, uint32_t scheduler, const struct dtss_batch *b)
 	judge_retry_settle(s, b);
 	judge_team_settle(s);
 	judge_array_settle(s, b);
+	judge_warning_settle(s);
 	judge_limit_settle(s);
 	judge_fold_apply(s, b);
 	s->judge.dirty = 1;

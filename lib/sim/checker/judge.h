@@ -127,6 +127,13 @@ struct judge_flow {
 	uint8_t needs_items, has_items; /* They have not been read yet; they are stored. */
 };
 
+/* See flow/judge_warning.c. */
+struct judge_warnings {
+	uint64_t allow, must, may;
+	uint64_t of_indices; /* by its record */
+	uint8_t is_strict;
+};
+
 struct judge_task {
 	uint32_t state; /* enum dtss_task_state; NEW: not yet */
 	uint32_t cause;
@@ -189,6 +196,7 @@ struct judge_task {
 	struct judge_keys keys;
 	struct judge_flow flow;
 	struct judge_loss_task loss;
+	struct judge_warnings warnings;
 	uint64_t timeout_ms, deadline_ms;
 	int64_t not_before_ns;
 	uint32_t after_count;
@@ -235,6 +243,7 @@ struct judge_fence {
 	uint64_t fence;
 	int64_t granted_wall;
 	uint64_t measured_ms; /* The duration that its worker has reported, or 0. */
+	uint64_t warnings;    /* Those that its worker has reported and its task does not allow. */
 	uint64_t incarnation;
 	uint64_t ended_seq;       /* it was live until then; 0: it still is, or never was */
 	uint64_t renewed_ns;      /* on the clock of the leader: the last heartbeat that it took, or the beginning */

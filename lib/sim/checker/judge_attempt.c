@@ -30,6 +30,7 @@ void judge_attempt_record(struct sim *s, const struct dtss_attempt_record *r, ui
 	if (v->state == DTSS_ATTEMPT_RUNNING && judge_task(s, r->id)->container != has_digest)
 		sim_violate(s, "S10", "a running attempt has a digest without an image, or the reverse", r->id,
 			    v->fence);
+	judge_warning_attempt(s, f, r);
 	f->has_digest = has_digest;
 	f->granted_wall = v->granted_ns;
 	f->record = v->outcome;

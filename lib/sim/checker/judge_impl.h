@@ -131,6 +131,12 @@ void judge_item_begins(struct sim *s, uint64_t id);
 void judge_items_read(struct sim *s, struct judge_task *t, const struct dtss_event *e);
 void judge_items_record(struct sim *s, const struct dtss_value_record *r, uint32_t flags);
 
+/* --- judge_warning.c --- */
+/* Changes a reported outcome to the one that the scheduler has to act on. */
+void judge_warning_reported(struct sim *s, struct judge_fence *f, struct dtss_outcome *o);
+void judge_warning_attempt(struct sim *s, const struct judge_fence *f, const struct dtss_attempt_record *r);
+void judge_warning_settle(struct sim *s);
+
 /* --- judge_stopping.c --- */
 int judge_stopping(const struct sim_judge *j, const struct judge_task *t); /* It is cancelled, but its work goes on. */
 int judge_predecessor_stopping(const struct sim_judge *j, const struct judge_task *t);

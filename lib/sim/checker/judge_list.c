@@ -91,7 +91,9 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 		n.tags |= judge_tag_bit(s, "dtss:containers:volumes");
 	if (has_files)
 		n.tags |= judge_tag_bit(s, "dtss:files"); /* S21: it must not run without its files */
-	if (spec->payload_len > DTSS_SPEC_SMALL_MAX || requirement_has_flow(spec) || has_files)
+	if (spec->strict)
+		n.tags |= judge_tag_bit(s, "dtss:5"); /* S63: an older agent reports no warnings */
+	else if (spec->payload_len > DTSS_SPEC_SMALL_MAX || requirement_has_flow(spec) || has_files)
 		n.tags |= judge_tag_bit(s, "dtss:4"); /* S13: an older agent cannot decode it */
 	else if (spec->on_failure || spec->image || (j->id_base && (spec->after_count || spec->array_of)))
 		n.tags |= judge_tag_bit(s, "dtss:3");

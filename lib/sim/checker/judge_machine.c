@@ -30,6 +30,7 @@ static void heard_report(struct sim *s, const struct dtss_report *r)
 		judge_task(s, f->task)->measured_ms = f->measured_ms = strtoull(r->outcome.detail + 8, NULL, 10);
 	if (f->reported_count < JUDGE_ENDS_MAX) {
 		f->reported[f->reported_count] = r->outcome;
+		judge_warning_reported(s, f, &f->reported[f->reported_count]);
 		f->reported[f->reported_count++].detail = NULL;
 	}
 }

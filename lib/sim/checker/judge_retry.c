@@ -31,6 +31,7 @@ void judge_retry_prepare(struct sim *s, const struct dtss_batch *b)
 		t->said_successor = links.successor;
 		t->culprit = links.culprit;
 		t->said_heard = links.heard != 0;
+		t->warnings.of_indices = links.array.warnings;
 		t->unmet = (uint8_t)links.unmet;
 		t->flow.said_passed = (links.flow & FLOW_PASSED) != 0;
 		dtss_record_free(body, &s->arena.mem);
@@ -300,7 +301,8 @@ void judge_retry_view(struct sim *s, uint32_t scheduler, const struct dtss_task_
 	if (links.retried_by.v ? links.retried_by.v != t->successor : t->successor && t->successor <= last_id)
 		sim_violate(s, "S26", "a task is shown with the wrong retry", id, links.retried_by.v);
 	reason = dtss_task_reason(view, &links);
-	if ((reason >= DTSS_REASON_SNOOZED) == dtss_task_state_terminal(view->state) ||
+	if ((reason >= DTSS_REASON_SNOOZED && reason != DTSS_REASON_STRICT) == dtss_task_state_terminal(view->state) ||
+	    (reason == DTSS_REASON_STRICT && (view->state != DTSS_TASK_FAILED || !t->warnings.is_strict)) ||
 	    (reason >= DTSS_REASON_SUCCEEDED && reason <= DTSS_REASON_RUN_SUCCEEDED) !=
 		    (view->state == DTSS_TASK_SUCCEEDED) ||
 	    (reason == DTSS_REASON_GAVE_UP && !view->spec->check_every_ms && !view->spec->after_run))

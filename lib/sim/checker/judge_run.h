@@ -21,6 +21,7 @@ struct judge_run {
 	uint8_t is_started; /* An unfinished task is neither blocked nor held. */
 	uint8_t is_delayed; /* It was created to wait for a backfill or a repair. */
 	uint8_t has_tasks;  /* Some are still stored. */
+	uint8_t may_warn;   /* A task has had a warning. */
 	uint8_t lost_index; /* The retry of an index was removed before the run. */
 	uint8_t expired;    /* Retention has removed a task in this batch. */
 	uint8_t forgotten;  /* Retention has removed the record. */

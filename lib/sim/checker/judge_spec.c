@@ -140,6 +140,8 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	spec_after(s, id, t, spec);
 	spec_inputs(s, id, t, spec);
 	t->flow.allows_failure = spec->allow_failure != 0;
+	t->warnings.is_strict = spec->strict != 0;
+	t->warnings.allow = spec->allow;
 	judge_check_spec(t, spec);
 	judge_after_run_spec(t, spec);
 	judge_items_spec(s, id, spec);

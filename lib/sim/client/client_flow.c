@@ -13,6 +13,8 @@ void client_flow_spec(uint32_t number, struct dtss_task_spec *spec)
 	static const char *const argv[] = { "work" };
 
 	spec->allow_failure = number % 5 < 2;
+	spec->strict = number % 9 < 2;
+	spec->allow = number % 6 < 2 ? DTSS_WARNING_BIT(DTSS_WARNING_LEFT_FILES) : 0;
 	if (number % 7 < 2 && !spec->after_group && !spec->debounce && !spec->array)
 		*(number % 7 ? &spec->run_if : &spec->run_unless) = SIM_CONDITION;
 	if (number % 4 == 3) {
@@ -33,6 +35,14 @@ int32_t client_flow_status(const struct sim *s, const struct dtss_task_spec *spe
 	if (!s->faults_on || fence % 5 < 2)
 		return 0;
 	return spec->check_every_ms && fence % 13 == 0 ? 127 : spec->check_every_ms || spec->allow_failure;
+}
+
+const char *client_flow_warnings(const struct sim *s, uint64_t fence)
+{
+	static const char *const details[11] = { "warn=left_files(a, b)", NULL, "warn=killed_processes; a remark", NULL,
+						 "warn=killed_processes(2); warn=left_files" };
+
+	return client_flows(s) ? details[fence % 11] : NULL;
 }
 
 int client_item_count(uint64_t fence)

@@ -37,7 +37,7 @@ void judge_check_started(struct sim *s, uint64_t fence, const struct dtss_task_s
 
 static int check_is_negative(const struct judge_task *t, const struct dtss_outcome *o)
 {
-	return t->flow.every_ms && !t->flow.needs_condition &&
+	return t->flow.every_ms && !t->flow.needs_condition && o->err != JUDGE_PERMANENT &&
 	       (o->cause == DTSS_CAUSE_TIMEOUT || o->cause == DTSS_CAUSE_SIGNAL ||
 		(o->cause == DTSS_CAUSE_EXIT && o->exit_code && o->exit_code != 126 && o->exit_code != 127));
 }
