@@ -2,7 +2,7 @@
 // Starts the UI: signs in, draws the navigation and the connection banner, and hands over to the router.
 import { ApiError, failures, post } from "./core/api.js";
 import { cellNames, missingCells } from "./core/cells.js";
-import { act, clearMessages } from "./core/dialog.js";
+import { act, clearMessages, toast } from "./core/dialog.js";
 import { byId, h, patch } from "./core/dom.js";
 import { clock } from "./core/format.js";
 import { icon } from "./core/icons.js";
@@ -10,7 +10,7 @@ import { connected, follow, leaderMoved, lostAt, updates } from "./core/live.js"
 import { closePage, route, section } from "./core/router.js";
 import { identify, principal, signedIn } from "./core/session.js";
 import { showSignIn } from "./core/signin.js";
-import { capitalize } from "./core/states.js";
+import { capitalize, warningText } from "./core/states.js";
 import { nextTheme, theme, themeEvents } from "./core/theme.js";
 import { button, errorState, errorText } from "./core/widgets.js";
 
@@ -165,5 +165,6 @@ window.addEventListener("hashchange", navigate);
 document.addEventListener("keydown", shortcut);
 themeEvents.addEventListener("change", drawSidebar);
 updates.addEventListener("connection", connectionChanged);
+failures.addEventListener("warning", (event) => toast(warningText(/** @type {CustomEvent} */ (event).detail), "warn"));
 failures.addEventListener("unauthorized", () => phase === "ready" && signIn(SESSION_ENDED));
 start();

@@ -9,7 +9,10 @@ const TIMEOUT_MS = 30000;
  *   timeoutMs?: number}} Options
  */
 
-/** Dispatches "unreachable" and "unauthorized" when a request fails for that reason, and "missing" with a list of cells. */
+/**
+ * Dispatches "unreachable" and "unauthorized" when a request fails for that reason, "missing" with a list of cells,
+ * and "warning" with each warning about a request.
+ */
 export const failures = new EventTarget();
 
 export class ApiError extends Error {
@@ -119,8 +122,12 @@ export function get(path, query, signal) {
 }
 
 /** @param {string} path @param {Options} [options] */
-export function post(path, options = {}) {
-  return request("POST", path, options, readJson);
+export async function post(path, options = {}) {
+  const response = await request("POST", path, options, readJson);
+  const isPreview = Object(options.body).dry_run; // A dialog repeats such a request while the reader types.
+  for (const detail of (!isPreview && response && response.warnings) || [])
+    if (detail.subject === "submission") failures.dispatchEvent(new CustomEvent("warning", { detail }));
+  return response;
 }
 
 /**

@@ -85,8 +85,8 @@ export function confirm({ title, body, action, danger = false, preview }) {
 }
 
 /**
- * Shows a short message. An error stays until the reader dismisses it or signs out.
- * @param {Child} message @param {"ok" | "bad"} [tone]
+ * Shows a short message. An error or a warning stays until the reader dismisses it or signs out.
+ * @param {Child} message @param {"ok" | "bad" | "warn"} [tone]
  */
 export function toast(message, tone = "ok") {
   const toasts = byId("toasts");

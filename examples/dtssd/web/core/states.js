@@ -59,8 +59,22 @@ export function badge(tone, iconName, text) {
 
 /**
  * @typedef {{state: string, reason?: string, cause?: string, allow_failure?: boolean, marked?: string,
- *   labels?: Record<string, string>}} Stateful
+ *   labels?: Record<string, string>, warnings?: Warning[], warning_codes?: string[]}} Stateful
+ * @typedef {{code: string, subject: string, message: string}} Warning
  */
+
+/**
+ * The codes of the warnings of a task, a graph node or a run.
+ * @param {Stateful} task
+ */
+export function warningCodes({ warnings = [], warning_codes: codes }) {
+  return codes || warnings.map(({ code }) => code);
+}
+
+/** @param {Warning} warning */
+export function warningText({ code, message }) {
+  return [`${capitalize(message)} (`, h("code", null, code), ")"];
+}
 
 /**
  * A leader of release 0.4 sends no reason during an upgrade. Its left-out tasks must not look like failures.
@@ -95,14 +109,25 @@ export function look(task) {
   if (markOf(task) !== undefined) return { tone: "ok", icon: "marked", text: "Marked succeeded" };
   if (shownState(task) === "left_out") return { tone: "neutral", icon: "left_out", text: "Left out" };
   if (shownState(task) === "allowed") return { tone: "warn", icon: "allowed", text: "Failed (allowed)" };
+  if (task.state === "succeeded" && warningCodes(task).length > 0)
+    return { tone: "warn", icon: "warning", text: "Succeeded with warnings" };
   const tone = task.state === "queued" ? "wait" : TONES[task.state] || "neutral";
   return { tone, icon: task.state, text: task.reason === "dropped" ? "Dropped" : capitalize(task.state) };
 }
 
 /** @param {Stateful} task */
 export function stateBadge(task) {
-  const shown = look(task);
-  return badge(shown.tone, shown.icon, shown.text);
+  const shown = look({ ...task, warning_codes: [] });
+  return withWarnings(badge(shown.tone, shown.icon, shown.text), task);
+}
+
+/**
+ * Adds a badge for each warning to the badge of a state.
+ * @param {ReturnType<typeof badge>} own @param {Stateful} [task]
+ */
+export function withWarnings(own, task) {
+  const others = task ? warningCodes(task).map((code) => badge("warn", "warning", code)) : [];
+  return others.length > 0 ? h("span.badges", null, own, others) : own;
 }
 
 /**

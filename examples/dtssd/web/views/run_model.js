@@ -11,7 +11,7 @@ import { field } from "../core/widgets.js";
  * @typedef {{name: string, schedule?: string, scheduled: string, trigger: string, state: string, tries: number,
  *   version?: string, tasks: import("./parts.js").Counts, removed?: boolean, incomplete?: boolean, created: string,
  *   first_started?: string, first_finished?: string, started?: string, finished?: string, parameters?: Parameter[],
- *   allowed?: number, commit?: string,
+ *   allowed?: number, commit?: string, warnings?: import("../core/states.js").Warning[],
  *   local_time?: string, selected?: string[], nodes?: import("./workflow_node.js").GraphNode[]}} RunRecord
  */
 

@@ -5,7 +5,7 @@ import { act, confirm } from "../core/dialog.js";
 import { h } from "../core/dom.js";
 import { clock, millis, plural } from "../core/format.js";
 import { href } from "../core/links.js";
-import { badge, capitalize, look } from "../core/states.js";
+import { badge, capitalize, look, warningCodes } from "../core/states.js";
 import { button } from "../core/widgets.js";
 import { countStates, countsText, overallState, stateMark, toggleButton } from "./parts.js";
 import { overrides, parameterFields, runCounts, withRuns } from "./run_model.js";
@@ -85,7 +85,8 @@ export function runMark(run, tabindex) {
     : look(shown).icon === "marked"
       ? look(shown).text
       : countsText(counts);
-  return stateMark(shown, runLink(run), `Run of ${clock(run.slot)}: ${summary}`, tabindex);
+  const label = [`Run of ${clock(run.slot)}: ${summary}`, ...warningCodes(shown)].join("; warning: ");
+  return stateMark(shown, runLink(run), label, tabindex);
 }
 
 /** @param {Schedule} schedule */

@@ -101,16 +101,20 @@ const INPUTS = {
     hint: "One SOURCE:TARGET or SOURCE:TARGET:ro on each line.",
     parse: (text) => text.split(/\s*\n\s*/),
   },
+  allow: { label: "Allowed warnings", hint: "Their codes, such as left_files.", parse: parseWords },
   env: { label: "Environment", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
   labels: { label: "Labels", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
   headers: { label: "Headers", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
 };
 
+const SWITCHES = { hold: "Hold until released", strict: "Strict: a warning refuses or fails the task" };
+
 /** @param {HTMLFormElement} form */
 function specification(form) {
   const values = new FormData(form);
   /** @type {Record<string, unknown>} */
-  const task = values.has("hold") ? { hold: true } : {};
+  const task = {};
+  for (const name of Object.keys(SWITCHES)) if (values.has(name)) task[name] = true;
   for (const [name, { parse }] of Object.entries(INPUTS)) {
     const text = String(values.get(name)).replace(/\r\n/g, "\n").trim();
     try {
@@ -146,13 +150,15 @@ function input(name, problem) {
 /** @param {Problem} problem @param {(event: Event) => void} onsubmit */
 function formFor(problem, onsubmit) {
   const [command, name, queue, ...others] = Object.keys(INPUTS).map((each) => input(each, problem));
-  const hold = h("label.row", null, h("input", { type: "checkbox", name: "hold" }), "Hold until released");
+  const switches = Object.entries(SWITCHES).map(([each, label]) =>
+    h("label.row", null, h("input", { type: "checkbox", name: each }), label),
+  );
   return h(
     "form.submit.card",
     { onsubmit },
     command,
     h("div.pairs", null, name, queue),
-    h("details", null, h("summary", null, "More options"), h("div.pairs", null, others, hold)),
+    h("details", null, h("summary", null, "More options"), h("div.pairs", null, others, switches)),
     problem.text && !problem.field && notice("bad", problem.text),
     h(
       "div.actions",

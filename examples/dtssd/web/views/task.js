@@ -4,7 +4,7 @@ import { ApiError, optional, request } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { ago, dated, setZone } from "../core/format.js";
 import { href, taskName } from "../core/links.js";
-import { FAILURES, isFinished, isLeftOut, stateBadge } from "../core/states.js";
+import { FAILURES, isFinished, isLeftOut, stateBadge, warningText } from "../core/states.js";
 import { notice, pageHeader } from "../core/widgets.js";
 import { recordLoader, zoneOf } from "./run_model.js";
 import { OPERATIONS, markButton, taskButton } from "./task_actions.js";
@@ -91,8 +91,11 @@ function loadDependencies(page, { after = [] }) {
 }
 
 /** @param {Task} task */
-function retriedNotice({ retried_by: id }) {
-  return id && notice("busy", "This task was retried as ", h("a", { href: href.task(id) }, `task ${id}`), ".");
+function notices({ retried_by: id, warnings = [] }) {
+  return [
+    id && notice("busy", "This task was retried as ", h("a", { href: href.task(id) }, `task ${id}`), "."),
+    warnings.map((warning) => notice("warn", warningText(warning))),
+  ];
 }
 
 /** @param {Page} page */
@@ -135,7 +138,7 @@ export default function taskPage(page) {
     load,
     render: ({ task, diagnosis, dependencies, dependents, steps, result, artifacts }) => [
       header(page, task, origin.inRun),
-      retriedNotice(task),
+      notices(task),
       h(
         "div.task-layout",
         null,

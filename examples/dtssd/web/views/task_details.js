@@ -206,6 +206,8 @@ export function detailsCard(task) {
       ["Concurrency", limitTags(task.concurrency)],
       ["Rate", limitTags(task.rate)],
       ["Debounce", debounceText(task)],
+      ["Strict", task.strict && "A warning fails the task"],
+      ["Allowed warnings", tags(task.allow || [])],
       ["Fair key", task.fair_key],
       ["Required tags", tags(task.tags || [])],
       ["Preferred tags", tags(task.prefer_tags || [])],

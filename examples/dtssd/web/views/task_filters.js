@@ -48,6 +48,7 @@ const FIELDS = {
     options: { "1h": "In the last hour", "24h": "In the last 24 hours", "7d": "In the last 7 days" },
   },
   retried: { label: "Retried", options: { no: "No", yes: "Yes" } },
+  warnings: { label: "Warnings", options: { yes: "Yes" } },
   indices: { label: "Array indices", options: { yes: "Shown", no: "Hidden" } },
   queue: { label: "Queue" },
   group: { label: "Workflow" },

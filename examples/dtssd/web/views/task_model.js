@@ -23,7 +23,8 @@ import { number } from "../core/format.js";
  *   avoid_tags?: string[], headers?: Record<string, string>, progress?: Progress, snoozes?: number,
  *   run_if?: string, run_unless?: string, allow_failure?: boolean, check_every_ms?: number, give_up_ms?: number,
  *   after_run?: string, after_run_same_time?: boolean, after_run_offset_ms?: number, uploads?: string,
- *   artifacts?: string[], reason?: string, reason_text?: string}} Task
+ *   artifacts?: string[], reason?: string, reason_text?: string, strict?: boolean, allow?: string[],
+ *   warnings?: import("../core/states.js").Warning[]}} Task
  */
 
 /** @param {Task} task @returns {Attempt | undefined} */

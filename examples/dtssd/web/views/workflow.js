@@ -146,6 +146,9 @@ export default function workflow(page) {
         run &&
           run.incomplete &&
           notice("warn", "Some tasks of this run were removed, so its state may be wrong."),
+        run &&
+          run.warnings &&
+          notice("warn", h("a", { href: href.tasks({ group, warnings: "yes" }) }, "Tasks of this run"), " had warnings."),
         troubleNotices(group, trouble, counts),
         !complete &&
           notice(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A node of GET /groups/{name}/graph: a task, or a whole task array.
 import { number, plural, runTime } from "../core/format.js";
-import { FAILURES, isFinished, isLeftOut, look, markOf } from "../core/states.js";
+import { FAILURES, isFinished, isLeftOut, look, markOf, warningCodes } from "../core/states.js";
 import { contains } from "./parts.js";
 
 /**
@@ -9,7 +9,7 @@ import { contains } from "./parts.js";
  *   after_group?: string, on_failure?: boolean, created_ms: number, started_ms?: number, finished_ms?: number,
  *   attempts?: number, retry_of?: number, marked?: string, reason?: string, command?: string,
  *   allow_failure?: boolean, check_every_ms?: number, after_run?: string, for_each?: boolean,
- *   indices?: {count: number, succeeded?: number, failed?: number}}} GraphNode
+ *   warning_codes?: string[], indices?: {count: number, succeeded?: number, failed?: number}}} GraphNode
  * A task of a schedule's definition has an empty state, and its command.
  */
 
@@ -53,6 +53,8 @@ export function progressText({ indices, for_each: items, state, marked }) {
  */
 export function statusText(node) {
   if (!node.state) return node.command || "";
+  if (warningCodes(node).length > 0)
+    return `${look({ ...node, warning_codes: [] }).text} · ${warningCodes(node).join(", ")}`;
   if (markOf(node) !== undefined || isLeftOut(node) || look(node).icon === "allowed") return look(node).text;
   if (node.state === "blocked" && node.after_run) return `Waits for ${node.after_run}`;
   if (node.reason === "not_yet") return "Between checks";

@@ -5,7 +5,7 @@ import { h } from "../core/dom.js";
 import { ago, number } from "../core/format.js";
 import { href } from "../core/links.js";
 import { can } from "../core/session.js";
-import { ACTIVE, FAILURES, WAITING } from "../core/states.js";
+import { ACTIVE, FAILURES, WAITING, withWarnings } from "../core/states.js";
 import { emptyState, pageHeader, table, tabs } from "../core/widgets.js";
 import {
   contains,
@@ -18,11 +18,13 @@ import {
   twoLines,
   workflowTimes,
 } from "./parts.js";
+import { withRuns } from "./run_model.js";
 
-/** @typedef {{name: string, tasks: import("./parts.js").Counts}} Group */
+/** @typedef {{name: string, tasks: import("./parts.js").Counts, run?: import("./run_model.js").RunRecord}} Group */
 
 const PAGE_SIZE = 25;
 const SEARCHED = 1000;
+const RUNS_READ = 200;
 const FILTERS = [
   { value: "", label: "All", states: ["all"] },
   { value: "unfinished", label: "Unfinished", states: [...WAITING, ...ACTIVE] },
@@ -42,6 +44,11 @@ async function load(page) {
   const matches = response.groups.filter(
     (group) => contains(group.name, search) && total(group.tasks, filter.states) > 0,
   );
+  // Only a run's record tells of warnings. Older runs show them on their own page.
+  /** @type {{runs: import("./run_model.js").RunRecord[]} | null} */
+  const recent = await withRuns(page.get("/runs", { limit: RUNS_READ }));
+  for (const group of matches.slice(0, PAGE_SIZE))
+    group.run = recent ? recent.runs.find(({ name }) => name === group.name) : undefined;
   return {
     filter,
     filtered,
@@ -90,7 +97,7 @@ function list(groups, times) {
         class: "grow half",
         cell: ({ name }) => twoLines(nameLink(href.workflow(name), name), times.scheduled(name)),
       },
-      { title: "State", cell: (group) => overallBadge(group.tasks) },
+      { title: "State", cell: (group) => withWarnings(overallBadge(group.tasks), group.run) },
       {
         title: "Tasks",
         class: "grow half wide",
