@@ -16,6 +16,8 @@ static const char *const retried_names[] = { NULL, "yes", "no" };
 const struct json_words listing_retried = { retried_names, DTSS_FIND_RETRIED, DTSS_FIND_NOT_RETRIED + 1 };
 static const char *const indices_names[] = { [DTSS_FIND_NO_INDICES] = "no" };
 const struct json_words listing_indices = { indices_names, DTSS_FIND_NO_INDICES, DTSS_FIND_NO_INDICES + 1 };
+static const char *const warnings_names[] = { [DTSS_FIND_WARNINGS] = "yes" };
+const struct json_words listing_warnings = { warnings_names, DTSS_FIND_WARNINGS, DTSS_FIND_WARNINGS + 1 };
 
 static int unknown_word(struct exchange *x, const struct listing_choice *of, const char *word)
 {
@@ -171,6 +173,6 @@ int listing_read(struct exchange *x, const struct listing_query *filters, struct
 	l->query.search = filters->search;
 	l->query.key = filters->key;
 	l->query.depends_on.v = filters->depends_on;
-	l->query.flags = filters->retried | filters->indices;
+	l->query.flags = filters->retried | filters->indices | filters->warnings;
 	return 0;
 }

@@ -21,11 +21,12 @@ struct listing_query {
 	const char *until;
 	uint32_t retried; /* enum dtss_find_flag */
 	uint32_t indices; /* likewise */
+	uint32_t warnings;
 	uint64_t array;
 	uint64_t depends_on;
 };
 
-extern const struct json_words listing_retried, listing_indices;
+extern const struct json_words listing_retried, listing_indices, listing_warnings;
 
 /* Lines for the table of whoever takes them, as a member of its own. */
 #define LISTING_FILTER(type, filters, member, text)                                                                    \
@@ -54,6 +55,12 @@ extern const struct json_words listing_retried, listing_indices;
 		  .max = DTSS_TASK_ID_MAX,                                                                             \
 		  .about = "Only tasks that have this task as a dependency",                                           \
 		  .since = "0.3" },                                                                                    \
+		{ .name = "warnings",                                                                                  \
+		  .kind = &kind_word,                                                                                  \
+		  .words = &listing_warnings,                                                                          \
+		  JSON_AT(type, filters.warnings),                                                                     \
+		  .about = "yes: only tasks that have a warning, or whose indices have one",                           \
+		  .since = "0.5" },                                                                                    \
 		{ .name = "array",                                                                                     \
 		  .kind = &kind_number,                                                                                \
 		  JSON_AT(type, filters.array),                                                                        \

@@ -342,6 +342,20 @@ static void calls(FILE *out, const struct metrics *m)
 	single(out, "grpc_connections", "gauge", "Open gRPC connections.", m->grpc_connections);
 }
 
+static void warnings(FILE *out, const struct metrics *m, const struct dtss_sched *sched)
+{
+	struct dtss_attempt_stats stats = { .size = sizeof stats };
+
+	if (sched)
+		dtss_sched_attempt_stats(sched, &stats);
+	family(out, "warnings_total", "counter", "Warnings of finished tasks and of responses, by code.");
+	for (uint32_t i = 0; i < sizeof m->warnings / sizeof m->warnings[0]; i++)
+		if (dtss_warning_bit(DTSS_WARNING_FIRST + i) != 0)
+			fprintf(out, "dtss_warnings_total{code=\"%s\"} %llu\n",
+				dtss_reason_code(DTSS_WARNING_FIRST + i),
+				(unsigned long long)m->warnings[i] + stats.warnings[i]);
+}
+
 static void rejections(FILE *out, const struct incidents *incidents)
 {
 	static const char *const reasons[INCIDENT_KINDS] = {
@@ -442,6 +456,7 @@ static void all(FILE *out, const struct server *server)
 	expiring_tokens(out, server);
 	requests(out, server->metrics);
 	calls(out, server->metrics);
+	warnings(out, server->metrics, sched);
 	rejections(out, &server->incidents);
 }
 

@@ -29,6 +29,7 @@ struct metrics {
 	uint64_t commits_failed;
 	uint64_t commits_full;     /* those of them that found the disk full */
 	uint64_t started_s;        /* by the wall clock */
+	uint64_t warnings[64];     /* in responses, by reason - DTSS_WARNING_FIRST */
 	uint64_t round_minute;     /* of the monotonic clock, in which the last round ended */
 	uint64_t rounds_max_ns[2]; /* in that minute, and in the one before */
 };

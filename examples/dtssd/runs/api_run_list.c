@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/json/json_warning.h"
 #include "dtssd/api/listing.h"
 #include "dtssd/runs/parameters.h"
 #include "dtssd/summary/scan.h"
@@ -44,6 +45,20 @@ static void nodes_write(struct text *t, const struct json_field *field, const vo
 		kind_objects.write(t, field, base);
 }
 
+static void run_warnings_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_run *run = &((const struct shown_run *)base)->run;
+	struct dtss_warning w = { .reason = DTSS_WARNING_TASK_WARNINGS, .subject = DTSS_SUBJECT_RUN, .count = 1 };
+
+	(void)field;
+	if (run->flags & DTSS_RUN_REMOVED)
+		snprintf(w.message, sizeof w.message, "tasks of this run had warnings before they were removed");
+	else
+		snprintf(w.message, sizeof w.message,
+			 "tasks of this run had warnings; see dtss ls --warnings --group %s", run->name);
+	json_warnings_put(t, &w, (run->flags & DTSS_RUN_WARNINGS) != 0);
+}
+
 #define AS(title, member) .name = (title), JSON_AT(struct shown_run, run.member)
 #define RUN(member) AS(#member, member)
 #define MANY(member, length) .name = #member, JSON_MANY(struct shown_run, run.member, run.length)
@@ -72,6 +87,12 @@ static const struct json_field run_fields[] = {
 	  .about = "True if retention has removed its tasks" },
 	{ AS("incomplete", flags), .kind = &kind_truth, .bit = DTSS_RUN_INCOMPLETE,
 	  .about = "True if some of its tasks were removed by a user or by release 0.3, so its state may be wrong" },
+	{ .name = "warnings",
+	  .kind = &kind_objects,
+	  .write = run_warnings_write,
+	  .of = &json_warning,
+	  .since = "0.5",
+	  .about = "Present if a task has finished with a warning, in any try" },
 	{ AS("created", created_ns), .kind = &kind_time_ms, .flags = JSON_THERE },
 	{ AS("first_started", first_started_ns), .kind = &kind_time_ms, .about = "Start of the first try" },
 	{ AS("first_finished", first_finished_ns), .kind = &kind_time_ms, .about = "End of the first try" },

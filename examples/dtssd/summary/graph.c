@@ -2,6 +2,7 @@
 #include "dtssd/summary/scan.h"
 
 #include "common/json/json_reason.h"
+#include "common/json/json_warning.h"
 #include "dtssd/cells/headers.h"
 
 /* GET /groups/{name}/graph */
@@ -57,6 +58,11 @@ static const struct json_field node_fields[] = {
 	{ NODE(after_run), .kind = &kind_text, .since = "0.4" },
 	{ NODE(for_each), .kind = &kind_truth, .since = "0.4",
 	  .about = "True if the task runs once for each item in a result; without items, it has no indices" },
+	{ .name = "warning_codes",
+	  .kind = &kind_warning_set,
+	  JSON_AT(struct brief, warnings),
+	  .since = "0.5",
+	  .about = "The codes of the warnings of the task and its indices" },
 	{ NODE(indices), .kind = &kind_indices, .of = &json_indices, .about = "Progress of a task array" },
 };
 const struct json_shape api_graph_node = { JSON_SHAPE("GraphNode", node_fields, struct brief), .tolerant = 1 };

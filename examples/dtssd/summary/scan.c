@@ -84,6 +84,7 @@ static void copy_task(struct scan *scan, const struct json_shown *shown)
 		.state = view->state,
 		.cause = view->cause,
 		.reason = shown->links.reason,
+		.warnings = shown->links.warnings,
 		.on_failure = view->spec->on_failure,
 		.allow_failure = view->spec->allow_failure,
 		.check_every_ms = view->spec->check_every_ms,

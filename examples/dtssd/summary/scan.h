@@ -19,7 +19,7 @@ struct brief {
 	uint32_t dropped;
 	uint32_t state;
 	uint32_t cause;
-	uint64_t reason;
+	uint64_t reason, warnings;
 	uint64_t *after;         /* The dependencies are kept only with scan.edges. */
 	const char **after_when; /* NULL: all are "ok". */
 	size_t after_count;
