@@ -32,7 +32,7 @@ _dtss_causes='exit signal timeout start_failed out_of_memory rejected released l
 
 _dtss_columns='id state name queue worker tries age runtime end waits created started finished reason command labels tags key
 	priority cause retry_of retried_by indices index owner image progress snoozes peak_memory cpu_time item
-	reason_code'
+	reason_code warnings'
 
 # What an operand of a command may be, asked from the scheduler; silence when it does not answer.
 _dtss_operands() {

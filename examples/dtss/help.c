@@ -101,7 +101,7 @@ const struct option_group help_task_groups[] = {
 
 static const struct option_group filter_groups[] = {
 	{ "Filters (a task must match all that you give)",
-	  "state name search key queue label group owner mine worker array cause since until" },
+	  "state name search key queue label group owner mine worker array cause warnings since until" },
 	{ "Selection", "all retried indices limit cell" },
 	{ "Confirmation", "dry-run yes" },
 	{ "Output", "follow new tail stderr attempt at sort columns json jsonl" },

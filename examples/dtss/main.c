@@ -15,6 +15,7 @@
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
+#include "dtss/tasks/warnings.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/workflow/group.h"
 #include "dtss/workflow/rehearse.h"
@@ -242,6 +243,7 @@ static int finish(struct cli *cli, int status)
 	const char *missing = cells_missing_text();
 	int lost = ferror(stdout) || fflush(stdout) != 0;
 
+	warnings_print();
 	if (lost)
 		say("cannot write to standard output");
 	if (missing[0])

@@ -39,6 +39,11 @@ static const char *set_filter(const struct option_arg *arg)
 	return filter_set(arg->ctx, arg->def->name, arg->value);
 }
 
+static const char *set_yes_filter(const struct option_arg *arg)
+{
+	return filter_set(arg->ctx, arg->def->name, "yes");
+}
+
 static const char *set_parameter(const struct option_arg *arg)
 {
 	static const struct json_field set = { .name = "set" };
@@ -140,6 +145,8 @@ static const struct option_def options[] = {
 	{ "owner", "NAME", "select tasks that were submitted with the token NAME", .set = set_filter,
 	  .flags = COMMAND_SELECTS },
 	{ "mine", NULL, "select tasks that you own", FLAG(mine), .flags = COMMAND_SELECTS },
+	{ "warnings", NULL, "select tasks that have warnings; see dtss_warnings(7)", .set = set_yes_filter,
+	  .commands = "ls show why" },
 	{ "array", "ID", "select the indices of this array", .set = set_filter, .flags = COMMAND_SELECTS },
 	{ "group", "GROUP", "select tasks in this group", .set = set_filter, .flags = COMMAND_SELECTS },
 	{ "since", "TIME",

@@ -9,6 +9,7 @@
 #include "dtss/run/needs.h"
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
+#include "dtss/tasks/warnings.h"
 #include "dtss/tasks/why.h"
 #include "dtss/run/watch.h"
 
@@ -41,6 +42,7 @@ int command_run(struct cli *cli)
 			task_remark(task, sentence, sizeof sentence);
 		if (sentence[0])
 			say("task %lld: %s", (long long)task_number(task, "id"), sentence);
+		warnings_note(cli, task);
 		if (artifacts_copy_back(cli, task) != 0 && status == CLI_OK)
 			status = CLI_NOT_RUN;
 	}

@@ -158,6 +158,7 @@ static void watch_looked(struct watch *w)
 		w->over = 1;
 	} else {
 		w->explain_ms = !snoozed && tell_again(w->id, attempt) ? watch_ms() + EXPLAIN_MS : UINT64_MAX;
+		w->has_earlier_output |= !snoozed && w->follows[0].taken > 0;
 		watch_attempt(w, w->attempt + 1, 0);
 	}
 }

@@ -35,19 +35,20 @@ struct watch {
 	size_t follow_count;
 	struct again again; /* its pause is 0: the scheduler is there */
 	struct probe probe;
-	uint64_t progress;   /* counts responses, for the probe */
-	int searching;       /* 1: the next question looks for the leader, and nothing else is started */
-	uint64_t resume_ms;  /* nothing is begun before */
-	uint64_t explain_ms; /* UINT64_MAX: no more */
-	int signals;         /* a signalfd, or -1 */
-	int cancel;          /* to be asked for */
-	int leaving;         /* a signal came */
-	int deaf;            /* nobody reads any more what it writes: this ends as by SIGPIPE */
-	int deadlock;        /* The task is being cancelled, because the wait for it could never end. */
-	uint64_t look_ms;    /* when to look at the task, while leaving */
-	uint64_t drain_ms;   /* until then what it had written is shown; 0: it has not ended */
-	uint64_t apart_ms;   /* when to look at the task because only one stream has ended; 0: not needed */
-	int resubmits;       /* A submission without a response may have created the task. */
+	uint64_t progress;      /* counts responses, for the probe */
+	int searching;          /* 1: the next question looks for the leader, and nothing else is started */
+	uint64_t resume_ms;     /* nothing is begun before */
+	uint64_t explain_ms;    /* UINT64_MAX: no more */
+	int signals;            /* a signalfd, or -1 */
+	int cancel;             /* to be asked for */
+	int leaving;            /* a signal came */
+	int deaf;               /* nobody reads any more what it writes: this ends as by SIGPIPE */
+	int deadlock;           /* The task is being cancelled, because the wait for it could never end. */
+	uint64_t look_ms;       /* when to look at the task, while leaving */
+	uint64_t drain_ms;      /* until then what it had written is shown; 0: it has not ended */
+	uint64_t apart_ms;      /* when to look at the task because only one stream has ended; 0: not needed */
+	int resubmits;          /* A submission without a response may have created the task. */
+	int has_earlier_output; /* An attempt that was repeated has written to stdout. */
 	int over;
 	uint64_t left_out; /* bytes that came too late for */
 	json_t *task;      /* as it ended */

@@ -10,6 +10,7 @@
 #include "dtss/tasks/indices.h"
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
+#include "dtss/tasks/warnings.h"
 
 /* ---- what is shown ---- */
 
@@ -123,6 +124,30 @@ static void end_text(const json_t *task, char *buf, size_t cap)
 	task_end(task, buf, cap);
 	if (task_is_allowed_failure(task))
 		snprintf(buf + strlen(buf), cap - strlen(buf), " (allowed)");
+}
+
+static void add_warnings(const json_t *task, char *buf, size_t cap)
+{
+	char codes[COMMAND_TEXT_MAX / 2];
+
+	warnings_codes(task, codes, sizeof codes);
+	if (codes[0])
+		snprintf(buf + strlen(buf), cap - strlen(buf), "%swarning: %s", buf[0] ? "; " : "", codes);
+}
+
+/* People see the warnings here. Programs parse this column, so they get them in the free text of the next function. */
+static void show_end(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	column->text(task, buf, cap);
+	if (people)
+		add_warnings(task, buf, cap);
+}
+
+static void show_reason(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
+{
+	column->text(task, buf, cap);
+	if (!people)
+		add_warnings(task, buf, cap);
 }
 
 static void reason_code_text(const json_t *task, char *buf, size_t cap)
@@ -317,12 +342,12 @@ static const struct column columns[] = {
 	{ "tries", "TRIES", show_tries, key_number, .member = "attempts" },
 	{ "age", "AGE", show_span, key_span, .member = "created_at" },
 	{ "runtime", "RUNTIME", show_span, key_span, .member = "started_at" },
-	{ "end", "END", show_plain, .text = end_text },
+	{ "end", "END", show_end, .text = end_text },
 	{ "waits", "WAITS FOR", show_waits, .member = "after" },
 	{ "created", "CREATED", show_time, key_text, .member = "created_at" },
 	{ "started", "STARTED", show_time, key_text, .member = "started_at" },
 	{ "finished", "FINISHED", show_time, key_text, .member = "finished_at" },
-	{ "reason", "REASON", show_plain, .text = reason_text },
+	{ "reason", "REASON", show_reason, .text = reason_text },
 	/* up to here for programs, which count them: new ones go behind these */
 	{ "command", "COMMAND", show_command, .member = "argv" },
 	{ "labels", "LABELS", show_many, .member = "labels" },
@@ -342,6 +367,7 @@ static const struct column columns[] = {
 	{ "cpu_time", "CPU TIME", show_usage, key_usage, .member = "cpu_ms" },
 	{ "item", "ITEM", show_plain, .text = item_text },
 	{ "reason_code", "REASON CODE", show_plain, .text = reason_code_text },
+	{ "warnings", "WARNINGS", show_plain, .text = warnings_codes },
 };
 
 #define PLAIN "id,state,name,queue,worker,tries,age,runtime,end,waits,created,started,finished,reason"

@@ -9,6 +9,7 @@
 #include "dtss/tasks/columns.h"
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
+#include "dtss/tasks/warnings.h"
 #include "dtss/tasks/why.h"
 
 static const char *number_text(char *buf, size_t cap, json_int_t number)
@@ -238,7 +239,7 @@ void print_members(const json_t *object)
 	json_t *value;
 
 	json_object_foreach ((json_t *)object, name, value) {
-		if (strcmp(name, "attempts") == 0 ||
+		if (strcmp(name, "attempts") == 0 || strcmp(name, "warnings") == 0 ||
 		    (json_object_get(object, "attempts") &&
 		     (strcmp(name, "reason") == 0 || strcmp(name, "reason_text") == 0)))
 			continue;
@@ -254,6 +255,7 @@ void print_members(const json_t *object)
 			print_value(value);
 		putchar('\n');
 	}
+	warnings_show(object, "warning           ");
 }
 
 /* An attempt that its agent stopped and reported is listed as lost, but is not in lost_count. */

@@ -130,7 +130,7 @@ static int attempt_status(const json_t *attempt, char *sentence, size_t cap)
 		return (int)code;
 	if (reason == DTSS_REASON_SIGNAL && signal > 0)
 		return CLI_SIGNAL + (int)signal;
-	(void)split_detail(attempt, detail, sizeof detail);
+	(void)split_detail(reason == DTSS_REASON_STRICT ? NULL : attempt, detail, sizeof detail);
 	snprintf(sentence, cap, "%s%s%s", started || !detail[0] ? dtss_reason_text(reason) : "",
 		 started && detail[0] ? ": " : "", detail);
 	if (!started)

@@ -17,6 +17,7 @@
 #include "dtss/run/parting.h"
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
+#include "dtss/tasks/warnings.h"
 #include "dtss/tasks/why.h"
 
 /*
@@ -51,6 +52,7 @@ struct wait {
 	int shown;        /* a line on the terminal */
 	int checked;      /* Each task has been checked for a deadlock. */
 	int deadlock;     /* The wait could never end, and the error has been printed. */
+	int is_unseen;    /* An event has reported the end of a task, so its warnings are not known. */
 	struct wait_meant meant;
 	struct wait_cell cells[DTSS_CELLS_MAX];
 };
@@ -127,6 +129,8 @@ static void see_task(struct wait *w, json_int_t id, json_t *task)
 		w->deadlock = deadlock_check(w->cli, id) != 0;
 	for (size_t i = task_set_from(w->set, id); i < w->set->count && nth(w, i)->id == id; i++)
 		w->set->tasks[w->set->by_id[i]].may_fail = json_is_true(json_object_get(task, "allow_failure"));
+	if (is_awaited(w, id))
+		warnings_note(w->cli, task);
 	w->stopping |= json_is_true(json_object_get(task, "stopping"));
 	task_set_see(w->set, id, task ? wait_state(task) : TASK_SET_GONE);
 }
@@ -223,6 +227,7 @@ static void see_event(struct wait *w, const json_t *event)
 {
 	uint32_t from = state_of(event, "from"), to = state_of(event, "to");
 
+	w->is_unseen |= task_set_over(to) && is_awaited(w, task_number(event, "task"));
 	if (to == DTSS_TASK_CANCELLED && (from == DTSS_TASK_LEASED || from == DTSS_TASK_RUNNING))
 		w->stopping = 1;
 	else
@@ -322,6 +327,30 @@ static int refresh(struct wait *w)
 		cell->is_skipped = 0;
 	}
 	return rc;
+}
+
+/* Asks each cell for the tasks that have warnings. A scheduler before 0.5 has none, and rejects the filter. */
+static void look_for_warnings(struct wait *w)
+{
+	struct call call = { .quiet = 1, .advisory = 1, .skips_cells = 1 };
+	char path[96];
+	json_t *task;
+	size_t at;
+
+	for (size_t i = 0; i < w->set->count; i = cell_end(w, i)) {
+		call.cell = CALL_CELL(cell_of(nth(w, i)->id));
+		for (json_int_t after = nth(w, i)->id - 1; after >= 0 && after < nth(w, cell_end(w, i) - 1)->id;
+		     after = task_number(call.json, "next")) {
+			snprintf(path, sizeof path, "/tasks?warnings=yes&limit=%d&after=%lld", LIST_PAGE,
+				 (long long)after);
+			if (call_ask(w->cli, &call, "GET", path, NULL) != 0)
+				break;
+			json_array_foreach (json_object_get(call.json, "tasks"), at, task)
+				if (is_awaited(w, task_number(task, "id")))
+					warnings_note(w->cli, task);
+		}
+	}
+	call_fini(&call);
 }
 
 /* ---- what is said ---- */
@@ -507,6 +536,8 @@ int wait_for(struct cli *cli, struct task_set *set)
 		pause_after(&w, asked_ms);
 	}
 	show_end(&w);
+	if (rc == 0 && w.is_unseen)
+		look_for_warnings(&w);
 	if (!is_told(&w))
 		wait_tell_rest(cli, set, w.failed);
 	call_fini(&w.call);

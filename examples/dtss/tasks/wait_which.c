@@ -5,14 +5,26 @@
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
 #include "dtss/tasks/view.h"
+#include "dtss/tasks/warnings.h"
 #include "dtss/tasks/wait.h"
 
 /* dtss wait: which tasks those are. */
 
+/* add() puts the tasks with an ID above after into set. */
+struct found {
+	const struct cli *cli;
+	struct task_set *set;
+	json_int_t after;
+};
+
 static int add(void *ctx, json_t *task)
 {
-	struct task_set *set = ctx;
+	const struct found *found = ctx;
+	struct task_set *set = found->set;
 
+	if (task_number(task, "id") <= found->after)
+		return 0;
+	warnings_note(found->cli, task); /* Nothing looks again at a task that has succeeded already. */
 	task_set_add(set, task_number(task, "id"), wait_state(task));
 	set->tasks[set->count - 1].may_fail = json_is_true(json_object_get(task, "allow_failure"));
 	return 0;
@@ -23,19 +35,6 @@ static json_int_t last_id(const struct task_set *set)
 	return set->count > 0 ? set->tasks[set->count - 1].id : 0; /* the oldest came first */
 }
 
-/* What came into a group while others of it were waited for. */
-struct later {
-	struct task_set set;
-	json_int_t after;
-};
-
-static int add_later(void *ctx, json_t *task)
-{
-	struct later *later = ctx;
-
-	return task_number(task, "id") > later->after ? add(&later->set, task) : 0;
-}
-
 /* An array tells of its indices, but not of one that was retried and runs by itself. */
 static int find_living(struct cli *cli, struct task_set *set)
 {
@@ -43,7 +42,7 @@ static int find_living(struct cli *cli, struct task_set *set)
 
 	(void)filter_drop(cli, "indices");
 	(void)filter_set(cli, "state", "blocked,held,delayed,ready,leased,running");
-	rc = pages_each(cli, PAGES_OLDEST, add, set);
+	rc = pages_each(cli, PAGES_OLDEST, add, &(struct found){ cli, set, 0 });
 	(void)filter_drop(cli, "state");
 	(void)filter_set(cli, "indices", "no");
 	return rc;
@@ -54,19 +53,19 @@ static int wait_for_more(struct cli *cli, const char *group, json_int_t after, i
 	int lives = group != NULL;
 
 	while (lives) {
-		struct later later = { .after = after };
+		struct task_set later = { 0 }; /* the tasks that have joined the group meanwhile */
 
 		lives = group_lives(cli, group);
-		if (pages_each(cli, PAGES_OLDEST, add_later, &later) != 0)
+		if (pages_each(cli, PAGES_OLDEST, add, &(struct found){ cli, &later, after }) != 0)
 			return CLI_FAILED;
-		if (later.set.count > 0)
-			after = last_id(&later.set);
-		else if (find_living(cli, &later.set) != 0)
+		if (later.count > 0)
+			after = last_id(&later);
+		else if (find_living(cli, &later) != 0)
 			return CLI_FAILED;
-		if (later.set.count == 0)
+		if (later.count == 0)
 			continue;
 		lives = 1;
-		status = wait_for(cli, &later.set) == CLI_OK ? status : CLI_FAILED;
+		status = wait_for(cli, &later) == CLI_OK ? status : CLI_FAILED;
 	}
 	return status;
 }
@@ -106,7 +105,7 @@ int command_wait(struct cli *cli)
 			status = CLI_USAGE;
 		task_set_add(&set, id, 0);
 	}
-	if (status == CLI_OK && chosen && pages_each(cli, PAGES_OLDEST, add, &set) != 0)
+	if (status == CLI_OK && chosen && pages_each(cli, PAGES_OLDEST, add, &(struct found){ cli, &set, 0 }) != 0)
 		status = CLI_FAILED;
 	if (status == CLI_OK && set.count == 0) {
 		if (!group || group_check(cli, group) == 0)

@@ -12,6 +12,7 @@
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
+#include "dtss/tasks/warnings.h"
 
 /* Returns the last line that is neither blank nor a note of the agent. Most programs report their error there. */
 static const char *last_line(char *text)
@@ -89,17 +90,19 @@ static void print_note(const char *title, const char *text)
 	printf("%s%s", clean[0] ? title : "", clean);
 }
 
-/* Adds the details of the task's last attempt to the scheduler's explanation, if they can be had. */
-static void print_attempt(const struct cli *cli, const json_t *answer)
+/* Adds the details of the task's last attempt to the scheduler's explanation, if they can be had. Returns the task, or NULL. */
+static json_t *print_attempt(const struct cli *cli, const json_t *answer)
 {
 	const char *why = task_text(answer, "why");
-	const int has_ended = strcmp(why, "finished") == 0 && !json_object_get(answer, "indices"),
-		  is_active = strcmp(why, "running") == 0 || strcmp(why, "leased") == 0;
+	const int is_active = strcmp(why, "running") == 0 || strcmp(why, "leased") == 0;
 	struct call call = { .quiet = 1 };
 	char remark[SENTENCE_MAX];
+	json_t *task = NULL;
 
-	if ((has_ended || is_active || strcmp(why, "delayed") == 0) &&
-	    call_ask_task(cli, &call, task_number(answer, "id")) == 0) {
+	if (call_ask_task(cli, &call, task_number(answer, "id")) == 0)
+		task = json_incref(call.json);
+	if (task && (is_active || strcmp(why, "delayed") == 0 ||
+		     (strcmp(why, "finished") == 0 && !json_object_get(answer, "indices")))) {
 		const int state = dtss_task_state_parse(task_text(call.json, "state"));
 
 		task_remark(call.json, remark, sizeof remark);
@@ -113,6 +116,7 @@ static void print_attempt(const struct cli *cli, const json_t *answer)
 			print_words(cli, &call);
 	}
 	call_fini(&call);
+	return task;
 }
 
 /* Because of whom it was skipped, and how that one ended, if that is still to be had. */
@@ -148,6 +152,7 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 {
 	const json_t *answer = call->json;
 	char clean[LOG_LINE_MAX];
+	json_t *task;
 
 	(void)id;
 
@@ -157,10 +162,11 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 	if (cli->at)
 		printf("%s: ", task_text(answer, "time"));
 	fputs(clean, stdout);
-	if (!cli->at)
-		print_attempt(cli, answer);
+	task = cli->at ? NULL : print_attempt(cli, answer);
 	print_links(cli, answer);
 	putchar('\n');
+	warnings_show(task, "  warning ");
+	json_decref(task);
 	return CLI_OK;
 }
 

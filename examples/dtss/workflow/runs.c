@@ -37,6 +37,7 @@ static void add_row(struct table *t, const struct period *period, const json_t *
 				       task_text(run, "trigger"), tries, runtime, counts,
 				       json_is_true(json_object_get(run, "removed"))    ? "tasks removed" :
 				       json_is_true(json_object_get(run, "incomplete")) ? "incomplete" :
+				       json_object_get(run, "warnings")                 ? "warnings" :
 											  "",
 				       brief });
 }

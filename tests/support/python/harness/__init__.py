@@ -10,3 +10,4 @@ from .process import BUILD, SOURCE, Process, Site, cleanup, main
 from .proxy import Proxy
 from .scheduler import Scheduler
 from .servers import Postgres, nginx, postgres, redis
+from .worker import scripted, start_scripted
