@@ -91,6 +91,14 @@ static void tell_cells(const struct server *s, struct told *told)
 	}
 }
 
+static void tell_skipping(const struct server *s)
+{
+	struct dtss_warning warning;
+
+	while (dtss_node_skipping(s->node, &warning))
+		log_line(LOG_WARNING, "%s", warning.message);
+}
+
 void tell_news(const struct server *s, struct told *told)
 {
 	if (!s->membership) /* membership_update() logs the state of a member. */
@@ -99,4 +107,5 @@ void tell_news(const struct server *s, struct told *told)
 	tell_standstill(s, told);
 	tell_trace(s, told);
 	tell_cells(s, told);
+	tell_skipping(s);
 }

@@ -532,6 +532,10 @@ DTSS_API uint32_t dtss_node_paused(const struct dtss_node *node);
 /* Since 0.5. Ends DTSS_PAUSE_OPERATOR. Returns 0 if that is durable, and 1 if you must step and call it again.
  * DTSS_E_NOT_LEADER, DTSS_E_NOSPC, DTSS_E_NOMEM; DTSS_E_UNSUPPORTED: the node is a client of another. */
 DTSS_API int dtss_node_resume(struct dtss_node *node, struct dtss_time now);
+/* Since 0.5. Returns how many scheduled times and signals this node has skipped for that enum dtss_slot. */
+DTSS_API uint64_t dtss_node_skipped(const struct dtss_node *node, uint32_t reason);
+/* Since 0.5. For a log: returns 1 and a warning, once for each schedule that has begun to skip, and then 0. */
+DTSS_API int dtss_node_skipping(struct dtss_node *node, struct dtss_warning *ret_warning);
 /* Since 0.4. Iterates over the usage, by owner and queue, of the attempts that have ended under this leader. Pass NULL for the
  * first row. Returns NULL after the last. A row is valid until any other call on the node. */
 DTSS_API const struct dtss_usage *dtss_node_usage(const struct dtss_node *node, const struct dtss_usage *previous);

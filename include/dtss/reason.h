@@ -115,6 +115,7 @@
 	X(DTSS_WARNING_REJECTED_LATE, 352, "rejected_late", "the job was rejected after its transaction")              \
 	X(DTSS_WARNING_REPEATED_STEP, 353, "repeated_step", "used one step name for several calls")                    \
 	X(DTSS_WARNING_SKIPPING, 357, "skipping", "the schedule is skipping its times")                                \
+	X(DTSS_WARNING_SIGNAL_DROPPED, 358, "signal_dropped", "a paused schedule has dropped the signal")              \
 	X(DTSS_WARNING_OVERDUE, 360, "overdue", "the schedule has had no success for too long")
 
 /* An error without a specific reason has a general one. For DTSS_E_BUSY, the code is "BUSY" and the wording dtss_strerror(). */

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <dtss/task.h>
+#include <dtss/warning.h>
 
 /*
  * A schedule submits a task whenever it is time:
@@ -52,6 +53,32 @@ enum dtss_slot {
 #define DTSS_SCHEDULE_BYTES_MAX 1048576 /* its encoded definition */
 #define DTSS_SCHEDULE_RUN_MARK "@"      /* A run's group is named SCHEDULE@ID, after the ID of its first task. */
 
+#define DTSS_SKIPS_MAX 100 /* records of skipped times that a schedule keeps; the oldest is dropped first */
+
+enum dtss_skip_flag {
+	DTSS_SKIP_SIGNAL = 1,  /* These were signals, which arrived at those times. */
+	DTSS_SKIP_PARTIAL = 2, /* The schedule runs on each worker, and the other workers got their tasks. */
+	DTSS_SKIP_FILLABLE = 4 /* A backfill from first_ns up to and including last_ns runs them. */
+};
+
+/* Consecutive scheduled times that were skipped for one reason and have not run since. This struct never grows. */
+struct dtss_skip {
+	int64_t first_ns, last_ns;
+	uint64_t count;  /* Of the times that one downtime has missed, at most 10,000 are counted. */
+	uint32_t reason; /* enum dtss_slot */
+	uint32_t flags;  /* enum dtss_skip_flag */
+};
+
+/* More about a schedule as it stands. Since 0.5. */
+struct dtss_schedule_status {
+	size_t size;
+	const struct dtss_skip *skips; /* oldest first */
+	size_t skip_count;
+	uint64_t unlisted; /* skips whose records were dropped, or which an earlier release made */
+	const struct dtss_warning *warnings;
+	size_t warning_count;
+};
+
 /* Zero is the default everywhere. */
 struct dtss_schedule {
 	size_t size;
@@ -76,6 +103,8 @@ struct dtss_schedule {
 	 * DTSS_SCHEDULE_GET. It is not part of the definition. */
 	const void *zone_data;
 	size_t zone_len;
+	/* Since 0.5. It is set in a view and is not part of the definition. NULL: there is nothing to report. */
+	const struct dtss_schedule_status *status;
 };
 
 /* A schedule as it stands. */

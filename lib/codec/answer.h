@@ -53,6 +53,11 @@ void answer_get_health(struct pass *p, struct dtss_answer *a);
 size_t answer_warning_count(const struct answer_held *held, size_t task_count);
 void answer_put_warnings(struct wire_out *out, const struct dtss_warning *warnings, size_t count);
 void answer_get_warnings(struct pass *p, struct answer_held *held);
+void answer_get_warning(struct pass *p, struct dtss_warning *w);
+/* body/schedule.c: the status of the first count schedules. answer_status_news() returns LINKS_NEWS_STATUS or 0. */
+uint32_t answer_status_news(const struct dtss_answer *a, size_t count);
+void answer_put_status(struct wire_out *out, const struct dtss_answer *a, size_t count);
+void answer_get_status(struct pass *p, const struct dtss_answer *a);
 /* As dtss_node_answer_links() of the node that gave the answer. */
 int answer_task_links(const struct answer_held *answer, size_t i, struct dtss_task_links *ret_links);
 

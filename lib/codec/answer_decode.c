@@ -110,6 +110,8 @@ static void answer_get_news(struct pass *p, struct answer_held *held)
 	p->in.failed |= (news & LINKS_NEWS_ERROR) && (held->reason == 0 || held->answer.result >= 0);
 	if (news & LINKS_NEWS_WARNINGS)
 		answer_get_warnings(p, held);
+	if (news & LINKS_NEWS_STATUS)
+		answer_get_status(p, &held->answer);
 	if ((news & ~(WIRE_NEWS_KIND | WIRE_NEWS_VALUE | LINKS_NEWS_KNOWN)) != 0)
 		p->in.left = 0;
 }

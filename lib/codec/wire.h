@@ -59,6 +59,7 @@ enum wire_kind {
 	WIRE_CELL_COPY = 24,
 	WIRE_RUN = 25, /* values of lib/codec/run_record.c */
 	WIRE_WORKFLOW = 26,
+	WIRE_SKIPS = 27,   /* a value of lib/codec/skip_record.c */
 	WIRE_MESSAGE = 32, /* + enum dtss_message_type */
 	WIRE_ASSIGN = 40,  /* an ASSIGN that names a heartbeat: its number, then as the one without */
 	WIRE_BATCH = 48,
@@ -134,7 +135,8 @@ enum links_news {
 	LINKS_NEWS_REASONS = 64,     /* the reason for the state of each task that has links */
 	LINKS_NEWS_ERROR = 128,      /* the specific reason for an error */
 	LINKS_NEWS_WARNINGS = 65536, /* those of the request and of each task */
-	LINKS_NEWS_KNOWN = 65536 + 255
+	LINKS_NEWS_STATUS = 131072,  /* the status of each schedule */
+	LINKS_NEWS_KNOWN = 131072 + 65536 + 255
 };
 enum batch_news { BATCH_NEWS_ACTORS = 1 }; /* their names, and for each event which of them */
 

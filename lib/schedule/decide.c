@@ -104,10 +104,36 @@ int64_t timetable_next_run(const struct timetable *t, int64_t after_ns)
 	return slot;
 }
 
-uint64_t timetable_count(const struct timetable *t, struct span span, uint64_t max, int64_t *last_ns)
+/* Returns an instant from which the first slot at or after from_ns is found. */
+static int64_t timetable_before(const struct timetable *t, int64_t from_ns)
 {
 	const int64_t next = plan_next(t->plan, t->zone, t->slots->decided_ns);
-	int64_t slot = in_step(t->plan, next != NONE ? next : t->slots->decided_ns, span.first_ns - 1);
+
+	return in_step(t->plan, next != NONE ? next : t->slots->decided_ns, from_ns - 1);
+}
+
+static struct timetable timetable_whole(const struct timetable *t)
+{
+	static const struct slots none_ran = { 0 };
+
+	return (struct timetable){ t->plan, t->zone, &none_ran };
+}
+
+int timetable_has(const struct timetable *t, int64_t slot_ns)
+{
+	return plan_next(t->plan, t->zone, timetable_before(t, slot_ns)) == slot_ns;
+}
+
+int64_t timetable_first_run(const struct timetable *t, int64_t from_ns)
+{
+	const struct timetable all = timetable_whole(t);
+
+	return timetable_next_run(&all, timetable_before(t, from_ns));
+}
+
+uint64_t timetable_count(const struct timetable *t, struct span span, uint64_t max, int64_t *last_ns)
+{
+	int64_t slot = timetable_before(t, span.first_ns);
 	uint64_t count = 0;
 
 	while (count < max && (slot = plan_next(t->plan, t->zone, slot)) <= span.last_ns) {
@@ -146,6 +172,17 @@ static int64_t slots_but(const struct timetable *t, int64_t slot, int64_t end_ns
 	return high;
 }
 
+uint64_t timetable_clip(const struct timetable *t, struct span *span)
+{
+	const struct timetable all = timetable_whole(t);
+	const int64_t before = timetable_before(t, span->first_ns), first = timetable_next(&all, before);
+
+	if (first > span->last_ns)
+		return 0;
+	*span = (struct span){ first, slots_but(&all, first, span->last_ns + 1, 0) };
+	return slots_between(&all, before, span->last_ns + 1, SLOT_COUNT_MAX);
+}
+
 /* If all missed slots came at once, an overlap of skip or queue_one would drop nearly all of them. */
 static void decide_run(struct decision *d, const struct plan *plan, int64_t slot)
 {
@@ -169,6 +206,10 @@ static void decide_skip_but(struct decision *d, const struct timetable *t, int64
 {
 	int64_t last = slots_but(t, slot, end_ns, keep);
 
+	/* S64: after the clock was set back, one record must not enclose slots that ran. */
+	for (const struct span *ran = t->slots->ran.at; ran < t->slots->ran.at + t->slots->ran.count; ran++)
+		if (slot < ran->first_ns && ran->first_ns < last)
+			last = slots_but(t, slot, ran->first_ns, 0);
 	decide_skip(d, last, slots_between(t, in_step(t->plan, slot, slot - 1), last + 1, SLOT_COUNT_MAX), reason);
 }
 
@@ -187,8 +228,7 @@ static uint64_t missed_cap(const struct timetable *t, int64_t slot, int64_t late
 /* Slots that ran count against the cap. Else a clock that was behind and is corrected would run stale ones in their place. */
 static uint64_t missed_runs(const struct timetable *t, int64_t slot, int64_t late_ns, int64_t wall_ns)
 {
-	static const struct slots none_ran = { 0 };
-	const struct timetable all = { t->plan, t->zone, &none_ran };
+	const struct timetable all = timetable_whole(t);
 	const struct spans *ran = &t->slots->ran;
 	uint64_t cap = missed_cap(t, slot, late_ns, wall_ns);
 
@@ -217,7 +257,7 @@ void timetable_decide(const struct timetable *t, int64_t wall_ns, struct decisio
 	int64_t slot = timetable_next(t, t->slots->decided_ns), late = wall_ns - DTSS_SLOT_LATE_MS * (int64_t)NS_PER_MS;
 
 	memset(ret_decision, 0, sizeof *ret_decision);
-	ret_decision->slot_ns = slot;
+	ret_decision->slot_ns = ret_decision->first_ns = slot;
 	if (slot == NONE || slot + splay_of(t->plan, slot) > wall_ns) {
 		ret_decision->what = DECIDE_WAIT;
 		ret_decision->slot_ns = slot == NONE ? NONE : slot + splay_of(t->plan, slot);

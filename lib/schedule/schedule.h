@@ -19,9 +19,10 @@ void spans_add(struct spans *spans, int64_t slot_ns, int64_t now_ns);
 /* What is to be done now. */
 struct decision {
 	enum { DECIDE_WAIT, DECIDE_RUN, DECIDE_RUN_NEXT /* in its turn, if it is behind */, DECIDE_SKIP } what;
-	int64_t slot_ns; /* WAIT: when to ask again, by the wall clock; INT64_MAX: never. SKIP: the last of them */
-	int64_t came_ns; /* RUN_NEXT: the slot with its splay */
-	uint64_t count;  /* SKIP: so many; at most SLOT_COUNT_MAX are counted */
+	int64_t slot_ns;  /* WAIT: when to ask again, by the wall clock; INT64_MAX: never. SKIP: the last of them */
+	int64_t first_ns; /* SKIP: the first of them */
+	int64_t came_ns;  /* RUN_NEXT: the slot with its splay */
+	uint64_t count;   /* SKIP: so many; at most SLOT_COUNT_MAX are counted */
 	uint32_t reason;
 };
 
@@ -42,6 +43,12 @@ int64_t timetable_next(const struct timetable *t, int64_t after_ns);
 int64_t timetable_next_run(const struct timetable *t, int64_t after_ns);
 /* Counts up to max slots in a span, past or future, without the days that are left out. Sets last_ns if there is one. */
 uint64_t timetable_count(const struct timetable *t, struct span span, uint64_t max, int64_t *last_ns);
+/* The next three also look at the past, and do not pass over slots that ran. */
+int timetable_has(const struct timetable *t, int64_t slot_ns);
+/* Returns the first slot at or after from_ns that is not on an excluded day, or INT64_MAX. */
+int64_t timetable_first_run(const struct timetable *t, int64_t from_ns);
+/* Counts up to SLOT_COUNT_MAX slots in a span. If there are any, it shrinks the span to the first and the last. */
+uint64_t timetable_clip(const struct timetable *t, struct span *span);
 
 /*
  * A regular run that overlaps a backfill waits its turn, whatever the overlap policy would drop. So does one that overlaps

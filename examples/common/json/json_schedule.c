@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/file_pattern.h"
+#include "common/json/json_warning.h"
 #include "common/units.h"
 
 /* Schedules, as struct dtss_schedule has them. */
@@ -395,6 +396,50 @@ static void last_group_write(struct text *t, const struct json_field *field, con
 	text_put_string(t, field->name, name);
 }
 
+#define SKIP(member) JSON_AT(struct dtss_skip, member)
+#define SKIP_FLAG(flag) .kind = &kind_truth, SKIP(flags), .bit = (flag)
+
+static const struct json_field skip_fields[] = {
+	{ .name = "first", .kind = &kind_time, SKIP(first_ns), .flags = JSON_THERE },
+	{ .name = "last", .kind = &kind_time, SKIP(last_ns), .flags = JSON_THERE },
+	{ .name = "count", .kind = &kind_number, SKIP(count), .flags = JSON_THERE },
+	{ .name = "reason", .kind = &kind_word, SKIP(reason), .flags = JSON_THERE, .words = &reasons },
+	{ .name = "signal", SKIP_FLAG(DTSS_SKIP_SIGNAL), .about = "These were signals, which arrived at those times" },
+	{ .name = "partial", SKIP_FLAG(DTSS_SKIP_PARTIAL), .about = "Only some of the workers skipped them" },
+	{ .name = "fillable",
+	  SKIP_FLAG(DTSS_SKIP_FILLABLE),
+	  .about = "A backfill from first up to and including last runs them" },
+};
+static const struct json_shape skip_shape = { JSON_SHAPE("SkippedTimes", skip_fields, struct dtss_skip),
+					      .tolerant = 1 };
+
+static const struct json_field status_fields[] = {
+	{ .name = "skipped_times",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct dtss_schedule_status, skips, skip_count),
+	  .of = &skip_shape,
+	  .since = "0.5",
+	  .about = "The latest 100 records of times that were skipped and have not run since, oldest first" },
+	{ .name = "warnings",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct dtss_schedule_status, warnings, warning_count),
+	  .of = &json_warning,
+	  .since = "0.5" },
+};
+static const struct json_shape status_shape = { JSON_SHAPE("ScheduleStatus", status_fields,
+							   struct dtss_schedule_status) };
+static const struct json_field status_within[] = { { .kind = &kind_members, AT(status), .of = &status_shape } };
+static const struct json_shape schedule_status = { JSON_SHAPE("ScheduleStatus", status_within, struct dtss_schedule) };
+
+/* The member is present even if it is 0, so that a client can tell that this release keeps records. */
+static void unlisted_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct dtss_schedule_view *view = base;
+
+	if (view->skips > 0)
+		text_put_number(t, field->name, view->schedule->status ? view->schedule->status->unlisted : 0);
+}
+
 static const struct json_field view_fields[] = {
 	{ .kind = &kind_members, VIEW(schedule), .of = &json_schedule },
 	{ .name = "paused", .kind = &kind_truth, VIEW(paused), .flags = JSON_THERE },
@@ -419,6 +464,13 @@ static const struct json_field view_fields[] = {
 	  VIEW(skipped_for),
 	  .words = &reasons,
 	  .about = "Why that scheduled time was skipped" },
+	{ .name = "skips_unlisted",
+	  .kind = &kind_number,
+	  .write = unlisted_write,
+	  VIEW(skips),
+	  .since = "0.5",
+	  .about = "Number of skips whose records were dropped, or which an earlier release made" },
+	{ .kind = &kind_members, VIEW(schedule), .of = &schedule_status },
 };
 const struct json_shape json_schedule_view = { JSON_SHAPE("ScheduleView", view_fields, struct dtss_schedule_view),
 					       .tolerant = 1 };

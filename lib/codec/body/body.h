@@ -43,8 +43,9 @@ const struct request_encoding *request_encoding(uint32_t type); /* NULL: the typ
 /* The output of an answer_writer is always the first member of this structure. Only a list that may be cut needs the rest. */
 struct answer_out {
 	struct wire_out wire;
-	size_t budget;     /* the size in bytes at which the list is cut */
-	size_t task_count; /* of the response; the writer lowers it if it leaves tasks out */
+	size_t budget;         /* the size in bytes at which the list is cut */
+	size_t task_count;     /* of the response; the writer lowers it if it leaves tasks out */
+	size_t schedule_count; /* how many schedules the writer has written */
 };
 
 #define ANSWER_TAIL_BYTES 32 /* after a list: where it continues, the number of links, and the extension bits */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/answer.h"
 #include "codec/body/body.h"
 #include "codec/schedule_record.h"
+#include "codec/skip_record.h"
 
 /* The requests about schedules and signals. */
 
@@ -87,6 +89,7 @@ void answer_put_schedules(struct wire_out *out, const struct dtss_answer *a)
 		break;
 	}
 	wire_put32(out, more);
+	((struct answer_out *)out)->schedule_count = i;
 }
 
 void answer_get_schedules(struct pass *p, struct dtss_answer *a)
@@ -100,4 +103,64 @@ void answer_get_schedules(struct pass *p, struct dtss_answer *a)
 	a->u.schedules.views = views;
 	a->u.schedules.count = count;
 	a->u.schedules.more = wire_get32(&p->in);
+}
+
+uint32_t answer_status_news(const struct dtss_answer *a, size_t count)
+{
+	while (count > 0)
+		if (a->u.schedules.views[--count].schedule->status != NULL)
+			return LINKS_NEWS_STATUS;
+	return 0;
+}
+
+void answer_put_status(struct wire_out *out, const struct dtss_answer *a, size_t count)
+{
+	static const struct dtss_schedule_status none = { 0 };
+
+	wire_put32(out, (uint32_t)count);
+	for (const struct dtss_schedule_view *view = a->u.schedules.views; count-- > 0; view++) {
+		const struct dtss_schedule_status *status = view->schedule->status ? view->schedule->status : &none;
+
+		wire_put64(out, status->unlisted);
+		wire_put32(out, (uint32_t)status->skip_count);
+		for (size_t i = 0; i < status->skip_count; i++)
+			skip_put(out, &status->skips[i]);
+		answer_put_warnings(out, status->warnings, status->warning_count);
+	}
+}
+
+/* Returns 1 if the status is not empty. */
+static int answer_get_one_status(struct pass *p, struct dtss_schedule_status *to)
+{
+	struct dtss_warning *warnings, first_warning;
+	struct dtss_skip *skips, first_skip;
+
+	to->size = sizeof *to;
+	to->unlisted = wire_get64(&p->in);
+	to->skip_count = pass_count(p, DTSS_SKIPS_MAX, SKIP_BYTES);
+	to->skips = skips = pass_array(p, to->skip_count, sizeof *skips);
+	for (size_t i = 0; i < to->skip_count; i++)
+		skip_get(&p->in, skips != NULL ? &skips[i] : &first_skip);
+	to->warning_count = pass_count(p, DTSS_WARNINGS_MAX, 1);
+	to->warnings = warnings = pass_array(p, to->warning_count, sizeof *warnings);
+	for (size_t i = 0; i < to->warning_count; i++)
+		answer_get_warning(p, warnings != NULL ? &warnings[i] : &first_warning);
+	return to->unlisted > 0 || to->skip_count + to->warning_count > 0;
+}
+
+void answer_get_status(struct pass *p, const struct dtss_answer *a)
+{
+	const size_t count = pass_count(p, DTSS_SCHEDULES_MAX, 16);
+	struct dtss_schedule_status *all = pass_array(p, count, sizeof *all), first;
+	int has_any = 0;
+
+	p->in.failed |= a->type != DTSS_REQUEST_SCHEDULE || a->result < 0 || count != a->u.schedules.count;
+	for (size_t i = 0; i < count && !p->in.failed; i++) {
+		if (!answer_get_one_status(p, all != NULL ? &all[i] : &first))
+			continue;
+		has_any = 1;
+		if (all != NULL && a->u.schedules.views != NULL) /* The decoder still owns the schedule. */
+			((struct dtss_schedule *)a->u.schedules.views[i].schedule)->status = &all[i];
+	}
+	p->in.failed |= !has_any;
 }

@@ -29,6 +29,20 @@ void answer_put_warnings(struct wire_out *out, const struct dtss_warning *warnin
 	}
 }
 
+void answer_get_warning(struct pass *p, struct dtss_warning *w)
+{
+	const char *message;
+
+	w->reason = wire_get32(&p->in);
+	w->subject = wire_get32(&p->in);
+	w->attempt = wire_get32(&p->in);
+	w->index = wire_get32(&p->in);
+	w->count = wire_get64(&p->in);
+	message = pass_name(p, DTSS_WARNING_LEN_MAX);
+	if (!p->in.failed)
+		memcpy(w->message, message, strlen(message) + 1);
+}
+
 void answer_get_warnings(struct pass *p, struct answer_held *held)
 {
 	const size_t count = pass_count(p, (DTSS_LIST_MAX + 1) * (size_t)DTSS_WARNINGS_MAX, WARNING_BYTES_MIN);
@@ -37,18 +51,11 @@ void answer_get_warnings(struct pass *p, struct answer_held *held)
 	p->in.failed |= count == 0 || held->answer.result < 0;
 	for (size_t i = 0; i < count && !p->in.failed; i++) {
 		struct dtss_warning *w = all != NULL ? &all[i] : &first;
-		const char *message;
 
-		w->reason = wire_get32(&p->in);
-		w->subject = wire_get32(&p->in);
-		w->attempt = wire_get32(&p->in);
-		w->index = wire_get32(&p->in);
-		w->count = wire_get64(&p->in);
-		message = pass_name(p, DTSS_WARNING_LEN_MAX);
+		answer_get_warning(p, w);
 		p->in.failed |= w->subject != DTSS_SUBJECT_SUBMISSION && w->index >= answer_task_count(&held->answer);
 		if (p->in.failed)
 			return;
-		memcpy(w->message, message, strlen(message) + 1);
 		if (w->subject == DTSS_SUBJECT_TASK && held->links != NULL && w->index < held->link_count)
 			((struct dtss_task_links *)held->links)[w->index].warnings |= dtss_warning_bit(w->reason);
 	}

@@ -78,7 +78,8 @@ struct node_ops {
 	struct node_queue bulk;             /* MANY requests that wait for their parts */
 	uint64_t retried[NODE_RETRIED_MAX]; /* a ring of the IDs that were last retried or removed */
 	uint64_t retried_count;
-	int has_files;            /* 1: tasks may have uploads and artifacts. */
+	uint64_t skipped[DTSS_SLOT_ENUM_END]; /* scheduled times and signals, by reason */
+	int has_files;                        /* 1: tasks may have uploads and artifacts. */
 	char files_expected[192]; /* Otherwise, the reason from dtss_node_files(); "": the program stores no files. */
 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "schedule/schedule.h"
+#include "schedule/skips.h"
 #include "support/codec/codec_samples.h"
 
 /* What a node keeps of its schedules. */
@@ -108,6 +108,27 @@ int again_slots(const void *data, size_t len, const struct dtss_mem *mem, void *
 		*ret_len = slots_encode(slots, buf, CODEC_SAMPLE_BYTES);
 	if (slots)
 		mem->release(mem->ctx, slots, sizeof *slots);
+	return error;
+}
+
+size_t encode_skips(void *buf, size_t cap)
+{
+	static const struct skips skips = {
+		1, 2, 9, 2, { { 3, 4, 5, DTSS_SLOT_MISSED, 0 }, { 6, 7, 2, DTSS_SLOT_PAUSED, DTSS_SKIP_SIGNAL } }
+	};
+
+	return skips_encode(&skips, buf, cap);
+}
+
+int again_skips(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len)
+{
+	struct skips *skips = mem->alloc(mem->ctx, sizeof *skips);
+	const int error = skips ? skips_decode(skips, data, len) : DTSS_E_NOMEM;
+
+	if (error == DTSS_OK)
+		*ret_len = skips_encode(skips, buf, CODEC_SAMPLE_BYTES);
+	if (skips)
+		mem->release(mem->ctx, skips, sizeof *skips);
 	return error;
 }
 

@@ -47,6 +47,22 @@ void link_same_spec(const struct dtss_task_spec *sample, const struct dtss_task_
 	free(a);
 }
 
+static void same_status(const struct dtss_schedule_status *sample, const struct dtss_schedule_status *got)
+{
+	ck_assert_int_eq(got == NULL, sample == NULL);
+	if (got == NULL || sample == NULL)
+		return;
+	ck_assert_uint_eq(got->unlisted, sample->unlisted);
+	ck_assert_uint_eq(got->skip_count, sample->skip_count);
+	for (size_t i = 0; i < sample->skip_count; i++)
+		ck_assert_mem_eq(&got->skips[i], &sample->skips[i], sizeof *got->skips);
+	ck_assert_uint_eq(got->warning_count, sample->warning_count);
+	for (size_t i = 0; i < sample->warning_count; i++) {
+		ck_assert_mem_eq(&got->warnings[i], &sample->warnings[i], offsetof(struct dtss_warning, message));
+		ck_assert_str_eq(got->warnings[i].message, sample->warnings[i].message);
+	}
+}
+
 void link_same_schedule(const struct dtss_schedule *sample, const struct dtss_schedule *got)
 {
 	struct dtss_schedule copy;
@@ -64,6 +80,8 @@ void link_same_schedule(const struct dtss_schedule *sample, const struct dtss_sc
 	ck_assert_uint_eq(got->zone_len, 0);
 	SEEN(zone_data);
 	SEEN(zone_len);
+	same_status(sample->status, got->status);
+	SEEN(status);
 	for (size_t i = 0; i == 0 || i < sample->task_count; i++)
 		link_same_spec(&sample->task[i], &got->task[i]);
 	SEEN(task);

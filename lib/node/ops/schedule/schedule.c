@@ -77,13 +77,6 @@ static void slots_prune(struct dtss_node *n, struct node_schedule *one)
 	workflow_add_repairs(n, one);
 }
 
-void slots_skip(struct slots *slots, int64_t slot_ns, uint64_t count, uint32_t reason)
-{
-	slots->skips += count;
-	slots->skipped_ns = slot_ns;
-	slots->skipped_for = reason;
-}
-
 /* The room for both is asked for before: a slot whose task is there must not come again. */
 static int submit_task(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one,
 		       const struct schedule_run *run, dtss_task_id *ret_id)
@@ -140,6 +133,7 @@ int schedule_submit(struct dtss_node *n, struct dtss_time now, struct node_sched
 		return rc;
 	if (slot_ns % CRON_SECOND_NS == 0) /* Other times are those of slot_by_hand(). */
 		spans_add(&slots->ran, slot_ns, slots->decided_ns);
+	schedule_skips_ran(n, now, one, slot_ns);
 	slots->runs++;
 	slots->last_ns = slot_ns;
 	slots->last_task = id.v;
@@ -220,7 +214,7 @@ static int schedule_try(struct dtss_node *n, struct dtss_time now, struct node_s
 
 	if (rc == 0 || rc == DTSS_E_NOMEM)
 		return rc;
-	slots_skip(&one->slots, slot_ns, 1, DTSS_SLOT_REFUSED);
+	schedule_skip(n, now, one, slot_ns, DTSS_SLOT_REFUSED);
 	return 0;
 }
 
@@ -274,9 +268,9 @@ static int schedule_run(struct dtss_node *n, struct dtss_time now, struct node_s
 	if (one->plan.def.overlap == DTSS_OVERLAP_QUEUE && slots->queued_ns == 0)
 		slots->queued_ns = slot_ns;
 	else if (one->plan.def.overlap == DTSS_OVERLAP_QUEUE)
-		slots_skip(slots, slots->queued_ns, 1, DTSS_SLOT_RUNNING), slots->queued_ns = slot_ns;
+		schedule_skip(n, now, one, slots->queued_ns, DTSS_SLOT_RUNNING), slots->queued_ns = slot_ns;
 	else
-		slots_skip(slots, slot_ns, 1, DTSS_SLOT_RUNNING);
+		schedule_skip(n, now, one, slot_ns, DTSS_SLOT_RUNNING);
 	return 0;
 }
 
@@ -316,16 +310,16 @@ int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_sched
 	if (backlog < 0)
 		rc = backlog;
 	else if (slots->paused)
-		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_PAUSED);
+		schedule_skip(n, now, one, signal->at_ns, DTSS_SLOT_PAUSED);
 	else if (node_pause_by_operator(&n->pause) ||
 		 (one->plan.def.overlap != DTSS_OVERLAP_QUEUE && schedule_awaits_report(n, now, one)))
 		rc = DTSS_E_FULL; /* The schedule owes the run, as if its queue were full. */
 	else if (slots->live_count > 0 && one->plan.def.overlap == DTSS_OVERLAP_SKIP && backlog == BACKLOG_NONE)
-		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_RUNNING);
+		schedule_skip(n, now, one, signal->at_ns, DTSS_SLOT_RUNNING);
 	else
 		rc = signal_submit(n, now, one, signal->at_ns, signal->payload, backlog);
 	if (rc < 0 && rc != DTSS_E_NOMEM && rc != DTSS_E_FULL) { /* No waiting would mend that. */
-		slots_skip(slots, signal->at_ns, 1, DTSS_SLOT_REFUSED);
+		schedule_skip(n, now, one, signal->at_ns, DTSS_SLOT_REFUSED);
 		rc = 0;
 	}
 	slots->signal_skips += slots->skips - before.skips;
@@ -434,7 +428,8 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 			return 0;
 		}
 		if (d.what == DECIDE_SKIP)
-			slots_skip(&one->slots, d.slot_ns, d.count, d.reason);
+			schedule_skip_span(n, now, one,
+					   (struct dtss_skip){ d.first_ns, d.slot_ns, d.count, d.reason, 0 });
 		else
 			rc = schedule_run(n, now, one, d.slot_ns);
 		after_run_outdate(n, one->plan.def.name, before.decided_ns + 1, d.slot_ns);

@@ -15,6 +15,7 @@ struct node_request;
  *
  *	schedule/NAME   the definition                 put by a request
  *	slots/NAME      how far it has come            put beside each task that it submits, in the same batch
+ *	skips/NAME      the times that it has skipped  put in the batch of the decision
  *	zone/NAME       the bytes of a time zone       as the program gave it when a schedule named it first
  */
 struct node_zone {
@@ -51,6 +52,7 @@ struct node_schedule {
 	int64_t waits_since_ns;       /* since when its next time has waited for a worker's report; 0: it does not */
 	int is_ending;                /* 1: its timetable is being replaced, so no time can wait any longer */
 	uint32_t previous_sum;        /* the checksum of the definition before this one; it is not stored */
+	int is_unlogged;              /* 1: dtss_node_skipping() has yet to report it */
 	size_t heap_at;
 	int64_t admitted_ns; /* the scheduled time whose run a request has admitted and is submitting; 0: none */
 };
@@ -70,6 +72,8 @@ struct node_schedules {
 	struct slot_task *task; /* room for one */
 	size_t notices;         /* values of notice.c */
 	uint64_t notices_ns;    /* when to look at them again; mono */
+	size_t unlogged;        /* at least as many as there are schedules with is_unlogged */
+	size_t log_at;          /* where the search for them goes on */
 };
 
 /* One run that is about to be submitted. */
@@ -96,6 +100,12 @@ static inline struct timetable schedule_timetable(const struct node_schedule *on
 	struct timetable t = { &one->plan, one->zone != NULL ? &one->zone->zone : NULL, &one->slots };
 
 	return t;
+}
+
+/* Returns 1 if the schedule's first task allows that warning. */
+static inline int schedule_allows(const struct node_schedule *one, uint32_t warning)
+{
+	return (one->plan.task->allow & DTSS_WARNING_BIT(warning)) != 0;
 }
 
 /* 0: there is nothing that could be due. */
@@ -137,6 +147,23 @@ int workflow_run_since(const struct dtss_node *n, const struct node_schedule *on
 /* Cancels the run's tasks, except for those that wait for the rest of the run in order to clean up. */
 void workflow_run_cancel(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one, uint64_t run);
 
+/* schedule_skips.c. Without memory, these discard the batch. After a skip or a run, the caller must call schedule_save(). */
+struct keep;
+/* Counts and records skipped times, or a skipped signal. */
+void schedule_skip_span(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, struct dtss_skip skip);
+/* Takes a time out of the records. Call it when the time gets a task, before slots.last_ns is updated. */
+void schedule_skips_ran(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one, int64_t slot_ns);
+void schedule_skips_delete(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one);
+/* Adds the records and the warning "skipping" to a status. */
+void schedule_skips_show(const struct dtss_node *n, struct keep *k, const struct node_schedule *one,
+			 struct dtss_schedule_status *status);
+
+static inline void schedule_skip(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns,
+				 uint32_t reason)
+{
+	schedule_skip_span(n, now, one, (struct dtss_skip){ slot_ns, slot_ns, 1, reason, 0 });
+}
+
 /* schedule_heap.c */
 void schedule_heap_insert(struct node_schedules *all, struct node_schedule *one); /* there is room */
 void schedule_heap_remove(struct node_schedules *all, struct node_schedule *one);
@@ -148,6 +175,8 @@ void schedule_leave(struct node_schedules *all, struct node_schedule *one);
 
 /* schedule_view.c: into the request's answer */
 void schedule_view(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at, size_t count);
+/* Appends a copy of the warning. */
+void schedule_status_warn(struct keep *k, struct dtss_schedule_status *status, const struct dtss_warning *warning);
 /* Answers with that schedule and its time zone file. */
 void schedule_get(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at);
 void schedule_list(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -183,7 +212,6 @@ int schedule_submit_file(struct dtss_node *n, struct dtss_time now, struct node_
 struct dtss_task_filter schedule_unfinished(const char *label, const char *value); /* selects tasks by a label */
 /* 1: that living task was submitted at wall_ns or later; DTSS_E_NOMEM. */
 int schedule_task_since(const struct dtss_node *n, uint64_t task, int64_t wall_ns);
-void slots_skip(struct slots *slots, int64_t slot_ns, uint64_t count, uint32_t reason);
 int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, uint64_t number,
 		    const struct signal *signal); /* DTSS_E_FULL, DTSS_E_NOMEM: nothing was done */
 int64_t slot_by_hand(int64_t wall_ns);
@@ -203,6 +231,8 @@ void schedule_each_free(struct dtss_node *n, struct node_schedule *one);
 int schedule_signal_put(struct dtss_node *n, struct dtss_time now, const char *name, const char *payload,
 			size_t *ret_count,
 			size_t *ret_tasks); /* 0 and how many schedules have it; DTSS_E_FULL, DTSS_E_NOMEM */
+/* Warns the sender if a paused schedule will drop the signal. Returns 1 if it has answered the request with an error. */
+int schedule_signal_warn(struct dtss_node *n, struct node_request *r, const char *name);
 int schedule_has_signal(const struct node_schedule *one, const char *name); /* 1: the signal starts a run of it. */
 int schedule_signals_run(struct dtss_node *n, struct dtss_time now);        /* one step, if any is due; DTSS_E_NOMEM */
 /* Follows the oldest signal that it owes a run. 1: it did; 0: there is none, or still no room; DTSS_E_NOMEM. */

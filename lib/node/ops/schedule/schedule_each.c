@@ -206,7 +206,7 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 		return rc;
 	if (rc != 0) {
 		if (slots->each_after[0] == '\0')
-			slots_skip(slots, slots->each_ns, 1, DTSS_SLOT_AWAY);
+			schedule_skip(n, now, one, slots->each_ns, DTSS_SLOT_AWAY);
 		slots->each_ns = 0;
 		return 1;
 	}
@@ -227,7 +227,7 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 		live = 0;
 	}
 	if (live != 0 && one->plan.def.overlap == DTSS_OVERLAP_SKIP) {
-		slots_skip(slots, slots->each_ns, 1, DTSS_SLOT_RUNNING);
+		schedule_skip(n, now, one, slots->each_ns, DTSS_SLOT_RUNNING);
 		return 1;
 	}
 	if (each_room(n, one) != 0)
@@ -240,6 +240,6 @@ int schedule_each(struct dtss_node *n, struct dtss_time now, struct node_schedul
 	if (rc == 0)
 		each_put(one, number, slots->last_task, run.backlog);
 	else if (rc != DTSS_E_NOMEM)
-		slots_skip(slots, slots->each_ns, 1, DTSS_SLOT_REFUSED);
+		schedule_skip(n, now, one, slots->each_ns, DTSS_SLOT_REFUSED);
 	return rc == DTSS_E_NOMEM ? rc : 1;
 }

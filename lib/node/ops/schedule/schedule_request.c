@@ -77,6 +77,7 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 		old->plan.def = def;
 		old->is_ending = 0;
 		made->slots = old->slots;
+		made->is_unlogged = old->is_unlogged;
 		if ((def.task_count > 0) != (made->plan.def.task_count > 0))
 			made->slots.last_task = 0; /* Clients derive the last run's group from it. */
 		if (rc == 0)
@@ -284,6 +285,7 @@ static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct no
 		n->torn = 1; /* The definition is gone, but the schedule would keep running. */
 	if (rc == 0) {
 		(void)workflow_describe(n, now, one, NULL); /* One that stays applies only to the same tasks. */
+		schedule_skips_delete(n, now, one);
 		after_run_outdate(n, one->plan.def.name, INT64_MIN, INT64_MAX);
 		schedule_owed_forget(all, one);
 		schedule_leave(all, one);
@@ -349,6 +351,8 @@ static void schedule_take_signal(struct dtss_node *n, struct dtss_time now, stru
 		node_answer_invalid(n, r, "payload", "at most 65536 bytes");
 		return;
 	}
+	if (schedule_signal_warn(n, r, request->name))
+		return;
 	rc = schedule_signal_put(n, now, request->name, request->payload, &count, &tasks);
 	if (rc == DTSS_E_FULL)
 		node_answer_words(r, &full);

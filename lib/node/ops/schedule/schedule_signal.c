@@ -4,6 +4,7 @@
 #include <string.h>
 #include "codec/scope.h"
 #include "core/driver.h"
+#include "node/kernel/warn.h"
 #include "node/ops/ops.h"
 
 /*
@@ -112,6 +113,27 @@ int schedule_signals_load(struct dtss_node *n)
 int schedule_has_signal(const struct node_schedule *one, const char *name)
 {
 	return one->plan.def.signal != NULL && scope_reaches(name, one->plan.def.signal, one->plan.def.task->owner);
+}
+
+int schedule_signal_warn(struct dtss_node *n, struct node_request *r, const char *name)
+{
+	char message[DTSS_WARNING_LEN_MAX + 1];
+
+	for (size_t i = 0; i < n->ops->schedules.count; i++) {
+		const struct node_schedule *one = n->ops->schedules.names[i];
+
+		if (!one->slots.paused || !schedule_has_signal(one, name) ||
+		    schedule_allows(one, DTSS_WARNING_SIGNAL_DROPPED) ||
+		    !dtss_principal_may_schedule(r->principal, DTSS_RIGHT_READ, &one->plan.def))
+			continue;
+		(void)snprintf(message, sizeof message,
+			       "schedule %s is paused and drops this signal; run dtss schedule resume, and send the "
+			       "signal again",
+			       one->plan.def.name);
+		if (node_warn(n, r, NULL, 0, DTSS_WARNING_SIGNAL_DROPPED, message))
+			return 1;
+	}
+	return 0;
 }
 
 static int signal_store(struct dtss_node *n, struct dtss_time now, const struct signal *signal)

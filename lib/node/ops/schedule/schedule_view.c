@@ -5,8 +5,30 @@
 
 /* Schedules as they are shown. */
 
-static void view_make(struct dtss_time now, struct node_request *r, struct dtss_schedule_view *v,
-		      const struct node_schedule *one, const struct node_zone *zone)
+void schedule_status_warn(struct keep *k, struct dtss_schedule_status *status, const struct dtss_warning *warning)
+{
+	struct dtss_warning *all = keep_array(k, status->warning_count + 1, sizeof *all);
+
+	if (all == NULL)
+		return;
+	for (size_t i = 0; i < status->warning_count; i++)
+		all[i] = status->warnings[i];
+	all[status->warning_count++] = *warning;
+	status->warnings = all;
+}
+
+static const struct dtss_schedule_status *view_status(const struct dtss_node *n, struct keep *k,
+						      const struct node_schedule *one)
+{
+	struct dtss_schedule_status status = { .size = sizeof status };
+
+	schedule_skips_show(n, k, one, &status);
+	return status.skip_count + status.unlisted + status.warning_count > 0 ? keep_bytes(k, &status, sizeof status) :
+										NULL;
+}
+
+static void view_make(const struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      struct dtss_schedule_view *v, const struct node_schedule *one, const struct node_zone *zone)
 {
 	const struct slots *slots = &one->slots;
 	struct dtss_schedule *def = keep_take(&r->keep, sizeof *def);
@@ -30,6 +52,7 @@ static void view_make(struct dtss_time now, struct node_request *r, struct dtss_
 	for (i = 0; i < plan_task_count(def); i++)
 		keep_spec(&r->keep, &task[i], &one->plan.task[i]);
 	def->task = task;
+	def->status = view_status(n, &r->keep, one);
 	v->size = sizeof *v;
 	v->schedule = def;
 	v->paused = slots->paused;
@@ -49,7 +72,7 @@ void schedule_view(struct dtss_node *n, struct dtss_time now, struct node_reques
 	size_t i;
 
 	for (i = 0; views != NULL && i < count; i++)
-		view_make(now, r, &views[i], n->ops->schedules.names[at + i], NULL);
+		view_make(n, now, r, &views[i], n->ops->schedules.names[at + i], NULL);
 	r->answer.u.schedules.views = views;
 	r->answer.u.schedules.count = count;
 }
@@ -59,7 +82,7 @@ void schedule_get(struct dtss_node *n, struct dtss_time now, struct node_request
 	struct dtss_schedule_view *view = keep_take(&r->keep, sizeof *view);
 
 	if (view != NULL)
-		view_make(now, r, view, n->ops->schedules.names[at], n->ops->schedules.names[at]->zone);
+		view_make(n, now, r, view, n->ops->schedules.names[at], n->ops->schedules.names[at]->zone);
 	r->answer.u.schedules.views = view;
 	r->answer.u.schedules.count = 1;
 	node_answer(n, r, 0, node_engine_seq(n));
@@ -71,7 +94,7 @@ void schedule_preview(struct dtss_node *n, struct dtss_time now, struct node_req
 
 	made->slots.decided_ns = made->slots.clock_ns = now.wall_ns;
 	if (view != NULL)
-		view_make(now, r, view, made, NULL);
+		view_make(n, now, r, view, made, NULL);
 	schedule_free(n, made);
 	r->answer.u.schedules.views = view;
 	r->answer.u.schedules.count = 1;
@@ -93,7 +116,7 @@ void schedule_list(struct dtss_node *n, struct dtss_time now, struct node_reques
 {
 	const struct node_schedules *all = &n->ops->schedules;
 	size_t at = 0, limit = request->limit != 0 && request->limit < DTSS_LIST_MAX ? request->limit : DTSS_LIST_MAX;
-	size_t count = 0, bytes = 0, i;
+	size_t count = 0, bytes = 0, skips, i;
 	struct dtss_schedule_view *views;
 
 	if (request->name != NULL && schedule_find(n, request->name, &at) != NULL)
@@ -101,7 +124,8 @@ void schedule_list(struct dtss_node *n, struct dtss_time now, struct node_reques
 	for (i = at; i < all->count && count < limit && bytes < DTSS_LIST_BYTES_MAX; i++) {
 		if (!list_has(r, all->names[i], request->signal))
 			continue;
-		bytes += all->names[i]->plan.len;
+		skips = all->names[i]->slots.skips < DTSS_SKIPS_MAX ? all->names[i]->slots.skips : DTSS_SKIPS_MAX;
+		bytes += all->names[i]->plan.len + skips * sizeof(struct dtss_skip);
 		count++;
 	}
 	views = keep_array(&r->keep, count, sizeof *views);
@@ -109,7 +133,7 @@ void schedule_list(struct dtss_node *n, struct dtss_time now, struct node_reques
 	r->answer.u.schedules.count = views != NULL ? count : 0;
 	for (; views != NULL && count > 0; at++)
 		if (list_has(r, all->names[at], request->signal))
-			view_make(now, r, views++, all->names[at], NULL), count--;
+			view_make(n, now, r, views++, all->names[at], NULL), count--;
 	while (i < all->count && !list_has(r, all->names[i], request->signal))
 		i++;
 	r->answer.u.schedules.more = i < all->count;
