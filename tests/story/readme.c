@@ -20,7 +20,8 @@ static void read_section(const char *section)
 	snprintf(script, sizeof script, "TMPDIR=$PWD bash %s/examples/demo/session.sh %s '%s' 2>&1",
 		 getenv("DTSS_SOURCE"), getenv("DTSS_BUILD"), section);
 	cli_shell(&c, &run, script);
-	ck_assert_msg(run.status == 0, "%s", run.out);
+	/* The README waits for each of its tasks, so their stored warnings would be printed too. */
+	ck_assert_msg(run.status == 0 && !strstr(run.out, "warning"), "%s", run.out);
 }
 
 START_TEST(the_quick_start_runs_a_command)

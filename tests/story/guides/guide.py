@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Run the commands of a man page in one persistent shell."""
 
+import json
 import os
 import signal
 import subprocess
@@ -57,8 +58,14 @@ class Shell:
             return Result(self.status, out.read(), err.read())
 
     def expect(self, command, out=None, status=0):
-        """Run a command, check its exit status and, unless out is None, its standard output."""
+        """Run a command, check its exit status and, unless out is None, its standard output. It must not warn."""
         result = self.run(command)
         require(result.status == status and out in (None, result.out),
                 f"{command}\nexpected status {status} and output {out!r}, got {result}")
+        require("warning" not in result.err.lower(), f"{command}\n{result.err}")
         return result
+
+    def expect_no_stored_warning(self, options=""):
+        tasks = json.loads(self.expect(f"dtss ls --indices --json {options}").out)["tasks"]
+        warned = [(task.get("argv"), task["warnings"]) for task in tasks if "warnings" in task]
+        require(tasks and not warned, f"{len(tasks)} tasks, with these warnings: {warned}")

@@ -68,9 +68,10 @@ CRON = {
     "CRON_TZ=Asia/Tokyo": schedule("dtss schedule ls | cut -f 3 | cut -c 6-16", "02-28T15:00\n"),
     "MAILTO=ops": schedule("fire s; eventually test -s mailed; cat mailed", "-s s ops\n"),
     "flock -n": ("""
-        dtss schedule add s --every 1s --tag absent CELL -- ./backup
+        dtss schedule add s --every 1s --allow no_worker --tag absent CELL -- ./backup
         skipped() { [ "$(dtss schedule show --json s | member skips)" -gt 0 ]; }
-        eventually skipped; dtss ls --name s --state ready | wc -l; dtss schedule rm s >&2""", "s\n1\n"),
+        eventually skipped; dtss ls --name s --state ready | wc -l
+        dtss schedule rm s >&2; dtss cancel --name s >&2""", "s\n1\n"),
     "anacron": setting("missed", "run_once"),
     "A random sleep": setting("splay_ms", 600000),
     DIFFERENCES: ("""
@@ -170,7 +171,7 @@ def dependency(command, state):
 SINGLETON = ("""
     first=$(dtss submit --hold CELL true); id=$(dtss submit CELL true); state $id
     dtss release $first >&2; dtss wait $id""", "blocked\n")
-WAITING = "ID=$(dtss submit --tag absent ./job.sh); "
+WAITING = "ID=$(dtss submit --allow no_worker --tag absent ./job.sh); "
 SLURM = {
     "sbatch job.sh": ("id=$(CELL); dtss wait $id; dtss logs $id", "done\n"),
     "sbatch --wait job.sh": ("id=$(CELL); state $id", "succeeded\n"),
@@ -196,7 +197,8 @@ SLURM = {
     "--gpus=1": option("resources.gpu", 1),
     "--constraint=ssd": option("tags", ["ssd"]),
     "--partition=big": option("tags", ["big"]),
-    "--nodelist=NODE": ("dtss run CELL ./job.sh; NODE=absent; state $(dtss submit CELL ./job.sh)", "done\nready\n"),
+    "--nodelist=NODE": ("dtss run CELL ./job.sh; NODE=absent; "
+                        "state $(dtss submit --allow no_worker CELL ./job.sh)", "done\nready\n"),
     "--array=1-9%2": ("id=$(dtss submit --wait CELL ./job.sh); dtss logs --array $id | wc -l; dtss logs \"$id[7]\"",
                       "9\ndone\n"),
     "--dependency=afterok:ID": dependency("false", "skipped"),
@@ -220,10 +222,10 @@ SLURM = {
     "$SLURM_JOB_ID": ("id=$(dtss submit --wait -- sh -c 'echo CELL'); [ $(dtss logs $id) = $id ]", ""),
     "$SLURM_ARRAY_TASK_ID": ("dtss logs --array $(dtss submit --wait --array 4,6 -- sh -c 'echo CELL')", "4\n6\n"),
     DIFFERENCES: ("""
-        id=$(dtss submit --wait --timeout 90 --mem 100 --queue any ./job.sh)
+        id=$(dtss submit --wait --timeout 90 --allow small_memory --mem 100 --queue any ./job.sh)
         for m in timeout_ms resources.memory; do dtss show --json $id | member $m; done
         dtss run --no-env --gpus 1 printenv CUDA_VISIBLE_DEVICES
-        state $(dtss submit --gpus 99 ./job.sh)
+        state $(dtss submit --allow no_worker --gpus 99 ./job.sh)
         first=$(dtss submit -- test -e fixed); id=$(dtss submit --after $first ./job.sh); status dtss wait $id
         touch fixed; dtss retry $first >&2; status dtss wait $id""", "90000\n100\n0\nready\n1\n0\n"),
 }
@@ -317,6 +319,7 @@ def main(name):
                 cell = rows[left] if name == "celery" else re.sub(r"\b(ID|NODE|FILE|DIR|TAG)\b", r"$\1", rows[left])
                 check = check.replace("CELL", cell)
             shell.expect(f"(set -e\n{check}\n)", out)
+        shell.expect_no_stored_warning("--path jobs.db" if name == "celery" else "")
 
 
 if __name__ == "__main__":

@@ -61,6 +61,8 @@ def main():
         for block in blocks(source("dtss_tutorial.7")):
             require(block.startswith("$ "), f"this block is not a shell session:\n{block}")
             for command, shown in session(block.replace(" UTC", " " + os.environ["TZ"])):
+                if command.startswith("dtss down"):
+                    shell.expect_no_stored_warning()
                 status = STATUSES[command].pop(0) if STATUSES.get(command) else 0
                 check_output(command, shown, shell.expect(command, status=status).out)
                 if command in CLAIMS:
