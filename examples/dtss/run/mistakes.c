@@ -120,7 +120,7 @@ static void translate_directive(const struct cli *cli, const char *text, char fi
 	int len = (int)strcspn(value, " \t\r\n");
 	const char *colon = memrchr(value, ':', (size_t)len);
 
-	if (strncmp(value, "gpu:", 4) == 0) { /* as in --gres=gpu:a100:2 */
+	if (colon && strncmp(value, "gpu:", 4) == 0) { /* as in --gres=gpu:a100:2 */
 		len -= (int)(colon + 1 - value);
 		value = colon + 1;
 	}
@@ -152,7 +152,7 @@ static int check_directives(const struct cli *cli, char **words, int count)
 int mistakes_check(const struct cli *cli, char **words, int count)
 {
 	/* In a container, the words may be the arguments of an entrypoint. */
-	const int is_program = !json_task_has_image(cli->task), is_run = cli->command->flags & COMMAND_WRAPS;
+	const int is_program = !json_task_has_image(cli->task);
 	const char *type = extension(words[0]);
 	int end = 0;
 
@@ -164,7 +164,7 @@ int mistakes_check(const struct cli *cli, char **words, int count)
 	if (is_program && is_listed(" .yaml .yml ", type, strlen(type)) && !is_file(words[0], X_OK) && count == 1)
 		return warn_request(cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
 				    "%.64s is run as a program, not as a workflow; you probably meant: %s%s -f %s",
-				    words[0], is_run ? "dtss submit --wait" : cli->program,
+				    words[0], cli->command->flags & COMMAND_WRAPS ? "dtss submit --wait" : cli->program,
 				    strchr(cli->command->name, ' ') ? " ..." : "", words[0]);
 	while (end < count && strcmp(words[end], "--") != 0)
 		end++;
