@@ -122,7 +122,8 @@ static int visit(const char *full, const struct stat *st, int type, struct FTW *
 	    was_received(text_hash(TEXT_HASH, path, strlen(path))))
 		return FTW_CONTINUE;
 	name = basename(pattern_narrow(plain, sizeof plain, path));
-	name[0] = name[0] == '.' ? '_' : name[0];
+	if (name[0] == '.')
+		name[0] = '_';
 	is_near_miss = matching_patterns(plain) != 0;
 	search.found->near_misses += (size_t)is_near_miss;
 	if (is_near_miss || !is_scratch(full, full + at->base, 0))
