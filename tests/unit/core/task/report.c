@@ -259,6 +259,68 @@ START_TEST(a_success_after_the_attempt_was_given_back_is_refused)
 }
 END_TEST
 
+#define LEFT "warn=left_files(a)"
+#define KILLED "warn=killed_processes"
+
+/* S63 */
+static const struct {
+	const char *run_if, *reported, *stored;
+	uint64_t strict, check_every_ms;
+	int is_late;
+	int32_t exit_code, err;
+	uint32_t state;
+} warned[] = {
+	{ NULL, LEFT "; " KILLED, LEFT, .state = DTSS_TASK_SUCCEEDED },
+	{ NULL, KILLED, NULL, .strict = 1, .state = DTSS_TASK_SUCCEEDED },
+	{ NULL, LEFT, LEFT, .strict = 1, .state = DTSS_TASK_FAILED },
+	{ NULL, LEFT, LEFT, .strict = 1, .exit_code = 1, .state = DTSS_TASK_DELAYED },
+	{ NULL, LEFT, LEFT, .is_late = 1, .state = DTSS_TASK_SUCCEEDED },
+	{ NULL, LEFT, NULL, .strict = 1, .is_late = 1, .state = DTSS_TASK_READY },
+	{ NULL, LEFT, LEFT, .strict = 1, .check_every_ms = 1000, .state = DTSS_TASK_FAILED },
+	{ NULL, LEFT, LEFT, .strict = 1, .check_every_ms = 1000, .exit_code = 1, .state = DTSS_TASK_DELAYED },
+	{ "x", LEFT, LEFT, .strict = 1, .exit_code = 1, .state = DTSS_TASK_FAILED },
+	{ "x", LEFT, LEFT "; the condition", .err = DTSS_ERR_SILENT_CHECK, .state = DTSS_TASK_LEASED },
+};
+
+START_TEST(warnings_are_stored_unless_allowed_and_fail_a_strict_task)
+{
+	const struct dtss_outcome o = { DTSS_CAUSE_EXIT, warned[_i].exit_code, 0, warned[_i].err, warned[_i].reported };
+	struct dtss_report report = { .size = sizeof report, .attempt = 1, .kind = DTSS_REPORT_ENDED, .outcome = o };
+	struct engine_agent *new = engine_agent(&e, "new", 1, "dtss:5");
+	struct dtss_task_spec spec = engine_spec("job");
+	const char *detail;
+	dtss_task_id id;
+
+	new->tags[new->tag_count++] = "dtss:4";
+	ck_assert_int_eq(engine_beat(&e, new), 0);
+	spec.tags = (const char *[]){ "dtss:5" };
+	spec.argv = (const char *[]){ "work" };
+	spec.tag_count = spec.argc = 1;
+	spec.allow = DTSS_WARNING_BIT(DTSS_WARNING_KILLED_PROCESSES);
+	spec.retry.attempts_max = 2;
+	spec.strict = warned[_i].strict;
+	spec.run_if = warned[_i].run_if;
+	spec.check_every_ms = warned[_i].check_every_ms;
+	id = engine_submit(&e, &spec);
+	engine_pump(&e);
+	engine_started(&e, id);
+	new->silent = warned[_i].is_late;
+	engine_pass(&e, warned[_i].is_late ? 31000 : 0);
+	report.task = id;
+	report.fence = engine_fence(&e, id);
+	engine_forget(&e, id);
+	ck_assert_int_eq(dtss_sched_report(e.s, e.now, &report),
+			 warned[_i].state == DTSS_TASK_READY ? DTSS_E_FENCED : 0);
+	if (warned[_i].state == DTSS_TASK_LEASED)
+		engine_wait(&e, id, DTSS_TASK_LEASED, 1000);
+	detail = engine_view(&e, id).attempts[0].outcome.detail;
+	ck_assert_uint_eq(engine_view(&e, id).state, warned[_i].state);
+	ck_assert_int_eq(detail != NULL, warned[_i].stored != NULL);
+	ck_assert(!detail ||
+		  (strncmp(detail, warned[_i].stored, strlen(warned[_i].stored)) == 0 && !strstr(detail, KILLED)));
+}
+END_TEST
+
 Suite *suite_unit_report(void)
 {
 	Suite *s = suite_create("unit_report");
@@ -278,6 +340,8 @@ Suite *suite_unit_report(void)
 	tcase_add_test(c, a_fence_is_live_from_the_grant_to_the_end);
 	tcase_add_test(c, what_is_wrong_with_a_report_is_named);
 	tcase_add_test(c, a_success_after_the_attempt_was_given_back_is_refused);
+	tcase_add_loop_test(c, warnings_are_stored_unless_allowed_and_fail_a_strict_task, 0,
+			    sizeof warned / sizeof warned[0]);
 	suite_add_tcase(s, c);
 	return s;
 }
