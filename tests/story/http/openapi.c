@@ -19,8 +19,9 @@
 
 #define PERIOD "\"from\":\"2020-01-01T00:00:00Z\",\"to\":\"2021-01-01T00:00:00Z\""
 #define GROUPS "/api/v2/groups"
-#define MANY                                                                                                           \
-	"&cause=rule&queue=q&name=n&label=l&worker=w&owner=o&group=g&search=s&key=k&depends_on=1&after=1.0.2&all=no&dry_run=yes"
+#define MANY                                                                                                                     \
+	"&cause=rule&queue=q&name=n&label=l&worker=w&owner=o&group=g&search=s&key=k&depends_on=1&after=1.0.2&all=no&dry_run=yes" \
+	"&warnings=yes"
 
 static const struct step {
 	const char *method;
@@ -67,7 +68,7 @@ static const struct step {
 	  "{\"name\":\"w\",\"incarnation\":2,\"number\":3,\"fence_seen\":4,\"max_tasks\":4,\"tags\":[\"gpu\"],\"held\":["
 	  "{\"task\":3,\"fence\":3,\"attempt\":1,\"state\":\"running\"}],\"reports\":["
 	  "{\"task\":1,\"fence\":1,\"attempt\":1,\"kind\":\"ended\",\"cause\":\"exit\",\"exit_code\":7,"
-	  "\"detail\":\"no result; last words: no such table\"},"
+	  "\"detail\":\"warn=left_files; no result; last words: no such table\"},"
 	  "{\"task\":2,\"fence\":2,\"attempt\":1,\"kind\":\"ended\",\"cause\":\"signal\",\"signal\":9},"
 	  "{\"task\":4,\"fence\":4,\"attempt\":1,\"kind\":\"ended\",\"cause\":\"start_failed\",\"err\":2,"
 	  "\"detail\":\"no such file\"}]}",
@@ -111,7 +112,7 @@ static const struct step {
 	{ "GET", TASKS "/12/explain", NULL, 200 },
 	{ "GET", TASKS "?state=delayed&queue=q&name=n&label=l&group=g&after=1&limit=9", NULL, 200 },
 	{ "GET", TASKS "?cause=exit&worker=w&owner=o&since=2h&until=1h&order=newest", NULL, 200 },
-	{ "GET", TASKS "?search=s&key=k&depends_on=7&ids=8,9", NULL, 200 },
+	{ "GET", TASKS "?search=s&key=k&depends_on=7&ids=8,9&warnings=yes", NULL, 200 },
 	{ "GET", TASKS "/9/explain", NULL, 200 },
 	{ "GET", TASKS "/9/explain?at=99999", NULL, 400 },
 	{ "POST", TASKS "/8/release", "", 200 },
@@ -343,6 +344,8 @@ static const char *const but[] = { "GET /readyz 503",
 				   "GraphNode.check_every_ms",
 				   "GraphNode.after_run",
 				   "GraphNode.for_each",
+				   "GraphNode.warning_codes", /* these two: see story/cell_warnings */
+				   "WorkflowRun.warnings",
 				   "GraphNode.dropped", /* these three: see story/http_runs */
 				   "Usage.owner",       /* see story/cli_usage */
 				   "WorkflowRun.owner",
