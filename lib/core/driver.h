@@ -206,7 +206,7 @@ void explain_outcome(struct sentence *out, uint32_t state, uint32_t cause);
  * the name of the task's last worker, or NULL. */
 void explain_paused(const struct dtss_sched *s, struct sentence *out, const char *worker, dtss_task_id id);
 /* limit_explain.c: returns 1, and writes the warning, if an unfinished task of the same owner has a lower limit for one of the
- * keys of spec, and no override applies. spec has the current size, but need not be valid. */
+ * keys of spec, and no override applies. spec must be valid and have the current size. */
 int explain_lower_limit(const struct dtss_sched *s, const struct dtss_task_spec *spec, struct sentence *out);
 /* limit_explain.c: extends that description if debouncing has replaced the task. */
 void explain_replaced(struct sentence *out, const struct record_links *links);

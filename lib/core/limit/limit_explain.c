@@ -223,7 +223,7 @@ static int explain_lower_claim(const struct dtss_sched *s, const struct dtss_tas
 			       struct quota wanted, struct sentence *out)
 {
 	const struct limit_name name = { LIMIT_KEY, key, spec->owner ? spec->owner : "", NULL };
-	const struct limit *l = key ? limit_find(s, &name) : NULL;
+	const struct limit *l = limit_find(s, &name);
 	const struct limiter *g = l ? &l->limiters[wanted.period_ms ? LIMITER_RATE : LIMITER_CONCURRENCY] : NULL;
 	const struct claim *c = g && !limiter_overridden(g) ? g->claims : NULL;
 
@@ -248,12 +248,10 @@ int explain_lower_limit(const struct dtss_sched *s, const struct dtss_task_spec 
 {
 	int found = 0;
 
-	if (spec->concurrency_count > DTSS_LIMIT_KEYS_MAX || spec->rate_count > DTSS_LIMIT_KEYS_MAX)
-		return 0;
-	for (size_t i = 0; !found && spec->concurrency && i < spec->concurrency_count; i++)
+	for (size_t i = 0; !found && i < spec->concurrency_count; i++)
 		found = explain_lower_claim(s, spec, spec->concurrency[i].name,
 					    (struct quota){ (uint32_t)spec->concurrency[i].amount, 0, 0 }, out);
-	for (size_t i = 0; !found && spec->rates && i < spec->rate_count; i++)
+	for (size_t i = 0; !found && i < spec->rate_count; i++)
 		found = explain_lower_claim(
 			s, spec, spec->rates[i].key,
 			(struct quota){ (uint32_t)spec->rates[i].count, 0, spec->rates[i].period_ms }, out);

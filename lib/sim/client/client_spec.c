@@ -163,6 +163,8 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 		client_limit_spec(job->number, job->debounced, spec);
 	if (job->flow)
 		client_flow_spec(job->flow, spec);
+	if (job->limited && spec->strict) /* The tasks disagree about their limits on purpose. */
+		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_LOWER_LIMIT);
 }
 
 static uint64_t spec_encoded_hash(struct sim *s, const struct dtss_task_spec *spec)

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "base/sentence.h"
 #include "codec/spec.h"
 #include "core/driver.h"
-#include "node/kernel/warn.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/task/admission.h"
 #include "node/ops/task/submit_warn.h"
@@ -143,25 +141,6 @@ static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_t
 	return count;
 }
 
-/* Warns about limits that will not apply. Returns 1 if it has answered the request instead. */
-static int node_submit_warn_limits(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs,
-				   size_t count)
-{
-	char message[DTSS_WARNING_LEN_MAX + 1];
-	struct dtss_task_spec known;
-
-	for (size_t i = 0; specs->size >= offsetof(struct dtss_task_spec, debounce) && i < count; i++) {
-		const struct dtss_task_spec *spec = (const void *)((const char *)specs + i * specs->size);
-
-		if (spec->concurrency_count + spec->rate_count > 0 && size_import(&known, sizeof known, spec) == 0 &&
-		    explain_lower_limit(n->sched, &known, &(struct sentence){ message, DTSS_WARNING_LEN_MAX }) &&
-		    dtss_spec_check(&known, NULL) == 0 && !submit_has_key(n->sched, &known) &&
-		    node_warn(n, r, &known, i, DTSS_WARNING_LOWER_LIMIT, message))
-			return 1;
-	}
-	return 0;
-}
-
 void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		    const struct dtss_request *request)
 {
@@ -185,8 +164,7 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &problem);
 	else if (node_store_is_full(n) && node_submit_adds(n, specs, count) > 0)
 		node_answer_full(n, r, DTSS_E_FULL);
-	else if (!node_files_refuse(n, r, specs, count) && !after_run_check_submit(n, r, specs, count) &&
-		 !node_submit_warn_limits(n, r, specs, count))
+	else if (!node_files_refuse(n, r, specs, count) && !after_run_check_submit(n, r, specs, count))
 		node_submit_run(n, now, r, specs, count);
 }
 

@@ -2,6 +2,7 @@
 #include "node/ops/task/submit_warn.h"
 
 #include <stdio.h>
+#include "base/sentence.h"
 #include "codec/spec.h"
 #include "core/driver.h"
 #include "node/kernel/principal.h"
@@ -51,7 +52,11 @@ static int submit_warn_limits(struct dtss_node *n, struct node_request *r, const
 
 	if (spec->concurrency_count + spec->rate_count == 0 || dtss_spec_check(spec, NULL) != 0)
 		return 0;
-	for (size_t k = 0; k < spec->concurrency_count + spec->rate_count; k++) {
+	if (explain_lower_limit(n->sched, spec, &(struct sentence){ text, DTSS_WARNING_LEN_MAX }) &&
+	    !submit_has_key(n->sched, spec) && node_warn(n, r, spec, i, DTSS_WARNING_LOWER_LIMIT, text))
+		return 1;
+	/* Only a client that may list the keys of all owners learns that another owner uses this one. */
+	for (size_t k = 0; access_reads_all(r->principal) && k < spec->concurrency_count + spec->rate_count; k++) {
 		const char *key = k < spec->concurrency_count ? spec->concurrency[k].name :
 								spec->rates[k - spec->concurrency_count].key;
 
@@ -81,8 +86,7 @@ int node_submit_warn(struct dtss_node *n, struct node_request *r, const struct d
 			r->spec_at = r->after_at = i;
 			return -1;
 		}
-		/* Only a client that may list the keys of all owners learns that another owner uses this one. */
-		if (id == 0 && access_reads_all(r->principal) && submit_warn_limits(n, r, &spec, i))
+		if (id == 0 && submit_warn_limits(n, r, &spec, i))
 			return 1;
 		if (id == 0 || !(SUBMIT_UNSUCCESSFUL >> state & 1) || spec.allow_failure || spec.debounce != NULL)
 			continue;
