@@ -211,6 +211,8 @@ size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WOR
 			tags[count++] = d->replaces[i];
 	if (d->settings->prefetch > 0 && count < DTSS_WORKER_TAGS_MAX - 6)
 		tags[count++] = d->prefetch_tag;
+	if (count < DTSS_WORKER_TAGS_MAX - 7)
+		tags[count++] = DTSS_TAG_SPARE_SLOT;
 	return count;
 }
 

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "agent/agent.h"
 #include "codec/container.h"
+#include "codec/spare.h"
 #include "codec/spec.h"
 #include "base/check.h"
 
@@ -149,14 +150,34 @@ static void agent_assign_accept(struct dtss_agent *a, struct agent_attempt *t, i
 		agent_agenda_add(a, t);
 }
 
+/* S13: returns 1 if a full agent starts the assignment in its spare slot, 0 if not, or DTSS_E_NOMEM. */
+static int agent_assign_is_spare(struct dtss_agent *a, const struct dtss_message_assign *m)
+{
+	struct dtss_task_spec *spec;
+	int result;
+
+	if (!wire_whole(m->spec, m->spec_len) || a->max_tasks == 0 || agent_used(a) > a->max_tasks + a->prefetched ||
+	    !spare_offered(a->tags, a->tag_count))
+		return 0;
+	result = spec_decode(m->spec, m->spec_len, &a->mem, &spec);
+	if (result < 0)
+		return result == DTSS_E_NOMEM ? result : 0;
+	result = spec_is_notice(spec);
+	dtss_spec_free(spec, &a->mem);
+	return result;
+}
+
 /* DTSS_E_NOMEM, or 0 and the refusal. */
 static int agent_assign_judge(struct dtss_agent *a, const struct dtss_message_assign *m, int waits,
 			      uint64_t *ret_timeout_ms, struct agent_refusal *ret_refusal)
 {
-	const int is_full = !waits && a->alive >= a->max_tasks && (a->prefetched > 0 || agent_used(a) >= a->max_tasks);
+	int is_full = !waits && a->alive >= a->max_tasks && (a->prefetched > 0 || agent_used(a) >= a->max_tasks);
 	const int may_wait = a->has_offered && m->attempt == 1 && a->scheduler_release >= 4;
-	int result;
+	int result = is_full ? agent_assign_is_spare(a, m) : 0;
 
+	if (result < 0)
+		return result;
+	is_full &= !result;
 	memset(ret_refusal, 0, sizeof *ret_refusal);
 	ret_refusal->lacks_slot = may_wait && (is_full || a->draining);
 	if (a->draining) {

@@ -326,6 +326,12 @@ struct prefetch {
 	struct worker *next;
 };
 
+/* Derived from the worker's tags and attempts; see dispatch/spare.c. */
+struct spare {
+	uint32_t notices; /* of its leases, those of notifications */
+	uint8_t is_offered, is_open;
+};
+
 #define WORKER_SAID 112 /* what most say is shorter */
 
 /*
@@ -364,6 +370,7 @@ struct worker {
 	int64_t last_seen_wall_ns, skew_ns;
 	char said[WORKER_SAID]; /* as in its shape; empty: too long for here */
 	struct prefetch prefetch;
+	struct spare spare;
 	struct health health;
 	struct worker_shape shape;
 	struct worker *lower, *higher, *prev, *next; /* in the roster */

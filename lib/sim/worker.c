@@ -42,6 +42,11 @@ uint32_t worker_release(const struct sim *s, uint32_t index)
 	return index % 2 ? 1 : DTSS_RELEASE;
 }
 
+int worker_has_spare_slot(const struct sim *s, uint32_t index)
+{
+	return s->sched_cfg.seed % 2 == 1 && worker_release(s, index) >= 5;
+}
+
 /* Every other agent has a container engine. While there are faults, each engine is down for one period in four. */
 static void worker_containers(struct sim *s, uint32_t index)
 {
@@ -63,7 +68,7 @@ static void worker_create(struct sim *s, uint32_t index, const void *saved, size
 	static const char *const preferences[] = { "dtss:prefers:5", "dtss:prefers:12", "dtss:prefers:30" };
 	struct sim_worker *w = &s->workers[index];
 	struct dtss_resource gpus = { "gpu", w->gpus };
-	const char *tags[sizeof w->tags / sizeof w->tags[0] + 3];
+	const char *tags[sizeof w->tags / sizeof w->tags[0] + 4];
 	struct dtss_agent_config cfg;
 
 	memset(&cfg, 0, sizeof cfg);
@@ -87,6 +92,8 @@ static void worker_create(struct sim *s, uint32_t index, const void *saved, size
 		tags[cfg.tag_count++] = w->replaces;
 	if (draw_is_brief(s) && worker_release(s, index) >= 4)
 		tags[cfg.tag_count++] = JUDGE_PREFETCH_TAG;
+	if (worker_has_spare_slot(s, index))
+		tags[cfg.tag_count++] = DTSS_TAG_SPARE_SLOT;
 	cfg.max_tasks = w->slots;
 	cfg.resources = &gpus;
 	cfg.resource_count = w->gpus ? 1 : 0;

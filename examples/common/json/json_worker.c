@@ -44,7 +44,7 @@ int json_tag_is_own(const char *tag)
 	return json_release_of(tag) > 0 || strncmp(tag, DTSS_TAG_ON, sizeof DTSS_TAG_ON - 1) == 0 || tag_is_user(tag) ||
 	       strncmp(tag, DTSS_TAG_TAKES, sizeof DTSS_TAG_TAKES - 1) == 0 || dtss_tag_is_queue(tag) ||
 	       strcmp(tag, DTSS_TAG_SECRETS) == 0 || strcmp(tag, DTSS_TAG_FILES) == 0 ||
-	       strcmp(tag, DTSS_TAG_ENFORCE) == 0 || container_word(tag) ||
+	       strcmp(tag, DTSS_TAG_ENFORCE) == 0 || strcmp(tag, DTSS_TAG_SPARE_SLOT) == 0 || container_word(tag) ||
 	       strncmp(tag, DTSS_TAG_PREFETCH, sizeof DTSS_TAG_PREFETCH - 1) == 0 ||
 	       strncmp(tag, DTSS_TAG_REPLACES, sizeof DTSS_TAG_REPLACES - 1) == 0;
 }

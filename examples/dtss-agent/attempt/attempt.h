@@ -51,6 +51,7 @@ struct attempt {
 	enum attempt_state state;
 	int stop;        /* 1: was told to end, 2: is being killed */
 	int interrupted; /* 1: that happened before its first process had exited */
+	int is_notice;   /* 1: it is a notification, which may run beyond the slots. */
 	int is_silent;   /* 1: it is a condition or a sensor's check, and is not known to have stored anything. */
 	int pidfd;
 	int exec_fd;

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/task_spec.h"
+#include "dtss-agent/attempt/notice.h"
 #include "common/group_outcome.h"
 #include "common/place.h"
 #include "common/utf8.h"
@@ -123,6 +125,9 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 		err = attempt_here(a, all, spec);
 	if (!err)
 		attempt_warn_of_environment(a, spec);
+	a->is_notice = spec && task_spec_label(spec, "notice_of");
+	if (a->is_notice && a->files.has_uploads && a->spawn.here && spec->argc == 3)
+		a->files.has_uploads = notice_lacks_program(a->spawn.here, spec->argv[2]);
 	attempt_name_groups(a, all, spec);
 	dtss_spec_free(spec, dtss_mem_libc());
 	return err;
@@ -354,7 +359,7 @@ void attempts_spawn(struct attempts *all, struct dtss_time now)
 		if (!attempt_due(a) || (!a->stop && !attempt_files_receive(all, a)))
 			continue;
 		/* The engine gives an attempt the slot of its lost predecessor, even if another task has borrowed that slot. */
-		if (!a->stop && commands >= all->capacity->slots)
+		if (!a->stop && !a->is_notice && commands >= all->capacity->slots)
 			continue;
 		err = a->stop ? ECANCELED : attempt_gpus(a, all);
 		if (err == EBUSY)

@@ -296,6 +296,7 @@ static void attempt_transfer(struct attempt *a, const struct attempts *all, stru
 	STATE_NUMBER(s, "stop", a->stop);
 	STATE_NUMBER(s, "interrupted", a->interrupted);
 	STATE_NUMBER(s, "is_silent", a->is_silent);
+	STATE_NUMBER(s, "is_notice", a->is_notice);
 	STATE_NUMBER(s, "clearing_ns", a->clearing_ns);
 	STATE_NUMBER(s, "doubt_ns", a->doubt_ns);
 	STATE_NUMBER(s, "is_settling", a->is_settling);

@@ -4,6 +4,7 @@
 #include "core/dispatch/isolate.h"
 #include "core/dispatch/prefer.h"
 #include "core/dispatch/prefetch.h"
+#include "core/dispatch/spare.h"
 
 /*
  * Each requirement has its own ready queues, so a task that fits nowhere blocks nobody else. Requirements with waiting
@@ -194,6 +195,8 @@ static int unpark_wanted(const struct requirement *n, const struct worker *impro
 {
 	const struct worker *w;
 
+	if (n->pool.is_notice) /* It may get a spare slot. */
+		return 1;
 	for (w = improved; w; w = w->next_improved)
 		if (pool_fits(&w->entry, &n->pool) || w->health.pauses) /* See health_last_resort(). */
 			return 1;
@@ -284,6 +287,8 @@ static int dispatch_step(struct dtss_sched *s, struct dtss_time now, size_t *bud
 	}
 	if (closed)
 		return gate_divert(s, now, t);
+	if (!w && (w = spare_place(s, t)) != NULL)
+		return dispatch_grant(s, now, t, w, budget);
 	if (!w) {
 		dispatch_park(s, s->heap[0]);
 		return 0;

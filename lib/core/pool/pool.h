@@ -62,10 +62,11 @@ struct pool_requirement {
 	struct pool_preference *preference;  /* NULL: none */
 	uint16_t tag_count;
 	uint16_t resource_count;
-	uint8_t mode;   /* enum pool_mode */
-	uint8_t sort;   /* one bit, or 0: no entry refuses it */
-	uint32_t view;  /* the pool's; 0 at the beginning */
-	uint32_t queue; /* 0: none that an entry names */
+	uint8_t mode;      /* enum pool_mode */
+	uint8_t sort;      /* one bit, or 0: no entry refuses it */
+	uint8_t is_notice; /* 1: its tasks are notifications. The pool ignores this. */
+	uint32_t view;     /* the pool's; 0 at the beginning */
+	uint32_t queue;    /* 0: none that an entry names */
 };
 
 struct pool;

@@ -11,6 +11,7 @@
 #include "core/dispatch/avoid.h"
 #include "core/worker/health.h"
 #include "core/dispatch/prefetch.h"
+#include "core/dispatch/spare.h"
 
 int attempt_reserve(struct dtss_sched *s, struct task *t, uint32_t count)
 {
@@ -90,6 +91,7 @@ void attempt_link(struct dtss_sched *s, struct task *t, struct worker *w)
 		w->live->tries->link_live = &r->next_live;
 	w->live = t;
 	w->leased++;
+	w->spare.notices += t->lane->requirement->pool.is_notice;
 	w->prefetch.count += (uint32_t)prefetch_unstarted(task_live(t));
 	fair_count_running(s, t, 1);
 	attempt_account(&w->shape, t->lane->requirement, 1);
@@ -106,6 +108,7 @@ void attempt_unlink(struct dtss_sched *s, struct task *t, struct worker *w)
 	task_unlink_live(t);
 	isolate_unlink(s, t, w);
 	w->leased--;
+	w->spare.notices -= t->lane->requirement->pool.is_notice;
 	w->prefetch.count -= (uint32_t)prefetch_unstarted(task_live(t));
 	fair_count_running(s, t, -1);
 	if (task_limited(t))
@@ -145,12 +148,12 @@ static void attempt_overwrite(struct dtss_sched *s, struct task *t)
 void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, struct worker *w)
 {
 	struct tries *r = t->tries;
-	const int snoozed = t->kin && snooze_was_last(t);
+	const int snoozed = t->kin && snooze_was_last(t), is_spare = spare_takes(w, t);
 	struct attempt *a;
 
 	DTSS_ASSERT(t->state == DTSS_TASK_READY);
 	DTSS_ASSERT(t->attempt_count < r->cap);
-	DTSS_ASSERT(worker_used(w) < w->max_tasks + w->prefetch.max); /* S13 */
+	DTSS_ASSERT(worker_used(w) < w->max_tasks + w->prefetch.max || is_spare); /* S13 */
 	if (task_limited(t))
 		limit_charge(s, now, t);
 	wall_note(s, now, t);
@@ -166,7 +169,8 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	a->granted_ns = now.wall_ns;
 	a->state = DTSS_ATTEMPT_LEASED;
 	if (w->leased >= w->max_tasks) {
-		attempt_set_circumstance(a, DTSS_CIRCUMSTANCE_PREFETCHED);
+		if (!is_spare)
+			attempt_set_circumstance(a, DTSS_CIRCUMSTANCE_PREFETCHED);
 		w->most_tasks = w->most_tasks > w->leased ? w->most_tasks : w->leased + 1;
 	}
 	if (t->attempt_count++ && !snoozed)

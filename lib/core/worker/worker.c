@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/spare.h"
+#include "core/dispatch/spare.h"
 #include "core/engine.h"
 #include "core/dispatch/takes.h"
 #include "core/worker/health.h"
@@ -61,6 +63,7 @@ static void worker_adopt(struct worker *w, const struct worker_shape *shape)
 	worker_say(w);
 	w->entry.refuses = takes ? TAKES_ALL ^ takes : 0;
 	w->prefetch.max = prefetch_offered(shape->tags, shape->tag_count);
+	w->spare.is_offered = (uint8_t)spare_offered(shape->tags, shape->tag_count);
 	w->entry.queues = shape->queues;
 	w->entry.tags = shape->tag_numbers;
 	w->entry.tag_count = (uint16_t)shape->tag_count;
@@ -75,6 +78,7 @@ void worker_shape_swap(struct dtss_sched *s, struct worker *w, struct worker_sha
 
 	worker_adopt(w, shape);
 	pool_retag(s->pool, &w->entry);
+	spare_refresh(s, w);
 	dispatch_improved(s, w);
 	*shape = old;
 }
@@ -174,6 +178,7 @@ void worker_refresh(struct dtss_sched *s, struct worker *w)
 		worker_count_slots(s, w, 0, 0);
 	if (!had_room && w->entry.for_task && w->entry.used < w->entry.max)
 		dispatch_improved(s, w);
+	spare_refresh(s, w);
 	if (w->entry.for_task < was_for_task || w->health.pauses)
 		health_worker_left(s);
 	DTSS_ASSERT(w->entry.used <= w->entry.max);

@@ -126,6 +126,7 @@ static struct dtss_time forecast_now(const struct forecast *f)
 static int forecast_keeps_tag(const char *tag, int is_copy)
 {
 	return strncmp(tag, DTSS_TAG_PREFETCH, strlen(DTSS_TAG_PREFETCH)) != 0 &&
+	       strcmp(tag, DTSS_TAG_SPARE_SLOT) != 0 &&
 	       (!is_copy || strncmp(tag, DTSS_TAG_ON, strlen(DTSS_TAG_ON)) != 0);
 }
 

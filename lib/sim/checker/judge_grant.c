@@ -137,7 +137,24 @@ static void grant_allowed(struct sim *s, uint64_t id, const struct judge_worker 
 		sim_violate(s, "S13", "a task was assigned to an unresponsive worker", id, w->now.number);
 }
 
-static void grant_room(struct sim *s, uint64_t id, const struct judge_task *t, const struct judge_worker *w)
+/* S13: a full worker may take a notification if it has a spare slot, and runs no other notification. */
+static int grant_is_spare(struct sim *s, const struct judge_task *t, const struct judge_worker *w)
+{
+	if (!t->is_notice || w->leased < w->now.max_tasks || s->sched_cfg.seed % 2 == 0 ||
+	    !(w->now.tags & judge_tag_bit(s, "dtss:spare-slot")))
+		return 0;
+	for (uint32_t i = 0; i < s->judge.list_count[JUDGE_LIVE]; i++) {
+		const struct judge_task *u = &s->judge.tasks[JUDGE_AT(s->judge.live[i])];
+
+		if (u->live && u->is_notice && &s->judge.workers[u->worker - 1] == w)
+			return 0;
+	}
+	SOMETIMES(s, SIM_PROBE_NOTICE_SPARE);
+	return 1;
+}
+
+static void grant_room(struct sim *s, uint64_t id, const struct judge_task *t, const struct judge_worker *w,
+		       uint32_t spare)
 {
 	const struct judge_requirement *n = &s->judge.requirements[t->requirement];
 	uint32_t i;
@@ -146,7 +163,7 @@ static void grant_room(struct sim *s, uint64_t id, const struct judge_task *t, c
 		sim_violate(s, "S21", "a worker without the tags was given the task", id, w->now.number);
 	if (!judge_serves(w, n) && w->changes <= 1)
 		sim_violate(s, "S21", "a worker was given a task of a queue that it does not serve", id, w->now.number);
-	if (w->leased >= (w->changes > 1 ? w->most_tasks : w->now.max_tasks) + judge_prefetch_room(s, w))
+	if (w->leased >= (w->changes > 1 ? w->most_tasks : w->now.max_tasks) + judge_prefetch_room(s, w) + spare)
 		sim_violate(s, "S13", "a worker has more leases than slots", id, w->now.number);
 	for (i = 0; i < JUDGE_RESOURCES_MAX && w->changes <= 1; i++)
 		if (n->amounts[i] && w->taken[i] + n->amounts[i] > w->now.amounts[i])
@@ -210,7 +227,7 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 {
 	struct judge_task *t = judge_task(s, id);
 	struct judge_worker *w = judge_worker_number(s, e->worker);
-	uint32_t i;
+	uint32_t i, spare;
 
 	if (!w) {
 		sim_violate(s, "S13", "a task was assigned to an unregistered worker", id, e->worker);
@@ -225,10 +242,14 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	judge_after_probe(s, t);
 	grant_fence(s, id, e, t, w);
 	grant_allowed(s, id, w);
-	grant_room(s, id, t, w);
-	judge_prefetch_grant(s, id, w);
+	spare = (uint32_t)grant_is_spare(s, t, w);
+	grant_room(s, id, t, w, spare);
+	if (spare)
+		t->prefetched = 0;
+	else
+		judge_prefetch_grant(s, id, w);
 	s->judge.last_fence = e->fence;
-	if (!grant_asked_for(s, id, w) && !judge_may_reserve(s, t, s->judge.event_ns)) {
+	if (!spare && !grant_asked_for(s, id, w) && !judge_may_reserve(s, t, s->judge.event_ns)) {
 		if (s->judge.event_ns)
 			grant_order(s, id, t, w);
 		grant_placement(s, t, w);

@@ -338,7 +338,7 @@ void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start
 {
 	const struct sim_worker *at = &s->workers[worker];
 	const struct judge_fence *f = judge_fence(s, start->fence);
-	uint32_t i, slots = 1;
+	uint32_t i, slots = 1, notices = judge_task(s, start->task.v)->is_notice;
 	size_t n;
 
 	if (start->fence > s->judge.last_fence)
@@ -355,11 +355,12 @@ void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start
 			if (!p->end_ns)
 				continue;
 			slots += i == worker && !p->signal;
+			notices += i == worker && !p->signal && judge_task(s, p->task)->is_notice;
 			if (p->task == start->task.v && !p->excused && !s->wild &&
 			    !started_given_up(s, p->fence, start->fence) && !judge_fork_may_overlap(s, p->task))
 				sim_violate(s, "X6", "two attempts of a task run at once", p->task, p->fence);
 		}
-	if (slots > at->slots && !s->wild)
+	if (slots > at->slots + (notices > 0 && worker_has_spare_slot(s, worker)) && !s->wild)
 		sim_violate(s, "S13", "a machine runs more processes than it has slots", slots, at->slots);
 }
 

@@ -20,6 +20,7 @@ void judge_notice_task(struct sim *s, uint64_t id, const struct dtss_task_spec *
 	const char *label = judge_label(spec, "notice_of");
 	uint64_t of = label ? strtoul(label, NULL, 10) : 0;
 
+	judge_task(s, id)->is_notice = 1;
 	if (judge_task(s, id)->retry_of)
 		return; /* that is told once more by somebody who retries an array, and met it behind that */
 	if (of == 0 || of >= id || judge_task(s, of)->told++)

@@ -64,6 +64,38 @@ START_TEST(each_end_is_told_once)
 }
 END_TEST
 
+/* Each notification waits for its own file, so the second can start only when the first has left the spare slot. */
+START_TEST(a_full_agent_runs_one_notification_at_a_time)
+{
+	open_with_agent(NULL);
+	expect("for i in 1 2 3 4; do dtss submit -- sleep 600; done >/dev/null; "
+	       "until [ $(dtss ls --state running | wc -l) = 4 ]; do sleep 0.05; done; "
+	       "for i in a b; do dtss cancel $(dtss submit --name $i --notify-run "
+	       "'touch $DTSS_ENDED_NAME; until [ -e go-$DTSS_ENDED_NAME ]; do sleep 0.05; done' -- true); done >/dev/null; "
+	       "dtss submit --name other --priority 9 -- true >/dev/null; until [ -e a ]; do sleep 0.05; done; "
+	       "dtss ls --state ready --columns name | sort; touch go-a go-b; dtss wait --name notice; ls b; "
+	       "dtss ls --state ready --columns name; dtss cancel 1 2 3 4 >/dev/null",
+	       "notice\nother\nb\nother\n");
+	cli_teardown();
+}
+END_TEST
+
+START_TEST(a_notification_gets_the_uploads)
+{
+	open_with_agent(NULL);
+	cli_shell(
+		&c, &run,
+		"mkdir -p p/bin; printf '#!/bin/sh\\ntest -e top && echo here || echo uploaded\\n' >p/bin/alert; "
+		"chmod +x p/bin/alert; touch top; "
+		"try() { printf 'uploads: [bin/]\\nnotify_run: %s\\ntasks: {a: \"false\"}\\n' \"$1\" >p/w.yaml; "
+		"dtss submit --wait -f p/w.yaml >/dev/null 2>&1; dtss wait --name notice; "
+		"dtss logs $(dtss ls --name notice --columns id | tail -n 1); }; "
+		"try ./bin/alert; try 'true; A=b sh bin/alert x'; try 'p/bin/alert text/plain'; try 'cd p && bin/alert && ls'");
+	ck_assert_str_eq(run.out, "uploaded\nuploaded\nhere\nuploaded\nbin\nw.yaml\n");
+	cli_teardown();
+}
+END_TEST
+
 Suite *suite_story_cli_notify(void)
 {
 	Suite *suite = suite_create("story/cli_notify");
@@ -72,6 +104,8 @@ Suite *suite_story_cli_notify(void)
 	tcase_set_timeout(tcase, 120);
 	tcase_add_test(tcase, an_end_is_told_with_what_happened);
 	tcase_add_test(tcase, each_end_is_told_once);
+	tcase_add_test(tcase, a_full_agent_runs_one_notification_at_a_time);
+	tcase_add_test(tcase, a_notification_gets_the_uploads);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-agent/attempt/notice.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SEPARATORS ";&|(\n"
+#define PREFIXES " exec sh bash python python3 perl ruby node "
+
+int notice_lacks_program(const char *dir, const char *script)
+{
+	char word[PATH_MAX];
+	int is_script = 0;
+
+	while (*(script += strspn(script, SEPARATORS " \t"))) {
+		const size_t len = strcspn(script, SEPARATORS " \t)<>");
+		const int is_literal = len > 0 && strcspn(script, "$`'\"\\*?=") >= len && !strchr("/~-#", script[0]);
+
+		snprintf(word, sizeof word, " %.*s ", (int)len, script);
+		if (strcmp(word, " cd ") == 0)
+			return 0;
+		if (strstr(PREFIXES, word) || memchr(script, '=', len)) {
+			is_script |= !memchr(script, '=', len) && strcmp(word, " exec ") != 0;
+			script += len;
+			continue;
+		}
+		if (is_literal && (is_script || memchr(script, '/', len)) &&
+		    snprintf(word, sizeof word, "%s/%.*s", dir, (int)len, script) < (int)sizeof word &&
+		    access(word, F_OK) < 0 && errno == ENOENT)
+			return 1;
+		is_script = 0;
+		script += strcspn(script, SEPARATORS);
+	}
+	return 0;
+}
