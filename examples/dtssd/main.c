@@ -211,6 +211,8 @@ static int open_node(struct dtssd *d)
 	if (rc == 0)
 		rc = cell_wires_open(&d->wires, d->server.node, d->settings.tls_ca);
 	if (rc == 0)
+		rc = dtss_node_notify_default(d->server.node, d->settings.notify_run);
+	if (rc == 0)
 		apply_retention(d);
 	return rc;
 }
@@ -431,6 +433,7 @@ static void reload(struct dtssd *d)
 		log_line(LOG_INFO, "the token has changed");
 	}
 	d->server.hosts = d->settings.hosts;
+	(void)dtss_node_notify_default(d->server.node, d->settings.notify_run); /* Its length has been checked. */
 	d->cluster_settings.publish = 1;
 	d->membership.token_check_ns = 0;
 	d->membership.expected = 0;

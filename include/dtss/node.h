@@ -536,6 +536,12 @@ DTSS_API int dtss_node_resume(struct dtss_node *node, struct dtss_time now);
 DTSS_API uint64_t dtss_node_skipped(const struct dtss_node *node, uint32_t reason);
 /* Since 0.5. For a log: returns 1 and a warning, once for each schedule that has begun to skip, and then 0. */
 DTSS_API int dtss_node_skipping(struct dtss_node *node, struct dtss_warning *ret_warning);
+/* Since 0.5. Returns the number of overdue schedules, which is 0 unless the node leads. */
+DTSS_API uint64_t dtss_node_overdue(const struct dtss_node *node);
+/* Since 0.5. Copies the notification command for schedules that have none; NULL or "" removes it. DTSS_E_TOO_BIG;
+ * DTSS_E_UNSUPPORTED: the node is a client of another. */
+DTSS_API int dtss_node_notify_default(struct dtss_node *node, const char *command);
+#define DTSS_NOTIFY_DEFAULT_LEN_MAX 2047
 /* Since 0.4. Iterates over the usage, by owner and queue, of the attempts that have ended under this leader. Pass NULL for the
  * first row. Returns NULL after the last. A row is valid until any other call on the node. */
 DTSS_API const struct dtss_usage *dtss_node_usage(const struct dtss_node *node, const struct dtss_usage *previous);

@@ -105,6 +105,7 @@ struct dtss_schedule {
 	size_t zone_len;
 	/* Since 0.5. It is set in a view and is not part of the definition. NULL: there is nothing to report. */
 	const struct dtss_schedule_status *status;
+	uint64_t expect_ms; /* Since 0.5. It is overdue after this long without a success, at most a year. 0: never */
 };
 
 /* A schedule as it stands. */

@@ -9,7 +9,7 @@
 
 /* A definition and the state of a schedule as bytes, which grow as wire.h says. */
 
-enum schedule_news { SCHEDULE_NEWS_EACH = 1, SCHEDULE_NEWS_WORKFLOW = 2 };
+enum schedule_news { SCHEDULE_NEWS_EACH = 1, SCHEDULE_NEWS_WORKFLOW = 2, SCHEDULE_NEWS_EXPECT = 4 };
 enum slots_news { SLOTS_NEWS_EACH = 1, SLOTS_NEWS_RAN = 2 };
 #define EXCEPT_LEN_MAX 4096
 #define WHEN_LEN_MAX 256
@@ -124,6 +124,8 @@ static int plan_check(const struct dtss_schedule *def, struct dtss_problem *prob
 	if (def->missed_ms > DURATION_MAX || def->splay_ms > DURATION_MAX)
 		return plan_refuse(problem, DTSS_E_INVALID, def->missed_ms > DURATION_MAX ? "missed_ms" : "splay_ms",
 				   "at most a year");
+	if (def->expect_ms > DURATION_MAX)
+		return plan_refuse(problem, DTSS_E_INVALID, "expect_ms", "at most a year");
 	if (def->end_ns != 0 && def->end_ns <= def->begin_ns)
 		return plan_refuse(problem, DTSS_E_INVALID, "end", "a time later than the schedule's start");
 	if (def->task == NULL)
@@ -204,11 +206,14 @@ size_t plan_encode(const struct dtss_schedule *def, void *buf, size_t cap)
 	wire_put64(&out, (uint64_t)def->end_ns);
 	plan_put_tasks(&out, def);
 	wire_put_news(&out, WIRE_NEWS_KIND | (def->each != NULL ? SCHEDULE_NEWS_EACH : 0) |
-				    (def->task_count > 0 ? SCHEDULE_NEWS_WORKFLOW : 0));
+				    (def->task_count > 0 ? SCHEDULE_NEWS_WORKFLOW : 0) |
+				    (def->expect_ms != 0 ? SCHEDULE_NEWS_EXPECT : 0));
 	if (def->each != NULL)
 		wire_put_string(&out, def->each);
 	if (def->task_count > 0)
 		wire_put32(&out, (uint32_t)def->task_count);
+	if (def->expect_ms != 0)
+		wire_put64(&out, def->expect_ms);
 	return wire_end(&out);
 }
 
@@ -238,11 +243,15 @@ int plan_enter(const void *data, size_t len, struct dtss_schedule *ret_def, cons
 	def->end_ns = (int64_t)wire_get64(&in);
 	*ret_len = wire_get_count(&in, DTSS_SCHEDULE_BYTES_MAX, 1);
 	*ret_spec = wire_get_bytes(&in, *ret_len);
-	news = wire_get_news(&in, WIRE_NEWS_KIND | SCHEDULE_NEWS_EACH | SCHEDULE_NEWS_WORKFLOW);
+	news = wire_get_news(&in, WIRE_NEWS_KIND | SCHEDULE_NEWS_EACH | SCHEDULE_NEWS_WORKFLOW | SCHEDULE_NEWS_EXPECT);
 	if (news & SCHEDULE_NEWS_EACH)
 		def->each = wire_get_string(&in, DTSS_TAG_LEN_MAX);
 	if (news & SCHEDULE_NEWS_WORKFLOW)
 		def->task_count = wire_in_range(&in, wire_get32(&in), 1, DTSS_SCHEDULE_TASKS_MAX);
+	if (news & SCHEDULE_NEWS_EXPECT) {
+		def->expect_ms = wire_get64(&in);
+		in.failed |= def->expect_ms == 0;
+	}
 	return wire_close(&in);
 }
 

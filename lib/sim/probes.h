@@ -217,6 +217,8 @@
 	X(SIM_PROBE_HEARD_EARLY, "a signal arrived before the task's other dependencies were met")                     \
 	X(SIM_PROBE_NOTICE, "a notification task was created for a finished task")                                     \
 	X(SIM_PROBE_NOTICE_SPARE, "a full worker took a notification")                                                 \
+	X(SIM_PROBE_NOTICE_SKIPPING, "a schedule notified that it had begun to skip")                                  \
+	X(SIM_PROBE_NOTICE_OVERDUE, "a schedule notified that it was overdue")                                         \
 	X(SIM_PROBE_NOTICE_LATER, "a notification task was postponed for lack of space")                               \
 	X(SIM_PROBE_SIGNAL, "a signal arrived that schedules subscribe to")                                            \
 	X(SIM_PROBE_CONFLICT, "an idempotency key was reused for a different task")                                    \

@@ -176,6 +176,8 @@ static void scheduler_open(struct sim *s, uint32_t index)
 		error = client_retention(s, sc->node);
 	if (!error)
 		error = dtss_node_files(sc->node, NULL);
+	if (!error && client_schedules_notify(s))
+		error = dtss_node_notify_default(sc->node, "default");
 	if (error)
 		sim_violate(s, "P10", "the scheduler does not start again", (uint64_t)-error, index);
 	else

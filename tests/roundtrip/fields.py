@@ -218,6 +218,7 @@ SCHEDULE = {
     **{name: Field(one_of(WORDS[name]), WORDS[name][0]) for name in ("dst_gap", "dst_fold", "missed", "overlap")},
     "missed_max": Field(number(1, 1000)),
     "missed_ms": Field(number(1, YEAR_MS)),
+    "expect_ms": Field(number(DAY_MS, YEAR_MS)),
     "splay_ms": Field(number(1, DAY_MS)),
     "begin": Field(future),
     "end": Field(lambda r: future(r) + 3 * YEAR_MS * 10 ** 6),

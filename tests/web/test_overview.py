@@ -33,6 +33,15 @@ def test_problems_come_first_and_leave_when_solved(page, new_cluster):
     page.wait(lambda: len(page.all("tbody .task-link", "load")) == 2, "the two failures")
 
 
+def test_an_overdue_schedule_needs_attention(page, cluster):
+    cluster.shell("dtss schedule add backup --cron @yearly --expect 1ms -- true; "
+                  "until dtss schedule show backup --json | grep -q overdue; do sleep 0.05; done")
+    page.open(cluster)
+    assert "no success since" in page.find(".problem", "Schedule backup is overdue").text
+    page.click(".problem a", "Open schedule")
+    page.find(".card", "Overdue after")
+
+
 def test_charts_have_the_same_numbers_as_a_table(page, cluster):
     cluster.wait_state(cluster.submit(), "succeeded")
     page.open(cluster)

@@ -434,6 +434,8 @@ static void all(FILE *out, const struct server *server)
 	       server->metrics->started_s);
 	single(out, "leader", "gauge", "1 if this scheduler is the leader and its store accepts writes, otherwise 0.",
 	       info.state == DTSS_NODE_LEADING);
+	single(out, "schedules_overdue", "gauge", "Schedules that have had no success for longer than expected.",
+	       dtss_node_overdue(server->node));
 	single(out, "leader_epoch", "gauge", "Leader epoch; increases each time a scheduler becomes the leader.",
 	       server->membership ? server->membership->epoch : info.epoch);
 	membership(out, server, info.state == DTSS_NODE_LEADING);

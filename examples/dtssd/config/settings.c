@@ -51,6 +51,13 @@ static const char *set_text(const struct option_arg *arg)
 	return store_text(arg, arg->value);
 }
 
+/* The error message does not quote the command, which may contain a secret. */
+static const char *set_notify_run(const struct option_arg *arg)
+{
+	return strlen(arg->value) > DTSS_NOTIFY_DEFAULT_LEN_MAX ? "expected a command of at most 2047 bytes" :
+								  set_text(arg);
+}
+
 /* As an option it has no value, and means yes. */
 static const char *set_yes(const struct option_arg *arg)
 {
@@ -277,6 +284,7 @@ static const struct option_def keys[] = {
 	{ "http_requests_max", NUMBER(http.requests_max, 1, 1000000), .flags = KEY_LIVE },
 	{ "grpc_streams_max", NUMBER(http.streams_max, 1, GRPC_STREAMS_MAX) },
 	{ "placement", .set = set_placement, AT(sched.placement), .flags = KEY_CLUSTER },
+	{ "notify_run", TEXT(notify_run, set_notify_run, KEY_PATH | KEY_LIVE | KEY_OWN_MESSAGE) },
 	{ "hosts", TEXT(hosts, set_text, KEY_LIVE) },
 	{ "keep", TEXT(keep, set_keep, KEY_CLUSTER | KEY_LIVE | KEY_OWN_MESSAGE) },
 	{ "run_age_ms", NUMBER(run_age_ms, 1, 100 * DTSS_DURATION_MS_MAX), .flags = KEY_CLUSTER | KEY_LIVE },

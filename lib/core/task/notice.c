@@ -30,12 +30,12 @@ int notice_waits(const struct dtss_sched *s, uint64_t id)
 	return t != NULL && task_stopping(t);
 }
 
-int notice_next(struct dtss_sched *s, dtss_task_id *ret_id)
+int notice_next(struct dtss_sched *s, int wants_all, dtss_task_id *ret_id)
 {
 	struct open_batch *o = &s->open;
 
 	DTSS_ASSERT(o->noticed <= o->event_count);
-	if (!s->notices)
+	if (!s->notices && !wants_all)
 		o->noticed = o->event_count;
 	for (; o->noticed < o->event_count; o->noticed++) {
 		const struct dtss_event *e = &o->events[o->noticed];
@@ -50,7 +50,6 @@ int notice_next(struct dtss_sched *s, dtss_task_id *ret_id)
 
 void notice_done(struct dtss_sched *s)
 {
-	DTSS_ASSERT(s->notices);
 	DTSS_ASSERT(s->open.noticed < s->open.event_count);
 	s->open.noticed++;
 }

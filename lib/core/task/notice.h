@@ -11,8 +11,11 @@
  *	an end ──► notice_next() ──► a submit ──► notice_done() ──► dtss_sched_batch()
  */
 
-/* 1: the first task that has ended in the open batch, wants that, and is not done; the same until it is. */
-int notice_next(struct dtss_sched *s, dtss_task_id *ret_id);
+/*
+ * Returns 1 and the first task that has ended in the open batch and is not done. Unless wants_all is 1, it finds none while no
+ * task has asked for a notification.
+ */
+int notice_next(struct dtss_sched *s, int wants_all, dtss_task_id *ret_id);
 void notice_done(struct dtss_sched *s);
 /* 1: whoever gave that specification wants to know of an end in that state. */
 int notice_wanted(const struct dtss_task_spec *spec, uint32_t state);

@@ -81,6 +81,7 @@ struct node_ops {
 	uint64_t skipped[DTSS_SLOT_ENUM_END]; /* scheduled times and signals, by reason */
 	int has_files;                        /* 1: tasks may have uploads and artifacts. */
 	char files_expected[192]; /* Otherwise, the reason from dtss_node_files(); "": the program stores no files. */
+	char notify_default[DTSS_NOTIFY_DEFAULT_LEN_MAX + 1]; /* from dtss_node_notify_default() */
 };
 
 /* task/files.c: returns 1 if it has refused the request, because a new task has files that cannot be stored. */

@@ -445,6 +445,17 @@ struct judge_fork {
 	struct judge_fork_task tasks[JUDGE_FORK_TASKS_MAX]; /* a hash table */
 };
 
+/* S65: the notifications about one schedule; see notify/judge_alert.c. */
+struct judge_alert {
+	struct judge_alert_kind {
+		uint32_t made, due, chances; /* in this batch */
+		uint32_t is_armed;           /* 1: the next notification would not be a repetition. */
+		char kept[24];               /* the value of a notification that waits for room; "": none */
+	} kinds[2];
+	uint32_t is_overdue, is_paused;
+	uint64_t runs, skips;
+};
+
 struct sim_judge {
 	struct judge_fork fork;
 	struct dtss_config cfg; /* of the engines, with the defaults filled in */
@@ -488,6 +499,7 @@ struct sim_judge {
 	uint8_t list[JUDGE_TASKS_MAX];     /* which: 0 none, 1 ready, 2 live, 3 waits */
 	uint8_t gaps[JUDGE_TASKS_MAX + 1]; /* The number of gaps in the IDs before each task. */
 	uint32_t list_count[4];
+	struct judge_alert alerts[SIM_SCHEDULES];
 	char tags[JUDGE_TAGS_MAX][24], resources[JUDGE_RESOURCES_MAX][24];
 	uint32_t tag_count, resource_count, requirement_count, key_count, worker_count, return_count;
 	uint8_t epoch_of[JUDGE_EPOCHS_MAX]; /* scheduler + 1 */

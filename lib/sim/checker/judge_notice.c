@@ -23,6 +23,10 @@ void judge_notice_task(struct sim *s, uint64_t id, const struct dtss_task_spec *
 	judge_task(s, id)->is_notice = 1;
 	if (judge_task(s, id)->retry_of)
 		return; /* that is told once more by somebody who retries an array, and met it behind that */
+	if (label && label[0] == 's') {
+		judge_alert_task(s, spec);
+		return;
+	}
 	if (of == 0 || of >= id || judge_task(s, of)->told++)
 		sim_violate(s, "S32", "a notification was created twice or for an unknown task", id, of);
 	judge_task(s, id)->notice_of = of;
@@ -33,7 +37,7 @@ void judge_notice_value(struct sim *s, const char *name, uint32_t flags)
 {
 	struct judge_task *t;
 
-	if (strncmp(name, "notice/", 7) != 0)
+	if (strncmp(name, "notice/", 7) != 0 || name[7] >= '8') /* The latter is about a schedule. */
 		return;
 	t = judge_task(s, strtoul(name + 7, NULL, 16));
 	t->tell_later = !(flags & DTSS_RECORD_DELETE);
@@ -48,6 +52,7 @@ void judge_notice_event(struct sim *s, const struct dtss_event *e)
 {
 	const struct judge_task *t = judge_task(s, e->task);
 
+	judge_alert_event(s, e);
 	if (t->notice_of && e->from == DTSS_TASK_NEW && judge_task(s, t->notice_of)->state < DTSS_TASK_SUCCEEDED)
 		sim_violate(s, "S32", "a notification was created for an unfinished task", e->task, t->notice_of);
 	if (e->to < DTSS_TASK_SUCCEEDED)

@@ -199,6 +199,7 @@ void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32
 	struct judge_schedule *sch;
 
 	judge_notice_value(s, r->name, flags);
+	judge_alert_value(s, r, flags);
 	if (strcmp(r->name, "unreached") == 0)
 		judge_unreached_record(s, r);
 	if (strncmp(r->name, "signal/", 7) == 0)
@@ -316,6 +317,7 @@ void judge_schedule_settle(struct sim *s)
 {
 	uint32_t i;
 
+	judge_alert_settle(s);
 	if (s->judge.heard_below > s->judge.last_id + 1)
 		s->judge.heard_below = s->judge.last_id + 1;
 	for (i = 0; i < SIM_SCHEDULES && !s->violation.id; i++) {

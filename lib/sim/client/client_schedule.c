@@ -22,6 +22,11 @@ int client_schedules(const struct sim *s)
 	return client_uses(s, USE_VIEWS) && client_uses(s, USE_LATE);
 }
 
+int client_schedules_notify(const struct sim *s)
+{
+	return client_schedules(s) && s->sched_cfg.seed % 3 == 1;
+}
+
 /* A task for a worker that never comes back would never end, so runs with permanent faults have no such schedule. */
 int client_schedule_on_each(const struct sim *s, uint32_t which)
 {
@@ -197,6 +202,11 @@ int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_
 		schedule_workflow(s, call->kind, &def, &workflow);
 	else if (client_flows(s) && client_schedule_has_workflow(s, SIM_WORKFLOW_SCHEDULE) && s->clients[0].walls_agree)
 		schedule_after_run(call->kind, &def, &task);
+	if (client_schedules_notify(s)) {
+		def.expect_ms = call->kind % 3 * 9000;
+		task.notify_run = call->kind % 2 ? "tell" : NULL; /* A workflow has copied the task already. */
+		task.notify_on = call->kind % 2 << DTSS_TASK_SKIPPED;
+	}
 	if (def.task_count > 0 && call->more == DTSS_SCHEDULE_PUT && client_runs(s) && call->kind % 4 != 0)
 		r->workflow = &description;
 	if (call->more == DTSS_SCHEDULE_PUT && s->sched_cfg.queue_tasks_max != 0)

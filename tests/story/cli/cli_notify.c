@@ -96,6 +96,21 @@ START_TEST(a_notification_gets_the_uploads)
 }
 END_TEST
 
+START_TEST(the_default_command_reports_failed_and_overdue_schedules)
+{
+	open_with_agent("notify_run = echo $DTSS_ENDED_SCHEDULE $DTSS_ENDED_STATE $DTSS_ENDED_EXIT_CODE && ls\n");
+	expect("touch mine; dtss schedule add a --cron @yearly --queue q -- sh -c 'exit 3' >/dev/null 2>&1; "
+	       "dtss wait $(dtss schedule fire a) 2>/dev/null; dtss wait 2; dtss logs 2; "
+	       "dtss schedule edit a --expect 100ms >/dev/null 2>&1; "
+	       "until dtss wait 3 2>/dev/null; do sleep 0.05; done; dtss logs 3; "
+	       "dtss ls --name notice --columns queue,labels; dtss schedule show a --json | grep -c '\"overdue\"'; "
+	       "curl -s $DTSS_URL/metrics | grep ^dtss_schedules_overdue",
+	       "a failed 3\na overdue\ndefault\tnotice_of=schedule:a\ndefault\tnotice_of=schedule:a\n1\n"
+	       "dtss_schedules_overdue 1\n");
+	cli_teardown();
+}
+END_TEST
+
 Suite *suite_story_cli_notify(void)
 {
 	Suite *suite = suite_create("story/cli_notify");
@@ -106,6 +121,7 @@ Suite *suite_story_cli_notify(void)
 	tcase_add_test(tcase, each_end_is_told_once);
 	tcase_add_test(tcase, a_full_agent_runs_one_notification_at_a_time);
 	tcase_add_test(tcase, a_notification_gets_the_uploads);
+	tcase_add_test(tcase, the_default_command_reports_failed_and_overdue_schedules);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

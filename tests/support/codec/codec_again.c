@@ -646,6 +646,7 @@ const struct codec_sample codec_samples[] = {
 	{ "schedule", encode_schedule, again_schedule },
 	{ "slots", encode_slots, again_slots },
 	{ "schedule_each", encode_schedule_each, again_schedule },
+	{ "schedule_expect", encode_schedule_expect, again_schedule },
 	{ "schedule_workflow", encode_schedule_workflow, again_schedule },
 	{ "slots_each", encode_slots_each, again_slots },
 	{ "slots_ran", encode_slots_ran, again_slots },

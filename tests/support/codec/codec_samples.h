@@ -32,6 +32,7 @@ size_t sample_batch_encode(void *buf, size_t cap);
 /* --- codec_slots.c --- */
 size_t encode_schedule(void *buf, size_t cap);
 size_t encode_schedule_each(void *buf, size_t cap);
+size_t encode_schedule_expect(void *buf, size_t cap);
 size_t encode_schedule_workflow(void *buf, size_t cap);
 size_t encode_slots_ran(void *buf, size_t cap);
 size_t encode_slots_each(void *buf, size_t cap);

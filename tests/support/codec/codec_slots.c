@@ -36,6 +36,15 @@ size_t encode_schedule_each(void *buf, size_t cap)
 	return plan_encode(&schedule, buf, cap);
 }
 
+size_t encode_schedule_expect(void *buf, size_t cap)
+{
+	const struct dtss_schedule schedule = {
+		.size = sizeof schedule, .name = "backup", .when = "@daily", .task = &sample_spec, .expect_ms = 93600000
+	};
+
+	return plan_encode(&schedule, buf, cap);
+}
+
 size_t encode_schedule_workflow(void *buf, size_t cap)
 {
 	const struct dtss_after first = { .task = { DTSS_TASK_SIBLING } };

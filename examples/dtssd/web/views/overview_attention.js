@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The overview's list of problems: the cluster's own, failures, stuck tasks and unreachable workers.
+// The overview's list of problems: the cluster's own, overdue schedules, failures, stuck tasks and unreachable workers.
 import { optional } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { ago, dated, millis, number, plural } from "../core/format.js";
@@ -7,7 +7,7 @@ import { icon } from "../core/icons.js";
 import { href, taskName } from "../core/links.js";
 import { FAILURES, capitalize, outcome } from "../core/states.js";
 import { button, card, tabs } from "../core/widgets.js";
-import { groupBy, rowDetails } from "./parts.js";
+import { groupBy, listAll, rowDetails } from "./parts.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
 import { detailText, lastAttempt, slotOf } from "./task_model.js";
 
@@ -23,6 +23,7 @@ const FAILURES_SHOWN = 5;
 const FAILURES_MAX = 200;
 const READY_READ = 50;
 const EXPLAINED_MAX = 5;
+const SCHEDULES_FRESH_MS = 15 * 1000;
 const LONG_WAIT_MS = 15 * 60 * 1000;
 /** The reasons that do not go away unless somebody acts. */
 export const STUCK = ["no_workers", "no_tag", "no_tag_set", "not_online", "resource", "paused"];
@@ -241,6 +242,24 @@ function clusterItems({ problem, warnings, members }) {
   ];
 }
 
+/** @param {any[]} schedules */
+function overdueItems(schedules) {
+  return schedules.flatMap(({ name, warnings = [] }) =>
+    warnings
+      .filter((/** @type {{code: string}} */ { code }) => code === "overdue")
+      .map((/** @type {{message: string}} */ { message }) =>
+        item({
+          key: `overdue ${name}`,
+          tone: "bad",
+          icon: "warning",
+          title: ["Schedule ", h("a", { href: href.schedule(name) }, h("bdi", null, name)), " is overdue"],
+          text: capitalize(message),
+          link: ["Open schedule", href.schedule(name)],
+        }),
+      ),
+  );
+}
+
 /** @param {Page} page @param {string} since */
 function periodTabs(page, since) {
   return tabs("Period of the failures", [
@@ -266,6 +285,8 @@ export function attention(page, redraw) {
   let expanded = false;
   /** @type {Failure[]} */
   let shown = [];
+  // The list of schedules can be long, so it is not read in every round.
+  let schedules = { readAt: -Infinity, items: /** @type {any[]} */ ([]) };
   const particulars = rowDetails(
     (id) => loadParticulars(page, id),
     () => false,
@@ -282,6 +303,8 @@ export function attention(page, redraw) {
     async load() {
       const since = page.query.failures === "7d" ? "7d" : "24h";
       const [response, stuck] = await Promise.all([page.get("/failures", { since }), loadStuck(page)]);
+      if (performance.now() - schedules.readAt > SCHEDULES_FRESH_MS)
+        schedules = { readAt: performance.now(), items: (await listAll(page, "schedules")).items };
       return {
         since,
         stuck,
@@ -301,6 +324,7 @@ export function attention(page, redraw) {
       shown = sorted.slice(0, expanded ? FAILURES_MAX : FAILURES_SHOWN);
       const items = [
         ...clusterItems(cluster),
+        ...overdueItems(schedules.items),
         ...shown.map((failure) => failureItem(failure, particulars.get(String(failure.task)), complete, since)),
         ...stuck.map(stuckItem),
         workerItem(workers, "paused"),

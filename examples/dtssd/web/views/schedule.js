@@ -100,6 +100,7 @@ function definition(schedule, { project, commit }) {
       ["Begins", schedule.begin && at(schedule.begin)],
       ["Ends", schedule.end && at(schedule.end)],
       ["Delay", schedule.splay_ms ? `Up to ${duration(schedule.splay_ms)}` : null],
+      ["Overdue after", schedule.expect_ms ? `${duration(schedule.expect_ms)} without a success` : null],
       ["On overlap", OVERLAP.get(schedule.overlap)],
       ["Missed runs", cron && MISSED.get(schedule.missed)],
       ["Runs", `${number(schedule.runs)}${skips > 0 ? `, and ${number(skips)} skipped` : ""}`],

@@ -14,7 +14,7 @@ import { overrides, parameterFields, runCounts, withRuns } from "./run_model.js"
  * @typedef {{name: string, cron?: string, signal?: string, tz?: string, paused: boolean, next?: string,
  *   runs: number, skips: number, last_task?: number, last_group?: string, skipped?: string, skipped_for?: string,
  *   task?: any, tasks?: any[], each?: string, overlap: string, missed: string, except?: string, begin?: string,
- *   end?: string, splay_ms?: number, created: string}} Schedule
+ *   end?: string, splay_ms?: number, expect_ms?: number, created: string}} Schedule
  * @typedef {{slot: string, group?: string, tasks: import("./workflow_node.js").GraphNode[],
  *   record?: import("./run_model.js").RunRecord}} Run The run of a single task has no record.
  * @typedef {{version?: string, source?: string, parameters?: import("./run_model.js").Parameter[],

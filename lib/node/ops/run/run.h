@@ -29,9 +29,10 @@ struct node_run {
 	struct node_run *next,
 		*prev; /* a ring of the active runs of its schedule, in their order; NULL: it is in none */
 	struct node_run *next_dirty;
-	uint8_t is_dirty;   /* 1: the table looks at it before the next batch. */
-	uint8_t is_changed; /* 1: its record has to be written. */
-	uint8_t is_deleted; /* 1: its record has to be removed. */
+	uint8_t is_dirty;      /* 1: the table looks at it before the next batch. */
+	uint8_t is_changed;    /* 1: its record has to be written. */
+	uint8_t is_deleted;    /* 1: its record has to be removed. */
+	uint8_t is_unreported; /* 1: its schedule has yet to learn that it has finished. */
 };
 
 enum runs_state { RUNS_OFF, RUNS_UPGRADING, RUNS_READY };

@@ -7,6 +7,7 @@
 #include "node/kernel/cluster/gate.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
+#include "node/ops/schedule/schedule_notify.h"
 
 /* The runs that the leader has in memory: the active ones, and those whose records have yet to be written. */
 
@@ -222,7 +223,7 @@ static void table_finish(struct dtss_node *n, struct dtss_time now, struct node_
 	run->finished_ns = now.wall_ns;
 	if (run->first_finished_ns == 0)
 		run->first_finished_ns = now.wall_ns;
-	entry->is_changed = 1;
+	entry->is_changed = entry->is_unreported = 1;
 	if (entry->next == NULL)
 		return;
 	table_leave_line(n, entry);
@@ -285,6 +286,9 @@ static int table_write(struct dtss_node *n, struct dtss_time now, struct node_ru
 	if (entry->is_changed)
 		table_outdate_waits(n, run);
 	entry->is_changed &= rc < 0;
+	if (rc >= 0 && entry->is_unreported)
+		rc = schedule_run_ended(n, now, run);
+	entry->is_unreported &= rc < 0;
 	return rc;
 }
 

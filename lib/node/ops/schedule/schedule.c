@@ -5,6 +5,7 @@
 #include "cron/cron.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/task/admission.h"
+#include "node/ops/schedule/schedule_notify.h"
 
 #define SCHEDULE_STEP_MAX 1024            /* decisions of one round */
 #define SCHEDULE_LOOK_MS 5000             /* so soon a wall clock that was set is noticed */
@@ -460,6 +461,8 @@ static void schedules_follow(struct node_schedules *all, int64_t wall_ns)
 {
 	size_t i;
 
+	if (wall_ns < all->looked_ns)
+		all->overdue_ns = wall_ns;
 	for (i = 0; wall_ns < all->looked_ns && i < all->count; i++)
 		all->heap[i]->due_ns = wall_ns; /* equals need no order */
 	all->looked_ns = wall_ns;
@@ -473,6 +476,8 @@ int node_schedules_run(struct dtss_node *n, struct dtss_time now)
 	schedules_follow(all, now.wall_ns);
 	schedule_zones_look(n, now);
 	rc = schedule_signals_run(n, now);
+	if (rc >= 0)
+		rc = schedules_check_overdue(n, now);
 	if (rc < 0)
 		return rc;
 	while (all->count > 0 && all->heap[0]->due_ns <= now.wall_ns && budget-- > 0) {
@@ -492,15 +497,18 @@ int node_schedules_run(struct dtss_node *n, struct dtss_time now)
 uint64_t node_schedules_next_ns(const struct dtss_node *n)
 {
 	const struct node_schedules *all = &n->ops->schedules;
-	int64_t wall_ns = (int64_t)(n->awake_ns + n->wall_offset), left;
+	int64_t wall_ns = (int64_t)(n->awake_ns + n->wall_offset), due_ns, left;
 
 	if (all->signals_due)
 		return 0;
 	if (all->notices > 0)
 		return all->notices_ns; /* which is soon, and then schedules are looked at, too */
-	if (all->count == 0 || all->heap[0]->due_ns == INT64_MAX)
+	due_ns = all->count > 0 ? all->heap[0]->due_ns : INT64_MAX;
+	if (all->expecting > 0 && all->overdue_ns < due_ns)
+		due_ns = all->overdue_ns;
+	if (due_ns == INT64_MAX)
 		return DTSS_NEVER;
-	left = all->heap[0]->due_ns - wall_ns;
+	left = due_ns - wall_ns;
 	if (left <= 0)
 		return 0;
 	return n->awake_ns +

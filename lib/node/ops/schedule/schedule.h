@@ -16,6 +16,7 @@ struct node_request;
  *	schedule/NAME   the definition                 put by a request
  *	slots/NAME      how far it has come            put beside each task that it submits, in the same batch
  *	skips/NAME      the times that it has skipped  put in the batch of the decision
+ *	expect/NAME     its last success, if it has expect_ms; see schedule_notify.c
  *	zone/NAME       the bytes of a time zone       as the program gave it when a schedule named it first
  */
 struct node_zone {
@@ -39,10 +40,17 @@ struct owed_runs {
 	size_t count;
 };
 
+/* All zero without expect_ms. */
+struct expectation {
+	int64_t since_ns; /* its last success, or when expect_ms was added or it was resumed */
+	int is_overdue;   /* 1: its notification has been submitted. */
+};
+
 struct node_schedule {
 	struct plan plan;
 	struct slots slots;
 	struct owed_runs owed;
+	struct expectation expect;
 	struct each_live *each; /* of one for each worker of a tag, by worker */
 	size_t each_count, each_cap;
 	int64_t each_in_order_ns;     /* a past scheduled time whose tasks wait for the earlier ones; 0: none */
@@ -64,16 +72,18 @@ struct node_schedules {
 	struct node_zone *zones;
 	struct node_signal *signals; /* as they came */
 	size_t signal_count;
-	int signals_due;        /* 1: one of them may have to be delivered or removed */
-	uint64_t changes;       /* of names */
-	uint64_t watched;       /* what agents are told of those for which they watch files; 0: there are none */
-	uint64_t look_ns;       /* when to read them anew; mono */
-	int64_t looked_ns;      /* the wall clock when they were last looked at */
-	struct slot_task *task; /* room for one */
-	size_t notices;         /* values of notice.c */
-	uint64_t notices_ns;    /* when to look at them again; mono */
-	size_t unlogged;        /* at least as many as there are schedules with is_unlogged */
-	size_t log_at;          /* where the search for them goes on */
+	int signals_due;           /* 1: one of them may have to be delivered or removed */
+	uint64_t changes;          /* of names */
+	uint64_t watched;          /* what agents are told of those for which they watch files; 0: there are none */
+	uint64_t look_ns;          /* when to read them anew; mono */
+	int64_t looked_ns;         /* the wall clock when they were last looked at */
+	struct slot_task *task;    /* room for one */
+	size_t expecting, overdue; /* the numbers of schedules that have an expectation, and that are overdue */
+	int64_t overdue_ns;        /* No schedule becomes overdue before this time. */
+	size_t notices;            /* values of notice.c */
+	uint64_t notices_ns;       /* when to look at them again; mono */
+	size_t unlogged;           /* at least as many as there are schedules with is_unlogged */
+	size_t log_at;             /* where the search for them goes on */
 };
 
 /* One run that is about to be submitted. */

@@ -9,6 +9,7 @@
 #include "node/kernel/older.h"
 #include "node/kernel/warn.h"
 #include "node/ops/schedule/schedule_preview.h"
+#include "node/ops/schedule/schedule_notify.h"
 
 /* ---- verbs ---- */
 
@@ -95,6 +96,9 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 	if (rc != 0)
 		return rc;
 	after_run_outdate(n, made->plan.def.name, INT64_MIN, INT64_MAX);
+	if (old != NULL)
+		made->expect = old->expect;
+	schedule_expect_update(n, now, made, 0);
 	if (old == NULL) {
 		schedule_add(n, made);
 		return 0;
@@ -211,6 +215,13 @@ static int schedule_warn_reverted(struct dtss_node *n, struct node_request *r, s
 	return node_warn(n, r, task, 0, DTSS_WARNING_SCHEDULE_REVERTED, message);
 }
 
+/* The success of a workflow is taken from the record of its run. Returns 1 if it has refused the request. */
+static int schedule_refuse_expect(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def)
+{
+	return def->expect_ms != 0 &&
+	       (node_gate_refuse(n, r, 5, "expect_ms") || (def->task_count > 0 && node_runs_refuse(n, r)));
+}
+
 static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t what,
 			 const struct dtss_schedule *theirs)
 {
@@ -233,7 +244,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 	}
 	old = schedule_find(n, def.name, &at);
 	if (schedule_refuse_put(n, r, what, old) || schedule_refuse_caps(n, r, &def) ||
-	    node_files_refuse(n, r, def.task, plan_task_count(&def)) ||
+	    schedule_refuse_expect(n, r, &def) || node_files_refuse(n, r, def.task, plan_task_count(&def)) ||
 	    after_run_check_schedule(n, r, &def, what == DTSS_SCHEDULE_CHECK))
 		return;
 	rc = schedule_decode(n, &def, &made);
@@ -287,6 +298,8 @@ static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct no
 		(void)workflow_describe(n, now, one, NULL); /* One that stays applies only to the same tasks. */
 		schedule_skips_delete(n, now, one);
 		after_run_outdate(n, one->plan.def.name, INT64_MIN, INT64_MAX);
+		one->plan.def.expect_ms = 0;
+		schedule_expect_update(n, now, one, 0);
 		schedule_owed_forget(all, one);
 		schedule_leave(all, one);
 		memmove(all->names + at, all->names + at + 1, (all->count - at) * sizeof *all->names);
@@ -309,6 +322,8 @@ static void schedule_pause(struct dtss_node *n, struct dtss_time now, struct nod
 		one->slots.paused = paused;
 		rc = schedule_save(n, now, one);
 		one->slots.paused = rc == 0 ? paused : !paused;
+		if (rc == 0)
+			schedule_expect_update(n, now, one, 1);
 		one->due_ns = now.wall_ns;
 		schedule_enter(&n->ops->schedules, one);
 	}

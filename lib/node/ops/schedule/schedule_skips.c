@@ -5,6 +5,7 @@
 #include "cron/cron.h"
 #include "node/ops/ops.h"
 #include "schedule/skips.h"
+#include "node/ops/schedule/schedule_notify.h"
 
 /* The value "skips/NAME". Earlier releases ignore it, so it needs no release gate; their skips count as unlisted. */
 #define SKIPS_KIND "skips/"
@@ -61,6 +62,26 @@ static const struct dtss_skip *skips_ongoing(const struct skips *skips, const st
 	return latest != NULL && skip_is_unwanted(latest) && latest->last_ns >= one->slots.last_ns ? latest : NULL;
 }
 
+static void skipping_warning(struct dtss_warning *ret, const struct node_schedule *one, const struct dtss_skip *skip)
+{
+	static const char *const causes[DTSS_SLOT_AWAY + 1] = {
+		[DTSS_SLOT_MISSED] = "the scheduler was down or paused; --missed run_all catches up automatically",
+		[DTSS_SLOT_RUNNING] = "an earlier run had not finished; cancel it if it hangs, or change --overlap",
+		[DTSS_SLOT_REFUSED] = "its tasks were refused; check the queue's limits and the owner's token",
+		[DTSS_SLOT_AWAY] = "no worker with its tag was online; start one",
+	};
+	char name[101], first[SLOT_TEXT_MAX];
+
+	*ret = (struct dtss_warning){ .reason = DTSS_WARNING_SKIPPING, .subject = DTSS_SUBJECT_SCHEDULE, .count = 1 };
+	cut_text(name, sizeof name, one->plan.def.name);
+	slot_text(first, skip->first_ns);
+	(void)snprintf(ret->message, sizeof ret->message,
+		       "schedule %s has skipped %llu %s%s%s since %s, because %s; see dtss runs --skipped", name,
+		       (unsigned long long)skip->count, skip->flags & DTSS_SKIP_SIGNAL ? "signal" : "time",
+		       skip->count == 1 ? "" : "s", skip->flags & DTSS_SKIP_PARTIAL ? " on some workers" : "", first,
+		       causes[skip->reason]);
+}
+
 /* Called once when a schedule begins to skip against its user's wishes, before the caller saves the progress. */
 static void skipping_begins(struct dtss_node *n, struct node_schedule *one)
 {
@@ -92,8 +113,13 @@ void schedule_skip_span(struct dtss_node *n, struct dtss_time now, struct node_s
 	slots->skips += skip.count;
 	slots->skipped_ns = skip.last_ns;
 	slots->skipped_for = skip.reason;
-	if (begins)
+	if (begins) {
+		struct dtss_warning warning;
+
 		skipping_begins(n, one);
+		skipping_warning(&warning, one, &skip);
+		schedule_notify_skip(n, now, one, &skip, warning.message);
+	}
 	skips_store(n, now, one, &skips);
 }
 
@@ -114,26 +140,6 @@ void schedule_skips_ran(struct dtss_node *n, struct dtss_time now, const struct 
 		(void)skips_add(&skips, &t,
 				(struct dtss_skip){ slot_ns, slot_ns, 1, slots->skipped_for, DTSS_SKIP_PARTIAL });
 	skips_store(n, now, one, &skips);
-}
-
-static void skipping_warning(struct dtss_warning *ret, const struct node_schedule *one, const struct dtss_skip *skip)
-{
-	static const char *const causes[DTSS_SLOT_AWAY + 1] = {
-		[DTSS_SLOT_MISSED] = "the scheduler was down or paused; --missed run_all catches up automatically",
-		[DTSS_SLOT_RUNNING] = "an earlier run had not finished; cancel it if it hangs, or change --overlap",
-		[DTSS_SLOT_REFUSED] = "its tasks were refused; check the queue's limits and the owner's token",
-		[DTSS_SLOT_AWAY] = "no worker with its tag was online; start one",
-	};
-	char name[101], first[SLOT_TEXT_MAX];
-
-	*ret = (struct dtss_warning){ .reason = DTSS_WARNING_SKIPPING, .subject = DTSS_SUBJECT_SCHEDULE, .count = 1 };
-	cut_text(name, sizeof name, one->plan.def.name);
-	slot_text(first, skip->first_ns);
-	(void)snprintf(ret->message, sizeof ret->message,
-		       "schedule %s has skipped %llu %s%s%s since %s, because %s; see dtss runs --skipped", name,
-		       (unsigned long long)skip->count, skip->flags & DTSS_SKIP_SIGNAL ? "signal" : "time",
-		       skip->count == 1 ? "" : "s", skip->flags & DTSS_SKIP_PARTIAL ? " on some workers" : "", first,
-		       causes[skip->reason]);
 }
 
 void schedule_skips_show(const struct dtss_node *n, struct keep *k, const struct node_schedule *one,

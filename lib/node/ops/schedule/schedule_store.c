@@ -2,6 +2,7 @@
 #include <string.h>
 #include "core/driver.h"
 #include "node/ops/ops.h"
+#include "node/ops/schedule/schedule_notify.h"
 
 /* Schedules as values of the engine: how their progress is saved, and how a new leader loads them. */
 static const char definition[] = "schedule/", progress[] = "slots/", zone_of[] = "zone/";
@@ -75,6 +76,8 @@ static int load_one(struct dtss_node *n, struct dtss_time now, const char *name,
 	one->due_ns = now.wall_ns;
 	if (rc == 0)
 		rc = schedule_reserve(n);
+	if (rc == 0)
+		schedule_expect_load(n, one);
 	if (rc == 0)
 		schedule_add(n, one);
 	else

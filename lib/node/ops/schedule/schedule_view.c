@@ -2,6 +2,7 @@
 #include <string.h>
 #include "node/ops/ops.h"
 #include "node/ops/schedule/schedule_preview.h"
+#include "node/ops/schedule/schedule_notify.h"
 
 /* Schedules as they are shown. */
 
@@ -22,6 +23,7 @@ static const struct dtss_schedule_status *view_status(const struct dtss_node *n,
 {
 	struct dtss_schedule_status status = { .size = sizeof status };
 
+	schedule_overdue_show(k, one, &status);
 	schedule_skips_show(n, k, one, &status);
 	return status.skip_count + status.unlisted + status.warning_count > 0 ? keep_bytes(k, &status, sizeof status) :
 										NULL;
