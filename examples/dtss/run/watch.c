@@ -234,8 +234,8 @@ json_t *watch_task(struct cli *cli, const struct watch_plan *plan)
 		say("task %lld: output truncated: %llu bytes are missing from the middle", (long long)w.id,
 		    (unsigned long long)w.left_out);
 	/* A terminal, or a log of both streams, shows where each attempt ends. A failure needs no warning. */
-	if (plan->body && w.has_earlier_output && !cli->terminal && !json_object_get(cli->task, "one_output") &&
-	    strcmp(task_text(w.task, "state"), "succeeded") == 0)
+	if (plan->body && w.has_earlier_output && w.follows[0].taken > 0 && !cli->terminal &&
+	    !json_object_get(cli->task, "one_output") && strcmp(task_text(w.task, "state"), "succeeded") == 0)
 		say("warning: standard output also contains that of failed attempts; dtss logs %lld has only the last one's",
 		    (long long)w.id);
 	return w.task;

@@ -103,9 +103,9 @@ def runs(s):
 
 def repeated_output(s):
     s.agent("real", "--tags", "real")
-    for script, count in ("echo partial; ", 1), ("", 0):
+    for script, count in ("echo partial", 1), ("dtss step d -- echo once", 0):
         lines = warned(s, "run", "--tag", "real", "--retries", 1, "--", "sh", "-c",
-                       script + 'test "$DTSS_ATTEMPT" = 2 && echo whole')
+                       f'PATH={BUILD}:$PATH; {script}; test "$DTSS_ATTEMPT" = 2')
         same(sum("contains that of failed attempts; dtss logs" in line for line in lines), count)
 
 
