@@ -244,6 +244,7 @@ NEEDS = {"entrypoint": "image", "pull": "image", "network": "image", "volumes": 
          "uploads": "argv", "artifacts": "argv"}
 EXCLUDES = {"delay_ms": {"not_before"}, "debounce": {"array", "on_failure", "after", "after_group", "awaits"},
             "unique": {"debounce"}, "after_run": {"debounce", "on_failure"}, "cwd": {"uploads", "artifacts"},
+            "strict": {"concurrency", "rate"},  # Another task may have a lower limit for the key.
             "run_if": {"run_unless", "array", "debounce", "on_failure"},
             "run_unless": {"array", "debounce", "on_failure"},
             "on_failure": {"after", "awaits", "singleton", "array", "start_deadline_ms"}}
