@@ -333,12 +333,18 @@ static int started_given_up(struct sim *s, uint64_t fence, uint64_t other)
 	return older && older->given_up;
 }
 
+/* After a loss of batches, the model no longer reads specifications. */
+static uint32_t started_may_be_notice(struct sim *s, uint64_t task)
+{
+	return s->judge.fork.on || judge_task(s, task)->is_notice;
+}
+
 /* X6: a lost attempt is dead before the next one starts, wherever that is; S13: what runs fits the machine. */
 void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start *start)
 {
 	const struct sim_worker *at = &s->workers[worker];
 	const struct judge_fence *f = judge_fence(s, start->fence);
-	uint32_t i, slots = 1, notices = judge_task(s, start->task.v)->is_notice;
+	uint32_t i, slots = 1, notices = started_may_be_notice(s, start->task.v);
 	size_t n;
 
 	if (start->fence > s->judge.last_fence)
@@ -355,7 +361,7 @@ void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start
 			if (!p->end_ns)
 				continue;
 			slots += i == worker && !p->signal;
-			notices += i == worker && !p->signal && judge_task(s, p->task)->is_notice;
+			notices += i == worker && !p->signal && started_may_be_notice(s, p->task);
 			if (p->task == start->task.v && !p->excused && !s->wild &&
 			    !started_given_up(s, p->fence, start->fence) && !judge_fork_may_overlap(s, p->task))
 				sim_violate(s, "X6", "two attempts of a task run at once", p->task, p->fence);

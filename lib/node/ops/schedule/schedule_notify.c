@@ -59,7 +59,7 @@ static int notify_send(struct dtss_node *n, struct dtss_time now, const struct n
 void schedule_notify_skip(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one,
 			  const struct dtss_skip *skip, const char *message)
 {
-#define NOTIFY_REASON(name, value, text) [value] = text,
+#define NOTIFY_REASON(name, value, text) [value] = (text),
 	static const char *const reasons[] = { DTSS_SLOT_MAP(NOTIFY_REASON) };
 #undef NOTIFY_REASON
 	const struct notice_event event = { .state = "skipped", .cause = reasons[skip->reason], .detail = message };
