@@ -84,6 +84,8 @@ int64_t judge_slot_ns(const char *label);
 /* Returns a task between after and id that has the same schedule, slot and worker as id, or 0. */
 uint64_t judge_slot_twin(struct sim *s, uint64_t id, uint64_t after);
 void judge_spans_check(struct sim *s, uint32_t which);
+void judge_skips_record(struct sim *s, struct judge_schedule *sch, const struct dtss_value_record *r, uint32_t flags);
+void judge_skips_check(struct sim *s, uint32_t which, int64_t every_ns);
 /* Counts the slots of (after_ns, until_ns] that lie in a span. */
 uint64_t judge_spans_count(const struct judge_spans *ran, int64_t every_ns, int64_t after_ns, int64_t until_ns);
 /* Returns the next slot that lies in none. */

@@ -121,7 +121,7 @@ static void schedule_read_spans(struct wire_in *in, struct judge_schedule *sch)
 	(void)wire_take(in, wire_get8(in) * sizeof(uint64_t)); /* the tasks that live */
 	sch->now.is_under_way = wire_get32(in) & 1;
 	if (sch->now.is_under_way) {
-		(void)wire_get64(in);
+		sch->now.open_ns = (int64_t)wire_get64(in);
 		(void)wire_take(in, (size_t)wire_get32(in) + 1);
 	}
 	sch->now.clock_ns = (int64_t)wire_get64(in);
@@ -147,7 +147,8 @@ static void schedule_read(struct sim *s, struct judge_schedule *sch, const struc
 	sch->now.skips = wire_get64(&in);
 	sch->now.signals = wire_get64(&in); /* that were skipped */
 	sch->now.signal = wire_get64(&in);
-	sch->now.queued = wire_get64(&in) != 0;
+	sch->now.open_ns = (int64_t)wire_get64(&in);
+	sch->now.queued = sch->now.open_ns != 0;
 	schedule_read_spans(&in, sch);
 	if (in.failed)
 		sim_violate(s, "S20", "a schedule's run history cannot be decoded", 0, 0);
@@ -216,6 +217,8 @@ void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32
 		judge_team_record(s, r);
 	if (strncmp(r->name, "schedule/s", 10) == 0)
 		schedule_defined(s, &s->judge.schedules[r->name[10] - '0'], r, flags);
+	if (strncmp(r->name, "skips/s", 7) == 0)
+		judge_skips_record(s, &s->judge.schedules[r->name[7] - '0'], r, flags);
 	if (strncmp(r->name, "slots/s", 7) != 0)
 		return;
 	sch = &s->judge.schedules[r->name[7] - '0'];
@@ -299,6 +302,7 @@ static void schedule_settle(struct sim *s, uint32_t which)
 	if (sch->twice)
 		sim_violate(s, "S17", "a scheduled time got a second task", sch->twice, which);
 	judge_spans_check(s, which);
+	judge_skips_check(s, which, every);
 	schedule_check_predecessor(s, sch);
 	if (now < was && sch->was.clock_ns - now <= SCHEDULE_BACK_NS)
 		sim_violate(s, "S17", "a schedule moved back in time", which, (uint64_t)(was - now));
@@ -343,6 +347,9 @@ void judge_schedule_settle(struct sim *s)
 		sch->made_ns = 0;
 		sch->now.overlapped = 0;
 		sch->was = sch->now;
+		if (sch->skips_written)
+			sch->skips_was = sch->skips_now;
+		sch->skips_written = 0;
 		sch->made = sch->by_hand = 0;
 		sch->again = sch->twice = sch->predecessor = 0;
 		sch->edited = 0;

@@ -4,6 +4,7 @@
 
 #include <stdint.h>
 #include <dtss/limits.h>
+#include <dtss/schedule.h>
 #include <dtss/sim.h>
 
 /* Clients ask again and again for this slot and the next minutes, which are so old that no schedule comes to them itself. */
@@ -29,17 +30,31 @@ struct judge_spans {
 	} at[JUDGE_SPANS_MAX];
 };
 
+/* The records of a schedule's skipped times, without those of signals. */
+struct judge_skips {
+	uint32_t count;
+	int64_t kept_ns; /* The records of earlier times may have been dropped. */
+	struct {
+		int64_t first_ns, last_ns;
+		uint64_t count;
+		uint32_t is_partial;
+	} at[DTSS_SKIPS_MAX];
+};
+
 /* What the store says of a schedule, when the last batch was over and now. */
 struct judge_schedule {
 	struct {
 		int64_t decided_ns, created_ns, clock_ns;
 		struct judge_spans ran;
 		uint64_t runs, skips, signals, signal;
+		int64_t open_ns; /* a time that is queued, or has not reached all workers yet; 0: none */
 		uint32_t queued;
 		int live;
 		int overlapped;        /* The record's last skip is new, and was due to the overlap policy. */
 		uint32_t is_under_way; /* A slot for each worker has not reached all of them yet. */
 	} was, now;
+	struct judge_skips skips_was, skips_now;
+	int skips_written;      /* The batch has those records. */
 	int past_in_order;      /* The last backfill was submitted while the schedule allowed no overlap. */
 	uint32_t made, by_hand; /* tasks, in the batch under way */
 	int edited;             /* its definition stands in that batch */

@@ -27,6 +27,24 @@ static const struct link_hello hello = { 2, 1, "5f0c", "resize" };
 static const struct link_welcome welcome = { -10,  2,     3,      { 1, 2, 3 }, 5,       1700000000000,
 					     3000, 10000, "5f0c", "resize-2",  "SQLite" };
 
+static void walk_warnings(void)
+{
+	static const struct dtss_warning warning = { DTSS_WARNING_SKIPPING, DTSS_SUBJECT_SUBMISSION, 0, 0, 1, "text" };
+	static const struct dtss_skip skip = { 1, 2, 3, DTSS_SLOT_MISSED, DTSS_SKIP_FILLABLE };
+	static const struct dtss_schedule_status status = { sizeof status, &skip, 1, 4, &warning, 1 };
+	struct answer_held held = *linked_answer(DTSS_REQUEST_SCHEDULE);
+	struct dtss_schedule_view view = held.answer.u.schedules.views[0];
+	struct dtss_schedule schedule = *view.schedule;
+
+	schedule.status = &status;
+	view.schedule = &schedule;
+	held.answer.u.schedules.views = &view;
+	held.answer.u.schedules.count = 1;
+	held.warnings = &warning;
+	held.warning_count = 1;
+	page_walk(&page, bytes, answer_encode_held(&held, 0, bytes, sizeof bytes));
+}
+
 /* Every sample, of what was encoded ever, and a refusal. */
 static void walk_samples(void)
 {
@@ -71,6 +89,7 @@ START_TEST(the_tables_lead_through_everything_that_is_sent)
 
 	page_tables_open(&page);
 	walk_samples();
+	walk_warnings();
 	for (i = 0; i < page.count; i++)
 		ck_assert_msg(page.rows[i].seen, "%s of %s is never sent", page.rows[i].cells[0], page.rows[i].table);
 	page_tables_close(&page);
