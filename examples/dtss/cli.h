@@ -98,7 +98,8 @@ struct cli {
 	int keep; /* of step: what the command prints */
 	int no_env;
 	int dot;
-	int failed; /* of rerun, as the next */
+	int skipped; /* of runs */
+	int failed;  /* of rerun, as the next */
 	int latest;
 	int cancel; /* of schedule backfill */
 	int prune;  /* of schedule import, as the next two */

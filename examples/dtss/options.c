@@ -292,6 +292,8 @@ static const struct option_def options[] = {
 	  .commands = "rerun schedule.fire schedule.backfill" },
 	{ "state", "STATE,STATE", "select runs in one of these states: queued, running, succeeded, failed or cancelled",
 	  .set = set_filter, .commands = "runs rerun" },
+	{ "skipped", NULL, "list the skipped times instead, with the commands that run them", FLAG(skipped),
+	  .commands = "runs" },
 	{ "limit", "NUMBER", "list only the latest NUMBER runs (default: 100, or all with --from)",
 	  COUNT(limit, DTSS_TASKS_MAX_DEFAULT), .commands = "runs" },
 	{ "schedule", "NAME", "select the runs of this schedule; requires --from", .set = set_filter,

@@ -10,6 +10,7 @@
 #include "dtss/client/runs.h"
 #include "dtss/output/table.h"
 #include "dtss/schedule/directory.h"
+#include "dtss/schedule/skipped.h"
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
@@ -120,16 +121,6 @@ const char *schedule_owner(const json_t *schedule)
 	return task_text(task ? task : json_array_get(json_object_get(schedule, "tasks"), 0), "owner");
 }
 
-/* A refused run has no task, so the schedule's result is still that of an earlier run. */
-static void warn_of_refusal(const json_t *schedule)
-{
-	if (strcmp(task_text(schedule, "skipped_for"), "refused") == 0 &&
-	    task_time(schedule, "skipped") > task_time(schedule, "last"))
-		say("warning: the latest run of schedule %s was refused; check its queue's caps and length with 'dtss queue ls', "
-		    "and its owner's queues and users with 'dtss token ls'",
-		    task_text(schedule, "name"));
-}
-
 /* On a terminal the result stands beside the time; programs have it behind what they knew before. */
 static void add_row(struct table *t, json_t *schedule)
 {
@@ -138,7 +129,7 @@ static void add_row(struct table *t, json_t *schedule)
 		result[96];
 
 	warn_of_future_run(schedule);
-	warn_of_refusal(schedule);
+	schedule_print_warnings(schedule);
 	if (t->cli->json) {
 		print_json(schedule);
 		return;
@@ -235,7 +226,7 @@ static int show(struct cli *cli, const json_t *schedule)
 	char words[SENTENCE_MAX], command[COMMAND_TEXT_MAX], result[96];
 
 	warn_of_future_run(schedule);
-	warn_of_refusal(schedule);
+	schedule_print_warnings(schedule);
 	schedule_add_origin(cli, (json_t *)schedule);
 	if (cli->json)
 		return 0;
@@ -244,6 +235,9 @@ static int show(struct cli *cli, const json_t *schedule)
 	result_text(cli, plain, result, sizeof result);
 	json_object_del(plain, "task");
 	json_object_del(plain, "tasks");
+	(void)json_object_del(plain, "skipped_times");
+	(void)json_object_del(plain, "skips_unlisted");
+	(void)json_object_del(plain, "warnings");
 	if (!task && schedule_owner(schedule)[0])
 		(void)json_object_set_new(plain, "owner", json_string(schedule_owner(schedule)));
 	schedule_words(schedule, words, sizeof words);
@@ -259,7 +253,7 @@ static int show(struct cli *cli, const json_t *schedule)
 	show_tasks(json_object_get(schedule, "tasks"));
 	json_decref(plain);
 	json_decref(task);
-	return 0;
+	return skipped_print(cli, schedule, &(struct period){ 0 });
 }
 
 int command_schedule_show(struct cli *cli)

@@ -9,6 +9,7 @@
 #include "dtss/output/table.h"
 #include "dtss/schedule/period.h"
 #include "dtss/schedule/schedules.h"
+#include "dtss/schedule/skipped.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/group.h"
@@ -63,7 +64,7 @@ static void print_runs(const struct cli *cli, const struct period *period, const
 }
 
 /* The records outlive their schedule, so schedule may be NULL although name is not. */
-static int list(const struct cli *cli, const char *name, const json_t *schedule)
+static int list(struct cli *cli, const char *name, const json_t *schedule)
 {
 	const uint64_t limit = cli->limit ? cli->limit : cli->cron.from ? 0 : LIST_PAGE_SHOWN;
 	struct runs_query query = { name, filter_value(cli, "state"), .limit = limit ? limit + !cli->limit : 0 };
@@ -91,6 +92,8 @@ static int list(const struct cli *cli, const char *name, const json_t *schedule)
 		say("schedule %s runs a single task, so it has no run records; use dtss ls --label schedule=%s", name,
 		    name);
 	}
+	if (rc == 0 && cli->terminal && !cli->json && !filter_value(cli, "state") && (schedule || !name))
+		rc = skipped_print(cli, schedule, &period);
 	period_close(&period);
 	json_decref(runs);
 	call_fini(&call);
@@ -126,6 +129,15 @@ static int show(const struct cli *cli, json_t *run)
 	return CLI_OK;
 }
 
+static int list_skipped(struct cli *cli, const json_t *schedule)
+{
+	struct period period;
+	const int rc = period_open(&period, cli, schedule) == 0 ? skipped_print(cli, schedule, &period) : -1;
+
+	period_close(&period);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
 int command_runs(struct cli *cli)
 {
 	const char *name = cli->operand_count > 0 ? cli->operands[0] : NULL;
@@ -133,13 +145,17 @@ int command_runs(struct cli *cli)
 	int status = CLI_FAILED;
 	char *path;
 
+	if (cli->skipped && filter_value(cli, "state"))
+		return options_refuse(cli->program, "--skipped cannot be combined with --state");
 	if (!name)
-		return list(cli, NULL, NULL);
+		return cli->skipped ? list_skipped(cli, NULL) : list(cli, NULL, NULL);
 	if (!name[0])
 		return options_refuse(cli->program, "the name of the schedule must not be empty");
 	path = schedule_path(name, "");
 	if (path && call_ask(cli, &call, "GET", path, NULL) == 0) {
-		status = list(cli, name, call.json);
+		status = cli->skipped ? list_skipped(cli, call.json) : list(cli, name, call.json);
+	} else if (call.status == 404 && cli->skipped) {
+		say("there is no schedule %s; use dtss schedule ls to list the schedules", name);
 	} else if (call.status == 404) {
 		json_t *run = runs_get(cli, name);
 

@@ -70,7 +70,7 @@ START_TEST(a_lowered_cap_skips_timed_runs_but_allows_marks_and_notifications)
 	       "notice");
 	expect("for id in 1 2 3; do dtss mark $id succeeded || exit; done; echo all done", "all done");
 	expect("until dtss schedule ls --json | grep -q refused; do sleep 0.05; done; dtss schedule ls",
-	       "the latest run of schedule s was refused");
+	       "because its tasks were refused");
 }
 END_TEST
 
