@@ -72,6 +72,17 @@ def test_the_grid_has_a_cell_for_each_task_of_each_run(page, cluster):
     page.wait(lambda: page.driver.current_url.endswith("#/tasks/2"), "the report of the first run")
 
 
+def test_skipped_times_are_in_the_grid_until_their_command_has_run_them(page, cluster):
+    cluster.api("POST", "schedules", {"name": "s", "cron": "@every 1s", "task": {"argv": ["true"], "tags": ["none"]}})
+    page.open(cluster, "#/schedules/s")
+    page.find(".whole-run .state-mark.tone-warn[aria-label$='an earlier run had not finished']")
+    cluster.api("POST", "schedules/s/pause")
+    gap = cluster.api("GET", "schedules/s")["skipped_times"][0]
+    page.find(".gaps li:last-child", f"Skipped {gap['count']} time")
+    cluster.dtss(*page.find(".gaps li:last-child code").text.split()[1:])
+    page.gone(".whole-run .state-mark[aria-label$='an earlier run had not finished']")
+
+
 def test_a_backfill_counts_first_and_leaves_out_what_ran(page, cluster):
     add(cluster, "s", **{"except": "2026-01-04"})
     cluster.api("POST", "schedules/s/fire?slot=2026-01-02T02:30:00Z")

@@ -8,13 +8,15 @@ import { can } from "../core/session.js";
 import { look } from "../core/states.js";
 import { card } from "../core/widgets.js";
 import { countStates, countsText, groupBy, overallState, stateMark } from "./parts.js";
+import { gapMark, gapsCard, gapsIn } from "./schedule_gaps.js";
 import { runLink, runMark } from "./schedule_parts.js";
 import { nodeName, statusText } from "./workflow_node.js";
 import { rangeButton } from "./workflow_rerun.js";
 
 /** @typedef {import("../core/page.js").Page} Page */
 /** @typedef {import("./schedule_parts.js").Schedule} Schedule */
-/** @typedef {import("./schedule_parts.js").Run} Run */
+/** @typedef {import("./schedule_gaps.js").Gap} Gap */
+/** @typedef {import("./schedule_parts.js").Run & {gap?: Gap}} Run A column of the grid: a run, or skipped times. */
 
 const RUNS_SHOWN = 20;
 const DAYS = { min: "1970-01-02", max: "2199-12-30" };
@@ -140,6 +142,7 @@ function grid(schedule, runs) {
     ...stored,
   ]);
   const isWorkflow = runs.some((run) => run.group);
+  const latest = runs.find((run) => !run.gap);
   return h(
     "div.grid-scroll",
     null,
@@ -165,7 +168,13 @@ function grid(schedule, runs) {
           "tr.whole-run",
           { class: isWorkflow && "summary" },
           h("th", { scope: "row" }, isWorkflow ? "Whole run" : h("bdi", null, schedule.task.name || schedule.name)),
-          runs.map((run, i) => h("td", { key: run.group || run.slot }, runMark(run, i === 0 ? 0 : -1))),
+          runs.map((run) =>
+            h(
+              "td",
+              { key: run.group || run.slot },
+              run.gap ? gapMark(schedule, run.gap) : runMark(run, run === latest ? 0 : -1),
+            ),
+          ),
           h("td"),
         ),
         isWorkflow &&
@@ -181,6 +190,18 @@ function grid(schedule, runs) {
       ),
     ),
   );
+}
+
+/**
+ * Adds a column for each gap between the runs of this page.
+ * @param {Run[]} runs @param {Gap[]} gaps @param {boolean} isFirstPage @param {boolean} isLastPage @returns {Run[]}
+ */
+function withGaps(runs, gaps, isFirstPage, isLastPage) {
+  const [newest, oldest] = [millis(runs[0].slot), millis(runs[runs.length - 1].slot)];
+  const columns = gaps
+    .filter(({ last }) => (isFirstPage || millis(last) <= newest) && (isLastPage || millis(last) >= oldest))
+    .map((gap) => ({ slot: new Date(millis(gap.last)).toISOString(), tasks: [], gap }));
+  return [...runs, ...columns].sort((a, b) => millis(b.slot) - millis(a.slot));
 }
 
 /** @param {Run[]} runs */
@@ -227,10 +248,13 @@ export function runsCard(page, schedule, { runs, recorded, next }) {
     runs.length > 0 &&
       h("a", { href: href.tasks({ label: `schedule=${schedule.name}` }) }, "All tasks of this schedule"),
   ];
-  return card(
+  const gaps = gapsIn(schedule, recorded ? gridQuery(page) : {});
+  const shown = card(
     "Runs",
     { flush: true, actions },
-    runs.length > 0 ? grid(schedule, runs) : h("p.card-note", null, emptyText(page, schedule, next)),
+    runs.length > 0
+      ? grid(schedule, withGaps(runs, gaps, !after, runs.length < RUNS_SHOWN && !next))
+      : h("p.card-note", null, emptyText(page, schedule, next)),
     (runs.length > 0 || after || next) &&
       h(
         "div.card-footer",
@@ -244,4 +268,5 @@ export function runsCard(page, schedule, { runs, recorded, next }) {
         ),
       ),
   );
+  return [shown, gapsCard(schedule, gaps)];
 }
