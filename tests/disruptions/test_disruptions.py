@@ -77,6 +77,10 @@ def expected(round_):
             **{f"fan-in.{i}": str(sum((round_ + j) ** 2 for j in range(3))) for i in range(FAN_INS)}}
 
 
+def second(text):
+    return int(datetime.datetime.fromisoformat(text[:19] + "+00:00").timestamp())
+
+
 def descendants(pid):
     found = []
     with contextlib.suppress(OSError):
@@ -146,6 +150,9 @@ class Production:
         (self.site.path / "round.yaml").write_text(WORKFLOW)
         (self.site.path / "gate.sh").write_text(GATE)
         self.dtss("apply", "--set", f"ledger={self.ledger}", "tick.yaml")
+        # Each run lasts longer than the interval, and missed times are not caught up.
+        self.dtss("schedule", "add", "gaps", f"--every={PERIOD_S}s", "--missed=skip", "--queue=scheduled", "--",
+                  "sh", "-c", f'touch "$0/gap.$DTSS_SLOT"; sleep {PERIOD_S}', str(self.ledger))
         self.cleaner.start()
 
     def command(self, script, *options):
@@ -193,6 +200,20 @@ class Production:
         self.wait(lambda: len(written()) == len(wanted) and all(written().values()), "the workload ends")
         assert written() == wanted
 
+    def verify_gaps(self):
+        """Every scheduled time has either one run or one record of why it has none."""
+        view = self.api.get("/schedules/gaps")
+        ran = [second(slot.name[4:]) for slot in self.ledger.glob("gap.*")]
+        skipped = []
+        for record in view["skipped_times"]:
+            times = range(second(record["first"]), second(record["last"]) + 1, PERIOD_S)
+            assert record["count"] == len(times)
+            skipped += times
+        assert (len(ran), len(skipped) + view["skips_unlisted"]) == (view["runs"], view["skips"])
+        first = skipped[0] if view["skips_unlisted"] else second(view["created"]) + PERIOD_S
+        times = sorted(at for at in ran + skipped if at >= first)
+        assert times == list(range(first, max(ran + skipped) + 1, PERIOD_S))
+
     def verify_end(self):
         def is_idle():
             return not self.api.get("/tasks?state=blocked,delayed,ready,leased,running")["tasks"]
@@ -201,8 +222,9 @@ class Production:
             return sorted(self.ledger.glob("slot.*"))
 
         def second_of(slot):
-            return int(datetime.datetime.fromisoformat(slot.name[5:].replace("Z", "+00:00")).timestamp())
+            return second(slot.name[5:])
 
+        self.dtss("schedule", "pause", "gaps")
         now = time.time()
         self.wait(lambda: slots() and second_of(slots()[-1]) > now, "the schedule is up to date")
         self.dtss("schedule", "pause", "tick")
@@ -211,6 +233,7 @@ class Production:
         seconds = [second_of(slot) for slot in slots()]
         assert seconds == list(range(seconds[0], seconds[-1] + 1, PERIOD_S))
         assert all(slot.read_text().strip() == slot.name[5:] for slot in slots())
+        self.verify_gaps()
         assert {task: self.api.artifact(task) for task in self.kept} == self.kept
         assert self.cleanups >= self.round
         print(f"disruptions: seed={SEED} rounds={self.round} scheduled={len(seconds)} cleanups={self.cleanups}",
