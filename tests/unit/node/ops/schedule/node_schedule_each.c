@@ -203,6 +203,37 @@ START_TEST(a_refused_run_does_not_cancel_the_earlier_one)
 }
 END_TEST
 
+/* S64. The worker that is still busy comes before or after the one that gets a task. */
+START_TEST(a_time_that_only_some_workers_skip_has_one_partial_record)
+{
+	const struct dtss_schedule_status *status;
+	int64_t first_ns;
+
+	rig_open(&r);
+	beat("busy1");
+	beat("busy2");
+	first_ns = schedule(DTSS_SCHEDULE_PUT).next_ns;
+	for (int hour = 0; hour < 3; hour++) {
+		if (hour == 2)
+			beat(_i ? "a" : "z");
+		r.wall_ns += HOUR_NS;
+		rig_step(&r);
+	}
+	status = schedule(DTSS_SCHEDULE_GET).schedule->status;
+	ck_assert_uint_eq(status->skip_count, 2);
+	for (int i = 0; i < 2; i++) {
+		const int64_t at_ns = first_ns + (i + 1) * HOUR_NS;
+		const struct dtss_skip skip = { at_ns, at_ns, 1, DTSS_SLOT_RUNNING,
+						i ? DTSS_SKIP_PARTIAL : DTSS_SKIP_FILLABLE };
+
+		ck_assert_mem_eq(&status->skips[i], &skip, sizeof skip);
+	}
+	ck_assert_uint_eq(status->unlisted, 0);
+	ck_assert_uint_eq(status->warning_count, 1);
+	ck_assert_uint_eq(dtss_node_skipped(r.node, DTSS_SLOT_RUNNING), 2);
+}
+END_TEST
+
 Suite *suite_unit_node_schedule_each(void)
 {
 	Suite *suite = suite_create("unit/node_schedule_each");
@@ -214,6 +245,7 @@ Suite *suite_unit_node_schedule_each(void)
 	tcase_add_test(tcase, a_backfill_delays_regular_runs_only_on_its_own_worker);
 	tcase_add_test(tcase, past_runs_are_assigned_to_an_older_worker_in_any_cell);
 	tcase_add_test(tcase, a_refused_run_does_not_cancel_the_earlier_one);
+	tcase_add_loop_test(tcase, a_time_that_only_some_workers_skip_has_one_partial_record, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
