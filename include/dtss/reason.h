@@ -108,6 +108,8 @@
 	X(DTSS_WARNING_QUEUE_DEFAULT, 343, "queue_default", "a value of 0 selects the queue's default")                \
 	X(DTSS_WARNING_LONG_WAIT, 344, "long_wait", "a wait can make the schedule skip its runs")                      \
 	X(DTSS_WARNING_CRONTAB_LINE, 345, "crontab_line", "the job will not behave as it does under cron")             \
+	X(DTSS_WARNING_MIXED_OUTPUT, 346, "mixed_output", "standard output contains that of failed attempts") \
+	X(DTSS_WARNING_UNKEYED_DEPENDENCY, 347, "unkeyed_dependency", "a dependency without a key runs again") \
 	X(DTSS_WARNING_LOWER_LIMIT, 348, "lower_limit", "another task's lower limit applies to the key")               \
 	X(DTSS_WARNING_SCHEDULE_UTC, 349, "schedule_utc", "the schedule has no time zone, and so uses UTC")            \
 	X(DTSS_WARNING_LOST_OPTIONS, 350, "lost_options", "an option has replaced the keys of a decorator")            \

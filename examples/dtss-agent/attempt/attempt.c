@@ -395,6 +395,7 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 	if (a->files.patterns.len > 0)
 		a->steps.over =
 			"a task with artifacts cannot use dtss step, because a retry would lack the files of skipped steps; split it into tasks";
+	a->steps.adds_details = dtss_agent_scheduler_release(all->engine) >= 5;
 	a->steps.dir = attempt_has_own_directory(a) ? a->dir : NULL;
 	steps_step(&a->steps, all->client, a->steps_path, a->log_path, now.mono_ns, &again);
 	a->is_silent &= a->steps.sending == 0;

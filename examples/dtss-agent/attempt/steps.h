@@ -46,7 +46,8 @@ struct steps {
 	uint64_t outputs[2];           /* the inodes of the task's stdout and stderr pipes */
 	const struct secrets *secrets; /* a step whose name or value contains one is refused */
 	struct warnings *warnings;
-	const char *dir; /* the temporary directory in which the task runs; NULL: it runs elsewhere */
+	const char *dir;  /* the temporary directory in which the task runs; NULL: it runs elsewhere */
+	int adds_details; /* 0: the scheduler would list a record of details as a step. */
 	struct post post;
 	uint64_t retry_ns; /* not before */
 	uint32_t failures; /* in a row */

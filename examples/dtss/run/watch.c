@@ -12,6 +12,7 @@
 #include "dtss/output/records.h"
 #include "dtss/run/input.h"
 #include "dtss/tasks/view.h"
+#include "dtss/output/warn.h"
 
 uint64_t watch_ms(void)
 {
@@ -235,8 +236,13 @@ json_t *watch_task(struct cli *cli, const struct watch_plan *plan)
 		    (unsigned long long)w.left_out);
 	/* A terminal, or a log of both streams, shows where each attempt ends. A failure needs no warning. */
 	if (plan->body && w.has_earlier_output && w.follows[0].taken > 0 && !cli->terminal &&
-	    !json_object_get(cli->task, "one_output") && strcmp(task_text(w.task, "state"), "succeeded") == 0)
-		say("warning: standard output also contains that of failed attempts; dtss logs %lld has only the last one's",
-		    (long long)w.id);
+	    !json_object_get(cli->task, "one_output") && strcmp(task_text(w.task, "state"), "succeeded") == 0 &&
+	    warn_request(
+		    cli->task, DTSS_WARNING_MIXED_OUTPUT,
+		    "standard output also contains that of failed attempts; dtss logs %lld has only the last one's",
+		    (long long)w.id) != 0) {
+		json_decref(w.task);
+		return NULL;
+	}
 	return w.task;
 }

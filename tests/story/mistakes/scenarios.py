@@ -115,6 +115,11 @@ def the_key_of_a_failed_task_warns_also_after_a_restart():
     server.submit(key="http", hold=True)
     server.dtss("cancel", "7")
     same(server.call("/tasks", {"argv": ["true"], "key": "http", "hold": True})["warnings"][0]["code"], "key_failed")
+    for build, codes in ({"key": "build"}, []), ({}, ["unkeyed_dependency"]):
+        tasks = [{"argv": ["true"], "name": "build", **build},
+                 {"argv": ["true"], "key": f"deploy{len(codes)}", "after": ["build"]}]
+        same(["warnings" in each for each in server.call("/tasks", tasks)["tasks"]], [False, False])
+        same([each["code"] for each in server.call("/tasks", tasks)["tasks"][1].get("warnings", [])], codes)
 
 
 def expired_keys_warn():

@@ -71,6 +71,26 @@ static int submit_warn_limits(struct dtss_node *n, struct node_request *r, const
 	return 0;
 }
 
+/* A repeated request finds the task by its key, but creates that task's dependencies again if they have none. */
+static int submit_warn_unkeyed(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs,
+			       size_t count, const struct dtss_task_spec *spec, size_t i)
+{
+	if (spec->key == NULL || spec->after_count == 0 || dtss_spec_check(spec, NULL) != 0 ||
+	    !submit_has_key(n->sched, spec))
+		return 0;
+	for (const struct dtss_after *a = spec->after; a < spec->after + spec->after_count; a++) {
+		const size_t at = (size_t)(a->task.v - DTSS_TASK_SIBLING);
+
+		if (spec_is_sibling(a->task.v, count) &&
+		    ((const struct dtss_task_spec *)(const void *)((const char *)specs + at * specs->size))->key ==
+			    NULL)
+			return node_warn(n, r, spec, i, DTSS_WARNING_UNKEYED_DEPENDENCY,
+					 "the task already exists, but its dependency has no key and runs again; "
+					 "give the dependency a key too");
+	}
+	return 0;
+}
+
 int node_submit_warn(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count)
 {
 	char text[DTSS_WARNING_LEN_MAX + 1];
@@ -86,7 +106,8 @@ int node_submit_warn(struct dtss_node *n, struct node_request *r, const struct d
 			r->spec_at = r->after_at = i;
 			return -1;
 		}
-		if (id == 0 && submit_warn_limits(n, r, &spec, i))
+		if ((id == 0 && submit_warn_limits(n, r, &spec, i)) ||
+		    submit_warn_unkeyed(n, r, specs, count, &spec, i))
 			return 1;
 		if (id == 0 || !(SUBMIT_UNSUCCESSFUL >> state & 1) || spec.allow_failure || spec.debounce != NULL)
 			continue;
