@@ -15,6 +15,8 @@ void client_flow_spec(uint32_t number, struct dtss_task_spec *spec)
 	spec->allow_failure = number % 5 < 2;
 	spec->strict = number % 9 < 2;
 	spec->allow = number % 6 < 2 ? DTSS_WARNING_BIT(DTSS_WARNING_LEFT_FILES) : 0;
+	if (spec->strict) /* The clients repeat keys, and owners use the same limit keys, on purpose. */
+		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_KEY_FAILED) | DTSS_WARNING_BIT(DTSS_WARNING_PRIVATE_LIMIT);
 	if (number % 7 < 2 && !spec->after_group && !spec->debounce && !spec->array)
 		*(number % 7 ? &spec->run_if : &spec->run_unless) = SIM_CONDITION;
 	if (number % 4 == 3) {
