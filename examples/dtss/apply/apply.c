@@ -8,6 +8,7 @@
 #include "dtss/client/cells.h"
 #include "dtss/client/runs.h"
 #include "dtss/files/files.h"
+#include "dtss/output/warn.h"
 #include "dtss/run/needs.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/filter.h"
@@ -248,6 +249,10 @@ static int change(struct deployment *d)
 	const size_t count = json_array_size(d->order);
 	int rc = 0;
 
+	for (void *at = json_object_iter(d->checked); at; at = json_object_iter_next(d->checked, at))
+		if (schedule_warn(d->cli, json_object_iter_value(at), 0) != 0)
+			return -1;
+	warn_accepted();
 	for (size_t i = 0; i < 2 * count; i++) {
 		const int removes = i >= count;
 		const char *name = json_string_value(json_array_get(d->order, removes ? 2 * count - 1 - i : i));

@@ -11,6 +11,7 @@
 #include "dtss/files/files.h"
 #include "dtss/workflow/group.h"
 #include "dtss/run/jobs.h"
+#include "dtss/run/needs.h"
 #include "dtss/run/parting.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/flow.h"
@@ -262,7 +263,7 @@ int workflow_submit(struct cli *cli, struct call *call, struct workflow *w, cons
 	char group[GROUP_SIZE], own[WORKFLOW_KEY_LEN + 1];
 	int rc;
 
-	if ((!key && new_key(own) != 0) || prepare(w, key ? key : own, 0, group) != 0 ||
+	if ((!key && new_key(own) != 0) || prepare(w, key ? key : own, 0, group) != 0 || needs_refuse(cli) != 0 ||
 	    uploads_resolve(cli, w->tasks, w->path, UPLOADS_SEND) != 0)
 		return -1;
 	parting_words("to resume, submit the same file with --key %s; tasks that were accepted are not duplicated",

@@ -88,6 +88,9 @@ def strict_refuses_and_allow_silences():
     for code, command in cases:
         has(err("dtss " + command.replace("OPTION", "--strict"), 1), f"to proceed, allow {code})")
     has(err("(read h; dtss run --strict cat) <hosts", 125), "allow shared_input)")
+    cleanup.write("w.yaml", "strict: true\nschedule: '0 3 * * *'\ntasks: {a: {run: date, tags: [absent]}}\n")
+    for command in ("submit -f", "apply", "schedule add -f"):
+        has(err(f"dtss {command} w.yaml", 1), "allow no_worker)")
     same((server.dtss("ls"), server.dtss("schedule", "ls")), ("", ""))
     for code, command in cases:
         text = err("dtss " + command.replace("OPTION", f"--strict --allow {code}"))
