@@ -183,3 +183,19 @@ groups:
         annotations:
           summary: Task attempts were lost with their worker
           description: "The scheduler runs the affected tasks again. Run `dtss workers` to see which workers are offline."
+      # Times that were missed during downtime are counted before the first scrape.
+      - alert: DtssScheduleSkips
+        expr: >
+          increase(dtss_schedule_skips_total{reason!~"paused|excluded"}[1h]) > 0
+          or dtss_schedule_skips_total{reason!~"paused|excluded"} > 0
+          and on (job, instance) time() - dtss_start_time_seconds < 3600
+        labels: { severity: warning }
+        annotations:
+          summary: "Scheduled times were skipped in the last hour, for the reason: {{ $labels.reason }}"
+          description: "Run `dtss runs --skipped` to see them, with the backfill command that fills each gap."
+      - alert: DtssScheduleOverdue
+        expr: max by (job) (dtss_schedules_overdue) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "Schedules that have had no success for longer than expected: {{ $value }}"
+          description: "The overview of the web UI lists them, and `dtss schedule ls --json` marks them as overdue."

@@ -99,6 +99,32 @@ def test_tasks_and_workers(monitor):
     monitor.evaluate()
 
 
+def test_schedules(monitor):
+    s = start(monitor)
+    s.agent("one")
+
+    def skips(reason):
+        until(lambda: metric(s, f'schedule_skips_total{{reason="{reason}"}}') > 0, f"a time is skipped as {reason}")
+
+    s.dtss("schedule", "add", "paused", "--every", "1s", "--overlap", "allow", "--", "true")
+    s.dtss("schedule", "pause", "paused")
+    monitor.expect()
+    s.dtss("schedule", "add", "hung", "--every", "1s", "--", "sleep", "600")
+    skips("running")
+    s.dtss("schedule", "rm", "hung")
+    monitor.expect("ScheduleSkips")
+    monitor.expect(minutes=54)
+    s.dtss("schedule", "add", "late", "--cron", "@yearly", "--expect", "2s", "--", "true")
+    wait_for(s, "schedules_overdue", 1)
+    s.dtss("schedule", "resume", "paused")
+    skips("paused")
+    monitor.expect("ScheduleOverdue")
+    s.dtss("schedule", "rm", "late")
+    wait_for(s, "schedules_overdue", 0)
+    monitor.expect()
+    monitor.evaluate()
+
+
 def test_a_broken_worker(site, monitor):
     s = start(monitor)
     monitor.expect()

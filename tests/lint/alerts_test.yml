@@ -345,3 +345,27 @@ tests:
             exp_annotations:
               summary: "Tokens of the role worker that expire within 7 days: 1"
               description: "Run `dtss token ls` to find them, and `dtss token rotate NAME` to renew one."
+  - name: a schedule skips times
+    interval: 1m
+    input_series:
+      - { series: 'dtss_schedule_skips_total{job="dtss",instance="a:8080",reason="running"}', values: 0+1x12 }
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: DtssScheduleSkips
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss, instance: "a:8080", reason: running }
+            exp_annotations:
+              summary: "Scheduled times were skipped in the last hour, for the reason: running"
+              description: "Run `dtss runs --skipped` to see them, with the backfill command that fills each gap."
+  - name: a schedule is overdue
+    interval: 1m
+    input_series:
+      - { series: 'dtss_schedules_overdue{job="dtss",instance="a:8080"}', values: 1x12 }
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: DtssScheduleOverdue
+        exp_alerts:
+          - exp_labels: { severity: critical, job: dtss }
+            exp_annotations:
+              summary: "Schedules that have had no success for longer than expected: 1"
+              description: "The overview of the web UI lists them, and `dtss schedule ls --json` marks them as overdue."

@@ -239,6 +239,18 @@ static void workers(FILE *out, struct dtss_sched *sched)
 	single(out, "worker_slots_used", "gauge", "Task slots in use on online workers.", stats.used);
 }
 
+static void skipped_times(FILE *out, const struct dtss_node *node)
+{
+#define SLOT_NAME(slot, value, name) [value] = name,
+	static const char *const reasons[] = { DTSS_SLOT_MAP(SLOT_NAME) };
+#undef SLOT_NAME
+
+	family(out, "schedule_skips_total", "counter", "Scheduled times and signals that did not run, by reason.");
+	for (uint32_t i = DTSS_SLOT_MISSED; i < sizeof reasons / sizeof reasons[0]; i++)
+		fprintf(out, "dtss_schedule_skips_total{reason=\"%s\"} %llu\n", reasons[i],
+			(unsigned long long)dtss_node_skipped(node, i));
+}
+
 static void usage(FILE *out, const struct dtss_node *node)
 {
 	static const char *const counters[][2] = {
@@ -440,6 +452,7 @@ static void all(FILE *out, const struct server *server)
 	       server->membership ? server->membership->epoch : info.epoch);
 	membership(out, server, info.state == DTSS_NODE_LEADING);
 	cells(out, server->node);
+	skipped_times(out, server->node);
 	if (sched) {
 		queues(out, sched);
 		queue_settings(out, sched);
