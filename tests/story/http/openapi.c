@@ -287,6 +287,8 @@ static const char *const but[] = { "GET /readyz 503",
 				   "GET /api/v2/link 101",                   /* no HTTP any more */
 				   "POST /api/v2/workers/{name}/input 204",  /* see story/cli_input */
 				   "POST /api/v2/workers/{name}/result 204", /* see story/results */
+				   "SkippedTimes.signal",                    /* see story/cli_skipped */
+				   "SkippedTimes.partial",                   /* see unit/node_schedule_each */
 				   "GET /api/v2/cluster/peer 101",           /* these thirteen: see tests/raft */
 				   "POST /api/v2/cluster/members 200",
 				   "POST /api/v2/cluster/members/{name}/remove 200",
