@@ -7,6 +7,7 @@ tasks:
   exchange-rates:
     retries: 1
     run: |
+      set -e
       echo 'requesting the rates for 12 currencies'
       sleep 1
       if [ "$(date +%s)" -lt "$outage_ends" ]; then

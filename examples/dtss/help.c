@@ -121,6 +121,7 @@ const struct option_group help_rerun_groups[] = {
 	{ "Runs of a period", "schedule from to state" },
 	{ "Tasks (default: all)", "task failed" },
 	{ "Definition", "latest set" },
+	{ "Warnings", "strict allow" },
 	{ "Output", "dry-run wait json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },

@@ -447,6 +447,7 @@ static const struct described {
 	{ "limit.set", &json_limit_settings, offsetof(struct cli, task), "", NULL },
 	{ "limit.set", &json_limit_asked, offsetof(struct cli, task), "", NULL },
 	{ "what-if", &json_what_if, offsetof(struct cli, task), "", NULL },
+	{ "apply rerun schedule.backfill", &json_task, offsetof(struct cli, task), "", "strict allow" },
 	{ "rehearse", &json_task, offsetof(struct cli, task), "", "env" },
 	{ "schedule.import", &json_task, offsetof(struct cli, task), "", "strict allow" },
 	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL },

@@ -28,9 +28,10 @@ enum dtss_graph_flag {
 struct dtss_graph_node {
 	uint16_t order;        /* nodes[n].order is the position of the task that gets the n-th ID. */
 	uint8_t leads_to_join; /* 1: if this task is skipped, a task with DTSS_AFTER_JOIN is skipped too. */
-	uint8_t traits;        /* private, as are the next two */
+	uint8_t traits;        /* private, as are the next three */
 	uint16_t edge;
 	uint16_t from;
+	uint64_t needs;
 };
 
 struct dtss_graph_problem {
@@ -40,6 +41,9 @@ struct dtss_graph_problem {
 	const char *field;    /* static, as in struct dtss_problem */
 	const char *expected; /* static, and therefore without the names of tasks */
 };
+
+/* Receives a warning about the task at that position. The message is valid during the call. A nonzero result ends the search. */
+typedef int dtss_graph_warn_fn(void *ctx, size_t task, uint32_t reason, const char *message);
 
 #ifdef __cplusplus
 extern "C" {
@@ -55,6 +59,12 @@ DTSS_API int dtss_graph_check(const struct dtss_task_spec *specs, size_t count, 
 /* Writes problem->expected with the names of the tasks and with advice, in at most cap bytes including the NUL. cap > 0. */
 DTSS_API void dtss_graph_describe(const struct dtss_task_spec *specs, const struct dtss_graph_node *nodes,
 				  const struct dtss_graph_problem *problem, char *buf, size_t cap);
+/*
+ * Calls warn for each probable mistake in a graph that dtss_graph_check() accepts, and never for another graph. It does not apply
+ * the tasks' fields strict and allow. Returns the last result of warn, or 0.
+ */
+DTSS_API int dtss_graph_warn(const struct dtss_task_spec *specs, size_t count, uint32_t flags,
+			     struct dtss_graph_node *nodes, dtss_graph_warn_fn *warn, void *ctx);
 
 #ifdef __cplusplus
 }

@@ -83,8 +83,10 @@
 #define DTSS_WARNING_MAP(X)                                                                                            \
 	X(DTSS_WARNING_LEFT_FILES, 300, "left_files", "left files in a directory that was deleted")                    \
 	X(DTSS_WARNING_KILLED_PROCESSES, 301, "killed_processes", "left processes that were killed")                   \
-	X(DTSS_WARNING_UNCHANGED_ARTIFACT, 302, "unchanged_artifact", "an artifact pattern matched only unchanged uploads")\
-	X(DTSS_WARNING_OTHER_ENVIRONMENT, 303, "other_environment", "ran without the submitter's environment and directory")\
+	X(DTSS_WARNING_UNCHANGED_ARTIFACT, 302, "unchanged_artifact",                                                  \
+	  "an artifact pattern matched only unchanged uploads")                                                        \
+	X(DTSS_WARNING_OTHER_ENVIRONMENT, 303, "other_environment",                                                    \
+	  "ran without the submitter's environment and directory")                                                     \
 	X(DTSS_WARNING_MASKED_OUTPUT, 304, "masked_output", "a secret was masked in standard output")                  \
 	X(DTSS_WARNING_CONDITION_ERROR, 305, "condition_error", "a false condition wrote to standard error")           \
 	X(DTSS_WARNING_DUPLICATE_RESULTS, 306, "duplicate_results", "a wildcard matched each named result twice")      \
@@ -93,7 +95,17 @@
 	X(DTSS_WARNING_ITEM_MISMATCH, 309, "item_mismatch", "the same index of a dependency had another item")         \
 	X(DTSS_WARNING_NO_RESULT, 312, "no_result", "the source of its items wrote no result")                         \
 	X(DTSS_WARNING_TASK_WARNINGS, 313, "task_warnings", "some of its tasks have warnings")                         \
+	X(DTSS_WARNING_CANCELLED_INDEX, 314, "cancelled_index", "allow_failure covers a cancelled index")              \
+	X(DTSS_WARNING_GROUP_FAILED, 315, "group_failed", "the awaited group has a failure")                           \
 	X(DTSS_WARNING_UNCHECKED_COMMAND, 316, "unchecked_command", "the script ignores the failure of a command")     \
+	X(DTSS_WARNING_NEVER_RUNS, 317, "never_runs", "its dependencies exclude each other")                           \
+	X(DTSS_WARNING_MISSED_FAILURE, 318, "missed_failure", "it does not react to every failure")                    \
+	X(DTSS_WARNING_DOUBTFUL_DEPENDENCY, 319, "doubtful_dependency", "a dependency probably has another effect")    \
+	X(DTSS_WARNING_LITERAL_VALUE, 320, "literal_value", "a value is taken literally")                              \
+	X(DTSS_WARNING_UNSET_VARIABLE, 321, "unset_variable", "only a schedule sets the variable")                     \
+	X(DTSS_WARNING_LOST_PARAMETER, 322, "lost_parameter", "the value of a parameter is not used")                  \
+	X(DTSS_WARNING_OLD_DEFINITION, 323, "old_definition", "the rerun uses an old definition")                      \
+	X(DTSS_WARNING_REPEATED_BACKFILL, 324, "repeated_backfill", "the backfill may repeat runs")                    \
 	X(DTSS_WARNING_SHELL_SYNTAX, 332, "shell_syntax", "the program's name looks like a shell command")             \
 	X(DTSS_WARNING_MISPLACED_ARGUMENT, 333, "misplaced_argument", "an argument is in the wrong place")             \
 	X(DTSS_WARNING_IGNORED_DIRECTIVE, 334, "ignored_directive", "the script's #SBATCH lines are ignored")          \

@@ -127,7 +127,8 @@ enum dtss_run_op {
 enum dtss_rerun_flag {
 	DTSS_RERUN_FAILED = 1, /* Only the tasks that did not succeed, and everything downstream of them. */
 	DTSS_RERUN_LATEST = 2, /* Use the schedule's current definition. */
-	DTSS_RERUN_DRY = 4     /* Only check the request, and report what it selects. */
+	DTSS_RERUN_DRY = 4,    /* Only check the request, and report what it selects. */
+	DTSS_RERUN_STRICT = 8  /* Since 0.5: a warning refuses the request, and the new tasks are strict. */
 };
 
 /* The argument of DTSS_REQUEST_RUNS. A zero field matches every run. */
@@ -144,6 +145,7 @@ struct dtss_run_request {
 	uint32_t limit;   /* LIST: 1 to DTSS_LIST_MAX */
 	int64_t after_ns; /* LIST: next_ns and next of the previous page */
 	uint64_t after;
+	uint64_t allow; /* Since 0.5. RERUN: the warnings to omit for the request and the new tasks */
 };
 
 struct dtss_run_page {

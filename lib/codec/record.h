@@ -88,7 +88,9 @@ enum record_flow {
 	FLOW_NEEDS_RUN = 64, /* The run that it waits for has not succeeded yet. */
 	FLOW_NEEDS_ITEMS = 128,
 	FLOW_HAS_ITEMS = 256, /* The engine keeps its items in a value. */
-	FLOW_VERDICT = 65536  /* This is multiplied by the enum flow_verdict that has ended the task. */
+	FLOW_AFTER_FAILURE =
+		512,         /* It has the warning that its awaited group had a failure. Release 0.4 ignores this. */
+	FLOW_VERDICT = 65536 /* This is multiplied by the enum flow_verdict that has ended the task. */
 };
 
 enum flow_verdict {

@@ -43,6 +43,7 @@ static void request_get_news(struct pass *p, struct request_held *held)
 	const int has_query = r->type == DTSS_REQUEST_FIND || r->type == DTSS_REQUEST_MANY;
 	const uint32_t news = wire_get_news(&p->in, REQUEST_NEWS_CELLS | REQUEST_NEWS_FORWARD | REQUEST_NEWS_WORKFLOW |
 							    REQUEST_NEWS_MARK |
+							    (r->type == DTSS_REQUEST_RUNS ? REQUEST_NEWS_ALLOW : 0) |
 							    (has_query ? REQUEST_NEWS_OWNER | REQUEST_NEWS_LABELS : 0));
 	struct dtss_task_query first, *query = &first;
 
@@ -66,6 +67,13 @@ static void request_get_news(struct pass *p, struct request_held *held)
 		r->workflow = pass_workflow_description(p);
 	if (news & REQUEST_NEWS_MARK)
 		r->mark = pass_name(p, DTSS_LABEL_VALUE_LEN_MAX);
+	if (news & REQUEST_NEWS_ALLOW) {
+		const uint64_t allow = wire_get64(&p->in);
+
+		p->in.failed |= allow == 0;
+		if (r->u.runs != NULL) /* It exists only in the second pass. */
+			((struct dtss_run_request *)(uintptr_t)r->u.runs)->allow = allow;
+	}
 }
 
 static void request_get(struct pass *p, void *object)

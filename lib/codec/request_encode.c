@@ -21,14 +21,17 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 {
 	struct dtss_workflow workflow;
 	struct dtss_task_query query;
+	struct dtss_run_request runs;
 	const int has_query = request_task_query(r, &query);
+	const int has_allow = r->type == DTSS_REQUEST_RUNS && size_import(&runs, sizeof runs, r->u.runs) == 0 &&
+			      runs.allow != 0;
 
 	wire_put_news(out, WIRE_NEWS_KIND | (query.owner != NULL ? REQUEST_NEWS_OWNER : 0) |
 				   (request_has_cells(r) ? REQUEST_NEWS_CELLS : 0) |
 				   (origin != NULL ? REQUEST_NEWS_FORWARD : 0) |
 				   (query.label_count > 0 ? REQUEST_NEWS_LABELS : 0) |
 				   (r->workflow != NULL ? REQUEST_NEWS_WORKFLOW : 0) |
-				   (r->mark != NULL ? REQUEST_NEWS_MARK : 0));
+				   (r->mark != NULL ? REQUEST_NEWS_MARK : 0) | (has_allow ? REQUEST_NEWS_ALLOW : 0));
 	if (query.owner != NULL)
 		wire_put_string(out, query.owner);
 	if (request_has_cells(r)) {
@@ -48,6 +51,8 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 		workflow_put(out, &workflow);
 	if (r->mark != NULL)
 		wire_put_string(out, r->mark);
+	if (has_allow)
+		wire_put64(out, runs.allow);
 }
 
 size_t request_encode(const struct dtss_request *request, void *buf, size_t cap)

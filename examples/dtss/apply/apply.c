@@ -10,6 +10,7 @@
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
 #include "dtss/run/needs.h"
+#include "dtss/schedule/saved_parameters.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
@@ -122,7 +123,8 @@ static int check_request(struct deployment *d, const char *name, const json_t *w
 	}
 	if (json_object_set_new(d->checked, name, schedule_definition(d->call.json)) != 0)
 		return out_of_memory();
-	return check_project(d, name) | copy_description(json_object_get(d->checked, name), wanted);
+	return check_project(d, name) | copy_description(json_object_get(d->checked, name), wanted) |
+	       saved_parameters_compare(d->cli, json_object_get(d->stored, name), wanted);
 }
 
 /* The scheduler would reject uploads that have not been sent, so it checks the definition without them. */
@@ -164,6 +166,9 @@ static int check(struct deployment *d)
 	json_object_foreach (d->gone, name, definition)
 		if (rc == 0)
 			rc = check_gone(d, name, definition);
+	json_object_foreach (d->checked, name, definition)
+		if (rc == 0)
+			rc = schedule_warn(d->cli, definition, 0);
 	return rc | apply_order(d);
 }
 
@@ -249,9 +254,6 @@ static int change(struct deployment *d)
 	const size_t count = json_array_size(d->order);
 	int rc = 0;
 
-	for (void *at = json_object_iter(d->checked); at; at = json_object_iter_next(d->checked, at))
-		if (schedule_warn(d->cli, json_object_iter_value(at), 0) != 0)
-			return -1;
 	warn_accepted();
 	for (size_t i = 0; i < 2 * count; i++) {
 		const int removes = i >= count;

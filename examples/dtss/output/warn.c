@@ -28,26 +28,32 @@ static int is_new(const char *text)
 	return 1;
 }
 
-int warn_request(const json_t *task, uint32_t reason, const char *fmt, ...)
+int warn_at(const json_t *task, uint32_t reason, const char *place, const char *message)
 {
 	const json_t *allow = json_object_get(task, "allow");
-	char message[DTSS_WARNING_LEN_MAX + 1];
-	va_list args;
 
 	for (size_t i = 0; i < json_array_size(allow); i++)
 		if (json_is_string(json_array_get(allow, i)) &&
 		    dtss_reason_parse(json_string_value(json_array_get(allow, i))) == reason)
 			return 0;
+	if (json_is_true(json_object_get(task, "strict")) && !is_accepted) {
+		say("%s%s (refused in strict mode; to proceed, allow %s)", place, message, dtss_reason_code(reason));
+		return -1;
+	}
+	if (is_new(message) || place[0])
+		say("%swarning: %s", place, message);
+	return 0;
+}
+
+int warn_request(const json_t *task, uint32_t reason, const char *fmt, ...)
+{
+	char message[DTSS_WARNING_LEN_MAX + 1];
+	va_list args;
+
 	va_start(args, fmt);
 	vsnprintf(message, sizeof message, fmt, args);
 	va_end(args);
-	if (json_is_true(json_object_get(task, "strict")) && !is_accepted) {
-		say("%s (refused in strict mode; to proceed, allow %s)", message, dtss_reason_code(reason));
-		return -1;
-	}
-	if (is_new(message))
-		say("warning: %s", message);
-	return 0;
+	return warn_at(task, reason, "", message);
 }
 
 static void print_submission(const json_t *object)

@@ -14,5 +14,7 @@ int warn_request(const json_t *task, uint32_t reason, const char *fmt, ...) __at
 void warn_accepted(void);
 /* Prints the warnings about the submission in a response's text, which is JSON or NDJSON and ends with a NUL. */
 void warn_response(const char *text, size_t len);
+/* As warn_request(), after a place such as "etl.yaml:7: ". The same message in a later response is not printed again. */
+int warn_at(const json_t *task, uint32_t reason, const char *place, const char *message);
 
 #endif

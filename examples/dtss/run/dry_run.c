@@ -6,6 +6,7 @@
 #include <string.h>
 #include "common/json/json_container.h"
 #include "dtss/files/files.h"
+#include "dtss/output/warn.h"
 #include "dtss/run/caller.h"
 #include "dtss/run/jobs.h"
 #include "dtss/schedule/schedules.h"
@@ -108,6 +109,29 @@ static void print_task(const struct cli *cli, json_t *task, size_t number)
 			print_member(member, value);
 }
 
+/* ---- the warnings that the scheduler would give ---- */
+
+static int warn_task(void *tasks, size_t task, uint32_t reason, const char *message)
+{
+	return warn_at(json_array_get(tasks, task), reason, "", message);
+}
+
+/* Steals an array of checked tasks. Returns -1 if a strict task has a warning. */
+static int warn_graph(json_t *tasks)
+{
+	const size_t count = json_array_size(tasks);
+	struct json_reader r = { 0 };
+	struct dtss_task_spec *specs = json_reader_alloc(&r, count, sizeof *specs);
+	struct dtss_graph_node *nodes = json_reader_alloc(&r, count, sizeof *nodes);
+	int rc = specs && nodes ? 0 : out_of_memory();
+
+	if (rc == 0 && json_read_tasks(&r, tasks, specs) == 0)
+		rc = dtss_graph_warn(specs, count, 0, nodes, warn_task, tasks);
+	json_reader_fini(&r);
+	json_decref(tasks);
+	return rc;
+}
+
 /* ---- the ways to submit ---- */
 
 /* Takes over the text. Without a key, the group's name is random, so the members that depend on it are left out. */
@@ -150,12 +174,17 @@ static int show_jobs(struct cli *cli, char *text, size_t len, const char *key)
 		rc = uploads_resolve(cli, cli->task, NULL, UPLOADS_CHECK);
 	if (rc == 0 && key)
 		rc = jobs_give_keys(&jobs, key);
+	if (rc == 0 && !jobs.lines)
+		rc = warn_graph(json_incref(jobs.tasks));
 	for (size_t i = 0; rc == 0 && i < jobs.count; i++) {
 		json_t *task = jobs_task(&jobs, i);
 
 		if (!task)
 			abort();
-		print_task(cli, task, i + 1);
+		if (jobs.lines && json_object_get(task, "after"))
+			rc = warn_graph(json_pack("[o]", files_checkable(task)));
+		if (rc == 0)
+			print_task(cli, task, i + 1);
 		json_decref(task);
 	}
 	jobs_fini(&jobs);
@@ -198,6 +227,8 @@ static int show_command(struct cli *cli)
 		say("%s", p.sentence);
 		return -1;
 	}
+	if (warn_graph(json_pack("[o]", files_checkable(cli->task))) != 0)
+		return -1;
 	print_task(cli, cli->task, 1);
 	return 0;
 }

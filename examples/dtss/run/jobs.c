@@ -320,6 +320,23 @@ static int read_commands(struct jobs *jobs, char *text)
 
 /* ---- all of it ---- */
 
+/* Adds --strict and --allow to a task in JSON. The task may have them already. */
+static int take_warning_options(json_t *task, const json_t *options)
+{
+	json_t *allow = json_object_get(options, "allow"), *own = json_object_get(task, "allow"), *code;
+	int rc = 0;
+	size_t i;
+
+	if (json_object_get(options, "strict") && !json_object_get(task, "strict"))
+		rc = json_object_set_new(task, "strict", json_true());
+	if (allow && !own)
+		rc |= json_object_set(task, "allow", allow);
+	json_array_foreach (json_is_array(own) ? allow : NULL, i, code)
+		if (!json_lists(task, "allow", json_string_value(code)))
+			rc |= json_array_append(own, code);
+	return rc;
+}
+
 json_t *jobs_task(const struct jobs *jobs, size_t i)
 {
 	char key[DTSS_NAME_LEN_MAX + 32];
@@ -333,6 +350,8 @@ json_t *jobs_task(const struct jobs *jobs, size_t i)
 	else if ((task = json_copy(jobs->options)))
 		rc = json_object_set_new(task, "argv", json_pack("[s,s,s]", "/bin/sh", "-c", jobs->lines[i].text)) ||
 		     json_task_bypass_entrypoint(task);
+	if (!jobs->options && json_is_object(task))
+		rc = take_warning_options(task, jobs->defaults);
 	if (rc == 0 && task && jobs->key && !json_object_get(task, "key") &&
 	    !json_is_true(json_object_get(task, "unique"))) {
 		snprintf(key, sizeof key, "%s-%zu", jobs->key, i + 1);
@@ -364,6 +383,7 @@ static int check_task(const json_t *task, long element, int among, struct proble
 	*p = r.problem;
 	if (rc == 0 && (rc = dtss_spec_check(&spec, &found)) != 0)
 		problem_of(p, rc, &found, element);
+	needs_note_zeros(task);
 	if (rc == 0 && needs_note(task) != 0)
 		rc = problem_set(p, DTSS_E_INVALID, "the task is strict and has a warning");
 	json_reader_fini(&r);
@@ -438,6 +458,7 @@ int jobs_read(struct cli *cli, struct jobs *jobs, char *text, size_t len)
 
 	*jobs = (struct jobs){ .options = cli->lines ? cli->task : NULL };
 	rc = cli->lines ? read_commands(jobs, text) : read_values(jobs, text, len);
+	jobs->defaults = cli->task;
 	if (rc == 0 && jobs->count == 0) {
 		say("%s: no tasks found in %s", option, path);
 		rc = -1;

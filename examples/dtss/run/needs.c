@@ -17,6 +17,7 @@
 #define WARNINGS_MAX 5
 
 static json_t *needs; /* objects with the members tags, resources and user of a task, and its containers */
+static json_t *zeros; /* a task for each queue and combination of values that the queue may replace */
 static int is_strict; /* One of the noted tasks is. */
 
 static int check_memory(const json_t *task)
@@ -186,12 +187,29 @@ static int is_zero(const json_t *task, const char *member)
 	return json_is_integer(json_object_get(task, member)) && task_number(task, member) == 0;
 }
 
-int needs_check_zeros(const struct cli *cli)
+void needs_note_zeros(const json_t *task)
 {
-	const int priority = is_zero(cli->task, "priority"), timeout = is_zero(cli->task, "timeout_ms");
-	const char *name = task_text(cli->task, "queue");
-	const int retries = task_number(json_object_get(cli->task, "retry"), "attempts_max") == 1;
-	json_t *queues = priority || timeout || retries ? queues_fetch(cli) : NULL;
+	const int kind = is_zero(task, "priority") | is_zero(task, "timeout_ms") << 1 |
+			 (task_number(json_object_get(task, "retry"), "attempts_max") == 1) << 2;
+	const int strict = json_is_true(json_object_get(task, "strict"));
+	char key[DTSS_NAME_LEN_MAX + 8];
+
+	if (!kind || json_object_size(zeros) == NEEDS_MAX ||
+	    json_lists(task, "allow", dtss_reason_code(DTSS_WARNING_QUEUE_DEFAULT)))
+		return;
+	snprintf(key, sizeof key, "%d%d%s", kind, strict, task_text(task, "queue"));
+	zeros = zeros ? zeros : json_object();
+	if (!json_object_get(zeros, key))
+		(void)json_object_set_new_nocheck(zeros, key, json_copy((json_t *)task));
+	is_strict |= strict;
+}
+
+static int check_zeros(const struct cli *cli, const json_t *task, json_t *queues)
+{
+	const int priority = is_zero(task, "priority"), timeout = is_zero(task, "timeout_ms");
+	const char *name = task_text(task, "queue");
+	const int retries = task_number(json_object_get(task, "retry"), "attempts_max") == 1;
+	const char *dashes = cli->file || cli->command->flags & COMMAND_DEPLOYS ? "" : "--";
 	const json_t *q = json_object_get(queues, name[0] ? name : "default");
 	int rc = 0;
 
@@ -200,21 +218,36 @@ int needs_check_zeros(const struct cli *cli)
 	if (priority && (json_integer_value(json_object_get(q, "default_priority")) ||
 			 json_integer_value(json_object_get(q, "max_priority")) < 0))
 		rc |= warn_request(
-			cli->task, DTSS_WARNING_QUEUE_DEFAULT,
-			"--priority 0 selects the default priority of queue \"%s\", which is not 0; see dtss queue ls",
-			task_text(q, "name"));
+			task, DTSS_WARNING_QUEUE_DEFAULT,
+			"%spriority 0 selects the default priority of queue \"%s\", which is not 0; see dtss queue ls",
+			dashes, task_text(q, "name"));
 	if (timeout && (json_integer_value(json_object_get(q, "default_timeout_ms")) ||
 			json_integer_value(json_object_get(q, "max_timeout_ms"))))
 		rc |= warn_request(
-			cli->task, DTSS_WARNING_QUEUE_DEFAULT,
-			"--timeout 0 selects the default timeout of queue \"%s\", so the task has a time limit; see dtss queue ls",
-			task_text(q, "name"));
+			task, DTSS_WARNING_QUEUE_DEFAULT,
+			"%stimeout 0 selects the default timeout of queue \"%s\", so the task has a time limit; see dtss queue ls",
+			dashes, task_text(q, "name"));
 	if (retries && json_object_get(q, "default_retries"))
 		rc |= warn_request(
-			cli->task, DTSS_WARNING_QUEUE_DEFAULT,
-			"--retries 0 selects the default retries of queue \"%s\", so the task may be retried; see dtss-queue(1)",
-			task_text(q, "name"));
+			task, DTSS_WARNING_QUEUE_DEFAULT,
+			"%sretries 0 selects the default retries of queue \"%s\", so the task may be retried; see dtss-queue(1)",
+			dashes, task_text(q, "name"));
+	return rc;
+}
+
+int needs_check_zeros(const struct cli *cli)
+{
+	json_t *queues, *task;
+	const char *key;
+	int rc = 0;
+
+	needs_note_zeros(cli->task);
+	queues = zeros ? queues_fetch(cli) : NULL;
+	json_object_foreach (zeros, key, task)
+		rc |= check_zeros(cli, task, queues);
 	json_decref(queues);
+	json_decref(zeros);
+	zeros = NULL;
 	return rc;
 }
 

@@ -440,7 +440,8 @@ static int submit_on_each(struct cli *cli, struct call *call)
 
 int command_submit(struct cli *cli)
 {
-	size_t keys = (json_object_get(cli->task, "key") != NULL) + (json_object_get(cli->task, "env") != NULL);
+	size_t keys = (json_object_get(cli->task, "key") != NULL) + (json_object_get(cli->task, "env") != NULL) +
+		      (json_object_get(cli->task, "strict") != NULL) + (json_object_get(cli->task, "allow") != NULL);
 	struct call call = { 0 };
 	struct task_set set = { .since_ns = dtss_now().wall_ns };
 	const int has_command = submit_has_command(cli);
@@ -451,7 +452,7 @@ int command_submit(struct cli *cli)
 	if (cli->file && json_object_size(cli->task) > keys)
 		return options_refuse(
 			"dtss submit",
-			"put task options in the file; --key, --env and --set are the only ones that --file accepts");
+			"put task options in the file; --key, --env and --set are the only ones that --file accepts, besides --strict and --allow");
 	if (cli->on && !has_command)
 		return options_refuse("dtss submit", "--on-each requires a command, not --file or --lines");
 	if (!cli->file && submit_check_set(cli) != 0)

@@ -10,6 +10,7 @@
 #include "dtss/tasks/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
+#include "dtss/output/warn.h"
 #include "dtss/schedule/period.h"
 #include "dtss/tasks/view.h"
 
@@ -103,8 +104,10 @@ static int drop_by_tasks(struct backfill *b)
 		    json_object_get(b->schedule, "tasks") ? "dtss retry --group GROUP --state failed,cancelled" :
 							    "dtss retry ID");
 	if (rc == 0 && json_object_size(b->slots) > 0 && (json_int_t)json_object_size(b->stored) < b->runs)
-		say("warning: some earlier runs of this schedule were removed from the history; "
-		    "if they were in this period, the backfill repeats them");
+		rc = warn_request(
+			b->cli->task, DTSS_WARNING_REPEATED_BACKFILL,
+			"some earlier runs of this schedule were removed from the history, or have another owner; "
+			"if they were in this period, the backfill repeats them; check the times with --dry-run");
 	return rc;
 }
 

@@ -2,6 +2,8 @@
 #include "dtss/schedule/saved_parameters.h"
 
 #include <stdlib.h>
+#include "dtss/output/warn.h"
+#include "dtss/tasks/view.h"
 
 #define VARIABLE "DTSS_PARAMETERS"
 
@@ -16,10 +18,16 @@ static int is_valid(json_t *saved)
 	return json_is_object(saved);
 }
 
-int saved_parameters_load(struct cli *cli, const json_t *definition)
+static const char *saved_text(const json_t *definition)
 {
 	const json_t *env = json_object_get(json_array_get(json_object_get(definition, "tasks"), 0), "env");
-	const char *text = json_string_value(json_object_get(env, VARIABLE));
+
+	return json_string_value(json_object_get(env, VARIABLE));
+}
+
+int saved_parameters_load(struct cli *cli, const json_t *definition)
+{
+	const char *text = saved_text(definition);
 
 	if (!text || cli->defaults)
 		return 0;
@@ -60,4 +68,26 @@ int saved_parameters_store(const struct cli *cli, const struct workflow *w)
 			say("keeping the earlier --set value of %s", name);
 	(void)json_object_update(saved, given);
 	return saved || given ? store(json_array_get(w->tasks, 0), saved ? saved : given) : 0;
+}
+
+/* The values may be confidential, so the message has only the name. */
+int saved_parameters_compare(const struct cli *cli, const json_t *stored, const json_t *wanted)
+{
+	json_t *saved = saved_text(stored) ? json_loads(saved_text(stored), 0, NULL) : NULL, *parameter;
+	size_t i;
+	int rc = 0;
+
+	json_array_foreach (json_object_get(wanted, "parameters"), i, parameter) {
+		const char *name = task_text(parameter, "name");
+
+		if (json_object_get(saved, name) && !json_object_get(json_object_get(cli->set, "set"), name) &&
+		    !json_equal(json_object_get(saved, name), json_object_get(parameter, "value")))
+			rc |= warn_request(json_array_get(json_object_get(wanted, "tasks"), 0),
+					   DTSS_WARNING_LOST_PARAMETER,
+					   "schedule %s was deployed with --set %s, and now returns to the default; "
+					   "repeat that option, or give it the default value",
+					   task_text(wanted, "name"), name);
+	}
+	json_decref(saved);
+	return rc;
 }

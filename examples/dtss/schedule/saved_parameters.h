@@ -7,12 +7,14 @@
 /*
  * A schedule stores only the tasks that result from a workflow file. So that "schedule edit -f" can apply the earlier --set
  * values again, the first task has them in an environment variable, as a JSON object.
- * Both functions return 0, or -1 after printing an error.
+ * All functions return 0, or -1 after printing an error.
  */
 
 /* Makes the values in a schedule's definition available to workflow_read(), unless --set '' discards them. */
 int saved_parameters_load(struct cli *cli, const json_t *definition);
 /* Stores the values that were loaded or given in the workflow's tasks. */
 int saved_parameters_store(const struct cli *cli, const struct workflow *w);
+/* Warns of each saved value that the wanted definition replaces with the file's default. stored may be NULL. */
+int saved_parameters_compare(const struct cli *cli, const json_t *stored, const json_t *wanted);
 
 #endif

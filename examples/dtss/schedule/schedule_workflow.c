@@ -26,7 +26,8 @@ static int has_task_options(const struct cli *cli)
 		if (strcmp(option, "cwd") != 0 && command_field(cli, option, &object) && object == cli->task)
 			return 1;
 	json_object_foreach (cli->task, option, value)
-		if (strcmp(option, "name") != 0 && strcmp(option, "cwd") != 0)
+		if (strcmp(option, "name") != 0 && strcmp(option, "cwd") != 0 &&
+		    (!cli->file || (strcmp(option, "strict") != 0 && strcmp(option, "allow") != 0)))
 			return 1;
 	return 0;
 }

@@ -29,14 +29,16 @@ static void warn_placeholder(struct workflow *w, const struct node *n, const cha
 	const char *last = strrchr(name, '.') ? strrchr(name, '.') + 1 : name;
 
 	if (!json_object_get(w->parameters, last))
-		workflow_warn(w, n,
+		workflow_warn(w, n, DTSS_WARNING_LITERAL_VALUE,
 			      "{{ %s }} stays literal, because dtss has no templates; declare a parameter under "
 			      "\"set:\", or read the scheduled time from $DTSS_SLOT_LOCAL in a script",
 			      name);
 	else if (use == TEXT_SCRIPT || use == TEXT_PROGRAM)
-		workflow_warn(w, n, "{{ %s }} stays literal; read the environment variable $%s", name, last);
+		workflow_warn(w, n, DTSS_WARNING_LITERAL_VALUE,
+			      "{{ %s }} stays literal; read the environment variable $%s", name, last);
 	else
-		workflow_warn(w, n, "{{ %s }} stays literal; write ${{ %s }} to substitute the parameter", name, last);
+		workflow_warn(w, n, DTSS_WARNING_LITERAL_VALUE,
+			      "{{ %s }} stays literal; write ${{ %s }} to substitute the parameter", name, last);
 }
 
 /* In other languages, such as Python, {{name}} without spaces is an escaped brace. */
@@ -64,8 +66,8 @@ static void check_variables(struct workflow *w, const struct node *n)
 		if (at[1] == '$')
 			at++;
 		else if (strncmp(name, "DTSS_", strlen("DTSS_")) == 0 || (len == 4 && strncmp(name, "HOME", len) == 0))
-			workflow_warn(w, n, "$%.*s stays literal here, because no shell reads this value", (int)len,
-				      name);
+			workflow_warn(w, n, DTSS_WARNING_LITERAL_VALUE,
+				      "$%.*s stays literal here, because no shell reads this value", (int)len, name);
 	}
 }
 
@@ -81,7 +83,7 @@ void habits_check_array(struct workflow *w, const struct node *n, const char *in
 	size_t len = strspn(indices, "0123456789");
 
 	if (n->kind == NODE_TEXT && (!indices[len] || indices[len] == '%') && strtoul(indices, NULL, 10) > 1)
-		workflow_warn(w, n,
+		workflow_warn(w, n, DTSS_WARNING_LITERAL_VALUE,
 			      "array: %.*s runs once, with the index %.*s; write 1-%.*s for that many tasks, "
 			      "or [%.*s] for the single index",
 			      (int)len, indices, (int)len, indices, (int)len, indices, (int)len, indices);
@@ -113,16 +115,18 @@ void habits_check_unscheduled(struct workflow *w)
 		{ "DTSS_PAYLOAD", "TEXT" },
 		{ "DTSS_FILE", "PATH" },
 	};
-	const json_t *task;
+	json_t *task;
 	size_t i;
 
 	for (size_t v = 0; v < sizeof variables / sizeof variables[0]; v++) {
 		const char *name = variables[v][0];
 
-		json_array_foreach (getenv(name) ? NULL : w->tasks, i, task)
+		json_array_foreach (getenv(name) ? NULL : w->tasks, i, task) {
 			if (!json_object_get(json_object_get(task, "env"), name) && needs_variable(task, name))
-				workflow_warn(w, w->said[i],
+				workflow_warn(w, w->said[i], DTSS_WARNING_UNSET_VARIABLE,
 					      "%s is set only when a schedule starts the workflow; add --env %s=%s",
 					      name, name, variables[v][1]);
+			workflow_assign_warnings(w, task);
+		}
 	}
 }

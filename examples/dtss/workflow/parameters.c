@@ -107,11 +107,39 @@ json_t *workflow_parameters(const struct workflow *w)
 	}
 	if (rc == 0 && bytes <= DTSS_PARAMETERS_BYTES_MAX)
 		return list;
-	say("%s: warning: the parameters are not recorded and cannot be overridden later, because they exceed %d KiB "
-	    "or a name is not 1 to %d bytes long",
-	    w->path, DTSS_PARAMETERS_BYTES_MAX >> 10, DTSS_NAME_LEN_MAX);
 	json_decref(list);
 	return NULL;
+}
+
+void parameters_check_size(struct workflow *w)
+{
+	json_t *list = workflow_parameters(w);
+
+	if (!list)
+		workflow_warn(
+			w, tree_get(w->tree.top, "set"), DTSS_WARNING_LOST_PARAMETER,
+			"the parameters are not recorded and cannot be overridden later, because they exceed %d KiB "
+			"or a name is not 1 to %d bytes long",
+			DTSS_PARAMETERS_BYTES_MAX >> 10, DTSS_NAME_LEN_MAX);
+	workflow_assign_warnings(w, w->defaults);
+	json_decref(list);
+}
+
+/* A variable that contains the value was probably made from the parameter. */
+void parameters_check_hidden(struct workflow *w, const struct node *at, const json_t *task)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach ((json_t *)w->given, name, value) {
+		const char *own = json_string_value(json_object_get(json_object_get(task, "env"), name));
+
+		if (own && json_object_get(w->exported, name) && !strstr(own, json_string_value(value)))
+			workflow_warn(w, at, DTSS_WARNING_LOST_PARAMETER,
+				      "--set %s does not reach the command, because env sets a variable of that name; "
+				      "remove it from env, or rename one of the two",
+				      name);
+	}
 }
 
 /* ---- $NAME ---- */
@@ -209,7 +237,8 @@ static json_t *verbatim(struct workflow *w, const struct node *n, enum text_use 
 		if (parse_reference(at, name) > 0)
 			return refuse_reference(w, n, name, use);
 	if (use == TEXT_KEY && next_variable(w, n->text, name))
-		workflow_warn(w, n, "$%s stays literal in \"%s\", because parameters are not substituted there", name,
+		workflow_warn(w, n, DTSS_WARNING_LITERAL_VALUE,
+			      "$%s stays literal in \"%s\", because parameters are not substituted there", name,
 			      n->text);
 	return json_string(n->text);
 }
@@ -270,7 +299,8 @@ static int check_typography(struct workflow *w, const struct node *n, enum text_
 			found);
 	found = use == TEXT_SCRIPT ? NULL : typography_in_key(n->text);
 	if (found)
-		workflow_warn(w, n, "%s in a value; quote the value if it is intended", found);
+		workflow_warn(w, n, DTSS_WARNING_LITERAL_VALUE, "%s in a value; quote the value if it is intended",
+			      found);
 	return 0;
 }
 
@@ -292,7 +322,7 @@ json_t *parameters_text(struct workflow *w, const struct node *n, enum text_use 
 		return substitute(w, n, text + (strncmp(text, "$${{", 4) != 0));
 	if (next_variable(w, text, name))
 		workflow_warn(
-			w, n,
+			w, n, DTSS_WARNING_LITERAL_VALUE,
 			"$%s stays literal here, because no shell reads this value; write ${{ %s }} to substitute the parameter",
 			name, name);
 	return substitute(w, n, text);

@@ -27,8 +27,10 @@
 #define IDENTIFIER "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789"
 
 /* workflow.c: notes a warning, which is printed once if the file has no error. */
-void workflow_warn(struct workflow *w, const struct node *at, const char *fmt, ...)
-	__attribute__((format(printf, 3, 4)));
+void workflow_warn(struct workflow *w, const struct node *at, uint32_t reason, const char *fmt, ...)
+	__attribute__((format(printf, 4, 5)));
+/* Applies "strict" and "allow" of a task, or of the file's defaults, to the warnings that were noted since the last call. */
+void workflow_assign_warnings(struct workflow *w, json_t *task);
 /* Reports that the tasks do not fit into one request. Returns -1. */
 int workflow_too_big(const struct workflow *w, const struct node *at);
 
@@ -37,6 +39,10 @@ int workflow_value(struct workflow *w, const struct workflow_key *key, const str
 
 /* parameters.c: reads "set", which may be NULL, and the values given on the command line. */
 int parameters_read(struct workflow *w, const struct node *declared, json_t *given);
+/* Warns if the parameters are too large to be recorded. */
+void parameters_check_size(struct workflow *w);
+/* Warns if the task's own variable hides a value of --set. */
+void parameters_check_hidden(struct workflow *w, const struct node *at, const json_t *task);
 enum text_use {
 	TEXT_VALUE,   /* ${{ NAME }} is substituted */
 	TEXT_WORD,    /* and so is a $NAME that is the whole text */
@@ -61,8 +67,8 @@ void habits_check_unscheduled(struct workflow *w);
 size_t script_position(const json_t *argv);
 /* Returns the words of a command line that has no quotes. */
 json_t *script_words(const char *text, size_t len);
-/* Returns the command that runs a script. shell may be NULL. */
-json_t *script_command(struct workflow *w, const struct node *script, const json_t *shell);
+/* Returns the command that runs a script. shell may be NULL. is_test is 1 for a condition or a sensor. */
+json_t *script_command(struct workflow *w, const struct node *script, const json_t *shell, int is_test);
 int script_has_shebang(const char *text);
 /* Returns a script for /bin/sh that runs the command. */
 json_t *script_for_sh(const json_t *argv);

@@ -42,7 +42,7 @@ static json_t *make_body(const struct cli *cli, const struct period *period)
 	json_t *body =
 		json_pack("{s:b,s:b,s:b}", "failed", cli->failed, "latest", cli->latest, "dry_run", cli->dry_run);
 	char from[RFC3339_LEN], to[RFC3339_LEN];
-	int rc = json_object_update(body, cli->set);
+	int rc = json_object_update(body, cli->set) | json_object_update(body, cli->task);
 
 	rfc3339_format(from, period->from_ns, 9);
 	rfc3339_format(to, period->to_ns, 9);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
+#include "dtss/output/warn.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
@@ -16,17 +17,21 @@ struct search {
 	json_t *reported;     /* the names that already have a hint */
 };
 
-static void print_hint(const char *run, const char *name, const char *dependent, int is_marked)
+static void print_hint(const char *run, const char *name, const json_t *task, int is_marked)
 {
+	const char *dependent = task_text(task, "name");
 	json_t *words = json_pack("{s:[sssss]}", "argv", "dtss", "rerun", run, "--task", name);
 	char command[COMMAND_TEXT_MAX];
 
 	task_command(words, command, sizeof command);
 	json_decref(words);
+	warn_accepted();
 	if (is_marked)
-		say("warning: the marked task %s has no result, so %s gets no items and succeeds without running; "
-		    "to process the items, run %s",
-		    name, dependent, command);
+		(void)warn_request(task, DTSS_WARNING_NO_RESULT,
+				   "the marked task %s has no result, so %s gets no items and %s without running; "
+				   "to process the items, run %s",
+				   name, dependent,
+				   json_is_true(json_object_get(task, "strict")) ? "fails" : "succeeds", command);
 	else
 		say("retrying %s does not repeat dependents such as %s; to repeat them, wait for the run to finish "
 		    "and run %s",
@@ -47,7 +52,7 @@ static void check_dependency(const struct search *s, const json_t *task, const j
 	if ((s->chosen && !replacement) || json_object_get(s->reported, name) || !(is_marked ? is_source : is_outdated))
 		return;
 	json_object_set_new(s->reported, name, json_true());
-	print_hint(s->run, name, task_text(task, "name"), is_marked);
+	print_hint(s->run, name, task, is_marked);
 }
 
 static int check_task(void *ctx, json_t *task)

@@ -113,6 +113,58 @@ static int has_several_commands(const char *text)
 	return 0;
 }
 
+/* Returns 1 if the command starts with one of the words, each of which has a space on both sides. */
+static int starts_with(const char *command, const char *words)
+{
+	char word[16];
+
+	command += strspn(command, BLANKS);
+	snprintf(word, sizeof word, " %.*s ", (int)strcspn(command, BLANKS ";|&<>"), command);
+	return strstr(words, word) != NULL;
+}
+
+/* Returns the end of a simple command. Quotes and parentheses hide operators. */
+static const char *command_end(const char *at)
+{
+	char quote = 0;
+
+	for (int depth = 0; *at && (quote || depth > 0 || (!strchr("\n;|", *at) && strncmp(at, "&&", 2) != 0)); at++) {
+		if ((*at == '\\' && quote != '\'' && at[1]) || (*at == '>' && at[1] == '|'))
+			at++;
+		else if (*at == quote || (!quote && strchr("'\"`", *at)))
+			quote = (char)(quote ? 0 : *at);
+		else if (!quote && strchr(BLANKS, *at) && at[1] == '#')
+			at += strcspn(at + 1, "\n");
+		else if (!quote)
+			depth += (*at == '(') - (*at == ')');
+	}
+	return at;
+}
+
+/* Returns 1 if a command that may well fail is followed by | or ;. A script with control structures handles failures itself. */
+static int hides_failure(const char *text)
+{
+	const int checks_lists = sets_errexit(text), checks_pipes = strstr(text, "pipefail") != NULL;
+
+	if (strstr(text, "$?") || strstr(text, "<<"))
+		return 0;
+	for (const char *at = text, *end; *(at += strspn(at, BLANKS)); at = end + strspn(end, ";|&")) {
+		end = *at == '#' ? at + strcspn(at, "\n") : command_end(at);
+		if (starts_with(at, " if for while until case { ! "))
+			return 0;
+		if (at[strspn(at, IDENTIFIER)] == '=' && at + strcspn(at, BLANKS) >= end)
+			continue;
+		if (starts_with(
+			    at,
+			    " echo printf true : yes seq date sleep set export unset umask trap exit rm mkdir touch "))
+			continue;
+		if (*end == '|' ? end[1] != '|' && !checks_pipes :
+				  *end == ';' && !checks_lists && !starts_with(end + 1, "  # exit true false "))
+			return 1;
+	}
+	return 0;
+}
+
 /* ---- interpreters ---- */
 
 /* Skips a leading "env" with its options and variables. */
@@ -192,7 +244,7 @@ json_t *script_for_sh(const json_t *argv)
 	return script;
 }
 
-json_t *script_command(struct workflow *w, const struct node *script, const json_t *shell)
+json_t *script_command(struct workflow *w, const struct node *script, const json_t *shell, int is_test)
 {
 	const char *text = script->text, *first = text + strspn(text, BLANKS), *rest = first + strcspn(first, "\n");
 	int shebang = script_has_shebang(text);
@@ -208,9 +260,14 @@ json_t *script_command(struct workflow *w, const struct node *script, const json
 	else
 		checked = parameters_text(w, script, is_shell(interpreter_of(words)) ? TEXT_SCRIPT : TEXT_PROGRAM);
 	if (checked && !shebang && !shell && has_several_commands(text) && !sets_errexit(text))
-		workflow_warn(w, script,
+		workflow_warn(w, script, DTSS_WARNING_UNCHECKED_COMMAND,
 			      "a script with several lines continues after a line fails; start it with \"set -e\", "
 			      "or choose a shell, as in \"shell: bash -euo pipefail\"");
+	else if (checked && !shebang && !shell && !is_test && hides_failure(text))
+		workflow_warn(
+			w, script, DTSS_WARNING_UNCHECKED_COMMAND,
+			"a pipe or a list has the status of its last command, even if another one fails; write && "
+			"in place of ;, or choose a shell, as in \"shell: bash -euo pipefail\"");
 	if (checked)
 		argv = command_of(words, text);
 	json_decref(checked);

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/workflow/reader.h"
 
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtss/output/warn.h"
+#include "dtss/tasks/view.h"
 #include "dtss/workflow/timing.h"
 #include "dtss/workflow/typography.h"
 
@@ -44,25 +47,53 @@ int workflow_too_big(const struct workflow *w, const struct node *at)
 			      HTTP_BODY_MAX >> 20);
 }
 
-void workflow_warn(struct workflow *w, const struct node *at, const char *fmt, ...)
+void workflow_warn(struct workflow *w, const struct node *at, uint32_t reason, const char *fmt, ...)
 {
-	char message[SENTENCE_MAX];
+	char message[DTSS_WARNING_LEN_MAX + 1];
 	va_list ap;
 
 	va_start(ap, fmt);
 	vsnprintf(message, sizeof message, fmt, ap);
 	va_end(ap);
-	if (json_object_size(w->warnings) < JOBS_TOLD_MAX && !json_object_get(w->warnings, message))
-		json_object_set_new_nocheck(w->warnings, message, json_integer((json_int_t)at->line));
+	if (!json_object_get(w->noted, message))
+		json_object_set_new_nocheck(w->noted, message, json_pack("[I,i]", (json_int_t)at->line, (int)reason));
 }
 
-static void print_warnings(const struct workflow *w)
+void workflow_assign_warnings(struct workflow *w, json_t *task)
 {
+	const int is_strict = json_is_true(json_object_get(task, "strict"));
 	const char *message;
-	json_t *line;
+	json_t *noted;
 
-	json_object_foreach (w->warnings, message, line)
-		say("%s:%lld: warning: %s", w->path, (long long)json_integer_value(line), message);
+	json_object_foreach (w->noted, message, noted) {
+		const json_t *earlier = json_array_get(json_object_get(w->warnings, message), 2);
+
+		if (!json_lists(task, "allow",
+				dtss_reason_code((uint32_t)json_integer_value(json_array_get(noted, 1)))) &&
+		    (!earlier || is_strict > json_is_true(json_object_get(earlier, "strict"))) &&
+		    json_array_append(noted, task) == 0)
+			json_object_set_nocheck(w->warnings, message, noted);
+	}
+	json_object_clear(w->noted);
+}
+
+/* Returns -1 if a warning belongs to a strict task. The first such warning is printed even after too many others. */
+static int print_warnings(const struct workflow *w)
+{
+	char place[PATH_MAX + 32];
+	const char *message;
+	json_t *warning;
+	int count = 0, rc = 0;
+
+	json_object_foreach (w->warnings, message, warning) {
+		const json_t *task = json_array_get(warning, 2);
+
+		snprintf(place, sizeof place, "%s:%lld: ", w->path,
+			 (long long)json_integer_value(json_array_get(warning, 0)));
+		if (count++ < JOBS_TOLD_MAX || (rc == 0 && json_is_true(json_object_get(task, "strict"))))
+			rc |= warn_at(task, (uint32_t)json_integer_value(json_array_get(warning, 1)), place, message);
+	}
+	return rc;
 }
 
 /* ---- workflows and plain JSON tasks ---- */
@@ -176,6 +207,8 @@ static int read_tasks(struct workflow *w, const json_t *base)
 	json_t *own = task_settings_read(w, w->tree.top, KEY_IN_FILE), *defaults = task_settings_merge(base, own);
 	int rc = own ? 0 : -1;
 
+	w->defaults = defaults;
+	workflow_assign_warnings(w, defaults);
 	w->has_last = (int)final_count(w);
 	w->said = calloc(tasks->count / 2 + (size_t)w->has_last, sizeof *w->said);
 	if (!w->said)
@@ -188,7 +221,6 @@ static int read_tasks(struct workflow *w, const json_t *base)
 	if (rc == 0)
 		rc = task_settings_check_used(w, own);
 	json_decref(own);
-	json_decref(defaults);
 	return rc;
 }
 
@@ -257,6 +289,8 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 				.saved = json_object_get(cli->set, "saved"),
 				.caller = cli->task,
 				.env = json_object_get(cli->task, "env"),
+				.given = json_object_get(cli->set, "set"),
+				.noted = json_object(),
 				.warnings = json_object() };
 	if (tree_parse(&w->tree, text, len) != 0)
 		return report(w, w->tree.line, w->tree.problem);
@@ -268,8 +302,8 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 	if (cli->command && cli->command->flags & COMMAND_RUNS_WORKFLOW)
 		habits_check_unscheduled(w);
 	workflow_detach_tasks(w, cli->command && cli->command->flags & COMMAND_RUNS_WORKFLOW);
-	print_warnings(w);
-	return 0;
+	parameters_check_size(w);
+	return print_warnings(w);
 }
 
 int workflow_read(struct cli *cli, const char *path, char *text, size_t len, struct workflow *w)
@@ -294,6 +328,8 @@ void workflow_fini(struct workflow *w)
 	json_decref(w->parameters);
 	json_decref(w->exported);
 	json_decref(w->fixed);
+	json_decref(w->defaults);
+	json_decref(w->noted);
 	json_decref(w->warnings);
 	tree_fini(&w->tree);
 	free((void *)w->said);

@@ -28,7 +28,10 @@ struct workflow {
 	const json_t *saved;      /* the values that an earlier --set gave a schedule, or NULL */
 	json_t *caller;           /* the members that come from the command line and the current directory */
 	json_t *env;              /* the variables of --env, which override those of the file, or NULL */
-	json_t *warnings;         /* maps each message to its first line */
+	const json_t *given;      /* the values of --set, or NULL */
+	json_t *defaults;         /* the settings that the command line and the top level give every task */
+	json_t *noted;            /* the warnings that belong to no task yet: a line and a reason, by message */
+	json_t *warnings;         /* the same for the others, with their task as the third element */
 	size_t bytes;             /* of the tasks as JSON */
 	size_t substituted;       /* bytes that parameter references have added */
 };
@@ -46,7 +49,7 @@ int workflow_is(const char *text);
 int workflow_wrong(const struct workflow *w, const struct node *at, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/* parameters.c: returns the parameters as the HTTP API takes them, or NULL after a warning if they exceed its limits. */
+/* parameters.c: returns the parameters as the HTTP API takes them, or NULL if they exceed its limits. */
 json_t *workflow_parameters(const struct workflow *w);
 
 /* workflow_after.c: resolves the names of dependencies, has the library check the graph, and sets w->ordered. */

@@ -79,10 +79,11 @@ static int name_all(struct workflow *w, size_t task, const json_t *names)
 /* ---- the graph ---- */
 
 /* An unmet notok: would skip the join, whereas else: only leaves its branch out. */
-static void make_else(json_t *task, size_t i)
+static void make_else(json_t *task, const struct dtss_task_spec *spec, size_t i)
 {
 	json_t *after = json_object_get(task, "after"), *element = json_array_get(after, i);
 
+	((uint8_t *)spec->after_when)[i] = DTSS_AFTER_ELSE;
 	if (json_object_get(task, "after_when"))
 		(void)json_array_set_new(json_object_get(task, "after_when"), i, json_string("else"));
 	else if (json_is_object(element))
@@ -94,6 +95,15 @@ static void make_else(json_t *task, size_t i)
 static uint8_t when_of(const struct dtss_task_spec *spec, size_t i)
 {
 	return spec->after_when ? spec->after_when[i] : DTSS_AFTER_OK;
+}
+
+static int note_warning(void *ctx, size_t task, uint32_t reason, const char *message)
+{
+	struct workflow *w = ctx;
+
+	workflow_warn(w, workflow_place(w, task, "after"), reason, "%s", message);
+	workflow_assign_warnings(w, json_array_get(w->tasks, task));
+	return 0;
 }
 
 static int check_graph(struct workflow *w, struct dtss_task_spec *specs, size_t count, struct dtss_graph_node *nodes)
@@ -116,9 +126,9 @@ static int check_graph(struct workflow *w, struct dtss_task_spec *specs, size_t 
 		json_array_append(w->ordered, json_array_get(w->tasks, nodes[i].order));
 		for (size_t k = 0; nodes[i].leads_to_join && k < specs[i].after_count; k++)
 			if (when_of(&specs[i], k) == DTSS_AFTER_NOTOK)
-				make_else(json_array_get(w->tasks, i), k);
+				make_else(json_array_get(w->tasks, i), &specs[i], k);
 	}
-	return 0;
+	return dtss_graph_warn(specs, count, DTSS_GRAPH_ONE_GROUP, nodes, note_warning, w);
 }
 
 int workflow_after(struct workflow *w)

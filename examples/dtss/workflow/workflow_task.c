@@ -318,7 +318,7 @@ static int make_final(struct workflow *w, const struct node *definition, const j
 		conditional |= strncmp(json_string_value(dependency), "any:", strlen("any:")) != 0;
 	if (conditional && strcmp(json_string_value(json_object_get(task, "name")), "on_failure") != 0)
 		workflow_warn(
-			w, definition,
+			w, definition, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
 			"%s may not run, because it has its own start_deadline or a dependency without the prefix \"any:\"",
 			json_string_value(json_object_get(task, "name")));
 	return 0;
@@ -355,7 +355,8 @@ static void require_outcome(const struct workflow *w, json_t *task)
 static int resolve(struct workflow *w, const struct node *definition, json_t *task)
 {
 	json_t *script = json_object_get(task, SETTING_SCRIPT), *worker = json_object_get(task, SETTING_WORKER);
-	json_t *argv = script ? script_command(w, command_node(definition), json_object_get(task, SETTING_SHELL)) :
+	json_t *argv = script ? script_command(w, command_node(definition), json_object_get(task, SETTING_SHELL),
+					       json_object_get(task, "check_every_ms") != NULL) :
 				NULL;
 
 	if (script && !argv)
@@ -392,6 +393,7 @@ int workflow_add_task(struct workflow *w, const char *name, const struct node *d
 	w->said[json_array_size(w->tasks)] = definition;
 	json_array_append_new(w->tasks, task);
 	json_object_set_new(task, "name", json_string(name));
+	parameters_check_hidden(w, definition, task);
 	rc = flow_resolve(w, definition, command_node(definition), is_final, task);
 	if (rc == 0)
 		rc = resolve(w, definition, task);
@@ -401,6 +403,7 @@ int workflow_add_task(struct workflow *w, const char *name, const struct node *d
 		rc = make_handler(own, task);
 	else if (rc == 0 && is_final)
 		require_outcome(w, task);
+	workflow_assign_warnings(w, task);
 	json_decref(own);
 	w->bytes += json_dumpb(task, NULL, 0, JSON_COMPACT);
 	return rc == 0 && w->bytes > HTTP_BODY_MAX ? workflow_too_big(w, definition) : rc;

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include "common/json/json_warning.h"
 #include "dtssd/runs/parameters.h"
 
 /* The requests about one run, or about the runs of one schedule. The node decides everything. */
@@ -71,6 +72,10 @@ static const struct json_field rerun_fields[] = {
 	  .about = "Use the schedule's current definition, with the same scheduled time" },
 	{ RERUN("dry_run", flags), .kind = &kind_truth, .bit = DTSS_RERUN_DRY,
 	  .about = "Only check the request and report what it selects" },
+	{ RERUN("strict", flags), .kind = &kind_truth, .bit = DTSS_RERUN_STRICT, .since = "0.5",
+	  .about = "A warning refuses the rerun, and the new tasks are strict" },
+	{ RERUN("allow", allow), .kind = &kind_warning_set, .since = "0.5",
+	  .about = "Codes of the warnings to omit for the rerun and the new tasks" },
 	OVERRIDES_FIELD(struct rerun),
 	{ RERUN("from", from_ns), .kind = &kind_time, .flags = JSON_REQUIRED,
 	  .about = "Start of the period of scheduled times, inclusive" },

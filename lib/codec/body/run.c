@@ -49,7 +49,7 @@ void request_get_runs(struct pass *p, struct dtss_request *r)
 	struct dtss_run_request *request = pass_array(p, 1, sizeof *request), first;
 	struct dtss_run_request *to = request != NULL ? request : &first;
 
-	to->size = sizeof *to;
+	*to = (struct dtss_run_request){ .size = sizeof *to };
 	FIELDS_RUN_REQUEST(FIELDS_GET)
 	r->u.runs = request;
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <dtss/graph.h>
 #include <string.h>
+#include <dtss/warning.h>
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/sentence.h"
 #include "codec/cut.h"
 #include "codec/spec_flow.h"
@@ -21,7 +23,9 @@ enum graph_trait {
 	GRAPH_ARRAY = 4,
 	GRAPH_COMMAND = 8,
 	GRAPH_CONDITION = 16,
-	GRAPH_AWAITS_GROUP = 32
+	GRAPH_AWAITS_GROUP = 32,
+	GRAPH_OPTIONAL = 64, /* Its failure is allowed. */
+	GRAPH_WATCHED = 128  /* A dependent or a notification reacts to its failure. */
 };
 
 #define GRAPH_SHORT_NAME_MAX 22
@@ -122,18 +126,28 @@ static int graph_awaits_final(const struct dtss_task_spec *task, const struct dt
 	       strcmp(task->after_group, dependency.after_group) != 0;
 }
 
-/* Returns the rule that a dependency with this condition and these traits breaks, or 0. */
-static uint32_t graph_broken_rule(uint32_t when, uint32_t traits, uint32_t flags)
+/* Returns the rule that dependency i of the resolved task at that position breaks, or 0. */
+static uint32_t graph_broken_rule(const struct dtss_task_spec *specs, const struct dtss_graph_node *nodes, size_t at,
+				  const struct dtss_task_spec *task, size_t i, uint32_t flags)
 {
-	if (when == DTSS_AFTER_EACH && !(traits & GRAPH_ARRAY))
+	const size_t next = (size_t)(task->after[i].task.v - DTSS_TASK_SIBLING);
+	const uint32_t when = spec_when(task, i);
+
+	if (flags & DTSS_GRAPH_STRICT && when == DTSS_AFTER_EXCEPT && nodes[at].leads_to_join)
+		return DTSS_GRAPH_EXCEPT_JOINED;
+	if (task->after[i].task.v < DTSS_TASK_SIBLING)
+		return 0;
+	if (nodes[next].traits & GRAPH_AWAITS_GROUP && graph_awaits_final(task, graph_task(specs, next), flags))
+		return DTSS_GRAPH_AFTER_FINAL;
+	if (when == DTSS_AFTER_EACH && !(nodes[next].traits & GRAPH_ARRAY))
 		return DTSS_GRAPH_EACH_OF_SINGLE;
 	if (!(flags & DTSS_GRAPH_STRICT))
 		return 0;
-	if (when == DTSS_AFTER_ITEMS && traits & GRAPH_ARRAY)
+	if (when == DTSS_AFTER_ITEMS && nodes[next].traits & GRAPH_ARRAY)
 		return DTSS_GRAPH_ITEMS_OF_ARRAY;
-	if (when == DTSS_AFTER_ITEMS && !(traits & GRAPH_COMMAND))
+	if (when == DTSS_AFTER_ITEMS && !(nodes[next].traits & GRAPH_COMMAND))
 		return DTSS_GRAPH_ITEMS_WITHOUT_COMMAND;
-	if (when == DTSS_AFTER_STARTED && traits & GRAPH_CONDITION)
+	if (when == DTSS_AFTER_STARTED && nodes[next].traits & GRAPH_CONDITION)
 		return DTSS_GRAPH_STARTED_CONDITION;
 	return 0;
 }
@@ -147,19 +161,13 @@ static int graph_check_edges(const struct dtss_task_spec *specs, size_t at, uint
 	(void)spec_resolve(&task, graph_task(specs, at));
 	for (size_t i = 0; i < graph_edges(&task); i++) {
 		const size_t next = (size_t)(task.after[i].task.v - DTSS_TASK_SIBLING);
-		const uint32_t when = spec_when(&task, i);
-		uint32_t rule;
+		const uint32_t when = spec_when(&task, i), rule = graph_broken_rule(specs, nodes, at, &task, i, flags);
 
-		if (flags & DTSS_GRAPH_STRICT && when == DTSS_AFTER_EXCEPT && nodes[at].leads_to_join)
-			return graph_refuse(ret, DTSS_GRAPH_EXCEPT_JOINED, at, i);
-		if (task.after[i].task.v < DTSS_TASK_SIBLING)
-			continue;
-		rule = graph_broken_rule(when, nodes[next].traits, flags);
-		if (nodes[next].traits & GRAPH_AWAITS_GROUP &&
-		    graph_awaits_final(&task, graph_task(specs, next), flags))
-			rule = DTSS_GRAPH_AFTER_FINAL;
 		if (rule != 0)
 			return graph_refuse(ret, rule, at, i);
+		if (task.after[i].task.v < DTSS_TASK_SIBLING)
+			continue;
+		nodes[next].traits |= when == DTSS_AFTER_NOTOK || when == DTSS_AFTER_ELSE ? GRAPH_WATCHED : 0;
 		nodes[next].leads_to_join |= when == DTSS_AFTER_JOIN ||
 					     (nodes[at].leads_to_join && when != DTSS_AFTER_ANY);
 	}
@@ -182,6 +190,8 @@ int dtss_graph_check(const struct dtss_task_spec *specs, size_t count, uint32_t 
 		nodes[i].traits = (uint8_t)((spec_has_text(spec.array) ? GRAPH_ARRAY : 0) |
 					    (spec_is_command(&spec) ? GRAPH_COMMAND : 0) |
 					    (spec_has_condition(&spec) ? GRAPH_CONDITION : 0) |
+					    (spec.allow_failure ? GRAPH_OPTIONAL : 0) |
+					    (spec_has_text(spec.notify_run) ? GRAPH_WATCHED : 0) |
 					    (spec_has_text(spec.after_group) ? GRAPH_AWAITS_GROUP : 0));
 	}
 	error = graph_order(specs, count, nodes, ret_problem);
@@ -205,6 +215,17 @@ static void graph_name(struct sentence *out, const struct dtss_task_spec *specs,
 	sentence_add(out, id >= DTSS_TASK_SIBLING ? "[" : "");
 	sentence_number(out, id % DTSS_TASK_SIBLING);
 	sentence_add(out, id >= DTSS_TASK_SIBLING ? "]" : "");
+}
+
+/* In the text, "@" stands for the name of the first task, and "^" for that of the other. */
+static void graph_expand(struct sentence *out, const struct dtss_task_spec *specs, const char *text, uint64_t first,
+			 uint64_t other, int is_short)
+{
+	for (char one[2] = ""; (one[0] = *text) != '\0'; text++)
+		if (one[0] == '@' || one[0] == '^')
+			graph_name(out, specs, one[0] == '@' ? first : other, is_short);
+		else
+			sentence_add(out, one);
 }
 
 /* Lists the tasks in the order in which they would run. */
@@ -247,10 +268,189 @@ void dtss_graph_describe(const struct dtss_task_spec *specs, const struct dtss_g
 			graph_cycle(&out, specs, nodes, problem->task, is_short);
 		else
 			graph_name(&out, specs, id, is_short);
-		for (char one[2] = ""; (one[0] = *advice) != '\0'; advice++)
-			if (one[0] == '@')
-				graph_name(&out, specs, id, is_short);
-			else
-				sentence_add(&out, one);
+		graph_expand(&out, specs, advice, id, 0, is_short);
 	}
+}
+
+/* ---- warnings ---- */
+
+/*
+ * A fork is a condition that some task has as unless, or a task that a dependent needs to fail. It has two adjacent bits in
+ * nodes[].needs, the set of the ways that must be taken for a task to run. A task that needs both ways of a fork never runs.
+ */
+#define GRAPH_FORKS_MAX 32
+
+struct graph_review {
+	const struct dtss_task_spec *specs;
+	struct dtss_graph_node
+		*nodes; /* from is 1 + the position of an upstream task whose failure nothing reacts to, or 0. */
+	dtss_graph_warn_fn *warn;
+	void *ctx;
+	int result, has_handler;
+	uint64_t forks[GRAPH_FORKS_MAX]; /* a task's ID or a condition's hash */
+	size_t fork_count;
+	size_t at; /* the position of the task */
+	struct dtss_task_spec task;
+};
+
+/* Returns the bit for the success of a task or for the truth of a condition, or 0 if that is no fork. */
+static uint64_t graph_fork(struct graph_review *g, uint64_t key, int adds)
+{
+	size_t i = 0;
+
+	while (i < g->fork_count && g->forks[i] != key)
+		i++;
+	if (adds && i == g->fork_count && i < GRAPH_FORKS_MAX)
+		g->forks[g->fork_count++] = key;
+	return i < g->fork_count ? UINT64_C(1) << 2 * i : 0;
+}
+
+/* The same text is another condition in another environment. */
+static uint64_t graph_condition(const struct dtss_task_spec *task)
+{
+	const char *text = spec_has_text(task->run_if) ? task->run_if : task->run_unless;
+	uint64_t key = hash_bytes(0, 0, text, strlen(text));
+
+	for (size_t i = 0; task->env != NULL && i < task->env_count && i < DTSS_ENV_MAX; i++)
+		key += task->env[i].value != NULL ? hash_bytes(1, 0, task->env[i].value, strlen(task->env[i].value)) :
+						    0;
+	return key;
+}
+
+static int graph_is_contradictory(uint64_t needs)
+{
+	return (needs & needs >> 1 & UINT64_C(0x5555555555555555)) != 0;
+}
+
+static void graph_say(struct graph_review *g, uint32_t reason, const char *text, uint64_t first, uint64_t other)
+{
+	const int is_named = spec_has_text(g->task.name) || g->at > 0;
+	char message[DTSS_WARNING_LEN_MAX + 1];
+	struct sentence out = { message, 0 };
+
+	for (int is_short = 0; is_short <= 1 && out.left == 0; is_short++) {
+		out = (struct sentence){ message, DTSS_WARNING_LEN_MAX };
+		graph_expand(&out, g->specs, is_named ? "@" : "the task", DTSS_TASK_SIBLING + g->at, 0, is_short);
+		graph_expand(&out, g->specs, text, first, other, is_short);
+	}
+	if (g->result == 0)
+		g->result = g->warn(g->ctx, g->at, reason, message);
+}
+
+/* Reports what only files reject. A source without a command may be a handler, which has a result, unless it only waits. */
+static void graph_review_rules(struct graph_review *g, size_t i, uint32_t flags)
+{
+	const uint64_t id = g->task.after[i].task.v;
+	const uint32_t rule = graph_broken_rule(g->specs, g->nodes, g->at, &g->task, i, flags | DTSS_GRAPH_STRICT);
+	char text[DTSS_WARNING_LEN_MAX + 1];
+	struct sentence out = { text, DTSS_WARNING_LEN_MAX };
+	struct dtss_task_spec source;
+
+	if (spec_when(&g->task, i) == DTSS_AFTER_NOTOK && g->nodes[g->at].leads_to_join)
+		graph_say(g, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
+			  " leads to a join, which would be skipped whenever @ succeeds; write else:@", id, 0);
+	if (rule == 0 || (rule == DTSS_GRAPH_ITEMS_WITHOUT_COMMAND &&
+			  spec_resolve(&source, graph_task(g->specs, (size_t)(id - DTSS_TASK_SIBLING))) == 0 &&
+			  (source.payload_len > 0 || !spec_has_text(source.after_run))))
+		return;
+	sentence_add(&out, ": expected ");
+	sentence_add(&out, graph_wordings[rule].expected);
+	sentence_add(&out, ", found @");
+	sentence_add(&out, graph_wordings[rule].advice);
+	graph_say(g, DTSS_WARNING_DOUBTFUL_DEPENDENCY, text, id, 0);
+}
+
+/* Sets needs and from of the task. Its dependencies have theirs already. */
+static void graph_review_branches(struct graph_review *g)
+{
+	struct dtss_graph_node *node = &g->nodes[g->at];
+	uint64_t joined = UINT64_MAX, way;
+
+	for (size_t i = 0; i < graph_edges(&g->task); i++) {
+		const uint64_t id = g->task.after[i].task.v, before = node->needs;
+		const uint32_t when = spec_when(&g->task, i);
+		const struct dtss_graph_node *parent;
+
+		if (id < DTSS_TASK_SIBLING || when == DTSS_AFTER_ANY) {
+			joined = when == DTSS_AFTER_JOIN ? 0 : joined;
+			continue;
+		}
+		parent = &g->nodes[id - DTSS_TASK_SIBLING];
+		way = parent->needs;
+		if (spec_when_is_failure(when))
+			way |= graph_fork(g, id, 0) << 1;
+		else if (!(parent->traits & GRAPH_OPTIONAL) && when != DTSS_AFTER_STARTED && when != DTSS_AFTER_EACH)
+			way |= graph_fork(g, id, 0);
+		joined &= when == DTSS_AFTER_JOIN ? way : joined;
+		node->needs |= when == DTSS_AFTER_JOIN ? 0 : way;
+		if (graph_is_contradictory(node->needs) && !graph_is_contradictory(before) &&
+		    !graph_is_contradictory(way))
+			graph_say(g, DTSS_WARNING_NEVER_RUNS,
+				  " can never run, because @ and another of its dependencies are on "
+				  "branches that exclude each other; to run it after either branch, use join",
+				  id, 0);
+		if (node->from == 0)
+			node->from = parent->traits & (GRAPH_WATCHED | GRAPH_OPTIONAL) ?
+					     parent->from :
+					     (uint16_t)(id - DTSS_TASK_SIBLING + 1);
+	}
+	node->needs |= joined != UINT64_MAX ? joined : 0;
+	way = spec_has_condition(&g->task) ? graph_fork(g, graph_condition(&g->task), 0) : 0;
+	if (!(node->needs & way * 3)) /* Otherwise a task upstream may have changed what the condition tests. */
+		node->needs |= way << !spec_has_text(g->task.run_if);
+}
+
+/* An else: dependency, or one on the upstream task, shows that only these failures are meant. */
+static void graph_review_failures(struct graph_review *g)
+{
+	uint64_t first = 0;
+
+	for (size_t i = 0; i < graph_edges(&g->task) && !g->nodes[g->at].leads_to_join; i++) {
+		const uint64_t id = g->task.after[i].task.v;
+
+		if (spec_when(&g->task, i) != DTSS_AFTER_NOTOK || id == first)
+			continue;
+		if (first != 0) {
+			graph_say(g, DTSS_WARNING_MISSED_FAILURE,
+				  " runs only if both @ and ^ fail; use on_failure to react to "
+				  "any failure, or else: in place of notok: to require all",
+				  first, id);
+			return;
+		}
+		first = id;
+	}
+	if (first >= DTSS_TASK_SIBLING && g->task.after_count == 1 && !g->has_handler && g->nodes[g->at].from != 0)
+		graph_say(g, DTSS_WARNING_MISSED_FAILURE,
+			  " does not run if ^ fails, because @ is then skipped; use on_failure to react to "
+			  "any failure, or else:@ for only this one",
+			  first, DTSS_TASK_SIBLING + g->nodes[g->at].from - 1);
+}
+
+int dtss_graph_warn(const struct dtss_task_spec *specs, size_t count, uint32_t flags, struct dtss_graph_node *nodes,
+		    dtss_graph_warn_fn *warn, void *ctx)
+{
+	struct graph_review g = { .specs = specs, .nodes = nodes, .warn = warn, .ctx = ctx };
+	struct dtss_graph_problem problem;
+
+	if (dtss_graph_check(specs, count, flags, nodes, &problem) != 0)
+		return 0;
+	for (size_t at = 0; at < count; at++) {
+		(void)spec_resolve(&g.task, graph_task(specs, at));
+		nodes[at].from = 0;
+		g.has_handler |= g.task.on_failure != 0;
+		if (spec_has_text(g.task.run_unless))
+			(void)graph_fork(&g, graph_condition(&g.task), 1);
+		for (size_t i = 0; i < graph_edges(&g.task); i++)
+			if (spec_when_is_failure(spec_when(&g.task, i)))
+				(void)graph_fork(&g, g.task.after[i].task.v, 1);
+	}
+	for (size_t n = 0; n < count && g.result == 0; n++) {
+		g.at = nodes[n].order;
+		(void)spec_resolve(&g.task, graph_task(specs, g.at));
+		for (size_t i = 0; i < graph_edges(&g.task); i++)
+			graph_review_rules(&g, i, flags);
+		graph_review_branches(&g);
+		graph_review_failures(&g);
+	}
+	return g.result;
 }

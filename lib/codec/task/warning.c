@@ -47,6 +47,12 @@ static const struct warning_wording {
 
 	{ DTSS_WARNING_NO_RESULT, DTSS_SUBJECT_TASK,
 	  "had no items, because its source wrote no result; write the items to \"$DTSS_RESULT\"", "" },
+	{ DTSS_WARNING_CANCELLED_INDEX, DTSS_SUBJECT_TASK,
+	  "has cancelled indices, which allow_failure treats as allowed failures; to stop its dependents, cancel the whole array",
+	  "" },
+	{ DTSS_WARNING_GROUP_FAILED, DTSS_SUBJECT_TASK,
+	  "waited for a group in which a task failed; with --strict it is then skipped, and with --allow group_failed it runs without this warning",
+	  "" },
 
 	{ DTSS_WARNING_REPEATED_STEP, DTSS_SUBJECT_ATTEMPT,
 	  "called step \"@\" again and got the first call's result; give each call its own name", "NAME" },
@@ -94,6 +100,19 @@ static struct dtss_warning warning_describe(const struct dtss_task_view *task, u
 	return w;
 }
 
+uint64_t warnings_of_flow(uint32_t state, const struct dtss_task_spec *spec, const struct record_links *links)
+{
+	const int gave_up = spec->max_failed != 0 &&
+			    links->array.failed >= spec->max_failed; /* That cancels indices too. */
+	uint64_t set = links->flow & FLOW_AFTER_FAILURE ? DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED) : 0;
+
+	if (links->flow / FLOW_VERDICT == VERDICT_NO_RESULT)
+		set |= DTSS_WARNING_BIT(DTSS_WARNING_NO_RESULT);
+	if (state == DTSS_TASK_FAILED && spec->allow_failure && links->array.cancelled > 0 && !gave_up)
+		set |= DTSS_WARNING_BIT(DTSS_WARNING_CANCELLED_INDEX);
+	return set & ~spec->allow;
+}
+
 uint64_t warnings_of_task(const struct dtss_task_view *task, const struct record_links *links)
 {
 	char text[OUTCOME_TEXT_SIZE];
@@ -105,7 +124,7 @@ uint64_t warnings_of_task(const struct dtss_task_view *task, const struct record
 		for (size_t k = 0; k < o.warning_count; k++)
 			set |= DTSS_WARNING_BIT(o.warnings[k].reason);
 	}
-	return set;
+	return set | warnings_of_flow(task->state, task->spec, links);
 }
 
 size_t dtss_task_warnings(const struct dtss_task_view *task, const struct dtss_task_links *links,

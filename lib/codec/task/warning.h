@@ -9,6 +9,9 @@
 
 struct record_links;
 
+/* Returns the set of the warnings that follow from the control flow of a task in that state, unless it allows them. */
+uint64_t warnings_of_flow(uint32_t state, const struct dtss_task_spec *spec, const struct record_links *links);
+
 /*
  * Returns the set of a task's warnings: those of its attempts, those of its indices, and those that follow from its record.
  * The engine calls it too, with a view that has only the state, the cause, and what flow_peek() reads of the specification.

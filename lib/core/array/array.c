@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <dtss/reason.h>
 #include "codec/array_labels.h"
 #include "codec/indices.h"
 #include "codec/spec.h"
@@ -410,6 +411,8 @@ static void array_end(struct dtss_sched *s, struct dtss_time now, struct array *
 	const struct record_array *far = array_far(a);
 
 	DTSS_ASSERT(a->live == 0);
+	if (far->cancelled > 0 && flow_is_refused(a->task, DTSS_TASK_FAILED, DTSS_WARNING_CANCELLED_INDEX))
+		a->task->kin->links.flow &= ~(uint64_t)FLOW_ALLOWED;
 	if (far->succeeded == far->count)
 		task_move(s, now, a->task, DTSS_TASK_SUCCEEDED, DTSS_CAUSE_NONE);
 	else

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/task/warning.h"
 #include "core/flow/flow.h"
 
 /* Decides from its dependencies whether a task is left out. */
@@ -76,6 +77,15 @@ void flow_finish(struct dtss_sched *s, struct dtss_time now, struct task *t, uin
 	if (state == DTSS_TASK_FAILED)
 		task_move(s, now, t, DTSS_TASK_RUNNING, DTSS_CAUSE_RULE);
 	task_move(s, now, t, state, cause);
+}
+
+int flow_is_refused(const struct task *t, uint32_t state, uint32_t warning)
+{
+	struct dtss_task_spec spec;
+
+	DTSS_ASSERT(t->kin != NULL);
+	flow_peek(t, &spec);
+	return spec.strict && warnings_of_flow(state, &spec, &t->kin->links) & DTSS_WARNING_BIT(warning);
 }
 
 void flow_changed(struct dtss_sched *s, struct dtss_time now, struct task *t)

@@ -46,6 +46,8 @@ void flow_prepare_retry(struct kin *kin, const struct task *t);
 int flow_dependency_met(struct dtss_sched *s, struct dtss_time now, struct task *t, uint32_t when, uint32_t outcome);
 /* Finishes a task that is blocked or has no attempt any more. The batch needs room for two transitions. */
 void flow_finish(struct dtss_sched *s, struct dtss_time now, struct task *t, uint32_t state, uint32_t cause);
+/* Returns 1 if the task is strict, and would have that warning if it finished in that state. */
+int flow_is_refused(const struct task *t, uint32_t state, uint32_t warning);
 /* Stores a change of a waiting task that is no transition. */
 void flow_changed(struct dtss_sched *s, struct dtss_time now, struct task *t);
 

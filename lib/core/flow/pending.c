@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <dtss/reason.h>
 #include "codec/query.h"
 #include "codec/words.h"
 #include "core/flow/flow.h"
@@ -82,7 +83,7 @@ static void pending_end(struct dtss_sched *s, struct dtss_time now, struct task 
 	DTSS_ASSERT(t->state == DTSS_TASK_BLOCKED);
 	DTSS_ASSERT(verdict < VERDICT_END);
 	t->kin->links.flow |= (uint64_t)verdict * FLOW_VERDICT;
-	if (verdict <= VERDICT_NO_RESULT)
+	if (verdict <= VERDICT_NO_RESULT && !flow_is_refused(t, DTSS_TASK_SUCCEEDED, DTSS_WARNING_NO_RESULT))
 		flow_finish(s, now, t, DTSS_TASK_SUCCEEDED, DTSS_CAUSE_NONE);
 	else
 		flow_finish(s, now, t, DTSS_TASK_FAILED,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#include "core/engine.h"
+#include <dtss/warning.h>
+#include "core/flow/flow.h"
 
 /*
  * A task may wait until a group has ended. Whether it still has to is asked of the group each time, never remembered: so
@@ -23,21 +24,40 @@ static int group_unfinished(const struct task *t)
 }
 
 /* S14: a cancellation is not a failure, and a task that was retried no longer counts. */
+static int group_has_failed(const struct group *g)
+{
+	return g->unmet ||
+	       g->counts[DTSS_TASK_FAILED] + g->counts[DTSS_TASK_EXPIRED] + g->counts[DTSS_TASK_QUARANTINED] > 0;
+}
+
 static int handler_not_needed(const struct task *t)
 {
-	const uint64_t *counts = t->kin->group->counts;
+	return t->kin->handler && !group_has_failed(t->kin->group);
+}
 
-	return t->kin->handler && !t->kin->group->unmet &&
-	       counts[DTSS_TASK_FAILED] + counts[DTSS_TASK_EXPIRED] + counts[DTSS_TASK_QUARANTINED] == 0;
+/* S66: the final tasks of a workflow run are meant to follow a failure, and a condition can check for one. */
+enum wait_failure { WAIT_SILENT, WAIT_WARNS, WAIT_SKIPS };
+static enum wait_failure wait_on_failure(const struct task *t)
+{
+	const struct group *g = t->kin->group;
+	struct dtss_task_spec spec;
+
+	if (!group_has_failed(g) || t->kin->handler || (t->group == g && g->run))
+		return WAIT_SILENT;
+	flow_peek(t, &spec);
+	if (spec.allow & DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED) || spec_has_condition(&spec))
+		return WAIT_SILENT;
+	return spec.strict ? WAIT_SKIPS : WAIT_WARNS;
 }
 
 /*
- * A handler that is not needed stays blocked until group_tell() skips it. Every handler starts blocked, because the task that
- * it retries still counts as failed at that moment.
+ * A handler that is not needed, or a strict task after a failure, stays blocked until group_tell() skips it. Every handler starts
+ * blocked, because the task that it retries still counts as failed at that moment.
  */
 int group_blocks(const struct task *t)
 {
-	return group_unfinished(t) || handler_not_needed(t) || (t->kin->handler && t->state == DTSS_TASK_NEW);
+	return group_unfinished(t) || handler_not_needed(t) || (t->kin->handler && t->state == DTSS_TASK_NEW) ||
+	       wait_on_failure(t) == WAIT_SKIPS;
 }
 
 static void wait_link(struct task *t)
@@ -109,6 +129,8 @@ void group_wait_moved(struct dtss_sched *s, struct task *t, uint32_t to)
 
 	DTSS_ASSERT(g != NULL && g->refs > 0);
 	if (!task_waits(to)) {
+		if (!dtss_task_state_terminal(to) && sched_since(s, RULES_0_5) && wait_on_failure(t) != WAIT_SILENT)
+			t->kin->links.flow |= FLOW_AFTER_FAILURE;
 		group_forget(s, t);
 	} else if (waits != ((t->flags & TASK_AFTER_GROUP) != 0)) {
 		if (waits)
@@ -155,14 +177,18 @@ static int group_tell(struct dtss_sched *s, struct dtss_time now, const struct g
 
 		next = k->wait_next;
 		DTSS_ASSERT(t && t->kin == k);
-		skip = handler_not_needed(t) && !group_unfinished(t);
+		skip = (handler_not_needed(t) || wait_on_failure(t) == WAIT_SKIPS) && !group_unfinished(t);
 		if (t->state != DTSS_TASK_BLOCKED || (task_blocked(t) && !skip))
 			continue;
 		if (batch_reserve(s, 1, BATCH_BYTES) != 0)
 			return DTSS_E_NOMEM;
 		*budget -= 1;
+		if (skip && !k->handler) {
+			k->links.flow |= FLOW_AFTER_FAILURE;
+			k->links.unmet = t->group && t->group != g;
+		}
 		if (skip)
-			task_move(s, now, t, DTSS_TASK_SKIPPED, DTSS_CAUSE_NONE);
+			task_move(s, now, t, DTSS_TASK_SKIPPED, k->handler ? DTSS_CAUSE_NONE : DTSS_CAUSE_DEPENDENCY);
 		else
 			task_ready_or_delayed(s, now, t, DTSS_CAUSE_NONE);
 		if (skip && !g->handlers)

@@ -12,7 +12,8 @@ static const char *const explain_verdicts[VERDICT_END] = {
 	[VERDICT_TOO_MANY_ITEMS] = ", because the result of its source lists more than 10000 items",
 	[VERDICT_ITEMS_TOO_LONG] = ", because an item has more than 32768 bytes, or all have more than 1000000",
 	[VERDICT_ITEM_HAS_NUL] = ", because an item contains a NUL byte; write one item per line, or a JSON array",
-	[VERDICT_BAD_JSON] = ", because the result of its source starts like a JSON array but is not valid JSON",
+	[VERDICT_BAD_JSON] =
+		", because the result of its source starts like a JSON array but is not valid JSON, or is JSON but not an array",
 	[VERDICT_NO_SOURCE] = ", because its source is an array, or the source's result is removed or damaged",
 };
 

@@ -132,6 +132,7 @@ struct judge_warnings {
 	uint64_t allow, must, may;
 	uint64_t of_indices; /* by its record */
 	uint8_t is_strict;
+	uint8_t is_after_failure; /* by its record */
 };
 
 struct judge_task {

@@ -33,6 +33,7 @@ void judge_retry_prepare(struct sim *s, const struct dtss_batch *b)
 		t->said_heard = links.heard != 0;
 		t->warnings.of_indices = links.array.warnings;
 		t->unmet = (uint8_t)links.unmet;
+		t->warnings.is_after_failure = (links.flow & FLOW_AFTER_FAILURE) != 0;
 		t->flow.said_passed = (links.flow & FLOW_PASSED) != 0;
 		dtss_record_free(body, &s->arena.mem);
 	}

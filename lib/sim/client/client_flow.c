@@ -16,7 +16,15 @@ void client_flow_spec(uint32_t number, struct dtss_task_spec *spec)
 	spec->strict = number % 9 < 2;
 	spec->allow = number % 6 < 2 ? DTSS_WARNING_BIT(DTSS_WARNING_LEFT_FILES) : 0;
 	if (spec->strict) /* The clients repeat keys, and owners use the same limit keys, on purpose. */
-		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_KEY_FAILED) | DTSS_WARNING_BIT(DTSS_WARNING_PRIVATE_LIMIT);
+		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_KEY_FAILED) |
+			       DTSS_WARNING_BIT(DTSS_WARNING_PRIVATE_LIMIT) |
+			       DTSS_WARNING_BIT(DTSS_WARNING_LOWER_LIMIT);
+	if (spec->strict) /* The checker models neither a refused request nor what the last two do to a strict task. */
+		spec->allow |=
+			DTSS_WARNING_BIT(DTSS_WARNING_NEVER_RUNS) | DTSS_WARNING_BIT(DTSS_WARNING_MISSED_FAILURE) |
+			DTSS_WARNING_BIT(DTSS_WARNING_DOUBTFUL_DEPENDENCY) |
+			DTSS_WARNING_BIT(DTSS_WARNING_OLD_DEFINITION) | DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED) |
+			DTSS_WARNING_BIT(DTSS_WARNING_CANCELLED_INDEX);
 	if (number % 7 < 2 && !spec->after_group && !spec->debounce && !spec->array)
 		*(number % 7 ? &spec->run_if : &spec->run_unless) = SIM_CONDITION;
 	if (number % 4 == 3) {

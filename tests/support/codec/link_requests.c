@@ -72,10 +72,19 @@ static const struct dtss_queue_settings queue_settings = {
 static const struct dtss_limit_settings limit_settings = { sizeof limit_settings, "db", "alice", 38, 2, 3, 4000, 5, 1 };
 static const struct dtss_limit_query limit_query = { sizeof limit_query, "db", "alice", "api", "bob", 9 };
 
-static const struct dtss_run_request runs = { sizeof runs, DTSS_RUNS_RERUN, DTSS_RERUN_LATEST,
-					      "etl/42",    "etl",           "load",
-					      SAMPLE_NS,   SAMPLE_NS + 1,   1u << DTSS_RUN_FAILED,
-					      9,           SAMPLE_NS + 2,   43 };
+static const struct dtss_run_request runs = { sizeof runs,
+					      DTSS_RUNS_RERUN,
+					      DTSS_RERUN_LATEST,
+					      "etl/42",
+					      "etl",
+					      "load",
+					      SAMPLE_NS,
+					      SAMPLE_NS + 1,
+					      1u << DTSS_RUN_FAILED,
+					      9,
+					      SAMPLE_NS + 2,
+					      43,
+					      0 };
 static const struct dtss_parameter parameter = { "day", "monday", DTSS_PARAMETER_FIXED };
 static const struct dtss_workflow workflow = { sizeof workflow, "etl",  "tasks: {}\n", &parameter, 1,
 					       "Loads sales.",  "shop", "4fe6486d" };
@@ -185,7 +194,7 @@ const struct dtss_request *linked_request(uint32_t type)
 	link_is_full(&queue_settings, offsetof(struct dtss_queue_settings, policy)); /* It has the bytes of 0.3. */
 	link_is_full(&limit_settings, sizeof limit_settings);
 	link_is_full(&limit_query, sizeof limit_query);
-	link_is_full(&runs, sizeof runs);
+	link_is_full(&runs, offsetof(struct dtss_run_request, allow)); /* The golden file has the bytes of 0.4. */
 	link_is_full(&workflow, sizeof workflow);
 	return requests[type].size != 0 ? &requests[type] : NULL;
 }

@@ -53,6 +53,19 @@ START_TEST(each_type_comes_back)
 }
 END_TEST
 
+START_TEST(the_allowed_warnings_of_a_rerun_come_back)
+{
+	struct dtss_request sample = *linked_request(DTSS_REQUEST_RUNS), *request;
+	struct dtss_run_request runs = *sample.u.runs;
+
+	runs.allow = DTSS_WARNING_BIT(DTSS_WARNING_OLD_DEFINITION);
+	sample.u.runs = &runs;
+	request = through_bytes(&sample);
+	link_same_request(&sample, request);
+	discard(request);
+}
+END_TEST
+
 START_TEST(a_queue_policy_comes_back)
 {
 	struct dtss_request sample = *linked_request(DTSS_REQUEST_QUEUE_SET), *request;
@@ -235,6 +248,7 @@ Suite *suite_unit_request(void)
 	TCase *tc = tcase_create("request");
 
 	tcase_add_loop_test(tc, each_type_comes_back, 0, LINK_TYPES_END);
+	tcase_add_test(tc, the_allowed_warnings_of_a_rerun_come_back);
 	tcase_add_test(tc, a_queue_policy_comes_back);
 	tcase_add_loop_test(tc, each_type_without_more_comes_back, 0, LINK_TYPES_END);
 	tcase_add_test(tc, an_unknown_type_still_has_a_token);

@@ -53,6 +53,8 @@ static void walk_samples(void)
 					       .snoozes = 7,
 					       .progress = { 8, 9, "rows" },
 					       .reason = DTSS_REASON_SNOOZED };
+	const struct dtss_run_request runs = { .size = sizeof runs, .op = DTSS_RUNS_RERUN, .allow = 1 };
+	const struct dtss_request rerun = { .size = sizeof rerun, .type = DTSS_REQUEST_RUNS, .u.runs = &runs };
 	struct answer_held refusal = link_refusal(DTSS_REQUEST_SUBMIT);
 	const struct dtss_request *request;
 	const struct answer_held *held;
@@ -66,6 +68,7 @@ static void walk_samples(void)
 	}
 	page_walk(&page, bytes, link_hello_encode(&hello, bytes, sizeof bytes));
 	page_walk(&page, bytes, link_welcome_encode(&welcome, bytes, sizeof bytes));
+	page_walk(&page, bytes, request_encode(&rerun, bytes, sizeof bytes));
 	page_walk(&page, bytes, link_bye_encode(bytes, sizeof bytes));
 	page_walk(&page, bytes, link_watch_encode(7, 8, bytes, sizeof bytes));
 	for (type = 0; type < LINK_TYPES_END; type++) {

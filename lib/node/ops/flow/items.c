@@ -24,7 +24,10 @@ static void items_result_read(struct dtss_node *n, struct dtss_time now, struct 
 {
 	const int rc = done->result < 0 ? done->result : node_result_read(r, &done->u.log);
 	uint8_t *verdict = rc == 0 ? keep_take(&r->keep, r->answer.u.log.len + 2) : NULL;
+	struct record_links links;
 
+	(void)retry_links(n->sched, n->ops->pending.task,
+			  &links); /* Only a retry of some indices has a count already. */
 	if (rc == 1)
 		items_ask_result(n, r);
 	else if (rc == DTSS_E_NOT_FOUND || rc == DTSS_E_CORRUPT)
@@ -33,7 +36,8 @@ static void items_result_read(struct dtss_node *n, struct dtss_time now, struct 
 		node_answer(n, r, rc < 0 ? rc : DTSS_E_NOMEM, 0);
 	else
 		node_pending_decide(n, now, r, verdict,
-				    items_parse(r->answer.u.log.data, r->answer.u.log.len, verdict));
+				    items_parse(r->answer.u.log.data, r->answer.u.log.len, links.array.count > 0,
+						verdict));
 }
 
 static void items_source_found(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -41,9 +45,10 @@ static void items_source_found(struct dtss_node *n, struct dtss_time now, struct
 {
 	if (source->spec->array != NULL && source->spec->array_of == 0) {
 		items_decide(n, now, r, VERDICT_NO_SOURCE);
-	} else if (source->state != DTSS_TASK_SUCCEEDED || source->cause != DTSS_CAUSE_EXIT ||
-		   source->attempt_count == 0) {
-		items_decide(n, now, r, VERDICT_NO_RESULT); /* It was marked, or its failure is allowed. */
+	} else if (source->state != DTSS_TASK_SUCCEEDED) {
+		items_decide(n, now, r, VERDICT_ITEMS); /* Its failure is allowed, so having no items is no mistake. */
+	} else if (source->cause != DTSS_CAUSE_EXIT || source->attempt_count == 0) {
+		items_decide(n, now, r, VERDICT_NO_RESULT); /* It was marked. */
 	} else {
 		r->chunk.fence = source->attempts[source->attempt_count - 1].fence;
 		r->chunk.stream = DTSS_LOG_RESULT;

@@ -199,6 +199,21 @@ static int items_json(struct items *p)
 	       (items_scalar(&first) && items_take_token(&first, ","));
 }
 
+/* Returns 1 for a lone null, and for an object that spans lines. An object on one line is a record of JSON Lines. */
+static int items_is_other_json(struct items p)
+{
+	const uint8_t *start;
+
+	(void)items_take_token(&p, "");
+	start = p.at;
+	if (items_take_word(&p, "null")) {
+		(void)items_take_token(&p, "");
+		return p.at == p.end;
+	}
+	return start != p.end && *start == '{' && items_value(&p) &&
+	       memchr(start, '\n', (size_t)(p.at - start)) != NULL;
+}
+
 static void items_lines(struct items *p)
 {
 	while (p->at != p->end) {
@@ -214,7 +229,7 @@ static void items_lines(struct items *p)
 	}
 }
 
-size_t items_parse(const uint8_t *result, size_t len, uint8_t *out)
+size_t items_parse(const uint8_t *result, size_t len, int is_accepted, uint8_t *out)
 {
 	struct items p = { result, len > 0 ? result + len : result, out + 1, out + 1, 0, VERDICT_ITEMS }, json;
 
@@ -222,6 +237,8 @@ size_t items_parse(const uint8_t *result, size_t len, uint8_t *out)
 	json = p;
 	if (items_json(&json))
 		p = json;
+	else if (!is_accepted && items_is_other_json(p))
+		p.verdict = VERDICT_BAD_JSON;
 	else
 		items_lines(&p);
 	if (p.verdict == VERDICT_ITEMS && (size_t)(p.out - out - 1) - p.count > DTSS_ITEMS_BYTES_MAX)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/size.h"
+#include "codec/task/warning.h"
+#include "node/kernel/cluster/gate.h"
 #include "node/ops/rerun/rerun.h"
 
 /* The RUNS request. */
@@ -120,8 +122,10 @@ static const char *runs_misfit(const struct node_request *r, const struct dtss_r
 		return "name";
 	if (!runs_is_name(q->schedule) || (q->op != DTSS_RUNS_LIST && (q->name == NULL) == (q->schedule == NULL)))
 		return "schedule";
-	if (q->flags & ~(is_rerun ? DTSS_RERUN_FAILED | DTSS_RERUN_LATEST | DTSS_RERUN_DRY : 0U))
+	if (q->flags & ~(is_rerun ? DTSS_RERUN_FAILED | DTSS_RERUN_LATEST | DTSS_RERUN_DRY | DTSS_RERUN_STRICT : 0U))
 		return "flags";
+	if (q->allow & ~(is_rerun ? WARNINGS_KNOWN : 0))
+		return "allow";
 	if (!runs_is_name(q->task) || (q->task != NULL && (!is_rerun || q->flags & DTSS_RERUN_FAILED)))
 		return "task";
 	if (q->states & ~(has_range ? RUNS_STATES : 0))
@@ -179,7 +183,8 @@ void node_op_runs(struct dtss_node *n, struct dtss_time now, struct node_request
 		(void)node_deny_role(n, r, "admin, operator or submitter to change runs");
 	else if (writes && n->quiet)
 		node_answer(n, r, DTSS_E_NOSPC, 0);
-	else if (node_runs_refuse(n, r))
+	else if (node_runs_refuse(n, r) || ((q.flags & DTSS_RERUN_STRICT || q.allow != 0) &&
+					    node_gate_refuse(n, r, 5, q.allow != 0 ? "allow" : "strict")))
 		return;
 	else if (q.op == DTSS_RUNS_LIST)
 		run_list(n, r, &q, 0, runs_listed);

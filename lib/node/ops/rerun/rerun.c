@@ -3,6 +3,7 @@
 #include <string.h>
 #include "codec/array_labels.h"
 #include "codec/spec_files.h"
+#include "node/kernel/warn.h"
 #include "node/ops/deps/array.h"
 #include "node/ops/deps/followers.h"
 
@@ -192,6 +193,32 @@ static int rerun_check(struct dtss_node *n, struct dtss_time now, struct node_re
 	return rc < 0;
 }
 
+/* Returns 1 if it has answered the request. The new tasks do not allow this warning, so that a later rerun gets it again. */
+static int rerun_warn(struct dtss_node *n, struct node_request *r, struct dtss_task_spec *specs)
+{
+	const struct rerun *all = r->rerun;
+	const uint64_t own = DTSS_WARNING_BIT(DTSS_WARNING_OLD_DEFINITION);
+
+	for (size_t i = 0; i < all->task_count; i++) {
+		specs[i].strict |= (all->query.flags & DTSS_RERUN_STRICT) != 0;
+		specs[i].allow |= all->query.allow & ~own;
+	}
+	for (const struct rerun_plan *plan = all->plans; plan != all->plans + all->count; specs += plan++->selected) {
+		size_t at;
+		const struct node_schedule *one =
+			plan->run.schedule != NULL ? schedule_find(n, plan->run.schedule, &at) : NULL;
+
+		if (one != NULL && plan->selected > 0 && !(all->query.allow & own) && one->plan.def.task_count > 0 &&
+		    plan->run.version != 0 && plan->run.version != workflow_version(one) &&
+		    access_same_owner(one->plan.def.task, &(struct dtss_task_spec){ .owner = plan->run.owner }) &&
+		    node_warn(n, r, specs, 0, DTSS_WARNING_OLD_DEFINITION,
+			      "the schedule has changed, but the rerun uses the run's old definition; add --latest "
+			      "for the current one, or --allow old_definition"))
+			return 1;
+	}
+	return 0;
+}
+
 static void rerun_page(struct node_request *r)
 {
 	const struct rerun *all = r->rerun;
@@ -242,7 +269,8 @@ static void rerun_apply(struct dtss_node *n, struct dtss_time now, struct node_r
 		rerun_begin(n, now, r);
 		return;
 	}
-	if (rerun_check(n, now, r, specs, all->task_count))
+	if ((!r->keep.failed && all->task_count > 0 && rerun_warn(n, r, specs)) ||
+	    rerun_check(n, now, r, specs, all->task_count))
 		return;
 	base = 0;
 	for (size_t i = 0; rc == 0 && i < all->count && !(all->query.flags & DTSS_RERUN_DRY);

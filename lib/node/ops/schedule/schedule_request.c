@@ -10,6 +10,7 @@
 #include "node/kernel/warn.h"
 #include "node/ops/schedule/schedule_preview.h"
 #include "node/ops/schedule/schedule_notify.h"
+#include "node/ops/task/graph_warn.h"
 
 /* ---- verbs ---- */
 
@@ -245,7 +246,8 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 	old = schedule_find(n, def.name, &at);
 	if (schedule_refuse_put(n, r, what, old) || schedule_refuse_caps(n, r, &def) ||
 	    schedule_refuse_expect(n, r, &def) || node_files_refuse(n, r, def.task, plan_task_count(&def)) ||
-	    after_run_check_schedule(n, r, &def, what == DTSS_SCHEDULE_CHECK))
+	    after_run_check_schedule(n, r, &def, what == DTSS_SCHEDULE_CHECK) ||
+	    node_warn_graph(n, r, def.task, plan_task_count(&def), DTSS_GRAPH_ONE_GROUP))
 		return;
 	rc = schedule_decode(n, &def, &made);
 	if (rc == 0) {

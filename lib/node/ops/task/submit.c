@@ -4,6 +4,7 @@
 #include "core/driver.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/task/admission.h"
+#include "node/ops/task/graph_warn.h"
 #include "node/ops/task/submit_warn.h"
 
 /*
@@ -164,7 +165,8 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &problem);
 	else if (node_store_is_full(n) && node_submit_adds(n, specs, count) > 0)
 		node_answer_full(n, r, DTSS_E_FULL);
-	else if (!node_files_refuse(n, r, specs, count) && !after_run_check_submit(n, r, specs, count))
+	else if (!node_files_refuse(n, r, specs, count) && !after_run_check_submit(n, r, specs, count) &&
+		 !node_warn_graph(n, r, specs, count, 0))
 		node_submit_run(n, now, r, specs, count);
 }
 

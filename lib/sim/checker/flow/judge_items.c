@@ -37,11 +37,18 @@ void judge_items_read(struct sim *s, struct judge_task *t, const struct dtss_eve
 	const uint64_t fence = source->state == DTSS_TASK_SUCCEEDED && !source->marked ? source->fence : 0;
 	const struct judge_fence *f = judge_fence(s, fence);
 	const int count = !fence ? 0 : hand_is_large(s, fence) ? -1 : client_item_count(fence);
-	const uint32_t to = count < 0 ? DTSS_TASK_FAILED : count ? DTSS_TASK_DELAYED : DTSS_TASK_SUCCEEDED;
+	const int is_refused = t->warnings.is_strict && source->state == DTSS_TASK_SUCCEEDED && source->marked;
+	const uint32_t to = count < 0 || is_refused ? DTSS_TASK_FAILED :
+			    count                   ? DTSS_TASK_DELAYED :
+						      DTSS_TASK_SUCCEEDED;
 	struct judge_array *a = &s->judge.arrays[t->array - 1];
 	/* Older agents store no result, and a power failure loses it. A retry of some indices cannot do without it. */
-	const int is_missing = (!f || !f->left_ns) && e->to == (a->all ? DTSS_TASK_FAILED : DTSS_TASK_SUCCEEDED);
+	const int is_missing =
+		(!f || !f->left_ns) &&
+		e->to == (a->all || (t->warnings.is_strict && fence) ? DTSS_TASK_FAILED : DTSS_TASK_SUCCEEDED);
 
+	if (is_refused && e->to != DTSS_TASK_FAILED)
+		sim_violate(s, "S66", "a strict array did not fail although its source has no result", e->task, e->to);
 	if (e->to != to && !is_missing && !(source->removed && e->to == DTSS_TASK_FAILED))
 		sim_violate(s, "S47", "an array does not match the result of its source", e->task, e->to);
 	SOMETIMES(s, e->to == DTSS_TASK_SUCCEEDED ? SIM_PROBE_ITEMS_NONE :

@@ -10,6 +10,7 @@
 Suite *suite_unit_flow_items(void);
 
 static char items[256];
+static int is_accepted;
 
 /* Returns the verdict, and stores the items, each followed by a bar. The buffers have no spare room, for the sanitizer. */
 static int parse(const char *text, size_t len)
@@ -19,7 +20,7 @@ static int parse(const char *text, size_t len)
 	int verdict;
 
 	ck_assert(in != NULL && out != NULL);
-	used = items_parse(memcpy(in, text, len), len, out);
+	used = items_parse(memcpy(in, text, len), len, is_accepted, out);
 	ck_assert_uint_le(used, len + 2);
 	memset(items, 0, sizeof items);
 	for (size_t i = 1; i < used && i < sizeof items; i++)
@@ -52,12 +53,27 @@ static const struct {
 	{ "[1, 2,]", "", VERDICT_BAD_JSON },
 	{ "[\"\\ud83d\"]", "", VERDICT_BAD_JSON },
 	{ "[\"\\u0000\"]", "", VERDICT_ITEM_HAS_NUL },
+	{ " null\n", "", VERDICT_BAD_JSON },
+	{ "{\n\"a\": 1\n}\n", "", VERDICT_BAD_JSON },
+	{ "null\nb\n", "null|b|", VERDICT_ITEMS },
+	{ "{\"a\": 1}\n", "{\"a\": 1}|", VERDICT_ITEMS },
+	{ "{a}\n{b}\n", "{a}|{b}|", VERDICT_ITEMS },
+	{ "7\n", "7|", VERDICT_ITEMS },
 };
 
 START_TEST(a_result_is_a_json_array_or_lines)
 {
 	ck_assert_int_eq(parse(cases[_i].result, strlen(cases[_i].result)), cases[_i].verdict);
 	ck_assert_str_eq(items, cases[_i].items);
+}
+END_TEST
+
+START_TEST(a_retry_of_some_indices_gets_the_items_of_release_0_4)
+{
+	is_accepted = 1;
+	ck_assert_int_eq(parse("{\n}", 3), VERDICT_ITEMS);
+	ck_assert_str_eq(items, "{|}|");
+	is_accepted = 0;
 }
 END_TEST
 
@@ -115,6 +131,7 @@ Suite *suite_unit_flow_items(void)
 
 	tcase_set_timeout(tcase, 60);
 	tcase_add_loop_test(tcase, a_result_is_a_json_array_or_lines, 0, sizeof cases / sizeof cases[0]);
+	tcase_add_test(tcase, a_retry_of_some_indices_gets_the_items_of_release_0_4);
 	tcase_add_test(tcase, the_limits_are_exact);
 	tcase_add_test(tcase, damaged_arrays_are_judged_as_jansson_does);
 	suite_add_tcase(suite, tcase);

@@ -1,0 +1,315 @@
+# SPDX-License-Identifier: MIT
+"""Warnings about graphs, workflow files, deployments and reruns, and the correct uses that must cause none."""
+
+import functools
+import json
+import os
+import re
+from pathlib import Path
+
+from harness import SOURCE, Scheduler, blocks, cleanup, has, main, same, source
+
+
+def dtss(client, *arguments, status=0):
+    """Return stdout and stderr."""
+    return client.spawn(*arguments).finish(status)
+
+
+def offline(*arguments, status=0):
+    """Return stderr of a command that needs no scheduler. Nothing listens at its address."""
+    return cleanup.spawn("dtss", *arguments, env={"DTSS_URL": f"http://127.0.0.1:{unused_port()}"}).finish(status)[1]
+
+
+@functools.cache
+def unused_port():
+    return cleanup.reserve_port("127.0.0.1")
+
+
+def write(workflow, name="w.json"):
+    Path(name).write_text(json.dumps(workflow, indent=1))
+    return name
+
+
+def codes(view):
+    return [w["code"] for each in [view, *view.get("tasks", [])] for w in each.get("warnings", [])]
+
+
+def prints_once(text, part):
+    """An empty part stands for no output at all."""
+    same((text.count(part), text.count("\n")) if part else text, (1, 1) if part else "")
+
+
+# ---- graphs ----
+
+IF, UNLESS = {"run_if": "c"}, {"run_unless": "c"}
+CHAIN = {"a": {}, "b": {"after": ["a"]}}
+GRAPHS = [
+    ({"a": IF, "b": UNLESS, "c": {"after": ["a", "b"]}}, "never_runs", "c can never run, because b and"),
+    ({"a": IF, "b": UNLESS, "x": {"after": ["b"]}, "c": {"after": ["x", "a"]}, "d": {"after": ["c", "a"]}},
+     "never_runs", "c can never run, because a and"),
+    ({**CHAIN, "x": {"after": ["else:a"]}, "c": {"after": ["b", "x"]}}, "never_runs", "c can never run"),
+    ({**CHAIN, "c": {"after": ["notok:b"]}}, "missed_failure", "c does not run if a fails, because b is then skipped"),
+    ({"a": {}, "b": {}, "c": {"after": ["notok:a", "notok:b"]}}, "missed_failure", "c runs only if both a and b fail"),
+    ({"a": IF, "b": UNLESS, "c": {"after": ["join:a", "join:b"]}, "d": {"after": ["c", "a"]}}, None, ""),
+    ({"a": IF, "b": UNLESS, "c": {"after": ["any:a", "any:b"]}}, None, ""),
+    ({"a": IF, "b": {"run_unless": "other"}, "c": {"after": ["a", "b"]}}, None, ""),
+    ({"a": {**IF, "env": {"V": "1"}}, "b": {**UNLESS, "env": {"V": "2"}}, "c": {"after": ["a", "b"]}}, None, ""),
+    ({"a": UNLESS, "b": {**IF, "after": ["a"]}, "c": {"after": ["a", "b"]}}, None, ""),
+    ({"a": {"allow_failure": True}, "b": {"after": ["a"]}, "c": {"after": ["notok:b"]},
+      "d": {"after": ["a", "notok:a"]}}, None, ""),
+    ({**CHAIN, "c": {"after": ["else:b"]}}, None, ""),
+    ({**CHAIN, "c": {"after": ["a", "notok:b"]}}, None, ""),
+    ({**CHAIN, "c": {"after": ["notok:b"]}, "d": {"after": ["notok:a"]}}, None, ""),
+    ({"a": {}, "b": {}, "c": {"after": ["else:a", "else:b"]}}, None, ""),
+]
+# A file rejects these, or corrects them.
+NOT_IN_FILES = [
+    ({"a": {"array": "1-2"}, "c": {"after": ["items:a"]}}, "c: expected no array as the source of items, found a"),
+    ({"a": IF, "c": {"after": ["started:a"]}}, "c: expected started: only on a task without a condition"),
+    ({"a": {}, "c": {"after": ["except:a"]}, "d": {"after": ["join:c"]}}, "c: expected no except: in a branch"),
+    ({"a": {}, "c": {"after": ["notok:a"]}, "d": {"after": ["join:a", "join:c"]}}, "c leads to a join"),
+]
+
+
+def as_json(graph, **more):
+    return [{"name": name, "argv": ["x"], **task, **more} for name, task in graph.items()]
+
+
+def as_file(graph):
+    keys = {"run_if": "if", "run_unless": "unless"}
+    return {"tasks": {name: {"run": "x", **{keys.get(key, key): value for key, value in task.items()}}
+                      for name, task in graph.items()}}
+
+
+def graphs_warn_on_every_interface():
+    server = Scheduler("memory")
+    for number, (graph, code, text) in enumerate(GRAPHS + [(g, "doubtful_dependency", t) for g, t in NOT_IN_FILES]):
+        def requests(group, **more):
+            yield "/tasks", as_json(graph, **more)
+            yield "/runs", {"workflow": "w", "tasks": as_json(graph, labels={"group": f"{group}{number}"}, **more)}
+            yield "/schedules", {"name": f"{group}{number}", "cron": "0 0 29 2 *", "tasks": as_json(graph, **more)}
+
+        for path, body in requests("plain"):
+            response = server.call(path, body)
+            same((graph, codes(response)), (graph, [code] * bool(code)))
+            has(json.dumps(response), text)
+        for path, body in requests("strict", strict=True) if code else ():
+            status, response = server.probe(path, body)
+            same((status, response["reason"]), (400, code))
+        for path, body in requests("allowed", strict=True, allow=[code]) if code else ():
+            same(codes(server.call(path, body)), [])
+        prints_once(offline("submit", "--dry-run", "-f", write(as_json(graph))), text)
+        if number < len(GRAPHS):
+            prints_once(dtss(server, "submit", "-f", write(as_file(graph)))[1], text)
+
+    prints_once(dtss(server, "submit", "-f", write(as_file(NOT_IN_FILES[-1][0])))[1], "")
+    prints_once(dtss(server, "submit", "-f", write({**as_file(GRAPHS[3][0]), "on_failure": "x"}))[1], "")
+    graph, code, text = GRAPHS[0]
+    has(offline("graph", write(as_file(graph))), "w.json:13: warning: " + text)
+    for tasks in as_json(graph), as_file(graph):
+        for options in [], ["--dry-run"]:
+            has(server.dtss("submit", "-f", write(tasks), "--strict", *options, status=1), text)
+            prints_once(dtss(server, "submit", "-f", "w.json", "--strict", "--allow", code, *options)[1], "")
+    for options in [], ["--dry-run"]:
+        prints_once(dtss(server, "submit", *options, "--after", "notok:1", "--after", "notok:2", "true")[1],
+                    "the task runs only if both 1 and 2 fail")
+
+    reads = ["sh", "-c", 'cat "$DTSS_RESULTS"/a/*']
+    for indices, argv, found in ("1-10001", reads, 1), ("1-10000", reads, 0), ("1-10001", ["x"], 0):
+        response = server.call("/tasks", as_json({"a": {"array": indices}, "b": {"argv": argv, "after": ["a"]}}))
+        later = server.call("/tasks", {"argv": argv, "after": [response["tasks"][0]["id"]]})
+        same([codes(response), codes(later)], [["doubtful_dependency"] * found] * 2)
+
+
+# ---- files ----
+
+HIDING = ["cat missing | gzip >d.gz", "a; b", "cd x; make", "echo x | jq . | b", "set -e; a | b", "a && b | c",
+          "set -e\na\nb | c", "X=1 a; b", "a 2>&1 | tee log", "a |\nb"]
+CHECKING = ["a && b", "a || b", "a;", "echo x | mail ops", "sleep 1; a", "set -e; a; b", "a || true; b", "a; exit 0",
+            "a 'x | y; z' \"|\" \\| \\;", "a $(b | c) `d; e`", "set -eo pipefail; a | b", "X=1; a", "a >| out",
+            "for x in 1 2; do a; done", "case $x in a|b) c;; esac", "a; s=$?; b; exit $s", "a # b | c", "# a | b\nc",
+            "set -e\na <<END\nx | y\nEND", "#!/bin/sh\na | b", ["sh", "-c", "a | b"]]
+
+
+def files_warn_with_codes():
+    def check(workflow, *options, status=0):
+        return offline("submit", "--dry-run", "-f", write(workflow), *options, status=status)
+
+    for script in HIDING:
+        has(script + check({"tasks": {"a": script}}), "w.json:3: warning: a pipe or a list")
+    for script in CHECKING:
+        same((script, check({"tasks": {"a": script}})), (script, ""))
+    same(check({"tasks": {"a": {"if": "ls | grep x", "until": "a | b"}, "b": {"run": "a | b", "shell": "sh"}}}), "")
+
+    hidden = {"run": "x", "env": {"db": "test"}}
+    for code, task in [("unchecked_command", {"run": "a\nb"}), ("literal_value", {"run": "echo {{ ds }}"}),
+                       ("unset_variable", {"run": "echo $DTSS_SLOT"}), ("lost_parameter", hidden)]:
+        def variant(top, own, *options, status=0):
+            workflow = {"set": {"db": "dev"}, **top, "tasks": {"ok": "x", "a": {**task, **own}}}
+            return check(workflow, "--set", "db=prod", *options, status=status)
+
+        prints_once(variant({}, {}), "warning: ")
+        prints_once(variant({"strict": True}, {}, status=1), f"allow {code}")
+        prints_once(variant({}, {"strict": True}, status=1), f"allow {code}")
+        same(variant({"allow": [code]}, {}, "--strict") + variant({"strict": True}, {"allow": [code]}), "")
+    has(check({"tasks": {"a": "a | b", "b": {"run": "a | b", "strict": True}}}, status=1), "w.json:5: a pipe")
+    same(check({"set": {"db": "dev"}, "tasks": {"a": hidden}}), "")
+    same(check({"set": {"db": "dev"}, "env": {"db": "${{ db }}_test"}, "tasks": {"a": "x"}}, "--set", "db=prod"), "")
+
+
+# ---- at run time ----
+
+def run(server, workflow, *options, status=0):
+    """Return the tasks by name."""
+    group = dtss(server, "submit", "--wait", "-f", write(workflow), *options, status=status)[0].strip()
+    return {task["name"]: task for task in server.call(f"/tasks?group={group}&indices=no")["tasks"]}
+
+
+def outcome(task):
+    return task["state"], task["reason"], codes(task)
+
+
+def tasks_warn_about_their_control_flow():
+    server = Scheduler("memory")
+    server.agent("a", "--slots", "4")
+    sources = {"none": "true", "empty": ':>"$DTSS_RESULT"', "null": 'echo null >"$DTSS_RESULT"',
+               "object": 'printf \'{\\n"a": 1\\n}\' >"$DTSS_RESULT"',
+               "allowed": {"run": "false", "allow_failure": True}}
+    loops = {f"of_{name}": {"run": "true", "for_each": name} for name in sources}
+    tasks = run(server, {"tasks": {**sources, **loops, "strict": {**loops["of_none"], "strict": True},
+                                   "silent": {**loops["of_none"], "allow": ["no_result"]}}}, status=1)
+    nothing, invalid = ("succeeded", "no_items", []), ("failed", "invalid_items", [])
+    same([outcome(tasks[name]) for name in [*loops, "strict", "silent"]],
+         [("succeeded", "no_items", ["no_result"]), nothing, invalid, invalid, nothing,
+          ("failed", "strict", ["no_result"]), nothing])
+    held = server.submit(hold=True)
+    loop = server.submit(after=[f"items:{held}"])
+    server.dtss("mark", held, "succeeded")
+    same(codes(server.wait_state(loop, "succeeded")), ["no_result"])
+
+    for strict in False, True:
+        array = server.submit(array="0-1", allow_failure=True, strict=strict,
+                              argv=["sh", "-c", "[ $DTSS_ARRAY_INDEX = 0 ] || exec sleep 600"])
+        dependent = server.submit(after=[array])
+        server.wait_state(array + 2, "running")
+        server.dtss("cancel", f"{array}[1]")
+        server.wait_state(dependent, "skipped" if strict else "succeeded")
+        same(codes(server.wait_state(array, "failed")), ["cancelled_index"])
+    array = server.submit(array="0-9", allow_failure=True, max_failed=1, argv=["false"])
+    same(codes(server.wait_state(array, "failed")), [])
+
+    for group, command in ("good", "true"), ("bad", "false"):
+        first = server.submit(labels={"group": group}, argv=[command], hold=True)
+        variants = [{}, {"strict": True}, {"strict": True, "array": "1-2"}, {"allow": ["group_failed"], "strict": True},
+                    {"run_if": "true"}]
+        early = [server.submit(after_group=group, **more) for more in variants]
+        server.dtss("group", "close", group)
+        server.dtss("release", first)
+        server.wait_state(early[0], "succeeded")
+        late = [server.submit(after_group=group, **more) for more in variants]
+        for i, task in [*enumerate(early), *enumerate(late)]:
+            view = server.wait_state(task, "skipped" if group == "bad" and i in (1, 2) else "succeeded")
+            same(codes(view), ["group_failed"] * (group == "bad" and i < 3))
+    tasks = run(server, {"tasks": {"a": "false"}, "on_failure": "true", "finally": "true"}, "--strict", status=1)
+    same([outcome(tasks[name]) for name in ("on_failure", "finally")], [("succeeded", "succeeded", [])] * 2)
+
+
+# ---- deployments ----
+
+def apply_and_rerun_warn():
+    server = Scheduler("memory")
+    server.agent("a")
+
+    def apply(*options, status=0, name="w", **more):
+        workflow = {"schedule": "0 0 29 2 *", "set": {"db": "dev"}, "tasks": {"a": "true"}, **more}
+        return dtss(server, "apply", write(workflow, name + ".json"), *options, status=status)[1]
+
+    def value():
+        return server.call("/schedules/w/workflow")["parameters"][0]["value"]
+
+    same(apply("--set", "db=s3cret") + apply("--set", "db=s3cret"), "")
+    has(apply("--strict", status=1), "deployed with --set db", "nothing was changed")
+    same(value(), "s3cret")
+    warning = apply()
+    prints_once(warning, "warning: schedule w was deployed with --set db, and now returns to the default")
+    same(("s3cret" in warning, value(), apply()), (False, "dev", ""))
+    same(apply("--set", "db=prod") + apply("--set", "db=dev") + apply(), "")
+
+    doubtful = as_file(GRAPHS[0][0])
+    has(apply("w.json", "--strict", name="other", status=1, **doubtful), "can never run")
+    same(len(server.call("/schedules")["schedules"]), 1)
+    prints_once(apply(name="other", **doubtful), "warning: c can never run")
+
+    group = server.dtss("schedule", "fire", "w").strip()
+    server.dtss("wait", group)
+    same(dtss(server, "rerun", "--wait", group)[1].count("warning"), 0)
+    apply(tasks={"a": "echo new"})
+    has(server.dtss("rerun", "--strict", group, status=1), "add --latest")
+    same(dtss(server, "rerun", "--wait", "--allow", "old_definition,left_files", group)[1].count("warning"), 0)
+    same(server.call(f"/tasks?group={group}&order=newest")["tasks"][0]["allow"], ["left_files"])
+    for options in ["--dry-run"], ["--wait"]:
+        same(dtss(server, "rerun", group, *options)[1].count("warning: the schedule has changed"), 1)
+    same(dtss(server, "rerun", "--wait", "--latest", "--strict", group)[1].count("warning"), 0)
+    same(server.call(f"/tasks?group={group}&order=newest")["tasks"][0]["strict"], True)
+
+    zero = {"priority": 0, "tasks": {"a": "true", "b": "true"}}
+    same(dtss(server, "submit", "-f", write(zero))[1], "")
+    server.dtss("queue", "set", "default", "--default-priority", "5")
+    before = server.submit()
+    for options, status in (["--strict"], 1), ([], 0):
+        same(server.call("/tasks?order=newest")["tasks"][0]["id"], before)
+        has(apply(*options, status=status, **zero), "priority 0 selects the default priority")
+        for tasks in zero, [{"argv": ["true"], "priority": 0}]:
+            prints_once(dtss(server, "submit", "-f", write(tasks), *options, status=status)[1], "priority 0 selects")
+
+    server.dtss("schedule", "add", "daily", "--cron", "0 0 * * *", "--tz", "UTC", "--end", "2200-01-01T00:00:00Z",
+                "--begin", "2199-01-01T00:00:00Z", "--", "true")
+    backfill = "schedule", "backfill", "daily", "--from", "2020-01-01", "--to", "2020-01-02", "--strict"
+    task = server.dtss(*backfill).split()[1]
+    server.dtss("wait", task)
+    server.dtss("rm", task)
+    has(server.dtss(*backfill, status=1), "allow repeated_backfill")
+
+
+# ---- correct workflows ----
+
+# The tasks that do not succeed.
+PIPELINES = {"airflow_branches": {"true_1", "false_2"}, "argo_exit_handler": {"fail"}, "gitlab_cleanup": {"test"},
+             "tekton_guards": {"missing"}}
+
+
+def ported_pipelines_cause_no_warning():
+    os.mkdir("bin")
+    for program in "work mail docker psql bwa samtools bcftools".split():
+        Path("bin", program).write_text("#!/bin/sh\ncat >/dev/null\n")
+        Path("bin", program).chmod(0o755)
+    cleanup.env["PATH"] = f"{Path('bin').resolve()}:{os.environ['PATH']}"
+    server = Scheduler()
+    server.agent("a", "--slots", "4")
+    files = sorted(Path(__file__).with_name("pipelines").glob("*.yaml"))
+    same(len(files) >= 10, True)
+    for file, process in [(file, server.spawn("submit", "--strict", "--wait", "-f", file)) for file in files]:
+        group, errors = process.finish(int(file.stem in ("argo_exit_handler", "gitlab_cleanup")))
+        tasks = server.call(f"/tasks?group={group.strip()}")["tasks"]
+        same((file.stem, "warning" in errors, codes({"tasks": tasks})), (file.stem, False, []))
+        same({task["name"] for task in tasks if task["state"] != "succeeded"}, PIPELINES.get(file.stem, set()))
+
+
+def documented_workflows_cause_no_warning():
+    pages = [source(page.name) for page in SOURCE.glob("man/*.[1578]")]
+    examples = [block for page in pages for block in blocks(page)]
+    examples += re.findall(r"^```\w*\n(.*?)^```", (SOURCE / "README.md").read_text(), re.M | re.S)
+    examples += [(SOURCE / "examples/demo/nightly.yaml").read_text()]
+    workflows = [re.sub(r"(?s).*?<<'?EOF'?\n(.*?)\nEOF\n.*", r"\1", text) for text in examples
+                 if re.search(r"^tasks:|^\[\{\"name\"", text, re.M)]
+    same(len(workflows) >= 15, True)
+    for text in workflows:
+        Path("w.yaml").write_text(text)
+        command = ["submit", "--dry-run", "-f"] if text[0] == "[" else ["graph"]
+        errors = offline(*command, "w.yaml", status=None)
+        if "this parameter has no default" in errors:
+            errors = offline("submit", "--dry-run", "-f", "w.yaml", "--set", errors.split()[-1])
+        same((text, errors), (text, ""))
+
+
+main(globals())
