@@ -93,44 +93,44 @@
 	X(DTSS_WARNING_STEP_MISMATCH, 307, "step_mismatch", "a step was skipped although its arguments differ")        \
 	X(DTSS_WARNING_STEP_FILES_LOST, 308, "step_files_lost", "a step was skipped although its files are gone")      \
 	X(DTSS_WARNING_ITEM_MISMATCH, 309, "item_mismatch", "the same index of a dependency had another item")         \
-	X(DTSS_WARNING_NO_RESULT, 312, "no_result", "the source of its items wrote no result")                         \
-	X(DTSS_WARNING_TASK_WARNINGS, 313, "task_warnings", "some of its tasks have warnings")                         \
-	X(DTSS_WARNING_CANCELLED_INDEX, 314, "cancelled_index", "allow_failure covers a cancelled index")              \
-	X(DTSS_WARNING_GROUP_FAILED, 315, "group_failed", "the awaited group has a failure")                           \
-	X(DTSS_WARNING_UNCHECKED_COMMAND, 316, "unchecked_command", "the script ignores the failure of a command")     \
-	X(DTSS_WARNING_NEVER_RUNS, 317, "never_runs", "its dependencies exclude each other")                           \
-	X(DTSS_WARNING_MISSED_FAILURE, 318, "missed_failure", "it does not react to every failure")                    \
-	X(DTSS_WARNING_DOUBTFUL_DEPENDENCY, 319, "doubtful_dependency", "a dependency probably has another effect")    \
-	X(DTSS_WARNING_LITERAL_VALUE, 320, "literal_value", "a value is taken literally")                              \
-	X(DTSS_WARNING_UNSET_VARIABLE, 321, "unset_variable", "only a schedule sets the variable")                     \
-	X(DTSS_WARNING_LOST_PARAMETER, 322, "lost_parameter", "the value of a parameter is not used")                  \
-	X(DTSS_WARNING_OLD_DEFINITION, 323, "old_definition", "the rerun uses an old definition")                      \
-	X(DTSS_WARNING_REPEATED_BACKFILL, 324, "repeated_backfill", "the backfill may repeat runs")                    \
-	X(DTSS_WARNING_SHELL_SYNTAX, 332, "shell_syntax", "the program's name looks like a shell command")             \
-	X(DTSS_WARNING_MISPLACED_ARGUMENT, 333, "misplaced_argument", "an argument is in the wrong place")             \
-	X(DTSS_WARNING_IGNORED_DIRECTIVE, 334, "ignored_directive", "the script's #SBATCH lines are ignored")          \
-	X(DTSS_WARNING_KEY_FAILED, 335, "key_failed", "the key belongs to a task that did not succeed")                \
-	X(DTSS_WARNING_KEY_EXPIRED, 336, "key_expired", "the keys have expired, so finished tasks run again")          \
-	X(DTSS_WARNING_SHARED_INPUT, 337, "shared_input", "the task consumes the input of a loop")                     \
-	X(DTSS_WARNING_IGNORED_INPUT, 338, "ignored_input", "standard input does not reach the task")                  \
-	X(DTSS_WARNING_PRIVATE_LIMIT, 339, "private_limit", "another owner has its own copy of the limit key")         \
-	X(DTSS_WARNING_NO_WORKER, 340, "no_worker", "a worker that it needs is offline or unknown")                    \
-	X(DTSS_WARNING_REPLACED_LIST, 341, "replaced_list", "an option has replaced a list")                           \
-	X(DTSS_WARNING_SMALL_MEMORY, 342, "small_memory", "the memory request is too small")                           \
-	X(DTSS_WARNING_QUEUE_DEFAULT, 343, "queue_default", "a value of 0 selects the queue's default")                \
-	X(DTSS_WARNING_LONG_WAIT, 344, "long_wait", "a wait can make the schedule skip its runs")                      \
-	X(DTSS_WARNING_CRONTAB_LINE, 345, "crontab_line", "the job will not behave as it does under cron")             \
-	X(DTSS_WARNING_MIXED_OUTPUT, 346, "mixed_output", "standard output contains that of failed attempts") \
-	X(DTSS_WARNING_UNKEYED_DEPENDENCY, 347, "unkeyed_dependency", "a dependency without a key runs again") \
-	X(DTSS_WARNING_LOWER_LIMIT, 348, "lower_limit", "another task's lower limit applies to the key")               \
-	X(DTSS_WARNING_SCHEDULE_UTC, 349, "schedule_utc", "the schedule has no time zone, and so uses UTC")            \
-	X(DTSS_WARNING_LOST_OPTIONS, 350, "lost_options", "an option has replaced the keys of a decorator")            \
-	X(DTSS_WARNING_SCHEDULE_REVERTED, 351, "schedule_reverted", "a program has restored an older definition")      \
-	X(DTSS_WARNING_REJECTED_LATE, 352, "rejected_late", "the job was rejected after its transaction")              \
-	X(DTSS_WARNING_REPEATED_STEP, 353, "repeated_step", "used one step name for several calls")                    \
-	X(DTSS_WARNING_SKIPPING, 357, "skipping", "the schedule is skipping its times")                                \
-	X(DTSS_WARNING_SIGNAL_DROPPED, 358, "signal_dropped", "a paused schedule has dropped the signal")              \
-	X(DTSS_WARNING_OVERDUE, 360, "overdue", "the schedule has had no success for too long")
+	X(DTSS_WARNING_NO_RESULT, 310, "no_result", "the source of its items wrote no result")                         \
+	X(DTSS_WARNING_TASK_WARNINGS, 311, "task_warnings", "some of its tasks have warnings")                         \
+	X(DTSS_WARNING_CANCELLED_INDEX, 312, "cancelled_index", "allow_failure covers a cancelled index")              \
+	X(DTSS_WARNING_GROUP_FAILED, 313, "group_failed", "the awaited group has a failure")                           \
+	X(DTSS_WARNING_UNCHECKED_COMMAND, 314, "unchecked_command", "the script ignores the failure of a command")     \
+	X(DTSS_WARNING_NEVER_RUNS, 315, "never_runs", "its dependencies exclude each other")                           \
+	X(DTSS_WARNING_MISSED_FAILURE, 316, "missed_failure", "it does not react to every failure")                    \
+	X(DTSS_WARNING_DOUBTFUL_DEPENDENCY, 317, "doubtful_dependency", "a dependency probably has another effect")    \
+	X(DTSS_WARNING_LITERAL_VALUE, 318, "literal_value", "a value is taken literally")                              \
+	X(DTSS_WARNING_UNSET_VARIABLE, 319, "unset_variable", "only a schedule sets the variable")                     \
+	X(DTSS_WARNING_LOST_PARAMETER, 320, "lost_parameter", "the value of a parameter is not used")                  \
+	X(DTSS_WARNING_OLD_DEFINITION, 321, "old_definition", "the rerun uses an old definition")                      \
+	X(DTSS_WARNING_REPEATED_BACKFILL, 322, "repeated_backfill", "the backfill may repeat runs")                    \
+	X(DTSS_WARNING_SHELL_SYNTAX, 323, "shell_syntax", "the program's name looks like a shell command")             \
+	X(DTSS_WARNING_MISPLACED_ARGUMENT, 324, "misplaced_argument", "an argument is in the wrong place")             \
+	X(DTSS_WARNING_IGNORED_DIRECTIVE, 325, "ignored_directive", "the script's #SBATCH lines are ignored")          \
+	X(DTSS_WARNING_KEY_FAILED, 326, "key_failed", "the key belongs to a task that did not succeed")                \
+	X(DTSS_WARNING_KEY_EXPIRED, 327, "key_expired", "the keys have expired, so finished tasks run again")          \
+	X(DTSS_WARNING_SHARED_INPUT, 328, "shared_input", "the task consumes the input of a loop")                     \
+	X(DTSS_WARNING_IGNORED_INPUT, 329, "ignored_input", "standard input does not reach the task")                  \
+	X(DTSS_WARNING_PRIVATE_LIMIT, 330, "private_limit", "another owner has its own copy of the limit key")         \
+	X(DTSS_WARNING_NO_WORKER, 331, "no_worker", "a worker that it needs is offline or unknown")                    \
+	X(DTSS_WARNING_REPLACED_LIST, 332, "replaced_list", "an option has replaced a list")                           \
+	X(DTSS_WARNING_SMALL_MEMORY, 333, "small_memory", "the memory request is too small")                           \
+	X(DTSS_WARNING_QUEUE_DEFAULT, 334, "queue_default", "a value of 0 selects the queue's default")                \
+	X(DTSS_WARNING_LONG_WAIT, 335, "long_wait", "a wait can make the schedule skip its runs")                      \
+	X(DTSS_WARNING_CRONTAB_LINE, 336, "crontab_line", "the job will not behave as it does under cron")             \
+	X(DTSS_WARNING_MIXED_OUTPUT, 337, "mixed_output", "standard output contains that of failed attempts")          \
+	X(DTSS_WARNING_UNKEYED_DEPENDENCY, 338, "unkeyed_dependency", "a dependency without a key runs again")         \
+	X(DTSS_WARNING_LOWER_LIMIT, 339, "lower_limit", "another task's lower limit applies to the key")               \
+	X(DTSS_WARNING_SCHEDULE_UTC, 340, "schedule_utc", "the schedule has no time zone, and so uses UTC")            \
+	X(DTSS_WARNING_LOST_OPTIONS, 341, "lost_options", "an option has replaced the keys of a decorator")            \
+	X(DTSS_WARNING_SCHEDULE_REVERTED, 342, "schedule_reverted", "a program has restored an older definition")      \
+	X(DTSS_WARNING_REJECTED_LATE, 343, "rejected_late", "the job was rejected after its transaction")              \
+	X(DTSS_WARNING_REPEATED_STEP, 344, "repeated_step", "used one step name for several calls")                    \
+	X(DTSS_WARNING_SKIPPING, 345, "skipping", "the schedule is skipping its times")                                \
+	X(DTSS_WARNING_SIGNAL_DROPPED, 346, "signal_dropped", "a paused schedule has dropped the signal")              \
+	X(DTSS_WARNING_OVERDUE, 347, "overdue", "the schedule has had no success for too long")
 
 /* An error without a specific reason has a general one. For DTSS_E_BUSY, the code is "BUSY" and the wording dtss_strerror(). */
 #define DTSS_REASON_OF_ERROR(error) ((uint32_t)(1000 - (error)))
