@@ -84,6 +84,8 @@ void problem_of_answer(struct problem *p, const struct server *s, const struct d
 	p->reason = dtss_node_answer_reason(s->node, answer);
 	if (problem_is_about_run(answer))
 		snprintf(p->sentence, sizeof p->sentence, "%s", answer->problem.expected);
+	if (dtss_warning_bit(p->reason) != 0) /* The message can be longer than p->expected. */
+		snprintf(p->sentence, sizeof p->sentence, "%.32s: expected %.468s", p->field, answer->problem.expected);
 	if (answer->result == DTSS_E_REUSED)
 		problem_field(p, DTSS_E_REUSED, ONCE_HEADER, "a key that has not been used for a different request");
 	if (s->membership && p->reason == DTSS_REASON_STORE_FULL)

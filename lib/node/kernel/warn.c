@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/kernel/warn.h"
+#include <stdio.h>
 #include "codec/answer.h"
 #include "codec/cut.h"
 #include "node/kernel/node.h"
@@ -16,7 +17,14 @@ int node_warn(struct dtss_node *n, struct node_request *r, const struct dtss_tas
 	if (has_fields && spec->allow & DTSS_WARNING_BIT(reason))
 		return 0;
 	if (has_fields && spec->strict) {
-		node_answer_words(r, &(struct dtss_problem){ "strict", message, index });
+		char text[DTSS_WARNING_LEN_MAX + 80];
+		const char *whole;
+
+		(void)snprintf(text, sizeof text, "no warning, but %s (to proceed, allow %s)", message,
+			       dtss_reason_code(reason));
+		node_answer_words(r, &(struct dtss_problem){ "strict", text, index });
+		if ((whole = keep_string(&r->keep, text)) != NULL)
+			r->answer.problem.expected = whole;
 		r->reason = reason;
 		node_answer(n, r, DTSS_E_INVALID, 0);
 		return 1;

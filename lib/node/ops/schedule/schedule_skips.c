@@ -30,7 +30,8 @@ static void skips_store(struct dtss_node *n, struct dtss_time now, const struct 
 	uint8_t bytes[SKIPS_BYTES_MAX];
 
 	schedule_value_name(name, SKIPS_KIND, one->plan.def.name);
-	n->torn |= node_engine_attach(n, now, name, bytes, skips_encode(skips, bytes, sizeof bytes)) != 0 ||
+	/* If the engine has no room for another value, the skip counts as unlisted. */
+	n->torn |= node_engine_attach(n, now, name, bytes, skips_encode(skips, bytes, sizeof bytes)) == DTSS_E_NOMEM ||
 		   schedule_save_prepare(n, one) != 0;
 }
 
