@@ -118,7 +118,7 @@ const struct option_group help_event_groups[] = {
 };
 
 const struct option_group help_rerun_groups[] = {
-	{ "Runs of a period", "schedule from to state" },
+	{ "Runs of a period", "schedule from to state skipped" },
 	{ "Tasks (default: all)", "task failed" },
 	{ "Definition", "latest set" },
 	{ "Warnings", "strict allow" },

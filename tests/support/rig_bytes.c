@@ -6,6 +6,8 @@
 #include "codec/request.h"
 #include "support/codec/link_samples.h"
 #include "support/rig_bytes.h"
+#include "node/kernel/node.h"
+#include "node/kernel/warn.h"
 
 int rig_send(struct dtss_node *node, struct dtss_time now, const struct dtss_request *request)
 {
@@ -50,19 +52,25 @@ void rig_received(struct dtss_node *node, const struct dtss_answer *answer)
 {
 	struct answer_held *held = NULL, given = { .answer = *answer };
 	struct dtss_task_links *links = received_links(node, &given.link_count);
-	size_t len = answer_encode(answer, links, given.link_count, 0, NULL, 0);
-	uint8_t *bytes = malloc(len);
+	struct keep keep = { 0 };
+	uint8_t *bytes;
+	size_t len;
 
+	given.links = links;
+	if (node->given != NULL)
+		ck_assert_int_eq(node_warnings_for_link(node->given, &keep, &given), 0);
+	len = answer_encode_held(&given, 0, NULL, 0);
+	bytes = malloc(len);
 	ck_assert_ptr_nonnull(bytes);
-	ck_assert_uint_eq(answer_encode(answer, links, given.link_count, 0, bytes, len), len);
+	ck_assert_uint_eq(answer_encode_held(&given, 0, bytes, len), len);
 	ck_assert_int_eq(answer_decode(bytes, len, dtss_mem_libc(), &held), 0);
 	ck_assert_int_eq(held->answer.result, answer->result);
 	if (answer->result == 0) {
-		given.links = links;
 		given.link_count = held->link_count; /* those behind are none */
 		link_same_answer(&given, held);
 	}
 	answer_free(held, dtss_mem_libc());
+	keep_fini(&keep);
 	free(bytes);
 	free(links);
 }

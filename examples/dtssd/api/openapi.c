@@ -232,8 +232,10 @@ static void add_headers(json_t *responses, const struct route *route)
 		add_header(response, EPOCH_HEADER, "integer", "The epoch of a cluster's leader");
 		if (strcmp(status, "default") == 0 || strcmp(status, "503") == 0)
 			add_header(response, LEADER_HEADER, "string", "From a standby: the leader's URL, or none");
-		if (route->handle == api_worker_result && status[0] == '2')
+		if (route->handle == api_worker_result && status[0] == '2') {
 			add_header(response, ARTIFACTS_HEADER, "integer", "1 if the dependency declares artifacts");
+			add_header(response, OTHER_ITEM_HEADER, "integer", "A dependency whose index has another item");
+		}
 	}
 	if (route->handle == api_task_log || route->handle == api_task_tail)
 		add_header(success, ATTEMPT_HEADER, "integer", "Number of the attempt that wrote the output");

@@ -56,7 +56,7 @@ void answer_get_warnings(struct pass *p, struct answer_held *held)
 		p->in.failed |= w->subject != DTSS_SUBJECT_SUBMISSION && w->index >= answer_task_count(&held->answer);
 		if (p->in.failed)
 			return;
-		if (w->subject == DTSS_SUBJECT_TASK && held->links != NULL && w->index < held->link_count)
+		if (w->subject != DTSS_SUBJECT_SUBMISSION && held->links != NULL && w->index < held->link_count)
 			((struct dtss_task_links *)held->links)[w->index].warnings |= dtss_warning_bit(w->reason);
 	}
 	held->warnings = all;

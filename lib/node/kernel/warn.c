@@ -86,14 +86,14 @@ static size_t warnings_gather(const struct node_request *r, const struct answer_
 	return count;
 }
 
-int node_warnings_for_link(struct node_request *r, struct answer_held *held)
+int node_warnings_for_link(const struct node_request *r, struct keep *k, struct answer_held *held)
 {
 	struct dtss_warning *all;
 
 	held->warning_count = warnings_gather(r, held, NULL);
 	if (held->warning_count == 0)
 		return 0;
-	held->warnings = all = keep_array(&r->keep, held->warning_count, sizeof *all);
+	held->warnings = all = keep_array(k, held->warning_count, sizeof *all);
 	if (all == NULL)
 		return DTSS_E_NOMEM;
 	(void)warnings_gather(r, held, all);

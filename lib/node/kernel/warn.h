@@ -5,6 +5,8 @@
 #include <dtss/warning.h>
 
 struct answer_held;
+struct dtss_node;
+struct keep;
 struct node_request;
 
 /*
@@ -14,7 +16,7 @@ struct node_request;
  */
 int node_warn(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, size_t index,
 	      uint32_t reason, const char *message);
-/* Sets the warnings of held, whose links are set, to those of r and of its tasks. They live in r. Returns 0 or DTSS_E_NOMEM. */
-int node_warnings_for_link(struct node_request *r, struct answer_held *held);
+/* Sets the warnings of held, whose links are set, to those of r and of its tasks. They live in k. Returns 0 or DTSS_E_NOMEM. */
+int node_warnings_for_link(const struct node_request *r, struct keep *k, struct answer_held *held);
 
 #endif

@@ -236,7 +236,7 @@ static int guest_put(struct dtss_node *n, struct dtss_guest *guest, struct node_
 	held.has_zone = r->origin != NULL && r->answer.type == DTSS_REQUEST_SCHEDULE && r->answer.result == 0 &&
 			r->answer.u.schedules.views != NULL && r->answer.u.schedules.count > 0 &&
 			r->answer.u.schedules.views->schedule->zone_len > 0;
-	if ((links == NULL && count > 0) || node_warnings_for_link(r, &held) != 0)
+	if ((links == NULL && count > 0) || node_warnings_for_link(r, &r->keep, &held) != 0)
 		return DTSS_E_NOMEM;
 	do { /* A page with a cursor cannot be cut, because the cursor is after its last task. */
 		room = link_stream_room(&guest->out, len > 0 ? len : GUEST_ANSWER_MIN, &cap);

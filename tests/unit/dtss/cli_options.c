@@ -61,6 +61,7 @@ static const char *some_value(const struct json_option *option)
 						 { "DURATION", "90s" },
 						 { "WHEN", "never" },
 						 { "MODE", "none" },
+						 { "CODE", "left_files" },
 						 { "SRC:DST[:ro]", "/a:/b" },
 						 { "STATE,STATE", "failed,cancelled" } };
 

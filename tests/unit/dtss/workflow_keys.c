@@ -25,6 +25,7 @@ static const char *const samples[][2] = {
 	{ "true", "false" },
 	{ "failed", "cancelled" },
 	{ "ok", "any" },
+	{ "left_files", "no_result" },
 	{ "a=1", "b=2" },
 	{ "a=1/s", "b=2/s" },
 	{ "{a: 1}", "{b: 2}" },
