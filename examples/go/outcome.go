@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"regexp"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -50,7 +49,10 @@ func (o *outcome) pack(release int) (err int, detail string) {
 	message := o.message
 	if o.repeated != "" && release >= 5 {
 		name := notInArgument.ReplaceAllString(fmt.Sprintf("%.20s", o.repeated), "?") // at most 80 bytes
-		message = cut(strings.TrimSuffix("warn=repeated_step("+name+"); "+message, "; "))
+		if message != "" {
+			message = "; " + message
+		}
+		message = cut("warn=repeated_step(" + name + ")" + message)
 	}
 	if o.took == 0 || release < 4 {
 		return err, message

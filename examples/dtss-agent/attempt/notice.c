@@ -22,8 +22,8 @@ int notice_lacks_program(const char *dir, const char *script)
 		snprintf(word, sizeof word, " %.*s ", (int)len, script);
 		if (strcmp(word, " cd ") == 0)
 			return 0;
-		if (strstr(PREFIXES, word) || memchr(script, '=', len)) {
-			is_script |= !memchr(script, '=', len) && strcmp(word, " exec ") != 0;
+		if (strstr(PREFIXES, word) || memchr(script, '=', len)) { /* text-match: words of the shell */
+			is_script |= !memchr(script, '=', len) && strncmp(script, "exec", len) != 0;
 			script += len;
 			continue;
 		}

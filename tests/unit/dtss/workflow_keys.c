@@ -190,7 +190,7 @@ START_TEST(a_task_replaces_each_default_except_those_that_merge)
 		snprintf(word, sizeof word, " %s ", key->name);
 		if (!strstr(" env label labels resource resources secret secrets tag tags retry volume volumes "
 			    " concurrency rate header headers prefer-tag prefer_tags avoid-tag avoid_tags "
-			    " upload uploads artifact artifacts ",
+			    " upload uploads artifact artifacts allow ",
 			    word))
 			snprintf(both, sizeof both, "%s", values[1]);
 		else if (values[0][0] == '{')
