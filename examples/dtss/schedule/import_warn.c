@@ -46,12 +46,15 @@ static int warn_user_column(const struct import *im, const struct crontab_line *
 		return 0;
 	snprintf(word, sizeof word, "%.*s", (int)len, command);
 	is_user = strcmp(word, "root") == 0 || getpwnam(word);
-	if (is_user ? has_tab || strcmp(word, "root") == 0 || !is_program(im, word) :
-		      (has_tab || next[0] == '/' || strncmp(next, "cd ", 3) == 0) && !is_program(im, word))
-		return WARN_LINE("line %zu: the command seems to start with a user name (%s)%s; "
+	if (is_user && (has_tab || strcmp(word, "root") == 0 || !is_program(im, word)))
+		return WARN_LINE("line %zu: the command seems to start with a user name (%s); "
 				 "use --system for a crontab with a user column",
-				 line->number, word,
-				 is_user ? "" : " or with a program that is not in the crontab's PATH");
+				 line->number, word);
+	if ((has_tab || next[0] == '/' || strncmp(next, "cd ", 3) == 0) && !is_program(im, word))
+		return WARN_LINE(
+			"line %zu: this host has no program \"%s\" in the crontab's PATH; install it or set PATH "
+			"(if the crontab has a user column, use --system)",
+			line->number, word);
 	return 0;
 }
 

@@ -36,7 +36,7 @@ START_TEST(a_line_that_would_change_its_meaning_is_reported)
 		{ "20~10 3 * * * true", "", "invalid random range \"20~10\"", 1 },
 		{ "0 3 * * *\troot\ttrue", "", "start with a user name (root)", 0 },
 		{ "@daily nobody true", "", "start with a user name (nobody)", 0 },
-		{ "@daily deploy-9 /bin/true", "", "start with a user name (deploy-9)", 0 },
+		{ "@daily deploy-9 /bin/true", "", "no program \"deploy-9\" in the crontab's PATH", 0 },
 		{ "@daily /bin/echo hi", "--system", "expected a user name and a command", 1 },
 		{ "@daily cd / && true", "--system", "no user \"cd\"", 0 },
 		{ "@daily true & true", "", "starts a background process with &", 0 },
