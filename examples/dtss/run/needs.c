@@ -14,6 +14,7 @@
 #define MEMORY_PLAUSIBLE_MIN 4194304 /* hardly any process runs in less */
 #define MEGABYTE 1048576             /* a multiple of it was written with a unit */
 #define NEEDS_MAX 100                /* distinct requirements that are checked */
+#define STRICT_RELEASE 5
 #define WARNINGS_MAX 5
 
 static json_t *needs; /* objects with the members tags, resources and user of a task, and its containers */
@@ -62,7 +63,7 @@ int needs_note(const json_t *task)
 	need = json_pack("{s:O*, s:O*, s:O*, s:o*}", "tags", json_object_get(task, "tags"), "resources",
 			 json_object_get(task, "resources"), "user", json_object_get(task, "user"), "containers",
 			 container_needs(task));
-	if (json_object_size(need) > 0 && json_is_true(json_object_get(task, "strict")))
+	if (json_is_true(json_object_get(task, "strict")))
 		is_strict = json_object_set_new(need, "strict", json_true()) == 0;
 	json_array_foreach (needs, i, known)
 		if (json_equal(known, need))
@@ -147,6 +148,10 @@ static size_t count_unmet(const json_t *worker, const json_t *need, char text[SE
 			snprintf(text, SENTENCE_MAX, "%s", describe_container(json_string_value(value)));
 			unmet++;
 		}
+	}
+	if (json_object_get(need, "strict") && task_number(worker, "release") < STRICT_RELEASE) {
+		snprintf(text, SENTENCE_MAX, "is older than release 0.5, which a strict task needs");
+		unmet++;
 	}
 	if (user[0] && !json_lists(worker, "users", user)) {
 		snprintf(text, SENTENCE_MAX, "cannot run tasks as user \"%s\"", user);
