@@ -23,9 +23,6 @@
 /* These are the exit statuses of env(1) and of a shell. */
 enum { STEP_USAGE = 2, STEP_NOT_RUN = 125, STEP_NOT_STARTED = 126, STEP_NOT_FOUND = 127, STEP_SIGNAL = 128 };
 
-/* The value of a step that wrote to a redirected file without --keep. It is readable because release 0.2 prints it. */
-#define STEP_WROTE_FILE "dtss: this step was skipped, and its output had not been recorded\n"
-
 /*
  * A part of a task's work, which its agent remembers once it is done:
  *

@@ -23,7 +23,8 @@ def test_output_is_live_and_separate_and_the_status_is_passed_on(cluster, engine
 
 
 def test_background_processes_get_a_moment_and_are_then_counted(cluster):
-    for script, expected in ("sleep 60 & sleep 60 &", ["before 2 of its"]), ("sleep 60 & kill $!", []):
+    for script, expected in (("sleep 60 & tail -f /dev/null &", ["before 2 of its"]), ("sleep 60 &", []),
+                             ("tail -f /dev/null & kill $!", [])):
         task = start_task(cluster, script)
         cluster.dtss("wait", task)
         warnings = json.loads(cluster.dtss("show", "--json", task)).get("warnings", [])

@@ -24,7 +24,7 @@ void warnings_add(struct warnings *w, const struct secrets *secrets, uint32_t re
 /* Returns 1 if the submitter has chosen the workers or the variables, and so does not rely on the local worker. */
 static int expects_other_worker(const struct dtss_task_spec *spec)
 {
-	int found = spec->queue && spec->queue[0] && strcmp(spec->queue, "default") != 0;
+	int found = 0;
 
 	for (size_t i = 0; i < spec->tag_count; i++)
 		found |= strncmp(spec->tags[i], DTSS_TAG_RELEASE, strlen(DTSS_TAG_RELEASE)) != 0 ||

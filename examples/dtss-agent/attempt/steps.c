@@ -195,6 +195,8 @@ static void details_check(const struct steps *s, const struct steps_client *c, s
 	const size_t next = (size_t)((const char *)step.value - s->book) + step.value_len;
 	uint32_t value;
 
+	if (step.value_len == strlen(STEP_WROTE_FILE) && memcmp(step.value, STEP_WROTE_FILE, step.value_len) == 0)
+		warnings_add(s->warnings, s->secrets, DTSS_WARNING_STEP_FILES_LOST, c->name);
 	if (dtss_step_decode(s->book + next, s->len - next, &step, &(size_t){ 0 }) < 0 ||
 	    strcmp(step.name, STEP_DETAILS) != 0 || step.value_len < sizeof value)
 		return;
@@ -322,9 +324,13 @@ static void client_hears(struct steps *s, struct steps_client *c, const char *me
 		client_reports(s, c, message + 1, len - 1);
 	} else if (message[0] == '|' && c->state == CLIENT_SILENT && len == 1 + sizeof s->outputs[0]) {
 		uint64_t inode;
+		int is_own;
 
 		memcpy(&inode, message + 1, sizeof inode);
-		client_say(c, inode == s->outputs[0] || inode == s->outputs[1] ? '=' : '!', "", 0);
+		is_own = inode == s->outputs[0] || inode == s->outputs[1];
+		if (!is_own)
+			warnings_add(s->warnings, s->secrets, DTSS_WARNING_STEP_FILES_LOST, c->name);
+		client_say(c, is_own ? '=' : '!', "", 0);
 	} else {
 		client_refuse(c, "the agent received an invalid step request");
 	}

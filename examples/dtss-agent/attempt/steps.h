@@ -21,7 +21,7 @@
  *	   command
  *	     └─"+VALUE"──► book, longer by one ──► POST .../log ──acknowledged──► "="
  *
- * "|INODE" asks whether a pipe carries the task's own output, and gets "=" or "!". Release 0.2 responds with an error.
+ * "|INODE" asks whether a skipped step's pipe is the task's own output, and gets "=" or "!". Release 0.2 responds with an error.
  * "~ARGUMENTS", each with a NUL, may precede "?", and gets "=". Releases before 0.5 respond with an error.
  * "%DONE TOTAL MESSAGE" reports progress, and gets "=" at once.
  *

@@ -26,6 +26,7 @@ struct proc {
 	char has_env; /* it has a nonempty environment, or exec is still setting one up */
 	char agent;   /* 1: an agent, 2: a guard, 3: dtss-init */
 	char member;
+	char is_sleep; /* it runs sleep(1) */
 	char handles_sigterm;
 };
 
@@ -84,6 +85,7 @@ static int proc_stat(pid_t pid, struct proc *ret_proc)
 		.dead = strchr("ZX", close_paren[2]) && field[STAT_THREADS] <= 1,
 		.has_env = field[STAT_MEMORY] > 0 &&
 			   (field[STAT_CODE] == 0 || field[STAT_ENV_END] > field[STAT_ENV_START]),
+		.is_sleep = strcmp(open_paren + 1, "sleep") == 0,
 		.handles_sigterm = (field[STAT_IGNORED] & sigterm ? KIN_IGNORES : 0) |
 				   (field[STAT_BLOCKED] & sigterm ? KIN_BLOCKS : 0) |
 				   (field[STAT_CAUGHT] & sigterm ? KIN_CATCHES : 0),
@@ -307,7 +309,7 @@ static void kin_send(const struct proc *proc, int signal_number)
 static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_number, int *in_session)
 {
 	struct proc_table t = { 0 };
-	int living = 0;
+	int living = 0, has_work = 0;
 
 	if (proc_table_fill(&t) < 0) {
 		free(t.rows);
@@ -319,9 +321,11 @@ static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_nu
 			continue;
 		living++;
 		*in_session += t.rows[i].session == kin->pid;
+		has_work |= t.rows[i].session == kin->pid && !t.rows[i].is_sleep;
 		if (signal_number)
 			kin_send(&t.rows[i], signal_number);
 	}
+	*in_session = has_work ? *in_session : 0;
 	if (living == 0 && !kin->cgroup[0] && (kin_has_newcomer(&t, kin, scope) || t.unsure))
 		living = KIN_UNSURE;
 	free(t.rows);

@@ -9,17 +9,17 @@
 
 /*
  * The messages of the warnings that are stored with an attempt or derived from a task. Each follows the name of the task.
- * '@' stands for the warning's argument, and '^' for the first item of that list. Without an argument, both are the default.
+ * '@' stands for the warning's argument, and '^' for the advice that keeps the files in it. Without an argument, the default is used.
  * '~' stands for what became of the attempt's directory.
  */
 static const struct warning_wording {
 	uint32_t reason, subject;
 	const char *text, *default_argument;
 } warning_wordings[] = {
-	{ DTSS_WARNING_LEFT_FILES, DTSS_SUBJECT_ATTEMPT,
-	  "left @ in its temporary directory, ~; keep it with --artifact ^", "FILE" },
+	{ DTSS_WARNING_LEFT_FILES, DTSS_SUBJECT_ATTEMPT, "left @ in its temporary directory, ~; keep ^", "FILE" },
 	{ DTSS_WARNING_KILLED_PROCESSES, DTSS_SUBJECT_ATTEMPT,
-	  "exited before @ of its processes, which were killed; end the script with 'wait'", "some" },
+	  "exited before @ of its processes, which were killed; start them with & and end the script with 'wait', replace >(...) with a pipe or mkfifo, or use --allow killed_processes if they need not finish",
+	  "some" },
 	{ DTSS_WARNING_UNCHANGED_ARTIFACT, DTSS_SUBJECT_ATTEMPT,
 	  "did not write its artifact @, which matches only unchanged uploads; check where the command writes its output",
 	  "pattern" },
@@ -39,7 +39,7 @@ static const struct warning_wording {
 	  "skipped step @, which an earlier attempt ran with other arguments; in a loop, put the item into the step's name",
 	  "NAME" },
 	{ DTSS_WARNING_STEP_FILES_LOST, DTSS_SUBJECT_ATTEMPT,
-	  "skipped step @, whose files were deleted with an earlier attempt's temporary directory; write them elsewhere, or use --cwd",
+	  "skipped step @, so its output is missing; redirect or pipe inside the step (-- sh -c 'COMMAND >FILE') or use --keep, and write files outside the temporary directory or use --cwd",
 	  "NAME" },
 	{ DTSS_WARNING_ITEM_MISMATCH, DTSS_SUBJECT_ATTEMPT,
 	  "got no result and no files from task @, where the same index has another item; give both tasks the same items",
@@ -71,6 +71,32 @@ static struct warning_wording warning_wording(uint32_t reason)
 	return (struct warning_wording){ reason, DTSS_SUBJECT_ATTEMPT, dtss_reason_text(reason), "" };
 }
 
+/* Adds the options that keep all files of a list such as "a, b" or "a, b, and 2 more", quoted for a shell. */
+static void warning_advise_artifacts(struct sentence *out, const char *list)
+{
+	const char *last = list, *end;
+	char one[2] = "";
+
+	for (end = list; *end != '\0'; end++)
+		last = strncmp(end, ", ", 2) == 0 ? end : last;
+	sentence_add(out, last == list ? "it with" : "them with");
+	if (strncmp(last, ", and ", 6) == 0) {
+		sentence_add(out, " patterns that match them all, such as --artifact '*'");
+		return;
+	}
+	for (const char *at = list; *at != '\0'; at += *at != '\0' ? 2 : 0) {
+		const char *quote = "";
+
+		for (end = at; *end != '\0' && strncmp(end, ", ", 2) != 0; end++)
+			quote = strchr(" !\"#$&'()*<>?[\\]`{|}~", *end) != NULL ? "'" : quote;
+		sentence_add(out, " --artifact ");
+		sentence_add(out, quote);
+		for (; at < end; at++)
+			sentence_add(out, (one[0] = *at) == '\'' ? "?" : one);
+		sentence_add(out, quote);
+	}
+}
+
 /* attempt is 0 for a warning that the task's own attempts do not have. argument may be NULL. */
 static struct dtss_warning warning_describe(const struct dtss_task_view *task, uint32_t attempt, uint32_t reason,
 					    const char *argument)
@@ -90,12 +116,10 @@ static struct dtss_warning warning_describe(const struct dtss_task_view *task, u
 	sentence_add(&out, is_index ? task->spec->array : "");
 	sentence_add(&out, is_index ? "] " : " ");
 	for (const char *at = wording.text; (one[0] = *at) != '\0'; at++) {
-		if (*at != '@' && *at != '^') {
-			sentence_add(&out, *at == '~' ? fate : one);
-			continue;
-		}
-		for (const char *a = argument; (one[0] = *a) != '\0' && (*at == '@' || *a != ',' || a[1] != ' '); a++)
-			sentence_add(&out, one);
+		if (*at == '^')
+			warning_advise_artifacts(&out, argument);
+		else
+			sentence_add(&out, *at == '@' ? argument : *at == '~' ? fate : one);
 	}
 	return w;
 }

@@ -50,7 +50,10 @@ def files():
     data = {"uploads": s.upload("data")}
     s.check(
         ("mkdir o; touch d c b; echo 1 >o/big; touch e", {}, "left_files", "left o/big, b, c, and 2 more in",
-         "--artifact o/big"),
+         "them all, such as --artifact '*'"),
+        ("mkdir o; touch d c b e o/big", {"artifacts": ["*"]}),
+        ("touch a.flac b.flac", {}, "left_files", "keep them with --artifact a.flac --artifact b.flac"),
+        ('touch "a [1]" "it\'s"', {}, "left_files", "keep them with --artifact 'a [1]' --artifact 'it?s'"),
         ("touch postgres.sql", {"secrets": ["DB"]}, "left_files", "left *** in"),
         ("seq 1500 | xargs touch", {}, "left_files", "and 996 more"),
         ("mkdir -p .cache __pycache__ repo/.git empty; touch .cache/a __pycache__/a repo/a .x a.o; mkfifo p", {}),
@@ -85,11 +88,16 @@ def commands():
     named = {"after": [s.sh("echo 1 >$DTSS_RESULT", name="left")]}
     condition = {"argv": ["true"], "state": "skipped"}
     s.check(
-        ("sleep 60 & sleep 60 &", {}, "killed_processes", "before 2 of its"),
-        ("sleep 60 & kill $!", {}),
-        ("sleep 60 & false", {"state": "failed"}),
-        ("setsid sh -c 'touch .up; exec sleep 60' & until [ -e .up ]; do sleep 0.01; done", {}),
+        ("sleep 60 & tail -f /dev/null &", {}, "killed_processes", "before 2 of its", "--allow killed_processes"),
+        ("(sleep 60; true) &", {}, "killed_processes"),
+        ("(while :; do sleep 60 & until grep -q sleep /proc/$!/comm; do :; done; touch .up; wait; done) & "
+         "until [ -e .up ]; do sleep 0.01; done; kill $!; wait", {}),
+        ("mkfifo p; gzip <p >.gz & seq 9 | tee p; wait; gzip -t <.gz", {}),
+        ("tail -f /dev/null & kill $!", {}),
+        ("tail -f /dev/null & false", {"state": "failed"}),
+        ("setsid sh -c 'touch .up; exec tail -f /dev/null' & until [ -e .up ]; do sleep 0.01; done", {}),
         ("true", ELSEWHERE, "other_environment", "--no-env"),
+        ("true", {**ELSEWHERE, "queue": "convert"}, "other_environment"),
         ("true", {**ELSEWHERE, "tags": ["gpu"]}),
         ("true", {**ELSEWHERE, "env": {"EPOCHS": "50"}}),
         ("echo OWNER TO postgres", {"secrets": ["DB"]}, "masked_output", "value of DB"),
@@ -127,6 +135,8 @@ def steps():
         (f"{step} move -- true a; {step} move -- true $DTSS_ATTEMPT{once}", retry, "step_mismatch", "step move#2,"),
         (f"{step} fetch -- touch in.csv{once}", retry, "step_files_lost", "step fetch,"),
         (f"{step} fetch -- touch in.csv{once}", {**retry, "cwd": str(Path.cwd())}),
+        (f"{step} dump -- echo data >dump.sql{once}", {**retry, "cwd": str(Path.cwd()), "strict": True,
+                                                       "state": "failed"}, "step_files_lost", "step dump,"),
         (f"{step} a -- true {'x' * 5000}; {step} b -- true $DB$DTSS_ATTEMPT{once}", {**retry, "secrets": ["DB"]}),
     )
     same([step["name"] for step in s.call("/tasks/1/steps")["steps"]], ["move", "move#2"])
@@ -144,7 +154,7 @@ def steps():
 def an_upgrade_keeps_them():
     s = Site()
     here = Path.cwd()
-    task = s.sh(f"echo postgres; sleep 60 & until [ -e {here}/go ]; do sleep 0.02; done; touch scratch",
+    task = s.sh(f"echo postgres; tail -f /dev/null & until [ -e {here}/go ]; do sleep 0.02; done; touch scratch",
                 secrets=["DB"], allow=["left_files"], **ELSEWHERE)
     until(lambda: "***" in s.request(f"/tasks/{task}/log").text)
     s.worker.send_signal(signal.SIGUSR2)

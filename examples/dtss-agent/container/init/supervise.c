@@ -233,19 +233,25 @@ static size_t list_processes(void)
 	return count;
 }
 
-/* Gives the processes in the command's session a moment to exit, and returns how many have not. */
+/* Gives the processes in the command's session a moment to exit, and returns how many have not, as kin_count() does. */
 static int settle(pid_t session)
 {
 	for (int waited_ms = 0;; waited_ms += INIT_SETTLE_MS / 20) {
-		int count = 0;
+		int count = 0, sleeps = 0;
+		char path[32];
 		pid_t pid;
 
 		while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
 			continue;
-		for (size_t i = pid < 0 ? 0 : list_processes(); i-- > 0;)
-			count += getsid(pids[i]) == session;
-		if (count == 0 || waited_ms >= INIT_SETTLE_MS)
-			return count;
+		for (size_t i = pid < 0 ? 0 : list_processes(); i-- > 0;) {
+			if (getsid(pids[i]) != session)
+				continue;
+			count++;
+			snprintf(path, sizeof path, "/proc/%d/stat", (int)pids[i]);
+			sleeps += group_number(path, "", "(sleep) S ") > 0; /* The number is its parent. */
+		}
+		if (count == sleeps || waited_ms >= INIT_SETTLE_MS)
+			return count == sleeps ? 0 : count;
 		(void)poll(NULL, 0, INIT_SETTLE_MS / 20);
 	}
 }
