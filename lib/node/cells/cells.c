@@ -184,6 +184,7 @@ void node_cells_attach(struct dtss_node *n)
 {
 	static const struct cell_hooks hooks = {
 		.submit_is_stale = cell_submit_is_stale,
+		.submit_will_wait = cell_submit_will_wait,
 		.retry_is_refused = cell_retry_is_refused,
 		.has_queue = cell_has_queue,
 		.explain = cell_explain,

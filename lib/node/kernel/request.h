@@ -130,6 +130,7 @@ struct node_request {
 	struct cell_result *result;          /* NULL: its response has no optional members */
 	struct node_request *adopted;        /* the part whose response is its own; NULL: none */
 	void *route;                         /* the state of its router */
+	uint64_t map_version;                /* see cell_submit_will_wait() */
 	uint32_t cell_flags;                 /* enum dtss_cell_flag */
 	uint32_t reads;                      /* 1: It is a part that changes nothing. */
 	uint32_t routable;                   /* 1: It comes from a client or another cell. */

@@ -46,6 +46,7 @@ struct cell_hooks {
 	/* For operations, while n->cells exists. */
 	int (*submit_is_stale)(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs,
 			       size_t count);
+	void (*submit_will_wait)(const struct dtss_node *n, struct node_request *r);
 	int (*retry_is_refused)(struct dtss_node *n, struct node_request *r, const char *queue);
 	int (*has_queue)(const struct dtss_node *n, const char *queue);
 	void (*explain)(const struct dtss_node *n, struct node_request *r, struct dtss_explanation *explanation);

@@ -32,6 +32,8 @@ int cell_route_wait_check(struct dtss_node *n, struct dtss_time now, struct node
 /* For a submit that has waited for the store: its keys may have been moved or claimed meanwhile. */
 int cell_submit_is_stale(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count);
 int cell_retry_is_refused(struct dtss_node *n, struct node_request *r, const char *queue);
+/* Notes that the submit belongs to this cell by the current map, before it waits for the store. */
+void cell_submit_will_wait(const struct dtss_node *n, struct node_request *r);
 int cell_has_queue(const struct dtss_node *n, const char *queue);
 /* Adds the task's cell to an explanation that is about missing workers. */
 void cell_explain(const struct dtss_node *n, struct node_request *r, struct dtss_explanation *explanation);

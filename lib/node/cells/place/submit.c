@@ -344,11 +344,16 @@ int cell_route_submit(struct dtss_node *n, struct dtss_time now, struct node_req
 	return 1;
 }
 
+void cell_submit_will_wait(const struct dtss_node *n, struct node_request *r)
+{
+	r->map_version = n->cells->version;
+}
+
 /* A submit without a plan had no claim when it began. */
 int cell_submit_is_stale(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count)
 {
 	const struct place_submit *s = r->part != NULL && r->part->whole != NULL ? r->part->whole->route : r->route;
-	const uint64_t version = s != NULL ? s->plan.version : 0, seq = s != NULL ? s->plan.seq : 0;
+	const uint64_t version = s != NULL ? s->plan.version : r->map_version, seq = s != NULL ? s->plan.seq : 0;
 	const char *reason = NULL;
 
 	for (size_t i = 0; i < count && reason == NULL; i++) {

@@ -36,6 +36,8 @@ static int node_submit_keep(struct dtss_node *n, struct node_request *r, const s
 	size_t i;
 	int rc = 0;
 
+	if (n->cells != NULL)
+		n->ops->cells->submit_will_wait(n, r);
 	r->specs = keep_array(&r->keep, count, sizeof *r->specs);
 	r->spec_count = count;
 	r->retried = n->ops->retried_count;

@@ -407,7 +407,7 @@ static void finish_ops(void)
 		EXPECT("C6", op->state != OP_SENT);
 		if (op->state == OP_IDLE && draw(2)) { /* The other half stays rejected. */
 			repeat_op(op);
-			pass_time(4, 1); /* After a restart, the outcome of a known key is read from the store. */
+			pass_time(3, 1);
 			EXPECT("C6", op->state == OP_DONE);
 		}
 	}
