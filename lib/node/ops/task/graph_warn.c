@@ -63,8 +63,10 @@ int node_warn_graph(struct dtss_node *n, struct node_request *r, const struct dt
 	struct dtss_task_spec first;
 	size_t at = 0;
 
-	while (specs->size >= offsetof(struct dtss_task_spec, labels) && at < count &&
-	       graph_warn_spec(&g, at)->size == specs->size && graph_warn_spec(&g, at)->after_count == 0)
+	if (specs->size <
+	    offsetof(struct dtss_task_spec, labels)) /* The program's struct ends before the dependencies. */
+		return 0;
+	while (at < count && graph_warn_spec(&g, at)->size == specs->size && graph_warn_spec(&g, at)->after_count == 0)
 		at++;
 	if (at == count || spec_resolve(&first, specs) != 0)
 		return 0;
