@@ -172,6 +172,20 @@ static int schedule_backlog(const struct dtss_node *n, const struct node_schedul
 	return BACKLOG_NONE;
 }
 
+int schedule_is_in_doubt(const struct dtss_node *n, struct dtss_time now, const struct node_schedule *one)
+{
+	struct dtss_task_filter filter = schedule_unfinished(SLOT_LABEL_SCHEDULE, one->plan.def.name);
+	struct dtss_task_view view;
+	int rc;
+
+	filter.states = 1U << DTSS_TASK_LEASED | 1U << DTSS_TASK_RUNNING;
+	for (; (rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0; filter.after = view.id.v)
+		if (access_same_owner(view.spec, one->plan.def.task) &&
+		    contact_awaits_report(n->sched, now, view.id, one->plan.def.each != NULL))
+			return 1;
+	return rc == DTSS_E_NOMEM ? rc : 0;
+}
+
 /*
  * S61: a run that ended while there was no leader still looks unfinished. Returns 1 if the overlap policy would now drop or
  * cancel a run on such evidence, 0 if not, or DTSS_E_NOMEM. An offline worker must not hold up the others of a schedule that
@@ -179,22 +193,11 @@ static int schedule_backlog(const struct dtss_node *n, const struct node_schedul
  */
 static int schedule_awaits_report(struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
 {
-	struct dtss_task_filter filter = schedule_unfinished(SLOT_LABEL_SCHEDULE, one->plan.def.name);
-	struct dtss_task_view view;
-	int rc;
-
 	if (one->plan.def.overlap == DTSS_OVERLAP_ALLOW || one->is_ending)
 		return 0;
 	if (one->plan.def.each == NULL)
 		slots_prune(n, one);
-	if (one->slots.live_count == 0)
-		return 0;
-	filter.states = 1U << DTSS_TASK_LEASED | 1U << DTSS_TASK_RUNNING;
-	for (; (rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0; filter.after = view.id.v)
-		if (access_same_owner(view.spec, one->plan.def.task) &&
-		    contact_awaits_report(n->sched, now, view.id, one->plan.def.each != NULL))
-			return 1;
-	return rc == DTSS_E_NOMEM ? rc : 0;
+	return one->slots.live_count > 0 ? schedule_is_in_doubt(n, now, one) : 0;
 }
 
 /* Submits a regular run, which waits if it has found a backlog or replaces other runs. */

@@ -61,6 +61,8 @@ struct node_schedule {
 	int is_ending;                /* 1: its timetable is being replaced, so no time can wait any longer */
 	uint32_t previous_sum;        /* the checksum of the definition before this one; it is not stored */
 	int is_unlogged;              /* 1: dtss_node_skipping() has yet to report it */
+	int is_overdue_unlogged;      /* the same, after it has become overdue */
+	uint32_t overdue_waits;       /* the searches for overdue schedules in which it has waited for a report */
 	size_t heap_at;
 	int64_t admitted_ns; /* the scheduled time whose run a request has admitted and is submitting; 0: none */
 };
@@ -220,6 +222,8 @@ void schedule_cancel_others(struct dtss_node *n, struct dtss_time now, struct no
 /* Returns the error of the submit, and then nothing was done. */
 int schedule_submit_file(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, const char *path);
 struct dtss_task_filter schedule_unfinished(const char *label, const char *value); /* selects tasks by a label */
+/* Returns 1 if contact_awaits_report() holds for one of its tasks, 0 if not, or DTSS_E_NOMEM. */
+int schedule_is_in_doubt(const struct dtss_node *n, struct dtss_time now, const struct node_schedule *one);
 /* 1: that living task was submitted at wall_ns or later; DTSS_E_NOMEM. */
 int schedule_task_since(const struct dtss_node *n, uint64_t task, int64_t wall_ns);
 int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, uint64_t number,

@@ -15,6 +15,7 @@
 #define EXPECT_KIND "expect/"
 #define EXPECT_BYTES 9
 #define OVERDUE_STEP_MAX 1024 /* notifications of one round */
+#define OVERDUE_WAITS_MAX 60  /* searches, which are a second apart */
 #define NOTIFY_ON(state) (UINT64_C(1) << (state))
 
 /* ---- notifications ---- */
@@ -101,6 +102,7 @@ static void expect_adopt(struct node_schedules *all, struct node_schedule *one, 
 	all->expecting = all->expecting + (expect.since_ns != 0) - (one->expect.since_ns != 0);
 	all->overdue = all->overdue + (size_t)expect.is_overdue - (size_t)one->expect.is_overdue;
 	one->expect = expect;
+	one->overdue_waits = 0;
 	if (!expect.is_overdue && expect_deadline(one) < all->overdue_ns)
 		all->overdue_ns = expect_deadline(one);
 }
@@ -169,13 +171,20 @@ static struct dtss_warning overdue_warning(const struct node_schedule *one)
 	return warning;
 }
 
+int schedule_overdue_warning(const struct node_schedule *one, struct dtss_warning *ret_warning)
+{
+	if (!one->expect.is_overdue || schedule_allows(one, DTSS_WARNING_OVERDUE))
+		return 0;
+	*ret_warning = overdue_warning(one);
+	return 1;
+}
+
 void schedule_overdue_show(struct keep *k, const struct node_schedule *one, struct dtss_schedule_status *status)
 {
-	if (one->expect.is_overdue && !schedule_allows(one, DTSS_WARNING_OVERDUE)) {
-		const struct dtss_warning warning = overdue_warning(one);
+	struct dtss_warning warning;
 
+	if (schedule_overdue_warning(one, &warning))
 		schedule_status_warn(k, status, &warning);
-	}
 }
 
 /* A command that runs only for successes may be the ping of a health check, so it does not qualify. */
@@ -192,6 +201,18 @@ static int overdue_begin(struct dtss_node *n, struct dtss_time now, struct node_
 	return rc;
 }
 
+/* A run may have succeeded while there was no leader, so its worker gets a limited time to report that. */
+static int overdue_decide(struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
+{
+	const int rc = one->overdue_waits++ < OVERDUE_WAITS_MAX ? schedule_is_in_doubt(n, now, one) : 0;
+
+	if (rc != 0)
+		return rc < 0 ? rc : 0;
+	one->is_overdue_unlogged = 1;
+	n->ops->schedules.unlogged++;
+	return overdue_begin(n, now, one);
+}
+
 /* The search visits every schedule, so it is repeated at most once a second. */
 int schedules_check_overdue(struct dtss_node *n, struct dtss_time now)
 {
@@ -201,13 +222,15 @@ int schedules_check_overdue(struct dtss_node *n, struct dtss_time now)
 
 	if (all->expecting == 0 || now.wall_ns < all->overdue_ns)
 		return 0;
+	if (node_notices(n, now) != 0 || node_runs_flush(n, now) < 0) /* The successes of the open batch count. */
+		return DTSS_E_NOMEM;
 	for (size_t i = 0; rc == 0 && i < all->count; i++) {
 		struct node_schedule *one = all->names[i];
 
 		if (one->expect.since_ns > now.wall_ns) /* The clock was set back. */
 			rc = expect_store(n, now, one, (struct expectation){ now.wall_ns, one->expect.is_overdue });
 		else if (!one->expect.is_overdue && expect_deadline(one) <= now.wall_ns && budget-- > 0)
-			rc = overdue_begin(n, now, one);
+			rc = overdue_decide(n, now, one);
 		if (!one->expect.is_overdue && expect_deadline(one) < next)
 			next = expect_deadline(one);
 	}

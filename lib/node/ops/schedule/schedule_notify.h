@@ -24,6 +24,8 @@ void schedule_expect_update(struct dtss_node *n, struct dtss_time now, struct no
 void schedule_expect_load(struct dtss_node *n, struct node_schedule *one); /* for a new leader */
 /* Marks the schedules whose time is up as overdue, and notifies. Without memory, it may discard the batch. */
 int schedules_check_overdue(struct dtss_node *n, struct dtss_time now);
+/* Returns 1 and the warning "overdue" if it applies, and otherwise 0. */
+int schedule_overdue_warning(const struct node_schedule *one, struct dtss_warning *ret_warning);
 /* Adds the warning "overdue" to a status, if it applies. */
 void schedule_overdue_show(struct keep *k, const struct node_schedule *one, struct dtss_schedule_status *status);
 

@@ -169,6 +169,17 @@ uint64_t dtss_node_skipped(const struct dtss_node *node, uint32_t reason)
 	return node_is_own(node) && node->ops != NULL && reason < DTSS_SLOT_ENUM_END ? node->ops->skipped[reason] : 0;
 }
 
+int64_t dtss_node_last_skip(const struct dtss_node *node, uint32_t reason)
+{
+	const struct node_schedules *all = node_is_own(node) && node->sched != NULL ? &node->ops->schedules : NULL;
+	int64_t last_ns = 0;
+
+	for (size_t i = 0; all != NULL && i < all->count; i++)
+		if (all->names[i]->slots.skipped_for == reason && all->names[i]->slots.skipped_ns > last_ns)
+			last_ns = all->names[i]->slots.skipped_ns;
+	return last_ns;
+}
+
 int dtss_node_skipping(struct dtss_node *node, struct dtss_warning *ret_warning)
 {
 	struct node_schedules *all = node_is_own(node) && node->ops != NULL ? &node->ops->schedules : NULL;
@@ -179,6 +190,12 @@ int dtss_node_skipping(struct dtss_node *node, struct dtss_warning *ret_warning)
 	for (size_t seen = 0; all->unlogged > 0 && seen < all->count; seen++) {
 		struct node_schedule *one = all->names[all->log_at++ % all->count];
 
+		if (one->is_overdue_unlogged) {
+			one->is_overdue_unlogged = 0;
+			all->unlogged--;
+			if (schedule_overdue_warning(one, ret_warning))
+				return 1;
+		}
 		if (!one->is_unlogged)
 			continue;
 		one->is_unlogged = 0;

@@ -11,6 +11,8 @@ Suite *suite_unit_node_pause(void);
 /* A node on a SQLite file, which can be restarted and restored. Its agent "w" has the state in r. */
 static char dir[256], path[300], backup[300];
 
+static uint64_t expect_ms; /* of the schedule */
+
 static void start(uint64_t paused)
 {
 	struct dtss_node_config cfg = { .size = sizeof cfg, .paused = paused };
@@ -30,6 +32,7 @@ static void setup(void)
 	snprintf(path, sizeof path, "%s/store.db", dir);
 	snprintf(backup, sizeof backup, "%s/backup.db", dir);
 	r = (struct rig){ .slots = 4 };
+	expect_ms = 0;
 	start(0);
 }
 
@@ -164,6 +167,7 @@ static const struct dtss_schedule_view *schedule(uint32_t what, uint32_t overlap
 					   .when = "@every 5m",
 					   .task = &task,
 					   .overlap = overlap,
+					   .expect_ms = expect_ms,
 					   .missed = DTSS_MISSED_SKIP };
 	const struct dtss_schedule_request body = {
 		.size = sizeof body, .what = what, .name = "s", .schedule = what == DTSS_SCHEDULE_PUT ? &def : NULL
@@ -262,6 +266,51 @@ START_TEST(the_wait_for_a_report_ends_with_the_lease)
 }
 END_TEST
 
+/* The report comes on its own, or in the very round in which the leader searches for overdue schedules. */
+START_TEST(a_run_that_succeeded_without_a_leader_is_not_overdue)
+{
+	struct dtss_warning warning;
+	dtss_task_id id;
+
+	expect_ms = 400000;
+	id = miss_the_leader(DTSS_OVERLAP_ALLOW);
+	ck_assert_uint_eq(dtss_node_overdue(r.node), 0);
+	ck_assert_int_eq(dtss_node_notify_default(r.node, "default"), 0);
+	r.ms += _i ? 1000 : 0;
+	rig_reports(&r, id, r.assign.fence, DTSS_REPORT_ENDED, 0);
+	rig_heartbeat(&r);
+	ck_assert_uint_eq(rig_task_state(&r, id), DTSS_TASK_SUCCEEDED);
+	rig_pass(&r, 100000);
+	ck_assert_uint_eq(dtss_node_overdue(r.node), 0);
+	ck_assert_int_eq(dtss_node_skipping(r.node, &warning), 0);
+	/* The counter of task IDs shows that no notification was submitted. */
+	ck_assert_uint_eq(rig_submit(&r, "a").v, schedule(DTSS_SCHEDULE_GET, 0)->runs + 1);
+}
+END_TEST
+
+/* The worker says that the run goes on, or it stays silent. */
+START_TEST(an_overdue_schedule_waits_for_a_limited_time_and_is_logged_once)
+{
+	struct dtss_warning warning;
+	dtss_task_id id;
+
+	expect_ms = 400000;
+	id = miss_the_leader(DTSS_OVERLAP_ALLOW);
+	for (int i = 0; i < 58 && _i == 1; i++)
+		rig_pass(&r, 1000);
+	ck_assert_uint_eq(dtss_node_overdue(r.node), 0);
+	if (_i == 0)
+		holds(id, r.assign.fence, 6);
+	for (int i = 0; i < 3; i++)
+		rig_pass(&r, 1000);
+	ck_assert_uint_eq(dtss_node_overdue(r.node), 1);
+	ck_assert_int_eq(dtss_node_skipping(r.node, &warning), 1);
+	ck_assert_uint_eq(warning.reason, DTSS_WARNING_OVERDUE);
+	rig_pass(&r, 2000);
+	ck_assert_int_eq(dtss_node_skipping(r.node, &warning), 0);
+}
+END_TEST
+
 Suite *suite_unit_node_pause(void)
 {
 	Suite *suite = suite_create("unit/node_pause");
@@ -277,6 +326,8 @@ Suite *suite_unit_node_pause(void)
 	tcase_add_loop_test(tc, a_run_that_ended_without_a_leader_is_no_overlap, 0, 2);
 	tcase_add_test(tc, a_run_that_goes_on_is_an_overlap);
 	tcase_add_test(tc, the_wait_for_a_report_ends_with_the_lease);
+	tcase_add_loop_test(tc, a_run_that_succeeded_without_a_leader_is_not_overdue, 0, 2);
+	tcase_add_loop_test(tc, an_overdue_schedule_waits_for_a_limited_time_and_is_logged_once, 0, 2);
 	suite_add_tcase(suite, tc);
 	return suite;
 }
