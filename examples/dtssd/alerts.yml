@@ -39,6 +39,21 @@ groups:
         annotations:
           summary: "Schedulers missing from the cluster: {{ $value }}"
           description: "The cluster may not survive another failure. Run `dtss cluster status` to see which are missing."
+      # A member that was stopped in good order has left the cluster, so only Prometheus knows that it should be back.
+      - alert: DtssSchedulerDown
+        expr: up == 0 and on (job) max by (job) (dtss_cluster_members_missing) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Prometheus cannot scrape the scheduler {{ $labels.instance }}"
+          description: Check its log and start it, or remove it from the scrape job.
+      - alert: DtssPaused
+        expr: max by (job) (dtss_paused) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The scheduler is paused, so it starts no tasks and runs no schedules
+          description: "It was started with --paused. Run `dtss cluster resume`."
       - alert: DtssLeaderChanges
         expr: max by (job) (increase(dtss_leader_changes_total[15m])) > 5
         labels: { severity: warning }
@@ -46,7 +61,7 @@ groups:
           summary: The leader has changed more than 5 times in 15 minutes
           description: Check the logs of the schedulers for a slow database or network, or increase lead_ms.
       - alert: DtssStandbyLags
-        expr: dtss_replication_lag_seconds > 10
+        expr: dtss_replication_lag_seconds > 10 and on (job) max by (job) (dtss_leader) == 1
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -136,8 +151,8 @@ groups:
         expr: max by (job, role) (dtss_tokens_expiring) > 0
         labels: { severity: warning }
         annotations:
-          summary: "Tokens of the role {{ $labels.role }} that expire within 7 days: {{ $value }}"
-          description: "Run `dtss token ls` to find them, and `dtss token rotate NAME` to renew one."
+          summary: "Tokens of the role {{ $labels.role }} that have expired or expire within 7 days: {{ $value }}"
+          description: "Run `dtss token ls` to find them, then `dtss token rotate NAME` or `dtss token revoke NAME`."
       - alert: DtssCertificateExpires
         expr: dtss_tls_certificate_daysleft < 30
         labels: { severity: warning }
@@ -183,18 +198,20 @@ groups:
         annotations:
           summary: Task attempts were lost with their worker
           description: "The scheduler runs the affected tasks again. Run `dtss workers` to see which workers are offline."
-      # Times that were missed during downtime are counted before the first scrape.
+      # Times that were missed during downtime are counted before the first scrape. Only the gauge survives a restart.
       - alert: DtssScheduleSkips
         expr: >
-          increase(dtss_schedule_skips_total{reason!~"paused|excluded"}[1h]) > 0
+          count by (job, reason) (increase(dtss_schedule_skips_total{reason!~"paused|excluded"}[1h]) > 0
           or dtss_schedule_skips_total{reason!~"paused|excluded"} > 0
           and on (job, instance) time() - dtss_start_time_seconds < 3600
+          or time() - max_over_time(dtss_schedule_skip_time_seconds{reason!~"paused|excluded"}[1h]) < 3600)
         labels: { severity: warning }
         annotations:
           summary: "Scheduled times were skipped in the last hour, for the reason: {{ $labels.reason }}"
           description: "Run `dtss runs --skipped` to see them, with the backfill command that fills each gap."
+      # Only the leader counts them, so the range bridges a failover.
       - alert: DtssScheduleOverdue
-        expr: max by (job) (dtss_schedules_overdue) > 0
+        expr: max by (job) (max_over_time(dtss_schedules_overdue[5m])) > 0
         labels: { severity: critical }
         annotations:
           summary: "Schedules that have had no success for longer than expected: {{ $value }}"

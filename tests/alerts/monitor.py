@@ -11,7 +11,6 @@ from harness import SOURCE, until
 RULES = SOURCE / "examples/dtssd/alerts.yml"
 ALERTS = set(re.findall(r"- alert: Dtss(\w+)", RULES.read_text()))
 METRICS = set(re.findall(r"dtss_\w+", RULES.read_text()))
-START_TIME = "dtss_start_time_seconds"
 
 
 def scrape(scheduler):
@@ -41,10 +40,12 @@ class Monitor:
     def sample(self):
         samples = {}
         for target in self.targets:
-            for series, value in scrape(target).items():
+            scraped = scrape(target)
+            samples[f'up{{job="dtss",instance="{target.port}"}}'] = int(bool(scraped))
+            for series, value in scraped.items():
                 name, _, labels = series.partition("{")
-                if name == START_TIME:  # It is a point on the time axis, so it is stretched too.
-                    value = self.starts.setdefault((target.port, target.process.pid, value), 60 * len(self.minutes))
+                if name.endswith("_time_seconds"):  # It is a point on the time axis, so it is stretched too.
+                    value = self.starts.setdefault((name, target.process.pid, value), 60 * len(self.minutes))
                 if name in METRICS:
                     samples[f'{name}{{job="dtss",instance="{target.port}",{labels or "}"}'] = value
         return samples

@@ -125,6 +125,30 @@ def test_schedules(monitor):
     monitor.evaluate()
 
 
+def test_a_restart_before_the_scrape_and_a_pause(monitor):
+    s = start(monitor)
+    s.agent("one")
+    monitor.expect()
+    s.dtss("schedule", "add", "hung", "--every", "1s", "--expect", "1s", "--", "sleep", "600")
+    wait_for(s, "schedules_overdue", 1)
+    until(lambda: metric(s, 'schedule_skips_total{reason="running"}') > 0, "a time is skipped")
+    s.process.prints("schedule hung is overdue")
+    s.dtss("schedule", "edit", "hung", "--every", "1h", "--on-signal", "go")
+    s.stop()
+    s.start()
+    assert metric(s, 'schedule_skips_total{reason="running"}') == 0
+    monitor.expect("ScheduleSkips", "ScheduleOverdue")
+    s.stop()
+    monitor.expect("ScheduleSkips", "ScheduleOverdue", minutes=2)
+    monitor.targets.clear()
+    s = start(monitor, "sqlite:s.db", "", "--paused")
+    s.dtss("schedule", "rm", "hung")
+    monitor.expect("Paused", minutes=56)
+    s.dtss("cluster", "resume")
+    monitor.expect()
+    monitor.evaluate()
+
+
 def test_a_broken_worker(site, monitor):
     s = start(monitor)
     monitor.expect()
@@ -208,10 +232,14 @@ def test_expiring_credentials(site, monitor):
     assert status(s) == ""
     monitor.expect()
     travel(84)
-    assert "1 token expires within 7 days" in status(s) and metric(s, 'tokens_expiring{role="worker"}') == 1
+    assert "expires within 7 days" in status(s) and metric(s, 'tokens_expiring{role="worker"}') == 1
+    monitor.expect("TokenExpires")
+    travel(91)
+    assert "1 token has expired" in status(s)
     monitor.expect("TokenExpires")
     s.dtss("token", "rotate", "node")
     monitor.expect()
+    s.dtss("token", "revoke", "node")
     travel(340)
     monitor.expect("CertificateExpires")
     monitor.evaluate()
@@ -308,6 +336,7 @@ def test_a_cluster_under_load_and_its_members(site, monitor):
     third.stop()  # A member that is stopped in good order has left the cluster.
     settle([leader, second])
     monitor.expect()
+    monitor.expect("SchedulerDown", minutes=10)
     settle([leader, second, third.start()])
 
     # The lag of a standby that is cut off has to exceed 10 real seconds, so the other standby dies meanwhile.
@@ -417,7 +446,7 @@ def test_a_raft_cluster_without_a_majority(monitor):
     for series, value in ("cluster_members_missing", 2), ("leader", 0), ("store_available", 0):
         wait_for(first, series, value)
     assert "2 members are missing" in status(first)
-    monitor.expect("MembersMissing", "NotLeading", "StoreUnavailable", may=["StandbyLags"])
+    monitor.expect("MembersMissing", "NotLeading", "StoreUnavailable")
     monitor.evaluate()
 
 

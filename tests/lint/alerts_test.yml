@@ -70,6 +70,9 @@ tests:
     input_series:
       - { series: 'dtss_replication_lag_seconds{job="dtss",instance="a:8080"}', values: 0x5 }
       - { series: 'dtss_replication_lag_seconds{job="dtss",instance="b:8080"}', values: 30x5 }
+      - { series: 'dtss_leader{job="dtss",instance="a:8080"}', values: 1x5 }
+      - { series: 'dtss_replication_lag_seconds{job="outage",instance="c:8080"}', values: 30x5 }
+      - { series: 'dtss_leader{job="outage",instance="c:8080"}', values: 0x5 }
     alert_rule_test:
       - eval_time: 3m
         alertname: DtssStandbyLags
@@ -333,6 +336,28 @@ tests:
             exp_annotations:
               summary: "a:8080 cannot read or write the file storage"
               description: "Tasks with uploads or artifacts wait. The scheduler's log has the error."
+  - name: a member stays stopped, and the cluster stays paused
+    interval: 1m
+    input_series:
+      - { series: 'up{job="dtss",instance="b:8080"}', values: 0x16 }
+      - { series: 'up{job="other",instance="c:9100"}', values: 0x16 }
+      - { series: 'dtss_cluster_members_missing{job="dtss",instance="a:8080"}', values: 0x16 }
+      - { series: 'dtss_paused{job="dtss",instance="a:8080"}', values: 1x16 }
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: DtssSchedulerDown
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss, instance: "b:8080" }
+            exp_annotations:
+              summary: "Prometheus cannot scrape the scheduler b:8080"
+              description: "Check its log and start it, or remove it from the scrape job."
+      - eval_time: 16m
+        alertname: DtssPaused
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss }
+            exp_annotations:
+              summary: "The scheduler is paused, so it starts no tasks and runs no schedules"
+              description: "It was started with --paused. Run `dtss cluster resume`."
   - name: a token expires soon
     interval: 1m
     input_series:
@@ -343,8 +368,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: dtss, role: worker }
             exp_annotations:
-              summary: "Tokens of the role worker that expire within 7 days: 1"
-              description: "Run `dtss token ls` to find them, and `dtss token rotate NAME` to renew one."
+              summary: "Tokens of the role worker that have expired or expire within 7 days: 1"
+              description: "Run `dtss token ls` to find them, then `dtss token rotate NAME` or `dtss token revoke NAME`."
   - name: a schedule skips times
     interval: 1m
     input_series:
@@ -353,7 +378,7 @@ tests:
       - eval_time: 12m
         alertname: DtssScheduleSkips
         exp_alerts:
-          - exp_labels: { severity: warning, job: dtss, instance: "a:8080", reason: running }
+          - exp_labels: { severity: warning, job: dtss, reason: running }
             exp_annotations:
               summary: "Scheduled times were skipped in the last hour, for the reason: running"
               description: "Run `dtss runs --skipped` to see them, with the backfill command that fills each gap."

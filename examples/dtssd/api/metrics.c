@@ -249,6 +249,13 @@ static void skipped_times(FILE *out, const struct dtss_node *node)
 	for (uint32_t i = DTSS_SLOT_MISSED; i < sizeof reasons / sizeof reasons[0]; i++)
 		fprintf(out, "dtss_schedule_skips_total{reason=\"%s\"} %llu\n", reasons[i],
 			(unsigned long long)dtss_node_skipped(node, i));
+	family(out, "schedule_skip_time_seconds", "gauge", "The latest skipped time by reason, in seconds since 1970.");
+	for (uint32_t i = DTSS_SLOT_MISSED; i < sizeof reasons / sizeof reasons[0]; i++) {
+		const long long last_s = dtss_node_last_skip(node, i) / 1000000000;
+
+		if (last_s != 0)
+			fprintf(out, "dtss_schedule_skip_time_seconds{reason=\"%s\"} %lld\n", reasons[i], last_s);
+	}
 }
 
 static void usage(FILE *out, const struct dtss_node *node)
@@ -315,7 +322,7 @@ static void file_storage(FILE *out, const struct file_service *f)
 
 static void expiring_tokens(FILE *out, const struct server *server)
 {
-	family(out, "tokens_expiring", "gauge", "Tokens that expire within 7 days, by role.");
+	family(out, "tokens_expiring", "gauge", "Tokens that expire within 7 days and expired worker tokens, by role.");
 #define ROLE_SAMPLE(role, value, name)                                                                                 \
 	fprintf(out, "dtss_tokens_expiring{role=\"" name "\"} %zu\n",                                                  \
 		auth_count_expiring(server->auth, role, server->now));
@@ -446,6 +453,8 @@ static void all(FILE *out, const struct server *server)
 	       server->metrics->started_s);
 	single(out, "leader", "gauge", "1 if this scheduler is the leader and its store accepts writes, otherwise 0.",
 	       info.state == DTSS_NODE_LEADING);
+	single(out, "paused", "gauge", "1 if the scheduler is paused until dtss cluster resume, otherwise 0.",
+	       (dtss_node_paused(server->node) & DTSS_PAUSE_OPERATOR) != 0);
 	single(out, "schedules_overdue", "gauge", "Schedules that have had no success for longer than expected.",
 	       dtss_node_overdue(server->node));
 	single(out, "leader_epoch", "gauge", "Leader epoch; increases each time a scheduler becomes the leader.",

@@ -31,7 +31,8 @@ size_t auth_count_expiring(const struct auth *a, uint32_t role, struct dtss_time
 	for (size_t i = 0; auth_in_use(a) && i < a->tokens.count; i++) {
 		const struct dtss_token *t = a->tokens.tokens[i];
 
-		if (t->expires_ns == 0 || !auth_is_current(t, now) || (t->flags & DTSS_TOKEN_INVITATION))
+		if (t->expires_ns == 0 || (t->flags & (DTSS_TOKEN_REVOKED | DTSS_TOKEN_INVITATION)) ||
+		    (!auth_is_current(t, now) && t->principal->role != DTSS_ROLE_WORKER))
 			continue;
 		count += (role == 0 || t->principal->role == role) && t->expires_ns - now.wall_ns < EXPIRY_NOTICE_NS &&
 			 t->expires_ns - now.wall_ns < now.wall_ns - t->created_ns;

@@ -160,8 +160,9 @@ static void add_shortages(struct shown_cluster *shown, const char **warnings, co
 		 "%zu %s missing; restart the failed schedulers, or %s to continue without them", missing,
 		 missing == 1 ? "member is" : "members are",
 		 raft_store_of(s) ? "run dtss cluster remove" : "send SIGHUP to the other schedulers");
-	snprintf(texts[1], SHORTAGE_CAP, "%zu %s within 7 days; see dtss token ls, and renew with dtss token rotate",
-		 expiring, expiring == 1 ? "token expires" : "tokens expire");
+	snprintf(texts[1], SHORTAGE_CAP,
+		 "%zu %s within 7 days; see dtss token ls, then run dtss token rotate or revoke", expiring,
+		 expiring == 1 ? "token has expired or expires" : "tokens have expired or expire");
 	add_warning(shown, warnings, missing ? texts[0] : NULL);
 	add_warning(shown, warnings, expiring ? texts[1] : NULL);
 	add_warning(shown, warnings, s->files ? file_service_full_warning(s->files, texts[2], SHORTAGE_CAP) : NULL);
