@@ -47,7 +47,7 @@ static void list_leftovers(const struct attempt *a, const struct leftovers *foun
 		sprintf(text + len, ", and %zu more", count - i);
 }
 
-/* A task that declares artifacts has said what it wants to keep, so only a near miss of a pattern is probably a mistake. */
+/* A task that declares artifacts has said what it wants to keep, so only a file that resembles them is probably a mistake. */
 void attempt_report_leftovers(const struct attempts *all, struct attempt *a, const struct leftovers *found)
 {
 	const size_t count = a->files.patterns.len > 0 ? found->near_misses : found->count;

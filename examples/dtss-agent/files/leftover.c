@@ -19,6 +19,8 @@ static struct search {
 	uint64_t *hashes;
 	size_t count, cap, entries_left;
 	uint64_t uploads, others; /* the patterns that match an unchanged upload, and those that match another file */
+	char suffixes[512];       /* those of the patterns and artifacts, as far as they fit, such as ".csv/.txt/" */
+	int has_link; /* An artifact is a link, so a file that matches no pattern may be kept as its target. */
 } search;
 
 /* The time of the last status change is not used, because a script often makes an upload executable. */
@@ -79,6 +81,22 @@ static int is_scratch(const char *full, const char *name, int is_directory)
 	return found;
 }
 
+/* Returns 1 if the path has one of the collected suffixes. Otherwise, it collects the suffix of a path that is kept. */
+static int match_suffix(const char *path, int is_kept)
+{
+	const char *name = basename(path), *dot = strrchr(name, '.');
+	const size_t len = strlen(search.suffixes);
+	char suffix[16];
+
+	if (!dot || dot == name || snprintf(suffix, sizeof suffix, "%s/", dot) >= (int)sizeof suffix)
+		return 0;
+	if (strstr(search.suffixes, suffix))
+		return 1;
+	if (is_kept && len + sizeof suffix <= sizeof search.suffixes)
+		memcpy(search.suffixes + len, suffix, strlen(suffix) + 1);
+	return 0;
+}
+
 /* Equal ranks are ordered by name, so that the message does not depend on the order of the directory. */
 static void add_leftover(struct leftovers *found, const char *path, uint64_t rank)
 {
@@ -101,7 +119,7 @@ static int visit(const char *full, const struct stat *st, int type, struct FTW *
 	const char *path = full + strlen(search.kept->dir) + (at->level > 0);
 	char plain[BUNDLE_PATH_LEN_MAX + 1], *name;
 	uint64_t patterns;
-	int is_upload, is_near_miss;
+	int is_upload, is_near_miss, is_similar;
 
 	if (search.entries_left-- == 0)
 		return FTW_STOP;
@@ -112,11 +130,13 @@ static int visit(const char *full, const struct stat *st, int type, struct FTW *
 			search.others |= matching_patterns(path);
 		return FTW_SKIP_SUBTREE;
 	}
+	search.has_link |= S_ISLNK(st->st_mode) && matching_patterns(path);
 	if (!S_ISREG(st->st_mode))
 		return FTW_CONTINUE;
 	patterns = matching_patterns(path);
 	is_upload = was_received(file_hash(path, st, 1));
 	*(is_upload ? &search.uploads : &search.others) |= patterns;
+	is_similar = match_suffix(path, patterns && !is_upload) && !search.has_link;
 	/* Before an upgrade, release 0.4 may have listed the file by its path alone. */
 	if (patterns || is_upload || was_received(file_hash(path, st, 0)) ||
 	    was_received(text_hash(TEXT_HASH, path, strlen(path))))
@@ -124,7 +144,7 @@ static int visit(const char *full, const struct stat *st, int type, struct FTW *
 	name = basename(pattern_narrow(plain, sizeof plain, path));
 	if (name[0] == '.')
 		name[0] = '_';
-	is_near_miss = matching_patterns(plain) != 0;
+	is_near_miss = matching_patterns(plain) != 0 || (is_similar && !is_scratch(full, full + at->base, 0));
 	search.found->near_misses += (size_t)is_near_miss;
 	if (is_near_miss || !is_scratch(full, full + at->base, 0))
 		add_leftover(search.found, path, is_near_miss ? UINT64_MAX : (uint64_t)st->st_size);
@@ -133,15 +153,23 @@ static int visit(const char *full, const struct stat *st, int type, struct FTW *
 
 void leftover_find(FILE *received, const struct bundle_source *kept, size_t entries_max, struct leftovers *ret)
 {
-	search = (struct search){ .kept = kept, .found = ret, .entries_left = entries_max };
-	ret->count = ret->near_misses = 0;
+	size_t known;
+
+	search = (struct search){ .kept = kept, .found = ret };
+	for (size_t i = 0; i < kept->count; i++)
+		(void)match_suffix(kept->patterns[i], 1);
 	while (received && grow_array(&search.hashes, &search.cap, search.count + 1, sizeof(uint64_t)) == 0 &&
 	       fread(search.hashes + search.count, sizeof(uint64_t), 1, received) == 1)
 		search.count++;
 	if (search.count)
 		qsort(search.hashes, search.count, sizeof(uint64_t), compare);
-	if (nftw(kept->dir, visit, TREE_DEPTH_MAX, FTW_PHYS | FTW_ACTIONRETVAL) != 0)
-		search.uploads = 0; /* An incomplete search may have missed a new file. */
+	do { /* A second pass is needed if a leftover may have come before the artifact that decides about it. */
+		known = strlen(search.suffixes) + (size_t)search.has_link;
+		search.entries_left = entries_max;
+		ret->count = ret->near_misses = 0;
+		if (nftw(kept->dir, visit, TREE_DEPTH_MAX, FTW_PHYS | FTW_ACTIONRETVAL) != 0)
+			search.uploads = 0; /* An incomplete search may have missed a new file. */
+	} while (ret->count > 0 && strlen(search.suffixes) + (size_t)search.has_link > known);
 	ret->unchanged = ffsll((long long)(search.uploads & ~search.others));
 	free(search.hashes);
 }

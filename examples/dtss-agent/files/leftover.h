@@ -13,7 +13,7 @@ struct leftovers {
 		uint64_t rank;
 		char path[BUNDLE_PATH_LEN_MAX + 1];
 	} named[LEFTOVERS_NAMED]; /* near misses, and then the largest files */
-	size_t near_misses;       /* leftovers that a wildcard has skipped because of a dot or a non-ASCII character */
+	size_t near_misses;       /* leftovers with an artifact's suffix, or that a wildcard has narrowly skipped */
 	int unchanged; /* 1 + the index of a pattern that matches nothing but unchanged uploads; 0: there is none */
 };
 

@@ -65,6 +65,10 @@ def files():
         ("touch done", {**data, "artifacts": ["d*"]}),
         ("echo 2 >>data", {**data, "artifacts": ["data"]}),
         ("touch out scratch", {"artifacts": ["out"]}),
+        ("touch a.csv b.csv .c.csv d.cs e.csv.gz", {"artifacts": ["a.csv"]}, "left_files", "left b.csv in"),
+        ("mkdir m; touch a.csv m/x.csv z.csv log.txt", {"artifacts": ["m"]}, "left_files", "left a.csv, z.csv in"),
+        ("touch 9.pt; ln -s 9.pt best.pt", {"artifacts": ["best.pt"]}),
+        ("touch a.o b.o", {"artifacts": ["a.o"]}),
         ("mkdir o; touch o/a o/.htaccess scratch", {"artifacts": ["o/*"]}, "left_files", "left o/.htaccess in"),
         ("touch cafe café", {"artifacts": ["caf?"]}, "left_files", "left café in"),
     )
