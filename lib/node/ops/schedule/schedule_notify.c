@@ -265,7 +265,7 @@ int schedule_task_ended(struct dtss_node *n, struct dtss_time now, const struct 
 	    (view->state == DTSS_TASK_SKIPPED && view->cause == DTSS_CAUSE_LEFT_OUT))
 		return expect_restart(n, now, one);
 	if (view->state == DTSS_TASK_SKIPPED || view->state == DTSS_TASK_CANCELLED ||
-	    n->ops->notify_default[0] == '\0' || (spec->notify_run != NULL && spec->notify_run[0] != '\0'))
+	    n->ops->notify_default[0] == '\0' || notice_wanted(spec, view->state))
 		return 0;
 	return node_notice_event(n, now, view,
 				 &(struct notice_event){ .schedule = one->plan.def.name, .is_default = 1 });
@@ -275,10 +275,13 @@ int schedule_run_ended(struct dtss_node *n, struct dtss_time now, const struct d
 {
 	struct node_schedule *one = notify_schedule_of(n, run->schedule, run->owner);
 	char detail[DTSS_NAME_LEN_MAX + 64];
+	int is_covered = 1;
 
 	if (one != NULL && run->state == DTSS_RUN_SUCCEEDED)
 		return expect_restart(n, now, one);
-	if (one == NULL || run->state != DTSS_RUN_FAILED || notify_has_command(one, UINT64_MAX))
+	for (size_t i = 0; one != NULL && i < plan_task_count(&one->plan.def); i++)
+		is_covered &= notice_wanted(&one->plan.task[i], DTSS_TASK_FAILED);
+	if (is_covered || run->state != DTSS_RUN_FAILED)
 		return 0;
 	(void)snprintf(detail, sizeof detail, "run %s has failed", run->name);
 	return notify_send(n, now, one, 0, run->scheduled_ns,

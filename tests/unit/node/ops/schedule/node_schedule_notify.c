@@ -204,6 +204,33 @@ START_TEST(a_workflow_succeeds_or_fails_as_a_whole)
 }
 END_TEST
 
+START_TEST(the_default_reports_a_failure_unless_every_task_does)
+{
+	static const struct {
+		uint32_t count;
+		const char *first;
+		uint64_t states;
+		int is_default;
+	} cases[] = { { 2, NULL, ON(FAILED), 1 }, { 2, "own", ON(SUCCEEDED), 1 }, { 2, "own", ON(FAILED), 0 },
+		      { 2, "own", 0, 0 },         { 1, "own", ON(SUCCEEDED), 1 }, { 1, "own", ON(FAILED), 0 } };
+	const struct dtss_task_spec tasks[] = {
+		{ .size = sizeof *tasks,
+		  .name = "x",
+		  .notify_run = cases[_i].first,
+		  .notify_on = cases[_i].first ? cases[_i].states : 0 },
+		{ .size = sizeof *tasks, .name = "y", .notify_run = "own", .notify_on = cases[_i].states }
+	};
+	const struct dtss_schedule def = {
+		.size = sizeof def, .name = "a", .when = "* * * * *", .task = tasks, .task_count = cases[_i].count
+	};
+
+	ck_assert_int_eq(dtss_node_notify_default(slots.node, "default"), 0);
+	slots_ask(&(struct dtss_schedule_request){ .what = DTSS_SCHEDULE_PUT, .schedule = &def }, 0);
+	slots_pass(61);
+	ck_assert_int_eq(strstr(notices(1), "default@default a failed") != NULL, cases[_i].is_default);
+}
+END_TEST
+
 Suite *suite_unit_node_schedule_notify(void)
 {
 	Suite *suite = suite_create("unit/node_schedule_notify");
@@ -217,6 +244,7 @@ Suite *suite_unit_node_schedule_notify(void)
 	tcase_add_loop_test(tcase, a_command_for_successes_is_not_run_for_an_overdue_schedule, 0, 2);
 	tcase_add_test(tcase, the_period_counts_only_while_the_schedule_may_run);
 	tcase_add_test(tcase, a_workflow_succeeds_or_fails_as_a_whole);
+	tcase_add_loop_test(tcase, the_default_reports_a_failure_unless_every_task_does, 0, 6);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
