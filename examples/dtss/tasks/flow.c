@@ -50,7 +50,13 @@ int task_is_left_out(const json_t *task)
 int task_is_allowed_failure(const json_t *task)
 {
 	const int state = dtss_task_state_parse(task_text(task, "state"));
+	const json_t *warning;
+	size_t i;
 
+	json_array_foreach (json_object_get(task, "warnings"), i, warning)
+		if (json_is_true(json_object_get(task, "strict")) &&
+		    strcmp(task_text(warning, "code"), dtss_reason_code(DTSS_WARNING_CANCELLED_INDEX)) == 0)
+			return 0;
 	return json_is_true(json_object_get(task, "allow_failure")) &&
 	       (state == DTSS_TASK_FAILED || state == DTSS_TASK_EXPIRED || state == DTSS_TASK_QUARANTINED);
 }

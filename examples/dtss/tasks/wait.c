@@ -365,20 +365,20 @@ static int tell(struct wait *w, const struct task_set_one *one)
 {
 	char sentence[SENTENCE_MAX], remark[SENTENCE_MAX], end[64];
 	const char *words;
-	const int allowed = one->may_fail && (one->state == DTSS_TASK_FAILED || one->state == DTSS_TASK_EXPIRED ||
-					      one->state == DTSS_TASK_QUARANTINED);
-	int quiet;
+	int allowed = one->may_fail && (one->state == DTSS_TASK_FAILED || one->state == DTSS_TASK_EXPIRED ||
+					one->state == DTSS_TASK_QUARANTINED);
+	int quiet, is_skipped = one->state == DTSS_TASK_SKIPPED;
 
-	if (one->state == DTSS_TASK_SKIPPED) {
-		if (look_at(w, one->id) != 0)
-			return -1;
-		if (wait_as_meant(w->cli, w->call.json, &w->meant)) {
-			w->set->harmless[DTSS_TASK_SKIPPED] += (size_t)task_is_left_out(w->call.json);
-			if (w->cli->json)
-				print_json(w->call.json);
-			return 0;
-		}
+	if ((is_skipped || allowed) && look_at(w, one->id) != 0)
+		return -1;
+	if (is_skipped && wait_as_meant(w->cli, w->call.json, &w->meant)) {
+		w->set->harmless[DTSS_TASK_SKIPPED] += (size_t)task_is_left_out(w->call.json);
+		if (w->cli->json)
+			print_json(w->call.json);
+		return 0;
 	}
+	/* Only the finished task shows whether strict has overruled allow_failure. */
+	allowed = allowed && (task_number(w->call.json, "id") != one->id || task_is_allowed_failure(w->call.json));
 	w->failed += one->state != DTSS_TASK_SUCCEEDED && !allowed;
 	w->set->harmless[one->state] += (size_t)allowed;
 	quiet = one->state == DTSS_TASK_SUCCEEDED || !is_told(w) || (allowed && ++w->allowed > JOBS_TOLD_MAX);

@@ -90,18 +90,22 @@ static void print_note(const char *title, const char *text)
 	printf("%s%s", clean[0] ? title : "", clean);
 }
 
-/* Adds the details of the task's last attempt to the scheduler's explanation, if they can be had. Returns the task, or NULL. */
-static json_t *print_attempt(const struct cli *cli, const json_t *answer)
+/* Prints the scheduler's explanation, and the details of the last attempt if they can be had. Returns the task, or NULL. */
+static json_t *print_attempt(const struct cli *cli, const json_t *answer, const char *text)
 {
 	const char *why = task_text(answer, "why");
 	const int is_active = strcmp(why, "running") == 0 || strcmp(why, "leased") == 0;
 	struct call call = { .quiet = 1 };
 	char remark[SENTENCE_MAX];
 	json_t *task = NULL;
+	int is_marked;
 
-	if (call_ask_task(cli, &call, task_number(answer, "id")) == 0)
+	if (!cli->at && call_ask_task(cli, &call, task_number(answer, "id")) == 0)
 		task = json_incref(call.json);
-	if (task && (is_active || strcmp(why, "delayed") == 0 ||
+	/* The scheduler counts all indices of a marked array as succeeded, although none has run. */
+	is_marked = task && json_object_get(task, "indices") && task_reason(task) == DTSS_REASON_MARKED;
+	fputs(is_marked ? task_text(task, "state") : text, stdout);
+	if (task && (is_active || strcmp(why, "delayed") == 0 || is_marked ||
 		     (strcmp(why, "finished") == 0 && !json_object_get(answer, "indices")))) {
 		const int state = dtss_task_state_parse(task_text(call.json, "state"));
 
@@ -161,8 +165,7 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 		printf("%lld: ", (long long)task_number(answer, "id"));
 	if (cli->at)
 		printf("%s: ", task_text(answer, "time"));
-	fputs(clean, stdout);
-	task = cli->at ? NULL : print_attempt(cli, answer);
+	task = print_attempt(cli, answer, clean);
 	print_links(cli, answer);
 	putchar('\n');
 	warnings_show(task, "  warning ");

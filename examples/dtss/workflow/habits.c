@@ -28,7 +28,10 @@ static void warn_placeholder(struct workflow *w, const struct node *n, const cha
 {
 	const char *last = strrchr(name, '.') ? strrchr(name, '.') + 1 : name;
 
-	if (!json_object_get(w->parameters, last))
+	if (strcmp(name, "item") == 0 && !json_object_get(w->parameters, name))
+		workflow_warn(w, n, DTSS_WARNING_LITERAL_VALUE,
+			      "{{ item }} stays literal; with \"for_each:\", read $DTSS_ITEM in a script");
+	else if (!json_object_get(w->parameters, last))
 		workflow_warn(w, n, DTSS_WARNING_LITERAL_VALUE,
 			      "{{ %s }} stays literal, because dtss has no templates; declare a parameter under "
 			      "\"set:\", or read the scheduled time from $DTSS_SLOT_LOCAL in a script",

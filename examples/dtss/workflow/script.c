@@ -94,10 +94,20 @@ static int sets_errexit(const char *text)
 	return 0;
 }
 
+/* Returns 1 for a line such as day=$1 or text="a b", which runs no command. last points to its last character. */
+static int is_assignment(const char *line, const char *last)
+{
+	const char *value = line + strspn(line, IDENTIFIER) + 1;
+
+	if (value[-1] == '=' && (*value == '"' || *value == '\''))
+		return value + 1 + strcspn(value + 1, "\"'`(") == last && *last == *value;
+	return value[-1] == '=' && value + strcspn(value, BLANKS "\"'`(;|&\\") == last + 1;
+}
+
 /* A line that ends with an operator or a backslash continues on the next line. */
 static int has_several_commands(const char *text)
 {
-	int complete = 0;
+	int complete = 0, started = 0;
 
 	for (text += strspn(text, BLANKS); *text; text += strspn(text, BLANKS)) {
 		size_t len = strcspn(text, "\n"), last = len - 1;
@@ -106,7 +116,8 @@ static int has_several_commands(const char *text)
 			last--;
 		if (text[0] != '#' && complete)
 			return 1;
-		if (text[0] != '#')
+		started |= text[0] != '#' && !is_assignment(text, text + last);
+		if (text[0] != '#' && started)
 			complete = !strchr("\\|", text[last]) && !(last > 0 && strncmp(text + last - 1, "&&", 2) == 0);
 		text += len;
 	}

@@ -8,6 +8,7 @@
 #include "common/json/json_container.h"
 #include "dtss/files/files.h"
 #include "dtss/tasks/flow.h"
+#include "dtss/workflow/timing.h"
 
 /* Combines the keys of a mapping into settings, and the settings of the file and of a task into a task. */
 
@@ -28,6 +29,9 @@ static int refuse_key(const struct workflow *w, const struct node *name, const s
 	if (key)
 		return workflow_wrong(w, name, "%s cannot be set on a task; move it to the top level", name->text);
 	(void)workflow_key_hint(name->text, scope, hint, sizeof hint);
+	for (size_t i = 0; hint[0] != ';' && timing_option(i); i++)
+		if (workflow_key_equal(name->text, timing_option(i)->option.name))
+			snprintf(hint, sizeof hint, "; move it under the top-level \"schedule:\"");
 	if (node_is_empty(value) && !hint[0]) /* In {run: cp a, b c}, YAML ends the command at the comma. */
 		snprintf(hint, sizeof hint, "; inside {}, put a string that contains a comma in quotes");
 	return workflow_wrong(w, name, "unknown key \"%s\"%s", name->text, hint);

@@ -128,7 +128,9 @@ HIDING = ["cat missing | gzip >d.gz", "a; b", "cd x; make", "echo x | jq . | b",
 CHECKING = ["a && b", "a || b", "a;", "echo x | mail ops", "sleep 1; a", "set -e; a; b", "a || true; b", "a; exit 0",
             "a 'x | y; z' \"|\" \\| \\;", "a $(b | c) `d; e`", "set -eo pipefail; a | b", "X=1; a", "a >| out",
             "for x in 1 2; do a; done", "case $x in a|b) c;; esac", "a; s=$?; b; exit $s", "a # b | c", "# a | b\nc",
-            "set -e\na <<END\nx | y\nEND", "#!/bin/sh\na | b", ["sh", "-c", "a | b"]]
+            "set -e\na <<END\nx | y\nEND", "#!/bin/sh\na | b", ["sh", "-c", "a | b"],
+            "day=2027-01-01\necho $day", "d=${X%T*}\ne=\n# c\nf='a b'\ng=\"$d $e\"\na"]
+SEVERAL = ["x=$(a)\nb", 'x="`a`"\nb', "x=1 a\nb", 'x="1" a "2"\nb', "a\nx=1", "a &&\nx=1\nb", "x=1\na\nb"]
 
 
 def files_warn_with_codes():
@@ -137,6 +139,10 @@ def files_warn_with_codes():
 
     for script in HIDING:
         has(script + check({"tasks": {"a": script}}), "w.json:3: warning: a pipe or a list")
+    for script in SEVERAL:
+        has(script + check({"tasks": {"a": script}}), "w.json:3: warning: a script with several lines")
+    has(check({"tasks": {"a": "echo {{item}}"}}), "read $DTSS_ITEM")
+    has(check({"expect": "26h", "tasks": {"a": "x"}}, status=1), '"expect"; move it under the top-level "schedule:"')
     for script in CHECKING:
         same((script, check({"tasks": {"a": script}})), (script, ""))
     same(check({"tasks": {"a": {"if": "ls | grep x", "until": "a | b"}, "b": {"run": "a | b", "shell": "sh"}}}), "")
@@ -188,13 +194,19 @@ def tasks_warn_about_their_control_flow():
     same(codes(server.wait_state(loop, "succeeded")), ["no_result"])
 
     for strict in False, True:
-        array = server.submit(array="0-1", allow_failure=True, strict=strict,
+        array = server.submit(array="0-1", allow_failure=True, strict=strict, labels={"group": f"g{strict}"},
                               argv=["sh", "-c", "[ $DTSS_ARRAY_INDEX = 0 ] || exec sleep 600"])
         dependent = server.submit(after=[array])
         server.wait_state(array + 2, "running")
+        waiter = server.spawn("wait", array)
         server.dtss("cancel", f"{array}[1]")
+        for text in waiter.finish(int(strict))[1], server.dtss("graph", f"g{strict}"):
+            same((text, "(allowed)" in text), (text, not strict))
         server.wait_state(dependent, "skipped" if strict else "succeeded")
         same(codes(server.wait_state(array, "failed")), ["cancelled_index"])
+    marked = int(server.dtss("mark", array, "succeeded", "--reason", "by hand"))
+    server.wait_state(marked, "succeeded")
+    same(server.dtss("why", marked), "succeeded; marked as succeeded: by hand\n")
     array = server.submit(array="0-9", allow_failure=True, max_failed=1, argv=["false"])
     same(codes(server.wait_state(array, "failed")), [])
 
