@@ -142,10 +142,11 @@ void fair_set_weight(struct dtss_sched *s, struct queue *q, uint32_t weight)
 	line_resort_queue(s, q);
 }
 
-void fair_set_closed(struct dtss_sched *s, struct queue *q, int closed)
+void fair_set_closed(struct dtss_sched *s, struct queue *q, enum queue_gate closed)
 {
-	if (q->fair.closed == (closed != 0))
+	if (q->fair.closed == closed)
 		return;
-	q->fair.closed = closed != 0;
+	s->due_at_once |= closed < q->fair.closed;
+	q->fair.closed = (uint8_t)closed;
 	line_resort_queue(s, q);
 }

@@ -9,8 +9,14 @@
 
 /* --- fair.c: the usage of queues and tenants --- */
 void fair_set_weight(struct dtss_sched *s, struct queue *q, uint32_t weight); /* 0: none */
-/* Hides all tasks of the queue from dispatch, or shows them again. Their order is kept. */
-void fair_set_closed(struct dtss_sched *s, struct queue *q, int closed);
+enum queue_gate { QUEUE_OPEN, QUEUE_ONLY_NOTICES, QUEUE_CLOSED };
+/* Hides tasks of the queue from dispatch, or shows them again. Their order is kept. */
+void fair_set_closed(struct dtss_sched *s, struct queue *q, enum queue_gate closed);
+/* Returns 1 if the queue hides its tasks with this requirement. */
+static inline int fair_hides(const struct queue *q, const struct requirement *n)
+{
+	return q->fair.closed > (n->pool.is_notice ? QUEUE_ONLY_NOTICES : QUEUE_OPEN);
+}
 /* Adds 1 or -1 to the ready tasks or to the running attempts of the task's queue and tenant. */
 void fair_count_ready(struct dtss_sched *s, const struct task *t, int change);
 void fair_count_running(struct dtss_sched *s, const struct task *t, int change);

@@ -9,14 +9,15 @@ int gate_closed(const struct dtss_sched *s, struct dtss_time now, const struct t
 	(void)now;
 	if (avoid_applies(s, t) && avoid_awaited(s, t))
 		return 1;
-	return t->queue->fair.closed || (t->kin != NULL && array_gate(s, t) != GATE_OPEN) /* S35 */ ||
+	return fair_hides(t->queue, t->lane->requirement) ||
+	       (t->kin != NULL && array_gate(s, t) != GATE_OPEN) /* S35 */ ||
 	       (t->limits != NULL && (limit_closed(t) || (s->fair.starved && limit_kept(s, t)))) /* S16, L4 */;
 }
 
 int gate_divert(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	(void)now;
-	DTSS_ASSERT(!t->queue->fair.closed); /* Dispatch does not see the tasks of a closed queue. */
+	DTSS_ASSERT(!fair_hides(t->queue, t->lane->requirement));
 	if (avoid_applies(s, t) && avoid_awaited(s, t))
 		return avoid_divert(s, t);
 	if (array_gate(s, t) == GATE_OPEN)

@@ -103,7 +103,7 @@ struct fair_queue {
 	struct tenant keyless;
 	uint32_t weight;  /* 0: none */
 	uint32_t keyed;   /* tenants with a fair key */
-	uint8_t closed;   /* 1: none of its tasks may start */
+	uint8_t closed;   /* enum queue_gate */
 	uint8_t by_owner; /* 1: its tenants are owners, and the keyless tenant has no tasks */
 	struct owner_queue owners;
 };

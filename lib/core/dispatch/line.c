@@ -47,7 +47,7 @@ static void line_resort(struct dtss_sched *s, struct line *line)
 	if (line->listed != NULL)
 		heap_delete(line->listed, &line->node, line->listed == &heaps[1] ? line_sooner : line_older);
 	s->fair.unordered -= line->unordered;
-	line->listed = line->first != NULL && !line->queue->fair.closed ? &heaps[weighted] : NULL;
+	line->listed = line->first != NULL && !fair_hides(line->queue, n) ? &heaps[weighted] : NULL;
 	line->unordered = line->listed != NULL && (weighted || line->aged);
 	s->fair.unordered += line->unordered;
 	if (line->listed != NULL)

@@ -72,7 +72,7 @@ static struct task *order_queue(const struct order *o, int aged)
 static struct task *order_tenant(const struct order *o, struct task *best, int32_t priority)
 {
 	for (const struct lane *lane = best->queue->fair.keyless.lanes; lane != NULL; lane = lane->next) {
-		if (lane->requirement->parked && !o->parked_too)
+		if ((lane->requirement->parked && !o->parked_too) || fair_hides(best->queue, lane->requirement))
 			continue;
 		for (const struct lane *each = lane; each != NULL; each = each->aged) {
 			struct task *t = line_next_tenant(each->line);

@@ -166,7 +166,7 @@ static struct task *overtaken_owner(const struct order *o, const struct task *t)
 		for (const struct lane *each = lane; each != NULL; each = each->aged) {
 			struct task *large = line_next_tenant(each->line);
 
-			if (large != NULL && order_by_tenant(large, t) &&
+			if (large != NULL && !fair_hides(t->queue, lane->requirement) && order_by_tenant(large, t) &&
 			    (best == NULL || large->ready.id < best->ready.id) && is_overtaken(o, large))
 				best = large;
 		}

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/fair.h"
 #include "core/limit/limit.h"
 
 /*
@@ -40,7 +41,7 @@ static int limiter_blocks(const struct limiter *g, const struct dtss_time *now)
 const struct limiter *limit_blocker(const struct task *t, const struct dtss_time *now)
 {
 	const struct limit_use *u = t->limits;
-	const struct limit *queue = t->queue->limit;
+	const struct limit *queue = fair_hides(t->queue, t->lane->requirement) ? t->queue->limit : NULL;
 
 	for (int kind = 0; queue && kind < LIMITER_KINDS; kind++)
 		if (limiter_blocks(&queue->limiters[kind], now))

@@ -220,6 +220,18 @@ static int limiter_full(const struct dtss_sched *s, const struct limiter *g)
 	return g->limit->paused || (g->quota.count && g->running >= g->quota.count);
 }
 
+/* S16: a notification may take one place beyond the concurrency limit, because it may report the tasks that fill the queue. */
+static enum queue_gate limit_queue_gate(const struct dtss_sched *s, const struct limit *l)
+{
+	const struct limiter *g = &l->limiters[LIMITER_CONCURRENCY];
+
+	if (l->limiters[LIMITER_RATE].closed || l->paused)
+		return QUEUE_CLOSED;
+	if (!g->closed)
+		return QUEUE_OPEN;
+	return g->running == g->quota.count && sched_since(s, RULES_0_5) ? QUEUE_ONLY_NOTICES : QUEUE_CLOSED;
+}
+
 void limiter_refresh(struct dtss_sched *s, struct limiter *g)
 {
 	struct limit *l = g->limit;
@@ -228,12 +240,9 @@ void limiter_refresh(struct dtss_sched *s, struct limiter *g)
 	g->closed = closed;
 	if (g->kind == LIMITER_RATE)
 		bucket_arm(s, l);
-	if (!changed)
-		return;
 	if (l->type == LIMIT_QUEUE)
-		fair_set_closed(s, l->queue,
-				l->limiters[LIMITER_CONCURRENCY].closed || l->limiters[LIMITER_RATE].closed);
-	if (closed)
+		fair_set_closed(s, l->queue, limit_queue_gate(s, l));
+	if (!changed || closed)
 		return;
 	s->due_at_once = 1; /* This must not depend on waiters, because a restored engine has none. */
 	waiters_wake(s, g);
