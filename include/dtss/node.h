@@ -536,7 +536,8 @@ DTSS_API int dtss_node_resume(struct dtss_node *node, struct dtss_time now);
 DTSS_API uint64_t dtss_node_skipped(const struct dtss_node *node, uint32_t reason);
 /* Since 0.5. Returns the latest time among the schedules whose last skip had that reason, or 0. Only a leader knows it. */
 DTSS_API int64_t dtss_node_last_skip(const struct dtss_node *node, uint32_t reason);
-/* Since 0.5. For a log: returns 1 and a warning, once for each schedule that has begun to skip or is overdue, and then 0. */
+/* Since 0.5. For a log: returns 1 and a warning, once for each schedule that has begun to skip or is overdue, and for
+ * undelivered notifications, and then 0. */
 DTSS_API int dtss_node_skipping(struct dtss_node *node, struct dtss_warning *ret_warning);
 /* Since 0.5. Returns the number of overdue schedules, which is 0 unless the node leads. */
 DTSS_API uint64_t dtss_node_overdue(const struct dtss_node *node);

@@ -114,7 +114,7 @@ def test_schedules(monitor):
     s.dtss("schedule", "rm", "hung")
     monitor.expect("ScheduleSkips")
     monitor.expect(minutes=54)
-    s.dtss("schedule", "add", "late", "--cron", "@yearly", "--expect", "2s", "--", "true")
+    s.dtss("schedule", "add", "late", "--on-signal", "go", "--expect", "2s", "--", "true")
     wait_for(s, "schedules_overdue", 1)
     s.dtss("schedule", "resume", "paused")
     skips("paused")

@@ -120,7 +120,7 @@ def indices(r):
 
 def cron(r):
     """The month is half a year away, so the schedule does not fire during the test."""
-    minutes = ",".join(map(str, sorted(r.sample(range(60), length(r, 1, 40)))))
+    minutes = ",".join(map(str, sorted(r.sample(range(60), length(r, 2, 40)))))
     return f"{minutes} {r.randrange(24)} {r.randint(1, 28)} {(time.gmtime().tm_mon + 5) % 12 + 1} *"
 
 

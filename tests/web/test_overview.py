@@ -34,7 +34,7 @@ def test_problems_come_first_and_leave_when_solved(page, new_cluster):
 
 
 def test_an_overdue_schedule_needs_attention(page, cluster):
-    cluster.shell("dtss schedule add backup --cron @yearly --expect 1ms -- true; "
+    cluster.shell("dtss schedule add backup --on-signal go --expect 1ms -- true; "
                   "until dtss schedule show backup --json | grep -q overdue; do sleep 0.05; done")
     page.open(cluster)
     assert "no success since" in page.find(".problem", "Schedule backup is overdue").text

@@ -351,7 +351,8 @@ static const struct json_field schedule_fields[] = {
 	  AT(expect_ms),
 	  .max = DTSS_DURATION_MS_MAX,
 	  .since = "0.5",
-	  .about = "The schedule is overdue, and notifies, after this long without a successful run",
+	  .about =
+		  "The schedule is overdue, and notifies, after this long without a successful run; 0: never (default: the stored value)",
 	  .option = { "expect", "DURATION", "warn and notify if no run succeeds for DURATION, e.g. 26h" } },
 	{ .name = "begin",
 	  .kind = &kind_time,

@@ -87,7 +87,8 @@ static int take_stored(void *ctx, const json_t *view)
 	if (rc != 0) /* Somebody may have just removed the schedule. */
 		return cells_is_plain_404(&d->call) ? json_object_del(d->stored, name) : report(d, name);
 	if (is_wanted)
-		return copy_description(definition, d->call.json);
+		return schedule_state_expect(json_object_get(d->wanted, name), view) |
+		       copy_description(definition, d->call.json);
 	if (strcmp(task_text(d->call.json, "project"), d->project) != 0)
 		return 0;
 	return json_object_set_new(d->gone, name, json_copy(definition)) == 0 ?

@@ -81,6 +81,13 @@ json_t *schedule_definition(const json_t *view)
 	return definition;
 }
 
+int schedule_state_expect(json_t *definition, const json_t *stored)
+{
+	if (!json_object_get(stored, "expect_ms") || json_object_get(definition, "expect_ms"))
+		return 0;
+	return json_object_set_new(definition, "expect_ms", json_integer(0)) == 0 ? 0 : out_of_memory();
+}
+
 static int put(struct cli *cli, struct call *call, const json_t *schedule, int is_new)
 {
 	char *body = json_dumps(schedule, JSON_COMPACT);

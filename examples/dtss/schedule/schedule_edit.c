@@ -226,6 +226,8 @@ int command_schedule_edit(struct cli *cli)
 		status = schedule_check_options(cli, has_workflow, cli->operand_count > 1);
 		rc = status == CLI_OK && old ? merge(cli, definition, old) : -1;
 	}
+	if (rc == 0)
+		rc = schedule_state_expect(definition, old);
 	if (rc == 0 && owner)
 		rc = hand_over(cli, definition, owner);
 	if (rc == 0 && !cli->file && json_object_get(definition, "tasks") &&

@@ -65,6 +65,15 @@ static void when_text(const struct cli *cli, const json_t *schedule, const char 
 		snprintf(buf, 32, "%s", task_text(schedule, member));
 }
 
+static void warn_of_last_run(const json_t *schedule, const json_t *run_or_task)
+{
+	const json_t *warnings = json_object_get(run_or_task, "warnings");
+
+	for (size_t i = 0; i < json_array_size(warnings); i++)
+		say("warning: schedule %s: %s", task_text(schedule, "name"),
+		    task_text(json_array_get(warnings, i), "message"));
+}
+
 /* Makes the run with the latest scheduled time the schedule's last run, and writes its state. Returns 0 without a record. */
 static int take_latest_run(const struct cli *cli, json_t *schedule, char *buf, size_t cap)
 {
@@ -77,6 +86,7 @@ static int take_latest_run(const struct cli *cli, json_t *schedule, char *buf, s
 	run = json_array_get(runs, 0);
 	if (run) {
 		snprintf(buf, cap, "%s", task_text(run, "state"));
+		warn_of_last_run(schedule, run);
 		(void)json_object_set(schedule, "last", json_object_get(run, "scheduled"));
 		(void)json_object_set(schedule, "last_group", json_object_get(run, "name"));
 		(void)json_object_set(schedule, "last_task", json_object_get(run, "id"));
@@ -109,6 +119,8 @@ static void result_text(const struct cli *cli, json_t *schedule, char *buf, size
 			 strcmp(task_text(call.json, "state"), "failed") == 0 ? ", " : "",
 			 strcmp(task_text(call.json, "state"), "failed") == 0 ? end : "");
 		id = task_number(call.json, "retried_by");
+		if (id <= 0)
+			warn_of_last_run(schedule, call.json);
 	}
 	call_fini(&call);
 }

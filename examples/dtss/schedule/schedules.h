@@ -17,6 +17,8 @@ int schedules_each(struct cli *cli, int (*take)(void *ctx, const json_t *schedul
 int schedule_put(struct cli *cli, struct call *call, json_t *schedule, int is_new);
 /* The members that a client may send, of what the API shows. NULL: out of memory. */
 json_t *schedule_definition(const json_t *view);
+/* The scheduler keeps an omitted expect_ms, so this sets it to 0 if only stored has it. Returns 0, or -1 after an error message. */
+int schedule_state_expect(json_t *definition, const json_t *stored);
 /* Takes the first word of "schedule add NAME --every 5s -- COMMAND". 1: it did; 0: the words are the command. */
 int schedule_take_name(struct cli *cli, char **words, int count);
 /* Gives cli's task the current directory, which it must then use on this machine. 0, or -1 after an error message. */

@@ -299,6 +299,8 @@ static void put_send(struct exchange *x, const struct dtss_schedule *stored)
 	struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &what };
 
 	request.workflow = json_object_size(put->description) > 0 ? &put->workflow : NULL;
+	if (stored && !json_object_get(put->body, "expect_ms")) /* A client of 0.4 omits it when it edits a schedule. */
+		schedule.expect_ms = stored->expect_ms;
 	if (json_read_schedule(&put->reader, put->body, stored, &schedule) != 0)
 		reply_problem(x, &put->reader.problem);
 	else
@@ -339,7 +341,7 @@ void api_schedules_put(struct exchange *x)
 	put->body = json_read_text(&put->reader, x->body ? x->body : "", x->body_len);
 	if (!put->body || read_description(put) != 0)
 		reply_problem(x, &put->reader.problem);
-	else if (!query.is_new && json_schedule_lacks_command(put->body))
+	else if (!query.is_new && (json_schedule_lacks_command(put->body) || !json_object_get(put->body, "expect_ms")))
 		ask_stored(x, json_string_value(json_object_get(put->body, "name")));
 	else
 		put_send(x, NULL);

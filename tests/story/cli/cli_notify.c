@@ -80,6 +80,42 @@ START_TEST(a_full_agent_runs_one_notification_at_a_time)
 }
 END_TEST
 
+/* The fair key puts the other task ahead of the notifications. */
+START_TEST(a_full_queue_runs_one_notification_at_a_time)
+{
+	open_with_agent(NULL);
+	expect("dtss queue set default --concurrency 1 2>/dev/null; dtss submit -- sleep 600 >/dev/null; "
+	       "until dtss ls --state running | grep -q .; do sleep 0.05; done; "
+	       "dtss submit --name other --fair-key k -- true >/dev/null; "
+	       "for i in a b; do dtss cancel $(dtss submit --name $i --notify-run "
+	       "'touch $DTSS_ENDED_NAME; until [ -e go ]; do sleep 0.05; done' -- true); done >/dev/null; "
+	       "until [ -e a ]; do sleep 0.05; done; "
+	       "dtss ls --state ready --columns name | sort; touch go; dtss wait --name notice; ls b; "
+	       "dtss ls --state ready --columns name; dtss cancel 2 1 >/dev/null",
+	       "notice\nother\nb\nother\n");
+	cli_teardown();
+}
+END_TEST
+
+START_TEST(a_schedule_keeps_its_expectation_and_shows_its_last_warnings)
+{
+	open_with_agent(NULL);
+	expect("e() { dtss schedule show $1 --json | grep -c expect_ms; }; "
+	       "dtss schedule add a --cron @daily --expect 26h -- true >/dev/null; "
+	       "curl -sf $DTSS_URL/v1/schedules -H 'Content-Type: application/json' "
+	       "-d '{\"name\":\"a\",\"cron\":\"@daily\",\"task\":{\"argv\":[\"true\"]}}' >/dev/null; e a; "
+	       "dtss schedule edit a --expect '' >/dev/null; e a; "
+	       "for x in ', expect: 26h' ''; do "
+	       "echo \"{name: w, schedule: {cron: '@daily'$x}, tasks: {t: {run: [sh, -c, 'sleep 60 &']}}}\" >w.yaml; "
+	       "dtss apply w.yaml >/dev/null; e w; done; "
+	       "dtss schedule edit a --cwd '' -- cp /bin/sh out >/dev/null; dtss schedule fire a w >/dev/null; "
+	       "dtss wait 1 2 2>/dev/null; dtss schedule ls 2>&1 >/dev/null | cut -d ' ' -f 1-4; "
+	       "dtss schedule show a 2>&1 | grep -c 'task 1 left out'",
+	       "1\n0\n1\n0\ndtss: warning: schedule a:\ndtss: warning: schedule w:\n1\n");
+	cli_teardown();
+}
+END_TEST
+
 START_TEST(a_notification_gets_the_uploads)
 {
 	open_with_agent(NULL);
@@ -99,7 +135,7 @@ END_TEST
 START_TEST(the_default_command_reports_failed_and_overdue_schedules)
 {
 	open_with_agent("notify_run = echo $DTSS_ENDED_SCHEDULE $DTSS_ENDED_STATE $DTSS_ENDED_EXIT_CODE && ls\n");
-	expect("touch mine; dtss schedule add a --cron @yearly --queue q -- sh -c 'exit 3' >/dev/null 2>&1; "
+	expect("touch mine; dtss schedule add a --on-signal go --queue q -- sh -c 'exit 3' >/dev/null 2>&1; "
 	       "dtss wait $(dtss schedule fire a) 2>/dev/null; dtss wait 2; dtss logs 2; "
 	       "dtss schedule edit a --expect 100ms >/dev/null 2>&1; "
 	       "until dtss wait 3 2>/dev/null; do sleep 0.05; done; dtss logs 3; "
@@ -120,6 +156,8 @@ Suite *suite_story_cli_notify(void)
 	tcase_add_test(tcase, an_end_is_told_with_what_happened);
 	tcase_add_test(tcase, each_end_is_told_once);
 	tcase_add_test(tcase, a_full_agent_runs_one_notification_at_a_time);
+	tcase_add_test(tcase, a_full_queue_runs_one_notification_at_a_time);
+	tcase_add_test(tcase, a_schedule_keeps_its_expectation_and_shows_its_last_warnings);
 	tcase_add_test(tcase, a_notification_gets_the_uploads);
 	tcase_add_test(tcase, the_default_command_reports_failed_and_overdue_schedules);
 	suite_add_tcase(suite, tcase);

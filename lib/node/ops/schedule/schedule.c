@@ -246,8 +246,25 @@ void schedule_cancel_others(struct dtss_node *n, struct dtss_time now, struct no
 	slots->live_count = 1;
 }
 
+/*
+ * A slot that came before the living task was even submitted did not overlap with it: it is behind, and waits for its turn.
+ * 1: that is so; DTSS_E_NOMEM.
+ */
+static int slot_behind(struct dtss_node *n, struct node_schedule *one, int64_t came_ns)
+{
+	struct slots *slots = &one->slots;
+
+	if (one->plan.def.each != NULL)
+		return schedule_each_behind(n, one, came_ns);
+	slots_prune(n, one);
+	if (slots->live_count > 0 && workflow_run_is_active(n, one, slots->live[slots->live_count - 1]))
+		return workflow_run_since(n, one, slots->live[slots->live_count - 1], came_ns);
+	return slots->live_count > 0 ? schedule_task_since(n, slots->live[slots->live_count - 1], came_ns) : 0;
+}
+
 /* It is time for a slot: 0, or DTSS_E_NOMEM, and nothing was done. */
-static int schedule_run(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns)
+static int schedule_run(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, int64_t slot_ns,
+			int64_t came_ns)
 {
 	struct slots *slots = &one->slots;
 	uint64_t runs = slots->runs;
@@ -269,12 +286,16 @@ static int schedule_run(struct dtss_node *n, struct dtss_time now, struct node_s
 		schedule_cancel_others(n, now, one, runs);
 		return rc;
 	}
+	rc = slot_behind(n, one, came_ns); /* After downtime, several times come at once; no run has taken too long. */
+	if (rc < 0)
+		return rc;
 	if (one->plan.def.overlap == DTSS_OVERLAP_QUEUE && slots->queued_ns == 0)
 		slots->queued_ns = slot_ns;
 	else if (one->plan.def.overlap == DTSS_OVERLAP_QUEUE)
-		schedule_skip(n, now, one, slots->queued_ns, DTSS_SLOT_RUNNING), slots->queued_ns = slot_ns;
+		schedule_skip(n, now, one, slots->queued_ns, rc ? DTSS_SLOT_MISSED : DTSS_SLOT_RUNNING),
+			slots->queued_ns = slot_ns;
 	else
-		schedule_skip(n, now, one, slot_ns, DTSS_SLOT_RUNNING);
+		schedule_skip(n, now, one, slot_ns, rc ? DTSS_SLOT_MISSED : DTSS_SLOT_RUNNING);
 	return 0;
 }
 
@@ -351,7 +372,7 @@ static int schedule_queued(struct dtss_node *n, struct dtss_time now, struct nod
 	if (rc != 0)
 		return rc < 0 ? rc : 0; /* After an error, a later time must not be decided first. */
 	slots->queued_ns = 0;
-	rc = schedule_run(n, now, one, slot);
+	rc = schedule_run(n, now, one, slot, INT64_MAX);
 	if (rc != 0)
 		slots->queued_ns = slot;
 	return rc != 0 ? rc : 1;
@@ -369,22 +390,6 @@ static int schedule_rewind(struct dtss_node *n, struct node_schedule *one, int64
 	one->slots.clock_ns = wall_ns;
 	schedule_fires_outdate(n, 0);
 	return 1;
-}
-
-/*
- * A slot that came before the living task was even submitted did not overlap with it: it is behind, and waits for its turn.
- * 1: that is so; DTSS_E_NOMEM.
- */
-static int slot_behind(struct dtss_node *n, struct node_schedule *one, int64_t came_ns)
-{
-	struct slots *slots = &one->slots;
-
-	if (one->plan.def.each != NULL)
-		return schedule_each_behind(n, one, came_ns);
-	slots_prune(n, one);
-	if (slots->live_count > 0 && workflow_run_is_active(n, one, slots->live[slots->live_count - 1]))
-		return workflow_run_since(n, one, slots->live[slots->live_count - 1], came_ns);
-	return slots->live_count > 0 ? schedule_task_since(n, slots->live[slots->live_count - 1], came_ns) : 0;
 }
 
 /* One decision, and what follows from it. 1: there may be more at once; 0: it waits; DTSS_E_NOMEM. */
@@ -435,7 +440,7 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 			schedule_skip_span(n, now, one,
 					   (struct dtss_skip){ d.first_ns, d.slot_ns, d.count, d.reason, 0 });
 		else
-			rc = schedule_run(n, now, one, d.slot_ns);
+			rc = schedule_run(n, now, one, d.slot_ns, d.came_ns);
 		after_run_outdate(n, one->plan.def.name, before.decided_ns + 1, d.slot_ns);
 		one->slots.decided_ns = d.slot_ns;
 		one->slots.clock_ns = now.wall_ns;

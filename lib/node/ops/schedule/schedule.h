@@ -2,6 +2,7 @@
 #ifndef DTSS_NODE_SCHEDULE_H
 #define DTSS_NODE_SCHEDULE_H
 
+#include <dtss/warning.h>
 #include "schedule/schedule.h"
 
 #define SCHEDULE_QUEUED_NS INT64_C(250000000) /* between two looks whether a task has ended, or a queue has room */
@@ -86,6 +87,7 @@ struct node_schedules {
 	uint64_t notices_ns;       /* when to look at them again; mono */
 	size_t unlogged;           /* at least as many as there are schedules with is_unlogged */
 	size_t log_at;             /* where the search for them goes on */
+	struct dtss_warning undelivered; /* about the notifications that it has yet to report; count 0: none */
 };
 
 /* One run that is about to be submitted. */

@@ -56,7 +56,7 @@ static int notify_send(struct dtss_node *n, struct dtss_time now, const struct n
 	return node_notice_event(n, now, &(struct dtss_task_view){ .spec = &task->spec }, &event);
 }
 
-/* A command without notify_on does not qualify, because one that was written for an earlier release expects a task. */
+/* A command without notify_on may have been written for an earlier release and expect a task, so the default command runs. */
 void schedule_notify_skip(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one,
 			  const struct dtss_skip *skip, const char *message)
 {
@@ -66,7 +66,7 @@ void schedule_notify_skip(struct dtss_node *n, struct dtss_time now, const struc
 	const struct notice_event event = { .state = "skipped", .cause = reasons[skip->reason], .detail = message };
 
 	if (notify_has_command(one, NOTIFY_ON(DTSS_TASK_SKIPPED)) ||
-	    (!notify_has_command(one, UINT64_MAX) && !schedule_allows(one, DTSS_WARNING_SKIPPING)))
+	    (!notify_has_command(one, ~UINT64_C(1)) && !schedule_allows(one, DTSS_WARNING_SKIPPING)))
 		n->torn |= notify_send(n, now, one, NOTIFY_ON(DTSS_TASK_SKIPPED), skip->first_ns, event) != 0;
 }
 
@@ -191,11 +191,12 @@ void schedule_overdue_show(struct keep *k, const struct node_schedule *one, stru
 static int overdue_begin(struct dtss_node *n, struct dtss_time now, struct node_schedule *one)
 {
 	const struct dtss_warning warning = overdue_warning(one);
+	const uint64_t states = 1 | NOTIFY_ON(DTSS_TASK_FAILED) | NOTIFY_ON(DTSS_TASK_SKIPPED);
 	int rc = expect_store(n, now, one, (struct expectation){ one->expect.since_ns, 1 });
 
-	if (rc != 0)
+	if (rc != 0 || (schedule_allows(one, DTSS_WARNING_OVERDUE) && !notify_has_command(one, states)))
 		return rc;
-	rc = notify_send(n, now, one, 1 | NOTIFY_ON(DTSS_TASK_FAILED) | NOTIFY_ON(DTSS_TASK_SKIPPED), 0,
+	rc = notify_send(n, now, one, states, 0,
 			 (struct notice_event){ .state = "overdue", .detail = warning.message });
 	n->torn |= rc != 0;
 	return rc;

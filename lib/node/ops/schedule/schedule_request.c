@@ -12,6 +12,8 @@
 #include "node/ops/schedule/schedule_notify.h"
 #include "node/ops/task/graph_warn.h"
 
+#define EXPECT_SAMPLES 16 /* scheduled times */
+
 /* ---- verbs ---- */
 
 void schedule_answer(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t at)
@@ -223,6 +225,20 @@ static int schedule_refuse_expect(struct dtss_node *n, struct node_request *r, c
 	       (node_gate_refuse(n, r, 5, "expect_ms") || (def->task_count > 0 && node_runs_refuse(n, r)));
 }
 
+/* Returns 1 if each of the next intervals is longer than expect_ms. A signal can start a run at any time. */
+static int schedule_expects_too_soon(const struct node_schedule *one, int64_t wall_ns)
+{
+	const struct timetable t = schedule_timetable(one);
+	const int64_t period = (int64_t)(t.plan->def.expect_ms * NS_PER_MS);
+	int is_short = period != 0 && t.plan->def.signal == NULL;
+
+	for (int64_t i = 0, at = wall_ns, next; is_short && i < EXPECT_SAMPLES; i++, at = next) {
+		next = plan_next(t.plan, t.zone, at);
+		is_short = next != INT64_MAX && (i == 0 || next - at > period);
+	}
+	return is_short;
+}
+
 static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t what,
 			 const struct dtss_schedule *theirs)
 {
@@ -259,6 +275,12 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 					    def.end_ns != 0 ?
 						    "a time after the next run; this schedule would never run" :
 						    "an expression with at least one run time in the future");
+			return;
+		}
+		if (schedule_expects_too_soon(made, now.wall_ns)) {
+			schedule_free(n, made);
+			node_answer_invalid(n, r, "expect_ms",
+					    "at least the time between two runs, such as 26h for a daily schedule");
 			return;
 		}
 		if (what == DTSS_SCHEDULE_CHECK) {

@@ -92,6 +92,17 @@ static void skipping_begins(struct dtss_node *n, struct node_schedule *one)
 	n->ops->schedules.unlogged++;
 }
 
+/* Returns 1 if only the run with which the schedule resumed after downtime separates the skip from that downtime's record. */
+static int skip_ends_downtime(const struct skips *skips, const struct timetable *t, const struct dtss_skip *skip,
+			      int64_t wall_ns)
+{
+	const struct dtss_skip *latest = skips_latest(skips, 0);
+
+	return skip->reason == DTSS_SLOT_MISSED && skip->first_ns >= wall_ns - DTSS_SLOT_LATE_MS * (int64_t)NS_PER_MS &&
+	       latest != NULL && latest->reason == DTSS_SLOT_MISSED &&
+	       plan_next(t->plan, t->zone, latest->last_ns) == t->slots->last_ns;
+}
+
 void schedule_skip_span(struct dtss_node *n, struct dtss_time now, struct node_schedule *one, struct dtss_skip skip)
 {
 	const struct timetable t = schedule_timetable(one);
@@ -107,7 +118,8 @@ void schedule_skip_span(struct dtss_node *n, struct dtss_time now, struct node_s
 		skip.flags = DTSS_SKIP_SIGNAL;
 	else if (is_each && slots->last_ns == skip.last_ns)
 		skip.flags = DTSS_SKIP_PARTIAL;
-	begins = skip_is_unwanted(&skip) && skips_ongoing(&skips, one) == NULL;
+	begins = skip_is_unwanted(&skip) && skips_ongoing(&skips, one) == NULL &&
+		 !skip_ends_downtime(&skips, &t, &skip, now.wall_ns);
 	skips.accounted += skip.count;
 	begins &= is_listed && skips_add(&skips, &t, skip);
 	n->ops->skipped[skip.reason] += is_listed ? skip.count : 0;
@@ -187,6 +199,11 @@ int dtss_node_skipping(struct dtss_node *node, struct dtss_warning *ret_warning)
 
 	if (all == NULL || node->sched == NULL)
 		return 0;
+	if (all->undelivered.count > 0) {
+		*ret_warning = all->undelivered;
+		all->undelivered.count = 0;
+		return 1;
+	}
 	for (size_t seen = 0; all->unlogged > 0 && seen < all->count; seen++) {
 		struct node_schedule *one = all->names[all->log_at++ % all->count];
 

@@ -8,7 +8,7 @@ Suite *suite_unit_node_schedule_notify(void);
 
 #define ON(state) (UINT64_C(1) << DTSS_TASK_##state)
 #define YEARLY "0 0 1 1 *"
-#define EXPECT(seconds) ((struct dtss_schedule){ .expect_ms = (seconds)*UINT64_C(1000) })
+#define EXPECT(seconds) ((struct dtss_schedule){ .signal = "go", .expect_ms = (seconds)*UINT64_C(1000) })
 
 static void verb(uint32_t what)
 {
@@ -71,7 +71,7 @@ START_TEST(skipping_notifies_once_if_that_was_requested)
 		const char *expected;
 	} cases[] = { { "own", ON(SKIPPED), "own@q a skipped running 2026-01-01T12:02:00Z;" },
 		      { NULL, 0, "default@default a skipped running 2026-01-01T12:02:00Z;" },
-		      { "own", 0, "" },
+		      { "own", 0, "default@default a skipped running 2026-01-01T12:02:00Z;" },
 		      { "own", ON(FAILED), "" } };
 
 	ck_assert_int_eq(dtss_node_notify_default(slots.node, "default"), 0);
@@ -167,7 +167,8 @@ START_TEST(the_period_counts_only_while_the_schedule_may_run)
 	verb(DTSS_SCHEDULE_RESUME);
 	slots_pass(19);
 	ck_assert(!is_overdue());
-	slots_put("a", YEARLY, (struct dtss_schedule){ .expect_ms = 20000, .begin_ns = slots.now.wall_ns + 50 * S });
+	slots_put("a", YEARLY,
+		  (struct dtss_schedule){ .signal = "go", .expect_ms = 20000, .begin_ns = slots.now.wall_ns + 50 * S });
 	slots_pass(69);
 	ck_assert(!is_overdue());
 	slots_pass(2);
@@ -231,6 +232,84 @@ START_TEST(the_default_reports_a_failure_unless_every_task_does)
 }
 END_TEST
 
+START_TEST(allowing_overdue_silences_only_the_default_command)
+{
+	ck_assert_int_eq(dtss_node_notify_default(slots.node, "default"), 0);
+	slots.task.notify_run = _i ? "own" : NULL;
+	slots.task.allow = DTSS_WARNING_BIT(DTSS_WARNING_OVERDUE);
+	slots_put("a", YEARLY, EXPECT(10));
+	slots_pass(11);
+	ck_assert_str_eq(notices(0), _i ? "own@q a overdue  -;" : "");
+}
+END_TEST
+
+START_TEST(an_expectation_below_every_interval_is_refused)
+{
+	static const struct {
+		const char *when;
+		uint64_t seconds;
+		int result;
+	} cases[] = { { "0 2 * * *", 26, DTSS_E_INVALID },
+		      { "@every 1h", 3599, DTSS_E_INVALID },
+		      { "@every 1h", 3600, 0 },
+		      { "0 2,3 * * *", 3600, 0 },
+		      { YEARLY, 86400, DTSS_E_INVALID } };
+	const struct dtss_schedule def = { .size = sizeof def,
+					   .name = "a",
+					   .when = cases[_i].when,
+					   .task = &slots.task,
+					   .expect_ms = cases[_i].seconds * 1000 };
+
+	slots_ask(&(struct dtss_schedule_request){ .what = DTSS_SCHEDULE_PUT, .schedule = &def }, cases[_i].result);
+}
+END_TEST
+
+START_TEST(a_notification_that_waits_or_fails_is_logged)
+{
+	const struct dtss_outcome not_found = { .cause = DTSS_CAUSE_EXIT, .exit_code = 127 };
+	struct dtss_warning warning;
+	struct dtss_work w;
+
+	slots.task.allow = DTSS_WARNING_BIT(DTSS_WARNING_OVERDUE); /* That warning is logged too. */
+	ck_assert_int_eq(dtss_node_take(slots.node, slots.now, &w), 0);
+	slots_put("a", YEARLY, EXPECT(10));
+	slots_pass(11);
+	ck_assert_int_eq(dtss_node_skipping(slots.node, &warning), 0);
+	ck_assert_int_eq(dtss_node_take(slots.node, slots.now, &w), 1);
+	ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, w.fence, &not_found), 0);
+	slots_pass(0.01);
+	ck_assert_int_eq(dtss_node_skipping(slots.node, &warning), 1);
+	ck_assert_str_eq(warning.message, "notification 1 (notice_of=schedule:a) has failed; see dtss why 1");
+	slots.task.user = "unknown";
+	slots_put("b", YEARLY, EXPECT(10));
+	slots_pass(11);
+	ck_assert_int_eq(dtss_node_skipping(slots.node, &warning), 1);
+	ck_assert_str_eq(warning.message,
+			 "notification 2 (notice_of=schedule:b) waits for a worker that can run it; see dtss why 2");
+	ck_assert_int_eq(dtss_node_skipping(slots.node, &warning), 0);
+}
+END_TEST
+
+/* The times of the last minute come at once, so the first one's run displaces the others. */
+START_TEST(downtime_notifies_once_and_blames_no_run)
+{
+	static const char *const expected[] = { "own@q a skipped missed 2026-01-01T12:00:40Z;",
+						"own@q a skipped missed 2026-01-01T12:00:20Z;" };
+	const int64_t down_ns = (_i ? 150 : 50) * S;
+
+	slots.task.notify_on = ON(SKIPPED);
+	slots_put("a", "*/20 * * * * *", (struct dtss_schedule){ 0 });
+	dtss_node_close(slots.node);
+	slots.now.wall_ns += down_ns;
+	slots.now.mono_ns += (uint64_t)down_ns;
+	slots_open();
+	ck_assert_str_eq(notices(-1), expected[_i]);
+	ck_assert_uint_eq(slots_get("a")->skipped_for, DTSS_SLOT_MISSED);
+	slots_pass(20);
+	ck_assert_uint_eq(slots_get("a")->skipped_for, DTSS_SLOT_RUNNING);
+}
+END_TEST
+
 Suite *suite_unit_node_schedule_notify(void)
 {
 	Suite *suite = suite_create("unit/node_schedule_notify");
@@ -245,6 +324,10 @@ Suite *suite_unit_node_schedule_notify(void)
 	tcase_add_test(tcase, the_period_counts_only_while_the_schedule_may_run);
 	tcase_add_test(tcase, a_workflow_succeeds_or_fails_as_a_whole);
 	tcase_add_loop_test(tcase, the_default_reports_a_failure_unless_every_task_does, 0, 6);
+	tcase_add_loop_test(tcase, allowing_overdue_silences_only_the_default_command, 0, 2);
+	tcase_add_loop_test(tcase, an_expectation_below_every_interval_is_refused, 0, 5);
+	tcase_add_loop_test(tcase, downtime_notifies_once_and_blames_no_run, 0, 2);
+	tcase_add_test(tcase, a_notification_that_waits_or_fails_is_logged);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
