@@ -206,7 +206,8 @@ void api_cluster_get(struct exchange *x)
 	}
 	add_warning(&shown, warnings, x->server->files ? x->server->files->check.warning : NULL);
 	add_shortages(&shown, warnings, x->server, shortages);
-	if (info.error == DTSS_E_NOSPC || (!m && info.state >= DTSS_NODE_RECOVERING))
+	if ((!shown.problem || !shown.problem[0]) &&
+	    (info.error == DTSS_E_NOSPC || (!m && info.state >= DTSS_NODE_RECOVERING)))
 		shown.problem = dtss_strerror(info.error);
 	shown.paused = (dtss_node_paused(x->server->node) & DTSS_PAUSE_OPERATOR) != 0;
 	shown.awaits_workers = (dtss_node_paused(x->server->node) & DTSS_PAUSE_RESTORE) != 0;

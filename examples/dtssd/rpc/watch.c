@@ -158,8 +158,10 @@ static void watch_task_replied(struct call *call, const struct forward_reply *re
 
 static void watch_check_task(struct call *call)
 {
-	gateway_task(call, (struct forward){ .handle = api_task_get, .replied = watch_task_replied },
-		     ((const struct watch *)call->state)->task.id);
+	char id[24];
+
+	snprintf(id, sizeof id, "%" PRIu64, ((const struct watch *)call->state)->task.id);
+	call_forward(call, &(struct forward){ .handle = api_task_get, .segment = id, .replied = watch_task_replied });
 }
 
 void rpc_watch(struct call *call, const ProtobufCMessage *message)

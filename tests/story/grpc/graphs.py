@@ -5,6 +5,7 @@ import ctypes
 import json
 import os
 import sys
+import warnings
 from contextlib import closing
 from pathlib import Path
 
@@ -34,6 +35,7 @@ DOUBTFUL = [
     ({"a": {"run_if": "x"}, "b": {"after": ["started:a"]}}, "b", "started: only on a task without a condition"),
     ({"a": {}, "b": {"after": ["except:a"]}, "c": {"after": ["join:b"]}}, "b", "no except: in a branch"),
 ]
+warned = []  # the codes in the latest response
 
 
 # Each interface returns its error message, or None. It checks that the message locates the task at that position.
@@ -58,6 +60,7 @@ def post(server, path, body, place):
         same(status, 400)
         has(response["field"], place)
         return response["error"]
+    warned.extend(each["code"] for part in (response, *response.get("tasks", ())) for each in part.get("warnings", ()))
 
 
 def tasks(server, graph, group, at):
@@ -74,7 +77,8 @@ def schedule(server, graph, group, at):
 
 def rpc(server, graph, group, at):
     try:
-        server.stub().Submit(tasks=as_json(graph, group))
+        tasks = server.stub().Submit(tasks=as_json(graph, group)).tasks
+        warned.extend(each.code for task in tasks for each in task.warnings)
     except grpc.RpcError as error:
         same(error.code().name, "INVALID_ARGUMENT")
         has(error.details(), f"tasks[{at}].")
@@ -96,8 +100,10 @@ def link(server, graph, group, at):
         for member in task.keys() & {"name", "array", "run_if", "after_group"}:
             setattr(spec, member, task[member].encode())
     try:
-        with closing(dtss.open(server.link)) as queue:
+        with closing(dtss.open(server.link)) as queue, warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
             queue._hub.submit(specs, len(specs))
+        warned.extend(each.message.code for each in caught if each.category is dtss.DtssWarning)
     except dtss.Error as error:
         return str(error)
 
@@ -108,7 +114,8 @@ def every_interface_applies_the_same_rules():
         for interface in file, tasks, run, schedule, rpc, link:
             error = interface(server, graph, f"{interface.__name__}{number}", list(graph).index(culprit))
             if number >= len(INVALID) and interface is not file:
-                same(error, None)
+                same((interface.__name__, error, warned), (interface.__name__, None, ["doubtful_dependency"]))
+                warned.clear()
             else:  # The problem of a schedule has a static text.
                 has(error or f"{interface.__name__} accepted it",
                     "expected " + (text.partition(", found")[0] if interface is schedule else text))

@@ -66,7 +66,7 @@ def compare_schema(document, schema, fields, where, without=()):
         if "$ref" in member:
             nested = document["components"]["schemas"][member["$ref"].rpartition("/")[2]]
             compare_schema(document, nested, field.message_type.fields, name)
-        elif "enum" in member:
+        elif "enum" in member and name not in ("allow", "subject"):  # Like reasons, these are open sets of strings.
             words = {word(field.enum_type, value.number) for value in field.enum_type.values[1:]}
             absent = {"none", "default"} - words  # The value 0 stands for these.
             same((name, set(member["enum"]) - absent - words), (name, set()))

@@ -68,7 +68,7 @@ CRON = {
     "CRON_TZ=Asia/Tokyo": schedule("dtss schedule ls | cut -f 3 | cut -c 6-16", "02-28T15:00\n"),
     "MAILTO=ops": schedule("fire s; eventually test -s mailed; cat mailed", "-s s ops\n"),
     "flock -n": ("""
-        dtss schedule add s --every 1s --allow no_worker --tag absent CELL -- ./backup
+        dtss schedule add s --every 1s --allow no_worker,skipping --tag absent CELL -- ./backup
         skipped() { [ "$(dtss schedule show --json s | member skips)" -gt 0 ]; }
         eventually skipped; dtss ls --name s --state ready | wc -l
         dtss schedule rm s >&2; dtss cancel --name s >&2""", "s\n1\n"),

@@ -8,7 +8,7 @@ import re
 import sys
 from pathlib import Path
 
-from harness import blocks, require, source
+from harness import blocks, require, same, source
 from installation import AWAIT_GO, Installation, need_program, read, until
 
 # The start of each literal block, and where it is tested. A new block fails the test until it is listed here.
@@ -139,7 +139,7 @@ def secrets(site: Installation) -> None:
     site.scheduler()
     site.run(f"{install}; {write}")
     site.start("exec 2>agent.log " + replace(agent, "--user build", "--allow-root --token-file token").rstrip("&"))
-    site.run(run, out + "\n")
+    same(site.run(run, "").stderr, out + "\n")
 
 
 def settings(site: Installation) -> None:
