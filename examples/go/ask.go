@@ -150,7 +150,7 @@ func answered(r *reader) (*reader, error) {
 	}
 	reason := r.u32()
 	if code := warningCodes[reason]; code != "" {
-		err.About = "strict: " + expected
+		err.About = "strict: expected " + expected
 		return nil, err.because(code)
 	}
 	return nil, err.because(errorReasons[reason])

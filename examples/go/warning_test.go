@@ -31,7 +31,7 @@ func TestWarningsAboutRequests(t *testing.T) {
 	expect(limited(2, false), "lower_limit")
 	expect(limited(2, true, "lower_limit"))
 	var e *Error
-	if err := limited(2, true); !errors.As(err, &e) || e.Reason != "lower_limit" || !strings.HasPrefix(e.About, "strict: the") {
+	if err := limited(2, true); !errors.As(err, &e) || e.Reason != "lower_limit" || !strings.HasPrefix(e.About, "strict: expected no warning, but the") {
 		t.Error(err)
 	}
 	if err := limited(2, false, "typo"); !errors.Is(err, ErrInvalid) {

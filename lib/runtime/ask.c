@@ -75,8 +75,6 @@ static void ask_explain(const struct dtss_answer *answer, uint32_t reason, char 
 
 	if (answer->result == DTSS_E_DENIED)
 		snprintf(message, HUB_MESSAGE_MAX, "permission denied: %s", problem->expected);
-	else if (dtss_warning_bit(reason) != 0)
-		snprintf(message, HUB_MESSAGE_MAX, "strict: %s", problem->expected);
 	else if (strcmp(problem->field, DTSS_CELL_FIELD) != 0)
 		snprintf(message, HUB_MESSAGE_MAX, "%s: expected %s", problem->field, problem->expected);
 	else if (answer->result == DTSS_E_UNKNOWN && reason == DTSS_REASON_CELL_UNAVAILABLE)

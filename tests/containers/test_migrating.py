@@ -4,7 +4,7 @@ import re
 
 from engine import IMAGE
 from guide import Shell
-from harness import blocks, session
+from harness import blocks, session, until
 from migrating import FUNCTIONS, PAGE, table_rows
 
 SECTION = PAGE.split("\n.Sh CONTAINER JOB RUNNER\n")[1].split("\n.Sh ")[0] + "\n"
@@ -44,6 +44,7 @@ def test_every_row_works(cluster, monkeypatch):
     rows = table_rows(SECTION)
     assert set(rows) == set(CHECKS)
     monkeypatch.chdir(cluster.dir)
+    until(lambda: '"run"' in cluster.dtss("workers", "--json"), "the agent has found its engine")
     with Shell() as shell:
         shell.expect(f"{FUNCTIONS}{REQUEST}export DTSS_URL={cluster.url} IMAGE={IMAGE} no_proxy=127.0.0.1")
         for left, (check, out) in CHECKS.items():

@@ -358,7 +358,8 @@ class C(Program):
         return (((spec | retry) - forms.C.names())
                 | (c_members("dtss/policy.h", "dtss_retry_rule") - {"causes", "action", "exit_min", "exit_max"})
                 | (c_members("dtss/task.h", "dtss_rate") - {"key", "count", "period_ms", "burst"})
-                | (c_members("dtss/schedule.h", "dtss_schedule") - forms.C_SCHEDULE.names() - {"rules", "zone_data"}))
+                | (c_members("dtss/schedule.h", "dtss_schedule") - forms.C_SCHEDULE.names() -
+                   {"rules", "zone_data", "status"}))
 
     def find(self, filters, size, newest):
         query = {**without(filters, {"label", "state"}), **label_members(filters, "label_name", "label_value"),

@@ -20,7 +20,8 @@ def test_left_out_tasks_and_allowed_failures_are_no_failures(page, new_cluster):
     cluster = new_cluster(tokens=True)
     route, ids = fire(
         cluster, task("list", f"printf '%s\\n' '{MARKUP}' b >$DTSS_RESULT"), task("load", after=["list", "items:list"]),
-        task("full", after=["load"], run_if=f"false # {MARKUP}"), task("delta", after=["load"], run_unless="false"),
+        task("full", after=["load"], run_if=f"false # {MARKUP}"),
+        task("delta", "echo >$DTSS_RESULT", after=["load"], run_unless="false"),
         task("stats", "exit 3", after=["load"], allow_failure=True), task("cached", after=["else:list"]),
         task("publish", after=["join:full", "join:delta"]), task("none", after=["items:delta"]),
         description=MARKUP, project="sales", commit="ab" * 20 + "-dirty")

@@ -78,7 +78,7 @@ def submit_all(cluster):
         "gave_up": new("false", check_every_ms=1000, give_up_ms=1), "not_yet": new("false", check_every_ms=HOUR),
         "waiting_for_time": new(not_before="2100-01-01T00:00:00Z"), "cancel": new(hold=True),
         "waiting_for_retry": new("false", retry={"attempts_max": 2, "backoff_ms_min": HOUR, "backoff_ms_max": HOUR}),
-        "replaced": new(debounce="d", debounce_ms=HOUR),
+        "replaced": new(debounce="d", debounce_ms=HOUR), "strict": new("echo data >left", strict=True),
         "indices_failed": new("false", array="0-1", max_failed=1, concurrency={"one": 1}),
     }
     new(debounce="d", debounce_ms=HOUR)

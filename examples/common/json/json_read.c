@@ -219,7 +219,6 @@ static int read_member(struct json_reader *r, const json_t *value, const struct 
 
 int json_read(struct json_reader *r, const json_t *value, const struct json_shape *shape, void *base)
 {
-	uint64_t there = 0; /* a bit for each field */
 	const char *key;
 	json_t *member;
 
@@ -235,13 +234,12 @@ int json_read(struct json_reader *r, const json_t *value, const struct json_shap
 			continue;
 		if (i == shape->count)
 			return unknown_field(r, key, shape);
-		there |= UINT64_C(1) << i;
 		rc = read_member(r, member, &shape->fields[i], base);
 		if (rc != 0)
 			return rc;
 	}
 	for (size_t i = 0; !r->lenient && i < shape->count; i++)
-		if ((shape->fields[i].flags & JSON_REQUIRED) && !(there >> i & 1))
+		if ((shape->fields[i].flags & JSON_REQUIRED) && !json_object_get(value, shape->fields[i].name))
 			return read_member(r, NULL, &shape->fields[i], base);
 	return shape->check ? shape->check(r, value, base) : 0;
 }

@@ -255,7 +255,7 @@ static void send_all(const char *list)
 	as_user(NULL, 1);
 	if (source.count > 0 && lstat(mark, &st) == 0)
 		finish(CHILD_FAILED, "dtss artifacts --previous did not finish");
-	leftover_find(child.received, &source, 2 * BUNDLE_ENTRIES_MAX, &child.report.leftovers);
+	leftover_find(child.received, &source, (size_t)2 * BUNDLE_ENTRIES_MAX, &child.report.leftovers);
 	as_user(NULL, 0);
 	if (source.count > 0)
 		rc = bundle_send(&child.courier, &source, child.job->route, id);

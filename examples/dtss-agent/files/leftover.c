@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/files/leftover.h"
 
+#include <dirent.h>
 #include <fnmatch.h>
-#include <ftw.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "common/bundle/pattern.h"
 #include "common/memory.h"
@@ -12,7 +14,6 @@
 
 _Static_assert(DTSS_ARTIFACTS_MAX <= 64, "a set of patterns must fit into 64 bits");
 
-/* nftw() passes no context. */
 static struct search {
 	const struct bundle_source *kept;
 	struct leftovers *found;
@@ -114,25 +115,22 @@ static void add_leftover(struct leftovers *found, const char *path, uint64_t ran
 	snprintf(named[at].path, sizeof named[at].path, "%s", path);
 }
 
-static int visit(const char *full, const struct stat *st, int type, struct FTW *at)
+/* Returns 1 for a directory that is to be searched. base is the last component of full. */
+static int visit(const char *full, const char *base, const struct stat *st)
 {
-	const char *path = full + strlen(search.kept->dir) + (at->level > 0);
+	const char *path = full + strlen(search.kept->dir) + 1;
 	char plain[BUNDLE_PATH_LEN_MAX + 1], *name;
 	uint64_t patterns;
 	int is_upload, is_near_miss, is_similar;
 
-	if (search.entries_left-- == 0)
-		return FTW_STOP;
-	if (at->level == 0 || type == FTW_NS)
-		return FTW_CONTINUE;
-	if (strlen(path) > BUNDLE_PATH_LEN_MAX || (type == FTW_D && is_scratch(full, full + at->base, 1))) {
-		if (strcmp(full + at->base, "__pycache__") != 0)
+	if (strlen(path) > BUNDLE_PATH_LEN_MAX || (S_ISDIR(st->st_mode) && is_scratch(full, base, 1))) {
+		if (strcmp(base, "__pycache__") != 0)
 			search.others |= matching_patterns(path);
-		return FTW_SKIP_SUBTREE;
+		return 0;
 	}
 	search.has_link |= S_ISLNK(st->st_mode) && matching_patterns(path);
 	if (!S_ISREG(st->st_mode))
-		return FTW_CONTINUE;
+		return S_ISDIR(st->st_mode);
 	patterns = matching_patterns(path);
 	is_upload = was_received(file_hash(path, st, 1));
 	*(is_upload ? &search.uploads : &search.others) |= patterns;
@@ -140,19 +138,47 @@ static int visit(const char *full, const struct stat *st, int type, struct FTW *
 	/* Before an upgrade, release 0.4 may have listed the file by its path alone. */
 	if (patterns || is_upload || was_received(file_hash(path, st, 0)) ||
 	    was_received(text_hash(TEXT_HASH, path, strlen(path))))
-		return FTW_CONTINUE;
+		return 0;
 	name = basename(pattern_narrow(plain, sizeof plain, path));
 	if (name[0] == '.')
 		name[0] = '_';
-	is_near_miss = matching_patterns(plain) != 0 || (is_similar && !is_scratch(full, full + at->base, 0));
+	is_near_miss = matching_patterns(plain) != 0 || (is_similar && !is_scratch(full, base, 0));
 	search.found->near_misses += (size_t)is_near_miss;
-	if (is_near_miss || !is_scratch(full, full + at->base, 0))
+	if (is_near_miss || !is_scratch(full, base, 0))
 		add_leftover(search.found, path, is_near_miss ? UINT64_MAX : (uint64_t)st->st_size);
-	return FTW_CONTINUE;
+	return 0;
+}
+
+/* Searches the directory full, which has PATH_MAX bytes. Returns 1 if a limit has ended the search or a part of it. */
+static int walk(char *full, int depth)
+{
+	const size_t len = strlen(full);
+	DIR *dir = depth < TREE_DEPTH_MAX ? opendir(full) : NULL;
+	int is_incomplete = depth == TREE_DEPTH_MAX;
+	const struct dirent *entry;
+	struct stat st;
+
+	while (dir && (entry = readdir(dir))) {
+		if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
+			continue;
+		if (search.entries_left == 0 ||
+		    snprintf(full + len, PATH_MAX - len, "/%s", entry->d_name) >= (int)(PATH_MAX - len)) {
+			is_incomplete = 1;
+			break;
+		}
+		search.entries_left--;
+		if (lstat(full, &st) == 0 && visit(full, full + len + 1, &st))
+			is_incomplete |= walk(full, depth + 1);
+	}
+	if (dir)
+		(void)closedir(dir);
+	full[len] = '\0';
+	return is_incomplete;
 }
 
 void leftover_find(FILE *received, const struct bundle_source *kept, size_t entries_max, struct leftovers *ret)
 {
+	char full[PATH_MAX];
 	size_t known;
 
 	search = (struct search){ .kept = kept, .found = ret };
@@ -167,7 +193,7 @@ void leftover_find(FILE *received, const struct bundle_source *kept, size_t entr
 		known = strlen(search.suffixes) + (size_t)search.has_link;
 		search.entries_left = entries_max;
 		ret->count = ret->near_misses = 0;
-		if (nftw(kept->dir, visit, TREE_DEPTH_MAX, FTW_PHYS | FTW_ACTIONRETVAL) != 0)
+		if (snprintf(full, sizeof full, "%s", kept->dir) >= (int)sizeof full || walk(full, 0))
 			search.uploads = 0; /* An incomplete search may have missed a new file. */
 	} while (ret->count > 0 && strlen(search.suffixes) + (size_t)search.has_link > known);
 	ret->unchanged = ffsll((long long)(search.uploads & ~search.others));

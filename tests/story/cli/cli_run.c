@@ -70,7 +70,7 @@ START_TEST(what_cannot_be_run_has_the_status_that_a_shell_gives)
 	ck_assert_int_eq(run.status, 127);
 	ck_assert_ptr_nonnull(strstr(run.err, "no-such-program"));
 	ck_assert_ptr_null(strstr(run.err, "sh -c"));
-	cli(&c, &run, "run", "echo hello world", NULL);
+	cli(&c, &run, "run", "--allow", "shell_syntax", "echo hello world", NULL);
 	ck_assert_int_eq(run.status, 127);
 	ck_assert_str_eq(run.err, "dtss: task 2: cannot run \"echo hello world\": No such file or directory (no "
 				  "shell is used; run a command line with sh -c)\n");

@@ -11,6 +11,7 @@ static const char *const scenarios[] = {
 	"ported_pipelines_cause_no_warning",   "documented_workflows_cause_no_warning",
 };
 
+/* S66 */
 START_TEST(workflows_warn_only_about_mistakes)
 {
 	char command[256];

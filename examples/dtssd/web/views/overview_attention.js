@@ -280,6 +280,17 @@ function extent(shown, found, complete, since) {
   );
 }
 
+/** @param {string} since */
+function calmItem(since) {
+  return item({
+    key: "none",
+    tone: "ok",
+    icon: "succeeded",
+    title: "Nothing needs attention",
+    text: `No unresolved failures in the last ${since === "7d" ? "7 days" : "24 hours"}`,
+  });
+}
+
 /** @param {Page} page @param {() => void} redraw */
 export function attention(page, redraw) {
   let expanded = false;
@@ -332,13 +343,6 @@ export function attention(page, redraw) {
         workerItem(workers, "suspicious"),
       ].filter(Boolean);
       if (items.length === 0 && hideIfEmpty) return null;
-      const calm = item({
-        key: "none",
-        tone: "ok",
-        icon: "succeeded",
-        title: "Nothing needs attention",
-        text: `No unresolved failures in the last ${since === "7d" ? "7 days" : "24 hours"}`,
-      });
       const toggle = () => {
         expanded = !expanded;
         redraw();
@@ -348,7 +352,7 @@ export function attention(page, redraw) {
       return card(
         "Needs attention",
         { flush: true, actions: periodTabs(page, since) },
-        h("ul.problems", null, items.length > 0 ? items : calm),
+        h("ul.problems", null, items.length > 0 ? items : calmItem(since)),
         (more || !complete) && h("div.card-footer", null, extent(shown.length, failures.length, complete, since), more),
       );
     },
