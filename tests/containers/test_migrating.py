@@ -20,7 +20,7 @@ request() { method=$1 path=$2; shift 2; curl -fsS -X "$method" "$@" "$DTSS_URL$p
 CHECKS = {
     "Submit a job": ("COMMAND='echo hello'; ID=$(CELL); dtss wait $ID; dtss logs $ID", "hello\n"),
     "CPU, memory and GPU needs": ("""
-        ID=$(dtss submit --hold CELL --image $IMAGE)
+        ID=$(dtss submit --hold --allow no_worker CELL --image $IMAGE)
         for name in cpu memory gpu; do dtss show --json $ID | member resources.$name; done""", "2000\n1073741824\n1\n"),
     "List jobs": (WAITING + 'CELL | cut -f 1 | grep -cx "$ID"', "1\n"),
     "Get a job": (WAITING + 'CELL | grep -q "$IMAGE"', ""),

@@ -244,7 +244,8 @@ NEEDS = {"entrypoint": "image", "pull": "image", "network": "image", "volumes": 
          "uploads": "argv", "artifacts": "argv"}
 EXCLUDES = {"delay_ms": {"not_before"}, "debounce": {"array", "on_failure", "after", "after_group", "awaits"},
             "unique": {"debounce"}, "after_run": {"debounce", "on_failure"}, "cwd": {"uploads", "artifacts"},
-            "strict": {"concurrency", "rate"},  # Another task may have a lower limit for the key.
+            # Another task may have a lower limit for the key, and a long wait makes a schedule skip its runs.
+            "strict": {"concurrency", "rate", "after_run", "check_every_ms"},
             "run_if": {"run_unless", "array", "debounce", "on_failure"},
             "run_unless": {"array", "debounce", "on_failure"},
             "on_failure": {"after", "awaits", "singleton", "array", "start_deadline_ms"}}

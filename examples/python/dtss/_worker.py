@@ -103,6 +103,7 @@ class Worker:
 
     def start(self, until_idle: bool) -> None:
         self._spawn(self._drain)
+        self._spawn(self._explain_waits)  # CPython 3.11 can crash if a thread starts while the program exits.
         with self._changed:
             for _ in range(self.slots.count):
                 self._add_lane()
@@ -387,6 +388,7 @@ class Worker:
         """Report what keeps a stopping worker alive, once for each waiting job."""
         earlier: Set[Tuple[Work, int]] = set()
         reported: Set[int] = set()
+        self.stop.wait()
         while not self.drained.wait(STUCK_S / 2):
             with self._changed:
                 here = {work.task for work in self.slots.started.values()}
@@ -402,7 +404,6 @@ class Worker:
 
     def _drain(self) -> None:
         self.stop.wait()
-        self._spawn(self._explain_waits)
         try:
             with self._changed:
                 try:

@@ -45,7 +45,8 @@ def test_a_long_job_does_not_keep_the_prefetched_ones(place, any_store):
 def test_a_cancelled_job_does_not_begin(place, on_file):
     def cancel(job):
         job.cancel()
-        place.until(lambda: json.loads(place.dtss("show", "--json", str(job.id)))["attempts"][0]["state"] == "ended")
+        place.until(lambda: all(attempt["state"] == "ended"  # A job that was handed back first has no attempt.
+                                for attempt in json.loads(place.dtss("show", "--json", str(job.id)))["attempts"]))
 
     _, ran, cancelled = act_on_a_prefetched_job(on_file, cancel)
     assert sorted([*ran, cancelled]) == list(range(JOBS))

@@ -80,7 +80,7 @@ static void warning_advise_artifacts(struct sentence *out, const char *list)
 	for (end = list; *end != '\0'; end++)
 		last = strncmp(end, ", ", 2) == 0 ? end : last;
 	sentence_add(out, last == list ? "it with" : "them with");
-	if (strncmp(last, ", and ", 6) == 0) {
+	if (strncmp(last, ", and ", 6) == 0) { /* text-match: the stored list has this format */
 		sentence_add(out, " patterns that match them all, such as --artifact '*'");
 		return;
 	}

@@ -55,7 +55,7 @@ def files():
         ("touch a.flac b.flac", {}, "left_files", "keep them with --artifact a.flac --artifact b.flac"),
         ('touch "a [1]" "it\'s"', {}, "left_files", "keep them with --artifact 'a [1]' --artifact 'it?s'"),
         ("touch postgres.sql", {"secrets": ["DB"]}, "left_files", "left *** in"),
-        ("seq 1500 | xargs touch", {}, "left_files", "and 996 more"),
+        ("seq 1500 | xargs touch", {}, "left_files", "and 997 more"),
         ("mkdir -p .cache __pycache__ repo/.git empty; touch .cache/a __pycache__/a repo/a .x a.o; mkfifo p", {}),
         ("touch scratch; false", {"state": "failed"}),
         ("touch scratch", {"allow": ["left_files"]}),

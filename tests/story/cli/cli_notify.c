@@ -106,7 +106,7 @@ START_TEST(a_schedule_keeps_its_expectation_and_shows_its_last_warnings)
 	       "-d '{\"name\":\"a\",\"cron\":\"@daily\",\"task\":{\"argv\":[\"true\"]}}' >/dev/null; e a; "
 	       "dtss schedule edit a --expect '' >/dev/null; e a; "
 	       "for x in ', expect: 26h' ''; do "
-	       "echo \"{name: w, schedule: {cron: '@daily'$x}, tasks: {t: {run: [sh, -c, 'sleep 60 &']}}}\" >w.yaml; "
+	       "echo \"{name: w, schedule: {cron: '@daily'$x}, tasks: {t: {run: [cp, /bin/sh, out]}}}\" >w.yaml; "
 	       "dtss apply w.yaml >/dev/null; e w; done; "
 	       "dtss schedule edit a --cwd '' -- cp /bin/sh out >/dev/null; dtss schedule fire a w >/dev/null; "
 	       "dtss wait 1 2 2>/dev/null; dtss schedule ls 2>&1 >/dev/null | cut -d ' ' -f 1-4; "

@@ -471,7 +471,9 @@ def watch_filters_and_resumes():
     server, api = start("sqlite:s.db")
     submit(api, queue="early")
     filters = {"queue": "q", "group": "g", "task": 3, "worker": "w"}
-    streams = {name: api.Watch(**{name: value}) for name, value in filters.items()}
+    now = server.events("")[-1]["seq"]  # Only a stream with a position may name a task that does not exist.
+    streams = {name: api.Watch(**{name: value}, after=now if name == "task" else None)
+               for name, value in filters.items()}
     for stream in streams.values():
         first = next(stream)
         assert first.cursor and not first.WhichOneof("content")

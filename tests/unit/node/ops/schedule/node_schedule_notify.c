@@ -208,7 +208,7 @@ END_TEST
 START_TEST(the_default_reports_a_failure_unless_every_task_does)
 {
 	static const struct {
-		uint32_t count;
+		size_t count;
 		const char *first;
 		uint64_t states;
 		int is_default;
