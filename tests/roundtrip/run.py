@@ -24,7 +24,7 @@ UNFINISHED = ["blocked", "held", "delayed", "ready", "running"]  # An array is r
 INDEX_MAX = 12
 NOT_IN_SCHEDULES = {"key", "unique", "after", "after_when", "after_group", "on_failure", "after_run_same_time"}
 NOT_IN_WORKFLOWS = {"not_before", "debounce", "array"}
-NOT_COMPARED_BY_KEY = {"headers", "one_output", *fields.CALLED}
+NOT_COMPARED_BY_KEY = {"strict", "allow", "headers", "one_output", *fields.CALLED}
 
 
 @contextmanager
