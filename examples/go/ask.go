@@ -4,6 +4,7 @@ package dtss
 
 import (
 	"context"
+	"encoding/binary"
 	"strconv"
 	"time"
 )
@@ -123,6 +124,18 @@ func (a *absence) Error() string {
 func (a *absence) Is(target error) bool { return a.sent && ErrUnknown.Is(target) }
 
 func (a *absence) Unwrap() error { return a.error }
+
+// markUnknown changes the result of a resent request to ErrUnknown if the scheduler may have refused it before looking up its
+// idempotency key. Such an error says nothing about the earlier copy.
+func markUnknown(r reader) {
+	r.u32() // type
+	at := r.b
+	switch result := r.i32(); {
+	case result == ErrNotLeader.Code, result == ErrNoSpace.Code, result == ErrNoMemory.Code,
+		result == ErrFull.Code && r.text() == "":
+		binary.LittleEndian.PutUint32(at, uint32(ErrUnknown.Code))
+	}
+}
 
 func answered(r *reader) (*reader, error) {
 	r.u32() // type

@@ -24,6 +24,29 @@ func TestARequestThatADeposedLeaderFailsStaysPending(t *testing.T) {
 	}
 }
 
+func TestTheRefusalOfAResentRequestLeavesItsOutcomeUnknown(t *testing.T) {
+	for _, test := range []struct {
+		result, want *Error
+		field        string
+		sends        int
+	}{{ErrNotLeader, ErrUnknown, "", 2}, {ErrNoSpace, ErrUnknown, "", 2}, {ErrNoMemory, ErrUnknown, "", 2},
+		{ErrFull, ErrUnknown, "", 2}, {ErrFull, ErrFull, "queue", 2}, {ErrNoSpace, ErrNoSpace, "", 1}} {
+		var w writer
+		w.u64(1)
+		w.u32(askSubmit)
+		w.i32(test.result.Code)
+		w.text(test.field)
+		c := &call{answer: make(chan *reader, 1), kind: askSubmit, resent: test.sends > 1}
+		j := &Jobs{asked: map[uint64]*call{1: c}}
+		if err := j.take(kindAnswer, &reader{b: w.b}, false); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := answered(<-c.answer); !errors.Is(err, test.want) {
+			t.Errorf("%v: %v", test, err)
+		}
+	}
+}
+
 func TestAnUnreachableCellFailsOnlyItsRequest(t *testing.T) {
 	var w writer
 	w.u64(1)

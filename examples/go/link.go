@@ -79,6 +79,7 @@ type call struct {
 	failed chan error
 	kind   uint32 // of a request; 0 for a watch
 	sent   bool
+	resent bool
 	gone   bool // nobody waits for it
 }
 
@@ -481,7 +482,7 @@ func (j *Jobs) put() {
 		c := j.unsent[0]
 		j.unsent = j.unsent[1:]
 		if !c.gone {
-			j.asked[c.token], c.sent = c, true
+			j.asked[c.token], c.sent, c.resent = c, true, c.sent
 			j.send(c.frame)
 		}
 	}
@@ -500,6 +501,9 @@ func (j *Jobs) take(kind uint8, r *reader, canFailOver bool) error {
 	if c := j.asked[token]; c != nil {
 		if canFailOver && deposed(*r) {
 			return ErrNotLeader
+		}
+		if c.resent && changesState(c.kind) {
+			markUnknown(*r)
 		}
 		delete(j.asked, token)
 		c.answer <- r

@@ -172,13 +172,13 @@ static int linked_is_deposed(const struct node_linked *l, const struct dtss_answ
 	       (a->problem.field == NULL || strcmp(a->problem.field, DTSS_CELL_FIELD) != 0);
 }
 
-/* The scheduler cannot reach another cell now, but it may have forwarded an earlier copy of the request. */
+/* These errors can precede the lookup of the idempotency key, so they say nothing about an earlier copy of the request. */
 static int linked_may_have_acted(const struct node_request *r)
 {
 	const struct dtss_answer *a = &r->answer;
+	const int is_busy = a->result == DTSS_E_FULL && (a->problem.field == NULL || a->problem.field[0] == '\0');
 
-	return a->result == DTSS_E_NOT_LEADER && a->problem.field != NULL &&
-	       strcmp(a->problem.field, DTSS_CELL_FIELD) == 0 &&
+	return (a->result == DTSS_E_NOT_LEADER || a->result == DTSS_E_NOSPC || a->result == DTSS_E_NOMEM || is_busy) &&
 	       (r->part != NULL ? !r->reads : request_is(a->type, REQUEST_ONCE));
 }
 

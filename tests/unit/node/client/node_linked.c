@@ -300,6 +300,63 @@ START_TEST(bytes_may_come_one_by_one)
 }
 END_TEST
 
+static const struct dtss_wire_ops *plain_ops;
+static int fault; /* The scheduler recovers from this error just before the next request arrives. */
+
+static int write_after_fault(struct dtss_wire *wire, const void *data, size_t len, size_t *ret_len)
+{
+	const struct program *p = (const struct program *)wire;
+
+	if (fault != 0 && p->node->linked->state == LINKED_HERE) {
+		node_recover(p->bridge->lead, bridge_now(p->bridge), fault);
+		fault = 0;
+	}
+	return plain_ops->write(wire, data, len, ret_len);
+}
+
+static int next_result(struct program *p)
+{
+	struct dtss_answer answer = { .size = sizeof answer };
+
+	for (int left = 1000; dtss_node_answer(p->node, &answer) != 1; left--) {
+		ck_assert_int_gt(left, 0);
+		dtss_node_step(p->node, bridge_now(p->bridge));
+		bridge_pass(p->bridge, 1);
+	}
+	return answer.result;
+}
+
+START_TEST(the_refusal_of_a_resent_request_leaves_its_outcome_unknown)
+{
+	static const int faults[] = { DTSS_E_AGAIN, DTSS_E_NOSPC }, refusals[] = { DTSS_E_NOT_LEADER, DTSS_E_NOSPC };
+	const struct dtss_task_spec spec = { .size = sizeof spec, .name = "a" };
+	const struct dtss_request request = { .size = sizeof request,
+					      .type = DTSS_REQUEST_SUBMIT,
+					      .u.submit = { .specs = &spec, .count = 1 } };
+	struct dtss_wire_ops ops;
+	struct program p = { 0 };
+	struct bridge b = { 0 };
+
+	bridge_open(&b);
+	ck_assert_int_eq(bridge_join(&b, &p), 0);
+	plain_ops = p.wire.ops;
+	ops = *plain_ops;
+	ops.write = write_after_fault;
+	p.wire.ops = &ops;
+	ck_assert_int_eq(dtss_node_request(p.node, bridge_now(&b), &request), 0);
+	dtss_node_step(p.node, bridge_now(&b));
+	bridge_pass(&b, 1);
+	ck_assert_uint_eq(bridge_state(&b, (dtss_task_id){ 1 }), DTSS_TASK_READY);
+	ops.hang_up(&p.wire);
+	fault = faults[_i];
+	ck_assert_int_eq(next_result(&p), DTSS_E_UNKNOWN);
+	ck_assert_int_eq(dtss_node_request(p.node, bridge_now(&b), &request), 0);
+	ck_assert_int_eq(next_result(&p), refusals[_i]); /* This one was sent only once. */
+	bridge_leave(&p);
+	bridge_close(&b);
+}
+END_TEST
+
 /* A program is given a task and closes, three times over, as often as an attempt may be lost. Gives the state after that. */
 static uint32_t state_after_three_that_leave(int begin)
 {
@@ -354,6 +411,7 @@ Suite *suite_unit_node_linked(void)
 	tcase_add_test(tcase, a_connection_may_break_at_each_byte);
 	tcase_add_test(tcase, who_leads_may_die_at_each_byte);
 	tcase_add_test(tcase, bytes_may_come_one_by_one);
+	tcase_add_loop_test(tcase, the_refusal_of_a_resent_request_leaves_its_outcome_unknown, 0, 2);
 	tcase_add_test(tcase, only_what_was_begun_is_lost_when_a_program_closes);
 	suite_add_tcase(suite, tcase);
 	return suite;
