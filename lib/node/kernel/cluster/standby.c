@@ -122,6 +122,8 @@ static void standby_followed(struct dtss_node *n, struct dtss_time now, const st
 	}
 	if (rc == 0) {
 		rc = dtss_sched_apply(s->sched, done->u.batch);
+		if (rc == 0 || rc == DTSS_E_NOMEM) /* A batch that could not be applied is still evidence of a loss. */
+			node_member_reached(n, done->u.batch->epoch, done->u.batch->last_seq);
 		/* The batch continues another history than the engine's. If the store is damaged, loading will tell. */
 		rc = rc == DTSS_E_CORRUPT ? DTSS_E_COMPACTED : rc;
 	}
@@ -132,7 +134,6 @@ static void standby_followed(struct dtss_node *n, struct dtss_time now, const st
 		standby_failed(n, now, rc);
 	} else {
 		s->followed = 1;
-		node_member_reached(n, done->u.batch->epoch, done->u.batch->last_seq);
 		if (n->epoch == 0)
 			standby_announce(n);
 	}

@@ -175,6 +175,17 @@ START_TEST(a_fork_of_the_store_makes_a_standby_load_again_and_testify)
 }
 END_TEST
 
+START_TEST(a_standby_reports_a_batch_that_it_had_no_memory_to_apply)
+{
+	peers_pass(&p, 1000);
+	b->mem.fail_at = b->mem.count + 1;
+	b->mem.fail_on = 1;
+	peer_fill(&p, a, 40, 41);
+	peers_pass(&p, 3000);
+	ck_assert_uint_eq(view_of(a, NULL).members[1].seq, dtss_node_stored(a->node));
+}
+END_TEST
+
 static void heartbeat(uint64_t fence_seen)
 {
 	struct dtss_heartbeat hb = { .size = sizeof hb, .name = "w", .fence_seen = fence_seen };
@@ -336,6 +347,7 @@ Suite *suite_unit_node_member(void)
 	tcase_add_test(tc, the_program_sees_the_settings_before_the_first_load);
 	tcase_add_test(tc, only_a_different_configuration_is_loaded_again);
 	tcase_add_test(tc, a_fork_of_the_store_makes_a_standby_load_again_and_testify);
+	tcase_add_test(tc, a_standby_reports_a_batch_that_it_had_no_memory_to_apply);
 	tcase_add_test(tc, a_fencing_token_from_the_lost_log_proves_the_loss);
 	tcase_add_test(tc, open_reports_a_final_error_and_retries_any_other);
 	suite_add_tcase(suite, tc);
