@@ -226,14 +226,17 @@ void task_finish_unrun(struct dtss_sched *s, struct dtss_time now, struct task *
 	task_move(s, now, t, state, DTSS_CAUSE_NONE);
 }
 
-/* Did its worker speak all the time, and never hear of it? Then it is sent nothing more until it shows that it hears. */
-static void task_unheard(const struct task *t, const struct attempt *a)
+/*
+ * A worker that may never have heard of an attempt is sent nothing more until it shows that it hears. A silent worker goes
+ * offline instead. But a start can time out between two heartbeats, so silence until then means nothing.
+ */
+static void task_unheard(const struct task *t, const struct attempt *a, int timed_out)
 {
 	struct worker *w = a->worker;
 
 	DTSS_ASSERT(w != NULL && a->fence > 0);
 	if (a->incarnation != w->incarnation || a->state != DTSS_ATTEMPT_LEASED || a->fence <= w->fence_seen ||
-	    a->fence <= w->deaf_fence || w->last_seen_ns <= t->tries->renewed_ns)
+	    a->fence <= w->deaf_fence || (!timed_out && w->last_seen_ns <= t->tries->renewed_ns))
 		return;
 	worker_deafen(w, t->ready.id, a->fence);
 }
@@ -258,7 +261,7 @@ static void task_attempt_fired(struct dtss_sched *s, struct dtss_time now, struc
 		o.cause = a->state == DTSS_ATTEMPT_LEASED ? DTSS_CAUSE_REJECTED : DTSS_CAUSE_TIMEOUT;
 		stop = 1;
 	}
-	task_unheard(t, a);
+	task_unheard(t, a, stop && sched_since(s, RULES_0_5));
 	if (flow_of(t) & FLOW_SENSOR) {
 		wall_note(s, now, t);
 		(void)check_interpret(now, t, &o);

@@ -291,6 +291,26 @@ START_TEST(a_worker_that_speaks_and_does_not_hear_gets_no_more_work)
 }
 END_TEST
 
+START_TEST(a_start_timeout_between_two_heartbeats_also_reveals_a_worker_that_does_not_hear)
+{
+	const struct dtss_config cfg = { .size = sizeof cfg, .start_confirm_ms = 200 };
+	dtss_task_id id;
+
+	engine_close(&e);
+	engine_open(&e, &cfg);
+	w = engine_join(&e, "w", 2, NULL);
+	w->deaf = 1;
+	id = given(0);
+	engine_pass(&e, 60000);
+	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_READY);
+	ck_assert_uint_eq(engine_attempt(&e, id), 1);
+	w->deaf = 0;
+	w->fence_seen = engine_fence(&e, id);
+	engine_beat(&e, w);
+	ck_assert_ptr_eq(engine_holder(&e, id), w);
+}
+END_TEST
+
 START_TEST(what_is_not_ours_is_to_be_stopped_and_takes_a_slot)
 {
 	dtss_task_id id = given(1), second;
@@ -375,6 +395,7 @@ Suite *suite_unit_heartbeat(void)
 	tcase_add_test(c, an_assignment_that_is_sent_again_has_what_is_left_of_its_lease);
 	tcase_add_test(c, an_assignment_that_waited_for_the_store_has_what_is_left_of_its_lease);
 	tcase_add_test(c, a_worker_that_speaks_and_does_not_hear_gets_no_more_work);
+	tcase_add_test(c, a_start_timeout_between_two_heartbeats_also_reveals_a_worker_that_does_not_hear);
 	tcase_add_test(c, what_is_not_ours_is_to_be_stopped_and_takes_a_slot);
 	tcase_add_test(c, an_ended_attempt_may_stay_listed);
 	tcase_add_test(c, an_agent_that_is_stopping_gets_no_more_work);
