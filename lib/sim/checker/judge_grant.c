@@ -28,8 +28,12 @@ static int grant_somebody_fits(const struct sim *s, const struct judge_task *t)
 	return 0;
 }
 
-/* S21: no task that is ready, fits, and is better. */
-static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, const struct judge_worker *w)
+/*
+ * S21: no task that is ready, fits, and is better. What fits where t went fits too, unless t may have taken the spare slot:
+ * processes without a lease can fill a worker, and they leave no event.
+ */
+static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, const struct judge_worker *w,
+			int may_be_spare)
 {
 	const struct sim_judge *j = &s->judge;
 	uint32_t i;
@@ -40,7 +44,7 @@ static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, 
 		if (j->ready[i] == id || !judge_fair_ahead(s, j->ready[i], id) || judge_gated(j, u) ||
 		    judge_limited(j, u))
 			continue;
-		if ((u->requirement == t->requirement && !u->failed_on && !u->loss.may_wait &&
+		if ((u->requirement == t->requirement && !may_be_spare && !u->failed_on && !u->loss.may_wait &&
 		     !judge_may_be_reserved(s, w, u, j->event_ns) &&
 		     (w->changes == 0 || (j->cfg.reserve_ms == 0 && !j->limits.had_owners))) ||
 		    grant_somebody_fits(s, u)) {
@@ -138,10 +142,9 @@ static void grant_allowed(struct sim *s, uint64_t id, const struct judge_worker 
 }
 
 /* S13: a full worker may take a notification if it has a spare slot, and runs no other notification. */
-static int grant_is_spare(struct sim *s, const struct judge_task *t, const struct judge_worker *w)
+static int grant_may_be_spare(struct sim *s, const struct judge_task *t, const struct judge_worker *w)
 {
-	if (!t->is_notice || w->leased < w->now.max_tasks || s->sched_cfg.seed % 2 == 0 ||
-	    !(w->now.tags & judge_tag_bit(s, "dtss:spare-slot")))
+	if (!t->is_notice || s->sched_cfg.seed % 2 == 0 || !(w->now.tags & judge_tag_bit(s, "dtss:spare-slot")))
 		return 0;
 	for (uint32_t i = 0; i < s->judge.list_count[JUDGE_LIVE]; i++) {
 		const struct judge_task *u = &s->judge.tasks[JUDGE_AT(s->judge.live[i])];
@@ -149,7 +152,6 @@ static int grant_is_spare(struct sim *s, const struct judge_task *t, const struc
 		if (u->live && u->is_notice && &s->judge.workers[u->worker - 1] == w)
 			return 0;
 	}
-	SOMETIMES(s, SIM_PROBE_NOTICE_SPARE);
 	return 1;
 }
 
@@ -228,6 +230,7 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	struct judge_task *t = judge_task(s, id);
 	struct judge_worker *w = judge_worker_number(s, e->worker);
 	uint32_t i, spare;
+	int may_be_spare;
 
 	if (!w) {
 		sim_violate(s, "S13", "a task was assigned to an unregistered worker", id, e->worker);
@@ -242,7 +245,10 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	judge_after_probe(s, t);
 	grant_fence(s, id, e, t, w);
 	grant_allowed(s, id, w);
-	spare = (uint32_t)grant_is_spare(s, t, w);
+	may_be_spare = grant_may_be_spare(s, t, w);
+	spare = may_be_spare && w->leased >= w->now.max_tasks;
+	if (spare)
+		SOMETIMES(s, SIM_PROBE_NOTICE_SPARE);
 	grant_room(s, id, t, w, spare);
 	if (spare)
 		t->prefetched = 0;
@@ -251,7 +257,7 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	s->judge.last_fence = e->fence;
 	if (!spare && !grant_asked_for(s, id, w) && !judge_may_reserve(s, t, s->judge.event_ns)) {
 		if (s->judge.event_ns)
-			grant_order(s, id, t, w);
+			grant_order(s, id, t, w, may_be_spare && !grant_open(s, w));
 		grant_placement(s, t, w);
 	}
 	judge_fair_grant(s, id, w, grant_asked_for(s, id, w));
