@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/skip_record.h"
 
+#define SKIPS_NEWS_UNWANTED 1 /* unwanted_ns and run_ns */
+
 void skip_put(struct wire_out *out, const struct dtss_skip *skip)
 {
 	wire_put64(out, (uint64_t)skip->first_ns);
@@ -32,7 +34,11 @@ size_t skips_encode(const struct skips *skips, void *buf, size_t cap)
 	wire_put32(&out, skips->count);
 	for (uint32_t i = 0; i < skips->count; i++)
 		skip_put(&out, &skips->at[i]);
-	wire_put_news(&out, WIRE_NEWS_KIND);
+	wire_put_news(&out, WIRE_NEWS_KIND | (skips->unwanted_ns != 0 ? SKIPS_NEWS_UNWANTED : 0));
+	if (skips->unwanted_ns != 0) {
+		wire_put64(&out, (uint64_t)skips->unwanted_ns);
+		wire_put64(&out, (uint64_t)skips->run_ns);
+	}
 	return wire_end(&out);
 }
 
@@ -52,6 +58,11 @@ int skips_decode(struct skips *ret_skips, const void *data, size_t len)
 	ret_skips->count = wire_in_range(&in, wire_get32(&in), 0, DTSS_SKIPS_MAX);
 	for (uint32_t i = 0; i < ret_skips->count && !in.failed; i++)
 		skip_get(&in, &ret_skips->at[i]);
-	(void)wire_get_news(&in, WIRE_NEWS_KIND);
+	ret_skips->unwanted_ns = ret_skips->run_ns = 0;
+	if (wire_get_news(&in, SKIPS_NEWS_UNWANTED) & SKIPS_NEWS_UNWANTED) {
+		ret_skips->unwanted_ns = (int64_t)wire_get64(&in);
+		ret_skips->run_ns = (int64_t)wire_get64(&in);
+		in.failed |= ret_skips->unwanted_ns == 0;
+	}
 	return wire_close(&in);
 }

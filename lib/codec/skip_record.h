@@ -9,7 +9,7 @@
 
 #define SKIP_OUTDATED 128 /* A flag that only stored records have: the schedule has had other times since. */
 #define SKIP_BYTES 26
-#define SKIPS_BYTES_MAX (WIRE_HEADER + 32 + DTSS_SKIPS_MAX * SKIP_BYTES)
+#define SKIPS_BYTES_MAX (WIRE_HEADER + 48 + DTSS_SKIPS_MAX * SKIP_BYTES)
 
 struct skips {
 	int64_t created_ns; /* of the schedule; release 0.4 may have replaced it by another of that name */
@@ -17,6 +17,8 @@ struct skips {
 	uint64_t accounted; /* how many of the schedule's skips these records explain, or a backfill has made up for */
 	uint32_t count;
 	struct dtss_skip at[DTSS_SKIPS_MAX + 1]; /* sorted by first_ns; one more is inserted before the oldest goes */
+	int64_t unwanted_ns; /* the unwanted skip that was decided last; 0 if there is none, or a pause has followed it */
+	int64_t run_ns;      /* the time of the schedule's last run at that moment */
 };
 
 void skip_put(struct wire_out *out, const struct dtss_skip *skip);

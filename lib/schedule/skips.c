@@ -15,6 +15,7 @@ void skips_open(struct skips *ret_skips, const struct timetable *t, const void *
 	if (data == NULL || skips_decode(ret_skips, data, len) != 0 || ret_skips->created_ns != t->slots->created_ns) {
 		ret_skips->created_ns = t->slots->created_ns;
 		ret_skips->accounted = ret_skips->count = 0;
+		ret_skips->unwanted_ns = ret_skips->run_ns = 0;
 	}
 	for (uint32_t i = 0; i < ret_skips->count && ret_skips->timetable != timetable; i++)
 		ret_skips->at[i].flags |= SKIP_OUTDATED;

@@ -651,6 +651,7 @@ const struct codec_sample codec_samples[] = {
 	{ "slots_each", encode_slots_each, again_slots },
 	{ "slots_ran", encode_slots_ran, again_slots },
 	{ "skips", encode_skips, again_skips },
+	{ "skips_unwanted", encode_skips_unwanted, again_skips },
 	{ "signal", encode_signal, again_signal },
 	{ "record_task_links", encode_task_links, again_task_links },
 	{ "spec_array", encode_spec_array, again_spec },

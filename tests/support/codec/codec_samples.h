@@ -38,6 +38,7 @@ size_t encode_slots_ran(void *buf, size_t cap);
 size_t encode_slots_each(void *buf, size_t cap);
 size_t encode_slots(void *buf, size_t cap);
 size_t encode_skips(void *buf, size_t cap);
+size_t encode_skips_unwanted(void *buf, size_t cap);
 int again_skips(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len);
 size_t encode_signal(void *buf, size_t cap);
 int again_schedule(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len);

@@ -123,8 +123,15 @@ int again_slots(const void *data, size_t len, const struct dtss_mem *mem, void *
 size_t encode_skips(void *buf, size_t cap)
 {
 	static const struct skips skips = {
-		1, 2, 9, 2, { { 3, 4, 5, DTSS_SLOT_MISSED, 0 }, { 6, 7, 2, DTSS_SLOT_PAUSED, DTSS_SKIP_SIGNAL } }
+		1, 2, 9, 2, { { 3, 4, 5, DTSS_SLOT_MISSED, 0 }, { 6, 7, 2, DTSS_SLOT_PAUSED, DTSS_SKIP_SIGNAL } }, 0, 0
 	};
+
+	return skips_encode(&skips, buf, cap);
+}
+
+size_t encode_skips_unwanted(void *buf, size_t cap)
+{
+	static const struct skips skips = { 1, 2, 5, 1, { { 3, 4, 5, DTSS_SLOT_MISSED, 0 } }, 4, 2 };
 
 	return skips_encode(&skips, buf, cap);
 }

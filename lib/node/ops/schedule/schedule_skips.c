@@ -43,24 +43,25 @@ void schedule_skips_delete(struct dtss_node *n, struct dtss_time now, const stru
 	n->torn |= node_engine_attach(n, now, name, NULL, 0) == DTSS_E_NOMEM;
 }
 
-/* Returns the record that ends last, or NULL. */
-static const struct dtss_skip *skips_latest(const struct skips *skips, int must_be_unwanted)
+/* Returns the record of the unwanted skip that was decided last, or NULL. Signals and clock changes can add later records. */
+static const struct dtss_skip *skips_latest(const struct skips *skips)
 {
-	const struct dtss_skip *latest = NULL;
-
 	for (const struct dtss_skip *skip = skips->at; skip < skips->at + skips->count; skip++)
-		if ((latest == NULL || skip->last_ns >= latest->last_ns) &&
-		    (!must_be_unwanted || skip_is_unwanted(skip)))
-			latest = skip;
-	return latest;
+		if (skip_is_unwanted(skip) && skip->first_ns <= skips->unwanted_ns &&
+		    skips->unwanted_ns <= skip->last_ns &&
+		    !(skip->flags & DTSS_SKIP_SIGNAL) == (skips->unwanted_ns % CRON_SECOND_NS == 0))
+			return skip;
+	return NULL;
 }
 
-/* Returns the latest record if it is unwanted and no later time has run, or else NULL. */
-static const struct dtss_skip *skips_ongoing(const struct skips *skips, const struct node_schedule *one)
+/* Returns 1 if no run has followed that skip, except for earlier times while the clock has not been set back. */
+static int skips_are_ongoing(const struct skips *skips, const struct slots *slots)
 {
-	const struct dtss_skip *latest = skips_latest(skips, 0);
-
-	return latest != NULL && skip_is_unwanted(latest) && latest->last_ns >= one->slots.last_ns ? latest : NULL;
+	if (skips->unwanted_ns == 0)
+		return 0;
+	return slots->last_ns == skips->run_ns ||
+	       (slots->last_ns <= skips->unwanted_ns && skips->unwanted_ns <= slots->decided_ns &&
+		skips_latest(skips) != NULL);
 }
 
 static void skipping_warning(struct dtss_warning *ret, const struct node_schedule *one, const struct dtss_skip *skip)
@@ -96,7 +97,7 @@ static void skipping_begins(struct dtss_node *n, struct node_schedule *one)
 static int skip_ends_downtime(const struct skips *skips, const struct timetable *t, const struct dtss_skip *skip,
 			      int64_t wall_ns)
 {
-	const struct dtss_skip *latest = skips_latest(skips, 0);
+	const struct dtss_skip *latest = skips_latest(skips);
 
 	return skip->reason == DTSS_SLOT_MISSED && skip->first_ns >= wall_ns - DTSS_SLOT_LATE_MS * (int64_t)NS_PER_MS &&
 	       latest != NULL && latest->reason == DTSS_SLOT_MISSED &&
@@ -118,10 +119,16 @@ void schedule_skip_span(struct dtss_node *n, struct dtss_time now, struct node_s
 		skip.flags = DTSS_SKIP_SIGNAL;
 	else if (is_each && slots->last_ns == skip.last_ns)
 		skip.flags = DTSS_SKIP_PARTIAL;
-	begins = skip_is_unwanted(&skip) && skips_ongoing(&skips, one) == NULL &&
+	begins = skip_is_unwanted(&skip) && !skips_are_ongoing(&skips, slots) &&
 		 !skip_ends_downtime(&skips, &t, &skip, now.wall_ns);
 	skips.accounted += skip.count;
 	begins &= is_listed && skips_add(&skips, &t, skip);
+	if (is_listed && skip_is_unwanted(&skip)) {
+		skips.unwanted_ns = skip.last_ns;
+		skips.run_ns = slots->last_ns;
+	} else if (skip.reason == DTSS_SLOT_PAUSED) {
+		skips.unwanted_ns = 0;
+	}
 	n->ops->skipped[skip.reason] += is_listed ? skip.count : 0;
 	slots->skips += skip.count;
 	slots->skipped_ns = skip.last_ns;
@@ -164,7 +171,7 @@ void schedule_skips_show(const struct dtss_node *n, struct keep *k, const struct
 	struct skips skips;
 
 	skips_load(n, one, &skips);
-	ongoing = skips_ongoing(&skips, one);
+	ongoing = skips_are_ongoing(&skips, &one->slots) ? skips_latest(&skips) : NULL;
 	if (ongoing != NULL && !one->slots.paused && !schedule_allows(one, DTSS_WARNING_SKIPPING)) {
 		skipping_warning(&warning, one, ongoing);
 		schedule_status_warn(k, status, &warning);
@@ -218,8 +225,8 @@ int dtss_node_skipping(struct dtss_node *node, struct dtss_warning *ret_warning)
 		one->is_unlogged = 0;
 		all->unlogged--;
 		skips_load(node, one, &skips);
-		if (skips_latest(&skips, 1) != NULL) {
-			skipping_warning(ret_warning, one, skips_latest(&skips, 1));
+		if (skips_latest(&skips) != NULL) {
+			skipping_warning(ret_warning, one, skips_latest(&skips));
 			return 1;
 		}
 	}

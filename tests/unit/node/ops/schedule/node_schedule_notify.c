@@ -86,6 +86,54 @@ START_TEST(skipping_notifies_once_if_that_was_requested)
 }
 END_TEST
 
+/* The clock is set back behind the last run. */
+START_TEST(skipping_notifies_once_while_the_clock_is_behind)
+{
+	slots.task.notify_on = ON(SKIPPED);
+	slots_put("a", "* * * * *", (struct dtss_schedule){ 0 });
+	slots_pass(61);
+	slots.now.wall_ns -= 86400 * S;
+	slots_pass(60);
+	ck_assert_str_eq(notices(-1), "own@q a skipped missed 2025-12-31T12:02:00Z;");
+	slots_restart();
+	slots.now.wall_ns += 3600 * S;
+	slots_pass(60);
+	ck_assert_str_eq(notices(-1), "");
+	ck_assert_uint_eq(slots_get("a")->schedule->status->warning_count, 1);
+}
+END_TEST
+
+START_TEST(a_skip_in_the_future_neither_prolongs_nor_hides_skipping)
+{
+	slots.task.notify_on = ON(SKIPPED);
+	slots_put("a", "* * * * *", (struct dtss_schedule){ .missed = DTSS_MISSED_SKIP });
+	slots.now.wall_ns += (86400 + 30) * S;
+	slots_pass(1);
+	ck_assert_str_eq(notices(0), "own@q a skipped missed 2026-01-01T12:01:00Z;");
+	slots.now.wall_ns = NOON - 86400 * S;
+	slots_pass(61);
+	ck_assert_uint_eq(slots_get("a")->schedule->status->warning_count, 0);
+	slots_pass(60);
+	ck_assert_str_eq(notices(-1), "own@q a skipped running 2025-12-31T12:02:00Z;");
+}
+END_TEST
+
+START_TEST(a_skipped_signal_does_not_end_skipping)
+{
+	slots.task.notify_on = ON(SKIPPED);
+	slots_put("a", "* * * * *", (struct dtss_schedule){ .signal = "go", .overlap = DTSS_OVERLAP_SKIP });
+	slots_pass(121);
+	ck_assert_str_eq(notices(-1), "own@q a skipped running 2026-01-01T12:02:00Z;");
+	slots_ask(&(struct dtss_schedule_request){ .what = DTSS_SCHEDULE_SIGNAL, .name = "go" }, 0);
+	slots_pass(1);
+	ck_assert_uint_eq(slots_get("a")->skips, 2);
+	ck_assert_uint_eq(slots_get("a")->schedule->status->warning_count, 1);
+	slots.now.wall_ns += 3600 * S;
+	slots_pass(1);
+	ck_assert_str_eq(notices(-1), "");
+}
+END_TEST
+
 START_TEST(a_pause_and_an_excluded_day_do_not_notify)
 {
 	slots.task.notify_on = ON(SKIPPED);
@@ -317,6 +365,9 @@ Suite *suite_unit_node_schedule_notify(void)
 
 	tcase_add_checked_fixture(tcase, setup, slots_teardown);
 	tcase_add_loop_test(tcase, skipping_notifies_once_if_that_was_requested, 0, 4);
+	tcase_add_test(tcase, skipping_notifies_once_while_the_clock_is_behind);
+	tcase_add_test(tcase, a_skip_in_the_future_neither_prolongs_nor_hides_skipping);
+	tcase_add_test(tcase, a_skipped_signal_does_not_end_skipping);
 	tcase_add_loop_test(tcase, a_pause_and_an_excluded_day_do_not_notify, 0, 2);
 	tcase_add_test(tcase, a_notification_about_a_full_queue_waits_for_room);
 	tcase_add_test(tcase, an_overdue_schedule_notifies_once_until_it_succeeds);

@@ -149,7 +149,7 @@ START_TEST(times_that_come_again_after_a_jump_of_the_clock_leave_the_record)
 	ck_assert_str_eq(status(), "60..300 5x missed*; skipping");
 	be_down(-271 * MINUTE);
 	slots_pass(61);
-	ck_assert_str_eq(status(), "120..300 4x missed*; skipping");
+	ck_assert_str_eq(status(), "120..300 4x missed*; "); /* The run at 60 has ended the skipping. */
 }
 END_TEST
 
