@@ -328,8 +328,6 @@ static void client_hears(struct steps *s, struct steps_client *c, const char *me
 
 		memcpy(&inode, message + 1, sizeof inode);
 		is_own = inode == s->outputs[0] || inode == s->outputs[1];
-		if (!is_own)
-			warnings_add(s->warnings, s->secrets, DTSS_WARNING_STEP_FILES_LOST, c->name);
 		client_say(c, is_own ? '=' : '!', "", 0);
 	} else {
 		client_refuse(c, "the agent received an invalid step request");

@@ -66,6 +66,7 @@ static const struct {
 
 START_TEST(a_skipped_step_warns_if_its_output_is_missed)
 {
+	const int is_file = skipped[_i].warning && strstr(skipped[_i].warning, ">FILE");
 	char script[512];
 
 	snprintf(script, sizeof script,
@@ -73,8 +74,8 @@ START_TEST(a_skipped_step_warns_if_its_output_is_missed)
 	cli_shell(&c, &run, script);
 	ck_assert_msg(run.status == 0, "%s", run.err);
 	ck_assert_int_eq(cli_count(run.err, "warning: step d was skipped"), skipped[_i].warning != NULL);
-	ck_assert_int_eq(cli_count(run.err, "warning: task 1 skipped step d,"), skipped[_i].warning != NULL);
-	ck_assert_int_eq(cli_count(run.err, "warning"), skipped[_i].warning ? 2 : 0);
+	ck_assert_int_eq(cli_count(run.err, "warning: task 1 skipped step d,"), is_file);
+	ck_assert_int_eq(cli_count(run.err, "warning"), (skipped[_i].warning != NULL) + is_file);
 	ck_assert_msg(!skipped[_i].warning || strstr(run.err, skipped[_i].warning), "%s", run.err);
 }
 END_TEST

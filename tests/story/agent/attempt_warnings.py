@@ -141,6 +141,7 @@ def steps():
         (f"{step} fetch -- touch in.csv{once}", {**retry, "cwd": str(Path.cwd())}),
         (f"{step} dump -- echo data >dump.sql{once}", {**retry, "cwd": str(Path.cwd()), "strict": True,
                                                        "state": "failed"}, "step_files_lost", "step dump,"),
+        (f"{step} quiet -- true | tee /dev/null{once}", {**retry, "strict": True}),
         (f"{step} a -- true {'x' * 5000}; {step} b -- true $DB$DTSS_ATTEMPT{once}", {**retry, "secrets": ["DB"]}),
     )
     same([step["name"] for step in s.call("/tasks/1/steps")["steps"]], ["move", "move#2"])
