@@ -129,7 +129,7 @@ def test_a_restart_before_the_scrape_and_a_pause(monitor):
     s = start(monitor)
     s.agent("one")
     monitor.expect()
-    s.dtss("schedule", "add", "hung", "--every", "1s", "--expect", "1s", "--", "sleep", "600")
+    s.dtss("schedule", "add", "hung", "--every", "1s", "--expect", "2s", "--", "sleep", "600")
     wait_for(s, "schedules_overdue", 1)
     until(lambda: metric(s, 'schedule_skips_total{reason="running"}') > 0, "a time is skipped")
     s.process.prints("schedule hung is overdue")

@@ -274,6 +274,7 @@ def is_valid(task):
 
 def is_valid_schedule(schedule):
     return (bool(schedule.keys() & {"cron", "signal"}) and not {"each", "signal"} <= schedule.keys()
+            and ("expect_ms" not in schedule or "signal" in schedule)  # cron() leaves a gap of a year.
             and not ({"each", "tasks"} <= schedule.keys())
             and not (schedule.get("overlap") == "queue_one" and schedule.keys() & {"each", "signal"}))
 

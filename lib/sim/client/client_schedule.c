@@ -203,7 +203,7 @@ int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_
 	else if (client_flows(s) && client_schedule_has_workflow(s, SIM_WORKFLOW_SCHEDULE) && s->clients[0].walls_agree)
 		schedule_after_run(call->kind, &def, &task);
 	if (client_schedules_notify(s)) {
-		def.expect_ms = call->kind % 3 * (def.signal != NULL ? 9000 : 20000);
+		def.expect_ms = call->kind % 3 * (def.signal != NULL ? 9000 : 21000);
 		task.notify_run = call->kind % 2 ? "tell" : NULL; /* A workflow has copied the task already. */
 		task.notify_on = call->kind % 2 << DTSS_TASK_SKIPPED;
 	}

@@ -12,7 +12,8 @@
 #include "node/ops/schedule/schedule_notify.h"
 #include "node/ops/task/graph_warn.h"
 
-#define EXPECT_SAMPLES 16 /* scheduled times */
+#define EXPECT_SAMPLES 3000 /* scheduled times; enough for each minute of a working week */
+#define EXPECT_YEAR_S (INT64_C(365) * 86400)
 
 /* ---- verbs ---- */
 
@@ -225,18 +226,35 @@ static int schedule_refuse_expect(struct dtss_node *n, struct node_request *r, c
 	       (node_gate_refuse(n, r, 5, "expect_ms") || (def->task_count > 0 && node_runs_refuse(n, r)));
 }
 
-/* Returns 1 if each of the next intervals is longer than expect_ms. A signal can start a run at any time. */
-static int schedule_expects_too_soon(const struct node_schedule *one, int64_t wall_ns)
+/* Returns 1 if it has refused an expect_ms that healthy runs would miss. A signal can start a run at any time. */
+static int schedule_refuse_gap(struct dtss_node *n, struct node_request *r, const struct node_schedule *one,
+			       int64_t wall_ns)
 {
 	const struct timetable t = schedule_timetable(one);
-	const int64_t period = (int64_t)(t.plan->def.expect_ms * NS_PER_MS);
-	int is_short = period != 0 && t.plan->def.signal == NULL;
+	const int64_t second = 1000 * (int64_t)NS_PER_MS;
+	int64_t gap = 0, first, next, unit;
+	char text[128] = "no value, because this schedule can go a year without a run";
 
-	for (int64_t i = 0, at = wall_ns, next; is_short && i < EXPECT_SAMPLES; i++, at = next) {
-		next = plan_next(t.plan, t.zone, at);
-		is_short = next != INT64_MAX && (i == 0 || next - at > period);
+	if (t.plan->def.expect_ms == 0 || t.plan->def.signal != NULL)
+		return 0;
+	first = plan_next(t.plan, t.zone, wall_ns);
+	for (int64_t i = 0, at = first; i < EXPECT_SAMPLES && (at - first) / second <= EXPECT_YEAR_S; i++, at = next) {
+		if (at == INT64_MAX || (next = plan_next(t.plan, t.zone, at)) == INT64_MAX)
+			break;
+		gap = next - at > gap ? next - at : gap;
 	}
-	return is_short;
+	if ((int64_t)(t.plan->def.expect_ms * NS_PER_MS) > gap)
+		return 0;
+	gap /= second;
+	unit = gap >= 3 * 3600 ? 3600 : gap >= 180 ? 60 : 1;
+	if (gap < EXPECT_YEAR_S - 2 * 3600)
+		(void)snprintf(text, sizeof text, "more than the longest time between two runs, such as %lld%s",
+			       (long long)(gap / unit + 2),
+			       unit == 3600 ? "h" :
+			       unit == 60   ? "m" :
+					      "s");
+	node_answer_invalid(n, r, "expect_ms", text);
+	return 1;
 }
 
 static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t what,
@@ -277,10 +295,8 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 						    "an expression with at least one run time in the future");
 			return;
 		}
-		if (schedule_expects_too_soon(made, now.wall_ns)) {
+		if (schedule_refuse_gap(n, r, made, now.wall_ns)) {
 			schedule_free(n, made);
-			node_answer_invalid(n, r, "expect_ms",
-					    "at least the time between two runs, such as 26h for a daily schedule");
 			return;
 		}
 		if (what == DTSS_SCHEDULE_CHECK) {

@@ -291,16 +291,16 @@ START_TEST(allowing_overdue_silences_only_the_default_command)
 }
 END_TEST
 
-START_TEST(an_expectation_below_every_interval_is_refused)
+START_TEST(an_expectation_must_exceed_the_longest_gap)
 {
 	static const struct {
 		const char *when;
 		uint64_t seconds;
 		int result;
 	} cases[] = { { "0 2 * * *", 26, DTSS_E_INVALID },
-		      { "@every 1h", 3599, DTSS_E_INVALID },
-		      { "@every 1h", 3600, 0 },
-		      { "0 2,3 * * *", 3600, 0 },
+		      { "@every 1h", 3600, DTSS_E_INVALID },
+		      { "@every 1h", 3601, 0 },
+		      { "* 9-17 * * 1-5", 26 * 3600, DTSS_E_INVALID },
 		      { YEARLY, 86400, DTSS_E_INVALID } };
 	const struct dtss_schedule def = { .size = sizeof def,
 					   .name = "a",
@@ -376,7 +376,7 @@ Suite *suite_unit_node_schedule_notify(void)
 	tcase_add_test(tcase, a_workflow_succeeds_or_fails_as_a_whole);
 	tcase_add_loop_test(tcase, the_default_reports_a_failure_unless_every_task_does, 0, 6);
 	tcase_add_loop_test(tcase, allowing_overdue_silences_only_the_default_command, 0, 2);
-	tcase_add_loop_test(tcase, an_expectation_below_every_interval_is_refused, 0, 5);
+	tcase_add_loop_test(tcase, an_expectation_must_exceed_the_longest_gap, 0, 5);
 	tcase_add_loop_test(tcase, downtime_notifies_once_and_blames_no_run, 0, 2);
 	tcase_add_test(tcase, a_notification_that_waits_or_fails_is_logged);
 	suite_add_tcase(suite, tcase);
