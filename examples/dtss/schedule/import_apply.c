@@ -280,6 +280,25 @@ static int is_duplicate(const struct apply *a, const struct import_job *job)
 	return 0;
 }
 
+/* The new times of a line may not fit the --expect of its schedule. Returns 0, or -1 after printing an error. */
+static int check_expectation(struct apply *a, const struct import_job *job)
+{
+	json_t *whole = definition_of(a->im, job);
+	int rc = 0;
+
+	if (json_object_get(whole, "expect_ms") && !json_equal(whole, job->existing)) {
+		char *body = json_dumps(whole, JSON_COMPACT);
+
+		rc = body ? call_persist(a->im->cli, &a->call, "POST", "/schedules?dry_run=1", body) : -1;
+		free(body);
+	}
+	if (rc != 0)
+		say("%s:%zu: nothing was imported; change this line, or the --expect of schedule %s with dtss schedule edit",
+		    a->im->file, job->line, task_text(job->existing ? job->existing : job->former, "name"));
+	json_decref(whole);
+	return rc;
+}
+
 static int put_job(struct apply *a, const struct import_job *job)
 {
 	struct cli *cli = a->im->cli;
@@ -355,6 +374,8 @@ int import_apply(struct import *im)
 		warn_unnamed(&a);
 		match_edited(&a);
 	}
+	for (size_t i = 0; rc == 0 && i < im->count; i++)
+		rc = check_expectation(&a, &im->jobs[i]);
 	for (size_t i = 0; i < im->count; i++) {
 		if (rc == 0)
 			rc = put_job(&a, &im->jobs[i]);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/spare.h"
 #include "core/dispatch/pause.h"
 #include "core/driver.h"
 #include "core/engine.h"
@@ -430,6 +431,10 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 		if (!explain_pause(s, &e, &out) && !explain_limit(s, now, t, &e, &out) &&
 		    !explain_gate(s, t, &e, &out) && !explain_avoid(s, now, t, &e, &out))
 			explain_waits_for_worker(s, t, &e, &out);
+		if (e.why == DTSS_WHY_BUSY && spare_place(s, t)) {
+			e.why = DTSS_WHY_DISPATCHING;
+			sentence_add(&out, "; this notification is about to get a spare slot");
+		}
 		explain_array_ahead(s, t, &e, &out);
 		if (e.why == DTSS_WHY_BUSY)
 			explain_fair(s, now, t, &out);

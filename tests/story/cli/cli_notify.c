@@ -80,6 +80,20 @@ START_TEST(a_full_agent_runs_one_notification_at_a_time)
 }
 END_TEST
 
+START_TEST(a_notification_behind_a_hung_one_is_logged)
+{
+	open_with_agent(NULL);
+	expect("for i in 1 2 3 4; do dtss submit -- sleep 600; done >/dev/null; "
+	       "until [ $(dtss ls --state running | wc -l) = 4 ]; do sleep 0.05; done; "
+	       "for i in a b; do dtss cancel $(dtss submit --notify-run 'touch a; sleep 600' -- true) >/dev/null; "
+	       "until [ -e a ]; do sleep 0.05; done; done",
+	       "");
+	cluster_log_has(&c, "dtssd", "notification 8 (notice_of=7) waits for a worker");
+	expect("grep -c 'notification 6' dtssd.log; dtss cancel 8 6 1 2 3 4 >/dev/null", "0\n");
+	cli_teardown();
+}
+END_TEST
+
 /* The fair key puts the other task ahead of the notifications. */
 START_TEST(a_full_queue_runs_one_notification_at_a_time)
 {
@@ -112,6 +126,19 @@ START_TEST(a_schedule_keeps_its_expectation_and_shows_its_last_warnings)
 	       "dtss wait 1 2 2>/dev/null; dtss schedule ls 2>&1 >/dev/null | cut -d ' ' -f 1-4; "
 	       "dtss schedule show a 2>&1 | grep -c 'task 1 left out'",
 	       "1\n0\n1\n0\ndtss: warning: schedule a:\ndtss: warning: schedule w:\n1\n");
+	cli_teardown();
+}
+END_TEST
+
+START_TEST(an_import_that_conflicts_with_an_expectation_changes_nothing)
+{
+	open_with_agent(NULL);
+	expect("printf '0 1 * * * echo a\\n0 2 * * * true\\n' >tab; dtss schedule import --tz UTC tab >/dev/null 2>&1; "
+	       "dtss schedule edit $(dtss schedule ls | cut -f 1 | grep ^true) --expect 26h >/dev/null 2>&1; "
+	       "printf '5 1 * * * echo a\\n0 2 * * 1-5 true\\n' >tab; for x in --dry-run ''; do "
+	       "dtss schedule import --tz UTC --prune $x tab >out 2>&1; echo $?; grep -o -e 74h -e tab:2 out; done; "
+	       "dtss schedule ls --json | grep -c '5 1 [*]' || true",
+	       "1\n74h\ntab:2\n1\n74h\ntab:2\n0\n");
 	cli_teardown();
 }
 END_TEST
@@ -156,8 +183,10 @@ Suite *suite_story_cli_notify(void)
 	tcase_add_test(tcase, an_end_is_told_with_what_happened);
 	tcase_add_test(tcase, each_end_is_told_once);
 	tcase_add_test(tcase, a_full_agent_runs_one_notification_at_a_time);
+	tcase_add_test(tcase, a_notification_behind_a_hung_one_is_logged);
 	tcase_add_test(tcase, a_full_queue_runs_one_notification_at_a_time);
 	tcase_add_test(tcase, a_schedule_keeps_its_expectation_and_shows_its_last_warnings);
+	tcase_add_test(tcase, an_import_that_conflicts_with_an_expectation_changes_nothing);
 	tcase_add_test(tcase, a_notification_gets_the_uploads);
 	tcase_add_test(tcase, the_default_command_reports_failed_and_overdue_schedules);
 	suite_add_tcase(suite, tcase);
