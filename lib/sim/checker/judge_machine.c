@@ -156,7 +156,10 @@ void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m
 		SOMETIMES(s, SIM_PROBE_HEARTBEAT_STALE);
 	if (!taken)
 		return;
-	if (scheduler == s->judge.reign.scheduler && (hb->fence_seen >= w->unheard || hb->incarnation > h->incarnation))
+	/* A new leader can time out a start before its first heartbeat from the worker, which then is no new incarnation. */
+	if (scheduler == s->judge.reign.scheduler &&
+	    (hb->fence_seen >= w->unheard ||
+	     (hb->incarnation > h->incarnation && hb->incarnation != w->now.incarnation)))
 		w->unheard = 0;
 	if (scheduler == s->judge.reign.scheduler) {
 		judge_absence_heard(s, w, hb);
