@@ -226,6 +226,8 @@ class Run:
             run = {"workflow": fields.text(255)(self.r), **without(workflow, WORKFLOW.keys() - {"parameters"})}
             task = self.draw_task(self.http.writes - NOT_IN_WORKFLOWS)
             task["labels"] = {**task.get("labels", {}), "group": name}
+            if task.get("queue") == "spread":  # The group chooses the cell.
+                task = without(task, {"singleton", "debounce", "debounce_ms", "debounce_max_ms"})
             id = self.submit(self.http, task, partial(self.http.submit_run, run))
             self.runs[name] = {**run, "id": id, "owner": self.http.owner, "queue": task.get("queue", "default")}
 

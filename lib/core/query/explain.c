@@ -372,6 +372,21 @@ static void explain_attempt(const struct dtss_sched *s, const struct task *t, st
 
 #define EXPLAIN_TEXT_MAX 1024
 
+static void explain_ready(struct dtss_sched *s, struct dtss_time now, const struct task *t, struct dtss_explanation *e,
+			  struct sentence *out)
+{
+	if (!explain_pause(s, e, out) && !explain_limit(s, now, t, e, out) && !explain_gate(s, t, e, out) &&
+	    !explain_avoid(s, now, t, e, out))
+		explain_waits_for_worker(s, t, e, out);
+	if (e->why == DTSS_WHY_BUSY && spare_place(s, t)) {
+		e->why = DTSS_WHY_DISPATCHING;
+		sentence_add(out, "; this notification is about to get a spare slot");
+	}
+	explain_array_ahead(s, t, e, out);
+	if (e->why == DTSS_WHY_BUSY)
+		explain_fair(s, now, t, out);
+}
+
 int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id id,
 		       struct dtss_explanation *ret_explanation)
 {
@@ -428,16 +443,7 @@ int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 	} else if (t->state == DTSS_TASK_DELAYED) {
 		explain_delayed(s, t, now, &e, &out);
 	} else if (t->state == DTSS_TASK_READY) {
-		if (!explain_pause(s, &e, &out) && !explain_limit(s, now, t, &e, &out) &&
-		    !explain_gate(s, t, &e, &out) && !explain_avoid(s, now, t, &e, &out))
-			explain_waits_for_worker(s, t, &e, &out);
-		if (e.why == DTSS_WHY_BUSY && spare_place(s, t)) {
-			e.why = DTSS_WHY_DISPATCHING;
-			sentence_add(&out, "; this notification is about to get a spare slot");
-		}
-		explain_array_ahead(s, t, &e, &out);
-		if (e.why == DTSS_WHY_BUSY)
-			explain_fair(s, now, t, &out);
+		explain_ready(s, now, t, &e, &out);
 	} else if (array_own(t)) {
 		explain_array(s, array_own(t), &e, &out);
 		explain_array_limit(s, now, t, &out);

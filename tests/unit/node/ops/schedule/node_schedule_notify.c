@@ -300,7 +300,7 @@ START_TEST(an_expectation_must_exceed_the_longest_gap)
 	} cases[] = { { "0 2 * * *", 26, DTSS_E_INVALID },
 		      { "@every 1h", 3600, DTSS_E_INVALID },
 		      { "@every 1h", 3601, 0 },
-		      { "* 9-17 * * 1-5", 26 * 3600, DTSS_E_INVALID },
+		      { "* 9-17 * * 1-5", UINT64_C(26) * 3600, DTSS_E_INVALID },
 		      { YEARLY, 86400, DTSS_E_INVALID } };
 	const struct dtss_schedule def = { .size = sizeof def,
 					   .name = "a",
