@@ -23,6 +23,13 @@
 #define DTSS_LABEL_MARKED "dtss:marked" /* The task did not run: it was marked as succeeded. The value is the reason. */
 #define DTSS_LABEL_DROPPED "dtss:dropped" /* The task did not run: the latest definition of its workflow lacks it. */
 #define DTSS_LABEL_TRY "dtss:try"         /* The try of the run in which a rerun created the task or its predecessor. */
+/* Since 0.5. A task of a schedule may have this label, with its former names separated by commas. */
+#define DTSS_LABEL_RENAMED_FROM "dtss:renamed_from"
+/*
+ * Since 0.5. If a dependency has run under a former name, a rerun gives its dependent a variable with the current name. The
+ * variable's name is this prefix and the position of the dependency, from 0.
+ */
+#define DTSS_INPUT_NAME_ENV "DTSS_INPUT_NAME_"
 
 /* X(enumerator, value, name) */
 #define DTSS_RUN_STATE_MAP(X)                                                                                          \
@@ -40,6 +47,37 @@
 	X(DTSS_TRIGGER_BACKFILL, 4, "backfill")                                                                        \
 	X(DTSS_TRIGGER_SIGNAL, 5, "signal")                                                                            \
 	X(DTSS_TRIGGER_FILE, 6, "file")
+
+/* X(enumerator, value, name, wording): why a rerun selects a task, or does not. The subject follows the wording. Since 0.5. */
+#define DTSS_REPAIR_MAP(X)                                                                                             \
+	X(DTSS_REPAIR_REQUESTED, 1, "requested", "requested")                                                          \
+	X(DTSS_REPAIR_FAILED, 2, "failed", "failed")                                                                   \
+	X(DTSS_REPAIR_STALE, 3, "stale", "stale because of ")                                                          \
+	X(DTSS_REPAIR_STALE_RUN, 4, "stale_run", "stale because of run ")                                              \
+	X(DTSS_REPAIR_CONDITION, 5, "condition", "stale because of its edited condition")                              \
+	X(DTSS_REPAIR_DEPENDENCIES, 6, "dependencies", "stale because of its edited dependencies")                     \
+	X(DTSS_REPAIR_BRANCH, 7, "branch", "stale because of the other branch ")                                       \
+	X(DTSS_REPAIR_NEW, 8, "new", "new")                                                                            \
+	X(DTSS_REPAIR_DOWNSTREAM, 9, "downstream", "downstream of ")                                                   \
+	X(DTSS_REPAIR_DOWNSTREAM_RUN, 10, "downstream_run", "downstream of run ")                                      \
+	X(DTSS_REPAIR_DROPPED, 11, "dropped",                                                                          \
+	  "dropped from the definition") /* From here on, the task does not run. */                                    \
+	X(DTSS_REPAIR_CHANGED, 12, "changed", "left alone: it has succeeded with another ")                            \
+	X(DTSS_REPAIR_RENAMED, 13, "renamed", "left alone: renamed from ")
+
+#define DTSS_REPAIR_ENUM(name, value, code, text) name = (value),
+enum dtss_repair_reason { DTSS_REPAIR_MAP(DTSS_REPAIR_ENUM) DTSS_REPAIR_END = 14 };
+#undef DTSS_REPAIR_ENUM
+
+/* A stale task, or a step in the plan of a rerun. Since 0.5. This struct never grows. */
+struct dtss_repair {
+	const char *run;
+	const char *task;    /* its name */
+	const char *indices; /* in a plan: the only indices of an array that run, such as "3,7-9"; NULL: all */
+	const char *subject; /* the task, run or field that the reason refers to; NULL: none */
+	uint64_t id;         /* its latest try before any rerun; 0: it is new, or has been removed */
+	uint64_t reason;     /* enum dtss_repair_reason */
+};
 
 #define DTSS_RUN_ENUM(name, value, text) name = (value),
 enum dtss_run_state { DTSS_RUN_STATE_MAP(DTSS_RUN_ENUM) DTSS_RUN_STATE_END = 6 };
@@ -81,7 +119,11 @@ enum dtss_run_flag {
 	DTSS_RUN_INCOMPLETE = 2, /* A user or release 0.3 has removed tasks from it, so its state may be wrong. */
 	DTSS_RUN_UPGRADED = 4,   /* It got its record after it had been submitted, in the upgrade from release 0.3. */
 	DTSS_RUN_MIXED = 8,      /* Only some of its tasks have run with the definition that version names. */
-	DTSS_RUN_WARNINGS = 16   /* Since 0.5: in some try, one of its tasks has finished with a warning. */
+	DTSS_RUN_WARNINGS = 16,  /* Since 0.5: in some try, one of its tasks has finished with a warning. */
+	/* Since 0.5. Only a run with one of these two flags can have stale tasks. */
+	DTSS_RUN_UNVERIFIED =
+		32,              /* It has had a retry or mark since its last repair, or depends on tasks outside it. */
+	DTSS_RUN_HAS_INPUTS = 64 /* The store has records of its inputs, such as the runs that it has waited for. */
 };
 
 /* A try lasts from when a run becomes active until it has finished. Times are 0 if they have not happened yet. */
@@ -112,8 +154,11 @@ struct dtss_run {
 	size_t parameter_count;
 	const char *const *selected; /* in the response to a rerun: the names of the tasks that run again */
 	size_t selected_count;
-	uint64_t allowed;   /* tasks whose failure was allowed; tasks counts them as succeeded */
-	const char *commit; /* of the definition that version names; NULL: unknown */
+	uint64_t allowed;                /* tasks whose failure was allowed; tasks counts them as succeeded */
+	const char *commit;              /* of the definition that version names; NULL: unknown */
+	const struct dtss_repair *stale; /* Since 0.5. LIST, GET: its stale tasks */
+	size_t stale_count;
+	uint64_t left_out; /* Since 0.5. The tasks that a condition has left out; tasks counts them as skipped. */
 };
 
 enum dtss_run_op {
@@ -125,10 +170,11 @@ enum dtss_run_op {
 };
 
 enum dtss_rerun_flag {
-	DTSS_RERUN_FAILED = 1, /* Only the tasks that did not succeed, and everything downstream of them. */
+	DTSS_RERUN_FAILED = 1, /* Only the failed, stale and new tasks, and everything downstream of them. */
 	DTSS_RERUN_LATEST = 2, /* Use the schedule's current definition. */
 	DTSS_RERUN_DRY = 4,    /* Only check the request, and report what it selects. */
-	DTSS_RERUN_STRICT = 8  /* Since 0.5: a warning refuses the request, and the new tasks are strict. */
+	DTSS_RERUN_STRICT = 8, /* Since 0.5: a warning refuses the request, and the new tasks are strict. */
+	DTSS_RERUN_STALE = 16  /* Since 0.5. LIST, RERUN: only runs with stale tasks. In a rerun, it implies FAILED. */
 };
 
 /* The argument of DTSS_REQUEST_RUNS. A zero field matches every run. */
@@ -138,7 +184,7 @@ struct dtss_run_request {
 	uint32_t flags; /* enum dtss_rerun_flag */
 	const char *name;
 	const char *schedule;
-	const char *task; /* RERUN: only the task of this name, and everything downstream of it */
+	const char *task; /* RERUN: only this task, as NAME or NAME[INDICES], and everything downstream of it */
 	int64_t from_ns;  /* scheduled at this time or later */
 	int64_t to_ns;    /* scheduled before this time */
 	uint32_t states;  /* a set of 1 << enum dtss_run_state */
@@ -157,6 +203,8 @@ struct dtss_run_page {
 	uint64_t cancelled; /* STOP_BACKFILL: the number of runs or tasks. If next is not 0, repeat the request. */
 	uint64_t version;   /* DEFINITION: as in struct dtss_run */
 	const struct dtss_workflow *workflow; /* DEFINITION; NULL: the schedule was defined without it */
+	const struct dtss_repair *plan; /* Since 0.5. RERUN: the selected tasks, and the changed ones that do not run */
+	size_t plan_count;
 };
 
 #endif

@@ -106,6 +106,8 @@ struct dtss_schedule {
 	/* Since 0.5. It is set in a view and is not part of the definition. NULL: there is nothing to report. */
 	const struct dtss_schedule_status *status;
 	uint64_t expect_ms; /* Since 0.5. It is overdue after this long without a success, at most a year. 0: never */
+	uint64_t max_active_runs; /* Since 0.5. So many runs of a workflow may execute at once. 0: as overlap implies */
+	const char *renamed_from; /* Since 0.5. The schedule's former name; NULL: none */
 };
 
 /* A schedule as it stands. */
