@@ -113,7 +113,7 @@ static int removal_apply(struct dtss_node *n, struct dtss_time now, struct node_
 	if (rc == 0 && m->run != NULL)
 		run_note_change(n, m->run);
 	if (rc == 0 && run_is_intact(run) && r->task.v >= run->id)
-		n->torn |= run_set_incomplete(n, run) < 0;
+		n->torn |= run_set_flag(n, run, DTSS_RUN_INCOMPLETE) < 0;
 	return rc;
 }
 

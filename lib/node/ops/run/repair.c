@@ -70,6 +70,8 @@ int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_reques
 			return 1;
 		if (active->record.run.tries > 1)
 			run_unchain(&r->keep, r->specs);
+		if (!(active->record.run.flags & DTSS_RUN_UNVERIFIED))
+			(void)run_set_flag(n, &active->record.run, DTSS_RUN_UNVERIFIED);
 		return 0;
 	}
 	if (name != NULL && (read == NULL || run_has_changed(n, name, read->since) ||
@@ -100,6 +102,7 @@ void node_run_retried(struct dtss_node *n, struct dtss_time now, struct node_run
 	if (entry == NULL)
 		return;
 	if (has_retried) {
+		entry->record.run.flags |= DTSS_RUN_UNVERIFIED;
 		run_insert(n, entry, 0);
 		return;
 	}

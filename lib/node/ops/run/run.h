@@ -116,7 +116,8 @@ struct node_run *run_line(const struct dtss_node *n, const char *schedule,
 struct node_run *run_new(struct dtss_node *n, const struct dtss_run *run);
 void run_free(struct dtss_node *n, struct node_run *entry);
 void run_insert(struct dtss_node *n, struct node_run *entry, int is_new); /* It replaces a finished run of its name. */
-int run_set_incomplete(struct dtss_node *n, const struct dtss_run *run);  /* 0 or DTSS_E_NOMEM */
+/* Adds an enum dtss_run_flag to the record. Returns 0, or DTSS_E_NOMEM if the run is not in the table. */
+int run_set_flag(struct dtss_node *n, const struct dtss_run *run, uint32_t flag);
 void run_note_change(struct dtss_node *n, const char *name);
 int run_has_changed(const struct dtss_node *n, const char *name, uint64_t since);
 

@@ -139,8 +139,13 @@ int node_run_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		return DTSS_E_NOT_LEADER; /* The engine was replaced while the request waited. */
 	if (group_state_get(n->sched, run.name, &group) == 0 || node_submit_adds(n, specs, count) <= 0)
 		return start_submit(&submit); /* It is a repetition, whose run exists. */
-	for (size_t i = 0; i < count; i++)
-		run.handlers += start_spec(specs, i).on_failure != 0;
+	for (size_t i = 0; i < count; i++) {
+		const struct dtss_task_spec spec = start_spec(specs, i);
+
+		run.handlers += spec.on_failure != 0;
+		for (size_t at = 0; at < spec.after_count; at++)
+			run.flags |= spec.after[at].task.v < DTSS_TASK_SIBLING ? DTSS_RUN_UNVERIFIED : 0;
+	}
 	run.version = start_version(&r->keep, specs, count);
 	return r->keep.failed ? DTSS_E_NOMEM : run_submit(n, now, &run, &first, start_submit, &submit);
 }

@@ -18,7 +18,8 @@ void run_keep(struct keep *k, struct dtss_run *ret_copy, const struct dtss_run *
 	ret_copy->commit = keep_string(k, run->commit);
 	ret_copy->parameters = keep_parameters(k, run->parameters, run->parameter_count);
 	ret_copy->selected = NULL;
-	ret_copy->selected_count = 0;
+	ret_copy->stale = NULL;
+	ret_copy->selected_count = ret_copy->stale_count = 0;
 }
 
 void run_take_counts(struct dtss_run *run, const struct group_state *group)

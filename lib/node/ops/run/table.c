@@ -180,7 +180,7 @@ void run_insert(struct dtss_node *n, struct node_run *entry, int is_new)
 	n->dirty = 1;
 }
 
-int run_set_incomplete(struct dtss_node *n, const struct dtss_run *run)
+int run_set_flag(struct dtss_node *n, const struct dtss_run *run, uint32_t flag)
 {
 	struct node_run *entry = run_find(n, run->name);
 
@@ -189,7 +189,7 @@ int run_set_incomplete(struct dtss_node *n, const struct dtss_run *run)
 	if (entry == NULL)
 		return DTSS_E_NOMEM;
 	if (entry->record.run.id == run->id)
-		entry->record.run.flags |= DTSS_RUN_INCOMPLETE;
+		entry->record.run.flags |= flag;
 	entry->is_changed = 1;
 	table_touch(&n->ops->runs, entry);
 	return 0;
