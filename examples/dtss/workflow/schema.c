@@ -148,6 +148,7 @@ static json_t *key_schema(const struct workflow_key *key)
 	case KEY_FLAG:
 		return json_pack("{s:[s,s]}", "type", "boolean", "string");
 	case KEY_DEPENDENCIES:
+	case KEY_FORMER:
 	case KEY_JOINED:
 		return one_or_many(scalar());
 	case KEY_REPEATED:
@@ -207,7 +208,7 @@ static json_t *mapping_schema(unsigned scope)
 			continue;
 		schema = described(key_schema(key), key->about);
 		add_spelling(properties, key->name, '_', schema);
-		if (key->option || key->type == KEY_SOURCE)
+		if (key->option || key->type == KEY_SOURCE || key->type == KEY_FORMER)
 			add_spelling(properties, key->name, '-', schema);
 		json_decref(schema);
 	}

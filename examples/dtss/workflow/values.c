@@ -432,6 +432,26 @@ static json_t *dependencies_of(struct workflow *w, const char *key, const struct
 	return list;
 }
 
+/* Returns the labels of a renamed task. */
+static json_t *former_names_of(struct workflow *w, const struct node *value)
+{
+	char joined[DTSS_LABEL_VALUE_LEN_MAX + 2];
+	size_t len = 0;
+
+	for (size_t i = 0; i < item_count(value); i++) {
+		json_t *name = string_of(w, item_at(value, i), TEXT_KEY);
+		const char *text = item_at(value, i)->text;
+
+		if (!name)
+			return NULL;
+		json_decref(name);
+		len += (size_t)snprintf(joined + len, sizeof joined - len, ",%s", text);
+		if (!text[0] || strchr(text, ',') || len >= sizeof joined)
+			return refuse(w, item_at(value, i), "former names without commas, of 1 to 255 bytes in total");
+	}
+	return len > 0 ? json_pack("{s:s}", DTSS_LABEL_RENAMED_FROM, joined + 1) : refuse(w, value, "a former name");
+}
+
 static int put(json_t *settings, const char *name, json_t *value)
 {
 	return value ? json_object_set_new(settings, name, value) : -1;
@@ -514,6 +534,8 @@ int workflow_value(struct workflow *w, const struct workflow_key *key, const str
 				"for_each: expected the name of one task; for fixed items, add a task "
 				"such as list: printf '%%s\\n' a b >\"$DTSS_RESULT\" and write for_each: list");
 		return put(settings, key->name, dependencies_of(w, key->name, value));
+	case KEY_FORMER:
+		return put(settings, "labels", former_names_of(w, value));
 	case KEY_CONDITION:
 		return put(settings, key->option->name, condition_of(w, value));
 	case KEY_RUN:

@@ -76,6 +76,27 @@ static int name_all(struct workflow *w, size_t task, const json_t *names)
 	return 0;
 }
 
+/* Adds the task's former names to the names. A rerun must be able to tell which task a stored name belongs to. */
+static int claim_former_names(const struct workflow *w, size_t index, json_t *names)
+{
+	const json_t *task = json_array_get(w->tasks, index);
+	const char *at = json_string_value(json_object_get(json_object_get(task, "labels"), DTSS_LABEL_RENAMED_FROM));
+	char name[DTSS_NAME_LEN_MAX + 1];
+
+	for (; at; at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL) {
+		snprintf(name, sizeof name, "%.*s", (int)strcspn(at, ","), at);
+		if (json_is_true(json_object_get(names, name)))
+			return workflow_wrong(w, workflow_place(w, index, "renamed_from"),
+					      "renamed_from: this file still has a task named %s", name);
+		if (json_object_get(names, name))
+			return workflow_wrong(w, workflow_place(w, index, "renamed_from"),
+					      "renamed_from: %s is already a former name of task %s", name,
+					      task_text(names, name));
+		json_object_set(names, name, json_object_get(task, "name"));
+	}
+	return 0;
+}
+
 /* ---- the graph ---- */
 
 /* An unmet notok: would skip the join, whereas else: only leaves its branch out. */
@@ -149,6 +170,8 @@ int workflow_after(struct workflow *w)
 	}
 	for (i = 0; i < count && rc == 0; i++)
 		rc = name_all(w, i, names);
+	for (i = 0; i < count && rc == 0; i++)
+		rc = claim_former_names(w, i, names);
 	if (rc == 0 && json_read_tasks(&r, tasks, specs) != 0)
 		rc = workflow_check(w) != 0 ? -1 : workflow_wrong(w, w->tree.top, "%s", r.problem.sentence);
 	if (rc == 0)

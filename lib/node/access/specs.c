@@ -60,7 +60,8 @@ int node_access_default_user(struct dtss_node *n, struct node_request *r, const 
 static int specs_label_is_reserved(const char *name)
 {
 	return strcmp(name, SLOT_LABEL_SCHEDULE) == 0 || strcmp(name, SLOT_LABEL) == 0 ||
-	       strcmp(name, "notice_of") == 0 || strncmp(name, "dtss:", strlen("dtss:")) == 0;
+	       strcmp(name, "notice_of") == 0 ||
+	       (strncmp(name, "dtss:", strlen("dtss:")) == 0 && strcmp(name, DTSS_LABEL_RENAMED_FROM) != 0);
 }
 
 static int specs_check_reserved(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec,

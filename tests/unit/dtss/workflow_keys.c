@@ -241,6 +241,23 @@ START_TEST(keys_that_set_the_same_member_work_together)
 }
 END_TEST
 
+START_TEST(a_former_name_becomes_a_label_and_belongs_to_one_task)
+{
+	static const char *const wrong[] = { "t", "u", "old", "[a, old]", "[a, a]", "'a,b'", "''", "[]", "[[a]]" };
+
+	ck_assert(equal(resolve("tasks: {t: {run: x, label: k=v, renamed_from: [a, b]}}"),
+			resolve("tasks: {t: {run: x, labels: {k: v, 'dtss:renamed_from': 'a,b'}}}")));
+	for (size_t i = 0; i < LENGTH(wrong); i++)
+		ck_assert_msg(
+			!accepted(resolve("tasks: {t: {run: x, renamed_from: %s}, u: {run: x, renamed_from: old}}",
+					  wrong[i])),
+			"%s", wrong[i]);
+	ck_assert(accepted(resolve("tasks: {t: {run: x, renamed_from: [a, %0253d]}}", 0)));
+	ck_assert(!accepted(resolve("tasks: {t: {run: x, renamed_from: [a, %0254d]}}", 0)));
+	ck_assert(!accepted(resolve("tasks: {t: {run: x, renamed_from: a}, u: {run: x, after: a}}")));
+}
+END_TEST
+
 /* ---- the schema ---- */
 
 static int matches(const char *pattern, const char *text)
@@ -497,6 +514,7 @@ Suite *suite_unit_workflow_keys(void)
 	tcase_add_test(tcase, null_in_json_means_absent);
 	tcase_add_test(tcase, a_task_replaces_each_default_except_those_that_merge);
 	tcase_add_test(tcase, keys_that_set_the_same_member_work_together);
+	tcase_add_test(tcase, a_former_name_becomes_a_label_and_belongs_to_one_task);
 	tcase_add_test(tcase, the_schema_accepts_the_examples_of_the_manual_and_finds_mistakes);
 	tcase_add_test(tcase, every_key_of_a_random_file_changes_the_tasks_or_is_rejected);
 	suite_add_tcase(suite, tcase);

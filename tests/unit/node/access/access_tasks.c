@@ -354,6 +354,8 @@ START_TEST(a_submitter_cannot_set_reserved_labels)
 
 	callers_open(_i);
 	(void)submit_as(&as_bob, &spec);
+	label.name = DTSS_LABEL_RENAMED_FROM;
+	(void)submit_as(&as_bob, &spec);
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
 		label.name = names[i];
 		assert_problem(ask_submit_as(&as_bob, &spec), DTSS_E_DENIED, "labels", "a submitter may not set");
