@@ -44,7 +44,7 @@ json_int_t operand_id(struct cli *cli, const char *text)
 
 	if (id >= 1 && id <= DTSS_TASK_ID_MAX)
 		return id;
-	id = indices_id(cli, text);
+	id = indices_id(cli, text, 0);
 	if (id >= 0)
 		return id;
 	if (text[0] && text[digits] && !(cli->command->flags & (COMMAND_CHANGES_TASKS | COMMAND_NEEDS_ID)))

@@ -24,6 +24,8 @@
 /* Lists and downloads the artifacts of a task, an array or a run. */
 #define SUBDIR_SIZE (DTSS_NAME_LEN_MAX + 64)
 #define FETCH_ADVICE "to fetch the artifacts, run dtss artifacts %lld --to DIR"
+#define INCOMPLETE "warning: the artifacts of task %lld may be incomplete (state: %s)"
+#define EARLIER_TRY "warning: task %lld has not succeeded, so the artifacts are those of its earlier try, task %lld"
 
 struct collection {
 	struct cli *cli;
@@ -31,6 +33,7 @@ struct collection {
 	struct transfer transfer;
 	json_t *names;          /* the subdirectories that the tasks of a run have taken */
 	const json_t *patterns; /* of the current task */
+	int has_succeeded;      /* 1: the current task has succeeded. A marked array still has failed indices. */
 	size_t files, conflicts;
 	int failed;
 	int is_incomplete; /* 1: an array or a group has lost tasks. The remaining files are collected all the same. */
@@ -125,6 +128,7 @@ static void collect_one(struct collection *c, long long id, const char *subdir)
 struct index_tasks {
 	struct index_task {
 		long long index, id;
+		int state;
 	} * all;
 	size_t count, cap;
 };
@@ -136,8 +140,9 @@ static int note_index(void *ctx, json_t *task)
 	if (grow_array(&t->all, &t->cap, t->count + 1, sizeof *t->all) != 0)
 		abort();
 	if (!task_is_array(task))
-		t->all[t->count++] =
-			(struct index_task){ strtoll(task_text(task, "array"), NULL, 10), task_number(task, "id") };
+		t->all[t->count++] = (struct index_task){ strtoll(task_text(task, "array"), NULL, 10),
+							  task_number(task, "id"),
+							  dtss_task_state_parse(task_text(task, "state")) };
 	return 0;
 }
 
@@ -174,11 +179,31 @@ static long long next_array(const json_t *array)
 	return (long long)task_spec_earlier_array(&spec, (uint64_t)task_number(array, "retry_of"));
 }
 
+/* Collects the newest successful try of the index that begins at newest, or else that try. Returns the next index. */
+static const struct index_task *collect_index(struct collection *c, const struct index_task *newest,
+					      const struct index_task *end, const char *subdir)
+{
+	const struct index_task *chosen = newest, *at;
+	const size_t before = c->files;
+	char path[SUBDIR_SIZE];
+
+	for (at = newest; at < end && at->index == newest->index; at++)
+		if (at->state == DTSS_TASK_SUCCEEDED && chosen->state != DTSS_TASK_SUCCEEDED)
+			chosen = at;
+	snprintf(path, sizeof path, "%s%s%lld", subdir, subdir[0] ? "/" : "", chosen->index);
+	collect_one(c, chosen->id, path);
+	if (chosen != newest)
+		say(EARLIER_TRY, newest->id, chosen->id);
+	else if (c->has_succeeded && chosen->state != DTSS_TASK_SUCCEEDED && c->files > before)
+		say(INCOMPLETE, chosen->id, dtss_task_state_name((uint32_t)chosen->state));
+	return at;
+}
+
 static void collect_indices(struct collection *c, long long array, const char *subdir)
 {
 	struct cli selection = *c->cli;
 	struct index_tasks t = { 0 };
-	char text[SUBDIR_SIZE];
+	char text[24];
 
 	for (; array > 0 && !c->failed; array = next_array(c->call.json)) {
 		snprintf(text, sizeof text, "%lld", array);
@@ -190,11 +215,8 @@ static void collect_indices(struct collection *c, long long array, const char *s
 	}
 	if (t.count > 1)
 		qsort(t.all, t.count, sizeof *t.all, compare_indices);
-	for (size_t i = 0; i < t.count && !c->failed; i++) {
-		snprintf(text, sizeof text, "%s%s%lld", subdir, subdir[0] ? "/" : "", t.all[i].index);
-		if (i == 0 || t.all[i].index != t.all[i - 1].index)
-			collect_one(c, t.all[i].id, text);
-	}
+	for (const struct index_task *at = t.all; at && at < t.all + t.count && !c->failed;)
+		at = collect_index(c, at, t.all + t.count, subdir);
 	free(t.all);
 }
 
@@ -204,12 +226,37 @@ static void collect(struct collection *c, const json_t *task, const char *subdir
 	const size_t before = c->files;
 
 	c->patterns = json_object_get(task, "artifacts");
+	c->has_succeeded = has_succeeded(task);
 	(task_is_array(task) ? collect_indices : collect_one)(c, id, subdir);
-	if (retry > 0)
+	if (retry > 0 && !subdir[0]) /* For a run, the try was chosen on purpose. */
 		say("task %lld was retried as task %lld; see dtss artifacts %lld", id, retry, retry);
 	else if (!has_succeeded(task) && !task_is_left_out(task) &&
 		 (c->files > before || json_object_get(task, "started_at")))
-		say("warning: the artifacts of task %lld may be incomplete (state: %s)", id, task_text(task, "state"));
+		say(INCOMPLETE, id, task_text(task, "state"));
+}
+
+/* Collects the newest successful try, or else the newest. A task that has been left out or dropped has no files any more. */
+static void collect_newest(struct collection *c, const json_t *newest, const char *subdir)
+{
+	struct call call = { .quiet = 1 };
+	const json_t *task = newest;
+	int is_covered = 1; /* collect_indices() reaches this try from the newest one. */
+
+	while (task && !has_succeeded(task) && !task_is_left_out(task) && !task_substitute(task)[0] &&
+	       task_number(task, "retry_of") > 0) {
+		is_covered &= task_is_array(task) && next_array(task) > 0;
+		task = call_ask_task(c->cli, &call, task_number(task, "retry_of")) == 0 ? call.json : NULL;
+	}
+	if (!task && !cells_is_plain_404(&call)) {
+		call_tell(c->cli, &call);
+		c->failed = 1;
+	} else if (task && has_succeeded(task) && !is_covered) {
+		say(EARLIER_TRY, (long long)task_number(newest, "id"), (long long)task_number(task, "id"));
+		collect(c, task, subdir);
+	} else {
+		collect(c, newest, subdir);
+	}
+	call_fini(&call);
 }
 
 /* The ID stands in for a name that is taken, could be another task's ID, or is not a visible file name. */
@@ -225,7 +272,7 @@ static int collect_member(void *ctx, json_t *task)
 	if (!name[strspn(name, "0123456789")] || name[0] == '.' || strchr(name, '/') ||
 	    json_object_get(c->names, name) || json_object_set_new(c->names, name, json_true()) != 0)
 		name = id;
-	collect(c, task, name);
+	collect_newest(c, task, name);
 	return c->failed;
 }
 

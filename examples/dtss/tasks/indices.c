@@ -97,10 +97,10 @@ int indices_filter(struct cli *cli)
 	return array > 0 ? 0 : -1;
 }
 
-json_int_t indices_id(struct cli *cli, const char *text)
+json_int_t indices_id(struct cli *cli, const char *text, int prefers_success)
 {
 	struct call call = { .quiet = 1 };
-	json_int_t id = 0, next;
+	json_int_t id = 0, success = 0, next;
 	int64_t array, index;
 	int rc = 0;
 
@@ -115,6 +115,8 @@ json_int_t indices_id(struct cli *cli, const char *text)
 		if (rc != 0 || (id == 0 && array_of(call.json) != array) || task_is_array(call.json))
 			break;
 		id = next;
+		if (prefers_success && strcmp(task_text(call.json, "state"), "succeeded") == 0)
+			success = id;
 	}
 	if (rc != 0 && call.status != 404) {
 		call_tell(cli, &call);
@@ -123,7 +125,7 @@ json_int_t indices_id(struct cli *cli, const char *text)
 		say("array index %.64s does not exist or has not started; see dtss why %lld", text, (long long)array);
 	}
 	call_fini(&call);
-	return id;
+	return id && success ? success : id;
 }
 
 int indices_after(struct cli *cli)
@@ -138,7 +140,7 @@ int indices_after(struct cli *cli)
 
 		if (!task || !strchr(task, '['))
 			continue;
-		id = indices_id(cli, task);
+		id = indices_id(cli, task, 0);
 		if (id <= 0 ||
 		    json_array_set_new(after, i, json_sprintf("%.*s%lld", (int)(task - text), text, (long long)id)) !=
 			    0)

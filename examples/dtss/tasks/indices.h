@@ -5,8 +5,9 @@
 #include "dtss/cli.h"
 #include "dtss/tasks/task_set.h"
 
-/* The task that "42[7]" names: whoever has that index of the array now. 0: told; -1: it is no such name. */
-json_int_t indices_id(struct cli *cli, const char *text);
+/* Returns the newest try of the index that "42[7]" names, or with prefers_success the newest successful one if there is one.
+ * Returns 0 after printing an error, and -1 if text is no such name. */
+json_int_t indices_id(struct cli *cli, const char *text, int prefers_success);
 /* What the task waits for has such names from the command line: makes ids of them. -1: told. */
 int indices_after(struct cli *cli);
 /* That name of a task, or its id. */

@@ -5,6 +5,7 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/run/parting.h"
+#include "dtss/tasks/indices.h"
 #include "dtss/tasks/view.h"
 
 /* 1: its task has not ended, and we have only waited for a part of the time. */
@@ -33,8 +34,10 @@ static int result_of(struct cli *cli, json_int_t id)
 
 int command_result(struct cli *cli)
 {
-	json_int_t id = operand_id(cli, cli->operands[0]);
+	json_int_t id = indices_id(cli, cli->operands[0], !cli->wait);
 
+	if (id < 0)
+		id = operand_id(cli, cli->operands[0]);
 	if (id == 0)
 		return CLI_FAILED;
 	if (cli->wait)

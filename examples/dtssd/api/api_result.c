@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/server.h"
 
+#include <dtss/run.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,12 +15,13 @@
 #include "dtssd/files/api_files.h"
 
 /*
- * What a task has left for others:
+ * The result of a task is that of its newest successful try, from the requested try on:
  *
- *	GET task ──► has it ended? ──no──► wait, at most wait_ms ──► again, or 409
- *	   ▲              │
- *	   └─ successor ◄─┴─ badly, and nobody took its place ──► 409
- *	                  └─ well ──► LOG_READ ──► 200, or 404: it left nothing
+ *	GET task, and each retry ──► has one succeeded? ──yes──► LOG_READ ──► 200, or 404: it has no result
+ *	                                  └─ no ──► wait for the last one, at most wait_ms ──► again, or 409
+ *
+ * A retry of an array may have only some indices, and a succeeded index has no link to it. An index is therefore looked for
+ * in the newest array first, and then in the earlier ones.
  *
  * An agent asks for those of the tasks that its own waited for. It gets a line of JSON that says whose it is, then the bytes;
  * or 204 where others get an error. For an index, the result of an array is that of the same index there. Any other task
@@ -40,6 +42,9 @@ struct page {
 
 enum wanted { WANT_RESULT, WANT_NOTHING, WANT_ARTIFACTS, WANT_INDICES };
 
+/* task is NULL if x->task does not exist. */
+typedef void step_fn(struct exchange *x, const struct dtss_task_view *task);
+
 struct look {
 	enum wanted wanted;
 	size_t position;     /* of the dependency in the specification of the agent's task */
@@ -52,16 +57,29 @@ struct look {
 	uint64_t of;                /* whose it is, as the agent knows it; that one may have been retried */
 	int64_t index;              /* of the agent's task; -1: it is no index */
 	uint64_t item;              /* item_hash() of the agent's task */
-	uint64_t array;             /* whose index is being looked at; else 0 */
-	uint64_t array_before;      /* whose place that array took */
-	uint64_t must_exist;        /* a task of that array which was created, so that its absence is a loss; or 0 */
-	int has_followed;           /* 1: it has followed a retry of this index, so going back would be a loop. */
+	int64_t since_ns;           /* when the agent's attempt was assigned */
+	int is_pinned;              /* 1: the dependency lists the items, so its successful try is never replaced. */
+	step_fn *step;              /* receives the task that is being read */
+	uint64_t must_exist;        /* a task of an array which was created, so that its absence is a loss; or 0 */
+	struct tries {
+		step_fn *then; /* receives the chosen try */
+		uint64_t chosen;
+		int has_success, of_index;
+	} tries;
+	uint64_t newest_array; /* in which the search for each index of a page begins */
+	uint64_t array;        /* whose index is being looked at */
+	uint64_t array_before; /* in which the search goes on; 0: none */
+	int has_failed_try;    /* 1: the search has passed a try of the index. */
+	uint64_t own_try;      /* If the request names an index: the try that counts unless a newer array has one. */
+	uint64_t own_item;     /* item_hash() of that try */
 	char name[DTSS_NAME_LEN_MAX + 1];
 	char loss[160];
 	struct page page;
 };
 
 static void look_again(struct exchange *x);
+static void visit(struct exchange *x, uint64_t id, step_fn *step);
+static step_fn look_for_index, deliver;
 
 static const struct json_field wait_fields[] = {
 	{ .name = "wait_ms",
@@ -164,9 +182,8 @@ static void page_next(struct exchange *x)
 		return;
 	}
 	look->index = page->indices[page->done++];
-	look->has_followed = 0;
-	x->task = look->of;
-	look_again(x);
+	look->has_failed_try = 0;
+	visit(x, look->must_exist = look->newest_array, look_for_index);
 }
 
 static void page_add(struct look *look, const void *bytes, size_t len)
@@ -257,29 +274,107 @@ static int has_created(struct exchange *x, const struct dtss_task_view *array, i
 	       array_starts_with(array->spec->array, links.indices.begun, (uint64_t)index);
 }
 
-/* Leads from an array to the index of the agent's task. The retry of an array lacks the indices that had succeeded, so those
- * are looked for in the array before it. Returns 1 if it has dealt with the answer; task is NULL if there is no such task. */
-static int look_for_index(struct exchange *x, const struct dtss_task_view *task)
+static int is_array(const struct dtss_task_view *task)
+{
+	return task && task->spec->array && !task->spec->array_of;
+}
+
+/* An attempt reads its input in several requests, so a try that finishes meanwhile must not replace a successful one. */
+static int is_too_late(const struct look *look, const struct dtss_task_view *task)
+{
+	return look->agent && (!dtss_task_state_terminal(task->state) || task->finished_ns > look->since_ns);
+}
+
+static int replaces_chosen(const struct look *look, const struct dtss_task_view *task)
+{
+	const struct tries *tries = &look->tries;
+
+	if (!tries->chosen || (look->own_try && !tries->of_index))
+		return 1;
+	if (tries->has_success && (look->is_pinned || is_too_late(look, task)))
+		return 0;
+	if (!is_array(task))
+		return task->state == DTSS_TASK_SUCCEEDED || !tries->has_success;
+	if (task_spec_earlier_array(task->spec, task->retry_of.v) == tries->chosen)
+		return 1;
+	/* This array may have other indices or items, so it counts only as a whole, and not for the reader of one item. */
+	return task->state == DTSS_TASK_SUCCEEDED &&
+	       !(tries->has_success && look->item && task_spec_has_items(task->spec));
+}
+
+static void try_found(struct exchange *x, const struct dtss_task_view *task)
+{
+	struct dtss_task_links links = { .size = sizeof links };
+	struct look *look = x->state;
+	struct tries *tries = &look->tries;
+
+	if (task && (task->spec->array_of || !tries->of_index)) { /* A whole array can be the successor of an index. */
+		(void)dtss_node_answer_links(x->server->node, 0, &links);
+		if (replaces_chosen(look, task)) {
+			tries->chosen = x->task;
+			tries->has_success |= task->state == DTSS_TASK_SUCCEEDED;
+		}
+	}
+	if (links.retried_by.v > x->task) { /* so this comes to an end */
+		look->must_exist = tries->of_index && !tries->has_success ? links.retried_by.v : 0;
+		visit(x, links.retried_by.v, try_found);
+	} else if (tries->chosen && tries->chosen != x->task) {
+		visit(x, tries->chosen, tries->then);
+	} else {
+		tries->then(x, task);
+	}
+}
+
+/* Passes the newest successful try to then, or the newest one if none has succeeded. */
+static void choose_try(struct exchange *x, const struct dtss_task_view *first, step_fn *then)
+{
+	((struct look *)x->state)->tries = (struct tries){ .then = then, .of_index = first && first->spec->array_of };
+	try_found(x, first);
+}
+
+static void index_chosen(struct exchange *x, const struct dtss_task_view *task)
 {
 	struct look *look = x->state;
-	uint64_t array = look->array;
 
-	look->array = 0;
-	if (array && (!task || task->spec->array_of != array || task->retry_of.v)) {
-		x->task = look->must_exist = look->array_before;
-	} else if (task && task->spec->array && !task->spec->array_of) {
-		look->array = task->id.v;
-		look->array_before = look->has_followed ? 0 : task_spec_earlier_array(task->spec, task->retry_of.v);
-		x->task = DTSS_ARRAY_TASK(task->id.v, (uint64_t)look->index);
-		look->must_exist = has_created(x, task, look->index) ? x->task : 0;
-	} else {
-		return 0;
-	}
-	if (x->task)
-		look_again(x);
+	look->has_failed_try |= task != NULL;
+	if (task && task->state == DTSS_TASK_SUCCEEDED &&
+	    (!look->own_try || (item_hash(task->spec) == look->own_item && !is_too_late(look, task))))
+		deliver(x, task);
+	else if (look->array_before > look->own_try)
+		visit(x, look->must_exist = look->array_before, look_for_index);
+	else if (look->own_try)
+		visit(x, look->own_try, deliver);
 	else
 		none(x, DTSS_E_NOT_FOUND, "has no such index");
-	return 1;
+}
+
+static void index_found(struct exchange *x, const struct dtss_task_view *task)
+{
+	const struct look *look = x->state;
+
+	choose_try(x, task && task->spec->array_of == look->array && !task->retry_of.v ? task : NULL, index_chosen);
+}
+
+static void look_for_index(struct exchange *x, const struct dtss_task_view *array)
+{
+	struct look *look = x->state;
+	const uint64_t id = DTSS_ARRAY_TASK(x->task, (uint64_t)look->index);
+
+	look->array = x->task;
+	look->array_before = 0;
+	if (!is_array(array) || look->array < look->own_try) {
+		index_chosen(x, NULL);
+		return;
+	}
+	look->array_before = look->own_try ? array->retry_of.v :
+					     task_spec_earlier_array(array->spec, array->retry_of.v);
+	look->must_exist = has_created(x, array, look->index) ? id : 0;
+	visit(x, id, index_found);
+}
+
+static void look_for_newer_array(struct exchange *x, const struct dtss_task_view *array)
+{
+	choose_try(x, array, look_for_index);
 }
 
 static size_t array_indices(struct exchange *x, const struct dtss_task_view *array, uint32_t all[ARRAY_RESULTS_MAX])
@@ -318,7 +413,7 @@ static void look_for_indices(struct exchange *x, const struct dtss_task_view *ta
 		x->task = look->must_exist =
 			task->spec->array_of ? 0 : task_spec_earlier_array(task->spec, task->retry_of.v);
 		if (x->task) {
-			look_again(x);
+			visit(x, x->task, look_for_indices);
 			return;
 		}
 	}
@@ -328,18 +423,18 @@ static void look_for_indices(struct exchange *x, const struct dtss_task_view *ta
 		none(x, DTSS_E_NOT_FOUND, "is no array");
 }
 
-/* Chooses the indices of the page. A retry has only some of them, so the oldest array decides. Returns as
- * look_for_index() does. */
-static int look_for_page(struct exchange *x, const struct dtss_task_view *task)
+/* Chooses the indices of the page. A retry has only some of them, so the oldest array decides. */
+static void look_for_page(struct exchange *x, const struct dtss_task_view *task)
 {
 	struct look *look = x->state;
 	struct page *page = &look->page;
 	size_t first = (size_t)page->number * ARRAY_RESULTS_PAGE, total;
 	uint32_t all[ARRAY_RESULTS_MAX];
 
-	if (!task || !task->spec->array || task->spec->array_of)
-		return 0;
-	snprintf(look->name, sizeof look->name, "%s", task->spec->name ? task->spec->name : "");
+	if (!is_array(task)) {
+		page_next(x);
+		return;
+	}
 	total = array_indices(x, task, all);
 	page->pages = total ? (total + ARRAY_RESULTS_PAGE - 1) / ARRAY_RESULTS_PAGE :
 			      (size_t)task_spec_has_items(task->spec);
@@ -348,12 +443,10 @@ static int look_for_page(struct exchange *x, const struct dtss_task_view *task)
 	if (!page->pages) {
 		none(x, DTSS_E_NOT_FOUND, "has too many indices");
 	} else if (task_spec_earlier_array(task->spec, task->retry_of.v)) {
-		x->task = look->must_exist = task->retry_of.v;
-		look_again(x);
+		visit(x, look->must_exist = task->retry_of.v, look_for_page);
 	} else {
 		page_next(x);
 	}
-	return 1;
 }
 
 static void refuse_older_agent(struct exchange *x, const struct dtss_answer *answer)
@@ -380,49 +473,17 @@ static void report_loss(struct exchange *x)
 	notify(x, look->loss, refuse_incomplete);
 }
 
-/* Returns as look_for_index() does. */
-static int look_for_agent(struct exchange *x, const struct dtss_task_view *task)
-{
-	struct look *look = x->state;
-
-	look->has_artifacts |= task && task->spec->artifact_count > 0;
-	if (look->has_artifacts && is_older_agent(x)) /* It would run the task without the files. */
-		notify(x,
-		       "dtss: this agent cannot receive the artifacts of the task's dependencies; upgrade it to release 0.4\n",
-		       refuse_older_agent);
-	else if (!task && x->task == look->must_exist)
-		report_loss(x);
-	else if (look->wanted == WANT_NOTHING)
-		none(x, DTSS_E_NOT_FOUND, "lists the items");
-	else if (look->wanted == WANT_INDICES)
-		look_for_indices(x, task);
-	else
-		return look->index >= 0 ? look_for_index(x, task) :
-					  look->wanted == WANT_RESULT && look_for_page(x, task);
-	return 1;
-}
-
-static void task_looked_at(struct exchange *x, const struct dtss_answer *answer)
+static void deliver(struct exchange *x, const struct dtss_task_view *task)
 {
 	struct dtss_request request = { .type = DTSS_REQUEST_LOG_READ, .u.log_read.task = { x->task } };
 	struct dtss_task_links links = { .size = sizeof links };
-	const struct dtss_task_view *task = answer->u.task;
 	struct look *look = x->state;
 	char what[32], why[256];
 
-	if (look->agent && (answer->result == 0 || answer->result == DTSS_E_NOT_FOUND) &&
-	    look_for_agent(x, answer->result == 0 ? task : NULL))
-		return;
-	if (answer->result != 0) {
-		snprintf(what, sizeof what, "task %llu", (unsigned long long)x->task);
-		if (answer->result == DTSS_E_NOT_FOUND && look->agent)
-			none(x, DTSS_E_NOT_FOUND, "no longer exists");
-		else
-			reply_refusal(x, answer, what);
-		return;
-	}
 	(void)dtss_node_answer_links(x->server->node, 0, &links); /* else it has none */
-	if (!dtss_task_state_terminal(task->state)) {
+	if (!task) {
+		none(x, DTSS_E_NOT_FOUND, "no longer exists");
+	} else if (!dtss_task_state_terminal(task->state)) {
 		not_ended(x, task);
 	} else if (task->state == DTSS_TASK_SUCCEEDED && links.indices.count > 0) {
 		snprintf(why, sizeof why,
@@ -440,25 +501,76 @@ static void task_looked_at(struct exchange *x, const struct dtss_answer *answer)
 	} else if (task->state == DTSS_TASK_SUCCEEDED && look->wanted == WANT_ARTIFACTS) {
 		reply_artifacts(x, task, look->block);
 	} else if (task->state == DTSS_TASK_SUCCEEDED) {
-		snprintf(look->name, sizeof look->name, "%s", task->spec->name ? task->spec->name : "");
 		request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
 		request.u.log_read.chunk.len = DTSS_RESULT_LEN_MAX;
 		exchange_ask(x, &request, result_read);
-	} else if (links.retried_by.v > x->task) { /* so this comes to an end */
-		look->has_followed = task->spec->array_of != 0;
-		x->task = links.retried_by.v;
-		look->must_exist = look->has_followed ? x->task : 0;
-		look_again(x);
 	} else {
 		none(x, DTSS_E_STATE, "did not succeed, so it has no result");
 	}
 }
 
+static void task_chosen(struct exchange *x, const struct dtss_task_view *task)
+{
+	struct look *look = x->state;
+
+	look->newest_array = x->task;
+	if (look->wanted == WANT_NOTHING) {
+		none(x, DTSS_E_NOT_FOUND, "lists the items");
+	} else if (look->wanted == WANT_INDICES) {
+		look_for_indices(x, task);
+	} else if (task && task->spec->array_of && dtss_task_state_terminal(task->state) && !look->is_pinned) {
+		look->own_try = x->task;
+		look->own_item = item_hash(task->spec);
+		look->index = atoll(task->spec->array);
+		visit(x, task->spec->array_of, look_for_newer_array);
+	} else if (look->agent && is_array(task) && look->index >= 0) {
+		look_for_index(x, task);
+	} else if (look->agent && is_array(task) && look->wanted == WANT_RESULT) {
+		look_for_page(x, task);
+	} else {
+		deliver(x, task);
+	}
+}
+
+static void task_found(struct exchange *x, const struct dtss_task_view *task)
+{
+	struct look *look = x->state;
+
+	if (task && task->spec->name && !look->name[0])
+		snprintf(look->name, sizeof look->name, "%s", task->spec->name);
+	choose_try(x, task, task_chosen);
+}
+
+static void visited(struct exchange *x, const struct dtss_answer *answer)
+{
+	const struct dtss_task_view *task = answer->result == 0 ? answer->u.task : NULL;
+	struct look *look = x->state;
+	char what[32];
+
+	snprintf(what, sizeof what, "task %llu", (unsigned long long)x->task);
+	look->has_artifacts |= look->agent && task && task->spec->artifact_count > 0;
+	if (!task && (answer->result != DTSS_E_NOT_FOUND || !(look->agent || look->tries.has_success || look->own_try)))
+		reply_refusal(x, answer, what);
+	else if (look->has_artifacts && is_older_agent(x)) /* It would run the task without the files. */
+		notify(x,
+		       "dtss: this agent cannot receive the artifacts of the task's dependencies; upgrade it to release 0.4\n",
+		       refuse_older_agent);
+	else if (!task && x->task == look->must_exist && look->agent && !look->own_try && !look->has_failed_try)
+		report_loss(x);
+	else
+		look->step(x, task);
+}
+
+static void visit(struct exchange *x, uint64_t id, step_fn *step)
+{
+	((struct look *)x->state)->step = step;
+	x->task = id;
+	exchange_ask(x, &(struct dtss_request){ .type = DTSS_REQUEST_GET, .u.task = { id } }, visited);
+}
+
 static void look_again(struct exchange *x)
 {
-	struct dtss_request request = { .type = DTSS_REQUEST_GET, .u.task = { x->task } };
-
-	exchange_ask(x, &request, task_looked_at);
+	visit(x, x->task, task_found);
 }
 
 static void look_free(void *state)
@@ -495,6 +607,7 @@ struct parent {
 	uint64_t indices;
 	uint64_t block;
 	uint64_t times;
+	int64_t since_ns; /* as in struct look; not part of the query */
 };
 static const struct json_field parent_fields[] = {
 	ATTEMPT_FIELDS(struct parent, task, fence),
@@ -554,8 +667,10 @@ static const struct dtss_task_spec *attempt_spec(struct exchange *x, struct pare
 		       strcmp(view.attempts[view.attempt_count - 1].worker, x->segment) == 0 &&
 		       (parent->of.v == 0 || conditions_on(view.spec, parent->of) ||
 			(parent->of.v == parent->task.v && group_outcome_wanted(view.spec)));
-	if (x->delegated)
+	if (x->delegated) {
+		parent->since_ns = view.attempts[view.attempt_count - 1].granted_ns;
 		return view.spec;
+	}
 	reply_error(x, DTSS_E_FENCED,
 		    "worker %s may fetch only the results that its running attempts depend on, but it runs "
 		    "no attempt with fencing token %llu that depends on task %llu",
@@ -591,6 +706,8 @@ static void look_for_parent(struct exchange *x, const struct parent *parent, con
 			    enum wanted wanted)
 {
 	struct look *look = exchange_state(x, sizeof *look, look_free);
+	char variable[sizeof DTSS_INPUT_NAME_ENV + 20];
+	const char *name;
 
 	if (!look)
 		return;
@@ -601,6 +718,8 @@ static void look_for_parent(struct exchange *x, const struct parent *parent, con
 	look->item = item_hash(spec);
 	look->asked_index = parent->index;
 	look->of = parent->of.v;
+	look->since_ns = parent->since_ns;
+	look->is_pinned = (conditions_on(spec, parent->of) & 1U << DTSS_AFTER_ITEMS) != 0;
 	look->page.number = parent->page;
 	look->page.skip = (size_t)parent->skip;
 	look->notice = (struct dtss_request){ .type = DTSS_REQUEST_LOG_APPEND,
@@ -608,6 +727,9 @@ static void look_for_parent(struct exchange *x, const struct parent *parent, con
 	x->task = parent->of.v;
 	while (look->position < spec->after_count && spec->after[look->position].task.v != look->of)
 		look->position++;
+	snprintf(variable, sizeof variable, DTSS_INPUT_NAME_ENV "%zu", look->position);
+	name = task_spec_variable(spec, variable);
+	snprintf(look->name, sizeof look->name, "%s", name ? name : "");
 	if (spec->array_of && wanted >= WANT_ARTIFACTS)
 		exchange_ask(x, &(struct dtss_request){ .type = DTSS_REQUEST_GET, .u.task = { spec->array_of } },
 			     own_array_found);
