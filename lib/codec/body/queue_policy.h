@@ -5,6 +5,9 @@
 #include <dtss/share.h>
 #include "codec/wire.h"
 
+/* This label lists the values that a task got as defaults, as in "cpu=1000,retries=2". */
+#define QUEUE_DEFAULTS_LABEL "dtss:defaults"
+
 #define QUEUE_RULES (DTSS_QUEUE_DEFAULT_RETRIES + 1)
 #define QUEUE_RULES_ALL ((UINT64_C(1) << QUEUE_RULES) - 1)
 #define QUEUE_RULES_0_4 ((UINT64_C(1) << DTSS_QUEUE_DEFAULT_RETRIES) - 1) /* Release 0.4 can decode only these. */

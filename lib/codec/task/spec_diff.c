@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/body/queue_policy.h"
 #include "codec/order.h"
 #include "codec/spec.h"
 #include "base/check.h"
@@ -72,9 +73,11 @@ static void diff_sets(struct diff *d, const char *field, struct diff_set a, stru
 		const char *y = k < b.count ? order_name(b.elements, stride, b_order[k]) : NULL;
 		const int order = x == NULL ? 1 : y == NULL ? -1 : strcmp(x, y);
 
-		if (order != 0 ||
-		    (value_differs != NULL && value_differs((const char *)a.elements + a_order[i] * stride,
-							    (const char *)b.elements + b_order[k] * stride))) {
+		if (value_differs == diff_pair && !diff_text(order <= 0 ? x : y, QUEUE_DEFAULTS_LABEL)) {
+			x = QUEUE_DEFAULTS_LABEL; /* It only repeats other fields, so it is skipped. */
+		} else if (order != 0 ||
+			   (value_differs != NULL && value_differs((const char *)a.elements + a_order[i] * stride,
+								   (const char *)b.elements + b_order[k] * stride))) {
 			diff_note(d, 1, field, value_differs == NULL ? NULL : order <= 0 ? x : y);
 			return;
 		}

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/limit/caps.h"
 #include "codec/body/queue_policy.h"
+#include "codec/schedule_record.h"
 
 /* Each quantity has two consecutive rules: its default, which also identifies the quantity here, and its cap. */
 #define CAPS_ONE_CPU 1000
+#define CAPS_LABELS_MAX (DTSS_LABELS_MAX - 6) /* Reruns, marks and arrays need room for their own labels. */
 
 static const char *caps_name(int rule)
 {
-	static const char names[][8] = { "cpu", "memory", "gpu" };
+	static const char names[][12] = { "cpu", "memory", "gpu", "timeout_ms", "priority", "retries" };
 
 	return names[rule / 2];
 }
@@ -24,15 +26,44 @@ static const struct queue *caps_queue(const struct dtss_sched *s, const struct d
 	return q && q->policy.set ? q : NULL;
 }
 
-/* Returns 0 if the task does not specify the quantity. */
-static int64_t caps_asked(const struct dtss_task_spec *spec, int rule)
+/* Returns 0 if the task does not have the quantity. */
+static int64_t caps_value(const struct dtss_task_spec *spec, int rule)
 {
+	if (rule == DTSS_QUEUE_DEFAULT_RETRIES)
+		return spec->retry.attempts_max > 1 ? spec->retry.attempts_max - 1 : 0;
 	if (!caps_is_resource(rule))
 		return rule == DTSS_QUEUE_DEFAULT_TIMEOUT ? (int64_t)spec->timeout_ms : spec->priority;
 	for (size_t i = 0; i < spec->resource_count; i++)
 		if (strcmp(spec->resources[i].name, caps_name(rule)) == 0)
 			return (int64_t)spec->resources[i].amount;
 	return 0;
+}
+
+/* Writes an element of QUEUE_DEFAULTS_LABEL, after a comma. */
+static void caps_note(struct sentence *out, int rule, int64_t value)
+{
+	sentence_add(out, ",");
+	sentence_add(out, caps_name(rule));
+	sentence_add(out, value < 0 ? "=-" : "=");
+	sentence_number(out, (uint64_t)(value < 0 ? -value : value));
+}
+
+/* Returns 0 if the task does not request the quantity. An earlier default is not a request. */
+static int64_t caps_asked(const struct dtss_sched *s, const struct dtss_task_spec *spec, int rule)
+{
+	const char *label = sched_since(s, RULES_0_5) ? slot_label(spec, QUEUE_DEFAULTS_LABEL) : NULL;
+	const int64_t value = caps_value(spec, rule);
+	char note[CAPS_NOTE_MAX];
+	size_t len;
+
+	if (!label)
+		return value;
+	caps_note(&(struct sentence){ note, sizeof note - 1 }, rule, value);
+	len = strlen(note + 1);
+	for (const char *at = label; *at; at++)
+		if (strncmp(at, note + 1, len) == 0 && (at[len] == ',' || at[len] == '\0'))
+			return 0;
+	return value;
 }
 
 /* A task without CPUs, memory or a timeout is unlimited, so a cap implies a default. */
@@ -115,12 +146,12 @@ int caps_check(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t i
 	size_t resources = spec->resource_count;
 
 	for (int rule = 0; q && rule <= DTSS_QUEUE_DEFAULT_PRIORITY; rule += 2) {
-		const int64_t asked = caps_asked(spec, rule);
+		const int64_t asked = caps_asked(s, spec, rule);
 		const char *expected = asked ? caps_problem(s, &q->policy, rule, asked) : NULL;
 
 		if (expected)
 			return sched_problem(s, DTSS_E_INVALID, fields[rule / 2], expected, index);
-		if (!asked && caps_is_resource(rule) && caps_default(&q->policy, rule) &&
+		if (!caps_value(spec, rule) && caps_is_resource(rule) && caps_default(&q->policy, rule) &&
 		    ++resources > DTSS_RESOURCES_MAX)
 			return sched_problem(s, DTSS_E_INVALID, "resources",
 					     "at most 16, including the queue's defaults", index);
@@ -128,31 +159,59 @@ int caps_check(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t i
 	return 0;
 }
 
-int caps_fill(const struct dtss_sched *s, struct dtss_task_spec *spec, struct dtss_resource room[DTSS_RESOURCES_MAX])
+/* A value of 0 removes the quantity. */
+static void caps_set(struct dtss_task_spec *spec, int rule, int64_t value, struct dtss_resource *room)
 {
+	size_t count = 0;
+
+	if (rule == DTSS_QUEUE_DEFAULT_TIMEOUT) {
+		spec->timeout_ms = (uint64_t)value;
+	} else if (rule == DTSS_QUEUE_DEFAULT_PRIORITY) {
+		spec->priority = (int32_t)value;
+	} else if (rule == DTSS_QUEUE_DEFAULT_RETRIES) {
+		spec->retry.attempts_max = (uint32_t)value + 1;
+	} else {
+		for (size_t i = 0; i < spec->resource_count; i++)
+			if (strcmp(spec->resources[i].name, caps_name(rule)) != 0)
+				room[count++] = spec->resources[i];
+		if (value && count < DTSS_RESOURCES_MAX)
+			room[count++] = (struct dtss_resource){ caps_name(rule), (uint64_t)value };
+		spec->resources = room;
+		spec->resource_count = count;
+	}
+}
+
+int caps_fill(const struct dtss_sched *s, struct dtss_task_spec *spec, struct caps_room *room)
+{
+	static const int rules[] = {
+		DTSS_QUEUE_DEFAULT_CPU,     DTSS_QUEUE_DEFAULT_MEMORY,   DTSS_QUEUE_DEFAULT_GPU,
+		DTSS_QUEUE_DEFAULT_TIMEOUT, DTSS_QUEUE_DEFAULT_PRIORITY, DTSS_QUEUE_DEFAULT_RETRIES
+	};
 	const struct queue *q = caps_queue(s, spec);
-	int filled = 0;
+	struct sentence out = { room->notes, sizeof room->notes - 1 };
+	size_t count = 0;
+	int changed = 0;
 
-	for (int rule = 0; q && rule <= DTSS_QUEUE_DEFAULT_PRIORITY; rule += 2) {
-		const int64_t value = caps_asked(spec, rule) ? 0 : caps_default(&q->policy, rule);
+	if (!q && !slot_label(spec, QUEUE_DEFAULTS_LABEL))
+		return 0;
+	for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
+		const int64_t value = q ? caps_default(&q->policy, rules[i]) : 0;
 
-		if (!value)
+		if (caps_asked(s, spec, rules[i]))
 			continue;
-		filled = 1;
-		if (rule == DTSS_QUEUE_DEFAULT_TIMEOUT) {
-			spec->timeout_ms = (uint64_t)value;
-		} else if (rule == DTSS_QUEUE_DEFAULT_PRIORITY) {
-			spec->priority = (int32_t)value;
-		} else if (spec->resource_count < DTSS_RESOURCES_MAX) {
-			for (size_t i = 0; i < spec->resource_count; i++)
-				room[i] = spec->resources[i];
-			room[spec->resource_count++] = (struct dtss_resource){ caps_name(rule), (uint64_t)value };
-			spec->resources = room;
-		}
+		changed |= value != caps_value(spec, rules[i]);
+		caps_set(spec, rules[i], value, room->resources);
+		if (value)
+			caps_note(&out, rules[i], value);
 	}
-	if (q && queue_policy_has(&q->policy, DTSS_QUEUE_DEFAULT_RETRIES) && spec->retry.attempts_max <= 1) {
-		spec->retry.attempts_max = (uint32_t)q->policy.values[DTSS_QUEUE_DEFAULT_RETRIES] + 1;
-		filled = 1;
-	}
-	return filled;
+	if (!changed || !sched_since(s, RULES_0_5))
+		return changed;
+	for (size_t i = 0; i < spec->label_count; i++)
+		if (strcmp(spec->labels[i].name, QUEUE_DEFAULTS_LABEL) != 0)
+			room->labels[count++] = spec->labels[i];
+	if (out.at != room->notes && (count <= CAPS_LABELS_MAX || count < spec->label_count))
+		room->labels[count++] = (struct dtss_pair){ QUEUE_DEFAULTS_LABEL, room->notes + 1 };
+	spec->labels = room->labels;
+	spec->label_count = count;
+	return 1;
 }

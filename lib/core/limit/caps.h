@@ -8,7 +8,19 @@
 
 /* Applies a valid change to a policy. DTSS_E_INVALID: a default would exceed its cap. */
 int caps_merge(struct dtss_sched *s, struct dtss_queue_policy *policy, const struct dtss_queue_policy *change);
-/* Fills in the queue's defaults, and returns 1 if there were any. The specification may point to room afterwards. */
-int caps_fill(const struct dtss_sched *s, struct dtss_task_spec *spec, struct dtss_resource room[DTSS_RESOURCES_MAX]);
+
+#define CAPS_NOTE_MAX 36 /* bytes of one ",NAME=VALUE" */
+
+struct caps_room {
+	struct dtss_resource resources[DTSS_RESOURCES_MAX];
+	struct dtss_pair labels[DTSS_LABELS_MAX];
+	char notes[6 * CAPS_NOTE_MAX];
+};
+
+/*
+ * Gives a valid specification the queue's defaults, in place of any that it got earlier, and lists them in a label. Returns 1 if
+ * that has changed a value. The specification may point to room afterwards.
+ */
+int caps_fill(const struct dtss_sched *s, struct dtss_task_spec *spec, struct caps_room *room);
 
 #endif

@@ -353,12 +353,12 @@ static int prepare_asked_hash(struct dtss_sched *s, const struct dtss_task_spec 
 static int task_prepare_filled(struct dtss_sched *s, const struct dtss_task_spec *spec, struct prepare *how,
 			       struct task **ret_task, uint64_t *ret_known)
 {
-	struct dtss_resource room[DTSS_RESOURCES_MAX];
+	struct caps_room room;
 	const char *tags[DTSS_TASK_TAGS_MAX];
 	struct dtss_task_spec filled = *spec;
 	int error = key_of(s, spec) ? 0 : caps_check(s, spec, 0);
 
-	if (!error && caps_fill(s, &filled, room) + inputs_require_files(s, &filled, tags) > 0 &&
+	if (!error && caps_fill(s, &filled, &room) + inputs_require_files(s, &filled, tags) > 0 &&
 	    !(spec->flags & DTSS_SPEC_UNIQUE))
 		error = prepare_asked_hash(s, spec, &how->hash);
 	return error ? error : task_prepare(s, &filled, how, ret_task, ret_known);
@@ -476,13 +476,13 @@ int submit_again(struct dtss_sched *s, struct dtss_time now, const struct dtss_t
 	const struct prepare how = { .id = s->meta.next_task, .only_index = kin->exceeds, .replaces = kin->exceeds };
 	struct task *t = NULL;
 	struct dtss_task_spec timed = *spec;
-	struct dtss_resource room[DTSS_RESOURCES_MAX];
+	struct caps_room room;
 	const char *tags[DTSS_TASK_TAGS_MAX];
 	int error = spec_check_fields(spec, &s->problem);
 
 	if (!error) {
 		delay_resolve(now, &timed);
-		(void)caps_fill(s, &timed, room);
+		(void)caps_fill(s, &timed, &room);
 		(void)inputs_require_files(s, &timed, tags);
 		error = task_prepare(s, &timed, &how, &t, NULL);
 	}

@@ -62,6 +62,22 @@ START_TEST(a_lowered_cap_refuses_a_retry_whose_followers_exceed_it)
 }
 END_TEST
 
+START_TEST(a_repair_gets_the_current_defaults)
+{
+	static const char *const repairs[] = { "dtss rerun $(cat g) --failed", "dtss retry 1", "dtss mark 1 succeeded",
+					       "dtss retry --group $(cat g) --state failed" };
+
+	cluster_agent(&c, CLUSTER_SAME, "one", NULL);
+	expect("echo 'tasks: {a: {run: test -e ok}, b: {run: echo, after: [a], array: 1-2}, c: {run: echo, after: [b]}}' >w.yml;"
+	       "dtss queue set default --max-mem 64M --max-timeout 2h; dtss submit -f w.yml; dtss runs | cut -f1 >g;"
+	       "dtss wait --group $(cat g); echo status $?; dtss queue set default --max-mem 32M --max-timeout 1h; touch ok",
+	       "status 1");
+	expect(repairs[_i], "");
+	expect("dtss wait --group $(cat g) && dtss ls --name c --state succeeded --json | tr -d ' '",
+	       "\"memory\":33554432");
+}
+END_TEST
+
 START_TEST(a_lowered_cap_skips_timed_runs_but_allows_marks_and_notifications)
 {
 	expect("dtss submit --hold --priority 9 --notify-run true true; dtss submit --hold --priority 9 true;"
@@ -165,6 +181,7 @@ Suite *suite_story_cli_policy(void)
 	tcase_add_test(t, caps_apply_to_tasks_arrays_retries_and_schedules);
 	tcase_add_test(t, a_lowered_cap_refuses_the_retry_of_an_array_or_index);
 	tcase_add_test(t, a_lowered_cap_refuses_a_retry_whose_followers_exceed_it);
+	tcase_add_loop_test(t, a_repair_gets_the_current_defaults, 0, 4);
 	tcase_add_test(t, a_lowered_cap_skips_timed_runs_but_allows_marks_and_notifications);
 	tcase_add_test(t, a_zero_that_becomes_a_default_is_reported);
 	tcase_add_test(t, a_queue_has_default_retries);

@@ -76,6 +76,41 @@ START_TEST(a_cap_refuses_more_and_implies_a_default)
 }
 END_TEST
 
+START_TEST(a_default_is_not_a_request)
+{
+	const struct dtss_resource cpu = { "cpu", 2000 };
+	struct dtss_task_spec spec = engine_spec("job"), *old;
+	const struct dtss_task_spec *stored;
+	uint8_t bytes[1024];
+	dtss_task_id id;
+
+	set(DTSS_QUEUE_DEFAULT_CPU, 2000);
+	set(DTSS_QUEUE_MAX_MEMORY, 1 << 30);
+	set(DTSS_QUEUE_MAX_TIMEOUT, 5000);
+	set(DTSS_QUEUE_MAX_PRIORITY, -1);
+	set(DTSS_QUEUE_DEFAULT_RETRIES, 3);
+	spec.resources = &cpu;
+	spec.resource_count = 1;
+	id = engine_submit(&e, &spec);
+	engine_change(&e, _i);
+	ck_assert_int_eq(dtss_spec_decode(bytes, dtss_spec_encode(engine_view(&e, id).spec, bytes, sizeof bytes),
+					  dtss_mem_libc(), &old),
+			 0);
+	set(DTSS_QUEUE_DEFAULT_CPU, 1000);
+	set(DTSS_QUEUE_MAX_TIMEOUT, 400);
+	set(DTSS_QUEUE_MAX_PRIORITY, -2);
+	set(DTSS_QUEUE_DEFAULT_RETRIES, 1);
+	ck_assert_int_eq(change((struct dtss_queue_policy){ .remove = 1U << DTSS_QUEUE_MAX_MEMORY }), 0);
+	stored = engine_view(&e, engine_submit(&e, old)).spec;
+	ck_assert(stored->resource_count == 1 && stored->resources[0].amount == 2000);
+	ck_assert(stored->timeout_ms == 400 && stored->priority == -2 && stored->retry.attempts_max == 2);
+	ck_assert_str_eq(stored->labels[0].value, "timeout_ms=400,priority=-2,retries=1");
+	old->timeout_ms = 500; /* An edited value is a request, whatever the label says. */
+	refused(dtss_sched_submit(e.s, e.now, old, &id), "timeout_ms", "at most 400ms (the queue's cap), not 500ms");
+	dtss_spec_free(old, dtss_mem_libc());
+}
+END_TEST
+
 START_TEST(a_repeated_key_finds_its_task_after_the_policy_has_changed)
 {
 	struct dtss_task_spec spec = engine_spec("job");
@@ -188,6 +223,7 @@ Suite *suite_unit_queue_policy(void)
 
 	tcase_add_checked_fixture(t, engine_setup, engine_teardown);
 	tcase_add_loop_test(t, a_cap_refuses_more_and_implies_a_default, 0, ENGINE_CHANGES);
+	tcase_add_loop_test(t, a_default_is_not_a_request, 0, ENGINE_CHANGES);
 	tcase_add_loop_test(t, a_repeated_key_finds_its_task_after_the_policy_has_changed, 0, ENGINE_CHANGES);
 	tcase_add_loop_test(t, the_dominant_resource_decides_for_tasks_that_already_wait, 0, ENGINE_CHANGES);
 	tcase_add_loop_test(t, a_large_task_reserves_a_worker_against_an_owner_who_has_more, 0, ENGINE_CHANGES);
