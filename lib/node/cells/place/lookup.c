@@ -35,6 +35,7 @@ static uint64_t lookup_names(const struct dtss_node *n, const struct dtss_task_s
 	const uint32_t status = tag != NULL ? worker_status_on(n->sched, *tag + strlen(DTSS_TAG_ON)) : 0;
 	struct dtss_group found;
 	uint64_t bits = 1;
+	size_t at;
 
 	bits |= status != 0 ? LOOKUP_BIT(PLACE_KNOWN_WORKER) : 0;
 	bits |= status == DTSS_WORKER_ONLINE ? LOOKUP_BIT(PLACE_ONLINE_WORKER) : 0;
@@ -49,6 +50,8 @@ static uint64_t lookup_names(const struct dtss_node *n, const struct dtss_task_s
 		bits |= LOOKUP_BIT(PLACE_ITS_GROUP);
 	if (spec->after_group != NULL && group_get(n->sched, spec->after_group, &found) == 0)
 		bits |= LOOKUP_BIT(PLACE_AWAITED_GROUP);
+	if (spec->after_run != NULL && schedule_find(n, spec->after_run, &at) != NULL)
+		bits |= LOOKUP_BIT(PLACE_AWAITED_SCHEDULE);
 	return bits;
 }
 
@@ -164,7 +167,7 @@ static int lookup_step(const struct dtss_node *n, struct dtss_time now, struct p
 	return cell_set_next(&cells, 0) < DTSS_CELLS_MAX;
 }
 
-/* Returns 1 if the task names a group or a worker that must exist, and no cell is known to have it. */
+/* Returns 1 if the task names a group, a worker or a schedule that must exist, and no cell is known to have it. */
 static int lookup_lacks_name(const struct place_plan *plan, size_t i)
 {
 	const struct place_task *task = &plan->tasks[i];
@@ -172,6 +175,8 @@ static int lookup_lacks_name(const struct place_plan *plan, size_t i)
 	if (task->found[PLACE_ITS_KEY] != PLACE_NOWHERE)
 		return 0;
 	if (place_worker(plan, i) != NULL && task->found[PLACE_KNOWN_WORKER] == PLACE_NOWHERE)
+		return 1;
+	if (place_awaited(plan, i) != NULL && task->found[PLACE_AWAITED_SCHEDULE] == PLACE_NOWHERE)
 		return 1;
 	return plan->specs[i].after_group != NULL && !task->awaits_sibling &&
 	       task->found[PLACE_AWAITED_GROUP] == PLACE_NOWHERE;
@@ -188,7 +193,7 @@ static int lookup_needs_names(const struct dtss_node *n, const struct place_plan
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct place_task *task = &plan->tasks[i];
 
-		if (lookup_would_create(n, task, solved) &&
+		if ((lookup_would_create(n, task, solved) || place_awaited(plan, i) != NULL) &&
 		    (lookup_lacks_name(plan, i) ||
 		     (place_group(&plan->specs[i]) != NULL && task->found[PLACE_ITS_GROUP] == PLACE_NOWHERE) ||
 		     (place_worker(plan, i) != NULL && task->found[PLACE_ONLINE_WORKER] == PLACE_NOWHERE)))
@@ -247,7 +252,8 @@ void place_lookup_ask(struct dtss_node *n, struct dtss_time now, struct node_req
 						    .tag_count = place_worker_tag(spec) != NULL,
 						    .labels = &labels[i],
 						    .label_count = labels[i].value != NULL,
-						    .after_group = spec->after_group };
+						    .after_group = spec->after_group,
+						    .after_run = place_awaited(plan, i) };
 		specs[i].priority = (int32_t)plan->tasks[i].asking;
 		if (plan->tasks[i].asking != PLACE_NO_STEP)
 			specs[i].not_before_ns = (int64_t)placement->version;

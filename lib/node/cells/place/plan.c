@@ -325,6 +325,25 @@ static int place_narrow(struct place_plan *plan, size_t i)
 	return place_conflict(plan, i, place_queue(plan, other), place_queue(plan, i));
 }
 
+const char *place_awaited(const struct place_plan *plan, size_t i)
+{
+	const char *name = plan->specs[i].after_run;
+
+	return name != NULL && name[0] != '\0' && plan->tasks[i].placement->cells.count > 1 ? name : NULL;
+}
+
+/* Only the cell of a schedule accepts a wait for it, so no hash may choose another. */
+static void place_narrow_to_awaited(struct place_plan *plan, size_t i)
+{
+	const uint32_t cell = plan->tasks[i].found[PLACE_AWAITED_SCHEDULE];
+	struct cell_set *cells = &plan->tasks[plan->tasks[i].unit].cells;
+
+	if (cell != PLACE_NOWHERE && cell_set_has(cells, cell)) {
+		memset(cells, 0, sizeof *cells);
+		cell_set_add(cells, cell);
+	}
+}
+
 /* Ties a unit that has a key but no other reason for a cell, and checks the tie against the task's queue. */
 static int place_check_task(struct place_plan *plan, size_t i)
 {
@@ -395,6 +414,8 @@ int place_solve(struct place_plan *plan, const struct cell_map *map)
 		plan->tasks[i].placement = cell_map_placement(map, plan->specs[i].queue);
 	for (size_t i = 0; solved && i < plan->count; i++)
 		solved = place_narrow(plan, i);
+	for (size_t i = 0; solved && i < plan->count; i++)
+		place_narrow_to_awaited(plan, i);
 	/* An existing schedule stays in its cell for as long as its queues are there. */
 	for (size_t i = 0; solved && i < plan->count && plan->fixed.kind != PLACE_SCHEDULE; i++)
 		solved = place_tie_task(plan, i);

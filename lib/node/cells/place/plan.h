@@ -40,6 +40,7 @@ enum place_name {
 	PLACE_AWAITED_GROUP,
 	PLACE_KNOWN_WORKER,
 	PLACE_ONLINE_WORKER,
+	PLACE_AWAITED_SCHEDULE,
 	PLACE_NAMES
 };
 
@@ -101,6 +102,8 @@ const char *place_group(const struct dtss_task_spec *spec);
 const char *const *place_worker_tag(const struct dtss_task_spec *spec);
 /* Returns the name of the worker that decides the cell of a solved or refused task, or NULL. */
 const char *place_worker(const struct place_plan *plan, size_t i);
+/* Returns the schedule that a solved or refused task waits for, if its queue has a choice of cells. Otherwise NULL. */
+const char *place_awaited(const struct place_plan *plan, size_t i);
 /* Fills in specs, tasks and count. first has the size of the caller's version. Returns 1 if it has failed the request. */
 int place_begin(struct dtss_node *n, struct node_request *r, struct place_plan *plan,
 		const struct dtss_task_spec *first, size_t count);
