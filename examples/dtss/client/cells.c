@@ -7,13 +7,19 @@
 #include "dtss/client/call.h"
 
 static unsigned char in_response[DTSS_CELLS_MAX], missing[DTSS_CELLS_MAX];
+static int response_cell = -1;
 
 void cells_header(const char *line, size_t len)
 {
 	const char *at = call_header_value(line, len, MISSING_CELLS_HEADER);
+	const char *cell = call_header_value(line, len, CELL_HEADER);
 
-	if (len > strlen("HTTP/") && strncmp(line, "HTTP/", strlen("HTTP/")) == 0)
+	if (len > strlen("HTTP/") && strncmp(line, "HTTP/", strlen("HTTP/")) == 0) {
 		memset(in_response, 0, sizeof in_response);
+		response_cell = -1;
+	}
+	if (cell)
+		response_cell = (int)(strtoul(cell, NULL, 10) % DTSS_CELLS_MAX);
 	for (char *end; at && *at >= '0' && *at <= '9'; at = end + strspn(end, ", "))
 		in_response[strtoul(at, &end, 10) % DTSS_CELLS_MAX] = 1;
 }
@@ -32,6 +38,11 @@ int cells_response_lacks(unsigned cell)
 int cells_response_is_partial(void)
 {
 	return memchr(in_response, 1, sizeof in_response) != NULL;
+}
+
+int cells_response_cell(void)
+{
+	return response_cell;
 }
 
 void cells_note_missing(unsigned cell)

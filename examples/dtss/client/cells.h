@@ -15,6 +15,7 @@ void cells_header(const char *line, size_t len); /* for each line of a response'
 void cells_note_response(void);                  /* The command's result depends on the last response. */
 int cells_response_lacks(unsigned cell);         /* Returns 1 if the last response lacked that cell. */
 int cells_response_is_partial(void);             /* Returns 1 if it lacked any cell. */
+int cells_response_cell(void);                   /* Returns the cell that its header Dtss-Cell names, or -1. */
 void cells_note_missing(unsigned cell);
 void cells_forget(void);
 /* Returns 1 for a status of 404 that is not about a cell, such as the one that --cell selects. */

@@ -7,6 +7,7 @@
 #include "common/json/json_schedule.h"
 #include "common/saved.h"
 #include "common/zoneinfo.h"
+#include "dtssd/api/merged.h"
 #include "dtssd/http/mail.h"
 #include "dtssd/runs/parameters.h"
 
@@ -102,12 +103,23 @@ static void schedule_refused(struct exchange *x, const struct dtss_answer *answe
 		reply_refusal(x, answer, NULL);
 }
 
+static void reply_schedule(struct exchange *x, const struct dtss_schedule_view *view)
+{
+	const struct dtss_answer_cells cells = merged_answer(x);
+	const int has_cell = cells.item_count == 1 && !x->relay;
+	char cell[sizeof "255"];
+
+	reply_object(x, MHD_HTTP_OK, &json_schedule_view, view);
+	if (has_cell && snprintf(cell, sizeof cell, "%u", (unsigned)cells.items[0]) > 0)
+		MHD_add_response_header(x->response, CELL_HEADER, cell);
+}
+
 static void one_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	if (answer->result != 0)
 		schedule_refused(x, answer);
 	else if (answer->u.schedules.count > 0)
-		reply_object(x, MHD_HTTP_OK, &json_schedule_view, answer->u.schedules.views);
+		reply_schedule(x, answer->u.schedules.views);
 	else
 		reply_object(x, MHD_HTTP_OK, &api_schedule_name, x);
 }

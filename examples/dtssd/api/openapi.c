@@ -239,6 +239,10 @@ static void add_headers(json_t *responses, const struct route *route)
 	}
 	if (route->handle == api_task_log || route->handle == api_task_tail)
 		add_header(success, ATTEMPT_HEADER, "integer", "Number of the attempt that wrote the output");
+	if (route->handle == api_schedules_put ||
+	    (route->handle == api_schedule_verb && route->verb == DTSS_SCHEDULE_GET))
+		add_header(success, CELL_HEADER, "integer",
+			   "With a cell map, for a GET or a dry run: the schedule's cell");
 	if (route->handle == api_task_log)
 		add_header(success, LEFT_OUT_HEADER, "integer", "Bytes of the output that the body lacks");
 	if (route->handle == api_task_tail) {

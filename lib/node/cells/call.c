@@ -219,6 +219,9 @@ void cell_respond(struct dtss_node *n, struct node_request *whole, struct node_r
 	whole->answer.problem = part->answer.problem;
 	whole->reason = part->reason;
 	whole->answer.u = part->answer.u;
+	if (part->answer.type == DTSS_REQUEST_SCHEDULE && part->reads && part->answer.result == 0 &&
+	    part->answer.u.schedules.count == 1)
+		cell_result_item(whole, part->part->cell);
 	/* The part may have changed something, so a lack of memory must not hide its response. */
 	whole->keep.failed = whole->keep.failed && whole->result != NULL;
 	node_answer(n, whole, part->answer.result, 0);
@@ -234,6 +237,16 @@ struct cell_result *cell_result(struct node_request *whole)
 	if (whole->result == NULL)
 		whole->result = keep_take(&whole->keep, sizeof *whole->result);
 	return whole->result;
+}
+
+void cell_result_item(struct node_request *r, uint32_t cell)
+{
+	const uint8_t item = (uint8_t)cell;
+
+	if (r->guest != NULL || cell_result(r) == NULL)
+		return;
+	r->result->cells.items = keep_bytes(&r->keep, &item, 1);
+	r->result->cells.item_count = r->result->cells.items != NULL;
 }
 
 void cell_result_missing(struct node_request *whole, const struct cell_set *missing)
@@ -266,6 +279,7 @@ static int call_reads(const struct dtss_request *request)
 		       (request->u.runs->op != DTSS_RUNS_RERUN || request->u.runs->flags & DTSS_RERUN_DRY);
 	if (request->type == DTSS_REQUEST_SCHEDULE)
 		return request->u.schedule != NULL && (request->u.schedule->what == DTSS_SCHEDULE_GET ||
+						       request->u.schedule->what == DTSS_SCHEDULE_CHECK ||
 						       request->u.schedule->what == DTSS_SCHEDULE_LIST);
 	return request_is(request->type, REQUEST_READS);
 }

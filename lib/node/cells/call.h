@@ -93,6 +93,8 @@ int cell_refuse(struct dtss_node *n, struct node_request *r, int error, uint32_t
 int cell_is_missing(const struct node_request *part);
 /* Returns the whole's optional response members, zeroed at first. NULL: no memory, so node_answer() will fail the whole. */
 struct cell_result *cell_result(struct node_request *whole);
+/* Names the cell of the only element of a response, except to a client on a link. */
+void cell_result_item(struct node_request *r, uint32_t cell);
 /* Sets the missing cells of the whole's response. */
 void cell_result_missing(struct node_request *whole, const struct cell_set *missing);
 

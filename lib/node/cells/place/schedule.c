@@ -260,8 +260,11 @@ int cell_route_schedule(struct dtss_node *n, struct dtss_time now, struct node_r
 		cell_fan_out(n, now, r, &n->cells->members, request, 0, place_signalled);
 		return 1;
 	}
-	if (schedule_find(n, known.name, &at) != NULL)
-		return 0;
-	place_find(n, now, r, request);
-	return 1;
+	if (schedule_find(n, known.name, &at) == NULL) {
+		place_find(n, now, r, request);
+		return 1;
+	}
+	if (known.what == DTSS_SCHEDULE_GET)
+		cell_result_item(r, cell_self(n));
+	return 0;
 }
