@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/cells/place/plan.h"
 
-#include <stdio.h>
 #include <string.h>
 #include "node/cells/merge/merge.h"
 
@@ -24,6 +23,7 @@ static void place_run_located(struct dtss_node *n, struct dtss_time now, struct 
 {
 	const struct dtss_request *request = r->route;
 	struct node_request *found = NULL, *failed = NULL;
+	const struct dtss_run *run;
 
 	CELL_PARTS_EACH (part, r) {
 		if (part->answer.result != 0) {
@@ -34,58 +34,13 @@ static void place_run_located(struct dtss_node *n, struct dtss_time now, struct 
 			found = part;
 		}
 	}
-	if (found != NULL && request->u.runs->op == DTSS_RUNS_RERUN)
+	run = found != NULL && request->u.runs->op == DTSS_RUNS_RERUN ? found->answer.u.runs->runs[0] : NULL;
+	if (run != NULL && run->schedule != NULL && request->u.runs->flags & DTSS_RERUN_LATEST)
+		place_rerun(n, now, r, run->schedule, run->scheduled_ns, run->scheduled_ns + 1);
+	else if (run != NULL)
 		cell_forward(n, now, r, found->part->cell, request, CELL_ASK_LOCAL);
 	else
 		cell_respond(n, r, found != NULL ? found : failed);
-}
-
-/* A cell that is down blocks a rerun only if it may have the schedule. */
-static void place_schedule_checked(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-				   struct node_request *part)
-{
-	struct node_request *failed = r->call->parts;
-
-	while (failed->answer.result == 0)
-		failed = failed->part->next;
-	if (part->answer.result == 0)
-		cell_forward(n, now, r, part->part->cell, r->route, CELL_ASK_LOCAL);
-	else
-		cell_respond(n, r, failed);
-}
-
-/* A rerun is all or nothing, so its runs must be in one cell. */
-static void place_range_located(struct dtss_node *n, struct dtss_time now, struct node_request *r)
-{
-	const struct dtss_request *request = r->route;
-	const struct dtss_run_request definition = { sizeof definition, DTSS_RUNS_DEFINITION,
-						     .schedule = request->u.runs->schedule };
-	const struct dtss_request check = { .size = sizeof check, .type = DTSS_REQUEST_RUNS, .u.runs = &definition };
-	struct cell_set cells = { { 0 } };
-	char where[24], text[sizeof r->expected];
-	int count = 0, has_all = 1;
-
-	CELL_PARTS_EACH (part, r) {
-		has_all &= part->answer.result == 0;
-		if (part->answer.result == 0 && (part->answer.u.runs->count > 0 || part->answer.u.runs->next != 0)) {
-			cell_set_add(&cells, part->part->cell);
-			count++;
-		}
-	}
-	if (count == 0) {
-		cell_forget(n, r);
-		place_in_schedule_cell(n, now, r, request);
-	} else if (count > 1) {
-		place_cells_text(where, sizeof where, &cells);
-		(void)snprintf(text, sizeof text,
-			       "the runs of this range are in %s; rerun those of each cell separately", where);
-		node_answer_error(n, r, DTSS_E_STATE, "run", text);
-	} else if (has_all) {
-		cell_forward(n, now, r, cell_set_next(&cells, 0), request, CELL_ASK_LOCAL);
-	} else if (cell_ask(n, now, r, cell_set_next(&cells, 0), &check, CELL_ASK_LOCAL, place_schedule_checked) ==
-		   NULL) {
-		node_answer(n, r, DTSS_E_NOMEM, 0);
-	}
 }
 
 int cell_route_runs(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -111,13 +66,9 @@ int cell_route_runs(struct dtss_node *n, struct dtss_time now, struct node_reque
 		return 1;
 	where = (struct dtss_run_request){ .size = sizeof where, .op = DTSS_RUNS_GET, .name = q.name };
 	if (q.name == NULL)
-		where = (struct dtss_run_request){ .size = sizeof where,
-						   .op = DTSS_RUNS_LIST,
-						   .schedule = q.schedule,
-						   .from_ns = q.from_ns,
-						   .to_ns = q.to_ns,
-						   .limit = 1 };
-	cell_fan_out(n, now, r, &n->cells->members, q.op == DTSS_RUNS_GET ? &known : &probe, 0,
-		     q.name != NULL ? place_run_located : place_range_located);
+		place_rerun(n, now, r, q.schedule, q.from_ns, q.to_ns);
+	else
+		cell_fan_out(n, now, r, &n->cells->members, q.op == DTSS_RUNS_GET ? &known : &probe, 0,
+			     place_run_located);
 	return 1;
 }

@@ -15,14 +15,15 @@ int cell_has_queue(const struct dtss_node *n, const char *queue)
 int cell_retry_is_refused(struct dtss_node *n, struct node_request *r, const char *queue)
 {
 	const struct cell_set cells = place_cells(cell_map_placement(cell_map(n), queue)->cells);
-	char where[24], name[49], text[sizeof r->expected];
+	char where[16], name[33], text[sizeof r->expected];
 
 	if (cell_has_queue(n, queue))
 		return 0;
 	place_cells_text(where, sizeof where, &cells);
 	cut_text(name, sizeof name, queue != NULL ? queue : "default");
 	(void)snprintf(text, sizeof text,
-		       "a queue in the task's cell %u, but queue \"%s\" has moved to %s; submit a new task instead",
+		       "a queue in the task's cell %u, but queue \"%s\" has moved to %s; submit a new task instead, "
+		       "or rerun a schedule's run as a whole, with --latest",
 		       (unsigned)cell_self(n), name, where);
 	node_answer_because(n, r, DTSS_E_STATE, DTSS_REASON_QUEUE_MOVED, "queue", text);
 	return 1;

@@ -259,6 +259,68 @@ START_TEST(the_runs_of_a_moved_schedule_are_listed_but_not_rerun_together)
 }
 END_TEST
 
+/* The new cell has the lower number, so newer runs have lower IDs. */
+static void move_schedule(void)
+{
+	ck_assert_int_eq(
+		ask_schedule((struct dtss_schedule_request){ .what = DTSS_SCHEDULE_REMOVE, .name = "x" }, NULL), 0);
+	net_place(&net, "two", "1");
+	add_schedule("x", "two");
+}
+
+static const char *run_name(uint64_t id)
+{
+	static char name[32];
+
+	(void)snprintf(name, sizeof name, "x@%llu", (unsigned long long)id);
+	return name;
+}
+
+static void mark(uint64_t id)
+{
+	ck_assert_int_eq(ask((struct dtss_request){ .type = DTSS_REQUEST_RETRY, .u.task = { id }, .mark = "done" }), 0);
+	net_pass(&net, 10);
+}
+
+START_TEST(runs_from_before_a_move_are_replaced_once_with_their_parameters)
+{
+	const struct dtss_once once = { sizeof once, "key", "client", 1, 0 };
+	struct dtss_run_request query = { sizeof query, DTSS_RUNS_RERUN, DTSS_RERUN_LATEST, .schedule = "x" };
+	uint64_t id;
+
+	add_schedule("x", "two");
+	cancel(id = backfill("x", 3, &overrides));
+	cancel(backfill("x", 2, NULL));
+	move_schedule();
+	if (_i) {
+		query.name = run_name(id);
+		query.schedule = NULL;
+	}
+	for (int repeated = 0; repeated < 2; repeated++) {
+		ck_assert_int_eq(
+			ask((struct dtss_request){ .type = DTSS_REQUEST_RUNS, .u.runs = &query, .once = &once }), 0);
+		id = answer.u.runs->runs[0]->id;
+		ck_assert_uint_eq(DTSS_TASK_CELL(id), 1);
+		ck_assert_str_eq(list((struct dtss_run_request){ .limit = 9 }),
+				 _i ? "2/2 3/2 3/1 " : "2/2 2/1 3/2 3/1 ");
+	}
+	ck_assert_int_eq(ask_runs(query, NULL), DTSS_E_STATE);
+	ck_assert_str_eq(get(run_name(id))->parameters[0].value, "friday");
+}
+END_TEST
+
+START_TEST(a_task_from_before_a_move_is_marked)
+{
+	uint64_t id;
+
+	add_schedule("x", "two");
+	cancel(id = backfill("x", 2, NULL));
+	move_schedule();
+	mark(id);
+	ck_assert_uint_eq(get(run_name(id))->state, DTSS_RUN_SUCCEEDED);
+}
+END_TEST
+
 Suite *suite_unit_cell_runs(void)
 {
 	Suite *suite = suite_create("unit/cell_runs");
@@ -270,6 +332,8 @@ Suite *suite_unit_cell_runs(void)
 	tcase_add_loop_test(tcase, a_submitted_run_is_repaired_through_another_cell, 0, 2);
 	tcase_add_loop_test(tcase, a_schedule_is_repaired_through_another_cell, 0, 2);
 	tcase_add_test(tcase, the_runs_of_a_moved_schedule_are_listed_but_not_rerun_together);
+	tcase_add_loop_test(tcase, runs_from_before_a_move_are_replaced_once_with_their_parameters, 0, 2);
+	tcase_add_test(tcase, a_task_from_before_a_move_is_marked);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

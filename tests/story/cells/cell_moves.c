@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+/* Moved workflows with real daemons. The scenarios are in moves.py. */
+#include "support/cell_story.h"
+
+Suite *suite_story_cell_moves(void);
+
+static const char *const scenarios[] = {
+	"a_day_from_before_a_move_is_repaired",
+	"a_wait_in_a_spread_queue_goes_to_its_schedule",
+};
+
+START_TEST(the_scenario_passes)
+{
+	cell_story("moves.py", scenarios[_i]);
+}
+END_TEST
+
+Suite *suite_story_cell_moves(void)
+{
+	Suite *suite = suite_create("story/cell_moves");
+	TCase *tc = cell_story_case(suite);
+
+	tcase_add_loop_test(tc, the_scenario_passes, 0, sizeof scenarios / sizeof scenarios[0]);
+	return suite;
+}

@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: MIT
+"""Workflows whose queue moves to another cell, and waits between the workflows of several cells."""
+
+import json
+import time
+from pathlib import Path
+
+from cells import cell_of, deployment
+from harness import has, main, same, until
+
+NOW = time.time()
+HOUR = (time.gmtime(NOW).tm_hour + 12) % 24  # No regular run starts during a test.
+
+
+def day(age):
+    return time.strftime("%Y-%m-%d", time.gmtime(NOW - age * 86400))
+
+
+def days(first, last=None):
+    return "--from", day(first), "--to", day((last or first) - 1)
+
+
+def workflow(name, queue, **tasks):
+    Path(f"{name}.yml").write_text(f"name: {name}\nqueue: {queue}\nschedule: {{cron: '0 {HOUR} * * *', tz: UTC}}\n"
+                                   f"tasks: {json.dumps(tasks)}\n")
+    return f"{name}.yml"
+
+
+def runs(cell, query):
+    """The oldest first, once all have finished."""
+    def listed():
+        found = cell.call(f"/runs?{query}")["runs"]
+        return all(run["state"] not in ("queued", "running") for run in found) and [found]
+    return sorted(until(listed)[0], key=lambda run: run["created"])
+
+
+def states(cell, schedule):
+    return [run["state"] for run in runs(cell, f"schedule={schedule}")]
+
+
+def pipeline():
+    """etl has succeeded 5 days ago, and has failed on the next two days. Its queue is in cell 1."""
+    a, b = deployment(2, {"q": "1"})
+    a.agent("east")
+    b.agent("west")
+    a.dtss("apply", workflow("etl", "q", get={"run": f"test ! -e {Path.cwd()}/broken"},
+                             load={"run": "true", "after": ["get"]}),
+           workflow("report", "q", send={"run": "true", "after_run": "etl"}))
+    a.dtss("schedule", "backfill", "etl", *days(5))
+    same(states(a, "etl"), ["succeeded"])
+    Path("broken").touch()
+    a.dtss("schedule", "backfill", "etl", *days(4, 3))
+    same(states(a, "etl"), ["succeeded", "failed", "failed"])
+    Path("broken").unlink()
+    return a, b
+
+
+def move(cell):
+    for name in "report", "etl":
+        cell.dtss("schedule", "rm", name)
+    cell.dtss("queue", "set", "q", "--cells", "0")
+    cell.dtss("apply", "etl.yml", "report.yml")
+
+
+def task(cell, run, name):
+    return max(task["id"] for task in cell.call(f"/tasks?group={run}&name={name}")["tasks"])
+
+
+def a_day_from_before_a_move_is_repaired():
+    a, b = pipeline()
+    move(a)
+    failed = runs(a, "schedule=etl")[1]["name"]
+    has(a.spawn("schedule", "backfill", "etl", *days(4, 3)).finish()[1], "skipped 2 of 2", "dtss rerun")
+    get = task(a, failed, "get")
+    for refused in ("rerun", failed), ("rerun", failed, "--failed", "--latest"), ("retry", get), ("mark", get, "succeeded"):
+        has(a.dtss(*refused, status=1), "as a whole, with --latest")
+    has(b.dtss("rerun", failed, "--latest", "--dry-run"), failed, "get", "load")
+    same(cell_of(b.dtss("rerun", failed, "--latest").split("@")[1]), 0)
+    same(states(a, "etl")[3:], ["succeeded"])
+    has(a.dtss("rerun", failed, "--latest", "--dry-run", status=1), "has been replaced")
+    a.dtss("rerun", "--schedule", "etl", *days(5, 3), "--state", "failed", "--latest", "--wait")
+    same(states(a, "etl")[3:], ["succeeded"] * 2)
+
+
+def a_wait_in_a_spread_queue_goes_to_its_schedule():
+    cells = deployment(3, {"west": "1", "all": "0,1,2"})
+    cells[0].dtss("apply", workflow("etl", "west", get={"run": "true"}))
+    Path("once.yml").write_text("queue: all\ntasks: {first: {run: echo}, send: {run: echo, after_run: etl}}\n")
+    for cell in cells * 4:
+        cell.dtss("submit", "-f", "once.yml")
+        cell.submit(queue="all", after_run="etl")
+    same([cell_of(task["id"]) for task in cells[0].call("/tasks")["tasks"]], [1] * 36)
+
+
+main(globals())
